@@ -74,7 +74,7 @@ attempt(struct catalogd *c)
 	    buf_text(&peers));
 	buf_deinit(&peers);
 	over(c);
-	if (edge_tell(c->daemon->edges[DAEMON_raftd], METHOD_Raft_Bootstrap,
+	if (edge_notify(c->daemon->edges[DAEMON_raftd], METHOD_Raft_Bootstrap,
 		&raft_bootstrap_type, &notice) != ERR_OK)
 		log_error(LOG_NAME, "Failed to bootstrap cluster", "");
 }

@@ -153,7 +153,7 @@ static void
 healthd_up(struct catalogd *c, struct edge *edge)
 {
 	if (c->has_met_healthd)
-		(void)edge_tell(
+		(void)edge_notify(
 		    edge, METHOD_Edge_Resume, &empty_type, &(struct empty){});
 	c->has_met_healthd = true;
 }

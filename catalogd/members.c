@@ -35,7 +35,7 @@ members_put(struct members *all, const struct serf_member *serf)
 	}
 	arena_reset(&m->arena);
 	type_copy(&serf_member_type, serf, &m->arena, &m->serf);
-	m->is_told = true;
+	m->is_reported = true;
 	return (m);
 }
 
@@ -54,7 +54,7 @@ members_begin(struct members *all)
 
 	all->is_complete = false;
 	TAILQ_FOREACH(m, &all->list, entry)
-		m->is_told = false;
+		m->is_reported = false;
 }
 
 bool

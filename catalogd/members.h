@@ -18,7 +18,7 @@ struct member {
 	TAILQ_ENTRY(member) entry;
 	struct arena arena; /* of `serf` */
 	struct serf_member serf;
-	bool is_told; /* reported by the current gossipd */
+	bool is_reported; /* reported by the current gossipd */
 };
 
 struct members {

@@ -31,7 +31,7 @@ on_reloaded(struct daemon *d, struct call *call, const void *request)
 	for (size_t i = 0; i < DAEMON_COUNT; i++)
 		if (i != DAEMON_healthd && d->edges[i] != NULL &&
 		    edge_is_up(d->edges[i]))
-			(void)edge_tell(d->edges[i], METHOD_Edge_Reload,
+			(void)edge_notify(d->edges[i], METHOD_Edge_Reload,
 			    &empty_type, &notice);
 }
 
@@ -52,7 +52,7 @@ line_to_httpd(struct daemon *d, const struct edge_log_line *line)
 	shown.line = buf_slice(&text);
 	shown.json = buf_slice(&json);
 	/* If this fails, the monitor is too slow, and misses the line. */
-	(void)edge_tell(d->edges[DAEMON_httpd], METHOD_Edge_LogLine,
+	(void)edge_notify(d->edges[DAEMON_httpd], METHOD_Edge_LogLine,
 	    &edge_log_line_type, &shown);
 	buf_deinit(&text);
 	buf_deinit(&json);
@@ -92,7 +92,7 @@ level_set(struct catalogd *c, uint64_t level)
 	    level < LOG_LEVEL_NONE ? on_own_line : NULL, d);
 	for (size_t i = 0; i < DAEMON_COUNT; i++)
 		if (d->edges[i] != NULL && edge_is_up(d->edges[i]))
-			(void)edge_tell(d->edges[i], METHOD_Edge_Monitor,
+			(void)edge_notify(d->edges[i], METHOD_Edge_Monitor,
 			    &edge_monitor_type, &notice);
 }
 
@@ -111,7 +111,7 @@ monitor_peer_up(struct catalogd *c, struct edge *edge)
 	const struct edge_monitor notice = { .level = c->monitor_level };
 
 	if (c->monitor_level < LOG_LEVEL_NONE)
-		(void)edge_tell(
+		(void)edge_notify(
 		    edge, METHOD_Edge_Monitor, &edge_monitor_type, &notice);
 }
 

@@ -205,7 +205,7 @@ cut(struct prepared_query_execute_response *reply, int64_t limit)
 }
 
 /* The reply has no stamps (genpage.h), so that it is not cached: each one is
- * shuffled anew. */
+ * shuffled again. */
 void
 on_query_execute(struct daemon *d, struct call *call, const void *request)
 {

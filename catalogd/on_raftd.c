@@ -115,7 +115,7 @@ raftd_up(struct catalogd *c)
 	struct raft_follow follow = { .index = c->applied };
 
 	c->raft.is_known = false;
-	if (edge_tell(c->daemon->edges[DAEMON_raftd], METHOD_Raft_Follow,
+	if (edge_notify(c->daemon->edges[DAEMON_raftd], METHOD_Raft_Follow,
 		&raft_follow_type, &follow) != ERR_OK)
 		log_error(LOG_NAME, "cannot follow the log", "index=%ju",
 		    (uintmax_t)follow.index);
@@ -249,7 +249,7 @@ snapshot_send(struct catalogd *c)
 	piece.is_last =
 	    !snapshot_write(c->snapshot, SNAPSHOT_PIECE_SIZE, &bytes);
 	piece.data = buf_slice(&bytes);
-	if (edge_tell(edge, METHOD_Raft_SnapshotPiece, &snapshot_piece_type,
+	if (edge_notify(edge, METHOD_Raft_SnapshotPiece, &snapshot_piece_type,
 		&piece) != ERR_OK ||
 	    piece.is_last)
 		snapshot_end(c);
@@ -295,7 +295,7 @@ load_begin(struct catalogd *c)
 
 /* Log once for each type of record that we keep, but do not use. */
 static void
-kept_tell(const struct state *s)
+kept_log(const struct state *s)
 {
 	size_t counts[256] = { 0 };
 	struct row *row;
@@ -329,7 +329,7 @@ load_done(struct catalogd *c, const struct snapshot_piece *piece)
 	snapshot_load_deinit(&c->load);
 	state_deinit(old);
 	free(old);
-	kept_tell(c->state);
+	kept_log(c->state);
 	apply_restored(c);
 	role_trust(c); /* the generation page was reset */
 	catch_up(c);

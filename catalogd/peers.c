@@ -31,7 +31,7 @@ peers_address(struct catalogd *c, const struct serf_member *m)
 	arena_reset(&c->scratch);
 	if (!is_gone)
 		notice.address = member_address(m, &c->scratch);
-	if (edge_tell(raftd, METHOD_Raft_Address, &raft_address_type,
+	if (edge_notify(raftd, METHOD_Raft_Address, &raft_address_type,
 		&notice) != ERR_OK)
 		log_warn(LOG_NAME, "cannot tell where a server is",
 		    "member=%.*s", SLICE_ARGS(m->name));

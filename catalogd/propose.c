@@ -94,7 +94,7 @@ proposal_return(struct catalogd *c, struct proposal *p)
 static enum err
 submit_one(struct catalogd *c, const struct raft_submit *submit)
 {
-	return (edge_tell(c->daemon->edges[DAEMON_raftd], METHOD_Raft_Submit,
+	return (edge_notify(c->daemon->edges[DAEMON_raftd], METHOD_Raft_Submit,
 	    &raft_submit_type, submit));
 }
 

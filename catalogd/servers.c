@@ -191,13 +191,13 @@ on_rebalance(struct ev_loop *loop, ev_timer *w, int events)
 
 /* As Consul's agent does, healthd syncs soon after a server has joined. */
 static void
-healthd_tell(struct catalogd *c)
+healthd_notify(struct catalogd *c)
 {
 	struct edge *healthd = c->daemon->edges[DAEMON_healthd];
 
 	if (edge_is_up(healthd))
-		(void)edge_tell(healthd, METHOD_Edge_ServerJoined, &empty_type,
-		    &(struct empty){});
+		(void)edge_notify(healthd, METHOD_Edge_ServerJoined,
+		    &empty_type, &(struct empty){});
 }
 
 void
@@ -212,7 +212,7 @@ servers_member(struct catalogd *c, const struct serf_member *m)
 	else
 		server_remove(s, m->name);
 	if (s->count > before)
-		healthd_tell(c);
+		healthd_notify(c);
 	if (before == 0 && s->count > 0)
 		rebalance_again(c);
 }

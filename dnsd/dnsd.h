@@ -18,7 +18,7 @@
 #include "build.h"
 #include "cache.h"
 #include "common/daemon/daemon.h"
-#include "figures.h"
+#include "dns_metrics.h"
 #include "recurse.h"
 #include "write.h"
 
@@ -39,7 +39,7 @@ struct dnsd {
 	struct cache *cache;
 	struct genpage *page; /* NULL until catalogd has made it */
 	struct writer writer;
-	struct figures figures;
+	struct dns_metrics metrics;
 	struct dns_answer *overload; /* owned: SERVFAIL if we are overloaded */
 	struct dns_answer *unresolved; /* owned: SERVFAIL, recursors failed */
 	struct recursors recursors;

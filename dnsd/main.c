@@ -38,7 +38,7 @@ start(struct daemon *daemon)
 
 	settings_init(&d->settings, daemon->config);
 	serve_init(d);
-	figures_init(&d->figures, daemon->config);
+	dns_metrics_init(&d->metrics, daemon->config);
 	udp_start(d);
 	tcp_start(d);
 	for (size_t i = 0; i < a->count && port > 0; i++) {
@@ -61,7 +61,7 @@ reload(struct daemon *daemon, const struct config *old)
 	(void)old;
 	/* Only a restart gives back the privileges that were dropped. */
 	if (!recursors_reload(&d->recursors, daemon->config)) {
-		daemon_stop(daemon, EXIT_ANEW);
+		daemon_stop(daemon, EXIT_RESTART);
 		return;
 	}
 	settings_reload(&d->settings, daemon->config);

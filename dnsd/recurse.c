@@ -56,7 +56,7 @@ socket_close(struct recursion *r)
 /* Log when all recursors begin to fail, and when one answers again; but at most
  * every ten seconds, because clients' questions must not fill the log. */
 static void
-tell_health(struct recursors *all, bool has_failed, struct instant now)
+health_log(struct recursors *all, bool has_failed, struct instant now)
 {
 	if (has_failed == all->is_failing ||
 	    instant_before(now, all->silent_until))
@@ -76,7 +76,7 @@ finish(struct recursion *r, uint8_t *data, size_t size)
 
 	socket_close(r);
 	serve_begin(d);
-	tell_health(&d->recursors, size == 0, d->now);
+	health_log(&d->recursors, size == 0, d->now);
 	d->recursors.open_count--;
 	d->recursors.tcp_count -= r->goal.is_tcp;
 	r->done(r->arg, data, size);

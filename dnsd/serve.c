@@ -66,7 +66,7 @@ serve_init(struct dnsd *d)
 void
 serve_begin(struct dnsd *d)
 {
-	d->now = d->figures.at = instant_now();
+	d->now = d->metrics.at = instant_now();
 	d->writer.now = (uint32_t)wall_now().seconds;
 }
 
@@ -109,7 +109,7 @@ pending_wait(struct dnsd *d, struct pending *p, const struct dns_query *q,
 
 	w->query = *q;
 	w->asker = *asker;
-	w->begun = d->figures.at;
+	w->begun = d->metrics.at;
 	w->message = (struct buf){ 0 };
 	if (d->settings.has_recursors && p->question.kind == QUESTION_REVERSE &&
 	    q->message.size <= DNS_UDP_IN_BYTES)
@@ -161,8 +161,8 @@ waiters_reply(struct dnsd *d, struct pending *p, struct dns_answer *answer)
 		STAILQ_REMOVE_HEAD(&p->waiters, link);
 		d->waiter_count--;
 		waiter_reply(d, w, answer);
-		figures_answered(
-		    &d->figures, &d->settings, &w->query, w->begun);
+		dns_metrics_answered(
+		    &d->metrics, &d->settings, &w->query, w->begun);
 		buf_deinit(&w->message);
 		free(w);
 	}
@@ -380,8 +380,8 @@ serve(struct dnsd *d, struct slice message, const struct asker *asker,
 	case PACKET_QUERY:
 		size = serve_query(d, &q, asker, data);
 		if (size > 0)
-			figures_answered(
-			    &d->figures, &d->settings, &q, d->figures.at);
+			dns_metrics_answered(
+			    &d->metrics, &d->settings, &q, d->metrics.at);
 		return (size);
 	case PACKET_REJECT:
 		packet_begin(p, data, DNS_MESSAGE_BYTES_MAX, true);

@@ -163,7 +163,7 @@ names_check(struct daemon *d)
 	    "Files of the resolver have been replaced, restarting to read "
 	    "them",
 	    "daemon=gossipd");
-	daemon_stop(d, EXIT_ANEW);
+	daemon_stop(d, EXIT_RESTART);
 }
 
 static void

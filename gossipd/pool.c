@@ -80,7 +80,7 @@ on_message(
 
 	event.as.message.from = *from;
 	event.as.message.message = message;
-	figures_heard(&((struct pool *)arg)->figures, message);
+	gossip_metrics_heard(&((struct pool *)arg)->metrics, message);
 	pool_step(arg, &event);
 }
 
@@ -173,7 +173,7 @@ has_effects(const struct gossip_effects *fx)
 static void
 effects_do(struct pool *pool, struct gossip_effects *fx)
 {
-	figures_effects(&pool->figures, fx);
+	gossip_metrics_effects(&pool->metrics, fx);
 	net_send(pool->net, fx);
 	for (size_t i = 0; i < fx->streams.count; i++)
 		net_stream(pool->net, &fx->streams.items[i]);
@@ -224,7 +224,7 @@ on_tick(struct ev_loop *loop, ev_timer *w, int events)
 	begun = instant_now();
 	pool_step(pool, &event);
 	if (fx->packets.count > count)
-		figures_gossip(begun);
+		gossip_metrics_gossip(begun);
 }
 
 static void
@@ -243,7 +243,7 @@ snapshot_turn(struct pool *pool)
 	struct gossip_stats stats;
 
 	gossip_stats(pool->core, &stats);
-	figures_stats(&pool->figures, &stats);
+	gossip_metrics_stats(&pool->metrics, &stats);
 	if (pool->snapshot == NULL)
 		return;
 	snapshot_tick(

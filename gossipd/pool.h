@@ -13,7 +13,7 @@
 #include <sys/queue.h>
 
 #include "common/daemon/daemon.h"
-#include "figures.h"
+#include "gossip_metrics.h"
 #include "gossipd/core/gossip.h"
 #include "keyring.h"
 #include "net.h"
@@ -44,7 +44,7 @@ struct pool {
 	struct gossip_effects effects[2];
 	unsigned filling;
 	struct net *net;
-	struct figures figures;
+	struct gossip_metrics metrics;
 	struct keyring *keyring;
 	char keyring_path[POOL_PATH_MAX]; /* "": there is no file */
 	struct snapshot *snapshot;	  /* NULL: there is no file */

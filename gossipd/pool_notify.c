@@ -28,7 +28,7 @@ member_notify(struct pool *pool, const struct serf_member *member)
 	/* When catalogd connects, pool_notify_all() sends everything. */
 	if (pool->is_wan || !edge_is_up(catalogd_of(pool)))
 		return;
-	err = edge_tell(catalogd_of(pool), METHOD_Serf_MemberChanged,
+	err = edge_notify(catalogd_of(pool), METHOD_Serf_MemberChanged,
 	    &serf_member_type, member);
 	if (err != ERR_OK)
 		log_warn(agent_log(pool), "Could not report a member",

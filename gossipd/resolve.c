@@ -14,7 +14,7 @@
 #define STACK_BYTES (256 * 1024)
 #define HOST_BYTES  256
 
-struct question {
+struct lookup {
 	struct ev_loop *loop; /* lent */
 	ev_async is_done;
 	resolve_fn *done;
@@ -38,7 +38,7 @@ answer_take(struct resolved *r, const struct addrinfo *list)
 }
 
 static void
-ask(struct question *q)
+ask(struct lookup *q)
 {
 	struct addrinfo hints = { .ai_socktype = SOCK_STREAM };
 	struct addrinfo *list = NULL;
@@ -59,7 +59,7 @@ ask(struct question *q)
 static void *
 run(void *arg)
 {
-	struct question *q = arg;
+	struct lookup *q = arg;
 
 	ask(q);
 	ev_async_send(q->loop, &q->is_done);
@@ -69,7 +69,7 @@ run(void *arg)
 static void
 on_done(struct ev_loop *loop, ev_async *w, int events)
 {
-	struct question *q = w->data;
+	struct lookup *q = w->data;
 
 	(void)events;
 	ev_async_stop(loop, w);
@@ -79,7 +79,7 @@ on_done(struct ev_loop *loop, ev_async *w, int events)
 
 /* The thread blocks all signals, because the event loop handles them. */
 static int
-thread_start(struct question *q)
+thread_start(struct lookup *q)
 {
 	pthread_attr_t attributes;
 	sigset_t all, before;
@@ -100,7 +100,7 @@ thread_start(struct question *q)
 void
 resolve(struct ev_loop *loop, const char *host, resolve_fn *done, void *arg)
 {
-	struct question *q = xcalloc(1, sizeof(*q));
+	struct lookup *q = xcalloc(1, sizeof(*q));
 	int result;
 
 	q->loop = loop;

@@ -51,11 +51,11 @@ sink_is_open(const struct sink *s)
 static void
 sink_fail(struct sink *s, const char *why)
 {
-	if (!s->was_told)
+	if (!s->was_logged)
 		log_error(LOG_NAME, "cannot send metrics, trying again",
 		    "sink=%s address=%s error=\"%s\"", names[s->kind],
 		    s->target, why);
-	s->was_told = true;
+	s->was_logged = true;
 	if (s->fd >= 0)
 		close(s->fd);
 	s->fd = -1;
@@ -161,7 +161,7 @@ stream_send(struct sink *s)
 	else if (errno != EAGAIN && errno != EINTR)
 		sink_fail(s, strerror(errno));
 	if (s->fd >= 0 && s->out.size == 0)
-		s->was_told = false;
+		s->was_logged = false;
 }
 
 void

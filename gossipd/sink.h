@@ -26,7 +26,7 @@ struct sink {
 	char *target;	      /* owned: "host:port"; NULL: there is none */
 	int fd;		      /* -1: not connected */
 	bool is_resolving;
-	bool was_told; /* the failure has been logged */
+	bool was_logged; /* the failure has been logged */
 	struct instant again_at;
 	struct buf out;
 };

@@ -40,20 +40,21 @@ view_members(
 		view_member(&members[i], arena, &out->members.items[i]);
 }
 
-struct figure {
+struct statistic {
 	const char *name;
 	uint64_t value;
 };
 
 /* The result has room for one more pair. */
 static struct pair *
-figures_print(const struct figure *figures, size_t count, struct arena *arena)
+statistics_print(
+    const struct statistic *statistics, size_t count, struct arena *arena)
 {
 	struct pair *items = arena_array(arena, count + 1, sizeof(*items));
 
 	for (size_t i = 0; i < count; i++)
-		items[i] = (struct pair){ slice_of_text(figures[i].name),
-			arena_printf(arena, "%" PRIu64, figures[i].value) };
+		items[i] = (struct pair){ slice_of_text(statistics[i].name),
+			arena_printf(arena, "%" PRIu64, statistics[i].value) };
 	return (items);
 }
 
@@ -65,7 +66,7 @@ view_traffic(
 	struct gossip_stats s;
 
 	gossip_stats(pool->core, &s);
-	const struct figure figures[] = {
+	const struct statistic statistics[] = {
 		{ "bytes_in", n->bytes_in },
 		{ "bytes_out", n->bytes_out },
 		{ "dropped", s.dropped },
@@ -75,11 +76,12 @@ view_traffic(
 		{ "refused", n->refused },
 		{ "streams_over_limit", n->overload },
 	};
-	size_t count = sizeof(figures) / sizeof(figures[0]);
+	size_t count = sizeof(statistics) / sizeof(statistics[0]);
 
 	out->name = pool->is_wan ? SLICE("gossip_wan") : SLICE("gossip_lan");
 	out->values =
-	    (struct pair_list){ figures_print(figures, count, arena), count };
+	    (struct pair_list){ statistics_print(statistics, count, arena),
+		    count };
 }
 
 void
@@ -90,7 +92,7 @@ view_stats(
 	struct pair *items;
 
 	gossip_stats(pool->core, &s);
-	const struct figure figures[] = {
+	const struct statistic statistics[] = {
 		{ "coordinate_resets", s.coord_resets },
 		{ "event_queue", s.event_queue },
 		{ "event_time", s.event_clock },
@@ -103,9 +105,9 @@ view_stats(
 		{ "query_queue", s.query_queue },
 		{ "query_time", s.query_clock },
 	};
-	size_t count = sizeof(figures) / sizeof(figures[0]);
+	size_t count = sizeof(statistics) / sizeof(statistics[0]);
 
-	items = figures_print(figures, count, arena);
+	items = statistics_print(statistics, count, arena);
 	items[count] = (struct pair){ SLICE("encrypted"),
 		pool_is_encrypted(pool) ? SLICE("true") : SLICE("false") };
 	out->name = pool->is_wan ? SLICE("serf_wan") : SLICE("serf_lan");

@@ -29,7 +29,7 @@ struct remote_alias {
 	struct buf service_id;
 	struct buf text; /* the check's output */
 	struct alias_view view;
-	uint64_t question; /* id of the open request, or 0 */
+	uint64_t ask_id; /* id of the open request, or 0 */
 	uint64_t index;
 	unsigned failures;
 	ev_timer again;
@@ -116,7 +116,7 @@ on_services(void *arg, const struct answer *answer)
 {
 	struct remote_alias *a = arg;
 
-	a->question = 0;
+	a->ask_id = 0;
 	if (answer->err != ERR_OK) {
 		failed(a, answer);
 		return;
@@ -131,7 +131,7 @@ services_ask(struct remote_alias *a)
 {
 	struct node_specific_request request = request_for(a);
 
-	a->question = edge_ask(edge_of(a), METHOD_Catalog_NodeServiceList,
+	a->ask_id = edge_ask(edge_of(a), METHOD_Catalog_NodeServiceList,
 	    &node_specific_request_type, &request, SOON_DEADLINE, on_services,
 	    a);
 }
@@ -168,7 +168,7 @@ on_checks(void *arg, const struct answer *answer)
 {
 	struct remote_alias *a = arg;
 
-	a->question = 0;
+	a->ask_id = 0;
 	if (answer->err != ERR_OK || !checks_look(a, answer)) {
 		failed(a, answer);
 		return;
@@ -188,7 +188,7 @@ checks_ask(struct remote_alias *a)
 
 	request.options.min_query_index = a->index;
 	request.options.max_query_time = QUERY_TIME;
-	a->question = edge_ask(edge_of(a), METHOD_Health_NodeChecks,
+	a->ask_id = edge_ask(edge_of(a), METHOD_Health_NodeChecks,
 	    &node_specific_request_type, &request, QUERY_DEADLINE, on_checks,
 	    a);
 }
@@ -213,8 +213,8 @@ alias_new(struct healthd *h, const struct local_check *c)
 static void
 alias_free(struct remote_alias *a)
 {
-	if (a->question != 0)
-		edge_cancel(edge_of(a), a->question);
+	if (a->ask_id != 0)
+		edge_cancel(edge_of(a), a->ask_id);
 	ev_timer_stop(a->healthd->daemon->loop, &a->again);
 	buf_deinit(&a->check_id);
 	buf_deinit(&a->node);

@@ -401,7 +401,7 @@ on_reload(struct daemon *d, struct call *call, const void *request)
 	if (!daemon_reload(d, &why)) {
 		call_fail_text(call, buf_slice(&why));
 	} else {
-		if (edge_tell(d->edges[DAEMON_catalogd], METHOD_Edge_Reloaded,
+		if (edge_notify(d->edges[DAEMON_catalogd], METHOD_Edge_Reloaded,
 			&empty_type, &nothing) != ERR_OK)
 			log_warn(
 			    "agent", "Could not tell the others to reload", "");

@@ -52,7 +52,7 @@ exit_code(const struct script *s)
 }
 
 static void
-script_tell(struct runner *r, const struct script *s, enum run_end end,
+script_report(struct runner *r, const struct script *s, enum run_end end,
     enum check_status status, struct slice output)
 {
 	struct probe_result result = {
@@ -69,7 +69,7 @@ script_tell(struct runner *r, const struct script *s, enum run_end end,
 }
 
 static void
-timed_out_tell(struct runner *r, const struct script *s)
+timed_out_report(struct runner *r, const struct script *s)
 {
 	struct buf text = { 0 };
 
@@ -79,7 +79,7 @@ timed_out_tell(struct runner *r, const struct script *s)
 	if (s->tail.total > 0)
 		buf_put_text(&text, "\n\n");
 	tail_text(&s->tail, &text);
-	script_tell(r, s, RUN_TIMED_OUT, CHECK_CRITICAL, buf_slice(&text));
+	script_report(r, s, RUN_TIMED_OUT, CHECK_CRITICAL, buf_slice(&text));
 	buf_deinit(&text);
 }
 
@@ -95,18 +95,18 @@ status_of(const struct script *s)
 }
 
 static void
-exit_tell(struct runner *r, const struct script *s)
+exit_report(struct runner *r, const struct script *s)
 {
 	struct buf text = { 0 };
 
 	if (s->has_timed_out) {
-		script_tell(r, s, RUN_GONE, CHECK_CRITICAL, SLICE(""));
+		script_report(r, s, RUN_GONE, CHECK_CRITICAL, SLICE(""));
 		return;
 	}
 	tail_text(&s->tail, &text);
 	if (status_of(s) != CHECK_PASSING)
 		script_explain(s, &text);
-	script_tell(r, s, RUN_DONE, status_of(s), buf_slice(&text));
+	script_report(r, s, RUN_DONE, status_of(s), buf_slice(&text));
 	buf_deinit(&text);
 }
 
@@ -165,7 +165,7 @@ script_begin(struct runner *r, struct script *s, const struct probe_request *q)
 	if (q->timeout.ns > 0 || q->kind == PROBE_CHECK)
 		s->deadline = instant_add(instant_now(), q->timeout);
 	if (!script_start(s, q, &r->limits, &why)) {
-		script_tell(
+		script_report(
 		    r, s, RUN_NOT_STARTED, CHECK_CRITICAL, buf_slice(&why));
 		script_drop(r, s);
 	}
@@ -264,13 +264,13 @@ is_over(const struct script *s)
 }
 
 static void
-stream_tell(struct runner *r, struct script *s, struct instant now)
+stream_report(struct runner *r, struct script *s, struct instant now)
 {
 	struct stream *stream = s->stream;
 
 	if (!stream_is_due(stream, s->output < 0, now))
 		return;
-	script_tell(r, s, RUN_OUTPUT, CHECK_PASSING,
+	script_report(r, s, RUN_OUTPUT, CHECK_PASSING,
 	    slice(stream->piece, stream->size));
 	stream_sent(stream);
 }
@@ -283,7 +283,7 @@ script_check_time(struct runner *r, struct script *s, struct instant now)
 		return;
 	s->has_timed_out = true;
 	script_kill(s);
-	timed_out_tell(r, s);
+	timed_out_report(r, s);
 }
 
 static void
@@ -299,14 +299,14 @@ scripts_tend(struct runner *r, struct instant now)
 			script_read(s);
 		}
 		if (s->stream != NULL)
-			stream_tell(r, s, now);
+			stream_report(r, s, now);
 		if (!is_over(s))
 			script_check_time(r, s, now);
 		if (!is_over(s)) {
 			at = &s->next;
 			continue;
 		}
-		exit_tell(r, s);
+		exit_report(r, s);
 		*at = s->next;
 		r->script_count--;
 		script_free(s);

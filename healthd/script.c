@@ -444,7 +444,7 @@ script_keeper_ended(struct script *s, int status)
 }
 
 static void
-keeper_tell(const struct script *s, char word)
+keeper_notify(const struct script *s, char word)
 {
 	if (s->line >= 0)
 		(void)send(s->line, &word, 1, MSG_DONTWAIT | MSG_NOSIGNAL);
@@ -458,7 +458,7 @@ script_kill(const struct script *s)
 	if (s->pid > 0 && !s->has_exited)
 		(void)kill(-s->pid, SIGKILL);
 	if (s->line >= 0) {
-		keeper_tell(s, KEEPER_KILL);
+		keeper_notify(s, KEEPER_KILL);
 		(void)kill(s->keeper, SIGCONT);
 	}
 }
@@ -468,7 +468,7 @@ script_free(struct script *s)
 {
 	if (s->output >= 0)
 		close(s->output);
-	keeper_tell(s, KEEPER_LEAVE);
+	keeper_notify(s, KEEPER_LEAVE);
 	if (s->line >= 0)
 		close(s->line);
 	if (s->file != NULL)

@@ -21,7 +21,7 @@ struct watch {
 	struct watch *next;
 	struct healthd *h;	       /* lent */
 	const struct watch_plan *plan; /* lent; of h->watch_arena */
-	uint64_t question;	       /* id of the open request, or 0 */
+	uint64_t ask_id;	       /* id of the open request, or 0 */
 	uint64_t index;
 	bool has_last;	     /* `last` is set */
 	struct buf last;     /* the last result, as JSON */
@@ -87,7 +87,7 @@ script_failed(const struct handling *run, const struct probe_result *result)
 }
 
 static void
-script_tell(const struct handling *run, const struct probe_result *result)
+script_log(const struct handling *run, const struct probe_result *result)
 {
 	bool has_run = result->end != RUN_NOT_STARTED;
 
@@ -102,7 +102,7 @@ script_tell(const struct handling *run, const struct probe_result *result)
 
 /* The prober returns the HTTP status line in `check_id`. */
 static void
-http_tell(const struct handling *run, const struct probe_result *result)
+http_log(const struct handling *run, const struct probe_result *result)
 {
 	struct slice label = buf_slice(&run->label);
 
@@ -141,9 +141,9 @@ on_handled(void *arg, const struct probe_result *result)
 	struct handling *run = arg;
 
 	if (run->is_http)
-		http_tell(run, result);
+		http_log(run, result);
 	else
-		script_tell(run, result);
+		script_log(run, result);
 	handling_end(run);
 }
 
@@ -325,7 +325,7 @@ on_answer(void *arg, const struct answer *answer)
 	struct watch *w = arg;
 	struct buf why = { 0 };
 
-	w->question = 0;
+	w->ask_id = 0;
 	if (answer->err == ERR_OK) {
 		answered(w, answer);
 		return;
@@ -345,7 +345,7 @@ ask(struct watch *w)
 	struct daemon *d = w->h->daemon;
 
 	w->is_event_heard = false;
-	w->question = watch_ask(d->edges[DAEMON_catalogd], w->plan, d->config,
+	w->ask_id = watch_ask(d->edges[DAEMON_catalogd], w->plan, d->config,
 	    w->index, on_answer, w);
 }
 
@@ -384,8 +384,8 @@ watch_free(struct watch *w)
 {
 	struct daemon *d = w->h->daemon;
 
-	if (w->question != 0)
-		edge_cancel(d->edges[DAEMON_catalogd], w->question);
+	if (w->ask_id != 0)
+		edge_cancel(d->edges[DAEMON_catalogd], w->ask_id);
 	if (w->handling != NULL)
 		w->handling->watch = NULL;
 	ev_timer_stop(d->loop, &w->again);
@@ -428,7 +428,7 @@ on_event_heard(struct daemon *d, struct call *call, const void *request)
 		if (w->plan->kind != WATCH_EVENT)
 			continue;
 		w->is_event_heard = true;
-		if (w->question == 0 && w->handling == NULL &&
+		if (w->ask_id == 0 && w->handling == NULL &&
 		    !ev_is_active(&w->again))
 			ask(w);
 	}

@@ -9,7 +9,7 @@
 #define ASK_MARGIN     SECONDS(30)
 #define LOCAL_DEADLINE SECONDS(10)
 
-struct question {
+struct watch_request {
 	struct edge *edge; /* lent */
 	const struct watch_plan *plan;
 	struct slice datacenter;
@@ -29,7 +29,7 @@ key_of(const struct watch_plan *plan)
 }
 
 static uint64_t
-ask_key(const struct question *q, enum method method)
+ask_key(const struct watch_request *q, enum method method)
 {
 	struct key_request request = {
 		.datacenter = q->datacenter,
@@ -42,7 +42,7 @@ ask_key(const struct question *q, enum method method)
 }
 
 static uint64_t
-ask_list(const struct question *q, enum method method)
+ask_list(const struct watch_request *q, enum method method)
 {
 	struct dc_specific_request request = {
 		.datacenter = q->datacenter,
@@ -54,7 +54,7 @@ ask_list(const struct question *q, enum method method)
 }
 
 static uint64_t
-ask_service(const struct question *q, enum method method)
+ask_service(const struct watch_request *q, enum method method)
 {
 	struct service_specific_request request = {
 		.datacenter = q->datacenter,
@@ -69,7 +69,7 @@ ask_service(const struct question *q, enum method method)
 }
 
 static uint64_t
-ask_state(const struct question *q)
+ask_state(const struct watch_request *q)
 {
 	struct checks_in_state_request request = {
 		.datacenter = q->datacenter,
@@ -84,7 +84,7 @@ ask_state(const struct question *q)
 
 /* This request doesn't block: on_event_heard() repeats it for new events. */
 static uint64_t
-ask_events(const struct question *q)
+ask_events(const struct watch_request *q)
 {
 	struct serf_events_request request = { .name = q->plan->subject };
 
@@ -95,7 +95,7 @@ ask_events(const struct question *q)
 /* This agent's services. Like other callers, healthd asks itself through
  * catalogd. The answer comes at once if the generation is 0. */
 static uint64_t
-ask_own_services(const struct question *q)
+ask_own_services(const struct watch_request *q)
 {
 	struct agent_after request = {
 		.generation = q->options.min_query_index,
@@ -110,7 +110,7 @@ watch_ask(struct edge *edge, const struct watch_plan *plan,
     const struct config *c, uint64_t index, answer_fn *done, void *arg)
 {
 	struct duration wait = c->keys.default_query_time;
-	struct question q = {
+	struct watch_request q = {
 		.edge = edge,
 		.plan = plan,
 		.datacenter = plan->datacenter.size > 0

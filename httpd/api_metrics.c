@@ -69,14 +69,14 @@ void
 api_agent_metrics(struct request *r)
 {
 	const struct daemon *d = r->httpd->daemon;
-	struct duration kept =
+	struct duration retention =
 	    d->config->keys.telemetry.prometheus_retention_time;
 	bool is_prometheus = wants_prometheus(r);
 	struct response out = { .status = 200, .content = CONTENT_JSON };
 	struct metrics_naming naming;
 	struct metrics_set set = { 0 };
 
-	if (is_prometheus && kept.ns <= 0) {
+	if (is_prometheus && retention.ns <= 0) {
 		request_text(r, 415,
 		    "Prometheus is not enabled since its retention time is "
 		    "not positive");
@@ -88,8 +88,8 @@ api_agent_metrics(struct request *r)
 		out.content_type =
 		    SLICE("text/plain; version=0.0.4; charset=utf-8");
 		out.content = CONTENT_PLAIN;
-		metrics_prometheus(
-		    &set, ev_now(d->loop), duration_seconds(kept), &out.body);
+		metrics_prometheus(&set, ev_now(d->loop),
+		    duration_seconds(retention), &out.body);
 	} else
 		metrics_json(&set,
 		    (uint32_t)(ev_now(d->loop) / METRICS_INTERVAL_S),

@@ -386,13 +386,13 @@ requests_take(struct conn *c, struct slice bytes)
 static void
 conn_serve(struct conn *c, struct slice bytes)
 {
-	bool is_kept = c->in.size > 0;
+	bool is_buffered = c->in.size > 0;
 	size_t taken;
 
 	c->is_serving = true;
 	taken = requests_take(c, bytes);
 	c->is_serving = false;
-	if (!is_kept)
+	if (!is_buffered)
 		buf_put_slice(&c->in, slice_tail(bytes, taken));
 	else if (taken == c->in.size)
 		buf_deinit(&c->in);

@@ -152,21 +152,21 @@ line_compare(const void *va, const void *vb)
 }
 
 static bool
-is_kept(const struct metric_row *row, double now, double kept)
+is_retained(const struct metric_row *row, double now, double retention)
 {
-	return (metric_is_level(row) || now - row->updated <= kept);
+	return (metric_is_level(row) || now - row->updated <= retention);
 }
 
 void
-metrics_prometheus(
-    const struct metrics_set *set, double now, double kept, struct buf *out)
+metrics_prometheus(const struct metrics_set *set, double now, double retention,
+    struct buf *out)
 {
 	struct line *lines = xcalloc(set->count + 1, sizeof(*lines));
 	struct arena arena = { 0 };
 	size_t count = 0;
 
 	for (size_t i = 0; i < set->count; i++) {
-		if (!is_kept(set->items[i].row, now, kept))
+		if (!is_retained(set->items[i].row, now, retention))
 			continue;
 		lines[count].name = name_make(&arena, set->items[i].name);
 		lines[count++].item = &set->items[i];

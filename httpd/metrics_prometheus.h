@@ -12,9 +12,9 @@
 
 #include "common/metrics/metrics_read.h"
 
-/* `now` is the wall clock and `kept` the retention time, in seconds. */
+/* `now` is the wall clock and `retention` the longest age, in seconds. */
 void metrics_prometheus(
-    const struct metrics_set *, double now, double kept, struct buf *out);
+    const struct metrics_set *, double now, double retention, struct buf *out);
 /* Append a number as Go's strconv does with 'g' and the fewest digits. */
 void prometheus_put_number(struct buf *, double);
 

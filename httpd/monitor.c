@@ -97,8 +97,8 @@ monitors_resume(struct monitors *all)
 
 	/* If this fails, catalogd is told when it has connected again. */
 	if (all->level < LOG_LEVEL_NONE || !TAILQ_EMPTY(&all->list))
-		(void)edge_tell(httpd_catalogd(all->httpd), METHOD_Edge_Monitor,
-		    &edge_monitor_type, &notice);
+		(void)edge_notify(httpd_catalogd(all->httpd),
+		    METHOD_Edge_Monitor, &edge_monitor_type, &notice);
 }
 
 static void
@@ -116,7 +116,7 @@ level_update(struct monitors *all)
 	all->level = level;
 	log_set_tap(level, level < LOG_LEVEL_NONE ? on_own_line : NULL, all);
 	notice.level = level;
-	(void)edge_tell(httpd_catalogd(all->httpd), METHOD_Edge_Monitor,
+	(void)edge_notify(httpd_catalogd(all->httpd), METHOD_Edge_Monitor,
 	    &edge_monitor_type, &notice);
 }
 

@@ -37,25 +37,25 @@ step_ns(const struct raft *raft)
 static bool
 is_worth_telling(const struct raftd *d, const struct raft_contact *now)
 {
-	const struct raft_contact *told = &d->feed.contact;
+	const struct raft_contact *sent = &d->feed.contact;
 	int64_t step = step_ns(&d->raft);
 
-	if (now->has_contact != told->has_contact ||
-	    (now->lease_until == 0) != (told->lease_until == 0))
+	if (now->has_contact != sent->has_contact ||
+	    (now->lease_until == 0) != (sent->lease_until == 0))
 		return (true);
 	/* A lease may become shorter when the membership changes. */
-	return (now->last_contact - told->last_contact >= step ||
-		now->lease_until - told->lease_until >= step ||
-		now->lease_until < told->lease_until);
+	return (now->last_contact - sent->last_contact >= step ||
+		now->lease_until - sent->lease_until >= step ||
+		now->lease_until < sent->lease_until);
 }
 
 void
-contact_tell(struct raftd *d)
+contact_notify(struct raftd *d)
 {
 	struct raft_contact now = look(d);
 
 	if (is_worth_telling(d, &now) &&
-	    edge_tell(d->daemon->edges[DAEMON_catalogd], METHOD_Raft_Contact,
+	    edge_notify(d->daemon->edges[DAEMON_catalogd], METHOD_Raft_Contact,
 		&raft_contact_type, &now) == ERR_OK)
 		d->feed.contact = now;
 }

@@ -27,10 +27,10 @@ catalogd(struct raftd *d)
 /* Send a notice. It fails if catalogd is gone or its queue is full. Nothing is
  * kept then: a new catalogd calls Raft.Follow with what it has. */
 static bool
-tell(struct raftd *d, enum method method, const struct type *type,
+notify(struct raftd *d, enum method method, const struct type *type,
     const void *notice)
 {
-	return (edge_tell(catalogd(d), method, type, notice) == ERR_OK);
+	return (edge_notify(catalogd(d), method, type, notice) == ERR_OK);
 }
 
 void
@@ -39,7 +39,8 @@ feed_refuse(struct raftd *d, uint64_t id, const char *why)
 	struct raft_refused notice = { .id = id, .why = slice_of_text(why) };
 
 	if (id != 0 && id != OWN_PROPOSAL)
-		(void)tell(d, METHOD_Raft_Refused, &raft_refused_type, &notice);
+		(void)notify(
+		    d, METHOD_Raft_Refused, &raft_refused_type, &notice);
 }
 
 void
@@ -106,8 +107,8 @@ send_state(struct raftd *d)
 			peers[state.peers.count++] =
 			    slice_of_text(raft->latest.members[i].address.text);
 	d->feed.is_state_due =
-	    !tell(d, METHOD_Raft_State, &raft_state_type, &state);
-	d->feed.told_to_lead = state.is_leader;
+	    !notify(d, METHOD_Raft_State, &raft_state_type, &state);
+	d->feed.sent_is_leader = state.is_leader;
 }
 
 /* --- Entries. --- */
@@ -134,7 +135,7 @@ send_entries(struct raftd *d, struct entry *entries, size_t count)
 			notice.data = entry->data;
 			notice.extensions = entry->extensions;
 		}
-		if (!tell(d, METHOD_Raft_Committed, &raft_committed_type,
+		if (!notify(d, METHOD_Raft_Committed, &raft_committed_type,
 			&notice))
 			break;
 		feed->sent_index = entry->index;
@@ -222,7 +223,8 @@ push_piece(struct raftd *d)
 		fatal("%s", buf_text(&why));
 	piece.data = buf_slice(&feed->piece);
 	piece.is_last = feed->restore.size == feed->restoring.size;
-	if (!tell(d, METHOD_Raft_RestorePiece, &snapshot_piece_type, &piece)) {
+	if (!notify(
+		d, METHOD_Raft_RestorePiece, &snapshot_piece_type, &piece)) {
 		feed_stop(d);
 		return (false);
 	}
@@ -242,7 +244,7 @@ send_nothing(struct raftd *d)
 {
 	struct snapshot_piece piece = { .is_last = true };
 
-	if (!tell(d, METHOD_Raft_RestorePiece, &snapshot_piece_type, &piece))
+	if (!notify(d, METHOD_Raft_RestorePiece, &snapshot_piece_type, &piece))
 		feed_stop(d);
 	d->feed.sent_index = d->feed.sent_term = 0;
 }
@@ -268,7 +270,7 @@ is_of_our_log(const struct raftd *d)
 static void
 start_over(struct raftd *d)
 {
-	log_warn(LOG_RAFT, "the log was replaced: building the state anew",
+	log_warn(LOG_RAFT, "the log was replaced: rebuilding the state",
 	    "index=%" PRIu64, d->feed.sent_index);
 	d->feed.is_state_due = true;
 	if (d->newest.index > 0)
@@ -350,10 +352,10 @@ feed_push(struct raftd *d)
 	recent_shrink(
 	    &d->recent, feed->is_on ? feed->sent_index : d->raft.commit_index);
 	if (feed->is_on &&
-	    (feed->is_state_due || feed->told_to_lead != may_lead(d)))
+	    (feed->is_state_due || feed->sent_is_leader != may_lead(d)))
 		send_state(d);
 	if (feed->is_on)
-		contact_tell(d);
+		contact_notify(d);
 	if (feed->is_on && !feed->is_reading &&
 	    (feed->is_restoring || feed->sent_index < known_commit(d))) {
 		ev_timer_set(&d->again, FEED_AGAIN_S, 0);

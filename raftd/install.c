@@ -93,7 +93,7 @@ install_keep(struct net *net, const struct install *wanted)
 }
 
 void
-install_kept(struct net *net, const struct store_result *result)
+install_stored(struct net *net, const struct store_result *result)
 {
 	struct raftd *d = net->raftd;
 	bool is_success = result->kind == STORE_SNAPSHOT_KEPT;

@@ -44,7 +44,7 @@ known_load(struct raftd *d)
 	if (known.index == 0)
 		return;
 	known_learn(d, known.index);
-	d->known.kept = known.index;
+	d->known.stored = known.index;
 	d->raft.has_contact = true;
 	d->raft.contact.ns = instant_now().ns - SECONDS(age > 0 ? age : 0).ns;
 }
@@ -65,16 +65,17 @@ known_keep(struct raftd *d)
 	};
 
 	/* A sole voter leads as soon as it starts, so it knows the index. */
-	if (known.index == d->known.kept || raft_is_sole_voter(&d->raft))
+	if (known.index == d->known.stored || raft_is_sole_voter(&d->raft))
 		return;
 	store_keep_known(d->store, &known);
-	d->known.kept = known.index;
-	d->known.kept_at = instant_now();
+	d->known.stored = known.index;
+	d->known.stored_at = instant_now();
 }
 
 void
 known_turn(struct raftd *d)
 {
-	if (instant_since(instant_now(), d->known.kept_at).ns >= KEEP_EVERY.ns)
+	if (instant_since(instant_now(), d->known.stored_at).ns >=
+	    KEEP_EVERY.ns)
 		known_keep(d);
 }

@@ -157,7 +157,7 @@ void install_stop(struct net *); /* drop an incomplete snapshot */
 void install_end(struct net *, const struct message *);
 /* Write the snapshot to disk. */
 void install_keep(struct net *, const struct install *);
-void install_kept(struct net *, const struct store_result *);
+void install_stored(struct net *, const struct store_result *);
 
 /* --- rpc_server.c --- */
 

@@ -14,7 +14,7 @@
 #include "common/base/arena.h"
 #include "common/base/folder.h"
 #include "common/daemon/daemon.h"
-#include "figures.h"
+#include "raft_metrics.h"
 #include "net.h"
 #include "raftd/core/raft.h"
 #include "recent.h"
@@ -36,11 +36,11 @@ struct inbox {
 
 /* How much of the log catalogd has been sent. */
 struct feed {
-	bool is_on;	   /* catalogd has called Raft.Follow */
-	bool is_reading;   /* entries are being read from disk */
-	bool is_restoring; /* a snapshot is being sent */
-	bool is_state_due; /* Raft.State must be sent */
-	bool told_to_lead; /* the last Raft.State said so */
+	bool is_on;	     /* catalogd has called Raft.Follow */
+	bool is_reading;     /* entries are being read from disk */
+	bool is_restoring;   /* a snapshot is being sent */
+	bool is_state_due;   /* Raft.State must be sent */
+	bool sent_is_leader; /* the last Raft.State said so */
 	uint64_t sent_index;
 	uint64_t sent_term; /* of that entry */
 	/* catalogd may lead once it has all entries up to this one. */
@@ -55,8 +55,8 @@ struct feed {
  * known.c. */
 struct known_so_far {
 	uint64_t index;
-	uint64_t kept; /* the index on disk */
-	struct instant kept_at;
+	uint64_t stored; /* the index on disk */
+	struct instant stored_at;
 };
 
 /* A snapshot that catalogd was asked to make. */
@@ -108,7 +108,7 @@ struct raftd {
 	struct inbox inbox;
 	struct feed feed;
 	struct known_so_far known;
-	struct figures figures;
+	struct raft_metrics metrics;
 	struct snapshot_take taking;
 	struct verify *verifies; /* owned */
 	uint64_t log_bytes; /* upper bound of the log since the last snapshot */
@@ -166,14 +166,14 @@ void known_turn(struct raftd *);
 
 /* Tell catalogd about the last contact with the leader and the lease, if they
  * have changed enough. */
-void contact_tell(struct raftd *);
+void contact_notify(struct raftd *);
 
 /* --- snapshot_take.c --- */
 
 void snapshot_take_on_timer(struct ev_loop *, ev_timer *, int events);
 void snapshot_take_on_write(struct raftd *, size_t bytes);
 void snapshot_take_piece(struct raftd *, const struct snapshot_piece *);
-void snapshot_take_kept(struct raftd *, const struct store_result *);
+void snapshot_take_stored(struct raftd *, const struct store_result *);
 void snapshot_take_stop(struct raftd *, const char *why);
 /* Ask catalogd for a snapshot now. Returns false if that is not possible. */
 bool snapshot_take_ask(struct raftd *);

@@ -246,7 +246,7 @@ snapshot_restore_keep(struct raftd *d, const struct install *wanted)
 }
 
 void
-snapshot_restore_kept(struct raftd *d, const struct store_result *result)
+snapshot_restore_stored(struct raftd *d, const struct store_result *result)
 {
 	struct transfer *t = d->transfers.restore;
 	bool is_success = result->kind == STORE_SNAPSHOT_KEPT;

@@ -59,7 +59,7 @@ snapshot_take_ask(struct raftd *d)
 		return (false);
 	d->log_bytes = 0;
 	d->taking.asked_at = instant_now();
-	d->taking.is_wanted = edge_tell(d->daemon->edges[DAEMON_catalogd],
+	d->taking.is_wanted = edge_notify(d->daemon->edges[DAEMON_catalogd],
 				  METHOD_Raft_SnapshotWanted, &empty_type,
 				  &(struct empty){}) == ERR_OK;
 	return (d->taking.is_wanted);
@@ -192,7 +192,7 @@ snapshot_take_piece(struct raftd *d, const struct snapshot_piece *piece)
 }
 
 void
-snapshot_take_kept(struct raftd *d, const struct store_result *result)
+snapshot_take_stored(struct raftd *d, const struct store_result *result)
 {
 	const struct snapshot *snapshot = result->snapshot;
 

@@ -146,7 +146,7 @@ void snapshot_restore_deinit(struct transfer *);
 void snapshot_restore_turn(struct raftd *);
 /* Write the snapshot to disk, with the index that the core has given it. */
 void snapshot_restore_keep(struct raftd *, const struct install *);
-void snapshot_restore_kept(struct raftd *, const struct store_result *);
+void snapshot_restore_stored(struct raftd *, const struct store_result *);
 
 /* --- snapshot_client.c --- */
 

@@ -45,7 +45,7 @@ write_log(struct raftd *d)
 		batch = batch_new(write->entries, write->entry_count);
 		recent_put(&d->recent, batch);
 		snapshot_take_on_write(d, batch->bytes);
-		figures_storing(&d->figures, &d->raft, write->number);
+		raft_metrics_storing(&d->metrics, &d->raft, write->number);
 	}
 	store_write(d->store, write, batch);
 	batch_drop(batch);
@@ -117,7 +117,7 @@ static void
 on_written(struct raftd *d, const struct store_result *result)
 {
 	net_written(&d->net, result->number, false);
-	figures_written(&d->figures, result->number);
+	raft_metrics_written(&d->metrics, result->number);
 	raftd_step(d, &(struct event){
 			  .kind = RAFT_PERSISTED,
 			  .as.persisted = {
@@ -192,11 +192,11 @@ on_result(struct raftd *d, struct store_result *result)
 	case STORE_SNAPSHOT_KEPT:
 	case STORE_SNAPSHOT_FAILED:
 		if (result->origin == SNAPSHOT_OURS)
-			snapshot_take_kept(d, result);
+			snapshot_take_stored(d, result);
 		else if (raft_is_restoring(&d->raft))
-			snapshot_restore_kept(d, result);
+			snapshot_restore_stored(d, result);
 		else
-			install_kept(&d->net, result);
+			install_stored(&d->net, result);
 		break;
 	}
 	batch_drop(result->batch);
@@ -221,7 +221,8 @@ use_inbox(struct raftd *d)
 				      .count = inbox->count,
 				  },
 			      });
-		figures_proposed(&d->figures, &d->raft, inbox->count, begun);
+		raft_metrics_proposed(
+		    &d->metrics, &d->raft, inbox->count, begun);
 		inbox->count = 0;
 	}
 	if (inbox->count == 0)
@@ -265,7 +266,7 @@ raftd_turn(struct daemon *daemon)
 	member_changes_turn(d);
 	snapshot_save_turn(d);
 	feed_push(d);
-	figures_turn(&d->figures, &d->raft, d->feed.sent_index);
+	raft_metrics_turn(&d->metrics, &d->raft, d->feed.sent_index);
 	known_turn(d);
 	snapshot_restore_turn(d);
 	raftd_answer_verifies(d);

@@ -675,7 +675,7 @@ config_build(struct config_sources *sources, struct config *config,
 		cidrs_check(&b, "allow_write_http_from",
 		    &config->keys.http_config.allow_write_http_from);
 		config_definitions_check(config, &b.errors);
-		err = config_errors_tell(&b.errors, why);
+		err = config_errors_report(&b.errors, why);
 	}
 	config_errors_deinit(&b.errors);
 	return (err);

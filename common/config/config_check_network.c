@@ -43,7 +43,7 @@ check_cidrs(struct check *c, const char *key, const struct slice_list *list)
 			config_errors_add(&errors, "invalid cidr: %.*s",
 			    SLICE_ARGS(list->items[i]));
 	}
-	err = config_errors_tell(&errors, &why);
+	err = config_errors_report(&errors, &why);
 	if (err != ERR_OK)
 		buf_printf(c->why, "%s: %s", key, buf_text(&why));
 	buf_deinit(&why);

@@ -18,7 +18,7 @@ config_errors_add(struct config_errors *e, const char *format, ...)
 }
 
 enum err
-config_errors_tell(const struct config_errors *e, struct buf *why)
+config_errors_report(const struct config_errors *e, struct buf *why)
 {
 	if (e->count == 0)
 		return (ERR_OK);

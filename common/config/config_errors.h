@@ -14,7 +14,7 @@ struct config_errors {
 void config_errors_add(struct config_errors *, const char *format, ...)
     PRINTF_LIKE(2, 3);
 /* Appends all errors to *why as one text. Returns ERR_OK if there are none. */
-MUST_CHECK enum err config_errors_tell(
+MUST_CHECK enum err config_errors_report(
     const struct config_errors *, struct buf *why);
 void config_errors_deinit(struct config_errors *);
 

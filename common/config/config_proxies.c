@@ -229,7 +229,7 @@ config_proxy_check(const struct node_service *s, struct buf *why)
 		connect_proxy_check(s, &errors);
 	else if (is_gateway(s->kind))
 		gateway_check(s, &errors);
-	err = config_errors_tell(&errors, why);
+	err = config_errors_report(&errors, why);
 	config_errors_deinit(&errors);
 	return (err);
 }

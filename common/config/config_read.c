@@ -509,7 +509,7 @@ config_tree_read(const struct json *tree, const struct type *type,
 	for (i = 0; i < r.unknown.count; i++)
 		config_errors_add(
 		    &unknown, "%.*s", SLICE_ARGS(r.unknown.items[i]));
-	err = config_errors_tell(&unknown, why);
+	err = config_errors_report(&unknown, why);
 	config_errors_deinit(&unknown);
 	if (err != ERR_OK)
 		return (err);

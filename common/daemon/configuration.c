@@ -71,7 +71,7 @@ configuration_ask(int fd, struct buf *copy, struct buf *why)
 	ssize_t size;
 	int file;
 
-	/* Drop answers that came too late for an earlier question. */
+	/* Drop answers that came too late for an earlier request. */
 	while ((file = answer_receive(fd, MSG_DONTWAIT, &status)) >= 0)
 		close(file);
 	if (write(fd, &status, 1) == 1)

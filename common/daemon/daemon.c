@@ -133,7 +133,7 @@ configuration_renew(struct daemon *d, struct buf *why)
 /* Tell the service manager about a reload. The launcher does not need such
  * notifications, and would take many of them for a flood. */
 static void
-manager_tell(const struct daemon *d, const char *text)
+manager_notify(const struct daemon *d, const char *text)
 {
 	if (d->configuration < 0)
 		notify_send(d->notify, text);
@@ -150,7 +150,7 @@ daemon_reload(struct daemon *d, struct buf *why)
 	clock_gettime(CLOCK_MONOTONIC, &now);
 	buf_printf(&text, "RELOADING=1\nMONOTONIC_USEC=%lld",
 	    (long long)now.tv_sec * 1000000 + now.tv_nsec / 1000);
-	manager_tell(d, buf_text(&text));
+	manager_notify(d, buf_text(&text));
 	is_done = configuration_renew(d, why);
 	metrics_reloaded(is_done ? NULL : buf_text(why));
 	buf_reset(&text);
@@ -158,7 +158,7 @@ daemon_reload(struct daemon *d, struct buf *why)
 	if (!is_done)
 		buf_printf(
 		    &text, "Configuration was not read: %s", buf_text(why));
-	manager_tell(d, buf_text(&text));
+	manager_notify(d, buf_text(&text));
 	buf_deinit(&text);
 	return (is_done);
 }
@@ -298,9 +298,9 @@ static void
 on_stuck(struct daemon *d, struct edge *edge)
 {
 	log_error(LOG_NAME,
-	    "Edge is taken by a peer that broke off, starting anew to free it",
+	    "Edge is taken by a peer that broke off, restarting to free it",
 	    "peer=%s", daemon_name(edge_peer(edge)));
-	daemon_stop(d, EXIT_ANEW);
+	daemon_stop(d, EXIT_RESTART);
 }
 
 static void
@@ -341,7 +341,7 @@ on_log_line(void *arg, enum log_level level, struct slice line)
 	notice.line = buf_slice(&text);
 	notice.json = buf_slice(&json);
 	/* A monitor that can't keep up loses lines. */
-	(void)edge_tell(d->edges[DAEMON_catalogd], METHOD_Edge_LogLine,
+	(void)edge_notify(d->edges[DAEMON_catalogd], METHOD_Edge_LogLine,
 	    &edge_log_line_type, &notice);
 	buf_deinit(&text);
 	buf_deinit(&json);
@@ -402,7 +402,7 @@ arguments_take(struct daemon *d, int argc, char **argv)
 /* Open the metrics page. The launcher makes its folder, but a daemon that was
  * started alone may have to make it. */
 static void
-figures_open(struct daemon *d)
+metrics_page_open(struct daemon *d)
 {
 	const char *folder = daemon_run_path(d, METRICS_FOLDER);
 	char path[sizeof(d->path) + 32];
@@ -480,7 +480,7 @@ daemon_main(const struct daemon_spec *spec, int argc, char **argv)
 	watchers_start(&d, &watchers);
 	watchdog_start(&d, &watchers);
 	places_look(&d);
-	figures_open(&d);
+	metrics_page_open(&d);
 	listen_given_read();
 	spec->open(&d);
 	listen_given_check();

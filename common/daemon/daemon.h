@@ -37,7 +37,7 @@
 
 #define EXIT_HAS_LEFT 64
 #define EXIT_GIVE_UP  65
-#define EXIT_ANEW     66
+#define EXIT_RESTART  66
 
 struct daemon_spec;
 

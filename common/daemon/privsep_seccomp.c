@@ -179,7 +179,7 @@ filter_new(void)
 static volatile sig_atomic_t breach_number;
 
 static void
-breach_tell(const char *name)
+breach_log(const char *name)
 {
 	/* Sending the line to a monitor is not safe in a signal handler. */
 	log_set_tap(LOG_LEVEL_NONE, NULL, NULL);
@@ -230,7 +230,7 @@ on_breach(int signal_number, siginfo_t *info, void *context)
 	(void)alarm(STUCK_AFTER_S);
 	name =
 	    seccomp_syscall_resolve_num_arch(info->si_arch, info->si_syscall);
-	breach_tell(name != NULL ? name : "?");
+	breach_log(name != NULL ? name : "?");
 	_exit(128 + SIGSYS);
 }
 

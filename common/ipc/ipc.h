@@ -113,7 +113,7 @@ uint64_t edge_ask_bytes(struct edge *, enum method, struct slice request,
     struct duration deadline, answer_fn *done, void *arg);
 void edge_cancel(struct edge *, uint64_t id);
 /* Send a notice. ERR_FULL or ERR_PEER_GONE if it can't be sent now. */
-enum err edge_tell(
+enum err edge_notify(
     struct edge *, enum method, const struct type *, const void *notice);
 
 /* --- The edge itself (daemon.c opens, flushes and closes). --- */

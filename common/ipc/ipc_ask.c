@@ -146,7 +146,7 @@ edge_cancel(struct edge *e, uint64_t id)
 }
 
 enum err
-edge_tell(struct edge *e, enum method method, const struct type *type,
+edge_notify(struct edge *e, enum method method, const struct type *type,
     const void *notice)
 {
 	size_t begun;

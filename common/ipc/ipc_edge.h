@@ -15,7 +15,7 @@ struct violations {
 	unsigned count;	      /* since our start */
 	unsigned recent;      /* since `since`, or since the last cut */
 	pid_t pid;	      /* the process that committed the last ones */
-	unsigned told;	      /* violations by `pid`; the first are logged */
+	unsigned by_pid;      /* violations by `pid`; the first are logged */
 	struct instant since; /* time of the first recent one */
 	struct instant epochs_since;
 	unsigned epochs;  /* new epochs since epochs_since */
@@ -61,9 +61,9 @@ struct edge {
 	/* The method table hash of a peer from another build, which we refuse;
 	 * 0 if there is none. */
 	uint32_t other_table;
-	struct instant other_since, other_told;
-	pid_t other_pid;    /* process of the peer from another build */
-	bool is_other_told; /* the refusal was logged, its end not yet */
+	struct instant other_since, other_logged;
+	pid_t other_pid;      /* process of the peer from another build */
+	bool is_other_logged; /* the refusal was logged, its end not yet */
 	struct violations violations;
 	bool is_blocked; /* nanomsg's queue is full; wait for NN_SNDFD */
 	ev_io readable;

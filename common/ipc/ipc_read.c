@@ -16,8 +16,8 @@
 #define FRAMES_A_LOOK	16 /* frames between two looks at the clock */
 /* For a peer from another build: how often this is logged, and how long
  * requests wait for its replacement, which an upgrade brings. */
-#define OTHER_BUILD_TOLD SECONDS(60)
-#define OTHER_BUILD_HOLD SECONDS(7)
+#define OTHER_BUILD_LOG_EVERY SECONDS(60)
+#define OTHER_BUILD_HOLD      SECONDS(7)
 
 static void
 on_frame(struct edge *e, const struct frame *frame)
@@ -48,11 +48,11 @@ on_frame(struct edge *e, const struct frame *frame)
 static size_t
 joined_max(const struct edge *e, const struct frame *frame)
 {
-	bool is_question =
+	bool is_request =
 	    frame->head.kind == FRAME_CALL || frame->head.kind == FRAME_NOTICE;
 
 	return (
-	    e->config.is_binder && is_question && e->config.peer != DAEMON_raftd
+	    e->config.is_binder && is_request && e->config.peer != DAEMON_raftd
 		? IPC_CALL_BYTES_MAX
 		: IPC_JOINED_BYTES_MAX);
 }
@@ -147,7 +147,7 @@ other_table_set(struct edge *e, uint32_t table, struct instant now)
 	pid_t pid = edge_peer_pid(e);
 
 	if (!e->config.is_binder || pid != e->other_pid)
-		e->other_told.ns = 0;
+		e->other_logged.ns = 0;
 	else if (e->other_table != 0 ||
 		 (e->other_since.ns != 0 &&
 		     instant_since(now, e->other_since).ns <
@@ -180,11 +180,11 @@ other_build(struct edge *e, const struct batch_head *head)
 		edge_lost(e);
 	if (e->other_table != head->table_hash)
 		other_table_set(e, head->table_hash, now);
-	if (e->other_told.ns == 0 ||
-	    instant_since(now, e->other_told).ns >= OTHER_BUILD_TOLD.ns) {
+	if (e->other_logged.ns == 0 || instant_since(now, e->other_logged).ns >=
+					   OTHER_BUILD_LOG_EVERY.ns) {
 		other_build_log(e);
-		e->other_told = now;
-		e->is_other_told = true;
+		e->other_logged = now;
+		e->is_other_logged = true;
 	}
 	/* The peer answers, so the connection works. */
 	e->hellos_in_vain = 0;

@@ -37,12 +37,12 @@ violation_add(struct edge *e, const char *what, pid_t pid)
 				 MILLISECONDS(IPC_VIOLATIONS_MS).ns)
 		v->recent = 0;
 	if (pid != v->pid)
-		v->told = 0;
+		v->by_pid = 0;
 	v->pid = pid;
 	if (v->recent++ == 0)
 		v->since = now;
 	v->count++;
-	if (++v->told <= LOGGED || v->count % LOG_EACH == 0)
+	if (++v->by_pid <= LOGGED || v->count % LOG_EACH == 0)
 		log_error(LOG_NAME, "Violation on an edge",
 		    "peer=%s pid=%ld what=\"%s\" count=%u",
 		    daemon_name(e->config.peer), (long)pid, what, v->count);

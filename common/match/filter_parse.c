@@ -378,7 +378,7 @@ filter_parse(struct slice text, struct arena *arena, struct filter_node **out,
 		return (ERR_INVALID);
 	}
 	if (!is_read && p.mistake_count == 0)
-		scan_tell_wanted(&p);
+		scan_report_wanted(&p);
 	for (size_t i = 0; i < p.mistake_count; i++) {
 		if (i > 0)
 			buf_put_u8(why, '\n');

@@ -501,7 +501,7 @@ wanted_list(const struct parser *p, char names[][32])
 }
 
 void
-scan_tell_wanted(struct parser *p)
+scan_report_wanted(struct parser *p)
 {
 	char names[2 * TERMINAL_COUNT][32];
 	size_t count = wanted_list(p, names);

@@ -76,7 +76,7 @@ struct parser {
 /* Adds an error text; a repeated one is dropped. */
 void scan_mistake_add(struct parser *, size_t place, const char *text);
 /* Adds the error that lists what was expected at `far`. */
-void scan_tell_wanted(struct parser *);
+void scan_report_wanted(struct parser *);
 
 void scan_look(struct parser *); /* decode the character at `at` */
 void scan_restore(struct parser *, size_t at);

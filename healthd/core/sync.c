@@ -248,17 +248,17 @@ marks_clear(struct local *l)
 }
 
 static bool
-is_all_told(const struct sync *s, const struct local *l)
+is_all_synced(const struct sync *s, const struct local *l)
 {
-	bool is_told = s->is_node_in_sync;
+	bool is_synced = s->is_node_in_sync;
 
-	for (size_t i = 0; i < l->services.count && is_told; i++)
-		is_told = ((struct local_service *)l->services.rows[i])
-			      ->mark.is_in_sync;
-	for (size_t i = 0; i < l->checks.count && is_told; i++)
-		is_told =
+	for (size_t i = 0; i < l->services.count && is_synced; i++)
+		is_synced = ((struct local_service *)l->services.rows[i])
+				->mark.is_in_sync;
+	for (size_t i = 0; i < l->checks.count && is_synced; i++)
+		is_synced =
 		    ((struct local_check *)l->checks.rows[i])->mark.is_in_sync;
-	return (is_told);
+	return (is_synced);
 }
 
 static void
@@ -292,7 +292,7 @@ sync_compare(struct sync *s, struct local *l,
 		service_compare(l, &services->services.items[i]);
 	for (size_t i = 0; i < checks->health_checks.count; i++)
 		check_compare(l, &checks->health_checks.items[i], now);
-	if (is_all_told(s, l))
+	if (is_all_synced(s, l))
 		s->is_cut_off = false;
 	in_sync_log(s, l);
 	s->scanned = 0;

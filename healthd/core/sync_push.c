@@ -229,14 +229,14 @@ text_has(struct slice text, const char *part)
 }
 
 static void
-mark_end(struct mark *m, uint64_t change, bool is_told)
+mark_end(struct mark *m, uint64_t change, bool is_synced)
 {
 	if (m->pushing == change)
 		m->pushing = 0;
 	if (m->change != change)
 		return; /* changed during the push: push it again */
-	m->is_in_sync = is_told;
-	m->has_failed = !is_told;
+	m->is_in_sync = is_synced;
+	m->has_failed = !is_synced;
 }
 
 /* The catalog has removed the service with its checks, so forget them all. */
@@ -251,42 +251,42 @@ service_gone(struct local *l, struct local_service *s)
 }
 
 static void
-service_end(struct local *l, const struct push *p, bool is_told)
+service_end(struct local *l, const struct push *p, bool is_synced)
 {
 	struct local_service *s =
 	    (struct local_service *)table_find(&l->services, p->id);
 
 	if (s != NULL)
-		mark_end(&s->mark, p->change, is_told);
+		mark_end(&s->mark, p->change, is_synced);
 	if (s != NULL && s->mark.is_deleted && s->mark.is_in_sync)
 		service_gone(l, s);
 }
 
 static void
-check_end(struct local *l, struct slice id, uint64_t change, bool is_told)
+check_end(struct local *l, struct slice id, uint64_t change, bool is_synced)
 {
 	struct local_check *c =
 	    (struct local_check *)table_find(&l->checks, id);
 
 	if (c != NULL)
-		mark_end(&c->mark, change, is_told);
+		mark_end(&c->mark, change, is_synced);
 	if (c != NULL && c->mark.is_deleted && c->mark.is_in_sync)
 		local_check_forget(l, c);
 }
 
 static void
-push_end(struct sync *s, struct local *l, const struct push *p, bool is_told)
+push_end(struct sync *s, struct local *l, const struct push *p, bool is_synced)
 {
 	if (p->kind == PUSH_NODE) {
 		s->is_node_pushing = false;
-		s->is_node_in_sync = is_told;
-		s->has_node_failed = !is_told;
+		s->is_node_in_sync = is_synced;
+		s->has_node_failed = !is_synced;
 	} else if (p->kind == PUSH_SERVICE || p->kind == PUSH_SERVICE_GONE)
-		service_end(l, p, is_told);
+		service_end(l, p, is_synced);
 	else
-		check_end(l, p->id, p->change, is_told);
+		check_end(l, p->id, p->change, is_synced);
 	for (size_t i = 0; i < p->check_count; i++)
-		check_end(l, p->check_ids[i], p->check_changes[i], is_told);
+		check_end(l, p->check_ids[i], p->check_changes[i], is_synced);
 }
 
 static void
@@ -314,19 +314,19 @@ sync_pushed(struct sync *s, struct local *l, struct push *p, bool is_ok,
 					 text_has(text, "Unknown service")) ||
 					(p->kind == PUSH_CHECK_GONE &&
 					    text_has(text, "Unknown check")));
-	bool is_told = is_ok || is_blocked || is_unknown;
+	bool is_synced = is_ok || is_blocked || is_unknown;
 
 	assert(s->pushes > 0);
 	s->pushes--;
 	if (is_blocked)
 		push_log(p, push_texts[p->kind].blocked, true);
-	else if (is_told)
+	else if (is_synced)
 		push_log(p, push_texts[p->kind].done, false);
 	else
 		sync_retry(s, l, text, now);
-	if (is_told)
+	if (is_synced)
 		s->is_cut_off = false;
-	push_end(s, l, p, is_told);
+	push_end(s, l, p, is_synced);
 	s->scanned = 0;
 	arena_deinit(&p->arena);
 	free(p);

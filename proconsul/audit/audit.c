@@ -95,7 +95,7 @@ process_compare(struct audit_report *r, const struct audit_suite *suite,
 /* Report a process that is missing. The prober may be: it only runs when there
  * is something to probe. */
 static void
-missing_tell(
+missing_report(
     struct audit_report *r, const struct audit_suite *suite, size_t subject)
 {
 	const struct audit_declared *d = &suite->declared[subject];
@@ -112,7 +112,7 @@ missing_tell(
 /* If somebody other than root started the suite, all daemons are that user.
  * This may be intended, so it is a note. */
 static void
-users_tell(const struct audit_suite *suite, struct audit_report *r)
+users_report(const struct audit_suite *suite, struct audit_report *r)
 {
 	audit_block_add(r, "suite", suite->run_dir, 0);
 	if (suite->declared[0].is_shared)
@@ -135,7 +135,7 @@ users_tell(const struct audit_suite *suite, struct audit_report *r)
 }
 
 static void
-missed_tell(struct audit_report *r, const struct audit_suite *suite)
+missed_report(struct audit_report *r, const struct audit_suite *suite)
 {
 	audit_block_add(r, "suite", "other processes", 0);
 	audit_add(r, AUDIT_UNSEEN, "processes",
@@ -148,10 +148,10 @@ missed_tell(struct audit_report *r, const struct audit_suite *suite)
 static void
 suite_compare(const struct audit_suite *suite, struct audit_report *r)
 {
-	users_tell(suite, r);
+	users_report(suite, r);
 	for (size_t subject = 0; subject < AUDIT_SUBJECTS; subject++) {
 		if (process_count(suite, subject) == 0)
-			missing_tell(r, suite, subject);
+			missing_report(r, suite, subject);
 		for (size_t i = 0; i < suite->count; i++)
 			if (suite->processes[i].subject == subject)
 				process_compare(r, suite, &suite->processes[i]);
@@ -162,7 +162,7 @@ suite_compare(const struct audit_suite *suite, struct audit_report *r)
 /* The suite runs in a container, where its paths name other folders than here:
  * print the command that looks at it from inside. */
 static void
-elsewhere_tell(const struct audit_suite *suite, struct audit_report *r)
+elsewhere_report(const struct audit_suite *suite, struct audit_report *r)
 {
 	audit_block_add(r, "suite", "in a container", 0);
 	audit_add(r, AUDIT_UNSEEN, "root directory", "ours", "another one",
@@ -179,12 +179,12 @@ suite_report(struct audit_suite *suite, struct audit_report *r)
 		.data_dir = "",
 	};
 	if (*suite->root != '\0') {
-		elsewhere_tell(suite, r);
+		elsewhere_report(suite, r);
 		return;
 	}
 	audit_suite_look(suite);
 	if (suite->missed > 0)
-		missed_tell(r, suite);
+		missed_report(r, suite);
 	if (suite->count == 0)
 		return; /* the suite has ended meanwhile */
 	audit_suite_declare(suite);
@@ -263,7 +263,7 @@ look_until_sure(
 }
 
 static int
-status_tell(const struct audit_result *result)
+status_report(const struct audit_result *result)
 {
 	if (result_count(result, AUDIT_UNSEEN) > 0) {
 		fflush(stdout);
@@ -305,7 +305,7 @@ audit_show(struct run *run, const struct audit_options *o, bool is_json)
 			putchar('\n');
 		audit_print(&result->reports[i], o->is_quiet);
 	}
-	return (status_tell(result));
+	return (status_report(result));
 }
 
 static int

@@ -262,7 +262,7 @@ paths_declare(const struct audit_suite *suite, struct audit_declared *d)
 	path_add(d, POWERS_READ | POWERS_WRITE,
 	    audit_text(suite->arena, "%s/" METRICS_FOLDER "/%s", suite->run_dir,
 		d->row->name),
-	    "its figures", false);
+	    "its metrics", false);
 	if (d->subject == DAEMON_catalogd)
 		path_add(d, POWERS_READ | POWERS_WRITE,
 		    audit_text(suite->arena, "%s/genpage/page", suite->run_dir),

@@ -62,7 +62,7 @@ file_word(const struct audit_declared *d, const struct audit_handle *h)
 	if (is_event(h->target))
 		return ("events");
 	if (!h->writes && is_own_stat(h->target))
-		return ("its figures");
+		return ("its metrics");
 	if (strcmp(h->target, "/dev/null") == 0 ||
 	    (!h->writes && strcmp(h->target, "/dev/urandom") == 0))
 		return ("nothing in it");

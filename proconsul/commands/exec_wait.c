@@ -166,7 +166,7 @@ was_there(const struct listing *old, size_t *at, struct slice key)
 }
 
 static void
-listing_tell(struct hearing *h)
+listing_report(struct hearing *h)
 {
 	const struct listing *now = &h->lists[h->newer];
 	const struct listing *old = &h->lists[!h->newer];
@@ -268,7 +268,7 @@ hear(struct hearing *h, enum err *err)
 		return (instant_before(instant_now(), end));
 	h->index = response.index;
 	h->newer = !h->newer;
-	listing_tell(h);
+	listing_report(h);
 	return (!x->is_stopped);
 }
 

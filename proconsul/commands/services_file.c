@@ -8,7 +8,7 @@
 
 /*
  * The JSON of a registration as the client library sends it. These rows
- * describe the structs of rpc_types.h anew, so that members which are not set
+ * describe the structs of rpc_types.h again, so that members which are not set
  * are left out. `Args` are sent too, which Consul's own command forgets.
  */
 /* clang-format off */

@@ -215,7 +215,7 @@ on_death(struct agent *a, struct child *child, int status)
 		stop_begin(a, 1);
 		return;
 	}
-	if (WIFEXITED(status) && WEXITSTATUS(status) == EXIT_ANEW) {
+	if (WIFEXITED(status) && WEXITSTATUS(status) == EXIT_RESTART) {
 		log_info(LOG_NAME, "Daemon restarts for its configuration",
 		    "daemon=%s", daemon_name(child->id));
 		return;
@@ -534,11 +534,11 @@ agent_end(struct agent *a)
 /* Log only the files that were taken over from another user, not those that
  * were created. */
 static void
-log_taken_over(char *told)
+log_taken_over(char *report)
 {
 	char *line, *rest;
 
-	for (line = strtok_r(told, "\n", &rest); line != NULL;
+	for (line = strtok_r(report, "\n", &rest); line != NULL;
 	     line = strtok_r(NULL, "\n", &rest)) {
 		if (strncmp(line, PLACE_TOOK_OVER, strlen(PLACE_TOOK_OVER)) ==
 		    0)
@@ -546,14 +546,14 @@ log_taken_over(char *told)
 	}
 }
 
-/* Make the agent's directories. *told lists what was done; the caller frees
+/* Make the agent's directories. *report lists what was done; the caller frees
  * it. */
 static enum err
-agent_place(
-    struct agent *a, const struct config *config, char **told, struct buf *why)
+agent_place(struct agent *a, const struct config *config, char **report,
+    struct buf *why)
 {
 	size_t size = 0;
-	FILE *stream = open_memstream(told, &size);
+	FILE *stream = open_memstream(report, &size);
 	enum err err;
 
 	if (stream == NULL)
@@ -596,8 +596,8 @@ static bool
 is_placed(struct agent *a, struct config *config)
 {
 	struct buf why = { 0 };
-	char *told = NULL;
-	enum err err = agent_place(a, config, &told, &why);
+	char *report = NULL;
+	enum err err = agent_place(a, config, &report, &why);
 
 	if (err == ERR_OK) {
 		err = configuration_listen(
@@ -608,10 +608,10 @@ is_placed(struct agent *a, struct config *config)
 	if (err == ERR_OK) {
 		config->node_id = a->place.node_id;
 		log_begin(a, config);
-		log_taken_over(told);
+		log_taken_over(report);
 	} else
 		fprintf(stderr, "==> %s\n", buf_text(&why));
-	free(told);
+	free(report);
 	buf_deinit(&why);
 	return (err == ERR_OK);
 }

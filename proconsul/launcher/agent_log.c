@@ -35,7 +35,7 @@ output_write(struct slice line)
 /* Log on standard output only: agent_log_tap() would pass the line back to this
  * file. */
 static void
-trouble_tell(struct agent_log *l, const char *what, const char *why)
+trouble_log(struct agent_log *l, const char *what, const char *why)
 {
 	enum log_level level = l->level;
 
@@ -51,7 +51,7 @@ file_put(struct agent_log *l, struct slice line)
 	enum err err = log_file_write(&l->file, line, &why);
 
 	if (err != ERR_OK && !l->has_file_failed)
-		trouble_tell(l, "Could not write the log file", buf_text(&why));
+		trouble_log(l, "Could not write the log file", buf_text(&why));
 	l->has_file_failed = err != ERR_OK;
 	buf_deinit(&why);
 }
@@ -62,7 +62,7 @@ syslog_put(struct agent_log *l, struct slice line)
 	enum err err = log_syslog_write(&l->syslog, line);
 
 	if (err != ERR_OK && !l->has_syslog_failed)
-		trouble_tell(l, "Could not write to syslog", err_text(err));
+		trouble_log(l, "Could not write to syslog", err_text(err));
 	l->has_syslog_failed = err != ERR_OK;
 }
 

@@ -160,7 +160,7 @@ pid_file_make(struct place *p, const struct config *config, struct buf *why)
 
 enum err
 place_make(
-    struct place *p, const struct config *config, FILE *told, struct buf *why)
+    struct place *p, const struct config *config, FILE *report, struct buf *why)
 {
 	bool is_change;
 	enum err err;
@@ -174,7 +174,7 @@ place_make(
 	if (err == ERR_OK)
 		err = run_make(p, why);
 	if (err == ERR_OK)
-		err = place_data_make(config, p->node_id, told, why);
+		err = place_data_make(config, p->node_id, report, why);
 	if (err == ERR_OK)
 		err = pid_file_make(p, config, why);
 	if (err != ERR_OK)

@@ -25,11 +25,11 @@ struct place {
 	int notify;   /* owned; datagrams from daemons, with their pid */
 };
 
-/* Makes the directories and files above, and writes what was done to `told`
+/* Makes the directories and files above, and writes what was done to `report`
  * (place.h). On failure *why says what could not be done, and the run directory
  * is removed again. */
 MUST_CHECK enum err place_make(
-    struct place *, const struct config *, FILE *told, struct buf *why);
+    struct place *, const struct config *, FILE *report, struct buf *why);
 void place_remove(struct place *);
 
 #endif

@@ -30,7 +30,7 @@
 
 #define PLACE_NODE_ID_BYTES 64
 #define PLACE_PATH_MAX	    4096
-/* The launcher logs those lines of `told` that begin with one of these texts.
+/* The launcher logs those lines of `report` that begin with one of these texts.
  */
 #define PLACE_TOOK_OVER	  "Took over "
 #define PLACE_RUN_DIR_MAX 90 /* short: socket paths end at 108 bytes */
@@ -47,13 +47,13 @@ void place_node_id(const struct config *, char node_id[PLACE_NODE_ID_BYTES]);
 
 /* Make the data directory and its parts. `node_id` gets the node's UUID, in
  * lower case. On failure *why says what could not be done. Each change is
- * written to `told` as a line; NULL: nowhere. */
+ * written to `report` as a line; NULL: nowhere. */
 MUST_CHECK enum err place_data_make(const struct config *,
-    char node_id[PLACE_NODE_ID_BYTES], FILE *told, struct buf *why);
+    char node_id[PLACE_NODE_ID_BYTES], FILE *report, struct buf *why);
 
 /* Make the folders of a run directory, which must exist. */
 MUST_CHECK enum err place_run_fill(
-    const char *run_dir, FILE *told, struct buf *why);
+    const char *run_dir, FILE *report, struct buf *why);
 /* Remove those folders and what daemons have left in them, but not the
  * directory itself. */
 void place_run_empty(const char *run_dir);

@@ -39,7 +39,7 @@ folders_make(const char *path, mode_t mode, struct buf *why)
 
 static enum err
 part_make(struct taking *t, const char *data_dir, const char *name,
-    enum daemon_id id, FILE *told, struct buf *why)
+    enum daemon_id id, FILE *report, struct buf *why)
 {
 	char path[PLACE_PATH_MAX];
 	bool is_new = false;
@@ -48,16 +48,17 @@ part_make(struct taking *t, const char *data_dir, const char *name,
 	if (!t->is_trial) {
 		is_new = mkdir(path, 0700) == 0;
 		if (is_new)
-			place_tell(
-			    told, "made %s for %s", path, daemon_name(id));
+			place_report(
+			    report, "made %s for %s", path, daemon_name(id));
 		else if (errno != EEXIST)
 			return (place_error(why, "mkdir", path));
 	}
-	return (place_take(t, path, id, is_new, told, why));
+	return (place_take(t, path, id, is_new, report, why));
 }
 
 static enum err
-parts_make(struct taking *t, const char *data_dir, FILE *told, struct buf *why)
+parts_make(
+    struct taking *t, const char *data_dir, FILE *report, struct buf *why)
 {
 	char names[128], *name, *rest;
 	enum err err = ERR_OK;
@@ -68,7 +69,7 @@ parts_make(struct taking *t, const char *data_dir, FILE *told, struct buf *why)
 		for (name = strtok_r(names, " ", &rest);
 		     err == ERR_OK && name != NULL;
 		     name = strtok_r(NULL, " ", &rest))
-			err = part_make(t, data_dir, name, id, told, why);
+			err = part_make(t, data_dir, name, id, report, why);
 	}
 	return (err);
 }
@@ -76,14 +77,14 @@ parts_make(struct taking *t, const char *data_dir, FILE *told, struct buf *why)
 /* If all data belonged to one other user, say how to give it back: that user's
  * agent may be wanted again. */
 static void
-way_back_tell(const struct taking *t, const char *data_dir, FILE *told)
+way_back_report(const struct taking *t, const char *data_dir, FILE *report)
 {
 	struct buf command = { 0 };
 
 	if (t->count == 0 || t->is_mixed || t->uid == geteuid())
 		return;
 	advice_put_chown(&command, t->uid, t->gid, data_dir);
-	place_tell(told,
+	place_report(report,
 	    PLACE_TOOK_OVER "%s from another agent; to go back to that one, "
 			    "end this one and run %s",
 	    data_dir, buf_text(&command));
@@ -143,7 +144,7 @@ place_node_id(const struct config *config, char node_id[PLACE_NODE_ID_BYTES])
 /* A file that holds this ID is left alone: the sandboxes of running daemons
  * know it by its inode. */
 static enum err
-node_id_keep(const struct config *config, const char *node_id, FILE *told,
+node_id_keep(const struct config *config, const char *node_id, FILE *report,
     struct buf *why)
 {
 	char path[PLACE_PATH_MAX], kept[PLACE_NODE_ID_BYTES] = "";
@@ -161,13 +162,13 @@ node_id_keep(const struct config *config, const char *node_id, FILE *told,
 		return (ERR_OK);
 	err = place_file_put(path, node_id, why);
 	if (err == ERR_OK)
-		place_tell(told, "wrote %s: %s", path, node_id);
+		place_report(report, "wrote %s: %s", path, node_id);
 	return (err);
 }
 
 enum err
 place_data_make(const struct config *config, char node_id[PLACE_NODE_ID_BYTES],
-    FILE *told, struct buf *why)
+    FILE *report, struct buf *why)
 {
 	struct taking taking = { 0 };
 	enum err err;
@@ -177,10 +178,10 @@ place_data_make(const struct config *config, char node_id[PLACE_NODE_ID_BYTES],
 		return (ERR_OK);
 	err = folders_make(config->data_dir, 0755, why);
 	if (err == ERR_OK)
-		err = parts_make(&taking, config->data_dir, told, why);
+		err = parts_make(&taking, config->data_dir, report, why);
 	if (err == ERR_OK)
-		err = node_id_keep(config, node_id, told, why);
+		err = node_id_keep(config, node_id, report, why);
 	if (err == ERR_OK)
-		way_back_tell(&taking, config->data_dir, told);
+		way_back_report(&taking, config->data_dir, report);
 	return (err);
 }

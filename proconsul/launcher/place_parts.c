@@ -33,16 +33,16 @@ place_path(char out[PLACE_PATH_MAX], const char *folder, const char *name)
 }
 
 void
-place_tell(FILE *told, const char *format, ...)
+place_report(FILE *report, const char *format, ...)
 {
 	va_list args;
 
-	if (told == NULL)
+	if (report == NULL)
 		return;
 	va_start(args, format);
-	vfprintf(told, format, args);
+	vfprintf(report, format, args);
 	va_end(args);
-	fputc('\n', told);
+	fputc('\n', report);
 }
 
 /* The folder may belong to another user, who may have put a link where we

@@ -11,8 +11,8 @@ enum err place_error(struct buf *why, const char *doing, const char *path);
 /* Print FOLDER/NAME; if that is too long, "", with which any call fails. */
 const char *place_path(
     char out[PLACE_PATH_MAX], const char *folder, const char *name);
-/* Print a line to `told`; NULL: nowhere. */
-void place_tell(FILE *told, const char *format, ...) PRINTF_LIKE(2, 3);
+/* Print a line to `report`; NULL: nowhere. */
+void place_report(FILE *report, const char *format, ...) PRINTF_LIKE(2, 3);
 /* Write a small file of mode 0644 atomically: into a new file, which is then
  * renamed. */
 MUST_CHECK enum err place_file_put(

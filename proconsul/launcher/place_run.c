@@ -57,7 +57,7 @@ folders_fill(struct run_folder folders[FOLDER_COUNT])
 
 /* Set owner and mode of an open folder, if they differ. */
 static enum err
-own(int fd, const char *path, uid_t uid, gid_t gid, mode_t mode, FILE *told,
+own(int fd, const char *path, uid_t uid, gid_t gid, mode_t mode, FILE *report,
     struct buf *why)
 {
 	struct stat st;
@@ -71,7 +71,7 @@ own(int fd, const char *path, uid_t uid, gid_t gid, mode_t mode, FILE *told,
 		return (place_error(why, "chown", path));
 	if (fchmod(fd, mode) != 0) /* after chown, which clears setgid */
 		return (place_error(why, "chmod", path));
-	place_tell(told, "%s: mode %04o, owner %u:%u", path, (unsigned)mode,
+	place_report(report, "%s: mode %04o, owner %u:%u", path, (unsigned)mode,
 	    (unsigned)uid, (unsigned)gid);
 	return (ERR_OK);
 }
@@ -80,7 +80,7 @@ own(int fd, const char *path, uid_t uid, gid_t gid, mode_t mode, FILE *told,
  * can't remove: give it to that user, or remove it if that fails. */
 static enum err
 file_give(int folder, const char *folder_path, const char *name,
-    enum daemon_id id, FILE *told, struct buf *why)
+    enum daemon_id id, FILE *report, struct buf *why)
 {
 	char path[PLACE_PATH_MAX];
 	enum err err = ERR_OK;
@@ -97,15 +97,15 @@ file_give(int folder, const char *folder_path, const char *name,
 			err = unlinkat(folder, name, 0) == 0
 				  ? ERR_OK
 				  : place_error(why, "unlink", path);
-		place_tell(
-		    told, "%s: was user %u's", path, (unsigned)st.st_uid);
+		place_report(
+		    report, "%s: was user %u's", path, (unsigned)st.st_uid);
 	}
 	close(fd);
 	return (err);
 }
 
 static enum err
-files_give(int folder, const char *path, FILE *told, struct buf *why)
+files_give(int folder, const char *path, FILE *report, struct buf *why)
 {
 	char name[PLACES_NAME_MAX];
 	enum err err = ERR_OK;
@@ -114,13 +114,13 @@ files_give(int folder, const char *path, FILE *told, struct buf *why)
 
 	for (id = 0; id < DAEMON_COUNT; id++) {
 		for (i = 0; err == ERR_OK && places_file_name(id, i, name); i++)
-			err = file_give(folder, path, name, id, told, why);
+			err = file_give(folder, path, name, id, report, why);
 	}
 	return (err);
 }
 
 static enum err
-folder_make(const char *run_dir, const struct run_folder *f, FILE *told,
+folder_make(const char *run_dir, const struct run_folder *f, FILE *report,
     struct buf *why)
 {
 	char path[PLACE_PATH_MAX];
@@ -133,15 +133,15 @@ folder_make(const char *run_dir, const struct run_folder *f, FILE *told,
 	fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 	if (fd < 0)
 		return (place_error(why, "open", path));
-	err = own(fd, path, f->uid, f->gid, f->mode, told, why);
+	err = own(fd, path, f->uid, f->gid, f->mode, report, why);
 	if (err == ERR_OK && (f->mode & S_ISVTX) != 0 && geteuid() == 0)
-		err = files_give(fd, path, told, why);
+		err = files_give(fd, path, report, why);
 	close(fd);
 	return (err);
 }
 
 enum err
-place_run_fill(const char *run_dir, FILE *told, struct buf *why)
+place_run_fill(const char *run_dir, FILE *report, struct buf *why)
 {
 	struct run_folder folders[FOLDER_COUNT];
 	enum err err = ERR_OK;
@@ -149,7 +149,7 @@ place_run_fill(const char *run_dir, FILE *told, struct buf *why)
 
 	folders_fill(folders);
 	for (i = 0; err == ERR_OK && i < FOLDER_COUNT; i++)
-		err = folder_make(run_dir, &folders[i], told, why);
+		err = folder_make(run_dir, &folders[i], report, why);
 	return (err);
 }
 

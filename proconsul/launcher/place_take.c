@@ -153,7 +153,7 @@ part_take(int fd, const char *path, const struct heir *heir, struct buf *why)
 
 enum err
 place_take(struct taking *t, const char *path, enum daemon_id id, bool is_new,
-    FILE *told, struct buf *why)
+    FILE *report, struct buf *why)
 {
 	struct heir heir = { t, privsep_uid(id), privsep_gid(id) };
 	struct taking before = *t;
@@ -173,7 +173,7 @@ place_take(struct taking *t, const char *path, enum daemon_id id, bool is_new,
 	if (is_new)
 		*t = before; /* we have just made it, so it isn't taken over */
 	if (err == ERR_OK && t->count > before.count)
-		place_tell(told,
+		place_report(report,
 		    PLACE_TOOK_OVER "%s for %s: %u files and folders of user "
 				    "%u",
 		    path, daemon_name(id), t->count - before.count,

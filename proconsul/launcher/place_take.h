@@ -29,6 +29,6 @@ struct taking {
 
 /* `path` must exist, except in a trial. */
 MUST_CHECK enum err place_take(struct taking *, const char *path,
-    enum daemon_id, bool is_new, FILE *told, struct buf *why);
+    enum daemon_id, bool is_new, FILE *report, struct buf *why);
 
 #endif

@@ -33,14 +33,14 @@ static const struct flag flags[] = {
 /* Make the run directory itself. It must belong to us, and nobody else may
  * write to it. */
 static enum err
-run_dir_make(const char *path, FILE *told, struct buf *why)
+run_dir_make(const char *path, FILE *report, struct buf *why)
 {
 	mode_t mode = geteuid() == 0 ? 0711 : 0700;
 	struct stat st;
 
 	if (mkdir(path, 0700) == 0) {
-		if (told != NULL)
-			fprintf(told, "made %s\n", path);
+		if (report != NULL)
+			fprintf(report, "made %s\n", path);
 	} else if (errno != EEXIST) {
 		buf_printf(why, "mkdir %s: %s", path, strerror(errno));
 		return (ERR_IO);
@@ -101,7 +101,7 @@ static enum err
 place_set_up(
     const struct setup_options *o, const struct config *config, struct buf *why)
 {
-	FILE *told = o->is_verbose ? stdout : NULL;
+	FILE *report = o->is_verbose ? stdout : NULL;
 	char node_id[PLACE_NODE_ID_BYTES];
 	bool is_change;
 	enum err err;
@@ -114,13 +114,13 @@ place_set_up(
 	if (err == ERR_OK)
 		err = ways_check(config, why);
 	if (err == ERR_OK)
-		err = run_dir_make(o->run_dir, told, why);
+		err = run_dir_make(o->run_dir, report, why);
 	if (err == ERR_OK)
-		err = place_data_make(config, node_id, told, why);
+		err = place_data_make(config, node_id, report, why);
 	if (err == ERR_OK)
 		err = ways_check(config, why); /* can daemons reach it? */
 	if (err == ERR_OK)
-		err = place_run_fill(o->run_dir, told, why);
+		err = place_run_fill(o->run_dir, report, why);
 	return (err);
 }
 

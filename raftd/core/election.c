@@ -192,9 +192,9 @@ follower_timed_out(struct step *s)
 		election_start(s, false);
 		return;
 	}
-	if (!raft->was_told_idle)
+	if (!raft->was_idle_logged)
 		effects_note(s->fx, idle, 0, NULL);
-	raft->was_told_idle = true;
+	raft->was_idle_logged = true;
 }
 
 void

@@ -188,7 +188,7 @@ take_membership(
 	raft->latest = *membership;
 	raft->latest_index = index;
 	raft->is_recovered = false;
-	raft->was_told_idle = false;
+	raft->was_idle_logged = false;
 	s->fx->has_changed = true;
 	if (raft->role == ROLE_LEADER)
 		replication_set_members(s);

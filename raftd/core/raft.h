@@ -399,7 +399,7 @@ struct raft {
 	uint64_t leader_commit;
 	uint64_t votes; /* bit i: latest.members[i] has voted for us */
 	bool is_transfer;
-	bool was_told_idle; /* "no known peers" was logged */
+	bool was_idle_logged; /* "no known peers" was logged */
 	struct {
 		bool is_running;
 		bool is_restore;

@@ -68,7 +68,7 @@ on_submit(struct daemon *d, struct call *call, const void *request)
 	(void)call;
 	refused.id = submit->id;
 	if (is_deposed)
-		CHECK_EQ(edge_tell(as_raftd, METHOD_Raft_Refused,
+		CHECK_EQ(edge_notify(as_raftd, METHOD_Raft_Refused,
 			     &raft_refused_type, &refused),
 		    ERR_OK);
 	submits++;
@@ -274,7 +274,7 @@ tell(enum method method, const struct type *type, const void *notice)
 	struct edge *edge =
 	    method == METHOD_Serf_MemberChanged ? as_gossipd : as_raftd;
 
-	CHECK_EQ(edge_tell(edge, method, type, notice), ERR_OK);
+	CHECK_EQ(edge_notify(edge, method, type, notice), ERR_OK);
 }
 
 /* Wait until catalogd has read all notices: edges are read independently. */
@@ -358,7 +358,7 @@ tell_committed(uint64_t index, const char *value)
 	buf_put_u8(&entry, 2); /* KVS, docs/consul/raft.md 6 */
 	type_encode(&kvs_request_type, &set, &entry);
 	committed.data = buf_slice(&entry);
-	CHECK_EQ(edge_tell(as_raftd, METHOD_Raft_Committed,
+	CHECK_EQ(edge_notify(as_raftd, METHOD_Raft_Committed,
 		     &raft_committed_type, &committed),
 	    ERR_OK);
 	buf_deinit(&entry);

@@ -38,7 +38,7 @@ DISK_MIB = 96
 class Chaos:
     def __init__(self, options, say=print):
         self.options, self.say = options, say
-        self.chance = random.Random(options.seed)
+        self.rng = random.Random(options.seed)
         self.count = options.servers + options.clients
         self.net = network.Routed(self.count) if network.is_private() else network.Loopback()
         self.cluster = Cluster(
@@ -92,7 +92,7 @@ class Chaos:
     # --- Faults: each function begins one and returns the function that ends it. ---
 
     def leader(self):
-        return self.cluster.leader() or self.chance.choice(self.cluster.servers)
+        return self.cluster.leader() or self.rng.choice(self.cluster.servers)
 
     def kill(self, agent):
         agent.kill()
@@ -102,13 +102,13 @@ class Chaos:
         return self.kill(self.leader())
 
     def kill_server(self):
-        return self.kill(self.chance.choice(self.cluster.servers))
+        return self.kill(self.rng.choice(self.cluster.servers))
 
     def kill_client(self):
-        return self.kill(self.chance.choice(self.cluster.clients or self.cluster.servers))
+        return self.kill(self.rng.choice(self.cluster.clients or self.cluster.servers))
 
     def kill_daemon(self):
-        agent, name = self.chance.choice(self.cluster.agents), self.chance.choice(DAEMONS)
+        agent, name = self.rng.choice(self.cluster.agents), self.rng.choice(DAEMONS)
         self.done[f"kill {name}"] += 1
         pid = agent.daemon(name)
         if pid:
@@ -123,10 +123,10 @@ class Chaos:
         return self.stop(self.leader())
 
     def stop_server(self):
-        return self.stop(self.chance.choice(self.cluster.servers))
+        return self.stop(self.rng.choice(self.cluster.servers))
 
     def stop_daemon(self):
-        agent, name = self.leader(), self.chance.choice(DAEMONS)
+        agent, name = self.leader(), self.rng.choice(DAEMONS)
         self.done[f"stop {name}"] += 1
         pid = agent.daemon(name)
         if pid is None:
@@ -142,10 +142,10 @@ class Chaos:
         return self.isolate(self.leader())
 
     def partition_server(self):
-        return self.isolate(self.chance.choice(self.cluster.servers))
+        return self.isolate(self.rng.choice(self.cluster.servers))
 
     def partition_one_way(self):
-        one, other = self.chance.sample(range(1, self.options.servers + 1), 2)
+        one, other = self.rng.sample(range(1, self.options.servers + 1), 2)
         self.net.cut(one, other)
         return self.net.heal
 
@@ -162,16 +162,16 @@ class Chaos:
         return lambda: os.unlink(filler)
 
     def clock_jump(self):
-        self.set_clock(self.chance.choice([-86400, -3600, -30, 30, 3600, 86400]))
+        self.set_clock(self.rng.choice([-86400, -3600, -30, 30, 3600, 86400]))
         return lambda: self.set_clock(0)
 
     # --- The run. ---
 
     def round(self):
         """Make one fault, for a time chosen by the seed, and pause after it."""
-        name = self.chance.choice(self.faults)
-        lasting = self.chance.uniform(0.3, 6.0 * self.options.multiplier ** 0.5)
-        peace = self.chance.uniform(0.2, 3.0)
+        name = self.rng.choice(self.faults)
+        lasting = self.rng.uniform(0.3, 6.0 * self.options.multiplier ** 0.5)
+        peace = self.rng.uniform(0.2, 3.0)
         self.done[name] += 1
         begun = time.monotonic() - self.begun
         heal = getattr(self, name)()

@@ -90,27 +90,27 @@ def is_bad(ops):
     assert "undecided" not in verdict.why, verdict.why
 
 
-def random_history(chance, count, lies):
+def random_history(rng, count, lies):
     """Overlapping operations on one register; each takes effect at a random moment."""
     moments, values = [], [None]
     for n in range(count):
-        kind = chance.choice(["get", "get", "put", "cas", "acquire", "release", "delete"])
-        begin = chance.uniform(0, count / 4)
-        end = begin + chance.expovariate(1)
-        moments.append((chance.uniform(begin, end), Op(
-            kind, "k", value=f"v{n}", expected=None, session=chance.choice("ST"), invoked=begin,
+        kind = rng.choice(["get", "get", "put", "cas", "acquire", "release", "delete"])
+        begin = rng.uniform(0, count / 4)
+        end = begin + rng.expovariate(1)
+        moments.append((rng.uniform(begin, end), Op(
+            kind, "k", value=f"v{n}", expected=None, session=rng.choice("ST"), invoked=begin,
             returned=end)))
-    state, lie = ABSENT, chance.randrange(count // 2, count) if lies else -1
+    state, lie = ABSENT, rng.randrange(count // 2, count) if lies else -1
     old = []
     for n, (_, each) in enumerate(sorted(moments, key=lambda m: m[0])):
-        each.expected = chance.choice(values[-3:])
+        each.expected = rng.choice(values[-3:])
         if lies and n >= lie and each.kind == "get" and ("ghost", None) not in old:
             each.answer = ("ghost", None)
             old.append(each.answer)
             continue
-        if not lies and each.kind != "get" and chance.random() < 0.05:
+        if not lies and each.kind != "get" and rng.random() < 0.05:
             each.returned = None
-            if chance.random() < 0.5:
+            if rng.random() < 0.5:
                 continue
         state, each.answer = effect(state, each)
         values.append(state[0])
@@ -154,19 +154,19 @@ def is_order(ops):
     return True
 
 
-def any_history(chance):
+def any_history(rng):
     """Five operations with random answers, so some histories are good and some bad."""
     ops = []
     for n in range(5):
-        begin = chance.uniform(0, 4)
-        each = Op(chance.choice(["get", "get", "put", "cas", "acquire", "release", "delete"]),
-                  "k", f"v{n}", chance.choice([None, "v0", "v1", "v2"]), chance.choice("ST"),
-                  invoked=begin, returned=begin + chance.expovariate(0.7))
-        each.answer = chance.random() < 0.7 or each.kind in ("put", "delete")
+        begin = rng.uniform(0, 4)
+        each = Op(rng.choice(["get", "get", "put", "cas", "acquire", "release", "delete"]),
+                  "k", f"v{n}", rng.choice([None, "v0", "v1", "v2"]), rng.choice("ST"),
+                  invoked=begin, returned=begin + rng.expovariate(0.7))
+        each.answer = rng.random() < 0.7 or each.kind in ("put", "delete")
         if each.kind == "get":
-            each.answer = (chance.choice([None, "v0", "v1", "v2", "v3"]),
-                           chance.choice([None, None, "S"]))
-        elif chance.random() < 0.2:
+            each.answer = (rng.choice([None, "v0", "v1", "v2", "v3"]),
+                           rng.choice([None, None, "S"]))
+        elif rng.random() < 0.2:
             each.returned = None
         ops.append(each)
     return ops

@@ -23,7 +23,7 @@ class Worker(threading.Thread):
     def __init__(self, number, addresses, seed, reads=("default", "consistent"), pause=0.01):
         super().__init__(daemon=True)
         self.name = f"w{number}"
-        self.chance = random.Random(f"{seed} {number}")
+        self.rng = random.Random(f"{seed} {number}")
         self.links = [Http(address, timeout=12) for address in addresses]
         self.reads, self.pause = reads, pause
         self.ops, self.alone, self.count = [], {}, 0
@@ -38,20 +38,20 @@ class Worker(threading.Thread):
         while self.going:
             if self.session is None:
                 self.session_create()
-            kind = self.chance.choices(KINDS, WEIGHTS)[0]
+            kind = self.rng.choices(KINDS, WEIGHTS)[0]
             epoch = int((time.monotonic() - self.begun) / EPOCH)
-            key = f"lin/{epoch}/{self.chance.randrange(KEYS)}"
+            key = f"lin/{epoch}/{self.rng.randrange(KEYS)}"
             if kind in ("get", "consistent"):
                 self.read(key, kind)
             elif kind == "alone":
                 self.write_alone()
             else:
                 self.write(key, kind)
-            time.sleep(self.chance.uniform(0, 2 * self.pause))
+            time.sleep(self.rng.uniform(0, 2 * self.pause))
 
     def session_create(self):
         """A session without checks, so no failure detector ends it."""
-        link = self.chance.choice(self.links)
+        link = self.rng.choice(self.links)
         try:
             answer = link.ask("PUT", "/v1/session/create", json.dumps(
                 {"Node": "locks", "Checks": [], "NodeChecks": [], "LockDelay": "0s"}))
@@ -64,7 +64,7 @@ class Worker(threading.Thread):
         mode = "default" if kind == "get" else kind
         if mode not in self.reads:
             mode = self.reads[-1]
-        link = self.chance.choice(self.links)
+        link = self.rng.choice(self.links)
         op = read(link, key, mode)
         if op:
             op.note = f"{self.name} {link.address} {mode}"
@@ -75,7 +75,7 @@ class Worker(threading.Thread):
 
     def write_alone(self):
         """Write a new key; if that was acknowledged, the key must be there at the end."""
-        key, link = f"alone/{self.value()}", self.chance.choice(self.links)
+        key, link = f"alone/{self.value()}", self.rng.choice(self.links)
         try:
             answer = link.ask("PUT", "/v1/kv/" + key, key)
             self.alone[key] = answer.status == 200 and answer.body == b"true"
@@ -99,7 +99,7 @@ class Worker(threading.Thread):
         self.send(op, method, f"/v1/kv/{key}{query}")
 
     def send(self, op, method, path):
-        link = self.chance.choice(self.links)
+        link = self.rng.choice(self.links)
         op.note = f"{self.name} {link.address}"
         op.invoked = time.monotonic()
         try:
@@ -141,21 +141,21 @@ class Registrar(threading.Thread):
 
     def __init__(self, addresses, seed):
         super().__init__(daemon=True)
-        self.chance, self.going, self.done = random.Random(f"{seed} registrar"), True, 0
+        self.rng, self.going, self.done = random.Random(f"{seed} registrar"), True, 0
         self.links = [Http(address, timeout=12) for address in addresses]
 
     def run(self):
         while self.going:
-            name = f"svc{self.chance.randrange(20)}"
-            row = {"Node": f"ext{self.chance.randrange(5)}"}
-            if self.chance.random() < 0.7:
+            name = f"svc{self.rng.randrange(20)}"
+            row = {"Node": f"ext{self.rng.randrange(5)}"}
+            if self.rng.random() < 0.7:
                 path = "/v1/catalog/register"
                 row |= {"Address": "192.0.2.1",
-                        "Service": {"Service": name, "Port": self.chance.randrange(1, 9999)}}
+                        "Service": {"Service": name, "Port": self.rng.randrange(1, 9999)}}
             else:
                 path, row["ServiceID"] = "/v1/catalog/deregister", name
             try:
-                answer = self.chance.choice(self.links).ask("PUT", path, json.dumps(row))
+                answer = self.rng.choice(self.links).ask("PUT", path, json.dumps(row))
                 self.done += answer.status == 200
             except Unanswered:
                 pass

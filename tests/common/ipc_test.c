@@ -295,12 +295,12 @@ test_notice_arrives_and_forbidden_method_does_not(void)
 	struct key_request q = { .key = SLICE("a") };
 
 	begin();
-	CHECK_EQ(edge_tell(client.edge, METHOD_Edge_Monitor, &edge_monitor_type,
-		     &monitor),
+	CHECK_EQ(edge_notify(client.edge, METHOD_Edge_Monitor,
+		     &edge_monitor_type, &monitor),
 	    ERR_PEER_GONE);
 	CHECK(turn_until(&client.ups, 1, 2000));
-	CHECK_EQ(edge_tell(client.edge, METHOD_Edge_Monitor, &edge_monitor_type,
-		     &monitor),
+	CHECK_EQ(edge_notify(client.edge, METHOD_Edge_Monitor,
+		     &edge_monitor_type, &monitor),
 	    ERR_OK);
 	CHECK(turn_until(&server.notices, 1, 2000));
 	/* httpd may not send Raft.Submit: it is dropped, and the edge goes

@@ -29,7 +29,7 @@ STREAMS_MAX = 128
 
 host, attack = sys.argv[1], sys.argv[2]
 key = base64.b64decode(sys.argv[3]) if len(sys.argv) > 3 else None
-chance = random.Random(8301)
+rng = random.Random(8301)
 
 
 def expect(holds, what):
@@ -266,11 +266,11 @@ def noise():
     before = drops()
     for packet in good_packets() * 20:
         worse = bytearray(packet)
-        for _ in range(chance.randint(1, 6)):
-            worse[chance.randrange(len(worse))] = chance.randrange(256)
+        for _ in range(rng.randint(1, 6)):
+            worse[rng.randrange(len(worse))] = rng.randrange(256)
         send(bytes(worse))
     for _ in range(600):
-        send(chance.randbytes(chance.randint(1, 1400)))
+        send(rng.randbytes(rng.randint(1, 1400)))
     expect_drops(before, 300, "noise")
     expect(ping(2), "a ping is answered after it")
 

@@ -133,7 +133,7 @@ def main():
     address, launcher, kills = sys.argv[1], int(sys.argv[2]), int(sys.argv[3])
     seed = int(sys.argv[4]) if len(sys.argv) > 4 else random.randrange(1 << 32)
     print(f"seed {seed}")
-    chance = random.Random(seed)
+    rng = random.Random(seed)
     writers = [Writer(address, number) for number in range(WRITERS)]
     for writer in writers:
         writer.start()
@@ -141,8 +141,8 @@ def main():
     killed = {name: 0 for name in DAEMONS}
     anew = 0
     for _ in range(kills):
-        time.sleep(chance.uniform(0, 0.15))
-        name = chance.choice(DAEMONS)
+        time.sleep(rng.uniform(0, 0.15))
+        name = rng.choice(DAEMONS)
         before = all_pids(launcher)
         os.kill(before[name], signal.SIGKILL)
         begun = time.monotonic()

@@ -100,7 +100,7 @@ attack() {
 # edge, once for each process that broke off during a handshake.
 catalogd_lives() {
 	not grep -aq 'Daemon died, restarting: daemon=catalogd' "$LOG"
-	[ "$(grep -ac 'starting anew to free it' "$LOG")" -le \
+	[ "$(grep -ac 'restarting to free it' "$LOG")" -le \
 		"$(cat "$BATS_FILE_TMPDIR/replaced")" ]
 }
 

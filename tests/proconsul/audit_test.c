@@ -167,7 +167,7 @@ declared_init(struct fixture *f)
 	f->paths[0] = (struct audit_path){ POWERS_READ, DIR "/genpage",
 		"reads page", true };
 	f->paths[1] = (struct audit_path){ POWERS_READ | POWERS_WRITE,
-		DIR "/metrics/dnsd", "its figures", false };
+		DIR "/metrics/dnsd", "its metrics", false };
 	f->listeners[0] =
 	    (struct audit_listener){ AUDIT_UDP, "127.0.0.1", 8600, "DNS" };
 	f->listeners[1] =

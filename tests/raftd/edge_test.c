@@ -223,7 +223,7 @@ follow(uint64_t index)
 	memset(&heard, 0, sizeof(heard));
 	heard.is_in_order = true;
 	heard.index = index;
-	(void)edge_tell(edge, METHOD_Raft_Follow, &raft_follow_type, &notice);
+	(void)edge_notify(edge, METHOD_Raft_Follow, &raft_follow_type, &notice);
 }
 
 static void
@@ -233,7 +233,7 @@ submit(uint64_t id, char byte, size_t size)
 	struct raft_submit notice = { .id = id, .data = { bytes, size } };
 
 	memset(bytes, byte, size);
-	(void)edge_tell(edge, METHOD_Raft_Submit, &raft_submit_type, &notice);
+	(void)edge_notify(edge, METHOD_Raft_Submit, &raft_submit_type, &notice);
 	free(bytes);
 }
 
@@ -465,7 +465,7 @@ send_snapshot(uint64_t index, uint64_t term, size_t size)
 		for (size_t i = 0; i < sizeof(bytes); i++)
 			bytes[i] = (uint8_t)((piece.offset + i) % 251);
 		piece.is_last = piece.offset + sizeof(bytes) >= size;
-		(void)edge_tell(edge, METHOD_Raft_SnapshotPiece,
+		(void)edge_notify(edge, METHOD_Raft_SnapshotPiece,
 		    &snapshot_piece_type, &piece);
 		piece.offset += sizeof(bytes);
 	}

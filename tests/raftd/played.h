@@ -95,7 +95,7 @@ follow(struct server *s)
 	s->is_in_order = true;
 	s->last_id = 0;
 	buf_deinit(&s->restored);
-	(void)edge_tell(
+	(void)edge_notify(
 	    s->edge, METHOD_Raft_Follow, &raft_follow_type, &notice);
 }
 
@@ -190,7 +190,7 @@ on_wanted(struct daemon *daemon, struct call *call, const void *request)
 			.is_last = at + size == whole.size,
 		};
 
-		(void)edge_tell(s->edge, METHOD_Raft_SnapshotPiece,
+		(void)edge_notify(s->edge, METHOD_Raft_SnapshotPiece,
 		    &snapshot_piece_type, &piece);
 		at += size;
 	}
@@ -383,7 +383,7 @@ submit(struct server *s, size_t size)
 		.data = { bytes, size } };
 
 	memset(bytes, (int)(last_id & 0x7f), size);
-	(void)edge_tell(
+	(void)edge_notify(
 	    s->edge, METHOD_Raft_Submit, &raft_submit_type, &notice);
 	free(bytes);
 }
@@ -426,7 +426,7 @@ bootstrap(struct server *s)
 		rows[i].id = slice_of_text(id_of(i));
 		rows[i].address = slice_of_text(addresses[i]);
 	}
-	(void)edge_tell(
+	(void)edge_notify(
 	    s->edge, METHOD_Raft_Bootstrap, &raft_bootstrap_type, &notice);
 }
 
@@ -443,7 +443,7 @@ tell_addresses(void)
 		print_address(i, address, sizeof(address));
 		notice.address = slice_of_text(address);
 		for (size_t j = 0; j < SERVERS; j++)
-			(void)edge_tell(servers[j].edge, METHOD_Raft_Address,
+			(void)edge_notify(servers[j].edge, METHOD_Raft_Address,
 			    &raft_address_type, &notice);
 	}
 }

@@ -1,22 +1,22 @@
 /*
- * The metrics of raftd. See figures.h.
+ * The metrics of raftd. See raft_metrics.h.
  *
  * Tests  tests/e2e/metrics.bats
  */
 #include "common/base/bytes.h"
-#include "figures.h"
+#include "raft_metrics.h"
 
 void
-figures_proposed(struct figures *f, const struct raft *raft, size_t count,
-    struct instant begun)
+raft_metrics_proposed(struct raft_metrics *f, const struct raft *raft,
+    size_t count, struct instant begun)
 {
-	size_t at = (f->first + f->count) % FIGURES_OPEN;
+	size_t at = (f->first + f->count) % RAFT_METRICS_OPEN;
 
 	if (raft->role != ROLE_LEADER)
 		return;
 	metrics_add(METRIC_raft_dispatch_logs, (double)count);
 	metrics_add(METRIC_raft_apply, (double)count);
-	if (f->count == FIGURES_OPEN)
+	if (f->count == RAFT_METRICS_OPEN)
 		return;
 	f->open[at].last_index = raft->trail.last_index;
 	f->open[at].write = raft->write;
@@ -26,7 +26,8 @@ figures_proposed(struct figures *f, const struct raft *raft, size_t count,
 }
 
 void
-figures_storing(struct figures *f, const struct raft *raft, uint64_t write)
+raft_metrics_storing(
+    struct raft_metrics *f, const struct raft *raft, uint64_t write)
 {
 	/* Without a leader this is the write of the first configuration, which
 	 * no leader has sent. */
@@ -38,14 +39,14 @@ figures_storing(struct figures *f, const struct raft *raft, uint64_t write)
 }
 
 void
-figures_written(struct figures *f, uint64_t write)
+raft_metrics_written(struct raft_metrics *f, uint64_t write)
 {
 	if (f->storing != 0 && f->storing <= write) {
 		metrics_add_since(METRIC_raft_store_logs, f->stored_since);
 		f->storing = 0;
 	}
 	for (; f->written < f->count; f->written++) {
-		size_t at = (f->first + f->written) % FIGURES_OPEN;
+		size_t at = (f->first + f->written) % RAFT_METRICS_OPEN;
 
 		if (f->open[at].write > write)
 			return;
@@ -56,7 +57,7 @@ figures_written(struct figures *f, uint64_t write)
 /* A server that has lost leadership does not learn when its proposals are
  * committed. */
 static void
-give_up(struct figures *f)
+give_up(struct raft_metrics *f)
 {
 	f->count = f->written = 0;
 }
@@ -70,7 +71,8 @@ level_set(enum metric_id id, uint64_t *shown, uint64_t now)
 }
 
 void
-figures_turn(struct figures *f, const struct raft *raft, uint64_t applied)
+raft_metrics_turn(
+    struct raft_metrics *f, const struct raft *raft, uint64_t applied)
 {
 	if (raft->role != ROLE_LEADER)
 		give_up(f);
@@ -80,7 +82,7 @@ figures_turn(struct figures *f, const struct raft *raft, uint64_t applied)
 		    METRIC_raft_commit_time, f->open[f->first].begun);
 		metrics_add(
 		    METRIC_raft_commit_logs, (double)f->open[f->first].count);
-		f->first = (f->first + 1) % FIGURES_OPEN;
+		f->first = (f->first + 1) % RAFT_METRICS_OPEN;
 		f->count--;
 		f->written -= f->written > 0 ? 1 : 0;
 	}
@@ -89,7 +91,7 @@ figures_turn(struct figures *f, const struct raft *raft, uint64_t applied)
 }
 
 void
-figures_contact(const struct raft *raft, struct instant now)
+raft_metrics_contact(const struct raft *raft, struct instant now)
 {
 	if (raft->role != ROLE_LEADER)
 		return;
@@ -128,7 +130,7 @@ name_add(struct metric **at, enum metric_kind kind, const char *what,
 }
 
 void
-figures_replied(struct follower_figures *f, const struct raft *raft,
+raft_metrics_replied(struct follower_metrics *f, const struct raft *raft,
     const struct raft_name *address, enum message_kind request,
     const struct ticket *ticket)
 {

@@ -1,11 +1,11 @@
-/* Counts and measures gossipd's metrics; see figures.h. */
+/* Counts and measures gossipd's metrics; see gossip_metrics.h. */
 #include "common/metrics/metrics.h"
-#include "figures.h"
+#include "gossip_metrics.h"
 
 #define QUEUES_EVERY SECONDS(30) /* serf.go, checkQueueDepth */
 
 void
-figures_heard(struct figures *f, const struct message *m)
+gossip_metrics_heard(struct gossip_metrics *f, const struct message *m)
 {
 	switch (m->kind) {
 	case MESSAGE_ALIVE:
@@ -62,7 +62,8 @@ named_count(enum metric_id id, const char *what, struct slice name)
 }
 
 void
-figures_effects(struct figures *f, const struct gossip_effects *fx)
+gossip_metrics_effects(
+    struct gossip_metrics *f, const struct gossip_effects *fx)
 {
 	for (size_t i = 0; i < fx->messages.count; i++) {
 		if (fx->messages.items[i].kind != MESSAGE_PING)
@@ -88,13 +89,13 @@ figures_effects(struct figures *f, const struct gossip_effects *fx)
 }
 
 void
-figures_gossip(struct instant begun)
+gossip_metrics_gossip(struct instant begun)
 {
 	metrics_add_since(METRIC_gossip, begun);
 }
 
 void
-figures_stats(struct figures *f, const struct gossip_stats *stats)
+gossip_metrics_stats(struct gossip_metrics *f, const struct gossip_stats *stats)
 {
 	struct instant now = instant_now();
 

@@ -1,10 +1,10 @@
-/* Metrics of DNS questions; see figures.h. */
+/* Metrics of DNS questions; see dns_metrics.h. */
 #include <string.h>
 
-#include "figures.h"
+#include "dns_metrics.h"
 
 void
-figures_init(struct figures *f, const struct config *config)
+dns_metrics_init(struct dns_metrics *f, const struct config *config)
 {
 	struct slice node = slice_of_text(config->node_name);
 
@@ -20,7 +20,7 @@ is_below(const struct dns_query *q, const void *zone, size_t size)
 }
 
 void
-figures_answered(struct figures *f, const struct dns_settings *settings,
+dns_metrics_answered(struct dns_metrics *f, const struct dns_settings *settings,
     const struct dns_query *q, struct instant begun)
 {
 	static const char arpa[] = "\4arpa"; /* with the root's empty label */

@@ -6,22 +6,22 @@
  *
  * Source  docs/consul/config.md 7; hashicorp/raft, raft.go and replication.go
  */
-#ifndef RAFTD_FIGURES_H
-#define RAFTD_FIGURES_H
+#ifndef RAFTD_RAFT_METRICS_H
+#define RAFTD_RAFT_METRICS_H
 
 #include "common/base/clock.h"
 #include "common/metrics/metrics.h"
 #include "raftd/core/raft.h"
 
-#define FIGURES_OPEN 64 /* uncommitted batches that are measured */
+#define RAFT_METRICS_OPEN 64 /* uncommitted batches that are measured */
 
-struct figures {
+struct raft_metrics {
 	struct {
 		uint64_t last_index;
 		uint64_t write;
 		size_t count;
 		struct instant begun;
-	} open[FIGURES_OPEN]; /* a ring */
+	} open[RAFT_METRICS_OPEN]; /* a ring */
 	size_t first;
 	size_t count;
 	size_t written;	  /* how many of them are on disk */
@@ -32,26 +32,28 @@ struct figures {
 };
 
 /* The last `count` entries of the log are proposals of this turn. */
-void figures_proposed(
-    struct figures *, const struct raft *, size_t count, struct instant begun);
+void raft_metrics_proposed(struct raft_metrics *, const struct raft *,
+    size_t count, struct instant begun);
 /* A follower writes entries that the leader has sent. */
-void figures_storing(struct figures *, const struct raft *, uint64_t write);
-void figures_written(struct figures *, uint64_t write);
+void raft_metrics_storing(
+    struct raft_metrics *, const struct raft *, uint64_t write);
+void raft_metrics_written(struct raft_metrics *, uint64_t write);
 /* End a turn: measure the batches that were committed. `applied` is the last
  * entry that catalogd was sent. */
-void figures_turn(struct figures *, const struct raft *, uint64_t applied);
+void raft_metrics_turn(
+    struct raft_metrics *, const struct raft *, uint64_t applied);
 /* On a leader, measure how long ago each follower has answered. */
-void figures_contact(const struct raft *, struct instant now);
+void raft_metrics_contact(const struct raft *, struct instant now);
 
 /* The metrics of one follower, each created at its first use. */
-struct follower_figures {
+struct follower_metrics {
 	struct metric *heartbeat; /* lent; likewise below */
 	struct metric *append;
 	struct metric *logs;
 	struct metric *install;
 };
 
-void figures_replied(struct follower_figures *, const struct raft *,
+void raft_metrics_replied(struct follower_metrics *, const struct raft *,
     const struct raft_name *address, enum message_kind request,
     const struct ticket *);
 

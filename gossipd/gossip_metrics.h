@@ -4,26 +4,27 @@
  *
  * Source  docs/consul/config.md 7; serf's serf.go, memberlist's state.go
  */
-#ifndef GOSSIPD_FIGURES_H
-#define GOSSIPD_FIGURES_H
+#ifndef GOSSIPD_GOSSIP_METRICS_H
+#define GOSSIPD_GOSSIP_METRICS_H
 
 #include "gossipd/core/gossip.h"
 
 /* The state for one pool. */
-struct figures {
+struct gossip_metrics {
 	uint32_t ping; /* sequence of our last ping; 0: it was answered */
 	struct instant pinged_at;
 	unsigned health_score;
 	struct instant queues_at; /* when their lengths were measured last */
 };
 
-void figures_heard(struct figures *, const struct message *);
+void gossip_metrics_heard(struct gossip_metrics *, const struct message *);
 /* Count what the steps of a turn have produced. */
-void figures_effects(struct figures *, const struct gossip_effects *);
+void gossip_metrics_effects(
+    struct gossip_metrics *, const struct gossip_effects *);
 /* Call this after a tick that has produced packets. */
-void figures_gossip(struct instant begun);
+void gossip_metrics_gossip(struct instant begun);
 /* Measure the health score and, every 30 s, the lengths of the gossip
  * queues. */
-void figures_stats(struct figures *, const struct gossip_stats *);
+void gossip_metrics_stats(struct gossip_metrics *, const struct gossip_stats *);
 
 #endif

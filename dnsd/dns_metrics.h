@@ -4,15 +4,15 @@
  *
  * Source  docs/consul/config.md 7; Consul's dns.go, handleQuery and handlePtr
  */
-#ifndef DNSD_FIGURES_H
-#define DNSD_FIGURES_H
+#ifndef DNSD_DNS_METRICS_H
+#define DNSD_DNS_METRICS_H
 
 #include "common/config/config.h"
 #include "common/metrics/metrics.h"
 #include "packet.h"
 #include "settings.h"
 
-struct figures {
+struct dns_metrics {
 	struct metric *domain; /* lent */
 	struct metric *pointer;
 	/* The end of one question is the beginning of the next in the same
@@ -20,9 +20,9 @@ struct figures {
 	struct instant at;
 };
 
-void figures_init(struct figures *, const struct config *);
+void dns_metrics_init(struct dns_metrics *, const struct config *);
 /* Call this when a question that arrived at `begun` has been answered. */
-void figures_answered(struct figures *, const struct dns_settings *,
+void dns_metrics_answered(struct dns_metrics *, const struct dns_settings *,
     const struct dns_query *, struct instant begun);
 
 #endif
