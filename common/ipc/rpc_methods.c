@@ -13,23 +13,15 @@ const struct method_row method_rows[METHOD_COUNT] = {
 };
 #undef X
 
-/* The rows of METHODS as text, for the hash. */
-#define X(service, method, owner, request, reply, kind, rule, from)            \
-	#service #method #owner #request #reply #kind #rule "\n"
-static const char methods_text[] = METHODS(X);
-#undef X
-
-/* The contribution of one struct field: its kind, its position, and the length
- * and two letters of its name. The compiler adds all of them up to one
- * constant, so that no table is read at run time. */
-#define ROW(kind, type, member, name, limit, flags)                            \
-	+ (uint64_t)__COUNTER__ * (sizeof(name) * 0x10001 + KIND_##kind +      \
-	    (uint64_t)name[0] * 257 +                                          \
-	    (uint64_t)name[sizeof(name) / 2] * 65537)
-#define X(name, rows, go_name) rows(ROW) + (uint64_t)__COUNTER__
-static const uint64_t rows_sum = 0 RPC_MAP_TYPES(X) RPC_BARE_TYPES(X)
-    LOCAL_TYPES(X);
-#undef X
+/* All rows as text, for the hash. Macros in them are expanded, so that the
+ * values of limits and flags count and not their names. */
+#define LINE_OF(...) #__VA_ARGS__ "\n"
+#define METHOD(...) LINE_OF(__VA_ARGS__)
+#define FIELD(kind, type, member, name, limit, flags)                          \
+	LINE_OF(kind type name limit flags)
+#define STRUCT(name, rows, go_name) LINE_OF(name) rows(FIELD)
+static const char tables_text[] = METHODS(METHOD) RPC_MAP_TYPES(STRUCT)
+    "bare\n" RPC_BARE_TYPES(STRUCT) "local\n" LOCAL_TYPES(STRUCT);
 /* clang-format on */
 
 enum method
@@ -44,8 +36,7 @@ method_find(struct slice name)
 uint32_t
 method_table_hash(void)
 {
-	uint64_t hash = slice_hash(slice_of_text(methods_text));
+	uint64_t hash = slice_hash(slice_of_text(tables_text));
 
-	hash += rows_sum * UINT64_C(0x9e3779b97f4a7c15);
 	return ((uint32_t)(hash ^ hash >> 32));
 }

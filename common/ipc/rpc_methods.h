@@ -196,10 +196,9 @@ enum method method_find(struct slice name);
 /* A fingerprint of the protocol between daemons: two daemons whose fingerprints
  * differ refuse each other, as they come from different builds.
  *
- * Covers   of a method its names, owner, types, kind and rule; of a struct its
- *          fields' order, kinds, name lengths and two letters of each name
- * Ignores  `from`, and a field's limit, flags and inner type: a build that
- *          changes only these must not rely on a refusal */
+ * It covers every column of METHODS and, for each struct, the order of its
+ * fields and their kinds, inner types, wire names, limits and flags. Comments,
+ * layout and the names of C members do not count. */
 uint32_t method_table_hash(void);
 
 #endif

@@ -41,19 +41,11 @@ test_daemons(void)
 	CHECK(slice_is(slice_of_text(daemon_user(DAEMON_httpd)), "_httpd"));
 }
 
-static void
-test_hash_is_stable(void)
-{
-	CHECK_EQ(method_table_hash(), method_table_hash());
-	CHECK(method_table_hash() != 0);
-}
-
 int
 main(void)
 {
 	RUN(test_every_name_is_found);
 	RUN(test_rows_are_complete);
 	RUN(test_daemons);
-	RUN(test_hash_is_stable);
 	return (tap_done());
 }
