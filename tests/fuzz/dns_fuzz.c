@@ -266,6 +266,11 @@ LLVMFuzzerTestOneInput(const uint8_t *input, size_t size)
 		packet_reject(&writer.packet, &q, rcode);
 		assert(!writer.packet.is_full);
 		break;
+	case PACKET_BAD_VERSION:
+		packet_begin(&writer.packet, data, sizeof(data), true);
+		packet_refuse_version(&writer.packet, &q);
+		assert(!writer.packet.is_full);
+		break;
 	case PACKET_IGNORE:
 		break;
 	}
