@@ -196,8 +196,8 @@ ask_all(struct catalogd *c)
 	struct bootstrap *b = &c->bootstrap;
 	struct slice self = slice_of_text(c->daemon->config->node_id);
 
-	/* Counts this function, so that the round cannot end before all were
-	 * asked. */
+	/* Hold one extra count, so that the round cannot end before all servers
+	 * were asked. */
 	b->left = 1;
 	for (size_t i = 0; i < b->count; i++) {
 		if (slice_equal(b->candidates[i].id, self))

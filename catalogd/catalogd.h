@@ -100,7 +100,7 @@ void raftd_init(struct catalogd *);
 void trial_end(struct catalogd *);
 
 /* --- on_kvs.c --- */
-/* End of turn: go on with locks that need not wait any more. */
+/* End of turn: resume the lock requests that no longer have to wait. */
 void lock_waits_turn(struct catalogd *);
 
 /* --- apply.c --- */

@@ -38,7 +38,7 @@ struct forward;
 TAILQ_HEAD(forwards, forward);
 
 /* A method's handler, and where its request has the fields that decide who
- * answers; SIZE_MAX: it has none. */
+ * answers (SIZE_MAX if a field is absent). */
 struct forward_method {
 	call_fn *handler; /* catalogd's own */
 	size_t datacenter;

@@ -201,7 +201,8 @@ connection_find(int fd)
 	return (&connections[fd]);
 }
 
-/* Has the other end been closed? Sending an empty message tells. */
+/* Returns whether the peer has closed its end, which is tested by sending an
+ * empty message. */
 static bool
 is_left(int fd)
 {
@@ -298,9 +299,9 @@ connection_add(struct guard *g, int fd, pid_t pid)
 	return (true);
 }
 
-/* Can nanomsg still accept a connection on this edge? If not, report that a
- * peer wants one; but in the time after our start, not for the process that has
- * caused the fault. */
+/* Returns whether nanomsg can still accept a connection on this edge. If not,
+ * reports that a peer is waiting. Shortly after our start, the process that
+ * blocked the edge is not reported. */
 static bool
 is_free(struct guard *g, pid_t pid)
 {

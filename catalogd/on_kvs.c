@@ -40,7 +40,7 @@ lock_waits(struct catalogd *c, struct call *call, const void *request,
 }
 
 /* Another leader may have ended sessions meanwhile, so a server that lost
- * leadership must not judge the calls that waited. */
+ * leadership must not decide the calls that waited. */
 void
 lock_waits_turn(struct catalogd *c)
 {

@@ -74,7 +74,8 @@ on_raft_state(struct daemon *d, struct call *call, const void *request)
 		raft->has_caught_up = false;
 		raft->leads_since = instant_now();
 	}
-	/* A single voter may trust its state without limit; this ends now. */
+	/* Revoke the unlimited trust that a single voter has in its own
+	 * state. */
 	if (raft->state.is_sole_voter && !new->is_sole_voter)
 		genpage_trust(c->page, INSTANT_NONE);
 	arena_reset(&raft->arena);

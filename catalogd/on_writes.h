@@ -13,9 +13,9 @@
 
 struct catalogd;
 
-/* A lock must not be judged before all sessions have ended whose end was
- * proposed: their keys may get a lock-delay. Returns true if the call waits for
- * that; `handler` then gets it again. */
+/* A lock request must wait until all proposed session deletions are applied,
+ * because they may put a lock-delay on its key. Returns true if the call has to
+ * wait; `handler` is then called again later. */
 bool lock_waits(
     struct catalogd *, struct call *, const void *request, call_fn *handler);
 /* ERR_REFUSED: the key has a lock-delay. */

@@ -23,7 +23,8 @@ void
 propose_init(struct proposals *p)
 {
 	idmap_init(&p->open);
-	/* An answer to a proposal of the previous process must not match. */
+	/* Proposal ids must differ from those of the previous process, whose
+	 * answers may still arrive. */
 	p->last_id = (uint64_t)instant_now().ns;
 }
 

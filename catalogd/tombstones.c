@@ -26,9 +26,9 @@ tombstones_hint(struct catalogd *c, uint64_t index)
 		last->index = index;
 		return;
 	}
-	/* A lifetime has fewer steps than the array. If it is full anyway, the
-	 * clock was wrong, and the last step covers the new tombstones as
-	 * well. */
+	/* The array has more slots than a tombstone's lifetime has steps. If it
+	 * is full anyway, the clock was wrong, and the new tombstones join the
+	 * last step. */
 	if (l->step_count == TOMBSTONE_STEPS_MAX) {
 		*last = (struct tombstone_step){ expires, index };
 		return;

@@ -61,8 +61,8 @@ fact_is_usable(const struct fact *f, struct draft *d)
 
 /* --- Services. --- */
 
-/* Instances with the same key are given only once. For SRV this is the key; for
- * other types it is the first record (rr_identity). */
+/* Instances with the same key appear only once in an answer. This is the key
+ * for SRV; other types use the first record (rr_identity). */
 static struct slice
 srv_identity(struct build *b, const struct check_service_node *i)
 {
@@ -462,7 +462,7 @@ build_reverse(struct build *b, const struct question *q, struct draft *d)
 	struct slice name = reverse_find(b, q, d);
 
 	if (name.size == 0) {
-		/* The recursors are asked; without any, this is the answer. */
+		/* This answer is used only if there are no recursors to ask. */
 		d->rcode = DNS_SERVFAIL;
 		d->flags = DNS_RA;
 		d->is_forwarded = true;

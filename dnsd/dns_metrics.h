@@ -15,8 +15,8 @@
 struct dns_metrics {
 	struct metric *domain; /* lent */
 	struct metric *pointer;
-	/* The end of one question is the beginning of the next in the same
-	 * turn, which saves every other look at the clock. */
+	/* Within a turn, the end time of one question serves as the start time
+	 * of the next, which halves the clock reads. */
 	struct instant at;
 };
 

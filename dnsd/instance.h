@@ -9,7 +9,7 @@
 
 #include "build.h"
 
-/* How many names under our zone may lead from one to the next. */
+/* The maximum length of a chain of CNAMEs within our zone. */
 #define LEVELS_MAX 3
 /* How many such names one answer may follow in all, so that a catalog full of
  * them cannot keep us busy. */
@@ -26,8 +26,8 @@ struct build {
 	struct needs *needs; /* facts that are missing */
 };
 
-/* The question that records are made for. An inner question is about a name
- * that an outer one leads to; that name is not in the packet's question, so
+/* The question that records are made for. A nested question is about the target
+ * of a CNAME or SRV record; that name is not in the packet's question, so
  * `owner` has it. */
 struct asking {
 	uint16_t type;

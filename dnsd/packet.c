@@ -363,8 +363,8 @@ suffix_slot(const struct packet *p, uint32_t hash, const uint8_t *rest)
 static void
 suffix_add(struct packet *p, size_t slot, uint32_t hash, size_t offset)
 {
-	/* Names that are left out because the table is three quarters full only
-	 * cost some compression. */
+	/* Once the table is three quarters full, names are left out, which only
+	 * makes compression worse. */
 	if (offset > OFFSET_MAX || p->suffix_count >= DNS_SUFFIXES_MAX / 4 * 3)
 		return;
 	p->suffixes[slot].serial = p->serial;

@@ -264,7 +264,8 @@ route_service(
 }
 
 /* "consul", "service.consul", "dc2.consul" and "service.dc2.consul" only have
- * names below them. So has "_tcp" in the place of "service" (RFC 2782). */
+ * names below them. The same holds with "_tcp" in place of "service" (RFC
+ * 2782). */
 static void
 route_parent(
     const struct dns_settings *s, const struct labels *l, struct question *q)

@@ -58,8 +58,8 @@ byte_limit(const struct job *j)
 	return (is_plain_udp(j) ? DNS_UDP_BYTES : j->q->udp_size);
 }
 
-/* How many records to choose: one more than fit is enough to know that there
- * are more. */
+/* Returns how many records to choose: one more than can fit, which is enough to
+ * detect truncation. */
 static size_t
 choice_limit(const struct job *j)
 {

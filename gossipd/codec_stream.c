@@ -238,7 +238,7 @@ push_pull_get(struct reader *rd, struct arena *arena, struct push_pull *out)
 	struct push_header header = { 0 };
 
 	fields_get(&push_header_layout, rd, arena, &header);
-	/* A node takes a byte at least. */
+	/* Each node takes at least one byte. */
 	if (header.nodes > GOSSIP_NODES_MAX || header.nodes > rd->rest.size ||
 	    header.user_bytes > rd->rest.size)
 		reader_fail(rd);

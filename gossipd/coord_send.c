@@ -58,7 +58,7 @@ understands(const struct gossip_member *m)
 }
 
 /* consul util.go, CanServersUnderstandProtocol: true if there are servers, and
- * all of them do. */
+ * all of them support the protocol version. */
 static bool
 servers_understand(const struct pool *pool)
 {

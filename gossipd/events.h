@@ -1,6 +1,7 @@
 /*
  * Consul's user events: sent to all agents of the LAN pool, each of which
- * decides by the event's filters whether it is meant, and keeps the last ones.
+ * decides by the event's filters whether it is a recipient, and keeps the last
+ * ones.
  *
  * Filters on services need this agent's services, which are requested from
  * healthd through catalogd.

@@ -31,7 +31,7 @@ static const struct field indirect_ping_fields[] = {
 };
 
 static const struct field ack_fields[] = {
-	{ "Payload", FIELD_COORD, 0, 0, false }, /* of the struct as a whole */
+	{ "Payload", FIELD_COORD, 0, 0, false }, /* uses the whole struct */
 	F("SeqNo",                 U32,  ack, sequence, 0),
 };
 
@@ -74,7 +74,7 @@ static const struct field user_event_fields[] = {
 
 static const struct field query_fields[] = {
 	F("Addr",                  IP,   query, source, 0),
-	{ "Filters", FIELD_FILTERS, 0, 0, false }, /* of the struct as a whole */
+	{ "Filters", FIELD_FILTERS, 0, 0, false }, /* uses the whole struct */
 	F("Flags",                 U32,  query, flags, 0),
 	F("ID",                    U32,  query, id, 0),
 	F("LTime",                 U64,  query, ltime, 0),

@@ -52,7 +52,7 @@ struct arrival {
 };
 
 static void
-on_message(void *arg, const struct message *m)
+message_deliver(void *arg, const struct message *m)
 {
 	struct arrival *a = arg;
 	struct net *n = a->net;
@@ -96,7 +96,7 @@ packet_take(
 	endpoint_of_socket(from, &arrival.from);
 	if (!packet_open(n, &packet, &arrival.from))
 		return;
-	failures = codec_split(packet, &n->arena, on_message, &arrival);
+	failures = codec_split(packet, &n->arena, message_deliver, &arrival);
 	arena_reset(&n->arena);
 	n->counters.malformed += failures;
 	if (failures > 0)

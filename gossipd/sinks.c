@@ -13,8 +13,8 @@
 #define FLUSH_S	    0.1
 #define LEVEL_TURNS 10 /* ticks between two reports of levels */
 
-/* The values of one row that were sent so far. If newer ones are overwritten
- * before they are read, the row's totals minus these are sent instead. */
+/* The totals already sent for one row. If values are overwritten before they
+ * are read, the difference to the row's current totals is sent instead. */
 struct sent {
 	uint32_t hash;
 	uint64_t count;

@@ -14,8 +14,8 @@
 #define ASK_DEADLINE  SECONDS(60)
 #define SHELL_DEFAULT "/bin/sh"
 #define CODE_NOT_RUN  255
-/* The job says how often it writes a sign of life while it has no output; this
- * is the shortest time. */
+/* The shortest heartbeat interval that a job may ask for. Heartbeats are
+ * written while there is no output. */
 #define WAIT_MIN MILLISECONDS(100)
 
 struct piece {
@@ -36,7 +36,7 @@ struct remote {
 	bool is_writing;
 	bool has_ended;
 	int64_t exit_code;
-	ev_timer quiet; /* until the next sign of life */
+	ev_timer quiet; /* until the next heartbeat */
 };
 
 static void next_write(struct remote *);

@@ -11,7 +11,7 @@
  * prober dies, its requests are lost, and the runner notifies healthd.
  *
  * Scripts  each has a session and a keeper (keeper.h). Standard input is
- *          /dev/null, and the end of what both outputs say is kept. After its
+ *          /dev/null, and the tail of stdout and stderr is captured. After its
  *          timeout a script is killed with all its processes. It runs in the
  *          agent's folder, with the environment and limits of script_rules.h
  * End      when healthd ends, its socket closes, and all scripts are killed

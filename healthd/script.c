@@ -94,7 +94,8 @@ is_privileged(const char *path)
 void
 script_explain(const struct script *s, struct buf *output)
 {
-	/* EPERM, without its first letter, which may be "O" or "o". */
+	/* The text of EPERM, without its first letter, which may be "O" or
+	 * "o". */
 	static const char refusal[] = "peration not permitted";
 
 	if (!s->is_privileged &&

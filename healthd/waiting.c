@@ -45,8 +45,8 @@ waiters_answer(struct healthd *h)
 	struct ev_loop *loop = h->daemon->loop;
 	const struct empty nothing = {};
 
-	/* The list is in the order of changes, so stop at the first that
-	 * waits. */
+	/* The list is in the order of changes, so stop at the first call that
+	 * must still wait. */
 	while (h->waiters != NULL &&
 	       sync_is_settled(&h->sync, &h->local, h->waiters->change)) {
 		struct waiter *w = h->waiters;

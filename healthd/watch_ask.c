@@ -317,7 +317,8 @@ read_checks(struct reading *r)
 	    reply.health_checks.count, &api_checks_type));
 }
 
-/* The events after the known one, or all if that is not among them. */
+/* Returns the events after the last known one, or all events if that one is not
+ * in the list. */
 static enum err
 read_events(struct reading *r)
 {

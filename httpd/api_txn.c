@@ -56,7 +56,7 @@ TYPE_DEFINE_BARE(api_txn_ops, API_TXN_OPS, "api.TxnOps")
 /* clang-format on */
 
 /* Returns whether the verb writes, and so needs the Raft log. Unknown verbs are
- * refused without it. */
+ * refused without a log entry. */
 static bool
 is_kv_write(struct slice verb)
 {

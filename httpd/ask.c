@@ -240,7 +240,7 @@ is_no_query(const struct question *q, struct slice text)
 		memmem(text.data, text.size, "Query not found", 15) != NULL);
 }
 
-/* Returns the status of an error whose text has none (status.h). */
+/* Returns the HTTP status for an error whose text carries none (status.h). */
 static int
 status_of(const struct question *q, struct slice text)
 {
@@ -476,7 +476,8 @@ deadline_of(const struct question *q)
 				   SECONDS(WATCH_GRACE_S).ns });
 }
 
-/* Returns whether the method may be repeated. An event would be seen twice. */
+/* Returns whether the method may be repeated. Firing an event may not, because
+ * it would be delivered twice. */
 static bool
 may_ask_again(enum method method)
 {

@@ -27,7 +27,7 @@
 #define VIEW_RAW	   0x20 /* this flag and higher ones are for renderers */
 #define VIEW_PASSING	   0x40
 #define VIEW_TEXT	   0x80
-/* Without a leader, a stale answer of any server is wanted. */
+/* If there is no leader, accept a stale answer from any server. */
 #define VIEW_OLD_IF_NO_LEADER 0x100
 
 struct view;

@@ -23,16 +23,17 @@
 #include "common/base/xmalloc.h"
 
 #define TICK_S 1.0
-#define OUT_BYTES_MAX \
-	(256 * 1024) /* with more to write, no request is served */
-#define BLOB_COPY_MAX \
-	(16 * 1024) /* larger bodies are sent without copying them */
-/* The time to linger, and for the request of a client that has too many
- * connections. */
+/* No request is served while more than this waits to be written. */
+#define OUT_BYTES_MAX (256 * 1024)
+/* Larger bodies are sent without copying them. */
+#define BLOB_COPY_MAX (16 * 1024)
+/* How long to linger before closing, and how long to wait for the request of a
+ * client that has too many connections. */
 #define LINGER	  MILLISECONDS(2000)
 #define LOG_EVERY SECONDS(10)
 #define LOG_NAME  "agent.http"
-/* How much of the next requests is read while one waits. */
+/* How many bytes of pipelined requests are read while an earlier request
+ * waits. */
 #define AHEAD_BYTES_MAX (64 * 1024)
 
 struct conn {
@@ -58,7 +59,7 @@ struct conn {
 	uint64_t flow_left; /* bytes still to come, if it is not chunked */
 	bool is_flowing;
 	bool is_flow_chunked;
-	/* Of the request that is being served: */
+	/* State of the request that is being served: */
 	struct instant begun;
 	struct metric *timed;			 /* lent; NULL: not measured */
 	const struct counted_endpoint *endpoint; /* lent, or NULL */
@@ -127,8 +128,8 @@ out_size(const struct conn *c)
 	return (size);
 }
 
-/* Returns whether only the client can end this state: by a request, by the rest
- * of one, or by reading an answer. */
+/* Returns whether the connection is waiting for its client to send a request,
+ * finish one, or read an answer. */
 static bool
 waits_for_client(const struct conn *c)
 {
@@ -401,8 +402,8 @@ conn_serve(struct conn *c, struct slice bytes)
 }
 
 /* Close our side, and skip what the client still sends. If the socket were
- * closed now, a reset would answer that, and the client might lose our last
- * answer. */
+ * closed now, those bytes would trigger a TCP reset, and the client might lose
+ * our last answer. */
 static void
 linger(struct conn *c)
 {

@@ -19,7 +19,7 @@ void render_meta(
 void render_meta_consistency(
     const struct view *, const struct query_meta *, struct response *);
 
-/* 200 without a body; `true`, whatever the reply; the reply's value. */
+/* Three renderers: 200 without a body; a constant `true`; the reply's value. */
 render_fn render_empty;
 render_fn render_true;
 render_fn render_boolean;

@@ -53,7 +53,7 @@ void
 response_meta(struct response *r, const struct query_meta *meta)
 {
 	r->has_meta = true;
-	/* Clients take 0 for "never blocks": docs/consul/http.md 1.7. */
+	/* Clients cannot block on an index of 0: docs/consul/http.md 1.7. */
 	r->index = meta->index != 0 ? meta->index : 1;
 	r->last_contact = meta->last_contact;
 	r->knows_leader = meta->known_leader;

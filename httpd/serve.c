@@ -136,8 +136,7 @@ token_take(struct request *r)
 	if (r->token.size == 0 && bearer.size > 7 &&
 	    slice_equal_fold(slice_head(bearer, 7), SLICE("Bearer ")))
 		r->token = slice_tail(bearer, 7);
-	if (r->token.size >
-	    TOKEN_BYTES_MAX) /* no token is longer, so it grants nothing */
+	if (r->token.size > TOKEN_BYTES_MAX) /* longer tokens are never valid */
 		r->token.size = TOKEN_BYTES_MAX;
 }
 
@@ -398,7 +397,8 @@ handle(struct request *r, struct intake *intake, struct slice bytes,
 	r->route->handler(r);
 }
 
-/* Returns whether more of a body must come whose head has been checked. */
+/* Returns whether the head has been checked, but the body is still
+ * incomplete. */
 static bool
 is_incomplete(struct intake *intake, struct slice bytes)
 {

@@ -140,7 +140,7 @@ file_send(struct request *r, struct slice name, struct file *file)
 	request_answer(r, &out);
 }
 
-/* Replace each `mark` of *text. */
+/* Replace each occurrence of `mark` in *text. */
 static void
 fill_in(struct buf *text, const char *mark, struct slice with)
 {

@@ -198,7 +198,7 @@ send_some(struct link *link)
 static void
 flush(struct link *link)
 {
-	/* A user that has put this much stops until on_room() is called, so it
+	/* A caller that has queued this much waits for on_room(), so on_room()
 	 * must be called even if everything can be sent now. */
 	link->was_full |= link_waiting(link) >= LINK_OUT_LOW;
 	if (!send_some(link))

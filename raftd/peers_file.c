@@ -103,8 +103,8 @@ name_of(struct slice text)
 	return (name);
 }
 
-/* Consul's error, and the format that is needed: the file is written in the
- * middle of an outage, often as older versions of Consul wanted it. */
+/* Add the expected format to Consul's error: operators write this file during
+ * an outage, often in the format of older Consul versions. */
 static enum err
 refuse_kind(const struct json *value, const char *type, char why[JSON_WHY_MAX])
 {

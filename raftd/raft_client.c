@@ -110,7 +110,8 @@ lane_end(struct lane *lane)
 		snapshot_close(&follower->file);
 	if (lane != &follower->entries)
 		return;
-	/* The follower would refuse queued entries without those before. */
+	/* Drop queued entries too: the follower would refuse them without the
+	 * earlier ones. */
 	for (size_t i = 0; i < follower->queue_count; i++)
 		net_unreached(
 		    follower->net, &follower->name, &follower->queue[i].ticket);
@@ -133,8 +134,8 @@ on_late(struct link *link)
 	on_end(link, "no reply in time");
 }
 
-/* Pass the reply to the oldest request on to the core. Returns false if it is
- * malformed. */
+/* Pass a reply to the core; it belongs to the oldest open request. Returns
+ * false if it is malformed. */
 static bool
 use_reply(struct lane *lane, struct slice error, struct slice body)
 {

@@ -356,7 +356,7 @@ feed(struct server_call *one)
 /* --- Connections with streams. --- */
 
 /* Data on a stream. Many streams are opened long before they are used, so the
- * first data makes the call. */
+ * call is allocated when the first data arrives. */
 static void
 on_data(struct caller *caller, struct mux_stream *stream)
 {

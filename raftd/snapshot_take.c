@@ -72,8 +72,8 @@ snapshot_take_on_timer(struct ev_loop *loop, ev_timer *w, int events)
 	struct duration wait = d->snapshot_interval;
 
 	(void)events;
-	/* hashicorp/raft: SnapshotInterval to twice that, so that servers take
-	 * turns. */
+	/* Wait between one and two SnapshotIntervals, as hashicorp/raft does,
+	 * so that servers do not all take snapshots at once. */
 	wait.ns += (int64_t)((double)wait.ns * drand48());
 	w->repeat = duration_seconds(wait);
 	ev_timer_again(loop, w);

@@ -357,7 +357,8 @@ queue(struct store *store, struct op *op)
 	*store->queue.end = op;
 	store->queue.end = &op->next;
 	pthread_mutex_unlock(&store->lock);
-	/* After unlocking, so that the thread need not wait for the lock. */
+	/* Signal after unlocking, so that the thread need not wait for the
+	 * lock. */
 	pthread_cond_signal(&store->has_work);
 }
 

@@ -275,7 +275,7 @@ find_for(struct raftd *d, struct call *call, uint64_t handle)
 	return (NULL);
 }
 
-/* The caller is gone, and only it had the handle. */
+/* The caller is gone, and nobody else knows the handle. */
 static void
 on_cancel(struct call *call)
 {

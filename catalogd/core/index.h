@@ -18,7 +18,7 @@
 #define INDEX_COORDINATES SLICE("coordinates")
 #define INDEX_QUERIES	  SLICE("prepared-queries")
 #define INDEX_FEDERATION  SLICE("federation-states")
-/* When a service name last lost its last instance. */
+/* The index at which any service last lost its final instance. */
 #define INDEX_EXTINCTION SLICE("service_last_extinction")
 
 /* Set an index to that of the entry being applied. */
@@ -34,7 +34,8 @@ uint64_t index_of_kv(const struct state *); /* keys and tombstones */
 /* The highest index of the tables of nodes and services, and optionally
  * checks. */
 uint64_t index_of_catalog(const struct state *, bool with_checks);
-/* The X-Consul-Index for one service name. `is_there`: it has instances. */
+/* The X-Consul-Index for one service name. `is_there` says whether the service
+ * has instances. */
 uint64_t index_of_service(
     const struct state *, struct slice name, bool is_there, bool with_checks);
 

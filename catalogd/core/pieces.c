@@ -66,8 +66,8 @@ piece_head_read(struct slice extensions, struct piece_head *out)
 		uint64_t field = read_varint(&rd);
 		uint64_t value = read_varint(&rd);
 
-		/* Field 4, the extensions of the whole entry: Consul never has
-		 * any. */
+		/* Field 4 holds the extensions of the whole entry. Consul never
+		 * sets any. */
 		if ((field & 7) == WIRE_BYTES && value <= rd.rest.size)
 			(void)read_bytes(&rd, value);
 		else if ((field & 7) == WIRE_VARINT && field >> 3 < 4)

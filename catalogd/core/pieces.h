@@ -29,7 +29,7 @@ struct pieces_whole;
 
 struct pieces {
 	struct pieces_whole *wholes; /* incomplete entries; owned */
-	uint64_t term;		     /* of all of them */
+	uint64_t term;		     /* term of all incomplete entries */
 };
 
 void pieces_deinit(struct pieces *); /* leaves an empty, usable struct */

@@ -29,7 +29,8 @@ snapshot_load_init(struct snapshot_load *load, struct state *s)
 void
 snapshot_load_deinit(struct snapshot_load *load)
 {
-	/* Also if no piece was loaded: the empty state may be used as well. */
+	/* Leave loading mode even if no piece was loaded, because an empty
+	 * state is valid too. */
 	load->state->is_loading = false;
 	buf_deinit(&load->pending);
 	lock_delays_deinit(&load->lock_delays);

@@ -38,7 +38,7 @@ tree_remove(struct tree *tree, struct link *link)
 	assert(removed == link);
 }
 
-/* The macros take no const pointers, but do not change the tree in a search. */
+/* The macros take no const pointers, but a search does not change the tree. */
 static struct tree *
 searched(const struct tree *tree)
 {

@@ -54,8 +54,8 @@ group_put(struct group *g, struct buf *out)
 		buf_put_u8(out, g->bits & 0xff);
 }
 
-/* Take the digit or pad at `at`; returns false, and where Go stops, if neither
- * may stand there (decodeQuantum). */
+/* Consume the digit or padding at `at`. If neither is allowed there, returns
+ * false and the offset that Go reports (decodeQuantum). */
 static bool
 group_take(struct group *g, struct slice s, size_t at, size_t *bad_at)
 {

@@ -1,7 +1,7 @@
 /*
  * Folders that a daemon holds open when it becomes another user.
  *
- * A path below a held folder leads there by the descriptor, through /proc. So
+ * A path below a held folder is resolved through its descriptor in /proc. So
  * the folders above may be closed to the daemon's user.
  */
 #ifndef COMMON_FOLDER_H
@@ -14,8 +14,8 @@
 #define FOLDER_HELD_MAX 32
 #define FOLDER_NAME_MAX 4096
 
-/* Open a folder for the rest of this process's life, and write the path that
- * leads there from now on. Returns false, and errno, if that fails. */
+/* Open a folder for the rest of this process's life, and write the path by
+ * which to reach it from now on. Returns false, and errno, if that fails. */
 MUST_CHECK bool folder_hold(const char *path, char held[FOLDER_HELD_MAX]);
 /* Returns a path for messages: if it leads through a held folder, that part is
  * replaced by the folder's own path; any other path stays as it is. */

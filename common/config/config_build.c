@@ -188,8 +188,8 @@ tagged_address_put(struct build *b, const char *name, const char *address)
 	*list = (struct pair_list){ items, count + 1 };
 }
 
-/* Adds the tagged address of one family: the one of its own key, else `general`
- * if that is of the family. */
+/* Adds the tagged address of one family. It comes from the family's own key or,
+ * if that is unset, from `general` if the family matches. */
 static enum err
 family_build(struct build *b, const char *key, struct slice text, int family,
     const char *tag, const struct address *general)

@@ -36,7 +36,7 @@ const struct config_doc *config_doc_find(const char *path);
 void config_changes(const struct config *now, struct config *next);
 /* Gives `next` the values of `now` for all keys that need a restart. */
 void config_pin(const struct config *now, struct config *next);
-/* Both, for a reload. */
+/* For a reload: lists the changes, then pins the keys that need a restart. */
 void config_follow(const struct config *now, struct config *next);
 
 /* Appends "key=a.b status=applied", as the log and the command line show it. */

@@ -211,7 +211,7 @@ list_put(struct config_flags *out, const char *path, struct json *value,
 {
 	struct json *holder = config_tree_object(arena), *list;
 
-	/* A list is appended to by merging a tree that has this value only. */
+	/* Append to a list by merging in a tree that holds only this value. */
 	list = config_tree_list(arena, value);
 	config_tree_put(holder, path, list, arena);
 	out->lists =

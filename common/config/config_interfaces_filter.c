@@ -115,7 +115,7 @@ fail(struct buf *why, const char *before, const char *value, const char *after)
 	return (ERR_INVALID);
 }
 
-/* Go's strconv.ParseUint; `before` begins the error. */
+/* Go's strconv.ParseUint; `before` is the prefix of the error text. */
 static enum err
 number_parse(
     const char *text, const char *before, unsigned long *out, struct buf *why)

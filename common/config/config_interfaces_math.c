@@ -45,7 +45,7 @@ ip_set(struct interface *i, number value)
 	inet_ntop(i->ip.family, bytes, i->ip.text, sizeof(i->ip.text));
 }
 
-/* Returns ones in the host's part of the address. */
+/* Returns the host mask: all bits of the host part are set. */
 static number
 host_mask(const struct interface *i)
 {

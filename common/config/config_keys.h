@@ -114,7 +114,7 @@
 	F(INT, _, entry_fetch_max_burst, "entry_fetch_max_burst", 0, 0) \
 	F(FLOAT, _, entry_fetch_rate, "entry_fetch_rate", 0, 0)
 
-/* A map of anything: kept as it is. */
+/* A map with values of any type, stored unchanged. */
 #define ANY_MAP_KEYS(F) \
 	F(MAP_ANY, _, values, "", 0, 0)
 

@@ -147,8 +147,8 @@ copy_of(struct reading *r, const struct json *value)
 	return (copy);
 }
 
-/* Numbers are floats in Go's JSON (in HCL those with a fraction); integers
- * take what is before the point. */
+/* Go reads all JSON numbers as floats, and HCL numbers if they have a fraction.
+ * An integer field drops the fraction. */
 static struct json *
 integer_read(struct reading *r, const struct path *path, bool is_unsigned,
     const struct json *value)
@@ -165,7 +165,7 @@ integer_read(struct reading *r, const struct path *path, bool is_unsigned,
 		return (mistake(
 		    r, path, "cannot parse '", "', %s overflows uint", text));
 	}
-	/* Numbers out of range become the least number, as in Go. */
+	/* Numbers out of range become INT64_MIN, as in Go. */
 	if (!(fabs(number) < 9223372036854775808.0))
 		number = is_unsigned ? 9223372036854775808.0
 				     : -9223372036854775808.0;
@@ -277,8 +277,8 @@ elements_read(struct reading *r, const struct path *path, enum kind kind,
 		at.name = value->kind == JSON_OBJECT
 			      ? child->key
 			      : arena_printf(r->arena, "%zu", i);
-		/* Read a check that is null as an empty one, which is refused.
-		 * Without it the service would have no check. */
+		/* Treat a null check as an empty one, so that it is refused.
+		 * Dropping it would silently leave the service unchecked. */
 		element = value_read(r, &at, kind_rows[kind].element, type,
 		    is_check && child->kind == JSON_NULL ? &nothing : child);
 		if (element == NULL)

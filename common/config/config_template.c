@@ -164,8 +164,8 @@ operand_run(struct run *r, const struct operand *o, const struct value *dot,
 
 /* --- Pipelines. --- */
 
-/* A function gets the operands behind it, then the result of the command
- * before, if there was one. */
+/* A function's arguments are the operands that follow it, then the result of
+ * the previous command, if any. */
 static enum err
 arguments_run(struct run *r, const struct command *c, const struct value *dot,
     const struct value *before, struct value *arguments, size_t *count)

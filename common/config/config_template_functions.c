@@ -126,7 +126,7 @@ value_field(struct value *v, struct slice name, struct arena *arena)
 
 /* --- Sources. --- */
 
-/* Makes a copy of the list the result, so that the function may change it. If
+/* Sets the result to a copy of the list, so that the function may change it. If
  * `from` is NULL, copies all interfaces of this host. */
 static struct interface_list *
 list_result(struct template_call *c, const struct interface_list *from)
@@ -192,8 +192,8 @@ get_public(struct template_call *c)
 	return (reachable(c, true));
 }
 
-/* Makes a text of an attribute of the first `count` interfaces of the result.
- */
+/* Joins one attribute of the result's first `count` interfaces into a
+ * string. */
 static enum err
 join_result(struct template_call *c, size_t count, const char *attribute,
     struct slice between)

@@ -209,7 +209,8 @@ number_digits(const char *value, int *base)
 	return (digits);
 }
 
-/* Go's strconv.ParseUint(value, 0, 64), but for its underscores. */
+/* Go's strconv.ParseUint(value, 0, 64), except that underscores are not
+ * accepted. */
 static enum err
 uint_parse(const char *value, uint64_t *member)
 {
@@ -336,8 +337,8 @@ flags_parse(const struct flag *table, int *argc, char ***argv,
 	return (err);
 }
 
-/* The flag with the alphabetically next name, so that rows that several
- * tables share may stand together. */
+/* Returns the next flag in alphabetical order. Tables need not be sorted, so
+ * shared rows can stay together. */
 static const struct flag *
 flag_after(const struct flag *table, const struct flag *previous)
 {
@@ -362,7 +363,8 @@ flags_usage(FILE *to, const struct flag *table)
 		fprintf(to, "  -%s", f->name);
 		if (f->value != NULL && *f->value != '\0')
 			fprintf(to, " %s", f->value);
-		/* Go puts the help of a bool of one letter on its line. */
+		/* For a boolean flag with a one-letter name, Go prints the help
+		 * on the same line. */
 		fputs(flag_is_bool(f) && f->name[1] == '\0' ? "\t" : "\n    \t",
 		    to);
 		fputs(f->help, to);

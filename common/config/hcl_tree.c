@@ -299,8 +299,8 @@ value_build(struct build *b, const struct place *place,
 	return (list_extend(b, place, node, value));
 }
 
-/* Adds a value for a key that has one. Lists grow; others are replaced, by a
- * value of the same kind. */
+/* Adds a value to a key that is already set. Lists grow; others are replaced,
+ * by a value of the same kind. */
 static enum err
 value_again(struct build *b, const struct place *place,
     const struct hcl_node *node, struct json *old)

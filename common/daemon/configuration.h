@@ -4,8 +4,9 @@
  * Only the launcher has to be able to read these files. A daemon connects at
  * its start, as the launcher's user, and keeps the connection for reloads.
  *
- * Protocol  any byte asks; the answer is a status byte with a descriptor, whose
- *           file holds a copy (config_copy) or the reason why there is none
+ * Protocol  a request is any one byte; the answer is a status byte with a
+ *           descriptor, whose file holds a copy (config_copy) or the reason
+ *           why there is none
  */
 #ifndef COMMON_CONFIGURATION_H
 #define COMMON_CONFIGURATION_H

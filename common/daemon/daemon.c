@@ -131,7 +131,7 @@ configuration_renew(struct daemon *d, struct buf *why)
 }
 
 /* Tell the service manager about a reload. The launcher does not need such
- * notifications, and would take many of them for a flood. */
+ * notifications, and kills a daemon that sends too many. */
 static void
 manager_notify(const struct daemon *d, const char *text)
 {
@@ -204,7 +204,8 @@ on_dump(struct ev_loop *loop, ev_signal *w, int events)
 	metrics_dump_own(watchers->daemon->config);
 }
 
-/* Runs at the beginning of a turn, whose time all metrics of the turn get. */
+/* Runs at the start of each turn, and sets the timestamp for the turn's
+ * metrics. */
 static void
 on_begin(struct ev_loop *loop, ev_check *w, int events)
 {
@@ -421,8 +422,8 @@ places_of(const struct daemon *d)
 	return ((struct places){ d->id, d->run_dir, d->argc, d->argv });
 }
 
-/* Check our files and folders. Without a launcher that corrects them, the user
- * who started this daemon has to. */
+/* Check our files and folders. Without a launcher, the user who started this
+ * daemon must correct any faults. */
 static void
 places_look(const struct daemon *d)
 {

@@ -17,8 +17,8 @@
  * are opened on the same port. */
 int listen_tcp(const char *address, int port, const char *what, bool has_v4);
 int listen_udp(const char *address, int port, const char *what, bool has_v4);
-/* On a socket that takes both, an IPv4 peer has an address like
- * ::ffff:10.0.0.1. Make that an IPv4 address; leave any other as it is. */
+/* On a dual-stack socket, an IPv4 peer has an address like ::ffff:10.0.0.1.
+ * Make that an IPv4 address; leave any other as it is. */
 void listen_unmap(struct sockaddr_storage *peer);
 
 /* Could listen_tcp() or listen_udp() open this socket now? If not, ERR_REFUSED

@@ -58,8 +58,8 @@ environment_clear(void)
 	}
 }
 
-/* Give up what a change of users leaves: new privileges through exec, being
- * traced, and memory that is both writable and executable. */
+/* Give up the abilities that survive a change of user: new privileges through
+ * exec, being traced, and memory that is both writable and executable. */
 static void
 process_narrow(void)
 {

@@ -21,7 +21,7 @@
 #define PRIVSEP_PROGRAMS "GRCHWDP"
 
 #define PRIVSEP_CALLS(X)                                                       \
-	/* The loop and nanomsg's: waiting, waking, time. */                   \
+	/* Our event loop and nanomsg's: waiting, waking, time. */             \
 	X(epoll_wait,        "+++++++", ANY)                                   \
 	X(epoll_pwait,       "+++++++", ANY)                                   \
 	X(epoll_ctl,         "+++++++", ANY)                                   \
@@ -34,7 +34,7 @@
 	X(time,              "+++++++", ANY)                                   \
 	X(nanosleep,         "-+-----", ANY) /* SQLite, busy */                \
 	X(clock_nanosleep,   "-+-----", ANY)                                   \
-	/* Memory: malloc, and qsort, which asks how much there is. */         \
+	/* Memory: malloc, and qsort, which queries the size of RAM. */        \
 	X(brk,               "+++++++", ANY)                                   \
 	X(mmap,              "+++++++", NO_CODE)                               \
 	X(mprotect,          "+++++++", NO_CODE)                               \

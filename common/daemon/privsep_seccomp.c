@@ -187,8 +187,9 @@ breach_log(const char *name)
 	    "syscall=%s", name);
 }
 
-/* Find a call's name without malloc, so only in our table. That has all calls
- * that can happen while malloc is locked: its own, and clone in fork. */
+/* Look up a call's name in our own table, which needs no malloc. The table has
+ * every call that can happen while malloc is locked: those of malloc itself,
+ * and clone in fork. */
 static const char *
 breach_name(int number)
 {

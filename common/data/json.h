@@ -97,7 +97,7 @@ void json_from_type_nulls(
 /* For answers that anybody may read: all rows, sorted, nil as [] or {},
  * durations as texts. Hidden are values whose name tells that they are secret
  * (secret.h), bodies of HTTP requests, arguments of commands, users and
- * passwords in URLs, and the content of maps of anything. Rows may be texts,
+ * passwords in URLs, and the content of free-form maps. Rows may be texts,
  * numbers, durations, and lists, maps and structs of them. */
 void json_from_type_hidden(
     const struct type *, const void *object, struct buf *);

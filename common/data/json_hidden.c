@@ -93,7 +93,7 @@ put_map(struct buf *b, enum kind kind, const struct type *type,
 	const char *gap = "";
 
 	buf_put_u8(b, '{');
-	/* A map of anything may hold secrets under any name. */
+	/* A free-form map may hold secrets under any name. */
 	while (kind != KIND_MAP_ANY &&
 	       (key = entry_next(map, size, key)) != NULL) {
 		buf_put_text(b, gap);

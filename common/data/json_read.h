@@ -50,7 +50,7 @@ MUST_CHECK enum err json_read_result(
  * says. */
 void json_read_number(
     struct json_reader *, const struct place *, const struct json *, void *);
-/* Truncates a float to an integer. Out of range it becomes the nearest one. */
+/* Truncates a float to an integer. Values out of range are clamped. */
 void json_read_real_as_int(struct slice text, int64_t *);
 bool json_read_time(struct slice, struct wire_time *);
 double json_real(struct slice text);

@@ -20,7 +20,7 @@ void json_invalid_character(uint8_t, const char *context, char *why);
 struct slice json_pair_surrogates(struct slice text, struct arena *);
 
 bool json_is_utf8(struct slice);
-/* Puts the text with U+FFFD for each byte that belongs to no sequence. */
+/* Puts the text with U+FFFD for each byte that is not valid UTF-8. */
 void json_put_utf8(struct buf *, struct slice);
 
 #endif

@@ -287,7 +287,7 @@ mismatch_config(
 		json_read_fail(r, "'%s' expected a map, got '%s'",
 		    buf_text(&path), words[value->kind].kind);
 	else {
-		/* Durations are texts to mapstructure. */
+		/* mapstructure sees durations as strings. */
 		if (at->kind == KIND_DURATION)
 			buf_put_text(&type, "string");
 		else

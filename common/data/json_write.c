@@ -8,8 +8,8 @@
 #include "common/base/base64.h"
 #include "json_syntax.h"
 
-/* Returns the size of the UTF-8 sequence in front of s, or 0 if it is invalid.
- */
+/* Returns the size of the UTF-8 sequence at the start of s, or 0 if it is
+ * invalid. */
 static size_t
 utf8_size(struct slice s)
 {
@@ -165,7 +165,8 @@ put_new_line(struct buf *b, unsigned blanks)
 		buf_put_u8(b, ' ');
 }
 
-/* Size of the text in front of s, with its quotes. */
+/* Returns the size of the quoted string at the start of s, including the
+ * quotes. */
 static size_t
 text_size(struct slice s)
 {

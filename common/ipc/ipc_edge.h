@@ -94,7 +94,7 @@ void edge_violation(struct edge *, const char *what);
 /* The process at the other end, or 0 if it is not known. Only catalogd, which
  * binds the sockets, can know it. */
 pid_t edge_peer_pid(const struct edge *);
-/* Count a new epoch of the peer: too many of one process are a violation. */
+/* Count a new epoch of the peer: too many from one process are a violation. */
 void edge_epoch_count(struct edge *);
 /* ipc_read.c: has a peer from another build been connected for so long that
  * requests should no longer wait for it to be replaced? */

@@ -38,8 +38,8 @@ enum guard_state {
 	/* The socket is taken for good, by the fault of nanomsg described
 	 * above. No other peer has tried to connect yet. */
 	GUARD_TAKEN,
-	/* Taken, and another peer wants to connect; the process that caused it
-	 * counts only after a while. */
+	/* The socket is taken, and another peer wants to connect. Attempts by
+	 * the process that blocked it count only after a while. */
 	GUARD_WANTED,
 };
 

@@ -15,7 +15,7 @@
 #define RECEIVES_A_TURN 16
 #define FRAMES_A_LOOK	16 /* frames between two looks at the clock */
 /* For a peer from another build: how often this is logged, and how long
- * requests wait for its replacement, which an upgrade brings. */
+ * requests wait for an upgrade to replace the peer. */
 #define OTHER_BUILD_LOG_EVERY SECONDS(60)
 #define OTHER_BUILD_HOLD      SECONDS(7)
 
@@ -138,9 +138,9 @@ other_build_log(struct edge *e)
 	    e->other_table);
 }
 
-/* Remember the table hash of a peer from another build. A process has one table
- * as long as it runs, so one that changes it is not a replaced daemon: that is
- * a violation, and the log does not report its build again. */
+/* Remember the table hash of a peer from another build. A process cannot change
+ * its table, so a new hash from the same process is a violation, and is not
+ * logged as another build. */
 static void
 other_table_set(struct edge *e, uint32_t table, struct instant now)
 {

@@ -15,7 +15,7 @@
 
 #define LOG_NAME "ipc"
 #define LOGGED	 8   /* violations of a process that are all logged */
-#define LOG_EACH 100 /* after these, log one of so many */
+#define LOG_EACH 100 /* after these, log every Nth */
 
 static struct duration
 cut_length(unsigned cuts)

@@ -754,7 +754,7 @@ parse_alternatives(struct compiler *c)
 	while (eat(c, "|")) {
 		size_t middle = c->size, second;
 
-		/* fork; the first; jump; the second */
+		/* Layout: fork, first alternative, jump, second alternative. */
 		insert(c, from, OP_FORK)->to = 1;
 		append(c, OP_JUMP);
 		second = c->size;
@@ -763,8 +763,8 @@ parse_alternatives(struct compiler *c)
 		c->code[from].other = (int)(middle + 2 - from);
 		parse_sequence(c);
 		c->code[second - 1].to = (int)(c->size - (second - 1));
-		/* For the next alternative, all code so far is the first
-		 * one. */
+		/* All code so far becomes the first branch of the next
+		 * alternative. */
 	}
 }
 

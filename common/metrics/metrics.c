@@ -108,8 +108,8 @@ index_put(uint32_t hash, size_t row)
 	state.index[at] = (uint16_t)(row + 1);
 }
 
-/* Rebuild the whole index: rows are replaced too seldom for code that removes
- * single entries. */
+/* Rebuild the whole index: rows are replaced so rarely that removing single
+ * entries is not worth the code. */
 static void
 index_rebuild(void)
 {
@@ -464,8 +464,8 @@ metrics_keep_values(bool keeps)
 
 /* --- The page. --- */
 
-/* Mark the page of our predecessor as over, so that its readers open the new
- * one. */
+/* Mark the page of our predecessor as obsolete, so that its readers open the
+ * new one. */
 static void
 page_retire(const char *path)
 {

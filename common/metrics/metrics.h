@@ -28,8 +28,8 @@ struct metric; /* a metric in this daemon's page */
 struct metrics_page;
 
 /* Create this daemon's page at `path`, readable by `group`; a page of an
- * earlier process is marked as over. fatal() on failure. Values that are added
- * before this are ignored. */
+ * earlier process is marked as obsolete. fatal() on failure. Values that are
+ * added before this are ignored. */
 void metrics_open(const char *path, gid_t group);
 /* Record a reload of the configuration: `why` is its error, or NULL if it
  * succeeded. */
@@ -43,8 +43,7 @@ void metrics_turn(double now);
 
 /* Add a value to a metric of metrics_table.h that has no label. */
 void metrics_add(enum metric_id, double value);
-/* Stop showing a LEVEL, because another server reports it now, as a new
- * leader. */
+/* Stop showing a LEVEL, for example because a new leader reports it now. */
 void metrics_end(enum metric_id);
 void metrics_add_since(enum metric_id, struct instant begun); /* in ms */
 /* Add a value to a metric with labels, which come in the table's order;

@@ -270,8 +270,8 @@ void send_alone(struct step *, const struct endpoint *to, bool has_checksum,
 /* Send a packet of waiting gossip. Returns false if there was none to send. */
 bool send_gossip(struct step *, const struct member *to);
 bool send_has_gossip(const struct gossip *);
-/* Is there gossip about members that was sent less than half as often as it
- * will be? */
+/* Returns whether any gossip about members has had fewer than half of its
+ * transmissions. */
 bool send_has_news(const struct gossip *);
 /* Is the message too large for a packet, so that it can never be sent? */
 bool send_is_too_big(const struct gossip *, const struct message *);
@@ -290,7 +290,8 @@ void swim_suspicions_tick(struct step *);
 /* Unlist the members that have been dead for long, and shuffle the others. */
 void swim_reshuffle(struct step *);
 bool swim_is_gone(const struct member *); /* dead or left */
-/* Up to `count` random listed members for which `fits`; returns how many. */
+/* Choose up to `count` random listed members for which `fits` returns true.
+ * Returns their number. */
 size_t swim_choose(struct step *, size_t count, struct member **out,
     bool (*fits)(const struct step *, const struct member *));
 bool swim_fits_alive(const struct step *, const struct member *);
@@ -360,7 +361,7 @@ void serf_erase(struct step *, struct member *);
 /* Move a Lamport clock past a time that another member has used. */
 void clock_witness(uint64_t *clock, uint64_t seen);
 void serf_event_fire(struct step *, uint64_t command, struct user_event *);
-/* Returns true if the event is new, and so has to be gossiped on. */
+/* Returns true if the event is new, and so has to be rebroadcast. */
 bool serf_on_event(struct step *, const struct user_event *);
 void serf_events_free(struct gossip *);
 

@@ -1,4 +1,8 @@
-/* The lists of effects that a step fills in; see gossip.h. */
+/*
+ * The lists of effects that a step fills in; see gossip.h.
+ *
+ * Tests  tests/gossipd/swim_test.c
+ */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>

@@ -2,6 +2,8 @@
  * The filters of a query say which members should answer. Each is a type byte
  * and msgpack: names of nodes, or a pattern for the value of one tag
  * (docs/consul/gossip.md 9.3).
+ *
+ * Tests  tests/gossipd/query_test.c
  */
 #include "common/data/msgpack.h"
 #include "common/match/pattern.h"

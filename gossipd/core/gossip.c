@@ -2,6 +2,8 @@
  * One member of a pool: its settings, the dispatch of events to their handlers,
  * and the next deadline. The handlers are in swim.c, probe.c and pull.c
  * (memberlist) and serf*.c.
+ *
+ * Tests  tests/gossipd/swim_test.c, tests/sim/gossip_sim.c
  */
 #include "gossip.h"
 
@@ -326,7 +328,7 @@ on_dead(struct step *s, const struct endpoint *from, const struct message *m)
 	swim_on_dead(s, &m->as.accusation);
 }
 
-/* Gossip a new message on, unchanged. */
+/* Rebroadcast a new message unchanged. */
 static void
 pass_on(struct step *s, struct broadcast_queue *queue, const struct message *m)
 {

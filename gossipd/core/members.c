@@ -1,6 +1,8 @@
 /*
  * A hash table of members by name. Other machines choose the names, so the hash
  * is keyed (random.h).
+ *
+ * Tests  tests/gossipd/swim_test.c, tests/sim/gossip_sim.c
  */
 #include <assert.h>
 #include <stdlib.h>

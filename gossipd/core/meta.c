@@ -1,4 +1,8 @@
-/* Reads the tags of a member; see meta.h. */
+/*
+ * Reads the tags of a member; see meta.h.
+ *
+ * Tests  tests/gossipd/rule_test.c
+ */
 #include "meta.h"
 
 #include "common/data/msgpack.h"

@@ -1,4 +1,8 @@
-/* A hash table of names; see names.h. */
+/*
+ * A hash table of names; see names.h.
+ *
+ * Tests  tests/gossipd/rule_test.c
+ */
 #include "names.h"
 
 #include <assert.h>

@@ -2,6 +2,8 @@
  * Probing: pings one member after the other. If one does not answer, other
  * members ping it and we try TCP; if that fails, too, we suspect it (memberlist
  * state.go, probeNode; net.go, handleIndirectPing).
+ *
+ * Tests  tests/gossipd/swim_test.c
  */
 #include <assert.h>
 #include <string.h>

@@ -326,7 +326,7 @@ merge(struct step *s, const struct push_pull *state, bool ignores_old_events,
 				  state->node_count, &s->fx->arena, why))
 		return (false);
 	assert(!s->is_newcomer);
-	/* memberlist gossips all of this state on. But if we knew no other
+	/* memberlist rebroadcasts all of this state. But if we knew no other
 	 * member before, we could only send it back to those it came from; and
 	 * when many join at once, that would crowd out the real news. */
 	s->is_newcomer = s->g->node_count == 1;

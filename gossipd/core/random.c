@@ -1,4 +1,8 @@
-/* A seeded random generator and a keyed hash; see random.h. */
+/*
+ * A seeded random generator and a keyed hash; see random.h.
+ *
+ * Tests  tests/sim/gossip_sim.c
+ */
 #include "random.h"
 
 #include <assert.h>

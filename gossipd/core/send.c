@@ -1,6 +1,8 @@
 /*
  * Fills packets up to their size. Each packet that is sent anyway takes waiting
  * gossip along (memberlist net.go, sendMsg and getBroadcasts).
+ *
+ * Tests  tests/gossipd/swim_test.c
  */
 #include <assert.h>
 

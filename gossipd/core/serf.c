@@ -1,7 +1,7 @@
 /*
- * Serf on top of memberlist: tells members that leave from members that fail,
- * by intents with Lamport times (serf serf.go; docs/consul/gossip.md 10.1,
- * 10.2).
+ * Serf on top of memberlist: distinguishes members that leave from members that
+ * fail, by intents with Lamport times (serf serf.go;
+ * docs/consul/gossip.md 10.1, 10.2).
  */
 #include <assert.h>
 #include <string.h>
@@ -307,7 +307,7 @@ serf_merge(struct step *s, const struct push_pull *state, bool ignores_old)
 {
 	struct gossip *g = s->g;
 
-	/* Minus one: nothing has been sent with these times yet. */
+	/* Subtract one, because no message has used these Lamport times yet. */
 	if (state->ltime > 0)
 		clock_witness(&g->clock, state->ltime - 1);
 	if (state->event_ltime > 0)

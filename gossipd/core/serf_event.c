@@ -5,6 +5,8 @@
  * The buffer holds the events of the last 512 Lamport times. Serf limits
  * neither the events per time nor their bytes; here events over a limit are
  * dropped and not delivered.
+ *
+ * Tests  tests/gossipd/event_test.c
  */
 #include <assert.h>
 #include <stdlib.h>

@@ -2,6 +2,8 @@
  * Queries reach all members by gossip. Responses go straight to the sender, and
  * also through other members if it asks for relays (serf query.go; serf.go,
  * handleQuery; docs/consul/gossip.md 10.4).
+ *
+ * Tests  tests/gossipd/query_test.c
  */
 #include <assert.h>
 #include <stdlib.h>
@@ -96,7 +98,7 @@ answer(struct step *s, const struct asked_query *asked, uint32_t flags,
 	relay_response(s, asked, &response);
 }
 
-/* Keep what an answer needs, in place of the oldest kept query. */
+/* Remember what is needed to answer this query, replacing the oldest entry. */
 static struct asked_query *
 remember_asked(struct step *s, const struct query *query)
 {

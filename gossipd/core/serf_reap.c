@@ -2,6 +2,8 @@
  * Forgets members that failed or left long ago, and until then tries now and
  * then to reconnect to the failed ones (serf serf.go, handleReap, reconnect,
  * checkQueueDepth).
+ *
+ * Tests  tests/gossipd/serf_test.c
  */
 #include <assert.h>
 

@@ -136,8 +136,8 @@ swim_fits_alive(const struct step *s, const struct member *member)
 	return (member->state == SWIM_ALIVE && member != s->g->self);
 }
 
-/* memberlist util.go, kRandomNodes: draws three times per node at most, so it
- * may miss some that fit. */
+/* memberlist util.go, kRandomNodes: makes at most 3n random picks among n
+ * nodes, so it may miss suitable ones. */
 size_t
 swim_choose(struct step *s, size_t count, struct member **out,
     bool (*fits)(const struct step *, const struct member *))
@@ -354,8 +354,8 @@ full(struct step *s, const char *what)
 }
 
 /* Did an unreachable member restart at another address, as containers do? Then
- * the node ID is the same, and the incarnation is higher, which only the member
- * itself can do. */
+ * the node ID is the same, and the incarnation is higher, and only the member
+ * itself can raise that. */
 static bool
 is_back_elsewhere(const struct member *member, const struct alive *a)
 {

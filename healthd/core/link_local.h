@@ -1,6 +1,6 @@
 /*
  * Recognizes link-local addresses, which are reached on this link only. One of
- * them is 169.254.169.254, where clouds tell their machines metadata and
+ * them is 169.254.169.254, where cloud providers serve instance metadata and
  * credentials.
  *
  * Source  RFC 3927 (169.254.0.0/16), RFC 4291 2.5.6 (fe80::/10). An IPv4

@@ -230,7 +230,7 @@ enum run_end {
 	RUN_TIMED_OUT,	   /* scripts only; killed, RUN_GONE follows */
 	RUN_NOT_CONNECTED, /* TCP checks only */
 	RUN_GONE,	   /* after RUN_TIMED_OUT: the script has exited */
-	RUN_OUTPUT,	   /* no end, but a piece of a job's output */
+	RUN_OUTPUT,	   /* not finished: a piece of a job's output */
 };
 
 #define RUN_GRACE SECONDS(30) /* after the timeout; then the helper hangs */

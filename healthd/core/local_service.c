@@ -27,8 +27,8 @@ service_new(
 	return (s);
 }
 
-/* Replaces the row with the same ID. If the service is of a file, a saved
- * registration of the API is deleted. */
+/* Replaces the row with the same ID. If the service comes from a configuration
+ * file, any saved API registration is deleted. */
 static void
 service_insert(struct local *l, struct local_service *s)
 {

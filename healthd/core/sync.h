@@ -80,8 +80,8 @@ void sync_init(struct sync *, const struct sync_node *);
 /* Set the node's data. If they have changed, they are pushed. */
 void sync_node_set(struct sync *, const struct sync_node *);
 
-/* Adapt random waits to the size of the cluster, so that its agents don't ask
- * the servers too often altogether. `stats` is gossipd's answer. */
+/* Adapt random waits to the size of the cluster, so that its agents together
+ * don't overload the servers. `stats` is gossipd's answer. */
 void sync_cluster_set(struct sync *, const struct stats *stats);
 /* A random wait of up to `span`, more in large clusters. */
 struct duration sync_stagger(

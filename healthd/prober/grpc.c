@@ -221,8 +221,8 @@ message_decode(struct slice in, struct buf *out)
 	}
 }
 
-/* End the probe because of an HTTP status. grpc-go has codes of its own for
- * some, and net/http the texts. */
+/* End the probe because of an HTTP status. grpc-go maps some statuses to gRPC
+ * codes; the texts are those of net/http. */
 static void
 status_fail(struct probe *probe, long status)
 {

@@ -1,4 +1,8 @@
-/* Chunked bodies; see chunks.h. */
+/*
+ * Chunked bodies; see chunks.h.
+ *
+ * Tests  tests/httpd/parse_test.c
+ */
 #include <assert.h>
 
 #include "chunks.h"

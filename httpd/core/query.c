@@ -104,8 +104,8 @@ param_compare(const void *a, const void *b)
 	const struct param *const *x = a, *const *y = b;
 	int order = slice_compare((*x)->name, (*y)->name);
 
-	/* Values of one name keep their order, which is that of their
-	 * addresses. */
+	/* Values with the same name keep their order: ties are broken by memory
+	 * address. */
 	return (order != 0 ? order : (*x > *y) - (*x < *y));
 }
 

@@ -92,8 +92,8 @@ process_compare(struct audit_report *r, const struct audit_suite *suite,
 	audit_compare_handles(r, p, d);
 }
 
-/* Report a process that is missing. The prober may be: it only runs when there
- * is something to probe. */
+/* Report a process that is missing. A missing prober is fine: it only runs when
+ * there is something to probe. */
 static void
 missing_report(
     struct audit_report *r, const struct audit_suite *suite, size_t subject)
@@ -159,8 +159,8 @@ suite_compare(const struct audit_suite *suite, struct audit_report *r)
 	audit_places_look(r, suite);
 }
 
-/* The suite runs in a container, where its paths name other folders than here:
- * print the command that looks at it from inside. */
+/* The suite runs in a container, where its paths refer to different folders
+ * than ours: print the command that looks at it from inside. */
 static void
 elsewhere_report(const struct audit_suite *suite, struct audit_report *r)
 {

@@ -204,7 +204,7 @@ struct audit_declared {
 	struct powers_record record; /* what it would record now */
 };
 
-/* A folder or file, as it should be and is. */
+/* The expected and the actual state of a folder or file. */
 struct audit_place {
 	const char *path;
 	const char *what; /* "edge", "file" */
@@ -255,8 +255,8 @@ struct audit_candidate {
 	bool is_foreign;     /* neither root's nor the declared user's */
 	bool is_dir_foreign; /* its run directory is not root's */
 };
-/* Anybody can give a process the name of one of ours, so the order begins with
- * those that are hardest to fake. */
+/* Anybody can give a process the name of one of ours, so candidates that are
+ * hardest to fake sort first. */
 int audit_candidate_compare(const void *, const void *);
 
 /* Find the suites that run here, sorted by run directory; only the one in

@@ -389,8 +389,8 @@ audit_look(struct arena *arena, pid_t pid, const char *run_dir,
 	    run_dir, audit_row(p->subject)->name, arena, &p->record, &why);
 	p->record_why = arena_text(arena, buf_slice(&why));
 	buf_deinit(&why);
-	/* If the process has ended meanwhile, what is missing was not
-	 * hidden. */
+	/* If the process has exited meanwhile, missing data does not mean that
+	 * access was denied. */
 	snprintf(path, sizeof(path), "/proc/%d", (int)pid);
 	return (access(path, F_OK) == 0);
 }

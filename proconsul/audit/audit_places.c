@@ -339,8 +339,8 @@ data_dir_look(struct audit_report *r, const struct audit_suite *suite)
 
 /* --- The configuration. --- */
 
-/* All daemons read the configuration, so no daemon may write it, nor may
- * everybody. */
+/* All daemons read the configuration, so it must be neither writable by a
+ * daemon nor world-writable. */
 static void
 config_path_look(
     struct audit_report *r, const struct audit_suite *suite, const char *path)

@@ -123,7 +123,8 @@ seccomp_text(struct arena *arena, const struct audit_thread *thread)
 	return (seccomp_texts[thread->seccomp]);
 }
 
-/* Returns the text of the fact. If threads differ, adds the texts of those. */
+/* Returns the text of the fact. Threads with a different value are listed after
+ * it. */
 static const char *
 threads_text(struct arena *arena, const struct audit_process *p, fact_fn *fact)
 {
@@ -202,8 +203,8 @@ all_without_new_privileges(const struct audit_process *p)
 }
 
 /* Emptying the bounding set takes CAP_SETPCAP, which daemons surely have if
- * root's launcher started them. In other cases a set that is left is only
- * noted, because it is of no use without new privileges. */
+ * root's launcher started them. In other cases a non-empty set is only noted,
+ * because no_new_privs makes it harmless. */
 static void
 bounding_compare(struct audit_report *r, const struct audit_process *p)
 {
@@ -255,7 +256,7 @@ yes_compare(struct audit_report *r, const char *what, bool is_yes,
 }
 
 /* Check that the process is not dumpable: then its files in /proc belong to
- * root. This can't be told of a process of root. */
+ * root. The test says nothing about a process that runs as root. */
 static void
 dumpable_compare(struct audit_report *r, const struct audit_process *p)
 {

@@ -158,8 +158,8 @@ calls_beyond(struct arena *arena, const struct powers_record *one,
 	return (text);
 }
 
-/* If the program was replaced since the start, other calls are no difference:
- * another line says that the daemon is to be restarted. */
+/* If the program was replaced since its start, a different list of calls is not
+ * reported: another line already asks for a restart. */
 static void
 calls_compare(struct audit_report *r, const struct audit_process *p,
     const struct audit_declared *d)

@@ -28,7 +28,7 @@
 #include "common/base/xmalloc.h"
 
 #define DIAG_BYTES	32768
-#define DIAG_MAX	(1024 * 1024) /* sockets of AF_UNIX of a machine */
+#define DIAG_MAX	(1024 * 1024) /* AF_UNIX sockets on one machine */
 #define DIAG_TIMEOUT_S	5
 #define NAMESPACE_BYTES 64
 
@@ -36,7 +36,7 @@
 struct wanted {
 	uint64_t inode;
 	pid_t pid;
-	struct audit_handle *handle; /* NULL: a peer that is looked for */
+	struct audit_handle *handle; /* NULL for a peer that is searched for */
 };
 
 /* An AF_UNIX socket as sock_diag reports it. */
@@ -357,8 +357,8 @@ diag_read(struct sockets *s, pid_t pid, const char *namespace)
 
 /* --- Who holds what. --- */
 
-/* Find out which of these peers, which nobody in the suite holds, a process
- * outside holds. */
+/* Search processes outside the suite for the peer sockets that no process in
+ * the suite holds. */
 static void
 strangers_look(struct sockets *s, pid_t pid, struct wanted *peers, size_t count)
 {

@@ -55,7 +55,7 @@ candidate_read(struct arena *arena, pid_t pid, struct audit_candidate *c)
 
 	*c = (struct audit_candidate){ .pid = pid, .run_dir = "" };
 	snprintf(path, sizeof(path), "/proc/%d/cmdline", (int)pid);
-	/* Of a command line that is too long, the beginning is enough. */
+	/* If the command line is too long, its beginning is enough. */
 	if (!audit_file_read(path, &text) && errno != EFBIG) {
 		buf_deinit(&text);
 		return (false);
@@ -165,9 +165,9 @@ helpers_find(struct candidates *all)
 	}
 }
 
-/* Anybody may start processes with names like ours, even more than we look at.
- * They can't choose their user, so that counts first. A run directory of root's
- * is only a hint, because any process can name it. */
+/* Anybody can start processes with names like ours, and more of them than we
+ * examine. The user cannot be faked, so it is compared first. A run directory
+ * owned by root is only a hint, because any process can name it. */
 int
 audit_candidate_compare(const void *a, const void *b)
 {

@@ -41,8 +41,8 @@ is_event(const char *target)
 }
 
 /* Whether this is a daemon's own /proc/PID/stat, from which it takes its
- * processor time for metrics. In a container the PID is another one than
- * here. */
+ * processor time for metrics. In a container the PID differs from the one we
+ * see. */
 static bool
 is_own_stat(const char *target)
 {
@@ -225,8 +225,8 @@ edge_word(const struct audit_declared *d, const char *path)
 	return (NULL);
 }
 
-/* Whether the socket leads to the launcher, or to the service manager, which
- * the daemon tells that it is up. */
+/* Returns whether this is the socket on which the daemon notifies the launcher
+ * or service manager. */
 static bool
 is_notice(const struct audit_process *p, const struct audit_declared *d,
     const struct audit_socket *s)
@@ -330,8 +330,8 @@ socket_compare(struct audit_report *r, const struct audit_process *p,
 		internet_compare(r, d, s);
 }
 
-/* Report standard input, output or error. False if it is a socket of the
- * internet, which has to be declared. */
+/* Report standard input, output or error. False if it is an IP socket, which
+ * has to be declared. */
 static bool
 stream_compare(struct audit_report *r, const struct audit_handle *h)
 {

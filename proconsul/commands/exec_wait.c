@@ -3,7 +3,7 @@
 
 #define EXIT_NODE_FAILED 2
 
-/* The keys of the last two answers: what is only in the newer one is new. */
+/* The keys of the last two answers, which are compared to find new keys. */
 struct listing {
 	struct arena arena;
 	struct slice *keys; /* sorted, as the store gives them */

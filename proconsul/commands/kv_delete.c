@@ -26,7 +26,7 @@ static const struct flag flags[] = {
 };
 /* clang-format on */
 
-/* Consul has another text for each kind of delete that fails. */
+/* Consul has a different error text for each kind of delete. */
 static int
 delete_fail(struct run *run, const struct kv_delete_options *o, const char *key)
 {

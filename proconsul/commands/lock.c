@@ -63,7 +63,7 @@ static const struct flag flags[] = {
 };
 /* clang-format on */
 
-/* A lock and the program under it. */
+/* A lock, and the program that runs while it is held. */
 struct guard {
 	struct lock lock;
 	const struct lock_options *options;
@@ -141,8 +141,8 @@ monitor_start(struct guard *g)
 	g->monitor = client_start(g->lock.run->client, &request, NULL, NULL);
 }
 
-/* Read the answer: the lock is still ours or lost, or the servers fail for a
- * moment. */
+/* Read the answer: the lock is still ours or lost, or the servers are
+ * temporarily unavailable. */
 static void
 monitor_finish(struct guard *g)
 {

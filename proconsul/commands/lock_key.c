@@ -81,7 +81,7 @@ fail(struct lock *l, enum err err, const char *what)
 }
 
 /* Try to acquire a key that looks free. If that fails, *index is the index to
- * wait on, or 0 if only time helps. */
+ * wait on, or 0 if the caller must wait out a lock-delay. */
 static enum lock_outcome
 try_free(struct lock *l, uint64_t *index)
 {

@@ -102,7 +102,8 @@ holders_prune(struct holders *h, const struct api_kv_pairs *pairs)
 	h->count = kept;
 }
 
-/* Write the list if it still is as it was read (index 0: not there). */
+/* Write the list with check-and-set. Index 0 means that it must not exist
+ * yet. */
 static enum err
 holders_write(struct lock *l, const struct holders *h, uint64_t modify_index,
     bool *is_written)
@@ -248,8 +249,8 @@ contender_make(struct lock *l)
 	return (ERR_OK);
 }
 
-/* Join the holders if there is room. If not, *index stays, to wait on. If
- * another contender was faster, *index becomes 0. */
+/* Join the holders if there is room. If not, *index is left for the next
+ * blocking query. If another contender was faster, *index becomes 0. */
 static enum err
 holders_join(struct lock *l, const struct api_kv_pairs *pairs, uint64_t *index,
     bool *is_held)

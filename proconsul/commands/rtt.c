@@ -85,8 +85,8 @@ find_in(const struct coordinates *all, struct slice segment, struct end *end)
 	}
 }
 
-/* The segment in which to compare: that of a node which is in one only. Servers
- * are in all of them. */
+/* Returns the segment in which to compare. A node that is in only one segment
+ * decides, since servers are in all of them. */
 static struct slice
 segment_of(const struct coordinates *all, const struct end ends[2])
 {

@@ -167,7 +167,7 @@ watch_fail(struct watch *w)
 	watch_wait(w, NULL, instant_add(instant_now(), pause));
 }
 
-/* The child gets the JSON from a file: a pipe might be smaller. */
+/* The child gets the JSON from a file: it might not fit into a pipe. */
 static int
 input_make(const struct buf *json)
 {

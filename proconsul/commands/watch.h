@@ -47,8 +47,8 @@ MUST_CHECK enum err watch_check(
 MUST_CHECK enum err watch_request(const struct watch_type *,
     const struct watch_options *, struct arena *, struct request *,
     struct buf *why);
-/* Print the agent's JSON as the client library would; of events only those
- * after the one with the index `seen`. */
+/* Print the agent's JSON as the client library would. Events up to the one with
+ * index `seen` are left out. */
 MUST_CHECK enum err watch_render(const struct watch_type *, const struct json *,
     uint64_t seen, struct arena *, struct buf *out, char why[JSON_WHY_MAX]);
 

@@ -431,7 +431,8 @@ loop(struct agent *a)
 			trim_memory();
 		}
 		beat(a);
-		/* Readiness first: a daemon may have sent it and died since. */
+		/* Read notifications first: a daemon may have reported
+		 * readiness and then died. */
 		on_notify(a);
 		on_signals(a);
 		agent_log_read(&a->log);
@@ -638,7 +639,8 @@ agent_start(struct agent *a, struct config *config)
 	return (0);
 }
 
-/* A mistake in the flags is printed with the list of flags, others without. */
+/* Errors in the flags are followed by the list of flags; other errors are
+ * not. */
 static struct config *
 configuration_read(int argc, char **argv)
 {

@@ -31,11 +31,12 @@
 #define RESTART_DELAY_MAX MILLISECONDS(400)
 #define WATCHDOG_TIME	  SECONDS(20)
 #define WATCHDOG_LATE	  SECONDS(2) /* if we look later, the launcher hung */
-/* A daemon sends one datagram in two quarters of the watchdog's time, and one
- * more at its start. SAID_MAX of them, with one from each other daemon, do not
- * fill the queue. */
+/* A daemon sends one datagram per half watchdog period, and one more at its
+ * start. The queue has room for SAID_MAX datagrams plus one from each other
+ * daemon. */
 #define SAID_MAX 5
-/* How long after a daemon the launcher may get the same SIGTERM. */
+/* How much later than a daemon the launcher may receive a SIGTERM that was sent
+ * to both. */
 #define END_DELAY MILLISECONDS(500)
 #define LONG_LIFE SECONDS(5) /* then quick_deaths starts again at 0 */
 

@@ -19,8 +19,8 @@ struct configuration_server {
 /* Listens in the run directory, for the launcher's own user only. */
 MUST_CHECK enum err configuration_listen(
     struct configuration_server *, const char *run_dir, struct buf *why);
-/* Accepts new daemons, and answers some that ask. `argv` has the flags of the
- * agent. */
+/* Accepts new daemons, and answers a limited number of requests. `argv` has the
+ * flags of the agent. */
 void configuration_serve(
     const struct configuration_server *, int argc, char **argv);
 

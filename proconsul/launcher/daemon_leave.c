@@ -23,7 +23,7 @@ static const struct flag flags[] = {
 /* clang-format on */
 
 /* Leave if leave_on_terminate is true in the agent's configuration, or if no
- * options of the agent were given that would say where that is. */
+ * agent flags were given to find the configuration by. */
 static enum err
 is_wanted(const struct leave_options *o, bool *wanted, struct buf *why)
 {

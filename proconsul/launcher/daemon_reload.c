@@ -20,8 +20,8 @@ static const struct flag flags[] = {
 };
 /* clang-format on */
 
-/* A daemon counts its reloads in its metrics page. One that ends instead
- * restarts to apply its configuration, and has then read it. */
+/* A daemon counts its reloads in its metrics page. A daemon that exits instead
+ * is restarting to apply the configuration, which counts as a reload. */
 static enum err
 answer_wait(const struct daemon_process *p,
     const struct metrics_reloads *before, struct buf *why)

@@ -64,7 +64,7 @@ host_name(const char *root, char out[HOST_ID_TEXT_MAX])
 		line_read(root, "/proc/sys/kernel/random/boot_id", out);
 }
 
-/* Hash the UUID, because those of boards of one batch are much alike. */
+/* Hash the UUID, because mainboards from one batch have similar UUIDs. */
 static bool
 hash(const char *text, uint8_t out[SHA512_DIGEST_LENGTH])
 {

@@ -75,7 +75,8 @@ log_file_deinit(struct log_file *f)
 
 /* --- Old files. --- */
 
-/* Whether we could have given this name: only digits stand in the middle. */
+/* Returns whether this is the name of one of our log files: only digits between
+ * prefix and extension. */
 static bool
 is_ours(const struct log_file *f, const char *name)
 {

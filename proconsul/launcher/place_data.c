@@ -74,8 +74,8 @@ parts_make(
 	return (err);
 }
 
-/* If all data belonged to one other user, say how to give it back: that user's
- * agent may be wanted again. */
+/* If all data belonged to one other user, say how to give it back: the operator
+ * may want to return to that user's agent. */
 static void
 way_back_report(const struct taking *t, const char *data_dir, FILE *report)
 {

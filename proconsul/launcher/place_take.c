@@ -46,7 +46,7 @@ file_own(int fd, const struct stat *st, const struct heir *heir)
 static enum err tree_own(
     int parent, const char *name, const struct heir *heir, int depth);
 
-/* Hand over what is in an open folder. */
+/* Change the owner of everything in an open folder. */
 static enum err
 inside_own(int fd, const struct heir *heir, int depth)
 {
@@ -69,8 +69,8 @@ inside_own(int fd, const struct heir *heir, int depth)
 	return (err);
 }
 
-/* Hand over a folder and what is in it. Links are handed over, not followed.
- * Files that the daemon removes meanwhile are skipped. */
+/* Change the owner of a folder and its contents. Links are changed, not
+ * followed. Files that the daemon removes meanwhile are skipped. */
 static enum err
 tree_own(int parent, const char *name, const struct heir *heir, int depth)
 {
@@ -87,8 +87,8 @@ tree_own(int parent, const char *name, const struct heir *heir, int depth)
 	return (err);
 }
 
-/* A part that is a link is refused, because everything behind it would get a
- * new owner, whosever it is. */
+/* Refuse a part that is a symbolic link: everything at its target would get a
+ * new owner, no matter who owns it now. */
 static enum err
 link_refuse(const char *path, struct buf *why)
 {
@@ -123,7 +123,7 @@ part_open(const char *path, const struct heir *heir, int *fd, struct buf *why)
 	return (err != ERR_OK ? err : place_error(why, "open", path));
 }
 
-/* As root: hand over the part and all that is in it. */
+/* As root, change the owner of the part and its contents. */
 static enum err
 part_own(int fd, const char *path, const struct heir *heir, struct buf *why)
 {
@@ -135,7 +135,8 @@ part_own(int fd, const char *path, const struct heir *heir, struct buf *why)
 	return (err == ERR_OK ? ERR_OK : place_error(why, "chown", path));
 }
 
-/* Root hands the part over. Other users can only refuse what is not theirs. */
+/* Root changes the part's owner. Other users cannot, so they refuse a part that
+ * they do not own. */
 static enum err
 part_take(int fd, const char *path, const struct heir *heir, struct buf *why)
 {

@@ -19,8 +19,8 @@
 #include "common/config/flags.h"
 #include "common/data/type.h"
 
-/* Members hold NULL where a flag was not given. Stands first in the options
- * of each command that talks to an agent. */
+/* Members hold NULL where a flag was not given. This is the first member in the
+ * options of each command that talks to an agent. */
 struct client_options {
 	const char *http_addr;
 	const char *token;

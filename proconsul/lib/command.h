@@ -21,7 +21,7 @@
 /* One run of a command. */
 struct run {
 	const struct command_spec *spec;
-	int argc; /* what stands behind the flags */
+	int argc; /* arguments after the flags */
 	char **argv;
 	struct arena arena;
 	struct client *client; /* owned; set by run_connect */

@@ -81,7 +81,8 @@ print_group_usage(FILE *to, const struct command *group)
 	print_commands_below(to, group->name);
 }
 
-/* The first words with one blank between; false if they are too long. */
+/* Join the first words with single spaces. Returns false if they are too
+ * long. */
 static bool
 words_join(char **argv, int words, char *out, size_t size)
 {

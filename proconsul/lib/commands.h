@@ -157,8 +157,8 @@ const char *command_name_below(const char *name, const char *parent);
 void print_commands_below(FILE *, const char *parent);
 void print_group_usage(FILE *, const struct command *group);
 
-/* If a shell asks how a command line can go on (COMP_LINE), print the words;
- * false if none asks. */
+/* Print completions if a shell asks for them (COMP_LINE). Returns false if it
+ * does not. */
 bool complete_line(FILE *);
 /* Install or remove completion in the user's shells; returns the exit status.
  * `called` is argv[0], whose last part is the command to complete. */

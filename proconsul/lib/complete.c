@@ -1,6 +1,6 @@
 /*
  * Completion for shells. A shell runs us with the line so far in COMP_LINE and
- * takes the words we print; complete_install.c tells it to.
+ * takes the words we print; complete_install.c sets that up.
  *
  * Names of commands are completed, and the flags that stand before them; as in
  * Consul, the flags of commands are not.
@@ -16,8 +16,8 @@
 #define LINE_BYTES_MAX 4096
 #define NAME_BYTES_MAX 64
 
-/* The words of the line behind the program's name, but the last one, which
- * may be empty: it is what is to be completed. */
+/* The words of the line after the program's name. The last word, which may be
+ * empty, is held separately: it is the one to complete. */
 struct line {
 	char text[LINE_BYTES_MAX];
 	char *words[LINE_BYTES_MAX / 2];
@@ -91,7 +91,7 @@ print_if_fits(FILE *to, const char *word, const char *start)
 bool
 complete_line(FILE *to)
 {
-	static struct line line; /* large, and only once */
+	static struct line line; /* static, because it is large */
 	const struct command *c = NULL, *below;
 	const char *parent = "";
 	size_t n;

@@ -63,8 +63,8 @@ environment_free(char **environment)
 	free(environment);
 }
 
-/* Start the program. Signals that we block or ignore have their defaults there.
- */
+/* Start the program. Signals that we block or ignore are reset to their
+ * defaults in the child. */
 static int
 spawn(const struct handler_plan *plan, char **argv, pid_t *pid)
 {

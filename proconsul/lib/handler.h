@@ -34,7 +34,7 @@ MUST_CHECK enum err handler_start(
  */
 MUST_CHECK bool handler_end(pid_t, int signal, struct buf *asked);
 /* Whether the handler has ended; then *why is "exit status 3", "signal:
- * killed", or empty for a good end. Does not wait. */
+ * killed", or empty on success. Does not wait. */
 bool handler_has_ended(pid_t, struct buf *why);
 
 #endif

@@ -1,4 +1,8 @@
-/* Collects what a step tells its caller to do. See raft.h. */
+/*
+ * Collects what a step tells its caller to do. See raft.h.
+ *
+ * Tests  tests/raftd/script_test.c, tests/sim/raft_sim.c
+ */
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>

@@ -3,6 +3,7 @@
  *
  * Source  dissertation 3.4 and 3.6; hashicorp/raft's own rules as
  *         docs/consul/raft.md section 2 lists them, in its order
+ * Tests   tests/raftd/script_test.c, tests/sim/raft_sim.c
  */
 #include <assert.h>
 #include <string.h>
@@ -407,7 +408,8 @@ election_on_vote(struct step *s, const struct message *ask)
 		raft->vote = ask->peer;
 		step_write_state(s);
 	}
-	/* Figure 3.1, Followers: granting a vote counts as hearing from one. */
+	/* Figure 3.1, Followers: granting a vote counts as hearing from a
+	 * leader. */
 	if (raft->role == ROLE_FOLLOWER)
 		election_arm(s);
 	answer(s, ask, true);

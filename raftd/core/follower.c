@@ -3,6 +3,7 @@
  *
  * Source  dissertation 3.5, 5.3 (Figures 3.1 and 5.3); hashicorp/raft's own
  *         rules as docs/consul/raft.md section 2 lists them
+ * Tests   tests/raftd/script_test.c, tests/sim/raft_sim.c
  */
 #include <assert.h>
 

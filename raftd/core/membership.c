@@ -92,7 +92,8 @@ membership_is_sound(const struct membership *all)
 		if (!raft_name_is_set(&one->id) ||
 		    !raft_name_is_set(&one->address))
 			return (false);
-		/* An id or address used twice is found at its first use. */
+		/* Lookups find the first match, so a duplicate id or address
+		 * shows as a match at another position. */
 		if (membership_find(all, &one->id) != one ||
 		    membership_find_address(all, &one->address) != one)
 			return (false);

@@ -63,7 +63,8 @@ bool membership_is_voter(const struct membership *, const struct raft_name *id);
 size_t membership_voter_count(const struct membership *);
 size_t membership_quorum(const struct membership *); /* more than half */
 
-/* Is there a voter, and is no id and no address empty or used twice? */
+/* Returns whether there is a voter, and all ids and addresses are non-empty and
+ * unique. */
 bool membership_is_sound(const struct membership *);
 /* Apply `change` to a copy. Returns false, and leaves *after untouched, if the
  * result would not be sound or has too many members. */

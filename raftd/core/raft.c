@@ -2,7 +2,7 @@
  * One server of a Raft cluster: its state, and the function that handles each
  * event. The rules are in election.c, replication.c (leader) and follower.c.
  *
- * Tests  tests/raftd/script_test.c with tests/raftd/X.script, tests/sim/
+ * Tests  tests/raftd/script_test.c, tests/sim/raft_sim.c
  */
 #include "raft.h"
 

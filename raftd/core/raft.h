@@ -312,7 +312,8 @@ struct raft_options {
 	struct duration heartbeat_timeout;
 	struct duration election_timeout;
 	struct duration lease_timeout;
-	/* How long readers beside a leader may trust it after its death. */
+	/* How long the other daemons of a leader may still trust its lease
+	 * after its raftd has died. */
 	struct duration gone_wait;
 	struct duration reply_timeout; /* of one request */
 	/* The disk counts as hanging if no write ends for so long; 0: never. */

@@ -4,6 +4,7 @@
  *
  * Source  dissertation 3.5, 3.6.2, 6.2, 6.4, 10.2.1; hashicorp/raft's own
  *         rules as docs/consul/raft.md sections 1 to 3 list them
+ * Tests   tests/raftd/script_test.c, tests/sim/raft_sim.c
  */
 #include <assert.h>
 #include <string.h>
@@ -211,8 +212,8 @@ find_id(struct raft *raft, const struct raft_name *id)
 	return (NULL);
 }
 
-/* Returns a removed server that still gets entries. There is one if the list is
- * full and a member is not in it. */
+/* Returns the slot of a removed server that still gets entries. Such a slot
+ * must exist if the list is full although a current member has none. */
 static struct progress *
 find_leaving(struct raft *raft)
 {
@@ -398,7 +399,7 @@ replication_commit(struct step *s)
 /* --- Leadership. --- */
 
 /* Returns the latest time at which a quorum took us for its leader. With
- * is_trusted only followers count that are still connected. */
+ * is_trusted, only followers that are still connected count. */
 static struct instant
 quorum_contact(const struct raft *raft, bool is_trusted)
 {
@@ -781,7 +782,8 @@ replication_deadline(const struct raft *raft)
 	struct instant lease = contact_end(raft);
 
 	assert(raft->role == ROLE_LEADER);
-	/* Lease and give_up_at are over only after their last nanosecond. */
+	/* The lease and give_up_at are inclusive, so they expire one nanosecond
+	 * later. */
 	if (lease.ns != INSTANT_NEVER.ns)
 		next = earlier(next, instant_add(lease, NANOSECONDS(1)));
 	for (size_t i = 0; i < raft->progress_count; i++) {
