@@ -277,6 +277,10 @@ route_parent(
 		first = 1;
 	if (l->count > first + 1)
 		return;
+	/* "_web._tcp" is a service, not "_web" in the datacenter "_tcp". */
+	if (l->count == 2 && is_underscored(label_at(l, 0)) &&
+	    is_underscored(label_at(l, 1)))
+		return;
 	q->kind = QUESTION_PARENT;
 	q->datacenter = s->datacenter;
 	if (l->count > first)
