@@ -155,7 +155,6 @@ test_service_faults(void)
 {
 	struct weights weights = { 0, 1 };
 	struct pair pair = { SLICE("consul-a"), SLICE("x") };
-	struct check_type check = { .ttl = SECONDS(1), .status = TXT("foo") };
 	struct service_definition d = { 0 };
 
 	CHECK(refused_with(&d, "Missing service name"));
@@ -182,13 +181,27 @@ test_service_faults(void)
 	    "Invalid Service Meta: Couldn't load metadata pair ('a b', 'x'): "
 	    "Key contains invalid characters"));
 	d.meta = (struct pair_list){ 0 };
-	d.check = check;
-	CHECK(refused_with(
-	    &d, "Status for checks must 'passing', 'warning', 'critical'"));
 	d.check = (struct check_type){ .http = TXT("x") };
 	CHECK(refused_with(&d,
 	    "Invalid check: Interval must be > 0 for Script, HTTP, or TCP "
 	    "checks"));
+}
+
+/* Only the API refuses an unknown initial status, so it is checked apart. */
+static void
+test_initial_status(void)
+{
+	struct service_definition d = { .name = TXT("b"),
+		.check = { .ttl = SECONDS(1), .status = TXT("foo") } };
+	struct buf why = { 0 };
+
+	CHECK(definition_service_validate(&d, &why));
+	CHECK(!definition_statuses_validate(&d, &why));
+	CHECK(slice_is(buf_slice(&why),
+	    "Status for checks must 'passing', 'warning', 'critical'"));
+	d.check.status = TXT("warning");
+	CHECK(definition_statuses_validate(&d, &why));
+	buf_deinit(&why);
 }
 
 static void
@@ -268,6 +281,7 @@ main(void)
 	RUN(test_texts);
 	RUN(test_output_limit);
 	RUN(test_service_faults);
+	RUN(test_initial_status);
 	RUN(test_service_defaults);
 	RUN(test_tagged_address_faults);
 	RUN(test_check_ids);
