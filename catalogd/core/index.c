@@ -1,4 +1,6 @@
 /* Table indexes; see index.h. */
+#include <assert.h>
+
 #include "index.h"
 
 #define SERVICE_PREFIX "service."
@@ -75,6 +77,7 @@ index_drop_service(struct state *s, struct slice name)
 static uint64_t
 value_of(const struct row *row)
 {
+	assert(row == NULL || row->table == TABLE_INDEXES);
 	return (row == NULL ? 0 : INDEX_OF(row)->value);
 }
 

@@ -84,6 +84,7 @@ static enum err
 resolve_row(const struct row *row, struct slice name, struct slice segment,
     struct arena *arena, struct prepared_query *query, struct buf *why)
 {
+	assert(row->table == TABLE_QUERIES);
 	if (!query_is_template(QUERY_OF(row))) {
 		*query = *QUERY_OF(row);
 		return (ERR_OK);

@@ -82,6 +82,8 @@ insert(struct broadcast_queue *q, struct broadcast *b)
 {
 	size_t at = place_of(q, b->transmits, b->bytes, b->id);
 
+	assert(at <= q->count);
+	assert(at == q->count || q->items[at] != b);
 	if (q->count == q->capacity) {
 		q->capacity = q->capacity * 2 + 8;
 		q->items =
@@ -96,8 +98,10 @@ insert(struct broadcast_queue *q, struct broadcast *b)
 static struct broadcast *
 take_out(struct broadcast_queue *q, size_t at)
 {
-	struct broadcast *b = q->items[at];
+	struct broadcast *b;
 
+	assert(at < q->count);
+	b = q->items[at];
 	q->count--;
 	memmove(&q->items[at], &q->items[at + 1],
 	    (q->count - at) * sizeof(*q->items));
@@ -157,6 +161,7 @@ broadcast_take(struct broadcast_queue *q, size_t overhead, size_t room,
 		 * often. */
 		if (b->bytes > free_bytes) {
 			at = place_of(q, b->transmits, free_bytes, UINT64_MAX);
+			assert(at == q->count || q->items[at] != b);
 			continue;
 		}
 		if (again_count == TAKEN_MAX)

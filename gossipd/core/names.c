@@ -28,6 +28,7 @@ find(const struct names *names, struct slice name)
 	size_t at = (size_t)keyed_hash(names->key, name);
 	struct name_slot *slot = &names->slots[at & (names->slot_count - 1)];
 
+	assert((names->slot_count & (names->slot_count - 1)) == 0);
 	while (slot->is_used && !slice_equal(slot->name, name)) {
 		at++;
 		slot = &names->slots[at & (names->slot_count - 1)];

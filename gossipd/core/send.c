@@ -71,6 +71,7 @@ fill_with_gossip(struct step *s, struct filling *filling, size_t room)
 	unsigned swim_limit = broadcast_limit(mult, g->node_count);
 	unsigned serf_limit = broadcast_limit(mult, g->serf_count);
 
+	assert(room <= room_of(g));
 	if (!send_has_gossip(g))
 		return;
 	room -= broadcast_take(

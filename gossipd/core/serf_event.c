@@ -29,6 +29,7 @@ slot_clear(struct gossip *g, struct event_slot *slot)
 	while (slot->first != NULL) {
 		struct seen_event *event = slot->first;
 
+		assert(g->event_bytes >= event->bytes);
 		slot->first = event->next;
 		g->event_bytes -= event->bytes;
 		free(event);
@@ -49,6 +50,7 @@ was_seen(const struct event_slot *slot, const struct user_event *event)
 {
 	const struct seen_event *seen = slot->first;
 
+	assert(slot->ltime == event->ltime);
 	for (; seen != NULL; seen = seen->next)
 		if (slice_equal(seen->body.name, event->name) &&
 		    slice_equal(seen->body.payload, event->payload))
@@ -65,6 +67,8 @@ remember(
 	struct seen_event *seen, **end = &slot->first;
 	uint8_t *text;
 
+	assert(slot->ltime == event->ltime);
+	assert(slot->count <= GOSSIP_EVENTS_PER_TICK);
 	if (slot->count == GOSSIP_EVENTS_PER_TICK ||
 	    g->event_bytes + bytes > BUFFER_BYTES_MAX)
 		return (false);

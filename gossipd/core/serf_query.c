@@ -64,6 +64,7 @@ relay_response(struct step *s, const struct asked_query *asked,
 	struct query_response *copy;
 	struct message message = { .kind = MESSAGE_RELAY };
 
+	assert(response->id == asked->id);
 	if (wanted == 0 || g->serf_count < wanted + 1)
 		return;
 	copy = arena_alloc(&s->fx->arena, sizeof(*copy));
@@ -165,6 +166,7 @@ is_new(struct gossip *g, const struct query *query)
 		slot->ltime = query->ltime;
 		slot->count = 0;
 	}
+	assert(slot->count <= QUERIES_PER_TICK);
 	for (uint32_t i = 0; i < slot->count; i++)
 		if (slot->ids[i] == query->id)
 			return (false);
@@ -284,6 +286,7 @@ is_first_from(struct gossip *g, struct names_seen *seen, struct slice name)
 {
 	uint64_t hash = keyed_hash(g->members.key, name);
 
+	assert(seen->count <= seen->capacity);
 	for (size_t i = 0; i < seen->count; i++)
 		if (seen->hashes[i] == hash)
 			return (false);
