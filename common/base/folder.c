@@ -16,6 +16,8 @@ folder_hold(const char *path, char held[FOLDER_HELD_MAX])
 	if (fd < 0)
 		return (false);
 	snprintf(held, FOLDER_HELD_MAX, PREFIX "%d", fd);
+	/* The descriptor stays open for the life of the process. */
+	/* cppcheck-suppress resourceLeak */
 	return (true);
 }
 

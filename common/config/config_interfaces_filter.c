@@ -18,6 +18,7 @@
 
 /* The networks that each RFC reserves. */
 /* clang-format off */
+/* NOLINTNEXTLINE(clang-analyzer-optin.performance.Padding): reads as a CIDR */
 static const struct {
 	unsigned rfc;
 	const char *network;

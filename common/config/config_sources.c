@@ -142,7 +142,7 @@ merge(
 static void
 tree_add(struct config_sources *s, struct json *tree)
 {
-	struct json **all = s->trees;
+	struct json **all;
 
 	if (s->tree_count == s->tree_capacity) {
 		s->tree_capacity = 2 * s->tree_capacity + 8;

@@ -3,6 +3,7 @@
  *
  * Source  Go's text/template; hashicorp/go-sockaddr, template/
  */
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -173,7 +174,7 @@ arguments_run(struct run *r, const struct command *c, const struct value *dot,
 	const struct template_function *f =
 	    template_function_find(c->first->text);
 	const char *wanted = f->arguments;
-	const struct operand *o = c->first, *last = o;
+	const struct operand *last = c->first;
 	enum err err;
 
 	*count = c->count - 1 + (before != NULL);
@@ -184,11 +185,11 @@ arguments_run(struct run *r, const struct command *c, const struct value *dot,
 		err = ERR_INVALID;
 	}
 	for (size_t i = 0; err == ERR_OK && i < *count; i++) {
-		o = o != NULL ? o->next : NULL;
-		if (o != NULL) {
-			last = o;
-			err = operand_run(r, o, dot, &arguments[i]);
+		if (last->next != NULL) {
+			last = last->next;
+			err = operand_run(r, last, dot, &arguments[i]);
 		} else {
+			assert(before != NULL);
 			arguments[i] = *before;
 		}
 		if (err == ERR_OK && !is_accepted(*wanted, &arguments[i]))
@@ -228,6 +229,7 @@ pipeline_run(struct run *r, const struct pipeline *p, const struct value *dot,
 	struct value before;
 	enum err err = ERR_OK;
 
+	assert(p->first != NULL);
 	for (const struct command *c = p->first; err == ERR_OK && c != NULL;
 	     c = c->next) {
 		err =

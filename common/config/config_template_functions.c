@@ -396,12 +396,23 @@ choose(struct template_call *c, bool wanted)
 	return (ERR_OK);
 }
 
-static enum err and (struct template_call * c) { return (choose(c, false)); }
+static enum err
+logical_and(struct template_call *c)
+{
+	return (choose(c, false));
+}
 
-static enum err or (struct template_call * c) { return (choose(c, true)); }
+static enum err
+logical_or(struct template_call *c)
+{
+	return (choose(c, true));
+}
 
-static enum err not(struct template_call * c) {
-	bool_result(c, !value_is_true(&c->arguments[0])); return (ERR_OK);
+static enum err
+logical_not(struct template_call *c)
+{
+	bool_result(c, !value_is_true(&c->arguments[0]));
+	return (ERR_OK);
 }
 
 /* Compares numbers, bools or texts. */
@@ -573,7 +584,7 @@ static const struct template_function functions[] = {
 	{ "GetPublicIP", get_public_ip, "" },
 	{ "GetPublicIPs", get_public_ips, "" },
 	{ "GetPublicInterfaces", get_public, "" },
-	{ "and", and, "a*" },
+	{ "and", logical_and, "a*" },
 	{ "attr", attr, "sa" },
 	{ "eq", eq, "aa*" },
 	{ "exclude", exclude, "ssl" },
@@ -588,9 +599,9 @@ static const struct template_function functions[] = {
 	{ "lt", lt, "aa" },
 	{ "math", math, "ssl" },
 	{ "ne", ne, "aa" },
-	{ "not", not, "a" },
+	{ "not", logical_not, "a" },
 	{ "offset", offset, "il" },
-	{ "or", or, "a*" },
+	{ "or", logical_or, "a*" },
 	{ "print", print, "*" },
 	{ "printf", printf_, "s*" },
 	{ "println", println, "*" },

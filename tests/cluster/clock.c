@@ -1,8 +1,8 @@
 /*
  * A wall clock that a test can set. Preloaded into an agent, it adds the number
- * of seconds in the file TEST_CLOCK (an int64_t) to the real time. The monotonic
- * clock is unchanged, as when an operator or NTP steps the clock. The file is
- * mapped before a daemon gives up its right to open files.
+ * of seconds in the file TEST_CLOCK (an int64_t) to the real time. The
+ * monotonic clock is unchanged, as when an operator or NTP steps the clock. The
+ * file is mapped before a daemon gives up its right to open files.
  */
 #include <sys/mman.h>
 #include <sys/time.h>
