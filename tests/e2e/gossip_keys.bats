@@ -38,6 +38,9 @@ file_is() { # file_is KEY...: the client's key file, primary key first
 	cli keyring -install=$NEW
 	cli keyring -use=$NEW
 	cli keyring -remove=$OLD
+	# Empty the server's gossip queue, or the client would still get these three.
+	agent_stop server
+	agent_start server -server -bootstrap-expect=1 -encrypt=$NEW
 	client_start $NEW
 	wait_until 20 client_is 1
 	grep "agent: keyring doesn't include key provided with -encrypt, using keyring: keyring=LAN file=$BATS_FILE_TMPDIR/client/serf/local.keyring" \

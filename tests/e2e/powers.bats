@@ -194,8 +194,10 @@ powers_of() { # powers_of WAY DAEMON
 @test "the record of each daemon is the same in three ways, and it can't change it" {
 	local name way
 	for name in $DAEMONS prober runner; do
-		is_equal "$(powers_of 1 "$name")" "$(powers_of 2 "$name")"
-		is_equal "$(powers_of 1 "$name")" "$(powers_of 3 "$name")"
+		# Under the launcher a daemon gets the node ID as a flag, and may not read it.
+		is_equal "$(powers_of 1 "$name")" \
+			"$(powers_of 2 "$name" | grep -vx 'landlock fs read DATA/node-id')"
+		is_equal "$(powers_of 2 "$name")" "$(powers_of 3 "$name")"
 		run ! grep -q "powers" <(powers_of 1 "$name" | grep '^landlock fs')
 	done
 	for name in $DAEMONS; do
