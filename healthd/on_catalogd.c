@@ -460,6 +460,7 @@ on_server_joined(struct daemon *d, struct call *call, const void *request)
 
 	(void)call;
 	(void)request;
+	sync_resume(&h->sync);
 	sync_hasten(&h->sync, &h->local,
 	    instant_add(
 		instant_now(), sync_stagger(&h->sync, &h->local, stagger)));

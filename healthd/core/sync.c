@@ -317,6 +317,12 @@ sync_cut_off(struct sync *s)
 }
 
 void
+sync_resume(struct sync *s)
+{
+	s->is_cut_off = false;
+}
+
+void
 sync_compare_failed(
     struct sync *s, struct local *l, struct slice text, struct instant now)
 {

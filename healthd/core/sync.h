@@ -109,6 +109,9 @@ void sync_pushed(struct sync *, struct local *, struct push *, bool is_ok,
 /* There is no leader, or it doesn't answer. This lasts until a push succeeds,
  * or a comparison finds no difference. */
 void sync_cut_off(struct sync *);
+/* End a cut-off early, because a server has joined: calls wait for the catalog
+ * again. */
+void sync_resume(struct sync *);
 
 /* Whether all changes up to this one are in the catalog, or can't be pushed
  * now. */

@@ -126,6 +126,17 @@ forget_all() {
 	done
 }
 
+@test "so is a write to a client that has only just found the servers" {
+	agent_launch n5 -node=n5 -data-dir="$BATS_FILE_TMPDIR/n5" -bind="$(address 5)" \
+		-client="$(address 5)" -config-dir="$CONFIG"
+	wait_until 20 grep -q 'failed to sync remote state' "$BATS_FILE_TMPDIR/n5.log"
+	at 5 PUT "/v1/agent/join/$(address 1)"
+	wait_until 20 in_catalog_of 5 n4
+	at 5 PUT /v1/agent/service/register -d '{"Name": "early"}'
+	service_has early 1
+	agent_stop n5 KILL
+}
+
 @test "two of three servers hang: the agent answers, and the catalog follows later" {
 	local first second third
 	first=$(leader)
