@@ -31,9 +31,8 @@ codec_put_membership(struct buf *out, const struct membership *from)
 	type_encode(&raft_configuration_type, &wire, out);
 }
 
-/* Copy a name; it must fit, and have no NUL inside. */
-static enum err
-get_name(struct slice from, struct raft_name *to)
+enum err
+codec_get_name(struct slice from, struct raft_name *to)
 {
 	if (from.size > RAFT_NAME_BYTES_MAX)
 		return (ERR_TOO_BIG);
@@ -48,10 +47,10 @@ get_name(struct slice from, struct raft_name *to)
 static enum err
 get_member(const struct raft_server_entry *from, struct member *to)
 {
-	enum err err = get_name(from->id, &to->id);
+	enum err err = codec_get_name(from->id, &to->id);
 
 	if (err == ERR_OK)
-		err = get_name(from->address, &to->address);
+		err = codec_get_name(from->address, &to->address);
 	if (err == ERR_OK && (from->suffrage < SUFFRAGE_VOTER ||
 				 from->suffrage > SUFFRAGE_STAGING))
 		err = ERR_INVALID;
@@ -59,8 +58,8 @@ get_member(const struct raft_server_entry *from, struct member *to)
 	return (err);
 }
 
-static enum err
-get_members(const struct raft_configuration *from, struct membership *out)
+enum err
+codec_get_members(const struct raft_configuration *from, struct membership *out)
 {
 	struct membership all = { .count = from->servers.count };
 
@@ -89,7 +88,7 @@ codec_get_membership(struct slice from, struct membership *out)
 	arena_init(&arena);
 	err = type_decode_all(&raft_configuration_type, from, &arena, &wire);
 	if (err == ERR_OK)
-		err = get_members(&wire, out);
+		err = codec_get_members(&wire, out);
 	arena_deinit(&arena);
 	return (err);
 }

@@ -14,16 +14,21 @@
 
 #include "common/data/digest.h"
 #include "common/data/log.h"
+#include "common/data/raft_file.h"
+#include "common/daemon/listen_given.h"
 #include "common/daemon/privsep.h"
 #include "peers_file.h"
 #include "raftd.h"
 #include "sqlite_library.h"
+#include "takeover.h"
 
 /* Consul's defaults (docs/consul/raft.md 3, docs/consul/config.md). */
 #define MULTIPLIER_DEFAULT	   5
 #define SNAPSHOT_THRESHOLD_DEFAULT 16384
 #define SNAPSHOT_INTERVAL_DEFAULT  SECONDS(30)
 #define TRAILING_LOGS_DEFAULT	   10240
+
+#define LOG_FOLDER_BYTES (FOLDER_HELD_MAX + sizeof(RAFT_FILE_BESIDE))
 
 static int64_t
 or_default(int64_t value, int64_t otherwise)
@@ -226,10 +231,29 @@ log_missing_self(const struct raft *raft)
 	buf_deinit(&peers);
 }
 
+/* Find the folder of our log. If Consul's is in its place, take that over. */
+static enum err
+log_find(const struct raftd *d, char folder[LOG_FOLDER_BYTES], struct buf *why)
+{
+	struct takeover takeover;
+	enum err err;
+
+	snprintf(folder, LOG_FOLDER_BYTES, "%s", d->folder);
+	if (folder[0] == '\0' || !raft_file_is_from_consul(folder))
+		return (ERR_OK);
+	snprintf(folder, LOG_FOLDER_BYTES, "%s/" RAFT_FILE_BESIDE, d->folder);
+	err = takeover_open(&takeover, d->folder, why);
+	if (err == ERR_OK)
+		err = takeover_run(&takeover, d->daemon->notify, why);
+	takeover.db = -1; /* stays open and locked until this process ends */
+	takeover_close(&takeover);
+	return (err);
+}
+
 static void
 log_open(struct raftd *d)
 {
-	const char *folder = d->folder;
+	char folder[LOG_FOLDER_BYTES];
 	struct store_options options = {
 		.folder = folder,
 		.wake = wake,
@@ -237,14 +261,15 @@ log_open(struct raftd *d)
 	};
 	struct buf why = { 0 };
 
-	if (folder[0] != '\0' &&
-	    snapshots_open(&d->snapshots, folder, &why) != ERR_OK)
+	if (log_find(d, folder, &why) != ERR_OK ||
+	    (folder[0] != '\0' &&
+		snapshots_open(&d->snapshots, folder, &why) != ERR_OK))
 		fatal("%s", buf_text(&why));
 	if (store_open(&options, &d->store, &why) != ERR_OK ||
 	    store_load(d->store, &d->raft, &d->newest, &why) != ERR_OK ||
 	    (d->newest.index > 0 &&
 		snapshot_check(&d->snapshots, &d->newest, &why) != ERR_OK) ||
-	    (folder[0] != '\0' && recover(d, folder, &why) != ERR_OK))
+	    (folder[0] != '\0' && recover(d, d->folder, &why) != ERR_OK))
 		fatal("Error starting agent: Failed to start Consul server: "
 		      "Failed to start Raft: %s",
 		    buf_text(&why));
@@ -324,8 +349,29 @@ static const struct daemon_spec spec = {
 	.handlers = raftd_handlers,
 };
 
+/* `raftd -check FOLDER`: print why Consul's files cannot be taken over. */
+static int
+check_main(const char *folder)
+{
+	struct takeover takeover;
+	struct buf why = { 0 };
+	enum err err;
+
+	listen_given_close_others();
+	err = takeover_open(&takeover, folder, &why);
+	privsep_confine_reader(DAEMON_raftd);
+	if (err == ERR_OK)
+		err = takeover_check(&takeover, &why);
+	if (err != ERR_OK)
+		fprintf(stderr, "%s\n", buf_text(&why));
+	buf_deinit(&why);
+	return (err == ERR_OK ? 0 : 1);
+}
+
 int
 main(int argc, char **argv)
 {
+	if (argc == 3 && strcmp(argv[1], "-check") == 0)
+		return (check_main(argv[2]));
 	return (daemon_main(&spec, argc, argv));
 }

@@ -256,8 +256,8 @@ sync_path(const char *path)
 	return (is_synced);
 }
 
-static bool
-parse_index(const char *name, uint64_t *index)
+bool
+snapshot_parse_index(const char *name, uint64_t *index)
 {
 	uint64_t term, ms;
 	int end = 0;
@@ -276,7 +276,7 @@ oldest_kept(const char *folder)
 	DIR *dir = opendir(folder);
 
 	while (dir != NULL && (one = readdir(dir)) != NULL) {
-		if (!parse_index(one->d_name, &index))
+		if (!snapshot_parse_index(one->d_name, &index))
 			continue;
 		if (index > first) {
 			second = first;
@@ -297,7 +297,7 @@ remove_old(const char *folder)
 	DIR *dir = opendir(folder);
 
 	while (dir != NULL && (one = readdir(dir)) != NULL)
-		if (parse_index(one->d_name, &index) && index < oldest)
+		if (snapshot_parse_index(one->d_name, &index) && index < oldest)
 			remove_one(folder, one->d_name);
 	if (dir != NULL)
 		closedir(dir);

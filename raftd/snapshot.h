@@ -43,6 +43,9 @@ void snapshots_close(struct snapshots *);
 
 bool snapshots_are_in_memory(const struct snapshots *);
 
+/* Returns false if the name is not TERM-INDEX-MS. */
+bool snapshot_parse_index(const char *name, uint64_t *index);
+
 uint64_t crc64(uint64_t crc, struct slice);
 
 void snapshot_file_init(struct snapshot_file *);

@@ -154,6 +154,8 @@ FUZZ_dns_fuzz := $(addprefix dnsd/,answer.c build.c instance.c packet.c reply.c 
     question.c settings.c write.c)
 FUZZ_probe_text_fuzz := healthd/core/probe_text.c
 FUZZ_membership_fuzz := raftd/codec.c raftd/core/membership.c
+FUZZ_bolt_fuzz := $(addprefix raftd/,bolt.c consul_files.c msgpack_end.c snapshot.c) \
+    $(FUZZ_membership_fuzz)
 FUZZ_yamux_fuzz := raftd/yamux.c
 FUZZ_calls_fuzz := raftd/call_frame.c raftd/msgpack_end.c
 FUZZ_raft_wire_fuzz := $(addprefix raftd/,raft_wire.c msgpack_end.c codec.c \

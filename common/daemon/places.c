@@ -20,7 +20,7 @@
 #include "powers_record.h"
 #include "privsep.h"
 
-#define TREE_DEPTH_MAX 4 /* raft/snapshots/NAME/file */
+#define TREE_DEPTH_MAX 5 /* raft/proconsul/snapshots/NAME/file */
 #define PATH_BYTES_MAX 4096
 #define KEYRING_SUFFIX ".keyring"
 

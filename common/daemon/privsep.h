@@ -52,6 +52,9 @@ void privsep_tie_to_parent(pid_t parent);
  * once. */
 void privsep_drop_runner(void);
 void privsep_confine_prober(void);
+/* For `raftd -check`: become this daemon's user, and keep only the system calls
+ * for memory and for the descriptors that are open. */
+void privsep_confine_reader(enum daemon_id);
 
 /* For the audit: the privileges that the tables and this configuration give to
  * a subject, independent of the caller's user. `subject` is a daemon's id, or

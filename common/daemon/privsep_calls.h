@@ -94,6 +94,7 @@
 	X(rmdir,             "-+-----", ANY)                                   \
 	X(pwrite64,          "-+-----", ANY) /* SQLite */                      \
 	X(fdatasync,         "-+-----", ANY)                                   \
+	X(flock,             "-+-----", ANY) /* Consul's raft.db */            \
 	X(fchmod,            "-+-----", ANY)                                   \
 	X(geteuid,           "++----+", ANY)                                   \
 	X(fchown,            "-+-----", ANY) /* SQLite, if it is root */       \

@@ -303,6 +303,11 @@
 	F(U64, _, configuration_index, "ConfigurationIndex", 0, 0) \
 	F(INT, _, size, "Size", 0, 0) /* of state.bin */
 
+/* meta.json in Consul's data directory (docs/consul/raft.md 8). */
+#define STORED_META(F) \
+	F(INC, archive_meta, meta, "", 0, 0) \
+	F(BYTES, _, crc, "CRC", 0, 0)
+
 #define SNAPSHOT_SAVE	 0
 #define SNAPSHOT_RESTORE 1
 
@@ -403,6 +408,7 @@
 	X(peer_forward, PEER_FORWARD, "PeerForward") \
 	X(peer_reply, PEER_REPLY, "PeerReply") \
 	X(archive_meta, ARCHIVE_META, "SnapshotMeta") \
+	X(stored_meta, STORED_META, "fileSnapshotMeta") \
 	X(raft_snapshot_open, RAFT_SNAPSHOT_OPEN, "RaftSnapshotOpen") \
 	X(snapshot_opened, SNAPSHOT_OPENED, "SnapshotOpened") \
 	X(snapshot_handle, SNAPSHOT_HANDLE, "SnapshotHandle") \

@@ -19,7 +19,7 @@
 #define AT_APPLICATION 68
 #define AT_PAGES_AS_OF 92 /* value of AT_CHANGES when AT_PAGE_COUNT was set */
 
-/* Offset of the little-endian magic number in Bolt's first page. */
+/* Offset of the magic number in Bolt's first page. */
 #define AT_BOLT_MAGIC 16
 
 static uint32_t
@@ -29,14 +29,6 @@ number_at(const uint8_t *header, size_t at)
 
 	return ((uint32_t)b[0] << 24 | (uint32_t)b[1] << 16 |
 		(uint32_t)b[2] << 8 | b[3]);
-}
-
-static bool
-is_consuls(const uint8_t *header)
-{
-	static const uint8_t magic[] = { 0xed, 0xda, 0x0c, 0xed };
-
-	return (memcmp(header + AT_BOLT_MAGIC, magic, sizeof(magic)) == 0);
 }
 
 /* Is the file shorter than its header says? It may be if there is a write-ahead
@@ -67,15 +59,8 @@ header_check(
 	char shown[FOLDER_NAME_MAX];
 	const char *name = folder_name(path, shown);
 
-	if (is_consuls(header))
-		buf_printf(why,
-		    "%s: this is Consul's raft.db, which is left as it is: to "
-		    "take its state over, run Consul on it once more and "
-		    "`consul snapshot save FILE`, then start this agent with "
-		    "another data directory and `consul snapshot restore FILE`",
-		    name);
-	else if (memcmp(header, sqlite, sizeof(sqlite)) != 0 ||
-		 number_at(header, AT_APPLICATION) != RAFT_FILE_APPLICATION)
+	if (memcmp(header, sqlite, sizeof(sqlite)) != 0 ||
+	    number_at(header, AT_APPLICATION) != RAFT_FILE_APPLICATION)
 		buf_printf(why, "%s: is not a Raft log of ours", name);
 	else if (number_at(header, AT_VERSION) != RAFT_FILE_VERSION)
 		buf_printf(why,
@@ -112,4 +97,25 @@ raft_file_look(const char *path, struct buf *why)
 		err = header_check(header, path, st.st_size, why);
 	close(fd);
 	return (err);
+}
+
+bool
+raft_file_is_from_consul(const char *folder)
+{
+	char path[FOLDER_NAME_MAX];
+	uint32_t magic = 0;
+	struct stat st;
+	ssize_t size;
+	int fd;
+
+	snprintf(path, sizeof(path), "%s/" RAFT_FILE_BESIDE, folder);
+	if (lstat(path, &st) == 0)
+		return (true);
+	snprintf(path, sizeof(path), "%s/raft.db", folder);
+	fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
+	if (fd < 0)
+		return (false);
+	size = pread(fd, &magic, sizeof(magic), AT_BOLT_MAGIC);
+	close(fd);
+	return (size == sizeof(magic) && magic == RAFT_FILE_BOLT_MAGIC);
 }

@@ -13,9 +13,14 @@
 
 #define RAFT_FILE_APPLICATION 1885760870 /* "pcrf" */
 #define RAFT_FILE_VERSION     1
+#define RAFT_FILE_BOLT_MAGIC  0xed0cdaedU
+/* The folder in DATA/raft that has our files, if Consul's were there first. */
+#define RAFT_FILE_BESIDE "proconsul"
 
 /* ERR_OK also if the file is missing or this user may not read it: opening it
  * will report that. ERR_CORRUPT with "PATH: the fault". */
 MUST_CHECK enum err raft_file_look(const char *path, struct buf *why);
+/* Does DATA/raft hold the log of a Consul server, or a copy of one? */
+bool raft_file_is_from_consul(const char *folder);
 
 #endif

@@ -469,39 +469,6 @@ signals_open(void)
 	return (fd);
 }
 
-static bool
-is_daemons_folder(const char *path)
-{
-	char probe[PLACE_PATH_MAX + 16];
-
-	snprintf(probe, sizeof(probe), "%s/catalogd", path);
-	return (access(probe, X_OK) == 0);
-}
-
-/* Look for the daemons beside our own program, as in a build directory, then in
- * PREFIX/libexec/proconsul if we are in PREFIX/bin. */
-static bool
-daemons_find(char out[PLACE_PATH_MAX])
-{
-	static const char installed[] = "/libexec/proconsul";
-	ssize_t size = readlink("/proc/self/exe", out, PLACE_PATH_MAX - 1);
-	char *slash;
-
-	if (size <= 0)
-		return (false);
-	out[size] = '\0';
-	slash = strrchr(out, '/');
-	*slash = '\0';
-	if (is_daemons_folder(out))
-		return (true);
-	slash = strrchr(out, '/');
-	if (slash == NULL ||
-	    (size_t)(slash - out) + sizeof(installed) > PLACE_PATH_MAX)
-		return (false);
-	memcpy(slash, installed, sizeof(installed));
-	return (is_daemons_folder(out));
-}
-
 static void
 log_warnings(const struct config *config)
 {
@@ -728,7 +695,7 @@ agent_run(int argc, char **argv)
 	config = configuration_read(argc, argv);
 	if (config == NULL)
 		return (1);
-	if (!daemons_find(folder)) {
+	if (!children_find_folder(folder)) {
 		fprintf(stderr, "==> No daemons in %s\n", folder);
 		config_free(config);
 		return (1);

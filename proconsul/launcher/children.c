@@ -11,6 +11,37 @@
 #include "common/daemon/privsep.h"
 #include "common/base/xmalloc.h"
 
+static bool
+is_daemons_folder(const char *path)
+{
+	char probe[PLACE_PATH_MAX + 16];
+
+	snprintf(probe, sizeof(probe), "%s/catalogd", path);
+	return (access(probe, X_OK) == 0);
+}
+
+bool
+children_find_folder(char out[PLACE_PATH_MAX])
+{
+	static const char installed[] = "/libexec/proconsul";
+	ssize_t size = readlink("/proc/self/exe", out, PLACE_PATH_MAX - 1);
+	char *slash;
+
+	if (size <= 0)
+		return (false);
+	out[size] = '\0';
+	slash = strrchr(out, '/');
+	*slash = '\0';
+	if (is_daemons_folder(out))
+		return (true);
+	slash = strrchr(out, '/');
+	if (slash == NULL ||
+	    (size_t)(slash - out) + sizeof(installed) > PLACE_PATH_MAX)
+		return (false);
+	memcpy(slash, installed, sizeof(installed));
+	return (is_daemons_folder(out));
+}
+
 void
 children_init(struct children *c)
 {

@@ -24,6 +24,7 @@
 
 #include "common/base/clock.h"
 #include "common/base/wiring.h"
+#include "place.h"
 
 #define RESTART_DELAY_STEP                                \
 	MILLISECONDS(50) /* doubles with each quick death \
@@ -67,6 +68,9 @@ struct children {
 	char **argv; /* the user's flags */
 };
 
+/* Look for the daemons beside our own program, as in a build directory, then in
+ * PREFIX/libexec/proconsul if we are in PREFIX/bin. */
+bool children_find_folder(char out[PLACE_PATH_MAX]);
 void children_init(struct children *);
 /* Fork and exec a daemon. */
 void child_start(struct children *, struct child *, struct instant now);

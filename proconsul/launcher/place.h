@@ -36,7 +36,7 @@
 #define PLACE_RUN_DIR_MAX 90 /* short: socket paths end at 108 bytes */
 
 /* Check whether place_data_make() can succeed, without changing anything. *why
- * names what is in the way: Consul's own raft.db or a damaged one, a part that
+ * names what is in the way: a raft.db that is damaged or in use, a part that
  * can't be taken over. *is_change: something is missing or belongs to another
  * user. */
 MUST_CHECK enum err place_data_look(

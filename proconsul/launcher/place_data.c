@@ -11,6 +11,7 @@
 #include "host_id.h"
 #include "place.h"
 #include "place_parts.h"
+#include "place_raft.h"
 #include "place_take.h"
 #include "common/base/advice.h"
 #include "common/data/raft_file.h"
@@ -75,19 +76,25 @@ parts_make(
 }
 
 /* If all data belonged to one other user, say how to give it back: the operator
- * may want to return to that user's agent. */
+ * may want to return to that user's agent. A Consul server must not return to
+ * its old log. */
 static void
 way_back_report(const struct taking *t, const char *data_dir, FILE *report)
 {
 	struct buf command = { 0 };
+	char raft[PLACE_PATH_MAX];
 
 	if (t->count == 0 || t->is_mixed || t->uid == geteuid())
 		return;
 	advice_put_chown(&command, t->uid, t->gid, data_dir);
 	place_report(report,
 	    PLACE_TOOK_OVER "%s from another agent; to go back to that one, "
-			    "end this one and run %s",
-	    data_dir, buf_text(&command));
+			    "%s and run %s",
+	    data_dir,
+	    raft_file_is_from_consul(place_path(raft, data_dir, "raft"))
+		? "follow \"Back to Consul\" in raftd(8)"
+		: "end this one",
+	    buf_text(&command));
 	buf_deinit(&command);
 }
 
@@ -96,16 +103,15 @@ place_data_look(const struct config *config, bool *is_change, struct buf *why)
 {
 	struct taking taking = { .is_trial = true };
 	char path[PLACE_PATH_MAX];
-	enum err err = ERR_OK;
+	enum err err;
 
 	*is_change = false;
 	if (config->is_dev)
 		return (ERR_OK);
-	place_path(path, config->data_dir, "raft/raft.db");
-	if (config->is_server)
-		err = raft_file_look(path, why);
-	if (err == ERR_OK)
-		err = parts_make(&taking, config->data_dir, NULL, why);
+	err = parts_make(&taking, config->data_dir, NULL, why);
+	if (err == ERR_OK && config->is_server)
+		err = place_raft_look(
+		    place_path(path, config->data_dir, "raft"), why);
 	*is_change = taking.is_change;
 	return (err);
 }
@@ -141,6 +147,17 @@ place_node_id(const struct config *config, char node_id[PLACE_NODE_ID_BYTES])
 		uuid_make(node_id);
 }
 
+/* Consul's node-id is closed to other users, but daemons that are units of
+ * their own have to read it. */
+static bool
+is_closed_to_daemons(const char *path)
+{
+	struct stat st;
+
+	return (geteuid() == 0 && stat(path, &st) == 0 &&
+		(st.st_mode & (S_IRGRP | S_IROTH)) == 0);
+}
+
 /* A file that holds this ID is left alone: the sandboxes of running daemons
  * know it by its inode. */
 static enum err
@@ -158,7 +175,7 @@ node_id_keep(const struct config *config, const char *node_id, FILE *report,
 			kept[0] = '\0';
 		fclose(file);
 	}
-	if (strcmp(kept, node_id) == 0)
+	if (strcmp(kept, node_id) == 0 && !is_closed_to_daemons(path))
 		return (ERR_OK);
 	err = place_file_put(path, node_id, why);
 	if (err == ERR_OK)

@@ -12,7 +12,7 @@
 #include "common/daemon/places.h"
 #include "common/daemon/privsep.h"
 
-#define TREE_DEPTH_MAX 4 /* raft/snapshots/NAME/file */
+#define TREE_DEPTH_MAX 5 /* raft/proconsul/snapshots/NAME/file */
 
 /* The new owner of all that is in a part of the data directory. */
 struct heir {

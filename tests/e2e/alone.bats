@@ -118,6 +118,12 @@ in_order() {
 	wait_until 20 works
 }
 
+@test "daemons with users of their own take over a Consul server's data" {
+	consul_data server "$data"
+	in_order 0 "${DAEMONS[@]}"
+	[ "$(http GET /v1/kv/late/40?raw)" = 40 ]
+}
+
 @test "daemons start in any order, by root" {
 	as=root
 	mapfile -t order < <(printf '%s\n' "${DAEMONS[@]}" | shuf)

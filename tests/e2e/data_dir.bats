@@ -9,6 +9,7 @@ setup() {
 	DATA=$BATS_TEST_TMPDIR/data
 	FLAGS=(-bind="$(address)" -client="$(address)" -node=one -data-dir="$DATA")
 	SERVER=(-server -bootstrap-expect=1)
+	OLD=(-server -bootstrap -node=old) # the server of consul_data
 	PIDS=()
 }
 
@@ -72,19 +73,95 @@ last_stop() {
 	unset 'PIDS[-1]'
 }
 
-@test "a Consul server's data is refused unchanged, and Consul starts on it again" {
+value_is() {
+	[ "$(http GET "/v1/kv/$1?raw")" = "$2" ]
+}
+
+@test "a Consul server's data is taken over once, and its Raft files stay" {
+	consul_data server "$DATA"
+	cp -r "$DATA" "$BATS_TEST_TMPDIR/before"
+	ours_start "${OLD[@]}"
+	wait_for_leader
+	value_is early/40 40
+	value_is late/40 40
+	[ "$(http_status GET /v1/kv/early/1)" = 404 ]
+	[ "$(http GET /v1/kv/large?raw | wc -c)" = 600000 ]
+	http GET /v1/kv/lock | jq -e '.[0].Session'
+	http GET /v1/query/find/execute | jq -e '.Nodes[0].Node.Node == "far"'
+	http GET /v1/agent/checks | jq -e '."service:web" | .Status == "passing" and .Output == "fine"'
+	http GET /v1/operator/keyring | jq -e 'length == 2 and all(.Keys."MDEyMzQ1Njc4OWFiY2RlZg==")'
+	for i in 1 2 3; do
+		http PUT /v1/kv/new -d $i
+		http GET /v1/snapshot -o /dev/null
+	done
+	# Consul could not start now, but setup may run.
+	not flock -n "$DATA/raft/raft.db" true
+	"$PROCONSUL" setup -run-dir="$BATS_TEST_TMPDIR/run" "${FLAGS[@]}" "${OLD[@]}"
+	last_stop
+	diff -r -x proconsul "$BATS_TEST_TMPDIR/before/raft" "$DATA/raft"
+	cmp "$BATS_TEST_TMPDIR/before/node-id" "$DATA/node-id"
+	# Consul's files may go, owners are corrected, and peers.json has its usual
+	# place.
+	rm -r "$DATA"/raft/{raft.db,snapshots}
+	echo "[{\"id\": \"$(cat "$DATA/node-id")\", \"address\": \"$(address):8300\"}]" >"$DATA/raft/peers.json"
+	[ "$(id -u)" -ne 0 ] || chown -R 12345 "$DATA"
+	ours_start "${OLD[@]}"
+	wait_until 20 value_is new 3
+	[ ! -e "$DATA/raft/peers.json" ]
+	[ "$(grep -c "took over Consul's Raft data.* term=3 vote=127.0.0.1:8300" "$BATS_TEST_TMPDIR/ours.log")" = 1 ]
+}
+
+@test "a Consul server's data is refused if it is in use, unsupported or damaged" {
+	local db=$DATA/raft/raft.db
+	consul_data config "$DATA"
+	exec 7<"$db"
+	flock 7
+	refused "$db: is locked by a running Consul" "${FLAGS[@]}" "${OLD[@]}"
+	exec 7<&-
+	refused "has type 22 (config entry), which is not supported" "${FLAGS[@]}" "${OLD[@]}"
+	truncate -s 20000 "$db"
+	refused "$db: is damaged: its end is missing" "${FLAGS[@]}" "${OLD[@]}"
+	# The same server after the snapshot that the refusal asks for.
+	consul_data covered "$DATA"
+	ours_start "${OLD[@]}"
+	wait_until 20 value_is started covered
+}
+
+@test "if Consul has run again after a takeover, the operator chooses the log" {
+	consul_data young "$DATA"
+	ours_start "${OLD[@]}"
+	wait_until 20 value_is started young
+	last_stop
+	consul_data restored "$DATA"
+	refused "$DATA/raft/raft.db: has changed since it was taken over" "${FLAGS[@]}" "${OLD[@]}"
+	rm -r "$DATA/raft/proconsul"
+	ours_start "${OLD[@]}"
+	wait_until 20 value_is started restored
+}
+
+@test "a real server is taken over when it has stopped, and a snapshot leads back" {
 	need_root
 	need_real
+	local before server=("${SERVER[@]}" -hcl 'performance { raft_multiplier = 1 }')
 	install -d -o 12345 -g 12345 "$DATA"
-	consul_start "${SERVER[@]}"
-	wait_for_leader
-	http PUT /v1/kv/kept -d yes
+	consul_start "${server[@]}"
+	wait_until 20 http PUT /v1/kv/kept -d yes
+	before=$(http GET /v1/kv/kept)
+	run "$PROCONSUL" setup -run-dir="$BATS_TEST_TMPDIR/run" "${FLAGS[@]}" "${server[@]}"
+	[[ "$output" == *"is locked by a running Consul"* ]]
 	last_stop
-	refused "$DATA/raft/raft.db: this is Consul's raft.db" "${FLAGS[@]}" "${SERVER[@]}"
-	[[ "$output" == *"consul snapshot save"*"consul snapshot restore"* ]]
-	consul_start "${SERVER[@]}"
-	wait_for_leader
-	[ "$(http GET /v1/kv/kept?raw)" = yes ]
+	ours_start "${server[@]}"
+	wait_until 20 http PUT /v1/kv/new -d too
+	[ "$(http GET /v1/kv/kept)" = "$before" ]
+	grep -q 'follow "Back to Consul"' "$BATS_TEST_TMPDIR/ours.log"
+	cli snapshot save "$BATS_TEST_TMPDIR/back.snap"
+	last_stop
+	mv "$DATA/raft" "$DATA/raft.old"
+	chown -R 12345:12345 "$DATA"
+	consul_start "${server[@]}"
+	wait_until 20 cli snapshot restore "$BATS_TEST_TMPDIR/back.snap"
+	value_is kept yes
+	value_is new too
 }
 
 @test "a Consul client's data is taken over, and the log tells the way back" {

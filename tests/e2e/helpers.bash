@@ -70,6 +70,14 @@ agents_stop() {
 	done
 }
 
+# consul_data NAME FOLDER: unpacks a data directory that a real server has written
+# (tests/raftd/capture.sh). For root it belongs to another user.
+consul_data() {
+	mkdir -p "$2"
+	tar -C "$2" --strip-components=1 -xpf "$BATS_TEST_DIRNAME/../vectors/consul-1.8.7-data.tar.gz" "$1"
+	[ "$(id -u)" -ne 0 ] || chown -R 12345:12345 "$2"
+}
+
 process_gone() {
 	! kill -0 "$1" 2>/dev/null
 }

@@ -333,6 +333,24 @@ script_passes() {
 	[ "$(api GET /v1/kv/first?raw)" = 1 ]
 }
 
+@test "the units take over a Consul server's data" {
+	local data=/var/lib/proconsul
+	ctl stop proconsul.target
+	wait_until 20 all_are inactive
+	in_machine sh -c "mv $data $data.kept && mkdir $data &&
+		tar -C $data --strip-components=1 -xz server && chown -R 12345 $data/*" \
+		<"$BATS_TEST_DIRNAME/../vectors/consul-1.8.7-data.tar.gz"
+	ctl start proconsul.target
+	wait_until 20 answers
+	[ "$(api GET /v1/kv/late/40?raw)" = 40 ]
+	in_machine proconsul audit -quiet
+	ctl stop proconsul.target
+	wait_until 20 all_are inactive
+	in_machine sh -c "rm -r $data && mv $data.kept $data"
+	ctl start proconsul.target
+	wait_until 20 answers
+}
+
 @test "consul leave stops all units for good" {
 	api PUT /v1/agent/leave
 	wait_until 40 all_are inactive

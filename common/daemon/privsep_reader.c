@@ -1,0 +1,57 @@
+/* Confines a process that only reads open files; see privsep.h. */
+#include <errno.h>
+#include <grp.h>
+#include <seccomp.h>
+#include <string.h>
+#include <sys/prctl.h>
+#include <unistd.h>
+
+#include "common/data/log.h"
+#include "privsep.h"
+
+/* All other calls fail with EPERM. */
+static const char *const calls[] = { "pread64", "lseek", "_llseek", "write",
+	"brk", "mmap", "mmap2", "mremap", "munmap", "sigaltstack",
+	"exit_group" };
+
+/* The unit of `proconsul setup` has the capabilities for a change of users, but
+ * forbids the calls. There the filter alone makes root's rights useless. */
+static void
+user_change(enum daemon_id id)
+{
+	uid_t uid = privsep_uid(id);
+	gid_t gid = privsep_gid(id);
+
+	if (privsep_may_change_users() &&
+	    (setgroups(0, NULL) != 0 || setresgid(gid, gid, gid) != 0 ||
+		setresuid(uid, uid, uid) != 0) &&
+	    errno != EPERM)
+		fatal("cannot become user %u: %s", (unsigned)uid,
+		    strerror(errno));
+}
+
+void
+privsep_confine_reader(enum daemon_id id)
+{
+	scmp_filter_ctx filter;
+	int error = 0;
+
+	user_change(id);
+	if (prctl(PR_GET_SECCOMP, 0, 0, 0, 0) < 0)
+		return; /* the kernel lacks it, as each daemon will log */
+	filter = seccomp_init(SCMP_ACT_ERRNO(EPERM));
+	if (filter == NULL)
+		fatal("seccomp gives no filter");
+	for (size_t i = 0; i < sizeof(calls) / sizeof(*calls); i++) {
+		int number = seccomp_syscall_resolve_name(calls[i]);
+
+		if (error == 0 && number >= 0)
+			error =
+			    seccomp_rule_add(filter, SCMP_ACT_ALLOW, number, 0);
+	}
+	if (error == 0)
+		error = seccomp_load(filter);
+	if (error != 0)
+		fatal("seccomp does not load: %s", strerror(-error));
+	seccomp_release(filter);
+}

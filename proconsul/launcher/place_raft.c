@@ -1,0 +1,86 @@
+/*
+ * Checks a server's Raft data; see place_raft.h.
+ *
+ * Tests  tests/e2e/data_dir.bats
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <signal.h>
+#include <spawn.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "children.h"
+#include "common/data/raft_file.h"
+#include "place_parts.h"
+#include "place_raft.h"
+
+#define REASON_BYTES_MAX (4 * PLACE_PATH_MAX)
+
+/* Start `raftd -check` with `output` as all its standard streams. */
+static enum err
+check_start(const char *folder, int output, pid_t *pid, struct buf *why)
+{
+	char daemons[PLACE_PATH_MAX] = "", program[PLACE_PATH_MAX];
+	char flag[] = "-check", argument[PLACE_PATH_MAX];
+	char *argv[] = { program, flag, argument, NULL };
+	posix_spawn_file_actions_t actions;
+	int error;
+
+	if (!children_find_folder(daemons)) {
+		buf_printf(why, "No daemons in %s", daemons);
+		return (ERR_NOT_FOUND);
+	}
+	place_path(program, daemons, "raftd");
+	snprintf(argument, sizeof(argument), "%s", folder);
+	posix_spawn_file_actions_init(&actions);
+	for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
+		posix_spawn_file_actions_adddup2(&actions, output, fd);
+	error = posix_spawn(pid, program, &actions, NULL, argv, environ);
+	posix_spawn_file_actions_destroy(&actions);
+	errno = error;
+	return (error == 0 ? ERR_OK : place_error(why, "exec", program));
+}
+
+static enum err
+consul_check(const char *folder, struct buf *why)
+{
+	char reason[REASON_BYTES_MAX];
+	int ends[2], status = -1;
+	size_t size = 0;
+	pid_t pid = -1;
+	enum err err;
+	ssize_t got;
+
+	if (pipe2(ends, O_CLOEXEC) != 0)
+		return (place_error(why, "pipe for checking", folder));
+	signal(SIGCHLD, SIG_DFL); /* if it is ignored, the status is lost */
+	err = check_start(folder, ends[1], &pid, why);
+	close(ends[1]);
+	while ((got = read(ends[0], reason + size, sizeof(reason) - size)) > 0)
+		size += (size_t)got;
+	close(ends[0]);
+	if (err != ERR_OK)
+		return (err);
+	if (waitpid(pid, &status, 0) == pid && status == 0)
+		return (ERR_OK);
+	if (size > 0)
+		buf_put(why, reason, size - 1); /* without the newline */
+	else
+		buf_printf(why, "`raftd -check %s` has died", folder);
+	return (ERR_REFUSED);
+}
+
+enum err
+place_raft_look(const char *folder, struct buf *why)
+{
+	char path[PLACE_PATH_MAX];
+	enum err err;
+
+	if (!raft_file_is_from_consul(folder))
+		return (
+		    raft_file_look(place_path(path, folder, "raft.db"), why));
+	err = consul_check(folder, why);
+	place_path(path, folder, RAFT_FILE_BESIDE "/raft.db");
+	return (err == ERR_OK ? raft_file_look(path, why) : err);
+}
