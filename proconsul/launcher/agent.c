@@ -62,7 +62,6 @@ struct agent {
 	bool leaves_on_interrupt;
 	bool is_server;
 	bool was_signalled;
-	bool has_more_notify; /* datagrams are left for the next turn */
 	struct buf listeners; /* owned; what agent_end() logs as stopped */
 	int signals;	      /* owned; a signalfd */
 	int notify; /* owned; to the service manager that started us */
@@ -332,7 +331,6 @@ on_notify(struct agent *a)
 		else if (strcmp(text, NOTIFY_LEFT) == 0)
 			child->has_left = true;
 	}
-	a->has_more_notify = i == NOTIFY_TURN_MAX;
 }
 
 /* --- The loop. --- */
@@ -382,17 +380,6 @@ wait_ms(struct instant until)
 	return (ns <= 0 ? 0 : (int)(ns / 1000000) + 1);
 }
 
-/* Once all daemons are up, their datagrams do not wake us (-1: not polled):
- * they are read when the loop turns for another reason. */
-static int
-notify_wanted(const struct agent *a)
-{
-	return (a->phase == RUNNING && children_are_up(&a->children) &&
-			!a->has_more_notify && a->children.watchdog.ns > 0
-		    ? -1
-		    : a->place.notify);
-}
-
 static void
 loop(struct agent *a)
 {
@@ -423,7 +410,6 @@ loop(struct agent *a)
 			next = a->trim_at;
 		if (instant_before(a->beat_at, next))
 			next = a->beat_at;
-		fds[1].fd = notify_wanted(a);
 		if (poll(fds, 4, wait_ms(next)) < 0 && errno != EINTR)
 			fatal("poll: %s", strerror(errno));
 		if (!instant_before(instant_now(), a->trim_at)) {

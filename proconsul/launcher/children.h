@@ -94,6 +94,5 @@ struct instant children_watch(struct children *, struct instant now);
 void children_signal(struct children *, int signal);
 size_t children_count_running(const struct children *);
 bool children_are_ready(const struct children *); /* once, at least */
-bool children_are_up(const struct children *);	  /* all are ready now */
 
 #endif

@@ -228,10 +228,13 @@ run_dir() {
 @test "TERM to one daemon restarts it" {
 	local old
 	launch_dev
-	old=$(daemon httpd)
-	kill -TERM "$old"
-	wait_until 8 replaced httpd "$old"
-	wait_for_leader
+	# Several times, so that no timer of the launcher can hide a late reaction.
+	for _ in 1 2 3; do
+		old=$(daemon httpd)
+		kill -TERM "$old"
+		wait_until 3 replaced httpd "$old"
+		wait_for_leader
+	done
 }
 
 @test "TERM right after consul leave does not change the status 0" {
