@@ -130,6 +130,7 @@ def relay(from_, to):
 
 
 def serve(address, port, context=None):
+    http.server.ThreadingHTTPServer.request_queue_size = 1024
     server = http.server.ThreadingHTTPServer((address, port), Web)
     if context is not None:
         server.socket = context.wrap_socket(

@@ -93,7 +93,7 @@ ALIKE = [
     (rb"current modify index \d+", b"current modify index N"),
 ]
 IGNORED = (b"date", b"content-length", b"transfer-encoding")
-NUMBERED = (b"x-consul-index", b"x-consul-contenthash", b"last-modified")
+NUMBERED = (b"x-consul-index", b"x-consul-contenthash", b"last-modified", b"age")
 
 
 def unchunk(body):

@@ -57,8 +57,9 @@ def registrations():
 
 
 def coordinates():
-    # The agent's own coordinate stays near the origin, and does not matter.
-    for node, _, at in NODES:
+    # The agent's own coordinate is the origin. It is set here, because each agent
+    # sends it only after a random time, and its arrival changes the order of nodes.
+    for node, _, at in [("n1", None, 0.0), *NODES]:
         if at is not None:
             yield {"Node": node, "Coord": {
                 "Vec": [at] + [0.0] * 7, "Error": 0.5, "Adjustment": 0.0,

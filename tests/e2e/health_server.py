@@ -94,6 +94,7 @@ class Handler(http.server.BaseHTTPRequestHandler):
             self.answer(404, b"not here")
 
     do_GET = do_PUT = do_POST = do_HEAD = do_Get = do_DELETE = handle_any
+    do_PATCH = do_delete = handle_any
 
 
 def full_queue(address, port):
@@ -115,6 +116,8 @@ def main():
     address, port = sys.argv[1], int(sys.argv[2])
     kept = full_queue(address, port + 1)
     http.server.ThreadingHTTPServer.allow_reuse_address = True
+    # Hundreds of checks connect each second; the default backlog of 5 drops some.
+    http.server.ThreadingHTTPServer.request_queue_size = 1024
     servers = [http.server.ThreadingHTTPServer((address, port + i), Handler)
                for i in (0, 2)]
     threading.Thread(target=servers[1].serve_forever, daemon=True).start()
