@@ -19,9 +19,10 @@ struct autopilot {
 	struct arena arena; /* of `servers` */
 	struct autopilot_servers servers;
 	struct instant judged_at;
-	struct instant removal_at;		     /* of dead servers */
-	struct autopilot_round *round;		     /* owned; or NULL */
-	struct call *waiting[AUTOPILOT_WAITING_MAX]; /* for the round's end */
+	struct instant removal_at;     /* of dead servers */
+	struct autopilot_round *round; /* owned; or NULL */
+	/* Calls that wait for the round to end. */
+	struct call *waiting[AUTOPILOT_WAITING_MAX];
 	size_t waiting_count;
 	ev_timer timer;
 };

@@ -123,7 +123,7 @@ answered(struct catalogd *c)
 	else if (are_alive(c))
 		attempt(c);
 	else
-		bootstrap_check(c); /* again, without servers that died */
+		bootstrap_check(c); /* retry without the servers that died */
 }
 
 static void

@@ -22,7 +22,7 @@ struct rr {
 	uint32_t ttl;
 	struct slice data;
 	struct slice target; /* a name after the data; size 0 is none */
-	bool is_surplus;     /* only if the question has EDNS */
+	bool is_surplus;     /* sent only if the question has EDNS */
 };
 
 struct check_service_node;
@@ -67,7 +67,8 @@ struct draft {
 };
 
 void draft_init(struct draft *, struct arena *);
-/* Add a group with one instance; or one more instance to a group. */
+/* The first function adds a group with one instance, the second adds an
+ * instance to an existing group. */
 struct draft_group *draft_add(struct draft *);
 void draft_repeat(struct draft *, uint32_t group);
 
@@ -81,7 +82,7 @@ struct table {
 };
 
 struct table_slot {
-	struct slice key; /* data NULL is free */
+	struct slice key; /* NULL data marks a free slot */
 	uint32_t value;
 };
 
@@ -106,7 +107,8 @@ struct answer_record {
 	uint32_t ttl;
 	uint32_t data; /* in bytes[] */
 	uint16_t data_size;
-	uint16_t type : 15; /* types above are for private use */
+	/* 15 bits suffice: higher types are for private use. */
+	uint16_t type : 15;
 	uint16_t is_surplus : 1;
 };
 

@@ -285,7 +285,7 @@ build_node(struct build *b, const struct question *q, struct asking *asking,
 	const struct node *node;
 	struct draft_group *g;
 
-	if (!is_node_type(q->type)) /* not even looked up */
+	if (!is_node_type(q->type)) /* other types need no lookup */
 		return;
 	f = fact_find(b, FACT_NODE, q->datacenter, q->name, SLICE(""));
 	if (!fact_is_usable(f, d))

@@ -232,7 +232,8 @@ entry_add(struct cache *c, struct entry *e)
 
 	if (old != NULL)
 		entry_drop(c, old);
-	if (entry_size(e) > c->bytes_max / 4) { /* would push out too much */
+	/* Caching this would evict too many entries. */
+	if (entry_size(e) > c->bytes_max / 4) {
 		answer_free(e->answer);
 		free(e);
 		return;

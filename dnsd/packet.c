@@ -526,7 +526,7 @@ name_from_text(struct slice text, uint8_t *out, size_t *size_out)
 		memcpy(&out[size], &text.data[from], length);
 		size += length;
 		from += length + 1;
-		if (dot == text.size - 1) /* ended in two dots */
+		if (dot == text.size - 1) /* the name ended in two dots */
 			return (false);
 	}
 	out[size++] = 0;

@@ -31,7 +31,7 @@ struct dns_settings {
 	struct dns_name alt_domain;
 	struct slice domain_text; /* "consul." */
 	struct slice datacenter;
-	uint32_t node_ttl; /* seconds, as the members below */
+	uint32_t node_ttl; /* in seconds, like the members below */
 	struct service_ttl *service_ttls;
 	size_t service_ttl_count;
 	uint32_t soa_refresh;

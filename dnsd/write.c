@@ -23,7 +23,7 @@ struct job {
 	const struct dns_query *q;
 	bool is_tcp;
 	size_t count;	/* answers to give, of those chosen */
-	bool is_synced; /* only the addresses of SRV targets as extras */
+	bool is_synced; /* the only extras are the addresses of SRV targets */
 	bool is_trimmed;
 };
 

@@ -2,7 +2,7 @@
  * Joins a pool at the start: through start_join (a single attempt), retry_join
  * (until one succeeds), and the members known from the last run.
  *
- * Consul lacks two of these rules. If nobody answers, there are a few extra
+ * Two rules are our own addition. If nobody answers, there are a few extra
  * attempts within the first seconds, which are neither logged nor counted: so
  * servers that start together find each other at once, not after
  * retry_interval. And if no server is left in the pool, the names are looked up

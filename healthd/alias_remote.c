@@ -17,9 +17,11 @@
 #define QUERY_TIME     SECONDS(300)
 #define QUERY_DEADLINE SECONDS(330)
 #define SOON_DEADLINE  SECONDS(20)
-#define TRIES_QUIET    1 /* failures before the check shows one */
-#define BACKOFF_FROM   3 /* failures; from then on 1, 2, 4 ... seconds */
-#define BACKOFF_MAX_S  60
+/* Failures that are tolerated before the check reports one. */
+#define TRIES_QUIET 1
+/* After this many failures, wait 1, 2, 4 ... seconds. */
+#define BACKOFF_FROM  3
+#define BACKOFF_MAX_S 60
 
 struct remote_alias {
 	struct remote_alias *next;

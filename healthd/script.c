@@ -18,7 +18,8 @@
 #include "common/base/xmalloc.h"
 
 #define READ_SIZE 4096
-#define READS_MAX 32 /* a turn, so that no script can block the others */
+/* Reads per turn, so that no script can block the others. */
+#define READS_MAX 32
 #define PATH_SIZE 4096
 #define NO_NEW_PRIVILEGES                                                \
 	"Scripts run with no new privileges: set-user-ID bits and file " \

@@ -12,10 +12,11 @@
 
 #define LOG_NAME       "agent"
 #define LOG_NAME_WATCH "agent.watch.watch"
-#define RETRY_FIRST    SECONDS(5) /* times the square of the failures */
-#define RETRY_MAX      SECONDS(180)
-#define HANDLER_BYTES  4096 /* WatchBufSize */
-#define SHELL_DEFAULT  "/bin/sh"
+/* Multiplied by the square of the failure count. */
+#define RETRY_FIRST   SECONDS(5)
+#define RETRY_MAX     SECONDS(180)
+#define HANDLER_BYTES 4096 /* WatchBufSize */
+#define SHELL_DEFAULT "/bin/sh"
 
 struct watch {
 	struct watch *next;

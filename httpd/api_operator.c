@@ -241,7 +241,8 @@ render_server_health(const struct view *view, const void *const *replies,
 	(void)arena;
 	out->status = reply->healthy ? 200 : 429;
 	out->content = CONTENT_JSON;
-	if (!reply->healthy) /* Go guesses: Consul sets no type */
+	/* Consul sets no Content-Type here, so Go guesses one. */
+	if (!reply->healthy)
 		out->content_type = SLICE("text/plain; charset=utf-8");
 	buf_printf(&out->body,
 	    "{\"Healthy\":%s,\"FailureTolerance\":%lld,\"Servers\":[",

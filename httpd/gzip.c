@@ -24,7 +24,8 @@ gzip_new(void)
 	int error = deflateInit2(&gzip->stream, GZIP_LEVEL, Z_DEFLATED,
 	    GZIP_WINDOW_BITS, GZIP_MEMORY, Z_DEFAULT_STRATEGY);
 
-	assert(error == Z_OK); /* or out of memory, or a wrong constant */
+	/* Fails only for lack of memory or a wrong constant. */
+	assert(error == Z_OK);
 	(void)error;
 	return (gzip);
 }

@@ -10,7 +10,7 @@
 #include "common/base/xmalloc.h"
 
 #define COMMON_METHODS 5  /* HTTP_GET to HTTP_HEAD */
-#define STATUS_AT      9  /* of "HTTP/1.1 200 OK" */
+#define STATUS_AT      9  /* offset of the status in "HTTP/1.1 200 OK" */
 #define METHOD_BYTES   16 /* requests with longer ones are not measured */
 
 /* Endpoints whose calls and outcomes are counted as well. */

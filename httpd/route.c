@@ -7,7 +7,8 @@
 #include "route.h"
 #include "common/base/xmalloc.h"
 
-#define SLOTS 512U /* of the index: a power of two, thrice the rows */
+/* Slots of the hash table: a power of two, three times the number of routes. */
+#define SLOTS 512U
 
 /* Methods in the order of Consul's Allow header. */
 #define GET	       HTTP_GET, "GET"
@@ -23,7 +24,7 @@
 
 /* clang-format off */
 #define ROUTES(X)                                                                                 \
-	/* section 2 to 4 */                                                                      \
+	/* docs/consul/http.md, sections 2 to 4 */                                                \
 	X("/v1/kv/",                        GET_PUT_DELETE, api_kv,                 0, BODY_KV)   \
 	X("/v1/txn",                        PUT, api_txn,                           ROUTE_TAKES_NS, BODY_TXN)  \
 	X("/v1/session/create",             PUT, api_session_create,                0, BODY_ANY)  \

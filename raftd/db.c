@@ -16,7 +16,8 @@
 #include "common/data/msgpack.h"
 #include "common/base/xmalloc.h"
 
-#define TRIM_ROWS "1024" /* deleting them takes 1.6 ms, at worst 6 */
+/* Rows per deletion, which takes 1.6 ms and at worst 6. */
+#define TRIM_ROWS "1024"
 
 /* clang-format off */
 static const char *const texts[DB_STATEMENT_COUNT] = {

@@ -20,12 +20,13 @@
 
 /* Requests without a reply on a lane: above this number heartbeats are dropped,
  * and entries wait. */
-#define ASKED_MAX     256
-#define LANE_OUT_MAX  (4 * 1024 * 1024)
-#define READ_BYTES    (1024 * 1024)
-#define READS_KEPT    64
-#define PIECE_BYTES   (256 * 1024)
-#define REPLY_TIMEOUT SECONDS(10) /* also for each 256 KiB of a snapshot */
+#define ASKED_MAX    256
+#define LANE_OUT_MAX (4 * 1024 * 1024)
+#define READ_BYTES   (1024 * 1024)
+#define READS_KEPT   64
+#define PIECE_BYTES  (256 * 1024)
+/* A snapshot gets this much time for each 256 KiB. */
+#define REPLY_TIMEOUT SECONDS(10)
 
 /* A request without a reply yet. */
 struct asked {

@@ -36,7 +36,7 @@ struct function {
 	const char *name;
 	size_t argument_count;
 	bool is_variadic;
-	bool is_closed; /* refused, because it crashes Consul */
+	bool is_closed; /* calls are refused, because they crash Consul */
 	enum hil_type argument;
 	enum hil_type result;
 };

@@ -257,7 +257,8 @@ whole_load(struct pieces *p, struct reader *from, struct arena *arena)
 	size_t count;
 	enum err err = ERR_OK;
 
-	(void)unpack_uint(from); /* the number, which each piece has as well */
+	/* Skip the entry's number, which each piece repeats. */
+	(void)unpack_uint(from);
 	count = unpack_array(from);
 	for (size_t i = 0; i < count && err == ERR_OK; i++) {
 		struct chunk chunk;

@@ -190,7 +190,7 @@ template_render(const struct prepared_query *q, struct slice name,
 		    SLICE_ARGS(q->template.type));
 		return (ERR_INVALID);
 	}
-	if (name.size == 0) /* its data may be NULL */
+	if (name.size == 0) /* an empty slice may have NULL data */
 		scope.full = scope.suffix = name = SLICE("");
 	if (slice_starts_with(name, q->name))
 		scope.suffix = slice_tail(name, q->name.size);

@@ -65,7 +65,8 @@ struct archive_reader {
 	size_t padding; /* of the current file */
 	uint64_t extra;
 	bool has_file[FILE_COUNT];
-	struct buf texts[FILE_COUNT]; /* the files but the state */
+	/* Contents of all files except state.bin. */
+	struct buf texts[FILE_COUNT];
 	uint64_t state_size;
 	struct digest *meta_digest, *state_digest;
 	struct arena arena;

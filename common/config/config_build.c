@@ -15,7 +15,7 @@
 #include "config_template.h"
 #include "config_tree.h"
 
-#define JOIN_ADDRESSES_MORE 64 /* that templates may add */
+#define JOIN_ADDRESSES_MORE 64 /* how many addresses templates may add */
 
 struct build {
 	struct config_sources *sources;

@@ -10,7 +10,7 @@
 #include "common/base/wiring.h"
 #include "common/base/xmalloc.h"
 
-#define CHANGES_MAX 320 /* there are fewer keys */
+#define CHANGES_MAX 320 /* more than there are keys */
 
 static const struct config_doc docs[] = {
 #define X(path, fate, daemons, text) { path, CONFIG_##fate, daemons },

@@ -13,7 +13,7 @@
 
 #define COUNT_OF(a)   (sizeof(a) / sizeof((a)[0]))
 #define SORT_KEYS_MAX 8
-#define SORT_GAP      6 /* of the first pass */
+#define SORT_GAP      6 /* gap of the first Shell sort pass */
 
 /* --- Reading. --- */
 

@@ -419,7 +419,8 @@ match_flags(const struct interface *i, const char *value, bool *matches,
 static const struct selector {
 	const char *name;
 	match_fn *match;
-	const char *part_error; /* begins errors; NULL: takes no "a|b" */
+	/* Prefix of errors; NULL if "a|b" is not allowed. */
+	const char *part_error;
 } selectors[] = {
 	{ "address", match_address, NULL },
 	{ "flag", match_flags, NULL },

@@ -88,7 +88,8 @@ value_field(struct value *v, struct slice name, struct arena *arena)
 	static const struct {
 		const char *name;
 		const char *attribute;
-		bool is_of_interface; /* not of an address alone */
+		/* Needs an interface, not just an address. */
+		bool is_of_interface;
 	} rows[] = {
 		{ "Flags", "flags", true },
 		{ "Name", "name", true },

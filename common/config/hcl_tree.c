@@ -27,7 +27,7 @@ struct key_index {
 /* A place in the tree, for errors: root.services[0].port */
 struct place {
 	const struct place *parent;
-	struct slice key; /* in an object, or */
+	struct slice key; /* set if the parent is an object */
 	size_t index;	  /* in a list */
 };
 

@@ -136,7 +136,7 @@ privsep_drop(
 	struct buf record = { 0 };
 	int ruleset;
 
-	tzset(); /* /etc/localtime, while it can be read */
+	tzset(); /* load /etc/localtime while it is still readable */
 	head_put(ids, true, &record);
 	ruleset = privsep_landlock_prepare(&scope, true, &record);
 	privsep_seccomp_put(scope.id, reaches_out(scope.row, config), &record);

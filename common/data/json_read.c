@@ -178,7 +178,7 @@ place_of_element(const struct place *at, size_t index)
 	struct place element = *at;
 
 	element.outer = at;
-	element.owner = NULL; /* only fields have one */
+	element.owner = NULL; /* only struct fields have aliases */
 	element.name = (struct slice){ 0 };
 	element.index = index;
 	element.kind = kind_rows[at->kind].element;

@@ -188,7 +188,7 @@ put_go_type(struct buf *b, const struct place *at)
 		buf_put_text(b, names[at->kind]);
 	if (at->type == NULL)
 		return;
-	/* The name of another package's type contains the package. */
+	/* Types from other packages are qualified with their package name. */
 	if (strchr(at->type->name, '.') != NULL)
 		b->size -= strlen("structs.");
 	buf_put_text(b, at->type->name);

@@ -221,7 +221,7 @@ kind_is_empty(enum kind kind, const void *at)
 	case KIND_TIME:
 	case KIND_STRUCT:
 		return (false);
-	default: /* texts and what is kept encoded */
+	default: /* strings, and values that stay encoded */
 		return (((const struct slice *)at)->size == 0);
 	}
 }

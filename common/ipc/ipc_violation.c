@@ -14,7 +14,7 @@
 #include "common/data/log.h"
 
 #define LOG_NAME "ipc"
-#define LOGGED	 8   /* violations of a process that are all logged */
+#define LOGGED	 8   /* log a process's first violations, up to this many */
 #define LOG_EACH 100 /* after these, log every Nth */
 
 static struct duration

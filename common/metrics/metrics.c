@@ -23,7 +23,8 @@
 
 static struct {
 	struct metrics_page *page; /* NULL: metrics are off */
-	uint32_t interval;	   /* of this turn, like the next three */
+	/* The current turn's interval; the next three are also set per turn. */
+	uint32_t interval;
 	uint32_t slot;
 	uint32_t now_ms;
 	double now;

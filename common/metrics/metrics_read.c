@@ -13,7 +13,7 @@
 #include "common/base/utf8.h"
 #include "common/base/xmalloc.h"
 
-#define READ_TRIES 64 /* if a row changes while it is copied */
+#define READ_TRIES 64 /* attempts to copy a row that keeps changing */
 
 /* --- One page. --- */
 

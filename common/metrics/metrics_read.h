@@ -19,7 +19,7 @@
 #define METRIC_NAME_MAX	     112
 #define METRIC_LABELS_MAX    144
 #define METRIC_RECENT	     32
-#define METRICS_QUANTILES_S  10 /* only values this young count */
+#define METRICS_QUANTILES_S  10 /* quantiles cover this many seconds */
 #define METRICS_WHY_MAX	     256
 #define METRICS_GATHERED_MAX (DAEMON_COUNT * 512)
 

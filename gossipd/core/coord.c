@@ -9,7 +9,7 @@
 #include "random.h"
 
 #define ERROR_MAX   1.5
-#define TUNING	    0.25 /* both of Vivaldi's constants */
+#define TUNING	    0.25 /* the value of both Vivaldi constants, ce and cc */
 #define HEIGHT_MIN  10e-6
 #define GRAVITY_RHO 150.0
 #define ZERO	    1e-6

@@ -184,7 +184,8 @@ fits_gossip(const struct step *s, const struct member *member)
 }
 
 #define GOSSIP_NODES_MAX_TICK 64
-#define GOSSIP_BURST	      4 /* times gossip_nodes, while there is news */
+/* Multiplies gossip_nodes while there is fresh gossip. */
+#define GOSSIP_BURST 4
 
 /* memberlist state.go, gossip. */
 static void

@@ -3,10 +3,11 @@
 
 #include "logarithm.h"
 
-#define LN_2	 0.69314718055994530942
-#define LN_10	 2.30258509299404568402
-#define SQRT_2	 1.41421356237309504880
-#define TERM_MAX 23 /* s^25 / 25 is below 1e-20 for the s that are left */
+#define LN_2   0.69314718055994530942
+#define LN_10  2.30258509299404568402
+#define SQRT_2 1.41421356237309504880
+/* After range reduction, the next term (s^25 / 25) is below 1e-20. */
+#define TERM_MAX 23
 
 /* ln x = 2 (s + s^3/3 + s^5/5 + ...) with s = (x-1)/(x+1), for x near 1. */
 double

@@ -338,7 +338,8 @@ message_copy(struct message *to, const struct message *from, void *memory)
 
 	*to = *from;
 	if (from->kind == MESSAGE_QUERY && from->as.query.filter_count > 0) {
-		struct slice *filters = memory; /* first: it is aligned */
+		/* Comes first, because it needs alignment. */
+		struct slice *filters = memory;
 		size_t count = from->as.query.filter_count;
 
 		bytes += count * sizeof(*filters);

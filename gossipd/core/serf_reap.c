@@ -10,7 +10,7 @@
 #include "core.h"
 
 #define QUEUE_DEPTH_WARNING 128
-#define LEAVING_MULT	    6 /* broadcast timeouts; a leave takes up to 3 */
+#define LEAVING_MULT	    6 /* in broadcast timeouts; a leave takes up to 3 */
 
 /* serf.go, eraseNode. */
 void

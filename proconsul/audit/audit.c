@@ -9,7 +9,7 @@
 #include "audit.h"
 #include "proconsul/lib/command.h"
 
-#define LOOKS_MAX     5 /* a daemon may just be starting */
+#define LOOKS_MAX     5 /* attempts, because a daemon may just be starting */
 #define LOOK_AGAIN_MS 250
 #define EXIT_UNKNOWN  2
 

@@ -173,7 +173,9 @@ struct audit_path {
 	unsigned access; /* POWERS_* */
 	const char *path;
 	const char *why; /* "writes raft" */
-	bool is_rule;	 /* of Landlock; else only opened at the start */
+	/* A Landlock rule, as opposed to a file that is only opened at the
+	 * start. */
+	bool is_rule;
 };
 
 struct audit_listener {
@@ -200,7 +202,8 @@ struct audit_declared {
 	size_t listener_count;
 	uint16_t *recursor_ports;
 	size_t recursor_count;
-	bool has_record;	     /* else the configuration cannot be read */
+	/* False if the configuration cannot be read. */
+	bool has_record;
 	struct powers_record record; /* what it would record now */
 };
 

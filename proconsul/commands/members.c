@@ -218,7 +218,8 @@ keep_matching(struct api_members *members, struct slice status)
 static int
 members_show(struct run *run, const struct members_options *o)
 {
-	struct members_options order = *o; /* for qsort_r, which has no const */
+	/* A copy for qsort_r, whose argument is not const. */
+	struct members_options order = *o;
 	struct api_members members = { 0 };
 	struct request request;
 	struct response response;

@@ -17,7 +17,8 @@
 #include "proconsul/lib/signals.h"
 #include "watch.h"
 
-#define RETRY_FIRST SECONDS(5) /* times the square of the failures in a row */
+/* Multiplied by the square of the failure count. */
+#define RETRY_FIRST SECONDS(5)
 #define RETRY_MAX   SECONDS(180)
 
 /* clang-format off */

@@ -56,8 +56,7 @@ struct agent {
 	enum phase phase;
 	int exit_status;
 	struct instant deadline; /* of LEAVING and STOPPING */
-	struct instant
-	    trim_at; /* when to give back memory of the start; trim.h */
+	struct instant trim_at;	 /* when to release startup memory; trim.h */
 	bool leaves_on_terminate;
 	bool leaves_on_interrupt;
 	bool is_server;
@@ -104,7 +103,7 @@ leave_begin(struct agent *a)
 	leave_ask(a);
 }
 
-/* Each daemon reads the files itself. Reading them here first logs a mistake
+/* Each daemon parses the files itself. Reading them here first logs a mistake
  * once, not six times. */
 static void
 reload(struct agent *a)

@@ -22,7 +22,8 @@ struct agent_log {
 	enum log_level level; /* our own lines to copy; NONE: none */
 	struct buf rest;      /* a line whose end has not come yet */
 	bool has_file, has_syslog;
-	bool has_file_failed, has_syslog_failed; /* and that was logged */
+	/* The failure has been logged. */
+	bool has_file_failed, has_syslog_failed;
 	struct log_file file;
 	struct log_syslog syslog;
 };

@@ -31,7 +31,8 @@
 			  */
 #define RESTART_DELAY_MAX MILLISECONDS(400)
 #define WATCHDOG_TIME	  SECONDS(20)
-#define WATCHDOG_LATE	  SECONDS(2) /* if we look later, the launcher hung */
+/* A check that is later than this means that the launcher itself hung. */
+#define WATCHDOG_LATE SECONDS(2)
 /* A daemon sends one datagram per half watchdog period, and one more at its
  * start. The queue has room for SAID_MAX datagrams plus one from each other
  * daemon. */
@@ -39,14 +40,15 @@
 /* How much later than a daemon the launcher may receive a SIGTERM that was sent
  * to both. */
 #define END_DELAY MILLISECONDS(500)
-#define LONG_LIFE SECONDS(5) /* then quick_deaths starts again at 0 */
+/* A daemon that lives this long gets its quick_deaths reset. */
+#define LONG_LIFE SECONDS(5)
 
 struct child {
 	enum daemon_id id;
 	pid_t pid;	       /* 0: not running */
 	bool has_been_ready;   /* after any of its starts */
 	bool is_ready;	       /* since its last start */
-	bool has_left;	       /* the cluster: gossipd is about to end */
+	bool has_left;	       /* gossipd left the cluster and will exit */
 	unsigned quick_deaths; /* in a row */
 	unsigned said;	       /* datagrams since the last look */
 	struct instant started;

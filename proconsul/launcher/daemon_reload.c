@@ -5,7 +5,7 @@
 #include "proconsul/lib/command.h"
 #include "daemon_process.h"
 
-#define ANSWER_MS 20000 /* as long as a daemon may hang */
+#define ANSWER_MS 20000 /* the longest that a daemon may hang */
 #define LOOK_MS	  5
 
 struct reload_options {

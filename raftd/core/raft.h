@@ -434,9 +434,9 @@ void raft_load_snapshot(struct raft *, uint64_t index, uint64_t term,
 void raft_load_first(struct raft *, uint64_t first_index);
 void raft_load_entry(struct raft *, uint64_t term, const struct membership *);
 
-/* Call it after the entries: an operator has set the servers with peers.json
- * when the log ended with this index. The first leader writes them into the
- * log. */
+/* Load the servers that an operator set with peers.json when the log ended at
+ * this index. Call this after loading the entries. The first leader writes them
+ * into the log. */
 void raft_load_recovered(
     struct raft *, uint64_t index, const struct membership *);
 
