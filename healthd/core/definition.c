@@ -30,18 +30,17 @@ static enum family
 family_of(struct slice address)
 {
 	char text[ADDRESS_TEXT_MAX];
-	uint8_t bytes[16];
+	struct in6_addr ip;
 
 	if (address.size == 0 || address.size >= sizeof(text))
 		return (FAMILY_NONE);
 	memcpy(text, address.data, address.size);
 	text[address.size] = '\0';
-	if (inet_pton(AF_INET, text, bytes) == 1)
+	if (inet_pton(AF_INET, text, &ip) == 1)
 		return (FAMILY_IPV4);
-	if (inet_pton(AF_INET6, text, bytes) != 1)
+	if (inet_pton(AF_INET6, text, &ip) != 1)
 		return (FAMILY_NONE);
-	return (IN6_IS_ADDR_V4MAPPED((struct in6_addr *)bytes) ? FAMILY_IPV4
-							       : FAMILY_IPV6);
+	return (IN6_IS_ADDR_V4MAPPED(&ip) ? FAMILY_IPV4 : FAMILY_IPV6);
 }
 
 static bool

@@ -17,11 +17,13 @@ struct target {
 	uint8_t address[ADDRESS_BYTES]; /* if is_address */
 };
 
+static const uint8_t mapped[ADDRESS_BYTES] = { [10] = 0xff, 0xff };
+static const uint8_t loopback[ADDRESS_BYTES] = { [15] = 1 };
+
 /* Parse an IP address. IPv4 addresses become ::ffff:a.b.c.d. */
 static bool
 address_parse(struct slice text, uint8_t out[ADDRESS_BYTES])
 {
-	static const uint8_t mapped[ADDRESS_BYTES] = { [10] = 0xff, 0xff };
 	char copy[ADDRESS_TEXT_MAX];
 
 	if (text.size == 0 || text.size >= sizeof(copy))
@@ -36,7 +38,7 @@ address_parse(struct slice text, uint8_t out[ADDRESS_BYTES])
 static bool
 is_ipv4(const uint8_t address[ADDRESS_BYTES])
 {
-	return (IN6_IS_ADDR_V4MAPPED((const struct in6_addr *)address));
+	return (memcmp(address, mapped, IPV4_BITS_BEFORE / 8) == 0);
 }
 
 static bool
@@ -44,9 +46,9 @@ is_local(const struct target *t)
 {
 	if (!t->is_address)
 		return (slice_is(t->host, "localhost"));
-	return (is_ipv4(t->address) ? t->address[12] == 127
-				    : IN6_IS_ADDR_LOOPBACK(
-					  (const struct in6_addr *)t->address));
+	return (is_ipv4(t->address)
+		    ? t->address[12] == 127
+		    : memcmp(t->address, loopback, ADDRESS_BYTES) == 0);
 }
 
 static bool
