@@ -184,6 +184,7 @@ launch_group() {
 		-client="$(address 2)" -data-dir="$BATS_TEST_TMPDIR/data" \
 		-retry-join="$(address)" >"$LOG" 2>&1 3>&- 4>&- &
 	PID=$!
+	wait_until 20 grep -q 'Consul agent running!' "$LOG"
 	wait_until 20 member_is alive
 }
 

@@ -112,10 +112,14 @@ has_snapshot() { # N: it has one since ENDED; the name ends with the time
 }
 
 @test "the delay holds when the leader's catalogd is killed" {
-	local leader
+	local leader pid
 	leader=$(leader_of 1)
 	lock_lose "$leader" catalogd
-	kill -KILL "$(daemon_pid "n$leader" catalogd)"
+	pid=$(daemon_pid "n$leader" catalogd)
+	kill -KILL "$pid"
+	# A write that still reaches the dying process fails, so wait for the new one.
+	wait_until 10 process_gone "$pid"
+	at "$leader" GET '/v1/kv/catalogd?consistent'
 	is_delayed "$leader" catalogd
 }
 

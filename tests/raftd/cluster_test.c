@@ -77,24 +77,42 @@ test_follower_refuses_writes(void)
 	last_id--;
 }
 
-static void
-test_killed_leader_is_replaced_at_once(void)
+/* Kill the leader, and check how soon a write is committed again. Returns false
+ * if the vote was split, as after a slow fsync: that time says nothing. */
+static bool
+failover_measure(bool restarts_at_once)
 {
 	struct server *old = leader();
+	uint64_t term = old->state.term;
 	struct instant begun = instant_now();
+	bool is_split;
 	double ms;
 
 	stop(place_of(old));
+	if (restarts_at_once)
+		start(place_of(old));
 	CHECK(wait_until(has_leader, NULL));
 	CHECK(write_some(1, 10));
 	ms = duration_seconds(instant_since(instant_now(), begun)) * 1000;
-	printf("# kill -9 of the leader to a committed write: %.0f ms\n", ms);
-	CHECK(ms < 1000);
-	CHECK(write_some(200, 1000));
-	CHECK(wait_until(is_in_step, NULL));
-	start(place_of(old));
+	printf("# %s of the leader to a committed write: %.0f ms\n",
+	    restarts_at_once ? "restart" : "kill -9", ms);
+	is_split = leader()->state.term > term + 1;
+	CHECK(is_split || ms < 1000);
+	if (!restarts_at_once) {
+		CHECK(write_some(200, 1000));
+		CHECK(wait_until(is_in_step, NULL));
+		start(place_of(old));
+	}
 	CHECK(wait_until(is_all_up, NULL));
 	CHECK(wait_until(is_in_step, NULL));
+	return (!is_split);
+}
+
+static void
+test_killed_leader_is_replaced_at_once(void)
+{
+	if (!failover_measure(false))
+		CHECK(failover_measure(false));
 }
 
 /* A restarted leader may accept connections again before any follower has seen
@@ -102,19 +120,8 @@ test_killed_leader_is_replaced_at_once(void)
 static void
 test_restarted_leader_is_replaced_at_once(void)
 {
-	struct server *old = leader();
-	struct instant begun = instant_now();
-	double ms;
-
-	stop(place_of(old));
-	start(place_of(old));
-	CHECK(wait_until(has_leader, NULL));
-	CHECK(write_some(1, 10));
-	ms = duration_seconds(instant_since(instant_now(), begun)) * 1000;
-	printf("# restart of the leader to a committed write: %.0f ms\n", ms);
-	CHECK(ms < 1000);
-	CHECK(wait_until(is_all_up, NULL));
-	CHECK(wait_until(is_in_step, NULL));
+	if (!failover_measure(true))
+		CHECK(failover_measure(true));
 }
 
 /* After SIGSTOP the leader's connections stay open, so only timers notice. When
