@@ -38,7 +38,7 @@ prometheus_put_number(struct buf *out, double value)
 	buf_put_text(out, text);
 }
 
-/* Returns the character or, if no name may have it here, '_'. */
+/* Returns the character, or '_' if it is invalid at this place in a name. */
 static uint8_t
 name_byte(uint8_t c, bool is_first)
 {

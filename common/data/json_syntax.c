@@ -252,7 +252,8 @@ static bool
 scan_open(struct scan *s, uint8_t bracket)
 {
 	scan_skip(s, 1);
-	if (scan_peek_solid(s) == bracket + 2) { /* ']' and '}' */
+	/* In ASCII, ']' is '[' + 2 and '}' is '{' + 2. */
+	if (scan_peek_solid(s) == bracket + 2) {
 		scan_skip(s, 1);
 		return (false);
 	}

@@ -63,7 +63,8 @@ http_proxy_set(struct probe *probe)
 		proxy = arena_printf(&probe->arena, "socks5h%.*s",
 		    SLICE_ARGS(slice_tail(proxy, strlen("socks5"))));
 	curl_easy_setopt(easy, CURLOPT_PROXY, probe_text_of(probe, proxy));
-	curl_easy_setopt(easy, CURLOPT_NOPROXY, ""); /* not libcurl's rules */
+	/* We have applied NO_PROXY already, so libcurl must ignore it. */
+	curl_easy_setopt(easy, CURLOPT_NOPROXY, "");
 	if (probe_url_is_tls(url))
 		curl_easy_setopt(easy, CURLOPT_PROXYHEADER, connect_headers());
 }
