@@ -145,6 +145,36 @@
 #endif
 
 /*
+ * The names above are those of amd64. On other architectures glibc makes other
+ * calls for some of its functions. One row for each: the architecture, a call
+ * above that has no condition, and the call that is allowed along with it.
+ *
+ * Source  a trace of these functions in Debian 12's glibc, under qemu-user
+ */
+#define PRIVSEP_SUBSTITUTES(X)                                                 \
+	X(AARCH64,  access,     faccessat)                                     \
+	X(AARCH64,  alarm,      setitimer)                                     \
+	X(AARCH64,  mkdir,      mkdirat)                                       \
+	X(AARCH64,  readlink,   readlinkat)                                    \
+	X(AARCH64,  rename,     renameat)                                      \
+	X(AARCH64,  rmdir,      unlinkat)                                      \
+	X(AARCH64,  unlink,     unlinkat)                                      \
+	X(MIPSEL64, newfstatat, statx)                                         \
+	X(PPC64LE,  fstatfs,    fstatfs64)                                     \
+	X(PPC64LE,  lseek,      _llseek)                                       \
+	X(PPC64LE,  recvfrom,   recv)                                          \
+	X(PPC64LE,  sendto,     send)                                          \
+	X(PPC64LE,  statfs,     statfs64)                                      \
+	X(RISCV64,  access,     faccessat)                                     \
+	X(RISCV64,  alarm,      setitimer)                                     \
+	X(RISCV64,  mkdir,      mkdirat)                                       \
+	X(RISCV64,  readlink,   readlinkat)                                    \
+	X(RISCV64,  rename,     renameat2)                                     \
+	X(RISCV64,  renameat,   renameat2)                                     \
+	X(RISCV64,  rmdir,      unlinkat)                                      \
+	X(RISCV64,  unlink,     unlinkat)
+
+/*
  * One row per condition: its text in the record (powers_record.h), the index of
  * the argument, a mask for its bits, and the values that the masked bits may
  * have.

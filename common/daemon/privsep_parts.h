@@ -2,6 +2,7 @@
 #ifndef COMMON_PRIVSEP_PARTS_H
 #define COMMON_PRIVSEP_PARTS_H
 
+#include <seccomp.h>
 #include <sys/types.h>
 
 #include "common/config/config.h"
@@ -45,6 +46,10 @@ void privsep_landlock_restrict(int ruleset);
 
 /* `reaches_out`: allow also the calls marked `r` in privsep_calls.h. */
 void privsep_seccomp(size_t program, bool reaches_out);
+/* Returns the filter that privsep_seccomp() installs on an architecture
+ * (SCMP_ARCH_*). The caller releases it. */
+scmp_filter_ctx privsep_seccomp_filter(
+    uint32_t architecture, size_t program, bool reaches_out);
 void privsep_seccomp_put(size_t program, bool reaches_out, struct buf *record);
 
 /* `is_late` selects the limits that must wait until all threads are started. */

@@ -25,6 +25,15 @@
 #include "privsep_calls.h"
 #include "privsep_parts.h"
 
+/* s390x passes the arguments of mmap and socket in memory, where no filter can
+ * check them. The tables lack the calls of all 32-bit architectures. */
+#if !defined(__LP64__) ||                                                   \
+    !(defined(__x86_64__) || defined(__aarch64__) || defined(__MIPSEL__) || \
+	(defined(__powerpc64__) && defined(__LITTLE_ENDIAN__)) ||           \
+	defined(__riscv))
+#error "the sandbox needs amd64, arm64, mips64el, ppc64el or riscv64"
+#endif
+
 #define VALUES_MAX    4
 #define STUCK_AFTER_S 1
 
@@ -65,12 +74,59 @@ static const struct call {
 
 #define CALL_COUNT (sizeof(calls) / sizeof(calls[0]))
 
+static const struct substitute {
+	uint32_t architecture;
+	const char *original;
+	const char *name;
+} substitutes[] = {
+#define X(architecture, original, name) \
+	{ SCMP_ARCH_##architecture, #original, #name },
+	PRIVSEP_SUBSTITUTES(X)
+#undef X
+};
+
+#define SUBSTITUTE_COUNT (sizeof(substitutes) / sizeof(substitutes[0]))
+
+/* The calls that one program may make on one architecture. */
+struct allowed {
+	struct call items[CALL_COUNT + SUBSTITUTE_COUNT];
+	size_t count;
+};
+
 static bool
 is_allowed(const struct call *call, size_t program, bool reaches_out)
 {
 	char may = call->programs[program];
 
 	return (may == '+' || (may == 'r' && reaches_out));
+}
+
+static bool
+allowed_has(const struct allowed *allowed, const char *name)
+{
+	for (size_t i = 0; i < allowed->count; i++)
+		if (strcmp(allowed->items[i].name, name) == 0)
+			return (true);
+	return (false);
+}
+
+static void
+allowed_find(uint32_t architecture, size_t program, bool reaches_out,
+    struct allowed *out)
+{
+	out->count = 0;
+	for (size_t i = 0; i < CALL_COUNT; i++)
+		if (is_allowed(&calls[i], program, reaches_out))
+			out->items[out->count++] = calls[i];
+	for (size_t i = 0; i < SUBSTITUTE_COUNT; i++) {
+		const struct substitute *s = &substitutes[i];
+
+		if (s->architecture == architecture &&
+		    allowed_has(out, s->original) && !allowed_has(out, s->name))
+			out->items[out->count++] =
+			    (struct call){ .name = s->name,
+				    .condition = CONDITION_ANY };
+	}
 }
 
 static const char *
@@ -103,18 +159,18 @@ by_name(const void *a, const void *b)
 void
 privsep_seccomp_put(size_t program, bool reaches_out, struct buf *record)
 {
-	const struct call *sorted[CALL_COUNT];
-	size_t count = 0;
+	const struct call *sorted[CALL_COUNT + SUBSTITUTE_COUNT];
+	struct allowed allowed;
 
 	if (!is_there()) {
 		buf_put_text(record, "seccomp missing all of it\n");
 		return;
 	}
-	for (size_t i = 0; i < CALL_COUNT; i++)
-		if (is_allowed(&calls[i], program, reaches_out))
-			sorted[count++] = &calls[i];
-	qsort(sorted, count, sizeof(*sorted), by_name);
-	for (size_t i = 0; i < count; i++) {
+	allowed_find(seccomp_arch_native(), program, reaches_out, &allowed);
+	for (size_t i = 0; i < allowed.count; i++)
+		sorted[i] = &allowed.items[i];
+	qsort(sorted, allowed.count, sizeof(*sorted), by_name);
+	for (size_t i = 0; i < allowed.count; i++) {
 		const char *text = conditions[sorted[i]->condition].text;
 
 		buf_printf(record, "seccomp %s%s%s\n", sorted[i]->name,
@@ -123,6 +179,14 @@ privsep_seccomp_put(size_t program, bool reaches_out, struct buf *record)
 }
 
 /* --- The filter. --- */
+
+/* Does the architecture have this call? The plain lookup would deny that for
+ * the calls that socketcall can make as well. */
+static bool
+has_call(uint32_t architecture, const char *name)
+{
+	return (seccomp_syscall_resolve_name_rewrite(architecture, name) >= 0);
+}
 
 static void
 rule_add(scmp_filter_ctx filter, const struct call *call)
@@ -133,9 +197,6 @@ rule_add(scmp_filter_ctx filter, const struct call *call)
 		c->mask, 0 };
 	int error = 0;
 
-	/* A name that this architecture lacks needs no rule. */
-	if (number < 0)
-		return;
 	if (c->mask == 0)
 		error = seccomp_rule_add(filter, SCMP_ACT_ALLOW, number, 0);
 	for (size_t i = 0; i < c->count && error == 0; i++) {
@@ -150,27 +211,47 @@ rule_add(scmp_filter_ctx filter, const struct call *call)
 		    strerror(-error));
 }
 
-/* The filter can't check clone3, whose arguments are behind a pointer. If it
- * fails with ENOSYS, glibc uses clone. */
+/* Make a call fail with ENOSYS, as if the kernel lacked it. */
 static void
-clone3_hide(scmp_filter_ctx filter)
+call_hide(scmp_filter_ctx filter, const char *name)
 {
-	if (seccomp_rule_add(
-		filter, SCMP_ACT_ERRNO(ENOSYS), SCMP_SYS(clone3), 0) != 0)
-		fatal("seccomp refuses a rule for clone3");
+	if (seccomp_rule_add(filter, SCMP_ACT_ERRNO(ENOSYS),
+		seccomp_syscall_resolve_name(name), 0) != 0)
+		fatal("seccomp refuses a rule for %s", name);
 }
 
 static scmp_filter_ctx
-filter_new(void)
+filter_new(uint32_t architecture)
 {
 	scmp_filter_ctx filter = seccomp_init(SCMP_ACT_TRAP);
 
 	if (filter == NULL ||
+	    seccomp_arch_remove(filter, SCMP_ARCH_NATIVE) != 0 ||
+	    seccomp_arch_add(filter, architecture) != 0 ||
 	    seccomp_attr_set(
 		filter, SCMP_FLTATR_ACT_BADARCH, SCMP_ACT_KILL_PROCESS) != 0 ||
 	    seccomp_attr_set(filter, SCMP_FLTATR_CTL_TSYNC, 1) != 0 ||
 	    seccomp_attr_set(filter, SCMP_FLTATR_CTL_OPTIMIZE, 2) != 0)
 		fatal("seccomp gives no filter");
+	return (filter);
+}
+
+scmp_filter_ctx
+privsep_seccomp_filter(uint32_t architecture, size_t program, bool reaches_out)
+{
+	scmp_filter_ctx filter = filter_new(architecture);
+	struct allowed allowed;
+
+	/* The filter can't check the arguments of these two, which are behind a
+	 * pointer, and glibc does without them. They come first, because
+	 * libseccomp would allow socketcall along with each call of sockets. */
+	call_hide(filter, "clone3");
+	if (has_call(architecture, "socketcall"))
+		call_hide(filter, "socketcall");
+	allowed_find(architecture, program, reaches_out, &allowed);
+	for (size_t i = 0; i < allowed.count; i++)
+		if (has_call(architecture, allowed.items[i].name))
+			rule_add(filter, &allowed.items[i]);
 	return (filter);
 }
 
@@ -285,11 +366,8 @@ privsep_seccomp(size_t program, bool reaches_out)
 		    "daemon=%s", program_name(program));
 		return;
 	}
-	filter = filter_new();
-	for (size_t i = 0; i < CALL_COUNT; i++)
-		if (is_allowed(&calls[i], program, reaches_out))
-			rule_add(filter, &calls[i]);
-	clone3_hide(filter);
+	filter =
+	    privsep_seccomp_filter(seccomp_arch_native(), program, reaches_out);
 	breach_catch();
 	error = seccomp_load(filter);
 	if (error != 0)
