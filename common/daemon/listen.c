@@ -18,7 +18,7 @@
 #include "common/data/log.h"
 
 #define BACKLOG		 1024
-#define UDP_BUFFER_BYTES (1024 * 1024)
+#define UDP_BUFFER_BYTES (2 * 1024 * 1024) /* memberlist's udpRecvBufSize */
 
 struct endpoint {
 	struct sockaddr_storage address;

@@ -88,11 +88,30 @@ test_unmap(void)
 	check_unmap("fd00::1", AF_INET6, "fd00::1");
 }
 
+/* The kernel cuts the size down to net.core.rmem_max, so compare with a socket
+ * that asks for memberlist's size. */
+static void
+test_udp_buffer(void)
+{
+	int udp = listen_udp("127.0.0.1", 0, "serf_lan", false);
+	int other = socket(AF_INET, SOCK_DGRAM, 0);
+	int got = 0, expected = 2 * 1024 * 1024;
+	socklen_t size = sizeof(got);
+
+	CHECK_EQ(setsockopt(other, SOL_SOCKET, SO_RCVBUF, &expected, size), 0);
+	CHECK_EQ(getsockopt(other, SOL_SOCKET, SO_RCVBUF, &expected, &size), 0);
+	CHECK_EQ(getsockopt(udp, SOL_SOCKET, SO_RCVBUF, &got, &size), 0);
+	CHECK_EQ(got, expected);
+	close(udp);
+	close(other);
+}
+
 int
 main(void)
 {
 	RUN(test_both_families);
 	RUN(test_beside_v4);
 	RUN(test_unmap);
+	RUN(test_udp_buffer);
 	return (tap_done());
 }
