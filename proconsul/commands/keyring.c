@@ -1,4 +1,5 @@
 /* `keyring`: the keys that gossip is encrypted with, listed and changed. */
+#include "common/data/member_status.h"
 #include "proconsul/lib/command.h"
 
 #define PATH		 "/v1/operator/keyring"
@@ -149,6 +150,28 @@ key_send(struct run *run, const struct keyring_options *o, const char *method,
 	return (status);
 }
 
+/* Name the failed members of a pool, which no change of keys reaches. The key
+ * is gone by now, so an agent that gives no list is no error. */
+static void
+failed_warn(struct run *run, bool is_wan)
+{
+	const struct json *members, *m;
+	struct request request;
+	struct slice failed = arena_printf(&run->arena, "%d", MEMBER_FAILED);
+
+	request_init(&request, &run->arena, "GET", "/v1/agent/members");
+	if (is_wan)
+		request_param(&request, "wan", "1");
+	if ((members = run_get(run, &request)) == NULL)
+		return;
+	for (m = members->first; m != NULL; m = m->next)
+		if (slice_equal(text_of(m, "Status"), failed))
+			say_error("Warning: member \"%.*s\" has failed. If it "
+				  "missed the change of keys, it stays locked "
+				  "out until it is started with the new key.",
+			    SLICE_ARGS(text_of(m, "Name")));
+}
+
 static int
 act(struct run *run, const struct keyring_options *o)
 {
@@ -163,7 +186,11 @@ act(struct run *run, const struct keyring_options *o)
 		return (key_send(run, o, "PUT", o->use));
 	}
 	puts("==> Removing gossip encryption key...");
-	return (key_send(run, o, "DELETE", o->remove));
+	if (key_send(run, o, "DELETE", o->remove) != 0)
+		return (1);
+	failed_warn(run, false);
+	failed_warn(run, true);
+	return (0);
 }
 
 static int

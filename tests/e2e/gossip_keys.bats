@@ -37,7 +37,8 @@ file_is() { # file_is KEY...: the client's key file, primary key first
 	wait_until 30 client_is 4
 	cli keyring -install=$NEW
 	cli keyring -use=$NEW
-	cli keyring -remove=$OLD
+	cli keyring -remove=$OLD 2>"$BATS_TEST_TMPDIR/said"
+	[ "$(cut -d. -f1 "$BATS_TEST_TMPDIR/said")" = 'Warning: member "client" has failed' ]
 	# Empty the server's gossip queue, or the client would still get these three.
 	agent_stop server
 	agent_start server -server -bootstrap-expect=1 -encrypt=$NEW
