@@ -122,6 +122,12 @@ address_join(struct joining *j)
 	struct endpoint *to = &j->resolved.addresses[j->next_address++];
 
 	to->port = j->port;
+	/* An exchange with ourselves would teach us nothing, and fail if any
+	 * two members are in conflict. */
+	if (endpoint_equal(to, &j->pool->address)) {
+		on_joined(j, true, SLICE(""));
+		return;
+	}
 	event.as.join.to = *to;
 	pool_command(j->pool, &event,
 	    &(struct pool_command){ .done = on_joined, .arg = j });

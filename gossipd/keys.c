@@ -136,7 +136,7 @@ operation_asked(struct pool *pool, const struct gossip_asked *asked,
 void
 keys_asked(struct pool *pool, const struct gossip_asked *asked)
 {
-	if (slice_is(asked->name, "_serf_conflict"))
+	if (slice_is(asked->name, CONFLICT_QUERY))
 		conflict_asked(pool, asked);
 	for (size_t i = 0; i < OPERATION_COUNT; i++)
 		if (slice_is(asked->name, operations[i].query))

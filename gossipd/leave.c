@@ -96,7 +96,10 @@ pool_leave(struct pool *pool)
 	struct gossip_event event = { .kind = GOSSIP_LEAVE };
 
 	snapshot_leave(pool->snapshot);
-	pool_step(pool, &event);
+	if (pool->has_quit)
+		drain(pool->daemon);
+	else
+		pool_step(pool, &event);
 }
 
 static void

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "common/data/msgpack.h"
+#include "fields.h"
 #include "gossipd/core/meta.h"
 #include "payload.h"
 
@@ -155,4 +156,24 @@ conflict_response_put(const struct gossip_member *m, struct buf *out)
 	number_put(out, "Status", m->status);
 	pack_text(out, "Tags");
 	tags_put(m->meta, out);
+}
+
+enum err
+conflict_response_get(struct slice in, struct endpoint *out)
+{
+	static const struct field fields[] = {
+		{ "Addr", FIELD_IP, 0 },
+		{ "Port", FIELD_U16, offsetof(struct endpoint, port) },
+	};
+	static const struct layout layout = { fields, 2 };
+	struct endpoint address = { 0 };
+	struct reader rd = reader(in);
+
+	if (read_u8(&rd) != SERF_CONFLICT_RESPONSE)
+		return (ERR_INVALID);
+	fields_get(&layout, &rd, NULL, &address);
+	if (rd.has_failed)
+		return (ERR_INVALID);
+	*out = address;
+	return (ERR_OK);
 }

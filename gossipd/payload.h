@@ -12,6 +12,7 @@
 #include "gossipd/core/gossip.h"
 
 #define PAYLOAD_KEYS_MAX 1024
+#define CONFLICT_QUERY	 "_serf_conflict"
 
 struct key_response {
 	bool is_ok;
@@ -29,5 +30,7 @@ MUST_CHECK enum err key_response_get(
     struct slice, struct arena *, struct key_response *);
 /* NULL: no such member. */
 void conflict_response_put(const struct gossip_member *, struct buf *);
+/* Reads the member's address, which is zero if there is no such member. */
+MUST_CHECK enum err conflict_response_get(struct slice, struct endpoint *);
 
 #endif

@@ -9,6 +9,7 @@
 #include "common/data/json.h"
 #include "common/data/log.h"
 #include "common/base/xmalloc.h"
+#include "conflict.h"
 #include "keys.h"
 #include "leave.h"
 #include "pool.h"
@@ -19,12 +20,17 @@
 #include "timing.h"
 
 #define SNAPSHOT_FLUSH_S 0.5 /* serf snapshot.go, flushInterval */
+#define HAS_QUIT                                                      \
+	"another node has the name of this agent: restart it with a " \
+	"node_name of its own"
 
 /* --- Steps. --- */
 
 void
 pool_step(struct pool *pool, struct gossip_event *event)
 {
+	if (pool->has_quit)
+		return;
 	event->now = instant_now();
 	gossip_step(pool->core, event, &pool->effects[pool->filling]);
 }
@@ -49,8 +55,13 @@ void
 pool_command(struct pool *pool, struct gossip_event *event,
     const struct pool_command *command)
 {
-	struct pool_command *kept = xmalloc(sizeof(*kept));
+	struct pool_command *kept;
 
+	if (pool->has_quit) {
+		command->done(command->arg, false, SLICE(HAS_QUIT));
+		return;
+	}
+	kept = xmalloc(sizeof(*kept));
 	*kept = *command;
 	kept->id = ++pool->last_command;
 	*id_of(event) = kept->id;
@@ -180,6 +191,9 @@ effects_do(struct pool *pool, struct gossip_effects *fx)
 	changes_report(pool, fx);
 	for (size_t i = 0; i < fx->asked.count; i++)
 		keys_asked(pool, &fx->asked.items[i]);
+	for (size_t i = 0; i < fx->notes.count; i++)
+		if (fx->notes.items[i].kind == GOSSIP_NOTE_NAME_TAKEN)
+			conflict_resolve(pool, &fx->notes.items[i]);
 	commands_end(pool, fx);
 	if (fx->has_left)
 		leave_pool_left(pool);
@@ -191,7 +205,8 @@ effects_do(struct pool *pool, struct gossip_effects *fx)
 static void
 tick_set(struct pool *pool)
 {
-	struct instant due = gossip_deadline(pool->core);
+	struct instant due =
+	    pool->has_quit ? INSTANT_NEVER : gossip_deadline(pool->core);
 	struct duration wait;
 
 	if (due.ns == pool->tick_at.ns && ev_is_active(&pool->tick))
@@ -331,6 +346,7 @@ core_make(struct pool *pool, const struct config *c)
 		fatal("advertise address \"%s\" is no IP address", address);
 	options.address.port =
 	    (uint16_t)(pool->is_wan ? c->serf_wan_port : c->serf_lan_port);
+	pool->address = options.address;
 	tags_encode(&tags, &meta);
 	if (meta.size > GOSSIP_META_BYTES_MAX)
 		fatal("Encoded length of tags exceeds limit of %d bytes",
@@ -437,6 +453,20 @@ pool_start(struct pool *pool)
 	pool->tick.data = pool->flush.data = pool;
 	net_start(pool->net, pool->daemon->loop);
 	pool_step(pool, &event);
+}
+
+void
+pool_quit(struct pool *pool)
+{
+	struct pool_command *c = LIST_FIRST(&pool->commands), *next;
+
+	pool->has_quit = true;
+	LIST_INIT(&pool->commands);
+	for (; c != NULL; c = next) {
+		next = LIST_NEXT(c, link);
+		c->done(c->arg, false, SLICE(HAS_QUIT));
+		free(c);
+	}
 }
 
 void

@@ -36,8 +36,11 @@ LIST_HEAD(pool_commands, pool_command);
 struct pool {
 	struct daemon *daemon; /* lent */
 	bool is_wan;
-	const char *name;     /* of this member in the pool; owned */
-	const char *serf_log; /* "agent.server.serf.lan"; lent */
+	bool is_voting; /* on our name: conflict.h */
+	bool has_quit;
+	struct endpoint address; /* of this member, as advertised */
+	const char *name;	 /* of this member in the pool; owned */
+	const char *serf_log;	 /* "agent.server.serf.lan"; lent */
 	const char *memberlist_log;
 	struct gossip *core; /* owned, like all pointers below */
 	/* Steps fill one of them while the other is carried out. */
@@ -65,13 +68,17 @@ void pool_start(struct pool *);
 /* Carry out the effects of this turn's steps, and of the steps that follow from
  * them. */
 void pool_turn(struct pool *);
+/* Stop gossiping for good, because our name belongs to another member. The list
+ * of members stays as it is, and all commands fail. */
+void pool_quit(struct pool *);
 /* Call this before the process ends. */
 void pool_stop(struct pool *);
 
 /* Pass an event to the core, if it has no result; `now` is filled in. */
 void pool_step(struct pool *, struct gossip_event *);
 /* Like pool_step(), but for JOIN, FORCE_LEAVE, USER_EVENT and QUERY, which have
- * a result. Their id is filled in, too. */
+ * a result. Their id is filled in, too. After pool_quit(), `done` is called at
+ * once. */
 void pool_command(
     struct pool *, struct gossip_event *, const struct pool_command *);
 

@@ -33,7 +33,8 @@ pool_log_change(const struct pool *pool, const struct member_change *c)
 }
 
 /* In these lines, %n is the note's name, %f `from`, %a the address, %i its IP,
- * %o the other address, %t the text, %d the number. */
+ * %o the other address, %t the text, %d the number, and %r whether this agent
+ * resolves name conflicts. */
 static const struct {
 	enum log_level level;
 	bool is_of_serf;
@@ -59,7 +60,7 @@ static const struct {
 	    "serf: Name conflict for '%n' both %o and %a are claiming" },
 	[GOSSIP_NOTE_NAME_TAKEN] = { LOG_LEVEL_ERROR, true, true,
 	    "serf: Node name conflicts with another node at %a. Names must be "
-	    "unique! (Resolution enabled: false)" },
+	    "unique! (Resolution enabled: %r)" },
 	[GOSSIP_NOTE_ADDRESS_CHANGED] = { LOG_LEVEL_INFO, false, false,
 	    "memberlist: Updating address for left or failed node %n from %o "
 	    "to %a" },
@@ -90,7 +91,8 @@ static const struct {
 };
 
 static void
-part_put(struct buf *out, char part, const struct gossip_note *note)
+part_put(const struct pool *pool, struct buf *out, char part,
+    const struct gossip_note *note)
 {
 	char address[ENDPOINT_TEXT_MAX];
 
@@ -112,6 +114,10 @@ part_put(struct buf *out, char part, const struct gossip_note *note)
 		break;
 	case 'a':
 		buf_put_text(out, endpoint_print(&note->address, address));
+		break;
+	case 'r':
+		buf_put_text(
+		    out, pool->daemon->config->is_server ? "false" : "true");
 		break;
 	case 'o':
 		buf_put_text(out, endpoint_print(&note->other, address));
@@ -144,7 +150,7 @@ pool_log_note(struct pool *pool, const struct gossip_note *note)
 		return;
 	for (const char *at = notes[note->kind].form; *at != '\0'; at++)
 		if (*at == '%')
-			part_put(&line, *++at, note);
+			part_put(pool, &line, *++at, note);
 		else
 			buf_put_u8(&line, (uint8_t)*at);
 	log_write(notes[note->kind].level,

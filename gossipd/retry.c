@@ -78,7 +78,9 @@ on_retried(void *arg, size_t joined, struct slice why)
 {
 	struct retry *r = arg;
 
-	if (joined == 0) {
+	/* A server may be the only one, so finding no other is no failure. */
+	if (joined == 0 &&
+	    !(r->has_joined && r->pool->daemon->config->is_server)) {
 		on_failure(r, why);
 		return;
 	}
