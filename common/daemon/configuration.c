@@ -1,4 +1,4 @@
-/* Asks the launcher for the configuration's files; see configuration.h. */
+/* Asks the reader for the configuration's files; see configuration.h. */
 #include <errno.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -6,10 +6,32 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "common/config/config_flags.h"
+#include "common/data/hash.h"
 #include "common/data/log.h"
 #include "configuration.h"
 
 #define ANSWER_S 10 /* shorter than the launcher waits for a silent daemon */
+
+uint64_t
+configuration_id(int argc, char **argv)
+{
+	struct config_flags flags;
+	struct buf ignored = { 0 };
+	struct arena arena;
+	uint64_t id = 0;
+
+	arena_init(&arena);
+	if (config_flags_read(argc, argv, &arena, &flags, &ignored) == ERR_OK) {
+		id = hash_bytes(id, slice_of_text(flags.format));
+		for (size_t i = 0; i < flags.paths.count; i++)
+			id =
+			    hash_bytes(id, slice_of_text(flags.paths.items[i]));
+	}
+	arena_deinit(&arena);
+	buf_deinit(&ignored);
+	return (id);
+}
 
 int
 configuration_connect(const char *path)
@@ -21,13 +43,13 @@ configuration_connect(const char *path)
 	if (strlen(path) >= sizeof(to.sun_path))
 		fatal("path too long: %s", path);
 	memcpy(to.sun_path, path, strlen(path));
-	if (fd < 0 ||
-	    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience,
-		sizeof(patience)) != 0 ||
-	    connect(fd, (struct sockaddr *)&to, sizeof(to)) != 0)
-		fatal("cannot ask for the configuration at %s: %s", path,
-		    strerror(errno));
-	return (fd);
+	if (fd < 0 || setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &patience,
+			  sizeof(patience)) != 0)
+		fatal("cannot make a socket: %s", strerror(errno));
+	if (connect(fd, (struct sockaddr *)&to, sizeof(to)) == 0)
+		return (fd);
+	close(fd);
+	return (-1);
 }
 
 /* Receives an answer. Returns its descriptor, or -1 and errno. */
@@ -64,7 +86,7 @@ answer_receive(int fd, int flags, char *status)
 }
 
 enum err
-configuration_ask(int fd, struct buf *copy, struct buf *why)
+configuration_ask(int fd, uint64_t id, struct buf *copy, struct buf *why)
 {
 	char status = '?';
 	struct buf *out;
@@ -74,10 +96,12 @@ configuration_ask(int fd, struct buf *copy, struct buf *why)
 	/* Drop answers that came too late for an earlier request. */
 	while ((file = answer_receive(fd, MSG_DONTWAIT, &status)) >= 0)
 		close(file);
-	if (write(fd, &status, 1) == 1)
+	if (write(fd, &id, sizeof(id)) == sizeof(id))
 		file = answer_receive(fd, 0, &status);
 	if (file < 0) {
-		buf_printf(why, "the launcher gives no configuration: %s",
+		buf_printf(why,
+		    "the reader of the configuration does not answer (%s): "
+		    "restart this daemon",
 		    strerror(errno));
 		return (ERR_IO);
 	}
@@ -90,5 +114,7 @@ configuration_ask(int fd, struct buf *copy, struct buf *why)
 			out->size += (size_t)size;
 	} while (size > 0);
 	close(file);
+	if (status == CONFIGURATION_OTHER)
+		return (ERR_NOT_FOUND);
 	return (status == CONFIGURATION_COPY ? ERR_OK : ERR_REFUSED);
 }

@@ -77,11 +77,11 @@ has_launcher(struct daemon *d)
 /* Without a launcher, which writes the log files, a daemon logs only to
  * standard output: warn if the configuration wants more. */
 static void
-log_owner_check(struct daemon *d)
+log_owner_check(const struct daemon *d)
 {
 	const struct config_keys *keys = &d->config->keys;
 
-	if (has_launcher(d))
+	if (d->is_launched)
 		return;
 	log_set_journal();
 	if (keys->log_file.size > 0 || keys->enable_syslog)
@@ -92,8 +92,36 @@ log_owner_check(struct daemon *d)
 		    "");
 }
 
-/* The launcher reads the files for us. A daemon that was started without one
- * reads them itself. */
+/* Connect to the reader of the configuration. Without a launcher there may be
+ * none, or one for other files, as when only our own unit's flags were changed.
+ */
+static void
+reader_connect(struct daemon *d)
+{
+	const char *path = daemon_run_path(d, CONFIGURATION_SOCKET);
+	struct buf copy = { 0 }, why = { 0 };
+	enum err err;
+
+	d->configuration = configuration_connect(path);
+	if (d->configuration < 0 && d->is_launched)
+		fatal("cannot ask for the configuration at %s: %s", path,
+		    strerror(errno));
+	if (d->configuration < 0 || d->is_launched)
+		return;
+	err = configuration_ask(
+	    d->configuration, configuration_id(d->argc, d->argv), &copy, &why);
+	if (err != ERR_OK) {
+		log_warn(LOG_NAME,
+		    "Reading the configuration as this daemon's own user",
+		    "reason=\"%s\"", buf_text(&why));
+		close(d->configuration);
+		d->configuration = -1;
+	}
+	buf_deinit(&copy);
+	buf_deinit(&why);
+}
+
+/* Ask the reader for the files, or read them ourselves if there is none. */
 static struct config *
 configuration_read(struct daemon *d, struct buf *why)
 {
@@ -102,7 +130,8 @@ configuration_read(struct daemon *d, struct buf *why)
 
 	if (d->configuration < 0)
 		return (config_load(d->argc, d->argv, why));
-	if (configuration_ask(d->configuration, &copy, why) == ERR_OK)
+	if (configuration_ask(d->configuration,
+		configuration_id(d->argc, d->argv), &copy, why) == ERR_OK)
 		config =
 		    config_load_copy(d->argc, d->argv, buf_slice(&copy), why);
 	buf_deinit(&copy);
@@ -135,7 +164,7 @@ configuration_renew(struct daemon *d, struct buf *why)
 static void
 manager_notify(const struct daemon *d, const char *text)
 {
-	if (d->configuration < 0)
+	if (!d->is_launched)
 		notify_send(d->notify, text);
 }
 
@@ -270,7 +299,6 @@ static void
 watchers_start(struct daemon *d, struct watchers *w)
 {
 	w->daemon = d;
-	signal(SIGPIPE, SIG_IGN);
 	signal(SIGINT, SIG_IGN);
 	/* libev's default loop would call waitpid(), which seccomp forbids.
 	 * healthd notices the death of its helpers by their sockets. */
@@ -458,14 +486,12 @@ daemon_main(const struct daemon_spec *spec, int argc, char **argv)
 	struct watchers watchers = { 0 };
 	struct buf why = { 0 };
 	pid_t parent = getppid();
-	bool is_launched;
 
 	arguments_take(&d, argc, argv);
-	is_launched = has_launcher(&d);
+	d.is_launched = has_launcher(&d);
 	listen_given_close_others();
-	if (is_launched)
-		d.configuration = configuration_connect(
-		    daemon_run_path(&d, CONFIGURATION_SOCKET));
+	signal(SIGPIPE, SIG_IGN);
+	reader_connect(&d);
 	places_look(&d);
 	d.config = configuration_read(&d, &why);
 	if (d.config == NULL)
@@ -477,7 +503,7 @@ daemon_main(const struct daemon_spec *spec, int argc, char **argv)
 	if (d.loop == NULL)
 		fatal("libev has no loop for us");
 	d.notify = notify_open();
-	signals_init(is_launched ? parent : 0, d.notify);
+	signals_init(d.is_launched ? parent : 0, d.notify);
 	watchers_start(&d, &watchers);
 	watchdog_start(&d, &watchers);
 	places_look(&d);
@@ -487,7 +513,7 @@ daemon_main(const struct daemon_spec *spec, int argc, char **argv)
 	listen_given_check();
 	places_give(&d);
 	privsep_drop(d.id, d.config, d.run_dir);
-	if (is_launched)
+	if (d.is_launched)
 		privsep_tie_to_parent(parent);
 	handlers_fill(&d);
 	edges_open(&d);

@@ -54,7 +54,8 @@ struct daemon {
 	int argc;
 	char **argv; /* without -run-dir */
 	int exit_status;
-	int configuration; /* owned; see configuration.h; -1: no launcher */
+	int configuration; /* owned; see configuration.h; -1: no reader */
+	bool is_launched;  /* by `proconsul agent` */
 	int notify;	   /* owned; see notify_open() */
 	char path[128];
 	call_fn *handlers[METHOD_COUNT];

@@ -85,7 +85,7 @@ config_read(struct audit_suite *suite, pid_t pid, bool is_there)
 			suite->config->paths[suite->config_path_count]);
 		suite->config_path_count++;
 	}
-	/* A launcher reads these files for its daemons. */
+	/* A reader opens these files for the daemons. */
 	if (access(audit_text(suite->arena, "%s/" CONFIGURATION_SOCKET,
 		       suite->run_dir),
 		F_OK) == 0)

@@ -215,9 +215,9 @@ run_dir_look(struct audit_report *r, const struct audit_suite *suite)
 			  .kind = S_IFSOCK,
 			  .uid = top,
 			  .other_uid = top,
-			  .any_group = true,
+			  .gid = catalogd->page_gid,
 			  .mode = 0600,
-			  .other_mode = 0600,
+			  .other_mode = 0660, /* under systemd */
 			  .is_optional = true });
 	files_look(r, suite, METRICS_FOLDER, DAEMON_COUNT);
 	files_look(r, suite, POWERS_FOLDER, AUDIT_SUBJECTS);

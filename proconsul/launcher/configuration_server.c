@@ -11,6 +11,7 @@
 
 #include "common/config/config.h"
 #include "common/daemon/configuration.h"
+#include "common/daemon/privsep.h"
 #include "configuration_server.h"
 #include "place_parts.h"
 
@@ -38,6 +39,7 @@ configuration_listen(
 	    socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	if (s->events < 0 || s->listener < 0 ||
 	    bind(s->listener, (struct sockaddr *)&at, sizeof(at)) != 0 ||
+	    chown(at.sun_path, (uid_t)-1, privsep_page_gid()) != 0 ||
 	    chmod(at.sun_path, 0600) != 0 ||
 	    listen(s->listener, QUEUE_MAX) != 0 || !watch(s, s->listener))
 		return (place_error(why, "socket", at.sun_path));
@@ -76,22 +78,25 @@ answer(int fd, char status, struct slice text)
 	return (is_sent);
 }
 
-static void
-serve(int fd, int argc, char **argv)
+bool
+configuration_answer(int fd, int argc, char **argv)
 {
 	struct buf copy = { 0 }, why = { 0 };
 	bool is_open;
-	char request;
+	uint64_t id;
 
-	is_open = recv(fd, &request, 1, MSG_DONTWAIT) == 1;
-	if (is_open && config_copy(argc, argv, &copy, &why) == ERR_OK)
+	if (recv(fd, &id, sizeof(id), MSG_DONTWAIT) != sizeof(id))
+		return (false);
+	if (id != configuration_id(argc, argv))
+		is_open = answer(fd, CONFIGURATION_OTHER,
+		    SLICE("the flags of the reader name other files"));
+	else if (config_copy(argc, argv, &copy, &why) == ERR_OK)
 		is_open = answer(fd, CONFIGURATION_COPY, buf_slice(&copy));
-	else if (is_open)
+	else
 		is_open = answer(fd, CONFIGURATION_REFUSED, buf_slice(&why));
-	if (!is_open)
-		close(fd);
 	buf_deinit(&copy);
 	buf_deinit(&why);
+	return (is_open);
 }
 
 void
@@ -102,7 +107,9 @@ configuration_serve(const struct configuration_server *s, int argc, char **argv)
 
 	for (i = 0; i < count; i++) {
 		if (events[i].data.fd != s->listener) {
-			serve(events[i].data.fd, argc, argv);
+			if (!configuration_answer(
+				events[i].data.fd, argc, argv))
+				close(events[i].data.fd);
 			continue;
 		}
 		fd = accept4(s->listener, NULL, NULL, SOCK_CLOEXEC);

@@ -1,6 +1,6 @@
 /*
  * Gives daemons the files of the configuration, which need to be readable only
- * for the launcher; see common/daemon/configuration.h.
+ * for this process; see common/daemon/configuration.h.
  *
  * The files are those that the agent's own flags name. A daemon cannot ask for
  * others.
@@ -23,5 +23,8 @@ MUST_CHECK enum err configuration_listen(
  * flags of the agent. */
 void configuration_serve(
     const struct configuration_server *, int argc, char **argv);
+/* Answers the request that waits on one connection. Returns false if the
+ * connection is over. */
+bool configuration_answer(int fd, int argc, char **argv);
 
 #endif

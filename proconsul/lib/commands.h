@@ -29,6 +29,8 @@
 	    "Lists the services of a datacenter")                              \
 	X("daemon leave",              daemon_leave_run,                       \
 	    "Makes gossipd leave before the daemons are stopped")              \
+	X("daemon reader",             daemon_reader_run,                      \
+	    "Reads the configuration for a daemon of systemd")                 \
 	X("daemon reload",             daemon_reload_run,                      \
 	    "Makes single daemons read their configuration again")             \
 	X("event",                     event_run,                              \

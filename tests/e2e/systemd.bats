@@ -98,8 +98,8 @@ answers() {
 	[[ "$(api GET /v1/status/leader)" == \"*:*\" ]]
 }
 
-configure() { # configure NAME: writes a configuration file from standard input
-	in_machine sh -c "cat >/etc/proconsul.d/$1.hcl && chgrp _proconsul /etc/proconsul.d/$1.hcl && chmod 640 /etc/proconsul.d/$1.hcl"
+configure() { # configure NAME: writes a file of root alone from standard input
+	in_machine sh -c "cat >/etc/proconsul.d/$1.hcl && chmod 600 /etc/proconsul.d/$1.hcl && chmod 700 /etc/proconsul.d"
 }
 
 drop_in() { # drop_in UNIT NAME: writes a drop-in from standard input
@@ -349,6 +349,42 @@ script_passes() {
 	in_machine sh -c "rm -r $data && mv $data.kept $data"
 	ctl start proconsul.target
 	wait_until 20 answers
+}
+
+@test "a daemon whose unit names other files than the reader's reads them itself" {
+	in_machine sh -c 'cat /etc/proconsul.d/proconsul.hcl - >/srv/dns.hcl' <<<'ports { dns = 8653 }'
+	drop_in proconsul-dnsd.service files <<-'EOF'
+		[Service]
+		ExecStart=
+		ExecStart=/usr/libexec/proconsul/dnsd -run-dir /run/proconsul -config-file=/srv/dns.hcl
+	EOF
+	ctl restart proconsul-dnsd
+	at_machine dig +short +time=5 @127.0.0.1 -p 8653 consul.service.consul | grep -qx 127.0.0.1
+	wait_until 10 says proconsul-dnsd "the flags of the reader name other files"
+	in_machine rm /run/systemd/system/proconsul-dnsd.service.d/files.conf
+	ctl daemon-reload
+}
+
+@test "the data may be below a folder that only root can enter" {
+	ctl stop proconsul.target 'proconsul-*'
+	wait_until 10 not in_machine pgrep -f 'daemon reader'
+	in_machine sh -c 'mkdir -m 700 /srv/private && cp -a /var/lib/proconsul /srv/private/consul'
+	configure zone <<<'data_dir = "/srv/private/consul"'
+	drop_in proconsul-.service data <<-'EOF'
+		[Service]
+		TemporaryFileSystem=/srv/private:ro
+		BindPaths=/srv/private/consul
+	EOF
+	ctl start proconsul.target
+	wait_until 30 answers
+	[ "$(api GET /v1/kv/first?raw)" = 1 ]
+	api PUT /v1/kv/closed -d behind-a-closed-folder
+	in_machine grep -rq behind-a-closed-folder /srv/private/consul/raft
+	ctl reload 'proconsul-*.service'
+	in_machine rm /run/systemd/system/proconsul-.service.d/data.conf /etc/proconsul.d/zone.hcl
+	ctl daemon-reload
+	ctl restart proconsul.target
+	wait_until 30 answers
 }
 
 @test "consul leave stops all units for good" {

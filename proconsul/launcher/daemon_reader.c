@@ -1,0 +1,52 @@
+/* `daemon reader`: reads the configuration's files for one daemon that has no
+ * launcher; see common/daemon/configuration.h. */
+#include <poll.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include "configuration_server.h"
+#include "proconsul/lib/command.h"
+
+struct reader_options {
+	int agent_argc; /* flags of `agent` */
+	char **agent_argv;
+};
+
+static const struct flag flags[] = { FLAGS_END };
+
+static int
+reader_work(struct run *run, const void *options)
+{
+	const struct reader_options *o = options;
+	struct pollfd peer = { .fd = STDIN_FILENO, .events = POLLIN };
+	int type = 0;
+	socklen_t size = sizeof(type);
+
+	(void)run;
+	if (getsockopt(peer.fd, SOL_SOCKET, SO_TYPE, &type, &size) != 0 ||
+	    type != SOCK_SEQPACKET)
+		return (say_error("Standard input must be the connection of a "
+				  "daemon: see proconsul-daemon(8)"));
+	while (poll(&peer, 1, -1) == 1 &&
+	       configuration_answer(peer.fd, o->agent_argc, o->agent_argv))
+		continue;
+	return (0);
+}
+
+static const struct command_spec spec = {
+	.usage = "daemon reader [AGENT_OPTION...]",
+	.about = "Sends copies of the configuration files that the options "
+		 "name to the daemon that is connected to standard input, at "
+		 "its start and at each reload. Ends when that daemon ends.",
+	.flags = flags,
+	.work = reader_work,
+};
+
+int
+daemon_reader_run(int argc, char **argv)
+{
+	int own = command_own_flags(flags, argc, argv);
+	struct reader_options options = { argc - own, argv + own };
+
+	return (command_main(&spec, own, argv, &options));
+}
