@@ -1,29 +1,38 @@
 /*
  * Every limit on what clients and other daemons may send or make us store.
  *
- * Sizes are bytes, counts are elements. A limit that Consul has carries its
- * source; the others are ours, generous to any real use.
+ * Sizes are bytes, counts are elements. The comments say what Consul 1.8.7
+ * takes ("took": it was tried with that much), and what the largest users bring
+ * where a figure is published. "The benchmark" is HashiCorp's Consul Global
+ * Scale Benchmark: 5 servers, 10,000 agents, 172,000 service instances.
  */
 #ifndef COMMON_LIMITS_H
 #define COMMON_LIMITS_H
 
 /* --- Names and values. --- */
+/* Consul limits none of these six. It took a token and a name of 100,000 bytes,
+ * 20,000 tags, 5,000 addresses and a key of 500,000 bytes. In use, a token is a
+ * UUID of 36 bytes, and DNS finds names of up to 63. */
 #define DATACENTER_BYTES_MAX 256
 #define TOKEN_BYTES_MAX	     1024
-#define NAME_BYTES_MAX	     4096 /* names, ids, addresses; Consul: no limit */
+#define NAME_BYTES_MAX	     4096 /* names, ids, addresses */
 #define TAGS_MAX	     8192 /* of one service, on the wire */
 #define PAIRS_MAX	     1024 /* of metadata and addresses, on the wire */
-#define KEY_BYTES_MAX	     (64 * 1024) /* Consul has no limit */
+#define KEY_BYTES_MAX	     (64 * 1024)
 /* The highest values that limits.kv_max_value_size, limits.txn_max_req_len and
- * (LIMIT_OPS_MAX) limits.txn_max_ops accept. */
-#define LIMIT_BYTES_MAX	       (32 * 1024 * 1024)
-#define LIMIT_OPS_MAX	       16384
+ * (LIMIT_OPS_MAX) limits.txn_max_ops accept. Consul takes any size, 512 KiB
+ * by default, and always 64 operations. */
+#define LIMIT_BYTES_MAX (32 * 1024 * 1024)
+#define LIMIT_OPS_MAX	16384
+/* These four are Consul's own. */
 #define META_PAIRS_MAX	       64 /* docs/consul/http.md 5 */
 #define META_KEY_BYTES_MAX     128
 #define META_VALUE_BYTES_MAX   512
 #define CHECK_OUTPUT_BYTES_MAX 4096 /* default of check_output_max_size */
 
 /* --- Encoded structs (type.h). --- */
+/* Consul limits neither texts nor lists. The benchmark's instances fill a
+ * hundredth of a list; real structs are only a few levels deep. */
 #define TYPE_TEXT_MAX	  (64U << 20)
 #define TYPE_ELEMENTS_MAX (16U << 20)
 #define TYPE_DEPTH_MAX	  32
@@ -34,44 +43,58 @@
 #define TYPE_MEMORY_PER_BYTE 32
 
 /* --- Configuration. --- */
+/* One file, of which there may be any number. Consul has no limit. */
 #define CONFIG_FILE_BYTES_MAX (16 * 1024 * 1024)
 
 /* --- HTTP. --- */
 /* Go's DefaultMaxHeaderBytes, plus the size of the buffer through which Go
  * reads. */
-#define HTTP_HEAD_BYTES_MAX   (1024 * 1024 + 4096)
-#define HTTP_BODY_BYTES_MAX   (4 * 1024 * 1024)
-#define HTTP_CONNS_PER_CLIENT 200 /* limits.http_max_conns_per_client */
-#define HTTP_REFUSALS_MAX     64  /* further connections that get a 429 */
-/* Incomplete requests of all connections. */
+#define HTTP_HEAD_BYTES_MAX (1024 * 1024 + 4096)
+/* Bodies other than values, transactions and snapshots. Consul has no limit,
+ * and took a registration of 8 MiB. */
+#define HTTP_BODY_BYTES_MAX (4 * 1024 * 1024)
+/* Connections above limits.http_max_conns_per_client that get a 429 at one
+ * time. Consul closes them all without an answer. */
+#define HTTP_REFUSALS_MAX 64
+/* Incomplete requests of all connections. Consul has no limit. */
 #define HTTP_INCOMPLETE_BYTES_MAX (256 * 1024 * 1024)
 /* How much of an unread request body is skipped to keep the connection open:
  * Go's maxPostHandlerReadBytes. */
-#define HTTP_DISCARD_BYTES_MAX	(256 * 1024)
-#define UI_FILE_BYTES_MAX	(16 * 1024 * 1024) /* of ui_dir */
+#define HTTP_DISCARD_BYTES_MAX (256 * 1024)
+#define UI_FILE_BYTES_MAX      (16 * 1024 * 1024) /* of ui_dir; Consul: any */
+/* A full cache refuses no request. Consul has only the agent cache, which it
+ * limits by age. */
 #define ANSWER_CACHE_BYTES_MAX	(8 * 1024 * 1024)
 #define AGENT_CACHE_BYTES_MAX	(16 * 1024 * 1024)
 #define AGENT_CACHE_ENTRIES_MAX 4096 /* each may keep a request open */
 
 /* --- DNS. --- */
-#define DNS_TCP_CONNS_MAX      256
-#define DNS_TCP_IDLE_MS	       10000
-#define DNS_TCP_WAITING_MAX    64	    /* open questions per connection */
-#define DNS_TCP_OUT_BYTES      (128 * 1024) /* unread answers per client */
-#define DNS_UDP_IN_BYTES       4096	    /* of a question */
-#define DNS_OPEN_MAX	       1024	    /* distinct requests at catalogd */
-#define DNS_WAITERS_MAX	       4096	    /* questions that await answers */
+/* Consul takes any number of connections, answers the questions of each one by
+ * one, and closes it after 128 of them or 8 idle seconds (miekg/dns server.go).
+ * Here a connection above the limit closes another one. */
+#define DNS_TCP_CONNS_MAX   256
+#define DNS_TCP_IDLE_MS	    10000
+#define DNS_TCP_WAITING_MAX 64		 /* open questions per connection */
+#define DNS_TCP_OUT_BYTES   (128 * 1024) /* unread answers per client */
+#define DNS_UDP_IN_BYTES    4096	 /* of a question */
+/* Consul limits neither open questions nor recursions. A question that the
+ * cache answers is never open. */
+#define DNS_OPEN_MAX	       1024 /* distinct requests at catalogd */
+#define DNS_WAITERS_MAX	       4096 /* questions that await answers */
 #define DNS_CACHE_BYTES_MAX    (4 * 1024 * 1024)
 #define DNS_RECURSIONS_MAX     512 /* questions to recursors, one socket each */
 #define DNS_RECURSIONS_TCP_MAX 128 /* of these by TCP: 64 KiB each */
 
-/* --- IPC. --- */
+/* --- IPC. Consul is one process, and has none of these limits. --- */
 #define IPC_MESSAGE_BYTES_MAX	(768 * 1024)  /* under nanomsg's 1 MiB */
 #define IPC_TRANSPORT_BYTES_MAX (1024 * 1024) /* nanomsg's own limit */
 #define IPC_FRAME_BYTES_MAX	(512 * 1024)  /* larger frames are split */
 #define IPC_JOINED_BYTES_MAX	(256 * 1024 * 1024)
 #define IPC_QUEUE_BYTES_MAX	(64 * 1024 * 1024)
-#define IPC_ASKS_MAX		65536 /* open requests per edge */
+/* This also limits the blocking reads that other agents hold at one server. One
+ * for each instance of the benchmark fits only if they are stale, and so spread
+ * over its servers: 34,400 each. */
+#define IPC_ASKS_MAX 65536 /* open requests per edge */
 /* What a peer may make catalogd store: one request that comes in pieces; all
  * unanswered requests with their arenas; answers that the peer has not read,
  * beyond which every further answer becomes ERR_FULL. */
@@ -90,19 +113,25 @@
 #define IPC_CUT_MAX_MS	   300000
 
 /* --- Raft. --- */
-#define RAFT_BATCH_ENTRIES_MAX 512
+/* Consul splits entries above 512 KiB, and limits none of these four. The
+ * benchmark has 5 servers; an id has 36 bytes, an IP address with its port at
+ * most 53. */
 #define RAFT_ENTRY_BYTES_MAX   (LIMIT_BYTES_MAX + 1024 * 1024)
 #define RAFT_BACKLOG_BYTES_MAX (64 * 1024 * 1024) /* of proposals */
 #define RAFT_SERVERS_MAX       64
 #define RAFT_NAME_BYTES_MAX    127 /* an id or an address */
 
 /* --- Gossip; gossipd's message.h has the limits of packets. --- */
+/* Addresses of one request to join. Consul's HTTP API takes one at a time. */
 #define SERF_JOIN_ADDRESSES_MAX 1024
 
 /* --- Port 8300. --- */
-#define PEER_CONNS_PER_ADDRESS 100 /* limits.rpc_max_conns_per_client */
-#define PEER_CONNS_MAX	       8192
-#define PEER_HANDSHAKE_MS      5000 /* limits.rpc_handshake_timeout */
+/* Consul has only the two limits that are keys of `limits`, with the same
+ * defaults. Each agent holds a connection to one server, and one server can
+ * take all agents of the benchmark. */
+#define PEER_CONNS_PER_ADDRESS 100   /* limits.rpc_max_conns_per_client */
+#define PEER_CONNS_MAX	       16000 /* below raftd's limit of open files */
+#define PEER_HANDSHAKE_MS      5000  /* limits.rpc_handshake_timeout */
 #define PEER_METHOD_BYTES_MAX  128
 #define PEER_BODY_BYTES_MAX    RAFT_ENTRY_BYTES_MAX /* of any request */
 #define PEER_BODY_BYTES	       (8 * 1024 * 1024)    /* or more, by `limits` */
