@@ -216,7 +216,7 @@ struct check_body {
 };
 
 /* clang-format off */
-TYPE_DEFINE(check_body, CHECK_BODY, "checkUpdate")
+TYPE_DEFINE(check_body, CHECK_BODY, "agent.checkUpdate")
 /* clang-format on */
 
 void

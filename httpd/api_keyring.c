@@ -20,7 +20,7 @@ struct keyring_body {
 };
 
 /* clang-format off */
-TYPE_DEFINE(keyring_body, KEYRING_BODY, "keyringArgs")
+TYPE_DEFINE(keyring_body, KEYRING_BODY, "agent.keyringArgs")
 /* clang-format on */
 
 static const struct operation {

@@ -91,7 +91,7 @@ struct autopilot_body {
 };
 
 /* clang-format off */
-TYPE_DEFINE(autopilot_body, AUTOPILOT_BODY, "AutopilotConfiguration")
+TYPE_DEFINE(autopilot_body, AUTOPILOT_BODY, "api.AutopilotConfiguration")
 /* clang-format on */
 
 static void

@@ -9,7 +9,8 @@
 #include <unistd.h>
 
 #include "common/base/arena.h"
-#include "common/data/json.h"
+#include "common/base/utf8.h"
+#include "common/data/json_syntax.h"
 #include "common/data/local_types.h"
 #include "common/data/log.h"
 
@@ -141,15 +142,11 @@ parse_rows(const struct json *root, struct arena *arena, struct membership *out,
 }
 
 static enum err
-parse(struct slice text, struct arena *arena, struct membership *out,
+parse(const struct json *root, struct arena *arena, struct membership *out,
     char why[JSON_WHY_MAX])
 {
-	struct json *root;
-	enum err err = json_parse(text, arena, &root, NULL, why);
-
-	out->count = 0;
-	if (err != ERR_OK || root->kind == JSON_NULL)
-		return (err);
+	if (root->kind == JSON_NULL)
+		return (ERR_OK);
 	if (root->kind != JSON_ARRAY)
 		return (refuse_kind(root, "[]raft.configEntry", why));
 	if (root->count > RAFT_SERVERS_MAX) {
@@ -166,15 +163,20 @@ peers_file_parse(struct slice text, struct membership *out, struct buf *why)
 	char text_why[JSON_WHY_MAX] = "";
 	struct membership all = { .count = 0 };
 	struct arena arena;
-	enum err err;
+	struct json *root;
+	enum err err = utf8_skip_mark(&text, why);
 
-	arena_init(&arena);
-	err = parse(text, &arena, &all, text_why);
-	arena_deinit(&arena);
 	if (err != ERR_OK)
+		return (err);
+	arena_init(&arena);
+	if ((err = json_parse(text, &arena, &root, NULL, text_why)) != ERR_OK) {
+		buf_put_text(why, text_why);
+		json_put_place(text, json_syntax_error(text, text_why), why);
+	} else if ((err = parse(root, &arena, &all, text_why)) != ERR_OK)
 		buf_put_text(why, text_why);
 	else
 		err = check(&all, why);
+	arena_deinit(&arena);
 	if (err == ERR_OK)
 		*out = all;
 	return (err);

@@ -217,6 +217,27 @@ format_of(const char *path, const char *format)
 	    slice_ends_with(name, SLICE(".json")) ? FORMAT_JSON : FORMAT_NONE);
 }
 
+/* Warns of a file that is accepted, as by Consul, but not read as it was meant.
+ */
+static void
+misreading_warn(struct config_sources *s, const char *path, enum format format,
+    struct slice text)
+{
+	if (format == FORMAT_JSON && !json_is_utf8(text))
+		config_sources_warn(s,
+		    "%s is not UTF-8, so some of its characters are lost: save "
+		    "it as UTF-8",
+		    path);
+	if (format == FORMAT_HCL && slice_find(text, '\r', 0) < text.size &&
+	    slice_find(text, '\n', 0) >= text.size &&
+	    (slice_find(text, '#', 0) < text.size ||
+		memmem(text.data, text.size, "//", 2) != NULL))
+		config_sources_warn(s,
+		    "the lines of %s end in CR alone, so a comment hides all "
+		    "that follows: save it with LF",
+		    path);
+}
+
 /* Merges the text of one file. */
 static enum err
 text_merge(struct config_sources *s, const char *path, const char *format,
@@ -233,6 +254,7 @@ text_merge(struct config_sources *s, const char *path, const char *format,
 		    path);
 		return (ERR_OK);
 	}
+	misreading_warn(s, path, is_in, text);
 	err = source_read(
 	    s, path, is_in, arena_copy(&s->arena, text), &tree, why);
 	if (err == ERR_OK && tree != NULL)

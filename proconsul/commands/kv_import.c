@@ -82,6 +82,9 @@ entries_write(struct run *run, struct slice text)
 		json_put_place(text, json_syntax_error(text, same), &run->why);
 		return (run_fail(run, "Cannot unmarshal data"));
 	}
+	if (!json_is_utf8(text))
+		say_error("Warning: the data is not UTF-8, so some characters "
+			  "of its keys are lost");
 	if (json_to_type(json, JSON_API_LAX, &kv_entries_type, &run->arena,
 		&entries, why) != ERR_OK) {
 		print_mistake(why);

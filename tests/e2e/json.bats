@@ -4,7 +4,7 @@
 load helpers
 
 setup_file() {
-	agent_start one -server -bootstrap-expect=1
+	agent_start one -server -bootstrap-expect=1 -hcl='limits { txn_max_ops = 8000 }'
 }
 
 teardown_file() {
@@ -97,4 +97,47 @@ registered() {
 	cli kv import @bom.json
 	run cli kv import @wide.json
 	[ "$output" = "Cannot unmarshal data: this text is UTF-16: save it as UTF-8" ]
+}
+
+@test "files in Windows-1252, or with CR alone, are not misread in silence" {
+	printf '{"service": {"name": "latin", "tags": ["caf\xe9"]}}' >latin.json
+	run cli services register latin.json
+	[[ $output == *"latin.json is not UTF-8"* ]]
+	run cli kv import $'[{"key": "caf\xe9", "value": ""}]'
+	[[ $output == *"the data is not UTF-8"* ]]
+	printf '# web\rservice { name = "cr" }\r' >cr.hcl
+	run cli services register cr.hcl
+	[[ $output == *"the lines of cr.hcl end in CR alone"* ]]
+}
+
+@test "the error for a body that is a list names the type" {
+	local row
+	for row in session/create=structs.Session operator/keyring=agent.keyringArgs \
+		agent/check/update/x=agent.checkUpdate \
+		operator/autopilot/configuration=api.AutopilotConfiguration; do
+		run http PUT "/v1/${row%=*}" --no-fail -d '[1]'
+		[[ $output == *"cannot unmarshal array into Go value of type ${row#*=}" ]]
+	done
+}
+
+@test "a service may be of an unknown kind" {
+	registered '{"name":"web","kind":"odd"}' '.Kind == "odd"'
+}
+
+@test "TXT records keep the backslashes of metadata" {
+	http PUT /v1/catalog/register -d '{"Node":"t","Address":"127.0.0.9","NodeMeta":{"a":"x\\y"}}'
+	[ "$(dig +short -p 8600 "@$(address)" t.node.consul TXT)" = '"a=x\\y"' ]
+}
+
+@test "kv export prints 40,000 keys, and kv import reads 90,000" {
+	local part
+	for part in 0 1 2 3 4; do
+		jq -nc "[range(8000) | {KV: {Verb: \"set\", Key: \"many/$part/\(.)\"}}]" |
+			http PUT /v1/txn -d @- -o /dev/null
+	done
+	[ "$(cli kv export many/ | jq length)" = 40000 ]
+	# The first value is wrong, so the file is read but nothing is written.
+	jq -nc '[range(90000) | {key: "k\(.)", flags: 0, value: "?"}]' >many.json
+	run cli kv import @many.json
+	[[ $output == *"base 64 decoding value for key k0"* ]]
 }

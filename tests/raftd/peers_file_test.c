@@ -39,6 +39,11 @@ test_errors(void)
 		const char *why;
 	} rows[] = {
 		{ "", "EOF" },
+		{ "\xef\xbb\xbf[]",
+		    "Need at least one voter in configuration" },
+		{ "\xff\xfe[", "this text is UTF-16: save it as UTF-8" },
+		{ "[{},\n]", "invalid character ']' looking for beginning of "
+			     "value (line 2, column 1)" },
 		{ "[", "unexpected EOF" },
 		{ "{}", "json: cannot unmarshal object into Go value of type "
 			"[]raft.configEntry; write [{\"id\": \"NODE-ID\", "
