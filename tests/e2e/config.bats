@@ -216,3 +216,16 @@ has_no_metrics() {
 	wait_until 20 has_ttl 11
 	wait_until 10 log_has 'Reloaded: key=dns_config.node_ttl status=applied'
 }
+
+@test "validate only warns if this host has no private address" {
+	local file=$BATS_TEST_TMPDIR/other.hcl
+	unshare -n true || skip "no network namespaces here"
+	echo 'data_dir = "/var/lib/consul"' >"$file"
+	run unshare -n "$PROCONSUL" validate "$file"
+	[ "$status" -eq 0 ]
+	[[ $output == *"No private IPv4 address found"* ]]
+	echo 'bootstrap = true' >>"$file"
+	run unshare -n "$PROCONSUL" validate "$file"
+	[ "$status" -eq 1 ]
+	[[ $output == *"'bootstrap = true' requires 'server = true'"* ]]
+}
