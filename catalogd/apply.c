@@ -229,6 +229,17 @@ static change_fn *const handlers[TABLE_COUNT] = {
 	[TABLE_KEPT] = on_kept,
 };
 
+/* Many keys were deleted at once, and the journal does not list them. Notify
+ * all readers of keys. */
+static void
+on_cut(struct catalogd *c)
+{
+	genpage_raise_all(c->page);
+	role_trust(c); /* the generation page was reset */
+	watch_fire_keys(c);
+	trash_add(&c->trash, &c->state->cut.before);
+}
+
 void
 apply_changes(struct catalogd *c)
 {
@@ -241,6 +252,8 @@ apply_changes(struct catalogd *c)
 
 		handlers[new != NULL ? new->table : old->table](c, old, new);
 	}
+	if (btree_count(&s->cut.before) > 0)
+		on_cut(c);
 	lock_delays_note(&c->lock_delays, s, instant_now());
 	leader_changes(c);
 }

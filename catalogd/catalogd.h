@@ -12,6 +12,7 @@
  *	servers    the servers that a client agent asks
  *	apply      notifies those who depend on what an entry changed
  *	read       read requests: answer from a view (view.h), or block
+ *	scan       runs a read in the event loop, or a large one in a thread
  *	watch      blocking requests
  *	route      forwards calls to the daemon that answers them
  *	leader     duties of the leader: members, sessions, tombstones
@@ -32,9 +33,11 @@
 #include "pending.h"
 #include "propose.h"
 #include "role.h"
+#include "scan.h"
 #include "servers.h"
 #include "catalogd/core/snapshot.h"
 #include "catalogd/core/state.h"
+#include "trash.h"
 #include "watch.h"
 
 /* The last state that raftd reported. */
@@ -59,6 +62,8 @@ struct catalogd {
 	struct instant turned_at; /* end of the last turn of the event loop */
 	struct proposals proposals;
 	struct watches watches;
+	struct scan_queue scans[WORKER_COUNT];
+	struct trash trash;
 	struct forwarding forwarding;
 	struct servers servers;
 	struct leader leader;
@@ -72,11 +77,11 @@ struct catalogd {
 	uint64_t snapshot_index;
 	uint64_t snapshot_term;
 	uint64_t snapshot_offset;
-	ev_idle snapshot_idle;
-	struct state *loading; /* owned; being loaded from a snapshot */
+	uint64_t snapshot_ask; /* the piece that raftd has not answered yet */
+	/* Snapshots that are being loaded; each owns its state, or has none. */
 	struct snapshot_load load;
-	struct state *trial; /* owned; being checked before a restore */
-	struct snapshot_load trial_load;
+	struct snapshot_load
+	    trial;		/* checked before a restore, and kept for it */
 	struct arena scratch;	/* reset for each request or notice */
 	bool has_met_healthd;	/* since we started */
 	uint64_t monitor_level; /* LOG_LEVEL_NONE if no monitor runs */
@@ -93,11 +98,6 @@ catalogd_of(struct daemon *d)
 void catalogd_ready(struct catalogd *);
 void raftd_up(struct catalogd *);
 void raftd_down(struct catalogd *);
-void raftd_init(struct catalogd *);
-
-/* --- on_snapshot.c --- */
-/* End the check of a snapshot, because raftd has disconnected. */
-void trial_end(struct catalogd *);
 
 /* --- on_kvs.c --- */
 /* End of turn: resume the lock requests that no longer have to wait. */

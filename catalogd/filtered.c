@@ -21,6 +21,7 @@ ROWS(indexed_service_nodes, service_nodes)
 ROWS(indexed_health_checks, health_checks)
 ROWS(indexed_check_service_nodes, nodes)
 ROWS(indexed_node_dump, dump)
+ROWS(service_summaries, nodes)
 
 static struct any_list *
 indexed_node_services_rows(void *reply)
@@ -58,7 +59,7 @@ struct filtered_row {
 	X(Health,  ServiceChecks,   indexed_health_checks,       health_check,       LIST) \
 	X(Health,  ServiceNodes,    indexed_check_service_nodes, check_service_node, LIST) \
 	X(Internal, NodeDump,       indexed_node_dump,           node_info,          LIST) \
-	X(Internal, ServiceDump,    indexed_check_service_nodes, check_service_node, LIST)
+	X(Internal, ServiceDump,    service_summaries,           check_service_node, LIST)
 
 static const struct filtered_row filtered_rows[METHOD_COUNT] = {
 #define X(service, method, reply, type, kind)                                  \
@@ -103,4 +104,14 @@ filtered_apply(enum method method, const struct filter *filter, void *reply)
 		kept++;
 	}
 	list->count = kept;
+}
+
+unsigned
+filtered_cost(struct slice text)
+{
+	unsigned terms = (unsigned)((text.size + 31) / 32);
+	/* A pattern with counted repeats is much larger than its text. */
+	bool has_repeats = slice_find(text, '{', 0) != SIZE_MAX;
+
+	return (has_repeats ? terms * 64 : terms);
 }

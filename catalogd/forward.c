@@ -309,9 +309,11 @@ on_reply(void *arg, const struct answer *answer)
 
 	list_leave(f);
 	f->ask = 0;
-	if (answer->err == ERR_OK)
-		call_answer_bytes(f->call, answer->body);
-	else
+	if (answer->err == ERR_OK) {
+		struct buf reply = answer_take(answer);
+
+		call_answer_buf(f->call, &reply, 0);
+	} else
 		put_failed(f, failure_text(answer));
 }
 

@@ -58,10 +58,10 @@ void on_raft_snapshot_wanted(struct daemon *, struct call *, const void *);
 /* --- on_session.c --- */
 void on_session_apply(struct daemon *, struct call *, const void *);
 void on_session_renew(struct daemon *, struct call *, const void *);
+void on_raft_try_snapshot(struct daemon *, struct call *, const void *);
 
 /* --- on_snapshot.c --- */
 void on_snapshot_open(struct daemon *, struct call *, const void *);
-void on_raft_try_snapshot(struct daemon *, struct call *, const void *);
 
 /* --- on_status.c --- */
 void on_status_leader(struct daemon *, struct call *, const void *);

@@ -126,7 +126,7 @@ catalogd_open(struct daemon *d)
 	TAILQ_INIT(&c->lock_waits);
 	autopilot_init(c);
 	coordinates_init(c);
-	raftd_init(c);
+	scans_init(c);
 }
 
 /* There is nothing to do before the other daemons connect. */
@@ -143,6 +143,9 @@ catalogd_turn(struct daemon *d)
 
 	lock_waits_turn(c);
 	watch_turn(c);
+	scans_turn(c);
+	if (trash_free_some(&c->trash))
+		daemon_turn_again(d);
 	c->turned_at = instant_now();
 }
 
@@ -186,6 +189,7 @@ main(int argc, char **argv)
 	static const struct daemon_spec spec = {
 		.id = DAEMON_catalogd,
 		.state_size = sizeof(struct catalogd),
+		.has_workers = true,
 		.open = catalogd_open,
 		.start = catalogd_start,
 		.turn = catalogd_turn,

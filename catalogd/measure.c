@@ -79,8 +79,20 @@ service_measure(const struct service_metrics *m,
 		metrics_add_for(m->not_found, q->service_name);
 }
 
+bool
+measure_has_instances(enum method method, const void *reply)
+{
+	const struct indexed_service_nodes *nodes = reply;
+	const struct indexed_check_service_nodes *checked = reply;
+
+	if (method == METHOD_Catalog_ServiceNodes)
+		return (nodes->service_nodes.count > 0);
+	return (
+	    method == METHOD_Health_ServiceNodes && checked->nodes.count > 0);
+}
+
 void
-measure_read(enum method method, const void *request, const void *reply)
+measure_read(enum method method, const void *request, bool has_instances)
 {
 	static const struct service_metrics catalog = {
 		METRIC_catalog_query,
@@ -94,12 +106,9 @@ measure_read(enum method method, const void *request, const void *reply)
 		METRIC_health_query_tags,
 		METRIC_health_not_found,
 	};
-	const struct indexed_service_nodes *nodes = reply;
-	const struct indexed_check_service_nodes *checked = reply;
 
 	if (method == METHOD_Catalog_ServiceNodes)
-		service_measure(
-		    &catalog, request, nodes->service_nodes.count > 0);
+		service_measure(&catalog, request, has_instances);
 	else if (method == METHOD_Health_ServiceNodes)
-		service_measure(&health, request, checked->nodes.count > 0);
+		service_measure(&health, request, has_instances);
 }

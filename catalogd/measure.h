@@ -15,6 +15,8 @@
 void measure_entry(
     uint8_t type, const struct fsm_result *, struct instant begun);
 /* Called when a read request is answered. */
-void measure_read(enum method, const void *request, const void *reply);
+void measure_read(enum method, const void *request, bool has_instances);
+/* Returns whether this is a reply with instances of a service. */
+bool measure_has_instances(enum method, const void *reply);
 
 #endif

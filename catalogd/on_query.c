@@ -204,38 +204,92 @@ cut(struct prepared_query_execute_response *reply, int64_t limit)
 		reply->nodes.count = (size_t)limit;
 }
 
-/* The reply has no stamps (genpage.h), so that it is not cached: each one is
- * shuffled again. */
-void
-on_query_execute(struct daemon *d, struct call *call, const void *request)
-{
-	struct catalogd *c = catalogd_of(d);
-	const struct prepared_query_execute_request *q = request;
-	struct slice ours = slice_of_text(d->config->datacenter), near;
-	struct prepared_query_execute_response reply = { 0 };
+/* A query that is being executed; in the arena of its call. */
+struct execution {
+	struct scan scan;
 	struct prepared_query query;
+	/* NULL if a server of another datacenter has asked. */
+	const struct prepared_query_execute_request *request;
+	struct slice datacenter; /* ours */
+	bool must_connect;
+	int64_t limit;
 	bool is_without_address;
+	struct prepared_query_execute_response reply;
+};
 
-	call_measure(call, METRIC_query_execute);
-	if (!resolve(c, call, q, &query))
-		return;
-	query_run(c->state, &query, q->connect, ours, &call->arena, &reply);
-	shuffle(&reply);
-	near = query_near(c->state, &query, q, ours, &is_without_address);
-	if (is_without_address)
+/* Returns no reply if other datacenters are to be tried. */
+static const void *
+execution_read(struct scan *scan, struct state *state, struct arena *arena)
+{
+	struct execution *e = (struct execution *)scan;
+
+	e->reply =
+	    (struct prepared_query_execute_response){ .meta = scan->meta };
+	query_run(
+	    state, &e->query, e->must_connect, e->datacenter, arena, &e->reply);
+	shuffle(&e->reply);
+	if (e->request != NULL)
+		query_sort(state,
+		    query_near(state, &e->query, e->request, e->datacenter,
+			&e->is_without_address),
+		    arena, &e->reply);
+	cut(&e->reply, e->limit);
+	return (
+	    e->reply.nodes.count > 0 || e->request == NULL ? &e->reply : NULL);
+}
+
+/* The reply has no stamps (genpage.h), so that it is not cached: each one has
+ * an order of its own. */
+static void
+execution_end(struct scan *scan)
+{
+	struct execution *e = (struct execution *)scan;
+
+	if (e->is_without_address)
 		log_warn(LOG_NAME,
 		    "Prepared Query using near=_ip requires the source IP to "
 		    "be set but none was provided. No distance sorting will "
 		    "be done.",
 		    NULL);
-	query_sort(c->state, near, &call->arena, &reply);
-	cut(&reply, q->limit);
-	role_meta(c, &reply.meta);
-	if (reply.nodes.count == 0)
-		query_failover(c, call, q, &query, &reply);
+	if (scan_has_answer(scan))
+		scan_answer(scan);
 	else
-		call_answer(
-		    call, &prepared_query_execute_response_type, &reply);
+		query_failover(
+		    scan->owner, scan->call, e->request, &e->query, &e->reply);
+}
+
+static struct execution *
+execution_new(
+    struct catalogd *c, struct call *call, const struct prepared_query *query)
+{
+	static const struct scan_steps steps = { execution_read, NULL,
+		execution_end };
+	struct execution *e = arena_alloc(&call->arena, sizeof(*e));
+
+	e->scan = (struct scan){ .owner = c, .call = call, .steps = &steps };
+	/* State and configuration may change before the scan ends. */
+	type_copy(&prepared_query_type, query, &call->arena, &e->query);
+	e->datacenter = arena_copy(
+	    &call->arena, slice_of_text(c->daemon->config->datacenter));
+	return (e);
+}
+
+void
+on_query_execute(struct daemon *d, struct call *call, const void *request)
+{
+	struct catalogd *c = catalogd_of(d);
+	const struct prepared_query_execute_request *q = request;
+	struct prepared_query query;
+	struct execution *e;
+
+	call_measure(call, METRIC_query_execute);
+	if (!resolve(c, call, q, &query))
+		return;
+	e = execution_new(c, call, &query);
+	e->request = q;
+	e->must_connect = q->connect;
+	e->limit = q->limit;
+	scan_start(&e->scan);
 }
 
 /* Called by a server of another datacenter that has found no instances. */
@@ -245,15 +299,13 @@ on_query_execute_remote(
 {
 	struct catalogd *c = catalogd_of(d);
 	const struct prepared_query_execute_remote_request *q = request;
-	struct prepared_query_execute_response reply = { 0 };
+	struct execution *e;
 
 	if (!datacenter_is_ours(c, call, q->datacenter))
 		return;
 	call_measure(call, METRIC_query_remote);
-	query_run(c->state, &q->query, q->connect,
-	    slice_of_text(d->config->datacenter), &call->arena, &reply);
-	shuffle(&reply);
-	cut(&reply, q->limit);
-	role_meta(c, &reply.meta);
-	call_answer(call, &prepared_query_execute_response_type, &reply);
+	e = execution_new(c, call, &q->query);
+	e->must_connect = q->connect;
+	e->limit = q->limit;
+	scan_start(&e->scan);
 }

@@ -18,7 +18,8 @@
 #include "common/base/xmalloc.h"
 
 #define LOG_NAME	    "agent.server"
-#define SNAPSHOT_PIECE_SIZE (256 * 1024)
+#define SNAPSHOT_DEADLINE   SECONDS(600)
+#define SNAPSHOT_PIECE_SIZE (128 * 1024)
 
 /* --- The Raft state. --- */
 
@@ -126,20 +127,30 @@ raftd_up(struct catalogd *c)
 static void
 snapshot_end(struct catalogd *c)
 {
-	ev_idle_stop(c->daemon->loop, &c->snapshot_idle);
+	if (c->snapshot == NULL)
+		return;
+	edge_cancel(c->daemon->edges[DAEMON_raftd], c->snapshot_ask);
+	trash_add_rows(&c->trash, snapshot_state(c->snapshot));
 	snapshot_free(c->snapshot);
 	c->snapshot = NULL;
 }
 
 static void
-load_end(struct catalogd *c)
+state_discard(struct catalogd *c, struct state *s)
 {
-	if (c->loading == NULL)
+	trash_add_rows(&c->trash, s);
+	state_deinit(s);
+	free(s);
+}
+
+static void
+load_end(struct catalogd *c, struct snapshot_load *load)
+{
+	if (load->state == NULL)
 		return;
-	snapshot_load_deinit(&c->load);
-	state_deinit(c->loading);
-	free(c->loading);
-	c->loading = NULL;
+	snapshot_load_deinit(load);
+	state_discard(c, load->state);
+	load->state = NULL;
 }
 
 void
@@ -149,8 +160,8 @@ raftd_down(struct catalogd *c)
 	c->raft.state.is_leader = false;
 	c->raft.contact.lease_until = 0;
 	snapshot_end(c);
-	load_end(c);
-	trial_end(c);
+	load_end(c, &c->load);
+	load_end(c, &c->trial);
 	propose_lost(c);
 	read_moved(c);
 	catalogd_ready(c);
@@ -232,12 +243,31 @@ on_raft_refused(struct daemon *d, struct call *call, const void *request)
 	propose_refused(catalogd_of(d), refused->id, refused->why);
 }
 
-/* --- Sending a snapshot to raftd, in pieces, while the loop is idle. --- */
+/* --- Sending a snapshot to raftd. --- */
 
+static void snapshot_send(struct catalogd *);
+
+static void
+on_piece_taken(void *arg, const struct answer *answer)
+{
+	if (answer->err == ERR_OK)
+		snapshot_send(arg);
+	else
+		snapshot_end(arg);
+}
+
+static void
+on_last_piece_taken(void *arg, const struct answer *answer)
+{
+	(void)answer;
+	snapshot_end(arg);
+}
+
+/* Send the next piece. Only one is on its way at a time, so that proposals do
+ * not queue behind the snapshot. */
 static void
 snapshot_send(struct catalogd *c)
 {
-	struct edge *edge = c->daemon->edges[DAEMON_raftd];
 	struct snapshot_piece piece = {
 		.index = c->snapshot_index,
 		.term = c->snapshot_term,
@@ -245,25 +275,15 @@ snapshot_send(struct catalogd *c)
 	};
 	struct buf bytes = { 0 };
 
-	if (edge_queue_size(edge) > SNAPSHOT_PIECE_SIZE)
-		return;
 	piece.is_last =
 	    !snapshot_write(c->snapshot, SNAPSHOT_PIECE_SIZE, &bytes);
 	piece.data = buf_slice(&bytes);
-	if (edge_notify(edge, METHOD_Raft_SnapshotPiece, &snapshot_piece_type,
-		&piece) != ERR_OK ||
-	    piece.is_last)
-		snapshot_end(c);
+	c->snapshot_ask =
+	    edge_ask(c->daemon->edges[DAEMON_raftd], METHOD_Raft_SnapshotPiece,
+		&snapshot_piece_type, &piece, SNAPSHOT_DEADLINE,
+		piece.is_last ? on_last_piece_taken : on_piece_taken, c);
 	c->snapshot_offset += bytes.size;
 	buf_deinit(&bytes);
-}
-
-static void
-on_snapshot_idle(struct ev_loop *loop, ev_idle *w, int events)
-{
-	(void)loop;
-	(void)events;
-	snapshot_send(w->data);
 }
 
 void
@@ -280,18 +300,19 @@ on_raft_snapshot_wanted(
 	c->snapshot_index = c->applied;
 	c->snapshot_term = c->applied_term;
 	c->snapshot_offset = 0;
-	ev_idle_start(d->loop, &c->snapshot_idle);
+	snapshot_send(c);
 }
 
 /* --- Loading a snapshot. --- */
 
 static void
-load_begin(struct catalogd *c)
+load_begin(struct catalogd *c, struct snapshot_load *load)
 {
-	load_end(c);
-	c->loading = xcalloc(1, sizeof(*c->loading));
-	state_init(c->loading);
-	snapshot_load_init(&c->load, c->loading);
+	struct state *s = xcalloc(1, sizeof(*s));
+
+	load_end(c, load);
+	state_init(s);
+	snapshot_load_init(load, s);
 }
 
 /* Log once for each type of record that we keep, but do not use. */
@@ -313,23 +334,23 @@ kept_log(const struct state *s)
 }
 
 static void
-load_done(struct catalogd *c, const struct snapshot_piece *piece)
+load_done(struct catalogd *c, struct snapshot_load *load,
+    const struct snapshot_piece *piece)
 {
 	struct state *old = c->state;
 
-	lock_delays_compare(&c->lock_delays, old, c->loading, instant_now());
-	lock_delays_add(&c->lock_delays, &c->load.lock_delays, instant_now());
-	c->state = c->loading;
-	c->loading = NULL;
+	lock_delays_compare(&c->lock_delays, old, load->state, instant_now());
+	lock_delays_add(&c->lock_delays, &load->lock_delays, instant_now());
+	c->state = load->state;
 	/* Do not show the state before the entries after the snapshot are
 	 * applied. */
 	if (piece->index < c->applied)
 		c->raft.has_replayed = false;
 	c->applied = piece->index;
 	c->applied_term = piece->term;
-	snapshot_load_deinit(&c->load);
-	state_deinit(old);
-	free(old);
+	snapshot_load_deinit(load);
+	load->state = NULL;
+	state_discard(c, old);
 	kept_log(c->state);
 	apply_restored(c);
 	role_trust(c); /* the generation page was reset */
@@ -344,9 +365,16 @@ on_raft_restore_piece(struct daemon *d, struct call *call, const void *request)
 	struct buf why = { 0 };
 
 	(void)call;
+	if (piece->was_tried) {
+		if (c->trial.state == NULL || c->trial.state->is_loading)
+			fatal("raftd restores a snapshot that was not checked");
+		load_end(c, &c->load);
+		load_done(c, &c->trial, piece);
+		return;
+	}
 	if (piece->offset == 0)
-		load_begin(c);
-	if (c->loading == NULL)
+		load_begin(c, &c->load);
+	if (c->load.state == NULL)
 		return; /* the rest of a snapshot that raftd has aborted */
 	/* Index 0 means an empty state, without a snapshot. */
 	if (piece->index > 0 && snapshot_load_piece(&c->load, piece->data,
@@ -355,13 +383,32 @@ on_raft_restore_piece(struct daemon *d, struct call *call, const void *request)
 		    (uintmax_t)piece->index, buf_text(&why));
 	buf_deinit(&why);
 	if (piece->is_last)
-		load_done(c, piece);
+		load_done(c, &c->load, piece);
 }
 
+/* Check a piece of a user's snapshot by loading it beside the state in use, so
+ * that a bad one is refused before anything changes. An empty first piece only
+ * discards what was loaded. */
 void
-raftd_init(struct catalogd *c)
+on_raft_try_snapshot(struct daemon *d, struct call *call, const void *request)
 {
-	ev_idle_init(&c->snapshot_idle, on_snapshot_idle);
-	c->snapshot_idle.data = c;
-	arena_init(&c->raft.arena);
+	struct catalogd *c = catalogd_of(d);
+	const struct snapshot_piece *piece = request;
+	struct buf why = { 0 };
+	enum err err = ERR_REFUSED;
+
+	if (piece->offset == 0)
+		load_begin(c, &c->trial);
+	if (c->trial.state == NULL || !c->trial.state->is_loading)
+		buf_put_text(&why, "its pieces are out of order");
+	else
+		err = snapshot_load_piece(
+		    &c->trial, piece->data, piece->is_last, &why);
+	if (err == ERR_OK) {
+		call_answer(call, &empty_type, &(struct empty){});
+	} else {
+		load_end(c, &c->trial);
+		call_fail_text(call, buf_slice(&why));
+	}
+	buf_deinit(&why);
 }

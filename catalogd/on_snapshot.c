@@ -2,18 +2,13 @@
  * Snapshots that users save and restore: decides which server does it.
  *
  * The archive itself does not pass through here. We ask raftd to open it, and
- * httpd then reads or writes there. Before raftd replaces our state, it sends
- * us the new one in pieces, to check that it can be loaded. If not, the restore
- * is refused, and the old state stays.
+ * httpd then reads or writes there.
  *
  * Source  docs/consul/rpc.md 10; Consul's snapshot_endpoint.go, dispatch
  */
-#include <stdlib.h>
-
 #include "catalogd.h"
 #include "handlers.h"
 #include "common/data/log.h"
-#include "common/base/xmalloc.h"
 
 /* Large snapshots take long. */
 #define OPEN_DEADLINE SECONDS(600)
@@ -138,45 +133,4 @@ on_snapshot_open(struct daemon *d, struct call *call, const void *request)
 		open_as_server(o);
 	else
 		open_as_client(o);
-}
-
-/* --- Checking a snapshot before it is restored. --- */
-
-void
-trial_end(struct catalogd *c)
-{
-	if (c->trial == NULL)
-		return;
-	snapshot_load_deinit(&c->trial_load);
-	state_deinit(c->trial);
-	free(c->trial);
-	c->trial = NULL;
-}
-
-void
-on_raft_try_snapshot(struct daemon *d, struct call *call, const void *request)
-{
-	struct catalogd *c = catalogd_of(d);
-	const struct snapshot_piece *piece = request;
-	struct buf why = { 0 };
-	enum err err = ERR_REFUSED;
-
-	if (piece->offset == 0) {
-		trial_end(c);
-		c->trial = xcalloc(1, sizeof(*c->trial));
-		state_init(c->trial);
-		snapshot_load_init(&c->trial_load, c->trial);
-	}
-	if (c->trial == NULL)
-		buf_put_text(&why, "its pieces are out of order");
-	else
-		err = snapshot_load_piece(
-		    &c->trial_load, piece->data, piece->is_last, &why);
-	if (err != ERR_OK || piece->is_last)
-		trial_end(c);
-	if (err == ERR_OK)
-		call_answer(call, &empty_type, &(struct empty){});
-	else
-		call_fail_text(call, buf_slice(&why));
-	buf_deinit(&why);
 }

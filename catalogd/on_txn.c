@@ -3,6 +3,8 @@
  *
  * Source  docs/consul/http.md 3; Consul's txn_endpoint.go
  */
+#include <assert.h>
+
 #include "catalogd.h"
 #include "handlers.h"
 #include "on_writes.h"
@@ -168,46 +170,72 @@ on_txn_apply(struct daemon *d, struct call *call, const void *request)
 	propose_call(c, call, FSM_TXN, &txn_request_type, &r);
 }
 
-/* The caller sends only verbs that read. If another one is among them, its
- * changes are reverted. */
-static void
-read_run(struct catalogd *c, struct call *call, struct txn_request *r)
+/* --- Txn.Read. --- */
+
+struct txn_reading {
+	struct scan scan;
+	struct txn_ops ops;
+};
+
+static const void *
+reading_read(struct scan *scan, struct state *state, struct arena *arena)
 {
-	const struct txn_ops ops = { r->ops.items, r->ops.count };
-	struct errors errors = precheck(c, call, r->ops.items, r->ops.count);
-	struct txn_read_response reply = { 0 };
+	const struct txn_reading *r = (const struct txn_reading *)scan;
+	struct txn_read_response *reply;
 	struct txn_response found;
 
-	role_meta(c, &reply.meta);
-	if (errors.count > 0) {
-		reply.errors.items = errors.items;
-		reply.errors.count = errors.count;
-		call_answer(call, &txn_read_response_type, &reply);
-		return;
-	}
-	state_begin(c->state, c->state->index);
-	txn_run(c->state, ops, &found);
-	reply.errors.items = found.errors.items;
-	reply.errors.count = found.errors.count;
-	reply.results.items = found.results.items;
-	reply.results.count = found.results.count;
-	call_answer(call, &txn_read_response_type, &reply);
-	state_undo(c->state);
+	state_begin(state, state->index);
+	txn_run(state, r->ops, &found);
+	assert(state->change_count == 0);
+	reply = arena_alloc(arena, sizeof(*reply));
+	reply->meta = scan->meta;
+	reply->errors.items = found.errors.items;
+	reply->errors.count = found.errors.count;
+	reply->results.items = found.results.items;
+	reply->results.count = found.results.count;
+	return (reply);
+}
+
+/* Add an error for each operation that writes. No agent sends one here. */
+static void
+writes_refuse(struct txn_ops ops, struct errors *errors)
+{
+	for (size_t i = 0; i < ops.count; i++)
+		if (txn_op_writes(&ops.items[i]))
+			errors->items[errors->count++] = (struct txn_error){
+				.op_index = (int64_t)i,
+				.what = SLICE("cannot write in a read-only "
+					      "transaction"),
+			};
 }
 
 void
 on_txn_read(struct daemon *d, struct call *call, const void *request)
 {
+	static const struct scan_steps steps = { reading_read, NULL,
+		scan_answer };
 	struct catalogd *c = catalogd_of(d);
 	const struct txn_read_request *q = request;
+	struct txn_reading *r = arena_alloc(&call->arena, sizeof(*r));
+	struct txn_read_response reply = { 0 };
 	struct txn_read_request copy;
-	struct txn_request r = { 0 };
+	struct errors errors;
 
 	if (!datacenter_is_ours(c, call, q->datacenter))
 		return;
 	call_measure(call, METRIC_txn_read);
 	type_copy(&txn_read_request_type, q, &call->arena, &copy);
-	r.ops.items = copy.ops.items;
-	r.ops.count = copy.ops.count;
-	read_run(c, call, &r);
+	r->scan = (struct scan){ .owner = c, .call = call, .steps = &steps };
+	r->ops = (struct txn_ops){ copy.ops.items, copy.ops.count };
+	errors = precheck(c, call, copy.ops.items, copy.ops.count);
+	if (errors.count == 0)
+		writes_refuse(r->ops, &errors);
+	if (errors.count == 0) {
+		scan_start(&r->scan);
+		return;
+	}
+	role_meta(c, &reply.meta);
+	reply.errors.items = errors.items;
+	reply.errors.count = errors.count;
+	call_answer(call, &txn_read_response_type, &reply);
 }

@@ -41,7 +41,7 @@ struct read_row {
 	X(Health,  ServiceNodes,    view_check_service_nodes, service_specific_request, indexed_check_service_nodes) \
 	X(Internal, NodeInfo,       view_node_info,           node_specific_request,    indexed_node_dump)           \
 	X(Internal, NodeDump,       view_node_dump,           dc_specific_request,      indexed_node_dump)           \
-	X(Internal, ServiceDump,    view_service_dump,        service_dump_request,     indexed_check_service_nodes) \
+	X(Internal, ServiceDump,    view_service_dump,        service_summary_request,  service_summaries)           \
 	X(KVS,     Get,             view_kv_get,              key_request,              indexed_dir_entries)         \
 	X(KVS,     List,            view_kv_list,             key_request,              indexed_dir_entries)         \
 	X(KVS,     ListKeys,        view_kv_keys,             key_list_request,         indexed_key_list)            \
@@ -64,17 +64,25 @@ static const struct read_row read_rows[METHOD_COUNT] = {
 };
 /* clang-format on */
 
-/* A request with its parsed filter. */
+/* A request that is being answered; in the arena of its call. */
 struct reading {
-	const void *request; /* lives as the call does */
+	struct scan scan;
+	const struct read_row *row;
+	const void *request;
+	const struct query_options *options;
 	const struct filter *filter;
+	struct slice datacenter; /* ours; a copy, which outlasts a reload */
+	struct view view;	 /* of the last read */
+	struct stamp stamps[VIEW_BUCKETS_MAX];
+	size_t stamp_count;
+	bool has_instances; /* for the metrics */
+	/* Blocking: */
+	uint64_t min_index; /* only a higher index is an answer */
+	struct instant until;
+	struct watch *watch; /* owned; NULL once it has fired */
+	bool is_scanning;
+	bool is_over; /* the next scan answers in any case */
 };
-
-static const struct query_options *
-options_of(const struct read_row *row, const void *request)
-{
-	return ((const void *)((const char *)request + row->options));
-}
 
 bool
 datacenter_is_ours(
@@ -88,86 +96,7 @@ datacenter_is_ours(
 	return (false);
 }
 
-/* --- Reading the state. --- */
-
-static void
-view_answer(struct catalogd *c, struct call *call, const void *request,
-    struct view *v, const struct read_row *row)
-{
-	struct query_meta *meta = (void *)((char *)v->reply + row->meta);
-
-	meta->index = v->index;
-	role_meta(c, meta);
-	for (size_t i = 0; i < v->bucket_count; i++)
-		call_stamp(call, v->buckets[i],
-		    genpage_generation(c->page, v->buckets[i]));
-	measure_read(call->method, request, v->reply);
-	call_answer(call, row->reply, v->reply);
-}
-
-static void
-view_begin(struct catalogd *c, const struct read_row *row, struct view *v)
-{
-	arena_reset(&c->scratch);
-	*v = (struct view){
-		.state = c->state,
-		.arena = &c->scratch,
-		.datacenter = slice_of_text(c->daemon->config->datacenter),
-		.reply = arena_alloc(&c->scratch, row->reply->size),
-	};
-	/* Every reply tells whether there is a leader. */
-	view_shows(v, GEN_LEADER, SLICE(""));
-}
-
-/* Read the state once. Returns true if the call was answered; else *v says what
- * to wait for. */
-static bool
-look(struct catalogd *c, struct call *call, const struct reading *reading,
-    bool is_over, struct view *v)
-{
-	const struct read_row *row = &read_rows[call->method];
-	const struct query_options *options = options_of(row, reading->request);
-
-	view_begin(c, row, v);
-	row->look(v, reading->request);
-	if (v->refusal != NULL) {
-		call_fail(call, "%s", v->refusal);
-		buf_deinit(&v->why);
-		return (true);
-	}
-	buf_deinit(&v->why);
-	/* With an index of 0 clients would not block, but spin; see
-	 * blockingQuery in Consul. */
-	if (v->index == 0)
-		v->index = 1;
-	if (!is_over && options->min_query_index > 0 &&
-	    v->index <= options->min_query_index)
-		return (false);
-	filtered_apply(call->method, reading->filter, v->reply);
-	view_answer(c, call, reading->request, v, row);
-	return (true);
-}
-
-/* A consistent read that was blocked here is forwarded if we no longer lead. */
-static bool
-look_again(
-    struct catalogd *c, struct call *call, const void *asked, bool is_over)
-{
-	const struct reading *reading = asked;
-	const struct query_options *options =
-	    options_of(&read_rows[call->method], reading->request);
-	struct view v;
-
-	if (!options->allow_stale && !role_is_fresh(c)) {
-		forward_resume(
-		    c, call, reading->request, watch_left(call->keeper));
-		return (true);
-	}
-	if (look(c, call, reading, is_over, &v))
-		return (true);
-	watch_on(call->keeper, v.things, v.thing_count);
-	return (false);
-}
+/* --- Blocking. --- */
 
 static struct duration
 wait_of(const struct query_options *options)
@@ -184,36 +113,136 @@ wait_of(const struct query_options *options)
 	return (wait);
 }
 
+/* Read again after a change. A request that needs the leader is forwarded if we
+ * no longer lead. */
 static void
-answer_or_watch(
-    struct catalogd *c, struct call *call, const struct reading *reading)
+read_again(struct reading *r)
 {
-	const struct read_row *row = &read_rows[call->method];
-	struct reading *kept;
-	struct watch *watch;
-	struct view v;
+	struct catalogd *c = r->scan.owner;
+	struct duration left = instant_since(r->until, instant_now());
 
-	if (look(c, call, reading, false, &v))
+	r->scan.call->on_cancel = NULL;
+	if (!r->options->allow_stale && !role_is_fresh(c)) {
+		forward_resume(c, r->scan.call, r->request, left);
 		return;
-	kept = arena_alloc(&call->arena, sizeof(*kept));
-	*kept = *reading;
-	watch = watch_new(c, call, kept,
-	    wait_of(options_of(row, reading->request)), look_again);
-	watch_on(watch, v.things, v.thing_count);
+	}
+	if (r->is_over || left.ns <= 0)
+		r->min_index = 0;
+	r->is_scanning = true;
+	scan_start(&r->scan);
+}
+
+static void
+on_wake(void *arg, bool is_over)
+{
+	struct reading *r = arg;
+
+	r->watch = NULL;
+	r->is_over |= is_over;
+	if (!r->is_scanning)
+		read_again(r);
+}
+
+static void
+on_cancel(struct call *call)
+{
+	struct reading *r = call->keeper;
+
+	watch_free(r->watch);
+}
+
+/* --- The steps of the scan. --- */
+
+static const void *
+reading_read(struct scan *scan, struct state *state, struct arena *arena)
+{
+	struct reading *r = (struct reading *)scan;
+	struct view *v = &r->view;
+	struct query_meta *meta;
+
+	*v = (struct view){
+		.state = state,
+		.arena = arena,
+		.datacenter = r->datacenter,
+		.filter = r->filter,
+		.reply = arena_alloc(arena, r->row->reply->size),
+	};
+	/* Every reply says whether there is a leader. */
+	view_shows(v, GEN_LEADER, SLICE(""));
+	r->row->look(v, r->request);
+	if (v->refusal != NULL)
+		scan->refusal =
+		    arena_copy(&scan->call->arena, slice_of_text(v->refusal));
+	buf_deinit(&v->why);
+	meta = (void *)((char *)v->reply + r->row->meta);
+	*meta = scan->meta;
+	/* With an index of 0 clients would not block, but spin; see
+	 * blockingQuery in Consul. */
+	meta->index = v->index > 0 ? v->index : 1;
+	if (scan->refusal.size > 0 || state_is_over_budget(state) ||
+	    meta->index <= r->min_index)
+		return (NULL);
+	filtered_apply(scan->call->method, r->filter, v->reply);
+	r->has_instances = measure_has_instances(scan->call->method, v->reply);
+	return (v->reply);
+}
+
+/* Stamps and the watch date from the moment that the reply shows, so a change
+ * that comes while a worker reads is not missed. */
+static void
+reading_mark(struct scan *scan)
+{
+	struct reading *r = (struct reading *)scan;
+	const struct view *v = &r->view;
+
+	for (size_t i = 0; i < v->bucket_count; i++)
+		r->stamps[i] = (struct stamp){ v->buckets[i],
+			genpage_generation(scan->owner->page, v->buckets[i]) };
+	r->stamp_count = v->bucket_count;
+	watch_free(r->watch);
+	r->watch = NULL;
+	if (r->min_index > 0 && !r->is_over && !scan_has_answer(scan))
+		r->watch = watch_new(scan->owner, v->things, v->thing_count,
+		    r->until, on_wake, r);
+}
+
+static void
+reading_end(struct scan *scan)
+{
+	struct reading *r = (struct reading *)scan;
+	struct call *call = scan->call;
+
+	r->is_scanning = false;
+	if (scan_has_answer(scan)) {
+		watch_free(r->watch);
+		for (size_t i = 0; i < r->stamp_count; i++)
+			call_stamp(
+			    call, r->stamps[i].bucket, r->stamps[i].generation);
+		if (scan->refusal.size == 0)
+			measure_read(
+			    call->method, r->request, r->has_instances);
+		scan_answer(scan);
+	} else if (r->watch == NULL) {
+		read_again(r);
+	} else {
+		call->on_cancel = on_cancel;
+		call->keeper = r;
+	}
 }
 
 /* --- Requests. --- */
 
+/* Parse the filter. Returns false after answering the call with an error. */
 static bool
-read_filter(struct call *call, struct reading *reading)
+read_filter(struct call *call, struct reading *r)
 {
-	const struct query_options *options =
-	    options_of(&read_rows[call->method], reading->request);
 	struct buf why = { 0 };
-	bool is_read = filtered_read(call->method, options->filter,
-			   &call->arena, &reading->filter, &why) == ERR_OK;
+	bool is_read = filtered_read(call->method, r->options->filter,
+			   &call->arena, &r->filter, &why) == ERR_OK;
 
-	if (!is_read)
+	if (is_read)
+		r->scan.extra_cost = filtered_cost(r->options->filter);
+	else
 		call_fail_text(call, buf_slice(&why));
 	buf_deinit(&why);
 	return (is_read);
@@ -222,16 +251,28 @@ read_filter(struct call *call, struct reading *reading)
 void
 on_read(struct daemon *d, struct call *call, const void *request)
 {
+	static const struct scan_steps steps = { reading_read, reading_mark,
+		reading_end };
 	struct catalogd *c = catalogd_of(d);
 	const struct read_row *row = &read_rows[call->method];
 	const struct slice *datacenter =
 	    (const void *)((const char *)request + row->datacenter);
-	struct reading reading = { .request = request };
+	struct reading *r = arena_alloc(&call->arena, sizeof(*r));
 
 	metrics_add(METRIC_rpc_query, 1);
-	if (datacenter_is_ours(c, call, *datacenter) &&
-	    read_filter(call, &reading))
-		answer_or_watch(c, call, &reading);
+	r->scan = (struct scan){ .owner = c, .call = call, .steps = &steps };
+	r->row = row;
+	r->request = request;
+	r->options = (const void *)((const char *)request + row->options);
+	if (!datacenter_is_ours(c, call, *datacenter) || !read_filter(call, r))
+		return;
+	r->datacenter =
+	    arena_copy(&call->arena, slice_of_text(d->config->datacenter));
+	r->min_index = r->options->min_query_index;
+	if (r->min_index > 0)
+		r->until = instant_add(instant_now(), wait_of(r->options));
+	r->is_scanning = true;
+	scan_start(&r->scan);
 }
 
 void

@@ -78,7 +78,7 @@ tombstones_start(struct catalogd *c)
 	struct leader *l = &c->leader;
 
 	l->step_count = 0;
-	if (c->state->counts[TABLE_TOMBSTONES] > 0)
+	if (state_count(c->state, TABLE_TOMBSTONES) > 0)
 		tombstones_hint(c, c->applied);
 	ev_timer_init(&l->reap, on_step, STEP_S, STEP_S);
 	l->reap.data = c;

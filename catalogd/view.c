@@ -56,7 +56,7 @@ view_grow(struct view *v, void *items, size_t count, size_t *room, size_t size)
 
 	if (count < *room)
 		return (items);
-	*room = *room * 2 + 8;
+	*room = *room * 2 + 2;
 	more = arena_array(v->arena, *room, size);
 	if (count > 0)
 		memcpy(more, items, count * size);

@@ -7,12 +7,16 @@
  * is outdated. The rows lend the texts, so a reply is valid until the state
  * changes.
  *
+ * A view may run in a thread, and its loops may end after their first row
+ * (scan.h). The things and buckets must not depend on later rows.
+ *
  * Source  docs/consul/semantics.md 1 for each index
  */
 #ifndef CATALOGD_VIEW_H
 #define CATALOGD_VIEW_H
 
 #include "common/data/rpc_types.h"
+#include "common/match/filter.h"
 #include "catalogd/core/rtt.h"
 #include "catalogd/core/state.h"
 #include "watch.h"
@@ -20,10 +24,11 @@
 #define VIEW_BUCKETS_MAX 8
 
 struct view {
-	const struct state *state; /* lent */
-	struct arena *arena;	   /* lent; for this view */
-	struct slice datacenter;   /* lent; ours */
-	void *reply;		   /* of the type of the method, zeroed */
+	const struct state *state;   /* lent */
+	struct arena *arena;	     /* lent; for this view */
+	struct slice datacenter;     /* lent; ours */
+	const struct filter *filter; /* lent, or NULL; for views that sum up */
+	void *reply;		     /* of the type of the method, zeroed */
 	uint64_t index;
 	const char *refusal; /* an error; then ignore the rest */
 	struct buf why;	     /* buffer for `refusal` */
@@ -97,10 +102,6 @@ view_fn view_check_service_nodes;
 /* All instances that Connect can reach under this name: native ones, and
  * proxies for the service. The reply has the type of Health.ServiceNodes. */
 void view_connect_nodes(struct view *, struct slice service);
-
-/* Add an instance with its node and checks, if the node has this metadata. */
-void view_instance_add(struct view *, const struct service_row *,
-    const struct pair_list *node_meta, size_t *room);
 
 /* --- view_dump.c --- */
 view_fn view_node_info;

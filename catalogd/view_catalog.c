@@ -18,14 +18,17 @@ view_nodes(struct view *v, const void *request)
 {
 	const struct dc_specific_request *q = request;
 	struct indexed_nodes *reply = v->reply;
+	size_t room = 0;
 	struct row *row;
 
-	reply->nodes.items = arena_array(v->arena,
-	    v->state->counts[TABLE_NODES] + 1, sizeof(*reply->nodes.items));
-	STATE_EACH(v->state, ORDER_NODES, SLICE(""), row)
-		if (meta_matches(&NODE_OF(row)->meta, &q->node_meta_filters))
-			reply->nodes.items[reply->nodes.count++] =
-			    *NODE_OF(row);
+	reply->nodes.items = TYPE_EMPTY;
+	STATE_EACH(v->state, ORDER_NODES, SLICE(""), row) {
+		if (!meta_matches(&NODE_OF(row)->meta, &q->node_meta_filters))
+			continue;
+		reply->nodes.items = view_grow(v, reply->nodes.items,
+		    reply->nodes.count, &room, sizeof(*reply->nodes.items));
+		reply->nodes.items[reply->nodes.count++] = *NODE_OF(row);
+	}
 	v->index = index_of(v->state, INDEX_NODES);
 	view_depends(v, GEN_NODES_TABLE, SLICE(""));
 	view_near(v, &q->source, reply->nodes.items, reply->nodes.count,
@@ -33,28 +36,6 @@ view_nodes(struct view *v, const void *request)
 }
 
 /* --- All service names with their tags. --- */
-
-static int
-text_compare(const void *a, const void *b)
-{
-	return (
-	    slice_compare(*(const struct slice *)a, *(const struct slice *)b));
-}
-
-/* Sort the tags and remove duplicates. */
-static void
-tags_unify(struct slice_list *tags)
-{
-	size_t kept = 0;
-
-	if (tags->count < 2)
-		return;
-	qsort(tags->items, tags->count, sizeof(*tags->items), text_compare);
-	for (size_t i = 1; i < tags->count; i++)
-		if (!slice_equal(tags->items[i], tags->items[kept]))
-			tags->items[++kept] = tags->items[i];
-	tags->count = kept + 1;
-}
 
 struct service_name_row {
 	struct slice name;
@@ -109,7 +90,8 @@ names_reply(struct view *v, struct service_names *names)
 	reply->services.items = arena_array(
 	    v->arena, names->count + 1, sizeof(*reply->services.items));
 	for (size_t i = 0; i < names->count; i++) {
-		tags_unify(&names->items[i].tags);
+		slices_sort_unique(
+		    names->items[i].tags.items, &names->items[i].tags.count);
 		reply->services.items[i] = (struct strs_entry){
 			.key = names->items[i].name,
 			.value = names->items[i].tags,

@@ -121,7 +121,7 @@ checks_of_instance(struct view *v, const struct service_row *service,
 	size_t room = 0;
 	struct row *row;
 
-	to->checks.items = arena_array(v->arena, 1, sizeof(*to->checks.items));
+	to->checks.items = TYPE_EMPTY;
 	for (size_t i = 0; i < 2; i++)
 		STATE_EACH(
 		    v->state, ORDER_CHECKS_BY_SERVICE, prefixes[i], row) {
@@ -132,8 +132,8 @@ checks_of_instance(struct view *v, const struct service_row *service,
 		}
 }
 
-void
-view_instance_add(struct view *v, const struct service_row *service,
+static void
+instance_add(struct view *v, const struct service_row *service,
     const struct pair_list *node_meta, size_t *room)
 {
 	struct indexed_check_service_nodes *reply = v->reply;
@@ -178,7 +178,7 @@ view_check_service_nodes(struct view *v, const void *request)
 	STATE_EACH(v->state, ORDER_SERVICES_BY_NAME, prefix, row) {
 		is_there = true;
 		if (tags_match(&SERVICE_OF(row)->tags, tags))
-			view_instance_add(
+			instance_add(
 			    v, SERVICE_OF(row), &q->node_meta_filters, &room);
 	}
 	view_service_index(v, q->service_name, is_there, true);
@@ -212,5 +212,5 @@ view_connect_nodes(struct view *v, struct slice service)
 
 	STATE_EACH(v->state, ORDER_SERVICES, SLICE(""), row)
 		if (is_connected(v, SERVICE_OF(row), service))
-			view_instance_add(v, SERVICE_OF(row), &any, &room);
+			instance_add(v, SERVICE_OF(row), &any, &room);
 }

@@ -9,9 +9,8 @@
 struct watch {
 	TAILQ_ENTRY(watch) entry; /* in `fired` */
 	struct catalogd *owner;	  /* lent */
-	struct call *call;
-	const void *request; /* lives as the call does */
-	watch_fn *look;
+	watch_fn *wake;
+	void *arg;
 	ev_timer timer;
 	bool has_fired;
 	bool is_over; /* answer even if nothing has changed */
@@ -25,7 +24,8 @@ thing_of(unsigned kind, struct slice key)
 	uint64_t hash = slice_hash(key) + kind * 0x9e3779b97f4a7c15U;
 
 	hash ^= hash >> 29;
-	return ((struct thing){ .hash = hash * 0xbf58476d1ce4e5b9U });
+	return (
+	    (struct thing){ .kind = kind, .hash = hash * 0xbf58476d1ce4e5b9U });
 }
 
 static struct watch_links *
@@ -43,34 +43,13 @@ watch_init(struct watches *w)
 	metrics_add(METRIC_rpc_blocking, 0);
 }
 
-static void
-watch_off(struct watch *w)
-{
-	for (size_t i = 0; i < w->link_count; i++)
-		LIST_REMOVE(&w->links[i], entry);
-	w->link_count = 0;
-}
-
 void
-watch_on(struct watch *w, const struct thing *things, size_t count)
-{
-	assert(count <= WATCH_THINGS_MAX);
-	watch_off(w);
-	for (size_t i = 0; i < count; i++) {
-		struct watch_link *link = &w->links[i];
-
-		link->watch = w;
-		link->thing = things[i];
-		LIST_INSERT_HEAD(
-		    bucket_of(&w->owner->watches, things[i].hash), link, entry);
-	}
-	w->link_count = count;
-}
-
-static void
 watch_free(struct watch *w)
 {
-	watch_off(w);
+	if (w == NULL)
+		return;
+	for (size_t i = 0; i < w->link_count; i++)
+		LIST_REMOVE(&w->links[i], entry);
 	if (w->has_fired)
 		TAILQ_REMOVE(&w->owner->watches.fired, w, entry);
 	ev_timer_stop(w->owner->daemon->loop, &w->timer);
@@ -80,22 +59,13 @@ watch_free(struct watch *w)
 }
 
 static void
-on_cancel(struct call *call)
+watch_wake(struct watch *w, bool is_over)
 {
-	watch_free(call->keeper);
-}
+	watch_fn *wake = w->wake;
+	void *arg = w->arg;
 
-/* Answering frees the call, whose arena holds the request of the watch. */
-static void
-watch_look(struct watch *w, bool is_over)
-{
-	struct call *call = w->call;
-
-	call->on_cancel = NULL;
-	if (w->look(w->owner, call, w->request, is_over))
-		watch_free(w);
-	else
-		call->on_cancel = on_cancel;
+	watch_free(w);
+	wake(arg, is_over);
 }
 
 static void
@@ -103,35 +73,33 @@ on_timer(struct ev_loop *loop, ev_timer *timer, int events)
 {
 	(void)loop;
 	(void)events;
-	watch_look(timer->data, true);
+	watch_wake(timer->data, true);
 }
 
 struct watch *
-watch_new(struct catalogd *c, struct call *call, const void *request,
-    struct duration wait, watch_fn *look)
+watch_new(struct catalogd *c, const struct thing *things, size_t count,
+    struct instant until, watch_fn *wake, void *arg)
 {
 	struct watch *w = xcalloc(1, sizeof(*w));
+	struct duration wait = instant_since(until, instant_now());
 
+	assert(count <= WATCH_THINGS_MAX);
 	w->owner = c;
-	w->call = call;
-	w->request = request;
-	w->look = look;
+	w->wake = wake;
+	w->arg = arg;
+	w->link_count = count;
+	for (size_t i = 0; i < count; i++) {
+		w->links[i].watch = w;
+		w->links[i].thing = things[i];
+		LIST_INSERT_HEAD(bucket_of(&c->watches, things[i].hash),
+		    &w->links[i], entry);
+	}
 	ev_timer_init(&w->timer, on_timer, duration_seconds(wait), 0);
 	w->timer.data = w;
 	ev_timer_start(c->daemon->loop, &w->timer);
-	call->on_cancel = on_cancel;
-	call->keeper = w;
 	c->watches.count++;
 	metrics_add(METRIC_rpc_blocking, (double)c->watches.count);
 	return (w);
-}
-
-struct duration
-watch_left(struct watch *w)
-{
-	double seconds = ev_timer_remaining(w->owner->daemon->loop, &w->timer);
-
-	return (NANOSECONDS(seconds > 0 ? (int64_t)(seconds * 1e9) : 0));
 }
 
 static void
@@ -152,6 +120,19 @@ watch_fire(struct catalogd *c, struct thing thing, struct slice key)
 		if (link->thing.hash == thing.hash &&
 		    slice_starts_with(key, link->thing.prefix))
 			fire(&c->watches, link->watch);
+}
+
+void
+watch_fire_keys(struct catalogd *c)
+{
+	struct watch_link *link;
+
+	for (size_t i = 0; i < WATCH_BUCKETS; i++)
+		LIST_FOREACH(link, &c->watches.buckets[i], entry)
+			if (link->thing.kind == GEN_KV_KEY ||
+			    link->thing.kind == GEN_KV_TOP ||
+			    link->thing.kind == GEN_KV_TABLE)
+				fire(&c->watches, link->watch);
 }
 
 static void
@@ -181,11 +162,17 @@ watch_end_all(struct catalogd *c)
 void
 watch_turn(struct catalogd *c)
 {
+	struct instant end =
+	    instant_add(instant_now(), MILLISECONDS(IPC_TURN_MS));
 	struct watch *w;
 
 	while ((w = TAILQ_FIRST(&c->watches.fired)) != NULL) {
+		if (instant_before(end, instant_now())) {
+			daemon_turn_again(c->daemon);
+			return;
+		}
 		TAILQ_REMOVE(&c->watches.fired, w, entry);
 		w->has_fired = false;
-		watch_look(w, w->is_over);
+		watch_wake(w, w->is_over);
 	}
 }

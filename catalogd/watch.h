@@ -35,6 +35,7 @@ enum watch_kind {
 };
 
 struct thing {
+	unsigned kind;
 	uint64_t hash;
 	struct slice prefix; /* changed keys must have it; lent by the call */
 };
@@ -56,27 +57,25 @@ struct watches {
 	size_t count;
 };
 
-/* Read the state again. Returns true if the call was answered. `is_over`:
- * answer in any case. */
-typedef bool watch_fn(
-    struct catalogd *, struct call *, const void *request, bool is_over);
+/* Called once, after the watch was freed. `is_over`: the request must be
+ * answered even if nothing has changed. */
+typedef void watch_fn(void *arg, bool is_over);
 
 void watch_init(struct watches *);
-/* Keep a call until it can be answered. It waits for the things in the next
- * watch_on(). */
-struct watch *watch_new(struct catalogd *, struct call *, const void *request,
-    struct duration wait, watch_fn *look);
-/* The remaining time to wait. */
-struct duration watch_left(struct watch *);
-void watch_on(struct watch *, const struct thing *, size_t count);
+/* Wait until one of the things changes, or the time is up. */
+struct watch *watch_new(struct catalogd *, const struct thing *, size_t count,
+    struct instant until, watch_fn *, void *arg);
+void watch_free(struct watch *);
 
 /* A thing has changed. `key` is compared with the prefix of the thing. */
 void watch_fire(struct catalogd *, struct thing, struct slice key);
+void watch_fire_keys(struct catalogd *); /* any key may have changed */
 void watch_fire_all(struct catalogd *);
 /* The same, but all are answered, since the state was replaced. (Consul ends
  * them as well.) */
 void watch_end_all(struct catalogd *);
-/* End of turn: read the state again for all requests that were woken. */
+/* End of turn: wake the requests whose things have changed. If that takes long,
+ * the rest follows in the next turns. */
 void watch_turn(struct catalogd *);
 
 #endif

@@ -24,7 +24,10 @@
 struct lookup {
 	TAILQ_ENTRY(lookup) link; /* in dnsd.lookups */
 	struct dnsd *dnsd;	  /* lent */
-	struct arena arena;	  /* holds the key and the reply */
+	struct arena arena;	  /* holds the key and the fact */
+	struct buf reply;	  /* encoded; lends texts to the fact */
+	struct job job;		  /* decodes a large reply */
+	bool is_decoded;
 	struct fact fact;
 	uint64_t hash; /* of the key's name */
 	bool is_open;
@@ -63,6 +66,7 @@ lookup_release(struct lookup *l)
 	assert(!l->is_open);
 	free(l->waiting);
 	arena_deinit(&l->arena);
+	buf_deinit(&l->reply);
 	free(l);
 }
 
@@ -153,30 +157,6 @@ meta_of(const struct lookup *l)
 	return ((const void *)((const uint8_t *)&l->fact + reply->meta));
 }
 
-static void
-reply_take(struct lookup *l, const struct answer *answer)
-{
-	const struct reply *reply = &replies[l->fact.key.kind];
-	uint8_t *fact = (uint8_t *)&l->fact;
-	struct slice body = arena_copy(&l->arena, answer->body);
-
-	if (type_decode_all(
-		reply->type, body, &l->arena, fact + reply->offset) != ERR_OK) {
-		l->fact.state = FACT_HAS_FAILED;
-		log_error("agent.dns", "rpc error", "error=\"%s\"",
-		    "malformed reply");
-		return;
-	}
-	l->stamps =
-	    arena_array(&l->arena, answer->stamp_count + 1, sizeof(*l->stamps));
-	l->stamp_count = answer->stamp_count;
-	if (meta_of(l)->last_contact.ns > STALE_COUNTED.ns)
-		metrics_add(METRIC_dns_stale, 1);
-	if (answer->stamp_count > 0)
-		memcpy(l->stamps, answer->stamps,
-		    answer->stamp_count * sizeof(*l->stamps));
-}
-
 /* Is the fact older than max_stale, so that the leader has to be asked? */
 static bool
 is_too_stale(const struct lookup *l)
@@ -184,6 +164,60 @@ is_too_stale(const struct lookup *l)
 	return (l->fact.state == FACT_IS_KNOWN &&
 		l->dnsd->settings.allow_stale && !l->must_be_fresh &&
 		meta_of(l)->last_contact.ns > l->dnsd->settings.max_stale.ns);
+}
+
+static void
+reply_decode(void *arg)
+{
+	struct lookup *l = arg;
+	const struct reply *reply = &replies[l->fact.key.kind];
+
+	l->is_decoded =
+	    type_decode_all(reply->type, buf_slice(&l->reply), &l->arena,
+		(uint8_t *)&l->fact + reply->offset) == ERR_OK;
+}
+
+static void
+reply_use(void *arg)
+{
+	struct lookup *l = arg;
+
+	if (!l->is_decoded) {
+		l->fact.state = FACT_HAS_FAILED;
+		log_error("agent.dns", "rpc error", "error=\"%s\"",
+		    "malformed reply");
+	} else if (meta_of(l)->last_contact.ns > STALE_COUNTED.ns)
+		metrics_add(METRIC_dns_stale, 1);
+	if (is_too_stale(l)) {
+		l->must_be_fresh = true;
+		lookup_ask(l);
+	} else
+		lookup_end(l);
+}
+
+/* Decode and use a reply. A large one is decoded by a worker. */
+static void
+reply_take(struct lookup *l, const struct answer *answer)
+{
+	struct worker *const *workers = l->dnsd->daemon->workers;
+
+	buf_deinit(&l->reply);
+	l->reply = answer_take(answer);
+	l->stamps =
+	    arena_array(&l->arena, answer->stamp_count + 1, sizeof(*l->stamps));
+	l->stamp_count = answer->stamp_count;
+	for (size_t i = 0; i < answer->stamp_count; i++)
+		l->stamps[i] = answer->stamps[i];
+	if (l->reply.size <= IPC_FRAME_BYTES_MAX) {
+		reply_decode(l);
+		reply_use(l);
+		return;
+	}
+	l->job =
+	    (struct job){ .run = reply_decode, .done = reply_use, .arg = l };
+	worker_add(workers[l->reply.size > IPC_HUGE_BYTES ? WORKER_LONG
+							  : WORKER_SHORT],
+	    &l->job);
 }
 
 static void
@@ -214,20 +248,14 @@ on_answer(void *arg, const struct answer *answer)
 {
 	struct lookup *l = arg;
 
-	if (answer->err == ERR_PEER_GONE) {
-		lookup_wait(l);
-		return;
-	}
-	if (answer->err != ERR_OK)
-		reply_fail(l, answer);
-	else
+	if (answer->err == ERR_OK) {
 		reply_take(l, answer);
-	if (is_too_stale(l)) {
-		l->must_be_fresh = true;
-		lookup_ask(l);
-		return;
+	} else if (answer->err == ERR_PEER_GONE) {
+		lookup_wait(l);
+	} else {
+		reply_fail(l, answer);
+		lookup_end(l);
 	}
-	lookup_end(l);
 }
 
 /* --- Requests. --- */

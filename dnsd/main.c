@@ -90,6 +90,7 @@ main(int argc, char **argv)
 	static const struct daemon_spec spec = {
 		.id = DAEMON_dnsd,
 		.state_size = sizeof(struct dnsd),
+		.has_workers = true,
 		.open = open_sockets,
 		.start = start,
 		.turn = turn,

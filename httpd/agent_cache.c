@@ -12,7 +12,6 @@
 #include "common/base/xmalloc.h"
 
 #define BUCKETS	       1024U		  /* a power of two */
-#define VIEWS_MAX      4		  /* rendered answers of an entry */
 #define UNUSED	       SECONDS(72 * 3600) /* Consul's LastGetTTL */
 #define FETCH_DEADLINE SECONDS(30)
 #define PAUSE_MIN_S    1.0 /* doubled with each failure after FAILURES_FREE */
@@ -22,40 +21,17 @@
  * PAUSE_MIN_S. */
 #define TOO_SOON MILLISECONDS(100)
 
-/* Methods whose entries are kept up to date by a blocking request, and where
- * their replies have the index. */
-static const struct watched {
-	enum method method;
-	size_t meta_at;
-} watched_methods[] = {
-	{ METHOD_Catalog_ListServices,
-	    offsetof(struct indexed_services, meta) },
-	{ METHOD_Catalog_ServiceNodes,
-	    offsetof(struct indexed_service_nodes, meta) },
-	{ METHOD_Health_ServiceNodes,
-	    offsetof(struct indexed_check_service_nodes, meta) },
-};
-
-struct finished {
-	render_fn *render;
-	unsigned flags;
-	struct blob *blob; /* a reference */
-};
-
 struct entry {
-	TAILQ_ENTRY(entry) link;       /* most recently used first */
-	struct entry *next;	       /* in its bucket */
-	struct agent_cache *cache;     /* lent */
-	const struct watched *watched; /* NULL: not kept up to date */
+	TAILQ_ENTRY(entry) link;   /* most recently used first */
+	struct entry *next;	   /* in its bucket */
+	struct agent_cache *cache; /* lent */
+	bool is_watched;	   /* a blocking request keeps it up to date */
 	enum method method;
 	size_t options_at; /* of the query_options in the request */
 	struct buf key;	   /* the method and the request, without index */
 	uint64_t hash;
-	struct buf body; /* the reply */
-	bool has_body;
+	struct reply *reply; /* a reference, or NULL */
 	uint64_t index;
-	struct finished finished[VIEWS_MAX];
-	size_t finished_count;
 	size_t size; /* as counted in cache->bytes */
 	struct instant used;
 	struct instant asked;
@@ -122,20 +98,12 @@ agent_cache_new(struct httpd *h)
 /* --- Entries. --- */
 
 static void
-finished_drop(struct entry *e)
-{
-	for (size_t i = 0; i < e->finished_count; i++)
-		blob_release(e->finished[i].blob);
-	e->finished_count = 0;
-}
-
-static void
 entry_count(struct entry *e)
 {
-	size_t size = sizeof(*e) + e->key.size + e->body.size;
+	size_t size = sizeof(*e) + e->key.size;
 
-	for (size_t i = 0; i < e->finished_count; i++)
-		size += e->finished[i].blob->size;
+	if (e->reply != NULL)
+		size += reply_size(e->reply);
 	e->cache->bytes += size - e->size;
 	e->size = size;
 }
@@ -160,9 +128,8 @@ entry_free(struct entry *e)
 	ev_timer_stop(loop_of(e->cache), &e->pause);
 	if (e->ask_id != 0)
 		edge_cancel(httpd_catalogd(e->cache->httpd), e->ask_id);
-	finished_drop(e);
 	buf_deinit(&e->key);
-	buf_deinit(&e->body);
+	reply_release(e->reply);
 	free(e);
 }
 
@@ -201,16 +168,6 @@ on_pause_over(struct ev_loop *loop, ev_timer *timer, int events)
 	entry_fetch(timer->data);
 }
 
-static const struct watched *
-watched_find(enum method method)
-{
-	for (size_t i = 0;
-	     i < sizeof(watched_methods) / sizeof(watched_methods[0]); i++)
-		if (watched_methods[i].method == method)
-			return (&watched_methods[i]);
-	return (NULL);
-}
-
 static struct entry *
 entry_new(struct agent_cache *cache, struct slice key, uint64_t hash,
     enum method method, size_t options_at)
@@ -218,7 +175,9 @@ entry_new(struct agent_cache *cache, struct slice key, uint64_t hash,
 	struct entry *e = xcalloc(1, sizeof(*e));
 
 	e->cache = cache;
-	e->watched = watched_find(method);
+	e->is_watched = method == METHOD_Catalog_ListServices ||
+			method == METHOD_Catalog_ServiceNodes ||
+			method == METHOD_Health_ServiceNodes;
 	e->method = method;
 	e->options_at = options_at;
 	e->hash = hash;
@@ -243,59 +202,67 @@ age_of(const struct entry *e)
 {
 	struct instant now = instant_now();
 
-	if (e->watched == NULL)
+	if (!e->is_watched)
 		return (instant_since(now, e->fetched));
 	if (e->lost.ns == 0)
 		return (SECONDS(0));
 	return (instant_since(now, e->lost));
 }
 
-/* Returns the entry's reply as this view shows it, or the error. The caller
- * owns a reference. */
-static struct blob *
-entry_render(
+/* Can one answer serve all hits? Not if it shows its age or has a note. */
+static bool
+hit_lasts(const struct entry *e, const struct view *view)
+{
+	return (e->is_watched && e->lost.ns == 0 && view->note.size == 0);
+}
+
+/* Returns a question that has the entry's reply, or the error, and is ready to
+ * be rendered. */
+static struct question *
+entry_question(
     struct entry *e, const struct view *view, bool is_hit, struct slice error)
 {
 	struct question *q = question_new(e->cache->httpd->asking, view);
 	struct piece *piece = question_add(q, e->method);
-	struct blob *blob;
-	uint64_t index;
 
 	q->is_of_cache = true;
 	if (error.size > 0) {
 		q->err = ERR_REFUSED;
 		buf_put_slice(&q->error_text, error);
-	} else {
-		buf_put_slice(&piece->body, buf_slice(&e->body));
-		q->cache = is_hit ? SLICE("HIT") : SLICE("MISS");
-		q->age = is_hit ? age_of(e) : (struct duration){ 0 };
+		return (q);
 	}
-	blob = question_render(q, &index);
-	question_free(q);
-	return (blob);
+	piece->reply = e->reply;
+	e->reply->references++;
+	q->cache = is_hit ? SLICE("HIT") : SLICE("MISS");
+	q->age = is_hit ? age_of(e) : (struct duration){ 0 };
+	q->is_lasting_hit = is_hit && hit_lasts(e, view);
+	return (q);
 }
 
-/* Returns the answer to a hit, which is rendered once for each view; lent by
- * the entry. NULL if it cannot be shared, since it shows its age or has a
- * note. */
-static struct blob *
-entry_finished(struct entry *e, const struct view *view)
+static bool
+renders_alike(const struct question *a, const struct question *b)
 {
-	struct finished *f;
+	return (a->view.render == b->view.render &&
+		a->view.flags == b->view.flags &&
+		slice_equal(a->view.note, b->view.note) &&
+		slice_equal(a->cache, b->cache));
+}
 
-	if (e->watched == NULL || e->lost.ns != 0 || view->note.size > 0)
-		return (NULL);
-	for (size_t i = 0; i < e->finished_count; i++)
-		if (e->finished[i].render == view->render &&
-		    e->finished[i].flags == view->flags)
-			return (e->finished[i].blob);
-	if (e->finished_count == VIEWS_MAX)
-		return (NULL);
-	f = &e->finished[e->finished_count++];
-	*f = (struct finished){ view->render, view->flags,
-		entry_render(e, view, true, SLICE("")) };
-	entry_count(e);
-	return (f->blob);
+/* Answer a connection from the question, or let it share the same answer that a
+ * worker is making already. */
+static void
+answer_or_share(struct question *q, struct conn *conn)
+{
+	struct question *other =
+	    q->err == ERR_OK ? q->pieces[0].reply->rendering : NULL;
+
+	if (other != NULL && renders_alike(q, other)) {
+		waiter_join(conn_waiter(conn), other);
+		question_free(q);
+	} else {
+		waiter_join(conn_waiter(conn), q);
+		question_answer(q);
+	}
 }
 
 static void
@@ -310,14 +277,12 @@ waiter_free(struct cache_waiter *w)
 static void
 waiter_answer(struct cache_waiter *w, bool is_hit, struct slice error)
 {
-	struct blob *blob = entry_render(w->entry, &w->view, is_hit, error);
+	struct question *q = entry_question(w->entry, &w->view, is_hit, error);
 	struct conn *conn = w->conn;
 
-	if (error.size > 0)
-		conn_log_error(conn, error);
+	conn_own(conn, NULL, NULL, NULL);
 	waiter_free(w);
-	conn_finish(conn, blob);
-	blob_release(blob);
+	answer_or_share(q, conn);
 }
 
 /* Returns a waiter to answer now: one whose index has been passed or, on an
@@ -341,7 +306,7 @@ waiters_answer(struct entry *e, struct slice error)
 
 	e->is_busy = true;
 	while ((w = waiter_ready(e, error.size > 0)) != NULL) {
-		bool will_do = error.size > 0 && e->has_body &&
+		bool will_do = error.size > 0 && e->reply != NULL &&
 			       w->stale_if_error.ns > age_of(e).ns;
 
 		TAILQ_REMOVE(&e->waiters, w, link);
@@ -351,24 +316,6 @@ waiters_answer(struct entry *e, struct slice error)
 }
 
 /* --- Asking. --- */
-
-static uint64_t
-index_of(const struct entry *e, struct slice body)
-{
-	struct arena *arena = &e->cache->httpd->arena;
-	const struct type *type = method_rows[e->method].reply;
-	const struct query_meta *meta;
-	uint8_t *reply;
-
-	if (e->watched == NULL)
-		return (0);
-	arena_reset(arena);
-	reply = arena_alloc(arena, type->size);
-	if (type_decode_all(type, body, arena, reply) != ERR_OK)
-		return (0);
-	meta = (const void *)(reply + e->watched->meta_at);
-	return (meta->index);
-}
 
 static void
 entry_pause(struct entry *e, double seconds)
@@ -403,15 +350,14 @@ on_failed(struct entry *e, const struct answer *answer)
 	e->failures++;
 	if (e->lost.ns == 0)
 		e->lost = instant_now();
-	finished_drop(e);
-	if (!e->has_body) {
+	if (e->reply == NULL) {
 		entry_unlink(e);
 		waiters_answer(e, answer->text);
 		entry_free(e);
 		return;
 	}
 	waiters_answer(e, answer->text);
-	if (e->watched != NULL && !is_asking(e))
+	if (e->is_watched && !is_asking(e))
 		entry_retry(e);
 }
 
@@ -443,17 +389,15 @@ on_fetched(void *arg, const struct answer *answer)
 		on_failed(e, answer);
 		return;
 	}
-	finished_drop(e);
-	buf_reset(&e->body);
-	buf_put_slice(&e->body, answer->body);
-	e->has_body = true;
-	e->index = index_of(e, answer->body);
+	reply_release(e->reply);
+	e->reply = reply_new(answer);
+	e->index = e->is_watched ? reply_index(e->reply) : 0;
 	e->fetched = instant_now();
 	e->lost = (struct instant){ 0 };
 	e->failures = 0;
 	entry_count(e);
 	waiters_answer(e, SLICE(""));
-	if (e->watched != NULL && !is_asking(e))
+	if (e->is_watched && !is_asking(e))
 		entry_refresh(e, old_index);
 	room_make(cache);
 }
@@ -475,7 +419,7 @@ entry_request(const struct entry *e, struct buf *wire)
 	err = type_decode_all(type, key, arena, request);
 	assert(err == ERR_OK); /* encoded by key_make() */
 	options = (void *)(request + e->options_at);
-	if (e->watched != NULL) {
+	if (e->is_watched) {
 		options->allow_stale = true;
 		options->min_query_index = e->index;
 		options->max_query_time = e->cache->httpd->policy.wait_max;
@@ -543,7 +487,7 @@ on_impatient(struct ev_loop *loop, ev_timer *timer, int events)
 
 	(void)loop;
 	(void)events;
-	if (!w->entry->has_body)
+	if (w->entry->reply == NULL)
 		return; /* the open request will answer it */
 	TAILQ_REMOVE(&w->entry->waiters, w, link);
 	waiter_answer(w, false, SLICE(""));
@@ -561,10 +505,10 @@ is_hit(const struct entry *e, const struct wish *wish)
 {
 	const struct cache_control *control = &wish->control;
 
-	if (!e->has_body || (wish->min_index > 0 && e->watched != NULL &&
-				e->index <= wish->min_index))
+	if (e->reply == NULL || (wish->min_index > 0 && e->is_watched &&
+				    e->index <= wish->min_index))
 		return (false);
-	if (e->watched != NULL)
+	if (e->is_watched)
 		return (true);
 	return (
 	    !control->must_revalidate &&
@@ -583,7 +527,7 @@ entry_wait(struct entry *e, struct request *r, const struct view *view,
 	w->view = *view;
 	buf_put_slice(&w->note, view->note);
 	w->view.note = buf_slice(&w->note);
-	w->min_index = e->watched != NULL ? wish->min_index : 0;
+	w->min_index = e->is_watched ? wish->min_index : 0;
 	w->stale_if_error = wish->control.stale_if_error;
 	ev_timer_init(&w->patience, on_impatient, duration_seconds(most), 0);
 	w->patience.data = w;
@@ -597,23 +541,26 @@ entry_wait(struct entry *e, struct request *r, const struct view *view,
 }
 
 static void
-entry_answer(struct entry *e, struct request *r, const struct view *view,
-    const struct wish *wish)
+hit_answer(struct entry *e, struct request *r, const struct view *view)
 {
-	struct blob *blob;
+	struct blob *blob =
+	    hit_lasts(e, view) ? reply_find_hit(e->reply, view) : NULL;
+	struct question *q;
 
-	if (!is_hit(e, wish)) {
-		entry_wait(e, r, view, wish);
-		return;
-	}
-	blob = entry_finished(e, view);
 	if (blob != NULL) {
 		conn_send(r->conn, blob);
 		return;
 	}
-	blob = entry_render(e, view, true, SLICE(""));
-	conn_send(r->conn, blob);
-	blob_release(blob);
+	q = entry_question(e, view, true, SLICE(""));
+	if (question_is_large(q)) {
+		answer_or_share(q, r->conn);
+		return;
+	}
+	question_render(q, &r->httpd->arena, r->httpd->gzip);
+	if (q->is_lasting_hit)
+		reply_add_hit(e->reply, view, q->blob);
+	conn_send(r->conn, q->blob);
+	question_free(q);
 }
 
 /* Returns the key of an entry: the method and its request, without options that
@@ -664,12 +611,17 @@ agent_cache_ask(struct request *r, enum method method, void *request,
 		e = entry_new(cache, key, hash, method,
 		    (size_t)((const uint8_t *)options -
 			     (const uint8_t *)request));
-	else if (e->watched == NULL &&
-		 instant_since(now, e->used).ns > UNUSED.ns)
-		e->has_body = false;
+	else if (!e->is_watched && instant_since(now, e->used).ns > UNUSED.ns) {
+		reply_release(e->reply);
+		e->reply = NULL;
+	}
 	e->used = now;
 	TAILQ_REMOVE(&cache->queue, e, link);
 	TAILQ_INSERT_HEAD(&cache->queue, e, link);
-	entry_answer(e, r, &full, &wish);
+	if (is_hit(e, &wish))
+		hit_answer(e, r, &full);
+	else
+		entry_wait(e, r, &full, &wish);
+	entry_count(e);
 	room_make(cache);
 }

@@ -19,7 +19,7 @@
 /* Saving or restoring a large state takes minutes. */
 #define DEADLINE SECONDS(660)
 
-struct job {
+struct transfer {
 	struct httpd *httpd; /* lent */
 	struct conn *conn;   /* lent */
 	bool is_save;
@@ -30,9 +30,9 @@ struct job {
 };
 
 static struct edge *
-catalogd(const struct job *job)
+catalogd(const struct transfer *transfer)
 {
-	return (httpd_catalogd(job->httpd));
+	return (httpd_catalogd(transfer->httpd));
 }
 
 /* --- The end. --- */
@@ -45,41 +45,41 @@ on_closed(void *arg, const struct answer *answer)
 }
 
 static void
-job_free(struct job *job)
+transfer_free(struct transfer *transfer)
 {
-	const struct snapshot_handle handle = { .handle = job->handle };
+	const struct snapshot_handle handle = { .handle = transfer->handle };
 
-	if (job->ask != 0)
-		edge_cancel(catalogd(job), job->ask);
-	else if (job->handle != 0)
-		edge_ask(catalogd(job), METHOD_Snapshot_Close,
+	if (transfer->ask != 0)
+		edge_cancel(catalogd(transfer), transfer->ask);
+	else if (transfer->handle != 0)
+		edge_ask(catalogd(transfer), METHOD_Snapshot_Close,
 		    &snapshot_handle_type, &handle, SECONDS(10), on_closed,
 		    NULL);
-	free(job);
+	free(transfer);
 }
 
 /* The connection has closed. */
 static void
 on_close(void *arg)
 {
-	job_free(arg);
+	transfer_free(arg);
 }
 
 static void
-finish(struct job *job, struct response *out)
+finish(struct transfer *transfer, struct response *out)
 {
-	struct conn *conn = job->conn;
+	struct conn *conn = transfer->conn;
 	const struct render_options options = {
-		.wants_gzip = job->wants_gzip,
-		.gzip = job->httpd->gzip,
-		.extra_headers = job->httpd->policy.api_headers,
+		.wants_gzip = transfer->wants_gzip,
+		.gzip = transfer->httpd->gzip,
+		.extra_headers = transfer->httpd->policy.api_headers,
 	};
 	struct blob *blob;
 
 	out->is_api = true;
 	blob = blob_new(out, &options);
-	job->handle = 0; /* catalogd has closed it already */
-	job_free(job);
+	transfer->handle = 0; /* catalogd has closed it already */
+	transfer_free(transfer);
 	conn_finish(conn, blob);
 	blob_release(blob);
 }
@@ -94,28 +94,28 @@ status_of(struct slice text)
 }
 
 static void
-fail(struct job *job, struct slice text)
+fail(struct transfer *transfer, struct slice text)
 {
 	struct response out = { 0 };
 
-	conn_log_error(job->conn, text);
+	conn_log_error(transfer->conn, text);
 	response_text_slice(&out, status_of(text), text);
-	finish(job, &out);
+	finish(transfer, &out);
 }
 
 /* --- Saving: the next piece is read when the client has taken the last. --- */
 
-static void read_on(struct job *);
+static void read_on(struct transfer *);
 
 static void
 on_read(void *arg, const struct answer *answer)
 {
-	struct job *job = arg;
-	struct conn *conn = job->conn;
+	struct transfer *transfer = arg;
+	struct conn *conn = transfer->conn;
 	struct snapshot_bytes piece;
-	struct arena *arena = &job->httpd->arena;
+	struct arena *arena = &transfer->httpd->arena;
 
-	job->ask = 0;
+	transfer->ask = 0;
 	arena_reset(arena);
 	if (answer->err != ERR_OK ||
 	    type_decode_all(
@@ -123,7 +123,7 @@ on_read(void *arg, const struct answer *answer)
 		/* The status has been sent, so closing the connection is the
 		 * only way to report the error. */
 		conn_log_error(conn, answer->text);
-		job_free(job);
+		transfer_free(transfer);
 		conn_abort(conn);
 		return;
 	}
@@ -131,27 +131,27 @@ on_read(void *arg, const struct answer *answer)
 		(void)conn_chunk(
 		    conn, piece.data); /* fits: the last piece has left */
 	if (piece.is_last) {
-		job->handle = 0;
-		job_free(job);
+		transfer->handle = 0;
+		transfer_free(transfer);
 		conn_stream_end(conn);
 	} else if (piece.data.size == 0)
-		read_on(job);
+		read_on(transfer);
 }
 
 static void
-read_on(struct job *job)
+read_on(struct transfer *transfer)
 {
-	const struct snapshot_handle wanted = { .handle = job->handle };
+	const struct snapshot_handle wanted = { .handle = transfer->handle };
 
-	job->ask = edge_ask(catalogd(job), METHOD_Snapshot_Read,
-	    &snapshot_handle_type, &wanted, DEADLINE, on_read, job);
+	transfer->ask = edge_ask(catalogd(transfer), METHOD_Snapshot_Read,
+	    &snapshot_handle_type, &wanted, DEADLINE, on_read, transfer);
 }
 
 static void
-save_begin(struct job *job, const struct query_meta *meta)
+save_begin(struct transfer *transfer, const struct query_meta *meta)
 {
 	const struct render_options options = {
-		.extra_headers = job->httpd->policy.api_headers,
+		.extra_headers = transfer->httpd->policy.api_headers,
 	};
 	struct response out = {
 		.status = 200,
@@ -163,46 +163,47 @@ save_begin(struct job *job, const struct query_meta *meta)
 
 	response_meta(&out, meta);
 	head = blob_new(&out, &options);
-	conn_stream_begin(job->conn, head);
+	conn_stream_begin(transfer->conn, head);
 	blob_release(head);
-	read_on(job);
+	read_on(transfer);
 }
 
 /* --- Restoring: each piece is written as the client sends it. --- */
 
-static void write_on(struct job *);
+static void write_on(struct transfer *);
 
 static void
 on_written(void *arg, const struct answer *answer)
 {
-	struct job *job = arg;
+	struct transfer *transfer = arg;
 	struct response out = { .status = 200 };
 
-	job->ask = 0;
+	transfer->ask = 0;
 	if (answer->err != ERR_OK)
-		fail(job, answer->text);
-	else if (job->is_last)
-		finish(job, &out);
+		fail(transfer, answer->text);
+	else if (transfer->is_last)
+		finish(transfer, &out);
 	else
-		write_on(job);
+		write_on(transfer);
 }
 
 static void
-write_on(struct job *job)
+write_on(struct transfer *transfer)
 {
-	struct snapshot_write piece = { .handle = job->handle };
-	struct conn *conn = job->conn;
+	struct snapshot_write piece = { .handle = transfer->handle };
+	struct conn *conn = transfer->conn;
 	struct buf bytes = { 0 };
 	enum conn_body body = conn_body(conn, PIECE_BYTES, &bytes);
 
 	if (body == CONN_BODY_BROKEN) {
-		job_free(job);
+		transfer_free(transfer);
 		conn_abort(conn);
 	} else if (bytes.size > 0 || body == CONN_BODY_OVER) {
 		piece.data = buf_slice(&bytes);
-		piece.is_last = job->is_last = body == CONN_BODY_OVER;
-		job->ask = edge_ask(catalogd(job), METHOD_Snapshot_Write,
-		    &snapshot_write_type, &piece, DEADLINE, on_written, job);
+		piece.is_last = transfer->is_last = body == CONN_BODY_OVER;
+		transfer->ask = edge_ask(catalogd(transfer),
+		    METHOD_Snapshot_Write, &snapshot_write_type, &piece,
+		    DEADLINE, on_written, transfer);
 	}
 	buf_deinit(&bytes);
 }
@@ -212,39 +213,39 @@ write_on(struct job *job)
 static void
 on_event(void *arg)
 {
-	struct job *job = arg;
+	struct transfer *transfer = arg;
 
-	if (job->ask != 0 || job->handle == 0)
+	if (transfer->ask != 0 || transfer->handle == 0)
 		return;
-	if (job->is_save)
-		read_on(job);
+	if (transfer->is_save)
+		read_on(transfer);
 	else
-		write_on(job);
+		write_on(transfer);
 }
 
 static void
 on_opened(void *arg, const struct answer *answer)
 {
-	struct job *job = arg;
+	struct transfer *transfer = arg;
 	struct snapshot_opened opened;
-	struct arena *arena = &job->httpd->arena;
+	struct arena *arena = &transfer->httpd->arena;
 
-	job->ask = 0;
+	transfer->ask = 0;
 	arena_reset(arena);
 	if (answer->err != ERR_OK) {
-		fail(job, answer->text);
+		fail(transfer, answer->text);
 		return;
 	}
 	if (type_decode_all(&snapshot_opened_type, answer->body, arena,
 		&opened) != ERR_OK) {
-		fail(job, SLICE("malformed answer of a daemon"));
+		fail(transfer, SLICE("malformed answer of a daemon"));
 		return;
 	}
-	job->handle = opened.handle;
-	if (job->is_save)
-		save_begin(job, &opened.meta);
+	transfer->handle = opened.handle;
+	if (transfer->is_save)
+		save_begin(transfer, &opened.meta);
 	else
-		write_on(job);
+		write_on(transfer);
 }
 
 void
@@ -255,16 +256,16 @@ api_snapshot(struct request *r)
 		.token = r->token,
 		.allow_stale = query_has(&r->query, "stale"),
 	};
-	struct job *job;
+	struct transfer *transfer;
 
 	wanted.op =
 	    r->head->method == HTTP_PUT ? SNAPSHOT_RESTORE : SNAPSHOT_SAVE;
-	job = xcalloc(1, sizeof(*job));
-	job->httpd = r->httpd;
-	job->conn = r->conn;
-	job->wants_gzip = r->head->accepts_gzip;
-	job->is_save = wanted.op == SNAPSHOT_SAVE;
-	conn_own(r->conn, on_event, on_close, job);
-	job->ask = edge_ask(catalogd(job), METHOD_Snapshot_Open,
-	    &snapshot_request_type, &wanted, DEADLINE, on_opened, job);
+	transfer = xcalloc(1, sizeof(*transfer));
+	transfer->httpd = r->httpd;
+	transfer->conn = r->conn;
+	transfer->wants_gzip = r->head->accepts_gzip;
+	transfer->is_save = wanted.op == SNAPSHOT_SAVE;
+	conn_own(r->conn, on_event, on_close, transfer);
+	transfer->ask = edge_ask(catalogd(transfer), METHOD_Snapshot_Open,
+	    &snapshot_request_type, &wanted, DEADLINE, on_opened, transfer);
 }

@@ -17,6 +17,8 @@
 #define WAIT_JITTER    16 /* a random part of 1/16 is added */
 /* Added to the deadline of blocking requests. */
 #define WATCH_GRACE_S 60
+/* Replies up to this size are rendered in the event loop: about 2 ms. */
+#define RENDER_HERE_BYTES ((size_t)128 * 1024)
 
 struct asking *
 asking_new(struct httpd *h)
@@ -33,6 +35,8 @@ void
 asking_turn(struct asking *a)
 {
 	a->httpd->turn++;
+	edge_set_backlog(
+	    httpd_catalogd(a->httpd), a->rendering_bytes + blobs_size());
 }
 
 /* --- Questions. --- */
@@ -58,8 +62,8 @@ generation_of(const struct question *q)
 
 	arena_reset(arena);
 	reply = arena_alloc(arena, type->size);
-	if (type_decode_all(
-		type, buf_slice(&q->pieces[0].body), arena, reply) != ERR_OK)
+	if (type_decode_all(type, buf_slice(&q->pieces[0].reply->bytes), arena,
+		reply) != ERR_OK)
 		return (0);
 	return (*generation_at(type, reply));
 }
@@ -110,6 +114,8 @@ on_again(struct ev_loop *loop, ev_timer *timer, int events)
 
 	(void)loop;
 	(void)events;
+	if (q->is_rendering)
+		return; /* wait_on() starts the timer again */
 	if (q->pieces[0].ask_id != 0)
 		edge_cancel(
 		    httpd_catalogd(q->asking->httpd), q->pieces[0].ask_id);
@@ -170,6 +176,8 @@ void
 question_free(struct question *q)
 {
 	assert(TAILQ_EMPTY(&q->waiters));
+	if (q->is_rendering)
+		return;
 	question_unshare(q);
 	ev_timer_stop(q->asking->httpd->daemon->loop, &q->again);
 	for (size_t i = 0; i < q->piece_count; i++) {
@@ -177,11 +185,13 @@ question_free(struct question *q)
 			edge_cancel(httpd_catalogd(q->asking->httpd),
 			    q->pieces[i].ask_id);
 		buf_deinit(&q->pieces[i].wire);
-		buf_deinit(&q->pieces[i].body);
+		reply_release(q->pieces[i].reply);
 	}
 	buf_deinit(&q->key);
 	buf_deinit(&q->note);
 	buf_deinit(&q->error_text);
+	buf_deinit(&q->stamps);
+	blob_release(q->blob);
 	free(q);
 }
 
@@ -225,128 +235,6 @@ asking_is_watch(const struct waiter *w)
 }
 
 /* --- Answers. --- */
-
-/* Returns whether the error is that a prepared query does not exist. As in
- * Consul, this does not matter if the agent's cache has asked. */
-static bool
-is_no_query(const struct question *q, struct slice text)
-{
-	enum method method = q->pieces[0].method;
-
-	return (!q->is_of_cache &&
-		(method == METHOD_PreparedQuery_Get ||
-		    method == METHOD_PreparedQuery_Explain ||
-		    method == METHOD_PreparedQuery_Execute) &&
-		memmem(text.data, text.size, "Query not found", 15) != NULL);
-}
-
-/* Returns the HTTP status for an error whose text carries none (status.h). */
-static int
-status_of(const struct question *q, struct slice text)
-{
-	enum err err = q->err;
-
-	if (is_no_query(q, text))
-		return (404);
-	if (err == ERR_FULL ||
-	    memmem(text.data, text.size, "RPC rate limit exceeded", 23) != NULL)
-		return (429); /* refused early, under load: docs/architecture.md
-				 2 */
-	if (memmem(text.data, text.size, "Permission denied", 17) != NULL ||
-	    memmem(text.data, text.size, "ACL not found", 13) != NULL)
-		return (403);
-	return (500);
-}
-
-static void
-render_error(const struct question *q, struct response *out)
-{
-	struct slice text = buf_slice(&q->error_text);
-	static const struct query_meta unknown;
-	int status = status_take(&text, status_of(q, text));
-
-	response_text_slice(out, status, text);
-	/* As Consul: no body if limits.rpc_rate is exceeded. */
-	if (status == 429 && q->err == ERR_REFUSED) {
-		buf_reset(&out->body);
-		out->content = CONTENT_NONE;
-	}
-	/* Errors of reads have index headers, except 404. */
-	if ((q->view.flags & VIEW_META_ON_ERROR) && status != 404 &&
-	    method_rows[q->pieces[0].method].kind != METHOD_WRITE)
-		response_meta(out, &unknown);
-}
-
-static bool
-render_pieces(struct question *q, struct response *out)
-{
-	struct arena *arena = &q->asking->httpd->arena;
-	const void *replies[ASK_PARTS_MAX];
-
-	arena_reset(arena);
-	for (size_t i = 0; i < q->piece_count; i++) {
-		struct piece *piece = &q->pieces[i];
-		const struct type *type = method_rows[piece->method].reply;
-		void *reply = arena_alloc(arena, type->size);
-
-		if (type_decode_all(
-			type, buf_slice(&piece->body), arena, reply) != ERR_OK)
-			return (false);
-		replies[i] = reply;
-	}
-	out->status = 200;
-	q->view.render(&q->view, replies, arena, out);
-	return (true);
-}
-
-/* Returns whether the answer is older than ?max_stale or discovery_max_stale,
- * which only catalog and health reads check. */
-static bool
-is_too_stale(const struct question *q, const struct response *out)
-{
-	return (q->staleness.most.ns > 0 && out->consistency != NULL &&
-		out->last_contact.ns > q->staleness.most.ns);
-}
-
-/* See question.h. */
-struct blob *
-question_render(struct question *q, uint64_t *index)
-{
-	struct httpd *h = q->asking->httpd;
-	struct response out = { .is_api = true };
-	struct render_options options = {
-		.is_pretty = (q->view.flags & VIEW_PRETTY) != 0,
-		.wants_gzip = (q->view.flags & VIEW_GZIP) != 0,
-		.gzip = h->gzip,
-		.extra_headers = h->policy.api_headers,
-	};
-
-	if (q->err == ERR_OK && !render_pieces(q, &out)) {
-		response_deinit(&out);
-		out = (struct response){ .is_api = true };
-		q->err = ERR_INVALID;
-		buf_put_text(&q->error_text, "malformed answer of a daemon");
-	}
-	if (q->err != ERR_OK)
-		render_error(q, &out);
-	if (out.is_unchanged &&
-	    instant_before(instant_now(), q->patient_until)) {
-		response_deinit(&out);
-		return (NULL);
-	}
-	q->is_too_stale = is_too_stale(q, &out);
-	if (q->is_too_stale) {
-		response_deinit(&out);
-		return (NULL);
-	}
-	out.is_api = true;
-	if (q->err == ERR_OK) {
-		out.cache = q->cache;
-		out.age = q->age;
-	}
-	*index = out.index;
-	return (blob_new(&out, &options));
-}
 
 static void
 error_log(const struct question *q, const struct conn *conn)
@@ -417,45 +305,110 @@ question_ask_any(struct question *q)
 	question_ask_as(q, true);
 }
 
-static bool
-may_be_cached(const struct question *q, const struct answer *answer)
+static void
+answer_cache(struct question *q)
 {
-	return (
-	    q->may_be_cached && q->err == ERR_OK && answer->stamp_count > 0);
+	if (q->is_lasting_hit)
+		reply_add_hit(q->pieces[0].reply, &q->view, q->blob);
+	if (q->may_be_cached && q->stamps.size > 0)
+		answers_add(q->asking->httpd->answers, buf_slice(&q->key),
+		    q->blob, q->index, q->epoch, (const void *)q->stamps.data,
+		    q->stamps.size / sizeof(struct stamp));
 }
 
-/* Render the answer, and send it to all that wait for it. */
+/* Send the rendered answer to all that wait for it, or ask again. */
+static void
+answer_send(struct question *q)
+{
+	struct waiter *w;
+
+	if (q->blob == NULL && q->is_too_stale) {
+		question_ask_leader(q);
+		return;
+	}
+	if (q->blob == NULL) {
+		wait_on(q);
+		return;
+	}
+	if (q->err == ERR_OK)
+		answer_cache(q);
+	while ((w = TAILQ_FIRST(&q->waiters)) != NULL) {
+		waiter_leave(w);
+		error_log(q, waiter_conn(w));
+		conn_finish(waiter_conn(w), q->blob);
+	}
+	question_free(q);
+}
+
+static void
+render_run(void *arg)
+{
+	struct arena arena = { 0 };
+	struct gzip *gzip = gzip_new();
+
+	question_render(arg, &arena, gzip);
+	gzip_free(gzip);
+	arena_deinit(&arena);
+}
+
+static void
+render_done(void *arg)
+{
+	struct question *q = arg;
+	struct reply *reply = q->pieces[0].reply;
+
+	q->is_rendering = false;
+	q->asking->rendering_bytes -= reply->bytes.size;
+	if (reply->rendering == q)
+		reply->rendering = NULL;
+	if (TAILQ_EMPTY(&q->waiters))
+		question_free(q);
+	else
+		answer_send(q);
+}
+
+bool
+question_is_large(const struct question *q)
+{
+	return (q->err == ERR_OK && q->piece_count == 1 &&
+		q->pieces[0].reply->bytes.size > RENDER_HERE_BYTES);
+}
+
+void
+question_answer(struct question *q)
+{
+	struct httpd *h = q->asking->httpd;
+	struct reply *reply = q->pieces[0].reply;
+	enum worker_id worker;
+
+	if (!question_is_large(q)) {
+		question_render(q, &h->arena, h->gzip);
+		answer_send(q);
+		return;
+	}
+	worker =
+	    reply->bytes.size > IPC_HUGE_BYTES ? WORKER_LONG : WORKER_SHORT;
+	reply->rendering = q;
+	q->is_rendering = true;
+	q->asking->rendering_bytes += reply->bytes.size;
+	q->job =
+	    (struct job){ .run = render_run, .done = render_done, .arg = q };
+	worker_add(h->daemon->workers[worker], &q->job);
+}
+
+/* All pieces have come; `answer` is the last one. */
 static void
 question_finish(struct question *q, const struct answer *answer)
 {
-	struct waiter *w;
-	uint64_t index;
-	struct blob *blob;
-
 	question_unshare(q);
 	if (wants_old(q)) {
 		question_ask_any(q);
 		return;
 	}
-	blob = question_render(q, &index);
-	if (blob == NULL && q->is_too_stale) {
-		question_ask_leader(q);
-		return;
-	}
-	if (blob == NULL) {
-		wait_on(q);
-		return;
-	}
-	if (may_be_cached(q, answer))
-		answers_add(q->asking->httpd->answers, buf_slice(&q->key), blob,
-		    index, q->epoch, answer->stamps, answer->stamp_count);
-	while ((w = TAILQ_FIRST(&q->waiters)) != NULL) {
-		waiter_leave(w);
-		error_log(q, waiter_conn(w));
-		conn_finish(waiter_conn(w), blob);
-	}
-	blob_release(blob);
-	question_free(q);
+	buf_reset(&q->stamps);
+	buf_put(&q->stamps, answer->stamps,
+	    answer->stamp_count * sizeof(struct stamp));
+	question_answer(q);
 }
 
 static void
@@ -505,7 +458,7 @@ on_piece(void *arg, const struct answer *answer)
 	if (answer->err != ERR_OK)
 		question_fail(q, answer);
 	else
-		buf_put_slice(&piece->body, answer->body);
+		piece->reply = reply_new(answer);
 	if (--q->open_count == 0)
 		question_finish(q, answer);
 }
@@ -519,7 +472,8 @@ question_ask(struct question *q)
 	for (size_t i = 0; i < q->piece_count; i++) {
 		struct piece *piece = &q->pieces[i];
 
-		buf_reset(&piece->body);
+		reply_release(piece->reply);
+		piece->reply = NULL;
 		piece->ask_id = edge_ask_bytes(httpd_catalogd(h), piece->method,
 		    buf_slice(&piece->wire), deadline_of(q), on_piece, piece);
 	}

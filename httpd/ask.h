@@ -32,7 +32,8 @@
 
 struct view;
 
-/* Fill in *out from the replies, which are one for each part. */
+/* Fill in *out from the replies, which are one for each part. For a single
+ * large reply this runs in a worker, so it may only use its arguments. */
 typedef void render_fn(const struct view *, const void *const *replies,
     struct arena *, struct response *out);
 

@@ -30,6 +30,7 @@
 /* How long to linger before closing, and how long to wait for the request of a
  * client that has too many connections. */
 #define LINGER	  MILLISECONDS(2000)
+#define UNREAD	  SECONDS(10) /* see holds_up_others() */
 #define LOG_EVERY SECONDS(10)
 #define LOG_NAME  "agent.http"
 /* How many bytes of pipelined requests are read while an earlier request
@@ -782,6 +783,7 @@ stalled_find(struct conns *all, bool has_input)
 	struct conn *c, *longest = NULL;
 
 	TAILQ_FOREACH(c, &all->all, link)
+		/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): was unlinked */
 		if (waits_for_client(c) && (!has_input || c->in.size > 0) &&
 		    (longest == NULL ||
 			instant_before(c->active, longest->active)))
@@ -816,6 +818,14 @@ conns_make_room(struct conns *all)
 	return (true);
 }
 
+/* Has the client stopped reading its answer, while others wait for memory? */
+static bool
+holds_up_others(const struct conn *c, struct instant now)
+{
+	return (c->lent != NULL && blobs_size() >= IPC_BACKLOG_HUGE_BYTES &&
+		instant_since(now, c->active).ns > UNREAD.ns);
+}
+
 static void
 on_tick(struct ev_loop *loop, ev_timer *w, int events)
 {
@@ -829,8 +839,9 @@ on_tick(struct ev_loop *loop, ev_timer *w, int events)
 	for (c = TAILQ_FIRST(&all->all); c != NULL; c = next) {
 		next = TAILQ_NEXT(c, link);
 		incomplete += c->in.size;
-		if ((c->is_lingering || c->client == NULL) &&
-		    instant_since(now, c->active).ns > LINGER.ns)
+		if (holds_up_others(c, now) ||
+		    ((c->is_lingering || c->client == NULL) &&
+			instant_since(now, c->active).ns > LINGER.ns))
 			conn_free(c);
 	}
 	while (incomplete > HTTP_INCOMPLETE_BYTES_MAX &&

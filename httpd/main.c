@@ -121,6 +121,7 @@ main(int argc, char **argv)
 	static const struct daemon_spec spec = {
 		.id = DAEMON_httpd,
 		.state_size = sizeof(struct httpd),
+		.has_workers = true,
 		.open = httpd_open,
 		.start = httpd_start,
 		.turn = httpd_turn,

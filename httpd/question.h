@@ -2,12 +2,14 @@
  * A question: one or several requests to catalogd that are answered together,
  * and all HTTP requests that wait for this answer.
  *
- * For ask.c, ask_read.c and agent_cache.c; handlers use ask.h.
+ * For ask*.c and agent_cache.c; handlers use ask.h.
  */
 #ifndef HTTPD_QUESTION_H
 #define HTTPD_QUESTION_H
 
 #include "ask.h"
+#include "common/daemon/worker.h"
+#include "reply.h"
 
 #define QUESTION_BUCKETS 1024U /* of open questions; a power of two */
 
@@ -15,8 +17,8 @@ struct piece {
 	enum method method;
 	uint64_t ask_id; /* 0: answered */
 	struct question *question;
-	struct buf wire; /* the request, for asking again */
-	struct buf body; /* the reply */
+	struct buf wire;     /* the request, for asking again */
+	struct reply *reply; /* a reference, or NULL */
 };
 
 /* How stale an answer of a follower may be. */
@@ -50,23 +52,36 @@ struct question {
 	ev_timer again;
 	enum err err; /* of the piece that failed first */
 	struct buf error_text;
+	struct buf stamps;   /* of the reply: struct stamp */
+	bool is_lasting_hit; /* the answer will serve later hits of the cache */
+	/* The answer, with a reference. NULL if the client has it already
+	 * (ask_again()), or if it is too stale. */
+	struct blob *blob;
+	uint64_t index;
+	bool is_rendering; /* a worker uses the question */
+	struct job job;
 };
 
 struct asking {
 	struct httpd *httpd; /* lent */
 	uint64_t seed;
-	uint64_t random; /* state of the jitter */
+	size_t rendering_bytes; /* of the replies that workers have */
+	uint64_t random;	/* state of the jitter */
 	struct question *buckets[QUESTION_BUCKETS];
 };
 
 struct question *question_new(struct asking *, const struct view *);
 struct piece *question_add(struct question *, enum method);
-/* Render the answer when all pieces have come. The caller owns a reference.
- * NULL if the client has this answer already (ask_again()), or if it is too
- * stale. */
-struct blob *question_render(struct question *, uint64_t *index);
+/* Render q->blob when all pieces have come. Safe in a worker. */
+void question_render(struct question *, struct arena *, struct gzip *);
+/* Returns whether rendering the answer would stall the event loop. */
+bool question_is_large(const struct question *);
+/* Render the answer, a large one in a worker, then send it to all waiters and
+ * free the question. */
+void question_answer(struct question *);
 void question_ask(struct question *);
 void question_share(struct question *); /* let other reads join it */
+/* Free a question without waiters, or leave that to the end of rendering. */
 void question_free(struct question *);
 void waiter_join(struct waiter *, struct question *);
 void waiter_leave(struct waiter *);

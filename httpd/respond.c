@@ -2,6 +2,7 @@
 #include <assert.h>
 #include <inttypes.h>
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +11,8 @@
 #include "common/data/json.h"
 #include "respond.h"
 #include "common/base/xmalloc.h"
+
+static atomic_size_t blob_bytes; /* workers make blobs too */
 
 void
 response_deinit(struct response *r)
@@ -264,6 +267,7 @@ blob_new(struct response *r, const struct render_options *options)
 	memcpy(blob->data, head.data, head.size);
 	if (body_size > 0)
 		memcpy(blob->data + head.size, r->body.data, body_size);
+	blob_bytes += blob->size;
 	buf_deinit(&head);
 	response_deinit(r);
 	return (blob);
@@ -275,6 +279,14 @@ blob_release(struct blob *blob)
 	if (blob == NULL)
 		return;
 	assert(blob->references > 0);
-	if (--blob->references == 0)
-		free(blob);
+	if (--blob->references > 0)
+		return;
+	blob_bytes -= blob->size;
+	xfree(blob, blob->size);
+}
+
+size_t
+blobs_size(void)
+{
+	return (blob_bytes);
 }

@@ -81,6 +81,7 @@ struct render_options {
 /* Render *response, and deinit it. The caller owns a reference. */
 struct blob *blob_new(struct response *, const struct render_options *);
 void blob_release(struct blob *); /* NULL is fine */
+size_t blobs_size(void);	  /* bytes of all blobs */
 
 /* "Sun, 22 Nov 2026 18:37:53 GMT". */
 void http_date(int64_t seconds, char out[DATE_BYTES + 1]);

@@ -16,8 +16,9 @@
 #include "common/data/msgpack.h"
 #include "common/base/xmalloc.h"
 
-/* Rows per deletion, which takes 1.6 ms and at worst 6. */
-#define TRIM_ROWS "1024"
+/* One step of trimming, during which writes wait: about 2 ms. */
+#define TRIM_ROWS  "512"
+#define TRIM_BYTES "2000000"
 
 /* clang-format off */
 static const char *const texts[DB_STATEMENT_COUNT] = {
@@ -30,7 +31,10 @@ static const char *const texts[DB_STATEMENT_COUNT] = {
 	[DB_DROP_HEAD] = "DELETE FROM log WHERE idx <= ?",
 	[DB_DROP_SOME] =
 	    "DELETE FROM log WHERE idx <= min(?, "
-	    "(SELECT min(idx) FROM log) + " TRIM_ROWS " - 1)",
+	    "(SELECT max(idx) FROM "
+	    "(SELECT idx, sum(size) OVER (ORDER BY idx) - size AS earlier FROM "
+	    "(SELECT idx, ifnull(length(data), 0) AS size FROM log "
+	    "ORDER BY idx LIMIT " TRIM_ROWS ")) WHERE earlier < " TRIM_BYTES "))",
 	[DB_DROP_ALL] = "DELETE FROM log",
 	[DB_READ_TERM] = "SELECT term FROM log WHERE idx = ?",
 	[DB_READ] =

@@ -50,6 +50,8 @@ static const char settings[] =
     "PRAGMA synchronous = FULL;"
     "PRAGMA wal_autocheckpoint = 1000;"
     "PRAGMA cache_size = -256;"
+    /* Debian's default would overwrite each trimmed entry with zeros. */
+    "PRAGMA secure_delete = FAST;"
     "PRAGMA temp_store = MEMORY;"
     "PRAGMA trusted_schema = OFF;";
 /* clang-format on */

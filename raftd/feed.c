@@ -304,9 +304,29 @@ void
 feed_stop(struct raftd *d)
 {
 	stop_restore(&d->feed);
-	d->feed.is_on = false;
+	d->feed.is_on = d->feed.has_tried = false;
 	buf_deinit(&d->feed.piece);
 	ev_timer_stop(d->daemon->loop, &d->again);
+}
+
+/* Let catalogd use the snapshot that it has loaded to check it. Writes would
+ * wait for seconds if it were sent again. */
+static void
+send_tried(struct raftd *d)
+{
+	const struct snapshot_piece piece = {
+		.index = d->newest.index,
+		.term = d->newest.term,
+		.is_last = true,
+		.was_tried = true,
+	};
+
+	log_info(LOG_SNAPSHOT, "restoring snapshot", "id=%s", d->newest.name);
+	d->feed.has_tried = false;
+	d->feed.sent_index = piece.index;
+	d->feed.sent_term = piece.term;
+	if (!notify(d, METHOD_Raft_RestorePiece, &snapshot_piece_type, &piece))
+		feed_stop(d);
 }
 
 /* First tell catalogd that it does not lead. When it has the restored state and
@@ -319,7 +339,10 @@ feed_restored(struct raftd *d)
 	stop_restore(&d->feed);
 	d->feed.leads_from = d->raft.commit_index;
 	send_state(d);
-	start_restore(d);
+	if (d->feed.has_tried)
+		send_tried(d);
+	else
+		start_restore(d);
 }
 
 static bool

@@ -23,7 +23,7 @@
 #define LINKS_IN_BYTES_MAX (512U * 1024 * 1024)
 /* Incomplete calls and waiting replies of all links together; a link that goes
  * beyond is closed. See links_keep(). */
-#define LINKS_KEPT_BYTES_MAX (512U * 1024 * 1024)
+#define LINKS_KEPT_BYTES_MAX (PEER_REPLY_BYTES_MAX + 256U * 1024 * 1024)
 #define LINK_OUT_LOW	     (256 * 1024)
 
 struct link;

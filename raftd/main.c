@@ -341,6 +341,7 @@ raftd_stop(struct daemon *daemon)
 static const struct daemon_spec spec = {
 	.id = DAEMON_raftd,
 	.state_size = sizeof(struct raftd),
+	.has_workers = true,
 	.open = raftd_open,
 	.start = raftd_start,
 	.turn = raftd_turn,

@@ -45,7 +45,8 @@ enum first_byte {
 /* If a peer does not read our replies, we stop reading its requests above the
  * first limit, and close the connection at the second. */
 #define MUX_OUT_BYTES_HIGH (1024 * 1024)
-#define MUX_OUT_BYTES_MAX  (IPC_JOINED_BYTES_MAX + 16U * 1024 * 1024)
+#define MUX_OUT_BYTES_MAX \
+	(PEER_REPLY_BYTES_MAX + IPC_BACKLOG_HUGE_BYTES + IPC_HUGE_BYTES)
 
 struct raftd;
 struct rpc_client_conn;

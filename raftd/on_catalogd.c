@@ -57,8 +57,8 @@ on_submit(struct daemon *daemon, struct call *call, const void *request)
 static void
 on_snapshot_piece(struct daemon *daemon, struct call *call, const void *request)
 {
-	(void)call;
 	snapshot_take_piece(self(daemon), request);
+	call_answer(call, &empty_type, &(struct empty){});
 }
 
 /* --- Raft.Verify: is this server still the leader? --- */

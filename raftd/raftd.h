@@ -36,10 +36,11 @@ struct inbox {
 
 /* How much of the log catalogd has been sent. */
 struct feed {
-	bool is_on;	     /* catalogd has called Raft.Follow */
-	bool is_reading;     /* entries are being read from disk */
-	bool is_restoring;   /* a snapshot is being sent */
-	bool is_state_due;   /* Raft.State must be sent */
+	bool is_on;	   /* catalogd has called Raft.Follow */
+	bool is_reading;   /* entries are being read from disk */
+	bool is_restoring; /* a snapshot is being sent */
+	bool has_tried;	   /* catalogd holds a user's snapshot, fully loaded */
+	bool is_state_due; /* Raft.State must be sent */
 	bool sent_is_leader; /* the last Raft.State said so */
 	uint64_t sent_index;
 	uint64_t sent_term; /* of that entry */
@@ -95,6 +96,15 @@ struct pending_change {
 /* The id of raftd's own proposals, which catalogd does not wait for. */
 #define OWN_PROPOSAL UINT64_MAX
 
+/* The worker's current job on snapshot files. */
+struct snapshot_chores {
+	struct job job;
+	bool is_running;
+	char unfinished[SNAPSHOT_NAME_MAX]; /* to sync; "": delete old ones */
+	uint64_t
+	    pruned_at; /* index of the newest snapshot at the last deletion */
+};
+
 struct raftd {
 	struct daemon *daemon; /* lent */
 	struct net net;
@@ -110,6 +120,7 @@ struct raftd {
 	struct known_so_far known;
 	struct raft_metrics metrics;
 	struct snapshot_take taking;
+	struct snapshot_chores chores;
 	struct verify *verifies; /* owned */
 	uint64_t log_bytes; /* upper bound of the log since the last snapshot */
 	struct transfers transfers;
@@ -208,5 +219,9 @@ void member_changes_refused(struct raftd *, const char *why);
 void notes_log(const struct raft *, const struct note *, size_t count);
 /* Print the members as Go does: [{Suffrage:Voter ID:a Address:b}]. */
 void notes_print_membership(const struct membership *, struct buf *);
+
+/* --- snapshot_chores.c --- */
+
+void snapshot_chores_turn(struct raftd *);
 
 #endif

@@ -120,6 +120,7 @@ conn_free(struct rpc_client_conn *conn, const char *prefix, const char *why)
 
 	TAILQ_REMOVE(&conn->net->pool, conn, entry);
 	while ((one = TAILQ_FIRST(&conn->waiting)) != NULL)
+		/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): was unlinked */
 		fail(one, prefix, slice_of_text(why));
 	while ((stream = idmap_any(&conn->mux.mux.streams)) != NULL) {
 		if (stream->keeper != NULL)
@@ -162,7 +163,7 @@ on_reply(
 		return;
 	}
 	call->on_cancel = NULL;
-	call_answer_bytes(call, body);
+	call_answer_buf(call, &one->in, one->in.size - body.size);
 	client_call_free(one);
 	stream_keep(conn, stream);
 }
@@ -195,8 +196,12 @@ on_data(struct rpc_client_conn *conn, struct mux_stream *stream)
 		return;
 	}
 	state = call_frame_walk(&one->frame, buf_slice(&one->in));
-	if (state == MSGPACK_MORE && one->in.size <= PEER_REPLY_BYTES_MAX)
+	if (state == MSGPACK_MORE) {
+		if (one->in.size > PEER_REPLY_BYTES_MAX)
+			give_up(one, "the limit of one reply is 1024 MiB: ask "
+				     "for a part of it");
 		return;
+	}
 	if (state != MSGPACK_DONE ||
 	    call_frame_head(&one->frame, buf_slice(&one->in), &head) !=
 		ERR_OK ||

@@ -118,14 +118,20 @@ put(struct server_call *one, struct slice bytes)
 		buf_put_slice(&one->caller->link->out, bytes);
 }
 
+/* Takes the body. */
 static void
-put_reply(struct server_call *one, struct slice body)
+put_reply(struct server_call *one, struct buf body)
 {
+	bool is_large = one->stream != NULL && body.size > MUX_WINDOW;
 	struct buf out = { 0 };
 
-	call_put_reply(&out, one->seq, buf_slice(&one->method), body);
+	call_put_reply(&out, one->seq, buf_slice(&one->method),
+	    is_large ? SLICE("") : buf_slice(&body));
 	put(one, buf_slice(&out));
+	if (is_large)
+		mux_write_buf(&one->caller->mux.mux, one->stream, &body);
 	buf_deinit(&out);
+	buf_deinit(&body);
 }
 
 static void
@@ -196,7 +202,7 @@ on_answer(void *arg, const struct answer *answer)
 		 !mux_link_fits(&caller->mux, answer->body.size))
 		put_error(one, too_many);
 	else
-		put_reply(one, answer->body);
+		put_reply(one, answer_take(answer));
 	if (!caller->is_mux)
 		link_pause(caller->link, false);
 	feed(one);
@@ -240,8 +246,7 @@ answer_stats(struct server_call *one)
 	struct buf body = { 0 };
 
 	raftd_put_stats(one->caller->net->raftd, &body);
-	put_reply(one, buf_slice(&body));
-	buf_deinit(&body);
+	put_reply(one, body);
 }
 
 static void

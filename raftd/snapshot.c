@@ -3,11 +3,13 @@
 
 #include <assert.h>
 #include <dirent.h>
+#include <endian.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -16,25 +18,46 @@
 #define PATH_BYTES  1024
 #define CHECK_BYTES (256 * 1024)
 
-/* CRC-64 of ECMA-182, reflected, computed four bits at a time. */
-#define POLYNOMIAL 0xc96c5795d7870f42ULL
-#define ONE(c)	   (((c) >> 1) ^ (((c)&1) != 0 ? POLYNOMIAL : 0))
-#define FOUR(c)	   ONE(ONE(ONE(ONE(c))))
+/* An old snapshot is deleted in steps, with pauses for the log's syncs. */
+#define SHRINK_BYTES	((off_t)4 * 1024 * 1024)
+#define SHRINK_PAUSE_US 10000
 
-static const uint64_t crc_of_nibble[16] = { FOUR(0ULL), FOUR(1ULL), FOUR(2ULL),
-	FOUR(3ULL), FOUR(4ULL), FOUR(5ULL), FOUR(6ULL), FOUR(7ULL), FOUR(8ULL),
-	FOUR(9ULL), FOUR(10ULL), FOUR(11ULL), FOUR(12ULL), FOUR(13ULL),
-	FOUR(14ULL), FOUR(15ULL) };
+#define POLYNOMIAL 0xc96c5795d7870f42ULL /* of ECMA-182, reflected */
+
+/* crc_tables[n][b] is the CRC of the byte b followed by n zero bytes. */
+static uint64_t crc_tables[8][256];
+
+static void
+crc_tables_fill(void)
+{
+	for (unsigned byte = 0; byte < 256; byte++) {
+		uint64_t crc = byte;
+
+		for (unsigned bit = 0; bit < 64; bit++) {
+			crc = crc >> 1 ^ ((crc & 1) != 0 ? POLYNOMIAL : 0);
+			crc_tables[bit / 8][byte] = crc;
+		}
+	}
+}
 
 uint64_t
 crc64(uint64_t crc, struct slice bytes)
 {
+	size_t at = 0;
+
+	if (crc_tables[0][1] == 0)
+		crc_tables_fill();
 	crc = ~crc;
-	for (size_t i = 0; i < bytes.size; i++) {
-		crc ^= bytes.data[i];
-		crc = crc_of_nibble[crc & 15] ^ (crc >> 4);
-		crc = crc_of_nibble[crc & 15] ^ (crc >> 4);
+	for (uint64_t word; at + sizeof(word) <= bytes.size;
+	     at += sizeof(word)) {
+		memcpy(&word, bytes.data + at, sizeof(word));
+		word = le64toh(word) ^ crc;
+		crc = 0;
+		for (unsigned i = 0; i < 8; i++, word >>= 8)
+			crc ^= crc_tables[7 - i][word & 0xff];
 	}
+	for (; at < bytes.size; at++)
+		crc = crc_tables[0][(crc ^ bytes.data[at]) & 0xff] ^ crc >> 8;
 	return (~crc);
 }
 
@@ -256,6 +279,21 @@ sync_path(const char *path)
 	return (is_synced);
 }
 
+/* Unlike fsync(), this leaves a write error for snapshot_publish() to find. */
+void
+snapshot_sync(const char *folder, const char *name)
+{
+	char path[PATH_BYTES];
+	int fd;
+
+	snprintf(path, sizeof(path), "%s/%s.tmp/state.bin", folder, name);
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (fd < 0)
+		return; /* published or abandoned meanwhile */
+	(void)sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE);
+	close(fd);
+}
+
 bool
 snapshot_parse_index(const char *name, uint64_t *index)
 {
@@ -289,16 +327,40 @@ oldest_kept(const char *folder)
 	return (second);
 }
 
+/* Delete a snapshot, and free its blocks in steps: a file system that frees
+ * hundreds of megabytes at once delays all syncs meanwhile. Not so if the file
+ * has another link, or if snapshot_open() has locked it for reading. */
 static void
-remove_old(const char *folder)
+remove_slowly(const char *folder, const char *name)
+{
+	char path[PATH_BYTES];
+	struct stat st;
+	int fd;
+
+	snprintf(path, sizeof(path), "%s/%s/state.bin", folder, name);
+	fd = open(path, O_WRONLY | O_CLOEXEC);
+	remove_one(folder, name);
+	if (fd < 0)
+		return;
+	if (fstat(fd, &st) == 0 && st.st_nlink == 0 &&
+	    flock(fd, LOCK_EX | LOCK_NB) == 0)
+		for (off_t size = st.st_size - SHRINK_BYTES;
+		     size > 0 && ftruncate(fd, size) == 0; size -= SHRINK_BYTES)
+			usleep(SHRINK_PAUSE_US);
+	close(fd);
+}
+
+void
+snapshots_prune(const char *folder, uint64_t in_use)
 {
 	uint64_t oldest = oldest_kept(folder), index;
 	struct dirent *one;
 	DIR *dir = opendir(folder);
 
 	while (dir != NULL && (one = readdir(dir)) != NULL)
-		if (snapshot_parse_index(one->d_name, &index) && index < oldest)
-			remove_one(folder, one->d_name);
+		if (snapshot_parse_index(one->d_name, &index) &&
+		    index < oldest && index < in_use)
+			remove_slowly(folder, one->d_name);
 	if (dir != NULL)
 		closedir(dir);
 }
@@ -323,7 +385,6 @@ snapshot_publish(
 		    folder_name(to, shown), strerror(error));
 		return (ERR_IO);
 	}
-	remove_old(folder);
 	return (ERR_OK);
 }
 
@@ -348,6 +409,7 @@ snapshot_open(struct snapshots *all, const struct snapshot *snapshot,
 	file->fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (file->fd < 0)
 		return (fail_errno(why, "open", path));
+	(void)flock(file->fd, LOCK_SH | LOCK_NB); /* see remove_slowly() */
 	return (ERR_OK);
 }
 

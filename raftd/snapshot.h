@@ -6,7 +6,7 @@
  *
  * Checksum CRC-64 (ECMA) of state.bin, as in Consul; kept in raft.db and
  *          compared whenever a snapshot is read
- * Threads  snapshot_publish() may run in the store's thread, all else in the
+ * Threads  functions that take a folder may run in any thread, all else in the
  *          loop's
  * Source   docs/consul/raft.md 8, docs/libraries.md 2
  */
@@ -29,9 +29,10 @@ struct snapshots {
 struct snapshot_file {
 	int fd; /* -1: none */
 	char name[SNAPSHOT_NAME_MAX];
-	uint64_t size;	/* so far */
-	uint64_t crc;	/* so far */
-	bool is_shared; /* fd belongs to struct snapshots */
+	uint64_t size;	 /* so far */
+	uint64_t synced; /* the size when snapshot_sync() was last begun */
+	uint64_t crc;	 /* so far */
+	bool is_shared;	 /* fd belongs to struct snapshots */
 };
 
 /* Open the snapshots beside raft.db in `folder`, or in memory if that is "":
@@ -72,8 +73,11 @@ void snapshot_failed(struct snapshots *, const struct store_result *);
  * it counts as the newest one. */
 void snapshots_promote(struct snapshots *);
 
-/* Sync NAME.tmp, rename it to NAME, sync the folder, and delete all but the
- * newest two. Runs in the store's thread. */
+/* Start writing what NAME.tmp has so far to the disk. */
+void snapshot_sync(const char *folder, const char *name);
+/* Delete all but the newest two snapshots, but none from index `in_use` on. */
+void snapshots_prune(const char *folder, uint64_t in_use);
+/* Sync NAME.tmp, rename it to NAME, and sync the folder. */
 MUST_CHECK enum err snapshot_publish(
     const char *folder, const char *name, char *why, size_t why_size);
 

@@ -22,6 +22,12 @@
 /* How long catalogd may take to check a piece. */
 #define TRY_DEADLINE SECONDS(120)
 
+/* A turn of the event loop unpacks, or lets catalogd load, about so much of the
+ * state: one or two milliseconds of work. The archive is fed in small steps,
+ * since each byte of it may become a thousand. */
+#define STATE_BYTES  (128 * 1024)
+#define PACKED_BYTES 512
+
 /* The only version of snapshots so far. */
 #define STATE_VERSION_MAX 1
 
@@ -84,6 +90,23 @@ snapshot_restore_begin(struct transfer *t)
 	buf_deinit(&why);
 }
 
+static void
+on_discarded(void *arg, const struct answer *answer)
+{
+	(void)arg;
+	(void)answer;
+}
+
+/* Let catalogd free the state that it has loaded for a restore that failed. */
+static void
+trial_discard(struct raftd *d)
+{
+	d->feed.has_tried = false;
+	edge_ask(d->daemon->edges[DAEMON_catalogd], METHOD_Raft_TrySnapshot,
+	    &snapshot_piece_type, &(struct snapshot_piece){ 0 }, TRY_DEADLINE,
+	    on_discarded, NULL);
+}
+
 void
 snapshot_restore_deinit(struct transfer *t)
 {
@@ -92,6 +115,9 @@ snapshot_restore_deinit(struct transfer *t)
 
 	if (restoring->ask != 0)
 		edge_cancel(d->daemon->edges[DAEMON_catalogd], restoring->ask);
+	if (restoring->tried > 0 && restoring->noop_index == 0)
+		trial_discard(d);
+	buf_deinit(&restoring->packed);
 	snapshot_abandon(&d->snapshots, &restoring->file);
 	archive_reader_free(restoring->reader);
 	if (d->transfers.restore == t)
@@ -169,11 +195,12 @@ try_piece(struct transfer *t)
 	struct buf bytes = { 0 }, why = { 0 };
 
 	if (restoring->tried > 0 && restoring->tried == restoring->file.size) {
+		d->feed.has_tried = true;
 		put_in_place(t);
 		return;
 	}
-	if (snapshot_look(&restoring->file, restoring->tried,
-		TRANSFER_PIECE_BYTES, &bytes, &why) != ERR_OK)
+	if (snapshot_look(&restoring->file, restoring->tried, STATE_BYTES,
+		&bytes, &why) != ERR_OK)
 		fail(t, RAFT_ERROR, buf_text(&why));
 	else {
 		piece.data = buf_slice(&bytes);
@@ -209,11 +236,40 @@ end(struct transfer *t)
 void
 snapshot_restore_write(struct transfer *t, struct slice data, bool is_last)
 {
-	struct buf why = { 0 };
+	struct restoring *restoring = &t->as.restoring;
 
-	if (archive_reader_put(t->as.restoring.reader, data, &why) != ERR_OK)
+	buf_reset(&restoring->packed);
+	buf_put_slice(&restoring->packed, data);
+	restoring->packed_at = 0;
+	restoring->is_unpacking = true;
+	restoring->is_last = is_last;
+	daemon_turn_again(t->d->daemon);
+}
+
+static void
+unpack_some(struct transfer *t)
+{
+	struct restoring *r = &t->as.restoring;
+	uint64_t enough = r->file.size + STATE_BYTES;
+	struct buf why = { 0 };
+	enum err err = ERR_OK;
+
+	while (err == ERR_OK && r->packed_at < r->packed.size &&
+	       r->file.size < enough) {
+		struct slice step =
+		    slice_tail(buf_slice(&r->packed), r->packed_at);
+
+		if (step.size > PACKED_BYTES)
+			step.size = PACKED_BYTES;
+		r->packed_at += step.size;
+		err = archive_reader_put(r->reader, step, &why);
+	}
+	r->is_unpacking = r->packed_at < r->packed.size;
+	if (err != ERR_OK)
 		fail(t, "", buf_text(&why));
-	else if (is_last)
+	else if (r->is_unpacking)
+		daemon_turn_again(t->d->daemon);
+	else if (r->is_last)
 		end(t);
 	else
 		transfer_piece(t, slice(NULL, 0), false);
@@ -282,6 +338,8 @@ snapshot_restore_turn(struct raftd *d)
 	struct transfer *t = d->transfers.restore;
 	uint64_t index = t == NULL ? 0 : t->as.restoring.noop_index;
 
+	if (t != NULL && t->as.restoring.is_unpacking)
+		unpack_some(t);
 	if (index == 0)
 		return;
 	if (d->raft.role != ROLE_LEADER || d->raft.noop_index != index)

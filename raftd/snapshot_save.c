@@ -19,8 +19,9 @@
 #include "common/data/msgpack.h"
 #include "raftd.h"
 
-/* How much of the state one piece of the archive holds at most. */
-#define STATE_BYTES (1024 * 1024)
+/* How much of the state one piece of the archive holds. Compressing it holds up
+ * the event loop for about two milliseconds. */
+#define STATE_BYTES (128 * 1024)
 
 void
 snapshot_save_begin(struct transfer *t)
@@ -121,23 +122,15 @@ snapshot_save_read(struct transfer *t)
 {
 	struct saving *saving = &t->as.saving;
 	struct snapshot_file *file = &saving->file;
-	uint64_t end = file->size + STATE_BYTES;
 	struct buf state = { 0 }, why = { 0 };
-	enum err err = ERR_OK;
+	enum err err;
 	bool is_last;
 
 	buf_reset(&saving->piece);
-	if (end > saving->snapshot.size)
-		end = saving->snapshot.size;
-	while (err == ERR_OK && file->size < end &&
-	       saving->piece.size < TRANSFER_PIECE_BYTES / 2) {
-		buf_reset(&state);
-		err = snapshot_get(file, &saving->snapshot,
-		    TRANSFER_PIECE_BYTES, &state, &why);
-		if (err == ERR_OK)
-			archive_writer_put(
-			    saving->writer, buf_slice(&state), &saving->piece);
-	}
+	err = snapshot_get(file, &saving->snapshot, STATE_BYTES, &state, &why);
+	if (err == ERR_OK)
+		archive_writer_put(
+		    saving->writer, buf_slice(&state), &saving->piece);
 	is_last = file->size == saving->snapshot.size;
 	if (err == ERR_OK && is_last)
 		archive_writer_end(saving->writer, &saving->piece);

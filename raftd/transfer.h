@@ -69,6 +69,10 @@ struct saving {
 struct restoring {
 	struct archive_reader *reader; /* owned */
 	struct snapshot_file file;
+	struct buf packed; /* of the write that is being unpacked */
+	size_t packed_at;
+	bool is_unpacking;
+	bool is_last;	     /* no write follows */
 	uint64_t tried;	     /* bytes that catalogd has checked */
 	uint64_t ask;	     /* id of an open Raft.TrySnapshot; 0: none */
 	uint64_t index;	     /* the snapshot's own last index */

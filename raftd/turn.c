@@ -254,6 +254,8 @@ raftd_turn(struct daemon *daemon)
 	struct raftd *d = daemon->state;
 	struct store_result result;
 
+	edge_set_backlog(
+	    daemon->edges[DAEMON_catalogd], d->net.links.kept_bytes);
 	if (d->store == NULL) {
 		net_turn(&d->net);
 		return;
@@ -265,6 +267,7 @@ raftd_turn(struct daemon *daemon)
 	raft_server_resume(&d->net);
 	member_changes_turn(d);
 	snapshot_save_turn(d);
+	snapshot_chores_turn(d);
 	feed_push(d);
 	raft_metrics_turn(&d->metrics, &d->raft, d->feed.sent_index);
 	known_turn(d);

@@ -52,7 +52,7 @@ stream_free(struct mux *mux, struct mux_stream *stream)
 {
 	if (is_ours(mux, stream) && !stream->is_accepted)
 		mux->backlog--;
-	mux->out_waiting -= waiting(stream);
+	mux->out_waiting -= stream->out.size;
 	buf_deinit(&stream->in);
 	buf_deinit(&stream->out);
 	free(stream);
@@ -155,6 +155,25 @@ mux_write(struct mux *mux, struct mux_stream *stream, struct slice data)
 		data = put_data(mux, stream, data);
 	buf_put_slice(&stream->out, data);
 	mux->out_waiting += data.size;
+}
+
+void
+mux_write_buf(struct mux *mux, struct mux_stream *stream, struct buf *data)
+{
+	struct slice rest;
+
+	if (waiting(stream) > 0 || data->size <= stream->out_credit) {
+		mux_write(mux, stream, buf_slice(data));
+		buf_deinit(data);
+		return;
+	}
+	assert(!stream->is_out_closed);
+	rest = put_data(mux, stream, buf_slice(data));
+	buf_deinit(&stream->out);
+	stream->out = *data;
+	stream->out_at = data->size - rest.size;
+	mux->out_waiting += data->size;
+	buf_init(data);
 }
 
 static void
@@ -271,18 +290,16 @@ static void
 give_credit(struct mux *mux, struct mux_stream *stream, uint32_t credit)
 {
 	struct slice rest;
-	size_t sent;
 
 	stream->out_credit += credit;
 	if (waiting(stream) == 0)
 		return;
 	rest = put_data(
 	    mux, stream, slice_tail(buf_slice(&stream->out), stream->out_at));
-	sent = waiting(stream) - rest.size;
-	mux->out_waiting -= sent;
-	stream->out_at += sent;
-	if (stream->out_at >= stream->out.size / 2) {
-		buf_drop_front(&stream->out, stream->out_at);
+	stream->out_at = stream->out.size - rest.size;
+	if (waiting(stream) == 0) {
+		mux->out_waiting -= stream->out.size;
+		buf_deinit(&stream->out);
 		stream->out_at = 0;
 	}
 	if (waiting(stream) == 0 && stream->is_out_closed)

@@ -93,6 +93,8 @@ bool mux_has_room(const struct mux *);
 struct mux_stream *mux_open(struct mux *);
 void mux_accept(struct mux *, struct mux_stream *);
 void mux_write(struct mux *, struct mux_stream *, struct slice);
+/* The same, but takes the buffer, so that a large one is not copied at once. */
+void mux_write_buf(struct mux *, struct mux_stream *, struct buf *);
 /* Remove the first `size` bytes from stream->in. */
 void mux_take(struct mux *, struct mux_stream *, size_t size);
 /* End our direction (FIN). The stream stays until the peer ends its own. */

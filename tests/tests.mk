@@ -93,7 +93,7 @@ CATALOGD_CALLS := __assert_fail __ctype_b_loc __ctype_tolower_loc __memcpy_chk \
 	    arena_copy arena_deinit arena_init arena_reset buf_deinit buf_extend \
 	    buf_drop_front buf_init buf_printf buf_put_slice buf_put_text \
 	    buf_put_u8 buf_reset buf_slice free instant_add instant_before \
-	    instant_since memcpy memset \
+	    instant_since memcpy memmove memset __memmove_chk \
 	    pack_array pack_int pack_map pack_nil pack_raw pack_text pack_uint \
 	    qsort read_bytes \
 	    read_u8 reader reader_fail slice slice_compare \

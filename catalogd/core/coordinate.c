@@ -71,7 +71,7 @@ void
 autopilot_load(struct state *s, const struct autopilot_config *config)
 {
 	state_put(s, row_of_autopilot(config));
-	assert(s->counts[TABLE_AUTOPILOT] == 1);
+	assert(state_count(s, TABLE_AUTOPILOT) == 1);
 }
 
 void

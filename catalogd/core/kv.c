@@ -10,6 +10,11 @@
 #include "kv.h"
 #include "session.h"
 
+/* So many keys of a prefix are deleted one by one, and only their own readers
+ * are notified. The rest is cut out at once, which wakes all readers of keys.
+ */
+#define DELETED_SINGLY_MAX 2048
+
 struct row *
 kv_find(const struct state *s, struct slice key)
 {
@@ -197,6 +202,22 @@ kv_delete_cas(struct state *s, struct slice key, uint64_t index)
 	return (true);
 }
 
+/* Remove all keys with this prefix, in a time that depends only on the number
+ * of locks. */
+static void
+keys_cut(struct state *s, struct slice prefix)
+{
+	struct state before;
+	struct row *row;
+
+	state_init_copy(&before, s);
+	STATE_EACH(&before, ORDER_KV_BY_SESSION, SLICE(""), row)
+		if (slice_starts_with(KV_OF(row)->key, prefix))
+			state_remove(s, row);
+	state_deinit(&before);
+	state_cut_keys(s, prefix);
+}
+
 /* One tombstone stands for all deleted keys. Deleting the whole table needs
  * none, because then the index of the table shows it. */
 void
@@ -206,8 +227,12 @@ kv_delete_tree(struct state *s, struct slice prefix)
 
 	if (row == NULL)
 		return;
-	for (; row != NULL; row = state_first(s, ORDER_KV, prefix))
+	for (size_t i = 0; row != NULL && i < DELETED_SINGLY_MAX; i++) {
 		state_remove(s, row);
+		row = state_first(s, ORDER_KV, prefix);
+	}
+	if (row != NULL)
+		keys_cut(s, prefix);
 	if (prefix.size > 0)
 		tombstone_put(s, prefix);
 	index_raise(s, INDEX_KV);
@@ -217,14 +242,12 @@ kv_delete_tree(struct state *s, struct slice prefix)
 void
 kv_reap(struct state *s, uint64_t index)
 {
-	struct row *row = state_first(s, ORDER_TOMBSTONES, SLICE(""));
+	struct state before;
+	struct row *row;
 
-	while (row != NULL) {
-		struct row *next =
-		    state_next(s, ORDER_TOMBSTONES, SLICE(""), row);
-
+	state_init_copy(&before, s);
+	STATE_EACH(&before, ORDER_TOMBSTONES, SLICE(""), row)
 		if (TOMBSTONE_OF(row)->index <= index)
 			state_remove(s, row);
-		row = next;
-	}
+	state_deinit(&before);
 }

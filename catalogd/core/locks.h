@@ -18,6 +18,7 @@
 #include "common/base/clock.h"
 #include "fsm.h"
 #include "state.h"
+#include "tree.h"
 
 struct lock_delays {
 	struct tree keys;

@@ -26,7 +26,7 @@ typedef void pack_fn(struct packer *, void *row);
 struct layout {
 	enum table table;
 	size_t size; /* of the struct */
-	uint8_t link_count;
+	uint8_t key_count;
 	pack_fn *pack;
 };
 
@@ -187,7 +187,7 @@ key_write(uint8_t *to, const struct slice *names, size_t count)
 
 /* A key of names, followed by raw bytes. */
 static void
-pack_key(struct packer *p, struct link *link, const struct slice *names,
+pack_key(struct packer *p, struct slice *key, const struct slice *names,
     size_t count, struct slice bytes)
 {
 	size_t size = key_size(names, count) + bytes.size;
@@ -195,54 +195,53 @@ pack_key(struct packer *p, struct link *link, const struct slice *names,
 
 	if (to == NULL)
 		return;
-	link->key = slice(to, size);
+	*key = slice(to, size);
 	to = key_write(to, names, count);
 	if (bytes.size > 0)
 		memcpy(to, bytes.data, bytes.size);
 }
 
-#define PACK_KEY(p, link, ...)                                   \
-	pack_key(p, link, (const struct slice[]){ __VA_ARGS__ }, \
-	    sizeof((const struct slice[]){ __VA_ARGS__ }) /      \
-		sizeof(struct slice),                            \
+#define PACK_KEY(p, key, ...)                                   \
+	pack_key(p, key, (const struct slice[]){ __VA_ARGS__ }, \
+	    sizeof((const struct slice[]){ __VA_ARGS__ }) /     \
+		sizeof(struct slice),                           \
 	    slice(NULL, 0))
 
 /* Raw bytes as a key. */
 static void
-pack_bytes_key(struct packer *p, struct link *link, struct slice bytes)
+pack_bytes_key(struct packer *p, struct slice *key, struct slice bytes)
 {
 	pack_slice(p, &bytes);
 	if (p->base != NULL)
-		link->key = bytes;
+		*key = bytes;
 }
 
 static struct row *
 row_new(const struct layout *layout, const void *from)
 {
-	struct link scratch[ROW_LINKS_MAX];
+	struct slice scratch[ROW_KEYS_MAX];
 	union any_row measured;
-	size_t head = layout->size + layout->link_count * sizeof(struct link);
+	size_t head = layout->size + layout->key_count * sizeof(struct slice);
 	struct packer p = { .size = head };
 	struct row *row;
 	size_t size;
 
 	assert(layout->size % ALIGNMENT == 0);
-	assert(layout->link_count <= ROW_LINKS_MAX);
+	assert(layout->key_count <= ROW_KEYS_MAX);
 	memcpy(&measured, from, layout->size);
-	measured.row.links = scratch;
-	measured.row.link_count = layout->link_count;
+	measured.row.keys = scratch;
+	measured.row.key_count = layout->key_count;
 	layout->pack(&p, &measured);
 
 	size = p.size;
 	row = xmalloc(size);
 	memset(row, 0, head);
 	memcpy(row, from, layout->size);
-	row->links = (void *)((uint8_t *)row + layout->size);
+	row->keys = (void *)((uint8_t *)row + layout->size);
 	row->references = 1;
 	row->table = (uint8_t)layout->table;
-	row->link_count = layout->link_count;
-	for (size_t i = 0; i < row->link_count; i++)
-		row->links[i].row = row;
+	row->key_count = layout->key_count;
+	row->kibibytes = size / 1024 < UINT16_MAX ? size / 1024 : UINT16_MAX;
 	p = (struct packer){ .base = (uint8_t *)row, .size = head };
 	layout->pack(&p, row);
 	assert(p.size == size);
@@ -273,7 +272,7 @@ static void
 pack_node(struct packer *p, void *row)
 {
 	struct node *n = &((struct node_row *)row)->node;
-	struct link *links = ((struct row *)row)->links;
+	struct slice *keys = ((struct row *)row)->keys;
 	uint8_t uuid[UUID_SIZE];
 
 	pack_slice(p, &n->address);
@@ -282,9 +281,9 @@ pack_node(struct packer *p, void *row)
 	pack_slice(p, &n->node);
 	pack_pairs(p, &n->meta);
 	pack_pairs(p, &n->tagged_addresses);
-	PACK_KEY(p, &links[0], n->node);
+	PACK_KEY(p, &keys[0], n->node);
 	if (uuid_parse(n->id, uuid, NULL) == ERR_OK)
-		pack_bytes_key(p, &links[1], slice(uuid, UUID_SIZE));
+		pack_bytes_key(p, &keys[1], slice(uuid, UUID_SIZE));
 }
 
 struct row *
@@ -312,8 +311,8 @@ pack_service(struct packer *p, void *row)
 	pack_texts(p, &s->tags);
 	pack_pairs(p, &s->meta);
 	pack_addresses(p, s);
-	PACK_KEY(p, &s->row.links[0], s->node, s->id);
-	PACK_KEY(p, &s->row.links[1], s->name, s->node, s->id);
+	PACK_KEY(p, &s->row.keys[0], s->node, s->id);
+	PACK_KEY(p, &s->row.keys[1], s->name, s->node, s->id);
 }
 
 struct row *
@@ -341,9 +340,9 @@ pack_check(struct packer *p, void *row)
 	pack_slice(p, &c->type);
 	pack_slice(p, &c->definition);
 	pack_texts(p, &c->service_tags);
-	PACK_KEY(p, &c->row.links[0], c->node, c->id);
-	PACK_KEY(p, &c->row.links[1], c->node, c->service_id, c->id);
-	PACK_KEY(p, &c->row.links[2], c->service_name, c->node, c->id);
+	PACK_KEY(p, &c->row.keys[0], c->node, c->id);
+	PACK_KEY(p, &c->row.keys[1], c->node, c->service_id, c->id);
+	PACK_KEY(p, &c->row.keys[2], c->service_name, c->node, c->id);
 }
 
 struct row *
@@ -359,17 +358,17 @@ static void
 pack_kv(struct packer *p, void *row)
 {
 	struct dir_entry *e = &((struct kv_row *)row)->entry;
-	struct link *links = ((struct row *)row)->links;
+	struct slice *keys = ((struct row *)row)->keys;
 
 	pack_slice(p, &e->key);
 	pack_slice(p, &e->value);
 	pack_slice(p, &e->session);
-	links[0].key = e->key;
-	if (((struct row *)row)->link_count > 1)
-		pack_key(p, &links[1], &e->session, 1, e->key);
+	keys[0] = e->key;
+	if (((struct row *)row)->key_count > 1)
+		pack_key(p, &keys[1], &e->session, 1, e->key);
 }
 
-/* Only locked keys have a link for the order by session. */
+/* Only locked keys are in the order by session. */
 struct row *
 row_of_kv(const struct dir_entry *entry)
 {
@@ -387,7 +386,7 @@ pack_tombstone(struct packer *p, void *row)
 	struct tombstone_row *t = row;
 
 	pack_slice(p, &t->key);
-	t->row.links[0].key = t->key;
+	t->row.keys[0] = t->key;
 }
 
 struct row *
@@ -405,7 +404,7 @@ static void
 pack_session(struct packer *p, void *row)
 {
 	struct session *s = &((struct session_row *)row)->session;
-	struct link *links = ((struct row *)row)->links;
+	struct slice *keys = ((struct row *)row)->keys;
 	uint8_t uuid[UUID_SIZE];
 	enum err err = uuid_parse(s->id, uuid, NULL);
 
@@ -427,8 +426,8 @@ pack_session(struct packer *p, void *row)
 		if (p->base != NULL)
 			s->service_checks.items[i] = check;
 	}
-	pack_bytes_key(p, &links[0], slice(uuid, UUID_SIZE));
-	PACK_KEY(p, &links[1], s->node, s->id);
+	pack_bytes_key(p, &keys[0], slice(uuid, UUID_SIZE));
+	PACK_KEY(p, &keys[1], s->node, s->id);
 }
 
 /* The caller has checked that the id is a UUID. */
@@ -450,7 +449,7 @@ pack_coordinate(struct packer *p, void *row)
 	pack_slice(p, &c->node);
 	pack_slice(p, &c->segment);
 	pack_slice(p, &c->coord);
-	PACK_KEY(p, &c->row.links[0], c->node, c->segment);
+	PACK_KEY(p, &c->row.keys[0], c->node, c->segment);
 }
 
 struct row *
@@ -481,7 +480,7 @@ static void
 pack_query(struct packer *p, void *row)
 {
 	struct prepared_query *q = &((struct query_row *)row)->query;
-	struct link *links = ((struct row *)row)->links;
+	struct slice *keys = ((struct row *)row)->keys;
 	uint8_t uuid[UUID_SIZE];
 	enum err err = uuid_parse(q->id, uuid, NULL);
 
@@ -500,13 +499,13 @@ pack_query(struct packer *p, void *row)
 	pack_pairs(p, &q->service.node_meta);
 	pack_pairs(p, &q->service.service_meta);
 	pack_slice(p, &q->dns.ttl);
-	pack_bytes_key(p, &links[0], slice(uuid, UUID_SIZE));
+	pack_bytes_key(p, &keys[0], slice(uuid, UUID_SIZE));
 	if (q->name.size > 0)
-		links[1].key = pack_query_name(p, q->name);
+		keys[1] = pack_query_name(p, q->name);
 	if (q->template.type.size > 0)
-		links[2].key = pack_query_name(p, q->name);
+		keys[2] = pack_query_name(p, q->name);
 	if (q->session.size > 0)
-		PACK_KEY(p, &links[3], q->session, q->id);
+		PACK_KEY(p, &keys[3], q->session, q->id);
 }
 
 /* The caller has checked that the id is a UUID. */
@@ -527,7 +526,7 @@ pack_autopilot(struct packer *p, void *row)
 
 	pack_slice(p, &a->config.redundancy_zone_tag);
 	pack_slice(p, &a->config.upgrade_version_tag);
-	PACK_KEY(p, &a->row.links[0], SLICE(""));
+	PACK_KEY(p, &a->row.keys[0], SLICE(""));
 }
 
 struct row *
@@ -546,7 +545,7 @@ pack_index(struct packer *p, void *row)
 	struct index_row *i = row;
 
 	pack_slice(p, &i->name);
-	PACK_KEY(p, &i->row.links[0], i->name);
+	PACK_KEY(p, &i->row.keys[0], i->name);
 }
 
 struct row *
@@ -568,7 +567,7 @@ pack_kept(struct packer *p, void *row)
 	for (size_t i = 0; i < sizeof(number); i++)
 		number[i] = (uint8_t)(k->number >> (56 - 8 * i));
 	pack_slice(p, &k->record);
-	pack_bytes_key(p, &k->row.links[0], slice(number, sizeof(number)));
+	pack_bytes_key(p, &k->row.keys[0], slice(number, sizeof(number)));
 }
 
 struct row *

@@ -1,23 +1,22 @@
 /*
  * The rows of the tables in the state.
  *
- * A row is one allocation: its struct, its links into the orders of its table,
+ * A row is one allocation: its struct, its keys in the orders of its table,
  * and the bytes of its texts and lists. Rows are never changed, only replaced.
- * They are reference-counted, so that a snapshot or the journal can keep old
- * ones. Lists of pairs are sorted by key.
+ * They are reference-counted, so that copies of the state and the journal can
+ * keep old ones. Lists of pairs are sorted by key.
  *
  * Parts that are large but mostly empty (the proxy of a service, the definition
  * of a check) are stored encoded, or as an empty slice if all fields are zero.
  *
  * Ownership  row_of_X() gives the caller one reference; state_put() takes it
- * Order      by the keys of the links; docs/consul/http.md 5 and 6
+ * Order      by the keys; docs/consul/http.md 5 and 6
  */
 #ifndef CATALOGD_ROW_H
 #define CATALOGD_ROW_H
 
 #include "common/base/arena.h"
 #include "common/data/rpc_types.h"
-#include "tree.h"
 
 enum table {
 	TABLE_NODES,
@@ -34,13 +33,16 @@ enum table {
 	TABLE_COUNT
 };
 
-#define ROW_LINKS_MAX 4
+#define ROW_KEYS_MAX 4
 
 struct row {
-	struct link *links; /* behind the struct; unused if key.data is NULL */
+	/* One key for each order of the table, behind the struct. The row is
+	 * not in an order whose key has no data. */
+	struct slice *keys;
 	uint32_t references;
+	uint16_t kibibytes; /* the size of the row, rounded down */
 	uint8_t table;
-	uint8_t link_count;
+	uint8_t key_count;
 };
 
 struct node_row {

@@ -10,13 +10,21 @@
 #include "snapshot.h"
 #include "common/base/xmalloc.h"
 
+/* The orders whose rows are written, one after the other. The first three
+ * repeat: each node is followed by its services and checks. */
+static const enum order sequence[] = { ORDER_NODES, ORDER_SERVICES,
+	ORDER_CHECKS, ORDER_COORDINATES, ORDER_SESSIONS, ORDER_KV,
+	ORDER_TOMBSTONES, ORDER_QUERIES, ORDER_AUTOPILOT, ORDER_KEPT,
+	ORDER_INDEXES };
+#define STAGES	    (sizeof(sequence) / sizeof(*sequence))
+#define NODE_STAGES 3
+
 struct snapshot {
-	struct row **rows; /* a reference each; in the order of records */
-	size_t count;
-	size_t room;
-	size_t next; /* the next row to write */
-	uint64_t index;
-	struct row *node; /* the last node written; with a reference */
+	struct state state; /* a copy */
+	size_t stage;	    /* the position in `sequence` */
+	struct btree_cursor cursors[STAGES];
+	size_t rows_left;
+	const struct row *node; /* the last node written */
 	bool has_head;
 	bool has_tail;
 	struct buf delays;  /* encoded lock-delays for the header, or empty */
@@ -26,64 +34,24 @@ struct snapshot {
 
 /* --- Taking. --- */
 
-static void
-row_take(struct snapshot *snap, struct row *row)
-{
-	if (snap->count == snap->room) {
-		snap->room = snap->room * 2 + 256;
-		snap->rows =
-		    xreallocarray(snap->rows, snap->room, sizeof(*snap->rows));
-	}
-	snap->rows[snap->count++] = row_keep(row);
-}
-
-static void
-order_take(struct snapshot *snap, const struct state *s, enum order order,
-    struct slice prefix)
-{
-	struct row *row;
-
-	STATE_EACH(s, order, prefix, row)
-		row_take(snap, row);
-}
-
-static size_t
-rows_count(const struct state *s)
-{
-	size_t count = 0;
-
-	for (size_t table = 0; table < TABLE_COUNT; table++)
-		count += s->counts[table];
-	return (count);
-}
-
 struct snapshot *
 snapshot_take(const struct state *s)
 {
 	struct snapshot *snap = xcalloc(1, sizeof(*snap));
-	struct row *node;
 
-	snap->index = s->index;
+	state_init_copy(&snap->state, s);
+	for (enum table table = 0; table < TABLE_COUNT; table++)
+		snap->rows_left += state_count(s, table);
 	buf_put_u8(&snap->tail, FSM_CHUNKING);
 	pieces_write(&s->pieces, &snap->tail);
 	arena_init(&snap->arena);
-	STATE_EACH(s, ORDER_NODES, SLICE(""), node) {
-		struct slice key = node->links[0].key;
-
-		row_take(snap, node);
-		order_take(snap, s, ORDER_SERVICES, key);
-		order_take(snap, s, ORDER_CHECKS, key);
-	}
-	order_take(snap, s, ORDER_COORDINATES, SLICE(""));
-	order_take(snap, s, ORDER_SESSIONS, SLICE(""));
-	order_take(snap, s, ORDER_KV, SLICE(""));
-	order_take(snap, s, ORDER_TOMBSTONES, SLICE(""));
-	order_take(snap, s, ORDER_QUERIES, SLICE(""));
-	order_take(snap, s, ORDER_AUTOPILOT, SLICE(""));
-	order_take(snap, s, ORDER_KEPT, SLICE(""));
-	order_take(snap, s, ORDER_INDEXES, SLICE(""));
-	assert(snap->count == rows_count(s));
 	return (snap);
+}
+
+struct state *
+snapshot_state(struct snapshot *snap)
+{
+	return (&snap->state);
 }
 
 void
@@ -101,14 +69,10 @@ snapshot_free(struct snapshot *snap)
 {
 	if (snap == NULL)
 		return;
-	for (size_t i = snap->next; i < snap->count; i++)
-		row_drop(snap->rows[i]);
-	if (snap->node != NULL)
-		row_drop(snap->node);
+	state_deinit(&snap->state);
 	arena_deinit(&snap->arena);
 	buf_deinit(&snap->delays);
 	buf_deinit(&snap->tail);
-	free(snap->rows);
 	free(snap);
 }
 
@@ -143,8 +107,7 @@ write_node(struct snapshot *snap, struct row *row, struct buf *out)
 {
 	const struct register_request r = node_register(NODE_OF(row));
 
-	row_drop(snap->node);
-	snap->node = row_keep(row);
+	snap->node = row;
 	record_write(FSM_REGISTER, &register_request_type, &r, out);
 }
 
@@ -265,7 +228,7 @@ write_head(struct snapshot *snap, struct buf *out)
 	snap->has_head = true;
 	pack_map(out, snap->delays.size > 0 ? 2 : 1);
 	pack_text(out, "LastIndex");
-	pack_uint(out, snap->index);
+	pack_uint(out, snap->state.index);
 	if (snap->delays.size == 0)
 		return;
 	pack_text(out, "LockDelays");
@@ -280,6 +243,31 @@ write_tail(struct snapshot *snap, struct buf *out)
 	buf_put_slice(out, buf_slice(&snap->tail));
 }
 
+/* Returns the next row to write; there must be one. */
+static struct row *
+row_next(struct snapshot *snap)
+{
+	struct row *row = NULL;
+
+	while (row == NULL) {
+		size_t stage = snap->stage;
+		bool is_of_node = stage > 0 && stage < NODE_STAGES;
+
+		assert(stage < STAGES);
+		row = state_step(&snap->state, sequence[stage],
+		    is_of_node ? snap->node->keys[0] : SLICE(""),
+		    &snap->cursors[stage]);
+		if (stage == 0) {
+			snap->stage = row != NULL ? 1 : NODE_STAGES;
+		} else if (row == NULL) {
+			snap->cursors[stage].depth = 0;
+			snap->stage = stage + 1 == NODE_STAGES ? 0 : stage + 1;
+		}
+	}
+	snap->rows_left--;
+	return (row);
+}
+
 bool
 snapshot_write(struct snapshot *snap, size_t size, struct buf *out)
 {
@@ -287,14 +275,13 @@ snapshot_write(struct snapshot *snap, size_t size, struct buf *out)
 
 	if (!snap->has_head)
 		write_head(snap, out);
-	while (snap->next < snap->count && out->size < end) {
-		struct row *row = snap->rows[snap->next++];
+	while (snap->rows_left > 0 && out->size < end) {
+		struct row *row = row_next(snap);
 
 		arena_reset(&snap->arena);
 		writers[row->table](snap, row, out);
-		row_drop(row);
 	}
-	if (snap->next < snap->count)
+	if (snap->rows_left > 0)
 		return (true);
 	if (!snap->has_tail)
 		write_tail(snap, out);

@@ -1,8 +1,8 @@
 /*
  * Writing the state as the records of state.bin, and loading them.
  *
- * Writing does not block the daemon: snapshot_take() only adds references to
- * the current rows. They are encoded later, some at a time, while the state
+ * Writing does not block the daemon: snapshot_take() copies the state in
+ * constant time. The rows are encoded later, some at a time, while the state
  * changes. Loading takes the file in pieces of any size and buffers only
  * incomplete records.
  *
@@ -17,6 +17,8 @@
 struct snapshot;
 
 struct snapshot *snapshot_take(const struct state *);
+/* Returns the copy of the state; lent until snapshot_free(). */
+struct state *snapshot_state(struct snapshot *);
 /* Add the lock-delays to the header of the snapshot, where Consul and older
  * versions ignore them. Call this before snapshot_write(). */
 void snapshot_put_delays(

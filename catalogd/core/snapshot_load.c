@@ -20,7 +20,7 @@ void
 snapshot_load_init(struct snapshot_load *load, struct state *s)
 {
 	assert(s->change_count == 0);
-	assert(s->counts[TABLE_INDEXES] == 0);
+	assert(state_count(s, TABLE_INDEXES) == 0);
 	*load = (struct snapshot_load){ .state = s };
 	lock_delays_init(&load->lock_delays);
 	s->is_loading = true;
@@ -163,8 +163,9 @@ kept_load(struct snapshot_load *load, uint8_t type, struct slice body)
 		return (ERR_UNAVAILABLE);
 	buf_put_u8(&record, type);
 	buf_put_slice(&record, body);
-	state_put(load->state, row_of_kept(load->state->counts[TABLE_KEPT] + 1,
-				   buf_slice(&record)));
+	state_put(
+	    load->state, row_of_kept(state_count(load->state, TABLE_KEPT) + 1,
+			     buf_slice(&record)));
 	buf_deinit(&record);
 	return (ERR_OK);
 }

@@ -26,8 +26,8 @@ static const enum order first_orders[TABLE_COUNT] = {
 	[TABLE_KEPT] = ORDER_KEPT,
 };
 
-/* The position in row->links that each order uses. */
-static const uint8_t order_links[ORDER_COUNT] = {
+/* The position in row->keys that each order uses. */
+static const uint8_t order_keys[ORDER_COUNT] = {
 	[ORDER_NODES_BY_ID] = 1,
 	[ORDER_SERVICES_BY_NAME] = 1,
 	[ORDER_CHECKS_BY_SERVICE] = 1,
@@ -43,37 +43,43 @@ void
 state_init(struct state *s)
 {
 	memset(s, 0, sizeof(*s));
-	for (size_t i = 0; i < ORDER_COUNT; i++)
-		tree_init(&s->orders[i]);
 	arena_init(&s->arena);
 	buf_init(&s->why);
 }
 
-/* --- Linking rows into the orders of their table. --- */
-
-static void
-row_link(struct state *s, struct row *row)
+void
+state_init_copy(struct state *s, const struct state *of)
 {
-	enum order order = first_orders[row->table];
-
-	assert(row->references > 0);
-	assert(row->links[0].key.data != NULL);
-	for (size_t i = 0; i < row->link_count; i++)
-		if (row->links[i].key.data != NULL)
-			tree_put(&s->orders[order + i], &row->links[i]);
-	s->counts[row->table]++;
+	state_init(s);
+	for (size_t i = 0; i < ORDER_COUNT; i++)
+		s->orders[i] = btree_copy(&of->orders[i]);
+	s->index = of->index;
 }
 
-static void
-row_unlink(struct state *s, struct row *row)
+static bool
+has_key(const struct row *row, size_t i)
 {
-	enum order order = first_orders[row->table];
+	return (row != NULL && i < row->key_count && row->keys[i].data != NULL);
+}
 
-	assert(s->counts[row->table] > 0);
-	for (size_t i = 0; i < row->link_count; i++)
-		if (row->links[i].key.data != NULL)
-			tree_remove(&s->orders[order + i], &row->links[i]);
-	s->counts[row->table]--;
+/* Put `new` in the place of `old` in all orders of their table. One of them may
+ * be NULL. */
+static void
+orders_change(struct state *s, const struct row *old, struct row *new)
+{
+	struct btree *orders;
+
+	assert(has_key(old, 0) || has_key(new, 0));
+	orders =
+	    &s->orders[first_orders[old != NULL ? old->table : new->table]];
+	for (size_t i = 0; i < ROW_KEYS_MAX; i++) {
+		if (has_key(old, i) &&
+		    (!has_key(new, i) ||
+			!slice_equal(old->keys[i], new->keys[i])))
+			btree_remove(&orders[i], old->keys[i]);
+		if (has_key(new, i))
+			btree_put(&orders[i], new->keys[i], new);
+	}
 }
 
 static void
@@ -84,6 +90,7 @@ changes_forget(struct state *s)
 		row_drop(s->changes[i].new);
 	}
 	s->change_count = 0;
+	btree_deinit(&s->cut.before);
 }
 
 void
@@ -91,18 +98,8 @@ state_deinit(struct state *s)
 {
 	changes_forget(s);
 	pieces_deinit(&s->pieces);
-	for (size_t table = 0; table < TABLE_COUNT; table++) {
-		struct tree *tree = &s->orders[first_orders[table]];
-		struct link *link;
-
-		while ((link = tree_from(tree, SLICE(""))) != NULL) {
-			struct row *row = link->row;
-
-			row_unlink(s, row);
-			row_drop(row);
-		}
-		assert(s->counts[table] == 0);
-	}
+	for (size_t i = 0; i < ORDER_COUNT; i++)
+		btree_deinit(&s->orders[i]);
 	free(s->changes);
 	arena_deinit(&s->arena);
 	buf_deinit(&s->why);
@@ -132,44 +129,61 @@ state_begin(struct state *s, uint64_t index)
 	s->index = index;
 }
 
-void
-state_undo(struct state *s)
+/* Revert all but the first `count` changes. */
+static void
+changes_undo(struct state *s, size_t count)
 {
-	while (s->change_count > 0) {
+	while (s->change_count > count) {
 		struct change *change = &s->changes[--s->change_count];
 
 		assert(change->old != change->new);
-		if (change->new != NULL) {
-			row_unlink(s, change->new);
-			row_drop(change->new); /* the table's reference */
-		}
-		if (change->old != NULL)
-			row_link(s, row_keep(change->old));
+		orders_change(s, change->new, change->old);
 		row_drop(change->new);
 		row_drop(change->old);
 	}
 }
 
 void
+state_undo(struct state *s)
+{
+	if (s->cut.before.root != NULL) {
+		changes_undo(s, s->cut.change_count);
+		btree_deinit(&s->orders[ORDER_KV]);
+		s->orders[ORDER_KV] = s->cut.before;
+		s->cut.before.root = NULL;
+	}
+	changes_undo(s, 0);
+}
+
+void
 state_put(struct state *s, struct row *row)
 {
-	struct row *old =
-	    state_find(s, first_orders[row->table], row->links[0].key);
+	struct row *old = state_find(s, first_orders[row->table], row->keys[0]);
 
 	assert(row->references == 1); /* new, so in no table yet */
-	if (old != NULL)
-		row_unlink(s, old);
-	row_link(s, row);
-	/* The table's reference to the old row becomes the journal's. */
-	change_note(s, old, row_keep(row));
-	assert(row->references == 2); /* the table's and the journal's */
+	change_note(s, old == NULL ? NULL : row_keep(old), row);
+	orders_change(s, old, row);
+	assert(row->references > 1);
 }
 
 void
 state_remove(struct state *s, struct row *row)
 {
-	row_unlink(s, row);
-	change_note(s, row, NULL);
+	size_t count = state_count(s, row->table);
+
+	change_note(s, row_keep(row), NULL);
+	orders_change(s, row, NULL);
+	assert(state_count(s, row->table) == count - 1);
+}
+
+void
+state_cut_keys(struct state *s, struct slice prefix)
+{
+	if (s->cut.before.root == NULL)
+		s->cut = (struct cut){ btree_copy(&s->orders[ORDER_KV]),
+			s->change_count };
+	btree_remove_prefix(&s->orders[ORDER_KV], prefix);
+	assert(state_first(s, ORDER_KV, prefix) == NULL);
 }
 
 /* --- Refusals. --- */
@@ -212,32 +226,62 @@ state_refuse_in(struct state *s, const char *format, ...)
 
 /* --- Reading. --- */
 
-static struct row *
-row_in(struct link *link, struct slice prefix)
+size_t
+state_count(const struct state *s, enum table table)
 {
-	if (link == NULL || !slice_starts_with(link->key, prefix))
-		return (NULL);
-	return (link->row);
+	return (btree_count(&s->orders[first_orders[table]]));
+}
+
+bool
+state_is_over_budget(const struct state *s)
+{
+	return (s->budget != NULL && *s->budget == 0);
+}
+
+/* Returns the row, after taking its cost from the reader's budget. */
+static struct row *
+charged(const struct state *s, struct row *row)
+{
+	size_t cost = row == NULL ? 0 : row->kibibytes + 1U;
+
+	if (s->budget != NULL)
+		*s->budget -= cost < *s->budget ? cost : *s->budget;
+	return (row);
 }
 
 struct row *
 state_find(const struct state *s, enum order order, struct slice key)
 {
-	struct link *link = tree_find(&s->orders[order], key);
-
-	return (link == NULL ? NULL : link->row);
+	return (charged(s, btree_find(&s->orders[order], key)));
 }
 
 struct row *
 state_first(const struct state *s, enum order order, struct slice prefix)
 {
-	return (row_in(tree_from(&s->orders[order], prefix), prefix));
+	struct btree_cursor cursor;
+
+	return (btree_first(&s->orders[order], prefix, prefix, &cursor));
 }
 
 struct row *
 state_next(const struct state *s, enum order order, struct slice prefix,
     struct row *row)
 {
-	(void)s;
-	return (row_in(tree_next(&row->links[order_links[order]]), prefix));
+	struct btree_cursor cursor;
+	const struct row *found = btree_first(
+	    &s->orders[order], prefix, row->keys[order_keys[order]], &cursor);
+
+	assert(found == row);
+	return (btree_next(&cursor));
+}
+
+struct row *
+state_step(const struct state *s, enum order order, struct slice prefix,
+    struct btree_cursor *cursor)
+{
+	if (cursor->depth == 0)
+		return (charged(
+		    s, btree_first(&s->orders[order], prefix, prefix, cursor)));
+	return (
+	    state_is_over_budget(s) ? NULL : charged(s, btree_next(cursor)));
 }

@@ -17,6 +17,7 @@
 #define CATALOGD_STATE_H
 
 #include "common/base/arena.h"
+#include "btree.h"
 #include "pieces.h"
 #include "row.h"
 
@@ -51,20 +52,33 @@ struct change {
 	struct row *new; /* owned; NULL: the row was removed */
 };
 
+/* The journal's record of state_cut_keys(), which lists no rows. */
+struct cut {
+	struct btree before; /* ORDER_KV before the first cut; empty: no cut */
+	size_t change_count; /* at that time */
+};
+
 struct state {
-	struct tree orders[ORDER_COUNT];
-	size_t counts[TABLE_COUNT]; /* rows */
+	struct btree orders[ORDER_COUNT];
+	/* How much a reader may still read, or NULL if there is no limit. Each
+	 * row costs 1, and 1 more for each KiB. At 0, STATE_EACH ends after its
+	 * first row, so the reader must discard what it has found. */
+	size_t *budget;
 	uint64_t index;	 /* of the entry applied last, or being applied */
 	bool is_loading; /* a snapshot, whose rows have their own indexes */
 	struct change *changes; /* owned; since state_begin() */
 	size_t change_count;
 	size_t change_room;
+	struct cut cut;
 	struct pieces pieces; /* of large entries that are not complete yet */
 	struct arena arena;   /* of the entry being applied */
 	struct buf why;	      /* why the last operation was refused */
 };
 
 void state_init(struct state *);
+/* Start with the rows that another state has now. This takes constant time, and
+ * another thread may read the copy (btree.h). */
+void state_init_copy(struct state *, const struct state *of);
 void state_deinit(struct state *);
 
 /* --- One entry. --- */
@@ -74,6 +88,8 @@ void state_undo(struct state *);		  /* reverts the entry */
 /* Insert a row, or replace the one with the same key; takes the reference. */
 void state_put(struct state *, struct row *);
 void state_remove(struct state *, struct row *);
+/* Remove all keys with this prefix at once. None of them may be locked. */
+void state_cut_keys(struct state *, struct slice prefix);
 
 /* Set state->why; returns ERR_REFUSED. */
 enum err state_refuse(struct state *, const char *format, ...)
@@ -83,14 +99,22 @@ enum err state_refuse_in(struct state *, const char *format, ...)
     PRINTF_LIKE(2, 3);
 
 /* --- Reading. Rows are lent until the state changes. --- */
+size_t state_count(const struct state *, enum table);
+bool state_is_over_budget(const struct state *);
 struct row *state_find(const struct state *, enum order, struct slice key);
-/* The first row whose key begins with `prefix`, and those after it. */
+/* Return the first row whose key begins with `prefix`, and the one after a row.
+ * Each searches the order, so the table may change between them. */
 struct row *state_first(const struct state *, enum order, struct slice prefix);
 struct row *state_next(
     const struct state *, enum order, struct slice prefix, struct row *);
 
-#define STATE_EACH(state, order, prefix, row)                          \
-	for ((row) = state_first(state, order, prefix); (row) != NULL; \
-	     (row) = state_next(state, order, prefix, row))
+/* Visit the rows whose keys begin with `prefix`. Their table must not change
+ * meanwhile. */
+#define STATE_EACH(state, order, prefix, row)                             \
+	for (struct btree_cursor row##_cursor = { .depth = 0 };           \
+	     ((row) = state_step(state, order, prefix, &row##_cursor)) != \
+	     NULL;)
+struct row *state_step(const struct state *, enum order, struct slice prefix,
+    struct btree_cursor *);
 
 #endif

@@ -1,7 +1,6 @@
 /*
- * An ordered set of links, for one order of a table: rows by key, services by
- * name, and so on. A link is part of the row that it orders, so inserting and
- * removing cannot fail.
+ * An ordered set of links, for things outside the state: lock-delays and the
+ * timers of sessions. A link is the first member of the struct that it orders.
  *
  * Keys are compared bytewise and are unique within a tree.
  */
@@ -12,12 +11,9 @@
 
 #include "common/base/bytes.h"
 
-struct row;
-
 struct link {
 	RB_ENTRY(link) entry;
-	struct slice key; /* lent by the row */
-	struct row *row;  /* the row that contains this link */
+	struct slice key; /* lent */
 };
 
 RB_HEAD(tree, link);

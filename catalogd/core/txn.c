@@ -615,3 +615,25 @@ txn_run(struct state *s, struct txn_ops ops, struct txn_response *reply)
 		    arena_array(&s->arena, 1, sizeof(*reply->results.items));
 	}
 }
+
+static bool
+verb_writes(struct slice verb)
+{
+	static const char *const verbs[] = { "set", "cas", "lock", "unlock",
+		"delete", "delete-cas", "delete-tree" };
+
+	for (size_t i = 0; i < sizeof(verbs) / sizeof(*verbs); i++)
+		if (slice_is(verb, verbs[i]))
+			return (true);
+	return (false);
+}
+
+bool
+txn_op_writes(const struct txn_op *op)
+{
+	return ((op->kv != NULL && verb_writes(op->kv->verb)) ||
+		(op->node != NULL && verb_writes(op->node->verb)) ||
+		(op->service != NULL && verb_writes(op->service->verb)) ||
+		(op->check != NULL && verb_writes(op->check->verb)) ||
+		(op->session != NULL && verb_writes(op->session->verb)));
+}

@@ -19,5 +19,7 @@ struct txn_ops {
  * rows from the journal and the arena of the state, so it must be encoded
  * before the next entry. */
 void txn_run(struct state *, struct txn_ops, struct txn_response *reply);
+/* Returns whether an operation may change the state. */
+bool txn_op_writes(const struct txn_op *);
 
 #endif

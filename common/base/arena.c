@@ -33,7 +33,7 @@ arena_deinit(struct arena *a)
 	while (block != NULL) {
 		struct arena_block *next = block->next;
 
-		free(block);
+		xfree(block, block->size);
 		block = next;
 	}
 	arena_init(a);
@@ -47,7 +47,7 @@ arena_reset(struct arena *a)
 	while (block != NULL && block->next != NULL) {
 		struct arena_block *next = block->next;
 
-		free(block);
+		xfree(block, block->size);
 		block = next;
 	}
 	if (block != NULL)
@@ -64,6 +64,9 @@ block_add(struct arena *a, size_t size)
 
 	if (room > ARENA_BLOCK_MAX)
 		room = ARENA_BLOCK_MAX;
+	/* A huge arena gets huge blocks, which xfree() returns to the kernel. */
+	if (room < a->size / 2)
+		room = a->size / 2;
 	if (room < size)
 		room = size;
 	block = xmalloc(sizeof(*block) + room);

@@ -91,6 +91,32 @@ slice_compare(struct slice a, struct slice b)
 	return (a.size < b.size ? -1 : a.size > b.size);
 }
 
+static int
+element_compare(const void *a, const void *b)
+{
+	return (
+	    slice_compare(*(const struct slice *)a, *(const struct slice *)b));
+}
+
+void
+slices_sort(struct slice *items, size_t count)
+{
+	if (count > 1)
+		qsort(items, count, sizeof(*items), element_compare);
+}
+
+void
+slices_sort_unique(struct slice *items, size_t *count)
+{
+	size_t unique = 0;
+
+	slices_sort(items, *count);
+	for (size_t i = 0; i < *count; i++)
+		if (unique == 0 || !slice_equal(items[i], items[unique - 1]))
+			items[unique++] = items[i];
+	*count = unique;
+}
+
 size_t
 slice_find(struct slice s, uint8_t byte, size_t from)
 {
@@ -121,7 +147,7 @@ buf_init(struct buf *b)
 void
 buf_deinit(struct buf *b)
 {
-	free(b->data);
+	xfree(b->data, b->capacity);
 	buf_init(b);
 }
 

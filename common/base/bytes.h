@@ -50,6 +50,9 @@ bool slice_equal_fold(struct slice, struct slice); /* ASCII case ignored */
 bool slice_starts_with(struct slice, struct slice prefix);
 bool slice_ends_with(struct slice, struct slice suffix);
 int slice_compare(struct slice, struct slice); /* bytewise, as memcmp */
+/* Sort an array bytewise; the second function also removes duplicates. */
+void slices_sort(struct slice *, size_t count);
+void slices_sort_unique(struct slice *, size_t *count);
 /* Index of the first `byte` at or after `from`, or SIZE_MAX. */
 size_t slice_find(struct slice, uint8_t byte, size_t from);
 uint64_t slice_hash(struct slice); /* FNV-1a; clients could make it collide */

@@ -101,6 +101,15 @@
 #define IPC_CALL_BYTES_MAX    (48 * 1024 * 1024)
 #define IPC_CALLS_BYTES_MAX   (256 * 1024 * 1024)
 #define IPC_ANSWERS_BYTES_MAX (256 * 1024 * 1024)
+/* One reply. Listing a million keys with values of 100 bytes takes 190 MiB;
+ * Consul has no limit. */
+#define IPC_REPLY_BYTES_MAX (1024U * 1024 * 1024)
+/* A daemon fetches no further large reply while it holds so many bytes of
+ * earlier ones; the lower bound is for replies above IPC_HUGE_BYTES. Replies
+ * wait then, and none is refused. */
+#define IPC_BACKLOG_BYTES      (768U * 1024 * 1024)
+#define IPC_BACKLOG_HUGE_BYTES (128U * 1024 * 1024)
+#define IPC_HUGE_BYTES	       (16U * 1024 * 1024)
 /* How long the frames of one peer are handled in a turn of the event loop
  * before the other peers are served. */
 #define IPC_TURN_MS 4
@@ -135,6 +144,6 @@
 #define PEER_METHOD_BYTES_MAX  128
 #define PEER_BODY_BYTES_MAX    RAFT_ENTRY_BYTES_MAX /* of any request */
 #define PEER_BODY_BYTES	       (8 * 1024 * 1024)    /* or more, by `limits` */
-#define PEER_REPLY_BYTES_MAX   IPC_JOINED_BYTES_MAX /* as from our catalogd */
+#define PEER_REPLY_BYTES_MAX   IPC_REPLY_BYTES_MAX  /* as from our catalogd */
 
 #endif

@@ -1,7 +1,9 @@
 /* Allocation that cannot fail; see xmalloc.h. */
+#include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 
 #include "xmalloc.h"
 
@@ -45,4 +47,60 @@ char *
 xstrdup(const char *text)
 {
 	return (checked(strdup(text)));
+}
+
+/* --- Freeing large blocks. --- */
+
+#define STEP_BYTES    ((size_t)2 * 1024 * 1024) /* a multiple of any page size */
+#define AT_ONCE_BYTES (8 * STEP_BYTES)
+
+/* The start of a block that is being freed. */
+struct freed {
+	struct freed *next;
+	size_t size; /* of the part that still has its pages */
+};
+
+static __thread struct freed *freed_blocks;
+static __thread bool is_postponing;
+
+void
+xfree(void *memory, size_t size)
+{
+	struct freed *block = memory;
+
+	if (size <= AT_ONCE_BYTES) {
+		free(memory);
+		return;
+	}
+	block->next = freed_blocks;
+	block->size = size - ((uintptr_t)memory + size) % STEP_BYTES;
+	freed_blocks = block;
+	while (!is_postponing && xfree_step())
+		continue;
+}
+
+void
+xfree_postpone(void)
+{
+	is_postponing = true;
+}
+
+bool
+xfree_step(void)
+{
+	struct freed **at = &freed_blocks, *block;
+
+	while ((block = *at) != NULL) {
+		if (block->size <= 2 * STEP_BYTES) {
+			*at = block->next;
+			free(block);
+			continue;
+		}
+		block->size -= STEP_BYTES;
+		/* If this fails, free() returns the pages. */
+		(void)madvise(
+		    (char *)block + block->size, STEP_BYTES, MADV_DONTNEED);
+		at = &block->next;
+	}
+	return (freed_blocks != NULL);
 }

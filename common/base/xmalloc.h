@@ -2,6 +2,7 @@
 #ifndef COMMON_XMALLOC_H
 #define COMMON_XMALLOC_H
 
+#include <stdbool.h>
 #include <stddef.h>
 
 void *xmalloc(size_t size) __attribute__((malloc, returns_nonnull));
@@ -12,5 +13,14 @@ void *xrealloc(void *, size_t size) __attribute__((returns_nonnull));
 void *xreallocarray(void *, size_t count, size_t size)
     __attribute__((returns_nonnull));
 char *xstrdup(const char *) __attribute__((malloc, returns_nonnull));
+
+/* Free a block of this size. A large one is returned to the kernel in steps:
+ * unmapping 200 MiB at once takes tens of milliseconds, during which no thread
+ * of the process can map memory. */
+void xfree(void *, size_t size);
+/* From now on, this thread leaves those steps to xfree_step(). */
+void xfree_postpone(void);
+/* Do one step for each postponed block. Returns true if more are needed. */
+bool xfree_step(void);
 
 #endif

@@ -45,6 +45,19 @@ daemon_stop(struct daemon *d, int status)
 	ev_break(d->loop, EVBREAK_ALL);
 }
 
+void
+daemon_turn_again(struct daemon *d)
+{
+	ev_idle_start(d->loop, &d->busy);
+}
+
+static void
+on_busy(struct ev_loop *loop, ev_idle *w, int events)
+{
+	(void)events;
+	ev_idle_stop(loop, w);
+}
+
 const char *
 daemon_run_path(struct daemon *d, const char *name)
 {
@@ -257,6 +270,8 @@ on_turn(struct ev_loop *loop, ev_prepare *w, int events)
 	for (size_t i = 0; i < DAEMON_COUNT; i++)
 		if (d->edges[i] != NULL)
 			edge_flush(d->edges[i]);
+	if (xfree_step())
+		daemon_turn_again(d);
 }
 
 /* Returns unused memory to the kernel (trim.h), unless the loop was busy. */
@@ -308,6 +323,7 @@ watchers_start(struct daemon *d, struct watchers *w)
 	ev_signal_init(&w->dump, on_dump, SIGUSR1);
 	ev_check_init(&w->begin, on_begin);
 	ev_set_priority(&w->begin, EV_MAXPRI);
+	ev_idle_init(&d->busy, on_busy);
 	ev_prepare_init(&w->turn, on_turn);
 	ev_timer_init(&w->trim, on_trim, TRIM_AFTER_S, TRIM_EVERY_S);
 	w->terminate.data = w->hang_up.data = w->turn.data = w;
@@ -517,9 +533,12 @@ daemon_main(const struct daemon_spec *spec, int argc, char **argv)
 		privsep_tie_to_parent(parent);
 	handlers_fill(&d);
 	edges_open(&d);
+	for (size_t i = 0; spec->has_workers && i < WORKER_COUNT; i++)
+		d.workers[i] = worker_new(d.loop);
 	privsep_lock(d.id, d.config);
 	spec->start(&d);
 	notify_send(d.notify, "READY=1");
+	xfree_postpone();
 	ev_run(d.loop, 0);
 	notify_send(d.notify, "STOPPING=1");
 	if (spec->stop != NULL)

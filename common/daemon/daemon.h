@@ -5,7 +5,7 @@
  *	config_load      flags and files, as `consul agent` reads them
  *	spec->open       all that needs privileges: ports, keys, files
  *	privsep_drop     user, groups, no_new_privs, Landlock
- *	ipc              first nn_socket(): its thread is confined too
+ *	ipc, workers     the first threads, which are confined too
  *	privsep_lock     seccomp on every thread
  *	spec->start      timers, first requests
  *	loop             spec->turn at the end of every turn, then edges flush
@@ -34,6 +34,7 @@
 #include "common/ipc/ipc.h"
 #include "listen.h"
 #include "common/base/wiring.h"
+#include "worker.h"
 
 #define EXIT_HAS_LEFT 64
 #define EXIT_GIVE_UP  65
@@ -50,7 +51,9 @@ struct daemon {
 	struct edge
 	    *edges[DAEMON_COUNT]; /* by peer; NULL where there is none */
 	void *state;		  /* the daemon's own struct */
+	struct worker *workers[WORKER_COUNT]; /* if spec->has_workers */
 	/* private to daemon.c */
+	ev_idle busy; /* see daemon_turn_again() */
 	int argc;
 	char **argv; /* without -run-dir */
 	int exit_status;
@@ -63,7 +66,8 @@ struct daemon {
 
 struct daemon_spec {
 	enum daemon_id id;
-	size_t state_size;	       /* zeroed before open */
+	size_t state_size; /* zeroed before open */
+	bool has_workers;
 	void (*open)(struct daemon *); /* fatal() on failure */
 	void (*start)(struct daemon *);
 	void (*turn)(struct daemon *); /* may be NULL */
@@ -88,6 +92,9 @@ struct daemon_spec {
 int daemon_main(const struct daemon_spec *, int argc, char **argv);
 /* Leave the event loop and exit with this status. */
 void daemon_stop(struct daemon *, int status);
+/* Begin the next turn without waiting for an event: for work that is done a
+ * little in each turn. */
+void daemon_turn_again(struct daemon *);
 /* Read the configuration again and call spec->reload. If it is invalid, the old
  * one stays, and this returns false and `why` in Consul's words. */
 bool daemon_reload(struct daemon *, struct buf *why);

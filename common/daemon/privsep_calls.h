@@ -94,7 +94,8 @@
 	X(rmdir,             "-+-----", ANY)                                   \
 	X(pwrite64,          "-+-----", ANY) /* SQLite */                      \
 	X(fdatasync,         "-+-----", ANY)                                   \
-	X(flock,             "-+-----", ANY) /* Consul's raft.db */            \
+	X(flock,             "-+-----", ANY) /* snapshots, Consul's raft.db */ \
+	X(sync_file_range,   "-+-----", ANY) /* snapshots */                   \
 	X(fchmod,            "-+-----", ANY)                                   \
 	X(geteuid,           "++----+", ANY)                                   \
 	X(fchown,            "-+-----", ANY) /* SQLite, if it is root */       \
@@ -165,6 +166,7 @@
 	X(PPC64LE,  recvfrom,   recv)                                          \
 	X(PPC64LE,  sendto,     send)                                          \
 	X(PPC64LE,  statfs,     statfs64)                                      \
+	X(PPC64LE,  sync_file_range, sync_file_range2)                         \
 	X(RISCV64,  access,     faccessat)                                     \
 	X(RISCV64,  alarm,      setitimer)                                     \
 	X(RISCV64,  mkdir,      mkdirat)                                       \

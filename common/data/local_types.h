@@ -10,6 +10,34 @@
 
 /* clang-format off */
 
+#define GATEWAY_SUMMARY(F) \
+	F(INT, _, associated_service_count, "AssociatedServiceCount", 0, JSON_OMITEMPTY)
+
+/* An element of the answer to /v1/internal/ui/services. */
+#define SERVICE_SUMMARY(F) \
+	F(STR, _, kind, "Kind", 0, JSON_OMITEMPTY) \
+	F(STR, _, name, "Name", 0, 0) \
+	F(STRS, _, tags, "Tags", 0, 0) \
+	F(STRS, _, nodes, "Nodes", 0, 0) \
+	F(INT, _, instance_count, "InstanceCount", 0, 0) \
+	F(STRS, _, proxy_for, "ProxyFor", 0, JSON_OMITEMPTY) \
+	F(INT, _, passing, "ChecksPassing", 0, 0) \
+	F(INT, _, warning, "ChecksWarning", 0, 0) \
+	F(INT, _, critical, "ChecksCritical", 0, 0) \
+	F(STRS, _, external_sources, "ExternalSources", 0, 0) \
+	F(STRUCT, gateway_summary, gateway, "GatewayConfig", 0, 0)
+
+/* Internal.ServiceDump, with a field of ours in each direction. These two also
+ * travel between agents: Consul skips fields that it does not know. With
+ * Summarize, our servers reply with Summaries in place of Nodes. */
+#define SERVICE_SUMMARY_REQUEST(F) \
+	SERVICE_DUMP_REQUEST(F) \
+	F(BOOL, _, summarize, "Summarize", 0, 0)
+
+#define SERVICE_SUMMARIES(F) \
+	INDEXED_CHECK_SERVICE_NODES(F) \
+	F(LIST, service_summary, summaries, "Summaries", 0, 0)
+
 /* An element of the answer to /v1/agent/services; JSON order of
  * docs/consul/http.md 7. */
 #define AGENT_SERVICE(F) \
@@ -231,7 +259,9 @@
 	F(U64, _, term, "Term", 0, 0) \
 	F(U64, _, offset, "Offset", 0, 0) \
 	F(BYTES, _, data, "Data", 0, 0) \
-	F(BOOL, _, is_last, "IsLast", 0, 0)
+	F(BOOL, _, is_last, "IsLast", 0, 0) \
+	/* No data follows: it is the snapshot of the last Raft.TrySnapshot. */ \
+	F(BOOL, _, was_tried, "WasTried", 0, 0)
 
 /* From raftd: times of CLOCK_MONOTONIC in ns. LastContact, on a follower: when
  * the leader was last heard. LeaseUntil, on a leader that is ready: until when
@@ -414,6 +444,10 @@
 	X(snapshot_handle, SNAPSHOT_HANDLE, "SnapshotHandle") \
 	X(snapshot_bytes, SNAPSHOT_BYTES, "SnapshotBytes") \
 	X(snapshot_write, SNAPSHOT_WRITE, "SnapshotWrite") \
+	X(gateway_summary, GATEWAY_SUMMARY, "GatewayConfig") \
+	X(service_summary, SERVICE_SUMMARY, "ServiceSummary") \
+	X(service_summary_request, SERVICE_SUMMARY_REQUEST, "ServiceDumpRequest") \
+	X(service_summaries, SERVICE_SUMMARIES, "IndexedCheckServiceNodes") \
 	X(reload_change, RELOAD_CHANGE, "ReloadChange") \
 	X(reload_report, RELOAD_REPORT, "ReloadReport") \
 	X(edge_monitor, EDGE_MONITOR, "EdgeMonitor") \

@@ -117,6 +117,7 @@ queue_compact(struct edge *e)
 void
 edge_flush(struct edge *e)
 {
+	pulls_send(e);
 	while (edge_is_up(e) && !e->is_blocked && edge_queue_size(e) > 0) {
 		struct slice waiting =
 		    slice_tail(buf_slice(&e->out), e->out_start);
@@ -152,8 +153,9 @@ void
 edge_liveness(struct edge *e)
 {
 	bool is_wanted =
-	    edge_is_up(e) && (e->is_expecting || e->is_blocked ||
-				 e->asks.count > 0 || e->calls.count > 0);
+	    edge_is_up(e) &&
+	    (e->is_expecting || e->is_blocked || e->asks.count > 0 ||
+		e->calls.count > 0 || e->offers.count > 0);
 
 	if (is_wanted && !ev_is_active(&e->liveness))
 		ev_timer_again(e->config.loop, &e->liveness);
@@ -366,6 +368,7 @@ edge_new(const struct edge_config *config)
 	e->table = method_table_hash();
 	epoch_choose(e);
 	e->last_id = e->epoch << 16;
+	TAILQ_INIT(&e->pulls);
 	violations_init(e);
 	socket_open(e);
 	watchers_start(e);

@@ -76,13 +76,18 @@ struct call {
 
 /* Adds the call's duration to this metric (metrics.h) when it ends. */
 void call_measure(struct call *, enum metric_id);
-/* Each of the next four functions answers the call, which ends and frees it. */
+/* Each of the next five functions answers the call, which ends and frees it. */
 void call_answer(struct call *, const struct type *, const void *reply);
 void call_answer_bytes(struct call *, struct slice reply); /* encoded */
+/* Takes the buffer, which has the encoded reply from offset `from` on. A large
+ * reply is not copied at once, and later frames may overtake it. */
+void call_answer_buf(struct call *, struct buf *, size_t from);
 /* The text is Consul's, as it goes over the wire: "Missing node registration".
  */
 void call_fail(struct call *, const char *format, ...) PRINTF_LIKE(2, 3);
 void call_fail_text(struct call *, struct slice text);
+/* Returns whether the caller has given up or died. */
+bool call_is_orphan(const struct call *);
 /* Says that the answer may be cached as long as this bucket of the generation
  * page (genpage.h) has this generation; may be called several times before
  * answering. Answers without stamps, and errors, must not be cached. */
@@ -101,7 +106,12 @@ struct answer {
 	struct slice body; /* encoded reply; valid until answer_fn returns */
 	const struct stamp *stamps; /* lent likewise */
 	size_t stamp_count;
+	struct buf *storage; /* private to answer_take() */
 };
+
+/* Returns the body in a buffer that the caller owns; a large one is not
+ * copied. */
+struct buf answer_take(const struct answer *);
 
 typedef void answer_fn(void *arg, const struct answer *);
 
@@ -152,5 +162,10 @@ bool edge_is_up(const struct edge *);
 bool edge_is_connected(const struct edge *);
 enum daemon_id edge_peer(const struct edge *);
 size_t edge_queue_size(const struct edge *); /* bytes waiting to leave */
+/* Returns the bytes of large replies that the peer has yet to fetch. */
+size_t edge_offered_bytes(const struct edge *);
+/* Say how many bytes of earlier replies this daemon still holds. Further large
+ * ones wait at the peer while that is too much (IPC_BACKLOG_BYTES). */
+void edge_set_backlog(struct edge *, size_t bytes);
 
 #endif

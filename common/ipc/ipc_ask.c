@@ -12,6 +12,7 @@ struct ask {
 	enum err failure; /* the error when the deadline passes */
 	answer_fn *done;
 	void *arg;
+	struct pull *pull; /* owned; of a large answer, or NULL */
 };
 
 static struct ask *
@@ -29,11 +30,13 @@ ask_end(struct ask *ask, const struct answer *answer)
 	struct edge *e = ask->edge;
 	answer_fn *done = ask->done;
 	void *arg = ask->arg;
+	struct pull *pull = ask->pull;
 
 	ask_take(e, ask->node.id);
 	ev_timer_stop(e->config.loop, &ask->deadline);
 	free(ask);
 	done(arg, answer);
+	pull_free(e, pull);
 }
 
 static void
@@ -142,6 +145,7 @@ edge_cancel(struct edge *e, uint64_t id)
 		return;
 	ev_timer_stop(e->config.loop, &ask->deadline);
 	cancel_send(e, id);
+	pull_free(e, ask->pull);
 	free(ask);
 }
 
@@ -179,6 +183,29 @@ asks_receive(struct edge *e, const struct frame *frame)
 	}
 	ask_end(ask, &answer);
 	arena_deinit(&arena);
+	edge_liveness(e);
+}
+
+void
+asks_receive_large(struct edge *e, const struct frame *frame)
+{
+	struct ask *ask = idmap_get(&e->asks, frame->head.id);
+	const struct answer *whole = NULL;
+	bool is_valid = false;
+
+	if (ask == NULL)
+		return; /* cancelled, or timed out */
+	if (frame->head.kind == FRAME_OFFER && ask->pull == NULL) {
+		ask->pull = pull_new(e, frame);
+		is_valid = ask->pull != NULL;
+	} else if (frame->head.kind == FRAME_PART && ask->pull != NULL)
+		is_valid =
+		    pull_add(e, ask->pull, frame->payload, &whole) == ERR_OK;
+	if (!is_valid) {
+		edge_violation(e, "malformed answer");
+		ask_fail(ask, ERR_INVALID);
+	} else if (whole != NULL)
+		ask_end(ask, whole);
 	edge_liveness(e);
 }
 

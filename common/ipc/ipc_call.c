@@ -127,6 +127,43 @@ call_answer_bytes(struct call *call, struct slice reply)
 	call_end(call);
 }
 
+static void
+call_offer(struct call *call, struct buf *reply, size_t from)
+{
+	struct buf *out = &call->edge->out;
+	size_t begun = answer_begin(call), size = reply->size - from;
+
+	buf_put(out, &size, sizeof(size));
+	frame_end(out, begun, FRAME_OFFER, 0, call->method, call->node.id);
+	offers_add(call->edge, call->node.id, reply, from);
+	call_end(call);
+}
+
+void
+call_answer_buf(struct call *call, struct buf *reply, size_t from)
+{
+	struct slice bytes = slice_tail(buf_slice(reply), from);
+
+	if (bytes.size <= IPC_FRAME_BYTES_MAX || call->is_orphan)
+		call_answer_bytes(call, bytes);
+	else if (bytes.size > IPC_REPLY_BYTES_MAX)
+		call_fail(call,
+		    "the reply has %zu MiB, and the limit of one reply is %u "
+		    "MiB: ask for a part of it",
+		    bytes.size >> 20, IPC_REPLY_BYTES_MAX >> 20);
+	else if (call->edge->offered_bytes > IPC_REPLY_BYTES_MAX)
+		call_fail_text(call, slice_of_text(err_text(ERR_FULL)));
+	else
+		call_offer(call, reply, from);
+	buf_deinit(reply);
+}
+
+bool
+call_is_orphan(const struct call *call)
+{
+	return (call->is_orphan);
+}
+
 void
 call_fail_text(struct call *call, struct slice text)
 {
@@ -296,6 +333,7 @@ calls_cancel(struct edge *e, const struct frame *frame)
 
 	if (call != NULL)
 		call_abandon(e, call);
+	offers_drop(e, frame->head.id);
 	edge_liveness(e);
 }
 
@@ -319,6 +357,7 @@ calls_abandon(struct edge *e)
 
 	while ((call = idmap_any(&e->calls)) != NULL)
 		call_abandon(e, call);
+	offers_drop_all(e);
 }
 
 void

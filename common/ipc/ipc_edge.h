@@ -3,6 +3,7 @@
 #define COMMON_IPC_EDGE_H
 
 #include <stdatomic.h>
+#include <sys/queue.h>
 
 #include "ipc.h"
 #include "ipc_frame.h"
@@ -57,6 +58,13 @@ struct edge {
 	size_t held_bytes;  /* memory of their requests */
 	struct call *spare; /* linked by node.next */
 	unsigned spare_count;
+	/* Large answers (ipc_large.c): ours, and those of the peer. */
+	struct idmap offers;
+	size_t offered_bytes;
+	TAILQ_HEAD(, pull) pulls;
+	size_t pulled_bytes; /* full size of those that have begun to arrive */
+	unsigned pulled_parts; /* on their way */
+	size_t backlog;	       /* see edge_set_backlog() */
 	unsigned hellos_in_vain;
 	/* The method table hash of a peer from another build, which we refuse;
 	 * 0 if there is none. */
@@ -116,6 +124,7 @@ void edge_liveness(struct edge *);
 
 /* ipc_ask.c */
 void asks_receive(struct edge *, const struct frame *answer);
+void asks_receive_large(struct edge *, const struct frame *offer_or_part);
 void asks_fail(struct edge *, enum err); /* all of them */
 void asks_deinit(struct edge *);
 
@@ -124,5 +133,19 @@ void calls_receive(struct edge *, const struct frame *);
 void calls_cancel(struct edge *, const struct frame *);
 void calls_abandon(struct edge *); /* the callers have gone */
 void calls_deinit(struct edge *);
+
+/* ipc_large.c: take the bytes of a reply, and hold them for the peer. */
+void offers_add(struct edge *, uint64_t id, struct buf *, size_t from);
+void offers_send_part(struct edge *, uint64_t id);
+void offers_drop(struct edge *, uint64_t id); /* if there is one */
+void offers_drop_all(struct edge *);
+/* Begin to receive an offered reply. Returns NULL if the offer is malformed. */
+struct pull *pull_new(struct edge *, const struct frame *offer);
+void pull_free(struct edge *, struct pull *);
+/* Add a part. *whole is NULL before the last one, then lent by the pull. */
+MUST_CHECK enum err pull_add(struct edge *, struct pull *, struct slice part,
+    const struct answer **whole);
+/* Ask for the next parts, as far as there is room. */
+void pulls_send(struct edge *);
 
 #endif

@@ -13,7 +13,6 @@
 
 #define LOG_NAME	"ipc"
 #define RECEIVES_A_TURN 16
-#define FRAMES_A_LOOK	16 /* frames between two looks at the clock */
 /* For a peer from another build: how often this is logged, and how long
  * requests wait for an upgrade to replace the peer. */
 #define OTHER_BUILD_LOG_EVERY SECONDS(60)
@@ -30,6 +29,13 @@ on_frame(struct edge *e, const struct frame *frame)
 	case FRAME_ANSWER:
 	case FRAME_REFUSAL:
 		asks_receive(e, frame);
+		break;
+	case FRAME_OFFER:
+	case FRAME_PART:
+		asks_receive_large(e, frame);
+		break;
+	case FRAME_PULL:
+		offers_send_part(e, frame->head.id);
 		break;
 	case FRAME_CANCEL:
 		calls_cancel(e, frame);
@@ -70,7 +76,8 @@ piece_check(const struct edge *e, const struct frame *frame)
 {
 	const struct frame_head *head = &frame->head, *first = &e->joined;
 
-	if (head->kind == FRAME_HELLO || head->kind == FRAME_CANCEL)
+	if (head->kind != FRAME_CALL && head->kind != FRAME_NOTICE &&
+	    !is_answer(frame))
 		return ("frame that has no pieces");
 	if (e->joining.size > 0 &&
 	    (head->kind != first->kind || head->method != first->method ||
@@ -287,7 +294,7 @@ edge_read(struct edge *e)
 	    instant_add(instant_now(), MILLISECONDS(IPC_TURN_MS));
 	unsigned messages = 0;
 
-	for (unsigned i = 1; edge_has_room(e); i++) {
+	while (edge_has_room(e)) {
 		if (e->message == NULL &&
 		    (messages++ == RECEIVES_A_TURN || !message_begin(e)))
 			break;
@@ -295,8 +302,7 @@ edge_read(struct edge *e)
 			message_read(e);
 		if (edge_judge(e))
 			edge_read_end(e);
-		if (i % FRAMES_A_LOOK == 0 &&
-		    !instant_before(instant_now(), end))
+		if (!instant_before(instant_now(), end))
 			break;
 	}
 	if (e->message == NULL && !e->is_full) {

@@ -60,7 +60,7 @@
 	X(Status,  RaftStats,        raftd,    empty,                    server_stats,                LOCAL,  ANYONE,        PEER)   \
 	X(Internal, NodeInfo,        catalogd, node_specific_request,    indexed_node_dump,           READ,   NODE_READ,     FROM(httpd) | PEER) \
 	X(Internal, NodeDump,        catalogd, dc_specific_request,      indexed_node_dump,           READ,   NODE_READ,     FROM(httpd) | PEER) \
-	X(Internal, ServiceDump,     catalogd, service_dump_request,     indexed_check_service_nodes, READ,   NODE_READ,     FROM(httpd) | PEER) \
+	X(Internal, ServiceDump,     catalogd, service_summary_request,  service_summaries,           READ,   NODE_READ,     FROM(httpd) | PEER) \
 	X(Internal, EventFire,       catalogd, event_fire_request,       event_fire_response,         READ,   EVENT_WRITE,   FROM(httpd) | PEER) \
 	X(Operator, RaftGetConfiguration, catalogd, dc_specific_request, raft_configuration_response, READ,   OPERATOR_READ, FROM(httpd) | PEER) \
 	X(Operator, RaftRemovePeerByAddress, catalogd, raft_remove_peer_request,   empty,                       WRITE,  OPERATOR_WRITE, FROM(httpd) | PEER) \
@@ -130,7 +130,7 @@
 	X(Raft,    State,            catalogd, raft_state,               empty,                       NOTICE, ANYONE,        FROM(raftd)) \
 	X(Raft,    Contact,          catalogd, raft_contact,             empty,                       NOTICE, ANYONE,        FROM(raftd)) \
 	X(Raft,    SnapshotWanted,   catalogd, empty,                    empty,                       NOTICE, ANYONE,        FROM(raftd)) \
-	X(Raft,    SnapshotPiece,    raftd,    snapshot_piece,           empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
+	X(Raft,    SnapshotPiece,    raftd,    snapshot_piece,           empty,                       LOCAL,  ANYONE,        FROM(catalogd)) \
 	X(Raft,    RestorePiece,     catalogd, snapshot_piece,           empty,                       NOTICE, ANYONE,        FROM(raftd)) \
 	X(Edge,    Reloaded,         catalogd, empty,                    empty,                       NOTICE, ANYONE,        FROM(healthd)) \
 	X(Edge,    Reload,           healthd,  empty,                    empty,                       NOTICE, ANYONE,        FROM(catalogd)) \

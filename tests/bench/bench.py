@@ -10,7 +10,7 @@ agent and all its processes) is more reliable than rates. A sample with
 errors fails its row. Loads come from wrk and dnsperf.
 
 Rows: start memory put get health filter near query cached dns, and of clusters
-(cluster.py): c3-start c3-put c3-get c3-kill c3-stop client clients. The real Consul is CONSUL_REAL,
+(cluster.py): c3-start c3-put c3-get c3-kill c3-stop client clients large. The real Consul is CONSUL_REAL,
 ours that of PROCONSUL_BUILD, or of build/.
 """
 import argparse

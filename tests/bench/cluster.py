@@ -15,6 +15,7 @@ import time
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 sys.path.insert(0, os.path.join(ROOT, "tests", "cluster"))
 
+import large  # noqa: E402
 from agents import Cluster, wait_for  # noqa: E402
 from network import Loopback  # noqa: E402
 
@@ -284,8 +285,44 @@ def row_client(bench):
     bench.tell("idle client agent", samples, [("CPU s/min", 3), ("MiB alone", 1)])
 
 
+def large_requests(archive):
+    """Title, path, flags of curl and its output file; deleting and restoring undo each other."""
+    reads = {"nothing": "/v1/status/leader", "ui/services": "/v1/internal/ui/services",
+             "ui/nodes": "/v1/internal/ui/nodes", "state/any": "/v1/health/state/any",
+             "filter": "/v1/health/state/any?filter=ServiceName+matches+%22-1.*7$%22",
+             "kv ?recurse": "/v1/kv/large/?recurse"}
+    return [*((title, path, ["-G", "-d", "consistent"], os.devnull) for title, path in reads.items()),
+            ("snapshot save", "/v1/snapshot", [], archive),
+            ("delete ?recurse", "/v1/kv/large/?recurse", ["-X", "DELETE"], os.devnull),
+            ("restore", "/v1/snapshot", ["-T", archive], os.devnull)]
+
+
+def row_large(bench):
+    """The slowest small requests beside a large one: 200,000 instances, 1,000,000 keys.
+
+    One system runs at a time, since work that follows a request would slow the other.
+    """
+    samples = {}
+    for kind in bench.kinds:
+        cluster = bench.cluster(kind, servers=1)
+        server = cluster.servers[0]
+        cluster.start()
+        cluster.wait_for_write()
+        large.fill(server, 200000, 1000000)
+        requests = large_requests(os.path.join(cluster.folder, "saved"))
+        for title, path, flags, output in requests * bench.rounds:
+            seconds, slowest = large.beside(
+                server, lambda: large.curl(server, path, *flags, output=output))
+            samples.setdefault(title, {}).setdefault(NAMES[kind], []).append(
+                (seconds, *(1000 * one for one in slowest)))
+        bench.drop(cluster)
+    for title, values in samples.items():
+        bench.fine &= bench.report("beside " + title, values,
+                                   [("itself, s", 2), *((f"{name}, ms", 1) for name in large.SMALL)])
+
+
 ROWS = {"c3-start": row_start, "c3-put": row_put, "c3-get": row_get, "c3-kill": row_kill,
-        "c3-stop": row_stop, "client": row_client, "clients": row_clients}
+        "c3-stop": row_stop, "client": row_client, "clients": row_clients, "large": row_large}
 
 
 def run(rows, kinds, options, report):
@@ -293,7 +330,7 @@ def run(rows, kinds, options, report):
     bench = Bench(kinds, options, report)
     try:
         for name in rows:
-            if name in ("client", "clients"):
+            if name in ("client", "clients", "large"):
                 bench.end_three()
             ROWS[name](bench)
     finally:

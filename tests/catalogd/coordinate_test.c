@@ -38,7 +38,7 @@ test_unknown_nodes_are_dropped(void)
 	world_init(&w);
 	node_put(&w, "n1", "1.1.1.1");
 	put = coordinates_put(&w, "N1", "n2");
-	CHECK_EQ(w.s.counts[TABLE_COORDINATES], 1);
+	CHECK_EQ(state_count(&w.s, TABLE_COORDINATES), 1);
 	CHECK_EQ(coordinates_seen(&w, "n1", &seen), 1);
 	CHECK_EQ(seen, put);
 	CHECK_EQ(coordinates_seen(&w, "n2", &seen), 0);
@@ -57,9 +57,9 @@ test_deleting_a_node_deletes_its_coordinate(void)
 	node_put(&w, "n1", "1.1.1.1");
 	node_put(&w, "n2", "1.1.1.2");
 	coordinates_put(&w, "n1", "n2");
-	CHECK_EQ(w.s.counts[TABLE_COORDINATES], 2);
+	CHECK_EQ(state_count(&w.s, TABLE_COORDINATES), 2);
 	gone = apply(&w, FSM_DEREGISTER, &deregister_request_type, &r);
-	CHECK_EQ(w.s.counts[TABLE_COORDINATES], 1);
+	CHECK_EQ(state_count(&w.s, TABLE_COORDINATES), 1);
 	CHECK_EQ(index_of(&w.s, INDEX_COORDINATES), gone);
 	world_deinit(&w);
 }
@@ -117,7 +117,7 @@ test_snapshot(void)
 	snapshot_load_init(&load, &again);
 	CHECK_EQ(
 	    snapshot_load_piece(&load, buf_slice(&bytes), true, &why), ERR_OK);
-	CHECK_EQ(again.counts[TABLE_COORDINATES], 1);
+	CHECK_EQ(state_count(&again, TABLE_COORDINATES), 1);
 	CHECK_EQ(autopilot_config_of(&again)->max_trailing_logs, 9);
 	CHECK_EQ(autopilot_config_of(&again)->modify_index, w.index);
 	CHECK_EQ(index_of(&again, INDEX_COORDINATES),

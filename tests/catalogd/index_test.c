@@ -94,7 +94,7 @@ test_empty_prefix_shows_tombstone_or_table(void)
 	last = kv_do(&w, "set", "other", "1", "");
 	CHECK_EQ(index_of_tree(&w, "dir/"), gone);
 	CHECK_EQ(index_of_tree(&w, "never/"), last);
-	CHECK_EQ(w.s.counts[TABLE_TOMBSTONES], 1);
+	CHECK_EQ(state_count(&w.s, TABLE_TOMBSTONES), 1);
 	world_deinit(&w);
 }
 
@@ -110,7 +110,7 @@ test_reaping_lets_a_prefix_fall_back(void)
 	kv_do(&w, "set", "dir/y", "1", "");
 	reap.reap_index = kv_do(&w, "delete", "dir/y", "", "");
 	apply(&w, FSM_TOMBSTONE, &tombstone_request_type, &reap);
-	CHECK_EQ(w.s.counts[TABLE_TOMBSTONES], 0);
+	CHECK_EQ(state_count(&w.s, TABLE_TOMBSTONES), 0);
 	CHECK_EQ(index_of_tree(&w, "dir/"), x);
 	world_deinit(&w);
 }
@@ -125,8 +125,8 @@ test_whole_tree_shows_the_table(void)
 	kv_do(&w, "set", "a", "1", "");
 	last = kv_do(&w, "delete-tree", "", "", "");
 	CHECK_EQ(index_of_tree(&w, ""), last);
-	CHECK_EQ(w.s.counts[TABLE_KV], 0);
-	CHECK_EQ(w.s.counts[TABLE_TOMBSTONES], 0);
+	CHECK_EQ(state_count(&w.s, TABLE_KV), 0);
+	CHECK_EQ(state_count(&w.s, TABLE_TOMBSTONES), 0);
 	world_deinit(&w);
 }
 
@@ -371,8 +371,8 @@ test_deleting_a_node_deletes_all_it_has(void)
 	CHECK(answered_true(&w));
 	gone = deregister(&w, "n1", "", "");
 	for (size_t table = 0; table < TABLE_TOMBSTONES; table++)
-		CHECK_EQ(w.s.counts[table], 0);
-	CHECK_EQ(w.s.counts[TABLE_SESSIONS], 0);
+		CHECK_EQ(state_count(&w.s, table), 0);
+	CHECK_EQ(state_count(&w.s, TABLE_SESSIONS), 0);
 	CHECK_EQ(index_of_key(&w, "k"), gone);
 	CHECK_EQ(nodes_index(&w), gone);
 	CHECK_EQ(services_index(&w, false), gone);

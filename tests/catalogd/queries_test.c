@@ -102,7 +102,7 @@ test_refusals(void)
 	put(&w, "create", &q);
 	CHECK(
 	    refused(&w, "failed compiling template: Bad Template.Type 'zap'"));
-	CHECK_EQ(w.s.counts[TABLE_QUERIES], 1);
+	CHECK_EQ(state_count(&w.s, TABLE_QUERIES), 1);
 	world_deinit(&w);
 }
 

@@ -82,7 +82,7 @@ test_lock_refusals(void)
 	CHECK(refused(&w, "missing session"));
 	kv_do(&w, "zap", "k", "v", "");
 	CHECK(refused(&w, "Invalid KVS operation 'zap'"));
-	CHECK_EQ(w.s.counts[TABLE_KV], 0);
+	CHECK_EQ(state_count(&w.s, TABLE_KV), 0);
 	world_deinit(&w);
 }
 
@@ -113,7 +113,7 @@ test_end_of_session_deletes(void)
 	ended = session_end_of(&w, S1);
 	CHECK(entry(&w, "dir/k") == NULL);
 	CHECK_EQ(index_of_tree(&w, "dir/"), ended);
-	CHECK_EQ(w.s.counts[TABLE_TOMBSTONES], 1);
+	CHECK_EQ(state_count(&w.s, TABLE_TOMBSTONES), 1);
 	/* Ending an unknown session does nothing, without an error. */
 	session_end_of(&w, S1);
 	CHECK(!w.result.is_refused);
@@ -131,9 +131,9 @@ test_critical_check_ends_sessions(void)
 	world_with_sessions(&w, "");
 	kv_do(&w, "lock", "k", "v", S1);
 	check_put(&w, "n1", "mem", "", "warning");
-	CHECK_EQ(w.s.counts[TABLE_SESSIONS], 2);
+	CHECK_EQ(state_count(&w.s, TABLE_SESSIONS), 2);
 	check_put(&w, "n1", "mem", "", "critical");
-	CHECK_EQ(w.s.counts[TABLE_SESSIONS], 1);
+	CHECK_EQ(state_count(&w.s, TABLE_SESSIONS), 1);
 	CHECK_EQ(entry(&w, "k")->session.size, 0);
 	world_deinit(&w);
 }
@@ -145,7 +145,7 @@ test_removed_check_ends_sessions(void)
 
 	world_with_sessions(&w, "");
 	deregister(&w, "n1", "", "mem");
-	CHECK_EQ(w.s.counts[TABLE_SESSIONS], 1);
+	CHECK_EQ(state_count(&w.s, TABLE_SESSIONS), 1);
 	world_deinit(&w);
 }
 
@@ -166,7 +166,7 @@ test_session_refusals(void)
 	CHECK(refused(&w, "Invalid session behavior: zap"));
 	session_put(&w, "", "n1", "", "");
 	CHECK(refused(&w, "Missing session ID"));
-	CHECK_EQ(w.s.counts[TABLE_SESSIONS], 0);
+	CHECK_EQ(state_count(&w.s, TABLE_SESSIONS), 0);
 	world_deinit(&w);
 }
 
@@ -229,7 +229,7 @@ test_rename_onto_a_healthy_name(void)
 	check_put(&w, "rb", "serfHealth", "", "critical");
 	node_put_id(&w, "rb", ID1);
 	CHECK(!w.result.is_refused);
-	CHECK_EQ(w.s.counts[TABLE_NODES], 1);
+	CHECK_EQ(state_count(&w.s, TABLE_NODES), 1);
 	world_deinit(&w);
 }
 
@@ -242,7 +242,7 @@ test_case_of_names(void)
 	world_init(&w);
 	node_put(&w, "CaSe", "10.0.0.1");
 	node_put(&w, "case", "10.0.0.1");
-	CHECK_EQ(w.s.counts[TABLE_NODES], 1);
+	CHECK_EQ(state_count(&w.s, TABLE_NODES), 1);
 	row = node_find(&w.s, &w.arena, T("CASE"));
 	CHECK(slice_is(NODE_OF(row)->node, "case"));
 	world_deinit(&w);
@@ -264,12 +264,12 @@ test_registration_refusals_leave_nothing(void)
 	apply(&w, FSM_REGISTER, &register_request_type, &r);
 	CHECK(refused(&w, "failed inserting check: Missing service "
 			  "registration on node \"n1\""));
-	CHECK_EQ(w.s.counts[TABLE_NODES], 0);
+	CHECK_EQ(state_count(&w.s, TABLE_NODES), 0);
 	CHECK_EQ(index_of(&w.s, INDEX_NODES), 0);
 	check.node = T("n2");
 	apply(&w, FSM_REGISTER, &register_request_type, &r);
 	CHECK(refused(&w, "check node \"n2\" does not match node \"n1\""));
-	CHECK_EQ(w.s.counts[TABLE_NODES], 0);
+	CHECK_EQ(state_count(&w.s, TABLE_NODES), 0);
 	world_deinit(&w);
 }
 
@@ -307,7 +307,7 @@ test_service_meta_refusals(void)
 		apply(&w, FSM_REGISTER, &register_request_type, &r);
 		CHECK(refused(&w, text));
 	}
-	CHECK_EQ(w.s.counts[TABLE_NODES], 0);
+	CHECK_EQ(state_count(&w.s, TABLE_NODES), 0);
 	world_deinit(&w);
 }
 
@@ -320,9 +320,9 @@ test_locked_keys_keep_their_case(void)
 	world_with_sessions(&w, "delete");
 	kv_do(&w, "lock", "Key", "v", S1);
 	kv_do(&w, "lock", "key", "v", S1);
-	CHECK_EQ(w.s.counts[TABLE_KV], 2);
+	CHECK_EQ(state_count(&w.s, TABLE_KV), 2);
 	session_end_of(&w, S1);
-	CHECK_EQ(w.s.counts[TABLE_KV], 0);
+	CHECK_EQ(state_count(&w.s, TABLE_KV), 0);
 	world_deinit(&w);
 }
 
@@ -350,7 +350,7 @@ test_names_with_nul(void)
 		apply(&w, FSM_REGISTER, &register_request_type, &r);
 		CHECK(!w.result.is_refused);
 	}
-	CHECK_EQ(w.s.counts[TABLE_SERVICES], 3);
+	CHECK_EQ(state_count(&w.s, TABLE_SERVICES), 3);
 	for (size_t i = 0; i < 3; i++) {
 		row = service_find(&w.s, &w.arena, nodes[i], services[i].id);
 		CHECK(row != NULL);

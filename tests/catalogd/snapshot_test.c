@@ -343,7 +343,7 @@ real_snapshot(const char *path)
 	again = write_out(&s, 1 << 20);
 	/* Maps may have another order, but the size is the same. */
 	CHECK_EQ(again.size, held.size);
-	CHECK(s.counts[TABLE_NODES] > 0);
+	CHECK(state_count(&s, TABLE_NODES) > 0);
 	CHECK(index_of(&s, INDEX_NODES) > 0);
 	state_deinit(&s);
 	buf_deinit(&tar);
@@ -418,11 +418,12 @@ test_captured_entries(void)
 	world_init(&w);
 	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
 		CHECK_EQ(vector_apply(&w, names[i]), ERR_OK);
-	CHECK(w.s.counts[TABLE_NODES] >= 3);
-	CHECK(w.s.counts[TABLE_SERVICES] >= 2);
+	CHECK(state_count(&w.s, TABLE_NODES) >= 3);
+	CHECK(state_count(&w.s, TABLE_SERVICES) >= 2);
 	CHECK(entry(&w, "k1") != NULL);
-	CHECK_EQ(w.s.counts[TABLE_AUTOPILOT], 1);
-	CHECK_EQ(w.s.counts[TABLE_KEPT], 1); /* one for each datacenter */
+	CHECK_EQ(state_count(&w.s, TABLE_AUTOPILOT), 1);
+	CHECK_EQ(
+	    state_count(&w.s, TABLE_KEPT), 1); /* one for each datacenter */
 	CHECK_EQ(index_of(&w.s, INDEX_FEDERATION), w.s.index);
 	CHECK_EQ(index_of(&w.s, INDEX_COORDINATES), w.s.index - 2);
 	world_deinit(&w);

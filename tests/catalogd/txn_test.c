@@ -101,7 +101,7 @@ test_nothing_is_done_if_one_fails(void)
 	CHECK(failed(&reply, 1, 4, "unknown KV verb \"zzz\""));
 	CHECK(slice_is(entry(&w, "t/a")->value, "old"));
 	CHECK_EQ(index_of_kv(&w.s), before);
-	CHECK_EQ(w.s.counts[TABLE_TOMBSTONES], 0);
+	CHECK_EQ(state_count(&w.s, TABLE_TOMBSTONES), 0);
 	CHECK_EQ(w.s.change_count, 0);
 	world_deinit(&w);
 }
@@ -217,7 +217,7 @@ test_catalog_errors(void)
 	CHECK(failed(&reply, 5, 5, "check \"c\" on node \"tn\" doesn't exist"));
 	CHECK(failed(&reply, 6, 6,
 	    "failed to delete check \"c\" on node \"tn\", index is stale"));
-	CHECK_EQ(w.s.counts[TABLE_NODES], 0);
+	CHECK_EQ(state_count(&w.s, TABLE_NODES), 0);
 	world_deinit(&w);
 }
 

@@ -94,7 +94,21 @@ on_notice(struct daemon *d, struct call *call, const void *request)
 	server.notices += q->level == 3;
 }
 
+/* KVS.ListKeys offers a huge reply, which follows three other bytes. */
+static void
+on_keys(struct daemon *d, struct call *call, const void *request)
+{
+	struct buf reply = { 0 };
+
+	(void)d;
+	(void)request;
+	memset(buf_extend(&reply, IPC_HUGE_BYTES + 20), 1, IPC_HUGE_BYTES + 20);
+	call_stamp(call, 5, 77);
+	call_answer_buf(call, &reply, 3);
+}
+
 static call_fn *const handlers[METHOD_COUNT] = {
+	[METHOD_KVS_ListKeys] = on_keys,
 	[METHOD_KVS_Get] = on_get,
 	[METHOD_KVS_List] = on_list,
 	[METHOD_Edge_Monitor] = on_notice,
@@ -219,6 +233,42 @@ test_large_answer_comes_in_pieces(void)
 	CHECK(turn_until(&client.answers, 2, 5000));
 	CHECK_EQ(client.last_err, ERR_OK);
 	CHECK(client.last_size > server.reply_size);
+	end();
+}
+
+static void
+test_small_answer_overtakes_an_offered_one(void)
+{
+	begin();
+	ask(METHOD_KVS_ListKeys, "a", 20000);
+	ask(METHOD_KVS_Get, "b", 20000);
+	CHECK(turn_until(&client.answers, 1, 20000));
+	CHECK(client.last_size < 1000);
+	CHECK(turn_until(&client.answers, 2, 20000));
+	CHECK_EQ(client.last_size, IPC_HUGE_BYTES + 17);
+	CHECK_EQ(client.last_stamps, 1);
+	CHECK_EQ(edge_offered_bytes(server.edge), 0);
+	end();
+}
+
+static void
+test_offer_waits_for_room_or_is_cancelled(void)
+{
+	uint64_t id;
+
+	begin();
+	edge_set_backlog(client.edge, IPC_BACKLOG_HUGE_BYTES);
+	id = ask(METHOD_KVS_ListKeys, "a", 20000);
+	ask(METHOD_KVS_ListKeys, "b", 20000);
+	ask(METHOD_KVS_Get, "c", 20000);
+	CHECK(turn_until(&client.answers, 1, 20000));
+	CHECK(!turn_until(&client.answers, 2, 300));
+	CHECK_EQ(edge_offered_bytes(server.edge), 2 * (IPC_HUGE_BYTES + 20));
+	edge_cancel(client.edge, id);
+	edge_set_backlog(client.edge, 0);
+	CHECK(turn_until(&client.answers, 2, 20000));
+	CHECK_EQ(client.last_err, ERR_OK);
+	CHECK_EQ(edge_offered_bytes(server.edge), 0);
 	end();
 }
 
@@ -512,6 +562,8 @@ main(void)
 	RUN(test_request_is_answered_with_stamps);
 	RUN(test_refusal_carries_its_text);
 	RUN(test_large_answer_comes_in_pieces);
+	RUN(test_small_answer_overtakes_an_offered_one);
+	RUN(test_offer_waits_for_room_or_is_cancelled);
 	RUN(test_deadline_cancels_at_the_other_end);
 	RUN(test_cancelled_request_is_not_answered);
 	RUN(test_death_of_the_server_fails_open_requests);

@@ -42,6 +42,8 @@ static const char *const traced[][COUNT(architectures)] = {
 	{ "sendto",     "sendto",        "sendto",        "send",       "sendto" },
 	{ "stat",       "newfstatat",    "statx",         "newfstatat", "newfstatat" },
 	{ "statfs",     "statfs",        "statfs",        "statfs64",   "statfs" },
+	/* Not traced: ppc64el has only the second call (sync_file_range(2)). */
+	{ "sync_file_range", "sync_file_range", "sync_file_range", "sync_file_range2", "sync_file_range" },
 	{ "time",       "clock_gettime", "clock_gettime", "time",       "clock_gettime" },
 	{ "unlink",     "unlinkat",      "unlink",        "unlink",     "unlinkat" },
 };

@@ -166,8 +166,8 @@ find_method(
 	if (m != METHOD_COUNT) {
 		*request = method_rows[m].request;
 		*reply = method_rows[m].reply;
-		return;
 	}
+	/* Internal.ServiceDump has fields of ours, so its row here wins. */
 	for (size_t i = 0; i < sizeof(extra_methods) / sizeof(extra_methods[0]);
 	     i++)
 		if (slice_is(name, extra_methods[i].name)) {

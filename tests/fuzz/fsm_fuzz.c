@@ -37,7 +37,7 @@ round_trip(const struct state *s)
 	err = snapshot_load_piece(&load, buf_slice(&bytes), true, &why);
 	assert(err == ERR_OK);
 	for (size_t i = 0; i < TABLE_COUNT; i++)
-		assert(again.counts[i] == s->counts[i]);
+		assert(state_count(&again, i) == state_count(s, i));
 	snapshot_load_deinit(&load);
 	state_deinit(&again);
 	buf_deinit(&bytes);

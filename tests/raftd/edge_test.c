@@ -452,6 +452,13 @@ test_sigterm_ends_raftd(void)
 	CHECK_EQ(raftd_end(SIGTERM), 0);
 }
 
+static void
+on_piece_taken(void *arg, const struct answer *answer)
+{
+	(void)arg;
+	CHECK(answer->err != ERR_REFUSED);
+}
+
 /* --- Snapshots. --- */
 
 static void
@@ -465,8 +472,8 @@ send_snapshot(uint64_t index, uint64_t term, size_t size)
 		for (size_t i = 0; i < sizeof(bytes); i++)
 			bytes[i] = (uint8_t)((piece.offset + i) % 251);
 		piece.is_last = piece.offset + sizeof(bytes) >= size;
-		(void)edge_notify(edge, METHOD_Raft_SnapshotPiece,
-		    &snapshot_piece_type, &piece);
+		edge_ask(edge, METHOD_Raft_SnapshotPiece, &snapshot_piece_type,
+		    &piece, SECONDS(60), on_piece_taken, NULL);
 		piece.offset += sizeof(bytes);
 	}
 }

@@ -166,6 +166,13 @@ on_refused(struct daemon *daemon, struct call *call, const void *request)
 	snprintf(s->why, sizeof(s->why), "%.*s", SLICE_ARGS(refused->why));
 }
 
+static void
+on_piece_taken(void *arg, const struct answer *answer)
+{
+	(void)arg;
+	CHECK(answer->err != ERR_REFUSED);
+}
+
 /* Send a snapshot in pieces: the state, and padding. */
 static void
 on_wanted(struct daemon *daemon, struct call *call, const void *request)
@@ -190,8 +197,9 @@ on_wanted(struct daemon *daemon, struct call *call, const void *request)
 			.is_last = at + size == whole.size,
 		};
 
-		(void)edge_notify(s->edge, METHOD_Raft_SnapshotPiece,
-		    &snapshot_piece_type, &piece);
+		edge_ask(s->edge, METHOD_Raft_SnapshotPiece,
+		    &snapshot_piece_type, &piece, SECONDS(60), on_piece_taken,
+		    NULL);
 		at += size;
 	}
 	buf_deinit(&whole);

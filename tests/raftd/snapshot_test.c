@@ -39,6 +39,7 @@ write_one(
 	CHECK_EQ(snapshot_publish(all->folder, name, reason, sizeof(reason)),
 	    ERR_OK);
 	snapshots_promote(all);
+	snapshots_prune(all->folder, index);
 	return (row);
 }
 

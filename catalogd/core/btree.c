@@ -1,0 +1,420 @@
+/* Copy-on-write B+ trees of rows; see btree.h. */
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "btree.h"
+#include "common/base/xmalloc.h"
+
+#define SLOTS 32U
+/* Neighbours are merged if they have at most so many slots together. The rest
+ * is room for inserts, which would otherwise split them again at once. */
+#define SLOTS_MERGED 24U
+
+struct slot {
+	struct slice key; /* of the row, or the first key below the child */
+	union {
+		struct row *row; /* in a leaf */
+		struct btree_node *child;
+	};
+};
+
+struct btree_node {
+	size_t rows;	     /* in all leaves below */
+	uint32_t references; /* by trees and by other nodes */
+	uint16_t count;
+	bool is_leaf;
+	struct slot slots[SLOTS];
+};
+
+/* --- Nodes. --- */
+
+static struct btree_node *
+node_new(bool is_leaf)
+{
+	struct btree_node *node = xcalloc(1, sizeof(*node));
+
+	node->references = 1;
+	node->is_leaf = is_leaf;
+	return (node);
+}
+
+static void
+node_drop(struct btree_node *node)
+{
+	assert(node->references > 0);
+	if (--node->references > 0)
+		return;
+	for (size_t i = 0; i < node->count; i++)
+		if (node->is_leaf)
+			row_drop(node->slots[i].row);
+		else
+			node_drop(node->slots[i].child);
+	free(node);
+}
+
+/* Append the slots of another node, with references of their own. */
+static void
+node_append(struct btree_node *to, const struct btree_node *from)
+{
+	assert(to->is_leaf == from->is_leaf);
+	assert(to->count + from->count <= (int)SLOTS);
+	for (size_t i = 0; i < from->count; i++) {
+		to->slots[to->count++] = from->slots[i];
+		if (from->is_leaf)
+			row_keep(from->slots[i].row);
+		else
+			from->slots[i].child->references++;
+	}
+	to->rows += from->rows;
+}
+
+/* Returns the node at *at for changing it, after replacing it by a copy if
+ * another tree shares it. */
+static struct btree_node *
+node_own(struct btree_node **at)
+{
+	struct btree_node *shared = *at;
+
+	if (shared->references > 1) {
+		*at = node_new(shared->is_leaf);
+		node_append(*at, shared);
+		shared->references--;
+	}
+	assert((*at)->references == 1);
+	return (*at);
+}
+
+static struct slot
+slot_of(struct btree_node *child)
+{
+	assert(child->count > 0);
+	return ((struct slot){ .key = child->slots[0].key, .child = child });
+}
+
+/* Returns the slot to which a key leads: in a leaf the first that is not before
+ * the key, else the child that would hold the key. */
+static size_t
+slot_find(const struct btree_node *node, struct slice key)
+{
+	size_t low = 0, high = node->count;
+
+	while (low < high) {
+		size_t middle = (low + high) / 2;
+		int order = slice_compare(node->slots[middle].key, key);
+
+		if (order == 0)
+			return (middle);
+		if (order < 0)
+			low = middle + 1;
+		else
+			high = middle;
+	}
+	return (node->is_leaf || low == 0 ? low : low - 1);
+}
+
+static void
+slot_insert(struct btree_node *node, size_t at, struct slot slot)
+{
+	assert(node->count < SLOTS);
+	assert(at <= node->count);
+	memmove(node->slots + at + 1, node->slots + at,
+	    (node->count - at) * sizeof(slot));
+	node->slots[at] = slot;
+	node->count++;
+}
+
+/* Remove a slot, and drop its row or child. */
+static void
+slot_remove(struct btree_node *node, size_t at)
+{
+	assert(at < node->count);
+	if (node->is_leaf)
+		row_drop(node->slots[at].row);
+	else
+		node_drop(node->slots[at].child);
+	node->count--;
+	memmove(node->slots + at, node->slots + at + 1,
+	    (node->count - at) * sizeof(*node->slots));
+}
+
+/* --- Whole trees. --- */
+
+struct btree
+btree_copy(const struct btree *tree)
+{
+	if (tree->root != NULL)
+		tree->root->references++;
+	return (*tree);
+}
+
+void
+btree_deinit(struct btree *tree)
+{
+	if (tree->root != NULL)
+		node_drop(tree->root);
+	tree->root = NULL;
+}
+
+/* Would node_drop() go on to the children of this node? */
+static bool
+owns_children(const struct btree_node *node)
+{
+	return (node->references == 1 && !node->is_leaf && node->count > 0);
+}
+
+bool
+btree_deinit_some(struct btree *tree)
+{
+	struct btree_node *node = tree->root;
+
+	if (node == NULL || !owns_children(node)) {
+		btree_deinit(tree);
+		return (false);
+	}
+	while (owns_children(node->slots[node->count - 1].child))
+		node = node->slots[node->count - 1].child;
+	slot_remove(node, node->count - 1U);
+	return (true);
+}
+
+/* --- Inserting. --- */
+
+/* Move the upper slots of a full node to a new one, and return that. If the key
+ * just inserted was among the last, few are moved: keys that come in order, as
+ * from a snapshot, would otherwise leave all nodes half empty. */
+static struct btree_node *
+node_split(struct btree_node *node, struct slice key)
+{
+	struct btree_node *upper = node_new(node->is_leaf);
+	bool is_last = slot_find(node, key) == SLOTS - 1;
+
+	assert(node->count == SLOTS);
+	upper->count = is_last ? SLOTS / 8 : SLOTS / 2;
+	node->count -= upper->count;
+	for (size_t i = 0; i < upper->count; i++) {
+		upper->slots[i] = node->slots[node->count + i];
+		upper->rows += node->is_leaf ? 1 : upper->slots[i].child->rows;
+	}
+	node->rows -= upper->rows;
+	return (upper);
+}
+
+/* Insert a row below a node. If that fills the node, the caller splits it. */
+static void
+node_put(struct btree_node *node, struct slot slot)
+{
+	size_t at = slot_find(node, slot.key);
+	struct btree_node *child;
+
+	assert(node->references == 1);
+	if (!node->is_leaf) {
+		child = node_own(&node->slots[at].child);
+		node->rows -= child->rows;
+		node_put(child, slot);
+		node->rows += child->rows;
+		node->slots[at] = slot_of(child);
+		if (child->count == SLOTS)
+			slot_insert(
+			    node, at + 1, slot_of(node_split(child, slot.key)));
+	} else if (at < node->count &&
+		   slice_equal(node->slots[at].key, slot.key)) {
+		row_drop(node->slots[at].row);
+		node->slots[at] = slot;
+	} else {
+		slot_insert(node, at, slot);
+		node->rows++;
+	}
+}
+
+void
+btree_put(struct btree *tree, struct slice key, struct row *row)
+{
+	struct btree_node *root;
+
+	if (tree->root == NULL)
+		tree->root = node_new(true);
+	root = node_own(&tree->root);
+	node_put(root, (struct slot){ .key = key, .row = row_keep(row) });
+	if (root->count < SLOTS)
+		return;
+	tree->root = node_new(false);
+	tree->root->rows = root->rows;
+	slot_insert(tree->root, 0, slot_of(root));
+	slot_insert(tree->root, 1, slot_of(node_split(root, key)));
+}
+
+/* --- Removing. --- */
+
+/* The keys to remove: one, or all with a prefix. */
+struct range {
+	struct slice key;
+	bool is_prefix;
+};
+
+static bool
+slot_is_in(const struct btree_node *node, size_t at, const struct range *range)
+{
+	return (
+	    at < node->count &&
+	    (range->is_prefix || node->slots[at].key.size == range->key.size) &&
+	    slice_starts_with(node->slots[at].key, range->key));
+}
+
+/* Merge the child at `at` into the one before it, if both are small. */
+static void
+children_merge(struct btree_node *node, size_t at)
+{
+	const struct btree_node *upper;
+
+	if (at == 0 || at >= node->count)
+		return;
+	upper = node->slots[at].child;
+	if (node->slots[at - 1].child->count + upper->count > (int)SLOTS_MERGED)
+		return;
+	node_append(node_own(&node->slots[at - 1].child), upper);
+	slot_remove(node, at);
+}
+
+static void node_remove(struct btree_node *, const struct range *);
+
+/* Remove the range below one child. Returns true if the child remains. */
+static bool
+child_remove(struct btree_node *node, size_t at, const struct range *range)
+{
+	struct btree_node *child = node->slots[at].child;
+
+	node->rows -= child->rows;
+	/* A child between two keys of the range is dropped unread. */
+	if (!slot_is_in(node, at, range) || !slot_is_in(node, at + 1, range)) {
+		child = node_own(&node->slots[at].child);
+		node_remove(child, range);
+		if (child->count > 0) {
+			node->rows += child->rows;
+			node->slots[at] = slot_of(child);
+			return (true);
+		}
+	}
+	slot_remove(node, at);
+	return (false);
+}
+
+static void
+node_remove(struct btree_node *node, const struct range *range)
+{
+	size_t first = slot_find(node, range->key), at = first;
+
+	assert(node->references == 1);
+	if (node->is_leaf) {
+		while (slot_is_in(node, at, range))
+			slot_remove(node, at);
+		node->rows = node->count;
+		return;
+	}
+	do
+		at += child_remove(node, at, range);
+	while (slot_is_in(node, at, range));
+	children_merge(node, first + 1);
+	children_merge(node, first);
+}
+
+static void
+range_remove(struct btree *tree, const struct range *range)
+{
+	struct btree_node *root;
+
+	if (tree->root == NULL)
+		return;
+	root = node_own(&tree->root);
+	node_remove(root, range);
+	if (root->count == 0) {
+		btree_deinit(tree);
+	} else if (!root->is_leaf && root->count == 1) {
+		tree->root = root->slots[0].child;
+		free(root);
+	}
+}
+
+void
+btree_remove(struct btree *tree, struct slice key)
+{
+	range_remove(tree, &(struct range){ key, false });
+}
+
+void
+btree_remove_prefix(struct btree *tree, struct slice prefix)
+{
+	range_remove(tree, &(struct range){ prefix, true });
+}
+
+/* --- Reading. --- */
+
+size_t
+btree_count(const struct btree *tree)
+{
+	return (tree->root == NULL ? 0 : tree->root->rows);
+}
+
+struct row *
+btree_find(const struct btree *tree, struct slice key)
+{
+	const struct btree_node *node = tree->root;
+	size_t at;
+
+	if (node == NULL)
+		return (NULL);
+	while (!node->is_leaf)
+		node = node->slots[slot_find(node, key)].child;
+	at = slot_find(node, key);
+	if (at == node->count || !slice_equal(node->slots[at].key, key))
+		return (NULL);
+	return (node->slots[at].row);
+}
+
+/* Returns the row at the cursor, after moving from the end of a leaf to the
+ * start of the next one. */
+static struct row *
+cursor_row(struct btree_cursor *c)
+{
+	unsigned level = c->depth - 1;
+	const struct slot *slot;
+
+	while (c->at[level] == c->nodes[level]->count) {
+		if (level == 0)
+			return (NULL);
+		c->at[--level]++;
+	}
+	for (; level + 1 < c->depth; level++) {
+		c->nodes[level + 1] =
+		    c->nodes[level]->slots[c->at[level]].child;
+		c->at[level + 1] = 0;
+	}
+	slot = &c->nodes[level]->slots[c->at[level]];
+	return (slice_starts_with(slot->key, c->prefix) ? slot->row : NULL);
+}
+
+struct row *
+btree_first(const struct btree *tree, struct slice prefix, struct slice from,
+    struct btree_cursor *c)
+{
+	const struct btree_node *node = tree->root;
+
+	c->prefix = prefix;
+	for (c->depth = 0; node != NULL; c->depth++) {
+		size_t at = slot_find(node, from);
+
+		assert(c->depth < BTREE_DEPTH_MAX);
+		c->nodes[c->depth] = node;
+		c->at[c->depth] = (uint8_t)at;
+		node = node->is_leaf ? NULL : node->slots[at].child;
+	}
+	return (c->depth == 0 ? NULL : cursor_row(c));
+}
+
+struct row *
+btree_next(struct btree_cursor *c)
+{
+	assert(c->depth > 0);
+	c->at[c->depth - 1]++;
+	return (cursor_row(c));
+}

@@ -1,0 +1,106 @@
+/*
+ * Worker threads; see worker.h.
+ *
+ * Tests  tests/cluster/large_test.py
+ */
+#include <pthread.h>
+#include <signal.h>
+#include <string.h>
+
+#include "common/base/xmalloc.h"
+#include "common/data/log.h"
+#include "worker.h"
+
+STAILQ_HEAD(jobs, job);
+
+struct worker {
+	struct ev_loop *loop; /* lent */
+	ev_async has_done;
+	pthread_cond_t has_job;
+	pthread_mutex_t lock; /* of the two lists */
+	struct jobs waiting;
+	struct jobs done;
+};
+
+static void *
+work(void *arg)
+{
+	struct worker *w = arg;
+	struct job *job;
+
+	pthread_mutex_lock(&w->lock);
+	for (;;) {
+		while ((job = STAILQ_FIRST(&w->waiting)) == NULL)
+			pthread_cond_wait(&w->has_job, &w->lock);
+		STAILQ_REMOVE_HEAD(&w->waiting, entry);
+		pthread_mutex_unlock(&w->lock);
+		job->run(job->arg);
+		pthread_mutex_lock(&w->lock);
+		STAILQ_INSERT_TAIL(&w->done, job, entry);
+		ev_async_send(w->loop, &w->has_done);
+	}
+	return (NULL);
+}
+
+static void
+on_done(struct ev_loop *loop, ev_async *async, int events)
+{
+	struct worker *w = async->data;
+	struct job *job, *next;
+
+	(void)loop;
+	(void)events;
+	pthread_mutex_lock(&w->lock);
+	job = STAILQ_FIRST(&w->done);
+	STAILQ_INIT(&w->done);
+	pthread_mutex_unlock(&w->lock);
+	for (; job != NULL; job = next) {
+		next = STAILQ_NEXT(job, entry);
+		job->done(job->arg);
+	}
+}
+
+/* The thread leaves signals to the event loop, except those that report its own
+ * faults. */
+static void
+thread_start(struct worker *w)
+{
+	sigset_t blocked, before;
+	pthread_t thread;
+	int error;
+
+	sigfillset(&blocked);
+	sigdelset(&blocked, SIGSYS);
+	sigdelset(&blocked, SIGSEGV);
+	pthread_sigmask(SIG_SETMASK, &blocked, &before);
+	error = pthread_create(&thread, NULL, work, w);
+	pthread_sigmask(SIG_SETMASK, &before, NULL);
+	if (error != 0)
+		fatal("cannot start a thread: %s", strerror(error));
+}
+
+struct worker *
+worker_new(struct ev_loop *loop)
+{
+	struct worker *w = xcalloc(1, sizeof(*w));
+
+	w->loop = loop;
+	pthread_mutex_init(&w->lock, NULL);
+	pthread_cond_init(&w->has_job, NULL);
+	STAILQ_INIT(&w->waiting);
+	STAILQ_INIT(&w->done);
+	ev_async_init(&w->has_done, on_done);
+	w->has_done.data = w;
+	ev_async_start(loop, &w->has_done);
+	thread_start(w);
+	return (w);
+}
+
+void
+worker_add(struct worker *w, struct job *job)
+{
+	pthread_mutex_lock(&w->lock);
+	STAILQ_INSERT_TAIL(&w->waiting, job, entry);
+	pthread_mutex_unlock(&w->lock);
+	pthread_cond_signal(&w->has_job);
+}

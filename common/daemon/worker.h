@@ -1,0 +1,34 @@
+/*
+ * Threads for work that would stall a daemon's event loop.
+ *
+ * A daemon has two workers, so that a job of milliseconds does not wait behind
+ * one of seconds. They start before seccomp forbids new threads, and are
+ * confined like the rest of the process.
+ *
+ * Order    a worker runs its jobs one at a time, in the order of worker_add()
+ * Threads  `run` must not log, count metrics, or use anything that the event
+ *          loop changes meanwhile
+ */
+#ifndef COMMON_WORKER_H
+#define COMMON_WORKER_H
+
+#include <ev.h>
+#include <sys/queue.h>
+
+enum worker_id { WORKER_SHORT, WORKER_LONG, WORKER_COUNT };
+
+struct worker;
+
+struct job {
+	STAILQ_ENTRY(job) entry;
+	void (*run)(void *arg);	 /* in the worker's thread */
+	void (*done)(void *arg); /* afterwards, in the event loop */
+	void *arg;
+};
+
+/* Start a thread, which lives as long as the process. */
+struct worker *worker_new(struct ev_loop *);
+/* Queue a job. It cannot be cancelled, and is lent until `done` is called. */
+void worker_add(struct worker *, struct job *);
+
+#endif

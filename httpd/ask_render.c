@@ -1,0 +1,130 @@
+/*
+ * Makes the HTTP answer of a question from its replies or its error.
+ *
+ * Tests  tests/compat/http_api.py
+ */
+#include <string.h>
+
+#include "common/ipc/status.h"
+#include "httpd.h"
+#include "question.h"
+
+/* Returns whether the error is that a prepared query does not exist. As in
+ * Consul, this does not matter if the agent's cache has asked. */
+static bool
+is_no_query(const struct question *q, struct slice text)
+{
+	enum method method = q->pieces[0].method;
+
+	return (!q->is_of_cache &&
+		(method == METHOD_PreparedQuery_Get ||
+		    method == METHOD_PreparedQuery_Explain ||
+		    method == METHOD_PreparedQuery_Execute) &&
+		memmem(text.data, text.size, "Query not found", 15) != NULL);
+}
+
+/* Returns the HTTP status for an error whose text carries none (status.h). */
+static int
+status_of(const struct question *q, struct slice text)
+{
+	enum err err = q->err;
+
+	if (is_no_query(q, text))
+		return (404);
+	if (err == ERR_FULL ||
+	    memmem(text.data, text.size, "RPC rate limit exceeded", 23) != NULL)
+		return (429); /* refused early, under load: docs/architecture.md
+				 2 */
+	if (memmem(text.data, text.size, "Permission denied", 17) != NULL ||
+	    memmem(text.data, text.size, "ACL not found", 13) != NULL)
+		return (403);
+	return (500);
+}
+
+static void
+render_error(const struct question *q, struct response *out)
+{
+	struct slice text = buf_slice(&q->error_text);
+	static const struct query_meta unknown;
+	int status = status_take(&text, status_of(q, text));
+
+	response_text_slice(out, status, text);
+	/* As Consul: no body if limits.rpc_rate is exceeded. */
+	if (status == 429 && q->err == ERR_REFUSED) {
+		buf_reset(&out->body);
+		out->content = CONTENT_NONE;
+	}
+	/* Errors of reads have index headers, except 404. */
+	if ((q->view.flags & VIEW_META_ON_ERROR) && status != 404 &&
+	    method_rows[q->pieces[0].method].kind != METHOD_WRITE)
+		response_meta(out, &unknown);
+}
+
+static bool
+render_pieces(struct question *q, struct arena *arena, struct response *out)
+{
+	const void *replies[ASK_PARTS_MAX];
+
+	arena_reset(arena);
+	for (size_t i = 0; i < q->piece_count; i++) {
+		struct piece *piece = &q->pieces[i];
+		const struct type *type = method_rows[piece->method].reply;
+		void *reply = arena_alloc(arena, type->size);
+
+		if (type_decode_all(type, buf_slice(&piece->reply->bytes),
+			arena, reply) != ERR_OK)
+			return (false);
+		replies[i] = reply;
+	}
+	out->status = 200;
+	q->view.render(&q->view, replies, arena, out);
+	return (true);
+}
+
+/* Returns whether the answer is older than ?max_stale or discovery_max_stale,
+ * which only catalog and health reads check. */
+static bool
+is_too_stale(const struct question *q, const struct response *out)
+{
+	return (q->staleness.most.ns > 0 && out->consistency != NULL &&
+		out->last_contact.ns > q->staleness.most.ns);
+}
+
+void
+question_render(struct question *q, struct arena *arena, struct gzip *gzip)
+{
+	const struct httpd *h = q->asking->httpd;
+	struct response out = { .is_api = true };
+	struct render_options options = {
+		.is_pretty = (q->view.flags & VIEW_PRETTY) != 0,
+		.wants_gzip = (q->view.flags & VIEW_GZIP) != 0,
+		.gzip = gzip,
+		.extra_headers = h->policy.api_headers,
+	};
+
+	if (q->err == ERR_OK && !render_pieces(q, arena, &out)) {
+		response_deinit(&out);
+		out = (struct response){ .is_api = true };
+		q->err = ERR_INVALID;
+		buf_put_text(&q->error_text, "malformed answer of a daemon");
+	}
+	if (q->err != ERR_OK)
+		render_error(q, &out);
+	if (out.is_unchanged &&
+	    instant_before(instant_now(), q->patient_until)) {
+		response_deinit(&out);
+		return;
+	}
+	q->is_too_stale = is_too_stale(q, &out);
+	if (q->is_too_stale) {
+		response_deinit(&out);
+		return;
+	}
+	out.is_api = true;
+	if (q->err == ERR_OK) {
+		out.cache = q->cache;
+		out.age = q->age;
+	}
+	q->index = out.index;
+	q->blob = blob_new(&out, &options);
+}
