@@ -9,7 +9,9 @@
 #define SLOTS 32U
 /* Neighbours are merged if they have at most so many slots together. The rest
  * is room for inserts, which would otherwise split them again at once. */
-#define SLOTS_MERGED 24U
+#define SLOTS_MERGED	 24U
+#define CACHE_LINE_BYTES 64
+#define PREFETCH_BYTES	 320 /* the struct of a row and its first texts */
 
 struct slot {
 	struct slice key; /* of the row, or the first key below the child */
@@ -371,6 +373,20 @@ btree_find(const struct btree *tree, struct slice key)
 	return (node->slots[at].row);
 }
 
+/* Rows lie anywhere in memory, so a long scan mostly waits for them. Start
+ * loading all rows of a leaf at once. Unless inlined, gcc drops the call as
+ * having no effect. */
+static inline __attribute__((always_inline)) void
+leaf_prefetch(const struct btree_node *leaf)
+{
+	for (size_t i = 0; i < leaf->count; i++) {
+		for (size_t at = 0; at < PREFETCH_BYTES; at += CACHE_LINE_BYTES)
+			__builtin_prefetch(
+			    (const char *)leaf->slots[i].row + at);
+		__builtin_prefetch(leaf->slots[i].key.data);
+	}
+}
+
 /* Returns the row at the cursor, after moving from the end of a leaf to the
  * start of the next one. */
 static struct row *
@@ -388,6 +404,8 @@ cursor_row(struct btree_cursor *c)
 		c->nodes[level + 1] =
 		    c->nodes[level]->slots[c->at[level]].child;
 		c->at[level + 1] = 0;
+		if (c->nodes[level + 1]->is_leaf)
+			leaf_prefetch(c->nodes[level + 1]);
 	}
 	slot = &c->nodes[level]->slots[c->at[level]];
 	return (slice_starts_with(slot->key, c->prefix) ? slot->row : NULL);
