@@ -77,6 +77,7 @@ struct file {
 	int folder; /* lent */
 	char name[MD5_DIGEST_STRING_LENGTH];
 	struct buf json;
+	bool is_volatile; /* not synced, so a power cut may lose it */
 };
 
 static void
@@ -97,7 +98,7 @@ bytes_write(int fd, struct slice bytes)
 			return (size < 0 ? errno : ENOSPC);
 		bytes = slice_tail(bytes, (size_t)size);
 	}
-	return (fsync(fd) == 0 ? 0 : errno);
+	return (0);
 }
 
 static int
@@ -112,6 +113,8 @@ file_write(const struct file *f)
 	if (fd < 0)
 		return (errno);
 	error = bytes_write(fd, buf_slice(&f->json));
+	if (error == 0 && !f->is_volatile && fsync(fd) != 0)
+		error = errno;
 	if (close(fd) != 0 && error == 0)
 		error = errno;
 	return (error);
@@ -124,7 +127,7 @@ file_place(const struct file *f)
 
 	name_temporary(f, name);
 	if (renameat(f->folder, name, f->folder, f->name) != 0 ||
-	    fsync(f->folder) != 0)
+	    (!f->is_volatile && fsync(f->folder) != 0))
 		return (errno);
 	return (0);
 }
@@ -265,6 +268,8 @@ persist_state(struct persist *p, const struct local_check *c, struct buf *why)
 	if (p->states < 0)
 		return (ERR_OK);
 	file = state_file(p, c);
+	/* Heartbeats are frequent, and the next one replaces a lost state. */
+	file.is_volatile = true;
 	return (files_save(&file, 1, why));
 }
 
