@@ -92,9 +92,8 @@
 #define IPC_JOINED_BYTES_MAX	(256 * 1024 * 1024)
 #define IPC_QUEUE_BYTES_MAX	(64 * 1024 * 1024)
 /* This also limits the blocking reads that other agents hold at one server. One
- * for each instance of the benchmark fits only if they are stale, and so spread
- * over its servers: 34,400 each. */
-#define IPC_ASKS_MAX 65536 /* open requests per edge */
+ * for each instance of the benchmark fits. */
+#define IPC_ASKS_MAX 262144 /* open requests per edge */
 /* What a peer may make catalogd store: one request that comes in pieces; all
  * unanswered requests with their arenas; answers that the peer has not read,
  * beyond which every further answer becomes ERR_FULL. */
