@@ -4,7 +4,8 @@
  * byte.
  *
  * A file is written under a temporary name, synced and renamed, so that a crash
- * leaves the old or the new one. With -dev nothing is written.
+ * leaves the old or the new one. Only the states of TTL checks are not synced.
+ * With -dev nothing is written.
  *
  * Errors  ERR_IO, with the system's error text in `why`, for the caller of the
  *         API. Consul reports it too, but keeps half of the registration
