@@ -157,8 +157,10 @@ on_coordinate(struct catalogd *c, const struct row *old, const struct row *new)
 	watch_fire(c, thing_of(WATCH_COORDINATES, lower(c, node)), SLICE(""));
 }
 
-/* Notifies nobody: reads of autopilot's configuration are neither cached nor do
- * they block. */
+/*
+ * Notifies nobody: reads of autopilot's configuration are never cached and
+ * never block.
+ */
 static void
 on_autopilot(struct catalogd *c, const struct row *old, const struct row *new)
 {

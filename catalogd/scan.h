@@ -38,11 +38,11 @@ struct scan {
 	struct catalogd *owner; /* lent */
 	struct call *call;
 	const struct scan_steps *steps;
-	unsigned extra_cost; /* of each row, in rows; for a filter */
+	unsigned extra_cost; /* added to each row's cost by a filter */
 	/* Set for `read`: whether there is a leader, and the last contact. */
 	struct query_meta meta;
 	struct slice refusal; /* an error, in the call's arena; set by `read` */
-	bool is_deferred;     /* to a worker, while the state may change */
+	bool is_deferred;     /* moved to a worker; the state may change */
 	/* private to scan.c */
 	TAILQ_ENTRY(scan) entry;
 	const void *reply;

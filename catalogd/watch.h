@@ -37,7 +37,7 @@ enum watch_kind {
 struct thing {
 	unsigned kind;
 	uint64_t hash;
-	struct slice prefix; /* changed keys must have it; lent by the call */
+	struct slice prefix; /* changed keys must match; lent by the call */
 };
 
 struct thing thing_of(unsigned kind, struct slice key);

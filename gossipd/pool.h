@@ -36,7 +36,7 @@ LIST_HEAD(pool_commands, pool_command);
 struct pool {
 	struct daemon *daemon; /* lent */
 	bool is_wan;
-	bool is_voting; /* on our name: conflict.h */
+	bool is_voting; /* a name conflict is being resolved (conflict.h) */
 	bool has_quit;
 	struct endpoint address; /* of this member, as advertised */
 	const char *name;	 /* of this member in the pool; owned */

@@ -493,7 +493,7 @@ on_impatient(struct ev_loop *loop, ev_timer *timer, int events)
 	waiter_answer(w, false, SLICE(""));
 }
 
-/* How new the client wants the answer to be. */
+/* The client's requirements for the age of a cached answer. */
 struct wish {
 	uint64_t min_index;
 	struct duration wait;

@@ -299,7 +299,7 @@ wants_old(const struct question *q)
 static void
 question_ask_any(struct question *q)
 {
-	q->view.flags &= ~(unsigned)VIEW_OLD_IF_NO_LEADER; /* once */
+	q->view.flags &= ~(unsigned)VIEW_OLD_IF_NO_LEADER; /* retry only once */
 	q->err = ERR_OK;
 	buf_reset(&q->error_text);
 	question_ask_as(q, true);

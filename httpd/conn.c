@@ -67,8 +67,8 @@ struct conn {
 	bool is_http10;
 	bool keeps_alive;
 	bool is_waiting;
-	bool is_watching; /* for a change: ends when the client closes */
-	/* Of the connection: */
+	bool is_watching; /* awaits a change; ends if the client closes */
+	/* State of the connection: */
 	bool is_stream;
 	bool is_last;	   /* closes when all is written */
 	bool is_lingering; /* all is written; skips what still comes */
@@ -83,7 +83,7 @@ struct conns {
 	struct clients *clients;
 	TAILQ_HEAD(, conn) all;
 	size_t count;
-	size_t refusals; /* of these, those with `client` NULL */
+	size_t refusals; /* connections whose `client` is NULL */
 	struct instant refusal_logged;
 	struct instant shortage_logged;
 	ev_timer tick; /* runs while there are connections */

@@ -105,8 +105,10 @@ bolt_open(struct bolt *bolt, int fd, struct buf *why)
 		    fd, meta.page_size + at, &other, sizeof(other), why);
 	if (err != ERR_OK)
 		return (err);
-	/* Commits write the two in turn. If a crash has torn one, the commit
-	 * before it counts, as in Bolt. */
+	/*
+	 * Commits alternate between the two meta pages. If a crash has torn
+	 * one, the previous commit is used, as in Bolt.
+	 */
 	if (meta_is_valid(&other) &&
 	    (!meta_is_valid(&meta) || other.transaction > meta.transaction))
 		meta = other;

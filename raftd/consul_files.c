@@ -50,7 +50,7 @@ piece_read(int fd, uint64_t at, size_t size, struct buf *out, struct buf *why)
 	return (ERR_OK);
 }
 
-/* Decode as catalogd will, which stops for good at what it cannot decode. */
+/* Check that catalogd can decode this body, or it would stop for good. */
 static enum err
 body_check(const struct type *type, struct slice body, struct arena *arena)
 {
@@ -221,7 +221,7 @@ static enum err
 on_conf(void *arg, struct slice key, struct slice value, struct buf *why)
 {
 	struct reading *r = arg;
-	bool is_valid = false; /* another key may be a damaged one of these */
+	bool is_valid = false; /* an unknown key may be a damaged known one */
 
 	if (slice_is(key, "CurrentTerm"))
 		is_valid = number_get(value, &r->log.term);

@@ -41,7 +41,7 @@ struct feed {
 	bool is_restoring; /* a snapshot is being sent */
 	bool has_tried;	   /* catalogd holds a user's snapshot, fully loaded */
 	bool is_state_due; /* Raft.State must be sent */
-	bool sent_is_leader; /* the last Raft.State said so */
+	bool sent_is_leader; /* as in the last Raft.State sent */
 	uint64_t sent_index;
 	uint64_t sent_term; /* of that entry */
 	/* catalogd may lead once it has all entries up to this one. */

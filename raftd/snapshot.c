@@ -327,9 +327,12 @@ oldest_kept(const char *folder)
 	return (second);
 }
 
-/* Delete a snapshot, and free its blocks in steps: a file system that frees
- * hundreds of megabytes at once delays all syncs meanwhile. Not so if the file
- * has another link, or if snapshot_open() has locked it for reading. */
+/*
+ * Delete a snapshot, and free its blocks in steps: a file system that frees
+ * hundreds of megabytes at once delays all syncs meanwhile. The steps are
+ * skipped if the file has another link, or if snapshot_open() has locked it for
+ * reading.
+ */
 static void
 remove_slowly(const char *folder, const char *name)
 {

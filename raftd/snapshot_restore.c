@@ -22,9 +22,11 @@
 /* How long catalogd may take to check a piece. */
 #define TRY_DEADLINE SECONDS(120)
 
-/* A turn of the event loop unpacks, or lets catalogd load, about so much of the
- * state: one or two milliseconds of work. The archive is fed in small steps,
- * since each byte of it may become a thousand. */
+/*
+ * Roughly how much state is unpacked, or loaded by catalogd, per turn of the
+ * event loop: one or two milliseconds of work. The archive is fed in small
+ * steps, since each of its bytes may expand to a thousand.
+ */
 #define STATE_BYTES  (128 * 1024)
 #define PACKED_BYTES 512
 

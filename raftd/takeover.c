@@ -229,7 +229,10 @@ struct copy {
 	int notify;
 };
 
-/* Watchdogs begin after the start, but systemd limits the start itself. */
+/*
+ * Report progress and extend systemd's start timeout. Watchdogs need nothing,
+ * as they only begin after the start.
+ */
 static void
 progress(struct copy *copy, size_t bytes)
 {
@@ -290,7 +293,10 @@ newest_read(struct takeover *t, struct copy *copy, struct buf *why)
 	enum err err = consul_meta_read(t->meta, &t->snapshot, &fault);
 	char start[SNAPSHOT_NAME_MAX];
 
-	/* meta.json has no checksum, but the name repeats what matters most. */
+	/*
+	 * meta.json has no checksum, so compare its term and index with the
+	 * snapshot's name.
+	 */
 	snprintf(start, sizeof(start), "%" PRIu64 "-%" PRIu64 "-",
 	    t->snapshot.term, t->snapshot.index);
 	if (err == ERR_OK &&

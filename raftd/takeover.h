@@ -26,7 +26,7 @@ struct takeover {
 	int db;	    /* Consul's; locked, so that Consul cannot start on it */
 	int origin; /* exists if the takeover is done */
 	int meta, state;
-	struct snapshot snapshot; /* Consul's newest; no name: none */
+	struct snapshot snapshot; /* Consul's newest, if name is set */
 };
 
 /* Open the files without reading them or following links, so root may call

@@ -10,8 +10,10 @@
 #include "kv.h"
 #include "session.h"
 
-/* So many keys of a prefix are deleted one by one, and only their own readers
- * are notified. The rest is cut out at once, which wakes all readers of keys.
+/*
+ * Up to this many keys of a prefix are deleted one by one, and only their own
+ * readers are notified. The rest are removed in one step, which wakes all
+ * readers of keys.
  */
 #define DELETED_SINGLY_MAX 2048
 

@@ -55,7 +55,7 @@ struct change {
 /* The journal's record of state_cut_keys(), which lists no rows. */
 struct cut {
 	struct btree before; /* ORDER_KV before the first cut; empty: no cut */
-	size_t change_count; /* at that time */
+	size_t change_count; /* journal length before the first cut */
 };
 
 struct state {

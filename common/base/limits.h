@@ -53,8 +53,10 @@
 /* Bodies other than values, transactions and snapshots. Consul has no limit,
  * and took a registration of 8 MiB. */
 #define HTTP_BODY_BYTES_MAX (4 * 1024 * 1024)
-/* Connections above limits.http_max_conns_per_client that get a 429 at one
- * time. Consul closes them all without an answer. */
+/*
+ * How many connections above limits.http_max_conns_per_client may wait for a
+ * 429 at once. Consul closes them all without an answer.
+ */
 #define HTTP_REFUSALS_MAX 64
 /* Incomplete requests of all connections. Consul has no limit. */
 #define HTTP_INCOMPLETE_BYTES_MAX (256 * 1024 * 1024)
@@ -116,7 +118,7 @@
  * off: for IPC_CUT_MS, and twice as long each further time. */
 #define IPC_VIOLATIONS_MAX 8
 #define IPC_VIOLATIONS_MS  10000
-#define IPC_EPOCHS_MAX	   8 /* new ones of a process in that time */
+#define IPC_EPOCHS_MAX	   8 /* per process, within IPC_VIOLATIONS_MS */
 #define IPC_CUT_MS	   10000
 #define IPC_CUT_MAX_MS	   300000
 

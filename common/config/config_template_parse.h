@@ -47,7 +47,7 @@ struct command {
 struct pipeline {
 	struct command *first;
 	int variable; /* place of the variable that it sets, or -1 */
-	int index;    /* in a range: of the variable that counts, or -1 */
+	int index;    /* place of a range's index variable, or -1 */
 };
 
 enum node_kind {

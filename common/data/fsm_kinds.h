@@ -15,8 +15,8 @@ struct fsm_kind {
 	/* The structs that catalogd decodes; NULL if it has none. */
 	const struct type *entry;
 	const struct type *record;
-	bool is_record_taken; /* even without a struct */
-	bool is_entry_taken;  /* likewise */
+	bool is_record_taken; /* accepted even if `record` is NULL */
+	bool is_entry_taken;  /* accepted even if `entry` is NULL */
 };
 
 /* Look up the first byte of an entry or of a record. */

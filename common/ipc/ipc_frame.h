@@ -20,8 +20,7 @@ enum frame_kind {
 	FRAME_REFUSAL, /* payload: text */
 	FRAME_CANCEL,
 	/* Large answers (ipc_large.c): */
-	FRAME_OFFER, /* as FRAME_ANSWER, with the reply's size (size_t) for it
-		      */
+	FRAME_OFFER, /* payload: stamp count, stamps, reply size (size_t) */
 	FRAME_PULL,  /* asks for the next part */
 	FRAME_PART,  /* payload: bytes of the reply */
 	FRAME_KIND_COUNT

@@ -156,7 +156,7 @@ edge_set_backlog(struct edge *e, size_t bytes)
 	e->backlog = bytes;
 }
 
-/* Huge answers stop early, which leaves room for the others. */
+/* Huge answers have a lower backlog limit, to leave room for smaller ones. */
 static bool
 may_pull(const struct edge *e, const struct pull *p)
 {

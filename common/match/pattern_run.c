@@ -190,9 +190,10 @@ pattern_check(struct slice pattern, struct buf *why)
 	return (err);
 }
 
-/* --- Groups: of all ways through the program the first one counts, which takes
- * a fork's `to` before its `other` (Cox, "the Virtual Machine Approach", Pike).
- * --- */
+/*
+ * --- Groups. The first matching path through the program wins, and a fork
+ * tries `to` before `other` (Cox, "the Virtual Machine Approach", Pike). ---
+ */
 
 struct threads {
 	uint16_t *places; /* positions, in the order of preference */

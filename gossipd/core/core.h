@@ -182,7 +182,7 @@ enum leave_phase {
 
 struct leaving {
 	enum leave_phase phase;
-	bool is_intent_sent; /* often enough: ends LEAVE_INTENT */
+	bool is_intent_sent; /* gossiped enough to end LEAVE_INTENT */
 	bool is_dead_sent;
 	struct instant until;
 };

@@ -198,7 +198,7 @@ struct gossip_event {
  * compound message if there are several; the core has checked that they fit. */
 struct gossip_packet {
 	struct endpoint to;
-	bool has_checksum; /* the receiver is known to read it */
+	bool has_checksum; /* the receiver understands checksums */
 	uint32_t first;
 	uint32_t count; /* >= 1 */
 };

@@ -220,13 +220,13 @@ struct audit_place {
 	unsigned other_mode; /* also allowed */
 	bool only_writers;   /* compare only the write bits of the mode */
 	bool is_optional;
-	/* found */
+	/* The actual state: */
 	int error; /* errno; 0: it was seen */
 	uint32_t found_uid, found_gid;
 	unsigned found_mode;
 };
 
-/* --- Of a suite. --- */
+/* --- A suite: all daemons of one agent. --- */
 
 struct audit_suite {
 	struct arena *arena; /* lent */

@@ -150,8 +150,10 @@ key_send(struct run *run, const struct keyring_options *o, const char *method,
 	return (status);
 }
 
-/* Name the failed members of a pool, which no change of keys reaches. The key
- * is gone by now, so an agent that gives no list is no error. */
+/*
+ * Warn about the failed members of a pool, which miss key changes. The key has
+ * already been removed, so a failure to list the members is not an error.
+ */
 static void
 failed_warn(struct run *run, bool is_wan)
 {

@@ -1,4 +1,4 @@
-/* `kv put`: writes a key, if need be only under a condition. */
+/* `kv put`: writes a key, optionally under a condition. */
 #include "proconsul/lib/command.h"
 #include "proconsul/lib/files.h"
 #include "kv.h"

@@ -85,8 +85,10 @@ find_in(const struct coordinates *all, struct slice segment, struct end *end)
 	}
 }
 
-/* Returns the segment in which to compare. A node that is in only one segment
- * decides, since servers are in all of them. */
+/*
+ * Returns the segment in which to compare. If a node is in only one segment,
+ * that one is used, since servers are in all of them.
+ */
 static struct slice
 segment_of(const struct coordinates *all, const struct end ends[2])
 {

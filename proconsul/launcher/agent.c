@@ -569,8 +569,10 @@ is_placed(struct agent *a, struct config *config)
 	return (err == ERR_OK);
 }
 
-/* From the configuration to a running agent. Frees the configuration: the
- * launcher needs none of it while it runs. */
+/*
+ * Start the agent, and free the configuration, which the running launcher does
+ * not need.
+ */
 static int
 agent_start(struct agent *a, struct config *config)
 {

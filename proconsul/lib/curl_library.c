@@ -13,7 +13,7 @@ curl_library_load(struct buf *why)
 		CURL_FUNCTIONS(X)
 #undef X
 	};
-	static struct curl_library library; /* one a process */
+	static struct curl_library library; /* one per process */
 	static bool is_loaded;
 
 	if (is_loaded)

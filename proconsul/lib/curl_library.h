@@ -38,7 +38,10 @@ struct curl_library {
 #undef X
 };
 
-/* NULL and *why where it cannot be loaded. Lent for good. */
+/*
+ * Returns NULL and sets *why if libcurl cannot be loaded. The library is never
+ * unloaded.
+ */
 const struct curl_library *curl_library_load(struct buf *why);
 
 #endif

@@ -6,7 +6,10 @@
 #include "common/data/log.h"
 #include "signals.h"
 
-/* nohup starts us with SIGHUP ignored, and so it stays. */
+/*
+ * Returns whether we were started with this signal ignored, as nohup does with
+ * SIGHUP.
+ */
 static bool
 is_ignored(int signal)
 {

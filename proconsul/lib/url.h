@@ -8,10 +8,12 @@
 
 #include "common/base/bytes.h"
 
-/* One part of a path, whatever it holds: its slashes are escaped. */
+/* Append a name as a single path segment, escaping its slashes. */
 void url_put_name(struct buf *, struct slice);
-/* A key after a slash. Its slashes stay, but the second of two in a row is
- * escaped, because servers would drop it. */
+/*
+ * Append a key that follows a slash. Its slashes stay, but the second of two in
+ * a row is escaped, because servers would drop it.
+ */
 void url_put_key(struct buf *, struct slice);
 void url_put_query(struct buf *, struct slice);
 void url_put_host(struct buf *, struct slice);
