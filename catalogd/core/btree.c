@@ -7,7 +7,7 @@
 #include "common/base/xmalloc.h"
 
 #define SLOTS 32U
-/* Neighbours are merged if they have at most so many slots together. The rest
+/* Neighbours are merged if together they use at most this many slots. The rest
  * is room for inserts, which would otherwise split them again at once. */
 #define SLOTS_MERGED	 24U
 #define CACHE_LINE_BYTES 64
