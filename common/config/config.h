@@ -60,8 +60,10 @@ struct config {
 	int64_t bootstrap_expect; /* 0 if it was 1: see is_bootstrap */
 	struct config_addresses client_addresses;
 	struct config_addresses http_addresses;
+	struct config_addresses https_addresses;
 	struct config_addresses dns_addresses;
 	int http_port; /* -1: off; likewise for all ports */
+	int https_port;
 	int dns_port;
 	int serf_lan_port;
 	int serf_wan_port;

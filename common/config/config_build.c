@@ -322,16 +322,18 @@ static void
 clients_build(struct build *b)
 {
 	struct config *c = b->config;
-	struct addresses clients, http, dns, ignored;
+	struct addresses clients, http, https, dns, ignored;
 
 	ips_read(b, "client_addr", c->keys.client_addr, &clients);
 	addresses_read(b, "addresses.dns", c->keys.addresses.dns, &dns);
 	addresses_read(b, "addresses.http", c->keys.addresses.http, &http);
-	addresses_read(b, "addresses.https", c->keys.addresses.https, &ignored);
+	addresses_read(b, "addresses.https", c->keys.addresses.https, &https);
 	addresses_read(b, "addresses.grpc", c->keys.addresses.grpc, &ignored);
 	addresses_keep(&clients, &c->client_addresses);
 	addresses_keep(dns.count > 0 ? &dns : &clients, &c->dns_addresses);
 	addresses_keep(http.count > 0 ? &http : &clients, &c->http_addresses);
+	addresses_keep(
+	    https.count > 0 ? &https : &clients, &c->https_addresses);
 }
 
 static void
@@ -404,7 +406,7 @@ ports_build(struct build *b)
 	c->serf_lan_port = port_build(b, "ports.serf_lan", p->serf_lan);
 	c->serf_wan_port = port_build(b, "ports.serf_wan", p->serf_wan);
 	c->server_port = port_build(b, "ports.server", p->server);
-	port_build(b, "ports.https", p->https);
+	c->https_port = port_build(b, "ports.https", p->https);
 	port_build(b, "ports.grpc", p->grpc);
 }
 

@@ -311,8 +311,10 @@ derived_pin(const struct config *now, struct config *next)
 	PIN(bootstrap_expect);
 	PIN(client_addresses);
 	PIN(http_addresses);
+	PIN(https_addresses);
 	PIN(dns_addresses);
 	PIN(http_port);
+	PIN(https_port);
 	PIN(dns_port);
 	PIN(serf_lan_port);
 	PIN(serf_wan_port);

@@ -102,13 +102,15 @@ config_check_listeners(struct check *c)
 {
 	const struct config *config = c->config;
 	const char *advertised = config->advertise_address;
-	struct listener list[2 * CONFIG_ADDRESSES_MAX + 3];
+	struct listener list[3 * CONFIG_ADDRESSES_MAX + 3];
 	size_t count = 0, i, j;
 
 	count = listeners_add(
 	    list, count, "DNS", &config->dns_addresses, config->dns_port);
 	count = listeners_add(
 	    list, count, "HTTP", &config->http_addresses, config->http_port);
+	count = listeners_add(
+	    list, count, "HTTPS", &config->https_addresses, config->https_port);
 	list[count++] = (struct listener){ "RPC Advertise", advertised,
 		config->server_port };
 	list[count++] = (struct listener){ "Serf Advertise LAN", advertised,
