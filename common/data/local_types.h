@@ -314,7 +314,8 @@
 #define PEER_FORWARD(F) \
 	F(STR, _, address, "Address", RAFT_NAME_BYTES_MAX, 0) /* "ip:port" */ \
 	F(STR, _, method, "Method", PEER_METHOD_BYTES_MAX, 0) /* "KVS.Get" */ \
-	F(BYTES, _, body, "Body", PEER_BODY_BYTES_MAX, 0) /* encoded request */
+	F(BYTES, _, body, "Body", PEER_BODY_BYTES_MAX, 0) /* encoded request */ \
+	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) /* of that server; "": ours */
 
 /* Stands for the reply of any method; never decoded here. */
 #define PEER_REPLY(F) \
@@ -345,7 +346,8 @@
 #define RAFT_SNAPSHOT_OPEN(F) \
 	F(U64, _, op, "Op", 0, 0) /* SNAPSHOT_SAVE, SNAPSHOT_RESTORE */ \
 	F(STR, _, address, "Address", RAFT_NAME_BYTES_MAX, 0) /* of the server to use; "": this one */ \
-	F(BYTES, _, request, "Request", 0, 0) /* for that server: an encoded snapshot_request */
+	F(BYTES, _, request, "Request", 0, 0) /* for that server: an encoded snapshot_request */ \
+	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) /* of that server; "": ours */
 
 /* The handle of an open archive. It expires after a minute without a read or
  * write. */
