@@ -15,6 +15,8 @@
 #ifndef CATALOGD_ROW_H
 #define CATALOGD_ROW_H
 
+#include <assert.h>
+
 #include "common/base/arena.h"
 #include "common/data/rpc_types.h"
 
@@ -150,19 +152,26 @@ struct row *row_of_kept(uint64_t number, struct slice record);
 struct row *row_keep(struct row *);
 void row_drop(struct row *); /* frees with the last reference; NULL is fine */
 
-#define NODE_OF(r)	(&((const struct node_row *)(const void *)(r))->node)
-#define SERVICE_OF(r)	((const struct service_row *)(const void *)(r))
-#define CHECK_OF(r)	((const struct check_row *)(const void *)(r))
-#define KV_OF(r)	(&((const struct kv_row *)(const void *)(r))->entry)
-#define TOMBSTONE_OF(r) ((const struct tombstone_row *)(const void *)(r))
-#define SESSION_OF(r) \
-	(&((const struct session_row *)(const void *)(r))->session)
-#define COORDINATE_OF(r) ((const struct coordinate_row *)(const void *)(r))
-#define QUERY_OF(r)	 (&((const struct query_row *)(const void *)(r))->query)
-#define AUTOPILOT_OF(r) \
-	(&((const struct autopilot_row *)(const void *)(r))->config)
-#define INDEX_OF(r) ((const struct index_row *)(const void *)(r))
-#define KEPT_OF(r)  ((const struct kept_row *)(const void *)(r))
+/* Returns the row for a cast, after asserting that it is of this table. */
+static inline const void *
+row_in(const struct row *row, enum table table)
+{
+	assert(row->table == table);
+	return (row);
+}
+
+#define ROW_AS(type, r, table) ((const struct type *)row_in(r, TABLE_##table))
+#define NODE_OF(r)	       (&ROW_AS(node_row, r, NODES)->node)
+#define SERVICE_OF(r)	       ROW_AS(service_row, r, SERVICES)
+#define CHECK_OF(r)	       ROW_AS(check_row, r, CHECKS)
+#define KV_OF(r)	       (&ROW_AS(kv_row, r, KV)->entry)
+#define TOMBSTONE_OF(r)	       ROW_AS(tombstone_row, r, TOMBSTONES)
+#define SESSION_OF(r)	       (&ROW_AS(session_row, r, SESSIONS)->session)
+#define COORDINATE_OF(r)       ROW_AS(coordinate_row, r, COORDINATES)
+#define QUERY_OF(r)	       (&ROW_AS(query_row, r, QUERIES)->query)
+#define AUTOPILOT_OF(r)	       (&ROW_AS(autopilot_row, r, AUTOPILOT)->config)
+#define INDEX_OF(r)	       ROW_AS(index_row, r, INDEXES)
+#define KEPT_OF(r)	       ROW_AS(kept_row, r, KEPT)
 
 /* A key of several names: each in lower case and followed by a NUL. So the key
  * of the first names is a prefix of the longer keys, and finds them all. */

@@ -56,10 +56,13 @@ state_init_copy(struct state *s, const struct state *of)
 	s->index = of->index;
 }
 
-static bool
-has_key(const struct row *row, size_t i)
+/* Returns a row's key in the i-th order of its table. The key has no data if
+ * the row is NULL or not in that order. */
+static struct slice
+key_in(const struct row *row, size_t i)
 {
-	return (row != NULL && i < row->key_count && row->keys[i].data != NULL);
+	return (
+	    row != NULL && i < row->key_count ? row->keys[i] : slice(NULL, 0));
 }
 
 /* Put `new` in the place of `old` in all orders of their table. One of them may
@@ -67,18 +70,18 @@ has_key(const struct row *row, size_t i)
 static void
 orders_change(struct state *s, const struct row *old, struct row *new)
 {
+	const struct row *either = old != NULL ? old : new;
 	struct btree *orders;
 
-	assert(has_key(old, 0) || has_key(new, 0));
-	orders =
-	    &s->orders[first_orders[old != NULL ? old->table : new->table]];
+	assert(either != NULL);
+	orders = &s->orders[first_orders[either->table]];
 	for (size_t i = 0; i < ROW_KEYS_MAX; i++) {
-		if (has_key(old, i) &&
-		    (!has_key(new, i) ||
-			!slice_equal(old->keys[i], new->keys[i])))
-			btree_remove(&orders[i], old->keys[i]);
-		if (has_key(new, i))
-			btree_put(&orders[i], new->keys[i], new);
+		struct slice from = key_in(old, i), to = key_in(new, i);
+
+		if (from.data != NULL && !slice_equal(from, to))
+			btree_remove(&orders[i], from);
+		if (to.data != NULL)
+			btree_put(&orders[i], to, new);
 	}
 }
 
