@@ -449,9 +449,9 @@ on_stats(struct daemon *d, struct call *call, const void *request)
 	call_answer(call, &stats_type, &reply);
 }
 
-/* Compare after 0 to 3 s, as Consul does, so that not all agents ask the new
- * server at once. The first comparison comes within 1 s, as API calls may wait
- * for it. */
+/* Compare our services with the catalog after 0 to 3 s, as Consul does, so that
+ * not all agents ask the new server at once. The first comparison comes within
+ * 1 s, as API calls may wait for it. */
 static void
 on_server_joined(struct daemon *d, struct call *call, const void *request)
 {

@@ -84,12 +84,12 @@ void scan_restore(struct parser *, size_t at);
 bool scan_literal(struct parser *, enum terminal);
 bool scan_is_not_literal(struct parser *, enum terminal);
 bool scan_space(struct parser *);
-bool scan_maybe_space(struct parser *); /* always true */
+bool scan_maybe_space(struct parser *); /* also matches none */
 bool scan_end(struct parser *);
 
 bool scan_string(struct parser *, struct slice *out); /* without quotes */
 bool scan_number(struct parser *, struct slice *out);
-bool scan_selector(struct parser *, struct slice *out); /* all of it */
+bool scan_selector(struct parser *, struct slice *out); /* the whole text */
 bool scan_is_no_selector(struct parser *);
 /* The first part of a selector, and each following part. */
 bool scan_identifier(struct parser *, struct slice *out);
