@@ -198,13 +198,13 @@ on_index(struct catalogd *c, const struct row *old, const struct row *new)
 			notify(c, tables[i].kind, SLICE(""));
 }
 
-/* Notifies nobody: these records are only kept for snapshots. */
+/* Federation states are the only kept records that anybody reads. */
 static void
 on_kept(struct catalogd *c, const struct row *old, const struct row *new)
 {
-	(void)c;
 	(void)old;
 	(void)new;
+	watch_fire(c, thing_of(WATCH_FEDERATION, SLICE("")), SLICE(""));
 }
 
 /* Notifies nobody by itself: requests for prepared queries watch the index of

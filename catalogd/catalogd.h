@@ -10,6 +10,8 @@
  *	forward    answers a call here, or forwards it to another server
  *	peer       calls to other agents
  *	servers    the servers that a client agent asks
+ *	router     the servers of all datacenters, and their health
+ *	remote     calls to other datacenters
  *	apply      notifies those who depend on what an entry changed
  *	read       read requests: answer from a view (view.h), or block
  *	scan       runs a read in the event loop, or a large one in a thread
@@ -33,6 +35,7 @@
 #include "pending.h"
 #include "propose.h"
 #include "role.h"
+#include "router.h"
 #include "scan.h"
 #include "servers.h"
 #include "catalogd/core/snapshot.h"
@@ -66,6 +69,7 @@ struct catalogd {
 	struct trash trash;
 	struct forwarding forwarding;
 	struct servers servers;
+	struct router router;
 	struct leader leader;
 	struct lock_delays lock_delays;
 	TAILQ_HEAD(, lock_wait) lock_waits; /* on_kvs.c */
@@ -114,9 +118,6 @@ void apply_restored(struct catalogd *);
 /* The leader may have changed: decide again who answers the blocking reads that
  * wait here. */
 void read_moved(struct catalogd *);
-/* Returns false after answering the call with an error if the datacenter is not
- * ours. */
-bool datacenter_is_ours(struct catalogd *, struct call *, struct slice);
 
 void coordinates_init(struct catalogd *);
 /* Notify all agents that this server leads now. */

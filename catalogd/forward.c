@@ -7,16 +7,12 @@
 #include "peer.h"
 #include "common/data/log.h"
 #include "common/metrics/metrics.h"
+#include "remote.h"
 #include "servers.h"
 
-#define PAUSE_SHARE   16 /* Consul's jitterFraction */
-#define RATE_EXCEEDED SLICE("RPC rate limit exceeded")
-#define NO_LEADER     SLICE("No cluster leader")
-#define NO_SERVERS    SLICE("No known Consul servers")
-#define NOT_SENT      SLICE("rpc error getting client: ")
-#define NOT_READY     SLICE("Not ready to serve consistent reads")
-#define MAKING	      SLICE("rpc error making call: ")
-#define NODE_GONE     SLICE("rpc error making call: EOF")
+#define PAUSE_SHARE 16 /* Consul's jitterFraction */
+#define NO_SERVERS  SLICE("No known Consul servers")
+#define NOT_READY   SLICE("Not ready to serve consistent reads")
 
 /* A call that another server answers, or that waits; in the arena of the
  * call. */
@@ -208,53 +204,18 @@ says_no_leader(struct slice text)
 	return (memmem(text.data, text.size, "No cluster leader", 17) != NULL);
 }
 
-/* The error of the last server in a chain of forwards. */
-static struct slice
-last_words(struct slice why)
-{
-	while (slice_starts_with(why, MAKING))
-		why = slice_tail(why, MAKING.size);
-	return (why);
-}
-
 /* Was the call certainly not handled by any server? */
 static bool
 was_not_taken(struct slice why)
 {
-	return (says_no_leader(why) ||
-		slice_starts_with(last_words(why), NOT_SENT));
+	return (says_no_leader(why) || peer_was_not_sent(why));
 }
 
 /* Consul's canRetry. A call that was not sent can always be sent again. */
 static bool
 may_try_again(const struct forward *f, struct slice why)
 {
-	static const char *const broken[] = { "EOF", "stream closed",
-		"session shutdown", "keepalive timeout",
-		"connection write timeout" };
-
-	if (was_not_taken(why))
-		return (true);
-	for (size_t i = 0; i < sizeof(broken) / sizeof(*broken); i++)
-		if (slice_ends_with(why, slice_of_text(broken[i])))
-			return (is_read(f));
-	return (false);
-}
-
-/* The error text for a failed request to raftd. */
-static struct slice
-failure_text(const struct answer *answer)
-{
-	switch (answer->err) {
-	case ERR_REFUSED:
-		return (answer->text);
-	case ERR_PEER_GONE:
-		return (NODE_GONE);
-	case ERR_FULL:
-		return (RATE_EXCEEDED);
-	default:
-		return (slice_of_text(err_text(answer->err)));
-	}
+	return (was_not_taken(why) || (is_read(f) && peer_is_broken(why)));
 }
 
 /* Set when to give up. If the other server reports that there is no leader, it
@@ -266,7 +227,7 @@ until_set(struct forward *f, struct slice why)
 {
 	struct instant held = instant_add(f->put_at, hold_timeout(f));
 
-	if (was_not_taken(why) && !slice_starts_with(why, NOT_SENT))
+	if (was_not_taken(why) && !slice_starts_with(why, PEER_NOT_SENT))
 		f->until = f->until.ns == 0 ? held : f->until;
 	else if (instant_before(held, instant_now()))
 		f->until.ns = 0;
@@ -295,7 +256,7 @@ put_failed(struct forward *f, struct slice why)
 	if (has_ended(f, why))
 		return;
 	/* Another server may be reachable. */
-	if (is_client && slice_starts_with(why, NOT_SENT) &&
+	if (is_client && slice_starts_with(why, PEER_NOT_SENT) &&
 	    ++f->servers_tried < servers_count(&c->servers))
 		try(f);
 	else
@@ -314,7 +275,7 @@ on_reply(void *arg, const struct answer *answer)
 
 		call_answer_buf(f->call, &reply, 0);
 	} else
-		put_failed(f, failure_text(answer));
+		put_failed(f, peer_failure(answer));
 }
 
 static void
@@ -346,22 +307,17 @@ handle_here(struct forward *f)
 	    c->daemon, f->call, f->request);
 }
 
-/* Consul's forward(). Calls for other datacenters are refused by the
- * handler. */
+/* Consul's forward(), for calls to our own datacenter. */
 static enum verdict
 judge(const struct forward *f)
 {
 	struct catalogd *c = f->owner;
-	struct slice datacenter = datacenter_of(f);
 	const struct query_options *options = options_of(f);
 	enum where where = where_of(f->call->method);
 	bool may_be_old = options != NULL && options->allow_stale;
 	bool is_sole = c->raft.state.is_sole_voter;
 
-	if (where == ANYWHERE ||
-	    (datacenter.size > 0 &&
-		!slice_equal(
-		    datacenter, slice_of_text(c->daemon->config->datacenter))))
+	if (where == ANYWHERE)
 		return (FOR_US);
 	if (where == AT_LEADER || !is_read(f))
 		return (role_can_write(c) ? FOR_US : FOR_OTHERS);
@@ -407,7 +363,7 @@ on_verified(void *arg, const struct answer *answer)
 	if (answer->err == ERR_OK) {
 		consistent_measure(f);
 		handle_here(f);
-	} else if (!has_ended(f, failure_text(answer)))
+	} else if (!has_ended(f, peer_failure(answer)))
 		wait_for(f, pause_random(f));
 }
 
@@ -429,7 +385,8 @@ wait_for_leader(struct forward *f)
 	const struct query_options *options = options_of(f);
 	bool is_leading = slice_is(f->owner->raft.state.role, "Leader");
 	bool is_consistent = options != NULL && options->require_consistent;
-	struct slice why = is_leading && is_consistent ? NOT_READY : NO_LEADER;
+	struct slice why =
+	    is_leading && is_consistent ? NOT_READY : PEER_NO_LEADER;
 
 	if (!has_ended(f, f->why.size > 0 ? f->why : why))
 		wait_for(f, hold_timeout(f));
@@ -443,7 +400,7 @@ try_as_client(struct forward *f)
 	if (address.size == 0)
 		call_fail_text(f->call, NO_SERVERS);
 	else if (!servers_may_ask(f->owner))
-		call_fail_text(f->call, RATE_EXCEEDED);
+		call_fail_text(f->call, PEER_RATE_EXCEEDED);
 	else
 		put(f, address);
 }
@@ -466,13 +423,27 @@ try_as_server(struct forward *f)
 		put(f, raft->state.leader_address);
 }
 
+/* Right after our start, gossipd has not reported the datacenters yet. */
+static void
+try_remote(struct forward *f)
+{
+	struct catalogd *c = f->owner;
+
+	if (c->leader.members.is_complete || c->router.count > 0)
+		remote_forward(c, f->call, datacenter_of(f));
+	else if (!has_ended(f, ROUTER_NO_PATH))
+		wait_for(f, pause_random(f));
+}
+
 static void
 try(struct forward *f)
 {
-	if (f->owner->daemon->config->is_server)
-		try_as_server(f);
-	else
+	if (!f->owner->daemon->config->is_server)
 		try_as_client(f);
+	else if (router_is_remote(f->owner, datacenter_of(f)))
+		try_remote(f);
+	else
+		try_as_server(f);
 }
 
 static struct forward *

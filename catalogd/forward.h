@@ -8,6 +8,7 @@
  *			  that is over or the read is consistent, from raftd
  *	another server	  forwards to the leader; reads that may be stale are
  *			  answered once a leader has ever been heard of
+ *	any server	  sends calls for another datacenter there (remote.h)
  *
  * Forwarding copies the bytes of request and reply (Peer.Forward) and decodes
  * neither. Calls of other agents come through here as well, so a client may ask

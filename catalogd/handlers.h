@@ -19,6 +19,9 @@ void on_coordinate_datacenters(struct daemon *, struct call *, const void *);
 /* --- on_event.c --- */
 void on_event_fire(struct daemon *, struct call *, const void *);
 
+/* --- on_federation.c --- */
+void on_federation_apply(struct daemon *, struct call *, const void *);
+
 /* --- on_keyring.c --- */
 void on_keyring(struct daemon *, struct call *, const void *);
 
@@ -30,6 +33,7 @@ void on_leave(struct daemon *, struct call *, const void *);
 
 /* --- on_notices.c --- */
 void on_member_changed(struct daemon *, struct call *, const void *);
+void on_wan_changed(struct daemon *, struct call *, const void *);
 void on_reloaded(struct daemon *, struct call *, const void *);
 void on_log_line(struct daemon *, struct call *, const void *);
 void on_monitor(struct daemon *, struct call *, const void *);

@@ -50,6 +50,8 @@ static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_PreparedQuery_Explain] = on_query_explain,
 	[METHOD_PreparedQuery_Execute] = on_query_execute,
 	[METHOD_PreparedQuery_ExecuteRemote] = on_query_execute_remote,
+	[METHOD_FederationState_Apply] = on_federation_apply,
+	[METHOD_FederationState_List] = on_read,
 	[METHOD_Txn_Apply] = on_txn_apply,
 	[METHOD_Txn_Read] = on_txn_read,
 	[METHOD_Status_Leader] = on_status_leader,
@@ -90,6 +92,7 @@ static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_Raft_Leave] = on_leave,
 	[METHOD_Raft_Stats] = on_routed,
 	[METHOD_Serf_MemberChanged] = on_member_changed,
+	[METHOD_Serf_WANChanged] = on_wan_changed,
 	[METHOD_Raft_Refused] = on_raft_refused,
 	[METHOD_Raft_Committed] = on_raft_committed,
 	[METHOD_Raft_State] = on_raft_state,
@@ -120,6 +123,7 @@ catalogd_open(struct daemon *d)
 	propose_init(&c->proposals);
 	watch_init(&c->watches);
 	servers_init(c);
+	router_init(c);
 	forward_init(c, handlers);
 	leader_init(c);
 	lock_delays_init(&c->lock_delays);
@@ -173,8 +177,10 @@ catalogd_on_peer(struct daemon *d, struct edge *edge, bool is_up)
 		monitor_peer_up(c, edge);
 	else if (peer == DAEMON_httpd)
 		monitor_httpd_down(c);
-	if (peer == DAEMON_gossipd && is_up)
+	if (peer == DAEMON_gossipd && is_up) {
 		leader_gossipd_up(c);
+		router_gossipd_up(c);
+	}
 	if (peer != DAEMON_raftd)
 		return;
 	if (is_up)

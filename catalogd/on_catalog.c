@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "catalogd.h"
+#include "distance.h"
 #include "handlers.h"
 #include "common/config/config_proxies.h"
 #include "on_writes.h"
@@ -182,8 +183,6 @@ on_catalog_register(struct daemon *d, struct call *call, const void *request)
 	struct register_request r = *(const struct register_request *)request;
 	struct buf why = { 0 };
 
-	if (!datacenter_is_ours(c, call, r.datacenter))
-		return;
 	call_measure(call, METRIC_catalog_register);
 	r.datacenter = slice_of_text(d->config->datacenter);
 	if (register_prepare(&call->arena, &r, &why) != ERR_OK)
@@ -199,8 +198,6 @@ on_catalog_deregister(struct daemon *d, struct call *call, const void *request)
 	struct catalogd *c = catalogd_of(d);
 	const struct deregister_request *q = request;
 
-	if (!datacenter_is_ours(c, call, q->datacenter))
-		return;
 	call_measure(call, METRIC_catalog_deregister);
 	if (q->node.size == 0)
 		call_fail(call, "Must provide node");
@@ -209,13 +206,15 @@ on_catalog_deregister(struct daemon *d, struct call *call, const void *request)
 		    c, call, FSM_DEREGISTER, &deregister_request_type, q);
 }
 
-/* Lists only our datacenter, since we have no WAN federation. */
+static void
+on_sorted(void *arg, struct slice_list datacenters)
+{
+	call_answer(arg, &texts_type, &(struct texts){ datacenters });
+}
+
 void
 on_catalog_datacenters(struct daemon *d, struct call *call, const void *request)
 {
-	struct slice ours = slice_of_text(d->config->datacenter);
-	struct texts reply = { .value = { .items = &ours, .count = 1 } };
-
 	(void)request;
-	call_answer(call, &texts_type, &reply);
+	distance_sort(catalogd_of(d), &call->arena, on_sorted, call);
 }

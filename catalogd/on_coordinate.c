@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "catalogd.h"
+#include "distance.h"
 #include "handlers.h"
 #include "common/data/log.h"
 #include "common/base/xmalloc.h"
@@ -116,8 +117,6 @@ on_coordinate_update(struct daemon *d, struct call *call, const void *request)
 	const struct coordinate_update_request *q = request;
 	const struct empty empty = {};
 
-	if (!datacenter_is_ours(catalogd_of(d), call, q->datacenter))
-		return;
 	if (!is_valid(q->coord)) {
 		call_fail(call, "invalid coordinate");
 		return;
@@ -135,7 +134,6 @@ on_coordinate_update(struct daemon *d, struct call *call, const void *request)
 struct wan_work {
 	struct catalogd *owner;
 	struct call *call;
-	struct serf_members members;
 };
 
 static struct vivaldi_coord *
@@ -148,15 +146,6 @@ coordinate_at_first(struct arena *arena)
 	coord->error = ERROR_MAX;
 	coord->height = HEIGHT_MIN;
 	return (coord);
-}
-
-static struct vivaldi_coord *
-coordinate_in(const struct coordinates *all, struct slice name)
-{
-	for (size_t i = 0; i < all->value.count; i++)
-		if (slice_equal(all->value.items[i].node, name))
-			return (all->value.items[i].coord);
-	return (NULL);
 }
 
 /* "s1" for "s1.dc1". */
@@ -193,22 +182,20 @@ maps_fill(const struct wan_work *work, const struct coordinates *known,
     struct datacenter_maps *maps)
 {
 	struct arena *arena = &work->call->arena;
-	size_t count = work->members.members.count;
+	size_t count = work->owner->router.count;
+	const struct wan_server *s;
 
 	maps->value.items =
 	    arena_array(arena, count + 1, sizeof(*maps->value.items));
-	for (size_t i = 0; i < count; i++) {
-		const struct serf_member *m = &work->members.members.items[i];
-		struct slice datacenter = member_tag(m, "dc");
-		struct vivaldi_coord *coord = coordinate_in(known, m->name);
-		struct datacenter_map *map;
+	TAILQ_FOREACH(s, &work->owner->router.servers, entry) {
+		struct vivaldi_coord *coord =
+		    distance_coordinate(known, s->name);
+		struct datacenter_map *map =
+		    map_of(maps, s->datacenter, count, arena);
 
-		if (!slice_is(member_tag(m, "role"), "consul"))
-			continue;
-		map = map_of(maps, datacenter, count, arena);
 		map->coordinates.items[map->coordinates.count++] =
 		    (struct coordinate){
-			    .node = short_name(m->name, datacenter),
+			    .node = short_name(s->name, s->datacenter),
 			    .coord = coord != NULL ? coord
 						   : coordinate_at_first(arena),
 		    };
@@ -233,25 +220,6 @@ on_coordinates(void *arg, const struct answer *answer)
 	call_answer(call, &datacenter_maps_type, &maps);
 }
 
-static void
-on_wan_members(void *arg, const struct answer *answer)
-{
-	const struct serf_members_request request = { .is_wan = true };
-	struct wan_work *work = arg;
-	struct call *call = work->call;
-
-	if (answer->err != ERR_OK ||
-	    type_decode_all(&serf_members_type,
-		arena_copy(&call->arena, answer->body), &call->arena,
-		&work->members) != ERR_OK) {
-		call_fail_text(call, answer->text);
-		return;
-	}
-	edge_ask(work->owner->daemon->edges[DAEMON_gossipd],
-	    METHOD_Serf_Coordinates, &serf_members_request_type, &request,
-	    ASK_DEADLINE, on_coordinates, work);
-}
-
 void
 on_coordinate_datacenters(
     struct daemon *d, struct call *call, const void *request)
@@ -262,7 +230,7 @@ on_coordinate_datacenters(
 	(void)request;
 	work->owner = catalogd_of(d);
 	work->call = call;
-	edge_ask(d->edges[DAEMON_gossipd], METHOD_Serf_Members,
-	    &serf_members_request_type, &wan, ASK_DEADLINE, on_wan_members,
+	edge_ask(d->edges[DAEMON_gossipd], METHOD_Serf_Coordinates,
+	    &serf_members_request_type, &wan, ASK_DEADLINE, on_coordinates,
 	    work);
 }

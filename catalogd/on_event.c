@@ -34,8 +34,6 @@ on_event_fire(struct daemon *d, struct call *call, const void *request)
 		.payload = q->payload,
 	};
 
-	if (!datacenter_is_ours(catalogd_of(d), call, q->datacenter))
-		return;
 	(void)edge_ask(d->edges[DAEMON_gossipd], METHOD_Serf_FireEvent,
 	    &serf_fire_request_type, &fire, FIRE_DEADLINE, on_fired, call);
 }

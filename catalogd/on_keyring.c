@@ -1,13 +1,15 @@
 /*
  * Gossip encryption keys. gossipd sends the operation to all members of a pool;
  * here the replies of both pools are combined as in Consul. If a pool fails,
- * its part of the reply has the error.
+ * its part of the reply has the error. One server of each other datacenter then
+ * does the same in its LAN pool.
  *
  * Source  docs/consul/http.md 12; Consul's internal_endpoint.go,
  *         KeyringOperation
  */
 #include "catalogd.h"
 #include "handlers.h"
+#include "remote.h"
 
 #define ASK_DEADLINE SECONDS(30)
 
@@ -15,8 +17,11 @@ struct keyring_work {
 	struct catalogd *owner;
 	struct call *call;
 	const struct keyring_request *request;
-	struct keyring_response responses[2]; /* WAN, LAN */
+	struct slice_list others;	    /* datacenters to ask */
+	struct keyring_response *responses; /* WAN, LAN, then the others */
 	size_t count;
+	size_t open;	    /* datacenters that have not answered */
+	struct slice error; /* of a datacenter that could not be asked */
 };
 
 static void lan_ask(struct keyring_work *);
@@ -48,15 +53,62 @@ response_add(
 }
 
 static void
+finish(const struct keyring_work *work)
+{
+	const struct keyring_responses reply = {
+		.responses = { work->responses, work->count },
+	};
+
+	if (work->error.size > 0)
+		call_fail_text(work->call, work->error);
+	else
+		call_answer(work->call, &keyring_responses_type, &reply);
+}
+
+static void
+on_remote(void *arg, const struct answer *answer)
+{
+	struct keyring_work *work = arg;
+	struct arena *arena = &work->call->arena;
+	struct keyring_responses reply;
+
+	if (answer->err != ERR_OK)
+		work->error = answer->text;
+	else if (type_decode_all(&keyring_responses_type,
+		     arena_copy(arena, answer->body), arena,
+		     &reply) != ERR_OK ||
+		 reply.responses.count != 1)
+		work->error = SLICE("another datacenter did not answer for "
+				    "exactly one LAN pool");
+	else
+		work->responses[work->count++] = reply.responses.items[0];
+	if (--work->open == 0)
+		finish(work);
+}
+
+static void
 on_lan(void *arg, const struct answer *answer)
 {
 	struct keyring_work *work = arg;
-	struct keyring_responses reply = { 0 };
+	struct keyring_request request = *work->request;
 
 	response_add(work, answer, false);
-	reply.responses.items = work->responses;
-	reply.responses.count = work->count;
-	call_answer(work->call, &keyring_responses_type, &reply);
+	request.datacenter = SLICE("");
+	request.forwarded = true;
+	work->open = work->others.count;
+	for (size_t i = 0; i < work->others.count; i++) {
+		struct remote *r = arena_alloc(&work->call->arena, sizeof(*r));
+
+		*r = (struct remote){ .owner = work->owner,
+			.call = work->call,
+			.datacenter = work->others.items[i],
+			.method = METHOD_Internal_KeyringOperation,
+			.done = on_remote,
+			.arg = work };
+		remote_ask(r, &request);
+	}
+	if (work->open == 0)
+		finish(work);
 }
 
 static void
@@ -104,10 +156,10 @@ on_keyring(struct daemon *d, struct call *call, const void *request)
 {
 	const struct keyring_request *q = request;
 	struct catalogd *c = catalogd_of(d);
+	/* A server that forwards the request asks all other pools itself. */
+	bool is_global = !q->local_only && !q->forwarded;
 	struct keyring_work *work;
 
-	if (!datacenter_is_ours(c, call, q->datacenter))
-		return;
 	if (!d->config->is_server) {
 		call_fail(
 		    call, "keyring operations must run against a server node");
@@ -125,8 +177,9 @@ on_keyring(struct daemon *d, struct call *call, const void *request)
 	}
 	work = arena_alloc(&call->arena, sizeof(*work));
 	*work = (struct keyring_work){ .owner = c, .call = call, .request = q };
-	/* If the request was forwarded, the server that forwarded it has asked
-	 * the WAN pool. */
-	pool_ask(work,
-	    !q->local_only && !q->forwarded && d->config->serf_wan_port > 0);
+	if (is_global)
+		work->others = router_others(c, &call->arena);
+	work->responses = arena_array(
+	    &call->arena, work->others.count + 2, sizeof(*work->responses));
+	pool_ask(work, is_global && d->config->serf_wan_port > 0);
 }

@@ -86,8 +86,6 @@ on_kvs_apply(struct daemon *d, struct call *call, const void *request)
 	struct buf why = { 0 };
 	enum err err;
 
-	if (!datacenter_is_ours(c, call, q->datacenter))
-		return;
 	if (slice_is(q->op, "lock") &&
 	    lock_waits(c, call, request, on_kvs_apply))
 		return;

@@ -14,6 +14,13 @@ on_member_changed(struct daemon *d, struct call *call, const void *request)
 	leader_member(catalogd_of(d), request);
 }
 
+void
+on_wan_changed(struct daemon *d, struct call *call, const void *request)
+{
+	(void)call;
+	router_member(catalogd_of(d), request);
+}
+
 /* healthd reloads first, because it reports errors in the files. Then we
  * reload, and notify the other daemons. */
 void

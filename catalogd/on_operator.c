@@ -94,8 +94,6 @@ remove_peer(struct daemon *d, struct call *call,
 	struct removal *removal = arena_alloc(&call->arena, sizeof(*removal));
 	const struct empty empty = {};
 
-	if (!datacenter_is_ours(catalogd_of(d), call, q->datacenter))
-		return;
 	*removal = (struct removal){ catalogd_of(d), call, q->id, q->address,
 		is_by_id };
 	edge_ask(d->edges[DAEMON_raftd], METHOD_Raft_Configuration, &empty_type,
@@ -119,12 +117,10 @@ on_remove_by_id(struct daemon *d, struct call *call, const void *request)
 void
 on_autopilot_get(struct daemon *d, struct call *call, const void *request)
 {
-	const struct dc_specific_request *q = request;
 	const struct autopilot_config *config =
 	    autopilot_config_of(catalogd_of(d)->state);
 
-	if (!datacenter_is_ours(catalogd_of(d), call, q->datacenter))
-		return;
+	(void)request;
 	if (config == NULL)
 		call_fail(call, "autopilot config not initialized yet");
 	else
@@ -137,17 +133,15 @@ on_autopilot_set(struct daemon *d, struct call *call, const void *request)
 	const struct autopilot_set_config_request *q = request;
 	struct catalogd *c = catalogd_of(d);
 
-	if (datacenter_is_ours(c, call, q->datacenter))
-		propose_call(c, call, FSM_AUTOPILOT,
-		    &autopilot_set_config_request_type, q);
+	propose_call(
+	    c, call, FSM_AUTOPILOT, &autopilot_set_config_request_type, q);
 }
 
 void
 on_server_health(struct daemon *d, struct call *call, const void *request)
 {
-	const struct dc_specific_request *q = request;
 	struct catalogd *c = catalogd_of(d);
 
-	if (datacenter_is_ours(c, call, q->datacenter))
-		autopilot_answer(c, call);
+	(void)request;
+	autopilot_answer(c, call);
 }

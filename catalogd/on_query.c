@@ -126,8 +126,6 @@ on_query_apply(struct daemon *d, struct call *call, const void *request)
 	bool is_create = slice_is(r.op, "create");
 	struct prepared_query query;
 
-	if (!datacenter_is_ours(c, call, r.datacenter))
-		return;
 	if (r.query == NULL) { /* this crashes Consul */
 		call_fail(call, "Missing Query");
 		return;
@@ -158,8 +156,6 @@ resolve(struct catalogd *c, struct call *call,
 	struct buf why = { 0 };
 	enum err err;
 
-	if (!datacenter_is_ours(c, call, q->datacenter))
-		return (false);
 	err = query_resolve(c->state, q->query_id_or_name, q->agent.segment,
 	    &call->arena, query, &why);
 	if (err != ERR_OK)
@@ -301,8 +297,6 @@ on_query_execute_remote(
 	const struct prepared_query_execute_remote_request *q = request;
 	struct execution *e;
 
-	if (!datacenter_is_ours(c, call, q->datacenter))
-		return;
 	call_measure(call, METRIC_query_remote);
 	e = execution_new(c, call, &q->query);
 	e->must_connect = q->connect;

@@ -88,8 +88,7 @@ on_session_apply(struct daemon *d, struct call *call, const void *request)
 	struct catalogd *c = catalogd_of(d);
 	struct session_request r = *(const struct session_request *)request;
 
-	if (!datacenter_is_ours(c, call, r.datacenter) ||
-	    !is_valid(c, call, &r))
+	if (!is_valid(c, call, &r))
 		return;
 	call_measure(call, METRIC_session_apply);
 	/* The id is random, so it must be in the log entry. */
@@ -109,8 +108,6 @@ on_session_renew(struct daemon *d, struct call *call, const void *request)
 	struct session session;
 	struct row *row;
 
-	if (!datacenter_is_ours(c, call, q->datacenter))
-		return;
 	call_measure(call, METRIC_session_renew);
 	if (session_find(c->state, id, &row, &why) != ERR_OK) {
 		call_fail(call, "failed session lookup: %s", buf_text(&why));

@@ -9,9 +9,11 @@
 #include "catalogd.h"
 #include "handlers.h"
 #include "common/data/log.h"
+#include "remote.h"
 
 /* Large snapshots take long. */
 #define OPEN_DEADLINE SECONDS(600)
+#define NO_CONNECTION SLICE("rpc error getting client: failed to get conn: ")
 
 /* A request to open an archive; in the arena of the call. */
 struct opening {
@@ -19,6 +21,7 @@ struct opening {
 	struct call *call;
 	const struct snapshot_request *request;
 	uint64_t ask;
+	struct remote probe; /* finds a server of another datacenter */
 };
 
 static struct edge *
@@ -55,6 +58,7 @@ open_at(struct opening *o, struct slice address)
 		.op = (uint64_t)o->request->op,
 		.address = address,
 		.request = o->call->body,
+		.datacenter = o->probe.datacenter,
 	};
 
 	o->call->on_cancel = on_cancel;
@@ -118,6 +122,41 @@ open_as_server(struct opening *o)
 		open_at(o, c->raft.state.leader_address);
 }
 
+/* Errors are worded as Consul words them for snapshots. */
+static void
+on_probed(void *arg, const struct answer *answer)
+{
+	struct opening *o = arg;
+	struct slice why = answer->text;
+
+	if (call_is_orphan(o->call) || slice_equal(why, ROUTER_UNREACHABLE))
+		call_fail_text(o->call, ROUTER_NO_PATH);
+	else if (answer->err == ERR_OK)
+		open_at(o, o->probe.address);
+	else if (slice_starts_with(why, NO_CONNECTION))
+		call_fail_text(o->call, slice_tail(why, NO_CONNECTION.size));
+	else
+		call_fail_text(o->call, why);
+}
+
+/* An archive cannot be sent twice, so a small read first finds a server that is
+ * alive and really belongs to the datacenter. */
+static void
+open_remote(struct opening *o)
+{
+	const struct dc_specific_request request = {
+		.datacenter = o->request->datacenter,
+	};
+
+	o->probe = (struct remote){ .owner = o->owner,
+		.call = o->call,
+		.datacenter = request.datacenter,
+		.method = METHOD_Status_Leader,
+		.done = on_probed,
+		.arg = o };
+	remote_ask(&o->probe, &request);
+}
+
 void
 on_snapshot_open(struct daemon *d, struct call *call, const void *request)
 {
@@ -125,12 +164,12 @@ on_snapshot_open(struct daemon *d, struct call *call, const void *request)
 	const struct snapshot_request *q = request;
 	struct opening *o = arena_alloc(&call->arena, sizeof(*o));
 
-	if (!datacenter_is_ours(c, call, q->datacenter))
-		return;
 	*o = (struct opening){ .owner = c, .call = call, .request = q };
 	call->keeper = o;
-	if (d->config->is_server)
-		open_as_server(o);
-	else
+	if (!d->config->is_server)
 		open_as_client(o);
+	else if (router_is_remote(c, q->datacenter))
+		open_remote(o);
+	else
+		open_as_server(o);
 }

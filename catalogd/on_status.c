@@ -11,22 +11,20 @@ void
 on_status_leader(struct daemon *d, struct call *call, const void *request)
 {
 	struct catalogd *c = catalogd_of(d);
-	const struct dc_specific_request *q = request;
 	struct text reply = { .value = c->raft.state.leader_address };
 
-	if (datacenter_is_ours(c, call, q->datacenter))
-		call_answer(call, &text_type, &reply);
+	(void)request;
+	call_answer(call, &text_type, &reply);
 }
 
 void
 on_status_peers(struct daemon *d, struct call *call, const void *request)
 {
 	struct catalogd *c = catalogd_of(d);
-	const struct dc_specific_request *q = request;
 	struct texts reply = { .value = c->raft.state.peers };
 
-	if (datacenter_is_ours(c, call, q->datacenter))
-		call_answer(call, &texts_type, &reply);
+	(void)request;
+	call_answer(call, &texts_type, &reply);
 }
 
 void
@@ -81,12 +79,10 @@ void
 on_raft_configuration(struct daemon *d, struct call *call, const void *request)
 {
 	struct catalogd *c = catalogd_of(d);
-	const struct dc_specific_request *q = request;
 	const struct empty empty = {};
 	struct naming *naming;
 
-	if (!datacenter_is_ours(c, call, q->datacenter))
-		return;
+	(void)request;
 	naming = arena_alloc(&call->arena, sizeof(*naming));
 	*naming = (struct naming){ c, call };
 	edge_ask(d->edges[DAEMON_raftd], METHOD_Raft_Configuration, &empty_type,
@@ -126,7 +122,9 @@ on_agent_stats(struct daemon *d, struct call *call, const void *request)
 	struct pair values[] = {
 		{ SLICE("acl"), SLICE("disabled") },
 		{ SLICE("bootstrap"), yes_or_no(d->config->has_bootstrap) },
-		{ SLICE("known_datacenters"), SLICE("1") },
+		{ SLICE("known_datacenters"),
+		    arena_printf(&call->arena, "%zu",
+			router_others(c, &call->arena).count + 1) },
 		{ SLICE("leader"), yes_or_no(c->raft.state.is_leader) },
 		{ SLICE("leader_addr"), c->raft.state.leader_address },
 		{ SLICE("server"), yes_or_no(d->config->is_server) },

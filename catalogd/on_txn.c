@@ -152,8 +152,6 @@ on_txn_apply(struct daemon *d, struct call *call, const void *request)
 	struct txn_request r;
 	struct errors errors;
 
-	if (!datacenter_is_ours(c, call, q->datacenter))
-		return;
 	if (has_lock(q) && lock_waits(c, call, request, on_txn_apply))
 		return;
 	call_measure(call, METRIC_txn_apply);
@@ -221,8 +219,6 @@ on_txn_read(struct daemon *d, struct call *call, const void *request)
 	struct txn_read_request copy;
 	struct errors errors;
 
-	if (!datacenter_is_ours(c, call, q->datacenter))
-		return;
 	call_measure(call, METRIC_txn_read);
 	type_copy(&txn_read_request_type, q, &call->arena, &copy);
 	r->scan = (struct scan){ .owner = c, .call = call, .steps = &steps };

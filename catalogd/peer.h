@@ -4,7 +4,12 @@
 
 #include "common/ipc/ipc.h"
 
+#define PEER_NOT_SENT	   SLICE("rpc error getting client: ") /* a prefix */
+#define PEER_NO_LEADER	   SLICE("No cluster leader")
+#define PEER_RATE_EXCEEDED SLICE("RPC rate limit exceeded")
+
 struct catalogd;
+struct wan_server;
 
 /* Ask the agent at `address` ("ip:port"). `request` is of the method's type;
  * otherwise as edge_ask(). */
@@ -13,5 +18,16 @@ uint64_t peer_ask(struct catalogd *, struct slice address, enum method,
 /* The same with a request that is encoded already. */
 uint64_t peer_ask_bytes(struct catalogd *, struct slice address, enum method,
     struct slice body, struct duration deadline, answer_fn *done, void *arg);
+/* The same for a server of another datacenter. */
+uint64_t peer_ask_remote(const struct wan_server *, enum method,
+    struct slice body, struct duration deadline, answer_fn *done, void *arg);
+
+/* Returns the error text for a failed request to raftd. */
+struct slice peer_failure(const struct answer *);
+/* Does this error say that the last agent in a chain of forwards could not
+ * connect to the next? */
+bool peer_was_not_sent(struct slice why);
+/* Does this error say that a connection broke while the call was open? */
+bool peer_is_broken(struct slice why);
 
 #endif

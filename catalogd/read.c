@@ -24,8 +24,7 @@ struct read_row {
 	view_fn *look;
 	const struct type *reply;
 	size_t options; /* in the request */
-	size_t datacenter;
-	size_t meta; /* in the reply */
+	size_t meta;	/* in the reply */
 };
 
 /* clang-format off */
@@ -50,6 +49,7 @@ struct read_row {
 	X(Session, NodeSessions,    view_node_sessions,       node_specific_request,    indexed_sessions)            \
 	X(PreparedQuery, Get,       view_query,               prepared_query_specific_request, indexed_prepared_queries) \
 	X(PreparedQuery, List,      view_queries,             dc_specific_request,      indexed_prepared_queries)    \
+	X(FederationState, List,    view_federation_states,   dc_specific_request,      indexed_federation_states)   \
 	X(Coordinate, ListNodes,    view_coordinates,         dc_specific_request,      indexed_coordinates)         \
 	X(Coordinate, Node,         view_node_coordinates,    node_specific_request,    indexed_coordinates)
 
@@ -57,7 +57,6 @@ static const struct read_row read_rows[METHOD_COUNT] = {
 #define X(service, method, view, request, reply)                               \
 	[METHOD_##service##_##method] = { view, &reply##_type,                 \
 	    offsetof(struct request, options),                                 \
-	    offsetof(struct request, datacenter),                              \
 	    offsetof(struct reply, meta) },
 	READS(X)
 #undef X
@@ -83,18 +82,6 @@ struct reading {
 	bool is_scanning;
 	bool is_over; /* the next scan answers in any case */
 };
-
-bool
-datacenter_is_ours(
-    struct catalogd *c, struct call *call, struct slice datacenter)
-{
-	struct slice ours = slice_of_text(c->daemon->config->datacenter);
-
-	if (datacenter.size == 0 || slice_equal(datacenter, ours))
-		return (true);
-	call_fail(call, "No path to datacenter");
-	return (false);
-}
 
 /* --- Blocking. --- */
 
@@ -255,8 +242,6 @@ on_read(struct daemon *d, struct call *call, const void *request)
 		reading_end };
 	struct catalogd *c = catalogd_of(d);
 	const struct read_row *row = &read_rows[call->method];
-	const struct slice *datacenter =
-	    (const void *)((const char *)request + row->datacenter);
 	struct reading *r = arena_alloc(&call->arena, sizeof(*r));
 
 	metrics_add(METRIC_rpc_query, 1);
@@ -264,7 +249,7 @@ on_read(struct daemon *d, struct call *call, const void *request)
 	r->row = row;
 	r->request = request;
 	r->options = (const void *)((const char *)request + row->options);
-	if (!datacenter_is_ours(c, call, *datacenter) || !read_filter(call, r))
+	if (!read_filter(call, r))
 		return;
 	r->datacenter =
 	    arena_copy(&call->arena, slice_of_text(d->config->datacenter));

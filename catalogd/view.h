@@ -112,6 +112,9 @@ view_fn view_service_dump;
 view_fn view_coordinates;
 view_fn view_node_coordinates;
 
+/* --- on_federation.c --- */
+view_fn view_federation_states;
+
 /* --- view_query.c --- */
 view_fn view_query;
 view_fn view_queries;

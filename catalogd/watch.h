@@ -31,6 +31,7 @@ enum watch_kind {
 	WATCH_CHECK_STATE,	   /* by status, and "any" */
 	WATCH_SESSION,		   /* by id */
 	WATCH_NODE_SESSIONS,	   /* by node */
+	WATCH_FEDERATION,	   /* all federation states */
 	WATCH_COORDINATES,	   /* by node */
 };
 

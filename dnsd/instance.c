@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/data/tagged.h"
 #include "instance.h"
 
 #define SRV_PRIORITY 1
@@ -93,118 +94,41 @@ weight_of(const struct check_service_node *i)
 
 /* --- Which address (Consul agent/translate_addr.go). --- */
 
-static bool
-wants_ipv4(uint16_t type)
-{
-	return (type != DNS_AAAA);
-}
-
-static bool
-wants_ipv6(uint16_t type)
-{
-	return (type != DNS_A);
-}
-
-static struct slice
-choose(
-    uint16_t type, struct slice initial, struct slice ipv4, struct slice ipv6)
-{
-	if (wants_ipv6(type) && ipv6.size > 0)
-		return (ipv6);
-	if (wants_ipv4(type) && ipv4.size > 0)
-		return (ipv4);
-	return (initial);
-}
-
 /* Instances in other datacenters are given with their WAN address, if
  * translate_wan_addrs is set. */
-static bool
-is_translated(const struct build *b, struct slice datacenter)
+static unsigned
+wanted_of(const struct build *b, struct slice datacenter, uint16_t type)
 {
-	return (b->settings->translates_wan_addresses &&
-		!slice_equal(datacenter, b->settings->datacenter));
-}
+	bool is_wan = b->settings->translates_wan_addresses &&
+		      !slice_equal(datacenter, b->settings->datacenter);
 
-/* The plain address, and the tagged ones (lan_ipv4 and so on). A WAN address is
- * preferred to the LAN address of the same family. */
-struct tagged {
-	struct slice initial;
-	struct slice ipv4;
-	struct slice ipv6;
-	struct slice wan_ipv4;
-	struct slice wan_ipv6;
-};
-
-static void
-tagged_take(
-    struct tagged *t, bool is_wan, struct slice tag, struct slice address)
-{
-	if (slice_is(tag, "lan_ipv4"))
-		t->ipv4 = address;
-	else if (slice_is(tag, "lan_ipv6"))
-		t->ipv6 = address;
-	else if (is_wan && slice_is(tag, "wan_ipv4"))
-		t->wan_ipv4 = address;
-	else if (is_wan && slice_is(tag, "wan_ipv6"))
-		t->wan_ipv6 = address;
-	else if (is_wan && slice_is(tag, "wan"))
-		t->initial = address;
-}
-
-static struct slice
-tagged_choose(const struct tagged *t, uint16_t type)
-{
-	return (choose(type, t->initial,
-	    t->wan_ipv4.size > 0 ? t->wan_ipv4 : t->ipv4,
-	    t->wan_ipv6.size > 0 ? t->wan_ipv6 : t->ipv6));
+	return ((type != DNS_AAAA ? TAGGED_IPV4 : 0) |
+		(type != DNS_A ? TAGGED_IPV6 : 0) | (is_wan ? TAGGED_WAN : 0));
 }
 
 static struct slice
 node_address(const struct build *b, const struct node *n, uint16_t type)
 {
-	struct tagged t = { .initial = n->address };
-	bool is_wan = is_translated(b, n->datacenter);
-
-	for (size_t i = 0; i < n->tagged_addresses.count; i++) {
-		const struct pair *p = &n->tagged_addresses.items[i];
-
-		tagged_take(&t, is_wan, p->key, p->value);
-	}
-	return (tagged_choose(&t, type));
+	return (tagged_node(n->address, &n->tagged_addresses,
+	    wanted_of(b, n->datacenter, type)));
 }
 
 static struct slice
 service_address(const struct build *b, const struct asking *asking,
     const struct node_service *s)
 {
-	struct tagged t = { .initial = s->address };
-	bool is_wan = is_translated(b, asking->datacenter);
+	unsigned wanted = wanted_of(b, asking->datacenter, asking->type);
 
-	for (size_t i = 0; i < s->tagged_addresses.count; i++) {
-		const struct service_address_entry *e =
-		    &s->tagged_addresses.items[i];
-
-		tagged_take(&t, is_wan, e->key, e->value.address);
-	}
-	return (tagged_choose(&t, asking->type));
+	return (tagged_service(s, wanted).address);
 }
 
 static uint16_t
 service_port(const struct build *b, const struct asking *asking,
     const struct node_service *s)
 {
-	int64_t port = s->port;
+	unsigned wanted = wanted_of(b, asking->datacenter, asking->type);
 
-	if (!is_translated(b, asking->datacenter))
-		return ((uint16_t)port);
-	for (size_t i = 0; i < s->tagged_addresses.count; i++) {
-		const struct service_address_entry *e =
-		    &s->tagged_addresses.items[i];
-
-		if (slice_is(e->key, "wan") && e->value.port != 0)
-			port = e->value.port;
-	}
-	return ((uint16_t)port);
+	return ((uint16_t)tagged_service(s, wanted).port);
 }
 
 /* --- Records. --- */

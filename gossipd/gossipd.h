@@ -4,6 +4,7 @@
 
 #include "coord_send.h"
 #include "events.h"
+#include "flood.h"
 #include "leave.h"
 #include "pool.h"
 #include "pool_notify.h"
@@ -15,6 +16,7 @@ struct gossipd {
 	struct pool *wan; /* NULL on clients, and if ports.serf_wan is off */
 	struct leave leave;
 	struct retry lan_retry, wan_retry;
+	struct flood flood;
 	struct coord_sender coord_sender;
 	struct events events;
 	struct sinks *sinks; /* NULL: metrics are sent nowhere */

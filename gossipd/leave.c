@@ -97,7 +97,7 @@ pool_leave(struct pool *pool)
 
 	snapshot_leave(pool->snapshot);
 	if (pool->has_quit)
-		drain(pool->daemon);
+		leave_pool_left(pool);
 	else
 		pool_step(pool, &event);
 }
@@ -107,7 +107,10 @@ pools_leave(struct daemon *d)
 {
 	struct gossipd *g = d->state;
 
-	pool_leave(g->wan != NULL ? g->wan : g->lan);
+	g->leave.pool_count = g->wan != NULL ? 2 : 1;
+	if (g->wan != NULL)
+		pool_leave(g->wan);
+	pool_leave(g->lan);
 }
 
 static void
@@ -145,8 +148,6 @@ leave_pool_left(struct pool *pool)
 {
 	struct gossipd *g = pool->daemon->state;
 
-	if (pool->is_wan)
-		pool_leave(g->lan);
-	else
+	if (--g->leave.pool_count == 0)
 		drain(pool->daemon);
 }

@@ -1,5 +1,5 @@
 /*
- * A graceful leave: first the WAN pool, then the LAN pool; then a delay in
+ * A graceful leave: the WAN and the LAN pool at the same time; then a delay in
  * which late requests are still answered; then the process ends.
  *
  * Source  docs/consul/gossip.md 13.6; consul server.go and client.go, Leave
@@ -12,6 +12,7 @@
 #define LEAVE_CALLS_MAX 64
 
 struct leave {
+	unsigned pool_count; /* pools that we are still leaving */
 	bool is_begun;
 	bool has_others; /* other members were alive at the start */
 	ev_timer gone;	 /* ends the delay, then the process */

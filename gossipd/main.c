@@ -81,6 +81,7 @@ gossipd_start(struct daemon *d)
 	struct gossipd *g = d->state;
 
 	if (g->wan != NULL) {
+		flood_init(d);
 		pool_start(g->wan);
 		retry_start(&g->wan_retry, g->wan);
 	}
@@ -90,8 +91,6 @@ gossipd_start(struct daemon *d)
 	g->sinks = sinks_start(d);
 }
 
-/* The WAN pool comes first, because leaving it starts the leave of the LAN
- * pool. */
 static void
 gossipd_turn(struct daemon *d)
 {
@@ -125,8 +124,11 @@ on_peer(struct daemon *d, struct edge *edge, bool is_up)
 	struct gossipd *g = d->state;
 
 	(void)edge;
-	if (is_up)
-		pool_notify_all(g->lan);
+	if (!is_up)
+		return;
+	pool_notify_all(g->lan);
+	if (g->wan != NULL)
+		pool_notify_all(g->wan);
 }
 
 int

@@ -87,7 +87,7 @@ on_join(struct daemon *d, struct call *call, const void *request)
 
 	if (pool == NULL) {
 		call_fail(call, d->config->is_server
-				    ? "The WAN pool is turned off"
+				    ? "WAN Federation is disabled"
 				    : "Must be a server to join WAN cluster");
 		return;
 	}
@@ -209,7 +209,7 @@ on_keyring(struct daemon *d, struct call *call, const void *request)
 	struct pool *pool = pool_of(d, q->is_wan);
 
 	if (pool == NULL)
-		call_fail(call, "The WAN pool is turned off");
+		call_fail(call, "WAN Federation is disabled");
 	else
 		keys_ask(pool, call, q);
 }

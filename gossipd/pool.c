@@ -10,6 +10,7 @@
 #include "common/data/log.h"
 #include "common/base/xmalloc.h"
 #include "conflict.h"
+#include "flood.h"
 #include "keys.h"
 #include "leave.h"
 #include "pool.h"
@@ -167,6 +168,7 @@ changes_report(struct pool *pool, const struct gossip_effects *fx)
 		pool_log_change(pool, &fx->changes.items[i]);
 		snapshot_change(pool->snapshot, &fx->changes.items[i]);
 		pool_notify_change(pool, &fx->changes.items[i]);
+		flood_change(pool, &fx->changes.items[i].member);
 	}
 	for (size_t i = 0; i < fx->events.count; i++)
 		pool_notify_event(pool, &fx->events.items[i]);
@@ -492,8 +494,12 @@ pool_knows_server(const struct pool *pool)
 
 	gossip_members(pool->core, &arena, &members, &count);
 	for (size_t i = 0; i < count && !is_known; i++) {
-		struct slice role;
+		struct slice role, dc;
 
+		(void)gossip_meta_tag(members[i].meta, "dc", &dc);
+		if (pool->is_wan &&
+		    slice_is(dc, pool->daemon->config->datacenter))
+			continue;
 		(void)gossip_meta_tag(members[i].meta, "role", &role);
 		is_known = !members[i].is_self &&
 			   members[i].status == MEMBER_ALIVE &&

@@ -83,7 +83,8 @@ void pool_command(
     struct pool *, struct gossip_event *, const struct pool_command *);
 
 bool pool_is_encrypted(const struct pool *);
-/* Is a server other than this agent alive in the pool? */
+/* Is a server other than this agent alive in the pool? In the WAN pool only
+ * servers of other datacenters count. */
 bool pool_knows_server(const struct pool *);
 
 #endif

@@ -8,13 +8,14 @@
 /* The events of Serf, and whether they are logged with the member's address. */
 static const struct {
 	const char *event;
+	const char *wan_event;
 	bool has_address;
 } changes[] = {
-	[CHANGE_JOIN] = { "EventMemberJoin", true },
-	[CHANGE_LEAVE] = { "EventMemberLeave", true },
-	[CHANGE_FAILED] = { "EventMemberFailed", true },
-	[CHANGE_UPDATE] = { "EventMemberUpdate", false },
-	[CHANGE_REAP] = { "EventMemberReap", false },
+	[CHANGE_JOIN] = { "EventMemberJoin", "member-join", true },
+	[CHANGE_LEAVE] = { "EventMemberLeave", "member-leave", true },
+	[CHANGE_FAILED] = { "EventMemberFailed", "member-failed", true },
+	[CHANGE_UPDATE] = { "EventMemberUpdate", "member-update", false },
+	[CHANGE_REAP] = { "EventMemberReap", "member-reap", false },
 };
 
 void
@@ -30,6 +31,10 @@ pool_log_change(const struct pool *pool, const struct member_change *c)
 		    &line, " %s", endpoint_print_ip(&c->member.address, ip));
 	log_info(pool->serf_log, buf_text(&line), "");
 	buf_deinit(&line);
+	if (pool->is_wan)
+		log_info("agent.server", "Handled event for server in area",
+		    "event=%s server=%.*s area=wan", changes[c->kind].wan_event,
+		    SLICE_ARGS(c->member.name));
 }
 
 /* In these lines, %n is the note's name, %f `from`, %a the address, %i its IP,

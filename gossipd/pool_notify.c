@@ -26,9 +26,10 @@ member_notify(struct pool *pool, const struct serf_member *member)
 	enum err err;
 
 	/* When catalogd connects, pool_notify_all() sends everything. */
-	if (pool->is_wan || !edge_is_up(catalogd_of(pool)))
+	if (!edge_is_up(catalogd_of(pool)))
 		return;
-	err = edge_notify(catalogd_of(pool), METHOD_Serf_MemberChanged,
+	err = edge_notify(catalogd_of(pool),
+	    pool->is_wan ? METHOD_Serf_WANChanged : METHOD_Serf_MemberChanged,
 	    &serf_member_type, member);
 	if (err != ERR_OK)
 		log_warn(agent_log(pool), "Could not report a member",

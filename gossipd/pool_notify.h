@@ -1,5 +1,5 @@
 /*
- * Notifies catalogd when members of the LAN pool join, change or leave, and
+ * Notifies catalogd when members of either pool join, change or leave, and
  * passes on user events.
  *
  * Source  docs/consul/gossip.md 13.5, 13.7

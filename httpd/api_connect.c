@@ -3,18 +3,32 @@
  * it, as Consul does. docs/consul/http.md 16.
  */
 #include "api.h"
+#include "ask.h"
 #include "common/data/local_types.h"
+
+static void
+render_refusal(const struct view *view, const void *const *replies,
+    struct arena *arena, struct response *out)
+{
+	static const struct query_meta unknown;
+
+	(void)replies;
+	(void)arena;
+	response_text(
+	    out, 500, "Connect must be enabled in order to use this endpoint");
+	if (view->flags & VIEW_META_ON_ERROR)
+		response_meta(out, &unknown);
+}
 
 static void
 connect_refuse(struct request *r)
 {
 	struct response out = { 0 };
-	static const struct query_meta unknown;
+	struct view view = { 0 };
 
-	response_text(
-	    &out, 500, "Connect must be enabled in order to use this endpoint");
 	if (r->route->flags & ROUTE_META_ON_ERROR)
-		response_meta(&out, &unknown);
+		view.flags = VIEW_META_ON_ERROR;
+	render_refusal(&view, NULL, NULL, &out);
 	request_answer(r, &out);
 }
 
@@ -24,20 +38,15 @@ void
 api_connect_roots(struct request *r)
 {
 	struct query_options options = { 0 };
-	struct slice dc = query_get(&r->query, "dc");
-	struct response out = { 0 };
-	static const struct query_meta unknown;
+	struct dc_specific_request q = { .datacenter = request_datacenter(r) };
+	struct view view = { .render = render_refusal };
 
 	if (!request_options(r, &options))
 		return;
-	if (dc.size == 0 || slice_equal(dc, request_agent_datacenter(r))) {
+	if (slice_equal(q.datacenter, request_agent_datacenter(r)))
 		connect_refuse(r);
-		return;
-	}
-	response_text(&out, 500, "No path to datacenter");
-	if (r->route->flags & ROUTE_META_ON_ERROR)
-		response_meta(&out, &unknown);
-	request_answer(r, &out);
+	else
+		ask(r, METHOD_Status_Leader, &q, &view);
 }
 
 void

@@ -26,6 +26,7 @@ asking_new(struct httpd *h)
 	struct asking *a = xcalloc(1, sizeof(*a));
 
 	a->httpd = h;
+	a->datacenter = xstrdup(h->daemon->config->datacenter);
 	a->seed = hash_seed();
 	a->random = hash_seed() | 1;
 	return (a);
@@ -519,6 +520,12 @@ view_of(const struct request *r, const struct view *view)
 		full.flags |= VIEW_GZIP;
 	if (r->route->flags & ROUTE_META_ON_ERROR)
 		full.flags |= VIEW_META_ON_ERROR;
+	if (r->httpd->daemon->config->keys.translate_wan_addrs) {
+		full.flags |= VIEW_TRANSLATE;
+		if (!slice_equal(
+			request_datacenter(r), request_agent_datacenter(r)))
+			full.flags |= VIEW_REMOTE;
+	}
 	return (full);
 }
 

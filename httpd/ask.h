@@ -29,6 +29,8 @@
 #define VIEW_TEXT	   0x80
 /* If there is no leader, accept a stale answer from any server. */
 #define VIEW_OLD_IF_NO_LEADER 0x100
+#define VIEW_TRANSLATE	      0x200 /* translate_wan_addrs is set */
+#define VIEW_REMOTE	      0x400 /* and ?dc names another datacenter */
 
 struct view;
 

@@ -8,6 +8,7 @@
 #include "common/ipc/status.h"
 #include "httpd.h"
 #include "question.h"
+#include "translate.h"
 
 /* Returns whether the error is that a prepared query does not exist. As in
  * Consul, this does not matter if the agent's cache has asked. */
@@ -74,6 +75,10 @@ render_pieces(struct question *q, struct arena *arena, struct response *out)
 		if (type_decode_all(type, buf_slice(&piece->reply->bytes),
 			arena, reply) != ERR_OK)
 			return (false);
+		if (q->view.flags & VIEW_TRANSLATE)
+			translate_reply(&q->view,
+			    slice_of_text(q->asking->datacenter), piece->method,
+			    reply);
 		replies[i] = reply;
 	}
 	out->status = 200;

@@ -64,6 +64,7 @@ struct question {
 
 struct asking {
 	struct httpd *httpd; /* lent */
+	char *datacenter;    /* owned; ours, copied for the workers */
 	uint64_t seed;
 	size_t rendering_bytes; /* of the replies that workers have */
 	uint64_t random;	/* state of the jitter */

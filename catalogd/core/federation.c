@@ -9,17 +9,15 @@
 #include "fsm.h"
 #include "index.h"
 
-/* Returns the federation state in this row, or NULL if the row is a record of
- * another type. */
-static const struct federation_state *
-state_of(struct state *s, const struct row *row)
+const struct federation_state *
+federation_of(const struct row *row, struct arena *arena)
 {
 	struct slice record = KEPT_OF(row)->record;
-	struct federation_state_request *r = arena_alloc(&s->arena, sizeof(*r));
+	struct federation_state_request *r = arena_alloc(arena, sizeof(*r));
 
 	if (record.data[0] != FSM_FEDERATION ||
 	    type_decode_all(&federation_state_request_type,
-		slice_tail(record, 1), &s->arena, r) != ERR_OK)
+		slice_tail(record, 1), arena, r) != ERR_OK)
 		return (NULL);
 	return (r->state);
 }
@@ -33,7 +31,8 @@ row_find(struct state *s, struct slice datacenter, uint64_t *next)
 
 	*next = 1;
 	STATE_EACH(s, ORDER_KEPT, SLICE(""), row) {
-		const struct federation_state *here = state_of(s, row);
+		const struct federation_state *here =
+		    federation_of(row, &s->arena);
 
 		*next = KEPT_OF(row)->number + 1;
 		if (here != NULL && slice_equal(here->datacenter, datacenter))
@@ -66,7 +65,7 @@ upsert(struct state *s, const struct federation_state *given)
 	uint64_t number;
 	struct row *row = row_find(s, given->datacenter, &number);
 	const struct federation_state *old =
-	    row == NULL ? NULL : state_of(s, row);
+	    row == NULL ? NULL : federation_of(row, &s->arena);
 
 	new.indexes.create_index =
 	    old == NULL ? s->index : old->indexes.create_index;

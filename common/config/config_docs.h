@@ -242,7 +242,7 @@
 	X("retry_interval", RESTART, IN(gossipd), "Time between tries of retry_join.") \
 	X("retry_interval_wan", RESTART, IN(gossipd), "Time between tries of retry_join_wan.") \
 	X("retry_join", RESTART, IN(gossipd), "Agents to join at start, tried until one answers. May be templates. Cloud auto-join (provider=...) is not built yet: refused.") \
-	X("retry_join_wan", RESTART, IN(gossipd), "Servers of other datacenters to join. Not built yet: refused.") \
+	X("retry_join_wan", RESTART, IN(gossipd), "Servers of other datacenters to join, tried until one answers.") \
 	X("retry_max", RESTART, IN(gossipd), "Tries of retry_join before the agent gives up; 0 is no end.") \
 	X("retry_max_wan", RESTART, IN(gossipd), "Tries of retry_join_wan before the agent gives up.") \
 	X("revision", NOTHING, 0, "Fixed.") \
@@ -263,7 +263,7 @@
 	X("skip_leave_on_interrupt", RESTART, LAUNCHER, "Do not leave the cluster on SIGINT; true for servers, false for clients.") \
 	X("snapshot_agent", NOTHING, 0, "Enterprise only.") \
 	X("start_join", RESTART, IN(gossipd), "Agents to join at start; if none answers the agent ends. May be templates.") \
-	X("start_join_wan", RESTART, IN(gossipd), "Servers of other datacenters to join. Not built yet: refused.") \
+	X("start_join_wan", RESTART, IN(gossipd), "Servers of other datacenters to join at the start; the agent ends if none answers.") \
 	X("sync_coordinate_interval_min", NOTHING, 0, "Fixed at 15s.") \
 	X("sync_coordinate_rate_target", NOTHING, 0, "Fixed at 64.") \
 	X("syslog_facility", RESTART, LAUNCHER, "Facility of syslog.") \

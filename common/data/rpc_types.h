@@ -516,6 +516,10 @@
 	F(PTR, node_services, node_services, "NodeServices", 0, 0) \
 	F(INC, query_meta, meta, "", 0, 0)
 
+#define INDEXED_FEDERATION_STATES(F) \
+	F(LIST, federation_state, states, "States", 0, 0) \
+	F(INC, query_meta, meta, "", 0, 0)
+
 #define INDEXED_NODES(F) \
 	F(LIST, node, nodes, "Nodes", 0, 0) \
 	F(INC, query_meta, meta, "", 0, 0)
@@ -1139,6 +1143,7 @@
 	X(indexed_check_service_nodes, INDEXED_CHECK_SERVICE_NODES, "IndexedCheckServiceNodes") \
 	X(indexed_coordinates, INDEXED_COORDINATES, "IndexedCoordinates") \
 	X(indexed_dir_entries, INDEXED_DIR_ENTRIES, "IndexedDirEntries") \
+	X(indexed_federation_states, INDEXED_FEDERATION_STATES, "IndexedFederationStates") \
 	X(indexed_health_checks, INDEXED_HEALTH_CHECKS, "IndexedHealthChecks") \
 	X(indexed_key_list, INDEXED_KEY_LIST, "IndexedKeyList") \
 	X(indexed_node_dump, INDEXED_NODE_DUMP, "IndexedNodeDump") \

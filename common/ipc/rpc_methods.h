@@ -73,6 +73,8 @@
 	X(Coordinate, ListDatacenters, catalogd, datacenters_request,        datacenter_maps,             READ,   ANYONE,        FROM(httpd) | PEER) \
 	X(Coordinate, ListNodes,      catalogd, dc_specific_request,        indexed_coordinates,         READ,   NODE_READ,     FROM(httpd) | PEER) \
 	X(Coordinate, Node,           catalogd, node_specific_request,      indexed_coordinates,         READ,   NODE_READ,     FROM(httpd) | PEER) \
+	X(FederationState, Apply,     catalogd, federation_state_request,   boolean,                     WRITE,  OPERATOR_WRITE, PEER) \
+	X(FederationState, List,      catalogd, dc_specific_request,        indexed_federation_states,   READ,   OPERATOR_READ, PEER) \
 	X(PreparedQuery, Apply,         catalogd, prepared_query_request,                text,                            WRITE,  QUERY_WRITE,   FROM(httpd) | PEER) \
 	X(PreparedQuery, Get,           catalogd, prepared_query_specific_request,       indexed_prepared_queries,        READ,   QUERY_READ,    FROM(httpd) | PEER) \
 	X(PreparedQuery, List,          catalogd, dc_specific_request,                   indexed_prepared_queries,        READ,   QUERY_READ,    FROM(httpd) | PEER) \
@@ -121,6 +123,7 @@
 	X(Raft,    TrySnapshot,      catalogd, snapshot_piece,           empty,                       LOCAL,  ANYONE,        FROM(raftd)) \
 	\
 	X(Serf,    MemberChanged,    catalogd, serf_member,              empty,                       NOTICE, ANYONE,        FROM(gossipd)) \
+	X(Serf,    WANChanged,       catalogd, serf_member,              empty,                       NOTICE, ANYONE,        FROM(gossipd)) \
 	X(Raft,    Follow,           raftd,    raft_follow,              empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
 	X(Raft,    Bootstrap,        raftd,    raft_bootstrap,           empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
 	X(Raft,    Address,          raftd,    raft_address,             empty,                       NOTICE, ANYONE,        FROM(catalogd)) \

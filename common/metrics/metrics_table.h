@@ -36,6 +36,7 @@ enum metric_kind {
 	X(rpc_query,          COUNTER, "rpc.query",              "")           \
 	X(rpc_blocking,       LEVEL,   "rpc.queries_blocking",   "")           \
 	X(rpc_consistent,     SAMPLE,  "rpc.consistentRead",     "")           \
+	X(rpc_cross_dc,       COUNTER, "rpc.cross-dc",           "datacenter") \
 	X(rpc_request,        COUNTER, "rpc.request",            "")           \
 	X(rpc_request_error,  COUNTER, "rpc.request_error",      "")           \
 	X(rpc_accept,         COUNTER, "rpc.accept_conn",        "")           \

@@ -170,9 +170,31 @@ lan_allows(struct judging *j, const struct push_node *nodes, size_t count)
 	return (true);
 }
 
+/* Clients and the tag wan_join_port exist only in LAN pools. Consul lets a LAN
+ * pool of servers into the WAN pool (docs/consul/datacenters.md 14); a WAN pool
+ * to which that has happened must remain joinable, so all nodes are checked. */
+static bool
+is_lan_pool(const struct push_node *nodes, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		if (tag(&nodes[i], "wan_join_port").size == 0 &&
+		    !slice_is(tag(&nodes[i], "role"), "node"))
+			return (false);
+	return (count > 0);
+}
+
 static bool
 wan_allows(struct judging *j, const struct push_node *nodes, size_t count)
 {
+	if (is_lan_pool(nodes, count)) {
+		*j->why = arena_printf(j->arena,
+		    "Member '%.*s' is part of the LAN pool of datacenter "
+		    "'%.*s': "
+		    "join the WAN port of a server instead",
+		    SLICE_ARGS(nodes[0].name),
+		    SLICE_ARGS(tag(&nodes[0], "dc")));
+		return (false);
+	}
 	for (size_t i = 0; i < count; i++) {
 		if (is_server(&nodes[i]))
 			continue;

@@ -131,6 +131,7 @@ test_wan(void)
 	CHECK(!wan_lets_in("role", "node"));
 	CHECK(!wan_lets_in("port", "eighty"));
 	CHECK(!wan_lets_in("port", ""));
+	CHECK(!wan_lets_in("wan_join_port", "8302"));
 	CHECK(!wan_lets_in("vsn", "x"));
 	CHECK(!wan_lets_in("build", "1.8"));
 	CHECK(!wan_lets_in("build", ""));

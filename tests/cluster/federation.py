@@ -1,0 +1,115 @@
+"""Agents of several datacenters, for tests. Each agent may be ours or the real Consul."""
+import json
+import os
+import shutil
+import subprocess
+import tempfile
+
+from agents import Agent, binary, wait_for
+
+ALIVE, LEFT, FAILED = 1, 3, 4
+NO_PATH = "No path to datacenter"
+UNREACHABLE = "Remote DC has no server currently reachable"
+MAKING = "rpc error making call: "
+
+
+def same(got, wanted):
+    assert got == wanted, f"got {got!r}, wanted {wanted!r}"
+
+
+def contains(text, part):
+    assert part in text, f"{part!r} is not in {text[-2000:]!r}"
+
+
+class Member(Agent):
+    """An agent whose settings may be changed between its runs."""
+
+    def __init__(self, kind, name, address, folder, prefix, settings):
+        self.file = os.path.join(folder, name + ".json")
+        self.settings = settings
+        super().__init__(kind, name, address, folder, ["-config-file=" + self.file], prefix)
+
+    @property
+    def dc(self):
+        return self.settings["datacenter"]
+
+    def start(self):
+        with open(self.file, "w") as file:
+            json.dump(self.settings, file)
+        super().start()
+
+    def call(self, method, path, body=None):
+        """The decoded answer of a request that must succeed."""
+        if isinstance(body, (dict, list)):
+            body = json.dumps(body)
+        answer = self.ask(method, "/v1/" + path, body, timeout=40)
+        assert answer.status == 200, f"{self.name}: {path}: {answer.status} {answer.body!r}"
+        is_json = answer.headers["Content-Type"] == "application/json"
+        return answer.json() if is_json else answer.body
+
+    def error(self, method, path, body=None):
+        """The text of a request that must fail with status 500."""
+        answer = self.ask(method, "/v1/" + path, body, timeout=40)
+        assert answer.status == 500, f"{self.name}: {path}: {answer.status} {answer.body!r}"
+        return answer.body.decode()
+
+    def cli(self, *words):
+        return subprocess.run([binary(self.kind), *words], capture_output=True, text=True,
+                              env={**os.environ, "CONSUL_HTTP_ADDR": self.address + ":8500"})
+
+    def dig(self, *words):
+        return subprocess.run(["dig", "-p", "8600", "@" + self.address, *words],
+                              capture_output=True, text=True).stdout.strip()
+
+    def wan(self):
+        return {m["Name"]: m["Status"] for m in self.get("/v1/agent/members?wan=1") or []}
+
+    def logged(self):
+        with open(self.log, errors="replace") as log:
+            return log.read()
+
+    def wait_for_log(self, text):
+        wait_for(f"{self.name} logs {text}", lambda: text in self.logged())
+
+    def wait_for_path(self, dc):
+        wait_for(f"a write from {self.name} to {dc}",
+                 lambda: self.put("/v1/kv/ready?dc=" + dc, b"1"), 60, 0.1)
+
+
+class Federation:
+    def __init__(self, network):
+        self.network, self.agents = network, []
+        self.folder = tempfile.mkdtemp(prefix="proconsul-wan-")
+        os.chmod(self.folder, 0o755)  # daemons with users of their own must get in
+
+    def __enter__(self):
+        return self
+
+    def __exit__(self, *_):
+        for agent in self.agents:
+            agent.kill()
+        shutil.rmtree(self.folder, ignore_errors=True)
+
+    def client(self, kind, name, dc, **settings):
+        """Start an agent, which joins the earlier ones of its datacenter."""
+        number = len(self.agents) + 1
+        agent = Member(
+            kind, name, self.network.address(number), self.folder, self.network.prefix(number),
+            {"datacenter": dc, "disable_update_check": True,
+             "retry_interval": "1s", "retry_interval_wan": "1s",
+             "retry_join": [a.address for a in self.agents if a.dc == dc],
+             "performance": {"raft_multiplier": 2, "leave_drain_time": "1s"}, **settings})
+        self.agents.append(agent)
+        agent.start()
+        return agent
+
+    def server(self, kind, name, dc, expect=1, wan=None, **settings):
+        """Start a server, which joins the server `wan` over the WAN."""
+        if wan:
+            settings["retry_join_wan"] = [wan.address]
+        return self.client(kind, name, dc, server=True, bootstrap_expect=expect, **settings)
+
+    def check_no_crash(self):
+        for agent in self.agents:
+            for sign in ("Sanitizer", "runtime error", "Assertion", "panic:"):
+                assert sign not in agent.logged(), agent.logged()[-3000:]
