@@ -27,7 +27,8 @@ class Member(Agent):
     def __init__(self, kind, name, address, folder, prefix, settings):
         self.file = os.path.join(folder, name + ".json")
         self.settings = settings
-        super().__init__(kind, name, address, folder, ["-config-file=" + self.file], prefix)
+        flags = ["-config-file=" + self.file, "-bind=" + settings.get("bind_addr", address)]
+        super().__init__(kind, name, address, folder, flags, prefix)
 
     @property
     def dc(self):
@@ -77,8 +78,10 @@ class Member(Agent):
 
 
 class Federation:
-    def __init__(self, network):
-        self.network, self.agents = network, []
+    """Agents get the addresses of the network in the order of their start, from `first` on."""
+
+    def __init__(self, network, first=1):
+        self.network, self.first, self.agents = network, first, []
         self.folder = tempfile.mkdtemp(prefix="proconsul-wan-")
         os.chmod(self.folder, 0o755)  # daemons with users of their own must get in
 
@@ -86,13 +89,16 @@ class Federation:
         return self
 
     def __exit__(self, *_):
+        self.end()
+
+    def end(self):
         for agent in self.agents:
             agent.kill()
         shutil.rmtree(self.folder, ignore_errors=True)
 
     def client(self, kind, name, dc, **settings):
         """Start an agent, which joins the earlier ones of its datacenter."""
-        number = len(self.agents) + 1
+        number = self.first + len(self.agents)
         agent = Member(
             kind, name, self.network.address(number), self.folder, self.network.prefix(number),
             {"datacenter": dc, "disable_update_check": True,

@@ -2,7 +2,8 @@
 """A cluster of the real Consul becomes ours, agent by agent, under writes.
 
 Each agent stops, and ours starts with the same flags on the same data directory.
-At the end one server goes back to Consul as docs/cluster.md says.
+At the end one server goes back to Consul as docs/cluster.md says. Two other
+datacenters, a real one and one of ours, use the cluster all the while.
 """
 import itertools
 import os
@@ -12,6 +13,7 @@ import time
 
 import network
 from agents import Cluster, have, wait_for
+from federation import Federation
 from tap import Tap
 
 # Early snapshots, so that each server has some, and a log that was trimmed.
@@ -25,12 +27,13 @@ class Move:
     def __init__(self):
         self.cluster = Cluster("real", network.Loopback(), 3, 1, settings=SETTINGS)
         self.client = self.cluster.clients[0]
+        self.others = Federation(self.cluster.network, first=10)
         self.acknowledged = []
 
     def write(self, agent):
         for number in itertools.count():
             key = f"load/{agent.name}/{number}"
-            if agent.put("/v1/kv/" + key, b"x", timeout=2):
+            if agent.put(f"/v1/kv/{key}?dc=dc1", b"x", timeout=2):
                 self.acknowledged.append(key)
             time.sleep(0.02)
 
@@ -38,6 +41,11 @@ class Move:
         """Writes go on, and each server has all that were acknowledged."""
         count = len(self.acknowledged)
         self.cluster.wait_for_write()
+        for other in self.others.agents:
+            other.wait_for_path("dc1")
+            for server in self.cluster.servers:
+                wait_for(f"{server.name} reads {other.dc}",
+                         lambda s=server, o=other: s.get("/v1/catalog/nodes?dc=" + o.dc))
         wait_for("more writes", lambda: len(self.acknowledged) > count + 50)
         wanted = set(self.acknowledged)
         for server in self.cluster.servers:
@@ -46,11 +54,16 @@ class Move:
 
     def begin(self):
         self.cluster.start()
+        for kind in ("real", "ours"):
+            self.others.server(kind, kind, "dc-" + kind, wan=self.cluster.servers[0],
+                               encrypt=SETTINGS["encrypt"])
         self.cluster.wait_for_write()
         assert self.client.put("/v1/agent/service/register",
                                b'{"Name": "web", "Check": {"TTL": "1h"}}')
         assert self.client.put("/v1/agent/check/pass/service:web")
-        for agent in self.cluster.agents:
+        for other in self.others.agents:
+            other.wait_for_path("dc1")
+        for agent in self.cluster.agents + self.others.agents:
             threading.Thread(target=self.write, args=(agent,), daemon=True).start()
         for server in self.cluster.servers:
             wait_for("a snapshot", lambda s=server: os.listdir(s.data + "/raft/snapshots"))
@@ -105,6 +118,7 @@ def main():
                     tap.note("\n".join(move.cluster.tails()))
                     break
         finally:
+            move.others.end()
             move.cluster.end()
 
 

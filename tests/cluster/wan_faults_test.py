@@ -27,14 +27,18 @@ class World:
         self.far = [f.server("ours", f"b{n}", "dc2", 3, wan=self.a1) for n in (1, 2, 3)]
         self.lone = f.server("ours", "n1", "dc3", wan=self.a1)
         self.real = f.server("real" if have("real") else "ours", "r1", "dc4", wan=self.a1)
-        # These two only know each other.
-        self.twin = f.server("ours", "t1", "twin")
+        # These three only know each other.
+        self.twin = f.server("ours", "t1", "twin", reconnect_timeout_wan="1s", gossip_wan={
+            "probe_interval": "500ms", "probe_timeout": "250ms"})
+        self.doomed = f.server("ours", "d1", "doomed", wan=self.twin)
         f.server("ours", "t2", "twin", wan=self.twin, retry_join=[])
 
     def join(self):
         wait_for("all servers", lambda: list(self.a1.wan().values()) == [ALIVE] * 6)
         for dc in ("dc1", "dc2", "dc3", "dc4"):
             self.client.wait_for_path(dc)
+        self.twin.wait_for_path("doomed")
+        self.doomed.kill()
 
     def in_use(self):
         """The server of dc2 that a1 has dialled."""
@@ -150,6 +154,10 @@ class World:
         same(self.a1.error("GET", "kv/a?dc=dc5"), NO_PATH)
         assert "dc5" not in self.a1.call("GET", "catalog/datacenters")
 
+    def reaped(self):
+        wait_for("reaped", lambda: "event=member-reap server=d1.doomed" in self.twin.logged(), 90)
+        wait_for(NO_PATH, lambda: self.twin.error("GET", "kv/a?dc=doomed") == NO_PATH)
+
     def namesake(self):
         self.twin.wait_for_log("two clusters must not share a name: server=t2.twin")
         assert "must not share" not in self.far[0].logged()
@@ -171,6 +179,7 @@ def main():
                 ("routes survive restarts of daemons and of the agent", world.restarts),
                 ("calls for the old name of a datacenter do not loop", world.renamed),
                 ("a datacenter that has left is unknown", world.leaves),
+                ("so is a dead one after reconnect_timeout_wan", world.reaped),
                 ("another cluster with our name is reported", world.namesake)):
             if not tap.test(name, step):
                 tap.note(world.a1.logged()[-4000:])

@@ -430,8 +430,6 @@ test_refused(void)
 		const char *flags;
 		const char *key;
 	} rows[] = {
-		{ "-join-wan=1.1.1.1", "start_join_wan" },
-		{ "-retry-join-wan=1.1.1.1", "retry_join_wan" },
 		{ "-https-port=8501", "ports.https" },
 		{ "-retry-join=provider=aws", "retry_join" },
 		{ "-retry-join-wan=provider=aws", "retry_join_wan" },

@@ -240,8 +240,17 @@ is_stream(const struct parcel *parcel)
 static void
 leave_node(struct pool *p, struct parcel *parcel)
 {
+	static const int64_t round_trip_ms[DATACENTERS][DATACENTERS] = {
+		{ 0, 30, 250 },
+		{ 30, 0, 100 },
+		{ 250, 100, 0 },
+	};
 	int64_t ns = delay(p);
 
+	if (p->is_wan)
+		ns += round_trip_ms[parcel->from % DATACENTERS]
+				   [parcel->to % DATACENTERS] *
+		      MS / 2;
 	if (is_cut_off(p, parcel->from, parcel->to) ||
 	    (!is_stream(parcel) && chance(p, p->loss))) {
 		parcel_free(parcel);
@@ -546,7 +555,7 @@ node_start(struct pool *p, size_t at)
 	static const uint8_t tags[GOSSIP_META_BYTES_MAX];
 	struct gossip_event event = { .kind = GOSSIP_START };
 	struct gossip_options options = {
-		.timing = gossip_timing_lan,
+		.timing = p->is_wan ? gossip_timing_wan : gossip_timing_lan,
 		.seed = roll(p, UINT64_MAX),
 		.is_without_lifeguard = p->is_without_lifeguard,
 		.meta = slice(tags, p->meta_bytes),

@@ -25,7 +25,9 @@
 #define CLOCKS_S    120
 #define LOSSY_S	    60
 #define CUT_S	    30
-#define SHORT_S	    60 /* how long some nodes lack CPU */
+#define WAN_CUT_S   3600 /* for all servers to know of a cut */
+#define FORGET_S    90	 /* until nobody gossips to a failed server */
+#define SHORT_S	    60	 /* how long some nodes lack CPU */
 #define FAULT_MS    800
 #define WORK_MS	    400
 
@@ -527,6 +529,60 @@ run_large_faults(uint64_t seed, size_t members)
 	pool_clear(p);
 }
 
+/* --- Three datacenters. --- */
+
+/* Does each node see exactly the nodes on its own side of the cut as alive? */
+static bool
+is_cut_known(const struct pool *p)
+{
+	for (size_t i = 0; i < p->node_count * p->node_count; i++) {
+		const struct node *observer = &p->nodes[i / p->node_count];
+		const struct node *subject = &p->nodes[i % p->node_count];
+		struct gossip_member seen;
+
+		if (!gossip_member_find(
+			observer->g, slice_of_text(subject->name), &seen) ||
+		    (seen.status == MEMBER_ALIVE) !=
+			(observer->is_abroad == subject->is_abroad))
+			return (false);
+	}
+	return (true);
+}
+
+/* The farthest datacenter is cut off until both sides have given up on each
+ * other, so that only Serf's reconnection can heal the WAN pool. */
+static void
+run_datacenters(uint64_t seed, size_t servers)
+{
+	struct pool *p = pool_new(seed, servers);
+	int64_t healed;
+	int known_s;
+
+	p->is_wan = true;
+	boot(p);
+	expect_converged(p, run_until_converged(p, BOOT_S * SECOND, SECOND),
+	    "after the start");
+	if (p->counts.false_failures > 0)
+		broken(p, "distance alone has caused failures");
+	for (size_t i = 0; i < servers; i++)
+		p->nodes[i].is_abroad = i % DATACENTERS == DATACENTERS - 1;
+	p->is_cut = true;
+	for (known_s = 0; !is_cut_known(p); known_s++) {
+		if (known_s == WAN_CUT_S)
+			broken(p, "the cut is not known to all");
+		run_for(p, SECOND);
+	}
+	run_for(p, FORGET_S * SECOND);
+	p->is_cut = false;
+	healed = run_until_converged(p, CALM_S * SECOND, SECOND);
+	expect_converged(p, healed, "after the cut");
+	printf("ok - three datacenters, %zu servers: a cut is known to all in "
+	       "%d s, and healed in %.0f s\n",
+	    servers, known_s, seconds(healed));
+	fflush(stdout);
+	pool_clear(p);
+}
+
 /* --- Clients that join one server. --- */
 
 static void
@@ -588,10 +644,12 @@ main(int argc, char **argv)
 	if (members == 0 || members > NODES_MAX)
 		return (64);
 	signal(SIGABRT, on_abort);
-	printf("1..%" PRIu64 "\n", seeds + 5);
+	printf("1..%" PRIu64 "\n", seeds + 7);
 	fflush(stdout);
 	for (uint64_t i = 0; i < seeds; i++)
 		run_faults(seed + i);
+	run_datacenters(seed, 15);
+	run_datacenters(seed, members);
 	run_lifeguard(seed, 3, 64, 180);
 	run_lifeguard(seed, 1, members, SHORT_S);
 	run_clients(seed, 100);

@@ -15,9 +15,10 @@
 
 #include "gossipd/core/gossip.h"
 
-#define NODES_MAX  1024
-#define EVENTS_MAX 64
-#define INBOX_MAX  256 /* waiting packets: about a socket's buffer */
+#define NODES_MAX   1024
+#define DATACENTERS 3
+#define EVENTS_MAX  64
+#define INBOX_MAX   256 /* waiting packets: about a socket's buffer */
 
 enum parcel_kind {
 	PARCEL_PACKET,
@@ -103,6 +104,7 @@ struct pool {
 	struct instant now;
 	uint64_t order;
 	bool is_without_lifeguard;
+	bool is_wan; /* node n is a server of datacenter n % DATACENTERS */
 	size_t node_count;
 	struct node nodes[NODES_MAX];
 	bool is_cut;
