@@ -72,11 +72,12 @@ peer_was_not_sent(struct slice why)
 	return (slice_starts_with(why, PEER_NOT_SENT));
 }
 
+/* A bare "EOF" would also match the syntax errors of filters. */
 bool
 peer_is_broken(struct slice why)
 {
-	static const char *const broken[] = { "EOF", "stream closed",
-		"session shutdown", "keepalive timeout",
+	static const char *const broken[] = { ": EOF", "unexpected EOF",
+		"stream closed", "session shutdown", "keepalive timeout",
 		"connection write timeout" };
 
 	for (size_t i = 0; i < sizeof(broken) / sizeof(*broken); i++)

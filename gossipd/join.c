@@ -244,3 +244,32 @@ join_start(struct pool *pool, const struct slice *addresses, size_t count,
 		j->texts[i] = arena_copy(&j->arena, addresses[i]);
 	step_later(j);
 }
+
+/* --- The log. --- */
+
+void
+join_log_start(const struct pool *pool, const struct slice_list *addresses)
+{
+	struct buf list = { 0 };
+
+	for (size_t i = 0; i < addresses->count; i++)
+		buf_printf(&list, "%s%.*s", i > 0 ? ", " : "",
+		    SLICE_ARGS(addresses->items[i]));
+	log_info("agent", pool->is_wan ? "(WAN) joining" : "(LAN) joining",
+	    "%s_addresses=[%s]", pool->is_wan ? "wan" : "lan", buf_text(&list));
+	buf_deinit(&list);
+}
+
+void
+join_log_end(const struct pool *pool, size_t joined, struct slice why)
+{
+	if (joined > 0)
+		log_info("agent",
+		    pool->is_wan ? "(WAN) joined" : "(LAN) joined",
+		    "number_of_nodes=%zu", joined);
+	else
+		log_error("agent",
+		    pool->is_wan ? "(WAN) couldn't join"
+				 : "(LAN) couldn't join",
+		    "number_of_nodes=0 error=\"%.*s\"", SLICE_ARGS(why));
+}

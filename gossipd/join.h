@@ -22,5 +22,8 @@ typedef void join_fn(void *arg, size_t joined, struct slice why);
  */
 void join_start(struct pool *, const struct slice *addresses, size_t count,
     join_fn *done, void *arg);
+/* Log the start and the result of a join that a user has asked for. */
+void join_log_start(const struct pool *, const struct slice_list *addresses);
+void join_log_end(const struct pool *, size_t joined, struct slice why);
 
 #endif

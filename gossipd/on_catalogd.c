@@ -73,6 +73,7 @@ on_joined(void *arg, size_t joined, struct slice why)
 	struct serf_joined reply = { joined };
 	struct call *call = arg;
 
+	join_log_end(call->keeper, joined, why);
 	if (joined == 0)
 		call_fail_text(call, why);
 	else
@@ -91,6 +92,8 @@ on_join(struct daemon *d, struct call *call, const void *request)
 				    : "Must be a server to join WAN cluster");
 		return;
 	}
+	call->keeper = pool;
+	join_log_start(pool, &q->addresses);
 	join_start(
 	    pool, q->addresses.items, q->addresses.count, on_joined, call);
 }

@@ -15,20 +15,6 @@ cluster(const struct retry *r)
 	return (r->pool->is_wan ? "WAN" : "LAN");
 }
 
-static void
-addresses_log(
-    const struct retry *r, const char *what, const struct slice_list *addresses)
-{
-	struct buf list = { 0 };
-
-	for (size_t i = 0; i < addresses->count; i++)
-		buf_printf(&list, "%s%.*s", i > 0 ? ", " : "",
-		    SLICE_ARGS(addresses->items[i]));
-	log_info("agent", what, "%s_addresses=[%s]",
-	    r->pool->is_wan ? "wan" : "lan", buf_text(&list));
-	buf_deinit(&list);
-}
-
 /* --- retry_join. --- */
 
 static void
@@ -104,9 +90,7 @@ on_timer(struct ev_loop *loop, ev_timer *w, int events)
 		return;
 	}
 	if (!r->has_joined && r->knocks == 0)
-		addresses_log(r,
-		    r->pool->is_wan ? "(WAN) joining" : "(LAN) joining",
-		    &r->addresses);
+		join_log_start(r->pool, &r->addresses);
 	join_start(
 	    r->pool, r->addresses.items, r->addresses.count, on_retried, r);
 }
@@ -118,16 +102,15 @@ on_started(void *arg, size_t joined, struct slice why)
 {
 	struct retry *r = arg;
 
-	if (joined > 0) {
+	join_log_end(r->pool, joined, why);
+	if (joined == 0)
+		daemon_stop(r->pool->daemon, EXIT_GIVE_UP);
+	else
 		log_info("agent",
-		    r->pool->is_wan ? "(WAN) joined" : "(LAN) joined",
-		    "number_of_nodes=%zu", joined);
-		return;
-	}
-	log_error("agent",
-	    r->pool->is_wan ? "(WAN) couldn't join" : "(LAN) couldn't join",
-	    "number_of_nodes=0 error=\"%.*s\"", SLICE_ARGS(why));
-	daemon_stop(r->pool->daemon, EXIT_GIVE_UP);
+		    r->pool->is_wan
+			? "Join -wan completed. Initial agents synced with"
+			: "Join completed. Initial agents synced with",
+		    "agent_count=%zu", joined);
 }
 
 /* --- The last run's members. --- */
@@ -210,9 +193,7 @@ retry_start(struct retry *r, struct pool *pool)
 	past_shuffle(&pool->past);
 	past_next(r);
 	if (r->at_start.count > 0) {
-		addresses_log(r,
-		    pool->is_wan ? "(WAN) joining" : "(LAN) joining",
-		    &r->at_start);
+		join_log_start(r->pool, &r->at_start);
 		join_start(
 		    pool, r->at_start.items, r->at_start.count, on_started, r);
 	}

@@ -421,7 +421,9 @@ entry_request(const struct entry *e, struct buf *wire)
 	options = (void *)(request + e->options_at);
 	if (e->is_watched) {
 		options->allow_stale = true;
-		options->min_query_index = e->index;
+		/* After a failure the servers may have other data, with lower
+		 * indexes, and would block although the entry is outdated. */
+		options->min_query_index = e->failures > 0 ? 0 : e->index;
 		options->max_query_time = e->cache->httpd->policy.wait_max;
 	}
 	type_encode(type, request, wire);

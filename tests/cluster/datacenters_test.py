@@ -7,6 +7,7 @@ The same expectations hold for every pair of asker and datacenter, so the pair o
 real ones shows that they are Consul's. Without the real Consul all agents are ours.
 """
 import base64
+import socket
 import time
 from concurrent.futures import ThreadPoolExecutor
 
@@ -133,7 +134,7 @@ class World:
         self.b1 = b1 = f.server("ours", "b1", "dc2", wan=a1, **common)
         self.r1 = r1 = f.server(REAL, "r1", "dc3", wan=b1, **common)
         self.s1 = s1 = f.server(REAL, "s1", "dc4", **common)
-        self.c1 = c1 = f.client("ours", "c1", "dc1", **common)
+        self.c1 = c1 = f.client("ours", "c1", "dc1", dns_config={"node_ttl": "11s"}, **common)
         c2 = f.client(REAL, "c2", "dc1", **common)
         c3 = f.client("ours", "c3", "dc3", **common)
         self.servers = [a1, a2, b1, r1, s1]
@@ -142,6 +143,8 @@ class World:
 
     def join(self):
         wait_for("join -wan", lambda: self.b1.cli("join", "-wan", self.s1.address).returncode == 0)
+        self.b1.wait_for_log(f"(WAN) joining: wan_addresses=[{self.s1.address}]")
+        self.b1.wait_for_log("(WAN) joined: number_of_nodes=1")
         everyone = {f"{s.name}.{s.dc}": ALIVE for s in self.servers}
         for server in self.servers:
             wait_for(f"{server.name} knows all", lambda s=server: s.wan() == everyone, 90)
@@ -200,6 +203,23 @@ class World:
         same((row["ServiceAddress"], row["ServicePort"]), ("198.51.100.6", 8080))
         same(self.a1.dig("+short", "db.service.dc2.consul"), "198.51.100.6")
 
+    def dns_ttl(self):
+        same(self.c1.dig("+noall", "+answer", "x.node.dc3.consul").split()[1], "11")
+
+    def user_error(self):
+        """The error of this filter ends in "EOF", as that of a broken connection does."""
+        error = self.c1.error("GET", "catalog/nodes?dc=dc2&filter=Node==a+b")
+        assert error.endswith("EOF"), error
+        line = "datacenter=dc2 method=Catalog.ListNodes"
+        same(wait_for("the log", lambda: (self.a1.logged() + self.a2.logged()).count(line)), 1)
+
+    def only_once(self):
+        for start, wanted in ((b"\x81", self.b1.address), (b"\x82\xaaCrossedWAN\xc3", NO_PATH)):
+            with socket.create_connection((self.a1.address, 8300), 10) as peer:
+                peer.sendall(b"\x00\x82\xa3Seq\x01\xadServiceMethod\xadStatus.Leader" +
+                             start + b"\xaaDatacenter\xa3dc2")
+                contains(peer.recv(4096), wanted.encode())
+
     def primary(self):
         if REAL != "real":
             raise Skip("no real Consul")
@@ -208,9 +228,11 @@ class World:
 
     def bad_joins(self):
         plain = self.f.server("ours", "p1", "dc5")
+        picky = self.f.server("ours", "p0", "dc0", serf_wan_allowed_cidrs=[
+            self.f.network.address(len(self.f.agents) + 1) + "/32"])
         other = self.f.server("ours", "p2", "dc6", encrypt=base64.b64encode(b"c" * 32).decode())
         closed = self.f.server("ours", "p3", "dc7", ports={"serf_wan": -1})
-        for server in (plain, other, closed):
+        for server in (plain, picky, other, closed):
             server.wait_for_path(server.dc)
         for joiner in (self.b1, self.r1):
             for target, text in (
@@ -230,6 +252,9 @@ class World:
         same(closed.error("GET", "kv/a?dc=dc1"), NO_PATH)
         contains(self.b1.error("PUT", f"agent/join/{self.s1.address}:8301?wan=1"),
                  "Member 's1' is part of the LAN pool of datacenter 'dc4'")
+        picky.call("PUT", f"agent/join/{plain.address}?wan=1")
+        picky.wait_for_log("Rejected node p1.dc5")
+        same(picky.error("GET", "kv/a?dc=dc5"), NO_PATH)
         once = self.f.server("ours", "p4", "dc8", start_join_wan=[closed.address])
         twice = self.f.server("ours", "p5", "dc10", wan=closed, retry_max_wan=2,
                               retry_interval_wan="100ms")
@@ -247,6 +272,9 @@ def main():
         for check in (keys, reads, writes, addresses, failover, unknown):
             tap.test("dc=: " + check.__name__, world.for_all_pairs, check)
         tap.test("a service's own wan address is used", world.own_wan_address)
+        tap.test("the TTL in DNS is that of the asked agent", world.dns_ttl)
+        tap.test("a user's error is not taken for a failed server", world.user_error)
+        tap.test("a call crosses the WAN only once", world.only_once)
         tap.test("the keyring of all datacenters", world.keyring)
         tap.test("joins that fail say why", world.bad_joins)
         tap.test("real secondaries exchange federation states through us", world.primary)

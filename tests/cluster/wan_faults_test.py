@@ -17,6 +17,7 @@ from federation import ALIVE, LEFT, MAKING, NO_PATH, UNREACHABLE, Federation, co
 from tap import Tap
 
 SOON = 15  # seconds; 5 on an idle machine
+CACHED = "health/service/old?cached&dc=dc3"
 
 
 class World:
@@ -96,6 +97,9 @@ class World:
         wait_for("dc3 is back", lambda: self.a1.get("/v1/kv/ready?dc=dc3"), SOON)
 
     def write_in_doubt(self):
+        self.lone.call("PUT", "catalog/register",
+                       {"Node": "x", "Address": "192.0.2.1", "Service": {"Service": "old"}})
+        same(len(self.client.call("GET", CACHED)), 1)
         self.lone.pause()
         with ThreadPoolExecutor() as pool:
             write = pool.submit(self.a1.error, "PUT", "kv/doubt?dc=dc3", b"in-doubt" * 1000)
@@ -117,10 +121,13 @@ class World:
         same(self.a1.error("GET", "kv/a?dc=dc4"), UNREACHABLE)
 
     def other_data(self):
+        wait_for("the cache notices the outage",
+                 lambda: self.client.ask("GET", "/v1/" + CACHED).headers["Age"] != "0")
         shutil.rmtree(self.lone.data)
         self.lone.start()
         wait_for("the key is gone",
                  lambda: self.client.ask("GET", "/v1/kv/ready?dc=dc3").status == 404)
+        wait_for("the cache follows", lambda: self.client.get("/v1/" + CACHED) == [], 20)
 
     def restarts(self):
         for daemon in ("catalogd", "gossipd", "raftd"):
