@@ -1,6 +1,7 @@
 /* Encodes and decodes Consul's tags; see tags.h. */
 #include <stdlib.h>
 
+#include "common/tls/tls_files.h"
 #include "common/data/msgpack.h"
 #include "gossipd/core/message.h"
 #include "gossipd/core/meta.h"
@@ -55,6 +56,8 @@ server_tags_add(
 		tag_add_text(tags, "nonvoter", "1");
 	tag_add_number(tags, "port", c->server_port, arena);
 	tag_add_text(tags, "raft_vsn", "3");
+	if (tls_has_authorities(&c->keys))
+		tag_add_text(tags, "use_tls", "1");
 	if (!is_wan && c->serf_wan_port > 0)
 		tag_add_number(tags, "wan_join_port", c->serf_wan_port, arena);
 }

@@ -16,6 +16,8 @@
 
 #define READ_BYTES    (64 * 1024)
 #define READS_A_TURN  8
+#define SEAL_BYTES    (64 * 1024)
+#define SEALS_A_TURN  16
 #define KEEPALIVE_S   15 /* as in Go: idle time, and time between probes */
 #define KEEPALIVE_MAX 9
 
@@ -81,6 +83,8 @@ link_free(struct link *link)
 	link->links->in_bytes -= link->in_counted;
 	buf_deinit(&link->in);
 	buf_deinit(&link->out);
+	buf_deinit(&link->wire);
+	tls_stream_free(link->tls);
 	free(link);
 }
 
@@ -130,16 +134,53 @@ in_over(struct link *link)
 {
 	link->is_in_over = true;
 	ev_io_stop(link->links->loop, &link->readable);
-	if (link->use->on_finished != NULL)
+	if (link->use->on_finished != NULL && link->is_connected)
 		link->use->on_finished(link);
 	else
 		link_end(link, "EOF");
+}
+
+/* End a link whose TLS has failed, and try to send the alert. */
+static void
+end_tls(struct link *link)
+{
+	if (link->wire.size > 0)
+		(void)send(link->fd, link->wire.data, link->wire.size,
+		    MSG_NOSIGNAL | MSG_DONTWAIT);
+	link_end(link, tls_error(link->tls));
+}
+
+/* Replace the bytes of `in` after `from` by their plain text. */
+static void
+unseal(struct link *link, size_t from)
+{
+	struct buf received = { 0 };
+	enum tls_state state;
+
+	buf_put_slice(&received, slice_tail(buf_slice(&link->in), from));
+	link->in.size = from;
+	state = tls_receive(
+	    link->tls, buf_slice(&received), &link->in, &link->wire);
+	buf_deinit(&received);
+	if (state == TLS_FAILED)
+		end_tls(link);
+	else if (link->wire.size > LINK_OUT_LOW)
+		link_end(link, "tls: the peer does not read");
+	else if (state != TLS_HANDSHAKE && !link->is_connected) {
+		link->is_connected = true;
+		ev_timer_stop(link->links->loop, &link->dialing);
+		if (link->is_paused)
+			ev_io_stop(link->links->loop, &link->readable);
+		if (link->use->on_secured != NULL)
+			link->use->on_secured(link);
+	}
 }
 
 static void
 on_readable(struct ev_loop *loop, ev_io *w, int events)
 {
 	struct link *link = w->data;
+	size_t before = link->in.size;
 	ssize_t size = 0;
 
 	(void)loop;
@@ -157,7 +198,12 @@ on_readable(struct ev_loop *loop, ev_io *w, int events)
 		end_errno(link, "read: ", errno);
 		return;
 	}
-	if (link->in.size > 0)
+	if (link->tls != NULL) {
+		unseal(link, before);
+		if (tls_state(link->tls) == TLS_FINISHED)
+			size = 0;
+	}
+	if (!link->is_closed && link->in.size > 0)
 		link->use->on_bytes(link);
 	if (link->is_closed)
 		return;
@@ -170,13 +216,14 @@ on_readable(struct ev_loop *loop, ev_io *w, int events)
 		link_end(link, "too much to keep of what came");
 }
 
-/* Send as much as the socket takes. Returns false if that ended the link. */
+/* Send as much of `from` after *at as the socket takes, and advance *at.
+ * Returns false if that ended the link. */
 static bool
-send_some(struct link *link)
+send_from(struct link *link, const struct buf *from, size_t *at)
 {
-	while (link_waiting(link) > 0) {
-		ssize_t size = send(link->fd, link->out.data + link->out_at,
-		    link_waiting(link), MSG_NOSIGNAL | MSG_DONTWAIT);
+	while (*at < from->size) {
+		ssize_t size = send(link->fd, from->data + *at,
+		    from->size - *at, MSG_NOSIGNAL | MSG_DONTWAIT);
 
 		if (size < 0 && errno == EINTR)
 			continue;
@@ -186,8 +233,62 @@ send_some(struct link *link)
 			end_errno(link, "write: ", errno);
 			return (false);
 		}
-		link->out_at += (size_t)size;
+		*at += (size_t)size;
 	}
+	return (true);
+}
+
+/* Encrypt the next part of `out`. Returns false if that ended the link. */
+static bool
+seal(struct link *link)
+{
+	struct slice part = slice_tail(buf_slice(&link->out), link->out_at);
+
+	if (part.size > SEAL_BYTES)
+		part = slice_head(part, SEAL_BYTES);
+	if (!tls_send(link->tls, part, &link->wire)) {
+		end_tls(link);
+		return (false);
+	}
+	link->out_at += part.size;
+	if (link->is_finished && link->out_at == link->out.size)
+		tls_finish(link->tls, &link->wire);
+	return (true);
+}
+
+/* Whether bytes wait for nothing but room in the socket. */
+static bool
+can_send(const struct link *link)
+{
+	return (link->is_connected ? link_waiting(link) > 0
+				   : link->is_reached && link->wire.size > 0);
+}
+
+static bool
+send_sealed(struct link *link)
+{
+	for (unsigned i = 0; i < SEALS_A_TURN && can_send(link); i++) {
+		size_t sent = 0;
+
+		if (link->is_connected && link->wire.size < SEAL_BYTES &&
+		    !seal(link))
+			return (false);
+		if (!send_from(link, &link->wire, &sent))
+			return (false);
+		buf_drop_front(&link->wire, sent);
+		if (link->wire.size > 0)
+			break;
+	}
+	return (true);
+}
+
+/* Send as much as the socket takes. Returns false if that ended the link. */
+static bool
+send_some(struct link *link)
+{
+	if (link->tls != NULL ? !send_sealed(link)
+			      : !send_from(link, &link->out, &link->out_at))
+		return (false);
 	if (link->out_at >= link->out.size / 2) {
 		buf_drop_front(&link->out, link->out_at);
 		link->out_at = 0;
@@ -203,11 +304,15 @@ flush(struct link *link)
 	link->was_full |= link_waiting(link) >= LINK_OUT_LOW;
 	if (!send_some(link))
 		return;
-	if (link_waiting(link) > 0)
+	if (can_send(link))
 		ev_io_start(link->links->loop, &link->writable);
-	else {
+	else
 		ev_io_stop(link->links->loop, &link->writable);
+	if (!link->is_connected)
+		return;
+	if (link_waiting(link) == 0) {
 		buf_deinit(&link->out);
+		buf_deinit(&link->wire);
 		if (link->is_finished)
 			(void)shutdown(link->fd, SHUT_WR);
 	}
@@ -232,9 +337,11 @@ connected(struct link *link)
 		end_dial(link, number);
 		return;
 	}
-	link->is_connected = true;
-	ev_timer_stop(link->links->loop, &link->dialing);
-	if (!link->is_paused)
+	link->is_reached = true;
+	link->is_connected = link->tls == NULL;
+	if (link->is_connected)
+		ev_timer_stop(link->links->loop, &link->dialing);
+	if (!link->is_paused || !link->is_connected)
 		ev_io_start(link->links->loop, &link->readable);
 }
 
@@ -245,7 +352,7 @@ on_writable(struct ev_loop *loop, ev_io *w, int events)
 
 	(void)loop;
 	(void)events;
-	if (!link->is_connected)
+	if (!link->is_reached)
 		connected(link);
 	if (!link->is_closed)
 		flush(link);
@@ -324,6 +431,7 @@ link_accepted(struct links *links, int fd, const char *remote,
 
 	set_options(fd);
 	link->is_incoming = true;
+	link->is_reached = true;
 	link->is_connected = true;
 	links->incoming++;
 	ev_io_start(links->loop, &link->readable);
@@ -426,6 +534,25 @@ link_dial(struct links *links, const char *address, const struct link_use *use,
 }
 
 void
+link_accept_tls(struct link *link, const struct tls *tls, enum tls_port port,
+    const char *const *protocols)
+{
+	assert(link->tls == NULL);
+	link->tls = tls_accept(tls, port, protocols);
+	link->is_connected = false;
+	unseal(link, 0);
+}
+
+void
+link_dial_tls(struct link *link, const struct tls *tls, const char *name)
+{
+	assert(!link->is_reached);
+	link->wire = link->out;
+	buf_init(&link->out);
+	link->tls = tls_connect(tls, name, &link->wire);
+}
+
+void
 link_give(struct link *link, const struct link_use *use, void *keeper)
 {
 	link->use = use;
@@ -461,6 +588,8 @@ void
 link_finish(struct link *link)
 {
 	link->is_finished = true;
+	if (link->tls != NULL && link->out_at == link->out.size)
+		tls_finish(link->tls, &link->wire);
 	if (link->is_connected && !link->is_closed && link_waiting(link) == 0)
 		(void)shutdown(link->fd, SHUT_WR);
 }
@@ -478,7 +607,7 @@ links_keep(struct links *links, size_t *counted, size_t size)
 size_t
 link_waiting(const struct link *link)
 {
-	return (link->out.size - link->out_at);
+	return (link->out.size - link->out_at + link->wire.size);
 }
 
 /* Returns the peer's address without the port. */
@@ -509,8 +638,7 @@ links_turn(struct links *links)
 	struct link *link = TAILQ_FIRST(&links->all);
 
 	while (link != NULL) {
-		if (link->is_connected && link_waiting(link) > 0 &&
-		    !ev_is_active(&link->writable))
+		if (can_send(link) && !ev_is_active(&link->writable))
 			flush(link);
 		/* The link's callback may have closed other links as well. */
 		link = link->is_closed ? TAILQ_FIRST(&links->all)

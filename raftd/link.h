@@ -5,6 +5,8 @@
  *
  * Ownership  struct links owns them all; a closed link is freed at the end of
  *            the turn, so that a callback may close its own link
+ * TLS        `in` and `out` always hold plain bytes; link_accept_tls() and
+ *            link_dial_tls() encrypt what is on the wire
  * Bounds     the user must take bytes from `in`, or stop reading with
  *            link_pause(). If all links together hold more than
  *            LINKS_IN_BYTES_MAX, the one that received last is closed
@@ -18,6 +20,7 @@
 #include "common/base/bytes.h"
 #include "common/base/clock.h"
 #include "common/base/limits.h"
+#include "common/tls/tls_stream.h"
 
 #define LINK_DIAL_TIMEOUT  SECONDS(10)
 #define LINKS_IN_BYTES_MAX (512U * 1024 * 1024)
@@ -30,9 +33,10 @@ struct link;
 
 /* Callbacks of a link's user. None is called after link_close(). */
 struct link_use {
-	void (*on_bytes)(struct link *); /* `in` has more bytes */
-	void (*on_room)(struct link *);	 /* `out` fell below LINK_OUT_LOW */
-	void (*on_timer)(struct link *); /* link_set_timer() */
+	void (*on_bytes)(struct link *);   /* `in` has more bytes */
+	void (*on_room)(struct link *);	   /* `out` fell below LINK_OUT_LOW */
+	void (*on_timer)(struct link *);   /* link_set_timer() */
+	void (*on_secured)(struct link *); /* TLS is ready; may be NULL */
 	/* The peer has half-closed the connection: it sends no more, but may
 	 * still read. If this is NULL, on_end is called instead. */
 	void (*on_finished)(struct link *);
@@ -49,7 +53,8 @@ struct link {
 	void *keeper; /* the user's own data */
 	int fd;
 	bool is_incoming;
-	bool is_connected;
+	bool is_reached;   /* by TCP */
+	bool is_connected; /* and past the handshake of TLS */
 	bool is_closed;
 	bool is_paused;
 	bool is_in_over;  /* the peer sends no more */
@@ -57,9 +62,11 @@ struct link {
 	bool was_full;	  /* call on_room when there is room */
 	char remote[RAFT_NAME_BYTES_MAX + 1]; /* "ip:port" */
 	struct buf in, out;
-	size_t out_at;	   /* bytes of `out` that have been sent */
-	int dial_errno;	   /* why the peer could not be reached */
-	size_t in_counted; /* our part of links->in_bytes */
+	size_t out_at;		/* bytes of `out` that have been sent */
+	struct tls_stream *tls; /* owned; NULL: plain */
+	struct buf wire;	/* of TLS: bytes to send before `out` */
+	int dial_errno;		/* why the peer could not be reached */
+	size_t in_counted;	/* our part of links->in_bytes */
 	ev_io readable, writable;
 	ev_timer timer, dialing;
 };
@@ -89,6 +96,12 @@ struct link *link_accepted(struct links *, int fd, const char *remote,
  * on_end in a later turn. */
 struct link *link_dial(
     struct links *, const char *address, const struct link_use *, void *keeper);
+/* Go on as a server of TLS; the bytes in `in` begin the handshake. */
+void link_accept_tls(struct link *, const struct tls *, enum tls_port,
+    const char *const *protocols);
+/* Go on as a client of TLS, after the bytes that are in `out`. The handshake
+ * counts as part of dialling. */
+void link_dial_tls(struct link *, const struct tls *, const char *name);
 void link_close(struct link *);
 /* Give the link to another user, with the bytes in `in`. */
 void link_give(struct link *, const struct link_use *, void *keeper);

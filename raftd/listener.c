@@ -1,7 +1,7 @@
 /*
  * Listens on port 8300. The first byte of a connection says what it is for.
  *
- * Source  docs/consul/rpc.md 1
+ * Source  docs/consul/rpc.md 1; docs/consul/tls.md 2 to 5
  */
 #include <arpa/inet.h>
 #include <errno.h>
@@ -12,6 +12,7 @@
 
 #include "common/data/log.h"
 #include "common/metrics/metrics.h"
+#include "common/tls/tls.h"
 #include "raftd.h"
 
 #define ACCEPTS_A_TURN 64
@@ -32,23 +33,46 @@ net_open(struct net *net, struct daemon *daemon, struct raftd *raftd)
 
 /* --- The first byte. --- */
 
-/* TLS is not supported. */
-static void
-refuse_tls(struct link *link)
+struct link *
+net_dial(struct net *net, const char *address, struct slice datacenter,
+    enum first_byte first, const struct link_use *use, void *keeper)
 {
-	log_warn(LOG_RPC,
-	    "TLS connection attempted, but this server has no certificate",
-	    "conn=from=%s", link->remote);
+	const struct config *config = net->daemon->config;
+	const struct tls *tls = net->daemon->tls;
+	bool is_tls = tls_is_outgoing(&config->keys);
+	/* In the last turn before a restart for libssl, dialling must fail. */
+	struct link *link = link_dial(
+	    &net->links, is_tls && tls == NULL ? "" : address, use, keeper);
+
+	if (is_tls && tls != NULL) {
+		struct buf name = { 0 };
+
+		if (datacenter.size == 0)
+			datacenter = slice_of_text(config->datacenter);
+		if (config->keys.verify_server_hostname)
+			buf_printf(&name, "server.%.*s.%.*s",
+			    SLICE_ARGS(datacenter),
+			    (int)strlen(config->domain) - 1, config->domain);
+		buf_put_u8(&link->out, FIRST_TLS);
+		link_dial_tls(link, tls, buf_text(&name));
+		buf_deinit(&name);
+	}
+	buf_put_u8(&link->out, (uint8_t)first);
+	return (link);
+}
+
+static void
+refuse(struct link *link, const char *event)
+{
+	log_warn(LOG_RPC, event, "conn=from=%s", link->remote);
 	link_close(link);
 }
 
 static void
-on_first_byte(struct link *link)
+begin(struct link *link, uint8_t first)
 {
 	struct net *net = link->keeper;
-	uint8_t first = link->in.data[0];
 
-	buf_drop_front(&link->in, 1);
 	switch (first) {
 	case FIRST_CALLS:
 		rpc_server_begin(net, link, false);
@@ -61,9 +85,12 @@ on_first_byte(struct link *link)
 		raft_server_begin(net, link);
 		break;
 	case FIRST_TLS:
+		refuse(link, "TLS connection attempting to establish inner TLS "
+			     "connection");
+		break;
 	case FIRST_TLS_INSECURE:
-	case FIRST_TLS_BARE:
-		refuse_tls(link);
+		refuse(link, "auto_encrypt and auto_config are not supported "
+			     "by proconsul yet");
 		break;
 	case FIRST_SNAPSHOT:
 		snapshot_server_begin(net, link);
@@ -76,6 +103,32 @@ on_first_byte(struct link *link)
 	}
 }
 
+/* With native TLS, ALPN takes the place of the first byte. */
+static const char *const protocols[] = { "consul/rpc-single", "consul/raft",
+	"consul/rpc-multi", "consul/rpc-snapshot", NULL };
+static const uint8_t protocol_bytes[] = { FIRST_CALLS, FIRST_RAFT, FIRST_MUX,
+	FIRST_SNAPSHOT };
+
+static void
+on_native(struct link *link)
+{
+	for (size_t i = 0; i < sizeof(protocol_bytes); i++) {
+		if (slice_is(tls_protocol(link->tls), protocols[i])) {
+			begin(link, protocol_bytes[i]);
+			return;
+		}
+	}
+	refuse(link, "discarding RPC for unknown negotiated protocol");
+}
+
+static void
+on_end(struct link *link, const char *why)
+{
+	if (link->tls != NULL && tls_state(link->tls) == TLS_FAILED)
+		log_error(LOG_RPC, "failed to read byte",
+		    "conn=from=%s error=\"%s\"", link->remote, why);
+}
+
 /* rpc_handshake_timeout has passed. */
 static void
 on_late(struct link *link)
@@ -85,9 +138,66 @@ on_late(struct link *link)
 	link_close(link);
 }
 
+static const struct link_use native = {
+	.on_secured = on_native,
+	.on_timer = on_late,
+	.on_end = on_end,
+};
+
+/* Answer a client's hello with the alert unrecognized_name, as Consul does if
+ * it has no certificate. This needs no libssl. */
+static void
+on_hello_without_tls(struct link *link)
+{
+	buf_reset(&link->in);
+	if (link->is_finished)
+		return;
+	log_error(LOG_RPC, "failed to read byte",
+	    "conn=from=%s error=\"tls: no certificates configured\"",
+	    link->remote);
+	buf_put_slice(&link->out, SLICE("\x15\x03\x03\x00\x02\x02\x70"));
+	link_finish(link);
+}
+
+static const struct link_use without_tls = {
+	.on_bytes = on_hello_without_tls,
+	.on_timer = on_late,
+};
+
+/* After FIRST_TLS and the handshake this is called again, for the inner byte.
+ * The timer runs on until then. */
+static void
+on_first_byte(struct link *link)
+{
+	const struct net *net = link->keeper;
+	const struct tls *tls = net->daemon->tls;
+	bool is_plain = link->tls == NULL;
+	uint8_t first = link->in.data[0];
+
+	if (is_plain && first == TLS_FIRST_BYTE && tls != NULL &&
+	    tls->has_certificate && tls->has_authorities) {
+		link->use = &native;
+		link_accept_tls(link, tls, TLS_PORT_NATIVE, protocols);
+		return;
+	}
+	buf_drop_front(&link->in, 1);
+	if (first == FIRST_TLS && is_plain && tls == NULL) {
+		link->use = &without_tls;
+		on_hello_without_tls(link);
+	} else if (first == FIRST_TLS && is_plain)
+		link_accept_tls(link, tls, TLS_PORT_RPC, NULL);
+	else if (is_plain && first != FIRST_TLS_INSECURE && tls != NULL &&
+		 tls->verifies_rpc)
+		refuse(link,
+		    "Non-TLS connection attempted with VerifyIncoming set");
+	else
+		begin(link, first);
+}
+
 static const struct link_use handshake = {
 	.on_bytes = on_first_byte,
 	.on_timer = on_late,
+	.on_end = on_end,
 };
 
 /* --- Accepting. --- */

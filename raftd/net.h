@@ -36,7 +36,6 @@ enum first_byte {
 	FIRST_MUX = 4,
 	FIRST_SNAPSHOT = 5,
 	FIRST_TLS_INSECURE = 7,
-	FIRST_TLS_BARE = 0x16, /* a handshake record */
 };
 
 /* Both ends of a yamux connection send pings (docs/consul/rpc.md 2). */
@@ -112,6 +111,11 @@ struct net {
 void net_open(struct net *, struct daemon *, struct raftd *);
 void net_start(struct net *);
 void net_turn(struct net *);
+/* Dial a server of this datacenter (empty: ours), with TLS if the configuration
+ * asks for it, and send the first byte. */
+struct link *net_dial(struct net *, const char *address,
+    struct slice datacenter, enum first_byte, const struct link_use *,
+    void *keeper);
 
 /* Send a message of the core, now or once its write is on disk. */
 void net_send(struct net *, const struct message *);

@@ -234,9 +234,8 @@ lane_ask(struct lane *lane, const struct message *message)
 	assert(lane->count < ASKED_MAX);
 	if (lane->link == NULL) {
 		follower->dialled = net_address(net, &follower->name);
-		lane->link =
-		    link_dial(&net->links, follower->dialled.text, &use, lane);
-		buf_put_u8(&lane->link->out, FIRST_RAFT);
+		lane->link = net_dial(net, follower->dialled.text, SLICE(""),
+		    FIRST_RAFT, &use, lane);
 	}
 	if (lane->count == 0)
 		link_set_timer(lane->link, REPLY_TIMEOUT);

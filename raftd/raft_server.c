@@ -226,8 +226,8 @@ probe(struct net *net)
 {
 	struct raft_name where = net_address(net, &net->probed);
 
-	net->probe = link_dial(&net->links, where.text, &probe_use, net);
-	buf_put_u8(&net->probe->out, FIRST_CALLS);
+	net->probe =
+	    net_dial(net, where.text, SLICE(""), FIRST_CALLS, &probe_use, net);
 	call_put_request(&net->probe->out, ++net->last_seq,
 	    SLICE("Status.RaftStats"), SLICE("\x80"));
 	link_set_timer(net->probe, net->raftd->raft.options.lease_timeout);

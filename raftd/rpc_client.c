@@ -27,6 +27,7 @@ struct rpc_client_conn {
 	struct net *net; /* lent */
 	struct link *link;
 	struct mux_link mux;
+	char datacenter[DATACENTER_BYTES_MAX + 1]; /* "": ours */
 	char address[RAFT_NAME_BYTES_MAX + 1];
 	struct mux_stream *idle[IDLE_STREAMS_MAX];
 	size_t idle_count;
@@ -294,9 +295,14 @@ on_end(struct link *link, const char *why)
 {
 	struct rpc_client_conn *conn = link->keeper;
 
-	/* Whatever has ended the connection, Consul's error is "EOF". */
+	/* Whatever has ended the connection, Consul's error is "EOF". We name
+	 * an alert: TLS 1.3 refuses our certificate only after the handshake.
+	 */
 	if (link->is_connected)
-		conn_free(conn, MAKING, "EOF");
+		conn_free(conn, MAKING,
+		    link->tls != NULL && tls_state(link->tls) == TLS_FAILED
+			? why
+			: "EOF");
 	else
 		conn_free(conn, GETTING, why);
 }
@@ -308,29 +314,31 @@ static const struct link_use use = {
 };
 
 static struct rpc_client_conn *
-conn_new(struct net *net, const char *address)
+conn_new(struct net *net, const char *address, const char *datacenter)
 {
 	struct rpc_client_conn *conn = xcalloc(1, sizeof(*conn));
 
 	conn->net = net;
 	TAILQ_INIT(&conn->waiting);
 	snprintf(conn->address, sizeof(conn->address), "%s", address);
-	conn->link = link_dial(&net->links, address, &use, conn);
+	snprintf(conn->datacenter, sizeof(conn->datacenter), "%s", datacenter);
+	conn->link = net_dial(
+	    net, address, slice_of_text(datacenter), FIRST_MUX, &use, conn);
 	mux_link_init(&conn->mux, conn->link, true);
-	buf_put_u8(&conn->link->out, FIRST_MUX);
 	TAILQ_INSERT_TAIL(&net->pool, conn, entry);
 	return (conn);
 }
 
 static struct rpc_client_conn *
-conn_to(struct net *net, const char *address)
+conn_to(struct net *net, const char *address, const char *datacenter)
 {
 	struct rpc_client_conn *conn;
 
 	TAILQ_FOREACH(conn, &net->pool, entry)
-		if (!conn->is_retired && strcmp(conn->address, address) == 0)
+		if (!conn->is_retired && strcmp(conn->address, address) == 0 &&
+		    strcmp(conn->datacenter, datacenter) == 0)
 			return (conn);
-	return (conn_new(net, address));
+	return (conn_new(net, address, datacenter));
 }
 
 /* --- Calls. --- */
@@ -368,7 +376,8 @@ start(struct client_call *one, struct mux_stream *stream)
 static void
 move_waiting(struct rpc_client_conn *from)
 {
-	struct rpc_client_conn *to = conn_to(from->net, from->address);
+	struct rpc_client_conn *to =
+	    conn_to(from->net, from->address, from->datacenter);
 	struct client_call *one;
 
 	assert(to != from);
@@ -416,7 +425,8 @@ rpc_client_forward(
     struct net *net, struct call *call, const struct peer_forward *wanted)
 {
 	const char *address = arena_text(&call->arena, wanted->address);
-	struct rpc_client_conn *conn = conn_to(net, address);
+	struct rpc_client_conn *conn =
+	    conn_to(net, address, arena_text(&call->arena, wanted->datacenter));
 	struct client_call *one = xcalloc(1, sizeof(*one));
 
 	one->conn = conn;

@@ -188,8 +188,9 @@ static const struct link_use use = {
 
 void
 snapshot_client_begin(
-    struct transfer *t, struct slice address, uint64_t op, struct slice request)
+    struct transfer *t, const struct raft_snapshot_open *wanted)
 {
+	const struct slice address = wanted->address;
 	const struct query_meta unknown = { 0 };
 	struct remote *remote = &t->as.remote;
 	char text[RAFT_NAME_BYTES_MAX + 1];
@@ -197,11 +198,11 @@ snapshot_client_begin(
 	assert(address.size < sizeof(text));
 	memcpy(text, address.data, address.size);
 	text[address.size] = '\0';
-	remote->is_save = op == SNAPSHOT_SAVE;
-	remote->link = link_dial(&t->d->net.links, text, &use, t);
+	remote->is_save = wanted->op == SNAPSHOT_SAVE;
+	remote->link = net_dial(
+	    &t->d->net, text, wanted->datacenter, FIRST_SNAPSHOT, &use, t);
 	link_set_timer(remote->link, SILENCE);
-	buf_put_u8(&remote->link->out, FIRST_SNAPSHOT);
-	buf_put_slice(&remote->link->out, request);
+	buf_put_slice(&remote->link->out, wanted->request);
 	if (remote->is_save)
 		link_finish(remote->link);
 	else

@@ -202,8 +202,7 @@ on_open_snapshot(struct daemon *daemon, struct call *call, const void *request)
 		t = transfer_new(d, TRANSFER_REMOTE, call);
 		call->keeper = t;
 		call->on_cancel = on_open_cancel;
-		snapshot_client_begin(
-		    t, wanted->address, wanted->op, wanted->request);
+		snapshot_client_begin(t, wanted);
 		return;
 	}
 	if (d->store == NULL) {

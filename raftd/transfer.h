@@ -155,7 +155,7 @@ void snapshot_restore_stored(struct raftd *, const struct store_result *);
 /* --- snapshot_client.c --- */
 
 void snapshot_client_begin(
-    struct transfer *, struct slice address, uint64_t op, struct slice request);
+    struct transfer *, const struct raft_snapshot_open *);
 void snapshot_client_read(struct transfer *);
 void snapshot_client_write(struct transfer *, struct slice data, bool is_last);
 void snapshot_client_deinit(struct transfer *);

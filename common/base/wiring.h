@@ -18,7 +18,9 @@
  *          METRICS: the metrics pages of all daemons (metrics.h);
  *          HOST: single files about the machine (memory, CPUs, distribution)
  *          and the disk's free space, for /v1/agent/host;
- *          UI: the folder that ui_dir names, if set
+ *          UI: the folder that ui_dir names, if set;
+ *          TLS: the agent's certificate, key and CAs, if the configuration has
+ *          a use for them in this daemon (certificates.h)
  * writes   folders in the data directory that only this daemon uses
  * network  NONE; SERVE: accepts connections on sockets opened at the start;
  *          CONNECT: also reaches out by TCP and UDP, from ports that the
@@ -29,10 +31,10 @@
 #define DAEMONS(X)                                                             \
 	/* id       user         reads               writes     network  runs */\
 	X(gossipd,  "_gossipd",  READ_CONFIG | READ_NAMES | READ_METRICS, "serf", NET_CONNECT, RUNS_NOTHING) \
-	X(raftd,    "_raftd",    READ_CONFIG,               "raft",  NET_CONNECT, RUNS_NOTHING) \
+	X(raftd,    "_raftd",    READ_CONFIG | READ_TLS,    "raft",  NET_CONNECT, RUNS_NOTHING) \
 	X(catalogd, "_catalogd", READ_CONFIG,               "",      NET_NONE,    RUNS_NOTHING) \
-	X(healthd,  "_healthd",  READ_CONFIG,               "services checks", NET_NONE, RUNS_HELPERS) \
-	X(httpd,    "_httpd",    READ_CONFIG | READ_PAGE | READ_METRICS | READ_HOST | READ_UI, "", NET_SERVE, RUNS_NOTHING) \
+	X(healthd,  "_healthd",  READ_CONFIG | READ_TLS,    "services checks", NET_NONE, RUNS_HELPERS) \
+	X(httpd,    "_httpd",    READ_CONFIG | READ_PAGE | READ_METRICS | READ_HOST | READ_UI | READ_TLS, "", NET_SERVE, RUNS_NOTHING) \
 	X(dnsd,     "_dnsd",     READ_CONFIG | READ_PAGE,   "",      NET_RECURSE,  RUNS_NOTHING)
 
 /*
@@ -98,6 +100,7 @@
 #define READ_HOST    0x10
 #define READ_UI	     0x20
 #define READ_NAMES   0x40
+#define READ_TLS     0x80
 
 enum daemon_network {
 	NET_NONE,

@@ -85,15 +85,22 @@ warnings_keep(struct config *config, const struct slice_list *warnings)
 }
 
 static enum err
+keys_read(struct config_sources *s, const struct config_flags *flags,
+    struct config *config, struct buf *why)
+{
+	enum err err = config_sources_read(s, flags, why);
+
+	return (err == ERR_OK ? keys_bind(s, config, why) : err);
+}
+
+static enum err
 config_make(struct config_sources *s, const struct config_flags *flags,
     bool is_agent, struct config *config, struct buf *why)
 {
 	enum err err;
 
 	config->is_dev = flags->is_dev;
-	err = config_sources_read(s, flags, why);
-	if (err == ERR_OK)
-		err = keys_bind(s, config, why);
+	err = keys_read(s, flags, config, why);
 	if (err == ERR_OK)
 		err = config_build(s, config, is_agent, why);
 	if (err == ERR_OK)
@@ -105,7 +112,8 @@ config_make(struct config_sources *s, const struct config_flags *flags,
 	if (err != ERR_OK)
 		return (err);
 	given_keep(config, s->set);
-	if (s->copy == NULL)
+	config->is_copy = s->copy != NULL;
+	if (!config->is_copy)
 		paths_keep(config, &flags->paths);
 	warnings_keep(config, &s->warnings);
 	return (ERR_OK);
@@ -122,7 +130,8 @@ config_new(void)
 }
 
 static struct config *
-load(int argc, char **argv, const struct slice *copy, struct buf *why)
+load(int argc, char **argv, const struct slice *copy, bool is_whole,
+    struct buf *why)
 {
 	struct config *config = config_new();
 	struct config_sources sources;
@@ -133,7 +142,9 @@ load(int argc, char **argv, const struct slice *copy, struct buf *why)
 	sources.copy = copy;
 	err = config_flags_read(argc, argv, &sources.arena, &flags, why);
 	if (err == ERR_OK)
-		err = config_make(&sources, &flags, true, config, why);
+		err = is_whole
+			  ? config_make(&sources, &flags, true, config, why)
+			  : keys_read(&sources, &flags, config, why);
 	config_sources_deinit(&sources);
 	if (err == ERR_OK)
 		return (config);
@@ -144,13 +155,19 @@ load(int argc, char **argv, const struct slice *copy, struct buf *why)
 struct config *
 config_load(int argc, char **argv, struct buf *why)
 {
-	return (load(argc, argv, NULL, why));
+	return (load(argc, argv, NULL, true, why));
+}
+
+struct config *
+config_load_keys(int argc, char **argv, struct buf *why)
+{
+	return (load(argc, argv, NULL, false, why));
 }
 
 struct config *
 config_load_copy(int argc, char **argv, struct slice copy, struct buf *why)
 {
-	return (load(argc, argv, &copy, why));
+	return (load(argc, argv, &copy, true, why));
 }
 
 enum err

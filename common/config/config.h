@@ -88,6 +88,7 @@ struct config {
 	 */
 	const char **paths;
 	size_t path_count;
+	bool is_copy; /* a reader has opened the files; `paths` is empty */
 	/* After a reload: differences from the configuration before. */
 	struct reload_changes changes;
 	const char **warnings; /* to log at start */
@@ -104,6 +105,10 @@ MUST_CHECK enum err config_copy(
 /* As config_load(), with the files of a copy. The result has no `paths`. */
 MUST_CHECK struct config *config_load_copy(
     int argc, char **argv, struct slice copy, struct buf *why);
+/* As config_load(), but fills in only `keys`, unchecked. It needs neither the
+ * machine's addresses nor the data directory. */
+MUST_CHECK struct config *config_load_keys(
+    int argc, char **argv, struct buf *why);
 void config_free(struct config *);
 /* Whether a flag or file sets this top-level key, even to its default. */
 bool config_is_given(const struct config *, const char *key);

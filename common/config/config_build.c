@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "config_build.h"
+#include "config_ciphers.h"
 #include "config_definitions.h"
 #include "config_errors.h"
 #include "config_template.h"
@@ -574,50 +575,24 @@ node_meta_build(struct build *b)
 	b->config->node_meta = (struct pair_list){ items, from->count + 1 };
 }
 
-/* Whether Consul knows this cipher suite of TLS: only those with ECDHE and AES.
- */
-static bool
-cipher_is_known(struct slice name)
-{
-	static const char *const ends[] = { "RSA_WITH_AES_128_GCM_SHA256",
-		"RSA_WITH_AES_256_GCM_SHA384", "RSA_WITH_AES_128_CBC_SHA256",
-		"RSA_WITH_AES_128_CBC_SHA", "RSA_WITH_AES_256_CBC_SHA" };
-	static const struct slice start = { (const uint8_t *)"TLS_ECDHE_", 10 };
-	size_t i;
-
-	if (!slice_starts_with(name, start))
-		return (false);
-	name = slice_tail(name, start.size);
-	if (slice_starts_with(name, SLICE("ECDSA")))
-		name = slice_tail(name, 2);
-	else if (!slice_starts_with(name, SLICE("RSA")))
-		return (false);
-	for (i = 0; i < sizeof(ends) / sizeof(ends[0]); i++) {
-		if (slice_equal(slice_tail(name, 3),
-			slice_tail(slice_of_text(ends[i]), 3)))
-			return (true);
-	}
-	return (false);
-}
-
 static void
 ciphers_check(struct build *b)
 {
-	struct slice rest = trimmed(b->config->keys.tls_cipher_suites), name;
+	struct slice rest = trimmed(b->config->keys.tls_cipher_suites);
 	size_t end;
 
-	while (rest.size > 0) {
-		end = slice_find(rest, ',', 0);
-		name = end == SIZE_MAX ? rest : slice_head(rest, end);
-		rest = slice_tail(rest, end == SIZE_MAX ? rest.size : end + 1);
-		if (cipher_is_known(name))
-			continue;
-		config_errors_add(&b->errors,
-		    "tls_cipher_suites: invalid tls cipher suites: "
-		    "unsupported cipher \"%.*s\"",
-		    SLICE_ARGS(name));
+	b->config->keys.tls_cipher_suites = rest;
+	while (config_cipher_next(&rest) != NULL)
+		continue;
+	if (rest.size == 0)
 		return;
-	}
+	end = slice_find(rest, ',', 0);
+	if (end != SIZE_MAX)
+		rest = slice_head(rest, end);
+	config_errors_add(&b->errors,
+	    "tls_cipher_suites: invalid tls cipher suites: "
+	    "unsupported cipher \"%.*s\"",
+	    SLICE_ARGS(rest));
 }
 
 static void

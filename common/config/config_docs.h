@@ -102,11 +102,11 @@
 	X("bind_addr", RESTART, IN(gossipd) | IN(raftd), "Address on which other agents reach this one. 0.0.0.0 is all, and then the host's only private address is advertised. May be a template.") \
 	X("bootstrap", RESTART, IN(raftd) | IN(catalogd), "This server may elect itself, alone.") \
 	X("bootstrap_expect", RESTART, IN(raftd) | IN(catalogd), "Number of servers to wait for before the first election; 1 is bootstrap.") \
-	X("ca_file", NOTHING, 0, "Certificates of authorities. Not built yet: refused.") \
-	X("ca_path", NOTHING, 0, "Directory with certificates of authorities. Not built yet: refused.") \
+	X("ca_file", APPLIED, IN(raftd) | IN(httpd) | IN(healthd), "PEM file with the authorities that the agent trusts. Like the other files of TLS it is watched: a change applies to new connections within three seconds.") \
+	X("ca_path", APPLIED, IN(raftd) | IN(httpd) | IN(healthd), "Directory with such files, used if ca_file is not set.") \
 	X("cache.entry_fetch_max_burst", APPLIED, IN(httpd), "How often an entry of the agent's cache may be fetched in a burst before entry_fetch_rate applies.") \
 	X("cache.entry_fetch_rate", APPLIED, IN(httpd), "How often per second an entry of the agent's cache may be fetched; no limit by default.") \
-	X("cert_file", NOTHING, 0, "The agent's certificate. Not built yet: refused.") \
+	X("cert_file", APPLIED, IN(raftd) | IN(httpd) | IN(healthd), "PEM file with the agent's certificate, followed by those of intermediate authorities. Needs key_file.") \
 	X("check", APPLIED, IN(healthd), "One check, as in checks.") \
 	X("check_deregister_interval_min", NOTHING, 0, "Fixed at 1m.") \
 	X("check_output_max_size", RESTART, IN(healthd), "Bytes of a check's output that are kept.") \
@@ -185,7 +185,7 @@
 	X("http_config.block_endpoints", RESTART, IN(httpd), "Prefixes of paths that are refused.") \
 	X("http_config.response_headers", RESTART, IN(httpd), "Headers that each answer gets.") \
 	X("http_config.use_cache", RESTART, IN(httpd), "Answer ?cached requests from the agent's cache.") \
-	X("key_file", NOTHING, 0, "Key of cert_file. Not built yet: refused.") \
+	X("key_file", APPLIED, IN(raftd) | IN(httpd) | IN(healthd), "PEM file with the key of cert_file, without a password. It may be readable for root alone.") \
 	X("leave_on_terminate", RESTART, LAUNCHER, "Leave the cluster on SIGTERM; true for clients, false for servers.") \
 	X("limits.http_max_conns_per_client", APPLIED, IN(httpd), "Connections to HTTP from one address at most; 0 is no limit.") \
 	X("limits.https_handshake_timeout", NOTHING, 0, "How long a TLS handshake of HTTPS may take.") \
@@ -290,9 +290,9 @@
 	X("telemetry.prometheus_retention_time", RESTART, ALL, "How long metrics for Prometheus are kept; 0 is off.") \
 	X("telemetry.statsd_address", RESTART, ALL, "Where metrics go in statsd's format, by UDP.") \
 	X("telemetry.statsite_address", RESTART, ALL, "Where metrics go in statsite's format, by TCP.") \
-	X("tls_cipher_suites", NOTHING, 0, "TLS is not built yet, like all keys of it.") \
-	X("tls_min_version", NOTHING, 0, "The oldest version of TLS: tls10, tls11, tls12 or tls13.") \
-	X("tls_prefer_server_cipher_suites", NOTHING, 0, "The server chooses the cipher.") \
+	X("tls_cipher_suites", APPLIED, IN(raftd) | IN(httpd) | IN(healthd), "Cipher suites for TLS 1.2 and older, separated by commas, such as TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256.") \
+	X("tls_min_version", APPLIED, IN(raftd) | IN(httpd) | IN(healthd), "The oldest version of TLS: tls10, tls11, tls12 or tls13.") \
+	X("tls_prefer_server_cipher_suites", APPLIED, IN(raftd) | IN(httpd), "Choose the cipher suite by the agent's order instead of the client's.") \
 	X("translate_wan_addrs", RESTART, IN(httpd) | IN(dnsd), "Answer with the wan address of nodes in other datacenters.") \
 	X("ui", RESTART, IN(httpd), "Serve the web page.") \
 	X("ui_content_path", RESTART, IN(httpd), "Path of the web page.") \
@@ -300,11 +300,11 @@
 	X("unix_sockets.group", RESTART, IN(httpd), "Group of unix sockets, by number.") \
 	X("unix_sockets.mode", RESTART, IN(httpd), "Mode of unix sockets, in octal.") \
 	X("unix_sockets.user", RESTART, IN(httpd), "Owner of unix sockets, by number.") \
-	X("verify_incoming", NOTHING, 0, "Ask clients of all ports for certificates. Not built yet: true is refused.") \
-	X("verify_incoming_https", NOTHING, 0, "The same for HTTPS.") \
-	X("verify_incoming_rpc", NOTHING, 0, "The same for calls of other agents.") \
-	X("verify_outgoing", NOTHING, 0, "Use TLS to other agents. Not built yet: true is refused.") \
-	X("verify_server_hostname", NOTHING, 0, "Servers must have certificates as servers. Not built yet: true is refused.") \
+	X("verify_incoming", APPLIED, IN(raftd) | IN(httpd), "Sets both verify_incoming_https and verify_incoming_rpc.") \
+	X("verify_incoming_https", APPLIED, IN(httpd), "Clients of HTTPS must show a certificate of a trusted authority.") \
+	X("verify_incoming_rpc", APPLIED, IN(raftd), "Other agents must call with TLS, and show a certificate of a trusted authority.") \
+	X("verify_outgoing", APPLIED, IN(raftd), "Call servers with TLS, and only if they have a certificate of a trusted authority.") \
+	X("verify_server_hostname", APPLIED, IN(raftd), "As verify_outgoing, and the certificate must have the name server.DATACENTER.DOMAIN.") \
 	X("version", NOTHING, 0, "Fixed.") \
 	X("version_prerelease", NOTHING, 0, "Fixed.") \
 	X("watches", APPLIED, IN(healthd), "Queries whose changes run a command or are sent to a URL; see proconsul-watch(1).")

@@ -85,27 +85,12 @@ answer_receive(int fd, int flags, char *status)
 	return (file);
 }
 
-enum err
-configuration_ask(int fd, uint64_t id, struct buf *copy, struct buf *why)
+/* Append the file of an answer, and close it. */
+static void
+answer_read(int file, struct buf *out)
 {
-	char status = '?';
-	struct buf *out;
 	ssize_t size;
-	int file;
 
-	/* Drop answers that came too late for an earlier request. */
-	while ((file = answer_receive(fd, MSG_DONTWAIT, &status)) >= 0)
-		close(file);
-	if (write(fd, &id, sizeof(id)) == sizeof(id))
-		file = answer_receive(fd, 0, &status);
-	if (file < 0) {
-		buf_printf(why,
-		    "the reader of the configuration does not answer (%s): "
-		    "restart this daemon",
-		    strerror(errno));
-		return (ERR_IO);
-	}
-	out = status == CONFIGURATION_COPY ? copy : why;
 	do {
 		buf_reserve(out, 4096);
 		size = pread(file, out->data + out->size,
@@ -114,7 +99,115 @@ configuration_ask(int fd, uint64_t id, struct buf *copy, struct buf *why)
 			out->size += (size_t)size;
 	} while (size > 0);
 	close(file);
+}
+
+static bool
+is_for_watch(char status)
+{
+	return (status == CONFIGURATION_WATCH_COPY ||
+		status == CONFIGURATION_WATCH_REFUSED);
+}
+
+static enum err
+silence_put(struct buf *why)
+{
+	buf_printf(why,
+	    "the reader of the configuration does not answer (%s): "
+	    "restart this daemon",
+	    strerror(errno));
+	return (ERR_IO);
+}
+
+enum err
+configuration_request(
+    int fd, struct slice request, struct buf *copy, struct buf *why)
+{
+	char status = '?';
+	int file;
+
+	/* Drop answers that came too late for an earlier request. */
+	while ((file = answer_receive(fd, MSG_DONTWAIT, &status)) >= 0)
+		close(file);
+	if (write(fd, request.data, request.size) != (ssize_t)request.size)
+		return (silence_put(why));
+	while ((file = answer_receive(fd, 0, &status)) >= 0 &&
+	       is_for_watch(status))
+		close(file);
+	if (file < 0)
+		return (silence_put(why));
+	answer_read(file, status == CONFIGURATION_COPY ? copy : why);
 	if (status == CONFIGURATION_OTHER)
 		return (ERR_NOT_FOUND);
 	return (status == CONFIGURATION_COPY ? ERR_OK : ERR_REFUSED);
+}
+
+enum err
+configuration_ask(int fd, uint64_t id, struct buf *copy, struct buf *why)
+{
+	return (configuration_request(fd, slice(&id, sizeof(id)), copy, why));
+}
+
+/* --- The files of TLS. --- */
+
+#define PATHS(X) \
+	X(ca_file) X(ca_path) X(cert_file) X(key_file) X(tls_min_version)
+
+void
+configuration_paths_put(const struct config_keys *keys, struct buf *out)
+{
+#define X(key)                                       \
+	buf_put_be32(out, (uint32_t)keys->key.size); \
+	buf_put_slice(out, keys->key);
+	PATHS(X)
+#undef X
+}
+
+void
+configuration_paths_get(struct slice paths, struct config_keys *keys)
+{
+	struct reader in = reader(paths);
+
+#define X(key) keys->key = read_bytes(&in, read_be32(&in));
+	PATHS(X)
+#undef X
+}
+
+void
+configuration_request_put(uint64_t id, enum configuration_wish wish,
+    const struct config_keys *keys, struct buf *out)
+{
+	buf_put(out, &id, sizeof(id));
+	buf_put_u8(out, (uint8_t)wish);
+	configuration_paths_put(keys, out);
+}
+
+void
+configuration_watch(int fd, struct slice request)
+{
+	(void)send(fd, request.data, request.size, MSG_DONTWAIT | MSG_NOSIGNAL);
+}
+
+bool
+configuration_watched(int fd, struct buf *copy, struct buf *why)
+{
+	char status = '?', last_status = '?';
+	int file, last = -1;
+
+	/* A reader that was held up answers several requests at once. */
+	while ((file = answer_receive(fd, MSG_DONTWAIT, &status)) >= 0) {
+		if (last >= 0)
+			close(last);
+		last = file;
+		last_status = status;
+	}
+	if (is_for_watch(last_status)) {
+		answer_read(
+		    last, last_status == CONFIGURATION_WATCH_COPY ? copy : why);
+		return (true);
+	}
+	if (last >= 0)
+		close(last);
+	else if (errno != EAGAIN)
+		silence_put(why);
+	return (why->size > 0);
 }

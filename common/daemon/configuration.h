@@ -8,17 +8,29 @@
  * Protocol  a request is the daemon's configuration_id(); the answer is a
  *           status byte with a descriptor, whose file holds a copy
  *           (config_copy) or the reason why there is none
+ * TLS       after the id come a wish and the paths of the files; the copy is
+ *           that of tls_files_copy()
  */
 #ifndef COMMON_CONFIGURATION_H
 #define COMMON_CONFIGURATION_H
 
 #include "common/base/bytes.h"
 #include "common/base/err.h"
+#include "common/config/config_keys.h"
 
-#define CONFIGURATION_SOCKET  "configuration" /* in the run directory */
-#define CONFIGURATION_COPY    'c'
-#define CONFIGURATION_REFUSED 'r'
-#define CONFIGURATION_OTHER   'o' /* the reader's flags name other files */
+#define CONFIGURATION_SOCKET		"configuration" /* in the run directory */
+#define CONFIGURATION_COPY		'c'
+#define CONFIGURATION_REFUSED		'r'
+#define CONFIGURATION_OTHER		'o' /* the reader's flags name other files */
+#define CONFIGURATION_WATCH_COPY	'C'
+#define CONFIGURATION_WATCH_REFUSED	'R'
+#define CONFIGURATION_REQUEST_BYTES_MAX (5 * 4096)
+
+enum configuration_wish {
+	CONFIGURATION_TLS,
+	CONFIGURATION_TLS_CHECK, /* an empty copy if the files are usable */
+	CONFIGURATION_TLS_WATCH, /* answered with a status of its own */
+};
 
 /* Returns a hash of the agent's flags that say which files are read. */
 uint64_t configuration_id(int argc, char **argv);
@@ -28,5 +40,20 @@ int configuration_connect(const char *path);
  * *why is what config_load() would say. */
 MUST_CHECK enum err configuration_ask(
     int fd, uint64_t id, struct buf *copy, struct buf *why);
+
+/* Append the paths of the TLS files, with tls_min_version, on which it depends
+ * whether they are usable; and read them back, lent by the bytes. */
+void configuration_paths_put(const struct config_keys *, struct buf *);
+void configuration_paths_get(struct slice, struct config_keys *);
+void configuration_request_put(uint64_t id, enum configuration_wish,
+    const struct config_keys *, struct buf *);
+/* As configuration_ask(), for any request. */
+MUST_CHECK enum err configuration_request(
+    int fd, struct slice request, struct buf *copy, struct buf *why);
+/* Send a CONFIGURATION_TLS_WATCH, unless that would block. */
+void configuration_watch(int fd, struct slice request);
+/* Returns false if its answer has not come; otherwise fills *copy or *why. */
+MUST_CHECK bool configuration_watched(
+    int fd, struct buf *copy, struct buf *why);
 
 #endif

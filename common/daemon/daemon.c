@@ -160,7 +160,8 @@ configuration_renew(struct daemon *d, struct buf *why)
 	if (config == NULL)
 		return (false);
 	config_follow(old, config);
-	if (d->spec->check != NULL && !d->spec->check(d, config, why)) {
+	if ((d->spec->check != NULL && !d->spec->check(d, config, why)) ||
+	    !certificates_load(d, config, why)) {
 		config_free(config);
 		return (false);
 	}
@@ -491,6 +492,22 @@ places_give(const struct daemon *d)
 	places_hand_over(&places, d->config);
 }
 
+/* The runner of scripts, which healthd forks in open(), must not inherit the
+ * private key. */
+static void
+daemon_open(struct daemon *d)
+{
+	bool has_helpers = daemon_rows[d->id].runs == RUNS_HELPERS;
+	struct buf why = { 0 };
+
+	if (has_helpers)
+		d->spec->open(d);
+	if (!certificates_load(d, d->config, &why))
+		fatal("%s", buf_text(&why));
+	if (!has_helpers)
+		d->spec->open(d);
+}
+
 int
 daemon_main(const struct daemon_spec *spec, int argc, char **argv)
 {
@@ -525,7 +542,7 @@ daemon_main(const struct daemon_spec *spec, int argc, char **argv)
 	places_look(&d);
 	metrics_page_open(&d);
 	listen_given_read();
-	spec->open(&d);
+	daemon_open(&d);
 	listen_given_check();
 	places_give(&d);
 	privsep_drop(d.id, d.config, d.run_dir);

@@ -3,6 +3,7 @@
  * event loop, and one function that runs at the end of each of its turns.
  *
  *	config_load      flags and files, as `consul agent` reads them
+ *	certificates     libssl and the files of TLS, where they are used
  *	spec->open       all that needs privileges: ports, keys, files
  *	privsep_drop     user, groups, no_new_privs, Landlock
  *	ipc, workers     the first threads, which are confined too
@@ -30,6 +31,7 @@
 
 #include <ev.h>
 
+#include "certificates.h"
 #include "common/config/config.h"
 #include "common/ipc/ipc.h"
 #include "listen.h"
@@ -41,11 +43,16 @@
 #define EXIT_RESTART  66
 
 struct daemon_spec;
+struct tls;
 
 struct daemon {
 	const struct daemon_spec *spec;
 	enum daemon_id id;
 	struct config *config; /* owned; replaced by a reload */
+	/* Owned; NULL unless this daemon uses TLS. It may be replaced in any
+	 * turn. */
+	struct tls *tls;
+	struct certificates certificates;
 	struct ev_loop *loop;
 	const char *run_dir;
 	struct edge

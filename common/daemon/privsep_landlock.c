@@ -20,6 +20,7 @@
 #include "common/config/config_recursors.h"
 #include "common/data/log.h"
 #include "common/metrics/metrics_read.h"
+#include "common/tls/tls_files.h"
 #include "names.h"
 #include "powers_record.h"
 #include "privsep_parts.h"
@@ -189,6 +190,18 @@ allow_ui(const struct ruleset *ruleset, struct slice path)
 		allow(ruleset, folder, POWERS_READ);
 }
 
+static void
+allow_tls(const struct ruleset *ruleset, const struct config_keys *keys)
+{
+	struct arena arena = { 0 };
+	const char *folders[TLS_FOLDERS_MAX];
+	size_t count = tls_folders(keys, &arena, folders);
+
+	for (size_t i = 0; i < count; i++)
+		allow(ruleset, folders[i], POWERS_READ);
+	arena_deinit(&arena);
+}
+
 /* Allow the resolver's files (names.h). If several are in one folder that is
  * allowed as a whole, do so once. */
 static void
@@ -232,6 +245,9 @@ allow_reads(const struct ruleset *ruleset, const struct privsep_scope *scope)
 	if (scope->row->reads & READ_METRICS)
 		allow_below(
 		    ruleset, scope->run_dir, METRICS_FOLDER, POWERS_READ);
+	if ((scope->row->reads & READ_TLS) && !scope->config->is_copy &&
+	    tls_is_used_by(&scope->config->keys, scope->id))
+		allow_tls(ruleset, &scope->config->keys);
 	if (scope->row->reads & READ_UI)
 		allow_ui(ruleset, scope->config->keys.ui_dir);
 	for (size_t i = 0; (scope->row->reads & READ_HOST) && i < host_count;

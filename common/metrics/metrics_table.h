@@ -41,6 +41,9 @@ enum metric_kind {
 	X(rpc_request_error,  COUNTER, "rpc.request_error",      "")           \
 	X(rpc_accept,         COUNTER, "rpc.accept_conn",        "")           \
 	X(rpc_handoff,        COUNTER, "rpc.raft_handoff",       "")           \
+	/* TLS */                                                              \
+	X(tls_days,           LEVEL,   "proconsul.tls.cert.days_left", "")     \
+	X(tls_ca_days,        LEVEL,   "proconsul.tls.ca.days_left", "")       \
 	/* writes and reads at the server */                                   \
 	X(catalog_register,   SAMPLE,  "catalog.register",       "")           \
 	X(catalog_deregister, SAMPLE,  "catalog.deregister",     "")           \

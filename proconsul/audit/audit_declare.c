@@ -19,6 +19,7 @@
 #include "common/daemon/configuration.h"
 #include "common/daemon/names.h"
 #include "common/daemon/privsep.h"
+#include "common/tls/tls_files.h"
 
 #define UNIX_PREFIX   "unix://"
 #define ARGUMENTS_MAX 4096
@@ -88,8 +89,10 @@ config_read(struct audit_suite *suite, pid_t pid, bool is_there)
 	/* A reader opens these files for the daemons. */
 	if (access(audit_text(suite->arena, "%s/" CONFIGURATION_SOCKET,
 		       suite->run_dir),
-		F_OK) == 0)
+		F_OK) == 0) {
 		suite->config->path_count = 0;
+		suite->config->is_copy = true;
+	}
 }
 
 /* --- Paths. --- */
@@ -166,6 +169,18 @@ is_ui(const struct audit_suite *suite, const char *path)
 }
 
 static bool
+is_tls(const struct audit_suite *suite, const char *path)
+{
+	const char *folders[TLS_FOLDERS_MAX];
+	size_t count = tls_folders(&suite->config->keys, suite->arena, folders);
+
+	for (size_t i = 0; i < count; i++)
+		if (strcmp(folders[i], path) == 0)
+			return (true);
+	return (false);
+}
+
+static bool
 is_host(const char *path)
 {
 	return (is_below(path, "/proc") || is_below(path, "/etc") ||
@@ -208,6 +223,8 @@ read_word(const struct audit_suite *suite, const struct daemon_row *row,
 		return ("reads metrics");
 	if ((row->reads & READ_CONFIG) && is_config(suite, path))
 		return ("reads config");
+	if ((row->reads & READ_TLS) && is_tls(suite, path))
+		return ("reads tls");
 	if ((row->reads & READ_UI) && is_ui(suite, path))
 		return ("reads ui");
 	if ((row->reads & READ_HOST) && is_host(path))

@@ -36,7 +36,7 @@ static void
 reads_print(unsigned reads)
 {
 	static const char *const names[] = { "config", "page", "system",
-		"metrics", "host", "ui", "names" };
+		"metrics", "host", "ui", "names", "tls" };
 	const char *before = " ";
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {

@@ -33,6 +33,7 @@
 #include "common/daemon/notify.h"
 #include "place.h"
 #include "common/daemon/privsep.h"
+#include "tls_reader.h"
 #include "common/base/trim.h"
 
 #define LOG_NAME      "agent"
@@ -116,6 +117,9 @@ reload(struct agent *a)
 	if (config == NULL) {
 		log_error(LOG_NAME, "Failed to reload configs", "error=\"%s\"",
 		    buf_text(&why));
+	} else if (tls_reader_check(&config->keys, &why) != ERR_OK) {
+		log_error(LOG_NAME, "Failed to reload configs",
+		    "error=\"" TLS_RELOAD_FAILED "%s\"", buf_text(&why));
 	} else {
 		log_set_level(config->log_level);
 		agent_log_tap(&a->log, config->log_level);
@@ -422,8 +426,7 @@ loop(struct agent *a)
 		on_signals(a);
 		agent_log_read(&a->log);
 		if (fds[3].revents != 0)
-			configuration_serve(&a->configuration, a->children.argc,
-			    a->children.argv);
+			configuration_serve(&a->configuration, &a->children);
 		if (a->phase >= LEAVING &&
 		    !instant_before(instant_now(), a->deadline))
 			on_deadline(a);
@@ -609,6 +612,10 @@ configuration_read(int argc, char **argv)
 	arena_deinit(&arena);
 	if (err == ERR_OK)
 		config = config_load(argc, argv, &why);
+	if (config != NULL && tls_reader_check(&config->keys, &why) != ERR_OK) {
+		config_free(config);
+		config = NULL;
+	}
 	if (err == ERR_INVALID) {
 		fprintf(stderr, "%s\n", buf_text(&why));
 		flags_usage(stderr, config_flag_table);

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "agent_banner.h"
+#include "common/tls/tls_files.h"
 #include "common/config/config_check.h"
 
 static const char *
@@ -41,10 +42,10 @@ agent_banner_print(const struct config *c)
 	print_clients(c);
 	printf("%18s: %s (LAN: %d, WAN: %d)\n", "Cluster Addr",
 	    c->advertise_address, c->serf_lan_port, c->serf_wan_port);
-	printf("%18s: Gossip: %s, TLS-Outgoing: false, TLS-Incoming: "
-	       "false, Auto-Encrypt-TLS: false\n",
-	    "Encrypt",
-	    truth(c->keys.encrypt.size > 0 || config_has_keyring(c)));
+	printf("%18s: Gossip: %s, TLS-Outgoing: %s, TLS-Incoming: %s, "
+	       "Auto-Encrypt-TLS: false\n",
+	    "Encrypt", truth(c->keys.encrypt.size > 0 || config_has_keyring(c)),
+	    truth(tls_is_outgoing(&c->keys)), truth(c->keys.verify_incoming));
 	printf("\n==> Log data will now stream in as it occurs:\n\n");
 	fflush(stdout);
 }

@@ -14,6 +14,7 @@
 #include "common/daemon/privsep.h"
 #include "configuration_server.h"
 #include "place_parts.h"
+#include "tls_reader.h"
 
 #define QUEUE_MAX 16
 #define TURN_MAX  8 /* events; the rest is for the next turn of the loop */
@@ -78,38 +79,79 @@ answer(int fd, char status, struct slice text)
 	return (is_sent);
 }
 
-bool
-configuration_answer(int fd, int argc, char **argv)
+/* Fill *copy or *why. Returns the status of the answer. */
+static char
+prepare(enum daemon_id daemon, struct slice request, int argc, char **argv,
+    struct buf *copy, struct buf *why)
 {
-	struct buf copy = { 0 }, why = { 0 };
-	bool is_open;
-	uint64_t id;
+	uint64_t id = configuration_id(argc, argv);
+	enum err err;
 
-	if (recv(fd, &id, sizeof(id), MSG_DONTWAIT) != sizeof(id))
-		return (false);
-	if (id != configuration_id(argc, argv))
-		is_open = answer(fd, CONFIGURATION_OTHER,
-		    SLICE("the flags of the reader name other files"));
-	else if (config_copy(argc, argv, &copy, &why) == ERR_OK)
-		is_open = answer(fd, CONFIGURATION_COPY, buf_slice(&copy));
+	if (!slice_starts_with(request, slice(&id, sizeof(id)))) {
+		buf_put_text(why, "the flags of the reader name other files");
+		return (CONFIGURATION_OTHER);
+	}
+	request = slice_tail(request, sizeof(id));
+	if (request.size == 0)
+		err = config_copy(argc, argv, copy, why);
 	else
-		is_open = answer(fd, CONFIGURATION_REFUSED, buf_slice(&why));
-	buf_deinit(&copy);
+		err = tls_reader_answer(daemon, request, argc, argv, copy, why);
+	if (err != ERR_OK)
+		tls_files_wipe(copy);
+	if (request.size > 0 && request.data[0] == CONFIGURATION_TLS_WATCH)
+		return (err == ERR_OK ? CONFIGURATION_WATCH_COPY
+				      : CONFIGURATION_WATCH_REFUSED);
+	return (err == ERR_OK ? CONFIGURATION_COPY : CONFIGURATION_REFUSED);
+}
+
+bool
+configuration_answer(int fd, enum daemon_id daemon, int argc, char **argv)
+{
+	struct buf request = { 0 }, copy = { 0 }, why = { 0 };
+	ssize_t size =
+	    recv(fd, buf_extend(&request, CONFIGURATION_REQUEST_BYTES_MAX),
+		CONFIGURATION_REQUEST_BYTES_MAX, MSG_DONTWAIT);
+	bool is_open = size >= (ssize_t)sizeof(uint64_t);
+
+	if (is_open) {
+		char status = prepare(daemon, slice(request.data, (size_t)size),
+		    argc, argv, &copy, &why);
+
+		is_open =
+		    answer(fd, status, buf_slice(copy.size > 0 ? &copy : &why));
+	}
+	tls_files_wipe(&copy);
+	buf_deinit(&request);
 	buf_deinit(&why);
 	return (is_open);
 }
 
+static enum daemon_id
+daemon_at(int fd, struct children *children)
+{
+	const struct child *child = NULL;
+	struct ucred peer;
+	socklen_t size = sizeof(peer);
+
+	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0 &&
+	    peer.pid > 0)
+		child = children_find(children, peer.pid);
+	return (child != NULL ? child->id : DAEMON_COUNT);
+}
+
 void
-configuration_serve(const struct configuration_server *s, int argc, char **argv)
+configuration_serve(
+    const struct configuration_server *s, struct children *children)
 {
 	struct epoll_event events[TURN_MAX];
 	int count = epoll_wait(s->events, events, TURN_MAX, 0), i, fd;
 
 	for (i = 0; i < count; i++) {
-		if (events[i].data.fd != s->listener) {
-			if (!configuration_answer(
-				events[i].data.fd, argc, argv))
-				close(events[i].data.fd);
+		fd = events[i].data.fd;
+		if (fd != s->listener) {
+			if (!configuration_answer(fd, daemon_at(fd, children),
+				children->argc, children->argv))
+				close(fd);
 			continue;
 		}
 		fd = accept4(s->listener, NULL, NULL, SOCK_CLOEXEC);

@@ -3,11 +3,13 @@
  * for this process; see common/daemon/configuration.h.
  *
  * The files are those that the agent's own flags name. A daemon cannot ask for
- * others.
+ * others. The kernel tells which daemon asks, and only those that use TLS get
+ * its key (tls_reader.h).
  */
 #ifndef PROCONSUL_CONFIGURATION_SERVER_H
 #define PROCONSUL_CONFIGURATION_SERVER_H
 
+#include "children.h"
 #include "common/base/bytes.h"
 #include "common/base/err.h"
 
@@ -19,12 +21,12 @@ struct configuration_server {
 /* Listens in the run directory, for the launcher's own user only. */
 MUST_CHECK enum err configuration_listen(
     struct configuration_server *, const char *run_dir, struct buf *why);
-/* Accepts new daemons, and answers a limited number of requests. `argv` has the
- * flags of the agent. */
+/* Accepts new daemons, and answers a limited number of requests. */
 void configuration_serve(
-    const struct configuration_server *, int argc, char **argv);
-/* Answers the request that waits on one connection. Returns false if the
- * connection is over. */
-bool configuration_answer(int fd, int argc, char **argv);
+    const struct configuration_server *, struct children *);
+/* Answers the request that waits on the connection of this daemon; DAEMON_COUNT
+ * stands for any other process. `argv` has the flags of the agent. Returns
+ * false if the connection is over. */
+bool configuration_answer(int fd, enum daemon_id, int argc, char **argv);
 
 #endif

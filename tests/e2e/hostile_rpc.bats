@@ -32,7 +32,8 @@ log_has() {
 	hostile wrong_first_bytes
 	hostile tls
 	log_has 'unrecognized RPC byte: byte=6'
-	log_has 'TLS connection attempted'
+	log_has 'tls: no certificates configured'
+	log_has 'auto_encrypt and auto_config are not supported'
 	goes_on
 }
 

@@ -1,0 +1,32 @@
+/* Cipher suites of TLS; see config_ciphers.h. */
+#include "config_ciphers.h"
+
+/* clang-format off */
+static const struct config_cipher ciphers[] = {
+	{ "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256", "ECDHE-ECDSA-AES128-GCM-SHA256", 0xc02b },
+	{ "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384", "ECDHE-ECDSA-AES256-GCM-SHA384", 0xc02c },
+	{ "TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256", "ECDHE-ECDSA-AES128-SHA256", 0xc023 },
+	{ "TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA", "ECDHE-ECDSA-AES128-SHA", 0xc009 },
+	{ "TLS_ECDHE_ECDSA_WITH_AES_256_CBC_SHA", "ECDHE-ECDSA-AES256-SHA", 0xc00a },
+	{ "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256", "ECDHE-RSA-AES128-GCM-SHA256", 0xc02f },
+	{ "TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384", "ECDHE-RSA-AES256-GCM-SHA384", 0xc030 },
+	{ "TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA256", "ECDHE-RSA-AES128-SHA256", 0xc027 },
+	{ "TLS_ECDHE_RSA_WITH_AES_128_CBC_SHA", "ECDHE-RSA-AES128-SHA", 0xc013 },
+	{ "TLS_ECDHE_RSA_WITH_AES_256_CBC_SHA", "ECDHE-RSA-AES256-SHA", 0xc014 },
+};
+/* clang-format on */
+
+const struct config_cipher *
+config_cipher_next(struct slice *list)
+{
+	size_t end = slice_find(*list, ',', 0);
+	struct slice name = end == SIZE_MAX ? *list : slice_head(*list, end);
+
+	for (size_t i = 0; i < sizeof(ciphers) / sizeof(*ciphers); i++) {
+		if (!slice_is(name, ciphers[i].name))
+			continue;
+		*list = slice_tail(*list, name.size + (end != SIZE_MAX));
+		return (&ciphers[i]);
+	}
+	return (NULL);
+}

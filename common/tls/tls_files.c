@@ -1,0 +1,320 @@
+/* Reads certificates and keys from disk; see tls_files.h. */
+#include <ctype.h>
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "tls_files.h"
+
+#define FOLDER_DEPTH_MAX 8
+
+/* --- Keys. --- */
+
+bool
+tls_has_authorities(const struct config_keys *keys)
+{
+	return (keys->ca_file.size > 0 || keys->ca_path.size > 0);
+}
+
+bool
+tls_has_pair(const struct config_keys *keys)
+{
+	return (keys->cert_file.size > 0 && keys->key_file.size > 0);
+}
+
+bool
+tls_has_files(const struct config_keys *keys)
+{
+	return (tls_has_authorities(keys) || tls_has_pair(keys));
+}
+
+bool
+tls_is_outgoing(const struct config_keys *keys)
+{
+	return (keys->verify_outgoing || keys->verify_server_hostname);
+}
+
+bool
+tls_is_used_by(const struct config_keys *keys, enum daemon_id id)
+{
+	switch (id) {
+	case DAEMON_raftd:
+		return (tls_has_files(keys));
+	case DAEMON_httpd:
+		return (keys->ports.https > 0);
+	case DAEMON_healthd:
+		return (keys->enable_agent_tls_for_checks);
+	default:
+		return (false);
+	}
+}
+
+int
+tls_min_version(const struct config_keys *keys)
+{
+	static const char *const names[] = { "tls10", "tls11", "tls12",
+		"tls13" };
+	struct slice name = keys->tls_min_version.size > 0
+				? keys->tls_min_version
+				: SLICE("tls10");
+
+	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
+		if (slice_is(name, names[i]))
+			return (0x0301 + (int)i);
+	return (0);
+}
+
+enum err
+tls_keys_check(const struct config_keys *keys, struct buf *why)
+{
+	bool is_incoming = keys->verify_incoming || keys->verify_incoming_rpc ||
+			   keys->verify_incoming_https;
+
+	if (tls_min_version(keys) == 0)
+		buf_printf(why,
+		    "TLSMinVersion: value %.*s not supported, please specify "
+		    "one of [tls10, tls11, tls12, tls13]",
+		    SLICE_ARGS(keys->tls_min_version));
+	else if (tls_is_outgoing(keys) && !tls_has_authorities(keys))
+		buf_put_text(
+		    why, "VerifyOutgoing set, and no CA certificate provided!");
+	else if (is_incoming && !tls_has_authorities(keys))
+		buf_put_text(why,
+		    "VerifyIncoming set but no CA certificates were provided");
+	else if (is_incoming && !tls_has_pair(keys))
+		buf_put_text(why, "VerifyIncoming requires either a Cert and "
+				  "Key pair in the configuration file, or "
+				  "auto_encrypt/auto_config be enabled");
+	else
+		return (ERR_OK);
+	return (ERR_INVALID);
+}
+
+/* --- Files. --- */
+
+static void
+folder_add(
+    const char *path, struct arena *arena, const char **folders, size_t *count)
+{
+	char *real = realpath(path, NULL);
+	bool is_new = real != NULL;
+
+	for (size_t i = 0; is_new && i < *count; i++)
+		is_new = strcmp(folders[i], real) != 0;
+	if (is_new)
+		folders[(*count)++] = arena_text(arena, slice_of_text(real));
+	free(real);
+}
+
+size_t
+tls_folders(const struct config_keys *keys, struct arena *arena,
+    const char *folders[TLS_FOLDERS_MAX])
+{
+	const struct slice files[] = { keys->ca_file, keys->cert_file,
+		keys->key_file };
+	size_t count = 0;
+
+	if (keys->ca_file.size == 0)
+		folder_add(
+		    arena_text(arena, keys->ca_path), arena, folders, &count);
+	for (size_t i = 0; i < sizeof(files) / sizeof(*files); i++) {
+		char *path = arena_text(arena, files[i]);
+		char *real = realpath(path, NULL);
+
+		if (real == NULL)
+			continue;
+		folder_add(dirname(path), arena, folders, &count);
+		folder_add(dirname(real), arena, folders, &count);
+		free(real);
+	}
+	return (count);
+}
+
+static enum err
+fail(struct buf *why, const char *call, const char *path, int error)
+{
+	const char *text = strerror(error);
+
+	buf_printf(why, "%s %s: %c%s", error == EISDIR ? "read" : call, path,
+	    tolower((unsigned char)text[0]), text + 1);
+	return (error == EACCES ? ERR_REFUSED : ERR_IO);
+}
+
+/* Returns 0 or an errno. A pipe or a device reads as empty, and cannot block.
+ */
+static int
+file_read(const char *path, struct buf *out)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+	int error = 0;
+	struct stat st;
+	ssize_t size;
+
+	if (fd < 0)
+		return (errno);
+	if (fstat(fd, &st) != 0)
+		error = errno;
+	else if (S_ISDIR(st.st_mode))
+		error = EISDIR;
+	else if (st.st_size > TLS_FILES_BYTES_MAX)
+		error = EFBIG;
+	else if (st.st_size > 0) {
+		buf_reserve(out, (size_t)st.st_size);
+		size = read(fd, out->data, (size_t)st.st_size);
+		error = size < 0 ? errno : 0;
+		out->size = size < 0 ? 0 : (size_t)size;
+	}
+	close(fd);
+	return (error);
+}
+
+static void
+certificates_take(struct slice text, struct buf *out)
+{
+	const struct slice first = SLICE("-----BEGIN CERTIFICATE-----");
+	const struct slice last = SLICE("-----END CERTIFICATE-----");
+
+	while (text.size > 0) {
+		const uint8_t *at =
+		    memmem(text.data, text.size, first.data, first.size);
+		size_t end;
+
+		if (at == NULL)
+			return;
+		text = slice_tail(text, (size_t)(at - text.data) + first.size);
+		end = slice_find(text, '-', 0);
+		if (end == SIZE_MAX ||
+		    !slice_starts_with(slice_tail(text, end), last))
+			continue;
+		buf_put(out, at, first.size + end + last.size);
+		buf_put_u8(out, '\n');
+	}
+}
+
+static enum err
+authority_read(const char *path, struct buf *out, struct buf *why)
+{
+	struct buf text = { 0 };
+	int error = file_read(path, &text);
+
+	certificates_take(buf_slice(&text), out);
+	tls_files_wipe(&text);
+	if (error == 0 && out->size > TLS_FILES_BYTES_MAX)
+		error = EFBIG;
+	if (error == 0)
+		return (ERR_OK);
+	buf_printf(why, "Error loading from %s: ", path);
+	return (fail(why, "open", path, error));
+}
+
+static int
+is_child(const struct dirent *entry)
+{
+	return (strcmp(entry->d_name, ".") != 0 &&
+		strcmp(entry->d_name, "..") != 0);
+}
+
+/* Read all files below `path`. Links to folders are not followed there:
+ * Kubernetes has one beside the files of each secret. */
+static enum err
+authorities_walk(
+    const char *path, unsigned depth, struct buf *out, struct buf *why)
+{
+	struct buf child = { 0 };
+	struct dirent **entries;
+	enum err err = ERR_OK;
+	struct stat own, st;
+	int count;
+
+	if (lstat(path, &own) != 0)
+		return (fail(why, "lstat", path, errno));
+	if (stat(path, &st) != 0 || !S_ISDIR(st.st_mode))
+		return (authority_read(path, out, why));
+	if (depth > 0 && S_ISLNK(own.st_mode))
+		return (ERR_OK);
+	if (depth > FOLDER_DEPTH_MAX)
+		return (fail(why, "open", path, ENAMETOOLONG));
+	count = scandir(path, &entries, is_child, alphasort);
+	if (count < 0)
+		return (fail(why, "open", path, errno));
+	for (int i = 0; i < count; i++) {
+		buf_reset(&child);
+		buf_printf(&child, "%s/%s", path, entries[i]->d_name);
+		if (err == ERR_OK)
+			err = authorities_walk(
+			    buf_text(&child), depth + 1, out, why);
+		free(entries[i]);
+	}
+	free(entries);
+	buf_deinit(&child);
+	return (err);
+}
+
+static enum err
+pair_read(const char *path, struct buf *out, struct buf *why)
+{
+	int error = file_read(path, out);
+
+	if (error == 0)
+		return (ERR_OK);
+	buf_put_text(why, TLS_PAIR_FAILED);
+	return (fail(why, "open", path, error));
+}
+
+enum err
+tls_files_copy(
+    const struct config_keys *keys, struct buf *copy, struct buf *why)
+{
+	struct buf certificate = { 0 }, key = { 0 }, authorities = { 0 };
+	struct buf *parts[] = { &certificate, &authorities, &key };
+	struct arena arena = { 0 };
+	enum err err = ERR_OK;
+
+	if (tls_has_pair(keys)) {
+		err = pair_read(
+		    arena_text(&arena, keys->cert_file), &certificate, why);
+		if (err == ERR_OK)
+			err = pair_read(
+			    arena_text(&arena, keys->key_file), &key, why);
+	}
+	if (err == ERR_OK && keys->ca_file.size > 0)
+		err = authority_read(
+		    arena_text(&arena, keys->ca_file), &authorities, why);
+	else if (err == ERR_OK && keys->ca_path.size > 0)
+		err = authorities_walk(
+		    arena_text(&arena, keys->ca_path), 0, &authorities, why);
+	for (size_t i = 0; i < sizeof(parts) / sizeof(struct buf *); i++) {
+		if (err == ERR_OK) {
+			buf_put_be32(copy, (uint32_t)parts[i]->size);
+			buf_put_slice(copy, buf_slice(parts[i]));
+		}
+		tls_files_wipe(parts[i]);
+	}
+	arena_deinit(&arena);
+	return (err);
+}
+
+struct tls_files
+tls_files_of(struct slice copy)
+{
+	struct reader in = reader(copy);
+	struct tls_files files;
+
+	files.certificate = read_bytes(&in, read_be32(&in));
+	files.authorities = read_bytes(&in, read_be32(&in));
+	files.key = read_bytes(&in, read_be32(&in));
+	return (files);
+}
+
+void
+tls_files_wipe(struct buf *copy)
+{
+	if (copy->size > 0)
+		explicit_bzero(copy->data, copy->size);
+	buf_deinit(copy);
+}

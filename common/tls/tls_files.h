@@ -1,0 +1,50 @@
+/*
+ * The TLS keys of the configuration, and the files that they name. Nothing here
+ * needs libssl.
+ *
+ * Source  docs/consul/tls.md 1
+ */
+#ifndef COMMON_TLS_FILES_H
+#define COMMON_TLS_FILES_H
+
+#include "common/base/wiring.h"
+#include "common/config/config_keys.h"
+
+#define TLS_FILES_BYTES_MAX (4U * 1024 * 1024)
+#define TLS_FOLDERS_MAX	    6
+#define TLS_PAIR_FAILED	    "Failed to load cert/key pair: "
+#define TLS_RELOAD_FAILED   "Failed reloading tls configuration: "
+
+/* Texts in PEM, lent by a copy; empty if the file is not configured. */
+struct tls_files {
+	struct slice certificate;
+	struct slice key;
+	struct slice authorities;
+};
+
+bool tls_has_authorities(const struct config_keys *);
+bool tls_has_pair(const struct config_keys *); /* one file alone is none */
+bool tls_has_files(const struct config_keys *);
+bool tls_is_outgoing(const struct config_keys *); /* to port 8300 */
+/* Whether this daemon uses TLS, and so may have the private key. */
+bool tls_is_used_by(const struct config_keys *, enum daemon_id);
+/* Returns tls_min_version as on the wire, or 0 if it is unknown. */
+int tls_min_version(const struct config_keys *);
+/* Refuse keys that ask for a file which is not configured. */
+MUST_CHECK enum err tls_keys_check(const struct config_keys *, struct buf *why);
+
+/* Find the folders in which the files and the targets of links lie, each once.
+ * Returns their number. */
+size_t tls_folders(const struct config_keys *, struct arena *,
+    const char *folders[TLS_FOLDERS_MAX]);
+/* Append a copy of the files. Only certificates are taken from the files of
+ * CAs, so a CA's key that lies among them reaches no daemon.
+ *
+ * Errors  ERR_REFUSED: permission denied; ERR_IO: any other reason */
+MUST_CHECK enum err tls_files_copy(
+    const struct config_keys *, struct buf *copy, struct buf *why);
+struct tls_files tls_files_of(struct slice copy);
+/* Overwrite a copy, then free it. */
+void tls_files_wipe(struct buf *copy);
+
+#endif

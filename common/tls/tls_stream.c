@@ -1,0 +1,355 @@
+/* A TLS connection between buffers; see tls_stream.h. */
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/xmalloc.h"
+#include "common/data/log.h"
+#include "tls.h"
+#include "tls_library.h"
+#include "tls_stream.h"
+#include "tls_text.h"
+
+struct tls_stream {
+	SSL *ssl; /* owned */
+	enum tls_state state;
+	bool has_certificate;
+	bool is_finished;	      /* see tls_finish() */
+	const char *const *protocols; /* lent */
+	struct slice received;	      /* lent during a call; not read yet */
+	struct buf *wire;	      /* lent during a call */
+	struct buf error;
+};
+
+/* --- The caller's buffers, as OpenSSL sees them. --- */
+
+static int
+on_read(BIO *bio, char *to, size_t room, size_t *size)
+{
+	struct tls_stream *s = libssl.BIO_get_data(bio);
+
+	libssl.BIO_clear_retry_flags(bio);
+	*size = room < s->received.size ? room : s->received.size;
+	if (*size == 0) {
+		libssl.BIO_set_retry_read(bio);
+		return (0);
+	}
+	memcpy(to, s->received.data, *size);
+	s->received = slice_tail(s->received, *size);
+	return (1);
+}
+
+static int
+on_write(BIO *bio, const char *from, size_t size, size_t *written)
+{
+	const struct tls_stream *s = libssl.BIO_get_data(bio);
+
+	buf_put(s->wire, from, size);
+	*written = size;
+	return (1);
+}
+
+static long
+on_control(BIO *bio, int command, long number, void *pointer)
+{
+	(void)bio;
+	(void)number;
+	(void)pointer;
+	return (command == BIO_CTRL_FLUSH);
+}
+
+static const BIO_METHOD *
+buffers_method(void)
+{
+	static BIO_METHOD *method;
+
+	if (method != NULL)
+		return (method);
+	method = libssl.BIO_meth_new(BIO_TYPE_SOURCE_SINK, "buffers");
+	if (method == NULL)
+		fatal("out of memory");
+	libssl.BIO_meth_set_read_ex(method, on_read);
+	libssl.BIO_meth_set_write_ex(method, on_write);
+	libssl.BIO_meth_set_ctrl(method, on_control);
+	return (method);
+}
+
+/* --- The handshake. --- */
+
+static struct tls_stream *
+stream_of(const SSL *ssl)
+{
+	return (libssl.SSL_get_ex_data(ssl, 0));
+}
+
+static int
+on_hello(SSL *ssl, int *alert, void *arg)
+{
+	struct tls_stream *s = stream_of(ssl);
+
+	(void)arg;
+	if (s->has_certificate)
+		return (SSL_CLIENT_HELLO_SUCCESS);
+	buf_put_text(&s->error, "tls: no certificates configured");
+	*alert = SSL_AD_UNRECOGNIZED_NAME;
+	return (SSL_CLIENT_HELLO_ERROR);
+}
+
+static int
+on_protocols(SSL *ssl, const uint8_t **chosen, uint8_t *chosen_size,
+    const uint8_t *offered, unsigned size, void *arg)
+{
+	const char *const *ours = stream_of(ssl)->protocols;
+
+	(void)arg;
+	for (; ours != NULL && *ours != NULL; ours++) {
+		struct reader in = reader(slice(offered, size));
+
+		while (in.rest.size > 0 && !in.has_failed) {
+			struct slice name = read_bytes(&in, read_u8(&in));
+
+			if (!slice_is(name, *ours))
+				continue;
+			*chosen = name.data;
+			*chosen_size = (uint8_t)name.size;
+			return (SSL_TLSEXT_ERR_OK);
+		}
+	}
+	return (SSL_TLSEXT_ERR_NOACK);
+}
+
+static int
+on_chain(X509_STORE_CTX *chain, void *arg)
+{
+	const SSL *ssl = libssl.X509_STORE_CTX_get_ex_data(
+	    chain, libssl.SSL_get_ex_data_X509_STORE_CTX_idx());
+	X509_VERIFY_PARAM *rules = libssl.X509_STORE_CTX_get0_param(chain);
+	struct tls_stream *s = stream_of(ssl);
+
+	(void)arg;
+	/* Signatures by MD5 and SHA-1 can be forged, whatever tls_min_version
+	 * allows. */
+	libssl.X509_VERIFY_PARAM_set_auth_level(rules, 1);
+	if (libssl.X509_verify_cert(chain) == 1)
+		return (1);
+	if (libssl.SSL_is_server(ssl))
+		buf_put_text(
+		    &s->error, "tls: failed to verify client certificate: ");
+	tls_text_certificate(libssl.X509_STORE_CTX_get_error(chain),
+	    libssl.X509_STORE_CTX_get_current_cert(chain),
+	    libssl.X509_VERIFY_PARAM_get0_host(rules, 0), &s->error);
+	/* This sends the alert bad_certificate, as Go does for every reason. */
+	libssl.X509_STORE_CTX_set_error(chain, X509_V_ERR_CERT_REJECTED);
+	return (0);
+}
+
+/* A ticket must not let a client in after its certificate has expired. */
+static SSL_TICKET_RETURN
+on_ticket(SSL *ssl, SSL_SESSION *session, const uint8_t *key_name, size_t size,
+    SSL_TICKET_STATUS status, void *arg)
+{
+	const X509 *peer;
+
+	(void)ssl;
+	(void)key_name;
+	(void)size;
+	(void)arg;
+	if (status != SSL_TICKET_SUCCESS && status != SSL_TICKET_SUCCESS_RENEW)
+		return (SSL_TICKET_RETURN_IGNORE_RENEW);
+	peer = libssl.SSL_SESSION_get0_peer(session);
+	if (peer != NULL && tls_wall(libssl.X509_get0_notAfter(peer)).seconds <
+				wall_now().seconds)
+		return (SSL_TICKET_RETURN_IGNORE_RENEW);
+	return (status == SSL_TICKET_SUCCESS ? SSL_TICKET_RETURN_USE
+					     : SSL_TICKET_RETURN_USE_RENEW);
+}
+
+/* Sessions are resumed by tickets alone, which cost the server no memory. Each
+ * context has its own key for them, so none survives a change of the CAs. */
+void
+tls_streams_prepare(const struct tls *tls)
+{
+	SSL_CTX *context = tls->context;
+
+	libssl.SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION);
+	libssl.SSL_CTX_set_mode(
+	    context, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
+	libssl.SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
+	libssl.SSL_CTX_set_session_ticket_cb(context, NULL, on_ticket, NULL);
+	libssl.SSL_CTX_set_client_hello_cb(context, on_hello, NULL);
+	libssl.SSL_CTX_set_alpn_select_cb(context, on_protocols, NULL);
+	libssl.SSL_CTX_set_cert_verify_callback(context, on_chain, NULL);
+}
+
+static struct tls_stream *
+stream_new(const struct tls *tls)
+{
+	struct tls_stream *s = xcalloc(1, sizeof(*s));
+	BIO *bio = libssl.BIO_new(buffers_method());
+
+	s->has_certificate = tls->has_certificate;
+	s->ssl = libssl.SSL_new(tls->context);
+	if (bio == NULL || s->ssl == NULL ||
+	    libssl.SSL_set_ex_data(s->ssl, 0, s) != 1)
+		fatal("out of memory");
+	libssl.BIO_set_data(bio, s);
+	libssl.SSL_set_bio(s->ssl, bio, bio);
+	return (s);
+}
+
+/* Set the state after a call of OpenSSL that did not succeed. The queue of
+ * errors is left empty, as the next such call needs it. */
+static void
+stop_note(struct tls_stream *s, int result)
+{
+	int kind = libssl.SSL_get_error(s->ssl, result);
+
+	if (kind == SSL_ERROR_WANT_READ)
+		return;
+	if (kind == SSL_ERROR_ZERO_RETURN && s->state == TLS_OPEN) {
+		s->state = TLS_FINISHED;
+		return;
+	}
+	s->state = TLS_FAILED;
+	if (kind == SSL_ERROR_ZERO_RETURN)
+		buf_put_text(&s->error, "EOF");
+	else if (s->error.size == 0)
+		tls_text_error(libssl.ERR_peek_last_error(), &s->error);
+	libssl.ERR_clear_error();
+}
+
+static void
+handshake(struct tls_stream *s)
+{
+	int result = libssl.SSL_do_handshake(s->ssl);
+
+	if (result == 1)
+		s->state = TLS_OPEN;
+	else
+		stop_note(s, result);
+	libssl.ERR_clear_error();
+}
+
+struct tls_stream *
+tls_accept(
+    const struct tls *tls, enum tls_port port, const char *const *protocols)
+{
+	struct tls_stream *s = stream_new(tls);
+	bool is_https = port == TLS_PORT_HTTPS;
+	uint8_t sessions = (uint8_t)port;
+
+	s->protocols = protocols;
+	if (port == TLS_PORT_NATIVE ||
+	    (is_https ? tls->verifies_https : tls->verifies_rpc))
+		libssl.SSL_set_verify(s->ssl,
+		    SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
+	libssl.SSL_set_session_id_context(s->ssl, &sessions, 1);
+	libssl.SSL_set_num_tickets(s->ssl, is_https ? 1 : 0);
+	if (!is_https)
+		libssl.SSL_set_options(s->ssl, SSL_OP_NO_TICKET);
+	libssl.SSL_set_accept_state(s->ssl);
+	return (s);
+}
+
+struct tls_stream *
+tls_connect(const struct tls *tls, const char *name, struct buf *wire)
+{
+	struct tls_stream *s = stream_new(tls);
+	char sent[TLSEXT_MAXLEN_host_name + 1];
+
+	libssl.SSL_set_verify(s->ssl, SSL_VERIFY_PEER, NULL);
+	libssl.SSL_set_hostflags(s->ssl, TLS_NAME_RULES);
+	snprintf(sent, sizeof(sent), "%s", name);
+	if (name[0] != '\0' &&
+	    (libssl.SSL_set1_host(s->ssl, name) != 1 ||
+		libssl.SSL_set_tlsext_host_name(s->ssl, sent) != 1))
+		fatal("out of memory");
+	libssl.SSL_set_connect_state(s->ssl);
+	s->wire = wire;
+	handshake(s);
+	return (s);
+}
+
+void
+tls_stream_free(struct tls_stream *s)
+{
+	if (s == NULL)
+		return;
+	libssl.SSL_free(s->ssl);
+	buf_deinit(&s->error);
+	free(s);
+}
+
+/* --- Records. --- */
+
+enum tls_state
+tls_receive(struct tls_stream *s, struct slice received, struct buf *plain,
+    struct buf *wire)
+{
+	/* Not on the stack, where the compiler would clear it at each call. */
+	static uint8_t record[SSL3_RT_MAX_PLAIN_LENGTH];
+
+	s->received = received;
+	s->wire = wire;
+	if (s->state == TLS_HANDSHAKE)
+		handshake(s);
+	while (s->state == TLS_OPEN && s->received.size > 0) {
+		int size = libssl.SSL_read(s->ssl, record, sizeof(record));
+
+		if (size > 0)
+			buf_put(plain, record, (size_t)size);
+		else
+			stop_note(s, size);
+	}
+	s->received = slice(NULL, 0);
+	return (s->state);
+}
+
+bool
+tls_send(struct tls_stream *s, struct slice plain, struct buf *wire)
+{
+	size_t size;
+
+	assert(s->state != TLS_HANDSHAKE);
+	s->wire = wire;
+	if (s->state != TLS_FAILED && plain.size > 0 &&
+	    libssl.SSL_write_ex(s->ssl, plain.data, plain.size, &size) != 1) {
+		stop_note(s, 0);
+		s->state = TLS_FAILED;
+	}
+	return (s->state != TLS_FAILED);
+}
+
+void
+tls_finish(struct tls_stream *s, struct buf *wire)
+{
+	if (s->is_finished || s->state == TLS_HANDSHAKE ||
+	    s->state == TLS_FAILED)
+		return;
+	s->is_finished = true;
+	s->wire = wire;
+	if (libssl.SSL_shutdown(s->ssl) < 0)
+		libssl.ERR_clear_error();
+}
+
+enum tls_state
+tls_state(const struct tls_stream *s)
+{
+	return (s->state);
+}
+
+struct slice
+tls_protocol(const struct tls_stream *s)
+{
+	const uint8_t *name;
+	unsigned size;
+
+	libssl.SSL_get0_alpn_selected(s->ssl, &name, &size);
+	return (slice(name, size));
+}
+
+const char *
+tls_error(struct tls_stream *s)
+{
+	return (buf_text(&s->error));
+}

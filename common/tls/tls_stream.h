@@ -1,0 +1,66 @@
+/*
+ * One TLS connection, without its socket: the caller passes in the bytes that
+ * it has received, and sends what is appended to `wire`. So no call blocks, and
+ * no complete record stays hidden in a buffer.
+ *
+ * Ownership  a stream may outlive the struct tls from which it was made
+ * Memory     an idle stream holds no record buffers
+ * Threads    all streams of a process belong to one thread
+ * Source     docs/consul/tls.md 2 to 4, 9
+ */
+#ifndef COMMON_TLS_STREAM_H
+#define COMMON_TLS_STREAM_H
+
+#include "common/base/bytes.h"
+
+#define TLS_FIRST_BYTE 0x16 /* of a handshake record */
+
+struct tls;
+struct tls_stream;
+
+/* Decides whether a client must show a certificate. */
+enum tls_port {
+	TLS_PORT_HTTPS, /* if verify_incoming(_https); resumes sessions */
+	TLS_PORT_RPC,	/* if verify_incoming(_rpc) */
+	TLS_PORT_NATIVE /* always: port 8300 without a first byte */
+};
+
+enum tls_state {
+	TLS_HANDSHAKE,
+	TLS_OPEN,
+	TLS_FINISHED, /* the peer sends no more, but may still read */
+	TLS_FAILED    /* send `wire`, which may hold an alert, then close */
+};
+
+/* For tls_new(): set the options and callbacks on which streams rely. */
+void tls_streams_prepare(const struct tls *);
+
+/* Begin as a server. `protocols` is a static list for ALPN, the best first and
+ * NULL at its end; it may be NULL. */
+struct tls_stream *tls_accept(
+    const struct tls *, enum tls_port, const char *const *protocols);
+/* Begin as a client. The server's certificate must come from a trusted CA and,
+ * unless `name` is "", have that name. */
+struct tls_stream *tls_connect(
+    const struct tls *, const char *name, struct buf *wire);
+void tls_stream_free(struct tls_stream *);
+
+/* Take all received bytes, and append the content of complete records to
+ * `plain`. Returns the new state. */
+enum tls_state tls_receive(struct tls_stream *, struct slice received,
+    struct buf *plain, struct buf *wire);
+/* Encrypt all of `plain`; only after the handshake. Returns false if the stream
+ * has failed. */
+MUST_CHECK bool tls_send(
+    struct tls_stream *, struct slice plain, struct buf *wire);
+/* Tell the peer that we send no more. Does nothing before the end of the
+ * handshake, after a failure, or a second time. */
+void tls_finish(struct tls_stream *, struct buf *wire);
+
+enum tls_state tls_state(const struct tls_stream *);
+/* Returns the protocol that ALPN has chosen; empty if there is none. */
+struct slice tls_protocol(const struct tls_stream *);
+/* Returns Go's text for the failure; lent by the stream. */
+const char *tls_error(struct tls_stream *);
+
+#endif

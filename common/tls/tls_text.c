@@ -1,0 +1,146 @@
+/* Go's texts for failures of TLS; see tls_text.h. */
+#include <time.h>
+
+#include "tls_library.h"
+#include "tls_text.h"
+
+#define NAMES_BYTES_MAX 512 /* of a stranger's names in one text */
+
+struct wall
+tls_wall(const ASN1_TIME *time)
+{
+	struct tm parts;
+
+	if (libssl.ASN1_TIME_to_tm(time, &parts) != 1)
+		return ((struct wall){ 0 });
+	return ((struct wall){ .seconds = timegm(&parts) });
+}
+
+static void
+dns_names_put(const GENERAL_NAMES *names, struct buf *out)
+{
+	for (int i = 0; i < libssl.sk_GENERAL_NAME_num(names) &&
+			out->size < NAMES_BYTES_MAX;
+	     i++) {
+		const GENERAL_NAME *one =
+		    libssl.OPENSSL_sk_value((const OPENSSL_STACK *)names, i);
+
+		if (one->type != GEN_DNS)
+			continue;
+		if (out->size > 0)
+			buf_put_text(out, ", ");
+		for (int k = 0;
+		     k < one->d.dNSName->length && out->size < NAMES_BYTES_MAX;
+		     k++) {
+			uint8_t c = one->d.dNSName->data[k];
+
+			buf_put_u8(out, c > '"' && c <= '~' ? c : '?');
+		}
+	}
+}
+
+static void
+wrong_name_put(X509 *certificate, const char *name, struct buf *out)
+{
+	GENERAL_NAMES *names = libssl.X509_get_ext_d2i(
+	    certificate, NID_subject_alt_name, NULL, NULL);
+	struct buf valid = { 0 };
+
+	dns_names_put(names, &valid);
+	if (valid.size > 0)
+		buf_printf(out, "certificate is valid for %s, not %s",
+		    buf_text(&valid), name);
+	else if (names == NULL &&
+		 libssl.X509_check_host(certificate, name, 0, 0, NULL) == 1)
+		buf_put_text(out,
+		    "certificate relies on legacy Common Name field, use SANs");
+	else
+		buf_printf(out,
+		    "certificate is not valid for any names, but wanted to "
+		    "match %s",
+		    name);
+	libssl.GENERAL_NAMES_free(names);
+	buf_deinit(&valid);
+}
+
+static void
+wrong_time_put(const char *word, const ASN1_TIME *limit, struct buf *out)
+{
+	buf_put_text(
+	    out, "certificate has expired or is not yet valid: current time ");
+	wall_print(wall_now(), 0, out);
+	buf_printf(out, " is %s ", word);
+	wall_print(tls_wall(limit), 0, out);
+}
+
+void
+tls_text_certificate(
+    int code, X509 *certificate, const char *name, struct buf *out)
+{
+	buf_put_text(out, "x509: ");
+	switch (certificate != NULL ? code : X509_V_ERR_UNSPECIFIED) {
+	case X509_V_ERR_CERT_HAS_EXPIRED:
+		wrong_time_put(
+		    "after", libssl.X509_get0_notAfter(certificate), out);
+		break;
+	case X509_V_ERR_CERT_NOT_YET_VALID:
+		wrong_time_put(
+		    "before", libssl.X509_get0_notBefore(certificate), out);
+		break;
+	case X509_V_ERR_HOSTNAME_MISMATCH:
+		wrong_name_put(certificate, name, out);
+		break;
+	case X509_V_ERR_INVALID_PURPOSE:
+		buf_put_text(
+		    out, "certificate specifies an incompatible key usage");
+		break;
+	case X509_V_ERR_CERT_SIGNATURE_FAILURE:
+	case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
+	case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
+	case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
+	case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
+	case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
+		buf_put_text(out, "certificate signed by unknown authority");
+		break;
+	default:
+		buf_put_text(out, libssl.X509_verify_cert_error_string(code));
+	}
+}
+
+void
+tls_text_error(unsigned long error, struct buf *out)
+{
+	/* Only those in which the words of OpenSSL differ from Go's. */
+	static const struct {
+		int reason;
+		const char *text;
+	} texts[] = {
+		{ SSL_R_PEER_DID_NOT_RETURN_A_CERTIFICATE,
+		    "client didn't provide a certificate" },
+		{ SSL_R_WRONG_VERSION_NUMBER,
+		    "first record does not look like a TLS handshake" },
+		{ SSL_R_HTTP_REQUEST,
+		    "first record does not look like a TLS handshake" },
+		{ SSL_R_NO_SHARED_CIPHER,
+		    "no cipher suite supported by both client and server" },
+		{ SSL_R_TLSV1_ALERT_PROTOCOL_VERSION,
+		    "protocol version not supported" },
+		{ SSL_R_TLSV1_ALERT_UNKNOWN_CA,
+		    "unknown certificate authority" },
+		{ SSL_R_TLSV13_ALERT_CERTIFICATE_REQUIRED,
+		    "certificate required" },
+	};
+	int reason =
+	    ERR_GET_LIB(error) == ERR_LIB_SSL ? ERR_GET_REASON(error) : 0;
+	int alert = reason - SSL_AD_REASON_OFFSET;
+	const char *text = libssl.ERR_reason_error_string(error);
+
+	if (alert >= 0 && alert <= UINT8_MAX) {
+		buf_put_text(out, "remote error: ");
+		text = libssl.SSL_alert_desc_string_long(alert);
+	}
+	for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++)
+		if (texts[i].reason == reason)
+			text = texts[i].text;
+	buf_printf(out, "tls: %s", text != NULL ? text : "internal error");
+}

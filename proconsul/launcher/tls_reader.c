@@ -1,0 +1,158 @@
+/* Reads the files of TLS for the daemons; see tls_reader.h. */
+#include <fcntl.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "common/config/config.h"
+#include "common/data/hash.h"
+#include "common/tls/tls.h"
+#include "tls_reader.h"
+
+#define PARSE_S 5
+#define USABLE	'+'
+
+/* The paths of all requests for files that were granted, each after its size. A
+ * daemon goes on watching its files while the configuration is being edited. */
+static struct buf granted[DAEMON_COUNT];
+
+static void __attribute__((noreturn))
+parse(const struct config_keys *keys, struct slice copy, int out)
+{
+	const struct tls_files files = tls_files_of(copy);
+	struct buf why = { 0 };
+
+	alarm(PARSE_S);
+	if (tls_new(keys, &files, &why) != NULL)
+		buf_put_u8(&why, USABLE);
+	_exit(write(out, why.data, why.size) < 0);
+}
+
+/* Returns false if the child gave no verdict. */
+static bool
+parse_in_child(
+    const struct config_keys *keys, struct slice copy, struct buf *verdict)
+{
+	char text[1024];
+	ssize_t size;
+	int ends[2];
+	pid_t pid;
+
+	if (pipe2(ends, O_CLOEXEC) != 0)
+		return (false);
+	pid = fork();
+	if (pid == 0)
+		parse(keys, copy, ends[1]);
+	close(ends[1]);
+	while ((size = read(ends[0], text, sizeof(text))) > 0)
+		buf_put(verdict, text, (size_t)size);
+	close(ends[0]);
+	if (pid > 0)
+		waitpid(pid, NULL, 0);
+	return (verdict->size > 0);
+}
+
+static enum err
+copy_checked(const struct config_keys *keys, struct buf *copy, struct buf *why)
+{
+	static struct buf verdict; /* on the files with the hash `judged` */
+	static uint64_t judged;
+	struct buf paths = { 0 };
+	enum err err = tls_files_copy(keys, copy, why);
+	uint64_t hash;
+
+	if (err != ERR_OK)
+		return (err);
+	configuration_paths_put(keys, &paths);
+	hash = hash_bytes(slice_hash(buf_slice(&paths)), buf_slice(copy));
+	buf_deinit(&paths);
+	if (hash != judged)
+		buf_reset(&verdict);
+	judged = hash;
+	if (verdict.size == 0 &&
+	    !parse_in_child(keys, buf_slice(copy), &verdict)) {
+		buf_put_text(
+		    why, "the process that checks the TLS files has failed");
+		return (ERR_IO);
+	}
+	if (verdict.data[0] == USABLE)
+		return (ERR_OK);
+	buf_put_slice(why, buf_slice(&verdict));
+	return (ERR_INVALID);
+}
+
+enum err
+tls_reader_check(const struct config_keys *keys, struct buf *why)
+{
+	struct buf copy = { 0 };
+	enum err err = ERR_OK;
+
+	if (tls_has_files(keys))
+		err = copy_checked(keys, &copy, why);
+	tls_files_wipe(&copy);
+	return (err == ERR_OK ? tls_keys_check(keys, why) : err);
+}
+
+static bool
+was_granted(enum daemon_id id, struct slice paths)
+{
+	struct reader in = reader(buf_slice(&granted[id]));
+
+	while (in.rest.size > 0)
+		if (slice_equal(read_bytes(&in, read_be32(&in)), paths))
+			return (true);
+	return (false);
+}
+
+/* Whether the configuration has these paths and, if the daemon wants the files
+ * and not just a verdict, a use for them in this daemon. */
+static bool
+is_configured(enum daemon_id id, bool wants_files, struct slice paths,
+    const struct config_keys *keys, struct buf *why)
+{
+	struct buf own = { 0 };
+	bool is_same;
+
+	configuration_paths_put(keys, &own);
+	is_same = slice_equal(buf_slice(&own), paths);
+	buf_deinit(&own);
+	if (!is_same)
+		buf_put_text(
+		    why, "the reader's configuration names other TLS files");
+	else if (wants_files && !tls_is_used_by(keys, id))
+		buf_printf(why,
+		    "the reader's configuration gives no TLS key to %s",
+		    id < DAEMON_COUNT ? daemon_name(id) : "this user");
+	else
+		return (true);
+	return (false);
+}
+
+enum err
+tls_reader_answer(enum daemon_id id, struct slice request, int argc,
+    char **argv, struct buf *copy, struct buf *why)
+{
+	bool wants_files = request.data[0] != CONFIGURATION_TLS_CHECK;
+	struct slice paths = slice_tail(request, 1);
+	struct config_keys keys = { 0 };
+	enum err err;
+
+	if (id == DAEMON_COUNT || !was_granted(id, paths)) {
+		struct config *config = config_load_keys(argc, argv, why);
+		bool is_allowed =
+		    config != NULL &&
+		    is_configured(id, wants_files, paths, &config->keys, why);
+
+		config_free(config);
+		if (!is_allowed)
+			return (ERR_REFUSED);
+		if (wants_files && id < DAEMON_COUNT) {
+			buf_put_be32(&granted[id], (uint32_t)paths.size);
+			buf_put_slice(&granted[id], paths);
+		}
+	}
+	configuration_paths_get(paths, &keys);
+	err = copy_checked(&keys, copy, why);
+	if (!wants_files)
+		tls_files_wipe(copy);
+	return (err);
+}
