@@ -30,7 +30,7 @@ struct operand {
 	struct slice source; /* as it is written */
 	size_t column;	     /* in the template, from 0 */
 	struct slice text;   /* a text's value, or a function's name */
-	int64_t number;	     /* number, bool, or place of the variable */
+	int64_t number;	     /* a literal's value, or a variable's slot */
 	struct pipeline *pipeline;
 	struct slice fields[TEMPLATE_FIELDS_MAX]; /* .SockAddr.NetIP */
 	size_t field_count;
@@ -46,8 +46,8 @@ struct command {
 
 struct pipeline {
 	struct command *first;
-	int variable; /* place of the variable that it sets, or -1 */
-	int index;    /* place of a range's index variable, or -1 */
+	int variable; /* slot of the variable that it sets, or -1 */
+	int index;    /* slot of a range's index variable, or -1 */
 };
 
 enum node_kind {
