@@ -14,6 +14,7 @@
 
 #include "accept.h"
 #include "conn.h"
+#include "http2_library.h"
 #include "httpd.h"
 #include "common/daemon/listen.h"
 #include "common/daemon/listen_given.h"
@@ -31,6 +32,16 @@ struct listener {
 	ev_io io;
 	ev_timer rest;	     /* runs after a failed accept() */
 	struct conns *conns; /* lent */
+	bool is_tls;
+};
+
+/* The port of HTTP, or that of HTTPS. */
+struct port {
+	const char *name;
+	const char *started;			  /* the event for the log */
+	const struct config_addresses *addresses; /* lent */
+	int number;
+	bool is_tls;
 };
 
 static void
@@ -79,7 +90,7 @@ on_connection(struct ev_loop *loop, ev_io *w, int events)
 
 		if (fd >= 0) {
 			listen_unmap(&from);
-			conns_add(listener->conns, fd, &from);
+			conns_add(listener->conns, fd, &from, listener->is_tls);
 		} else if (errno == EAGAIN)
 			return;
 		else if (errno != ECONNABORTED && errno != EINTR &&
@@ -91,11 +102,12 @@ on_connection(struct ev_loop *loop, ev_io *w, int events)
 }
 
 static void
-listener_start(struct httpd *h, int fd)
+listener_start(struct httpd *h, int fd, bool is_tls)
 {
 	struct listener *listener = xcalloc(1, sizeof(*listener));
 
 	listener->conns = h->conns;
+	listener->is_tls = is_tls;
 	ev_io_init(&listener->io, on_connection, fd, EV_READ);
 	ev_timer_init(&listener->rest, on_rested, REST_S, 0);
 	listener->io.data = listener->rest.data = listener;
@@ -103,9 +115,10 @@ listener_start(struct httpd *h, int fd)
 }
 
 static void
-tcp_open(struct httpd *h, const char *address, int port, bool has_v4)
+tcp_open(struct httpd *h, const char *address, const struct port *port)
 {
-	int fd = listen_tcp(address, port, "HTTP", has_v4);
+	int fd = listen_tcp(
+	    address, port->number, port->name, port->addresses->has_v4);
 	int yes = 1, seconds = KEEPALIVE_S;
 
 	/* Accepted sockets inherit these options, which saves two system calls
@@ -118,11 +131,11 @@ tcp_open(struct httpd *h, const char *address, int port, bool has_v4)
 		fd, IPPROTO_TCP, TCP_KEEPINTVL, &seconds, sizeof(seconds)) != 0)
 		log_warn(LOG_NAME, "cannot set options of a socket",
 		    "error=\"%s\"", strerror(errno));
-	listener_start(h, fd);
-	log_info(LOG_NAME, "Started HTTP server",
+	listener_start(h, fd, port->is_tls);
+	log_info(LOG_NAME, port->started,
 	    strchr(address, ':') != NULL ? "address=[%s]:%d network=tcp"
 					 : "address=%s:%d network=tcp",
-	    address, port);
+	    address, port->number);
 }
 
 /* Returns the uid that a number or a user's name stands for. */
@@ -178,8 +191,10 @@ unix_permit(const char *path, const struct unix_sockets_keys *keys)
 	arena_deinit(&arena);
 }
 
+/* As in Consul, a Unix socket is plain even if it is an address of HTTPS. */
 static void
-unix_open(struct httpd *h, const char *path, const struct config *config)
+unix_open(struct httpd *h, const char *path, const struct port *port,
+    const struct config *config)
 {
 	struct sockaddr_un address = { .sun_family = AF_UNIX };
 	const void *at = &address;
@@ -191,9 +206,9 @@ unix_open(struct httpd *h, const char *path, const struct config *config)
 	memcpy(address.sun_path, path, strlen(path) + 1);
 	fd = listen_given_take(at, sizeof(address), SOCK_STREAM);
 	if (fd >= 0) {
-		listener_start(h, fd);
-		log_info(LOG_NAME, "Started HTTP server",
-		    "address=%s network=unix", path);
+		listener_start(h, fd, false);
+		log_info(
+		    LOG_NAME, port->started, "address=%s network=unix", path);
 		return;
 	}
 	/* Remove a socket that an earlier run left behind, but no other
@@ -206,23 +221,37 @@ unix_open(struct httpd *h, const char *path, const struct config *config)
 	unix_permit(path, &config->keys.unix_sockets);
 	if (listen(fd, BACKLOG) != 0)
 		fatal("cannot listen on %s: %s", path, strerror(errno));
-	listener_start(h, fd);
-	log_info(
-	    LOG_NAME, "Started HTTP server", "address=%s network=unix", path);
+	listener_start(h, fd, false);
+	log_info(LOG_NAME, port->started, "address=%s network=unix", path);
+}
+
+static void
+port_open(struct httpd *h, const struct port *port, const struct config *config)
+{
+	const struct config_addresses *addresses = port->addresses;
+
+	for (size_t i = 0; port->number > 0 && i < addresses->count; i++) {
+		const char *address = addresses->text[i];
+
+		if (strncmp(address, UNIX_PREFIX, strlen(UNIX_PREFIX)) == 0)
+			unix_open(
+			    h, address + strlen(UNIX_PREFIX), port, config);
+		else
+			tcp_open(h, address, port);
+	}
 }
 
 void
 accept_open(struct httpd *h, const struct config *config)
 {
-	const struct config_addresses *addresses = &config->http_addresses;
+	const struct port http = { "HTTP", "Started HTTP server",
+		&config->http_addresses, config->http_port, false };
+	const struct port https = { "HTTPS", "Started HTTPS server",
+		&config->https_addresses, config->https_port, true };
+	struct buf why = { 0 };
 
-	for (size_t i = 0; i < addresses->count; i++) {
-		const char *address = addresses->text[i];
-
-		if (strncmp(address, UNIX_PREFIX, strlen(UNIX_PREFIX)) == 0)
-			unix_open(h, address + strlen(UNIX_PREFIX), config);
-		else
-			tcp_open(
-			    h, address, config->http_port, addresses->has_v4);
-	}
+	if (https.number > 0 && http2_library_load(&why) != ERR_OK)
+		fatal("ports.https: %s", buf_text(&why));
+	port_open(h, &http, config);
+	port_open(h, &https, config);
 }

@@ -1,8 +1,8 @@
 /*
  * Opens listening sockets, TCP and Unix, and accepts connections.
  *
- * Source  docs/consul/config.md: addresses.http, unix_sockets;
- *         docs/consul/http.md 1.11
+ * Source  docs/consul/config.md: addresses.http, addresses.https, unix_sockets;
+ *         docs/consul/http.md 1.11; docs/consul/tls.md 9
  */
 #ifndef HTTPD_ACCEPT_H
 #define HTTPD_ACCEPT_H

@@ -8,6 +8,7 @@
  * Time     as with Consul, a client may take as long as it likes. If
  *	    descriptors or memory run short, the connections that have waited
  *	    longest for their clients are closed
+ * HTTP/2   each stream is a connection of its own, with one request
  * Source   docs/consul/http.md 1.11; RFC 7230 6
  */
 #ifndef HTTPD_CONN_H
@@ -43,11 +44,11 @@ struct conn_callbacks {
 struct conns *conns_new(struct httpd *, const struct conn_callbacks *callbacks);
 /* Serve a new connection. If its peer has too many, its first request is
  * answered with 429. */
-void conns_add(struct conns *, int fd, const struct sockaddr_storage *peer);
+void conns_add(
+    struct conns *, int fd, const struct sockaddr_storage *peer, bool is_tls);
 /* Close the connection that has waited for its client longest. Returns false if
  * none waits for its client. */
 bool conns_make_room(struct conns *);
-size_t conns_count(const struct conns *);
 
 /* Begin a request. Its answer gets the request's version, and a Connection
  * header if needed. */

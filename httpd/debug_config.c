@@ -31,6 +31,7 @@ enum put {
 	PUT_DURATIONS, /* a map of durations */
 	PUT_ADDRESSES,
 	PUT_HTTP_LISTENERS,
+	PUT_HTTPS_LISTENERS,
 	PUT_DNS_LISTENERS,
 	PUT_SERVER_URL, /* a URL of an address and its port */
 	PUT_SERF_LAN_URL,
@@ -227,9 +228,9 @@ static const struct row rows[] = {
 	{ "HTTPMaxConnsPerClient", PUT_INT, AT(keys.limits.http_max_conns_per_client) },
 	{ "HTTPPort", PUT_PORT, AT(http_port) },
 	{ "HTTPResponseHeaders", PUT_MAP, AT(keys.http_config.response_headers) },
-	{ "HTTPSAddrs", PUT_FIXED, .text = "[]" },
+	{ "HTTPSAddrs", PUT_HTTPS_LISTENERS, AT(https_addresses) },
 	{ "HTTPSHandshakeTimeout", PUT_DURATION, AT(keys.limits.https_handshake_timeout) },
-	{ "HTTPSPort", PUT_FIXED, .text = "-1" },
+	{ "HTTPSPort", PUT_PORT, AT(https_port) },
 	{ "HTTPUseCache", PUT_BOOL, AT(keys.http_config.use_cache) },
 	{ "KVMaxValueSize", PUT_U64, AT(keys.limits.kv_max_value_size) },
 	{ "KeyFile", PUT_HIDDEN },
@@ -538,6 +539,8 @@ put_network(struct buf *out, const struct row *row, const struct config *c)
 
 	if (row->kind == PUT_HTTP_LISTENERS)
 		put_addresses(out, at, tcp, c->http_port);
+	else if (row->kind == PUT_HTTPS_LISTENERS)
+		put_addresses(out, at, tcp, c->https_port);
 	else if (row->kind == PUT_DNS_LISTENERS)
 		put_addresses(out, at, both, c->dns_port);
 	else if (row->kind == PUT_ADDRESSES)
@@ -609,6 +612,7 @@ put_value(struct buf *out, const struct row *row, const struct config *c)
 		break;
 	case PUT_ADDRESSES:
 	case PUT_HTTP_LISTENERS:
+	case PUT_HTTPS_LISTENERS:
 	case PUT_DNS_LISTENERS:
 	case PUT_SERVER_URL:
 	case PUT_SERF_LAN_URL:

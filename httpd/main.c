@@ -64,8 +64,7 @@ httpd_open(struct daemon *d)
 	h->read_buffer = xmalloc(HTTPD_READ_BYTES);
 	arena_init(&h->arena);
 	files_raise();
-	if (d->config->http_port > 0)
-		accept_open(h, d->config);
+	accept_open(h, d->config);
 }
 
 static void

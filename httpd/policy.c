@@ -144,6 +144,7 @@ policy_init(struct policy *p, const struct config *config)
 		.refuses_unprintable =
 		    !keys->disable_http_unprintable_char_filter };
 	arena_init(&p->arena);
+	p->handshake_timeout = keys->limits.https_handshake_timeout;
 	p->connections_max = (unsigned)keys->limits.http_max_conns_per_client;
 	/* As Consul: a transaction may be as large as a value. */
 	if (p->txn_max < p->kv_value_max)

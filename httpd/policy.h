@@ -13,10 +13,11 @@
 struct network; /* addresses that may write */
 
 struct policy {
-	struct arena arena;	  /* of all texts below */
-	unsigned connections_max; /* of one client address */
-	uint64_t kv_value_max;	  /* bytes, for requests with Content-Length */
-	uint64_t txn_max;	  /* likewise */
+	struct arena arena;		   /* of all texts below */
+	struct duration handshake_timeout; /* of HTTPS; 0: none */
+	unsigned connections_max;	   /* of one client address */
+	uint64_t kv_value_max; /* bytes, for requests with Content-Length */
+	uint64_t txn_max;      /* likewise */
 	uint64_t txn_ops_max;
 	size_t body_max;	      /* the larger of the two */
 	struct duration wait_default; /* of blocking reads */

@@ -161,6 +161,7 @@ FUZZ_calls_fuzz := raftd/call_frame.c raftd/msgpack_end.c
 FUZZ_raft_wire_fuzz := $(addprefix raftd/,raft_wire.c msgpack_end.c codec.c \
     core/membership.c core/effects.c)
 FUZZ_http_fuzz := $(wildcard httpd/core/*.c)
+FUZZ_http2_fuzz := $(wildcard httpd/http2*.c) $(FUZZ_http_fuzz)
 FUZZ_fsm_fuzz := $(wildcard catalogd/core/*.c)
 FUZZ_snapshot_fuzz := $(FUZZ_fsm_fuzz)
 FUZZ_template_fuzz := $(addprefix catalogd/core/,hil.c hil_number.c hil_parse.c \

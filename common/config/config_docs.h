@@ -55,7 +55,7 @@
 	X("addresses.dns", RESTART, IN(dnsd), "Addresses, separated by blanks, on which DNS is served; client_addr by default.") \
 	X("addresses.grpc", NOTHING, 0, "Addresses of gRPC. Not built yet.") \
 	X("addresses.http", RESTART, IN(httpd), "Addresses, separated by blanks, on which HTTP is served: IP addresses, or unix:// and the path of a socket; client_addr by default.") \
-	X("addresses.https", NOTHING, 0, "Addresses of HTTPS. Not built yet.") \
+	X("addresses.https", RESTART, IN(httpd), "Addresses on which HTTPS is served, written as addresses.http. A Unix socket among them speaks plain HTTP.") \
 	X("advertise_addr", RESTART, ALL, "Address that other agents are told to use for this one; bind_addr by default. May be a template.") \
 	X("advertise_addr_ipv4", RESTART, ALL, "The same for IPv4, as the tagged address lan_ipv4.") \
 	X("advertise_addr_ipv6", RESTART, ALL, "The same for IPv6, as the tagged address lan_ipv6.") \
@@ -188,7 +188,7 @@
 	X("key_file", APPLIED, IN(raftd) | IN(httpd) | IN(healthd), "PEM file with the key of cert_file, without a password. It may be readable for root alone.") \
 	X("leave_on_terminate", RESTART, LAUNCHER, "Leave the cluster on SIGTERM; true for clients, false for servers.") \
 	X("limits.http_max_conns_per_client", APPLIED, IN(httpd), "Connections to HTTP from one address at most; 0 is no limit.") \
-	X("limits.https_handshake_timeout", NOTHING, 0, "How long a TLS handshake of HTTPS may take.") \
+	X("limits.https_handshake_timeout", RESTART, IN(httpd), "How long a client of HTTPS may take for its handshake and the first byte of a request; 0 is no limit.") \
 	X("limits.kv_max_value_size", RESTART, IN(httpd), "Bytes of a value in the key/value store; at most 33554432.") \
 	X("limits.rpc_handshake_timeout", RESTART, IN(raftd), "How long a new connection of another agent may take to send its first byte.") \
 	X("limits.rpc_max_burst", APPLIED, IN(catalogd), "Calls to servers in a burst before rpc_rate applies.") \
@@ -219,7 +219,7 @@
 	X("ports.expose_min_port", NOTHING, 0, "Ports of exposed checks of the mesh.") \
 	X("ports.grpc", NOTHING, 0, "Port of gRPC. Not built yet: refused.") \
 	X("ports.http", RESTART, IN(httpd), "Port of HTTP.") \
-	X("ports.https", NOTHING, 0, "Port of HTTPS. Not built yet: refused.") \
+	X("ports.https", RESTART, IN(httpd), "Port of HTTPS, by convention 8501.") \
 	X("ports.proxy_max_port", NOTHING, 0, "Ports of managed proxies, which Consul no longer has.") \
 	X("ports.proxy_min_port", NOTHING, 0, "Ports of managed proxies, which Consul no longer has.") \
 	X("ports.serf_lan", RESTART, IN(gossipd), "Port of gossip within the datacenter, UDP and TCP.") \

@@ -34,7 +34,6 @@ static const struct {
 	{ "enable_agent_tls_for_checks", IF_TRUE, "TLS" },
 	{ "enable_central_service_config", IF_TRUE, "config entries" },
 	{ "ports.grpc", IF_POSITIVE, "gRPC" },
-	{ "ports.https", IF_POSITIVE, "HTTPS" },
 	{ "primary_gateways", IF_GIVEN, "federation through mesh gateways" },
 	{ "raft_protocol", IF_ONE_OR_TWO, "an old version of Raft's protocol" },
 	{ "retry_join", IF_PROVIDER, "cloud auto-join (provider=...)" },

@@ -598,7 +598,8 @@ watch_plans_read(const struct config *c, struct arena *arena,
 	*out = (struct watch_plans){ 0 };
 	if (count == 0)
 		return (ERR_OK);
-	if (c->http_port <= 0 || c->http_addresses.count == 0) {
+	if ((c->http_port <= 0 || c->http_addresses.count == 0) &&
+	    (c->https_port <= 0 || c->https_addresses.count == 0)) {
 		buf_put_text(
 		    why, "watch plans require an HTTP or HTTPS endpoint");
 		return (ERR_INVALID);

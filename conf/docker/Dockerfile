@@ -47,7 +47,7 @@ ARG EXTRA=""
 RUN apt-get update -q && \
     apt-get install -y -q --no-install-recommends \
         ca-certificates curl dumb-init libcurl4 libev4 libmd0 libnanomsg5 \
-        libseccomp2 libsqlite3-0 libssl3 libyajl2 zlib1g $EXTRA && \
+        libnghttp2-14 libseccomp2 libsqlite3-0 libssl3 libyajl2 zlib1g $EXTRA && \
     rm -rf /var/lib/apt/lists/*
 
 COPY --from=build /out/usr/bin/ /usr/bin/

@@ -117,8 +117,8 @@ head_find_end(struct slice bytes, size_t *scanned)
 	return (0);
 }
 
-static struct slice
-trim(struct slice s)
+struct slice
+header_trim(struct slice s)
 {
 	while (s.size > 0 && (s.data[0] == ' ' || s.data[0] == '\t'))
 		s = slice_tail(s, 1);
@@ -382,7 +382,7 @@ header_parse(struct slice line, struct head *head)
 	if (colon == SIZE_MAX || line.data[0] == ' ' || line.data[0] == '\t')
 		return (REFUSAL_MALFORMED);
 	name = slice_head(line, colon);
-	value = trim(slice_tail(line, colon + 1));
+	value = header_trim(slice_tail(line, colon + 1));
 	if (name.size == 0 || !all_are(name, CLASS_TOKEN))
 		refusal = REFUSAL_NAME;
 	if (!all_are(value, CLASS_VALUE))
@@ -399,7 +399,8 @@ header_has_token(struct slice value, const char *token)
 		size_t comma = slice_find(value, ',', 0);
 		size_t end = comma == SIZE_MAX ? value.size : comma;
 
-		if (slice_equal_fold(trim(slice_head(value, end)), wanted))
+		if (slice_equal_fold(
+			header_trim(slice_head(value, end)), wanted))
 			return (true);
 		value = slice_tail(value, comma == SIZE_MAX ? end : end + 1);
 	}
@@ -413,14 +414,14 @@ gzip_is_accepted(struct slice value)
 	while (value.size > 0) {
 		size_t comma = slice_find(value, ',', 0);
 		size_t end = comma == SIZE_MAX ? value.size : comma;
-		struct slice coding = trim(slice_head(value, end));
+		struct slice coding = header_trim(slice_head(value, end));
 		struct slice rest;
 
 		value = slice_tail(value, comma == SIZE_MAX ? end : end + 1);
 		if (coding.size < 4 ||
 		    !slice_equal_fold(slice_head(coding, 4), SLICE("gzip")))
 			continue;
-		rest = trim(slice_tail(coding, 4));
+		rest = header_trim(slice_tail(coding, 4));
 		return (!slice_is(rest, ";q=0") && !slice_is(rest, ";q=0.0"));
 	}
 	return (false);

@@ -90,6 +90,9 @@ size_t head_find_end(struct slice bytes, size_t *scanned);
  * *head has what was parsed before. */
 MUST_CHECK enum refusal head_parse(struct slice bytes, struct head *head);
 
+/* Returns a header's value without blanks and tabs around it. */
+struct slice header_trim(struct slice value);
+
 /* Returns whether a comma-separated header value has this token, in any
  * case. */
 bool header_has_token(struct slice value, const char *token);

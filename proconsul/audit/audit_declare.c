@@ -334,6 +334,11 @@ listeners_of_config(const struct config *c, struct audit_declared *d)
 	     i++)
 		listener_add(d, AUDIT_TCP, c->http_addresses.text[i],
 		    c->http_port, "the HTTP API");
+	for (i = 0; d->subject == DAEMON_httpd && c->https_port > 0 &&
+		    i < c->https_addresses.count;
+	     i++)
+		listener_add(d, AUDIT_TCP, c->https_addresses.text[i],
+		    c->https_port, "the HTTP API over TLS");
 	for (i = 0; d->subject == DAEMON_dnsd && c->dns_port > 0 &&
 		    i < c->dns_addresses.count;
 	     i++)

@@ -52,6 +52,9 @@ agent_ports_look(const struct config *c, struct buf *why)
 		    &c->http_addresses, c->http_port, TCP, "HTTP", why);
 	if (err == ERR_OK)
 		err = addresses_look(
+		    &c->https_addresses, c->https_port, TCP, "HTTPS", why);
+	if (err == ERR_OK)
+		err = addresses_look(
 		    &c->dns_addresses, c->dns_port, TCP | UDP, "DNS", why);
 	return (err);
 }

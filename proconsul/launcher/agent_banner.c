@@ -24,8 +24,8 @@ print_clients(const struct config *c)
 	printf("%18s: [", "Client Addr");
 	for (i = 0; i < c->client_addresses.count; i++)
 		printf("%s%s", i > 0 ? " " : "", c->client_addresses.text[i]);
-	printf("] (HTTP: %d, HTTPS: -1, gRPC: -1, DNS: %d)\n", c->http_port,
-	    c->dns_port);
+	printf("] (HTTP: %d, HTTPS: %d, gRPC: -1, DNS: %d)\n", c->http_port,
+	    c->https_port, c->dns_port);
 }
 
 void
@@ -79,4 +79,7 @@ agent_listeners_put(const struct config *c, struct buf *out)
 	for (i = 0; c->http_port > 0 && i < c->http_addresses.count; i++)
 		listener_put(out, "HTTP", c->http_addresses.text[i],
 		    c->http_port, "tcp");
+	for (i = 0; c->https_port > 0 && i < c->https_addresses.count; i++)
+		listener_put(out, "HTTPS", c->https_addresses.text[i],
+		    c->https_port, "tcp");
 }

@@ -1,0 +1,141 @@
+/* Puts answers into a connection's output, and records them; see conn.h. */
+#include <assert.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "conn_state.h"
+#include "common/metrics/metrics.h"
+
+/* Larger bodies are sent without copying them. */
+#define BLOB_COPY_MAX (16 * 1024)
+
+void
+conn_begin(struct conn *c, const struct head *head, bool keeps_alive)
+{
+	c->is_http10 = head->is_http10;
+	c->keeps_alive = keeps_alive;
+	c->may_have_more =
+	    head->transfer_encoding_count > 0 || head->content_length > 0;
+}
+
+void
+conn_measure(struct conn *c, struct metric *timed,
+    const struct counted_endpoint *endpoint)
+{
+	c->begun = instant_now();
+	c->timed = timed;
+	c->endpoint = endpoint;
+}
+
+void
+conn_measure_end(struct conn *c)
+{
+	if (c->timed != NULL)
+		metric_add(c->timed, milliseconds_since(c->begun));
+	c->timed = NULL;
+}
+
+/* Append the answer's head, with the version, date and Connection header of
+ * this connection. */
+static void
+head_put(struct conn *c, const struct blob *blob, const char *contact)
+{
+	struct buf *out = &c->out;
+	size_t at = out->size, rest = 0;
+
+	if (contact != NULL && blob->contact_at > 0) {
+		buf_put(out, blob->data, blob->contact_at);
+		buf_put_text(out, contact);
+		rest = blob->contact_at + blob->contact_size;
+	}
+	buf_put(out, blob->data + rest, blob->head_size - rest);
+	/* Counted from the end, since X-Consul-Lastcontact may have grown. */
+	memcpy(out->data + out->size - (blob->head_size - blob->date_at),
+	    httpd_date(c->conns->httpd), DATE_BYTES);
+	if (c->is_http10)
+		out->data[at + 7] = '0';
+	/* Connection is only sent if it differs from the version's default. */
+	if (c->keeps_alive != c->is_http10)
+		return;
+	out->size -= 2;
+	buf_put_text(out, c->keeps_alive ? "Connection: keep-alive\r\n\r\n"
+					 : "Connection: close\r\n\r\n");
+}
+
+static void
+blob_put(struct conn *c, struct blob *blob, const char *contact)
+{
+	size_t body_size = blob->size - blob->head_size;
+
+	assert(c->lent == NULL);
+	buf_reserve(&c->out, blob->head_size + 64 +
+				 (body_size <= BLOB_COPY_MAX ? body_size : 0));
+	head_put(c, blob, contact);
+	if (body_size <= BLOB_COPY_MAX)
+		buf_put(&c->out, blob->data + blob->head_size, body_size);
+	else {
+		blob->references++;
+		c->lent = blob;
+		c->lent_sent = blob->head_size;
+	}
+	c->is_last |= !c->keeps_alive;
+	if (c->endpoint != NULL)
+		c->conns->callbacks->answered(c->endpoint, blob);
+	c->endpoint = NULL;
+	if (!c->is_stream)
+		conn_measure_end(c);
+	access_end(&c->access, c->channel.io.fd);
+}
+
+void
+conn_send(struct conn *c, struct blob *blob)
+{
+	blob_put(c, blob, NULL);
+}
+
+void
+conn_send_stale(struct conn *c, struct blob *blob, struct duration contact)
+{
+	char ms[24];
+
+	snprintf(ms, sizeof(ms), "%lld", (long long)(contact.ns / 1000000));
+	blob_put(c, blob, ms);
+}
+
+void
+conn_log_begin(struct conn *c, const struct head *head)
+{
+	access_begin(&c->access, head);
+}
+
+void
+conn_log_error(const struct conn *c, struct slice why)
+{
+	access_error(&c->access, c->channel.io.fd, why);
+}
+
+void
+conn_refuse(struct conn *c, enum refusal refusal)
+{
+	buf_printf(&c->out,
+	    "HTTP/1.1 %s\r\nContent-Type: text/plain; charset=utf-8\r\n"
+	    "Connection: close\r\n\r\n%s",
+	    refusal_status(refusal), refusal_text(refusal));
+	c->is_last = c->may_have_more = true;
+}
+
+void
+conn_refuse_client(struct conn *c)
+{
+	char text[128];
+	int size = snprintf(text, sizeof(text),
+	    "Too many connections from this address: "
+	    "limits.http_max_conns_per_client is %u\n",
+	    c->conns->httpd->policy.connections_max);
+
+	buf_printf(&c->out,
+	    "HTTP/1.1 429 Too Many Requests\r\nContent-Type: text/plain\r\n"
+	    "Content-Length: %d\r\nConnection: close\r\n\r\n%s",
+	    size, text);
+	c->is_last = c->may_have_more = true;
+}

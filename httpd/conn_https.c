@@ -1,0 +1,172 @@
+/*
+ * Connections of the HTTPS port: the handshake, and then either HTTP/1.1 as on
+ * the plain port, or HTTP/2.
+ *
+ * A connection of HTTP/2, the carrier, only moves frames. Each of its streams
+ * is a struct conn of its own, which serves one request and ends with the
+ * carrier at the latest.
+ *
+ * Source  docs/consul/tls.md 2, 9
+ */
+#include "conn_state.h"
+#include "http2.h"
+
+#define FRAMES_BYTES (48 * 1024) /* enough for one write */
+
+/* Write what is left, and close without losing it to a reset. */
+static void
+close_gently(struct conn *c)
+{
+	http2_free(c->http2);
+	c->http2 = NULL;
+	c->is_last = c->may_have_more = true;
+	ev_set_cb(&c->channel.io, conn_on_io);
+	conn_settle(c);
+}
+
+/* --- HTTP/2. --- */
+
+static void *
+on_stream_opened(void *arg, struct http2_stream *stream)
+{
+	struct conn *carrier = arg;
+	struct conn *c =
+	    conn_new(carrier->conns, carrier->channel.io.fd, carrier->client);
+
+	channel_use_stream(&c->channel, c->conns->channels, stream);
+	conn_want(c, EV_READ);
+	/* The stream gets a 429, and the client must not try again here. */
+	if (carrier->client == NULL)
+		http2_go_away(carrier->http2);
+	return (c);
+}
+
+static void
+on_output(void *arg)
+{
+	struct conn *carrier = arg;
+
+	channel_queue(&carrier->channel, CHANNEL_FRAMES);
+}
+
+static void
+on_stream_changed(void *owner)
+{
+	struct conn *c = owner;
+
+	channel_queue(&c->channel, CHANNEL_BUFFERED);
+}
+
+static void
+on_stream_lost(void *owner)
+{
+	conn_free(owner);
+}
+
+/* Nothing is read while the client does not take its frames, since nearly every
+ * frame that it sends asks for a reply. */
+static void
+frames_write(struct conn *c)
+{
+	bool is_all = false;
+
+	if (conn_unsent(c) == 0) {
+		http2_send(c->http2, FRAMES_BYTES, &c->out);
+		is_all = c->out.size < FRAMES_BYTES;
+	}
+	if (conn_unsent(c) > 0 && !conn_write(c))
+		conn_free(c);
+	else if (conn_unsent(c) > 0)
+		conn_want(c, EV_WRITE);
+	else if (http2_is_over(c->http2))
+		close_gently(c);
+	else {
+		conn_want(c, EV_READ);
+		if (!is_all)
+			on_output(c);
+	}
+}
+
+static void
+frames_read(struct conn *c)
+{
+	uint8_t *to = c->conns->httpd->read_buffer;
+	ssize_t size = channel_read(&c->channel, to, HTTPD_READ_BYTES);
+
+	if (size > 0) {
+		c->is_mute = false;
+		http2_receive(c->http2, slice(to, (size_t)size));
+		on_output(c);
+	} else if (size != CHANNEL_AGAIN)
+		conn_free(c);
+}
+
+static void
+on_carrier_io(struct ev_loop *loop, ev_io *w, int events)
+{
+	(void)loop;
+	if (events == EV_READ)
+		frames_read(w->data);
+	else
+		frames_write(w->data);
+}
+
+static void
+carrier_begin(struct conn *c)
+{
+	static const struct http2_callbacks callbacks = {
+		.opened = on_stream_opened,
+		.has_output = on_output,
+		.changed = on_stream_changed,
+		.lost = on_stream_lost,
+	};
+
+	c->http2 = http2_new(&callbacks, c);
+	ev_set_cb(&c->channel.io, on_carrier_io);
+	on_output(c);
+}
+
+/* --- The handshake. As in Consul, one that fails is not logged. --- */
+
+static void
+on_handshake_io(struct ev_loop *loop, ev_io *w, int events)
+{
+	struct conn *c = w->data;
+
+	if (events != EV_CUSTOM) {
+		ev_io_stop(loop, w);
+		channel_queue(&c->channel, CHANNEL_HANDSHAKES);
+		return;
+	}
+	switch (channel_handshake(&c->channel, c->conns->httpd->daemon->tls)) {
+	case HANDSHAKE_MORE:
+		break;
+	case HANDSHAKE_HTTP1:
+		ev_set_cb(w, conn_on_io);
+		break;
+	case HANDSHAKE_HTTP2:
+		carrier_begin(c);
+		break;
+	case HANDSHAKE_PLAIN:
+		buf_put_text(&c->out,
+		    "HTTP/1.0 400 Bad Request\r\n\r\n"
+		    "Client sent an HTTP request to an HTTPS server.\n");
+		close_gently(c);
+		return;
+	case HANDSHAKE_FAILED:
+		channel_finish(&c->channel); /* sends the alert */
+		close_gently(c);
+		return;
+	}
+	conn_want(c, EV_READ);
+}
+
+void
+conn_https_begin(struct conn *c)
+{
+	if (c->conns->channels == NULL)
+		c->conns->channels = channels_new(conn_loop(c));
+	channel_use_tls(&c->channel, c->conns->channels);
+	ev_set_cb(&c->channel.io, on_handshake_io);
+	c->is_mute = true;
+}

@@ -1,0 +1,133 @@
+/*
+ * What the files behind conn.h share:
+ *
+ * conns.c        opens and closes connections
+ * conn.c         reads, serves and writes
+ * conn_answer.c  puts answers into the output
+ * conn_pieces.c  large bodies and endless answers
+ * conn_https.c   the handshake, and connections of HTTP/2
+ */
+#ifndef HTTPD_CONN_STATE_H
+#define HTTPD_CONN_STATE_H
+
+#include <bsd/sys/queue.h>
+
+#include "access.h"
+#include "ask.h"
+#include "channel.h"
+#include "conn.h"
+#include "httpd.h"
+#include "serve.h"
+
+/* No request is served while more than this waits to be written. */
+#define OUT_BYTES_MAX (256 * 1024)
+
+struct conn {
+	TAILQ_ENTRY(conn) link;
+	struct conns *conns;   /* lent */
+	struct client *client; /* counts the connections of its address; NULL:
+				* it has too many */
+	struct channel channel;
+	struct http2 *http2;   /* owned; NULL unless it carries streams */
+	struct instant active; /* last progress of a request or an answer */
+	struct buf in;	       /* read, but not served yet */
+	struct intake intake;
+	size_t discard; /* bytes of an unwanted body to skip */
+	struct buf out; /* still to be sent: its bytes from out_sent on */
+	size_t out_sent;
+	struct blob *lent; /* its body is sent after `out`; a reference */
+	size_t lent_sent;
+	struct waiter waiter;
+	struct access access;
+	void (*on_close)(void *arg); /* of conn_stream() or conn_own() */
+	void *on_close_arg;
+	void (*on_event)(void *arg); /* of conn_own() */
+	struct chunk_flow flow;	     /* of a body that is taken in pieces */
+	uint64_t flow_left; /* bytes still to come, if it is not chunked */
+	bool is_flowing;
+	bool is_flow_chunked;
+	/* State of the request that is being served: */
+	struct instant begun;
+	struct metric *timed;			 /* lent; NULL: not measured */
+	const struct counted_endpoint *endpoint; /* lent, or NULL */
+	bool is_http10;
+	bool keeps_alive;
+	bool is_waiting;
+	bool is_watching; /* awaits a change; ends if the client closes */
+	/* State of the connection: */
+	bool is_stream;
+	bool is_last;	   /* closes when all is written */
+	bool is_lingering; /* all is written; skips what still comes */
+	bool has_eof;
+	bool is_mute;	 /* HTTPS, and nothing has followed the handshake yet */
+	bool is_serving; /* inside conn_serve() */
+	bool may_have_more; /* bytes of an answered request may still come */
+};
+
+struct conns {
+	struct httpd *httpd; /* lent */
+	const struct conn_callbacks *callbacks;
+	struct clients *clients;
+	struct channels *channels; /* NULL until HTTPS is used */
+	TAILQ_HEAD(, conn) all;	   /* the newest first */
+	size_t count;
+	size_t refusals; /* connections whose `client` is NULL */
+	struct instant refusal_logged;
+	struct instant shortage_logged;
+	ev_timer tick; /* runs while there are connections */
+};
+
+static inline struct ev_loop *
+conn_loop(const struct conn *c)
+{
+	return (c->conns->httpd->daemon->loop);
+}
+
+/* Returns how many bytes wait to be written. */
+static inline size_t
+conn_unsent(const struct conn *c)
+{
+	size_t size = c->out.size - c->out_sent;
+
+	if (c->lent != NULL)
+		size += c->lent->size - c->lent_sent;
+	if (c->channel.layer != NULL)
+		size += channel_unsent(&c->channel);
+	return (size);
+}
+
+static inline void
+conn_want(struct conn *c, int events)
+{
+	channel_want(&c->channel, conn_loop(c), events);
+}
+
+/* Returns a plain connection that waits for no event yet. */
+struct conn *conn_new(struct conns *, int fd, struct client *);
+void conn_free(struct conn *);
+/* Expect a handshake of TLS on a new connection. */
+void conn_https_begin(struct conn *);
+
+/* The channel's callback while requests are served. */
+void conn_on_io(struct ev_loop *, ev_io *, int events);
+/* Returns the events that the connection has to wait for now. */
+int conn_events(const struct conn *);
+/* Write once. Returns false if the connection is broken. */
+bool conn_write(struct conn *);
+/* After serving or writing: write what is left, serve what has come, and wait
+ * for the next event. The connection may be freed afterwards. */
+void conn_settle(struct conn *);
+/* The handler has finished with the connection. The rest of a body would be
+ * taken for the next request, so it is skipped or, if it is long, the
+ * connection closes. */
+void conn_disown(struct conn *);
+
+/* The request is answered: record how long it took. */
+void conn_measure_end(struct conn *);
+/* Refuse a malformed request. Go's server sends such answers without Date, and
+ * closes the connection. */
+void conn_refuse(struct conn *, enum refusal);
+/* Answer a client that has too many connections. */
+void conn_refuse_client(struct conn *);
+
+#endif

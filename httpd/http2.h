@@ -1,0 +1,61 @@
+/*
+ * The server's side of an HTTP/2 connection. Does no input or output.
+ *
+ * To its owner a stream looks like a socket that carries one request of
+ * HTTP/1.1, so parser, limits and endpoints are the same for both versions. The
+ * owner writes the head of HTTP/1.1 and the body without chunks, and closes.
+ *
+ * Pressure  a client may send more of a body when the owner has read what came
+ *           before; a stream takes little more than the client has room for
+ * Limits    HTTP2_STREAMS_MAX streams, whose heads have 4 MiB together.
+ *           libnghttp2 ends floods of resets, pings and CONTINUATION frames
+ * Source    RFC 9113
+ * Tests     tests/fuzz/http2_fuzz.c, tests/cluster/https_test.py
+ */
+#ifndef HTTPD_HTTP2_H
+#define HTTPD_HTTP2_H
+
+#include "common/base/bytes.h"
+
+struct http2;
+struct http2_stream;
+
+struct http2_callbacks {
+	/* The head of a request has come. Returns the stream's owner. */
+	void *(*opened)(void *arg, struct http2_stream *);
+	/* http2_send() may have more to send. */
+	void (*has_output)(void *arg);
+	/* The stream may have become readable or writable. */
+	void (*changed)(void *owner);
+	/* The stream was reset, or the connection ends. The owner must call
+	 * http2_stream_close() now. */
+	void (*lost)(void *owner);
+};
+
+/* Needs http2_library_load(). The callbacks are lent. */
+struct http2 *http2_new(const struct http2_callbacks *, void *arg);
+void http2_free(struct http2 *);
+/* Take bytes from the client. */
+void http2_receive(struct http2 *, struct slice);
+/* Append frames until `out` has `enough` bytes, or none is left. */
+void http2_send(struct http2 *, size_t enough, struct buf *out);
+/* Tell the client that only the streams that are open will be served. */
+void http2_go_away(struct http2 *);
+/* Returns whether the connection should close once its frames are sent. */
+bool http2_is_over(const struct http2 *);
+bool http2_has_streams(const struct http2 *);
+/* Returns the bytes of requests and answers that wait in the streams. */
+size_t http2_size(const struct http2 *);
+
+bool http2_stream_is_readable(const struct http2_stream *);
+bool http2_stream_is_writable(const struct http2_stream *);
+/* Both return the number of bytes, which may be 0. A head must be written in
+ * one piece. */
+size_t http2_stream_read(struct http2_stream *, uint8_t *to, size_t room);
+size_t http2_stream_write(struct http2_stream *, struct slice);
+/* The answer is complete. */
+void http2_stream_end(struct http2_stream *);
+/* Give the stream up. Unless its answer is complete, the stream is reset. */
+void http2_stream_close(struct http2_stream *);
+
+#endif
