@@ -9,7 +9,8 @@ table shows medians [least-most] and the ratio of the medians. CPU per request (
 agent and all its processes) is more reliable than rates. A sample with
 errors fails its row. Loads come from wrk and dnsperf.
 
-Rows: start memory put get health filter near query cached dns, and of clusters
+Rows: start memory put get health filter near query cached dns, of HTTPS (https.py):
+https-get https-handshake https-idle, and of clusters
 (cluster.py): c3-start c3-put c3-get c3-kill c3-stop client clients large. The real Consul is CONSUL_REAL,
 ours that of PROCONSUL_BUILD, or of build/.
 """
@@ -27,6 +28,7 @@ import tempfile
 import time
 
 import cluster
+import https
 from agents import binary, have
 
 TICKS = os.sysconf("SC_CLK_TCK")
@@ -236,8 +238,8 @@ def main():
     parser.add_argument("--clients", type=int, default=100)
     parser.add_argument("rows", nargs="*")
     options = parser.parse_args()
-    rows = options.rows or [*ALONE, *cluster.ROWS]
-    unknown = [row for row in rows if row not in ALONE and row not in cluster.ROWS]
+    rows = options.rows or [*ALONE, *https.ROWS, *cluster.ROWS]
+    unknown = [row for row in rows if row not in [*ALONE, *https.ROWS, *cluster.ROWS]]
     if unknown:
         parser.error("no such row: " + ", ".join(unknown))
     kinds = [kind for kind in ("real", "ours") if have(kind)]
@@ -246,6 +248,7 @@ def main():
     fine = True
     if any(row in ALONE for row in rows):
         fine = alone(kinds, options, rows)
+    fine &= https.run(rows, kinds, options, report)
     return 0 if cluster.run([row for row in cluster.ROWS if row in rows], kinds, options,
                             report) and fine else 1
 

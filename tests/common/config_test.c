@@ -430,7 +430,6 @@ test_refused(void)
 		const char *flags;
 		const char *key;
 	} rows[] = {
-		{ "-https-port=8501", "ports.https" },
 		{ "-retry-join=provider=aws", "retry_join" },
 		{ "-retry-join-wan=provider=aws", "retry_join_wan" },
 		{ "-hcl=retry_join=[\"1.1.1.1\",\"provider=aws\"]",
