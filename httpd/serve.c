@@ -4,6 +4,7 @@
 #include "request_metrics.h"
 #include "httpd.h"
 #include "common/base/limits.h"
+#include "common/tls/tls_stream.h"
 #include "request.h"
 #include "serve.h"
 #include "ui.h"
@@ -428,6 +429,9 @@ serve(struct httpd *h, struct conn *conn, struct intake *intake,
 		out->refusal = REFUSAL_TOO_LARGE;
 		return;
 	}
+	/* A client that tries TLS on the plain port never ends its head. */
+	if (size == 0 && bytes.data[0] == TLS_FIRST_BYTE)
+		out->refusal = REFUSAL_MALFORMED;
 	if (size == 0)
 		return;
 	out->refusal = head_parse(slice_head(bytes, size), &head);

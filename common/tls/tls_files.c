@@ -69,6 +69,16 @@ tls_min_version(const struct config_keys *keys)
 	return (0);
 }
 
+/* RFC 9113 9.2.2. An empty list stands for the defaults, which have one. */
+static bool
+has_http2_cipher(struct slice names)
+{
+	static const char wanted[] = "_AES_128_GCM_SHA256";
+
+	return (names.size == 0 || memmem(names.data, names.size, wanted,
+				       sizeof(wanted) - 1) != NULL);
+}
+
 enum err
 tls_keys_check(const struct config_keys *keys, struct buf *why)
 {
@@ -90,6 +100,14 @@ tls_keys_check(const struct config_keys *keys, struct buf *why)
 		buf_put_text(why, "VerifyIncoming requires either a Cert and "
 				  "Key pair in the configuration file, or "
 				  "auto_encrypt/auto_config be enabled");
+	else if (keys->ports.https > 0 &&
+		 !has_http2_cipher(keys->tls_cipher_suites))
+		buf_put_text(why,
+		    "http2: TLSConfig.CipherSuites is missing an "
+		    "HTTP/2-required "
+		    "AES_128_GCM_SHA256 cipher (need at least one of "
+		    "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256 or "
+		    "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256).");
 	else
 		return (ERR_OK);
 	return (ERR_INVALID);

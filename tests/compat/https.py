@@ -86,8 +86,8 @@ def negotiated(agent, version):
     return outcome(agent, context, lambda c: (c.version(), c.cipher()[0], ask(c, "/")))
 
 
-def plain(agent, sent):
-    with agent.dial() as connection:
+def plain(agent, sent, *port):
+    with agent.dial(*port) as connection:
         connection.sendall(sent)
         return rest(connection)
 
@@ -154,9 +154,10 @@ def compare(alike, folder):
             same("ALPN", offer, agents, lambda a: outcome(
                 a, a.context(protocols=offer), ssl.SSLSocket.selected_alpn_protocol))
         for sent in (b"GET / HTTP/1.0\r\n\r\n", b"PUT /v1/kv/a HTTP/1.0\r\n\r\n", bytes(20),
-                     b"DELETE / HTTP/1.0\r\n\r\n", PREFACE):
-            same("plain", sent[:6].decode(), agents, plain, sent)
+                     b"DELETE / HTTP/1.0\r\n\r\n"):
+            same("plain", ascii(sent[:6])[2:-1], agents, plain, sent)
         same("plain", "TLS to 8500", agents, lambda a: outcome(a, a.context(), port=8500))
+        same("plain", "no HTTP/2 on 8500", agents, lambda a: plain(a, PREFACE, 8500)[:12])
         same("plain", "a Unix socket", agents, unix)
         for version in ("--http1.1", "--http2"):
             for request in REQUESTS:
