@@ -7,8 +7,6 @@
 #include "common/data/log.h"
 #include "common/base/xmalloc.h"
 
-#define PIECE_BYTES (64 * 1024)
-
 struct errand {
 	struct errand *next;
 	uint64_t run;
@@ -35,27 +33,6 @@ errand_drop(struct healthd *h, struct errand **at)
 	*at = e->next;
 	h->errand_count--;
 	free(e);
-}
-
-/* Send long input ahead of the request, in pieces that fit into a message. */
-static enum err
-request_send(struct helper *helper, const struct probe_request *request)
-{
-	struct probe_request piece = {
-		.run = request->run,
-		.kind = request->kind,
-		.output_max = request->output_max,
-		.is_input_more = true,
-	};
-	struct probe_request last = *request;
-	enum err err = ERR_OK;
-
-	while (err == ERR_OK && last.input.size > PIECE_BYTES) {
-		piece.input = slice_head(last.input, PIECE_BYTES);
-		last.input = slice_tail(last.input, PIECE_BYTES);
-		err = helper_send(helper, &piece);
-	}
-	return (err == ERR_OK ? helper_send(helper, &last) : err);
 }
 
 static struct helper *
@@ -89,7 +66,7 @@ errand_start(struct healthd *h, const struct probe_request *request,
 	numbered.run = ++h->last_errand | ERRAND_BIT;
 	numbered.avoids_link_local =
 	    h->daemon->config->keys.disable_link_local_checks;
-	err = request_send(helper_of(h, is_probe), &numbered);
+	err = helper_send(helper_of(h, is_probe), &numbered);
 	if (err != ERR_OK) {
 		cancel_send(h, numbered.run, is_probe);
 		return (err);

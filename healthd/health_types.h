@@ -51,7 +51,11 @@
 	F(STRUCT, check_type, check, "Check", 0, 0) \
 	F(BYTES, _, input, "Input", 0, 0) \
 	F(BOOL, _, is_input_more, "InputMore", 0, 0) /* more follows */ \
-	F(STRS, _, environment, "Environment", 0, 0) /* "NAME=value" */
+	F(STRS, _, environment, "Environment", 0, 0) /* "NAME=value" */ \
+	/* With enable_agent_tls_for_checks; `input` is then a tls_files_copy(). */ \
+	F(STR, _, tls_name, "TLSName", 0, 0) \
+	F(STR, _, tls_ciphers, "TLSCiphers", 0, 0) \
+	F(BYTES, _, tls_paths, "TLSPaths", 0, 0) /* configuration_paths_put() */
 
 /* From a helper: the result of a run. Run 0 means that the prober has died. */
 #define PROBE_RESULT(F) \

@@ -9,6 +9,8 @@
 
 #define MESSAGES_A_TURN 64
 
+#define PIECE_BYTES (64 * 1024)
+
 struct message {
 	struct message *next;
 	struct buf bytes;
@@ -130,8 +132,8 @@ helper_new(struct ev_loop *loop, int fd, helper_result_fn *done,
 	return (h);
 }
 
-enum err
-helper_send(struct helper *h, const struct probe_request *request)
+static enum err
+message_queue(struct helper *h, const struct probe_request *request)
 {
 	struct message *m;
 
@@ -152,4 +154,25 @@ helper_send(struct helper *h, const struct probe_request *request)
 	h->waiting++;
 	ev_io_start(h->loop, &h->writable);
 	return (ERR_OK);
+}
+
+/* Send long input ahead of the request, in pieces that fit into a message. */
+enum err
+helper_send(struct helper *helper, const struct probe_request *request)
+{
+	struct probe_request piece = {
+		.run = request->run,
+		.kind = request->kind,
+		.output_max = request->output_max,
+		.is_input_more = true,
+	};
+	struct probe_request last = *request;
+	enum err err = ERR_OK;
+
+	while (err == ERR_OK && last.input.size > PIECE_BYTES) {
+		piece.input = slice_head(last.input, PIECE_BYTES);
+		last.input = slice_tail(last.input, PIECE_BYTES);
+		err = message_queue(helper, &piece);
+	}
+	return (err == ERR_OK ? message_queue(helper, &last) : err);
 }

@@ -4,6 +4,7 @@
  */
 #include "errand.h"
 #include "healthd.h"
+#include "common/daemon/configuration.h"
 #include "common/data/log.h"
 
 static void
@@ -64,6 +65,32 @@ probe_open(struct healthd *h)
 	h->probes = helper_new(loop, h->ends.probes, on_result, on_gone, h);
 }
 
+/* Send a request, with the agent's TLS if the check is to use it. The prober
+ * ends when it is idle, so each request brings the files along. */
+static enum err
+run_send(const struct healthd *h, struct helper *helper,
+    struct probe_request request)
+{
+	const struct config *config = h->daemon->config;
+	const struct config_keys *keys = &config->keys;
+	struct buf paths = { 0 };
+	enum err err;
+
+	if (keys->enable_agent_tls_for_checks && helper == h->probes &&
+	    (request.check.http.size > 0 || request.check.grpc_use_tls)) {
+		configuration_paths_put(keys, &paths);
+		request.input = buf_slice(&h->daemon->certificates.copy);
+		request.tls_paths = buf_slice(&paths);
+		request.tls_ciphers = keys->tls_cipher_suites;
+		request.tls_name = keys->server_name.size > 0
+				       ? keys->server_name
+				       : slice_of_text(config->node_name);
+	}
+	err = helper_send(helper, &request);
+	buf_deinit(&paths);
+	return (err);
+}
+
 static void
 run_start(struct healthd *h, struct local_check *c)
 {
@@ -79,7 +106,7 @@ run_start(struct healthd *h, struct local_check *c)
 		.check_id = c->row.id,
 		.check = c->type,
 	};
-	enum err err = helper_send(helper, &request);
+	enum err err = run_send(h, helper, request);
 	struct slice text = slice_of_text(err_text(err));
 
 	if (err != ERR_OK)

@@ -3,6 +3,7 @@
 #include <stddef.h>
 #include <string.h>
 
+#include "common/config/config_ciphers.h"
 #include "debug_config.h"
 #include "common/data/json.h"
 #include "common/data/secret.h"
@@ -38,6 +39,7 @@ enum put {
 	PUT_SERF_WAN_URL,
 	PUT_PRIMARY, /* primary_datacenter, by default our own */
 	PUT_LOCAL_SCRIPTS,
+	PUT_CIPHERS,
 	PUT_CHECKS,
 	PUT_SERVICES,
 	PUT_WATCHES,
@@ -300,7 +302,7 @@ static const struct row rows[] = {
 	{ "StartJoinAddrsWAN", PUT_JOINS, AT(keys.start_join_wan) },
 	{ "SyncCoordinateIntervalMin", PUT_FIXED, .text = "\"15s\"" },
 	{ "SyncCoordinateRateTarget", PUT_FIXED, .text = "64" },
-	{ "TLSCipherSuites", PUT_FIXED, .text = "[]" },
+	{ "TLSCipherSuites", PUT_CIPHERS },
 	{ "TLSMinVersion", PUT_STR, AT(keys.tls_min_version) },
 	{ "TLSPreferServerCipherSuites", PUT_BOOL, AT(keys.tls_prefer_server_cipher_suites) },
 	{ "TaggedAddresses", PUT_MAP, AT(tagged_addresses) },
@@ -555,6 +557,17 @@ put_network(struct buf *out, const struct row *row, const struct config *c)
 }
 
 static void
+put_ciphers(struct buf *out, struct slice names)
+{
+	const struct config_cipher *one;
+
+	buf_put_u8(out, '[');
+	for (size_t i = 0; (one = config_cipher_next(&names)) != NULL; i++)
+		buf_printf(out, "%s%u", i > 0 ? "," : "", one->number);
+	buf_put_u8(out, ']');
+}
+
+static void
 put_value(struct buf *out, const struct row *row, const struct config *c)
 {
 	const void *at = (const uint8_t *)c + row->at;
@@ -579,6 +592,9 @@ put_value(struct buf *out, const struct row *row, const struct config *c)
 		break;
 	case PUT_BOOL:
 		buf_put_text(out, *(const bool *)at ? "true" : "false");
+		break;
+	case PUT_CIPHERS:
+		put_ciphers(out, c->keys.tls_cipher_suites);
 		break;
 	case PUT_LOCAL_SCRIPTS: /* either key allows scripts of files */
 		buf_put_text(out, c->keys.enable_script_checks ||

@@ -310,6 +310,7 @@ raftd_start(struct daemon *daemon)
 	struct raftd *d = daemon->state;
 	struct raft_options options;
 
+	tls_status_start(daemon->config);
 	net_start(&d->net);
 	transfers_init(d);
 	if (!daemon->config->is_server)

@@ -200,6 +200,22 @@ other_voters(const struct raft *raft)
 	    (membership_is_voter(&raft->latest, &raft->options.id) ? 1 : 0));
 }
 
+/* Answer with the section `raft`, unless it is NULL, and that of TLS. */
+static void
+answer_sections(
+    const struct raftd *d, struct call *call, const struct stats_section *raft)
+{
+	struct stats_section sections[2];
+	struct stats stats = { .sections = { sections, 0 } };
+
+	if (raft != NULL)
+		sections[stats.sections.count++] = *raft;
+	if (d->daemon->tls != NULL)
+		sections[stats.sections.count++] =
+		    tls_status_section(d->daemon->tls, &call->arena);
+	call_answer(call, &stats_type, &stats);
+}
+
 /* Answer with the section `raft` of `consul info`, keys sorted. */
 static void
 answer_stats(struct raftd *d, struct call *call)
@@ -241,9 +257,8 @@ answer_stats(struct raftd *d, struct call *call)
 		.name = SLICE("raft"),
 		.values = { pairs, sizeof(pairs) / sizeof(pairs[0]) },
 	};
-	struct stats stats = { .sections = { &section, 1 } };
 
-	call_answer(call, &stats_type, &stats);
+	answer_sections(d, call, &section);
 }
 
 /* On a client agent `consul info` has no section `raft`. */
@@ -251,11 +266,10 @@ static void
 on_stats(struct daemon *daemon, struct call *call, const void *request)
 {
 	struct raftd *d = self(daemon);
-	struct stats none = { 0 };
 
 	(void)request;
 	if (d->store == NULL)
-		call_answer(call, &stats_type, &none);
+		answer_sections(d, call, NULL);
 	else
 		answer_stats(d, call);
 }

@@ -105,9 +105,16 @@ struct snapshot_chores {
 	    pruned_at; /* index of the newest snapshot at the last deletion */
 };
 
+/* The last report on a certificate. */
+struct expiry {
+	bool is_known;
+	int64_t days;
+};
+
 struct raftd {
 	struct daemon *daemon; /* lent */
 	struct net net;
+	struct expiry certificate, authorities;
 	struct raft raft;
 	struct effects fx;
 	struct store *store;	      /* owned; NULL on a client: no log */
@@ -197,6 +204,15 @@ void raftd_on_peer(struct daemon *, struct edge *, bool is_up);
 void raftd_answer_verifies(struct raftd *);
 /* Append the encoded reply to Status.RaftStats. */
 void raftd_put_stats(struct raftd *, struct buf *);
+
+/* --- tls_status.c --- */
+
+/* Warn of settings that leave traffic plain although TLS is configured. */
+void tls_status_start(const struct config *);
+/* Keep the metrics of days left up to date, and warn of their end. */
+void tls_status_turn(struct raftd *);
+/* Returns the section `tls` of `consul info`. */
+struct stats_section tls_status_section(const struct tls *, struct arena *);
 
 /* --- transfer.c --- */
 

@@ -92,6 +92,7 @@ on_rest(struct link *link)
 
 static const struct link_use leaving = {
 	.on_bytes = on_rest,
+	.on_finished = on_rest, /* the reply may not be sent yet */
 	.on_timer = on_timer,
 	.on_end = on_end,
 };

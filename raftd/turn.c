@@ -254,6 +254,7 @@ raftd_turn(struct daemon *daemon)
 	struct raftd *d = daemon->state;
 	struct store_result result;
 
+	tls_status_turn(d);
 	edge_set_backlog(
 	    daemon->edges[DAEMON_catalogd], d->net.links.kept_bytes);
 	if (d->store == NULL) {

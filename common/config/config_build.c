@@ -648,6 +648,8 @@ config_build(struct config_sources *sources, struct config *config,
 		joins_build(&b, "retry_join", &config->keys.retry_join);
 		node_meta_build(&b);
 		definitions_build(&b);
+		b.config->keys.verify_outgoing |=
+		    b.config->keys.verify_server_hostname;
 		ciphers_check(&b);
 		cidrs_check(&b, "allow_write_http_from",
 		    &config->keys.http_config.allow_write_http_from);

@@ -160,7 +160,7 @@
 	X("dns_config.use_cache", APPLIED, IN(dnsd), "Answer from the agent's cache.") \
 	X("domain", RESTART, IN(dnsd) | IN(httpd), "Domain that DNS answers for.") \
 	X("enable_acl_replication", NOTHING, 0, "Old name of acl.enable_token_replication. Not built yet: true is refused.") \
-	X("enable_agent_tls_for_checks", NOTHING, 0, "Use the agent's certificate for HTTPS checks. Not built yet: true is refused.") \
+	X("enable_agent_tls_for_checks", APPLIED, IN(healthd), "HTTP and gRPC checks use the agent's authorities, certificate and versions of TLS, and expect the name server_name.") \
 	X("enable_central_service_config", NOTHING, 0, "Services take defaults from config entries. Not built yet: true is refused.") \
 	X("enable_debug", RESTART, IN(httpd), "Serve profiles of the process.") \
 	X("enable_local_script_checks", RESTART, IN(healthd), "Allow checks that run commands if they come from configuration files.") \
@@ -256,7 +256,7 @@
 	X("serf_wan", RESTART, IN(gossipd), "Address on which gossip between datacenters arrives; bind_addr by default.") \
 	X("serf_wan_allowed_cidrs", RESTART, IN(gossipd), "The same between datacenters.") \
 	X("server", RESTART, ALL | LAUNCHER, "This agent is a server and keeps the cluster's state.") \
-	X("server_name", NOTHING, 0, "Name in the agent's certificate.") \
+	X("server_name", APPLIED, IN(healthd), "Name that checks expect in certificates if enable_agent_tls_for_checks is set; by default the name of the node.") \
 	X("service", APPLIED, IN(healthd), "One service, as in services.") \
 	X("services", APPLIED, IN(healthd), "Services of this agent; see SERVICES.") \
 	X("session_ttl_min", RESTART, IN(catalogd), "The shortest TTL that a session may have.") \

@@ -31,7 +31,6 @@ static const struct {
 	{ "config_entries.bootstrap", IF_GIVEN, "config entries" },
 	{ "connect.enabled", IF_TRUE, "Connect, the service mesh" },
 	{ "enable_acl_replication", IF_TRUE, "access control (ACLs)" },
-	{ "enable_agent_tls_for_checks", IF_TRUE, "TLS" },
 	{ "enable_central_service_config", IF_TRUE, "config entries" },
 	{ "ports.grpc", IF_POSITIVE, "gRPC" },
 	{ "primary_gateways", IF_GIVEN, "federation through mesh gateways" },

@@ -247,9 +247,12 @@ tls_lend(const struct tls *tls, SSL_CTX *to)
 
 	if (!versions_use(tls, to))
 		return (false);
-	if (tls->has_authorities)
-		libssl.SSL_CTX_set1_cert_store(
-		    to, libssl.SSL_CTX_get_cert_store(from));
+	/* libcurl may later replace the ordinary store by one that it has
+	 * cached. */
+	if (tls->has_authorities &&
+	    libssl.SSL_CTX_set1_verify_cert_store(
+		to, libssl.SSL_CTX_get_cert_store(from)) != 1)
+		return (false);
 	if (!tls->has_certificate)
 		return (true);
 	return (libssl.SSL_CTX_get0_chain_certs(from, &chain) == 1 &&

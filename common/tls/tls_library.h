@@ -51,7 +51,6 @@
 	X(SSL_CTX_get0_privatekey) \
 	X(SSL_CTX_get_cert_store) \
 	X(SSL_CTX_new) \
-	X(SSL_CTX_set1_cert_store) \
 	X(SSL_CTX_set_alpn_select_cb) \
 	X(SSL_CTX_set_cert_verify_callback) \
 	X(SSL_CTX_set_cipher_list) \

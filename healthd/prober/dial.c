@@ -177,6 +177,10 @@ dial_fault(const struct probe *probe, CURLcode code, struct buf *out)
 {
 	if (tunnel_fault(probe, out))
 		return (true);
+	if (code != CURLE_OK && probe->tls_fault.size > 0) {
+		buf_put_slice(out, buf_slice(&probe->tls_fault));
+		return (true);
+	}
 	switch (code) {
 	case CURLE_OK:
 		return (false);

@@ -72,6 +72,7 @@ probe_free(struct probe *probe)
 	buf_deinit(&probe->proxy);
 	buf_deinit(&probe->dialled);
 	buf_deinit(&probe->refused);
+	buf_deinit(&probe->tls_fault);
 	arena_deinit(&probe->arena);
 	free(probe);
 	if (p->probes == NULL)
@@ -145,6 +146,7 @@ probe_handle_new(struct probe *probe)
 	handle_free(probe);
 	buf_reset(&probe->dialled);
 	buf_reset(&probe->refused);
+	buf_reset(&probe->tls_fault);
 	probe->error[0] = '\0';
 	easy = probe->easy = curl_easy_init();
 	if (easy == NULL)

@@ -5,7 +5,8 @@
  * The runner (healthd/runner.h) starts it when there is something to probe, and
  * it exits after IDLE_S without work. It can use the network, and read the
  * files that name resolution and TLS need. It has no other files, no tokens and
- * no children, so a hostile server that takes it over gains little.
+ * no children, so a hostile server that takes it over gains little: at most the
+ * agent's key, with enable_agent_tls_for_checks.
  *
  * libcurl does the transfers (multi_socket, in libev's loop). Redirects are
  * followed here, by Go's rules.
@@ -50,8 +51,9 @@ struct probe {
 	CURL *easy;		    /* owned; NULL between requests */
 	struct curl_slist *headers; /* owned */
 	char error[CURL_ERROR_SIZE];
-	struct buf dialled; /* "127.0.0.1:80": the first address tried */
-	struct buf refused; /* a link-local address that was refused */
+	struct buf dialled;   /* "127.0.0.1:80": the first address tried */
+	struct buf refused;   /* a link-local address that was refused */
+	struct buf tls_fault; /* Go's text, if a callback of TLS knows it */
 	/* For HTTP. */
 	struct tail body;
 	struct buf status_line; /* of the last answer: "200 OK" */

@@ -8,6 +8,7 @@
 #include "audit.h"
 #include "common/daemon/configuration.h"
 #include "common/metrics/metrics_read.h"
+#include "common/tls/tls_files.h"
 
 #define DEPTH_MAX   4
 #define ENTRIES_MAX 65536 /* of one part of the data directory */
@@ -230,6 +231,38 @@ run_dir_look(struct audit_report *r, const struct audit_suite *suite)
 	    AUDIT_SUBJECTS);
 }
 
+/* --- The key of TLS. --- */
+
+static void
+key_look(struct audit_report *r, const struct audit_suite *suite)
+{
+	const struct config_keys *keys = &suite->config->keys;
+	const char *path = arena_text(r->arena, keys->key_file);
+	struct buf users = { 0 };
+	struct stat st;
+
+	audit_block_add(r, "key", "tls", 0);
+	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++)
+		if (tls_is_used_by(keys, id))
+			buf_printf(&users, "%s%s", users.size > 0 ? ", " : "",
+			    daemon_name(id));
+	if (tls_is_used_by(keys, DAEMON_healthd))
+		buf_put_text(&users, ", prober");
+	audit_add(r, AUDIT_NOTE, "given to", "those that use TLS",
+	    arena_text(r->arena, buf_slice(&users)),
+	    "according to the configuration");
+	buf_deinit(&users);
+	if (path[0] != '/' || stat(path, &st) != 0)
+		audit_add(r, AUDIT_NOTE, "file", "closed to other users", path,
+		    "its mode cannot be seen from here");
+	else if (st.st_mode & (S_IRGRP | S_IROTH))
+		audit_add(r, AUDIT_NOTE, "file", "closed to other users", path,
+		    "others may read it; mode 0600 is enough");
+	else
+		audit_add(
+		    r, AUDIT_SAME, "file", "closed to other users", path, "");
+}
+
 /* --- The data directory. --- */
 
 /* Files in a part of the data directory belong to its daemon, or to root if the
@@ -385,4 +418,6 @@ audit_places_look(struct audit_report *r, const struct audit_suite *suite)
 		data_dir_look(r, suite);
 	if (suite->config_path_count > 0)
 		config_look(r, suite);
+	if (suite->config != NULL && tls_has_pair(&suite->config->keys))
+		key_look(r, suite);
 }

@@ -124,6 +124,23 @@ in_order() {
 	[ "$(http GET /v1/kv/late/40?raw)" = 40 ]
 }
 
+@test "TLS files of root alone are read at the start, and watched once they are readable" {
+	as=root pem=$BATS_FILE_TMPDIR/pem
+	"$BATS_TEST_DIRNAME/../lib/certificates" "$pem"
+	chmod -R go= "$pem"
+	flags+=(-hcl="ca_path=\"$pem\" cert_file=\"$pem/server.pem\" key_file=\"$pem/server-key.pem\"")
+	in_order 0 "${DAEMONS[@]}"
+	proconsul daemon reload -run-dir="$run_dir"
+	grep 'new ones need a restart' "$BATS_FILE_TMPDIR/raftd.log"
+	cli info | grep 'cert_days_left = 365'
+	mv "$pem/renewed.pem" "$pem/server.pem"
+	mv "$pem/renewed-key.pem" "$pem/server-key.pem"
+	chmod -R go=rX "$pem"
+	wait_until 20 eval "cli info | grep 'cert_days_left = 730'"
+	[ "$(grep -l "$pem" "$run_dir"/powers/*)" = "$run_dir/powers/raftd" ] ||
+		grep -q 'landlock missing all' "$run_dir/powers/raftd"
+}
+
 @test "daemons start in any order, by root" {
 	as=root
 	mapfile -t order < <(printf '%s\n' "${DAEMONS[@]}" | shuf)

@@ -197,6 +197,20 @@ now_ms() {
 	not grep -q Status: <(ctl status proconsul-httpd)
 }
 
+@test "TLS files may be root's alone, and are watched" {
+	local pem=/etc/proconsul.d/pem
+	"$BATS_TEST_DIRNAME/../lib/certificates" "$BATS_TEST_TMPDIR/pem"
+	tar -C "$BATS_TEST_TMPDIR" --mode=go= -c pem | in_machine tar -C /etc/proconsul.d -x
+	configure tls <<<"cert_file=\"$pem/server.pem\" key_file=\"$pem/server-key.pem\""
+	ctl reload proconsul-raftd
+	wait_until 20 eval "api GET /v1/agent/self | grep 'cert_days_left\":\"365'"
+	in_machine sh -c "cd $pem && mv renewed.pem server.pem && mv renewed-key.pem server-key.pem"
+	wait_until 20 eval "api GET /v1/agent/self | grep 'cert_days_left\":\"730'"
+	in_machine rm -r "$pem" /etc/proconsul.d/tls.hcl
+	ctl restart proconsul-raftd
+	wait_until 20 answers
+}
+
 @test "daemons that are killed or hang are restarted" {
 	local daemon begun
 	declare -A pids
