@@ -1,5 +1,6 @@
 /* Joins the servers of the LAN pool in the WAN pool; see flood.h. */
 #include <stdlib.h>
+#include <string.h>
 
 #include "address.h"
 #include "common/base/xmalloc.h"
@@ -56,6 +57,12 @@ on_joined(void *arg, size_t joined, struct slice why)
 		log_debug(LOG_NAME,
 		    "Successfully performed flood-join for server at address",
 		    "%s", fields);
+	else if (memmem(why.data, why.size, "No installed keys", 17) != NULL)
+		log_warn(LOG_NAME,
+		    "Servers of this datacenter have different WAN keys",
+		    "%s help=\"on each, copy serf/local.keyring over "
+		    "serf/remote.keyring and restart\"",
+		    fields);
 	else
 		log_debug(LOG_NAME, "Failed to flood-join server at address",
 		    "%s error=\"%.*s\"", fields, SLICE_ARGS(why));

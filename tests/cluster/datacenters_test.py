@@ -7,6 +7,7 @@ The same expectations hold for every pair of asker and datacenter, so the pair o
 real ones shows that they are Consul's. Without the real Consul all agents are ours.
 """
 import base64
+import shutil
 import socket
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -226,6 +227,21 @@ class World:
         wait_for("dc3 has dc4's state", lambda: "dc4" in [
             s["Datacenter"] for s in self.r1.get("/v1/internal/federation-states") or []], 90)
 
+    def split_keys(self):
+        first = self.f.server("ours", "k1", "keys", encrypt=KEY)
+        first.wait_for_path("keys")
+        first.stop()
+        del first.settings["encrypt"]
+        with open(first.data + "/serf/remote.keyring", "w") as file:
+            file.write(f'["{NEW_KEY}"]')
+        first.start()
+        second = self.f.server("ours", "k2", "keys", 0, encrypt=KEY)
+        second.wait_for_log("have different WAN keys: server=k1.keys")
+        first.stop()
+        shutil.copyfile(first.data + "/serf/local.keyring", first.data + "/serf/remote.keyring")
+        first.start()
+        wait_for("one pool", lambda: len(second.wan()) == 2)
+
     def bad_joins(self):
         plain = self.f.server("ours", "p1", "dc5")
         picky = self.f.server("ours", "p0", "dc0", serf_wan_allowed_cidrs=[
@@ -276,6 +292,7 @@ def main():
         tap.test("a user's error is not taken for a failed server", world.user_error)
         tap.test("a call crosses the WAN only once", world.only_once)
         tap.test("the keyring of all datacenters", world.keyring)
+        tap.test("different WAN keys in one datacenter are reported", world.split_keys)
         tap.test("joins that fail say why", world.bad_joins)
         tap.test("real secondaries exchange federation states through us", world.primary)
         tap.test("dc=: snapshots", world.for_all_pairs, snapshots)
