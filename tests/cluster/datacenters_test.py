@@ -41,11 +41,13 @@ def keys(asker, far):
 
 
 def reads(asker, far):
-    for path in ("status/leader", "status/peers", "operator/raft/configuration", "query",
+    for path in ("status/leader", "operator/raft/configuration", "query",
                  "operator/autopilot/configuration", "catalog/services", "catalog/service/consul",
                  "health/service/consul", "health/state/any", "health/node/" + far.name,
                  "coordinate/nodes", "session/list", "internal/ui/node/" + far.name):
         wait_for(path, lambda p=path: asker.call("GET", f"{p}?dc={far.dc}") == far.call("GET", p))
+    # Each server lists the peers in the order in which it found them.
+    same(set(asker.call("GET", "status/peers?dc=" + far.dc)), set(far.call("GET", "status/peers")))
     cached = "/v1/health/service/web?cached&dc=" + far.dc
     same([asker.ask("GET", cached).headers["X-Cache"] for _ in range(2)], ["MISS", "HIT"])
     if asker.kind == "ours":
