@@ -153,6 +153,7 @@ purity: $(foreach d,raftd gossipd catalogd healthd httpd,$(call core_objects,$(d
 FUZZ_dns_fuzz := $(addprefix dnsd/,answer.c build.c instance.c packet.c reply.c \
     question.c settings.c write.c)
 FUZZ_probe_text_fuzz := healthd/core/probe_text.c
+FUZZ_tls_agents_fuzz := proconsul/commands/tls_agents.c
 FUZZ_membership_fuzz := raftd/codec.c raftd/core/membership.c
 FUZZ_bolt_fuzz := $(addprefix raftd/,bolt.c consul_files.c msgpack_end.c snapshot.c) \
     $(FUZZ_membership_fuzz)

@@ -82,6 +82,14 @@ chain_use(struct tls *tls, struct slice text, struct buf *why)
 	if (tls->has_certificate && !is_broken)
 		return (true);
 	buf_put_text(why, TLS_PAIR_FAILED);
+	if (!is_broken && text.size > 0 &&
+	    memmem(text.data, text.size, "PRIVATE KEY",
+		strlen("PRIVATE KEY")) != NULL) {
+		buf_put_text(why, "tls: failed to find certificate PEM data in "
+				  "certificate input, but did find a private "
+				  "key; PEM inputs may have been switched");
+		return (false);
+	}
 	if (is_broken)
 		tls_text_error(libssl.ERR_peek_last_error(), why);
 	else

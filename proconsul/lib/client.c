@@ -237,23 +237,23 @@ set_target(struct call *call, const char *path)
 	const char *scheme = t->is_https ? "https" : "http";
 	const char *host = t->unix_path != NULL ? "localhost" : t->host;
 	bool has_no_name = *host == ':';
-	struct curl_blob blob = { t->authorities.data, t->authorities.size,
-		CURL_BLOB_COPY };
 	struct buf url = { 0 };
 
 	if (t->unix_path != NULL)
 		set(call->easy, CURLOPT_UNIX_SOCKET_PATH, t->unix_path);
 	if (t->unix_path != NULL || host_is_local(host))
 		set(call->easy, CURLOPT_PROXY, "");
-	if (t->tls_server_name != NULL && t->is_https) {
-		/* Connect to the host, but expect the name in its
-		 * certificate. */
-		buf_printf(&url, "::%s", host);
+	if (t->tls_server_name != NULL && t->is_https &&
+	    strpbrk(t->tls_server_name, "/?#@: ") == NULL) {
+		/* Connect to the host, but send the name in the handshake. */
+		buf_printf(
+		    &url, "::%s%s", has_no_name ? "localhost" : "", host);
 		call->connect_to =
 		    call->client->curl->slist_append(NULL, buf_text(&url));
 		set(call->easy, CURLOPT_CONNECT_TO, call->connect_to);
 		add_header(call, "Host", host);
 		host = t->tls_server_name;
+		has_no_name = false;
 		buf_reset(&url);
 	}
 	/* An address with only a port means this machine, as in Go. */
@@ -263,16 +263,8 @@ set_target(struct call *call, const char *path)
 	/* Without this, curl sends "/v1/kv/." as "/v1/kv/", which means every
 	 * key. */
 	set(call->easy, CURLOPT_PATH_AS_IS, 1L);
-	if (!t->verifies) {
-		set(call->easy, CURLOPT_SSL_VERIFYPEER, 0L);
-		set(call->easy, CURLOPT_SSL_VERIFYHOST, 0L);
-	}
-	if (t->authorities.size > 0)
-		set(call->easy, CURLOPT_CAINFO_BLOB, &blob);
-	if (t->client_cert != NULL) {
-		set(call->easy, CURLOPT_SSLCERT, t->client_cert);
-		set(call->easy, CURLOPT_SSLKEY, t->client_key);
-	}
+	if (t->is_https)
+		call_use_tls(call);
 	buf_deinit(&url);
 }
 

@@ -1,4 +1,4 @@
-/* Declarations that only client.c and client_error.c share. */
+/* Declarations that only client.c, client_error.c and client_https.c share. */
 #ifndef PROCONSUL_CLIENT_CALL_H
 #define PROCONSUL_CLIENT_CALL_H
 
@@ -35,6 +35,8 @@ struct call {
 	bool is_done;
 };
 
+/* Make the call use the certificates of its target. */
+void call_use_tls(struct call *);
 void call_name(struct call *, const char *method, const char *path);
 /* Why a call that is done has failed, in the words of Go's net/http. */
 void call_put_why(const struct call *, struct buf *);

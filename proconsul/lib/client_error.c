@@ -7,9 +7,11 @@
 #include <arpa/inet.h>
 #include <ctype.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "client_call.h"
+#include "common/tls/tls_text.h"
 #include "files.h"
 #include "url.h"
 
@@ -96,6 +98,24 @@ put_lost_why(const struct call *call, struct buf *out)
 	buf_deinit(&peer);
 }
 
+/* Returns false if the failure is not one of OpenSSL, whose number curl gives
+ * only in its text: "error:0A000412:SSL routines::...". */
+static bool
+put_tls_why(const struct call *call, struct buf *out)
+{
+	const char *number = strstr(call->curl_why, "error:0A");
+
+	if (number == NULL || !call->client->target.is_https)
+		return (false);
+	if (strstr(number, "wrong version number") != NULL)
+		buf_put_text(
+		    out, "http: server gave HTTP response to HTTPS client");
+	else
+		tls_text_error(
+		    strtoul(number + strlen("error:"), NULL, 16), out);
+	return (true);
+}
+
 void
 call_put_why(const struct call *call, struct buf *out)
 {
@@ -105,6 +125,8 @@ call_put_why(const struct call *call, struct buf *out)
 		buf_put_slice(out, buf_slice(&call->why));
 		return;
 	}
+	if (put_tls_why(call, out))
+		return;
 	switch (call->result) {
 	case CURLE_COULDNT_CONNECT:
 		put_connect_why(call, out);
@@ -123,16 +145,6 @@ call_put_why(const struct call *call, struct buf *out)
 	case CURLE_SEND_ERROR:
 		put_lost_why(call, out);
 		return;
-	case CURLE_PEER_FAILED_VERIFICATION:
-		buf_printf(out, "x509: %s", curl_words(call));
-		return;
-	case CURLE_SSL_CONNECT_ERROR:
-		if (strstr(call->curl_why, "wrong version number") != NULL) {
-			buf_put_text(out, "http: server gave HTTP response to "
-					  "HTTPS client");
-			return;
-		}
-		break;
 	default:
 		break;
 	}

@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 
 #include "client_target.h"
+#include "client_tls.h"
 #include "files.h"
 #include "common/data/log.h"
 #include "say.h"
@@ -151,12 +152,25 @@ token_load(struct client_target *t, const char *path, struct buf *why)
 	return (err);
 }
 
+static bool
+has_certificate(struct slice text)
+{
+	struct tls_files files = { .authorities = text };
+	struct buf why = { 0 };
+	struct tls *tls = client_tls_new(&files, &why);
+	/* If libssl is missing, the first use of TLS says so. */
+	bool is_found = tls == NULL || tls->has_authorities;
+
+	tls_free(tls);
+	buf_deinit(&why);
+	return (is_found);
+}
+
 /* Add the certificates of a file. `what` is "File" or "Path", for errors. */
 static enum err
 authority_add(struct client_target *t, const char *path, const char *what,
     struct buf *why)
 {
-	static const char mark[] = "-----BEGIN CERTIFICATE-----";
 	size_t before = t->authorities.size;
 	struct buf reason = { 0 };
 	enum err err;
@@ -165,9 +179,9 @@ authority_add(struct client_target *t, const char *path, const char *what,
 	if (err != ERR_OK) {
 		buf_printf(
 		    why, "Error loading CA %s: %s", what, buf_text(&reason));
-	} else if (memmem(buf_text(&t->authorities) + before,
-		       t->authorities.size - before, mark,
-		       sizeof(mark) - 1) == NULL) {
+	} else if (t->authorities.size == before ||
+		   !has_certificate(
+		       slice_tail(buf_slice(&t->authorities), before))) {
 		buf_printf(why,
 		    "Error loading CA %s: Couldn't parse PEM in: %s", what,
 		    path);
@@ -227,7 +241,7 @@ certificate_check(struct client_target *t, struct buf *why)
 {
 	const char *const paths[] = { t->client_cert, t->client_key };
 	static const char *const names[] = { "certificate", "key" };
-	struct buf content = { 0 };
+	struct buf *contents[] = { &t->certificate, &t->key };
 	enum err err = ERR_OK;
 	size_t i;
 
@@ -239,10 +253,9 @@ certificate_check(struct client_target *t, struct buf *why)
 		return (ERR_INVALID);
 	}
 	for (i = 0; err == ERR_OK && i < 2; i++) {
-		buf_reset(&content);
-		err = file_read(paths[i], &content, why);
+		err = file_read(paths[i], contents[i], why);
 		if (err == ERR_OK &&
-		    strstr(buf_text(&content), "-----BEGIN ") == NULL) {
+		    strstr(buf_text(contents[i]), "-----END ") == NULL) {
 			buf_printf(why,
 			    "tls: failed to find any PEM data in "
 			    "%s input",
@@ -250,8 +263,19 @@ certificate_check(struct client_target *t, struct buf *why)
 			err = ERR_INVALID;
 		}
 	}
-	buf_deinit(&content);
 	return (err);
+}
+
+enum err
+client_target_need_tls(struct client_target *t, struct buf *why)
+{
+	struct tls_files files = { .certificate = buf_slice(&t->certificate),
+		.key = buf_slice(&t->key),
+		.authorities = buf_slice(&t->authorities) };
+
+	if (t->tls == NULL)
+		t->tls = client_tls_new(&files, why);
+	return (t->tls != NULL ? ERR_OK : ERR_INVALID);
 }
 
 enum err
@@ -273,6 +297,10 @@ client_target_init(
 	t->client_key = choose(o->client_key, "CONSUL_CLIENT_KEY", NULL);
 	t->tls_server_name =
 	    choose(o->tls_server_name, "CONSUL_TLS_SERVER_NAME", NULL);
+	if (t->tls_server_name != NULL && /* Consul drops a port here */
+	    strchr(t->tls_server_name, ':') == strrchr(t->tls_server_name, ':'))
+		t->tls_server_name = arena_text(
+		    &t->arena, host_without_port(t->tls_server_name));
 	err = address_parse(
 	    t, choose(o->http_addr, "CONSUL_HTTP_ADDR", DEFAULT_ADDRESS), why);
 	file = choose(o->token_file, "CONSUL_HTTP_TOKEN_FILE", NULL);
@@ -285,9 +313,15 @@ client_target_init(
 		err = authority_add(t, file, "File", why);
 	} else if (err == ERR_OK) {
 		file = choose(o->ca_path, "CONSUL_CAPATH", NULL);
-		if (file != NULL)
+		if (file != NULL) {
 			err = authorities_add_below(t, file, 8, why);
+			/* An empty folder means nobody, not the system's CAs.
+			 */
+			buf_put_u8(&t->authorities, '\n');
+		}
 	}
+	if (err == ERR_OK && (t->is_https || t->client_cert != NULL))
+		err = client_target_need_tls(t, why);
 	if (err != ERR_OK)
 		client_target_deinit(t);
 	return (err);
@@ -296,6 +330,9 @@ client_target_init(
 void
 client_target_deinit(struct client_target *t)
 {
+	tls_free(t->tls);
+	buf_deinit(&t->certificate);
+	buf_deinit(&t->key);
 	buf_deinit(&t->authorities);
 	arena_deinit(&t->arena);
 }

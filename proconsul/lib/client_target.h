@@ -20,7 +20,9 @@ struct client_target {
 	const char *client_cert; /* NULL for none, likewise below */
 	const char *client_key;
 	const char *tls_server_name;
-	struct buf authorities; /* PEM; empty: the system's */
+	struct buf authorities;	     /* PEM; empty: the system's */
+	struct buf certificate, key; /* PEM, from client_cert and client_key */
+	struct tls *tls;	     /* owned; NULL until it is needed */
 };
 
 /* On failure *why is Consul's text behind "Error connecting to Consul agent: ",
@@ -28,6 +30,9 @@ struct client_target {
 MUST_CHECK enum err client_target_init(
     struct client_target *, const struct client_options *, struct buf *why);
 void client_target_deinit(struct client_target *);
+/* Set `tls`, even if the address is not one of HTTPS. */
+MUST_CHECK enum err client_target_need_tls(
+    struct client_target *, struct buf *why);
 
 struct slice host_without_port(const char *host);
 /* Refuse a host name that no resolver would accept. *why gets Go's text, such

@@ -91,6 +91,14 @@
 	    "Replaces the servers' state by a snapshot")                       \
 	X("snapshot save",             snapshot_save_run,                      \
 	    "Saves the servers' state into a file")                            \
+	X("tls ca create",             tls_ca_create_run,                      \
+	    "Makes a certificate authority")                                   \
+	X("tls cert create",           tls_cert_create_run,                    \
+	    "Makes a certificate and its key")                                 \
+	X("tls check",                 tls_check_run,                          \
+	    "Shows how each port of an agent is protected")                    \
+	X("tls init",                  tls_init_run,                           \
+	    "Makes certificates and configuration for a cluster")              \
 	X("validate",                  validate_run,                           \
 	    "Checks configuration files")                                      \
 	X("version",                   version_run,                            \
@@ -108,8 +116,7 @@
 	X("debug",              "Records an archive for debugging")            \
 	X("intention",          "Manages who may talk to whom in the mesh")    \
 	X("login",              "Trades a credential for a token")             \
-	X("logout",             "Returns a token of login")                    \
-	X("tls",                "Makes certificates")
+	X("logout",             "Returns a token of login")
 
 /* Groups: first words of commands that are no commands themselves, like `kv` in
  * `kv get`. */
@@ -131,7 +138,13 @@
 	    "  The services of the local agent; for those of all, see "        \
 	    "`catalog`.")                                                \
 	X("snapshot",      "Saves and restores the servers' state",            \
-	    "  All that the servers hold, as a file: for disasters.")
+	    "  All that the servers hold, as a file: for disasters.")          \
+	X("tls",           "Makes certificates and checks their use",          \
+	    "  To set up a whole cluster, begin with `tls init`.")             \
+	X("tls ca",        "Makes certificate authorities",                    \
+	    "  The authority that signs the certificates of a cluster.")       \
+	X("tls cert",      "Makes single certificates",                        \
+	    "  Certificates for servers, clients and the command line.")
 /* clang-format on */
 
 /* `run` is NULL for groups and for commands that are not built yet. */

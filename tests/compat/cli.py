@@ -334,9 +334,7 @@ def compare_tls(alike, folder, address):
                     status, out, err = run(
                         program, ["members"] + fill(flags).split(), folder,
                         environment)
-                    # TLS libraries have their own error texts.
-                    err = re.sub(r"(x509|tls): .*|malformed HTTP.*|EOF", "...",
-                                 normal(err))
+                    err = re.sub(r"malformed HTTP.*|EOF", "...", normal(err))
                     results.append((status, out, err,
                                     log_line() if status == 0 else ""))
                 alike.same("tls: %s %s" % (flags, sorted(more.items())),

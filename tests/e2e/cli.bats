@@ -548,7 +548,7 @@ commands_below() {
 }
 
 @test "commands that are not built yet are refused by name" {
-	for command in acl "acl token list" tls connect intention login \
+	for command in acl "acl token list" connect intention login \
 		logout config debug; do
 		# shellcheck disable=SC2086
 		run cli $command

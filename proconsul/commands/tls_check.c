@@ -1,0 +1,410 @@
+/*
+ * `tls check`: says how each port of an agent is protected. Consul has no such
+ * command. tls_probe.c tries the ports; what cannot be seen from outside, such
+ * as the key of gossip, is taken from the agent's /v1/agent/self.
+ */
+#include <signal.h>
+#include <stdarg.h>
+
+#include "proconsul/lib/client_target.h"
+#include "tls_agents.h"
+#include "tls_pair.h"
+#include "tls_probe.h"
+
+#define DAY_SECONDS    86400
+#define TCP_PORT_MAX   65535
+#define STATUS_PROBLEM 2
+
+struct tls_check_options {
+	struct client_options client;
+	int64_t ports[PORT_RPC + 1]; /* 0: not given */
+	int64_t warn_days;
+	struct duration timeout;
+};
+
+struct checkup {
+	struct run *run;			 /* lent */
+	const struct tls_check_options *options; /* lent */
+	struct port_probe probes[PORT_RPC + 1];
+	struct findings findings[PORT_RPC + 1];
+	struct json *self; /* in the run's arena; NULL if it was not served */
+	unsigned problem_count;
+};
+
+/* clang-format off */
+static const struct {
+	const char *name;
+	const char *setting; /* in DebugConfig */
+	int64_t usual_port;
+} kinds[] = {
+	[PORT_HTTP]  = { "HTTP",  "HTTPPort",   8500 },
+	[PORT_HTTPS] = { "HTTPS", "HTTPSPort",  8501 },
+	[PORT_RPC]   = { "RPC",   "ServerPort", 8300 },
+};
+
+#define AT(member) offsetof(struct tls_check_options, member)
+static const struct flag flags[] = {
+	CLIENT_FLAGS(tls_check_options),
+	{ "http-port", FLAG_INT, AT(ports[PORT_HTTP]), "port",
+	    "Port of plain HTTP. By default the one in -http-addr, or the one "
+	    "that the agent names, or 8500.", NULL, false },
+	{ "https-port", FLAG_INT, AT(ports[PORT_HTTPS]), "port",
+	    "Port of HTTPS. By default the one in -http-addr, or the one that "
+	    "the agent names, or 8501.", NULL, false },
+	{ "server-port", FLAG_INT, AT(ports[PORT_RPC]), "port",
+	    "Port of RPC and Raft. By default the one that the agent names, or "
+	    "8300.", NULL, false },
+	{ "timeout", FLAG_DURATION, AT(timeout), "duration",
+	    "How long each connection may take; 5s by default.", "5s", false },
+	{ "warn-days", FLAG_INT, AT(warn_days), "int",
+	    "A certificate with fewer days left is a problem; 30 by default.",
+	    "30", false },
+	FLAGS_END,
+};
+/* clang-format on */
+
+/* --- What the agent says of itself. --- */
+
+/* Returns a null value if there is no such member. */
+static const struct json *
+member(const struct json *object, const char *key)
+{
+	static const struct json null = { .kind = JSON_NULL };
+	const struct json *found = NULL;
+
+	if (object != NULL && object->kind == JSON_OBJECT)
+		found = json_get(object, key);
+	return (found != NULL ? found : &null);
+}
+
+static const struct json *
+setting(const struct checkup *c, const char *key)
+{
+	return (member(member(c->self, "DebugConfig"), key));
+}
+
+static char *
+text_of(struct checkup *c, const struct json *value)
+{
+	return (arena_text(&c->run->arena, value->text));
+}
+
+/* Returns 0 if the text is no port. */
+static int64_t
+port_of(const char *text)
+{
+	int64_t port = strtoll(text, NULL, 10);
+
+	return (port > 0 && port <= TCP_PORT_MAX ? port : 0);
+}
+
+/* Returns the name that other agents expect of this server, or NULL. */
+static const char *
+server_name(struct checkup *c)
+{
+	char *name = RUN_TEXT(c->run, "server.%s.%s",
+	    text_of(c, setting(c, "Datacenter")),
+	    text_of(c, setting(c, "DNSDomain")));
+	char *last = name + strlen(name) - 1;
+
+	if (*last == '.')
+		*last = '\0';
+	return (is_host_name(name) ? name : NULL);
+}
+
+/* --- Trying the ports. --- */
+
+static void
+try_port(struct checkup *c, enum port_kind kind)
+{
+	struct port_probe *probe = &c->probes[kind];
+	struct findings *found = &c->findings[kind];
+	char why[JSON_WHY_MAX];
+
+	if (probe->port == 0)
+		probe->port =
+		    port_of(text_of(c, setting(c, kinds[kind].setting)));
+	if (probe->port == 0)
+		probe->port = kinds[kind].usual_port;
+	port_probe(probe, &c->run->arena, found);
+	if (c->self != NULL || found->self.size == 0)
+		return;
+	if (json_parse_bounded(found->self, JSON_VALUES_MAX, &c->run->arena,
+		&c->self, NULL, why) != ERR_OK ||
+	    setting(c, "VerifyOutgoing")->kind != JSON_BOOL)
+		c->self = NULL;
+}
+
+/* Returns the host without its port and brackets; NULL if it is malformed. */
+static const char *
+host_split(struct run *run, const char *address, int64_t *port)
+{
+	struct slice host = host_without_port(address);
+	const char *text;
+
+	if (is_ip_address(address))
+		return (address);
+	if (address[host.size] == ':' &&
+	    (*port = port_of(address + host.size + 1)) == 0)
+		return (NULL);
+	if (slice_starts_with(host, SLICE("[")) &&
+	    slice_ends_with(host, SLICE("]")))
+		host = slice(host.data + 1, host.size - 2);
+	else if (slice_ends_with(host, SLICE(".")))
+		host.size--;
+	text = *address == ':' ? "localhost" : arena_text(&run->arena, host);
+	return (is_ip_address(text) || is_host_name(text) ? text : NULL);
+}
+
+static int
+try_ports(struct checkup *c, const struct client_target *target)
+{
+	enum port_kind first = target->is_https ? PORT_HTTPS : PORT_HTTP;
+	int64_t port = 0, stray_port = 0;
+	const char *host = host_split(c->run, target->host, &port), *advertised;
+
+	if (c->run->argc > 0)
+		host = host_split(c->run, c->run->argv[0], &stray_port);
+	if (host == NULL || stray_port != 0)
+		return (say_error("\"%s\" is not a host. Give a name or an IP "
+				  "address; ports have flags of their own.",
+		    c->run->argc > 0 ? c->run->argv[0] : target->host));
+	for (enum port_kind kind = PORT_HTTP; kind <= PORT_RPC; kind++)
+		c->probes[kind] = (struct port_probe){ .kind = kind,
+			.host = host,
+			.port = c->options->ports[kind],
+			.timeout = c->options->timeout,
+			.tls = target->tls };
+	if (c->probes[first].port == 0)
+		c->probes[first].port = port;
+	c->probes[PORT_HTTPS].name =
+	    target->tls_server_name != NULL ? target->tls_server_name : host;
+	try_port(c, first);
+	try_port(c, first == PORT_HTTP ? PORT_HTTPS : PORT_HTTP);
+
+	/* A server mostly has its API on 127.0.0.1, and RPC elsewhere. */
+	advertised = text_of(c, member(member(c->self, "Member"), "Addr"));
+	if (c->run->argc == 0 && is_ip_address(advertised))
+		c->probes[PORT_RPC].host = advertised;
+	c->probes[PORT_RPC].name = server_name(c);
+	try_port(c, PORT_RPC);
+	return (0);
+}
+
+/* --- The report. --- */
+
+static PRINTF_LIKE(4, 5) void line(
+    struct checkup *c, bool is_good, const char *label, const char *format, ...)
+{
+	va_list args;
+
+	c->problem_count += !is_good;
+	printf("  %c %-11s", is_good ? ' ' : '!', label);
+	va_start(args, format);
+	vprintf(format, args);
+	va_end(args);
+	putchar('\n');
+}
+
+static void
+report_end(struct checkup *c, const char *label, struct wall end)
+{
+	int64_t left = end.seconds - wall_now().seconds;
+	int64_t days = left / DAY_SECONDS;
+	struct buf text = { 0 };
+
+	wall_print(end, 0, &text);
+	if (left < 0)
+		line(c, false, label, "%s, expired", buf_text(&text));
+	else
+		line(c, days >= c->options->warn_days, label,
+		    "%s, %" PRId64 " day%s left", buf_text(&text), days,
+		    days == 1 ? "" : "s");
+	buf_deinit(&text);
+}
+
+static void
+report_certificate(
+    struct checkup *c, const struct port_probe *probe, const struct findings *f)
+{
+	line(c, true, "names", "%s", f->names);
+	line(c, true, "signed by", "%s", f->issuer);
+	if (f->distrust != NULL)
+		line(c, false, "verified", "no: %s", f->distrust);
+	else if (probe->name != NULL)
+		line(c, true, "verified", "yes, as %s", probe->name);
+	else
+		line(c, true, "verified",
+		    "yes, but for the name, which was not checked");
+	report_end(c, "until", f->end);
+	if (f->chain_end.seconds < f->end.seconds)
+		report_end(c, "CA until", f->chain_end);
+}
+
+static void
+report_callers(
+    struct checkup *c, const struct port_probe *probe, const struct findings *f)
+{
+	if (f->serves_anonymous)
+		line(c, probe->kind == PORT_HTTPS && f->is_loopback, "callers",
+		    "need no certificate (verify_incoming)");
+	else if (f->serves_user)
+		line(c, true, "callers",
+		    "need a certificate; yours is accepted");
+	else if (!f->wants_certificate)
+		line(c, false, "callers", "are not served: %s", f->failure);
+	else if (probe->tls->has_certificate)
+		line(c, false, "callers",
+		    "need a certificate; yours is refused: %s", f->failure);
+	else
+		line(c, true, "callers", "need a certificate; you gave none");
+}
+
+static void
+report_port(struct checkup *c, enum port_kind kind)
+{
+	const struct port_probe *probe = &c->probes[kind];
+	const struct findings *f = &c->findings[kind];
+
+	printf("%s, port %" PRId64 " of %s\n", kinds[kind].name, probe->port,
+	    probe->host);
+	if (f->unreachable != NULL) {
+		line(c, f->is_closed, f->is_closed ? "closed" : "unknown", "%s",
+		    f->unreachable);
+	} else if (f->has_timed_out) {
+		line(c, false, "unknown",
+		    "the port is open, but did not answer in time");
+	} else if (f->cipher != NULL) {
+		line(c, true, "encrypted", "%s", f->cipher);
+		if (f->serves_plain)
+			line(c, false, "plain",
+			    "is served too (verify_incoming)");
+		report_certificate(c, probe, f);
+		report_callers(c, probe, f);
+	} else if (!f->serves_plain) {
+		line(c, false, "unknown",
+		    "the port is open, but does not serve %s: %s",
+		    kinds[kind].name, f->failure);
+	} else if (kind == PORT_HTTP && f->is_loopback) {
+		line(c, true, "encrypted", "no, but this address is local");
+	} else {
+		line(c, false, "encrypted", "no (%s)",
+		    kind == PORT_HTTP ? "ports.http" : "cert_file, key_file");
+	}
+}
+
+static void
+report_gossip(struct checkup *c, const char *label, const char *pool)
+{
+	const struct json *encrypted =
+	    member(member(member(c->self, "Stats"), pool), "encrypted");
+
+	if (encrypted->kind != JSON_STRING)
+		return;
+	if (!slice_is(encrypted->text, "true"))
+		line(c, false, label, "is not encrypted (encrypt)");
+	else if (!setting(c, "EncryptVerifyOutgoing")->boolean)
+		line(
+		    c, false, label, "is sent plain (encrypt_verify_outgoing)");
+	else if (!setting(c, "EncryptVerifyIncoming")->boolean)
+		line(c, false, label,
+		    "is accepted plain (encrypt_verify_incoming)");
+	else
+		line(c, true, label, "is encrypted with the keyring");
+}
+
+static void
+report_self(struct checkup *c)
+{
+	if (c->self == NULL) {
+		puts("Gossip and the agent's own calls were not checked: that "
+		     "needs access to its API.");
+		return;
+	}
+	puts("By the agent's own account");
+	if (setting(c, "VerifyServerHostname")->boolean)
+		line(c, true, "its calls",
+		    "use TLS, and verify the server's CA and name");
+	else if (setting(c, "VerifyOutgoing")->boolean)
+		line(c, false, "its calls",
+		    "use TLS, but would take a client for a "
+		    "server (verify_server_hostname)");
+	else
+		line(c, false, "its calls",
+		    "are not encrypted (verify_outgoing)");
+	report_gossip(c, "LAN gossip", "serf_lan");
+	report_gossip(c, "WAN gossip", "serf_wan");
+	if (port_of(text_of(c, setting(c, "DNSPort"))) != 0)
+		line(c, true, "DNS", "is never encrypted");
+}
+
+static int
+report(struct checkup *c)
+{
+	bool is_reached = false;
+
+	for (enum port_kind kind = PORT_HTTP; kind <= PORT_RPC; kind++) {
+		report_port(c, kind);
+		is_reached |= c->findings[kind].unreachable == NULL;
+	}
+	if (!is_reached)
+		return (run_fail(c->run, "No port of %s could be reached",
+		    c->probes[PORT_HTTP].host));
+	report_self(c);
+	if (c->problem_count == 0) {
+		puts("\nNo problems found.");
+		return (0);
+	}
+	printf("\n%u problem%s, marked with \"!\".\n", c->problem_count,
+	    c->problem_count == 1 ? "" : "s");
+	return (STATUS_PROBLEM);
+}
+
+static int
+tls_check_work(struct run *run, const void *options)
+{
+	const struct tls_check_options *o = options;
+	struct checkup c = { .run = run, .options = o };
+	struct client_target target;
+	int status;
+
+	if (run_check_count(run, 1) != 0)
+		return (1);
+	for (enum port_kind kind = PORT_HTTP; kind <= PORT_RPC; kind++) {
+		if (o->ports[kind] < 0 || o->ports[kind] > TCP_PORT_MAX)
+			return (say_error(
+			    "Invalid port: %" PRId64, o->ports[kind]));
+	}
+	if (o->timeout.ns <= 0)
+		return (say_error("-timeout must be positive"));
+	if (client_target_init(&target, &o->client, &run->why) != ERR_OK)
+		return (run_fail(run, "Error connecting to Consul agent"));
+	signal(
+	    SIGPIPE, SIG_IGN); /* ports that refuse us close while we write */
+	if (client_target_need_tls(&target, &run->why) != ERR_OK)
+		status = run_fail(run, "Error connecting to Consul agent");
+	else
+		status = try_ports(&c, &target) != 0 ? 1 : report(&c);
+	client_target_deinit(&target);
+	return (status);
+}
+
+static const struct command_spec spec = {
+	.usage = "tls check [options] [HOST]",
+	.about = "Tries the ports of an agent, and says for each whether it is "
+		 "encrypted, who has signed its certificate, until when that "
+		 "is valid, and whom the port lets in. HOST is that of "
+		 "-http-addr by default. The exit status is 2 if there are "
+		 "problems.",
+	.flags = flags,
+	.work = tls_check_work,
+};
+
+int
+tls_check_run(int argc, char **argv)
+{
+	struct tls_check_options options = { .warn_days = 30,
+		.timeout = SECONDS(5) };
+
+	return (command_main(&spec, argc, argv, &options));
+}

@@ -1,0 +1,361 @@
+/*
+ * `tls init`: all that a cluster needs for TLS, with a folder for each agent.
+ * Consul has no such command.
+ *
+ * The configuration comes in three files, which are the three steps in which a
+ * running cluster takes TLS on without a failed call (docs/consul/tls.md 7).
+ * Everything is made in memory first, so a mistake leaves nothing on disk.
+ */
+#include <errno.h>
+#include <unistd.h>
+
+#include "tls_agents.h"
+#include "tls_pair.h"
+
+/* A machine whose clock is a little behind must accept what is made now. */
+#define BACKDATE SECONDS(3600)
+
+#define STEP_1 "tls-1-certificates.hcl"
+#define STEP_2 "tls-2-outgoing.hcl"
+#define STEP_3 "tls-3-incoming.hcl"
+
+struct tls_init_options {
+	struct flag_list servers, clients;
+	struct order common;
+	struct validity authority;
+	const char *folder;
+	const char *config_dir;
+};
+
+struct init {
+	struct run *run;			/* lent */
+	const struct tls_init_options *options; /* lent */
+	struct named_agent *agents;		/* in the run's arena */
+	struct pair_paths authority_paths, cli_paths;
+	struct pem_pair authority;
+	struct new_files files;
+	struct buf news; /* printed once the files are written */
+};
+
+/* clang-format off */
+#define AT(member) offsetof(struct tls_init_options, member)
+static const struct flag flags[] = {
+	{ "ca-days", FLAG_INT, AT(authority.days), "int",
+	    "Days until a new authority expires; five years by default.",
+	    "1825", false },
+	{ "client", FLAG_LIST, AT(clients), "agents",
+	    "Client agents, written as for -server.", NULL, false },
+	{ "config-dir", FLAG_TEXT, AT(config_dir), "path",
+	    "Where the files will be on the agents' machines; "
+	    "/etc/proconsul.d by default. With an empty path they are used "
+	    "where they are written.", "\"/etc/proconsul.d\"", false },
+	{ "days", FLAG_INT, AT(common.validity.days), "int",
+	    "Days until the certificates expire; one year by default.", "365",
+	    false },
+	{ "dc", FLAG_TEXT, AT(common.datacenter), "string",
+	    "Datacenter of agents that are named without one; dc1 by default.",
+	    "\"dc1\"", false },
+	{ "dir", FLAG_TEXT, AT(folder), "path",
+	    "Folder to write to, tls by default. If it has an authority, that "
+	    "one signs.", "\"tls\"", false },
+	{ "domain", FLAG_TEXT, AT(common.domain), "string",
+	    "Domain of the cluster, consul by default.", "\"consul\"", false },
+	{ "server", FLAG_LIST, AT(servers), "agents",
+	    "Servers, separated by commas: NODE or DC/NODE, and then @HOST for "
+	    "each further name or IP address by which HTTPS clients reach it, "
+	    "as in s1,s2@10.0.0.2,dc2/s3. May be repeated.", NULL, false },
+	FLAGS_END,
+};
+/* clang-format on */
+
+/* Returns the path from the root, or NULL after printing why there is none that
+ * can stand in double quotes, in HCL and in a shell alike. */
+static const char *
+quotable_path(struct run *run, const char *path)
+{
+	char here[4096];
+
+	if (*path != '/') {
+		if (getcwd(here, sizeof(here)) == NULL) {
+			say_error("No current folder: %s", strerror(errno));
+			return (NULL);
+		}
+		path = RUN_TEXT(run, "%s/%s", here, path);
+	}
+	if (strpbrk(path, "\"\\$`\r\n") == NULL)
+		return (path);
+	say_error("The path %s has a line break or one of \"\\$`", path);
+	return (NULL);
+}
+
+static int
+options_check(const struct run *run, const struct tls_init_options *o)
+{
+	if (run->argc > 0)
+		return (
+		    say_error("Unexpected argument \"%s\": name agents as in "
+			      "-server=s1,s2,s3 -client=c1",
+			run->argv[0]));
+	if (o->common.validity.days < 1 || o->authority.days < 1)
+		return (say_error("-days and -ca-days must be at least 1"));
+	if (!is_host_name(o->common.domain))
+		return (say_error("-domain must be a DNS name without a dot at "
+				  "its end, not \"%s\"",
+		    o->common.domain));
+	if (*o->folder == '\0')
+		return (say_error("-dir must not be empty"));
+	if (*o->config_dir != '/' && *o->config_dir != '\0')
+		return (say_error("-config-dir must be an absolute path"));
+	return (0);
+}
+
+static int
+agents_read(struct init *init, enum holder holder, struct flag_list lists)
+{
+	struct order common = init->options->common;
+	struct run *run = init->run;
+
+	common.holder = holder;
+	for (size_t i = 0; i < lists.count; i++) {
+		if (named_agents_parse(lists.items[i], &common, &run->arena,
+			&init->agents, &run->why) != ERR_OK)
+			return (
+			    run_fail(run, "Invalid -%s", holder_name(holder)));
+	}
+	return (0);
+}
+
+static void
+plan_file(struct init *init, const char *folder, const char *name,
+    struct slice content)
+{
+	new_files_add(&init->files, NEW_PUBLIC,
+	    RUN_TEXT(init->run, "%s/%s", folder, name), content);
+}
+
+static int
+plan_authority(struct init *init)
+{
+	struct pair_paths paths = init->authority_paths;
+	struct run *run = init->run;
+
+	if (pair_taken(paths) != NULL) {
+		buf_printf(&init->news, "==> Using %s and %s\n",
+		    paths.certificate, paths.key);
+		return (pair_read_authority(run, paths, &init->authority));
+	}
+	/* Agents of a second authority could not talk to those of the first. */
+	if (pair_taken(init->cli_paths) != NULL)
+		return (say_error(
+		    "%s is missing, but its folder has been used "
+		    "before. Give the same -domain as then, or another -dir.",
+		    paths.certificate));
+	if (issue_authority(init->options->authority, (struct flag_list){ 0 },
+		&run->arena, &init->authority, &run->why) != ERR_OK)
+		return (run_fail(run, "Error making the CA"));
+	new_files_add(
+	    &init->files, NEW_FOLDER, init->options->folder, SLICE(""));
+	pair_add(&init->files, paths, &init->authority);
+	buf_printf(&init->news,
+	    "==> Saved %s\n==> Saved %s (keep it safe; no agent needs it)\n",
+	    paths.certificate, paths.key);
+	return (0);
+}
+
+static int
+plan_pair(struct init *init, const struct order *order, struct pair_paths paths)
+{
+	struct run *run = init->run;
+	struct pem_pair pair;
+
+	if (issue_certificate(&init->authority, order, &run->arena, &pair,
+		&run->why) != ERR_OK)
+		return (run_fail(run, "Error signing %s with %s",
+		    paths.certificate, init->authority_paths.certificate));
+	pair_add(&init->files, paths, &pair);
+	return (0);
+}
+
+static int
+plan_cli(struct init *init, const char *root)
+{
+	const struct tls_init_options *o = init->options;
+	struct order order = o->common;
+
+	if (!path_is_taken(RUN_TEXT(init->run, "%s/cli.env", o->folder)))
+		plan_file(init, o->folder, "cli.env",
+		    arena_printf(&init->run->arena,
+			"export CONSUL_HTTP_ADDR=https://127.0.0.1:8501\n"
+			"export CONSUL_CACERT=\"%s/%s-agent-ca.pem\"\n"
+			"export CONSUL_CLIENT_CERT=\"%s/cli.pem\"\n"
+			"export CONSUL_CLIENT_KEY=\"%s/cli-key.pem\"\n",
+			root, order.domain, root, root));
+	if (pair_taken(init->cli_paths) != NULL)
+		return (0);
+	order.holder = HOLDER_CLI;
+	buf_printf(&init->news, "==> Saved %s and %s (command line)\n",
+	    init->cli_paths.certificate, init->cli_paths.key);
+	return (plan_pair(init, &order, init->cli_paths));
+}
+
+/* `home` is where the files of `folder` will be when the agent reads them. */
+static void
+plan_configuration(struct init *init, const struct named_agent *agent,
+    const char *folder, const char *home)
+{
+	plan_file(init, folder, STEP_1,
+	    arena_printf(&init->run->arena,
+		"# TLS for the %s %s in datacenter %s, domain %s.\n"
+		"# Step 1: accept TLS as well as plain connections.\n"
+		"ca_file   = \"%s/certs/agent-ca.pem\"\n"
+		"cert_file = \"%s/certs/agent.pem\"\n"
+		"key_file  = \"%s/certs/agent-key.pem\"\n"
+		"ports { https = 8501 }\n",
+		holder_name(agent->order.holder), agent->node,
+		agent->order.datacenter, agent->order.domain, home, home,
+		home));
+	plan_file(init, folder, STEP_2,
+	    SLICE("# Step 2, once all servers have step 1: call them by TLS.\n"
+		  "verify_outgoing        = true\n"
+		  "verify_server_hostname = true\n"));
+	plan_file(init, folder, STEP_3,
+	    SLICE(
+		"# Step 3, once all agents have step 2: require certificates.\n"
+		"verify_incoming = true\n\n"
+		"# Plain HTTP stays open on client_addr. This closes it:\n"
+		"#ports { http = -1 }\n"));
+}
+
+static int
+plan_agent(struct init *init, const struct named_agent *agent)
+{
+	const struct tls_init_options *o = init->options;
+	struct run *run = init->run;
+	const char *above =
+	    RUN_TEXT(run, "%s/%s", o->folder, agent->order.datacenter);
+	const char *folder = RUN_TEXT(run, "%s/%s", above, agent->node);
+	/* An agent warns of other files among those of its configuration. */
+	const char *certs = RUN_TEXT(run, "%s/certs", folder);
+	const char *home =
+	    quotable_path(run, *o->config_dir != '\0' ? o->config_dir : folder);
+
+	if (home == NULL)
+		return (1);
+	if (path_is_taken(folder))
+		return (
+		    say_error("%s already exists. Name only new agents, or "
+			      "move that folder away to renew its certificate.",
+			folder));
+	new_files_add(&init->files, NEW_FOLDER, above, SLICE(""));
+	new_files_add(&init->files, NEW_FOLDER, folder, SLICE(""));
+	new_files_add(&init->files, NEW_FOLDER, certs, SLICE(""));
+	plan_file(init, certs, "agent-ca.pem", init->authority.certificate);
+	plan_configuration(init, agent, folder, home);
+	buf_printf(&init->news, "==> Saved %s/ (%s)\n", folder,
+	    holder_name(agent->order.holder));
+	return (plan_pair(init, &agent->order,
+	    pair_paths_of(run, RUN_TEXT(run, "%s/agent", certs))));
+}
+
+static void
+print_next_step(
+    const struct tls_init_options *o, const struct named_agent *first)
+{
+	if (*o->config_dir == '\0')
+		printf("\nNext, start each agent with its folder:\n"
+		       "    proconsul agent -config-dir=%s/%s/%s ...\n",
+		    o->folder, first->order.datacenter, first->node);
+	else
+		printf("\nNext, copy each agent's files to its machine, and "
+		       "start it:\n"
+		       "    scp -r %s/%s/%s/* root@%s:%s\n",
+		    o->folder, first->order.datacenter, first->node,
+		    first->node, o->config_dir);
+	printf("If the cluster already runs without TLS, take three rounds "
+	       "over all agents:\n"
+	       "    1. certs/ and " STEP_1 ", then restart\n"
+	       "    2. " STEP_2 ", then reload\n"
+	       "    3. " STEP_3 ", then reload\n"
+	       "To see the result:\n"
+	       "    . %s/cli.env && proconsul tls check [HOST]\n",
+	    o->folder);
+}
+
+static int
+plan_and_write(struct init *init)
+{
+	const struct tls_init_options *o = init->options;
+	const char *root = quotable_path(init->run, o->folder);
+
+	if (root == NULL || plan_authority(init) != 0 ||
+	    plan_cli(init, root) != 0)
+		return (1);
+	/* Each agent gets a copy of this file. */
+	if (strstr(say_text(&init->run->arena, init->authority.certificate),
+		"PRIVATE KEY-----") != NULL)
+		return (
+		    say_error("%s holds a private key, which agents must not "
+			      "get. Leave only certificates in it.",
+			init->authority_paths.certificate));
+	for (const struct named_agent *a = init->agents; a != NULL;
+	     a = a->next) {
+		if (plan_agent(init, a) != 0)
+			return (1);
+	}
+	if (new_files_write(&init->files, &init->run->why) != ERR_OK)
+		return (run_fail(init->run, "Nothing was saved"));
+	fputs(buf_text(&init->news), stdout);
+	return (0);
+}
+
+static int
+tls_init_work(struct run *run, const void *options)
+{
+	const struct tls_init_options *o = options;
+	struct init init = {
+		.run = run, .options = o, .files.arena = &run->arena
+	};
+	int status;
+
+	if (options_check(run, o) != 0 ||
+	    agents_read(&init, HOLDER_SERVER, o->servers) != 0 ||
+	    agents_read(&init, HOLDER_CLIENT, o->clients) != 0)
+		return (1);
+	if (init.agents == NULL)
+		return (say_error(
+		    "Please name agents, as in -server=s1,s2,s3 -client=c1"));
+	init.authority_paths = pair_paths_of(
+	    run, RUN_TEXT(run, "%s/%s-agent-ca", o->folder, o->common.domain));
+	init.cli_paths = pair_paths_of(run, RUN_TEXT(run, "%s/cli", o->folder));
+	status = plan_and_write(&init);
+	if (status == 0)
+		print_next_step(o, init.agents);
+	buf_deinit(&init.news);
+	return (status);
+}
+
+static const struct command_spec spec = {
+	.usage = "tls init [options]",
+	.about = "Makes all that a cluster needs for TLS: an authority, a "
+		 "certificate for the command line, and for each agent named "
+		 "a folder with its certificate, key and configuration. Run "
+		 "it again to add agents. Nothing is overwritten, and after "
+		 "an error nothing is left behind.",
+	.flags = flags,
+	.work = tls_init_work,
+};
+
+int
+tls_init_run(int argc, char **argv)
+{
+	struct tls_init_options options = {
+		.common.datacenter = "dc1",
+		.common.domain = "consul",
+		.common.validity = { ISSUE_CERTIFICATE_DAYS, BACKDATE },
+		.authority = { ISSUE_AUTHORITY_DAYS, BACKDATE },
+		.folder = "tls",
+		.config_dir = "/etc/proconsul.d",
+	};
+
+	return (command_main(&spec, argc, argv, &options));
+}

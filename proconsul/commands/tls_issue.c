@@ -1,0 +1,455 @@
+/* Makes and signs certificates with OpenSSL; see tls_issue.h. */
+#include "tls_issue.h"
+
+#include <arpa/inet.h>
+#include <inttypes.h>
+#include <string.h>
+
+#include "common/data/log.h"
+#include "proconsul/lib/client_tls.h"
+#include "proconsul/lib/x509_library.h"
+#include "tls_agents.h"
+
+#define SERIAL_BITS	  128
+#define VALIDITY_DAYS_MAX 100000
+
+struct key_pair {
+	X509 *certificate; /* owned */
+	EVP_PKEY *key;	   /* owned */
+};
+
+const char *
+holder_name(enum holder holder)
+{
+	static const char *const names[] = { "server", "client", "cli" };
+
+	return (names[holder]);
+}
+
+/* For calls that fail only without memory or random numbers. */
+static void
+must(bool has_worked)
+{
+	if (!has_worked)
+		fatal("libcrypto fails with error %lx",
+		    libssl.ERR_peek_last_error());
+}
+
+static enum err
+refuse(const char *text, struct buf *why)
+{
+	buf_put_text(why, text);
+	return (ERR_INVALID);
+}
+
+static void
+pair_deinit(struct key_pair *pair)
+{
+	libssl.X509_free(pair->certificate);
+	libssl.EVP_PKEY_free(pair->key);
+}
+
+/* --- PEM. --- */
+
+/* Returns the type of the first block; empty if there is none. */
+static struct slice
+first_block(const char *text)
+{
+	const char *type = strstr(text, "-----BEGIN ");
+
+	if (type == NULL || strstr(type, "-----END ") == NULL)
+		return (SLICE(""));
+	type += strlen("-----BEGIN ");
+	return (
+	    slice(type, strspn(type, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789 ")));
+}
+
+static enum err
+refuse_malformed(const char *text, const char *fault, struct buf *why)
+{
+	buf_put_text(why, fault);
+	if (strchr(text, '\n') == NULL)
+		buf_put_text(why, ": its lines are joined, or end in CR alone");
+	return (ERR_INVALID);
+}
+
+static enum err
+key_fault(const char *text, struct buf *why)
+{
+	struct slice type = first_block(text);
+
+	if (type.size == 0)
+		buf_put_text(why, "no PEM-encoded data found");
+	else if (strstr(text, "ENCRYPTED") != NULL)
+		buf_put_text(why, "the signing key has a password; `openssl "
+				  "pkey` removes it");
+	else if (slice_ends_with(type, SLICE("PRIVATE KEY")))
+		return (refuse_malformed(
+		    text, "x509: failed to parse private key", why));
+	else
+		buf_printf(why, "unknown PEM block type for signing key: %.*s",
+		    SLICE_ARGS(type));
+	return (ERR_INVALID);
+}
+
+static enum err
+pair_parse(const struct pem_pair *pem, struct arena *arena,
+    struct key_pair *pair, struct buf *why)
+{
+	const char *text = arena_text(arena, pem->key);
+	BIO *in = libssl.BIO_new_mem_buf(text, -1);
+	char password[] = ""; /* so that OpenSSL asks for none */
+
+	pair->key = libssl.PEM_read_bio_PrivateKey(in, NULL, NULL, password);
+	libssl.BIO_free(in);
+	if (pair->key == NULL)
+		return (key_fault(text, why));
+	text = arena_text(arena, pem->certificate);
+	in = libssl.BIO_new_mem_buf(text, -1);
+	pair->certificate = libssl.PEM_read_bio_X509(in, NULL, NULL, password);
+	libssl.BIO_free(in);
+	if (pair->certificate != NULL)
+		return (ERR_OK);
+	if (first_block(text).size == 0)
+		return (refuse("no PEM-encoded data found", why));
+	if (slice_is(first_block(text), "CERTIFICATE"))
+		return (
+		    refuse_malformed(text, "x509: malformed certificate", why));
+	return (refuse("first PEM-block should be CERTIFICATE type", why));
+}
+
+static struct slice
+drain(BIO *from, struct arena *arena)
+{
+	size_t size = libssl.BIO_ctrl_pending(from);
+	void *text = arena_alloc(arena, size);
+
+	must(libx509.BIO_read(from, text, (int)size) == (int)size);
+	return (slice(text, size));
+}
+
+static void
+pair_print(
+    const struct key_pair *pair, struct arena *arena, struct pem_pair *pem)
+{
+	BIO *out = libssl.BIO_new(libx509.BIO_s_mem());
+
+	must(libx509.PEM_write_bio_X509(out, pair->certificate));
+	pem->certificate = drain(out, arena);
+	/* Consul signs with no other form than "EC PRIVATE KEY". */
+	must(libx509.PEM_write_bio_PrivateKey_traditional(
+	    out, pair->key, NULL, NULL, 0, NULL, NULL));
+	pem->key = drain(out, arena);
+	libssl.BIO_free(out);
+}
+
+/* --- The parts of a certificate. --- */
+
+static enum err
+terms_check(struct validity validity, struct flag_list names, struct buf *why)
+{
+	if (validity.days > VALIDITY_DAYS_MAX ||
+	    validity.days < -VALIDITY_DAYS_MAX) {
+		buf_printf(why,
+		    "%" PRId64 " days are out of range: the limit is %d",
+		    validity.days, VALIDITY_DAYS_MAX);
+		return (ERR_INVALID);
+	}
+	for (size_t i = 0; i < names.count; i++) {
+		for (const char *p = names.items[i]; *p != '\0'; p++) {
+			if (*p >= ' ' && *p <= '~')
+				continue;
+			buf_put_quoted(why, slice_of_text(names.items[i]));
+			return (refuse(" is not a DNS name in ASCII", why));
+		}
+	}
+	return (x509_library_load(why) ? ERR_OK : ERR_UNAVAILABLE);
+}
+
+/* Returns a new key, and a certificate with it, a serial number and dates. */
+static struct key_pair
+pair_begin(struct validity validity)
+{
+	EVP_PKEY *key = libx509.EVP_PKEY_Q_keygen(NULL, NULL, "EC", "P-256");
+	X509 *made = libx509.X509_new();
+	BIGNUM *serial = libx509.BN_new();
+
+	must(key != NULL && made != NULL && serial != NULL);
+	must(libx509.X509_set_version(made, X509_VERSION_3));
+	must(libx509.X509_set_pubkey(made, key));
+	must(libx509.BN_rand(
+	    serial, SERIAL_BITS, BN_RAND_TOP_ANY, BN_RAND_BOTTOM_ANY));
+	must(libx509.BN_to_ASN1_INTEGER(
+	    serial, libx509.X509_get_serialNumber(made)));
+	must(libx509.X509_time_adj_ex(libx509.X509_getm_notBefore(made), 0,
+	    -(long)duration_seconds(validity.backdate), NULL));
+	must(libx509.X509_time_adj_ex(
+	    libx509.X509_getm_notAfter(made), (int)validity.days, 0, NULL));
+	libx509.BN_free(serial);
+	return ((struct key_pair){ made, key });
+}
+
+static void
+subject_set(X509 *made, struct slice name)
+{
+	must(libx509.X509_NAME_add_entry_by_NID(
+	    libx509.X509_get_subject_name(made), NID_commonName,
+	    V_ASN1_UTF8STRING, name.data, (int)name.size, -1, 0));
+}
+
+/* `value` has the syntax of x509v3_config(5), so it must not be a user's. */
+static void
+extension_add(X509 *made, int nid, const char *value)
+{
+	X509_EXTENSION *extension =
+	    libx509.X509V3_EXT_nconf_nid(NULL, NULL, nid, value);
+
+	must(extension != NULL && libx509.X509_add_ext(made, extension, -1));
+	libx509.X509_EXTENSION_free(extension);
+}
+
+/* Name the issuer, and add the IDs of both keys. */
+static void
+issuer_set(const struct key_pair *pair, const X509 *issuer)
+{
+	uint8_t public[128], *end = public, hash[SHA256_DIGEST_LENGTH];
+	ASN1_OCTET_STRING id = { .length = sizeof(hash),
+		.type = V_ASN1_OCTET_STRING,
+		.data = hash };
+	AUTHORITY_KEYID above = { 0 };
+	X509 *made = pair->certificate;
+
+	must(libx509.X509_set_issuer_name(
+	    made, libx509.X509_get_subject_name(issuer)));
+	must(libx509.i2d_PUBKEY(pair->key, NULL) <= (int)sizeof(public));
+	must(libx509.i2d_PUBKEY(pair->key, &end) > 0);
+	must(libx509.SHA256(public, (size_t)(end - public), hash));
+	must(libx509.X509_add1_ext_i2d(
+		 made, NID_subject_key_identifier, &id, 0, 0) == 1);
+	above.keyid = libssl.X509_get_ext_d2i(
+	    issuer, NID_subject_key_identifier, NULL, NULL);
+	if (above.keyid != NULL)
+		must(libx509.X509_add1_ext_i2d(made,
+			 NID_authority_key_identifier, &above, 0, 0) == 1);
+	libx509.ASN1_OCTET_STRING_free(above.keyid);
+}
+
+static void
+name_push(void *names, int type, const char *text)
+{
+	char v4[INET_ADDRSTRLEN];
+	struct in6_addr v6;
+	GENERAL_NAME *name;
+
+	if (type == GEN_IPADD && inet_pton(AF_INET6, text, &v6) == 1 &&
+	    IN6_IS_ADDR_V4MAPPED(&v6))
+		text = inet_ntop(AF_INET, &v6.s6_addr[12], v4, sizeof(v4));
+	name = libx509.a2i_GENERAL_NAME(NULL, NULL, NULL, type, text, 0);
+	must(name != NULL && libx509.OPENSSL_sk_push(names, name) > 0);
+}
+
+static void
+names_add(X509 *made, struct flag_list names, struct flag_list addresses)
+{
+	void *all = libx509.OPENSSL_sk_new_null();
+
+	for (size_t i = 0; i < names.count; i++)
+		name_push(all, GEN_DNS, names.items[i]);
+	for (size_t i = 0; i < addresses.count; i++)
+		name_push(all, GEN_IPADD, addresses.items[i]);
+	must(libx509.X509_add1_ext_i2d(made, NID_subject_alt_name, all, 0, 0) ==
+	     1);
+	libssl.GENERAL_NAMES_free(all);
+}
+
+static void
+constraints_add(X509 *made, struct flag_list permitted)
+{
+	NAME_CONSTRAINTS *constraints = libx509.NAME_CONSTRAINTS_new();
+	void *trees = libx509.OPENSSL_sk_new_null();
+
+	must(constraints != NULL);
+	constraints->permittedSubtrees = trees;
+	for (size_t i = 0; i < permitted.count; i++) {
+		GENERAL_SUBTREE *tree = libx509.GENERAL_SUBTREE_new();
+
+		must(tree != NULL && libx509.OPENSSL_sk_push(trees, tree) > 0);
+		must(libx509.a2i_GENERAL_NAME(
+		    tree->base, NULL, NULL, GEN_DNS, permitted.items[i], 1));
+	}
+	must(libx509.X509_add1_ext_i2d(
+		 made, NID_name_constraints, constraints, 1, 0) == 1);
+	libx509.NAME_CONSTRAINTS_free(constraints);
+}
+
+/* --- Authorities. --- */
+
+enum err
+issue_authority(struct validity validity, struct flag_list permitted,
+    struct arena *arena, struct pem_pair *pem, struct buf *why)
+{
+	enum err err = terms_check(validity, permitted, why);
+	struct key_pair pair;
+	BIGNUM *serial;
+	char *digits;
+	X509 *made;
+
+	if (err != ERR_OK)
+		return (err);
+	pair = pair_begin(validity);
+	made = pair.certificate;
+	serial = libx509.ASN1_INTEGER_to_BN(
+	    libx509.X509_get_serialNumber(made), NULL);
+	must(serial != NULL);
+	digits = libx509.BN_bn2dec(serial);
+	must(digits != NULL);
+	/* Consul also puts the name and address of its makers here. */
+	subject_set(made, arena_printf(arena, "Consul Agent CA %s", digits));
+	libx509.CRYPTO_free(digits, __FILE__, __LINE__);
+	libx509.BN_free(serial);
+	extension_add(made, NID_key_usage,
+	    "critical,digitalSignature,keyCertSign,cRLSign");
+	extension_add(made, NID_basic_constraints, "critical,CA:TRUE");
+	issuer_set(&pair, made);
+	if (permitted.count > 0)
+		constraints_add(made, permitted);
+	must(libx509.X509_sign(made, pair.key, NULL) > 0);
+	pair_print(&pair, arena, pem);
+	pair_deinit(&pair);
+	return (ERR_OK);
+}
+
+/* --- Certificates. --- */
+
+/* Whether the authority's constraints let it sign for this DNS name. */
+static bool
+permits(const X509 *authority, const char *name)
+{
+	NAME_CONSTRAINTS *constraints = libssl.X509_get_ext_d2i(
+	    authority, NID_name_constraints, NULL, NULL);
+	struct key_pair trial;
+	int code;
+
+	if (constraints == NULL)
+		return (true);
+	trial = pair_begin((struct validity){ 0 });
+	names_add(trial.certificate, (struct flag_list){ &name, 1 },
+	    (struct flag_list){ 0 });
+	/* This makes OpenSSL read the names that were just added. */
+	libx509.X509_check_purpose(trial.certificate, -1, 0);
+	code = libx509.NAME_CONSTRAINTS_check(trial.certificate, constraints);
+	libx509.NAME_CONSTRAINTS_free(constraints);
+	pair_deinit(&trial);
+	return (code == X509_V_OK);
+}
+
+static enum err
+order_check(const struct key_pair *authority, const struct order *order,
+    struct buf *why)
+{
+	const char *fault = NULL;
+
+	for (size_t i = 0; i < order->addresses.count; i++) {
+		if (is_ip_address(order->addresses.items[i]))
+			continue;
+		buf_printf(why,
+		    "failed to parse certificate: \"%s\" is not an IP address",
+		    order->addresses.items[i]);
+		return (ERR_INVALID);
+	}
+	if (libx509.X509_check_private_key(
+		authority->certificate, authority->key) != 1)
+		fault = "the key is not that of the CA";
+	else if (libx509.X509_check_ca(authority->certificate) == 0)
+		fault = "the signing certificate is not a CA";
+	if (fault != NULL) {
+		buf_printf(why,
+		    "x509: certificate signed by unknown authority (%s)",
+		    fault);
+		return (ERR_INVALID);
+	}
+	for (size_t i = 0; i < order->names.count; i++) {
+		if (permits(authority->certificate, order->names.items[i]))
+			continue;
+		buf_printf(why,
+		    "x509: a root or intermediate certificate is not "
+		    "authorized "
+		    "to sign for this name: DNS name \"%s\" is not permitted "
+		    "by any constraint",
+		    order->names.items[i]);
+		return (ERR_INVALID);
+	}
+	return (ERR_OK);
+}
+
+static enum err
+verify(X509 *made, X509 *authority, struct buf *why)
+{
+	X509_STORE *store = libx509.X509_STORE_new();
+	X509_STORE_CTX *chain = libx509.X509_STORE_CTX_new();
+	bool is_good;
+
+	must(store != NULL && chain != NULL);
+	must(libssl.X509_STORE_add_cert(store, authority));
+	must(libssl.X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN));
+	must(libx509.X509_STORE_CTX_init(chain, store, made, NULL));
+	is_good = client_tls_verify(chain, NULL, why);
+	libx509.X509_STORE_CTX_free(chain);
+	libx509.X509_STORE_free(store);
+	return (is_good ? ERR_OK : ERR_INVALID);
+}
+
+static enum err
+sign(const struct key_pair *authority, const struct order *order,
+    struct slice subject, struct key_pair *pair, struct buf *why)
+{
+	X509 *made;
+
+	*pair = pair_begin(order->validity);
+	made = pair->certificate;
+	subject_set(made, subject);
+	extension_add(
+	    made, NID_key_usage, "critical,digitalSignature,keyEncipherment");
+	if (order->holder != HOLDER_CLI)
+		extension_add(made, NID_ext_key_usage,
+		    order->holder == HOLDER_SERVER ? "serverAuth,clientAuth"
+						   : "clientAuth,serverAuth");
+	extension_add(made, NID_basic_constraints, "critical,CA:FALSE");
+	issuer_set(pair, authority->certificate);
+	names_add(made, order->names, order->addresses);
+	if (libx509.X509_sign(made, authority->key, NULL) <= 0)
+		return (refuse("the key of the CA cannot sign", why));
+	return (verify(made, authority->certificate, why));
+}
+
+enum err
+issue_certificate(const struct pem_pair *authority_pem,
+    const struct order *given, struct arena *arena, struct pem_pair *pem,
+    struct buf *why)
+{
+	struct key_pair authority = { 0 }, pair = { 0 };
+	struct order order = *given;
+	struct slice subject = arena_printf(arena, "%s.%s.%s",
+	    holder_name(order.holder), order.datacenter, order.domain);
+	enum err err;
+
+	flag_list_add(&order.names, arena_text(arena, subject), arena);
+	flag_list_add(&order.names, "localhost", arena);
+	if (order.holder != HOLDER_CLI)
+		flag_list_add(&order.addresses, "127.0.0.1", arena);
+	if ((err = terms_check(order.validity, order.names, why)) != ERR_OK)
+		return (err);
+	err = pair_parse(authority_pem, arena, &authority, why);
+	if (err == ERR_OK)
+		err = order_check(&authority, &order, why);
+	if (err == ERR_OK && order.optional_name != NULL &&
+	    permits(authority.certificate, order.optional_name))
+		flag_list_add(&order.names, order.optional_name, arena);
+	if (err == ERR_OK)
+		err = sign(&authority, &order, subject, &pair, why);
+	if (err == ERR_OK)
+		pair_print(&pair, arena, pem);
+	pair_deinit(&pair);
+	pair_deinit(&authority);
+	return (err);
+}

@@ -1,0 +1,52 @@
+/*
+ * Makes certificate authorities and the certificates that they sign, each with
+ * a new P-256 key. No file is touched here: PEM comes in, and PEM goes out.
+ *
+ * Memory  results live in the caller's arena
+ * Errors  *why has the words of Consul, where it has the same error
+ * Source  docs/consul/tls.md 11
+ */
+#ifndef PROCONSUL_TLS_ISSUE_H
+#define PROCONSUL_TLS_ISSUE_H
+
+#include "common/base/clock.h"
+#include "common/config/flags.h"
+
+#define ISSUE_AUTHORITY_DAYS   1825
+#define ISSUE_CERTIFICATE_DAYS 365
+
+enum holder { HOLDER_SERVER, HOLDER_CLIENT, HOLDER_CLI };
+
+struct pem_pair {
+	struct slice certificate;
+	struct slice key;
+};
+
+struct validity {
+	int64_t days;		  /* from now to the end */
+	struct duration backdate; /* from the beginning to now */
+};
+
+/* A certificate to make. It is valid for HOLDER.DATACENTER.DOMAIN and localhost
+ * besides the names given, and that of an agent for 127.0.0.1 too. */
+struct order {
+	enum holder holder;
+	const char *datacenter;
+	const char *domain;
+	struct flag_list names;
+	struct flag_list addresses;
+	const char *optional_name; /* left out if the CA forbids it; or NULL */
+	struct validity validity;
+};
+
+const char *holder_name(enum holder); /* "server" */
+
+/* If `permitted` has names, the authority can sign only for them and for the
+ * names below them. */
+MUST_CHECK enum err issue_authority(struct validity, struct flag_list permitted,
+    struct arena *, struct pem_pair *, struct buf *why);
+/* The result is verified: what no peer would accept is an error. */
+MUST_CHECK enum err issue_certificate(const struct pem_pair *authority,
+    const struct order *, struct arena *, struct pem_pair *, struct buf *why);
+
+#endif

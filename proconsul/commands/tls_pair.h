@@ -1,0 +1,28 @@
+/* The two files of a certificate and its key, for the `tls` commands. */
+#ifndef PROCONSUL_TLS_PAIR_H
+#define PROCONSUL_TLS_PAIR_H
+
+#include "proconsul/lib/command.h"
+#include "proconsul/lib/new_files.h"
+#include "tls_issue.h"
+
+/* Like arena_printf(), but returns a C string. */
+#define RUN_TEXT(run, ...) \
+	arena_text(&(run)->arena, arena_printf(&(run)->arena, __VA_ARGS__))
+
+struct pair_paths {
+	const char *certificate;
+	const char *key;
+};
+
+/* Returns STEM.pem and STEM-key.pem. */
+struct pair_paths pair_paths_of(struct run *, const char *stem);
+/* Returns the first of the two paths that exists, or NULL. */
+const char *pair_taken(struct pair_paths);
+void pair_add(struct new_files *, struct pair_paths, const struct pem_pair *);
+
+/* These print their errors, and return the exit status. */
+int pair_save(struct run *, struct pair_paths, const struct pem_pair *);
+int pair_read_authority(struct run *, struct pair_paths, struct pem_pair *);
+
+#endif

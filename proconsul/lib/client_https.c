@@ -1,0 +1,76 @@
+/*
+ * Puts the rules of client_tls.h in the place of libcurl's, which would trust
+ * the system's CAs beside -ca-file and take a common name for a host name.
+ */
+#include "client_call.h"
+#include "client_tls.h"
+#include "common/data/log.h"
+#include "x509_library.h"
+
+static struct slice
+expected_name(const struct client_target *t)
+{
+	struct slice name = host_without_port(t->host);
+	size_t zone;
+
+	if (t->tls_server_name != NULL)
+		name = slice_of_text(t->tls_server_name);
+	else if (t->unix_path != NULL || name.size == 0)
+		return (SLICE("localhost"));
+	if (!slice_starts_with(name, SLICE("[")) ||
+	    !slice_ends_with(name, SLICE("]")))
+		return (name);
+	zone = slice_find(name, '%', 0);
+	return (slice_tail(
+	    slice_head(name, zone != SIZE_MAX ? zone : name.size - 1), 1));
+}
+
+static int
+on_chain(X509_STORE_CTX *chain, void *arg)
+{
+	struct call *call = arg;
+	struct buf name = { 0 };
+	bool is_good;
+
+	buf_put_slice(&name, expected_name(&call->client->target));
+	is_good = client_tls_verify(chain, buf_text(&name), &call->why);
+	buf_deinit(&name);
+	return (is_good);
+}
+
+static CURLcode
+on_context(CURL *easy, void *context, void *arg)
+{
+	struct call *call = arg;
+	const struct client_target *t = &call->client->target;
+
+	(void)easy;
+	/* If libcurl still verifies, this is the connection to a proxy. */
+	if (libx509.SSL_CTX_get_verify_mode(context) != SSL_VERIFY_NONE)
+		return (CURLE_OK);
+	if (!tls_lend(t->tls, context))
+		return (CURLE_SSL_CERTPROBLEM);
+	if (!t->verifies)
+		return (CURLE_OK);
+	libssl.SSL_CTX_set1_verify_cert_store(
+	    context, libssl.SSL_CTX_get_cert_store(t->tls->context));
+	libx509.SSL_CTX_set_verify(context, SSL_VERIFY_PEER, NULL);
+	libssl.SSL_CTX_set_cert_verify_callback(context, on_chain, call);
+	/* The connection outlives the call, so it gets no second handshake. */
+	libssl.SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION);
+	return (CURLE_OK);
+}
+
+void
+call_use_tls(struct call *call)
+{
+	__typeof__(curl_easy_setopt) *set = call->client->curl->easy_setopt;
+
+	if (set(call->easy, CURLOPT_SSL_CTX_FUNCTION, on_context) != CURLE_OK)
+		fatal("libcurl is not built with OpenSSL");
+	set(call->easy, CURLOPT_SSL_CTX_DATA, call);
+	set(call->easy, CURLOPT_SSL_VERIFYPEER, 0L);
+	set(call->easy, CURLOPT_SSL_VERIFYHOST, 0L);
+	set(call->easy, CURLOPT_CAINFO, NULL);
+	set(call->easy, CURLOPT_CAPATH, NULL);
+}
