@@ -24,7 +24,7 @@ parse(const struct config_keys *keys, struct slice copy, int out)
 	alarm(PARSE_S);
 	if (tls_new(keys, &files, &why) != NULL)
 		buf_put_u8(&why, USABLE);
-	_exit(write(out, why.data, why.size) < 0);
+	_exit(write(out, why.data, why.size) < 0 ? 1 : 0);
 }
 
 /* Returns false if the child gave no verdict. */

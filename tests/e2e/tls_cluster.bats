@@ -2,6 +2,7 @@
 # TLS between agents: a plain cluster of three servers and a client gets it by
 # reloads, then new certificates. Server 3 is the real Consul, if there is one.
 # The tests build on each other.
+# Takes long.
 
 load helpers
 
