@@ -250,6 +250,18 @@ on_frame_sent(nghttp2_session *session, const nghttp2_frame *frame, void *arg)
 	return (0);
 }
 
+/* libnghttp2 drops a head of more than 64 KiB, and the client would wait for
+ * ever. */
+static int
+on_frame_dropped(
+    nghttp2_session *session, const nghttp2_frame *frame, int error, void *arg)
+{
+	if (error == NGHTTP2_ERR_FRAME_SIZE_ERROR)
+		check(arg, nghttp2.submit_rst_stream(session, 0,
+			       frame->hd.stream_id, NGHTTP2_INTERNAL_ERROR));
+	return (0);
+}
+
 static int
 on_stream_closed(nghttp2_session *session, int32_t id, uint32_t code, void *arg)
 {
@@ -341,6 +353,8 @@ session_open(struct http2 *h2)
 	nghttp2.session_callbacks_set_on_data_chunk_recv_callback(on, on_data);
 	nghttp2.session_callbacks_set_on_frame_recv_callback(on, on_frame);
 	nghttp2.session_callbacks_set_on_frame_send_callback(on, on_frame_sent);
+	nghttp2.session_callbacks_set_on_frame_not_send_callback(
+	    on, on_frame_dropped);
 	nghttp2.session_callbacks_set_on_stream_close_callback(
 	    on, on_stream_closed);
 	nghttp2.option_set_no_auto_window_update(option, 1);

@@ -1,4 +1,5 @@
-"""The rows of bench.py for HTTPS. All servers have the same certificate (P-256).
+"""The rows of bench.py for HTTPS. All servers have the same certificate; it and the key
+exchange use P-256.
 
 https-get        a KV GET on lasting connections, by h2load; each version beside plain HTTP
 https-handshake  TLS 1.3 connections with one request each, beside nginx with one worker.

@@ -11,9 +11,10 @@ import subprocess
 from agents import ROOT, Agent, wait_for
 
 PORT = 8501
-DATA, HEADERS, RESET, SETTINGS, PING, GOAWAY, WINDOW = 0, 1, 3, 4, 6, 7, 8
+DATA, HEADERS, RESET, SETTINGS, PING, GOAWAY, WINDOW, CONTINUATION = 0, 1, 3, 4, 6, 7, 8, 9
 END_STREAM, END_HEADERS = 1, 4
 PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
+FRAME_BYTES = 16384
 LARGEST_WINDOW = 2**31 - 1
 
 
@@ -47,6 +48,7 @@ class Server(Agent):
     def context(self, certificate="client", protocols=(), version=None):
         context = ssl.create_default_context(cafile=self.pem("ca"))
         context.verify_flags &= ~ssl.VERIFY_X509_STRICT
+        context.set_ecdh_curve("prime256v1")  # the system's first choice may be ten times slower
         if certificate:
             context.load_cert_chain(self.pem(certificate), self.pem(certificate + "-key"))
         if protocols:
@@ -138,8 +140,11 @@ class Http2:
 
     def open(self, path, method="GET", fields=(), has_body=False, more=b""):
         self.last += 2
-        self.send(HEADERS, END_HEADERS | (0 if has_body else END_STREAM), self.last,
-                  head(path, method, fields) + more)
+        kind, flags, block = HEADERS, 0 if has_body else END_STREAM, head(path, method, fields) + more
+        while len(block) > FRAME_BYTES:
+            self.send(kind, flags, self.last, block[:FRAME_BYTES])
+            kind, flags, block = CONTINUATION, 0, block[FRAME_BYTES:]
+        self.send(kind, flags | END_HEADERS, self.last, block)
         return self.last
 
     def until(self, test):

@@ -19,15 +19,15 @@ import threading
 import time
 
 from agents import OURS, wait_for
-from https_client import (DATA, END_HEADERS, END_STREAM, HEADERS, PING, PORT, RESET, Http2, Server,
-                          ask, certificates, frame, head, literal, rest)
+from https_client import (DATA, END_HEADERS, END_STREAM, HEADERS, PORT, RESET, SETTINGS, Http2,
+                          Server, ask, certificates, frame, head, literal, rest)
 from tap import Tap
 
 ADDRESS = "127.0.85.1"
 VALUE = os.urandom(500_000)
 VALUES = 12
 VERSIONS = (ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3)
-NO_ERROR, PROTOCOL_ERROR, REFUSED_STREAM, ENHANCE_YOUR_CALM = 0, 1, 7, 11
+NO_ERROR, PROTOCOL_ERROR, INTERNAL_ERROR, REFUSED_STREAM, ENHANCE_YOUR_CALM = 0, 1, 2, 7, 11
 
 
 def configure(server, connections=0, **keys):
@@ -214,6 +214,8 @@ def malformed(server):
                         ("/", "GET", [("transfer-encoding", "chunked")])):
             assert client.reset(client.open(*request)) == PROTOCOL_ERROR, request
         assert client.ask("/%zz") == b"400 Bad Request"
+        # The Location of this redirect is more than libnghttp2 will send.
+        assert client.reset(client.open("//" + "<" * 30000)) == INTERNAL_ERROR
         # A field enters the table of HPACK, and each further byte repeats it.
         field = b"\x40" + literal("x") + literal("y" * 4000)
         assert client.body(client.open("/", more=field + b"\xbe" * 300)).startswith(b"431")
@@ -229,7 +231,7 @@ def floods(server):
     cancelled = b"".join(frame(HEADERS, END_HEADERS | END_STREAM, stream, head("/")) +
                          frame(RESET, 0, stream, bytes(4)) for stream in range(1, 6000, 2))
     with load(server):
-        for frames in (cancelled, frame(PING, 0, 0, bytes(8)) * 100_000):
+        for frames in (cancelled, frame(SETTINGS, 0, 0) * 100_000):
             with Http2(server) as client, contextlib.suppress(ConnectionError, ssl.SSLEOFError):
                 client.socket.sendall(frames)
                 rest(client.socket)  # times out unless the server closes
@@ -370,7 +372,7 @@ def run(tap, server):
             ("every kind of request is reset, or loses its connection", resets),
             ("bodies with 100-continue, trailers and wrong lengths", bodies),
             ("malformed and huge heads are refused", malformed),
-            ("floods of resets and pings end their connection only", floods),
+            ("floods of resets and settings end their connection only", floods),
             ("half handshakes time out, idle clients do not", half_handshakes),
             ("plain bytes after the handshake end the connection", broken_record),
             ("renegotiation is refused", renegotiation),
