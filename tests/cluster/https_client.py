@@ -43,7 +43,12 @@ class Server(Agent):
             json.dump({key: value for key, value in keys.items() if value is not None}, file)
 
     def wait(self):
-        wait_for("a write", lambda: self.curl("/v1/kv/ready", "-XPUT").stdout == b"true", 60, 0.1)
+        def is_writable():
+            with open(self.log, errors="replace") as log:
+                assert self.running(), f"{self.kind} has ended:\n{log.read()[-1000:]}"
+            return self.curl("/v1/kv/ready", "-XPUT").stdout == b"true"
+
+        wait_for(f"a write to {self.kind}", is_writable, 60, 0.1)
 
     def context(self, certificate="client", protocols=(), version=None):
         context = ssl.create_default_context(cafile=self.pem("ca"))
