@@ -64,7 +64,7 @@ block_add(struct arena *a, size_t size)
 
 	if (room > ARENA_BLOCK_MAX)
 		room = ARENA_BLOCK_MAX;
-	/* A huge arena gets huge blocks, which xfree() returns to the kernel. */
+	/* A huge arena gets huge blocks, which xfree() gives the kernel. */
 	if (room < a->size / 2)
 		room = a->size / 2;
 	if (room < size)

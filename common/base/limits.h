@@ -65,7 +65,7 @@
 #define HTTP_DISCARD_BYTES_MAX (256 * 1024)
 /* Requests that one connection of HTTP/2 may have open, as in Go's server. */
 #define HTTP2_STREAMS_MAX 250
-#define UI_FILE_BYTES_MAX      (16 * 1024 * 1024) /* of ui_dir; Consul: any */
+#define UI_FILE_BYTES_MAX (16 * 1024 * 1024) /* of ui_dir; Consul: any */
 /* A full cache refuses no request. Consul has only the agent cache, which it
  * limits by age. */
 #define ANSWER_CACHE_BYTES_MAX	(8 * 1024 * 1024)
