@@ -152,11 +152,10 @@ class Chaos:
     def disk_full(self):
         """Fill the disk; raftd then needs space for its log at once."""
         filler = os.path.join(self.cluster.servers[-1].data, "filler")
-        with open(filler, "wb") as file:
+        with open(filler, "wb", buffering=0) as file:
             try:
                 while True:
                     file.write(bytes(1 << 16))
-                    file.flush()
             except OSError:
                 pass
         return lambda: os.unlink(filler)

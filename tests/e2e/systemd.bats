@@ -296,12 +296,12 @@ now_ms() {
 }
 
 @test "a daemon that cannot start logs the reason, and is retried until it can" {
+	ctl stop proconsul-dnsd
 	nsenter -t "$LEADER" -n perl -MIO::Socket::INET -e '$| = 1; my $s = IO::Socket::INET->new(LocalAddr =>
 		"127.0.0.1:8600", Proto => "udp") or die; print "up\n"; sleep 60' \
 		>"$BATS_TEST_TMPDIR/up" 3>&- &
 	local holder=$!
 	local begun=$SECONDS
-	ctl stop proconsul-dnsd
 	wait_until 30 grep -q up "$BATS_TEST_TMPDIR/up"
 	not ctl start proconsul-dnsd
 	wait_until 30 says proconsul-dnsd "bind: address already in use"

@@ -520,7 +520,7 @@ def lock_ends(world):
     for flags in ((), ("-n=2",)):
         process = world.start(
             "lock", "-verbose", *flags, "lk/lost",
-            'trap "exit 6" TERM; echo up; sleep 30 & wait')
+            'trap "exit 6" TERM; (echo up; exec sleep 30) & wait')
         world.until(lambda: "up\n" in process.seen(), "a lock")
         world.http("DELETE", "/v1/kv/lk/lost?recurse")
         status = process.wait(30)
@@ -533,7 +533,7 @@ def lock_session_lost(world):
     for flags in ((), ("-n=3",)):
         process = world.start(
             "lock", "-verbose", "-name=mine", *flags, "lk/gone",
-            'trap "exit 6" TERM; echo up; sleep 30 & wait')
+            'trap "exit 6" TERM; (echo up; exec sleep 30) & wait')
         world.until(lambda: "up\n" in process.seen(), "a lock")
         for session in world.get("/v1/session/list"):
             world.put("/v1/session/destroy/" + session["ID"])
