@@ -394,7 +394,7 @@ http2_free(struct http2 *h2)
 	if (h2 == NULL)
 		return;
 	LIST_FOREACH_SAFE(s, &h2->streams, link, next)
-	stream_free(s);
+		stream_free(s);
 	assert(h2->heads_size == 0);
 	nghttp2.session_del(h2->session);
 	http2_head_deinit(&h2->head);

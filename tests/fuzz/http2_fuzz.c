@@ -140,7 +140,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	while (rd.rest.size > 0 && !http2_is_over(h2)) {
 		http2_receive(h2, read_bytes(&rd, MIN(step, rd.rest.size)));
 		LIST_FOREACH_SAFE(o, &server.owners, link, next)
-		owner_serve(o);
+			owner_serve(o);
 		buf_reset(&out);
 		http2_send(h2, step, &out);
 	}
