@@ -109,6 +109,25 @@ def many_at_once(agent):
     assert most - before < 700, f"{most - before:.0f} MiB more"
 
 
+def unread_answers(agent):
+    """Six answers of 29 MB are more than httpd holds, so the last one waits for room."""
+    connections = [http.client.HTTPConnection(agent.address, 8500, timeout=60) for _ in range(6)]
+    answers = []
+    for connection in connections:
+        connection.request("GET", ALL_KEYS)
+        answers.append(connection.getresponse())
+    assert len(json.loads(answers[-1].read())) == KEYS
+    try:
+        for answer in answers[:-1]:
+            answer.read()
+    except (http.client.IncompleteRead, ConnectionResetError):
+        return
+    finally:
+        for connection in connections:
+            connection.close()
+    raise AssertionError("no connection was closed")
+
+
 def catalogd_dies(agent):
     reading = POOL.submit(ask, agent, ALL_KEYS)
     time.sleep(0.03)
@@ -147,6 +166,7 @@ def main(tap, cluster):
     tap.test("a large answer shows one moment", one_moment, server)
     tap.test("a large blocking read misses no change", blocking, server)
     tap.test("many large answers at once take bounded memory", many_at_once, server)
+    tap.test("a client that does not read its answer gives way to others", unread_answers, server)
     tap.test("saving a snapshot stalls nothing",
              lambda: nothing_stalls(server, "/v1/snapshot", output=archive))
     tap.test("a large read outlasts kill -9 of catalogd", catalogd_dies, server)
