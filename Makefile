@@ -91,7 +91,7 @@ PAGES	 := $(patsubst man/%,$(BUILD)/man/%,$(sort $(wildcard man/*.[0-9])))
 all: $(addprefix $(BUILD)/,$(PROGRAMS) healthd-prober) $(PAGES)
 
 $(BUILD)/obj/proconsul/commands/version.o: conf/debian/changelog
-$(BUILD)/obj/proconsul/commands/version.o: CFLAGS += -DPROCONSUL_RELEASE='"$(RELEASE)"'
+$(BUILD)/obj/proconsul/commands/version.o: ALL_CFLAGS += -DPROCONSUL_RELEASE='"$(RELEASE)"'
 $(BUILD)/obj/%.o: %.c
 	@mkdir -p $(@D)
 	$(call say,CC)$(CC) $(ALL_CFLAGS) -c -o $@ $<
