@@ -37,7 +37,6 @@ enum put {
 	PUT_SERVER_URL, /* a URL of an address and its port */
 	PUT_SERF_LAN_URL,
 	PUT_SERF_WAN_URL,
-	PUT_PRIMARY, /* primary_datacenter, by default our own */
 	PUT_LOCAL_SCRIPTS,
 	PUT_CIPHERS,
 	PUT_CHECKS,
@@ -62,7 +61,7 @@ struct row {
 static const struct row rows[] = {
 	{ "ACLAgentMasterToken", PUT_HIDDEN },
 	{ "ACLAgentToken", PUT_HIDDEN },
-	{ "ACLDatacenter", PUT_PRIMARY },
+	{ "ACLDatacenter", PUT_CSTR, AT(primary_datacenter) },
 	{ "ACLDefaultPolicy", PUT_STR, AT(keys.acl.default_policy) },
 	{ "ACLDisabledTTL", PUT_FIXED, .text = "\"2m0s\"" },
 	{ "ACLDownPolicy", PUT_STR, AT(keys.acl.down_policy) },
@@ -255,7 +254,7 @@ static const struct row rows[] = {
 	{ "NodeName", PUT_CSTR, AT(node_name) },
 	{ "NonVotingServer", PUT_BOOL, AT(keys.non_voting_server) },
 	{ "PidFile", PUT_STR, AT(keys.pid_file) },
-	{ "PrimaryDatacenter", PUT_PRIMARY },
+	{ "PrimaryDatacenter", PUT_CSTR, AT(primary_datacenter) },
 	{ "PrimaryGateways", PUT_STRS, AT(keys.primary_gateways) },
 	{ "PrimaryGatewaysInterval", PUT_DURATION, AT(keys.primary_gateways_interval) },
 	{ "RPCAdvertiseAddr", PUT_SERVER_URL, AT(advertise_address) },
@@ -584,11 +583,6 @@ put_value(struct buf *out, const struct row *row, const struct config *c)
 		break;
 	case PUT_STR:
 		json_put_text(out, *(const struct slice *)at);
-		break;
-	case PUT_PRIMARY:
-		json_put_text(out, c->keys.primary_datacenter.size > 0
-				       ? c->keys.primary_datacenter
-				       : slice_of_text(c->datacenter));
 		break;
 	case PUT_BOOL:
 		buf_put_text(out, *(const bool *)at ? "true" : "false");

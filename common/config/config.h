@@ -40,6 +40,7 @@ struct config {
 	struct config_keys keys; /* as merged, before what is derived below */
 	const char *data_dir;	 /* "" with -dev */
 	const char *datacenter;
+	const char *primary_datacenter; /* by default our own */
 	const char *node_name;
 	const char *node_id;	/* lower case; "" only before the first start */
 	int node_id_error;	/* errno of reading the file node-id, or 0 */

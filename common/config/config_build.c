@@ -559,6 +559,46 @@ roles_build(struct build *b)
 		c->log_level = LOG_LEVEL_INFO;
 }
 
+/* Gives the keys of `acl` the values of their old spellings, unless they are
+ * set themselves (docs/consul/acl.md 1). */
+static void
+acl_build(struct build *b)
+{
+	const struct json *set = b->sources->set;
+	struct config_keys *k = &b->config->keys;
+
+#define INHERIT(path, member, old)                        \
+	if (config_tree_find(set, "acl." path) == NULL && \
+	    config_tree_find(set, #old) != NULL)          \
+	k->acl.member = k->old
+	INHERIT("default_policy", default_policy, acl_default_policy);
+	INHERIT("down_policy", down_policy, acl_down_policy);
+	INHERIT("enable_key_list_policy", enable_key_list_policy,
+	    acl_enable_key_list_policy);
+	INHERIT("enable_token_replication", enable_token_replication,
+	    enable_acl_replication);
+	INHERIT("token_ttl", token_ttl, acl_ttl);
+	INHERIT("tokens.agent", tokens.agent, acl_agent_token);
+	INHERIT(
+	    "tokens.agent_master", tokens.agent_master, acl_agent_master_token);
+	INHERIT("tokens.default", tokens.default_token, acl_token);
+	INHERIT("tokens.master", tokens.master, acl_master_token);
+	INHERIT(
+	    "tokens.replication", tokens.replication, acl_replication_token);
+#undef INHERIT
+	k->acl.enabled = bool_or(b, "acl.enabled", k->acl_datacenter.size > 0);
+	if (k->acl_replication_token.size > 0)
+		k->acl.enable_token_replication =
+		    bool_or(b, "acl.enable_token_replication",
+			bool_or(b, "enable_acl_replication", true));
+	if (k->primary_datacenter.size == 0)
+		k->primary_datacenter = k->acl_datacenter;
+	b->config->primary_datacenter =
+	    k->primary_datacenter.size > 0
+		? lower_text_of(b, k->primary_datacenter)
+		: b->config->datacenter;
+}
+
 /* Adds the node's network segment, which is always the default one: "". */
 static void
 node_meta_build(struct build *b)
@@ -641,6 +681,7 @@ config_build(struct config_sources *sources, struct config *config,
 	if (err == ERR_OK) {
 		names_build(&b);
 		roles_build(&b);
+		acl_build(&b);
 		clients_build(&b);
 		gossip_build(&b, &bind);
 		ports_build(&b);

@@ -293,6 +293,7 @@ derived_pin(const struct config *now, struct config *next)
 #define PIN(member) next->member = now->member
 	PIN_TEXT(data_dir);
 	PIN_TEXT(datacenter);
+	PIN_TEXT(primary_datacenter);
 	PIN_TEXT(node_name);
 	PIN_TEXT(node_id);
 	PIN_TEXT(domain);

@@ -122,23 +122,15 @@ has_only(const char *text, const char *others)
 static enum err
 check_primary_datacenter(struct check *c)
 {
-	const struct config_keys *k = &c->config->keys;
-	struct slice name = k->primary_datacenter;
-	size_t i;
+	const char *name = c->config->primary_datacenter;
 
-	if (name.size == 0)
-		name = k->acl_datacenter;
-	for (i = 0; i < name.size; i++) {
-		if (isalnum(name.data[i]) || name.data[i] == '-' ||
-		    name.data[i] == '_')
-			continue;
-		buf_put_text(c->why, "acl_datacenter cannot be \"");
-		for (i = 0; i < name.size; i++)
-			buf_put_u8(c->why, (uint8_t)tolower(name.data[i]));
-		buf_put_text(c->why, "\". Please use only [a-z0-9-_]");
-		return (ERR_INVALID);
-	}
-	return (ERR_OK);
+	if (c->config->keys.primary_datacenter.size == 0 ||
+	    has_only(name, "-_"))
+		return (ERR_OK);
+	buf_printf(c->why,
+	    "acl_datacenter cannot be \"%s\". Please use only [a-z0-9-_]",
+	    name);
+	return (ERR_INVALID);
 }
 
 static enum err

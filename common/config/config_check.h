@@ -20,5 +20,8 @@ MUST_CHECK enum err config_check_start(const struct config *, struct buf *why);
 /* Whether an earlier run has saved gossip keys, which take precedence over the
  * configured one. */
 bool config_has_keyring(const struct config *);
+/* Checks the words of default_policy and down_policy; unlike Consul, only if
+ * ACLs are on. */
+MUST_CHECK enum err config_check_acl(const struct config *, struct buf *why);
 
 #endif

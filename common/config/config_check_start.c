@@ -93,6 +93,40 @@ check_ports(const struct config *config, struct buf *why)
 	return (ERR_INVALID);
 }
 
+enum err
+config_check_acl(const struct config *config, struct buf *why)
+{
+	struct slice word = config->keys.acl.default_policy;
+	const char *which = "default";
+
+	if (!config->keys.acl.enabled)
+		return (ERR_OK);
+	if (slice_is(word, "allow") || slice_is(word, "deny")) {
+		word = config->keys.acl.down_policy;
+		which = "down";
+		if (slice_is(word, "allow") || slice_is(word, "deny") ||
+		    slice_is(word, "extend-cache") ||
+		    slice_is(word, "async-cache"))
+			return (ERR_OK);
+	}
+	buf_printf(
+	    why, "Unsupported %s ACL policy: %.*s", which, SLICE_ARGS(word));
+	return (ERR_INVALID);
+}
+
+static enum err
+check_acl(const struct config *config, struct buf *why)
+{
+	struct buf reason = { 0 };
+
+	if (config_check_acl(config, &reason) == ERR_OK)
+		return (ERR_OK);
+	buf_printf(why, "Failed to start Consul %s: %s",
+	    config->is_server ? "server" : "client", buf_text(&reason));
+	buf_deinit(&reason);
+	return (ERR_INVALID);
+}
+
 static enum err
 check_watches(const struct config *config, struct buf *why)
 {
@@ -115,6 +149,8 @@ config_check_start(const struct config *config, struct buf *why)
 		err = check_protocol(config, why);
 	if (err == ERR_OK)
 		err = check_ports(config, why);
+	if (err == ERR_OK)
+		err = check_acl(config, why);
 	if (err == ERR_OK)
 		err = check_raft_protocol(config, why);
 	if (err == ERR_OK)

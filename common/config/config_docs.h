@@ -23,35 +23,36 @@
 /* clang-format off */
 
 #define CONFIG_DOCS(X) \
-	X("acl.default_policy", NOTHING, 0, "What a token may do where no rule covers it: allow or deny.") \
+	X("acl.audit_log", APPLIED, IN(catalogd), "Log a line of JSON for each call that is denied or changes something. Consul lacks this key.") \
+	X("acl.default_policy", APPLIED, IN(catalogd), "What a token may do where no rule covers it: allow or deny.") \
 	X("acl.disabled_ttl", NOTHING, 0, "Fixed at 120s.") \
-	X("acl.down_policy", NOTHING, 0, "What applies while no server that knows the tokens can be reached: extend-cache, async-cache, allow or deny.") \
-	X("acl.enable_key_list_policy", NOTHING, 0, "Listing of keys needs the right to list.") \
-	X("acl.enable_token_persistence", NOTHING, 0, "Tokens that are set through the API outlive a restart.") \
-	X("acl.enable_token_replication", NOTHING, 0, "Copy tokens from the primary datacenter. Not built yet.") \
-	X("acl.enabled", RESTART, ALL, "Access control. Not built yet: true is refused.") \
+	X("acl.down_policy", RESTART, IN(catalogd), "What applies while no server that knows the tokens can be reached: extend-cache, async-cache, allow or deny.") \
+	X("acl.enable_key_list_policy", RESTART, IN(catalogd), "Listing of keys needs the right to list.") \
+	X("acl.enable_token_persistence", RESTART, IN(catalogd), "Tokens that are set through the API outlive a restart.") \
+	X("acl.enable_token_replication", RESTART, IN(catalogd), "Copy tokens from the primary datacenter.") \
+	X("acl.enabled", RESTART, ALL, "Judge every request by its token. Each server and client needs this key.") \
 	X("acl.msp_disable_bootstrap", NOTHING, 0, "Enterprise only.") \
-	X("acl.policy_ttl", NOTHING, 0, "How long a policy is kept by agents that asked for it.") \
-	X("acl.role_ttl", NOTHING, 0, "How long a role is kept by agents that asked for it.") \
-	X("acl.token_ttl", NOTHING, 0, "How long a token is kept by agents that asked for it.") \
-	X("acl.tokens.agent", NOTHING, 0, "Token for the agent's own requests.") \
-	X("acl.tokens.agent_master", NOTHING, 0, "Token that this agent accepts for its own API while no server can be reached.") \
-	X("acl.tokens.default", NOTHING, 0, "Token for requests that have none.") \
+	X("acl.policy_ttl", RESTART, IN(catalogd), "How long a policy is kept by agents that asked for it.") \
+	X("acl.role_ttl", RESTART, IN(catalogd), "How long a role is kept by agents that asked for it.") \
+	X("acl.token_ttl", RESTART, IN(catalogd), "How long a token is kept by agents that asked for it.") \
+	X("acl.tokens.agent", APPLIED, IN(catalogd), "Token for the agent's own requests: its node in the catalog, its coordinate, and remote execution. If it is not set, the default token is used.") \
+	X("acl.tokens.agent_master", APPLIED, IN(catalogd), "Token that this agent accepts for its own API while no server can be reached.") \
+	X("acl.tokens.default", APPLIED, IN(catalogd), "Token for DNS questions, and for requests, services, checks and watches that have none.") \
 	X("acl.tokens.managed_service_provider", NOTHING, 0, "Enterprise only.") \
-	X("acl.tokens.master", NOTHING, 0, "Token with all rights, which the first leader creates.") \
-	X("acl.tokens.replication", NOTHING, 0, "Token for copying tokens from the primary datacenter.") \
-	X("acl_agent_master_token", NOTHING, 0, "Old name of acl.tokens.agent_master.") \
-	X("acl_agent_token", NOTHING, 0, "Old name of acl.tokens.agent.") \
-	X("acl_datacenter", RESTART, ALL, "Old name of primary_datacenter; also means acl.enabled. Not built yet.") \
-	X("acl_default_policy", NOTHING, 0, "Old name of acl.default_policy.") \
+	X("acl.tokens.master", RESTART, IN(catalogd), "Token with all rights, which the first leader creates.") \
+	X("acl.tokens.replication", APPLIED, IN(catalogd), "Token for copying tokens from the primary datacenter.") \
+	X("acl_agent_master_token", APPLIED, IN(catalogd), "Old name of acl.tokens.agent_master.") \
+	X("acl_agent_token", APPLIED, IN(catalogd), "Old name of acl.tokens.agent.") \
+	X("acl_datacenter", RESTART, ALL, "Old name of primary_datacenter; also means acl.enabled.") \
+	X("acl_default_policy", APPLIED, IN(catalogd), "Old name of acl.default_policy.") \
 	X("acl_disabled_ttl", NOTHING, 0, "Old name of acl.disabled_ttl.") \
-	X("acl_down_policy", NOTHING, 0, "Old name of acl.down_policy.") \
-	X("acl_enable_key_list_policy", NOTHING, 0, "Old name of acl.enable_key_list_policy.") \
+	X("acl_down_policy", RESTART, IN(catalogd), "Old name of acl.down_policy.") \
+	X("acl_enable_key_list_policy", RESTART, IN(catalogd), "Old name of acl.enable_key_list_policy.") \
 	X("acl_enforce_version_8", NOTHING, 0, "Warns, and does nothing.") \
-	X("acl_master_token", NOTHING, 0, "Old name of acl.tokens.master.") \
-	X("acl_replication_token", NOTHING, 0, "Old name of acl.tokens.replication.") \
-	X("acl_token", NOTHING, 0, "Old name of acl.tokens.default.") \
-	X("acl_ttl", NOTHING, 0, "Old name of acl.token_ttl.") \
+	X("acl_master_token", RESTART, IN(catalogd), "Old name of acl.tokens.master.") \
+	X("acl_replication_token", APPLIED, IN(catalogd), "Old name of acl.tokens.replication.") \
+	X("acl_token", APPLIED, IN(catalogd), "Old name of acl.tokens.default.") \
+	X("acl_ttl", RESTART, IN(catalogd), "Old name of acl.token_ttl.") \
 	X("addresses.dns", RESTART, IN(dnsd), "Addresses, separated by blanks, on which DNS is served; client_addr by default.") \
 	X("addresses.grpc", NOTHING, 0, "Addresses of gRPC. Not built yet.") \
 	X("addresses.http", RESTART, IN(httpd), "Addresses, separated by blanks, on which HTTP is served: IP addresses, or unix:// and the path of a socket; client_addr by default.") \
@@ -159,7 +160,7 @@
 	X("dns_config.udp_answer_limit", APPLIED, IN(dnsd), "Records in a UDP answer without EDNS at most.") \
 	X("dns_config.use_cache", APPLIED, IN(dnsd), "Answer from the agent's cache.") \
 	X("domain", RESTART, IN(dnsd) | IN(httpd), "Domain that DNS answers for.") \
-	X("enable_acl_replication", NOTHING, 0, "Old name of acl.enable_token_replication. Not built yet: true is refused.") \
+	X("enable_acl_replication", RESTART, IN(catalogd), "Old name of acl.enable_token_replication.") \
 	X("enable_agent_tls_for_checks", APPLIED, IN(healthd), "HTTP and gRPC checks use the agent's authorities, certificate and versions of TLS, and expect the name server_name.") \
 	X("enable_central_service_config", NOTHING, 0, "Services take defaults from config entries. Not built yet: true is refused.") \
 	X("enable_debug", RESTART, IN(httpd), "Serve profiles of the process.") \
@@ -227,7 +228,7 @@
 	X("ports.server", RESTART, IN(raftd), "Port of calls between agents.") \
 	X("ports.sidecar_max_port", APPLIED, IN(healthd), "The last port that sidecars get by themselves.") \
 	X("ports.sidecar_min_port", APPLIED, IN(healthd), "The first port that sidecars get by themselves; 0 is none.") \
-	X("primary_datacenter", RESTART, IN(httpd), "Datacenter that is authoritative for access control.") \
+	X("primary_datacenter", RESTART, IN(catalogd) | IN(httpd), "Datacenter that is authoritative for access control.") \
 	X("primary_gateways", NOTHING, 0, "Gateways of the primary datacenter. Not built yet: refused.") \
 	X("primary_gateways_interval", NOTHING, 0, "How often they are tried.") \
 	X("protocol", RESTART, IN(gossipd), "Version of Consul's protocol, 2 or 3.") \

@@ -31,6 +31,7 @@
 	F(STR, _, replication, "replication", 0, 0)
 
 #define ACL_KEYS(F) \
+	F(BOOL, _, audit_log, "audit_log", 0, 0) /* ours */ \
 	F(STR, _, default_policy, "default_policy", 0, 0) \
 	F(STR, _, disabled_ttl, "disabled_ttl", 0, 0) \
 	F(STR, _, down_policy, "down_policy", 0, 0) \

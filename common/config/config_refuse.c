@@ -19,9 +19,6 @@ static const struct {
 	enum when when;
 	const char *capability;
 } refused[] = {
-	{ "acl.enabled", IF_TRUE, "access control (ACLs)" },
-	{ "acl.enable_token_replication", IF_TRUE, "access control (ACLs)" },
-	{ "acl_datacenter", IF_GIVEN, "access control (ACLs)" },
 	{ "auto_config.authorization.enabled", IF_TRUE,
 	    "automatic configuration" },
 	{ "auto_config.enabled", IF_TRUE, "automatic configuration" },
@@ -30,7 +27,6 @@ static const struct {
 	{ "auto_encrypt.tls", IF_TRUE, "certificates from the CA of Connect" },
 	{ "config_entries.bootstrap", IF_GIVEN, "config entries" },
 	{ "connect.enabled", IF_TRUE, "Connect, the service mesh" },
-	{ "enable_acl_replication", IF_TRUE, "access control (ACLs)" },
 	{ "enable_central_service_config", IF_TRUE, "config entries" },
 	{ "ports.grpc", IF_POSITIVE, "gRPC" },
 	{ "primary_gateways", IF_GIVEN, "federation through mesh gateways" },

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "common/config/config_changes.h"
+#include "common/config/config_check.h"
 #include "configuration.h"
 #include "daemon.h"
 #include "listen_given.h"
@@ -160,7 +161,8 @@ configuration_renew(struct daemon *d, struct buf *why)
 	if (config == NULL)
 		return (false);
 	config_follow(old, config);
-	if ((d->spec->check != NULL && !d->spec->check(d, config, why)) ||
+	if (config_check_acl(config, why) != ERR_OK ||
+	    (d->spec->check != NULL && !d->spec->check(d, config, why)) ||
 	    !certificates_load(d, config, why)) {
 		config_free(config);
 		return (false);
@@ -527,7 +529,7 @@ daemon_main(const struct daemon_spec *spec, int argc, char **argv)
 	reader_connect(&d);
 	places_look(&d);
 	d.config = configuration_read(&d, &why);
-	if (d.config == NULL)
+	if (d.config == NULL || config_check_acl(d.config, &why) != ERR_OK)
 		fatal("%s", buf_text(&why));
 	log_configure(d.config);
 	log_owner_check(&d);

@@ -189,8 +189,8 @@ has_no_metrics() {
 }
 
 @test "a key without effect is named once" {
-	config_write 'acl { down_policy = "deny" }'
-	reload_says 'key=acl.down_policy status="has no effect"'
+	config_write 'acl { disabled_ttl = "1m" }'
+	reload_says 'key=acl.disabled_ttl status="has no effect"'
 	run -0 cli reload
 	[ "$output" = "Configuration reload triggered" ]
 }
