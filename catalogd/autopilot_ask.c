@@ -11,7 +11,6 @@
 #define LOG_NAME       "agent.server.autopilot"
 #define STATS_DEADLINE SECONDS(1) /* half a round's interval, as in Consul */
 #define ASK_DEADLINE   SECONDS(10)
-#define YEAR_1_TO_1970 INT64_C(62135596800)
 
 /* One round of requests to all servers. */
 struct autopilot_round {
@@ -51,7 +50,7 @@ wire_now(void)
 	struct wall now = wall_now();
 
 	return ((struct wire_time){
-	    .seconds = now.seconds + YEAR_1_TO_1970,
+	    .seconds = now.seconds + WIRE_TIME_UNIX,
 	    .ns = now.ns,
 	    .zone_minutes = -1,
 	    .is_set = true,

@@ -11,17 +11,20 @@
 
 #include "state.h"
 
-/* First byte of an entry: the types that we implement. */
+/* First byte of an entry: the types that we implement. Those that set and
+ * delete ACL objects are in acl_kinds (acl_types.h). */
 enum fsm_type {
 	FSM_REGISTER = 0,
 	FSM_DEREGISTER = 1,
 	FSM_KVS = 2,
 	FSM_SESSION = 3,
+	FSM_ACL_LEGACY = 4,
 	FSM_TOMBSTONE = 5,
 	FSM_COORDINATES = 6,
 	FSM_QUERY = 7,
 	FSM_TXN = 8,
 	FSM_AUTOPILOT = 9,
+	FSM_ACL_BOOTSTRAP = 11,
 	FSM_INDEX = 16,	   /* only in snapshots */
 	FSM_CHUNKING = 29, /* only in snapshots */
 	FSM_FEDERATION = 30,

@@ -18,7 +18,7 @@
 #include <assert.h>
 
 #include "common/base/arena.h"
-#include "common/data/rpc_types.h"
+#include "common/data/acl_types.h"
 
 enum table {
 	TABLE_NODES,
@@ -29,7 +29,12 @@ enum table {
 	TABLE_SESSIONS,
 	TABLE_COORDINATES,
 	TABLE_QUERIES,
-	TABLE_AUTOPILOT, /* one row at most */
+	TABLE_AUTOPILOT,  /* one row at most */
+	TABLE_ACL_TOKENS, /* these five as in enum acl_kind */
+	TABLE_ACL_POLICIES,
+	TABLE_ACL_ROLES,
+	TABLE_ACL_BINDING_RULES,
+	TABLE_ACL_AUTH_METHODS,
 	TABLE_INDEXES,
 	TABLE_KEPT,
 	TABLE_COUNT
@@ -122,6 +127,13 @@ struct autopilot_row {
 	struct autopilot_config config;
 };
 
+/* An ACL object of any kind. The row is wiped when it is freed. */
+struct acl_row {
+	struct row row;
+	size_t size; /* of the allocation */
+	union acl_object object;
+};
+
 struct index_row {
 	struct row row;
 	struct slice name; /* as first written; lookups ignore case */
@@ -146,6 +158,8 @@ struct row *row_of_session(const struct session *);
 struct row *row_of_coordinate(const struct coordinate_row *);
 struct row *row_of_query(const struct prepared_query *);
 struct row *row_of_autopilot(const struct autopilot_config *);
+struct row *row_of_acl(
+    enum acl_kind, const void *object, const struct slice keys[ROW_KEYS_MAX]);
 struct row *row_of_index(struct slice name, uint64_t value);
 struct row *row_of_kept(uint64_t number, struct slice record);
 
@@ -160,6 +174,15 @@ row_in(const struct row *row, enum table table)
 	return (row);
 }
 
+static inline bool
+row_is_acl(const struct row *row)
+{
+	return (row->table >= TABLE_ACL_TOKENS &&
+		row->table <= TABLE_ACL_AUTH_METHODS);
+}
+
+#define ACL_KIND_OF(r)	       ((enum acl_kind)((r)->table - TABLE_ACL_TOKENS))
+#define ACL_OF(r)	       (&((const struct acl_row *)(r))->object)
 #define ROW_AS(type, r, table) ((const struct type *)row_in(r, TABLE_##table))
 #define NODE_OF(r)	       (&ROW_AS(node_row, r, NODES)->node)
 #define SERVICE_OF(r)	       ROW_AS(service_row, r, SERVICES)

@@ -42,6 +42,16 @@ enum order {
 	ORDER_QUERIES_BY_PREFIX,  /* NUL, name; only templates */
 	ORDER_QUERIES_BY_SESSION, /* session, id; only those that are bound */
 	ORDER_AUTOPILOT,	  /* a constant, as there is only one row */
+	ORDER_TOKENS,		  /* bytes of the secret */
+	ORDER_TOKENS_BY_ID,	  /* accessor; before it has one: "", secret */
+	ORDER_TOKENS_BY_DIGEST,	  /* digest of the secret */
+	ORDER_TOKENS_BY_EXPIRY,	  /* is local, time, secret; if it expires */
+	ORDER_POLICIES,		  /* id */
+	ORDER_POLICIES_BY_NAME,	  /* name */
+	ORDER_ROLES,		  /* id */
+	ORDER_ROLES_BY_NAME,	  /* name */
+	ORDER_BINDING_RULES,	  /* id */
+	ORDER_AUTH_METHODS,	  /* name */
 	ORDER_INDEXES,		  /* name */
 	ORDER_KEPT,		  /* number */
 	ORDER_COUNT

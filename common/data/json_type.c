@@ -10,7 +10,6 @@
 #include "common/base/xmalloc.h"
 
 /* Seconds from Go's year 1 to 1970, and to the year 10000. */
-#define WIRE_TIME_UNIX_EPOCH INT64_C(62135596800)
 #define WIRE_TIME_YEAR_10000 INT64_C(315537897600)
 
 /* Added to the flags of a row to print every nil list as null, even with
@@ -33,7 +32,7 @@ is_printable(const struct wire_time *t)
 static void
 put_time(struct buf *b, const struct wire_time *t)
 {
-	struct wall at = { -WIRE_TIME_UNIX_EPOCH, 0 };
+	struct wall at = { -WIRE_TIME_UNIX, 0 };
 	int zone = 0;
 
 	if (t->is_set && !is_printable(t)) {
@@ -41,7 +40,7 @@ put_time(struct buf *b, const struct wire_time *t)
 		return;
 	}
 	if (t->is_set) {
-		at.seconds = t->seconds - WIRE_TIME_UNIX_EPOCH;
+		at.seconds = t->seconds - WIRE_TIME_UNIX;
 		at.ns = t->ns;
 		zone = t->zone_minutes == -1 ? 0 : t->zone_minutes;
 	}

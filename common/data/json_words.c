@@ -11,7 +11,6 @@
 
 #define NUMBER_BYTES_MAX 64
 /* Seconds from Go's year 1 to 1970. */
-#define WIRE_TIME_UNIX_EPOCH INT64_C(62135596800)
 
 void
 json_read_fail(struct json_reader *r, const char *format, ...)
@@ -546,7 +545,7 @@ json_read_time(struct slice text, struct wire_time *out)
 	if (!read_zone(rest, &zone))
 		return (false);
 	out->seconds =
-	    timegm(&tm) + WIRE_TIME_UNIX_EPOCH - (zone == -1 ? 0 : zone * 60);
+	    timegm(&tm) + WIRE_TIME_UNIX - (zone == -1 ? 0 : zone * 60);
 	out->ns = ns;
 	out->zone_minutes = (int16_t)zone;
 	out->is_set = true;

@@ -1,5 +1,6 @@
 /*
  * Every struct of Consul's RPC, Raft log and snapshots, one row per field.
+ * Those of access control are in acl_types.h.
  *
  * Names are those of the wire (Go's), members the same in snake_case; type.h
  * explains the rows. On the wire, in log entries and in snapshots the fields
@@ -78,138 +79,6 @@
 #define DATACENTER_MAPS(F) F(LIST, datacenter_map, value, "", 0, 0)
 
 /* --- Structs, by name; those inside others come first. --- */
-
-#define ACL(F) \
-	F(STR, _, id, "ID", NAME_BYTES_MAX, 0) \
-	F(STR, _, name, "Name", NAME_BYTES_MAX, 0) \
-	F(STR, _, rules, "Rules", 0, 0) \
-	F(STR, _, type, "Type", NAME_BYTES_MAX, 0) \
-	F(INC, raft_index, indexes, "", 0, 0)
-
-#define ACL_NODE_IDENTITY(F) \
-	F(STR, _, node_name, "NodeName", NAME_BYTES_MAX, 0) \
-	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0)
-
-#define ACL_POLICY(F) \
-	F(STR, _, id, "ID", NAME_BYTES_MAX, 0) \
-	F(STR, _, name, "Name", NAME_BYTES_MAX, 0) \
-	F(STR, _, description, "Description", 0, 0) \
-	F(STR, _, rules, "Rules", 0, 0) \
-	F(INT, _, syntax, "Syntax", 0, JSON_SKIP) \
-	F(STRS, _, datacenters, "Datacenters", 0, JSON_OMITEMPTY) \
-	F(BYTES, _, hash, "Hash", 0, 0) \
-	F(INC, raft_index, indexes, "", 0, 0)
-
-#define ACL_POLICY_BATCH_DELETE_REQUEST(F) \
-	F(STRS, _, policy_ids, "PolicyIDs", 0, 0)
-
-#define ACL_POLICY_BATCH_GET_REQUEST(F) \
-	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
-	F(STRS, _, policy_ids, "PolicyIDs", 0, 0) \
-	F(INC, query_options, options, "", 0, 0)
-
-#define ACL_POLICY_BATCH_RESPONSE(F) \
-	F(LIST, acl_policy, policies, "Policies", 0, 0) \
-	F(INC, query_meta, meta, "", 0, 0)
-
-#define ACL_POLICY_BATCH_SET_REQUEST(F) \
-	F(LIST, acl_policy, policies, "Policies", 0, 0)
-
-#define ACL_POLICY_SET_REQUEST(F) \
-	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
-	F(STRUCT, acl_policy, policy, "Policy", 0, 0) \
-	F(INC, write_request, write, "", 0, 0)
-
-#define ACL_REQUEST(F) \
-	F(STRUCT, acl, acl, "ACL", 0, 0) \
-	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
-	F(STR, _, op, "Op", NAME_BYTES_MAX, 0) \
-	F(INC, write_request, write, "", 0, 0)
-
-#define ACL_ROLE(F) \
-	F(STR, _, id, "ID", NAME_BYTES_MAX, 0) \
-	F(STR, _, name, "Name", NAME_BYTES_MAX, 0) \
-	F(STR, _, description, "Description", 0, 0) \
-	F(LIST, acl_role_policy_link, policies, "Policies", 0, JSON_OMITEMPTY) \
-	F(LIST, acl_service_identity, service_identities, "ServiceIdentities", 0, JSON_OMITEMPTY) \
-	F(LIST, acl_node_identity, node_identities, "NodeIdentities", 0, JSON_OMITEMPTY) \
-	F(BYTES, _, hash, "Hash", 0, 0) \
-	F(INC, raft_index, indexes, "", 0, 0)
-
-#define ACL_ROLE_BATCH_SET_REQUEST(F) \
-	F(BOOL, _, allow_missing_links, "AllowMissingLinks", 0, 0) \
-	F(LIST, acl_role, roles, "Roles", 0, 0)
-
-#define ACL_ROLE_POLICY_LINK(F) \
-	F(STR, _, id, "ID", NAME_BYTES_MAX, 0) \
-	F(STR, _, name, "Name", NAME_BYTES_MAX, 0)
-
-#define ACL_ROLE_SET_REQUEST(F) \
-	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
-	F(STRUCT, acl_role, role, "Role", 0, 0) \
-	F(INC, write_request, write, "", 0, 0)
-
-#define ACL_SERVICE_IDENTITY(F) \
-	F(STR, _, service_name, "ServiceName", NAME_BYTES_MAX, 0) \
-	F(STRS, _, datacenters, "Datacenters", 0, JSON_OMITEMPTY)
-
-#define ACL_TOKEN(F) \
-	F(STR, _, accessor_id, "AccessorID", NAME_BYTES_MAX, 0) \
-	F(STR, _, secret_id, "SecretID", TOKEN_BYTES_MAX, 0) \
-	F(STR, _, description, "Description", 0, 0) \
-	F(LIST, acl_token_policy_link, policies, "Policies", 0, JSON_OMITEMPTY) \
-	F(LIST, acl_token_role_link, roles, "Roles", 0, JSON_OMITEMPTY) \
-	F(LIST, acl_service_identity, service_identities, "ServiceIdentities", 0, JSON_OMITEMPTY) \
-	F(LIST, acl_node_identity, node_identities, "NodeIdentities", 0, JSON_OMITEMPTY) \
-	F(STR, _, type, "Type", NAME_BYTES_MAX, JSON_SKIP) \
-	F(STR, _, rules, "Rules", 0, JSON_SKIP) \
-	F(BOOL, _, local, "Local", 0, 0) \
-	F(STR, _, auth_method, "AuthMethod", NAME_BYTES_MAX, JSON_OMITEMPTY) \
-	F(TIME_PTR, _, expiration_time, "ExpirationTime", 0, JSON_OMITEMPTY) \
-	F(DURATION, _, expiration_ttl, "ExpirationTTL", 0, JSON_OMITEMPTY | JSON_DURATION_TEXT) \
-	F(TIME, _, create_time, "CreateTime", 0, JSON_OMITEMPTY) \
-	F(BYTES, _, hash, "Hash", 0, 0) \
-	F(INC, raft_index, indexes, "", 0, 0)
-
-#define ACL_TOKEN_BATCH_DELETE_REQUEST(F) \
-	F(STRS, _, token_ids, "TokenIDs", 0, 0)
-
-#define ACL_TOKEN_BATCH_SET_REQUEST(F) \
-	F(BOOL, _, allow_missing_links, "AllowMissingLinks", 0, 0) \
-	F(BOOL, _, cas, "CAS", 0, 0) \
-	F(BOOL, _, from_replication, "FromReplication", 0, 0) \
-	F(BOOL, _, prohibit_unprivileged, "ProhibitUnprivileged", 0, 0) \
-	F(LIST, acl_token, tokens, "Tokens", 0, 0)
-
-#define ACL_TOKEN_BOOTSTRAP_REQUEST(F) \
-	F(U64, _, reset_index, "ResetIndex", 0, 0) \
-	F(STRUCT, acl_token, token, "Token", 0, 0)
-
-#define ACL_TOKEN_GET_REQUEST(F) \
-	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
-	F(STR, _, token_id, "TokenID", NAME_BYTES_MAX, 0) \
-	F(STR, _, token_id_type, "TokenIDType", NAME_BYTES_MAX, 0) \
-	F(INC, query_options, options, "", 0, 0)
-
-#define ACL_TOKEN_POLICY_LINK(F) \
-	F(STR, _, id, "ID", NAME_BYTES_MAX, 0) \
-	F(STR, _, name, "Name", NAME_BYTES_MAX, 0)
-
-#define ACL_TOKEN_RESPONSE(F) \
-	F(BOOL, _, redacted, "Redacted", 0, 0) \
-	F(STR, _, source_datacenter, "SourceDatacenter", DATACENTER_BYTES_MAX, 0) \
-	F(PTR, acl_token, token, "Token", 0, 0) \
-	F(INC, query_meta, meta, "", 0, 0)
-
-#define ACL_TOKEN_ROLE_LINK(F) \
-	F(STR, _, id, "ID", NAME_BYTES_MAX, 0) \
-	F(STR, _, name, "Name", NAME_BYTES_MAX, 0)
-
-#define ACL_TOKEN_SET_REQUEST(F) \
-	F(STRUCT, acl_token, acl_token, "ACLToken", 0, 0) \
-	F(BOOL, _, create, "Create", 0, 0) \
-	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
-	F(INC, write_request, write, "", 0, 0)
 
 #define APPEND_ENTRIES_REQUEST(F) \
 	F(LIST, raft_log, entries, "Entries", 0, 0) \
@@ -1084,29 +953,6 @@
 	X(snapshot_header, SNAPSHOT_HEADER, "snapshotHeader") \
 	X(index_entry, INDEX_ENTRY, "IndexEntry") \
 	X(empty, EMPTY, "Empty") \
-	X(acl, ACL, "ACL") \
-	X(acl_node_identity, ACL_NODE_IDENTITY, "ACLNodeIdentity") \
-	X(acl_policy, ACL_POLICY, "ACLPolicy") \
-	X(acl_policy_batch_delete_request, ACL_POLICY_BATCH_DELETE_REQUEST, "ACLPolicyBatchDeleteRequest") \
-	X(acl_policy_batch_get_request, ACL_POLICY_BATCH_GET_REQUEST, "ACLPolicyBatchGetRequest") \
-	X(acl_policy_batch_response, ACL_POLICY_BATCH_RESPONSE, "ACLPolicyBatchResponse") \
-	X(acl_policy_batch_set_request, ACL_POLICY_BATCH_SET_REQUEST, "ACLPolicyBatchSetRequest") \
-	X(acl_policy_set_request, ACL_POLICY_SET_REQUEST, "ACLPolicySetRequest") \
-	X(acl_request, ACL_REQUEST, "ACLRequest") \
-	X(acl_role, ACL_ROLE, "ACLRole") \
-	X(acl_role_batch_set_request, ACL_ROLE_BATCH_SET_REQUEST, "ACLRoleBatchSetRequest") \
-	X(acl_role_policy_link, ACL_ROLE_POLICY_LINK, "ACLRolePolicyLink") \
-	X(acl_role_set_request, ACL_ROLE_SET_REQUEST, "ACLRoleSetRequest") \
-	X(acl_service_identity, ACL_SERVICE_IDENTITY, "ACLServiceIdentity") \
-	X(acl_token, ACL_TOKEN, "ACLToken") \
-	X(acl_token_batch_delete_request, ACL_TOKEN_BATCH_DELETE_REQUEST, "ACLTokenBatchDeleteRequest") \
-	X(acl_token_batch_set_request, ACL_TOKEN_BATCH_SET_REQUEST, "ACLTokenBatchSetRequest") \
-	X(acl_token_bootstrap_request, ACL_TOKEN_BOOTSTRAP_REQUEST, "ACLTokenBootstrapRequest") \
-	X(acl_token_get_request, ACL_TOKEN_GET_REQUEST, "ACLTokenGetRequest") \
-	X(acl_token_policy_link, ACL_TOKEN_POLICY_LINK, "ACLTokenPolicyLink") \
-	X(acl_token_response, ACL_TOKEN_RESPONSE, "ACLTokenResponse") \
-	X(acl_token_role_link, ACL_TOKEN_ROLE_LINK, "ACLTokenRoleLink") \
-	X(acl_token_set_request, ACL_TOKEN_SET_REQUEST, "ACLTokenSetRequest") \
 	X(append_entries_request, APPEND_ENTRIES_REQUEST, "AppendEntriesRequest") \
 	X(append_entries_response, APPEND_ENTRIES_RESPONSE, "AppendEntriesResponse") \
 	X(autopilot_config, AUTOPILOT_CONFIG, "AutopilotConfig") \

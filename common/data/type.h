@@ -67,6 +67,8 @@ enum kind {
 #define JSON_EMPTY_LIST	   0x08 /* [] or {} where Go prints null */
 #define WIRE_SKIP	   0x10 /* never in msgpack */
 
+#define WIRE_TIME_UNIX INT64_C(62135596800) /* `seconds` at 1970-01-01 */
+
 struct wire_time {
 	int64_t seconds; /* since 0001-01-01 UTC, as Go counts */
 	int32_t ns;
@@ -243,26 +245,29 @@ extern char type_empty[1];
 #define TYPE_INNER_MAP_LIST(t) &t##_type,
 
 /* Defines `const struct type x_type` from the rows of `struct x`. */
-#define TYPE_DEFINE_AS(struct_, rows_, go_name_, is_bare_)                     \
-	static struct type_rows struct_##_rows(void)                           \
-	{                                                                      \
-		typedef struct struct_ type_self;                              \
-		static const struct field fields[] = { rows_(TYPE_FIELD) };    \
-		static const struct type *const inner[] = { rows_(TYPE_INNER)  \
-			    NULL };                                            \
-                                                                               \
-		_Static_assert(                                                \
-		    sizeof(type_self) <= UINT16_MAX, "offsets have 16 bits");  \
-		return ((struct type_rows){                                    \
-		    fields, sizeof(fields) / sizeof(struct field), inner });   \
-	}                                                                      \
-	static struct shape *struct_##_shape;                                  \
-	const struct type struct_##_type = { go_name_, sizeof(struct struct_), \
-		struct_##_rows, &struct_##_shape, is_bare_ };
+#define TYPE_DEFINE_AS(name_, struct_, rows_, go_name_, is_bare_)             \
+	static struct type_rows name_##_rows(void)                            \
+	{                                                                     \
+		typedef struct struct_ type_self;                             \
+		static const struct field fields[] = { rows_(TYPE_FIELD) };   \
+		static const struct type *const inner[] = { rows_(TYPE_INNER) \
+			    NULL };                                           \
+                                                                              \
+		_Static_assert(                                               \
+		    sizeof(type_self) <= UINT16_MAX, "offsets have 16 bits"); \
+		return ((struct type_rows){                                   \
+		    fields, sizeof(fields) / sizeof(struct field), inner });  \
+	}                                                                     \
+	static struct shape *name_##_shape;                                   \
+	const struct type name_##_type = { go_name_, sizeof(struct struct_),  \
+		name_##_rows, &name_##_shape, is_bare_ };
 #define TYPE_DEFINE(struct_, rows_, go_name_) \
-	TYPE_DEFINE_AS(struct_, rows_, go_name_, false)
+	TYPE_DEFINE_AS(struct_, struct_, rows_, go_name_, false)
 #define TYPE_DEFINE_BARE(struct_, rows_, go_name_) \
-	TYPE_DEFINE_AS(struct_, rows_, go_name_, true)
+	TYPE_DEFINE_AS(struct_, struct_, rows_, go_name_, true)
+/* Defines a type whose rows are some of the members of another struct. */
+#define TYPE_DEFINE_FACE(name_, rows_, struct_) \
+	TYPE_DEFINE_AS(name_, struct_, rows_, #name_, false)
 
 /* --- Functions for every type. --- */
 

@@ -40,6 +40,7 @@ enum gen_kind {
 	GEN_COORDINATES_TABLE,
 	GEN_LEADER,	   /* who leads, or that nobody does */
 	GEN_QUERIES_TABLE, /* prepared queries */
+	GEN_ACL,	   /* any ACL object */
 };
 
 uint32_t genpage_bucket(enum gen_kind, struct slice key);

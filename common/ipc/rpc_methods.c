@@ -13,6 +13,17 @@ const struct method_row method_rows[METHOD_COUNT] = {
 };
 #undef X
 
+#define OF(kind, batch_read)                                                   \
+	{ METHOD_ACL_##kind##Read, METHOD_ACL_##kind##List, batch_read,        \
+	    METHOD_ACL_##kind##Set, METHOD_ACL_##kind##Delete }
+const struct acl_methods acl_methods[ACL_KIND_COUNT] = {
+	[ACL_TOKENS]        = OF(Token,       METHOD_ACL_TokenBatchRead),
+	[ACL_POLICIES]      = OF(Policy,      METHOD_ACL_PolicyBatchRead),
+	[ACL_ROLES]         = OF(Role,        METHOD_ACL_RoleBatchRead),
+	[ACL_BINDING_RULES] = OF(BindingRule, METHOD_COUNT),
+	[ACL_AUTH_METHODS]  = OF(AuthMethod,  METHOD_COUNT),
+};
+
 /* All rows as text, for the hash. Macros in them are expanded, so that the
  * values of limits and flags count and not their names. */
 #define LINE_OF(...) #__VA_ARGS__ "\n"
@@ -21,7 +32,8 @@ const struct method_row method_rows[METHOD_COUNT] = {
 	LINE_OF(kind type name limit flags)
 #define STRUCT(name, rows, go_name) LINE_OF(name) rows(FIELD)
 static const char tables_text[] = METHODS(METHOD) RPC_MAP_TYPES(STRUCT)
-    "bare\n" RPC_BARE_TYPES(STRUCT) "local\n" LOCAL_TYPES(STRUCT);
+    "bare\n" RPC_BARE_TYPES(STRUCT) "local\n" LOCAL_TYPES(STRUCT)
+    "acl\n" ACL_TYPES(STRUCT);
 /* clang-format on */
 
 enum method

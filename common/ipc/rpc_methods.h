@@ -18,6 +18,7 @@
 #ifndef COMMON_RPC_METHODS_H
 #define COMMON_RPC_METHODS_H
 
+#include "common/data/acl_types.h"
 #include "common/data/local_types.h"
 #include "common/data/rpc_types.h"
 #include "common/base/wiring.h"
@@ -81,6 +82,42 @@
 	X(PreparedQuery, Explain,       catalogd, prepared_query_execute_request,        prepared_query_explain_response, READ,   QUERY_READ,    FROM(httpd) | PEER) \
 	X(PreparedQuery, Execute,       catalogd, prepared_query_execute_request,        prepared_query_execute_response, READ,   SERVICE_READ,  FROM(httpd) | DNS | PEER) \
 	X(PreparedQuery, ExecuteRemote, catalogd, prepared_query_execute_remote_request, prepared_query_execute_response, READ,   SERVICE_READ,  PEER) \
+	X(ACL,     BootstrapTokens,   catalogd, dc_specific_request,     acl_token,                  WRITE,  ANYONE,        FROM(httpd) | PEER) \
+	X(ACL,     TokenRead,         catalogd, acl_token_get,           acl_token_found,            READ,   PER_OPERATION, FROM(httpd) | PEER) \
+	X(ACL,     TokenList,         catalogd, acl_token_list,          acl_token_stubs,            READ,   ACL_READ,      FROM(httpd) | PEER) \
+	X(ACL,     TokenBatchRead,    catalogd, acl_tokens_get,          acl_tokens_found,           READ,   ACL_READ,      PEER) \
+	X(ACL,     TokenSet,          catalogd, acl_token_set,           acl_token,                  WRITE,  ACL_WRITE,     FROM(httpd) | PEER) \
+	X(ACL,     TokenClone,        catalogd, acl_token_set,           acl_token,                  WRITE,  ACL_WRITE,     FROM(httpd) | PEER) \
+	X(ACL,     TokenDelete,       catalogd, acl_token_delete,        text,                       WRITE,  ACL_WRITE,     FROM(httpd) | PEER) \
+	X(ACL,     PolicyRead,        catalogd, acl_policy_get,          acl_policy_found,           READ,   ACL_READ,      FROM(httpd) | PEER) \
+	X(ACL,     PolicyList,        catalogd, acl_list,                acl_policy_stubs,           READ,   ACL_READ,      FROM(httpd) | PEER) \
+	X(ACL,     PolicyBatchRead,   catalogd, acl_policies_get,        acl_policies_found,         READ,   ACL_READ,      PEER) \
+	X(ACL,     PolicyResolve,     catalogd, acl_policies_get,        acl_policies_found,         READ,   PER_OPERATION, PEER) \
+	X(ACL,     PolicySet,         catalogd, acl_policy_set,          acl_policy,                 WRITE,  ACL_WRITE,     FROM(httpd) | PEER) \
+	X(ACL,     PolicyDelete,      catalogd, acl_policy_delete,       text,                       WRITE,  ACL_WRITE,     FROM(httpd) | PEER) \
+	X(ACL,     RoleRead,          catalogd, acl_role_get,            acl_role_found,             READ,   ACL_READ,      FROM(httpd) | PEER) \
+	X(ACL,     RoleList,          catalogd, acl_role_list,           acl_roles_found,            READ,   ACL_READ,      FROM(httpd) | PEER) \
+	X(ACL,     RoleBatchRead,     catalogd, acl_roles_get,           acl_roles_found,            READ,   ACL_READ,      PEER) \
+	X(ACL,     RoleResolve,       catalogd, acl_roles_get,           acl_roles_found,            READ,   PER_OPERATION, PEER) \
+	X(ACL,     RoleSet,           catalogd, acl_role_set,            acl_role,                   WRITE,  ACL_WRITE,     FROM(httpd) | PEER) \
+	X(ACL,     RoleDelete,        catalogd, acl_role_delete,         text,                       WRITE,  ACL_WRITE,     FROM(httpd) | PEER) \
+	X(ACL,     BindingRuleRead,   catalogd, acl_binding_rule_get,    acl_binding_rule_found,     READ,   ACL_READ,      FROM(httpd) | PEER) \
+	X(ACL,     BindingRuleList,   catalogd, acl_binding_rule_list,   acl_binding_rules_found,    READ,   ACL_READ,      FROM(httpd) | PEER) \
+	X(ACL,     BindingRuleSet,    catalogd, acl_binding_rule_set,    acl_binding_rule,           WRITE,  ACL_WRITE,     FROM(httpd) | PEER) \
+	X(ACL,     BindingRuleDelete, catalogd, acl_binding_rule_delete, boolean,                    WRITE,  ACL_WRITE,     FROM(httpd) | PEER) \
+	X(ACL,     AuthMethodRead,    catalogd, acl_auth_method_get,     acl_auth_method_found,      READ,   ACL_READ,      FROM(httpd) | PEER) \
+	X(ACL,     AuthMethodList,    catalogd, acl_list,                acl_auth_method_stubs,      READ,   ACL_READ,      FROM(httpd) | PEER) \
+	X(ACL,     AuthMethodSet,     catalogd, acl_auth_method_set,     acl_auth_method,            WRITE,  ACL_WRITE,     FROM(httpd) | PEER) \
+	X(ACL,     AuthMethodDelete,  catalogd, acl_auth_method_delete,  boolean,                    WRITE,  ACL_WRITE,     FROM(httpd) | PEER) \
+	X(ACL,     Login,             catalogd, acl_login_request,       acl_token,                  WRITE,  ANYONE,        FROM(httpd) | PEER) \
+	X(ACL,     Logout,            catalogd, acl_logout_request,      boolean,                    WRITE,  ANYONE,        FROM(httpd) | PEER) \
+	X(ACL,     Authorize,         catalogd, acl_authorize_request,   acl_authorize_response,     READ,   PER_OPERATION, FROM(httpd) | PEER) \
+	X(ACL,     ReplicationStatus, catalogd, dc_specific_request,     acl_replication_status,     READ,   ANYONE,        FROM(httpd) | PEER) \
+	X(ACL,     Bootstrap,         catalogd, dc_specific_request,     acl_legacy,                 WRITE,  ANYONE,        FROM(httpd) | PEER) \
+	X(ACL,     Apply,             catalogd, acl_legacy_request,      text,                       WRITE,  ACL_WRITE,     FROM(httpd) | PEER) \
+	X(ACL,     Get,               catalogd, acl_legacy_get,          acl_legacy_found,           READ,   ANYONE,        FROM(httpd) | PEER) \
+	X(ACL,     List,              catalogd, dc_specific_request,     acl_legacy_found,           READ,   ACL_WRITE,     FROM(httpd) | PEER) \
+	X(ACL,     GetPolicy,         catalogd, acl_get_policy_request,  acl_get_policy_response,    READ,   ANYONE,        PEER) \
 	\
 	X(Agent,   Stats,            catalogd, empty,                    stats,                       LOCAL,  AGENT_READ,    FROM(httpd)) \
 	X(Agent,   HealthStats,      healthd,  empty,                    stats,                       AGAIN,  AGENT_READ,    FROM(httpd)) \
@@ -178,6 +215,8 @@ enum acl_rule {
 	RULE_AGENT_WRITE,
 	RULE_OPERATOR_READ,
 	RULE_OPERATOR_WRITE,
+	RULE_ACL_READ,
+	RULE_ACL_WRITE,
 	RULE_MANAGEMENT, /* all rights */
 	RULE_PER_OPERATION,
 };
@@ -193,6 +232,11 @@ struct method_row {
 };
 
 extern const struct method_row method_rows[METHOD_COUNT];
+
+/* The methods for each kind of ACL object; METHOD_COUNT where it has none. */
+extern const struct acl_methods {
+	enum method read, list, batch_read, set, delete;
+} acl_methods[ACL_KIND_COUNT];
 
 /* Returns METHOD_COUNT if no method has this name. */
 enum method method_find(struct slice name);

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <zlib.h>
 
+#include "common/data/acl_types.h"
 #include "common/data/msgpack.h"
 #include "common/ipc/rpc_methods.h"
 #include "tests/lib/tap.h"
@@ -37,13 +38,12 @@ static const struct {
 	const char *name;
 	const struct type *request, *reply;
 } extra_methods[] = {
-	{ "ACL.PolicyResolve", &acl_policy_batch_get_request_type,
-	    &acl_policy_batch_response_type },
-	{ "ACL.PolicySet", &acl_policy_set_request_type, &acl_policy_type },
-	{ "ACL.RoleSet", &acl_role_set_request_type, &acl_role_type },
-	{ "ACL.TokenRead", &acl_token_get_request_type,
-	    &acl_token_response_type },
-	{ "ACL.TokenSet", &acl_token_set_request_type, &acl_token_type },
+	{ "ACL.PolicyResolve", &acl_policies_get_type,
+	    &acl_policies_found_type },
+	{ "ACL.PolicySet", &acl_policy_set_type, &acl_policy_type },
+	{ "ACL.RoleSet", &acl_role_set_type, &acl_role_type },
+	{ "ACL.TokenRead", &acl_token_get_type, &acl_token_found_type },
+	{ "ACL.TokenSet", &acl_token_set_type, &acl_token_type },
 	{ "ConfigEntry.Apply", &raw_type, &boolean_type },
 	{ "ConfigEntry.Get", &config_entry_query_type, &raw_type },
 	{ "ConfigEntry.List", &config_entry_query_type, &raw_type },
@@ -80,12 +80,12 @@ static const struct fsm_row {
 	[14] = { NULL, &ca_consul_provider_state_type },
 	[15] = { NULL, &ca_configuration_type },
 	[16] = { NULL, &index_entry_type },
-	[17] = { &acl_token_batch_set_request_type, &acl_token_type },
-	[18] = { &acl_token_batch_delete_request_type, NULL },
-	[19] = { &acl_policy_batch_set_request_type, &acl_policy_type },
+	[17] = { &acl_tokens_set_type, &acl_token_type },
+	[18] = { &acl_tokens_delete_type, NULL },
+	[19] = { &acl_policies_set_type, &acl_policy_type },
 	[21] = { &ca_leaf_request_type, NULL },
 	[22] = { &raw_type, &raw_type },
-	[23] = { &acl_role_batch_set_request_type, &acl_role_type },
+	[23] = { &acl_roles_set_type, &acl_role_type },
 	[29] = { NULL, &free_form_type },
 	[30] = { &federation_state_request_type,
 	    &federation_state_request_type },
