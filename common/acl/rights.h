@@ -68,8 +68,9 @@ const struct rights_rule *rights_explain(
 /* Append `policy "p" of role "r"`, `node identity "n"` and the like. */
 void rights_source_print(struct buf *out, const struct rights_source *);
 
-/* Returns the rules in effect one by one, merged and ordered by resource and
- * name, and NULL after the last. */
+/* Returns the rules in effect one by one, ordered by resource and name, and
+ * NULL after the last. A service has two if another rule decides its
+ * intentions. */
 const struct rights_rule *rights_rule_at(const struct rights *, size_t index);
 enum rights_default rights_default_of(const struct rights *);
 

@@ -170,10 +170,12 @@ keys_keep(struct parser *p, const struct keys *keys, struct hcl_item *item)
 	size_t i;
 
 	item->keys = arena_array(p->arena, keys->count, sizeof(*item->keys));
+	item->spellings =
+	    arena_array(p->arena, keys->count, sizeof(*item->spellings));
 	item->key_count = keys->count;
 	item->at = keys->items[0].at;
 	for (i = 0; err == ERR_OK && i < keys->count; i++) {
-		item->keys[i] = keys->items[i].text;
+		item->keys[i] = item->spellings[i] = keys->items[i].text;
 		if (keys->items[i].kind == HCL_STRING)
 			err = hcl_text_value(
 			    &keys->items[i], p->arena, &item->keys[i]);
@@ -215,7 +217,8 @@ item_parse(struct parser *p, struct hcl_item **out)
 		return (err);
 	if (keys.count == 0)
 		return (ERR_OK);
-	if (p->token.kind == HCL_ASSIGN)
+	item->has_assign = p->token.kind == HCL_ASSIGN;
+	if (item->has_assign)
 		err = value_parse(p, &item->value);
 	else if (p->token.kind == HCL_LBRACE)
 		err = object_parse(p, &item->value);
@@ -270,6 +273,7 @@ object_parse(struct parser *p, struct hcl_node **out)
 		return (hcl_fail(p->why, p->token.at,
 		    "object expected closing RBRACE got: %s",
 		    hcl_token_name(p->token.kind)));
+	(*out)->end = p->token.at;
 	return (ERR_OK);
 }
 
@@ -389,11 +393,28 @@ json_adapt(struct json *value, struct arena *arena, bool is_in_object)
 }
 
 enum err
+hcl_items_parse(
+    struct slice *text, struct arena *arena, struct hcl_item **out, char *why)
+{
+	struct parser p = { .arena = arena, .why = why };
+	enum err err;
+
+	*out = NULL;
+	if (is_json(*text))
+		return (hcl_json_parse(*text, arena, out, why));
+	*text = without_returns(*text, arena);
+	hcl_scan_init(&p.scan, *text);
+	err = items_parse(&p, false, out);
+	if (p.scan.why != NULL)
+		return (hcl_fail(why, p.scan.why_at, "%s", p.scan.why));
+	return (err);
+}
+
+enum err
 hcl_parse(struct slice text, struct arena *arena, struct json **out,
     char why[JSON_WHY_MAX])
 {
-	struct parser p = { .arena = arena, .why = why };
-	struct hcl_item *items = NULL;
+	struct hcl_item *items;
 	enum err err;
 
 	if (is_json(text)) {
@@ -402,10 +423,7 @@ hcl_parse(struct slice text, struct arena *arena, struct json **out,
 			json_adapt(*out, arena, false);
 		return (err);
 	}
-	hcl_scan_init(&p.scan, without_returns(text, arena));
-	err = items_parse(&p, false, &items);
-	if (p.scan.why != NULL)
-		return (hcl_fail(why, p.scan.why_at, "%s", p.scan.why));
+	err = hcl_items_parse(&text, arena, &items, why);
 	if (err != ERR_OK)
 		return (err);
 	return (hcl_tree_build(items, arena, out, why));

@@ -1,5 +1,5 @@
-/* The syntax tree of HCL 1, between hcl.c (text in) and hcl_tree.c (JSON
- * out). All of it lives in the arena and lends the source's bytes. */
+/* The syntax tree of HCL 1, from which hcl_tree.c builds JSON and common/acl/
+ * reads rules. All of it lives in the arena and lends the source's bytes. */
 #ifndef COMMON_HCL_NODE_H
 #define COMMON_HCL_NODE_H
 
@@ -15,6 +15,7 @@ enum hcl_kind {
 struct hcl_node {
 	enum hcl_kind kind;
 	struct hcl_position at;
+	struct hcl_position end; /* of a block's closing brace */
 	struct hcl_token token;
 	struct hcl_item *items;
 	struct hcl_node *first;
@@ -22,8 +23,10 @@ struct hcl_node {
 };
 
 struct hcl_item {
-	struct slice *keys; /* more than one: a labelled block */
+	struct slice *keys;	 /* more than one: a labelled block */
+	struct slice *spellings; /* the keys as they are written */
 	size_t key_count;
+	bool has_assign; /* '=' follows the key */
 	struct hcl_position at;
 	struct hcl_node *value;
 	struct hcl_item *next;
@@ -33,6 +36,14 @@ struct hcl_item {
  * ERR_INVALID. */
 MUST_CHECK enum err hcl_fail(
     char *why, struct hcl_position, const char *format, ...) PRINTF_LIKE(3, 4);
+
+/* Parses a source exactly as hashicorp/hcl does, also if it is JSON. *text
+ * becomes the text to which the positions refer. */
+MUST_CHECK enum err hcl_items_parse(
+    struct slice *text, struct arena *, struct hcl_item **, char *why);
+/* The part of hcl_items_parse() for JSON, whose nodes have no positions. */
+MUST_CHECK enum err hcl_json_parse(
+    struct slice text, struct arena *, struct hcl_item **, char *why);
 
 /* Builds a JSON object from the items of a whole source. */
 MUST_CHECK enum err hcl_tree_build(

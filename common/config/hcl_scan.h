@@ -1,6 +1,5 @@
 /*
- * Splits HCL 1 into tokens for the parser (hcl.c). Shared by the hcl*.c files
- * only.
+ * Splits HCL 1 into tokens for the parsers (hcl_node.h).
  */
 #ifndef COMMON_HCL_SCAN_H
 #define COMMON_HCL_SCAN_H

@@ -1,0 +1,245 @@
+/*
+ * Reads JSON into the syntax tree of HCL 1; see hcl_node.h.
+ *
+ * This is not the JSON of json.h: hashicorp/hcl lets commas trail and braces
+ * be missing. Stored ACL rules rely on that, and must mean the same here.
+ */
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "hcl.h"
+#include "hcl_node.h"
+
+struct parser {
+	struct hcl_scan scan;
+	struct arena *arena;
+	struct hcl_token token; /* the last one read */
+	unsigned depth;
+	size_t node_count;
+	char *why;
+};
+
+static bool value_parse(struct parser *, struct hcl_node **);
+
+static bool PRINTF_LIKE(2, 3) fail(struct parser *p, const char *format, ...)
+{
+	va_list ap;
+
+	va_start(ap, format);
+	vsnprintf(p->why, JSON_WHY_MAX, format, ap);
+	va_end(ap);
+	return (false);
+}
+
+/* Read a token with HCL's scanner. A colon becomes ASSIGN, and null an empty
+ * string. */
+static enum hcl_token_kind
+take(struct parser *p)
+{
+	struct hcl_token *token = &p->token;
+
+	if (p->scan.why != NULL)
+		return (token->kind = HCL_ILLEGAL);
+	*token = hcl_scan_next(&p->scan);
+	if (slice_is(token->text, ":")) {
+		token->kind = HCL_ASSIGN;
+		p->scan.why = NULL;
+	} else if (slice_is(token->text, "null")) {
+		token->kind = HCL_STRING;
+		token->text = SLICE("\"\"");
+	} else if (token->kind == HCL_COMMENT || token->kind == HCL_IDENT ||
+		   token->kind == HCL_HEREDOC || token->kind == HCL_ASSIGN) {
+		token->kind = HCL_ILLEGAL;
+		p->scan.why = "illegal char";
+		p->scan.why_at = token->at;
+	}
+	return (token->kind);
+}
+
+static const char *
+token_name(const struct parser *p)
+{
+	return (p->token.kind == HCL_ASSIGN ? "COLON"
+					    : hcl_token_name(p->token.kind));
+}
+
+static bool
+is_at_end(const struct parser *p)
+{
+	return (p->token.kind == HCL_RBRACE || p->token.kind == HCL_EOF);
+}
+
+/* Read a key and its value. *out stays NULL if the object ends before. */
+static bool
+item_parse(struct parser *p, struct hcl_item **out)
+{
+	struct hcl_item *item = arena_alloc(p->arena, sizeof(*item));
+	struct hcl_token key;
+
+	take(p);
+	key = p->token;
+	if (key.kind != HCL_STRING || take(p) != HCL_ASSIGN)
+		return (is_at_end(p) ||
+			fail(p, "expected: STRING got: %s", token_name(p)));
+	take(p);
+	if (is_at_end(p))
+		return (true);
+	item->keys = arena_array(p->arena, 2, sizeof(*item->keys));
+	item->spellings = item->keys + 1;
+	item->spellings[0] = key.text;
+	item->key_count = 1;
+	item->has_assign = true;
+	if (hcl_text_value(&key, p->arena, item->keys) != ERR_OK)
+		return (fail(
+		    p, "%zu:%zu: invalid string", key.at.line, key.at.column));
+	*out = item;
+	return (value_parse(p, &item->value));
+}
+
+/* Any token but a comma ends an object. */
+static bool
+object_parse(struct parser *p, struct hcl_item **end)
+{
+	for (; item_parse(p, end); end = &(*end)->next) {
+		if (*end == NULL || take(p) != HCL_COMMA)
+			return (true);
+	}
+	return (false);
+}
+
+static bool
+list_parse(struct parser *p, struct hcl_node **end)
+{
+	while (take(p) != HCL_RBRACK) {
+		if (p->token.kind == HCL_COMMA || p->token.kind == HCL_BOOL ||
+		    p->token.kind == HCL_LBRACK)
+			continue;
+		if (is_at_end(p) || p->token.kind == HCL_ASSIGN)
+			return (
+			    fail(p, "unexpected token while parsing list: %s",
+				token_name(p)));
+		if (!value_parse(p, end))
+			return (false);
+		end = &(*end)->next;
+	}
+	return (true);
+}
+
+/* Read the value that begins with the last token. */
+static bool
+value_parse(struct parser *p, struct hcl_node **out)
+{
+	struct hcl_node *node = arena_alloc(p->arena, sizeof(*node));
+	bool is_ok = true;
+
+	if (p->depth++ > HCL_DEPTH_MAX)
+		return (fail(p, "exceeded max depth of %d", HCL_DEPTH_MAX));
+	if (p->node_count++ == HCL_NODES_MAX)
+		return (
+		    fail(p, "too many values: the limit is %d", HCL_NODES_MAX));
+	switch (p->token.kind) {
+	case HCL_LBRACE:
+		node->kind = HCL_OBJECT;
+		is_ok = object_parse(p, &node->items);
+		break;
+	case HCL_LBRACK:
+		node->kind = HCL_LIST;
+		is_ok = list_parse(p, &node->first);
+		break;
+	case HCL_STRING:
+	case HCL_NUMBER:
+	case HCL_FLOAT:
+	case HCL_BOOL:
+		node->kind = HCL_LITERAL;
+		node->token = p->token;
+		break;
+	default:
+		return (fail(p,
+		    "Expected object value, got unknown token: %zu:%zu %s %.*s",
+		    p->token.at.line, p->token.at.column, token_name(p),
+		    SLICE_ARGS(p->token.text)));
+	}
+	p->depth--;
+	*out = node;
+	return (is_ok);
+}
+
+/* Returns true for a list or object that holds objects and nothing else. */
+static bool
+holds_objects(const struct hcl_node *node)
+{
+	for (const struct hcl_node *n = node->first; n != NULL; n = n->next) {
+		if (n->kind != HCL_OBJECT)
+			return (false);
+	}
+	for (const struct hcl_item *i = node->items; i != NULL; i = i->next) {
+		if (i->value->kind != HCL_OBJECT)
+			return (false);
+	}
+	return (node->first != NULL || node->items != NULL);
+}
+
+static struct slice *
+keys_append(struct arena *arena, const struct slice *keys, size_t count,
+    struct slice key)
+{
+	struct slice *longer = arena_array(arena, count + 1, sizeof(*longer));
+
+	memcpy(longer, keys, count * sizeof(*longer));
+	longer[count] = key;
+	return (longer);
+}
+
+/* Turn objects in objects into blocks with labels, and lists of objects into
+ * repeated blocks. */
+static void
+flatten(struct arena *arena, struct hcl_item **at)
+{
+	while (*at != NULL) {
+		struct hcl_item outer = **at, **end = at;
+
+		if (!holds_objects(outer.value)) {
+			flatten(arena, &outer.value->items);
+			at = &(*at)->next;
+			continue;
+		}
+		for (struct hcl_node *n = outer.value->first; n != NULL;
+		     n = n->next) {
+			*end = arena_alloc(arena, sizeof(**end));
+			**end = outer;
+			(*end)->value = n;
+			end = &(*end)->next;
+		}
+		for (struct hcl_item *i = outer.value->items; i != NULL;
+		     i = i->next) {
+			i->keys = keys_append(
+			    arena, outer.keys, outer.key_count, i->keys[0]);
+			i->spellings = keys_append(arena, outer.spellings,
+			    outer.key_count, i->spellings[0]);
+			i->key_count = outer.key_count + 1;
+			*end = i;
+			end = &i->next;
+		}
+		*end = outer.next;
+	}
+}
+
+enum err
+hcl_json_parse(
+    struct slice text, struct arena *arena, struct hcl_item **out, char *why)
+{
+	struct parser p = { .arena = arena, .why = why };
+	bool is_ok;
+
+	hcl_scan_init(&p.scan, text);
+	take(&p); /* the opening brace */
+	is_ok = object_parse(&p, out);
+	if (p.scan.why != NULL)
+		is_ok = fail(&p, "%zu:%zu: %s", p.scan.why_at.line,
+		    p.scan.why_at.column, p.scan.why);
+	if (!is_ok)
+		return (ERR_INVALID);
+	flatten(arena, out);
+	return (ERR_OK);
+}
