@@ -68,6 +68,8 @@ struct call {
 	void (*on_cancel)(struct call *);
 	void *keeper;  /* for the use of the code that set on_cancel */
 	void *forward; /* for the use of edge_config.intercept */
+	void *trial;   /* likewise */
+	void (*on_free)(struct call *); /* runs however the call ends */
 	/* private to ipc.c */
 	struct buf stamps;
 	size_t held;	/* what the call adds to the edge's held_bytes */

@@ -29,9 +29,12 @@ static void
 call_free(struct call *call)
 {
 	struct edge *e = call->edge;
-	struct arena arena = call->arena;
 	struct buf stamps = call->stamps;
+	struct arena arena;
 
+	if (call->on_free != NULL)
+		call->on_free(call);
+	arena = call->arena;
 	e->held_count--;
 	e->held_bytes -= call->held;
 	if (e->spare_count >= SPARE_CALLS_MAX) {

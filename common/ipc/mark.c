@@ -1,0 +1,68 @@
+/* Keys of our own in encoded requests; see mark.h. */
+#include <string.h>
+
+#include "common/data/msgpack.h"
+#include "mark.h"
+
+/* Read one entry of a map. Returns its bytes, or none if it has this key. */
+static struct slice
+other_entry(struct reader *in, const char *key)
+{
+	struct slice from = in->rest;
+	bool is_other = !slice_is(unpack_raw(in), key);
+
+	(void)unpack_object(in);
+	return (slice_head(from, is_other ? from.size - in->rest.size : 0));
+}
+
+void
+mark_put(
+    struct buf *out, struct slice request, const char *key, struct slice text)
+{
+	struct reader in = reader(request);
+	size_t count = unpack_map(&in), others = 0;
+	struct reader again = in;
+
+	for (size_t i = 0; i < count && !in.has_failed; i++)
+		others += other_entry(&in, key).size > 0;
+	if (!reader_done(&in)) {
+		buf_put_slice(out, request);
+		return;
+	}
+	pack_map(out, others + 1);
+	for (size_t i = 0; i < count; i++)
+		buf_put_slice(out, other_entry(&again, key));
+	pack_text(out, key);
+	pack_raw(out, text);
+}
+
+struct slice
+mark_get(struct slice request, const char *key)
+{
+	struct reader in = reader(request);
+	struct slice text = SLICE("");
+
+	for (size_t left = unpack_map(&in); left > 0 && !in.has_failed; left--)
+		if (slice_is(unpack_raw(&in), key) &&
+		    unpack_peek(&in) == TOKEN_RAW)
+			text = unpack_raw(&in);
+		else
+			(void)unpack_object(&in);
+	return (reader_done(&in) ? text : SLICE(""));
+}
+
+struct slice
+mark_take_reason(struct slice *error)
+{
+	size_t at = error->size;
+	struct slice line;
+
+	while (
+	    at > 0 && error->data[at - 1] >= ' ' && error->data[at - 1] != 0x7f)
+		at--;
+	line = slice_tail(*error, at > 0 ? at - 1 : 0);
+	if (!slice_starts_with(line, SLICE(MARK_REASON)))
+		return (SLICE(""));
+	error->size -= line.size;
+	return (slice_tail(line, strlen(MARK_REASON)));
+}

@@ -1,0 +1,33 @@
+/*
+ * Marks: keys of our own in an encoded request, which say where it is from.
+ * They are set only while ACLs are on. Consul ignores them, and drops them when
+ * it forwards a request.
+ *
+ * If a request has MARK_CLIENT, its refusal ends up at an httpd of ours. Only
+ * then does the text go on with MARK_REASON and the missing right, which httpd
+ * moves into a header.
+ *
+ * Trust  marks are for logs and decide nothing: a peer can claim any client
+ * Tests  tests/fuzz/mark_fuzz.c
+ */
+#ifndef COMMON_MARK_H
+#define COMMON_MARK_H
+
+#include "common/base/bytes.h"
+
+#define MARK_CLIENT "FromClient" /* the address of the HTTP client, by httpd \
+				  */
+#define MARK_AGENT  "FromAgent"	 /* that of the last agent, by raftd */
+#define MARK_REASON "\nACL: "
+
+/* Append the request with this key set to a text. A request that is no map is
+ * appended as it is. */
+void mark_put(
+    struct buf *out, struct slice request, const char *key, struct slice text);
+/* Returns the text of a key, or an empty one. */
+struct slice mark_get(struct slice request, const char *key);
+/* Cut the reason off an error text and return it. It is empty, or one line that
+ * is safe in a header. */
+struct slice mark_take_reason(struct slice *error);
+
+#endif
