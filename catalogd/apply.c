@@ -169,6 +169,20 @@ on_autopilot(struct catalogd *c, const struct row *old, const struct row *new)
 	(void)new;
 }
 
+/* Requests for ACL objects watch one id, or the noun of the kind. */
+static void
+on_acl(struct catalogd *c, const struct row *old, const struct row *new)
+{
+	const struct row *row = old != NULL ? old : new;
+	enum acl_kind kind = ACL_KIND_OF(row);
+	struct slice noun = slice_of_text(acl_kinds[kind].noun);
+
+	notify(c, GEN_ACL, SLICE(""));
+	watch_fire(c, thing_of(GEN_ACL, noun), SLICE(""));
+	watch_fire(
+	    c, thing_of(GEN_ACL, *acl_id_of(kind, ACL_OF(row))), SLICE(""));
+}
+
 #define SERVICE_PREFIX SLICE("service.")
 
 static void
@@ -227,6 +241,7 @@ static change_fn *const handlers[TABLE_COUNT] = {
 	[TABLE_COORDINATES] = on_coordinate,
 	[TABLE_QUERIES] = on_query,
 	[TABLE_AUTOPILOT] = on_autopilot,
+	[TABLE_ACL_TOKENS... TABLE_ACL_AUTH_METHODS] = on_acl,
 	[TABLE_INDEXES] = on_index,
 	[TABLE_KEPT] = on_kept,
 };

@@ -17,7 +17,21 @@
 /* The index of the last bootstrap; 0 while the first one is still allowed. */
 #define INDEX_ACL_BOOTSTRAP SLICE("acl-token-bootstrap")
 
-/* --- Reading (acl.c). Lookups return the struct of the kind, or NULL. --- */
+struct acl_links {
+	struct acl_link *items;
+	size_t count;
+};
+
+/* The lists that give a token or a role its rights. */
+struct acl_grants {
+	struct acl_links policies;
+	struct acl_links roles;
+	ACL_ROWS_IDENTITIES(TYPE_MEMBER)
+};
+
+extern const char acl_management_rules[]; /* of the built-in policy */
+
+/* --- Reading. Lookups return the struct of the kind, or NULL. --- */
 
 /* Look up by acl_id_of(), ignoring case. */
 const void *acl_find(const struct state *, enum acl_kind, struct slice id);
@@ -39,5 +53,33 @@ uint64_t acl_index(const struct state *, enum acl_kind);
  * exist, under their present names. */
 void acl_show(const struct state *, enum acl_kind, const void *object,
     struct arena *, void *shown);
+
+/* --- Objects, in the state or not. --- */
+
+/* ERR_INVALID, with Consul's text for a failed lookup, if no object of the kind
+ * can have this id. */
+MUST_CHECK enum err acl_id_check(
+    enum acl_kind, struct slice id, struct buf *why);
+bool acl_has_names(enum acl_kind); /* beside the ids */
+/* Returns the id if the kind has no names. */
+struct slice acl_name_of(enum acl_kind, const void *object);
+/* Objects other than tokens and roles have empty grants. */
+struct acl_grants acl_grants_of(enum acl_kind, const void *object);
+void acl_grants_set(enum acl_kind, void *object, const struct acl_grants *);
+bool acl_token_has_grants(const struct acl_token *);
+bool acl_token_expires(const struct acl_token *);
+struct acl_legacy acl_legacy_of(const struct acl_token *);
+bool acl_is_builtin(enum acl_kind, struct slice id);
+/* ERR_INVALID if this is the built-in policy, but with other rights. */
+MUST_CHECK enum err acl_management_check(
+    const struct acl_policy *, struct buf *why);
+/* Compute the member `hash`, if the kind has one. */
+void acl_hash(enum acl_kind, void *object, struct arena *);
+
+/* --- Writing, for acl_fsm.c. Both raise the index of the kind. --- */
+
+/* Insert a copy, or replace the object with this id (a token: this secret). */
+void acl_put(struct state *, enum acl_kind, const void *object);
+void acl_remove(struct state *, const void *found);
 
 #endif

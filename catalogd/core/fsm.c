@@ -6,7 +6,9 @@
 #include <assert.h>
 #include <string.h>
 
+#include "acl_fsm.h"
 #include "check.h"
+#include "common/data/fsm_kinds.h"
 #include "coordinate.h"
 #include "federation.h"
 #include "fsm.h"
@@ -305,31 +307,19 @@ apply_federation(struct apply *a, const void *request)
 
 /* --- All types. --- */
 
-static const struct entry_row {
-	enum fsm_type type;
-	const struct type *request;
-	apply_fn *apply;
-} entry_rows[] = {
-	{ FSM_REGISTER, &register_request_type, apply_register },
-	{ FSM_DEREGISTER, &deregister_request_type, apply_deregister },
-	{ FSM_KVS, &kvs_request_type, apply_kvs },
-	{ FSM_SESSION, &session_request_type, apply_session },
-	{ FSM_TOMBSTONE, &tombstone_request_type, apply_tombstone },
-	{ FSM_COORDINATES, &coordinates_type, apply_coordinates },
-	{ FSM_AUTOPILOT, &autopilot_set_config_request_type, apply_autopilot },
-	{ FSM_FEDERATION, &federation_state_request_type, apply_federation },
-	{ FSM_QUERY, &prepared_query_request_type, apply_query },
-	{ FSM_TXN, &txn_request_type, apply_txn },
+/* Those of access control are in acl_fsm.c. */
+static apply_fn *const appliers[] = {
+	[FSM_REGISTER] = apply_register,
+	[FSM_DEREGISTER] = apply_deregister,
+	[FSM_KVS] = apply_kvs,
+	[FSM_SESSION] = apply_session,
+	[FSM_TOMBSTONE] = apply_tombstone,
+	[FSM_COORDINATES] = apply_coordinates,
+	[FSM_QUERY] = apply_query,
+	[FSM_TXN] = apply_txn,
+	[FSM_AUTOPILOT] = apply_autopilot,
+	[FSM_FEDERATION] = apply_federation,
 };
-
-static const struct entry_row *
-entry_find(uint8_t type)
-{
-	for (size_t i = 0; i < sizeof(entry_rows) / sizeof(*entry_rows); i++)
-		if ((uint8_t)entry_rows[i].type == type)
-			return (&entry_rows[i]);
-	return (NULL);
-}
 
 void
 fsm_result_deinit(struct fsm_result *result)
@@ -348,15 +338,19 @@ result_reset(struct fsm_result *result)
 }
 
 static enum err
-entry_apply(struct apply *a, const struct entry_row *row, struct slice body)
+entry_apply(struct apply *a, uint8_t type, struct slice body)
 {
+	const struct type *shape = fsm_kind_of(type).entry;
 	struct state *s = a->state;
-	void *request = arena_alloc(&s->arena, row->request->size);
-	enum err err = type_decode_all(row->request, body, &s->arena, request);
+	void *request = arena_alloc(&s->arena, shape->size);
+	enum err err = type_decode_all(shape, body, &s->arena, request);
 
 	if (err != ERR_OK)
 		return (ERR_INVALID);
-	err = row->apply(a, request);
+	if (acl_fsm_takes(type))
+		err = acl_fsm_apply(s, type, request, &a->result->reply);
+	else
+		err = appliers[type](a, request);
 	if (err != ERR_OK) {
 		assert(err == ERR_REFUSED);
 		assert(s->why.size > 0);
@@ -372,7 +366,7 @@ fsm_apply(struct state *s, uint64_t index, struct slice entry,
     struct fsm_result *result)
 {
 	struct apply a = { .state = s, .result = result };
-	const struct entry_row *row;
+	uint8_t type;
 
 	assert(!s->is_loading);
 	result_reset(result);
@@ -380,8 +374,8 @@ fsm_apply(struct state *s, uint64_t index, struct slice entry,
 	assert(s->change_count == 0);
 	if (entry.size == 0)
 		return (ERR_INVALID);
-	row = entry_find(entry.data[0] & (uint8_t)~FSM_IGNORE_UNKNOWN);
-	if (row != NULL)
-		return (entry_apply(&a, row, slice_tail(entry, 1)));
+	type = entry.data[0] & (uint8_t)~FSM_IGNORE_UNKNOWN;
+	if (fsm_kind_of(type).entry != NULL)
+		return (entry_apply(&a, type, slice_tail(entry, 1)));
 	return (entry.data[0] & FSM_IGNORE_UNKNOWN ? ERR_OK : ERR_UNAVAILABLE);
 }

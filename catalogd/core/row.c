@@ -19,6 +19,7 @@
 struct packer {
 	uint8_t *base; /* of the row; NULL while only measuring */
 	size_t size;
+	const struct slice *keys; /* those of the layout */
 };
 
 typedef void pack_fn(struct packer *, void *row);
@@ -28,6 +29,7 @@ struct layout {
 	size_t size; /* of the struct */
 	uint8_t key_count;
 	pack_fn *pack;
+	const struct slice *keys; /* ready-made, or NULL if `pack` makes them */
 };
 
 /* Room for the struct of any row while measuring. */
@@ -42,6 +44,7 @@ union any_row {
 	struct coordinate_row coordinate;
 	struct query_row query;
 	struct autopilot_row autopilot;
+	struct acl_row acl;
 	struct index_row index;
 	struct kept_row kept;
 };
@@ -222,7 +225,7 @@ row_new(const struct layout *layout, const void *from)
 	struct slice scratch[ROW_KEYS_MAX];
 	union any_row measured;
 	size_t head = layout->size + layout->key_count * sizeof(struct slice);
-	struct packer p = { .size = head };
+	struct packer p = { .size = head, .keys = layout->keys };
 	struct row *row;
 	size_t size;
 
@@ -242,7 +245,9 @@ row_new(const struct layout *layout, const void *from)
 	row->table = (uint8_t)layout->table;
 	row->key_count = layout->key_count;
 	row->kibibytes = size / 1024 < UINT16_MAX ? size / 1024 : UINT16_MAX;
-	p = (struct packer){ .base = (uint8_t *)row, .size = head };
+	p = (struct packer){
+		.base = (uint8_t *)row, .size = head, .keys = layout->keys
+	};
 	layout->pack(&p, row);
 	assert(p.size == size);
 	return (row);
@@ -262,8 +267,11 @@ row_drop(struct row *row)
 	if (row == NULL)
 		return;
 	assert(row->references > 0);
-	if (--row->references == 0)
-		free(row);
+	if (--row->references > 0)
+		return;
+	if (row_is_acl(row))
+		explicit_bzero(row, ((struct acl_row *)row)->size);
+	free(row);
 }
 
 /* --- One pack function for each table. --- */
@@ -536,6 +544,63 @@ row_of_autopilot(const struct autopilot_config *config)
 		sizeof(struct autopilot_row), 1, pack_autopilot };
 	struct autopilot_row row = { .config = *config };
 
+	return (row_new(&layout, &row));
+}
+
+/* Pack the texts and lists of a struct by its table. This knows the kinds of
+ * field that ACL objects have. */
+static void
+pack_struct(struct packer *p, const struct type *type, void *object)
+{
+	struct type_rows rows = type->rows();
+
+	for (size_t i = 0; i < rows.count; i++) {
+		enum kind kind = rows.fields[i].kind;
+		void *member = (char *)object + rows.fields[i].offset;
+
+		if (kind == KIND_STR || kind == KIND_BYTES) {
+			pack_slice(p, member);
+		} else if (kind == KIND_STRS) {
+			pack_texts(p, member);
+		} else if (kind == KIND_MAP_ANY) {
+			pack_pairs(p, member);
+		} else if (kind == KIND_INC) {
+			pack_struct(p, *rows.inner++, member);
+		} else if (kind == KIND_LIST) {
+			const struct type *inner = *rows.inner++;
+			struct acl_objects list;
+
+			memcpy(&list, member, sizeof(list));
+			list.items =
+			    pack_items(p, list.items, list.count, inner->size);
+			for (size_t at = 0; at < list.count; at++)
+				pack_struct(p, inner,
+				    (char *)list.items + at * inner->size);
+			memcpy(member, &list, sizeof(list));
+		}
+	}
+}
+
+static void
+pack_acl(struct packer *p, void *row)
+{
+	struct acl_row *a = row;
+
+	pack_struct(p, acl_kinds[ACL_KIND_OF(&a->row)].type, &a->object);
+	for (size_t i = 0; i < ROW_KEYS_MAX; i++)
+		pack_bytes_key(p, &a->row.keys[i], p->keys[i]);
+	a->size = p->size;
+}
+
+struct row *
+row_of_acl(enum acl_kind kind, const void *object,
+    const struct slice keys[ROW_KEYS_MAX])
+{
+	const struct layout layout = { TABLE_ACL_TOKENS + kind,
+		sizeof(struct acl_row), ROW_KEYS_MAX, pack_acl, keys };
+	struct acl_row row = { .row.table = (uint8_t)layout.table };
+
+	memcpy(&row.object, object, acl_kinds[kind].type->size);
 	return (row_new(&layout, &row));
 }
 

@@ -13,8 +13,9 @@
 /* The orders whose rows are written, one after the other. The first three
  * repeat: each node is followed by its services and checks. */
 static const enum order sequence[] = { ORDER_NODES, ORDER_SERVICES,
-	ORDER_CHECKS, ORDER_COORDINATES, ORDER_SESSIONS, ORDER_KV,
-	ORDER_TOMBSTONES, ORDER_QUERIES, ORDER_AUTOPILOT, ORDER_KEPT,
+	ORDER_CHECKS, ORDER_COORDINATES, ORDER_SESSIONS, ORDER_TOKENS,
+	ORDER_POLICIES, ORDER_ROLES, ORDER_BINDING_RULES, ORDER_AUTH_METHODS,
+	ORDER_KV, ORDER_TOMBSTONES, ORDER_QUERIES, ORDER_AUTOPILOT, ORDER_KEPT,
 	ORDER_INDEXES };
 #define STAGES	    (sizeof(sequence) / sizeof(*sequence))
 #define NODE_STAGES 3
@@ -190,6 +191,15 @@ write_autopilot(struct snapshot *snap, struct row *row, struct buf *out)
 }
 
 static void
+write_acl(struct snapshot *snap, struct row *row, struct buf *out)
+{
+	const struct acl_kind_row *kind = &acl_kinds[ACL_KIND_OF(row)];
+
+	(void)snap;
+	record_write(kind->set_entry, kind->type, ACL_OF(row), out);
+}
+
+static void
 write_index(struct snapshot *snap, struct row *row, struct buf *out)
 {
 	const struct index_entry entry = {
@@ -218,6 +228,7 @@ static write_fn *const writers[TABLE_COUNT] = {
 	[TABLE_COORDINATES] = write_coordinate,
 	[TABLE_QUERIES] = write_query,
 	[TABLE_AUTOPILOT] = write_autopilot,
+	[TABLE_ACL_TOKENS... TABLE_ACL_AUTH_METHODS] = write_acl,
 	[TABLE_INDEXES] = write_index,
 	[TABLE_KEPT] = write_kept,
 };

@@ -5,6 +5,8 @@
  */
 #include <assert.h>
 
+#include "acl_fsm.h"
+#include "common/data/fsm_kinds.h"
 #include "coordinate.h"
 #include "fsm.h"
 #include "index.h"
@@ -108,19 +110,16 @@ load_index(struct snapshot_load *load, const void *record)
 	return (ERR_OK);
 }
 
-static const struct record_row {
-	enum fsm_type type;
-	const struct type *shape;
-	load_fn *load;
-} record_rows[] = {
-	{ FSM_REGISTER, &register_request_type, load_register },
-	{ FSM_SESSION, &session_type, load_session },
-	{ FSM_KVS, &dir_entry_type, load_kv },
-	{ FSM_TOMBSTONE, &dir_entry_type, load_tombstone },
-	{ FSM_COORDINATES, &coordinates_type, load_coordinates },
-	{ FSM_AUTOPILOT, &autopilot_config_type, load_autopilot },
-	{ FSM_QUERY, &prepared_query_type, load_query },
-	{ FSM_INDEX, &index_entry_type, load_index },
+/* Those of access control are in acl_fsm.c. */
+static load_fn *const loaders[] = {
+	[FSM_REGISTER] = load_register,
+	[FSM_SESSION] = load_session,
+	[FSM_KVS] = load_kv,
+	[FSM_TOMBSTONE] = load_tombstone,
+	[FSM_COORDINATES] = load_coordinates,
+	[FSM_AUTOPILOT] = load_autopilot,
+	[FSM_QUERY] = load_query,
+	[FSM_INDEX] = load_index,
 };
 
 /* Records of features that we do not have. They are kept and written to our own
@@ -130,18 +129,11 @@ static const struct kept_name {
 	uint8_t type;
 	const char *name;
 } kept_names[] = {
-	{ 4, "legacy ACLs" },
-	{ 11, "ACL bootstrap" },
 	{ 12, "intentions" },
 	{ 13, "Connect CA roots" },
 	{ 14, "Connect CA provider state" },
 	{ 15, "Connect CA configuration" },
-	{ 17, "ACL tokens" },
-	{ 19, "ACL policies" },
 	{ 22, "config entries" },
-	{ 23, "ACL roles" },
-	{ 25, "ACL binding rules" },
-	{ 27, "ACL auth methods" },
 	{ 30, "federation states" },
 };
 
@@ -191,14 +183,18 @@ corrupt(struct snapshot_load *load, struct buf *why)
 }
 
 static enum err
-record_load(struct snapshot_load *load, const struct record_row *row,
-    struct reader *from)
+record_load(struct snapshot_load *load, uint8_t type, struct reader *from)
 {
+	const struct type *shape = fsm_kind_of(type).record;
 	struct arena *arena = &load->state->arena;
-	void *record = arena_alloc(arena, row->shape->size);
-	enum err err = type_decode(row->shape, from, arena, record);
+	void *record = arena_alloc(arena, shape->size);
+	enum err err = type_decode(shape, from, arena, record);
 
-	return (err == ERR_OK ? row->load(load, record) : err);
+	if (err != ERR_OK)
+		return (err);
+	if (acl_fsm_takes(type))
+		return (acl_fsm_load(load->state, type, record));
+	return (loaders[type](load, record));
 }
 
 /* `body` is one msgpack object. */
@@ -206,6 +202,7 @@ static enum err
 body_load(struct snapshot_load *load, uint8_t type, struct slice body,
     struct buf *why)
 {
+	struct fsm_kind kind = fsm_kind_of(type);
 	struct reader from = reader(body);
 	enum err err = ERR_UNAVAILABLE;
 
@@ -213,9 +210,8 @@ body_load(struct snapshot_load *load, uint8_t type, struct slice body,
 	if (type == FSM_CHUNKING)
 		err = pieces_load(
 		    &load->state->pieces, &from, &load->state->arena);
-	for (size_t i = 0; i < sizeof(record_rows) / sizeof(*record_rows); i++)
-		if (record_rows[i].type == type)
-			err = record_load(load, &record_rows[i], &from);
+	if (kind.is_record_taken && kind.record != NULL)
+		err = record_load(load, type, &from);
 	if (err == ERR_UNAVAILABLE)
 		err = kept_load(load, type, body);
 	if (err == ERR_UNAVAILABLE)

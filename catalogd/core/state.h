@@ -43,9 +43,9 @@ enum order {
 	ORDER_QUERIES_BY_SESSION, /* session, id; only those that are bound */
 	ORDER_AUTOPILOT,	  /* a constant, as there is only one row */
 	ORDER_TOKENS,		  /* bytes of the secret */
-	ORDER_TOKENS_BY_ID,	  /* accessor; before it has one: "", secret */
+	ORDER_TOKENS_BY_ID,	  /* accessor; before it has one: "", digest */
 	ORDER_TOKENS_BY_DIGEST,	  /* digest of the secret */
-	ORDER_TOKENS_BY_EXPIRY,	  /* is local, time, secret; if it expires */
+	ORDER_TOKENS_BY_EXPIRY,	  /* is local, time, digest; if it expires */
 	ORDER_POLICIES,		  /* id */
 	ORDER_POLICIES_BY_NAME,	  /* name */
 	ORDER_ROLES,		  /* id */

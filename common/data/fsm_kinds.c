@@ -1,6 +1,6 @@
 /* The types of log entries and snapshot records; see fsm_kinds.h. */
 #include "fsm_kinds.h"
-#include "rpc_types.h"
+#include "acl_types.h"
 
 #define MAY_BE_IGNORED 0x80 /* a bit in the type of an entry */
 
@@ -10,31 +10,31 @@ static const struct fsm_kind kinds[] = {
 	[1]  = { "deregistration", &deregister_request_type },
 	[2]  = { "key", &kvs_request_type, &dir_entry_type, true },
 	[3]  = { "session", &session_request_type, &session_type, true },
-	[4]  = { "legacy ACL", NULL, NULL, true },
+	[4]  = { "legacy ACL", &acl_legacy_request_type, &acl_legacy_type, true },
 	[5]  = { "tombstone", &tombstone_request_type, &dir_entry_type, true },
 	[6]  = { "coordinates", &coordinates_type, &coordinates_type, true },
 	[7]  = { "prepared query", &prepared_query_request_type, &prepared_query_type, true },
 	[8]  = { "transaction", &txn_request_type },
 	[9]  = { "autopilot", &autopilot_set_config_request_type, &autopilot_config_type, true },
 	[10] = { "network area" },
-	[11] = { "ACL bootstrap", NULL, NULL, true },
+	[11] = { "ACL bootstrap", &acl_bootstrap_entry_type, &acl_legacy_bootstrap_type, true },
 	[12] = { "intention", NULL, NULL, true },
 	[13] = { "Connect CA", NULL, NULL, true },
 	[14] = { "Connect CA provider state", NULL, NULL, true },
 	[15] = { "Connect CA configuration", NULL, NULL, true },
 	[16] = { "index", NULL, &index_entry_type, true },
-	[17] = { "ACL token", NULL, NULL, true },
-	[18] = { "ACL token deletion" },
-	[19] = { "ACL policy", NULL, NULL, true },
-	[20] = { "ACL policy deletion" },
+	[17] = { "ACL token", &acl_tokens_set_type, &acl_token_type, true },
+	[18] = { "ACL token deletion", &acl_tokens_delete_type },
+	[19] = { "ACL policy", &acl_policies_set_type, &acl_policy_type, true },
+	[20] = { "ACL policy deletion", &acl_policies_delete_type },
 	[21] = { "Connect leaf certificate" },
 	[22] = { "config entry", NULL, NULL, true },
-	[23] = { "ACL role", NULL, NULL, true },
-	[24] = { "ACL role deletion" },
-	[25] = { "ACL binding rule", NULL, NULL, true },
-	[26] = { "ACL binding rule deletion" },
-	[27] = { "ACL auth method", NULL, NULL, true },
-	[28] = { "ACL auth method deletion" },
+	[23] = { "ACL role", &acl_roles_set_type, &acl_role_type, true },
+	[24] = { "ACL role deletion", &acl_roles_delete_type },
+	[25] = { "ACL binding rule", &acl_binding_rules_set_type, &acl_binding_rule_type, true },
+	[26] = { "ACL binding rule deletion", &acl_binding_rules_delete_type },
+	[27] = { "ACL auth method", &acl_auth_methods_set_type, &acl_auth_method_type, true },
+	[28] = { "ACL auth method deletion", &acl_auth_methods_delete_type },
 	[29] = { "pieces of large entries", NULL, NULL, true },
 	[30] = { "federation state", &federation_state_request_type, NULL, true },
 };

@@ -9,7 +9,7 @@
 #include "type_shape.h"
 #include "common/base/xmalloc.h"
 
-/* Seconds from Go's year 1 to 1970, and to the year 10000. */
+/* Seconds from Go's year 1 to the year 10000. */
 #define WIRE_TIME_YEAR_10000 INT64_C(315537897600)
 
 /* Added to the flags of a row to print every nil list as null, even with

@@ -10,7 +10,6 @@
 #include "json_read.h"
 
 #define NUMBER_BYTES_MAX 64
-/* Seconds from Go's year 1 to 1970. */
 
 void
 json_read_fail(struct json_reader *r, const char *format, ...)

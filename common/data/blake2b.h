@@ -1,0 +1,18 @@
+/*
+ * BLAKE2b with a result of 256 bits and no key: the Hash of Consul's ACL
+ * objects. libcrypto 3.0 has only the variant with 512 bits, which differs in
+ * every byte.
+ *
+ * Source  RFC 7693
+ * Tests   tests/catalogd/acl_test.c
+ */
+#ifndef COMMON_BLAKE2B_H
+#define COMMON_BLAKE2B_H
+
+#include "common/base/bytes.h"
+
+#define BLAKE2B_BYTES 32
+
+void blake2b(struct slice, uint8_t out[BLAKE2B_BYTES]);
+
+#endif
