@@ -177,7 +177,8 @@ on_acl(struct catalogd *c, const struct row *old, const struct row *new)
 	enum acl_kind kind = ACL_KIND_OF(row);
 	struct slice noun = slice_of_text(acl_kinds[kind].noun);
 
-	notify(c, GEN_ACL, SLICE(""));
+	resolve_forget(c);
+	watch_fire(c, thing_of(GEN_ACL, SLICE("")), SLICE(""));
 	watch_fire(c, thing_of(GEN_ACL, noun), SLICE(""));
 	watch_fire(
 	    c, thing_of(GEN_ACL, *acl_id_of(kind, ACL_OF(row))), SLICE(""));
@@ -279,6 +280,7 @@ void
 apply_restored(struct catalogd *c)
 {
 	genpage_raise_all(c->page);
+	resolve_forget(c);
 	watch_end_all(c);
 	leader_restored(c);
 }

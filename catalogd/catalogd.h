@@ -8,6 +8,7 @@
  *	propose    sends writes to raftd, each as a log entry
  *	role       what this server may answer by itself
  *	forward    answers a call here, or forwards it to another server
+ *	acl/judge  decides what the token of a call allows
  *	peer       calls to other agents
  *	servers    the servers that a client agent asks
  *	router     the servers of all datacenters, and their health
@@ -26,6 +27,8 @@
 
 #include "autopilot_run.h"
 #include "bootstrap.h"
+#include "catalogd/acl/resolve.h"
+#include "catalogd/acl/usage.h"
 #include "common/daemon/daemon.h"
 #include "forward.h"
 #include "catalogd/core/fsm.h"
@@ -68,6 +71,8 @@ struct catalogd {
 	struct scan_queue scans[WORKER_COUNT];
 	struct trash trash;
 	struct forwarding forwarding;
+	struct resolver resolver;
+	struct usage usage;
 	struct servers servers;
 	struct router router;
 	struct leader leader;

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/acl/judge.h"
 #include "catalogd.h"
 #include "peer.h"
 #include "common/data/log.h"
@@ -303,13 +304,13 @@ handle_here(struct forward *f)
 {
 	struct catalogd *c = f->owner;
 
-	c->forwarding.methods[f->call->method].handler(
-	    c->daemon, f->call, f->request);
+	judge_call(c->daemon, f->call, f->request,
+	    c->forwarding.methods[f->call->method].handler);
 }
 
 /* Consul's forward(), for calls to our own datacenter. */
 static enum verdict
-judge(const struct forward *f)
+verdict_of(const struct forward *f)
 {
 	struct catalogd *c = f->owner;
 	const struct query_options *options = options_of(f);
@@ -409,7 +410,7 @@ static void
 try_as_server(struct forward *f)
 {
 	const struct raft_view *raft = &f->owner->raft;
-	enum verdict verdict = judge(f);
+	enum verdict verdict = verdict_of(f);
 
 	if (verdict == FOR_US) {
 		sole_measure(f);
@@ -559,6 +560,7 @@ forward_init(struct catalogd *c, call_fn *const *handlers)
 		all->methods[i] = (struct forward_method){
 			.handler = handlers[i],
 			.datacenter = type_offset(type, KIND_STR, "Datacenter"),
+			.token = type_offset(type, KIND_STR, "Token"),
 			.options = stale == SIZE_MAX
 				       ? SIZE_MAX
 				       : stale - offsetof(struct query_options,

@@ -43,6 +43,7 @@ TAILQ_HEAD(forwards, forward);
 struct forward_method {
 	call_fn *handler; /* catalogd's own */
 	size_t datacenter;
+	size_t token;
 	size_t options;
 };
 

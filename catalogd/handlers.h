@@ -84,4 +84,10 @@ void on_read(struct daemon *, struct call *, const void *);
 /* --- route.c --- */
 void on_routed(struct daemon *, struct call *, const void *);
 
+/* --- acl/explain.c, acl/usage.c --- */
+void on_authorize(struct daemon *, struct call *, const void *);
+void on_own_rights(struct daemon *, struct call *, const void *);
+void on_token_rights(struct daemon *, struct call *, const void *);
+void on_anonymous_usage(struct daemon *, struct call *, const void *);
+
 #endif

@@ -8,15 +8,16 @@
  */
 #include <stdlib.h>
 
+#include "catalogd/acl/judge.h"
 #include "catalogd.h"
 #include "common/data/log.h"
 #include "common/base/xmalloc.h"
 #include "guard.h"
 #include "handlers.h"
 
-/* The handlers of all methods that other daemons may call here. For catalogd's
- * own methods, forward_intercept() first decides whether this server
- * answers. */
+/* The handlers of all methods that other daemons may call here.
+ * judge_intercept() first decides whether this agent answers, and whether the
+ * token allows the call. */
 static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_Catalog_Register] = on_catalog_register,
 	[METHOD_Catalog_Deregister] = on_catalog_deregister,
@@ -52,6 +53,11 @@ static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_PreparedQuery_ExecuteRemote] = on_query_execute_remote,
 	[METHOD_FederationState_Apply] = on_federation_apply,
 	[METHOD_FederationState_List] = on_read,
+	[METHOD_ACL_Authorize] = on_authorize,
+	[METHOD_Agent_Authorize] = on_authorize,
+	[METHOD_Agent_OwnRights] = on_own_rights,
+	[METHOD_Internal_TokenRights] = on_token_rights,
+	[METHOD_Agent_AnonymousUsage] = on_anonymous_usage,
 	[METHOD_Txn_Apply] = on_txn_apply,
 	[METHOD_Txn_Read] = on_txn_read,
 	[METHOD_Status_Leader] = on_status_leader,
@@ -122,6 +128,8 @@ catalogd_open(struct daemon *d)
 	c->page = genpage_create(daemon_run_path(d, GENPAGE_FILE));
 	propose_init(&c->proposals);
 	watch_init(&c->watches);
+	resolve_init(c);
+	idmap_init(&c->usage.seen);
 	servers_init(c);
 	router_init(c);
 	forward_init(c, handlers);
@@ -201,7 +209,7 @@ main(int argc, char **argv)
 		.turn = catalogd_turn,
 		.on_peer = catalogd_on_peer,
 		.handlers = handlers,
-		.intercept = forward_intercept,
+		.intercept = judge_intercept,
 		.guard = &edge_guard,
 	};
 

@@ -6,6 +6,7 @@
  */
 #include <stdlib.h>
 
+#include "catalogd/acl/hide.h"
 #include "catalogd.h"
 #include "handlers.h"
 #include "common/config/config_definitions.h"
@@ -16,7 +17,6 @@
 #include "query_run.h"
 
 #define LOG_NAME      "agent.server.prepared_query"
-#define REDACTED      "<hidden>"
 #define INVALID_QUERY "Invalid prepared query: "
 
 /* --- Writing. --- */
@@ -61,7 +61,7 @@ query_is_valid(struct call *call, const struct prepared_query *q)
 	if (q->name.size == 0 && q->template.type.size == 0 &&
 	    q->session.size == 0)
 		call_fail(call, INVALID_QUERY "Must be bound to a session");
-	else if (slice_is(q->token, REDACTED))
+	else if (slice_is(q->token, ACL_HIDDEN))
 		call_fail(call,
 		    INVALID_QUERY
 		    "Bad Token '%.*s', it looks like a query definition with "
@@ -149,7 +149,7 @@ on_query_apply(struct daemon *d, struct call *call, const void *request)
 
 /* Returns false after answering the call with an error. */
 static bool
-resolve(struct catalogd *c, struct call *call,
+look_up(struct catalogd *c, struct call *call,
     const struct prepared_query_execute_request *q,
     struct prepared_query *query)
 {
@@ -171,8 +171,9 @@ on_query_explain(struct daemon *d, struct call *call, const void *request)
 	struct prepared_query_explain_response reply = { 0 };
 
 	call_measure(call, METRIC_query_explain);
-	if (!resolve(c, call, request, &reply.query))
+	if (!look_up(c, call, request, &reply.query))
 		return;
+	hide_rows(call, &reply);
 	role_meta(c, &reply.meta);
 	call_answer(call, &prepared_query_explain_response_type, &reply);
 }
@@ -223,6 +224,7 @@ execution_read(struct scan *scan, struct state *state, struct arena *arena)
 	    (struct prepared_query_execute_response){ .meta = scan->meta };
 	query_run(
 	    state, &e->query, e->must_connect, e->datacenter, arena, &e->reply);
+	hide_rows(scan->call, &e->reply);
 	shuffle(&e->reply);
 	if (e->request != NULL)
 		query_sort(state,
@@ -279,7 +281,7 @@ on_query_execute(struct daemon *d, struct call *call, const void *request)
 	struct execution *e;
 
 	call_measure(call, METRIC_query_execute);
-	if (!resolve(c, call, q, &query))
+	if (!look_up(c, call, q, &query))
 		return;
 	e = execution_new(c, call, &query);
 	e->request = q;

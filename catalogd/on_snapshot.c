@@ -6,6 +6,7 @@
  *
  * Source  docs/consul/rpc.md 10; Consul's snapshot_endpoint.go, dispatch
  */
+#include "catalogd/acl/judge.h"
 #include "catalogd.h"
 #include "handlers.h"
 #include "common/data/log.h"
@@ -67,6 +68,20 @@ open_at(struct opening *o, struct slice address)
 }
 
 static void
+on_allowed(struct daemon *d, struct call *call, const void *request)
+{
+	(void)d;
+	(void)request;
+	open_at(call->keeper, SLICE(""));
+}
+
+static void
+open_here(struct opening *o)
+{
+	judge_call(o->owner->daemon, o->call, o->request, on_allowed);
+}
+
+static void
 on_verified(void *arg, const struct answer *answer)
 {
 	struct opening *o = arg;
@@ -75,7 +90,7 @@ on_verified(void *arg, const struct answer *answer)
 	if (answer->err != ERR_OK)
 		call_fail_text(o->call, answer->text);
 	else
-		open_at(o, SLICE(""));
+		open_here(o);
 }
 
 /* A saved snapshot must include all acknowledged writes, so raftd first
@@ -110,11 +125,11 @@ open_as_server(struct opening *o)
 	if (o->request->allow_stale && !is_save)
 		call_fail(o->call, "stale not allowed for restore");
 	else if (o->request->allow_stale)
-		open_at(o, SLICE(""));
+		open_here(o);
 	else if (role_can_write(c) && is_save)
 		verify(o);
 	else if (role_can_write(c))
-		open_at(o, SLICE(""));
+		open_here(o);
 	else if (!c->raft.is_known || c->raft.state.leader_address.size == 0 ||
 		 slice_is(c->raft.state.role, "Leader"))
 		call_fail(o->call, "No cluster leader");

@@ -5,6 +5,8 @@
  */
 #include <assert.h>
 
+#include "catalogd/acl/hide.h"
+#include "catalogd/acl/rule.h"
 #include "catalogd.h"
 #include "handlers.h"
 #include "on_writes.h"
@@ -71,11 +73,13 @@ op_precheck(struct catalogd *c, struct call *call, struct txn_op *op, size_t i,
 	struct buf why = { 0 };
 	enum err err = ERR_OK;
 
-	if (op->kv != NULL) {
+	if (!rule_operation(c, call, op)) {
+		judge_log_denial(call);
+		buf_put_text(&why, ACL_DENIED);
+		err = ERR_REFUSED;
+	} else if (op->kv != NULL)
 		kv_precheck(c, call, op->kv, i, errors);
-		return;
-	}
-	if (op->node != NULL && !slice_is(op->node->verb, "get"))
+	else if (op->node != NULL && !slice_is(op->node->verb, "get"))
 		err = node_check(op->node->node.node, op->node->node.id, &why);
 	else if (op->service != NULL && !slice_is(op->service->verb, "get"))
 		err = service_precheck(op->service, &why);
@@ -191,6 +195,7 @@ reading_read(struct scan *scan, struct state *state, struct arena *arena)
 	reply->errors.count = found.errors.count;
 	reply->results.items = found.results.items;
 	reply->results.count = found.results.count;
+	hide_rows(scan->call, reply);
 	return (reply);
 }
 

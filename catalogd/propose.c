@@ -1,6 +1,7 @@
 /* Proposing log entries; see propose.h. */
 #include <stdlib.h>
 
+#include "catalogd/acl/hide.h"
 #include "catalogd.h"
 #include "common/data/log.h"
 #include "common/base/xmalloc.h"
@@ -60,7 +61,7 @@ proposal_end(struct catalogd *c, struct proposal *p, const struct buf *why)
 	if (p->call != NULL && why != NULL)
 		call_fail_text(p->call, buf_slice(why));
 	else if (p->call != NULL)
-		call_answer_bytes(p->call, buf_slice(&c->result.reply));
+		hide_answer(p->call, buf_slice(&c->result.reply));
 	if (p->done != NULL)
 		p->done(c, buf_slice(&p->arg), why);
 	buf_deinit(&p->arg);

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/acl/hide.h"
 #include "catalogd.h"
 #include "handlers.h"
 #include "measure.h"
@@ -78,7 +79,8 @@ struct reading {
 	/* Blocking: */
 	uint64_t min_index; /* only a higher index is an answer */
 	struct instant until;
-	struct watch *watch; /* owned; NULL once it has fired */
+	struct watch *watch;  /* owned; NULL once it has fired */
+	struct watch *review; /* owned; of the caller's rights, or NULL */
 	bool is_scanning;
 	bool is_over; /* the next scan answers in any case */
 };
@@ -100,6 +102,28 @@ wait_of(const struct query_options *options)
 	return (wait);
 }
 
+/* Other rights show other rows, so they end the wait like a change. */
+static void
+on_judged(struct daemon *d, struct call *call, const void *request)
+{
+	struct reading *r = call->keeper;
+
+	(void)d;
+	(void)request;
+	if (judge_has_changed(call))
+		r->min_index = 0;
+	r->is_scanning = true;
+	scan_start(&r->scan);
+}
+
+static void
+watches_free(struct reading *r)
+{
+	watch_free(r->watch);
+	watch_free(r->review);
+	r->watch = r->review = NULL;
+}
+
 /* Read again after a change. A request that needs the leader is forwarded if we
  * no longer lead. */
 static void
@@ -108,6 +132,7 @@ read_again(struct reading *r)
 	struct catalogd *c = r->scan.owner;
 	struct duration left = instant_since(r->until, instant_now());
 
+	watches_free(r);
 	r->scan.call->on_cancel = NULL;
 	if (!r->options->allow_stale && !role_is_fresh(c)) {
 		forward_resume(c, r->scan.call, r->request, left);
@@ -115,8 +140,7 @@ read_again(struct reading *r)
 	}
 	if (r->is_over || left.ns <= 0)
 		r->min_index = 0;
-	r->is_scanning = true;
-	scan_start(&r->scan);
+	judge_call(c->daemon, r->scan.call, r->request, on_judged);
 }
 
 static void
@@ -130,12 +154,37 @@ on_wake(void *arg, bool is_over)
 		read_again(r);
 }
 
+static watch_fn on_review;
+
+/* Watch the caller's rights apart from the rows, so that a change to another
+ * token costs no scan. */
+static void
+review_start(struct reading *r)
+{
+	const struct thing rights = thing_of(WATCH_RIGHTS, SLICE(""));
+
+	if (judge_caller(r->scan.call) != NULL)
+		r->review = watch_new(r->scan.owner, &rights, 1,
+		    judge_due(r->scan.call), on_review, r);
+}
+
+static void
+on_review(void *arg, bool is_due)
+{
+	struct reading *r = arg;
+
+	(void)is_due;
+	r->review = NULL;
+	if (judge_confirm(r->scan.call))
+		review_start(r);
+	else
+		read_again(r);
+}
+
 static void
 on_cancel(struct call *call)
 {
-	struct reading *r = call->keeper;
-
-	watch_free(r->watch);
+	watches_free(call->keeper);
 }
 
 /* --- The steps of the scan. --- */
@@ -149,6 +198,7 @@ reading_read(struct scan *scan, struct state *state, struct arena *arena)
 
 	*v = (struct view){
 		.state = state,
+		.call = scan->call,
 		.arena = arena,
 		.datacenter = r->datacenter,
 		.filter = r->filter,
@@ -169,6 +219,7 @@ reading_read(struct scan *scan, struct state *state, struct arena *arena)
 	if (scan->refusal.size > 0 || state_is_over_budget(state) ||
 	    meta->index <= r->min_index)
 		return (NULL);
+	hide_rows(scan->call, v->reply);
 	filtered_apply(scan->call->method, r->filter, v->reply);
 	r->has_instances = measure_has_instances(scan->call->method, v->reply);
 	return (v->reply);
@@ -202,6 +253,8 @@ reading_end(struct scan *scan)
 	r->is_scanning = false;
 	if (scan_has_answer(scan)) {
 		watch_free(r->watch);
+		if (r->stamp_count > 0 && !judge_stamp(call))
+			r->stamp_count = 0;
 		for (size_t i = 0; i < r->stamp_count; i++)
 			call_stamp(
 			    call, r->stamps[i].bucket, r->stamps[i].generation);
@@ -213,7 +266,7 @@ reading_end(struct scan *scan)
 		read_again(r);
 	} else {
 		call->on_cancel = on_cancel;
-		call->keeper = r;
+		review_start(r);
 	}
 }
 
@@ -246,6 +299,7 @@ on_read(struct daemon *d, struct call *call, const void *request)
 
 	metrics_add(METRIC_rpc_query, 1);
 	r->scan = (struct scan){ .owner = c, .call = call, .steps = &steps };
+	call->keeper = r;
 	r->row = row;
 	r->request = request;
 	r->options = (const void *)((const char *)request + row->options);

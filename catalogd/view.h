@@ -25,6 +25,7 @@
 
 struct view {
 	const struct state *state;   /* lent */
+	const struct call *call;     /* lent; for judge_allows() */
 	struct arena *arena;	     /* lent; for this view */
 	struct slice datacenter;     /* lent; ours */
 	const struct filter *filter; /* lent, or NULL; for views that sum up */

@@ -3,6 +3,7 @@
  *
  * Source  docs/consul/http.md 15; Consul's internal_endpoint.go
  */
+#include "catalogd/acl/judge.h"
 #include "catalogd/core/check.h"
 #include "catalogd/core/index.h"
 #include "catalogd/core/node.h"
@@ -149,6 +150,11 @@ instance_use(struct dump *d)
 	struct view *v = d->v;
 	struct service_summaries *reply = v->reply;
 
+	if (!judge_allows(
+		v->call, RESOURCE_NODE, d->instance.node->node, ACCESS_READ) ||
+	    !judge_allows(v->call, RESOURCE_SERVICE,
+		d->instance.service->service, ACCESS_READ))
+		return;
 	if (!d->request->summarize) {
 		reply->nodes.items = view_grow(v, reply->nodes.items,
 		    reply->nodes.count, &d->reply_room, sizeof(d->instance));

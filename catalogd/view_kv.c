@@ -1,6 +1,7 @@
 /* Views of keys and values. */
 #include <string.h>
 
+#include "catalogd/acl/judge.h"
 #include "catalogd/core/index.h"
 #include "catalogd/core/kv.h"
 #include "view.h"
@@ -114,6 +115,9 @@ view_kv_keys(struct view *v, const void *request)
 
 		if (entry->indexes.modify_index > last)
 			last = entry->indexes.modify_index;
+		if (!judge_allows(
+			v->call, RESOURCE_KEY, entry->key, ACCESS_READ))
+			continue;
 		if (is_repeated(&reply->keys, key,
 			key.size < entry->key.size ||
 			    (q->seperator.size > 0 &&
@@ -124,5 +128,5 @@ view_kv_keys(struct view *v, const void *request)
 		reply->keys.items[reply->keys.count++] = key;
 	}
 	v->index = kv_index_of_prefix(v->state, q->prefix, last);
-	prefix_depends(v, q->prefix, reply->keys.count == 0);
+	prefix_depends(v, q->prefix, last == 0);
 }

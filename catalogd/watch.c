@@ -53,7 +53,7 @@ watch_free(struct watch *w)
 	if (w->has_fired)
 		TAILQ_REMOVE(&w->owner->watches.fired, w, entry);
 	ev_timer_stop(w->owner->daemon->loop, &w->timer);
-	w->owner->watches.count--;
+	w->owner->watches.count -= w->links[0].thing.kind != WATCH_RIGHTS;
 	metrics_add(METRIC_rpc_blocking, (double)w->owner->watches.count);
 	free(w);
 }
@@ -97,7 +97,7 @@ watch_new(struct catalogd *c, const struct thing *things, size_t count,
 	ev_timer_init(&w->timer, on_timer, duration_seconds(wait), 0);
 	w->timer.data = w;
 	ev_timer_start(c->daemon->loop, &w->timer);
-	c->watches.count++;
+	c->watches.count += w->links[0].thing.kind != WATCH_RIGHTS;
 	metrics_add(METRIC_rpc_blocking, (double)c->watches.count);
 	return (w);
 }

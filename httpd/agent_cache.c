@@ -95,6 +95,19 @@ agent_cache_new(struct httpd *h)
 	return (cache);
 }
 
+/* Shorten a time for which an answer is used without asking the servers, which
+ * judge its token. */
+static struct duration
+within_token_ttl(const struct agent_cache *cache, struct duration time)
+{
+	const struct acl_keys *acl = &cache->httpd->daemon->config->keys.acl;
+
+	if (!acl->enabled || time.ns <= acl->token_ttl.ns)
+		return (time);
+	return (
+	    acl->token_ttl.ns > SECONDS(1).ns ? acl->token_ttl : SECONDS(1));
+}
+
 /* --- Entries. --- */
 
 static void
@@ -347,6 +360,11 @@ is_asking(const struct entry *e)
 static void
 on_failed(struct entry *e, const struct answer *answer)
 {
+	/* A token that is refused now gets no earlier answer either. */
+	if (ask_is_denied(answer->text)) {
+		reply_release(e->reply);
+		e->reply = NULL;
+	}
 	e->failures++;
 	if (e->lost.ns == 0)
 		e->lost = instant_now();
@@ -424,7 +442,8 @@ entry_request(const struct entry *e, struct buf *wire)
 		/* After a failure the servers may have other data, with lower
 		 * indexes, and would block although the entry is outdated. */
 		options->min_query_index = e->failures > 0 ? 0 : e->index;
-		options->max_query_time = e->cache->httpd->policy.wait_max;
+		options->max_query_time = within_token_ttl(
+		    e->cache, e->cache->httpd->policy.wait_max);
 	}
 	type_encode(type, request, wire);
 }
@@ -506,15 +525,17 @@ static bool
 is_hit(const struct entry *e, const struct wish *wish)
 {
 	const struct cache_control *control = &wish->control;
+	struct duration age = age_of(e);
 
 	if (e->reply == NULL || (wish->min_index > 0 && e->is_watched &&
 				    e->index <= wish->min_index))
 		return (false);
 	if (e->is_watched)
 		return (true);
-	return (
-	    !control->must_revalidate &&
-	    (control->max_age.ns == 0 || age_of(e).ns <= control->max_age.ns));
+	if (within_token_ttl(e->cache, age).ns < age.ns)
+		return (false);
+	return (!control->must_revalidate &&
+		(control->max_age.ns == 0 || age.ns <= control->max_age.ns));
 }
 
 static void

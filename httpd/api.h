@@ -68,6 +68,11 @@ route_fn api_event_fire;
 route_fn api_event_list;
 route_fn api_snapshot;
 
+route_fn api_acl_authorize;
+route_fn api_acl_explain;
+route_fn api_acl_rights;
+route_fn api_acl_anonymous;
+
 route_fn api_query;
 route_fn api_query_id;
 

@@ -9,6 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "ask.h"
+#include "common/ipc/mark.h"
 #include "api.h"
 #include "conn.h"
 #include "httpd.h"
@@ -84,22 +86,14 @@ finish(struct transfer *transfer, struct response *out)
 	blob_release(blob);
 }
 
-static int
-status_of(struct slice text)
-{
-	if (memmem(text.data, text.size, "Permission denied", 17) != NULL ||
-	    memmem(text.data, text.size, "ACL not found", 13) != NULL)
-		return (403);
-	return (500);
-}
-
 static void
 fail(struct transfer *transfer, struct slice text)
 {
 	struct response out = { 0 };
 
+	out.acl_reason = mark_take_reason(&text);
 	conn_log_error(transfer->conn, text);
-	response_text_slice(&out, status_of(text), text);
+	response_text_slice(&out, ask_is_denied(text) ? 403 : 500, text);
 	finish(transfer, &out);
 }
 
@@ -257,6 +251,7 @@ api_snapshot(struct request *r)
 		.allow_stale = query_has(&r->query, "stale"),
 	};
 	struct transfer *transfer;
+	struct buf wire = { 0 };
 
 	wanted.op =
 	    r->head->method == HTTP_PUT ? SNAPSHOT_RESTORE : SNAPSHOT_SAVE;
@@ -266,6 +261,8 @@ api_snapshot(struct request *r)
 	transfer->wants_gzip = r->head->accepts_gzip;
 	transfer->is_save = wanted.op == SNAPSHOT_SAVE;
 	conn_own(r->conn, on_event, on_close, transfer);
-	transfer->ask = edge_ask(catalogd(transfer), METHOD_Snapshot_Open,
-	    &snapshot_request_type, &wanted, DEADLINE, on_opened, transfer);
+	type_encode(&snapshot_request_type, &wanted, &wire);
+	transfer->ask = ask_for(r->httpd, r->conn, METHOD_Snapshot_Open,
+	    buf_slice(&wire), DEADLINE, on_opened, transfer);
+	buf_deinit(&wire);
 }

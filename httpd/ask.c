@@ -1,8 +1,10 @@
 /* Requests to catalogd, and their answers; see ask.h. */
+#include <arpa/inet.h>
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/ipc/mark.h"
 #include "answer.h"
 #include "conn.h"
 #include "common/data/hash.h"
@@ -245,6 +247,7 @@ error_log(const struct question *q, const struct conn *conn)
 	if (q->err == ERR_OK)
 		return;
 	(void)status_take(&text, 0); /* removes the status from the text */
+	(void)mark_take_reason(&text);
 	conn_log_error(conn, text);
 }
 
@@ -441,6 +444,34 @@ may_ask_again(enum method method)
 		method != METHOD_Internal_EventFire);
 }
 
+uint64_t
+ask_for(struct httpd *h, const struct conn *conn, enum method method,
+    struct slice request, struct duration deadline, answer_fn *done, void *arg)
+{
+	bool is_marked = h->daemon->config->keys.acl.enabled && conn != NULL;
+	struct slice peer = is_marked ? conn_address(conn) : SLICE("");
+	char client[INET6_ADDRSTRLEN] = "@"; /* on a Unix socket */
+
+	if (peer.size > 0)
+		inet_ntop(peer.size == 4 ? AF_INET : AF_INET6, peer.data,
+		    client, sizeof(client));
+	return (mark_ask(httpd_catalogd(h), method, request, MARK_CLIENT,
+	    is_marked ? client : NULL, deadline, done, arg));
+}
+
+static answer_fn on_piece;
+
+static void
+piece_ask(struct piece *piece)
+{
+	struct question *q = piece->question;
+	struct waiter *w = TAILQ_FIRST(&q->waiters);
+
+	piece->ask_id = ask_for(q->asking->httpd,
+	    w != NULL ? waiter_conn(w) : NULL, piece->method,
+	    buf_slice(&piece->wire), deadline_of(q), on_piece, piece);
+}
+
 static void
 on_piece(void *arg, const struct answer *answer)
 {
@@ -451,9 +482,7 @@ on_piece(void *arg, const struct answer *answer)
 	/* catalogd died: ask again once it has restarted, if repeating does no
 	 * harm. */
 	if (answer->err == ERR_PEER_GONE && may_ask_again(piece->method)) {
-		piece->ask_id = edge_ask_bytes(httpd_catalogd(q->asking->httpd),
-		    piece->method, buf_slice(&piece->wire), deadline_of(q),
-		    on_piece, piece);
+		piece_ask(piece);
 		return;
 	}
 	if (answer->err != ERR_OK)
@@ -475,8 +504,7 @@ question_ask(struct question *q)
 
 		reply_release(piece->reply);
 		piece->reply = NULL;
-		piece->ask_id = edge_ask_bytes(httpd_catalogd(h), piece->method,
-		    buf_slice(&piece->wire), deadline_of(q), on_piece, piece);
+		piece_ask(piece);
 	}
 }
 

@@ -5,6 +5,7 @@
  */
 #include <string.h>
 
+#include "common/ipc/mark.h"
 #include "common/ipc/status.h"
 #include "httpd.h"
 #include "question.h"
@@ -24,6 +25,15 @@ is_no_query(const struct question *q, struct slice text)
 		memmem(text.data, text.size, "Query not found", 15) != NULL);
 }
 
+bool
+ask_is_denied(struct slice error)
+{
+	return (memmem(error.data, error.size, ACL_DENIED,
+		    strlen(ACL_DENIED)) != NULL ||
+		memmem(error.data, error.size, ACL_NOT_FOUND,
+		    strlen(ACL_NOT_FOUND)) != NULL);
+}
+
 /* Returns the HTTP status for an error whose text carries none (status.h). */
 static int
 status_of(const struct question *q, struct slice text)
@@ -36,8 +46,7 @@ status_of(const struct question *q, struct slice text)
 	    memmem(text.data, text.size, "RPC rate limit exceeded", 23) != NULL)
 		return (429); /* refused early, under load: docs/architecture.md
 				 2 */
-	if (memmem(text.data, text.size, "Permission denied", 17) != NULL ||
-	    memmem(text.data, text.size, "ACL not found", 13) != NULL)
+	if (ask_is_denied(text))
 		return (403);
 	return (500);
 }
@@ -47,8 +56,10 @@ render_error(const struct question *q, struct response *out)
 {
 	struct slice text = buf_slice(&q->error_text);
 	static const struct query_meta unknown;
-	int status = status_take(&text, status_of(q, text));
+	int status;
 
+	out->acl_reason = mark_take_reason(&text);
+	status = status_take(&text, status_of(q, text));
 	response_text_slice(out, status, text);
 	/* As Consul: no body if limits.rpc_rate is exceeded. */
 	if (status == 429 && q->err == ERR_REFUSED) {

@@ -154,6 +154,7 @@ static void
 put_meta(struct buf *out, const struct response *r, struct places *places)
 {
 	put_header(out, "X-Cache", r->cache);
+	put_header(out, "X-Consul-Acl-Reason", r->acl_reason);
 	put_header(out, "X-Consul-Contenthash", r->content_hash);
 	if (r->consistency != NULL)
 		put_header(out, "X-Consul-Effective-Consistency",

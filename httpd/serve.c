@@ -125,6 +125,19 @@ route_take(struct request *r)
 
 /* --- Checks of a /v1 endpoint. --- */
 
+/* Returns the first word of a text. */
+static struct slice
+word_of(struct slice text)
+{
+	size_t end;
+
+	while (text.size > 0 && text.data[0] == ' ')
+		text = slice_tail(text, 1);
+	end = slice_find(text, ' ', 0);
+	return (end == SIZE_MAX ? text : slice_head(text, end));
+}
+
+/* docs/consul/acl.md 6.1 */
 static void
 token_take(struct request *r)
 {
@@ -136,7 +149,7 @@ token_take(struct request *r)
 		r->token = head->consul_token;
 	if (r->token.size == 0 && bearer.size > 7 &&
 	    slice_equal_fold(slice_head(bearer, 7), SLICE("Bearer ")))
-		r->token = slice_tail(bearer, 7);
+		r->token = word_of(slice_tail(bearer, 7));
 	if (r->token.size > TOKEN_BYTES_MAX) /* longer tokens are never valid */
 		r->token.size = TOKEN_BYTES_MAX;
 }

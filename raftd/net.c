@@ -165,3 +165,9 @@ net_address(const struct net *net, const struct raft_name *address)
 			return (net->moved[i].address);
 	return (*address);
 }
+
+const char *
+net_origin(const struct net *net, const struct link *link)
+{
+	return (net->daemon->config->keys.acl.enabled ? link->remote : NULL);
+}

@@ -203,4 +203,7 @@ bool mux_link_fits(const struct mux_link *, size_t size);
 bool mux_link_tick(struct mux_link *);
 void mux_link_pong(struct mux_link *);
 
+/* Returns the text for MARK_AGENT (mark.h), or NULL if ACLs are off. */
+const char *net_origin(const struct net *, const struct link *);
+
 #endif

@@ -8,6 +8,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "common/ipc/mark.h"
 #include "call_frame.h"
 #include "common/data/log.h"
 #include "common/metrics/metrics.h"
@@ -271,8 +272,9 @@ ask(struct server_call *one, struct slice body)
 		answer_stats(one);
 		return;
 	}
-	one->ask = edge_ask_bytes(
-	    catalogd(one), method, body, CALL_DEADLINE, on_answer, one);
+	one->ask = mark_ask(catalogd(one), method, body, MARK_AGENT,
+	    net_origin(one->caller->net, one->caller->link), CALL_DEADLINE,
+	    on_answer, one);
 }
 
 /* --- Reading. --- */

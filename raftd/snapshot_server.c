@@ -12,6 +12,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "common/ipc/mark.h"
 #include "common/data/log.h"
 #include "common/base/xmalloc.h"
 #include "raftd.h"
@@ -249,8 +250,9 @@ take_request(struct snapshot_conn *conn)
 		leave(conn);
 	} else {
 		conn->is_save = request.op == SNAPSHOT_SAVE;
-		conn->ask = edge_ask_bytes(catalogd(conn), METHOD_Snapshot_Open,
-		    map, OPEN_DEADLINE, on_opened, conn);
+		conn->ask = mark_ask(catalogd(conn), METHOD_Snapshot_Open, map,
+		    MARK_AGENT, net_origin(conn->net, link), OPEN_DEADLINE,
+		    on_opened, conn);
 		buf_drop_front(&link->in, conn->whole.at);
 		link_pause(link, true);
 		link_set_timer(link, SILENCE);

@@ -4,6 +4,7 @@
  *
  * Tests  tests/e2e/snapshot.bats
  */
+#include "common/data/hash.h"
 #include "transfer.h"
 
 #include <assert.h>
@@ -133,8 +134,6 @@ transfers_init(struct raftd *d)
 
 	TAILQ_INIT(&all->all);
 	idmap_init(&all->by_handle);
-	/* A handle from before a restart of raftd must not be valid. */
-	all->last_handle = (uint64_t)instant_now().ns;
 	ev_timer_init(&all->timer, on_timer, TICK_S, TICK_S);
 	all->timer.data = d;
 }
@@ -148,7 +147,12 @@ transfer_new(struct raftd *d, enum transfer_kind kind, struct call *call)
 	t->d = d;
 	t->kind = kind;
 	t->opening = call;
-	t->node.id = ++all->last_handle;
+	/* The handle stands for the token that opened the archive, so it must
+	 * not be guessable. */
+	do
+		t->node.id = hash_seed();
+	while (
+	    t->node.id == 0 || idmap_get(&all->by_handle, t->node.id) != NULL);
 	t->used_at = instant_now();
 	TAILQ_INSERT_TAIL(&all->all, t, entry);
 	idmap_put(&all->by_handle, &t->node);

@@ -108,7 +108,6 @@ struct transfers {
 	TAILQ_HEAD(transfers_list, transfer) all;
 	struct idmap by_handle;
 	size_t count;
-	uint64_t last_handle;
 	struct transfer *restore; /* into this server; lent, or NULL */
 	ev_timer timer;		  /* runs while there are any */
 };

@@ -44,8 +44,8 @@ reply_boolean(struct apply *a, bool value)
 /* --- Register, deregister. --- */
 
 /* Consul's RegisterRequest.ChangesNode. */
-static bool
-node_changes(const struct register_request *r, const struct node *of_row)
+bool
+fsm_changes_node(const struct register_request *r, const struct node *of_row)
 {
 	if (r->skip_node_update)
 		return (false);
@@ -71,7 +71,7 @@ register_node(struct state *s, const struct register_request *r)
 		.indexes = r->indexes,
 	};
 
-	if (row != NULL && !node_changes(r, NODE_OF(row)))
+	if (row != NULL && !fsm_changes_node(r, NODE_OF(row)))
 		return (ERR_OK);
 	if (node_set(s, &node) != ERR_OK)
 		return (state_refuse_in(s, "failed inserting node: "));

@@ -57,5 +57,7 @@ MUST_CHECK enum err fsm_apply(
 /* Apply one RegisterRequest, from the log or from a snapshot. */
 MUST_CHECK enum err fsm_register(
     struct state *, const struct register_request *);
+/* Returns whether a registration would change this stored node. */
+bool fsm_changes_node(const struct register_request *, const struct node *);
 
 #endif

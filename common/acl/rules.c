@@ -353,3 +353,20 @@ rule_print(struct buf *out, const struct rule *rule)
 		    access_word(rule->intentions));
 	buf_put_text(out, " }");
 }
+
+enum err
+access_check(struct slice resource, struct slice access, struct buf *why)
+{
+	enum resource known = resource_of_word(resource);
+
+	if (known == RESOURCE_COUNT) {
+		buf_put_text(why, "Invalid ACL resource requested: ");
+		buf_put_quoted(why, resource);
+	} else if (!access_applies(access_of_word(access), known)) {
+		buf_printf(why, "Invalid access level for %s resource: %.*s",
+		    resource_word(known), SLICE_ARGS(access));
+	} else {
+		return (ERR_OK);
+	}
+	return (ERR_INVALID);
+}

@@ -66,6 +66,9 @@ const char *access_word(enum access);	  /* "write-prefix"; "" for none */
 enum access access_of_word(struct slice); /* or ACCESS_NONE */
 /* Returns true if a caller can ask for this access to the resource. */
 bool access_applies(enum access, enum resource);
+/* The same for the words of a request. */
+MUST_CHECK enum err access_check(
+    struct slice resource, struct slice access, struct buf *why);
 
 /* The rules and their names live in the arena. */
 MUST_CHECK enum err rules_parse(struct slice text, enum rules_syntax,

@@ -280,6 +280,36 @@
 
 #define ACL_AUTHORIZE_RESPONSE(F) F(LIST, acl_authorized, value, "", 0, 0)
 
+/* --- Ours: what a token may do, and why. --- */
+
+#define ACL_RIGHTS_REQUEST(F) \
+	ACL_ROWS_QUERY(F) \
+	F(STR, _, accessor_id, "AccessorID", 0, 0) \
+	F(PTR, acl_authorization, asked, "Asked", 0, 0) /* nil for a summary */
+
+#define ACL_EXPLANATION(F) \
+	F(STR, _, accessor_id, "AccessorID", 0, 0) \
+	F(BOOL, _, allow, "Allow", 0, 0) \
+	F(STR, _, rule, "Rule", 0, 0) \
+	F(STR, _, source, "Source", 0, 0)
+
+#define ACL_SOURCE(F) \
+	F(STR, _, source, "Source", 0, 0) \
+	F(STR, _, rules, "Rules", 0, 0)
+
+#define ACL_SUMMARY(F) \
+	F(STR, _, accessor_id, "AccessorID", 0, 0) \
+	F(STR, _, default_policy, "DefaultPolicy", 0, 0) \
+	F(LIST, acl_source, sources, "Sources", 0, JSON_EMPTY_LIST)
+
+#define ACL_RIGHTS(F) \
+	F(STRUCT, acl_explanation, explanation, "Explanation", 0, 0) \
+	F(STRUCT, acl_summary, summary, "Summary", 0, 0)
+
+#define ACL_USAGE(F) \
+	F(BOOL, _, is_complete, "Complete", 0, 0) \
+	F(LIST, acl_authorization, used, "Used", 0, JSON_EMPTY_LIST)
+
 /* X(struct, rows, Go's name) */
 #define ACL_MAP_TYPES(X) \
 	X(acl_link, ACL_LINK, "ACLTokenPolicyLink") \
@@ -301,6 +331,12 @@
 	X(acl_logout_request, ACL_LOGOUT_REQUEST, "ACLLogoutRequest") \
 	X(acl_replication_status, ACL_REPLICATION_STATUS, "ACLReplicationStatus") \
 	X(acl_authorization, ACL_AUTHORIZATION, "ACLAuthorizationRequest") \
+	X(acl_rights_request, ACL_RIGHTS_REQUEST, "ACLRightsRequest") \
+	X(acl_explanation, ACL_EXPLANATION, "ACLExplanation") \
+	X(acl_source, ACL_SOURCE, "ACLSource") \
+	X(acl_summary, ACL_SUMMARY, "ACLSummary") \
+	X(acl_rights, ACL_RIGHTS, "ACLRights") \
+	X(acl_usage, ACL_USAGE, "ACLUsage") \
 	X(acl_authorized, ACL_AUTHORIZED, "ACLAuthorizationResponse") \
 	X(acl_authorize_request, ACL_AUTHORIZE_REQUEST, "RemoteACLAuthorizationRequest")
 

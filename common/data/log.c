@@ -371,6 +371,19 @@ log_write(enum log_level level, const char *name, const char *message,
 }
 
 void
+log_record(const char *name, const char *message, struct slice members)
+{
+	struct buf line = { 0 };
+
+	line_as_json(&line, LOG_LEVEL_INFO, name, message, SLICE(""));
+	line.size--; /* the closing brace */
+	buf_put_slice(&line, members);
+	buf_put_text(&line, "}\n");
+	line_write(buf_slice(&line));
+	buf_deinit(&line);
+}
+
+void
 fatal(const char *format, ...)
 {
 	va_list args;

@@ -64,6 +64,10 @@ bool log_level_parse(struct slice, enum log_level *);
 void log_write(enum log_level, const char *name, const char *message,
     const char *fields, ...) PRINTF_LIKE(4, 5);
 
+/* Write a line of JSON, whatever the level and the format of the log. Each of
+ * the members begins with a comma. Monitors do not get the line. */
+void log_record(const char *name, const char *message, struct slice members);
+
 /* For errors of the environment at the start: writes `==> text` to standard
  * error and exits with status 1. */
 void fatal(const char *format, ...) PRINTF_LIKE(1, 2) __attribute__((noreturn));

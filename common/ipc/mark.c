@@ -25,7 +25,7 @@ mark_put(
 
 	for (size_t i = 0; i < count && !in.has_failed; i++)
 		others += other_entry(&in, key).size > 0;
-	if (!reader_done(&in)) {
+	if (in.has_failed) {
 		buf_put_slice(out, request);
 		return;
 	}
@@ -34,6 +34,23 @@ mark_put(
 		buf_put_slice(out, other_entry(&again, key));
 	pack_text(out, key);
 	pack_raw(out, text);
+}
+
+uint64_t
+mark_ask(struct edge *e, enum method method, struct slice request,
+    const char *key, const char *text, struct duration deadline,
+    answer_fn *done, void *arg)
+{
+	struct buf marked = { 0 };
+	uint64_t id;
+
+	if (text != NULL) {
+		mark_put(&marked, request, key, slice_of_text(text));
+		request = buf_slice(&marked);
+	}
+	id = edge_ask_bytes(e, method, request, deadline, done, arg);
+	buf_deinit(&marked);
+	return (id);
 }
 
 struct slice

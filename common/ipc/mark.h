@@ -13,17 +13,22 @@
 #ifndef COMMON_MARK_H
 #define COMMON_MARK_H
 
-#include "common/base/bytes.h"
+#include "ipc.h"
 
-#define MARK_CLIENT "FromClient" /* the address of the HTTP client, by httpd \
-				  */
-#define MARK_AGENT  "FromAgent"	 /* that of the last agent, by raftd */
+#define MARK_CLIENT                                                         \
+	"FromClient"		/* the address of the HTTP client, by httpd \
+				 */
+#define MARK_AGENT  "FromAgent" /* that of the last agent, by raftd */
 #define MARK_REASON "\nACL: "
 
 /* Append the request with this key set to a text. A request that is no map is
  * appended as it is. */
 void mark_put(
     struct buf *out, struct slice request, const char *key, struct slice text);
+/* Like edge_ask_bytes(), with a mark unless its text is NULL. */
+uint64_t mark_ask(struct edge *, enum method, struct slice request,
+    const char *key, const char *text, struct duration deadline,
+    answer_fn *done, void *arg);
 /* Returns the text of a key, or an empty one. */
 struct slice mark_get(struct slice request, const char *key);
 /* Cut the reason off an error text and return it. It is empty, or one line that

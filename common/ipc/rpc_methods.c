@@ -7,7 +7,7 @@
 /* clang-format off */
 #define X(service, method, owner, request, reply, kind, rule, from)            \
 	{ #service "." #method, DAEMON_##owner, &request##_type,               \
-	    &reply##_type, METHOD_##kind, RULE_##rule, from },
+	    &reply##_type, METHOD_##kind, from },
 const struct method_row method_rows[METHOD_COUNT] = {
 	METHODS(X)
 };

@@ -10,8 +10,7 @@
  *   kind              READ, WRITE (through the Raft log), LOCAL (this agent
  *                     only), AGAIN (local and idempotent, so it may be
  *                     retried), NOTICE (no answer)
- *   rule              what an ACL token must grant; not enforced yet, so every
- *                     request is allowed
+ *   rule              what an ACL token must grant (catalogd/acl/rule.h)
  *   from              the edges that may carry the request (catalogd: it
  *                     forwards or makes the request itself)
  */
@@ -32,36 +31,37 @@
 #define PEER	FROM(raftd)
 
 #define METHODS(X)                                                                                              \
-	X(Catalog, Register,         catalogd, register_request,         empty,                       WRITE,  NODE_WRITE,    ASK | PEER)    \
-	X(Catalog, Deregister,       catalogd, deregister_request,       empty,                       WRITE,  NODE_WRITE,    ASK | PEER)    \
+	X(Catalog, Register,         catalogd, register_request,         empty,                       WRITE,  REGISTER,      ASK | PEER)    \
+	X(Catalog, Deregister,       catalogd, deregister_request,       empty,                       WRITE,  DEREGISTER,    ASK | PEER)    \
 	X(Catalog, ListDatacenters,  catalogd, datacenters_request,      texts,                       READ,   ANYONE,        FROM(httpd) | PEER) \
-	X(Catalog, ListNodes,        catalogd, dc_specific_request,      indexed_nodes,               READ,   NODE_READ,     ASK | DNS | PEER) \
-	X(Catalog, ListServices,     catalogd, dc_specific_request,      indexed_services,            READ,   SERVICE_READ,  ASK | PEER) \
-	X(Catalog, ServiceNodes,     catalogd, service_specific_request, indexed_service_nodes,       READ,   SERVICE_READ,  FROM(httpd) | DNS | PEER) \
-	X(Catalog, NodeServices,     catalogd, node_specific_request,    indexed_node_services,       READ,   NODE_READ,     FROM(httpd) | DNS | PEER) \
-	X(Catalog, NodeServiceList,  catalogd, node_specific_request,    indexed_node_service_list,   READ,   NODE_READ,     ASK | PEER) \
-	X(Health,  ChecksInState,    catalogd, checks_in_state_request,  indexed_health_checks,       READ,   NODE_READ,     ASK | PEER) \
-	X(Health,  NodeChecks,       catalogd, node_specific_request,    indexed_health_checks,       READ,   NODE_READ,     ASK | PEER) \
-	X(Health,  ServiceChecks,    catalogd, service_specific_request, indexed_health_checks,       READ,   SERVICE_READ,  ASK | PEER) \
-	X(Health,  ServiceNodes,     catalogd, service_specific_request, indexed_check_service_nodes, READ,   SERVICE_READ,  ASK | DNS | PEER) \
+	X(Catalog, ListNodes,        catalogd, dc_specific_request,      indexed_nodes,               READ,   FILTERED,      ASK | DNS | PEER) \
+	X(Catalog, ListServices,     catalogd, dc_specific_request,      indexed_services,            READ,   FILTERED,      ASK | PEER) \
+	X(Catalog, ServiceNodes,     catalogd, service_specific_request, indexed_service_nodes,       READ,   FILTERED,      FROM(httpd) | DNS | PEER) \
+	X(Catalog, NodeServices,     catalogd, node_specific_request,    indexed_node_services,       READ,   FILTERED,      FROM(httpd) | DNS | PEER) \
+	X(Catalog, NodeServiceList,  catalogd, node_specific_request,    indexed_node_service_list,   READ,   FILTERED,      ASK | PEER) \
+	X(Health,  ChecksInState,    catalogd, checks_in_state_request,  indexed_health_checks,       READ,   FILTERED,      ASK | PEER) \
+	X(Health,  NodeChecks,       catalogd, node_specific_request,    indexed_health_checks,       READ,   FILTERED,      ASK | PEER) \
+	X(Health,  ServiceChecks,    catalogd, service_specific_request, indexed_health_checks,       READ,   FILTERED,      ASK | PEER) \
+	X(Health,  ServiceNodes,     catalogd, service_specific_request, indexed_check_service_nodes, READ,   FILTERED,      ASK | DNS | PEER) \
 	X(KVS,     Apply,            catalogd, kvs_request,              boolean,                     WRITE,  KEY_WRITE,     ASK | PEER) \
 	X(KVS,     Get,              catalogd, key_request,              indexed_dir_entries,         READ,   KEY_READ,      ASK | PEER) \
 	X(KVS,     List,             catalogd, key_request,              indexed_dir_entries,         READ,   KEY_LIST,      ASK | PEER) \
-	X(KVS,     ListKeys,         catalogd, key_list_request,         indexed_key_list,            READ,   KEY_LIST,      FROM(httpd) | PEER) \
+	X(KVS,     ListKeys,         catalogd, key_list_request,         indexed_key_list,            READ,   KEY_NAMES,     FROM(httpd) | PEER) \
 	X(Session, Apply,            catalogd, session_request,          text,                        WRITE,  SESSION_WRITE, FROM(httpd) | PEER) \
-	X(Session, Get,              catalogd, session_specific_request, indexed_sessions,            READ,   SESSION_READ,  FROM(httpd) | PEER) \
-	X(Session, List,             catalogd, session_specific_request, indexed_sessions,            READ,   SESSION_READ,  FROM(httpd) | PEER) \
-	X(Session, NodeSessions,     catalogd, node_specific_request,    indexed_sessions,            READ,   SESSION_READ,  FROM(httpd) | PEER) \
-	X(Session, Renew,            catalogd, session_specific_request, indexed_sessions,            READ,   SESSION_WRITE, FROM(httpd) | PEER) \
-	X(Txn,     Apply,            catalogd, txn_request,              txn_response,                WRITE,  PER_OPERATION, FROM(httpd) | PEER) \
-	X(Txn,     Read,             catalogd, txn_read_request,         txn_read_response,           READ,   PER_OPERATION, FROM(httpd) | PEER) \
+	X(Session, Get,              catalogd, session_specific_request, indexed_sessions,            READ,   FILTERED,      FROM(httpd) | PEER) \
+	X(Session, List,             catalogd, session_specific_request, indexed_sessions,            READ,   FILTERED,      FROM(httpd) | PEER) \
+	X(Session, NodeSessions,     catalogd, node_specific_request,    indexed_sessions,            READ,   FILTERED,      FROM(httpd) | PEER) \
+	X(Session, Renew,            catalogd, session_specific_request, indexed_sessions,            READ,   SESSION_RENEW, FROM(httpd) | PEER) \
+	X(Txn,     Apply,            catalogd, txn_request,              txn_response,                WRITE,  TOKEN,         FROM(httpd) | PEER) \
+	X(Txn,     Read,             catalogd, txn_read_request,         txn_read_response,           READ,   TOKEN,         FROM(httpd) | PEER) \
 	X(Status,  Leader,           catalogd, dc_specific_request,      text,                        READ,   ANYONE,        ASK | PEER) \
 	X(Status,  Peers,            catalogd, dc_specific_request,      texts,                       READ,   ANYONE,        FROM(httpd) | PEER) \
 	X(Status,  Ping,             catalogd, empty,                    empty,                       READ,   ANYONE,        PEER) \
 	X(Status,  RaftStats,        raftd,    empty,                    server_stats,                LOCAL,  ANYONE,        PEER)   \
-	X(Internal, NodeInfo,        catalogd, node_specific_request,    indexed_node_dump,           READ,   NODE_READ,     FROM(httpd) | PEER) \
-	X(Internal, NodeDump,        catalogd, dc_specific_request,      indexed_node_dump,           READ,   NODE_READ,     FROM(httpd) | PEER) \
-	X(Internal, ServiceDump,     catalogd, service_summary_request,  service_summaries,           READ,   NODE_READ,     FROM(httpd) | PEER) \
+	X(Internal, NodeInfo,        catalogd, node_specific_request,    indexed_node_dump,           READ,   FILTERED,      FROM(httpd) | PEER) \
+	X(Internal, NodeDump,        catalogd, dc_specific_request,      indexed_node_dump,           READ,   FILTERED,      FROM(httpd) | PEER) \
+	X(Internal, ServiceDump,     catalogd, service_summary_request,  service_summaries,           READ,   FILTERED,      FROM(httpd) | PEER) \
+	X(Internal, TokenRights,     catalogd, acl_rights_request,       acl_rights,                  READ,   ACL_READ,      FROM(httpd) | PEER) \
 	X(Internal, EventFire,       catalogd, event_fire_request,       event_fire_response,         READ,   EVENT_WRITE,   FROM(httpd) | PEER) \
 	X(Operator, RaftGetConfiguration, catalogd, dc_specific_request, raft_configuration_response, READ,   OPERATOR_READ, FROM(httpd) | PEER) \
 	X(Operator, RaftRemovePeerByAddress, catalogd, raft_remove_peer_request,   empty,                       WRITE,  OPERATOR_WRITE, FROM(httpd) | PEER) \
@@ -69,36 +69,36 @@
 	X(Operator, AutopilotGetConfiguration, catalogd, dc_specific_request,        autopilot_config,            READ,   OPERATOR_READ, FROM(httpd) | PEER) \
 	X(Operator, AutopilotSetConfiguration, catalogd, autopilot_set_config_request, boolean,                     WRITE,  OPERATOR_WRITE, FROM(httpd) | PEER) \
 	X(Operator, ServerHealth,   catalogd, dc_specific_request,        operator_health_reply,       READ,   OPERATOR_READ, FROM(httpd) | PEER) \
-	X(Internal, KeyringOperation, catalogd, keyring_request,            keyring_responses,           LOCAL,  PER_OPERATION, FROM(httpd) | PEER) \
-	X(Coordinate, Update,         catalogd, coordinate_update_request,  empty,                       WRITE,  NODE_WRITE,    FROM(httpd) | FROM(gossipd) | PEER) \
+	X(Internal, KeyringOperation, catalogd, keyring_request,            keyring_responses,           LOCAL,  KEYRING,       FROM(httpd) | PEER) \
+	X(Coordinate, Update,         catalogd, coordinate_update_request,  empty,                       WRITE,  COORD_WRITE,   FROM(httpd) | FROM(gossipd) | PEER) \
 	X(Coordinate, ListDatacenters, catalogd, datacenters_request,        datacenter_maps,             READ,   ANYONE,        FROM(httpd) | PEER) \
-	X(Coordinate, ListNodes,      catalogd, dc_specific_request,        indexed_coordinates,         READ,   NODE_READ,     FROM(httpd) | PEER) \
-	X(Coordinate, Node,           catalogd, node_specific_request,      indexed_coordinates,         READ,   NODE_READ,     FROM(httpd) | PEER) \
+	X(Coordinate, ListNodes,      catalogd, dc_specific_request,        indexed_coordinates,         READ,   FILTERED,      FROM(httpd) | PEER) \
+	X(Coordinate, Node,           catalogd, node_specific_request,      indexed_coordinates,         READ,   COORD_READ,    FROM(httpd) | PEER) \
 	X(FederationState, Apply,     catalogd, federation_state_request,   boolean,                     WRITE,  OPERATOR_WRITE, PEER) \
 	X(FederationState, List,      catalogd, dc_specific_request,        indexed_federation_states,   READ,   OPERATOR_READ, PEER) \
 	X(PreparedQuery, Apply,         catalogd, prepared_query_request,                text,                            WRITE,  QUERY_WRITE,   FROM(httpd) | PEER) \
 	X(PreparedQuery, Get,           catalogd, prepared_query_specific_request,       indexed_prepared_queries,        READ,   QUERY_READ,    FROM(httpd) | PEER) \
-	X(PreparedQuery, List,          catalogd, dc_specific_request,                   indexed_prepared_queries,        READ,   QUERY_READ,    FROM(httpd) | PEER) \
-	X(PreparedQuery, Explain,       catalogd, prepared_query_execute_request,        prepared_query_explain_response, READ,   QUERY_READ,    FROM(httpd) | PEER) \
-	X(PreparedQuery, Execute,       catalogd, prepared_query_execute_request,        prepared_query_execute_response, READ,   SERVICE_READ,  FROM(httpd) | DNS | PEER) \
-	X(PreparedQuery, ExecuteRemote, catalogd, prepared_query_execute_remote_request, prepared_query_execute_response, READ,   SERVICE_READ,  PEER) \
+	X(PreparedQuery, List,          catalogd, dc_specific_request,                   indexed_prepared_queries,        READ,   FILTERED,      FROM(httpd) | PEER) \
+	X(PreparedQuery, Explain,       catalogd, prepared_query_execute_request,        prepared_query_explain_response, READ,   QUERY_EXPLAIN, FROM(httpd) | PEER) \
+	X(PreparedQuery, Execute,       catalogd, prepared_query_execute_request,        prepared_query_execute_response, READ,   FILTERED,      FROM(httpd) | DNS | PEER) \
+	X(PreparedQuery, ExecuteRemote, catalogd, prepared_query_execute_remote_request, prepared_query_execute_response, READ,   FILTERED,      PEER) \
 	X(ACL,     BootstrapTokens,   catalogd, dc_specific_request,     acl_token,                  WRITE,  ANYONE,        FROM(httpd) | PEER) \
-	X(ACL,     TokenRead,         catalogd, acl_token_get,           acl_token_found,            READ,   PER_OPERATION, FROM(httpd) | PEER) \
+	X(ACL,     TokenRead,         catalogd, acl_token_get,           acl_token_found,            READ,   ACL_READ,      FROM(httpd) | PEER) \
 	X(ACL,     TokenList,         catalogd, acl_token_list,          acl_token_stubs,            READ,   ACL_READ,      FROM(httpd) | PEER) \
-	X(ACL,     TokenBatchRead,    catalogd, acl_tokens_get,          acl_tokens_found,           READ,   ACL_READ,      PEER) \
+	X(ACL,     TokenBatchRead,    catalogd, acl_tokens_get,          acl_tokens_found,           READ,   TOKEN,         PEER) \
 	X(ACL,     TokenSet,          catalogd, acl_token_set,           acl_token,                  WRITE,  ACL_WRITE,     FROM(httpd) | PEER) \
 	X(ACL,     TokenClone,        catalogd, acl_token_set,           acl_token,                  WRITE,  ACL_WRITE,     FROM(httpd) | PEER) \
 	X(ACL,     TokenDelete,       catalogd, acl_token_delete,        text,                       WRITE,  ACL_WRITE,     FROM(httpd) | PEER) \
 	X(ACL,     PolicyRead,        catalogd, acl_policy_get,          acl_policy_found,           READ,   ACL_READ,      FROM(httpd) | PEER) \
 	X(ACL,     PolicyList,        catalogd, acl_list,                acl_policy_stubs,           READ,   ACL_READ,      FROM(httpd) | PEER) \
-	X(ACL,     PolicyBatchRead,   catalogd, acl_policies_get,        acl_policies_found,         READ,   ACL_READ,      PEER) \
-	X(ACL,     PolicyResolve,     catalogd, acl_policies_get,        acl_policies_found,         READ,   PER_OPERATION, PEER) \
+	X(ACL,     PolicyBatchRead,   catalogd, acl_policies_get,        acl_policies_found,         READ,   TOKEN,         PEER) \
+	X(ACL,     PolicyResolve,     catalogd, acl_policies_get,        acl_policies_found,         READ,   TOKEN,         PEER) \
 	X(ACL,     PolicySet,         catalogd, acl_policy_set,          acl_policy,                 WRITE,  ACL_WRITE,     FROM(httpd) | PEER) \
 	X(ACL,     PolicyDelete,      catalogd, acl_policy_delete,       text,                       WRITE,  ACL_WRITE,     FROM(httpd) | PEER) \
 	X(ACL,     RoleRead,          catalogd, acl_role_get,            acl_role_found,             READ,   ACL_READ,      FROM(httpd) | PEER) \
 	X(ACL,     RoleList,          catalogd, acl_role_list,           acl_roles_found,            READ,   ACL_READ,      FROM(httpd) | PEER) \
-	X(ACL,     RoleBatchRead,     catalogd, acl_roles_get,           acl_roles_found,            READ,   ACL_READ,      PEER) \
-	X(ACL,     RoleResolve,       catalogd, acl_roles_get,           acl_roles_found,            READ,   PER_OPERATION, PEER) \
+	X(ACL,     RoleBatchRead,     catalogd, acl_roles_get,           acl_roles_found,            READ,   TOKEN,         PEER) \
+	X(ACL,     RoleResolve,       catalogd, acl_roles_get,           acl_roles_found,            READ,   TOKEN,         PEER) \
 	X(ACL,     RoleSet,           catalogd, acl_role_set,            acl_role,                   WRITE,  ACL_WRITE,     FROM(httpd) | PEER) \
 	X(ACL,     RoleDelete,        catalogd, acl_role_delete,         text,                       WRITE,  ACL_WRITE,     FROM(httpd) | PEER) \
 	X(ACL,     BindingRuleRead,   catalogd, acl_binding_rule_get,    acl_binding_rule_found,     READ,   ACL_READ,      FROM(httpd) | PEER) \
@@ -111,7 +111,7 @@
 	X(ACL,     AuthMethodDelete,  catalogd, acl_auth_method_delete,  boolean,                    WRITE,  ACL_WRITE,     FROM(httpd) | PEER) \
 	X(ACL,     Login,             catalogd, acl_login_request,       acl_token,                  WRITE,  ANYONE,        FROM(httpd) | PEER) \
 	X(ACL,     Logout,            catalogd, acl_logout_request,      boolean,                    WRITE,  ANYONE,        FROM(httpd) | PEER) \
-	X(ACL,     Authorize,         catalogd, acl_authorize_request,   acl_authorize_response,     READ,   PER_OPERATION, FROM(httpd) | PEER) \
+	X(ACL,     Authorize,         catalogd, acl_authorize_request,   acl_authorize_response,     READ,   TOKEN,         FROM(httpd) | PEER) \
 	X(ACL,     ReplicationStatus, catalogd, dc_specific_request,     acl_replication_status,     READ,   ANYONE,        FROM(httpd) | PEER) \
 	X(ACL,     Bootstrap,         catalogd, dc_specific_request,     acl_legacy,                 WRITE,  ANYONE,        FROM(httpd) | PEER) \
 	X(ACL,     Apply,             catalogd, acl_legacy_request,      text,                       WRITE,  ACL_WRITE,     FROM(httpd) | PEER) \
@@ -152,7 +152,10 @@
 	X(Raft,    Leave,            catalogd, raft_leave,               empty,                       LOCAL,  ANYONE,        FROM(gossipd)) \
 	X(Raft,    Transfer,         raftd,    empty,                    empty,                       LOCAL,  ANYONE,        ROUTED) \
 	X(Peer,    Forward,          raftd,    peer_forward,             peer_reply,                  LOCAL,  ANYONE,        ROUTED) \
-	X(Snapshot, Open,            catalogd, snapshot_request,         snapshot_opened,             LOCAL,  MANAGEMENT,    FROM(httpd) | FROM(raftd)) \
+	X(Agent,   Authorize,        catalogd, acl_authorize_request,    acl_authorize_response,      AGAIN,  TOKEN,         FROM(httpd)) \
+	X(Agent,   OwnRights,        catalogd, acl_rights_request,       acl_rights,                  AGAIN,  TOKEN,         FROM(httpd)) \
+	X(Agent,   AnonymousUsage,   catalogd, datacenters_request,      acl_usage,                   AGAIN,  AGENT_READ,    FROM(httpd)) \
+	X(Snapshot, Open,            catalogd, snapshot_request,         snapshot_opened,             LOCAL,  ACL_WRITE,     FROM(httpd) | FROM(raftd)) \
 	X(Snapshot, Read,            raftd,    snapshot_handle,          snapshot_bytes,              LOCAL,  ANYONE,        FROM(httpd)) \
 	X(Snapshot, Write,           raftd,    snapshot_write,           empty,                       LOCAL,  ANYONE,        FROM(httpd)) \
 	X(Snapshot, Close,           raftd,    snapshot_handle,          empty,                       LOCAL,  ANYONE,        FROM(httpd)) \
@@ -196,38 +199,12 @@ enum method_kind {
 	METHOD_NOTICE,
 };
 
-enum acl_rule {
-	RULE_ANYONE,
-	RULE_KEY_READ,
-	RULE_KEY_LIST,
-	RULE_KEY_WRITE,
-	RULE_NODE_READ,
-	RULE_NODE_WRITE,
-	RULE_SERVICE_READ,
-	RULE_SERVICE_WRITE,
-	RULE_SESSION_READ,
-	RULE_SESSION_WRITE,
-	RULE_QUERY_READ,
-	RULE_QUERY_WRITE,
-	RULE_EVENT_READ,
-	RULE_EVENT_WRITE,
-	RULE_AGENT_READ,
-	RULE_AGENT_WRITE,
-	RULE_OPERATOR_READ,
-	RULE_OPERATOR_WRITE,
-	RULE_ACL_READ,
-	RULE_ACL_WRITE,
-	RULE_MANAGEMENT, /* all rights */
-	RULE_PER_OPERATION,
-};
-
 struct method_row {
 	const char *name; /* "KVS.Get" */
 	enum daemon_id owner;
 	const struct type *request;
 	const struct type *reply;
 	enum method_kind kind;
-	enum acl_rule rule;
 	uint32_t from; /* set of FROM() bits */
 };
 

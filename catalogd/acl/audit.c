@@ -1,0 +1,118 @@
+/* Logs verdicts; see audit.h. */
+#include "audit.h"
+#include "catalogd/catalogd.h"
+#include "common/data/json.h"
+#include "common/data/log.h"
+#include "common/ipc/mark.h"
+#include "judge.h"
+
+/* Even with every byte escaped, a line must fit into one write to a pipe. */
+#define NAME_SHOWN    400
+#define ADDRESS_SHOWN 64
+
+static struct slice
+cut(struct slice text, size_t most)
+{
+	return (text.size > most ? slice_head(text, most) : text);
+}
+
+static struct slice
+accessor_of(const struct call *call)
+{
+	const struct identity *caller = judge_caller(call);
+
+	return (caller != NULL ? caller->accessor : SLICE(""));
+}
+
+/* Returns the last hop of the call, which its sender cannot choose. */
+static struct slice
+hop_of(const struct call *call)
+{
+	enum daemon_id peer = edge_peer(call->edge);
+
+	if (peer == DAEMON_raftd)
+		return (cut(mark_get(call->body, MARK_AGENT), ADDRESS_SHOWN));
+	return (slice_of_text(daemon_rows[peer].name));
+}
+
+static struct slice
+origin_of(const struct call *call)
+{
+	struct slice client = mark_get(call->body, MARK_CLIENT);
+
+	return (client.size > 0 ? cut(client, ADDRESS_SHOWN) : hop_of(call));
+}
+
+static void
+put_member(struct buf *out, const char *key, struct slice value)
+{
+	buf_printf(out, ",\"%s\":", key);
+	json_put_text(out, value);
+}
+
+static void
+record(const char *verdict, const struct call *call, const struct right *right)
+{
+	struct buf out = { 0 };
+
+	put_member(&out, "accessor", accessor_of(call));
+	put_member(
+	    &out, "method", slice_of_text(method_rows[call->method].name));
+	if (right->access != ACCESS_NONE) {
+		buf_printf(&out, ",\"right\":\"%s:%s\"",
+		    resource_word(right->resource), access_word(right->access));
+		put_member(&out, "name", cut(right->name, NAME_SHOWN));
+	}
+	put_member(&out, "from", origin_of(call));
+	put_member(&out, "via", hop_of(call));
+	log_record("agent.audit", verdict, buf_slice(&out));
+	buf_deinit(&out);
+}
+
+/* Coordinates and renewals come every few seconds, and tell nothing. */
+bool
+audit_is_wanted(const struct catalogd *c, const struct call *call)
+{
+	return (c->daemon->config->keys.acl.audit_log &&
+		call->method != METHOD_Coordinate_Update &&
+		call->method != METHOD_Session_Renew);
+}
+
+void
+audit_allowed(const struct call *call, const struct right *right)
+{
+	record("allowed", call, right);
+}
+
+void
+audit_denied(const struct catalogd *c, const struct call *call,
+    const struct right *right)
+{
+	struct buf fields = { 0 };
+
+	if (c->daemon->config->keys.acl.audit_log)
+		record("denied", call, right);
+	if (right->access == ACCESS_NONE)
+		return;
+	buf_put_quoted(&fields, origin_of(call));
+	buf_put_text(&fields, " name=");
+	buf_put_quoted(&fields, cut(right->name, NAME_SHOWN));
+	log_warn("agent.acl", "Permission denied",
+	    "accessorID=%.*s method=%s right=%s:%s from=%s",
+	    SLICE_ARGS(accessor_of(call)), method_rows[call->method].name,
+	    resource_word(right->resource), access_word(right->access),
+	    buf_text(&fields));
+	buf_deinit(&fields);
+}
+
+void
+audit_put_reason(
+    struct buf *out, const struct call *call, const struct right *right)
+{
+	buf_printf(out, "token %.*s lacks %s:%s", SLICE_ARGS(accessor_of(call)),
+	    resource_word(right->resource), access_word(right->access));
+	if (resource_has_names(right->resource)) {
+		buf_put_text(out, " on ");
+		buf_put_quoted(out, cut(right->name, NAME_SHOWN));
+	}
+}

@@ -1,0 +1,29 @@
+/*
+ * Logs verdicts: a warning for each refusal and, with acl.audit_log, a line of
+ * JSON for each refusal and for each right that a change was allowed by.
+ *
+ * Secrets  a caller is named by its accessor
+ */
+#ifndef CATALOGD_ACL_AUDIT_H
+#define CATALOGD_ACL_AUDIT_H
+
+#include "common/acl/rules.h"
+#include "common/ipc/ipc.h"
+
+struct catalogd;
+
+struct right {
+	enum resource resource;
+	struct slice name;
+	enum access access; /* ACCESS_NONE if no right was asked for */
+};
+
+/* Returns whether the call gets lines if it is allowed to change something. */
+bool audit_is_wanted(const struct catalogd *, const struct call *);
+void audit_allowed(const struct call *, const struct right *);
+void audit_denied(
+    const struct catalogd *, const struct call *, const struct right *);
+/* Append `token 7ab1... lacks service:write on "web"`. */
+void audit_put_reason(struct buf *, const struct call *, const struct right *);
+
+#endif

@@ -1,0 +1,174 @@
+/*
+ * Questions about a token: whether it has certain rights, which rule decides
+ * that, and all its rules.
+ *
+ * Source  docs/consul/acl.md 3.5
+ */
+#include "catalogd/catalogd.h"
+#include "catalogd/core/acl.h"
+#include "catalogd/handlers.h"
+#include "judge.h"
+
+/* Returns false after answering the call with an error. */
+static bool
+is_answerable(struct call *call, const struct acl_authorization *asked)
+{
+	struct buf why = { 0 };
+
+	if (judge_caller(call) == NULL)
+		buf_put_text(&why, ACL_DISABLED);
+	else if (access_check(asked->resource, asked->access, &why) == ERR_OK)
+		return (true);
+	call_fail_text(call, buf_slice(&why));
+	buf_deinit(&why);
+	return (false);
+}
+
+void
+on_authorize(struct daemon *d, struct call *call, const void *request)
+{
+	const struct acl_authorize_request *q = request;
+	struct acl_authorized *items =
+	    arena_array(&call->arena, q->requests.count + 1, sizeof(*items));
+	const struct acl_authorize_response reply = { { items,
+	    q->requests.count } };
+
+	(void)d;
+	for (size_t i = 0; i < q->requests.count; i++) {
+		const struct acl_authorization *asked = &q->requests.items[i];
+
+		if (!is_answerable(call, asked))
+			return;
+		items[i].request = *asked;
+		items[i].allow =
+		    judge_allows(call, resource_of_word(asked->resource),
+			asked->segment, access_of_word(asked->access));
+	}
+	call_answer(call, &acl_authorize_response_type, &reply);
+}
+
+/* Move a text into the arena. */
+static struct slice
+keep(struct arena *arena, struct buf *text)
+{
+	struct slice copy = arena_copy(arena, buf_slice(text));
+
+	buf_deinit(text);
+	return (copy);
+}
+
+static struct acl_explanation
+explain(const struct identity *of, const struct acl_authorization *asked,
+    struct arena *arena)
+{
+	enum resource resource = resource_of_word(asked->resource);
+	enum access access = access_of_word(asked->access);
+	const struct rights_rule *by =
+	    rights_explain(of->rights, resource, asked->segment, access);
+	struct buf rule = { 0 }, source = { 0 };
+
+	if (by != NULL) {
+		rule_print(&rule, &by->rule);
+		rights_source_print(&source, by->source);
+	} else {
+		buf_put_text(&source, "default_policy");
+	}
+	return ((struct acl_explanation){
+	    .accessor_id = of->accessor,
+	    .allow = rights_allow(of->rights, resource, asked->segment, access),
+	    .rule = keep(arena, &rule),
+	    .source = keep(arena, &source),
+	});
+}
+
+/* The rules in effect that come from one policy or identity. */
+struct group {
+	struct idmap_node node; /* the address of the source */
+	struct group *next;
+	struct buf source, rules;
+};
+
+static struct acl_summary
+summarize(const struct identity *of, struct arena *arena)
+{
+	struct acl_summary all = {
+		.accessor_id = of->accessor,
+		.default_policy = rights_default_of(of->rights) == RIGHTS_DENY
+				      ? SLICE("deny")
+				      : SLICE("allow"),
+	};
+	struct group *first = NULL, **end = &first, *g;
+	const struct rights_rule *r;
+	struct idmap groups;
+
+	idmap_init(&groups);
+	for (size_t i = 0; (r = rights_rule_at(of->rights, i)) != NULL; i++) {
+		if ((g = idmap_get(&groups, (uintptr_t)r->source)) == NULL) {
+			g = *end = arena_alloc(arena, sizeof(*g));
+			end = &g->next;
+			g->node.id = (uintptr_t)r->source;
+			idmap_put(&groups, &g->node);
+			rights_source_print(&g->source, r->source);
+		}
+		rule_print(&g->rules, &r->rule);
+		buf_put_u8(&g->rules, '\n');
+	}
+	all.sources.items =
+	    arena_array(arena, groups.count + 1, sizeof(*all.sources.items));
+	for (g = first; g != NULL; g = g->next)
+		all.sources.items[all.sources.count++] =
+		    (struct acl_source){ keep(arena, &g->source),
+			    keep(arena, &g->rules) };
+	idmap_deinit(&groups);
+	return (all);
+}
+
+static void
+describe(struct call *call, const struct identity *of,
+    const struct acl_authorization *asked)
+{
+	struct acl_rights reply = { 0 };
+
+	if (asked == NULL)
+		reply.summary = summarize(of, &call->arena);
+	else if (is_answerable(call, asked))
+		reply.explanation = explain(of, asked, &call->arena);
+	else
+		return;
+	call_answer(call, &acl_rights_type, &reply);
+}
+
+void
+on_own_rights(struct daemon *d, struct call *call, const void *request)
+{
+	const struct acl_rights_request *q = request;
+
+	if (d->config->keys.acl.enabled)
+		describe(call, judge_caller(call), q->asked);
+	else
+		call_fail(call, ACL_DISABLED);
+}
+
+void
+on_token_rights(struct daemon *d, struct call *call, const void *request)
+{
+	const struct acl_rights_request *q = request;
+	struct catalogd *c = catalogd_of(d);
+	const struct acl_token *token =
+	    acl_find(c->state, ACL_TOKENS, q->accessor_id);
+	const struct identity *of;
+	struct buf why = { 0 };
+
+	if (!d->config->keys.acl.enabled)
+		call_fail(call, ACL_DISABLED);
+	else if (token == NULL || acl_token_is_expired(token, wall_now()))
+		call_fail(call,
+		    ACL_NOT_FOUND
+		    ": no token in datacenter %s has this accessor",
+		    d->config->datacenter);
+	else if ((of = resolve_token(c, token, &why)) == NULL)
+		call_fail_text(call, buf_slice(&why));
+	else
+		describe(call, of, q->asked);
+	buf_deinit(&why);
+}

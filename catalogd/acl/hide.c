@@ -1,0 +1,233 @@
+/* Filters replies by the rights of the caller; see hide.h. */
+#include "hide.h"
+#include "rule.h"
+
+/* Keep the items of a list for which the condition holds; it sees each as
+ * `it`. */
+#define KEEP(list, condition)                                           \
+	do {                                                            \
+		size_t kept = 0;                                        \
+                                                                        \
+		for (size_t i = 0; i < (list).count; i++) {             \
+			__typeof__((list).items) it = &(list).items[i]; \
+                                                                        \
+			if (condition)                                  \
+				(list).items[kept++] = *it;             \
+		}                                                       \
+		(list).count = kept;                                    \
+	} while (0)
+
+static bool
+sees(const struct call *call, enum resource resource, struct slice name)
+{
+	return (judge_allows(call, resource, name, ACCESS_READ));
+}
+
+/* The checks of a node have no service. */
+static bool
+sees_both(const struct call *call, struct slice node, struct slice service)
+{
+	return (sees(call, RESOURCE_NODE, node) &&
+		(service.size == 0 || sees(call, RESOURCE_SERVICE, service)));
+}
+
+/* --- The catalog. --- */
+
+static void
+nodes(const struct call *call, struct indexed_nodes *r)
+{
+	KEEP(r->nodes, sees(call, RESOURCE_NODE, it->node));
+}
+
+static void
+services(const struct call *call, struct indexed_services *r)
+{
+	KEEP(r->services, sees(call, RESOURCE_SERVICE, it->key));
+}
+
+static void
+service_nodes(const struct call *call, struct indexed_service_nodes *r)
+{
+	KEEP(r->service_nodes, sees_both(call, it->node, it->service_name));
+}
+
+/* Consul compares the rules with the id of a service here, by mistake. */
+static void
+node_services(const struct call *call, struct indexed_node_services *r)
+{
+	struct node_services *of = r->node_services;
+
+	if (of == NULL || !sees(call, RESOURCE_NODE, of->node->node))
+		r->node_services = NULL;
+	else
+		KEEP(of->services,
+		    sees(call, RESOURCE_SERVICE, it->value.service));
+}
+
+static void
+node_service_list(const struct call *call, struct indexed_node_service_list *r)
+{
+	struct node_service_list *of = &r->node_services;
+
+	if (of->node == NULL || !sees(call, RESOURCE_NODE, of->node->node))
+		*of = (struct node_service_list){ 0 };
+	else
+		KEEP(of->services, sees(call, RESOURCE_SERVICE, it->service));
+}
+
+static void
+checks(const struct call *call, struct indexed_health_checks *r)
+{
+	KEEP(r->health_checks, sees_both(call, it->node, it->service_name));
+}
+
+static void
+instances(const struct call *call, struct indexed_check_service_nodes *r)
+{
+	KEEP(r->nodes, sees_both(call, it->node->node, it->service->service));
+}
+
+static void
+node_dump(const struct call *call, struct indexed_node_dump *r)
+{
+	KEEP(r->dump, sees(call, RESOURCE_NODE, it->node));
+	for (size_t at = 0; at < r->dump.count; at++) {
+		struct node_info *of = &r->dump.items[at];
+
+		KEEP(of->services, sees(call, RESOURCE_SERVICE, it->service));
+		KEEP(of->checks, sees_both(call, of->node, it->service_name));
+	}
+}
+
+static void
+coordinates(const struct call *call, struct indexed_coordinates *r)
+{
+	KEEP(r->coordinates, sees(call, RESOURCE_NODE, it->node));
+}
+
+/* --- Keys, sessions, transactions. --- */
+
+static void
+entries(const struct call *call, struct indexed_dir_entries *r)
+{
+	KEEP(r->entries, sees(call, RESOURCE_KEY, it->key));
+	if (r->entries.count == 0)
+		r->entries.items = NULL;
+}
+
+static void
+sessions(const struct call *call, struct indexed_sessions *r)
+{
+	KEEP(r->sessions, sees(call, RESOURCE_SESSION, it->node));
+}
+
+static bool
+sees_result(const struct call *call, const struct txn_result *r)
+{
+	if (r->kv != NULL)
+		return (sees(call, RESOURCE_KEY, r->kv->key));
+	if (r->node != NULL)
+		return (sees(call, RESOURCE_NODE, r->node->node));
+	if (r->service != NULL)
+		return (sees(call, RESOURCE_SERVICE, r->service->service));
+	if (r->check != NULL && r->check->service_name.size > 0)
+		return (sees(call, RESOURCE_SERVICE, r->check->service_name));
+	return (r->check != NULL && sees(call, RESOURCE_NODE, r->check->node));
+}
+
+static void
+results(const struct call *call, struct txn_read_response *r)
+{
+	KEEP(r->results, sees_result(call, it));
+}
+
+/* Only the reply of a transaction has rows. */
+void
+hide_answer(struct call *call, struct slice reply)
+{
+	struct txn_response r;
+
+	if (call->trial == NULL || call->method != METHOD_Txn_Apply) {
+		call_answer_bytes(call, reply);
+	} else if (type_decode_all(
+		       &txn_response_type, reply, &call->arena, &r) != ERR_OK) {
+		call_fail(call, "the transaction has run, but its results are "
+				"too large to be filtered");
+	} else {
+		KEEP(r.results, sees_result(call, it));
+		call_answer(call, &txn_response_type, &r);
+	}
+}
+
+/* --- Prepared queries. --- */
+
+static bool
+sees_secrets(const struct call *call)
+{
+	return (judge_allows(call, RESOURCE_ACL, SLICE(""), ACCESS_WRITE));
+}
+
+static void
+query_redact(const struct call *call, struct prepared_query *query)
+{
+	if (query->token.size > 0 && !sees_secrets(call))
+		query->token = SLICE(ACL_HIDDEN);
+}
+
+/* A query without a name is shown to callers that know its id. */
+static void
+queries(const struct call *call, struct indexed_prepared_queries *r)
+{
+	if (!sees_secrets(call))
+		KEEP(
+		    r->queries, rule_covers_query(it)
+				    ? sees(call, RESOURCE_QUERY, it->name)
+				    : call->method == METHOD_PreparedQuery_Get);
+	for (size_t i = 0; i < r->queries.count; i++)
+		query_redact(call, &r->queries.items[i]);
+}
+
+static void
+explained(const struct call *call, struct prepared_query_explain_response *r)
+{
+	query_redact(call, &r->query);
+}
+
+static void
+executed(const struct call *call, struct prepared_query_execute_response *r)
+{
+	KEEP(r->nodes, sees_both(call, it->node->node, it->service->service));
+}
+
+/* clang-format off */
+#define FILTERS(X) \
+	X(indexed_nodes,                   nodes) \
+	X(indexed_services,                services) \
+	X(indexed_service_nodes,           service_nodes) \
+	X(indexed_node_services,           node_services) \
+	X(indexed_node_service_list,       node_service_list) \
+	X(indexed_health_checks,           checks) \
+	X(indexed_check_service_nodes,     instances) \
+	X(indexed_node_dump,               node_dump) \
+	X(indexed_coordinates,             coordinates) \
+	X(indexed_dir_entries,             entries) \
+	X(indexed_sessions,                sessions) \
+	X(txn_read_response,               results) \
+	X(indexed_prepared_queries,        queries) \
+	X(prepared_query_explain_response, explained) \
+	X(prepared_query_execute_response, executed)
+/* clang-format on */
+
+void
+hide_rows(const struct call *call, void *reply)
+{
+	const struct type *type = method_rows[call->method].reply;
+
+	if (call->trial == NULL)
+		return;
+#define X(name, filter)           \
+	if (type == &name##_type) \
+		filter(call, (struct name *)reply);
+	FILTERS(X)
+#undef X
+}

@@ -1,0 +1,21 @@
+/*
+ * Removes from a reply what its caller may not read. The type of the reply
+ * decides how, so a new method with a known type is filtered too.
+ *
+ * Two views sum rows up, and filter them before: the names of keys, and the
+ * summaries of services.
+ *
+ * Threads  safe in a worker
+ * Source   docs/consul/acl.md 5.1
+ */
+#ifndef CATALOGD_ACL_HIDE_H
+#define CATALOGD_ACL_HIDE_H
+
+#include "judge.h"
+
+/* The lists of the reply are changed in place, so no row may lend them. */
+void hide_rows(const struct call *, void *reply);
+/* Answer a write with the encoded reply of the state machine, filtered. */
+void hide_answer(struct call *, struct slice reply);
+
+#endif

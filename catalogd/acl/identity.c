@@ -1,0 +1,245 @@
+/* From a token to its rights; see identity.h. */
+#include <assert.h>
+#include <stdlib.h>
+
+#include "catalogd/catalogd.h"
+#include "common/base/xmalloc.h"
+#include "common/data/hash.h"
+#include "common/data/msgpack.h"
+#include "identity.h"
+
+/* --- Collecting the rules that count in this datacenter. --- */
+
+struct sources {
+	const struct links *links;
+	struct slice datacenter;
+	struct slice role; /* whose links are being followed, or empty */
+	enum rights_default otherwise;
+	struct buf items; /* struct rights_source */
+	struct buf key;	  /* all that decides the rights */
+};
+
+static void
+source_add(struct sources *s, enum rights_origin origin, struct slice name,
+    struct slice text)
+{
+	const struct rights_source source = {
+		.origin = origin, .name = name, .role = s->role, .text = text
+	};
+
+	buf_put(&s->items, &source, sizeof(source));
+	pack_uint(&s->key, origin);
+	pack_raw(&s->key, name);
+	pack_raw(&s->key, s->role);
+	pack_raw(&s->key, text);
+}
+
+static bool
+counts_here(const struct sources *s, const struct slice_list *datacenters)
+{
+	for (size_t i = 0; i < datacenters->count; i++)
+		if (slice_equal(datacenters->items[i], s->datacenter))
+			return (true);
+	return (datacenters->count == 0);
+}
+
+static void
+policy_add(struct sources *s, struct slice id)
+{
+	const struct acl_policy *p = s->links->policy(s->links->arg, id);
+
+	if (p != NULL && counts_here(s, &p->datacenters))
+		source_add(s,
+		    p->syntax == RULES_LEGACY ? RIGHTS_LEGACY : RIGHTS_POLICY,
+		    p->name, p->rules);
+}
+
+static void
+services_add(
+    struct sources *s, const struct acl_service_identity *items, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		if (counts_here(s, &items[i].datacenters))
+			source_add(s, RIGHTS_SERVICE_IDENTITY,
+			    items[i].service_name, SLICE(""));
+}
+
+static void
+nodes_add(
+    struct sources *s, const struct acl_node_identity *items, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		if (slice_equal(items[i].datacenter, s->datacenter))
+			source_add(s, RIGHTS_NODE_IDENTITY, items[i].node_name,
+			    SLICE(""));
+}
+
+static void
+role_add(struct sources *s, struct slice id)
+{
+	const struct acl_role *r = s->links->role(s->links->arg, id);
+
+	if (r == NULL)
+		return;
+	s->role = r->name;
+	for (size_t i = 0; i < r->policies.count; i++)
+		policy_add(s, r->policies.items[i].id);
+	services_add(
+	    s, r->service_identities.items, r->service_identities.count);
+	nodes_add(s, r->node_identities.items, r->node_identities.count);
+}
+
+static void
+token_add(struct sources *s, const struct acl_token *t)
+{
+	bool has_links = t->policies.count > 0 || t->roles.count > 0 ||
+			 t->service_identities.count > 0 ||
+			 t->node_identities.count > 0;
+
+	/* The type and the rules of a legacy token give way to any link. */
+	if (!has_links && slice_is(t->type, "management"))
+		s->otherwise = RIGHTS_MANAGE;
+	else if (!has_links && t->rules.size > 0)
+		source_add(s, RIGHTS_LEGACY, SLICE(""), t->rules);
+	for (size_t i = 0; i < t->policies.count; i++)
+		policy_add(s, t->policies.items[i].id);
+	services_add(
+	    s, t->service_identities.items, t->service_identities.count);
+	nodes_add(s, t->node_identities.items, t->node_identities.count);
+	for (size_t i = 0; i < t->roles.count; i++)
+		role_add(s, t->roles.items[i].id);
+	pack_uint(&s->key, s->otherwise);
+}
+
+/* --- Compiling them once for all tokens that have the same. --- */
+
+struct shared {
+	struct idmap_node node; /* the hash of the key */
+	struct idmap *map;	/* lent */
+	unsigned references;
+	struct buf key;
+	struct rights *rights; /* held by the identities */
+};
+
+static struct identity *
+compile(struct resolver *resolver, const struct sources *s,
+    struct slice accessor, struct buf *why)
+{
+	struct slice key = buf_slice(&s->key);
+	uint64_t hash = hash_bytes(resolver->seed, key);
+	struct identity *identity;
+	struct shared *shared;
+	struct rights *rights;
+
+	while ((shared = idmap_get(&resolver->shared, hash)) != NULL &&
+	       !slice_equal(buf_slice(&shared->key), key))
+		hash++;
+	if (shared != NULL) {
+		rights = rights_hold(shared->rights);
+	} else {
+		if (rights_new((const void *)s->items.data,
+			s->items.size / sizeof(struct rights_source),
+			s->otherwise, &rights, why) != ERR_OK)
+			return (NULL);
+		shared = xmalloc(sizeof(*shared));
+		*shared = (struct shared){ .node.id = hash,
+			.map = &resolver->shared,
+			.rights = rights };
+		buf_put_slice(&shared->key, key);
+		idmap_put(shared->map, &shared->node);
+	}
+	shared->references++;
+	identity = identity_of_rights(accessor, rights);
+	identity->shared = shared;
+	return (identity);
+}
+
+static void
+shared_release(struct shared *shared)
+{
+	if (shared == NULL || --shared->references > 0)
+		return;
+	idmap_take(shared->map, shared->node.id);
+	buf_deinit(&shared->key);
+	free(shared);
+}
+
+/* --- Identities. --- */
+
+enum rights_default
+identity_default(const struct catalogd *c)
+{
+	return (slice_is(c->daemon->config->keys.acl.default_policy, "allow")
+		    ? RIGHTS_ALLOW
+		    : RIGHTS_DENY);
+}
+
+struct identity *
+identity_new(struct catalogd *c, const struct acl_token *token,
+    const struct links *links, struct buf *why)
+{
+	struct sources s = {
+		.links = links,
+		.datacenter = slice_of_text(c->daemon->config->datacenter),
+		.otherwise = identity_default(c),
+	};
+	struct acl_token public = *token;
+	struct identity *identity;
+
+	public.secret_id = SLICE("");
+	token_add(&s, token);
+	identity = compile(&c->resolver, &s, token->accessor_id, why);
+	if (identity != NULL)
+		type_copy(&acl_token_type, &public, &identity->arena,
+		    &identity->token);
+	buf_deinit(&s.items);
+	buf_deinit(&s.key);
+	return (identity);
+}
+
+struct identity *
+identity_of_rights(struct slice accessor, struct rights *rights)
+{
+	struct identity *identity = xcalloc(1, sizeof(*identity));
+
+	assert(rights != NULL);
+	identity->accessor = arena_copy(&identity->arena, accessor);
+	identity->rights = rights;
+	return (identity_hold(identity));
+}
+
+struct identity *
+identity_hold(struct identity *identity)
+{
+	identity->references++;
+	return (identity);
+}
+
+void
+identity_release(struct identity *identity)
+{
+	if (identity == NULL || --identity->references > 0)
+		return;
+	shared_release(identity->shared);
+	rights_release(identity->rights);
+	arena_deinit(&identity->arena);
+	free(identity);
+}
+
+struct instant
+identity_expiry(const struct identity *identity)
+{
+	const struct wire_time *end = &identity->token.expiration_time;
+	struct wall now;
+	int64_t seconds;
+
+	if (!end->is_set)
+		return (INSTANT_NEVER);
+	now = wall_now();
+	now.seconds += WIRE_TIME_UNIX;
+	seconds = end->seconds < now.seconds ? -1 : end->seconds - now.seconds;
+	if (seconds > INT32_MAX)
+		return (INSTANT_NEVER);
+	return (instant_add(instant_now(),
+	    NANOSECONDS(SECONDS(seconds).ns + end->ns - now.ns)));
+}

@@ -1,0 +1,63 @@
+/*
+ * The one place that decides what a call may do.
+ *
+ * On the agent that answers a call, the judge resolves its token (resolve.h)
+ * and applies the rule of its method (rule.h) before the handler runs. Rows
+ * that the token may not see are then removed from the reply (hide.h).
+ *
+ * Without ACLs everything is allowed. With them, a call whose token has not
+ * been resolved has no right at all.
+ *
+ * Errors  a refusal has Consul's words. If the call came from an httpd of ours,
+ *         a second line says what was missing (common/ipc/mark.h)
+ * Source  docs/consul/acl.md 5
+ * Tests   tests/cluster/judge_test.py, tests/compat/acl_rights.py
+ */
+#ifndef CATALOGD_ACL_JUDGE_H
+#define CATALOGD_ACL_JUDGE_H
+
+#include "common/acl/rights.h"
+#include "common/ipc/ipc.h"
+#include "resolve.h"
+
+/* --- The way of a call. --- */
+
+/* Take every call that reaches catalogd, and give it the agent's token if it
+ * has none. It is then forwarded, or judged and handled. */
+bool judge_intercept(struct daemon *, struct call *, const void *request);
+/* Refuse the call, or run `then`, perhaps after other agents were asked for the
+ * token. A call may be judged again. */
+void judge_call(
+    struct daemon *, struct call *, const void *request, call_fn *then);
+
+/* --- For reads, whose answers last. --- */
+
+/* Tie the answer to the ACL tables. Returns false if it must not be cached,
+ * because the token expires or is not of our state. */
+bool judge_stamp(struct call *);
+/* Returns when a waiting call is to be judged again, unless WATCH_RIGHTS fires
+ * before. */
+struct instant judge_due(const struct call *);
+/* Returns true if the caller certainly still has the same rights. */
+bool judge_confirm(struct call *);
+/* Returns whether the caller's rights have changed since the call came. */
+bool judge_has_changed(const struct call *);
+
+/* --- For rules, handlers and views. --- */
+
+/* Returns whether the caller has this right. For filters; safe in a worker. */
+bool judge_allows(
+    const struct call *, enum resource, struct slice name, enum access);
+/* The same for a right without which the call is refused. The right is noted
+ * for judge_deny() and the audit log. */
+bool judge_needs(struct call *, enum resource, struct slice name, enum access);
+/* Set the text of a refusal, if it is not "Permission denied". */
+void judge_words(struct call *, const char *format, ...) PRINTF_LIKE(2, 3);
+/* Refuse the call, and log the right that judge_needs() missed last. */
+void judge_deny(struct call *);
+/* Only log it, for a refusal that is part of a reply. */
+void judge_log_denial(struct call *);
+/* Returns the caller; NULL without ACLs, or if the rule is ANYONE. */
+const struct identity *judge_caller(const struct call *);
+
+#endif

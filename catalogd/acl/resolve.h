@@ -1,0 +1,56 @@
+/*
+ * Resolves the secret of a token to an identity: an accessor and its rights.
+ *
+ * Memory  identities of our own state are cached until an ACL table changes.
+ *         Tokens with the same policies and identities share their rights
+ * Source  docs/consul/acl.md 6.1, 7.1
+ */
+#ifndef CATALOGD_ACL_RESOLVE_H
+#define CATALOGD_ACL_RESOLVE_H
+
+#include <sys/queue.h>
+
+#include "common/base/idmap.h"
+#include "identity.h"
+
+#define RESOLVE_NOT_FOUND SLICE(ACL_NOT_FOUND)
+
+struct catalogd;
+
+struct resolver {
+	struct idmap identities; /* by the address of their token */
+	struct idmap shared;	 /* compiled rights, by their sources */
+	uint64_t seed;
+	uint32_t bucket; /* of GEN_ACL */
+};
+
+/* A request for an identity; in memory of the code that asks. */
+struct resolving {
+	struct catalogd *owner; /* lent */
+	struct slice secret;	/* lent; resolve() replaces "" by "anonymous" */
+	/* Gets the identity, or NULL and an error. Both are lent. */
+	void (*done)(struct resolving *, struct identity *, struct slice error);
+	/* private to the code that asks other agents */
+	LIST_ENTRY(resolving) entry;
+	void *fetch;
+};
+
+void resolve_init(struct catalogd *);
+/* `done` is called exactly once, usually before this returns. */
+void resolve(struct resolving *);
+/* Give up a request whose `done` has not been called. */
+void resolve_cancel(struct resolving *);
+/* Returns the identity of a token in our state, or NULL with the reason. It is
+ * lent until the next call. */
+struct identity *resolve_token(
+    struct catalogd *, const struct acl_token *, struct buf *why);
+/* The same by its secret. Neither looks at the expiry. */
+struct identity *resolve_here(
+    struct catalogd *, struct slice secret, struct buf *why);
+/* Returns a number that changes whenever rights may have changed. */
+uint64_t resolve_generation(const struct catalogd *);
+/* Rights may have changed. Drops the cached identities and answers, and has
+ * the blocking reads judged again. */
+void resolve_forget(struct catalogd *);
+
+#endif

@@ -1,0 +1,349 @@
+/* The rules of methods, but for those of the catalog; see rule.h. */
+#include <string.h>
+
+#include "catalogd/catalogd.h"
+#include "catalogd/core/queries.h"
+#include "catalogd/core/session.h"
+#include "common/data/user_event.h"
+#include "rule.h"
+
+/* clang-format off */
+enum rule_id {
+	RULE_ANYONE,
+#define X(name, function) RULE_##name,
+	RULES(X)
+#undef X
+};
+
+static rule_fn *const functions[] = {
+#define X(name, function) [RULE_##name] = function,
+	RULES(X)
+#undef X
+};
+
+static const uint8_t method_rules[METHOD_COUNT] = {
+#define X(service, method, owner, request, reply, kind, rule, from) RULE_##rule,
+	METHODS(X)
+#undef X
+};
+/* clang-format on */
+
+rule_fn *
+rule_of(enum method method, const void *request)
+{
+	const struct acl_query *q = request;
+
+	/* Knowing the secret of a token is enough to read it. */
+	if (method == METHOD_ACL_TokenRead && slice_is(q->id_type, "secret"))
+		return (NULL);
+	return (functions[method_rules[method]]);
+}
+
+struct slice
+rule_token(
+    const struct catalogd *c, const struct call *call, const void *request)
+{
+	size_t at = c->forwarding.methods[call->method].token;
+	struct slice token = SLICE("");
+
+	if (at != SIZE_MAX)
+		memcpy(&token, (const char *)request + at, sizeof(token));
+	return (token);
+}
+
+/* --- Rules that are the same for any request. --- */
+
+bool
+rule_known_token(struct catalogd *c, struct call *call, const void *request)
+{
+	(void)c;
+	(void)request;
+	return (judge_caller(call) != NULL);
+}
+
+bool
+rule_filtered(struct catalogd *c, struct call *call, const void *request)
+{
+	usage_note_rows(c, call, SLICE(""));
+	return (rule_known_token(c, call, request));
+}
+
+bool
+rule_acl_read(struct catalogd *c, struct call *call, const void *request)
+{
+	(void)c;
+	(void)request;
+	return (judge_needs(call, RESOURCE_ACL, SLICE(""), ACCESS_READ));
+}
+
+bool
+rule_acl_write(struct catalogd *c, struct call *call, const void *request)
+{
+	(void)c;
+	(void)request;
+	return (judge_needs(call, RESOURCE_ACL, SLICE(""), ACCESS_WRITE));
+}
+
+bool
+rule_agent_read(struct catalogd *c, struct call *call, const void *request)
+{
+	(void)request;
+	return (judge_needs(call, RESOURCE_AGENT,
+	    slice_of_text(c->daemon->config->node_name), ACCESS_READ));
+}
+
+bool
+rule_agent_write(struct catalogd *c, struct call *call, const void *request)
+{
+	(void)request;
+	return (judge_needs(call, RESOURCE_AGENT,
+	    slice_of_text(c->daemon->config->node_name), ACCESS_WRITE));
+}
+
+bool
+rule_operator_read(struct catalogd *c, struct call *call, const void *request)
+{
+	(void)c;
+	(void)request;
+	return (judge_needs(call, RESOURCE_OPERATOR, SLICE(""), ACCESS_READ));
+}
+
+bool
+rule_operator_write(struct catalogd *c, struct call *call, const void *request)
+{
+	(void)c;
+	(void)request;
+	return (judge_needs(call, RESOURCE_OPERATOR, SLICE(""), ACCESS_WRITE));
+}
+
+/* --- Gossip. --- */
+
+bool
+rule_keyring(struct catalogd *c, struct call *call, const void *request)
+{
+	const struct keyring_request *q = request;
+	bool is_list = slice_is(q->operation, "list");
+
+	(void)c;
+	judge_words(call, is_list ? "Reading keyring denied by ACLs"
+				  : "Modifying keyring denied due to ACLs");
+	return (judge_needs(call, RESOURCE_KEYRING, SLICE(""),
+	    is_list ? ACCESS_READ : ACCESS_WRITE));
+}
+
+/* Agents act on the name inside the payload, which Consul does not look at. */
+bool
+rule_event_write(struct catalogd *c, struct call *call, const void *request)
+{
+	const struct event_fire_request *q = request;
+	struct user_event_entry event;
+
+	(void)c;
+	return (
+	    judge_needs(call, RESOURCE_EVENT, q->name, ACCESS_WRITE) &&
+	    (user_event_decode(q->payload, &event) != ERR_OK ||
+		judge_needs(call, RESOURCE_EVENT, event.name, ACCESS_WRITE)));
+}
+
+/* --- Keys. --- */
+
+bool
+rule_key_read(struct catalogd *c, struct call *call, const void *request)
+{
+	const struct key_request *q = request;
+
+	(void)c;
+	return (judge_needs(call, RESOURCE_KEY, q->key, ACCESS_READ));
+}
+
+static bool
+may_list(struct catalogd *c, struct call *call, struct slice prefix)
+{
+	usage_note_rows(c, call, prefix);
+	return (!c->daemon->config->keys.acl.enable_key_list_policy ||
+		judge_needs(call, RESOURCE_KEY, prefix, ACCESS_LIST));
+}
+
+bool
+rule_key_list(struct catalogd *c, struct call *call, const void *request)
+{
+	const struct key_request *q = request;
+
+	return (may_list(c, call, q->key));
+}
+
+bool
+rule_key_names(struct catalogd *c, struct call *call, const void *request)
+{
+	const struct key_list_request *q = request;
+
+	return (may_list(c, call, q->prefix));
+}
+
+static bool
+may_write_key(struct call *call, struct slice verb, struct slice key)
+{
+	return (judge_needs(call, RESOURCE_KEY, key,
+	    slice_is(verb, "delete-tree") ? ACCESS_WRITE_PREFIX
+					  : ACCESS_WRITE));
+}
+
+bool
+rule_key_write(struct catalogd *c, struct call *call, const void *request)
+{
+	const struct kvs_request *q = request;
+
+	(void)c;
+	return (may_write_key(call, q->op, q->dir_ent.key));
+}
+
+/* --- Sessions. --- */
+
+/* A session that does not exist needs no right. */
+static bool
+may_write_session(struct catalogd *c, struct call *call, struct slice id)
+{
+	struct row *row;
+
+	return (session_find(c->state, id, &row, NULL) != ERR_OK ||
+		row == NULL ||
+		judge_needs(call, RESOURCE_SESSION, SESSION_OF(row)->node,
+		    ACCESS_WRITE));
+}
+
+bool
+rule_session_write(struct catalogd *c, struct call *call, const void *request)
+{
+	const struct session_request *q = request;
+
+	if (slice_is(q->op, "destroy"))
+		return (may_write_session(c, call, q->session.id));
+	return (
+	    judge_needs(call, RESOURCE_SESSION, q->session.node, ACCESS_WRITE));
+}
+
+bool
+rule_session_renew(struct catalogd *c, struct call *call, const void *request)
+{
+	const struct session_specific_request *q = request;
+
+	return (may_write_session(
+	    c, call, q->session_id.size > 0 ? q->session_id : q->session));
+}
+
+/* --- Transactions. --- */
+
+static bool
+key_operation(struct catalogd *c, struct call *call, const struct txn_kv_op *op)
+{
+	struct slice key = op->dir_ent.key;
+
+	if (slice_is(op->verb, "get") || slice_is(op->verb, "get-tree")) {
+		usage_note_rows(c, call, key);
+		return (true);
+	}
+	if (slice_is(op->verb, "check-index") ||
+	    slice_is(op->verb, "check-session"))
+		return (judge_needs(call, RESOURCE_KEY, key, ACCESS_READ));
+	return (may_write_key(call, op->verb, key));
+}
+
+/* An operation may have several parts, so each is judged, whichever runs. */
+bool
+rule_operation(struct catalogd *c, struct call *call, const struct txn_op *op)
+{
+	if (call->trial == NULL)
+		return (true);
+	return ((op->kv == NULL || key_operation(c, call, op->kv)) &&
+		(op->session == NULL ||
+		    may_write_session(c, call, op->session->session.id)) &&
+		rule_catalog_operation(c, call, op));
+}
+
+/* --- Prepared queries. --- */
+
+bool
+rule_covers_query(const struct prepared_query *query)
+{
+	return (query->name.size > 0 || query_is_template(query));
+}
+
+/* Returns the query with this id, or NULL. */
+static const struct prepared_query *
+query_stored(struct catalogd *c, struct slice id)
+{
+	struct row *row;
+
+	if (query_find(c->state, id, &row, NULL) != ERR_OK || row == NULL)
+		return (NULL);
+	return (QUERY_OF(row));
+}
+
+/* Find the query that a request would run. Returns false if there is none. */
+static bool
+query_meant(struct catalogd *c, struct call *call,
+    const struct prepared_query_execute_request *q, struct prepared_query *out)
+{
+	struct buf why = { 0 };
+	enum err err = query_resolve(c->state, q->query_id_or_name,
+	    q->agent.segment, &call->arena, out, &why);
+
+	buf_deinit(&why);
+	return (err == ERR_OK);
+}
+
+static bool
+may_use_query(
+    struct call *call, const struct prepared_query *query, enum access access)
+{
+	return (query == NULL || !rule_covers_query(query) ||
+		judge_needs(call, RESOURCE_QUERY, query->name, access));
+}
+
+bool
+rule_query_read(struct catalogd *c, struct call *call, const void *request)
+{
+	const struct prepared_query_specific_request *q = request;
+
+	return (judge_allows(call, RESOURCE_ACL, SLICE(""), ACCESS_WRITE) ||
+		may_use_query(call, query_stored(c, q->query_id), ACCESS_READ));
+}
+
+bool
+rule_query_explain(struct catalogd *c, struct call *call, const void *request)
+{
+	struct prepared_query query;
+
+	if (judge_allows(call, RESOURCE_ACL, SLICE(""), ACCESS_WRITE) ||
+	    !query_meant(c, call, request, &query))
+		return (true);
+	return (rule_covers_query(&query)
+		    ? may_use_query(call, &query, ACCESS_READ)
+		    : rule_acl_write(c, call, request));
+}
+
+bool
+rule_query_write(struct catalogd *c, struct call *call, const void *request)
+{
+	const struct prepared_query_request *q = request;
+
+	return (q->query == NULL ||
+		(may_use_query(call, q->query, ACCESS_WRITE) &&
+		    may_use_query(
+			call, query_stored(c, q->query->id), ACCESS_WRITE)));
+}
+
+struct slice
+rule_secret(struct catalogd *c, struct call *call, const void *request)
+{
+	const struct prepared_query_execute_remote_request *remote = request;
+	struct prepared_query query;
+
+	if (call->method == METHOD_PreparedQuery_ExecuteRemote &&
+	    remote->query.token.size > 0)
+		return (remote->query.token);
+	if (call->method == METHOD_PreparedQuery_Execute &&
+	    query_meant(c, call, request, &query) && query.token.size > 0)
+		return (arena_copy(&call->arena, query.token));
+	return (rule_token(c, call, request));
+}

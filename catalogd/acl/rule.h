@@ -1,0 +1,72 @@
+/*
+ * The rules of methods: which rights a request needs. The rule column of
+ * common/ipc/rpc_methods.h names a row of RULES, or is ANYONE, for which the
+ * token is not even resolved.
+ *
+ * A rule asks judge_needs() for each right, and returns false to refuse.
+ *
+ * Source  docs/consul/acl.md 5.1, 5.2
+ */
+#ifndef CATALOGD_ACL_RULE_H
+#define CATALOGD_ACL_RULE_H
+
+#include "judge.h"
+
+typedef bool rule_fn(struct catalogd *, struct call *, const void *request);
+
+/* clang-format off */
+#define RULES(X) \
+	X(TOKEN,            rule_known_token) /* the handler decides the rest */ \
+	X(FILTERED,         rule_filtered)    /* rows are left out */ \
+	X(ACL_READ,         rule_acl_read) \
+	X(ACL_WRITE,        rule_acl_write) \
+	X(AGENT_READ,       rule_agent_read) \
+	X(AGENT_WRITE,      rule_agent_write) \
+	X(OPERATOR_READ,    rule_operator_read) \
+	X(OPERATOR_WRITE,   rule_operator_write) \
+	X(NODE_READ,        rule_acl_write) \
+	X(NODE_WRITE,       rule_acl_write) \
+	X(SERVICE_READ,     rule_acl_write) \
+	X(SERVICE_WRITE,    rule_acl_write) \
+	X(EVENT_READ,       rule_acl_write) \
+	X(KEYRING,          rule_keyring) \
+	X(EVENT_WRITE,      rule_event_write) \
+	X(KEY_READ,         rule_key_read) \
+	X(KEY_LIST,         rule_key_list) \
+	X(KEY_NAMES,        rule_key_names) \
+	X(KEY_WRITE,        rule_key_write) \
+	X(SESSION_WRITE,    rule_session_write) \
+	X(SESSION_RENEW,    rule_session_renew) \
+	X(QUERY_READ,       rule_query_read) \
+	X(QUERY_EXPLAIN,    rule_query_explain) \
+	X(QUERY_WRITE,      rule_query_write) \
+	X(REGISTER,         rule_register) \
+	X(DEREGISTER,       rule_deregister) \
+	X(COORD_READ,       rule_coordinate_read) \
+	X(COORD_WRITE,      rule_coordinate_write)
+/* clang-format on */
+
+#define X(name, function) rule_fn function;
+RULES(X)
+#undef X
+
+/* Returns the rule of a request, or NULL for ANYONE. */
+rule_fn *rule_of(enum method, const void *request);
+/* Returns the token in a request. */
+struct slice rule_token(
+    const struct catalogd *, const struct call *, const void *request);
+/* Returns the token that a request runs with: a prepared query may have its
+ * own. It lasts as long as the call. */
+struct slice rule_secret(struct catalogd *, struct call *, const void *request);
+
+/* The rule of one operation of a transaction, whose refusals are part of its
+ * reply. */
+bool rule_operation(struct catalogd *, struct call *, const struct txn_op *);
+/* Its part for nodes, services and checks. */
+bool rule_catalog_operation(
+    struct catalogd *, struct call *, const struct txn_op *);
+/* Returns whether query rules apply. Other queries are protected only by their
+ * ids, which cannot be guessed. */
+bool rule_covers_query(const struct prepared_query *);
+
+#endif

@@ -1,0 +1,224 @@
+/*
+ * The rules for nodes, services and checks; see rule.h.
+ *
+ * A write needs the right to what it replaces as well as to what it names.
+ * Consul leaves some of that out, so that a token for one service can overwrite
+ * any check there, and a token for one node can delete any other.
+ */
+#include "catalogd/catalogd.h"
+#include "catalogd/core/check.h"
+#include "catalogd/core/node.h"
+#include "catalogd/core/service.h"
+#include "rule.h"
+
+/* Rules tell upper case from lower, and the catalog does not. So the stored
+ * name counts too. */
+static bool
+needs_node(struct catalogd *c, struct call *call, struct slice name,
+    enum access access)
+{
+	const struct row *row = node_find(c->state, &call->arena, name);
+
+	return (judge_needs(call, RESOURCE_NODE, name, access) &&
+		(row == NULL || judge_needs(call, RESOURCE_NODE,
+				    NODE_OF(row)->node, access)));
+}
+
+static bool
+needs_service(struct call *call, struct slice name)
+{
+	return (judge_needs(call, RESOURCE_SERVICE, name, ACCESS_WRITE));
+}
+
+/* Taking the id of another node deletes that node. This is free only if its
+ * agent has failed, as it has when it comes back under a new name. */
+static bool
+may_set_node(
+    struct catalogd *c, struct call *call, struct slice name, struct slice id)
+{
+	const struct row *holder = node_find_id(c->state, id), *alive;
+
+	if (!needs_node(c, call, name, ACCESS_WRITE))
+		return (false);
+	if (holder == NULL)
+		return (true);
+	alive = check_find(
+	    c->state, &call->arena, NODE_OF(holder)->node, SERF_CHECK_ID);
+	return (
+	    (alive != NULL && slice_equal(CHECK_OF(alive)->status, CRITICAL)) ||
+	    needs_node(c, call, NODE_OF(holder)->node, ACCESS_WRITE));
+}
+
+static struct slice
+id_of_service(const struct node_service *service)
+{
+	return (service->id.size > 0 ? service->id : service->service);
+}
+
+static bool
+may_set_service(struct catalogd *c, struct call *call, struct slice node,
+    const struct node_service *service)
+{
+	const struct row *old =
+	    service_find(c->state, &call->arena, node, id_of_service(service));
+
+	return (
+	    needs_service(call, service->service) &&
+	    (old == NULL || needs_service(call, SERVICE_OF(old)->name)) &&
+	    (!slice_is(service->kind, "connect-proxy") ||
+		needs_service(call, service->proxy.destination_service_name)));
+}
+
+/* A check may be removed by the owner of its service, or of its node. */
+static bool
+may_remove_check(
+    struct catalogd *c, struct call *call, const struct check_row *check)
+{
+	return ((check->service_id.size > 0 &&
+		    needs_service(call, check->service_name)) ||
+		needs_node(c, call, check->node, ACCESS_WRITE));
+}
+
+static bool
+may_replace_check(struct catalogd *c, struct call *call, struct slice node,
+    const struct health_check *check)
+{
+	const struct row *old = check_find(c->state, &call->arena, node,
+	    check->check_id.size > 0 ? check->check_id : check->name);
+
+	return (old == NULL || may_remove_check(c, call, CHECK_OF(old)));
+}
+
+/* --- Register, deregister. --- */
+
+static bool
+may_register_check(struct catalogd *c, struct call *call,
+    const struct register_request *q, const struct health_check *check)
+{
+	const struct row *service;
+
+	if (check->node.size > 0 && !slice_equal(check->node, q->node)) {
+		judge_words(call,
+		    "Node '%.*s' for check '%.*s' doesn't match register "
+		    "request node '%.*s'",
+		    SLICE_ARGS(check->node), SLICE_ARGS(check->check_id),
+		    SLICE_ARGS(q->node));
+		return (false);
+	}
+	if (check->service_id.size == 0)
+		return (needs_node(c, call, q->node, ACCESS_WRITE));
+	if (q->service != NULL &&
+	    slice_equal(check->service_id, id_of_service(q->service)))
+		return (may_replace_check(c, call, q->node, check));
+	service =
+	    service_find(c->state, &call->arena, q->node, check->service_id);
+	if (service == NULL) {
+		judge_words(call, "Unknown service '%.*s' for check '%.*s'",
+		    SLICE_ARGS(check->service_id), SLICE_ARGS(check->check_id));
+		return (false);
+	}
+	return (needs_service(call, SERVICE_OF(service)->name) &&
+		may_replace_check(c, call, q->node, check));
+}
+
+bool
+rule_register(struct catalogd *c, struct call *call, const void *request)
+{
+	struct register_request q = *(const struct register_request *)request;
+	const struct row *node = node_find(c->state, &call->arena, q.node);
+
+	q.datacenter = slice_of_text(c->daemon->config->datacenter);
+	if ((node == NULL || fsm_changes_node(&q, NODE_OF(node))) &&
+	    !may_set_node(c, call, q.node, q.id))
+		return (false);
+	if (q.service != NULL && !may_set_service(c, call, q.node, q.service))
+		return (false);
+	for (size_t i = 0; i < q.checks.count; i++)
+		if (!may_register_check(c, call, &q, &q.checks.items[i]))
+			return (false);
+	return (q.check == NULL || may_register_check(c, call, &q, q.check));
+}
+
+bool
+rule_deregister(struct catalogd *c, struct call *call, const void *request)
+{
+	const struct deregister_request *q = request;
+	const struct row *row;
+
+	if (needs_node(c, call, q->node, ACCESS_WRITE))
+		return (true);
+	if (q->service_id.size > 0) {
+		row = service_find(
+		    c->state, &call->arena, q->node, q->service_id);
+		if (row != NULL)
+			return (needs_service(call, SERVICE_OF(row)->name));
+		judge_words(
+		    call, "Unknown service '%.*s'", SLICE_ARGS(q->service_id));
+	} else if (q->check_id.size > 0) {
+		row = check_find(c->state, &call->arena, q->node, q->check_id);
+		if (row != NULL)
+			return (may_remove_check(c, call, CHECK_OF(row)));
+		judge_words(
+		    call, "Unknown check '%.*s'", SLICE_ARGS(q->check_id));
+	}
+	return (false);
+}
+
+/* --- Transactions. Reads need nothing here, as their rows are filtered. --- */
+
+/* ServiceName is only a claim: a check belongs where its ServiceID says. An
+ * unknown service must come from an earlier operation, which is judged too. */
+static bool
+check_operation(
+    struct catalogd *c, struct call *call, const struct txn_check_op *op)
+{
+	const struct health_check *check = &op->check;
+	const struct row *service;
+
+	if (check->service_name.size == 0)
+		return (needs_node(c, call, check->node, ACCESS_WRITE));
+	if (!needs_service(call, check->service_name) ||
+	    !may_replace_check(c, call, check->node, check))
+		return (false);
+	if (slice_starts_with(op->verb, SLICE("delete")))
+		return (true);
+	if (check->service_id.size == 0)
+		return (needs_node(c, call, check->node, ACCESS_WRITE));
+	service = service_find(
+	    c->state, &call->arena, check->node, check->service_id);
+	return (
+	    service == NULL || needs_service(call, SERVICE_OF(service)->name));
+}
+
+bool
+rule_catalog_operation(
+    struct catalogd *c, struct call *call, const struct txn_op *op)
+{
+	if (op->node != NULL && !slice_is(op->node->verb, "get") &&
+	    !may_set_node(c, call, op->node->node.node, op->node->node.id))
+		return (false);
+	if (op->service != NULL && !slice_is(op->service->verb, "get") &&
+	    !may_set_service(c, call, op->service->node, &op->service->service))
+		return (false);
+	return (op->check == NULL || slice_is(op->check->verb, "get") ||
+		check_operation(c, call, op->check));
+}
+
+/* --- Coordinates. --- */
+
+bool
+rule_coordinate_read(struct catalogd *c, struct call *call, const void *request)
+{
+	const struct node_specific_request *q = request;
+
+	return (needs_node(c, call, q->node, ACCESS_READ));
+}
+
+bool
+rule_coordinate_write(
+    struct catalogd *c, struct call *call, const void *request)
+{
+	const struct coordinate_update_request *q = request;
+
+	return (needs_node(c, call, q->node, ACCESS_WRITE));
+}

@@ -1,0 +1,33 @@
+/*
+ * The rights that callers without a token have used on this agent while
+ * default_policy is allow. `proconsul acl setup` makes a policy of them.
+ *
+ * Bounds  a key counts as the first part of its path. After USAGE_MAX different
+ *         rights the list is reported as incomplete
+ */
+#ifndef CATALOGD_ACL_USAGE_H
+#define CATALOGD_ACL_USAGE_H
+
+#include "common/acl/rules.h"
+#include "common/ipc/ipc.h"
+
+#define USAGE_MAX 2048
+
+struct catalogd;
+
+struct usage {
+	struct idmap seen; /* the hashes of the items */
+	struct buf items;  /* struct acl_authorization */
+	struct arena arena;
+	bool has_overflowed;
+};
+
+/* Note a right, if the caller is anonymous. */
+void usage_note(struct catalogd *, const struct call *, enum resource,
+    struct slice name, enum access);
+/* The same for the right to read all rows of a filtered reply. The prefix is
+ * for keys. */
+void usage_note_rows(
+    struct catalogd *, const struct call *, struct slice prefix);
+
+#endif
