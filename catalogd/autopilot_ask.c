@@ -44,19 +44,6 @@ autopilot_answer_waiting(struct catalogd *c)
 	a->waiting_count = 0;
 }
 
-static struct wire_time
-wire_now(void)
-{
-	struct wall now = wall_now();
-
-	return ((struct wire_time){
-	    .seconds = now.seconds + WIRE_TIME_UNIX,
-	    .ns = now.ns,
-	    .zone_minutes = -1,
-	    .is_set = true,
-	});
-}
-
 static void
 round_free(struct autopilot_round *round)
 {
@@ -86,7 +73,8 @@ round_end(struct autopilot_round *round)
 	struct autopilot_config config = autopilot_config_now(c);
 
 	for (size_t i = 0; i < round->servers.count; i++)
-		round->servers.items[i].health.stable_since = wire_now();
+		round->servers.items[i].health.stable_since =
+		    wire_time_of(wall_now());
 	a->judged_at = instant_now();
 	autopilot_judge(&round->servers, &a->servers, &config, &round->target,
 	    a->judged_at);

@@ -7,6 +7,21 @@
 
 #include "common/ipc/ipc.h"
 
+/* --- acl/first_token.c --- */
+void on_acl_bootstrap(struct daemon *, struct call *, const void *);
+void on_acl_legacy_bootstrap(struct daemon *, struct call *, const void *);
+
+/* --- acl/objects.c --- */
+void on_acl_set(struct daemon *, struct call *, const void *);
+void on_acl_delete(struct daemon *, struct call *, const void *);
+
+/* --- acl/tokens.c --- */
+void on_acl_token_set(struct daemon *, struct call *, const void *);
+void on_acl_token_clone(struct daemon *, struct call *, const void *);
+void on_acl_token_delete(struct daemon *, struct call *, const void *);
+void on_acl_legacy_apply(struct daemon *, struct call *, const void *);
+void on_acl_translate(struct daemon *, struct call *, const void *);
+
 /* --- on_catalog.c --- */
 void on_catalog_register(struct daemon *, struct call *, const void *);
 void on_catalog_deregister(struct daemon *, struct call *, const void *);

@@ -113,6 +113,7 @@ leader_gained(struct catalogd *c)
 	log_info(LOG_NAME, "cluster leadership acquired", "");
 	c->leader.is_announced = false;
 	announce(c);
+	acl_leader_start(c);
 	autopilot_start(c);
 	sessions_start(c);
 	tombstones_start(c);
@@ -126,6 +127,7 @@ leader_lost(struct catalogd *c)
 	c->leader.is_leading = false;
 	log_info(LOG_NAME, "cluster leadership lost", "");
 	ev_timer_stop(c->daemon->loop, &c->leader.reconcile);
+	acl_leader_stop(c);
 	autopilot_stop(c);
 	sessions_stop(c);
 	tombstones_stop(c);
@@ -172,6 +174,8 @@ leader_changes(struct catalogd *c)
 			tombstones_hint(c, TOMBSTONE_OF(new)->index);
 		else if (new == NULL && old->table == TABLE_SESSIONS)
 			session_timer_clear(c, SESSION_OF(old));
+		else if ((old != NULL ? old : new)->table == TABLE_ACL_TOKENS)
+			acl_leader_wake(c);
 	}
 }
 
@@ -183,4 +187,6 @@ leader_restored(struct catalogd *c)
 	sessions_stop(c);
 	sessions_start(c);
 	tombstones_hint(c, c->applied);
+	acl_leader_stop(c);
+	acl_leader_start(c);
 }

@@ -6,6 +6,7 @@
  *	peers.c       adds and removes servers in Raft, as quorum.h decides
  *	sessions.c    ends sessions that were not renewed in time
  *	tombstones.c  removes old tombstones of deleted keys
+ *	acl/upkeep.c  writes built-in ACL objects, deletes expired tokens
  *
  * Source  docs/consul/semantics.md 3, 4 and 6
  */
@@ -15,6 +16,7 @@
 #include <ev.h>
 #include <sys/queue.h>
 
+#include "catalogd/acl/upkeep.h"
 #include "common/base/clock.h"
 #include "common/data/local_types.h"
 #include "members.h"
@@ -47,6 +49,7 @@ struct leader {
 	struct tombstone_step steps[TOMBSTONE_STEPS_MAX]; /* oldest first */
 	size_t step_count;
 	ev_timer reap;
+	struct acl_upkeep acl;
 };
 
 void leader_init(struct catalogd *);

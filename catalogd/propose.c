@@ -10,7 +10,7 @@ struct proposal {
 	struct idmap_node node;
 	struct call *call; /* kept until answered; or NULL */
 	propose_fn *done;
-	struct buf arg;
+	struct buf arg; /* for `done`, or the reply of propose_call_with() */
 	bool may_delay; /* may start a lock-delay; see delay_count */
 };
 
@@ -60,6 +60,8 @@ proposal_end(struct catalogd *c, struct proposal *p, const struct buf *why)
 {
 	if (p->call != NULL && why != NULL)
 		call_fail_text(p->call, buf_slice(why));
+	else if (p->call != NULL && p->arg.size > 0)
+		call_answer_bytes(p->call, buf_slice(&p->arg));
 	else if (p->call != NULL)
 		hide_answer(p->call, buf_slice(&c->result.reply));
 	if (p->done != NULL)
@@ -159,6 +161,17 @@ propose_call(struct catalogd *c, struct call *call, enum fsm_type type,
 	struct proposal *p = proposal_new(c);
 
 	p->call = call;
+	submit(c, p, type, shape, request);
+}
+
+void
+propose_call_with(struct catalogd *c, struct call *call, enum fsm_type type,
+    const struct type *shape, const void *request, const void *reply)
+{
+	struct proposal *p = proposal_new(c);
+
+	p->call = call;
+	type_encode(method_rows[call->method].reply, reply, &p->arg);
 	submit(c, p, type, shape, request);
 }
 

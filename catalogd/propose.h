@@ -31,6 +31,9 @@ void propose_init(struct proposals *);
 /* Propose an entry for a call, which gets the result as its reply. */
 void propose_call(struct catalogd *, struct call *, enum fsm_type,
     const struct type *, const void *request);
+/* The same, but on success the call gets `reply`, of its method's type. */
+void propose_call_with(struct catalogd *, struct call *, enum fsm_type,
+    const struct type *, const void *request, const void *reply);
 /* Propose an entry of our own. `arg` is copied and passed to `done`, which may
  * be NULL. */
 void propose(struct catalogd *, enum fsm_type, const struct type *,

@@ -23,7 +23,7 @@
  * requests and replies have. */
 struct read_row {
 	view_fn *look;
-	const struct type *reply;
+	size_t reply_size;
 	size_t options; /* in the request */
 	size_t meta;	/* in the reply */
 };
@@ -50,13 +50,30 @@ struct read_row {
 	X(Session, NodeSessions,    view_node_sessions,       node_specific_request,    indexed_sessions)            \
 	X(PreparedQuery, Get,       view_query,               prepared_query_specific_request, indexed_prepared_queries) \
 	X(PreparedQuery, List,      view_queries,             dc_specific_request,      indexed_prepared_queries)    \
+	X(ACL, TokenRead,           view_acl_token,           acl_query,                acl_found)                   \
+	X(ACL, TokenList,           view_acl_list,            acl_query,                acl_found)                   \
+	X(ACL, TokenBatchRead,      view_acl_batch,           acl_query,                acl_found)                   \
+	X(ACL, PolicyRead,          view_acl_object,          acl_query,                acl_found)                   \
+	X(ACL, PolicyList,          view_acl_list,            acl_query,                acl_found)                   \
+	X(ACL, PolicyBatchRead,     view_acl_batch,           acl_query,                acl_found)                   \
+	X(ACL, PolicyResolve,       view_acl_resolve,         acl_query,                acl_found)                   \
+	X(ACL, RoleRead,            view_acl_object,          acl_query,                acl_found)                   \
+	X(ACL, RoleList,            view_acl_list,            acl_query,                acl_found)                   \
+	X(ACL, RoleBatchRead,       view_acl_batch,           acl_query,                acl_found)                   \
+	X(ACL, RoleResolve,         view_acl_resolve,         acl_query,                acl_found)                   \
+	X(ACL, BindingRuleRead,     view_acl_object,          acl_query,                acl_found)                   \
+	X(ACL, BindingRuleList,     view_acl_list,            acl_query,                acl_found)                   \
+	X(ACL, AuthMethodRead,      view_acl_object,          acl_query,                acl_found)                   \
+	X(ACL, AuthMethodList,      view_acl_list,            acl_query,                acl_found)                   \
+	X(ACL, Get,                 view_acl_legacy,          acl_query,                acl_found)                   \
+	X(ACL, List,                view_acl_legacy_list,     dc_specific_request,      acl_found)                   \
 	X(FederationState, List,    view_federation_states,   dc_specific_request,      indexed_federation_states)   \
 	X(Coordinate, ListNodes,    view_coordinates,         dc_specific_request,      indexed_coordinates)         \
 	X(Coordinate, Node,         view_node_coordinates,    node_specific_request,    indexed_coordinates)
 
 static const struct read_row read_rows[METHOD_COUNT] = {
 #define X(service, method, view, request, reply)                               \
-	[METHOD_##service##_##method] = { view, &reply##_type,                 \
+	[METHOD_##service##_##method] = { view, sizeof(struct reply),          \
 	    offsetof(struct request, options),                                 \
 	    offsetof(struct reply, meta) },
 	READS(X)
@@ -202,7 +219,7 @@ reading_read(struct scan *scan, struct state *state, struct arena *arena)
 		.arena = arena,
 		.datacenter = r->datacenter,
 		.filter = r->filter,
-		.reply = arena_alloc(arena, r->row->reply->size),
+		.reply = arena_alloc(arena, r->row->reply_size),
 	};
 	/* Every reply says whether there is a leader. */
 	view_shows(v, GEN_LEADER, SLICE(""));

@@ -82,6 +82,15 @@ const struct slice_list *tags_wanted(
 void view_service_index(
     struct view *, struct slice name, bool is_there, bool with_checks);
 
+/* --- acl/views.c --- */
+view_fn view_acl_token;
+view_fn view_acl_list;
+view_fn view_acl_batch;
+view_fn view_acl_object;
+view_fn view_acl_resolve;
+view_fn view_acl_legacy;
+view_fn view_acl_legacy_list;
+
 /* --- view_kv.c --- */
 view_fn view_kv_get;
 view_fn view_kv_list;

@@ -76,6 +76,20 @@ route_fn api_acl_anonymous;
 route_fn api_query;
 route_fn api_query_id;
 
+route_fn api_acl_bootstrap;
+route_fn api_acl_create;
+route_fn api_acl_legacy_clone;
+route_fn api_acl_legacy_destroy;
+route_fn api_acl_legacy_info;
+route_fn api_acl_legacy_list;
+route_fn api_acl_legacy_set;
+route_fn api_acl_list;
+route_fn api_acl_named;
+route_fn api_acl_object;
+route_fn api_acl_self;
+route_fn api_acl_translate;
+route_fn api_acl_translate_token;
+
 route_fn api_status_leader;
 route_fn api_status_peers;
 route_fn api_operator_raft_configuration;

@@ -19,20 +19,6 @@ write_of(struct request *r, struct slice op)
 	});
 }
 
-static void
-render_created(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
-{
-	const struct text *reply = replies[0];
-
-	(void)view;
-	(void)arena;
-	out->content = CONTENT_JSON;
-	buf_put_text(&out->body, "{\"ID\":");
-	json_put_text(&out->body, reply->value);
-	buf_put_u8(&out->body, '}');
-}
-
 static bool
 is_null(struct slice body)
 {

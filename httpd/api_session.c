@@ -57,20 +57,6 @@ body_decode(struct request *r, struct session *s)
 	return (false);
 }
 
-static void
-render_id(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
-{
-	const struct text *reply = replies[0];
-
-	(void)view;
-	(void)arena;
-	out->content = CONTENT_JSON;
-	buf_put_text(&out->body, "{\"ID\":");
-	json_put_text(&out->body, reply->value);
-	buf_put_u8(&out->body, '}');
-}
-
 void
 api_session_create(struct request *r)
 {
@@ -79,7 +65,7 @@ api_session_create(struct request *r)
 		.datacenter = request_datacenter(r),
 		.write.token = r->token };
 	struct session *s = &q.session;
-	struct view view = { .render = render_id };
+	struct view view = { .render = render_created };
 
 	if (!request_refuse_namespace(r))
 		return;

@@ -400,6 +400,38 @@ question_answer(struct question *q)
 	worker_add(h->daemon->workers[worker], &q->job);
 }
 
+/* Make the second call of ask_then(), or fail the question. */
+static void
+question_continue(struct question *q)
+{
+	struct piece *piece = &q->pieces[0];
+	const struct method_row *first = &method_rows[piece->method];
+	struct arena arena = { 0 };
+	void *request = arena_alloc(&arena, first->request->size);
+	void *reply = arena_alloc(&arena, first->reply->size);
+	struct slice wire = arena_copy(&arena, buf_slice(&piece->wire));
+	const char *error = "malformed answer of a daemon";
+	struct part next = { 0 };
+
+	if (type_decode_all(first->request, wire, &arena, request) == ERR_OK &&
+	    type_decode_all(first->reply, buf_slice(&piece->reply->bytes),
+		&arena, reply) == ERR_OK)
+		error = q->then(request, reply, &arena, &next);
+	q->then = NULL;
+	if (error == NULL) {
+		piece->method = next.method;
+		buf_reset(&piece->wire);
+		type_encode(method_rows[next.method].request, next.request,
+		    &piece->wire);
+		question_ask(q);
+	} else {
+		q->err = ERR_REFUSED;
+		buf_put_text(&q->error_text, error);
+		question_answer(q);
+	}
+	arena_deinit(&arena);
+}
+
 /* All pieces have come; `answer` is the last one. */
 static void
 question_finish(struct question *q, const struct answer *answer)
@@ -407,6 +439,10 @@ question_finish(struct question *q, const struct answer *answer)
 	question_unshare(q);
 	if (wants_old(q)) {
 		question_ask_any(q);
+		return;
+	}
+	if (q->then != NULL && q->err == ERR_OK) {
+		question_continue(q);
 		return;
 	}
 	buf_reset(&q->stamps);
@@ -581,6 +617,14 @@ ask(struct request *r, enum method method, const void *request,
 	struct part part = { .method = method, .request = request };
 
 	ask_parts(r, &part, 1, view);
+}
+
+void
+ask_then(struct request *r, enum method method, const void *request,
+    then_fn *then, const struct view *view)
+{
+	ask(r, method, request, view);
+	conn_waiter(r->conn)->question->then = then;
 }
 
 void

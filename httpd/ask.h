@@ -64,6 +64,13 @@ void ask(
 /* Call several methods, and answer when all have replied. */
 void ask_parts(
     struct request *, const struct part *, size_t count, const struct view *);
+/* Make the next call from the first request and its reply. Returns NULL, or the
+ * error to answer with. */
+typedef const char *then_fn(
+    const void *request, const void *reply, struct arena *, struct part *next);
+/* Call a method and then another, whose reply is rendered. */
+void ask_then(struct request *, enum method, const void *request, then_fn *,
+    const struct view *);
 /* Block on a reply that has no index: call the method until the renderer does
  * not set is_unchanged, or for `wait` (0: the default). Request and reply have
  * a "Generation"; catalogd replies when its generation differs from that in the

@@ -34,6 +34,14 @@ ask_is_denied(struct slice error)
 		    strlen(ACL_NOT_FOUND)) != NULL);
 }
 
+static bool
+is_bootstrap_over(const struct question *q, struct slice text)
+{
+	return (q->pieces[0].method == METHOD_ACL_BootstrapTokens &&
+		memmem(text.data, text.size, ACL_BOOTSTRAP_IS_OVER,
+		    strlen(ACL_BOOTSTRAP_IS_OVER)) != NULL);
+}
+
 /* Returns the HTTP status for an error whose text carries none (status.h). */
 static int
 status_of(const struct question *q, struct slice text)
@@ -60,7 +68,10 @@ render_error(const struct question *q, struct response *out)
 
 	out->acl_reason = mark_take_reason(&text);
 	status = status_take(&text, status_of(q, text));
-	response_text_slice(out, status, text);
+	if (is_bootstrap_over(q, text))
+		response_text(out, 403, ACL_DENIED ": %.*s", SLICE_ARGS(text));
+	else
+		response_text_slice(out, status, text);
 	/* As Consul: no body if limits.rpc_rate is exceeded. */
 	if (status == 429 && q->err == ERR_REFUSED) {
 		buf_reset(&out->body);

@@ -50,7 +50,8 @@ struct question {
 	struct duration age;	      /* for a HIT */
 	struct instant patient_until; /* end of ask_again()'s wait, or 0 */
 	ev_timer again;
-	enum err err; /* of the piece that failed first */
+	then_fn *then; /* until the second call of ask_then() is made */
+	enum err err;  /* of the piece that failed first */
 	struct buf error_text;
 	struct buf stamps;   /* of the reply: struct stamp */
 	bool is_lasting_hit; /* the answer will serve later hits of the cache */

@@ -25,5 +25,6 @@ render_fn render_true;
 render_fn render_boolean;
 render_fn render_text;
 render_fn render_texts;
+render_fn render_created; /* a text, as {"ID":...} */
 
 #endif

@@ -62,7 +62,7 @@
 	X("/v1/agent/force-leave/",         PUT, api_agent_force_leave, ROUTE_TAKES_NS, BODY_ANY)  \
 	X("/v1/agent/reload",               PUT, api_agent_reload,     ROUTE_TAKES_NS, BODY_ANY)  \
 	X("/v1/agent/maintenance",          PUT, api_agent_maintenance, ROUTE_TAKES_NS, BODY_ANY) \
-	X("/v1/agent/token/",               PUT, api_acl_disabled,       ROUTE_IS_OFF, BODY_ANY)  \
+	X("/v1/agent/token/",               PUT, api_acl_disabled,       ROUTE_ACL, BODY_ANY)  \
 	X("/v1/agent/services",             GET, api_agent_services,                0, BODY_ANY)  \
 	X("/v1/agent/service/",             GET, api_agent_service,                 0, BODY_ANY)  \
 	X("/v1/agent/service/register",     PUT, api_agent_service_register,        0, BODY_ANY)  \
@@ -99,37 +99,37 @@
 	X("/v1/operator/autopilot/health",  GET, api_operator_autopilot_health,       ROUTE_TAKES_NS, BODY_ANY)  \
 	X("/v1/snapshot",                   GET_PUT, api_snapshot,     ROUTE_TAKES_NS, BODY_FLOW) \
 	/* section 14: ACL */                                                                     \
-	X("/v1/acl/bootstrap",              PUT, api_acl_disabled,       ROUTE_IS_OFF, BODY_ANY)  \
-	X("/v1/acl/create",                 PUT, api_acl_disabled,       ROUTE_IS_OFF, BODY_ANY)  \
-	X("/v1/acl/update",                 PUT, api_acl_disabled,       ROUTE_IS_OFF, BODY_ANY)  \
-	X("/v1/acl/destroy/",               PUT, api_acl_disabled,       ROUTE_IS_OFF, BODY_ANY)  \
-	X("/v1/acl/info/",                  GET, api_acl_disabled,       ROUTE_IS_OFF, BODY_ANY)  \
-	X("/v1/acl/clone/",                 PUT, api_acl_disabled,       ROUTE_IS_OFF, BODY_ANY)  \
-	X("/v1/acl/list",                   GET, api_acl_disabled,       ROUTE_IS_OFF, BODY_ANY)  \
-	X("/v1/acl/login",                  POST, api_acl_disabled,      ROUTE_IS_OFF, BODY_ANY)  \
-	X("/v1/acl/logout",                 POST, api_acl_disabled,      ROUTE_IS_OFF, BODY_ANY)  \
-	X("/v1/acl/replication",            GET, api_acl_disabled,       ROUTE_IS_OFF, BODY_ANY)  \
-	X("/v1/acl/policies",               GET, api_acl_disabled,       ROUTE_IS_OFF, BODY_ANY)  \
-	X("/v1/acl/policy",                 PUT, api_acl_disabled,       ROUTE_IS_OFF, BODY_ANY)  \
-	X("/v1/acl/policy/",                GET_PUT_DELETE, api_acl_disabled, ROUTE_IS_OFF, BODY_ANY)  \
-	X("/v1/acl/policy/name/",           GET, api_acl_disabled,       ROUTE_IS_OFF, BODY_ANY)  \
-	X("/v1/acl/roles",                  GET, api_acl_disabled,       ROUTE_IS_OFF, BODY_ANY)  \
-	X("/v1/acl/role",                   PUT, api_acl_disabled,       ROUTE_IS_OFF, BODY_ANY)  \
-	X("/v1/acl/role/name/",             GET, api_acl_disabled,       ROUTE_IS_OFF, BODY_ANY)  \
-	X("/v1/acl/role/",                  GET_PUT_DELETE, api_acl_disabled, ROUTE_IS_OFF, BODY_ANY)  \
-	X("/v1/acl/binding-rules",          GET, api_acl_disabled,       ROUTE_IS_OFF, BODY_ANY)  \
-	X("/v1/acl/binding-rule",           PUT, api_acl_disabled,       ROUTE_IS_OFF, BODY_ANY)  \
-	X("/v1/acl/binding-rule/",          GET_PUT_DELETE, api_acl_disabled, ROUTE_IS_OFF, BODY_ANY)  \
-	X("/v1/acl/auth-methods",           GET, api_acl_disabled,       ROUTE_IS_OFF, BODY_ANY)  \
-	X("/v1/acl/auth-method",            PUT, api_acl_disabled,       ROUTE_IS_OFF, BODY_ANY)  \
-	X("/v1/acl/auth-method/",           GET_PUT_DELETE, api_acl_disabled, ROUTE_IS_OFF, BODY_ANY)  \
-	X("/v1/acl/rules/translate",        POST, api_acl_disabled,      ROUTE_IS_OFF, BODY_ANY)  \
-	X("/v1/acl/rules/translate/",       GET, api_acl_disabled,       ROUTE_IS_OFF, BODY_ANY)  \
-	X("/v1/acl/tokens",                 GET, api_acl_disabled,       ROUTE_IS_OFF, BODY_ANY)  \
-	X("/v1/acl/token",                  PUT, api_acl_disabled,       ROUTE_IS_OFF, BODY_ANY)  \
-	X("/v1/acl/token/self",             GET, api_acl_disabled,       ROUTE_IS_OFF, BODY_ANY)  \
-	X("/v1/acl/token/",                 GET_PUT_DELETE, api_acl_disabled, ROUTE_IS_OFF, BODY_ANY)  \
-	X("/v1/internal/acl/authorize",     POST, api_acl_disabled,      ROUTE_IS_OFF, BODY_ANY)  \
+	X("/v1/acl/bootstrap",              PUT, api_acl_bootstrap,      ROUTE_ACL, BODY_ANY) \
+	X("/v1/acl/create",                 PUT, api_acl_legacy_set,     ROUTE_ACL, BODY_ANY) \
+	X("/v1/acl/update",                 PUT, api_acl_legacy_set,     ROUTE_ACL, BODY_ANY) \
+	X("/v1/acl/destroy/",               PUT, api_acl_legacy_destroy, ROUTE_ACL, BODY_ANY) \
+	X("/v1/acl/info/",                  GET, api_acl_legacy_info,    ROUTE_ACL | ROUTE_META_ON_ERROR, BODY_ANY) \
+	X("/v1/acl/clone/",                 PUT, api_acl_legacy_clone,   ROUTE_ACL | ROUTE_META_ON_ERROR, BODY_ANY) \
+	X("/v1/acl/list",                   GET, api_acl_legacy_list,    ROUTE_ACL | ROUTE_META_ON_ERROR, BODY_ANY) \
+	X("/v1/acl/login",                  POST, api_acl_disabled,      ROUTE_ACL, BODY_ANY)  \
+	X("/v1/acl/logout",                 POST, api_acl_disabled,      ROUTE_ACL, BODY_ANY)  \
+	X("/v1/acl/replication",            GET, api_acl_disabled,       ROUTE_ACL, BODY_ANY)  \
+	X("/v1/acl/policies",               GET, api_acl_list,           ROUTE_ACL | ROUTE_META_ON_ERROR, BODY_ANY) \
+	X("/v1/acl/policy",                 PUT, api_acl_create,         ROUTE_ACL, BODY_ANY) \
+	X("/v1/acl/policy/",                GET_PUT_DELETE, api_acl_object,         ROUTE_ACL | ROUTE_META_ON_ERROR, BODY_ANY) \
+	X("/v1/acl/policy/name/",           GET, api_acl_named,          ROUTE_ACL | ROUTE_META_ON_ERROR, BODY_ANY) \
+	X("/v1/acl/roles",                  GET, api_acl_list,           ROUTE_ACL | ROUTE_META_ON_ERROR, BODY_ANY) \
+	X("/v1/acl/role",                   PUT, api_acl_create,         ROUTE_ACL, BODY_ANY) \
+	X("/v1/acl/role/name/",             GET, api_acl_named,          ROUTE_ACL | ROUTE_META_ON_ERROR, BODY_ANY) \
+	X("/v1/acl/role/",                  GET_PUT_DELETE, api_acl_object,         ROUTE_ACL | ROUTE_META_ON_ERROR, BODY_ANY) \
+	X("/v1/acl/binding-rules",          GET, api_acl_list,           ROUTE_ACL | ROUTE_META_ON_ERROR, BODY_ANY) \
+	X("/v1/acl/binding-rule",           PUT, api_acl_create,         ROUTE_ACL, BODY_ANY) \
+	X("/v1/acl/binding-rule/",          GET_PUT_DELETE, api_acl_object,         ROUTE_ACL | ROUTE_META_ON_ERROR, BODY_ANY) \
+	X("/v1/acl/auth-methods",           GET, api_acl_list,           ROUTE_ACL | ROUTE_META_ON_ERROR, BODY_ANY) \
+	X("/v1/acl/auth-method",            PUT, api_acl_create,         ROUTE_ACL, BODY_ANY) \
+	X("/v1/acl/auth-method/",           GET_PUT_DELETE, api_acl_object,         ROUTE_ACL | ROUTE_META_ON_ERROR, BODY_ANY) \
+	X("/v1/acl/rules/translate",        POST, api_acl_translate,      ROUTE_ACL, BODY_ANY) \
+	X("/v1/acl/rules/translate/",       GET, api_acl_translate_token, ROUTE_ACL | ROUTE_META_ON_ERROR, BODY_ANY) \
+	X("/v1/acl/tokens",                 GET, api_acl_list,           ROUTE_ACL | ROUTE_META_ON_ERROR, BODY_ANY) \
+	X("/v1/acl/token",                  PUT, api_acl_create,         ROUTE_ACL, BODY_ANY) \
+	X("/v1/acl/token/self",             GET, api_acl_self,           ROUTE_ACL | ROUTE_META_ON_ERROR, BODY_ANY) \
+	X("/v1/acl/token/",                 GET_PUT_DELETE, api_acl_object,         ROUTE_ACL | ROUTE_META_ON_ERROR, BODY_ANY) \
+	X("/v1/internal/acl/authorize",     POST, api_acl_disabled,      ROUTE_ACL, BODY_ANY)  \
 	/* section 15: internal */                                                                \
 	X("/v1/internal/ui/nodes",          GET, api_ui_nodes,    ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/internal/ui/node/",          GET, api_ui_node,     ROUTE_META_ON_ERROR, BODY_ANY) \

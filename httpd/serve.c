@@ -225,13 +225,20 @@ size_check(struct request *r)
 	return (false);
 }
 
+static bool
+is_off(const struct request *r)
+{
+	return ((r->route->flags & ROUTE_ACL) != 0 &&
+		!r->httpd->daemon->config->keys.acl.enabled);
+}
+
 /* Limit the names in paths (limits.h), which Consul does not. Keys have a limit
  * of their own. */
 static bool
 argument_check(struct request *r)
 {
 	if (r->argument.size <= NAME_BYTES_MAX || r->route->body == BODY_KV ||
-	    (r->route->flags & ROUTE_IS_OFF) != 0)
+	    is_off(r))
 		return (true);
 	request_text(r, 400,
 	    "Bad request: the name in the path has %zu bytes, and the limit "
@@ -408,7 +415,10 @@ handle(struct request *r, struct intake *intake, struct slice bytes,
 	}
 	conn_begin(r->conn, head, keeps && r->body_error == NULL);
 	out->taken = head->size + body_size;
-	r->route->handler(r);
+	if (is_off(r))
+		request_text(r, 401, ACL_DISABLED);
+	else
+		r->route->handler(r);
 }
 
 /* Returns whether the head has been checked, but the body is still

@@ -90,8 +90,7 @@ resolve(struct resolving *r)
 
 	if (r->secret.size == 0)
 		r->secret = SLICE(ACL_ANONYMOUS_SECRET);
-	if (slice_is(r->secret, "allow") || slice_is(r->secret, "deny") ||
-	    slice_is(r->secret, "manage")) {
+	if (acl_secret_is_root(r->secret)) {
 		r->done(r, NULL, SLICE("Cannot resolve root ACL"));
 		return;
 	}

@@ -154,6 +154,15 @@ acl_grants_set(
 }
 
 bool
+acl_links_have(struct acl_links links, struct slice id)
+{
+	for (size_t i = 0; i < links.count; i++)
+		if (slice_equal_fold(links.items[i].id, id))
+			return (true);
+	return (false);
+}
+
+bool
 acl_token_has_grants(const struct acl_token *t)
 {
 	return (t->policies.count > 0 || t->roles.count > 0 ||
@@ -165,13 +174,6 @@ bool
 acl_token_expires(const struct acl_token *t)
 {
 	return (t->expiration_time.is_set && t->expiration_time.seconds != 0);
-}
-
-struct acl_legacy
-acl_legacy_of(const struct acl_token *t)
-{
-	return ((struct acl_legacy){
-	    t->secret_id, t->description, t->type, t->rules, t->indexes });
 }
 
 static struct acl_links
@@ -207,6 +209,13 @@ acl_show(const struct state *s, enum acl_kind kind, const void *object,
 }
 
 /* --- Built-in objects. --- */
+
+bool
+acl_secret_is_root(struct slice secret)
+{
+	return (slice_is(secret, "allow") || slice_is(secret, "deny") ||
+		slice_is(secret, "manage"));
+}
 
 bool
 acl_is_builtin(enum acl_kind kind, struct slice id)

@@ -66,9 +66,11 @@ struct slice acl_name_of(enum acl_kind, const void *object);
 /* Objects other than tokens and roles have empty grants. */
 struct acl_grants acl_grants_of(enum acl_kind, const void *object);
 void acl_grants_set(enum acl_kind, void *object, const struct acl_grants *);
+bool acl_links_have(struct acl_links, struct slice id);
 bool acl_token_has_grants(const struct acl_token *);
 bool acl_token_expires(const struct acl_token *);
-struct acl_legacy acl_legacy_of(const struct acl_token *);
+/* Is this one of the words that name a default policy, and so no token? */
+bool acl_secret_is_root(struct slice secret);
 bool acl_is_builtin(enum acl_kind, struct slice id);
 /* ERR_INVALID if this is the built-in policy, but with other rights. */
 MUST_CHECK enum err acl_management_check(

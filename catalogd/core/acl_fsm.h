@@ -13,8 +13,6 @@
 
 #include "state.h"
 
-#define ACL_BOOTSTRAP_IS_OVER "ACL bootstrap no longer allowed"
-
 /* Is this the first byte of an entry or record of access control? */
 bool acl_fsm_takes(uint8_t type);
 /* Apply an entry, decoded as fsm_kinds.h says. If the entry sets one object,

@@ -13,22 +13,6 @@ query_is_template(const struct prepared_query *q)
 	return (q->template.type.size > 0);
 }
 
-/* Consul's validUUID: 8-4-4-4-12 digits. */
-bool
-query_is_uuid(struct slice text)
-{
-	if (text.size != 36)
-		return (false);
-	for (size_t i = 0; i < text.size; i++) {
-		bool is_hyphen = i == 8 || i == 13 || i == 18 || i == 23;
-
-		if (is_hyphen ? text.data[i] != '-'
-			      : uuid_digit(text.data[i]) < 0)
-			return (false);
-	}
-	return (true);
-}
-
 /* --- Finding. --- */
 
 enum err
@@ -106,7 +90,7 @@ query_resolve(const struct state *s, struct slice id_or_name,
 		buf_put_text(why, "Missing Query ID");
 		return (ERR_REFUSED);
 	}
-	if (query_is_uuid(id_or_name) &&
+	if (uuid_is_valid(id_or_name) &&
 	    query_find(s, id_or_name, &row, why) == ERR_OK && row != NULL) {
 		if (query_is_template(QUERY_OF(row))) {
 			buf_put_text(why, "prepared query templates can only "
@@ -163,7 +147,7 @@ name_check(
 		existing))
 		return (state_refuse(
 		    s, "a query template with an empty name already exists"));
-	if (!query_is_uuid(q->name))
+	if (!uuid_is_valid(q->name))
 		return (ERR_OK);
 	if (query_find(s, q->name, &other, NULL) == ERR_OK && other != NULL)
 		return (

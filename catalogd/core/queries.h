@@ -13,8 +13,6 @@
 #define QUERY_NOT_FOUND "Query not found"
 
 bool query_is_template(const struct prepared_query *);
-/* Does the text have the form of a UUID? Only then is it looked up as an id. */
-bool query_is_uuid(struct slice text);
 
 /* ERR_INVALID and *why ("index error: ...") if the id is not a UUID. *row is
  * NULL if there is no such query. */

@@ -210,7 +210,8 @@ void key_put(struct buf *, struct slice name); /* appends one name */
  * go-memdb ("index error: UUID must be 36 characters"); it may be NULL. */
 MUST_CHECK enum err uuid_parse(
     struct slice text, uint8_t uuid[UUID_SIZE], struct buf *why);
-int uuid_digit(uint8_t c); /* -1 if not hexadecimal */
+bool uuid_is_valid(struct slice); /* strictly: 8-4-4-4-12 digits */
+int uuid_digit(uint8_t c);	  /* -1 if not hexadecimal */
 
 /* Compare as Go's reflect.DeepEqual: nil and empty lists differ. */
 bool texts_same(const struct slice_list *, const struct slice_list *);

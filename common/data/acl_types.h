@@ -19,9 +19,10 @@
 #define ACL_ANONYMOUS_SECRET "anonymous"
 #define ACL_HIDDEN	     "<hidden>" /* in place of a secret */
 
-#define ACL_DENIED    "Permission denied"
-#define ACL_NOT_FOUND "ACL not found"
-#define ACL_DISABLED  "ACL support disabled"
+#define ACL_DENIED	      "Permission denied"
+#define ACL_NOT_FOUND	      "ACL not found"
+#define ACL_BOOTSTRAP_IS_OVER "ACL bootstrap no longer allowed"
+#define ACL_DISABLED	      "ACL support disabled"
 
 /* clang-format off */
 
@@ -231,6 +232,11 @@
 	F(U64, _, reset_index, "ResetIndex", 0, 0) \
 	F(STRUCT, acl_token, token, "Token", 0, 0)
 
+/* Our own: legacy rules that the agent is to translate. */
+#define ACL_TRANSLATE_REQUEST(F) \
+	F(INC, write_request, write, "", 0, 0) \
+	F(STR, _, rules, "Rules", 0, 0)
+
 #define ACL_GET_POLICY_REQUEST(F) \
 	ACL_ROWS_QUERY(F) \
 	F(STR, _, acl, "ACL", TOKEN_BYTES_MAX, 0) \
@@ -324,6 +330,7 @@
 	X(acl_legacy_request, ACL_LEGACY_REQUEST, "ACLRequest") \
 	X(acl_legacy_bootstrap, ACL_LEGACY_BOOTSTRAP, "ACLBootstrap") \
 	X(acl_bootstrap_entry, ACL_BOOTSTRAP_ENTRY, "ACLTokenBootstrapRequest") \
+	X(acl_translate_request, ACL_TRANSLATE_REQUEST, "ACLTranslateRequest") \
 	X(acl_get_policy_request, ACL_GET_POLICY_REQUEST, "ACLPolicyResolveLegacyRequest") \
 	X(acl_get_policy_response, ACL_GET_POLICY_RESPONSE, "ACLPolicyResolveLegacyResponse") \
 	X(acl_login_params, ACL_LOGIN_PARAMS, "ACLLoginParams") \

@@ -76,6 +76,13 @@ struct wire_time {
 	bool is_set;	      /* false: zero time, or nil for a pointer */
 };
 
+static inline struct wire_time
+wire_time_of(struct wall at)
+{
+	return (
+	    (struct wire_time){ at.seconds + WIRE_TIME_UNIX, at.ns, -1, true });
+}
+
 /* If count is 0, `items` tells nil (NULL) from an empty list (TYPE_EMPTY). */
 struct slice_list {
 	struct slice *items;

@@ -117,6 +117,7 @@
 	X(ACL,     Apply,             catalogd, acl_legacy_request,      text,                       WRITE,  ACL_WRITE,     FROM(httpd) | PEER) \
 	X(ACL,     Get,               catalogd, acl_legacy_get,          acl_legacy_found,           READ,   ANYONE,        FROM(httpd) | PEER) \
 	X(ACL,     List,              catalogd, dc_specific_request,     acl_legacy_found,           READ,   ACL_WRITE,     FROM(httpd) | PEER) \
+	X(ACL,     Translate,         catalogd, acl_translate_request,   text,                       AGAIN,  ACL_READ,      FROM(httpd)) \
 	X(ACL,     GetPolicy,         catalogd, acl_get_policy_request,  acl_get_policy_response,    READ,   ANYONE,        PEER) \
 	\
 	X(Agent,   Stats,            catalogd, empty,                    stats,                       LOCAL,  AGENT_READ,    FROM(httpd)) \

@@ -1,0 +1,317 @@
+/* Setting and deleting ACL objects; see objects.h. */
+#include <assert.h>
+#include <ctype.h>
+#include <string.h>
+
+#include "catalogd/catalogd.h"
+#include "catalogd/handlers.h"
+#include "catalogd/on_writes.h"
+#include "common/acl/rules.h"
+#include "common/data/fsm_kinds.h"
+#include "objects.h"
+
+#define NAME_CHARACTERS_MAX 128
+#define ROLE_CHARACTERS_MAX 256
+
+enum acl_kind
+acl_kind_of(enum method method)
+{
+	for (enum acl_kind kind = 0;; kind++) {
+		const struct acl_methods *m = &acl_methods[kind];
+
+		assert(kind < ACL_KIND_COUNT);
+		if (method == m->read || method == m->list ||
+		    method == m->batch_read || method == m->set ||
+		    method == m->delete)
+			return (kind);
+	}
+}
+
+/* --- Errors. --- */
+
+/* Move a text into the call's arena. */
+static const char *
+text_keep(struct call *call, struct buf *text)
+{
+	const char *kept = arena_text(&call->arena, buf_slice(text));
+
+	buf_deinit(text);
+	return (kept);
+}
+
+const char *
+acl_quoted(struct call *call, struct slice text)
+{
+	struct buf quoted = { 0 };
+
+	buf_put_quoted(&quoted, text);
+	return (text_keep(call, &quoted));
+}
+
+const char *
+acl_duration(struct call *call, struct duration duration)
+{
+	struct buf text = { 0 };
+
+	duration_print(duration, &text);
+	return (text_keep(call, &text));
+}
+
+bool
+acl_id_is_valid(
+    struct call *call, enum acl_kind kind, struct slice id, const char *prefix)
+{
+	struct buf why = { 0 };
+
+	if (acl_id_check(kind, id, &why) != ERR_OK)
+		return (
+		    ACL_REFUSE(call, "%s%s", prefix, text_keep(call, &why)));
+	return (true);
+}
+
+/* --- Names and ids. --- */
+
+bool
+acl_is_name(enum acl_kind kind, struct slice name)
+{
+	for (size_t i = 0; i < name.size; i++)
+		if (!isalnum(name.data[i]) && name.data[i] != '-' &&
+		    name.data[i] != '_')
+			return (false);
+	return (name.size > 0 &&
+		name.size <= (kind == ACL_ROLES ? ROLE_CHARACTERS_MAX
+						: NAME_CHARACTERS_MAX));
+}
+
+/* An object that is being checked. */
+struct draft {
+	struct catalogd *c;
+	struct call *call;
+	enum acl_kind kind;
+	union acl_object new;
+	const union acl_object
+	    *old; /* lent by the state; NULL for a creation */
+};
+
+static bool
+name_is_valid(struct draft *d)
+{
+	struct slice name = acl_name_of(d->kind, &d->new);
+
+	if (acl_is_name(d->kind, name))
+		return (true);
+	return (ACL_REFUSE(d->call, "Invalid %s: %s", acl_kinds[d->kind].title,
+	    name.size == 0 ? "no Name is set"
+			   : "invalid Name. " ACL_NAME_ADVICE));
+}
+
+static bool
+name_is_free(struct draft *d)
+{
+	const struct acl_kind_row *kind = &acl_kinds[d->kind];
+	struct slice name = acl_name_of(d->kind, &d->new);
+	const void *other = acl_find_named(d->c->state, d->kind, name);
+
+	if (other == NULL || other == d->old)
+		return (true);
+	return (
+	    ACL_REFUSE(d->call, "Invalid %s: A %s with %s %s already exists",
+		kind->title, d->old == NULL ? kind->title : kind->noun,
+		d->old == NULL ? "Name" : "name", acl_quoted(d->call, name)));
+}
+
+/* An object without an id is new, and gets one. Any other must exist. */
+static bool
+id_prepare(struct draft *d)
+{
+	const struct acl_kind_row *kind = &acl_kinds[d->kind];
+	struct slice *id = acl_id_of(d->kind, &d->new);
+
+	if (id->size > 0 && !uuid_is_valid(*id))
+		return (ACL_REFUSE(d->call, "%s ID invalid UUID", kind->title));
+	if (id->size > 0 && d->old == NULL)
+		return (ACL_REFUSE(d->call, "cannot find %s %.*s", kind->noun,
+		    SLICE_ARGS(*id)));
+	*id = d->old == NULL ? uuid_new(&d->call->arena)
+			     : *acl_id_of(d->kind, d->old);
+	return (true);
+}
+
+/* An update may leave out a member that cannot change. */
+static bool
+member_keep(
+    struct draft *d, const char *name, struct slice *new, struct slice old)
+{
+	if (new->size > 0 && !slice_equal(*new, old))
+		return (
+		    ACL_REFUSE(d->call, "the %s field of an %s is immutable",
+			name, acl_kinds[d->kind].title));
+	*new = arena_copy(&d->call->arena, old);
+	return (true);
+}
+
+/* --- One function for each kind. --- */
+
+static bool
+policy_prepare(struct draft *d)
+{
+	const struct acl_policy *policy = &d->new.policy;
+	enum rules_syntax syntax =
+	    policy->syntax == RULES_LEGACY ? RULES_LEGACY : RULES_CURRENT;
+	struct buf why = { 0 };
+
+	if (!name_is_valid(d) || !id_prepare(d) || !name_is_free(d))
+		return (false);
+	if (policy->syntax != syntax)
+		return (ACL_REFUSE(d->call, "Invalid rules version: %lld",
+		    (long long)policy->syntax));
+	if (acl_management_check(policy, &why) != ERR_OK ||
+	    rules_check(policy->rules, syntax, &why) != ERR_OK)
+		return (ACL_REFUSE(d->call, "%s", text_keep(d->call, &why)));
+	buf_deinit(&why);
+	return (true);
+}
+
+static bool
+role_prepare(struct draft *d)
+{
+	return (name_is_valid(d) && id_prepare(d) && name_is_free(d) &&
+		acl_grants_prepare(d->c->state, d->call, ACL_ROLES, &d->new));
+}
+
+static bool
+rule_prepare(struct draft *d)
+{
+	struct acl_binding_rule *rule = &d->new.binding_rule;
+
+	if (!id_prepare(d))
+		return (false);
+	if (d->old != NULL && !member_keep(d, "AuthMethod", &rule->auth_method,
+				  d->old->binding_rule.auth_method))
+		return (false);
+	if (rule->auth_method.size == 0)
+		return (ACL_REFUSE(
+		    d->call, "Invalid Binding Rule: no AuthMethod is set"));
+	if (acl_find(d->c->state, ACL_AUTH_METHODS, rule->auth_method) == NULL)
+		return (
+		    ACL_REFUSE(d->call, "cannot find auth method with name %s",
+			acl_quoted(d->call, rule->auth_method)));
+	return (true);
+}
+
+static bool
+locality_is_valid(struct draft *d, struct slice locality)
+{
+	const struct config *config = d->c->daemon->config;
+
+	if (locality.size == 0 || slice_is(locality, "local"))
+		return (true);
+	if (!slice_is(locality, "global"))
+		return (ACL_REFUSE(
+		    d->call, "Invalid Auth Method: TokenLocality should be one "
+			     "of 'local' or 'global'"));
+	if (strcmp(config->datacenter, config->primary_datacenter) != 0)
+		return (ACL_REFUSE(
+		    d->call, "Invalid Auth Method: TokenLocality 'global' can "
+			     "only be used in the primary datacenter"));
+	return (true);
+}
+
+static bool
+method_prepare(struct draft *d)
+{
+	struct acl_auth_method *method = &d->new.auth_method;
+	struct duration ttl = method->max_token_ttl;
+	bool is_long = ttl.ns > ACL_TTL_MAX.ns;
+
+	if (!name_is_valid(d))
+		return (false);
+	if (d->old != NULL &&
+	    !member_keep(d, "Type", &method->type, d->old->auth_method.type))
+		return (false);
+	if (!slice_is(method->type, "jwt") &&
+	    !slice_is(method->type, "kubernetes"))
+		return (ACL_REFUSE(d->call, "Invalid Auth Method: Type should "
+					    "be one of: [jwt kubernetes]"));
+	if (is_long || (ttl.ns != 0 && ttl.ns < ACL_TTL_MIN.ns))
+		return (
+		    ACL_REFUSE(d->call, "MaxTokenTTL %s cannot be %s than %s",
+			acl_duration(d->call, ttl), is_long ? "more" : "less",
+			acl_duration(
+			    d->call, is_long ? ACL_TTL_MAX : ACL_TTL_MIN)));
+	return (locality_is_valid(d, method->token_locality));
+}
+
+/* --- Setting. --- */
+
+void
+acl_propose(struct catalogd *c, struct call *call, enum acl_kind kind,
+    const void *object)
+{
+	uint8_t type = acl_kinds[kind].set_entry;
+	union acl_object copy;
+	/* A login succeeds even if some of its roles are deleted meanwhile. */
+	const struct acl_batch batch = {
+		.objects = { &copy, 1 },
+		.allow_missing_links = call->method == METHOD_ACL_Login,
+		.prohibit_unprivileged = call->method == METHOD_ACL_Login,
+	};
+
+	memcpy(&copy, object, acl_kinds[kind].type->size);
+	acl_hash(kind, &copy, &call->arena);
+	propose_call(c, call, type, fsm_kind_of(type).entry, &batch);
+}
+
+void
+on_acl_set(struct daemon *daemon, struct call *call, const void *request)
+{
+	static bool (*const prepare[ACL_KIND_COUNT])(struct draft *) = {
+		[ACL_POLICIES] = policy_prepare,
+		[ACL_ROLES] = role_prepare,
+		[ACL_BINDING_RULES] = rule_prepare,
+		[ACL_AUTH_METHODS] = method_prepare,
+	};
+	const struct acl_write *r = request;
+	struct draft d = { catalogd_of(daemon), call, acl_kind_of(call->method),
+		r->object };
+
+	d.old = acl_find(d.c->state, d.kind, *acl_id_of(d.kind, &d.new));
+	if (prepare[d.kind](&d))
+		acl_propose(d.c, call, d.kind, &d.new);
+}
+
+/* --- Deleting. --- */
+
+void
+acl_delete(
+    struct catalogd *c, struct call *call, enum acl_kind kind, struct slice id)
+{
+	const void *object = acl_find(c->state, kind, id);
+	const struct acl_batch batch = { .ids = { &id, 1 } };
+	const struct boolean is_found = { object != NULL };
+	const struct text name = { object != NULL ? acl_name_of(kind, object)
+						  : SLICE("") };
+	const struct type *shape = method_rows[call->method].reply;
+	const void *reply =
+	    shape == &text_type ? (const void *)&name : &is_found;
+	uint8_t type = acl_kinds[kind].delete_entry;
+
+	if (object == NULL)
+		call_answer(call, shape, reply);
+	else
+		propose_call_with(
+		    c, call, type, fsm_kind_of(type).entry, &batch, reply);
+}
+
+void
+on_acl_delete(struct daemon *d, struct call *call, const void *request)
+{
+	const struct acl_write *r = request;
+	enum acl_kind kind = acl_kind_of(call->method);
+
+	if (acl_is_builtin(kind, r->id))
+		call_fail(call, "Delete operation not permitted on the builtin "
+				"global-management policy");
+	else if (acl_id_is_valid(call, kind, r->id, ""))
+		acl_delete(catalogd_of(d), call, kind, r->id);
+}

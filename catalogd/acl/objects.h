@@ -1,0 +1,66 @@
+/*
+ * Writing ACL objects, on the leader: an object is checked, gets its ids, times
+ * and hash, and is proposed. The judge has allowed the call already.
+ *
+ *	objects.c  all kinds; policies, roles, binding rules, auth methods
+ *	tokens.c   tokens, also those of the legacy methods
+ *	grants.c   links and identities
+ *
+ * Errors  a function that takes a call and returns false has answered it
+ * Source  docs/consul/acl.md 3
+ * Tests   tests/compat/acl_objects.py
+ */
+#ifndef CATALOGD_ACL_OBJECTS_H
+#define CATALOGD_ACL_OBJECTS_H
+
+#include "catalogd/core/acl.h"
+#include "common/ipc/ipc.h"
+
+#define ACL_TTL_MIN	SECONDS(60)
+#define ACL_TTL_MAX	SECONDS(24 * 3600)
+#define ACL_NAME_ADVICE "Only alphanumeric characters, '-' and '_' are allowed"
+
+/* Fail the call. The value is false. */
+#define ACL_REFUSE(call, ...) (call_fail(call, __VA_ARGS__), false)
+
+struct catalogd;
+
+/* --- objects.c --- */
+
+/* Set an object that has been checked, and answer with the stored one. */
+void acl_propose(
+    struct catalogd *, struct call *, enum acl_kind, const void *object);
+/* Delete an object, and answer with the reply type of the call's method. */
+void acl_delete(
+    struct catalogd *, struct call *, enum acl_kind, struct slice id);
+/* May a policy, role or auth method have this name? */
+bool acl_is_name(enum acl_kind, struct slice);
+/* Returns the kind that a method of acl_methods is for. */
+enum acl_kind acl_kind_of(enum method);
+/* Refuse an id that no object can have. The error begins with `prefix`. */
+bool acl_id_is_valid(
+    struct call *, enum acl_kind, struct slice id, const char *prefix);
+/* Format a part of an error as Go does, in the call's arena. */
+const char *acl_quoted(struct call *, struct slice);
+const char *acl_duration(struct call *, struct duration);
+
+/* --- tokens.c --- */
+
+/* Complete a new token, propose it, and answer with it. Its lists are only
+ * read. */
+void acl_token_create(
+    struct catalogd *, struct call *, const struct acl_token *);
+/* Returns a new token with all rights, as bootstrap and master tokens are. */
+struct acl_token acl_token_manager(
+    struct arena *, struct slice secret, const char *description);
+
+/* --- grants.c --- */
+
+/* May a service or node identity have this name? */
+bool acl_is_identity_name(struct slice);
+/* Check the lists of a token or role, and replace them by ones without
+ * duplicates and with links by id. */
+bool acl_grants_prepare(
+    const struct state *, struct call *, enum acl_kind, void *object);
+
+#endif
