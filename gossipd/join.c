@@ -6,7 +6,6 @@
 #include "address.h"
 #include "common/daemon/daemon.h"
 #include "common/data/log.h"
-#include "common/daemon/names.h"
 #include "common/base/xmalloc.h"
 #include "join.h"
 #include "resolve.h"
@@ -157,21 +156,6 @@ port_refuse(struct joining *j, const char *port, const char *why)
 	step_later(j);
 }
 
-/* The sandbox allows reading the resolver's files as they were at our start,
- * but not new files that have replaced them. Lookups then fail, so we restart;
- * the new process retries the joins. */
-static void
-names_check(struct daemon *d)
-{
-	if (!names_are_stale())
-		return;
-	log_info("agent",
-	    "Files of the resolver have been replaced, restarting to read "
-	    "them",
-	    "daemon=gossipd");
-	daemon_stop(d, EXIT_RESTART);
-}
-
 static void
 text_take(struct joining *j, struct slice text)
 {
@@ -198,7 +182,7 @@ text_take(struct joining *j, struct slice text)
 		address_join(j);
 		return;
 	}
-	names_check(j->pool->daemon);
+	resolve_check_files(j->pool->daemon);
 	resolve(j->pool->daemon->loop, host, on_resolved, j);
 }
 

@@ -4,10 +4,12 @@
 #include "common/ipc/status.h"
 #include "common/data/user_event.h"
 #include "common/base/xmalloc.h"
+#include "address.h"
 #include "gossipd.h"
 #include "join.h"
 #include "keys.h"
 #include "on_catalogd.h"
+#include "resolve.h"
 #include "view.h"
 
 static struct pool *
@@ -217,6 +219,35 @@ on_keyring(struct daemon *d, struct call *call, const void *request)
 		keys_ask(pool, call, q);
 }
 
+static void
+on_resolved(void *arg, const struct resolved *resolved)
+{
+	struct call *call = arg;
+	struct slice ips[RESOLVE_ADDRESSES_MAX];
+	char ip[IP_TEXT_MAX];
+
+	for (size_t i = 0; i < resolved->count; i++)
+		ips[i] = arena_printf(&call->arena, "%s",
+		    endpoint_print_ip(&resolved->addresses[i], ip));
+	if (resolved->count == 0)
+		call_fail(call, "%s", resolved->why);
+	else
+		call_answer(call, &texts_type,
+		    &(struct texts){ { ips, resolved->count } });
+}
+
+/* catalogd and raftd may not use the resolver, so catalogd asks here for the
+ * addresses of identity providers. */
+static void
+on_resolve(struct daemon *d, struct call *call, const void *request)
+{
+	const struct text *host = request;
+
+	resolve_check_files(d);
+	resolve(
+	    d->loop, arena_text(&call->arena, host->value), on_resolved, call);
+}
+
 call_fn *const catalogd_handlers[METHOD_COUNT] = {
 	[METHOD_Serf_Members] = on_members,
 	[METHOD_Serf_Stats] = on_stats,
@@ -226,5 +257,6 @@ call_fn *const catalogd_handlers[METHOD_COUNT] = {
 	[METHOD_Serf_ForceLeave] = on_force_leave,
 	[METHOD_Serf_Events] = on_events,
 	[METHOD_Serf_FireEvent] = on_fire_event,
+	[METHOD_Serf_Resolve] = on_resolve,
 	[METHOD_Serf_Keyring] = on_keyring,
 };

@@ -9,6 +9,8 @@
 
 #include "address.h"
 #include "common/base/xmalloc.h"
+#include "common/daemon/names.h"
+#include "common/data/log.h"
 #include "resolve.h"
 
 #define STACK_BYTES (256 * 1024)
@@ -24,7 +26,7 @@ struct lookup {
 };
 
 static void
-answer_take(struct resolved *r, const struct addrinfo *list)
+addresses_take(struct resolved *r, const struct addrinfo *list)
 {
 	for (; list != NULL && r->count < RESOLVE_ADDRESSES_MAX;
 	     list = list->ai_next) {
@@ -45,7 +47,7 @@ ask(struct lookup *q)
 	int result = getaddrinfo(q->host, NULL, &hints, &list);
 
 	if (result == 0) {
-		answer_take(&q->answer, list);
+		addresses_take(&q->answer, list);
 		freeaddrinfo(list);
 		return;
 	}
@@ -95,6 +97,18 @@ thread_start(struct lookup *q)
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	pthread_attr_destroy(&attributes);
 	return (result);
+}
+
+void
+resolve_check_files(struct daemon *d)
+{
+	if (!names_are_stale())
+		return;
+	log_info("agent",
+	    "Files of the resolver have been replaced, restarting to read "
+	    "them",
+	    "daemon=gossipd");
+	daemon_stop(d, EXIT_RESTART);
 }
 
 void

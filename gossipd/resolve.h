@@ -7,8 +7,7 @@
 #ifndef GOSSIPD_RESOLVE_H
 #define GOSSIPD_RESOLVE_H
 
-#include <ev.h>
-
+#include "common/daemon/daemon.h"
 #include "gossipd/core/message.h"
 
 #define RESOLVE_ADDRESSES_MAX 64
@@ -21,6 +20,10 @@ struct resolved {
 
 typedef void resolve_fn(void *arg, const struct resolved *);
 
+/* The sandbox allows reading the resolver's files as they were at our start,
+ * but not new files that have replaced them. Lookups then fail, so we restart;
+ * the new process retries the joins. */
+void resolve_check_files(struct daemon *);
 /* `done` is called once, never before this returns. */
 void resolve(struct ev_loop *, const char *host, resolve_fn *done, void *arg);
 

@@ -7,7 +7,7 @@
 #define HTTPD_SERVE_H
 
 #include "conn.h"
-#include "httpd/core/chunks.h"
+#include "common/data/chunks.h"
 #include "httpd/core/parse.h"
 
 /* Progress of the request at the front of a connection; zeroed for each

@@ -97,6 +97,7 @@ raftd_open(struct daemon *daemon)
 	STAILQ_INIT(&d->changes);
 	d->readers_end = &d->readers;
 	net_open(&d->net, daemon, d);
+	exchanges_open(&d->exchanges, daemon);
 	umask(0077); /* the log holds tokens */
 	snapshot_file_init(&d->feed.restore);
 	snapshot_file_init(&d->taking.file);

@@ -384,6 +384,7 @@ call_fn *const raftd_handlers[METHOD_COUNT] = {
 	[METHOD_Raft_AddNonvoter] = on_add_nonvoter,
 	[METHOD_Raft_RemoveServer] = on_remove_server,
 	[METHOD_Raft_Transfer] = on_transfer,
+	[METHOD_Peer_Exchange] = on_exchange,
 	[METHOD_Peer_Forward] = on_forward,
 	[METHOD_Raft_OpenSnapshot] = on_open_snapshot,
 	[METHOD_Snapshot_Read] = on_snapshot_read,

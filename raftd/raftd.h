@@ -15,6 +15,7 @@
 #include "common/base/folder.h"
 #include "common/daemon/daemon.h"
 #include "raft_metrics.h"
+#include "exchange.h"
 #include "net.h"
 #include "raftd/core/raft.h"
 #include "recent.h"
@@ -114,6 +115,7 @@ struct expiry {
 struct raftd {
 	struct daemon *daemon; /* lent */
 	struct net net;
+	struct exchanges exchanges;
 	struct expiry certificate, authorities;
 	struct raft raft;
 	struct effects fx;

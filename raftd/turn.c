@@ -255,6 +255,7 @@ raftd_turn(struct daemon *daemon)
 	struct store_result result;
 
 	tls_status_turn(d);
+	links_turn(&d->exchanges.links);
 	edge_set_backlog(
 	    daemon->edges[DAEMON_catalogd], d->net.links.kept_bytes);
 	if (d->store == NULL) {

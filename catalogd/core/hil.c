@@ -69,19 +69,11 @@ function_find(struct slice name)
 static const struct slice *
 variable_find(const struct hil_scope *scope, struct slice name)
 {
-	const struct {
-		const char *name;
-		const struct slice *value;
-	} rows[] = {
-		{ "name.full", &scope->full },
-		{ "name.prefix", &scope->prefix },
-		{ "name.suffix", &scope->suffix },
-		{ "agent.segment", &scope->segment },
-	};
+	const struct pair *variables = scope->variables.items;
 
-	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++)
-		if (slice_is(name, rows[i].name))
-			return (rows[i].value);
+	for (size_t i = 0; i < scope->variables.count; i++)
+		if (slice_equal(name, variables[i].key))
+			return (&variables[i].value);
 	return (NULL);
 }
 

@@ -1,6 +1,7 @@
 /*
  * HIL, HashiCorp's interpolation language, for the templates of prepared
- * queries. This is the version of July 2016, which Consul 1.8.7 uses.
+ * queries and the names of binding rules. This is the version of July 2016,
+ *which Consul 1.8.7 uses.
  *
  *	text        plain text, with ${expression} inside; $${ stands for ${
  *	expression  a number, a name, a call, "text", (expression), -expression,
@@ -20,8 +21,7 @@
 #ifndef CATALOGD_HIL_H
 #define CATALOGD_HIL_H
 
-#include "common/base/arena.h"
-#include "common/base/err.h"
+#include "common/data/type.h"
 
 /* The limit for nested expressions, since we walk the tree by recursion. HIL
  * has none. */
@@ -53,10 +53,7 @@ struct hil_node {
 
 /* The values of variables and of match(N); all lent. */
 struct hil_scope {
-	struct slice full;
-	struct slice prefix;
-	struct slice suffix;
-	struct slice segment;
+	struct pair_list variables;
 	const struct slice *groups; /* matches of the regular expression */
 	size_t group_count;
 };

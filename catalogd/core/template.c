@@ -177,11 +177,20 @@ template_render(const struct prepared_query *q, struct slice name,
 {
 	struct template t = { .arena = arena };
 	struct slice groups[TEMPLATE_GROUPS_MAX];
-	struct hil_scope scope = { .full = name,
-		.prefix = q->name,
-		.suffix = name,
-		.segment = segment,
-		.groups = groups };
+	/* An empty slice may have NULL data. */
+	struct slice full = name.size > 0 ? name : SLICE("");
+	size_t cut = slice_starts_with(full, q->name) ? q->name.size : 0;
+	struct pair variables[] = {
+		{ SLICE("name.full"), full },
+		{ SLICE("name.prefix"), q->name },
+		{ SLICE("name.suffix"), slice_tail(full, cut) },
+		{ SLICE("agent.segment"), segment },
+	};
+	struct hil_scope scope = {
+		.variables = { variables,
+		    sizeof(variables) / sizeof(*variables) },
+		.groups = groups,
+	};
 	enum err err;
 
 	if (!slice_is(q->template.type, TEMPLATE_NAME_PREFIX_MATCH)) {
@@ -190,15 +199,11 @@ template_render(const struct prepared_query *q, struct slice name,
 		    SLICE_ARGS(q->template.type));
 		return (ERR_INVALID);
 	}
-	if (name.size == 0) /* an empty slice may have NULL data */
-		scope.full = scope.suffix = name = SLICE("");
-	if (slice_starts_with(name, q->name))
-		scope.suffix = slice_tail(name, q->name.size);
 	*out = *q;
 	blanks_of(&t, &out->service);
 	err = blanks_parse(&t, why);
 	if (err == ERR_OK)
-		err = groups_find(q, name, groups, &scope.group_count, why);
+		err = groups_find(q, full, groups, &scope.group_count, why);
 	if (err == ERR_OK)
 		err = blanks_eval(&t, &scope, why);
 	if (err == ERR_OK && q->template.remove_empty_tags)

@@ -149,4 +149,11 @@
 #define PEER_BODY_BYTES	       (8 * 1024 * 1024)    /* or more, by `limits` */
 #define PEER_REPLY_BYTES_MAX   IPC_REPLY_BYTES_MAX  /* as from our catalogd */
 
+/* Logins, which anybody may attempt, and the identity providers behind them. */
+#define LOGINS_MAX	       256 /* under way */
+#define LOGIN_BEARER_BYTES_MAX (64 * 1024)
+#define LOGIN_HOST_BYTES_MAX   253
+#define LOGIN_REPLY_BYTES_MAX  (512 * 1024)
+#define LOGIN_EXCHANGE_MS      15000
+
 #endif

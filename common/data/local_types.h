@@ -317,6 +317,14 @@
 	F(BYTES, _, body, "Body", PEER_BODY_BYTES_MAX, 0) /* encoded request */ \
 	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) /* of that server; "": ours */
 
+/* Peer.Exchange: send a request to the identity provider of an auth method.
+ * The reply is all that arrives until the provider closes the connection. */
+#define PEER_EXCHANGE(F) \
+	F(STR, _, address, "Address", RAFT_NAME_BYTES_MAX, 0) /* "ip:port" */ \
+	F(STR, _, server_name, "ServerName", LOGIN_HOST_BYTES_MAX, 0) /* "": no TLS */ \
+	F(STR, _, authorities, "Authorities", 0, 0) /* PEM; "": the system's */ \
+	F(STR, _, request, "Request", 0, 0)
+
 /* Stands for the reply of any method; never decoded here. */
 #define PEER_REPLY(F) \
 	F(ANY, _, body, "Body", 0, 0)
@@ -438,6 +446,7 @@
 	X(raft_change_request, RAFT_CHANGE_REQUEST, "RaftChange") \
 	X(raft_address, RAFT_ADDRESS, "RaftAddress") \
 	X(peer_forward, PEER_FORWARD, "PeerForward") \
+	X(peer_exchange, PEER_EXCHANGE, "PeerExchange") \
 	X(peer_reply, PEER_REPLY, "PeerReply") \
 	X(archive_meta, ARCHIVE_META, "SnapshotMeta") \
 	X(stored_meta, STORED_META, "fileSnapshotMeta") \

@@ -143,6 +143,7 @@
 	X(Serf,    Coordinates,      gossipd,  serf_members_request,     coordinates,                 AGAIN,  NODE_READ,     FROM(httpd)) \
 	X(Serf,    Events,           gossipd,  serf_events_request,      user_events,                 AGAIN,  EVENT_READ,    ASK) \
 	X(Serf,    FireEvent,        gossipd,  serf_fire_request,        empty,                       LOCAL,  ANYONE,        ROUTED) \
+	X(Serf,    Resolve,          gossipd,  text,                     texts,                       LOCAL,  ANYONE,        ROUTED) \
 	X(Serf,    Keyring,          gossipd,  serf_keyring_request,     serf_keyring_reply,          LOCAL,  ANYONE,        ROUTED) \
 	X(Raft,    Stats,            raftd,    empty,                    stats,                       AGAIN,  AGENT_READ,    FROM(httpd)) \
 	X(Raft,    Configuration,    raftd,    empty,                    raft_configuration_response, LOCAL,  OPERATOR_READ, ROUTED) \
@@ -152,6 +153,7 @@
 	X(Raft,    RemoveServer,     raftd,    raft_change_request,      empty,                       LOCAL,  ANYONE,        ROUTED) \
 	X(Raft,    Leave,            catalogd, raft_leave,               empty,                       LOCAL,  ANYONE,        FROM(gossipd)) \
 	X(Raft,    Transfer,         raftd,    empty,                    empty,                       LOCAL,  ANYONE,        ROUTED) \
+	X(Peer,    Exchange,         raftd,    peer_exchange,            text,                        LOCAL,  ANYONE,        ROUTED) \
 	X(Peer,    Forward,          raftd,    peer_forward,             peer_reply,                  LOCAL,  ANYONE,        ROUTED) \
 	X(Agent,   Authorize,        catalogd, acl_authorize_request,    acl_authorize_response,      AGAIN,  TOKEN,         FROM(httpd)) \
 	X(Agent,   OwnRights,        catalogd, acl_rights_request,       acl_rights,                  AGAIN,  TOKEN,         FROM(httpd)) \

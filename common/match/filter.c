@@ -176,7 +176,7 @@ filter_holds(const struct filter *f, const void *object)
 
 /* --- Parsing. --- */
 
-static const char prefix[] = "Failed to create boolean expression evaluator: ";
+static const char prefix[] = FILTER_FAILED;
 
 static enum err
 parse(struct slice text, struct arena *arena, struct filter_node **root,

@@ -28,6 +28,8 @@
 /* How much of the arena parsing one expression may use. */
 #define FILTER_MEMORY_MAX (16 * 1024 * 1024)
 
+#define FILTER_FAILED "Failed to create boolean expression evaluator: "
+
 struct filter;
 
 /* ERR_INVALID: *why gets a text such as `Failed to create boolean expression

@@ -1,4 +1,5 @@
 /* A TLS connection between buffers; see tls_stream.h. */
+#include <arpa/inet.h>
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -251,6 +252,16 @@ tls_accept(
 	return (s);
 }
 
+/* An IP address is not sent as the server's name (RFC 6066, 3). */
+static bool
+is_address(const char *name)
+{
+	struct in_addr address;
+
+	return (strchr(name, ':') != NULL ||
+		inet_pton(AF_INET, name, &address) == 1);
+}
+
 struct tls_stream *
 tls_connect(const struct tls *tls, const char *name, struct buf *wire)
 {
@@ -262,7 +273,8 @@ tls_connect(const struct tls *tls, const char *name, struct buf *wire)
 	snprintf(sent, sizeof(sent), "%s", name);
 	if (name[0] != '\0' &&
 	    (libssl.SSL_set1_host(s->ssl, name) != 1 ||
-		libssl.SSL_set_tlsext_host_name(s->ssl, sent) != 1))
+		(!is_address(name) &&
+		    libssl.SSL_set_tlsext_host_name(s->ssl, sent) != 1)))
 		fatal("out of memory");
 	libssl.SSL_set_connect_state(s->ssl);
 	s->wire = wire;

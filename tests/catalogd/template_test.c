@@ -9,12 +9,13 @@ render(const char *text, struct arena *arena)
 {
 	static struct slice groups[] = { { (const uint8_t *)"whole", 5 },
 		{ (const uint8_t *)"7", 1 } };
-	const struct hil_scope scope = { .full = SLICE("geo-web"),
-		.prefix = SLICE("geo-"),
-		.suffix = SLICE("web"),
-		.segment = SLICE("alpha"),
-		.groups = groups,
-		.group_count = 2 };
+	struct pair variables[] = {
+		{ SLICE("name.full"), SLICE("geo-web") },
+		{ SLICE("name.prefix"), SLICE("geo-") },
+		{ SLICE("name.suffix"), SLICE("web") },
+		{ SLICE("agent.segment"), SLICE("alpha") },
+	};
+	const struct hil_scope scope = { { variables, 4 }, groups, 2 };
 	struct hil_node *root;
 	struct slice made;
 	struct buf why = { 0 };

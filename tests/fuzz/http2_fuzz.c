@@ -12,7 +12,7 @@
 
 #include "common/base/limits.h"
 #include "common/base/xmalloc.h"
-#include "httpd/core/chunks.h"
+#include "common/data/chunks.h"
 #include "httpd/core/parse.h"
 #include "httpd/http2.h"
 #include "httpd/http2_library.h"

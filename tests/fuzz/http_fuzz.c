@@ -6,7 +6,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "httpd/core/chunks.h"
+#include "common/data/chunks.h"
 #include "httpd/core/parse.h"
 #include "httpd/core/query.h"
 #include "httpd/core/uri.h"

@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "httpd/core/chunks.h"
+#include "common/data/chunks.h"
 #include "httpd/core/parse.h"
 #include "common/base/limits.h"
 #include "tests/lib/tap.h"

@@ -3,8 +3,8 @@
  *
  * Source  RFC 7230 4.1; the texts of errors are those of Go's net/http
  */
-#ifndef HTTPD_CHUNKS_H
-#define HTTPD_CHUNKS_H
+#ifndef COMMON_CHUNKS_H
+#define COMMON_CHUNKS_H
 
 #include "common/base/bytes.h"
 
