@@ -62,8 +62,7 @@ kv_export_work(struct run *run, const void *options)
 		err = run_parse_type(
 		    run, response.body, &api_kv_pairs_type, &pairs);
 	} else if (err == ERR_OK && response.status != 404) {
-		buf_printf(
-		    &run->why, "Unexpected response code: %u", response.status);
+		response_why_short(&response, &run->why);
 		err = ERR_REFUSED;
 	}
 	if (err != ERR_OK)

@@ -99,8 +99,7 @@ pairs_get(struct run *run, const struct kv_get_options *o, const char *key,
 	if (err != ERR_OK || response.status == 404)
 		return (err);
 	if (response.status != 200) {
-		buf_printf(
-		    &run->why, "Unexpected response code: %u", response.status);
+		response_why_short(&response, &run->why);
 		return (ERR_REFUSED);
 	}
 	return (run_parse_type(run, response.body, &api_kv_pairs_type, pairs));
@@ -125,10 +124,10 @@ print_keys(struct run *run, const struct kv_get_options *o, const char *key)
 		return (run_fail(run, "Error querying Consul agent"));
 	if (response.status == 404)
 		return (0);
-	if (response.status != 200)
-		return (say_error("Error querying Consul agent: Unexpected "
-				  "response code: %u",
-		    response.status));
+	if (response.status != 200) {
+		response_why_short(&response, &run->why);
+		return (run_fail(run, "Error querying Consul agent"));
+	}
 	if (run_parse_type(run, response.body, &api_names_type, &keys) !=
 	    ERR_OK)
 		return (run_fail(run, "Error querying Consul agent"));

@@ -143,8 +143,7 @@ pairs_parse(struct lock *l, struct arena *arena,
 	if (response->status == 404)
 		return (ERR_OK);
 	if (response->status != 200) {
-		buf_printf(&l->run->why, "Unexpected response code: %u",
-		    response->status);
+		response_why_short(response, &l->run->why);
 		return (ERR_REFUSED);
 	}
 	if (json_parse(response->body, arena, &json, NULL, why) != ERR_OK ||

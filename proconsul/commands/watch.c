@@ -115,8 +115,7 @@ watch_ask(struct watch *w, struct response *response)
 	if (err == ERR_OK && response->status != 200 &&
 	    !(response->status == 404 && w->type->has_none)) {
 		if (w->type->has_none) /* Consul's kv.Get omits the body */
-			buf_printf(&w->run->why, "Unexpected response code: %u",
-			    response->status);
+			response_why_short(response, &w->run->why);
 		else
 			response_why(response, &w->run->why);
 		err = ERR_REFUSED;

@@ -12,7 +12,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #include "client.h"
 #include "client_call.h"
@@ -50,6 +49,40 @@ client_free(struct client *c)
 	c->curl->multi_cleanup(c->multi);
 	client_target_deinit(&c->target);
 	free(c);
+}
+
+const char *
+client_token(const struct client *c)
+{
+	return (c->target.token);
+}
+
+enum err
+client_set_token(struct client *c, const char *token, struct buf *why)
+{
+	if (strpbrk(token, "\r\n") != NULL) {
+		buf_put_text(why, "the token has more than one line");
+		return (ERR_INVALID);
+	}
+	c->target.token = arena_text(&c->target.arena, slice_of_text(token));
+	return (ERR_OK);
+}
+
+void
+client_set_timeout(struct client *c, struct duration timeout)
+{
+	c->timeout = timeout;
+}
+
+void
+client_put_address_at(const struct client *c, const char *ip, struct buf *out)
+{
+	const struct client_target *t = &c->target;
+	const char *port = t->host + host_without_port(t->host).size;
+
+	buf_put_text(out, t->is_https ? "https://" : "http://");
+	buf_printf(out, strchr(ip, ':') != NULL ? "[%s]" : "%s", ip);
+	buf_put_text(out, t->unix_path != NULL ? ":8500" : port);
 }
 
 /* --- Requests. --- */
@@ -174,20 +207,31 @@ on_upload(char *to, size_t one, size_t count, void *arg)
 	return (CURL_READFUNC_ABORT);
 }
 
+/* Returns the value of a header line, or nothing if it has another name. */
+static struct slice
+header_value(struct slice line, struct slice name)
+{
+	if (line.size < name.size ||
+	    !slice_equal_fold(slice_head(line, name.size), name))
+		return (SLICE(""));
+	return (slice_trim(slice_tail(line, name.size)));
+}
+
 static size_t
 on_header(char *data, size_t one, size_t size, void *arg)
 {
-	static const char name[] = "X-Consul-Index:";
+	struct slice line = slice(data, size);
+	struct slice index = header_value(line, SLICE("X-Consul-Index:"));
 	struct call *call = arg;
 	char digits[24] = "";
 
 	(void)one;
-	if (size > sizeof(name) && size < sizeof(name) + sizeof(digits) &&
-	    strncasecmp(data, name, sizeof(name) - 1) == 0) {
-		memcpy(
-		    digits, data + sizeof(name) - 1, size - (sizeof(name) - 1));
+	if (index.size > 0 && index.size < sizeof(digits)) {
+		memcpy(digits, index.data, index.size);
 		call->index = strtoull(digits, NULL, 10);
 	}
+	buf_put_slice(
+	    &call->reason, header_value(line, SLICE("X-Consul-ACL-Reason:")));
 	return (size);
 }
 
@@ -276,6 +320,8 @@ set_request(struct call *call, const struct request *r)
 
 	set(call->easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
 	set(call->easy, CURLOPT_NOSIGNAL, 1L);
+	set(call->easy, CURLOPT_TIMEOUT_MS,
+	    (long)(call->client->timeout.ns / MILLISECONDS(1).ns));
 	set(call->easy, CURLOPT_ERRORBUFFER, call->curl_why);
 	set(call->easy, CURLOPT_WRITEFUNCTION, on_body);
 	set(call->easy, CURLOPT_WRITEDATA, call);
@@ -408,6 +454,7 @@ call_cancel(struct call *call)
 	curl->slist_free_all(call->headers);
 	curl->slist_free_all(call->connect_to);
 	buf_deinit(&call->body);
+	buf_deinit(&call->reason);
 	buf_deinit(&call->name);
 	buf_deinit(&call->why);
 	free(call);
@@ -447,6 +494,7 @@ call_finish(struct call *call, struct arena *arena, struct response *response,
 		response->status = call_status(call);
 		response->index = call->index;
 		response->body = arena_copy(arena, buf_slice(&call->body));
+		response->reason = arena_copy(arena, buf_slice(&call->reason));
 	}
 	call_cancel(call);
 	return (err);
@@ -465,12 +513,27 @@ client_ask(struct client *c, const struct request *r, struct response *response,
 	return (call_finish(call, r->arena, response, why));
 }
 
+static void
+put_reason(const struct response *response, struct buf *why)
+{
+	if (response->reason.size > 0)
+		buf_printf(why, "\nDenied: %.*s", SLICE_ARGS(response->reason));
+}
+
 void
 response_why(const struct response *response, struct buf *why)
 {
 	buf_printf(why, "Unexpected response code: %u (", response->status);
 	buf_put_slice(why, response->body);
 	buf_put_text(why, ")");
+	put_reason(response, why);
+}
+
+void
+response_why_short(const struct response *response, struct buf *why)
+{
+	buf_printf(why, "Unexpected response code: %u", response->status);
+	put_reason(response, why);
 }
 
 enum err

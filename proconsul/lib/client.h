@@ -54,6 +54,7 @@ struct response {
 	unsigned status;
 	uint64_t index; /* X-Consul-Index, 0 where there is none */
 	struct slice body;
+	struct slice reason; /* of a refusal by ACLs, if the agent gives one */
 };
 
 /* Bytes of a body as they come, for streams; lent for the call. */
@@ -63,6 +64,16 @@ typedef void client_data_fn(void *arg, struct slice bytes);
 MUST_CHECK struct client *client_new(
     const struct client_options *, struct buf *why);
 void client_free(struct client *);
+/* Returns the token that is sent, or "". It lasts as long as the client. */
+const char *client_token(const struct client *);
+/* Send another token from now on. Fails if it does not fit into a header. */
+MUST_CHECK enum err client_set_token(
+    struct client *, const char *, struct buf *why);
+/* Give up on each later request after this time. */
+void client_set_timeout(struct client *, struct duration);
+/* Append the address of the API at another IP address, supposing that it has
+ * the scheme and port of this client's. */
+void client_put_address_at(const struct client *, const char *ip, struct buf *);
 
 /* `path` is fixed text. For a path that ends in what a user has named, take one
  * of the next two, which escape that. */
@@ -87,8 +98,11 @@ MUST_CHECK enum err client_ask(struct client *, const struct request *,
  * "Unexpected response code: 500 (<body>)". */
 MUST_CHECK enum err client_ask_ok(struct client *, const struct request *,
     struct response *, struct buf *why);
-/* Append the error text of an answer that is not 200. */
+/* Append the error text of an answer that is not 200. A reason becomes a
+ * second line, "Denied: <reason>". */
 void response_why(const struct response *, struct buf *why);
+/* The same without the body, as Consul reports reads of keys. */
+void response_why_short(const struct response *, struct buf *why);
 
 /* Start a call and return at once. `on_data` may be NULL: then the body is kept
  * for call_finish. */

@@ -13,6 +13,7 @@ struct client {
 	struct client_target target;
 	const struct curl_library *curl; /* lent for good */
 	CURLM *multi;			 /* owned */
+	struct duration timeout;	 /* zero: none */
 	int started_count;		 /* calls in `multi` */
 };
 
@@ -26,6 +27,7 @@ struct call {
 	FILE *body_file; /* lent, as is its name */
 	const char *body_name;
 	struct buf body;
+	struct buf reason;
 	struct buf name; /* `Get "http://host/path"`, for errors */
 	struct buf why;	 /* error from before the request was sent */
 	struct sockaddr_storage peer; /* the address tried last */

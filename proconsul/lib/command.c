@@ -16,6 +16,14 @@ command_usage(FILE *to, const struct command_spec *spec)
 		flags_help(to, spec->flags);
 }
 
+void
+run_deinit(struct run *run)
+{
+	client_free(run->client);
+	arena_deinit(&run->arena);
+	buf_deinit(&run->why);
+}
+
 bool
 run_connect(struct run *run, const struct client_options *options)
 {
@@ -53,21 +61,52 @@ run_check_count(const struct run *run, int limit)
 	    "Too many arguments (expected %d, got %d)", limit, run->argc));
 }
 
+char *
+run_printf(struct run *run, const char *format, ...)
+{
+	va_list args;
+	size_t size;
+	char *text;
+
+	va_start(args, format);
+	size = (size_t)vsnprintf(NULL, 0, format, args) + 1;
+	va_end(args);
+	text = arena_alloc(&run->arena, size);
+	va_start(args, format);
+	vsnprintf(text, size, format, args);
+	va_end(args);
+	return (text);
+}
+
+char *
+run_keep(struct run *run, struct buf *buf)
+{
+	char *text = arena_text(&run->arena, buf_slice(buf));
+
+	buf_deinit(buf);
+	return (text);
+}
+
+const struct json *
+run_parse(struct run *run, struct slice text)
+{
+	char why[JSON_WHY_MAX];
+	struct json *json;
+
+	if (json_parse(text, &run->arena, &json, NULL, why) == ERR_OK)
+		return (json);
+	buf_put_text(&run->why, why);
+	return (NULL);
+}
+
 const struct json *
 run_get(struct run *run, const struct request *request)
 {
-	char why[JSON_WHY_MAX];
 	struct response response;
-	struct json *json;
 
 	if (client_ask_ok(run->client, request, &response, &run->why) != ERR_OK)
 		return (NULL);
-	if (json_parse(response.body, &run->arena, &json, NULL, why) !=
-	    ERR_OK) {
-		buf_put_text(&run->why, why);
-		return (NULL);
-	}
-	return (json);
+	return (run_parse(run, response.body));
 }
 
 enum err

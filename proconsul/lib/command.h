@@ -46,6 +46,7 @@ int command_main(
 int command_own_flags(const struct flag *, int argc, char **argv);
 void command_usage(FILE *, const struct command_spec *);
 
+void run_deinit(struct run *);
 /* Set run->client. If the options are wrong, prints why and returns false. */
 MUST_CHECK bool run_connect(struct run *, const struct client_options *);
 /* Print `text: why`, or only the text if run->why is empty. Returns 1. */
@@ -53,6 +54,12 @@ int run_fail(struct run *, const char *format, ...) PRINTF_LIKE(2, 3);
 /* Returns 0, or 1 after printing "Too many arguments (expected 1, got 2)" if
  * there are more than `limit`. */
 int run_check_count(const struct run *, int limit);
+/* Both return a text that lasts as long as the run; run_keep() frees the buf.
+ */
+char *run_printf(struct run *, const char *format, ...) PRINTF_LIKE(2, 3);
+char *run_keep(struct run *, struct buf *);
+/* Parse JSON text. On failure NULL, and run->why is set. */
+MUST_CHECK const struct json *run_parse(struct run *, struct slice text);
 /* GET and parse JSON. On failure NULL, and run->why is set. */
 MUST_CHECK const struct json *run_get(struct run *, const struct request *);
 /* Like run_get(), but fills in a struct of api_types.h. */

@@ -26,9 +26,7 @@ command_main(
 		run.argv = argv;
 		status = spec->work(&run, options);
 	}
-	client_free(run.client);
-	arena_deinit(&run.arena);
-	buf_deinit(&run.why);
+	run_deinit(&run);
 	if (fflush(stdout) != 0 && status == 0)
 		status = say_error("write error on standard output");
 	return (status);

@@ -17,6 +17,70 @@
 /* clang-format off */
 /*	name              function         synopsis */
 #define COMMANDS(X)                                                            \
+	X("acl auth-method create",    acl_auth_method_create_run,             \
+	    "Creates an auth method")                                          \
+	X("acl auth-method delete",    acl_auth_method_delete_run,             \
+	    "Deletes an auth method")                                          \
+	X("acl auth-method list",      acl_auth_method_list_run,               \
+	    "Lists the auth methods")                                          \
+	X("acl auth-method read",      acl_auth_method_read_run,               \
+	    "Prints an auth method")                                           \
+	X("acl auth-method update",    acl_auth_method_update_run,             \
+	    "Changes an auth method")                                          \
+	X("acl binding-rule create",   acl_binding_rule_create_run,            \
+	    "Creates a binding rule")                                          \
+	X("acl binding-rule delete",   acl_binding_rule_delete_run,            \
+	    "Deletes a binding rule")                                          \
+	X("acl binding-rule list",     acl_binding_rule_list_run,              \
+	    "Lists the binding rules")                                         \
+	X("acl binding-rule read",     acl_binding_rule_read_run,              \
+	    "Prints a binding rule")                                           \
+	X("acl binding-rule update",   acl_binding_rule_update_run,            \
+	    "Changes a binding rule")                                          \
+	X("acl bootstrap",             acl_bootstrap_run,                      \
+	    "Creates the first management token")                              \
+	X("acl explain",               acl_explain_run,                        \
+	    "Says what a token may do, and why")                               \
+	X("acl policy create",         acl_policy_create_run,                  \
+	    "Creates a policy")                                                \
+	X("acl policy delete",         acl_policy_delete_run,                  \
+	    "Deletes a policy")                                                \
+	X("acl policy list",           acl_policy_list_run,                    \
+	    "Lists the policies")                                              \
+	X("acl policy read",           acl_policy_read_run,                    \
+	    "Prints a policy")                                                 \
+	X("acl policy update",         acl_policy_update_run,                  \
+	    "Changes a policy")                                                \
+	X("acl recover",               acl_recover_run,                        \
+	    "Replaces a lost management token")                                \
+	X("acl role create",           acl_role_create_run,                    \
+	    "Creates a role")                                                  \
+	X("acl role delete",           acl_role_delete_run,                    \
+	    "Deletes a role")                                                  \
+	X("acl role list",             acl_role_list_run,                      \
+	    "Lists the roles")                                                 \
+	X("acl role read",             acl_role_read_run,                      \
+	    "Prints a role")                                                   \
+	X("acl role update",           acl_role_update_run,                    \
+	    "Changes a role")                                                  \
+	X("acl set-agent-token",       acl_set_agent_token_run,                \
+	    "Gives the agent one of its tokens")                               \
+	X("acl setup",                 acl_setup_run,                          \
+	    "Takes a running cluster to ACLs, step by step")                   \
+	X("acl token clone",           acl_token_clone_run,                    \
+	    "Copies a token")                                                  \
+	X("acl token create",          acl_token_create_run,                   \
+	    "Creates a token")                                                 \
+	X("acl token delete",          acl_token_delete_run,                   \
+	    "Deletes a token")                                                 \
+	X("acl token list",            acl_token_list_run,                     \
+	    "Lists the tokens")                                                \
+	X("acl token read",            acl_token_read_run,                     \
+	    "Prints a token")                                                  \
+	X("acl token update",          acl_token_update_run,                   \
+	    "Changes a token")                                                 \
+	X("acl translate-rules",       acl_translate_rules_run,                \
+	    "Prints legacy rules in the current syntax")                       \
 	X("agent",                     agent_run,                              \
 	    "Runs an agent of the cluster")                                    \
 	X("audit",                     audit_run,                              \
@@ -61,6 +125,10 @@
 	    "Makes the agent leave its cluster and end")                       \
 	X("lock",                      lock_run,                               \
 	    "Runs a program while a lock is held")                             \
+	X("login",                     login_run,                              \
+	    "Trades a credential for a token")                                 \
+	X("logout",                    logout_run,                             \
+	    "Deletes the token of a login")                                    \
 	X("maint",                     maint_run,                              \
 	    "Controls maintenance of the node or a service")                   \
 	X("members",                   members_run,                            \
@@ -110,18 +178,27 @@
  * refused by name. */
 /*	name                  synopsis */
 #define COMMANDS_LATER(X)                                                      \
-	X("acl",                "Manages tokens, policies and roles")          \
 	X("config",             "Manages central configuration entries")       \
 	X("connect",            "Manages the service mesh")                    \
 	X("debug",              "Records an archive for debugging")            \
-	X("intention",          "Manages who may talk to whom in the mesh")    \
-	X("login",              "Trades a credential for a token")             \
-	X("logout",             "Returns a token of login")
+	X("intention",          "Manages who may talk to whom in the mesh")
 
 /* Groups: first words of commands that are no commands themselves, like `kv` in
  * `kv get`. */
 /*	name              what it is about, then text of its own usage */
 #define COMMAND_GROUPS(X)                                                      \
+	X("acl",           "Manages tokens, policies and roles",               \
+	    "  Access control. To introduce it, begin with `acl setup`.")      \
+	X("acl auth-method", "Manages auth methods",                           \
+	    "  An auth method verifies the credentials of a login.")           \
+	X("acl binding-rule", "Manages binding rules",                         \
+	    "  Binding rules say what the token of a login may do.")           \
+	X("acl policy",    "Manages policies",                                 \
+	    "  A policy is a named set of rules.")                             \
+	X("acl role",      "Manages roles",                                    \
+	    "  A role is a named set of policies and identities.")             \
+	X("acl token",     "Manages tokens",                                   \
+	    "  A token's accessor names it; its secret gives its rights.")     \
 	X("catalog",       "Reads the catalog of nodes and services",          \
 	    "  Queries to the catalog of the whole datacenter.")               \
 	X("daemon",        "Sends signals to the daemons of this machine",     \

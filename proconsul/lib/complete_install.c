@@ -89,25 +89,17 @@ line_find(const char *lines, const char *line)
 
 /* Replace the file atomically, keeping its mode. */
 static void
-file_replace(struct shells *s, const char *path, struct slice content)
+rewrite(struct shells *s, const char *path, struct slice content)
 {
-	const char *new = text(s, "%s.new", path);
+	struct buf why = { 0 };
 	struct stat st;
-	bool is_good;
-	FILE *file;
 
-	if (stat(path, &st) != 0 || (file = fopen(new, "we")) == NULL) {
-		fail(s, "open", new, errno);
-		return;
-	}
-	is_good = fwrite(content.data, 1, content.size, file) == content.size &&
-		  fchmod(fileno(file), st.st_mode & 07777) == 0 &&
-		  fflush(file) == 0 && fsync(fileno(file)) == 0;
-	is_good = fclose(file) == 0 && is_good;
-	if (!is_good || rename(new, path) != 0) {
-		fail(s, "write", path, errno);
-		(void)unlink(new);
-	}
+	if (stat(path, &st) != 0)
+		fail(s, "open", path, errno);
+	else if (file_replace(path, content, st.st_mode & 07777, &why) !=
+		 ERR_OK)
+		fail(s, "cannot", buf_text(&why), 0);
+	buf_deinit(&why);
 }
 
 /* Add `line` to a start file, and `before` ahead of it if the file lacks that;
@@ -133,13 +125,13 @@ start_file_change(
 		if (before != NULL && !line_find(buf_text(&old), before))
 			buf_printf(&out, "%s\n", before);
 		buf_printf(&out, "%s\n", line);
-		file_replace(s, path, buf_slice(&out));
+		rewrite(s, path, buf_slice(&out));
 	} else {
 		at = line_find(buf_text(&old), line);
 		behind = at + strlen(line) + (at[strlen(line)] == '\n');
 		buf_put(&out, buf_text(&old), (size_t)(at - buf_text(&old)));
 		buf_put_text(&out, behind);
-		file_replace(s, path, buf_slice(&out));
+		rewrite(s, path, buf_slice(&out));
 	}
 	buf_deinit(&old);
 	buf_deinit(&why);

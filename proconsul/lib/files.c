@@ -1,8 +1,11 @@
-/* Reads files that arguments name; see files.h. */
+/* Reads and writes files that arguments name; see files.h. */
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "files.h"
@@ -90,4 +93,59 @@ argument_read(const char *argument, struct buf *out, struct buf *why)
 	}
 	buf_deinit(&reason);
 	return (err);
+}
+
+static bool
+descriptor_write(int fd, struct slice rest)
+{
+	ssize_t size;
+
+	while (rest.size > 0 && (size = write(fd, rest.data, rest.size)) > 0)
+		rest = slice_tail(rest, (size_t)size);
+	return (rest.size == 0);
+}
+
+enum err
+file_replace(
+    const char *path, struct slice content, mode_t mode, struct buf *why)
+{
+	struct buf name = { 0 };
+	enum err err = ERR_OK;
+	struct stat old;
+	int fd;
+
+	if (stat(path, &old) == 0 && !S_ISREG(old.st_mode)) {
+		buf_printf(why, "write %s: not a regular file", path);
+		return (ERR_INVALID);
+	}
+	buf_printf(&name, "%s.XXXXXX", path);
+	buf_put_u8(&name, '\0');
+	fd = mkostemp((char *)name.data, O_CLOEXEC);
+	if (fd == -1 || fchmod(fd, mode) != 0 ||
+	    !descriptor_write(fd, content) || fsync(fd) != 0 ||
+	    rename(buf_text(&name), path) != 0) {
+		buf_printf(why, "write %s: ", path);
+		errno_put(why, errno);
+		err = ERR_IO;
+	}
+	if (fd != -1) {
+		close(fd);
+		if (err != ERR_OK)
+			unlink(buf_text(&name));
+	}
+	buf_deinit(&name);
+	return (err);
+}
+
+void
+folders_make_above(const char *path)
+{
+	struct buf folder = { 0 };
+
+	for (; *path != '\0'; path++) {
+		if (*path == '/' && folder.size > 0)
+			mkdir(buf_text(&folder), 0755);
+		buf_put_u8(&folder, (uint8_t)*path);
+	}
+	buf_deinit(&folder);
 }

@@ -2,6 +2,8 @@
 #ifndef PROCONSUL_FILES_H
 #define PROCONSUL_FILES_H
 
+#include <sys/types.h>
+
 #include "common/base/bytes.h"
 #include "common/base/err.h"
 
@@ -12,6 +14,11 @@ MUST_CHECK enum err file_read(const char *path, struct buf *, struct buf *why);
 /* Read an argument as `kv put` and `kv import` take it: "TEXT", "@FILE", or "-"
  * for standard input. */
 MUST_CHECK enum err argument_read(const char *, struct buf *, struct buf *why);
+/* Create or replace a file in one step; a link in its place is not followed. */
+MUST_CHECK enum err file_replace(
+    const char *path, struct slice, mode_t, struct buf *why);
+/* Try to make the missing folders of a file's path. */
+void folders_make_above(const char *path);
 /* The text of an errno, as Go spells it. */
 void errno_put(struct buf *, int error);
 struct slice slice_trim(struct slice); /* blanks off both ends */

@@ -1,0 +1,143 @@
+/* `acl auth-method`. */
+#include "object.h"
+
+static int
+fill_config(
+    struct run *run, const char *argument, struct json *method, bool is_new)
+{
+	const char *text = option_read(run, argument);
+	char why[JSON_WHY_MAX];
+	struct json *config;
+	enum err err;
+
+	if (text == NULL)
+		return (run_fail(run, "Error loading configuration file"));
+	err = json_parse_all(slice_of_text(text), &run->arena, &config, why);
+	if (err != ERR_OK || config->kind != JSON_OBJECT)
+		return (say_error("Error parsing JSON %s: %s",
+		    is_new ? "configuration file" : "for auth method config",
+		    err != ERR_OK ? why : "not an object"));
+	doc_set(run, method, "Config", config);
+	return (0);
+}
+
+static int
+fill_kubernetes(
+    struct run *run, const struct acl_options *o, struct json *method)
+{
+	struct json *config =
+	    doc_copy(run, json_get(method, "Config"), JSON_OBJECT);
+	const char *ca = option_given(o->ca_cert);
+
+	if (ca != NULL && (ca = option_read(run, ca)) == NULL)
+		return (run_fail(run, "Invalid '-kubernetes-ca-cert' value"));
+	if (ca != NULL && *ca == '\0')
+		return (say_error("Kubernetes CA Cert is empty"));
+	doc_set_text(run, config, "Host", option_given(o->host));
+	doc_set_text(run, config, "CACert", ca);
+	doc_set_text(run, config, "ServiceAccountJWT", option_given(o->jwt));
+	if (doc_is(config, "Host", ""))
+		return (option_missing("kubernetes-host"));
+	if (doc_is(config, "CACert", ""))
+		return (option_missing("kubernetes-ca-cert"));
+	if (doc_is(config, "ServiceAccountJWT", ""))
+		return (option_missing("kubernetes-service-account-jwt"));
+	doc_set(run, method, "Config", config);
+	return (0);
+}
+
+static int
+fill(struct run *run, const struct acl_options *o, struct json *method,
+    bool is_new)
+{
+	if (is_new) {
+		if (!option_given(o->type))
+			return (option_missing_usage(run, "type"));
+		if (!option_given(o->name))
+			return (option_missing_usage(run, "name"));
+		doc_set_text(run, method, "Type", o->type);
+		doc_set_text(run, method, "Name", o->name);
+	}
+	doc_set_text(run, method, "DisplayName", option_given(o->display_name));
+	doc_set_text(run, method, "Description", option_given(o->description));
+	doc_set_text(run, method, "TokenLocality", option_given(o->locality));
+	doc_set_duration(run, method, "MaxTokenTTL", o->ttl);
+	if (option_given(o->config)) {
+		if (option_given(o->host) || option_given(o->ca_cert) ||
+		    option_given(o->jwt))
+			return (say_error("Cannot use command line arguments "
+					  "with '-config' flags"));
+		return (fill_config(run, o->config, method, is_new));
+	}
+	if (doc_is(method, "Type", "kubernetes"))
+		return (fill_kubernetes(run, o, method));
+	return (0);
+}
+
+/* clang-format off */
+static const struct object_kind kind = {
+	.noun = "auth method",
+	.title = "Auth method",
+	.path = "/v1/acl/auth-method/",
+	.list_path = "/v1/acl/auth-methods",
+	.key = "Name",
+	.unnamed = "Must specify the -name parameter",
+	.unnamed_update = "Cannot update an auth method without specifying "
+	    "the -name parameter",
+	.lines = (const struct line[]){
+		{ "Name", "Name", FORM_TEXT, IF_ALONE },
+		{ "Type", "Type" },
+		{ "DisplayName", "DisplayName", FORM_TEXT, IF_SET },
+		{ "Description", "Description" },
+		{ "MaxTokenTTL", "MaxTokenTTL", FORM_TEXT, IF_SET },
+		{ "TokenLocality", "TokenLocality", FORM_TEXT, IF_SET },
+		INDEX_LINES,
+		{ "Config", "Config", FORM_CONFIG, IF_ALONE },
+		{ NULL },
+	},
+	.heading = "Name",
+	.label_width = 15,
+	.ends_tight = true,
+	.fill = fill,
+};
+
+#define METHOD_FLAGS NAME_FLAG("auth method"), DESCRIPTION_FLAG, PRINT_FLAGS,  \
+    TEXT_FLAG("display-name", display_name, "A name for user interfaces."),    \
+    TEXT_FLAG("token-locality", locality,                                      \
+	"Whether its tokens are local, the default, or global."),              \
+    ACL_FLAG(DURATION, "max-token-ttl", ttl, "duration",                       \
+	"Lifetime of its tokens, from 1m to 24h; unlimited by default."),      \
+    TEXT_FLAG("config", config,                                                \
+	"Its settings in JSON: their text, @FILE, or - for standard input."),  \
+    TEXT_FLAG("kubernetes-host", host, "URL of the Kubernetes API."),          \
+    TEXT_FLAG("kubernetes-ca-cert", ca_cert,                                   \
+	"The authority of the Kubernetes API: PEM text, or @FILE."),           \
+    TEXT_FLAG("kubernetes-service-account-jwt", jwt,                           \
+	"Token of a service account that may review tokens.")
+
+OBJECT_COMMAND(acl_auth_method_create_run, &kind, object_create,
+    "acl auth-method create [options]",
+    "Creates an auth method, which verifies the credentials of a login. Needs "
+    "-name, -type, and either -config or the three -kubernetes flags.",
+    METHOD_FLAGS, TEXT_FLAG("type", type, "Either jwt or kubernetes."))
+
+OBJECT_COMMAND(acl_auth_method_read_run, &kind, object_read,
+    "acl auth-method read [options]",
+    "Prints the auth method given by -name, with its settings.",
+    NAME_FLAG("auth method"), PRINT_FLAGS)
+
+OBJECT_COMMAND(acl_auth_method_update_run, &kind, object_update,
+    "acl auth-method update [options]",
+    "Changes the auth method given by -name.",
+    METHOD_FLAGS, NO_MERGE_FLAG)
+
+OBJECT_COMMAND(acl_auth_method_delete_run, &kind, object_delete,
+    "acl auth-method delete [options]",
+    "Deletes the auth method given by -name, its binding rules and its tokens.",
+    NAME_FLAG("auth method"))
+
+OBJECT_COMMAND(acl_auth_method_list_run, &kind, object_list,
+    "acl auth-method list [options]",
+    "Lists all auth methods.",
+    PRINT_FLAGS)
+/* clang-format on */

@@ -1,0 +1,124 @@
+/*
+ * `acl bootstrap` makes the first management token, and `acl recover` another.
+ *
+ * Source  docs/consul/acl.md 2
+ */
+#include <signal.h>
+#include <unistd.h>
+
+#include "object.h"
+#include "proconsul/lib/files.h"
+
+#define DATA_DIR   "/var/lib/proconsul"
+#define INDEX_MARK "(reset index: "
+
+static const struct json *
+bootstrap(struct run *run)
+{
+	buf_reset(&run->why);
+	return (doc_ask(run, "PUT", "/v1/acl/bootstrap", "", NULL));
+}
+
+static int
+report(struct run *run, const struct acl_options *o, const struct json *token)
+{
+	if (token == NULL)
+		return (run_fail(run, "Failed ACL bootstrapping"));
+	return (object_print(run, o, token));
+}
+
+static int
+bootstrap_work(struct run *run, const void *options)
+{
+	if (!object_connect(run, options))
+		return (1);
+	return (report(run, options, bootstrap(run)));
+}
+
+/* Returns the reset index that the last refusal names, or NULL. */
+static const char *
+reset_index(struct run *run)
+{
+	const char *at = strstr(buf_text(&run->why), INDEX_MARK);
+
+	if (at == NULL)
+		return (NULL);
+	at += strlen(INDEX_MARK);
+	return (run_printf(run, "%.*s\n", (int)strspn(at, "0123456789"), at));
+}
+
+static int
+point_to_leader(struct run *run)
+{
+	const struct json *leader = doc_get(run, "/v1/status/leader");
+
+	if (leader == NULL)
+		return (run_fail(run, "Error finding the leader"));
+	return (
+	    say_error("Run this as root on the leader, %s, with its -data-dir.",
+		say_text(&run->arena, leader->text)));
+}
+
+/* While the file exists, anybody may bootstrap. So it stays for one request,
+ * and signals wait until it is gone and the token is printed. */
+static int
+recover(struct run *run, const struct acl_options *o, const char *index)
+{
+	const char *path = run_printf(run, "%s/acl-bootstrap-reset",
+	    option_given(o->data_dir) ? o->data_dir : DATA_DIR);
+	const struct json *token;
+	const char *later;
+	sigset_t all;
+
+	sigfillset(&all);
+	sigprocmask(SIG_BLOCK, &all, NULL);
+	client_set_timeout(run->client, SECONDS(15));
+	buf_reset(&run->why);
+	if (file_replace(path, slice_of_text(index), 0644, &run->why) !=
+	    ERR_OK) {
+		run_fail(run, "Error writing the reset file");
+		return (point_to_leader(run));
+	}
+	token = bootstrap(run);
+	unlink(path);
+	if (token != NULL || (later = reset_index(run)) == NULL)
+		return (report(run, o, token));
+	buf_reset(&run->why);
+	if (strcmp(later, index) != 0)
+		return (say_error("Somebody else has just got a management "
+				  "token. Run this again, and look for it with "
+				  "`acl token list`."));
+	say_error("The leader did not accept %s.", path);
+	return (point_to_leader(run));
+}
+
+static int
+recover_work(struct run *run, const void *options)
+{
+	const struct json *token;
+	const char *index;
+
+	if (run_check_count(run, 0) != 0 || !object_connect(run, options))
+		return (1);
+	if ((token = bootstrap(run)) != NULL ||
+	    (index = reset_index(run)) == NULL)
+		return (report(run, options, token));
+	return (recover(run, options, index));
+}
+
+/* clang-format off */
+ACL_COMMAND(acl_bootstrap_run, &token_kind, bootstrap_work,
+    "acl bootstrap [options]",
+    "Creates the first token, which may do everything. This needs no token, "
+    "and works once.",
+    FORMAT_FLAG)
+
+ACL_COMMAND(acl_recover_run, &token_kind, recover_work,
+    "acl recover [options]",
+    "Creates a management token in place of a lost one, without a restart. Run "
+    "it as root on the leader of the primary datacenter. The lost token stays "
+    "valid until you delete it.",
+    FORMAT_FLAG,
+    TEXT_FLAG("data-dir", data_dir,
+	"The leader's data directory; " DATA_DIR " by default."))
+/* clang-format on */

@@ -1,0 +1,105 @@
+/* `login` and `logout`. */
+#include "doc.h"
+#include "options.h"
+#include "proconsul/lib/files.h"
+
+static const struct json *
+meta_of(struct run *run, struct flag_list pairs)
+{
+	struct json *meta = doc_new(run, JSON_OBJECT);
+
+	for (size_t i = 0; i < pairs.count; i++) {
+		char *value = run_printf(run, "%s", pairs.items[i]);
+		const char *key = strsep(&value, "=");
+
+		doc_set_text(run, meta, key, value);
+	}
+	return (meta);
+}
+
+static int
+logout(struct run *run)
+{
+	if (doc_ask(run, "POST", "/v1/acl/logout", "", NULL) == NULL)
+		return (run_fail(run, "Error destroying token"));
+	return (0);
+}
+
+static int
+login(struct run *run, const struct acl_options *o, const char *bearer)
+{
+	struct json *body = doc_of_pair(run, "AuthMethod", o->method);
+	const struct json *token;
+	const char *secret;
+
+	doc_set_text(run, body, "BearerToken", bearer);
+	doc_set(run, body, "Meta", meta_of(run, o->meta));
+	if ((token = doc_ask(run, "POST", "/v1/acl/login", "", body)) == NULL)
+		return (run_fail(run, "Error logging in"));
+	secret = doc_text(run, token, "SecretID");
+	if (file_replace(
+		o->sink_file, slice_of_text(secret), 0600, &run->why) == ERR_OK)
+		return (0);
+	run_fail(run, "Error writing token to file sink");
+	/* Leave no token behind that nobody has. */
+	if (client_set_token(run->client, secret, &run->why) == ERR_OK)
+		logout(run);
+	return (1);
+}
+
+static int
+login_work(struct run *run, const void *options)
+{
+	const struct acl_options *o = options;
+	struct buf content = { 0 };
+	struct slice bearer;
+	enum err err;
+
+	if (run->argc > 0)
+		return (say_error("Should have no non-flag arguments."));
+	if (!option_given(o->method))
+		return (option_missing("method"));
+	if (!option_given(o->sink_file))
+		return (option_missing("token-sink-file"));
+	if (!option_given(o->bearer_file))
+		return (option_missing("bearer-token-file"));
+	err = file_read(o->bearer_file, &content, &run->why);
+	bearer = slice_trim(slice_of_text(run_keep(run, &content)));
+	if (err != ERR_OK)
+		return (say_error("%s", buf_text(&run->why)));
+	if (bearer.size == 0)
+		return (
+		    say_error("No bearer token found in %s", o->bearer_file));
+	if (!run_connect(run, &o->client))
+		return (1);
+	folders_make_above(o->sink_file);
+	return (login(run, o, arena_text(&run->arena, bearer)));
+}
+
+static int
+logout_work(struct run *run, const void *options)
+{
+	const struct acl_options *o = options;
+
+	if (run->argc > 0)
+		return (say_error("Should have no non-flag arguments."));
+	return (run_connect(run, &o->client) ? logout(run) : 1);
+}
+
+/* clang-format off */
+OBJECT_COMMAND(login_run, NULL, login_work,
+    "login [options]",
+    "Trades a credential for a new token. Needs -method, -bearer-token-file "
+    "and -token-sink-file.",
+    TEXT_FLAG("method", method, "Name of the auth method."),
+    TEXT_FLAG("type", type, "Type of the auth method; has no effect."),
+    TEXT_FLAG("bearer-token-file", bearer_file, "File with the credential."),
+    TEXT_FLAG("token-sink-file", sink_file,
+	"File that gets the token's secret; only you may read it."),
+    ACL_FLAG(PAIRS, "meta", meta, "value",
+	"KEY=VALUE to note in the token's description. May be repeated."))
+
+ACL_COMMAND(logout_run, NULL, logout_work,
+    "logout [options]",
+    "Deletes your own token, which must come from a login.")
+/* clang-format on */

@@ -1,0 +1,52 @@
+/* Checks and reads the values of flags; see options.h. */
+#include "options.h"
+
+#include "proconsul/lib/files.h"
+
+const char *
+option_given(const char *text)
+{
+	return (text != NULL && *text != '\0' ? text : NULL);
+}
+
+int
+option_missing(const char *flag)
+{
+	return (say_error("Missing required '-%s' flag", flag));
+}
+
+int
+option_missing_usage(const struct run *run, const char *flag)
+{
+	option_missing(flag);
+	command_usage(stderr, run->spec);
+	return (1);
+}
+
+const char *
+option_read(struct run *run, const char *argument)
+{
+	struct buf content = { 0 };
+	enum err err = argument_read(argument, &content, &run->why);
+	size_t size = content.size;
+	const char *text = run_keep(run, &content);
+
+	if (err != ERR_OK)
+		return (NULL);
+	/* Rules that were cut short could grant more than was meant. */
+	if (strlen(text) != size) {
+		buf_printf(&run->why, "%s contains a NUL byte", argument);
+		return (NULL);
+	}
+	return (text);
+}
+
+const char *
+option_read_token(struct run *run, const char *argument)
+{
+	const char *text = option_read(run, argument);
+
+	if (text == NULL)
+		return (NULL);
+	return (arena_text(&run->arena, slice_trim(slice_of_text(text))));
+}

@@ -1,0 +1,93 @@
+/* The flags of the ACL commands, and a short way to define such a command. */
+#ifndef PROCONSUL_OPTIONS_H
+#define PROCONSUL_OPTIONS_H
+
+#include "proconsul/lib/command.h"
+
+/* Texts are NULL if their flag was not given. */
+struct acl_options {
+	struct client_options client;
+	const struct object_kind *kind;
+	const char *format;
+	const char *id, *name, *description;
+	bool shows_meta, replaces;
+	struct duration ttl;
+	/* Policies. */
+	const char *rules, *from_token;
+	struct flag_list datacenters;
+	bool is_accessor, is_secret;
+	/* Tokens and roles. */
+	const char *secret;
+	struct flag_list policy_ids, policy_names, role_ids, role_names;
+	struct flag_list services, nodes;
+	bool keeps_policies, keeps_roles, keeps_services, keeps_nodes;
+	bool is_local, is_self, upgrades;
+	/* Auth methods, binding rules and login. */
+	const char *type, *display_name, *locality, *config;
+	const char *host, *ca_cert, *jwt;
+	const char *method, *selector, *bind_type, *bind_name;
+	const char *bearer_file, *sink_file;
+	struct flag_list meta;
+	/* Recovery. */
+	const char *data_dir;
+};
+
+/* clang-format off */
+#define ACL_FLAG(kind, name, member, value, help)                              \
+	{ name, FLAG_##kind, offsetof(struct acl_options, member), value, help }
+#define TEXT_FLAG(name, member, help) ACL_FLAG(TEXT, name, member, "string", help)
+#define LIST_FLAG(name, member, help)                                          \
+	ACL_FLAG(LIST, name, member, "value", help " May be repeated.")
+#define BOOL_FLAG(name, member, help) ACL_FLAG(BOOL, name, member, NULL, help)
+
+#define FORMAT_FLAG                                                            \
+	TEXT_FLAG("format", format, "Either pretty, the default, or json.")
+#define PRINT_FLAGS FORMAT_FLAG,                                               \
+	BOOL_FLAG("meta", shows_meta, "Print indexes and hashes too.")
+#define ID_FLAG(noun)                                                          \
+	TEXT_FLAG("id", id, "ID of the " noun ", or a unique prefix of the ID.")
+#define NAME_FLAG(noun) TEXT_FLAG("name", name, "Name of the " noun ".")
+#define DESCRIPTION_FLAG                                                       \
+	TEXT_FLAG("description", description, "A note for people.")
+#define NO_MERGE_FLAG                                                          \
+	BOOL_FLAG("no-merge", replaces, "Clear all that is not given.")
+#define LINK_FLAGS                                                             \
+	LIST_FLAG("policy-id", policy_ids, "Link the policy with this ID."),   \
+	LIST_FLAG("policy-name", policy_names,                                 \
+	    "Link the policy with this name."),                                \
+	LIST_FLAG("service-identity", services,                                \
+	    "Grant what a service needs: NAME, or NAME:DC1,DC2."),             \
+	LIST_FLAG("node-identity", nodes,                                      \
+	    "Grant what the agent of a node needs: NAME:DC.")
+
+/* Define a function of commands.h. The command's own flags come last. */
+#define ACL_COMMAND(function, object_kind, work, usage, about, ...)            \
+	int                                                                    \
+	function(int argc, char **argv)                                        \
+	{                                                                      \
+		static const struct flag flags[] = {                           \
+			CLIENT_FLAGS(acl_options), SERVER_FLAGS(acl_options),  \
+			##__VA_ARGS__, FLAGS_END                               \
+		};                                                             \
+		static const struct command_spec spec = {                      \
+			usage, about, flags, work                              \
+		};                                                             \
+		struct acl_options options = { .kind = (object_kind) };        \
+                                                                               \
+		return (command_main(&spec, argc, argv, &options));            \
+	}
+#define OBJECT_COMMAND(...) ACL_COMMAND(__VA_ARGS__, NAMESPACE_FLAG(acl_options))
+/* clang-format on */
+
+/* Returns NULL for an empty text: most flags then count as not given. */
+const char *option_given(const char *);
+/* Report a missing flag, the second with the usage. Both return 1. */
+int option_missing(const char *flag);
+int option_missing_usage(const struct run *, const char *flag);
+/* Returns the text of "TEXT", "@FILE" or "-". On failure NULL, and run->why is
+ * set. */
+const char *option_read(struct run *, const char *);
+/* Like option_read(), but without the blanks and newlines around a token. */
+const char *option_read_token(struct run *, const char *);
+
+#endif

@@ -1,0 +1,528 @@
+/* The steps of `acl setup`, forwards and backwards; see setup.h. */
+#include "setup.h"
+
+#include "common/data/member_status.h"
+#include "proconsul/lib/files.h"
+#include "proconsul/lib/new_files.h"
+
+#define EXIT_WAITING	 2 /* for the operator */
+#define SINK_FILE	 "management.token"
+#define ANONYMOUS_POLICY "setup-anonymous"
+#define DENY_POLICY	 "setup-deny"
+
+/* --- What the cluster looks like. --- */
+
+static int
+load_members(struct setup *s)
+{
+	struct run *run = s->run;
+	const struct json *members = doc_get(run, "/v1/agent/members");
+
+	if (members == NULL)
+		return (run_fail(run, "Error retrieving members"));
+	s->agents = NULL;
+	DOC_FOREACH(member, members) {
+		const struct json *tags = json_get(member, "Tags");
+		long status = strtol(doc_text(run, member, "Status"), NULL, 10);
+		struct setup_agent *agent, **at = &s->agents;
+
+		if (status != MEMBER_ALIVE && status != MEMBER_FAILED)
+			continue;
+		agent = arena_alloc(&run->arena, sizeof(*agent));
+		agent->name = doc_text(run, member, "Name");
+		agent->ip = doc_text(run, member, "Addr");
+		agent->has_acls =
+		    doc_is(tags, "acls", "1") || doc_is(tags, "acls", "2");
+		agent->is_skipped = s->options->nodes.count > 0;
+		while (*at != NULL && strcmp((*at)->name, agent->name) < 0)
+			at = &(*at)->next;
+		agent->next = *at;
+		*at = agent;
+	}
+	return (0);
+}
+
+static int
+choose_members(struct setup *s)
+{
+	for (size_t i = 0; i < s->options->nodes.count; i++) {
+		char *address =
+		    run_printf(s->run, "%s", s->options->nodes.items[i]);
+		const char *name = strsep(&address, "@");
+		struct setup_agent *agent = setup_agent_find(s, name);
+
+		if (agent == NULL)
+			return (say_error(
+			    "-node: no member is named \"%s\"", name));
+		agent->is_skipped = false;
+		agent->address = option_given(address);
+	}
+	return (0);
+}
+
+/* Other datacenters have only late copies of tokens and policies, or none. */
+static int
+load_primary(struct setup *s, const char *primary)
+{
+	struct client_options options = s->options->client;
+	struct run *run = s->run;
+	const char *secret = run_printf(run, "%s", client_token(run->client));
+	const struct json *policies;
+
+	options.datacenter = primary;
+	client_free(run->client);
+	if (!run_connect(run, &options))
+		return (1);
+	if (client_set_token(run->client, secret, &run->why) != ERR_OK ||
+	    (s->tokens = doc_get(run, token_kind.list_path)) == NULL ||
+	    (policies = doc_get(run, policy_kind.list_path)) == NULL)
+		return (run_fail(run, "Error reading tokens and policies"));
+	s->policies = doc_copy(run, policies, JSON_ARRAY);
+	return (0);
+}
+
+static int
+survey(struct setup *s)
+{
+	struct run *run = s->run;
+	const struct json *self, *settings, *datacenters;
+
+	if (load_members(s) != 0 || choose_members(s) != 0)
+		return (1);
+	if ((self = doc_get(run, "/v1/agent/self")) == NULL ||
+	    (datacenters = doc_get(run, "/v1/catalog/datacenters")) == NULL ||
+	    (s->services = doc_get(run, "/v1/catalog/services")) == NULL ||
+	    (s->checks = doc_get(run, "/v1/health/state/any")) == NULL)
+		return (run_fail(run, "Error querying agent"));
+	settings = json_get(self, "DebugConfig");
+	s->node = doc_text(run, settings, "NodeName");
+	s->datacenter = doc_text(run, settings, "Datacenter");
+	s->denies = doc_is(settings, "ACLDefaultPolicy", "deny");
+	s->is_federated = datacenters->count > 1;
+	return (load_primary(s, doc_text(run, settings, "PrimaryDatacenter")));
+}
+
+static bool
+lacks_acls(const struct setup_agent *agent)
+{
+	return (!agent->has_acls);
+}
+
+static bool
+has_token(const struct setup_agent *agent)
+{
+	return (agent->has_token);
+}
+
+static bool
+lacks_token(const struct setup_agent *agent)
+{
+	return (!agent->has_token);
+}
+
+static bool
+lacks_usage(const struct setup_agent *agent)
+{
+	return (agent->is_visited && !agent->knows_usage);
+}
+
+static bool
+allows(const struct setup_agent *agent)
+{
+	return (agent->is_visited && !agent->denies);
+}
+
+static bool
+is_unvisited(const struct setup_agent *agent)
+{
+	return (!agent->is_visited);
+}
+
+/* Print the agents that pass a test. Returns false if there are none. */
+static bool
+name_agents(const struct setup *s, const char *label,
+    bool (*test)(const struct setup_agent *))
+{
+	struct buf names = { 0 };
+
+	for (const struct setup_agent *a = s->agents; a != NULL; a = a->next) {
+		if (test(a))
+			buf_printf(&names, " %s", a->name);
+	}
+	if (names.size == 0)
+		return (false);
+	printf("   %s:%s\n", label, run_keep(s->run, &names));
+	return (true);
+}
+
+/* Print a paragraph below the heading of a step. Returns `status`. */
+static int
+tell(int status, const char *text)
+{
+	print_wrapped(stdout, text, 3, 78);
+	return (status);
+}
+
+static bool
+anonymous_has(const struct setup *s, const char *policy)
+{
+	const struct json *token =
+	    doc_find(s->tokens, "AccessorID", token_kind.builtin_id);
+
+	return (doc_find(json_get(token, "Policies"), "Name", policy) != NULL);
+}
+
+/* Write a policy, and link the anonymous token to it. */
+static int
+anonymous_give(struct setup *s, const char *policy, const char *rules)
+{
+	const char *id = token_kind.builtin_id;
+	struct run *run = s->run;
+	const struct json *old;
+	struct json *token;
+
+	if (rules == NULL || setup_policy_write(s, policy, rules, NULL) != 0)
+		return (1);
+	if (anonymous_has(s, policy))
+		return (0);
+	if ((old = doc_ask(run, "GET", token_kind.path, id, NULL)) == NULL)
+		return (run_fail(run, "Error reading the anonymous token"));
+	token = doc_copy(run, old, JSON_OBJECT);
+	doc_push(run, token, "Policies", doc_of_pair(run, "Name", policy));
+	if (object_put(run, &token_kind, id, token) == NULL)
+		return (run_fail(run, "Error updating the anonymous token"));
+	return (0);
+}
+
+/* --- The steps. --- */
+
+static int
+step_enable(struct setup *s)
+{
+	if (load_members(s) != 0)
+		return (1);
+	if (!name_agents(s, "ACLs are off on", lacks_acls))
+		return (tell(0, "ACLs are on."));
+	tell(0, "Add this to their configuration, and restart them one at a "
+		"time, the servers first. It refuses no request.");
+	puts("       acl { enabled = true, enable_token_persistence = true }");
+	return (EXIT_WAITING);
+}
+
+static int
+step_bootstrap(struct setup *s)
+{
+	const char *path = s->options->sink_file, *secret;
+	struct run *run = s->run;
+	const struct json *token;
+
+	if (*client_token(run->client) != '\0') {
+		tell(0, "You have a token.");
+		return (survey(s));
+	}
+	if ((token = doc_ask(run, "PUT", "/v1/acl/bootstrap", "", NULL)) ==
+	    NULL) {
+		run_fail(run, "Failed ACL bootstrapping");
+		return (say_error(
+		    "If there is a management token, give it with "
+		    "-token-file. If it is lost, see `acl recover`."));
+	}
+	secret = doc_text(run, token, "SecretID");
+	if (file_replace(path, arena_printf(&run->arena, "%s\n", secret), 0600,
+		&run->why) != ERR_OK ||
+	    client_set_token(run->client, secret, &run->why) != ERR_OK) {
+		printf("   Keep this management token: %s\n", secret);
+		return (run_fail(run, "Error saving the token"));
+	}
+	printf("   Wrote the management token to %s. Keep it safe.\n", path);
+	return (survey(s));
+}
+
+static int
+step_agents(struct setup *s)
+{
+	for (struct setup_agent *a = s->agents; a != NULL; a = a->next) {
+		if (setup_agent_install(s, a) != 0)
+			return (1);
+	}
+	return (0);
+}
+
+/* What is registered is written again only when it changes, which may not have
+ * happened since the agents began to keep their record. */
+static void
+want_registered(struct setup *s)
+{
+	DOC_FOREACH(service, s->services) {
+		if (!slice_is(service->key, "consul"))
+			setup_want(&s->wanted, RESOURCE_SERVICE,
+			    arena_text(&s->run->arena, service->key),
+			    ACCESS_WRITE);
+	}
+	DOC_FOREACH(check, s->checks) {
+		if (doc_is(check, "ServiceID", "") &&
+		    !doc_is(check, "CheckID", "serfHealth"))
+			setup_want(&s->wanted, RESOURCE_NODE,
+			    doc_text(s->run, check, "Node"), ACCESS_WRITE);
+	}
+	for (const struct setup_agent *a = s->agents; a != NULL; a = a->next) {
+		if (!a->has_token && s->options->forces)
+			setup_want(
+			    &s->wanted, RESOURCE_NODE, a->name, ACCESS_WRITE);
+	}
+}
+
+static int
+step_anonymous(struct setup *s)
+{
+	const char *rules;
+	char *rest;
+
+	if (s->denies || anonymous_has(s, DENY_POLICY))
+		return (tell(
+		    0, "Left as it is, since all else is denied already."));
+	setup_want(&s->wanted, RESOURCE_NODE, NULL, ACCESS_READ);
+	setup_want(&s->wanted, RESOURCE_SERVICE, NULL, ACCESS_READ);
+	want_registered(s);
+	rules = setup_rules_extend(
+	    s->run, setup_policy_read(s, ANONYMOUS_POLICY), &s->wanted);
+	if (anonymous_give(s, ANONYMOUS_POLICY, rules) != 0)
+		return (1);
+	tell(0,
+	    "DNS and requests without a token have the policy " ANONYMOUS_POLICY
+	    ":");
+	for (rest = run_printf(s->run, "%s", rules); option_given(rest);)
+		printf("       %s\n", strsep(&rest, "\n"));
+	return (0);
+}
+
+/* Print the reasons why denying could break something. */
+static bool
+has_doubts(const struct setup *s)
+{
+	bool has_any = false;
+
+	if (name_agents(s, "No token yet", lacks_token))
+		has_any =
+		    tell(true, "If their API is not open to this machine, "
+			       "run `acl setup -node=NAME` on each, with the "
+			       "management token.");
+	else if (name_agents(s, "Not asked", is_unvisited))
+		has_any = tell(true,
+		    "What was used there since their last visit is missing.");
+	if (name_agents(s, "No full record of what was used", lacks_usage))
+		has_any = tell(true,
+		    "Add what their callers need to " ANONYMOUS_POLICY ".");
+	if (s->is_federated)
+		has_any =
+		    tell(true, "This step applies to all datacenters. Run "
+			       "`acl setup` in each of them first.");
+	return (has_any);
+}
+
+static int
+step_deny(struct setup *s)
+{
+	const char *rules;
+
+	if (s->denies)
+		return (tell(0, "Not needed: default_policy denies."));
+	if (!anonymous_has(s, DENY_POLICY)) {
+		if (s->options->stays_open)
+			return (tell(
+			    EXIT_WAITING, "Not done, because of -no-deny."));
+		if (!s->options->forces && has_doubts(s))
+			return (tell(EXIT_WAITING,
+			    "Not done. To deny all the same, add -force."));
+	}
+	rules = setup_rules_deny_rest(
+	    s->run, setup_policy_read(s, ANONYMOUS_POLICY));
+	if (anonymous_give(s, DENY_POLICY, rules) != 0)
+		return (1);
+	return (tell(
+	    0, "All else now needs a token. To go back: acl setup -undo=deny"));
+}
+
+static int
+step_default(struct setup *s)
+{
+	if (name_agents(s, "Still \"allow\" on", allows) || !s->denies) {
+		tell(0,
+		    "There a token may do all that its rules do not mention. "
+		    "Add this to the configuration of every agent, and reload "
+		    "it. Agents of Consul need a restart.");
+		puts("       acl { default_policy = \"deny\" }");
+		return (EXIT_WAITING);
+	}
+	if (name_agents(s, "No token yet", lacks_token))
+		return (EXIT_WAITING);
+	if (name_agents(s, "Not asked", is_unvisited) || s->is_federated)
+		return (tell(0,
+		    "The agents that were asked deny by default. Once all "
+		    "do, " DENY_POLICY " can go: acl setup -undo=deny"));
+	/* It would override wide rules that the anonymous token gets later. */
+	if (setup_policy_delete(s, DENY_POLICY) != 0)
+		return (1);
+	return (tell(0, "All agents deny by default."));
+}
+
+static int
+undo_deny(struct setup *s)
+{
+	if (setup_policy_delete(s, DENY_POLICY) != 0)
+		return (1);
+	printf("   The policy " DENY_POLICY " is gone; default_policy is %s.\n",
+	    s->denies ? "deny" : "allow");
+	return (0);
+}
+
+static int
+undo_anonymous(struct setup *s)
+{
+	if (s->denies)
+		return (tell(EXIT_WAITING,
+		    "This would stop DNS. First set "
+		    "acl.default_policy to \"allow\" on all agents."));
+	if (setup_policy_delete(s, ANONYMOUS_POLICY) != 0)
+		return (1);
+	return (tell(0, "The policy " ANONYMOUS_POLICY " is gone."));
+}
+
+static int
+undo_agents(struct setup *s)
+{
+	for (struct setup_agent *a = s->agents; a != NULL; a = a->next) {
+		if (setup_agent_remove(s, a) != 0)
+			return (1);
+	}
+	return (name_agents(s, "Still have their token", has_token)
+		    ? EXIT_WAITING
+		    : 0);
+}
+
+static const struct step {
+	const char *name;
+	int (*forward)(struct setup *);
+	int (*back)(struct setup *);
+} steps[] = {
+	{ "enable", step_enable, NULL },
+	{ "bootstrap", step_bootstrap, NULL },
+	{ "agents", step_agents, undo_agents },
+	{ "anonymous", step_anonymous, undo_anonymous },
+	{ "deny", step_deny, undo_deny },
+	{ "default", step_default, NULL },
+};
+
+#define STEP_COUNT (sizeof(steps) / sizeof(steps[0]))
+
+static int
+go_forward(struct setup *s)
+{
+	int status = 0;
+
+	for (size_t i = 0; i < STEP_COUNT && status == 0; i++) {
+		printf("%zu. %s\n", i + 1, steps[i].name);
+		status = steps[i].forward(s);
+	}
+	return (status);
+}
+
+static int
+go_back(struct setup *s)
+{
+	size_t last = 0;
+	int status;
+
+	while (last < STEP_COUNT &&
+	       strcmp(steps[last].name, s->options->undo) != 0)
+		last++;
+	if (last == STEP_COUNT || steps[last].back == NULL)
+		return (say_error("-undo takes deny, anonymous or agents"));
+	if (*client_token(s->run->client) == '\0')
+		return (say_error(
+		    "-undo needs the management token: see -token-file"));
+	status = survey(s);
+	for (size_t i = STEP_COUNT; i-- > last && status == 0;) {
+		if (steps[i].back == NULL)
+			continue;
+		printf("Undo %zu. %s\n", i + 1, steps[i].name);
+		status = steps[i].back(s);
+	}
+	return (status);
+}
+
+/* Without another token, use the one that an earlier run has saved. */
+static int
+use_saved_token(struct run *run, const char *path)
+{
+	const char *secret;
+
+	if (*client_token(run->client) != '\0' || !path_is_taken(path))
+		return (0);
+	secret = option_read_token(run, run_printf(run, "@%s", path));
+	if (secret == NULL ||
+	    client_set_token(run->client, secret, &run->why) != ERR_OK)
+		return (run_fail(run, "Error loading %s", path));
+	printf("Using the token in %s.\n", path);
+	return (0);
+}
+
+static int
+setup_work(struct run *run, const void *options)
+{
+	const struct setup_options *o = options;
+	struct setup s = { .run = run, .options = o };
+	int status;
+
+	setlinebuf(stdout);
+	if (run_check_count(run, 0) != 0 || !run_connect(run, &o->client) ||
+	    use_saved_token(run, o->sink_file) != 0)
+		return (1);
+	status = o->undo != NULL ? go_back(&s) : go_forward(&s);
+	if (status == EXIT_WAITING)
+		puts("Run this command again to go on.");
+	buf_deinit(&s.wanted);
+	return (status);
+}
+
+/* clang-format off */
+#define AT(member) offsetof(struct setup_options, member)
+
+static const struct flag flags[] = {
+	CLIENT_FLAGS(setup_options),
+	{ "token-sink-file", FLAG_TEXT, AT(sink_file), "file",
+	    "File that gets the management token, and from which later runs "
+	    "take it; " SINK_FILE " by default." },
+	{ "node", FLAG_LIST, AT(nodes), "name",
+	    "Visit only this agent. NAME@ADDRESS also says where its API is. "
+	    "May be repeated." },
+	{ "no-deny", FLAG_BOOL, AT(stays_open), NULL,
+	    "Stop before anything is denied." },
+	{ "force", FLAG_BOOL, AT(forces), NULL,
+	    "Deny even if some agents have no token or no record of what was "
+	    "used, or if there are other datacenters." },
+	{ "undo", FLAG_TEXT, AT(undo), "step",
+	    "Undo this step and those after it: agents, anonymous or deny." },
+	FLAGS_END,
+};
+/* clang-format on */
+
+static const struct command_spec spec = {
+	.usage = "acl setup [options]",
+	.about =
+	    "Takes a running cluster to ACLs. It creates the management "
+	    "token, installs a token on each agent, grants DNS and requests "
+	    "without a token what they have used so far, and denies them "
+	    "the rest. If a step needs you, it says what to do and exits "
+	    "with 2. It is safe to run again.",
+	.flags = flags,
+	.work = setup_work,
+};
+
+int
+acl_setup_run(int argc, char **argv)
+{
+	struct setup_options options = { .sink_file = SINK_FILE };
+
+	return (command_main(&spec, argc, argv, &options));
+}

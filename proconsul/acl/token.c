@@ -1,0 +1,224 @@
+/* `acl token` and `acl set-agent-token`. */
+#include "object.h"
+#include "proconsul/lib/url.h"
+
+static int
+fill_new(struct run *run, const struct acl_options *o, struct json *token)
+{
+	doc_set_text(run, token, "AccessorID", o->id);
+	doc_set_text(run, token, "SecretID", o->secret);
+	doc_set_duration(run, token, "ExpirationTTL", o->ttl);
+	doc_set(run, token, "Local",
+	    &(struct json){ .kind = JSON_BOOL, .boolean = o->is_local });
+	if (object_link(run, o, token) != 0)
+		return (1);
+	if (!object_has_links(token))
+		return (say_error(
+		    "Cannot create a token without specifying "
+		    "-policy-name, -policy-id, -role-name, -role-id, "
+		    "-service-identity, or -node-identity at least once"));
+	return (0);
+}
+
+static int
+fill(struct run *run, const struct acl_options *o, struct json *token,
+    bool is_new)
+{
+	doc_set_text(run, token, "Description", option_given(o->description));
+	if (is_new)
+		return (fill_new(run, o, token));
+	if (o->upgrades && doc_is(token, "Rules", ""))
+		return (say_error(
+		    "Can't use -upgrade-legacy on a non-legacy token"));
+	if (o->upgrades)
+		doc_set(run, token, "Rules", NULL);
+	if (!o->keeps_policies)
+		doc_set(run, token, "Policies", NULL);
+	if (!o->keeps_roles)
+		doc_set(run, token, "Roles", NULL);
+	if (!o->keeps_services)
+		doc_set(run, token, "ServiceIdentities", NULL);
+	if (!o->keeps_nodes)
+		doc_set(run, token, "NodeIdentities", NULL);
+	return (object_link(run, o, token));
+}
+
+static void
+arrange(struct run *run, struct json *token, bool is_listed)
+{
+	static const char *const order[] = { "AccessorID", "SecretID",
+		"Description", "Policies", "Roles", "ServiceIdentities",
+		"NodeIdentities", "Local", "AuthMethod", "ExpirationTime",
+		"CreateTime", "Hash", "Rules", "Legacy", NULL };
+
+	doc_set(run, token, "ID", NULL); /* bootstrap repeats the secret here */
+	if (is_listed && json_get(token, "Legacy") == NULL)
+		doc_set(run, token, "Legacy", doc_new(run, JSON_BOOL));
+	doc_move_last(run, token, order);
+}
+
+static int
+read_work(struct run *run, const void *options)
+{
+	const struct acl_options *o = options;
+	const struct json *token;
+
+	if (!o->is_self)
+		return (object_read(run, o));
+	if (!object_connect(run, o))
+		return (1);
+	if ((token = doc_get(run, "/v1/acl/token/self")) == NULL)
+		return (run_fail(run, "Error reading token"));
+	return (object_print(run, o, token));
+}
+
+static int
+clone_work(struct run *run, const void *options)
+{
+	const struct acl_options *o = options;
+	const char *id = object_choose(run, o, token_kind.unnamed_update);
+	const struct json *token;
+	struct buf path = { 0 };
+
+	if (id == NULL)
+		return (1);
+	buf_put_text(&path, token_kind.path);
+	url_put_name(&path, slice_of_text(id));
+	buf_put_text(&path, "/clone");
+	token = doc_ask(run, "PUT", run_keep(run, &path), "",
+	    doc_of_pair(run, "Description", o->description));
+	if (token == NULL)
+		return (run_fail(run, "Error cloning token"));
+	return (object_print(run, o, token));
+}
+
+/* Returns the name that the API has for a type of agent token, or NULL. */
+static const char *
+agent_token_name(const char *type)
+{
+	if (strcmp(type, "default") == 0 || strcmp(type, "agent") == 0 ||
+	    strcmp(type, "replication") == 0)
+		return (type);
+	return (strcmp(type, "master") == 0 ? "agent_master" : NULL);
+}
+
+static int
+set_agent_work(struct run *run, const void *options)
+{
+	const struct acl_options *o = options;
+	const char *name, *secret;
+
+	if (run->argc < 2)
+		return (say_error("Error! Missing %s",
+		    run->argc == 0 ? "TYPE and TOKEN arguments"
+				   : "TOKEN argument"));
+	if (run->argc > 2)
+		return (say_error(
+		    "Error! Too many arguments: expected 2 got %d", run->argc));
+	if ((secret = option_read_token(run, run->argv[1])) == NULL)
+		return (say_error("Error! %s", buf_text(&run->why)));
+	if ((name = agent_token_name(run->argv[0])) == NULL)
+		return (say_error("Unknown token type"));
+	if (!run_connect(run, &o->client))
+		return (1);
+	if (doc_ask(run, "PUT", "/v1/agent/token/", name,
+		doc_of_pair(run, "Token", secret)) == NULL)
+		return (run_fail(
+		    run, "Failed to set ACL token \"%s\"", run->argv[0]));
+	printf("ACL token \"%s\" set successfully\n", run->argv[0]);
+	return (0);
+}
+
+/* clang-format off */
+const struct object_kind token_kind = {
+	.noun = "token",
+	.title = "Token",
+	.path = "/v1/acl/token/",
+	.list_path = "/v1/acl/tokens",
+	.key = "AccessorID",
+	.builtin_name = "anonymous",
+	.builtin_id = "00000000-0000-0000-0000-000000000002",
+	.unnamed = "Must specify the -id parameter",
+	.unnamed_update =
+	    "Cannot update a token without specifying the -id parameter",
+	.lines = (const struct line[]){
+		{ "AccessorID", "AccessorID" },
+		{ "SecretID", "SecretID", FORM_TEXT, IF_ALONE },
+		{ "Description", "Description" },
+		{ "Local", "Local" },
+		{ "AuthMethod", "Auth Method", FORM_TEXT, IF_SET },
+		{ "CreateTime", "Create Time", FORM_TIME },
+		{ "ExpirationTime", "Expiration Time", FORM_TIME, IF_SET },
+		{ "Legacy", "Legacy", FORM_TEXT, IF_LISTED },
+		HASH_LINE,
+		INDEX_LINES,
+		LINK_LINES,
+		{ "Rules", "Rules", FORM_RULES, IF_SET },
+		{ NULL },
+	},
+	.label_width = 18,
+	.fill = fill,
+	.arrange = arrange,
+};
+
+#define ACCESSOR_FLAG TEXT_FLAG("id", id,                                      \
+    "Accessor of the token, a unique prefix of it, or the word anonymous.")
+#define TOKEN_FLAGS DESCRIPTION_FLAG, LINK_FLAGS, PRINT_FLAGS,                 \
+    LIST_FLAG("role-id", role_ids, "Link the role with this ID."),             \
+    LIST_FLAG("role-name", role_names, "Link the role with this name.")
+
+OBJECT_COMMAND(acl_token_create_run, &token_kind, object_create,
+    "acl token create [options]",
+    "Creates a token with at least one policy, role or identity, and prints "
+    "it with its secret.",
+    TOKEN_FLAGS,
+    TEXT_FLAG("accessor", id, "A UUID to use instead of a random accessor."),
+    TEXT_FLAG("secret", secret, "A UUID to use instead of a random secret."),
+    BOOL_FLAG("local", is_local, "Valid in this datacenter only."),
+    ACL_FLAG(DURATION, "expires-ttl", ttl, "duration",
+	"Lifetime of the token, from 1m to 24h; unlimited by default."))
+
+OBJECT_COMMAND(acl_token_clone_run, &token_kind, clone_work,
+    "acl token clone [options]",
+    "Creates a token with the links and the expiry of the one given by -id.",
+    ACCESSOR_FLAG, DESCRIPTION_FLAG, FORMAT_FLAG)
+
+OBJECT_COMMAND(acl_token_read_run, &token_kind, read_work,
+    "acl token read [options]",
+    "Prints the token given by -id. Its secret is shown only to those who may "
+    "write ACLs.",
+    ACCESSOR_FLAG, PRINT_FLAGS,
+    BOOL_FLAG("self", is_self, "Print your own token, which needs no right."))
+
+OBJECT_COMMAND(acl_token_update_run, &token_kind, object_update,
+    "acl token update [options]",
+    "Changes the token given by -id. It loses all its links, except those "
+    "that are given again or kept by a -merge flag.",
+    ACCESSOR_FLAG, TOKEN_FLAGS,
+    BOOL_FLAG("merge-policies", keeps_policies, "Keep its policies."),
+    BOOL_FLAG("merge-roles", keeps_roles, "Keep its roles."),
+    BOOL_FLAG("merge-service-identities", keeps_services,
+	"Keep its service identities."),
+    BOOL_FLAG("merge-node-identities", keeps_nodes,
+	"Keep its node identities."),
+    BOOL_FLAG("upgrade-legacy", upgrades,
+	"Replace the rules of a legacy token by the links given."))
+
+OBJECT_COMMAND(acl_token_delete_run, &token_kind, object_delete,
+    "acl token delete [options]",
+    "Deletes the token given by -id.",
+    ACCESSOR_FLAG)
+
+OBJECT_COMMAND(acl_token_list_run, &token_kind, object_list,
+    "acl token list [options]",
+    "Lists all tokens, without their secrets.",
+    PRINT_FLAGS)
+
+ACL_COMMAND(acl_set_agent_token_run, NULL, set_agent_work,
+    "acl set-agent-token [options] TYPE TOKEN",
+    "Gives the agent a token: its secret, @FILE, or - for standard input. The "
+    "type is default (for requests without a token, and DNS), agent (for its "
+    "own work), master (to manage this agent while no server answers) or "
+    "replication. Without acl.enable_token_persistence the token lasts until "
+    "the next reload or restart.")
+/* clang-format on */

@@ -1,0 +1,135 @@
+#!/usr/bin/env python3
+"""The commands `acl`, `login` and `logout`, beside the real Consul's.
+
+The lines of cli/acl.txt run in three worlds: the real program with a real agent, which
+is the measure, and ours with an agent of either kind. Prints TAP.
+"""
+
+import base64
+import concurrent.futures
+import json
+import os
+import re
+import shlex
+import subprocess
+import sys
+import tempfile
+import time
+
+from alike import Alike, HERE, REAL, real_or_skip
+from cli import OURS, World, normal, run, usage_head
+
+WORLDS = (("real", REAL, REAL), ("real agent", OURS, REAL), ("our agent", OURS, OURS))
+CONFIGURATION = """disable_update_check = true, primary_datacenter = "dc1"
+acl { enabled = true, default_policy = "deny" }"""
+UUID = r"[0-9a-f]{8}-[0-9a-f-]{27}"
+COMMANDS = ["login", "logout", "acl bootstrap", "acl set-agent-token", "acl translate-rules",
+            "acl token clone"] + [
+    "acl %s %s" % (kind, verb)
+    for kind in ("policy", "role", "token", "auth-method", "binding-rule")
+    for verb in ("create", "read", "update", "delete", "list")]
+
+
+def openssl(words, text=None):
+    return subprocess.run(["openssl", *words.split()], input=text, capture_output=True,
+                          check=True).stdout
+
+
+def files_make():
+    """The files that command lines name, by name."""
+    def encode(data):
+        return base64.urlsafe_b64encode(data).rstrip(b"=")
+    certificate = openssl("req -x509 -newkey rsa:2048 -nodes -keyout key.pem -subj /CN=test")
+    signed = b".".join(encode(json.dumps(part).encode()) for part in (
+        {"alg": "RS256"}, {"sub": "web", "iat": int(time.time()), "exp": int(time.time()) + 3600}))
+    return {
+        "rules.hcl": 'key_prefix "a" {\n  policy = "read"\n}\n', "empty": "", "old.token": "old\n",
+        "ca.pem": certificate.decode(),
+        "jwt": (signed + b"." + encode(openssl("dgst -sha256 -sign key.pem", signed))).decode(),
+        "jwt.json": json.dumps({
+            "JWTValidationPubKeys": [openssl("pkey -in key.pem -pubout").decode()],
+            "ClaimMappings": {"sub": "name"}, "BoundAudiences": []})}
+
+
+def steady(text, line):
+    """Output without what differs from run to run."""
+    text = re.sub(r'(Hash: +|"Hash": ")([0-9a-f]{64}|[A-Za-z0-9+/]{43}=)', r"\1H", normal(text))
+    text = re.sub(r"( Index: +|reset index: )[0-9]+", r"\1N", text)
+    text = re.sub(r"2[0-9-]{9} [0-9:.]+ \+0000 UTC", "<time>", text)
+    # Only our agents explain a refusal, and report on a reload.
+    text = re.sub(r"(?m)^(Denied|Reloaded): .*\n", "", text)
+    if " list" in line:  # in the order of random IDs
+        return sorted(each.rstrip(",") for each in text.split("\n"))
+    return text.split("Usage:")[0]  # usages are in our own words
+
+
+def prepare(world):
+    """Bootstrap, and make a legacy token."""
+    def bootstrap():
+        status, out, _ = world.run("acl", "bootstrap")
+        if status == 0:
+            world.environment["CONSUL_HTTP_TOKEN"] = re.findall(UUID, out)[1]
+            world.results.append(("bootstrap", "the first acl bootstrap", steady(out, "")))
+        return status == 0
+    world.until(bootstrap, "the first token")
+    world.put("/v1/acl/create?token=" + world.environment["CONSUL_HTTP_TOKEN"],
+              {"ID": "old", "Name": "old", "Rules": 'key "a" { policy = "read" }'})
+    world.until(lambda: world.get("/v1/acl/token/self?token=old")["AccessorID"], "an accessor")
+
+
+def play(world, files):
+    names = {"NONE": "99999999-9999-9999-9999-999999999999", "JWT": files["jwt"]}
+    with open(HERE + "/cli/acl.txt") as file:
+        lines = [line.strip() for line in file if line.strip()]
+    for line in lines:
+        if line.startswith("#"):
+            group = line[2:]
+            continue
+        name, line, source = re.fullmatch(r"(?:(\w+) = )?(.*?)(?: < (\S+))?", line).groups()
+        status, out, err = world.run(*shlex.split(line.format(**names)),
+                                     text=source and files[source].encode())
+        if name:
+            names[name] = re.search(UUID, out + names["NONE"])[0]
+        world.results.append((group, line, (status, steady(out, line), steady(err, ""))))
+
+
+def results_of(number, files):
+    _, program, agent_program = WORLDS[number]
+    address = "127.0.214.%d" % (number + 1)
+    world = World(program, address, os.path.abspath(address), number == 0)
+    for name, text in files.items():
+        with open(os.path.join(world.folder, name), "w") as file:
+            file.write(text)
+    with subprocess.Popen([agent_program, "agent", "-dev", "-node=n1", "-bind=" + address,
+                           "-client=" + address, "-hcl=" + CONFIGURATION],
+                          stdout=subprocess.DEVNULL, cwd="/") as agent:
+        try:
+            prepare(world)
+            play(world, files)
+        finally:
+            agent.terminate()
+    return world.results
+
+
+def flags_of(program, command):
+    return usage_head(run(program, command.split() + ["-h"], ".")[1]).split("\n")[1:]
+
+
+def main():
+    real_or_skip()
+    alike = Alike("cli")
+    with tempfile.TemporaryDirectory(prefix="cli-acl-") as folder, \
+            concurrent.futures.ThreadPoolExecutor() as pool:
+        os.chdir(folder)
+        files = files_make()
+        real, *others = [pool.submit(results_of, n, files) for n in range(len(WORLDS))]
+        for command in COMMANDS:
+            alike.same(command + " -h", flags_of(REAL, command), flags_of(OURS, command), "flags")
+        for (name, _, _), other in zip(WORLDS[1:], others):
+            for (group, line, expected), (_, _, got) in zip(real.result(), other.result()):
+                alike.same(line, expected, got, "%s, %s" % (group, name))
+    return alike.done()
+
+
+if __name__ == "__main__":
+    sys.exit(main())
