@@ -92,6 +92,7 @@ struct reading {
 	struct view view;	 /* of the last read */
 	struct stamp stamps[VIEW_BUCKETS_MAX];
 	size_t stamp_count;
+	bool earns_pass;
 	bool has_instances; /* for the metrics */
 	/* Blocking: */
 	uint64_t min_index; /* only a higher index is an answer */
@@ -236,7 +237,9 @@ reading_read(struct scan *scan, struct state *state, struct arena *arena)
 	if (scan->refusal.size > 0 || state_is_over_budget(state) ||
 	    meta->index <= r->min_index)
 		return (NULL);
-	hide_rows(scan->call, v->reply);
+	r->earns_pass = hide_is_needless(scan->call, r->request, v->reply);
+	if (!r->earns_pass)
+		hide_rows(scan->call, v->reply);
 	filtered_apply(scan->call->method, r->filter, v->reply);
 	r->has_instances = measure_has_instances(scan->call->method, v->reply);
 	return (v->reply);
@@ -270,7 +273,7 @@ reading_end(struct scan *scan)
 	r->is_scanning = false;
 	if (scan_has_answer(scan)) {
 		watch_free(r->watch);
-		if (r->stamp_count > 0 && !judge_stamp(call))
+		if (r->stamp_count > 0 && !judge_stamp(call, r->earns_pass))
 			r->stamp_count = 0;
 		for (size_t i = 0; i < r->stamp_count; i++)
 			call_stamp(

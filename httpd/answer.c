@@ -127,6 +127,14 @@ find_valid(struct answers *a, struct slice key, const struct genpage *page,
 	return (cached->blob);
 }
 
+bool
+answers_have(struct answers *a, struct slice key, const struct genpage *page)
+{
+	uint64_t index;
+
+	return (page != NULL && find_valid(a, key, page, &index) != NULL);
+}
+
 struct blob *
 answers_find(struct answers *a, struct slice key, const struct genpage *page,
     struct instant now, uint64_t *index)

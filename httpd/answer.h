@@ -2,7 +2,8 @@
  * Finished answers, cached while the generation page says that nothing in them
  * has changed.
  *
- * Key     all that decides an answer: method, view, parameters, token
+ * Key     all that decides an answer: method, view, parameters, and the token
+ *	   unless a pass (pass.h) stands for it
  * Valid   while the page is trusted, has the epoch in which the request was
  *	   sent, and has the generations of all stamps (at least one). For
  *	   requests that allow stale answers the page need not be trusted, but
@@ -33,6 +34,11 @@ struct blob *answers_find(struct answers *, struct slice key,
 struct blob *answers_find_stale(struct answers *, struct slice key,
     const struct genpage *page, struct instant now, struct duration max,
     struct duration *contact, uint64_t *index);
+
+/* Returns whether the key is there with valid stamps, be the page trusted or
+ * not. */
+bool answers_have(
+    struct answers *, struct slice key, const struct genpage *page);
 
 /* Cache the answer to a request that was sent in `epoch`, with a reference of
  * its own. Answers without stamps, or too large, are not cached. */

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "common/ipc/mark.h"
-#include "answer.h"
 #include "conn.h"
 #include "common/data/hash.h"
 #include "httpd.h"
@@ -315,9 +314,7 @@ answer_cache(struct question *q)
 	if (q->is_lasting_hit)
 		reply_add_hit(q->pieces[0].reply, &q->view, q->blob);
 	if (q->may_be_cached && q->stamps.size > 0)
-		answers_add(q->asking->httpd->answers, buf_slice(&q->key),
-		    q->blob, q->index, q->epoch, (const void *)q->stamps.data,
-		    q->stamps.size / sizeof(struct stamp));
+		question_cache(q);
 }
 
 /* Send the rendered answer to all that wait for it, or ask again. */

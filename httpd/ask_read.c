@@ -1,4 +1,5 @@
 /* Reads: cached, shared, blocking; see ask_read.h. */
+#include <assert.h>
 #include <string.h>
 
 #include "agent_cache.h"
@@ -7,7 +8,7 @@
 #include "conn.h"
 #include "common/data/hash.h"
 #include "httpd.h"
-#include "question.h"
+#include "pass.h"
 
 /* The front of a cached answer's key. The view's note follows, and then the
  * encoded request without index and wait, which do not change the answer. */
@@ -49,6 +50,48 @@ key_make(const struct read *read, const void *request, struct buf *out)
 	buf_put(out, &head, sizeof(head));
 	buf_put_slice(out, read->view.note);
 	type_encode(method_rows[read->method].request, request, out);
+}
+
+/* Returns the key of an answer for all tokens that have a pass, in h->scratch.
+ */
+static struct slice
+key_for_passes(struct httpd *h, const struct read *read, void *request,
+    struct query_options *options)
+{
+	struct slice token = options->token;
+
+	options->token = SLICE("");
+	key_make(read, request, &h->scratch);
+	options->token = token;
+	buf_put_u8(&h->scratch, 0); /* sets it apart from that of no token */
+	return (buf_slice(&h->scratch));
+}
+
+void
+question_cache(const struct question *q)
+{
+	struct httpd *h = q->asking->httpd;
+	struct read read = { .method = q->pieces[0].method,
+		.view = q->view,
+		.key = buf_slice(&q->key) };
+
+	if (pass_has_come(q)) {
+		const struct type *type = method_rows[read.method].request;
+		struct arena arena = { 0 };
+		char *request = arena_alloc(&arena, type->size);
+		struct query_options *options =
+		    (void *)(request + q->staleness.options_at);
+		enum err err =
+		    type_decode_all(type, key_request(&read), &arena, request);
+
+		assert(err == ERR_OK); /* as it was for catalogd */
+		pass_add(q, request, options->token);
+		read.key = key_for_passes(h, &read, request, options);
+		arena_deinit(&arena);
+	}
+	answers_add(h->answers, read.key, q->blob, q->index, q->epoch,
+	    (const void *)q->stamps.data,
+	    q->stamps.size / sizeof(struct stamp));
 }
 
 /* Returns an open question that this read may share, or NULL. */
@@ -195,6 +238,11 @@ ask_read(struct request *r, enum method method, void *request,
 	options->max_query_time = (struct duration){ 0 };
 	options->use_cache = false;
 	read.view.flags |= consistency_flags(options);
+	if (pass_is_held(h, method, request, options->token)) {
+		read.key = key_for_passes(h, &read, request, options);
+		if (send_cached(r, &read, options))
+			return;
+	}
 	key_make(&read, request, &h->scratch);
 	read.key = buf_slice(&h->scratch);
 	read.wire = key_request(&read);

@@ -81,6 +81,8 @@ bool question_is_large(const struct question *);
 /* Render the answer, a large one in a worker, then send it to all waiters and
  * free the question. */
 void question_answer(struct question *);
+/* Cache the rendered answer of a read that has stamps. */
+void question_cache(const struct question *);
 void question_ask(struct question *);
 void question_share(struct question *); /* let other reads join it */
 /* Free a question without waiters, or leave that to the end of rendering. */

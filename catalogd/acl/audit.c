@@ -85,6 +85,12 @@ audit_allowed(const struct call *call, const struct right *right)
 }
 
 void
+audit_attempted(const struct call *call)
+{
+	record("attempted", call, &(struct right){ .access = ACCESS_NONE });
+}
+
+void
 audit_denied(const struct catalogd *c, const struct call *call,
     const struct right *right)
 {

@@ -21,6 +21,7 @@ struct right {
 /* Returns whether the call gets lines if it is allowed to change something. */
 bool audit_is_wanted(const struct catalogd *, const struct call *);
 void audit_allowed(const struct call *, const struct right *);
+void audit_attempted(const struct call *); /* a write that needs no right */
 void audit_denied(
     const struct catalogd *, const struct call *, const struct right *);
 /* Append `token 7ab1... lacks service:write on "web"`. */

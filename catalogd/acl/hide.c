@@ -1,4 +1,5 @@
 /* Filters replies by the rights of the caller; see hide.h. */
+#include "common/ipc/scope.h"
 #include "hide.h"
 #include "rule.h"
 
@@ -230,4 +231,25 @@ hide_rows(const struct call *call, void *reply)
 		filter(call, (struct name *)reply);
 	FILTERS(X)
 #undef X
+}
+
+bool
+hide_is_needless(
+    const struct call *call, const void *request, const void *reply)
+{
+	const struct identity *caller = judge_caller(call);
+	const struct indexed_check_service_nodes *r = reply;
+	struct slice scope;
+
+	if (caller == NULL || !scope_of(call->method, request, &scope))
+		return (false);
+	if (call->method == METHOD_KVS_Get)
+		return (rights_allow_prefix(
+		    caller->rights, RESOURCE_KEY, scope, ACCESS_READ));
+	/* To the rules, a name in another case is another service. */
+	for (size_t i = 0; i < r->nodes.count; i++)
+		if (!slice_equal(r->nodes.items[i].service->service, scope))
+			return (false);
+	return (sees(call, RESOURCE_SERVICE, scope) &&
+		rights_allow_all(caller->rights, RESOURCE_NODE, ACCESS_READ));
 }

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "catalogd/catalogd.h"
+#include "catalogd/core/acl.h"
 #include "common/base/xmalloc.h"
 #include "common/data/hash.h"
 #include "common/data/msgpack.h"
@@ -92,9 +93,7 @@ role_add(struct sources *s, struct slice id)
 static void
 token_add(struct sources *s, const struct acl_token *t)
 {
-	bool has_links = t->policies.count > 0 || t->roles.count > 0 ||
-			 t->service_identities.count > 0 ||
-			 t->node_identities.count > 0;
+	bool has_links = acl_token_has_grants(t);
 
 	/* The type and the rules of a legacy token give way to any link. */
 	if (!has_links && slice_is(t->type, "management"))
@@ -233,7 +232,7 @@ identity_expiry(const struct identity *identity)
 	struct wall now;
 	int64_t seconds;
 
-	if (!end->is_set)
+	if (!acl_token_expires(&identity->token))
 		return (INSTANT_NEVER);
 	now = wall_now();
 	now.seconds += WIRE_TIME_UNIX;

@@ -141,10 +141,7 @@ judge_deny(struct call *call)
 static bool
 has_expired(const struct identity *identity)
 {
-	struct instant expiry = identity_expiry(identity);
-
-	return (expiry.ns != INSTANT_NEVER.ns &&
-		!instant_before(instant_now(), expiry));
+	return (acl_token_is_expired(&identity->token, wall_now()));
 }
 
 static void
@@ -161,15 +158,15 @@ caller_set(struct trial *t, struct identity *caller)
 static void
 admit(struct trial *t)
 {
+	enum method method = t->call->method;
 	struct catalogd *c = t->resolving.owner;
 
-	/* Some writes, such as a login, need no right. */
-	if (t->granted.size == 0 &&
-	    method_rows[t->call->method].kind == METHOD_WRITE &&
-	    audit_is_wanted(c, t->call))
-		granted_add(t, (struct right){ .access = ACCESS_NONE });
-	else
-		granted_log(t);
+	/* Some writes, such as a login, need no right. A transaction asks for
+	 * its rights later. */
+	if (t->granted.size == 0 && method_rows[method].kind == METHOD_WRITE &&
+	    method != METHOD_Txn_Apply && audit_is_wanted(c, t->call))
+		audit_attempted(t->call);
+	granted_log(t);
 	t->then(c->daemon, t->call, t->request);
 }
 
@@ -289,16 +286,21 @@ judge_intercept(struct daemon *d, struct call *call, const void *request)
 /* --- Answers that last. --- */
 
 bool
-judge_stamp(struct call *call)
+judge_stamp(struct call *call, bool with_pass)
 {
+	uint32_t pass = genpage_bucket(GEN_PASS, SLICE(""));
 	const struct trial *t = call->trial;
 
 	if (t == NULL)
 		return (true);
 	if (t->caller == NULL || !t->caller->is_of_state ||
-	    t->caller->token.expiration_time.is_set)
+	    identity_expiry(t->caller).ns != INSTANT_NEVER.ns)
 		return (false);
-	call_stamp(call, t->resolving.owner->resolver.bucket, t->generation);
+	call_stamp(call, genpage_bucket(GEN_ACL, SLICE("")), t->generation);
+	/* With a pass, the anonymous token would read unnoticed by usage.h. */
+	if (with_pass && !usage_is_noted(call))
+		call_stamp(call, pass,
+		    genpage_generation(t->resolving.owner->page, pass));
 	return (true);
 }
 

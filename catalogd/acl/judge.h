@@ -34,7 +34,7 @@ void judge_call(
 
 /* Tie the answer to the ACL tables. Returns false if it must not be cached,
  * because the token expires or is not of our state. */
-bool judge_stamp(struct call *);
+bool judge_stamp(struct call *, bool with_pass);
 /* Returns when a waiting call is to be judged again, unless WATCH_RIGHTS fires
  * before. */
 struct instant judge_due(const struct call *);

@@ -108,13 +108,14 @@ resolve_cancel(struct resolving *r)
 uint64_t
 resolve_generation(const struct catalogd *c)
 {
-	return (genpage_generation(c->page, c->resolver.bucket));
+	return (
+	    genpage_generation(c->page, genpage_bucket(GEN_ACL, SLICE(""))));
 }
 
 void
 resolve_forget(struct catalogd *c)
 {
-	genpage_raise(c->page, c->resolver.bucket);
+	genpage_raise(c->page, genpage_bucket(GEN_ACL, SLICE("")));
 	watch_fire(c, thing_of(WATCH_RIGHTS, SLICE("")), SLICE(""));
 }
 
@@ -124,5 +125,4 @@ resolve_init(struct catalogd *c)
 	idmap_init(&c->resolver.identities);
 	idmap_init(&c->resolver.shared);
 	c->resolver.seed = hash_seed();
-	c->resolver.bucket = genpage_bucket(GEN_ACL, SLICE(""));
 }

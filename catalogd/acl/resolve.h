@@ -21,7 +21,6 @@ struct resolver {
 	struct idmap identities; /* by the address of their token */
 	struct idmap shared;	 /* compiled rights, by their sources */
 	uint64_t seed;
-	uint32_t bucket; /* of GEN_ACL */
 };
 
 /* A request for an identity; in memory of the code that asks. */

@@ -4,18 +4,25 @@
 #include "common/data/hash.h"
 #include "judge.h"
 
+bool
+usage_is_noted(const struct call *call)
+{
+	const struct identity *caller = judge_caller(call);
+
+	return (rights_default_of(caller->rights) == RIGHTS_ALLOW &&
+		slice_is(caller->accessor, ACL_ANONYMOUS_ID));
+}
+
 static void
 note(struct catalogd *c, const struct call *call, struct rule rule)
 {
-	const struct identity *caller = judge_caller(call);
 	struct usage *u = &c->usage;
 	struct acl_authorization item;
 	struct idmap_node *node;
 	uint64_t hash;
 	size_t slash;
 
-	if (rights_default_of(caller->rights) != RIGHTS_ALLOW ||
-	    !slice_is(caller->accessor, ACL_ANONYMOUS_ID))
+	if (!usage_is_noted(call))
 		return;
 	if (rule.resource == RESOURCE_KEY &&
 	    (slash = slice_find(rule.name, '/', 0)) != SIZE_MAX) {

@@ -22,7 +22,9 @@ struct usage {
 	bool has_overflowed;
 };
 
-/* Note a right, if the caller is anonymous. */
+/* Returns whether a judged caller is anonymous under default_policy allow. */
+bool usage_is_noted(const struct call *);
+/* Note a right of such a caller. */
 void usage_note(struct catalogd *, const struct call *, enum resource,
     struct slice name, enum access);
 /* The same for the right to read all rows of a filtered reply. The prefix is

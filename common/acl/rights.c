@@ -118,11 +118,11 @@ find_one(const struct tree *tree, struct slice name)
 	return (at > 0 ? covering(&tree->nodes[at - 1], name) : NULL);
 }
 
-/* Returns a node that forbids writing some name with this prefix, or else the
- * node that covers them all. */
+/* Returns a node that forbids the access to some name with this prefix, or else
+ * the node that covers them all. */
 static const struct node *
-find_unwritable(
-    const struct tree *tree, enum resource resource, struct slice prefix)
+find_lacking(const struct tree *tree, enum resource resource,
+    struct slice prefix, enum access access)
 {
 	size_t at = place_of(tree, prefix);
 
@@ -131,7 +131,7 @@ find_unwritable(
 
 		if (!slice_starts_with(node->policy->rule.name, prefix))
 			break;
-		if (node_grant(node, resource) != ACCESS_WRITE)
+		if (!suffices(node_grant(node, resource), access))
 			return (node);
 	}
 	return (at > 0 ? covering(&tree->nodes[at - 1], prefix) : NULL);
@@ -160,12 +160,12 @@ find(const struct rights *rights, enum resource resource, struct slice name,
 	if (!resource_has_names(resource))
 		return (tree->root);
 	if (access == ACCESS_WRITE_PREFIX)
-		return (find_unwritable(tree, resource, name));
+		return (find_lacking(tree, resource, name, access));
 	if (resource != RESOURCE_INTENTION || !slice_is(name, "*"))
 		return (find_one(tree, name));
 	if (access == ACCESS_READ)
 		return (find_readable(tree, resource));
-	return (find_unwritable(tree, resource, SLICE("")));
+	return (find_lacking(tree, resource, SLICE(""), ACCESS_WRITE));
 }
 
 static bool
@@ -185,6 +185,17 @@ rights_allow(const struct rights *rights, enum resource resource,
 	if (node == NULL)
 		return (default_allows(rights, resource));
 	return (suffices(node_grant(node, resource), access));
+}
+
+bool
+rights_allow_prefix(const struct rights *rights, enum resource resource,
+    struct slice prefix, enum access access)
+{
+	const struct node *node =
+	    find_lacking(&rights->trees[resource], resource, prefix, access);
+
+	return (node == NULL ? default_allows(rights, resource)
+			     : suffices(node_grant(node, resource), access));
 }
 
 bool

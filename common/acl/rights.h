@@ -60,6 +60,9 @@ bool rights_allow(
 /* Returns true if the access is allowed whatever the name, so that an answer
  * needs no filtering. Takes constant time. */
 bool rights_allow_all(const struct rights *, enum resource, enum access);
+/* The same for all names with a prefix; visits the rules below it. */
+bool rights_allow_prefix(
+    const struct rights *, enum resource, struct slice prefix, enum access);
 
 /* Returns the rule by which rights_allow() decides, or NULL for the default.
  * The rule is lent by the rights. */

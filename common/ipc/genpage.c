@@ -18,6 +18,8 @@
 #include "genpage.h"
 #include "common/data/log.h"
 
+#define SHARED_BUCKETS (GENPAGE_BUCKETS - 2)
+
 struct genpage {
 	_Atomic uint64_t epoch;
 	_Atomic int64_t trusted_until_ns;
@@ -31,7 +33,9 @@ genpage_bucket(enum gen_kind kind, struct slice key)
 	uint64_t hash = slice_hash(key) + (uint64_t)kind * 0x9e3779b97f4a7c15U;
 
 	hash ^= hash >> 32;
-	return ((uint32_t)(hash * 0x9e3779b97f4a7c15U >> 40) % GENPAGE_BUCKETS);
+	if (kind == GEN_ACL || kind == GEN_PASS)
+		return (SHARED_BUCKETS + (kind == GEN_PASS));
+	return ((uint32_t)(hash * 0x9e3779b97f4a7c15U >> 40) % SHARED_BUCKETS);
 }
 
 static struct genpage *

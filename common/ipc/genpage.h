@@ -40,7 +40,9 @@ enum gen_kind {
 	GEN_COORDINATES_TABLE,
 	GEN_LEADER,	   /* who leads, or that nobody does */
 	GEN_QUERIES_TABLE, /* prepared queries */
-	GEN_ACL,	   /* any ACL object */
+	/* These two take no key, and share their buckets with nothing. */
+	GEN_ACL,  /* the rights of any token */
+	GEN_PASS, /* never raised; a stamp of it is a pass (httpd/pass.h) */
 };
 
 uint32_t genpage_bucket(enum gen_kind, struct slice key);
