@@ -9,7 +9,7 @@ table shows medians [least-most] and the ratio of the medians. CPU per request (
 agent and all its processes) is more reliable than rates. A sample with
 errors fails its row. Loads come from wrk and dnsperf.
 
-Rows: start memory put get health filter near query cached dns, of HTTPS (https.py):
+Rows: start memory put get health filter near query cached dns, acl (acl.py), of HTTPS (https.py):
 https-get https-handshake https-idle, and of clusters
 (cluster.py): c3-start c3-put c3-get c3-kill c3-stop client clients large. The real Consul is CONSUL_REAL,
 ours that of PROCONSUL_BUILD, or of build/.
@@ -27,6 +27,7 @@ import sys
 import tempfile
 import time
 
+import acl
 import cluster
 import https
 from agents import binary, have
@@ -61,7 +62,7 @@ class System:
             json.dump({"limits": {"http_max_conns_per_client": 15000},
                        "disable_update_check": True}, file)
 
-    def start(self):
+    def start(self, *flags):
         """Start afresh; return the seconds from exec to the first accepted PUT."""
         shutil.rmtree(self.folder)
         os.makedirs(self.folder)
@@ -70,7 +71,7 @@ class System:
         self.process = subprocess.Popen(
             [self.binary, "agent", "-server", "-bootstrap-expect=1", "-data-dir=" + self.folder,
              "-bind=" + self.address, "-client=" + self.address, "-node=" + self.name,
-             "-config-file=" + self.config], stdout=log, stderr=log, start_new_session=True)
+             "-config-file=" + self.config, *flags], stdout=log, stderr=log, start_new_session=True)
         while time.monotonic() - begun < 30:
             try:
                 if self.call("PUT", "/v1/kv/started", b"1") == b"true":
@@ -238,8 +239,8 @@ def main():
     parser.add_argument("--clients", type=int, default=100)
     parser.add_argument("rows", nargs="*")
     options = parser.parse_args()
-    rows = options.rows or [*ALONE, *https.ROWS, *cluster.ROWS]
-    unknown = [row for row in rows if row not in [*ALONE, *https.ROWS, *cluster.ROWS]]
+    rows = options.rows or [*ALONE, "acl", *https.ROWS, *cluster.ROWS]
+    unknown = [row for row in rows if row not in [*ALONE, "acl", *https.ROWS, *cluster.ROWS]]
     if unknown:
         parser.error("no such row: " + ", ".join(unknown))
     kinds = [kind for kind in ("real", "ours") if have(kind)]
@@ -248,6 +249,9 @@ def main():
     fine = True
     if any(row in ALONE for row in rows):
         fine = alone(kinds, options, rows)
+    if "acl" in rows:
+        fine &= all([report(*line) for kind in kinds
+                     for line in acl.lines(kind, options, sys.modules[__name__])])
     fine &= https.run(rows, kinds, options, report)
     return 0 if cluster.run([row for row in cluster.ROWS if row in rows], kinds, options,
                             report) and fine else 1

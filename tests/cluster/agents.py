@@ -11,6 +11,7 @@ import os
 import re
 import shutil
 import signal
+import struct
 import subprocess
 import tempfile
 import time
@@ -261,6 +262,25 @@ class Agent:
                     if region:
                         files[region] = max(files.get(region, 0), resident - private)
         return (anonymous + sum(files.values())) / 1024
+
+
+class Clock:
+    """Gives an agent, before it starts, a wall clock that can be set (not under a sanitizer)."""
+
+    def __init__(self, agent, folder):
+        library, self.path = os.path.join(folder, "clock.so"), os.path.join(folder, "clock")
+        built = subprocess.run(["cc", "-D_GNU_SOURCE", "-O2", "-fPIC", "-shared", "-o", library,
+                                os.path.join(ROOT, "tests/cluster/clock.c")])
+        self.set(0)
+        environment = {"LD_PRELOAD": library, "TEST_CLOCK": self.path}
+        self.is_loaded = built.returncode == 0 and subprocess.run(
+            [OURS, "version"], env={**os.environ, **environment}, capture_output=True).returncode == 0
+        if self.is_loaded:
+            agent.environment = environment
+
+    def set(self, seconds):
+        with open(self.path, "r+b" if os.path.exists(self.path) else "wb") as file:
+            file.write(struct.pack("=q", seconds))
 
 
 def wait_for(what, test, limit=30.0, every=0.05):

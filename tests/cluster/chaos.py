@@ -21,13 +21,12 @@ import collections
 import os
 import random
 import shutil
-import struct
 import subprocess
 import sys
 import time
 
 import network
-from agents import DAEMONS, ROOT, Cluster, binary, wait_for
+from agents import DAEMONS, Clock, Cluster, wait_for
 from history import check
 from load import Registrar, Watcher, Worker, differences, leaders_logged_and_seen, read
 
@@ -72,22 +71,8 @@ class Chaos:
 
     def load_clock(self):
         """Give the first server a wall clock that can be set (not under a sanitizer)."""
-        agent, library = self.cluster.servers[0], os.path.join(self.cluster.folder, "clock.so")
-        built = subprocess.run(["cc", "-D_GNU_SOURCE", "-O2", "-fPIC", "-shared", "-o", library,
-                                os.path.join(ROOT, "tests/cluster/clock.c")])
-        self.clock = os.path.join(self.cluster.folder, "clock")
-        self.set_clock(0)
-        environment = {"LD_PRELOAD": library, "TEST_CLOCK": self.clock}
-        if built.returncode != 0 or subprocess.run(
-                [binary("ours"), "version"], env={**os.environ, **environment},
-                capture_output=True).returncode != 0:
-            return False
-        agent.environment = environment
-        return True
-
-    def set_clock(self, seconds):
-        with open(self.clock, "r+b" if os.path.exists(self.clock) else "wb") as file:
-            file.write(struct.pack("=q", seconds))
+        self.clock = Clock(self.cluster.servers[0], self.cluster.folder)
+        return self.clock.is_loaded
 
     # --- Faults: each function begins one and returns the function that ends it. ---
 
@@ -161,8 +146,8 @@ class Chaos:
         return lambda: os.unlink(filler)
 
     def clock_jump(self):
-        self.set_clock(self.rng.choice([-86400, -3600, -30, 30, 3600, 86400]))
-        return lambda: self.set_clock(0)
+        self.clock.set(self.rng.choice([-86400, -3600, -30, 30, 3600, 86400]))
+        return lambda: self.clock.set(0)
 
     # --- The run. ---
 
