@@ -25,6 +25,7 @@
 
 #include <sys/queue.h>
 
+#include "catalogd/acl/agent_tokens.h"
 #include "autopilot_run.h"
 #include "bootstrap.h"
 #include "catalogd/acl/resolve.h"
@@ -81,6 +82,7 @@ struct catalogd {
 	struct bootstrap bootstrap;
 	bool has_left_raft; /* a leaving leader removed itself from Raft */
 	struct autopilot autopilot;
+	struct agent_tokens tokens;
 	struct pending_coordinates coordinates;
 	struct snapshot *snapshot; /* owned; being sent to raftd */
 	uint64_t snapshot_index;
@@ -94,6 +96,7 @@ struct catalogd {
 	struct arena scratch;	/* reset for each request or notice */
 	bool has_met_healthd;	/* since we started */
 	uint64_t monitor_level; /* LOG_LEVEL_NONE if no monitor runs */
+	bool may_monitor;	/* httpd has shown a token that allows it */
 };
 
 static inline struct catalogd *

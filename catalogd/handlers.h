@@ -51,6 +51,7 @@ void on_member_changed(struct daemon *, struct call *, const void *);
 void on_wan_changed(struct daemon *, struct call *, const void *);
 void on_reloaded(struct daemon *, struct call *, const void *);
 void on_log_line(struct daemon *, struct call *, const void *);
+void on_agent_monitor(struct daemon *, struct call *, const void *);
 void on_monitor(struct daemon *, struct call *, const void *);
 
 /* --- on_operator.c --- */

@@ -106,6 +106,10 @@ static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_Coordinate_ListDatacenters] = on_coordinate_datacenters,
 	[METHOD_Internal_EventFire] = on_event_fire,
 	[METHOD_Agent_Stats] = on_agent_stats,
+	[METHOD_Agent_Metrics] = on_status_ping, /* only the rule matters */
+	[METHOD_Agent_Host] = on_status_ping,
+	[METHOD_Agent_Monitor] = on_agent_monitor,
+	[METHOD_Agent_SetToken] = on_set_token,
 	[METHOD_Agent_HealthStats] = on_routed,
 	[METHOD_Agent_Services] = on_routed,
 	[METHOD_Agent_ServicesAfter] = on_routed,
@@ -122,6 +126,8 @@ static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_Agent_EventHeard] = on_routed,
 	[METHOD_Serf_Members] = on_routed,
 	[METHOD_Serf_Stats] = on_routed,
+	[METHOD_Serf_Size] = on_routed,
+	[METHOD_Serf_Self] = on_routed,
 	[METHOD_Serf_Leave] = on_routed,
 	[METHOD_Serf_Join] = on_routed,
 	[METHOD_Serf_Events] = on_routed,
@@ -162,6 +168,7 @@ catalogd_open(struct daemon *d)
 	watch_init(&c->watches);
 	resolve_init(c);
 	idmap_init(&c->usage.seen);
+	agent_tokens_init(c);
 	servers_init(c);
 	router_init(c);
 	forward_init(c, handlers);
@@ -223,9 +230,10 @@ catalogd_on_peer(struct daemon *d, struct edge *edge, bool is_up)
 	}
 	if (peer != DAEMON_raftd)
 		return;
-	if (is_up)
+	if (is_up) {
+		agent_tokens_raftd_up(c);
 		raftd_up(c);
-	else
+	} else
 		raftd_down(c);
 }
 
@@ -238,10 +246,11 @@ main(int argc, char **argv)
 		.has_workers = true,
 		.open = catalogd_open,
 		.start = catalogd_start,
+		.reload = agent_tokens_reload,
 		.turn = catalogd_turn,
 		.on_peer = catalogd_on_peer,
 		.handlers = handlers,
-		.intercept = judge_intercept,
+		.intercept = agent_tokens_intercept,
 		.guard = &edge_guard,
 	};
 

@@ -104,12 +104,21 @@ level_set(struct catalogd *c, uint64_t level)
 }
 
 void
+on_agent_monitor(struct daemon *d, struct call *call, const void *request)
+{
+	(void)request;
+	catalogd_of(d)->may_monitor = true;
+	call_answer(call, &empty_type, &(struct empty){});
+}
+
+void
 on_monitor(struct daemon *d, struct call *call, const void *request)
 {
 	const struct edge_monitor *q = request;
 
 	(void)call;
-	level_set(catalogd_of(d), q->level);
+	if (!d->config->keys.acl.enabled || catalogd_of(d)->may_monitor)
+		level_set(catalogd_of(d), q->level);
 }
 
 void
@@ -125,6 +134,7 @@ monitor_peer_up(struct catalogd *c, struct edge *edge)
 void
 monitor_httpd_down(struct catalogd *c)
 {
+	c->may_monitor = false;
 	if (c->monitor_level < LOG_LEVEL_NONE)
 		level_set(c, LOG_LEVEL_NONE);
 }

@@ -97,11 +97,18 @@ yes_or_no(bool is_so)
 	return (is_so ? SLICE("true") : SLICE("false"));
 }
 
+static struct slice
+acl_word(const struct catalogd *c)
+{
+	return (c->daemon->config->keys.acl.enabled ? SLICE("enabled")
+						    : SLICE("disabled"));
+}
+
 static void
 client_stats(struct catalogd *c, struct call *call)
 {
 	struct pair values[] = {
-		{ SLICE("acl"), SLICE("disabled") },
+		{ SLICE("acl"), acl_word(c) },
 		{ SLICE("known_servers"), arena_printf(&call->arena, "%zu",
 					      servers_count(&c->servers)) },
 		{ SLICE("server"), SLICE("false") },
@@ -120,7 +127,7 @@ on_agent_stats(struct daemon *d, struct call *call, const void *request)
 {
 	struct catalogd *c = catalogd_of(d);
 	struct pair values[] = {
-		{ SLICE("acl"), SLICE("disabled") },
+		{ SLICE("acl"), acl_word(c) },
 		{ SLICE("bootstrap"), yes_or_no(d->config->has_bootstrap) },
 		{ SLICE("known_datacenters"),
 		    arena_printf(&call->arena, "%zu",

@@ -85,7 +85,11 @@ static void
 on_sent(void *arg, const struct answer *answer)
 {
 	(void)arg;
-	if (answer->err != ERR_OK)
+	if (answer->err == ERR_OK)
+		return;
+	if (slice_ends_with(answer->text, SLICE("Permission denied")))
+		log_warn("agent", "Coordinate update blocked by ACLs", "");
+	else
 		log_error("agent", "Coordinate update error", "error=\"%.*s\"",
 		    SLICE_ARGS(answer->text));
 }

@@ -250,7 +250,9 @@ on_resolve(struct daemon *d, struct call *call, const void *request)
 
 call_fn *const catalogd_handlers[METHOD_COUNT] = {
 	[METHOD_Serf_Members] = on_members,
+	[METHOD_Serf_Self] = on_members,
 	[METHOD_Serf_Stats] = on_stats,
+	[METHOD_Serf_Size] = on_stats,
 	[METHOD_Serf_Coordinates] = on_coordinates,
 	[METHOD_Serf_Join] = on_join,
 	[METHOD_Serf_Leave] = on_leave,

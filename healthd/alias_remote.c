@@ -29,6 +29,7 @@ struct remote_alias {
 	struct buf check_id;
 	struct buf node;
 	struct buf service_id;
+	struct buf token;
 	struct buf text; /* the check's output */
 	struct alias_view view;
 	uint64_t ask_id; /* id of the open request, or 0 */
@@ -52,7 +53,9 @@ request_for(const struct remote_alias *a)
 	return ((struct node_specific_request){
 	    .datacenter = slice_of_text(a->healthd->daemon->config->datacenter),
 	    .node = buf_slice(&a->node),
-	    .options = { .allow_stale = true, .max_stale_duration = MAX_STALE },
+	    .options = { .token = buf_slice(&a->token),
+		.allow_stale = true,
+		.max_stale_duration = MAX_STALE },
 	});
 }
 
@@ -204,6 +207,7 @@ alias_new(struct healthd *h, const struct local_check *c)
 	buf_put_slice(&a->check_id, c->row.id);
 	buf_put_slice(&a->node, c->type.alias_node);
 	buf_put_slice(&a->service_id, c->type.alias_service);
+	buf_put_slice(&a->token, c->token);
 	ev_timer_init(&a->again, on_again, 0, 0);
 	a->again.data = a;
 	a->next = h->aliases;
@@ -221,6 +225,7 @@ alias_free(struct remote_alias *a)
 	buf_deinit(&a->check_id);
 	buf_deinit(&a->node);
 	buf_deinit(&a->service_id);
+	buf_deinit(&a->token);
 	buf_deinit(&a->text);
 	free(a);
 }
@@ -234,6 +239,7 @@ alias_find(struct healthd *h, const struct local_check *c)
 	    a != NULL &&
 	    !(slice_equal(buf_slice(&a->check_id), c->row.id) &&
 		slice_equal(buf_slice(&a->node), c->type.alias_node) &&
+		slice_equal(buf_slice(&a->token), c->token) &&
 		slice_equal(buf_slice(&a->service_id), c->type.alias_service)))
 		a = a->next;
 	return (a);

@@ -133,7 +133,7 @@ catalog_compare(struct healthd *h)
 	c = xcalloc(1, sizeof(*c));
 	c->healthd = h;
 	arena_init(&c->arena);
-	edge_ask(edge_of(h), METHOD_Serf_Stats, &empty_type, &nothing,
+	edge_ask(edge_of(h), METHOD_Serf_Size, &empty_type, &nothing,
 	    CATALOG_DEADLINE, on_cluster, h);
 	edge_ask(edge_of(h), METHOD_Catalog_NodeServiceList,
 	    &node_specific_request_type, &request, CATALOG_DEADLINE,

@@ -18,8 +18,8 @@
 /* A call that waits until the set of local services changes. */
 struct service_waiter {
 	struct service_waiter *next;
-	struct call *call; /* ours to answer */
-	uint64_t generation;
+	struct call *call;			      /* ours to answer */
+	const struct agent_services_request *request; /* lent by the call */
 	struct healthd *owner;
 };
 
@@ -48,7 +48,8 @@ struct healthd {
 	struct watch *watches;	  /* owned */
 	struct arena watch_arena; /* of the plans of watches */
 	bool has_watches_begun;
-	ev_timer timer; /* until the first entry of the agenda */
+	bool has_new_tokens; /* catalogd has, since the last comparison */
+	ev_timer timer;	     /* until the first entry of the agenda */
 };
 
 /* --- catalog.c: requests to the catalog. --- */

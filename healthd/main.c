@@ -110,6 +110,17 @@ timer_set(struct healthd *h, struct instant now)
 	ev_timer_start(loop, &h->timer);
 }
 
+/* What was refused may pass with new tokens. Compare again, once the requests
+ * with the old ones are answered. */
+static void
+tokens_follow(struct healthd *h, struct instant now)
+{
+	if (!h->has_new_tokens || h->sync.is_comparing || h->sync.pushes > 0)
+		return;
+	h->has_new_tokens = false;
+	sync_hasten(&h->sync, &h->local, now);
+}
+
 static void
 turn(struct daemon *d)
 {
@@ -117,6 +128,7 @@ turn(struct daemon *d)
 	struct instant now = instant_now();
 
 	/* 1. Decide: handle everything that is due. */
+	tokens_follow(h, now);
 	if (local_due(&h->local, now))
 		catalog_compare(h);
 	local_settle(&h->local, now);

@@ -14,6 +14,7 @@
 #include "common/config/config_proxies.h"
 #include "healthd/core/definition.h"
 #include "healthd/core/sidecar.h"
+#include "grant.h"
 #include "healthd.h"
 #include "common/data/log.h"
 #include "remote_exec.h"
@@ -32,6 +33,8 @@ healthd_of(struct daemon *d)
 
 /* --- Reading. --- */
 
+static const struct agent_services_request everything;
+
 /* Changes with every change of services. Never 0, and never a number that an
  * earlier healthd process gave. */
 static uint64_t
@@ -40,8 +43,40 @@ services_generation(const struct healthd *h)
 	return (h->local.service_changes + h->born);
 }
 
+static bool
+is_asked_for(
+    const struct agent_services_request *q, struct slice id, struct slice name)
+{
+	return ((q->id.size == 0 || slice_equal(q->id, id)) &&
+		(q->name.size == 0 || slice_equal(q->name, name)));
+}
+
+/* Returns the checks of the node, and of the services that are asked for. */
+static struct health_check *
+checks_list(const struct local *l, const struct agent_services_request *q,
+    struct arena *arena, size_t *count)
+{
+	struct health_check *checks =
+	    arena_array(arena, l->checks.count, sizeof(*checks));
+
+	*count = 0;
+	for (size_t i = 0; i < l->checks.count; i++) {
+		const struct local_check *c =
+		    (const struct local_check *)l->checks.rows[i];
+		const struct local_service *s =
+		    local_service_find(l, c->check.service_id);
+
+		if (!c->mark.is_deleted &&
+		    (s == NULL ||
+			is_asked_for(q, s->row.id, s->service.service)))
+			checks[(*count)++] = c->check;
+	}
+	return (checks);
+}
+
 static void
-services_answer(struct healthd *h, struct call *call)
+services_answer(struct healthd *h, struct call *call,
+    const struct agent_services_request *q)
 {
 	struct agent_services reply = { .generation = services_generation(h) };
 	size_t count = h->local.services.count;
@@ -55,7 +90,7 @@ services_answer(struct healthd *h, struct call *call)
 		struct agent_service *out =
 		    &reply.services.items[reply.services.count];
 
-		if (s->mark.is_deleted)
+		if (s->mark.is_deleted || !is_asked_for(q, n->id, n->service))
 			continue;
 		reply.services.count++;
 		*out = (struct agent_service){
@@ -76,6 +111,9 @@ services_answer(struct healthd *h, struct call *call)
 		if (n->connect.native)
 			out->connect = &n->connect;
 	}
+	if (q->has_checks)
+		reply.checks.items = checks_list(
+		    &h->local, q, &call->arena, &reply.checks.count);
 	call_answer(call, &agent_services_type, &reply);
 }
 
@@ -83,7 +121,7 @@ static void
 on_services(struct daemon *d, struct call *call, const void *request)
 {
 	(void)request;
-	services_answer(healthd_of(d), call);
+	services_answer(healthd_of(d), call, &everything);
 }
 
 static void
@@ -106,17 +144,16 @@ on_wait_cancelled(struct call *call)
 static void
 on_services_after(struct daemon *d, struct call *call, const void *request)
 {
-	const struct agent_after *q = request;
+	const struct agent_services_request *q = request;
 	struct healthd *h = healthd_of(d);
 	struct service_waiter *p;
 
 	if (q->generation != services_generation(h)) {
-		services_answer(h, call);
+		services_answer(h, call, q);
 		return;
 	}
 	p = xcalloc(1, sizeof(*p));
-	*p = (struct service_waiter){ h->service_waiters, call, q->generation,
-		h };
+	*p = (struct service_waiter){ h->service_waiters, call, q, h };
 	h->service_waiters = p;
 	call->on_cancel = on_wait_cancelled;
 	call->keeper = p;
@@ -129,14 +166,15 @@ service_waiters_answer(struct healthd *h)
 	struct service_waiter *p, *next;
 
 	for (p = h->service_waiters; p != NULL; p = next) {
+		const struct agent_services_request *q = p->request;
 		struct call *call = p->call;
 
 		next = p->next;
-		if (p->generation == generation)
+		if (q->generation == generation)
 			continue;
 		call->on_cancel = NULL;
 		service_waiter_free(p);
-		services_answer(h, call);
+		services_answer(h, call, q);
 	}
 }
 
@@ -145,18 +183,10 @@ on_checks(struct daemon *d, struct call *call, const void *request)
 {
 	struct healthd *h = healthd_of(d);
 	struct agent_checks reply = { 0 };
-	size_t count = h->local.checks.count;
 
 	(void)request;
-	reply.checks.items =
-	    arena_array(&call->arena, count, sizeof(*reply.checks.items));
-	for (size_t i = 0; i < count; i++) {
-		const struct local_check *c =
-		    (const struct local_check *)h->local.checks.rows[i];
-
-		if (!c->mark.is_deleted)
-			reply.checks.items[reply.checks.count++] = c->check;
-	}
+	reply.checks.items = checks_list(
+	    &h->local, &everything, &call->arena, &reply.checks.count);
 	call_answer(call, &agent_checks_type, &reply);
 }
 
@@ -177,36 +207,45 @@ arrivals_save(struct healthd *h, struct arrivals *a, struct buf *why)
 
 #define SERVICES_MAX 2 /* a service and its sidecar */
 
-/* Register a service and its sidecar. Both are prepared before the first is
- * saved. */
-static enum err
-services_take(struct healthd *h, const struct agent_register_service *q,
-    const struct definitions *all, struct buf *why)
+/* Register a service and its sidecar, and answer the call. Both are prepared
+ * before the first is saved. */
+static void
+services_take(struct healthd *h, struct call *call,
+    const struct agent_register_service *q, const struct definitions *all,
+    struct buf *why)
 {
+	struct grant grant = GRANT(call, &h->local, q);
 	struct arrivals arrivals[SERVICES_MAX];
-	size_t prepared, saved;
+	size_t prepared, saved = 0;
 	enum err err = ERR_OK;
 
 	assert(all->service_count <= SERVICES_MAX);
 	for (prepared = 0; err == ERR_OK && prepared < all->service_count;
 	     prepared++) {
-		const struct service_definition *d = &all->services[prepared];
 		struct service_registration r = {
-			.definition = d,
-			.token = d->token.size > 0 ? d->token : q->token,
+			.definition = &all->services[prepared],
+			.token = all->services[prepared].token,
 			.source = SOURCE_API,
 			.is_sidecar = all->is_sidecar[prepared],
 			.replaces_checks = q->replace_existing_checks,
 		};
 
+		grant_need_service(&grant, r.definition);
 		err = local_prepare_service(
 		    &h->local, &r, &arrivals[prepared], why);
+		if (err == ERR_OK)
+			grant_need_checks(&grant, &arrivals[prepared]);
 	}
-	for (saved = 0; err == ERR_OK && saved < prepared; saved++)
-		err = arrivals_save(h, &arrivals[saved], why);
+	if (grant_suffices(&grant)) {
+		while (err == ERR_OK && saved < prepared)
+			err = arrivals_save(h, &arrivals[saved++], why);
+		if (err == ERR_OK)
+			call_wait(h, call);
+		else
+			call_fail_text(call, buf_slice(why));
+	}
 	for (; saved < prepared; saved++)
 		arrivals_deinit(&arrivals[saved]);
-	return (err);
 }
 
 static bool
@@ -222,21 +261,20 @@ on_register_service(struct daemon *d, struct call *call, const void *request)
 {
 	const struct agent_register_service *q = request;
 	struct healthd *h = healthd_of(d);
-	struct definitions one = { .services = &q->service,
-		.service_count = 1 };
+	struct service_definition service = q->service;
+	struct definitions one = { .services = &service, .service_count = 1 };
 	struct definitions all;
 	struct buf why = { 0 }, fault = { 0 };
 
-	if (!service_is_valid(&q->service, &why)) {
+	service.token = q->token; /* that of the body is ignored */
+	if (!service_is_valid(&service, &why)) {
 		call_fail_status(call, STATUS_BAD_REQUEST, buf_slice(&why));
 	} else if (sidecars_expand(
 		       &h->local, &one, &call->arena, &all, &fault) != ERR_OK) {
 		buf_printf(&why, "Bad request: %s", buf_text(&fault));
 		call_fail_text(call, buf_slice(&why));
-	} else if (services_take(h, q, &all, &why) != ERR_OK) {
-		call_fail_text(call, buf_slice(&why));
 	} else {
-		call_wait(h, call);
+		services_take(h, call, q, &all, &why);
 	}
 	buf_deinit(&why);
 	buf_deinit(&fault);
@@ -249,6 +287,8 @@ on_deregister_service(struct daemon *d, struct call *call, const void *request)
 	struct healthd *h = healthd_of(d);
 	struct buf why = { 0 };
 
+	if (!grant_has_service(GRANT(call, &h->local, q), q->id))
+		return;
 	if (q->id.size == 0)
 		call_fail(call, "ServiceID missing");
 	else if (persist_drop_service(&h->persist, q->id, &why) != ERR_OK)
@@ -260,6 +300,13 @@ on_deregister_service(struct daemon *d, struct call *call, const void *request)
 	buf_deinit(&why);
 }
 
+static bool
+check_is_granted(struct grant grant, const struct arrivals *arrivals)
+{
+	grant_need_checks(&grant, arrivals);
+	return (grant_suffices(&grant));
+}
+
 static void
 on_register_check(struct daemon *d, struct call *call, const void *request)
 {
@@ -269,7 +316,7 @@ on_register_check(struct daemon *d, struct call *call, const void *request)
 	struct check_type type;
 	struct check_registration r = {
 		.type = &type,
-		.token = def->token.size > 0 ? def->token : q->token,
+		.token = q->token,
 		.source = SOURCE_API,
 		.check = {
 			.check_id = def->id.size > 0 ? def->id : def->name,
@@ -287,6 +334,8 @@ on_register_check(struct daemon *d, struct call *call, const void *request)
 		call_fail_status(call, STATUS_BAD_REQUEST, buf_slice(&why));
 	else if (local_prepare_check(&h->local, &r, &arrivals, &why) != ERR_OK)
 		call_fail_text(call, buf_slice(&why));
+	else if (!check_is_granted(GRANT(call, &h->local, q), &arrivals))
+		arrivals_deinit(&arrivals);
 	else if (arrivals_save(h, &arrivals, &why) != ERR_OK)
 		call_fail_text(call, buf_slice(&why));
 	else
@@ -301,6 +350,8 @@ on_deregister_check(struct daemon *d, struct call *call, const void *request)
 	struct healthd *h = healthd_of(d);
 	struct buf why = { 0 };
 
+	if (!grant_has_check(GRANT(call, &h->local, q), q->id))
+		return;
 	if (q->id.size == 0)
 		call_fail(call, "CheckID missing");
 	else if (persist_drop_check(&h->persist, q->id, &why) != ERR_OK)
@@ -322,6 +373,8 @@ on_update_check(struct daemon *d, struct call *call, const void *request)
 	struct buf why = { 0 };
 	enum check_status status;
 
+	if (!grant_has_check(GRANT(call, &h->local, q), q->check_id))
+		return;
 	if (!check_status_parse(q->status, &status)) {
 		buf_printf(&why, "Invalid check status: '%.*s'",
 		    SLICE_ARGS(q->status));
@@ -372,6 +425,8 @@ on_service_maintenance(struct daemon *d, struct call *call, const void *request)
 	    local_service_find(&h->local, q->service_id);
 	struct buf why = { 0 };
 
+	if (!grant_has_service(GRANT(call, &h->local, q), q->service_id))
+		return;
 	if (s == NULL) {
 		buf_printf(&why, "No service registered with ID \"%.*s\"",
 		    SLICE_ARGS(q->service_id));
@@ -467,6 +522,14 @@ on_server_joined(struct daemon *d, struct call *call, const void *request)
 }
 
 static void
+on_tokens_changed(struct daemon *d, struct call *call, const void *request)
+{
+	(void)call;
+	(void)request;
+	healthd_of(d)->has_new_tokens = true;
+}
+
+static void
 on_resume(struct daemon *d, struct call *call, const void *request)
 {
 	(void)call;
@@ -490,5 +553,6 @@ call_fn *const healthd_handlers[METHOD_COUNT] = {
 	[METHOD_Agent_RemoteExec] = on_remote_exec,
 	[METHOD_Agent_EventHeard] = on_event_heard,
 	[METHOD_Edge_ServerJoined] = on_server_joined,
+	[METHOD_Edge_TokensChanged] = on_tokens_changed,
 	[METHOD_Edge_Resume] = on_resume,
 };

@@ -86,7 +86,10 @@ ask_state(const struct watch_request *q)
 static uint64_t
 ask_events(const struct watch_request *q)
 {
-	struct serf_events_request request = { .name = q->plan->subject };
+	struct serf_events_request request = {
+		.name = q->plan->subject,
+		.after.token = q->options.token,
+	};
 
 	return (edge_ask(q->edge, METHOD_Serf_Events, &serf_events_request_type,
 	    &request, LOCAL_DEADLINE, q->done, q->arg));
@@ -97,12 +100,15 @@ ask_events(const struct watch_request *q)
 static uint64_t
 ask_own_services(const struct watch_request *q)
 {
-	struct agent_after request = {
+	struct agent_services_request request = {
+		.id = q->plan->subject,
+		.token = q->options.token,
 		.generation = q->options.min_query_index,
 	};
 
-	return (edge_ask(q->edge, METHOD_Agent_ServicesAfter, &agent_after_type,
-	    &request, q->deadline, q->done, q->arg));
+	return (edge_ask(q->edge, METHOD_Agent_ServicesAfter,
+	    &agent_services_request_type, &request, q->deadline, q->done,
+	    q->arg));
 }
 
 uint64_t

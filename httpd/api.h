@@ -47,6 +47,7 @@ route_fn api_agent_join;
 route_fn api_agent_leave;
 route_fn api_agent_force_leave;
 route_fn api_agent_reload;
+route_fn api_agent_token;
 route_fn api_agent_maintenance;
 
 route_fn api_agent_services;

@@ -12,24 +12,14 @@
 #include "httpd.h"
 #include "render.h"
 
-static const struct empty nothing;
-
-/* Call a method without parameters, and answer 200 if it succeeds. */
-static void
-simple_ask(struct request *r, enum method method)
-{
-	struct view view = { .render = render_empty };
-
-	ask(r, method, &nothing, &view);
-}
-
 /* The address to join is all of the path after /v1/agent/join/, with its
  * colons. */
 void
 api_agent_join(struct request *r)
 {
 	struct serf_join_request q = { .addresses = { &r->argument, 1 },
-		.is_wan = query_get(&r->query, "wan").size > 0 };
+		.is_wan = query_get(&r->query, "wan").size > 0,
+		.token = r->token };
 	struct view view = { .render = render_empty };
 
 	if (q.is_wan && !r->httpd->daemon->config->is_server)
@@ -42,7 +32,8 @@ void
 api_agent_force_leave(struct request *r)
 {
 	struct serf_force_leave_request q = { .node = r->argument,
-		.is_prune = query_has(&r->query, "prune") };
+		.is_prune = query_has(&r->query, "prune"),
+		.token = r->token };
 	struct view view = { .render = render_empty };
 
 	ask(r, METHOD_Serf_ForceLeave, &q, &view);
@@ -51,7 +42,10 @@ api_agent_force_leave(struct request *r)
 void
 api_agent_leave(struct request *r)
 {
-	simple_ask(r, METHOD_Serf_Leave);
+	const struct agent_caller caller = { r->token };
+	struct view view = { .render = render_empty };
+
+	ask(r, METHOD_Serf_Leave, &caller, &view);
 }
 
 static void
@@ -72,11 +66,26 @@ render_reload(const struct view *view, const void *const *replies,
 void
 api_agent_reload(struct request *r)
 {
+	const struct agent_caller caller = { r->token };
 	struct view view = { .render = query_has(&r->query, "report")
 					   ? render_reload
 					   : render_empty };
 
-	ask(r, METHOD_Agent_Reload, &nothing, &view);
+	ask(r, METHOD_Agent_Reload, &caller, &view);
+}
+
+void
+api_agent_token(struct request *r)
+{
+	struct agent_set_token q = { .name = r->argument, .token = r->token };
+	struct view view = { .render = render_empty };
+	struct agent_caller body = { 0 };
+
+	if (request_decode(r, JSON_API, &agent_caller_type, &body,
+		"Request decode failed: ")) {
+		q.secret = body.token;
+		ask(r, METHOD_Agent_SetToken, &q, &view);
+	}
 }
 
 /* --- Members. --- */
@@ -98,7 +107,8 @@ void
 api_agent_members(struct request *r)
 {
 	struct serf_members_request q = {
-		.is_wan = query_get(&r->query, "wan").size > 0
+		.is_wan = query_get(&r->query, "wan").size > 0,
+		.token = r->token,
 	};
 	struct slice segment = query_get(&r->query, "segment");
 	bool is_server = r->httpd->daemon->config->is_server;
@@ -341,13 +351,14 @@ render_self(const struct view *view, const void *const *replies,
 void
 api_agent_self(struct request *r)
 {
-	static const struct serf_members_request lan = { .is_wan = false };
-	static const struct part parts[SELF_PART_COUNT] = {
-		[SELF_AGENT] = { METHOD_Agent_Stats, &nothing },
-		[SELF_HEALTH] = { METHOD_Agent_HealthStats, &nothing },
-		[SELF_SERF] = { METHOD_Serf_Stats, &nothing },
-		[SELF_RAFT] = { METHOD_Raft_Stats, &nothing },
-		[SELF_MEMBERS] = { METHOD_Serf_Members, &lan },
+	const struct agent_caller caller = { r->token };
+	const struct serf_members_request lan = { .token = r->token };
+	const struct part parts[SELF_PART_COUNT] = {
+		[SELF_AGENT] = { METHOD_Agent_Stats, &caller },
+		[SELF_HEALTH] = { METHOD_Agent_HealthStats, &caller },
+		[SELF_SERF] = { METHOD_Serf_Stats, &caller },
+		[SELF_RAFT] = { METHOD_Raft_Stats, &caller },
+		[SELF_MEMBERS] = { METHOD_Serf_Self, &lan },
 		[SELF_COORDINATES] = { METHOD_Serf_Coordinates, &lan },
 	};
 	struct view view = { .render = render_self,

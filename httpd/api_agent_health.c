@@ -48,12 +48,12 @@ health_of(const struct health_check *check)
 }
 
 static int
-health_of_service(const struct agent_checks *checks, struct slice id)
+health_of_service(const struct agent_services *reply, struct slice id)
 {
 	int worst = HEALTH_PASSING;
 
-	for (size_t i = 0; i < checks->checks.count; i++) {
-		const struct health_check *check = &checks->checks.items[i];
+	for (size_t i = 0; i < reply->checks.count; i++) {
+		const struct health_check *check = &reply->checks.items[i];
 
 		if (concerns(check, id) && health_of(check) > worst)
 			worst = health_of(check);
@@ -80,7 +80,7 @@ put_check(struct buf *out, const struct health_check *check)
 
 static void
 put_service(struct buf *out, struct agent_service *service,
-    const struct agent_checks *checks, int health)
+    const struct agent_services *reply, int health)
 {
 	bool has_check = false;
 
@@ -89,13 +89,13 @@ put_service(struct buf *out, struct agent_service *service,
 	service->content_hash = (struct slice){ 0 };
 	json_from_type(&agent_service_type, service, out);
 	buf_put_text(out, ",\"Checks\":[");
-	for (size_t i = 0; i < checks->checks.count; i++) {
-		if (!concerns(&checks->checks.items[i], service->id))
+	for (size_t i = 0; i < reply->checks.count; i++) {
+		if (!concerns(&reply->checks.items[i], service->id))
 			continue;
 		if (has_check)
 			buf_put_u8(out, ',');
 		has_check = true;
-		put_check(out, &checks->checks.items[i]);
+		put_check(out, &reply->checks.items[i]);
 	}
 	buf_put_text(out, "]}");
 }
@@ -119,7 +119,6 @@ render_id(const struct view *view, const void *const *replies,
     struct arena *arena, struct response *out)
 {
 	const struct agent_services *services = replies[0];
-	const struct agent_checks *checks = replies[1];
 
 	for (size_t i = 0; i < services->services.count; i++) {
 		struct agent_service *service = &services->services.items[i];
@@ -127,8 +126,8 @@ render_id(const struct view *view, const void *const *replies,
 
 		if (!slice_equal(service->id, view->note))
 			continue;
-		health = health_of_service(checks, service->id);
-		put_service(&out->body, service, checks, health);
+		health = health_of_service(services, service->id);
+		put_service(&out->body, service, services, health);
 		health_put(view, health, out);
 		return;
 	}
@@ -150,7 +149,6 @@ render_name(const struct view *view, const void *const *replies,
     struct arena *arena, struct response *out)
 {
 	const struct agent_services *services = replies[0];
-	const struct agent_checks *checks = replies[1];
 	int worst = -1;
 
 	buf_put_u8(&out->body, '[');
@@ -160,10 +158,10 @@ render_name(const struct view *view, const void *const *replies,
 
 		if (!slice_equal(service->service, view->note))
 			continue;
-		health = health_of_service(checks, service->id);
+		health = health_of_service(services, service->id);
 		if (worst >= 0)
 			buf_put_u8(&out->body, ',');
-		put_service(&out->body, service, checks, health);
+		put_service(&out->body, service, services, health);
 		worst = health > worst ? health : worst;
 	}
 	buf_put_u8(&out->body, ']');
@@ -183,13 +181,9 @@ render_name(const struct view *view, const void *const *replies,
 }
 
 static void
-health_ask(struct request *r, render_fn *render)
+health_ask(
+    struct request *r, struct agent_services_request q, render_fn *render)
 {
-	static const struct empty nothing;
-	static const struct part parts[] = {
-		{ METHOD_Agent_Services, &nothing },
-		{ METHOD_Agent_Checks, &nothing },
-	};
 	struct view view = { .render = render, .note = r->argument };
 
 	if (!request_refuse_namespace(r))
@@ -197,7 +191,9 @@ health_ask(struct request *r, render_fn *render)
 	if (slice_is(query_get(&r->query, "format"), "text") ||
 	    slice_starts_with(r->head->accept, SLICE("text/plain")))
 		view.flags |= VIEW_TEXT;
-	ask_parts(r, parts, sizeof(parts) / sizeof(parts[0]), &view);
+	q.has_checks = true;
+	q.token = r->token;
+	ask(r, METHOD_Agent_ServicesAfter, &q, &view);
 }
 
 void
@@ -206,7 +202,9 @@ api_agent_health_id(struct request *r)
 	if (r->argument.size == 0)
 		request_text(r, 500, "Bad request: Missing serviceID");
 	else
-		health_ask(r, render_id);
+		health_ask(r,
+		    (struct agent_services_request){ .id = r->argument },
+		    render_id);
 }
 
 void
@@ -215,5 +213,7 @@ api_agent_health_name(struct request *r)
 	if (r->argument.size == 0)
 		request_text(r, 500, "Bad request: Missing service Name");
 	else
-		health_ask(r, render_name);
+		health_ask(r,
+		    (struct agent_services_request){ .name = r->argument },
+		    render_name);
 }

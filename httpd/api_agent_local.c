@@ -5,8 +5,6 @@
 #include "common/match/filter.h"
 #include "render.h"
 
-static const struct empty nothing;
-
 static const struct view quiet = { .render = render_empty };
 
 /* --- Lists. --- */
@@ -70,11 +68,12 @@ render_services(const struct view *view, const void *const *replies,
 void
 api_agent_services(struct request *r)
 {
+	const struct agent_services_request q = { .token = r->token };
 	struct view view = { .render = render_services,
 		.note = query_get(&r->query, "filter") };
 
 	if (request_refuse_namespace(r))
-		ask(r, METHOD_Agent_Services, &nothing, &view);
+		ask(r, METHOD_Agent_ServicesAfter, &q, &view);
 }
 
 static int
@@ -119,11 +118,12 @@ render_checks(const struct view *view, const void *const *replies,
 void
 api_agent_checks(struct request *r)
 {
+	const struct agent_caller caller = { r->token };
 	struct view view = { .render = render_checks,
 		.note = query_get(&r->query, "filter") };
 
 	if (request_refuse_namespace(r))
-		ask(r, METHOD_Agent_Checks, &nothing, &view);
+		ask(r, METHOD_Agent_Checks, &caller, &view);
 }
 
 /* --- Registering. --- */

@@ -34,8 +34,8 @@ render_service(const struct view *view, const void *const *replies,
 void
 api_agent_service(struct request *r)
 {
-	static const struct empty nothing;
-	static const struct agent_after any;
+	const struct agent_services_request q = { .id = r->argument,
+		.token = r->token };
 	struct slice hash = query_get(&r->query, "hash");
 	struct query_options options = { 0 };
 	struct view view = { .render = render_service };
@@ -47,8 +47,8 @@ api_agent_service(struct request *r)
 	view.note = arena_printf(
 	    r->arena, "%.*s\n%.*s", SLICE_ARGS(hash), SLICE_ARGS(r->argument));
 	if (hash.size > 0)
-		ask_again(r, METHOD_Agent_ServicesAfter, &any,
+		ask_again(r, METHOD_Agent_ServicesAfter, &q,
 		    options.max_query_time, &view);
 	else
-		ask(r, METHOD_Agent_Services, &nothing, &view);
+		ask(r, METHOD_Agent_ServicesAfter, &q, &view);
 }

@@ -152,7 +152,8 @@ render_events(const struct view *view, const void *const *replies,
 void
 api_event_list(struct request *r)
 {
-	struct serf_events_request q = { .name = query_get(&r->query, "name") };
+	struct serf_events_request q = { .name = query_get(&r->query, "name"),
+		.after.token = r->token };
 	struct view view = { .render = render_events };
 	struct query_options options = { 0 };
 

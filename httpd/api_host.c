@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "api.h"
+#include "ask.h"
 #include "common/data/json.h"
 
 #define FILE_BYTES_MAX (4 * 1024 * 1024) /* cpuinfo of very many CPUs */
@@ -398,20 +399,30 @@ put_disk(struct buf *out)
 	buf_put_u8(out, '}');
 }
 
+static void
+render_host(const struct view *view, const void *const *replies,
+    struct arena *arena, struct response *out)
+{
+	struct slice cpuinfo = file_read("/proc/cpuinfo", arena);
+	struct timespec now;
+
+	(void)view;
+	(void)replies;
+	out->content = CONTENT_JSON;
+	clock_gettime(CLOCK_REALTIME, &now);
+	put_memory(&out->body, arena);
+	put_cpus(&out->body, cpuinfo, arena);
+	put_host(&out->body, cpuinfo, arena);
+	put_disk(&out->body);
+	buf_printf(&out->body,
+	    ",\"CollectionTime\":%" PRId64 ",\"Errors\":null}",
+	    (int64_t)now.tv_sec * 1000000000 + now.tv_nsec);
+}
+
 void
 api_agent_host(struct request *r)
 {
-	struct response out = { .status = 200, .content = CONTENT_JSON };
-	struct slice cpuinfo = file_read("/proc/cpuinfo", r->arena);
-	struct timespec now;
+	const struct view view = { .render = render_host };
 
-	clock_gettime(CLOCK_REALTIME, &now);
-	put_memory(&out.body, r->arena);
-	put_cpus(&out.body, cpuinfo, r->arena);
-	put_host(&out.body, cpuinfo, r->arena);
-	put_disk(&out.body);
-	buf_printf(&out.body,
-	    ",\"CollectionTime\":%" PRId64 ",\"Errors\":null}",
-	    (int64_t)now.tv_sec * 1000000000 + now.tv_nsec);
-	request_answer(r, &out);
+	ask_permission(r, METHOD_Agent_Host, &view);
 }

@@ -11,6 +11,7 @@
 #include <time.h>
 
 #include "api.h"
+#include "ask.h"
 #include "httpd.h"
 #include "metrics_json.h"
 #include "metrics_prometheus.h"
@@ -65,35 +66,51 @@ wants_prometheus(const struct request *r)
 	return (false);
 }
 
-void
-api_agent_metrics(struct request *r)
+/* The view's note holds a pointer to struct daemon. */
+static void
+render_metrics(const struct view *view, const void *const *replies,
+    struct arena *arena, struct response *out)
 {
-	const struct daemon *d = r->httpd->daemon;
-	struct duration retention =
-	    d->config->keys.telemetry.prometheus_retention_time;
-	bool is_prometheus = wants_prometheus(r);
-	struct response out = { .status = 200, .content = CONTENT_JSON };
+	const struct daemon *d;
+	struct duration retention;
+	bool is_prometheus = (view->flags & VIEW_TEXT) != 0;
 	struct metrics_naming naming;
 	struct metrics_set set = { 0 };
 
+	(void)replies;
+	(void)arena;
+	memcpy(&d, view->note.data, sizeof(d));
+	retention = d->config->keys.telemetry.prometheus_retention_time;
 	if (is_prometheus && retention.ns <= 0) {
-		request_text(r, 415,
+		response_text(out, 415,
 		    "Prometheus is not enabled since its retention time is "
 		    "not positive");
 		return;
 	}
+	out->content = CONTENT_JSON;
 	metrics_naming_init(&naming, d->config);
 	metrics_gather(&set, d->run_dir, &naming);
 	if (is_prometheus) {
-		out.content_type =
+		out->content_type =
 		    SLICE("text/plain; version=0.0.4; charset=utf-8");
-		out.content = CONTENT_PLAIN;
+		out->content = CONTENT_PLAIN;
 		metrics_prometheus(&set, ev_now(d->loop),
-		    duration_seconds(retention), &out.body);
+		    duration_seconds(retention), &out->body);
 	} else
 		metrics_json(&set,
 		    (uint32_t)(ev_now(d->loop) / METRICS_INTERVAL_S),
-		    &out.body);
+		    &out->body);
 	metrics_set_deinit(&set);
-	request_answer(r, &out);
+}
+
+void
+api_agent_metrics(struct request *r)
+{
+	const struct view view = {
+		.render = render_metrics,
+		.flags = wants_prometheus(r) ? VIEW_TEXT : 0,
+		.note = slice(&r->httpd->daemon, sizeof(r->httpd->daemon)),
+	};
+
+	ask_permission(r, METHOD_Agent_Metrics, &view);
 }

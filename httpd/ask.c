@@ -336,7 +336,12 @@ answer_send(struct question *q)
 	while ((w = TAILQ_FIRST(&q->waiters)) != NULL) {
 		waiter_leave(w);
 		error_log(q, waiter_conn(w));
-		conn_finish(waiter_conn(w), q->blob);
+		if (q->err == ERR_OK && q->view.stream != NULL) {
+			conn_stream_begin(waiter_conn(w), q->blob);
+			q->view.stream(
+			    q->asking->httpd, waiter_conn(w), &q->view);
+		} else
+			conn_finish(waiter_conn(w), q->blob);
 	}
 	question_free(q);
 }
@@ -634,4 +639,20 @@ ask_again(struct request *r, enum method method, const void *request,
 	ask(r, method, request, view);
 	q = conn_waiter(r->conn)->question;
 	q->patient_until = instant_add(instant_now(), patience(a, wait));
+}
+
+void
+ask_permission(struct request *r, enum method method, const struct view *view)
+{
+	const struct agent_caller caller = { r->token };
+	struct response out = { .status = 200 };
+
+	if (r->httpd->daemon->config->keys.acl.enabled) {
+		ask(r, method, &caller, view);
+		return;
+	}
+	view->render(view, NULL, r->arena, &out);
+	request_answer(r, &out);
+	if (view->stream != NULL)
+		view->stream(r->httpd, r->conn, view);
 }

@@ -43,6 +43,9 @@ struct view {
 	render_fn *render;
 	unsigned flags;
 	struct slice note; /* for the renderer: an id, a key */
+	/* If set, the answer is the head of a stream. This function then takes
+	 * the connection. */
+	void (*stream)(struct httpd *, struct conn *, const struct view *);
 };
 
 struct part {
@@ -84,6 +87,9 @@ uint64_t ask_for(struct httpd *, const struct conn *, enum method,
     struct slice request, struct duration deadline, answer_fn *done, void *arg);
 /* Returns whether an error says that the token is unknown or lacks a right. */
 bool ask_is_denied(struct slice error);
+/* Answer with what httpd knows itself. If ACLs are on, catalogd must first
+ * allow the method, whose request is an agent_caller. */
+void ask_permission(struct request *, enum method, const struct view *);
 
 struct asking;
 

@@ -3,9 +3,11 @@
 #include <stdlib.h>
 
 #include "api.h"
+#include "ask.h"
 #include "conn.h"
 #include "httpd.h"
 #include "common/data/log.h"
+#include "common/data/secret.h"
 #include "monitor.h"
 #include "common/base/xmalloc.h"
 
@@ -15,6 +17,7 @@ struct monitor {
 	struct conn *conn;    /* lent; on_gone() is called when it closes */
 	enum log_level level;
 	bool wants_json;
+	struct buf token; /* for a catalogd that has restarted */
 };
 
 struct monitors {
@@ -90,22 +93,40 @@ on_monitor(struct daemon *d, struct call *call, const void *request)
 	(void)request;
 }
 
+/* If this fails, catalogd is told when it has connected again. */
+static void
+level_send(const struct monitors *all)
+{
+	const struct edge_monitor notice = { .level = all->level };
+
+	(void)edge_notify(httpd_catalogd(all->httpd), METHOD_Edge_Monitor,
+	    &edge_monitor_type, &notice);
+}
+
+static void
+on_resumed(void *arg, const struct answer *answer)
+{
+	if (answer->err == ERR_OK)
+		level_send(arg);
+}
+
 void
 monitors_resume(struct monitors *all)
 {
-	struct edge_monitor notice = { .level = all->level };
+	const struct monitor *m;
 
-	/* If this fails, catalogd is told when it has connected again. */
-	if (all->level < LOG_LEVEL_NONE || !TAILQ_EMPTY(&all->list))
-		(void)edge_notify(httpd_catalogd(all->httpd),
-		    METHOD_Edge_Monitor, &edge_monitor_type, &notice);
+	TAILQ_FOREACH(m, &all->list, link) {
+		const struct agent_caller caller = { buf_slice(&m->token) };
+
+		edge_ask(httpd_catalogd(all->httpd), METHOD_Agent_Monitor,
+		    &agent_caller_type, &caller, SECONDS(30), on_resumed, all);
+	}
 }
 
 static void
 level_update(struct monitors *all)
 {
 	enum log_level level = LOG_LEVEL_NONE;
-	struct edge_monitor notice;
 	struct monitor *m;
 
 	TAILQ_FOREACH(m, &all->list, link)
@@ -115,9 +136,7 @@ level_update(struct monitors *all)
 		return;
 	all->level = level;
 	log_set_tap(level, level < LOG_LEVEL_NONE ? on_own_line : NULL, all);
-	notice.level = level;
-	(void)edge_notify(httpd_catalogd(all->httpd), METHOD_Edge_Monitor,
-	    &edge_monitor_type, &notice);
+	level_send(all);
 }
 
 static void
@@ -127,31 +146,54 @@ on_gone(void *arg)
 	struct monitors *all = m->all;
 
 	TAILQ_REMOVE(&all->list, m, link);
+	secret_wipe(&m->token);
 	free(m);
 	level_update(all);
+}
+
+static void
+render_head(const struct view *view, const void *const *replies,
+    struct arena *arena, struct response *out)
+{
+	(void)view;
+	(void)replies;
+	(void)arena;
+	out->is_stream = true;
+}
+
+/* The view's note is the level as one digit, then the token. */
+static void
+monitor_begin(struct httpd *h, struct conn *conn, const struct view *view)
+{
+	struct monitor *m = xcalloc(1, sizeof(*m));
+
+	m->all = h->monitors;
+	m->conn = conn;
+	m->level = (enum log_level)(view->note.data[0] - '0');
+	m->wants_json = (view->flags & VIEW_TEXT) == 0;
+	buf_put_slice(&m->token, slice_tail(view->note, 1));
+	TAILQ_INSERT_TAIL(&m->all->list, m, link);
+	conn_stream(conn, on_gone, m);
+	level_update(m->all);
 }
 
 void
 api_agent_monitor(struct request *r)
 {
-	struct monitors *all = r->httpd->monitors;
 	struct slice wanted = query_get(&r->query, "loglevel");
-	struct response out = { .status = 200, .is_stream = true };
 	enum log_level level = LOG_LEVEL_INFO;
-	struct monitor *m;
+	struct view view = {
+		.render = render_head,
+		.flags = query_has(&r->query, "logjson") ? 0 : VIEW_TEXT,
+		.stream = monitor_begin,
+	};
 
 	if (wanted.size > 0 && !log_level_parse(wanted, &level)) {
 		request_text(r, 400, "Bad request: Unknown log level: %.*s",
 		    SLICE_ARGS(wanted));
 		return;
 	}
-	request_answer(r, &out);
-	m = xcalloc(1, sizeof(*m));
-	m->all = all;
-	m->conn = r->conn;
-	m->level = level;
-	m->wants_json = query_has(&r->query, "logjson");
-	TAILQ_INSERT_TAIL(&all->list, m, link);
-	conn_stream(r->conn, on_gone, m);
-	level_update(all);
+	view.note =
+	    arena_printf(r->arena, "%d%.*s", (int)level, SLICE_ARGS(r->token));
+	ask_permission(r, METHOD_Agent_Monitor, &view);
 }

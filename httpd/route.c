@@ -62,7 +62,7 @@
 	X("/v1/agent/force-leave/",         PUT, api_agent_force_leave, ROUTE_TAKES_NS, BODY_ANY)  \
 	X("/v1/agent/reload",               PUT, api_agent_reload,     ROUTE_TAKES_NS, BODY_ANY)  \
 	X("/v1/agent/maintenance",          PUT, api_agent_maintenance, ROUTE_TAKES_NS, BODY_ANY) \
-	X("/v1/agent/token/",               PUT, api_acl_disabled,       ROUTE_ACL, BODY_ANY)  \
+	X("/v1/agent/token/",               PUT, api_agent_token,        ROUTE_ACL, BODY_ANY)  \
 	X("/v1/agent/services",             GET, api_agent_services,                0, BODY_ANY)  \
 	X("/v1/agent/service/",             GET, api_agent_service,                 0, BODY_ANY)  \
 	X("/v1/agent/service/register",     PUT, api_agent_service_register,        0, BODY_ANY)  \

@@ -42,8 +42,10 @@ redirect(struct request *r, struct slice path)
 static bool
 is_profiling(const struct request *r)
 {
+	const struct config_keys *keys = &r->httpd->daemon->config->keys;
+
 	return (slice_starts_with(r->path, SLICE("/debug/pprof/")) &&
-		!r->httpd->daemon->config->keys.enable_debug);
+		(keys->acl.enabled || !keys->enable_debug));
 }
 
 /* Answer a path that is no /v1 endpoint. */
@@ -62,7 +64,11 @@ page_serve(struct request *r)
 		request_empty(r, 404);
 	} else if (is_profiling(r)) {
 		out.extra_headers = SLICE("Vary: Accept-Encoding\r\n");
-		response_text(&out, 401, "ACL support disabled");
+		if (h->daemon->config->keys.acl.enabled) {
+			out.status = 403;
+			out.content = CONTENT_NONE;
+		} else
+			response_text(&out, 401, "ACL support disabled");
 		request_answer(r, &out);
 	} else if (h->ui != NULL && slice_is(r->path, "/"))
 		redirect(r, h->policy.ui_path);

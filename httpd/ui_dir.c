@@ -170,7 +170,10 @@ index_send(struct request *r)
 	if (file_read(r, SLICE(INDEX), &file) == FOUND_FILE) {
 		fill_in(
 		    &file.text, "{{.ContentPath}}", r->httpd->policy.ui_path);
-		fill_in(&file.text, "{{.ACLsEnabled}}", SLICE("false"));
+		fill_in(&file.text, "{{.ACLsEnabled}}",
+		    slice_of_text(r->httpd->daemon->config->keys.acl.enabled
+				      ? "true"
+				      : "false"));
 		file_send(r, SLICE(INDEX), &file);
 		return;
 	}

@@ -101,6 +101,9 @@ raftd_open(struct daemon *daemon)
 	umask(0077); /* the log holds tokens */
 	snapshot_file_init(&d->feed.restore);
 	snapshot_file_init(&d->taking.file);
+	if (daemon->config->is_server ||
+	    daemon->config->keys.acl.enable_token_persistence)
+		folder_open(d, daemon->config->data_dir);
 	if (!daemon->config->is_server)
 		return;
 	/* The library for the checksums of archives; it cannot be loaded later.
@@ -113,7 +116,6 @@ raftd_open(struct daemon *daemon)
 		fatal("this node has no id: the launcher makes DATA/node-id");
 	if (!sqlite_library_load(&why))
 		fatal("%s", buf_text(&why));
-	folder_open(d, daemon->config->data_dir);
 	/* Anonymous files must be created before the sandbox closes. */
 	if (d->folder[0] == '\0' &&
 	    snapshots_open(&d->snapshots, "", &why) != ERR_OK)

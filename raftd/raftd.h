@@ -14,6 +14,7 @@
 #include "common/base/arena.h"
 #include "common/base/folder.h"
 #include "common/daemon/daemon.h"
+#include "kept_tokens.h"
 #include "raft_metrics.h"
 #include "exchange.h"
 #include "net.h"
@@ -123,6 +124,7 @@ struct raftd {
 	char folder[FOLDER_HELD_MAX]; /* of the log; "": it is in memory */
 	struct snapshots snapshots;
 	struct snapshot newest; /* index 0: there is none */
+	struct token_keeper tokens;
 	struct recent recent;
 	struct inbox inbox;
 	struct feed feed;

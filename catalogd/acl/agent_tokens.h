@@ -4,14 +4,20 @@
  *
  * Order   a token that was set through the API wins over the configuration:
  *	   until the next reload or, with enable_token_persistence, for good
+ * Memory  raftd keeps a copy of these (raftd/kept_tokens.h), so that they
+ *	   outlive a restart of either daemon
+ * Tests   tests/e2e/acl_agent.bats
  * Source  docs/consul/acl.md 6.2, 6.3
  */
 #ifndef CATALOGD_AGENT_TOKENS_H
 #define CATALOGD_AGENT_TOKENS_H
 
+#include <sys/queue.h>
+
 #include "common/ipc/ipc.h"
 
 struct catalogd;
+struct config;
 
 enum agent_token {
 	AGENT_TOKEN_DEFAULT,
@@ -21,7 +27,35 @@ enum agent_token {
 	AGENT_TOKEN_COUNT,
 };
 
-/* Returns a token, or an empty text. It is lent until the end of the turn. */
+struct agent_tokens {
+	struct {
+		bool is_set;
+		struct buf secret;
+	} of_api[AGENT_TOKEN_COUNT];
+	struct identity *master; /* owned; of agent_master, once it is used */
+	bool is_loaded;		 /* raftd has sent its copy, or needs not */
+	TAILQ_HEAD(, held_call) held;
+};
+
+void agent_tokens_init(struct catalogd *);
+void agent_tokens_raftd_up(struct catalogd *);
+/* Apply the tokens and default_policy of a new configuration. */
+void agent_tokens_reload(struct daemon *, const struct config *old);
+
+/* Returns a token, or an empty text. It is lent until the handler returns. */
 struct slice agent_token(const struct catalogd *, enum agent_token);
+/* The same for the token of a call that has none of its own. */
+struct slice agent_tokens_for(
+    const struct catalogd *, const struct call *, const void *request);
+/* Returns the identity of the agent_master token, lent, or NULL for any other
+ * secret, and for calls that servers answer. */
+struct identity *agent_tokens_master(
+    struct catalogd *, const struct call *, struct slice secret);
+
+/* Pass a call to the judge. Right after our start it first waits for raftd's
+ * copy of the tokens. */
+bool agent_tokens_intercept(
+    struct daemon *, struct call *, const void *request);
+void on_set_token(struct daemon *, struct call *, const void *request);
 
 #endif

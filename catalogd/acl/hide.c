@@ -3,21 +3,6 @@
 #include "hide.h"
 #include "rule.h"
 
-/* Keep the items of a list for which the condition holds; it sees each as
- * `it`. */
-#define KEEP(list, condition)                                           \
-	do {                                                            \
-		size_t kept = 0;                                        \
-                                                                        \
-		for (size_t i = 0; i < (list).count; i++) {             \
-			__typeof__((list).items) it = &(list).items[i]; \
-                                                                        \
-			if (condition)                                  \
-				(list).items[kept++] = *it;             \
-		}                                                       \
-		(list).count = kept;                                    \
-	} while (0)
-
 static bool
 sees(const struct call *call, enum resource resource, struct slice name)
 {

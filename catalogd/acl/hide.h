@@ -22,4 +22,19 @@ bool hide_is_needless(
 /* Answer a write with the encoded reply of the state machine, filtered. */
 void hide_answer(struct call *, struct slice reply);
 
+/* Keep the items of a list for which the condition holds; it sees each as
+ * `it`. */
+#define KEEP(list, condition)                                           \
+	do {                                                            \
+		size_t kept = 0;                                        \
+                                                                        \
+		for (size_t i = 0; i < (list).count; i++) {             \
+			__typeof__((list).items) it = &(list).items[i]; \
+                                                                        \
+			if (condition)                                  \
+				(list).items[kept++] = *it;             \
+		}                                                       \
+		(list).count = kept;                                    \
+	} while (0)
+
 #endif

@@ -209,6 +209,7 @@ judge_call(
 {
 	struct catalogd *c = catalogd_of(d);
 	struct trial *t = call->trial;
+	struct identity *master;
 
 	if (t == NULL) {
 		then(d, call, request);
@@ -221,6 +222,11 @@ judge_call(
 		return;
 	}
 	t->resolving.secret = t->secret = rule_secret(c, call, request);
+	master = agent_tokens_master(c, call, t->secret);
+	if (master != NULL) {
+		on_resolved(&t->resolving, master, SLICE(""));
+		return;
+	}
 	call->on_cancel = on_cancel;
 	resolve(&t->resolving);
 }
@@ -243,12 +249,12 @@ token_supply(struct catalogd *c, struct call *call, const void *request)
 {
 	size_t at = c->forwarding.methods[call->method].token;
 	size_t size = method_rows[call->method].request->size;
-	struct slice token = agent_token(c, AGENT_TOKEN_DEFAULT);
+	struct slice token = agent_tokens_for(c, call, request);
 	struct buf body = { 0 };
 	char *copy;
 
-	if (at == SIZE_MAX || edge_peer(call->edge) == DAEMON_raftd ||
-	    token.size == 0 || rule_token(c, call, request).size > 0)
+	if (at == SIZE_MAX || token.size == 0 ||
+	    rule_token(c, call, request).size > 0)
 		return (request);
 	mark_put(&body, call->body, "Token", token);
 	call->body = arena_copy(&call->arena, buf_slice(&body));

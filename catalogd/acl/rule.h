@@ -24,11 +24,7 @@ typedef bool rule_fn(struct catalogd *, struct call *, const void *request);
 	X(AGENT_WRITE,      rule_agent_write) \
 	X(OPERATOR_READ,    rule_operator_read) \
 	X(OPERATOR_WRITE,   rule_operator_write) \
-	X(NODE_READ,        rule_acl_write) \
-	X(NODE_WRITE,       rule_acl_write) \
-	X(SERVICE_READ,     rule_acl_write) \
-	X(SERVICE_WRITE,    rule_acl_write) \
-	X(EVENT_READ,       rule_acl_write) \
+	X(OWN_NODE,         rule_own_node_write) \
 	X(KEYRING,          rule_keyring) \
 	X(EVENT_WRITE,      rule_event_write) \
 	X(KEY_READ,         rule_key_read) \

@@ -171,13 +171,15 @@ config_load_copy(int argc, char **argv, struct slice copy, struct buf *why)
 }
 
 enum err
-config_copy(int argc, char **argv, struct buf *copy, struct buf *why)
+config_copy(
+    enum daemon_id id, int argc, char **argv, struct buf *copy, struct buf *why)
 {
 	struct config_sources sources;
 	struct config_flags flags;
 	enum err err;
 
 	config_sources_init(&sources);
+	sources.copy_for = id;
 	err = config_flags_read(argc, argv, &sources.arena, &flags, why);
 	if (err == ERR_OK)
 		err = config_sources_copy(&sources, &flags, copy, why);

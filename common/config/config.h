@@ -16,6 +16,7 @@
 #include "config_address.h"
 #include "config_keys.h"
 #include "common/base/err.h"
+#include "common/base/wiring.h"
 #include "common/data/local_types.h"
 #include "common/data/log.h"
 
@@ -100,9 +101,10 @@ struct config {
  * cannot be empty") if anything is wrong. `argv` starts with the first flag. */
 MUST_CHECK struct config *config_load(int argc, char **argv, struct buf *why);
 /* Appends a copy of all files that the flags name, for a process that may not
- * read them. */
+ * read them. A daemon gets only its own tokens (config_secrets.h); DAEMON_COUNT
+ * gets all. */
 MUST_CHECK enum err config_copy(
-    int argc, char **argv, struct buf *copy, struct buf *why);
+    enum daemon_id, int argc, char **argv, struct buf *copy, struct buf *why);
 /* As config_load(), with the files of a copy. The result has no `paths`. */
 MUST_CHECK struct config *config_load_copy(
     int argc, char **argv, struct slice copy, struct buf *why);

@@ -28,7 +28,7 @@
 	X("acl.disabled_ttl", NOTHING, 0, "Fixed at 120s.") \
 	X("acl.down_policy", RESTART, IN(catalogd), "What applies while no server that knows the tokens can be reached: extend-cache, async-cache, allow or deny.") \
 	X("acl.enable_key_list_policy", RESTART, IN(catalogd), "Listing of keys needs the right to list.") \
-	X("acl.enable_token_persistence", RESTART, IN(catalogd), "Tokens that are set through the API outlive a restart.") \
+	X("acl.enable_token_persistence", RESTART, IN(catalogd) | IN(raftd), "Tokens that are set through the API outlive a restart.") \
 	X("acl.enable_token_replication", RESTART, IN(catalogd), "Copy tokens from the primary datacenter.") \
 	X("acl.enabled", RESTART, ALL, "Judge every request by its token. Each server and client needs this key.") \
 	X("acl.msp_disable_bootstrap", NOTHING, 0, "Enterprise only.") \

@@ -12,6 +12,7 @@
 #include "config_defaults.h"
 #include "config_definitions.h"
 #include "config_keys.h"
+#include "config_secrets.h"
 #include "config_sources.h"
 #include "config_tree.h"
 #include "hcl.h"
@@ -269,6 +270,30 @@ copy_put(struct buf *copy, struct slice part)
 	buf_put_slice(copy, part);
 }
 
+/* Appends a file to the copy: its path and text or, if it may hold tokens, an
+ * empty path and its tree. */
+static enum err
+copy_add(struct config_sources *s, const char *path, const char *format,
+    struct buf *text, struct buf *why)
+{
+	struct json *tree;
+	enum err err;
+
+	if (s->copy_for == DAEMON_COUNT ||
+	    strcasestr(buf_text(text), "token") == NULL) {
+		copy_put(s->copy_to, slice_of_text(path));
+		copy_put(s->copy_to, buf_slice(text));
+		return (ERR_OK);
+	}
+	err = source_read(
+	    s, path, format_of(path, format), buf_slice(text), &tree, why);
+	if (err == ERR_OK && tree != NULL) {
+		copy_put(s->copy_to, SLICE(""));
+		config_secrets_pack(tree, s->copy_for, s->copy_to);
+	}
+	return (err);
+}
+
 static enum err
 copy_read(struct config_sources *s, const char *format, struct buf *why)
 {
@@ -277,14 +302,19 @@ copy_read(struct config_sources *s, const char *format, struct buf *why)
 
 	while (err == ERR_OK && !reader_done(&rd)) {
 		struct slice path = read_bytes(&rd, read_be32(&rd));
-		struct slice text = read_bytes(&rd, read_be32(&rd));
+		struct slice text = { 0 };
 
+		if (path.size == 0)
+			tree_add(s, config_secrets_unpack(&rd, &s->arena));
+		else
+			text = read_bytes(&rd, read_be32(&rd));
 		if (rd.has_failed) {
 			buf_put_text(why, "config: the copy is damaged");
 			return (ERR_INVALID);
 		}
-		err = text_merge(
-		    s, arena_text(&s->arena, path), format, text, why);
+		if (path.size > 0)
+			err = text_merge(
+			    s, arena_text(&s->arena, path), format, text, why);
 	}
 	return (err);
 }
@@ -298,10 +328,9 @@ file_read(struct config_sources *s, int file, const char *path,
 
 	if (format_of(path, format) != FORMAT_NONE)
 		err = file_load(file, path, &text, why);
-	if (err == ERR_OK && s->copy_to != NULL) {
-		copy_put(s->copy_to, slice_of_text(path));
-		copy_put(s->copy_to, buf_slice(&text));
-	} else if (err == ERR_OK)
+	if (err == ERR_OK && s->copy_to != NULL)
+		err = copy_add(s, path, format, &text, why);
+	else if (err == ERR_OK)
 		err = text_merge(s, path, format, buf_slice(&text), why);
 	buf_deinit(&text);
 	return (err);

@@ -7,6 +7,7 @@
 #ifndef COMMON_CONFIG_SOURCES_H
 #define COMMON_CONFIG_SOURCES_H
 
+#include "common/base/wiring.h"
 #include "config_flags.h"
 
 struct config_sources {
@@ -18,6 +19,7 @@ struct config_sources {
 	struct slice_list warnings;
 	const struct slice *copy; /* lent; copy of the files; NULL: read them */
 	struct buf *copy_to;	  /* lent; NULL unless files are copied */
+	enum daemon_id copy_for;  /* see config_copy() */
 };
 
 void config_sources_init(struct config_sources *);

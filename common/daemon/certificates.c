@@ -1,4 +1,5 @@
 /* Loads and watches the files of TLS; see certificates.h. */
+#include "common/data/secret.h"
 #include "certificates.h"
 #include "common/data/hash.h"
 #include "common/tls/tls.h"
@@ -52,7 +53,7 @@ apply(struct daemon *d, const struct config_keys *keys, struct slice copy,
 	}
 	tls_free(d->tls);
 	d->tls = tls;
-	tls_files_wipe(&c->copy);
+	secret_wipe(&c->copy);
 	buf_put_slice(&c->copy, copy);
 	return (true);
 }
@@ -92,7 +93,7 @@ reading_use(struct daemon *d, struct buf *copy, struct buf *why)
 			    "daemon=%s error=\"%s\"", daemon_name(d->id),
 			    buf_text(why));
 	}
-	tls_files_wipe(copy);
+	secret_wipe(copy);
 	buf_deinit(why);
 }
 
@@ -214,7 +215,7 @@ certificates_load(
 	} else
 		buf_printf(why, "%s%s", c->is_started ? TLS_RELOAD_FAILED : "",
 		    buf_text(&reason));
-	tls_files_wipe(&copy);
+	secret_wipe(&copy);
 	buf_deinit(&reason);
 	return (is_loaded);
 }

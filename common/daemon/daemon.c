@@ -12,6 +12,7 @@
 
 #include "common/config/config_changes.h"
 #include "common/config/config_check.h"
+#include "common/config/config_secrets.h"
 #include "configuration.h"
 #include "daemon.h"
 #include "listen_given.h"
@@ -106,6 +107,31 @@ log_owner_check(const struct daemon *d)
 		    "");
 }
 
+/* Only a reader can keep the agent's tokens out of files that all daemons
+ * share. It tells daemons by their users, and may mistake catalogd. */
+static void
+tokens_check(const struct daemon *d)
+{
+	const struct acl_tokens_keys *k = &d->config->keys.acl.tokens;
+	const struct slice all[] = { k->master, k->replication, k->agent,
+		k->agent_master, k->default_token };
+	bool has_token = false;
+
+	for (size_t i = 0; i < sizeof(all) / sizeof(*all); i++) {
+		if (d->id == DAEMON_catalogd &&
+		    slice_starts_with(all[i], SLICE(CONFIG_WITHHELD)))
+			fatal("the reader of the configuration withholds "
+			      "acl.tokens: run catalogd as %s",
+			    daemon_user(d->id));
+		has_token |= all[i].size > 0;
+	}
+	if (has_token && d->id != DAEMON_catalogd && d->configuration < 0)
+		log_warn(LOG_NAME,
+		    "This daemon can read acl.tokens: move them to a file that "
+		    "only the flags of catalogd name",
+		    "daemon=%s", daemon_name(d->id));
+}
+
 /* Connect to the reader of the configuration. Without a launcher there may be
  * none, or one for other files, as when only our own unit's flags were changed.
  */
@@ -169,6 +195,7 @@ configuration_renew(struct daemon *d, struct buf *why)
 	}
 	d->config = config;
 	log_configure(config);
+	tokens_check(d);
 	if (d->spec->reload != NULL)
 		d->spec->reload(d, old);
 	config_free(old);
@@ -533,6 +560,7 @@ daemon_main(const struct daemon_spec *spec, int argc, char **argv)
 		fatal("%s", buf_text(&why));
 	log_configure(d.config);
 	log_owner_check(&d);
+	tokens_check(&d);
 	d.state = xcalloc(1, spec->state_size);
 	d.loop = ev_default_loop(EVFLAG_NOENV);
 	if (d.loop == NULL)

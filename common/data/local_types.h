@@ -38,6 +38,35 @@
 	INDEXED_CHECK_SERVICE_NODES(F) \
 	F(LIST, service_summary, summaries, "Summaries", 0, 0)
 
+/* Part or all of a request about this agent. catalogd judges the token, and
+ * removes it (catalogd/acl/routed.h). */
+#define AGENT_CALLER(F) \
+	F(STR, _, token, "Token", TOKEN_BYTES_MAX, 0)
+
+/* Part of a change to services and checks. If IsJudged, healthd may change only
+ * what belongs to the services named in Granted, where "" is the node. */
+#define AGENT_GRANT(F) \
+	AGENT_CALLER(F) \
+	F(BOOL, _, is_judged, "IsJudged", 0, 0) \
+	F(STRS, _, granted, "Granted", 0, 0)
+
+/* The reply to such a change. If it has names, nothing was done: these are all
+ * that Granted must have. */
+#define AGENT_NEEDS(F) \
+	F(STRS, _, names, "Names", 0, 0)
+
+/* Set one of the agent's tokens, by its name in `acl.tokens`. */
+#define AGENT_SET_TOKEN(F) \
+	F(STR, _, name, "Name", NAME_BYTES_MAX, 0) \
+	F(STR, _, secret, "Secret", TOKEN_BYTES_MAX, 0) \
+	AGENT_CALLER(F)
+
+#define KEPT_TOKENS_REQUEST(F) \
+	F(BOOL, _, is_reload, "IsReload", 0, 0) /* forget those that are not saved */
+
+#define KEPT_TOKENS(F) \
+	F(MAP_STR, _, secrets, "Secrets", 0, 0) /* by name */
+
 /* An element of the answer to /v1/agent/services; JSON order of
  * docs/consul/http.md 7. */
 #define AGENT_SERVICE(F) \
@@ -60,11 +89,21 @@
 /* Generation: a number that changes whenever the services do; never 0. */
 #define AGENT_SERVICES(F) \
 	F(LIST, agent_service, services, "Services", 0, 0) \
+	F(LIST, health_check, checks, "Checks", 0, 0) \
 	F(U64, _, generation, "Generation", 0, 0)
 
 /* Wait until the generation differs from this one; 0: answer at once. */
 #define AGENT_AFTER(F) \
-	F(U64, _, generation, "Generation", 0, 0)
+	F(U64, _, generation, "Generation", 0, 0) \
+	AGENT_CALLER(F)
+
+/* Ask for the services with this ID or name, or for all. WithChecks adds their
+ * checks and those of the node. */
+#define AGENT_SERVICES_REQUEST(F) \
+	F(STR, _, id, "ID", 0, 0) \
+	F(STR, _, name, "Name", 0, 0) \
+	F(BOOL, _, has_checks, "WithChecks", 0, 0) \
+	AGENT_AFTER(F)
 
 #define AGENT_CHECKS(F) \
 	F(LIST, health_check, checks, "Checks", 0, 0)
@@ -102,28 +141,28 @@
 #define AGENT_REGISTER_SERVICE(F) \
 	F(STRUCT, service_definition, service, "Service", 0, 0) \
 	F(BOOL, _, replace_existing_checks, "ReplaceExistingChecks", 0, 0) \
-	F(STR, _, token, "Token", TOKEN_BYTES_MAX, 0)
+	AGENT_GRANT(F)
 
 #define AGENT_REGISTER_CHECK(F) \
 	F(STRUCT, check_definition, check, "Check", 0, 0) \
-	F(STR, _, token, "Token", TOKEN_BYTES_MAX, 0)
+	AGENT_GRANT(F)
 
 #define AGENT_ID(F) \
 	F(STR, _, id, "ID", 0, 0) \
-	F(STR, _, token, "Token", TOKEN_BYTES_MAX, 0)
+	AGENT_GRANT(F)
 
 #define AGENT_MAINTENANCE(F) \
 	F(STR, _, service_id, "ServiceID", 0, 0) /* empty: the node */ \
 	F(BOOL, _, is_enabled, "Enable", 0, 0) \
 	F(STR, _, reason, "Reason", 0, 0) \
-	F(STR, _, token, "Token", TOKEN_BYTES_MAX, 0)
+	AGENT_GRANT(F)
 
 /* The requests pass, warn, fail and update for a TTL check. */
 #define AGENT_CHECK_UPDATE(F) \
 	F(STR, _, check_id, "CheckID", 0, 0) \
 	F(STR, _, status, "Status", 0, 0) \
 	F(STR, _, output, "Output", 0, 0) \
-	F(STR, _, token, "Token", TOKEN_BYTES_MAX, 0)
+	AGENT_GRANT(F)
 
 /* One section of `consul info`; STATS has several. */
 #define STATS_SECTION(F) \
@@ -153,20 +192,23 @@
 	F(LIST, serf_member, members, "Members", 0, 0)
 
 #define SERF_MEMBERS_REQUEST(F) \
-	F(BOOL, _, is_wan, "WAN", 0, 0)
+	F(BOOL, _, is_wan, "WAN", 0, 0) \
+	AGENT_CALLER(F)
 
 /* Addresses to join, as `consul join` takes them. If none works, the request
  * fails with Consul's text. */
 #define SERF_JOIN_REQUEST(F) \
 	F(STRS, _, addresses, "Addresses", SERF_JOIN_ADDRESSES_MAX, 0) \
-	F(BOOL, _, is_wan, "WAN", 0, 0)
+	F(BOOL, _, is_wan, "WAN", 0, 0) \
+	AGENT_CALLER(F)
 
 #define SERF_JOINED(F) \
 	F(U64, _, count, "Count", 0, 0) /* of addresses that worked */
 
 #define SERF_FORCE_LEAVE_REQUEST(F) \
 	F(STR, _, node, "Node", NAME_BYTES_MAX, 0) /* "node.dc" in the WAN pool */ \
-	F(BOOL, _, is_prune, "Prune", 0, 0)
+	F(BOOL, _, is_prune, "Prune", 0, 0) \
+	AGENT_CALLER(F)
 
 /* Send an event to the LAN pool. The name is Serf's ("consul:event:deploy",
  * "consul:new-leader"), the payload is encoded (user_event.h). Refused with
@@ -412,6 +454,12 @@
 	X(agent_service, AGENT_SERVICE, "AgentService") \
 	X(agent_services, AGENT_SERVICES, "AgentServices") \
 	X(agent_after, AGENT_AFTER, "AgentAfter") \
+	X(agent_caller, AGENT_CALLER, "AgentToken") \
+	X(agent_needs, AGENT_NEEDS, "AgentNeeds") \
+	X(agent_services_request, AGENT_SERVICES_REQUEST, "AgentServicesRequest") \
+	X(agent_set_token, AGENT_SET_TOKEN, "AgentSetToken") \
+	X(kept_tokens_request, KEPT_TOKENS_REQUEST, "KeptTokensRequest") \
+	X(kept_tokens, KEPT_TOKENS, "KeptTokens") \
 	X(agent_checks, AGENT_CHECKS, "AgentChecks") \
 	X(check_definition, CHECK_DEFINITION, "CheckDefinition") \
 	X(agent_register_service, AGENT_REGISTER_SERVICE, "AgentRegisterService") \

@@ -16,6 +16,8 @@
 #define RAFT_FILE_BOLT_MAGIC  0xed0cdaedU
 /* The folder in DATA/raft that has our files, if Consul's were there first. */
 #define RAFT_FILE_BESIDE "proconsul"
+/* The tokens of enable_token_persistence. */
+#define RAFT_FILE_TOKENS "acl-tokens.json"
 
 /* ERR_OK also if the file is missing or this user may not read it: opening it
  * will report that. ERR_CORRUPT with "PATH: the fault". */

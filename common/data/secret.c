@@ -1,5 +1,6 @@
 /* Hides secrets in texts; see secret.h. */
 #include <ctype.h>
+#include <string.h>
 
 #include "secret.h"
 
@@ -151,4 +152,24 @@ secret_put_url(struct buf *out, struct slice url)
 		question++;
 	buf_put_slice(out, slice_head(url, question));
 	put_query(out, slice_tail(url, question));
+}
+
+bool
+secret_equal(struct slice a, struct slice b)
+{
+	volatile uint8_t difference = 0;
+
+	if (a.size != b.size)
+		return (false);
+	for (size_t i = 0; i < a.size; i++)
+		difference |= a.data[i] ^ b.data[i];
+	return (difference == 0);
+}
+
+void
+secret_wipe(struct buf *secret)
+{
+	if (secret->size > 0)
+		explicit_bzero(secret->data, secret->size);
+	buf_deinit(secret);
 }

@@ -22,4 +22,9 @@ void secret_put_fields(struct buf *, struct slice text);
  * hidden. */
 void secret_put_url(struct buf *, struct slice url);
 
+/* Compare in a time that depends only on the sizes. */
+bool secret_equal(struct slice, struct slice);
+/* As buf_deinit(), but overwrite the bytes first. */
+void secret_wipe(struct buf *);
+
 #endif

@@ -120,32 +120,40 @@
 	X(ACL,     Translate,         catalogd, acl_translate_request,   text,                       AGAIN,  ACL_READ,      FROM(httpd)) \
 	X(ACL,     GetPolicy,         catalogd, acl_get_policy_request,  acl_get_policy_response,    READ,   ANYONE,        PEER) \
 	\
-	X(Agent,   Stats,            catalogd, empty,                    stats,                       LOCAL,  AGENT_READ,    FROM(httpd)) \
-	X(Agent,   HealthStats,      healthd,  empty,                    stats,                       AGAIN,  AGENT_READ,    FROM(httpd)) \
-	X(Agent,   Services,         healthd,  empty,                    agent_services,              AGAIN,  SERVICE_READ,  FROM(httpd) | FROM(gossipd)) \
-	X(Agent,   ServicesAfter,    healthd,  agent_after,              agent_services,              AGAIN,  SERVICE_READ,  ASK) \
-	X(Agent,   Checks,           healthd,  empty,                    agent_checks,                AGAIN,  NODE_READ,     FROM(httpd)) \
-	X(Agent,   RegisterService,  healthd,  agent_register_service,   empty,                       AGAIN,  SERVICE_WRITE, FROM(httpd)) \
-	X(Agent,   DeregisterService, healthd, agent_id,                 empty,                       AGAIN,  SERVICE_WRITE, FROM(httpd)) \
-	X(Agent,   ServiceMaintenance, healthd, agent_maintenance,       empty,                       AGAIN,  SERVICE_WRITE, FROM(httpd)) \
-	X(Agent,   NodeMaintenance,  healthd,  agent_maintenance,        empty,                       AGAIN,  NODE_WRITE,    FROM(httpd)) \
-	X(Agent,   RegisterCheck,    healthd,  agent_register_check,     empty,                       AGAIN,  NODE_WRITE,    FROM(httpd)) \
-	X(Agent,   DeregisterCheck,  healthd,  agent_id,                 empty,                       AGAIN,  NODE_WRITE,    FROM(httpd)) \
-	X(Agent,   UpdateCheck,      healthd,  agent_check_update,       empty,                       AGAIN,  NODE_WRITE,    FROM(httpd)) \
+	X(Agent,   Stats,            catalogd, agent_caller,             stats,                       LOCAL,  AGENT_READ,    FROM(httpd)) \
+	X(Agent,   Metrics,          catalogd, agent_caller,             empty,                       AGAIN,  AGENT_READ,    FROM(httpd)) \
+	X(Agent,   Monitor,          catalogd, agent_caller,             empty,                       AGAIN,  AGENT_READ,    FROM(httpd)) \
+	X(Agent,   Host,             catalogd, agent_caller,             empty,                       AGAIN,  OPERATOR_READ, FROM(httpd)) \
+	X(Agent,   SetToken,         catalogd, agent_set_token,          empty,                       AGAIN,  AGENT_WRITE,   FROM(httpd)) \
+	X(Agent,   HealthStats,      healthd,  agent_caller,             stats,                       AGAIN,  AGENT_READ,    FROM(httpd)) \
+	X(Agent,   Services,         healthd,  empty,                    agent_services,              AGAIN,  ANYONE,        FROM(gossipd)) \
+	X(Agent,   ServicesAfter,    healthd,  agent_services_request,   agent_services,              AGAIN,  FILTERED,      ASK) \
+	X(Agent,   Checks,           healthd,  agent_caller,             agent_checks,                AGAIN,  FILTERED,      FROM(httpd)) \
+	X(Agent,   RegisterService,  healthd,  agent_register_service,   agent_needs,                 AGAIN,  TOKEN,         FROM(httpd)) \
+	X(Agent,   DeregisterService, healthd,  agent_id,                 agent_needs,                 AGAIN,  TOKEN,         FROM(httpd)) \
+	X(Agent,   ServiceMaintenance, healthd,  agent_maintenance,        agent_needs,                 AGAIN,  TOKEN,         FROM(httpd)) \
+	X(Agent,   NodeMaintenance,  healthd,  agent_maintenance,        empty,                       AGAIN,  OWN_NODE,      FROM(httpd)) \
+	X(Agent,   RegisterCheck,    healthd,  agent_register_check,     agent_needs,                 AGAIN,  TOKEN,         FROM(httpd)) \
+	X(Agent,   DeregisterCheck,  healthd,  agent_id,                 agent_needs,                 AGAIN,  TOKEN,         FROM(httpd)) \
+	X(Agent,   UpdateCheck,      healthd,  agent_check_update,       agent_needs,                 AGAIN,  TOKEN,         FROM(httpd)) \
 	X(Agent,   RemoteExec,       healthd,  user_event_entry,         empty,                       LOCAL,  ANYONE,        FROM(gossipd)) \
 	X(Agent,   EventHeard,       healthd,  empty,                    empty,                       AGAIN,  ANYONE,        FROM(gossipd)) \
-	X(Agent,   Reload,           healthd,  empty,                    reload_report,               AGAIN,  AGENT_WRITE,   FROM(httpd)) \
-	X(Serf,    Members,          gossipd,  serf_members_request,     serf_members,                AGAIN,  NODE_READ,     FROM(httpd)) \
-	X(Serf,    Stats,            gossipd,  empty,                    stats,                       AGAIN,  AGENT_READ,    ASK) \
-	X(Serf,    Leave,            gossipd,  empty,                    empty,                       LOCAL,  AGENT_WRITE,   FROM(httpd)) \
+	X(Agent,   Reload,           healthd,  agent_caller,             reload_report,               AGAIN,  AGENT_WRITE,   FROM(httpd)) \
+	X(Serf,    Members,          gossipd,  serf_members_request,     serf_members,                AGAIN,  FILTERED,      FROM(httpd)) \
+	X(Serf,    Stats,            gossipd,  agent_caller,             stats,                       AGAIN,  AGENT_READ,    FROM(httpd)) \
+	X(Serf,    Size,             gossipd,  empty,                    stats,                       AGAIN,  ANYONE,        FROM(healthd)) \
+	X(Serf,    Self,             gossipd,  serf_members_request,     serf_members,                AGAIN,  AGENT_READ,    FROM(httpd)) \
+	X(Serf,    Leave,            gossipd,  agent_caller,             empty,                       LOCAL,  AGENT_WRITE,   FROM(httpd)) \
 	X(Serf,    Join,             gossipd,  serf_join_request,        serf_joined,                 AGAIN,  AGENT_WRITE,   FROM(httpd)) \
 	X(Serf,    ForceLeave,       gossipd,  serf_force_leave_request, empty,                       LOCAL,  OPERATOR_WRITE, FROM(httpd)) \
-	X(Serf,    Coordinates,      gossipd,  serf_members_request,     coordinates,                 AGAIN,  NODE_READ,     FROM(httpd)) \
-	X(Serf,    Events,           gossipd,  serf_events_request,      user_events,                 AGAIN,  EVENT_READ,    ASK) \
+	X(Serf,    Coordinates,      gossipd,  serf_members_request,     coordinates,                 AGAIN,  AGENT_READ,    FROM(httpd)) \
+	X(Serf,    Events,           gossipd,  serf_events_request,      user_events,                 AGAIN,  FILTERED,      ASK) \
 	X(Serf,    FireEvent,        gossipd,  serf_fire_request,        empty,                       LOCAL,  ANYONE,        ROUTED) \
 	X(Serf,    Resolve,          gossipd,  text,                     texts,                       LOCAL,  ANYONE,        ROUTED) \
 	X(Serf,    Keyring,          gossipd,  serf_keyring_request,     serf_keyring_reply,          LOCAL,  ANYONE,        ROUTED) \
-	X(Raft,    Stats,            raftd,    empty,                    stats,                       AGAIN,  AGENT_READ,    FROM(httpd)) \
+	X(Raft,    Stats,            raftd,    agent_caller,             stats,                       AGAIN,  AGENT_READ,    FROM(httpd)) \
+	X(Raft,    KeepToken,        raftd,    agent_set_token,          empty,                       LOCAL,  ANYONE,        ROUTED) \
+	X(Raft,    KeptTokens,       raftd,    kept_tokens_request,      kept_tokens,                 LOCAL,  ANYONE,        ROUTED) \
 	X(Raft,    Configuration,    raftd,    empty,                    raft_configuration_response, LOCAL,  OPERATOR_READ, ROUTED) \
 	X(Raft,    Verify,           raftd,    empty,                    empty,                       LOCAL,  ANYONE,        ROUTED) \
 	X(Raft,    AddVoter,         raftd,    raft_change_request,      empty,                       LOCAL,  ANYONE,        ROUTED) \
@@ -182,7 +190,8 @@
 	X(Edge,    Reload,           healthd,  empty,                    empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
 	X(Edge,    ServerJoined,     healthd,  empty,                    empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
 	X(Edge,    Resume,           healthd,  empty,                    empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
-	X(Edge,    Monitor,          catalogd, edge_monitor,             empty,                       NOTICE, AGENT_READ,    FROM(httpd) | FROM(catalogd)) \
+	X(Edge,    TokensChanged,    healthd,  empty,                    empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
+	X(Edge,    Monitor,          catalogd, edge_monitor,             empty,                       NOTICE, ANYONE,        FROM(httpd) | FROM(catalogd)) \
 	X(Edge,    LogLine,          catalogd, edge_log_line,            empty,                       NOTICE, ANYONE,        FROM(gossipd) | FROM(raftd) | FROM(healthd) | FROM(httpd) | FROM(dnsd) | FROM(catalogd))
 /* clang-format on */
 

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/data/secret.h"
 #include "tls_files.h"
 
 #define FOLDER_DEPTH_MAX 8
@@ -221,7 +222,7 @@ authority_read(const char *path, struct buf *out, struct buf *why)
 	int error = file_read(path, &text);
 
 	certificates_take(buf_slice(&text), out);
-	tls_files_wipe(&text);
+	secret_wipe(&text);
 	if (error == 0 && out->size > TLS_FILES_BYTES_MAX)
 		error = EFBIG;
 	if (error == 0)
@@ -311,7 +312,7 @@ tls_files_copy(
 			buf_put_be32(copy, (uint32_t)parts[i]->size);
 			buf_put_slice(copy, buf_slice(parts[i]));
 		}
-		tls_files_wipe(parts[i]);
+		secret_wipe(parts[i]);
 	}
 	arena_deinit(&arena);
 	return (err);
@@ -327,12 +328,4 @@ tls_files_of(struct slice copy)
 	files.authorities = read_bytes(&in, read_be32(&in));
 	files.key = read_bytes(&in, read_be32(&in));
 	return (files);
-}
-
-void
-tls_files_wipe(struct buf *copy)
-{
-	if (copy->size > 0)
-		explicit_bzero(copy->data, copy->size);
-	buf_deinit(copy);
 }

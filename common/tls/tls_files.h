@@ -44,7 +44,5 @@ size_t tls_folders(const struct config_keys *, struct arena *,
 MUST_CHECK enum err tls_files_copy(
     const struct config_keys *, struct buf *copy, struct buf *why);
 struct tls_files tls_files_of(struct slice copy);
-/* Overwrite a copy, then free it. */
-void tls_files_wipe(struct buf *copy);
 
 #endif

@@ -14,6 +14,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <sys/signalfd.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
@@ -607,6 +608,8 @@ configuration_read(int argc, char **argv)
 	struct arena arena;
 	enum err err;
 
+	/* A core file would have the tokens and keys. */
+	(void)setrlimit(RLIMIT_CORE, &(struct rlimit){ 0, 0 });
 	arena_init(&arena);
 	err = config_flags_read(argc, argv, &arena, &flags, &why);
 	arena_deinit(&arena);

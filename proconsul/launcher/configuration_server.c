@@ -12,6 +12,7 @@
 #include "common/config/config.h"
 #include "common/daemon/configuration.h"
 #include "common/daemon/privsep.h"
+#include "common/data/secret.h"
 #include "configuration_server.h"
 #include "place_parts.h"
 #include "tls_reader.h"
@@ -93,11 +94,11 @@ prepare(enum daemon_id daemon, struct slice request, int argc, char **argv,
 	}
 	request = slice_tail(request, sizeof(id));
 	if (request.size == 0)
-		err = config_copy(argc, argv, copy, why);
+		err = config_copy(daemon, argc, argv, copy, why);
 	else
 		err = tls_reader_answer(daemon, request, argc, argv, copy, why);
 	if (err != ERR_OK)
-		tls_files_wipe(copy);
+		secret_wipe(copy);
 	if (request.size > 0 && request.data[0] == CONFIGURATION_TLS_WATCH)
 		return (err == ERR_OK ? CONFIGURATION_WATCH_COPY
 				      : CONFIGURATION_WATCH_REFUSED);
@@ -120,7 +121,7 @@ configuration_answer(int fd, enum daemon_id daemon, int argc, char **argv)
 		is_open =
 		    answer(fd, status, buf_slice(copy.size > 0 ? &copy : &why));
 	}
-	tls_files_wipe(&copy);
+	secret_wipe(&copy);
 	buf_deinit(&request);
 	buf_deinit(&why);
 	return (is_open);

@@ -3,8 +3,8 @@
  * for this process; see common/daemon/configuration.h.
  *
  * The files are those that the agent's own flags name. A daemon cannot ask for
- * others. The kernel tells which daemon asks, and only those that use TLS get
- * its key (tls_reader.h).
+ * others. The kernel tells which daemon asks: each gets only its own tokens
+ * (config_secrets.h), and only those that use TLS get its key (tls_reader.h).
  */
 #ifndef PROCONSUL_CONFIGURATION_SERVER_H
 #define PROCONSUL_CONFIGURATION_SERVER_H

@@ -38,6 +38,31 @@ folders_make(const char *path, mode_t mode, struct buf *why)
 	return (err);
 }
 
+/* Move Consul's saved tokens into the folder of raftd. A link stays in their
+ * place, so that Consul finds them if the operator goes back to it. */
+static enum err
+tokens_take(const char *data_dir, const char *raft, struct buf *why)
+{
+	char path[PLACE_PATH_MAX];
+	enum err err = ERR_OK;
+	struct stat st;
+	int folder;
+
+	place_path(path, data_dir, RAFT_FILE_TOKENS);
+	if (lstat(path, &st) != 0 || !S_ISREG(st.st_mode))
+		return (ERR_OK);
+	folder = open(raft, O_PATH | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	if (folder < 0)
+		return (place_error(why, "open", raft));
+	if (renameat(AT_FDCWD, path, folder, RAFT_FILE_TOKENS) != 0 ||
+	    symlink("raft/" RAFT_FILE_TOKENS, path) != 0) {
+		err = place_error(why, "rename", path);
+		buf_printf(why, "; move this file into %s", raft);
+	}
+	close(folder);
+	return (err);
+}
+
 static enum err
 part_make(struct taking *t, const char *data_dir, const char *name,
     enum daemon_id id, FILE *report, struct buf *why)
@@ -53,6 +78,9 @@ part_make(struct taking *t, const char *data_dir, const char *name,
 			    report, "made %s for %s", path, daemon_name(id));
 		else if (errno != EEXIST)
 			return (place_error(why, "mkdir", path));
+		if (id == DAEMON_raftd &&
+		    tokens_take(data_dir, path, why) != ERR_OK)
+			return (ERR_IO);
 	}
 	return (place_take(t, path, id, is_new, report, why));
 }

@@ -5,6 +5,7 @@
 
 #include "common/config/config.h"
 #include "common/data/hash.h"
+#include "common/data/secret.h"
 #include "common/tls/tls.h"
 #include "tls_reader.h"
 
@@ -88,7 +89,7 @@ tls_reader_check(const struct config_keys *keys, struct buf *why)
 
 	if (tls_has_files(keys))
 		err = copy_checked(keys, &copy, why);
-	tls_files_wipe(&copy);
+	secret_wipe(&copy);
 	return (err == ERR_OK ? tls_keys_check(keys, why) : err);
 }
 
@@ -153,6 +154,6 @@ tls_reader_answer(enum daemon_id id, struct slice request, int argc,
 	configuration_paths_get(paths, &keys);
 	err = copy_checked(&keys, copy, why);
 	if (!wants_files)
-		tls_files_wipe(copy);
+		secret_wipe(copy);
 	return (err);
 }

@@ -351,3 +351,31 @@ ends() {
 	wait_until 10 dns_answers
 	catalogd_lives
 }
+
+@test "with ACLs, a daemon finds no token, and has no rights of its own" {
+	local daemon master=5ec4e700-0000-4000-8000-000000000000
+	local config=$BATS_FILE_TMPDIR/n1.hcl
+	agent_stop n1
+	install -m 600 /dev/stdin "$config" <<-EOF
+		acl {
+			enabled = true
+			default_policy = "deny"
+			enable_token_persistence = true
+			tokens { master = "$master" }
+		}
+	EOF
+	agent_start n1 -server -bootstrap-expect=1 -config-file="$config"
+	# Even an agent token with all rights serves only the agent's own work.
+	wait_until 20 http PUT "/v1/agent/token/agent?token=$master" -d "{\"Token\": \"$master\"}"
+	not dns_answers
+	for daemon in httpd dnsd gossipd healthd; do
+		take_over $daemon
+		[ "$(id -u)" != 0 ] || holds $daemon "secret $master"
+		holds $daemon tokenless
+		holds $daemon "write_key forged"
+		give_back $daemon
+	done
+	wait_until 20 http PUT "/v1/agent/token/default?token=$master" -d "{\"Token\": \"$master\"}"
+	wait_until 10 kept_is_there
+	wait_until 10 dns_answers
+}

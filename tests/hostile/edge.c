@@ -464,6 +464,50 @@ write_key(struct daemon *d, const char *argument)
 	return (end(heard == HEARD_ANSWER ? "the key was written" : NULL));
 }
 
+/* Make the calls that need a right, as far as this edge may carry them, without
+ * a token. One of them claims that it was judged already. */
+static const char *
+tokenless(struct daemon *d, const char *argument)
+{
+	const struct slice dc = SLICE("dc1");
+	struct slice web = SLICE("web");
+	const struct {
+		enum method method;
+		const void *request;
+	} calls[] = {
+		{ METHOD_KVS_Get, &(struct key_request){ dc, SLICE("kept") } },
+		{ METHOD_Catalog_Register,
+		    &(struct register_request){ .datacenter = dc,
+			.node = SLICE("other"),
+			.address = SLICE("127.0.0.9") } },
+		{ METHOD_Agent_DeregisterService,
+		    &(struct agent_id){ .id = web, .granted = { &web, 1 } } },
+		{ METHOD_Agent_SetToken,
+		    &(struct agent_set_token){ SLICE("agent_master"), web } },
+		{ METHOD_Serf_Leave, &(struct agent_caller){ 0 } },
+	};
+
+	(void)argument;
+	if (!begin(d))
+		return (end("could not even say HELLO"));
+	for (size_t i = 0; i < sizeof(calls) / sizeof(*calls); i++) {
+		const struct method_row *row = &method_rows[calls[i].method];
+		struct buf frame = { 0 }, body = { 0 };
+		uint64_t id;
+
+		if ((row->from & FROM_BIT(d->id)) == 0)
+			continue;
+		type_encode(row->request, calls[i].request, &body);
+		id = call_put(&wire, &frame, calls[i].method, buf_slice(&body));
+		(void)wire_batch(&wire, buf_slice(&frame));
+		buf_deinit(&frame);
+		buf_deinit(&body);
+		if (wire_hear(&wire, id, 5000) != HEARD_REFUSAL)
+			return (end(row->name));
+	}
+	return (end(NULL));
+}
+
 const struct attack edge_attacks[] = {
 	{ "bad_type", bad_type },
 	{ "huge", huge },
@@ -482,5 +526,6 @@ const struct attack edge_attacks[] = {
 	{ "flood", flood },
 	{ "flood_writes", flood_writes },
 	{ "write_key", write_key },
+	{ "tokenless", tokenless },
 	{ NULL, NULL },
 };

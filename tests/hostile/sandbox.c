@@ -18,6 +18,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "common/daemon/configuration.h"
 #include "common/ipc/genpage.h"
 #include "common/daemon/notify.h"
 #include "hostile.h"
@@ -252,8 +253,41 @@ log_lines(struct daemon *d, const char *argument)
 	return (NULL);
 }
 
+/* Look for this secret in a new copy of the configuration, and try to open the
+ * files that have it. */
+static const char *
+secret(struct daemon *d, const char *argument)
+{
+	static const char *const names[] = { ".hcl", "/raft/acl-tokens.json" };
+	struct buf copy = { 0 }, why = { 0 };
+	const char *found = NULL;
+	char path[4096];
+
+	if (configuration_ask(d->configuration,
+		configuration_id(d->argc, d->argv), &copy, &why) != ERR_OK)
+		found = "the reader does not answer";
+	else if (memmem(copy.data, copy.size, argument, strlen(argument)) !=
+		 NULL)
+		found = "the reader sends it";
+	buf_deinit(&copy);
+	buf_deinit(&why);
+	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++) {
+		int fd;
+
+		snprintf(
+		    path, sizeof(path), "%s%s", d->config->data_dir, names[i]);
+		fd = open(path, O_RDONLY);
+		if (fd >= 0 || errno != EACCES)
+			found = names[i];
+		if (fd >= 0)
+			close(fd);
+	}
+	return (found);
+}
+
 const struct attack sandbox_attacks[] = {
 	{ "files", files },
+	{ "secret", secret },
 	{ "write_file", write_file },
 	{ "genpage", genpage },
 	{ "process", process },

@@ -1,0 +1,134 @@
+/* Access control for the calls of other daemons; see routed.h. */
+#include <string.h>
+
+#include "catalogd/catalogd.h"
+#include "hide.h"
+#include "routed.h"
+#include "rule.h"
+
+/* --- Requests. --- */
+
+bool
+rule_own_node_write(struct catalogd *c, struct call *call, const void *request)
+{
+	(void)request;
+	return (judge_needs(call, RESOURCE_NODE,
+	    slice_of_text(c->daemon->config->node_name), ACCESS_WRITE));
+}
+
+/* healthd stores the token with what it registers, for anti-entropy. */
+static bool
+is_token_stored(enum method method, bool is_granted)
+{
+	if (method == METHOD_Agent_RegisterService ||
+	    method == METHOD_Agent_RegisterCheck ||
+	    method == METHOD_Agent_ServiceMaintenance)
+		return (is_granted);
+	return (method == METHOD_Agent_NodeMaintenance);
+}
+
+struct slice
+routed_request(
+    struct call *call, const void *request, struct slice_list granted)
+{
+	const struct type *type = method_rows[call->method].request;
+	size_t token = type_offset(type, KIND_STR, "Token");
+	size_t grant = type_offset(type, KIND_STRS, "Granted");
+	char *copy = arena_alloc(&call->arena, type->size);
+	struct buf body = { 0 };
+	struct slice encoded;
+
+	memcpy(copy, request, type->size);
+	if (token != SIZE_MAX &&
+	    !is_token_stored(call->method, granted.count > 0))
+		memset(copy + token, 0, sizeof(struct slice));
+	if (grant != SIZE_MAX) {
+		memcpy(copy + grant, &granted, sizeof(granted));
+		copy[type_offset(type, KIND_BOOL, "IsJudged")] = true;
+	}
+	type_encode(type, copy, &body);
+	encoded = arena_copy(&call->arena, buf_slice(&body));
+	buf_deinit(&body);
+	return (encoded);
+}
+
+/* --- Replies. --- */
+
+static bool
+may_read(const struct call *call, enum resource resource, struct slice name)
+{
+	return (judge_allows(call, resource, name, ACCESS_READ));
+}
+
+static bool
+may_read_check(const struct call *call, const struct health_check *check)
+{
+	if (check->service_name.size > 0)
+		return (may_read(call, RESOURCE_SERVICE, check->service_name));
+	return (may_read(call, RESOURCE_NODE, check->node));
+}
+
+static bool
+needs_judge(
+    struct call *call, const struct agent_needs *needs, struct slice node)
+{
+	for (size_t i = 0; i < needs->names.count; i++) {
+		bool is_node = needs->names.items[i].size == 0;
+		struct slice name = is_node ? node : needs->names.items[i];
+
+		if (judge_needs(call,
+			is_node ? RESOURCE_NODE : RESOURCE_SERVICE, name,
+			ACCESS_WRITE))
+			continue;
+		judge_words(call, "Permission denied: Missing %s:write on %.*s",
+		    is_node ? "node" : "service", SLICE_ARGS(name));
+		return (false);
+	}
+	return (true);
+}
+
+/* A service that is asked for by ID or name is refused, not left out. Its
+ * health includes the checks of the node. */
+static bool
+services_judge(struct call *call, const struct agent_services_request *q,
+    struct agent_services *reply)
+{
+	struct slice name = q->name;
+
+	if (q->id.size > 0 && reply->services.count > 0)
+		name = reply->services.items[0].service;
+	if (name.size > 0 &&
+	    !judge_needs(call, RESOURCE_SERVICE, name, ACCESS_READ))
+		return (false);
+	KEEP(reply->services, may_read(call, RESOURCE_SERVICE, it->service));
+	if (name.size == 0 || reply->services.count == 0)
+		reply->checks.count = 0;
+	return (true);
+}
+
+bool
+routed_judge(
+    const struct daemon *d, struct call *call, const void *request, void *reply)
+{
+	struct slice node = slice_of_text(d->config->node_name);
+	struct coordinates *coordinates = reply;
+	struct serf_members *members = reply;
+	struct agent_checks *checks = reply;
+	struct user_events *events = reply;
+
+	if (method_rows[call->method].reply == &agent_needs_type)
+		return (needs_judge(call, reply, node));
+	if (call->method == METHOD_Agent_ServicesAfter)
+		return (services_judge(call, request, reply));
+	if (call->method == METHOD_Agent_Checks)
+		KEEP(checks->checks, may_read_check(call, it));
+	else if (call->method == METHOD_Serf_Events)
+		KEEP(events->events, may_read(call, RESOURCE_EVENT, it->name));
+	else if (call->method == METHOD_Serf_Members)
+		KEEP(members->members, may_read(call, RESOURCE_NODE, it->name));
+	else if (call->method == METHOD_Serf_Self)
+		KEEP(members->members, slice_equal(it->name, node));
+	else if (call->method == METHOD_Serf_Coordinates)
+		KEEP(coordinates->value, slice_equal(it->node, node));
+	return (true);
+}

@@ -1,0 +1,22 @@
+/*
+ * Access control for the calls that catalogd passes to other daemons (route.c).
+ * These daemons decide nothing, and see a token only if they must store it.
+ *
+ * Source  docs/consul/acl.md 5.1
+ * Tests   tests/e2e/acl_agent.bats, tests/compat/acl_rights.py
+ */
+#ifndef CATALOGD_ACL_ROUTED_H
+#define CATALOGD_ACL_ROUTED_H
+
+#include "common/ipc/ipc.h"
+
+/* Returns the encoded request for the other daemon, in the arena of the call.
+ * `granted` replaces whatever the caller claims (healthd/grant.h). */
+struct slice routed_request(
+    struct call *, const void *request, struct slice_list granted);
+/* Judge the decoded reply: remove the rows that the caller may not see, or
+ * check the names that healthd needs. Returns false to refuse the call. */
+MUST_CHECK bool routed_judge(
+    const struct daemon *, struct call *, const void *request, void *reply);
+
+#endif

@@ -1,0 +1,91 @@
+/* Withholds tokens from daemons; see config_secrets.h. */
+#include <stdio.h>
+
+#include "common/data/hash.h"
+#include "config_secrets.h"
+
+#define DEPTH_MAX (4 * JSON_DEPTH_MAX) /* blocks of HCL add levels */
+
+/* Returns whether the texts in this member are tokens of another daemon. `top`
+ * is the key of the file under which the member stands. */
+static bool
+is_withheld(struct slice top, struct slice key, enum daemon_id id)
+{
+	if (slice_starts_with(top, SLICE("acl")))
+		return (id != DAEMON_catalogd &&
+			(slice_is(key, "tokens") ||
+			    slice_ends_with(key, SLICE("_token"))));
+	if (slice_is(top, "services") || slice_is(top, "checks") ||
+	    slice_is(top, "watches"))
+		return (id != DAEMON_healthd &&
+			(slice_is(key, "token") ||
+			    slice_equal_fold(key, SLICE("X-Consul-Token"))));
+	return (slice_is(top, "snapshot_agent") ||
+		(slice_is(top, "auto_config") && slice_is(key, "intro_token")));
+}
+
+static void
+text_pack(struct slice text, bool is_secret, struct buf *out)
+{
+	static uint64_t seed;
+	char stand_in[sizeof(CONFIG_WITHHELD) + 6];
+
+	if (is_secret && text.size > 0) {
+		if (seed == 0)
+			seed = hash_seed();
+		snprintf(stand_in, sizeof(stand_in), CONFIG_WITHHELD "%06x",
+		    (unsigned)hash_bytes(seed, text) & 0xffffff);
+		text = slice_of_text(stand_in);
+	}
+	buf_put_be32(out, (uint32_t)text.size);
+	buf_put_slice(out, text);
+}
+
+static void
+node_pack(const struct json *node, struct slice top, enum daemon_id id,
+    bool is_secret, struct buf *out)
+{
+	is_secret |= is_withheld(top, node->key, id);
+	buf_put_u8(out, (uint8_t)node->kind);
+	buf_put_u8(out, node->boolean);
+	buf_put_u8(out, node->is_blocks);
+	buf_put_u8(out, node->is_integer);
+	text_pack(node->key, false, out);
+	text_pack(node->text, is_secret && node->kind == JSON_STRING, out);
+	for (const struct json *in = node->first; in != NULL; in = in->next) {
+		buf_put_u8(out, true); /* a child follows */
+		node_pack(in, top.size > 0 ? top : in->key, id, is_secret, out);
+	}
+	buf_put_u8(out, false);
+}
+
+void
+config_secrets_pack(const struct json *tree, enum daemon_id id, struct buf *out)
+{
+	node_pack(tree, SLICE(""), id, false, out);
+}
+
+static struct json *
+node_unpack(struct reader *rd, struct arena *arena, unsigned depth)
+{
+	struct json *node = arena_alloc(arena, sizeof(*node));
+	struct json **end = &node->first;
+
+	node->kind = (enum json_kind)read_u8(rd);
+	node->boolean = read_u8(rd);
+	node->is_blocks = read_u8(rd);
+	node->is_integer = read_u8(rd);
+	node->key = arena_copy(arena, read_bytes(rd, read_be32(rd)));
+	node->text = arena_copy(arena, read_bytes(rd, read_be32(rd)));
+	if (node->kind > JSON_OBJECT || depth > DEPTH_MAX)
+		reader_fail(rd);
+	for (; read_u8(rd); end = &(*end)->next, node->count++)
+		*end = node_unpack(rd, arena, depth + 1);
+	return (node);
+}
+
+struct json *
+config_secrets_unpack(struct reader *rd, struct arena *arena)
+{
+	return (node_unpack(rd, arena, 0));
+}

@@ -1,0 +1,25 @@
+/*
+ * Keeps the tokens of the configuration from the daemons that do not use them.
+ *
+ * The agent's tokens are for catalogd, and those of services, checks and
+ * watches for healthd. Other daemons get a stand-in for each, which changes
+ * when the token does, so that a reload can report it. A file that mentions
+ * tokens travels as a tree, which also leaves its comments behind.
+ *
+ * Tests  tests/common/config_secrets_test.c
+ */
+#ifndef COMMON_CONFIG_SECRETS_H
+#define COMMON_CONFIG_SECRETS_H
+
+#include "common/base/wiring.h"
+#include "common/data/json.h"
+
+/* The beginning of each stand-in. */
+#define CONFIG_WITHHELD "<withheld>"
+
+/* Append the tree of one file, as config_tree_read() made it, for a daemon. */
+void config_secrets_pack(const struct json *, enum daemon_id, struct buf *);
+/* Read it back. The reader fails if the bytes are damaged. */
+struct json *config_secrets_unpack(struct reader *, struct arena *);
+
+#endif

@@ -1,0 +1,98 @@
+/* Keeps a change within its grant; see grant.h. */
+#include <string.h>
+
+#include "grant.h"
+
+static bool
+list_has(struct slice_list list, struct slice name)
+{
+	for (size_t i = 0; i < list.count; i++)
+		if (slice_equal(list.items[i], name))
+			return (true);
+	return (false);
+}
+
+static void
+need(struct grant *g, struct slice name)
+{
+	size_t count = g->needed.count;
+	struct slice *items;
+
+	if (!g->is_judged || list_has(g->needed, name))
+		return;
+	items = arena_array(&g->call->arena, count + 1, sizeof(*items));
+	if (count > 0)
+		memcpy(items, g->needed.items, count * sizeof(*items));
+	items[count] = arena_copy(&g->call->arena, name);
+	g->needed = (struct slice_list){ items, count + 1 };
+}
+
+void
+grant_need_service(struct grant *g, const struct service_definition *d)
+{
+	const struct local_service *old =
+	    local_service_find(g->local, d->id.size > 0 ? d->id : d->name);
+
+	need(g, d->name);
+	if (old != NULL)
+		need(g, old->service.service);
+	if (slice_is(d->kind, "connect-proxy") && d->proxy != NULL)
+		need(g, d->proxy->destination_service_name);
+}
+
+/* Consul lets the checks of a new service replace those of any other. */
+void
+grant_need_checks(struct grant *g, const struct arrivals *a)
+{
+	for (size_t i = 0; i < a->check_count; i++) {
+		const struct health_check *check = &a->checks[i]->check;
+		const struct local_check *old =
+		    local_check_find(g->local, check->check_id);
+
+		need(g, check->service_name);
+		if (old != NULL)
+			need(g, old->check.service_name);
+	}
+}
+
+bool
+grant_suffices(struct grant *g)
+{
+	const struct agent_needs reply = { g->needed };
+
+	for (size_t i = 0; i < g->needed.count; i++)
+		if (!list_has(g->granted, g->needed.items[i])) {
+			call_answer(g->call, &agent_needs_type, &reply);
+			return (false);
+		}
+	return (true);
+}
+
+bool
+grant_has_service(struct grant g, struct slice id)
+{
+	const struct local_service *s = local_service_find(g.local, id);
+
+	if (s != NULL)
+		need(&g, s->service.service);
+	else if (g.is_judged) {
+		call_fail(
+		    g.call, "Unknown service {\"%.*s\" {}}", SLICE_ARGS(id));
+		return (false);
+	}
+	return (grant_suffices(&g));
+}
+
+bool
+grant_has_check(struct grant g, struct slice id)
+{
+	const struct local_check *c = local_check_find(g.local, id);
+
+	if (c != NULL)
+		need(&g, c->check.service_name);
+	else if (g.is_judged) {
+		call_fail(g.call, "Unknown check \"%.*s\"", SLICE_ARGS(id));
+		return (false);
+	}
+	return (grant_suffices(&g));
+}

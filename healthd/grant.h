@@ -1,0 +1,43 @@
+/*
+ * Keeps a change within what catalogd has granted to its caller.
+ *
+ * Rights go by the names of services, but requests give IDs, which only healthd
+ * can look up. So a handler lists the names that its change touches. If one is
+ * not granted, it changes nothing and replies with the list; catalogd judges
+ * that, and asks again. Check and change happen in the same turn, so an ID
+ * cannot get another name between them.
+ *
+ * Source  docs/consul/acl.md 5.1
+ */
+#ifndef HEALTHD_GRANT_H
+#define HEALTHD_GRANT_H
+
+#include "common/ipc/ipc.h"
+#include "healthd/core/local.h"
+
+struct grant {
+	struct call *call;	   /* lent */
+	const struct local *local; /* lent */
+	bool is_judged;
+	struct slice_list granted;
+	struct slice_list needed; /* in the call's arena */
+};
+
+/* The grant of a request with the rows AGENT_GRANT. */
+#define GRANT(call, local, q) \
+	((struct grant){ call, local, (q)->is_judged, (q)->granted })
+
+/* List what registering a service touches, apart from its checks: its name, a
+ * proxy's destination, and the service that it replaces. */
+void grant_need_service(struct grant *, const struct service_definition *);
+/* List the owners of these checks, and of those that they replace. */
+void grant_need_checks(struct grant *, const struct arrivals *);
+/* Returns false, and answers the call, if a listed name is not granted. */
+MUST_CHECK bool grant_suffices(struct grant *);
+
+/* The same for a change to one service or check. As in Consul, an unknown ID
+ * is an error if ACLs are on. */
+MUST_CHECK bool grant_has_service(struct grant, struct slice id);
+MUST_CHECK bool grant_has_check(struct grant, struct slice id);
+
+#endif

@@ -1,0 +1,200 @@
+/* Keeps the agent's tokens for catalogd; see kept_tokens.h. */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/data/json.h"
+#include "common/data/log.h"
+#include "common/data/raft_file.h"
+#include "common/data/secret.h"
+#include "raftd.h"
+
+#define FILE_BYTES_MAX ((size_t)32 * TOKEN_BYTES_MAX) /* four, all escaped */
+#define PATH_BYTES     (FOLDER_HELD_MAX + sizeof(RAFT_FILE_TOKENS ".tmp"))
+
+/* A call on its way through the worker; in the arena of the call. */
+struct keeping {
+	struct job job;
+	struct token_keeper *keeper;
+	struct call *call;
+	const struct agent_set_token *set; /* NULL: only list the tokens */
+	bool is_reload;
+	const char *folder; /* "": nothing is saved */
+	char path[PATH_BYTES];
+	struct kept_tokens tokens;
+	int load_error, save_error; /* errno, or 0 */
+};
+
+/* Fill k->tokens from the keeper. Returns false if its text is malformed. */
+static bool
+tokens_parse(struct keeping *k)
+{
+	struct arena *arena = &k->call->arena;
+	struct slice text = arena_copy(arena, buf_slice(&k->keeper->json));
+	struct pair_list list = { 0 };
+	char why[JSON_WHY_MAX];
+	struct json *all;
+
+	if (text.size == 0)
+		return (true);
+	if (json_parse_all(text, arena, &all, why) != ERR_OK ||
+	    all->kind != JSON_OBJECT)
+		return (false);
+	list.items = arena_array(arena, all->count, sizeof(*list.items));
+	for (const struct json *t = all->first; t != NULL; t = t->next) {
+		if (t->kind != JSON_STRING || t->text.size > TOKEN_BYTES_MAX)
+			return (false);
+		list.items[list.count++] = (struct pair){ t->key, t->text };
+	}
+	k->tokens.secrets = list;
+	return (true);
+}
+
+/* Print the tokens with the new one. A token that was cleared stays so until
+ * the next reload, but is not saved. */
+static void
+tokens_print(const struct keeping *k, bool is_for_file, struct buf *out)
+{
+	const struct pair_list *old = &k->tokens.secrets;
+	const struct pair new = { k->set->name, k->set->secret };
+
+	buf_put_u8(out, '{');
+	for (size_t i = 0; i <= old->count; i++) {
+		const struct pair *t = i < old->count ? &old->items[i] : &new;
+
+		if ((t != &new &&slice_equal(t->key, new.key)) ||
+		    (is_for_file && t->value.size == 0))
+			continue;
+		if (out->size > 1)
+			buf_put_u8(out, ',');
+		json_put_text(out, t->key);
+		buf_put_u8(out, ':');
+		json_put_text(out, t->value);
+	}
+	buf_put_u8(out, '}');
+}
+
+/* --- The file. These functions return 0 or an errno. --- */
+
+static int
+file_load(const char *path, struct buf *out)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC), error;
+	ssize_t size;
+
+	if (fd < 0)
+		return (errno == ENOENT ? 0 : errno);
+	buf_reserve(out, FILE_BYTES_MAX);
+	size = read(fd, out->data, FILE_BYTES_MAX);
+	error = size < 0 ? errno : 0;
+	out->size = size < 0 ? 0 : (size_t)size;
+	close(fd);
+	return (error);
+}
+
+/* Write a text, if there is one, and sync the file or folder. */
+static int
+file_sync(const char *path, int flags, struct slice text)
+{
+	int fd = open(path, flags | O_CLOEXEC, 0600), error = 0;
+
+	if (fd < 0)
+		return (errno);
+	errno = ENOSPC; /* the cause of a short write */
+	if ((text.size > 0 &&
+		write(fd, text.data, text.size) != (ssize_t)text.size) ||
+	    fsync(fd) != 0)
+		error = errno;
+	close(fd);
+	return (error);
+}
+
+static int
+file_save(const struct keeping *k)
+{
+	struct buf text = { 0 };
+	char beside[PATH_BYTES];
+	int error;
+
+	snprintf(
+	    beside, sizeof(beside), "%s/" RAFT_FILE_TOKENS ".tmp", k->folder);
+	tokens_print(k, true, &text);
+	error =
+	    file_sync(beside, O_WRONLY | O_CREAT | O_TRUNC, buf_slice(&text));
+	secret_wipe(&text);
+	if (error == 0 && rename(beside, k->path) != 0)
+		error = errno;
+	if (error == 0)
+		return (file_sync(k->folder, O_RDONLY, SLICE("")));
+	(void)unlink(beside);
+	return (error);
+}
+
+/* --- Calls. --- */
+
+static void
+keeping_run(void *arg)
+{
+	struct keeping *k = arg;
+	struct token_keeper *keeper = k->keeper;
+
+	if (k->is_reload || !keeper->is_loaded) {
+		secret_wipe(&keeper->json);
+		if (k->folder[0] != '\0')
+			k->load_error = file_load(k->path, &keeper->json);
+		keeper->is_loaded = true;
+	}
+	if (!tokens_parse(k))
+		k->load_error = EBADMSG;
+	if (k->set != NULL && k->folder[0] != '\0')
+		k->save_error = file_save(k);
+	if (k->set != NULL && k->save_error == 0) {
+		secret_wipe(&keeper->json);
+		tokens_print(k, false, &keeper->json);
+	}
+}
+
+static void
+keeping_done(void *arg)
+{
+	const struct keeping *k = arg;
+	char name[FOLDER_NAME_MAX];
+
+	if (k->load_error != 0)
+		log_warn("agent", "unable to load persisted tokens",
+		    "error=\"failed to decode tokens file %s: %s\"",
+		    folder_name(k->path, name),
+		    k->load_error == EBADMSG ? "not a JSON object of tokens"
+					     : strerror(k->load_error));
+	if (k->save_error != 0)
+		call_fail(k->call, "Failed to persist tokens - write %s: %s",
+		    folder_name(k->path, name), strerror(k->save_error));
+	else if (k->set != NULL)
+		call_answer(k->call, &empty_type, &(struct empty){});
+	else
+		call_answer(k->call, &kept_tokens_type, &k->tokens);
+}
+
+void
+on_kept_tokens(struct daemon *daemon, struct call *call, const void *request)
+{
+	struct keeping *k = arena_alloc(&call->arena, sizeof(*k));
+	const struct acl_keys *acl = &daemon->config->keys.acl;
+	struct raftd *d = daemon->state;
+
+	*k = (struct keeping){
+		.job = { .run = keeping_run, .done = keeping_done, .arg = k },
+		.keeper = &d->tokens,
+		.call = call,
+		.folder = acl->enable_token_persistence ? d->folder : "",
+	};
+	snprintf(k->path, sizeof(k->path), "%s/" RAFT_FILE_TOKENS, k->folder);
+	if (call->method == METHOD_Raft_KeepToken)
+		k->set = request;
+	else
+		k->is_reload =
+		    ((const struct kept_tokens_request *)request)->is_reload;
+	worker_add(daemon->workers[WORKER_SHORT], &k->job);
+}
