@@ -34,6 +34,7 @@
 #include "forward.h"
 #include "catalogd/core/fsm.h"
 #include "common/ipc/genpage.h"
+#include "catalogd/login/login.h"
 #include "leader.h"
 #include "catalogd/core/locks.h"
 #include "pending.h"
@@ -77,6 +78,7 @@ struct catalogd {
 	struct servers servers;
 	struct router router;
 	struct leader leader;
+	struct logins logins;
 	struct lock_delays lock_delays;
 	TAILQ_HEAD(, lock_wait) lock_waits; /* on_kvs.c */
 	struct bootstrap bootstrap;

@@ -71,6 +71,8 @@ static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_ACL_RoleDelete] = on_acl_delete,
 	[METHOD_ACL_BindingRuleSet] = on_acl_set,
 	[METHOD_ACL_BindingRuleDelete] = on_acl_delete,
+	[METHOD_ACL_Login] = on_acl_login,
+	[METHOD_ACL_Logout] = on_acl_logout,
 	[METHOD_ACL_AuthMethodSet] = on_acl_set,
 	[METHOD_ACL_AuthMethodDelete] = on_acl_delete,
 	[METHOD_ACL_TokenRead] = on_read,
@@ -173,6 +175,7 @@ catalogd_open(struct daemon *d)
 	router_init(c);
 	forward_init(c, handlers);
 	leader_init(c);
+	logins_open(c);
 	lock_delays_init(&c->lock_delays);
 	TAILQ_INIT(&c->lock_waits);
 	autopilot_init(c);

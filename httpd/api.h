@@ -78,6 +78,8 @@ route_fn api_query;
 route_fn api_query_id;
 
 route_fn api_acl_bootstrap;
+route_fn api_acl_login;
+route_fn api_acl_logout;
 route_fn api_acl_create;
 route_fn api_acl_legacy_clone;
 route_fn api_acl_legacy_destroy;

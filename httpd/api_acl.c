@@ -1,6 +1,6 @@
 /*
- * /v1/acl: tokens, policies, roles, binding rules and auth methods, and the
- * bootstrap; docs/consul/acl.md 2 and 3.
+ * /v1/acl: tokens, policies, roles, binding rules and auth methods, login and
+ * the bootstrap; docs/consul/acl.md 2 and 3.
  */
 #include <assert.h>
 #include <string.h>
@@ -166,7 +166,8 @@ ignored_clear(struct json *body)
 
 /* Returns false if it has answered the request. */
 static bool
-body_read(struct request *r, enum acl_kind kind, union acl_object *object)
+body_decode(struct request *r, struct slice failure, const struct type *type,
+    void *object)
 {
 	char why[JSON_WHY_MAX] = "";
 	struct json *body;
@@ -177,16 +178,25 @@ body_read(struct request *r, enum acl_kind kind, union acl_object *object)
 	    json_parse_bounded(r->body, JSON_VALUES_MAX, r->arena, &body, NULL,
 		why) == ERR_OK) {
 		ignored_clear(body);
-		if (json_to_type(body, JSON_API, acl_kinds[kind].type, r->arena,
-			object, why) == ERR_OK)
+		if (json_to_type(body, JSON_API, type, r->arena, object, why) ==
+		    ERR_OK)
 			return (true);
 	}
-	request_text(r, 400, "Bad request: %s decoding failed: %s%s",
-	    words[kind].body, r->body_error != NULL ? r->body_error : why,
+	request_text(r, 400, "Bad request: %.*s: %s%s", SLICE_ARGS(failure),
+	    r->body_error != NULL ? r->body_error : why,
 	    strcmp(why, "json: unknown field \"Namespace\"") == 0
 		? " - Namespaces are a Consul Enterprise feature"
 		: "");
 	return (false);
+}
+
+static bool
+body_read(struct request *r, enum acl_kind kind, union acl_object *object)
+{
+	struct slice failure =
+	    arena_printf(r->arena, "%s decoding failed", words[kind].body);
+
+	return (body_decode(r, failure, acl_kinds[kind].type, object));
 }
 
 static void
@@ -253,6 +263,31 @@ api_acl_object(struct request *r)
 		query_ask(r, &q, false);
 	else if (request_refuse_namespace(r))
 		write_ask(r, acl_methods[kind].delete, &w, render_true);
+}
+
+/* --- Login and logout. --- */
+
+void
+api_acl_login(struct request *r)
+{
+	struct acl_login_params login = { 0 };
+	struct acl_login_request q = { .datacenter = request_datacenter(r),
+		.auth = &login };
+	struct view view = view_for(ACL_TOKENS, render_written);
+
+	if (body_decode(r, SLICE("Failed to decode request body"),
+		&acl_login_params_type, &login))
+		ask(r, METHOD_ACL_Login, &q, &view);
+}
+
+void
+api_acl_logout(struct request *r)
+{
+	struct acl_logout_request q = { .datacenter = request_datacenter(r),
+		.write.token = r->token };
+	struct view view = { .render = render_true };
+
+	ask(r, METHOD_ACL_Logout, &q, &view);
 }
 
 /* --- Bootstrap. --- */

@@ -106,8 +106,8 @@
 	X("/v1/acl/info/",                  GET, api_acl_legacy_info,    ROUTE_ACL | ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/acl/clone/",                 PUT, api_acl_legacy_clone,   ROUTE_ACL | ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/acl/list",                   GET, api_acl_legacy_list,    ROUTE_ACL | ROUTE_META_ON_ERROR, BODY_ANY) \
-	X("/v1/acl/login",                  POST, api_acl_disabled,      ROUTE_ACL, BODY_ANY)  \
-	X("/v1/acl/logout",                 POST, api_acl_disabled,      ROUTE_ACL, BODY_ANY)  \
+	X("/v1/acl/login",                  POST, api_acl_login,         ROUTE_ACL, BODY_ANY)  \
+	X("/v1/acl/logout",                 POST, api_acl_logout,        ROUTE_ACL, BODY_ANY)  \
 	X("/v1/acl/replication",            GET, api_acl_disabled,       ROUTE_ACL, BODY_ANY)  \
 	X("/v1/acl/policies",               GET, api_acl_list,           ROUTE_ACL | ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/acl/policy",                 PUT, api_acl_create,         ROUTE_ACL, BODY_ANY) \

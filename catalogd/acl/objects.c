@@ -5,6 +5,7 @@
 
 #include "catalogd/catalogd.h"
 #include "catalogd/handlers.h"
+#include "catalogd/login/binding.h"
 #include "catalogd/on_writes.h"
 #include "common/acl/rules.h"
 #include "common/data/fsm_kinds.h"
@@ -183,6 +184,8 @@ static bool
 rule_prepare(struct draft *d)
 {
 	struct acl_binding_rule *rule = &d->new.binding_rule;
+	const struct acl_auth_method *method;
+	struct buf why = { 0 };
 
 	if (!id_prepare(d))
 		return (false);
@@ -192,10 +195,13 @@ rule_prepare(struct draft *d)
 	if (rule->auth_method.size == 0)
 		return (ACL_REFUSE(
 		    d->call, "Invalid Binding Rule: no AuthMethod is set"));
-	if (acl_find(d->c->state, ACL_AUTH_METHODS, rule->auth_method) == NULL)
+	method = acl_find(d->c->state, ACL_AUTH_METHODS, rule->auth_method);
+	if (method == NULL)
 		return (
 		    ACL_REFUSE(d->call, "cannot find auth method with name %s",
 			acl_quoted(d->call, rule->auth_method)));
+	if (!binding_check(rule, method, &d->call->arena, &why))
+		return (ACL_REFUSE(d->call, "%s", text_keep(d->call, &why)));
 	return (true);
 }
 
@@ -207,13 +213,13 @@ locality_is_valid(struct draft *d, struct slice locality)
 	if (locality.size == 0 || slice_is(locality, "local"))
 		return (true);
 	if (!slice_is(locality, "global"))
-		return (ACL_REFUSE(
-		    d->call, "Invalid Auth Method: TokenLocality should be one "
-			     "of 'local' or 'global'"));
+		return (ACL_REFUSE(d->call,
+		    "Invalid Auth Method: TokenLocality should be one "
+		    "of 'local' or 'global'"));
 	if (strcmp(config->datacenter, config->primary_datacenter) != 0)
-		return (ACL_REFUSE(
-		    d->call, "Invalid Auth Method: TokenLocality 'global' can "
-			     "only be used in the primary datacenter"));
+		return (ACL_REFUSE(d->call,
+		    "Invalid Auth Method: TokenLocality 'global' can "
+		    "only be used in the primary datacenter"));
 	return (true);
 }
 
@@ -276,7 +282,11 @@ on_acl_set(struct daemon *daemon, struct call *call, const void *request)
 		r->object };
 
 	d.old = acl_find(d.c->state, d.kind, *acl_id_of(d.kind, &d.new));
-	if (prepare[d.kind](&d))
+	if (!prepare[d.kind](&d))
+		return;
+	if (d.kind == ACL_AUTH_METHODS)
+		login_method_set(d.c, call, &d.new.auth_method);
+	else
 		acl_propose(d.c, call, d.kind, &d.new);
 }
 

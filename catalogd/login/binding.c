@@ -1,0 +1,220 @@
+/* Selectors and names of binding rules; see binding.h. */
+#include <ctype.h>
+
+#include "binding.h"
+#include "catalogd/acl/objects.h"
+#include "catalogd/core/hil.h"
+#include "common/match/filter.h"
+#include "refuse.h"
+
+#define INVALID "Invalid Binding Rule: "
+
+TYPE_DEFINE(service_account, SERVICE_ACCOUNT, "ServiceAccount")
+TYPE_DEFINE_FACE(claims_kubernetes, CLAIMS_KUBERNETES, claims)
+TYPE_DEFINE_FACE(claims_jwt, CLAIMS_JWT, claims)
+
+static bool
+selector_read(const struct acl_binding_rule *rule,
+    const struct auth_config *config, struct arena *arena,
+    const struct filter **out, struct slice *fault)
+{
+	const struct type *type =
+	    config->is_kubernetes ? &claims_kubernetes_type : &claims_jwt_type;
+	struct buf why = { 0 };
+	enum err err = filter_read(rule->selector, type, arena, out, &why);
+
+	if (err != ERR_OK)
+		*fault = arena_copy(arena,
+		    slice_tail(buf_slice(&why), SLICE(FILTER_FAILED).size));
+	buf_deinit(&why);
+	return (err == ERR_OK);
+}
+
+static bool
+selector_holds(const struct acl_binding_rule *rule,
+    const struct auth_config *config, const struct claims *claims)
+{
+	struct arena arena = { 0 };
+	const struct filter *filter;
+	struct slice fault;
+	bool holds = selector_read(rule, config, &arena, &filter, &fault) &&
+		     filter_holds(filter, claims);
+
+	arena_deinit(&arena);
+	return (holds);
+}
+
+static void
+variable_add(struct pair_list *all, struct slice name, struct slice value,
+    struct arena *arena)
+{
+	uint8_t *lower = arena_alloc(arena, value.size);
+
+	for (size_t i = 0; i < value.size; i++)
+		lower[i] = (uint8_t)tolower(value.data[i]);
+	all->items[all->count++] =
+	    (struct pair){ name, slice(lower, value.size) };
+}
+
+/* Returns the variables of a BindName. That of a missing claim is empty. */
+static struct hil_scope
+scope_of(const struct auth_config *config, const struct claims *claims,
+    struct arena *arena)
+{
+	const struct service_account *account = &claims->account;
+	struct pair_list all = { arena_array(
+	    arena, config->values.count + 3, sizeof(*all.items)) };
+	size_t next = 0; /* the claims have the order of the mappings */
+
+	if (config->is_kubernetes) {
+		variable_add(&all, SLICE("serviceaccount.namespace"),
+		    account->space, arena);
+		variable_add(
+		    &all, SLICE("serviceaccount.name"), account->name, arena);
+		variable_add(
+		    &all, SLICE("serviceaccount.uid"), account->uid, arena);
+	}
+	for (size_t i = 0; i < config->values.count; i++) {
+		struct slice name = config->values.items[i].value,
+			     value = { 0 };
+
+		if (next < claims->values.count &&
+		    slice_equal(claims->values.items[next].key, name))
+			value = claims->values.items[next++].value;
+		variable_add(&all,
+		    arena_printf(arena, "value.%.*s", SLICE_ARGS(name)), value,
+		    arena);
+	}
+	return ((struct hil_scope){ all });
+}
+
+/* On failure *out is the reason. */
+static bool
+name_compute(const struct acl_binding_rule *rule, const struct hil_scope *scope,
+    struct arena *arena, struct slice *out)
+{
+	struct buf why = { 0 };
+	struct hil_node *root;
+	bool is_ok = hil_parse(rule->bind_name, arena, &root, &why) == ERR_OK &&
+		     hil_eval(root, scope, arena, out, &why) == ERR_OK;
+
+	*out = arena_copy(arena, is_ok ? *out : buf_slice(&why));
+	buf_deinit(&why);
+	return (is_ok);
+}
+
+static bool
+name_is_valid(const struct acl_binding_rule *rule, struct slice name)
+{
+	if (slice_is(rule->bind_type, "role"))
+		return (acl_is_name(ACL_ROLES, name));
+	return (acl_is_identity_name(name));
+}
+
+bool
+binding_check(const struct acl_binding_rule *rule,
+    const struct acl_auth_method *method, struct arena *arena, struct buf *why)
+{
+	struct slice type = rule->bind_type, text;
+	const struct filter *filter;
+	struct auth_config config;
+	struct hil_scope scope;
+
+	if (!auth_config_read(method, arena, &config, why))
+		return (false);
+	if (!selector_read(rule, &config, arena, &filter, &text))
+		return (REFUSE(why,
+		    "invalid Binding Rule: Selector is invalid: %.*s",
+		    SLICE_ARGS(text)));
+	if (type.size == 0)
+		return (REFUSE(why, INVALID "no BindType is set"));
+	if (rule->bind_name.size == 0)
+		return (REFUSE(why, INVALID "no BindName is set"));
+	if (!slice_is(type, "service") && !slice_is(type, "node") &&
+	    !slice_is(type, "role"))
+		return (REFUSE(why, INVALID "unknown BindType \"%.*s\"",
+		    SLICE_ARGS(type)));
+	scope = scope_of(&config, &(struct claims){ 0 }, arena);
+	for (size_t i = 0; i < scope.variables.count; i++)
+		scope.variables.items[i].value = SLICE("fake");
+	if (!name_compute(rule, &scope, arena, &text))
+		return (REFUSE(
+		    why, INVALID "invalid BindName: %.*s", SLICE_ARGS(text)));
+	return (name_is_valid(rule, text) ||
+		REFUSE(why, INVALID "invalid BindName"));
+}
+
+static bool
+name_bind(const struct acl_binding_rule *rule, const struct hil_scope *scope,
+    struct arena *arena, struct slice *out, struct buf *why)
+{
+	if (!name_compute(rule, scope, arena, out))
+		return (REFUSE(why,
+		    "cannot compute \"%.*s\" bind name for bind target: %.*s",
+		    SLICE_ARGS(rule->bind_type), SLICE_ARGS(*out)));
+	if (name_is_valid(rule, *out))
+		return (true);
+	buf_printf(why,
+	    "computed \"%.*s\" bind name for bind target is invalid: ",
+	    SLICE_ARGS(rule->bind_type));
+	buf_put_quoted(why, *out);
+	return (false);
+}
+
+/* Make room for one link of each kind for each rule. */
+static void
+links_reserve(
+    struct acl_token *t, const struct state *state, struct arena *arena)
+{
+	const struct row *row;
+	size_t count = 0;
+
+	ACL_EACH(state, ACL_BINDING_RULES, row)
+		count++;
+	t->roles.items = arena_array(arena, count, sizeof(*t->roles.items));
+	t->service_identities.items =
+	    arena_array(arena, count, sizeof(*t->service_identities.items));
+	t->node_identities.items =
+	    arena_array(arena, count, sizeof(*t->node_identities.items));
+}
+
+static void
+link_add(struct acl_token *t, const struct state *state,
+    struct slice datacenter, struct slice type, struct slice name)
+{
+	const struct acl_role *role = acl_find_named(state, ACL_ROLES, name);
+
+	if (slice_is(type, "service"))
+		t->service_identities.items[t->service_identities.count++] =
+		    (struct acl_service_identity){ name };
+	else if (slice_is(type, "node"))
+		t->node_identities.items[t->node_identities.count++] =
+		    (struct acl_node_identity){ name, datacenter };
+	else if (slice_is(type, "role") && role != NULL)
+		t->roles.items[t->roles.count++].id = role->id;
+}
+
+bool
+binding_apply(const struct state *state, struct slice datacenter,
+    const struct auth_config *config, const struct claims *claims,
+    struct arena *arena, struct acl_token *token, struct buf *why)
+{
+	struct hil_scope scope = scope_of(config, claims, arena);
+	const struct row *row;
+
+	links_reserve(token, state, arena);
+	ACL_EACH(state, ACL_BINDING_RULES, row) {
+		const struct acl_binding_rule *rule =
+		    &ACL_OF(row)->binding_rule;
+		struct slice name;
+
+		if (!slice_equal_fold(rule->auth_method, token->auth_method) ||
+		    !selector_holds(rule, config, claims))
+			continue;
+		if (!name_bind(rule, &scope, arena, &name, why))
+			return (false);
+		link_add(token, state, datacenter, rule->bind_type, name);
+	}
+	return (token->roles.count > 0 || token->service_identities.count > 0 ||
+		token->node_identities.count > 0 || REFUSE(why, ACL_DENIED));
+}

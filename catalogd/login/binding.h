@@ -1,0 +1,22 @@
+/*
+ * Binding rules: which roles and identities the claims of a login earn.
+ *
+ * Errors  false, with Consul's text in `why`
+ * Source  docs/consul/acl.md 3.4
+ */
+#ifndef CATALOGD_BINDING_H
+#define CATALOGD_BINDING_H
+
+#include "catalogd/core/acl.h"
+#include "claims.h"
+
+/* Check Selector, BindType and BindName of a rule for this auth method. */
+MUST_CHECK bool binding_check(const struct acl_binding_rule *,
+    const struct acl_auth_method *, struct arena *, struct buf *why);
+/* Give the token the links of all rules of its auth method that match. Fails if
+ * there is none. */
+MUST_CHECK bool binding_apply(const struct state *, struct slice datacenter,
+    const struct auth_config *, const struct claims *, struct arena *,
+    struct acl_token *, struct buf *why);
+
+#endif

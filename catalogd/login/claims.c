@@ -1,0 +1,255 @@
+/* Checks and maps the claims of a JSON Web Token; see claims.h. */
+#include <inttypes.h>
+
+#include "claims.h"
+#include "refuse.h"
+
+#define LIFETIME_DEFAULT_S   150 /* if a token lacks its start or end */
+#define CLOCK_SKEW_DEFAULT_S 60
+
+#define BAD_CLAIMS "error validating claims: "
+#define BAD_JOSE   BAD_CLAIMS "square/go-jose/jwt: validation failed, "
+#define BAD_OIDC   "error validating signature: oidc: "
+
+/* Seconds since 1970, or 0 if not stated. Sums of floats cannot overflow. */
+struct times {
+	double issued, start, end;
+};
+
+static bool
+list_has(struct slice_list list, struct slice text)
+{
+	for (size_t i = 0; i < list.count; i++) {
+		if (slice_equal(list.items[i], text))
+			return (true);
+	}
+	return (false);
+}
+
+/* Returns the first value of a claim that is a list or a single value. */
+static const struct json *
+element_first(const struct json *claim)
+{
+	return (
+	    claim != NULL && claim->kind == JSON_ARRAY ? claim->first : claim);
+}
+
+static const struct json *
+element_next(const struct json *claim, const struct json *element)
+{
+	return (element == claim ? NULL : element->next);
+}
+
+static bool
+time_read(
+    const struct json *all, const char *name, double *out, struct buf *why)
+{
+	const struct json *claim = jwt_find(all, slice_of_text(name));
+
+	if (claim != NULL && claim->kind != JSON_NUMBER)
+		return (REFUSE(why, BAD_CLAIMS "%s is not a number", name));
+	*out = claim == NULL ? 0 : (double)jwt_integer(claim);
+	return (true);
+}
+
+static double
+leeway_of(struct duration configured, double otherwise)
+{
+	if (configured.ns == 0)
+		return (otherwise);
+	return (configured.ns < 0 ? 0 : duration_seconds(configured));
+}
+
+/* Check a token whose keys are configured, or come from JWKSURL. */
+static bool
+plain_check(const struct auth_config *config, struct slice issuer,
+    struct times t, double now, struct buf *why)
+{
+	double skew =
+	    leeway_of(config->clock_skew_leeway, CLOCK_SKEW_DEFAULT_S);
+
+	if (t.issued == 0 && t.start == 0 && t.end == 0)
+		return (REFUSE(why, "no issue time, notbefore, or expiration "
+				    "time encoded in token"));
+	if (t.end == 0)
+		t.end =
+		    (t.start > t.issued ? t.start : t.issued) +
+		    leeway_of(config->expiration_leeway, LIFETIME_DEFAULT_S);
+	if (t.start == 0)
+		t.start = t.issued;
+	if (t.start == 0)
+		t.start = t.end - leeway_of(config->not_before_leeway,
+				      LIFETIME_DEFAULT_S);
+	if (config->issuer.size > 0 && !slice_equal(config->issuer, issuer))
+		return (REFUSE(why, BAD_JOSE "invalid issuer claim (iss)"));
+	if (now + skew < t.start)
+		return (REFUSE(why, BAD_JOSE "token not valid yet (nbf)"));
+	if (now - skew >= t.end)
+		return (REFUSE(why, BAD_JOSE "token is expired (exp)"));
+	if (now + skew < t.issued)
+		return (REFUSE(why,
+		    BAD_CLAIMS "square/go-jose/jwt: validation field, "
+			       "token issued in the future (iat)"));
+	return (true);
+}
+
+/* Check an ID token (OpenID Connect Core 1.0, 3.1.3.7). */
+static bool
+discovered_check(const struct auth_config *config, struct slice issuer,
+    struct times t, double now, struct buf *why)
+{
+	/* Google leaves out the scheme. */
+	if (slice_is(issuer, "accounts.google.com"))
+		issuer = SLICE("https://accounts.google.com");
+	if (!slice_equal(issuer, config->discovery_url))
+		return (REFUSE(why,
+		    BAD_OIDC "id token issued by a different provider, "
+			     "expected \"%.*s\" got \"%.*s\"",
+		    SLICE_ARGS(config->discovery_url), SLICE_ARGS(issuer)));
+	if (now >= t.end)
+		return (REFUSE(why, BAD_OIDC "token is expired"));
+	if (now + CLOCK_SKEW_DEFAULT_S < t.start)
+		return (REFUSE(why,
+		    BAD_OIDC "current time before the nbf (not before) time"));
+	return (true);
+}
+
+/* As in Consul, JWTSupportedAlgs counts only for discovered keys. */
+static bool
+algorithm_check(
+    const struct auth_config *config, struct slice used, struct buf *why)
+{
+	struct slice_list allowed = config->algorithms;
+	struct slice usual = SLICE("RS256");
+
+	if (allowed.count == 0)
+		allowed = (struct slice_list){ &usual, 1 };
+	if (config->discovery_url.size == 0 || list_has(allowed, used))
+		return (true);
+	buf_put_text(why,
+	    BAD_OIDC "id token signed with unsupported algorithm, expected [");
+	for (size_t i = 0; i < allowed.count; i++)
+		buf_printf(why, "%s\"%.*s\"", i > 0 ? " " : "",
+		    SLICE_ARGS(allowed.items[i]));
+	return (REFUSE(why, "] got \"%.*s\"", SLICE_ARGS(used)));
+}
+
+static bool
+audience_check(
+    const struct auth_config *config, const struct json *claim, struct buf *why)
+{
+	const struct json *one = element_first(claim);
+
+	if (config->audiences.count == 0)
+		return (one == NULL || config->discovery_url.size > 0 ||
+			REFUSE(why, BAD_CLAIMS "audience claim found in JWT "
+					       "but no audiences are bound"));
+	for (; one != NULL; one = element_next(claim, one)) {
+		if (one->kind == JSON_STRING &&
+		    list_has(config->audiences, one->text))
+			return (true);
+	}
+	return (REFUSE(
+	    why, BAD_CLAIMS "aud claim does not match any bound audience"));
+}
+
+static bool
+text_of(const struct json *value, struct arena *arena, struct slice *out)
+{
+	if (value->kind == JSON_STRING)
+		*out = value->text;
+	else if (value->kind == JSON_BOOL)
+		*out = value->boolean ? SLICE("true") : SLICE("false");
+	else if (value->kind == JSON_NUMBER)
+		*out = arena_printf(arena, "%" PRId64, jwt_integer(value));
+	else
+		return (false);
+	return (true);
+}
+
+static bool
+texts_of(const struct json *claim, struct arena *arena, struct slice_list *out)
+{
+	out->items = arena_array(arena, claim->count + 1, sizeof(*out->items));
+	for (const struct json *one = element_first(claim); one != NULL;
+	     one = element_next(claim, one)) {
+		if (!text_of(one, arena, &out->items[out->count]))
+			return (false);
+		out->count += out->items[out->count].size > 0;
+	}
+	return (true);
+}
+
+static bool
+values_map(const struct json *all, struct pair_list mappings,
+    struct arena *arena, struct pair_list *out, struct buf *why)
+{
+	out->items = arena_array(arena, mappings.count, sizeof(*out->items));
+	for (size_t i = 0; i < mappings.count; i++) {
+		struct slice path = mappings.items[i].key;
+		const struct json *claim = jwt_find(all, path);
+
+		if (claim == NULL)
+			continue;
+		if (!text_of(claim, arena, &out->items[out->count].value))
+			return (REFUSE(why,
+			    "error converting claim '%.*s' to string from "
+			    "unknown type %s",
+			    SLICE_ARGS(path), jwt_go_type(claim)));
+		out->items[out->count++].key = mappings.items[i].value;
+	}
+	return (true);
+}
+
+static bool
+lists_map(const struct json *all, struct pair_list mappings,
+    struct arena *arena, struct strs_entry_list *out, struct buf *why)
+{
+	out->items = arena_array(arena, mappings.count, sizeof(*out->items));
+	for (size_t i = 0; i < mappings.count; i++) {
+		struct slice path = mappings.items[i].key;
+		const struct json *claim = jwt_find(all, path);
+
+		if (claim == NULL)
+			continue;
+		if (!texts_of(claim, arena, &out->items[out->count].value))
+			return (REFUSE(why,
+			    "\"%.*s\" list claim could not be converted to "
+			    "string list",
+			    SLICE_ARGS(path)));
+		out->items[out->count++].key = mappings.items[i].value;
+	}
+	return (true);
+}
+
+static bool
+validity_check(const struct auth_config *config, const struct json *all,
+    double now, struct buf *why)
+{
+	struct slice issuer = jwt_text(all, "iss");
+	struct times t;
+
+	if (!time_read(all, "iat", &t.issued, why) ||
+	    !time_read(all, "nbf", &t.start, why) ||
+	    !time_read(all, "exp", &t.end, why))
+		return (false);
+	if (config->discovery_url.size > 0)
+		return (discovered_check(config, issuer, t, now, why));
+	return (plain_check(config, issuer, t, now, why));
+}
+
+bool
+claims_of_jwt(const struct jwt *jwt, const struct auth_config *config,
+    struct wall now, struct arena *arena, struct claims *out, struct buf *why)
+{
+	const struct json *all = jwt_object(jwt->payload, arena);
+
+	*out = (struct claims){ 0 };
+	if (all == NULL)
+		return (REFUSE(why, BAD_CLAIMS "they are not a JSON object"));
+	return (validity_check(config, all, (double)now.seconds, why) &&
+		algorithm_check(config, jwt->algorithm, why) &&
+		audience_check(config, jwt_find(all, SLICE("aud")), why) &&
+		values_map(all, config->values, arena, &out->values, why) &&
+		lists_map(all, config->lists, arena, &out->lists, why));
+}

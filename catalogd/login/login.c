@@ -1,0 +1,228 @@
+/* Setting auth methods, logging in and logging out; see login.h. */
+#include <stdlib.h>
+
+#include "attempt.h"
+#include "binding.h"
+#include "catalogd/acl/objects.h"
+#include "catalogd/catalogd.h"
+#include "common/base/xmalloc.h"
+#include "signature.h"
+
+#define INVALID_METHOD "Invalid Auth Method: "
+
+#define LOGIN_META(F) F(MAP_STR, _, meta, "", 0, 0)
+TYPE_DEFINE_AS(login_meta, acl_login_params, LOGIN_META, "Meta", true)
+
+static void login_begin(
+    struct catalogd *, struct call *, const struct acl_login_params *);
+
+void
+logins_open(struct catalogd *c)
+{
+	const struct config *config = c->daemon->config;
+
+	if (config->is_server && config->keys.acl.enabled &&
+	    signature_load(&c->logins.unavailable) != ERR_OK)
+		buf_put_text(&c->logins.unavailable, " (auth methods need it)");
+}
+
+static void
+attempt_free(struct attempt *a)
+{
+	a->owner->logins.count--;
+	arena_deinit(&a->arena);
+	buf_deinit(&a->why);
+	free(a);
+}
+
+/* Returns NULL if it has failed the call. */
+static struct attempt *
+attempt_new(
+    struct catalogd *c, struct call *call, const struct acl_auth_method *method)
+{
+	struct attempt *a = xcalloc(1, sizeof(*a));
+
+	c->logins.count++;
+	a->owner = c;
+	a->call = call;
+	type_copy(&acl_auth_method_type, method, &a->arena, &a->method);
+	if (c->logins.unavailable.size > 0)
+		call_fail_text(call, buf_slice(&c->logins.unavailable));
+	else if (!auth_config_read(method, &a->arena, &a->config, &a->why))
+		call_fail(call, INVALID_METHOD "%s", buf_text(&a->why));
+	else
+		return (a);
+	attempt_free(a);
+	return (NULL);
+}
+
+/* --- Setting an auth method. --- */
+
+static void
+method_finish(struct attempt *a)
+{
+	if (a->is_valid)
+		acl_propose(a->owner, a->call, ACL_AUTH_METHODS, &a->method);
+	else
+		call_fail(a->call, INVALID_METHOD "%s", buf_text(&a->why));
+	attempt_free(a);
+}
+
+static void
+on_method_keys(void *arg, struct slice keys, struct slice why)
+{
+	struct attempt *a = arg;
+
+	(void)keys;
+	a->is_valid = why.size == 0;
+	if (!a->is_valid)
+		buf_printf(&a->why, "error checking %sURL: %.*s",
+		    a->config.jwks_url.size > 0 ? "JWKS" : "OIDCDiscovery",
+		    SLICE_ARGS(why));
+	method_finish(a);
+}
+
+/* Runs in a worker. */
+static void
+method_check(void *arg)
+{
+	struct attempt *a = arg;
+
+	a->is_valid = auth_config_check(&a->config, &a->arena, &a->why);
+}
+
+static void
+on_method_checked(void *arg)
+{
+	struct attempt *a = arg;
+
+	if (!a->is_valid || a->config.is_kubernetes ||
+	    a->config.public_keys.count > 0) {
+		method_finish(a);
+		return;
+	}
+	a->key_wait = (struct key_wait){ .done = on_method_keys, .arg = a };
+	key_set_fetch(&a->owner->logins.key_sets, a->owner->daemon, &a->config,
+	    &a->key_wait);
+}
+
+void
+login_method_set(
+    struct catalogd *c, struct call *call, const struct acl_auth_method *method)
+{
+	struct attempt *a = attempt_new(c, call, method);
+
+	if (a == NULL)
+		return;
+	a->job = (struct job){
+		.run = method_check, .done = on_method_checked, .arg = a
+	};
+	worker_add(c->daemon->workers[WORKER_SHORT], &a->job);
+}
+
+/* --- Logging in. --- */
+
+static void
+token_give(struct attempt *a)
+{
+	struct catalogd *c = a->owner;
+	struct slice datacenter = slice_of_text(c->daemon->config->datacenter);
+	struct buf description = { 0 };
+	struct acl_token token = {
+		.auth_method = a->method.name,
+		.local = !slice_is(a->method.token_locality, "global"),
+		.expiration_ttl = a->method.max_token_ttl,
+	};
+
+	buf_put_text(&description, "token created via login");
+	if (a->login->meta.count > 0) {
+		buf_put_text(&description, ": ");
+		json_from_type(&login_meta_type, a->login, &description);
+	}
+	token.description = buf_slice(&description);
+	if (!token.local &&
+	    !slice_is(datacenter, c->daemon->config->primary_datacenter))
+		call_fail(a->call, "creating global tokens via auth methods is "
+				   "only permitted in the primary datacenter");
+	else if (binding_apply(c->state, datacenter, &a->config, &a->claims,
+		     &a->arena, &token, &a->why))
+		acl_token_create(c, a->call, &token);
+	else
+		call_fail_text(a->call, buf_slice(&a->why));
+	buf_deinit(&description);
+}
+
+static void
+on_proven(struct attempt *a)
+{
+	const struct acl_auth_method *method =
+	    acl_find(a->owner->state, ACL_AUTH_METHODS, a->method.name);
+
+	/* A token whose caller has gone would never be logged out. A proof does
+	 * not outlast a change of its auth method. */
+	if (!a->is_valid)
+		call_fail_text(a->call, buf_slice(&a->why));
+	else if (call_is_orphan(a->call))
+		call_fail(a->call, "the caller has gone");
+	else if (method == NULL ||
+		 !type_equal(&acl_auth_method_type, method, &a->method))
+		login_begin(a->owner, a->call, a->login);
+	else
+		token_give(a);
+	attempt_free(a);
+}
+
+static void
+login_begin(
+    struct catalogd *c, struct call *call, const struct acl_login_params *login)
+{
+	const struct acl_auth_method *method =
+	    acl_find(c->state, ACL_AUTH_METHODS, login->auth_method);
+	struct attempt *a;
+
+	if (method == NULL) {
+		call_fail(call, ACL_NOT_FOUND);
+		return;
+	}
+	if ((a = attempt_new(c, call, method)) == NULL)
+		return;
+	a->login = login;
+	a->done = on_proven;
+	if (a->config.is_kubernetes)
+		prove_kubernetes(a);
+	else
+		prove_jwt(a);
+}
+
+void
+on_acl_login(struct daemon *d, struct call *call, const void *request)
+{
+	const struct acl_login_request *r = request;
+	struct catalogd *c = catalogd_of(d);
+
+	if (r->auth == NULL)
+		call_fail(
+		    call, "Invalid Login request: Missing auth parameters");
+	else if (c->logins.count >= LOGINS_MAX)
+		call_fail(call,
+		    "%d logins are under way already: try again later",
+		    LOGINS_MAX);
+	else
+		login_begin(c, call, r->auth);
+}
+
+void
+on_acl_logout(struct daemon *d, struct call *call, const void *request)
+{
+	const struct acl_logout_request *r = request;
+	struct catalogd *c = catalogd_of(d);
+	const struct acl_token *token =
+	    acl_find_secret(c->state, r->write.token);
+
+	if (token == NULL)
+		call_fail(call, ACL_NOT_FOUND);
+	else if (token->auth_method.size == 0)
+		call_fail(call, ACL_DENIED);
+	else
+		acl_delete(c, call, ACL_TOKENS, token->accessor_id);
+}

@@ -1,0 +1,341 @@
+/* Public keys and signatures; see signature.h. */
+#include <openssl/err.h>
+#include <openssl/pem.h>
+#include <openssl/rsa.h>
+
+#include "common/base/library.h"
+#include "signature.h"
+
+#define DER_INTEGER	 0x02
+#define DER_SEQUENCE	 0x30
+#define NUMBER_BYTES_MAX (OPENSSL_RSA_MAX_MODULUS_BITS / 8)
+
+/* clang-format off */
+#define CRYPTO_FUNCTIONS(X) \
+	X(BIO_free) \
+	X(BIO_new_mem_buf) \
+	X(CRYPTO_free) \
+	X(ERR_clear_error) \
+	X(EVP_DigestVerify) \
+	X(EVP_DigestVerifyInit_ex) \
+	X(EVP_MD_CTX_free) \
+	X(EVP_MD_CTX_new) \
+	X(EVP_PKEY_CTX_free) \
+	X(EVP_PKEY_CTX_new_from_name) \
+	X(EVP_PKEY_CTX_set_rsa_padding) \
+	X(EVP_PKEY_free) \
+	X(EVP_PKEY_fromdata) \
+	X(EVP_PKEY_fromdata_init) \
+	X(EVP_PKEY_get_base_id) \
+	X(EVP_PKEY_new_raw_public_key) \
+	X(OPENSSL_init_crypto) \
+	X(PEM_read_bio) \
+	X(X509_free) \
+	X(X509_get_pubkey) \
+	X(d2i_PUBKEY) \
+	X(d2i_PublicKey) \
+	X(d2i_X509)
+
+static const struct algorithm {
+	const char *name;
+	int key_type;
+	const char *digest;
+	int padding;		/* of RSA */
+	size_t number_size;	/* of ECDSA, whose signature has two */
+} algorithms[] = {
+	{ "RS256", EVP_PKEY_RSA, "SHA256", RSA_PKCS1_PADDING },
+	{ "RS384", EVP_PKEY_RSA, "SHA384", RSA_PKCS1_PADDING },
+	{ "RS512", EVP_PKEY_RSA, "SHA512", RSA_PKCS1_PADDING },
+	{ "PS256", EVP_PKEY_RSA, "SHA256", RSA_PKCS1_PSS_PADDING },
+	{ "PS384", EVP_PKEY_RSA, "SHA384", RSA_PKCS1_PSS_PADDING },
+	{ "PS512", EVP_PKEY_RSA, "SHA512", RSA_PKCS1_PSS_PADDING },
+	{ "ES256", EVP_PKEY_EC,  "SHA256", 0, 32 },
+	{ "ES384", EVP_PKEY_EC,  "SHA384", 0, 48 },
+	{ "ES512", EVP_PKEY_EC,  "SHA512", 0, 66 },
+	{ "EdDSA", EVP_PKEY_ED25519 },
+	{ NULL },
+};
+/* clang-format on */
+
+static struct crypto {
+#define X(name) __typeof__(name) *name;
+	CRYPTO_FUNCTIONS(X)
+#undef X
+} crypto;
+
+enum err
+signature_load(struct buf *why)
+{
+	static const struct library_function functions[] = {
+#define X(name) { #name, offsetof(struct crypto, name) },
+		CRYPTO_FUNCTIONS(X)
+#undef X
+	};
+	enum err err = library_load("libcrypto.so.3", functions,
+	    sizeof(functions) / sizeof(*functions), &crypto, why);
+
+	/* A worker may still use the library when the process exits. */
+	if (err == ERR_OK)
+		crypto.OPENSSL_init_crypto(
+		    OPENSSL_INIT_NO_LOAD_CONFIG | OPENSSL_INIT_NO_ATEXIT, NULL);
+	return (err);
+}
+
+/* --- DER. --- */
+
+static void
+der_put_head(struct buf *out, uint8_t tag, size_t size)
+{
+	buf_put_u8(out, tag);
+	if (size > 0x7f)
+		buf_put_u8(out, size > 0xff ? 0x82 : 0x81);
+	if (size > 0xff)
+		buf_put_u8(out, (uint8_t)(size >> 8));
+	buf_put_u8(out, (uint8_t)size);
+}
+
+static void
+der_put_number(struct buf *out, struct slice number)
+{
+	bool needs_zero;
+
+	while (number.size > 0 && number.data[0] == 0)
+		number = slice_tail(number, 1);
+	needs_zero = number.size == 0 || number.data[0] > 0x7f;
+	der_put_head(out, DER_INTEGER, number.size + needs_zero);
+	if (needs_zero)
+		buf_put_u8(out, 0);
+	buf_put_slice(out, number);
+}
+
+/* Both a key of RSA and a signature of ECDSA are a pair of numbers. */
+static void
+der_put_pair(struct buf *out, struct slice first, struct slice second)
+{
+	struct buf both = { 0 };
+
+	der_put_number(&both, first);
+	der_put_number(&both, second);
+	der_put_head(out, DER_SEQUENCE, both.size);
+	buf_put_slice(out, buf_slice(&both));
+	buf_deinit(&both);
+}
+
+/* --- Keys. Each function returns NULL if there is no valid one. --- */
+
+/* Read the first certificate or, if allowed, bare key. As in Consul, the label
+ * of a block does not count. */
+static EVP_PKEY *
+key_of_pem(struct slice text, bool may_be_bare)
+{
+	BIO *in = crypto.BIO_new_mem_buf(text.data, (int)text.size);
+	EVP_PKEY *key = NULL;
+	char *label, *header;
+	uint8_t *der;
+	long size;
+
+	while (key == NULL && in != NULL &&
+	       crypto.PEM_read_bio(in, &label, &header, &der, &size) == 1) {
+		X509 *certificate =
+		    crypto.d2i_X509(NULL, &(const uint8_t *){ der }, size);
+
+		if (certificate != NULL)
+			key = crypto.X509_get_pubkey(certificate);
+		else if (may_be_bare)
+			key = crypto.d2i_PUBKEY(
+			    NULL, &(const uint8_t *){ der }, size);
+		crypto.X509_free(certificate);
+		crypto.OPENSSL_free(label);
+		crypto.OPENSSL_free(header);
+		crypto.OPENSSL_free(der);
+	}
+	crypto.BIO_free(in);
+	return (key);
+}
+
+static EVP_PKEY *
+key_of_rsa(struct slice modulus, struct slice exponent)
+{
+	struct buf der = { 0 };
+	EVP_PKEY *key;
+
+	if (modulus.size > NUMBER_BYTES_MAX || exponent.size > sizeof(int64_t))
+		return (NULL);
+	der_put_pair(&der, modulus, exponent);
+	key = crypto.d2i_PublicKey(
+	    EVP_PKEY_RSA, NULL, &(const uint8_t *){ der.data }, (long)der.size);
+	buf_deinit(&der);
+	return (key);
+}
+
+static EVP_PKEY *
+key_of_point(
+    struct slice curve, struct slice x, struct slice y, struct arena *arena)
+{
+	EVP_PKEY_CTX *context =
+	    crypto.EVP_PKEY_CTX_new_from_name(NULL, "EC", NULL);
+	struct buf point = { 0 };
+	EVP_PKEY *key = NULL;
+
+	buf_put_u8(&point, POINT_CONVERSION_UNCOMPRESSED);
+	buf_put_slice(&point, x);
+	buf_put_slice(&point, y);
+	if (context != NULL && crypto.EVP_PKEY_fromdata_init(context) == 1) {
+		OSSL_PARAM parts[] = {
+			OSSL_PARAM_utf8_string(
+			    "group", arena_text(arena, curve), curve.size),
+			OSSL_PARAM_octet_string("pub", point.data, point.size),
+			OSSL_PARAM_END,
+		};
+
+		crypto.EVP_PKEY_fromdata(
+		    context, &key, EVP_PKEY_PUBLIC_KEY, parts);
+	}
+	crypto.EVP_PKEY_CTX_free(context);
+	buf_deinit(&point);
+	return (key);
+}
+
+static EVP_PKEY *
+key_of_json(const struct json *jwk, struct arena *arena)
+{
+	struct slice type = jwt_text(jwk, "kty"), curve = jwt_text(jwk, "crv");
+	bool is_rsa = slice_is(type, "RSA");
+	struct slice first =
+	    jwt_base64(jwt_text(jwk, is_rsa ? "n" : "x"), arena);
+	struct slice second =
+	    jwt_base64(jwt_text(jwk, is_rsa ? "e" : "y"), arena);
+
+	if (first.size == 0)
+		return (NULL);
+	if (is_rsa && second.size > 0)
+		return (key_of_rsa(first, second));
+	if (slice_is(type, "EC") &&
+	    (slice_is(curve, "P-256") || slice_is(curve, "P-384") ||
+		slice_is(curve, "P-521")))
+		return (key_of_point(curve, first, second, arena));
+	if (slice_is(type, "OKP") && slice_is(curve, "Ed25519"))
+		return (crypto.EVP_PKEY_new_raw_public_key(
+		    EVP_PKEY_ED25519, NULL, first.data, first.size));
+	return (NULL);
+}
+
+static void
+key_free(EVP_PKEY *key)
+{
+	crypto.EVP_PKEY_free(key);
+	crypto.ERR_clear_error();
+}
+
+static bool
+pem_is_usable(struct slice text, bool may_be_bare)
+{
+	EVP_PKEY *key = key_of_pem(text, may_be_bare);
+	int type =
+	    key == NULL ? EVP_PKEY_NONE : crypto.EVP_PKEY_get_base_id(key);
+
+	key_free(key);
+	return (type == EVP_PKEY_RSA || type == EVP_PKEY_EC ||
+		type == EVP_PKEY_ED25519);
+}
+
+bool
+pem_has_key(struct slice text)
+{
+	return (pem_is_usable(text, true));
+}
+
+bool
+pem_has_certificate(struct slice text)
+{
+	return (pem_is_usable(text, false));
+}
+
+/* --- Signatures. --- */
+
+static const struct algorithm *
+algorithm_find(struct slice name)
+{
+	for (const struct algorithm *a = algorithms; a->name != NULL; a++) {
+		if (slice_is(name, a->name))
+			return (a);
+	}
+	return (NULL);
+}
+
+bool
+signature_knows(struct slice algorithm)
+{
+	return (algorithm_find(algorithm) != NULL);
+}
+
+static bool
+verify(const struct algorithm *a, EVP_PKEY *key, struct slice text,
+    struct slice signature)
+{
+	EVP_MD_CTX *context = crypto.EVP_MD_CTX_new();
+	EVP_PKEY_CTX *options;
+	bool is_valid = context != NULL &&
+			crypto.EVP_DigestVerifyInit_ex(context, &options,
+			    a->digest, NULL, NULL, key, NULL) == 1 &&
+			(a->padding == 0 || crypto.EVP_PKEY_CTX_set_rsa_padding(
+						options, a->padding) == 1) &&
+			crypto.EVP_DigestVerify(context, signature.data,
+			    signature.size, text.data, text.size) == 1;
+
+	crypto.EVP_MD_CTX_free(context);
+	return (is_valid);
+}
+
+/* Returns true if the key has signed the token. Frees the key. */
+static bool
+key_try(EVP_PKEY *key, const struct jwt *jwt)
+{
+	const struct algorithm *a = algorithm_find(jwt->algorithm);
+	struct slice signature = jwt->signature;
+	struct buf der = { 0 };
+	bool is_valid = false;
+
+	if (key != NULL && a != NULL &&
+	    crypto.EVP_PKEY_get_base_id(key) == a->key_type) {
+		if (a->key_type != EVP_PKEY_EC) {
+			is_valid = verify(a, key, jwt->signed_part, signature);
+		} else if (signature.size == 2 * a->number_size) {
+			der_put_pair(&der,
+			    slice_head(signature, a->number_size),
+			    slice_tail(signature, a->number_size));
+			is_valid =
+			    verify(a, key, jwt->signed_part, buf_slice(&der));
+		}
+	}
+	buf_deinit(&der);
+	key_free(key);
+	return (is_valid);
+}
+
+bool
+signature_by_pem(const struct jwt *jwt, struct slice_list keys)
+{
+	for (size_t i = 0; i < keys.count; i++) {
+		if (key_try(key_of_pem(keys.items[i], true), jwt))
+			return (true);
+	}
+	return (false);
+}
+
+bool
+signature_by_set(const struct jwt *jwt, struct slice key_set)
+{
+	struct arena arena = { 0 };
+	const struct json *keys = json_get(jwt_object(key_set, &arena), "keys");
+	const struct json *jwk = keys != NULL ? keys->first : NULL;
+	bool is_valid = false;
+
+	for (; jwk != NULL && !is_valid; jwk = jwk->next) {
+		if (jwt->key_id.size == 0 ||
+		    slice_equal(jwt->key_id, jwt_text(jwk, "kid")))
+			is_valid = key_try(key_of_json(jwk, &arena), jwt);
+	}
+	arena_deinit(&arena);
+	return (is_valid);
+}

@@ -1,0 +1,188 @@
+/* URLs and replies of HTTP; see web_text.h. */
+#include <ctype.h>
+#include <string.h>
+
+#include "common/base/limits.h"
+#include "common/data/chunks.h"
+#include "web_text.h"
+
+#define DIGITS_MAX 9
+
+/* Take the text before the first of these characters, or all of it. */
+static struct slice
+take_until(struct slice *text, const char *ends)
+{
+	struct slice taken = { text->data, 0 };
+
+	while (taken.size < text->size &&
+	       memchr(ends, text->data[taken.size], strlen(ends)) == NULL)
+		taken.size++;
+	*text = slice_tail(*text, taken.size);
+	return (taken);
+}
+
+static bool
+skip(struct slice *text, const char *word)
+{
+	struct slice prefix = slice_of_text(word);
+
+	if (text->size < prefix.size ||
+	    !slice_equal_fold(slice_head(*text, prefix.size), prefix))
+		return (false);
+	*text = slice_tail(*text, prefix.size);
+	return (true);
+}
+
+/* Returns SIZE_MAX unless the text is a decimal number. */
+static size_t
+number_of(struct slice text)
+{
+	size_t number = 0;
+
+	for (size_t i = 0; i < text.size; i++) {
+		if (i == DIGITS_MAX || !isdigit(text.data[i]))
+			return (SIZE_MAX);
+		number = 10 * number + (size_t)(text.data[i] - '0');
+	}
+	return (text.size > 0 ? number : SIZE_MAX);
+}
+
+static bool
+has_scheme(struct slice text)
+{
+	take_until(&text, ":/?");
+	return (skip(&text, "://"));
+}
+
+static const char *
+authority_parse(struct slice text, struct url *url)
+{
+	if (slice_find(text, '@', 0) != SIZE_MAX) {
+		url->user = take_until(&text, "@");
+		skip(&text, "@");
+	}
+	url->authority = text;
+	url->host = take_until(&text, skip(&text, "[") ? "]" : ":");
+	skip(&text, "]");
+	if (url->host.size == 0 || url->host.size > LOGIN_HOST_BYTES_MAX)
+		return ("invalid host in URL");
+	if (text.size == 0)
+		url->port = url->is_secure ? 443 : 80;
+	else if (!skip(&text, ":") ||
+		 (url->port = number_of(text)) > UINT16_MAX)
+		return ("invalid port in URL");
+	return (NULL);
+}
+
+const char *
+url_parse(struct slice text, struct arena *arena, struct url *url)
+{
+	struct slice authority, rest;
+
+	for (size_t i = 0; i < text.size; i++) {
+		if (!isgraph(text.data[i]))
+			return ("invalid character in URL");
+	}
+	*url = (struct url){ .is_secure = skip(&text, "https://") };
+	if (!url->is_secure && !skip(&text, "http://")) {
+		rest = has_scheme(text) ? take_until(&text, ":") : SLICE("");
+		return (arena_text(arena,
+		    arena_printf(arena, "unsupported protocol scheme \"%.*s\"",
+			SLICE_ARGS(rest))));
+	}
+	authority = take_until(&text, "/?#");
+	skip(&text, "/");
+	rest = take_until(&text, "#");
+	url->target = arena_printf(arena, "/%.*s", SLICE_ARGS(rest));
+	return (authority_parse(authority, url));
+}
+
+struct slice
+url_below(struct slice base, struct slice path, struct arena *arena)
+{
+	if (slice_ends_with(base, SLICE("/")))
+		base.size--;
+	return (arena_printf(arena, "%s%.*s%.*s",
+	    has_scheme(base) ? "" : "https://", SLICE_ARGS(base),
+	    SLICE_ARGS(path)));
+}
+
+struct slice
+url_follow(const struct url *base, struct slice location, struct arena *arena)
+{
+	struct slice authority = base->authority, target = base->target;
+	struct slice folder = take_until(&target, "?");
+
+	if (has_scheme(location))
+		return (location);
+	while (folder.data[folder.size - 1] != '/')
+		folder.size--;
+	if (slice_starts_with(location, SLICE("/")))
+		folder.size = 0;
+	if (skip(&location, "//"))
+		authority.size = 0;
+	return (arena_printf(arena, "%s://%.*s%.*s%.*s",
+	    base->is_secure ? "https" : "http", SLICE_ARGS(authority),
+	    SLICE_ARGS(folder), SLICE_ARGS(location)));
+}
+
+/* Take the rest of a line, without the blanks around it. */
+static struct slice
+line_take(struct slice *text)
+{
+	struct slice line = take_until(text, "\n");
+
+	skip(text, "\n");
+	while (line.size > 0 && isspace(line.data[line.size - 1]))
+		line.size--;
+	while (line.size > 0 && isspace(line.data[0]))
+		line = slice_tail(line, 1);
+	return (line);
+}
+
+static const char *
+chunks_read(struct slice text, struct arena *arena, struct slice *out)
+{
+	struct chunk_scan scan = { 0 };
+	struct buf body = { 0 };
+
+	if (chunks_scan(&scan, text) != CHUNKS_DONE)
+		return (scan.why != NULL ? scan.why : "unexpected EOF");
+	chunks_join(slice_head(text, scan.at), &body);
+	*out = slice(arena_text(arena, buf_slice(&body)), body.size);
+	buf_deinit(&body);
+	return (NULL);
+}
+
+const char *
+web_reply_parse(struct slice text, struct arena *arena, struct web_reply *out)
+{
+	struct slice status, length = { 0 };
+	bool is_chunked = false;
+
+	if (!skip(&text, "HTTP/1.1 ") && !skip(&text, "HTTP/1.0 "))
+		return (text.size == 0 ? "EOF" : "malformed HTTP response");
+	*out = (struct web_reply){ .status = line_take(&text) };
+	status = out->status;
+	out->code = number_of(take_until(&status, " "));
+	while (!skip(&text, "\r\n") && !skip(&text, "\n")) {
+		if (text.size == 0)
+			return ("unexpected EOF");
+		if (skip(&text, "Content-Length:"))
+			length = line_take(&text);
+		else if (skip(&text, "Location:"))
+			out->location = line_take(&text);
+		else if (skip(&text, "Transfer-Encoding:"))
+			is_chunked = slice_equal_fold(
+			    line_take(&text), SLICE("chunked"));
+		else
+			line_take(&text);
+	}
+	if (is_chunked)
+		return (chunks_read(text, arena, &out->body));
+	if (length.size > 0 && number_of(length) > text.size)
+		return ("unexpected EOF");
+	out->body =
+	    length.size > 0 ? slice_head(text, number_of(length)) : text;
+	return (NULL);
+}

@@ -1,0 +1,41 @@
+/*
+ * URLs and replies of HTTP/1.1, as far as web.h needs them.
+ *
+ * Memory  results point into the text or the arena
+ * Errors  the parsers return NULL, or the reason why they refuse
+ * Source  RFC 3986, RFC 9112
+ * Tests   tests/catalogd/login_test.c, tests/fuzz/login_fuzz.c
+ */
+#ifndef CATALOGD_WEB_TEXT_H
+#define CATALOGD_WEB_TEXT_H
+
+#include "common/base/arena.h"
+
+struct url {
+	bool is_secure;
+	struct slice user;	/* "name:password", or empty */
+	struct slice authority; /* "[::1]:443" */
+	struct slice host;	/* "::1" */
+	size_t port;
+	struct slice target; /* "/keys?a=b" */
+};
+
+struct web_reply {
+	size_t code;
+	struct slice status; /* "404 Not Found" */
+	struct slice location;
+	struct slice body;
+};
+
+MUST_CHECK const char *url_parse(struct slice, struct arena *, struct url *);
+/* Append a path to a URL, or to a "host:port", which stands for HTTPS. */
+struct slice url_below(struct slice base, struct slice path, struct arena *);
+/* Returns the URL to which a redirect from `base` leads. */
+struct slice url_follow(
+    const struct url *base, struct slice location, struct arena *);
+
+/* Parse all that a server has sent before it closed the connection. */
+MUST_CHECK const char *web_reply_parse(
+    struct slice, struct arena *, struct web_reply *);
+
+#endif
