@@ -155,41 +155,51 @@ name_agents(const struct setup *s, const char *label,
 	return (true);
 }
 
-/* Print a paragraph below the heading of a step. Returns `status`. */
+/* Print a paragraph below the heading of a step. Returns 0. */
 static int
-tell(int status, const char *text)
+tell(const char *text)
 {
 	print_wrapped(stdout, text, 3, 78);
-	return (status);
+	return (0);
+}
+
+/* The same for a step that cannot go on without the operator. */
+static int
+stop(const char *text)
+{
+	tell(text);
+	return (EXIT_WAITING);
 }
 
 static bool
-anonymous_has(const struct setup *s, const char *policy)
+is_in_force(const struct setup *s)
 {
 	const struct json *token =
 	    doc_find(s->tokens, "AccessorID", token_kind.builtin_id);
 
-	return (doc_find(json_get(token, "Policies"), "Name", policy) != NULL);
+	return (
+	    doc_find(json_get(token, "Policies"), "Name", DENY_POLICY) != NULL);
 }
 
-/* Write a policy, and link the anonymous token to it. */
+/* Link the anonymous token to both policies, or to neither. The first one is
+ * not harmless alone, because a rule to read forbids writing. */
 static int
-anonymous_give(struct setup *s, const char *policy, const char *rules)
+set_in_force(struct setup *s, bool is_linked)
 {
+	static const char *const names[] = { ANONYMOUS_POLICY, DENY_POLICY,
+		NULL };
 	const char *id = token_kind.builtin_id;
 	struct run *run = s->run;
-	const struct json *old;
-	struct json *token;
+	const struct json *old = doc_ask(run, "GET", token_kind.path, id, NULL);
+	struct json *token = doc_copy(run, old, JSON_OBJECT);
 
-	if (rules == NULL || setup_policy_write(s, policy, rules, NULL) != 0)
-		return (1);
-	if (anonymous_has(s, policy))
-		return (0);
-	if ((old = doc_ask(run, "GET", token_kind.path, id, NULL)) == NULL)
-		return (run_fail(run, "Error reading the anonymous token"));
-	token = doc_copy(run, old, JSON_OBJECT);
-	doc_push(run, token, "Policies", doc_of_pair(run, "Name", policy));
-	if (object_put(run, &token_kind, id, token) == NULL)
+	for (size_t i = 0; names[i] != NULL; i++) {
+		doc_drop(run, token, "Policies", "Name", names[i]);
+		if (is_linked)
+			doc_push(run, token, "Policies",
+			    doc_of_pair(run, "Name", names[i]));
+	}
+	if (old == NULL || object_put(run, &token_kind, id, token) == NULL)
 		return (run_fail(run, "Error updating the anonymous token"));
 	return (0);
 }
@@ -202,11 +212,28 @@ step_enable(struct setup *s)
 	if (load_members(s) != 0)
 		return (1);
 	if (!name_agents(s, "ACLs are off on", lacks_acls))
-		return (tell(0, "ACLs are on."));
-	tell(0, "Add this to their configuration, and restart them one at a "
-		"time, the servers first. It refuses no request.");
+		return (tell("ACLs are on."));
+	tell("Add this to their configuration, and restart them one at a "
+	     "time, the servers first. Requests need no token yet.");
 	puts("       acl { enabled = true, enable_token_persistence = true }");
 	return (EXIT_WAITING);
+}
+
+static int
+bootstrap_failed(struct run *run)
+{
+	const char *why = buf_text(&run->why);
+
+	if (strstr(why, "no longer allowed") != NULL)
+		return (stop("There is a management token: give it with "
+			     "-token-file. If it is lost, see `acl recover`."));
+	if (strstr(why, "legacy mode") != NULL)
+		return (stop("The servers are not ready. They need a leader, "
+			     "and a primary datacenter with ACLs."));
+	if (strstr(why, "ACL support disabled") != NULL)
+		return (stop("Begin in the primary datacenter, and give its "
+			     "management token here with -token-file."));
+	return (run_fail(run, "Failed ACL bootstrapping"));
 }
 
 static int
@@ -217,16 +244,12 @@ step_bootstrap(struct setup *s)
 	const struct json *token;
 
 	if (*client_token(run->client) != '\0') {
-		tell(0, "You have a token.");
+		tell("You have a token.");
 		return (survey(s));
 	}
 	if ((token = doc_ask(run, "PUT", "/v1/acl/bootstrap", "", NULL)) ==
-	    NULL) {
-		run_fail(run, "Failed ACL bootstrapping");
-		return (say_error(
-		    "If there is a management token, give it with "
-		    "-token-file. If it is lost, see `acl recover`."));
-	}
+	    NULL)
+		return (bootstrap_failed(run));
 	secret = doc_text(run, token, "SecretID");
 	if (file_replace(path, arena_printf(&run->arena, "%s\n", secret), 0600,
 		&run->why) != ERR_OK ||
@@ -278,19 +301,19 @@ step_anonymous(struct setup *s)
 	const char *rules;
 	char *rest;
 
-	if (s->denies || anonymous_has(s, DENY_POLICY))
-		return (tell(
-		    0, "Left as it is, since all else is denied already."));
+	if (s->denies || is_in_force(s))
+		return (
+		    tell("Left as it is, since all else is denied already."));
 	setup_want(&s->wanted, RESOURCE_NODE, NULL, ACCESS_READ);
 	setup_want(&s->wanted, RESOURCE_SERVICE, NULL, ACCESS_READ);
 	want_registered(s);
 	rules = setup_rules_extend(
 	    s->run, setup_policy_read(s, ANONYMOUS_POLICY), &s->wanted);
-	if (anonymous_give(s, ANONYMOUS_POLICY, rules) != 0)
+	if (rules == NULL ||
+	    setup_policy_write(s, ANONYMOUS_POLICY, rules, NULL) != 0)
 		return (1);
-	tell(0,
-	    "DNS and requests without a token have the policy " ANONYMOUS_POLICY
-	    ":");
+	tell("DNS and requests without a token will keep these rights, "
+	     "in " ANONYMOUS_POLICY ":");
 	for (rest = run_printf(s->run, "%s", rules); option_given(rest);)
 		printf("       %s\n", strsep(&rest, "\n"));
 	return (0);
@@ -302,21 +325,24 @@ has_doubts(const struct setup *s)
 {
 	bool has_any = false;
 
-	if (name_agents(s, "No token yet", lacks_token))
-		has_any =
-		    tell(true, "If their API is not open to this machine, "
-			       "run `acl setup -node=NAME` on each, with the "
-			       "management token.");
-	else if (name_agents(s, "Not asked", is_unvisited))
-		has_any = tell(true,
-		    "What was used there since their last visit is missing.");
-	if (name_agents(s, "No full record of what was used", lacks_usage))
-		has_any = tell(true,
-		    "Add what their callers need to " ANONYMOUS_POLICY ".");
-	if (s->is_federated)
-		has_any =
-		    tell(true, "This step applies to all datacenters. Run "
-			       "`acl setup` in each of them first.");
+	if (name_agents(s, "No token yet", lacks_token)) {
+		tell("If their API is not open to this machine, "
+		     "run `acl setup -node=NAME` on each, with the "
+		     "management token.");
+		has_any = true;
+	} else if (name_agents(s, "Not asked", is_unvisited)) {
+		tell("What was used there since their last visit is missing.");
+		has_any = true;
+	}
+	if (name_agents(s, "No full record of what was used", lacks_usage)) {
+		tell("Add what their callers need to " ANONYMOUS_POLICY ".");
+		has_any = true;
+	}
+	if (s->is_federated) {
+		tell("This step applies to all datacenters. Run "
+		     "`acl setup` in each of them first.");
+		has_any = true;
+	}
 	return (has_any);
 }
 
@@ -326,49 +352,53 @@ step_deny(struct setup *s)
 	const char *rules;
 
 	if (s->denies)
-		return (tell(0, "Not needed: default_policy denies."));
-	if (!anonymous_has(s, DENY_POLICY)) {
+		return (tell("Not needed: default_policy denies."));
+	if (!is_in_force(s)) {
 		if (s->options->stays_open)
-			return (tell(
-			    EXIT_WAITING, "Not done, because of -no-deny."));
+			return (stop("Not done, because of -no-deny."));
 		if (!s->options->forces && has_doubts(s))
-			return (tell(EXIT_WAITING,
+			return (stop(
 			    "Not done. To deny all the same, add -force."));
 	}
 	rules = setup_rules_deny_rest(
 	    s->run, setup_policy_read(s, ANONYMOUS_POLICY));
-	if (anonymous_give(s, DENY_POLICY, rules) != 0)
+	if (rules == NULL ||
+	    setup_policy_write(s, DENY_POLICY, rules, NULL) != 0)
+		return (1);
+	if (!is_in_force(s) && set_in_force(s, true) != 0)
 		return (1);
 	return (tell(
-	    0, "All else now needs a token. To go back: acl setup -undo=deny"));
+	    "All else now needs a token. To go back: acl setup -undo=deny"));
 }
 
 static int
 step_default(struct setup *s)
 {
 	if (name_agents(s, "Still \"allow\" on", allows) || !s->denies) {
-		tell(0,
-		    "There a token may do all that its rules do not mention. "
-		    "Add this to the configuration of every agent, and reload "
-		    "it. Agents of Consul need a restart.");
+		tell("There a token may do all that its rules do not mention. "
+		     "Add this to the configuration of every agent, and reload "
+		     "it. Agents of Consul need a restart.");
 		puts("       acl { default_policy = \"deny\" }");
 		return (EXIT_WAITING);
 	}
 	if (name_agents(s, "No token yet", lacks_token))
 		return (EXIT_WAITING);
 	if (name_agents(s, "Not asked", is_unvisited) || s->is_federated)
-		return (tell(0,
-		    "The agents that were asked deny by default. Once all "
-		    "do, " DENY_POLICY " can go: acl setup -undo=deny"));
+		return (
+		    tell("The agents that were asked deny by default. Once all "
+			 "do, " DENY_POLICY " can go: acl setup -undo=deny"));
 	/* It would override wide rules that the anonymous token gets later. */
 	if (setup_policy_delete(s, DENY_POLICY) != 0)
 		return (1);
-	return (tell(0, "All agents deny by default."));
+	return (tell("All agents deny by default."));
 }
 
 static int
 undo_deny(struct setup *s)
 {
+	/* Under a default of deny, DNS depends on the first policy. */
+	if (!s->denies && set_in_force(s, false) != 0)
+		return (1);
 	if (setup_policy_delete(s, DENY_POLICY) != 0)
 		return (1);
 	printf("   The policy " DENY_POLICY " is gone; default_policy is %s.\n",
@@ -380,12 +410,11 @@ static int
 undo_anonymous(struct setup *s)
 {
 	if (s->denies)
-		return (tell(EXIT_WAITING,
-		    "This would stop DNS. First set "
-		    "acl.default_policy to \"allow\" on all agents."));
+		return (stop("This would stop DNS. First set "
+			     "acl.default_policy to \"allow\" on all agents."));
 	if (setup_policy_delete(s, ANONYMOUS_POLICY) != 0)
 		return (1);
-	return (tell(0, "The policy " ANONYMOUS_POLICY " is gone."));
+	return (tell("The policy " ANONYMOUS_POLICY " is gone."));
 }
 
 static int
@@ -480,7 +509,7 @@ setup_work(struct run *run, const void *options)
 		return (1);
 	status = o->undo != NULL ? go_back(&s) : go_forward(&s);
 	if (status == EXIT_WAITING)
-		puts("Run this command again to go on.");
+		puts("Not finished. It is safe to run this command again.");
 	buf_deinit(&s.wanted);
 	return (status);
 }

@@ -39,7 +39,8 @@ class Setup:
 
     def configure(self, agent, **keys):
         with open(agent.data + ".json", "w") as file:
-            json.dump({"acl": {"enabled": True, "enable_token_persistence": True, **keys}}, file)
+            json.dump({"acl": {"enabled": True, "enable_token_persistence": True,
+                               "token_ttl": "0s", **keys}}, file)
 
     def cli(self, *words, status=0, at=None):
         done = subprocess.run(
@@ -95,6 +96,10 @@ class Setup:
                 ("PUT", "catalog/deregister", '{"Node":"c2"}')):
             assert self.s1.ask(method, "/v1/" + path, body).status == 403, path
 
+    def all_is_allowed(self):
+        for right in "key other", "service db", "node c2", "operator":
+            self.cli("acl", "explain", "anonymous", *right.split(), "write")
+
     def waits_for_agents_without_acls(self):
         self.configure(self.c1, enabled=False)
         self.cluster.start()
@@ -118,7 +123,7 @@ class Setup:
         self.says("c2: installed", "setup", "-node=c2", at=self.hidden)
         self.says("Not asked: c2\n", "setup")
         self.says("-no-deny", "setup", "-no-deny", *self.all)
-        assert "setup-deny" not in str(self.objects())
+        self.all_is_allowed()
 
     def keeps_the_management_token_from_other_agents(self):
         seen = []
@@ -174,12 +179,12 @@ class Setup:
                 ("key NAME ACCESS", "explain self key read"),
                 ('access "list"', "explain self node n list"), ("one line", "explain a\nb"),
                 ("-undo takes", "setup -undo=enable"), ('named "x"', "setup -node=x"),
-                ("acl recover", "setup -token-sink-file=none"),
                 ("NUL byte", "policy create -name=x -rules=@nul.hcl"),
                 ("No such policy ID", f"token create {self.manager} -policy-id=")):
             self.says(text, *line.split(" "), status=1)
 
     def recover_works_on_the_leader_only(self):
+        self.says("There is a management token", "setup", "-token-sink-file=lost")
         for folder in self.c1.data, "missing":
             self.says(f"the leader, {self.s1.address}", "recover", "-data-dir=" + folder, status=1)
         token = json.loads(self.cli("acl", "recover", "-format=json", "-data-dir=" + self.s1.data))
@@ -193,7 +198,7 @@ class Setup:
         self.says("All else now needs a token", "setup", "-force")
         self.strangers_are_refused()
         self.cli("acl", "setup", "-undo=deny")
-        assert self.s1.put("/v1/kv/other")
+        self.all_is_allowed()
         self.says("Still have their token: c2\n", "setup", "-undo=agents")
         self.cli("acl", "setup", "-undo=agents", *self.all)
         assert "setup" not in str(self.objects())
