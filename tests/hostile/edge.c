@@ -484,7 +484,7 @@ tokenless(struct daemon *d, const char *argument)
 		    &(struct agent_id){ .id = web, .granted = { &web, 1 } } },
 		{ METHOD_Agent_SetToken,
 		    &(struct agent_set_token){ SLICE("agent_master"), web } },
-		{ METHOD_Serf_Leave, &(struct agent_caller){ 0 } },
+		{ METHOD_Serf_Leave, &(struct agent_caller){ SLICE("") } },
 	};
 
 	(void)argument;
