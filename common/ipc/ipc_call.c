@@ -236,21 +236,38 @@ is_allowed(const struct edge *e, enum frame_kind kind, enum method method)
 	return (row->owner == e->config.self);
 }
 
+/* Returns whether a stranger may be to blame for a request that does not
+ * decode. raftd passes on those of other agents unread, and any daemon may have
+ * been given a text that is too long. */
+static bool
+is_strangers_fault(const struct call *call, enum err err)
+{
+	return (
+	    call->node.id != 0 &&
+	    (err != ERR_INVALID || call->edge->config.peer == DAEMON_raftd));
+}
+
 static void
 call_start(struct edge *e, struct call *call, struct slice payload)
 {
 	const struct type *type = method_rows[call->method].request;
 	struct reader rd;
 	void *request;
+	enum err err;
 
 	call->body = arena_copy(&call->arena, payload);
 	rd = reader(call->body);
 	request = arena_alloc(&call->arena, type->size);
-	if (type_decode(type, &rd, &call->arena, request) != ERR_OK) {
-		edge_violation(e, "request does not decode");
+	err = type_decode(type, &rd, &call->arena, request);
+	if (err != ERR_OK) {
+		if (!is_strangers_fault(call, err))
+			edge_violation(e, "request does not decode");
 		if (call->node.id != 0)
-			call_fail(call, "malformed request of %s",
-			    method_rows[call->method].name);
+			call_fail(call, "malformed request of %s%s",
+			    method_rows[call->method].name,
+			    err == ERR_TOO_BIG
+				? ": a field is larger than its limit"
+				: "");
 		else
 			call_free(call);
 		return;

@@ -148,6 +148,19 @@ def no_method_is_unchecked():
         "Status.Leader", "Status.Peers", "Status.Ping", "Status.RaftStats"}, str(unchecked)
 
 
+def malformed_requests_harm_nobody():
+    for _ in range(12):
+        assert b"malformed request" in rpc("KVS.Get", Token="x" * 2000)
+        assert b"malformed request" in rpc("KVS.Get", Token={})
+        for path in ("kv/a/1?dc=", "catalog/nodes?near=", "health/service/web?cached&near=",
+                     "health/service/web?cached&dc=", "query/plain/execute?cached&near="):
+            assert ask("", "GET", path + "x" * 70000).status in (200, 400, 414, 431, 500)
+            assert ask("", "GET", path + "x" * 5000).status in (200, 400, 500)
+    with open(SERVER.log) as log:
+        assert "Edge is cut" not in log.read()
+    ok(MASTER, "PUT", "kv/a/1", "v", at=CLIENT)
+
+
 def caches_follow_rights():
     token, other = Token("key_prefix:a/:read"), Token("key_prefix:a/:read")
     for _ in range(3):
@@ -363,6 +376,7 @@ with Tap() as TAP:
                 ("a write needs the right to what it replaces", writes_need_what_they_replace),
                 ("an event cannot hide another name in its payload", events_keep_their_name),
                 ("rights to read show no token and no key", secrets_stay_hidden),
+                ("malformed requests of strangers cut no edge", malformed_requests_harm_nobody),
                 ("rights are explained", rights_are_explained),
                 ("the audit log has changes and refusals, and no log a secret", audit_log)):
             TAP.test(title, test)
