@@ -430,12 +430,14 @@ entry_request(const struct entry *e, struct buf *wire)
 	struct slice key = slice_tail(buf_slice(&e->key), sizeof(enum method));
 	struct query_options *options;
 	uint8_t *request;
-	enum err err;
 
 	arena_reset(arena);
 	request = arena_alloc(arena, type->size);
-	err = type_decode_all(type, key, arena, request);
-	assert(err == ERR_OK); /* encoded by key_make() */
+	if (type_decode_all(type, key, arena, request) != ERR_OK) {
+		/* A parameter is too long, and catalogd will say so. */
+		buf_put_slice(wire, key);
+		return;
+	}
 	options = (void *)(request + e->options_at);
 	if (e->is_watched) {
 		options->allow_stale = true;

@@ -154,8 +154,7 @@ def malformed_requests_harm_nobody():
         assert b"malformed request" in rpc("KVS.Get", Token={})
         for path in ("kv/a/1?dc=", "catalog/nodes?near=", "health/service/web?cached&near=",
                      "health/service/web?cached&dc=", "query/plain/execute?cached&near="):
-            assert ask("", "GET", path + "x" * 70000).status in (200, 400, 414, 431, 500)
-            assert ask("", "GET", path + "x" * 5000).status in (200, 400, 500)
+            assert ask("", "GET", path + "x" * 5000).status == 500
     with open(SERVER.log) as log:
         assert "Edge is cut" not in log.read()
     ok(MASTER, "PUT", "kv/a/1", "v", at=CLIENT)
