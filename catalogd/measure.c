@@ -16,6 +16,16 @@ static const struct {
 	{ FSM_TXN, METRIC_fsm_txn, false },
 	{ FSM_QUERY, METRIC_fsm_query, true },
 	{ FSM_AUTOPILOT, METRIC_fsm_autopilot, false },
+	{ FSM_ACL_LEGACY, METRIC_fsm_acl, true },
+	{ FSM_ACL_BOOTSTRAP, METRIC_fsm_acl_token, true },
+};
+
+static const enum metric_id acl_entries[ACL_KIND_COUNT] = {
+	[ACL_TOKENS] = METRIC_fsm_acl_token,
+	[ACL_POLICIES] = METRIC_fsm_acl_policy,
+	[ACL_ROLES] = METRIC_fsm_acl_role,
+	[ACL_BINDING_RULES] = METRIC_fsm_acl_bindingrule,
+	[ACL_AUTH_METHODS] = METRIC_fsm_acl_authmethod,
 };
 
 void
@@ -35,6 +45,33 @@ measure_entry(
 		else
 			metrics_add(entries[i].metric, ms);
 	}
+	for (enum acl_kind k = 0; k < ACL_KIND_COUNT; k++)
+		if (type == acl_kinds[k].set_entry ||
+		    type == acl_kinds[k].delete_entry)
+			metrics_add_labelled(acl_entries[k], &result->op, ms);
+}
+
+void
+measure_acl_write(struct call *call)
+{
+	static const enum metric_id metrics[METHOD_COUNT] = {
+		[METHOD_ACL_TokenSet] = METRIC_acl_token_upsert,
+		[METHOD_ACL_TokenDelete] = METRIC_acl_token_delete,
+		[METHOD_ACL_PolicySet] = METRIC_acl_policy_upsert,
+		[METHOD_ACL_PolicyDelete] = METRIC_acl_policy_delete,
+		[METHOD_ACL_RoleSet] = METRIC_acl_role_upsert,
+		[METHOD_ACL_RoleDelete] = METRIC_acl_role_delete,
+		[METHOD_ACL_BindingRuleSet] = METRIC_acl_bindingrule_upsert,
+		[METHOD_ACL_BindingRuleDelete] = METRIC_acl_bindingrule_delete,
+		[METHOD_ACL_AuthMethodSet] = METRIC_acl_authmethod_upsert,
+		[METHOD_ACL_AuthMethodDelete] = METRIC_acl_authmethod_delete,
+		[METHOD_ACL_TokenClone] = METRIC_acl_token_clone,
+		[METHOD_ACL_Login] = METRIC_acl_login,
+		[METHOD_ACL_Logout] = METRIC_acl_logout,
+		[METHOD_ACL_Apply] = METRIC_acl_apply,
+	};
+
+	call_measure(call, metrics[call->method]);
 }
 
 /* --- Services. --- */

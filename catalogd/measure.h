@@ -9,7 +9,7 @@
 #define CATALOGD_MEASURE_H
 
 #include "catalogd/core/fsm.h"
-#include "common/ipc/rpc_methods.h"
+#include "common/ipc/ipc.h"
 
 /* Called when an entry was applied; `begun` is the time before that. */
 void measure_entry(
@@ -18,5 +18,7 @@ void measure_entry(
 void measure_read(enum method, const void *request, bool has_instances);
 /* Returns whether this is a reply with instances of a service. */
 bool measure_has_instances(enum method, const void *reply);
+/* Measure a call that sets or deletes an ACL object. */
+void measure_acl_write(struct call *);
 
 #endif

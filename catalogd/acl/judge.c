@@ -242,6 +242,20 @@ on_free(struct call *call)
 	identity_release(t->caller);
 }
 
+/* GET acl/token/self without a token asks for the one that was supplied. */
+static void
+self_supply(struct call *call, struct acl_query *q)
+{
+	struct buf body = { 0 };
+
+	if (q->id.size > 0 || !slice_is(q->id_type, "secret"))
+		return;
+	q->id = q->options.token;
+	mark_put(&body, call->body, "TokenID", q->id);
+	call->body = arena_copy(&call->arena, buf_slice(&body));
+	buf_deinit(&body);
+}
+
 /* Returns the request with the agent's token, if it has none of its own. The
  * encoded request gets it too, for the case that it is forwarded. */
 static const void *
@@ -262,6 +276,8 @@ token_supply(struct catalogd *c, struct call *call, const void *request)
 	token = arena_copy(&call->arena, token);
 	copy = memcpy(arena_alloc(&call->arena, size), request, size);
 	memcpy(copy + at, &token, sizeof(token));
+	if (call->method == METHOD_ACL_TokenRead)
+		self_supply(call, (void *)copy);
 	return (copy);
 }
 

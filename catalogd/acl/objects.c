@@ -6,6 +6,7 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/handlers.h"
 #include "catalogd/login/binding.h"
+#include "catalogd/measure.h"
 #include "catalogd/on_writes.h"
 #include "common/acl/rules.h"
 #include "common/data/fsm_kinds.h"
@@ -265,6 +266,7 @@ acl_propose(struct catalogd *c, struct call *call, enum acl_kind kind,
 
 	memcpy(&copy, object, acl_kinds[kind].type->size);
 	acl_hash(kind, &copy, &call->arena);
+	measure_acl_write(call);
 	propose_call(c, call, type, fsm_kind_of(type).entry, &batch);
 }
 
@@ -306,6 +308,7 @@ acl_delete(
 	    shape == &text_type ? (const void *)&name : &is_found;
 	uint8_t type = acl_kinds[kind].delete_entry;
 
+	measure_acl_write(call);
 	if (object == NULL)
 		call_answer(call, shape, reply);
 	else

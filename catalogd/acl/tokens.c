@@ -1,6 +1,7 @@
 /* Creating, updating, cloning and deleting tokens; see objects.h. */
 #include "catalogd/catalogd.h"
 #include "catalogd/handlers.h"
+#include "catalogd/measure.h"
 #include "catalogd/on_writes.h"
 #include "common/acl/rules.h"
 #include "common/ipc/status.h"
@@ -305,8 +306,9 @@ on_acl_legacy_apply(struct daemon *d, struct call *call, const void *request)
 	struct acl_legacy_request r =
 	    *(const struct acl_legacy_request *)request;
 
-	r.write.token =
-	    SLICE(""); /* the log has no use for the caller's secret */
+	measure_acl_write(call);
+	/* The log has no use for the caller's secret. */
+	r.write.token = SLICE("");
 	if (legacy_prepare(call, &r))
 		propose_call(catalogd_of(d), call, FSM_ACL_LEGACY,
 		    &acl_legacy_request_type, &r);

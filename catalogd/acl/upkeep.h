@@ -10,7 +10,8 @@
 #define CATALOGD_ACL_UPKEEP_H
 
 #include <ev.h>
-#include <stdbool.h>
+
+#include "common/base/clock.h"
 
 struct catalogd;
 
@@ -18,6 +19,9 @@ struct acl_upkeep {
 	ev_timer timer;
 	unsigned open_count; /* proposals without a result */
 	bool has_builtins;   /* they were looked after in this term */
+	/* How often first_token.c has looked at the reset file lately. */
+	unsigned look_count;
+	struct instant looks_until;
 };
 
 /* Each of these two does nothing if it is repeated. */

@@ -7,7 +7,6 @@
 
 #include "acl.h"
 #include "acl_fsm.h"
-#include "fsm.h"
 #include "index.h"
 
 static const struct acl_batch no_flags;
@@ -332,17 +331,25 @@ legacy_apply(struct state *s, struct acl_legacy_request *r, struct buf *reply)
 /* --- All types. --- */
 
 enum err
-acl_fsm_apply(struct state *s, uint8_t type, void *entry, struct buf *reply)
+acl_fsm_apply(
+    struct state *s, uint8_t type, void *entry, struct fsm_result *result)
 {
 	enum acl_kind kind = kind_of(type);
 
-	if (type == FSM_ACL_LEGACY)
-		return (legacy_apply(s, entry, reply));
-	if (type == FSM_ACL_BOOTSTRAP)
-		return (bootstrap_apply(s, entry, reply));
+	if (type == FSM_ACL_LEGACY) {
+		result->op = ((struct acl_legacy_request *)entry)->op;
+		return (legacy_apply(s, entry, &result->reply));
+	}
+	if (type == FSM_ACL_BOOTSTRAP) {
+		result->op = SLICE("bootstrap");
+		return (bootstrap_apply(s, entry, &result->reply));
+	}
 	assert(kind < ACL_KIND_COUNT);
-	if (type == acl_kinds[kind].set_entry)
-		return (batch_set(s, kind, entry, reply));
+	if (type == acl_kinds[kind].set_entry) {
+		result->op = SLICE("upsert");
+		return (batch_set(s, kind, entry, &result->reply));
+	}
+	result->op = SLICE("delete");
 	return (batch_delete(s, kind, entry));
 }
 

@@ -11,14 +11,14 @@
 #ifndef CATALOGD_ACL_FSM_H
 #define CATALOGD_ACL_FSM_H
 
-#include "state.h"
+#include "fsm.h"
 
 /* Is this the first byte of an entry or record of access control? */
 bool acl_fsm_takes(uint8_t type);
 /* Apply an entry, decoded as fsm_kinds.h says. If the entry sets one object,
- * *reply gets that object as it is now. */
+ * the reply is that object as it is now. */
 MUST_CHECK enum err acl_fsm_apply(
-    struct state *, uint8_t type, void *entry, struct buf *reply);
+    struct state *, uint8_t type, void *entry, struct fsm_result *);
 MUST_CHECK enum err acl_fsm_load(struct state *, uint8_t type, void *record);
 
 #endif

@@ -348,7 +348,7 @@ entry_apply(struct apply *a, uint8_t type, struct slice body)
 	if (err != ERR_OK)
 		return (ERR_INVALID);
 	if (acl_fsm_takes(type))
-		err = acl_fsm_apply(s, type, request, &a->result->reply);
+		err = acl_fsm_apply(s, type, request, a->result);
 	else
 		err = appliers[type](a, request);
 	if (err != ERR_OK) {

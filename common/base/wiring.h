@@ -11,7 +11,8 @@
 /*
  * One row per daemon.
  * reads    CONFIG: files and folders of the configuration, and node-id, if no
- *          launcher reads them for the daemon (configuration.h);
+ *          launcher reads them for the daemon (configuration.h), and then for
+ *          catalogd the file that resets the ACL bootstrap;
  *          PAGE: the generation page; NAMES: the resolver's files (names.h);
  *          SYSTEM: /etc and the folders of CA certificates, for checks, and
  *          the resolver's files where they are links out of /etc;

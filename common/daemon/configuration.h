@@ -10,6 +10,8 @@
  *           (config_copy) or the reason why there is none
  * TLS       after the id come a wish and the paths of the files; the copy is
  *           that of tls_files_copy()
+ * Reset     after the id come that wish and an index as a be64; the copy is the
+ *           number of reset_file_take(). Only catalogd may ask
  */
 #ifndef COMMON_CONFIGURATION_H
 #define COMMON_CONFIGURATION_H
@@ -30,6 +32,7 @@ enum configuration_wish {
 	CONFIGURATION_TLS,
 	CONFIGURATION_TLS_CHECK, /* an empty copy if the files are usable */
 	CONFIGURATION_TLS_WATCH, /* answered with a status of its own */
+	CONFIGURATION_RESET,
 };
 
 /* Returns a hash of the agent's flags that say which files are read. */

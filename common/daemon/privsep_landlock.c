@@ -24,6 +24,7 @@
 #include "names.h"
 #include "powers_record.h"
 #include "privsep_parts.h"
+#include "reset_file.h"
 
 #define READ_ACCESS (LANDLOCK_ACCESS_FS_READ_FILE | LANDLOCK_ACCESS_FS_READ_DIR)
 #define WRITE_ACCESS                                                         \
@@ -240,6 +241,10 @@ allow_reads(const struct ruleset *ruleset, const struct privsep_scope *scope)
 	    scope->config->keys.node_id.size == 0)
 		allow_below(
 		    ruleset, scope->config->data_dir, "node-id", POWERS_READ);
+	if (scope->id == DAEMON_catalogd && !scope->config->is_copy &&
+	    scope->config->data_dir[0] != '\0')
+		allow_below(
+		    ruleset, scope->config->data_dir, RESET_FILE, POWERS_READ);
 	if (scope->row->reads & READ_PAGE)
 		allow_below(ruleset, scope->run_dir, "genpage", POWERS_READ);
 	if (scope->row->reads & READ_METRICS)

@@ -48,7 +48,8 @@ is_opaque(const struct type *type)
 	static const char *const names[] = { "ServiceDefinition", "CheckType",
 		"CheckDefinition", "HealthCheckDefinition", "ServiceConnect",
 		"ConnectProxyConfig", "Upstream", "ExposePath",
-		"DeregisterRequest", "Session" };
+		"DeregisterRequest", "Session", "ACLToken", "ACLPolicy",
+		"ACLRole", "ACLAuthMethod" };
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
 		if (strcmp(type->name, names[i]) == 0)
@@ -59,7 +60,7 @@ is_opaque(const struct type *type)
 bool
 json_read_has_aliases(const struct type *type)
 {
-	return (is_opaque(type) &&
+	return (is_opaque(type) && strncmp(type->name, "ACL", 3) != 0 &&
 		strcmp(type->name, "HealthCheckDefinition") != 0 &&
 		strcmp(type->name, "DeregisterRequest") != 0);
 }

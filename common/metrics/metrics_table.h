@@ -47,6 +47,20 @@ enum metric_kind {
 	/* writes and reads at the server */                                   \
 	X(catalog_register,   SAMPLE,  "catalog.register",       "")           \
 	X(catalog_deregister, SAMPLE,  "catalog.deregister",     "")           \
+	X(acl_token_upsert,   SAMPLE,  "acl.token.upsert",       "")           \
+	X(acl_token_delete,   SAMPLE,  "acl.token.delete",       "")           \
+	X(acl_policy_upsert,  SAMPLE,  "acl.policy.upsert",      "")           \
+	X(acl_policy_delete,  SAMPLE,  "acl.policy.delete",      "")           \
+	X(acl_role_upsert,    SAMPLE,  "acl.role.upsert",        "")           \
+	X(acl_role_delete,    SAMPLE,  "acl.role.delete",        "")           \
+	X(acl_bindingrule_upsert, SAMPLE,  "acl.bindingrule.upsert", "")       \
+	X(acl_bindingrule_delete, SAMPLE,  "acl.bindingrule.delete", "")       \
+	X(acl_authmethod_upsert, SAMPLE,  "acl.authmethod.upsert",  "")        \
+	X(acl_authmethod_delete, SAMPLE,  "acl.authmethod.delete",  "")        \
+	X(acl_token_clone,    SAMPLE,  "acl.token.clone",        "")           \
+	X(acl_login,          SAMPLE,  "acl.login",              "")           \
+	X(acl_logout,         SAMPLE,  "acl.logout",             "")           \
+	X(acl_apply,          SAMPLE,  "acl.apply",              "")           \
 	X(kvs_apply,          SAMPLE,  "kvs.apply",              "")           \
 	X(session_apply,      SAMPLE,  "session.apply",          "")           \
 	X(session_renew,      SAMPLE,  "session.renew",          "")           \
@@ -67,6 +81,12 @@ enum metric_kind {
 	/* the state machine */                                                \
 	X(fsm_register,       SAMPLE,  "fsm.register",           "")           \
 	X(fsm_deregister,     SAMPLE,  "fsm.deregister",         "")           \
+	X(fsm_acl,            SAMPLE,  "fsm.acl",                "op")         \
+	X(fsm_acl_token,      SAMPLE,  "fsm.acl.token",          "op")         \
+	X(fsm_acl_policy,     SAMPLE,  "fsm.acl.policy",         "op")         \
+	X(fsm_acl_role,       SAMPLE,  "fsm.acl.role",           "op")         \
+	X(fsm_acl_bindingrule, SAMPLE,  "fsm.acl.bindingrule",    "op")        \
+	X(fsm_acl_authmethod, SAMPLE,  "fsm.acl.authmethod",     "op")         \
 	X(fsm_kvs,            SAMPLE,  "fsm.kvs",                "op")         \
 	X(fsm_session,        SAMPLE,  "fsm.session",            "op")         \
 	X(fsm_tombstone,      SAMPLE,  "fsm.tombstone",          "op")         \

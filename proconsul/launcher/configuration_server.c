@@ -13,6 +13,7 @@
 #include "common/daemon/configuration.h"
 #include "common/daemon/privsep.h"
 #include "common/data/secret.h"
+#include "common/daemon/reset_file.h"
 #include "configuration_server.h"
 #include "place_parts.h"
 #include "tls_reader.h"
@@ -80,6 +81,31 @@ answer(int fd, char status, struct slice text)
 	return (is_sent);
 }
 
+/* The folder is that of our own configuration, so a daemon chooses no path. */
+static enum err
+reset_answer(enum daemon_id daemon, struct slice request, int argc, char **argv,
+    struct buf *copy, struct buf *why)
+{
+	struct reader from = reader(slice_tail(request, 1));
+	struct buf folder = { 0 };
+	struct config *config;
+	enum err err = ERR_OK;
+
+	if (daemon != DAEMON_catalogd) {
+		buf_put_text(why, "only catalogd may ask for " RESET_FILE);
+		return (ERR_REFUSED);
+	}
+	if ((config = config_load_keys(argc, argv, why)) == NULL)
+		return (ERR_REFUSED);
+	buf_put_slice(&folder, config->keys.data_dir);
+	if (folder.size > 0)
+		err = reset_file_take(
+		    buf_text(&folder), read_be64(&from), copy, why);
+	buf_deinit(&folder);
+	config_free(config);
+	return (err);
+}
+
 /* Fill *copy or *why. Returns the status of the answer. */
 static char
 prepare(enum daemon_id daemon, struct slice request, int argc, char **argv,
@@ -95,6 +121,8 @@ prepare(enum daemon_id daemon, struct slice request, int argc, char **argv,
 	request = slice_tail(request, sizeof(id));
 	if (request.size == 0)
 		err = config_copy(daemon, argc, argv, copy, why);
+	else if (request.data[0] == CONFIGURATION_RESET)
+		err = reset_answer(daemon, request, argc, argv, copy, why);
 	else
 		err = tls_reader_answer(daemon, request, argc, argv, copy, why);
 	if (err != ERR_OK)

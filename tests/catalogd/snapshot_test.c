@@ -201,7 +201,7 @@ test_cut_and_damaged(void)
 	world_deinit(&w);
 }
 
-/* Records of a type that we do not use (here an ACL token) are kept, and
+/* Records of a type that we do not use (here an intention) are kept, and
  * written to our next snapshot unchanged. */
 static void
 test_unused_records_are_kept(void)
@@ -213,11 +213,11 @@ test_unused_records_are_kept(void)
 	pack_map(&bytes, 1);
 	pack_text(&bytes, "LastIndex");
 	pack_uint(&bytes, 7);
-	buf_put_u8(&bytes, 17);
+	buf_put_u8(&bytes, 12);
 	pack_map(&bytes, 1);
-	pack_text(&bytes, "AccessorID");
+	pack_text(&bytes, "ID");
 	pack_text(&bytes, "a");
-	buf_put_u8(&bytes, 17);
+	buf_put_u8(&bytes, 12);
 	pack_map(&bytes, 0);
 	CHECK_EQ(read_in(&s, buf_slice(&bytes), 3, &why), ERR_OK);
 	buf_put_u8(&bytes, 29);
@@ -433,7 +433,7 @@ static void
 test_unsupported_entries(void)
 {
 	static const char *const names[] = { "fsm-012-Intention",
-		"fsm-017-ACLTokenSet", "fsm-022-ConfigEntry-proxy-defaults" };
+		"fsm-022-ConfigEntry-proxy-defaults" };
 	struct world w;
 
 	world_init(&w);

@@ -10,7 +10,7 @@
 #include <string.h>
 #include <zlib.h>
 
-#include "common/data/acl_types.h"
+#include "common/data/fsm_kinds.h"
 #include "common/data/msgpack.h"
 #include "common/ipc/rpc_methods.h"
 #include "tests/lib/tap.h"
@@ -38,12 +38,6 @@ static const struct {
 	const char *name;
 	const struct type *request, *reply;
 } extra_methods[] = {
-	{ "ACL.PolicyResolve", &acl_policies_get_type,
-	    &acl_policies_found_type },
-	{ "ACL.PolicySet", &acl_policy_set_type, &acl_policy_type },
-	{ "ACL.RoleSet", &acl_role_set_type, &acl_role_type },
-	{ "ACL.TokenRead", &acl_token_get_type, &acl_token_found_type },
-	{ "ACL.TokenSet", &acl_token_set_type, &acl_token_type },
 	{ "ConfigEntry.Apply", &raw_type, &boolean_type },
 	{ "ConfigEntry.Get", &config_entry_query_type, &raw_type },
 	{ "ConfigEntry.List", &config_entry_query_type, &raw_type },
@@ -62,30 +56,16 @@ static const struct {
 };
 
 /* docs/consul/raft.md 6: the struct after each type byte, in the log and in a
- * snapshot. */
+ * snapshot, where fsm_kinds.h has none. */
 static const struct fsm_row {
 	const struct type *entry, *record;
 } fsm_rows[] = {
-	[0] = { &register_request_type, &register_request_type },
-	[1] = { &deregister_request_type, NULL },
-	[2] = { &kvs_request_type, &dir_entry_type },
-	[3] = { &session_request_type, &session_type },
-	[5] = { &tombstone_request_type, &dir_entry_type },
-	[6] = { &coordinates_type, &coordinates_type },
-	[7] = { &prepared_query_request_type, &prepared_query_type },
-	[8] = { &txn_request_type, NULL },
-	[9] = { &autopilot_set_config_request_type, &autopilot_config_type },
 	[12] = { &intention_request_type, &intention_type },
 	[13] = { &ca_request_type, &ca_root_type },
 	[14] = { NULL, &ca_consul_provider_state_type },
 	[15] = { NULL, &ca_configuration_type },
-	[16] = { NULL, &index_entry_type },
-	[17] = { &acl_tokens_set_type, &acl_token_type },
-	[18] = { &acl_tokens_delete_type, NULL },
-	[19] = { &acl_policies_set_type, &acl_policy_type },
 	[21] = { &ca_leaf_request_type, NULL },
 	[22] = { &raw_type, &raw_type },
-	[23] = { &acl_roles_set_type, &acl_role_type },
 	[29] = { NULL, &free_form_type },
 	[30] = { &federation_state_request_type,
 	    &federation_state_request_type },
@@ -196,6 +176,16 @@ check_call(struct slice bytes, bool is_request)
 	CHECK(reader_done(&rd));
 }
 
+static struct fsm_row
+fsm_row_of(uint8_t type)
+{
+	struct fsm_kind kind = fsm_kind_of(type);
+
+	if (fsm_rows[type].entry != NULL || fsm_rows[type].record != NULL)
+		return (fsm_rows[type]);
+	return ((struct fsm_row){ kind.entry, kind.record });
+}
+
 static void
 check_fsm_entry(struct slice data)
 {
@@ -205,7 +195,7 @@ check_fsm_entry(struct slice data)
 	CHECK(type < sizeof(fsm_rows) / sizeof(fsm_rows[0]));
 	if (type >= sizeof(fsm_rows) / sizeof(fsm_rows[0]))
 		return;
-	check_any_object(fsm_rows[type].entry, &rd);
+	check_any_object(fsm_row_of(type).entry, &rd);
 	CHECK(reader_done(&rd));
 }
 
@@ -234,7 +224,7 @@ check_state(struct slice state)
 		CHECK(type < sizeof(fsm_rows) / sizeof(fsm_rows[0]));
 		if (type >= sizeof(fsm_rows) / sizeof(fsm_rows[0]))
 			return;
-		check_any_object(fsm_rows[type].record, &rd);
+		check_any_object(fsm_row_of(type).record, &rd);
 	}
 	CHECK(!rd.has_failed);
 }
@@ -442,12 +432,19 @@ test_raft(void)
 	check_folder("tests/vectors/raft", 48);
 }
 
+static void
+test_acl(void)
+{
+	check_folder("tests/vectors/acl", 73);
+}
+
 int
 main(void)
 {
 	arena_init(&arena);
 	RUN(test_calls);
 	RUN(test_raft);
+	RUN(test_acl);
 	arena_deinit(&arena);
 	return (tap_done());
 }

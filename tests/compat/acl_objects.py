@@ -248,8 +248,11 @@ def main():
                 for agent in pair:
                     upgrade_wait(agent)
             for step in part():
-                alike.same("acl objects: " + " ".join(map(str, step)),
-                           *(agent.step(*step) for agent in pair), part.__name__)
+                name = " ".join(map(str, step))
+                real, ours = (agent.step(*step) for agent in pair)
+                if real[::2] == ours[::2]:
+                    name = "headers of " + name
+                alike.same("acl objects: " + name, real, ours, part.__name__)
         for content in (b"", b"x", b"0", b"-N", b"99999", b" Nx", b"N\n"):
             alike.same(f"acl objects: reset by {content}",
                        *(reset(agent, content) for agent in pair), "reset")
