@@ -45,6 +45,8 @@
 #include "servers.h"
 #include "catalogd/core/snapshot.h"
 #include "catalogd/core/state.h"
+#include "catalogd/acl/replication.h"
+#include "catalogd/acl/token_cache.h"
 #include "trash.h"
 #include "watch.h"
 
@@ -83,6 +85,9 @@ struct catalogd {
 	TAILQ_HEAD(, lock_wait) lock_waits; /* on_kvs.c */
 	struct bootstrap bootstrap;
 	bool has_left_raft; /* a leaving leader removed itself from Raft */
+	bool has_left_legacy_acls; /* see acl_mode() */
+	struct token_cache token_cache;
+	struct replication replication;
 	struct autopilot autopilot;
 	struct agent_tokens tokens;
 	struct pending_coordinates coordinates;

@@ -5,6 +5,7 @@
 
 #include "catalogd/acl/judge.h"
 #include "catalogd.h"
+#include "catalogd/acl/place.h"
 #include "peer.h"
 #include "common/data/log.h"
 #include "common/metrics/metrics.h"
@@ -12,7 +13,6 @@
 #include "servers.h"
 
 #define PAUSE_SHARE 16 /* Consul's jitterFraction */
-#define NO_SERVERS  SLICE("No known Consul servers")
 #define NOT_READY   SLICE("Not ready to serve consistent reads")
 
 /* A call that another server answers, or that waits; in the arena of the
@@ -53,6 +53,8 @@ where_of(enum method method)
 		{ METHOD_Status_Ping, ANYWHERE },
 		/* Only changes a timer of the leader. */
 		{ METHOD_Session_Renew, AT_LEADER },
+		/* Only the leader replicates. */
+		{ METHOD_ACL_ReplicationStatus, AT_LEADER },
 	};
 
 	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++)
@@ -299,15 +301,6 @@ enum verdict {
 	FOR_US_IF_LEADING, /* raftd must confirm that we lead */
 };
 
-static void
-handle_here(struct forward *f)
-{
-	struct catalogd *c = f->owner;
-
-	judge_call(c->daemon, f->call, f->request,
-	    c->forwarding.methods[f->call->method].handler);
-}
-
 /* Consul's forward(), for calls to our own datacenter. */
 static enum verdict
 verdict_of(const struct forward *f)
@@ -329,6 +322,26 @@ verdict_of(const struct forward *f)
 	if (options != NULL && options->require_consistent && !is_sole)
 		return (FOR_US_IF_LEADING);
 	return (role_is_fresh(c) ? FOR_US : FOR_US_IF_LEADING);
+}
+
+/* We may have lost the leadership while the token was fetched. */
+static void
+on_admitted(struct daemon *d, struct call *call, const void *request)
+{
+	struct forward *f = call->forward;
+
+	if (!role_can_write(f->owner) && verdict_of(f) == FOR_OTHERS)
+		try(f);
+	else
+		f->owner->forwarding.methods[call->method].handler(
+		    d, call, request);
+}
+
+static void
+handle_here(struct forward *f)
+{
+	if (!place_divert(f->owner, f->call, f->request))
+		judge_call(f->owner->daemon, f->call, f->request, on_admitted);
 }
 
 /* Measure how long a consistent read waited for the confirmation. */
@@ -399,7 +412,7 @@ try_as_client(struct forward *f)
 	struct slice address = servers_first(&f->owner->servers);
 
 	if (address.size == 0)
-		call_fail_text(f->call, NO_SERVERS);
+		call_fail_text(f->call, SERVERS_NONE);
 	else if (!servers_may_ask(f->owner))
 		call_fail_text(f->call, PEER_RATE_EXCEEDED);
 	else

@@ -55,6 +55,7 @@ leader_member(struct catalogd *c, const struct serf_member *serf)
 	const char *datacenter = c->daemon->config->datacenter;
 
 	if (member_is_server(&m->serf, datacenter)) {
+		acl_mode_member(c, &m->serf);
 		peers_address(c, &m->serf);
 		bootstrap_check(c);
 		peers_check(c);
@@ -95,6 +96,7 @@ leader_gossipd_up(struct catalogd *c)
 	const struct serf_members_request request = { 0 };
 
 	announce(c);
+	acl_mode_announce(c);
 
 	/* gossipd sends this answer after its first report of all members, so
 	 * it marks the end of the list. */
@@ -105,6 +107,15 @@ leader_gossipd_up(struct catalogd *c)
 
 /* --- Gaining and losing leadership. --- */
 
+void
+leader_acls_reset(struct catalogd *c)
+{
+	acl_leader_stop(c);
+	if (c->leader.is_leading && acl_mode(c) == ACL_MODE_ON)
+		acl_leader_start(c);
+	replication_reset(c);
+}
+
 static void
 leader_gained(struct catalogd *c)
 {
@@ -113,7 +124,7 @@ leader_gained(struct catalogd *c)
 	log_info(LOG_NAME, "cluster leadership acquired", "");
 	c->leader.is_announced = false;
 	announce(c);
-	acl_leader_start(c);
+	leader_acls_reset(c);
 	autopilot_start(c);
 	sessions_start(c);
 	tombstones_start(c);
@@ -127,7 +138,7 @@ leader_lost(struct catalogd *c)
 	c->leader.is_leading = false;
 	log_info(LOG_NAME, "cluster leadership lost", "");
 	ev_timer_stop(c->daemon->loop, &c->leader.reconcile);
-	acl_leader_stop(c);
+	leader_acls_reset(c);
 	autopilot_stop(c);
 	sessions_stop(c);
 	tombstones_stop(c);
@@ -187,6 +198,5 @@ leader_restored(struct catalogd *c)
 	sessions_stop(c);
 	sessions_start(c);
 	tombstones_hint(c, c->applied);
-	acl_leader_stop(c);
-	acl_leader_start(c);
+	leader_acls_reset(c);
 }

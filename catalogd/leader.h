@@ -55,6 +55,8 @@ struct leader {
 void leader_init(struct catalogd *);
 /* Start or stop the duties if our role has changed. */
 void leader_update(struct catalogd *);
+/* Start the duties of ACLs afresh, or stop them, as role and mode demand. */
+void leader_acls_reset(struct catalogd *);
 /* Called after an entry was applied, and after a snapshot replaced the
  * state. */
 void leader_changes(struct catalogd *);

@@ -92,6 +92,8 @@ static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_ACL_AuthMethodList] = on_read,
 	[METHOD_ACL_Get] = on_read,
 	[METHOD_ACL_List] = on_read,
+	[METHOD_ACL_GetPolicy] = on_acl_get_policy,
+	[METHOD_ACL_ReplicationStatus] = on_acl_replication_status,
 	[METHOD_Txn_Apply] = on_txn_apply,
 	[METHOD_Txn_Read] = on_txn_read,
 	[METHOD_Status_Leader] = on_status_leader,
@@ -173,6 +175,7 @@ catalogd_open(struct daemon *d)
 	agent_tokens_init(c);
 	servers_init(c);
 	router_init(c);
+	token_cache_init(&c->token_cache);
 	forward_init(c, handlers);
 	leader_init(c);
 	logins_open(c);

@@ -100,7 +100,8 @@ on_lan(void *arg, const struct answer *answer)
 		struct remote *r = arena_alloc(&work->call->arena, sizeof(*r));
 
 		*r = (struct remote){ .owner = work->owner,
-			.call = work->call,
+			.arena = &work->call->arena,
+			.deadline = work->call->deadline,
 			.datacenter = work->others.items[i],
 			.method = METHOD_Internal_KeyringOperation,
 			.done = on_remote,

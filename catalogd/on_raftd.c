@@ -50,6 +50,7 @@ void
 catalogd_ready(struct catalogd *c)
 {
 	role_trust(c);
+	acl_mode_applied(c);
 	leader_update(c);
 	forward_release(c);
 }

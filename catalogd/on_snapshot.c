@@ -164,7 +164,8 @@ open_remote(struct opening *o)
 	};
 
 	o->probe = (struct remote){ .owner = o->owner,
-		.call = o->call,
+		.arena = &o->call->arena,
+		.deadline = o->call->deadline,
 		.datacenter = request.datacenter,
 		.method = METHOD_Status_Leader,
 		.done = on_probed,

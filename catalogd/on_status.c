@@ -100,8 +100,13 @@ yes_or_no(bool is_so)
 static struct slice
 acl_word(const struct catalogd *c)
 {
-	return (c->daemon->config->keys.acl.enabled ? SLICE("enabled")
-						    : SLICE("disabled"));
+	static const char *const words[] = {
+		[ACL_MODE_OFF] = "disabled",
+		[ACL_MODE_ON] = "enabled",
+		[ACL_MODE_LEGACY] = "legacy",
+	};
+
+	return (slice_of_text(words[acl_mode(c)]));
 }
 
 static void

@@ -145,6 +145,21 @@ rival_log(const struct quorum_members *all)
 	}
 }
 
+/* A server without ACLs would answer stale reads to anybody, and may be a
+ * release that stops at their log entries. */
+static bool
+is_kept_out(const struct catalogd *c, const struct serf_member *m)
+{
+	if (m->status != MEMBER_ALIVE || acl_mode(c) != ACL_MODE_ON ||
+	    acl_mode_of(m) != ACL_MODE_OFF)
+		return (false);
+	log_error(LOG_NAME,
+	    "server has ACLs disabled; it is not added to Raft unless it is a "
+	    "peer already",
+	    "member=%.*s", SLICE_ARGS(m->name));
+	return (true);
+}
+
 /* The servers among the members. The list is in the scratch arena. */
 static struct quorum_members
 servers_of(struct catalogd *c)
@@ -161,6 +176,8 @@ servers_of(struct catalogd *c)
 		if (all.count == RAFT_SERVERS_MAX ||
 		    member_tag(serf, "id").size > RAFT_NAME_BYTES_MAX ||
 		    !member_is_server(serf, c->daemon->config->datacenter))
+			continue;
+		if (is_kept_out(c, serf))
 			continue;
 		items[all.count++] = (struct quorum_member){
 			.name = serf->name,
@@ -199,6 +216,7 @@ on_configuration(void *arg, const struct answer *answer)
 		return;
 	}
 	rival_log(&all);
+	acl_mode_lead(c, &now);
 	rest(c);
 }
 

@@ -80,7 +80,8 @@ try_next(struct failover *f)
 	f->reply.nodes.items = NULL;
 	f->reply.nodes.count = 0;
 	f->remote = (struct remote){ .owner = f->owner,
-		.call = f->call,
+		.arena = &f->call->arena,
+		.deadline = f->call->deadline,
 		.datacenter = request.datacenter,
 		.method = METHOD_PreparedQuery_ExecuteRemote,
 		.done = on_reply,

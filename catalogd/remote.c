@@ -110,7 +110,7 @@ on_answer(void *arg, const struct answer *answer)
 		r->done(r->arg, answer);
 		return;
 	}
-	r->why = arena_copy(&r->call->arena, peer_failure(answer));
+	r->why = arena_copy(r->arena, peer_failure(answer));
 	log_error(LOG_NAME, "RPC failed to server in DC",
 	    "server=%.*s datacenter=%.*s method=%s error=\"%.*s\"",
 	    SLICE_ARGS(r->address), SLICE_ARGS(r->datacenter),
@@ -143,9 +143,9 @@ try(struct remote *r)
 	metrics_add_for(METRIC_rpc_cross_dc, r->datacenter);
 	LIST_INSERT_HEAD(&r->server->calls, r, entry);
 	r->tries++;
-	r->address = arena_copy(&r->call->arena, r->server->address);
+	r->address = arena_copy(r->arena, r->server->address);
 	r->ask = peer_ask_remote(r->server, r->method, r->body,
-	    instant_since(r->call->deadline, instant_now()), on_answer, r);
+	    instant_since(r->deadline, instant_now()), on_answer, r);
 }
 
 void
@@ -154,7 +154,7 @@ remote_ask(struct remote *r, const void *request)
 	struct buf body = { 0 };
 
 	type_encode(method_rows[r->method].request, request, &body);
-	r->body = mark_add(buf_slice(&body), &r->call->arena);
+	r->body = mark_add(buf_slice(&body), r->arena);
 	buf_deinit(&body);
 	try(r);
 }
@@ -222,7 +222,8 @@ remote_forward(struct catalogd *c, struct call *call, struct slice datacenter)
 	struct remote *r = arena_alloc(&call->arena, sizeof(*r));
 
 	*r = (struct remote){ .owner = c,
-		.call = call,
+		.arena = &call->arena,
+		.deadline = call->deadline,
 		.datacenter = datacenter,
 		.method = call->method,
 		.done = on_forwarded,

@@ -14,11 +14,11 @@
 
 #include "router.h"
 
-/* Lives in the arena of `call`. The caller zeroes it and sets the first six
- * members. */
+/* The caller zeroes it and sets the members up to `arg`. */
 struct remote {
 	struct catalogd *owner; /* lent */
-	struct call *call;	/* lends its arena and its deadline */
+	struct arena *arena;	/* lent */
+	struct instant deadline;
 	struct slice datacenter;
 	enum method method;
 	/* Called once, never before remote_ask() returns. Every failure is

@@ -251,6 +251,7 @@ router_member(struct catalogd *c, const struct serf_member *m)
 		mark_up(s);
 	}
 	s->is_alive = m->status == MEMBER_ALIVE;
+	s->acl_mode = acl_mode_of(m);
 	s->is_reported = true;
 	address_review(&c->router, address);
 	if (!s->is_alive && router_is_remote(c, datacenter))

@@ -17,6 +17,7 @@
 
 #include <sys/queue.h>
 
+#include "catalogd/acl/mode.h"
 #include "common/ipc/ipc.h"
 
 #define ROUTER_NO_PATH	   SLICE("No path to datacenter")
@@ -31,9 +32,10 @@ struct wan_server {
 	struct slice name;	/* "b1.dc2" */
 	struct slice datacenter;
 	struct slice address; /* "ip:port" of its RPC */
-	bool is_alive;	      /* according to gossip */
-	bool is_reported;     /* by the current gossipd */
-	bool is_replaced;     /* another datacenter's server has the address */
+	enum acl_mode acl_mode;
+	bool is_alive;	  /* according to gossip */
+	bool is_reported; /* by the current gossipd */
+	bool is_replaced; /* another datacenter's server has the address */
 	bool is_down;
 	bool is_awaited; /* has not answered since the last call was sent */
 	struct instant joined_at, heard_at, pinged_at, down_at;

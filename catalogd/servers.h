@@ -16,6 +16,8 @@
 
 #include "common/data/local_types.h"
 
+#define SERVERS_NONE SLICE("No known Consul servers")
+
 struct catalogd;
 
 struct server {

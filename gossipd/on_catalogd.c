@@ -248,7 +248,18 @@ on_resolve(struct daemon *d, struct call *call, const void *request)
 	    d->loop, arena_text(&call->arena, host->value), on_resolved, call);
 }
 
+static void
+on_acls_ready(struct daemon *d, struct call *call, const void *request)
+{
+	(void)call;
+	(void)request;
+	pool_announce_acls(pool_of(d, false));
+	if (pool_of(d, true) != NULL)
+		pool_announce_acls(pool_of(d, true));
+}
+
 call_fn *const catalogd_handlers[METHOD_COUNT] = {
+	[METHOD_Serf_ACLsReady] = on_acls_ready,
 	[METHOD_Serf_Members] = on_members,
 	[METHOD_Serf_Self] = on_members,
 	[METHOD_Serf_Stats] = on_stats,

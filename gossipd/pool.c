@@ -341,7 +341,7 @@ core_make(struct pool *pool, const struct config *c)
 	const char *address =
 	    pool->is_wan ? c->advertise_wan_address : c->advertise_address;
 	struct arena arena = { 0 };
-	struct pair_list tags = tags_of_config(c, pool->is_wan, &arena);
+	struct pair_list tags = tags_of_config(c, pool->is_wan, false, &arena);
 	struct buf meta = { 0 };
 
 	if (!endpoint_parse_ip(address, &options.address))
@@ -359,6 +359,22 @@ core_make(struct pool *pool, const struct config *c)
 				     : &c->keys.serf_lan_allowed_cidrs,
 		&arena, &options.networks);
 	pool->core = gossip_new(&options);
+	buf_deinit(&meta);
+	arena_deinit(&arena);
+}
+
+void
+pool_announce_acls(struct pool *pool)
+{
+	struct gossip_event event = { .kind = GOSSIP_SET_META };
+	struct arena arena = { 0 };
+	struct pair_list tags =
+	    tags_of_config(pool->daemon->config, pool->is_wan, true, &arena);
+	struct buf meta = { 0 };
+
+	tags_encode(&tags, &meta);
+	event.as.meta = buf_slice(&meta);
+	pool_step(pool, &event);
 	buf_deinit(&meta);
 	arena_deinit(&arena);
 }

@@ -82,6 +82,9 @@ void pool_step(struct pool *, struct gossip_event *);
 void pool_command(
     struct pool *, struct gossip_event *, const struct pool_command *);
 
+/* Tell the members that this agent has left the legacy mode of ACLs. */
+void pool_announce_acls(struct pool *);
+
 bool pool_is_encrypted(const struct pool *);
 /* Is a server other than this agent alive in the pool? In the WAN pool only
  * servers of other datacenters count. */

@@ -63,13 +63,17 @@ server_tags_add(
 }
 
 struct pair_list
-tags_of_config(const struct config *c, bool is_wan, struct arena *arena)
+tags_of_config(const struct config *c, bool is_wan, bool are_acls_ready,
+    struct arena *arena)
 {
 	struct tags tags = {
 		.items = arena_array(arena, OWN_TAGS_MAX, sizeof(struct pair)),
 	};
 
-	tag_add_text(&tags, "acls", "0");
+	if (c->keys.acl.enabled)
+		tag_add_text(&tags, "acls", are_acls_ready ? "1" : "2");
+	else
+		tag_add_text(&tags, "acls", "0");
 	tag_add(&tags, "build", arena_printf(arena, "%s:", c->version));
 	tag_add_text(&tags, "dc", c->datacenter);
 	tag_add_text(&tags, "id", c->node_id);

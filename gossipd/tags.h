@@ -9,9 +9,10 @@
 #include "common/config/config.h"
 
 /* This agent's tags, in bytewise order of their names; lent by the
- * configuration and the arena. */
+ * configuration and the arena. With ACLs, an agent is in legacy mode until
+ * catalogd says that they are ready. */
 struct pair_list tags_of_config(
-    const struct config *, bool is_wan, struct arena *);
+    const struct config *, bool is_wan, bool are_acls_ready, struct arena *);
 /* Encode tags as a member's meta: the byte ff and a map. */
 void tags_encode(const struct pair_list *, struct buf *);
 /* Decode a meta, sorted by name. A malformed tag ends the list. */

@@ -89,6 +89,7 @@ route_fn api_acl_legacy_set;
 route_fn api_acl_list;
 route_fn api_acl_named;
 route_fn api_acl_object;
+route_fn api_acl_replication;
 route_fn api_acl_self;
 route_fn api_acl_translate;
 route_fn api_acl_translate_token;

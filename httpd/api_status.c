@@ -1,4 +1,4 @@
-/* /v1/status/: docs/consul/http.md 11. */
+/* /v1/status/ and the status of ACL replication: docs/consul/http.md 11, 14. */
 #include "api.h"
 #include "render.h"
 
@@ -24,4 +24,20 @@ void
 api_status_peers(struct request *r)
 {
 	status_ask(r, METHOD_Status_Peers, render_texts);
+}
+
+static void
+render_replication(const struct view *view, const void *const *replies,
+    struct arena *arena, struct response *out)
+{
+	(void)view;
+	(void)arena;
+	out->content = CONTENT_JSON;
+	json_from_type(&acl_replication_status_type, replies[0], &out->body);
+}
+
+void
+api_acl_replication(struct request *r)
+{
+	status_ask(r, METHOD_ACL_ReplicationStatus, render_replication);
 }

@@ -108,7 +108,7 @@
 	X("/v1/acl/list",                   GET, api_acl_legacy_list,    ROUTE_ACL | ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/acl/login",                  POST, api_acl_login,         ROUTE_ACL, BODY_ANY)  \
 	X("/v1/acl/logout",                 POST, api_acl_logout,        ROUTE_ACL, BODY_ANY)  \
-	X("/v1/acl/replication",            GET, api_acl_disabled,       ROUTE_ACL, BODY_ANY)  \
+	X("/v1/acl/replication",            GET, api_acl_replication,    ROUTE_ACL, BODY_ANY)  \
 	X("/v1/acl/policies",               GET, api_acl_list,           ROUTE_ACL | ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/acl/policy",                 PUT, api_acl_create,         ROUTE_ACL, BODY_ANY) \
 	X("/v1/acl/policy/",                GET_PUT_DELETE, api_acl_object,         ROUTE_ACL | ROUTE_META_ON_ERROR, BODY_ANY) \

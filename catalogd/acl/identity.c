@@ -16,6 +16,7 @@ struct sources {
 	struct slice datacenter;
 	struct slice role; /* whose links are being followed, or empty */
 	enum rights_default otherwise;
+	bool names_datacenters;
 	struct buf items; /* struct rights_source */
 	struct buf key;	  /* all that decides the rights */
 };
@@ -36,8 +37,9 @@ source_add(struct sources *s, enum rights_origin origin, struct slice name,
 }
 
 static bool
-counts_here(const struct sources *s, const struct slice_list *datacenters)
+counts_here(struct sources *s, const struct slice_list *datacenters)
 {
+	s->names_datacenters |= datacenters->count > 0;
 	for (size_t i = 0; i < datacenters->count; i++)
 		if (slice_equal(datacenters->items[i], s->datacenter))
 			return (true);
@@ -69,6 +71,7 @@ static void
 nodes_add(
     struct sources *s, const struct acl_node_identity *items, size_t count)
 {
+	s->names_datacenters |= count > 0;
 	for (size_t i = 0; i < count; i++)
 		if (slice_equal(items[i].datacenter, s->datacenter))
 			source_add(s, RIGHTS_NODE_IDENTITY, items[i].node_name,
@@ -188,9 +191,11 @@ identity_new(struct catalogd *c, const struct acl_token *token,
 	public.secret_id = SLICE("");
 	token_add(&s, token);
 	identity = compile(&c->resolver, &s, token->accessor_id, why);
-	if (identity != NULL)
+	if (identity != NULL) {
+		identity->names_datacenters = s.names_datacenters;
 		type_copy(&acl_token_type, &public, &identity->arena,
 		    &identity->token);
+	}
 	buf_deinit(&s.items);
 	buf_deinit(&s.key);
 	return (identity);

@@ -19,6 +19,7 @@ struct identity {
 	struct acl_token token; /* all zero if there is none */
 	struct rights *rights;	/* a reference */
 	bool is_of_state;	/* valid until our own ACL tables change */
+	bool names_datacenters; /* its rights may differ elsewhere */
 	/* private to identity.c */
 	unsigned references;
 	struct shared *shared;

@@ -5,6 +5,8 @@
 #include "catalogd/core/acl.h"
 #include "common/base/xmalloc.h"
 #include "common/data/hash.h"
+#include "common/data/secret.h"
+#include "place.h"
 #include "resolve.h"
 
 #define CACHED_MAX 8192
@@ -37,11 +39,17 @@ role_of_state(void *state, struct slice id)
 	return (acl_find(state, ACL_ROLES, id));
 }
 
+struct links
+resolve_links(struct catalogd *c)
+{
+	return ((struct links){ policy_of_state, role_of_state, c->state });
+}
+
 struct identity *
 resolve_token(
     struct catalogd *c, const struct acl_token *token, struct buf *why)
 {
-	const struct links links = { policy_of_state, role_of_state, c->state };
+	const struct links links = resolve_links(c);
 	struct idmap *map = &c->resolver.identities;
 	struct cached *cached = idmap_get(map, (uintptr_t)token);
 	struct identity *identity;
@@ -64,18 +72,39 @@ resolve_token(
 	return (identity);
 }
 
+/* Returns a stand-in for the anonymous or the master token until a leader has
+ * written them, or NULL. */
+static const struct acl_token *
+stand_in(const struct catalogd *c, struct slice secret)
+{
+#define FIXED(literal)                                          \
+	{                                                       \
+		(const uint8_t *)(literal), sizeof(literal) - 1 \
+	}
+	static const struct acl_token anonymous = {
+		.accessor_id = FIXED(ACL_ANONYMOUS_ID),
+	};
+	static const struct acl_token master = {
+		.accessor_id = FIXED("master"),
+		.type = FIXED("management"),
+	};
+#undef FIXED
+
+	if (slice_is(secret, ACL_ANONYMOUS_SECRET))
+		return (&anonymous);
+	if (secret.size > 0 && state_count(c->state, TABLE_ACL_TOKENS) == 0 &&
+	    secret_equal(secret, c->daemon->config->keys.acl.tokens.master))
+		return (&master);
+	return (NULL);
+}
+
 struct identity *
 resolve_here(struct catalogd *c, struct slice secret, struct buf *why)
 {
-	/* Stands in until a leader has written the anonymous token. */
-	static const struct acl_token anonymous = {
-		.accessor_id = { (const uint8_t *)ACL_ANONYMOUS_ID,
-		    sizeof(ACL_ANONYMOUS_ID) - 1 },
-	};
 	const struct acl_token *token = acl_find_secret(c->state, secret);
 
-	if (token == NULL && slice_is(secret, ACL_ANONYMOUS_SECRET))
-		token = &anonymous;
+	if (token == NULL)
+		token = stand_in(c, secret);
 	if (token != NULL)
 		return (resolve_token(c, token, why));
 	buf_put_slice(why, RESOLVE_NOT_FOUND);
@@ -94,6 +123,10 @@ resolve(struct resolving *r)
 		r->done(r, NULL, SLICE("Cannot resolve root ACL"));
 		return;
 	}
+	if (!place_has_tokens(r->owner)) {
+		token_cache_resolve(r);
+		return;
+	}
 	identity = resolve_here(r->owner, r->secret, &why);
 	r->done(r, identity, buf_slice(&why));
 	buf_deinit(&why);
@@ -102,7 +135,7 @@ resolve(struct resolving *r)
 void
 resolve_cancel(struct resolving *r)
 {
-	(void)r;
+	token_cache_cancel(r);
 }
 
 uint64_t

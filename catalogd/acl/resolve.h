@@ -29,9 +29,8 @@ struct resolving {
 	struct slice secret;	/* lent; resolve() replaces "" by "anonymous" */
 	/* Gets the identity, or NULL and an error. Both are lent. */
 	void (*done)(struct resolving *, struct identity *, struct slice error);
-	/* private to the code that asks other agents */
+	/* private to token_cache.c */
 	LIST_ENTRY(resolving) entry;
-	void *fetch;
 };
 
 void resolve_init(struct catalogd *);
@@ -39,6 +38,8 @@ void resolve_init(struct catalogd *);
 void resolve(struct resolving *);
 /* Give up a request whose `done` has not been called. */
 void resolve_cancel(struct resolving *);
+/* Returns the policies and roles of our state. */
+struct links resolve_links(struct catalogd *);
 /* Returns the identity of a token in our state, or NULL with the reason. It is
  * lent until the next call. */
 struct identity *resolve_token(

@@ -7,19 +7,12 @@
 #include "common/data/fsm_kinds.h"
 #include "common/data/log.h"
 #include "objects.h"
+#include "place.h"
 #include "upkeep.h"
 
 #define LOG_NAME   "agent.server"
 #define INTERVAL_S 1.0
 #define BATCH_MAX  128 /* tokens in one entry */
-
-static bool
-is_primary(const struct catalogd *c)
-{
-	const struct config *config = c->daemon->config;
-
-	return (strcmp(config->datacenter, config->primary_datacenter) == 0);
-}
 
 /* `news` is the log line of a built-in object, with its NUL, or empty. */
 static void
@@ -183,7 +176,7 @@ round_run(struct catalogd *c)
 	if (u->open_count > 0)
 		return;
 	expired_delete(c, true);
-	if (!is_primary(c))
+	if (!place_is_primary(c))
 		return;
 	if (!u->has_builtins) {
 		u->has_builtins = true;
@@ -210,7 +203,7 @@ acl_leader_start(struct catalogd *c)
 {
 	struct acl_upkeep *u = &c->leader.acl;
 
-	if (!c->daemon->config->keys.acl.enabled || ev_is_active(&u->timer))
+	if (ev_is_active(&u->timer))
 		return;
 	ev_timer_init(&u->timer, on_timer, INTERVAL_S, INTERVAL_S);
 	u->timer.data = c;

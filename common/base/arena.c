@@ -40,6 +40,14 @@ arena_deinit(struct arena *a)
 }
 
 void
+arena_wipe(struct arena *a)
+{
+	for (struct arena_block *b = a->blocks; b != NULL; b = b->next)
+		explicit_bzero(b->data, b->size);
+	arena_deinit(a);
+}
+
+void
 arena_reset(struct arena *a)
 {
 	struct arena_block *block = a->blocks;

@@ -18,6 +18,7 @@ struct arena {
 
 void arena_init(struct arena *);
 void arena_deinit(struct arena *); /* usable again as if initialised */
+void arena_wipe(struct arena *);   /* arena_deinit() for secrets */
 void arena_reset(struct arena *);
 void *arena_alloc(struct arena *, size_t size) __attribute__((returns_nonnull));
 void *arena_array(struct arena *, size_t count, size_t size)

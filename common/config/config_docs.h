@@ -32,9 +32,9 @@
 	X("acl.enable_token_replication", RESTART, IN(catalogd), "Copy tokens from the primary datacenter.") \
 	X("acl.enabled", RESTART, ALL, "Judge every request by its token. Each server and client needs this key.") \
 	X("acl.msp_disable_bootstrap", NOTHING, 0, "Enterprise only.") \
-	X("acl.policy_ttl", RESTART, IN(catalogd), "How long a policy is kept by agents that asked for it.") \
-	X("acl.role_ttl", RESTART, IN(catalogd), "How long a role is kept by agents that asked for it.") \
-	X("acl.token_ttl", RESTART, IN(catalogd), "How long a token is kept by agents that asked for it.") \
+	X("acl.policy_ttl", RESTART, IN(catalogd), "How long a policy is kept by agents that asked for it; 0 means 30s.") \
+	X("acl.role_ttl", RESTART, IN(catalogd), "How long a role is kept by agents that asked for it; 0 means 30s.") \
+	X("acl.token_ttl", RESTART, IN(catalogd), "How long a token is kept by agents that asked for it; 0 means 30s.") \
 	X("acl.tokens.agent", APPLIED, IN(catalogd), "Token for the agent's own requests: its node in the catalog, its coordinate, and remote execution. If it is not set, the default token is used.") \
 	X("acl.tokens.agent_master", APPLIED, IN(catalogd), "Token that this agent accepts for its own API while no server can be reached.") \
 	X("acl.tokens.default", APPLIED, IN(catalogd), "Token for DNS questions, and for requests, services, checks and watches that have none.") \

@@ -1,0 +1,320 @@
+/* Asks other agents for a token, its roles and its policies; see fetch.h. */
+#include <stdlib.h>
+
+#include "catalogd/catalogd.h"
+#include "catalogd/peer.h"
+#include "catalogd/remote.h"
+#include "common/acl/legacy_policy.h"
+#include "common/base/xmalloc.h"
+#include "fetch.h"
+#include "place.h"
+#include "resolve.h"
+
+#define DEADLINE    SECONDS(10) /* of each call; outlasts an election */
+#define RETRIES_MAX 3
+#define TTL_DEFAULT SECONDS(30)
+
+struct fetch {
+	struct catalogd *owner; /* lent */
+	fetch_fn *done;
+	void *arg;
+	struct arena arena;
+	struct slice datacenter;
+	struct query_options options; /* with the secret */
+	struct duration ttl;
+	unsigned retries;
+	/* The open call. */
+	enum method method;
+	void *reply;		      /* one of the replies below */
+	void (*next)(struct fetch *); /* uses that reply */
+	struct slice address;	      /* on a client */
+	struct remote remote;	      /* on a server */
+	/* The replies. */
+	struct acl_found token, roles, policies;
+	struct acl_get_policy_response legacy;
+};
+
+static void token_ask(struct fetch *);
+static void legacy_ask(struct fetch *);
+
+static void
+end(struct fetch *f, enum fetch_outcome outcome, struct identity *identity,
+    struct slice error)
+{
+	f->done(f->arg, &(struct fetched){ outcome, identity, f->ttl, error });
+	identity_release(identity);
+	arena_wipe(&f->arena);
+	free(f);
+}
+
+/* Servers that lack the anonymous token are not ready. Real ones in legacy mode
+ * also deny that it exists if it has no rules. */
+static void
+missing(struct fetch *f)
+{
+	bool is_anonymous = slice_is(f->options.token, ACL_ANONYMOUS_SECRET);
+
+	end(f, is_anonymous ? FETCH_DOWN : FETCH_REFUSED, NULL,
+	    SLICE(ACL_NOT_FOUND));
+}
+
+/* As in Consul, a TTL of 0 stands for the default. */
+static void
+ttl_limit(struct fetch *f, struct duration ttl)
+{
+	if (ttl.ns == 0)
+		ttl = TTL_DEFAULT;
+	if (ttl.ns < f->ttl.ns)
+		f->ttl = ttl;
+}
+
+/* --- Calls. --- */
+
+/* After the first call, "Permission denied" says that the token has lost a link
+ * meanwhile, so we start again. */
+static void
+failed(struct fetch *f, struct slice why)
+{
+	struct catalogd *c = f->owner;
+	bool has_changed = slice_ends_with(why, SLICE(ACL_DENIED));
+
+	if (slice_ends_with(why, SLICE(ACL_NOT_FOUND)))
+		missing(f);
+	else if (++f->retries > RETRIES_MAX)
+		end(f, has_changed ? FETCH_REFUSED : FETCH_DOWN, NULL, why);
+	else if (has_changed)
+		token_ask(f);
+	else if (slice_ends_with(why, ACL_IS_LEGACY) &&
+		 acl_mode(c) == ACL_MODE_LEGACY)
+		legacy_ask(f);
+	else if (f->address.size > 0 &&
+		 f->retries < servers_count(&c->servers)) {
+		servers_failed(&c->servers, f->address);
+		token_ask(f);
+	} else
+		end(f, FETCH_DOWN, NULL, why);
+}
+
+static void
+on_answer(void *arg, const struct answer *answer)
+{
+	struct fetch *f = arg;
+
+	/* A flood of requests must not bring down_policy into effect. */
+	if (answer->err != ERR_OK &&
+	    slice_ends_with(peer_failure(answer), PEER_RATE_EXCEEDED))
+		end(f, FETCH_REFUSED, NULL, PEER_RATE_EXCEEDED);
+	else if (answer->err != ERR_OK)
+		failed(f, peer_failure(answer));
+	else if (type_decode_all(method_rows[f->method].reply,
+		     arena_copy(&f->arena, answer->body), &f->arena,
+		     f->reply) != ERR_OK)
+		end(f, FETCH_REFUSED, NULL,
+		    SLICE("malformed reply while resolving the ACL token"));
+	else
+		f->next(f);
+}
+
+static void
+ask(struct fetch *f, enum method method, const void *request, void *reply,
+    void (*next)(struct fetch *))
+{
+	struct catalogd *c = f->owner;
+
+	f->method = method;
+	f->reply = reply;
+	f->next = next;
+	if (c->daemon->config->is_server) {
+		f->remote = (struct remote){ .owner = c,
+			.arena = &f->arena,
+			.deadline = instant_add(instant_now(), DEADLINE),
+			.datacenter = f->datacenter,
+			.method = method,
+			.done = on_answer,
+			.arg = f };
+		remote_ask(&f->remote, request);
+	} else if (servers_count(&c->servers) > 0) {
+		f->address = arena_copy(&f->arena, servers_first(&c->servers));
+		peer_ask(
+		    c, f->address, method, request, DEADLINE, on_answer, f);
+	} else
+		end(f, FETCH_DOWN, NULL, SERVERS_NONE);
+}
+
+/* --- The steps, from the last to the first. --- */
+
+static void
+compile(struct fetch *f, const struct acl_token *token, struct links links)
+{
+	struct buf why = { 0 };
+	struct identity *identity = identity_new(f->owner, token, &links, &why);
+
+	end(f, identity != NULL ? FETCH_FOUND : FETCH_REFUSED, identity,
+	    buf_slice(&why));
+	buf_deinit(&why);
+}
+
+static const void *
+object_find(enum acl_kind kind, struct acl_objects objects, struct slice id)
+{
+	for (size_t i = 0; i < objects.count; i++) {
+		const void *object = acl_object_at(kind, objects, i);
+
+		if (slice_equal_fold(*acl_id_of(kind, object), id))
+			return (object);
+	}
+	return (NULL);
+}
+
+static const struct acl_policy *
+policy_find(void *arg, struct slice id)
+{
+	const struct fetch *f = arg;
+
+	return (object_find(ACL_POLICIES, f->policies.objects, id));
+}
+
+static const struct acl_role *
+role_find(void *arg, struct slice id)
+{
+	const struct fetch *f = arg;
+
+	return (object_find(ACL_ROLES, f->roles.objects, id));
+}
+
+static void
+policies_got(struct fetch *f)
+{
+	compile(
+	    f, f->token.object, (struct links){ policy_find, role_find, f });
+}
+
+/* Returns the IDs of the policies of the token and of its roles. */
+static struct slice_list
+policy_ids(struct fetch *f)
+{
+	const struct acl_token *token = f->token.object;
+	const struct acl_role *roles = f->roles.objects.items;
+	struct slice_list ids = { 0 };
+	size_t count = token->policies.count;
+
+	for (size_t r = 0; r < f->roles.objects.count; r++)
+		count += roles[r].policies.count;
+	ids.items = arena_array(&f->arena, count, sizeof(*ids.items));
+	for (size_t i = 0; i < token->policies.count; i++)
+		ids.items[ids.count++] = token->policies.items[i].id;
+	for (size_t r = 0; r < f->roles.objects.count; r++)
+		for (size_t i = 0; i < roles[r].policies.count; i++)
+			ids.items[ids.count++] = roles[r].policies.items[i].id;
+	slices_sort_unique(ids.items, &ids.count);
+	return (ids);
+}
+
+static void
+policies_ask(struct fetch *f)
+{
+	const struct acl_query request = {
+		.datacenter = f->datacenter,
+		.ids = policy_ids(f),
+		.options = f->options,
+	};
+
+	if (request.ids.count == 0) {
+		policies_got(f);
+		return;
+	}
+	ttl_limit(f, f->owner->daemon->config->keys.acl.policy_ttl);
+	ask(f, METHOD_ACL_PolicyResolve, &request, &f->policies, policies_got);
+}
+
+static void
+roles_ask(struct fetch *f)
+{
+	const struct acl_token *token = f->token.object;
+	struct slice *ids =
+	    arena_array(&f->arena, token->roles.count, sizeof(*ids));
+	const struct acl_query request = {
+		.datacenter = f->datacenter,
+		.ids = { ids, token->roles.count },
+		.options = f->options,
+	};
+
+	for (size_t i = 0; i < token->roles.count; i++)
+		ids[i] = token->roles.items[i].id;
+	ttl_limit(f, f->owner->daemon->config->keys.acl.role_ttl);
+	ask(f, METHOD_ACL_RoleResolve, &request, &f->roles, policies_ask);
+}
+
+/* A local token counts only in its own datacenter (CVE-2020-13170). */
+static void
+token_got(struct fetch *f)
+{
+	struct catalogd *c = f->owner;
+	const struct acl_token *token = f->token.object;
+
+	if (token == NULL ||
+	    (token->local && !slice_is(f->token.source_datacenter,
+				 c->daemon->config->datacenter)))
+		missing(f);
+	else if (place_has_policies(c))
+		compile(f, token, resolve_links(c));
+	else if (token->roles.count > 0)
+		roles_ask(f);
+	else
+		policies_ask(f);
+}
+
+static void
+token_ask(struct fetch *f)
+{
+	const struct acl_query request = {
+		.datacenter = f->datacenter,
+		.id = f->options.token,
+		.id_type = SLICE("secret"),
+		.options = f->options,
+	};
+
+	f->roles.objects.count = 0;
+	ask(f, METHOD_ACL_TokenRead, &request, &f->token, token_got);
+}
+
+void
+fetch_start(struct catalogd *c, struct slice secret, fetch_fn *done, void *arg)
+{
+	const struct config *config = c->daemon->config;
+	struct fetch *f = xcalloc(1, sizeof(*f));
+
+	f->owner = c;
+	f->done = done;
+	f->arg = arg;
+	f->datacenter = arena_copy(
+	    &f->arena, config->is_server ? place_primary(c)
+					 : slice_of_text(config->datacenter));
+	f->options.token = arena_copy(&f->arena, secret);
+	f->options.allow_stale = true;
+	f->ttl = NANOSECONDS(INT64_MAX);
+	ttl_limit(f, config->keys.acl.token_ttl);
+	token_ask(f);
+}
+
+/* --- Under servers in legacy mode. --- */
+
+static void
+legacy_got(struct fetch *f)
+{
+	struct rights *rights = legacy_policy_rights(&f->legacy);
+
+	end(f, FETCH_FOUND, identity_of_rights(SLICE("legacy-token"), rights),
+	    SLICE(""));
+}
+
+static void
+legacy_ask(struct fetch *f)
+{
+	const struct acl_get_policy_request request = {
+		.datacenter = place_primary(f->owner),
+		.acl = f->options.token,
+	};
+
+	ask(f, METHOD_ACL_GetPolicy, &request, &f->legacy, legacy_got);
+}

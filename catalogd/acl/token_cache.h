@@ -1,0 +1,40 @@
+/*
+ * The tokens that this agent has fetched from others (fetch.h), and what counts
+ * while none can be asked (down_policy).
+ *
+ * Time    a token is kept for its TTL, a failure for a second. Consul keeps
+ *	   both for the TTL, so a token that is used a moment too early stays
+ *	   unusable. Requests with the same token share one fetch.
+ *	   resolve_forget() ends all TTLs
+ * Limits  tokens and failures are limited separately, so that guessed secrets
+ *	   cannot push out valid ones
+ * Source  docs/consul/acl.md 7.1, 7.2
+ * Tests   tests/cluster/acl_cluster_test.py
+ */
+#ifndef CATALOGD_ACL_TOKEN_CACHE_H
+#define CATALOGD_ACL_TOKEN_CACHE_H
+
+#include <sys/queue.h>
+
+#include "catalogd/core/tree.h"
+
+struct catalogd;
+struct resolving;
+
+struct token_queue {
+	TAILQ_HEAD(, cached_token) list; /* the least recently used first */
+	size_t count;
+};
+
+struct token_cache {
+	struct tree tokens; /* by the digests of their secrets */
+	struct token_queue found, failed, fetching;
+};
+
+void token_cache_init(struct token_cache *);
+/* As resolve() and resolve_cancel(), for tokens that our state does not have.
+ */
+void token_cache_resolve(struct resolving *);
+void token_cache_cancel(struct resolving *);
+
+#endif

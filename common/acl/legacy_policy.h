@@ -1,0 +1,22 @@
+/*
+ * Rights as the reply of ACL.GetPolicy has them: merged rules in which every
+ * name is a prefix.
+ *
+ * Rights  our replies never grant more than the rights do. Consul widens exact
+ *	   rules to prefixes
+ * Source  docs/consul/acl.md 8; docs/consul/types.md (Policy)
+ * Tests   tests/fuzz/legacy_policy_fuzz.c, tests/cluster/acl_cluster_test.py
+ */
+#ifndef COMMON_LEGACY_POLICY_H
+#define COMMON_LEGACY_POLICY_H
+
+#include "common/data/acl_types.h"
+#include "rights.h"
+
+/* Returns a reply with its ETag, Parent and Policy set. */
+struct acl_get_policy_response legacy_policy_reply(
+    const struct rights *, struct arena *);
+/* Returns a reference to the rights in a reply; a malformed one denies all. */
+struct rights *legacy_policy_rights(const struct acl_get_policy_response *);
+
+#endif
