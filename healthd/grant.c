@@ -40,19 +40,22 @@ grant_need_service(struct grant *g, const struct service_definition *d)
 		need(g, d->proxy->destination_service_name);
 }
 
+static void
+need_replaced(struct grant *g, const struct health_check *check)
+{
+	const struct local_check *old =
+	    local_check_find(g->local, check->check_id);
+
+	if (old != NULL)
+		need(g, old->check.service_name);
+}
+
 /* Consul lets the checks of a new service replace those of any other. */
 void
 grant_need_checks(struct grant *g, const struct arrivals *a)
 {
-	for (size_t i = 0; i < a->check_count; i++) {
-		const struct health_check *check = &a->checks[i]->check;
-		const struct local_check *old =
-		    local_check_find(g->local, check->check_id);
-
-		need(g, check->service_name);
-		if (old != NULL)
-			need(g, old->check.service_name);
-	}
+	for (size_t i = 0; i < a->check_count; i++)
+		need_replaced(g, &a->checks[i]->check);
 }
 
 bool
@@ -94,5 +97,16 @@ grant_has_check(struct grant g, struct slice id)
 		call_fail(g.call, "Unknown check \"%.*s\"", SLICE_ARGS(id));
 		return (false);
 	}
+	return (grant_suffices(&g));
+}
+
+bool
+grant_has_new_check(struct grant g, const struct health_check *check)
+{
+	const struct local_service *s =
+	    local_service_find(g.local, check->service_id);
+
+	need(&g, s != NULL ? s->service.service : SLICE(""));
+	need_replaced(&g, check);
 	return (grant_suffices(&g));
 }

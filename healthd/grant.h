@@ -8,6 +8,7 @@
  * cannot get another name between them.
  *
  * Source  docs/consul/acl.md 5.1
+ * Tests   tests/e2e/acl_agent.bats, tests/compat/acl_agent.py
  */
 #ifndef HEALTHD_GRANT_H
 #define HEALTHD_GRANT_H
@@ -30,7 +31,7 @@ struct grant {
 /* List what registering a service touches, apart from its checks: its name, a
  * proxy's destination, and the service that it replaces. */
 void grant_need_service(struct grant *, const struct service_definition *);
-/* List the owners of these checks, and of those that they replace. */
+/* List the owners of the checks that these replace. */
 void grant_need_checks(struct grant *, const struct arrivals *);
 /* Returns false, and answers the call, if a listed name is not granted. */
 MUST_CHECK bool grant_suffices(struct grant *);
@@ -39,5 +40,7 @@ MUST_CHECK bool grant_suffices(struct grant *);
  * is an error if ACLs are on. */
 MUST_CHECK bool grant_has_service(struct grant, struct slice id);
 MUST_CHECK bool grant_has_check(struct grant, struct slice id);
+/* The same for registering a check on its own. */
+MUST_CHECK bool grant_has_new_check(struct grant, const struct health_check *);
 
 #endif

@@ -300,13 +300,6 @@ on_deregister_service(struct daemon *d, struct call *call, const void *request)
 	buf_deinit(&why);
 }
 
-static bool
-check_is_granted(struct grant grant, const struct arrivals *arrivals)
-{
-	grant_need_checks(&grant, arrivals);
-	return (grant_suffices(&grant));
-}
-
 static void
 on_register_check(struct daemon *d, struct call *call, const void *request)
 {
@@ -332,10 +325,10 @@ on_register_check(struct daemon *d, struct call *call, const void *request)
 	definition_to_check_type(def, &type);
 	if (!definition_check_validate(def, &why))
 		call_fail_status(call, STATUS_BAD_REQUEST, buf_slice(&why));
+	else if (!grant_has_new_check(GRANT(call, &h->local, q), &r.check))
+		return;
 	else if (local_prepare_check(&h->local, &r, &arrivals, &why) != ERR_OK)
 		call_fail_text(call, buf_slice(&why));
-	else if (!check_is_granted(GRANT(call, &h->local, q), &arrivals))
-		arrivals_deinit(&arrivals);
 	else if (arrivals_save(h, &arrivals, &why) != ERR_OK)
 		call_fail_text(call, buf_slice(&why));
 	else

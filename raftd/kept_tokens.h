@@ -6,6 +6,7 @@
  * Threads  only the short worker uses the tokens and the file, so calls keep
  *          their order and the event loop never waits for the disk
  * Source   docs/consul/acl.md 6.3
+ * Tests    tests/e2e/acl_agent.bats, tests/compat/acl_agent.py
  */
 #ifndef RAFTD_KEPT_TOKENS_H
 #define RAFTD_KEPT_TOKENS_H
