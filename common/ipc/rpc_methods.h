@@ -110,7 +110,7 @@
 	X(ACL,     AuthMethodSet,     catalogd, acl_auth_method_set,     acl_auth_method,            WRITE,  ACL_WRITE,     FROM(httpd) | PEER) \
 	X(ACL,     AuthMethodDelete,  catalogd, acl_auth_method_delete,  boolean,                    WRITE,  ACL_WRITE,     FROM(httpd) | PEER) \
 	X(ACL,     Login,             catalogd, acl_login_request,       acl_token,                  WRITE,  ANYONE,        FROM(httpd) | PEER) \
-	X(ACL,     Logout,            catalogd, acl_logout_request,      boolean,                    WRITE,  ANYONE,        FROM(httpd) | PEER) \
+	X(ACL,     Logout,            catalogd, acl_logout_request,      boolean,                    WRITE,  TOKEN,         FROM(httpd) | PEER) \
 	X(ACL,     Authorize,         catalogd, acl_authorize_request,   acl_authorize_response,     READ,   TOKEN,         FROM(httpd) | PEER) \
 	X(ACL,     ReplicationStatus, catalogd, dc_specific_request,     acl_replication_status,     READ,   ANYONE,        FROM(httpd) | PEER) \
 	X(ACL,     Bootstrap,         catalogd, dc_specific_request,     acl_legacy,                 WRITE,  ANYONE,        FROM(httpd) | PEER) \
