@@ -101,8 +101,8 @@ jwt_integer(const struct json *value)
 	/* Consul always takes a float, so that large IDs of users collide. */
 	if (go_parse_int(value->text, &whole) == NULL)
 		return (whole);
-	if (go_parse_float(value->text, &number) == NULL && number > -0x1p63 &&
-	    number < 0x1p63)
+	if (go_parse_float(value->text, &number) == NULL &&
+	    number > (double)INT64_MIN && number < (double)INT64_MAX)
 		return ((int64_t)number);
 	return (value->text.data[0] == '-' ? INT64_MIN : INT64_MAX);
 }
@@ -135,10 +135,27 @@ without_spaces(struct slice text, struct arena *arena)
 	return (slice(copy, size));
 }
 
+/* The tree may be thirty times as large as the text, so it is not kept. */
+static const char *
+header_read(struct slice text, struct arena *arena, struct jwt *out)
+{
+	struct arena tree = { 0 };
+	const struct json *header = jwt_object(text, &tree);
+	const char *fault = NULL;
+
+	if (header == NULL)
+		fault = "the header is not a JSON object";
+	else if (json_get(header, "crit") != NULL)
+		fault = "the header has critical extensions";
+	out->algorithm = arena_copy(arena, jwt_text(header, "alg"));
+	out->key_id = arena_copy(arena, jwt_text(header, "kid"));
+	arena_deinit(&tree);
+	return (fault);
+}
+
 const char *
 jwt_parse(struct slice text, struct arena *arena, struct jwt *out)
 {
-	const struct json *header;
 	size_t first, second;
 
 	if (text.size > LOGIN_BEARER_BYTES_MAX)
@@ -157,11 +174,5 @@ jwt_parse(struct slice text, struct arena *arena, struct jwt *out)
 	if (text.data == NULL || out->payload.data == NULL ||
 	    out->signature.data == NULL)
 		return ("illegal base64 data");
-	if ((header = jwt_object(text, arena)) == NULL)
-		return ("the header is not a JSON object");
-	if (json_get(header, "crit") != NULL)
-		return ("the header has critical extensions");
-	out->algorithm = jwt_text(header, "alg");
-	out->key_id = jwt_text(header, "kid");
-	return (NULL);
+	return (header_read(text, arena, out));
 }

@@ -16,8 +16,8 @@ struct key_set {
 	struct buf url, authorities;
 	struct buf keys;
 	struct instant renew_at, drop_at;
-	SLIST_HEAD(, key_wait) waits; /* not empty during a fetch */
-	struct arena arena;	      /* of that fetch */
+	SLIST_HEAD(key_waits, key_wait) waits; /* not empty during a fetch */
+	struct arena arena;		       /* of that fetch */
 };
 
 static void

@@ -38,21 +38,21 @@
 
 static const struct algorithm {
 	const char *name;
-	int key_type;
 	const char *digest;
+	int key_type;
 	int padding;		/* of RSA */
 	size_t number_size;	/* of ECDSA, whose signature has two */
 } algorithms[] = {
-	{ "RS256", EVP_PKEY_RSA, "SHA256", RSA_PKCS1_PADDING },
-	{ "RS384", EVP_PKEY_RSA, "SHA384", RSA_PKCS1_PADDING },
-	{ "RS512", EVP_PKEY_RSA, "SHA512", RSA_PKCS1_PADDING },
-	{ "PS256", EVP_PKEY_RSA, "SHA256", RSA_PKCS1_PSS_PADDING },
-	{ "PS384", EVP_PKEY_RSA, "SHA384", RSA_PKCS1_PSS_PADDING },
-	{ "PS512", EVP_PKEY_RSA, "SHA512", RSA_PKCS1_PSS_PADDING },
-	{ "ES256", EVP_PKEY_EC,  "SHA256", 0, 32 },
-	{ "ES384", EVP_PKEY_EC,  "SHA384", 0, 48 },
-	{ "ES512", EVP_PKEY_EC,  "SHA512", 0, 66 },
-	{ "EdDSA", EVP_PKEY_ED25519 },
+	{ "RS256", "SHA256", EVP_PKEY_RSA, RSA_PKCS1_PADDING },
+	{ "RS384", "SHA384", EVP_PKEY_RSA, RSA_PKCS1_PADDING },
+	{ "RS512", "SHA512", EVP_PKEY_RSA, RSA_PKCS1_PADDING },
+	{ "PS256", "SHA256", EVP_PKEY_RSA, RSA_PKCS1_PSS_PADDING },
+	{ "PS384", "SHA384", EVP_PKEY_RSA, RSA_PKCS1_PSS_PADDING },
+	{ "PS512", "SHA512", EVP_PKEY_RSA, RSA_PKCS1_PSS_PADDING },
+	{ "ES256", "SHA256", EVP_PKEY_EC,  0, 32 },
+	{ "ES384", "SHA384", EVP_PKEY_EC,  0, 48 },
+	{ "ES512", "SHA512", EVP_PKEY_EC,  0, 66 },
+	{ "EdDSA", NULL,     EVP_PKEY_ED25519 },
 	{ NULL },
 };
 /* clang-format on */

@@ -1,6 +1,5 @@
 /* URLs and replies of HTTP; see web_text.h. */
 #include <ctype.h>
-#include <string.h>
 
 #include "common/base/limits.h"
 #include "common/data/chunks.h"
@@ -12,10 +11,10 @@
 static struct slice
 take_until(struct slice *text, const char *ends)
 {
-	struct slice taken = { text->data, 0 };
+	struct slice taken = { text->data, 0 }, set = slice_of_text(ends);
 
 	while (taken.size < text->size &&
-	       memchr(ends, text->data[taken.size], strlen(ends)) == NULL)
+	       slice_find(set, text->data[taken.size], 0) == SIZE_MAX)
 		taken.size++;
 	*text = slice_tail(*text, taken.size);
 	return (taken);

@@ -11,12 +11,16 @@
 #include "hcl.h"
 #include "hcl_node.h"
 
+/* Blocks repeat the keys of the objects around them; this bounds the sum. */
+#define REPEATED_BYTES_MAX (8 * 1024 * 1024)
+
 struct parser {
 	struct hcl_scan scan;
 	struct arena *arena;
 	struct hcl_token token; /* the last one read */
 	unsigned depth;
 	size_t node_count;
+	size_t repeated_size;
 	char *why;
 };
 
@@ -165,19 +169,24 @@ value_parse(struct parser *p, struct hcl_node **out)
 	return (is_ok);
 }
 
-/* Returns true for a list or object that holds objects and nothing else. */
-static bool
-holds_objects(const struct hcl_node *node)
+/* Returns the number of objects in a list or object, or 0 if it holds anything
+ * else. */
+static size_t
+objects_count(const struct hcl_node *node)
 {
+	size_t count = 0;
+
 	for (const struct hcl_node *n = node->first; n != NULL; n = n->next) {
 		if (n->kind != HCL_OBJECT)
-			return (false);
+			return (0);
+		count++;
 	}
 	for (const struct hcl_item *i = node->items; i != NULL; i = i->next) {
 		if (i->value->kind != HCL_OBJECT)
-			return (false);
+			return (0);
+		count++;
 	}
-	return (node->first != NULL || node->items != NULL);
+	return (count);
 }
 
 static struct slice *
@@ -191,38 +200,53 @@ keys_append(struct arena *arena, const struct slice *keys, size_t count,
 	return (longer);
 }
 
+/* Replace an item by one for each object in its value. */
+static void
+item_split(struct arena *arena, struct hcl_item **end)
+{
+	struct hcl_item outer = **end;
+
+	for (struct hcl_node *n = outer.value->first; n != NULL; n = n->next) {
+		*end = arena_alloc(arena, sizeof(**end));
+		**end = outer;
+		(*end)->value = n;
+		end = &(*end)->next;
+	}
+	for (struct hcl_item *i = outer.value->items; i != NULL; i = i->next) {
+		i->keys =
+		    keys_append(arena, outer.keys, outer.key_count, i->keys[0]);
+		i->spellings = keys_append(
+		    arena, outer.spellings, outer.key_count, i->spellings[0]);
+		i->key_count = outer.key_count + 1;
+		*end = i;
+		end = &i->next;
+	}
+	*end = outer.next;
+}
+
 /* Turn objects in objects into blocks with labels, and lists of objects into
  * repeated blocks. */
-static void
-flatten(struct arena *arena, struct hcl_item **at)
+static bool
+flatten(struct parser *p, struct hcl_item **at)
 {
 	while (*at != NULL) {
-		struct hcl_item outer = **at, **end = at;
+		struct hcl_item *item = *at;
+		size_t count = objects_count(item->value);
 
-		if (!holds_objects(outer.value)) {
-			flatten(arena, &outer.value->items);
-			at = &(*at)->next;
-			continue;
-		}
-		for (struct hcl_node *n = outer.value->first; n != NULL;
-		     n = n->next) {
-			*end = arena_alloc(arena, sizeof(**end));
-			**end = outer;
-			(*end)->value = n;
-			end = &(*end)->next;
-		}
-		for (struct hcl_item *i = outer.value->items; i != NULL;
-		     i = i->next) {
-			i->keys = keys_append(
-			    arena, outer.keys, outer.key_count, i->keys[0]);
-			i->spellings = keys_append(arena, outer.spellings,
-			    outer.key_count, i->spellings[0]);
-			i->key_count = outer.key_count + 1;
-			*end = i;
-			end = &i->next;
-		}
-		*end = outer.next;
+		for (size_t i = 0; i < item->key_count; i++)
+			p->repeated_size +=
+			    count *
+			    (sizeof(*item->keys) + item->spellings[i].size);
+		if (p->repeated_size > REPEATED_BYTES_MAX)
+			return (fail(p, "too many objects under long keys"));
+		if (count > 0)
+			item_split(p->arena, at);
+		else if (flatten(p, &item->value->items))
+			at = &item->next;
+		else
+			return (false);
 	}
+	return (true);
 }
 
 enum err
@@ -238,8 +262,5 @@ hcl_json_parse(
 	if (p.scan.why != NULL)
 		is_ok = fail(&p, "%zu:%zu: %s", p.scan.why_at.line,
 		    p.scan.why_at.column, p.scan.why);
-	if (!is_ok)
-		return (ERR_INVALID);
-	flatten(arena, out);
-	return (ERR_OK);
+	return (is_ok && flatten(&p, out) ? ERR_OK : ERR_INVALID);
 }

@@ -245,6 +245,22 @@ test_translation_keeps_the_meaning(void)
 	buf_deinit(&out);
 }
 
+static void
+test_json_cannot_multiply_a_long_name(void)
+{
+	struct buf text = { 0 }, why = { 0 };
+
+	buf_printf(&text, "{\"key\":{\"%010000d\":[", 0);
+	for (size_t i = 0; i < 1000; i++)
+		buf_put_text(&text, "{\"policy\":\"read\"},");
+	buf_put_text(&text, "]}}");
+	CHECK_EQ(
+	    rules_check(buf_slice(&text), RULES_CURRENT, &why), ERR_INVALID);
+	CHECK(slice_ends_with(buf_slice(&why), SLICE("under long keys")));
+	buf_deinit(&text);
+	buf_deinit(&why);
+}
+
 int
 main(void)
 {
@@ -254,5 +270,6 @@ main(void)
 	RUN(test_one_bad_policy_gives_no_rights);
 	RUN(test_random_rules_agree_with_the_model);
 	RUN(test_translation_keeps_the_meaning);
+	RUN(test_json_cannot_multiply_a_long_name);
 	return (tap_done());
 }

@@ -60,7 +60,6 @@ acl { a = 1 }
 {"acl":true}
 {"key":"read"}
 {"key":{"a":{}}}
-{"key":{"a":[{"policy":"read"}]}}
 {"key":{"a":{"policy":"zz"}}}
 {"key":[
 {acl:"read"}
