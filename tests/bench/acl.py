@@ -8,7 +8,6 @@ import os
 import random
 import tempfile
 
-from agents import binary
 from cluster import NAMES
 from https import sampled
 
@@ -54,7 +53,7 @@ def lines(kind, options, bench):
     """Yields the arguments of report(); `bench` is the module with the loads."""
     with tempfile.TemporaryDirectory(prefix="proconsul-bench-") as folder, contextlib.ExitStack() as held:
         os.chmod(folder, 0o755)
-        systems = {name: bench.System(name.split()[1], binary(kind), f"127.60.86.{n}", folder)
+        systems = {name: bench.System(name.split()[1], bench.binary(kind), f"127.60.86.{n}", folder)
                    for n, name in enumerate(HEADERS, 1)}
         for name, system in systems.items():
             held.callback(system.stop)
