@@ -8,6 +8,7 @@
 #include "catalogd/acl/place.h"
 #include "peer.h"
 #include "common/data/log.h"
+#include "common/ipc/mark.h"
 #include "common/metrics/metrics.h"
 #include "remote.h"
 #include "servers.h"
@@ -204,6 +205,7 @@ has_ended(struct forward *f, struct slice why)
 static bool
 says_no_leader(struct slice text)
 {
+	(void)mark_take_reason(&text); /* quotes a name of the caller's */
 	return (memmem(text.data, text.size, "No cluster leader", 17) != NULL);
 }
 
