@@ -109,7 +109,6 @@ route_fn api_coordinate_update;
 
 /* Endpoints of features that are off answer as Consul does then; those that we
  * do not implement yet answer 501 with their name. */
-route_fn api_acl_disabled;
 route_fn api_connect_authorize;
 route_fn api_connect_configuration;
 route_fn api_connect_leaf;

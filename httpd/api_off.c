@@ -1,14 +1,5 @@
-/*
- * Endpoints of features that are off answer as Consul does then; those that we
- * do not implement yet answer 501 with their name.
- */
+/* Endpoints that we do not implement yet answer 501 with their name. */
 #include "api.h"
-
-void
-api_acl_disabled(struct request *r)
-{
-	request_text(r, 401, "ACL support disabled");
-}
 
 void
 api_not_built(struct request *r)
