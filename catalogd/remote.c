@@ -2,8 +2,10 @@
 #include <assert.h>
 
 #include "catalogd.h"
+#include "catalogd/core/acl.h"
 #include "common/data/log.h"
 #include "common/data/msgpack.h"
+#include "common/ipc/mark.h"
 #include "common/metrics/metrics.h"
 #include "peer.h"
 #include "remote.h"
@@ -39,6 +41,26 @@ has_mark(struct slice request)
 }
 
 /* --- Sending, and sending again. --- */
+
+/* The secret of a local token stays in this datacenter, so its call goes on as
+ * an anonymous one. */
+static void
+body_set(struct remote *r, struct slice request)
+{
+	struct buf stripped = { 0 };
+
+	if (acl_mode(r->owner) != ACL_MODE_OFF) {
+		const struct acl_token *token = acl_find_secret(
+		    r->owner->state, mark_get(request, "Token"));
+
+		if (token != NULL && token->local) {
+			mark_put(&stripped, request, "Token", SLICE(""));
+			request = buf_slice(&stripped);
+		}
+	}
+	r->body = mark_add(request, r->arena);
+	buf_deinit(&stripped);
+}
 
 static void try(struct remote *);
 
@@ -119,6 +141,7 @@ on_answer(void *arg, const struct answer *answer)
 	is_broken = peer_is_broken(r->why);
 	if (server != NULL && (was_not_taken || is_broken ||
 				  slice_ends_with(r->why, ROUTER_NO_PATH) ||
+				  slice_ends_with(r->why, ACL_IS_LEGACY) ||
 				  slice_ends_with(r->why, PEER_NO_LEADER)))
 		router_rotate(server);
 	if (r->tries < TRIES_MAX &&
@@ -154,7 +177,7 @@ remote_ask(struct remote *r, const void *request)
 	struct buf body = { 0 };
 
 	type_encode(method_rows[r->method].request, request, &body);
-	r->body = mark_add(buf_slice(&body), r->arena);
+	body_set(r, buf_slice(&body));
 	buf_deinit(&body);
 	try(r);
 }
@@ -234,6 +257,6 @@ remote_forward(struct catalogd *c, struct call *call, struct slice datacenter)
 		refuse(r, ROUTER_NO_PATH);
 		return;
 	}
-	r->body = mark_add(call->body, &call->arena);
+	body_set(r, call->body);
 	try(r);
 }

@@ -11,7 +11,7 @@
 #include "resolve.h"
 
 #define DEADLINE    SECONDS(10) /* of each call; outlasts an election */
-#define RETRIES_MAX 3
+#define RETRIES_MAX 4
 #define TTL_DEFAULT SECONDS(30)
 
 struct fetch {
@@ -47,17 +47,6 @@ end(struct fetch *f, enum fetch_outcome outcome, struct identity *identity,
 	free(f);
 }
 
-/* Servers that lack the anonymous token are not ready. Real ones in legacy mode
- * also deny that it exists if it has no rules. */
-static void
-missing(struct fetch *f)
-{
-	bool is_anonymous = slice_is(f->options.token, ACL_ANONYMOUS_SECRET);
-
-	end(f, is_anonymous ? FETCH_DOWN : FETCH_REFUSED, NULL,
-	    SLICE(ACL_NOT_FOUND));
-}
-
 /* As in Consul, a TTL of 0 stands for the default. */
 static void
 ttl_limit(struct fetch *f, struct duration ttl)
@@ -70,28 +59,41 @@ ttl_limit(struct fetch *f, struct duration ttl)
 
 /* --- Calls. --- */
 
-/* After the first call, "Permission denied" says that the token has lost a link
- * meanwhile, so we start again. */
+/* A server that lacks the anonymous token lags behind, or is a real one in
+ * legacy mode, which hides tokens without rules. */
+static void
+missing(struct fetch *f)
+{
+	if (!slice_is(f->options.token, ACL_ANONYMOUS_SECRET))
+		end(f, FETCH_REFUSED, NULL, RESOLVE_NOT_FOUND);
+	else if (f->options.allow_stale) {
+		f->options.allow_stale = false;
+		token_ask(f);
+	} else
+		end(f, FETCH_DOWN, NULL, RESOLVE_NOT_FOUND);
+}
+
+/* "Permission denied" says that the token has lost a link since we read it. */
 static void
 failed(struct fetch *f, struct slice why)
 {
 	struct catalogd *c = f->owner;
+	bool is_client = !c->daemon->config->is_server;
 	bool has_changed = slice_ends_with(why, SLICE(ACL_DENIED));
+	bool is_legacy = slice_ends_with(why, ACL_IS_LEGACY);
 
-	if (slice_ends_with(why, SLICE(ACL_NOT_FOUND)))
+	if (slice_ends_with(why, RESOLVE_NOT_FOUND))
 		missing(f);
 	else if (++f->retries > RETRIES_MAX)
 		end(f, has_changed ? FETCH_REFUSED : FETCH_DOWN, NULL, why);
-	else if (has_changed)
-		token_ask(f);
-	else if (slice_ends_with(why, ACL_IS_LEGACY) &&
-		 acl_mode(c) == ACL_MODE_LEGACY)
+	else if (is_legacy && acl_mode(c) == ACL_MODE_LEGACY)
 		legacy_ask(f);
-	else if (f->address.size > 0 &&
-		 f->retries < servers_count(&c->servers)) {
+	else if (is_client && f->retries < servers_count(&c->servers)) {
 		servers_failed(&c->servers, f->address);
 		token_ask(f);
-	} else
+	} else if (has_changed || is_legacy)
+		token_ask(f);
+	else
 		end(f, FETCH_DOWN, NULL, why);
 }
 

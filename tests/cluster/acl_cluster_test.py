@@ -27,7 +27,7 @@ def voters(server):
 
 def rights_follow(agents, name):
     """Every agent obeys a token while its role, its policy and the token itself change."""
-    writer = agents[-1]
+    writer = agents[1]
     rules = policy(writer, name, AGENTS + ' key "k" { policy = "write" }')
     role = manage(writer, "PUT", "acl/role", {"Name": name, "Policies": links(rules)})
     made = token(writer, Roles=links(role))
@@ -57,6 +57,7 @@ def mixed(f, first, second):
     token(leader, policy(leader, "kept", AGENTS))
     tokens = manage(leader, "GET", "acl/tokens")
     soon(lambda: voters(leader), {"s1": True, "s2": True, "s3": True})
+    expect("ok", leader, MASTER, "kv/k", "PUT")  # commits the last promotion
     leader.kill()
     for agent in f.agents[1:]:
         expect("ok", agent, MASTER, "kv/k", "PUT")
@@ -107,10 +108,14 @@ def switch_on(f):
         if agent is servers[-1]:
             soon(lambda: tags(servers[0]), {"c1": "2", "s1": "2", "s2": "2", "s3": "0"})
         agent.kill()
+        agent.settings["retry_join"] = [server.address for server in servers]
         agent.settings.update(settings(default_policy="allow"))
         agent.start()
     soon(lambda: tags(client), {agent.name: "1" for agent in f.agents})
     same(client.call("GET", "kv/ready?raw"), b"1")
+    for agent in f.agents:
+        same(outcome(agent, "", OWN), "ok")
+        assert DENIED not in agent.logged() and NOT_FOUND not in agent.logged(), agent.logged()
     expect("ok", client, MASTER, "acl/tokens")
     same(outcome(client, "", "acl/tokens"), DENIED)
 
@@ -139,6 +144,7 @@ def legacy_servers(f, kind, client_kind):
     leader = f.server(kind, "s1", "dc1", autopilot={"server_stabilization_time": "1h"})
     f.server("ours", "s2", "dc1", 0)
     soon(lambda: voters(leader), {"s1": True, "s2": False})
+    leader.wait_for_path("dc1")
     leader.kill()
     leader.settings.update(settings())
     leader.start()

@@ -46,7 +46,8 @@ def boundaries(primary, secondary, client):
         same(outcome(primary, made["SecretID"], *WRITE), "ok")
         expect(wanted, secondary, made["SecretID"], *WRITE)
         expect(wanted, client, made["SecretID"], *OWN)
-        expect(wanted, primary, made["SecretID"], "kv/k?dc=dc2", "PUT")
+        # A local token is taken out of a call that crosses the WAN.
+        expect(DENIED if made["Local"] else wanted, primary, made["SecretID"], "kv/k?dc=dc2", "PUT")
     return rules
 
 
