@@ -62,7 +62,7 @@ def answers(agent):
     yield "configuration", "DebugConfig", agent.settings()
     for name, rules in RULES.items():
         yield "tokens", name, agent.put("acl/create", {"ID": name, "Rules": rules})
-    agent.put("agent/service/register", {"Name": "web", "ID": "w", "Check": {"TTL": "1h"}})
+    agent.put("agent/service/register", {"Name": "web", "ID": "w"})
     agent.put("agent/service/register", {"Name": "db", "Check": {"TTL": "1h"}})
     agent.put("agent/check/register", {"Name": "disk", "TTL": "1h"})
     for token in ("", "web", "node", "rescue"):
