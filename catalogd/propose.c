@@ -19,6 +19,7 @@ struct proposal {
 #define FULL_TEXT "timed out enqueuing operation"
 /* The text with which raftd refuses an entry that is not in its log. */
 #define NO_LEADER_TEXT "No cluster leader"
+#define OUTDATED_TEXT  "the token is being changed by other requests"
 
 void
 propose_init(struct proposals *p)
@@ -191,6 +192,10 @@ propose_applied(struct catalogd *c, uint64_t id)
 {
 	struct proposal *p = proposal_take(c, id);
 
+	if (p != NULL && p->call != NULL && c->result.is_outdated) {
+		forward_again(p->call, SLICE(OUTDATED_TEXT));
+		p->call = NULL;
+	}
 	if (p != NULL)
 		proposal_end(
 		    c, p, c->result.is_refused ? &c->result.text : NULL);

@@ -31,8 +31,8 @@ may_look(struct catalogd *c, struct arena *arena)
 	struct acl_upkeep *u = &c->leader.acl;
 	struct stat st;
 
-	if (folder[0] == '\0' ||
-	    (lstat(arena_text(arena, path), &st) != 0 && errno == ENOENT))
+	if (folder[0] == '\0' || (lstat(arena_text(arena, path), &st) != 0 &&
+				     errno == ENOENT && stat(folder, &st) == 0))
 		return (false);
 	if (instant_before(u->looks_until, instant_now())) {
 		u->looks_until = instant_add(instant_now(), SECONDS(1));

@@ -11,6 +11,7 @@
 #include "common/acl/rules.h"
 #include "common/data/fsm_kinds.h"
 #include "objects.h"
+#include "place.h"
 
 #define NAME_CHARACTERS_MAX 128
 #define ROLE_CHARACTERS_MAX 256
@@ -209,15 +210,13 @@ rule_prepare(struct draft *d)
 static bool
 locality_is_valid(struct draft *d, struct slice locality)
 {
-	const struct config *config = d->c->daemon->config;
-
 	if (locality.size == 0 || slice_is(locality, "local"))
 		return (true);
 	if (!slice_is(locality, "global"))
 		return (ACL_REFUSE(d->call,
 		    "Invalid Auth Method: TokenLocality should be one "
 		    "of 'local' or 'global'"));
-	if (strcmp(config->datacenter, config->primary_datacenter) != 0)
+	if (!place_is_primary(d->c))
 		return (ACL_REFUSE(d->call,
 		    "Invalid Auth Method: TokenLocality 'global' can "
 		    "only be used in the primary datacenter"));
@@ -257,9 +256,12 @@ acl_propose(struct catalogd *c, struct call *call, enum acl_kind kind,
 {
 	uint8_t type = acl_kinds[kind].set_entry;
 	union acl_object copy;
-	/* A login succeeds even if some of its roles are deleted meanwhile. */
+	/* A login succeeds even if some of its roles are deleted meanwhile.
+	 * Unlike Consul, we write a token only if it is still as we saw it: an
+	 * update that follows a deletion in the log would revive its secret. */
 	const struct acl_batch batch = {
 		.objects = { &copy, 1 },
+		.cas = kind == ACL_TOKENS,
 		.allow_missing_links = call->method == METHOD_ACL_Login,
 		.prohibit_unprivileged = call->method == METHOD_ACL_Login,
 	};

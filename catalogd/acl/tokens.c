@@ -121,6 +121,7 @@ acl_token_create(
 {
 	struct acl_token token = *given;
 
+	token.indexes = (struct raft_index){ 0 };
 	token.create_time = wire_time_of(wall_now());
 	if (!id_prepare(c->state, call, "AccessorID", &token.accessor_id) ||
 	    !id_prepare(c->state, call, "SecretID", &token.secret_id))
@@ -221,6 +222,7 @@ token_update(
 		token.auth_method = old->auth_method;
 		token.expiration_time = old->expiration_time;
 		token.create_time = old->create_time;
+		token.indexes = old->indexes;
 		token_propose(c, call, &token);
 	}
 }

@@ -193,7 +193,7 @@ object_set(struct state *s, enum acl_kind kind, void *object,
 
 static enum err
 batch_set(struct state *s, enum acl_kind kind, const struct acl_batch *batch,
-    struct buf *reply)
+    struct fsm_result *result)
 {
 	union acl_object shown;
 
@@ -201,9 +201,10 @@ batch_set(struct state *s, enum acl_kind kind, const struct acl_batch *batch,
 		if (object_set(s, kind, acl_object_at(kind, batch->objects, i),
 			batch) != ERR_OK)
 			return (ERR_REFUSED);
+	result->is_outdated = batch->cas && s->change_count == 0;
 	if (batch->objects.count == 1) {
 		acl_show(s, kind, batch->objects.items, &s->arena, &shown);
-		type_encode(acl_kinds[kind].type, &shown, reply);
+		type_encode(acl_kinds[kind].type, &shown, &result->reply);
 	}
 	return (ERR_OK);
 }
@@ -347,7 +348,7 @@ acl_fsm_apply(
 	assert(kind < ACL_KIND_COUNT);
 	if (type == acl_kinds[kind].set_entry) {
 		result->op = SLICE("upsert");
-		return (batch_set(s, kind, entry, &result->reply));
+		return (batch_set(s, kind, entry, result));
 	}
 	result->op = SLICE("delete");
 	return (batch_delete(s, kind, entry));

@@ -332,6 +332,7 @@ static void
 result_reset(struct fsm_result *result)
 {
 	result->is_refused = false;
+	result->is_outdated = false;
 	result->op = slice(NULL, 0);
 	buf_reset(&result->text);
 	buf_reset(&result->reply);

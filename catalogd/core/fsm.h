@@ -35,7 +35,8 @@ enum fsm_type {
 /* The answer for the proposer; fsm_apply() empties the bufs, but keeps their
  * memory. */
 struct fsm_result {
-	bool is_refused; /* `text` says why; nothing has changed */
+	bool is_refused;  /* `text` says why; nothing has changed */
+	bool is_outdated; /* skipped: its token has changed since it was made */
 	struct buf text;
 	struct slice op;  /* such as "set"; lent by the state */
 	struct buf reply; /* encoded reply of the method */

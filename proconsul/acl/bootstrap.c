@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "object.h"
+#include "common/daemon/reset_file.h"
 #include "proconsul/lib/files.h"
 
 #define DATA_DIR   "/var/lib/proconsul"
@@ -64,7 +65,7 @@ point_to_leader(struct run *run)
 static int
 recover(struct run *run, const struct acl_options *o, const char *index)
 {
-	const char *path = run_printf(run, "%s/acl-bootstrap-reset",
+	const char *path = run_printf(run, "%s/" RESET_FILE,
 	    option_given(o->data_dir) ? o->data_dir : DATA_DIR);
 	const struct json *token;
 	const char *later;

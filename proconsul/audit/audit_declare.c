@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "audit.h"
+#include "common/daemon/reset_file.h"
 #include "common/config/config_recursors.h"
 #include "common/data/log.h"
 #include "common/metrics/metrics_read.h"
@@ -138,14 +139,22 @@ socket_word(const struct audit_suite *suite, size_t subject, const char *path)
 	return (NULL);
 }
 
+static bool
+is_data_file(
+    const struct audit_suite *suite, const char *path, const char *name)
+{
+	return (suite->data_dir[0] != '\0' &&
+		strcmp(path, audit_text(suite->arena, "%s/%s", suite->data_dir,
+				 name)) == 0);
+}
+
 /* Whether this is a folder of the configuration, or the folder of one of its
  * files. */
 static bool
 is_config(const struct audit_suite *suite, const char *path)
 {
-	bool is_it = suite->data_dir[0] != '\0' &&
-		     strcmp(path, audit_text(suite->arena, "%s/node-id",
-				      suite->data_dir)) == 0;
+	bool is_it = is_data_file(suite, path, "node-id") ||
+		     is_data_file(suite, path, RESET_FILE);
 
 	for (size_t i = 0; !is_it && i < suite->config_path_count; i++) {
 		const char *real = suite->config_paths[i];

@@ -82,6 +82,16 @@ def reads_block(s):
         assert [read.result().json() for read in reads] == [role, [role]]
 
 
+def updates_revive_no_token(s):
+    with concurrent.futures.ThreadPoolExecutor(4) as pool:
+        for _ in range(10):
+            path = "token/" + s.make("token")["AccessorID"]
+            for answer in pool.map(lambda method: s.acl(method, path, {}),
+                                   ("PUT", "PUT", "DELETE", "PUT")):
+                assert answer.status == 200 or b"Cannot find token" in answer.body
+            assert s.acl("GET", path).status == 403
+
+
 def restart_keeps_objects(s):
     token = s.make("token", SecretID=DEFAULT, Roles=[{"Name": "changed"}])
     s.boot(f'master = "root" default = "{DEFAULT}"')
@@ -127,7 +137,8 @@ with Tap() as tap, tempfile.TemporaryDirectory(prefix="proconsul-acl-") as folde
     server = Server("ours", "s1", "127.243.14.1", folder, [])
     try:
         for test in (one_bootstrap_wins, reset_needs_a_safe_file, reads_block,
-                     restart_keeps_objects, snapshots_get_builtins, tokens_expire):
+                     updates_revive_no_token, restart_keeps_objects,
+                     snapshots_get_builtins, tokens_expire):
             tap.test(test.__name__.replace("_", " "), test, server)
     finally:
         server.kill()
