@@ -68,6 +68,13 @@ render_error(const struct question *q, struct response *out)
 
 	out->acl_reason = mark_take_reason(&text);
 	status = status_take(&text, status_of(q, text));
+	/* Consul's endpoint for events words these two by itself. */
+	if (status == 403 && q->pieces[0].method == METHOD_Internal_EventFire) {
+		if (slice_ends_with(text, SLICE(ACL_DENIED)))
+			text = SLICE(ACL_DENIED);
+		else
+			status = 500;
+	}
 	if (is_bootstrap_over(q, text))
 		response_text(out, 403, ACL_DENIED ": %.*s", SLICE_ARGS(text));
 	else

@@ -54,6 +54,11 @@ use_head(struct transfer *t, const struct snapshot_response *head,
 {
 	struct remote *remote = &t->as.remote;
 
+	if (head->error.size > 0 && !remote->is_save && t->done == NULL) {
+		buf_put_slice(&remote->refusal, head->error);
+		hang_up(t);
+		return;
+	}
 	if (head->error.size > 0) {
 		give_up(t, "", arena_text(arena, head->error));
 		return;
@@ -225,6 +230,10 @@ snapshot_client_write(struct transfer *t, struct slice data, bool is_last)
 {
 	struct remote *remote = &t->as.remote;
 
+	if (remote->refusal.size > 0) {
+		transfer_fail(t, buf_text(&remote->refusal));
+		return;
+	}
 	if (remote->is_save || remote->link == NULL) {
 		transfer_fail(t, "the connection is over");
 		return;
@@ -246,4 +255,5 @@ snapshot_client_deinit(struct transfer *t)
 {
 	hang_up(t);
 	buf_deinit(&t->as.remote.piece);
+	buf_deinit(&t->as.remote.refusal);
 }

@@ -86,6 +86,7 @@ struct remote {
 	bool has_head;	 /* the server has replied */
 	bool is_written; /* we have sent the last piece */
 	struct buf piece;
+	struct buf refusal; /* came between two writes; the next one gets it */
 };
 
 struct transfer {

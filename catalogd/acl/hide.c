@@ -211,9 +211,11 @@ hide_rows(const struct call *call, void *reply)
 
 	if (call->trial == NULL)
 		return;
-#define X(name, filter)           \
-	if (type == &name##_type) \
-		filter(call, (struct name *)reply);
+#define X(name, filter)                             \
+	if (type == &name##_type) {                 \
+		filter(call, (struct name *)reply); \
+		return;                             \
+	}
 	FILTERS(X)
 #undef X
 }

@@ -133,6 +133,8 @@ def refusals_explain():
     for agent in (SERVER, CLIENT):
         lacks("acl:write", token, "GET", "snapshot", at=agent)
         lacks("acl:write", token, "GET", "snapshot?stale", at=agent)
+        for size in (0, 100, 50000):
+            lacks("acl:write", token, "PUT", "snapshot", b"x" * size, at=agent)
     plain = rpc("KVS.Get", Key="b/1")
     assert b"Permission denied" in plain and b"lacks" not in plain
 
