@@ -213,8 +213,8 @@ step_enable(struct setup *s)
 		return (1);
 	if (!name_agents(s, "ACLs are off on", lacks_acls))
 		return (tell("ACLs are on."));
-	tell("Add this to their configuration, and restart them one at a "
-	     "time, the servers first. Requests need no token yet.");
+	tell("Give each a new configuration file with this line, and restart "
+	     "them one at a time, servers first. Requests need no token yet.");
 	puts("       acl { enabled = true, enable_token_persistence = true }");
 	return (EXIT_WAITING);
 }
@@ -376,8 +376,8 @@ step_default(struct setup *s)
 {
 	if (name_agents(s, "Still \"allow\" on", allows) || !s->denies) {
 		tell("There a token may do all that its rules do not mention. "
-		     "Add this to the configuration of every agent, and reload "
-		     "it. Agents of Consul need a restart.");
+		     "Give every agent a new configuration file with this "
+		     "line, and reload it. Agents of Consul need a restart.");
 		puts("       acl { default_policy = \"deny\" }");
 		return (EXIT_WAITING);
 	}

@@ -24,7 +24,8 @@ class Setup:
     def __init__(self):
         self.net = network.Loopback()
         self.cluster = Cluster("ours", self.net, 1, 2,
-                               settings={"performance": {"raft_multiplier": 1}})
+                               settings={"performance": {"raft_multiplier": 1},
+                                         "disable_http_unprintable_char_filter": True})
         self.s1, self.c1, self.c2 = self.cluster.agents
         self.c1.name = "c1.Example"  # too odd for a node identity
         self.c1.flags.append("-hcl=disable_remote_exec=false")
