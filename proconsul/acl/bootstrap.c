@@ -6,6 +6,7 @@
 #include <signal.h>
 #include <unistd.h>
 
+#include "common/daemon/reset_file.h"
 #include "object.h"
 #include "common/daemon/reset_file.h"
 #include "proconsul/lib/files.h"

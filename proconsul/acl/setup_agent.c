@@ -2,6 +2,7 @@
 #include <ctype.h>
 #include <poll.h>
 
+#include "common/data/acl_types.h"
 #include "setup.h"
 
 #define VISIT_TIMEOUT SECONDS(5)
@@ -142,7 +143,7 @@ token_get(struct visit *v)
 	if (v->token == NULL)
 		return (run_fail(
 		    run, "Error getting a token for %s", v->agent->name));
-	if (doc_is(v->token, "SecretID", "<hidden>"))
+	if (doc_is(v->token, "SecretID", ACL_HIDDEN))
 		return (
 		    say_error("Your token may read ACLs, but not write them"));
 	return (0);

@@ -25,6 +25,7 @@ class Setup:
         self.net = network.Loopback()
         self.cluster = Cluster("ours", self.net, 1, 2,
                                settings={"performance": {"raft_multiplier": 1},
+                                         "check_update_interval": "0s",
                                          "disable_http_unprintable_char_filter": True})
         self.s1, self.c1, self.c2 = self.cluster.agents
         self.c1.name = "c1.Example"  # too odd for a node identity
