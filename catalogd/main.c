@@ -198,6 +198,7 @@ catalogd_turn(struct daemon *d)
 {
 	struct catalogd *c = d->state;
 
+	resolve_turn(c);
 	lock_waits_turn(c);
 	watch_turn(c);
 	scans_turn(c);

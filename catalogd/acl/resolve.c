@@ -123,6 +123,12 @@ resolve(struct resolving *r)
 		r->done(r, NULL, SLICE("Cannot resolve root ACL"));
 		return;
 	}
+	/* Halfway through the log, tokens are missing or not yet deleted. */
+	if (r->owner->daemon->config->is_server &&
+	    !r->owner->raft.has_replayed) {
+		LIST_INSERT_HEAD(&r->owner->resolver.early, r, entry);
+		return;
+	}
 	if (!place_has_tokens(r->owner)) {
 		token_cache_resolve(r);
 		return;
@@ -135,7 +141,19 @@ resolve(struct resolving *r)
 void
 resolve_cancel(struct resolving *r)
 {
-	token_cache_cancel(r);
+	LIST_REMOVE(r, entry);
+}
+
+void
+resolve_turn(struct catalogd *c)
+{
+	struct resolving *r;
+
+	while (c->raft.has_replayed &&
+	       (r = LIST_FIRST(&c->resolver.early)) != NULL) {
+		LIST_REMOVE(r, entry);
+		resolve(r);
+	}
 }
 
 uint64_t

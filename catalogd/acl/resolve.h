@@ -21,6 +21,7 @@ struct resolver {
 	struct idmap identities; /* by the address of their token */
 	struct idmap shared;	 /* compiled rights, by their sources */
 	uint64_t seed;
+	LIST_HEAD(, resolving) early; /* wait for the state to be rebuilt */
 };
 
 /* A request for an identity; in memory of the code that asks. */
@@ -29,13 +30,15 @@ struct resolving {
 	struct slice secret;	/* lent; resolve() replaces "" by "anonymous" */
 	/* Gets the identity, or NULL and an error. Both are lent. */
 	void (*done)(struct resolving *, struct identity *, struct slice error);
-	/* private to token_cache.c */
+	/* In the resolver or the token cache, while the request waits. */
 	LIST_ENTRY(resolving) entry;
 };
 
 void resolve_init(struct catalogd *);
 /* `done` is called exactly once, usually before this returns. */
 void resolve(struct resolving *);
+/* End of turn: go on with the requests that waited for the state. */
+void resolve_turn(struct catalogd *);
 /* Give up a request whose `done` has not been called. */
 void resolve_cancel(struct resolving *);
 /* Returns the policies and roles of our state. */

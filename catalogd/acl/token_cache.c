@@ -203,12 +203,6 @@ token_cache_resolve(struct resolving *r)
 }
 
 void
-token_cache_cancel(struct resolving *r)
-{
-	LIST_REMOVE(r, entry);
-}
-
-void
 token_cache_init(struct token_cache *cache)
 {
 	tree_init(&cache->tokens);

@@ -32,9 +32,7 @@ struct token_cache {
 };
 
 void token_cache_init(struct token_cache *);
-/* As resolve() and resolve_cancel(), for tokens that our state does not have.
- */
+/* As resolve(), for tokens that our state does not have. */
 void token_cache_resolve(struct resolving *);
-void token_cache_cancel(struct resolving *);
 
 #endif

@@ -160,6 +160,21 @@ teardown_file() {
 	dns_says NXDOMAIN
 }
 
+@test "a new catalogd judges no call by a state that it is still rebuilding" {
+	head -c 500000 /dev/zero >"$BATS_TEST_TMPDIR/large"
+	for _ in {1..20}; do
+		http PUT "/v1/kv/large?token=$MASTER" -T "$BATS_TEST_TMPDIR/large"
+	done
+	token_make "${S}7" 'agent "n1" { policy = "read" }'
+	kill -STOP "$(daemon_pid n1 raftd)"
+	kill -9 "$(daemon_pid n1 catalogd)"
+	gets 200 "${S}7" GET /v1/agent/metrics 3>&- &
+	# Once this is answered, the call above waits in the new catalogd.
+	wait_until 10 http GET /v1/status/peers
+	kill -CONT "$(daemon_pid n1 raftd)"
+	wait $!
+}
+
 monitor_hears() {
 	token_set "$1" ""
 	grep -q "ACL token: token=$1" "$BATS_TEST_TMPDIR/heard"

@@ -211,6 +211,19 @@ now_ms() {
 	wait_until 20 answers
 }
 
+@test "catalogd gets the tokens of ACLs, and raftd saves them" {
+	configure acl <<<'acl { enabled = true, enable_token_persistence = true, tokens { master = "m" } }'
+	ctl restart proconsul.target
+	wait_until 30 api GET '/v1/acl/tokens?token=m'
+	not api GET /v1/acl/tokens
+	api PUT /v1/agent/token/default -d '{"Token": "m"}'
+	ctl restart proconsul.target
+	wait_until 30 api GET /v1/acl/tokens
+	in_machine rm /etc/proconsul.d/acl.hcl /var/lib/proconsul/raft/acl-tokens.json
+	ctl restart proconsul.target
+	wait_until 30 answers
+}
+
 @test "daemons that are killed or hang are restarted" {
 	local daemon begun
 	declare -A pids
