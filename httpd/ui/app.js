@@ -4,7 +4,7 @@
  * without being asked. What it shows is text: nothing becomes markup.
  *
  * Views are named in the fragment: #services, #service/web, #nodes, #node/n1,
- * #checks, #keys, #keys/dir/, #key/dir/name.
+ * #checks, #keys, #keys/dir/, #key/dir/name, #access.
  */
 "use strict";
 
@@ -16,6 +16,11 @@ const FRESH = "wait=55s";
 const OLD = "stale&wait=5s"; /* without a leader */
 
 let current = null; // AbortController of the view that is shown
+
+/* fetch() with the token of the login, which lasts as long as the tab. */
+function ask(path, signal, token = sessionStorage.getItem("token")) {
+	return fetch(path, { signal, headers: { "X-Consul-Token": token || "" } });
+}
 
 /* An element with attributes and children; texts become text nodes. */
 function el(name, attributes, ...children) {
@@ -84,8 +89,8 @@ async function follow(path, abort, show) {
 	while (!abort.signal.aborted) {
 		try {
 			const mark = path.includes("?") ? "&" : "?";
-			const reply = await fetch(path + mark + how +
-				"&index=" + index, { signal: abort.signal });
+			const reply = await ask(path + mark + how +
+				"&index=" + index, abort.signal);
 			const text = await reply.text();
 			if (!reply.ok && how !== OLD &&
 				text.includes("No cluster leader")) {
@@ -93,7 +98,9 @@ async function follow(path, abort, show) {
 				continue;
 			}
 			if (!reply.ok && reply.status !== 404)
-				throw new Error(text);
+				throw new Error([text,
+					reply.headers.get("X-Consul-ACL-Reason")]
+					.filter(Boolean).join(": "));
 			const next = Number(reply.headers.get("X-Consul-Index"));
 			how = stateShow(reply.headers, next) ? FRESH : OLD;
 			if (next !== index)
@@ -114,7 +121,7 @@ async function follow(path, abort, show) {
 async function poll(path, abort, show) {
 	while (!abort.signal.aborted) {
 		try {
-			const reply = await fetch(path, { signal: abort.signal });
+			const reply = await ask(path, abort.signal);
 			show(reply.ok ? await reply.json() : null);
 		} catch {
 			/* follow() shows the error. */
@@ -136,7 +143,48 @@ function checksTable(checks) {
 		]), "No checks.");
 }
 
+function loginForm() {
+	const secret = el("input", { type: "password", required: "" });
+	const error = el("p", { class: "error", role: "alert" });
+	const form = el("form", {}, el("label", {}, "Token ", secret), " ",
+		el("button", {}, "Log in"), error);
+	form.onsubmit = async (event) => {
+		event.preventDefault();
+		const token = secret.value.trim();
+		const reply = await ask("/v1/acl/token/self", null, token);
+		if (!reply.ok) {
+			error.textContent = await reply.text();
+			return;
+		}
+		sessionStorage.setItem("token", token);
+		location.reload();
+	};
+	return form;
+}
+
+function logoutButton() {
+	const button = el("button", {}, "Log out");
+	button.onclick = () => {
+		sessionStorage.removeItem("token");
+		location.reload();
+	};
+	return button;
+}
+
 const views = {
+	async access(abort) {
+		const reply = await ask("/v1/internal/acl/rights", abort.signal);
+		const text = await reply.text();
+		const rights = reply.ok ? JSON.parse(text) : null;
+		view.replaceChildren(el("h2", {}, "Access"),
+			sessionStorage.getItem("token") ? logoutButton() : loginForm(),
+			el("p", {}, rights ? "Token " + rights.AccessorID +
+				". Where no rule matches: " + rights.DefaultPolicy + "." :
+				text),
+			table(["From", "Rules"], (rights?.Sources || []).map(
+				(row) => [row.Source, el("pre", {}, row.Rules)]), ""));
+	},
+
 	services(abort) {
 		let services = {}, checks = [];
 		const show = () => view.replaceChildren(el("h2", {}, "Services"),
@@ -312,7 +360,7 @@ function show() {
 
 async function agent() {
 	try {
-		const self = await (await fetch("/v1/agent/self")).json();
+		const self = await (await ask("/v1/agent/self")).json();
 		document.getElementById("agent").textContent =
 			self.Config.NodeName + " in " + self.Config.Datacenter;
 	} catch (error) {
