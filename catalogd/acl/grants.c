@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/core/tree.h"
 #include "objects.h"
 
 #define IDENTITY_CHARACTERS_MAX 256
@@ -33,12 +34,28 @@ link_refuse(struct call *call, enum acl_kind holder, enum acl_kind kind,
 		    SLICE_ARGS(link->id));
 }
 
+/* Add an id to a set. Returns false if it was there already. */
+static bool
+is_first(struct tree *seen, struct slice id, struct arena *arena)
+{
+	struct link *entry;
+
+	if (tree_find(seen, id) != NULL)
+		return (false);
+	entry = arena_alloc(arena, sizeof(*entry));
+	entry->key = id;
+	tree_put(seen, entry);
+	return (true);
+}
+
 static bool
 links_prepare(const struct state *s, struct call *call, enum acl_kind holder,
     enum acl_kind kind, struct acl_links *links)
 {
 	const struct acl_links given = *links;
+	struct tree seen;
 
+	tree_init(&seen);
 	*links = (struct acl_links){ 0 };
 	if (given.count > 0)
 		links->items = arena_array(
@@ -53,7 +70,7 @@ links_prepare(const struct state *s, struct call *call, enum acl_kind holder,
 			link_refuse(call, holder, kind, link);
 			return (false);
 		}
-		if (!acl_links_have(*links, *acl_id_of(kind, target)))
+		if (is_first(&seen, *acl_id_of(kind, target), &call->arena))
 			links->items[links->count++].id =
 			    *acl_id_of(kind, target);
 	}

@@ -194,6 +194,7 @@ record_load(struct snapshot_load *load, uint8_t type, struct reader *from)
 		return (err);
 	if (acl_fsm_takes(type))
 		return (acl_fsm_load(load->state, type, record));
+	assert(type < sizeof(loaders) / sizeof(*loaders));
 	return (loaders[type](load, record));
 }
 

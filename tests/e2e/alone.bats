@@ -302,3 +302,23 @@ first_run() {
 	[ "$status" -eq 1 ]
 	[[ "$output" == *"==> $data/"*" is owned by "*", not by 61450: run \`chown -R 61450:61450 $data/"*\` ]]
 }
+
+bootstrap_says() { # bootstrap_says PATTERN: prints the match
+	curl -s -m 10 -X PUT "http://$(address):8500/v1/acl/bootstrap" | grep -o "$1"
+}
+
+@test "without a reader, catalogd sees the ACL reset file after a restart" {
+	local name
+	flags+=('-hcl=acl { enabled = true }')
+	prepare
+	for name in "${DAEMONS[@]}"; do
+		daemon_start "$name"
+	done
+	wait_until 30 bootstrap_says SecretID
+	bootstrap_says '[0-9]*)' >"$data/acl-bootstrap-reset"
+	chmod 644 "$data/acl-bootstrap-reset"
+	daemon_stop catalogd
+	daemon_start catalogd
+	wait_until 30 bootstrap_says SecretID
+	bootstrap_says 'Invalid bootstrap reset index'
+}
