@@ -133,7 +133,8 @@ text_read(struct reading *r, const struct hcl_item *item, const char *place,
 {
 	for (; item != NULL; item = item->next) {
 		const struct hcl_node *value = item->value;
-		enum hcl_token_kind kind = value->token.kind;
+		enum hcl_token_kind kind =
+		    item->key_count > 1 ? HCL_LBRACE : value->token.kind;
 
 		if (!is_word(item->keys[0], key))
 			continue;

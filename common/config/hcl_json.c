@@ -6,7 +6,6 @@
  */
 #include <stdarg.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "hcl.h"
 #include "hcl_node.h"
@@ -36,8 +35,8 @@ static bool PRINTF_LIKE(2, 3) fail(struct parser *p, const char *format, ...)
 	return (false);
 }
 
-/* Read a token with HCL's scanner. A colon becomes ASSIGN, and null an empty
- * string. */
+/* Read a token with HCL's scanner. A colon becomes ASSIGN, and null is the only
+ * IDENT. */
 static enum hcl_token_kind
 take(struct parser *p)
 {
@@ -49,10 +48,9 @@ take(struct parser *p)
 	if (slice_is(token->text, ":")) {
 		token->kind = HCL_ASSIGN;
 		p->scan.why = NULL;
-	} else if (slice_is(token->text, "null")) {
-		token->kind = HCL_STRING;
-		token->text = SLICE("\"\"");
-	} else if (token->kind == HCL_COMMENT || token->kind == HCL_IDENT ||
+	} else if (token->kind == HCL_COMMENT ||
+		   (token->kind == HCL_IDENT &&
+		       !slice_is(token->text, "null")) ||
 		   token->kind == HCL_HEREDOC || token->kind == HCL_ASSIGN) {
 		token->kind = HCL_ILLEGAL;
 		p->scan.why = "illegal char";
@@ -64,6 +62,8 @@ take(struct parser *p)
 static const char *
 token_name(const struct parser *p)
 {
+	if (p->token.kind == HCL_IDENT)
+		return ("NULL");
 	return (p->token.kind == HCL_ASSIGN ? "COLON"
 					    : hcl_token_name(p->token.kind));
 }
@@ -74,31 +74,57 @@ is_at_end(const struct parser *p)
 	return (p->token.kind == HCL_RBRACE || p->token.kind == HCL_EOF);
 }
 
-/* Read a key and its value. *out stays NULL if the object ends before. */
+/* Put the keys of `outer` before those of the item. */
+static void
+keys_prepend(
+    struct arena *arena, const struct hcl_item *outer, struct hcl_item *item)
+{
+	size_t count = outer->key_count + item->key_count;
+	struct slice *both = arena_array(arena, 2 * count, sizeof(*both));
+
+	for (size_t i = 0; i < count; i++) {
+		const struct hcl_item *from =
+		    i < outer->key_count ? outer : item;
+		size_t at = from == outer ? i : i - outer->key_count;
+
+		both[i] = from->keys[at];
+		both[count + i] = from->spellings[at];
+	}
+	item->keys = both;
+	item->spellings = both + count;
+	item->key_count = count;
+}
+
+/* Read keys and their value. *out stays NULL if the object ends before. */
 static bool
 item_parse(struct parser *p, struct hcl_item **out)
 {
 	struct hcl_item *item = arena_alloc(p->arena, sizeof(*item));
-	struct hcl_token key;
+	struct slice keys[HCL_DEPTH_MAX], spellings[HCL_DEPTH_MAX];
+	size_t count = 0;
 
-	take(p);
-	key = p->token;
-	if (key.kind != HCL_STRING || take(p) != HCL_ASSIGN)
+	for (; take(p) == HCL_STRING; count++) {
+		if (count == HCL_DEPTH_MAX)
+			return (fail(p, "too many keys"));
+		if (hcl_text_value(&p->token, p->arena, &keys[count]) != ERR_OK)
+			return (fail(p, "%zu:%zu: invalid string",
+			    p->token.at.line, p->token.at.column));
+		spellings[count] = p->token.text;
+	}
+	if (count == 0 || p->token.kind != HCL_ASSIGN)
 		return (is_at_end(p) ||
 			fail(p, "expected: STRING got: %s", token_name(p)));
 	take(p);
 	if (is_at_end(p))
 		return (true);
-	item->keys = arena_array(p->arena, 2, sizeof(*item->keys));
-	item->spellings = item->keys + 1;
-	item->spellings[0] = key.text;
-	item->key_count = 1;
+	/* An error at a closing brace only drops the item. */
+	if (!value_parse(p, &item->value))
+		return (p->token.kind == HCL_RBRACE);
+	keys_prepend(
+	    p->arena, &(struct hcl_item){ keys, spellings, count }, item);
 	item->has_assign = true;
-	if (hcl_text_value(&key, p->arena, item->keys) != ERR_OK)
-		return (fail(
-		    p, "%zu:%zu: invalid string", key.at.line, key.at.column));
 	*out = item;
-	return (value_parse(p, &item->value));
+	return (true);
 }
 
 /* Any token but a comma ends an object. */
@@ -119,7 +145,8 @@ list_parse(struct parser *p, struct hcl_node **end)
 		if (p->token.kind == HCL_COMMA || p->token.kind == HCL_BOOL ||
 		    p->token.kind == HCL_LBRACK)
 			continue;
-		if (is_at_end(p) || p->token.kind == HCL_ASSIGN)
+		if (is_at_end(p) || p->token.kind == HCL_ASSIGN ||
+		    p->token.kind == HCL_IDENT)
 			return (
 			    fail(p, "unexpected token while parsing list: %s",
 				token_name(p)));
@@ -151,6 +178,10 @@ value_parse(struct parser *p, struct hcl_node **out)
 		node->kind = HCL_LIST;
 		is_ok = list_parse(p, &node->first);
 		break;
+	case HCL_IDENT:
+		p->token.kind = HCL_STRING;
+		p->token.text = SLICE("\"\"");
+		/* FALLTHROUGH */
 	case HCL_STRING:
 	case HCL_NUMBER:
 	case HCL_FLOAT:
@@ -189,17 +220,6 @@ objects_count(const struct hcl_node *node)
 	return (count);
 }
 
-static struct slice *
-keys_append(struct arena *arena, const struct slice *keys, size_t count,
-    struct slice key)
-{
-	struct slice *longer = arena_array(arena, count + 1, sizeof(*longer));
-
-	memcpy(longer, keys, count * sizeof(*longer));
-	longer[count] = key;
-	return (longer);
-}
-
 /* Replace an item by one for each object in its value. */
 static void
 item_split(struct arena *arena, struct hcl_item **end)
@@ -213,11 +233,7 @@ item_split(struct arena *arena, struct hcl_item **end)
 		end = &(*end)->next;
 	}
 	for (struct hcl_item *i = outer.value->items; i != NULL; i = i->next) {
-		i->keys =
-		    keys_append(arena, outer.keys, outer.key_count, i->keys[0]);
-		i->spellings = keys_append(
-		    arena, outer.spellings, outer.key_count, i->spellings[0]);
-		i->key_count = outer.key_count + 1;
+		keys_prepend(arena, &outer, i);
 		*end = i;
 		end = &i->next;
 	}

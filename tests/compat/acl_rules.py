@@ -32,6 +32,8 @@ node a { policy = "read" intentions = "zz" }
 {"key_prefix":{"\u0061":{"policy":"write",},},}
 {"service":{"a":{"policy":"read","intentions":"write"}
 {"operator":"read"} and more
+{"key" "a":{"policy":"read"},"operator" "read"}
+{"service":{"a":{"policy":"read","intentions":["write"}},"acl":"read"}
 {"operator":"read" "keyring":"read"}
 {"key":{"a":{"policy":"read","sentinel":{"code":"x"}},"a":{"policy":"deny"}}}'''.split("\n")
 INVALID = r'''key "a" {}
@@ -64,6 +66,8 @@ acl { a = 1 }
 {"key":[
 {acl:"read"}
 {"acl":,}
+{"acl" null}
+{"x":[null]}
 {1:2}'''.split("\n")
 LEGACY = [
     "", "# only this\n", 'keyring = "read"\noperator="zz"', 'key "" {}', 'key a { policy = "zz" }',
