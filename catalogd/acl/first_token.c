@@ -57,7 +57,7 @@ reset_index_take(const struct daemon *d, uint64_t last)
 		err = configuration_request(
 		    d->configuration, buf_slice(&request), &number, &why);
 	else
-		err = reset_file_take(d->config->data_dir, last, &number, &why);
+		err = reset_file_take(d->config->data_dir, 0, &number, &why);
 	if (err != ERR_OK)
 		log_error(LOG_NAME, "bootstrap: failed to read path",
 		    "error=\"%s%s\"", buf_text(&why),

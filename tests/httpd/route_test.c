@@ -88,9 +88,10 @@ test_rows(void)
 	}
 	/* docs/consul/http.md has 115 patterns, and 143 pairs of pattern and
 	 * method. It counts /v1/query/ as 5 (GET, PUT, DELETE, execute,
-	 * explain), our table as 3. */
-	CHECK_EQ(i, 115);
-	CHECK_EQ(pairs, 143 - 2);
+	 * explain), our table as 3. Three below /v1/internal/acl are our own.
+	 */
+	CHECK_EQ(i, 115 + 3);
+	CHECK_EQ(pairs, 143 - 2 + 3);
 }
 
 int
