@@ -75,10 +75,6 @@ render_error(const struct question *q, struct response *out)
 		else
 			status = 500;
 	}
-	/* Consul drops the prefixes of forwarding for this one method. */
-	if (q->pieces[0].method == METHOD_Internal_EventFire &&
-	    slice_ends_with(text, SLICE(ACL_DENIED)))
-		text = SLICE(ACL_DENIED);
 	if (is_bootstrap_over(q, text))
 		response_text(out, 403, ACL_DENIED ": %.*s", SLICE_ARGS(text));
 	else
