@@ -64,6 +64,8 @@ def lines(kind, options, bench):
                  for title, path in PATHS.items()}
         loads["DNS"] = bench.dnsperf, dict.fromkeys(HEADERS, "web.service.consul A\n")
         for title, (load, texts) in loads.items():
+            for name, system in systems.items():
+                load(system, 3, written(system, texts[name]))  # warm up
             yield f"{title}, {NAMES[kind]}", sampled(options, {
                 name: (lambda seconds, s, file: load(s, seconds, file), system, written(system, texts[name]))
                 for name, system in systems.items()}), [("req/s", 0), ("CPU us/req", 1)]
