@@ -6,6 +6,7 @@
 #include "agent_tokens.h"
 #include "audit.h"
 #include "catalogd/catalogd.h"
+#include "common/data/msgpack.h"
 #include "common/ipc/mark.h"
 #include "judge.h"
 #include "rule.h"
@@ -289,12 +290,21 @@ judge_intercept(struct daemon *d, struct call *call, const void *request)
 
 	if (d->config->keys.acl.enabled) {
 		struct trial *t = arena_alloc(&call->arena, sizeof(*t));
+		struct reader body = reader(call->body);
 
 		t->resolving =
 		    (struct resolving){ .owner = c, .done = on_resolved };
 		t->call = call;
 		call->trial = t;
 		call->on_free = on_free;
+		/* No agent sends a list, which would hide the sender from the
+		 * audit log, as it takes no mark. */
+		if (unpack_peek(&body) == TOKEN_ARRAY &&
+		    !method_rows[call->method].request->is_bare) {
+			call_fail(
+			    call, "with ACLs on, a request must be a map");
+			return (true);
+		}
 	}
 	request = token_supply(c, call, request);
 	/* on_snapshot.c and forward.c come back if this agent answers. */

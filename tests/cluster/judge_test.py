@@ -5,6 +5,7 @@ import http.client
 import json
 import os
 import re
+import signal
 import socket
 import subprocess
 import time
@@ -86,10 +87,10 @@ def pack(value):
     return b"\xda" + len(raw).to_bytes(2, "big") + raw
 
 
-def rpc(method, **request):
+def rpc(method, *listed, **request):
     """Call the server as another agent does; returns the bytes of the answer."""
     with socket.create_connection((SERVER.address, 8300), 30) as peer:
-        peer.sendall(b"\0" + pack({"ServiceMethod": method}) + pack({"Datacenter": "dc1", **request}))
+        peer.sendall(b"\0" + pack({"ServiceMethod": method}) + pack(list(listed) or {"Datacenter": "dc1", **request}))
         return peer.recv(65536)
 
 
@@ -151,6 +152,7 @@ def no_method_is_unchecked():
 
 
 def malformed_requests_harm_nobody():
+    assert b"must be a map" in rpc("KVS.Apply", "dc1")
     for _ in range(12):
         assert b"malformed request" in rpc("KVS.Get", Token="x" * 2000)
         assert b"malformed request" in rpc("KVS.Get", Token={})
@@ -250,6 +252,18 @@ def restore_revokes():
     ok(token, "GET", "kv/a/1")
     ok(MASTER, "PUT", "snapshot", archive)
     assert ask(token, "GET", "kv/a/1").status == 403
+
+
+def replay_is_awaited():
+    kept, deleted = Token(), Token()
+    for _ in range(20):
+        ok(MASTER, "PUT", "kv/b/1", b"v" * 400000)
+    deleted.delete()
+    os.kill(SERVER.daemon("catalogd"), signal.SIGKILL)
+    for _ in range(10):
+        assert [a.status for a in POOL.map(lambda token: ask(token, "GET", "internal/acl/rights"),
+                                           (kept, deleted))] == [200, 403]
+    ok(MASTER, "PUT", "kv/b/1", "v")
 
 
 def rows_are_filtered():
@@ -373,6 +387,7 @@ with Tap() as TAP:
                 ("an expiry ends cached answers and blocking reads", tokens_expire),
                 ("a blocking read ends with its rights", waiting_reads_follow_rights),
                 ("a restored snapshot revokes later tokens", restore_revokes),
+                ("no token is judged by a log that is half replayed", replay_is_awaited),
                 ("rows are hidden before they are filtered or summed up", rows_are_filtered),
                 ("a write needs the right to what it replaces", writes_need_what_they_replace),
                 ("an event cannot hide another name in its payload", events_keep_their_name),

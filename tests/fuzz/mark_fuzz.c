@@ -2,6 +2,7 @@
  * text of a refusal. */
 #include <assert.h>
 
+#include "common/data/msgpack.h"
 #include "common/ipc/mark.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
@@ -20,7 +21,9 @@ request_check(struct slice request)
 	if (!slice_equal(buf_slice(&marked), request))
 		assert(
 		    slice_is(mark_get(buf_slice(&marked), MARK_AGENT), "peer"));
-	if (type_decode(&kvs_request_type, &in, &arena, &before) == ERR_OK) {
+	/* The judge refuses lists. */
+	if (unpack_peek(&in) != TOKEN_ARRAY &&
+	    type_decode(&kvs_request_type, &in, &arena, &before) == ERR_OK) {
 		assert(
 		    slice_is(mark_get(buf_slice(&marked), MARK_AGENT), "peer"));
 		assert(type_decode_all(&kvs_request_type, buf_slice(&marked),
