@@ -32,7 +32,7 @@ tls_ca_work(struct run *run, const void *options)
 {
 	const struct tls_ca_options *o = options;
 	struct pair_paths paths =
-	    pair_paths_of(run, RUN_TEXT(run, "%s-agent-ca", o->domain));
+	    pair_paths_of(run, run_printf(run, "%s-agent-ca", o->domain));
 	const char *taken = pair_taken(paths);
 	struct flag_list permitted = { 0 };
 	struct pem_pair pair;

@@ -59,7 +59,7 @@ with_domain(struct run *run, const char *path, const char *domain)
 
 	if (mark == NULL)
 		return (path);
-	return (RUN_TEXT(run, "%.*s%s%s", (int)(mark - path), path, domain,
+	return (run_printf(run, "%.*s%s%s", (int)(mark - path), path, domain,
 	    mark + strlen(DOMAIN_MARK)));
 }
 
@@ -92,8 +92,8 @@ order_of(struct run *run, const struct tls_cert_options *o)
 	}
 	if (*o->node != '\0')
 		flag_list_add(&order.names,
-		    RUN_TEXT(run, "%s.server.%s.%s", o->node, order.datacenter,
-			order.domain),
+		    run_printf(run, "%s.server.%s.%s", o->node,
+			order.datacenter, order.domain),
 		    &run->arena);
 	return (order);
 }
@@ -104,7 +104,7 @@ save(struct run *run, const struct order *order, const struct pem_pair *pair)
 {
 	for (int number = 0; number <= FILE_NUMBER_MAX; number++) {
 		struct pair_paths paths = pair_paths_of(run,
-		    RUN_TEXT(run, "%s-%s-%s-%d", order->datacenter,
+		    run_printf(run, "%s-%s-%s-%d", order->datacenter,
 			holder_name(order->holder), order->domain, number));
 
 		if (pair_taken(paths) == NULL)

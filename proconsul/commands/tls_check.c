@@ -102,7 +102,7 @@ port_of(const char *text)
 static const char *
 server_name(struct checkup *c)
 {
-	char *name = RUN_TEXT(c->run, "server.%s.%s",
+	char *name = run_printf(c->run, "server.%s.%s",
 	    text_of(c, setting(c, "Datacenter")),
 	    text_of(c, setting(c, "DNSDomain")));
 	char *last = name + strlen(name) - 1;
@@ -112,6 +112,38 @@ server_name(struct checkup *c)
 	return (is_host_name(name) ? name : NULL);
 }
 
+static void
+self_take(struct checkup *c, struct slice body)
+{
+	char why[JSON_WHY_MAX];
+
+	if (c->self != NULL || body.size == 0)
+		return;
+	if (json_parse_bounded(body, JSON_VALUES_MAX, &c->run->arena, &c->self,
+		NULL, why) != ERR_OK ||
+	    setting(c, "VerifyOutgoing")->kind != JSON_BOOL)
+		c->self = NULL;
+}
+
+/* Probes carry no token, as they also go to plain ports and unverified peers.
+ * With ACLs, ask -http-addr as any other command would. */
+static void
+self_ask(struct checkup *c)
+{
+	struct run *run = c->run;
+	struct request request;
+	struct response response;
+
+	if (!run_connect(run, &c->options->client))
+		return;
+	client_set_timeout(run->client, c->options->timeout);
+	request_init(&request, &run->arena, "GET", "/v1/agent/self");
+	if (client_ask_ok(run->client, &request, &response, &run->why) ==
+	    ERR_OK)
+		self_take(c, response.body);
+	buf_reset(&run->why);
+}
+
 /* --- Trying the ports. --- */
 
 static void
@@ -119,7 +151,6 @@ try_port(struct checkup *c, enum port_kind kind)
 {
 	struct port_probe *probe = &c->probes[kind];
 	struct findings *found = &c->findings[kind];
-	char why[JSON_WHY_MAX];
 
 	if (probe->port == 0)
 		probe->port =
@@ -127,12 +158,7 @@ try_port(struct checkup *c, enum port_kind kind)
 	if (probe->port == 0)
 		probe->port = kinds[kind].usual_port;
 	port_probe(probe, &c->run->arena, found);
-	if (c->self != NULL || found->self.size == 0)
-		return;
-	if (json_parse_bounded(found->self, JSON_VALUES_MAX, &c->run->arena,
-		&c->self, NULL, why) != ERR_OK ||
-	    setting(c, "VerifyOutgoing")->kind != JSON_BOOL)
-		c->self = NULL;
+	self_take(c, found->self);
 }
 
 /* Returns the host without its port and brackets; NULL if it is malformed. */
@@ -180,6 +206,9 @@ try_ports(struct checkup *c, const struct client_target *target)
 	c->probes[PORT_HTTPS].name =
 	    target->tls_server_name != NULL ? target->tls_server_name : host;
 	try_port(c, first);
+	if (c->self == NULL && *target->token != '\0' && c->run->argc == 0 &&
+	    c->probes[first].port == port)
+		self_ask(c);
 	try_port(c, first == PORT_HTTP ? PORT_HTTPS : PORT_HTTP);
 
 	/* A server mostly has its API on 127.0.0.1, and RPC elsewhere. */

@@ -80,7 +80,7 @@ quotable_path(struct run *run, const char *path)
 			say_error("No current folder: %s", strerror(errno));
 			return (NULL);
 		}
-		path = RUN_TEXT(run, "%s/%s", here, path);
+		path = run_printf(run, "%s/%s", here, path);
 	}
 	if (strpbrk(path, "\"\\$`\r\n") == NULL)
 		return (path);
@@ -130,7 +130,7 @@ plan_file(struct init *init, const char *folder, const char *name,
     struct slice content)
 {
 	new_files_add(&init->files, NEW_PUBLIC,
-	    RUN_TEXT(init->run, "%s/%s", folder, name), content);
+	    run_printf(init->run, "%s/%s", folder, name), content);
 }
 
 static int
@@ -182,7 +182,7 @@ plan_cli(struct init *init, const char *root)
 	const struct tls_init_options *o = init->options;
 	struct order order = o->common;
 
-	if (!path_is_taken(RUN_TEXT(init->run, "%s/cli.env", o->folder)))
+	if (!path_is_taken(run_printf(init->run, "%s/cli.env", o->folder)))
 		plan_file(init, o->folder, "cli.env",
 		    arena_printf(&init->run->arena,
 			"export CONSUL_HTTP_ADDR=https://127.0.0.1:8501\n"
@@ -232,10 +232,10 @@ plan_agent(struct init *init, const struct named_agent *agent)
 	const struct tls_init_options *o = init->options;
 	struct run *run = init->run;
 	const char *above =
-	    RUN_TEXT(run, "%s/%s", o->folder, agent->order.datacenter);
-	const char *folder = RUN_TEXT(run, "%s/%s", above, agent->node);
+	    run_printf(run, "%s/%s", o->folder, agent->order.datacenter);
+	const char *folder = run_printf(run, "%s/%s", above, agent->node);
 	/* An agent warns of other files among those of its configuration. */
-	const char *certs = RUN_TEXT(run, "%s/certs", folder);
+	const char *certs = run_printf(run, "%s/certs", folder);
 	const char *home =
 	    quotable_path(run, *o->config_dir != '\0' ? o->config_dir : folder);
 
@@ -254,7 +254,7 @@ plan_agent(struct init *init, const struct named_agent *agent)
 	buf_printf(&init->news, "==> Saved %s/ (%s)\n", folder,
 	    holder_name(agent->order.holder));
 	return (plan_pair(init, &agent->order,
-	    pair_paths_of(run, RUN_TEXT(run, "%s/agent", certs))));
+	    pair_paths_of(run, run_printf(run, "%s/agent", certs))));
 }
 
 static void
@@ -324,9 +324,10 @@ tls_init_work(struct run *run, const void *options)
 	if (init.agents == NULL)
 		return (say_error(
 		    "Please name agents, as in -server=s1,s2,s3 -client=c1"));
-	init.authority_paths = pair_paths_of(
-	    run, RUN_TEXT(run, "%s/%s-agent-ca", o->folder, o->common.domain));
-	init.cli_paths = pair_paths_of(run, RUN_TEXT(run, "%s/cli", o->folder));
+	init.authority_paths = pair_paths_of(run,
+	    run_printf(run, "%s/%s-agent-ca", o->folder, o->common.domain));
+	init.cli_paths =
+	    pair_paths_of(run, run_printf(run, "%s/cli", o->folder));
 	status = plan_and_write(&init);
 	if (status == 0)
 		print_next_step(o, init.agents);

@@ -6,8 +6,8 @@
 struct pair_paths
 pair_paths_of(struct run *run, const char *stem)
 {
-	return ((struct pair_paths){
-	    RUN_TEXT(run, "%s.pem", stem), RUN_TEXT(run, "%s-key.pem", stem) });
+	return ((struct pair_paths){ run_printf(run, "%s.pem", stem),
+	    run_printf(run, "%s-key.pem", stem) });
 }
 
 const char *

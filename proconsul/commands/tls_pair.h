@@ -6,10 +6,6 @@
 #include "proconsul/lib/new_files.h"
 #include "tls_issue.h"
 
-/* Like arena_printf(), but returns a C string. */
-#define RUN_TEXT(run, ...) \
-	arena_text(&(run)->arena, arena_printf(&(run)->arena, __VA_ARGS__))
-
 struct pair_paths {
 	const char *certificate;
 	const char *key;

@@ -161,6 +161,10 @@ class Setup:
         self.strangers_are_refused()
         assert "blocked by ACLs" not in str(list(self.cluster.tails(1000)))
 
+    def tls_check_reads_the_settings_with_a_token(self):
+        assert "own account" not in self.cli("tls", "check", status=2)
+        assert "own account" in self.cli("tls", "check", self.manager, status=2)
+
     def explain_takes_accessors_and_secrets(self):
         accessor, secret = re.findall(r"ID: +(\S+)", self.cli(
             "acl", "token", "create", self.manager, "-service-identity=db"))
@@ -227,7 +231,8 @@ def main():
                     s.denies_nothing_while_an_agent_is_out_of_reach,
                     s.keeps_the_management_token_from_other_agents,
                     s.denies_only_what_was_not_used, s.changes_nothing_when_run_again,
-                    s.ends_when_all_deny_by_default, s.explain_takes_accessors_and_secrets,
+                    s.ends_when_all_deny_by_default, s.tls_check_reads_the_settings_with_a_token,
+                    s.explain_takes_accessors_and_secrets,
                     s.mistakes_are_named, s.recover_works_on_the_leader_only,
                     s.every_step_can_be_undone, s.an_agent_of_consul_gets_a_token_too):
                 if not tap.test(step.__name__.replace("_", " "), step):
