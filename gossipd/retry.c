@@ -183,8 +183,10 @@ retry_start(struct retry *r, struct pool *pool)
 	const struct config_keys *keys = &pool->daemon->config->keys;
 
 	r->pool = pool;
-	r->addresses = pool->is_wan ? keys->retry_join_wan : keys->retry_join;
-	r->at_start = pool->is_wan ? keys->start_join_wan : keys->start_join;
+	r->addresses = texts_copy(&r->arena,
+	    pool->is_wan ? &keys->retry_join_wan : &keys->retry_join);
+	r->at_start = texts_copy(&r->arena,
+	    pool->is_wan ? &keys->start_join_wan : &keys->start_join);
 	r->interval =
 	    pool->is_wan ? keys->retry_interval_wan : keys->retry_interval;
 	r->attempts_max = pool->is_wan ? keys->retry_max_wan : keys->retry_max;

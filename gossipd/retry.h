@@ -17,8 +17,9 @@
 
 struct retry {
 	struct pool *pool;	     /* lent */
-	struct slice_list addresses; /* retry_join; lent */
-	struct slice_list at_start;  /* start_join; lent */
+	struct slice_list addresses; /* retry_join */
+	struct slice_list at_start;  /* start_join */
+	struct arena arena;	     /* of these two, which outlast a reload */
 	struct duration interval;
 	int64_t attempts_max; /* 0: no limit */
 	int64_t attempts;

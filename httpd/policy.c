@@ -77,17 +77,6 @@ headers_make(struct policy *p, const struct config *config)
 	buf_deinit(&out);
 }
 
-static struct slice_list
-texts_copy(struct arena *arena, const struct slice_list *from)
-{
-	struct slice_list to = { .count = from->count };
-
-	to.items = arena_array(arena, from->count + 1, sizeof(*to.items));
-	for (size_t i = 0; i < from->count; i++)
-		to.items[i] = arena_copy(arena, from->items[i]);
-	return (to);
-}
-
 /* Parse a network, such as "10.0.0.0/8" or "::1/128". */
 static bool
 network_parse(struct arena *arena, struct slice text, struct network *out)

@@ -300,5 +300,6 @@ size_t type_offset(const struct type *, enum kind, const char *name);
 
 /* A deep copy whose texts and lists are all in the arena. */
 void type_copy(const struct type *, const void *from, struct arena *, void *to);
+struct slice_list texts_copy(struct arena *, const struct slice_list *);
 
 #endif

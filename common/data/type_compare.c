@@ -244,3 +244,14 @@ type_copy(
 	for (size_t i = 0; i < shape->count; i++)
 		slot_copy(&shape->wire[i], from, arena, to);
 }
+
+struct slice_list
+texts_copy(struct arena *arena, const struct slice_list *from)
+{
+	struct slice_list to = { .count = from->count };
+
+	to.items = arena_array(arena, from->count + 1, sizeof(*to.items));
+	for (size_t i = 0; i < from->count; i++)
+		to.items[i] = arena_copy(arena, from->items[i]);
+	return (to);
+}

@@ -107,3 +107,17 @@ said() {
 	[[ $output == "Error reloading: Unexpected response code: 500 (failed to parse $BATS_FILE_TMPDIR/one.hcl: "* ]]
 	[ "$(http GET /v1/agent/self | jq -r .DebugConfig.Logging.LogLevel)" = INFO ]
 }
+
+@test "retry_join goes on after a reload" {
+	local log=$BATS_FILE_TMPDIR/lonely.log
+	agent_launch lonely -data-dir="$BATS_FILE_TMPDIR/lonely" -node=lonely \
+		-bind="$(address 21)" -client="$(address 21)" \
+		-retry-join="$(address 22)" -retry-interval=1s
+	wait_until 20 "$PROCONSUL" reload -http-addr="$(address 21):8500"
+	"$PROCONSUL" reload -http-addr="$(address 21):8500"
+	agent_launch late -dev -node=late -bind="$(address 22)" -client="$(address 22)"
+	wait_until 20 grep -q 'EventMemberJoin: late' "$log"
+	not grep 'Daemon died' "$log"
+	agent_stop late
+	agent_stop lonely
+}
