@@ -18,6 +18,7 @@
 #define COMMON_RPC_METHODS_H
 
 #include "common/data/acl_types.h"
+#include "common/data/change_types.h"
 #include "common/data/local_types.h"
 #include "common/data/rpc_types.h"
 #include "common/base/wiring.h"
@@ -54,6 +55,7 @@
 	X(Session, Renew,            catalogd, session_specific_request, indexed_sessions,            READ,   SESSION_RENEW, FROM(httpd) | PEER) \
 	X(Txn,     Apply,            catalogd, txn_request,              txn_response,                WRITE,  TOKEN,         FROM(httpd) | PEER) \
 	X(Txn,     Read,             catalogd, txn_read_request,         txn_read_response,           READ,   TOKEN,         FROM(httpd) | PEER) \
+	X(Changes, Read,             catalogd, changes_request,          changes_reply,               READ,   FILTERED,      ASK | PEER) \
 	X(Status,  Leader,           catalogd, dc_specific_request,      text,                        READ,   ANYONE,        ASK | PEER) \
 	X(Status,  Peers,            catalogd, dc_specific_request,      texts,                       READ,   ANYONE,        FROM(httpd) | PEER) \
 	X(Status,  Ping,             catalogd, empty,                    empty,                       READ,   ANYONE,        PEER) \
@@ -175,6 +177,7 @@
 	\
 	X(Serf,    MemberChanged,    catalogd, serf_member,              empty,                       NOTICE, ANYONE,        FROM(gossipd)) \
 	X(Serf,    WANChanged,       catalogd, serf_member,              empty,                       NOTICE, ANYONE,        FROM(gossipd)) \
+	X(Serf,    EventHeard,       catalogd, user_event_entry,         empty,                       NOTICE, ANYONE,        FROM(gossipd)) \
 	X(Serf,    ACLsReady,        gossipd,  empty,                    empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
 	X(Raft,    Follow,           raftd,    raft_follow,              empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
 	X(Raft,    Bootstrap,        raftd,    raft_bootstrap,           empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
