@@ -35,6 +35,7 @@
 #define CHANGE_LINE(F) \
 	F(U64, _, index, "Index", 0, 0) \
 	F(STR, _, kind, "Kind", NAME_BYTES_MAX, 0) \
+	F(BOOL, _, has_more, "More", 0, 0) /* the write has another line */ \
 	F(STR, _, json, "JSON", IPC_JOINED_BYTES_MAX, 0) /* without a newline */
 
 /*
