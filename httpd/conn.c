@@ -52,11 +52,10 @@ sent(struct conn *c, size_t size)
 	}
 }
 
-bool
-conn_write(struct conn *c)
+ssize_t
+conn_write_begin(struct conn *c)
 {
 	struct slice head = { 0 }, body = { 0 };
-	ssize_t size;
 
 	if (c->out.size > 0)
 		head = (struct slice){ c->out.data + c->out_sent,
@@ -64,12 +63,25 @@ conn_write(struct conn *c)
 	if (c->lent != NULL)
 		body = (struct slice){ c->lent->data + c->lent_sent,
 			c->lent->size - c->lent_sent };
-	size = channel_write(&c->channel, head, body);
-	if (size < 0)
-		return (size == CHANNEL_AGAIN);
+	return (channel_write(&c->channel, head, body));
+}
+
+void
+conn_write_end(struct conn *c, ssize_t result)
+{
+	c->is_broken = result == CHANNEL_BROKEN;
+	if (result < 0)
+		return;
 	c->active = instant_now();
-	sent(c, (size_t)size);
-	return (true);
+	sent(c, (size_t)result);
+}
+
+bool
+conn_write(struct conn *c)
+{
+	if (!c->is_broken)
+		conn_write_end(c, conn_write_begin(c));
+	return (!c->is_broken);
 }
 
 /* --- Serving. --- */
@@ -227,9 +239,12 @@ conn_finish(struct conn *c, struct blob *blob)
 	assert(c->is_waiting);
 	assert(!c->is_serving);
 	conn_disown(c);
+	if (++c->conns->finished_count > CROWD_COUNT_MIN)
+		conn_settle_soon(c);
 	conn_send(c, blob);
 	c->is_waiting = false;
-	conn_settle(c);
+	if (!c->is_in_crowd)
+		conn_settle(c);
 }
 
 /* --- Reading. --- */

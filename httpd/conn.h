@@ -8,6 +8,8 @@
  * Time     as with Consul, a client may take as long as it likes. If
  *	    descriptors or memory run short, the connections that have waited
  *	    longest for their clients are closed
+ * Crowds   if a turn answers many waiting requests, all but the first few are
+ *	    written at its end, by the event loop and the workers together
  * HTTP/2   each stream is a connection of its own, with one request
  * Source   docs/consul/http.md 1.11; RFC 7230 6
  */
@@ -49,6 +51,8 @@ void conns_add(
 /* Close the connection that has waited for its client longest. Returns false if
  * none waits for its client. */
 bool conns_make_room(struct conns *);
+/* End of turn: write to the crowd. This may serve further requests. */
+void conns_turn(struct conns *);
 
 /* Begin a request. Its answer gets the request's version, and a Connection
  * header if needed. */

@@ -6,8 +6,10 @@
 #include "conn_state.h"
 #include "common/metrics/metrics.h"
 
-/* Larger bodies are sent without copying them. */
-#define BLOB_COPY_MAX (16 * 1024)
+/* Larger bodies are sent without copying them. The copies for a crowd would all
+ * exist at the same time. */
+#define BLOB_COPY_MAX  (16 * 1024)
+#define CROWD_COPY_MAX 512
 
 void
 conn_begin(struct conn *c, const struct head *head, bool keeps_alive)
@@ -66,12 +68,14 @@ static void
 blob_put(struct conn *c, struct blob *blob, const char *contact)
 {
 	size_t body_size = blob->size - blob->head_size;
+	bool is_copied =
+	    body_size <= (c->is_in_crowd ? CROWD_COPY_MAX : BLOB_COPY_MAX);
 
 	assert(c->lent == NULL);
-	buf_reserve(&c->out, blob->head_size + 64 +
-				 (body_size <= BLOB_COPY_MAX ? body_size : 0));
+	buf_reserve(
+	    &c->out, blob->head_size + 64 + (is_copied ? body_size : 0));
 	head_put(c, blob, contact);
-	if (body_size <= BLOB_COPY_MAX)
+	if (is_copied)
 		buf_put(&c->out, blob->data + blob->head_size, body_size);
 	else {
 		blob->references++;

@@ -5,6 +5,7 @@
  * conn.c         reads, serves and writes
  * conn_answer.c  puts answers into the output
  * conn_pieces.c  large bodies and endless answers
+ * conn_crowd.c   writes to many connections at once
  * conn_https.c   the handshake, and connections of HTTP/2
  */
 #ifndef HTTPD_CONN_STATE_H
@@ -21,9 +22,12 @@
 
 /* No request is served while more than this waits to be written. */
 #define OUT_BYTES_MAX (256 * 1024)
+/* Writing to fewer connections is not worth waking the workers. */
+#define CROWD_COUNT_MIN 64
 
 struct conn {
 	TAILQ_ENTRY(conn) link;
+	TAILQ_ENTRY(conn) crowd_link;
 	struct conns *conns;   /* lent */
 	struct client *client; /* counts the connections of its address; NULL:
 				* it has too many */
@@ -59,6 +63,8 @@ struct conn {
 	bool is_last;	   /* closes when all is written */
 	bool is_lingering; /* all is written; skips what still comes */
 	bool has_eof;
+	bool is_broken; /* a write has failed */
+	bool is_in_crowd;
 	bool is_mute;	 /* HTTPS, and nothing has followed the handshake yet */
 	bool is_serving; /* inside conn_serve() */
 	bool may_have_more; /* bytes of an answered request may still come */
@@ -71,7 +77,10 @@ struct conns {
 	struct channels *channels; /* NULL until HTTPS is used */
 	TAILQ_HEAD(, conn) all;	   /* the newest first */
 	size_t count;
-	size_t refusals; /* connections whose `client` is NULL */
+	TAILQ_HEAD(, conn) crowd; /* settled at the end of the turn */
+	size_t crowd_count;
+	size_t finished_count; /* calls of conn_finish() in this turn */
+	size_t refusals;       /* connections whose `client` is NULL */
 	struct instant refusal_logged;
 	struct instant shortage_logged;
 	ev_timer tick; /* runs while there are connections */
@@ -114,9 +123,16 @@ void conn_on_io(struct ev_loop *, ev_io *, int events);
 int conn_events(const struct conn *);
 /* Write once. Returns false if the connection is broken. */
 bool conn_write(struct conn *);
+/* The halves of conn_write(). The first changes only the channel, so a worker
+ * may run it, except for a stream of HTTP/2. */
+ssize_t conn_write_begin(struct conn *);
+void conn_write_end(struct conn *, ssize_t result);
 /* After serving or writing: write what is left, serve what has come, and wait
  * for the next event. The connection may be freed afterwards. */
 void conn_settle(struct conn *);
+/* Join the crowd, which is written and settled at the end of the turn. */
+void conn_settle_soon(struct conn *);
+void conn_leave_crowd(struct conn *);
 /* The handler has finished with the connection. The rest of a body would be
  * taken for the next request, so it is skipped or, if it is long, the
  * connection closes. */

@@ -34,6 +34,7 @@ conn_free(struct conn *c)
 		all->refusals -= c->client == NULL;
 	}
 	channel_close(&c->channel, conn_loop(c));
+	conn_leave_crowd(c);
 	TAILQ_REMOVE(&all->all, c, link);
 	if (--all->count == 0)
 		ev_timer_stop(conn_loop(c), &all->tick);
@@ -65,6 +66,8 @@ conn_new(struct conns *all, int fd, struct client *client)
 static bool
 waits_for_client(const struct conn *c)
 {
+	if (c->is_in_crowd)
+		return (false);
 	if (c->http2 != NULL)
 		return (conn_unsent(c) > 0 || !http2_has_streams(c->http2));
 	return (conn_unsent(c) > 0 || c->is_flowing || c->is_lingering ||
@@ -140,7 +143,8 @@ conns_make_room(struct conns *all)
 static bool
 holds_up_others(const struct conn *c, struct instant now)
 {
-	return (c->lent != NULL && blobs_size() >= IPC_BACKLOG_HUGE_BYTES &&
+	return (c->lent != NULL && !c->is_in_crowd &&
+		blobs_size() >= IPC_BACKLOG_HUGE_BYTES &&
 		instant_since(now, c->active).ns > UNREAD.ns);
 }
 
@@ -225,6 +229,7 @@ conns_new(struct httpd *h, const struct conn_callbacks *callbacks)
 	all->callbacks = callbacks;
 	all->clients = clients_new(&h->policy.connections_max);
 	TAILQ_INIT(&all->all);
+	TAILQ_INIT(&all->crowd);
 	ev_timer_init(&all->tick, on_tick, TICK_S, TICK_S);
 	all->tick.data = all;
 	return (all);

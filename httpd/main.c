@@ -91,6 +91,7 @@ httpd_turn(struct daemon *d)
 {
 	struct httpd *h = d->state;
 
+	conns_turn(h->conns);
 	asking_turn(h->asking);
 }
 

@@ -5,6 +5,8 @@
  */
 #include <pthread.h>
 #include <signal.h>
+#include <stdatomic.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "common/base/xmalloc.h"
@@ -103,4 +105,59 @@ worker_add(struct worker *w, struct job *job)
 	STAILQ_INSERT_TAIL(&w->waiting, job, entry);
 	pthread_mutex_unlock(&w->lock);
 	pthread_cond_signal(&w->has_job);
+}
+
+/* --- Work that the event loop shares. --- */
+
+/* It outlives worker_share(): a worker may come late, and find nothing left. */
+struct share {
+	void (*run)(void *arg, size_t index);
+	void *arg;
+	size_t count;
+	atomic_size_t next;
+	pthread_rwlock_t running; /* each thread at work is a reader */
+	struct job jobs[WORKER_COUNT];
+	size_t done_count; /* of the jobs */
+};
+
+static void
+share_run(void *arg)
+{
+	struct share *s = arg;
+	size_t index;
+
+	pthread_rwlock_rdlock(&s->running);
+	while ((index = s->next++) < s->count)
+		s->run(s->arg, index);
+	pthread_rwlock_unlock(&s->running);
+}
+
+static void
+share_done(void *arg)
+{
+	struct share *s = arg;
+
+	if (++s->done_count < WORKER_COUNT)
+		return;
+	pthread_rwlock_destroy(&s->running);
+	free(s);
+}
+
+void
+worker_share(struct worker *const workers[WORKER_COUNT],
+    void (*run)(void *arg, size_t index), void *arg, size_t count)
+{
+	struct share *s = xmalloc(sizeof(*s));
+
+	*s = (struct share){ .run = run, .arg = arg, .count = count };
+	pthread_rwlock_init(&s->running, NULL);
+	for (size_t i = 0; i < WORKER_COUNT; i++) {
+		s->jobs[i] = (struct job){
+			.run = share_run, .done = share_done, .arg = s
+		};
+		worker_add(workers[i], &s->jobs[i]);
+	}
+	share_run(s);
+	pthread_rwlock_wrlock(&s->running); /* waits for the last calls */
+	pthread_rwlock_unlock(&s->running);
 }
