@@ -75,6 +75,9 @@ void on_raft_refused(struct daemon *, struct call *, const void *);
 void on_raft_restore_piece(struct daemon *, struct call *, const void *);
 void on_raft_snapshot_wanted(struct daemon *, struct call *, const void *);
 
+/* --- on_rollback.c --- */
+void on_rollback(struct daemon *, struct call *, const void *);
+
 /* --- on_session.c --- */
 void on_session_apply(struct daemon *, struct call *, const void *);
 void on_session_renew(struct daemon *, struct call *, const void *);

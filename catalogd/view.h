@@ -95,6 +95,8 @@ view_fn view_acl_legacy_list;
 view_fn view_kv_get;
 view_fn view_kv_list;
 view_fn view_kv_keys;
+view_fn view_kv_at;
+view_fn view_kv_history;
 
 /* --- view_catalog.c --- */
 view_fn view_nodes;

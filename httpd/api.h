@@ -11,6 +11,7 @@
 #include "request.h"
 
 route_fn api_kv;
+route_fn api_rollback;
 route_fn api_txn;
 
 route_fn api_session_create;

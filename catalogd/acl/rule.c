@@ -197,6 +197,26 @@ rule_key_write(struct catalogd *c, struct call *call, const void *request)
 	return (may_write_key(call, q->op, q->dir_ent.key));
 }
 
+bool
+rule_key_past(struct catalogd *c, struct call *call, const void *request)
+{
+	const struct key_past_request *q = request;
+
+	if (q->range.is_prefix)
+		return (may_list(c, call, q->range.key));
+	return (judge_needs(call, RESOURCE_KEY, q->range.key, ACCESS_READ));
+}
+
+bool
+rule_key_rollback(struct catalogd *c, struct call *call, const void *request)
+{
+	const struct rollback_request *q = request;
+
+	(void)c;
+	return (judge_needs(call, RESOURCE_KEY, q->range.key,
+	    q->range.is_prefix ? ACCESS_WRITE_PREFIX : ACCESS_WRITE));
+}
+
 /* --- Sessions. --- */
 
 /* A session that does not exist needs no right. */

@@ -31,6 +31,8 @@ typedef bool rule_fn(struct catalogd *, struct call *, const void *request);
 	X(KEY_LIST,         rule_key_list) \
 	X(KEY_NAMES,        rule_key_names) \
 	X(KEY_WRITE,        rule_key_write) \
+	X(KEY_PAST,         rule_key_past) \
+	X(KEY_ROLLBACK,     rule_key_rollback) \
 	X(SESSION_WRITE,    rule_session_write) \
 	X(SESSION_RENEW,    rule_session_renew) \
 	X(QUERY_READ,       rule_query_read) \

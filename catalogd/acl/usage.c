@@ -81,7 +81,8 @@ usage_note_rows(
 
 	if (reply == &indexed_dir_entries_type ||
 	    reply == &indexed_key_list_type || reply == &txn_response_type ||
-	    reply == &txn_read_response_type) {
+	    reply == &txn_read_response_type ||
+	    reply == &indexed_key_history_type) {
 		rule.resource = RESOURCE_KEY;
 	} else if (reply == &indexed_sessions_type) {
 		rule.resource = RESOURCE_SESSION;

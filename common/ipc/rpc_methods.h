@@ -19,6 +19,7 @@
 
 #include "common/data/acl_types.h"
 #include "common/data/change_types.h"
+#include "common/data/history_types.h"
 #include "common/data/local_types.h"
 #include "common/data/rpc_types.h"
 #include "common/base/wiring.h"
@@ -48,6 +49,9 @@
 	X(KVS,     Get,              catalogd, key_request,              indexed_dir_entries,         READ,   KEY_READ,      ASK | PEER) \
 	X(KVS,     List,             catalogd, key_request,              indexed_dir_entries,         READ,   KEY_LIST,      ASK | PEER) \
 	X(KVS,     ListKeys,         catalogd, key_list_request,         indexed_key_list,            READ,   KEY_NAMES,     FROM(httpd) | PEER) \
+	X(KVS,     At,               catalogd, key_past_request,         indexed_dir_entries,         READ,   KEY_PAST,      FROM(httpd) | PEER) \
+	X(KVS,     History,          catalogd, key_past_request,         indexed_key_history,         READ,   KEY_PAST,      FROM(httpd) | PEER) \
+	X(KVS,     Rollback,         catalogd, rollback_request,         txn_response,                WRITE,  KEY_ROLLBACK,  FROM(httpd) | PEER) \
 	X(Session, Apply,            catalogd, session_request,          text,                        WRITE,  SESSION_WRITE, FROM(httpd) | PEER) \
 	X(Session, Get,              catalogd, session_specific_request, indexed_sessions,            READ,   FILTERED,      FROM(httpd) | PEER) \
 	X(Session, List,             catalogd, session_specific_request, indexed_sessions,            READ,   FILTERED,      FROM(httpd) | PEER) \

@@ -1,0 +1,77 @@
+/*
+ * Requests and replies about the past of keys, which Consul does not have.
+ * type.h explains the rows, docs/history.md their meaning.
+ */
+#ifndef COMMON_HISTORY_TYPES_H
+#define COMMON_HISTORY_TYPES_H
+
+#include "rpc_types.h"
+
+/* Errors begin with these words, by which httpd knows their status. */
+#define HISTORY_GONE  "The history does not reach back to index"
+#define HISTORY_AHEAD "The cluster has not reached index"
+
+/* clang-format off */
+
+/* One key, or all keys with a prefix. */
+#define KEY_RANGE(F) \
+	F(STR, _, key, "Key", KEY_BYTES_MAX, 0) \
+	F(BOOL, _, is_prefix, "Recurse", 0, 0)
+
+/* KVS.At asks for the keys at an index, KVS.History for their versions up to
+ * it. */
+#define KEY_PAST_REQUEST(F) \
+	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
+	F(INC, key_range, range, "", 0, 0) \
+	F(U64, _, at, "At", 0, 0) \
+	F(U64, _, limit, "Limit", 0, 0) /* of versions; 0: none */ \
+	F(INC, query_options, options, "", 0, 0)
+
+/* Time and writer are unknown if a version is older than the history. */
+#define KEY_VERSION(F) \
+	F(U64, _, index, "Index", 0, 0) \
+	F(STR, _, time, "Time", NAME_BYTES_MAX, JSON_OMITEMPTY) \
+	F(STR, _, action, "Action", NAME_BYTES_MAX, 0) \
+	F(STR, _, key, "Key", KEY_BYTES_MAX, 0) \
+	F(U64, _, flags, "Flags", 0, 0) \
+	F(BYTES, _, value, "Value", 0, 0) \
+	F(STR, _, session, "Session", NAME_BYTES_MAX, JSON_OMITEMPTY) \
+	F(STR, _, accessor, "Accessor", NAME_BYTES_MAX, JSON_OMITEMPTY) \
+	F(STR, _, address, "Address", NAME_BYTES_MAX, JSON_OMITEMPTY)
+
+#define KEY_HISTORY(F) \
+	F(U64, _, since, "Since", 0, 0) /* all later changes are known */ \
+	F(BOOL, _, has_more, "More", 0, 0) \
+	F(LIST, key_version, versions, "Versions", 0, JSON_EMPTY_LIST)
+
+#define INDEXED_KEY_HISTORY(F) \
+	F(INC, key_history, history, "", 0, 0) \
+	F(INC, query_meta, meta, "", 0, 0)
+
+#define ROLLBACK_REQUEST(F) \
+	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
+	F(INC, key_range, range, "", 0, 0) \
+	F(U64, _, to, "To", 0, 0) \
+	F(U64, _, seen, "Seen", 0, 0) /* a later change is a conflict */ \
+	F(BOOL, _, is_forced, "Force", 0, 0) \
+	F(INC, write_request, write, "", 0, 0)
+
+#define HISTORY_TYPES(X) \
+	X(key_range, KEY_RANGE, "KeyRange") \
+	X(key_past_request, KEY_PAST_REQUEST, "KeyPastRequest") \
+	X(key_version, KEY_VERSION, "KeyVersion") \
+	X(key_history, KEY_HISTORY, "KeyHistory") \
+	X(indexed_key_history, INDEXED_KEY_HISTORY, "IndexedKeyHistory") \
+	X(rollback_request, ROLLBACK_REQUEST, "RollbackRequest")
+
+/* clang-format on */
+
+#define X(name, rows, go_name)    \
+	struct name {             \
+		rows(TYPE_MEMBER) \
+	};                        \
+	extern const struct type name##_type;
+HISTORY_TYPES(X)
+#undef X
+
+#endif
