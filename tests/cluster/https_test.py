@@ -146,6 +146,17 @@ def many_blocking(server):
     put(server, "second", b"nobody waits")
 
 
+def crowd(server):
+    path, context = blocking(server, "crowd"), server.context()
+    with contextlib.ExitStack() as held:
+        connections = [held.enter_context(server.connect(context)) for _ in range(200)]
+        for connection in connections:
+            connection.sendall(f"GET {path} HTTP/1.0\r\n\r\n".encode())
+        put(server, "crowd", VALUE[:100_000])
+        for connection in connections:
+            assert rest(connection).partition(b"\r\n\r\n")[2] == VALUE[:100_000]
+
+
 def flow_control(server):
     with Http2(server, window=1000) as client:
         slow = client.open("/v1/kv/large/0?raw")
@@ -367,6 +378,7 @@ def run(tap, server):
             ("pipelined requests of a slow reader", pipelined),
             ("the log is streamed", monitor),
             ("250 blocking reads on one connection, and no more", many_blocking),
+            ("one write ends the blocking reads of 200 connections", crowd),
             ("a stream without a window holds up no other", flow_control),
             ("unread answers take little memory", unread),
             ("every kind of request is reset, or loses its connection", resets),

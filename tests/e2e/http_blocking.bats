@@ -24,6 +24,10 @@ index() {
 	raw watchers
 }
 
+@test "a crowd gets whole answers, and goes on or closes" {
+	raw crowd
+}
+
 @test "each blocking read keeps its own time" {
 	raw waits
 }

@@ -266,6 +266,36 @@ def case_watchers(address):
         expect(index_of(head) > index, "index did not grow")
 
 
+def case_crowd(address):
+    """A crowd gets whole answers of any size, and then those to its next requests,
+    while some of it disconnect and others read late."""
+    sock = connect(address)
+    sock.sendall(put("/v1/kv/crowd", b"old") + get("/v1/kv/crowd"))
+    head = read_answer(sock, read_answer(sock)[3])[1]
+    for value in (b"short", bytes(range(256)) * 8, bytes(range(250)) * 2000):
+        path = "/v1/kv/crowd?raw&index=%d" % index_of(head)
+        closing, going_on, leaving = (
+            [connect(address) for _ in range(count)] for count in (80, 80, 10))
+        for each, other in zip(closing, going_on):
+            each.sendall(get(path, "Connection: close\r\n"))
+            other.sendall(get(path) + get("/v1/status/leader"))
+        for each in leaving:
+            each.sendall(get(path))
+        sock.sendall(put("/v1/kv/crowd", value))
+        read_answer(sock)
+        for each in leaving:
+            each.close()
+        for each in closing:
+            _, head, body, rest = read_answer(each)
+            expect(body + rest + read_all(each) == value, "wrong last answer")
+            each.close()
+        for each in going_on:
+            _, _, body, rest = read_answer(each)
+            expect(body == value, "wrong answer")
+            expect(b":8300" in read_answer(each, rest)[2], "wrong next answer")
+            each.close()
+
+
 def index_of(head):
     for line in head.split(b"\r\n"):
         if line.startswith(b"X-Consul-Index: "):
