@@ -14,6 +14,7 @@
 #include "common/base/xmalloc.h"
 #include "guard.h"
 #include "handlers.h"
+#include "retention.h"
 
 /* The handlers of all methods that other daemons may call here.
  * judge_intercept() first decides whether this agent answers, and whether the
@@ -202,6 +203,7 @@ catalogd_turn(struct daemon *d)
 	lock_waits_turn(c);
 	watch_turn(c);
 	scans_turn(c);
+	retention_turn(c);
 	if (trash_free_some(&c->trash))
 		daemon_turn_again(d);
 	c->turned_at = instant_now();

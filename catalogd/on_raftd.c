@@ -11,8 +11,11 @@
 #include <stdlib.h>
 
 #include "catalogd.h"
+#include "catalogd/core/changelog.h"
+#include "catalogd/core/stamp.h"
 #include "handlers.h"
 #include "measure.h"
+#include "retention.h"
 #include "common/data/log.h"
 #include "common/metrics/metrics.h"
 #include "common/base/xmalloc.h"
@@ -187,9 +190,14 @@ command_apply(
 {
 	struct instant begun = instant_now();
 	enum err err = fsm_apply(c->state, entry->index, data, &c->result);
+	struct write_stamp stamp;
 
 	if (err != ERR_OK)
 		cannot_apply(entry, err);
+	/* A leader that is Consul stamps nothing. */
+	if (!stamp_of_entry(data, &stamp))
+		stamp = (struct write_stamp){ .time = wall_now() };
+	changelog_note(c->state, &stamp);
 	measure_entry(data.data[0], &c->result, begun);
 	c->applied = entry->index;
 	c->applied_term = entry->term;
@@ -230,6 +238,7 @@ on_raft_committed(struct daemon *d, struct call *call, const void *request)
 		piece_apply(c, entry);
 	else if (entry->type == 0)
 		command_apply(c, entry, entry->data);
+	changelog_pass(c->state, entry->index);
 	c->applied = entry->index;
 	c->applied_term = entry->term;
 	catch_up(c);
@@ -298,6 +307,8 @@ on_raft_snapshot_wanted(
 	snapshot_end(c);
 	c->snapshot = snapshot_take(c->state);
 	snapshot_put_delays(c->snapshot, &c->lock_delays, instant_now());
+	if (retention_has_history(c))
+		snapshot_put_changelog(c->snapshot);
 	c->snapshot_index = c->applied;
 	c->snapshot_term = c->applied_term;
 	c->snapshot_offset = 0;
@@ -343,6 +354,7 @@ load_done(struct catalogd *c, struct snapshot_load *load,
 	lock_delays_compare(&c->lock_delays, old, load->state, instant_now());
 	lock_delays_add(&c->lock_delays, &load->lock_delays, instant_now());
 	c->state = load->state;
+	retention_loaded(c, &load->changelog, piece->index);
 	/* Do not show the state before the entries after the snapshot are
 	 * applied. */
 	if (piece->index < c->applied)

@@ -1,7 +1,10 @@
 /* Proposing log entries; see propose.h. */
 #include <stdlib.h>
 
+#include "catalogd/acl/audit.h"
 #include "catalogd/acl/hide.h"
+#include "catalogd/acl/judge.h"
+#include "catalogd/core/stamp.h"
 #include "catalogd.h"
 #include "common/data/log.h"
 #include "common/base/xmalloc.h"
@@ -134,12 +137,16 @@ submit(struct catalogd *c, struct proposal *p, enum fsm_type type,
 {
 	struct buf entry = { 0 };
 	struct raft_submit submit = { .id = p->node.id };
+	struct write_stamp stamp = { .time = wall_now() };
 	enum err err;
 
 	p->may_delay = lock_delay_may_start(c->state, type, request);
 	c->proposals.delay_count += p->may_delay;
-	buf_put_u8(&entry, (uint8_t)type);
-	type_encode(shape, request, &entry);
+	if (p->call != NULL && judge_caller(p->call) != NULL) {
+		stamp.accessor = judge_caller(p->call)->accessor;
+		stamp.address = audit_origin(p->call);
+	}
+	stamp_entry(&entry, type, shape, request, &stamp);
 	submit.data = buf_slice(&entry);
 	if (entry.size <= PIECE_BYTES)
 		err = submit_one(c, &submit);

@@ -84,14 +84,15 @@ CATALOGD_TYPES := autopilot_config_type autopilot_set_config_request_type \
 	    prepared_query_request_type prepared_query_type \
 	    register_request_type service_connect_type session_request_type \
 	    session_type text_type tombstone_request_type txn_request_type \
-	    txn_response_type acl_kinds acl_legacy_type acl_token_type
+	    txn_response_type acl_kinds acl_legacy_type acl_token_type \
+	    health_check_type node_service_type
 CATALOGD_CALLS := __assert_fail __ctype_b_loc __ctype_tolower_loc __memcpy_chk \
 	    __snprintf_chk __stack_chk_fail __vasprintf_chk abort arena_alloc \
 	    arena_array arena_printf buf_put buf_put_quoted memchr \
 	    pattern_check pattern_groups strcasecmp strchr strpbrk strtod \
 	    strtol type_empty acl_id_of acl_indexes_of acl_object_at blake2b \
 	    buf_put_be32 buf_put_be64 explicit_bzero __explicit_bzero_chk \
-	    fsm_kind_of slice_of_text \
+	    fsm_kind_of malloc_usable_size slice_of_text \
 	    arena_copy arena_deinit arena_init arena_reset buf_deinit buf_extend \
 	    buf_drop_front buf_init buf_printf buf_put_slice buf_put_text \
 	    buf_put_u8 buf_reset buf_slice free instant_add instant_before \

@@ -35,8 +35,8 @@ hop_of(const struct call *call)
 	return (slice_of_text(daemon_rows[peer].name));
 }
 
-static struct slice
-origin_of(const struct call *call)
+struct slice
+audit_origin(const struct call *call)
 {
 	struct slice client = mark_get(call->body, MARK_CLIENT);
 
@@ -63,7 +63,7 @@ record(const char *verdict, const struct call *call, const struct right *right)
 		    resource_word(right->resource), access_word(right->access));
 		put_member(&out, "name", cut(right->name, NAME_SHOWN));
 	}
-	put_member(&out, "from", origin_of(call));
+	put_member(&out, "from", audit_origin(call));
 	put_member(&out, "via", hop_of(call));
 	log_record("agent.audit", verdict, buf_slice(&out));
 	buf_deinit(&out);
@@ -100,7 +100,7 @@ audit_denied(const struct catalogd *c, const struct call *call,
 		record("denied", call, right);
 	if (right->access == ACCESS_NONE)
 		return;
-	buf_put_quoted(&fields, origin_of(call));
+	buf_put_quoted(&fields, audit_origin(call));
 	buf_put_text(&fields, " name=");
 	buf_put_quoted(&fields, cut(right->name, NAME_SHOWN));
 	log_warn("agent.acl", "Permission denied",

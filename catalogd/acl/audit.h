@@ -18,6 +18,8 @@ struct right {
 	enum access access; /* ACCESS_NONE if no right was asked for */
 };
 
+/* Returns the address of the HTTP client, or else the last hop of the call. */
+struct slice audit_origin(const struct call *);
 /* Returns whether the call gets lines if it is allowed to change something. */
 bool audit_is_wanted(const struct catalogd *, const struct call *);
 void audit_allowed(const struct call *, const struct right *);

@@ -373,6 +373,23 @@ btree_find(const struct btree *tree, struct slice key)
 	return (node->slots[at].row);
 }
 
+struct row *
+btree_at(const struct btree *tree, size_t rank)
+{
+	const struct btree_node *node = tree->root;
+
+	if (rank >= btree_count(tree))
+		return (NULL);
+	while (!node->is_leaf) {
+		const struct slot *slot = node->slots;
+
+		for (; rank >= slot->child->rows; slot++)
+			rank -= slot->child->rows;
+		node = slot->child;
+	}
+	return (node->slots[rank].row);
+}
+
 /* Rows lie anywhere in memory, so a long scan mostly waits for them. Start
  * loading all rows of a leaf at once. Unless inlined, gcc drops the call as
  * having no effect. */

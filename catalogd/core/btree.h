@@ -48,6 +48,8 @@ void btree_remove_prefix(struct btree *, struct slice prefix);
 
 size_t btree_count(const struct btree *);
 struct row *btree_find(const struct btree *, struct slice key);
+/* Returns the row that has `rank` rows before it, or NULL. */
+struct row *btree_at(const struct btree *, size_t rank);
 /* Returns the first row whose key has the prefix and is not before `from`, or
  * NULL. `from` must have the prefix. */
 struct row *btree_first(const struct btree *, struct slice prefix,

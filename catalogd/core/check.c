@@ -36,8 +36,8 @@ definition_encode(struct state *s, const struct health_check_definition *d)
 	return (copy);
 }
 
-static void
-from_health_check(
+void
+check_from_health_check(
     struct state *s, const struct health_check *from, struct check_row *to)
 {
 	*to = (struct check_row){
@@ -98,8 +98,7 @@ definition_same(struct state *s, struct slice a, struct slice b)
 		type_equal(&health_check_definition_type, &left, &right));
 }
 
-/* Consul's HealthCheck.IsSame, which does not compare the type. */
-static bool
+bool
 check_same(
     struct state *s, const struct check_row *a, const struct check_row *of_row)
 {
@@ -175,7 +174,7 @@ check_set(struct state *s, const struct health_check *given)
 	if (given->check_id.size == 0)
 		return (state_refuse(
 		    s, "failed inserting check: object missing primary index"));
-	from_health_check(s, given, &new);
+	check_from_health_check(s, given, &new);
 	err = service_join(s, &new, &service);
 	if (err != ERR_OK)
 		return (err);

@@ -21,6 +21,13 @@ void check_delete(struct state *, struct row *);
 bool check_delete_cas(
     struct state *, struct slice node, struct slice id, uint64_t index);
 
+/* Consul's HealthCheck.IsSame, which does not compare the type. */
+bool check_same(
+    struct state *, const struct check_row *, const struct check_row *of_row);
+
+/* Convert from Consul's struct, for row_of_check(). */
+void check_from_health_check(
+    struct state *, const struct health_check *, struct check_row *);
 /* Convert to Consul's struct; texts are lent by the row, the rest by the
  * arena. */
 void check_to_health_check(

@@ -47,6 +47,7 @@ union any_row {
 	struct acl_row acl;
 	struct index_row index;
 	struct kept_row kept;
+	struct change_row change;
 };
 
 /* --- Packing. --- */
@@ -271,6 +272,10 @@ row_drop(struct row *row)
 		return;
 	if (row_is_acl(row))
 		explicit_bzero(row, ((struct acl_row *)row)->size);
+	if (row->table == TABLE_CHANGES) {
+		row_drop(CHANGE_OF(row)->old);
+		row_drop(CHANGE_OF(row)->new);
+	}
 	free(row);
 }
 
@@ -623,14 +628,21 @@ row_of_index(struct slice name, uint64_t value)
 	return (row_new(&layout, &row));
 }
 
+/* Big-endian, so that keys sort as their numbers do. */
+static void
+number_write(uint8_t *to, size_t size, uint64_t number)
+{
+	for (; size > 0; number >>= 8)
+		to[--size] = (uint8_t)number;
+}
+
 static void
 pack_kept(struct packer *p, void *row)
 {
 	struct kept_row *k = row;
 	uint8_t number[sizeof(k->number)];
 
-	for (size_t i = 0; i < sizeof(number); i++)
-		number[i] = (uint8_t)(k->number >> (56 - 8 * i));
+	number_write(number, sizeof(number), k->number);
 	pack_slice(p, &k->record);
 	pack_bytes_key(p, &k->row.keys[0], slice(number, sizeof(number)));
 }
@@ -646,7 +658,38 @@ row_of_kept(uint64_t number, struct slice record)
 	return (row_new(&layout, &row));
 }
 
+static void
+pack_change(struct packer *p, void *row)
+{
+	struct change_row *c = row;
+	uint8_t key[CHANGE_KEY_SIZE];
+
+	pack_bytes_key(
+	    p, &c->row.keys[0], change_key(key, c->index, c->sequence));
+	pack_slice(p, &c->stamp.accessor);
+	pack_slice(p, &c->stamp.address);
+	pack_pairs(p, &c->services);
+}
+
+struct row *
+row_of_change(const struct change_row *change)
+{
+	static const struct layout layout = { TABLE_CHANGES,
+		sizeof(struct change_row), 1, pack_change };
+
+	assert(change->old != change->new);
+	return (row_new(&layout, change));
+}
+
 /* --- Keys and comparisons. --- */
+
+struct slice
+change_key(uint8_t to[CHANGE_KEY_SIZE], uint64_t index, uint32_t sequence)
+{
+	number_write(to, sizeof(index), index);
+	number_write(to + sizeof(index), sizeof(sequence), sequence);
+	return (slice(to, CHANGE_KEY_SIZE));
+}
 
 void
 key_put(struct buf *key, struct slice name)

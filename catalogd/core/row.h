@@ -37,7 +37,8 @@ enum table {
 	TABLE_ACL_AUTH_METHODS,
 	TABLE_INDEXES,
 	TABLE_KEPT,
-	TABLE_COUNT
+	TABLE_COUNT,
+	TABLE_CHANGES = TABLE_COUNT /* about the tables; never in the journal */
 };
 
 #define ROW_KEYS_MAX 4
@@ -147,6 +148,27 @@ struct kept_row {
 	struct slice record; /* the type byte and the body */
 };
 
+/* The time and author of a write. The texts are empty while ACLs are off, and
+ * for the leader's own writes. */
+struct write_stamp {
+	struct wall time;
+	struct slice accessor;
+	struct slice address;
+};
+
+/* A change of one thing, in the change log (changelog.h). */
+struct change_row {
+	struct row row;
+	uint64_t index;
+	uint32_t sequence; /* among the changes of its entry, from 0 */
+	struct write_stamp stamp;
+	struct row *old; /* owned; NULL if the thing was created */
+	struct row *new; /* owned; NULL if it was deleted */
+	/* For a check of a node: the id (key) and name (value) of each service
+	 * that the node had after the entry. */
+	struct pair_list services;
+};
+
 /* Create a row with copies of all texts and lists. The caller has the only
  * reference. */
 struct row *row_of_node(const struct node *);
@@ -162,6 +184,7 @@ struct row *row_of_acl(
     enum acl_kind, const void *object, const struct slice keys[ROW_KEYS_MAX]);
 struct row *row_of_index(struct slice name, uint64_t value);
 struct row *row_of_kept(uint64_t number, struct slice record);
+struct row *row_of_change(const struct change_row *); /* takes old and new */
 
 struct row *row_keep(struct row *);
 void row_drop(struct row *); /* frees with the last reference; NULL is fine */
@@ -194,6 +217,7 @@ row_is_acl(const struct row *row)
 #define QUERY_OF(r)	       (&ROW_AS(query_row, r, QUERIES)->query)
 #define AUTOPILOT_OF(r)	       (&ROW_AS(autopilot_row, r, AUTOPILOT)->config)
 #define INDEX_OF(r)	       ROW_AS(index_row, r, INDEXES)
+#define CHANGE_OF(r)	       ROW_AS(change_row, r, CHANGES)
 #define KEPT_OF(r)	       ROW_AS(kept_row, r, KEPT)
 
 /* A key of several names: each in lower case and followed by a NUL. So the key
@@ -204,6 +228,10 @@ void key_put(struct buf *, struct slice name); /* appends one name */
 	key_of(arena, (const struct slice[]){ __VA_ARGS__ }, \
 	    sizeof((const struct slice[]){ __VA_ARGS__ }) /  \
 		sizeof(struct slice))
+
+#define CHANGE_KEY_SIZE 12
+struct slice change_key(
+    uint8_t to[CHANGE_KEY_SIZE], uint64_t index, uint32_t sequence);
 
 #define UUID_SIZE 16
 /* Parse the id of a node, session or query. *why gets the error text of

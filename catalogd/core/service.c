@@ -57,8 +57,8 @@ weights_are_valid(const struct weights *w)
 		w->warning <= 65535);
 }
 
-static void
-from_node_service(struct state *s, struct slice node,
+void
+service_from_node_service(struct state *s, struct slice node,
     const struct node_service *from, struct service_row *to)
 {
 	static const struct connect_proxy_config no_proxy;
@@ -293,7 +293,7 @@ service_set(
 		    SLICE_ARGS(node), SLICE_ARGS(service->id)));
 	if (node_find(s, &s->arena, node) == NULL)
 		return (state_refuse(s, "Missing node registration"));
-	from_node_service(s, node, service, &new);
+	service_from_node_service(s, node, service, &new);
 	if (row != NULL) {
 		if (service_same(s, &new, SERVICE_OF(row)))
 			return (ERR_OK);

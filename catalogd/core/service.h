@@ -23,6 +23,9 @@ void service_delete(struct state *, struct row *);
 bool service_delete_cas(
     struct state *, struct slice node, struct slice id, uint64_t index);
 
+/* Convert from Consul's struct, for row_of_service(). */
+void service_from_node_service(struct state *, struct slice node,
+    const struct node_service *, struct service_row *);
 /* Convert to Consul's structs; texts are lent by the row, the rest by the
  * arena. */
 void service_to_node_service(

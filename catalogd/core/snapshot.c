@@ -28,6 +28,8 @@ struct snapshot {
 	const struct row *node; /* the last node written */
 	bool has_head;
 	bool has_tail;
+	bool has_changes_left;
+	struct changelog_writer changelog;
 	struct buf delays;  /* encoded lock-delays for the header, or empty */
 	struct buf tail;    /* the last record: incomplete entries */
 	struct arena arena; /* of the record being written */
@@ -63,6 +65,13 @@ snapshot_put_delays(
 	buf_reset(&snap->delays);
 	if (lock_delays_write(delays, now, &snap->delays) == 0)
 		buf_reset(&snap->delays);
+}
+
+void
+snapshot_put_changelog(struct snapshot *snap)
+{
+	assert(!snap->has_head);
+	snap->has_changes_left = true;
 }
 
 void
@@ -292,7 +301,10 @@ snapshot_write(struct snapshot *snap, size_t size, struct buf *out)
 		arena_reset(&snap->arena);
 		writers[row->table](snap, row, out);
 	}
-	if (snap->rows_left > 0)
+	while (snap->has_changes_left && out->size < end)
+		snap->has_changes_left =
+		    changelog_write(&snap->changelog, &snap->state, out);
+	if (snap->rows_left > 0 || snap->has_changes_left)
 		return (true);
 	if (!snap->has_tail)
 		write_tail(snap, out);

@@ -11,6 +11,7 @@
 #ifndef CATALOGD_SNAPSHOT_H
 #define CATALOGD_SNAPSHOT_H
 
+#include "changelog_records.h"
 #include "locks.h"
 #include "state.h"
 
@@ -23,6 +24,8 @@ struct state *snapshot_state(struct snapshot *);
  * versions ignore them. Call this before snapshot_write(). */
 void snapshot_put_delays(
     struct snapshot *, const struct lock_delays *, struct instant now);
+/* Add the change log. Call this before snapshot_write(), too. */
+void snapshot_put_changelog(struct snapshot *);
 void snapshot_free(struct snapshot *); /* NULL is fine */
 /* Append records until `size` bytes or more were added. Returns false after the
  * last record. */
@@ -35,6 +38,7 @@ struct snapshot_load {
 	bool has_head;
 	uint64_t index;			/* LastIndex in the header */
 	struct lock_delays lock_delays; /* from the header; see locks.h */
+	struct changelog_loader changelog;
 };
 
 void snapshot_load_init(struct snapshot_load *, struct state *);

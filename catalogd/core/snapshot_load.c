@@ -36,6 +36,7 @@ snapshot_load_deinit(struct snapshot_load *load)
 	load->state->is_loading = false;
 	buf_deinit(&load->pending);
 	lock_delays_deinit(&load->lock_delays);
+	changelog_loader_deinit(&load->changelog);
 }
 
 /* --- One function for each type of record. --- */
@@ -208,6 +209,9 @@ body_load(struct snapshot_load *load, uint8_t type, struct slice body,
 	enum err err = ERR_UNAVAILABLE;
 
 	state_begin(load->state, load->index);
+	if (type == FSM_INDEX &&
+	    changelog_load(&load->changelog, load->state, body))
+		return (ERR_OK);
 	if (type == FSM_CHUNKING)
 		err = pieces_load(
 		    &load->state->pieces, &from, &load->state->arena);

@@ -64,6 +64,7 @@ state_init_copy(struct state *s, const struct state *of)
 	for (size_t i = 0; i < ORDER_COUNT; i++)
 		s->orders[i] = btree_copy(&of->orders[i]);
 	s->index = of->index;
+	s->log = of->log;
 }
 
 /* Returns a row's key in the i-th order of its table. The key has no data if
@@ -171,7 +172,7 @@ state_undo(struct state *s)
 void
 state_put(struct state *s, struct row *row)
 {
-	struct row *old = state_find(s, first_orders[row->table], row->keys[0]);
+	struct row *old = state_find_same(s, row);
 
 	assert(row->references == 1); /* new, so in no table yet */
 	change_note(s, old == NULL ? NULL : row_keep(old), row);
@@ -192,9 +193,14 @@ state_remove(struct state *s, struct row *row)
 void
 state_cut_keys(struct state *s, struct slice prefix)
 {
+	struct cut_prefix *noted = arena_alloc(&s->arena, sizeof(*noted));
+
 	if (s->cut.before.root == NULL)
 		s->cut = (struct cut){ btree_copy(&s->orders[ORDER_KV]),
-			s->change_count };
+			s->change_count, NULL };
+	*noted = (struct cut_prefix){ arena_copy(&s->arena, prefix),
+		s->cut.prefixes };
+	s->cut.prefixes = noted;
 	btree_remove_prefix(&s->orders[ORDER_KV], prefix);
 	assert(state_first(s, ORDER_KV, prefix) == NULL);
 }
@@ -251,9 +257,8 @@ state_is_over_budget(const struct state *s)
 	return (s->budget != NULL && *s->budget == 0);
 }
 
-/* Returns the row, after taking its cost from the reader's budget. */
-static struct row *
-charged(const struct state *s, struct row *row)
+struct row *
+state_charge(const struct state *s, struct row *row)
 {
 	size_t cost = row == NULL ? 0 : row->kibibytes + 1U;
 
@@ -265,7 +270,13 @@ charged(const struct state *s, struct row *row)
 struct row *
 state_find(const struct state *s, enum order order, struct slice key)
 {
-	return (charged(s, btree_find(&s->orders[order], key)));
+	return (state_charge(s, btree_find(&s->orders[order], key)));
+}
+
+struct row *
+state_find_same(const struct state *s, const struct row *row)
+{
+	return (state_find(s, first_orders[row->table], row->keys[0]));
 }
 
 struct row *
@@ -293,8 +304,8 @@ state_step(const struct state *s, enum order order, struct slice prefix,
     struct btree_cursor *cursor)
 {
 	if (cursor->depth == 0)
-		return (charged(
+		return (state_charge(
 		    s, btree_first(&s->orders[order], prefix, prefix, cursor)));
-	return (
-	    state_is_over_budget(s) ? NULL : charged(s, btree_next(cursor)));
+	return (state_is_over_budget(s) ? NULL
+					: state_charge(s, btree_next(cursor)));
 }

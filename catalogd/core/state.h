@@ -21,6 +21,15 @@
 #include "pieces.h"
 #include "row.h"
 
+/* The parts of the change log (changelog.h). Snapshots hold these numbers. */
+enum track {
+	TRACK_KEYS,
+	TRACK_CATALOG, /* nodes, services, checks and prepared queries */
+	TRACK_SESSIONS,
+	TRACK_OUTPUT, /* checks of which only the output changed */
+	TRACK_COUNT
+};
+
 /* The orders of each table, its main one first, and what their keys consist
  * of. */
 enum order {
@@ -54,7 +63,8 @@ enum order {
 	ORDER_AUTH_METHODS,	  /* name */
 	ORDER_INDEXES,		  /* name */
 	ORDER_KEPT,		  /* number */
-	ORDER_COUNT
+	ORDER_CHANGES,		  /* index, sequence; one for each track */
+	ORDER_COUNT = ORDER_CHANGES + TRACK_COUNT
 };
 
 struct change {
@@ -62,10 +72,24 @@ struct change {
 	struct row *new; /* owned; NULL: the row was removed */
 };
 
+struct cut_prefix {
+	struct slice text;
+	struct cut_prefix *next;
+};
+
 /* The journal's record of state_cut_keys(), which lists no rows. */
 struct cut {
 	struct btree before; /* ORDER_KV before the first cut; empty: no cut */
 	size_t change_count; /* journal length before the first cut */
+	struct cut_prefix *prefixes; /* in the arena of the entry */
+};
+
+/* The bounds of the change log, whose rows are in ORDER_CHANGES. */
+struct changelog {
+	uint64_t starts[TRACK_COUNT];
+	uint64_t end;
+	size_t bytes[TRACK_COUNT];
+	size_t noted_count; /* changes since the last changelog_trim() */
 };
 
 struct state {
@@ -80,6 +104,7 @@ struct state {
 	size_t change_count;
 	size_t change_room;
 	struct cut cut;
+	struct changelog log;
 	struct pieces pieces; /* of large entries that are not complete yet */
 	struct arena arena;   /* of the entry being applied */
 	struct buf why;	      /* why the last operation was refused */
@@ -111,7 +136,11 @@ enum err state_refuse_in(struct state *, const char *format, ...)
 /* --- Reading. Rows are lent until the state changes. --- */
 size_t state_count(const struct state *, enum table);
 bool state_is_over_budget(const struct state *);
+/* Take the cost of a row, which may be NULL, from the budget. Returns it. */
+struct row *state_charge(const struct state *, struct row *);
 struct row *state_find(const struct state *, enum order, struct slice key);
+/* Returns the stored row with the table and key of this one, or NULL. */
+struct row *state_find_same(const struct state *, const struct row *);
 /* Return the first row whose key begins with `prefix`, and the one after a row.
  * Each searches the order, so the table may change between them. */
 struct row *state_first(const struct state *, enum order, struct slice prefix);

@@ -388,6 +388,20 @@ check_encrypt(struct check *c)
 }
 
 static enum err
+check_history(struct check *c)
+{
+	const struct history_keys *keys = &c->config->keys.history;
+
+	if (keys->max_age.ns < 0)
+		return (config_refuse_text(
+		    c, "history.max_age cannot be negative"));
+	if (keys->max_bytes < 0)
+		return (config_refuse_text(
+		    c, "history.max_bytes cannot be negative"));
+	return (ERR_OK);
+}
+
+static enum err
 check_roles(struct check *c)
 {
 	const struct auto_encrypt_keys *e = &c->config->keys.auto_encrypt;
@@ -469,6 +483,7 @@ config_check(struct config_sources *sources, const struct config *config,
 		check_services,
 		config_check_descriptors,
 		config_check_sizes,
+		check_history,
 		config_warn_bootstrap,
 		config_warn_scripts,
 		config_warn_filters,

@@ -30,6 +30,7 @@ const char config_defaults[] =
     "\"gossip_wan\":{\"gossip_interval\":\"500ms\",\"gossip_nodes\":3,"
     "\"probe_interval\":\"5s\",\"probe_timeout\":\"3s\","
     "\"retransmit_mult\":4,\"suspicion_mult\":6},"
+    "\"history\":{\"max_age\":\"168h\",\"max_bytes\":16777216},"
     "\"http_config\":{\"use_cache\":true},"
     "\"limits\":{\"http_max_conns_per_client\":200,"
     "\"https_handshake_timeout\":\"5s\",\"kv_max_value_size\":524288,"

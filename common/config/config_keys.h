@@ -178,6 +178,10 @@
 	F(INT, _, retransmit_mult, "retransmit_mult", 0, 0) \
 	F(INT, _, suspicion_mult, "suspicion_mult", 0, 0)
 
+#define HISTORY_KEYS(F) \
+	F(DURATION, _, max_age, "max_age", 0, 0) \
+	F(INT, _, max_bytes, "max_bytes", 0, 0)
+
 #define HTTP_CONFIG_KEYS(F) \
 	F(STRS, _, allow_write_http_from, "allow_write_http_from", 0, 0) \
 	F(STRS, _, block_endpoints, "block_endpoints", 0, 0) \
@@ -324,6 +328,7 @@
 	F(BOOL, _, encrypt_verify_outgoing, "encrypt_verify_outgoing", 0, 0) \
 	F(STRUCT, gossip_keys, gossip_lan, "gossip_lan", 0, 0) \
 	F(STRUCT, gossip_keys, gossip_wan, "gossip_wan", 0, 0) \
+	F(STRUCT, history_keys, history, "history", 0, 0) /* ours */ \
 	F(STRUCT, http_config_keys, http_config, "http_config", 0, 0) \
 	F(STR, _, key_file, "key_file", 0, 0) \
 	F(BOOL, _, leave_on_terminate, "leave_on_terminate", 0, 0) \
@@ -542,6 +547,7 @@
 	X(soa_keys, SOA_KEYS) \
 	X(dns_config_keys, DNS_CONFIG_KEYS) \
 	X(gossip_keys, GOSSIP_KEYS) \
+	X(history_keys, HISTORY_KEYS) \
 	X(http_config_keys, HTTP_CONFIG_KEYS) \
 	X(limits_keys, LIMITS_KEYS) \
 	X(performance_keys, PERFORMANCE_KEYS) \

@@ -6,8 +6,9 @@
  */
 #include <assert.h>
 
-#include "catalogd/core/fsm.h"
+#include "catalogd/core/changelog.h"
 #include "catalogd/core/snapshot.h"
+#include "catalogd/core/stamp.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 
@@ -16,6 +17,7 @@ write_out(const struct state *s, struct buf *bytes)
 {
 	struct snapshot *snap = snapshot_take(s);
 
+	snapshot_put_changelog(snap);
 	while (snapshot_write(snap, 4096, bytes))
 		;
 	snapshot_free(snap);
@@ -36,6 +38,7 @@ round_trip(const struct state *s)
 	snapshot_load_init(&load, &again);
 	err = snapshot_load_piece(&load, buf_slice(&bytes), true, &why);
 	assert(err == ERR_OK);
+	assert(!load.changelog.has_failed);
 	for (size_t i = 0; i < TABLE_COUNT; i++)
 		assert(state_count(&again, i) == state_count(s, i));
 	snapshot_load_deinit(&load);
@@ -58,9 +61,13 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		struct slice entry = read_bytes(
 		    &from, wanted < from.rest.size ? wanted : from.rest.size);
 		enum err err = fsm_apply(&s, index++, entry, &result);
+		struct write_stamp stamp;
 
 		if (err != ERR_OK || result.is_refused)
 			assert(s.change_count == 0);
+		if (!stamp_of_entry(entry, &stamp))
+			stamp = (struct write_stamp){ 0 };
+		changelog_note(&s, &stamp);
 	}
 	round_trip(&s);
 	fsm_result_deinit(&result);

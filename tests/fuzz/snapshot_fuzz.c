@@ -14,6 +14,7 @@ write_out(const struct state *s)
 	struct snapshot *snap = snapshot_take(s);
 	struct buf bytes = { 0 };
 
+	snapshot_put_changelog(snap);
 	while (snapshot_write(snap, 256, &bytes))
 		;
 	assert(bytes.size > 0);

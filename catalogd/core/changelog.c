@@ -1,0 +1,315 @@
+/* The change log; see changelog.h. */
+#include <assert.h>
+#include <malloc.h>
+
+#include "changelog.h"
+#include "check.h"
+
+#define TRIM_STEPS 1024 /* under a millisecond */
+#define SLOT_BYTES 48	/* of a row in a half-empty node of a tree */
+
+/* The memory of each track, in sixteenths. */
+static const unsigned shares[TRACK_COUNT] = {
+	[TRACK_KEYS] = 10,
+	[TRACK_CATALOG] = 4,
+	[TRACK_SESSIONS] = 1,
+	[TRACK_OUTPUT] = 1,
+};
+
+/* --- Reading. --- */
+
+uint64_t
+changelog_start(const struct state *s, unsigned tracks)
+{
+	uint64_t start = 0;
+
+	for (enum track t = 0; t < TRACK_COUNT; t++)
+		if ((tracks & TRACK_BIT(t)) && s->log.starts[t] > start)
+			start = s->log.starts[t];
+	return (start);
+}
+
+uint64_t
+changelog_end(const struct state *s)
+{
+	return (s->log.end);
+}
+
+void
+changelog_seek(struct changelog_cursor *c, const struct state *s,
+    unsigned tracks, uint64_t index, uint32_t sequence)
+{
+	uint64_t start = changelog_start(s, tracks);
+	uint8_t room[CHANGE_KEY_SIZE];
+	struct slice from = index > start ? change_key(room, index, sequence)
+					  : change_key(room, start + 1, 0);
+
+	c->state = s;
+	for (enum track t = 0; t < TRACK_COUNT; t++) {
+		c->heads[t] = NULL;
+		if (tracks & TRACK_BIT(t))
+			c->heads[t] = btree_first(&s->orders[ORDER_CHANGES + t],
+			    SLICE(""), from, &c->cursors[t]);
+	}
+}
+
+/* Compares the heads of two tracks. One that has ended comes last. */
+static bool
+is_before(const struct row *a, const struct row *b)
+{
+	return (a != NULL &&
+		(b == NULL || slice_compare(a->keys[0], b->keys[0]) < 0));
+}
+
+const struct change_row *
+changelog_next(struct changelog_cursor *c)
+{
+	enum track first = 0;
+	const struct change_row *change;
+
+	for (enum track t = 1; t < TRACK_COUNT; t++)
+		if (is_before(c->heads[t], c->heads[first]))
+			first = t;
+	if (c->heads[first] == NULL || state_is_over_budget(c->state))
+		return (NULL);
+	change = CHANGE_OF(c->heads[first]);
+	c->heads[first] = btree_next(&c->cursors[first]);
+	state_charge(c->state, change->old);
+	state_charge(c->state, change->new);
+	return (change);
+}
+
+/* --- Memory. --- */
+
+/* Returns the memory that a change keeps alive. The new row of a key is free:
+ * it is still in the state, or is the old row of a later change. */
+static size_t
+bytes_of(struct row *row, enum track track)
+{
+	const struct change_row *change = CHANGE_OF(row);
+
+	return (SLOT_BYTES + malloc_usable_size(row) +
+		malloc_usable_size(change->old) +
+		(track == TRACK_KEYS ? 0 : malloc_usable_size(change->new)));
+}
+
+struct row *
+changelog_put(
+    struct state *s, enum track track, const struct change_row *change)
+{
+	struct row *row = row_of_change(change);
+
+	btree_put(&s->orders[ORDER_CHANGES + track], row->keys[0], row);
+	s->log.bytes[track] += bytes_of(row, track);
+	row_drop(row);
+	return (row);
+}
+
+/* Free the oldest change of a track if it is due. That moves the start past its
+ * whole entry, so no reader sees the rest of the entry either. */
+static bool
+trim_one(struct state *s, enum track track, size_t share, struct wall oldest)
+{
+	struct btree *tree = &s->orders[ORDER_CHANGES + track];
+	struct row *row = btree_at(tree, 0);
+
+	if (row == NULL)
+		return (false);
+	if (CHANGE_OF(row)->index > s->log.starts[track]) {
+		if (s->log.bytes[track] <= share &&
+		    CHANGE_OF(row)->stamp.time.seconds >= oldest.seconds)
+			return (false);
+		s->log.starts[track] = CHANGE_OF(row)->index;
+	}
+	s->log.bytes[track] -= bytes_of(row, track);
+	btree_remove(tree, row_keep(row)->keys[0]); /* the row lends the key */
+	row_drop(row);
+	return (true);
+}
+
+/* Each new change earns a step, so that trimming keeps up with any load. */
+bool
+changelog_trim(struct state *s, size_t bytes_max, struct wall oldest)
+{
+	size_t steps = TRIM_STEPS + s->log.noted_count;
+
+	s->log.noted_count = 0;
+	for (enum track t = 0; t < TRACK_COUNT; t++)
+		while (trim_one(s, t, bytes_max / 16 * shares[t], oldest))
+			if (--steps == 0)
+				return (true);
+	return (false);
+}
+
+void
+changelog_pass(struct state *s, uint64_t index)
+{
+	s->log.end = index;
+}
+
+void
+changelog_restart(struct state *s, uint64_t index)
+{
+	for (enum track t = 0; t < TRACK_COUNT; t++) {
+		btree_deinit(&s->orders[ORDER_CHANGES + t]);
+		s->log.starts[t] = index;
+		s->log.bytes[t] = 0;
+	}
+	s->log.end = index;
+}
+
+/* --- What counts as a change. --- */
+
+#define NO_TRACK TRACK_COUNT
+
+static enum track
+track_of_table(enum table table)
+{
+	switch (table) {
+	case TABLE_KV:
+		return (TRACK_KEYS);
+	case TABLE_NODES:
+	case TABLE_SERVICES:
+	case TABLE_CHECKS:
+	case TABLE_QUERIES:
+		return (TRACK_CATALOG);
+	case TABLE_SESSIONS:
+		return (TRACK_SESSIONS);
+	default:
+		return (NO_TRACK);
+	}
+}
+
+static enum track
+track_of_check(struct state *s, const struct row *old, const struct row *new)
+{
+	struct check_row muted = *CHECK_OF(new);
+
+	muted.output = CHECK_OF(old)->output;
+	if (!check_same(s, &muted, CHECK_OF(old)) ||
+	    !slice_equal(muted.type, CHECK_OF(old)->type))
+		return (TRACK_CATALOG);
+	if (slice_equal(muted.output, CHECK_OF(new)->output))
+		return (NO_TRACK);
+	return (TRACK_OUTPUT);
+}
+
+static bool
+query_same(const struct row *old, const struct row *new)
+{
+	struct prepared_query query = *QUERY_OF(new);
+
+	query.indexes = QUERY_OF(old)->indexes;
+	return (type_equal(&prepared_query_type, &query, QUERY_OF(old)));
+}
+
+/* Only checks and queries are stored again by a write that changes nothing. */
+static enum track
+track_of(struct state *s, const struct row *old, const struct row *new)
+{
+	if (old == NULL)
+		return (new == NULL ? NO_TRACK : track_of_table(new->table));
+	if (new != NULL &&new->table == TABLE_CHECKS)
+		return (track_of_check(s, old, new));
+	if (new != NULL &&new->table == TABLE_QUERIES && query_same(old, new))
+		return (NO_TRACK);
+	return (track_of_table(old->table));
+}
+
+/* --- Noting an entry. --- */
+
+struct noting {
+	struct state *state;
+	const struct write_stamp *stamp;
+	uint32_t sequence;
+	struct btree seen[TABLE_COUNT]; /* the things that were noted */
+};
+
+static bool
+is_node_check(const struct row *row)
+{
+	return (row != NULL && row->table == TABLE_CHECKS &&
+		CHECK_OF(row)->service_id.size == 0);
+}
+
+static struct pair_list
+services_of(struct state *s, struct slice node)
+{
+	struct slice prefix = KEY(&s->arena, node);
+	struct pair_list list = { 0 };
+	size_t count = 0;
+	struct row *row;
+
+	STATE_EACH(s, ORDER_SERVICES, prefix, row)
+		count++;
+	list.items = arena_array(&s->arena, count, sizeof(*list.items));
+	STATE_EACH(s, ORDER_SERVICES, prefix, row)
+		list.items[list.count++] =
+		    (struct pair){ SERVICE_OF(row)->id, SERVICE_OF(row)->name };
+	return (list);
+}
+
+/* An entry may write a thing several times. The first step tells what the thing
+ * was, and the state what has become of it. */
+static void
+note_step(struct noting *n, struct change step)
+{
+	struct state *s = n->state;
+	struct row *row = step.old != NULL ? step.old : step.new;
+	struct btree *seen = &n->seen[row->table];
+	struct change_row change = { .index = s->index, .stamp = *n->stamp };
+	enum track track;
+
+	if (track_of_table(row->table) == NO_TRACK ||
+	    btree_find(seen, row->keys[0]) != NULL)
+		return;
+	btree_put(seen, row->keys[0], row);
+	step.new = state_find_same(s, row);
+	track = track_of(s, step.old, step.new);
+	if (track == NO_TRACK)
+		return;
+	change.sequence = n->sequence++;
+	change.old = step.old == NULL ? NULL : row_keep(step.old);
+	change.new = step.new == NULL ? NULL : row_keep(step.new);
+	if (is_node_check(step.old) || is_node_check(step.new))
+		change.services = services_of(s, CHECK_OF(row)->node);
+	changelog_put(s, track, &change);
+}
+
+static void
+note_cut(struct noting *n)
+{
+	struct state *s = n->state;
+	struct btree_cursor cursor;
+
+	if (btree_count(&s->cut.before) >
+	    state_count(s, TABLE_KV) + CHANGELOG_CUT_MAX) {
+		s->log.starts[TRACK_KEYS] = s->index;
+		return;
+	}
+	for (struct cut_prefix *p = s->cut.prefixes; p != NULL; p = p->next)
+		for (struct row *row =
+			 btree_first(&s->cut.before, p->text, p->text, &cursor);
+		     row != NULL; row = btree_next(&cursor))
+			note_step(n, (struct change){ .old = row });
+}
+
+void
+changelog_note(struct state *s, const struct write_stamp *stamp)
+{
+	struct noting n = { .state = s, .stamp = stamp };
+	size_t at = 0;
+
+	assert(s->index > s->log.end);
+	if (btree_count(&s->cut.before) > 0) {
+		while (at < s->cut.change_count)
+			note_step(&n, s->changes[at++]);
+		note_cut(&n);
+	}
+	while (at < s->change_count)
+		note_step(&n, s->changes[at++]);
+	for (enum table table = 0; table < TABLE_COUNT; table++)
+		btree_deinit(&n.seen[table]);
+	s->log.noted_count += n.sequence;
+	s->log.end = s->index;
+}

@@ -1,0 +1,72 @@
+/*
+ * The change log: what the recent entries changed, when, and for whom. Streams
+ * of changes and the history of keys both read it.
+ *
+ * A change is a row (struct change_row) that refers to the old and the new row
+ * of one thing, so nothing is copied or encoded when it is noted. The log is
+ * part of the state: a copy of the state has the log of that moment, another
+ * thread may read it, and reading is charged to state->budget.
+ *
+ * Changes lie in tracks (enum track). Each track has its own share of the
+ * memory and so its own start, and a busy one cannot push out another.
+ *
+ * Order  by index, then by sequence; both are the same on all servers. An entry
+ *        has at most one change for each thing, and an equal write has none.
+ * Tests  tests/catalogd/changelog_test.c
+ */
+#ifndef CATALOGD_CHANGELOG_H
+#define CATALOGD_CHANGELOG_H
+
+#include "state.h"
+
+/* Sets of tracks. */
+#define TRACK_BIT(track) (1U << (track))
+#define TRACKS_ALL	 (TRACK_BIT(TRACK_COUNT) - 1)
+
+/* If one entry cuts more keys than this (state_cut_keys()), listing them would
+ * stall the daemon, so the track of keys starts anew after that entry. */
+#define CHANGELOG_CUT_MAX 16384
+
+/* --- Reading. Changes are lent until the state changes. --- */
+
+/* The tracks hold every change with start < index <= end. The end is the last
+ * entry that was applied, whatever it changed. */
+uint64_t changelog_start(const struct state *, unsigned tracks);
+uint64_t changelog_end(const struct state *);
+
+struct changelog_cursor {
+	const struct state *state; /* lent */
+	struct btree_cursor cursors[TRACK_COUNT];
+	const struct row *heads[TRACK_COUNT];
+};
+
+/* Go to the first change that is not before this index and sequence, and is
+ * after the start of the tracks. */
+void changelog_seek(struct changelog_cursor *, const struct state *,
+    unsigned tracks, uint64_t index, uint32_t sequence);
+/* Returns the next change, or NULL at the end or if the budget is used up. */
+const struct change_row *changelog_next(struct changelog_cursor *);
+
+/* Returns the new row of a change, or the old one if the thing was deleted. */
+static inline const struct row *
+change_subject(const struct change_row *change)
+{
+	return (change->new != NULL ? change->new : change->old);
+}
+
+/* --- Writing. --- */
+
+/* Note the changes of the entry that fsm_apply() has just applied. */
+void changelog_note(struct state *, const struct write_stamp *);
+/* Insert one change, and return it. Takes the references to its rows. */
+struct row *changelog_put(
+    struct state *, enum track, const struct change_row *);
+/* Move the end to an entry that changed nothing. */
+void changelog_pass(struct state *, uint64_t index);
+/* Free all changes: the log starts and ends at this index. */
+void changelog_restart(struct state *, uint64_t index);
+/* Free some of the changes that exceed `bytes_max` or were made before
+ * `oldest`. Returns true if more are left to free. */
+bool changelog_trim(struct state *, size_t bytes_max, struct wall oldest);
+
+#endif

@@ -1,0 +1,339 @@
+/*
+ * The change log in snapshots; see changelog_records.h.
+ *
+ * Changes are written newest first. The new row of a key is then always known
+ * to the loader, from the state or from the change before, so each value is
+ * written once and is shared again after loading.
+ *
+ * Tests  tests/catalogd/changelog_test.c, tests/fuzz/fsm_fuzz.c
+ */
+#include <assert.h>
+
+#include "changelog.h"
+#include "changelog_records.h"
+#include "check.h"
+#include "common/data/msgpack.h"
+#include "index.h"
+#include "kv.h"
+#include "service.h"
+#include "stamp.h"
+
+#define FIELD	     "ChangeLog"
+#define RECORD_BYTES (32 * 1024)
+
+/* --- Rows, as Consul's structs. --- */
+
+union object {
+	struct dir_entry entry;
+	struct node node;
+	struct node_service service;
+	struct health_check check;
+	struct session session;
+	struct prepared_query query;
+};
+
+/* Snapshots hold the positions in this table, so new rows go to its end. */
+static const struct form {
+	enum table table;
+	const struct type *type;
+} forms[] = {
+	{ TABLE_KV, &dir_entry_type },
+	{ TABLE_NODES, &node_type },
+	{ TABLE_SERVICES, &node_service_type },
+	{ TABLE_CHECKS, &health_check_type },
+	{ TABLE_SESSIONS, &session_type },
+	{ TABLE_QUERIES, &prepared_query_type },
+};
+#define FORM_COUNT (sizeof(forms) / sizeof(*forms))
+
+static const struct form *
+form_of(const struct row *row)
+{
+	size_t at = 0;
+
+	while (at < FORM_COUNT && forms[at].table != row->table)
+		at++;
+	assert(at < FORM_COUNT);
+	return (&forms[at]);
+}
+
+static const void *
+object_of(const struct row *row, struct arena *arena, union object *room)
+{
+	switch (row->table) {
+	case TABLE_KV:
+		return (KV_OF(row));
+	case TABLE_NODES:
+		return (NODE_OF(row));
+	case TABLE_SERVICES:
+		service_to_node_service(SERVICE_OF(row), arena, &room->service);
+		return (room);
+	case TABLE_CHECKS:
+		check_to_health_check(CHECK_OF(row), arena, &room->check);
+		return (room);
+	case TABLE_SESSIONS:
+		return (SESSION_OF(row));
+	default:
+		return (QUERY_OF(row));
+	}
+}
+
+static void
+row_write(struct state *s, const struct row *row, struct buf *out)
+{
+	union object room;
+
+	if (row == NULL) {
+		pack_nil(out);
+		return;
+	}
+	type_encode(form_of(row)->type, object_of(row, &s->arena, &room), out);
+	if (row->table == TABLE_SERVICES)
+		pack_raw(out, SERVICE_OF(row)->node);
+}
+
+static bool
+is_uuid(struct slice id)
+{
+	uint8_t uuid[UUID_SIZE];
+
+	return (uuid_parse(id, uuid, NULL) == ERR_OK);
+}
+
+/* Returns NULL if the object has no valid key. */
+static struct row *
+row_of(
+    struct state *s, enum table table, const union object *o, struct reader *in)
+{
+	struct service_row service;
+	struct check_row check;
+
+	switch (table) {
+	case TABLE_KV:
+		return (o->entry.key.size > 0 ? row_of_kv(&o->entry) : NULL);
+	case TABLE_NODES:
+		return (row_of_node(&o->node));
+	case TABLE_SERVICES:
+		service_from_node_service(
+		    s, unpack_raw(in), &o->service, &service);
+		return (row_of_service(&service));
+	case TABLE_CHECKS:
+		check_from_health_check(s, &o->check, &check);
+		return (row_of_check(&check));
+	case TABLE_SESSIONS:
+		return (is_uuid(o->session.id) ? row_of_session(&o->session)
+					       : NULL);
+	default:
+		return (is_uuid(o->query.id) ? row_of_query(&o->query) : NULL);
+	}
+}
+
+static struct row *
+row_read(struct state *s, const struct form *form, struct reader *in)
+{
+	struct row *row = NULL;
+	union object object;
+
+	if (unpack_peek(in) == TOKEN_NIL) {
+		(void)unpack(in);
+		return (NULL);
+	}
+	if (type_decode(form->type, in, &s->arena, &object) == ERR_OK)
+		row = row_of(s, form->table, &object, in);
+	if (row == NULL)
+		reader_fail(in);
+	return (row);
+}
+
+/* --- Writing. --- */
+
+static void
+bounds_write(const struct changelog *log, struct buf *out)
+{
+	pack_uint(out, log->end);
+	pack_array(out, TRACK_COUNT);
+	for (enum track t = 0; t < TRACK_COUNT; t++)
+		pack_uint(out, log->starts[t]);
+}
+
+static void
+change_write(struct state *s, enum track track, const struct change_row *change,
+    struct buf *out)
+{
+	const struct row *subject = change_subject(change);
+
+	pack_uint(out, track);
+	pack_int(out, form_of(subject) - forms);
+	pack_uint(out, change->index);
+	pack_uint(out, change->sequence);
+	stamp_pack(out, &change->stamp);
+	pack_map(out, change->services.count);
+	for (size_t i = 0; i < change->services.count; i++) {
+		pack_raw(out, change->services.items[i].key);
+		pack_raw(out, change->services.items[i].value);
+	}
+	row_write(s, change->old, out);
+	if (track != TRACK_KEYS)
+		row_write(s, change->new, out);
+	else if (change->old == NULL)
+		pack_raw(out, KV_OF(subject)->key);
+}
+
+static const struct change_row *
+change_next(struct changelog_writer *w, const struct state *s)
+{
+	for (; w->track < TRACK_COUNT; w->track++, w->count = 0) {
+		const struct btree *tree = &s->orders[ORDER_CHANGES + w->track];
+		size_t left = btree_count(tree) - w->count++;
+		const struct row *row =
+		    left > 0 ? btree_at(tree, left - 1) : NULL;
+
+		if (row != NULL &&
+		    CHANGE_OF(row)->index > s->log.starts[w->track])
+			return (CHANGE_OF(row));
+	}
+	return (NULL);
+}
+
+bool
+changelog_write(struct changelog_writer *w, struct state *s, struct buf *out)
+{
+	const struct change_row *change;
+	struct buf part = { 0 };
+
+	arena_reset(&s->arena);
+	if (!w->has_bounds)
+		bounds_write(&s->log, &part);
+	w->has_bounds = true;
+	while (part.size < RECORD_BYTES && (change = change_next(w, s)) != NULL)
+		change_write(s, w->track, change, &part);
+	buf_put_u8(out, FSM_INDEX);
+	pack_map(out, 3);
+	pack_text(out, FIELD);
+	pack_raw(out, buf_slice(&part));
+	pack_text(out, "Key");
+	pack_raw(out, INDEX_KV);
+	pack_text(out, "Value");
+	pack_uint(out, index_of(s, INDEX_KV));
+	buf_deinit(&part);
+	return (w->track < TRACK_COUNT);
+}
+
+/* --- Loading. --- */
+
+static uint64_t
+number_read(struct reader *in, uint64_t most)
+{
+	uint64_t number = unpack_uint(in);
+
+	if (number <= most)
+		return (number);
+	reader_fail(in);
+	return (0);
+}
+
+static void
+bounds_read(struct changelog *log, struct reader *in)
+{
+	log->end = unpack_uint(in);
+	if (unpack_array(in) != TRACK_COUNT)
+		reader_fail(in);
+	for (enum track t = 0; t < TRACK_COUNT; t++)
+		log->starts[t] = number_read(in, log->end);
+}
+
+static struct pair_list
+pairs_read(struct arena *arena, struct reader *in)
+{
+	struct pair_list list = { .count = unpack_map(in) };
+
+	list.items = arena_array(arena, list.count, sizeof(*list.items));
+	for (size_t i = 0; i < list.count; i++) {
+		list.items[i].key = unpack_raw(in);
+		list.items[i].value = unpack_raw(in);
+	}
+	return (list);
+}
+
+/* Returns a reference to the row that a key had before the changes that were
+ * loaded so far, or NULL. */
+static struct row *
+key_before(
+    const struct changelog_loader *l, const struct state *s, struct slice key)
+{
+	const struct row *later = btree_find(&l->later, key);
+	struct row *row =
+	    later != NULL ? CHANGE_OF(later)->old : kv_find(s, key);
+
+	return (row != NULL ? row_keep(row) : NULL);
+}
+
+static bool
+is_oldest(
+    const struct state *s, enum track track, const struct change_row *change)
+{
+	const struct row *first =
+	    btree_at(&s->orders[ORDER_CHANGES + track], 0);
+	uint8_t room[CHANGE_KEY_SIZE];
+	struct slice key = change_key(room, change->index, change->sequence);
+
+	return (first == NULL || slice_compare(key, first->keys[0]) < 0);
+}
+
+static void
+change_read(struct changelog_loader *l, struct state *s, struct reader *in)
+{
+	enum track track = (enum track)number_read(in, TRACK_COUNT - 1);
+	const struct form *form = &forms[number_read(in, FORM_COUNT - 1)];
+	bool is_key = form->table == TABLE_KV;
+	struct change_row change = { .index = number_read(in, s->log.end) };
+	struct row *row;
+
+	change.sequence = (uint32_t)number_read(in, UINT32_MAX);
+	change.stamp = stamp_unpack(in);
+	change.services = pairs_read(&s->arena, in);
+	change.old = row_read(s, form, in);
+	if (!is_key)
+		change.new = row_read(s, form, in);
+	else if (change.old == NULL)
+		change.new = key_before(l, s, unpack_raw(in));
+	else
+		change.new = key_before(l, s, KV_OF(change.old)->key);
+	if (in->has_failed || change_subject(&change) == NULL ||
+	    is_key != (track == TRACK_KEYS) || !is_oldest(s, track, &change)) {
+		reader_fail(in);
+		row_drop(change.old);
+		row_drop(change.new);
+		return;
+	}
+	row = changelog_put(s, track, &change);
+	if (is_key)
+		btree_put(&l->later, change_subject(&change)->keys[0], row);
+}
+
+bool
+changelog_load(struct changelog_loader *l, struct state *s, struct slice body)
+{
+	struct reader in = reader(body);
+
+	if (unpack_map(&in) == 0 || !slice_is(unpack_raw(&in), FIELD))
+		return (false);
+	if (l->has_failed)
+		return (true);
+	in = reader(unpack_raw(&in));
+	if (!l->has_bounds)
+		bounds_read(&s->log, &in);
+	l->has_bounds = true;
+	while (in.rest.size > 0 && !in.has_failed)
+		change_read(l, s, &in);
+	l->has_failed = in.has_failed;
+	if (l->has_failed)
+		changelog_restart(s, 0);
+	return (true);
+}
+
+void
+changelog_loader_deinit(struct changelog_loader *l)
+{
+	btree_deinit(&l->later);
+}

@@ -1,0 +1,82 @@
+/*
+ * Stamps in log entries; see stamp.h.
+ *
+ * Tests  tests/catalogd/changelog_test.c
+ */
+#include <assert.h>
+
+#include "common/data/msgpack.h"
+#include "stamp.h"
+
+#define FIELD	      "Stamp"
+#define PARTS	      3
+#define NS_PER_MS     1000000
+#define YEAR_10000_MS UINT64_C(253402300800000)
+
+void
+stamp_pack(struct buf *out, const struct write_stamp *stamp)
+{
+	pack_array(out, PARTS);
+	pack_int(out, stamp->time.seconds * 1000 + stamp->time.ns / NS_PER_MS);
+	pack_raw(out, stamp->accessor);
+	pack_raw(out, stamp->address);
+}
+
+struct write_stamp
+stamp_unpack(struct reader *in)
+{
+	size_t count = unpack_array(in);
+	uint64_t ms = unpack_uint(in);
+	struct write_stamp stamp = {
+		.time.seconds = (int64_t)(ms / 1000),
+		.time.ns = (int32_t)(ms % 1000 * NS_PER_MS),
+	};
+
+	stamp.accessor = unpack_raw(in);
+	stamp.address = unpack_raw(in);
+	if (count != PARTS || ms >= YEAR_10000_MS)
+		reader_fail(in);
+	return (stamp);
+}
+
+static bool
+is_stamped(enum fsm_type type)
+{
+	return (type == FSM_REGISTER || type == FSM_DEREGISTER ||
+		type == FSM_KVS || type == FSM_SESSION || type == FSM_QUERY ||
+		type == FSM_TXN);
+}
+
+void
+stamp_entry(struct buf *out, enum fsm_type type, const struct type *shape,
+    const void *request, const struct write_stamp *stamp)
+{
+	struct buf plain = { 0 };
+	struct reader fields;
+
+	buf_put_u8(out, (uint8_t)type);
+	if (!is_stamped(type)) {
+		type_encode(shape, request, out);
+		return;
+	}
+	type_encode(shape, request, &plain);
+	fields = reader(buf_slice(&plain));
+	pack_map(out, unpack_map(&fields) + 1);
+	assert(!fields.has_failed);
+	pack_text(out, FIELD);
+	stamp_pack(out, stamp);
+	buf_put_slice(out, fields.rest);
+	buf_deinit(&plain);
+}
+
+bool
+stamp_of_entry(struct slice entry, struct write_stamp *stamp)
+{
+	struct reader in = reader(entry);
+
+	(void)read_u8(&in);
+	if (unpack_map(&in) == 0 || !slice_is(unpack_raw(&in), FIELD))
+		return (false);
+	*stamp = stamp_unpack(&in);
+	return (!in.has_failed);
+}
