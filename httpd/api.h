@@ -13,6 +13,7 @@
 route_fn api_kv;
 route_fn api_rollback;
 route_fn api_txn;
+route_fn api_changes;
 
 route_fn api_session_create;
 route_fn api_session_destroy;

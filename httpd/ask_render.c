@@ -42,14 +42,9 @@ is_bootstrap_over(const struct question *q, struct slice text)
 		    strlen(ACL_BOOTSTRAP_IS_OVER)) != NULL);
 }
 
-/* Returns the HTTP status for an error whose text carries none (status.h). */
-static int
-status_of(const struct question *q, struct slice text)
+int
+ask_status(enum err err, struct slice text)
 {
-	enum err err = q->err;
-
-	if (is_no_query(q, text))
-		return (404);
 	if (err == ERR_FULL ||
 	    memmem(text.data, text.size, "RPC rate limit exceeded", 23) != NULL)
 		return (429); /* refused early, under load: docs/architecture.md
@@ -67,7 +62,8 @@ render_error(const struct question *q, struct response *out)
 	int status;
 
 	out->acl_reason = mark_take_reason(&text);
-	status = status_take(&text, status_of(q, text));
+	status = status_take(
+	    &text, is_no_query(q, text) ? 404 : ask_status(q->err, text));
 	/* Consul's endpoint for events words these two by itself. */
 	if (status == 403 && q->pieces[0].method == METHOD_Internal_EventFire) {
 		if (slice_ends_with(text, SLICE(ACL_DENIED)))

@@ -115,6 +115,13 @@ bool conn_is_waiting(const struct conn *);
 /* Send the answer's head. Calls of conn_chunk() follow, then the end. */
 void conn_stream_begin(struct conn *, struct blob *);
 void conn_stream_end(struct conn *);
+/* Like conn_chunk(), but in this turn and without a copy, for a piece that many
+ * connections share: blob_of_piece(..., conn_has_chunks()). Takes the caller's
+ * reference. Nothing may be added until on_event(). */
+void conn_push(struct conn *, struct blob *piece);
+bool conn_has_chunks(const struct conn *);
+/* Keep the kernel from holding megabytes for a client that stops reading. */
+void conn_limit_backlog(const struct conn *);
 /* Close in the middle of an answer: the only way to report an error after the
  * status has been sent. */
 void conn_abort(struct conn *);

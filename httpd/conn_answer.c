@@ -37,6 +37,21 @@ conn_measure_end(struct conn *c)
 	c->timed = NULL;
 }
 
+/* Turn the head at the end of the output into one of HTTP/1.0. That has no
+ * chunks, so a streamed body ends with the connection. */
+static void
+head_downgrade(struct conn *c, size_t at)
+{
+	const struct slice chunked = SLICE(CHUNKED_HEADER "\r\n");
+
+	c->out.data[at + 7] = '0';
+	if (!slice_ends_with(buf_slice(&c->out), chunked))
+		return;
+	c->out.size -= chunked.size;
+	buf_put_text(&c->out, "\r\n");
+	c->keeps_alive = false;
+}
+
 /* Append the answer's head, with the version, date and Connection header of
  * this connection. */
 static void
@@ -55,7 +70,7 @@ head_put(struct conn *c, const struct blob *blob, const char *contact)
 	memcpy(out->data + out->size - (blob->head_size - blob->date_at),
 	    httpd_date(c->conns->httpd), DATE_BYTES);
 	if (c->is_http10)
-		out->data[at + 7] = '0';
+		head_downgrade(c, at);
 	/* Connection is only sent if it differs from the version's default. */
 	if (c->keeps_alive != c->is_http10)
 		return;

@@ -1,13 +1,15 @@
 /* Answers and bodies that pass in pieces; see conn.h. */
 #include <assert.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 
 #include "conn_state.h"
 
 /* --- Answers that are sent as they are made. --- */
 
 /* HTTP/1.0 and HTTP/2 mark the end of an answer by closing. */
-static bool
-has_chunks(const struct conn *c)
+bool
+conn_has_chunks(const struct conn *c)
 {
 	return (!c->is_http10 && !channel_is_stream(&c->channel));
 }
@@ -24,17 +26,38 @@ bool
 conn_chunk(struct conn *c, struct slice data)
 {
 	assert(c->is_stream);
+	assert(c->lent == NULL);
 	if (conn_unsent(c) > OUT_BYTES_MAX)
 		return (false);
-	if (has_chunks(c))
+	if (conn_has_chunks(c))
 		buf_printf(&c->out, "%zx\r\n", data.size);
 	buf_put_slice(&c->out, data);
-	if (has_chunks(c))
+	if (conn_has_chunks(c))
 		buf_put_text(&c->out, "\r\n");
 	/* Written when the socket is ready, since writing now could free the
 	 * connection under the caller. */
 	conn_want(c, conn_events(c));
 	return (true);
+}
+
+void
+conn_push(struct conn *c, struct blob *piece)
+{
+	assert(c->is_stream);
+	assert(c->lent == NULL);
+	c->lent = piece;
+	c->lent_sent = 0;
+	conn_settle_soon(c);
+}
+
+void
+conn_limit_backlog(const struct conn *c)
+{
+	const int most = 64 * 1024;
+
+	/* This fails on a Unix socket, whose buffer is small anyway. */
+	(void)setsockopt(c->channel.io.fd, IPPROTO_TCP, TCP_NOTSENT_LOWAT,
+	    &most, sizeof(most));
 }
 
 void
@@ -71,9 +94,8 @@ conn_stream_end(struct conn *c)
 	conn_disown(c);
 	conn_measure_end(c);
 	c->is_stream = false;
-	if (has_chunks(c))
+	if (conn_has_chunks(c))
 		buf_put_text(&c->out, "0\r\n\r\n");
-	c->is_last |= c->is_http10;
 	conn_settle(c);
 }
 

@@ -21,6 +21,7 @@ struct conns;
 struct request_metrics;
 struct monitors;
 struct routes;
+struct streams;
 struct ui;
 
 #define HTTPD_READ_BYTES (64 * 1024)
@@ -35,6 +36,7 @@ struct httpd {
 	struct conns *conns;
 	struct request_metrics *request_metrics;
 	struct monitors *monitors;
+	struct streams *streams;
 	struct ui *ui; /* NULL when it is off */
 	struct gzip *gzip;
 	struct policy policy;

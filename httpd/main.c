@@ -17,6 +17,7 @@
 #include "monitor.h"
 #include "route.h"
 #include "serve.h"
+#include "streams.h"
 #include "ui.h"
 #include "common/base/xmalloc.h"
 
@@ -56,6 +57,7 @@ httpd_open(struct daemon *d)
 	h->conns = conns_new(h, &callbacks);
 	h->request_metrics = request_metrics_new(d->config);
 	h->monitors = monitors_new(h);
+	h->streams = streams_new(h);
 	h->ui = d->config->has_ui || d->config->keys.ui_dir.size > 0 ? ui_new()
 								     : NULL;
 	h->gzip = gzip_new();
@@ -91,6 +93,7 @@ httpd_turn(struct daemon *d)
 {
 	struct httpd *h = d->state;
 
+	streams_turn(h->streams);
 	conns_turn(h->conns);
 	asking_turn(h->asking);
 }

@@ -210,7 +210,7 @@ put_head(struct buf *out, const struct response *r, bool is_gzip,
 	memset(buf_extend(out, DATE_BYTES), ' ', DATE_BYTES);
 	buf_put_text(out, "\r\n");
 	if (r->is_stream)
-		buf_put_text(out, "Transfer-Encoding: chunked\r\n");
+		buf_put_text(out, CHUNKED_HEADER);
 	else if (r->status != 304 && (!r->is_bodiless || r->body.size > 0))
 		buf_printf(out, "Content-Length: %zu\r\n", r->body.size);
 	if (r->content == CONTENT_TEXT && r->content_type.size == 0 &&
@@ -271,6 +271,29 @@ blob_new(struct response *r, const struct render_options *options)
 	blob_bytes += blob->size;
 	buf_deinit(&head);
 	response_deinit(r);
+	return (blob);
+}
+
+struct blob *
+blob_of_piece(struct slice piece, bool is_chunk)
+{
+	char line[24] = "";
+	size_t before = 0, after = 0, size;
+	struct blob *blob;
+
+	assert(piece.size > 0); /* an empty chunk would end the body */
+	if (is_chunk) {
+		before =
+		    (size_t)snprintf(line, sizeof(line), "%zx\r\n", piece.size);
+		after = 2;
+	}
+	size = before + piece.size + after;
+	blob = xmalloc(sizeof(*blob) + size);
+	*blob = (struct blob){ .references = 1, .size = size };
+	memcpy(blob->data, line, before);
+	memcpy(blob->data + before, piece.data, piece.size);
+	memcpy(blob->data + size - after, "\r\n", after);
+	blob_bytes += size;
 	return (blob);
 }
 

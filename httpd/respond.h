@@ -71,6 +71,8 @@ struct blob {
 };
 
 #define DATE_BYTES 29
+/* The last header of a streamed answer. */
+#define CHUNKED_HEADER "Transfer-Encoding: chunked\r\n"
 
 struct render_options {
 	bool is_pretty;		    /* JSON with four blanks a level */
@@ -81,6 +83,8 @@ struct render_options {
 
 /* Render *response, and deinit it. The caller owns a reference. */
 struct blob *blob_new(struct response *, const struct render_options *);
+/* Returns a piece of a streamed body, which has no head, for conn_push(). */
+struct blob *blob_of_piece(struct slice, bool is_chunk);
 void blob_release(struct blob *); /* NULL is fine */
 size_t blobs_size(void);	  /* bytes of all blobs */
 

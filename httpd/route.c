@@ -33,6 +33,8 @@
 	X("/v1/session/info/",              GET, api_session_info,    ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/session/node/",              GET, api_session_node,    ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/session/list",               GET, api_session_list,    ROUTE_META_ON_ERROR, BODY_ANY) \
+	/* our own: httpd(8) */                                                                   \
+	X("/v1/changes",                    GET, api_changes,       ROUTE_MANY_PARAMS, BODY_ANY)  \
 	/* section 5: catalog */                                                                  \
 	X("/v1/catalog/register",           PUT, api_catalog_register,              0, BODY_ANY)  \
 	X("/v1/catalog/deregister",         PUT, api_catalog_deregister,            0, BODY_ANY)  \

@@ -28,6 +28,7 @@ enum body_rule {
 #define ROUTE_META_ON_ERROR 0x02 /* index headers also with a 500 */
 #define ROUTE_BARE_ALLOW    0x04 /* Allow without OPTIONS in a 405 */
 #define ROUTE_ACL	    0x08 /* answers 401 while ACLs are off */
+#define ROUTE_MANY_PARAMS   0x10 /* up to QUERY_MANY_PARAMS_MAX */
 
 struct route {
 	const char *pattern;

@@ -275,6 +275,26 @@ policy_check(struct request *r)
 	return (true);
 }
 
+/* Returns false if the request has been answered. */
+static bool
+query_take(struct request *r)
+{
+	if (r->route->flags & ROUTE_MANY_PARAMS) {
+		if (query_parse_many(r->head->query, r->arena, &r->query))
+			return (true);
+		request_text(r, 400,
+		    "Bad request: the query has an invalid URL escape, or more "
+		    "than %d parameters",
+		    QUERY_MANY_PARAMS_MAX);
+		return (false);
+	}
+	if (query_parse(r->head->query, r->arena, &r->query))
+		return (true);
+	conn_log_error(r->conn, SLICE("invalid URL escape in the query"));
+	request_empty(r, 500);
+	return (false);
+}
+
 /* Do all checks that do not need the body. Returns false if the request has
  * been answered. Called again when more of the body has come, but measures the
  * request once. */
@@ -285,13 +305,8 @@ admit(struct request *r, const struct intake *intake)
 		return (false);
 	if (!intake->is_in_body)
 		request_metrics_begin(r);
-	if (!query_parse(r->head->query, r->arena, &r->query)) {
-		conn_log_error(
-		    r->conn, SLICE("invalid URL escape in the query"));
-		request_empty(r, 500);
-		return (false);
-	}
-	if (!policy_check(r) || !size_check(r) || !argument_check(r))
+	if (!query_take(r) || !policy_check(r) || !size_check(r) ||
+	    !argument_check(r))
 		return (false);
 	token_take(r);
 	return (true);

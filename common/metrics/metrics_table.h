@@ -41,6 +41,11 @@ enum metric_kind {
 	X(rpc_request_error,  COUNTER, "rpc.request_error",      "")           \
 	X(rpc_accept,         COUNTER, "rpc.accept_conn",        "")           \
 	X(rpc_handoff,        COUNTER, "rpc.raft_handoff",       "")           \
+	/* streams of changes */                                               \
+	X(changes_streams,    LEVEL,   "proconsul.changes.streams", "")        \
+	X(changes_reads,      COUNTER, "proconsul.changes.reads", "")          \
+	X(changes_retries,    COUNTER, "proconsul.changes.retries", "")        \
+	X(changes_resets,     COUNTER, "proconsul.changes.resets", "")         \
 	/* TLS */                                                              \
 	X(tls_days,           LEVEL,   "proconsul.tls.cert.days_left", "")     \
 	X(tls_ca_days,        LEVEL,   "proconsul.tls.ca.days_left", "")       \

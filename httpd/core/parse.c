@@ -303,6 +303,7 @@ static const struct known {
 	KNOWN("Expect", expect),
 	KNOWN("Authorization", authorization),
 	KNOWN("Cache-Control", cache_control),
+	KNOWN("Last-Event-ID", last_event_id),
 	KNOWN("X-Consul-Token", consul_token),
 	KNOWN("Accept-Encoding", accept_encoding),
 	KNOWN("Transfer-Encoding", transfer_encoding),

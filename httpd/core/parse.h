@@ -51,6 +51,7 @@ struct head {
 	struct slice authorization;
 	struct slice cache_control;
 	struct slice if_modified_since;
+	struct slice last_event_id;
 	struct slice consul_token;
 	struct slice consul_namespace;
 	struct slice forwarded_for;

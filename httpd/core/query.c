@@ -30,15 +30,16 @@ pairs_count(struct slice text)
 	return (count);
 }
 
-bool
-query_parse(struct slice text, struct arena *arena, struct query *out)
+static bool
+params_parse(
+    struct slice text, size_t limit, struct arena *arena, struct query *out)
 {
 	size_t most = pairs_count(text);
 
 	*out = (struct query){ 0 };
 	if (text.size == 0)
 		return (true);
-	if (most > QUERY_PARAMS_MAX)
+	if (most > limit)
 		return (false);
 	out->items = arena_array(arena, most, sizeof(*out->items));
 	while (text.size > 0) {
@@ -59,6 +60,18 @@ query_parse(struct slice text, struct arena *arena, struct query *out)
 		out->count++;
 	}
 	return (true);
+}
+
+bool
+query_parse(struct slice text, struct arena *arena, struct query *out)
+{
+	return (params_parse(text, QUERY_PARAMS_MAX, arena, out));
+}
+
+bool
+query_parse_many(struct slice text, struct arena *arena, struct query *out)
+{
+	return (params_parse(text, QUERY_MANY_PARAMS_MAX, arena, out));
 }
 
 static const struct param *

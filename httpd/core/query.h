@@ -12,7 +12,8 @@
 #include "common/base/clock.h"
 #include "common/data/rpc_types.h"
 
-#define QUERY_PARAMS_MAX 256 /* our own limit: a query with more is invalid */
+#define QUERY_PARAMS_MAX      256 /* our own limit: a query with more is invalid */
+#define QUERY_MANY_PARAMS_MAX 16384 /* where each one is a subscription */
 
 struct param {
 	struct slice name;
@@ -26,6 +27,10 @@ struct query {
 
 /* Returns false if an escape is broken. */
 MUST_CHECK bool query_parse(struct slice text, struct arena *, struct query *);
+/* The same with up to QUERY_MANY_PARAMS_MAX parameters, which is too many for
+ * query_encode(). */
+MUST_CHECK bool query_parse_many(
+    struct slice text, struct arena *, struct query *);
 
 bool query_has(const struct query *, const char *name);
 /* The first value of that name; empty if there is none. */

@@ -1,0 +1,87 @@
+/*
+ * /v1/changes: reads the parameters of a stream. catalogd checks the selectors
+ * and the filter, and streams.c answers.
+ *
+ * Tests  tests/cluster/stream_test.py
+ */
+#include <string.h>
+
+#include "api.h"
+#include "httpd.h"
+#include "streams.h"
+
+/* Sorted, so that streams are shared whatever the order of their parameters. */
+static struct slice_list
+selectors_of(const struct request *r, const char *name)
+{
+	struct slice_list all = query_all(&r->query, name, r->arena);
+
+	if (all.count > 0)
+		slices_sort_unique(all.items, &all.count);
+	return (all);
+}
+
+/* Read ?name, ?name=true or ?name=false. Returns false if it has answered 400.
+ */
+static bool
+flag_take(struct request *r, const char *name, bool *out)
+{
+	struct slice value = query_get(&r->query, name);
+
+	*out = query_has(&r->query, name);
+	if (value.size == 0 || query_bool(value, out))
+		return (true);
+	request_text(r, 400,
+	    CHANGES_INVALID "%s must be true or false, not \"%.*s\"", name,
+	    SLICE_ARGS(value));
+	return (false);
+}
+
+/* Read where the stream begins. The header wins, because a browser that resumes
+ * repeats its first URL. Returns false if it has answered 400. */
+static bool
+start_take(struct request *r, struct changes_request *q)
+{
+	bool is_header = r->head->last_event_id.size > 0;
+	struct slice index =
+	    is_header ? r->head->last_event_id : query_get(&r->query, "index");
+	const char *why;
+
+	if (!flag_take(r, "initial", &q->initial))
+		return (false);
+	q->has_index = index.size > 0;
+	if (q->has_index && !query_u64(index, &q->index, &why)) {
+		request_text(r, 400, CHANGES_INVALID "%s \"%.*s\": %s",
+		    is_header ? "Last-Event-ID" : "index", SLICE_ARGS(index),
+		    why);
+		return (false);
+	}
+	if (q->has_index)
+		q->initial = false;
+	return (true);
+}
+
+void
+api_changes(struct request *r)
+{
+	struct changes_request q = {
+		.datacenter = request_datacenter(r),
+		.services = selectors_of(r, "service"),
+		.nodes = selectors_of(r, "node"),
+		.keys = selectors_of(r, "key"),
+		.prefixes = selectors_of(r, "prefix"),
+		.kinds = selectors_of(r, "kind"),
+	};
+	bool has_events = strcasestr(arena_text(r->arena, r->head->accept),
+			      "text/event-stream") != NULL;
+
+	if (!start_take(r, &q) || !flag_take(r, "output", &q.output) ||
+	    !request_consistency(r, &q.options) || !request_refuse_namespace(r))
+		return;
+	q.options.filter = query_get(&r->query, "filter");
+	/* An EventSource never reconnects after an error status, so one that
+	 * resumes waits for the servers to come back. */
+	streams_add(r->httpd->streams, r->conn, &q,
+	    has_events ? CHANGE_EVENTS : CHANGE_LINES,
+	    has_events && r->head->last_event_id.size > 0);
+}
