@@ -2,9 +2,8 @@
  * Notifies those who depend on the state after an entry was applied: readers of
  * the generation page, blocking requests, and the timers of the leader.
  */
-#include <ctype.h>
-
 #include "catalogd.h"
+#include "catalogd/core/changelog.h"
 #include "catalogd/core/index.h"
 
 /* Raise the counter of this key in the generation page, and wake the blocking
@@ -19,11 +18,7 @@ notify(struct catalogd *c, enum gen_kind kind, struct slice key)
 static struct slice
 lower(struct catalogd *c, struct slice name)
 {
-	uint8_t *to = arena_alloc(&c->scratch, name.size + 1);
-
-	for (size_t i = 0; i < name.size; i++)
-		to[i] = (uint8_t)tolower(name.data[i]);
-	return (slice(to, name.size));
+	return (arena_lower(&c->scratch, name));
 }
 
 /* --- One function for each table. `old` is NULL for a new row, `new` for a
@@ -157,18 +152,6 @@ on_coordinate(struct catalogd *c, const struct row *old, const struct row *new)
 	watch_fire(c, thing_of(WATCH_COORDINATES, lower(c, node)), SLICE(""));
 }
 
-/*
- * Notifies nobody: reads of autopilot's configuration are never cached and
- * never block.
- */
-static void
-on_autopilot(struct catalogd *c, const struct row *old, const struct row *new)
-{
-	(void)c;
-	(void)old;
-	(void)new;
-}
-
 /* Requests for ACL objects watch one id, or the noun of the kind. */
 static void
 on_acl(struct catalogd *c, const struct row *old, const struct row *new)
@@ -222,10 +205,11 @@ on_kept(struct catalogd *c, const struct row *old, const struct row *new)
 	watch_fire(c, thing_of(WATCH_FEDERATION, SLICE("")), SLICE(""));
 }
 
-/* Notifies nobody by itself: requests for prepared queries watch the index of
- * their table. */
+/* Requests for prepared queries watch the index of their table. Reads of
+ * autopilot's configuration are never cached and never block. User events show
+ * only in the change log. */
 static void
-on_query(struct catalogd *c, const struct row *old, const struct row *new)
+on_unwatched(struct catalogd *c, const struct row *old, const struct row *new)
 {
 	(void)c;
 	(void)old;
@@ -240,8 +224,9 @@ static change_fn *const handlers[TABLE_COUNT] = {
 	[TABLE_TOMBSTONES] = on_tombstone,
 	[TABLE_SESSIONS] = on_session,
 	[TABLE_COORDINATES] = on_coordinate,
-	[TABLE_QUERIES] = on_query,
-	[TABLE_AUTOPILOT] = on_autopilot,
+	[TABLE_QUERIES] = on_unwatched,
+	[TABLE_AUTOPILOT] = on_unwatched,
+	[TABLE_EVENTS] = on_unwatched,
 	[TABLE_ACL_TOKENS... TABLE_ACL_AUTH_METHODS] = on_acl,
 	[TABLE_INDEXES] = on_index,
 	[TABLE_KEPT] = on_kept,
@@ -258,6 +243,30 @@ on_cut(struct catalogd *c)
 	trash_add(&c->trash, &c->state->cut.before);
 }
 
+/* Notify the streams that follow a whole table, or the health of a service
+ * whose node has a check in the entry. */
+static void
+notify_streams(struct catalogd *c)
+{
+	const struct change_row *change;
+	struct changelog_cursor log;
+
+	changelog_seek(&log, c->state, TRACKS_ALL & ~TRACK_BIT(TRACK_KEYS),
+	    c->state->index, 0);
+	while ((change = changelog_next(&log)) != NULL) {
+		unsigned table = WATCH_TABLE + change_subject(change)->table;
+
+		watch_fire(c, thing_of(table, SLICE("")), SLICE(""));
+		for (size_t i = 0; i < change->services.count; i++) {
+			struct slice name =
+			    lower(c, change->services.items[i].value);
+
+			watch_fire(
+			    c, thing_of(WATCH_SERVICE_CHECKS, name), SLICE(""));
+		}
+	}
+}
+
 void
 apply_changes(struct catalogd *c)
 {
@@ -272,6 +281,8 @@ apply_changes(struct catalogd *c)
 	}
 	if (btree_count(&s->cut.before) > 0)
 		on_cut(c);
+	if (c->watches.count > 0)
+		notify_streams(c);
 	lock_delays_note(&c->lock_delays, s, instant_now());
 	leader_changes(c);
 }

@@ -17,6 +17,7 @@
  *	read       read requests: answer from a view (view.h), or block
  *	scan       runs a read in the event loop, or a large one in a thread
  *	watch      blocking requests
+ *	changes/   streams of changes, read from the change log
  *	route      forwards calls to the daemon that answers them
  *	leader     duties of the leader: members, sessions, tombstones
  */
@@ -30,6 +31,7 @@
 #include "bootstrap.h"
 #include "catalogd/acl/resolve.h"
 #include "catalogd/acl/usage.h"
+#include "catalogd/changes/moments.h"
 #include "common/daemon/daemon.h"
 #include "forward.h"
 #include "catalogd/core/fsm.h"
@@ -73,6 +75,7 @@ struct catalogd {
 	struct proposals proposals;
 	struct watches watches;
 	struct scan_queue scans[WORKER_COUNT];
+	struct moments moments;
 	struct trash trash;
 	struct forwarding forwarding;
 	struct resolver resolver;
@@ -133,6 +136,8 @@ void apply_restored(struct catalogd *);
 /* The leader may have changed: decide again who answers the blocking reads that
  * wait here. */
 void read_moved(struct catalogd *);
+/* Returns how long a blocking request waits, with jitter. */
+struct duration read_wait_of(const struct query_options *);
 
 void coordinates_init(struct catalogd *);
 /* Notify all agents that this server leads now. */

@@ -22,6 +22,9 @@ void on_acl_token_delete(struct daemon *, struct call *, const void *);
 void on_acl_legacy_apply(struct daemon *, struct call *, const void *);
 void on_acl_translate(struct daemon *, struct call *, const void *);
 
+/* --- changes/on_changes.c --- */
+void on_changes_read(struct daemon *, struct call *, const void *);
+
 /* --- on_catalog.c --- */
 void on_catalog_register(struct daemon *, struct call *, const void *);
 void on_catalog_deregister(struct daemon *, struct call *, const void *);
@@ -33,6 +36,7 @@ void on_coordinate_datacenters(struct daemon *, struct call *, const void *);
 
 /* --- on_event.c --- */
 void on_event_fire(struct daemon *, struct call *, const void *);
+void on_event_heard(struct daemon *, struct call *, const void *);
 
 /* --- on_federation.c --- */
 void on_federation_apply(struct daemon *, struct call *, const void *);

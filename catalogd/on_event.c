@@ -38,6 +38,19 @@ on_event_fire(struct daemon *d, struct call *call, const void *request)
 	    &serf_fire_request_type, &fire, FIRE_DEADLINE, on_fired, call);
 }
 
+/* Gossip delivers events without Raft. The leader logs those that it hears only
+ * to give them a place in the streams of changes, and nobody waits for that. */
+void
+on_event_heard(struct daemon *d, struct call *call, const void *request)
+{
+	struct catalogd *c = catalogd_of(d);
+
+	(void)call;
+	if (role_can_write(c))
+		propose(c, FSM_EVENT | FSM_IGNORE_UNKNOWN,
+		    &user_event_entry_type, request, NULL, SLICE(""));
+}
+
 /* --- The event for a new leader. --- */
 
 static void

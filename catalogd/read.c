@@ -105,8 +105,8 @@ struct reading {
 
 /* --- Blocking. --- */
 
-static struct duration
-wait_of(const struct query_options *options)
+struct duration
+read_wait_of(const struct query_options *options)
 {
 	struct duration wait = options->max_query_time;
 	int64_t jitter_ms;
@@ -329,7 +329,7 @@ on_read(struct daemon *d, struct call *call, const void *request)
 	    arena_copy(&call->arena, slice_of_text(d->config->datacenter));
 	r->min_index = r->options->min_query_index;
 	if (r->min_index > 0)
-		r->until = instant_add(instant_now(), wait_of(r->options));
+		r->until = instant_add(instant_now(), read_wait_of(r->options));
 	r->is_scanning = true;
 	scan_start(&r->scan);
 }

@@ -1,6 +1,5 @@
 /* Helpers for all views; see view.h. */
 #include <assert.h>
-#include <ctype.h>
 #include <string.h>
 
 #include "catalogd/core/index.h"
@@ -42,11 +41,7 @@ view_depends(struct view *v, enum gen_kind kind, struct slice key)
 struct slice
 view_name(struct view *v, struct slice name)
 {
-	uint8_t *to = arena_alloc(v->arena, name.size + 1);
-
-	for (size_t i = 0; i < name.size; i++)
-		to[i] = (uint8_t)tolower(name.data[i]);
-	return (slice(to, name.size));
+	return (arena_lower(v->arena, name));
 }
 
 void *

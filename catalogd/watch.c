@@ -1,5 +1,4 @@
 /* Blocking requests; see watch.h. */
-#include <assert.h>
 #include <stdlib.h>
 
 #include "catalogd.h"
@@ -12,10 +11,11 @@ struct watch {
 	watch_fn *wake;
 	void *arg;
 	ev_timer timer;
+	uint64_t *first_entry; /* lent, or NULL */
 	bool has_fired;
 	bool is_over; /* answer even if nothing has changed */
 	size_t link_count;
-	struct watch_link links[WATCH_THINGS_MAX];
+	struct watch_link links[];
 };
 
 struct thing
@@ -43,6 +43,13 @@ watch_init(struct watches *w)
 	metrics_add(METRIC_rpc_blocking, 0);
 }
 
+/* The second watch of a request, that of its rights, is not counted. */
+static bool
+is_counted(const struct watch *w)
+{
+	return (w->link_count == 0 || w->links[0].thing.kind != WATCH_RIGHTS);
+}
+
 void
 watch_free(struct watch *w)
 {
@@ -53,7 +60,7 @@ watch_free(struct watch *w)
 	if (w->has_fired)
 		TAILQ_REMOVE(&w->owner->watches.fired, w, entry);
 	ev_timer_stop(w->owner->daemon->loop, &w->timer);
-	w->owner->watches.count -= w->links[0].thing.kind != WATCH_RIGHTS;
+	w->owner->watches.count -= is_counted(w);
 	metrics_add(METRIC_rpc_blocking, (double)w->owner->watches.count);
 	free(w);
 }
@@ -80,10 +87,9 @@ struct watch *
 watch_new(struct catalogd *c, const struct thing *things, size_t count,
     struct instant until, watch_fn *wake, void *arg)
 {
-	struct watch *w = xcalloc(1, sizeof(*w));
+	struct watch *w = xcalloc(1, sizeof(*w) + count * sizeof(*w->links));
 	struct duration wait = instant_since(until, instant_now());
 
-	assert(count <= WATCH_THINGS_MAX);
 	w->owner = c;
 	w->wake = wake;
 	w->arg = arg;
@@ -97,14 +103,25 @@ watch_new(struct catalogd *c, const struct thing *things, size_t count,
 	ev_timer_init(&w->timer, on_timer, duration_seconds(wait), 0);
 	w->timer.data = w;
 	ev_timer_start(c->daemon->loop, &w->timer);
-	c->watches.count += w->links[0].thing.kind != WATCH_RIGHTS;
+	c->watches.count += is_counted(w);
 	metrics_add(METRIC_rpc_blocking, (double)c->watches.count);
 	return (w);
+}
+
+void
+watch_note_entry(struct watch *w, uint64_t *index)
+{
+	w->first_entry = index;
+	*index = UINT64_MAX;
 }
 
 static void
 fire(struct watches *watches, struct watch *w)
 {
+	uint64_t entry = w->is_over ? 0 : w->owner->applied;
+
+	if (w->first_entry != NULL && entry < *w->first_entry)
+		*w->first_entry = entry;
 	if (w->has_fired)
 		return;
 	w->has_fired = true;

@@ -21,7 +21,7 @@
 struct catalogd;
 struct watch;
 
-#define WATCH_THINGS_MAX 4
+#define WATCH_THINGS_MAX 4 /* of a view */
 #define WATCH_BUCKETS	 4096U
 
 /* The kinds of things: those of the generation page (enum gen_kind, below 32),
@@ -34,6 +34,7 @@ enum watch_kind {
 	WATCH_RIGHTS,	   /* of any token; a second watch of a request */
 	WATCH_FEDERATION,  /* all federation states */
 	WATCH_COORDINATES, /* by node */
+	WATCH_TABLE,	   /* plus an enum table: any logged change of it */
 };
 
 struct thing {
@@ -68,6 +69,9 @@ void watch_init(struct watches *);
 struct watch *watch_new(struct catalogd *, const struct thing *, size_t count,
     struct instant until, watch_fn *, void *arg);
 void watch_free(struct watch *);
+/* Keep in *index the first entry that may have changed one of the things:
+ * UINT64_MAX while there is none, 0 once the state was replaced. */
+void watch_note_entry(struct watch *, uint64_t *index);
 
 /* A thing has changed. `key` is compared with the prefix of the thing. */
 void watch_fire(struct catalogd *, struct thing, struct slice key);

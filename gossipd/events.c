@@ -266,6 +266,9 @@ events_heard(struct daemon *d, const struct user_event *event)
 		return;
 	}
 	entry.ltime = event->ltime;
+	if (d->config->is_server && !slice_is(entry.name, REMOTE_EXEC))
+		(void)edge_notify(d->edges[DAEMON_catalogd],
+		    METHOD_Serf_EventHeard, &user_event_entry_type, &entry);
 	if (entry.node_filter.size > 0 &&
 	    !matches(e, entry.node_filter, slice_of_text(d->config->node_name)))
 		return;

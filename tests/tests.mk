@@ -78,7 +78,7 @@ PURE_CALLS := memcpy memmove memset memcmp strcmp strlen __memcpy_chk __memmove_
 CATALOGD_TYPES := autopilot_config_type autopilot_set_config_request_type \
 	    boolean_type connect_proxy_config_type coordinates_type \
 	    deregister_request_type federation_state_request_type \
-	    vivaldi_coord_type \
+	    vivaldi_coord_type user_event_entry_type \
 	    dir_entry_type empty_type health_check_definition_type \
 	    index_entry_type kvs_request_type node_type \
 	    prepared_query_request_type prepared_query_type \

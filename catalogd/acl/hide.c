@@ -9,9 +9,8 @@ sees(const struct call *call, enum resource resource, struct slice name)
 	return (judge_allows(call, resource, name, ACCESS_READ));
 }
 
-/* The checks of a node have no service. */
-static bool
-sees_both(const struct call *call, struct slice node, struct slice service)
+bool
+hide_sees_both(const struct call *call, struct slice node, struct slice service)
 {
 	return (sees(call, RESOURCE_NODE, node) &&
 		(service.size == 0 || sees(call, RESOURCE_SERVICE, service)));
@@ -34,7 +33,8 @@ services(const struct call *call, struct indexed_services *r)
 static void
 service_nodes(const struct call *call, struct indexed_service_nodes *r)
 {
-	KEEP(r->service_nodes, sees_both(call, it->node, it->service_name));
+	KEEP(
+	    r->service_nodes, hide_sees_both(call, it->node, it->service_name));
 }
 
 /* Consul compares the rules with the id of a service here, by mistake. */
@@ -64,13 +64,15 @@ node_service_list(const struct call *call, struct indexed_node_service_list *r)
 static void
 checks(const struct call *call, struct indexed_health_checks *r)
 {
-	KEEP(r->health_checks, sees_both(call, it->node, it->service_name));
+	KEEP(
+	    r->health_checks, hide_sees_both(call, it->node, it->service_name));
 }
 
 static void
 instances(const struct call *call, struct indexed_check_service_nodes *r)
 {
-	KEEP(r->nodes, sees_both(call, it->node->node, it->service->service));
+	KEEP(r->nodes,
+	    hide_sees_both(call, it->node->node, it->service->service));
 }
 
 static void
@@ -81,7 +83,8 @@ node_dump(const struct call *call, struct indexed_node_dump *r)
 		struct node_info *of = &r->dump.items[at];
 
 		KEEP(of->services, sees(call, RESOURCE_SERVICE, it->service));
-		KEEP(of->checks, sees_both(call, of->node, it->service_name));
+		KEEP(of->checks,
+		    hide_sees_both(call, of->node, it->service_name));
 	}
 }
 
@@ -161,16 +164,21 @@ query_redact(const struct call *call, struct prepared_query *query)
 }
 
 /* A query without a name is shown to callers that know its id. */
+bool
+hide_sees_query(const struct call *call, struct prepared_query *query)
+{
+	query_redact(call, query);
+	if (sees_secrets(call))
+		return (true);
+	return (rule_covers_query(query)
+		    ? sees(call, RESOURCE_QUERY, query->name)
+		    : call->method == METHOD_PreparedQuery_Get);
+}
+
 static void
 queries(const struct call *call, struct indexed_prepared_queries *r)
 {
-	if (!sees_secrets(call))
-		KEEP(
-		    r->queries, rule_covers_query(it)
-				    ? sees(call, RESOURCE_QUERY, it->name)
-				    : call->method == METHOD_PreparedQuery_Get);
-	for (size_t i = 0; i < r->queries.count; i++)
-		query_redact(call, &r->queries.items[i]);
+	KEEP(r->queries, hide_sees_query(call, it));
 }
 
 static void
@@ -182,7 +190,8 @@ explained(const struct call *call, struct prepared_query_explain_response *r)
 static void
 executed(const struct call *call, struct prepared_query_execute_response *r)
 {
-	KEEP(r->nodes, sees_both(call, it->node->node, it->service->service));
+	KEEP(r->nodes,
+	    hide_sees_both(call, it->node->node, it->service->service));
 }
 
 /* clang-format off */

@@ -22,6 +22,13 @@ bool hide_is_needless(
 /* Answer a write with the encoded reply of the state machine, filtered. */
 void hide_answer(struct call *, struct slice reply);
 
+/* Returns whether the caller may read a service or check on a node. The checks
+ * of a node have no service. */
+bool hide_sees_both(
+    const struct call *, struct slice node, struct slice service);
+/* The same for a prepared query, whose token is hidden if need be. */
+bool hide_sees_query(const struct call *, struct prepared_query *);
+
 /* Keep the items of a list for which the condition holds; it sees each as
  * `it`. */
 #define KEEP(list, condition)                                           \

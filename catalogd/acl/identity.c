@@ -17,6 +17,8 @@ struct sources {
 	struct slice role; /* whose links are being followed, or empty */
 	enum rights_default otherwise;
 	bool names_datacenters;
+	const struct state *state;
+	uint64_t edit_index;
 	struct buf items; /* struct rights_source */
 	struct buf key;	  /* all that decides the rights */
 };
@@ -36,6 +38,22 @@ source_add(struct sources *s, enum rights_origin origin, struct slice name,
 	pack_raw(&s->key, text);
 }
 
+/* Note when an object last changed. For one that was deleted, only the last
+ * change of its table is known. */
+static void
+edit_note(struct sources *s, enum acl_kind kind, const void *object)
+{
+	struct raft_index at = { 0 };
+
+	if (object != NULL)
+		at = *acl_indexes_of(kind, object);
+	else
+		at.modify_index = acl_index(s->state, kind);
+	if (at.modify_index > at.create_index &&
+	    at.modify_index > s->edit_index)
+		s->edit_index = at.modify_index;
+}
+
 static bool
 counts_here(struct sources *s, const struct slice_list *datacenters)
 {
@@ -51,6 +69,7 @@ policy_add(struct sources *s, struct slice id)
 {
 	const struct acl_policy *p = s->links->policy(s->links->arg, id);
 
+	edit_note(s, ACL_POLICIES, p);
 	if (p != NULL && counts_here(s, &p->datacenters))
 		source_add(s,
 		    p->syntax == RULES_LEGACY ? RIGHTS_LEGACY : RIGHTS_POLICY,
@@ -83,6 +102,7 @@ role_add(struct sources *s, struct slice id)
 {
 	const struct acl_role *r = s->links->role(s->links->arg, id);
 
+	edit_note(s, ACL_ROLES, r);
 	if (r == NULL)
 		return;
 	s->role = r->name;
@@ -98,6 +118,7 @@ token_add(struct sources *s, const struct acl_token *t)
 {
 	bool has_links = acl_token_has_grants(t);
 
+	edit_note(s, ACL_TOKENS, t);
 	/* The type and the rules of a legacy token give way to any link. */
 	if (!has_links && slice_is(t->type, "management"))
 		s->otherwise = RIGHTS_MANAGE;
@@ -182,6 +203,7 @@ identity_new(struct catalogd *c, const struct acl_token *token,
 {
 	struct sources s = {
 		.links = links,
+		.state = c->state,
 		.datacenter = slice_of_text(c->daemon->config->datacenter),
 		.otherwise = identity_default(c),
 	};
@@ -193,6 +215,8 @@ identity_new(struct catalogd *c, const struct acl_token *token,
 	identity = compile(&c->resolver, &s, token->accessor_id, why);
 	if (identity != NULL) {
 		identity->names_datacenters = s.names_datacenters;
+		identity->digest = slice_hash(buf_slice(&s.key));
+		identity->edit_index = s.edit_index;
 		type_copy(&acl_token_type, &public, &identity->arena,
 		    &identity->token);
 	}

@@ -20,6 +20,8 @@ struct identity {
 	struct rights *rights;	/* a reference */
 	bool is_of_state;	/* valid until our own ACL tables change */
 	bool names_datacenters; /* its rights may differ elsewhere */
+	uint64_t digest;	/* of the rights; the same on all servers */
+	uint64_t edit_index; /* the rights have not changed after this entry */
 	/* private to identity.c */
 	unsigned references;
 	struct shared *shared;

@@ -164,6 +164,21 @@ may_list(struct catalogd *c, struct call *call, struct slice prefix)
 		judge_needs(call, RESOURCE_KEY, prefix, ACCESS_LIST));
 }
 
+/* What the token may not read is left out of a stream. */
+bool
+rule_changes(struct catalogd *c, struct call *call, const void *request)
+{
+	const struct changes_request *q = request;
+
+	if (!c->daemon->config->keys.acl.enable_key_list_policy)
+		return (true);
+	for (size_t i = 0; i < q->prefixes.count; i++)
+		if (!judge_needs(
+			call, RESOURCE_KEY, q->prefixes.items[i], ACCESS_LIST))
+			return (false);
+	return (true);
+}
+
 bool
 rule_key_list(struct catalogd *c, struct call *call, const void *request)
 {

@@ -33,6 +33,7 @@ typedef bool rule_fn(struct catalogd *, struct call *, const void *request);
 	X(KEY_WRITE,        rule_key_write) \
 	X(KEY_PAST,         rule_key_past) \
 	X(KEY_ROLLBACK,     rule_key_rollback) \
+	X(CHANGES,          rule_changes) \
 	X(SESSION_WRITE,    rule_session_write) \
 	X(SESSION_RENEW,    rule_session_renew) \
 	X(QUERY_READ,       rule_query_read) \

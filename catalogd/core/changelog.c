@@ -162,8 +162,8 @@ changelog_restart(struct state *s, uint64_t index)
 
 #define NO_TRACK TRACK_COUNT
 
-static enum track
-track_of_table(enum table table)
+enum track
+changelog_track(enum table table)
 {
 	switch (table) {
 	case TABLE_KV:
@@ -174,6 +174,7 @@ track_of_table(enum table table)
 	case TABLE_QUERIES:
 		return (TRACK_CATALOG);
 	case TABLE_SESSIONS:
+	case TABLE_EVENTS:
 		return (TRACK_SESSIONS);
 	default:
 		return (NO_TRACK);
@@ -208,12 +209,12 @@ static enum track
 track_of(struct state *s, const struct row *old, const struct row *new)
 {
 	if (old == NULL)
-		return (new == NULL ? NO_TRACK : track_of_table(new->table));
+		return (new == NULL ? NO_TRACK : changelog_track(new->table));
 	if (new != NULL &&new->table == TABLE_CHECKS)
 		return (track_of_check(s, old, new));
 	if (new != NULL &&new->table == TABLE_QUERIES && query_same(old, new))
 		return (NO_TRACK);
-	return (track_of_table(old->table));
+	return (changelog_track(old->table));
 }
 
 /* --- Noting an entry. --- */
@@ -222,31 +223,26 @@ struct noting {
 	struct state *state;
 	const struct write_stamp *stamp;
 	uint32_t sequence;
-	struct btree seen[TABLE_COUNT]; /* the things that were noted */
+	struct btree seen[TABLE_COUNT];	   /* the things that were noted */
+	struct btree created[TABLE_COUNT]; /* the new ones, but for keys */
+	struct btree replaced; /* old checks of nodes that were written */
 };
 
-static bool
-is_node_check(const struct row *row)
+static void
+note(struct noting *n, struct row *old, struct row *new,
+    struct pair_list services)
 {
-	return (row != NULL && row->table == TABLE_CHECKS &&
-		CHECK_OF(row)->service_id.size == 0);
-}
+	enum track track = track_of(n->state, old, new);
+	struct change_row change = { .index = n->state->index,
+		.stamp = *n->stamp,
+		.services = services };
 
-static struct pair_list
-services_of(struct state *s, struct slice node)
-{
-	struct slice prefix = KEY(&s->arena, node);
-	struct pair_list list = { 0 };
-	size_t count = 0;
-	struct row *row;
-
-	STATE_EACH(s, ORDER_SERVICES, prefix, row)
-		count++;
-	list.items = arena_array(&s->arena, count, sizeof(*list.items));
-	STATE_EACH(s, ORDER_SERVICES, prefix, row)
-		list.items[list.count++] =
-		    (struct pair){ SERVICE_OF(row)->id, SERVICE_OF(row)->name };
-	return (list);
+	if (track == NO_TRACK)
+		return;
+	change.sequence = n->sequence++;
+	change.old = old == NULL ? NULL : row_keep(old);
+	change.new = new == NULL ? NULL : row_keep(new);
+	changelog_put(n->state, track, &change);
 }
 
 /* An entry may write a thing several times. The first step tells what the thing
@@ -254,26 +250,18 @@ services_of(struct state *s, struct slice node)
 static void
 note_step(struct noting *n, struct change step)
 {
-	struct state *s = n->state;
 	struct row *row = step.old != NULL ? step.old : step.new;
 	struct btree *seen = &n->seen[row->table];
-	struct change_row change = { .index = s->index, .stamp = *n->stamp };
-	enum track track;
 
-	if (track_of_table(row->table) == NO_TRACK ||
+	if (changelog_track(row->table) == NO_TRACK ||
 	    btree_find(seen, row->keys[0]) != NULL)
 		return;
 	btree_put(seen, row->keys[0], row);
-	step.new = state_find_same(s, row);
-	track = track_of(s, step.old, step.new);
-	if (track == NO_TRACK)
-		return;
-	change.sequence = n->sequence++;
-	change.old = step.old == NULL ? NULL : row_keep(step.old);
-	change.new = step.new == NULL ? NULL : row_keep(step.new);
-	if (is_node_check(step.old) || is_node_check(step.new))
-		change.services = services_of(s, CHECK_OF(row)->node);
-	changelog_put(s, track, &change);
+	if (step.old == NULL && row->table != TABLE_KV)
+		btree_put(&n->created[row->table], row->keys[0], row);
+	if (row->table != TABLE_EVENTS)
+		step.new = state_find_same(n->state, row);
+	note(n, step.old, step.new, (struct pair_list){ 0 });
 }
 
 static void
@@ -294,6 +282,124 @@ note_cut(struct noting *n)
 			note_step(n, (struct change){ .old = row });
 }
 
+/* --- The checks of a node, as the health of each service on it. --- */
+
+/* Returns what a service or check was before the entry, or NULL. */
+static struct row *
+row_before(const struct noting *n, struct row *row)
+{
+	struct row *seen = btree_find(&n->seen[row->table], row->keys[0]);
+
+	if (btree_find(&n->created[row->table], row->keys[0]) != NULL)
+		return (NULL);
+	return (seen != NULL ? seen : row);
+}
+
+/* Returns the check if it is one of its node, else NULL. */
+static struct row *
+of_node(struct row *check)
+{
+	return (check != NULL && CHECK_OF(check)->service_id.size == 0 ? check
+								       : NULL);
+}
+
+static bool
+has_stayed(const struct row *old, const struct row *new)
+{
+	return (old != NULL && new != NULL &&slice_equal(SERVICE_OF(old)->name,
+					  SERVICE_OF(new)->name));
+}
+
+/* A service that leaves loses the checks that its node had before the entry. */
+static void
+note_departure(struct noting *n, const struct service_row *service)
+{
+	struct state *s = n->state;
+	struct pair_list one = { &(struct pair){ service->id, service->name },
+		1 };
+	struct slice node = KEY(&s->arena, service->node);
+	struct slice own = KEY(&s->arena, service->node, SLICE(""));
+	struct btree_cursor cursor;
+	struct row *check;
+
+	STATE_EACH(s, ORDER_CHECKS_BY_SERVICE, own, check)
+		if (row_before(n, check) == check)
+			note(n, check, NULL, one);
+	for (check = btree_first(&n->replaced, node, node, &cursor);
+	     check != NULL; check = btree_next(&cursor))
+		note(n, check, NULL, one);
+}
+
+static void
+note_arrival(struct noting *n, const struct service_row *service)
+{
+	struct state *s = n->state;
+	struct pair_list one = { &(struct pair){ service->id, service->name },
+		1 };
+	struct slice own = KEY(&s->arena, service->node, SLICE(""));
+	struct row *check;
+
+	STATE_EACH(s, ORDER_CHECKS_BY_SERVICE, own, check)
+		note(n, NULL, check, one);
+}
+
+static void
+note_service(struct noting *n, struct row *service)
+{
+	const struct row *old = row_before(n, service);
+	const struct row *new = state_find_same(n->state, service);
+
+	if (has_stayed(old, new))
+		return;
+	if (old != NULL)
+		note_departure(n, SERVICE_OF(old));
+	if (new != NULL)
+		note_arrival(n, SERVICE_OF(new));
+}
+
+/* One change serves all services that were on the node and still are. */
+static void
+note_check(struct noting *n, struct row *check)
+{
+	struct state *s = n->state;
+	struct row *old = of_node(row_before(n, check)), *row;
+	struct row *new = of_node(state_find_same(s, check));
+	struct slice node = KEY(&s->arena, CHECK_OF(check)->node);
+	struct buf pairs = { 0 };
+
+	if (old != NULL)
+		btree_put(&n->replaced, old->keys[0], old);
+	if (track_of(s, old, new) == NO_TRACK)
+		return;
+	STATE_EACH(s, ORDER_SERVICES, node, row) {
+		struct pair pair = { SERVICE_OF(row)->id,
+			SERVICE_OF(row)->name };
+
+		if (has_stayed(row_before(n, row), row))
+			buf_put(&pairs, &pair, sizeof(pair));
+	}
+	if (pairs.size > 0)
+		note(n, old, new,
+		    (struct pair_list){
+			(void *)pairs.data, pairs.size / sizeof(struct pair) });
+	buf_deinit(&pairs);
+}
+
+static void
+note_health(struct noting *n)
+{
+	const struct btree *checks = &n->seen[TABLE_CHECKS];
+	const struct btree *services = &n->seen[TABLE_SERVICES];
+
+	for (size_t i = 0; i < btree_count(checks); i++)
+		note_check(n, btree_at(checks, i));
+	for (size_t i = 0; i < btree_count(services); i++)
+		note_service(n, btree_at(services, i));
+	btree_deinit(&n->replaced);
+}
+
+/* --- A whole entry. --- */
+
 void
 changelog_note(struct state *s, const struct write_stamp *stamp)
 {
@@ -308,8 +414,11 @@ changelog_note(struct state *s, const struct write_stamp *stamp)
 	}
 	while (at < s->change_count)
 		note_step(&n, s->changes[at++]);
-	for (enum table table = 0; table < TABLE_COUNT; table++)
+	note_health(&n);
+	for (enum table table = 0; table < TABLE_COUNT; table++) {
 		btree_deinit(&n.seen[table]);
+		btree_deinit(&n.created[table]);
+	}
 	s->log.noted_count += n.sequence;
 	s->log.end = s->index;
 }

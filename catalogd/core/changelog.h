@@ -29,6 +29,8 @@
 
 /* --- Reading. Changes are lent until the state changes. --- */
 
+/* Returns the track of a table's changes, or TRACK_COUNT if it has none. */
+enum track changelog_track(enum table);
 /* The tracks hold every change with start < index <= end. The end is the last
  * entry that was applied, whatever it changed. */
 uint64_t changelog_start(const struct state *, unsigned tracks);

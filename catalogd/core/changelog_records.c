@@ -30,6 +30,7 @@ union object {
 	struct health_check check;
 	struct session session;
 	struct prepared_query query;
+	struct user_event_entry event;
 };
 
 /* Snapshots hold the positions in this table, so new rows go to its end. */
@@ -43,6 +44,7 @@ static const struct form {
 	{ TABLE_CHECKS, &health_check_type },
 	{ TABLE_SESSIONS, &session_type },
 	{ TABLE_QUERIES, &prepared_query_type },
+	{ TABLE_EVENTS, &user_event_entry_type },
 };
 #define FORM_COUNT (sizeof(forms) / sizeof(*forms))
 
@@ -73,6 +75,8 @@ object_of(const struct row *row, struct arena *arena, union object *room)
 		return (room);
 	case TABLE_SESSIONS:
 		return (SESSION_OF(row));
+	case TABLE_EVENTS:
+		return (EVENT_OF(row));
 	default:
 		return (QUERY_OF(row));
 	}
@@ -120,6 +124,8 @@ row_of(
 	case TABLE_CHECKS:
 		check_from_health_check(s, &o->check, &check);
 		return (row_of_check(&check));
+	case TABLE_EVENTS:
+		return (row_of_event(&o->event));
 	case TABLE_SESSIONS:
 		return (is_uuid(o->session.id) ? row_of_session(&o->session)
 					       : NULL);

@@ -305,6 +305,13 @@ apply_federation(struct apply *a, const void *request)
 	return (federation_apply(a->state, request));
 }
 
+static enum err
+apply_event(struct apply *a, const void *request)
+{
+	state_mention(a->state, row_of_event(request));
+	return (ERR_OK);
+}
+
 /* --- All types. --- */
 
 /* Those of access control are in acl_fsm.c. */
@@ -319,6 +326,7 @@ static apply_fn *const appliers[] = {
 	[FSM_TXN] = apply_txn,
 	[FSM_AUTOPILOT] = apply_autopilot,
 	[FSM_FEDERATION] = apply_federation,
+	[FSM_EVENT] = apply_event,
 };
 
 void
@@ -339,9 +347,10 @@ result_reset(struct fsm_result *result)
 }
 
 static enum err
-entry_apply(struct apply *a, uint8_t type, struct slice body)
+entry_apply(struct apply *a, uint8_t first, struct slice body)
 {
-	const struct type *shape = fsm_kind_of(type).entry;
+	const struct type *shape = fsm_kind_of(first).entry;
+	uint8_t type = first & (uint8_t)~FSM_IGNORE_UNKNOWN;
 	struct state *s = a->state;
 	void *request = arena_alloc(&s->arena, shape->size);
 	enum err err = type_decode_all(shape, body, &s->arena, request);
@@ -367,7 +376,6 @@ fsm_apply(struct state *s, uint64_t index, struct slice entry,
     struct fsm_result *result)
 {
 	struct apply a = { .state = s, .result = result };
-	uint8_t type;
 
 	assert(!s->is_loading);
 	result_reset(result);
@@ -375,8 +383,7 @@ fsm_apply(struct state *s, uint64_t index, struct slice entry,
 	assert(s->change_count == 0);
 	if (entry.size == 0)
 		return (ERR_INVALID);
-	type = entry.data[0] & (uint8_t)~FSM_IGNORE_UNKNOWN;
-	if (fsm_kind_of(type).entry != NULL)
-		return (entry_apply(&a, type, slice_tail(entry, 1)));
+	if (fsm_kind_of(entry.data[0]).entry != NULL)
+		return (entry_apply(&a, entry.data[0], slice_tail(entry, 1)));
 	return (entry.data[0] & FSM_IGNORE_UNKNOWN ? ERR_OK : ERR_UNAVAILABLE);
 }

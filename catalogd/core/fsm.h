@@ -28,6 +28,7 @@ enum fsm_type {
 	FSM_INDEX = 16,	   /* only in snapshots */
 	FSM_CHUNKING = 29, /* only in snapshots */
 	FSM_FEDERATION = 30,
+	FSM_EVENT = 100, /* ours, so always with FSM_IGNORE_UNKNOWN */
 };
 
 #define FSM_IGNORE_UNKNOWN 0x80 /* unknown types are ignored */

@@ -45,6 +45,7 @@ union any_row {
 	struct query_row query;
 	struct autopilot_row autopilot;
 	struct acl_row acl;
+	struct event_row event;
 	struct index_row index;
 	struct kept_row kept;
 	struct change_row change;
@@ -606,6 +607,25 @@ row_of_acl(enum acl_kind kind, const void *object,
 	struct acl_row row = { .row.table = (uint8_t)layout.table };
 
 	memcpy(&row.object, object, acl_kinds[kind].type->size);
+	return (row_new(&layout, &row));
+}
+
+static void
+pack_event(struct packer *p, void *row)
+{
+	struct event_row *e = row;
+
+	pack_struct(p, &user_event_entry_type, &e->event);
+	PACK_KEY(p, &e->row.keys[0], SLICE(""));
+}
+
+struct row *
+row_of_event(const struct user_event_entry *event)
+{
+	static const struct layout layout = { TABLE_EVENTS,
+		sizeof(struct event_row), 1, pack_event };
+	struct event_row row = { .event = *event };
+
 	return (row_new(&layout, &row));
 }
 

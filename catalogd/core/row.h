@@ -19,6 +19,7 @@
 
 #include "common/base/arena.h"
 #include "common/data/acl_types.h"
+#include "common/data/local_types.h"
 
 enum table {
 	TABLE_NODES,
@@ -35,6 +36,7 @@ enum table {
 	TABLE_ACL_ROLES,
 	TABLE_ACL_BINDING_RULES,
 	TABLE_ACL_AUTH_METHODS,
+	TABLE_EVENTS, /* user events; only in the journal and the change log */
 	TABLE_INDEXES,
 	TABLE_KEPT,
 	TABLE_COUNT,
@@ -135,6 +137,11 @@ struct acl_row {
 	union acl_object object;
 };
 
+struct event_row {
+	struct row row;
+	struct user_event_entry event;
+};
+
 struct index_row {
 	struct row row;
 	struct slice name; /* as first written; lookups ignore case */
@@ -164,8 +171,8 @@ struct change_row {
 	struct write_stamp stamp;
 	struct row *old; /* owned; NULL if the thing was created */
 	struct row *new; /* owned; NULL if it was deleted */
-	/* For a check of a node: the id (key) and name (value) of each service
-	 * that the node had after the entry. */
+	/* If not empty, the rows are a check of a node, and this is a change to
+	 * the health of these services on it: their ids (key) and names. */
 	struct pair_list services;
 };
 
@@ -182,6 +189,7 @@ struct row *row_of_query(const struct prepared_query *);
 struct row *row_of_autopilot(const struct autopilot_config *);
 struct row *row_of_acl(
     enum acl_kind, const void *object, const struct slice keys[ROW_KEYS_MAX]);
+struct row *row_of_event(const struct user_event_entry *);
 struct row *row_of_index(struct slice name, uint64_t value);
 struct row *row_of_kept(uint64_t number, struct slice record);
 struct row *row_of_change(const struct change_row *); /* takes old and new */
@@ -216,6 +224,7 @@ row_is_acl(const struct row *row)
 #define COORDINATE_OF(r)       ROW_AS(coordinate_row, r, COORDINATES)
 #define QUERY_OF(r)	       (&ROW_AS(query_row, r, QUERIES)->query)
 #define AUTOPILOT_OF(r)	       (&ROW_AS(autopilot_row, r, AUTOPILOT)->config)
+#define EVENT_OF(r)	       (&ROW_AS(event_row, r, EVENTS)->event)
 #define INDEX_OF(r)	       ROW_AS(index_row, r, INDEXES)
 #define CHANGE_OF(r)	       ROW_AS(change_row, r, CHANGES)
 #define KEPT_OF(r)	       ROW_AS(kept_row, r, KEPT)

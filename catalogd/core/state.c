@@ -191,6 +191,12 @@ state_remove(struct state *s, struct row *row)
 }
 
 void
+state_mention(struct state *s, struct row *row)
+{
+	change_note(s, NULL, row);
+}
+
+void
 state_cut_keys(struct state *s, struct slice prefix)
 {
 	struct cut_prefix *noted = arena_alloc(&s->arena, sizeof(*noted));
@@ -279,6 +285,12 @@ state_find_same(const struct state *s, const struct row *row)
 	return (state_find(s, first_orders[row->table], row->keys[0]));
 }
 
+struct slice
+state_key_of(enum order order, const struct row *row)
+{
+	return (row->keys[order_keys[order]]);
+}
+
 struct row *
 state_first(const struct state *s, enum order order, struct slice prefix)
 {
@@ -293,7 +305,7 @@ state_next(const struct state *s, enum order order, struct slice prefix,
 {
 	struct btree_cursor cursor;
 	const struct row *found = btree_first(
-	    &s->orders[order], prefix, row->keys[order_keys[order]], &cursor);
+	    &s->orders[order], prefix, state_key_of(order, row), &cursor);
 
 	assert(found == row);
 	return (btree_next(&cursor));

@@ -24,9 +24,9 @@
 /* The parts of the change log (changelog.h). Snapshots hold these numbers. */
 enum track {
 	TRACK_KEYS,
-	TRACK_CATALOG, /* nodes, services, checks and prepared queries */
-	TRACK_SESSIONS,
-	TRACK_OUTPUT, /* checks of which only the output changed */
+	TRACK_CATALOG,	/* nodes, services, checks and prepared queries */
+	TRACK_SESSIONS, /* and user events */
+	TRACK_OUTPUT,	/* checks of which only the output changed */
 	TRACK_COUNT
 };
 
@@ -123,6 +123,9 @@ void state_undo(struct state *);		  /* reverts the entry */
 /* Insert a row, or replace the one with the same key; takes the reference. */
 void state_put(struct state *, struct row *);
 void state_remove(struct state *, struct row *);
+/* Add a row to the journal only, which cannot be undone; takes the reference.
+ */
+void state_mention(struct state *, struct row *);
 /* Remove all keys with this prefix at once. None of them may be locked. */
 void state_cut_keys(struct state *, struct slice prefix);
 
@@ -141,6 +144,7 @@ struct row *state_charge(const struct state *, struct row *);
 struct row *state_find(const struct state *, enum order, struct slice key);
 /* Returns the stored row with the table and key of this one, or NULL. */
 struct row *state_find_same(const struct state *, const struct row *);
+struct slice state_key_of(enum order, const struct row *);
 /* Return the first row whose key begins with `prefix`, and the one after a row.
  * Each searches the order, so the table may change between them. */
 struct row *state_first(const struct state *, enum order, struct slice prefix);

@@ -1,5 +1,6 @@
 /* Arenas: blocks that double in size, freed together; see arena.h. */
 #include <assert.h>
+#include <ctype.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -115,6 +116,16 @@ arena_copy(struct arena *a, struct slice s)
 		return (s);
 	copy = arena_alloc(a, s.size);
 	memcpy(copy, s.data, s.size);
+	return (slice(copy, s.size));
+}
+
+struct slice
+arena_lower(struct arena *a, struct slice s)
+{
+	uint8_t *copy = arena_alloc(a, s.size + 1);
+
+	for (size_t i = 0; i < s.size; i++)
+		copy[i] = (uint8_t)tolower(s.data[i]);
 	return (slice(copy, s.size));
 }
 

@@ -24,7 +24,8 @@ void *arena_alloc(struct arena *, size_t size) __attribute__((returns_nonnull));
 void *arena_array(struct arena *, size_t count, size_t size)
     __attribute__((returns_nonnull));
 struct slice arena_copy(struct arena *, struct slice);
-char *arena_text(struct arena *, struct slice); /* adds a NUL */
+struct slice arena_lower(struct arena *, struct slice); /* a copy; ASCII */
+char *arena_text(struct arena *, struct slice);		/* adds a NUL */
 struct slice arena_printf(struct arena *, const char *format, ...)
     PRINTF_LIKE(2, 3);
 

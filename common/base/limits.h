@@ -72,6 +72,9 @@
 #define AGENT_CACHE_BYTES_MAX	(16 * 1024 * 1024)
 #define AGENT_CACHE_ENTRIES_MAX 4096 /* each may keep a request open */
 
+/* Services, nodes, keys, prefixes and kinds of one stream of changes. */
+#define CHANGES_SELECTORS_MAX 16384
+
 /* --- DNS. --- */
 /* Consul takes any number of connections, answers the questions of each one by
  * one, and closes it after 128 of them or 8 idle seconds (miekg/dns server.go).

@@ -1,8 +1,10 @@
 /* The types of log entries and snapshot records; see fsm_kinds.h. */
 #include "fsm_kinds.h"
 #include "acl_types.h"
+#include "local_types.h"
 
 #define MAY_BE_IGNORED 0x80 /* a bit in the type of an entry */
+#define USER_EVENT     (MAY_BE_IGNORED | 100) /* ours, far above Consul's */
 
 /* clang-format off */
 static const struct fsm_kind kinds[] = {
@@ -48,6 +50,9 @@ fsm_kind_of(uint8_t first)
 
 	if (type < sizeof(kinds) / sizeof(*kinds))
 		kind = kinds[type];
+	else if (first == USER_EVENT)
+		kind = (struct fsm_kind){ .name = "user event",
+			.entry = &user_event_entry_type };
 	kind.is_entry_taken = kind.entry != NULL;
 	if ((first & MAY_BE_IGNORED) != 0) {
 		kind.is_entry_taken = true;

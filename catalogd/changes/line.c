@@ -1,0 +1,52 @@
+/* The JSON of one change; see line.h. */
+#include "common/data/json.h"
+#include "line.h"
+
+#define FIELD(name) ",\"" name "\":"
+
+static void
+text_print(struct buf *out, const char *field, struct slice text)
+{
+	if (text.size == 0)
+		return;
+	buf_put_text(out, field);
+	json_put_text(out, text);
+}
+
+static void
+object_print(struct buf *out, const char *field, const struct type *type,
+    const void *object)
+{
+	buf_put_text(out, field);
+	if (object != NULL)
+		json_from_type(type, object, out);
+	else
+		buf_put_text(out, "null");
+}
+
+void
+line_print(const struct line *l, struct buf *out)
+{
+	buf_put_text(out, "{\"Index\":");
+	buf_put_decimal(out, l->index);
+	buf_put_text(out, FIELD("Time") "\"");
+	wall_print(l->time, 3, out);
+	buf_put_u8(out, '"');
+	text_print(out, FIELD("Kind"), slice_of_text(l->kind->name));
+	text_print(out, FIELD("Action"),
+	    l->new != NULL ? SLICE("set") : SLICE("delete"));
+	text_print(out, FIELD("Node"), l->names.node);
+	text_print(out, FIELD("Service"), l->names.service);
+	text_print(out, FIELD("ServiceID"), l->names.service_id);
+	text_print(out, FIELD("CheckID"), l->names.check_id);
+	text_print(out, FIELD("Key"), l->names.key);
+	text_print(out, FIELD("ID"), l->names.id);
+	text_print(out, FIELD("Name"), l->names.name);
+	object_print(out, FIELD("Old"), l->kind->type, l->old);
+	object_print(out, FIELD("New"), l->kind->type, l->new);
+	if (l->is_initial)
+		buf_put_text(out, FIELD("Initial") "true");
+	if (l->has_more)
+		buf_put_text(out, FIELD("More") "true");
+	buf_put_u8(out, '}');
+}

@@ -1,0 +1,19 @@
+/* One change as a reader sees it, and its JSON (docs/changes.md). */
+#ifndef CATALOGD_CHANGES_LINE_H
+#define CATALOGD_CHANGES_LINE_H
+
+#include "kinds.h"
+
+struct line {
+	const struct change_kind *kind;
+	uint64_t index;
+	struct wall time;
+	struct names names;
+	const void *old, *new; /* of the kind's type, or NULL */
+	bool is_initial;
+	bool has_more; /* the same write has another line */
+};
+
+void line_print(const struct line *, struct buf *);
+
+#endif

@@ -1,0 +1,234 @@
+/*
+ * Changes.Read: answers with the next batch of a stream, or waits for one.
+ *
+ * A waiting request is woken only by the things that it selects, and then skips
+ * the log up to the entry that woke it. So other writes cost it nothing, and
+ * cannot push it out of the log.
+ *
+ * Tests  tests/cluster/selection_test.py
+ */
+#include "batch.h"
+#include "catalogd/acl/judge.h"
+#include "catalogd/catalogd.h"
+#include "catalogd/core/changelog.h"
+#include "catalogd/handlers.h"
+
+/* A request that is being answered; in the arena of its call. */
+struct reading {
+	struct catalogd *owner; /* lent */
+	struct call *call;
+	const struct changes_request *request;
+	struct cursor cursor;
+	struct instant until;
+	struct watch *watch; /* owned while the request waits */
+	uint64_t woken_by;   /* see watch_note_entry() */
+};
+
+static call_fn on_judged;
+
+/* --- Where to begin. --- */
+
+static uint64_t
+rights_of(const struct reading *r)
+{
+	const struct identity *caller = judge_caller(r->call);
+
+	return (caller != NULL ? caller->digest : 0);
+}
+
+/* An index, unlike a cursor, does not say under which rights it was reached. */
+static bool
+has_other_rights(const struct reading *r)
+{
+	const struct identity *caller = judge_caller(r->call);
+
+	if (r->request->cursor.size > 0)
+		return (r->cursor.rights != rights_of(r));
+	return (caller != NULL && caller->is_of_state &&
+		caller->edit_index > r->cursor.index);
+}
+
+/* Returns why the stream cannot go on from the cursor, or an empty text. */
+static struct slice
+reset_reason(const struct reading *r, uint64_t start)
+{
+	const struct cursor *at = &r->cursor;
+
+	if (at->index > changelog_end(r->owner->state))
+		return (SLICE("the index is not of this cluster"));
+	if (at->index < start || at->index == 0)
+		return (
+		    SLICE("the changes after the index are no longer kept"));
+	if (has_other_rights(r))
+		return (SLICE("the rights of the token have changed"));
+	if (at->phase == PHASE_STATE &&
+	    moment_find(r->owner, at->index) == NULL)
+		return (
+		    SLICE("the state that was being told is no longer kept"));
+	return (SLICE(""));
+}
+
+/* Go to the beginning of the state, at no index before the cursor's. */
+static void
+start_over(struct reading *r, uint64_t start)
+{
+	uint64_t seen = cursor_reach(&r->cursor);
+
+	r->cursor = (struct cursor){ .phase = PHASE_STATE,
+		.index = moment_choose(r->owner, seen > start ? seen : start),
+		.rights = rights_of(r) };
+}
+
+/* --- Waiting. --- */
+
+static void
+pass_to_leader(struct reading *r)
+{
+	struct changes_request q = *r->request;
+
+	q.options.allow_stale = false;
+	if (q.cursor.size > 0)
+		q.cursor = cursor_encode(&r->cursor, &r->call->arena);
+	forward_resume(
+	    r->owner, r->call, &q, instant_since(r->until, instant_now()));
+}
+
+static void
+on_wake(void *arg, bool is_over)
+{
+	struct reading *r = arg;
+	struct catalogd *c = r->owner;
+
+	(void)is_over;
+	r->call->on_cancel = NULL;
+	if (r->woken_by == UINT64_MAX)
+		r->cursor.index = changelog_end(c->state);
+	else if (r->woken_by > r->cursor.index)
+		r->cursor.index = r->woken_by - 1;
+	if (r->request->options.allow_stale || role_is_fresh(c))
+		judge_call(c->daemon, r->call, r->request, on_judged);
+	else
+		pass_to_leader(r);
+}
+
+static void
+on_cancel(struct call *call)
+{
+	struct reading *r = call->keeper;
+
+	watch_free(r->watch);
+}
+
+static void
+wait_for(struct reading *r, const struct selection *selection)
+{
+	const struct thing rights = thing_of(WATCH_RIGHTS, SLICE(""));
+	struct instant due =
+	    judge_caller(r->call) != NULL ? judge_due(r->call) : INSTANT_NEVER;
+	struct buf things = { 0 };
+
+	selection_things(selection, &things);
+	buf_put(&things, &rights, sizeof(rights));
+	r->watch = watch_new(r->owner, (const void *)things.data,
+	    things.size / sizeof(rights),
+	    instant_before(due, r->until) ? due : r->until, on_wake, r);
+	watch_note_entry(r->watch, &r->woken_by);
+	r->call->on_cancel = on_cancel;
+	buf_deinit(&things);
+}
+
+/* --- Answering. --- */
+
+static void
+batch_fill(struct reading *r, struct batch *b, struct changes_reply *reply)
+{
+	struct catalogd *c = r->owner;
+	struct cursor *at = &r->cursor;
+	uint64_t start = changelog_start(c->state, b->selection.tracks);
+	bool wants_state = r->request->initial && r->request->cursor.size == 0;
+
+	if (!wants_state)
+		reply->reset = reset_reason(r, start);
+	if (wants_state || reply->reset.size > 0)
+		start_over(r, start);
+	reply->is_initial = at->phase == PHASE_STATE;
+	if (reply->is_initial)
+		batch_add_state(b, moment_find(c, at->index), at);
+	else
+		batch_add_changes(b, c->state, at);
+	if (at->phase == PHASE_STATE)
+		moment_keep(c, at->index);
+	else if (at->index == changelog_end(c->state))
+		at->phase = PHASE_CURRENT;
+	else
+		at->phase = PHASE_BEHIND;
+}
+
+static void
+answer_or_wait(struct reading *r, struct batch *b)
+{
+	const struct cursor *at = &r->cursor;
+	bool was_current = at->phase == PHASE_CURRENT;
+	struct changes_reply reply = { 0 };
+
+	batch_fill(r, b, &reply);
+	reply.is_current = at->phase == PHASE_CURRENT;
+	if (was_current && reply.is_current && !reply.is_initial &&
+	    b->lines.size == 0 && instant_before(instant_now(), r->until)) {
+		wait_for(r, &b->selection);
+		return;
+	}
+	reply.lines.items = (void *)b->lines.data;
+	reply.lines.count = b->lines.size / sizeof(*reply.lines.items);
+	reply.cursor = cursor_encode(at, b->selection.arena);
+	reply.is_partial = at->phase == PHASE_STATE || at->step != 0;
+	reply.meta.index = cursor_reach(at);
+	role_meta(r->owner, &reply.meta);
+	call_answer(r->call, &changes_reply_type, &reply);
+}
+
+/* The selection is made anew each time, so that a waiting request is small. */
+static void
+on_judged(struct daemon *d, struct call *call, const void *request)
+{
+	struct reading *r = call->keeper;
+	struct catalogd *c = r->owner;
+	struct batch b = { .call = call,
+		.needs_list_right =
+		    d->config->keys.acl.enable_key_list_policy };
+	struct buf why = { 0 };
+
+	arena_reset(&c->scratch);
+	if (selection_read(request, &c->scratch, &b.selection, &why) != ERR_OK)
+		call_fail(call, CHANGES_INVALID "%s", buf_text(&why));
+	else if (cursor_reach(&r->cursor) > changelog_end(c->state) &&
+		 !role_can_read(c))
+		pass_to_leader(r); /* the reader is only ahead of this server */
+	else
+		answer_or_wait(r, &b);
+	batch_deinit(&b);
+	buf_deinit(&why);
+}
+
+void
+on_changes_read(struct daemon *d, struct call *call, const void *request)
+{
+	const struct changes_request *q = request;
+	struct reading *r = arena_alloc(&call->arena, sizeof(*r));
+
+	*r = (struct reading){ .owner = catalogd_of(d),
+		.call = call,
+		.request = q,
+		.until =
+		    instant_add(instant_now(), read_wait_of(&q->options)) };
+	r->cursor =
+	    (struct cursor){ .phase = PHASE_BEHIND, .rights = rights_of(r) };
+	if (!q->initial)
+		r->cursor.index =
+		    q->has_index ? q->index : changelog_end(r->owner->state);
+	call->keeper = r;
+	if (q->cursor.size > 0 && !cursor_decode(q->cursor, &r->cursor))
+		call_fail(call, CHANGES_INVALID "malformed cursor");
+	else
+		on_judged(d, call, request);
+}
