@@ -41,6 +41,10 @@ void on_event_heard(struct daemon *, struct call *, const void *);
 /* --- on_federation.c --- */
 void on_federation_apply(struct daemon *, struct call *, const void *);
 
+/* --- on_history.c --- */
+void on_history_read(struct daemon *, struct call *, const void *);
+void on_rollback(struct daemon *, struct call *, const void *);
+
 /* --- on_keyring.c --- */
 void on_keyring(struct daemon *, struct call *, const void *);
 
@@ -78,9 +82,6 @@ void on_raft_committed(struct daemon *, struct call *, const void *);
 void on_raft_refused(struct daemon *, struct call *, const void *);
 void on_raft_restore_piece(struct daemon *, struct call *, const void *);
 void on_raft_snapshot_wanted(struct daemon *, struct call *, const void *);
-
-/* --- on_rollback.c --- */
-void on_rollback(struct daemon *, struct call *, const void *);
 
 /* --- on_session.c --- */
 void on_session_apply(struct daemon *, struct call *, const void *);

@@ -45,6 +45,8 @@ struct read_row {
 	X(KVS,     Get,             view_kv_get,              key_request,              indexed_dir_entries)         \
 	X(KVS,     List,            view_kv_list,             key_request,              indexed_dir_entries)         \
 	X(KVS,     ListKeys,        view_kv_keys,             key_list_request,         indexed_key_list)            \
+	X(KVS,     At,              view_kv_at,               key_past_request,         indexed_dir_entries)         \
+	X(KVS,     History,         view_kv_history,          key_past_request,         indexed_key_history)         \
 	X(Session, Get,             view_session,             session_specific_request, indexed_sessions)            \
 	X(Session, List,            view_sessions,            session_specific_request, indexed_sessions)            \
 	X(Session, NodeSessions,    view_node_sessions,       node_specific_request,    indexed_sessions)            \

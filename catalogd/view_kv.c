@@ -1,7 +1,10 @@
 /* Views of keys and values. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "catalogd/acl/judge.h"
+#include "catalogd/core/changelog.h"
+#include "catalogd/core/history.h"
 #include "catalogd/core/index.h"
 #include "catalogd/core/kv.h"
 #include "view.h"
@@ -53,11 +56,24 @@ prefix_depends(struct view *v, struct slice prefix, bool is_empty)
 		view_shows(v, GEN_KV_TABLE, SLICE(""));
 }
 
+/* Add a row to the entries of the reply, unless it is NULL. */
+static void
+entry_add(struct view *v, size_t *room, const struct row *row)
+{
+	struct indexed_dir_entries *reply = v->reply;
+
+	if (row == NULL)
+		return;
+	reply->entries.items = view_grow(v, reply->entries.items,
+	    reply->entries.count, room, sizeof(*reply->entries.items));
+	reply->entries.items[reply->entries.count++] = *KV_OF(row);
+}
+
 void
 view_kv_list(struct view *v, const void *request)
 {
 	const struct key_request *q = request;
-	struct indexed_dir_entries *reply = v->reply;
+	const struct indexed_dir_entries *reply = v->reply;
 	uint64_t last = 0;
 	size_t room = 0;
 	struct row *row;
@@ -65,9 +81,7 @@ view_kv_list(struct view *v, const void *request)
 	STATE_EACH(v->state, ORDER_KV, q->key, row) {
 		const struct dir_entry *entry = KV_OF(row);
 
-		reply->entries.items = view_grow(v, reply->entries.items,
-		    reply->entries.count, &room, sizeof(*entry));
-		reply->entries.items[reply->entries.count++] = *entry;
+		entry_add(v, &room, row);
 		if (entry->indexes.modify_index > last)
 			last = entry->indexes.modify_index;
 	}
@@ -129,4 +143,158 @@ view_kv_keys(struct view *v, const void *request)
 	}
 	v->index = kv_index_of_prefix(v->state, q->prefix, last);
 	prefix_depends(v, q->prefix, last == 0);
+}
+
+/* --- The past: docs/history.md. --- */
+
+/* The history also shrinks without a write, so these replies have no buckets
+ * and are not cached. The index is one at which all keys were as they are. */
+static void
+past_depends(struct view *v, struct key_range range)
+{
+	if (range.is_prefix)
+		prefix_depends(v, range.key, false);
+	else
+		view_watches(v, GEN_KV_KEY, range.key);
+	v->bucket_count = 0;
+	v->index = index_of_kv(v->state);
+	if (v->index < history_start(v->state))
+		v->index = history_start(v->state);
+}
+
+void
+view_kv_at(struct view *v, const void *request)
+{
+	const struct key_past_request *q = request;
+	struct key_changes firsts;
+	size_t at = 0, room = 0;
+	struct row *row;
+
+	past_depends(v, q->range);
+	if (history_rewind(v->state, q->range, q->at, v->arena, &firsts,
+		&v->why) != ERR_OK) {
+		v->refusal = buf_text(&v->why);
+		return;
+	}
+	/* Merge the rows that have lasted with those that were replaced. */
+	STATE_EACH(v->state, ORDER_KV, q->range.key, row) {
+		const struct dir_entry *entry = KV_OF(row);
+
+		if (!q->range.is_prefix && entry->key.size > q->range.key.size)
+			break;
+		while (at < firsts.count &&
+		       slice_compare(firsts.items[at].key, entry->key) <= 0)
+			entry_add(v, &room, firsts.items[at++].row->old);
+		if (at == 0 ||
+		    !slice_equal(firsts.items[at - 1].key, entry->key))
+			entry_add(v, &room, row);
+	}
+	while (at < firsts.count)
+		entry_add(v, &room, firsts.items[at++].row->old);
+}
+
+/* A version before it is written out. */
+struct version {
+	uint64_t index;
+	const struct dir_entry *entry;	 /* the old one, if it was deleted */
+	const struct change_row *change; /* NULL if older than the history */
+};
+
+/* Add the version in a row, if no known change has made it. Returns the new end
+ * of the list. */
+static struct version *
+oldest_add(const struct view *v, struct version *end, const struct row *row)
+{
+	if (row != NULL &&
+	    KV_OF(row)->indexes.modify_index <= history_start(v->state))
+		*end++ = (struct version){ KV_OF(row)->indexes.modify_index,
+			KV_OF(row), NULL };
+	return (end);
+}
+
+static int
+newest_first(const void *left, const void *right)
+{
+	const struct version *a = left, *b = right;
+
+	if (a->index != b->index)
+		return (a->index > b->index ? -1 : 1);
+	return (slice_compare(a->entry->key, b->entry->key));
+}
+
+static struct version *
+versions_of(struct view *v, struct key_range range, size_t *count)
+{
+	struct key_changes changes =
+	    history_changes(v->state, range, 0, v->arena);
+	struct version *all, *end;
+
+	all = end = arena_array(v->arena, 2 * changes.count + 1, sizeof(*all));
+	for (size_t i = 0; i < changes.count; i++) {
+		const struct change_row *change = changes.items[i].row;
+
+		*end++ = (struct version){ change->index,
+			KV_OF(change_subject(change)), change };
+		end = oldest_add(v, end, change->old);
+	}
+	if (!range.is_prefix && changes.count == 0)
+		end = oldest_add(v, end, kv_find(v->state, range.key));
+	*count = (size_t)(end - all);
+	qsort(all, *count, sizeof(*all), newest_first);
+	return (all);
+}
+
+static struct key_version
+version_show(struct view *v, const struct version *version)
+{
+	const struct change_row *change = version->change;
+	struct key_version out = { .index = version->index,
+		.action = SLICE("delete"),
+		.key = version->entry->key };
+	struct buf time = { 0 };
+
+	if (change == NULL || change->new != NULL) {
+		out.action = SLICE("set");
+		out.flags = version->entry->flags;
+		out.value = version->entry->value;
+		out.session = version->entry->session;
+	}
+	if (change != NULL) {
+		wall_print(change->stamp.time, 3, &time);
+		out.time = arena_copy(v->arena, buf_slice(&time));
+		out.accessor = change->stamp.accessor;
+		out.address = change->stamp.address;
+	}
+	buf_deinit(&time);
+	return (out);
+}
+
+/* Hidden keys must not count towards the limit, so they are left out here. The
+ * limit splits no write, so that an index tells where the next page begins. */
+void
+view_kv_history(struct view *v, const void *request)
+{
+	const struct key_past_request *q = request;
+	struct key_history *h =
+	    &((struct indexed_key_history *)v->reply)->history;
+	size_t count, room = 0;
+	const struct version *all = versions_of(v, q->range, &count);
+
+	past_depends(v, q->range);
+	h->since = history_start(v->state);
+	for (size_t i = 0; i < count; i++) {
+		size_t n = h->versions.count;
+
+		if (all[i].index > q->at || !judge_allows(v->call, RESOURCE_KEY,
+						all[i].entry->key, ACCESS_READ))
+			continue;
+		h->has_more = q->limit > 0 && n >= q->limit &&
+			      all[i].index < h->versions.items[n - 1].index;
+		if (h->has_more)
+			break;
+		h->versions.items = view_grow(
+		    v, h->versions.items, n, &room, sizeof(*h->versions.items));
+		h->versions.items[h->versions.count++] =
+		    version_show(v, &all[i]);
+	}
 }

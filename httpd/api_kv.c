@@ -1,7 +1,9 @@
-/* /v1/kv/: docs/consul/http.md 2. */
+/* /v1/kv/: docs/consul/http.md 2. The past of keys and /v1/rollback/:
+ * docs/history.md. */
 #include "api.h"
 #include "ask_read.h"
 #include "common/base/limits.h"
+#include "httpd.h"
 #include "render.h"
 
 static bool
@@ -10,6 +12,16 @@ key_is_there(struct request *r)
 	if (r->argument.size > 0)
 		return (true);
 	request_text(r, 400, "Missing key name");
+	return (false);
+}
+
+static bool
+key_fits(struct request *r)
+{
+	if (r->argument.size <= KEY_BYTES_MAX)
+		return (true);
+	request_text(
+	    r, 400, "Key is too long (limit: %d bytes)", KEY_BYTES_MAX);
 	return (false);
 }
 
@@ -185,22 +197,109 @@ kv_delete(struct request *r)
 	ask(r, METHOD_KVS_Apply, &q, &view);
 }
 
+/* --- The past. --- */
+
+/* Like number_take(), for a parameter that may be missing. Consul does not know
+ * it, so a mistake gets the proper status. */
+static bool
+option_take(struct request *r, const char *name, uint64_t *out)
+{
+	struct slice value = query_get(&r->query, name);
+	const char *why;
+
+	if (!query_has(&r->query, name) || query_u64(value, out, &why))
+		return (true);
+	request_text(r, 400, "Invalid %s=%.*s: expected a whole number", name,
+	    SLICE_ARGS(value));
+	return (false);
+}
+
+static bool
+range_take(struct request *r, struct key_range *range)
+{
+	range->key = r->argument;
+	range->is_prefix = query_has(&r->query, "recurse");
+	return (range->is_prefix || key_is_there(r));
+}
+
+static void
+render_history(const struct view *view, const void *const *replies,
+    struct arena *arena, struct response *out)
+{
+	const struct indexed_key_history *reply = replies[0];
+
+	(void)arena;
+	render_meta(view, &reply->meta, out);
+	json_from_type(&key_history_type, &reply->history, &out->body);
+}
+
+static void
+past_get(struct request *r, const struct query_options *options)
+{
+	static const char *const exclusive[][3] = {
+		{ "history", "keys", "raw" },
+		{ "at", "keys" },
+	};
+	struct key_past_request q = { .datacenter = request_datacenter(r),
+		.at = UINT64_MAX,
+		.options = *options };
+	struct view view = { .render = render_entries };
+	enum method method = METHOD_KVS_At;
+
+	if (flags_conflict(r, exclusive[0]) ||
+	    flags_conflict(r, exclusive[1]) || !range_take(r, &q.range) ||
+	    !option_take(r, "at", &q.at) || !option_take(r, "limit", &q.limit))
+		return;
+	if (query_has(&r->query, "history")) {
+		method = METHOD_KVS_History;
+		view.render = render_history;
+	} else if (!q.range.is_prefix && query_has(&r->query, "raw"))
+		view.flags |= VIEW_RAW;
+	ask_read(r, method, &q, &q.options, &view);
+}
+
+/* This is no parameter of /v1/kv/, because an agent that ignored it would write
+ * an empty value. */
+void
+api_rollback(struct request *r)
+{
+	static const char *const exclusive[] = { "cas", "force", NULL };
+	struct rollback_request q = { .datacenter = request_datacenter(r),
+		.seen = UINT64_MAX,
+		.is_forced = query_has(&r->query, "force"),
+		.write.token = r->token };
+	const struct view view = { .render = render_txn };
+	struct slice path =
+	    arena_printf(r->arena, "/v1/kv/%.*s", SLICE_ARGS(r->argument));
+
+	if (!key_fits(r) || flags_conflict(r, exclusive) ||
+	    !range_take(r, &q.range) || !option_take(r, "to", &q.to) ||
+	    !option_take(r, "cas", &q.seen))
+		return;
+	if (policy_blocks(&r->httpd->policy, path))
+		request_text(
+		    r, 403, "The key is blocked by agent configuration");
+	else if (q.to == 0)
+		request_text(r, 400, "Missing the index to go back to: to=N");
+	else
+		ask(r, METHOD_KVS_Rollback, &q, &view);
+}
+
+/* --- The route. --- */
+
 void
 api_kv(struct request *r)
 {
 	struct query_options options = { 0 };
 
-	if (!request_options(r, &options))
+	if (!request_options(r, &options) || !key_fits(r))
 		return;
-	if (r->argument.size > KEY_BYTES_MAX) {
-		request_text(
-		    r, 400, "Key is too long (limit: %d bytes)", KEY_BYTES_MAX);
-		return;
-	}
-	if (r->head->method == HTTP_GET)
-		kv_get(r, &options);
-	else if (r->head->method == HTTP_PUT)
+	if (r->head->method == HTTP_PUT)
 		kv_put(r);
-	else
+	else if (r->head->method != HTTP_GET)
 		kv_delete(r);
+	else if (query_has(&r->query, "history") || query_has(&r->query, "at"))
+		past_get(r, &options);
+	else
+		kv_get(r, &options);
 }

@@ -186,19 +186,6 @@ render_read(const struct view *view, const void *const *replies,
 }
 
 static void
-render_written(const struct view *view, const void *const *replies,
-    struct arena *arena, struct response *out)
-{
-	const struct txn_response *reply = replies[0];
-
-	(void)view;
-	(void)arena;
-	out->status = reply->errors.count > 0 ? 409 : 200;
-	out->content = CONTENT_JSON;
-	json_from_type_nulls(&txn_response_type, reply, &out->body);
-}
-
-static void
 read_ask(struct request *r, struct txn_op *ops, size_t count)
 {
 	struct txn_read_request q = { .datacenter = request_datacenter(r) };
@@ -217,7 +204,7 @@ write_ask(struct request *r, struct txn_op *ops, size_t count)
 {
 	struct txn_request q = { .datacenter = request_datacenter(r),
 		.write.token = r->token };
-	struct view view = { .render = render_written };
+	struct view view = { .render = render_txn };
 
 	if (!request_refuse_namespace(r))
 		return;

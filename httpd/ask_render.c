@@ -11,6 +11,12 @@
 #include "question.h"
 #include "translate.h"
 
+static bool
+says(struct slice text, const char *words)
+{
+	return (memmem(text.data, text.size, words, strlen(words)) != NULL);
+}
+
 /* Returns whether the error is that a prepared query does not exist. As in
  * Consul, this does not matter if the agent's cache has asked. */
 static bool
@@ -22,36 +28,56 @@ is_no_query(const struct question *q, struct slice text)
 		(method == METHOD_PreparedQuery_Get ||
 		    method == METHOD_PreparedQuery_Explain ||
 		    method == METHOD_PreparedQuery_Execute) &&
-		memmem(text.data, text.size, "Query not found", 15) != NULL);
+		says(text, "Query not found"));
 }
 
 bool
 ask_is_denied(struct slice error)
 {
-	return (memmem(error.data, error.size, ACL_DENIED,
-		    strlen(ACL_DENIED)) != NULL ||
-		memmem(error.data, error.size, ACL_NOT_FOUND,
-		    strlen(ACL_NOT_FOUND)) != NULL);
+	return (says(error, ACL_DENIED) || says(error, ACL_NOT_FOUND));
 }
 
 static bool
 is_bootstrap_over(const struct question *q, struct slice text)
 {
 	return (q->pieces[0].method == METHOD_ACL_BootstrapTokens &&
-		memmem(text.data, text.size, ACL_BOOTSTRAP_IS_OVER,
-		    strlen(ACL_BOOTSTRAP_IS_OVER)) != NULL);
+		says(text, ACL_BOOTSTRAP_IS_OVER));
+}
+
+static bool
+is_of_history(const struct question *q)
+{
+	enum method method = q->pieces[0].method;
+
+	return (method == METHOD_KVS_At || method == METHOD_KVS_History ||
+		method == METHOD_KVS_Rollback);
 }
 
 int
 ask_status(enum err err, struct slice text)
 {
-	if (err == ERR_FULL ||
-	    memmem(text.data, text.size, "RPC rate limit exceeded", 23) != NULL)
+	if (err == ERR_FULL || says(text, "RPC rate limit exceeded"))
 		return (429); /* refused early, under load: docs/architecture.md
 				 2 */
 	if (ask_is_denied(text))
 		return (403);
 	return (500);
+}
+
+static void
+render_history_error(struct slice text, struct response *out)
+{
+	if (says(text, "can't find method"))
+		response_text(out, 501,
+		    "The servers keep no history of keys: they run Consul or "
+		    "an older proconsul");
+	else if (says(text, HISTORY_OFF))
+		response_text_slice(out, 501, text);
+	else if (says(text, HISTORY_GONE))
+		response_text_slice(out, 410, text);
+	else
+		response_text_slice(
+		    out, says(text, HISTORY_AHEAD) ? 400 : 500, text);
 }
 
 static void
@@ -73,6 +99,8 @@ render_error(const struct question *q, struct response *out)
 	}
 	if (is_bootstrap_over(q, text))
 		response_text(out, 403, ACL_DENIED ": %.*s", SLICE_ARGS(text));
+	else if (status == 500 && is_of_history(q))
+		render_history_error(text, out);
 	else
 		response_text_slice(out, status, text);
 	/* As Consul: no body if limits.rpc_rate is exceeded. */

@@ -109,3 +109,16 @@ render_created(const struct view *view, const void *const *replies,
 	json_put_text(&out->body, reply->value);
 	buf_put_u8(&out->body, '}');
 }
+
+void
+render_txn(const struct view *view, const void *const *replies,
+    struct arena *arena, struct response *out)
+{
+	const struct txn_response *reply = replies[0];
+
+	(void)view;
+	(void)arena;
+	out->status = reply->errors.count > 0 ? 409 : 200;
+	out->content = CONTENT_JSON;
+	json_from_type_nulls(&txn_response_type, reply, &out->body);
+}

@@ -3,7 +3,7 @@
  * decides how, so a new method with a known type is filtered too.
  *
  * Two views sum rows up, and filter them before: the names of keys, and the
- * summaries of services.
+ * summaries of services. So does the history of keys, which counts them.
  *
  * Threads  safe in a worker
  * Source   docs/consul/acl.md 5.1

@@ -10,6 +10,7 @@
 /* Errors begin with these words, by which httpd knows their status. */
 #define HISTORY_GONE  "The history does not reach back to index"
 #define HISTORY_AHEAD "The cluster has not reached index"
+#define HISTORY_OFF   "The history is turned off"
 
 /* clang-format off */
 
@@ -52,7 +53,7 @@
 	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
 	F(INC, key_range, range, "", 0, 0) \
 	F(U64, _, to, "To", 0, 0) \
-	F(U64, _, seen, "Seen", 0, 0) /* a later change is a conflict */ \
+	F(U64, _, seen, "Seen", 0, 0) /* cas=, or UINT64_MAX */ \
 	F(BOOL, _, is_forced, "Force", 0, 0) \
 	F(INC, write_request, write, "", 0, 0)
 

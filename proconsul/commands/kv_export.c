@@ -3,9 +3,11 @@
 #include "common/data/api_types.h"
 #include "proconsul/lib/command.h"
 #include "kv.h"
+#include "kv_past.h"
 
 struct kv_export_options {
 	struct client_options client;
+	const char *index;
 };
 
 /* clang-format off */
@@ -13,6 +15,8 @@ static const struct flag flags[] = {
 	CLIENT_FLAGS(kv_export_options),
 	SERVER_FLAGS(kv_export_options),
 	NAMESPACE_FLAG(kv_export_options),
+	{ "index", FLAG_TEXT, offsetof(struct kv_export_options, index), "uint",
+	    "Print the keys as they were at this index.", NULL, false },
 	FLAGS_END,
 };
 /* clang-format on */
@@ -53,6 +57,12 @@ kv_export_work(struct run *run, const void *options)
 	if (run_check_count(run, 1) != 0 || !run_connect(run, &o->client))
 		return (1);
 	prefix = run->argc == 1 ? kv_key_strip(run->argv[0]) : "";
+	if (o->index != NULL) {
+		if (!past_tree(run, &o->client, prefix, o->index, &pairs))
+			return (1);
+		print_pairs(&pairs);
+		return (0);
+	}
 	request_init_key(&request, &run->arena, "GET", slice_of_text(prefix));
 	request_param(&request, "recurse", "");
 	if (o->client.is_stale)

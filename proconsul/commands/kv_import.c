@@ -4,10 +4,12 @@
 #include "proconsul/lib/files.h"
 #include "common/data/json_syntax.h"
 #include "kv.h"
+#include "kv_past.h"
 #include "common/base/utf8.h"
 
 struct kv_import_options {
 	struct client_options client;
+	const char *index;
 };
 
 /* clang-format off */
@@ -15,35 +17,44 @@ static const struct flag flags[] = {
 	CLIENT_FLAGS(kv_import_options),
 	SERVER_FLAGS(kv_import_options),
 	NAMESPACE_FLAG(kv_import_options),
+	{ "index", FLAG_TEXT, offsetof(struct kv_import_options, index), "uint",
+	    "Take DATA as a prefix, and write its keys as they were at this "
+	    "index.", NULL, false },
 	FLAGS_END,
 };
 /* clang-format on */
 
 static int
-entry_write(struct run *run, const struct kv_entry *entry)
+pair_write(struct run *run, const struct api_kv_pair *pair)
 {
-	const char *key = say_text(&run->arena, entry->key);
-	struct buf value = { 0 };
+	const char *key = say_text(&run->arena, pair->key);
 	struct request request;
 	bool is_written;
-	int status = 0;
 
-	if (kv_base64_decode(entry->value, &value, &run->why) != ERR_OK) {
-		status = run_fail(
-		    run, "Error base 64 decoding value for key %s", key);
-		buf_deinit(&value);
-		return (status);
-	}
-	request_init_key(&request, &run->arena, "PUT", entry->key);
-	if (entry->flags != 0)
-		request_param_uint(&request, "flags", entry->flags);
-	request.body = buf_slice(&value);
+	request_init_key(&request, &run->arena, "PUT", pair->key);
+	if (pair->flags != 0)
+		request_param_uint(&request, "flags", pair->flags);
+	request.body = pair->value;
 	if (kv_key_check(key, &run->why) != ERR_OK ||
 	    kv_write(run->client, &request, &is_written, &run->why) != ERR_OK)
-		status =
-		    run_fail(run, "Error! Failed writing data for key %s", key);
-	else
-		printf("Imported: %s\n", key);
+		return (run_fail(run, "Error! Failed writing data for key %s", key));
+	printf("Imported: %s\n", key);
+	return (0);
+}
+
+static int
+entry_write(struct run *run, const struct kv_entry *entry)
+{
+	struct api_kv_pair pair = { .key = entry->key, .flags = entry->flags };
+	struct buf value = { 0 };
+	int status;
+
+	if (kv_base64_decode(entry->value, &value, &run->why) == ERR_OK) {
+		pair.value = buf_slice(&value);
+		status = pair_write(run, &pair);
+	} else
+		status = run_fail(run, "Error base 64 decoding value for key %s",
+		    say_text(&run->arena, entry->key));
 	buf_deinit(&value);
 	return (status);
 }
@@ -98,6 +109,24 @@ entries_write(struct run *run, struct slice text)
 }
 
 static int
+past_write(struct run *run, const struct kv_import_options *o)
+{
+	const char *prefix = kv_key_strip(run->argv[0]);
+	struct api_kv_pairs pairs;
+
+	if (!run_connect(run, &o->client) ||
+	    !past_tree(run, &o->client, prefix, o->index, &pairs))
+		return (1);
+	if (pairs.list.count == 0)
+		return (say_error("Error! No key had the prefix %s at index %s",
+		    run->argv[0], o->index));
+	for (size_t i = 0; i < pairs.list.count; i++)
+		if (pair_write(run, &pairs.list.items[i]) != 0)
+			return (1);
+	return (0);
+}
+
+static int
 kv_import_work(struct run *run, const void *options)
 {
 	const struct kv_import_options *o = options;
@@ -112,6 +141,8 @@ kv_import_work(struct run *run, const void *options)
 		    run->argc));
 	if (*run->argv[0] == '\0')
 		return (say_error("Error! Empty DATA argument"));
+	if (o->index != NULL)
+		return (past_write(run, o));
 	if (argument_read(run->argv[0], &text, &run->why) != ERR_OK)
 		say_error("Error! %s", buf_text(&run->why));
 	else if (run_connect(run, &o->client))

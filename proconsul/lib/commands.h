@@ -113,14 +113,20 @@
 	    "Manages gossip encryption keys")                                  \
 	X("kv delete",                 kv_delete_run,                          \
 	    "Deletes keys")                                                    \
+	X("kv diff",                   kv_diff_run,                            \
+	    "Shows how keys have changed")                                     \
 	X("kv export",                 kv_export_run,                          \
 	    "Prints keys and values as JSON")                                  \
 	X("kv get",                    kv_get_run,                             \
 	    "Prints values or keys")                                           \
+	X("kv history",                kv_history_run,                         \
+	    "Lists the versions of keys")                                      \
 	X("kv import",                 kv_import_run,                          \
 	    "Writes what export has printed")                                  \
 	X("kv put",                    kv_put_run,                             \
 	    "Writes a key")                                                    \
+	X("kv rollback",               kv_rollback_run,                        \
+	    "Puts keys back as they were")                                     \
 	X("leave",                     leave_run,                              \
 	    "Makes the agent leave its cluster and end")                       \
 	X("lock",                      lock_run,                               \

@@ -12,6 +12,7 @@ COMMANDS=(
 	"join 127.0.0.9" "keyring -list" "keyring -install=x" "kv delete k"
 	"kv export" "kv get k" "kv get -recurse k" "kv get -keys" "kv put k v"
 	"kv put -cas -modify-index=3 k v" "kv import [{\"key\":\"k\",\"value\":\"\"}]"
+	"kv history k" "kv diff k/ 1" "kv rollback k/ 1" "kv export -index=1"
 	"leave" "maint" "maint -enable"
 	"members" "members -detailed" "monitor"
 	"operator autopilot get-config" "operator autopilot set-config"

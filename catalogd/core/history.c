@@ -1,0 +1,103 @@
+/* The past of keys; see history.h. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "changelog.h"
+#include "history.h"
+#include "kv.h"
+
+uint64_t
+history_start(const struct state *s)
+{
+	return (changelog_start(s, TRACK_BIT(TRACK_KEYS)));
+}
+
+struct key_changes
+history_changes(const struct state *s, struct key_range range, uint64_t after,
+    struct arena *arena)
+{
+	struct changelog_cursor cursor;
+	struct key_changes list = { 0 };
+	struct key_change change;
+	struct buf found = { 0 };
+
+	if (after >= changelog_end(s))
+		return (list);
+	changelog_seek(&cursor, s, TRACK_BIT(TRACK_KEYS), after + 1, 0);
+	while ((change.row = changelog_next(&cursor)) != NULL) {
+		change.key = KV_OF(change_subject(change.row))->key;
+		if (range.is_prefix ? slice_starts_with(change.key, range.key)
+				    : slice_equal(change.key, range.key))
+			buf_put(&found, &change, sizeof(change));
+	}
+	list.count = found.size / sizeof(change);
+	if (list.count > 0)
+		list.items = memcpy(arena_alloc(arena, found.size), found.data, found.size);
+	buf_deinit(&found);
+	return (list);
+}
+
+static int
+by_key_and_index(const void *left, const void *right)
+{
+	const struct key_change *a = left, *b = right;
+	int order = slice_compare(a->key, b->key);
+
+	if (order != 0)
+		return (order);
+	return ((a->row->index > b->row->index) - (a->row->index < b->row->index));
+}
+
+static void
+firsts_keep(struct key_changes *list)
+{
+	size_t kept = 1;
+
+	if (list->count == 0)
+		return;
+	qsort(list->items, list->count, sizeof(*list->items), by_key_and_index);
+	for (size_t i = 1; i < list->count; i++)
+		if (!slice_equal(list->items[i].key, list->items[kept - 1].key))
+			list->items[kept++] = list->items[i];
+	list->count = kept;
+}
+
+/* Returns the oldest index at which the keys are known. For a single key that
+ * may be before the start of the log, since its row says when it was written.
+ * A prefix may have had other keys then. */
+static uint64_t
+reach_of(const struct state *s, struct key_range range, struct key_changes firsts)
+{
+	uint64_t start = history_start(s);
+	const struct row *row;
+
+	if (range.is_prefix)
+		return (start);
+	row = firsts.count > 0 ? firsts.items[0].row->old : kv_find(s, range.key);
+	if (row != NULL && KV_OF(row)->indexes.modify_index < start)
+		return (KV_OF(row)->indexes.modify_index);
+	return (start);
+}
+
+enum err
+history_rewind(const struct state *s, struct key_range range, uint64_t index,
+    struct arena *arena, struct key_changes *out, struct buf *why)
+{
+	struct key_changes firsts = history_changes(s, range, index, arena);
+	uint64_t reach = reach_of(s, range, firsts);
+
+	if (index > changelog_end(s)) {
+		buf_printf(why, HISTORY_AHEAD " %ju: it is at %ju",
+		    (uintmax_t)index, (uintmax_t)changelog_end(s));
+		return (ERR_REFUSED);
+	}
+	if (index < reach) {
+		buf_printf(why, HISTORY_GONE " %ju: it begins at %ju",
+		    (uintmax_t)index, (uintmax_t)reach);
+		return (ERR_REFUSED);
+	}
+	firsts_keep(&firsts);
+	assert(range.is_prefix || firsts.count <= 1);
+	*out = firsts;
+	return (ERR_OK);
+}

@@ -1,0 +1,36 @@
+/*
+ * The past of keys, worked out from the present and the change log: a key was
+ * at index N what its first change after N replaced, or else what it is now.
+ *
+ * Memory  lists are in the arena, and the state lends their rows
+ * Time    each function reads the changes of all keys after its index, on the
+ *         state's budget
+ * Tests   tests/cluster/kv_history_test.py
+ */
+#ifndef CATALOGD_HISTORY_H
+#define CATALOGD_HISTORY_H
+
+#include "common/data/history_types.h"
+#include "state.h"
+
+struct key_change {
+	struct slice key;
+	const struct change_row *row;
+};
+
+struct key_changes {
+	struct key_change *items;
+	size_t count;
+};
+
+/* Returns the index after which all changes of keys are known. */
+uint64_t history_start(const struct state *);
+/* Returns the known changes after an index, the oldest first. */
+struct key_changes history_changes(
+    const struct state *, struct key_range, uint64_t after, struct arena *);
+/* Find the first change of each key after an index, sorted by key. ERR_REFUSED:
+ * the history does not tell what the keys were at that index. */
+MUST_CHECK enum err history_rewind(const struct state *, struct key_range,
+    uint64_t index, struct arena *, struct key_changes *, struct buf *why);
+
+#endif

@@ -1,0 +1,144 @@
+/* `kv history`: the versions of a key, or of the keys with a prefix. */
+#include "common/base/utf8.h"
+#include "kv_past.h"
+#include "proconsul/lib/table.h"
+
+#define PREVIEW_BYTES 48
+
+struct kv_history_options {
+	struct client_options client;
+	const char *format;
+	uint64_t limit;
+};
+
+/* clang-format off */
+static const struct flag flags[] = {
+	CLIENT_FLAGS(kv_history_options),
+	SERVER_FLAGS(kv_history_options),
+	{ "format", FLAG_TEXT, offsetof(struct kv_history_options, format),
+	    "string", "pretty, or json, which has the whole values.",
+	    "\"pretty\"", false },
+	{ "limit", FLAG_UINT, offsetof(struct kv_history_options, limit),
+	    "uint", "Stop after the write that makes so many versions.", NULL,
+	    false },
+	FLAGS_END,
+};
+/* clang-format on */
+
+/* Returns the start of the value, and what else the version has. */
+static const char *
+preview(struct run *run, const struct key_version *v)
+{
+	struct slice head = v->value;
+	struct buf text = { 0 };
+	size_t unsafe;
+
+	if (slice_is(v->action, "delete"))
+		return ("(deleted)");
+	if (head.size > PREVIEW_BYTES)
+		head.size = PREVIEW_BYTES;
+	if ((unsafe = utf8_find_unsafe(head, 0)) != SIZE_MAX)
+		head.size = unsafe;
+	buf_put_slice(&text, v->value.size > 0 ? head : SLICE("(empty)"));
+	if (head.size < v->value.size)
+		buf_printf(&text, "... (%zu bytes)", v->value.size);
+	if (v->flags != 0)
+		buf_printf(&text, " (flags %" PRIu64 ")", v->flags);
+	if (v->session.size > 0)
+		buf_put_text(&text, " (locked)");
+	return (run_keep(run, &text));
+}
+
+static void
+cell_add(struct run *run, struct table *table, struct slice text)
+{
+	table_add_text(table, text.size > 0 ? past_printable(run, text) : "-");
+}
+
+static void
+print_table(const struct past *p)
+{
+	const struct key_version head = { .time = SLICE("Time"),
+		.accessor = SLICE("Accessor"),
+		.address = SLICE("Address"),
+		.key = SLICE("Key"),
+		.value = SLICE("Value") };
+	const struct key_history *h = &p->history;
+	struct run *run = p->run;
+	struct table table;
+	bool has_writers = false;
+
+	for (size_t i = 0; i < h->versions.count; i++)
+		has_writers |= h->versions.items[i].accessor.size > 0;
+	table_init(&table, &run->arena, 3U + 2U * has_writers + p->range.is_prefix);
+	for (size_t i = 0; i <= h->versions.count; i++) {
+		const struct key_version *v =
+		    i == 0 ? &head : &h->versions.items[i - 1];
+
+		table_add_text(&table,
+		    i == 0 ? "Index" : run_printf(run, "%" PRIu64, v->index));
+		cell_add(run, &table, v->time);
+		if (has_writers) {
+			cell_add(run, &table, v->accessor);
+			cell_add(run, &table, v->address);
+		}
+		if (p->range.is_prefix)
+			cell_add(run, &table, v->key);
+		table_add_text(&table, preview(run, v));
+	}
+	table_print(&table, 2, stdout);
+	fflush(stdout);
+	if (h->has_more)
+		say_error("There are older versions.");
+	else if (h->since > 0)
+		say_error("The history begins at index %" PRIu64 ".", h->since);
+}
+
+static void
+print_json(const struct key_history *history)
+{
+	struct buf compact = { 0 }, pretty = { 0 };
+
+	json_from_type(&key_history_type, history, &compact);
+	json_pretty(buf_slice(&compact), 4, &pretty);
+	puts(buf_text(&pretty));
+	buf_deinit(&compact);
+	buf_deinit(&pretty);
+}
+
+static int
+kv_history_work(struct run *run, const void *options)
+{
+	const struct kv_history_options *o = options;
+	bool is_json = strcmp(o->format, "json") == 0;
+	struct past past;
+
+	if (!is_json && strcmp(o->format, "pretty") != 0)
+		return (say_error("Error! Unknown format \"%s\": expected pretty or json", o->format));
+	if (run_check_count(run, 1) != 0 ||
+	    !past_open(&past, run, &o->client, o->limit))
+		return (1);
+	if (is_json)
+		print_json(&past.history);
+	else if (past.history.versions.count == 0)
+		return (past_fail_empty(&past));
+	else
+		print_table(&past);
+	return (0);
+}
+
+static const struct command_spec spec = {
+	.usage = "kv history [options] KEY_OR_PREFIX",
+	.about = "Lists the versions of a key, the newest first, with the time "
+		 "and, if ACLs are on, the writer. A prefix ends in a slash.",
+	.flags = flags,
+	.work = kv_history_work,
+};
+
+int
+kv_history_run(int argc, char **argv)
+{
+	struct kv_history_options options = { .format = "pretty" };
+
+	return (command_main(&spec, argc, argv, &options));
+}

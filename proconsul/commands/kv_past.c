@@ -1,0 +1,187 @@
+/* Reads the past of keys; see kv_past.h. */
+#include "common/base/utf8.h"
+#include "kv.h"
+#include "kv_past.h"
+
+bool
+past_parse_index(const char *text, uint64_t *index)
+{
+	struct buf why = { 0 };
+	int64_t number;
+	enum err err = flag_parse_int(text, &number, &why);
+
+	buf_deinit(&why);
+	if (err != ERR_OK || number <= 0) {
+		say_error("Error! Invalid index \"%s\": expected a positive "
+			  "number, as `kv history` lists them", text);
+		return (false);
+	}
+	*index = (uint64_t)number;
+	return (true);
+}
+
+const char *
+past_printable(struct run *run, struct slice text)
+{
+	char *copy = arena_text(&run->arena, text);
+
+	utf8_hide_unsafe(copy, text.size, '?');
+	return (copy);
+}
+
+static bool
+fail(const struct past *p)
+{
+	run_fail(p->run, "Error reading the history");
+	return (false);
+}
+
+static void
+request_begin(const struct past *p, struct request *request)
+{
+	request_init_key(request, &p->run->arena, "GET", p->range.key);
+	if (p->range.is_prefix)
+		request_param(request, "recurse", "");
+	if (p->is_stale)
+		request_param(request, "stale", "");
+}
+
+/* Returns false unless the status is 200 or 404. */
+static bool
+ask(const struct past *p, const struct request *request, struct response *out)
+{
+	if (client_ask(p->run->client, request, out, &p->run->why) != ERR_OK)
+		return (fail(p));
+	if (out->status == 200 || out->status == 404)
+		return (true);
+	response_why(out, &p->run->why);
+	return (fail(p));
+}
+
+/* Every command begins with this. An agent without history ignores the
+ * parameters, so its answer to ?at would pass the present off as the past. */
+static bool
+history_get(struct past *p, uint64_t limit)
+{
+	struct request request;
+	struct response response;
+
+	request_begin(p, &request);
+	request_param(&request, "history", "");
+	request_param_uint(&request, "limit", limit);
+	if (!ask(p, &request, &response))
+		return (false);
+	if (response.status == 404 ||
+	    slice_starts_with(response.body, SLICE("["))) {
+		buf_put_text(&p->run->why, "the agent knows none: it runs "
+					   "Consul or an older proconsul");
+		return (fail(p));
+	}
+	p->now = response.index;
+	if (run_parse_type(p->run, response.body, &key_history_type, &p->history) != ERR_OK)
+		return (fail(p));
+	return (true);
+}
+
+static bool
+pairs_get(const struct past *p, uint64_t index, struct api_kv_pairs *pairs)
+{
+	struct request request;
+	struct response response;
+
+	*pairs = (struct api_kv_pairs){ 0 };
+	request_begin(p, &request);
+	request_param_uint(&request, "at", index);
+	if (!ask(p, &request, &response))
+		return (false);
+	if (response.status == 200 &&
+	    run_parse_type(p->run, response.body, &api_kv_pairs_type, pairs) != ERR_OK)
+		return (fail(p));
+	return (true);
+}
+
+bool
+past_open(struct past *p, struct run *run, const struct client_options *client,
+    uint64_t limit)
+{
+	const char *name = run->argc > 0 ? run->argv[0] : "";
+
+	if (*name == '\0') {
+		say_error("Error! Missing KEY argument");
+		return (false);
+	}
+	*p = (struct past){
+		.run = run,
+		.range.key = slice_of_text(kv_key_strip(name)),
+		.range.is_prefix = name[strlen(name) - 1] == '/',
+		.is_stale = client->is_stale,
+	};
+	return (run_connect(run, client) && history_get(p, limit));
+}
+
+int
+past_fail_empty(const struct past *p)
+{
+	return (say_error("Error! No version of %s in the history, which "
+			  "begins at index %" PRIu64 "%s",
+	    p->run->argv[0], p->history.since,
+	    p->range.is_prefix ? "" : " (a prefix must end in a slash)"));
+}
+
+bool
+past_tree(struct run *run, const struct client_options *client,
+    const char *prefix, const char *index, struct api_kv_pairs *pairs)
+{
+	struct past p = {
+		.run = run,
+		.range = { slice_of_text(prefix), true },
+		.is_stale = client->is_stale,
+	};
+	uint64_t at;
+
+	return (past_parse_index(index, &at) && history_get(&p, 1) &&
+		pairs_get(&p, at, pairs));
+}
+
+/* Remove and return the first pair if it has this key. */
+static const struct api_kv_pair *
+pair_take(struct api_kv_pairs *pairs, struct slice key)
+{
+	if (pairs->list.count == 0 || !slice_equal(pairs->list.items->key, key))
+		return (NULL);
+	pairs->list.count--;
+	return (pairs->list.items++);
+}
+
+static struct slice
+key_first(const struct api_kv_pairs *a, const struct api_kv_pairs *b)
+{
+	if (a->list.count == 0 || (b->list.count > 0 &&
+	    slice_compare(b->list.items->key, a->list.items->key) < 0))
+		return (b->list.items->key);
+	return (a->list.items->key);
+}
+
+bool
+past_compare(
+    const struct past *p, uint64_t from, uint64_t to, struct differences *out)
+{
+	struct api_kv_pairs a, b;
+
+	if (!pairs_get(p, from, &a) || !pairs_get(p, to, &b))
+		return (false);
+	out->count = 0;
+	out->items = arena_array(&p->run->arena,
+	    a.list.count + b.list.count + 1, sizeof(*out->items));
+	while (a.list.count > 0 || b.list.count > 0) {
+		struct difference d = { .key = key_first(&a, &b) };
+
+		d.from = pair_take(&a, d.key);
+		d.to = pair_take(&b, d.key);
+		if (d.from == NULL || d.to == NULL ||
+		    d.from->flags != d.to->flags ||
+		    !slice_equal(d.from->value, d.to->value))
+			out->items[out->count++] = d;
+	}
+	return (true);
+}

@@ -1,0 +1,49 @@
+/*
+ * The past of keys, as the kv commands read it (docs/history.md).
+ *
+ * Errors  a function that returns false has printed why
+ * Memory  results last as long as the run
+ */
+#ifndef PROCONSUL_KV_PAST_H
+#define PROCONSUL_KV_PAST_H
+
+#include "common/data/api_types.h"
+#include "common/data/history_types.h"
+#include "proconsul/lib/command.h"
+
+struct past {
+	struct run *run; /* lent */
+	struct key_range range;
+	bool is_stale;
+	struct key_history history;
+	uint64_t now; /* the index at which the history was read */
+};
+
+/* A key whose value or flags differ between two moments. */
+struct difference {
+	struct slice key;
+	const struct api_kv_pair *from, *to; /* NULL if it does not exist */
+};
+
+struct differences {
+	struct difference *items;
+	size_t count;
+};
+
+MUST_CHECK bool past_parse_index(const char *, uint64_t *);
+/* Connect, and read up to `limit` versions (0: all) of the first argument: a
+ * key, or a prefix if it ends in a slash. */
+MUST_CHECK bool past_open(
+    struct past *, struct run *, const struct client_options *, uint64_t limit);
+/* Print that the history has no version. Returns 1. */
+int past_fail_empty(const struct past *);
+MUST_CHECK bool past_compare(
+    const struct past *, uint64_t from, uint64_t to, struct differences *);
+/* Read the keys with a prefix as they were. The run must be connected. */
+MUST_CHECK bool past_tree(struct run *, const struct client_options *,
+    const char *prefix, const char *index, struct api_kv_pairs *);
+/* Returns the text with a question mark for each byte that could command a
+ * terminal. */
+const char *past_printable(struct run *, struct slice);
+
+#endif

@@ -1,0 +1,127 @@
+/* `kv rollback`: puts keys back as they were at an index. */
+#include "kv_past.h"
+
+struct kv_rollback_options {
+	struct client_options client;
+	bool is_dry;
+	bool is_forced;
+	const char *seen;
+};
+
+/* clang-format off */
+static const struct flag flags[] = {
+	CLIENT_FLAGS(kv_rollback_options),
+	SERVER_FLAGS(kv_rollback_options),
+	{ "dry-run", FLAG_BOOL, offsetof(struct kv_rollback_options, is_dry),
+	    "", "Only list the keys that would change.", NULL, false },
+	{ "force", FLAG_BOOL, offsetof(struct kv_rollback_options, is_forced),
+	    "", "Go ahead even if a key is locked or was written meanwhile.",
+	    NULL, false },
+	{ "modify-index", FLAG_TEXT, offsetof(struct kv_rollback_options, seen),
+	    "uint", "Refuse if a key was written after this index, such as the "
+	    "newest that you saw in the history.", NULL, false },
+	FLAGS_END,
+};
+/* clang-format on */
+
+static int
+print_conflicts(struct run *run, struct slice body)
+{
+	struct txn_response reply = { 0 };
+
+	if (run_parse_type(run, body, &txn_response_type, &reply) == ERR_OK)
+		for (size_t i = 0; i < reply.errors.count; i++)
+			buf_printf(&run->why, "%s%s", i > 0 ? "; " : "",
+			    past_printable(run, reply.errors.items[i].what));
+	return (run_fail(run, "Error! Did not roll back %s", run->argv[0]));
+}
+
+/* Returns the exit status. */
+static int
+rollback_send(const struct past *p, uint64_t to, uint64_t seen, bool is_forced)
+{
+	struct run *run = p->run;
+	struct request request;
+	struct response response;
+
+	request_init_name(&request, &run->arena, "PUT", "/v1/rollback/", p->range.key);
+	request_param_uint(&request, "to", to);
+	if (p->range.is_prefix)
+		request_param(&request, "recurse", "");
+	if (is_forced)
+		request_param(&request, "force", "");
+	else
+		request_param_uint(&request, "cas", seen);
+	if (client_ask(run->client, &request, &response, &run->why) == ERR_OK) {
+		if (response.status == 200)
+			return (0);
+		if (response.status == 409)
+			return (print_conflicts(run, response.body));
+		response_why(&response, &run->why);
+	}
+	return (run_fail(run, "Error rolling back %s", run->argv[0]));
+}
+
+static void
+print_keys(struct run *run, const struct differences *all, const char *restored,
+    const char *deleted)
+{
+	for (size_t i = 0; i < all->count; i++)
+		printf("%s: %s\n", all->items[i].to != NULL ? restored : deleted,
+		    past_printable(run, all->items[i].key));
+}
+
+static int
+kv_rollback_work(struct run *run, const void *options)
+{
+	const struct kv_rollback_options *o = options;
+	struct differences all;
+	struct past past;
+	uint64_t to, seen = UINT64_MAX;
+
+	if (run->argc < 2)
+		return (say_error("Error! Missing %s argument", run->argc == 0 ? "KEY" : "INDEX"));
+	if (o->is_forced && o->seen != NULL)
+		return (say_error("Cannot specify both -force and -modify-index!"));
+	if (run_check_count(run, 2) != 0 ||
+	    !past_parse_index(run->argv[1], &to) ||
+	    (o->seen != NULL && !past_parse_index(o->seen, &seen)) ||
+	    !past_open(&past, run, &o->client, 1))
+		return (1);
+	if (past.history.versions.count == 0 && !past.range.is_prefix)
+		return (past_fail_empty(&past));
+	if (!past_compare(&past, past.now, to, &all))
+		return (1);
+	if (o->is_dry) {
+		print_keys(run, &all, "Would restore", "Would delete");
+		return (0);
+	}
+	if (seen > past.now)
+		seen = past.now;
+	if (rollback_send(&past, to, seen, o->is_forced) != 0)
+		return (1);
+	print_keys(run, &all, "Restored", "Deleted");
+	if (all.count == 0)
+		printf("Nothing to do: %s is as it was at index %" PRIu64 "\n", run->argv[0], to);
+	else
+		printf("Success! Rolled back %s from index %" PRIu64 " to %" PRIu64 "\n",
+		    run->argv[0], past.now, to);
+	return (0);
+}
+
+static const struct command_spec spec = {
+	.usage = "kv rollback [options] KEY_OR_PREFIX INDEX",
+	.about = "Gives keys the values and flags that they had at an index, "
+		 "and deletes those that did not exist then, all in one "
+		 "transaction. A prefix ends in a slash.",
+	.flags = flags,
+	.work = kv_rollback_work,
+};
+
+int
+kv_rollback_run(int argc, char **argv)
+{
+	struct kv_rollback_options options = { 0 };
+
+	return (command_main(&spec, argc, argv, &options));
+}
