@@ -1,0 +1,63 @@
+"""A headless Chromium for tests, driven over W3C WebDriver.
+
+    with Browser() as browser:
+        browser.open("http://127.0.0.1:8500/")
+        title = browser.run("return document.title")
+"""
+import contextlib
+import http.client
+import json
+import os
+import re
+import shutil
+import signal
+import subprocess
+import tempfile
+
+# The browser resolves no names, so it reaches nothing but the test's own addresses.
+FLAGS = ["--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-sync",
+         "--disable-background-networking", "--disable-component-update", "--disable-dev-shm-usage",
+         "--no-proxy-server", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.*"]
+
+
+def have_browser():
+    return bool(shutil.which("chromium") and shutil.which("chromedriver"))
+
+
+class Browser:
+    def __enter__(self):
+        with contextlib.ExitStack() as held:
+            folder = held.enter_context(
+                tempfile.TemporaryDirectory(prefix="proconsul-browser-", ignore_cleanup_errors=True))
+            driver = held.enter_context(subprocess.Popen(
+                ["chromedriver", "--port=0"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL,
+                text=True, start_new_session=True, env={**os.environ, "HOME": folder, "TMPDIR": folder}))
+            held.callback(os.killpg, driver.pid, signal.SIGKILL)
+            ports = (re.search(r"successfully on port (\d+)", line) for line in driver.stdout)
+            self.port, self.session = int(next(filter(None, ports))[1]), "/session"
+            flags = [*FLAGS, f"--user-data-dir={folder}/profile"]
+            if os.geteuid() == 0:
+                flags.append("--no-sandbox")
+            options = {"goog:chromeOptions": {"binary": shutil.which("chromium"), "args": flags}}
+            self.session += "/" + self.call("POST", "", {"capabilities": {"alwaysMatch": options}})["sessionId"]
+            self.held = held.pop_all()
+        return self
+
+    def __exit__(self, *_):
+        self.held.close()
+
+    def call(self, method, path, body=None):
+        """Send a command of WebDriver to the session; returns its value."""
+        with contextlib.closing(http.client.HTTPConnection("127.0.0.1", self.port, timeout=120)) as connection:
+            connection.request(method, self.session + path, None if body is None else json.dumps(body))
+            answer = connection.getresponse()
+            value = json.load(answer)["value"]
+        assert answer.status == 200, value["message"]
+        return value
+
+    def open(self, url):
+        self.call("POST", "/url", {"url": url})
+
+    def run(self, script, *arguments):
+        """Run the body of a function in the page; returns its result."""
+        return self.call("POST", "/execute/sync", {"script": script, "args": arguments})

@@ -1,0 +1,282 @@
+#!/usr/bin/env python3
+"""How /v1/changes reaches its clients: formats, protocols, resuming, crowds and faults."""
+import base64
+import contextlib
+import http.client
+import json
+import os
+import resource
+import signal
+import socket
+import sys
+
+import acls
+from agents import ROOT, have, wait_for
+from federation import contains, same
+from https_client import Http2, Server, certificates
+from tap import Skip
+
+sys.path.append(os.path.join(ROOT, "tests/browser"))
+from driver import Browser, have_browser
+
+EVENTS = {"Accept": "text/event-stream"}
+
+
+class Stream:
+    """A client of either format. `id` is what a browser would resume with."""
+
+    def __init__(self, agent, query="", headers=None, version="1.1", connection=None):
+        self.socket = connection or socket.create_connection((agent.address, 8500), 60)
+        fields = "".join(f"{name}: {value}\r\n" for name, value in (headers or {}).items())
+        self.socket.sendall(f"GET /v1/changes?{query} HTTP/{version}\r\nHost: a\r\n{fields}\r\n".encode())
+        self.answer = http.client.HTTPResponse(self.socket)
+        self.answer.begin()
+        self.id = None
+
+    def close(self):
+        self.answer.close()
+        self.socket.close()
+
+    def next(self):
+        for line in self.answer:
+            if line.startswith(b"id: "):
+                self.id = int(line[4:])
+            elif line.startswith((b"{", b"data: ")):
+                return json.loads(line.removeprefix(b"data: "))
+        raise AssertionError(f"the stream has ended, status {self.answer.status}")
+
+    def keys(self, count):
+        return [self.next().get("Key") for _ in range(count)]
+
+    def ready(self):
+        same(self.next()["Kind"], "ready")
+        return self
+
+
+def alone(f, **settings):
+    server = f.server("ours", "s", "dc1", limits={"http_max_conns_per_client": 0},
+                      telemetry={"prometheus_retention_time": "1h", "disable_hostname": True}, **settings)
+    server.wait_for_path("dc1")
+    return server
+
+
+def write(agent, keys, size=8):
+    """Give the keys a new value in one write; returns its index."""
+    value = base64.b64encode(os.urandom(size)).decode()
+    done = agent.call("PUT", "txn", [{"KV": {"Verb": "set", "Key": key, "Value": value}} for key in keys])
+    return done["Results"][0]["KV"]["ModifyIndex"]
+
+
+def metric(agent, name):
+    lines = agent.call("GET", "agent/metrics?format=prometheus").decode().splitlines()
+    return sum(float(line.split()[1]) for line in lines if line.startswith(f"consul_proconsul_changes_{name} "))
+
+
+def refused(stream, status, words):
+    same(stream.answer.status, status)
+    contains(stream.answer.read().decode(), words)
+
+
+def formats(f):
+    server = alone(f, http_config={"response_headers": {"Access-Control-Allow-Origin": "*"}})
+    lines = Stream(server, "key=a&pretty", {"Accept-Encoding": "gzip"}).ready()
+    events = Stream(server, "key=a", {"Accept": "text/html, Text/Event-Stream;q=0.9"}).ready()
+    old = Stream(server, "key=a", {"Connection": "keep-alive"}, "1.0").ready()
+    same(lines.answer.headers["Content-Type"], "application/x-ndjson")
+    same(events.answer.headers["Content-Type"], "text/event-stream")
+    same(events.answer.headers["Access-Control-Allow-Origin"], "*")
+    same([old.answer.headers[name] for name in ("Transfer-Encoding", "Connection")], [None, None])
+    index = write(server, "ab")
+    change = lines.next()
+    same((change["Index"], change["Key"]), (index, "a"))
+    same((events.next(), events.id, old.next()), (change, index, change))
+    same(lines.answer.readline(), b"\n")
+    same(events.answer.read(4), b"\n:\n\n")
+    write(server, "a")
+    same([stream.keys(1) for stream in (lines, events, old)], [["a"]] * 3)
+
+
+def parameters(f):
+    server = alone(f)
+    for query, words in (("kind=cheese", "cheese"), ("index=-1", 'index "-1": invalid syntax'),
+                         ("index=" + "9" * 20, "out of range"), ("initial=maybe", "true or false"),
+                         ("filter=%3D%3D", "Invalid request"), ("key=%zz", "URL escape"),
+                         ("stale&consistent", "stale"), ("ns=a", "Namespaces"), ("key=a&" * 16384, "16384")):
+        refused(Stream(server, query), 400, words)
+    refused(Stream(server, "", {"Last-Event-ID": "x"}), 400, "Last-Event-ID")
+    failed = Stream(server, "dc=none")
+    refused(failed, 500, "No path to datacenter")
+    Stream(server, "initial=false", connection=failed.socket).ready()
+    many = Stream(server, "&".join(f"key={n}" for n in range(3000))).ready()
+    write(server, ["3000", "2999"])
+    same(many.keys(1), ["2999"])
+
+
+def resuming(f):
+    """Break off after every event of the state, and of a write that fills several pages."""
+    server = alone(f)
+    write(server, ["k/a", "k/b"])
+    stream = Stream(server, "prefix=k/&initial", EVENTS)
+
+    def resumed():
+        return Stream(server, "prefix=k/&initial", {**EVENTS, "Last-Event-ID": stream.id})
+
+    for key in "k/a", "k/b":
+        same(stream.keys(1), [key])
+        again = resumed()
+        same([again.next()["Kind"] for _ in range(4)], ["reset", "kv", "kv", "ready"])
+    stream.ready()
+    keys = [f"k/{n}" for n in range(6)]
+    index = write(server, keys, 60_000)
+    for key in keys:
+        same(resumed().keys(len(keys)), keys)
+        change = stream.next()
+        same((change["Key"], "More" in change), (key, key != keys[-1]))
+    same(stream.id, index)
+    resumed().ready()
+
+
+def https(f):
+    address = f.network.address(f.first)
+    certificates(f.folder, address)
+    server = Server("ours", address, f.folder)
+    server.configure()
+    server.start()
+    with contextlib.ExitStack() as held:
+        held.callback(server.kill)
+        server.wait()
+        one = Stream(server, "key=a", connection=server.connect()).ready()
+        two = held.enter_context(Http2(server, window=1000))
+        fast, slow, gone = (two.open("/v1/changes?key=a") for _ in range(3))
+        two.until(lambda: all(b"ready" in two.bodies[stream] for stream in (fast, slow, gone)))
+        for _ in range(3):
+            assert server.put("/v1/kv/a", os.urandom(200_000))
+        changes = [one.next() for _ in range(3)]
+        two.cancel(gone)
+        for stream in fast, slow:
+            two.grant(stream, 1 << 30)
+            two.until(lambda: two.bodies[stream].count(b"}\n") == 4)
+            assert [json.loads(line) for line in two.bodies[stream].split()[1:]] == changes
+
+
+def sharing(f):
+    server = alone(f)
+    streams = [Stream(server, query).ready() for query in ("prefix=k&key=a", "key=a&prefix=k") * 50]
+    write(server, "a")
+    same([stream.keys(1) for stream in streams], [["a"]] * 100)
+    before, keys = metric(server, "reads"), [f"k{n:04}" for n in range(640)]
+    for at in range(0, len(keys), 64):
+        write(server, keys[at:at + 64])
+    same(metric(server, "streams"), 100)
+    for stream in streams:
+        same(stream.keys(len(keys)), keys)
+        stream.close()
+    assert 0 < metric(server, "reads") - before < 50
+    wait_for("no streams", lambda: metric(server, "streams") == 0)
+
+
+def stalled(f, count, kept, is_reset):
+    """Write more than httpd keeps, while all streams but one do not read."""
+    server = alone(f, history={"max_bytes": kept})
+    fast, *slow = [Stream(server, "key=a").ready() for _ in range(1 + count)]
+    before, indexes = server.pss_mib(), []
+    for _ in range(40):
+        indexes.append(write(server, "a", 150_000))
+        same(fast.next()["Index"], indexes[-1])
+    assert server.pss_mib() - before < 300, "each stream has a copy"  # sanitizers need most of this
+    told = [slow[0].next()]
+    while told[-1]["Index"] < indexes[-1]:
+        told.append(slow[0].next())
+    if is_reset:
+        same(told.pop()["Kind"], "reset")
+        same(slow[0].next()["New"]["ModifyIndex"], indexes[-1])
+        slow[0].ready()
+        del indexes[len(told):]
+    same([change["Index"] for change in told], indexes)
+    index = write(server, "a")
+    same([stream.next()["Index"] for stream in (fast, slow[0])], [index] * 2)
+
+
+def faults(f):
+    servers = [f.server("ours", f"s{n}", "dc1", 3) for n in range(3)]
+    client = f.client("ours", "c", "dc1")
+    for agent in f.agents:
+        agent.wait_for_path("dc1")
+    streams = [(agent, Stream(agent, query).ready()) for agent in f.agents
+               for query in ("prefix=k", "prefix=k&stale")]
+
+    def leader():
+        address = wait_for("a leader", lambda: client.get("/v1/status/leader"))
+        return next(server for server in servers if address == server.address + ":8300")
+
+    def kill(agent, daemon):
+        os.kill(agent.daemon(daemon), signal.SIGKILL)
+
+    for number, fault in enumerate((
+            lambda: client.call("PUT", "agent/reload"), lambda: kill(client, "catalogd"),
+            lambda: kill(client, "raftd"), lambda: kill(leader(), "catalogd"), lambda: leader().kill())):
+        fault()
+        wait_for("a write", lambda: client.put(f"/v1/kv/k{number}", b"1"), 60)
+        for agent, stream in streams:
+            if agent.running():
+                change = stream.next()
+                assert change.get("Key") == f"k{number}", f"{agent.name}, fault {number}: {change}"
+
+
+def tokens(f):
+    server = alone(f, **acls.settings({"default": acls.MASTER}))
+    token = acls.token(server, acls.policy(server, "b", 'key "b" { policy = "read" }'))
+    secret = {"X-Consul-Token": token["SecretID"]}
+    full, narrow = Stream(server, "kind=kv").ready(), Stream(server, "kind=kv", secret).ready()
+    write(server, "ab")
+    same((full.keys(2), narrow.keys(1)), (["a", "b"], ["b"]))
+    server.call("DELETE", "acl/token/" + token["AccessorID"])
+    same(narrow.next(), {"Kind": "error", "Reason": acls.NOT_FOUND})
+    same(narrow.answer.read(), b"")
+    refused(Stream(server, "", secret, connection=narrow.socket), 403, acls.NOT_FOUND)
+
+
+def under_consul(f):
+    if not have("real"):
+        raise Skip("no real Consul")
+    f.server("real", "s", "dc1")
+    client = f.client("ours", "c", "dc1")
+    client.wait_for_path("dc1")
+    refused(Stream(client), 501, "/v1/changes is not offered by the servers")
+    assert client.put("/v1/kv/after")
+
+
+def event_source(f):
+    if not have_browser():
+        raise Skip("no chromium")
+    server = alone(f)
+    write(server, ["k1"])
+    with Browser() as browser:
+        browser.open(f"http://{server.address}:8500/")
+        browser.run("""
+            window.told = [];
+            const source = new EventSource("/v1/changes?prefix=k&initial");
+            for (const kind of ["kv", "reset"])
+                source.addEventListener(kind, event => told.push(JSON.parse(event.data).Key));""")
+        acls.soon(lambda: browser.run("return told"), ["k1"])
+        write(server, ["k2", "k3"])
+        acls.soon(lambda: browser.run("return told"), ["k1", "k2", "k3"])
+        os.kill(server.daemon("httpd"), signal.SIGKILL)
+        wait_for("a write", lambda: server.put("/v1/kv/k4", b"1"))
+        acls.soon(lambda: browser.run("return told"), ["k1", "k2", "k3", "k4"])
+
+
+if __name__ == "__main__":
+    resource.setrlimit(resource.RLIMIT_NOFILE, [resource.getrlimit(resource.RLIMIT_NOFILE)[1]] * 2)
+    acls.tell({
+        "lines, events and HTTP/1.0 tell the same, with heartbeats": [formats],
+        "streams outlive a reload, and kill -9 of daemons and the leader": [faults],
+        "a browser's EventSource resumes by itself": [event_source],
+        "bad parameters are refused by name": [parameters],
+        "resuming at any event loses nothing": [resuming],
+        "HTTPS and HTTP/2, with a closed window": [https],
+        "100 equal streams share their calls": [sharing],
+        "a stalled stream catches up from the log": [stalled, 1, 64 << 20, False],
+        "1,000 stalled streams delay nobody, and are reset": [stalled, 1000, 2 << 20, True],
+        "tokens share nothing, and a deleted one ends its stream": [tokens],
+        "under Consul's servers the stream is refused": [under_consul]})
