@@ -48,7 +48,7 @@ struct server_call {
 /* The services of Consul's RPC server. The error for an unknown method depends
  * on whether its service is known. */
 static const char *const services[] = { "ACL", "AutoEncrypt", "Catalog",
-	"ConfigEntry", "ConnectCA", "Coordinate", "DiscoveryChain",
+	"Changes", "ConfigEntry", "ConnectCA", "Coordinate", "DiscoveryChain",
 	"FederationState", "Health", "Intention", "Internal", "KVS", "Operator",
 	"PreparedQuery", "Session", "Status", "Txn" };
 
