@@ -10,7 +10,7 @@ agent and all its processes) is more reliable than rates. A sample with
 errors fails its row. Loads come from wrk and dnsperf.
 
 Rows: start memory put get health filter near query cached dns, acl (acl.py),
-wake quiet (wake.py), of HTTPS (https.py):
+flood (flood.py), wake quiet (wake.py), of HTTPS (https.py):
 https-get https-handshake https-idle, and of clusters
 (cluster.py): c3-start c3-put c3-get c3-kill c3-stop client clients large. The real Consul is CONSUL_REAL,
 ours that of PROCONSUL_BUILD, or of build/.
@@ -30,6 +30,7 @@ import time
 
 import acl
 import cluster
+import flood
 import https
 import wake
 from agents import binary, have
@@ -241,8 +242,8 @@ def main():
     parser.add_argument("--clients", type=int, default=100)
     parser.add_argument("rows", nargs="*")
     options = parser.parse_args()
-    rows = options.rows or [*ALONE, "acl", *wake.ROWS, *https.ROWS, *cluster.ROWS]
-    unknown = [row for row in rows if row not in [*ALONE, "acl", *wake.ROWS, *https.ROWS, *cluster.ROWS]]
+    rows = options.rows or [*ALONE, "acl", "flood", *wake.ROWS, *https.ROWS, *cluster.ROWS]
+    unknown = [row for row in rows if row not in [*ALONE, "acl", "flood", *wake.ROWS, *https.ROWS, *cluster.ROWS]]
     if unknown:
         parser.error("no such row: " + ", ".join(unknown))
     kinds = [kind for kind in ("real", "ours") if have(kind)]
@@ -255,6 +256,8 @@ def main():
         fine &= all([report(*line) for kind in kinds
                      for line in acl.lines(kind, options, sys.modules[__name__])])
     fine &= all([report(*line) for line in wake.lines(rows, kinds, options, sys.modules[__name__])])
+    if "flood" in rows:
+        fine &= flood.run(report)
     fine &= https.run(rows, kinds, options, report)
     return 0 if cluster.run([row for row in cluster.ROWS if row in rows], kinds, options,
                             report) and fine else 1
