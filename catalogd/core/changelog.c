@@ -127,13 +127,14 @@ trim_one(struct state *s, enum track track, size_t share, struct wall oldest)
 	return (true);
 }
 
-/* Each new change earns a step, so that trimming keeps up with any load. */
+/* Each new change earns a step, so that trimming keeps up with any load.
+ * The steps are spent over several calls, because one entry may earn many. */
 bool
 changelog_trim(struct state *s, size_t bytes_max, struct wall oldest)
 {
-	size_t steps = TRIM_STEPS + s->log.noted_count;
+	size_t earned = s->log.trim_credit / 8, steps = TRIM_STEPS + earned;
 
-	s->log.noted_count = 0;
+	s->log.trim_credit -= earned;
 	for (enum track t = 0; t < TRACK_COUNT; t++)
 		while (trim_one(s, t, bytes_max / 16 * shares[t], oldest))
 			if (--steps == 0)
@@ -419,6 +420,6 @@ changelog_note(struct state *s, const struct write_stamp *stamp)
 		btree_deinit(&n.seen[table]);
 		btree_deinit(&n.created[table]);
 	}
-	s->log.noted_count += n.sequence;
+	s->log.trim_credit += n.sequence;
 	s->log.end = s->index;
 }

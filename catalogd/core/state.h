@@ -89,7 +89,7 @@ struct changelog {
 	uint64_t starts[TRACK_COUNT];
 	uint64_t end;
 	size_t bytes[TRACK_COUNT];
-	size_t noted_count; /* changes since the last changelog_trim() */
+	size_t trim_credit; /* see changelog_trim() */
 };
 
 struct state {

@@ -1,0 +1,410 @@
+/* The change log: what it notes, its bounds, and its records in snapshots. */
+#include "catalogd/core/changelog.h"
+#include "catalogd/core/stamp.h"
+#include "common/data/msgpack.h"
+#include "fixture.h"
+
+#define ID   "11111111-2222-3333-4444-555555555555"
+#define KEYS TRACK_BIT(TRACK_KEYS)
+#define EVER ((struct wall){ 0 })
+
+/* Note the entry with this index, as made at that second. Returns the number of
+ * its changes. */
+static size_t
+noted(struct world *w, uint64_t index)
+{
+	const struct write_stamp stamp = { { (int64_t)index, 0 }, T(ID),
+		T("::1") };
+	struct changelog_cursor cursor;
+	size_t count = 0;
+
+	changelog_note(&w->s, &stamp);
+	changelog_seek(&cursor, &w->s, TRACKS_ALL, index, 0);
+	for (const struct change_row *c; (c = changelog_next(&cursor)) != NULL;
+	     count++)
+		CHECK_EQ(c->sequence, count);
+	return (count);
+}
+
+static const struct change_row *
+first(const struct world *w, unsigned tracks, uint64_t index)
+{
+	struct changelog_cursor cursor;
+
+	changelog_seek(&cursor, &w->s, tracks, index, 0);
+	return (changelog_next(&cursor));
+}
+
+static void
+trim(struct world *w, size_t bytes_max, struct wall oldest)
+{
+	while (changelog_trim(&w->s, bytes_max, oldest))
+		;
+}
+
+static uint64_t
+output_put(struct world *w, const char *output)
+{
+	struct health_check check = {
+		.node = T("n"), .check_id = T("c"), .output = T(output)
+	};
+	struct register_request r = {
+		.node = T("n"), .skip_node_update = true, .check = &check
+	};
+
+	return (apply(w, FSM_REGISTER, &register_request_type, &r));
+}
+
+static uint64_t
+query_put(struct world *w, const char *service)
+{
+	struct prepared_query query = { .id = T(ID),
+		.service.service = T(service) };
+	struct prepared_query_request r = { .op = T("update"),
+		.query = &query };
+
+	return (apply(w, FSM_QUERY, &prepared_query_request_type, &r));
+}
+
+/* Apply a transaction, given as verbs and keys. */
+static uint64_t
+txn_do(struct world *w, const char *const *words)
+{
+	struct txn_kv_op kv[8];
+	struct txn_op ops[8];
+	struct txn_request r = { .ops.items = ops };
+
+	for (size_t i = 0; *words != NULL; i++, words += 2) {
+		kv[i] = (struct txn_kv_op){ .verb = T(words[0]),
+			.dir_ent = {
+			    .key = T(words[1]), .flags = w->index + i } };
+		ops[r.ops.count++] = (struct txn_op){ .kv = &kv[i] };
+	}
+	return (apply(w, FSM_TXN, &txn_request_type, &r));
+}
+#define TXN(w, ...) txn_do(w, (const char *const[]){ __VA_ARGS__, NULL })
+
+static void
+keys_put(struct world *w, const char *prefix, unsigned count)
+{
+	for (unsigned i = 0; i < count; i++) {
+		struct dir_entry e = { .key = arena_printf(
+					   &w->arena, "%s%05u", prefix, i) };
+
+		state_put(&w->s, row_of_kv(&e));
+	}
+}
+
+static void
+test_equal_writes_are_no_changes(void)
+{
+	struct world w;
+
+	world_init(&w);
+	for (size_t round = 0; round < 2; round++) {
+		size_t count = round == 0;
+
+		CHECK_EQ(noted(&w, node_put(&w, "n", "10.0.0.1")), count);
+		CHECK_EQ(
+		    noted(&w, service_put(&w, "n", "w1", "web", 1)), count);
+		CHECK_EQ(noted(&w, output_put(&w, "a")), count);
+		CHECK_EQ(noted(&w, query_put(&w, "web")), count);
+		CHECK_EQ(noted(&w, kv_do(&w, "set", "k", "v", "")), count);
+	}
+	CHECK_EQ(noted(&w, TXN(&w, "set", "x", "delete", "x")), 0);
+	CHECK_EQ(noted(&w, TXN(&w, "set", "x", "get", "missing")), 0);
+	CHECK_EQ(noted(&w, TXN(&w, "set", "k", "set", "k")), 1);
+	CHECK_EQ(noted(&w, output_put(&w, "b")), 1);
+	CHECK_EQ(first(&w, TRACK_BIT(TRACK_OUTPUT), 0)->index, w.index);
+	CHECK(slice_is(
+	    first(&w, TRACKS_ALL, w.index)->services.items[0].value, "web"));
+	world_deinit(&w);
+}
+
+static void
+test_mass_deletes(void)
+{
+	struct world w;
+
+	world_init(&w);
+	keys_put(&w, "a/", 3000);
+	keys_put(&w, "b/", 3000);
+	keys_put(&w, "c/", CHANGELOG_CUT_MAX + 3000);
+	CHECK_EQ(noted(&w, TXN(&w, "delete-tree", "a/", "get", "missing")), 0);
+	CHECK_EQ(noted(&w, TXN(&w, "set", "a/new", "delete-tree", "a/", "set",
+			       "b/new", "delete-tree", "b/", "set", "a/02999")),
+	    6000);
+	CHECK_EQ(changelog_start(&w.s, KEYS), 0);
+	CHECK_EQ(noted(&w, kv_do(&w, "delete-tree", "c/", "", "")), 0);
+	CHECK_EQ(changelog_start(&w.s, KEYS), w.index);
+	CHECK_EQ(changelog_start(&w.s, TRACKS_ALL & ~KEYS), 0);
+	trim(&w, SIZE_MAX, EVER);
+	CHECK_EQ(w.s.log.bytes[TRACK_KEYS], 0);
+	world_deinit(&w);
+}
+
+static void
+test_noise_spares_the_keys(void)
+{
+	struct world w;
+
+	world_init(&w);
+	noted(&w, kv_do(&w, "set", "k", "v", ""));
+	for (int i = 0; i < 200; i++) {
+		noted(&w, output_put(&w, i % 2 ? "a" : "b"));
+		noted(&w, session_put(&w, ID, "n", "", "release"));
+		noted(&w, session_end_of(&w, ID));
+	}
+	trim(&w, 65536, EVER);
+	CHECK_EQ(changelog_start(&w.s, KEYS | TRACK_BIT(TRACK_CATALOG)), 0);
+	for (enum track t = TRACK_SESSIONS; t <= TRACK_OUTPUT; t++) {
+		CHECK(w.s.log.bytes[t] > 2048);
+		CHECK(w.s.log.bytes[t] <= 4096);
+	}
+	world_deinit(&w);
+}
+
+static void
+test_whole_entries_are_trimmed(void)
+{
+	struct world w;
+
+	world_init(&w);
+	for (int i = 0; i < 10; i++)
+		noted(&w, TXN(&w, "set", "a", "set", "b", "set", "c"));
+	trim(&w, SIZE_MAX, (struct wall){ 104, 0 });
+	CHECK_EQ(changelog_start(&w.s, KEYS), 103);
+	for (size_t bytes = 16000; first(&w, KEYS, 0) != NULL; bytes -= 100) {
+		CHECK_EQ(
+		    first(&w, KEYS, 0)->index, changelog_start(&w.s, KEYS) + 1);
+		CHECK_EQ(first(&w, KEYS, 0)->sequence, 0);
+		trim(&w, bytes, EVER);
+	}
+	CHECK_EQ(changelog_start(&w.s, KEYS), changelog_end(&w.s));
+	world_deinit(&w);
+}
+
+static void
+test_stamps(void)
+{
+	const struct write_stamp stamp = { { 1800000000, 44999999 }, T(ID),
+		T("::1") };
+	struct kvs_request r = { .op = T("set"), .dir_ent.key = T("k") };
+	struct write_stamp got = { 0 };
+	struct buf bytes = { 0 };
+	struct world w;
+
+	world_init(&w);
+	stamp_entry(&bytes, FSM_KVS, &kvs_request_type, &r, &stamp);
+	CHECK(stamp_of_entry(buf_slice(&bytes), &got));
+	CHECK_EQ(got.time.seconds, 1800000000);
+	CHECK_EQ(got.time.ns, 44000000);
+	CHECK(slice_is(got.accessor, ID) && slice_is(got.address, "::1"));
+	CHECK(!stamp_of_entry(slice(bytes.data, 30), &got));
+	CHECK_EQ(fsm_apply(&w.s, 1, buf_slice(&bytes), &w.result), ERR_OK);
+	CHECK(entry(&w, "k") != NULL);
+	buf_deinit(&bytes);
+	world_deinit(&w);
+}
+
+/* --- Random histories. --- */
+
+#define EITHER(a, b) (random() % 2 ? (a) : (b))
+
+static uint64_t
+random_write(struct world *w)
+{
+	const char *node = EITHER("n", "m"), *id = EITHER("x", "y");
+	const char *key = EITHER(EITHER("a", "ab"), EITHER("b", "bc"));
+
+	switch (random() % 9) {
+	case 0:
+		return (service_put(w, node, id, "web", EITHER(1, 2)));
+	case 1:
+		return (check_put(w, node, id, EITHER("", id),
+		    EITHER("passing", "critical")));
+	case 2:
+		return (deregister(w, node, EITHER("", id), EITHER("", id)));
+	case 3:
+		return (output_put(w, id));
+	case 4:
+		return (query_put(w, id));
+	case 5:
+		if (state_count(&w->s, TABLE_SESSIONS) > 0)
+			return (session_end_of(w, ID));
+		return (
+		    session_put(w, ID, node, "", EITHER("release", "delete")));
+	case 6:
+		return (TXN(w, "set", key, "delete-tree", EITHER("a", "b"),
+		    "set", "a"));
+	default:
+		return (kv_do(
+		    w, EITHER("set", EITHER("lock", "delete")), key, id, ID));
+	}
+}
+
+/* Checks and queries may have been stored again since, unchanged. */
+static bool
+is_same(struct state *s, const struct row *a, const struct row *b)
+{
+	if (a == b || a == NULL || b == NULL)
+		return (a == b);
+	if (a->table == TABLE_CHECKS)
+		return (check_same(s, CHECK_OF(a), CHECK_OF(b)));
+	return (a->table == TABLE_QUERIES &&
+		slice_equal(QUERY_OF(a)->service.service,
+		    QUERY_OF(b)->service.service));
+}
+
+/* Replay tracks from nothing: each change goes on from the one before, and the
+ * last ones give the state. Returns the number of rows. */
+static size_t
+replay(struct state *s, unsigned tracks)
+{
+	struct btree tables[TABLE_COUNT] = { 0 };
+	struct changelog_cursor cursor;
+	size_t count = 0;
+
+	changelog_seek(&cursor, s, tracks, 0, 0);
+	for (const struct change_row *c;
+	     (c = changelog_next(&cursor)) != NULL;) {
+		const struct row *row = change_subject(c);
+		struct btree *table = &tables[row->table];
+
+		CHECK(is_same(s, btree_find(table, row->keys[0]), c->old));
+		btree_remove(table, row->keys[0]);
+		if (c->new != NULL)
+			btree_put(table, row->keys[0], c->new);
+	}
+	for (enum table t = 0; t < TABLE_COUNT; t++) {
+		const struct row *row;
+
+		for (size_t i = 0; (row = btree_at(&tables[t], i)) != NULL;
+		     i++, count++)
+			CHECK(is_same(s, state_find_same(s, row), row));
+		btree_deinit(&tables[t]);
+	}
+	return (count);
+}
+
+static struct buf
+saved(const struct state *s)
+{
+	struct snapshot *snap = snapshot_take(s);
+	struct buf bytes = { 0 };
+
+	snapshot_put_changelog(snap);
+	while (snapshot_write(snap, 1000, &bytes))
+		;
+	snapshot_free(snap);
+	return (bytes);
+}
+
+/* Returns the end of a snapshot, from the first field of the change log on. */
+static struct slice
+log_in(const struct buf *bytes)
+{
+	const uint8_t *at = memmem(bytes->data, bytes->size, "ChangeLog", 9);
+
+	return (slice_tail(buf_slice(bytes), (size_t)(at - bytes->data)));
+}
+
+/* Returns whether the change log was loaded, too. */
+static bool
+load(struct state *s, const struct buf *bytes)
+{
+	struct snapshot_load loading;
+	struct buf why = { 0 };
+
+	state_init(s);
+	snapshot_load_init(&loading, s);
+	CHECK_EQ(snapshot_load_piece(&loading, buf_slice(bytes), true, &why),
+	    ERR_OK);
+	snapshot_load_deinit(&loading);
+	buf_deinit(&why);
+	return (!loading.changelog.has_failed);
+}
+
+static void
+test_random_histories(void)
+{
+	static const enum table logged[] = { TABLE_NODES, TABLE_SERVICES,
+		TABLE_CHECKS, TABLE_KV, TABLE_SESSIONS, TABLE_QUERIES };
+
+	for (unsigned seed = 1; seed <= 20; seed++) {
+		struct buf bytes, again;
+		struct state loaded;
+		struct world w;
+		size_t count = 0;
+
+		srandom(seed);
+		world_init(&w);
+		for (int i = 0; i < 500; i++)
+			noted(&w, random_write(&w));
+		for (size_t i = 0; i < sizeof(logged) / sizeof(*logged); i++)
+			count += state_count(&w.s, logged[i]);
+		CHECK_EQ(replay(&w.s, TRACKS_ALL), count);
+		bytes = saved(&w.s);
+		CHECK(load(&loaded, &bytes));
+		CHECK_EQ(replay(&loaded, KEYS), state_count(&w.s, TABLE_KV));
+		for (enum order o = ORDER_CHANGES; o < ORDER_COUNT; o++)
+			CHECK_EQ(btree_count(&loaded.orders[o]),
+			    btree_count(&w.s.orders[o]));
+		again = saved(&loaded);
+		CHECK(slice_equal(log_in(&bytes), log_in(&again)));
+		buf_deinit(&bytes);
+		buf_deinit(&again);
+		state_deinit(&loaded);
+		world_deinit(&w);
+	}
+}
+
+static void
+test_damaged_logs_spare_the_state(void)
+{
+	size_t dropped = 0;
+	struct reader in;
+	struct slice part;
+	struct buf bytes;
+	struct world w;
+
+	world_init(&w);
+	noted(&w, service_put(&w, "n", "w1", "web", 1));
+	noted(&w, output_put(&w, "a"));
+	noted(&w, query_put(&w, "web"));
+	noted(&w, session_put(&w, ID, "n", "", "release"));
+	noted(&w, kv_do(&w, "set", "k", "1", ""));
+	noted(&w, kv_do(&w, "set", "k", "2", ""));
+	bytes = saved(&w.s);
+	in = reader(slice_tail(log_in(&bytes), strlen("ChangeLog")));
+	part = unpack_raw(&in);
+	for (size_t i = 0; i < part.size; i++) {
+		uint8_t *byte = bytes.data + (part.data - bytes.data) + i;
+		struct state loaded;
+
+		*byte ^= 1U << i % 8;
+		if (!load(&loaded, &bytes)) {
+			CHECK_EQ(changelog_end(&loaded), 0);
+			dropped++;
+		}
+		CHECK(kv_find(&loaded, T("k")) != NULL);
+		*byte ^= 1U << i % 8;
+		state_deinit(&loaded);
+	}
+	CHECK(dropped > 100);
+	buf_deinit(&bytes);
+	world_deinit(&w);
+}
+
+int
+main(void)
+{
+	RUN(test_equal_writes_are_no_changes);
+	RUN(test_mass_deletes);
+	RUN(test_noise_spares_the_keys);
+	RUN(test_whole_entries_are_trimmed);
+	RUN(test_stamps);
+	RUN(test_random_histories);
+	RUN(test_damaged_logs_spare_the_state);
+	return (tap_done());
+}
