@@ -211,9 +211,11 @@ track_of(struct state *s, const struct row *old, const struct row *new)
 {
 	if (old == NULL)
 		return (new == NULL ? NO_TRACK : changelog_track(new->table));
-	if (new != NULL &&new->table == TABLE_CHECKS)
+	if (new == NULL)
+		return (changelog_track(old->table));
+	if (old->table == TABLE_CHECKS)
 		return (track_of_check(s, old, new));
-	if (new != NULL &&new->table == TABLE_QUERIES && query_same(old, new))
+	if (old->table == TABLE_QUERIES && query_same(old, new))
 		return (NO_TRACK);
 	return (changelog_track(old->table));
 }
@@ -307,8 +309,9 @@ of_node(struct row *check)
 static bool
 has_stayed(const struct row *old, const struct row *new)
 {
-	return (old != NULL && new != NULL &&slice_equal(SERVICE_OF(old)->name,
-					  SERVICE_OF(new)->name));
+	if (old == NULL || new == NULL)
+		return (false);
+	return (slice_equal(SERVICE_OF(old)->name, SERVICE_OF(new)->name));
 }
 
 /* A service that leaves loses the checks that its node had before the entry. */

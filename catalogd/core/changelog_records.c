@@ -286,6 +286,20 @@ is_oldest(
 	return (first == NULL || slice_compare(key, first->keys[0]) < 0);
 }
 
+/* Returns whether changelog_note() could have put this change in this track. */
+static bool
+is_possible(enum track track, const struct change_row *change)
+{
+	const struct row *row = change_subject(change);
+
+	if (row == NULL)
+		return (false);
+	if (row->table == TABLE_CHECKS)
+		return (track == TRACK_CATALOG || track == TRACK_OUTPUT);
+	return (track == changelog_track(row->table) &&
+		change->services.count == 0);
+}
+
 static void
 change_read(struct changelog_loader *l, struct state *s, struct reader *in)
 {
@@ -305,8 +319,8 @@ change_read(struct changelog_loader *l, struct state *s, struct reader *in)
 		change.new = key_before(l, s, unpack_raw(in));
 	else
 		change.new = key_before(l, s, KV_OF(change.old)->key);
-	if (in->has_failed || change_subject(&change) == NULL ||
-	    is_key != (track == TRACK_KEYS) || !is_oldest(s, track, &change)) {
+	if (in->has_failed || !is_possible(track, &change) ||
+	    !is_oldest(s, track, &change)) {
 		reader_fail(in);
 		row_drop(change.old);
 		row_drop(change.new);

@@ -130,6 +130,10 @@ service_join(
 	if (row == NULL)
 		return (state_refuse(s, "Missing service registration"));
 	*of = SERVICE_OF(row);
+	/* Consul copies them from a snapshot's service, too. A check would then
+	 * change on one server alone, and no stream would tell of it. */
+	if (s->is_loading)
+		return (ERR_OK);
 	check->service_name = (*of)->name;
 	check->service_tags = (*of)->tags;
 	return (ERR_OK);

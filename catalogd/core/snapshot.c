@@ -43,8 +43,8 @@ snapshot_take(const struct state *s)
 	struct snapshot *snap = xcalloc(1, sizeof(*snap));
 
 	state_init_copy(&snap->state, s);
-	for (enum table table = 0; table < TABLE_COUNT; table++)
-		snap->rows_left += state_count(s, table);
+	for (size_t stage = 0; stage < STAGES; stage++)
+		snap->rows_left += btree_count(&s->orders[sequence[stage]]);
 	buf_put_u8(&snap->tail, FSM_CHUNKING);
 	pieces_write(&s->pieces, &snap->tail);
 	arena_init(&snap->arena);

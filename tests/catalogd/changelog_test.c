@@ -107,17 +107,16 @@ test_equal_writes_are_no_changes(void)
 		CHECK_EQ(noted(&w, node_put(&w, "n", "10.0.0.1")), count);
 		CHECK_EQ(
 		    noted(&w, service_put(&w, "n", "w1", "web", 1)), count);
-		CHECK_EQ(noted(&w, output_put(&w, "a")), count);
+		CHECK_EQ(
+		    noted(&w, output_put(&w, "a")), 2 * count); /* and web's */
 		CHECK_EQ(noted(&w, query_put(&w, "web")), count);
 		CHECK_EQ(noted(&w, kv_do(&w, "set", "k", "v", "")), count);
 	}
 	CHECK_EQ(noted(&w, TXN(&w, "set", "x", "delete", "x")), 0);
 	CHECK_EQ(noted(&w, TXN(&w, "set", "x", "get", "missing")), 0);
 	CHECK_EQ(noted(&w, TXN(&w, "set", "k", "set", "k")), 1);
-	CHECK_EQ(noted(&w, output_put(&w, "b")), 1);
+	CHECK_EQ(noted(&w, output_put(&w, "b")), 2);
 	CHECK_EQ(first(&w, TRACK_BIT(TRACK_OUTPUT), 0)->index, w.index);
-	CHECK(slice_is(
-	    first(&w, TRACKS_ALL, w.index)->services.items[0].value, "web"));
 	world_deinit(&w);
 }
 
@@ -219,7 +218,8 @@ random_write(struct world *w)
 
 	switch (random() % 9) {
 	case 0:
-		return (service_put(w, node, id, "web", EITHER(1, 2)));
+		return (service_put(
+		    w, node, id, EITHER("web", "db"), EITHER(1, 2)));
 	case 1:
 		return (check_put(w, node, id, EITHER("", id),
 		    EITHER("passing", "critical")));
@@ -271,6 +271,8 @@ replay(struct state *s, unsigned tracks)
 		const struct row *row = change_subject(c);
 		struct btree *table = &tables[row->table];
 
+		if (c->services.count > 0)
+			continue;
 		CHECK(is_same(s, btree_find(table, row->keys[0]), c->old));
 		btree_remove(table, row->keys[0]);
 		if (c->new != NULL)
@@ -333,6 +335,7 @@ test_random_histories(void)
 
 	for (unsigned seed = 1; seed <= 20; seed++) {
 		struct buf bytes, again;
+		const struct row *row;
 		struct state loaded;
 		struct world w;
 		size_t count = 0;
@@ -350,6 +353,9 @@ test_random_histories(void)
 		for (enum order o = ORDER_CHANGES; o < ORDER_COUNT; o++)
 			CHECK_EQ(btree_count(&loaded.orders[o]),
 			    btree_count(&w.s.orders[o]));
+		STATE_EACH(&w.s, ORDER_CHECKS, SLICE(""), row)
+			CHECK(
+			    is_same(&w.s, row, state_find_same(&loaded, row)));
 		again = saved(&loaded);
 		CHECK(slice_equal(log_in(&bytes), log_in(&again)));
 		buf_deinit(&bytes);
