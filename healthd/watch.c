@@ -5,6 +5,7 @@
 
 #include "errand.h"
 #include "healthd.h"
+#include "common/data/change_input.h"
 #include "common/data/log.h"
 #include "common/data/secret.h"
 #include "watch.h"
@@ -15,7 +16,8 @@
 /* Multiplied by the square of the failure count. */
 #define RETRY_FIRST   SECONDS(5)
 #define RETRY_MAX     SECONDS(180)
-#define HANDLER_BYTES 4096 /* WatchBufSize */
+#define RETRY_CHANGES MILLISECONDS(250) /* in place of RETRY_FIRST */
+#define HANDLER_BYTES 4096		/* WatchBufSize */
 #define SHELL_DEFAULT "/bin/sh"
 
 struct watch {
@@ -30,6 +32,8 @@ struct watch {
 	unsigned failures;   /* in a row */
 	ev_timer again;
 	struct handling *handling; /* lent; NULL: no handler runs */
+	struct watch_changes changes;
+	struct buf definition; /* to know it again after a reload */
 };
 
 /* A running handler. It may outlive its watch, which a reload ends. */
@@ -40,6 +44,7 @@ struct handling {
 };
 
 static void ask(struct watch *);
+static void proceed(struct watch *);
 
 /* --- The handler. --- */
 
@@ -123,29 +128,27 @@ http_log(const struct handling *run, const struct probe_result *result)
 }
 
 static void
-handling_end(struct handling *run)
+handling_free(struct handling *run)
 {
-	struct watch *w = run->watch;
-
+	if (run->watch != NULL)
+		run->watch->handling = NULL;
 	buf_deinit(&run->label);
 	free(run);
-	if (w == NULL)
-		return;
-	w->handling = NULL;
-	if (w->plan->kind != WATCH_EVENT || w->is_event_heard)
-		ask(w);
 }
 
 static void
 on_handled(void *arg, const struct probe_result *result)
 {
 	struct handling *run = arg;
+	struct watch *w = run->watch;
 
 	if (run->is_http)
 		http_log(run, result);
 	else
 		script_log(run, result);
-	handling_end(run);
+	handling_free(run);
+	if (w != NULL)
+		proceed(w);
 }
 
 static struct slice_list
@@ -185,8 +188,10 @@ headers_of(
 
 	all.items =
 	    arena_array(arena, plan->http.header.count + 2, sizeof(*all.items));
-	all.items[all.count++] =
-	    header_of("Content-Type", SLICE("application/json"), arena);
+	all.items[all.count++] = header_of("Content-Type",
+	    plan->is_batch ? SLICE("application/x-ndjson")
+			   : SLICE("application/json"),
+	    arena);
 	all.items[all.count++] = header_of("X-Consul-Index", index, arena);
 	for (size_t i = 0; i < plan->http.header.count; i++)
 		all.items[all.count++] = plan->http.header.items[i];
@@ -194,54 +199,86 @@ headers_of(
 }
 
 static void
-request_fill(const struct watch_plan *plan, uint64_t index, struct arena *arena,
-    struct probe_request *request)
+request_fill(const struct watch_plan *plan, const struct change_input *input,
+    struct arena *arena, struct probe_request *request)
 {
-	struct slice number =
-	    arena_printf(arena, "%llu", (unsigned long long)index);
-
 	request->kind = PROBE_HANDLER;
 	request->output_max = HANDLER_BYTES;
+	request->input = input->lines;
 	if (plan->is_http) {
 		request->check = plan->http;
-		request->check.header = headers_of(plan, number, arena);
+		request->check.header = headers_of(plan, input->index, arena);
 		request->timeout = plan->http.timeout;
 		return;
 	}
 	request->check.script_args = arguments_of(plan, arena);
-	request->environment.items =
-	    arena_array(arena, 1, sizeof(*request->environment.items));
-	request->environment.items[0] =
-	    arena_printf(arena, "CONSUL_INDEX=%.*s", SLICE_ARGS(number));
-	request->environment.count = 1;
+	request->environment = input->variables;
 }
 
+/* Start the handler. If that fails, w->handling stays NULL. */
 static void
-handle(struct watch *w, uint64_t index)
+handle(struct watch *w, const struct change_input *input, struct arena *arena)
 {
 	struct handling *run = xcalloc(1, sizeof(*run));
 	struct probe_request request = { 0 };
-	struct arena arena;
 	uint64_t number;
 	enum err err;
 
-	arena_init(&arena);
 	run->watch = w;
 	run->is_http = w->plan->is_http;
 	label_put(w->plan, &run->label);
-	request_fill(w->plan, index, &arena, &request);
-	buf_put_u8(&w->last, '\n');
-	request.input = buf_slice(&w->last);
+	request_fill(w->plan, input, arena, &request);
 	w->handling = run;
 	err = errand_start(w->h, &request, on_handled, run, &number);
-	w->last.size--;
-	arena_deinit(&arena);
 	if (err != ERR_OK) {
 		log_error(LOG_NAME, "Failed to run watch handler",
 		    "watch_handler=\"%.*s\" error=\"%s\"",
 		    SLICE_ARGS(buf_slice(&run->label)), err_text(err));
-		handling_end(run);
+		handling_free(run);
 	}
+}
+
+static void
+handle_result(struct watch *w, struct buf *json, uint64_t index)
+{
+	struct slice variable;
+	struct change_input input = { .variables = { &variable, 1 } };
+	struct arena arena;
+
+	arena_init(&arena);
+	buf_put_u8(json, '\n');
+	input.lines = buf_slice(json);
+	input.index = arena_printf(&arena, "%llu", (unsigned long long)index);
+	variable =
+	    arena_printf(&arena, "CONSUL_INDEX=%.*s", SLICE_ARGS(input.index));
+	handle(w, &input, &arena);
+	arena_deinit(&arena);
+}
+
+static void
+handle_changes(struct watch *w)
+{
+	struct change_input input;
+	struct arena arena;
+
+	arena_init(&arena);
+	input = change_input_next(
+	    buf_slice(&w->changes.lines), w->plan->is_batch, &arena);
+	handle(w, &input, &arena);
+	watch_changes_drop(&w->changes, input.lines.size);
+	arena_deinit(&arena);
+}
+
+/* Unless a handler runs, start the next one or send the next query. */
+static void
+proceed(struct watch *w)
+{
+	while (w->handling == NULL &&
+	       watch_changes_are_due(&w->changes, w->plan->is_batch))
+		handle_changes(w);
+	if (w->handling == NULL &&
+	    (w->plan->kind != WATCH_EVENT || w->is_event_heard))
+		ask(w);
 }
 
 /* --- The query. --- */
@@ -249,7 +286,8 @@ handle(struct watch *w, uint64_t index)
 static void
 failed(struct watch *w, struct slice why)
 {
-	struct duration retry = RETRY_FIRST;
+	struct duration retry =
+	    w->plan->kind == WATCH_CHANGES ? RETRY_CHANGES : RETRY_FIRST;
 	struct buf text = { 0 };
 
 	w->failures++;
@@ -269,24 +307,22 @@ failed(struct watch *w, struct slice why)
 	ev_timer_start(w->h->daemon->loop, &w->again);
 }
 
-/* Take a result. Returns true if it was new, so that its handler was
- * started. */
-static bool
+/* Take a result, and start the handler if it is new. */
+static void
 result_take(struct watch *w, struct buf *json, uint64_t index)
 {
 	uint64_t before = w->index;
 	bool is_same;
 
-	w->failures = 0;
 	if (w->has_last && index == before)
-		return (false);
+		return;
 	/* If the index went back, start over from 0. The index of events is a
 	 * hash of the last one, so it has no order. */
 	w->index = index < before && w->plan->kind != WATCH_EVENT ? 0 : index;
 	is_same =
 	    w->has_last && slice_equal(buf_slice(json), buf_slice(&w->last));
 	if (is_same)
-		return (false);
+		return;
 	w->has_last = true;
 	buf_reset(&w->last);
 	buf_put_slice(&w->last, buf_slice(json));
@@ -298,8 +334,7 @@ result_take(struct watch *w, struct buf *json, uint64_t index)
 		    "");
 		index = 0;
 	}
-	handle(w, index);
-	return (true);
+	handle_result(w, json, index);
 }
 
 static void
@@ -307,17 +342,25 @@ answered(struct watch *w, const struct answer *answer)
 {
 	uint64_t known = w->has_last ? w->index : 0, index;
 	struct buf json = { 0 }, why = { 0 };
-	bool is_busy = true;
+	enum err err;
 
-	if (watch_read(w->plan, answer->body, known, &json, &index, &why) !=
-	    ERR_OK)
-		failed(w, buf_slice(&why));
-	else
-		is_busy = result_take(w, &json, index);
+	if (w->plan->kind == WATCH_CHANGES) {
+		err = watch_changes_read(&w->changes, answer->body);
+	} else {
+		err = watch_read(
+		    w->plan, answer->body, known, &json, &index, &why);
+		if (err == ERR_OK)
+			result_take(w, &json, index);
+	}
+	if (err == ERR_OK) {
+		w->failures = 0;
+		proceed(w);
+	} else {
+		failed(w, why.size > 0 ? buf_slice(&why)
+				       : slice_of_text(err_text(err)));
+	}
 	buf_deinit(&json);
 	buf_deinit(&why);
-	if (!is_busy && w->plan->kind != WATCH_EVENT)
-		ask(w);
 }
 
 static void
@@ -347,7 +390,7 @@ ask(struct watch *w)
 
 	w->is_event_heard = false;
 	w->ask_id = watch_ask(d->edges[DAEMON_catalogd], w->plan, d->config,
-	    w->index, on_answer, w);
+	    w->index, buf_slice(&w->changes.cursor), on_answer, w);
 }
 
 static void
@@ -373,6 +416,8 @@ watch_new(struct healthd *h, const struct watch_plan *plan)
 		    "");
 	w->h = h;
 	w->plan = plan;
+	if (plan->kind == WATCH_CHANGES)
+		type_encode(&any_map_keys_type, plan->source, &w->definition);
 	ev_timer_init(&w->again, on_again, 0, 0);
 	w->again.data = w;
 	w->next = h->watches;
@@ -391,21 +436,41 @@ watch_free(struct watch *w)
 		w->handling->watch = NULL;
 	ev_timer_stop(d->loop, &w->again);
 	buf_deinit(&w->last);
+	buf_deinit(&w->definition);
+	watch_changes_deinit(&w->changes);
 	free(w);
+}
+
+/* Take a watch of changes with this plan's definition over from `old`. Returns
+ * false if there is none. */
+static bool
+watch_keep(struct watch **old, const struct watch_plan *plan)
+{
+	struct buf definition = { 0 };
+	struct watch *w;
+
+	type_encode(&any_map_keys_type, plan->source, &definition);
+	while (*old != NULL && !slice_equal(buf_slice(&(*old)->definition),
+				   buf_slice(&definition)))
+		old = &(*old)->next;
+	buf_deinit(&definition);
+	if ((w = *old) == NULL)
+		return (false);
+	*old = w->next;
+	w->plan = plan;
+	w->next = w->h->watches;
+	w->h->watches = w;
+	return (true);
 }
 
 void
 watches_start(struct healthd *h)
 {
+	struct watch *old = h->watches;
 	struct watch_plans plans;
 	struct buf why = { 0 };
 
-	while (h->watches != NULL) {
-		struct watch *w = h->watches;
-
-		h->watches = w->next;
-		watch_free(w);
-	}
+	h->watches = NULL;
 	arena_deinit(&h->watch_arena);
 	arena_init(&h->watch_arena);
 	if (watch_plans_read(
@@ -414,7 +479,14 @@ watches_start(struct healthd *h)
 		    buf_text(&why));
 	else
 		for (size_t i = 0; i < plans.count; i++)
-			watch_new(h, &plans.items[i]);
+			if (!watch_keep(&old, &plans.items[i]))
+				watch_new(h, &plans.items[i]);
+	while (old != NULL) {
+		struct watch *w = old;
+
+		old = w->next;
+		watch_free(w);
+	}
 	buf_deinit(&why);
 }
 

@@ -3,13 +3,14 @@
  * that runs when the result has changed. A script gets the result as JSON on
  * its standard input and the index in CONSUL_INDEX; an HTTP handler gets them
  * as body and header. watch_ask.c has the queries and the JSON of their
- * results.
+ * results. A watch of changes runs its handler for each line of the stream.
  *
  * Helpers  the runner runs scripts, as its own user; the prober sends requests
  * Time     scripts have no time limit, and the next query is sent when the
  *          handler has ended. A failed query is repeated after 5 s times the
  *          square of the failures in a row, at most 3 minutes
- * Reload   all watches restart, so all handlers run again, as in Consul
+ * Reload   all watches restart, so all handlers run again, as in Consul; only
+ *          a watch of changes with the same definition keeps its place
  * Source   common/config/watch_plan.h; Consul api/watch/plan.go, agent/
  *          watch_handler.go, as observed
  */
@@ -21,20 +22,37 @@
 
 struct healthd;
 
-/* Stop all watches, and start those of the current configuration. */
+/* Replace the watches by those of the current configuration. */
 void watches_start(struct healthd *);
 /* Agent.EventHeard: gossipd has a new user event. */
 void on_event_heard(struct daemon *, struct call *, const void *request);
 
 /* --- watch_ask.c --- */
-/* Send the query, which blocks until there is a result newer than `index`.
- * Returns the id of the request. */
+/* Send the query, which blocks until there is a result newer than `index`, or
+ * a change after `cursor`. Returns the id of the request. */
 uint64_t watch_ask(struct edge *, const struct watch_plan *,
-    const struct config *, uint64_t index, answer_fn *, void *arg);
+    const struct config *, uint64_t index, struct slice cursor, answer_fn *,
+    void *arg);
 /* Convert an answer into the JSON that Consul's client library prints, and its
  * index. Events are included only if they are newer than index `known`. On
- * failure *why has the reason, for the log. */
+ * failure *why may have a reason, for the log. */
 MUST_CHECK enum err watch_read(const struct watch_plan *, struct slice body,
     uint64_t known, struct buf *json, uint64_t *index, struct buf *why);
+
+/* --- watch_changes.c --- */
+struct watch_changes {
+	struct buf cursor; /* of the last reply */
+	struct buf lines;  /* that the handler has yet to get */
+	bool is_ready;	   /* `ready` has come since the start or a reset */
+	bool is_current;   /* the servers had nothing more to tell */
+};
+
+/* Append the lines of a reply of Changes.Read. */
+MUST_CHECK enum err watch_changes_read(
+    struct watch_changes *, struct slice body);
+/* Returns true if the handler is to run before the next query. */
+bool watch_changes_are_due(const struct watch_changes *, bool is_batch);
+void watch_changes_drop(struct watch_changes *, size_t size); /* of `lines` */
+void watch_changes_deinit(struct watch_changes *);
 
 #endif

@@ -8,6 +8,7 @@
 
 #define ASK_MARGIN     SECONDS(30)
 #define LOCAL_DEADLINE SECONDS(10)
+#define CHANGES_WAIT   SECONDS(15) /* an empty reply moves the cursor on */
 
 struct watch_request {
 	struct edge *edge; /* lent */
@@ -111,11 +112,27 @@ ask_own_services(const struct watch_request *q)
 	    q->arg));
 }
 
+static uint64_t
+ask_changes(const struct watch_request *q, struct slice cursor)
+{
+	struct changes_request request = q->plan->changes;
+
+	request.datacenter = q->datacenter;
+	request.cursor = cursor;
+	request.options = q->options;
+	request.options.filter = q->plan->changes.options.filter;
+	return (edge_ask(q->edge, METHOD_Changes_Read, &changes_request_type,
+	    &request, q->deadline, q->done, q->arg));
+}
+
 uint64_t
 watch_ask(struct edge *edge, const struct watch_plan *plan,
-    const struct config *c, uint64_t index, answer_fn *done, void *arg)
+    const struct config *c, uint64_t index, struct slice cursor,
+    answer_fn *done, void *arg)
 {
-	struct duration wait = c->keys.default_query_time;
+	struct duration wait = plan->kind == WATCH_CHANGES
+				   ? CHANGES_WAIT
+				   : c->keys.default_query_time;
 	struct watch_request q = {
 		.edge = edge,
 		.plan = plan,
@@ -150,6 +167,8 @@ watch_ask(struct edge *edge, const struct watch_plan *plan,
 			    : ask_service(&q, METHOD_Health_ServiceChecks));
 	case WATCH_EVENT:
 		return (ask_events(&q));
+	case WATCH_CHANGES:
+		return (ask_changes(&q, cursor));
 	case WATCH_AGENT_SERVICE:
 		break;
 	}
@@ -407,8 +426,6 @@ watch_read(const struct watch_plan *plan, struct slice body, uint64_t known,
 	err = readers[plan->kind](&r);
 	if (err == ERR_OK)
 		*index = r.index;
-	else if (why->size == 0)
-		buf_put_text(why, err_text(err));
 	arena_deinit(&r.arena);
 	return (err);
 }

@@ -134,6 +134,22 @@ texts_or_text_of(
 	return (text_of(value, out->items));
 }
 
+static enum err
+take_texts(struct params *p, const char *name, struct slice_list *out)
+{
+	struct slice value;
+
+	if (!find(p, name, &value))
+		return (ERR_OK);
+	if (!texts_or_text_of(value, p->arena, out)) {
+		buf_printf(
+		    p->why, "Expecting %s to be a string or []string", name);
+		return (ERR_INVALID);
+	}
+	drop(p, name);
+	return (ERR_OK);
+}
+
 /* --- Go's %#v, for the error that shows the remaining parameters. --- */
 
 static void value_print(struct slice, struct buf *);
@@ -384,19 +400,10 @@ nothing_read(struct params *p, struct watch_plan *plan)
 static enum err
 service_read(struct params *p, struct watch_plan *plan)
 {
-	struct slice value;
-	enum err err;
+	enum err err = take_text(p, "service", &plan->subject);
 
-	err = take_text(p, "service", &plan->subject);
-	if (err == ERR_OK && find(p, "tag", &value)) {
-		if (texts_or_text_of(value, p->arena, &plan->tags))
-			drop(p, "tag");
-		else {
-			buf_put_text(
-			    p->why, "Expecting tag to be a string or []string");
-			err = ERR_INVALID;
-		}
-	}
+	if (err == ERR_OK)
+		err = take_texts(p, "tag", &plan->tags);
 	if (err == ERR_OK && plan->subject.size == 0) {
 		buf_put_text(p->why, "Must specify a single service to watch");
 		err = ERR_INVALID;
@@ -436,6 +443,52 @@ agent_service_read(struct params *p, struct watch_plan *plan)
 	return (subject_read(p, "service_id", NULL, plan));
 }
 
+/* Drop leading slashes, as the other types of watches do. */
+static void
+keys_strip(struct slice_list *keys)
+{
+	for (size_t i = 0; i < keys->count; i++)
+		if (slice_starts_with(keys->items[i], SLICE("/")))
+			keys->items[i] = slice_tail(keys->items[i], 1);
+}
+
+static enum err
+change_kind_check(struct slice kind, struct buf *why)
+{
+	static const char *const known[] = { "kv", "service", "check", "node",
+		"session", "query", "event", "config", "intention" };
+
+	for (size_t i = 0; i < sizeof(known) / sizeof(known[0]); i++)
+		if (slice_is(kind, known[i]))
+			return (ERR_OK);
+	buf_put_text(why, "Unknown kind ");
+	buf_put_quoted(why, kind);
+	return (ERR_INVALID);
+}
+
+static enum err
+changes_read(struct params *p, struct watch_plan *plan)
+{
+	struct changes_request *q = &plan->changes;
+
+	if (take_texts(p, "service", &q->services) != ERR_OK ||
+	    take_texts(p, "node", &q->nodes) != ERR_OK ||
+	    take_texts(p, "key", &q->keys) != ERR_OK ||
+	    take_texts(p, "prefix", &q->prefixes) != ERR_OK ||
+	    take_texts(p, "kind", &q->kinds) != ERR_OK ||
+	    take_text(p, "filter", &q->options.filter) != ERR_OK ||
+	    take_bool(p, "initial", &q->initial) != ERR_OK ||
+	    take_bool(p, "output", &q->output) != ERR_OK ||
+	    take_bool(p, "batch", &plan->is_batch) != ERR_OK)
+		return (ERR_INVALID);
+	for (size_t i = 0; i < q->kinds.count; i++)
+		if (change_kind_check(q->kinds.items[i], p->why) != ERR_OK)
+			return (ERR_INVALID);
+	keys_strip(&q->keys);
+	keys_strip(&q->prefixes);
+	return (ERR_OK);
+}
+
 /* clang-format off */
 static const struct {
 	const char *name;
@@ -450,6 +503,7 @@ static const struct {
 	[WATCH_CHECKS]    = { "checks",    checks_read,    true },
 	[WATCH_EVENT]     = { "event",     event_read,     false },
 	[WATCH_AGENT_SERVICE] = { "agent_service", agent_service_read, false },
+	[WATCH_CHANGES]   = { "changes",   changes_read,   true },
 };
 /* clang-format on */
 
@@ -568,6 +622,7 @@ plan_read(const struct any_map_keys *from, struct arena *arena,
 
 	if (err != ERR_OK)
 		return (err);
+	plan->source = from;
 	params_fill(&p, &from->values);
 	err = general_read(&p, plan);
 	if (err == ERR_OK) {

@@ -9,6 +9,7 @@
 #ifndef COMMON_WATCH_PLAN_H
 #define COMMON_WATCH_PLAN_H
 
+#include "common/data/change_types.h"
 #include "config.h"
 
 enum watch_kind {
@@ -20,10 +21,12 @@ enum watch_kind {
 	WATCH_CHECKS,
 	WATCH_EVENT,
 	WATCH_AGENT_SERVICE,
+	WATCH_CHANGES,
 };
 
 /* Texts are in the configuration or in the arena. */
 struct watch_plan {
+	const struct any_map_keys *source; /* lent by the configuration */
 	enum watch_kind kind;
 	struct slice type; /* "keyprefix" */
 	struct slice datacenter, token;
@@ -32,6 +35,8 @@ struct watch_plan {
 	struct slice_list tags;
 	bool is_stale;
 	bool is_passing_only;
+	struct changes_request changes; /* selectors, filter and start */
+	bool is_batch;			/* many changes in one run */
 	/* The handler is one of these: */
 	struct slice_list args;
 	struct slice handler; /* a command for a shell */

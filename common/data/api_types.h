@@ -113,7 +113,17 @@
 	F(U64, _, flags, "flags", 0, 0) \
 	F(STR, _, value, "value", 0, 0)
 
+/* What a reader of /v1/changes needs of a line to keep its place. */
+#define API_CHANGE(F) \
+	F(U64, _, index, "Index", 0, 0) \
+	F(STR, _, kind, "Kind", 0, 0) \
+	F(STR, _, action, "Action", 0, 0) \
+	F(STR, _, reason, "Reason", 0, 0) \
+	F(BOOL, _, is_initial, "Initial", 0, 0) \
+	F(BOOL, _, has_more, "More", 0, 0)
+
 #define API_TYPES(X) \
+	X(api_change, API_CHANGE, "Change") \
 	X(api_kv_pair, API_KV_PAIR, "KVPair") \
 	X(api_node, API_NODE, "Node") \
 	X(api_service, API_SERVICE, "AgentService") \

@@ -183,11 +183,12 @@ static void
 child_begin(struct guard *g)
 {
 	struct run *run = g->lock.run;
+	struct slice held = SLICE("CONSUL_LOCK_HELD=true");
 	struct handler_plan plan = {
 		.argc = run->argc - 1,
 		.argv = run->argv + 1,
 		.uses_shell = g->options->uses_shell,
-		.variable = "CONSUL_LOCK_HELD=true",
+		.variables = { .items = &held, .count = 1 },
 	};
 
 	say(g, "Starting handler");

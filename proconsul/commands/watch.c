@@ -5,15 +5,10 @@
  * Source  hashicorp/consul/api/watch, as observed: types and their parameters,
  *         retries, and what counts as a change
  */
-#include <poll.h>
-#include <signal.h>
-#include <sys/mman.h>
-#include <unistd.h>
-
+#include "changes.h"
 #include "common/data/api_types.h"
 #include "proconsul/lib/handler.h"
 #include "proconsul/lib/command.h"
-#include "common/data/log.h"
 #include "proconsul/lib/signals.h"
 #include "watch.h"
 
@@ -26,7 +21,7 @@ static const struct flag flags[] = {
 	CLIENT_FLAGS(watch_options),
 	SERVER_FLAGS(watch_options),
 	{ "key", FLAG_TEXT, offsetof(struct watch_options, values[WATCH_KEY]),
-	    "string", "Key to watch; for type key.", NULL, false },
+	    "string", "Key to watch; for types key and changes.", NULL, false },
 	{ "name", FLAG_TEXT, offsetof(struct watch_options, values[WATCH_NAME]),
 	    "string", "Name of the events to watch; for type event.", NULL,
 	    false },
@@ -36,10 +31,12 @@ static const struct flag flags[] = {
 	    "checks; for type service.", NULL, false },
 	{ "prefix", FLAG_TEXT,
 	    offsetof(struct watch_options, values[WATCH_PREFIX]), "string",
-	    "Prefix of the keys to watch; for type keyprefix.", NULL, false },
+	    "Prefix of the keys to watch; for types keyprefix and changes.",
+	    NULL, false },
 	{ "service", FLAG_TEXT,
 	    offsetof(struct watch_options, values[WATCH_SERVICE]), "string",
-	    "Service to watch; for types service and checks.", NULL, false },
+	    "Service to watch; for types service, checks and changes.",
+	    NULL, false },
 	{ "shell", FLAG_BOOL, offsetof(struct watch_options, uses_shell), "",
 	    "Run the program by a shell: that of the environment's SHELL.",
 	    "true", false },
@@ -50,8 +47,8 @@ static const struct flag flags[] = {
 	    "Tag that instances must have; for type service, may be given "
 	    "more than once.", NULL, false },
 	{ "type", FLAG_TEXT, offsetof(struct watch_options, type), "string",
-	    "What to watch: key, keyprefix, services, nodes, service, checks "
-	    "or event.", NULL, false },
+	    "What to watch: key, keyprefix, services, nodes, service, checks, "
+	    "event or changes.", NULL, false },
 	FLAGS_END,
 };
 /* clang-format on */
@@ -167,84 +164,28 @@ watch_fail(struct watch *w)
 	watch_wait(w, NULL, instant_add(instant_now(), pause));
 }
 
-/* The child gets the JSON from a file: it might not fit into a pipe. */
-static int
-input_make(const struct buf *json)
-{
-	int fd = memfd_create("watch", MFD_CLOEXEC);
-	size_t done = 0;
-	ssize_t size;
-
-	if (fd == -1)
-		fatal("memfd_create: %m");
-	while (done < json->size) {
-		size = write(fd, json->data + done, json->size - done);
-		if (size <= 0)
-			fatal("write: %m");
-		done += (size_t)size;
-	}
-	if (write(fd, "\n", 1) != 1 || lseek(fd, 0, SEEK_SET) != 0)
-		fatal("write: %m");
-	return (fd);
-}
-
-/* End the program and what it has started, by force after a while. */
-static void
-handler_stop(struct watch *w, pid_t pid)
-{
-	struct instant until = instant_add(instant_now(), HANDLER_GRACE);
-	struct pollfd ready = { .fd = w->signals, .events = POLLIN };
-	struct buf asked = { 0 };
-	bool has_ended = false;
-
-	while (!handler_end(pid,
-		   instant_before(instant_now(), until) ? SIGTERM : SIGKILL,
-		   &asked) ||
-	       !has_ended) {
-		poll(&ready, 1, 100);
-		signals_came(w->signals);
-		has_ended = has_ended || handler_has_ended(pid, &w->run->why);
-	}
-	buf_deinit(&asked);
-}
-
 /* Run the program and wait for it. Prints an error and returns false if it
  * fails. */
 static bool
-watch_handle(struct watch *w, const struct buf *json, uint64_t index)
+watch_handle(struct watch *w, struct buf *json, uint64_t index)
 {
-	char variable[40];
+	struct slice variable =
+	    arena_printf(&w->arena, "CONSUL_INDEX=%" PRIu64, index);
 	struct handler_plan plan = {
 		.argc = w->run->argc,
 		.argv = w->run->argv,
 		.uses_shell = w->options->uses_shell,
-		.variable = variable,
-		.input = input_make(json),
+		.variables = { .items = &variable, .count = 1 },
 	};
-	struct pollfd ready = { .fd = w->signals, .events = POLLIN };
 	enum err err;
-	pid_t pid;
 
-	snprintf(variable, sizeof(variable), "CONSUL_INDEX=%" PRIu64, index);
-	err = handler_start(&plan, &pid, &w->run->why);
-	close(plan.input);
-	if (err != ERR_OK) {
-		run_fail(w->run, "Error starting handler");
-		return (false);
-	}
-	while (!handler_has_ended(pid, &w->run->why)) {
-		poll(&ready, 1, 1000);
-		if (signals_came(w->signals)) {
-			handler_stop(w, pid);
-			w->is_stopped = true;
-			return (true);
-		}
-	}
-	if (w->run->why.size > 0)
-		run_fail(w->run, "Error executing handler");
-	else
-		return (true);
-	return (false);
+	buf_put_u8(json, '\n');
+	err = handler_run(
+	    &plan, buf_slice(json), w->signals, &w->is_stopped, &w->run->why);
+	if (err != ERR_OK)
+		run_fail(w->run, "Error %s handler",
+		    err == ERR_IO ? "starting" : "executing");
+	return (err == ERR_OK);
 }
 
 static void
@@ -306,6 +247,30 @@ watch_round(struct watch *w, int *status)
 	return (goes_on && !w->is_stopped);
 }
 
+static struct flag_list
+selector_of(const char *value, struct arena *arena)
+{
+	struct flag_list list = { 0 };
+
+	if (*value != '\0')
+		flag_list_add(&list, value, arena);
+	return (list);
+}
+
+static int
+watch_changes(struct run *run, const struct watch_options *o)
+{
+	struct changes_options changes = {
+		.client = o->client,
+		.services = selector_of(o->values[WATCH_SERVICE], &run->arena),
+		.keys = selector_of(o->values[WATCH_KEY], &run->arena),
+		.prefixes = selector_of(o->values[WATCH_PREFIX], &run->arena),
+		.uses_shell = o->uses_shell,
+	};
+
+	return (changes_work(run, &changes));
+}
+
 static int
 watch_work(struct run *run, const void *options)
 {
@@ -321,6 +286,8 @@ watch_work(struct run *run, const void *options)
 	}
 	if (watch_check(o, &w.type, &run->why) != ERR_OK)
 		return (say_error("%s", buf_text(&run->why)));
+	if (w.type->answer == &api_change_type)
+		return (watch_changes(run, o));
 	/* Consul prints the reason alone here. */
 	if ((run->client = client_new(&o->client, &run->why)) == NULL)
 		return (say_error("%s", buf_text(&run->why)));

@@ -25,6 +25,8 @@ static const struct watch_type types[] = {
 	    &api_checks_type, false, false },
 	{ "event", TAKES(NAME), NULL, -1, "/v1/event/list",
 	    &api_user_events_type, false, false, true },
+	{ "changes", TAKES(KEY) | TAKES(PREFIX) | TAKES(SERVICE), NULL, -1,
+	    NULL, &api_change_type, false, false },
 };
 
 static const char *const value_names[WATCH_VALUE_COUNT] = {

@@ -185,6 +185,7 @@ on_body(char *data, size_t one, size_t size, void *arg)
 	(void)one; /* always 1 */
 	if (call->on_data != NULL && call_status(call) == 200) {
 		call->on_data(call->on_data_arg, slice(data, size));
+		call->client->has_streamed = true;
 		return (size);
 	}
 	if (call->body.size + size > ANSWER_BYTES_MAX)
@@ -348,6 +349,8 @@ set_request(struct call *call, const struct request *r)
 	}
 	if (*t->token != '\0')
 		add_header(call, "X-Consul-Token", t->token);
+	if (r->last_event_id != NULL)
+		add_header(call, "Last-Event-ID", r->last_event_id);
 	if (*t->user != '\0')
 		set(call->easy, CURLOPT_USERPWD, t->user);
 	if (call->headers != NULL)
@@ -408,11 +411,12 @@ client_wait(struct client *c, int fd, int timeout_ms)
 	struct curl_waitfd extra = { .fd = fd, .events = CURL_WAIT_POLLIN };
 	int running;
 
+	c->has_streamed = false;
 	if (c->curl->multi_perform(c->multi, &running) != CURLM_OK)
 		fatal("libcurl fails");
 	collect(c);
-	/* If a call has just ended, the caller wants to know at once. */
-	if (running < c->started_count)
+	/* The caller wants to know of an end or of new bytes at once. */
+	if (running < c->started_count || c->has_streamed)
 		return;
 	if (c->curl->multi_poll(c->multi, &extra, fd >= 0 ? 1 : 0, timeout_ms,
 		NULL) != CURLM_OK)

@@ -44,7 +44,8 @@ struct request {
 	struct slice path;   /* escaped; in the arena */
 	struct slice body;   /* lent */
 	FILE *body_file; /* lent; instead of `body`, read while it is sent */
-	const char *body_name; /* of that file, for errors; lent */
+	const char *body_name;	   /* of that file, for errors; lent */
+	const char *last_event_id; /* lent; the header, or NULL */
 	struct pair
 	    *params; /* sorted by key, as Go prints them; in the arena */
 	size_t param_count;
@@ -108,7 +109,8 @@ void response_why_short(const struct response *, struct buf *why);
  * for call_finish. */
 struct call *client_start(struct client *, const struct request *,
     client_data_fn *on_data, void *arg);
-/* Wait until a call is done, `fd` (-1: none) is readable, or time is up. */
+/* Wait until a call is done or has passed bytes to its `on_data`, `fd` (-1:
+ * none) is readable, or time is up. */
 void client_wait(struct client *, int fd, int timeout_ms);
 bool call_is_done(const struct call *);
 /* The result of a call that is done; frees the call. ERR_NOT_FOUND: the agent

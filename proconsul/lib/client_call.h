@@ -15,6 +15,7 @@ struct client {
 	CURLM *multi;			 /* owned */
 	struct duration timeout;	 /* zero: none */
 	int started_count;		 /* calls in `multi` */
+	bool has_streamed;		 /* in this client_wait() */
 };
 
 struct call {

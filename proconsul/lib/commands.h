@@ -91,6 +91,8 @@
 	    "Lists the nodes of a datacenter")                                 \
 	X("catalog services",          catalog_services_run,                   \
 	    "Lists the services of a datacenter")                              \
+	X("changes",                   changes_run,                            \
+	    "Prints changes as they happen, or runs a command for each")       \
 	X("daemon leave",              daemon_leave_run,                       \
 	    "Makes gossipd leave before the daemons are stopped")              \
 	X("daemon reader",             daemon_reader_run,                      \

@@ -1,17 +1,20 @@
-/* Runs the program of `watch` or `lock`; see handler.h. */
+/* Runs the program of `watch`, `changes` or `lock`; see handler.h. */
 #include <ctype.h>
 #include <errno.h>
+#include <poll.h>
 #include <signal.h>
 #include <spawn.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "handler.h"
 #include "files.h"
+#include "signals.h"
 #include "common/data/log.h"
 #include "common/base/xmalloc.h"
 
@@ -32,35 +35,35 @@ words_join(int argc, char **argv)
 	return (line);
 }
 
-/* Returns our environment with this variable, which replaces one of the same
- * name. The texts are shared, not copied. */
-static char **
-environment_with(const char *variable)
+static bool
+is_replaced(struct slice old, const struct slice_list *variables)
 {
-	size_t size = (size_t)(strchr(variable, '=') - variable) + 1;
-	size_t count = 0, kept = 0, i;
+	size_t end = slice_find(old, '=', 0);
+
+	for (size_t i = 0; end != SIZE_MAX && i < variables->count; i++)
+		if (slice_starts_with(
+			variables->items[i], slice_head(old, end + 1)))
+			return (true);
+	return (false);
+}
+
+/* Returns our environment with these variables, which replace those of the same
+ * names. */
+static char **
+environment_with(const struct slice_list *variables, struct arena *arena)
+{
+	size_t count = 0, kept = 0;
 	char **made;
 
 	while (environ[count] != NULL)
 		count++;
-	made = xcalloc(count + 2, sizeof(*made));
-	for (i = 0; i < count; i++) {
-		if (strncmp(environ[i], variable, size) != 0)
+	made = arena_array(arena, count + variables->count + 1, sizeof(*made));
+	for (size_t i = 0; i < count; i++)
+		if (!is_replaced(slice_of_text(environ[i]), variables))
 			made[kept++] = environ[i];
-	}
-	made[kept] = xstrdup(variable);
+	for (size_t i = 0; i < variables->count; i++)
+		made[kept++] = arena_text(arena, variables->items[i]);
 	return (made);
-}
-
-static void
-environment_free(char **environment)
-{
-	size_t last = 0;
-
-	while (environment[last + 1] != NULL)
-		last++;
-	free(environment[last]);
-	free(environment);
 }
 
 /* Start the program. Signals that we block or ignore are reset to their
@@ -68,10 +71,10 @@ environment_free(char **environment)
 static int
 spawn(const struct handler_plan *plan, char **argv, pid_t *pid)
 {
-	char **environment = environment_with(plan->variable);
 	posix_spawn_file_actions_t actions;
 	posix_spawnattr_t attributes;
 	sigset_t none, defaults;
+	struct arena arena;
 	int error;
 
 	sigemptyset(&none);
@@ -86,11 +89,12 @@ spawn(const struct handler_plan *plan, char **argv, pid_t *pid)
 	posix_spawnattr_setflags(
 	    &attributes, POSIX_SPAWN_SETSIGMASK | POSIX_SPAWN_SETSIGDEF);
 	posix_spawn_file_actions_adddup2(&actions, plan->input, STDIN_FILENO);
-	error = posix_spawnp(
-	    pid, argv[0], &actions, &attributes, argv, environment);
+	arena_init(&arena);
+	error = posix_spawnp(pid, argv[0], &actions, &attributes, argv,
+	    environment_with(&plan->variables, &arena));
 	posix_spawnattr_destroy(&attributes);
 	posix_spawn_file_actions_destroy(&actions);
-	environment_free(environment);
+	arena_deinit(&arena);
 	return (error);
 }
 
@@ -183,4 +187,69 @@ handler_has_ended(pid_t pid, struct buf *why)
 		buf_printf(why, "exit status %d", WEXITSTATUS(status));
 	}
 	return (true);
+}
+
+/* The child gets its input from a file: it might not fit into a pipe. */
+static int
+input_make(struct slice input)
+{
+	int fd = memfd_create("watch", MFD_CLOEXEC);
+
+	if (fd == -1)
+		fatal("memfd_create: %m");
+	while (input.size > 0) {
+		ssize_t size = write(fd, input.data, input.size);
+
+		if (size <= 0)
+			fatal("write: %m");
+		input = slice_tail(input, (size_t)size);
+	}
+	if (lseek(fd, 0, SEEK_SET) != 0)
+		fatal("lseek: %m");
+	return (fd);
+}
+
+/* End the program and what it has started, by force after a while. */
+static void
+stop(pid_t pid, int signals, struct buf *why)
+{
+	struct instant until = instant_add(instant_now(), HANDLER_GRACE);
+	struct pollfd ready = { .fd = signals, .events = POLLIN };
+	struct buf asked = { 0 };
+	bool has_ended = false;
+
+	while (!handler_end(pid,
+		   instant_before(instant_now(), until) ? SIGTERM : SIGKILL,
+		   &asked) ||
+	       !has_ended) {
+		poll(&ready, 1, 100);
+		signals_came(signals);
+		has_ended = has_ended || handler_has_ended(pid, why);
+	}
+	buf_deinit(&asked);
+}
+
+enum err
+handler_run(const struct handler_plan *plan, struct slice input, int signals,
+    bool *is_stopped, struct buf *why)
+{
+	struct pollfd ready = { .fd = signals, .events = POLLIN };
+	struct handler_plan with_input = *plan;
+	enum err err;
+	pid_t pid;
+
+	with_input.input = input_make(input);
+	err = handler_start(&with_input, &pid, why);
+	close(with_input.input);
+	if (err != ERR_OK)
+		return (err);
+	do {
+		poll(&ready, 1, 1000);
+		if (signals_came(signals)) {
+			stop(pid, signals, why);
+			*is_stopped = true;
+			return (ERR_OK);
+		}
+	} while (!handler_has_ended(pid, why));
+	return (why->size > 0 ? ERR_REFUSED : ERR_OK);
 }

@@ -14,7 +14,7 @@ COMMANDS=(
 	"kv put -cas -modify-index=3 k v" "kv import [{\"key\":\"k\",\"value\":\"\"}]"
 	"kv history k" "kv diff k/ 1" "kv rollback k/ 1" "kv export -index=1"
 	"leave" "maint" "maint -enable"
-	"members" "members -detailed" "monitor"
+	"members" "members -detailed" "monitor" "changes"
 	"operator autopilot get-config" "operator autopilot set-config"
 	"operator raft list-peers" "operator raft remove-peer -id=x" "reload"
 	"rtt a b" "rtt -wan a.x b.x" "services deregister -id=x"

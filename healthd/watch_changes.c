@@ -1,0 +1,53 @@
+/* The place of a watch in the stream of changes; see watch.h. */
+#include "common/data/change_text.h"
+#include "watch.h"
+
+/* A larger write or state is split among several runs of the handler. */
+#define BATCH_BYTES_MAX (4 * 1024 * 1024)
+
+static void
+reply_take(struct watch_changes *c, const struct changes_reply *reply)
+{
+	change_text_reply(&c->lines, CHANGE_LINES, reply, &c->is_ready);
+	c->is_current = reply->is_current;
+	buf_reset(&c->cursor);
+	buf_put_slice(&c->cursor, reply->cursor);
+}
+
+enum err
+watch_changes_read(struct watch_changes *c, struct slice body)
+{
+	struct changes_reply reply;
+	struct arena arena;
+	enum err err;
+
+	arena_init(&arena);
+	err = type_decode_all(&changes_reply_type, body, &arena, &reply);
+	if (err == ERR_OK)
+		reply_take(c, &reply);
+	arena_deinit(&arena);
+	return (err);
+}
+
+bool
+watch_changes_are_due(const struct watch_changes *c, bool is_batch)
+{
+	if (is_batch && !c->is_current)
+		return (c->lines.size >= BATCH_BYTES_MAX);
+	return (c->lines.size > 0);
+}
+
+void
+watch_changes_drop(struct watch_changes *c, size_t size)
+{
+	buf_drop_front(&c->lines, size);
+	if (c->lines.size == 0)
+		buf_deinit(&c->lines);
+}
+
+void
+watch_changes_deinit(struct watch_changes *c)
+{
+	buf_deinit(&c->cursor);
+	buf_deinit(&c->lines);
+}

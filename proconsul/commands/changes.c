@@ -1,0 +1,339 @@
+/*
+ * `changes`: prints the stream of changes, or runs a program for each change.
+ * Nothing is read while the program runs, so the backlog stays on the servers.
+ */
+#include <errno.h>
+#include <limits.h>
+#include <poll.h>
+#include <unistd.h>
+
+#include "changes.h"
+#include "common/data/api_types.h"
+#include "common/data/change_input.h"
+#include "kv.h"
+#include "proconsul/lib/files.h"
+#include "proconsul/lib/handler.h"
+#include "proconsul/lib/signals.h"
+
+#define RETRY_FIRST_MS 100 /* doubles with each failure in a row */
+#define RETRY_MAX_MS   3200
+#define SILENCE_MAX    SECONDS(45) /* three heartbeats */
+
+#define AT(member) offsetof(struct changes_options, member)
+
+/* clang-format off */
+static const struct flag flags[] = {
+	CLIENT_FLAGS(changes_options),
+	SERVER_FLAGS(changes_options),
+	{ "batch", FLAG_BOOL, AT(is_batch), "",
+	    "Run the command once for all changes that have come, not once for "
+	    "each.", NULL, false },
+	{ "filter", FLAG_TEXT, AT(filter), "expression",
+	    "Follow only the things that match this expression.", NULL, false },
+	{ "index", FLAG_UINT, AT(index), "uint",
+	    "Begin with the changes after this index.", NULL, false,
+	    AT(has_index) },
+	{ "initial", FLAG_BOOL, AT(wants_initial), "",
+	    "Begin with the present state.", NULL, false },
+	{ "key", FLAG_LIST, AT(keys), "key",
+	    "Follow this key; may be repeated.", NULL, false },
+	{ "kind", FLAG_LIST, AT(kinds), "kind",
+	    "Follow this kind of thing: kv, service, check, node, session, "
+	    "query or event; may be repeated.", NULL, false },
+	{ "node", FLAG_LIST, AT(nodes), "name",
+	    "Follow this node and what is on it; may be repeated.", NULL,
+	    false },
+	{ "output", FLAG_BOOL, AT(wants_output), "",
+	    "Count a new output of a check as a change.", NULL, false },
+	{ "prefix", FLAG_LIST, AT(prefixes), "prefix",
+	    "Follow the keys with this prefix; may be repeated.", NULL, false },
+	{ "service", FLAG_LIST, AT(services), "name",
+	    "Follow the instances of this service and their health; may be "
+	    "repeated.", NULL, false },
+	{ "shell", FLAG_BOOL, AT(uses_shell), "",
+	    "Run the command in the shell that SHELL names.", "true", false },
+	FLAGS_END,
+};
+/* clang-format on */
+
+struct follower {
+	struct run *run;		       /* lent */
+	const struct changes_options *options; /* lent */
+	struct changes_reader reader;
+	struct arena arena; /* of one run of the program, or one response */
+	int signals;
+	int retry_ms;
+	bool is_over;
+	int status; /* the exit status */
+};
+
+static void
+fail(struct follower *f, const char *what)
+{
+	f->status = run_fail(f->run, "%s", what);
+	f->is_over = true;
+}
+
+/* --- Passing changes on. --- */
+
+/* Write without ever blocking, so that a full pipe does not delay a signal. */
+static void
+lines_print(struct follower *f, struct slice lines)
+{
+	struct pollfd fds[] = {
+		{ .fd = STDOUT_FILENO, .events = POLLOUT },
+		{ .fd = f->signals, .events = POLLIN },
+	};
+	ssize_t size;
+
+	while (lines.size > 0 && !f->is_over) {
+		if (poll(fds, 2, -1) < 0 || fds[0].revents == 0) {
+			f->is_over = signals_came(f->signals);
+			continue;
+		}
+		size = write(STDOUT_FILENO, lines.data,
+		    lines.size < PIPE_BUF ? lines.size : PIPE_BUF);
+		if (size >= 0) {
+			lines = slice_tail(lines, (size_t)size);
+		} else if (errno == EPIPE) {
+			f->is_over = true;
+		} else if (errno != EAGAIN) {
+			errno_put(&f->run->why, errno);
+			fail(f, "Error printing changes");
+		}
+	}
+}
+
+/* Report a failed run, with the index that would tell its first line again. */
+static void
+handler_failed(struct follower *f, struct slice lines)
+{
+	struct slice line = slice_head(lines, slice_find(lines, '\n', 0));
+	struct api_change first = { 0 };
+	uint64_t index = 0;
+
+	if (run_parse_type(f->run, line, &api_change_type, &first) == ERR_OK &&
+	    first.action.size > 0 && !first.is_initial)
+		index = first.index - 1;
+	fail(
+	    f, run_printf(f->run,
+		   "Error running the command (resume with -index=%" PRIu64 ")",
+		   index));
+}
+
+static void
+lines_handle(struct follower *f, struct slice lines)
+{
+	struct run *run = f->run;
+	struct handler_plan plan = {
+		.argc = run->argc,
+		.argv = run->argv,
+		.uses_shell = f->options->uses_shell,
+	};
+
+	while (lines.size > 0 && !f->is_over) {
+		struct change_input input =
+		    change_input_next(lines, f->options->is_batch, &f->arena);
+
+		plan.variables = input.variables;
+		if (handler_run(&plan, input.lines, f->signals, &f->is_over,
+			&run->why) != ERR_OK)
+			handler_failed(f, input.lines);
+		lines = slice_tail(lines, input.lines.size);
+		arena_reset(&f->arena);
+	}
+}
+
+static void
+lines_pass(struct follower *f)
+{
+	struct changes_reader *r = &f->reader;
+
+	if (f->options->is_batch && r->is_in_state)
+		return;
+	if (f->run->argc == 0)
+		lines_print(f, buf_slice(&r->lines));
+	else
+		lines_handle(f, buf_slice(&r->lines));
+	buf_deinit(&r->lines);
+}
+
+/* --- One connection. --- */
+
+static void
+on_bytes(void *arg, struct slice bytes)
+{
+	buf_put_slice(arg, bytes);
+}
+
+static void
+bytes_take(struct follower *f)
+{
+	struct buf why = { 0 };
+	enum err err = changes_reader_read(&f->reader, &why);
+
+	lines_pass(f);
+	if (err != ERR_OK) {
+		buf_put_slice(&f->run->why, buf_slice(&why));
+		fail(f, "Error following changes");
+	}
+	buf_deinit(&why);
+}
+
+/* Put the reason for the end of a call into run->why. Returns true if another
+ * call may succeed. */
+static bool
+connection_end(struct follower *f, struct call *call)
+{
+	struct buf *why = &f->run->why;
+	struct response response;
+	enum err err;
+
+	arena_reset(&f->arena);
+	if ((err = call_finish(call, &f->arena, &response, why)) != ERR_OK)
+		return (err == ERR_IO);
+	if (response.status == 200)
+		buf_put_text(why, "the agent ended the stream");
+	else if (response.status == 404)
+		buf_put_text(why, "the agent has no /v1/changes: it is Consul, "
+				  "or an older proconsul");
+	else
+		response_why(&response, why);
+	return (response.status == 200 || response.status == 429 ||
+		response.status >= 500);
+}
+
+/* Follow one connection to its end. Returns as connection_end() does. */
+static bool
+connection_follow(struct follower *f, const struct request *request)
+{
+	struct buf *received = &f->reader.received;
+	struct client *client = f->run->client;
+	struct call *call = client_start(client, request, on_bytes, received);
+	struct instant until = instant_add(instant_now(), SILENCE_MAX);
+
+	while (!f->is_over && instant_before(instant_now(), until)) {
+		size_t before = received->size;
+
+		if (call_is_done(call))
+			return (connection_end(f, call));
+		client_wait(client, f->signals, 1000);
+		f->is_over = signals_came(f->signals);
+		if (received->size == before)
+			continue;
+		bytes_take(f);
+		f->retry_ms = RETRY_FIRST_MS;
+		until = instant_add(instant_now(), SILENCE_MAX);
+	}
+	call_cancel(call);
+	buf_put_text(&f->run->why, "the agent is silent");
+	return (true);
+}
+
+/* --- The command. --- */
+
+/* Pause before the next connection. One warning serves a whole outage. */
+static void
+retry_wait(struct follower *f)
+{
+	struct pollfd signals = { .fd = f->signals, .events = POLLIN };
+
+	if (f->retry_ms == RETRY_FIRST_MS)
+		say_log("WARN", "changes", "Reconnecting: %s",
+		    buf_text(&f->run->why));
+	buf_reset(&f->run->why);
+	poll(&signals, 1, f->retry_ms);
+	f->is_over = signals_came(f->signals);
+	if (f->retry_ms < RETRY_MAX_MS)
+		f->retry_ms *= 2;
+}
+
+static void
+follow(struct follower *f, struct request *request)
+{
+	while (!f->is_over) {
+		bool may_retry = connection_follow(f, request);
+
+		if (f->is_over)
+			return;
+		if (!may_retry || f->reader.last_id.size == 0) {
+			fail(f, "Error following changes");
+			return;
+		}
+		changes_reader_cut(&f->reader);
+		request->last_event_id = buf_text(&f->reader.last_id);
+		retry_wait(f);
+	}
+}
+
+static void
+request_make(
+    const struct changes_options *o, struct arena *arena, struct request *r)
+{
+	request_init(r, arena, "GET", "/v1/changes");
+	for (size_t i = 0; i < o->services.count; i++)
+		request_param(r, "service", o->services.items[i]);
+	for (size_t i = 0; i < o->nodes.count; i++)
+		request_param(r, "node", o->nodes.items[i]);
+	for (size_t i = 0; i < o->keys.count; i++)
+		request_param(r, "key", kv_key_strip(o->keys.items[i]));
+	for (size_t i = 0; i < o->prefixes.count; i++)
+		request_param(r, "prefix", kv_key_strip(o->prefixes.items[i]));
+	for (size_t i = 0; i < o->kinds.count; i++)
+		request_param(r, "kind", o->kinds.items[i]);
+	if (o->filter != NULL)
+		request_param(r, "filter", o->filter);
+	if (o->has_index)
+		request_param_uint(r, "index", o->index);
+	if (o->wants_initial)
+		request_param(r, "initial", "");
+	if (o->wants_output)
+		request_param(r, "output", "");
+	if (o->client.is_stale)
+		request_param(r, "stale", "");
+}
+
+int
+changes_work(struct run *run, const void *options)
+{
+	const struct changes_options *o = options;
+	struct follower f = {
+		.run = run,
+		.options = o,
+		.reader.is_in_state = o->wants_initial,
+		.reader.wants_ready = run->argc == 0,
+	};
+	struct request request;
+
+	if (o->has_index && o->wants_initial)
+		return (say_error("Cannot specify both -index and -initial"));
+	if (o->is_batch && run->argc == 0)
+		return (say_error("Cannot specify -batch without a command"));
+	if (!run_connect(run, &o->client))
+		return (1);
+	request_make(o, &run->arena, &request);
+	f.signals = signals_open();
+	arena_init(&f.arena);
+	follow(&f, &request);
+	arena_deinit(&f.arena);
+	changes_reader_deinit(&f.reader);
+	return (f.status);
+}
+
+static const struct command_spec spec = {
+	.usage = "changes [options] [command...]",
+	.about = "Prints each change of keys, services, checks and nodes as a "
+		 "line of JSON, until it is interrupted. With a command, runs "
+		 "it for each change, with the line on its standard input. "
+		 "After a lost connection it resumes where it was.",
+	.flags = flags,
+	.work = changes_work,
+};
+
+int
+changes_run(int argc, char **argv)
+{
+	struct changes_options options = { .uses_shell = true };
+
+	return (command_main(&spec, argc, argv, &options));
+}

@@ -1,0 +1,104 @@
+/*
+ * Reads the lines of /v1/changes, and knows where to resume; see changes.h.
+ *
+ * Source  docs/changes.md
+ */
+#include "common/data/api_types.h"
+#include "changes.h"
+
+static void
+resume_after(struct changes_reader *r, uint64_t index)
+{
+	buf_reset(&r->last_id);
+	buf_put_decimal(&r->last_id, index);
+}
+
+static void
+line_take(struct changes_reader *r, const struct api_change *change,
+    struct slice line)
+{
+	if (slice_is(change->kind, "reset")) {
+		buf_reset(&r->write);
+		r->is_in_state = true;
+	}
+	if (slice_is(change->kind, "ready")) {
+		if (r->is_in_state || r->wants_ready)
+			buf_put_slice(&r->lines, line);
+		r->is_in_state = r->wants_ready = false;
+		resume_after(r, change->index);
+	} else if (change->is_initial || slice_is(change->kind, "reset")) {
+		/* A state cannot be resumed; 0 asks for a reset. */
+		buf_put_slice(&r->lines, line);
+		resume_after(r, 0);
+	} else if (change->has_more) {
+		buf_put_slice(&r->write, line);
+	} else {
+		buf_put_slice(&r->lines, buf_slice(&r->write));
+		buf_put_slice(&r->lines, line);
+		buf_deinit(&r->write);
+		resume_after(r, change->index);
+	}
+}
+
+static enum err
+line_read(struct changes_reader *r, struct slice line, struct arena *arena,
+    struct buf *why)
+{
+	char reason[JSON_WHY_MAX];
+	struct api_change change = { 0 };
+	struct json *json;
+
+	if (json_parse_all(line, arena, &json, reason) != ERR_OK ||
+	    json_to_type(json, JSON_API_LAX, &api_change_type, arena, &change,
+		reason) != ERR_OK) {
+		buf_printf(why, "not a stream of changes: %s", reason);
+		return (ERR_INVALID);
+	}
+	if (change.kind.size == 0) {
+		buf_put_text(
+		    why, "not a stream of changes: a line has no Kind");
+		return (ERR_INVALID);
+	}
+	if (slice_is(change.kind, "error")) {
+		buf_put_slice(why, change.reason);
+		return (ERR_REFUSED);
+	}
+	line_take(r, &change, line);
+	return (ERR_OK);
+}
+
+enum err
+changes_reader_read(struct changes_reader *r, struct buf *why)
+{
+	struct slice rest = buf_slice(&r->received);
+	enum err err = ERR_OK;
+	struct arena arena;
+	size_t end;
+
+	arena_init(&arena);
+	while (err == ERR_OK && (end = slice_find(rest, '\n', 0)) != SIZE_MAX) {
+		if (end > 0) /* an empty line is a heartbeat */
+			err = line_read(
+			    r, slice_head(rest, end + 1), &arena, why);
+		rest = slice_tail(rest, end + 1);
+		arena_reset(&arena);
+	}
+	arena_deinit(&arena);
+	buf_drop_front(&r->received, r->received.size - rest.size);
+	return (err);
+}
+
+void
+changes_reader_cut(struct changes_reader *r)
+{
+	buf_deinit(&r->received);
+	buf_deinit(&r->write);
+}
+
+void
+changes_reader_deinit(struct changes_reader *r)
+{
+	changes_reader_cut(r);
+	buf_deinit(&r->lines);
+	buf_deinit(&r->last_id);
+}
