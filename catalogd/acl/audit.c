@@ -58,11 +58,11 @@ record(const char *verdict, const struct call *call, const struct right *right)
 	put_member(&out, "accessor", accessor_of(call));
 	put_member(
 	    &out, "method", slice_of_text(method_rows[call->method].name));
-	if (right->access != ACCESS_NONE) {
+	if (right->access != ACCESS_NONE)
 		buf_printf(&out, ",\"right\":\"%s:%s\"",
 		    resource_word(right->resource), access_word(right->access));
+	if (right->access != ACCESS_NONE || right->name.size > 0)
 		put_member(&out, "name", cut(right->name, NAME_SHOWN));
-	}
 	put_member(&out, "from", audit_origin(call));
 	put_member(&out, "via", hop_of(call));
 	log_record("agent.audit", verdict, buf_slice(&out));
@@ -91,11 +91,30 @@ audit_attempted(const struct call *call)
 }
 
 void
+audit_object(const struct catalogd *c, const struct call *call, struct slice id)
+{
+	if (audit_is_wanted(c, call))
+		record("object", call, &(struct right){ .name = id });
+}
+
+/* GET agent/self makes these calls besides Agent.Stats, with the same right. */
+static bool
+is_repetition(enum method method)
+{
+	return (method_rows[method].owner != DAEMON_catalogd &&
+		(method_rows[method].reply == &stats_type ||
+		    method == METHOD_Serf_Self ||
+		    method == METHOD_Serf_Coordinates));
+}
+
+void
 audit_denied(const struct catalogd *c, const struct call *call,
     const struct right *right)
 {
 	struct buf fields = { 0 };
 
+	if (is_repetition(call->method))
+		return;
 	if (c->daemon->config->keys.acl.audit_log)
 		record("denied", call, right);
 	if (right->access == ACCESS_NONE)

@@ -24,6 +24,9 @@ struct slice audit_origin(const struct call *);
 bool audit_is_wanted(const struct catalogd *, const struct call *);
 void audit_allowed(const struct call *, const struct right *);
 void audit_attempted(const struct call *); /* a write that needs no right */
+/* Name the ACL object that a call writes or deletes, if lines are wanted. */
+void audit_object(
+    const struct catalogd *, const struct call *, struct slice id);
 void audit_denied(
     const struct catalogd *, const struct call *, const struct right *);
 /* Append `token 7ab1... lacks service:write on "web"`. */

@@ -3,6 +3,7 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "audit.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/handlers.h"
 #include "catalogd/login/binding.h"
@@ -269,6 +270,7 @@ acl_propose(struct catalogd *c, struct call *call, enum acl_kind kind,
 	memcpy(&copy, object, acl_kinds[kind].type->size);
 	acl_hash(kind, &copy, &call->arena);
 	measure_acl_write(call);
+	audit_object(c, call, *acl_id_of(kind, object));
 	propose_call(c, call, type, fsm_kind_of(type).entry, &batch);
 }
 
@@ -311,11 +313,13 @@ acl_delete(
 	uint8_t type = acl_kinds[kind].delete_entry;
 
 	measure_acl_write(call);
-	if (object == NULL)
+	if (object == NULL) {
 		call_answer(call, shape, reply);
-	else
-		propose_call_with(
-		    c, call, type, fsm_kind_of(type).entry, &batch, reply);
+		return;
+	}
+	audit_object(c, call, id);
+	propose_call_with(
+	    c, call, type, fsm_kind_of(type).entry, &batch, reply);
 }
 
 void

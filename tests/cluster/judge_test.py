@@ -344,9 +344,10 @@ def rights_are_explained():
 
 
 def audit_log():
-    def lines():
+    def lines(field="accessor"):
         with open(SERVER.log) as log:
-            return [json.loads(line) for line in log if "agent.audit" in line and token.accessor in line]
+            rows = [json.loads(line) for line in log if "agent.audit" in line]
+        return [row for row in rows if row.get(field) == token.accessor]
 
     token = Token("key_prefix:a/:write")
     ok(token, "GET", "kv/a/1")
@@ -359,6 +360,10 @@ def audit_log():
         ("allowed", "key:write", "a/1", NETWORK.address(99), CLIENT.address),
         ("allowed", "key:write", "a/t", NETWORK.address(99), "httpd"),
         ("denied", "key:write", 'b"\n', NETWORK.address(99), "httpd")], str(lines())
+    ask(token, "GET", "agent/self")
+    ok(MASTER, "DELETE", "acl/token/" + token.accessor)
+    wait_for("the deletion", lambda: lines("name")[-1]["method"] == "ACL.TokenDelete")
+    assert [row["method"] for row in lines()[3:]] == ["Agent.Stats"], str(lines())
     for agent in CLUSTER.agents:
         with open(agent.log) as log:
             assert not re.search("|".join(SECRETS), log.read())
