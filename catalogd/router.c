@@ -59,14 +59,26 @@ mark_up(struct wan_server *s)
 	s->heard_at = instant_now();
 }
 
+/* A new cause is logged too: a refused connection may turn into a wrong
+ * certificate. The cause follows the last colon, so that ports do not count. */
 static void
 mark_down(struct wan_server *s, struct slice why)
 {
+	size_t at = why.size;
+	uint64_t cause;
+
+	while (at > 0 && why.data[at - 1] != ':')
+		at--;
+	cause = slice_hash(slice_tail(why, at));
+	if (!s->is_down || (at > 0 && cause != s->cause))
+		log_warn(LOG_NAME, "server is unreachable",
+		    "server=%.*s address=%.*s error=\"%.*s\"",
+		    SLICE_ARGS(s->name), SLICE_ARGS(s->address),
+		    SLICE_ARGS(why));
+	if (at > 0)
+		s->cause = cause;
 	if (s->is_down)
 		return;
-	log_warn(LOG_NAME, "server is unreachable",
-	    "server=%.*s address=%.*s error=\"%.*s\"", SLICE_ARGS(s->name),
-	    SLICE_ARGS(s->address), SLICE_ARGS(why));
 	s->is_down = true;
 	s->is_awaited = false;
 	s->down_at = instant_now();

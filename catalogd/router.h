@@ -36,6 +36,7 @@ struct wan_server {
 	bool is_alive;	  /* according to gossip */
 	bool is_reported; /* by the current gossipd */
 	bool is_replaced; /* another datacenter's server has the address */
+	uint64_t cause;	  /* a hash of the last error that was logged */
 	bool is_down;
 	bool is_awaited; /* has not answered since the last call was sent */
 	struct instant joined_at, heard_at, pinged_at, down_at;
