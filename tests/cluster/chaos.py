@@ -10,7 +10,8 @@ comes and goes, chosen by the seed. Then all faults end, and these must hold:
 
   every key's history is linearizable (history.py), default reads included;
   every acknowledged write to a key that is written once is there;
-  no term had two leaders; all servers have the same state.
+  no term had two leaders; all servers have the same state;
+  each stream of changes, replayed, gives that state (replay.py).
 
 A test cannot set the clock of the whole machine, and time namespaces shift only the
 monotonic clock. So the fault `clock` uses a library that is preloaded into our agents
@@ -26,9 +27,10 @@ import sys
 import time
 
 import network
+import replay
 from agents import DAEMONS, Clock, Cluster, wait_for
 from history import check
-from load import Registrar, Watcher, Worker, differences, leaders_logged_and_seen, read
+from load import Watcher, Worker, differences, leaders_logged_and_seen, read
 
 WORKERS = 6
 DISK_MIB = 96
@@ -176,9 +178,9 @@ class Chaos:
         reads = tuple(self.options.reads.split(","))
         self.workers = [Worker(n, addresses, self.options.seed, reads)
                         for n in range(WORKERS)]
-        self.watcher, registrar = Watcher(cluster.servers), Registrar(addresses,
-                                                                    self.options.seed)
-        threads = [*self.workers, self.watcher, registrar]
+        self.watcher = Watcher(cluster.servers)
+        threads = [*self.workers, self.watcher, replay.Writer(addresses, self.options.seed)]
+        self.readers = replay.start(addresses) if self.options.kind == "ours" else []
         self.begun = time.monotonic()
         for thread in threads:
             thread.start()
@@ -234,6 +236,9 @@ class Chaos:
             found = differences(self.cluster.servers)
         assert not found, "\n".join(found[:5])
 
+    def check_streams(self):
+        self.say(replay.check(self.readers, self.cluster.servers[0]))
+
     def end(self):
         self.net.heal()
         self.cluster.stop()
@@ -272,6 +277,7 @@ def main():
         chaos.check_history()
         chaos.check_leaders()
         chaos.check_equal()
+        chaos.check_streams()
         print("all is well")
         return 0
     except AssertionError as error:

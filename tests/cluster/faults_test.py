@@ -28,6 +28,7 @@ def main():
                 tap.test("no write is lost, and every read is linearizable", run.check_history)
                 tap.test("no term has two leaders", run.check_leaders)
                 tap.test("all servers have the same state", run.check_equal)
+                tap.test("each stream of changes replays to that state", run.check_streams)
             if tap.bad:
                 tap.note("\n".join(run.cluster.tails(40)))
         finally:

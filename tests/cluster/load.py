@@ -136,32 +136,6 @@ def read(link, key, mode):
     return op
 
 
-class Registrar(threading.Thread):
-    """Registers and removes services on nodes without agents, to change the catalog."""
-
-    def __init__(self, addresses, seed):
-        super().__init__(daemon=True)
-        self.rng, self.going, self.done = random.Random(f"{seed} registrar"), True, 0
-        self.links = [Http(address, timeout=12) for address in addresses]
-
-    def run(self):
-        while self.going:
-            name = f"svc{self.rng.randrange(20)}"
-            row = {"Node": f"ext{self.rng.randrange(5)}"}
-            if self.rng.random() < 0.7:
-                path = "/v1/catalog/register"
-                row |= {"Address": "192.0.2.1",
-                        "Service": {"Service": name, "Port": self.rng.randrange(1, 9999)}}
-            else:
-                path, row["ServiceID"] = "/v1/catalog/deregister", name
-            try:
-                answer = self.rng.choice(self.links).ask("PUT", path, json.dumps(row))
-                self.done += answer.status == 200
-            except Unanswered:
-                pass
-            time.sleep(0.03)
-
-
 class Watcher(threading.Thread):
     """Asks every server again and again which term it is in, and whether it leads."""
 
