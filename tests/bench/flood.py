@@ -1,6 +1,7 @@
 """The row `flood` of bench.py: 1,000,000 changes in a row reach 100 streams, whole and in order.
 
 Every stream must have the bytes of the first, whose changes are checked after the clock has stopped.
+The server keeps all changes, because one client that reads 100 copies may fall far behind the writer.
 """
 import json
 import select
@@ -72,7 +73,7 @@ def measure(server):
 
 def run(report):
     """Returns whether nothing failed."""
-    cluster = Cluster("ours", Loopback("127.60.93"), 1)
+    cluster = Cluster("ours", Loopback("127.60.93"), 1, settings={"history": {"max_bytes": 1 << 30}})
     try:
         cluster.start()
         cluster.wait_for_write()
