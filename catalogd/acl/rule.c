@@ -170,11 +170,9 @@ rule_changes(struct catalogd *c, struct call *call, const void *request)
 {
 	const struct changes_request *q = request;
 
-	if (!c->daemon->config->keys.acl.enable_key_list_policy)
-		return (true);
+	usage_note_changes(c, call, q);
 	for (size_t i = 0; i < q->prefixes.count; i++)
-		if (!judge_needs(
-			call, RESOURCE_KEY, q->prefixes.items[i], ACCESS_LIST))
+		if (!may_list(c, call, q->prefixes.items[i]))
 			return (false);
 	return (true);
 }

@@ -1,5 +1,6 @@
 /* What the anonymous token has used; see usage.h. */
 #include "catalogd/catalogd.h"
+#include "catalogd/changes/selection.h"
 #include "catalogd/handlers.h"
 #include "common/data/hash.h"
 #include "judge.h"
@@ -81,7 +82,7 @@ usage_note_rows(
 
 	if (reply == &indexed_dir_entries_type ||
 	    reply == &indexed_key_list_type || reply == &txn_response_type ||
-	    reply == &txn_read_response_type ||
+	    reply == &txn_read_response_type || reply == &changes_reply_type ||
 	    reply == &indexed_key_history_type) {
 		rule.resource = RESOURCE_KEY;
 	} else if (reply == &indexed_sessions_type) {
@@ -96,6 +97,46 @@ usage_note_rows(
 		rule.resource = RESOURCE_SERVICE;
 	}
 	note(c, call, rule);
+}
+
+static void
+note_kind(struct catalogd *c, const struct call *call,
+    const struct selection *s, size_t kind)
+{
+	struct rule rule = { .resource = change_kinds[kind].resource,
+		.is_prefix = true,
+		.name = SLICE(""),
+		.access = ACCESS_READ };
+
+	if (rule.resource == RESOURCE_KEY &&
+	    !selection_uses(s, kind, BY_KIND)) {
+		for (size_t i = 0; i < s->names[BY_KEY].count; i++)
+			usage_note(c, call, RESOURCE_KEY,
+			    s->names[BY_KEY].items[i], ACCESS_READ);
+		return;
+	}
+	note(c, call, rule);
+	if (rule.resource == RESOURCE_SERVICE) {
+		rule.resource = RESOURCE_NODE;
+		note(c, call, rule);
+	}
+}
+
+void
+usage_note_changes(struct catalogd *c, const struct call *call,
+    const struct changes_request *q)
+{
+	struct arena arena = { 0 };
+	struct buf why = { 0 };
+	struct selection s;
+
+	if (usage_is_noted(call) &&
+	    selection_read(q, &arena, &s, &why) == ERR_OK)
+		for (size_t kind = 0; kind < CHANGE_KIND_COUNT; kind++)
+			if (s.selectors[kind] != 0)
+				note_kind(c, call, &s, kind);
+	buf_deinit(&why);
+	arena_deinit(&arena);
 }
 
 void

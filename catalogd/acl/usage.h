@@ -31,5 +31,8 @@ void usage_note(struct catalogd *, const struct call *, enum resource,
  * for keys. */
 void usage_note_rows(
     struct catalogd *, const struct call *, struct slice prefix);
+/* Note the rights that a stream of changes uses, but for its prefixes. */
+void usage_note_changes(
+    struct catalogd *, const struct call *, const struct changes_request *);
 
 #endif

@@ -137,19 +137,19 @@ event_show(const struct call *call, const struct row *row, struct arena *arena,
 
 /* clang-format off */
 #define ORDER__ ORDER_COUNT
-#define KIND(name, table, type, all, service, node, key)                       \
-	{ #name, TABLE_##table, &type##_type, name##_names, name##_show,       \
+#define KIND(name, table, resource, type, all, service, node, key) \
+	{ #name, TABLE_##table, RESOURCE_##resource, &type##_type, name##_names, name##_show, \
 	    { ORDER_##all, ORDER_##service, ORDER_##node, ORDER_##key, ORDER_##key } }
 
 const struct change_kind change_kinds[CHANGE_KIND_COUNT] = {
-	/*   name     table     shown as          all       by service        by node           by key */
-	KIND(node,    NODES,    node,             NODES,    _,                NODES,            _),
-	KIND(service, SERVICES, node_service,     SERVICES, SERVICES_BY_NAME, SERVICES,         _),
-	KIND(check,   CHECKS,   health_check,     CHECKS,   CHECKS_BY_NAME,   CHECKS,           _),
-	KIND(session, SESSIONS, session,          SESSIONS, _,                SESSIONS_BY_NODE, _),
-	KIND(kv,      KV,       dir_entry,        KV,       _,                _,                KV),
-	KIND(query,   QUERIES,  prepared_query,   QUERIES,  _,                _,                _),
-	KIND(event,   EVENTS,   user_event_entry, _,        _,                _,                _),
+	/*   name     table     resource shown as          all       by service        by node           by key */
+	KIND(node,    NODES,    NODE,    node,             NODES,    _,                NODES,            _),
+	KIND(service, SERVICES, SERVICE, node_service,     SERVICES, SERVICES_BY_NAME, SERVICES,         _),
+	KIND(check,   CHECKS,   SERVICE, health_check,     CHECKS,   CHECKS_BY_NAME,   CHECKS,           _),
+	KIND(session, SESSIONS, SESSION, session,          SESSIONS, _,                SESSIONS_BY_NODE, _),
+	KIND(kv,      KV,       KEY,     dir_entry,        KV,       _,                _,                KV),
+	KIND(query,   QUERIES,  QUERY,   prepared_query,   QUERIES,  _,                _,                _),
+	KIND(event,   EVENTS,   EVENT,   user_event_entry, _,        _,                _,                _),
 	{ .name = "config",    .table = TABLE_COUNT },
 	{ .name = "intention", .table = TABLE_COUNT },
 };

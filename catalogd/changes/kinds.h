@@ -6,6 +6,7 @@
 #define CATALOGD_CHANGES_KINDS_H
 
 #include "catalogd/core/state.h"
+#include "common/acl/rules.h"
 #include "common/ipc/ipc.h"
 
 #define CHANGE_KIND_COUNT 9
@@ -34,6 +35,7 @@ struct names {
 struct change_kind {
 	const char *name;
 	enum table table;
+	enum resource resource;	 /* of the ACL rules that cover it */
 	const struct type *type; /* NULL if the state has no such things */
 	struct names (*names)(const struct row *);
 	/* Fill in an object of `type` as the thing's endpoint shows it. Returns

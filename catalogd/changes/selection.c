@@ -34,6 +34,12 @@ names_read(struct selection *s, enum selector by, struct slice_list given)
 	s->names[by] = (struct slice_list){ all, kept };
 }
 
+static bool
+has_empty_name(const struct selection *s, enum selector by)
+{
+	return (s->names[by].count > 0 && s->names[by].items[0].size == 0);
+}
+
 static void
 kind_select(struct selection *s, size_t kind, bool may_be_whole)
 {
@@ -109,6 +115,12 @@ selection_read(const struct changes_request *q, struct arena *arena,
 	names_read(s, BY_NODE, q->nodes);
 	names_read(s, BY_PREFIX, q->prefixes);
 	names_read(s, BY_KEY, q->keys);
+	if (has_empty_name(s, BY_SERVICE) || has_empty_name(s, BY_NODE) ||
+	    has_empty_name(s, BY_KEY)) {
+		buf_put_text(
+		    why, "the name of a service, node or key is empty");
+		return (ERR_INVALID);
+	}
 	for (size_t i = 0; i < q->kinds.count; i++) {
 		size_t kind = change_kind_named(q->kinds.items[i]);
 

@@ -11,6 +11,7 @@ import re
 import subprocess
 import threading
 import urllib.parse
+import urllib.request
 
 import network
 from agents import OURS, Agent, Cluster, have, wait_for
@@ -87,10 +88,13 @@ class Setup:
         assert c1.ask("DELETE", "/v1/kv/app/?recurse").status == 200
         assert c1.put("/v1/event/fire/deploy") and c1.get("/v1/operator/raft/configuration")
         assert all(c1.put(key) and c1.get(key) for key in ODD_KEYS)
+        urllib.request.urlopen(f"http://{c1.address}:8500/v1/changes?key=followed&prefix=feed/").close()
         assert subprocess.run(["dig", "+short", "-p8600", "@" + c1.address, "web.service.consul"],
                               capture_output=True, text=True).stdout.strip() == c1.address
 
     def strangers_are_refused(self):
+        for streamed in "followed", "feed/x":
+            assert self.s1.ask("GET", "/v1/kv/" + streamed).status == 404
         for method, path, body in (
                 ("PUT", "kv/other", ""), ("GET", "kv/other", None), ("GET", "acl/tokens", None),
                 ("PUT", "agent/token/agent", "{}"), ("GET", "agent/self", None),
