@@ -1,4 +1,8 @@
-/* The past of keys; see history.h. */
+/*
+ * The past of keys; see history.h.
+ *
+ * Tests  tests/cluster/kv_history_test.py
+ */
 #include <stdlib.h>
 #include <string.h>
 
@@ -32,7 +36,8 @@ history_changes(const struct state *s, struct key_range range, uint64_t after,
 	}
 	list.count = found.size / sizeof(change);
 	if (list.count > 0)
-		list.items = memcpy(arena_alloc(arena, found.size), found.data, found.size);
+		list.items = memcpy(
+		    arena_alloc(arena, found.size), found.data, found.size);
 	buf_deinit(&found);
 	return (list);
 }
@@ -45,7 +50,8 @@ by_key_and_index(const void *left, const void *right)
 
 	if (order != 0)
 		return (order);
-	return ((a->row->index > b->row->index) - (a->row->index < b->row->index));
+	return (
+	    (a->row->index > b->row->index) - (a->row->index < b->row->index));
 }
 
 static void
@@ -66,14 +72,16 @@ firsts_keep(struct key_changes *list)
  * may be before the start of the log, since its row says when it was written.
  * A prefix may have had other keys then. */
 static uint64_t
-reach_of(const struct state *s, struct key_range range, struct key_changes firsts)
+reach_of(
+    const struct state *s, struct key_range range, struct key_changes firsts)
 {
 	uint64_t start = history_start(s);
 	const struct row *row;
 
 	if (range.is_prefix)
 		return (start);
-	row = firsts.count > 0 ? firsts.items[0].row->old : kv_find(s, range.key);
+	row =
+	    firsts.count > 0 ? firsts.items[0].row->old : kv_find(s, range.key);
 	if (row != NULL && KV_OF(row)->indexes.modify_index < start)
 		return (KV_OF(row)->indexes.modify_index);
 	return (start);

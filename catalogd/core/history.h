@@ -5,7 +5,6 @@
  * Memory  lists are in the arena, and the state lends their rows
  * Time    each function reads the changes of all keys after its index, on the
  *         state's budget
- * Tests   tests/cluster/kv_history_test.py
  */
 #ifndef CATALOGD_HISTORY_H
 #define CATALOGD_HISTORY_H

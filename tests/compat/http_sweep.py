@@ -22,6 +22,10 @@ from http_api import (HERE, PORT, UUID, Pair, Server, alike, is_whole,
 
 ROUTES = os.path.join(HERE, "../../httpd/route.c")
 
+# Routes that Consul does not have.
+OWN = {"/v1/changes", "/v1/rollback/", "/v1/internal/acl/explain",
+       "/v1/internal/acl/rights", "/v1/internal/acl/anonymous"}
+
 # Answers that depend on the machine or the time: only status and headers count.
 BODY_VARIES = {"/v1/agent/self", "/v1/agent/host", "/v1/agent/metrics",
                "/v1/snapshot", "/v1/coordinate/nodes", "/v1/coordinate/node/",
@@ -106,7 +110,8 @@ def routes():
         text = file.read()
     for pattern, methods, handler in re.findall(
             r'X\("(/v1/[^"]*)",\s*([A-Z_]+),\s*(\w+),', text):
-        yield pattern, methods.split("_"), handler != "api_not_built"
+        if pattern not in OWN:
+            yield pattern, methods.split("_"), handler != "api_not_built"
 
 
 def calls(pattern, methods, is_built):
