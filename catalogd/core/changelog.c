@@ -229,6 +229,7 @@ struct noting {
 	struct btree seen[TABLE_COUNT];	   /* the things that were noted */
 	struct btree created[TABLE_COUNT]; /* the new ones, but for keys */
 	struct btree replaced; /* old checks of nodes that were written */
+	struct btree moved;    /* new checks that were of another service */
 };
 
 static void
@@ -248,6 +249,17 @@ note(struct noting *n, struct row *old, struct row *new,
 	changelog_put(n->state, track, &change);
 }
 
+/* A check that moves to another service is deleted, and set again as the last
+ * change of its entry, after all that may have had its new names is gone. */
+static bool
+has_moved(const struct row *old, const struct row *new)
+{
+	if (old == NULL || new == NULL || old->table != TABLE_CHECKS)
+		return (false);
+	return (
+	    !slice_equal(CHECK_OF(old)->service_id, CHECK_OF(new)->service_id));
+}
+
 /* An entry may write a thing several times. The first step tells what the thing
  * was, and the state what has become of it. */
 static void
@@ -264,6 +276,10 @@ note_step(struct noting *n, struct change step)
 		btree_put(&n->created[row->table], row->keys[0], row);
 	if (row->table != TABLE_EVENTS)
 		step.new = state_find_same(n->state, row);
+	if (has_moved(step.old, step.new)) {
+		btree_put(&n->moved, step.new->keys[0], step.new);
+		step.new = NULL;
+	}
 	note(n, step.old, step.new, (struct pair_list){ 0 });
 }
 
@@ -399,6 +415,9 @@ note_health(struct noting *n)
 		note_check(n, btree_at(checks, i));
 	for (size_t i = 0; i < btree_count(services); i++)
 		note_service(n, btree_at(services, i));
+	for (size_t i = 0; i < btree_count(&n->moved); i++)
+		note(n, NULL, btree_at(&n->moved, i), (struct pair_list){ 0 });
+	btree_deinit(&n->moved);
 	btree_deinit(&n->replaced);
 }
 

@@ -12,7 +12,8 @@
  *
  * Order  by index, then by sequence; both are the same on all servers. An entry
  *        has at most one change for each thing, and an equal write has none.
- *        After these come the changes that have `services` (row.h).
+ *        After these come the changes that have `services` (row.h), then the
+ *        checks that moved to another service, which count as new things.
  * Tests  tests/catalogd/changelog_test.c
  */
 #ifndef CATALOGD_CHANGELOG_H

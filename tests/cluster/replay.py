@@ -95,11 +95,9 @@ class Writer(threading.Thread):
             time.sleep(self.pause)
 
 
-def identity(thing, row):
-    """An instance keeps its identity under a new service name, and so does its own check."""
-    names = ["Kind", "Node", "CheckID", "Key", "ID"]
-    if thing["Kind"] == "service" or thing["Kind"] == "check" and not row["ServiceID"]:
-        names.append("ServiceID")
+def identity(thing):
+    """Service and Name are left out: a thing stays the same when they change."""
+    names = ("Kind", "Node", "ServiceID", "CheckID", "Key", "ID")
     return tuple((name, thing[name]) for name in names if thing.get(name))
 
 
@@ -124,7 +122,7 @@ class Reader(threading.Thread):
         """Take the changes of one write, or the initial state."""
         for change in write:
             old, new = self.essence(change["Old"]), self.essence(change["New"])
-            had = self.state.pop(identity(change, new or old), None)
+            had = self.state.pop(identity(change), None)
             enters_filter = "filter" in self.query and had is None
             if had != old and not enters_filter:
                 self.faults.append(f"after {had} came {change}")
@@ -133,7 +131,7 @@ class Reader(threading.Thread):
             if self.index is not None and not self.index < change["Index"] == write[-1]["Index"]:
                 self.faults.append(f"after index {self.index} came {change}")
             if new is not None:
-                self.state[identity(change, new or old)] = new
+                self.state[identity(change)] = new
         self.changes += len(write)
 
     def follow(self, lines):
@@ -174,7 +172,7 @@ class Reader(threading.Thread):
             time.sleep(0.05)
 
     def differences(self, real):
-        wanted = {identity(thing, row): self.essence(row) for thing, row in real
+        wanted = {identity(thing): self.essence(row) for thing, row in real
                   if SELECTIONS[self.query](thing, row)}
         told = dict(self.state)
         return [f"{key}: told {told.get(key)}, real {wanted.get(key)}"

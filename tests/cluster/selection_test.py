@@ -98,6 +98,9 @@ def node_checks_count_for_services():
     register("n4", Service={"Service": "other", "ID": "a1"}, Check={"Name": "disk", "Status": "warning"})
     stream.tells("set check n4 a2 disk", "delete check n4 a1 disk")
     assert stream.told[1]["Old"]["Status"] == "critical"
+    for owner in ("a2", ""):
+        register("n4", Check={"Name": "disk", "ServiceID": owner})
+        stream.tells("delete check n4 a2 disk", "set check n4 a2 disk")
     ok("PUT", "catalog/deregister", {"Node": "n4"})
     stream.tells("delete check n4 a2 disk")
 
