@@ -159,7 +159,7 @@ def etcd_start(held, address, folder):
         ["etcd", "--data-dir", os.path.join(folder, "etcd"), "--initial-cluster", "default=" + peers,
          "--listen-client-urls", clients, "--advertise-client-urls", clients,
          "--listen-peer-urls", peers, "--initial-advertise-peer-urls", peers],
-        stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL))
+        stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL, start_new_session=True))
     held.callback(process.kill)
     return Etcd(address, [process.pid])
 
