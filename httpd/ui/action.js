@@ -1,0 +1,106 @@
+/* The dialog of every action. It shows the same as curl and as a command. */
+import { ask, encode, remote, token, urlOf } from "./api.js";
+import { h, patch } from "./dom.js";
+import { t } from "./text.js";
+import { announce, button, copyable, notice } from "./widgets.js";
+
+/* Returns a word as the shell needs it. */
+export function quote(word) {
+	return /^[\w@%+=:,./-]+$/.test(word) ? word : `'${String(word).replaceAll("'", "'\\''")}'`;
+}
+
+export function base64(bytes) {
+	return btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
+}
+
+/* `url` may stand for `path`, if another agent is meant. The token is never shown. */
+export function curl({ method = "GET", path, url = urlOf(path), body }) {
+	const isBytes = body instanceof Uint8Array;
+
+	return [isBytes && `echo ${quote(base64(body))} | base64 -d |`, "curl",
+		method !== "GET" && "-X " + method,
+		token() && '-H "X-Consul-Token: $CONSUL_HTTP_TOKEN"', quote(url),
+		isBytes ? "--data-binary @-" : body && "--data-raw " + quote(encode(body)),
+	].filter(Boolean).join(" ");
+}
+
+/* cli("kv delete", "-recurse", key) leaves out words that are false or undefined. */
+export function cli(command, ...words) {
+	return ["proconsul", command, ...[remote() ? "-datacenter=" + remote() : false, ...words.flat()]
+		.filter((word) => (word ?? false) !== false).map(quote)].join(" ");
+}
+
+/* Returns one or several requests, and a command line, ready to copy. */
+export function equivalents(requests, command) {
+	return [copyable("curl", [requests].flat().map(curl).join("\n")),
+		command && copyable(t("Command line", "命令行"), command)];
+}
+
+/* Open a dialog, which Escape closes. Returns its element. */
+export function dialog(title, ...children) {
+	const box = h("dialog", { "aria-label": title, onclose: () => box.remove() },
+		h("h2", title), children);
+
+	document.body.append(box);
+	box.showModal();
+	return box;
+}
+
+async function askInTurn(requests) {
+	let answer;
+
+	for (const request of [requests].flat())
+		answer = await ask(request.path, request);
+	return answer;
+}
+
+/*
+ * Ask before acting. An error stays in the dialog, with what was typed.
+ * `values` are those of the named controls in `content`.
+ *
+ * request(values)        returns { method, path, body } or a list of them, or
+ *                        throws what is wrong
+ * command(values)        returns the command line, if there is one
+ * run(requests, values)  replaces sending the requests one after another
+ * then(answer, values)   is called after a success, and `done` is announced
+ */
+export function action({ title, content, verb, isDangerous, request, command, run = askInTurn, done, then }) {
+	const same = h("div.stack"), fault = h("div", { role: "alert" });
+	const submit = h("button", { class: isDangerous ? "primary danger" : "primary" }, verb);
+	const form = h("form.stack", content, fault,
+		h("div.row.end", button(t("Cancel", "取消"), () => form.parentNode.close()), submit), same);
+	const box = dialog(title, form);
+	const read = () => Object.fromEntries(new FormData(form));
+
+	form.oninput = () => {
+		try {
+			patch(same, equivalents(request(read()), command?.(read())));
+		} catch {
+			patch(same); // submitting shows the error
+		}
+	};
+	form.onsubmit = async (event) => {
+		const values = read();
+		let answer;
+
+		event.preventDefault();
+		submit.disabled = true;
+		try {
+			answer = await run(request(values), values);
+		} catch (error) {
+			if (box.open)
+				patch(fault, notice("critical", error.message));
+			else
+				dialog(title, notice("critical", error.message));
+			return;
+		} finally {
+			submit.disabled = false;
+		}
+		box.close();
+		if (done)
+			announce(done);
+		then?.(answer, values);
+	};
+	form.oninput();
+	return box;
+}

@@ -1,0 +1,80 @@
+/* Requests to the agent, with the token and the datacenter that is shown. */
+import { datacenters } from "./place.js";
+import { t } from "./text.js";
+
+/* A login lasts as long as its tab. */
+export function token() {
+	return sessionStorage.getItem("token") ?? "";
+}
+
+export function setToken(secret) {
+	sessionStorage.setItem("token", secret);
+}
+
+/* Returns the datacenter that requests must name, or "" for the agent's. */
+export function remote() {
+	return datacenters.shown === datacenters.home ? "" : datacenters.shown;
+}
+
+/* Returns the URL of a path below /v1/. */
+export function urlOf(path) {
+	const needsDatacenter = remote() && !/^agent\/|[?&]dc=/.test(path);
+
+	return location.origin + "/v1/" + path + (!needsDatacenter ? "" :
+		(path.includes("?") ? "&dc=" : "?dc=") + encodeURIComponent(remote()));
+}
+
+/* Texts and bytes are sent as they are, and all else as JSON. */
+export function encode(body) {
+	return Array.isArray(body) || body?.constructor === Object ?
+		JSON.stringify(body) : body;
+}
+
+/*
+ * Returns the response, or throws an error with the agent's words, `status`
+ * and `body`. `accept` lists the statuses besides 200 that are no error.
+ */
+export async function send(path, { method, body, signal, accept = [], secret = token() } = {}) {
+	const headers = secret ? { "X-Consul-Token": secret } : {};
+	const request = new Request(urlOf(path),
+		{ method, body: encode(body), headers, signal, cache: "no-store" });
+	const response = await fetch(request).catch(() => {
+		throw new Error(t("The agent does not answer.", "代理没有响应。"));
+	});
+	const { status } = response;
+
+	if (response.ok || accept.includes(status))
+		return response;
+	const text = await response.text();
+	const words = [text.trim() || `HTTP ${status}`, response.headers.get("X-Consul-Acl-Reason")];
+
+	throw Object.assign(new Error(words.filter(Boolean).join(": ")), { status, body: text });
+}
+
+/* Like send(), but returns the JSON of the answer, or null if there is none. */
+export async function ask(path, options) {
+	const response = await send(path, options);
+	const text = await response.text();
+
+	return text && response.status !== 404 ? JSON.parse(text) : null;
+}
+
+/* Whether the servers had a leader at the last read. */
+export const cluster = { hasLeader: true };
+
+/* Returns null for a 404. Without a leader, returns what any server knows. */
+export async function get(path, signal) {
+	const options = { signal, accept: [404] };
+
+	if (!cluster.hasLeader)
+		cluster.hasLeader = Boolean(await ask("status/leader", options));
+	try {
+		if (cluster.hasLeader)
+			return await ask(path, options);
+	} catch (error) {
+		if (!error.message.includes("No cluster leader"))
+			throw error;
+		cluster.hasLeader = false;
+	}
+	return ask(path + (path.includes("?") ? "&stale" : "?stale"), options);
+}

@@ -1,0 +1,65 @@
+/* A table for any number of rows: only those near the screen are elements. */
+import { h, patch } from "./dom.js";
+import { t } from "./text.js";
+
+const ROW_PX = 40; // as in widgets.css
+const SPARE_ROWS = 12;
+
+/*
+ * Returns an element whose show(rows) sets its rows.
+ *
+ * columns  [{ title, cell(row), width: "30%", isMinor }]; a cell is one line,
+ *          and narrow screens leave out the minor ones
+ * key      returns what identifies a row
+ * empty    returns what is said if there are no rows
+ */
+export function list({ label, columns, key, empty, signal }) {
+	const body = h("tbody"), note = h("p.empty", t("Loading…", "加载中…"));
+	const classOf = (column) => column.isMinor && "minor";
+	const grid = h("table", { "aria-label": label },
+		h("thead", h("tr", { "aria-rowindex": 1 }, columns.map((column) => {
+			const title = h("th", { scope: "col", class: classOf(column) }, column.title);
+
+			title.style.setProperty("--width", column.width ?? "auto");
+			return title;
+		}))), body);
+	const element = h("div.list", grid, note);
+	const firstVisible = () => Math.floor(-body.getBoundingClientRect().top / ROW_PX);
+	let rows = [];
+
+	function gap(name, count) {
+		const line = h("tr", { "aria-hidden": "true", "data-key": name });
+
+		line.style.height = count * ROW_PX + "px";
+		return count > 0 && line;
+	}
+
+	function draw() {
+		const size = Math.ceil(innerHeight / ROW_PX) + 2 * SPARE_ROWS;
+		const from = Math.max(0, Math.min(firstVisible() - SPARE_ROWS, rows.length - size));
+
+		patch(body, gap("above", from),
+			rows.slice(from, from + size).map((row, i) =>
+				h("tr", { "data-key": "=" + key(row), "aria-rowindex": from + i + 2 },
+					columns.map((column) => h("td", { class: classOf(column) }, column.cell(row))))),
+			gap("below", rows.length - from - size));
+	}
+
+	/* Rows that come or go above the screen do not move those on it. */
+	element.show = (fresh) => {
+		const before = firstVisible();
+		const anchor = before in rows && key(rows[before]);
+		const after = anchor === false ? -1 : fresh.findIndex((row) => key(row) === anchor);
+		const top = scrollY + (after - before) * ROW_PX;
+
+		rows = fresh;
+		grid.setAttribute("aria-rowcount", rows.length + 1);
+		patch(note, rows.length === 0 && empty());
+		draw();
+		if (after >= 0 && after !== before)
+			scrollTo({ top });
+	};
+	addEventListener("scroll", draw, { signal });
+	addEventListener("resize", draw, { signal });
+	return element;
+}
