@@ -11,7 +11,7 @@ GOSSIP_SIM := $(call core_objects,gossipd) \
 	      $(call simulation,gossip_sim gossip_net gossip_check)
 
 E2E	  := $(sort $(wildcard tests/e2e/*.bats))
-COMPAT	  := $(sort $(wildcard tests/compat/*.py tests/cluster/*_test.py))
+COMPAT	  := $(sort $(wildcard tests/compat/*.py tests/*/*_test.py))
 SHELL_FILES = $(sort conf/packages tests/run .ci/run \
 	    $(wildcard tests/e2e/*.bash tests/lint/* tests/bench/*.sh))
 SEEDS	  ?= 40

@@ -61,3 +61,11 @@ class Browser:
     def run(self, script, *arguments):
         """Run the body of a function in the page; returns its result."""
         return self.call("POST", "/execute/sync", {"script": script, "args": arguments})
+
+    def command(self, element, name, **body):
+        """Send a command of WebDriver to an element that run() has returned."""
+        return self.call("POST", f"/element/{next(iter(element.values()))}/{name}", body)
+
+    def devtools(self, name, **parameters):
+        """Send a command of Chromium's DevTools protocol."""
+        return self.call("POST", "/goog/cdp/execute", {"cmd": name, "params": parameters})

@@ -1,0 +1,186 @@
+"""The management page as a user works it: by the words on the screen.
+
+Every method waits for what it needs. While a modal dialog is open, click() and
+fill() see only the dialog. Text matches if it is equal, or else if it begins alike.
+"""
+import base64
+import functools
+import os
+import subprocess
+import time
+
+import acls
+from agents import ROOT
+
+# If this ever becomes an element, check() fails.
+MARKUP = "<img class=injected src=x onerror=alert(1)>\"'&amp;"
+BACKSPACE, TAB, ENTER, CONTROL, ESCAPE = "\ue003", "\ue004", "\ue007", "\ue009", "\ue00c"
+END, HOME, LEFT, UP, RIGHT, DOWN = "\ue010", "\ue011", "\ue012", "\ue013", "\ue014", "\ue015"
+
+CLICKABLE = "a, button, summary, input[type=checkbox], input[type=radio], [role=tab], [role=treeitem]"
+FIELDS = "input, textarea, select"
+FIND = """
+const [selector, text, near] = arguments;
+const scope = [...document.querySelectorAll(":modal")].pop() ?? document;
+const names = e => [e.ariaLabel, e.innerText, e.placeholder, e.title, ...[...e.labels ?? []].map(l => l.innerText)]
+    .filter(Boolean).map(name => name.trim());
+const distance = e => !e ? Infinity : e.textContent.includes(near) ? 0 : 1 + distance(e.parentElement);
+const all = [...scope.querySelectorAll(selector)]
+    .filter(e => (e.checkVisibility() || e.type === "file") && !e.disabled && distance(e) < Infinity)
+    .sort((a, b) => distance(a) - distance(b));
+if (text === null)
+    return all[0];
+return all.find(e => names(e).includes(text)) ?? all.find(e => names(e).some(name => name.startsWith(text)));
+"""
+AXE = """
+return axe.run({resultTypes: ["violations"], preload: false}).then(found => found.violations
+    .filter(v => ["serious", "critical"].includes(v.impact))
+    .map(v => `${v.id}: ${v.nodes[0].html.slice(0, 200)}: ${v.nodes[0].failureSummary}`));
+"""
+
+
+@functools.cache
+def axe_source():
+    folder = subprocess.check_output([f"{ROOT}/tests/lib/npm_package", "axe-core", "4.10.3"], text=True)
+    with open(folder.strip() + "/axe.min.js") as file:
+        return file.read()
+
+
+class Page:
+    """`agent` serves the page; `cluster` is a Federation, in which a case may start more agents."""
+
+    def __init__(self, browser, cluster):
+        self.browser, self.cluster, self.run = browser, cluster, browser.run
+        self.servers = list(cluster.agents)
+        self.agent = self.servers[0]
+
+    def reset(self):
+        """Begin a case: wide, light, in English, with the master token."""
+        self.agent = self.servers[0]
+        self.login(acls.MASTER)
+        self.run("localStorage.clear()")
+        self.width(1280)
+        self.theme("light")
+        self.language("en")
+        self.complaints()
+
+    def api(self, method, path, body=None):
+        """Call /v1/PATH with the master token, past the browser."""
+        return acls.manage(self.agent, method, path, body)
+
+    def token(self, rules):
+        """The secret of a new token with these rules."""
+        return acls.token(self.agent, acls.policy(self.agent, "p-" + os.urandom(4).hex(), rules))["SecretID"]
+
+    def origin(self):
+        return f"http://{self.agent.address}:8500"
+
+    def login(self, secret):
+        """Leave the page; from the next open() on it has this token, or none for ""."""
+        self.browser.open(self.origin() + "/robots.txt")
+        self.run("sessionStorage.clear(); if (arguments[0]) sessionStorage.token = arguments[0]", secret)
+
+    def open(self, path=""):
+        self.browser.open(f"{self.origin()}/ui/{path}")
+
+    def address(self):
+        """The path and query below /ui/."""
+        return self.run("return location.pathname.slice(4) + location.search")
+
+    def width(self, pixels, height=800):
+        self.browser.devtools("Emulation.setDeviceMetricsOverride", width=pixels, height=height,
+                              deviceScaleFactor=1, mobile=False)
+
+    def theme(self, name):
+        self.browser.devtools("Emulation.setEmulatedMedia", features=[
+            {"name": "prefers-color-scheme", "value": name},
+            {"name": "prefers-reduced-motion", "value": "reduce"}])
+
+    def language(self, code):
+        """Set the browser's language, for the next open()."""
+        self.browser.devtools("Emulation.setUserAgentOverride", userAgent="test", acceptLanguage=code)
+
+    def until(self, what, test, limit=20):
+        """Returns test()'s first true result. Failures are tried again, as the page may be redrawing."""
+        end, failure = time.monotonic() + limit, ""
+        while time.monotonic() < end:
+            try:
+                if got := test():
+                    return got
+            except AssertionError as error:
+                failure = str(error)[:300]
+            time.sleep(0.05)
+        raise AssertionError("\n".join([f"not within {limit} s: {what} {failure}", *self.complaints(),
+                                        f"{self.address()} shows {self.text()[-1500:]!r}"]))
+
+    def texts(self, selector):
+        return self.run("return [...document.querySelectorAll(arguments[0])].map(e => e.innerText)", selector)
+
+    def text(self, selector="body"):
+        return "\n".join(self.texts(selector))
+
+    def see(self, *texts, within="body", limit=20):
+        for text in texts:
+            self.until(f"{text!r} appears", lambda: text in self.text(within), limit)
+
+    def gone(self, text, within="body", limit=20):
+        self.until(f"{text!r} vanishes", lambda: text not in self.text(within), limit)
+
+    def find(self, selector, text=None, near=""):
+        """A visible element, for run(); of several, the one closest to the text `near`."""
+        return self.until(f"{text or selector!r} is there", lambda: self.run(FIND, selector, text, near))
+
+    def click(self, text=None, near="", selector=CLICKABLE):
+        def attempt():
+            if element := self.run(FIND, selector, text, near):
+                self.browser.command(element, "click")
+            return element
+        self.until(f"a click on {text or selector!r}", attempt)
+
+    def fill(self, label, value):
+        """Replace the text of a field, choose the option of a list, or pick the file at a path."""
+        field = self.find(FIELDS, label)
+        kind = self.run("return arguments[0].type", field)
+        if kind == "file":
+            self.browser.command(field, "value", text=value)
+        elif kind == "select-one":
+            self.browser.command(self.until(f"the option {value!r}", lambda: self.run(
+                "return [...arguments[0].options].find(o => [o.text, o.value].includes(arguments[1]))",
+                field, value)), "click")
+        else:
+            self.run("arguments[0].focus(); arguments[0].select()", field)
+            self.browser.devtools("Input.insertText", text=value)
+
+    def value(self, label):
+        return self.run("return arguments[0].value", self.find(FIELDS, label))
+
+    def press(self, *keys):
+        """Press keys in turn; CONTROL + "s" presses both together."""
+        actions = [{"type": way, "value": key} for chord in keys for way in ("keyDown", "keyUp") for key in chord]
+        self.browser.call("POST", "/actions", {"actions": [{"type": "key", "id": "keys", "actions": actions}]})
+
+    def screenshot(self, path):
+        with open(path, "wb") as file:
+            file.write(base64.b64decode(self.browser.call("GET", "/screenshot")))
+
+    def complaints(self):
+        """New errors of the console, among them violations of the CSP. The API may refuse and fail."""
+        return [line["message"] for line in self.browser.call("POST", "/se/log", {"type": "browser"})
+                if line["level"] == "SEVERE" and (line["source"] != "network" or "/ui/" in line["message"]
+                                                  and "/v1/" not in line["message"])]
+
+    def check(self):
+        """No script has failed, and no text has become markup. Runs after every case."""
+        complaints = self.complaints()
+        assert not complaints, "\n".join(complaints)
+        assert not self.texts(".injected"), "text became markup"
+
+    def accessible(self):
+        """axe finds nothing serious, and the page is no wider than the window."""
+        self.check()
+        if not self.run("return 'axe' in window"):
+            self.browser.devtools("Runtime.evaluate", expression=axe_source())
+        found = self.run(AXE)
+        assert not found, "\n".join([self.address(), *found])
+        assert self.run("return document.documentElement.scrollWidth <= innerWidth"), \
+            f"{self.address()} scrolls sideways"

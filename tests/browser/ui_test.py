@@ -1,0 +1,57 @@
+#!/usr/bin/env python3
+"""Clicks through the management page in Chromium, against three servers with ACLs.
+
+    ui_test.py [NAME [WORDS]]    only page_NAME.py; only its cases with WORDS in their names
+
+Each page_NAME.py has CASES, a dictionary of names and functions that take a Page.
+All share one cluster and one browser, so a case removes the faults that it causes.
+"""
+import importlib
+import pathlib
+import sys
+
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path.append(str(HERE.parent / "cluster"))
+import acls
+import network
+from driver import Browser, have_browser
+from federation import Federation
+from page import Page, axe_source
+from tap import Tap
+
+
+def run(page, case):
+    page.reset()
+    case(page)
+    page.check()
+
+
+def run_all(tap, only="*", words=""):
+    files = sorted(HERE.glob(f"page_{only}.py"))
+    assert files, f"there is no page_{only}.py"
+    axe_source()  # may install axe, which the private network could not
+    network.private()
+    with Federation(network.Loopback()) as cluster:
+        for name in ("s1", "s2", "s3"):
+            cluster.server("ours", name, "dc1", expect=3, ui=True, **acls.settings())
+        with Browser() as browser:
+            for server in cluster.agents:
+                acls.expect("ok", server, acls.MASTER, "acl/token/self")
+            page = Page(browser, cluster)
+            for file in files:
+                for name, case in importlib.import_module(file.stem).CASES.items():
+                    if words in name:
+                        tap.test(f"{file.stem.removeprefix('page_')}: {name}", run, page, case)
+        tap.test("no daemon has crashed", cluster.check_no_crash)
+
+
+def main():
+    with Tap() as tap:
+        if have_browser():
+            run_all(tap, *sys.argv[1:])
+        else:
+            tap.skip("the management page", "no chromium")
+
+
+if __name__ == "__main__":
+    main()
