@@ -1,0 +1,63 @@
+/* Tells the language of a value, and finds its first syntax error. */
+import { Mistake, Scanner } from "./scanner.js";
+import { checkHcl } from "./syntax_hcl.js";
+import { checkJson } from "./syntax_json.js";
+import { checkYaml } from "./syntax_yaml.js";
+import { t } from "./text.js";
+
+export const LANGUAGES = ["text", "json", "yaml", "hcl"];
+
+const CHECKS = { json: checkJson, yaml: checkYaml, hcl: checkHcl };
+
+const ENDINGS = [
+	["json", /\.json$/i],
+	["yaml", /\.ya?ml$/i],
+	["hcl", /\.(hcl|tf|tfvars|nomad)$/i],
+	["text", /\.(txt|md|ini|toml|env|properties|sh|xml|pem|c?tm?pl)$/i],
+];
+
+/*
+ * Returns null, or the first error as { line, column, message }. Both count
+ * from 1. An empty value is valid in every language.
+ */
+export function check(language, text) {
+	if (!CHECKS[language] || text.trim() === "")
+		return null;
+	const scanner = new Scanner(text.replace(/^\ufeff/, "").replace(/\r\n?/g, "\n"));
+	const problem = (at, message) => {
+		const lines = scanner.text.slice(0, at).split("\n");
+
+		return { line: lines.length, column: lines.at(-1).length + 1, message };
+	};
+
+	try {
+		CHECKS[language](scanner);
+		return null;
+	} catch (error) {
+		if (error instanceof Mistake)
+			return problem(error.at, error.message);
+		/* A full stack has a different name in Firefox. */
+		if (["RangeError", "InternalError"].includes(error.name))
+			return problem(scanner.at, t("nested too deeply", "嵌套过深"));
+		throw error;
+	}
+}
+
+/*
+ * Returns one of LANGUAGES, by the ending of the name or else by the text.
+ * Many formats resemble YAML and HCL, so these two must also pass the check.
+ */
+export function guess(name, text) {
+	const ending = ENDINGS.find(([, pattern]) => pattern.test(name));
+	const head = text.trimStart().slice(0, 4096);
+
+	if (ending)
+		return ending[0];
+	if (/^(\{\s*["}]|\[\s*["{])/.test(head) || (head[0] === "[" && !check("json", text)))
+		return "json";
+	if (/^[\w-]+( += +["[{]|( +"[^"\n]*")* *\{)/m.test(head) && !check("hcl", text))
+		return "hcl";
+	if (/^(---|-|[\p{L}\w.-]+:)\s/mu.test(head) && !check("yaml", text))
+		return "yaml";
+	return "text";
+}

@@ -1,0 +1,218 @@
+/*
+ * Checks YAML 1.2: indentation, quotes, brackets, aliases and repeated keys.
+ * Tags mean something only to the program that reads the value, so all pass.
+ *
+ * `parent` is the column of the enclosing mapping or sequence, -1 at the top.
+ */
+import { t } from "./text.js";
+
+const DASH = /-(?=[ \t\n]|$)/y;
+const QUESTION = /\?(?=[ \t\n]|$)/y;
+const COLON = /:(?=[ \t\n]|$)/y;
+const MARKER = /(?<=^|\n)(?:---|\.\.\.)(?=\s|$)/y;
+const PLAIN_START = /[^-?:,[\]{}#&*!|>'"%@` \t\n]|[-?:](?=\S)/y;
+const PLAIN_REST = /(?:[^:#\n]+|:(?=[^ \t\n])|(?<![ \t\n])#)*/y;
+const FLOW_REST = /(?:[^:#,[\]{}]+|:(?=[^\s,[\]{}])|(?<!\s)#)*/y;
+const DOUBLE = /"(?:[^"\\]+|\\(?:[0abtnvfreN_LP"/\\ \t\n]|x[\da-fA-F]{2}|u[\da-fA-F]{4}|U[\da-fA-F]{8}))*/y;
+const SINGLE = /'(?:[^']+|'')*/y;
+
+function skip(s) {
+	s.take(/(?:[ \t\n]+|#[^\n]*)*/y);
+}
+
+function isOver(s) {
+	return s.isDone || s.peek(MARKER);
+}
+
+function beginsLine(s) {
+	return s.peek(/(?<=(?:^|\n)[ \t]*)/y);
+}
+
+function column(s) {
+	return s.at - s.text.lastIndexOf("\n", s.at) - 1;
+}
+
+/* Moves to the next token. Returns its column, or -1 if the document is over. */
+function next(s) {
+	skip(s);
+	if (isOver(s))
+		return -1;
+	if (beginsLine(s) && !s.peek(/(?<=(?:^|\n) *)/y))
+		s.fail(t("indent with spaces, not tabs", "请用空格缩进，不能用制表符"));
+	return column(s);
+}
+
+/* Moves past the end of an entry. Returns whether another follows at `indent`. */
+function continues(s, indent) {
+	const found = next(s);
+
+	if (found >= 0 && !beginsLine(s))
+		s.miss(t("the end of the line", "行尾"));
+	if (found > indent)
+		s.fail(t("this line does not fit the indentation above", "此行与上文的缩进不符"));
+	return found === indent;
+}
+
+/* Takes anchors and tags. Returns whether there were any. */
+function properties(s) {
+	const start = s.at;
+
+	for (let match; (match = s.take(/(?:&([^\s,[\]{}]+)|!<[^\s>]*>|![^\s,[\]{}]*)[ \t]*/y));)
+		s.anchors.add(match[1]);
+	return s.at > start;
+}
+
+function flowNode(s) {
+	do
+		skip(s);
+	while (properties(s));
+	if (!s.peek(/[,\]}]|:\s|$/y))
+		atom(s, FLOW_REST);
+	skip(s);
+}
+
+function flow(s) {
+	const start = s.at++;
+
+	for (skip(s); !s.closes(start); skip(s)) {
+		if (s.peek(/,/y))
+			s.miss(t("a value", "值"));
+		s.take(QUESTION);
+		flowNode(s);
+		if (s.take(/:/y))
+			flowNode(s);
+		if (s.closes(start))
+			return;
+		s.comma(start);
+	}
+}
+
+/* Reads a scalar, an alias or brackets. Returns whether it was plain text. */
+function atom(s, rest) {
+	const start = s.at;
+
+	if (s.peek(/[[{]/y)) {
+		flow(s);
+	} else if (s.take(DOUBLE) || s.take(SINGLE)) {
+		s.endString(start);
+	} else if (s.take(/\*/y)) {
+		const [name] = s.take(/(?:[^\s,:[\]{}]|:(?=\S))*/y);
+
+		if (!s.anchors.has(name))
+			s.fail(t(`there is no anchor &${name}; text that begins with * needs quotes`,
+				`锚点 &${name} 不存在；以 * 开头的文本需要加引号`), start);
+	} else {
+		s.expect(PLAIN_START, t("a value", "值"));
+		s.take(rest);
+		return true;
+	}
+	return false;
+}
+
+/* Returns the text just read if it is a key: on one line, and before a colon. */
+function keySince(s, start) {
+	s.take(/[ \t]*/y);
+	const key = s.text.slice(start, s.at);
+
+	return s.peek(COLON) && !key.includes("\n") ? key.trim() : null;
+}
+
+function mapping(s, indent) {
+	const seen = new Set();
+
+	do {
+		const start = s.at;
+
+		if (s.take(QUESTION)) {
+			node(s, indent, "?");
+			if (continues(s, indent) && s.take(COLON))
+				node(s, indent, "?");
+			continue;
+		}
+		properties(s);
+		if (!s.peek(DASH))
+			atom(s, PLAIN_REST);
+		const key = keySince(s, start);
+
+		if (key === null)
+			s.fail(t("expected “key: value”", "应为“键: 值”"), start);
+		if (seen.has(key) && key !== "<<")
+			s.fail(t(`the key ${key} is given twice`, `键 ${key} 重复`), start);
+		seen.add(key);
+		s.take(COLON);
+		node(s, indent, ":");
+	} while (continues(s, indent));
+}
+
+/* Reads the text after | or >, whose first line sets the indentation. */
+function blockScalar(s, parent) {
+	const [, digit] = s.take(/[|>][-+]?([1-9])?[-+]?(?:[ \t]+(?:#[^\n]*)?)?/y);
+
+	s.expect(/\n|$/y, t("the end of the line", "行尾"));
+	const indent = parent + (Number(digit) || Math.max(1, s.peek(/(?: *\n)*( *)/y)[1].length - parent));
+
+	while (!isOver(s) && (s.peek(/ *\n/y) || s.peek(/ */y)[0].length >= indent))
+		s.take(/[^\n]*\n?/y);
+}
+
+/* Plain text goes on in the lines that are indented further than its parent. */
+function plainLines(s, parent) {
+	for (let gap; (gap = s.take(/(?:[ \t]*\n)+( *)[ \t]*/y));) {
+		if (gap[1].length <= parent || isOver(s) || s.peek(/#/y))
+			return;
+		const start = s.at;
+
+		s.take(PLAIN_REST);
+		if (s.peek(COLON))
+			s.fail(t("this key is indented too far, or the line above lacks “: ”",
+				"此键缩进过多，或上一行缺少“: ”"), start);
+	}
+}
+
+/* Reads the value, possibly empty, that follows the indicator `after`. */
+function node(s, parent, after, mayNest = after !== ":") {
+	const indent = next(s);
+	const start = s.at;
+	const isBlock = mayNest || beginsLine(s);
+
+	/* A sequence may stand in the same column as its key. */
+	if (indent < parent || (indent === parent && (after === "-" || !s.peek(DASH))))
+		return;
+	if (isBlock && s.peek(DASH)) {
+		while (s.take(DASH)) {
+			node(s, indent, "-");
+			if (!continues(s, indent))
+				break;
+		}
+	} else if (isBlock && s.peek(QUESTION)) {
+		mapping(s, indent);
+	} else if (properties(s) && s.peek(/[\n#]|$/y)) {
+		node(s, parent, after, false);
+	} else if (s.peek(/[|>]/y)) {
+		blockScalar(s, parent);
+	} else {
+		const isPlain = atom(s, PLAIN_REST);
+
+		if (keySince(s, start) !== null) {
+			if (!isBlock)
+				s.fail(t("a value that contains “: ” needs quotes", "含有“: ”的值需要加引号"));
+			s.at = start;
+			mapping(s, indent);
+		} else if (isPlain) {
+			plainLines(s, parent);
+		}
+	}
+}
+
+export function checkYaml(s) {
+	while (!s.isDone) {
+		s.anchors = new Set();
+		do
+			skip(s);
+		while (s.take(/%(?:YAML|TAG) [^\n]*/y));
+		if (s.take(MARKER)?.[0] === "...")
+			continue;
+		node(s, -1, ":");
+		continues(s, -1);
+	}
+}
