@@ -423,25 +423,58 @@ note_health(struct noting *n)
 
 /* --- A whole entry. --- */
 
+/* Returns the step of an entry that has written one key and nothing else that
+ * is logged, or NULL. Most entries are like that, and need no bookkeeping. */
+static const struct change *
+sole_key_step(const struct state *s)
+{
+	const struct change *found = NULL;
+
+	for (size_t i = 0; i < s->change_count; i++) {
+		const struct change *step = &s->changes[i];
+		enum table table =
+		    (step->old != NULL ? step->old : step->new)->table;
+
+		if (changelog_track(table) == NO_TRACK)
+			continue;
+		if (found != NULL || table != TABLE_KV)
+			return (NULL);
+		found = step;
+	}
+	return (btree_count(&s->cut.before) == 0 ? found : NULL);
+}
+
+static void
+note_steps(struct noting *n)
+{
+	struct state *s = n->state;
+	size_t at = 0;
+
+	if (btree_count(&s->cut.before) > 0) {
+		while (at < s->cut.change_count)
+			note_step(n, s->changes[at++]);
+		note_cut(n);
+	}
+	while (at < s->change_count)
+		note_step(n, s->changes[at++]);
+	note_health(n);
+	for (enum table table = 0; table < TABLE_COUNT; table++) {
+		btree_deinit(&n->seen[table]);
+		btree_deinit(&n->created[table]);
+	}
+}
+
 void
 changelog_note(struct state *s, const struct write_stamp *stamp)
 {
 	struct noting n = { .state = s, .stamp = stamp };
-	size_t at = 0;
+	const struct change *sole = sole_key_step(s);
 
 	assert(s->index > s->log.end);
-	if (btree_count(&s->cut.before) > 0) {
-		while (at < s->cut.change_count)
-			note_step(&n, s->changes[at++]);
-		note_cut(&n);
-	}
-	while (at < s->change_count)
-		note_step(&n, s->changes[at++]);
-	note_health(&n);
-	for (enum table table = 0; table < TABLE_COUNT; table++) {
-		btree_deinit(&n.seen[table]);
-		btree_deinit(&n.created[table]);
-	}
+	if (sole != NULL)
+		note(&n, sole->old, sole->new, (struct pair_list){ 0 });
+	else
+		note_steps(&n);
 	s->log.trim_credit += n.sequence;
 	s->log.end = s->index;
 }
