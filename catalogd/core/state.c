@@ -254,7 +254,8 @@ state_refuse_in(struct state *s, const char *format, ...)
 size_t
 state_count(const struct state *s, enum table table)
 {
-	assert(table == TABLE_NODES || first_orders[table] != ORDER_NODES);
+	if (table != TABLE_NODES && first_orders[table] == ORDER_NODES)
+		return (0); /* its rows are only in the change log */
 	return (btree_count(&s->orders[first_orders[table]]));
 }
 
