@@ -48,7 +48,7 @@ LDFLAGS	 ?= -pie -Wl,-z,relro,-z,now,-z,noexecstack -Wl,--as-needed \
 
 ifdef SANITIZE
 BUILD	 := build-asan
-CFLAGS	 := -O1 -g -fsanitize=address,undefined -fno-sanitize-recover=all \
+CFLAGS	 := -O1 -g1 -fsanitize=address,undefined -fno-sanitize-recover=all \
 	    -fno-omit-frame-pointer
 HARDEN	 := -fPIE
 LDFLAGS	 := -pie -fsanitize=address,undefined -Wl,--as-needed

@@ -175,7 +175,7 @@ FUZZ_login_fuzz := $(addprefix catalogd/login/,auth_config.c claims.c jwt.c \
 FUZZ_gossip_fuzz := $(addprefix gossipd/,codec.c codec_stream.c fields.c \
     layouts.c lzw.c)
 FUZZ_member_fuzz := $(wildcard gossipd/core/*.c) $(FUZZ_gossip_fuzz)
-FUZZ_FLAGS := -std=gnu11 -D_GNU_SOURCE -g -O1 -Werror=switch -I. -MMD -MP \
+FUZZ_FLAGS := -std=gnu11 -D_GNU_SOURCE -g1 -O1 -Werror=switch -I. -MMD -MP \
     -fno-sanitize-recover=all -DPROCONSUL_VERSION='"$(VERSION)"'
 fuzz_objects = $(patsubst %.c,$(BUILD)/fuzz/obj/%.o,$(1))
 $(BUILD)/fuzz/obj/%.o: %.c
