@@ -74,11 +74,12 @@ async function streamRead(query, signal, onLines) {
  * Pass the changes that `query` selects to onChanges(), several at a time.
  * onGap() is called whenever some may have been missed, so that the view must
  * be read again. `query` may be a function, which is asked at each connection.
+ * `isWanted` picks other lines than the changes, for a view that keeps a copy.
  */
-export async function stream(signal, query, onChanges, onGap) {
+export async function stream(signal, query, onChanges, onGap, isWanted = (line) => line.Action && !line.Initial) {
 	const report = reporter(signal);
 	const take = (lines) => {
-		const changes = lines.filter((line) => line.Action && !line.Initial);
+		const changes = lines.filter(isWanted);
 
 		if (changes.length > 0)
 			onChanges(changes);

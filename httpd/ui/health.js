@@ -1,0 +1,125 @@
+/* The states of instances and nodes, and how the views of both show them. */
+import { h, patch } from "./dom.js";
+import { parameter } from "./place.js";
+import { number, t } from "./text.js";
+import { STATES, ago, card, empty, filter, link, select, status, table, tags } from "./widgets.js";
+
+/* Maintenance comes first, because it explains the failures that go with it. */
+const PRECEDENCE = ["maintenance", "critical", "warning", "passing"];
+
+function checkState(check) {
+	if (/^_(node_maintenance$|service_maintenance:)/.test(check.CheckID))
+		return "maintenance";
+	return PRECEDENCE.includes(check.Status) ? check.Status : "critical";
+}
+
+/* Returns the state of a thing that has these checks. */
+export function stateOf(checks) {
+	const states = checks.map(checkState);
+
+	return PRECEDENCE.find((state) => states.includes(state)) ?? "passing";
+}
+
+/* Shows how often each state occurs: "1 critical  9 passing". */
+export function tally(states) {
+	return Object.entries(STATES).map(([state, word]) => {
+		const { length } = states.filter((other) => other === state);
+
+		return length > 0 && status(state, `${number(length)} ${word} `);
+	});
+}
+
+/* Says in one line which check decides the state, unless all pass. */
+export function cause(checks, ages) {
+	const state = stateOf(checks);
+
+	if (state === "passing")
+		return null;
+	const check = checks.find((other) => checkState(other) === state);
+	const since = ages?.since(check);
+	const text = check.Output || check.Notes || check.Name;
+
+	return h("span", { title: `${check.Name}: ${text}` },
+		since && h("span.quiet", ago(since), " · "), text);
+}
+
+export function checksCard(checks, ages) {
+	const row = (check) => [
+		status(checkState(check)),
+		[check.Name || check.CheckID, h("br"), h("small", check.CheckID)],
+		ages.since(check) ? ago(ages.since(check)) : h("span.quiet", t("not on record", "无记录")),
+		[check.Output && h("pre", { tabindex: 0 }, check.Output), check.Notes && h("p", check.Notes)],
+	];
+
+	return card(t("Checks", "健康检查"), checks.length === 0 ?
+		empty(t("No checks, which counts as passing.", "没有健康检查，视为正常。")) :
+		h("div.checks", table([t("State", "状态"), t("Check", "检查"),
+			t("Changed", "变更时间"), t("Output", "输出")], checks.map(row))));
+}
+
+/* Returns the address at which an instance on this node is reached. */
+export function endpoint({ Address, Port }, node) {
+	const host = Address || node.Address;
+
+	if (!Port)
+		return host;
+	return host.includes(":") ? `[${host}]:${Port}` : `${host}:${Port}`;
+}
+
+/* Returns the columns for rows of /v1/health/service, with `second` after the ID. */
+export function instanceColumns(second, ages) {
+	return [
+		{ title: t("Instance", "实例"), cell: ({ Node, Service }) =>
+			link(Service.ID, "services", Service.Service, "instances", Node.Node, Service.ID) },
+		second,
+		{ title: t("Address", "地址"), width: "15%", isMinor: true,
+			cell: ({ Node, Service }) => h("code", endpoint(Service, Node)) },
+		{ title: t("Tags", "标签"), width: "15%", isMinor: true, cell: (row) => tags(row.Service.Tags) },
+		{ title: t("State", "状态"), width: "8.5rem", cell: (row) => status(stateOf(row.Checks)) },
+		{ title: t("Cause", "原因"), width: "32%", isMinor: true, cell: (row) => cause(row.Checks, ages) },
+	];
+}
+
+/* Returns metadata as "key=value", without the empty segment that every agent has. */
+export function pairs(meta) {
+	return Object.entries(meta ?? {}).map((pair) => pair.join("="))
+		.filter((text) => text !== "consul-network-segment=");
+}
+
+/* --- Filters. --- */
+
+export function stateFilter(onChange) {
+	return filter("state", t("State", "状态"),
+		[["", t("Any state", "所有状态")], ...Object.entries(STATES)], onChange);
+}
+
+/* There may be thousands of values(), so they are listed only when it gets the focus. */
+export function valueFilter(name, values, onChange) {
+	const [label, any] = name === "tag" ? [t("Tag", "标签"), t("Any tag", "所有标签")] :
+		[t("Node", "节点"), t("Any node", "所有节点")];
+	const choices = (all) => [...new Set(["", parameter(name), ...all])].sort()
+		.map((value) => [value, value || any]);
+	const control = filter(name, label, choices([]), onChange);
+
+	control.onfocus = () => {
+		patch(control, [...select({}, choices(values())).options]);
+		control.value = parameter(name);
+	};
+	return control;
+}
+
+/*
+ * Returns the rows that the address asks for. `traits` has a function for each
+ * filter, which returns the values of a row. Each word of the search must be
+ * part of one of its values.
+ */
+export function filtered(rows, { search, ...traits }) {
+	const words = parameter("search").toLowerCase().match(/\S+/g) ?? [];
+	const chosen = Object.entries(traits).map(([name, values]) => [parameter(name), values]);
+
+	return rows.filter((row) =>
+		chosen.every(([value, values]) => !value || values(row)?.includes(value)) &&
+		words.every((word) => search(row).flat().join(" ").toLowerCase().includes(word)));
+}
+
+export const NO_MATCH = t("Nothing matches the search and the filters.", "没有符合搜索和筛选条件的结果。");

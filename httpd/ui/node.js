@@ -1,0 +1,101 @@
+/* A node with its checks, instances, sessions and round-trip times. */
+import { checkAges } from "./ages.js";
+import { get } from "./api.js";
+import { grouped } from "./catalog.js";
+import { h, patch } from "./dom.js";
+import { checksCard, instanceColumns, pairs } from "./health.js";
+import { list } from "./list.js";
+import { follow, poll } from "./live.js";
+import { membersRead } from "./nodes.js";
+import { locksFollow, sessionsCard } from "./sessions.js";
+import { t } from "./text.js";
+import { gossipCheck, nodeButtons } from "./upkeep.js";
+import { card, empty, facts, heading, link, tags } from "./widgets.js";
+
+const GOSSIP_MS = 30000; // no stream tells of coordinates and versions
+
+/* An agent with disable_coordinates answers 401. */
+function coordinatesRead(signal) {
+	return get("coordinate/nodes", signal).catch((error) => error.status === 401 ? [] : Promise.reject(error));
+}
+
+/* Returns the seconds between two network coordinates, as `proconsul rtt` does. */
+function distance(a, b) {
+	const plain = Math.hypot(...a.Vec.map((x, i) => x - b.Vec[i])) + a.Height + b.Height;
+	const adjusted = plain + a.Adjustment + b.Adjustment;
+
+	return adjusted > 0 ? adjusted : plain;
+}
+
+function tripsCard(name, coordinates) {
+	const own = coordinates.find((row) => row.Node === name);
+	const trips = coordinates.filter((row) => own && row !== own && row.Segment === own.Segment)
+		.map((row) => [1000 * distance(own.Coord, row.Coord), row.Node]).sort(([a], [b]) => a - b);
+	const trip = ([ms, node]) => [`${ms.toFixed(2)} ms · `, link(node, "nodes", node)];
+
+	return card(t("Estimated round trips", "往返时间估算"), trips.length > 0 ? facts([
+		[t("Nearest", "最近"), trip(trips[0])],
+		[t("Median", "中位"), trip(trips[Math.floor(trips.length / 2)])],
+		[t("Farthest", "最远"), trip(trips.at(-1))],
+	]) : h("p.quiet", t("None. They appear once an agent has gossiped with others for a while.",
+		"暂无。代理与其他节点通信一段时间后才会显示。")));
+}
+
+function factsCard(node, member) {
+	const server = node.Services.find((service) => service.ID === "consul");
+	const role = server || member?.isServer ? t("server", "服务器") : member && t("client", "客户端");
+
+	return card(null, facts([
+		[t("Address", "地址"), h("code", node.Address)],
+		...Object.entries(node.TaggedAddresses ?? {}).filter(([, address]) => address !== node.Address)
+			.map(([name, address]) => [name, h("code", address)]),
+		[t("Agent", "代理"), gossipCheck(node.Checks) ? role : t("none (an external node)", "无（外部节点）")],
+		[t("Version", "版本"), member?.version ?? server?.Meta?.version],
+		["ID", node.ID && h("code", node.ID)],
+		[t("Metadata", "元数据"), tags(pairs(node.Meta))],
+	]));
+}
+
+function instancesList(signal, ages) {
+	return list({ label: t("Instances", "实例"), signal, key: (row) => row.Service.ID,
+		columns: instanceColumns({ title: t("Service", "服务"),
+			cell: ({ Service }) => link(Service.Service, "services", Service.Service) }, ages),
+		empty: () => t("No instances on this node that the token may read.", "此节点上没有令牌可读取的实例。"),
+	});
+}
+
+export default function ({ main, signal, path: [name] }) {
+	let node, sessions, locks, members = new Map(), coordinates = [];
+
+	const word = encodeURIComponent(name), ages = checkAges({ node: name }, signal, draw);
+	const top = h("div.parts"), bottom = h("div"), instances = instancesList(signal, ages);
+
+	function draw() {
+		const checks = grouped(node?.Checks ?? [], (check) => check.ServiceID);
+		const own = checks.get("") ?? [];
+
+		patch(top, heading(name, { above: [link(t("Nodes", "节点"), "nodes")], actions: node && nodeButtons(node) }),
+			node === null && empty(t("This node is not in the catalog, or the token may not read it.",
+				"此节点不在目录中，或令牌无权读取。")),
+			node && [h("div.columns", factsCard(node, members.get(node.Node)), tripsCard(node.Node, coordinates)),
+				checksCard(own, ages)]);
+		instances.hidden = !node;
+		instances.show(node?.Services.map((service) =>
+			({ Node: node, Service: service, Checks: own.concat(checks.get(service.ID) ?? []) })) ?? []);
+		patch(bottom, node && sessionsCard(sessions, locks));
+	}
+
+	main.append(top, instances, bottom);
+	draw();
+	follow(signal, `node=${word}&output`, async () => {
+		[node, sessions] = await Promise.all([get("internal/ui/node/" + word, signal),
+			get("session/node/" + word, signal)]);
+		if (sessions?.length > 0)
+			locks ??= locksFollow(signal, draw);
+		draw();
+	});
+	poll(signal, GOSSIP_MS, async () => {
+		[members, coordinates] = await Promise.all([membersRead(signal), coordinatesRead(signal)]);
+		draw();
+	});
+}

@@ -1,0 +1,71 @@
+/* The list of nodes. */
+import { get, remote } from "./api.js";
+import { catalogFollow, grouped } from "./catalog.js";
+import { h, patch } from "./dom.js";
+import { NO_MATCH, cause, filtered, pairs, stateFilter, stateOf, tally } from "./health.js";
+import { list } from "./list.js";
+import { follow } from "./live.js";
+import { count, number, t } from "./text.js";
+import { heading, link, search, status, tags } from "./widgets.js";
+
+/* Returns { version, isServer } by node. An agent gossips only with the nodes of its datacenter. */
+export async function membersRead(signal) {
+	const members = remote() ? [] : await get("agent/members", signal);
+
+	return new Map(members?.map(({ Name, Tags }) =>
+		[Name, { version: Tags.build?.split(":")[0], isServer: Tags.role === "consul" }]));
+}
+
+const COLUMNS = [
+	{ title: t("Node", "节点"), cell: (row) =>
+		[link(row.Node, "nodes", row.Node), " ", row.isServer && tags([t("server", "服务器")])] },
+	{ title: t("Address", "地址"), width: "14%", isMinor: true, cell: (row) => h("code", row.Address) },
+	{ title: t("Version", "版本"), width: "9%", isMinor: true, cell: (row) => row.version },
+	{ title: t("Instances", "实例"), width: "9%", isMinor: true, cell: (row) => number(row.instances) },
+	{ title: t("State", "状态"), width: "8.5rem", cell: (row) => status(row.state) },
+	{ title: t("Cause", "原因"), width: "32%", isMinor: true, cell: (row) => cause(row.checks) },
+];
+
+/* An instance in maintenance says nothing about its node, and must not hide a fault there. */
+function relevant(checks = []) {
+	return [...grouped(checks, (check) => check.ServiceID)].sort(([a], [b]) => a < b ? -1 : 1)
+		.flatMap(([id, own]) => id && stateOf(own) === "maintenance" ? [] : own);
+}
+
+export default function ({ main, signal }) {
+	let nodes, members, instances, failing;
+
+	const total = h("p.total");
+	const table = list({ label: t("Nodes", "节点"), signal, columns: COLUMNS, key: (row) => row.Node,
+		empty: () => nodes.length > 0 ? NO_MATCH : t("No nodes to show. A token needs node:read to see them.",
+			"没有可显示的节点。令牌需要 node:read 权限。") });
+
+	function draw() {
+		if (!nodes || !failing)
+			return;
+		const rows = filtered(nodes.map((node) => {
+			const checks = relevant(failing.get(node.Node));
+
+			return { ...node, ...members.get(node.Node), checks, state: stateOf(checks),
+				instances: instances.get(node.Node)?.length ?? 0 };
+		}), {
+			search: (row) => [row.Node, row.Address, row.version, pairs(row.Meta)],
+			state: (row) => [row.state],
+		});
+
+		patch(total, h("span", count(rows.length, "node", "个节点")), tally(rows.map((row) => row.state)));
+		table.show(rows);
+	}
+
+	main.append(heading(t("Nodes", "节点")), total,
+		h("div.row.filters", search(t("Search nodes", "搜索节点"), draw), stateFilter(draw)), table);
+	follow(signal, "kind=node", async () => {
+		[nodes, members] = await Promise.all([get("catalog/nodes", signal), membersRead(signal)]);
+		draw();
+	});
+	catalogFollow(signal, (services, checks) => {
+		instances = grouped(services.flatMap((service) => service.Nodes), String);
+		failing = grouped(checks, (check) => check.Node);
+		draw();
+	});
+}

@@ -1,0 +1,90 @@
+/* The sessions of a node, and the keys that they have locked. */
+import { action, cli } from "./action.js";
+import { send } from "./api.js";
+import { grouped } from "./catalog.js";
+import { h } from "./dom.js";
+import { stream } from "./live.js";
+import { t } from "./text.js";
+import { askingButton } from "./upkeep.js";
+import { button, card, link, table, tags } from "./widgets.js";
+
+/*
+ * Returns an object whose `holders` maps each locked key to its session. The
+ * servers pick these out of all keys; under Consul's, `holders` stays unset.
+ */
+export function locksFollow(signal, redraw) {
+	const locks = {};
+	let holders;
+
+	/* Index 0 makes each connection begin with a reset. */
+	stream(signal, "kind=kv&index=0&filter=" + encodeURIComponent('Session != ""'), (lines) => {
+		for (const { Kind, Key, New } of lines) {
+			if (Kind === "reset")
+				holders = new Map();
+			else if (Kind === "ready")
+				locks.holders = holders;
+			else if (New?.Session)
+				holders.set(Key, New.Session);
+			else
+				holders.delete(Key);
+		}
+		redraw();
+	}, redraw, (line) => line.Kind !== "error");
+	return locks;
+}
+
+/* Returns the answer to a transaction as text, or throws why it was refused. */
+async function transact({ body }) {
+	const response = await send("txn", { method: "PUT", body, accept: [409] });
+
+	if (!response.ok)
+		throw new Error((await response.json()).Errors[0].What);
+	return response.text();
+}
+
+/* A release writes the key, so it repeats the value and the flags, whose 64 bits fit no number. */
+async function release(Key, Session) {
+	const text = await transact({ body: [{ KV: { Verb: "get", Key } }] });
+	const { Value, ModifyIndex } = JSON.parse(text).Results[0].KV;
+	const [, flags] = text.match(/"Flags": ?(\d+)/);
+	const body = JSON.stringify([
+		{ KV: { Verb: "check-index", Key, Index: ModifyIndex } },
+		{ KV: { Verb: "unlock", Key, Session, Value, Flags: 0 } },
+	]).replace('"Flags":0', '"Flags":' + flags);
+
+	action({ title: t("Release ", "释放 ") + Key, verb: t("Release", "释放"), isDangerous: true,
+		content: h("p", t("The value and the session stay. Another session can take the lock at once, " +
+			"even before the holder has noticed its loss.",
+		"值和会话保持不变。其他会话可以立即获得此锁，即使原持有者尚未察觉。")),
+		request: () => ({ method: "PUT", path: "txn", body }), run: transact,
+		command: () => cli("kv put", "-release", "-session=" + Session, "-flags=" + flags, "-base64", "--", Key, Value ?? ""),
+		done: t("The lock is released.", "锁已释放。") });
+}
+
+function destroy({ ID, Name, Behavior, LockDelay }) {
+	action({ title: t("Destroy session ", "销毁会话 ") + (Name || ID), verb: t("Destroy", "销毁"), isDangerous: true,
+		content: h("p", Behavior === "delete" ?
+			t("The keys that it has locked are deleted. ", "它锁定的键将被删除。") :
+			t("Its locks are released. ", "它持有的锁将被释放。"),
+		LockDelay > 0 && t(`Nobody can take the locks for ${LockDelay / 1e9} s.`,
+			`${LockDelay / 1e9} 秒内无法重新加锁。`)),
+		request: () => ({ method: "PUT", path: "session/destroy/" + ID }),
+		done: t("The session is destroyed.", "会话已销毁。") });
+}
+
+export function sessionsCard(sessions, locks) {
+	const held = grouped([...locks?.holders ?? []].sort(), ([, session]) => session);
+	const lock = ([key, session]) => h("div.row", { "data-key": key }, link(key, "kv", ...key.split("/"), "edit"),
+		askingButton(t("Release", "释放"), () => release(key, session), "small"));
+	const row = (session) => [
+		[h("div", session.Name), h("small", session.ID)],
+		tags([...session.TTL ? ["TTL " + session.TTL] : [], ...session.NodeChecks ?? session.Checks ?? [],
+			...session.ServiceChecks?.map((check) => check.ID) ?? []]),
+		held.get(session.ID)?.map(lock) ?? h("span.quiet", locks.holders ? t("none", "无") : t("unknown", "未知")),
+		button(t("Destroy", "销毁"), () => destroy(session), "small danger"),
+	];
+
+	return card(t("Sessions and locks", "会话与锁"), sessions?.length > 0 ?
+		table([t("Session", "会话"), t("Depends on", "依赖"), t("Locks", "锁"), t("Action", "操作")], sessions.map(row)) :
+		h("p.quiet", t("No sessions that the token may read.", "没有令牌可读取的会话。")));
+}

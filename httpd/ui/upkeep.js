@@ -1,0 +1,160 @@
+/*
+ * Maintenance and removal of instances and nodes. The agent of a node has the
+ * last word on both, and the page reaches only the agent that serves it.
+ */
+import { action, dialog, equivalents, quote } from "./action.js";
+import { ask, remote } from "./api.js";
+import { h } from "./dom.js";
+import { datacenters, go, href } from "./place.js";
+import { t } from "./text.js";
+import { button, copyable, field, notice } from "./widgets.js";
+
+/* A button whose dialog needs an answer of the agent first. */
+export function askingButton(text, open, look) {
+	return button(text, () => open().catch((error) => tell(text, notice("critical", error.message))), look);
+}
+
+function tell(title, ...content) {
+	const box = dialog(title, h("div.stack", content,
+		h("div.row.end", button(t("Close", "关闭"), () => box.close()))));
+}
+
+/* Returns the check that the leader keeps for each node that has an agent. */
+export function gossipCheck(checks) {
+	return checks.find((check) => check.CheckID === "serfHealth");
+}
+
+/* Returns whether the page's agent is that of the node, or null if the token cannot tell. */
+async function isOwn(node) {
+	if (remote())
+		return false;
+	const name = await ask("agent/self").then((self) => self.Config.NodeName, async (error) => {
+		if (error.status !== 403)
+			throw error;
+		return Object.values(await ask("agent/checks"))[0]?.Node;
+	});
+
+	return name ? name === node.Node : null;
+}
+
+/* Returns a request as it is sent on another machine, to the agent there. */
+function overThere(request) {
+	return { ...request, url: "http://127.0.0.1:8500/v1/" + request.path };
+}
+
+/* The catalog does not know HTTP ports, so the link assumes that of this page. */
+function pageLink(node) {
+	const address = new URL(location);
+
+	address.hostname = node.Address.includes(":") ? `[${node.Address}]` : node.Address;
+	return h("a", { href: address, rel: "noreferrer" }, address.host);
+}
+
+/* This endpoint reads the datacenter from the body only. */
+function catalogRemoval(node, ServiceID) {
+	return { method: "PUT", path: "catalog/deregister",
+		body: { Datacenter: datacenters.shown, Node: node.Node, ServiceID } };
+}
+
+/* --- Maintenance of an instance or, without `id`, of a node. --- */
+
+async function maintain(verb, enable, node, id) {
+	const title = verb + t(": ", "：") + (id ?? node.Node), own = await isOwn(node);
+	const request = ({ reason }) => ({ method: "PUT",
+		path: (id ? "agent/service/maintenance/" + encodeURIComponent(id) : "agent/maintenance") +
+			"?" + new URLSearchParams({ enable, ...reason && { reason } }) });
+	const command = ({ reason }) => ["proconsul maint", enable ? "-enable" : "-disable",
+		id && "-service=" + quote(id), reason && "-reason=" + quote(reason)].filter(Boolean).join(" ");
+
+	if (!own) {
+		tell(title, own === null && notice("info", t(
+			"Without agent:read, the page cannot tell which agent serves it.",
+			"没有 agent:read 权限，无法确定本页面由哪个代理提供。")),
+		h("p", t(`Only the agent of ${node.Node} can do this. Run one of these there, or use its page if it serves one: `,
+			`只有 ${node.Node} 的代理能执行此操作。请在该节点运行以下任一命令，或打开它的页面（如已启用）：`),
+		pageLink(node)), equivalents(overThere(request({})), command({})));
+		return;
+	}
+	action({ title, verb, request, command,
+		done: enable ? t("Maintenance has begun.", "维护已开始。") : t("Maintenance has ended.", "维护已结束。"),
+		content: enable ? [
+			h("p", id ? t("DNS and queries leave this instance out until maintenance ends.",
+				"维护结束前，DNS 和查询不会返回此实例。") :
+				t("DNS and queries leave out all instances on this node until maintenance ends.",
+					"维护结束前，DNS 和查询不会返回此节点上的任何实例。")),
+			field(t("Reason", "原因"), h("input", { name: "reason", autocomplete: "off" })),
+		] : h("p", t("The other checks decide again what DNS and queries return.",
+			"DNS 和查询的结果将重新由其余健康检查决定。")),
+	});
+}
+
+function maintenanceButton(checks, node, id) {
+	const enable = !checks.some(({ CheckID }) =>
+		CheckID === (id ? "_service_maintenance:" + id : "_node_maintenance"));
+	const verb = enable ? t("Start maintenance", "开始维护") : t("End maintenance", "结束维护");
+
+	return gossipCheck(checks)?.Status === "passing" &&
+		askingButton(verb, () => maintain(verb, enable, node, id));
+}
+
+/* --- Removal. --- */
+
+const NO_AGENT = t("This node has no agent, so nothing comes back unless a program registers it again.",
+	"此节点没有代理，除非有程序重新注册，否则不会恢复。");
+
+async function deregister({ Node, Service, Checks }) {
+	const gossip = gossipCheck(Checks);
+	const command = "proconsul services deregister -id=" + quote(Service.ID);
+	const common = { title: t("Deregister ", "注销 ") + Service.ID, verb: t("Deregister", "注销"),
+		isDangerous: true, done: t("The instance is deregistered.", "实例已注销。"),
+		then: () => go(href("services", Service.Service)) };
+
+	if (gossip && await isOwn(Node)) {
+		action({ ...common, command: () => command,
+			request: () => ({ method: "PUT", path: "agent/service/deregister/" + encodeURIComponent(Service.ID) }),
+			content: h("p", t("The agent forgets the instance and its checks. If a configuration file " +
+				"defines it, it comes back at the next reload or restart.",
+			"代理将删除此实例及其健康检查。如果它由配置文件定义，下次重新加载或重启时会恢复。")) });
+		return;
+	}
+	action({ ...common, request: () => catalogRemoval(Node, Service.ID),
+		content: gossip ? [
+			notice("warning", t(`It will come back. This changes only the catalog, and the agent of ${Node.Node} ` +
+				"restores its instances there every few minutes while it runs.",
+			`它会自动恢复。此操作只修改目录，而 ${Node.Node} 的代理运行时每隔几分钟就会重新同步自己的实例。`)),
+			copyable(t(`To remove it for good, run on ${Node.Node}`, `如需彻底注销，请在 ${Node.Node} 上运行`), command),
+		] : h("p", NO_AGENT) });
+}
+
+function remove(node) {
+	const title = t("Remove ", "移除 ") + node.Node;
+	const request = { method: "PUT", path: `agent/force-leave/${encodeURIComponent(node.Node)}?prune` };
+	const command = "proconsul force-leave -prune " + quote(node.Node);
+	const loss = h("p", t("The node leaves the catalog with its instances, checks and sessions.",
+		"此节点及其实例、健康检查和会话将从目录中移除。"));
+	const common = { title, verb: t("Remove", "移除"), isDangerous: true,
+		done: t("The node is being removed.", "正在移除节点。"), then: () => go(href("nodes")) };
+
+	if (!gossipCheck(node.Checks))
+		action({ ...common, content: [loss, h("p", NO_AGENT)], request: () => catalogRemoval(node) });
+	else if (remote())
+		tell(title, h("p", t(`Only an agent in ${remote()} can do this. Run one of these there.`,
+			`只有 ${remote()} 中的代理能执行此操作。请在那里运行以下任一命令。`)),
+		equivalents(overThere(request), command));
+	else
+		action({ ...common, request: () => request, command: () => command, content: [loss,
+			h("p", t("A server also loses its vote. The node comes back if its agent joins again.",
+				"服务器还会失去投票权。如果其代理重新加入，节点会恢复。"))] });
+}
+
+/* The leader registers the instances of "consul", and no agent knows them. */
+export function instanceButtons(instance) {
+	return instance.Service.ID !== "consul" && [
+		maintenanceButton(instance.Checks, instance.Node, instance.Service.ID),
+		askingButton(t("Deregister", "注销"), () => deregister(instance), "danger"),
+	];
+}
+
+export function nodeButtons(node) {
+	return maintenanceButton(node.Checks, node) || button(t("Remove", "移除"), () => remove(node), "danger");
+}
