@@ -51,20 +51,20 @@ export async function send(path, { method, body, signal, accept = [], secret = t
 	throw Object.assign(new Error(words.filter(Boolean).join(": ")), { status, body: text });
 }
 
-/* Like send(), but returns the JSON of the answer, or null if there is none. */
+/* Like send(), but returns the JSON of the answer, or null. `parse` replaces JSON.parse. */
 export async function ask(path, options) {
 	const response = await send(path, options);
 	const text = await response.text();
 
-	return text && response.status !== 404 ? JSON.parse(text) : null;
+	return text && response.status !== 404 ? (options?.parse ?? JSON.parse)(text) : null;
 }
 
 /* Whether the servers had a leader at the last read. */
 export const cluster = { hasLeader: true };
 
 /* Returns null for a 404. Without a leader, returns what any server knows. */
-export async function get(path, signal) {
-	const options = { signal, accept: [404] };
+export async function get(path, signal, parse) {
+	const options = { signal, parse, accept: [404] };
 
 	if (!cluster.hasLeader)
 		cluster.hasLeader = Boolean(await ask("status/leader", options));

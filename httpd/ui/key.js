@@ -1,0 +1,293 @@
+/*
+ * One key in an editor. The edit rests on a version of the key, its base, and
+ * is saved only if that is still the stored one.
+ */
+import { action, base64 } from "./action.js";
+import { get, token } from "./api.js";
+import { h, patch } from "./dom.js";
+import { editor } from "./editor.js";
+import { changesOf, commandOf, entriesRead, folderHref, itemTabs, keyHeading, keyHref, parentOf, perform,
+	requestOf } from "./kv.js";
+import { download, itemButtons } from "./kv_actions.js";
+import { entryDifference, historyShow } from "./kv_history.js";
+import { bytesOf, flagsOf, hexForm, isSame, sizeOf, textForm } from "./kv_value.js";
+import { follow } from "./live.js";
+import { datacenters, go } from "./place.js";
+import { check, guess } from "./syntax.js";
+import { t } from "./text.js";
+import { announce, button, card, facts, field, link, notice, select, tags } from "./widgets.js";
+
+const FORMATS = [["text", t("Text", "文本")], ["json", "JSON"], ["yaml", "YAML"], ["hcl", "HCL"], ["hex", t("Hex", "十六进制")]];
+const FILE_MIB_MAX = 8;
+
+/* Unsaved edits outlast their views, but not the page. */
+const drafts = new Map();
+
+addEventListener("beforeunload", (event) => drafts.size > 0 && event.preventDefault());
+
+class Edit {
+	/* For a new key, `key` is its folder. */
+	constructor(key, isNew) {
+		const onInput = () => this.touch();
+
+		this.key = key;
+		this.id = JSON.stringify([datacenters.shown, token(), key, isNew]);
+		this.name = isNew && h("input.mono", { value: key, spellcheck: "false", oninput: () => this.onName() });
+		this.editor = editor({ value: "", language: "text", label: t("Value", "值"), onInput });
+		this.format = select({ "aria-label": t("Format", "格式"), onchange: this.guarded(() => this.onFormat()) }, FORMATS);
+		this.flags = h("input.mono", { inputmode: "numeric", oninput: onInput });
+		this.save = button(t("Save…", "保存…"), this.guarded(() => this.saveAsk()), "primary");
+		this.discard = button(t("Discard", "放弃修改"), () => this.reset());
+		this.conflict = h("div", { role: "status" });
+		this.fault = h("div", { role: "alert" });
+		this.about = h("div");
+		this.lock = h("div");
+		this.element = this.layout();
+	}
+
+	layout() {
+		const file = h("input", { type: "file", hidden: true, onchange: this.guarded(() => this.onFile(file)) });
+		const onkeydown = (event) => {
+			if (event.key === "s" && (event.ctrlKey || event.metaKey)) {
+				event.preventDefault();
+				this.save.click();
+			}
+		};
+
+		return h("div.key-edit", { onkeydown },
+			h("div.stack", this.name && field(t("Name", "名称"), this.name, t("Slashes make folders.", "斜杠用于分隔文件夹。")),
+				h("div.row", this.format, this.discard, this.save), this.fault, this.editor, this.conflict),
+			h("div.stack", this.lock, card(t("Details", "详情"), this.about, field(t("Flags", "标志"), this.flags),
+				h("div.row", file, button(t("Load a file", "载入文件"), () => file.click(), "small"),
+					!this.name && button(t("Download", "下载"), this.guarded(() =>
+						download(this.key.slice(parentOf(this.key).length), bytesOf(this.value()))), "small")))));
+	}
+
+	/* Returns a handler that shows what `work` throws. */
+	guarded(work) {
+		return async () => {
+			try {
+				await work();
+			} catch (error) {
+				patch(this.fault, notice("critical", error.message));
+			}
+		};
+	}
+
+	/* --- What is typed. --- */
+
+	value() {
+		return this.form.pack(this.editor.value);
+	}
+
+	formSet(form, format, text = form.text) {
+		this.form = form;
+		this.format.value = this.shownAs = format;
+		this.editor.language = form.isHex ? "text" : format;
+		this.editor.value = text;
+	}
+
+	valueSet(value) {
+		const form = this.choice !== "hex" && textForm(value);
+
+		this.formSet(form || hexForm(value), form ? this.choice ?? guess(this.name.value ?? this.key, form.text) : "hex");
+		this.loaded = value;
+		this.touch();
+	}
+
+	/* Note the draft, and show whether there is one. */
+	touch() {
+		const { base, form, shownAs, loaded } = this, text = this.editor.value, flags = this.flags.value;
+		const isChanged = text !== form.text || loaded !== (base?.Value ?? "") || flags !== (base?.Flags ?? "0");
+
+		if (isChanged)
+			drafts.set(this.id, { base, form, shownAs, loaded, text, flags });
+		else
+			drafts.delete(this.id);
+		this.discard.hidden = !isChanged;
+		this.save.disabled = Boolean(base) && !isChanged;
+		patch(this.fault);
+	}
+
+	onName() {
+		if (!this.choice && !this.form.isHex)
+			this.editor.language = this.format.value = this.shownAs = guess(this.name.value, this.editor.value);
+		this.touch();
+	}
+
+	onFormat() {
+		const wanted = this.format.value;
+
+		this.format.value = this.shownAs;
+		if (wanted !== "hex" && !textForm(this.value()))
+			throw new Error(t("These bytes are not text.", "这些字节不是文本。"));
+		this.choice = wanted;
+		this.valueSet(this.value());
+	}
+
+	async onFile(input) {
+		const [file] = input.files;
+
+		input.value = "";
+		if (file.size > FILE_MIB_MAX << 20)
+			throw new Error(t(`${file.name} is larger than ${FILE_MIB_MAX} MiB.`, `${file.name} 超过 ${FILE_MIB_MAX} MiB。`));
+		this.valueSet(base64(new Uint8Array(await file.arrayBuffer())));
+	}
+
+	/* --- What is stored. --- */
+
+	reset() {
+		this.flags.value = this.stored?.Flags ?? "0";
+		this.valueSet(this.stored?.Value ?? "");
+		this.rebase();
+	}
+
+	rebase() {
+		const { stored } = this;
+
+		this.base = stored;
+		this.touch();
+		patch(this.conflict, !stored && !this.name && notice("info", this.key.includes("\ufffd") ?
+			t("This name is probably not UTF-8, and then the page cannot reach the key.", "此名称可能不是 UTF-8，页面无法访问该键。") :
+			t("This key does not exist. Saving creates it.", "此键不存在，保存即可创建。")));
+	}
+
+	/* Take what the servers have now. A draft is never overwritten. */
+	onStored(stored) {
+		const draft = drafts.get(this.id);
+
+		if (this.form && stored?.ModifyIndex === this.stored?.ModifyIndex)
+			return;
+		this.stored = stored;
+		if (draft && !this.form) {
+			({ base: this.base, loaded: this.loaded, flags: this.flags.value } = draft);
+			this.formSet(draft.form, draft.shownAs, draft.text);
+		}
+		if (this.form && isSame(this.base, stored))
+			this.rebase();
+		else if (!draft || stored && isSame(this.sent, stored))
+			this.reset();
+		else
+			this.conflictDraw();
+		patch(this.about, stored && facts([[t("Size", "大小"), sizeOf(stored.Value)],
+			[t("Encoding", "编码"), tags(this.form.traits)],
+			[t("Created", "创建于"), t("index ", "索引 ") + stored.CreateIndex],
+			[t("Changed", "修改于"), t("index ", "索引 ") + stored.ModifyIndex]]));
+	}
+
+	conflictDraw() {
+		this.conflict.replaceChildren(card(null,
+			notice("warning", this.stored ? t("Somebody has changed this key while you were editing:", "在您编辑期间，此键已被他人修改：") :
+				t("Somebody has deleted this key while you were editing:", "在您编辑期间，此键已被他人删除：")),
+			entryDifference(this.base, this.stored),
+			h("div.row", button(t("Keep mine", "保留我的"), () => this.rebase()),
+				button(t("Take theirs", "采用对方的"), () => this.reset()))));
+	}
+
+	conflictRefuse() {
+		this.conflict.scrollIntoView({ block: "nearest" });
+		throw new Error(t("Not saved. First choose between your version and theirs.", "未保存。请先选择保留哪个版本。"));
+	}
+
+	/* --- Saving. --- */
+
+	async send(request, write) {
+		this.sent = write; // the stream may tell it before the answer comes
+		try {
+			await perform(request);
+			return true;
+		} catch (error) {
+			if (!error.isStale)
+				throw error;
+			if (this.name)
+				throw new Error(t("A key with this name exists.", "同名的键已存在。"));
+			return false;
+		} finally {
+			this.sent = undefined;
+		}
+	}
+
+	async onAnswer(isSaved, key) {
+		if (isSaved) {
+			drafts.delete(this.id);
+			announce(t("Saved", "已保存"));
+		}
+		if (this.name) {
+			go(keyHref(key));
+			return;
+		}
+		await this.reload();
+		if (!isSaved)
+			throw new Error(t("Not saved, because the key was written meanwhile.", "未保存，因为该键在此期间已被写入。"));
+	}
+
+	saveAsk() {
+		const write = { Verb: "cas", Key: this.name.value ?? this.key, Value: this.value(),
+			Flags: flagsOf(this.flags.value.trim()), Index: this.base?.ModifyIndex ?? 0 };
+		const mistake = check(this.editor.language, this.editor.value);
+
+		if (this.name && [this.key, ""].includes(write.Key))
+			throw new Error(t("The key needs a name.", "请输入键名。"));
+		if (this.base !== this.stored)
+			this.conflictRefuse();
+		action({
+			title: t("Save ", "保存 ") + write.Key, isDangerous: Boolean(mistake),
+			verb: mistake ? t("Save anyway", "仍然保存") : t("Save", "保存"),
+			content: [mistake && notice("critical", t(`Not valid ${this.shownAs.toUpperCase()} in line ${mistake.line}: `,
+				`第 ${mistake.line} 行不是有效的 ${this.shownAs.toUpperCase()}：`), mistake.message),
+			this.base?.Session && notice("warning", t("A session holds this key, and will keep its lock.", "此键被会话持有，保存后锁保持不变。")),
+			entryDifference(this.base, write)],
+			request: () => requestOf(write),
+			command: () => commandOf([write]),
+			run: (request) => this.send(request, write),
+			then: (isSaved) => this.guarded(() => this.onAnswer(isSaved, write.Key))(),
+		});
+	}
+}
+
+/* A token that may not read the session still sees its ID. */
+async function lockCard(id, signal) {
+	const [session] = await get("session/info/" + id, signal) ?? [];
+
+	return card(t("Locked by", "锁持有者"), facts([[t("Name", "名称"), session?.Name],
+		[t("Node", "节点"), session && link(session.Node, "nodes", session.Node)],
+		["TTL", session?.TTL], [t("Session", "会话"), h("code", id)],
+		[t("At its end", "结束时"), session && (session.Behavior === "delete" ?
+			t("the key is deleted", "删除该键") : t("the lock is released", "释放锁"))]]));
+}
+
+function creationShow(main, folder) {
+	const edit = new Edit(folder, true);
+
+	main.append(keyHeading(folder + t("New key", "新建键")), edit.element);
+	edit.onStored();
+	edit.name.focus();
+	edit.name.setSelectionRange(folder.length, folder.length);
+}
+
+function editShow(main, signal, key) {
+	const edit = new Edit(key, false);
+	const actions = h("div.row", itemButtons(() => [{ key }], (to) => go(to ? keyHref(to) : folderHref(parentOf(key)))));
+
+	actions.hidden = edit.element.hidden = true;
+	main.append(keyHeading(key, actions), itemTabs({ key }, false), edit.element);
+	edit.reload = follow(signal, changesOf({ key }), async () => {
+		const [stored] = await entriesRead({ key }, signal);
+
+		actions.hidden = !stored;
+		edit.element.hidden = false;
+		edit.onStored(stored);
+		patch(edit.lock, stored?.Session && await lockCard(stored.Session, signal));
+	});
+}
+
+export default function show({ main, signal, path, query }) {
+	const key = query.get("name") ?? path.join("/").replace(/\/edit$|(^|\/)create$/, "$1");
+
+	if (path.at(-1) === "create")
+		creationShow(main, key);
+	else if (query.has("history"))
+		historyShow(main, signal, { key });
+	else
+		editShow(main, signal, key);
+}

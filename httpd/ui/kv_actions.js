@@ -1,0 +1,249 @@
+/* What is done to many keys at once: copy, move, delete, export and import. */
+import { action, cli, dialog } from "./action.js";
+import { h } from "./dom.js";
+import { commandOf, entriesRead, foldersAbove, isTidy, namesRead, operand, parentOf, parse, perform,
+	readPath, requestsOf, stringify } from "./kv.js";
+import { flagsOf } from "./kv_value.js";
+import { datacenters } from "./place.js";
+import { count, number, t } from "./text.js";
+import { button, field, notice } from "./widgets.js";
+
+const NAMES_SHOWN = 8;
+const STEPS_SHOWN = 256; // as commands
+const SINGLE_READS = 16; // for more items, their common folder is read
+
+/* --- Parts of dialogs. --- */
+
+/* A button for an action that must read before it can ask. */
+export function readingButton(text, open, look) {
+	let isBusy = false;
+
+	return button(text, async () => {
+		if (isBusy)
+			return;
+		isBusy = true;
+		await open().catch((error) => {
+			const box = dialog(text, h("div.stack", notice("critical", error.message),
+				h("div.row.end", button(t("Close", "关闭"), () => box.close()))));
+		});
+		isBusy = false;
+	}, look);
+}
+
+export function option(name, label) {
+	return h("label.key-option", h("input", { type: "checkbox", name }), label);
+}
+
+export function keyCount(list) {
+	return count(list.length, "key", "个键");
+}
+
+export function excerpt(names) {
+	const more = number(names.length - NAMES_SHOWN);
+
+	return names.slice(0, NAMES_SHOWN).join("\n") +
+		(names.length > NAMES_SHOWN ? t(`\n… and ${more} more`, `\n… 另有 ${more} 个`) : "");
+}
+
+function summary(entries) {
+	const locked = entries.filter(({ Session }) => Session).map(({ Key }) => Key);
+
+	return [h("pre", excerpt(entries.map(({ Key }) => Key))), locked.length > 0 && notice("warning",
+		t("These are locked. A lock is not copied, and ends with its key:\n",
+			"以下键已被锁定。锁不会被复制，并随键一起删除：\n"), excerpt(locked))];
+}
+
+export function download(name, content) {
+	const address = URL.createObjectURL(new Blob([content], { type: "application/octet-stream" }));
+
+	h("a", { href: address, download: name }).click();
+	setTimeout(() => URL.revokeObjectURL(address));
+}
+
+/* --- Reading and writing many. --- */
+
+function commonFolder(keys) {
+	return foldersAbove(keys[0]).reverse().find((folder) => keys.every((key) => key.startsWith(folder))) ?? "";
+}
+
+async function itemsRead(items) {
+	const named = (isFolder) => new Set(items.filter((item) => Boolean(item.isFolder) === isFolder).map(({ key }) => key));
+	const keys = named(false), folders = named(true);
+	const entries = items.length <= SINGLE_READS ? (await Promise.all(items.map((item) => entriesRead(item)))).flat() :
+		(await entriesRead({ key: commonFolder([...keys, ...folders]), isFolder: true })).filter(({ Key }) =>
+			keys.has(Key) || foldersAbove(Key + "/").some((folder) => folders.has(folder)));
+
+	if (entries.length === 0)
+		throw new Error(t("There are no such keys that you may read.", "没有您可以读取的键。"));
+	return entries;
+}
+
+function refuse(keys, why) {
+	if (keys.length > 0)
+		throw new Error(why + "\n" + excerpt(keys));
+}
+
+/* Find what would stop the writes halfway, or lose a value. */
+async function writesCheck(writes) {
+	const keysOf = (...verbs) => writes.filter(({ Verb }) => verbs.includes(Verb)).map(({ Key }) => Key);
+	const leaving = new Set(keysOf("delete-cas")), fresh = keysOf("cas");
+	const taken = new Set(fresh.length > 1 ? await namesRead(commonFolder(fresh)) :
+		fresh.length > 0 && (await entriesRead({ key: fresh[0] })).length > 0 ? fresh : []);
+
+	/* JSON has this sign for every byte that is not UTF-8. */
+	refuse(writes.map(({ Key }) => Key).filter((key) => key.includes("\ufffd")),
+		t("Nothing was written, because these names are not UTF-8:", "未写入任何内容，因为以下名称不是 UTF-8："));
+	refuse(keysOf("set", "cas").filter((key) => leaving.has(key)),
+		t("Nothing was written, because these are both source and target:", "未写入任何内容，因为以下键既是来源又是目标："));
+	refuse(fresh.filter((key) => taken.has(key)),
+		t("Nothing was written, because these exist:", "未写入任何内容，因为以下键已存在："));
+}
+
+/* An action that makes the writes step(thing, values) for each of things(). */
+function bulkAction({ content, things, step, ...rest }) {
+	const progress = h("progress", { hidden: true, "aria-label": t("Progress", "进度") });
+	const remark = h("p.quiet");
+	const steps = (values, most) => things().slice(0, most).map((thing) => step(thing, values));
+
+	function request(values) {
+		const requests = requestsOf(steps(values, STEPS_SHOWN));
+
+		remark.textContent = [requests.length > 1 &&
+			t("This takes several transactions, and stops at the first that fails.", "此操作需要多个事务，遇到失败即停止。"),
+		things().length > STEPS_SHOWN &&
+			t(`The commands below cover the first ${STEPS_SHOWN} keys.`, `下方命令仅包含前 ${STEPS_SHOWN} 个键。`),
+		].filter(Boolean).join(" ");
+		return requests;
+	}
+
+	async function run(_, values) {
+		const all = steps(values);
+
+		await writesCheck(all.flat());
+		for (const [i, next] of requestsOf(all).entries()) {
+			Object.assign(progress, { hidden: i === 0, max: all.length, value: next.done });
+			await perform(next).catch(({ message }) => {
+				throw new Error(i === 0 ? message : message + t(
+					`\nStopped after ${next.done} of ${all.length}. The history shows what was written.`,
+					`\n已在完成 ${next.done}/${all.length} 后停止。可在历史中查看已写入的内容。`));
+			});
+		}
+	}
+
+	action({ content: [content, remark, progress], request, run,
+		command: (values) => commandOf(steps(values, STEPS_SHOWN).flat()), ...rest });
+}
+
+function replaceOption() {
+	return option("replace", t("Replace keys that exist", "覆盖已存在的键"));
+}
+
+function creation(Key, { Value, Flags }, values) {
+	return values.replace ? { Verb: "set", Key, Value, Flags } : { Verb: "cas", Key, Value, Flags, Index: 0 };
+}
+
+/* --- The actions. --- */
+
+/* One item gets a new name; several go into a folder. */
+async function transfer(items, isMove, then) {
+	const entries = await itemsRead(items), isOne = items.length === 1;
+	const from = isOne ? items[0].key : commonFolder(items.map(({ key }) => key));
+	const isFolder = !isOne || items[0].isFolder;
+	const verb = isMove ? t("Move", "移动") : t("Copy", "复制");
+	const target = ({ to }) => isFolder ? to.replace(/[^/]$/, "$&/") :
+		to.endsWith("/") ? to + from.slice(parentOf(from).length) : to;
+
+	bulkAction({
+		title: verb + " " + keyCount(entries), verb,
+		content: [summary(entries), field(isOne ? t("New name", "新名称") : t("Into the folder", "目标文件夹"),
+			h("input.mono", { name: "to", value: from, required: !isFolder, spellcheck: "false" })), replaceOption()],
+		things: () => entries,
+		step: (entry, values) => [creation(target(values) + entry.Key.slice(from.length), entry, values),
+			...isMove ? [{ Verb: "delete-cas", Key: entry.Key, Index: entry.ModifyIndex }] : []],
+		done: (isMove ? t("Moved ", "已移动 ") : t("Copied ", "已复制 ")) + keyCount(entries),
+		then: (_, values) => then(target(values)),
+	});
+}
+
+async function remove(items, then) {
+	const entries = await itemsRead(items);
+	const indexes = new Map(entries.map(({ Key, ModifyIndex }) => [Key, ModifyIndex]));
+
+	bulkAction({
+		title: t("Delete ", "删除 ") + keyCount(entries), verb: t("Delete", "删除"), isDangerous: true,
+		content: summary(entries),
+		things: () => items,
+		step: ({ key, isFolder }) => [isFolder ? { Verb: "delete-tree", Key: key } :
+			{ Verb: "delete-cas", Key: key, Index: indexes.get(key) ?? 0 }],
+		done: t("Deleted ", "已删除 ") + keyCount(entries),
+		then: () => then(),
+	});
+}
+
+/* `items` returns what is meant, and then() gets the new name if there is one. */
+export function itemButtons(items, then) {
+	return [readingButton(t("Copy to…", "复制到…"), () => transfer(items(), false, then)),
+		readingButton(t("Move…", "移动…"), () => transfer(items(), true, then)),
+		readingButton(t("Delete…", "删除…"), () => remove(items(), then), "danger")];
+}
+
+export async function exportAsk(items) {
+	const entries = await itemsRead(items), [{ key, isFolder }] = items;
+	const file = datacenters.shown + "-keys.json";
+
+	action({
+		title: t("Export ", "导出 ") + keyCount(entries), verb: t("Download", "下载"),
+		content: h("pre", excerpt(entries.map(({ Key }) => Key))),
+		request: () => items.slice(0, STEPS_SHOWN).map((item) => ({ path: readPath(item) })),
+		command: () => items.length === 1 && isFolder && isTidy(key) && cli("kv export", operand(key)),
+		run: () => download(file, stringify(entries.map(({ Key, Flags, Value }) =>
+			({ key: Key, flags: Flags, value: Value ?? "" })), "\t") + "\n"),
+	});
+}
+
+/* Returns the entries of an export, or of an answer of /v1/kv/. Of equal names the last counts. */
+function exportParse(text) {
+	const rows = parse(text), entries = new Map();
+
+	if (!Array.isArray(rows) || rows.length === 0)
+		throw new Error(t("Expected a list of keys.", "应为键的列表。"));
+	rows.forEach((row, i) => {
+		const Key = row?.key ?? row?.Key, Value = row?.value ?? row?.Value ?? "";
+
+		if (typeof Key !== "string" || !Key)
+			throw new Error(t(`Entry ${i + 1} has no key.`, `第 ${i + 1} 项没有键名。`));
+		if (typeof Value !== "string" || Value.length % 4 || !/^[A-Za-z\d+/]*={0,2}$/.test(Value))
+			throw new Error(t(`The value of ${Key} is not base64.`, `${Key} 的值不是 base64。`));
+		entries.set(Key, { Key, Value, Flags: flagsOf(row.flags ?? row.Flags ?? "0") });
+	});
+	return [...entries.values()];
+}
+
+export function importAsk() {
+	const found = h("div.stack", { role: "status" });
+	let entries = [];
+
+	async function onchange({ target }) {
+		try {
+			entries = exportParse(await target.files[0]?.text() ?? "[]");
+			target.setCustomValidity("");
+			found.replaceChildren(keyCount(entries), h("pre", excerpt(entries.map(({ Key }) => Key))));
+		} catch (error) {
+			entries = [];
+			target.setCustomValidity(error.message);
+			found.replaceChildren(notice("critical", error.message));
+		}
+		target.form.oninput();
+	}
+
+	bulkAction({
+		title: t("Import keys", "导入键"), verb: t("Import", "导入"),
+		content: [field(t("File", "文件"), h("input", { type: "file", required: true, onchange }),
+			t("From this page or from “proconsul kv export”.", "来自本页面或“proconsul kv export”。")), found,
+		field(t("Prefix", "前缀"), h("input.mono", { name: "prefix", spellcheck: "false" }),
+			t("Optional; it is put before each name.", "可选，将加在每个名称之前。")), replaceOption()],
+		things: () => entries,
+		step: (entry, values) => [creation(values.prefix + entry.Key, entry, values)],
+		done: t("Imported", "已导入"),
+	});
+}

@@ -1,0 +1,122 @@
+/* The versions of a key or a folder, what each has changed, and the way back. */
+import { action, cli } from "./action.js";
+import { get, send } from "./api.js";
+import { difference } from "./diff.js";
+import { h, patch } from "./dom.js";
+import { changesOf, isTidy, itemTabs, keyHeading, keyHref, operand, parse, pathOf, perform, readPath } from "./kv.js";
+import { excerpt, keyCount, option, readingButton } from "./kv_actions.js";
+import { comparable, isSame, sizeOf } from "./kv_value.js";
+import { list } from "./list.js";
+import { follow, loader } from "./live.js";
+import { parameter, setParameter } from "./place.js";
+import { language, t } from "./text.js";
+import { ago, button, card, facts, notice } from "./widgets.js";
+
+const FIRST_VERSIONS = 50;
+const DIFFERENCES_SHOWN = 5;
+
+/* Shows how two entries differ. Either may be missing. */
+export function entryDifference(old, fresh) {
+	const [before, after] = [old, fresh].map((entry) => entry?.Flags ?? "0");
+
+	return [difference(...comparable(old?.Value ?? "", fresh?.Value ?? "")),
+		fresh && before !== after && h("p", t("Flags: ", "标志："), before, " → ", after)];
+}
+
+/* Returns the entries by name as they were at an index, and the present index. */
+async function pastRead(item, index, signal) {
+	const response = await send(readPath(item, "at=" + index), { signal, accept: [404] });
+	const entries = response.ok ? parse(await response.text()) : [];
+
+	return [new Map(entries.map((entry) => [entry.Key, entry])), response.headers.get("X-Consul-Index")];
+}
+
+/* The rollback is refused if anything is written after the state that the dialog shows. */
+async function rollbackAsk(item, to) {
+	const [past, seen] = await pastRead(item, to), [present] = await pastRead(item, seen);
+	const keys = [...new Set([...past.keys(), ...present.keys()])]
+		.filter((key) => !isSame(past.get(key), present.get(key))).sort();
+	const line = (key) => (past.has(key) ? t("Restores ", "恢复 ") : t("Deletes ", "删除 ")) + key;
+
+	if (keys.length === 0)
+		throw new Error(t(`Everything is as it was at index ${to}.`, `内容与索引 ${to} 时相同。`));
+	action({
+		title: t(`Roll ${keyCount(keys)} back to index ${to}`, `将 ${keyCount(keys)}回滚到索引 ${to}`),
+		verb: t("Roll back", "回滚"), isDangerous: keys.some((key) => !past.has(key)),
+		content: [keys.length > DIFFERENCES_SHOWN ? h("pre", excerpt(keys.map(line))) :
+			keys.map((key) => [h("h3", line(key)), entryDifference(present.get(key), past.get(key))]),
+		keys.some((key) => present.get(key)?.Session) &&
+			option("force", t("Force it, despite locks and newer writes", "强制执行，忽略锁和更新的写入"))],
+		request: ({ force }) => ({ method: "PUT",
+			path: `rollback/${pathOf(item.key)}?to=${to}&${force ? "force" : "cas=" + seen}${item.isFolder ? "&recurse" : ""}` }),
+		/* To the command, a name with a final slash is always a folder. */
+		command: ({ force }) => isTidy(item.isFolder ? item.key : item.key + "/") &&
+			cli("kv rollback", force ? "-force" : "-modify-index=" + seen, operand(item.key || "/"), to),
+		run: perform,
+		done: t("Rolled back", "已回滚"),
+	});
+}
+
+async function versionCard(item, version, signal) {
+	const { Index, Key, Time, Action } = version;
+	const [before] = Time ? await pastRead({ key: Key }, Index - 1, signal) : [new Map()];
+
+	return card(t("Index ", "索引 ") + Index,
+		facts([[t("Key", "键"), item.isFolder && h("a", { href: keyHref(Key) }, Key)],
+			[t("Time", "时间"), Time ? new Date(Time).toLocaleString(language) : t("before the history begins", "早于历史记录")],
+			[t("Token", "令牌"), version.Accessor], [t("Address", "地址"), version.Address],
+			[t("Locked by", "锁持有者"), version.Session]]),
+		entryDifference(before.get(Key), Action === "set" ? version : undefined),
+		h("div.row", readingButton(t("Go back to this…", "回到此版本…"), () => rollbackAsk(item, Index)),
+			Time && readingButton(t("Go back to before this…", "回到此版本之前…"), () => rollbackAsk(item, Index - 1))));
+}
+
+export function historyShow(main, signal, item) {
+	const detail = h("div.key-version"), foot = h("div.row.quiet");
+	const idOf = ({ Index, Key }) => item.isFolder ? Index + "/" + Key : String(Index);
+	let versions = [], limit = FIRST_VERSIONS, chosen = parameter("version"), drawn;
+
+	const detailLoad = loader(signal, async () => {
+		const version = versions.find((row) => idOf(row) === chosen), id = chosen;
+
+		if (!version || id === drawn)
+			return;
+		detail.replaceChildren(await versionCard(item, version, signal));
+		drawn = id;
+	});
+	const choose = (version) => {
+		chosen = idOf(version);
+		setParameter("version", chosen);
+		rows.show(versions);
+		detailLoad().then(() => detail.scrollIntoView({ block: "nearest" }));
+	};
+	const rows = list({ label: t("Versions", "版本"), signal, key: idOf,
+		empty: () => t("No writes are remembered.", "没有写入记录。"),
+		columns: [
+			{ title: t("Index", "索引"), width: "6.5rem", cell: (version) => h("button.small",
+				{ "aria-pressed": String(idOf(version) === chosen), onclick: () => choose(version) }, version.Index) },
+			item.isFolder && { title: t("Key", "键"), cell: ({ Key }) => Key.slice(item.key.length) || Key },
+			{ title: t("Time", "时间"), isMinor: item.isFolder, cell: ({ Time }) => Time && ago(Time) },
+			{ title: t("Value", "值"), width: "7rem",
+				cell: ({ Action, Value }) => Action === "set" ? sizeOf(Value) : h("span.tag", t("deleted", "已删除")) },
+		].filter(Boolean) });
+	const older = () => {
+		limit *= 4;
+		reload();
+	};
+	const reload = follow(signal, changesOf(item), async () => {
+		const { Versions, More, Since, why } = await get(readPath(item, "history", "limit=" + limit), signal, parse)
+			.catch((error) => error.status === 501 ? { why: error.message } : Promise.reject(error));
+
+		versions = Versions ?? [];
+		chosen ||= versions[0] && idOf(versions[0]);
+		if (More && parseInt(chosen, 10) < versions.at(-1).Index)
+			older();
+		rows.show(versions);
+		patch(foot, why && notice("warning", why), More ? button(t("Show older", "显示更早的"), older) :
+			Since > 0 && t(`The history begins at index ${Since}.`, `历史记录始于索引 ${Since}。`));
+		detailLoad();
+	});
+
+	main.append(keyHeading(item.key), itemTabs(item, true), h("div.key-history", detail, h("div.stack", rows, foot)));
+}
