@@ -97,7 +97,9 @@ $(BUILD)/obj/%.o: %.c
 	$(call say,CC)$(CC) $(ALL_CFLAGS) -c -o $@ $<
 
 # The files of the web page are compiled in.
-$(BUILD)/obj/httpd/ui.o: $(wildcard httpd/ui/*)
+UI_FILES := $(sort $(wildcard $(addprefix httpd/ui/*.,html js css svg)))
+$(BUILD)/obj/httpd/ui.o: httpd/ui/ $(UI_FILES)
+$(BUILD)/obj/httpd/ui.o: ALL_CFLAGS += -DUI_FILES='"$(notdir $(UI_FILES))"'
 
 $(COMMON): $(call objects,common)
 	@mkdir -p $(@D)

@@ -6,6 +6,7 @@
 
 #include "common/base/limits.h"
 #include "common/data/log.h"
+#include "httpd/core/parse.h"
 #include "policy.h"
 
 struct network {
@@ -181,4 +182,56 @@ policy_lets_write(const struct policy *p, struct slice address)
 		if (network_has(&p->writers[i], address))
 			return (true);
 	return (p->writer_count == 0);
+}
+
+struct slice
+policy_header(const struct policy *p, const char *name)
+{
+	for (struct slice rest = p->ui_headers; rest.size > 0;) {
+		struct slice line = slice_head(rest, slice_find(rest, '\r', 0));
+		size_t colon = slice_find(line, ':', 0);
+
+		if (slice_is(slice_head(line, colon), name))
+			return (header_trim(slice_tail(line, colon + 1)));
+		rest = slice_tail(rest, line.size + 2);
+	}
+	return ((struct slice){ 0 });
+}
+
+/* Browsers send Sec-Fetch-Site only over HTTPS and to loopback addresses. */
+static bool
+is_same_origin(const struct head *head)
+{
+	struct slice origin = head->origin; /* "http://host:port", or "null" */
+	size_t slash = slice_find(origin, '/', 0);
+
+	if (head->fetch_site.size > 0)
+		return (slice_is(head->fetch_site, "same-origin") ||
+			slice_is(head->fetch_site, "none"));
+	return (slash != SIZE_MAX && slash + 2 < origin.size &&
+		slice_equal_fold(slice_tail(origin, slash + 2), head->host));
+}
+
+/* A proxy may change Host, or grant CORS itself. But another site can set
+ * X-Consul-Token, even empty, or use another method than POST, only if that was
+ * granted (Fetch Standard, "CORS-preflight fetch"). */
+static bool
+is_granted(const struct head *head)
+{
+	return (head->consul_token.data != NULL ||
+		(head->forwarded_for.size > 0 && head->method != HTTP_POST));
+}
+
+bool
+policy_trusts_site(const struct policy *p, const struct head *head)
+{
+	struct slice allowed;
+
+	if (head->origin.size == 0 && head->fetch_site.size == 0)
+		return (true); /* no browser */
+	if (is_same_origin(head) || is_granted(head))
+		return (true);
+	allowed = policy_header(p, "Access-Control-Allow-Origin");
+	return (allowed.size > 0 &&
+		(slice_is(allowed, "*") || slice_equal(allowed, head->origin)));
 }

@@ -10,6 +10,7 @@
 #include "common/base/arena.h"
 #include "common/config/config.h"
 
+struct head;
 struct network; /* addresses that may write */
 
 struct policy {
@@ -41,5 +42,11 @@ void policy_deinit(struct policy *);
 bool policy_blocks(const struct policy *, struct slice path);
 /* `address` is the peer's, 4 or 16 bytes; empty for Unix sockets. */
 bool policy_lets_write(const struct policy *, struct slice address);
+/* Returns false if a browser sent the request for a page of another site, which
+ * the operator has not allowed. */
+bool policy_trusts_site(const struct policy *, const struct head *);
+/* Returns the value of one of response_headers, by its canonical name; nil if
+ * there is none. */
+struct slice policy_header(const struct policy *, const char *name);
 
 #endif

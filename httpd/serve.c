@@ -59,8 +59,10 @@ page_serve(struct request *r)
 		out.content_type = SLICE("text/plain; charset=utf-8");
 		response_text(&out, 404, "404 page not found\n");
 		request_answer(r, &out);
-	} else if (!slice_equal(uri_path_clean(r->path, r->arena), r->path)) {
-		/* Escaped slashes: no file has them in its name. */
+	} else if (h->policy.ui_dir.size > 0 &&
+		   !slice_equal(uri_path_clean(r->path, r->arena), r->path)) {
+		/* Escaped slashes: no file has them in its name. A view of our
+		 * own page may. */
 		request_empty(r, 404);
 	} else if (is_profiling(r)) {
 		out.extra_headers = SLICE("Vary: Accept-Encoding\r\n");
@@ -267,9 +269,17 @@ policy_check(struct request *r)
 	}
 	if (!method_check(r))
 		return (false);
-	if ((r->head->method & reads) == 0 &&
-	    !policy_lets_write(&r->httpd->policy, conn_address(r->conn))) {
+	if ((r->head->method & reads) != 0)
+		return (true);
+	if (!policy_lets_write(&r->httpd->policy, conn_address(r->conn))) {
 		request_text(r, 403, "Access is restricted");
+		return (false);
+	}
+	if (!policy_trusts_site(&r->httpd->policy, r->head)) {
+		request_text(r, 403,
+		    "Request from another site: its origin is not the "
+		    "Access-Control-Allow-Origin of "
+		    "http_config.response_headers");
 		return (false);
 	}
 	return (true);

@@ -1,4 +1,7 @@
-/* The web page's three files; see ui.h. */
+/* The files of the management page; see ui.h. */
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
 #include <time.h>
 
 #include "httpd.h"
@@ -7,26 +10,35 @@
 #include "ui_dir.h"
 #include "common/base/xmalloc.h"
 
-/* Embed a file of httpd/ui/, and its size. */
+/* The name and the text of each file that the Makefile lists in UI_FILES, both
+ * ended by a NUL. An empty name ends the list. */
 /* clang-format off */
-#define EMBED(name, path)                                 \
-	__asm__(".section .rodata\n"                      \
-		".balign 8\n"                             \
-		".global ui_" #name "_size\n"             \
-		"ui_" #name "_size:\n"                    \
-		".8byte 1f - ui_" #name "\n"              \
-		".global ui_" #name "\n"                  \
-		"ui_" #name ":\n"                         \
-		".incbin \"httpd/ui/" path "\"\n"         \
-		"1:\n"                                    \
-		".previous\n");                           \
-	extern const uint8_t ui_##name[];                 \
-	extern const uint64_t ui_##name##_size
+__asm__(".pushsection .rodata\n"
+	".global ui_files\n"
+	"ui_files:\n"
+	".irp name, " UI_FILES "\n"
+	"	.asciz \"\\name\"\n"
+	"	.incbin \"httpd/ui/\\name\"\n"
+	"	.byte 0\n"
+	".endr\n"
+	".byte 0\n"
+	".popsection\n");
 /* clang-format on */
+extern const char ui_files[];
 
-EMBED(page, "index.html");
-EMBED(script, "app.js");
-EMBED(style, "style.css");
+/* Headers of every file, unless http_config.response_headers has the name. */
+static const struct {
+	const char *name, *value;
+} headers[] = {
+	{ "Cache-Control", "no-cache" },
+	{ "Content-Security-Policy",
+	    "default-src 'none'; script-src 'self'; style-src 'self'; "
+	    "img-src 'self'; connect-src 'self'; base-uri 'none'; "
+	    "form-action 'none'; frame-ancestors 'none'; "
+	    "require-trusted-types-for 'script'" },
+	{ "Referrer-Policy", "same-origin" },
+	{ "X-Content-Type-Options", "nosniff" },
+};
 
 static const char robots[] =
     "# http://www.robotstxt.org\nUser-agent: *\nDisallow: /\n";
@@ -44,43 +56,114 @@ ui_new(void)
 	return (ui);
 }
 
-static void
-file_send(struct request *r, struct slice file, struct slice type)
+/* Returns the text of a file, or NULL. */
+static const char *
+file_find(struct slice name)
 {
-	struct slice date = slice_of_text(r->httpd->ui->date);
-	struct response out = { .status = 200,
-		.content_type = type,
-		.last_modified = date,
-		.extra_headers = r->httpd->policy.ui_headers };
+	for (const char *at = ui_files; *at != '\0';) {
+		const char *text = at + strlen(at) + 1;
 
-	if (slice_equal(r->head->if_modified_since, date)) {
+		if (slice_is(name, at))
+			return (text);
+		at = text + strlen(text) + 1;
+	}
+	return (NULL);
+}
+
+static struct slice
+type_of(struct slice name)
+{
+	if (slice_ends_with(name, SLICE(".js")))
+		return (SLICE("application/javascript"));
+	if (slice_ends_with(name, SLICE(".css")))
+		return (SLICE("text/css; charset=utf-8"));
+	if (slice_ends_with(name, SLICE(".svg")))
+		return (SLICE("image/svg+xml"));
+	if (slice_ends_with(name, SLICE(".html")))
+		return (SLICE("text/html; charset=utf-8"));
+	return (SLICE("text/plain; charset=utf-8"));
+}
+
+static void
+headers_put(const struct policy *policy, const char *tag, struct buf *out)
+{
+	for (size_t i = 0; i < sizeof(headers) / sizeof(headers[0]); i++)
+		if (policy_header(policy, headers[i].name).size == 0)
+			buf_printf(out, "%s: %s\r\n", headers[i].name,
+			    headers[i].value);
+	buf_printf(out, "Etag: %s\r\nVary: Accept-Encoding\r\n", tag);
+	buf_put_slice(out, policy->ui_headers);
+}
+
+/* RFC 9110 13.1.3: the date counts only if the client names no tag. */
+static bool
+is_cached(const struct head *head, const char *tag, struct slice date)
+{
+	if (head->if_none_match.size > 0)
+		return (header_has_token(head->if_none_match, tag));
+	return (slice_equal(head->if_modified_since, date));
+}
+
+static void
+file_send(struct request *r, struct slice name, struct slice text)
+{
+	struct response out = { .status = 200,
+		.content_type = type_of(name),
+		.last_modified = slice_of_text(r->httpd->ui->date) };
+	struct buf lines = { 0 };
+	char tag[sizeof("W/\"0123456789abcdef\"")];
+
+	/* The tag is weak, since it stands for the compressed file too. */
+	snprintf(tag, sizeof(tag), "W/\"%016" PRIx64 "\"", slice_hash(text));
+	headers_put(&r->httpd->policy, tag, &lines);
+	if (is_cached(r->head, tag, out.last_modified)) {
 		out.status = 304;
 		out.content_type = (struct slice){ 0 };
+	} else if (r->head->accepts_gzip) {
+		buf_put_text(&lines, "Content-Encoding: gzip\r\n");
+		gzip_deflate(r->httpd->gzip, text, &out.body);
 	} else
-		buf_put_slice(&out.body, file);
+		buf_put_slice(&out.body, text);
+	out.extra_headers = buf_slice(&lines);
 	request_answer(r, &out);
+	buf_deinit(&lines);
+}
+
+static void
+index_send(struct request *r)
+{
+	struct buf text = { 0 };
+
+	buf_put_text(&text, file_find(SLICE(UI_INDEX)));
+	ui_dir_fill_in(&text, "/ui/", r->httpd->policy.ui_path);
+	file_send(r, SLICE(UI_INDEX), buf_slice(&text));
+	buf_deinit(&text);
+}
+
+/* A name that is no file is the address of a view, which app.js finds. */
+static void
+name_serve(struct request *r, struct slice name)
+{
+	const char *text = file_find(name);
+
+	if (text == NULL || slice_is(name, UI_INDEX))
+		index_send(r);
+	else
+		file_send(r, name, slice_of_text(text));
 }
 
 bool
 ui_serve(struct request *r)
 {
-	struct slice path = r->path;
+	const struct policy *policy = &r->httpd->policy;
 
-	if (r->httpd->policy.ui_dir.size > 0)
+	if (policy->ui_dir.size > 0)
 		return (ui_dir_serve(r));
-	if (slice_is(path, "/robots.txt"))
-		file_send(r, slice_of_text(robots),
-		    SLICE("text/plain; charset=utf-8"));
-	else if (!slice_starts_with(path, r->httpd->policy.ui_path))
+	if (slice_is(r->path, "/robots.txt"))
+		file_send(r, r->path, slice_of_text(robots));
+	else if (slice_starts_with(r->path, policy->ui_path))
+		name_serve(r, slice_tail(r->path, policy->ui_path.size));
+	else
 		return (false);
-	else if (slice_ends_with(path, SLICE("/app.js")))
-		file_send(r, slice(ui_script, ui_script_size),
-		    SLICE("application/javascript"));
-	else if (slice_ends_with(path, SLICE("/style.css")))
-		file_send(r, slice(ui_style, ui_style_size),
-		    SLICE("text/css; charset=utf-8"));
-	else /* any other path: the page's script handles it */
-		file_send(r, slice(ui_page, ui_page_size),
-		    SLICE("text/html; charset=utf-8"));
 	return (true);
 }

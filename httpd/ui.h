@@ -1,7 +1,8 @@
 /*
- * The bare web page at /ui/: three files, compiled in.
+ * The management page: the text files of httpd/ui/, compiled in.
  *
- * Source  docs/consul/http.md 1.12; the page itself is in httpd/ui/
+ * Source  docs/consul/http.md 1.12; docs/ui.md
+ * Tests   tests/e2e/ui.bats, tests/browser/ui_test.py
  */
 #ifndef HTTPD_UI_H
 #define HTTPD_UI_H

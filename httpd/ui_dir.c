@@ -9,7 +9,6 @@
 #include "request.h"
 #include "ui_dir.h"
 
-#define INDEX	   "index.html"
 #define SNIFF_SIZE 512 /* bytes by which a type is guessed */
 
 struct file {
@@ -140,9 +139,8 @@ file_send(struct request *r, struct slice name, struct file *file)
 	request_answer(r, &out);
 }
 
-/* Replace each occurrence of `mark` in *text. */
-static void
-fill_in(struct buf *text, const char *mark, struct slice with)
+void
+ui_dir_fill_in(struct buf *text, const char *mark, struct slice with)
 {
 	struct slice rest = buf_slice(text);
 	struct buf filled = { 0 };
@@ -167,14 +165,14 @@ index_send(struct request *r)
 	struct response out = { .status = 404, .content = CONTENT_TEXT };
 	struct file file;
 
-	if (file_read(r, SLICE(INDEX), &file) == FOUND_FILE) {
-		fill_in(
+	if (file_read(r, SLICE(UI_INDEX), &file) == FOUND_FILE) {
+		ui_dir_fill_in(
 		    &file.text, "{{.ContentPath}}", r->httpd->policy.ui_path);
-		fill_in(&file.text, "{{.ACLsEnabled}}",
+		ui_dir_fill_in(&file.text, "{{.ACLsEnabled}}",
 		    slice_of_text(r->httpd->daemon->config->keys.acl.enabled
 				      ? "true"
 				      : "false"));
-		file_send(r, SLICE(INDEX), &file);
+		file_send(r, SLICE(UI_INDEX), &file);
 		return;
 	}
 	out.content_type = SLICE("text/plain; charset=utf-8");
@@ -187,7 +185,7 @@ static void
 folder_send(struct request *r, struct slice name)
 {
 	struct slice index =
-	    arena_printf(r->arena, "%.*s/" INDEX, SLICE_ARGS(name));
+	    arena_printf(r->arena, "%.*s/" UI_INDEX, SLICE_ARGS(name));
 	struct file file;
 
 	if (file_read(r, index, &file) == FOUND_FILE)
@@ -246,7 +244,7 @@ ui_dir_serve(struct request *r)
 		name.size--;
 	if (name.size == 0)
 		index_send(r);
-	else if (slice_is(last_part(name), INDEX) && !has_slash)
+	else if (slice_is(last_part(name), UI_INDEX) && !has_slash)
 		send_to(r, SLICE("./"));
 	else
 		name_serve(r, name, has_slash);

@@ -10,11 +10,15 @@
 #ifndef HTTPD_UI_DIR_H
 #define HTTPD_UI_DIR_H
 
-#include <stdbool.h>
+#include "common/base/bytes.h"
+
+#define UI_INDEX "index.html"
 
 struct request;
 
 /* Like ui_serve(), for the files in ui_dir. */
 bool ui_dir_serve(struct request *);
+/* Replace each occurrence of `mark` in *text. */
+void ui_dir_fill_in(struct buf *text, const char *mark, struct slice with);
 
 #endif

@@ -310,6 +310,9 @@ static const struct known {
 	KNOWN("If-Modified-Since", if_modified_since),
 	KNOWN("X-Consul-Namespace", consul_namespace),
 	KNOWN("X-Forwarded-For", forwarded_for),
+	KNOWN("If-None-Match", if_none_match),
+	KNOWN("Origin", origin),
+	KNOWN("Sec-Fetch-Site", fetch_site),
 #undef KNOWN
 };
 

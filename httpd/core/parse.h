@@ -51,6 +51,9 @@ struct head {
 	struct slice authorization;
 	struct slice cache_control;
 	struct slice if_modified_since;
+	struct slice if_none_match;
+	struct slice origin;
+	struct slice fetch_site;
 	struct slice last_event_id;
 	struct slice consul_token;
 	struct slice consul_namespace;

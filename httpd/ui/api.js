@@ -35,7 +35,8 @@ export function encode(body) {
  * and `body`. `accept` lists the statuses besides 200 that are no error.
  */
 export async function send(path, { method, body, signal, accept = [], secret = token() } = {}) {
-	const headers = secret ? { "X-Consul-Token": secret } : {};
+	/* Even empty, the header shows httpd that no other site has sent this. */
+	const headers = { "X-Consul-Token": secret };
 	const request = new Request(urlOf(path),
 		{ method, body: encode(body), headers, signal, cache: "no-store" });
 	const response = await fetch(request).catch(() => {

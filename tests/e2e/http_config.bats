@@ -44,6 +44,10 @@ headers() {
 	[[ "$output" != *X-One* ]]
 }
 
+@test "every site may write if every origin is allowed" {
+	[ "$(http_status PUT /v1/kv/site -H 'Origin: http://other.test')" = 200 ]
+}
+
 @test "a blocked endpoint answers 403" {
 	run curl -sS "http://$(address):8500/v1/agent/self"
 	[ "$output" = "Endpoint is blocked by agent configuration" ]
@@ -115,8 +119,6 @@ ten_are_left() {
 	curl -sS "http://$(address):8500/ui/any/name" | grep '<title>proconsul</title>'
 	headers /ui/app.js | grep -x 'Content-Type: application/javascript'
 	headers /ui/ | grep -x 'Accept-Ranges: bytes'
-	run headers /ui/
-	[[ "$output" != *Vary* ]]
 	date=$(headers /ui/ | sed -n 's/^Last-Modified: //p')
 	[ "$(http_status GET /ui/ -H "If-Modified-Since: $date")" = 304 ]
 	[ "$(http_status GET /robots.txt)" = 200 ]

@@ -153,6 +153,5 @@ teardown() {
 	redirect '/v1/kv/.?recurse' "301 $base/v1/kv/?recurse"
 	redirect /v1/kv/x/%2E%2e/a "301 $base/v1/kv/a"
 	redirect '/v1/kv/./a%2F%2Fb%25?raw' "301 $base/v1/kv/a%2F%2Fb%25?raw"
-	redirect /ui/..%2F..%2Fetc/passwd "404 "
-	redirect /ui%2F%2Fapp.js "404 "
+	redirect /ui/dc1/services/http:%2F%2Fx "200 "
 }

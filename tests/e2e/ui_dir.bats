@@ -54,6 +54,8 @@ page() { # page PATH: prints the body, then status, type and redirect
 	[[ "$(page /ui/link)" == '<html>/ui/'* ]]
 	run page /ui/%2e%2e/%2e%2e/etc/hostname
 	[[ "$output" == *'301 text/html'* ]]
+	[ "$(http_status GET /ui/..%2F..%2Fetc/passwd)" = 404 ]
+	[ "$(http_status GET /ui%2F%2Fa.css)" = 404 ]
 	[[ "$(page /ui/a%00b)" == *400* ]]
 }
 
