@@ -14,7 +14,7 @@ export function link(text, ...path) {
 	return h("a", { href: href(...path) }, text);
 }
 
-/* `look` is "primary", "danger" or "small". */
+/* `look` is "primary", "danger", "small" or "link". */
 export function button(text, onclick, look) {
 	return h("button", { type: "button", class: look, onclick }, text);
 }
