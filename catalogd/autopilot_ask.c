@@ -35,11 +35,13 @@ autopilot_answer_waiting(struct catalogd *c)
 	struct autopilot *a = &c->autopilot;
 
 	for (size_t i = 0; i < a->waiting_count; i++) {
-		struct operator_health_reply reply;
+		struct leader_report reply = { .leads_for =
+						   instant_since(instant_now(),
+						       c->raft.leads_since) };
 		struct call *call = a->waiting[i];
 
-		autopilot_reply(&a->servers, &call->arena, &reply);
-		call_answer(call, &operator_health_reply_type, &reply);
+		autopilot_reply(&a->servers, &call->arena, &reply.health);
+		call_answer(call, &leader_report_type, &reply);
 	}
 	a->waiting_count = 0;
 }

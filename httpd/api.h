@@ -102,6 +102,7 @@ route_fn api_operator_raft_configuration;
 route_fn api_operator_raft_peer;
 route_fn api_operator_autopilot_configuration;
 route_fn api_operator_autopilot_health;
+route_fn api_ui_servers;
 route_fn api_operator_keyring;
 
 route_fn api_coordinate_datacenters;

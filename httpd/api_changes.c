@@ -37,6 +37,24 @@ flag_take(struct request *r, const char *name, bool *out)
 	return (false);
 }
 
+/* Read ?past or ?past=N. Returns false if it has answered 400. */
+static bool
+past_take(struct request *r, struct changes_request *q)
+{
+	struct slice count = query_get(&r->query, "past");
+	const char *why = "cannot be combined with initial";
+
+	if (!query_has(&r->query, "past"))
+		return (true);
+	q->past = UINT64_MAX;
+	if (!q->initial &&
+	    (count.size == 0 || query_u64(count, &q->past, &why)))
+		return (true);
+	request_text(r, 400, CHANGES_INVALID "past \"%.*s\": %s",
+	    SLICE_ARGS(count), why);
+	return (false);
+}
+
 /* Read where the stream begins. The header wins, because a browser that resumes
  * repeats its first URL. Returns false if it has answered 400. */
 static bool
@@ -47,7 +65,7 @@ start_take(struct request *r, struct changes_request *q)
 	    is_header ? r->head->last_event_id : query_get(&r->query, "index");
 	const char *why;
 
-	if (!flag_take(r, "initial", &q->initial))
+	if (!flag_take(r, "initial", &q->initial) || !past_take(r, q))
 		return (false);
 	q->has_index = index.size > 0;
 	if (q->has_index && !query_u64(index, &q->index, &why)) {
@@ -56,8 +74,10 @@ start_take(struct request *r, struct changes_request *q)
 		    why);
 		return (false);
 	}
-	if (q->has_index)
+	if (q->has_index) {
 		q->initial = false;
+		q->past = 0;
+	}
 	return (true);
 }
 

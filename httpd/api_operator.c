@@ -231,33 +231,64 @@ put_server(struct buf *out, const struct server_health *server)
 	json_from_type(&shown_server_type, &shown, out);
 }
 
+/* Write the fields of the health, and close their object. */
+static void
+put_health(struct buf *out, const struct operator_health_reply *health)
+{
+	buf_printf(out,
+	    "\"Healthy\":%s,\"FailureTolerance\":%lld,\"Servers\":[",
+	    health->healthy ? "true" : "false",
+	    (long long)health->failure_tolerance);
+	for (size_t i = 0; i < health->servers.count; i++) {
+		if (i > 0)
+			buf_put_u8(out, ',');
+		put_server(out, &health->servers.items[i]);
+	}
+	buf_put_text(out, "]}");
+}
+
 static void
 render_server_health(const struct view *view, const void *const *replies,
     struct arena *arena, struct response *out)
 {
-	const struct operator_health_reply *reply = replies[0];
+	const struct leader_report *reply = replies[0];
 
 	(void)view;
 	(void)arena;
-	out->status = reply->healthy ? 200 : 429;
+	out->status = reply->health.healthy ? 200 : 429;
 	out->content = CONTENT_JSON;
 	/* Consul sets no Content-Type here, so Go guesses one. */
-	if (!reply->healthy)
+	if (!reply->health.healthy)
 		out->content_type = SLICE("text/plain; charset=utf-8");
-	buf_printf(&out->body,
-	    "{\"Healthy\":%s,\"FailureTolerance\":%lld,\"Servers\":[",
-	    reply->healthy ? "true" : "false",
-	    (long long)reply->failure_tolerance);
-	for (size_t i = 0; i < reply->servers.count; i++) {
-		if (i > 0)
-			buf_put_u8(&out->body, ',');
-		put_server(&out->body, &reply->servers.items[i]);
-	}
-	buf_put_text(&out->body, "]}");
+	buf_put_u8(&out->body, '{');
+	put_health(&out->body, &reply->health);
 }
 
 void
 api_operator_autopilot_health(struct request *r)
 {
 	operator_ask(r, METHOD_Operator_ServerHealth, render_server_health);
+}
+
+/* For the web page: bad health is no error, and the leader tells its age. */
+static void
+render_ui_servers(const struct view *view, const void *const *replies,
+    struct arena *arena, struct response *out)
+{
+	const struct leader_report *reply = replies[0];
+
+	(void)view;
+	(void)arena;
+	out->content = CONTENT_JSON;
+	buf_put_u8(&out->body, '{');
+	if (reply->leads_for.ns > 0)
+		buf_printf(&out->body, "\"LeaderSeconds\":%.3f,",
+		    duration_seconds(reply->leads_for));
+	put_health(&out->body, &reply->health);
+}
+
+void
+api_ui_servers(struct request *r)
+{
+	operator_ask(r, METHOD_Operator_ServerHealth, render_ui_servers);
 }

@@ -233,7 +233,7 @@ page_fill(struct page *p, struct slice body)
 
 	/* How the stream began must not keep it apart from others. */
 	request.initial = request.has_index = false;
-	request.index = 0;
+	request.index = request.past = 0;
 	request.cursor = reply.cursor;
 	p->next = page_share(page_new(f, &request, form));
 	TAILQ_INSERT_TAIL(&f->kept, p, link);

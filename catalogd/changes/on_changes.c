@@ -79,6 +79,17 @@ start_over(struct reading *r, uint64_t start)
 		.rights = rights_of(r) };
 }
 
+/* Go back in the log. A cursor at 0 would ask for a reset, and the first entry
+ * of a cluster is never a change. */
+static void
+start_back(struct reading *r, unsigned tracks)
+{
+	uint64_t index =
+	    changelog_back(r->owner->state, tracks, r->request->past);
+
+	r->cursor.index = index > 0 ? index : 1;
+}
+
 /* --- Waiting. --- */
 
 static void
@@ -147,7 +158,9 @@ batch_fill(struct reading *r, struct batch *b, struct changes_reply *reply)
 	uint64_t start = changelog_start(c->state, b->selection.tracks);
 	bool wants_state = r->request->initial && r->request->cursor.size == 0;
 
-	if (!wants_state)
+	if (r->request->past > 0 && r->request->cursor.size == 0)
+		start_back(r, b->selection.tracks);
+	else if (!wants_state)
 		reply->reset = reset_reason(r, start);
 	if (wants_state || reply->reset.size > 0)
 		start_over(r, start);

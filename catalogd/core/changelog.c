@@ -35,6 +35,25 @@ changelog_end(const struct state *s)
 	return (s->log.end);
 }
 
+uint64_t
+changelog_back(const struct state *s, unsigned tracks, uint64_t count)
+{
+	uint64_t index = changelog_start(s, tracks);
+
+	assert(count > 0);
+	for (enum track t = 0; t < TRACK_COUNT; t++) {
+		const struct btree *tree = &s->orders[ORDER_CHANGES + t];
+		const struct row *first;
+
+		if (!(tracks & TRACK_BIT(t)) || btree_count(tree) < count)
+			continue;
+		first = btree_at(tree, btree_count(tree) - count);
+		if (CHANGE_OF(first)->index > index)
+			index = CHANGE_OF(first)->index - 1;
+	}
+	return (index);
+}
+
 void
 changelog_seek(struct changelog_cursor *c, const struct state *s,
     unsigned tracks, uint64_t index, uint32_t sequence)

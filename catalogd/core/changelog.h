@@ -37,6 +37,9 @@ enum track changelog_track(enum table);
  * entry that was applied, whatever it changed. */
 uint64_t changelog_start(const struct state *, unsigned tracks);
 uint64_t changelog_end(const struct state *);
+/* Returns the last index after which one of the tracks has `count` changes, or
+ * else their start. */
+uint64_t changelog_back(const struct state *, unsigned tracks, uint64_t count);
 
 struct changelog_cursor {
 	const struct state *state; /* lent */

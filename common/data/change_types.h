@@ -17,7 +17,7 @@
 /* clang-format off */
 
 /* Without a cursor the stream begins with the present state if `initial` is
- * set, else after `index` if `has_index` is set, else now. */
+ * set, else after `index` if `has_index` is set, else `past` changes ago. */
 #define CHANGES_REQUEST(F) \
 	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
 	F(STRS, _, services, "Services", 0, 0) \
@@ -29,6 +29,7 @@
 	F(BOOL, _, initial, "Initial", 0, 0) \
 	F(BOOL, _, has_index, "HasIndex", 0, 0) \
 	F(U64, _, index, "Index", 0, 0) \
+	F(U64, _, past, "Past", 0, 0) \
 	F(BYTES, _, cursor, "Cursor", 0, 0) \
 	F(INC, query_options, options, "", 0, 0)
 

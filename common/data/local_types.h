@@ -172,6 +172,11 @@
 #define STATS(F) \
 	F(LIST, stats_section, sections, "Sections", 0, 0)
 
+/* The health of the servers. Consul neither sends nor reads `leads_for`. */
+#define LEADER_REPORT(F) \
+	F(INC, operator_health_reply, health, "", 0, 0) \
+	F(DURATION, _, leads_for, "LeadsFor", 0, 0)
+
 /* --- Membership. --- */
 
 /* JSON of docs/consul/http.md 7, member. Status: enum member_status. */
@@ -469,6 +474,7 @@
 	X(agent_check_update, AGENT_CHECK_UPDATE, "AgentCheckUpdate") \
 	X(stats_section, STATS_SECTION, "StatsSection") \
 	X(stats, STATS, "Stats") \
+	X(leader_report, LEADER_REPORT, "OperatorHealthReply") \
 	X(serf_member, SERF_MEMBER, "Member") \
 	X(serf_members, SERF_MEMBERS, "Members") \
 	X(serf_members_request, SERF_MEMBERS_REQUEST, "MembersRequest") \

@@ -74,7 +74,7 @@
 	X(Operator, RaftRemovePeerByID, catalogd, raft_remove_peer_request,   empty,                       WRITE,  OPERATOR_WRITE, FROM(httpd) | PEER) \
 	X(Operator, AutopilotGetConfiguration, catalogd, dc_specific_request,        autopilot_config,            READ,   OPERATOR_READ, FROM(httpd) | PEER) \
 	X(Operator, AutopilotSetConfiguration, catalogd, autopilot_set_config_request, boolean,                     WRITE,  OPERATOR_WRITE, FROM(httpd) | PEER) \
-	X(Operator, ServerHealth,   catalogd, dc_specific_request,        operator_health_reply,       READ,   OPERATOR_READ, FROM(httpd) | PEER) \
+	X(Operator, ServerHealth,   catalogd, dc_specific_request,        leader_report,               READ,   OPERATOR_READ, FROM(httpd) | PEER) \
 	X(Internal, KeyringOperation, catalogd, keyring_request,            keyring_responses,           LOCAL,  KEYRING,       FROM(httpd) | PEER) \
 	X(Coordinate, Update,         catalogd, coordinate_update_request,  empty,                       WRITE,  COORD_WRITE,   FROM(httpd) | FROM(gossipd) | PEER) \
 	X(Coordinate, ListDatacenters, catalogd, datacenters_request,        datacenter_maps,             READ,   ANYONE,        FROM(httpd) | PEER) \

@@ -100,6 +100,7 @@ def parameters(f):
     server = alone(f)
     for query, words in (("kind=cheese", "cheese"), ("index=-1", 'index "-1": invalid syntax'),
                          ("index=" + "9" * 20, "out of range"), ("initial=maybe", "true or false"),
+                         ("past=x", 'past "x": invalid syntax'), ("past&initial", "cannot be combined"),
                          ("filter=%3D%3D", "Invalid request"), ("key=%zz", "URL escape"),
                          ("stale&consistent", "stale"), ("ns=a", "Namespaces"), ("key=a&" * 16384, "16384")):
         refused(Stream(server, query), 400, words)
@@ -110,6 +111,19 @@ def parameters(f):
     many = Stream(server, "&".join(f"key={n}" for n in range(3000))).ready()
     write(server, ["3000", "2999"])
     same(many.keys(1), ["2999"])
+
+
+def past(f):
+    server = alone(f)
+    indexes = [write(server, keys) for keys in ("a", "bc", "d")]
+    for query, keys in (("past", "abcd"), ("past=99", "abcd"), ("past=2", "bcd"), ("past=1", "d"), ("past=0", ""),
+                        (f"past&index={indexes[1]}", "d")):
+        stream = Stream(server, "kind=kv&" + query)
+        same(stream.keys(len(keys)), list(keys))
+        stream.ready()
+    stream = Stream(server, "kind=kv&past=1")
+    write(server, "e")
+    same(stream.keys(3), ["d", None, "e"])
 
 
 def resuming(f):
@@ -273,6 +287,7 @@ if __name__ == "__main__":
         "streams outlive a reload, and kill -9 of daemons and the leader": [faults],
         "a browser's EventSource resumes by itself": [event_source],
         "bad parameters are refused by name": [parameters],
+        "a stream begins in the past, with whole writes": [past],
         "resuming at any event loses nothing": [resuming],
         "HTTPS and HTTP/2, with a closed window": [https],
         "100 equal streams share their calls": [sharing],
