@@ -1,0 +1,149 @@
+/* The first view: is everything well, and if not, what has changed? */
+import { remote } from "./api.js";
+import { h, patch } from "./dom.js";
+import { latest } from "./latest.js";
+import { datacenters, root } from "./place.js";
+import { count, number, t } from "./text.js";
+import { certificates, verdict } from "./verdict.js";
+import { RATES_KEPT, vitals } from "./vitals.js";
+import { ago, card, empty, heading, link, notice, status, table } from "./widgets.js";
+
+/* --- Figures. --- */
+
+function tile(title, value, remark, chart) {
+	return h("div.card", h("dt", title), h("dd.figure", h("span", value ?? "–"), chart), h("dd.quiet", remark));
+}
+
+function leaderTile({ leader, servers }) {
+	const name = leader && servers?.Servers.find((server) => server.Leader)?.Name;
+
+	return tile(t("Leader", "领导者"), leader === "" ? t("none", "无") : name ?? leader,
+		name && servers.elected > 0 && [t("elected ", "当选于 "), ago(servers.elected)]);
+}
+
+function membersTile({ members }) {
+	const title = t("Members alive", "存活成员");
+
+	if (!members?.length)
+		return tile(title);
+	const [alive, failed, left] = ["alive", "failed", "left"]
+		.map((wanted) => members.filter((member) => member.status === wanted).length);
+	const failures = number(failed) + t(" failed", " 个故障");
+
+	return tile(title, number(alive),
+		[failed > 0 ? status("critical", failures) : failures, " · ", number(left), t(" left", " 个已离开")]);
+}
+
+function bars(values) {
+	const top = Math.max(1, ...values);
+
+	return h("span.bars", Array.from({ length: RATES_KEPT }, (_, i) => {
+		const bar = h("span");
+
+		bar.style.height = 100 * (values.at(i - RATES_KEPT) ?? 0) / top + "%";
+		return bar;
+	}));
+}
+
+function rateTile(title, rates, kind, remark) {
+	if (!rates)
+		return tile(title);
+	const values = rates.map((one) => one[kind]), last = values.at(-1);
+
+	return tile(title, number(last < 10 ? last : Math.round(last)), remark, bars(values));
+}
+
+/* A server applies every write of the datacenter. A client sees only its own. */
+function rateTiles({ rates, agent }) {
+	const here = agent && t("through ", "经由 ") + agent.Config.NodeName;
+
+	return [
+		rateTile(t("Writes a second", "每秒写入"), rates,
+			...agent?.Config.Server ? ["commits", t("in the datacenter", "整个数据中心")] : ["writes", here]),
+		rateTile(t("Reads a second", "每秒读取"), rates, "reads", here),
+	];
+}
+
+function certificateTile({ agent }) {
+	const [first, second] = certificates(agent);
+	const left = ({ days }) => days < 0 ? t("expired", "已过期") : count(days, "day", "天");
+
+	if (!first)
+		return tile(t("Certificate", "证书"), null, agent && t("TLS is not set up", "未配置 TLS"));
+	return tile(first.title, left(first), second && `${second.title}: ${left(second)}`);
+}
+
+/* --- Servers and datacenters. --- */
+
+/* A server that did not answer the leader has the index 0. */
+function serverRow(server, newest) {
+	const follows = !server.Leader && server.LastIndex > 0;
+	const role = server.Voter ? t("follower", "跟随者") : t("non-voter", "无投票权");
+	const fault = server.SerfStatus === "failed" ?
+		status("critical", t("failed", "故障")) : status("warning", t("unhealthy", "异常"));
+
+	return [
+		[link(server.Name, "nodes", server.Name), h("div", h("small", server.Address))],
+		server.Healthy ? status("passing", server.Leader ? h("strong", t("leader", "领导者")) : role) : fault,
+		follows && count(newest - server.LastIndex, "entry", "条", "entries"),
+		follows && (server.LastContact.startsWith("-") ? t("never", "从未") :
+			server.LastContact.replace(/(\.\d+)?(\D+)$/, " $2")),
+	];
+}
+
+function serversCard({ servers, leader, errors }) {
+	const title = t("Servers", "服务器");
+
+	if (leader === "")
+		return card(title, empty(t("Only a leader can tell how the servers are.", "只有领导者才能报告服务器的状态。")));
+	if (!servers)
+		return card(title, errors.servers && notice("info", errors.servers.message));
+	const newest = Math.max(...servers.Servers.map((server) => server.LastIndex));
+	const spare = servers.FailureTolerance;
+
+	return card(null,
+		h("div.heading", h("h2", title), h("span.quiet", spare > 0 ?
+			t(`${spare} may fail without an outage`, `可容忍 ${spare} 台故障`) :
+			t("none may fail without an outage", "无法容忍任何一台故障"))),
+		table([t("Name", "名称"), t("State", "状态"), t("Lag", "落后"), t("Last contact", "最近联系")],
+			servers.Servers.map((server) => serverRow(server, newest))));
+}
+
+function datacentersCard(v) {
+	const own = v.leader === "" ? "critical" : v.leader && "passing";
+
+	return card(t("Datacenters", "数据中心"), h("div.row", status(own ?? "", datacenters.shown),
+		v.datacenters?.map(({ name, fault }) => status(fault ? "critical" : "passing",
+			h("a", { href: `${root}${encodeURIComponent(name)}/overview` }, name)))));
+}
+
+/* Say why figures are missing. The frame shows all errors but refusals. */
+function gaps({ errors }) {
+	const refusals = Object.entries(errors)
+		.filter(([part, error]) => part !== "servers" && error.status === 403)
+		.map(([, error]) => error.message);
+
+	return [
+		[...new Set(refusals)].map((text) => notice("info", text)),
+		remote() && h("p.quiet", t(`For members, rates and certificates, open the page of an agent in ${remote()}.`,
+			`成员、速率和证书请在 ${remote()} 中代理的页面上查看。`)),
+	];
+}
+
+export default function overview({ main, signal }) {
+	const top = h("div.stack.overview"), side = h("div.stack.overview");
+	const v = vitals(signal, draw);
+
+	function draw() {
+		if (signal.aborted)
+			return;
+		patch(top, verdict(v, draw),
+			h("dl.tiles", leaderTile(v), !remote() && [membersTile(v), rateTiles(v), certificateTile(v)]),
+			gaps(v));
+		patch(side, serversCard(v), datacentersCard(v));
+	}
+
+	main.append(h("div.unseen", heading(t("Overview", "概览"))), top,
+		h("div.columns", side, latest(signal, v.onChanges)));
+	draw();
+}

@@ -1,0 +1,134 @@
+"""The overview: calm when all is well, and each kind of fault at its top."""
+import contextlib
+import subprocess
+
+import acls
+from federation import same
+from page import MARKUP
+
+QUICK = {"probe_interval": "200ms", "probe_timeout": "100ms", "suspicion_mult": 2}
+
+
+def register(page, status, output=MARKUP, checks=("disk",)):
+    page.api("PUT", "catalog/register", {
+        "Node": "ov-node", "Address": "127.9.9.9", "Service": {"Service": "ov-web"},
+        "Checks": [{"CheckID": name, "Name": name + MARKUP, "ServiceID": "ov-web", "Status": status,
+                    "Output": output} for name in checks]})
+
+
+def since(page):
+    return page.run("return arguments[0].dateTime", page.find("[data-key='ov-node/disk'] time"))
+
+
+def figures(page):
+    page.open()
+    servers = page.until("three servers", lambda: len(all := page.api("GET", "internal/ui/servers")["Servers"]) == 3
+                         and all)
+    page.see(next(s["Name"] for s in servers if s["Leader"]) + "\nelected", "in the datacenter", "through s1",
+             "TLS is not set up", within=".tiles")
+    page.see("s1", "s2", "s3", "follower", within="table")
+
+
+def checks(page):
+    page.open("dc1/overview?faults=all")
+    register(page, "critical")
+    page.see("ov-web on ov-node disk" + MARKUP, within=".verdict")
+    assert page.run("return document.title").startswith("(")
+    begun = since(page)
+    register(page, "critical", "another output", ["disk", *"abcdefg"])
+    page.open("dc1/overview?faults=all")
+    page.see("another output")
+    same(since(page), begun)
+    register(page, "warning")
+    page.until("a new status has a new age", lambda: since(page) > begun)
+    page.click("Show fewer")
+    same((page.address(), len(page.texts(".verdict li"))), ("dc1/overview", 6))
+    page.width(360)
+    page.accessible()
+    page.click("Show all")
+    page.api("PUT", "catalog/deregister", {"Node": "ov-node"})
+    page.gone("ov-web", within=".verdict")
+
+
+def changes(page):
+    page.api("PUT", "txn", [{"KV": {"Verb": "set", "Key": f"ov/{n}{MARKUP}"}} for n in range(3)])
+    page.open()
+    page.see("ov/0" + MARKUP, "and 2 more", within=".latest")
+    page.click("Pause")
+    page.api("PUT", "kv/ov/later", "1")
+    register(page, "critical")
+    page.see("fault", within=".verdict h2")
+    assert "ov/later" not in page.text(".latest")
+    page.api("PUT", "catalog/deregister", {"Node": "ov-node"})
+    page.click("Resume")
+    page.click("ov/later")
+    same(page.address(), "dc1/kv/ov/later/edit")
+    page.api("DELETE", "kv/ov/?recurse")
+
+
+def little(page):
+    secret = page.token('key_prefix "ov/open" { policy = "read" }')
+    acls.expect("ok", page.agent, secret, "acl/token/self")
+    page.login(secret)
+    page.open()
+    page.see("No fault in what you may read", "Permission denied", "operator")
+    for key in "ov/secret", "ov/open":
+        page.api("PUT", "kv/" + key, "1")
+    page.see("ov/open")
+    assert "ov/secret" not in page.text()
+    page.api("DELETE", "kv/ov/?recurse")
+
+
+@contextlib.contextmanager
+def own_agents(page):
+    """Ends the agents that are started within."""
+    earlier = len(page.cluster.agents)
+    try:
+        yield page.cluster
+    finally:
+        for agent in page.cluster.agents[earlier:]:
+            agent.kill()
+
+
+def outage(page):
+    with own_agents(page) as cluster:
+        servers = [cluster.server("ours", f"ov{n}", "ov", expect=3, ui=True, gossip_lan=QUICK) for n in range(3)]
+        servers[0].wait_for_path("ov")
+        page.until("all are healthy", lambda: servers[0].call("GET", "internal/ui/servers")["FailureTolerance"])
+        leader = servers[0].call("GET", "status/leader")
+        page.agent, first, second = sorted(servers, key=lambda s: s.address + ":8300" != leader)
+        page.open()
+        page.see("All is well", "1 may fail")
+        first.kill()
+        page.see("1 fault", first.name + " has failed", "1 failed")
+        second.kill()
+        page.until("the leader steps down", lambda: page.agent.get("/v1/status/leader") == "")
+        page.open()
+        page.see("No leader", within=".verdict")
+
+
+def elsewhere(page):
+    with own_agents(page) as cluster:
+        ca = cluster.folder + "/ov-ca.pem"
+        subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-keyout", ca + ".key",
+                        "-subj", "/CN=ov", "-days", "10", "-out", ca], check=True, capture_output=True)
+        far = cluster.server("ours", "ov-far", "ov-far")
+        page.agent = cluster.server("ours", "ov-near", "ov-near", wan=far, ui=True, ca_file=ca)
+        page.agent.wait_for_path("ov-far")
+        page.open()
+        page.see("CA certificate expires in 9 days")
+        page.click("ov-far")
+        page.see("open the page of an agent in ov-far", far.address)
+        far.kill()
+        page.open()
+        page.see("Datacenter ov-far", within=".verdict")
+
+
+CASES = {
+    "tells the leader, its election and the servers": figures,
+    "failing checks come and go, with their age": checks,
+    "tells past and new changes, and pauses": changes,
+    "a token that may do little is told what it lacks": little,
+    "a server dies, and then the majority": outage,
+    "a certificate runs out, and a datacenter is lost": elsewhere,
+}
