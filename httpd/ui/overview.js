@@ -144,6 +144,6 @@ export default function overview({ main, signal }) {
 	}
 
 	main.append(h("div.unseen", heading(t("Overview", "概览"))), top,
-		h("div.columns", side, latest(signal, v.onChanges)));
+		h("div.columns.overview", side, latest(signal, v.onChanges)));
 	draw();
 }

@@ -27,6 +27,19 @@ export function certificates(agent) {
 
 /* --- Faults, each as { state, subject, what, detail, since }. --- */
 
+/* Autopilot soon removes a dead server, and then calls the others healthy. */
+function shortage({ servers, members = [] }) {
+	const size = servers?.Servers.length;
+	const gone = members.filter((member) => member.status === "left" && member.expect > size);
+
+	return (size === 2 || gone.length > 0) && {
+		state: "warning",
+		subject: t("Only ", "仅有 ") + count(size, "server", "台服务器"),
+		detail: gone.length > 0 ? t("Left or removed: ", "已离开或被移除：") + gone.map(({ name }) => name).join(", ") :
+			t("The cluster stops if either fails.", "任何一台故障都会使集群停止。"),
+	};
+}
+
 function clusterFaults(v) {
 	const told = new Set(v.checks?.filter((check) => check.CheckID === "serfHealth").map((check) => check.Node));
 	const isUntold = (name) => !told.has(name) && told.add(name);
@@ -40,7 +53,8 @@ function clusterFaults(v) {
 				what: t("has failed", "已故障") })),
 		v.servers?.Servers.filter((server) => !server.Healthy && isUntold(server.Name))
 			.map(({ Name, StableSince }) => ({ state: "warning", subject: link(Name, "nodes", Name),
-				what: t("does not keep up with the leader", "未能跟上领导者"), since: StableSince })),
+				what: t("lags or does not answer the leader", "落后或未响应领导者"), since: StableSince })),
+		shortage(v),
 		v.datacenters?.filter(({ fault }) => fault).map(({ name, fault }) =>
 			({ state: "critical", subject: t("Datacenter ", "数据中心 ") + name, detail: fault })),
 		certificates(v.agent).filter(({ state }) => state).map(({ state, title, days }) => ({
@@ -57,7 +71,7 @@ function checkFault(check, ages) {
 		state: checkState(check),
 		subject: check.ServiceName ? [link(check.ServiceName, "services", check.ServiceName),
 			h("span.quiet", t(" on ", " 位于 ")), node] : node,
-		what: check.CheckID === "serfHealth" ? t("has failed", "已故障") : check.Name,
+		what: check.CheckID === "serfHealth" ? t("has failed", "已故障") : h("span.tag", check.Name),
 		detail: check.Output || check.Notes,
 		since: ages.since(check),
 	};

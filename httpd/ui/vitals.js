@@ -13,7 +13,7 @@ const SELDOM_S = 60;
 const SETTLE_MS = 3000; // until the leader has judged its servers anew
 const FAILING = 'Status != "passing"';
 
-export const RATES_KEPT = 30;
+export const RATES_KEPT = 18;
 
 /* Of a member; one that is leaving still lives. */
 const STATUSES = ["alive", "alive", "alive", "left", "failed"];
@@ -32,7 +32,7 @@ async function serversRead(signal) {
 
 async function membersRead(signal) {
 	return (await ask("agent/members", { signal }))
-		.map((member) => ({ name: member.Name, status: STATUSES[member.Status] }));
+		.map(({ Name, Status, Tags }) => ({ name: Name, status: STATUSES[Status], expect: Number(Tags?.expect) }));
 }
 
 /* Returns the `earlier` rates and those of the last interval. */

@@ -6,7 +6,8 @@ import acls
 from federation import same
 from page import MARKUP
 
-QUICK = {"probe_interval": "200ms", "probe_timeout": "100ms", "suspicion_mult": 2}
+WATCHFUL = {"gossip_lan": {"probe_interval": "400ms", "probe_timeout": "200ms", "suspicion_mult": 3},
+            "autopilot": {"cleanup_dead_servers": False, "last_contact_threshold": "5s"}}
 
 
 def register(page, status, output=MARKUP, checks=("disk",)):
@@ -22,10 +23,8 @@ def since(page):
 
 def figures(page):
     page.open()
-    servers = page.until("three servers", lambda: len(all := page.api("GET", "internal/ui/servers")["Servers"]) == 3
-                         and all)
-    page.see(next(s["Name"] for s in servers if s["Leader"]) + "\nelected", "in the datacenter", "through s1",
-             "TLS is not set up", within=".tiles")
+    leader = next(s for s in page.servers if s.address + ":8300" == page.api("GET", "status/leader"))
+    page.see(leader.name + "\nelected", "in the datacenter", "through s1", "TLS is not set up", within=".tiles")
     page.see("s1", "s2", "s3", "follower", within="table")
 
 
@@ -92,7 +91,7 @@ def own_agents(page):
 
 def outage(page):
     with own_agents(page) as cluster:
-        servers = [cluster.server("ours", f"ov{n}", "ov", expect=3, ui=True, gossip_lan=QUICK) for n in range(3)]
+        servers = [cluster.server("ours", f"ov{n}", "ov", expect=3, ui=True, **WATCHFUL) for n in range(3)]
         servers[0].wait_for_path("ov")
         page.until("all are healthy", lambda: servers[0].call("GET", "internal/ui/servers")["FailureTolerance"])
         leader = servers[0].call("GET", "status/leader")
@@ -101,6 +100,8 @@ def outage(page):
         page.see("All is well", "1 may fail")
         first.kill()
         page.see("1 fault", first.name + " has failed", "1 failed")
+        page.agent.call("PUT", "agent/force-leave/" + first.name)
+        page.see("Only 2 servers", "Left or removed: " + first.name, "1 left")
         second.kill()
         page.until("the leader steps down", lambda: page.agent.get("/v1/status/leader") == "")
         page.open()
