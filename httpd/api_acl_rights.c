@@ -103,15 +103,23 @@ render_rights(const struct view *view, const void *const *replies,
 static void
 rights_ask(struct request *r, struct acl_authorization *asked)
 {
+	struct acl_token draft = { 0 };
 	const struct acl_rights_request q = {
 		.datacenter = request_datacenter(r),
 		.options.token = r->token,
 		.accessor_id = query_get(&r->query, "accessor"),
+		.draft = r->head->method == HTTP_POST ? &draft : NULL,
 		.asked = asked,
 	};
 	const struct view view = { .render = render_rights };
 
-	if (q.accessor_id.size > 0)
+	if (q.draft != NULL &&
+	    !request_decode(r, JSON_API, &acl_token_type, &draft,
+		"Bad request: Failed to decode request body: "))
+		return;
+	if (q.draft != NULL && q.accessor_id.size > 0)
+		request_text(r, 400, "Bad request: a draft has no ?accessor");
+	else if (q.draft != NULL || q.accessor_id.size > 0)
 		ask(r, METHOD_Internal_TokenRights, &q, &view);
 	else if (slice_equal(q.datacenter, request_agent_datacenter(r)))
 		ask(r, METHOD_Agent_OwnRights, &q, &view);

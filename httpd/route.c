@@ -133,8 +133,8 @@
 	X("/v1/acl/token/self",             GET, api_acl_self,           ROUTE_ACL | ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/acl/token/",                 GET_PUT_DELETE, api_acl_object,         ROUTE_ACL | ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/internal/acl/authorize",     POST, api_acl_authorize,     ROUTE_ACL, BODY_ANY)  \
-	X("/v1/internal/acl/explain",       GET, api_acl_explain,        ROUTE_ACL, BODY_ANY)  \
-	X("/v1/internal/acl/rights",        GET, api_acl_rights,         ROUTE_ACL, BODY_ANY)  \
+	X("/v1/internal/acl/explain",       GET_POST, api_acl_explain,   ROUTE_ACL, BODY_ANY)  \
+	X("/v1/internal/acl/rights",        GET_POST, api_acl_rights,    ROUTE_ACL, BODY_ANY)  \
 	X("/v1/internal/acl/anonymous",     GET, api_acl_anonymous,      ROUTE_ACL, BODY_ANY)  \
 	/* section 15: internal */                                                                \
 	X("/v1/internal/ui/nodes",          GET, api_ui_nodes,    ROUTE_META_ON_ERROR, BODY_ANY) \

@@ -1,6 +1,6 @@
 /*
  * Questions about a token: whether it has certain rights, which rule decides
- * that, and all its rules.
+ * that, and all its rules. The token may be a draft, which is stored nowhere.
  *
  * Source  docs/consul/acl.md 3.5
  */
@@ -8,6 +8,7 @@
 #include "catalogd/core/acl.h"
 #include "catalogd/handlers.h"
 #include "judge.h"
+#include "objects.h"
 
 /* Returns false after answering the call with an error. */
 static bool
@@ -149,6 +150,48 @@ on_own_rights(struct daemon *d, struct call *call, const void *request)
 		call_fail(call, ACL_DISABLED);
 }
 
+/* Returns the identity that a draft would have, or NULL with the reason. Its
+ * rules stand for a policy, so they are not in the legacy syntax. */
+static struct identity *
+draft_compile(
+    struct catalogd *c, const struct acl_token *draft, struct buf *why)
+{
+	const struct links links = resolve_links(c);
+	const struct rights_source policy = {
+		.origin = RIGHTS_POLICY,
+		.name = SLICE("draft"),
+		.text = draft->rules,
+	};
+	struct rights *rights;
+
+	if (draft->rules.size == 0)
+		return (identity_new(c, draft, &links, why));
+	if (acl_token_has_grants(draft))
+		buf_put_text(why, "a draft has either rules or links");
+	else if (rights_new(&policy, 1, identity_default(c), &rights, why) ==
+		 ERR_OK)
+		return (identity_of_rights(SLICE(""), rights));
+	return (NULL);
+}
+
+static void
+draft_describe(
+    struct catalogd *c, struct call *call, const struct acl_rights_request *q)
+{
+	struct acl_token draft = *q->draft;
+	struct identity *of;
+	struct buf why = { 0 };
+
+	if (!acl_grants_prepare(c->state, call, ACL_TOKENS, &draft))
+		return;
+	if ((of = draft_compile(c, &draft, &why)) == NULL)
+		call_fail_text(call, buf_slice(&why));
+	else
+		describe(call, of, q->asked);
+	identity_release(of);
+	buf_deinit(&why);
+}
+
 void
 on_token_rights(struct daemon *d, struct call *call, const void *request)
 {
@@ -161,6 +204,8 @@ on_token_rights(struct daemon *d, struct call *call, const void *request)
 
 	if (!d->config->keys.acl.enabled)
 		call_fail(call, ACL_DISABLED);
+	else if (q->draft != NULL)
+		draft_describe(c, call, q);
 	else if (token == NULL || acl_token_is_expired(token, wall_now()))
 		call_fail(call,
 		    ACL_NOT_FOUND

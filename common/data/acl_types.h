@@ -291,6 +291,7 @@
 #define ACL_RIGHTS_REQUEST(F) \
 	ACL_ROWS_QUERY(F) \
 	F(STR, _, accessor_id, "AccessorID", 0, 0) \
+	F(PTR, acl_token, draft, "Draft", 0, 0) /* instead of an accessor */ \
 	F(PTR, acl_authorization, asked, "Asked", 0, 0) /* nil for a summary */
 
 #define ACL_EXPLANATION(F) \

@@ -337,6 +337,14 @@ def rights_are_explained():
     assert ok(token, "GET", path + "db")["Source"] == "default_policy"
     assert ok(token, "GET", "internal/acl/rights")["Sources"] == [{"Source": source, "Rules": rule + "\n"}]
     lacks("acl:read", token, "GET", "internal/acl/rights?accessor=" + base.accessor)
+    draft = {"Roles": [{"Name": "team"}]}
+    assert ok(MASTER, "POST", path + "web", draft, at=CLIENT)["Source"] == source
+    assert ok(MASTER, "POST", "internal/acl/rights", {"Rules": rule})["Sources"][0]["Rules"] == rule + "\n"
+    assert not ok(MASTER, "POST", path + "web", {"Rules": rule.replace("_prefix", "")})["Allow"]
+    lacks("acl:read", token, "POST", "internal/acl/rights", draft)
+    for bad, status in (({"Rules": "key {"}, 500), ({"Roles": [{"Name": "none"}]}, 500), ({"Rules": rule, **draft}, 500), ("{", 400)):
+        assert ask(MASTER, "POST", "internal/acl/rights", bad).status == status, bad
+    assert ask(MASTER, "POST", "internal/acl/rights?accessor=" + base.accessor, draft).status == 400
     asked = [{"Resource": "service", "Segment": name, "Access": "write"} for name in ("web", "db")]
     assert [row["Allow"] for row in ok(token, "POST", "internal/acl/authorize", asked)] == [True, False]
     for bad in (asked * 33, [{"Resource": "zz"}], [{"Resource": "node", "Access": "list"}], "{"):
