@@ -32,6 +32,7 @@ const FRAGMENTS = new Map(Object.entries({
 }));
 
 let shown = new AbortController();
+let defaultPolicy; // "allow" or "deny"; "" without ACLs
 
 /* --- The bar. --- */
 
@@ -60,9 +61,23 @@ function barDraw(section) {
 		}, [...new Set([...datacenters.all, datacenters.shown])].map((name) => [name]), datacenters.shown),
 		h("nav", { "aria-label": t("Sections", "栏目") }, [...SECTIONS].map(([name, [title]]) =>
 			h("a", { href: href(name), "aria-current": name === section && "page" }, title))),
-		h("div.row", token() && h("a.tag", { href: href("acls") }, t("Logged in", "已登录")),
+		h("div.row", (token() || defaultPolicy) &&
+			h("a.tag", { href: href("acls") }, token() ? t("Logged in", "已登录") : t("Log in", "登录")),
 			h("button.small", { lang: t("zh", "en"), onclick: languageSwitch }, t("中文", "English")),
 			button(isDark ? t("Light", "浅色") : t("Dark", "深色"), themeSwitch, "small")));
+	patch(document.getElementById("login-hint"), !token() && defaultPolicy === "deny" && section !== "acls" &&
+		h("p", t("You see only what anybody may read. ", "当前仅显示任何人都可读取的内容。"),
+			h("a", { href: href("acls") }, t("Log in to see more.", "登录以查看更多。"))));
+}
+
+/* Lists leave out what a token may not read without an error, so the frame has to say it. */
+async function loginOffer(section, signal) {
+	const path = "internal/acl/rights?dc=" + encodeURIComponent(datacenters.home);
+
+	defaultPolicy = await ask(path).then((rights) => rights.DefaultPolicy,
+		(error) => error.status === 401 ? "" : undefined);
+	if (!signal.aborted)
+		barDraw(section);
 }
 
 /* --- Views. --- */
@@ -87,6 +102,8 @@ async function viewFill(main, signal) {
 	const name = SECTIONS.get(section)?.[1](path);
 
 	barDraw(section);
+	if (!token() && defaultPolicy !== "")
+		loginOffer(section, signal);
 	if (!name) {
 		main.append(heading(t("Not found", "未找到")),
 			empty(t("No view has this address.", "此地址没有对应的页面。")));

@@ -6,6 +6,7 @@ import { cluster, send } from "./api.js";
 import { h, patch } from "./dom.js";
 import { t } from "./text.js";
 
+const BREATH_MS = 200; // between blocking reads
 const RETRY_MS = 1000;
 const POLL_MS = 5000; // under servers that have no stream
 const SILENCE_MS = 40000; // a stream sends a line every 15 s
@@ -143,4 +144,27 @@ export function poll(signal, ms, load) {
 
 	again();
 	return run;
+}
+
+/* Pass the answer for `path` to onAnswer() now and whenever it changes, by blocking reads. */
+export async function watch(signal, path, onAnswer) {
+	const report = reporter(signal);
+	let index = 0;
+
+	while (!signal.aborted) {
+		try {
+			const response = await send(`${path}?stale&wait=30s&index=${index}`, { signal });
+			const fresh = response.headers.get("X-Consul-Index"), answer = await response.json();
+
+			if (fresh !== index)
+				onAnswer(answer);
+			index = fresh;
+			report();
+			await pause(BREATH_MS);
+		} catch (error) {
+			index = 0;
+			report(error);
+			await pause(error.status ? POLL_MS : RETRY_MS);
+		}
+	}
 }

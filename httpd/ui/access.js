@@ -1,0 +1,195 @@
+/* Access: the login, and the lists and pages of tokens, policies and roles. */
+import { clone, draftOf, edit, remove } from "./access_edit.js";
+import {
+	ANONYMOUS, describe, grantsOf, idOf, linksTo, MANAGEMENT, nameOf, pathOf, POLICY, ROLE, scopeOf, TOKEN,
+} from "./access_kinds.js";
+import { rights } from "./access_rights.js";
+import { ask, get, setToken, token } from "./api.js";
+import { h, patch } from "./dom.js";
+import { list } from "./list.js";
+import { loader, poll, watch } from "./live.js";
+import { datacenters, go, href, parameter } from "./place.js";
+import { number, t } from "./text.js";
+import { ago, button, card, copyable, empty, field, heading, link, notice, search, tabs, tags } from "./widgets.js";
+
+const KINDS = [TOKEN, POLICY, ROLE];
+const TITLE = t("Access", "访问控制");
+const REFRESH_MS = 5000; // rights come from three tables, and no stream tells of them
+const USERS_MAX = 20;
+
+function top(current, ...actions) {
+	return [heading(TITLE, { actions }), tabs([[t("Your token", "我的令牌"), href("acls"), !current],
+		...KINDS.map((kind) => [kind.title, href("acls", kind.many), kind === current])])];
+}
+
+/* Returns null for a token or policy that does not exist: Consul answers 403 for these. */
+function find(path, signal) {
+	return get(path, signal).catch((error) =>
+		error.message.includes("ACL not found") ? null : Promise.reject(error));
+}
+
+/* --- The login. It is judged in the agent's datacenter, whichever is shown. --- */
+
+function atHome(path) {
+	return `${path}?dc=${encodeURIComponent(datacenters.home)}`;
+}
+
+function become(secret) {
+	setToken(secret);
+	go();
+}
+
+function loginCard() {
+	const input = h("input", { type: "password", required: true, autocomplete: "off", pattern: "[ -~]+" });
+	const fault = h("div", { role: "alert" });
+	const onsubmit = (event) => {
+		const secret = input.value.trim();
+
+		event.preventDefault();
+		ask(atHome("internal/acl/rights"), { secret }).then(() => become(secret), (error) =>
+			patch(fault, notice("critical", error.message, error.status === 403 && t(
+				"\nThe secret is unknown or has expired. An accessor does not work here.",
+				"\n密钥不存在或已过期。此处不能使用访问标识。"))));
+	};
+
+	return card(token() ? t("Use another token", "更换令牌") : t("Log in with a token", "使用令牌登录"),
+		h("form.stack", { onsubmit },
+			field(t("Secret", "密钥"), input, t("It is kept until you close this tab.", "关闭此标签页后即被清除。")),
+			fault, h("div.row", h("button.primary", t("Log in", "登录")))),
+		!token() && h("p.quiet", t("The first token comes from ", "第一个令牌来自 "), h("code", "proconsul acl setup")));
+}
+
+function ownShow({ main, signal }, refusal) {
+	const about = h("div"), panel = rights(), { home } = datacenters;
+
+	main.append(...top(null, token() && button(t("Log out", "退出登录"), () => become(""))),
+		h("div.columns", h("div.stack", refusal, about, loginCard()), !refusal && card(token() ?
+			t(`What you may do in ${home}`, `你在 ${home} 的权限`) :
+			t(`What anybody may do in ${home}`, `未登录时在 ${home} 的权限`), panel)));
+	if (refusal)
+		return;
+	poll(signal, REFRESH_MS, async () => {
+		const [self] = await Promise.all([token() && find(atHome("acl/token/self"), signal),
+			panel.show({ query: { dc: home } })]);
+
+		patch(about, self && card(t("You are logged in", "你已登录"), describe(TOKEN, self)));
+	});
+}
+
+function offShow({ main }) {
+	main.append(heading(TITLE), card(t("Access control is off", "访问控制未启用"),
+		h("p", t("Anybody who reaches this agent may read and change everything.",
+			"任何能连接此代理的人都可以读取和修改所有内容。")),
+		copyable(t("This command leads you through turning it on", "此命令会引导你逐步启用"), "proconsul acl setup")));
+}
+
+/* --- Lists. --- */
+
+function columnsOf(kind) {
+	const name = { title: t("Name", "名称"), cell: (row) => link(nameOf(row), "acls", kind.many, idOf(row)) };
+	const about = { title: t("Description", "描述"), cell: (row) => row.Description };
+	const grants = { title: t("Rights from", "权限来源"), cell: (row) => tags(grantsOf(row)) };
+	const scope = { title: t("Valid in", "适用范围"), cell: scopeOf, width: "16%", isMinor: true };
+
+	if (kind !== TOKEN)
+		return kind === POLICY ? [name, about, scope] : [name, grants, { ...about, isMinor: true }];
+	return [{ ...name, title: about.title }, grants,
+		{ title: t("Accessor", "访问标识"), width: "12%", isMinor: true,
+			cell: (row) => h("code", idOf(row).slice(0, 8)) },
+		scope,
+		{ title: t("Expires", "过期"), width: "14%", isMinor: true,
+			cell: (row) => row.ExpirationTime ? ago(row.ExpirationTime) : h("span.quiet", t("never", "永不")) }];
+}
+
+function listShow({ main, signal, path }, kind, mayWrite) {
+	const rows = list({ label: kind.title, columns: columnsOf(kind), key: idOf, signal,
+		empty: () => parameter("search") ? t("Nothing matches.", "没有匹配项。") :
+			[t("There are none yet. ", "暂无内容。"), kind.purpose] });
+	const { compare } = new Intl.Collator(undefined, { numeric: true });
+	let all = [];
+
+	function draw() {
+		const wanted = parameter("search").trim().toLowerCase();
+
+		rows.show(all.filter((row) =>
+			[idOf(row), row.Name, row.Description, ...grantsOf(row)].join("\n").toLowerCase().includes(wanted)));
+	}
+
+	main.append(...top(kind, mayWrite && button(t("New ", "新建") + kind.noun, () => edit(kind, signal), "primary")),
+		h("div.row", search(t(`Search ${kind.many}`, "搜索" + kind.noun), draw)), rows);
+	watch(signal, "acl/" + kind.many, (fresh) => {
+		all = fresh.sort((a, b) => compare(nameOf(a), nameOf(b)));
+		draw();
+	});
+	if (mayWrite && path[1] === "create")
+		edit(kind, signal);
+}
+
+/* --- One object. --- */
+
+/* Returns a function that makes the links to the roles and tokens that have an object. */
+async function usersLoad(kind, id, signal) {
+	const having = (user) => get(`acl/${user.many}?${kind.one}=${id}`, signal);
+	const [roles, tokens] = await Promise.all([kind === POLICY ? having(ROLE) : [], kind === TOKEN ? [] : having(TOKEN)]);
+	const some = (user, all) => [linksTo(user, all.slice(0, USERS_MAX)),
+		all.length > USERS_MAX ? `+${number(all.length - USERS_MAX)} ` : []].flat();
+
+	return () => [...some(ROLE, roles), ...some(TOKEN, tokens)];
+}
+
+function objectShow({ main, signal, path: [, id] }, kind, mayWrite) {
+	const head = h("div.stack"), about = h("div.stack"), panel = rights({ hasSources: kind !== POLICY });
+	const body = h("div.columns", { hidden: true }, about, card(t("What it allows", "它允许什么"), panel));
+	const above = () => [link(TITLE, "acls"), link(kind.title, "acls", kind.many)];
+
+	main.append(head, body);
+	poll(signal, REFRESH_MS, async () => {
+		const object = await find(pathOf(kind, id), signal);
+		const users = object && await usersLoad(kind, idOf(object), signal);
+
+		body.hidden = !object;
+		if (!object) {
+			await ask(atHome("internal/acl/rights"), { signal }); // or is the login gone?
+			patch(head, heading(id, { above: above() }),
+				empty(t(`There is no such ${kind.one}.`, `此${kind.noun}不存在。`)));
+			return;
+		}
+		patch(head, heading(nameOf(object), { above: above(), actions: mayWrite && [
+			button(t("Edit", "编辑"), () => edit(kind, signal, object), "primary"),
+			kind === TOKEN && button(t("Clone", "克隆"), () => clone(object)),
+			id !== MANAGEMENT && id !== ANONYMOUS &&
+				button(t("Delete", "删除"), () => remove(kind, object, users()), "danger")] }));
+		patch(about, card(null, describe(kind, object, [t("Used by", "使用者"), users()])),
+			object.Rules && card(t("Rules", "规则"), h("pre", object.Rules.trim())));
+		await panel.show(kind === TOKEN ? { query: { accessor: id } } : { draft: draftOf(object) });
+	});
+}
+
+/* --- The choice among these. --- */
+
+export default function show(view) {
+	const { main, signal, path } = view;
+	const kind = KINDS.find(({ many }) => many === path[0]);
+	const body = ["read", "write"].map((Access) => ({ Resource: "acl", Access }));
+	const endpoint = "internal/acl/authorize";
+
+	loader(signal, async () => {
+		const answer = await ask(kind ? endpoint : atHome(endpoint), { method: "POST", body, signal })
+			.catch((error) => error.status < 500 ? error : Promise.reject(error));
+
+		if (answer.status === 401)
+			offShow(view);
+		else if (answer.status)
+			ownShow(view, notice("critical", t("The token is refused: ", "令牌被拒绝："), answer.message));
+		else if (!kind)
+			ownShow(view);
+		else if (!answer[0].Allow)
+			main.append(...top(kind), card(null, empty(
+				t(`To see ${kind.many}, `, `要查看${kind.noun}，请`), link(t("log in", "登录"), "acls"),
+				t(" with a token that has ", "，所用令牌需具有 "), h("code", 'acl = "read"'))));
+		else if (path[1] && path[1] !== "create")
+			objectShow(view, kind, answer[1].Allow);
+		else
+			listShow(view, kind, answer[1].Allow);
+	})();
+}

@@ -1,0 +1,269 @@
+/* The dialogs that make, change and delete tokens, policies and roles. */
+import { idOf, MANAGEMENT, nameOf, nodesOf, pathOf, POLICY, ROLE, servicesOf, TOKEN } from "./access_kinds.js";
+import { NAMED, NAMELESS, rights } from "./access_rights.js";
+import { action, cli, dialog } from "./action.js";
+import { ask, get, token } from "./api.js";
+import { h, patch } from "./dom.js";
+import { editor } from "./editor.js";
+import { loader } from "./live.js";
+import { datacenters, go, href } from "./place.js";
+import { t } from "./text.js";
+import { button, copyable, field, notice, select } from "./widgets.js";
+
+const UNSEARCHED_MAX = 8; // more choices get a search field
+const RULE_WORDS = [...NAMED.flatMap((word) => [word, word + "_prefix"]), ...NAMELESS, "policy", "intentions"];
+
+function input(name, value, attributes) {
+	return h("input", { name, value, autocomplete: "off", spellcheck: "false", ...attributes });
+}
+
+function ownWarning(object) {
+	return object.SecretID === token() && notice("warning",
+		t("You are logged in with this token.", "你正在使用此令牌登录。"));
+}
+
+/*
+ * The parts of a form. Each has `content`, and read(values), which returns its
+ * members of the object. Some have judge(error), which shows what the server
+ * thinks of the draft.
+ */
+
+function namePart(kind, old) {
+	return {
+		content: h("div.pair",
+			kind !== TOKEN && field(t("Name", "名称"), input("Name", old.Name, { required: true })),
+			field(t("Description", "描述"), input("Description", old.Description))),
+		read: ({ Name, Description }) => ({ Name, Description }),
+	};
+}
+
+async function linksPart(kind, member, old) {
+	const all = (await get("acl/" + kind.many)).sort((a, b) => a.Name.localeCompare(b.Name));
+	const had = new Set(old[member]?.map(idOf));
+	const lines = all.sort((a, b) => had.has(b.ID) - had.has(a.ID)).map(({ ID, Name, Description }) =>
+		h("label", { title: Description }, h("input", { type: "checkbox", name: ID, checked: had.has(ID) }), Name));
+	const oninput = ({ target }) => {
+		for (const line of lines)
+			line.hidden = !line.control.checked &&
+				!line.textContent.toLowerCase().includes(target.value.toLowerCase());
+	};
+	const label = t(`Search ${kind.many}`, "搜索" + kind.noun);
+
+	return {
+		content: all.length > 0 && h("fieldset.links", h("legend", kind.title),
+			all.length > UNSEARCHED_MAX && h("input", { type: "search", "aria-label": label,
+				placeholder: label, oninput, onkeydown: (event) => event.key !== "Enter" }),
+			h("div", lines)),
+		read: (values) => ({ [member]: all.filter(({ ID }) => values[ID]).map(({ Name }) => ({ Name })) }),
+	};
+}
+
+function identitiesPart(old) {
+	const pairs = (text) => (text.match(/\S+/g) ?? []).map((word) => word.split(/:(.*)/));
+	const fault = h("div", { role: "status" });
+
+	return {
+		content: [h("div.pair",
+			field(t("Service identities", "服务身份"), input("services", servicesOf(old).join(" ")),
+				t("For example: ", "例如：") + "web db:dc1,dc2"),
+			field(t("Node identities", "节点身份"), input("nodes", nodesOf(old).join(" ")),
+				t("For example: ", "例如：") + "host-1 host-2:dc2")), fault],
+		judge: (error) => patch(fault, error && notice("warning", error.message)),
+		read: ({ services, nodes }) => ({
+			ServiceIdentities: pairs(services).map(([ServiceName, where]) =>
+				({ ServiceName, Datacenters: where?.split(",") })),
+			NodeIdentities: pairs(nodes).map(([NodeName, Datacenter = datacenters.shown]) =>
+				({ NodeName, Datacenter })),
+		}),
+	};
+}
+
+/* Scope and lifetime are fixed once a token exists. */
+function lifePart(old) {
+	return {
+		content: idOf(old) ? [ownWarning(old), old.Rules && notice("warning", t(
+			"Saving replaces the legacy rules of this token by what you choose here.",
+			"保存后，此令牌的旧版规则将被这里的选择取代。"))] : h("div.pair",
+			field(t("Valid in", "适用范围"), select({ name: "isLocal" },
+				[["", t("all datacenters", "所有数据中心")], ["yes", datacenters.shown]])),
+			field(t("Lifetime", "有效期"), input("life", "", { placeholder: t("unlimited", "永久") }),
+				t("From 1m to 24h", "1m 至 24h"))),
+		read: ({ isLocal, life }) => ({ Local: old.Local ?? Boolean(isLocal), ExpirationTTL: life?.trim() }),
+	};
+}
+
+/* Returns an error of the server as the editor shows it, with its place if it has one. */
+function problemOf({ message }) {
+	const place = /At (\d+):(\d+): (.*)/s.exec(message);
+	const word = /(Invalid [\w ]+): &acl\.\w+\{\w+:(".*"), Policy:(".*?")(?:, Intentions:(".*"))?/.exec(message);
+
+	if (place)
+		return { line: Number(place[1]), column: Number(place[2]), message: place[3] };
+	return { message: word ? `${word[1]} ${word[word[1].includes("intentions") ? 4 : 3]} for ${word[2]}` : message };
+}
+
+/* The server skips a misspelt resource silently, as Consul does. */
+function misspelling(rules) {
+	const words = rules.split("\n").map((line) => /^\s*([\w-]+)\s*["=]/.exec(line)?.[1]);
+	const at = words.findIndex((word) => word && !RULE_WORDS.includes(word.toLowerCase()));
+
+	return at < 0 ? null : { line: at + 1, column: 1,
+		message: t(`“${words[at]}” is unknown, and will be ignored.`, `无法识别“${words[at]}”，它将被忽略。`) };
+}
+
+function rulesPart(old) {
+	const label = t("Rules", "规则");
+	const text = editor({ value: old.Rules ?? "", language: "hcl", label, rows: 9,
+		onInput: () => text.closest("form").dispatchEvent(new Event("input")) });
+
+	return {
+		content: old.ID !== MANAGEMENT && [
+			field(t("Valid in", "适用范围"), input("where", old.Datacenters?.join(", "),
+				{ placeholder: t("all datacenters", "所有数据中心") })),
+			h("div.field", h("span", label),
+				h("small", t("For example: ", "例如："), 'key_prefix "shop/" { policy = "write" }'), text)],
+		judge(error) {
+			text.problem = error ? problemOf(error) : misspelling(text.value);
+		},
+		read: ({ where }) => ({ Rules: text.value, Datacenters: where?.match(/[^\s,]+/g) }),
+	};
+}
+
+/* --- Making and changing. --- */
+
+function commandOf(kind, old, body) {
+	const flags = {
+		id: idOf(old),
+		name: body.Name,
+		description: body.Description,
+		"policy-name": body.Policies?.map(nameOf),
+		"role-name": body.Roles?.map(nameOf),
+		"service-identity": servicesOf(body),
+		"node-identity": nodesOf(body),
+		"expires-ttl": body.ExpirationTTL,
+		"valid-datacenter": body.Datacenters,
+		rules: body.Rules,
+	};
+
+	return cli(`acl ${kind.one} ${idOf(old) ? "update" : "create"}`,
+		old.ID && "-no-merge", old.AccessorID && old.Rules && "-upgrade-legacy",
+		!idOf(old) && body.Local && "-local",
+		Object.entries(flags).flatMap(([name, value]) => [value ?? []].flat().map((one) => `-${name}=${one}`)));
+}
+
+/* Returns the part of a policy, role or token that decides its rights. */
+export function draftOf({ Rules, Policies, Roles, ServiceIdentities, NodeIdentities }) {
+	return { Rules, Policies, Roles, ServiceIdentities, NodeIdentities };
+}
+
+/* Returns `content`, and check(body), which has the server judge what is typed. */
+function preview(kind, parts, signal) {
+	const panel = rights({ hasSources: kind !== POLICY, isInAddress: false });
+	let latest;
+	const judge = loader(signal, async () => {
+		const error = await panel.show({ draft: latest }).then(() => null, (failure) => failure);
+
+		for (const part of parts)
+			part.judge?.(error);
+	});
+
+	return {
+		content: h("details.preview", { open: kind === POLICY },
+			h("summary", t("What would it allow?", "它将允许什么？")), panel),
+		check(body) {
+			if (JSON.stringify(latest) === JSON.stringify(draftOf(body)))
+				return;
+			latest = draftOf(body);
+			judge();
+		},
+	};
+}
+
+/* ACLs have no compare-and-set, so the best to be had is a look just before the write. */
+function carefulWriter(old) {
+	let known = old.ModifyIndex;
+
+	return async (request) => {
+		const current = known && (await ask(request.path)).ModifyIndex;
+
+		if (current === known)
+			return ask(request.path, request);
+		known = current;
+		throw new Error(t("Somebody has changed this meanwhile. Cancel to see how, or save again to overwrite it.",
+			"其他人刚刚修改了它。取消可查看改动，再次保存则会覆盖。"));
+	};
+}
+
+function createdShow(kind, object) {
+	go(href("acls", kind.many, idOf(object)));
+	if (kind !== TOKEN)
+		return;
+	const box = dialog(t("The token is ready", "令牌已创建"), h("div.stack",
+		notice("warning", t("Copy the secret now. This page will not show it again.",
+			"请立即复制密钥，本页面不会再次显示。")),
+		copyable(t("Secret", "密钥"), object.SecretID),
+		h("div.row.end", button(t("Done", "完成"), () => box.close(), "primary"))));
+}
+
+/* Change the object `old` or, without one, make a new one. */
+export async function edit(kind, signal, old = {}) {
+	const id = idOf(old);
+	const title = id ? t("Edit ", "编辑") + kind.noun : t("New ", "新建") + kind.noun;
+	const parts = await Promise.all([
+		namePart(kind, old),
+		kind === POLICY ? rulesPart(old) : linksPart(POLICY, "Policies", old),
+		kind === TOKEN && linksPart(ROLE, "Roles", old),
+		kind !== POLICY && identitiesPart(old),
+		kind === TOKEN && lifePart(old),
+	].filter(Boolean)).catch((error) => { dialog(title, notice("critical", error.message)); });
+	const bodyOf = (values) => Object.fromEntries(parts.flatMap((part) => Object.entries(part.read(values)))
+		.filter(([, value]) => value && value.length !== 0));
+
+	if (!parts || signal.aborted)
+		return;
+	const judged = preview(kind, parts, signal);
+
+	action({
+		title,
+		content: [parts.map((part) => part.content), judged.content],
+		verb: id ? t("Save", "保存") : t("Create", "创建"),
+		request(values) {
+			const body = bodyOf(values);
+
+			judged.check(body);
+			return { method: "PUT", path: id ? pathOf(kind, id) : "acl/" + kind.one, body };
+		},
+		command: (values) => commandOf(kind, old, bodyOf(values)),
+		run: carefulWriter(old),
+		done: t("Saved", "已保存"),
+		then: (object) => id ? go() : createdShow(kind, object),
+	});
+}
+
+export function clone(old) {
+	action({
+		title: t("Clone token", "克隆令牌"),
+		content: [h("p", t("The clone has the same rights and expiry, and a secret of its own.",
+			"克隆的令牌具有相同的权限和过期时间，但密钥不同。")), namePart(TOKEN, old).content],
+		verb: t("Clone", "克隆"),
+		request: (body) => ({ method: "PUT", path: pathOf(TOKEN, idOf(old)) + "/clone", body }),
+		command: ({ Description }) => cli("acl token clone", "-id=" + idOf(old), "-description=" + Description),
+		then: (object) => createdShow(TOKEN, object),
+	});
+}
+
+/* `users` are the links to the tokens and roles that have the object. */
+export function remove(kind, old, users) {
+	action({
+		title: t(`Delete the ${kind.one} “${nameOf(old)}”?`, `删除${kind.noun}“${nameOf(old)}”？`),
+		content: [h("p", kind === TOKEN && t("Requests with its secret will be refused. ", "携带其密钥的请求将被拒绝。"),
+			t("This cannot be undone.", "此操作无法撤销。")), ownWarning(old),
+		users.length > 0 && notice("warning", t("Its rules will no longer apply to: ", "其规则将不再适用于："), users)],
+		verb: t("Delete", "删除"),
+		isDangerous: true,
+		request: () => ({ method: "DELETE", path: pathOf(kind, idOf(old)) }),
+		command: () => cli(`acl ${kind.one} delete`, "-id=" + idOf(old)),
+		done: t("Deleted", "已删除"),
+		then: () => go(href("acls", kind.many)),
+	});
+}

@@ -1,0 +1,82 @@
+/* How tokens, policies and roles differ, and how they are described. */
+import { h } from "./dom.js";
+import { href } from "./place.js";
+import { t } from "./text.js";
+import { ago, facts } from "./widgets.js";
+
+export const MANAGEMENT = "00000000-0000-0000-0000-000000000001";
+export const ANONYMOUS = "00000000-0000-0000-0000-000000000002";
+
+/* `one` and `many` are the words of the API, of the command line and of addresses. */
+export const TOKEN = {
+	one: "token", many: "tokens", noun: t("token", "令牌"), title: t("Tokens", "令牌"),
+	purpose: t("A token is a secret that requests carry.", "令牌是请求所携带的密钥。"),
+};
+export const POLICY = {
+	one: "policy", many: "policies", noun: t("policy", "策略"), title: t("Policies", "策略"),
+	purpose: t("A policy is a named set of rules.", "策略是一组有名称的规则。"),
+};
+export const ROLE = {
+	one: "role", many: "roles", noun: t("role", "角色"), title: t("Roles", "角色"),
+	purpose: t("A role gives the same policies to many tokens.", "角色把同一组策略授予多个令牌。"),
+};
+
+export function idOf(object) {
+	return object.AccessorID ?? object.ID;
+}
+
+export function nameOf(object) {
+	return object.Name || object.Description?.trim() || idOf(object);
+}
+
+export function pathOf(kind, id) {
+	return `acl/${kind.one}/${encodeURIComponent(id)}`;
+}
+
+export function linksTo(kind, objects) {
+	return (objects ?? []).map((object) =>
+		h("a.tag", { href: href("acls", kind.many, idOf(object)) }, nameOf(object)));
+}
+
+/* These two write identities as the command line does. */
+export function servicesOf(object) {
+	return (object.ServiceIdentities ?? []).map(({ ServiceName, Datacenters }) =>
+		Datacenters ? `${ServiceName}:${Datacenters}` : ServiceName);
+}
+
+export function nodesOf(object) {
+	return (object.NodeIdentities ?? []).map(({ NodeName, Datacenter }) => `${NodeName}:${Datacenter}`);
+}
+
+/* Returns a few words for each source of an object's rights. */
+export function grantsOf(object) {
+	return [
+		(object.Roles ?? []).map(({ Name }) => t("role ", "角色 ") + Name),
+		(object.Policies ?? []).map(nameOf),
+		servicesOf(object).map((name) => t("service ", "服务 ") + name),
+		nodesOf(object).map((name) => t("node ", "节点 ") + name),
+		object.Legacy ? t("legacy rules", "旧版规则") : [],
+	].flat();
+}
+
+export function scopeOf(object) {
+	return object.Local ? t("this datacenter", "本数据中心") :
+		object.Datacenters?.join(", ") || t("all datacenters", "所有数据中心");
+}
+
+/* The secret of a token is left out: it is shown once, when the token is made. */
+export function describe(kind, object, ...more) {
+	return facts([
+		[t("Description", "描述"), object.Description],
+		[kind === TOKEN ? t("Accessor", "访问标识") : "ID", h("code", idOf(object))],
+		[ROLE.title, linksTo(ROLE, object.Roles)],
+		[POLICY.title, linksTo(POLICY, object.Policies)],
+		[t("Service identities", "服务身份"), servicesOf(object).join(" ")],
+		[t("Node identities", "节点身份"), nodesOf(object).join(" ")],
+		[t("Valid in", "适用范围"), kind !== ROLE && scopeOf(object)],
+		[t("Auth method", "认证方式"), object.AuthMethod],
+		[t("Created", "创建于"), Date.parse(object.CreateTime) > 0 && ago(object.CreateTime)],
+		[t("Expires", "过期"), object.ExpirationTime && ago(object.ExpirationTime)],
+		...more,
+	]);
+}

@@ -1,0 +1,182 @@
+"""Access: the login, and tokens, policies and roles from their making to their end."""
+import os
+import subprocess
+
+import acls
+from agents import OURS
+from page import ESCAPE, MARKUP
+
+RULE = 'key_prefix "till/" { policy = "write" }'
+
+
+def shown_id(page):
+    return page.address().split("?")[0].split("/")[-1]
+
+
+def submit(page, verb):
+    page.click(verb)
+    page.until("the dialog closes", lambda: not page.texts("dialog form"))
+
+
+def delete(page, *warnings):
+    page.click("Delete")
+    page.see("cannot be undone", *warnings, within="dialog")
+    page.accessible()
+    submit(page, "Delete")
+
+
+def run_command(page):
+    """Run the command line of the dialog in place of submitting it."""
+    subprocess.run(["sh", "-c", page.texts("dialog .copyable pre")[-1]], check=True, stdout=subprocess.DEVNULL, env={
+        **os.environ, "PATH": f"{os.path.dirname(OURS)}:{os.environ['PATH']}",
+        "CONSUL_HTTP_ADDR": page.origin(), "CONSUL_HTTP_TOKEN": acls.MASTER})
+
+
+def login(page):
+    secret = page.token(RULE)
+    page.login("")
+    page.open("dc1/services")
+    page.click("Log in to see more")
+    page.fill("Secret", "wrong")
+    page.click("Log in", selector="button")
+    page.see("ACL not found")
+    page.fill("Secret", secret)
+    page.click("Log in", selector="button")
+    page.see("You are logged in", '"till/"', "Denied")
+    page.fill("May it", "write")
+    page.fill("named", "till/1")
+    page.see("Allowed by " + RULE)
+    page.open(page.address())
+    page.see("Allowed by " + RULE)
+    page.accessible()
+    assert secret not in page.run("return document.body.innerHTML + location")
+    page.click("Tokens")
+    page.see("To see tokens, log in")
+    page.click("Your token")
+    page.click("Log out")
+    page.see("What anybody may do")
+    page.login("revoked")
+    page.open("dc1/acls/tokens")
+    page.see("The token is refused", "Log out")
+
+
+def policies(page):
+    page.open("dc1/acls/policies")
+    page.click("New policy")
+    page.fill("Name", MARKUP)
+    page.fill("Description", MARKUP)
+    for rules, complaint in ((RULE + "\n?", "illegal char"), (RULE.replace("write", "rite"), '"rite" for "till/"'),
+                             (RULE.replace("key", "kee"), "will be ignored")):
+        page.fill("Rules", rules)
+        page.see(complaint, within=".editor-problem")
+    rules = RULE + '\nservice "<img class=injected>\\n\\"" { policy = "read", intentions = "deny" }\noperator = "read"'
+    page.fill("Rules", rules)
+    page.fill("named", "till/1")
+    page.see("Allowed by " + RULE, "intentions: deny")
+    page.accessible()
+    page.click("Create")
+    page.see("invalid Name")
+    page.fill("Name", "till")
+    submit(page, "Create")
+    page.see(MARKUP, "What it allows")
+    path = "acl/policy/" + shown_id(page)
+    page.click("Edit")
+    page.fill("Valid in", "dc1, dc2")
+    run_command(page)
+    theirs = page.api("GET", path)
+    assert (theirs["Rules"], theirs["Description"], theirs["Datacenters"]) == (rules, MARKUP, ["dc1", "dc2"])
+    page.fill("Rules", RULE)
+    page.click("Save")
+    page.see("Somebody has changed this")
+    assert page.api("GET", path) == theirs
+    submit(page, "Save")
+    assert page.api("GET", path)["Rules"] == RULE
+    delete(page)
+    page.open("dc1/acls/policies/" + theirs["ID"])
+    page.see("There is no such policy")
+
+
+def roles_and_tokens(page):
+    acls.policy(page.agent, "cashier", RULE)
+    page.open("dc1/acls/roles/create")
+    page.fill("Name", "staff")
+    page.click("cashier")
+    submit(page, "Create")
+    page.click("Edit")
+    page.fill("Node identities", "till-1")
+    submit(page, "Save")
+    page.see("till-1:dc1")
+    role = page.address()
+
+    page.open("dc1/acls/tokens")
+    page.click("New token")
+    page.fill("Description", MARKUP)
+    page.click("staff")
+    page.fill("Service identities", MARKUP)
+    page.see("has an invalid name")
+    page.fill("Service identities", "till")
+    page.fill("Valid in", "dc1")
+    page.fill("Lifetime", "1h")
+    page.click("What would it allow?")
+    page.see('policy "cashier" of role "staff"', 'service identity "till"')
+    page.accessible()
+    submit(page, "Create")
+    made = page.api("GET", "acl/token/" + shown_id(page))
+    page.see(made["SecretID"])
+    page.accessible()
+    page.click("Done")
+    page.click("Edit")
+    page.click("cashier")
+    assert made["SecretID"] not in page.run("return document.body.innerHTML")
+    run_command(page)
+    by_command = page.api("GET", "acl/token/" + made["AccessorID"])
+    page.click("Save")
+    page.see("Somebody has changed this")
+    submit(page, "Save")
+    changed = page.api("GET", "acl/token/" + made["AccessorID"])
+    assert changed["Hash"] == by_command["Hash"] and changed["Policies"][0]["Name"] == "cashier" and changed["Local"]
+    assert all(changed[key] == made[key] for key in ("SecretID", "Roles", "ServiceIdentities", "ExpirationTime"))
+
+    page.click("Clone")
+    page.fill("Description", "twin")
+    submit(page, "Clone")
+    page.see("Copy the secret now")
+    page.press(ESCAPE)
+    page.see("twin", within="h1")
+    delete(page)
+    assert "twin" not in [token["Description"] for token in page.api("GET", "acl/tokens")]
+    page.open(role)
+    delete(page, MARKUP)
+    assert "staff" not in [role["Name"] for role in page.api("GET", "acl/roles")]
+
+
+def reader(page):
+    page.login(page.token('acl = "read"'))
+    page.width(360)
+    page.open("dc1/acls/tokens?search=latecomer")
+    page.see("Nothing matches")
+    page.api("PUT", "acl/token", {"Description": "latecomer" + MARKUP, "Policies": [{"Name": "global-management"}]})
+    page.see("latecomer")
+    page.accessible()
+    assert not page.texts("main button")
+    page.click("latecomer")
+    page.see("Allowed", "keyring")
+    page.accessible()
+    assert not page.texts("main button")
+
+
+def without_acls(page):
+    page.agent = page.cluster.server("ours", "open", "open", ui=True)
+    page.open("dc1/acls")
+    page.see("Access control is off", "proconsul acl setup")
+    page.accessible()
+    page.agent.stop()
+
+
+CASES = {
+    "a token that may do little logs in, learns its rights and logs out": login,
+    "a policy is checked while it is typed, made, changed and deleted": policies,
+    "roles and tokens are made, changed and deleted; a secret is shown once": roles_and_tokens,
+    "a reader gets live lists and no actions": reader,
+    "without ACLs the page says how to turn them on": without_acls,
+}
