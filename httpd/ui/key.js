@@ -15,10 +15,11 @@ import { follow } from "./live.js";
 import { datacenters, go } from "./place.js";
 import { check, guess } from "./syntax.js";
 import { t } from "./text.js";
-import { announce, button, card, facts, field, link, notice, select, tags } from "./widgets.js";
+import { announce, button, card, facts, field, link, notice, select } from "./widgets.js";
 
 const FORMATS = [["text", t("Text", "文本")], ["json", "JSON"], ["yaml", "YAML"], ["hcl", "HCL"], ["hex", t("Hex", "十六进制")]];
 const FILE_MIB_MAX = 8;
+const CHECK_MS = 300; // after the last keystroke
 
 /* Unsaved edits outlast their views, but not the page. */
 const drafts = new Map();
@@ -33,7 +34,7 @@ class Edit {
 		this.key = key;
 		this.id = JSON.stringify([datacenters.shown, token(), key, isNew]);
 		this.name = isNew && h("input.mono", { value: key, spellcheck: "false", oninput: () => this.onName() });
-		this.editor = editor({ value: "", language: "text", label: t("Value", "值"), onInput });
+		this.editor = editor({ value: "", language: "text", label: t("Value", "值"), rows: 14, onInput });
 		this.format = select({ "aria-label": t("Format", "格式"), onchange: this.guarded(() => this.onFormat()) }, FORMATS);
 		this.flags = h("input.mono", { inputmode: "numeric", oninput: onInput });
 		this.save = button(t("Save…", "保存…"), this.guarded(() => this.saveAsk()), "primary");
@@ -107,6 +108,13 @@ class Edit {
 		this.discard.hidden = !isChanged;
 		this.save.disabled = Boolean(base) && !isChanged;
 		patch(this.fault);
+		clearTimeout(this.timer);
+		this.timer = setTimeout(() => this.syntaxCheck(), CHECK_MS);
+	}
+
+	syntaxCheck() {
+		this.editor.problem = check(this.editor.language, this.editor.value);
+		return this.editor.problem;
 	}
 
 	onName() {
@@ -170,7 +178,6 @@ class Edit {
 		else
 			this.conflictDraw();
 		patch(this.about, stored && facts([[t("Size", "大小"), sizeOf(stored.Value)],
-			[t("Encoding", "编码"), tags(this.form.traits)],
 			[t("Created", "创建于"), t("index ", "索引 ") + stored.CreateIndex],
 			[t("Changed", "修改于"), t("index ", "索引 ") + stored.ModifyIndex]]));
 	}
@@ -224,7 +231,7 @@ class Edit {
 	saveAsk() {
 		const write = { Verb: "cas", Key: this.name.value ?? this.key, Value: this.value(),
 			Flags: flagsOf(this.flags.value.trim()), Index: this.base?.ModifyIndex ?? 0 };
-		const mistake = check(this.editor.language, this.editor.value);
+		const mistake = this.syntaxCheck();
 
 		if (this.name && [this.key, ""].includes(write.Key))
 			throw new Error(t("The key needs a name.", "请输入键名。"));

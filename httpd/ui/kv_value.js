@@ -2,8 +2,6 @@
 import { base64 } from "./action.js";
 import { count, t } from "./text.js";
 
-const BOM = "\ufeff";
-const CR_SIGN = "␍";
 const HEX_COLUMNS = 16;
 
 export function bytesOf(value) {
@@ -42,32 +40,18 @@ export function hexForm(value) {
 		(i % HEX_COLUMNS ? " " : "\n") + byte.toString(16).padStart(2, "0")).join("").slice(1) };
 }
 
-/*
- * Returns null if the value is binary. A text field knows only LF, so CRLF is
- * put back afterwards. Where line ends are mixed, each CR is shown as a sign.
- */
+/* Returns null if the value is binary. */
 export function textForm(value) {
-	const whole = textOf(value);
+	const text = textOf(value);
 
-	if (whole === null)
-		return null;
-	const mark = whole.startsWith(BOM) ? BOM : "";
-	const [stored, shown] = !whole.includes("\r") ? ["\n", "\n"] :
-		/[\r\n]/.test(whole.replaceAll("\r\n", "")) ? ["\r", CR_SIGN] : ["\r\n", "\n"];
-
-	return shown === CR_SIGN && whole.includes(CR_SIGN) ? null : {
-		text: whole.slice(mark.length).replaceAll(stored, shown),
-		traits: [mark && "BOM", stored === "\r\n" && "CRLF"].filter(Boolean),
-		pack: (text) => base64(new TextEncoder().encode(mark + text.replaceAll(shown, stored))),
-	};
+	return text === null ? null : { text, pack: (edited) => base64(new TextEncoder().encode(edited)) };
 }
 
-/* Returns two values as texts to compare: in hex, if only that shows how they differ. */
+/* Returns values as texts to compare: all in hex, if one is binary. */
 export function comparable(...values) {
-	const [old, fresh] = values.map(textForm);
+	const texts = values.map(textOf);
 
-	return old && fresh && (old.text !== fresh.text || values[0] === values[1]) ?
-		[old.text, fresh.text] : values.map((value) => hexForm(value).text);
+	return texts.includes(null) ? values.map((value) => hexForm(value).text) : texts;
 }
 
 /* Returns the flags in decimal digits, because a number cannot hold 64 bits. */

@@ -3,10 +3,11 @@ import { action, cli } from "./action.js";
 import { send } from "./api.js";
 import { grouped } from "./catalog.js";
 import { h } from "./dom.js";
+import { keyHref } from "./kv.js";
 import { stream } from "./live.js";
 import { t } from "./text.js";
 import { askingButton } from "./upkeep.js";
-import { button, card, link, table, tags } from "./widgets.js";
+import { button, card, table, tags } from "./widgets.js";
 
 /*
  * Returns an object whose `holders` maps each locked key to its session. The
@@ -74,7 +75,7 @@ function destroy({ ID, Name, Behavior, LockDelay }) {
 
 export function sessionsCard(sessions, locks) {
 	const held = grouped([...locks?.holders ?? []].sort(), ([, session]) => session);
-	const lock = ([key, session]) => h("div.row", { "data-key": key }, link(key, "kv", ...key.split("/"), "edit"),
+	const lock = ([key, session]) => h("div.row", { "data-key": key }, h("a", { href: keyHref(key) }, key),
 		askingButton(t("Release", "释放"), () => release(key, session), "small"));
 	const row = (session) => [
 		[h("div", session.Name), h("small", session.ID)],
