@@ -161,15 +161,14 @@ function preview(kind, parts, signal) {
 	const panel = rights({ hasSources: kind !== POLICY, isInAddress: false });
 	let latest;
 	const judge = loader(signal, async () => {
-		const error = await panel.show({ draft: latest }).then(() => null, (failure) => failure);
+		const error = await panel.show({ draft: latest });
 
 		for (const part of parts)
 			part.judge?.(error);
 	});
 
 	return {
-		content: h("details.preview", { open: kind === POLICY },
-			h("summary", t("What would it allow?", "它将允许什么？")), panel),
+		content: h("details.rights-preview", h("summary", t("What would it allow?", "它将允许什么？")), panel),
 		check(body) {
 			if (JSON.stringify(latest) === JSON.stringify(draftOf(body)))
 				return;

@@ -3,9 +3,9 @@ import { ask } from "./api.js";
 import { h, patch } from "./dom.js";
 import { parameter, setParameter } from "./place.js";
 import { count, t } from "./text.js";
-import { field, notice, select, status, table } from "./widgets.js";
+import { field, notice, select, status } from "./widgets.js";
 
-const SHOWN_MAX = 200;
+const SHOWN_MAX = 200; // rules of one source
 const PRINTED_RULE = /^([a-z]+)(_prefix)? (?:(".*") \{ (.*) \}|(=.*))$/s;
 
 export const NAMED = ["key", "service", "node", "agent", "session", "event", "query"];
@@ -30,51 +30,52 @@ function sourceText(source) {
 		.replace("service identity", "服务身份").replace("node identity", "节点身份"));
 }
 
-function ruleRow({ line, source }) {
+function ruleRow(line) {
 	const [, resource, isPrefix, name, block, word] = PRINTED_RULE.exec(line);
 	const grants = [...(block ?? word).matchAll(/(intentions )?= "(\w+)"/g)];
 
-	return [h("code", resource),
-		isPrefix && name === '""' ? t("all", "全部") :
-			[isPrefix && h("span.quiet", t("prefix ", "前缀 ")), name && h("code", name)],
-		grants.map(([, isOfIntentions, access]) => h("span.tag.grant",
+	return h("li", h("code", resource),
+		h("span", isPrefix && name === '""' ? t("all", "全部") :
+			[isPrefix && h("span.quiet", t("prefix ", "前缀 ")), name && h("code", name)]),
+		h("span", grants.map(([, isOfIntentions, access]) => h("span.tag",
 			{ "data-state": { write: "info", deny: "critical" }[access] ?? "" },
-			isOfIntentions && t("intentions: ", "意图："), ACCESS[access])),
-		h("span.quiet", sourceText(source))];
+			isOfIntentions && t("intentions: ", "意图："), ACCESS[access]))));
 }
 
-function rulesTable({ Sources, DefaultPolicy }, hasSources) {
-	const rules = Sources.flatMap(({ Source, Rules }) =>
-		Rules.split("\n").filter(Boolean).map((line) => ({ line, source: Source })));
-	const cut = (cells) => hasSources ? cells : cells.slice(0, -1);
+function sourceRules({ Source, Rules }, hasSources) {
+	const lines = Rules.split("\n").filter(Boolean);
 
-	return [rules.length > 0 &&
-		table(cut([t("Resource", "资源"), t("Name", "名称"), t("Access", "权限"), t("From", "来源")]),
-			rules.slice(0, SHOWN_MAX).map(ruleRow).map(cut)),
-		rules.length > SHOWN_MAX && h("p", "+ ", count(rules.length - SHOWN_MAX, "more rule", "条规则")),
-		h("p.quiet", rules.length === 0 && t("No rule is in effect. ", "没有生效的规则。"),
+	return h("div.rights-source", hasSources && h("h3", sourceText(Source)),
+		h("ul", lines.slice(0, SHOWN_MAX).map(ruleRow)),
+		lines.length > SHOWN_MAX && h("p", "+ ", count(lines.length - SHOWN_MAX, "more rule", "条规则")));
+}
+
+function summary({ Sources, DefaultPolicy }, hasSources) {
+	return [Sources.map((source) => sourceRules(source, hasSources)),
+		h("p.quiet", Sources.length === 0 && t("No rule is in effect. ", "没有生效的规则。"),
 			DefaultPolicy === "deny" ? t("The default policy is to deny.", "默认策略为拒绝。") :
 				t("The default policy is to allow.", "默认策略为允许。"))];
 }
 
 function verdict({ Allow, Rule, Source }, hasSources) {
 	return [Allow ? status("passing", t("Allowed", "允许")) : status("critical", t("Denied", "拒绝")), " ",
-		Rule ? [t("by ", "依据 "), h("code", Rule), hasSources && ` (${sourceText(Source)})`] :
+		Rule ? [t("by ", "依据 "), h("code", Rule), hasSources && h("div.quiet", sourceText(Source))] :
 			t("by default: no rule matches", "依据默认策略：没有匹配的规则")];
 }
 
 /*
  * Returns an element with a question about one right, and the rules in effect.
- * Its show(subject) asks the server, and throws if that refuses the subject.
+ * Its show(subject) asks the server, and returns its error or null.
  */
 export function rights({ hasSources = true, isInAddress = true } = {}) {
 	const first = (name) => isInAddress ? parameter(name) : "";
 	const access = select({}, Object.entries(ACCESS).slice(0, -1), first("access"));
 	const resource = select({}, [...NAMED, "intention", ...NAMELESS].map((word) => [word]), first("resource"));
 	const name = h("input", { value: first("name"), spellcheck: "false",
+		placeholder: t("Type a name to ask", "输入名称以查询"),
 		onkeydown: (event) => event.key !== "Enter" });
-	const answer = h("div.verdict", { role: "status" }), rules = h("div.stack");
-	let subject, latest;
+	const answer = h("div.rights-verdict", { role: "status" }), rules = h("div.stack");
+	let subject, latest, isAsked = Boolean(first("resource") || first("name"));
 
 	function questionRead() {
 		const listing = access.querySelector("[value=list]");
@@ -88,7 +89,7 @@ export function rights({ hasSources = true, isInAddress = true } = {}) {
 
 	async function explain() {
 		const question = latest = questionRead();
-		const words = subject && await subjectAsk("explain", subject, question).then(
+		const words = isAsked && subject && await subjectAsk("explain", subject, question).then(
 			(reply) => verdict(reply, hasSources), (error) => notice("critical", error.message));
 
 		if (question === latest)
@@ -97,6 +98,7 @@ export function rights({ hasSources = true, isInAddress = true } = {}) {
 
 	function oninput(event) {
 		event.stopPropagation();
+		isAsked = true;
 		if (isInAddress)
 			for (const pair of Object.entries(questionRead()))
 				setParameter(...pair);
@@ -104,19 +106,17 @@ export function rights({ hasSources = true, isInAddress = true } = {}) {
 	}
 
 	async function show(fresh) {
-		let summary;
+		const reply = await subjectAsk("rights", fresh).catch((failure) => failure);
+		const error = reply instanceof Error ? reply : null;
 
-		try {
-			summary = await subjectAsk("rights", fresh);
-		} finally {
-			subject = summary && fresh;
-			patch(rules, summary && rulesTable(summary, hasSources));
-			await explain();
-		}
+		subject = !error && fresh;
+		patch(rules, error ? notice("critical", error.message) : summary(reply, hasSources));
+		await explain();
+		return error;
 	}
 
 	return Object.assign(h("div.stack",
-		h("div.question", { oninput }, field(t("May it", "能否"), access),
+		h("div.rights-question", { oninput, onchange: oninput }, field(t("May it", "能否"), access),
 			field(t("the resource", "资源"), resource), field(t("named", "名为"), name)),
 		answer, rules), { show });
 }
