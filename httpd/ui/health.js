@@ -7,7 +7,7 @@ import { STATES, ago, card, empty, filter, link, select, status, table, tags } f
 /* Maintenance comes first, because it explains the failures that go with it. */
 const PRECEDENCE = ["maintenance", "critical", "warning", "passing"];
 
-function checkState(check) {
+export function checkState(check) {
 	if (/^_(node_maintenance$|service_maintenance:)/.test(check.CheckID))
 		return "maintenance";
 	return PRECEDENCE.includes(check.Status) ? check.Status : "critical";

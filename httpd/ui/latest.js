@@ -1,23 +1,26 @@
 /* The card of the overview that tells the latest changes as they happen. */
 import { h, patch } from "./dom.js";
+import { checkState } from "./health.js";
+import { itemHref } from "./kv.js";
 import { loader, stream } from "./live.js";
+import { href } from "./place.js";
 import { language, number, t } from "./text.js";
-import { checkState } from "./verdict.js";
-import { button, empty, link, status } from "./widgets.js";
+import { button, empty, status } from "./widgets.js";
 
 const SHOWN = 10;
 const PAST = 50; // more, since some share a line or may not be read
 
-/* The title of each kind, and a function that returns the name and the path of a thing. */
+/* The title of each kind, and a function that returns the name and the address of a thing. */
 const KINDS = {
-	kv: [t("key", "键"), (c) => [c.Key, "kv", ...c.Key.split("/"), ...c.Key.endsWith("/") ? [] : ["edit"]]],
-	service: [t("service", "服务"), (c) => [c.ServiceID, "services", c.Service]],
+	kv: [t("key", "键"), (c) => [c.Key, itemHref({ key: c.Key, isFolder: c.Key.endsWith("/") })]],
+	service: [t("service", "服务"), (c) => [c.ServiceID, href("services", c.Service)]],
 	check: [t("check", "检查"), (c, thing) => c.Service ?
-		[`${c.ServiceID}: ${thing.Name}`, "services", c.Service] : [`${c.Node}: ${thing.Name}`, "nodes", c.Node]],
-	node: [t("node", "节点"), (c) => [c.Node, "nodes", c.Node]],
-	session: [t("session", "会话"), (c, thing) => [thing.Name || c.ID, "nodes", c.Node]],
-	query: [t("query", "查询"), (c) => [c.Name || c.ID, "queries"]],
-	event: [t("event", "事件"), (c) => [c.Name, "events"]],
+		[`${c.ServiceID}: ${thing.Name}`, href("services", c.Service)] :
+		[`${c.Node}: ${thing.Name}`, href("nodes", c.Node)]],
+	node: [t("node", "节点"), (c) => [c.Node, href("nodes", c.Node)]],
+	session: [t("session", "会话"), (c, thing) => [thing.Name || c.ID, href("nodes", c.Node)]],
+	query: [t("query", "查询"), (c) => [c.Name || c.ID, href("queries")]],
+	event: [t("event", "事件"), (c) => [c.Name, href("events")]],
 };
 
 function outcome({ Kind, Old, New }) {
@@ -42,10 +45,10 @@ function clock(time) {
 
 function line({ change, others }) {
 	const [title, describe] = KINDS[change.Kind];
-	const [name, ...path] = describe(change, change.New ?? change.Old);
+	const [name, address] = describe(change, change.New ?? change.Old);
 
 	return h("li", { "data-key": change.Index + name }, clock(change.Time), h("span.kind", title),
-		h("span.name", { title: name }, link(name, ...path)),
+		h("span.name", { title: name }, h("a", { href: address }, name)),
 		others > 0 && h("span.tag", t(`and ${number(others)} more`, `及另外 ${number(others)} 个`)),
 		h("span.outcome", outcome(change)));
 }

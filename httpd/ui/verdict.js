@@ -1,5 +1,6 @@
 /* The top of the overview: all that is wrong, the worst first, or that nothing is. */
 import { h } from "./dom.js";
+import { checkState } from "./health.js";
 import { parameter, setParameter } from "./place.js";
 import { count, number, t } from "./text.js";
 import { ago, button, link, status } from "./widgets.js";
@@ -7,12 +8,6 @@ import { ago, button, link, status } from "./widgets.js";
 const SHOWN = 6;
 const WARN_DAYS = 30; // as in the agent's log
 const ORDER = ["critical", "warning", "maintenance"];
-
-export function checkState(check) {
-	if (/^_(node_maintenance$|service_maintenance:)/.test(check.CheckID))
-		return "maintenance";
-	return ["passing", "warning"].includes(check.Status) ? check.Status : "critical";
-}
 
 /* Returns the agent's certificates, the first to expire first. */
 export function certificates(agent) {
@@ -69,7 +64,8 @@ function checkFault(check, ages) {
 	return {
 		key: check.Node + "/" + check.CheckID,
 		state: checkState(check),
-		subject: check.ServiceName ? [link(check.ServiceName, "services", check.ServiceName),
+		subject: check.ServiceName ? [
+			link(check.ServiceName, "services", check.ServiceName, "instances", check.Node, check.ServiceID),
 			h("span.quiet", t(" on ", " 位于 ")), node] : node,
 		what: check.CheckID === "serfHealth" ? t("has failed", "已故障") : h("span.tag", check.Name),
 		detail: check.Output || check.Notes,
@@ -98,7 +94,6 @@ function calm(v) {
 		t("The servers agree, and no check fails.", "服务器一致，没有失败的检查。")];
 }
 
-/* Also puts the number of faults into the title of the tab. */
 export function verdict(v, draw) {
 	const checks = [...v.checks ?? []].sort((a, b) => Boolean(a.ServiceID) - Boolean(b.ServiceID));
 	const all = [...clusterFaults(v), ...checks.map((check) => checkFault(check, v.ages))]
@@ -111,7 +106,6 @@ export function verdict(v, draw) {
 		draw();
 	};
 
-	document.title = document.title.replace(/^(\(\d+\) )?/, total > 0 ? `(${total}) ` : "");
 	return h("section.verdict", { "data-state": state },
 		h("div.row", h("h2", { "aria-live": "polite" }, title), remark && h("span.quiet", remark),
 			all.length > SHOWN && button(showsAll ? t("Show fewer", "收起") :

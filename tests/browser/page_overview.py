@@ -32,7 +32,6 @@ def checks(page):
     page.open("dc1/overview?faults=all")
     register(page, "critical")
     page.see("ov-web on ov-node disk" + MARKUP, within=".verdict")
-    assert page.run("return document.title").startswith("(")
     begun = since(page)
     register(page, "critical", "another output", ["disk", *"abcdefg"])
     page.open("dc1/overview?faults=all")

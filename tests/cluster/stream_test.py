@@ -118,7 +118,7 @@ def past(f):
     indexes = [write(server, keys) for keys in ("a", "bc", "d")]
     for query, keys in (("past", "abcd"), ("past=99", "abcd"), ("past=2", "bcd"), ("past=1", "d"), ("past=0", ""),
                         (f"past&index={indexes[1]}", "d")):
-        stream = Stream(server, "kind=kv&" + query)
+        stream = Stream(server, "key=a&key=b&key=c&key=d&" + query)
         same(stream.keys(len(keys)), list(keys))
         stream.ready()
     stream = Stream(server, "kind=kv&past=1")
