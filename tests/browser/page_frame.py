@@ -1,0 +1,163 @@
+"""What all views share: addresses, keyboard, switches, the policy, and faults."""
+import acls
+from federation import contains, same
+from page import DOWN, ENTER, ESCAPE, UP
+
+SERVICES = "frame-a", "frame-b"
+SILENT = "The agent does not answer"
+
+
+def register(page, *names):
+    for name in names:
+        page.api("PUT", "catalog/register", {"Node": "frame", "Address": "127.0.9.9", "Service": {"Service": name}})
+
+
+def with_services(case):
+    def run(page):
+        register(page, *SERVICES)
+        try:
+            case(page)
+        finally:
+            acls.expect("ok", page.agent, acls.MASTER, "catalog/deregister", "PUT", {"Node": "frame"})
+    return run
+
+
+@with_services
+def addresses(page):
+    page.api("PUT", "kv/frame/app.js", b"1")
+    register(page, "http://frame")
+    for fragment, address, text in [
+            ("", "overview", "s3"),
+            ("#service/frame-a", "services/frame-a", "127.0.9.9"),
+            ("#node/frame", "nodes/frame", "frame-b"),
+            ("#keys/frame%2F", "kv/frame/", "app.js"),
+            ("#key/frame%2Fapp.js", "kv/frame/app.js/edit", "app.js")]:
+        page.open(fragment)
+        page.see(text, within="main")
+        same(page.address(), "dc1/" + address)
+    for address, text in [("dc1/nodes", "frame"), ("dc1/kv", "frame"), ("dc1/nothing", "Not found"),
+                          ("dc1/services/http%3A%2F%2Fframe", "127.0.9.9"),
+                          ("nowhere/services", "No path to datacenter")]:
+        page.open(address)
+        page.see(text)
+    page.api("DELETE", "kv/frame/app.js")
+
+
+@with_services
+def keyboard(page):
+    page.open("dc1/services")
+    page.see("consul", within="main")
+    page.press(*"/frame-")
+    page.gone("consul", within="main")
+    page.press(DOWN, DOWN)
+    contains(page.text(":focus"), "frame-b")
+    page.press(UP, ENTER)
+    page.see("127.0.9.9")
+    same(page.address(), "dc1/services/frame-a")
+    page.press(DOWN, ENTER)
+    page.click("Deregister")
+    page.see("curl", within="dialog")
+    page.press(ESCAPE)
+    page.gone("curl", within="dialog")
+    contains(page.text(":focus"), "Deregister")
+    page.run("history.go(-2)")
+    page.see(*SERVICES)
+    same(page.value("Search"), "frame-")
+
+
+def switches(page):
+    def is_dark():
+        return page.run("return getComputedStyle(document.body).color.match(/\\d+/)[0] > 127")
+
+    page.language("zh-CN")
+    page.theme("dark")
+    page.width(360)
+    page.open("dc1/nodes")
+    page.see("节点", "s1")
+    assert is_dark()
+    page.accessible()
+    page.click("浅色")
+    assert not is_dark()
+    page.click("English")
+    page.see("Nodes", "s1")
+    assert not is_dark()
+    same(page.run("return document.documentElement.lang"), "en")
+
+
+def policy(page):
+    page.open("dc1/nothing")
+    same(page.run("try { document.body.innerHTML = '<b>' } catch (error) { return error.name }"), "TypeError")
+    page.run("return fetch(arguments[0], {mode: 'no-cors'}).catch(() => {})",
+             f"http://{page.servers[1].address}:8500/v1/status/leader")
+    page.until("the browser refuses", lambda: "connect-src" in "".join(page.complaints()))
+
+
+def other_site(page):
+    """Both sites are servers of the test. The answers of the API have no policy that would stop the request."""
+    def post(site):
+        page.browser.open(f"http://{site.address}:8500/v1/status/leader")
+        page.run("return fetch(arguments[0], {method: 'POST', mode: 'no-cors', body: arguments[1]}).then(() => {})",
+                 acls.with_token(page.origin() + "/v1/query", acls.MASTER),
+                 '{"Name": "frame", "Service": {"Service": "frame"}}')
+        return [query["ID"] for query in page.api("GET", "query") if query["Name"] == "frame"]
+
+    same(post(page.servers[1]), [])
+    [made] = post(page.agent)
+    page.api("DELETE", "query/" + made)
+
+
+def revive(page):
+    for server in page.servers:
+        if not server.running():
+            server.start()
+    for server in page.servers:
+        acls.expect("ok", server, acls.MASTER, "acl/tokens")
+
+
+@with_services
+def deaths(page):
+    leader = page.api("GET", "status/leader").split(":")[0]
+    first, own, last = sorted(page.servers, key=lambda server: server.address != leader)
+    page.agent = own
+    page.login(acls.MASTER)
+    page.open("dc1/services?search=frame-")
+    page.see(*SERVICES)
+    try:
+        first.kill()
+        page.until("a new leader", lambda: not register(page, "frame-c"))
+        page.see("frame-c")
+        own.kill()
+        page.see(SILENT, "frame-c")
+        first.start()
+        page.agent = last
+        page.until("a quorum", lambda: not register(page, "frame-d"), 60)
+    finally:
+        revive(page)
+    page.see("frame-d")
+    page.until("no fault is shown", lambda: not page.text("#faults"))
+
+
+@with_services
+def no_quorum(page):
+    try:
+        for server in page.servers[1:]:
+            server.kill()
+        acls.soon(lambda: page.agent.get("/v1/status/leader"), "")
+        page.open("dc1/services?search=frame-")
+        page.see("No cluster leader", *SERVICES)
+    finally:
+        revive(page)
+    register(page, "frame-c")
+    page.see("frame-c")
+    page.gone("No cluster leader")
+
+
+CASES = {
+    "Consul's paths and fragments lead to their views": addresses,
+    "/ searches, arrows walk, Escape closes, Back restores": keyboard,
+    "language and colours follow the browser, then the switches": switches,
+    "the browser refuses markup and other hosts": policy,
+    "another site cannot write through the browser": other_site,
+    "a view outlives the leader and its own agent": deaths,
+    "without a quorum the last state is shown, and said to be old": no_quorum,
+}
