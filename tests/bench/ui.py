@@ -13,7 +13,7 @@ from network import Loopback
 sys.path.append(os.path.join(ROOT, "tests/browser"))
 from driver import Browser
 
-IDLE_SECONDS = 30
+IDLE_SECONDS = 60  # the overview reads some parts once a minute
 WATCH = """
 window.painted = text => new Promise(done => new MutationObserver((_, observer) => {
     if (!document.querySelector("main")?.textContent.includes(text))
