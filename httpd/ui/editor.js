@@ -3,6 +3,7 @@
  * readers work as everywhere. Its letters are transparent, and a coloured copy
  * of only the visible lines lies behind them.
  */
+import { commonLines } from "./diff.js";
 import { h } from "./dom.js";
 import { highlight } from "./highlight.js";
 import { t } from "./text.js";
@@ -18,14 +19,14 @@ function normalize(text) {
 
 /*
  * Gives the edited text the byte order mark and the line ends of the original.
- * Where they are mixed, the lines before and after the edits keep their own.
+ * If they are mixed, each unchanged line keeps its own.
  */
 function restore(edited, original) {
 	const ends = original.match(/\r\n?|\n/g) || ["\n"];
-	const old = normalize(original).split("\n");
 	const lines = edited.split("\n");
-	const changed = lines.findIndex((line, i) => line !== old[i]);
-	const end = (i) => ends[changed < 0 || i < changed ? i : i + old.length - lines.length] || ends[0];
+	const kept = new Set(ends).size > 1 ? commonLines(normalize(original).split("\n"), lines) : [];
+	const own = new Map(kept.map(([old, now]) => [now, ends[old]]));
+	const end = (i) => own.get(i) ?? ends[0];
 
 	return original.match(/^\ufeff?/)[0] + lines.map((line, i) => (i > 0 ? end(i - 1) : "") + line).join("");
 }

@@ -19,7 +19,7 @@ function address({ Node, Service }) {
 }
 
 function state({ Checks }) {
-	return ["critical", "warning"].find((bad) => Checks.some((check) => check.Status === bad)) ?? "passing";
+	return ["critical", "warning"].find((bad) => Checks?.some((check) => check.Status === bad)) ?? "passing";
 }
 
 function instances({ Nodes, Service, Datacenter, Failovers }, signal) {

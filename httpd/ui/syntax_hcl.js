@@ -79,6 +79,8 @@ function operand(s) {
 	do
 		skip(s);
 	while (s.take(/[-!]/y));
+	if (s.peek(/[\w-]+ *=(?![=>])/y))
+		s.miss(t("a value", "值"));
 	if (s.take(NUMBER)) {
 		if (s.peek(/[\w.]/y))
 			s.fail(t("not a number; text needs quotes", "不是数字；文本需要加引号"));
