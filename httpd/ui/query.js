@@ -5,6 +5,7 @@
 import { action, equivalents } from "./action.js";
 import { ask, get } from "./api.js";
 import { h, patch } from "./dom.js";
+import { endpoint, stateOf } from "./health.js";
 import { list } from "./list.js";
 import { follow } from "./live.js";
 import { go, href, parameter, root, setParameter } from "./place.js";
@@ -12,26 +13,16 @@ import { queryEdit, queryFacts, queryName } from "./query_form.js";
 import { count, t } from "./text.js";
 import { button, card, field, heading, link, notice, status, tags } from "./widgets.js";
 
-function address({ Node, Service }) {
-	const host = Service.Address || Node.Address;
-
-	return (host.includes(":") ? `[${host}]` : host) + ":" + Service.Port;
-}
-
-function state({ Checks }) {
-	return ["critical", "warning"].find((bad) => Checks?.some((check) => check.Status === bad)) ?? "passing";
-}
-
 function instances({ Nodes, Service, Datacenter, Failovers }, signal) {
-	const found = count(Nodes.length, "instance", "个实例");
+	const found = count(Nodes?.length ?? 0, "instance", "个实例");
 	const nodeLink = ({ Node }) =>
 		h("a", { href: root + [Datacenter, "nodes", Node.Node].map(encodeURIComponent).join("/") }, Node.Node);
 	const rows = list({
 		label: t("Instances", "实例"),
 		columns: [
 			{ title: t("Node", "节点"), cell: nodeLink },
-			{ title: t("Address", "地址"), cell: (row) => h("code", address(row)) },
-			{ title: t("State", "状态"), cell: (row) => status(state(row)), isMinor: true },
+			{ title: t("Address", "地址"), cell: (row) => h("code", endpoint(row.Service, row.Node)) },
+			{ title: t("State", "状态"), cell: (row) => status(stateOf(row.Checks ?? [])), isMinor: true },
 			{ title: t("Tags", "标签"), cell: (row) => tags(row.Service.Tags), isMinor: true },
 		],
 		key: (row) => row.Node.Node + "/" + row.Service.ID,
@@ -39,7 +30,7 @@ function instances({ Nodes, Service, Datacenter, Failovers }, signal) {
 		signal,
 	});
 
-	rows.show(Nodes);
+	rows.show(Nodes ?? []);
 	return [h("h2", t(`${found} of ${Service} in ${Datacenter}`, `${Service} 在 ${Datacenter} 有 ${found}`),
 		Failovers > 0 && t(", after ", "，经过 ") + count(Failovers, "failover", "次故障转移")), rows];
 }

@@ -144,6 +144,6 @@ export function queryEdit(old) {
 			return ask(request.path, request);
 		},
 		done: t("Query saved.", "查询已保存。"),
-		then: (answer) => go(old ? null : href("queries", answer.ID)),
+		then: (answer) => go(href("queries", (old ?? answer).ID)),
 	});
 }

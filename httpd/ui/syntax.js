@@ -45,16 +45,21 @@ export function check(language, text) {
 
 /*
  * Returns one of LANGUAGES, by the ending of the name or else by the text.
- * Many formats resemble YAML and HCL, so these two must also pass the check.
+ * Many formats resemble YAML and HCL, so a text with only a hint of these must
+ * also pass their check.
  */
 export function guess(name, text) {
 	const ending = ENDINGS.find(([, pattern]) => pattern.test(name));
-	const head = text.trimStart().slice(0, 4096);
+	const head = text.slice(0, 4096).replace(/^\s*(#|\/\/).*/gm, "").trimStart();
 
 	if (ending)
 		return ending[0];
 	if (/^(\{\s*["}]|\[\s*["{])/.test(head) || (head[0] === "[" && !check("json", text)))
 		return "json";
+	if (/^[\w-]+(( +"[^"\n]*")+ *\{| *\{\s*[\w-]+ *=)/.test(head))
+		return "hcl";
+	if (/^(---|[\w.-]+:([^\S\r\n].*)?)\r?\n\s*(-|[\w.-]+:)\s/.test(head))
+		return "yaml";
 	if (/^[\w-]+( += +["[{]|( +"[^"\n]*")* *\{)/m.test(head) && !check("hcl", text))
 		return "hcl";
 	if (/^(---|-|[\p{L}\w.-]+:)\s/mu.test(head) && !check("yaml", text))

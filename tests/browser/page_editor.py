@@ -20,7 +20,8 @@ INVALID = {
 }
 GUESSES = [("a.YML", "", "yaml"), ("a", '\ufeff{"a": ', "json"), ("a", "[1]", "json"), ("a", "a:\n  b: 1", "yaml"),
            ("a", 'job "a" {}', "hcl"), ("a", "[main]\na = 1", "text"), ("a", "db:5432", "text"),
-           ("a", "server {\n listen 80;\n}", "text"), ("a", "{{ key }}", "text")]
+           ("a", "server {\n listen 80;\n}", "text"), ("a", "{{ key }}", "text"), ("a", "a:\n\tb: 1", "yaml"),
+           ("a", '# b\njob "a" {', "hcl"), ("a", "Note: see: here", "text")]
 
 
 def each(page, module, function, calls):

@@ -31,7 +31,10 @@ def life(page):
     page.accessible()
     page.click("Edit")
     page.fill("Tags", "")
+    page.fill("Name", "q-renamed")
     page.click("Save")
+    page.see("q-renamed", within="h1")
+    page.click("Run")
     page.see("2 instances")
     page.fill("At most", "1")
     page.click("Run")
@@ -40,7 +43,7 @@ def life(page):
     page.click("Delete")
     page.click("Delete")
     page.see("Query deleted")
-    assert MARKUP not in [query["Name"] for query in page.api("GET", "query")]
+    assert "q-renamed" not in [query["Name"] for query in page.api("GET", "query")]
     page.api("PUT", "catalog/deregister", {"Node": "q-node"})
 
 
@@ -58,6 +61,8 @@ def template(page):
     page.fill("Name or ID", "q-geo-mail")
     page.click("Explain")
     page.see("mail-svc")
+    page.click("Run")
+    page.see("0 instances of mail-svc")
     before = stored(page)
     page.click("Edit")
     page.fill("DNS TTL", "9s")
