@@ -11,7 +11,7 @@
 #include "common/base/xmalloc.h"
 
 /* The name and the text of each file that the Makefile lists in UI_FILES, both
- * ended by a NUL. An empty name ends the list. */
+ * ended by a NUL. */
 /* clang-format off */
 __asm__(".pushsection .rodata\n"
 	".global ui_files\n"
@@ -21,16 +21,16 @@ __asm__(".pushsection .rodata\n"
 	"	.incbin \"httpd/ui/\\name\"\n"
 	"	.byte 0\n"
 	".endr\n"
-	".byte 0\n"
+	".global ui_files_end\n"
+	"ui_files_end:\n"
 	".popsection\n");
 /* clang-format on */
-extern const char ui_files[];
+extern const char ui_files[], ui_files_end[];
 
 /* Headers of every file, unless http_config.response_headers has the name. */
 static const struct {
 	const char *name, *value;
 } headers[] = {
-	{ "Cache-Control", "no-cache" },
 	{ "Content-Security-Policy",
 	    "default-src 'none'; script-src 'self'; style-src 'self'; "
 	    "img-src 'self'; connect-src 'self'; base-uri 'none'; "
@@ -45,6 +45,7 @@ static const char robots[] =
 
 struct ui {
 	char date[DATE_BYTES + 1]; /* Last-Modified: when we started */
+	char folder[sizeof("~0123456789abcdef/")]; /* see folder_of() */
 };
 
 struct ui *
@@ -56,11 +57,24 @@ ui_new(void)
 	return (ui);
 }
 
+/* Returns the folder in which index.html links the files. Its name is their
+ * hash, so browsers may keep them for good. */
+static struct slice
+folder_of(struct ui *ui)
+{
+	size_t size = (uintptr_t)ui_files_end - (uintptr_t)ui_files;
+
+	if (ui->folder[0] == '\0')
+		snprintf(ui->folder, sizeof(ui->folder), "~%016" PRIx64 "/",
+		    slice_hash(slice(ui_files, size)));
+	return (slice_of_text(ui->folder));
+}
+
 /* Returns the text of a file, or NULL. */
 static const char *
 file_find(struct slice name)
 {
-	for (const char *at = ui_files; *at != '\0';) {
+	for (const char *at = ui_files; at != ui_files_end;) {
 		const char *text = at + strlen(at) + 1;
 
 		if (slice_is(name, at))
@@ -85,8 +99,12 @@ type_of(struct slice name)
 }
 
 static void
-headers_put(const struct policy *policy, const char *tag, struct buf *out)
+headers_put(const struct policy *policy, const char *tag, bool is_lasting,
+    struct buf *out)
 {
+	if (policy_header(policy, "Cache-Control").size == 0)
+		buf_printf(out, "Cache-Control: %s\r\n",
+		    is_lasting ? "max-age=31536000, immutable" : "no-cache");
 	for (size_t i = 0; i < sizeof(headers) / sizeof(headers[0]); i++)
 		if (policy_header(policy, headers[i].name).size == 0)
 			buf_printf(out, "%s: %s\r\n", headers[i].name,
@@ -105,7 +123,8 @@ is_cached(const struct head *head, const char *tag, struct slice date)
 }
 
 static void
-file_send(struct request *r, struct slice name, struct slice text)
+file_send(
+    struct request *r, struct slice name, struct slice text, bool is_lasting)
 {
 	struct response out = { .status = 200,
 		.content_type = type_of(name),
@@ -115,7 +134,7 @@ file_send(struct request *r, struct slice name, struct slice text)
 
 	/* The tag is weak, since it stands for the compressed file too. */
 	snprintf(tag, sizeof(tag), "W/\"%016" PRIx64 "\"", slice_hash(text));
-	headers_put(&r->httpd->policy, tag, &lines);
+	headers_put(&r->httpd->policy, tag, is_lasting, &lines);
 	if (is_cached(r->head, tag, out.last_modified)) {
 		out.status = 304;
 		out.content_type = (struct slice){ 0 };
@@ -132,24 +151,34 @@ file_send(struct request *r, struct slice name, struct slice text)
 static void
 index_send(struct request *r)
 {
+	struct slice folder = folder_of(r->httpd->ui);
 	struct buf text = { 0 };
 
 	buf_put_text(&text, file_find(SLICE(UI_INDEX)));
-	ui_dir_fill_in(&text, "/ui/", r->httpd->policy.ui_path);
-	file_send(r, SLICE(UI_INDEX), buf_slice(&text));
+	ui_dir_fill_in(&text, "/ui/",
+	    arena_printf(r->arena, "%.*s%.*s",
+		SLICE_ARGS(r->httpd->policy.ui_path), SLICE_ARGS(folder)));
+	file_send(r, SLICE(UI_INDEX), buf_slice(&text), false);
 	buf_deinit(&text);
 }
 
-/* A name that is no file is the address of a view, which app.js finds. */
+/* A name that is no file is the address of a view, which app.js finds. The
+ * folder of another release gets our files too, since a balancer may mix agents
+ * during an upgrade. */
 static void
 name_serve(struct request *r, struct slice name)
 {
-	const char *text = file_find(name);
+	struct slice folder = folder_of(r->httpd->ui);
+	bool is_lasting = slice_starts_with(name, folder);
+	const char *text;
 
+	if (name.size > folder.size && name.data[0] == '~')
+		name = slice_tail(name, folder.size);
+	text = file_find(name);
 	if (text == NULL || slice_is(name, UI_INDEX))
 		index_send(r);
 	else
-		file_send(r, name, slice_of_text(text));
+		file_send(r, name, slice_of_text(text), is_lasting);
 }
 
 bool
@@ -160,7 +189,7 @@ ui_serve(struct request *r)
 	if (policy->ui_dir.size > 0)
 		return (ui_dir_serve(r));
 	if (slice_is(r->path, "/robots.txt"))
-		file_send(r, r->path, slice_of_text(robots));
+		file_send(r, r->path, slice_of_text(robots), false);
 	else if (slice_starts_with(r->path, policy->ui_path))
 		name_serve(r, slice_tail(r->path, policy->ui_path.size));
 	else

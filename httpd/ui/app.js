@@ -12,6 +12,7 @@ import { datacenters, go, href, root } from "./place.js";
 import { language, t } from "./text.js";
 import { button, empty, heading, notice, select } from "./widgets.js";
 
+const ICON = new URL("icon.svg", import.meta.url).href;
 const LEADER_MS = 10000;
 
 /* The title of each section, and the module for a path below it. */
@@ -54,7 +55,7 @@ function barDraw(section) {
 	};
 
 	patch(document.getElementById("bar"),
-		h("a.brand", { href: href("overview") }, h("img", { src: root + "icon.svg", alt: "" }),
+		h("a.brand", { href: href("overview") }, h("img", { src: ICON, alt: "" }),
 			h("span", "proconsul")),
 		select({ "aria-label": t("Datacenter", "数据中心"), "data-key": datacenters.shown,
 			onchange: ({ target }) => go(`${root}${encodeURIComponent(target.value)}/${section}`),

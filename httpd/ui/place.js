@@ -1,6 +1,7 @@
 /* The address of the page: /ui/DATACENTER/SECTION/PATH...?QUERY. */
 
-export const root = new URL(".", import.meta.url).pathname;
+/* httpd links the files in a folder ~HASH/ below the root, to have them cached. */
+export const root = new URL(".", import.meta.url).pathname.replace(/~\w+\/$/, "");
 
 /* `home` is the agent's datacenter, and `shown` that of the address. */
 export const datacenters = { home: "", shown: "", all: [] };

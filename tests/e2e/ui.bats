@@ -25,6 +25,10 @@ header() { # header NAME HEADER
 	fetch "$1" -I | tr -d '\r' | sed -n "s/^$2: //p"
 }
 
+folder() {
+	fetch "" | grep -om 1 '~[0-9a-f]*'
+}
+
 answers() { # answers STATUS METHOD HEADER...
 	local path=/v1/kv/site headers=("${@:3}")
 	local body='{"Name": "q'$SRANDOM'", "Service": {"Service": "web"}}'
@@ -47,7 +51,7 @@ answers() { # answers STATUS METHOD HEADER...
 
 @test "any other path is the page, with links below the content path" {
 	for name in "" index.html dc1/services dc1/kv/app.js dc1/kv/a%2F%2Fb/edit ..%2Fapp.js; do
-		fetch "$name" --compressed | cmp - <(sed "s|/ui/|$PAGE/|" "$FILES/index.html")
+		fetch "$name" --compressed | cmp - <(sed "s|/ui/|$PAGE/$(folder)/|" "$FILES/index.html")
 	done
 	[ "$(http_status GET /ui/app.js)" = 404 ]
 }
@@ -60,6 +64,14 @@ answers() { # answers STATUS METHOD HEADER...
 	run header "" Content-Security-Policy
 	[[ "$output" == "default-src 'none';"*"frame-ancestors 'none'"* && "$output" != *unsafe* ]]
 	[ "$(header "" Referrer-Policy)" = no-referrer ]
+}
+
+@test "only files in the folder of this release are cached for good" {
+	[[ "$(header "$(folder)/app.js" Cache-Control)" == *immutable ]]
+	for name in "" app.js "$(folder)/none.js" '~0000000000000000/app.js' '~'; do
+		[ "$(header "$name" Cache-Control)" = no-cache ]
+	done
+	fetch '~0000000000000000/app.js' | cmp - "$FILES/app.js"
 }
 
 @test "a cached file is known by its tag before its date" {
