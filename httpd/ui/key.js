@@ -33,7 +33,7 @@ class Edit {
 
 		this.key = key;
 		this.id = JSON.stringify([datacenters.shown, token(), key, isNew]);
-		this.name = isNew && h("input.mono", { value: key, spellcheck: "false", oninput: () => this.onName() });
+		this.name = isNew && h("input.mono", { value: key, spellcheck: "false", oninput: onInput });
 		this.editor = editor({ value: "", language: "text", label: t("Value", "值"), rows: 14, onInput });
 		this.format = select({ "aria-label": t("Format", "格式"), onchange: this.guarded(() => this.onFormat()) }, FORMATS);
 		this.flags = h("input.mono", { inputmode: "numeric", oninput: onInput });
@@ -112,15 +112,12 @@ class Edit {
 		this.timer = setTimeout(() => this.syntaxCheck(), CHECK_MS);
 	}
 
+	/* The format of a new key follows what is typed, until one is chosen. */
 	syntaxCheck() {
+		if (this.name && !this.choice && !this.form.isHex)
+			this.editor.language = this.format.value = this.shownAs = guess(this.name.value, this.editor.value);
 		this.editor.problem = check(this.editor.language, this.editor.value);
 		return this.editor.problem;
-	}
-
-	onName() {
-		if (!this.choice && !this.form.isHex)
-			this.editor.language = this.format.value = this.shownAs = guess(this.name.value, this.editor.value);
-		this.touch();
 	}
 
 	onFormat() {

@@ -17,6 +17,10 @@ function idOf({ key, isFolder }) {
 	return (isFolder ? "d" : "k") + key;
 }
 
+function covers(item, row) {
+	return item.isFolder ? row.key.startsWith(item.key) : idOf(row) === idOf(item);
+}
+
 function checkbox(label, checked, onchange) {
 	return h("input", { type: "checkbox", "aria-label": label, checked, onchange });
 }
@@ -38,13 +42,13 @@ class Tree {
 		this.reload = loader(signal, () => this.load());
 		this.previewsLoad = loader(signal, () => this.previewsRead());
 		this.bar = h("div.row.key-bar");
-		this.all = checkbox(t("Select all", "全选"), false, () => this.select(this.rows, this.all.checked));
+		this.all = checkbox(t("Select all", "全选"), false, () => this.select(this.all.checked));
 		this.list = list({ label: t("Keys", "键值"), signal, key: idOf,
 			empty: () => parameter("search") ? t("No name contains these words.", "没有包含这些词的名称。") :
 				t("No keys that you may read. Create one, or import a file.", "没有您可以读取的键。请新建或导入。"),
 			columns: [
 				{ title: this.all, width: "40px", cell: (row) => checkbox(t("Select ", "选择 ") + row.key,
-					this.selected.has(idOf(row)), ({ target }) => this.select([row], target.checked)) },
+					this.selected.has(idOf(row)), ({ target }) => this.select(target.checked, row)) },
 				{ title: t("Name", "名称"), cell: (row) => this.nameCell(row) },
 				parameter("values") && { title: t("Value", "值"), cell: (row) => !row.isFolder && this.valueCell(row) },
 			].filter(Boolean) });
@@ -80,6 +84,8 @@ class Tree {
 		this.rows = !words ? await this.branchRead(this.prefix, 0, []) : (await this.names(null))
 			.filter((key) => words.every((word) => key.slice(from).toLowerCase().includes(word)))
 			.map((key) => ({ key, depth: 0, from }));
+		if (this.selected.size > 0)
+			this.selectionMend();
 		this.draw();
 	}
 
@@ -131,10 +137,24 @@ class Tree {
 		this.reload();
 	}
 
-	select(rows, isSelected) {
-		for (const row of rows)
-			this.selected[isSelected ? "add" : "delete"](idOf(row));
+	/* Without a row, all are meant. A folder is selected only together with all that is in it. */
+	select(isSelected, row = { key: "", isFolder: true }) {
+		for (const other of this.rows)
+			if (covers(row, other) || !isSelected && covers(other, row))
+				this.selected[isSelected ? "add" : "delete"](idOf(other));
 		this.draw();
+	}
+
+	/* No action may hit what is no longer listed, or a row that looks unselected. */
+	selectionMend() {
+		const items = this.items();
+		let next = 0, item;
+
+		this.selected = new Set(this.rows.filter((row) => {
+			if (row === items[next])
+				item = items[next++];
+			return item && covers(item, row);
+		}).map(idOf));
 	}
 
 	/* Returns the selected rows, except those within a selected folder. */
@@ -177,10 +197,6 @@ class Tree {
 
 	draw() {
 		const keys = this.rows.filter((row) => !row.isFolder), folders = this.rows.length - keys.length;
-
-		/* No action may hit what is no longer listed. */
-		if (this.selected.size > 0)
-			this.selected = new Set(this.rows.map(idOf).filter((id) => this.selected.has(id)));
 		const { size } = this.selected;
 
 		this.all.checked = size > 0 && size === this.rows.length;
@@ -189,7 +205,7 @@ class Tree {
 		patch(this.bar, h("span", { role: "status" }, size > 0 ? t(`${number(size)} selected`, `已选 ${number(size)} 项`) :
 			[folders > 0 && count(folders, "folder", "个文件夹"), keys.length > 0 && keyCount(keys)].filter(Boolean).join(" · ")),
 		size > 0 && [readingButton(t("Export…", "导出…"), () => exportAsk(this.items())),
-			itemButtons(() => this.items(), () => this.select(this.rows, false))]);
+			itemButtons(() => this.items(), () => this.select(false))]);
 		this.list.show(this.rows);
 	}
 }

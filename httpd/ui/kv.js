@@ -143,13 +143,14 @@ export function operand(key) {
 /* Returns false if a command cannot name one of the keys. */
 export function commandOf(writes) {
 	return writes.every(({ Key }) => isTidy(Key)) && writes.map(({ Verb, Key, Value, Flags, Index }) => {
-		const guard = Verb.endsWith("cas") && ["-cas", "-modify-index=" + Index];
+		const guard = Index > 0 && ["-cas", "-modify-index=" + Index];
+		const ifMissing = Index === 0 ? `! ${cli("kv get", operand(Key))} >/dev/null 2>&1 &&\n` : ""; // -cas refuses 0
 		const text = pastable(Value), isCoded = text === null || /^@|^-$/.test(text);
 
-		return Verb.startsWith("delete") ?
+		return ifMissing + (Verb.startsWith("delete") ?
 			cli("kv delete", guard, Verb === "delete-tree" && "-recurse", operand(Key)) :
 			cli("kv put", guard, Flags > 0 && "-flags=" + Flags, isCoded && "-base64", operand(Key),
-				isCoded ? Value : text);
+				isCoded ? Value : text));
 	}).join(" &&\n");
 }
 

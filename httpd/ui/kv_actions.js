@@ -10,6 +10,7 @@ import { button, field, notice } from "./widgets.js";
 
 const NAMES_SHOWN = 8;
 const STEPS_SHOWN = 256; // as commands
+const VALUE_SHOWN = 100000; // Linux passes no argument above 128 KiB
 const SINGLE_READS = 16; // for more items, their common folder is read
 
 /* --- Parts of dialogs. --- */
@@ -83,18 +84,15 @@ function refuse(keys, why) {
 		throw new Error(why + "\n" + excerpt(keys));
 }
 
-/* Find what would stop the writes halfway, or lose a value. */
+/* Find what would stop the writes halfway, or garble a name. */
 async function writesCheck(writes) {
-	const keysOf = (...verbs) => writes.filter(({ Verb }) => verbs.includes(Verb)).map(({ Key }) => Key);
-	const leaving = new Set(keysOf("delete-cas")), fresh = keysOf("cas");
+	const fresh = writes.filter(({ Verb }) => Verb === "cas").map(({ Key }) => Key);
 	const taken = new Set(fresh.length > 1 ? await namesRead(commonFolder(fresh)) :
 		fresh.length > 0 && (await entriesRead({ key: fresh[0] })).length > 0 ? fresh : []);
 
 	/* JSON has this sign for every byte that is not UTF-8. */
 	refuse(writes.map(({ Key }) => Key).filter((key) => key.includes("\ufffd")),
 		t("Nothing was written, because these names are not UTF-8:", "未写入任何内容，因为以下名称不是 UTF-8："));
-	refuse(keysOf("set", "cas").filter((key) => leaving.has(key)),
-		t("Nothing was written, because these are both source and target:", "未写入任何内容，因为以下键既是来源又是目标："));
 	refuse(fresh.filter((key) => taken.has(key)),
 		t("Nothing was written, because these exist:", "未写入任何内容，因为以下键已存在："));
 }
@@ -103,21 +101,22 @@ async function writesCheck(writes) {
 function bulkAction({ content, things, step, ...rest }) {
 	const progress = h("progress", { hidden: true, "aria-label": t("Progress", "进度") });
 	const remark = h("p.quiet");
-	const steps = (values, most) => things().slice(0, most).map((thing) => step(thing, values));
+	const shown = (values) => things().slice(0, STEPS_SHOWN)
+		.filter(({ Value }) => !Value || Value.length <= VALUE_SHOWN).map((thing) => step(thing, values));
 
 	function request(values) {
-		const requests = requestsOf(steps(values, STEPS_SHOWN));
+		const steps = shown(values), requests = requestsOf(steps), total = things().length;
 
-		remark.textContent = [requests.length > 1 &&
-			t("This takes several transactions, and stops at the first that fails.", "此操作需要多个事务，遇到失败即停止。"),
-		things().length > STEPS_SHOWN &&
-			t(`The commands below cover the first ${STEPS_SHOWN} keys.`, `下方命令仅包含前 ${STEPS_SHOWN} 个键。`),
+		remark.textContent = [(requests.length > 1 || steps.length < total) &&
+			t("This may take several requests, and stops at the first that fails.", "此操作可能需要多个请求，遇到失败即停止。"),
+		steps.length < total && t(`Only ${steps.length} of ${number(total)} fit into the commands below.`,
+			`下方命令仅能容纳 ${number(total)} 项中的 ${steps.length} 项。`),
 		].filter(Boolean).join(" ");
 		return requests;
 	}
 
 	async function run(_, values) {
-		const all = steps(values);
+		const all = things().map((thing) => step(thing, values));
 
 		await writesCheck(all.flat());
 		for (const [i, next] of requestsOf(all).entries()) {
@@ -131,7 +130,7 @@ function bulkAction({ content, things, step, ...rest }) {
 	}
 
 	action({ content: [content, remark, progress], request, run,
-		command: (values) => commandOf(steps(values, STEPS_SHOWN).flat()), ...rest });
+		command: (values) => commandOf(shown(values).flat()), ...rest });
 }
 
 function replaceOption() {
@@ -152,14 +151,23 @@ async function transfer(items, isMove, then) {
 	const verb = isMove ? t("Move", "移动") : t("Copy", "复制");
 	const target = ({ to }) => isFolder ? to.replace(/[^/]$/, "$&/") :
 		to.endsWith("/") ? to + from.slice(parentOf(from).length) : to;
+	const sources = new Set(entries.map(({ Key }) => Key));
+
+	function step(entry, values) {
+		const key = target(values) + entry.Key.slice(from.length);
+
+		if (sources.has(key))
+			throw new Error(t(`${key} would be both source and target.`, `${key} 既是来源又是目标。`));
+		return [creation(key, entry, values),
+			...isMove ? [{ Verb: "delete-cas", Key: entry.Key, Index: entry.ModifyIndex }] : []];
+	}
 
 	bulkAction({
 		title: verb + " " + keyCount(entries), verb,
 		content: [summary(entries), field(isOne ? t("New name", "新名称") : t("Into the folder", "目标文件夹"),
 			h("input.mono", { name: "to", value: from, required: !isFolder, spellcheck: "false" })), replaceOption()],
 		things: () => entries,
-		step: (entry, values) => [creation(target(values) + entry.Key.slice(from.length), entry, values),
-			...isMove ? [{ Verb: "delete-cas", Key: entry.Key, Index: entry.ModifyIndex }] : []],
+		step,
 		done: (isMove ? t("Moved ", "已移动 ") : t("Copied ", "已复制 ")) + keyCount(entries),
 		then: (_, values) => then(target(values)),
 	});

@@ -68,7 +68,8 @@ async function versionCard(item, version, signal) {
 			[t("Locked by", "锁持有者"), version.Session]]),
 		entryDifference(before.get(Key), Action === "set" ? version : undefined),
 		h("div.row", readingButton(t("Go back to this…", "回到此版本…"), () => rollbackAsk(item, Index)),
-			Time && readingButton(t("Go back to before this…", "回到此版本之前…"), () => rollbackAsk(item, Index - 1))));
+			Time && readingButton(t("Go back to before this…", "回到此版本之前…"), () => rollbackAsk(item, Index - 1))),
+		item.isFolder && h("small", t("Both apply to the whole folder.", "两者均作用于整个文件夹。")));
 }
 
 export function historyShow(main, signal, item) {
@@ -95,11 +96,11 @@ export function historyShow(main, signal, item) {
 		columns: [
 			{ title: t("Index", "索引"), width: "6.5rem", cell: (version) => h("button.small",
 				{ "aria-pressed": String(idOf(version) === chosen), onclick: () => choose(version) }, version.Index) },
-			item.isFolder && { title: t("Key", "键"), cell: ({ Key }) => Key.slice(item.key.length) || Key },
-			{ title: t("Time", "时间"), isMinor: item.isFolder, cell: ({ Time }) => Time && ago(Time) },
-			{ title: t("Value", "值"), width: "7rem",
-				cell: ({ Action, Value }) => Action === "set" ? sizeOf(Value) : h("span.tag", t("deleted", "已删除")) },
-		].filter(Boolean) });
+			{ title: item.isFolder ? t("Key", "键") : t("Size", "大小"), cell: ({ Action, Key, Value }) => [
+				Action === "delete" && h("span.tag", t("deleted", "已删除")),
+				item.isFolder ? Key.slice(item.key.length) || Key : Action === "set" && sizeOf(Value)] },
+			{ title: t("Time", "时间"), width: "8.5rem", isMinor: item.isFolder, cell: ({ Time }) => Time && ago(Time) },
+		] });
 	const older = () => {
 		limit *= 4;
 		reload();

@@ -1,0 +1,316 @@
+"""The tree of keys, the editor of one, and their history."""
+import base64
+import json
+import os
+import pathlib
+import subprocess
+import tempfile
+
+import acls
+from agents import OURS
+from page import CONTROL, DOWN, END, ESCAPE, MARKUP, RIGHT
+
+FLAGS = 2**64 - 1
+
+
+def put(page, values, verb="set", **fields):
+    writes = [{"KV": {"Verb": verb, "Key": key, "Value": base64.b64encode(value).decode(), **fields}}
+              for key, value in values.items()]
+    for first in range(0, len(writes), 64):
+        page.api("PUT", "txn", writes[first:first + 64])
+
+
+def entries(page, prefix):
+    answer = page.api("PUT", "txn", [{"KV": {"Verb": "get-tree", "Key": prefix}}])
+    return [result["KV"] for result in answer["Results"] or []]
+
+
+def stored(page, prefix):
+    """Values by the rest of their names."""
+    return {entry["Key"][len(prefix):]: base64.b64decode(entry["Value"] or "") for entry in entries(page, prefix)}
+
+
+def ask(page, text):
+    page.click(text)
+    page.find("dialog h2")
+
+
+def confirm(page, verb):
+    page.click(verb, selector="dialog .primary")
+    page.until("the dialog closes", lambda: not page.texts("dialog"))
+
+
+def refused(page, verb, why):
+    page.click(verb, selector="dialog .primary")
+    page.see(why, within="dialog .notice")
+
+
+def save(page):
+    ask(page, "Save…")
+    confirm(page, "Save")
+    page.gone("Discard")
+
+
+def shows(page, text):
+    page.until(f"the editor has {text!r}", lambda: page.value("Value") == text)
+
+
+def paste(page, which):
+    """Run the curl (0) or the command line (1) of the dialog instead of confirming it."""
+    command = page.texts(".copyable pre")[which]
+    page.press(ESCAPE)
+    done = subprocess.run(["sh", "-ec", command], check=False, capture_output=True, env={
+        "PATH": os.path.dirname(OURS) + ":" + os.environ["PATH"],
+        "CONSUL_HTTP_ADDR": page.origin(), "CONSUL_HTTP_TOKEN": acls.MASTER})
+    assert done.returncode == 0, (command, done.stderr)
+
+
+def tree(page):
+    put(page, {"tree/top": MARKUP.encode(), **{f"tree/many/k{i:03}": b"v" for i in range(500)}})
+    page.open("dc1/kv/tree/")
+    page.click("Show values")
+    page.see(MARKUP)
+    put(page, {"tree/top": b"newer", "tree/came": b"\0"})
+    page.see("newer", "came", "binary, 1 byte")
+    page.accessible()
+    page.press(DOWN, RIGHT)
+    page.see("502 keys")
+    page.open(page.address())
+    page.see("k001")
+    assert len(page.texts("tbody tr")) < 100
+    page.click("Select tree/many/")
+    page.see("501 selected")
+    page.click("Select tree/many/k001")
+    page.see("499 selected")  # nor its folder, which would take it along
+    page.fill("Search", "K49 many")
+    page.see("many/k499", "10 keys")
+    page.click("Select all")
+    page.gone("selected")
+    page.click("Select all")
+    ask(page, "Delete…")
+    confirm(page, "Delete")
+    page.see("No name contains")
+    assert len(stored(page, "tree/many/")) == 490
+
+
+def creation(page):
+    put(page, {"made/taken.json": b"1"})
+    page.open("dc1/kv/made/")
+    page.click("New key")
+    page.fill("Name", "made/taken.json")
+    page.fill("Value", '{\n"a": }')
+    page.fill("Flags", str(FLAGS + 1))
+    page.click("Save…")
+    page.see("Flags must be")
+    page.fill("Flags", str(FLAGS))
+    page.press(CONTROL + "s")
+    page.see("Not valid JSON in line 2")
+    refused(page, "Save anyway", "exists")
+    page.accessible()
+    page.press(ESCAPE)
+    page.fill("Name", "made/" + MARKUP)
+    page.fill("Value", MARKUP)
+    save(page)
+    page.see(MARKUP, within="h1")
+    assert page.value("Flags") == str(FLAGS)
+    assert stored(page, "made/") == {MARKUP: MARKUP.encode(), "taken.json": b"1"}
+
+
+def odd_names(page):
+    names = ["../up", "a//b", "50% ?#+", "tab\there", "dir/", "edit"]
+    put(page, {"odd/" + name: b"old" for name in names})
+    page.open("dc1/kv/odd/")
+    for name in names:
+        page.fill("Search", name)
+        page.click(name)
+        page.fill("Value", name)
+        save(page)
+        page.click("odd")
+    assert stored(page, "odd/") == {name: name.encode() for name in names}
+
+
+def exact_bytes(page):
+    put(page, {"exact/dos": b"\xef\xbb\xbfa\r\nb\r\n", "exact/bin": b"\0\xff"}, Flags=FLAGS)
+    page.open("dc1/kv/exact/dos/edit")
+    page.click(selector="textarea")
+    page.press(CONTROL + END, "c")
+    save(page)
+    page.open("dc1/kv/exact/bin/edit")
+    shows(page, "00 ff")
+    page.fill("Format", "Text")
+    page.see("not text")
+    page.fill("Value", "00 f")
+    page.click("Save…")
+    page.see("pairs of hex digits")
+    page.fill("Value", "00 FE80")
+    save(page)
+    assert stored(page, "exact/") == {"dos": b"\xef\xbb\xbfa\r\nb\r\nc", "bin": b"\0\xfe\x80"}
+    assert {entry["Flags"] for entry in entries(page, "exact/")} == {FLAGS}
+
+
+def conflict(page):
+    page.open("dc1/kv/contested/edit")
+    page.see("does not exist")
+    put(page, {"contested": b"first"})
+    shows(page, "first")
+    page.fill("Value", "mine")
+    page.click("History")
+    page.click("Value")
+    shows(page, "mine")
+    ask(page, "Save…")
+    put(page, {"contested": b"second"})
+    confirm(page, "Save")
+    page.see("Not saved", "Somebody has changed")
+    page.see("first", "second", within=".diff")
+    page.accessible()
+    assert stored(page, "contested") == {"": b"second"}
+    page.click("Keep mine")
+    save(page)
+    assert stored(page, "contested") == {"": b"mine"}
+    page.fill("Value", "again")
+    page.api("DELETE", "kv/contested")
+    page.see("Somebody has deleted")
+    page.click("Take theirs")
+    shows(page, "")
+
+
+def transfer(page):
+    values = {f"k{i}": b"%d" % i for i in range(70)}
+    put(page, {"bulk/a/" + key: value for key, value in values.items()}, Flags=FLAGS)
+    page.api("PUT", "kv/bulk/a/large", [1] * 150_000)  # too large for a transaction
+    put(page, {"bulk/b/k9": b"in the way"})
+    values = stored(page, "bulk/a/")
+    page.open("dc1/kv/bulk/")
+    page.click("Select bulk/a/")
+    ask(page, "Move…")
+    refused(page, "Move", "both source and target")
+    page.fill("New name", "bulk/b")
+    refused(page, "Move", "bulk/b/k9")
+    assert stored(page, "bulk/b/") == {"k9": b"in the way"}
+    page.click("Replace")
+    confirm(page, "Move")
+    assert (stored(page, "bulk/a/"), stored(page, "bulk/b/")) == ({}, values)
+    page.click("b/")
+    page.click("Select bulk/b/k1")
+    page.click("Select bulk/b/k10")
+    ask(page, "Copy to…")
+    page.fill("Into the folder", "bulk/c/")
+    page.accessible()
+    confirm(page, "Copy")
+    assert [(entry["Key"], entry["Flags"]) for entry in entries(page, "bulk/c")] == [
+        ("bulk/c/k1", FLAGS), ("bulk/c/k10", FLAGS)]
+    assert stored(page, "bulk/b/") == values
+
+
+def commands(page):
+    values = {"at": b"@it's $HOME", "bin": b"\0\xff", "empty": b"", "dash": b"-x\n"}
+    put(page, {"-sh/0/" + key: value for key, value in values.items()})
+    page.open("dc1/kv/-sh/")
+    for which in (0, 1):
+        page.click(f"Select -sh/{which}/")
+        ask(page, "Move…")
+        page.fill("New name", f"-sh/{which + 1}/")
+        paste(page, which)
+    assert stored(page, "-sh/") == {"2/" + key: value for key, value in values.items()}
+
+
+def files(page):
+    put(page, {"out/a": b"\xff", "out/b/c": b""}, Flags=FLAGS)
+    with tempfile.TemporaryDirectory() as folder:
+        export, bad = pathlib.Path(folder, "dc1-keys.json"), pathlib.Path(folder, "bad")
+        page.browser.devtools("Browser.setDownloadBehavior", behavior="allow", downloadPath=folder)
+        page.open("dc1/kv/out/")
+        ask(page, "Export all…")
+        confirm(page, "Download")
+        assert json.loads(page.until("the export", lambda: export.exists() and export.read_text())) == [
+            {"key": "out/a", "flags": FLAGS, "value": "/w=="}, {"key": "out/b/c", "flags": FLAGS, "value": ""}]
+        bad.write_text('[{"key": "k", "value": "?"}]')
+        ask(page, "Import…")
+        page.fill("File", str(bad))
+        page.see("The value of k is not base64")
+        page.fill("File", str(export))
+        page.see("out/b/c", within="dialog")
+        page.fill("Prefix", "in/")
+        page.accessible()
+        confirm(page, "Import")
+        assert stored(page, "in/out/") == stored(page, "out/")
+        assert entries(page, "in/out/")[0]["Flags"] == FLAGS
+        page.click("a")
+        shows(page, "ff")
+        page.browser.command(page.find("[type=file]"), "value", text=str(bad))
+        shows(page, bad.read_text())
+        page.click("Discard")
+        page.click("Download")
+        value = pathlib.Path(folder, "a")
+        page.until("the value", lambda: value.exists() and value.read_bytes() == b"\xff")
+
+
+def history(page):
+    put(page, {"past/a": b"one", "past/b": b"kept"})
+    put(page, {"past/a": MARKUP.encode()})
+    page.open("dc1/kv/past/a/edit?history")
+    page.see("one", MARKUP, within=".diff")
+    page.accessible()
+    ask(page, "Go back to before this…")
+    put(page, {"past/a": b"unseen"})
+    refused(page, "Roll back", "past/a")
+    page.press(ESCAPE)
+    page.click(str(entries(page, "past/a")[0]["CreateIndex"]))
+    page.gone(MARKUP)
+    ask(page, "Go back to this…")
+    confirm(page, "Roll back")
+    page.open("dc1/kv")
+    page.click("Select past/")
+    ask(page, "Delete…")
+    confirm(page, "Delete")
+    assert stored(page, "past/") == {}
+    page.open("dc1/kv/past/?history")
+    ask(page, "Go back to before this…")
+    page.accessible()
+    confirm(page, "Roll back")
+    assert stored(page, "past/") == {"a": b"one", "b": b"kept"}
+
+
+def lock(page):
+    session = page.api("PUT", "session/create", {"Name": MARKUP})["ID"]
+    put(page, {"held": b"old"}, "lock", Session=session)
+    page.open("dc1/kv/held/edit")
+    page.see("Locked by", MARKUP, session)
+    page.fill("Value", "new")
+    save(page)
+    assert entries(page, "held")[0]["Session"] == session
+    page.fill("Value", "newer")
+    page.api("PUT", "session/destroy/" + session)
+    page.gone("Locked by")
+    save(page)  # the end of a lock is no conflict
+
+
+def few_rights(page):
+    put(page, {"rights/seen": b"old", "rights/secret": b"x"})
+    page.login(page.token('key "rights/seen" { policy = "read" }'))
+    page.open("dc1/kv/rights/")
+    page.see("1 key")
+    page.click("seen")
+    page.fill("Value", "new")
+    for verb in ("Save", "Delete"):
+        ask(page, verb + "…")
+        refused(page, verb, "Permission denied")
+        page.press(ESCAPE)
+    page.click("Discard")
+    page.open("dc1/kv/rights/secret/edit")
+    page.see("Permission denied")
+
+
+CASES = {
+    "the tree is live, unfolds, searches, and deletes only what is listed": tree,
+    "a new key is checked, and replaces none": creation,
+    "odd names lead to their own keys": odd_names,
+    "BOM, CRLF, binary values and flags survive an edit": exact_bytes,
+    "a conflict loses neither version": conflict,
+    "move and copy": transfer,
+    "the commands that are shown do the same": commands,
+    "export, import, and values as files": files,
+    "history and rollback": history,
+    "the holder of a lock": lock,
+    "a token that may do little": few_rights,
+}
