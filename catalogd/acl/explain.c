@@ -174,6 +174,8 @@ draft_compile(
 	return (NULL);
 }
 
+/* A summary tells a mistake in its answer. Rules are wrong most of the time
+ * while they are typed, and each failed request is logged as an error. */
 static void
 draft_describe(
     struct catalogd *c, struct call *call, const struct acl_rights_request *q)
@@ -184,10 +186,13 @@ draft_describe(
 
 	if (!acl_grants_prepare(c->state, call, ACL_TOKENS, &draft))
 		return;
-	if ((of = draft_compile(c, &draft, &why)) == NULL)
-		call_fail_text(call, buf_slice(&why));
-	else
+	if ((of = draft_compile(c, &draft, &why)) != NULL)
 		describe(call, of, q->asked);
+	else if (q->asked == NULL)
+		call_answer(call, &acl_rights_type,
+		    &(struct acl_rights){ .summary.error = buf_slice(&why) });
+	else
+		call_fail_text(call, buf_slice(&why));
 	identity_release(of);
 	buf_deinit(&why);
 }

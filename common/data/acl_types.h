@@ -307,6 +307,7 @@
 #define ACL_SUMMARY(F) \
 	F(STR, _, accessor_id, "AccessorID", 0, 0) \
 	F(STR, _, default_policy, "DefaultPolicy", 0, 0) \
+	F(STR, _, error, "Error", 0, JSON_OMITEMPTY) /* of a draft */ \
 	F(LIST, acl_source, sources, "Sources", 0, JSON_EMPTY_LIST)
 
 #define ACL_RIGHTS(F) \

@@ -68,7 +68,7 @@ function identitiesPart(old) {
 				t("For example: ", "例如：") + "web db:dc1,dc2"),
 			field(t("Node identities", "节点身份"), input("nodes", nodesOf(old).join(" ")),
 				t("For example: ", "例如：") + "host-1 host-2:dc2")), fault],
-		judge: (error) => patch(fault, error && notice("warning", error.message)),
+		judge: (error) => patch(fault, error && notice("warning", error)),
 		read: ({ services, nodes }) => ({
 			ServiceIdentities: pairs(services).map(([ServiceName, where]) =>
 				({ ServiceName, Datacenters: where?.split(",") })),
@@ -93,7 +93,7 @@ function lifePart(old) {
 }
 
 /* Returns an error of the server as the editor shows it, with its place if it has one. */
-function problemOf({ message }) {
+function problemOf(message) {
 	const place = /At (\d+):(\d+): (.*)/s.exec(message);
 	const word = /(Invalid [\w ]+): &acl\.\w+\{\w+:(".*"), Policy:(".*?")(?:, Intentions:(".*"))?/.exec(message);
 

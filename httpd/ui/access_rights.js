@@ -65,7 +65,7 @@ function verdict({ Allow, Rule, Source }, hasSources) {
 
 /*
  * Returns an element with a question about one right, and the rules in effect.
- * Its show(subject) asks the server, and returns its error or null.
+ * Its show(subject) asks the server, and returns the text of an error, if any.
  */
 export function rights({ hasSources = true, isInAddress = true } = {}) {
 	const first = (name) => isInAddress ? parameter(name) : "";
@@ -106,11 +106,11 @@ export function rights({ hasSources = true, isInAddress = true } = {}) {
 	}
 
 	async function show(fresh) {
-		const reply = await subjectAsk("rights", fresh).catch((failure) => failure);
-		const error = reply instanceof Error ? reply : null;
+		const reply = await subjectAsk("rights", fresh).catch((failure) => ({ Error: failure.message }));
+		const error = reply.Error;
 
 		subject = !error && fresh;
-		patch(rules, error ? notice("critical", error.message) : summary(reply, hasSources));
+		patch(rules, error ? notice("critical", error) : summary(reply, hasSources));
 		await explain();
 		return error;
 	}

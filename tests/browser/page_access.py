@@ -70,6 +70,7 @@ def policies(page):
                              (RULE.replace("key", "kee"), "will be ignored")):
         page.fill("Rules", rules)
         page.see(complaint, within=".editor-problem")
+    assert "illegal char" not in page.agent.logged()
     rules = RULE + '\nservice "<img class=injected>\\n\\"" { policy = "read", intentions = "deny" }\noperator = "read"'
     page.fill("Rules", rules)
     page.click("What would it allow?")

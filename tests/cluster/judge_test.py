@@ -343,7 +343,8 @@ def rights_are_explained():
     assert not ok(MASTER, "POST", path + "web", {"Rules": rule.replace("_prefix", "")})["Allow"]
     lacks("acl:read", token, "POST", "internal/acl/rights", draft)
     for bad, status in (({"Rules": "key {"}, 500), ({"Roles": [{"Name": "none"}]}, 500), ({"Rules": rule, **draft}, 500), ("{", 400)):
-        assert ask(MASTER, "POST", "internal/acl/rights", bad).status == status, bad
+        assert ask(MASTER, "POST", path, bad).status == status, bad
+    assert "Failed to parse" in ok(MASTER, "POST", "internal/acl/rights", {"Rules": "key {"}, at=CLIENT)["Error"]
     assert ask(MASTER, "POST", "internal/acl/rights?accessor=" + base.accessor, draft).status == 400
     asked = [{"Resource": "service", "Segment": name, "Access": "write"} for name in ("web", "db")]
     assert [row["Allow"] for row in ok(token, "POST", "internal/acl/authorize", asked)] == [True, False]
