@@ -21,6 +21,11 @@ export function grouped(items, key) {
 	return groups;
 }
 
+/* A check may spell the name of its node in another case. */
+export function nodeKey({ Node }) {
+	return Node.toLowerCase();
+}
+
 async function failingRead(signal) {
 	return (await Promise.all(["critical", "warning"]
 		.map((state) => get("health/state/" + state, signal)))).flat();

@@ -25,25 +25,25 @@ export function tally(states) {
 	return Object.entries(STATES).map(([state, word]) => {
 		const { length } = states.filter((other) => other === state);
 
-		return length > 0 && status(state, `${number(length)} ${word} `);
+		return length > 0 && status(state, [number(length), h("span.word", ` ${word} `)]);
 	});
 }
 
-/* Says in one line which check decides the state, unless all pass. */
+/* Shows the check that decides the state, unless all pass: with its age or, without `ages`, its instance. */
 export function cause(checks, ages) {
 	const state = stateOf(checks);
 
 	if (state === "passing")
 		return null;
 	const check = checks.find((other) => checkState(other) === state);
-	const since = ages?.since(check);
+	const lead = ages ? ages.since(check) && ago(ages.since(check)) : check.ServiceID;
 	const text = check.Output || check.Notes || check.Name;
 
 	return h("span", { title: `${check.Name}: ${text}` },
-		since && h("span.quiet", ago(since), " · "), text);
+		lead && h("span.quiet", lead, " · "), text);
 }
 
-export function checksCard(checks, ages) {
+export function checksCard(title, checks, ages) {
 	const row = (check) => [
 		status(checkState(check)),
 		[check.Name || check.CheckID, h("br"), h("small", check.CheckID)],
@@ -51,7 +51,7 @@ export function checksCard(checks, ages) {
 		[check.Output && h("pre", { tabindex: 0 }, check.Output), check.Notes && h("p", check.Notes)],
 	];
 
-	return card(t("Checks", "健康检查"), checks.length === 0 ?
+	return card(title, checks.length === 0 ?
 		empty(t("No checks, which counts as passing.", "没有健康检查，视为正常。")) :
 		h("div.checks", table([t("State", "状态"), t("Check", "检查"),
 			t("Changed", "变更时间"), t("Output", "输出")], checks.map(row))));
@@ -66,6 +66,11 @@ export function endpoint({ Address, Port }, node) {
 	return host.includes(":") ? `[${host}]:${Port}` : `${host}:${Port}`;
 }
 
+export function stateColumn(state) {
+	return { title: t("State", "状态"), width: "var(--state-width)",
+		cell: (row) => status(state(row), h("span.word", STATES[state(row)])) };
+}
+
 /* Returns the columns for rows of /v1/health/service, with `second` after the ID. */
 export function instanceColumns(second, ages) {
 	return [
@@ -75,7 +80,7 @@ export function instanceColumns(second, ages) {
 		{ title: t("Address", "地址"), width: "15%", isMinor: true,
 			cell: ({ Node, Service }) => h("code", endpoint(Service, Node)) },
 		{ title: t("Tags", "标签"), width: "15%", isMinor: true, cell: (row) => tags(row.Service.Tags) },
-		{ title: t("State", "状态"), width: "8.5rem", cell: (row) => status(stateOf(row.Checks)) },
+		stateColumn((row) => stateOf(row.Checks)),
 		{ title: t("Cause", "原因"), width: "32%", isMinor: true, cell: (row) => cause(row.Checks, ages) },
 	];
 }

@@ -112,7 +112,7 @@ export async function namesRead(prefix, separator = "", signal) {
 
 /* --- Writing. --- */
 
-function transaction(writes) {
+export function transaction(writes) {
 	return { method: "PUT", path: "txn", body: stringify(writes.map((KV) => ({ KV }))) };
 }
 

@@ -3,7 +3,7 @@ import { checkAges } from "./ages.js";
 import { get } from "./api.js";
 import { grouped } from "./catalog.js";
 import { h, patch } from "./dom.js";
-import { checksCard, instanceColumns, pairs } from "./health.js";
+import { checkState, checksCard, instanceColumns, pairs, tally } from "./health.js";
 import { list } from "./list.js";
 import { follow, poll } from "./live.js";
 import { membersRead } from "./nodes.js";
@@ -31,7 +31,7 @@ function tripsCard(name, coordinates) {
 	const own = coordinates.find((row) => row.Node === name);
 	const trips = coordinates.filter((row) => own && row !== own && row.Segment === own.Segment)
 		.map((row) => [1000 * distance(own.Coord, row.Coord), row.Node]).sort(([a], [b]) => a - b);
-	const trip = ([ms, node]) => [`${ms.toFixed(2)} ms · `, link(node, "nodes", node)];
+	const trip = ([ms, node]) => h("p", `${ms.toFixed(2)} ms · `, link(node, "nodes", node));
 
 	return card(t("Estimated round trips", "往返时间估算"), trips.length > 0 ? facts([
 		[t("Nearest", "最近"), trip(trips[0])],
@@ -46,6 +46,7 @@ function factsCard(node, member) {
 	const role = server || member?.isServer ? t("server", "服务器") : member && t("client", "客户端");
 
 	return card(null, facts([
+		[t("All checks", "全部检查"), node.Checks.length > 0 && h("div.total", tally(node.Checks.map(checkState)))],
 		[t("Address", "地址"), h("code", node.Address)],
 		...Object.entries(node.TaggedAddresses ?? {}).filter(([, address]) => address !== node.Address)
 			.map(([name, address]) => [name, h("code", address)]),
@@ -78,7 +79,7 @@ export default function ({ main, signal, path: [name] }) {
 			node === null && empty(t("This node is not in the catalog, or the token may not read it.",
 				"此节点不在目录中，或令牌无权读取。")),
 			node && [h("div.columns", factsCard(node, members.get(node.Node)), tripsCard(node.Node, coordinates)),
-				checksCard(own, ages)]);
+				checksCard(t("Checks of the node", "节点的健康检查"), own, ages)]);
 		instances.hidden = !node;
 		instances.show(node?.Services.map((service) =>
 			({ Node: node, Service: service, Checks: own.concat(checks.get(service.ID) ?? []) })) ?? []);

@@ -1,12 +1,12 @@
 /* The list of nodes. */
 import { get, remote } from "./api.js";
-import { catalogFollow, grouped } from "./catalog.js";
+import { catalogFollow, grouped, nodeKey } from "./catalog.js";
 import { h, patch } from "./dom.js";
-import { NO_MATCH, cause, filtered, pairs, stateFilter, stateOf, tally } from "./health.js";
+import { NO_MATCH, cause, filtered, pairs, stateColumn, stateFilter, stateOf, tally } from "./health.js";
 import { list } from "./list.js";
 import { follow } from "./live.js";
 import { count, number, t } from "./text.js";
-import { heading, link, search, status, tags } from "./widgets.js";
+import { heading, link, search, tags } from "./widgets.js";
 
 /* Returns { version, isServer } by node. An agent gossips only with the nodes of its datacenter. */
 export async function membersRead(signal) {
@@ -22,7 +22,7 @@ const COLUMNS = [
 	{ title: t("Address", "地址"), width: "14%", isMinor: true, cell: (row) => h("code", row.Address) },
 	{ title: t("Version", "版本"), width: "9%", isMinor: true, cell: (row) => row.version },
 	{ title: t("Instances", "实例"), width: "9%", isMinor: true, cell: (row) => number(row.instances) },
-	{ title: t("State", "状态"), width: "8.5rem", cell: (row) => status(row.state) },
+	stateColumn((row) => row.state),
 	{ title: t("Cause", "原因"), width: "32%", isMinor: true, cell: (row) => cause(row.checks) },
 ];
 
@@ -44,7 +44,7 @@ export default function ({ main, signal }) {
 		if (!nodes || !failing)
 			return;
 		const rows = filtered(nodes.map((node) => {
-			const checks = relevant(failing.get(node.Node));
+			const checks = relevant(failing.get(nodeKey(node)));
 
 			return { ...node, ...members.get(node.Node), checks, state: stateOf(checks),
 				instances: instances.get(node.Node)?.length ?? 0 };
@@ -65,7 +65,7 @@ export default function ({ main, signal }) {
 	});
 	catalogFollow(signal, (services, checks) => {
 		instances = grouped(services.flatMap((service) => service.Nodes), String);
-		failing = grouped(checks, (check) => check.Node);
+		failing = grouped(checks, nodeKey);
 		draw();
 	});
 }

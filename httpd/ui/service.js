@@ -51,7 +51,7 @@ function instanceView(main, signal, name, node, id) {
 
 		patch(main, heading(id, { actions: found && instanceButtons(found),
 			above: [link(t("Services", "服务"), "services"), link(name, "services", name)] }),
-		found ? [instanceFacts(found), checksCard(found.Checks, ages)] : instances && empty(t(
+		found ? [instanceFacts(found), checksCard(t("Checks", "健康检查"), found.Checks, ages)] : instances && empty(t(
 			"This instance is not registered, or the token may not read it.",
 			"此实例未注册，或令牌无权读取。")));
 	}

@@ -1,8 +1,9 @@
 /* The list of services. */
-import { catalogFollow, grouped } from "./catalog.js";
+import { catalogFollow, grouped, nodeKey } from "./catalog.js";
 import { h, patch } from "./dom.js";
 import { NO_MATCH, filtered, stateFilter, stateOf, tally, valueFilter } from "./health.js";
 import { list } from "./list.js";
+import { parameter } from "./place.js";
 import { count, t } from "./text.js";
 import { heading, link, search, tags } from "./widgets.js";
 
@@ -11,17 +12,27 @@ const NODES_NAMED = 3;
 /* Returns the services with `states`, one for each instance. */
 function rate(services, failing) {
 	const ofService = grouped(failing.filter((check) => check.ServiceID), (check) => check.ServiceName);
-	const ofNode = grouped(failing.filter((check) => !check.ServiceID), (check) => check.Node);
+	const ofNode = grouped(failing.filter((check) => !check.ServiceID), nodeKey);
 
 	return services.map((service) => {
-		const own = grouped(ofService.get(service.Name) ?? [], (check) => check.Node);
+		const own = grouped(ofService.get(service.Name) ?? [], nodeKey);
 
 		/* Each mention of a node takes the checks of one failing instance there. */
 		for (const [node, checks] of own)
 			own.set(node, [...grouped(checks, (check) => check.ServiceID).values()]);
-		return { ...service, states: service.Nodes.map((node) => own.has(node) || ofNode.has(node) ?
-			stateOf([...own.get(node)?.pop() ?? [], ...ofNode.get(node) ?? []]) : "passing") };
+		return { ...service, states: service.Nodes.map((Node) => {
+			const key = nodeKey({ Node });
+
+			return own.has(key) || ofNode.has(key) ?
+				stateOf([...own.get(key)?.pop() ?? [], ...ofNode.get(key) ?? []]) : "passing";
+		}) };
 	});
+}
+
+/* If a node is chosen, only its instances count. */
+function narrowed(services, node) {
+	return !node ? services : services.map((service) =>
+		({ ...service, states: service.states.filter((_, i) => service.Nodes[i] === node) }));
 }
 
 function nodesCell({ Nodes }) {
@@ -38,9 +49,9 @@ export default function ({ main, signal }) {
 	const table = list({ label: t("Services", "服务"), signal, key: (row) => row.Name,
 		columns: [
 			{ title: t("Service", "服务"), cell: (row) => link(row.Name, "services", row.Name) },
-			{ title: t("Instances", "实例"), cell: (row) => tally(row.states) },
-			{ title: t("Tags", "标签"), width: "22%", isMinor: true, cell: (row) => tags(row.Tags) },
-			{ title: t("Nodes", "节点"), width: "16%", isMinor: true, cell: nodesCell },
+			{ title: t("Instances", "实例"), width: "40%", cell: (row) => tally(row.states) },
+			{ title: t("Tags", "标签"), width: "20%", isMinor: true, cell: (row) => tags(row.Tags) },
+			{ title: t("Nodes", "节点"), width: "15%", isMinor: true, cell: nodesCell },
 		],
 		empty: () => services.length > 0 ? NO_MATCH : t(
 			"No services to show. A token needs service:read and node:read to see them.",
@@ -50,8 +61,10 @@ export default function ({ main, signal }) {
 	function draw() {
 		if (!services)
 			return;
-		const rows = filtered(services, { search: (row) => [row.Name, row.Tags, row.Nodes],
-			state: (row) => row.states, tag: (row) => row.Tags, node: (row) => row.Nodes });
+		const rows = filtered(narrowed(services, parameter("node")), {
+			search: (row) => [row.Name, row.Tags, row.Nodes],
+			state: (row) => row.states, tag: (row) => row.Tags, node: (row) => row.Nodes,
+		});
 		const states = rows.flatMap((row) => row.states);
 
 		patch(total, h("span", count(rows.length, "service", "个服务"), t(", ", "，"),

@@ -1,9 +1,8 @@
 /* The sessions of a node, and the keys that they have locked. */
 import { action, cli } from "./action.js";
-import { send } from "./api.js";
 import { grouped } from "./catalog.js";
 import { h } from "./dom.js";
-import { keyHref } from "./kv.js";
+import { entriesRead, isTidy, keyHref, operand, perform, transaction } from "./kv.js";
 import { stream } from "./live.js";
 import { t } from "./text.js";
 import { askingButton } from "./upkeep.js";
@@ -34,31 +33,22 @@ export function locksFollow(signal, redraw) {
 	return locks;
 }
 
-/* Returns the answer to a transaction as text, or throws why it was refused. */
-async function transact({ body }) {
-	const response = await send("txn", { method: "PUT", body, accept: [409] });
-
-	if (!response.ok)
-		throw new Error((await response.json()).Errors[0].What);
-	return response.text();
-}
-
-/* A release writes the key, so it repeats the value and the flags, whose 64 bits fit no number. */
+/* A release writes the key, so it must repeat the present value and flags. */
 async function release(Key, Session) {
-	const text = await transact({ body: [{ KV: { Verb: "get", Key } }] });
-	const { Value, ModifyIndex } = JSON.parse(text).Results[0].KV;
-	const [, flags] = text.match(/"Flags": ?(\d+)/);
-	const body = JSON.stringify([
-		{ KV: { Verb: "check-index", Key, Index: ModifyIndex } },
-		{ KV: { Verb: "unlock", Key, Session, Value, Flags: 0 } },
-	]).replace('"Flags":0', '"Flags":' + flags);
+	const [entry] = await entriesRead({ key: Key });
+
+	if (entry?.Session !== Session)
+		throw new Error(t("The session no longer holds this lock.", "此会话已不再持有该锁。"));
+	const { Value, Flags, ModifyIndex: Index } = entry;
 
 	action({ title: t("Release ", "释放 ") + Key, verb: t("Release", "释放"), isDangerous: true,
 		content: h("p", t("The value and the session stay. Another session can take the lock at once, " +
 			"even before the holder has noticed its loss.",
 		"值和会话保持不变。其他会话可以立即获得此锁，即使原持有者尚未察觉。")),
-		request: () => ({ method: "PUT", path: "txn", body }), run: transact,
-		command: () => cli("kv put", "-release", "-session=" + Session, "-flags=" + flags, "-base64", "--", Key, Value ?? ""),
+		request: () => transaction([{ Verb: "check-index", Key, Index }, { Verb: "unlock", Key, Session, Value, Flags }]),
+		run: perform,
+		command: () => isTidy(Key) &&
+			cli("kv put", "-release", "-session=" + Session, "-flags=" + Flags, "-base64", operand(Key), Value),
 		done: t("The lock is released.", "锁已释放。") });
 }
 
