@@ -83,7 +83,7 @@ def tree(page):
     page.click("Select tree/many/k001")
     page.see("499 selected")  # nor its folder, which would take it along
     page.fill("Search", "K49 many")
-    page.see("many/k499", "10 keys")
+    page.see("many/k499", "10 selected")
     page.click("Select all")
     page.gone("selected")
     page.click("Select all")
@@ -122,6 +122,7 @@ def odd_names(page):
     page.open("dc1/kv/odd/")
     for name in names:
         page.fill("Search", name)
+        page.see("1 key")
         page.click(name)
         page.fill("Value", name)
         save(page)
@@ -200,6 +201,18 @@ def transfer(page):
     assert [(entry["Key"], entry["Flags"]) for entry in entries(page, "bulk/c")] == [
         ("bulk/c/k1", FLAGS), ("bulk/c/k10", FLAGS)]
     assert stored(page, "bulk/b/") == values
+
+
+def halfway(page):
+    put(page, {f"half/a/{i:02}": b"old" for i in range(33)})
+    page.open("dc1/kv/half/a/")
+    page.see("33 keys")
+    page.click("Select all")
+    ask(page, "Move…")
+    page.fill("Into the folder", "half/b/")
+    put(page, {"half/a/32": b"newer"})
+    refused(page, "Move", "Stopped after 32 of 33")
+    assert (stored(page, "half/a/"), len(stored(page, "half/b/"))) == ({"32": b"newer"}, 32)
 
 
 def commands(page):
@@ -308,6 +321,7 @@ CASES = {
     "BOM, CRLF, binary values and flags survive an edit": exact_bytes,
     "a conflict loses neither version": conflict,
     "move and copy": transfer,
+    "a move stops at a key that has changed, and says so": halfway,
     "the commands that are shown do the same": commands,
     "export, import, and values as files": files,
     "history and rollback": history,
