@@ -599,6 +599,36 @@ acl_build(struct build *b)
 		: b->config->datacenter;
 }
 
+/* Gives the keys of ca_config the names that they have in the API
+ * (docs/consul/connect.md 1). */
+static void
+connect_build(struct config_keys *k)
+{
+	static const struct {
+		char in_file[24], in_api[24];
+	} names[] = {
+		{ "csr_max_concurrent", "CSRMaxConcurrent" },
+		{ "csr_max_per_second", "CSRMaxPerSecond" },
+		{ "intermediate_cert_ttl", "IntermediateCertTTL" },
+		{ "leaf_cert_ttl", "LeafCertTTL" },
+		{ "private_key", "PrivateKey" },
+		{ "private_key_bits", "PrivateKeyBits" },
+		{ "private_key_type", "PrivateKeyType" },
+		{ "root_cert", "RootCert" },
+		{ "rotation_period", "RotationPeriod" },
+	};
+
+	k->connect.enabled |= k->auto_encrypt.allow_tls;
+	for (size_t i = 0; i < k->connect.ca_config.count; i++) {
+		struct slice *key = &k->connect.ca_config.items[i].key;
+
+		for (size_t j = 0; j < sizeof(names) / sizeof(names[0]); j++)
+			if (slice_equal_fold(
+				*key, slice_of_text(names[j].in_file)))
+				*key = slice_of_text(names[j].in_api);
+	}
+}
+
 /* Adds the node's network segment, which is always the default one: "". */
 static void
 node_meta_build(struct build *b)
@@ -682,6 +712,7 @@ config_build(struct config_sources *sources, struct config *config,
 		names_build(&b);
 		roles_build(&b);
 		acl_build(&b);
+		connect_build(&config->keys);
 		clients_build(&b);
 		gossip_build(&b, &bind);
 		ports_build(&b);

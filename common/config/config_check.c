@@ -487,6 +487,7 @@ config_check(struct config_sources *sources, const struct config *config,
 		config_warn_bootstrap,
 		config_warn_scripts,
 		config_warn_filters,
+		config_warn_connect,
 		config_warn_auto_config,
 	};
 	struct check c = { sources, config, why };

@@ -26,6 +26,7 @@ enum err config_check_sizes(struct check *);
 enum err config_warn_bootstrap(struct check *);
 enum err config_warn_scripts(struct check *);
 enum err config_warn_filters(struct check *);
+enum err config_warn_connect(struct check *);
 enum err config_warn_auto_config(struct check *);
 
 #endif

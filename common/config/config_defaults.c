@@ -58,10 +58,10 @@ const char config_defaults[] =
     "\"metrics_prefix\":\"consul\",\"prometheus_retention_time\":\"0s\"},"
     "\"tls_min_version\":\"tls12\",\"ui_content_path\":\"/ui/\"}";
 
-/* Defaults of -dev. Consul also turns on gRPC and Connect, which are not built
- * yet. */
+/* Defaults of -dev. Consul also turns on gRPC, which is not built. */
 const char config_dev_defaults[] =
     "{\"bind_addr\":\"127.0.0.1\",\"disable_anonymous_signature\":true,"
+    "\"connect\":{\"enabled\":true},"
     "\"disable_keyring_file\":true,\"enable_debug\":true,"
     "\"gossip_lan\":{\"gossip_interval\":\"100ms\","
     "\"probe_interval\":\"100ms\",\"probe_timeout\":\"100ms\","

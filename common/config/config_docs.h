@@ -54,7 +54,7 @@
 	X("acl_token", APPLIED, IN(catalogd), "Old name of acl.tokens.default.") \
 	X("acl_ttl", RESTART, IN(catalogd), "Old name of acl.token_ttl.") \
 	X("addresses.dns", RESTART, IN(dnsd), "Addresses, separated by blanks, on which DNS is served; client_addr by default.") \
-	X("addresses.grpc", NOTHING, 0, "Addresses of gRPC. Not built yet.") \
+	X("addresses.grpc", NOTHING, 0, "Addresses of gRPC, whose port stays closed.") \
 	X("addresses.http", RESTART, IN(httpd), "Addresses, separated by blanks, on which HTTP is served: IP addresses, or unix:// and the path of a socket; client_addr by default.") \
 	X("addresses.https", RESTART, IN(httpd), "Addresses on which HTTPS is served, written as addresses.http. A Unix socket among them speaks plain HTTP.") \
 	X("advertise_addr", RESTART, ALL, "Address that other agents are told to use for this one; bind_addr by default. May be a template.") \
@@ -88,10 +88,10 @@
 	X("auto_config.intro_token_file", NOTHING, 0, "File with that token.") \
 	X("auto_config.ip_sans", NOTHING, 0, "More IP addresses of the agent's certificate.") \
 	X("auto_config.server_addresses", NOTHING, 0, "Servers to ask.") \
-	X("auto_encrypt.allow_tls", RESTART, ALL, "Servers hand out certificates to clients. Not built yet: true is refused.") \
-	X("auto_encrypt.dns_san", NOTHING, 0, "More DNS names of such a certificate.") \
-	X("auto_encrypt.ip_san", NOTHING, 0, "More IP addresses of such a certificate.") \
-	X("auto_encrypt.tls", RESTART, ALL, "Clients ask for a certificate. Not built yet: true is refused.") \
+	X("auto_encrypt.allow_tls", RESTART, ALL, "This server hands out certificates of Connect's authority to clients. Implies connect.enabled.") \
+	X("auto_encrypt.dns_san", RESTART, ALL, "More DNS names of such a certificate.") \
+	X("auto_encrypt.ip_san", RESTART, ALL, "More IP addresses of such a certificate.") \
+	X("auto_encrypt.tls", RESTART, ALL, "This client asks the servers for its certificate.") \
 	X("autopilot.cleanup_dead_servers", RESTART, IN(catalogd), "The leader removes servers that failed. Like all keys of autopilot, only the value that a new cluster begins with.") \
 	X("autopilot.disable_upgrade_migration", NOTHING, 0, "Enterprise only.") \
 	X("autopilot.last_contact_threshold", RESTART, IN(catalogd), "A server that has not heard from the leader for so long is unhealthy.") \
@@ -115,11 +115,11 @@
 	X("check_update_interval", RESTART, IN(healthd), "If only the output of a check changes, the catalog is updated no more often than this.") \
 	X("checks", APPLIED, IN(healthd), "Checks of the node, or of a service named by service_id; see CHECKS.") \
 	X("client_addr", RESTART, IN(httpd) | IN(dnsd), "Addresses, separated by blanks, on which clients are served: HTTP and DNS. May be a template. :: serves IPv4 as well, unless IPv4 addresses are listed, too.") \
-	X("config_entries.bootstrap", NOTHING, 0, "Config entries to begin with. Not built yet: refused.") \
-	X("connect.ca_config", NOTHING, 0, "Settings of the mesh's certificate authority. Not built yet, like all keys of connect.") \
-	X("connect.ca_provider", NOTHING, 0, "Provider of the mesh's certificate authority.") \
-	X("connect.enable_mesh_gateway_wan_federation", NOTHING, 0, "Join datacenters through mesh gateways.") \
-	X("connect.enabled", RESTART, ALL, "The service mesh. Not built yet: true is refused.") \
+	X("config_entries.bootstrap", RESTART, IN(catalogd), "Configuration entries that a new leader of the primary datacenter writes, unless they exist.") \
+	X("connect.ca_config", RESTART, IN(catalogd), "First settings of the certificate authority: cluster_id, leaf_cert_ttl, intermediate_cert_ttl, rotation_period, private_key, root_cert, private_key_type, private_key_bits, csr_max_per_second, csr_max_concurrent. Once the authority exists, only connect ca set-config changes them.") \
+	X("connect.ca_provider", RESTART, IN(catalogd), "Provider of the certificate authority: consul. With Connect on, a server refuses vault and aws-pca.") \
+	X("connect.enable_mesh_gateway_wan_federation", NOTHING, 0, "Join datacenters through mesh gateways. Not built yet: true is refused.") \
+	X("connect.enabled", RESTART, ALL, "Run the certificate authority of Connect, the service mesh. Each server needs this key; -dev sets it.") \
 	X("connect.test_ca_leaf_root_change_spread", NOTHING, 0, "For tests only.") \
 	X("consul.coordinate.update_batch_size", NOTHING, 0, "Fixed, like all keys of consul.") \
 	X("consul.coordinate.update_max_batches", NOTHING, 0, "Fixed.") \
@@ -162,7 +162,7 @@
 	X("domain", RESTART, IN(dnsd) | IN(httpd), "Domain that DNS answers for.") \
 	X("enable_acl_replication", RESTART, IN(catalogd), "Old name of acl.enable_token_replication.") \
 	X("enable_agent_tls_for_checks", APPLIED, IN(healthd), "HTTP and gRPC checks use the agent's authorities, certificate and versions of TLS, and expect the name server_name.") \
-	X("enable_central_service_config", NOTHING, 0, "Services take defaults from config entries. Not built yet: true is refused.") \
+	X("enable_central_service_config", RESTART, IN(healthd), "Proxies and gateways of this agent take defaults from configuration entries.") \
 	X("enable_debug", RESTART, IN(httpd), "Serve profiles of the process.") \
 	X("enable_local_script_checks", RESTART, IN(healthd), "Allow checks that run commands if they come from configuration files.") \
 	X("enable_script_checks", RESTART, IN(healthd), "Allow checks that run commands, wherever they come from. Dangerous without access control.") \
@@ -220,7 +220,7 @@
 	X("ports.dns", RESTART, IN(dnsd), "Port of DNS; -1 is off, as for the others.") \
 	X("ports.expose_max_port", NOTHING, 0, "Ports of exposed checks of the mesh.") \
 	X("ports.expose_min_port", NOTHING, 0, "Ports of exposed checks of the mesh.") \
-	X("ports.grpc", NOTHING, 0, "Port of gRPC. Not built yet: refused.") \
+	X("ports.grpc", NOTHING, 0, "Port of xDS for Envoy. Not built: the port stays closed, and a warning says so.") \
 	X("ports.http", RESTART, IN(httpd), "Port of HTTP.") \
 	X("ports.https", RESTART, IN(httpd), "Port of HTTPS, by convention 8501.") \
 	X("ports.proxy_max_port", NOTHING, 0, "Ports of managed proxies, which Consul no longer has.") \

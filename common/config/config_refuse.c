@@ -9,7 +9,6 @@
 enum when {
 	IF_TRUE,
 	IF_GIVEN, /* and not empty */
-	IF_POSITIVE,
 	IF_ONE_OR_TWO,
 	IF_PROVIDER, /* a list has an element "provider=..." */
 };
@@ -22,13 +21,8 @@ static const struct {
 	{ "auto_config.authorization.enabled", IF_TRUE,
 	    "automatic configuration" },
 	{ "auto_config.enabled", IF_TRUE, "automatic configuration" },
-	{ "auto_encrypt.allow_tls", IF_TRUE,
-	    "certificates from the CA of Connect" },
-	{ "auto_encrypt.tls", IF_TRUE, "certificates from the CA of Connect" },
-	{ "config_entries.bootstrap", IF_GIVEN, "config entries" },
-	{ "connect.enabled", IF_TRUE, "Connect, the service mesh" },
-	{ "enable_central_service_config", IF_TRUE, "config entries" },
-	{ "ports.grpc", IF_POSITIVE, "gRPC" },
+	{ "connect.enable_mesh_gateway_wan_federation", IF_TRUE,
+	    "federation through mesh gateways" },
 	{ "primary_gateways", IF_GIVEN, "federation through mesh gateways" },
 	{ "raft_protocol", IF_ONE_OR_TWO, "an old version of Raft's protocol" },
 	{ "retry_join", IF_PROVIDER, "cloud auto-join (provider=...)" },
@@ -71,8 +65,6 @@ asks(const struct json *value, enum when when)
 	case IF_GIVEN:
 		return (value->kind == JSON_STRING ? value->text.size > 0
 						   : value->count > 0);
-	case IF_POSITIVE:
-		return (number_of(value) > 0);
 	case IF_ONE_OR_TWO:
 		return (number_of(value) == 1 || number_of(value) == 2);
 	case IF_PROVIDER:

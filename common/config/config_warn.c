@@ -73,6 +73,26 @@ config_warn_filters(struct check *c)
 }
 
 enum err
+config_warn_connect(struct check *c)
+{
+	const struct config_keys *k = &c->config->keys;
+
+	if (k->ports.grpc > 0)
+		config_sources_warn(c->sources,
+		    "ports.grpc: port %lld stays closed, because proconsul "
+		    "does not serve xDS to Envoy",
+		    (long long)k->ports.grpc);
+	if (k->auto_encrypt.allow_tls && !k->verify_incoming &&
+	    !k->verify_incoming_rpc)
+		config_sources_warn(c->sources,
+		    "if auto_encrypt.allow_tls is turned on, either "
+		    "verify_incoming or verify_incoming_rpc should be enabled. "
+		    "It is necessary to turn it off during a migration to TLS, "
+		    "but it should definitely be turned on afterwards.");
+	return (ERR_OK);
+}
+
+enum err
 config_warn_auto_config(struct check *c)
 {
 	static const char *const names[] = { "auto_config.ip_sans",

@@ -437,7 +437,8 @@ test_refused(void)
 		{ "-server=false -hcl=auto_config{enabled=true}"
 		  "verify_outgoing=true",
 		    "auto_config.enabled" },
-		{ "-grpc-port=8502", "ports.grpc" },
+		{ "-hcl=connect{enable_mesh_gateway_wan_federation=true}",
+		    "connect.enable_mesh_gateway_wan_federation" },
 	};
 	struct buf why = { 0 };
 	struct config *c;
