@@ -83,6 +83,7 @@ struct catalogd {
 	struct servers servers;
 	struct router router;
 	struct leader leader;
+	struct ca *ca; /* owned; NULL unless this is a server with Connect */
 	struct logins logins;
 	struct lock_delays lock_delays;
 	TAILQ_HEAD(, lock_wait) lock_waits; /* on_kvs.c */

@@ -25,8 +25,12 @@ enum fsm_type {
 	FSM_TXN = 8,
 	FSM_AUTOPILOT = 9,
 	FSM_ACL_BOOTSTRAP = 11,
-	FSM_INDEX = 16,	   /* only in snapshots */
-	FSM_CHUNKING = 29, /* only in snapshots */
+	FSM_CA = 13,	      /* in snapshots, a root */
+	FSM_CA_PROVIDER = 14, /* only in snapshots */
+	FSM_CA_CONFIG = 15,   /* only in snapshots */
+	FSM_INDEX = 16,	      /* only in snapshots */
+	FSM_CA_LEAF = 21,     /* with FSM_IGNORE_UNKNOWN; changes nothing */
+	FSM_CHUNKING = 29,    /* only in snapshots */
 	FSM_FEDERATION = 30,
 	FSM_EVENT = 100, /* ours, so always with FSM_IGNORE_UNKNOWN */
 };

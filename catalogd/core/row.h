@@ -19,6 +19,7 @@
 
 #include "common/base/arena.h"
 #include "common/data/acl_types.h"
+#include "common/data/ca_types.h"
 #include "common/data/local_types.h"
 
 enum table {
@@ -29,6 +30,7 @@ enum table {
 	TABLE_TOMBSTONES,
 	TABLE_SESSIONS,
 	TABLE_COORDINATES,
+	TABLE_CA,
 	TABLE_QUERIES,
 	TABLE_AUTOPILOT,  /* one row at most */
 	TABLE_ACL_TOKENS, /* these five as in enum acl_kind */
@@ -119,6 +121,18 @@ struct coordinate_row {
 	struct slice coord; /* encoded vivaldi_coord */
 };
 
+/* A part of Connect's CA. The row is wiped when it is freed. */
+struct ca_row {
+	struct row row;
+	size_t size;  /* of the allocation */
+	uint8_t type; /* of its record in snapshots */
+	union ca_object {
+		struct ca_root root;
+		struct ca_provider_state provider;
+		struct ca_configuration config;
+	} object;
+};
+
 /* Prepared queries: docs/consul/semantics.md 12. */
 struct query_row {
 	struct row row;
@@ -185,6 +199,7 @@ struct row *row_of_kv(const struct dir_entry *);
 struct row *row_of_tombstone(struct slice key, uint64_t index);
 struct row *row_of_session(const struct session *);
 struct row *row_of_coordinate(const struct coordinate_row *);
+struct row *row_of_ca(uint8_t type, const void *object, struct slice key);
 struct row *row_of_query(const struct prepared_query *);
 struct row *row_of_autopilot(const struct autopilot_config *);
 struct row *row_of_acl(
@@ -221,6 +236,7 @@ row_is_acl(const struct row *row)
 #define KV_OF(r)	       (&ROW_AS(kv_row, r, KV)->entry)
 #define TOMBSTONE_OF(r)	       ROW_AS(tombstone_row, r, TOMBSTONES)
 #define SESSION_OF(r)	       (&ROW_AS(session_row, r, SESSIONS)->session)
+#define CA_OF(r)	       ROW_AS(ca_row, r, CA)
 #define COORDINATE_OF(r)       ROW_AS(coordinate_row, r, COORDINATES)
 #define QUERY_OF(r)	       (&ROW_AS(query_row, r, QUERIES)->query)
 #define AUTOPILOT_OF(r)	       (&ROW_AS(autopilot_row, r, AUTOPILOT)->config)

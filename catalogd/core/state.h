@@ -46,6 +46,7 @@ enum order {
 	ORDER_SESSIONS,		  /* UUID */
 	ORDER_SESSIONS_BY_NODE,	  /* node, id */
 	ORDER_COORDINATES,	  /* node, segment */
+	ORDER_CA,		  /* type of the record, id */
 	ORDER_QUERIES,		  /* UUID */
 	ORDER_QUERIES_BY_NAME,	  /* NUL, name; only those that have one */
 	ORDER_QUERIES_BY_PREFIX,  /* NUL, name; only templates */

@@ -114,53 +114,6 @@
 	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
 	F(INC, write_request, write, "", 0, 0)
 
-#define CA_CONFIGURATION(F) \
-	F(STR, _, cluster_id, "ClusterID", 0, 0) \
-	F(MAP_ANY, _, config, "Config", 0, 0) \
-	F(BOOL, _, force_without_cross_signing, "ForceWithoutCrossSigning", 0, 0) \
-	F(STR, _, provider, "Provider", 0, 0) \
-	F(MAP_STR, _, state, "State", 0, 0) \
-	F(INC, raft_index, indexes, "", 0, 0)
-
-#define CA_CONSUL_PROVIDER_STATE(F) \
-	F(STR, _, id, "ID", NAME_BYTES_MAX, 0) \
-	F(STR, _, intermediate_cert, "IntermediateCert", 0, 0) \
-	F(STR, _, private_key, "PrivateKey", 0, 0) \
-	F(STR, _, root_cert, "RootCert", 0, 0) \
-	F(INC, raft_index, indexes, "", 0, 0)
-
-#define CA_LEAF_REQUEST(F) \
-	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
-	F(STR, _, op, "Op", NAME_BYTES_MAX, 0) \
-	F(INC, write_request, write, "", 0, 0)
-
-#define CA_REQUEST(F) \
-	F(PTR, ca_configuration, config, "Config", 0, 0) \
-	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
-	F(U64, _, index, "Index", 0, 0) \
-	F(STR, _, op, "Op", NAME_BYTES_MAX, 0) \
-	F(PTR, ca_consul_provider_state, provider_state, "ProviderState", 0, 0) \
-	F(LIST, ca_root, roots, "Roots", 0, 0) \
-	F(INC, write_request, write, "", 0, 0)
-
-#define CA_ROOT(F) \
-	F(BOOL, _, active, "Active", 0, 0) \
-	F(STR, _, external_trust_domain, "ExternalTrustDomain", 0, 0) \
-	F(STR, _, id, "ID", NAME_BYTES_MAX, 0) \
-	F(STRS, _, intermediate_certs, "IntermediateCerts", 0, 0) \
-	F(STR, _, name, "Name", NAME_BYTES_MAX, 0) \
-	F(TIME, _, not_after, "NotAfter", 0, 0) \
-	F(TIME, _, not_before, "NotBefore", 0, 0) \
-	F(INT, _, private_key_bits, "PrivateKeyBits", 0, 0) \
-	F(STR, _, private_key_type, "PrivateKeyType", 0, 0) \
-	F(STR, _, root_cert, "RootCert", 0, 0) \
-	F(TIME, _, rotated_out_at, "RotatedOutAt", 0, 0) \
-	F(U64, _, serial_number, "SerialNumber", 0, 0) \
-	F(STR, _, signing_cert, "SigningCert", 0, 0) \
-	F(STR, _, signing_key, "SigningKey", 0, 0) \
-	F(STR, _, signing_key_id, "SigningKeyID", 0, 0) \
-	F(INC, raft_index, indexes, "", 0, 0)
-
 #define CHECK_SERVICE_NODE(F) \
 	F(PTR, node, node, "Node", 0, 0) \
 	F(PTR, node_service, service, "Service", 0, 0) \
@@ -957,11 +910,6 @@
 	X(append_entries_response, APPEND_ENTRIES_RESPONSE, "AppendEntriesResponse") \
 	X(autopilot_config, AUTOPILOT_CONFIG, "AutopilotConfig") \
 	X(autopilot_set_config_request, AUTOPILOT_SET_CONFIG_REQUEST, "AutopilotSetConfigRequest") \
-	X(ca_configuration, CA_CONFIGURATION, "CAConfiguration") \
-	X(ca_consul_provider_state, CA_CONSUL_PROVIDER_STATE, "CAConsulProviderState") \
-	X(ca_leaf_request, CA_LEAF_REQUEST, "CALeafRequest") \
-	X(ca_request, CA_REQUEST, "CARequest") \
-	X(ca_root, CA_ROOT, "CARoot") \
 	X(check_service_node, CHECK_SERVICE_NODE, "CheckServiceNode") \
 	X(check_type, CHECK_TYPE, "CheckType") \
 	X(query_source, QUERY_SOURCE, "QuerySource") \

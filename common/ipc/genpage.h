@@ -38,6 +38,7 @@ enum gen_kind {
 	GEN_CHECKS_TABLE,
 	GEN_SESSIONS_TABLE,
 	GEN_COORDINATES_TABLE,
+	GEN_CA,		   /* the roots and the configuration of Connect's CA */
 	GEN_LEADER,	   /* who leads, or that nobody does */
 	GEN_QUERIES_TABLE, /* prepared queries */
 	/* These two take no key, and share their buckets with nothing. */

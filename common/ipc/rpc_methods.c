@@ -33,6 +33,7 @@ const struct acl_methods acl_methods[ACL_KIND_COUNT] = {
 #define STRUCT(name, rows, go_name) LINE_OF(name) rows(FIELD)
 static const char tables_text[] = METHODS(METHOD) RPC_MAP_TYPES(STRUCT)
     "bare\n" RPC_BARE_TYPES(STRUCT) "local\n" LOCAL_TYPES(STRUCT)
+    "ca\n" CA_TYPES(STRUCT)
     "changes\n" CHANGE_TYPES(STRUCT)
     "acl\n" ACL_TYPES(STRUCT);
 /* clang-format on */

@@ -1,0 +1,61 @@
+/*
+ * Reads and writes the parts of certificates and signing requests that Connect
+ * uses. No signature is made or checked here (common/tls/pki.h).
+ *
+ * A stranger's request is read only by this code, and never by libcrypto.
+ *
+ * Source  RFC 5280 4, RFC 2986 4, RFC 7468; docs/consul/connect.md 2.3
+ * Tests   tests/common/x509_test.c, tests/fuzz/x509_fuzz.c
+ */
+#ifndef COMMON_X509_H
+#define COMMON_X509_H
+
+#include "type.h"
+
+#define X509_CERTIFICATE "CERTIFICATE" /* labels of PEM */
+#define X509_REQUEST	 "CERTIFICATE REQUEST"
+
+enum x509_role {
+	X509_LEAF,
+	X509_INTERMEDIATE, /* may sign only leaves */
+	X509_AUTHORITY,
+};
+
+struct x509 {
+	struct slice der;	 /* all of it, after reading */
+	struct slice subject;	 /* DER */
+	struct slice public_key; /* DER */
+	bool is_rsa;		 /* or else EC */
+	int key_bits;
+	struct slice_list dns_names;
+	struct slice_list addresses; /* of 4 or 16 bytes */
+	struct slice_list uris;
+	enum x509_role role;
+	struct slice key_id;
+	/* Only in certificates. */
+	uint64_t serial; /* its lowest bits */
+	struct wall not_before;
+	struct wall not_after;
+};
+
+/* Read the first block of a PEM text. ERR_INVALID, with the cause appended to
+ * *why. */
+MUST_CHECK enum err x509_read(
+    struct slice pem, struct arena *, struct x509 *, struct buf *why);
+MUST_CHECK enum err x509_read_request(
+    struct slice pem, struct arena *, struct x509 *, struct buf *why);
+
+/* Return the DER of a subject, and of the part that is to be signed. */
+struct slice x509_subject(struct slice common_name, struct arena *);
+struct slice x509_body(
+    const struct x509 *, const struct x509 *issuer, struct arena *);
+struct slice x509_request_body(const struct x509 *, struct arena *);
+/* Returns the DER of a body with its signature by SHA-256. */
+struct slice x509_signed(
+    struct slice body, bool is_rsa, struct slice signature, struct arena *);
+
+struct slice x509_pem(const char *label, struct slice der, struct arena *);
+/* Returns bytes as "0a:1b:2c". */
+struct slice x509_hex(struct slice, struct arena *);
+
+#endif
