@@ -42,6 +42,8 @@ enum put {
 	PUT_CHECKS,
 	PUT_SERVICES,
 	PUT_WATCHES,
+	PUT_ENTRIES,
+	PUT_CA_CONFIG,
 };
 
 struct row {
@@ -118,10 +120,10 @@ static const struct row rows[] = {
 	{ "IntroTokenFile", PUT_FIXED, .text = "\"\"" },
 	{ "ServerAddresses", PUT_FIXED, .text = "[]" },
 	{ .kind = PUT_CLOSE },
-	{ "AutoEncryptAllowTLS", PUT_FIXED, .text = "false" },
-	{ "AutoEncryptDNSSAN", PUT_FIXED, .text = "[]" },
-	{ "AutoEncryptIPSAN", PUT_FIXED, .text = "[]" },
-	{ "AutoEncryptTLS", PUT_FIXED, .text = "false" },
+	{ "AutoEncryptAllowTLS", PUT_BOOL, AT(keys.auto_encrypt.allow_tls) },
+	{ "AutoEncryptDNSSAN", PUT_STRS, AT(keys.auto_encrypt.dns_san) },
+	{ "AutoEncryptIPSAN", PUT_STRS, AT(keys.auto_encrypt.ip_san) },
+	{ "AutoEncryptTLS", PUT_BOOL, AT(keys.auto_encrypt.tls) },
 	{ "AutopilotCleanupDeadServers", PUT_BOOL, AT(keys.autopilot.cleanup_dead_servers) },
 	{ "AutopilotDisableUpgradeMigration", PUT_BOOL, AT(keys.autopilot.disable_upgrade_migration) },
 	{ "AutopilotLastContactThreshold", PUT_DURATION, AT(keys.autopilot.last_contact_threshold) },
@@ -146,10 +148,10 @@ static const struct row rows[] = {
 	{ "CheckUpdateInterval", PUT_DURATION, AT(keys.check_update_interval) },
 	{ "Checks", PUT_CHECKS },
 	{ "ClientAddrs", PUT_ADDRESSES, AT(client_addresses) },
-	{ "ConfigEntryBootstrap", PUT_FIXED, .text = "[]" },
-	{ "ConnectCAConfig", PUT_FIXED, .text = "{}" },
-	{ "ConnectCAProvider", PUT_FIXED, .text = "\"\"" },
-	{ "ConnectEnabled", PUT_FIXED, .text = "false" },
+	{ "ConfigEntryBootstrap", PUT_ENTRIES },
+	{ "ConnectCAConfig", PUT_CA_CONFIG },
+	{ "ConnectCAProvider", PUT_STR, AT(keys.connect.ca_provider) },
+	{ "ConnectEnabled", PUT_BOOL, AT(keys.connect.enabled) },
 	{ "ConnectMeshGatewayWANFederationEnabled", PUT_FIXED, .text = "false" },
 	{ "ConnectSidecarMaxPort", PUT_INT, AT(keys.ports.sidecar_max_port) },
 	{ "ConnectSidecarMinPort", PUT_INT, AT(keys.ports.sidecar_min_port) },
@@ -567,6 +569,21 @@ put_ciphers(struct buf *out, struct slice names)
 }
 
 static void
+put_definitions(struct buf *out, const struct row *row, const struct config *c)
+{
+	if (row->kind == PUT_CHECKS)
+		debug_checks_put(c, out);
+	else if (row->kind == PUT_SERVICES)
+		debug_services_put(c, out);
+	else if (row->kind == PUT_WATCHES)
+		debug_blanks_put(c->keys.watches.count, out);
+	else if (row->kind == PUT_ENTRIES)
+		debug_blanks_put(c->keys.config_entries.bootstrap.count, out);
+	else
+		debug_ca_config_put(c, out);
+}
+
+static void
 put_value(struct buf *out, const struct row *row, const struct config *c)
 {
 	const void *at = (const uint8_t *)c + row->at;
@@ -612,13 +629,11 @@ put_value(struct buf *out, const struct row *row, const struct config *c)
 		put_map(out, at, row->kind == PUT_DURATIONS);
 		break;
 	case PUT_CHECKS:
-		debug_checks_put(c, out);
-		break;
 	case PUT_SERVICES:
-		debug_services_put(c, out);
-		break;
 	case PUT_WATCHES:
-		debug_watches_put(c, out);
+	case PUT_ENTRIES:
+	case PUT_CA_CONFIG:
+		put_definitions(out, row, c);
 		break;
 	case PUT_ADDRESSES:
 	case PUT_HTTP_LISTENERS:

@@ -14,9 +14,12 @@
 /* Append a JSON object. */
 void debug_config_put(const struct config *, struct buf *out);
 /* Append the services or checks that the configuration defines, with defaults
- * filled in. A watch is `{}`, since its handler may hold credentials. */
+ * filled in. */
 void debug_services_put(const struct config *, struct buf *out);
 void debug_checks_put(const struct config *, struct buf *out);
-void debug_watches_put(const struct config *, struct buf *out);
+/* Append a list of `{}`: for watches and configuration entries, which may hold
+ * credentials under any name. */
+void debug_blanks_put(size_t count, struct buf *out);
+void debug_ca_config_put(const struct config *, struct buf *out);
 
 #endif

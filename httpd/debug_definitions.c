@@ -2,6 +2,7 @@
  * DebugConfig; see debug_config.h. */
 #include "debug_config.h"
 #include "common/data/json.h"
+#include "common/data/secret.h"
 
 /* Returns the definition with Consul's defaults filled in. */
 static struct service_definition
@@ -59,10 +60,29 @@ debug_checks_put(const struct config *c, struct buf *out)
 }
 
 void
-debug_watches_put(const struct config *c, struct buf *out)
+debug_blanks_put(size_t count, struct buf *out)
 {
 	buf_put_u8(out, '[');
-	for (size_t i = 0; i < c->keys.watches.count; i++)
+	for (size_t i = 0; i < count; i++)
 		buf_put_text(out, i == 0 ? "{}" : ",{}");
 	buf_put_u8(out, ']');
+}
+
+void
+debug_ca_config_put(const struct config *c, struct buf *out)
+{
+	const struct pair_list *map = &c->keys.connect.ca_config;
+
+	buf_put_u8(out, '{');
+	for (size_t i = 0; i < map->count; i++) {
+		if (i > 0)
+			buf_put_u8(out, ',');
+		json_put_text(out, map->items[i].key);
+		buf_put_u8(out, ':');
+		if (secret_is_named(map->items[i].key))
+			json_put_text(out, SLICE(SECRET_HIDDEN));
+		else
+			json_put_any(out, map->items[i].value);
+	}
+	buf_put_u8(out, '}');
 }

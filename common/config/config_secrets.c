@@ -6,7 +6,7 @@
 
 #define DEPTH_MAX (4 * JSON_DEPTH_MAX) /* blocks of HCL add levels */
 
-/* Returns whether the texts in this member are tokens of another daemon. `top`
+/* Returns whether the texts in this member are secrets of another daemon. `top`
  * is the key of the file under which the member stands. */
 static bool
 is_withheld(struct slice top, struct slice key, enum daemon_id id)
@@ -15,6 +15,11 @@ is_withheld(struct slice top, struct slice key, enum daemon_id id)
 		return (id != DAEMON_catalogd &&
 			(slice_is(key, "tokens") ||
 			    slice_ends_with(key, SLICE("_token"))));
+	if (slice_is(top, "connect"))
+		return (id != DAEMON_catalogd &&
+			(slice_equal_fold(key, SLICE("private_key")) ||
+			    slice_equal_fold(key, SLICE("PrivateKey")) ||
+			    slice_equal_fold(key, SLICE("token"))));
 	if (slice_is(top, "services") || slice_is(top, "checks") ||
 	    slice_is(top, "watches"))
 		return (id != DAEMON_healthd &&

@@ -1,10 +1,11 @@
 /*
- * Keeps the tokens of the configuration from the daemons that do not use them.
+ * Keeps the secrets of the configuration from the daemons that do not use them.
  *
- * The agent's tokens are for catalogd, and those of services, checks and
- * watches for healthd. Other daemons get a stand-in for each, which changes
- * when the token does, so that a reload can report it. A file that mentions
- * tokens travels as a tree, which also leaves its comments behind.
+ * The agent's tokens and the private key of Connect's authority are for
+ * catalogd, and the tokens of services, checks and watches for healthd. Other
+ * daemons get a stand-in for each, which changes when the secret does, so that
+ * a reload can report it. A file that mentions tokens or ca_config travels as a
+ * tree, which also leaves its comments behind.
  *
  * Tests  tests/common/config_secrets_test.c
  */

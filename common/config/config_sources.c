@@ -270,7 +270,7 @@ copy_put(struct buf *copy, struct slice part)
 	buf_put_slice(copy, part);
 }
 
-/* Appends a file to the copy: its path and text or, if it may hold tokens, an
+/* Appends a file to the copy: its path and text or, if it may hold secrets, an
  * empty path and its tree. */
 static enum err
 copy_add(struct config_sources *s, const char *path, const char *format,
@@ -280,7 +280,8 @@ copy_add(struct config_sources *s, const char *path, const char *format,
 	enum err err;
 
 	if (s->copy_for == DAEMON_COUNT ||
-	    strcasestr(buf_text(text), "token") == NULL) {
+	    (strcasestr(buf_text(text), "token") == NULL &&
+		strcasestr(buf_text(text), "ca_config") == NULL)) {
 		copy_put(s->copy_to, slice_of_text(path));
 		copy_put(s->copy_to, buf_slice(text));
 		return (ERR_OK);

@@ -56,6 +56,16 @@ test_each_daemon_gets_its_own(void)
 }
 
 static void
+test_only_catalogd_gets_the_key_of_the_ca(void)
+{
+	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++) {
+		config_free(load_as(
+		    id, "connect { ca_config { private_key = \"SECRET\" } }"));
+		CHECK(copy_has("SECRET") == (id == DAEMON_catalogd));
+	}
+}
+
+static void
 test_a_tree_says_what_its_file_does(void)
 {
 	struct config *file = load_as(DAEMON_COUNT, HEALTH);
@@ -97,6 +107,7 @@ int
 main(void)
 {
 	RUN(test_each_daemon_gets_its_own);
+	RUN(test_only_catalogd_gets_the_key_of_the_ca);
 	RUN(test_a_tree_says_what_its_file_does);
 	RUN(test_old_spellings);
 	RUN(test_new_spellings_win);
