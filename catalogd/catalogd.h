@@ -94,6 +94,7 @@ struct catalogd {
 	struct replication replication;
 	struct autopilot autopilot;
 	struct agent_tokens tokens;
+	struct auto_encrypt *auto_encrypt; /* owned; NULL if it is off */
 	struct pending_coordinates coordinates;
 	struct snapshot *snapshot; /* owned; being sent to raftd */
 	uint64_t snapshot_index;

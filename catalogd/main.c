@@ -117,6 +117,7 @@ static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_Agent_Stats] = on_agent_stats,
 	[METHOD_Agent_Metrics] = on_status_ping, /* only the rule matters */
 	[METHOD_Agent_Host] = on_status_ping,
+	[METHOD_Agent_Profile] = on_status_ping,
 	[METHOD_Agent_Monitor] = on_agent_monitor,
 	[METHOD_Agent_SetToken] = on_set_token,
 	[METHOD_Agent_HealthStats] = on_routed,

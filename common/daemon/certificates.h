@@ -15,6 +15,7 @@
 #include <ev.h>
 
 #include "common/config/config.h"
+#include "common/data/local_types.h"
 
 struct daemon;
 
@@ -23,6 +24,9 @@ struct certificates {
 	uint64_t paths;	 /* hash of their paths */
 	uint64_t seen;	 /* hash of the last reading, or of its error */
 	bool is_settled; /* that reading was applied or reported */
+	struct edge_issued issued;
+	struct arena arena; /* of `issued` */
+	struct buf merged;  /* like `copy`, with what was issued */
 	bool is_started;
 	bool has_reader;
 	ev_timer look;
@@ -34,5 +38,7 @@ struct certificates {
  * The first call must come before privsep_drop(). */
 MUST_CHECK bool certificates_load(
     struct daemon *, const struct config *, struct buf *why);
+/* Use what auto_encrypt has obtained, together with the files. */
+void certificates_issued(struct daemon *, const struct edge_issued *);
 
 #endif

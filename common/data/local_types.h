@@ -364,6 +364,15 @@
 	F(BYTES, _, body, "Body", PEER_BODY_BYTES_MAX, 0) /* encoded request */ \
 	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) /* of that server; "": ours */
 
+/* Edge.Issued: what auto_encrypt adds to the agent's files of TLS, in PEM. A
+ * server has only the roots. */
+#define EDGE_ISSUED(F) \
+	F(STR, _, certificate, "Certificate", 0, 0) \
+	F(STR, _, key, "Key", 0, 0) \
+	F(STR, _, authorities, "Authorities", 0, 0) /* the servers' ca_file */ \
+	F(STR, _, connect_roots, "ConnectRoots", 0, 0) \
+	F(BOOL, _, verify_server_hostname, "VerifyServerHostname", 0, 0)
+
 /* Peer.Exchange: send a request to the identity provider of an auth method.
  * The reply is all that arrives until the provider closes the connection. */
 #define PEER_EXCHANGE(F) \
@@ -515,6 +524,7 @@
 	X(service_summaries, SERVICE_SUMMARIES, "IndexedCheckServiceNodes") \
 	X(reload_change, RELOAD_CHANGE, "ReloadChange") \
 	X(reload_report, RELOAD_REPORT, "ReloadReport") \
+	X(edge_issued, EDGE_ISSUED, "EdgeIssued") \
 	X(edge_monitor, EDGE_MONITOR, "EdgeMonitor") \
 	X(edge_log_line, EDGE_LOG_LINE, "EdgeLogLine")
 /* clang-format on */

@@ -136,6 +136,7 @@
 	X(Agent,   Metrics,          catalogd, agent_caller,             empty,                       AGAIN,  AGENT_READ,    FROM(httpd)) \
 	X(Agent,   Monitor,          catalogd, agent_caller,             empty,                       AGAIN,  AGENT_READ,    FROM(httpd)) \
 	X(Agent,   Host,             catalogd, agent_caller,             empty,                       AGAIN,  OPERATOR_READ, FROM(httpd)) \
+	X(Agent,   Profile,          catalogd, agent_caller,             empty,                       AGAIN,  OPERATOR_READ, FROM(httpd)) \
 	X(Agent,   SetToken,         catalogd, agent_set_token,          empty,                       AGAIN,  AGENT_WRITE,   FROM(httpd)) \
 	X(Agent,   HealthStats,      healthd,  agent_caller,             stats,                       AGAIN,  AGENT_READ,    FROM(httpd)) \
 	X(Agent,   Services,         healthd,  empty,                    agent_services,              AGAIN,  ANYONE,        FROM(gossipd)) \
@@ -175,6 +176,7 @@
 	X(Raft,    Transfer,         raftd,    empty,                    empty,                       LOCAL,  ANYONE,        ROUTED) \
 	X(Peer,    Exchange,         raftd,    peer_exchange,            text,                        LOCAL,  ANYONE,        ROUTED) \
 	X(Peer,    Forward,          raftd,    peer_forward,             peer_reply,                  LOCAL,  ANYONE,        ROUTED) \
+	X(Peer,    Certify,          raftd,    peer_forward,             peer_reply,                  LOCAL,  ANYONE,        ROUTED) \
 	X(Agent,   Authorize,        catalogd, acl_authorize_request,    acl_authorize_response,      AGAIN,  TOKEN,         FROM(httpd)) \
 	X(Agent,   OwnRights,        catalogd, acl_rights_request,       acl_rights,                  AGAIN,  TOKEN,         FROM(httpd)) \
 	X(Agent,   AnonymousUsage,   catalogd, datacenters_request,      acl_usage,                   AGAIN,  AGENT_READ,    FROM(httpd)) \
@@ -205,6 +207,7 @@
 	X(Edge,    ServerJoined,     healthd,  empty,                    empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
 	X(Edge,    Resume,           healthd,  empty,                    empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
 	X(Edge,    TokensChanged,    healthd,  empty,                    empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
+	X(Edge,    Issued,           raftd,    edge_issued,              empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
 	X(Edge,    Monitor,          catalogd, edge_monitor,             empty,                       NOTICE, ANYONE,        FROM(httpd) | FROM(catalogd)) \
 	X(Edge,    LogLine,          catalogd, edge_log_line,            empty,                       NOTICE, ANYONE,        FROM(gossipd) | FROM(raftd) | FROM(healthd) | FROM(httpd) | FROM(dnsd) | FROM(catalogd))
 /* clang-format on */
