@@ -183,6 +183,7 @@ on_index(struct catalogd *c, const struct row *old, const struct row *new)
 		{ "tombstones", GEN_KV_TABLE },
 		{ "sessions", GEN_SESSIONS_TABLE },
 		{ "coordinates", GEN_COORDINATES_TABLE },
+		{ "config-entries", GEN_ENTRIES_TABLE },
 		{ "prepared-queries", GEN_QUERIES_TABLE },
 	};
 	struct slice name = lower(c, INDEX_OF(new != NULL ? new : old)->name);
@@ -224,6 +225,7 @@ static change_fn *const handlers[TABLE_COUNT] = {
 	[TABLE_TOMBSTONES] = on_tombstone,
 	[TABLE_SESSIONS] = on_session,
 	[TABLE_COORDINATES] = on_coordinate,
+	[TABLE_ENTRIES] = on_unwatched,
 	[TABLE_QUERIES] = on_unwatched,
 	[TABLE_AUTOPILOT] = on_unwatched,
 	[TABLE_EVENTS] = on_unwatched,

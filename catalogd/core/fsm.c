@@ -10,6 +10,7 @@
 #include "check.h"
 #include "common/data/fsm_kinds.h"
 #include "coordinate.h"
+#include "entries.h"
 #include "federation.h"
 #include "fsm.h"
 #include "index.h"
@@ -299,6 +300,21 @@ apply_txn(struct apply *a, const void *request)
 }
 
 static enum err
+apply_config_entry(struct apply *a, const void *request)
+{
+	const struct config_entry_request *r = request;
+	struct empty empty;
+	bool is_done;
+	enum err err = entries_apply(a->state, r, &is_done);
+
+	if (slice_is(r->op, "delete"))
+		reply_set(a, &empty_type, &empty);
+	else
+		reply_boolean(a, is_done);
+	return (err);
+}
+
+static enum err
 apply_federation(struct apply *a, const void *request)
 {
 	reply_boolean(a, true);
@@ -325,6 +341,7 @@ static apply_fn *const appliers[] = {
 	[FSM_QUERY] = apply_query,
 	[FSM_TXN] = apply_txn,
 	[FSM_AUTOPILOT] = apply_autopilot,
+	[FSM_CONFIG_ENTRY] = apply_config_entry,
 	[FSM_FEDERATION] = apply_federation,
 	[FSM_EVENT] = apply_event,
 };

@@ -30,7 +30,8 @@ enum fsm_type {
 	FSM_CA_CONFIG = 15,   /* only in snapshots */
 	FSM_INDEX = 16,	      /* only in snapshots */
 	FSM_CA_LEAF = 21,     /* with FSM_IGNORE_UNKNOWN; changes nothing */
-	FSM_CHUNKING = 29,    /* only in snapshots */
+	FSM_CONFIG_ENTRY = 22,
+	FSM_CHUNKING = 29, /* only in snapshots */
 	FSM_FEDERATION = 30,
 	FSM_EVENT = 100, /* ours, so always with FSM_IGNORE_UNKNOWN */
 };

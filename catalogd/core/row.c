@@ -13,6 +13,7 @@
 
 #include "row.h"
 #include "common/base/xmalloc.h"
+#include "common/data/type_shape.h"
 
 #define ALIGNMENT 8
 
@@ -45,6 +46,7 @@ union any_row {
 	struct query_row query;
 	struct autopilot_row autopilot;
 	struct acl_row acl;
+	struct entry_row entry;
 	struct event_row event;
 	struct index_row index;
 	struct kept_row kept;
@@ -553,37 +555,58 @@ row_of_autopilot(const struct autopilot_config *config)
 	return (row_new(&layout, &row));
 }
 
-/* Pack the texts and lists of a struct by its table. This knows the kinds of
- * field that ACL objects have. */
+static void pack_value(struct packer *, enum kind, const struct type *, void *);
+
+/* Pack all that a struct points to, by its table. */
 static void
 pack_struct(struct packer *p, const struct type *type, void *object)
 {
-	struct type_rows rows = type->rows();
+	const struct shape *shape = type_shape(type);
 
-	for (size_t i = 0; i < rows.count; i++) {
-		enum kind kind = rows.fields[i].kind;
-		void *member = (char *)object + rows.fields[i].offset;
+	for (size_t i = 0; i < shape->count; i++)
+		pack_value(p, shape->wire[i].field->kind, shape->wire[i].type,
+		    (char *)object + shape->wire[i].offset);
+}
 
-		if (kind == KIND_STR || kind == KIND_BYTES) {
-			pack_slice(p, member);
-		} else if (kind == KIND_STRS) {
-			pack_texts(p, member);
-		} else if (kind == KIND_MAP_ANY) {
-			pack_pairs(p, member);
-		} else if (kind == KIND_INC) {
-			pack_struct(p, *rows.inner++, member);
-		} else if (kind == KIND_LIST) {
-			const struct type *inner = *rows.inner++;
-			struct acl_objects list;
+static void
+pack_container(
+    struct packer *p, enum kind kind, const struct type *type, void *member)
+{
+	size_t size = kind_element_size(kind, type);
+	bool is_map = kind_rows[kind].form == FORM_MAP;
+	struct any_list list;
 
-			memcpy(&list, member, sizeof(list));
-			list.items =
-			    pack_items(p, list.items, list.count, inner->size);
-			for (size_t at = 0; at < list.count; at++)
-				pack_struct(p, inner,
-				    (char *)list.items + at * inner->size);
-			memcpy(member, &list, sizeof(list));
-		}
+	memcpy(&list, member, sizeof(list));
+	list.items = pack_items(p, list.items, list.count, size);
+	for (size_t i = 0; i < list.count; i++) {
+		char *item = (char *)list.items + i * size;
+
+		if (is_map)
+			pack_value(p, KIND_STR, NULL, item);
+		pack_value(p, kind_rows[kind].element, type,
+		    is_map ? item + ENTRY_VALUE_OFFSET : item);
+	}
+	if (p->base == NULL)
+		return;
+	if (is_map && list.count > 1)
+		qsort(list.items, list.count, size, entry_compare);
+	memcpy(member, &list, sizeof(list));
+}
+
+static void
+pack_value(struct packer *p, enum kind kind, const struct type *type, void *at)
+{
+	void **pointer = at;
+
+	if (kind_rows[kind].form != FORM_ONE) {
+		pack_container(p, kind, type, at);
+	} else if (kind == KIND_STR || kind == KIND_BYTES || kind == KIND_ANY) {
+		pack_slice(p, at);
+	} else if (kind == KIND_STRUCT) {
+		pack_struct(p, type, at);
+	} else if (kind == KIND_PTR && *pointer != NULL) {
+		*pointer = pack_items(p, *pointer, 1, type->size);
+		pack_struct(p, type, *pointer);
 	}
 }
 
@@ -607,6 +630,25 @@ row_of_acl(enum acl_kind kind, const void *object,
 	struct acl_row row = { .row.table = (uint8_t)layout.table };
 
 	memcpy(&row.object, object, acl_kinds[kind].type->size);
+	return (row_new(&layout, &row));
+}
+
+static void
+pack_entry(struct packer *p, void *row)
+{
+	struct entry_row *e = row;
+
+	pack_struct(p, &config_entry_type, &e->entry);
+	PACK_KEY(p, &e->row.keys[0], e->entry.kind, e->entry.name);
+}
+
+struct row *
+row_of_entry(const struct config_entry *entry)
+{
+	static const struct layout layout = { TABLE_ENTRIES,
+		sizeof(struct entry_row), 1, pack_entry };
+	struct entry_row row = { .entry = *entry };
+
 	return (row_new(&layout, &row));
 }
 

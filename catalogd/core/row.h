@@ -20,6 +20,7 @@
 #include "common/base/arena.h"
 #include "common/data/acl_types.h"
 #include "common/data/ca_types.h"
+#include "common/data/entry_types.h"
 #include "common/data/local_types.h"
 
 enum table {
@@ -38,7 +39,8 @@ enum table {
 	TABLE_ACL_ROLES,
 	TABLE_ACL_BINDING_RULES,
 	TABLE_ACL_AUTH_METHODS,
-	TABLE_EVENTS, /* user events; only in the journal and the change log */
+	TABLE_EVENTS,  /* user events; only in the journal and the change log */
+	TABLE_ENTRIES, /* configuration entries */
 	TABLE_INDEXES,
 	TABLE_KEPT,
 	TABLE_COUNT,
@@ -151,6 +153,11 @@ struct acl_row {
 	union acl_object object;
 };
 
+struct entry_row {
+	struct row row;
+	struct config_entry entry;
+};
+
 struct event_row {
 	struct row row;
 	struct user_event_entry event;
@@ -204,6 +211,7 @@ struct row *row_of_query(const struct prepared_query *);
 struct row *row_of_autopilot(const struct autopilot_config *);
 struct row *row_of_acl(
     enum acl_kind, const void *object, const struct slice keys[ROW_KEYS_MAX]);
+struct row *row_of_entry(const struct config_entry *);
 struct row *row_of_event(const struct user_event_entry *);
 struct row *row_of_index(struct slice name, uint64_t value);
 struct row *row_of_kept(uint64_t number, struct slice record);
@@ -240,6 +248,7 @@ row_is_acl(const struct row *row)
 #define COORDINATE_OF(r)       ROW_AS(coordinate_row, r, COORDINATES)
 #define QUERY_OF(r)	       (&ROW_AS(query_row, r, QUERIES)->query)
 #define AUTOPILOT_OF(r)	       (&ROW_AS(autopilot_row, r, AUTOPILOT)->config)
+#define ENTRY_OF(r)	       (&ROW_AS(entry_row, r, ENTRIES)->entry)
 #define EVENT_OF(r)	       (&ROW_AS(event_row, r, EVENTS)->event)
 #define INDEX_OF(r)	       ROW_AS(index_row, r, INDEXES)
 #define CHANGE_OF(r)	       ROW_AS(change_row, r, CHANGES)

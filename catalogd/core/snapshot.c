@@ -15,8 +15,8 @@
 static const enum order sequence[] = { ORDER_NODES, ORDER_SERVICES,
 	ORDER_CHECKS, ORDER_COORDINATES, ORDER_SESSIONS, ORDER_TOKENS,
 	ORDER_POLICIES, ORDER_ROLES, ORDER_BINDING_RULES, ORDER_AUTH_METHODS,
-	ORDER_KV, ORDER_TOMBSTONES, ORDER_QUERIES, ORDER_AUTOPILOT, ORDER_KEPT,
-	ORDER_INDEXES };
+	ORDER_KV, ORDER_TOMBSTONES, ORDER_QUERIES, ORDER_AUTOPILOT,
+	ORDER_ENTRIES, ORDER_KEPT, ORDER_INDEXES };
 #define STAGES	    (sizeof(sequence) / sizeof(*sequence))
 #define NODE_STAGES 3
 
@@ -192,6 +192,15 @@ write_query(struct snapshot *snap, struct row *row, struct buf *out)
 }
 
 static void
+write_entry(struct snapshot *snap, struct row *row, struct buf *out)
+{
+	const struct config_entry_request r = { .entry = *ENTRY_OF(row) };
+
+	(void)snap;
+	record_write(FSM_CONFIG_ENTRY, &config_entry_request_type, &r, out);
+}
+
+static void
 write_autopilot(struct snapshot *snap, struct row *row, struct buf *out)
 {
 	(void)snap;
@@ -236,6 +245,7 @@ static write_fn *const writers[TABLE_COUNT] = {
 	[TABLE_SESSIONS] = write_session,
 	[TABLE_COORDINATES] = write_coordinate,
 	[TABLE_QUERIES] = write_query,
+	[TABLE_ENTRIES] = write_entry,
 	[TABLE_AUTOPILOT] = write_autopilot,
 	[TABLE_ACL_TOKENS... TABLE_ACL_AUTH_METHODS] = write_acl,
 	[TABLE_INDEXES] = write_index,

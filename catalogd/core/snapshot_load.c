@@ -8,6 +8,7 @@
 #include "acl_fsm.h"
 #include "common/data/fsm_kinds.h"
 #include "coordinate.h"
+#include "entries.h"
 #include "fsm.h"
 #include "index.h"
 #include "kv.h"
@@ -97,6 +98,14 @@ load_autopilot(struct snapshot_load *load, const void *record)
 }
 
 static enum err
+load_entry(struct snapshot_load *load, const void *record)
+{
+	const struct config_entry_request *r = record;
+
+	return (entries_put(load->state, &r->entry));
+}
+
+static enum err
 load_query(struct snapshot_load *load, const void *record)
 {
 	return (query_load(load->state, record));
@@ -121,6 +130,7 @@ static load_fn *const loaders[] = {
 	[FSM_AUTOPILOT] = load_autopilot,
 	[FSM_QUERY] = load_query,
 	[FSM_INDEX] = load_index,
+	[FSM_CONFIG_ENTRY] = load_entry,
 };
 
 /* Records of features that we do not have. They are kept and written to our own
@@ -134,7 +144,6 @@ static const struct kept_name {
 	{ 13, "Connect CA roots" },
 	{ 14, "Connect CA provider state" },
 	{ 15, "Connect CA configuration" },
-	{ 22, "config entries" },
 	{ 30, "federation states" },
 };
 

@@ -1,6 +1,7 @@
 /* The types of log entries and snapshot records; see fsm_kinds.h. */
 #include "fsm_kinds.h"
 #include "acl_types.h"
+#include "entry_types.h"
 #include "local_types.h"
 
 #define MAY_BE_IGNORED 0x80 /* a bit in the type of an entry */
@@ -30,7 +31,7 @@ static const struct fsm_kind kinds[] = {
 	[19] = { "ACL policy", &acl_policies_set_type, &acl_policy_type, true },
 	[20] = { "ACL policy deletion", &acl_policies_delete_type },
 	[21] = { "Connect leaf certificate" },
-	[22] = { "config entry", NULL, NULL, true },
+	[22] = { "config entry", &config_entry_request_type, &config_entry_request_type, true },
 	[23] = { "ACL role", &acl_roles_set_type, &acl_role_type, true },
 	[24] = { "ACL role deletion", &acl_roles_delete_type },
 	[25] = { "ACL binding rule", &acl_binding_rules_set_type, &acl_binding_rule_type, true },

@@ -166,10 +166,6 @@
 #define MESH_GATEWAY_CONFIG(F) \
 	F(STR, _, mode, "Mode", NAME_BYTES_MAX, JSON_OMITEMPTY)
 
-#define SERVICE_RESOLVER_SUBSET(F) \
-	F(STR, _, filter, "Filter", 0, 0) \
-	F(BOOL, _, only_passing, "OnlyPassing", 0, 0)
-
 #define CONFIG_ENTRY_QUERY(F) \
 	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
 	F(STR, _, kind, "Kind", NAME_BYTES_MAX, 0) \
@@ -662,16 +658,6 @@
 	F(STR, _, id, "ID", NAME_BYTES_MAX, 0) \
 	F(STR, _, namespace, "Namespace", NAME_BYTES_MAX, 0)
 
-#define SERVICE_CONFIG_ENTRY(F) \
-	F(STRUCT, expose_config, expose, "Expose", 0, 0) \
-	F(STR, _, external_sni, "ExternalSNI", 0, 0) \
-	F(STR, _, kind, "Kind", NAME_BYTES_MAX, 0) \
-	F(STRUCT, mesh_gateway_config, mesh_gateway, "MeshGateway", 0, 0) \
-	F(MAP_STR, _, meta, "Meta", PAIRS_MAX, 0) \
-	F(STR, _, name, "Name", NAME_BYTES_MAX, 0) \
-	F(STR, _, protocol, "Protocol", NAME_BYTES_MAX, 0) \
-	F(INC, raft_index, indexes, "", 0, 0)
-
 #define SERVICE_DEFINITION(F) \
 	F(STR, _, kind, "Kind", NAME_BYTES_MAX, JSON_OMITEMPTY) \
 	F(STR, _, id, "ID", NAME_BYTES_MAX, 0) \
@@ -720,29 +706,6 @@
 	F(STRUCT, connect_proxy_config, service_proxy, "ServiceProxy", 0, 0) \
 	F(STRUCT, service_connect, service_connect, "ServiceConnect", 0, 0) \
 	F(INC, raft_index, indexes, "", 0, 0)
-
-#define SERVICE_RESOLVER_FAILOVER(F) \
-	F(STRS, _, datacenters, "Datacenters", 0, 0) \
-	F(STR, _, namespace, "Namespace", NAME_BYTES_MAX, 0) \
-	F(STR, _, service, "Service", NAME_BYTES_MAX, 0) \
-	F(STR, _, service_subset, "ServiceSubset", NAME_BYTES_MAX, 0)
-
-#define SERVICE_RESOLVER_CONFIG_ENTRY(F) \
-	F(DURATION, _, connect_timeout, "ConnectTimeout", 0, 0) \
-	F(STR, _, default_subset, "DefaultSubset", NAME_BYTES_MAX, 0) \
-	F(MAP, service_resolver_failover, failover, "Failover", 0, 0) \
-	F(STR, _, kind, "Kind", NAME_BYTES_MAX, 0) \
-	F(MAP_STR, _, meta, "Meta", PAIRS_MAX, 0) \
-	F(STR, _, name, "Name", NAME_BYTES_MAX, 0) \
-	F(PTR, service_resolver_redirect, redirect, "Redirect", 0, 0) \
-	F(MAP, service_resolver_subset, subsets, "Subsets", 0, 0) \
-	F(INC, raft_index, indexes, "", 0, 0)
-
-#define SERVICE_RESOLVER_REDIRECT(F) \
-	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
-	F(STR, _, namespace, "Namespace", NAME_BYTES_MAX, 0) \
-	F(STR, _, service, "Service", NAME_BYTES_MAX, 0) \
-	F(STR, _, service_subset, "ServiceSubset", NAME_BYTES_MAX, 0)
 
 #define SERVICE_SPECIFIC_REQUEST(F) \
 	F(BOOL, _, connect, "Connect", 0, 0) \
@@ -915,7 +878,6 @@
 	X(query_source, QUERY_SOURCE, "QuerySource") \
 	X(checks_in_state_request, CHECKS_IN_STATE_REQUEST, "ChecksInStateRequest") \
 	X(mesh_gateway_config, MESH_GATEWAY_CONFIG, "MeshGatewayConfig") \
-	X(service_resolver_subset, SERVICE_RESOLVER_SUBSET, "ServiceResolverSubset") \
 	X(config_entry_query, CONFIG_ENTRY_QUERY, "ConfigEntryQuery") \
 	X(expose_config, EXPOSE_CONFIG, "ExposeConfig") \
 	X(connect_proxy_config, CONNECT_PROXY_CONFIG, "ConnectProxyConfig") \
@@ -991,14 +953,10 @@
 	X(server_health, SERVER_HEALTH, "ServerHealth") \
 	X(server_stats, SERVER_STATS, "ServerStats") \
 	X(service_check, SERVICE_CHECK, "ServiceCheck") \
-	X(service_config_entry, SERVICE_CONFIG_ENTRY, "ServiceConfigEntry") \
 	X(service_definition, SERVICE_DEFINITION, "ServiceDefinition") \
 	X(service_dump_request, SERVICE_DUMP_REQUEST, "ServiceDumpRequest") \
 	X(weights, WEIGHTS, "Weights") \
 	X(service_node, SERVICE_NODE, "ServiceNode") \
-	X(service_resolver_failover, SERVICE_RESOLVER_FAILOVER, "ServiceResolverFailover") \
-	X(service_resolver_config_entry, SERVICE_RESOLVER_CONFIG_ENTRY, "ServiceResolverConfigEntry") \
-	X(service_resolver_redirect, SERVICE_RESOLVER_REDIRECT, "ServiceResolverRedirect") \
 	X(service_specific_request, SERVICE_SPECIFIC_REQUEST, "ServiceSpecificRequest") \
 	X(session, SESSION, "Session") \
 	X(session_request, SESSION_REQUEST, "SessionRequest") \
@@ -1041,8 +999,6 @@ RPC_BARE_TYPES(X)
 
 struct service_address_entry;
 struct node_service_entry;
-struct service_resolver_subset_entry;
-struct service_resolver_failover_entry;
 
 #define X(name, rows, go_name)    \
 	struct name {             \
@@ -1060,8 +1016,6 @@ RPC_BARE_TYPES(X)
 	};
 X(service_address)
 X(node_service)
-X(service_resolver_subset)
-X(service_resolver_failover)
 #undef X
 
 #define X(name, rows, go_name) extern const struct type name##_type;

@@ -142,6 +142,14 @@ struct type_rows {
 	const struct type *const *inner;
 };
 
+/* A struct with a MarshalBinary method in Go travels as a raw, the box. These
+ * functions write and read its content; if they are NULL, it is the usual map.
+ */
+struct type_box {
+	void (*write)(const void *object, struct buf *);
+	bool (*read)(struct reader *, struct arena *, void *object);
+};
+
 struct type {
 	const char *name; /* Go's */
 	size_t size;	  /* of the C struct */
@@ -151,6 +159,7 @@ struct type {
 	/* The struct is encoded as a bare value, not as a map: a reply that is
 	 * only a string or a list. It has one row, with an empty name. */
 	bool is_bare;
+	const struct type_box *box; /* or NULL */
 };
 
 /* For `items` of a list or map that is empty but not nil. */
@@ -252,7 +261,7 @@ extern char type_empty[1];
 #define TYPE_INNER_MAP_LIST(t) &t##_type,
 
 /* Defines `const struct type x_type` from the rows of `struct x`. */
-#define TYPE_DEFINE_AS(name_, struct_, rows_, go_name_, is_bare_)             \
+#define TYPE_DEFINE_AS(name_, struct_, rows_, go_name_, ...)                  \
 	static struct type_rows name_##_rows(void)                            \
 	{                                                                     \
 		typedef struct struct_ type_self;                             \
@@ -267,7 +276,7 @@ extern char type_empty[1];
 	}                                                                     \
 	static struct shape *name_##_shape;                                   \
 	const struct type name_##_type = { go_name_, sizeof(struct struct_),  \
-		name_##_rows, &name_##_shape, is_bare_ };
+		name_##_rows, &name_##_shape, __VA_ARGS__ };
 #define TYPE_DEFINE(struct_, rows_, go_name_) \
 	TYPE_DEFINE_AS(struct_, struct_, rows_, go_name_, false)
 #define TYPE_DEFINE_BARE(struct_, rows_, go_name_) \
@@ -275,6 +284,9 @@ extern char type_empty[1];
 /* Defines a type whose rows are some of the members of another struct. */
 #define TYPE_DEFINE_FACE(name_, rows_, struct_) \
 	TYPE_DEFINE_AS(name_, struct_, rows_, #name_, false)
+#define TYPE_DEFINE_BOXED(name_, struct_, rows_, write_, read_)       \
+	static const struct type_box name_##_box = { write_, read_ }; \
+	TYPE_DEFINE_AS(name_, struct_, rows_, #name_, false, &name_##_box)
 
 /* --- Functions for every type. --- */
 

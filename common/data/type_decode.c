@@ -313,7 +313,7 @@ decode_array(
 }
 
 static void
-decode_type(struct decoder *d, const struct type *type, void *object)
+decode_rows(struct decoder *d, const struct type *type, void *object)
 {
 	const struct shape *shape = type_shape(type);
 	struct unpacked u;
@@ -329,6 +329,30 @@ decode_type(struct decoder *d, const struct type *type, void *object)
 		decode_array(d, shape, u.as.count, object);
 	else if (u.token != TOKEN_NIL)
 		decode_fail(d, ERR_INVALID);
+}
+
+static void
+decode_box(struct decoder *d, const struct type *type, void *object)
+{
+	struct reader content = reader(unpack_raw(d->rd));
+	struct decoder inner = *d;
+
+	inner.rd = &content;
+	if (type->box->read == NULL)
+		decode_rows(&inner, type, object);
+	else if (!type->box->read(&content, d->arena, object))
+		reader_fail(&content);
+	if (content.has_failed)
+		decode_fail(d, inner.err);
+}
+
+static void
+decode_type(struct decoder *d, const struct type *type, void *object)
+{
+	if (type->box != NULL)
+		decode_box(d, type, object);
+	else
+		decode_rows(d, type, object);
 }
 
 enum err

@@ -167,8 +167,8 @@ encode_key(struct buf *b, const struct field *f)
 	memcpy(out + 1, f->name, f->name_size);
 }
 
-void
-type_encode(const struct type *type, const void *object, struct buf *b)
+static void
+encode_rows(const struct type *type, const void *object, struct buf *b)
 {
 	const struct shape *shape = type_shape(type);
 
@@ -182,4 +182,26 @@ type_encode(const struct type *type, const void *object, struct buf *b)
 		encode_value(b, slot->field->kind, slot->type,
 		    (const char *)object + slot->offset);
 	}
+}
+
+static void
+encode_box(const struct type *type, const void *object, struct buf *b)
+{
+	struct buf content = { 0 };
+
+	if (type->box->write != NULL)
+		type->box->write(object, &content);
+	else
+		encode_rows(type, object, &content);
+	pack_raw(b, buf_slice(&content));
+	buf_deinit(&content);
+}
+
+void
+type_encode(const struct type *type, const void *object, struct buf *b)
+{
+	if (type->box != NULL)
+		encode_box(type, object, b);
+	else
+		encode_rows(type, object, b);
 }

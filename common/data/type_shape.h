@@ -1,7 +1,7 @@
 /*
  * The fields of a type as encoders and decoders need them: in one list with the
  * fields of embedded structs (KIND_INC), in the order on the wire and in that
- * of declaration. For type*.c and json*.c only.
+ * of declaration. Only for code that walks any struct.
  */
 #ifndef COMMON_TYPE_SHAPE_H
 #define COMMON_TYPE_SHAPE_H

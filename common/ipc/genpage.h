@@ -39,6 +39,7 @@ enum gen_kind {
 	GEN_SESSIONS_TABLE,
 	GEN_COORDINATES_TABLE,
 	GEN_CA,		   /* the roots and the configuration of Connect's CA */
+	GEN_ENTRIES_TABLE, /* configuration entries */
 	GEN_LEADER,	   /* who leads, or that nobody does */
 	GEN_QUERIES_TABLE, /* prepared queries */
 	/* These two take no key, and share their buckets with nothing. */

@@ -20,6 +20,7 @@
 #include "common/data/acl_types.h"
 #include "common/data/ca_types.h"
 #include "common/data/change_types.h"
+#include "common/data/entry_types.h"
 #include "common/data/history_types.h"
 #include "common/data/local_types.h"
 #include "common/data/rpc_types.h"

@@ -1,0 +1,76 @@
+/*
+ * The table of configuration entries; see entries.h.
+ *
+ * Tests  tests/compat/config_entries.py, tests/catalogd/replay_test.c
+ */
+#include "entries.h"
+#include "index.h"
+
+const struct config_entry *
+entries_find(const struct state *s, struct arena *arena, enum entry_kind kind,
+    struct slice name)
+{
+	const struct row *row = state_find(
+	    s, ORDER_ENTRIES, KEY(arena, entry_kind_name(kind), name));
+
+	return (row == NULL ? NULL : ENTRY_OF(row));
+}
+
+struct slice
+entries_prefix(struct arena *arena, enum entry_kind kind)
+{
+	return (KEY(arena, entry_kind_name(kind)));
+}
+
+enum err
+entries_put(struct state *s, const struct config_entry *entry)
+{
+	assert(entry_kind_of(entry->kind) < ENTRY_KIND_COUNT);
+	if (entry->name.size == 0)
+		return (state_refuse(s, "failed inserting config entry: "
+					"object missing primary index"));
+	state_put(s, row_of_entry(entry));
+	index_raise(s, INDEX_ENTRIES);
+	return (ERR_OK);
+}
+
+static enum err
+upsert(struct state *s, const struct row *old, const struct config_entry *given)
+{
+	struct config_entry new = *given;
+
+	new.indexes.create_index =
+	    old == NULL ? s->index : ENTRY_OF(old)->indexes.create_index;
+	new.indexes.modify_index = s->index;
+	return (entries_put(s, &new));
+}
+
+static enum err
+drop(struct state *s, struct row *old)
+{
+	state_remove(s, old);
+	index_raise(s, INDEX_ENTRIES);
+	return (ERR_OK);
+}
+
+enum err
+entries_apply(
+    struct state *s, const struct config_entry_request *r, bool *is_done)
+{
+	const struct config_entry *given = &r->entry;
+	struct row *old = state_find(
+	    s, ORDER_ENTRIES, KEY(&s->arena, given->kind, given->name));
+
+	*is_done = true;
+	if (slice_is(r->op, "delete"))
+		return (old == NULL ? ERR_OK : drop(s, old));
+	if (slice_is(r->op, "upsert-cas"))
+		*is_done =
+		    given->indexes.modify_index ==
+		    (old == NULL ? 0 : ENTRY_OF(old)->indexes.modify_index);
+	else if (!slice_is(r->op, "upsert"))
+		return (
+		    state_refuse(s, "invalid config entry operation type: %.*s",
+			SLICE_ARGS(r->op)));
+	return (*is_done ? upsert(s, old, given) : ERR_OK);
+}

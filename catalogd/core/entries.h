@@ -1,0 +1,23 @@
+/*
+ * The table of configuration entries. Names are matched in any case.
+ *
+ * Source  docs/consul/connect.md 5; Consul's state/config_entry.go
+ */
+#ifndef CATALOGD_ENTRIES_H
+#define CATALOGD_ENTRIES_H
+
+#include "state.h"
+
+/* Returns the entry, lent by the state, or NULL. */
+const struct config_entry *entries_find(
+    const struct state *, struct arena *, enum entry_kind, struct slice name);
+/* Returns the prefix of all entries of a kind in ORDER_ENTRIES. */
+struct slice entries_prefix(struct arena *, enum entry_kind);
+
+/* Apply entry 22 of the log. *is_done is false if a compare-and-set failed. */
+MUST_CHECK enum err entries_apply(
+    struct state *, const struct config_entry_request *, bool *is_done);
+/* Store an entry with its own indexes, without the checks across entries. */
+MUST_CHECK enum err entries_put(struct state *, const struct config_entry *);
+
+#endif

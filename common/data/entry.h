@@ -1,0 +1,29 @@
+/*
+ * Configuration entries as people write them: reading, normalizing and checking
+ * one entry. The checks across entries are catalogd's.
+ *
+ * Errors  ERR_INVALID, and Consul's text is appended to `why`
+ * Source  docs/consul/connect.md 5.1 and 6
+ * Tests   tests/compat/config_entries.py, tests/fuzz/entry_fuzz.c
+ */
+#ifndef COMMON_ENTRY_H
+#define COMMON_ENTRY_H
+
+#include "entry_types.h"
+#include "json.h"
+
+/* Read a tree of JSON or HCL, which lends the texts. */
+MUST_CHECK enum err entry_from_json(const struct json *, struct arena *,
+    struct config_entry *, struct buf *why);
+void entry_to_json(const struct config_entry *, struct buf *);
+
+/* Fill in defaults and unify spellings. This changes the entry's lists. */
+void entry_normalize(struct config_entry *, struct arena *);
+/* Check a normalized entry. */
+MUST_CHECK enum err entry_check(
+    const struct config_entry *, struct arena *, struct buf *why);
+/* Returns the services to which a router, splitter, resolver or ingress gateway
+ * sends traffic by name, sorted and each once. */
+struct slice_list entry_related(const struct config_entry *, struct arena *);
+
+#endif

@@ -1,0 +1,227 @@
+/*
+ * The structs of configuration entries; type.h explains the rows.
+ *
+ * One struct holds an entry of any of the seven kinds. Each kind has a face: a
+ * type with the fields that travel and are shown. The other members are zero.
+ *
+ * Limits  none on names, because Consul has none and a follower must take
+ *         whatever its leader wrote
+ * Source  docs/consul/connect.md 6
+ */
+#ifndef COMMON_ENTRY_TYPES_H
+#define COMMON_ENTRY_TYPES_H
+
+#include "rpc_types.h"
+
+/* clang-format off */
+
+/* --- Parts of entries. --- */
+
+#define ROUTE_HEADER(F) \
+	F(STR, _, name, "Name", 0, 0) \
+	F(BOOL, _, present, "Present", 0, JSON_OMITEMPTY) \
+	F(STR, _, exact, "Exact", 0, JSON_OMITEMPTY) \
+	F(STR, _, prefix, "Prefix", 0, JSON_OMITEMPTY) \
+	F(STR, _, suffix, "Suffix", 0, JSON_OMITEMPTY) \
+	F(STR, _, regex, "Regex", 0, JSON_OMITEMPTY) \
+	F(BOOL, _, invert, "Invert", 0, JSON_OMITEMPTY)
+
+#define ROUTE_QUERY_PARAM(F) \
+	F(STR, _, name, "Name", 0, 0) \
+	F(BOOL, _, present, "Present", 0, JSON_OMITEMPTY) \
+	F(STR, _, exact, "Exact", 0, JSON_OMITEMPTY) \
+	F(STR, _, regex, "Regex", 0, JSON_OMITEMPTY)
+
+#define SERVICE_ROUTE_HTTP_MATCH(F) \
+	F(STR, _, path_exact, "PathExact", 0, JSON_OMITEMPTY) \
+	F(STR, _, path_prefix, "PathPrefix", 0, JSON_OMITEMPTY) \
+	F(STR, _, path_regex, "PathRegex", 0, JSON_OMITEMPTY) \
+	F(LIST, route_header, header, "Header", 0, JSON_OMITEMPTY) \
+	F(LIST, route_query_param, query_param, "QueryParam", 0, JSON_OMITEMPTY) \
+	F(STRS, _, methods, "Methods", 0, JSON_OMITEMPTY)
+
+#define SERVICE_ROUTE_MATCH(F) \
+	F(PTR, service_route_http_match, http, "HTTP", 0, JSON_OMITEMPTY)
+
+#define ENTRY_TARGET(F) \
+	F(STR, _, service, "Service", 0, JSON_OMITEMPTY) \
+	F(STR, _, service_subset, "ServiceSubset", 0, JSON_OMITEMPTY) \
+	F(STR, _, namespace, "Namespace", 0, JSON_OMITEMPTY)
+
+#define SERVICE_ROUTE_DESTINATION(F) \
+	F(DURATION, _, request_timeout, "RequestTimeout", 0, JSON_OMITEMPTY | JSON_DURATION_TEXT) \
+	ENTRY_TARGET(F) \
+	F(STR, _, prefix_rewrite, "PrefixRewrite", 0, JSON_OMITEMPTY) \
+	F(INT, _, num_retries, "NumRetries", 0, JSON_OMITEMPTY) \
+	F(BOOL, _, retry_on_connect_failure, "RetryOnConnectFailure", 0, JSON_OMITEMPTY) \
+	F(INTS, _, retry_on_status_codes, "RetryOnStatusCodes", 0, JSON_OMITEMPTY)
+
+#define SERVICE_ROUTE(F) \
+	F(PTR, service_route_match, match, "Match", 0, JSON_OMITEMPTY) \
+	F(PTR, service_route_destination, destination, "Destination", 0, JSON_OMITEMPTY)
+
+/* Weight is a float32 in Consul; see entry_weight(). */
+#define SERVICE_SPLIT(F) \
+	F(FLOAT, _, weight, "Weight", 0, 0) \
+	ENTRY_TARGET(F)
+
+#define SERVICE_RESOLVER_SUBSET(F) \
+	F(STR, _, filter, "Filter", 0, JSON_OMITEMPTY) \
+	F(BOOL, _, only_passing, "OnlyPassing", 0, JSON_OMITEMPTY)
+
+#define SERVICE_RESOLVER_REDIRECT(F) \
+	ENTRY_TARGET(F) \
+	F(STR, _, datacenter, "Datacenter", 0, JSON_OMITEMPTY)
+
+#define SERVICE_RESOLVER_FAILOVER(F) \
+	ENTRY_TARGET(F) \
+	F(STRS, _, datacenters, "Datacenters", 0, JSON_OMITEMPTY)
+
+#define GATEWAY_TLS_CONFIG(F) \
+	F(BOOL, _, enabled, "Enabled", 0, 0)
+
+#define INGRESS_SERVICE(F) \
+	F(STR, _, name, "Name", 0, 0) \
+	F(STRS, _, hosts, "Hosts", 0, 0) \
+	F(MAP_STR, _, meta, "Meta", 0, JSON_OMITEMPTY)
+
+#define INGRESS_LISTENER(F) \
+	F(INT, _, port, "Port", 0, 0) \
+	F(STR, _, protocol, "Protocol", 0, 0) \
+	F(LIST, ingress_service, services, "Services", 0, 0)
+
+#define LINKED_SERVICE(F) \
+	F(STR, _, name, "Name", 0, JSON_OMITEMPTY) \
+	F(STR, _, ca_file, "CAFile", 0, JSON_OMITEMPTY) \
+	F(STR, _, cert_file, "CertFile", 0, JSON_OMITEMPTY) \
+	F(STR, _, key_file, "KeyFile", 0, JSON_OMITEMPTY) \
+	F(STR, _, sni, "SNI", 0, JSON_OMITEMPTY)
+
+/* --- Entries: groups of rows, and the kinds that consist of them. --- */
+
+#define OF_ALL_FIRST(F) \
+	F(STR, _, kind, "Kind", 0, 0) \
+	F(STR, _, name, "Name", 0, 0)
+#define OF_ALL_LAST(F) \
+	F(MAP_STR, _, meta, "Meta", 0, JSON_OMITEMPTY) \
+	F(INC, raft_index, indexes, "", 0, 0)
+#define OF_DEFAULTS(F) \
+	F(STRUCT, mesh_gateway_config, mesh_gateway, "MeshGateway", 0, 0) \
+	F(STRUCT, expose_config, expose, "Expose", 0, 0)
+#define OF_SERVICE(F) \
+	F(STR, _, protocol, "Protocol", 0, 0) \
+	OF_DEFAULTS(F) \
+	F(STR, _, external_sni, "ExternalSNI", 0, JSON_OMITEMPTY)
+#define OF_PROXY(F) \
+	F(MAP_ANY, _, config, "Config", 0, 0)
+#define OF_ROUTER(F) \
+	F(LIST, service_route, routes, "Routes", 0, 0)
+#define OF_SPLITTER(F) \
+	F(LIST, service_split, splits, "Splits", 0, 0)
+#define OF_INGRESS(F) \
+	F(STRUCT, gateway_tls_config, tls, "TLS", 0, 0) \
+	F(LIST, ingress_listener, listeners, "Listeners", 0, 0)
+#define OF_TERMINATING(F) \
+	F(LIST, linked_service, services, "Services", 0, 0)
+
+#define SERVICE_DEFAULTS(F)    OF_ALL_FIRST(F) OF_SERVICE(F) OF_ALL_LAST(F)
+#define PROXY_DEFAULTS(F)      OF_ALL_FIRST(F) OF_PROXY(F) OF_DEFAULTS(F) OF_ALL_LAST(F)
+#define SERVICE_ROUTER(F)      OF_ALL_FIRST(F) OF_ROUTER(F) OF_ALL_LAST(F)
+#define SERVICE_SPLITTER(F)    OF_ALL_FIRST(F) OF_SPLITTER(F) OF_ALL_LAST(F)
+#define INGRESS_GATEWAY(F)     OF_ALL_FIRST(F) OF_INGRESS(F) OF_ALL_LAST(F)
+#define TERMINATING_GATEWAY(F) OF_ALL_FIRST(F) OF_TERMINATING(F) OF_ALL_LAST(F)
+#define SERVICE_RESOLVER(F) \
+	F(DURATION, _, connect_timeout, "ConnectTimeout", 0, JSON_OMITEMPTY | JSON_DURATION_TEXT) \
+	OF_ALL_FIRST(F) \
+	F(STR, _, default_subset, "DefaultSubset", 0, JSON_OMITEMPTY) \
+	F(MAP, service_resolver_subset, subsets, "Subsets", 0, JSON_OMITEMPTY) \
+	F(PTR, service_resolver_redirect, redirect, "Redirect", 0, JSON_OMITEMPTY) \
+	F(MAP, service_resolver_failover, failover, "Failover", 0, JSON_OMITEMPTY) \
+	OF_ALL_LAST(F)
+
+#define CONFIG_ENTRY(F) \
+	SERVICE_RESOLVER(F) OF_SERVICE(F) OF_PROXY(F) OF_ROUTER(F) \
+	OF_SPLITTER(F) OF_INGRESS(F) OF_TERMINATING(F)
+
+/* --- Requests and replies; entry_types.c has their forms on the wire. --- */
+
+/* Also entry 22 of the log, and its record in a snapshot. */
+#define CONFIG_ENTRY_REQUEST(F) \
+	F(STR, _, op, "Op", 0, 0) \
+	F(STR, _, datacenter, "Datacenter", 0, 0) \
+	F(STRUCT, config_entry, entry, "Entry", 0, 0) \
+	F(INC, write_request, write, "", 0, 0)
+
+/* The reply of List; config_entry_found_type (Get, at most one entry) and
+ * all_config_entries_type (ListAll) fill the same struct. */
+#define INDEXED_CONFIG_ENTRIES(F) \
+	F(STR, _, kind, "Kind", 0, 0) \
+	F(LIST, config_entry, entries, "Entries", 0, 0) \
+	F(INC, query_meta, meta, "", 0, 0)
+
+#define ENTRY_TYPES(X) \
+	X(route_header, ROUTE_HEADER, "ServiceRouteHTTPMatchHeader") \
+	X(route_query_param, ROUTE_QUERY_PARAM, "ServiceRouteHTTPMatchQueryParam") \
+	X(service_route_http_match, SERVICE_ROUTE_HTTP_MATCH, "ServiceRouteHTTPMatch") \
+	X(service_route_match, SERVICE_ROUTE_MATCH, "ServiceRouteMatch") \
+	X(service_route_destination, SERVICE_ROUTE_DESTINATION, "ServiceRouteDestination") \
+	X(service_route, SERVICE_ROUTE, "ServiceRoute") \
+	X(service_split, SERVICE_SPLIT, "ServiceSplit") \
+	X(service_resolver_subset, SERVICE_RESOLVER_SUBSET, "ServiceResolverSubset") \
+	X(service_resolver_redirect, SERVICE_RESOLVER_REDIRECT, "ServiceResolverRedirect") \
+	X(service_resolver_failover, SERVICE_RESOLVER_FAILOVER, "ServiceResolverFailover") \
+	X(gateway_tls_config, GATEWAY_TLS_CONFIG, "GatewayTLSConfig") \
+	X(ingress_service, INGRESS_SERVICE, "IngressService") \
+	X(ingress_listener, INGRESS_LISTENER, "IngressListener") \
+	X(linked_service, LINKED_SERVICE, "LinkedService") \
+	X(config_entry, CONFIG_ENTRY, "ConfigEntry")
+
+#define ENTRY_KINDS(X) \
+	X(SERVICE_DEFAULTS, "service-defaults",    service_defaults,    SERVICE_DEFAULTS) \
+	X(PROXY_DEFAULTS,   "proxy-defaults",      proxy_defaults,      PROXY_DEFAULTS) \
+	X(ROUTER,           "service-router",      service_router,      SERVICE_ROUTER) \
+	X(SPLITTER,         "service-splitter",    service_splitter,    SERVICE_SPLITTER) \
+	X(RESOLVER,         "service-resolver",    service_resolver,    SERVICE_RESOLVER) \
+	X(INGRESS,          "ingress-gateway",     ingress_gateway,     INGRESS_GATEWAY) \
+	X(TERMINATING,      "terminating-gateway", terminating_gateway, TERMINATING_GATEWAY)
+
+enum entry_kind {
+#define X(id, text, face, rows) ENTRY_##id,
+	ENTRY_KINDS(X)
+#undef X
+	ENTRY_KIND_COUNT
+};
+
+#define X(name, rows, go_name) \
+	struct name { rows(TYPE_MEMBER) }; \
+	extern const struct type name##_type;
+ENTRY_TYPES(X)
+X(config_entry_request, CONFIG_ENTRY_REQUEST, _)
+X(indexed_config_entries, INDEXED_CONFIG_ENTRIES, _)
+#undef X
+/* clang-format on */
+
+extern const struct type config_entry_found_type, all_config_entries_type;
+
+struct service_resolver_subset_entry {
+	struct slice key;
+	struct service_resolver_subset value;
+};
+
+struct service_resolver_failover_entry {
+	struct slice key;
+	struct service_resolver_failover value;
+};
+
+#define ENTRY_GLOBAL SLICE("global") /* the name of proxy-defaults */
+
+/* Returns ENTRY_KIND_COUNT if no kind has this name. */
+enum entry_kind entry_kind_of(struct slice);
+struct slice entry_kind_name(enum entry_kind);
+/* Returns the type with the fields of this entry's kind, as for JSON. */
+const struct type *entry_face(const struct config_entry *);
+/* Returns the double that prints as Go prints this float32: 33.33 rather than
+ * 33.33000183105469. A cast to float gives the argument back. */
+double entry_weight(float);
+
+#endif
