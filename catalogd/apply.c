@@ -152,6 +152,23 @@ on_coordinate(struct catalogd *c, const struct row *old, const struct row *new)
 	watch_fire(c, thing_of(WATCH_COORDINATES, lower(c, node)), SLICE(""));
 }
 
+/* Requests for intentions watch the table, or the name at either end. */
+static void
+on_intention(struct catalogd *c, const struct row *old, const struct row *new)
+{
+	const struct row *const rows[] = { old, new };
+
+	notify(c, GEN_INTENTIONS, SLICE(""));
+	for (size_t i = 0; i < 2; i++) {
+		if (rows[i] == NULL)
+			continue;
+		notify(c, GEN_INTENTIONS,
+		    lower(c, INTENTION_OF(rows[i])->source_name));
+		notify(c, GEN_INTENTIONS,
+		    lower(c, INTENTION_OF(rows[i])->destination_name));
+	}
+}
+
 /* Requests for ACL objects watch one id, or the noun of the kind. */
 static void
 on_acl(struct catalogd *c, const struct row *old, const struct row *new)
@@ -225,6 +242,7 @@ static change_fn *const handlers[TABLE_COUNT] = {
 	[TABLE_TOMBSTONES] = on_tombstone,
 	[TABLE_SESSIONS] = on_session,
 	[TABLE_COORDINATES] = on_coordinate,
+	[TABLE_INTENTIONS] = on_intention,
 	[TABLE_ENTRIES] = on_unwatched,
 	[TABLE_QUERIES] = on_unwatched,
 	[TABLE_AUTOPILOT] = on_unwatched,

@@ -21,6 +21,7 @@ ROWS(indexed_service_nodes, service_nodes)
 ROWS(indexed_health_checks, health_checks)
 ROWS(indexed_check_service_nodes, nodes)
 ROWS(indexed_node_dump, dump)
+ROWS(indexed_intentions, intentions)
 ROWS(service_summaries, nodes)
 
 static struct any_list *
@@ -58,6 +59,7 @@ struct filtered_row {
 	X(Health,  NodeChecks,      indexed_health_checks,       health_check,       LIST) \
 	X(Health,  ServiceChecks,   indexed_health_checks,       health_check,       LIST) \
 	X(Health,  ServiceNodes,    indexed_check_service_nodes, check_service_node, LIST) \
+	X(Intention, List,          indexed_intentions,          intention,          LIST) \
 	X(Internal, NodeDump,       indexed_node_dump,           node_info,          LIST) \
 	X(Internal, ServiceDump,    service_summaries,           check_service_node, LIST)
 

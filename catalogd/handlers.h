@@ -25,6 +25,10 @@ void on_acl_translate(struct daemon *, struct call *, const void *);
 /* --- changes/on_changes.c --- */
 void on_changes_read(struct daemon *, struct call *, const void *);
 
+/* --- connect/intention_read.c, connect/intention_write.c --- */
+void on_intention_check(struct daemon *, struct call *, const void *);
+void on_intention_apply(struct daemon *, struct call *, const void *);
+
 /* --- on_catalog.c --- */
 void on_catalog_register(struct daemon *, struct call *, const void *);
 void on_catalog_deregister(struct daemon *, struct call *, const void *);

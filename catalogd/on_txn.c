@@ -77,6 +77,12 @@ op_precheck(struct catalogd *c, struct call *call, struct txn_op *op, size_t i,
 		judge_log_denial(call);
 		buf_put_text(&why, ACL_DENIED);
 		err = ERR_REFUSED;
+	} else if (op->intention != NULL) {
+		/* These are for replication. Consul takes them from any caller,
+		 * unchecked. */
+		buf_put_text(
+		    &why, "intentions in transactions are not supported");
+		err = ERR_REFUSED;
 	} else if (op->kv != NULL)
 		kv_precheck(c, call, op->kv, i, errors);
 	else if (op->node != NULL && !slice_is(op->node->verb, "get"))

@@ -50,6 +50,9 @@ struct read_row {
 	X(Session, Get,             view_session,             session_specific_request, indexed_sessions)            \
 	X(Session, List,            view_sessions,            session_specific_request, indexed_sessions)            \
 	X(Session, NodeSessions,    view_node_sessions,       node_specific_request,    indexed_sessions)            \
+	X(Intention, Get,           view_intention,           intention_query,          indexed_intentions)          \
+	X(Intention, List,          view_intentions,          dc_specific_request,      indexed_intentions)          \
+	X(Intention, Match,         view_intention_matches,   intention_query,          intention_matches)           \
 	X(PreparedQuery, Get,       view_query,               prepared_query_specific_request, indexed_prepared_queries) \
 	X(PreparedQuery, List,      view_queries,             dc_specific_request,      indexed_prepared_queries)    \
 	X(ACL, TokenRead,           view_acl_token,           acl_query,                acl_found)                   \

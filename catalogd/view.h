@@ -91,6 +91,11 @@ view_fn view_acl_resolve;
 view_fn view_acl_legacy;
 view_fn view_acl_legacy_list;
 
+/* --- connect/intention_read.c --- */
+view_fn view_intention;
+view_fn view_intentions;
+view_fn view_intention_matches;
+
 /* --- view_kv.c --- */
 view_fn view_kv_get;
 view_fn view_kv_list;

@@ -148,6 +148,21 @@ hide_answer(struct call *call, struct slice reply)
 	}
 }
 
+/* --- Intentions. --- */
+
+bool
+hide_sees_intention(const struct call *call, const struct intention *it)
+{
+	return (sees(call, RESOURCE_INTENTION, it->source_name) ||
+		sees(call, RESOURCE_INTENTION, it->destination_name));
+}
+
+static void
+intentions(const struct call *call, struct indexed_intentions *r)
+{
+	KEEP(r->intentions, hide_sees_intention(call, it));
+}
+
 /* --- Prepared queries. --- */
 
 static bool
@@ -208,6 +223,7 @@ executed(const struct call *call, struct prepared_query_execute_response *r)
 	X(indexed_dir_entries,             entries) \
 	X(indexed_sessions,                sessions) \
 	X(txn_read_response,               results) \
+	X(indexed_intentions,              intentions) \
 	X(indexed_prepared_queries,        queries) \
 	X(prepared_query_explain_response, explained) \
 	X(prepared_query_execute_response, executed)

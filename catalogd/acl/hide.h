@@ -26,6 +26,8 @@ void hide_answer(struct call *, struct slice reply);
  * of a node have no service. */
 bool hide_sees_both(
     const struct call *, struct slice node, struct slice service);
+/* The same for an intention, which either of its ends may read. */
+bool hide_sees_intention(const struct call *, const struct intention *);
 /* The same for a prepared query, whose token is hidden if need be. */
 bool hide_sees_query(const struct call *, struct prepared_query *);
 

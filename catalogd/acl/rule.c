@@ -116,6 +116,17 @@ rule_operator_write(struct catalogd *c, struct call *call, const void *request)
 	return (judge_needs(call, RESOURCE_OPERATOR, SLICE(""), ACCESS_WRITE));
 }
 
+/* --- Acting as a service. --- */
+
+bool
+rule_serve(struct catalogd *c, struct call *call, const void *request)
+{
+	const struct service_claim *q = request;
+
+	(void)c;
+	return (judge_needs(call, RESOURCE_SERVICE, q->name, ACCESS_WRITE));
+}
+
 /* --- Gossip. --- */
 
 bool

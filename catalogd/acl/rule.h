@@ -36,6 +36,11 @@ typedef bool rule_fn(struct catalogd *, struct call *, const void *request);
 	X(CHANGES,          rule_changes) \
 	X(SESSION_WRITE,    rule_session_write) \
 	X(SESSION_RENEW,    rule_session_renew) \
+	X(INTENTION_READ,   rule_intention_read) \
+	X(INTENTION_MATCH,  rule_intention_match) \
+	X(INTENTION_CHECK,  rule_intention_check) \
+	X(INTENTION_WRITE,  rule_intention_write) \
+	X(SERVE,            rule_serve) \
 	X(QUERY_READ,       rule_query_read) \
 	X(QUERY_EXPLAIN,    rule_query_explain) \
 	X(QUERY_WRITE,      rule_query_write) \

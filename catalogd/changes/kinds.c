@@ -117,6 +117,23 @@ query_show(const struct call *call, const struct row *row, struct arena *arena,
 }
 
 static struct names
+intention_names(const struct row *row)
+{
+	return ((struct names){ .id = INTENTION_OF(row)->id });
+}
+
+static bool
+intention_show(const struct call *call, const struct row *row,
+    struct arena *arena, void *object)
+{
+	struct intention *it = object;
+
+	(void)arena;
+	*it = *INTENTION_OF(row);
+	return (hide_sees_intention(call, it));
+}
+
+static struct names
 event_names(const struct row *row)
 {
 	const struct user_event_entry *e = EVENT_OF(row);
@@ -151,7 +168,7 @@ const struct change_kind change_kinds[CHANGE_KIND_COUNT] = {
 	KIND(query,   QUERIES,  QUERY,   prepared_query,   QUERIES,  _,                _,                _),
 	KIND(event,   EVENTS,   EVENT,   user_event_entry, _,        _,                _,                _),
 	{ .name = "config",    .table = TABLE_COUNT },
-	{ .name = "intention", .table = TABLE_COUNT },
+	KIND(intention, INTENTIONS, SERVICE, intention,    INTENTIONS, _,              _,                _),
 };
 /* clang-format on */
 

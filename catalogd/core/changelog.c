@@ -191,6 +191,7 @@ changelog_track(enum table table)
 	case TABLE_NODES:
 	case TABLE_SERVICES:
 	case TABLE_CHECKS:
+	case TABLE_INTENTIONS:
 	case TABLE_QUERIES:
 		return (TRACK_CATALOG);
 	case TABLE_SESSIONS:

@@ -29,6 +29,7 @@ union object {
 	struct node_service service;
 	struct health_check check;
 	struct session session;
+	struct intention intention;
 	struct prepared_query query;
 	struct user_event_entry event;
 };
@@ -45,6 +46,7 @@ static const struct form {
 	{ TABLE_SESSIONS, &session_type },
 	{ TABLE_QUERIES, &prepared_query_type },
 	{ TABLE_EVENTS, &user_event_entry_type },
+	{ TABLE_INTENTIONS, &intention_type },
 };
 #define FORM_COUNT (sizeof(forms) / sizeof(*forms))
 
@@ -67,6 +69,8 @@ object_of(const struct row *row, struct arena *arena, union object *room)
 		return (KV_OF(row));
 	case TABLE_NODES:
 		return (NODE_OF(row));
+	case TABLE_INTENTIONS:
+		return (INTENTION_OF(row));
 	case TABLE_SERVICES:
 		service_to_node_service(SERVICE_OF(row), arena, &room->service);
 		return (room);
@@ -117,6 +121,10 @@ row_of(
 		return (o->entry.key.size > 0 ? row_of_kv(&o->entry) : NULL);
 	case TABLE_NODES:
 		return (row_of_node(&o->node));
+	case TABLE_INTENTIONS:
+		return (is_uuid(o->intention.id)
+			    ? row_of_intention(&o->intention)
+			    : NULL);
 	case TABLE_SERVICES:
 		service_from_node_service(
 		    s, unpack_raw(in), &o->service, &service);

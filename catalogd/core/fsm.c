@@ -14,6 +14,7 @@
 #include "federation.h"
 #include "fsm.h"
 #include "index.h"
+#include "intentions.h"
 #include "kv.h"
 #include "node.h"
 #include "queries.h"
@@ -284,6 +285,18 @@ apply_query(struct apply *a, const void *request)
 	    s, "Invalid PreparedQuery operation '%.*s'", SLICE_ARGS(r->op)));
 }
 
+static enum err
+apply_intention(struct apply *a, const void *request)
+{
+	const struct intention_request *r = request;
+
+	a->result->op = r->op;
+	if (intention_apply(a->state, r->op, r->intention) != ERR_OK)
+		return (ERR_REFUSED);
+	reply_set(a, &text_type, &(struct text){ r->intention->id });
+	return (ERR_OK);
+}
+
 /* Failing operations are listed in the reply, and all changes are reverted. */
 static enum err
 apply_txn(struct apply *a, const void *request)
@@ -339,6 +352,7 @@ static apply_fn *const appliers[] = {
 	[FSM_TOMBSTONE] = apply_tombstone,
 	[FSM_COORDINATES] = apply_coordinates,
 	[FSM_QUERY] = apply_query,
+	[FSM_INTENTION] = apply_intention,
 	[FSM_TXN] = apply_txn,
 	[FSM_AUTOPILOT] = apply_autopilot,
 	[FSM_CONFIG_ENTRY] = apply_config_entry,

@@ -25,6 +25,7 @@ enum fsm_type {
 	FSM_TXN = 8,
 	FSM_AUTOPILOT = 9,
 	FSM_ACL_BOOTSTRAP = 11,
+	FSM_INTENTION = 12,
 	FSM_CA = 13,	      /* in snapshots, a root */
 	FSM_CA_PROVIDER = 14, /* only in snapshots */
 	FSM_CA_CONFIG = 15,   /* only in snapshots */

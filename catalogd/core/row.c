@@ -43,6 +43,7 @@ union any_row {
 	struct tombstone_row tombstone;
 	struct session_row session;
 	struct coordinate_row coordinate;
+	struct intention_row intention;
 	struct query_row query;
 	struct autopilot_row autopilot;
 	struct acl_row acl;
@@ -667,6 +668,34 @@ row_of_event(const struct user_event_entry *event)
 	static const struct layout layout = { TABLE_EVENTS,
 		sizeof(struct event_row), 1, pack_event };
 	struct event_row row = { .event = *event };
+
+	return (row_new(&layout, &row));
+}
+
+static void
+pack_intention(struct packer *p, void *row)
+{
+	struct intention *it = &((struct intention_row *)row)->intention;
+	struct slice *keys = ((struct row *)row)->keys;
+	uint8_t uuid[UUID_SIZE];
+	enum err err = uuid_parse(it->id, uuid, NULL);
+
+	assert(err == ERR_OK);
+	pack_struct(p, &intention_type, it);
+	pack_bytes_key(p, &keys[0], slice(uuid, UUID_SIZE));
+	PACK_KEY(p, &keys[1], it->source_ns, it->source_name,
+	    it->destination_ns, it->destination_name);
+	PACK_KEY(p, &keys[2], it->destination_ns, it->destination_name,
+	    it->source_ns, it->source_name);
+}
+
+/* The caller has checked that the id is a UUID. */
+struct row *
+row_of_intention(const struct intention *intention)
+{
+	static const struct layout layout = { TABLE_INTENTIONS,
+		sizeof(struct intention_row), 3, pack_intention };
+	struct intention_row row = { .intention = *intention };
 
 	return (row_new(&layout, &row));
 }

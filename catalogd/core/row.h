@@ -31,6 +31,7 @@ enum table {
 	TABLE_TOMBSTONES,
 	TABLE_SESSIONS,
 	TABLE_COORDINATES,
+	TABLE_INTENTIONS,
 	TABLE_CA,
 	TABLE_QUERIES,
 	TABLE_AUTOPILOT,  /* one row at most */
@@ -135,6 +136,11 @@ struct ca_row {
 	} object;
 };
 
+struct intention_row {
+	struct row row;
+	struct intention intention;
+};
+
 /* Prepared queries: docs/consul/semantics.md 12. */
 struct query_row {
 	struct row row;
@@ -206,6 +212,7 @@ struct row *row_of_kv(const struct dir_entry *);
 struct row *row_of_tombstone(struct slice key, uint64_t index);
 struct row *row_of_session(const struct session *);
 struct row *row_of_coordinate(const struct coordinate_row *);
+struct row *row_of_intention(const struct intention *);
 struct row *row_of_ca(uint8_t type, const void *object, struct slice key);
 struct row *row_of_query(const struct prepared_query *);
 struct row *row_of_autopilot(const struct autopilot_config *);
@@ -246,6 +253,7 @@ row_is_acl(const struct row *row)
 #define SESSION_OF(r)	       (&ROW_AS(session_row, r, SESSIONS)->session)
 #define CA_OF(r)	       ROW_AS(ca_row, r, CA)
 #define COORDINATE_OF(r)       ROW_AS(coordinate_row, r, COORDINATES)
+#define INTENTION_OF(r)	       (&ROW_AS(intention_row, r, INTENTIONS)->intention)
 #define QUERY_OF(r)	       (&ROW_AS(query_row, r, QUERIES)->query)
 #define AUTOPILOT_OF(r)	       (&ROW_AS(autopilot_row, r, AUTOPILOT)->config)
 #define ENTRY_OF(r)	       (&ROW_AS(entry_row, r, ENTRIES)->entry)

@@ -16,7 +16,7 @@ static const enum order sequence[] = { ORDER_NODES, ORDER_SERVICES,
 	ORDER_CHECKS, ORDER_COORDINATES, ORDER_SESSIONS, ORDER_TOKENS,
 	ORDER_POLICIES, ORDER_ROLES, ORDER_BINDING_RULES, ORDER_AUTH_METHODS,
 	ORDER_KV, ORDER_TOMBSTONES, ORDER_QUERIES, ORDER_AUTOPILOT,
-	ORDER_ENTRIES, ORDER_KEPT, ORDER_INDEXES };
+	ORDER_INTENTIONS, ORDER_ENTRIES, ORDER_KEPT, ORDER_INDEXES };
 #define STAGES	    (sizeof(sequence) / sizeof(*sequence))
 #define NODE_STAGES 3
 
@@ -185,6 +185,13 @@ write_coordinate(struct snapshot *snap, struct row *row, struct buf *out)
 }
 
 static void
+write_intention(struct snapshot *snap, struct row *row, struct buf *out)
+{
+	(void)snap;
+	record_write(FSM_INTENTION, &intention_type, INTENTION_OF(row), out);
+}
+
+static void
 write_query(struct snapshot *snap, struct row *row, struct buf *out)
 {
 	(void)snap;
@@ -244,6 +251,7 @@ static write_fn *const writers[TABLE_COUNT] = {
 	[TABLE_TOMBSTONES] = write_tombstone,
 	[TABLE_SESSIONS] = write_session,
 	[TABLE_COORDINATES] = write_coordinate,
+	[TABLE_INTENTIONS] = write_intention,
 	[TABLE_QUERIES] = write_query,
 	[TABLE_ENTRIES] = write_entry,
 	[TABLE_AUTOPILOT] = write_autopilot,

@@ -44,7 +44,7 @@ struct snapshot_load {
 void snapshot_load_init(struct snapshot_load *, struct state *);
 /* To be called before the state is freed, and before entries are applied. */
 void snapshot_load_deinit(struct snapshot_load *);
-/* The name of a type of records that we keep, but do not use ("intentions"), or
+/* The name of a type of records that we keep, but do not use, or
  * NULL. */
 const char *snapshot_kept_name(uint8_t type);
 /* Load the next piece of the file. ERR_CORRUPT, or ERR_UNAVAILABLE for an

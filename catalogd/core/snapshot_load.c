@@ -11,6 +11,7 @@
 #include "entries.h"
 #include "fsm.h"
 #include "index.h"
+#include "intentions.h"
 #include "kv.h"
 #include "common/data/msgpack.h"
 #include "queries.h"
@@ -106,6 +107,12 @@ load_entry(struct snapshot_load *load, const void *record)
 }
 
 static enum err
+load_intention(struct snapshot_load *load, const void *record)
+{
+	return (intention_load(load->state, record));
+}
+
+static enum err
 load_query(struct snapshot_load *load, const void *record)
 {
 	return (query_load(load->state, record));
@@ -127,6 +134,7 @@ static load_fn *const loaders[] = {
 	[FSM_KVS] = load_kv,
 	[FSM_TOMBSTONE] = load_tombstone,
 	[FSM_COORDINATES] = load_coordinates,
+	[FSM_INTENTION] = load_intention,
 	[FSM_AUTOPILOT] = load_autopilot,
 	[FSM_QUERY] = load_query,
 	[FSM_INDEX] = load_index,
@@ -140,7 +148,6 @@ static const struct kept_name {
 	uint8_t type;
 	const char *name;
 } kept_names[] = {
-	{ 12, "intentions" },
 	{ 13, "Connect CA roots" },
 	{ 14, "Connect CA provider state" },
 	{ 15, "Connect CA configuration" },

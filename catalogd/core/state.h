@@ -46,6 +46,9 @@ enum order {
 	ORDER_SESSIONS,		  /* UUID */
 	ORDER_SESSIONS_BY_NODE,	  /* node, id */
 	ORDER_COORDINATES,	  /* node, segment */
+	ORDER_INTENTIONS,	  /* UUID */
+	ORDER_INTENTIONS_FROM,	  /* source, destination; with namespaces */
+	ORDER_INTENTIONS_TO,	  /* destination, source; with namespaces */
 	ORDER_CA,		  /* type of the record, id */
 	ORDER_QUERIES,		  /* UUID */
 	ORDER_QUERIES_BY_NAME,	  /* NUL, name; only those that have one */

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "check.h"
+#include "intentions.h"
 #include "kv.h"
 #include "node.h"
 #include "service.h"
@@ -589,8 +590,8 @@ op_run(struct txn *t, const struct txn_op *op)
 	if (op->session != NULL)
 		return (session_run(t, op->session));
 	if (op->intention != NULL)
-		return (state_refuse(
-		    t->state, "intentions in transactions are not supported"));
+		return (intention_apply(
+		    t->state, op->intention->op, op->intention->intention));
 	return (state_refuse(t->state, "no operation specified"));
 }
 
@@ -631,7 +632,8 @@ verb_writes(struct slice verb)
 bool
 txn_op_writes(const struct txn_op *op)
 {
-	return ((op->kv != NULL && verb_writes(op->kv->verb)) ||
+	return (op->intention != NULL ||
+		(op->kv != NULL && verb_writes(op->kv->verb)) ||
 		(op->node != NULL && verb_writes(op->node->verb)) ||
 		(op->service != NULL && verb_writes(op->service->verb)) ||
 		(op->check != NULL && verb_writes(op->check->verb)) ||

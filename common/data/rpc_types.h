@@ -388,8 +388,8 @@
 	F(STR, _, destination_name, "DestinationName", NAME_BYTES_MAX, 0) \
 	F(STR, _, source_type, "SourceType", NAME_BYTES_MAX, 0) \
 	F(STR, _, action, "Action", NAME_BYTES_MAX, 0) \
-	F(STR, _, default_addr, "DefaultAddr", 0, JSON_SKIP) \
-	F(INT, _, default_port, "DefaultPort", 0, JSON_SKIP) \
+	F(STR, _, default_addr, "DefaultAddr", 0, 0) \
+	F(INT, _, default_port, "DefaultPort", 0, 0) \
 	F(MAP_STR, _, meta, "Meta", PAIRS_MAX, 0) \
 	F(INT, _, precedence, "Precedence", 0, 0) \
 	F(TIME, _, created_at, "CreatedAt", 0, 0) \

@@ -22,6 +22,7 @@
 #include "common/data/change_types.h"
 #include "common/data/entry_types.h"
 #include "common/data/history_types.h"
+#include "common/data/intention_types.h"
 #include "common/data/local_types.h"
 #include "common/data/rpc_types.h"
 #include "common/base/wiring.h"
@@ -62,6 +63,11 @@
 	X(Txn,     Apply,            catalogd, txn_request,              txn_response,                WRITE,  TOKEN,         FROM(httpd) | PEER) \
 	X(Txn,     Read,             catalogd, txn_read_request,         txn_read_response,           READ,   TOKEN,         FROM(httpd) | PEER) \
 	X(Changes, Read,             catalogd, changes_request,          changes_reply,               READ,   CHANGES,       ASK | PEER) \
+	X(Intention, Apply,          catalogd, intention_request,        text,                        WRITE,  INTENTION_WRITE, FROM(httpd) | PEER) \
+	X(Intention, Get,            catalogd, intention_query,          indexed_intentions,          READ,   INTENTION_READ, FROM(httpd) | PEER) \
+	X(Intention, List,           catalogd, dc_specific_request,      indexed_intentions,          READ,   FILTERED,      FROM(httpd) | PEER) \
+	X(Intention, Match,          catalogd, intention_query,          intention_matches,           READ,   INTENTION_MATCH, FROM(httpd) | PEER) \
+	X(Intention, Check,          catalogd, intention_query,          intention_verdict,           READ,   INTENTION_CHECK, FROM(httpd) | PEER) \
 	X(Status,  Leader,           catalogd, dc_specific_request,      text,                        READ,   ANYONE,        ASK | PEER) \
 	X(Status,  Peers,            catalogd, dc_specific_request,      texts,                       READ,   ANYONE,        FROM(httpd) | PEER) \
 	X(Status,  Ping,             catalogd, empty,                    empty,                       READ,   ANYONE,        PEER) \
@@ -180,6 +186,7 @@
 	X(Peer,    Certify,          raftd,    peer_forward,             peer_reply,                  LOCAL,  ANYONE,        ROUTED) \
 	X(Agent,   Authorize,        catalogd, acl_authorize_request,    acl_authorize_response,      AGAIN,  TOKEN,         FROM(httpd)) \
 	X(Agent,   OwnRights,        catalogd, acl_rights_request,       acl_rights,                  AGAIN,  TOKEN,         FROM(httpd)) \
+	X(Agent,   MayServe,         catalogd, service_claim,            empty,                       AGAIN,  SERVE,         FROM(httpd)) \
 	X(Agent,   AnonymousUsage,   catalogd, datacenters_request,      acl_usage,                   AGAIN,  AGENT_READ,    FROM(httpd)) \
 	X(Snapshot, Open,            catalogd, snapshot_request,         snapshot_opened,             LOCAL,  ACL_WRITE,     FROM(httpd) | FROM(raftd)) \
 	X(Snapshot, Read,            raftd,    snapshot_handle,          snapshot_bytes,              LOCAL,  ANYONE,        FROM(httpd)) \

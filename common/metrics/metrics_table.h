@@ -71,6 +71,7 @@ enum metric_kind {
 	X(session_renew,      SAMPLE,  "session.renew",          "")           \
 	X(txn_apply,          SAMPLE,  "txn.apply",              "")           \
 	X(txn_read,           SAMPLE,  "txn.read",               "")           \
+	X(intention_apply,    SAMPLE,  "intention.apply",        "")           \
 	X(query_apply,        SAMPLE,  "prepared-query.apply",   "")           \
 	X(query_explain,      SAMPLE,  "prepared-query.explain", "")           \
 	X(query_execute,      SAMPLE,  "prepared-query.execute", "")           \
@@ -96,6 +97,7 @@ enum metric_kind {
 	X(fsm_session,        SAMPLE,  "fsm.session",            "op")         \
 	X(fsm_tombstone,      SAMPLE,  "fsm.tombstone",          "op")         \
 	X(fsm_txn,            SAMPLE,  "fsm.txn",                "")           \
+	X(fsm_intention,      SAMPLE,  "fsm.intention",          "op")         \
 	X(fsm_query,          SAMPLE,  "fsm.prepared-query",     "op")         \
 	X(fsm_coordinate,     SAMPLE,  "fsm.coordinate.batch-update", "")      \
 	X(fsm_autopilot,      SAMPLE,  "fsm.autopilot",          "")           \

@@ -1,0 +1,213 @@
+/*
+ * Intention.Get, List, Match and Check, each after the rights that it needs.
+ *
+ * Source  docs/consul/connect.md 7, docs/consul/acl.md 5
+ * Tests   tests/compat/intentions.py, tests/compat/acl_rights.py
+ */
+#include <stdlib.h>
+
+#include "catalogd/acl/hide.h"
+#include "catalogd/acl/rule.h"
+#include "catalogd/catalogd.h"
+#include "catalogd/core/index.h"
+#include "catalogd/core/intentions.h"
+#include "catalogd/handlers.h"
+#include "catalogd/view.h"
+
+struct found {
+	struct intention *items;
+	size_t count;
+	size_t room;
+};
+
+static void
+found_add(
+    struct view *v, struct found *found, enum order order, struct slice prefix)
+{
+	const struct row *row;
+
+	STATE_EACH(v->state, order, prefix, row) {
+		found->items = view_grow(v, found->items, found->count,
+		    &found->room, sizeof(*found->items));
+		found->items[found->count++] = *INTENTION_OF(row);
+	}
+}
+
+static int
+precedence_compare(const void *left, const void *right)
+{
+	const struct intention *a = left, *b = right;
+	int order =
+	    (a->precedence < b->precedence) - (a->precedence > b->precedence);
+
+	if (order == 0)
+		order = slice_compare(a->source_ns, b->source_ns);
+	if (order == 0)
+		order = slice_compare(a->source_name, b->source_name);
+	if (order == 0)
+		order = slice_compare(a->destination_ns, b->destination_ns);
+	if (order == 0)
+		order = slice_compare(a->destination_name, b->destination_name);
+	return (order);
+}
+
+static struct intention *
+found_sort(struct found *found)
+{
+	if (found->count > 1)
+		qsort(found->items, found->count, sizeof(*found->items),
+		    precedence_compare);
+	return (found->items);
+}
+
+/* Every reply has the index of the table, but a blocked request wakes only for
+ * intentions from or to this name; if it is empty, for all. */
+static void
+name_watch(struct view *v, struct slice name)
+{
+	v->index = index_of(v->state, INDEX_INTENTIONS);
+	view_shows(v, GEN_INTENTIONS, SLICE(""));
+	view_watches(v, GEN_INTENTIONS, view_name(v, name));
+}
+
+/* --- Get and List. --- */
+
+bool
+rule_intention_read(struct catalogd *c, struct call *call, const void *request)
+{
+	const struct intention_query *q = request;
+	const struct intention *it = intention_find(c->state, q->id, NULL);
+
+	return (it == NULL ||
+		judge_needs(call, RESOURCE_INTENTION, it->destination_name,
+		    ACCESS_READ) ||
+		hide_sees_intention(call, it));
+}
+
+void
+view_intention(struct view *v, const void *request)
+{
+	const struct intention_query *q = request;
+	const struct intention *it = intention_find(v->state, q->id, &v->why);
+	struct indexed_intentions *reply = v->reply;
+
+	if (it == NULL) {
+		v->refusal =
+		    v->why.size > 0 ? buf_text(&v->why) : INTENTION_NOT_FOUND;
+		return;
+	}
+	reply->intentions.items = arena_alloc(v->arena, sizeof(*it));
+	reply->intentions.items[reply->intentions.count++] = *it;
+	name_watch(v, it->destination_name);
+}
+
+void
+view_intentions(struct view *v, const void *request)
+{
+	struct indexed_intentions *reply = v->reply;
+	struct found found = { .items = TYPE_EMPTY };
+
+	(void)request;
+	found_add(v, &found, ORDER_INTENTIONS, SLICE(""));
+	reply->intentions.items = found_sort(&found);
+	reply->intentions.count = found.count;
+	name_watch(v, SLICE(""));
+}
+
+/* --- Match. --- */
+
+/* Consul asks for no right if a name is empty, and so shows the intentions with
+ * wildcards to anybody. */
+bool
+rule_intention_match(struct catalogd *c, struct call *call, const void *request)
+{
+	const struct intention_query *q = request;
+
+	(void)c;
+	for (size_t i = 0; q->match != NULL && i < q->match->ends.count; i++)
+		if (!judge_needs(call, RESOURCE_INTENTION,
+			q->match->ends.items[i].name, ACCESS_READ))
+			return (false);
+	return (true);
+}
+
+static void
+matches_find(
+    struct view *v, const struct intention_match *match, enum order order)
+{
+	struct intention_matches *reply = v->reply;
+
+	reply->matches.count = match->ends.count;
+	reply->matches.items = arena_array(
+	    v->arena, match->ends.count, sizeof(*reply->matches.items));
+	for (size_t i = 0; i < match->ends.count; i++) {
+		struct intention_end end = match->ends.items[i];
+		struct found found = { 0 };
+
+		do
+			found_add(v, &found, order,
+			    KEY(v->arena, end.namespace, end.name));
+		while (intention_widen(&end));
+		reply->matches.items[i].items = found_sort(&found);
+		reply->matches.items[i].count = found.count;
+	}
+	name_watch(v, SLICE("*"));
+	name_watch(
+	    v, match->ends.count == 1 ? match->ends.items[0].name : SLICE(""));
+}
+
+void
+view_intention_matches(struct view *v, const void *request)
+{
+	const struct intention_query *q = request;
+
+	if (q->match != NULL && slice_is(q->match->by, "source"))
+		matches_find(v, q->match, ORDER_INTENTIONS_FROM);
+	else if (q->match != NULL && slice_is(q->match->by, "destination"))
+		matches_find(v, q->match, ORDER_INTENTIONS_TO);
+	else
+		v->refusal = "Match.Type must be 'source' or 'destination'";
+}
+
+/* --- Check. --- */
+
+bool
+rule_intention_check(struct catalogd *c, struct call *call, const void *request)
+{
+	const struct intention_query *q = request;
+
+	(void)c;
+	return (
+	    q->check == NULL || judge_needs(call, RESOURCE_SERVICE,
+				    q->check->destination_name, ACCESS_READ));
+}
+
+static bool
+is_allowed(const struct catalogd *c, struct arena *arena,
+    const struct intention_check *check)
+{
+	const struct intention *it = intention_deciding(c->state, arena, check);
+
+	if (it != NULL)
+		return (intention_allows(it));
+	return (!c->daemon->config->keys.acl.enabled ||
+		identity_default(c) == RIGHTS_ALLOW);
+}
+
+void
+on_intention_check(struct daemon *d, struct call *call, const void *request)
+{
+	const struct intention_query *q = request;
+	struct intention_verdict verdict;
+
+	if (q->check == NULL) {
+		call_fail(call, "Check must be specified on args");
+	} else if (!slice_is(q->check->source_type, "consul")) {
+		call_fail(call, "unsupported SourceType: \"%.*s\"",
+		    SLICE_ARGS(q->check->source_type));
+	} else {
+		verdict.is_allowed =
+		    is_allowed(catalogd_of(d), &call->arena, q->check);
+		call_answer(call, &intention_verdict_type, &verdict);
+	}
+}

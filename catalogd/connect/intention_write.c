@@ -1,0 +1,212 @@
+/*
+ * Intention.Apply: checks and completes an intention, and proposes it.
+ *
+ * Source  docs/consul/connect.md 7
+ * Tests   tests/compat/intentions.py
+ */
+#include "catalogd/acl/rule.h"
+#include "catalogd/catalogd.h"
+#include "catalogd/core/intentions.h"
+#include "catalogd/handlers.h"
+#include "catalogd/on_writes.h"
+#include "common/config/config_errors.h"
+#include "common/data/blake2b.h"
+
+/* --- Rights. --- */
+
+static bool
+may_write(struct call *call, const struct intention *it)
+{
+	return (it != NULL && it->destination_name.size > 0 &&
+		judge_needs(call, RESOURCE_INTENTION, it->destination_name,
+		    ACCESS_WRITE));
+}
+
+/* An intention belongs to its destination, so an update needs the right for the
+ * old one and the new one. */
+bool
+rule_intention_write(struct catalogd *c, struct call *call, const void *request)
+{
+	const struct intention_request *q = request;
+	const struct intention *old = NULL;
+
+	if (q->intention != NULL && !slice_is(q->op, "create"))
+		old = intention_find(c->state, q->intention->id, NULL);
+	return ((slice_is(q->op, "delete") || may_write(call, q->intention)) &&
+		(old == NULL || may_write(call, old)));
+}
+
+/* --- Validation. --- */
+
+static void
+wildcards_check(
+    struct config_errors *errors, const char *side, struct intention_end end)
+{
+	static const char partial[] =
+	    "wildcard character '*' cannot be used with partial values";
+
+	if (end.namespace.size > 1 &&
+	    slice_find(end.namespace, '*', 0) != SIZE_MAX)
+		config_errors_add(errors, "%sNS: %s", side, partial);
+	if (end.name.size > 1 && slice_find(end.name, '*', 0) != SIZE_MAX)
+		config_errors_add(errors, "%sName: %s", side, partial);
+	if (slice_is(end.namespace, "*") && !slice_is(end.name, "*"))
+		config_errors_add(errors,
+		    "%sName: exact value cannot follow wildcard namespace",
+		    side);
+}
+
+static void
+meta_check(struct config_errors *errors, const struct pair_list *meta)
+{
+	if (meta->count > META_PAIRS_MAX)
+		config_errors_add(errors,
+		    "Meta exceeds maximum element count %d", META_PAIRS_MAX);
+	for (size_t i = 0; i < meta->count; i++) {
+		struct buf key = { 0 };
+
+		buf_put_quoted(&key, meta->items[i].key);
+		if (meta->items[i].key.size > META_KEY_BYTES_MAX)
+			config_errors_add(errors,
+			    "Meta key %s exceeds maximum length %d",
+			    buf_text(&key), META_KEY_BYTES_MAX);
+		if (meta->items[i].value.size > META_VALUE_BYTES_MAX)
+			config_errors_add(errors,
+			    "Meta value for key %s exceeds maximum length %d",
+			    buf_text(&key), META_VALUE_BYTES_MAX);
+		buf_deinit(&key);
+	}
+}
+
+static enum err
+validate(const struct intention *it, struct buf *why)
+{
+	struct config_errors errors = { 0 };
+	enum err err;
+
+	if (it->source_name.size == 0)
+		config_errors_add(&errors, "SourceName must be set");
+	if (it->destination_name.size == 0)
+		config_errors_add(&errors, "DestinationName must be set");
+	wildcards_check(&errors, "Source", INTENTION_END_OF(it, source));
+	wildcards_check(
+	    &errors, "Destination", INTENTION_END_OF(it, destination));
+	if (it->description.size > META_VALUE_BYTES_MAX)
+		config_errors_add(&errors,
+		    "Description exceeds maximum length %d",
+		    META_VALUE_BYTES_MAX);
+	meta_check(&errors, &it->meta);
+	if (!intention_allows(it) && !slice_is(it->action, "deny"))
+		config_errors_add(
+		    &errors, "Action must be set to 'allow' or 'deny'");
+	if (!slice_is(it->source_type, "consul"))
+		config_errors_add(
+		    &errors, "SourceType must be set to 'consul'");
+	err = config_errors_report(&errors, why);
+	config_errors_deinit(&errors);
+	return (err);
+}
+
+/* --- Completing. --- */
+
+/* Consul's secondary datacenters notice a change by this hash. */
+static struct slice
+hash_of(const struct intention *it, struct arena *arena)
+{
+	const struct slice texts[] = { it->id, it->description, it->source_ns,
+		it->source_name, it->destination_ns, it->destination_name,
+		it->source_type, it->action, it->default_addr };
+	struct row *row = row_of_intention(it);
+	const struct pair_list *sorted = &INTENTION_OF(row)->meta;
+	uint8_t *hash = arena_alloc(arena, BLAKE2B_BYTES);
+	struct buf all = { 0 };
+
+	for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++)
+		buf_put_slice(&all, texts[i]);
+	for (size_t i = 0; i < sorted->count; i++) {
+		buf_put_slice(&all, sorted->items[i].key);
+		buf_put_slice(&all, sorted->items[i].value);
+	}
+	blake2b(buf_slice(&all), hash);
+	buf_deinit(&all);
+	row_drop(row);
+	return (slice(hash, BLAKE2B_BYTES));
+}
+
+/* For an update, the state machine puts back the time of creation. */
+static void
+complete(struct intention *it, struct arena *arena)
+{
+	if (it->id.size == 0)
+		it->id = uuid_new(arena);
+	if (it->source_ns.size == 0)
+		it->source_ns = SLICE("default");
+	if (it->destination_ns.size == 0)
+		it->destination_ns = SLICE("default");
+	if (it->source_type.size == 0)
+		it->source_type = SLICE("consul");
+	it->created_at = it->updated_at = wire_time_of(wall_now());
+	it->precedence = intention_precedence(it);
+	it->hash = hash_of(it, arena);
+}
+
+static void
+existence_check(
+    const struct state *s, const char *verb, struct slice id, struct buf *why)
+{
+	struct buf cause = { 0 };
+
+	if (intention_find(s, id, &cause) != NULL)
+		return;
+	if (cause.size > 0)
+		buf_printf(
+		    why, "Intention lookup failed: %s", buf_text(&cause));
+	else
+		buf_printf(why, "Cannot %s non-existent intention: '%.*s'",
+		    verb, SLICE_ARGS(id));
+	buf_deinit(&cause);
+}
+
+static enum err
+prepare(const struct state *s, struct slice op, struct intention *it,
+    struct arena *arena, struct buf *why)
+{
+	if (slice_is(op, "delete"))
+		existence_check(s, "delete", it->id, why);
+	else if (slice_is(op, "update"))
+		existence_check(s, "modify", it->id, why);
+	else if (!slice_is(op, "create"))
+		buf_printf(
+		    why, "Invalid Intention operation: %.*s", SLICE_ARGS(op));
+	else if (it->id.size > 0)
+		buf_put_text(
+		    why, "ID must be empty when creating a new intention");
+	if (why->size > 0)
+		return (ERR_INVALID);
+	if (slice_is(op, "delete"))
+		return (ERR_OK);
+	complete(it, arena);
+	return (validate(it, why));
+}
+
+void
+on_intention_apply(struct daemon *d, struct call *call, const void *request)
+{
+	const struct intention_request *q = request;
+	struct catalogd *c = catalogd_of(d);
+	struct intention it = { 0 };
+	const struct intention_request entry = {
+		.datacenter = q->datacenter, .op = q->op, .intention = &it
+	};
+	struct buf why = { 0 };
+
+	if (q->intention != NULL)
+		it = *q->intention;
+	call_measure(call, METRIC_intention_apply);
+	if (prepare(c->state, q->op, &it, &call->arena, &why) == ERR_OK)
+		propose_call(
+		    c, call, FSM_INTENTION, &intention_request_type, &entry);
+	else
+		call_fail_text(call, buf_slice(&why));
+	buf_deinit(&why);
+}

@@ -1,0 +1,38 @@
+/*
+ * Intentions: which service may connect to which. There is at most one for each
+ * pair of source and destination, and of those that apply to a connection, the
+ * one with the highest precedence decides.
+ *
+ * Ownership  intentions are lent until the state changes
+ * Source     docs/consul/connect.md 7; Consul's state/intention.go
+ * Tests      tests/compat/intentions.py, tests/catalogd/intentions_test.c
+ */
+#ifndef CATALOGD_INTENTIONS_H
+#define CATALOGD_INTENTIONS_H
+
+#include "common/data/intention_types.h"
+#include "state.h"
+
+#define INDEX_INTENTIONS SLICE("connect-intentions")
+
+/* Returns the intention with this id, or NULL. If the id is not a UUID, *why
+ * gets Consul's text; it may be NULL. */
+const struct intention *intention_find(
+    const struct state *, struct slice id, struct buf *why);
+/* Returns the intention that decides about a connection, or NULL. */
+const struct intention *intention_deciding(
+    const struct state *, struct arena *, const struct intention_check *);
+
+/* Replace the last exact part of *end by a wildcard. Returns false if it has
+ * none. This leads through all that cover a service, by falling precedence. */
+bool intention_widen(struct intention_end *end);
+int64_t intention_precedence(const struct intention *);
+
+/* Run the operation "create", "update" or "delete". The first two are the same
+ * here, and an intention that is deleted need not exist. */
+MUST_CHECK enum err intention_apply(
+    struct state *, struct slice op, const struct intention *);
+/* Store an intention from a snapshot, with its indexes. */
+MUST_CHECK enum err intention_load(struct state *, const struct intention *);
+
+#endif
