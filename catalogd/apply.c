@@ -169,6 +169,14 @@ on_intention(struct catalogd *c, const struct row *old, const struct row *new)
 	}
 }
 
+static void
+on_ca(struct catalogd *c, const struct row *old, const struct row *new)
+{
+	(void)old;
+	(void)new;
+	notify(c, GEN_CA, SLICE(""));
+}
+
 /* Requests for ACL objects watch one id, or the noun of the kind. */
 static void
 on_acl(struct catalogd *c, const struct row *old, const struct row *new)
@@ -244,6 +252,7 @@ static change_fn *const handlers[TABLE_COUNT] = {
 	[TABLE_COORDINATES] = on_coordinate,
 	[TABLE_INTENTIONS] = on_intention,
 	[TABLE_ENTRIES] = on_unwatched,
+	[TABLE_CA] = on_ca,
 	[TABLE_QUERIES] = on_unwatched,
 	[TABLE_AUTOPILOT] = on_unwatched,
 	[TABLE_EVENTS] = on_unwatched,

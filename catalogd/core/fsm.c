@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "acl_fsm.h"
+#include "ca.h"
 #include "check.h"
 #include "common/data/fsm_kinds.h"
 #include "coordinate.h"
@@ -328,6 +329,13 @@ apply_config_entry(struct apply *a, const void *request)
 }
 
 static enum err
+apply_ca(struct apply *a, const void *request)
+{
+	a->result->op = ((const struct ca_request *)request)->op;
+	return (ca_apply(a->state, request));
+}
+
+static enum err
 apply_federation(struct apply *a, const void *request)
 {
 	reply_boolean(a, true);
@@ -353,6 +361,7 @@ static apply_fn *const appliers[] = {
 	[FSM_COORDINATES] = apply_coordinates,
 	[FSM_QUERY] = apply_query,
 	[FSM_INTENTION] = apply_intention,
+	[FSM_CA] = apply_ca,
 	[FSM_TXN] = apply_txn,
 	[FSM_AUTOPILOT] = apply_autopilot,
 	[FSM_CONFIG_ENTRY] = apply_config_entry,

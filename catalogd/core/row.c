@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/data/fsm_kinds.h"
 #include "row.h"
 #include "common/base/xmalloc.h"
 #include "common/data/type_shape.h"
@@ -47,6 +48,7 @@ union any_row {
 	struct query_row query;
 	struct autopilot_row autopilot;
 	struct acl_row acl;
+	struct ca_row ca;
 	struct entry_row entry;
 	struct event_row event;
 	struct index_row index;
@@ -276,6 +278,8 @@ row_drop(struct row *row)
 		return;
 	if (row_is_acl(row))
 		explicit_bzero(row, ((struct acl_row *)row)->size);
+	if (row->table == TABLE_CA)
+		explicit_bzero(row, CA_OF(row)->size);
 	if (row->table == TABLE_CHANGES) {
 		row_drop(CHANGE_OF(row)->old);
 		row_drop(CHANGE_OF(row)->new);
@@ -650,6 +654,27 @@ row_of_entry(const struct config_entry *entry)
 		sizeof(struct entry_row), 1, pack_entry };
 	struct entry_row row = { .entry = *entry };
 
+	return (row_new(&layout, &row));
+}
+
+static void
+pack_ca(struct packer *p, void *row)
+{
+	struct ca_row *ca = row;
+
+	pack_struct(p, fsm_kind_of(ca->type).record, &ca->object);
+	pack_bytes_key(p, &ca->row.keys[0], p->keys[0]);
+	ca->size = p->size;
+}
+
+struct row *
+row_of_ca(uint8_t type, const void *object, struct slice key)
+{
+	const struct layout layout = { TABLE_CA, sizeof(struct ca_row), 1,
+		pack_ca, &key };
+	struct ca_row row = { .type = type };
+
+	memcpy(&row.object, object, fsm_kind_of(type).record->size);
 	return (row_new(&layout, &row));
 }
 

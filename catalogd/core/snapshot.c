@@ -5,6 +5,7 @@
 #include "check.h"
 #include "coordinate.h"
 #include "fsm.h"
+#include "common/data/fsm_kinds.h"
 #include "common/data/msgpack.h"
 #include "service.h"
 #include "snapshot.h"
@@ -15,7 +16,7 @@
 static const enum order sequence[] = { ORDER_NODES, ORDER_SERVICES,
 	ORDER_CHECKS, ORDER_COORDINATES, ORDER_SESSIONS, ORDER_TOKENS,
 	ORDER_POLICIES, ORDER_ROLES, ORDER_BINDING_RULES, ORDER_AUTH_METHODS,
-	ORDER_KV, ORDER_TOMBSTONES, ORDER_QUERIES, ORDER_AUTOPILOT,
+	ORDER_KV, ORDER_TOMBSTONES, ORDER_QUERIES, ORDER_AUTOPILOT, ORDER_CA,
 	ORDER_INTENTIONS, ORDER_ENTRIES, ORDER_KEPT, ORDER_INDEXES };
 #define STAGES	    (sizeof(sequence) / sizeof(*sequence))
 #define NODE_STAGES 3
@@ -216,6 +217,15 @@ write_autopilot(struct snapshot *snap, struct row *row, struct buf *out)
 }
 
 static void
+write_ca(struct snapshot *snap, struct row *row, struct buf *out)
+{
+	const struct ca_row *ca = CA_OF(row);
+
+	(void)snap;
+	record_write(ca->type, fsm_kind_of(ca->type).record, &ca->object, out);
+}
+
+static void
 write_acl(struct snapshot *snap, struct row *row, struct buf *out)
 {
 	const struct acl_kind_row *kind = &acl_kinds[ACL_KIND_OF(row)];
@@ -252,6 +262,7 @@ static write_fn *const writers[TABLE_COUNT] = {
 	[TABLE_SESSIONS] = write_session,
 	[TABLE_COORDINATES] = write_coordinate,
 	[TABLE_INTENTIONS] = write_intention,
+	[TABLE_CA] = write_ca,
 	[TABLE_QUERIES] = write_query,
 	[TABLE_ENTRIES] = write_entry,
 	[TABLE_AUTOPILOT] = write_autopilot,

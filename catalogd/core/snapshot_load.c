@@ -6,6 +6,7 @@
 #include <assert.h>
 
 #include "acl_fsm.h"
+#include "ca.h"
 #include "common/data/fsm_kinds.h"
 #include "coordinate.h"
 #include "entries.h"
@@ -148,9 +149,6 @@ static const struct kept_name {
 	uint8_t type;
 	const char *name;
 } kept_names[] = {
-	{ 13, "Connect CA roots" },
-	{ 14, "Connect CA provider state" },
-	{ 15, "Connect CA configuration" },
 	{ 30, "federation states" },
 };
 
@@ -211,6 +209,10 @@ record_load(struct snapshot_load *load, uint8_t type, struct reader *from)
 		return (err);
 	if (acl_fsm_takes(type))
 		return (acl_fsm_load(load->state, type, record));
+	if (type >= FSM_CA && type <= FSM_CA_CONFIG) {
+		ca_load(load->state, type, record);
+		return (ERR_OK);
+	}
 	assert(type < sizeof(loaders) / sizeof(*loaders));
 	return (loaders[type](load, record));
 }

@@ -4,10 +4,9 @@
 #include <openssl/rsa.h>
 
 #include "common/base/library.h"
+#include "common/data/der.h"
 #include "signature.h"
 
-#define DER_INTEGER	 0x02
-#define DER_SEQUENCE	 0x30
 #define NUMBER_BYTES_MAX (OPENSSL_RSA_MAX_MODULUS_BITS / 8)
 
 /* clang-format off */
@@ -83,31 +82,6 @@ signature_load(struct buf *why)
 
 /* --- DER. --- */
 
-static void
-der_put_head(struct buf *out, uint8_t tag, size_t size)
-{
-	buf_put_u8(out, tag);
-	if (size > 0x7f)
-		buf_put_u8(out, size > 0xff ? 0x82 : 0x81);
-	if (size > 0xff)
-		buf_put_u8(out, (uint8_t)(size >> 8));
-	buf_put_u8(out, (uint8_t)size);
-}
-
-static void
-der_put_number(struct buf *out, struct slice number)
-{
-	bool needs_zero;
-
-	while (number.size > 0 && number.data[0] == 0)
-		number = slice_tail(number, 1);
-	needs_zero = number.size == 0 || number.data[0] > 0x7f;
-	der_put_head(out, DER_INTEGER, number.size + needs_zero);
-	if (needs_zero)
-		buf_put_u8(out, 0);
-	buf_put_slice(out, number);
-}
-
 /* Both a key of RSA and a signature of ECDSA are a pair of numbers. */
 static void
 der_put_pair(struct buf *out, struct slice first, struct slice second)
@@ -116,8 +90,7 @@ der_put_pair(struct buf *out, struct slice first, struct slice second)
 
 	der_put_number(&both, first);
 	der_put_number(&both, second);
-	der_put_head(out, DER_SEQUENCE, both.size);
-	buf_put_slice(out, buf_slice(&both));
+	der_put(out, DER_SEQUENCE, buf_slice(&both));
 	buf_deinit(&both);
 }
 

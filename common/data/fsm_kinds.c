@@ -1,6 +1,7 @@
 /* The types of log entries and snapshot records; see fsm_kinds.h. */
 #include "fsm_kinds.h"
 #include "acl_types.h"
+#include "ca_types.h"
 #include "entry_types.h"
 #include "local_types.h"
 
@@ -22,9 +23,9 @@ static const struct fsm_kind kinds[] = {
 	[10] = { "network area" },
 	[11] = { "ACL bootstrap", &acl_bootstrap_entry_type, &acl_legacy_bootstrap_type, true },
 	[12] = { "intention", &intention_request_type, &intention_type, true },
-	[13] = { "Connect CA", NULL, NULL, true },
-	[14] = { "Connect CA provider state", NULL, NULL, true },
-	[15] = { "Connect CA configuration", NULL, NULL, true },
+	[13] = { "Connect CA", &ca_request_type, &ca_root_type, true },
+	[14] = { "Connect CA provider state", NULL, &ca_provider_state_type, true },
+	[15] = { "Connect CA configuration", NULL, &ca_configuration_type, true },
 	[16] = { "index", NULL, &index_entry_type, true },
 	[17] = { "ACL token", &acl_tokens_set_type, &acl_token_type, true },
 	[18] = { "ACL token deletion", &acl_tokens_delete_type },

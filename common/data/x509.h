@@ -33,7 +33,8 @@ struct x509 {
 	enum x509_role role;
 	struct slice key_id;
 	/* Only in certificates. */
-	uint64_t serial; /* its lowest bits */
+	struct slice issuer; /* DER, after reading */
+	uint64_t serial;     /* its lowest bits */
 	struct wall not_before;
 	struct wall not_after;
 };

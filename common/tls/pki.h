@@ -22,6 +22,7 @@ struct pki_key *pki_key_new(struct slice type, int64_t bits);
 /* Returns NULL unless the PEM has an EC or RSA key that is not encrypted. */
 struct pki_key *pki_key_read(struct slice pem);
 void pki_key_free(struct pki_key *);
+bool pki_key_is_rsa(const struct pki_key *);
 /* Returns the PEM "EC PRIVATE KEY" or "RSA PRIVATE KEY". */
 struct slice pki_key_pem(const struct pki_key *, struct arena *);
 /* Returns the DER of the public key, lent by the key. */
@@ -32,7 +33,8 @@ struct slice pki_key_public(const struct pki_key *);
 struct slice pki_request(const struct pki_key *, const struct spiffe_id *,
     const struct slice_list *dns_names, const struct slice_list *addresses,
     struct arena *);
-/* Returns the PEM of a certificate, signed with the key of `issuer`. */
+/* Returns the PEM of a certificate, or an empty text if the key is not that of
+ * `issuer`, or cannot sign. */
 struct slice pki_issue(const struct pki_key *, const struct x509 *issuer,
     const struct x509 *, struct arena *);
 

@@ -10,6 +10,7 @@
 #include <string.h>
 #include <zlib.h>
 
+#include "common/data/ca_types.h"
 #include "common/data/fsm_kinds.h"
 #include "common/data/msgpack.h"
 #include "common/ipc/rpc_methods.h"
@@ -62,7 +63,7 @@ static const struct fsm_row {
 } fsm_rows[] = {
 	[12] = { &intention_request_type, &intention_type },
 	[13] = { &ca_request_type, &ca_root_type },
-	[14] = { NULL, &ca_consul_provider_state_type },
+	[14] = { NULL, &ca_provider_state_type },
 	[15] = { NULL, &ca_configuration_type },
 	[21] = { &ca_leaf_request_type, NULL },
 	[22] = { &raw_type, &raw_type },

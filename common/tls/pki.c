@@ -1,0 +1,218 @@
+/* Keys, signatures and digests; see pki.h. */
+#include <assert.h>
+#include <openssl/err.h>
+#include <openssl/pem.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/base/library.h"
+#include "common/base/xmalloc.h"
+#include "pki.h"
+
+/* clang-format off */
+#define PKI_FUNCTIONS(X) \
+	X(BIO_free) \
+	X(BIO_new_mem_buf) \
+	X(ERR_clear_error) \
+	X(EVP_DigestSign) \
+	X(EVP_DigestSignInit_ex) \
+	X(EVP_MD_CTX_free) \
+	X(EVP_MD_CTX_new) \
+	X(EVP_PKEY_Q_keygen) \
+	X(EVP_PKEY_free) \
+	X(EVP_PKEY_get_base_id) \
+	X(EVP_PKEY_get_size) \
+	X(EVP_Q_digest) \
+	X(CRYPTO_clear_free) \
+	X(OPENSSL_init_crypto) \
+	X(PEM_read_bio_PrivateKey) \
+	X(i2d_PUBKEY) \
+	X(i2d_PrivateKey)
+/* clang-format on */
+
+static struct pki_library {
+#define X(name) __typeof__(name) *name;
+	PKI_FUNCTIONS(X)
+#undef X
+	bool is_loaded;
+} crypto;
+
+struct pki_key {
+	EVP_PKEY *pair;	 /* owned */
+	uint8_t *public; /* owned; DER */
+	size_t public_size;
+};
+
+enum err
+pki_load(struct buf *why)
+{
+	static const struct library_function functions[] = {
+#define X(name) { #name, offsetof(struct pki_library, name) },
+		PKI_FUNCTIONS(X)
+#undef X
+	};
+
+	if (crypto.is_loaded)
+		return (ERR_OK);
+	if (library_load("libcrypto.so.3", functions,
+		sizeof(functions) / sizeof(*functions), &crypto, why) != ERR_OK)
+		return (ERR_UNAVAILABLE);
+	crypto.is_loaded = true;
+	/* A worker may still be signing when the process exits. */
+	crypto.OPENSSL_init_crypto(
+	    OPENSSL_INIT_NO_LOAD_CONFIG | OPENSSL_INIT_NO_ATEXIT, NULL);
+	return (ERR_OK);
+}
+
+/* --- Keys. --- */
+
+/* Takes the pair, which may be NULL. */
+static struct pki_key *
+key_of_pair(EVP_PKEY *pair)
+{
+	int type =
+	    pair == NULL ? EVP_PKEY_NONE : crypto.EVP_PKEY_get_base_id(pair);
+	uint8_t *public = NULL;
+	struct pki_key *key;
+	int size = 0;
+
+	if (type == EVP_PKEY_EC || type == EVP_PKEY_RSA)
+		size = crypto.i2d_PUBKEY(pair, &public);
+	crypto.ERR_clear_error();
+	if (size <= 0) {
+		crypto.EVP_PKEY_free(pair);
+		return (NULL);
+	}
+	key = xmalloc(sizeof(*key));
+	*key = (struct pki_key){ pair, public, (size_t)size };
+	return (key);
+}
+
+struct pki_key *
+pki_key_new(struct slice type, int64_t bits)
+{
+	char curve[16];
+
+	if (slice_is(type, "rsa"))
+		return (key_of_pair(
+		    crypto.EVP_PKEY_Q_keygen(NULL, NULL, "RSA", (size_t)bits)));
+	snprintf(curve, sizeof(curve), "P-%d", (int)bits);
+	return (key_of_pair(crypto.EVP_PKEY_Q_keygen(NULL, NULL, "EC", curve)));
+}
+
+struct pki_key *
+pki_key_read(struct slice pem)
+{
+	BIO *in = crypto.BIO_new_mem_buf(pem.data, (int)pem.size);
+	char password[] = ""; /* or libcrypto would ask the terminal */
+	EVP_PKEY *pair = NULL;
+
+	if (in != NULL)
+		pair = crypto.PEM_read_bio_PrivateKey(in, NULL, NULL, password);
+	crypto.BIO_free(in);
+	return (key_of_pair(pair));
+}
+
+void
+pki_key_free(struct pki_key *key)
+{
+	if (key == NULL)
+		return;
+	crypto.EVP_PKEY_free(key->pair);
+	crypto.OPENSSL_clear_free(key->public, key->public_size);
+	free(key);
+}
+
+bool
+pki_key_is_rsa(const struct pki_key *key)
+{
+	return (crypto.EVP_PKEY_get_base_id(key->pair) == EVP_PKEY_RSA);
+}
+
+struct slice
+pki_key_pem(const struct pki_key *key, struct arena *arena)
+{
+	uint8_t *der = NULL;
+	int size = crypto.i2d_PrivateKey(key->pair, &der);
+	struct slice pem;
+
+	assert(size > 0);
+	pem =
+	    x509_pem(pki_key_is_rsa(key) ? "RSA PRIVATE KEY" : "EC PRIVATE KEY",
+		slice(der, (size_t)size), arena);
+	crypto.OPENSSL_clear_free(der, (size_t)size);
+	return (pem);
+}
+
+struct slice
+pki_key_public(const struct pki_key *key)
+{
+	return (slice(key->public, key->public_size));
+}
+
+/* --- Signatures. --- */
+
+static struct slice
+sign(const struct pki_key *key, const char *label, struct slice body,
+    struct arena *arena)
+{
+	size_t size = (size_t)crypto.EVP_PKEY_get_size(key->pair);
+	uint8_t *signature = arena_alloc(arena, size);
+	EVP_MD_CTX *context = crypto.EVP_MD_CTX_new();
+	bool is_signed = context != NULL &&
+			 crypto.EVP_DigestSignInit_ex(context, NULL, "SHA256",
+			     NULL, NULL, key->pair, NULL) == 1 &&
+			 crypto.EVP_DigestSign(context, signature, &size,
+			     body.data, body.size) == 1;
+
+	crypto.EVP_MD_CTX_free(context);
+	crypto.ERR_clear_error();
+	if (!is_signed)
+		return (SLICE(""));
+	body = x509_signed(
+	    body, pki_key_is_rsa(key), slice(signature, size), arena);
+	return (x509_pem(label, body, arena));
+}
+
+struct slice
+pki_request(const struct pki_key *key, const struct spiffe_id *id,
+    const struct slice_list *dns_names, const struct slice_list *addresses,
+    struct arena *arena)
+{
+	struct slice uri = spiffe_uri(id, arena);
+	struct x509 x = {
+		.subject = x509_subject(spiffe_common_name(id, arena), arena),
+		.public_key = pki_key_public(key),
+		.uris = { &uri, 1 },
+		.role =
+		    id->kind == SPIFFE_AUTHORITY ? X509_AUTHORITY : X509_LEAF,
+	};
+
+	if (dns_names != NULL)
+		x.dns_names = *dns_names;
+	if (addresses != NULL)
+		x.addresses = *addresses;
+	return (sign(key, X509_REQUEST, x509_request_body(&x, arena), arena));
+}
+
+struct slice
+pki_issue(const struct pki_key *key, const struct x509 *issuer,
+    const struct x509 *x, struct arena *arena)
+{
+	if (!slice_equal(issuer->public_key, pki_key_public(key)))
+		return (SLICE(""));
+	return (
+	    sign(key, X509_CERTIFICATE, x509_body(x, issuer, arena), arena));
+}
+
+struct slice
+pki_digest(const char *name, struct slice bytes, struct arena *arena)
+{
+	uint8_t *digest = arena_alloc(arena, EVP_MAX_MD_SIZE);
+	size_t size = 0;
+
+	crypto.EVP_Q_digest(
+	    NULL, name, NULL, bytes.data, bytes.size, digest, &size);
+	assert(size > 0);
+	return (slice(digest, size));
+}
