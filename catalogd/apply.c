@@ -177,6 +177,17 @@ on_ca(struct catalogd *c, const struct row *old, const struct row *new)
 	notify(c, GEN_CA, SLICE(""));
 }
 
+/* Requests for configuration entries watch the key of one, or of its kind. */
+static void
+on_entry(struct catalogd *c, const struct row *old, const struct row *new)
+{
+	const struct row *row = old != NULL ? old : new;
+	struct slice kind = KEY(&c->scratch, ENTRY_OF(row)->kind);
+
+	watch_fire(c, thing_of(GEN_ENTRIES_TABLE, row->keys[0]), SLICE(""));
+	watch_fire(c, thing_of(GEN_ENTRIES_TABLE, kind), SLICE(""));
+}
+
 /* Requests for ACL objects watch one id, or the noun of the kind. */
 static void
 on_acl(struct catalogd *c, const struct row *old, const struct row *new)
@@ -251,7 +262,7 @@ static change_fn *const handlers[TABLE_COUNT] = {
 	[TABLE_SESSIONS] = on_session,
 	[TABLE_COORDINATES] = on_coordinate,
 	[TABLE_INTENTIONS] = on_intention,
-	[TABLE_ENTRIES] = on_unwatched,
+	[TABLE_ENTRIES] = on_entry,
 	[TABLE_CA] = on_ca,
 	[TABLE_QUERIES] = on_unwatched,
 	[TABLE_AUTOPILOT] = on_unwatched,

@@ -54,6 +54,7 @@ void on_keyring(struct daemon *, struct call *, const void *);
 
 /* --- on_kvs.c --- */
 void on_kvs_apply(struct daemon *, struct call *, const void *);
+void on_entry_write(struct daemon *, struct call *, const void *);
 
 /* --- on_leave.c --- */
 void on_leave(struct daemon *, struct call *, const void *);

@@ -125,6 +125,7 @@ leader_gained(struct catalogd *c)
 	c->leader.is_announced = false;
 	announce(c);
 	leader_acls_reset(c);
+	leader_bootstrap_entries(c);
 	autopilot_start(c);
 	sessions_start(c);
 	tombstones_start(c);

@@ -92,4 +92,8 @@ void tombstones_stop(struct catalogd *);
 /* Remove the tombstones up to this index in a quarter of an hour. */
 void tombstones_hint(struct catalogd *, uint64_t index);
 
+/* If we lead the primary datacenter, write the entries of
+ * config_entries.bootstrap that do not exist (connect/on_entries.c). */
+void leader_bootstrap_entries(struct catalogd *);
+
 #endif

@@ -36,6 +36,8 @@ on_reloaded(struct daemon *d, struct call *call, const void *request)
 	if (!daemon_reload(d, &why))
 		log_error("agent", "Failed to reload configs", "error=\"%s\"",
 		    buf_text(&why));
+	else
+		leader_bootstrap_entries(catalogd_of(d));
 	buf_deinit(&why);
 	for (size_t i = 0; i < DAEMON_COUNT; i++)
 		if (i != DAEMON_healthd && d->edges[i] != NULL &&

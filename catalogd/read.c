@@ -47,6 +47,9 @@ struct read_row {
 	X(KVS,     ListKeys,        view_kv_keys,             key_list_request,         indexed_key_list)            \
 	X(KVS,     At,              view_kv_at,               key_past_request,         indexed_dir_entries)         \
 	X(KVS,     History,         view_kv_history,          key_past_request,         indexed_key_history)         \
+	X(ConfigEntry, Get,         view_entries,             config_entry_query,       indexed_config_entries)      \
+	X(ConfigEntry, List,        view_entries,             config_entry_query,       indexed_config_entries)      \
+	X(ConfigEntry, ListAll,     view_all_entries,         dc_specific_request,      indexed_config_entries)      \
 	X(Session, Get,             view_session,             session_specific_request, indexed_sessions)            \
 	X(Session, List,            view_sessions,            session_specific_request, indexed_sessions)            \
 	X(Session, NodeSessions,    view_node_sessions,       node_specific_request,    indexed_sessions)            \

@@ -4,6 +4,7 @@
 #include "catalogd.h"
 #include "catalogd/core/acl.h"
 #include "common/data/log.h"
+#include "common/data/box.h"
 #include "common/data/msgpack.h"
 #include "common/ipc/mark.h"
 #include "common/metrics/metrics.h"
@@ -19,7 +20,7 @@
 static struct slice
 mark_add(struct slice request, struct arena *arena)
 {
-	struct reader in = reader(request);
+	struct reader in = box_open(request);
 	struct buf out = { 0 };
 	struct slice marked;
 
@@ -27,6 +28,7 @@ mark_add(struct slice request, struct arena *arena)
 	pack_text(&out, MARK);
 	pack_bool(&out, true);
 	buf_put_slice(&out, in.rest);
+	box_close(request, &out, 0);
 	marked = arena_copy(arena, buf_slice(&out));
 	buf_deinit(&out);
 	return (marked);
@@ -35,7 +37,7 @@ mark_add(struct slice request, struct arena *arena)
 static bool
 has_mark(struct slice request)
 {
-	struct reader in = reader(request);
+	struct reader in = box_open(request);
 
 	return (unpack_map(&in) > 0 && slice_is(unpack_raw(&in), MARK));
 }

@@ -96,6 +96,10 @@ view_fn view_intention;
 view_fn view_intentions;
 view_fn view_intention_matches;
 
+/* --- connect/on_entries.c --- */
+view_fn view_entries;
+view_fn view_all_entries;
+
 /* --- view_kv.c --- */
 view_fn view_kv_get;
 view_fn view_kv_list;

@@ -15,6 +15,9 @@ route_fn api_rollback;
 route_fn api_txn;
 route_fn api_changes;
 
+route_fn api_config;
+route_fn api_config_write;
+
 route_fn api_session_create;
 route_fn api_session_destroy;
 route_fn api_session_info;

@@ -43,21 +43,6 @@ flags_conflict(struct request *r, const char *const names[3])
 	return (true);
 }
 
-/* Read a number. Returns false if it is invalid; the request has been answered
- * then. */
-static bool
-number_take(struct request *r, const char *name, uint64_t *out)
-{
-	struct slice value = query_get(&r->query, name);
-	const char *why;
-
-	if (query_u64(value, out, &why))
-		return (true);
-	request_text(r, 500, "strconv.ParseUint: parsing \"%.*s\": %s",
-	    SLICE_ARGS(value), why);
-	return (false);
-}
-
 /* --- Reading. --- */
 
 static void
@@ -150,11 +135,11 @@ kv_put(struct request *r)
 	if (!key_is_there(r) || flags_conflict(r, exclusive))
 		return;
 	if (query_has(&r->query, "flags") &&
-	    !number_take(r, "flags", &entry->flags))
+	    !request_number(r, "flags", &entry->flags))
 		return;
 	if (query_has(&r->query, "cas")) {
 		q.op = SLICE("cas");
-		if (!number_take(r, "cas", &entry->indexes.modify_index))
+		if (!request_number(r, "cas", &entry->indexes.modify_index))
 			return;
 	} else if (query_has(&r->query, "acquire")) {
 		q.op = SLICE("lock");
@@ -191,7 +176,7 @@ kv_delete(struct request *r)
 	if (query_has(&r->query, "cas")) {
 		q.op = SLICE("delete-cas");
 		view.render = render_boolean;
-		if (!number_take(r, "cas", &q.dir_ent.indexes.modify_index))
+		if (!request_number(r, "cas", &q.dir_ent.indexes.modify_index))
 			return;
 	}
 	ask(r, METHOD_KVS_Apply, &q, &view);
@@ -199,8 +184,8 @@ kv_delete(struct request *r)
 
 /* --- The past. --- */
 
-/* Like number_take(), for a parameter that may be missing. Consul does not know
- * it, so a mistake gets the proper status. */
+/* Like request_number(), for a parameter that may be missing. Consul does not
+ * know it, so a mistake gets the proper status. */
 static bool
 option_take(struct request *r, const char *name, uint64_t *out)
 {

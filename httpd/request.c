@@ -247,8 +247,20 @@ request_service(struct request *r, struct service_specific_request *q)
 }
 
 bool
-request_decode(struct request *r, enum json_dialect dialect,
-    const struct type *type, void *object, const char *prefix)
+request_number(struct request *r, const char *name, uint64_t *out)
+{
+	struct slice value = query_get(&r->query, name);
+	const char *why;
+
+	if (query_u64(value, out, &why))
+		return (true);
+	request_text(r, 500, "strconv.ParseUint: parsing \"%.*s\": %s",
+	    SLICE_ARGS(value), why);
+	return (false);
+}
+
+const struct json *
+request_parse(struct request *r, const char *prefix)
 {
 	char why[JSON_WHY_MAX] = "";
 	struct json *tree;
@@ -256,9 +268,22 @@ request_decode(struct request *r, enum json_dialect dialect,
 	if (r->body_error != NULL)
 		snprintf(why, sizeof(why), "%s", r->body_error);
 	else if (json_parse_bounded(r->body, JSON_VALUES_MAX, r->arena, &tree,
-		     NULL, why) == ERR_OK &&
-		 json_to_type(tree, dialect, type, r->arena, object, why) ==
-		     ERR_OK)
+		     NULL, why) == ERR_OK)
+		return (tree);
+	request_text(r, 400, "%s%s", prefix, why);
+	return (NULL);
+}
+
+bool
+request_decode(struct request *r, enum json_dialect dialect,
+    const struct type *type, void *object, const char *prefix)
+{
+	const struct json *tree = request_parse(r, prefix);
+	char why[JSON_WHY_MAX] = "";
+
+	if (tree == NULL)
+		return (false);
+	if (json_to_type(tree, dialect, type, r->arena, object, why) == ERR_OK)
 		return (true);
 	request_text(r, 400, "%s%s", prefix, why);
 	return (false);

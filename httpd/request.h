@@ -63,6 +63,11 @@ MUST_CHECK bool request_refuse_namespace(struct request *);
  * near, node metadata and options. Returns false if it has answered 400. */
 MUST_CHECK bool request_service(
     struct request *, struct service_specific_request *);
+/* Read a number of the query. Returns false if it has answered 500. */
+MUST_CHECK bool request_number(struct request *, const char *name, uint64_t *);
+/* Returns the JSON body, or NULL if it has answered as request_decode() does.
+ */
+const struct json *request_parse(struct request *, const char *prefix);
 /* Decode the JSON body into *object. Returns false if it has answered 400 with
  * `prefix` ("Request decode failed: " in most places) and the reason. */
 MUST_CHECK bool request_decode(struct request *, enum json_dialect,

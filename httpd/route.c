@@ -153,8 +153,8 @@
 	X("/v1/connect/intentions/check",   GET, api_not_built,                     0, BODY_ANY)  \
 	X("/v1/connect/intentions/",        GET_PUT_DELETE, api_not_built,          0, BODY_ANY)  \
 	X("/v1/discovery-chain/",           GET_POST, api_discovery_chain, ROUTE_META_ON_ERROR, BODY_ANY) \
-	X("/v1/config",                     PUT, api_not_built,                     0, BODY_ANY)  \
-	X("/v1/config/",                    GET_DELETE, api_not_built,              0, BODY_ANY)
+	X("/v1/config",                     PUT, api_config_write,                  0, BODY_ANY)  \
+	X("/v1/config/",                    GET_DELETE, api_config,                 0, BODY_ANY)
 /* clang-format on */
 
 static const struct route rows[] = {

@@ -78,6 +78,7 @@ PURE_CALLS := memcpy memmove memset memcmp strcmp strlen __memcpy_chk __memmove_
 CATALOGD_TYPES := autopilot_config_type autopilot_set_config_request_type \
 	    boolean_type connect_proxy_config_type coordinates_type \
 	    deregister_request_type federation_state_request_type \
+	    config_entry_type config_entry_request_type kind_rows \
 	    vivaldi_coord_type user_event_entry_type intention_type \
 	    dir_entry_type empty_type health_check_definition_type \
 	    index_entry_type kvs_request_type node_type \
@@ -92,6 +93,8 @@ CATALOGD_CALLS := __assert_fail __ctype_b_loc __ctype_tolower_loc __memcpy_chk \
 	    pattern_check pattern_groups strcasecmp strchr strpbrk strtod \
 	    strtol type_empty acl_id_of acl_indexes_of acl_object_at blake2b \
 	    buf_put_be32 buf_put_be64 explicit_bzero __explicit_bzero_chk \
+	    arena_lower box_close box_open entry_kind_name entry_kind_of \
+	    kind_element_size type_shape \
 	    fsm_kind_of malloc_usable_size slice_of_text \
 	    arena_copy arena_deinit arena_init arena_reset buf_deinit buf_extend \
 	    buf_drop_front buf_init buf_printf buf_put_slice buf_put_text \

@@ -16,6 +16,13 @@ hide_sees_both(const struct call *call, struct slice node, struct slice service)
 		(service.size == 0 || sees(call, RESOURCE_SERVICE, service)));
 }
 
+bool
+hide_sees_entry(const struct call *call, const struct config_entry *entry)
+{
+	return (entry_kind_of(entry->kind) == ENTRY_PROXY_DEFAULTS ||
+		sees(call, RESOURCE_SERVICE, entry->name));
+}
+
 /* --- The catalog. --- */
 
 static void

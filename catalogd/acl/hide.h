@@ -30,6 +30,7 @@ bool hide_sees_both(
 bool hide_sees_intention(const struct call *, const struct intention *);
 /* The same for a prepared query, whose token is hidden if need be. */
 bool hide_sees_query(const struct call *, struct prepared_query *);
+bool hide_sees_entry(const struct call *, const struct config_entry *);
 
 /* Keep the items of a list for which the condition holds; it sees each as
  * `it`. */

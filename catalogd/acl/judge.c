@@ -6,6 +6,7 @@
 #include "agent_tokens.h"
 #include "audit.h"
 #include "catalogd/catalogd.h"
+#include "common/data/box.h"
 #include "common/data/msgpack.h"
 #include "common/ipc/mark.h"
 #include "judge.h"
@@ -290,7 +291,7 @@ judge_intercept(struct daemon *d, struct call *call, const void *request)
 
 	if (d->config->keys.acl.enabled) {
 		struct trial *t = arena_alloc(&call->arena, sizeof(*t));
-		struct reader body = reader(call->body);
+		struct reader body = box_open(call->body);
 
 		t->resolving =
 		    (struct resolving){ .owner = c, .done = on_resolved };

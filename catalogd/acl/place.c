@@ -3,6 +3,7 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/core/acl.h"
 #include "catalogd/remote.h"
+#include "common/data/box.h"
 #include "common/data/msgpack.h"
 #include "place.h"
 
@@ -157,7 +158,7 @@ place_of(const struct catalogd *c, enum method method, const void *request,
 static bool
 readdress(const struct catalogd *c, struct slice request, struct buf *out)
 {
-	struct reader in = reader(request);
+	struct reader in = box_open(request);
 	size_t count = unpack_map(&in);
 
 	pack_map(out, count + 1);
@@ -176,11 +177,12 @@ readdress(const struct catalogd *c, struct slice request, struct buf *out)
 		else
 			buf_put_slice(out, value);
 	}
+	box_close(request, out, 0);
 	return (true);
 }
 
-static void
-primary_ask(struct catalogd *c, struct call *call)
+void
+place_ask_primary(struct catalogd *c, struct call *call)
 {
 	struct buf body = { 0 };
 
@@ -221,6 +223,6 @@ place_divert(struct catalogd *c, struct call *call, const void *request)
 	if (place == NOWHERE)
 		call_fail(call, "%s", why);
 	else if (place == PRIMARY)
-		primary_ask(c, call);
+		place_ask_primary(c, call);
 	return (place != HERE);
 }

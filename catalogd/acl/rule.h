@@ -34,6 +34,8 @@ typedef bool rule_fn(struct catalogd *, struct call *, const void *request);
 	X(KEY_PAST,         rule_key_past) \
 	X(KEY_ROLLBACK,     rule_key_rollback) \
 	X(CHANGES,          rule_changes) \
+	X(ENTRY_READ,       rule_entry_read) \
+	X(ENTRY_WRITE,      rule_entry_write) \
 	X(SESSION_WRITE,    rule_session_write) \
 	X(SESSION_RENEW,    rule_session_renew) \
 	X(INTENTION_READ,   rule_intention_read) \

@@ -134,6 +134,25 @@ intention_show(const struct call *call, const struct row *row,
 }
 
 static struct names
+config_names(const struct row *row)
+{
+	const struct entry_row *e = row_in(row, TABLE_ENTRIES);
+
+	return ((struct names){ .id = e->id, .name = e->entry.name });
+}
+
+static bool
+config_show(const struct call *call, const struct row *row, struct arena *arena,
+    void *object)
+{
+	struct config_entry *entry = object;
+
+	(void)arena;
+	*entry = *ENTRY_OF(row);
+	return (hide_sees_entry(call, entry));
+}
+
+static struct names
 event_names(const struct row *row)
 {
 	const struct user_event_entry *e = EVENT_OF(row);
@@ -167,7 +186,7 @@ const struct change_kind change_kinds[CHANGE_KIND_COUNT] = {
 	KIND(kv,      KV,       KEY,     dir_entry,        KV,       _,                _,                KV),
 	KIND(query,   QUERIES,  QUERY,   prepared_query,   QUERIES,  _,                _,                _),
 	KIND(event,   EVENTS,   EVENT,   user_event_entry, _,        _,                _,                _),
-	{ .name = "config",    .table = TABLE_COUNT },
+	KIND(config,  ENTRIES,  SERVICE, config_entry,     ENTRIES,  _,                _,                _),
 	KIND(intention, INTENTIONS, SERVICE, intention,    INTENTIONS, _,              _,                _),
 };
 /* clang-format on */

@@ -1,5 +1,5 @@
 /* The JSON of one change; see line.h. */
-#include "common/data/json.h"
+#include "common/data/entry.h"
 #include "line.h"
 
 #define FIELD(name) ",\"" name "\":"
@@ -18,10 +18,12 @@ object_print(struct buf *out, const char *field, const struct type *type,
     const void *object)
 {
 	buf_put_text(out, field);
-	if (object != NULL)
-		json_from_type(type, object, out);
-	else
+	if (object == NULL)
 		buf_put_text(out, "null");
+	else if (type == &config_entry_type)
+		entry_to_json(object, out);
+	else
+		json_from_type(type, object, out);
 }
 
 void

@@ -189,6 +189,7 @@ changelog_track(enum table table)
 	case TABLE_KV:
 		return (TRACK_KEYS);
 	case TABLE_NODES:
+	case TABLE_ENTRIES:
 	case TABLE_SERVICES:
 	case TABLE_CHECKS:
 	case TABLE_INTENTIONS:

@@ -25,6 +25,7 @@
 
 union object {
 	struct dir_entry entry;
+	struct config_entry_request config;
 	struct node node;
 	struct node_service service;
 	struct health_check check;
@@ -47,6 +48,7 @@ static const struct form {
 	{ TABLE_QUERIES, &prepared_query_type },
 	{ TABLE_EVENTS, &user_event_entry_type },
 	{ TABLE_INTENTIONS, &intention_type },
+	{ TABLE_ENTRIES, &config_entry_request_type },
 };
 #define FORM_COUNT (sizeof(forms) / sizeof(*forms))
 
@@ -69,6 +71,10 @@ object_of(const struct row *row, struct arena *arena, union object *room)
 		return (KV_OF(row));
 	case TABLE_NODES:
 		return (NODE_OF(row));
+	case TABLE_ENTRIES:
+		room->config =
+		    (struct config_entry_request){ .entry = *ENTRY_OF(row) };
+		return (room);
 	case TABLE_INTENTIONS:
 		return (INTENTION_OF(row));
 	case TABLE_SERVICES:
@@ -121,6 +127,8 @@ row_of(
 		return (o->entry.key.size > 0 ? row_of_kv(&o->entry) : NULL);
 	case TABLE_NODES:
 		return (row_of_node(&o->node));
+	case TABLE_ENTRIES:
+		return (row_of_entry(&o->config.entry));
 	case TABLE_INTENTIONS:
 		return (is_uuid(o->intention.id)
 			    ? row_of_intention(&o->intention)

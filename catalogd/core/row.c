@@ -14,15 +14,7 @@
 #include "common/data/fsm_kinds.h"
 #include "row.h"
 #include "common/base/xmalloc.h"
-#include "common/data/type_shape.h"
-
-#define ALIGNMENT 8
-
-struct packer {
-	uint8_t *base; /* of the row; NULL while only measuring */
-	size_t size;
-	const struct slice *keys; /* those of the layout */
-};
+#include "packer.h"
 
 typedef void pack_fn(struct packer *, void *row);
 
@@ -55,176 +47,6 @@ union any_row {
 	struct kept_row kept;
 	struct change_row change;
 };
-
-/* --- Packing. --- */
-
-/* Reserve `size` bytes. Returns their place, or NULL while measuring. */
-static void *
-room(struct packer *p, size_t size, size_t alignment)
-{
-	size_t at = (p->size + alignment - 1) & ~(alignment - 1);
-
-	p->size = at + size;
-	return (p->base == NULL ? NULL : p->base + at);
-}
-
-static void
-pack_slice(struct packer *p, struct slice *text)
-{
-	uint8_t *to = room(p, text->size, 1);
-
-	if (to == NULL)
-		return;
-	if (text->size > 0)
-		memcpy(to, text->data, text->size);
-	if (text->data != NULL)
-		text->data = to;
-}
-
-/* Copy an array. The caller then packs the texts that its elements point to. */
-static void *
-pack_items(struct packer *p, void *items, size_t count, size_t size)
-{
-	void *to;
-
-	if (items == NULL)
-		return (NULL);
-	to = room(p, count * size, ALIGNMENT);
-	if (to == NULL)
-		return (items);
-	if (count > 0)
-		memcpy(to, items, count * size);
-	return (to);
-}
-
-static void
-pack_texts(struct packer *p, struct slice_list *list)
-{
-	struct slice *items =
-	    pack_items(p, list->items, list->count, sizeof(*items));
-
-	for (size_t i = 0; i < list->count; i++) {
-		struct slice item = items[i];
-
-		pack_slice(p, &item);
-		if (p->base != NULL)
-			items[i] = item;
-	}
-	list->items = items;
-}
-
-/* Compares pairs, or tagged addresses, by key, which is their first member. */
-static int
-entry_compare(const void *a, const void *b)
-{
-	const struct slice *left = a, *right = b;
-
-	return (slice_compare(*left, *right));
-}
-
-static void
-pack_pairs(struct packer *p, struct pair_list *list)
-{
-	struct pair *items =
-	    pack_items(p, list->items, list->count, sizeof(*items));
-
-	for (size_t i = 0; i < list->count; i++) {
-		struct pair item = items[i];
-
-		pack_slice(p, &item.key);
-		pack_slice(p, &item.value);
-		if (p->base != NULL)
-			items[i] = item;
-	}
-	if (p->base != NULL && list->count > 1)
-		qsort(items, list->count, sizeof(*items), entry_compare);
-	list->items = items;
-}
-
-static void
-pack_addresses(struct packer *p, struct service_row *s)
-{
-	struct service_address_entry *items =
-	    pack_items(p, s->addresses, s->address_count, sizeof(*items));
-
-	for (size_t i = 0; i < s->address_count; i++) {
-		struct service_address_entry item = items[i];
-
-		pack_slice(p, &item.key);
-		pack_slice(p, &item.value.address);
-		if (p->base != NULL)
-			items[i] = item;
-	}
-	if (p->base != NULL && s->address_count > 1)
-		qsort(items, s->address_count, sizeof(*items), entry_compare);
-	s->addresses = items;
-}
-
-/* A NUL ends a name in a key, so the bytes 0 and 1 inside of names are written
- * as 1 1 and 1 2. This keeps names distinct and in order. */
-#define KEY_ESCAPE 0x01
-
-static size_t
-key_size(const struct slice *names, size_t count)
-{
-	size_t size = 0;
-
-	for (size_t i = 0; i < count; i++) {
-		size += names[i].size + 1;
-		for (size_t at = 0; at < names[i].size; at++)
-			size += names[i].data[at] <= KEY_ESCAPE;
-	}
-	return (size);
-}
-
-static uint8_t *
-key_write(uint8_t *to, const struct slice *names, size_t count)
-{
-	for (size_t i = 0; i < count; i++) {
-		for (size_t at = 0; at < names[i].size; at++) {
-			uint8_t c = names[i].data[at];
-
-			if (c <= KEY_ESCAPE) {
-				*to++ = KEY_ESCAPE;
-				c++;
-			}
-			*to++ = (uint8_t)tolower(c);
-		}
-		*to++ = '\0';
-	}
-	return (to);
-}
-
-/* A key of names, followed by raw bytes. */
-static void
-pack_key(struct packer *p, struct slice *key, const struct slice *names,
-    size_t count, struct slice bytes)
-{
-	size_t size = key_size(names, count) + bytes.size;
-	uint8_t *to = room(p, size, 1);
-
-	if (to == NULL)
-		return;
-	*key = slice(to, size);
-	to = key_write(to, names, count);
-	if (bytes.size > 0)
-		memcpy(to, bytes.data, bytes.size);
-}
-
-#define PACK_KEY(p, key, ...)                                   \
-	pack_key(p, key, (const struct slice[]){ __VA_ARGS__ }, \
-	    sizeof((const struct slice[]){ __VA_ARGS__ }) /     \
-		sizeof(struct slice),                           \
-	    slice(NULL, 0))
-
-/* Raw bytes as a key. */
-static void
-pack_bytes_key(struct packer *p, struct slice *key, struct slice bytes)
-{
-	pack_slice(p, &bytes);
-	if (p->base != NULL)
-		*key = bytes;
-}
 
 static struct row *
 row_new(const struct layout *layout, const void *from)
@@ -487,7 +309,7 @@ row_of_coordinate(const struct coordinate_row *coordinate)
 static struct slice
 pack_query_name(struct packer *p, struct slice name)
 {
-	uint8_t *to = room(p, name.size + 1, 1);
+	uint8_t *to = pack_room(p, name.size + 1, 1);
 
 	if (to == NULL)
 		return (slice(NULL, 0));
@@ -560,61 +382,6 @@ row_of_autopilot(const struct autopilot_config *config)
 	return (row_new(&layout, &row));
 }
 
-static void pack_value(struct packer *, enum kind, const struct type *, void *);
-
-/* Pack all that a struct points to, by its table. */
-static void
-pack_struct(struct packer *p, const struct type *type, void *object)
-{
-	const struct shape *shape = type_shape(type);
-
-	for (size_t i = 0; i < shape->count; i++)
-		pack_value(p, shape->wire[i].field->kind, shape->wire[i].type,
-		    (char *)object + shape->wire[i].offset);
-}
-
-static void
-pack_container(
-    struct packer *p, enum kind kind, const struct type *type, void *member)
-{
-	size_t size = kind_element_size(kind, type);
-	bool is_map = kind_rows[kind].form == FORM_MAP;
-	struct any_list list;
-
-	memcpy(&list, member, sizeof(list));
-	list.items = pack_items(p, list.items, list.count, size);
-	for (size_t i = 0; i < list.count; i++) {
-		char *item = (char *)list.items + i * size;
-
-		if (is_map)
-			pack_value(p, KIND_STR, NULL, item);
-		pack_value(p, kind_rows[kind].element, type,
-		    is_map ? item + ENTRY_VALUE_OFFSET : item);
-	}
-	if (p->base == NULL)
-		return;
-	if (is_map && list.count > 1)
-		qsort(list.items, list.count, size, entry_compare);
-	memcpy(member, &list, sizeof(list));
-}
-
-static void
-pack_value(struct packer *p, enum kind kind, const struct type *type, void *at)
-{
-	void **pointer = at;
-
-	if (kind_rows[kind].form != FORM_ONE) {
-		pack_container(p, kind, type, at);
-	} else if (kind == KIND_STR || kind == KIND_BYTES || kind == KIND_ANY) {
-		pack_slice(p, at);
-	} else if (kind == KIND_STRUCT) {
-		pack_struct(p, type, at);
-	} else if (kind == KIND_PTR && *pointer != NULL) {
-		*pointer = pack_items(p, *pointer, 1, type->size);
-		pack_struct(p, type, *pointer);
-	}
-}
-
 static void
 pack_acl(struct packer *p, void *row)
 {
@@ -645,6 +412,7 @@ pack_entry(struct packer *p, void *row)
 
 	pack_struct(p, &config_entry_type, &e->entry);
 	PACK_KEY(p, &e->row.keys[0], e->entry.kind, e->entry.name);
+	pack_slice(p, &e->id);
 }
 
 struct row *
@@ -653,8 +421,15 @@ row_of_entry(const struct config_entry *entry)
 	static const struct layout layout = { TABLE_ENTRIES,
 		sizeof(struct entry_row), 1, pack_entry };
 	struct entry_row row = { .entry = *entry };
+	struct arena arena = { 0 };
+	struct row *made;
 
-	return (row_new(&layout, &row));
+	row.id = arena_lower(
+	    &arena, arena_printf(&arena, "%.*s/%.*s", SLICE_ARGS(entry->kind),
+			SLICE_ARGS(entry->name)));
+	made = row_new(&layout, &row);
+	arena_deinit(&arena);
+	return (made);
 }
 
 static void
@@ -807,24 +582,6 @@ change_key(uint8_t to[CHANGE_KEY_SIZE], uint64_t index, uint32_t sequence)
 	return (slice(to, CHANGE_KEY_SIZE));
 }
 
-void
-key_put(struct buf *key, struct slice name)
-{
-	size_t size = key_size(&name, 1);
-
-	key_write(buf_extend(key, size), &name, 1);
-}
-
-struct slice
-key_of(struct arena *arena, const struct slice *names, size_t count)
-{
-	size_t size = key_size(names, count);
-	uint8_t *to = arena_alloc(arena, size);
-
-	key_write(to, names, count);
-	return (slice(to, size));
-}
-
 static enum err
 uuid_wrong(struct buf *why, const char *text)
 {
@@ -934,7 +691,7 @@ pairs_same(const struct pair_list *a, const struct pair_list *b)
 	assert(b->items != NULL);
 	for (size_t i = 0; i < a->count; i++) {
 		const struct pair *other = bsearch(&a->items[i], b->items,
-		    b->count, sizeof(*b->items), entry_compare);
+		    b->count, sizeof(*b->items), pack_compare);
 
 		if (other == NULL ||
 		    !slice_equal(a->items[i].value, other->value))

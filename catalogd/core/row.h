@@ -162,6 +162,7 @@ struct acl_row {
 struct entry_row {
 	struct row row;
 	struct config_entry entry;
+	struct slice id; /* "KIND/NAME" in lower case */
 };
 
 struct event_row {

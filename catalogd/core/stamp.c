@@ -5,6 +5,7 @@
  */
 #include <assert.h>
 
+#include "common/data/box.h"
 #include "common/data/msgpack.h"
 #include "stamp.h"
 
@@ -44,8 +45,8 @@ is_stamped(enum fsm_type type)
 {
 	return (type == FSM_REGISTER || type == FSM_DEREGISTER ||
 		type == FSM_KVS || type == FSM_SESSION || type == FSM_QUERY ||
-		type == FSM_INTENTION || type == FSM_TXN ||
-		type == (FSM_EVENT | FSM_IGNORE_UNKNOWN));
+		type == FSM_INTENTION || type == FSM_CONFIG_ENTRY ||
+		type == FSM_TXN || type == (FSM_EVENT | FSM_IGNORE_UNKNOWN));
 }
 
 void
@@ -54,6 +55,7 @@ stamp_entry(struct buf *out, enum fsm_type type, const struct type *shape,
 {
 	struct buf plain = { 0 };
 	struct reader fields;
+	size_t start = out->size + 1;
 
 	buf_put_u8(out, (uint8_t)type);
 	if (!is_stamped(type)) {
@@ -61,12 +63,13 @@ stamp_entry(struct buf *out, enum fsm_type type, const struct type *shape,
 		return;
 	}
 	type_encode(shape, request, &plain);
-	fields = reader(buf_slice(&plain));
+	fields = box_open(buf_slice(&plain));
 	pack_map(out, unpack_map(&fields) + 1);
 	assert(!fields.has_failed);
 	pack_text(out, FIELD);
 	stamp_pack(out, stamp);
 	buf_put_slice(out, fields.rest);
+	box_close(buf_slice(&plain), out, start);
 	buf_deinit(&plain);
 }
 
@@ -76,6 +79,7 @@ stamp_of_entry(struct slice entry, struct write_stamp *stamp)
 	struct reader in = reader(entry);
 
 	(void)read_u8(&in);
+	in = box_open(in.rest);
 	if (unpack_map(&in) == 0 || !slice_is(unpack_raw(&in), FIELD))
 		return (false);
 	*stamp = stamp_unpack(&in);

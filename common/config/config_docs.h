@@ -115,7 +115,7 @@
 	X("check_update_interval", RESTART, IN(healthd), "If only the output of a check changes, the catalog is updated no more often than this.") \
 	X("checks", APPLIED, IN(healthd), "Checks of the node, or of a service named by service_id; see CHECKS.") \
 	X("client_addr", RESTART, IN(httpd) | IN(dnsd), "Addresses, separated by blanks, on which clients are served: HTTP and DNS. May be a template. :: serves IPv4 as well, unless IPv4 addresses are listed, too.") \
-	X("config_entries.bootstrap", RESTART, IN(catalogd), "Configuration entries that a new leader of the primary datacenter writes, unless they exist.") \
+	X("config_entries.bootstrap", APPLIED, IN(catalogd), "Configuration entries that the leader of the primary datacenter writes in this order, unless they exist; see proconsul-entries(5).") \
 	X("connect.ca_config", RESTART, IN(catalogd), "First settings of the certificate authority: cluster_id, leaf_cert_ttl, intermediate_cert_ttl, rotation_period, private_key, root_cert, private_key_type, private_key_bits, csr_max_per_second, csr_max_concurrent. Once the authority exists, only connect ca set-config changes them.") \
 	X("connect.ca_provider", RESTART, IN(catalogd), "Provider of the certificate authority: consul. With Connect on, a server refuses vault and aws-pca.") \
 	X("connect.enable_mesh_gateway_wan_federation", NOTHING, 0, "Join datacenters through mesh gateways. Not built yet: true is refused.") \

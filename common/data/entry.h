@@ -12,6 +12,8 @@
 #include "entry_types.h"
 #include "json.h"
 
+#define ENTRY_BAD_KIND "invalid config entry kind: %.*s"
+
 /* Read a tree of JSON or HCL, which lends the texts. */
 MUST_CHECK enum err entry_from_json(const struct json *, struct arena *,
     struct config_entry *, struct buf *why);
@@ -19,6 +21,8 @@ void entry_to_json(const struct config_entry *, struct buf *);
 
 /* Fill in defaults and unify spellings. This changes the entry's lists. */
 void entry_normalize(struct config_entry *, struct arena *);
+/* Returns the weight of a split in hundredths, rounded as Consul does. */
+int64_t entry_hundredths(double weight);
 /* Check a normalized entry. */
 MUST_CHECK enum err entry_check(
     const struct config_entry *, struct arena *, struct buf *why);

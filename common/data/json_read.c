@@ -14,9 +14,6 @@
 #include "common/base/base64.h"
 #include "common/base/xmalloc.h"
 
-static void read_value(
-    struct json_reader *, const struct place *, const struct json *, void *);
-
 /* Aliases of keys. Each is used only for structs that have the key `real`. */
 /* clang-format off */
 static const struct alias {
@@ -166,7 +163,7 @@ read_object(struct json_reader *r, const struct place *at,
 		field = (char *)out + slot->offset;
 		if (is_second_spelling(r, slot, value, inner.name))
 			field = spelling_add(r, &others, slot);
-		read_value(r, &inner, child, field);
+		json_read_value(r, &inner, child, field);
 	}
 	for (; others != NULL; others = others->next)
 		spelling_use(others, out);
@@ -206,7 +203,8 @@ read_list(struct json_reader *r, const struct place *at,
 	for (size_t i = 0; i < value->count; i++, child = child->next) {
 		struct place element = place_of_element(at, i);
 
-		read_value(r, &element, child, (char *)out->items + i * size);
+		json_read_value(
+		    r, &element, child, (char *)out->items + i * size);
 	}
 }
 
@@ -296,7 +294,7 @@ read_map(struct json_reader *r, const struct place *at,
 		element.name = all[i].child->key;
 		element.is_entry = true;
 		*(struct slice *)(void *)entry = all[i].child->key;
-		read_value(
+		json_read_value(
 		    r, &element, all[i].child, entry + ENTRY_VALUE_OFFSET);
 		count++;
 	}
@@ -391,9 +389,6 @@ read_time(struct json_reader *r, const struct place *at,
 		    SLICE_ARGS(value->text));
 }
 
-static void read_value(
-    struct json_reader *, const struct place *, const struct json *, void *out);
-
 /* A bare struct (type.h) has one field, and the JSON value is that field's. */
 static void
 read_struct(struct json_reader *r, const struct place *at,
@@ -409,7 +404,7 @@ read_struct(struct json_reader *r, const struct place *at,
 	inner.kind = bare->field->kind;
 	inner.type = bare->type;
 	inner.limit = bare->field->limit;
-	read_value(r, &inner, value, out);
+	json_read_value(r, &inner, value, out);
 }
 
 static void
@@ -470,13 +465,15 @@ read_null(const struct json_reader *r, const struct place *at, void *out)
 		*(void **)out = NULL;
 }
 
-static void
-read_value(struct json_reader *r, const struct place *at,
+void
+json_read_value(struct json_reader *r, const struct place *at,
     const struct json *value, void *out)
 {
 	enum form form = kind_rows[at->kind].form;
 
 	if (json_read_is_over(r))
+		return;
+	if (r->adapt != NULL && (value = r->adapt(r, at, value)) == NULL)
 		return;
 	if (value->kind == JSON_NULL) {
 		read_null(r, at, out);
@@ -511,7 +508,7 @@ json_to_type(const struct json *tree, enum json_dialect dialect,
 		root.limit = bare->field->limit;
 		root.owner = type;
 	}
-	read_value(&r, &root, tree, object);
+	json_read_value(&r, &root, tree, object);
 	return (json_read_result(&r, why));
 }
 

@@ -10,6 +10,8 @@
 
 #define JSON_ERRORS_MAX 32 /* more are not listed */
 
+struct place;
+
 struct json_reader {
 	enum json_dialect dialect;
 	struct arena *arena;
@@ -17,6 +19,10 @@ struct json_reader {
 	size_t error_count;
 	struct slice unknown[JSON_ERRORS_MAX]; /* keys, with their path */
 	size_t unknown_count;
+	/* If set, returns the value to read in the place of each given one, or
+	 * NULL to skip it. */
+	const struct json *(*adapt)(
+	    struct json_reader *, const struct place *, const struct json *);
 };
 
 /* The place of a value in the struct, and what is expected there. */
@@ -31,6 +37,10 @@ struct place {
 	size_t limit;
 };
 
+void json_read_value(
+    struct json_reader *, const struct place *, const struct json *, void *out);
+/* Returns a place as mapstructure names it, in the reader's arena. */
+const char *json_read_path(const struct json_reader *, const struct place *);
 /* Adds an error; the format is printf's, without a newline. */
 void json_read_fail(struct json_reader *, const char *format, ...)
     PRINTF_LIKE(2, 3);

@@ -256,6 +256,18 @@ put_config_path(struct buf *b, const struct place *at)
 	buf_put_slice(b, at->name);
 }
 
+const char *
+json_read_path(const struct json_reader *r, const struct place *at)
+{
+	struct buf path = { 0 };
+	const char *text;
+
+	put_config_path(&path, at);
+	text = arena_text(r->arena, buf_slice(&path));
+	buf_deinit(&path);
+	return (text);
+}
+
 static void
 mismatch_config(
     struct json_reader *r, const struct place *at, const struct json *value)

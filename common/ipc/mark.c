@@ -1,6 +1,7 @@
 /* Keys of our own in encoded requests; see mark.h. */
 #include <string.h>
 
+#include "common/data/box.h"
 #include "common/data/msgpack.h"
 #include "mark.h"
 
@@ -19,8 +20,8 @@ void
 mark_put(
     struct buf *out, struct slice request, const char *key, struct slice text)
 {
-	struct reader in = reader(request);
-	size_t count = unpack_map(&in), others = 0;
+	struct reader in = box_open(request);
+	size_t count = unpack_map(&in), others = 0, start = out->size;
 	struct reader again = in;
 
 	for (size_t i = 0; i < count && !in.has_failed; i++)
@@ -34,6 +35,7 @@ mark_put(
 		buf_put_slice(out, other_entry(&again, key));
 	pack_text(out, key);
 	pack_raw(out, text);
+	box_close(request, out, start);
 }
 
 uint64_t
@@ -56,7 +58,7 @@ mark_ask(struct edge *e, enum method method, struct slice request,
 struct slice
 mark_get(struct slice request, const char *key)
 {
-	struct reader in = reader(request);
+	struct reader in = box_open(request);
 	struct slice text = SLICE("");
 
 	for (size_t left = unpack_map(&in); left > 0 && !in.has_failed; left--)

@@ -62,6 +62,11 @@
 	X(Session, Renew,            catalogd, session_specific_request, indexed_sessions,            READ,   SESSION_RENEW, FROM(httpd) | PEER) \
 	X(Txn,     Apply,            catalogd, txn_request,              txn_response,                WRITE,  TOKEN,         FROM(httpd) | PEER) \
 	X(Txn,     Read,             catalogd, txn_read_request,         txn_read_response,           READ,   TOKEN,         FROM(httpd) | PEER) \
+	X(ConfigEntry, Apply,        catalogd, config_entry_request,     boolean,                     WRITE,  ENTRY_WRITE,   FROM(httpd) | PEER) \
+	X(ConfigEntry, Delete,       catalogd, config_entry_request,     empty,                       WRITE,  ENTRY_WRITE,   FROM(httpd) | PEER) \
+	X(ConfigEntry, Get,          catalogd, config_entry_query,       config_entry_found,          READ,   ENTRY_READ,    FROM(httpd) | PEER) \
+	X(ConfigEntry, List,         catalogd, config_entry_query,       indexed_config_entries,      READ,   FILTERED,      FROM(httpd) | PEER) \
+	X(ConfigEntry, ListAll,      catalogd, dc_specific_request,      all_config_entries,          READ,   FILTERED,      FROM(httpd) | PEER) \
 	X(Changes, Read,             catalogd, changes_request,          changes_reply,               READ,   CHANGES,       ASK | PEER) \
 	X(Intention, Apply,          catalogd, intention_request,        text,                        WRITE,  INTENTION_WRITE, FROM(httpd) | PEER) \
 	X(Intention, Get,            catalogd, intention_query,          indexed_intentions,          READ,   INTENTION_READ, FROM(httpd) | PEER) \

@@ -19,14 +19,6 @@
 #define NAME_MAX_BYTES 256
 #define TAR_BLOCK      512
 
-/* A raw that holds encoded objects (ConfigEntryRequest and its like). */
-#define RAW(F) F(BLOB, _, value, "", 0, 0)
-struct raw {
-	RAW(TYPE_MEMBER)
-};
-extern const struct type raw_type;
-TYPE_DEFINE_BARE(raw, RAW, "raw")
-
 #define FREE_FORM(F) F(ANY, _, value, "", 0, 0)
 struct free_form {
 	FREE_FORM(TYPE_MEMBER)
@@ -39,9 +31,6 @@ static const struct {
 	const char *name;
 	const struct type *request, *reply;
 } extra_methods[] = {
-	{ "ConfigEntry.Apply", &raw_type, &boolean_type },
-	{ "ConfigEntry.Get", &config_entry_query_type, &raw_type },
-	{ "ConfigEntry.List", &config_entry_query_type, &raw_type },
 	{ "Coordinate.ListNodes", &dc_specific_request_type,
 	    &indexed_coordinates_type },
 	{ "Coordinate.Update", &coordinate_update_request_type, &empty_type },
@@ -66,7 +55,6 @@ static const struct fsm_row {
 	[14] = { NULL, &ca_provider_state_type },
 	[15] = { NULL, &ca_configuration_type },
 	[21] = { &ca_leaf_request_type, NULL },
-	[22] = { &raw_type, &raw_type },
 	[29] = { NULL, &free_form_type },
 	[30] = { &federation_state_request_type,
 	    &federation_state_request_type },

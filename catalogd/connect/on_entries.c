@@ -1,0 +1,171 @@
+/*
+ * Configuration entries: who may read and write them, their views, their
+ * writes, and those that the configuration asks for.
+ *
+ * Source  docs/consul/connect.md 5, docs/consul/acl.md 5
+ * Tests   tests/compat/config_entries.py, acl_rights.py
+ */
+#include "catalogd/acl/hide.h"
+#include "catalogd/acl/place.h"
+#include "catalogd/acl/rule.h"
+#include "catalogd/catalogd.h"
+#include "catalogd/core/entries.h"
+#include "catalogd/core/index.h"
+#include "catalogd/handlers.h"
+#include "catalogd/view.h"
+#include "common/config/config_entries.h"
+#include "common/data/entry.h"
+#include "common/data/log.h"
+
+/* --- Rights. --- */
+
+/* The view refuses an unknown kind. */
+bool
+rule_entry_read(struct catalogd *c, struct call *call, const void *request)
+{
+	const struct config_entry_query *q = request;
+	enum entry_kind kind = entry_kind_of(q->kind);
+
+	(void)c;
+	return (kind == ENTRY_KIND_COUNT || kind == ENTRY_PROXY_DEFAULTS ||
+		judge_needs(call, RESOURCE_SERVICE, q->name, ACCESS_READ));
+}
+
+bool
+rule_entry_write(struct catalogd *c, struct call *call, const void *request)
+{
+	const struct config_entry_request *q = request;
+	enum entry_kind kind = entry_kind_of(q->entry.kind);
+	const struct config_entry *old;
+	struct slice_list related;
+
+	if (kind == ENTRY_PROXY_DEFAULTS || kind == ENTRY_INGRESS ||
+	    kind == ENTRY_TERMINATING)
+		return (rule_operator_write(c, call, request));
+	if (!judge_needs(call, RESOURCE_SERVICE, q->entry.name, ACCESS_WRITE))
+		return (false);
+	related = entry_related(&q->entry, &call->arena);
+	for (size_t i = 0; i < related.count; i++)
+		if (!judge_needs(
+			call, RESOURCE_SERVICE, related.items[i], ACCESS_READ))
+			return (false);
+	/* The table ignores case and rules do not, so in Consul the right to
+	 * "WEB" is enough to replace the entry of "web". */
+	old = entries_find(c->state, &call->arena, kind, q->entry.name);
+	return (old == NULL ||
+		judge_needs(call, RESOURCE_SERVICE, old->name, ACCESS_WRITE));
+}
+
+/* --- Reading. --- */
+
+static void
+view_prefix(struct view *v, struct slice prefix)
+{
+	struct indexed_config_entries *r = v->reply;
+	size_t room = 0;
+	struct row *row;
+
+	STATE_EACH(v->state, ORDER_ENTRIES, prefix, row) {
+		if (!hide_sees_entry(v->call, ENTRY_OF(row)))
+			continue;
+		r->entries.items = view_grow(v, r->entries.items,
+		    r->entries.count, &room, sizeof(*r->entries.items));
+		r->entries.items[r->entries.count++] = *ENTRY_OF(row);
+	}
+	v->index = index_of(v->state, INDEX_ENTRIES);
+}
+
+void
+view_entries(struct view *v, const void *request)
+{
+	const struct config_entry_query *q = request;
+	struct indexed_config_entries *reply = v->reply;
+	struct slice prefix = v->call->method == METHOD_ConfigEntry_Get
+				  ? KEY(v->arena, q->kind, q->name)
+				  : KEY(v->arena, q->kind);
+
+	if (entry_kind_of(q->kind) == ENTRY_KIND_COUNT) {
+		buf_printf(&v->why, ENTRY_BAD_KIND, SLICE_ARGS(q->kind));
+		v->refusal = arena_text(v->arena, buf_slice(&v->why));
+		return;
+	}
+	reply->kind = q->kind;
+	view_prefix(v, prefix);
+	view_shows(v, GEN_ENTRIES_TABLE, SLICE(""));
+	view_watches(v, GEN_ENTRIES_TABLE, prefix);
+}
+
+void
+view_all_entries(struct view *v, const void *request)
+{
+	(void)request;
+	view_prefix(v, SLICE(""));
+	view_depends(v, GEN_ENTRIES_TABLE, SLICE(""));
+}
+
+/* --- Writing. --- */
+
+void
+on_entry_write(struct daemon *d, struct call *call, const void *request)
+{
+	const struct config_entry_request *q = request;
+	struct config_entry_request r = {
+		.op = slice_is(q->op, "upsert-cas") ? q->op : SLICE("upsert"),
+		.datacenter = q->datacenter,
+		.entry = q->entry,
+	};
+	bool is_delete = call->method == METHOD_ConfigEntry_Delete;
+	struct catalogd *c = catalogd_of(d);
+	struct buf why = { 0 };
+
+	if (!place_is_primary(c)) {
+		place_ask_primary(c, call);
+		return;
+	}
+	if (is_delete)
+		r.op = SLICE("delete");
+	entry_normalize(&r.entry, &call->arena);
+	if (is_delete || entry_check(&r.entry, &call->arena, &why) == ERR_OK)
+		propose_call(
+		    c, call, FSM_CONFIG_ENTRY, &config_entry_request_type, &r);
+	else
+		call_fail_text(call, buf_slice(&why));
+	buf_deinit(&why);
+}
+
+/* Consul gives up its leadership here, and so does each server after it. */
+static void
+on_bootstrapped(struct catalogd *c, struct slice entry, const struct buf *why)
+{
+	(void)c;
+	if (why != NULL)
+		log_error("agent.server", "Failed to apply configuration entry",
+		    "entry=%.*s error=\"%.*s\"", SLICE_ARGS(entry),
+		    SLICE_ARGS(*why));
+}
+
+void
+leader_bootstrap_entries(struct catalogd *c)
+{
+	const struct config *config = c->daemon->config;
+	struct config_entry_request r = { .op = SLICE("upsert-cas") };
+	struct config_entry *e = &r.entry;
+	struct buf why = { 0 };
+	struct arena arena;
+
+	if (!c->leader.is_leading || !place_is_primary(c))
+		return;
+	arena_init(&arena);
+	for (size_t i = 0; i < config->keys.config_entries.bootstrap.count; i++)
+		if (config_entries_read(config, i, &arena, e, &why) != ERR_OK)
+			on_bootstrapped(
+			    c, arena_printf(&arena, "%zu", i), &why);
+		else if (entries_find(c->state, &arena, entry_kind_of(e->kind),
+			     e->name) == NULL)
+			propose(c, FSM_CONFIG_ENTRY, &config_entry_request_type,
+			    &r, on_bootstrapped,
+			    arena_printf(&arena, "%.*s/%.*s",
+				SLICE_ARGS(e->kind), SLICE_ARGS(e->name)));
+	arena_deinit(&arena);
+	buf_deinit(&why);
+}

@@ -1,0 +1,52 @@
+/*
+ * Bootstrap entries; see config_entries.h.
+ *
+ * Source  docs/consul/connect.md 5.3
+ */
+#include "common/data/entry.h"
+#include "config_check_parts.h"
+#include "config_entries.h"
+
+enum err
+config_entries_read(const struct config *config, size_t index,
+    struct arena *arena, struct config_entry *entry, struct buf *why)
+{
+	char mistake[JSON_WHY_MAX];
+	struct buf text = { 0 };
+	struct json *tree;
+	enum err err;
+
+	json_from_type(&any_map_keys_type,
+	    &config->keys.config_entries.bootstrap.items[index], &text);
+	err = json_parse_all(buf_slice(&text), arena, &tree, mistake);
+	buf_deinit(&text);
+	if (err != ERR_OK) {
+		buf_put_text(why, mistake);
+		return (err);
+	}
+	if (entry_from_json(tree, arena, entry, why) != ERR_OK)
+		return (ERR_INVALID);
+	entry_normalize(entry, arena);
+	return (entry_check(entry, arena, why));
+}
+
+enum err
+config_check_entries(struct check *c)
+{
+	size_t count = c->config->keys.config_entries.bootstrap.count;
+	struct config_entry entry;
+	struct buf why = { 0 };
+	enum err err = ERR_OK;
+	struct arena arena;
+
+	arena_init(&arena);
+	for (size_t i = 0; err == ERR_OK && i < count; i++) {
+		err = config_entries_read(c->config, i, &arena, &entry, &why);
+		if (err != ERR_OK)
+			buf_printf(c->why, "config_entries.bootstrap[%zu]: %s",
+			    i, buf_text(&why));
+	}
+	arena_deinit(&arena);
+	buf_deinit(&why);
+	return (err);
+}

@@ -1,0 +1,105 @@
+/* Normalizing configuration entries, and what they refer to; see entry.h. */
+#include <ctype.h>
+
+#include "entry.h"
+
+#define HUNDREDTHS_MAX 1e11F /* so that the sum of any list fits */
+
+int64_t
+entry_hundredths(double weight)
+{
+	float scaled = (float)weight * 100;
+
+	if (scaled > -HUNDREDTHS_MAX && scaled < HUNDREDTHS_MAX)
+		return ((int64_t)(scaled + (scaled < 0 ? -0.5 : 0.5)));
+	return ((int64_t)HUNDREDTHS_MAX);
+}
+
+static struct slice
+upper(struct arena *arena, struct slice text)
+{
+	uint8_t *to = arena_alloc(arena, text.size);
+
+	for (size_t i = 0; i < text.size; i++)
+		to[i] = (uint8_t)toupper(text.data[i]);
+	return (slice(to, text.size));
+}
+
+static void
+route_normalize(const struct service_route *route, struct arena *arena)
+{
+	struct service_route_destination *to = route->destination;
+	struct slice_list methods = { 0 };
+
+	if (route->match != NULL && route->match->http != NULL)
+		methods = route->match->http->methods;
+	for (size_t i = 0; i < methods.count; i++)
+		methods.items[i] = upper(arena, methods.items[i]);
+	if (to == NULL)
+		return;
+	/* Consul, too, sets the namespace only if the route has methods. */
+	if (methods.count > 0 && to->namespace.size == 0)
+		to->namespace = SLICE("default");
+	/* A real server would stop at numbers that need more than 32 bits. */
+	to->num_retries &= UINT32_MAX;
+	for (size_t i = 0; i < to->retry_on_status_codes.count; i++)
+		to->retry_on_status_codes.items[i] &= UINT32_MAX;
+}
+
+void
+entry_normalize(struct config_entry *e, struct arena *arena)
+{
+	if (entry_kind_of(e->kind) == ENTRY_PROXY_DEFAULTS)
+		e->name = ENTRY_GLOBAL;
+	e->protocol = arena_lower(arena, e->protocol);
+	for (size_t i = 0; i < e->routes.count; i++)
+		route_normalize(&e->routes.items[i], arena);
+	for (size_t i = 0; i < e->splits.count; i++) {
+		double *weight = &e->splits.items[i].weight;
+
+		*weight = entry_weight((float)entry_hundredths(*weight) / 100);
+	}
+	for (size_t i = 0; i < e->listeners.count; i++) {
+		struct slice *protocol = &e->listeners.items[i].protocol;
+
+		*protocol = protocol->size == 0 ? SLICE("tcp")
+						: arena_lower(arena, *protocol);
+	}
+}
+
+static void
+name_add(struct slice_list *names, struct slice name)
+{
+	if (name.size > 0)
+		names->items[names->count++] = name;
+}
+
+struct slice_list
+entry_related(const struct config_entry *e, struct arena *arena)
+{
+	size_t room = e->routes.count + e->splits.count + e->failover.count + 1;
+	struct slice_list names = { 0 };
+
+	for (size_t i = 0; i < e->listeners.count; i++)
+		room += e->listeners.items[i].services.count;
+	names.items = arena_array(arena, room, sizeof(*names.items));
+	for (size_t i = 0; i < e->routes.count; i++)
+		if (e->routes.items[i].destination != NULL)
+			name_add(
+			    &names, e->routes.items[i].destination->service);
+	for (size_t i = 0; i < e->splits.count; i++)
+		name_add(&names, e->splits.items[i].service);
+	for (size_t i = 0; i < e->failover.count; i++)
+		name_add(&names, e->failover.items[i].value.service);
+	if (e->redirect != NULL)
+		name_add(&names, e->redirect->service);
+	for (size_t i = 0; i < e->listeners.count; i++) {
+		const struct ingress_listener *l = &e->listeners.items[i];
+
+		for (size_t at = 0; at < l->services.count; at++)
+			if (!slice_is(l->services.items[at].name, "*"))
+				name_add(&names, l->services.items[at].name);
+	}
+	slices_sort_unique(names.items, &names.count);
+	return (names);
+}

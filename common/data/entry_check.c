@@ -1,0 +1,513 @@
+/*
+ * The checks of one configuration entry; see entry.h.
+ *
+ * All checks run, in Consul's order, and the first mistake is the one reported.
+ * Lists may be long, so names are sought and compared in sorted copies.
+ */
+#include <assert.h>
+#include <ctype.h>
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "entry.h"
+#include "entry_words.h"
+
+#define META_COUNT_MAX	 64
+#define META_NAME_MAX	 128
+#define META_CONTENT_MAX 512
+#define LABEL_MAX	 63 /* bytes of a DNS label, as which a subset is used */
+#define HOST_MAX	 255
+
+struct checker {
+	const struct config_entry *entry;
+	struct arena *arena;
+	struct slice_list subsets; /* the names, sorted */
+	struct slice mistake;	   /* the first one */
+};
+
+/* Report a mistake unless the condition holds. The text is printf's. */
+#define REQUIRE(c, condition, ...)                                            \
+	do {                                                                  \
+		if ((c)->mistake.size == 0 && !(condition))                   \
+			(c)->mistake = arena_printf((c)->arena, __VA_ARGS__); \
+	} while (0)
+#define QUOTED(c, text) entry_quote((c)->arena, text)
+
+const char *
+entry_quote(struct arena *arena, struct slice text)
+{
+	struct buf quoted = { 0 };
+	const char *copy;
+
+	buf_put_quoted(&quoted, text);
+	copy = arena_text(arena, buf_slice(&quoted));
+	buf_deinit(&quoted);
+	return (copy);
+}
+
+enum err
+entry_refuse(const struct slice *mistakes, size_t count, struct buf *why)
+{
+	if (count == 0)
+		return (ERR_OK);
+	buf_printf(why, "%zu error%s occurred:\n", count, count > 1 ? "s" : "");
+	for (size_t i = 0; i < count; i++)
+		buf_printf(why, "\t* %.*s\n", SLICE_ARGS(mistakes[i]));
+	buf_put_u8(why, '\n');
+	return (ERR_INVALID);
+}
+
+static struct slice *
+keys_new(struct checker *c, size_t count)
+{
+	return (arena_array(c->arena, count, sizeof(struct slice)));
+}
+
+static int
+key_compare(const void *a, const void *b)
+{
+	const struct slice *left = a, *right = b;
+
+	return (slice_compare(*left, *right));
+}
+
+/* Returns the position of the first key that an earlier one equals, or
+ * `count`. */
+static size_t
+first_repeat(struct checker *c, const struct slice *keys, size_t count)
+{
+	bool *is_seen = arena_array(c->arena, count, sizeof(*is_seen));
+	struct slice *set = keys_new(c, count);
+	size_t distinct = count;
+
+	for (size_t i = 0; i < count; i++)
+		set[i] = keys[i];
+	slices_sort_unique(set, &distinct);
+	for (size_t i = 0; distinct < count && i < count; i++) {
+		const struct slice *found =
+		    bsearch(&keys[i], set, distinct, sizeof(*set), key_compare);
+
+		if (is_seen[found - set])
+			return (i);
+		is_seen[found - set] = true;
+	}
+	return (count);
+}
+
+static int
+given(struct slice text)
+{
+	return (text.size > 0);
+}
+
+/* --- service-router --- */
+
+static void
+path_check(
+    struct checker *c, size_t route, const char *field, struct slice path)
+{
+	REQUIRE(c, !given(path) || path.data[0] == '/',
+	    "Route[%zu] %s doesn't start with '/': %s", route, field,
+	    QUOTED(c, path));
+}
+
+static void
+match_check(
+    struct checker *c, size_t route, const struct service_route_http_match *m)
+{
+	size_t repeat = first_repeat(c, m->methods.items, m->methods.count);
+	int ways =
+	    given(m->path_exact) + given(m->path_prefix) + given(m->path_regex);
+
+	path_check(c, route, "PathExact", m->path_exact);
+	path_check(c, route, "PathPrefix", m->path_prefix);
+	REQUIRE(c, ways <= 1,
+	    "Route[%zu] should only contain at most one of PathExact, "
+	    "PathPrefix, or PathRegex",
+	    route);
+	for (size_t i = 0; i < m->header.count; i++) {
+		const struct route_header *h = &m->header.items[i];
+
+		ways = h->present + given(h->exact) + given(h->prefix) +
+		       given(h->suffix) + given(h->regex);
+		REQUIRE(c, given(h->name),
+		    "Route[%zu] Header[%zu] missing required Name field", route,
+		    i);
+		REQUIRE(c, ways == 1,
+		    "Route[%zu] Header[%zu] should only contain one of "
+		    "Present, Exact, Prefix, Suffix, or Regex",
+		    route, i);
+	}
+	for (size_t i = 0; i < m->query_param.count; i++) {
+		const struct route_query_param *q = &m->query_param.items[i];
+
+		ways = q->present + given(q->exact) + given(q->regex);
+		REQUIRE(c, given(q->name),
+		    "Route[%zu] QueryParam[%zu] missing required Name field",
+		    route, i);
+		REQUIRE(c, ways == 1,
+		    "Route[%zu] QueryParam[%zu] should only contain one of "
+		    "Present, Exact, or Regex",
+		    route, i);
+	}
+	REQUIRE(c, repeat == m->methods.count,
+	    "Route[%zu] Methods contains %s more than once", route,
+	    QUOTED(c, m->methods.items[repeat]));
+}
+
+static void
+router_check(struct checker *c, const struct config_entry *e)
+{
+	for (size_t i = 0; i < e->routes.count; i++) {
+		const struct service_route *r = &e->routes.items[i];
+		bool has_path = false;
+
+		if (r->match != NULL && r->match->http != NULL) {
+			match_check(c, i, r->match->http);
+			has_path = given(r->match->http->path_exact) ||
+				   given(r->match->http->path_prefix);
+		}
+		REQUIRE(c,
+		    has_path || r->destination == NULL ||
+			!given(r->destination->prefix_rewrite),
+		    "Route[%zu] cannot make use of PrefixRewrite without "
+		    "configuring either PathExact or PathPrefix",
+		    i);
+	}
+}
+
+/* --- service-splitter --- */
+
+static void
+splitter_check(struct checker *c, const struct config_entry *e)
+{
+	struct slice *keys = keys_new(c, e->splits.count);
+	int64_t sum = 0;
+	size_t repeat;
+
+	REQUIRE(c, e->splits.count > 0, "no splits configured");
+	for (size_t i = 0; i < e->splits.count; i++) {
+		const struct service_split *s = &e->splits.items[i];
+		bool is_own = slice_equal(s->service, e->name);
+
+		keys[i] = arena_printf(c->arena, "%s%s%s",
+		    QUOTED(c, is_own ? SLICE("") : s->service),
+		    QUOTED(c, s->service_subset), QUOTED(c, s->namespace));
+		sum += entry_hundredths(s->weight);
+	}
+	repeat = first_repeat(c, keys, e->splits.count);
+	for (size_t i = 0; i < e->splits.count; i++) {
+		const struct service_split *s = &e->splits.items[i];
+
+		REQUIRE(c, i != repeat,
+		    "split destination occurs more than once: service=%s, "
+		    "subset=%s, namespace=%s",
+		    QUOTED(c, given(s->service) ? s->service : e->name),
+		    QUOTED(c, s->service_subset), QUOTED(c, s->namespace));
+	}
+	REQUIRE(c, sum == entry_hundredths(100),
+	    "the sum of all split weights must be 100, not %f",
+	    (float)sum / 100);
+}
+
+/* --- service-resolver --- */
+
+static bool
+is_label(struct slice name)
+{
+	for (size_t i = 0; i < name.size; i++)
+		if (!islower(name.data[i]) && !isdigit(name.data[i]) &&
+		    (name.data[i] != '-' || i == 0 || i + 1 == name.size))
+			return (false);
+	return (true);
+}
+
+static bool
+is_subset(const struct checker *c, struct slice name)
+{
+	return (bsearch(&name, c->subsets.items, c->subsets.count, sizeof(name),
+		    key_compare) != NULL);
+}
+
+/* The subsets of other services are checked when chains are compiled. */
+static bool
+may_exist(const struct checker *c, struct slice service, struct slice subset)
+{
+	return (!given(subset) || is_subset(c, subset) ||
+		(given(service) && !slice_equal(service, c->entry->name)));
+}
+
+static void
+redirect_check(struct checker *c, const struct service_resolver_redirect *r)
+{
+	REQUIRE(c, c->entry->failover.count == 0,
+	    "Redirect and Failover cannot both be set");
+	if (!given(r->service)) {
+		REQUIRE(c, !given(r->service_subset),
+		    "Redirect.ServiceSubset defined without Redirect.Service");
+		REQUIRE(c, !given(r->namespace),
+		    "Redirect.Namespace defined without Redirect.Service");
+		REQUIRE(c, given(r->datacenter), "Redirect is empty");
+	}
+	REQUIRE(c, may_exist(c, r->service, r->service_subset),
+	    "Redirect.ServiceSubset %s is not a valid subset of %s",
+	    QUOTED(c, r->service_subset), QUOTED(c, r->service));
+}
+
+static void
+failover_check(struct checker *c, struct slice from,
+    const struct service_resolver_failover *to)
+{
+	REQUIRE(c, slice_is(from, "*") || is_subset(c, from),
+	    "Bad Failover[%s]: not a valid subset", QUOTED(c, from));
+	REQUIRE(c,
+	    given(to->service) || given(to->service_subset) ||
+		given(to->namespace) || to->datacenters.count > 0,
+	    "Bad Failover[%s] one of Service, ServiceSubset, Namespace, or "
+	    "Datacenters is required",
+	    QUOTED(c, from));
+	REQUIRE(c, may_exist(c, to->service, to->service_subset),
+	    "Bad Failover[%s].ServiceSubset %s is not a valid subset of %s",
+	    QUOTED(c, from), QUOTED(c, to->service_subset),
+	    QUOTED(c, to->service));
+	for (size_t i = 0; i < to->datacenters.count; i++)
+		REQUIRE(c, given(to->datacenters.items[i]),
+		    "Bad Failover[%s].Datacenters: found empty datacenter",
+		    QUOTED(c, from));
+}
+
+static void
+resolver_check(struct checker *c, const struct config_entry *e)
+{
+	struct buf timeout = { 0 };
+
+	c->subsets.items = keys_new(c, e->subsets.count);
+	for (size_t i = 0; i < e->subsets.count; i++) {
+		struct slice name = e->subsets.items[i].key;
+
+		REQUIRE(c, given(name), "Subset defined with empty name");
+		REQUIRE(c, name.size <= LABEL_MAX,
+		    "Subset %s is invalid: must be non-empty and 63 characters "
+		    "or fewer",
+		    QUOTED(c, name));
+		REQUIRE(c, is_label(name),
+		    "Subset %s is invalid: must be 63 characters or fewer, "
+		    "begin or end with lower case alphanumeric characters, and "
+		    "contain lower case alphanumeric characters or '-' in "
+		    "between",
+		    QUOTED(c, name));
+		c->subsets.items[c->subsets.count++] = name;
+	}
+	slices_sort(c->subsets.items, c->subsets.count);
+	REQUIRE(c, may_exist(c, e->name, e->default_subset),
+	    "DefaultSubset %s is not a valid subset",
+	    QUOTED(c, e->default_subset));
+	if (e->redirect != NULL)
+		redirect_check(c, e->redirect);
+	for (size_t i = 0; i < e->failover.count; i++)
+		failover_check(
+		    c, e->failover.items[i].key, &e->failover.items[i].value);
+	duration_print(e->connect_timeout, &timeout);
+	REQUIRE(c, e->connect_timeout.ns >= 0,
+	    "Bad ConnectTimeout '%s', must be >= 0", buf_text(&timeout));
+	buf_deinit(&timeout);
+}
+
+/* --- ingress-gateway --- */
+
+/* As in Consul, only the lengths matter, so a host may have a port. */
+static bool
+is_domain(struct slice host)
+{
+	size_t label = 0;
+
+	for (size_t i = 0; i < host.size; i++) {
+		if (host.data[i] == '.' && label == 0 && i > 0)
+			return (false);
+		label = host.data[i] == '.' ? 0 : label + 1;
+		if (label > LABEL_MAX)
+			return (false);
+	}
+	return (host.size > 0 && host.size <= HOST_MAX);
+}
+
+static void
+host_check(struct checker *c, struct slice host)
+{
+	size_t from = slice_starts_with(host, SLICE("*.")) ? 1 : 0;
+
+	if (slice_is(host, "*")) {
+		REQUIRE(c, !c->entry->tls.enabled,
+		    "Host '*' is not allowed when TLS is enabled, all hosts "
+		    "must be valid DNS records to add as a DNSSAN");
+		return;
+	}
+	REQUIRE(c, is_domain(host), "Host %s must be a valid DNS hostname",
+	    QUOTED(c, host));
+	REQUIRE(c, slice_find(host, '*', from) == SIZE_MAX,
+	    "Host %s is not valid, a wildcard specifier is only allowed as the "
+	    "leftmost label",
+	    QUOTED(c, host));
+}
+
+/* Like first_repeat(), for the hosts of all services of a listener. */
+static size_t
+first_host_repeat(struct checker *c, const struct ingress_listener *l)
+{
+	size_t room = 0, count = 0;
+	struct slice *hosts;
+
+	for (size_t i = 0; i < l->services.count; i++)
+		room += l->services.items[i].hosts.count;
+	hosts = keys_new(c, room);
+	for (size_t i = 0; i < l->services.count; i++)
+		for (size_t at = 0; at < l->services.items[i].hosts.count; at++)
+			hosts[count++] = l->services.items[i].hosts.items[at];
+	return (first_repeat(c, hosts, count));
+}
+
+static void
+listener_require(struct checker *c, const struct ingress_listener *l,
+    bool condition, const char *text)
+{
+	REQUIRE(
+	    c, condition, "%s (listener on port %" PRId64 ")", text, l->port);
+}
+
+static void
+listener_check(struct checker *c, const struct ingress_listener *l)
+{
+	bool is_tcp = slice_is(l->protocol, "tcp");
+	bool is_http = slice_is(l->protocol, "http");
+	size_t repeat = first_host_repeat(c, l), host = 0;
+
+	REQUIRE(c,
+	    is_tcp || is_http || slice_is(l->protocol, "http2") ||
+		slice_is(l->protocol, "grpc"),
+	    "protocol must be 'tcp', 'http', 'http2', or 'grpc'. '%.*s' is an "
+	    "unsupported protocol",
+	    SLICE_ARGS(l->protocol));
+	REQUIRE(c, l->services.count > 0,
+	    "No service declared for listener with port %" PRId64, l->port);
+	listener_require(c, l, is_http || l->services.count == 1,
+	    "Multiple services per listener are only supported for protocol = "
+	    "'http'");
+	for (size_t i = 0; i < l->services.count; i++) {
+		const struct ingress_service *s = &l->services.items[i];
+		bool is_wildcard = slice_is(s->name, "*");
+
+		listener_require(c, l, !is_tcp || !is_wildcard,
+		    "Wildcard service name is only valid for protocol = "
+		    "'http'");
+		listener_require(c, l, !is_tcp || s->hosts.count == 0,
+		    "Associating hosts to a service is not supported for the "
+		    "tcp protocol");
+		listener_require(
+		    c, l, given(s->name), "Service name cannot be blank");
+		listener_require(c, l, !is_wildcard || s->hosts.count == 0,
+		    "Associating hosts to a wildcard service is not supported");
+		for (size_t at = 0; at < s->hosts.count; at++, host++) {
+			listener_require(c, l, host != repeat,
+			    "Hosts must be unique within a specific listener");
+			host_check(c, s->hosts.items[at]);
+		}
+	}
+}
+
+static void
+ingress_check(struct checker *c, const struct config_entry *e)
+{
+	const struct ingress_listener *all = e->listeners.items;
+	struct slice *ports = keys_new(c, e->listeners.count);
+	size_t repeat;
+
+	for (size_t i = 0; i < e->listeners.count; i++)
+		ports[i] = slice(&all[i].port, sizeof(all[i].port));
+	repeat = first_repeat(c, ports, e->listeners.count);
+	for (size_t i = 0; i < e->listeners.count; i++) {
+		REQUIRE(c, i != repeat,
+		    "port %" PRId64 " declared on two listeners", all[i].port);
+		listener_check(c, &all[i]);
+	}
+}
+
+/* --- terminating-gateway --- */
+
+static void
+terminating_check(struct checker *c, const struct config_entry *e)
+{
+	struct slice *names = keys_new(c, e->services.count);
+	size_t repeat;
+
+	for (size_t i = 0; i < e->services.count; i++)
+		names[i] = e->services.items[i].name;
+	repeat = first_repeat(c, names, e->services.count);
+	for (size_t i = 0; i < e->services.count; i++) {
+		const struct linked_service *s = &e->services.items[i];
+		int halves = given(s->cert_file) + given(s->key_file);
+
+		REQUIRE(c, given(s->name), "Service name cannot be blank.");
+		REQUIRE(c, i != repeat,
+		    "Service %s was specified more than once within a "
+		    "namespace",
+		    QUOTED(c, s->name));
+		REQUIRE(c, halves == 0 || (halves == 2 && given(s->ca_file)),
+		    "Service %s must have a CertFile, CAFile, and KeyFile "
+		    "specified for TLS origination",
+		    QUOTED(c, s->name));
+	}
+}
+
+/* --- All kinds. --- */
+
+/* Unlike the other checks, this one reports all mistakes. */
+static enum err
+meta_check(struct checker *c, const struct pair_list *meta, struct buf *why)
+{
+	struct slice *all = keys_new(c, 2 * meta->count + 1);
+	size_t count = 0;
+
+	if (meta->count > META_COUNT_MAX)
+		all[count++] = arena_printf(c->arena,
+		    "Meta exceeds maximum element count %d", META_COUNT_MAX);
+	for (size_t i = 0; i < meta->count; i++) {
+		const struct pair *p = &meta->items[i];
+
+		if (p->key.size > META_NAME_MAX)
+			all[count++] = arena_printf(c->arena,
+			    "Meta key %s exceeds maximum length %d",
+			    QUOTED(c, p->key), META_NAME_MAX);
+		if (p->value.size > META_CONTENT_MAX)
+			all[count++] = arena_printf(c->arena,
+			    "Meta value for key %s exceeds maximum length %d",
+			    QUOTED(c, p->key), META_CONTENT_MAX);
+	}
+	return (entry_refuse(all, count, why));
+}
+
+enum err
+entry_check(const struct config_entry *e, struct arena *arena, struct buf *why)
+{
+	static void (*const checks[ENTRY_KIND_COUNT])(
+	    struct checker *, const struct config_entry *) = {
+		[ENTRY_ROUTER] = router_check,
+		[ENTRY_SPLITTER] = splitter_check,
+		[ENTRY_RESOLVER] = resolver_check,
+		[ENTRY_INGRESS] = ingress_check,
+		[ENTRY_TERMINATING] = terminating_check,
+	};
+	struct checker c = { .entry = e, .arena = arena };
+	enum entry_kind kind = entry_kind_of(e->kind);
+
+	assert(kind < ENTRY_KIND_COUNT);
+	if (meta_check(&c, &e->meta, why) != ERR_OK)
+		return (ERR_INVALID);
+	REQUIRE(&c, given(e->name), "%s is required",
+	    kind == ENTRY_SERVICE_DEFAULTS ? "serviceName" : "Name");
+	REQUIRE(&c, e->name.size <= NAME_BYTES_MAX,
+	    "Name is longer than %d bytes", (int)NAME_BYTES_MAX);
+	if (checks[kind] != NULL)
+		checks[kind](&c, e);
+	buf_put_slice(why, c.mistake);
+	return (given(c.mistake) ? ERR_INVALID : ERR_OK);
+}
