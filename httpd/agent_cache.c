@@ -54,6 +54,7 @@ struct cache_waiter {
 	struct buf note;
 	uint64_t min_index;
 	struct duration stale_if_error;
+	uint64_t claim_id; /* of its open Agent.MayServe, or 0 */
 	ev_timer patience;
 };
 
@@ -189,6 +190,7 @@ entry_new(struct agent_cache *cache, struct slice key, uint64_t hash,
 
 	e->cache = cache;
 	e->is_watched = method == METHOD_Catalog_ListServices ||
+			method == METHOD_Intention_Match ||
 			method == METHOD_Catalog_ServiceNodes ||
 			method == METHOD_Health_ServiceNodes;
 	e->method = method;
@@ -282,6 +284,9 @@ static void
 waiter_free(struct cache_waiter *w)
 {
 	ev_timer_stop(loop_of(w->entry->cache), &w->patience);
+	if (w->claim_id != 0)
+		edge_cancel(
+		    httpd_catalogd(w->entry->cache->httpd), w->claim_id);
 	buf_deinit(&w->note);
 	free(w);
 }
@@ -307,7 +312,9 @@ waiter_ready(const struct entry *e, bool is_error)
 
 	TAILQ_FOREACH(w, &e->waiters, link)
 		/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): was unlinked */
-		if (is_error || w->min_index == 0 || e->index > w->min_index)
+		if (is_error ||
+		    (w->claim_id == 0 &&
+			(w->min_index == 0 || e->index > w->min_index)))
 			break;
 	return (w);
 }
@@ -516,11 +523,12 @@ on_impatient(struct ev_loop *loop, ev_timer *timer, int events)
 	waiter_answer(w, false, SLICE(""));
 }
 
-/* The client's requirements for the age of a cached answer. */
+/* The client's requirements for a cached answer. */
 struct wish {
 	uint64_t min_index;
 	struct duration wait;
 	struct cache_control control;
+	struct slice service; /* that its token must write, or empty */
 };
 
 static bool
@@ -538,6 +546,34 @@ is_hit(const struct entry *e, const struct wish *wish)
 		return (false);
 	return (!control->must_revalidate &&
 		(control->max_age.ns == 0 || age.ns <= control->max_age.ns));
+}
+
+static void
+on_claim_judged(void *arg, const struct answer *answer)
+{
+	struct cache_waiter *w = arg;
+	struct entry *e = w->entry;
+
+	w->claim_id = 0;
+	if (answer->err != ERR_OK || e->reply != NULL) {
+		assert(answer->err == ERR_OK || answer->text.size > 0);
+		TAILQ_REMOVE(&e->waiters, w, link);
+		waiter_answer(
+		    w, true, answer->err == ERR_OK ? SLICE("") : answer->text);
+	} else if (!is_asking(e))
+		entry_fetch(e);
+}
+
+static void
+claim_ask(struct cache_waiter *w, struct request *r, struct slice service)
+{
+	const struct service_claim claim = { service, r->token };
+	struct buf wire = { 0 };
+
+	type_encode(&service_claim_type, &claim, &wire);
+	w->claim_id = ask_for(r->httpd, r->conn, METHOD_Agent_MayServe,
+	    buf_slice(&wire), FETCH_DEADLINE, on_claim_judged, w);
+	buf_deinit(&wire);
 }
 
 static void
@@ -561,7 +597,9 @@ entry_wait(struct entry *e, struct request *r, const struct view *view,
 	TAILQ_INSERT_TAIL(&e->waiters, w, link);
 	conn_own(r->conn, NULL, on_gone, w);
 	conn_watch(r->conn);
-	if (!is_asking(e))
+	if (wish->service.size > 0)
+		claim_ask(w, r, wish->service);
+	else if (!is_asking(e))
 		entry_fetch(e);
 }
 
@@ -615,6 +653,13 @@ void
 agent_cache_ask(struct request *r, enum method method, void *request,
     struct query_options *options, const struct view *view)
 {
+	agent_cache_ask_as(r, SLICE(""), method, request, options, view);
+}
+
+void
+agent_cache_ask_as(struct request *r, struct slice service, enum method method,
+    void *request, struct query_options *options, const struct view *view)
+{
 	struct agent_cache *cache = r->httpd->agent_cache;
 	struct instant now = instant_now();
 	struct view full = view_of(r, view);
@@ -643,7 +688,9 @@ agent_cache_ask(struct request *r, enum method method, void *request,
 	e->used = now;
 	TAILQ_REMOVE(&cache->queue, e, link);
 	TAILQ_INSERT_HEAD(&cache->queue, e, link);
-	if (is_hit(e, &wish))
+	if (r->httpd->daemon->config->keys.acl.enabled)
+		wish.service = service;
+	if (wish.service.size == 0 && is_hit(e, &wish))
 		hit_answer(e, r, &full);
 	else
 		entry_wait(e, r, &full, &wish);

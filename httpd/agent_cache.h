@@ -35,5 +35,9 @@ bool agent_cache_is_wanted(
  * those inside `request`. */
 void agent_cache_ask(struct request *, enum method, void *request,
     struct query_options *options, const struct view *);
+/* The same for a read that does not block, by a caller that acts as a service.
+ * This agent checks at every request that its token may write the service. */
+void agent_cache_ask_as(struct request *, struct slice service, enum method,
+    void *request, struct query_options *options, const struct view *);
 
 #endif

@@ -88,20 +88,3 @@ api_discovery_chain(struct request *r)
 		     "Bad request: Request decoding failed: "))
 		connect_refuse(r);
 }
-
-/* We cannot check certificates, so valid requests are answered with 501. */
-void
-api_connect_authorize(struct request *r)
-{
-	struct connect_authorize body = { 0 };
-
-	if (!request_refuse_namespace(r) ||
-	    !request_decode(r, JSON_API, &connect_authorize_type, &body,
-		"Bad request: Request decode failed: "))
-		return;
-	if (body.target.size == 0)
-		request_text(
-		    r, 400, "Bad request: Target service must be specified");
-	else
-		api_not_built(r);
-}

@@ -81,6 +81,17 @@ render_history_error(struct slice text, struct response *out)
 }
 
 static void
+render_intention_error(struct slice text, struct response *out)
+{
+	if (says(text, INTENTION_NOT_FOUND))
+		response_text(out, 404, INTENTION_NOT_FOUND);
+	else if (says(text, "UUID"))
+		response_text(out, 400, "Bad request: %.*s", SLICE_ARGS(text));
+	else
+		response_text_slice(out, 500, text);
+}
+
+static void
 render_error(const struct question *q, struct response *out)
 {
 	struct slice text = buf_slice(&q->error_text);
@@ -101,6 +112,8 @@ render_error(const struct question *q, struct response *out)
 		response_text(out, 403, ACL_DENIED ": %.*s", SLICE_ARGS(text));
 	else if (status == 500 && is_of_history(q))
 		render_history_error(text, out);
+	else if (status == 500 && q->pieces[0].method == METHOD_Intention_Get)
+		render_intention_error(text, out);
 	else
 		response_text_slice(out, status, text);
 	/* As Consul: no body if limits.rpc_rate is exceeded. */
