@@ -13,6 +13,7 @@
  *	servers    the servers that a client agent asks
  *	router     the servers of all datacenters, and their health
  *	remote     calls to other datacenters
+ *	replica    copies objects from the primary datacenter
  *	apply      notifies those who depend on what an entry changed
  *	read       read requests: answer from a view (view.h), or block
  *	scan       runs a read in the event loop, or a large one in a thread
@@ -49,6 +50,7 @@
 #include "catalogd/core/state.h"
 #include "catalogd/acl/replication.h"
 #include "catalogd/acl/token_cache.h"
+#include "catalogd/connect/replication.h"
 #include "trash.h"
 #include "watch.h"
 
@@ -92,6 +94,7 @@ struct catalogd {
 	bool has_left_legacy_acls; /* see acl_mode() */
 	struct token_cache token_cache;
 	struct replication replication;
+	struct connect_replication connect_replication;
 	struct autopilot autopilot;
 	struct agent_tokens tokens;
 	struct auto_encrypt *auto_encrypt; /* owned; NULL if it is off */

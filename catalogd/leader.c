@@ -108,12 +108,19 @@ leader_gossipd_up(struct catalogd *c)
 /* --- Gaining and losing leadership. --- */
 
 void
+leader_replication_reset(struct catalogd *c)
+{
+	acl_replication_reset(c);
+	connect_replication_reset(c);
+}
+
+void
 leader_acls_reset(struct catalogd *c)
 {
 	acl_leader_stop(c);
 	if (c->leader.is_leading && acl_mode(c) == ACL_MODE_ON)
 		acl_leader_start(c);
-	replication_reset(c);
+	leader_replication_reset(c);
 }
 
 static void

@@ -57,6 +57,9 @@ void leader_init(struct catalogd *);
 void leader_update(struct catalogd *);
 /* Start the duties of ACLs afresh, or stop them, as role and mode demand. */
 void leader_acls_reset(struct catalogd *);
+/* The same for all copying from the primary datacenter. Called when the role,
+ * the ACL mode, the replication token or the whole state changes. */
+void leader_replication_reset(struct catalogd *);
 /* Called after an entry was applied, and after a snapshot replaced the
  * state. */
 void leader_changes(struct catalogd *);

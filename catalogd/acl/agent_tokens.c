@@ -200,7 +200,7 @@ on_kept(void *arg, const struct answer *answer)
 	token_set(held->owner, kind_find(q->name), true, q->secret);
 	change_announce(held->owner);
 	if (kind_find(q->name) == AGENT_TOKEN_REPLICATION)
-		replication_reset(held->owner);
+		leader_replication_reset(held->owner);
 	log_info("agent", "Updated agent's ACL token", "token=%.*s",
 	    SLICE_ARGS(q->name));
 	call_answer(held->call, &empty_type, &(struct empty){});
@@ -305,7 +305,7 @@ on_loaded(void *arg, const struct answer *answer)
 		    "error=\"%.*s\"", SLICE_ARGS(answer->text));
 	arena_deinit(&arena);
 	c->tokens.is_loaded = true;
-	replication_reset(c);
+	leader_replication_reset(c);
 	while ((held = TAILQ_FIRST(&c->tokens.held)) != NULL) {
 		held_remove(held->call);
 		judge_intercept(c->daemon, held->call, held->request);

@@ -1,0 +1,297 @@
+/*
+ * Copies intentions and configuration entries from the primary datacenter; see
+ * replication.h.
+ *
+ * Their lists hold whole objects, so these are compared by content. That also
+ * mends our copies after either datacenter has restored a snapshot.
+ */
+#include <stdlib.h>
+
+#include "catalogd/acl/place.h"
+#include "catalogd/catalogd.h"
+#include "catalogd/core/entries.h"
+#include "catalogd/core/intentions.h"
+
+#define BATCH_COUNT 256 /* operations on intentions in one transaction */
+
+/* The differences between the primary's list and our state. */
+struct round {
+	struct operation {
+		bool is_deletion;
+		void *object;
+	} * todo; /* a stack, with the deletions on top */
+	size_t todo_count;
+	uintptr_t *kept; /* the addresses of our objects that stay */
+	size_t kept_count;
+	size_t write_count;
+	size_t refusal_count;
+	struct slice refusal; /* the last one */
+};
+
+static void
+list_ask(
+    struct replica *r, enum method method, const struct query_options *options)
+{
+	const struct dc_specific_request q = {
+		.datacenter = place_primary(r->owner), .options = *options
+	};
+
+	replica_list(r, method, &q);
+}
+
+static struct round *
+round_new(
+    struct replica *r, uint64_t index, size_t their_count, size_t our_count)
+{
+	struct round *round = arena_alloc(&r->arena, sizeof(*round));
+
+	round->todo = arena_array(
+	    &r->arena, their_count + our_count, sizeof(*round->todo));
+	round->kept = arena_array(&r->arena, their_count, sizeof(*round->kept));
+	r->round = round;
+	r->list_index = index;
+	r->list_count = their_count;
+	return (round);
+}
+
+static int
+address_compare(const void *left, const void *right)
+{
+	const uintptr_t *a = left, *b = right;
+
+	return ((*a > *b) - (*a < *b));
+}
+
+/* Add a deletion for each object of ours that is not kept. */
+static void
+deletions_add(struct replica *r, const struct state *s, enum order order,
+    const struct type *type)
+{
+	struct round *round = r->round;
+	const struct row *row;
+
+	qsort(round->kept, round->kept_count, sizeof(*round->kept),
+	    address_compare);
+	STATE_EACH(s, order, SLICE(""), row) {
+		const void *ours = order == ORDER_ENTRIES
+				       ? (const void *)ENTRY_OF(row)
+				       : INTENTION_OF(row);
+		uintptr_t address = (uintptr_t)ours;
+		void *copy;
+
+		if (bsearch(&address, round->kept, round->kept_count,
+			sizeof(address), address_compare) != NULL)
+			continue;
+		copy = arena_alloc(&r->arena, type->size);
+		type_copy(type, ours, &r->arena, copy);
+		round->todo[round->todo_count++] =
+		    (struct operation){ true, copy };
+	}
+}
+
+/* A leader that has lost its token is shown empty lists. Consul then deletes
+ * all copies, which cuts the mesh. We fail the round, and return true. */
+static bool
+blindness_refuse(struct replica *r)
+{
+	const struct round *round = r->round;
+
+	if (r->list_count > 0 || round->todo_count == 0 ||
+	    acl_mode(r->owner) == ACL_MODE_OFF ||
+	    identity_default(r->owner) == RIGHTS_ALLOW ||
+	    agent_token(r->owner, AGENT_TOKEN_REPLICATION).size > 0)
+		return (false);
+	replica_fail(
+	    r, "retrieve remote", SLICE("no replication token is set"));
+	return (true);
+}
+
+/* --- Intentions. --- */
+
+static void
+intentions_list(struct replica *r, const struct query_options *options)
+{
+	list_ask(r, METHOD_Intention_List, options);
+}
+
+static bool
+has_same_ends(const struct intention *a, const struct intention *b)
+{
+	return (slice_equal(a->source_ns, b->source_ns) &&
+		slice_equal(a->source_name, b->source_name) &&
+		slice_equal(a->destination_ns, b->destination_ns) &&
+		slice_equal(a->destination_name, b->destination_name));
+}
+
+/* An intention whose ends have changed is deleted and written anew. Otherwise,
+ * of two that have swapped their ends, neither could be written first. */
+static void
+intentions_compare(struct replica *r, const struct state *s, void *reply)
+{
+	struct indexed_intentions *list = reply;
+	struct round *round = round_new(r, list->meta.index,
+	    list->intentions.count, state_count(s, TABLE_INTENTIONS));
+
+	/* Backwards, so that no wildcard is written before its exceptions. */
+	for (size_t left = list->intentions.count; left > 0; left--) {
+		struct intention *theirs = &list->intentions.items[left - 1];
+		const struct intention *ours =
+		    intention_find(s, theirs->id, NULL);
+
+		if (ours != NULL && has_same_ends(ours, theirs) &&
+		    slice_equal(ours->id, theirs->id)) {
+			round->kept[round->kept_count++] = (uintptr_t)ours;
+			theirs->indexes = ours->indexes;
+			if (type_equal(&intention_type, ours, theirs))
+				continue;
+		}
+		round->todo[round->todo_count++].object = theirs;
+	}
+	deletions_add(r, s, ORDER_INTENTIONS, &intention_type);
+}
+
+static void
+intentions_write(struct replica *r, struct round *round)
+{
+	struct txn_request txn = { .ops.items = arena_array(&r->arena,
+				       BATCH_COUNT, sizeof(struct txn_op)) };
+
+	while (round->todo_count > 0 && txn.ops.count < BATCH_COUNT) {
+		struct operation next = round->todo[--round->todo_count];
+		struct txn_intention_op *op =
+		    arena_alloc(&r->arena, sizeof(*op));
+
+		op->op = next.is_deletion ? SLICE("delete") : SLICE("update");
+		op->intention = next.object;
+		txn.ops.items[txn.ops.count++].intention = op;
+	}
+	round->write_count++;
+	replica_write(r, FSM_TXN, &txn);
+}
+
+/* Returns the first error of the transaction that has just been applied. */
+static struct slice
+transaction_error(struct replica *r)
+{
+	struct txn_response reply;
+
+	if (type_decode_all(&txn_response_type,
+		buf_slice(&r->owner->result.reply), &r->arena,
+		&reply) != ERR_OK ||
+	    reply.errors.count == 0)
+		return (SLICE(""));
+	return (reply.errors.items[0].what);
+}
+
+static void
+intentions_step(struct replica *r, struct slice why)
+{
+	struct round *round = r->round;
+
+	if (why.size == 0 && round->write_count > 0)
+		why = transaction_error(r);
+	if (why.size > 0)
+		replica_fail(r, "update local", why);
+	else if (round->todo_count == 0)
+		replica_succeed(r);
+	else if (!blindness_refuse(r))
+		intentions_write(r, round);
+}
+
+/* --- Configuration entries. --- */
+
+static void
+entries_list(struct replica *r, const struct query_options *options)
+{
+	list_ask(r, METHOD_ConfigEntry_ListAll, options);
+}
+
+static void
+entries_compare(struct replica *r, const struct state *s, void *reply)
+{
+	struct indexed_config_entries *list = reply;
+	struct round *round = round_new(r, list->meta.index,
+	    list->entries.count, state_count(s, TABLE_ENTRIES));
+
+	for (size_t left = list->entries.count; left > 0; left--) {
+		struct config_entry *theirs = &list->entries.items[left - 1];
+		const struct config_entry *ours = entries_find(
+		    s, &r->arena, entry_kind_of(theirs->kind), theirs->name);
+
+		if (ours != NULL) {
+			round->kept[round->kept_count++] = (uintptr_t)ours;
+			theirs->indexes = ours->indexes;
+			if (type_equal(&config_entry_type, ours, theirs))
+				continue;
+		}
+		round->todo[round->todo_count++].object = theirs;
+	}
+	deletions_add(r, s, ORDER_ENTRIES, &config_entry_type);
+}
+
+static void
+entry_write(struct replica *r, struct round *round)
+{
+	struct operation next = round->todo[--round->todo_count];
+	const struct config_entry_request request = {
+		.op = next.is_deletion ? SLICE("delete") : SLICE("upsert"),
+		.entry = *(const struct config_entry *)next.object,
+	};
+
+	round->write_count++;
+	replica_write(r, FSM_CONFIG_ENTRY, &request);
+}
+
+/* Entries depend on each other, so one that is refused may fit once others have
+ * been written. Only a round that gets nothing done is an error. Consul stops
+ * at the first refusal, and may never get past it. */
+static void
+entries_step(struct replica *r, struct slice why)
+{
+	const struct fsm_result *last = &r->owner->result;
+	struct round *round = r->round;
+
+	/* An error of Raft would meet the other entries too. */
+	if (why.size > 0 && !slice_equal(why, buf_slice(&last->text))) {
+		replica_fail(r, "update local", why);
+		return;
+	}
+	if (why.size > 0) {
+		round->refusal = arena_copy(&r->arena, why);
+		round->refusal_count++;
+		r->list_index = 0;
+	}
+	if (blindness_refuse(r))
+		return;
+	if (round->todo_count > 0)
+		entry_write(r, round);
+	else if (round->write_count > 0 &&
+		 round->refusal_count == round->write_count)
+		replica_fail(r, "update local", round->refusal);
+	else
+		replica_succeed(r);
+}
+
+/* --- Both. --- */
+
+void
+connect_replication_reset(struct catalogd *c)
+{
+	static const struct replica_kind intentions = { "agent.server.connect",
+		"intention", "intentions", intentions_list, intentions_compare,
+		intentions_step };
+	static const struct replica_kind entries = {
+		"agent.server.replication.config_entry", "Config Entry",
+		"config entries", entries_list, entries_compare, entries_step
+	};
+	struct connect_replication *all = &c->connect_replication;
+
+	replica_free(all->intentions);
+	replica_free(all->entries);
+	all->intentions = all->entries = NULL;
+	if (!c->leader.is_leading || place_is_primary(c) ||
+	    !c->daemon->config->keys.connect.enabled)
+		return;
+	all->intentions = replica_new(c, &intentions, NULL);
+	all->entries = replica_new(c, &entries, NULL);
+}
