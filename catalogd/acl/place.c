@@ -1,4 +1,4 @@
-/* Decides which datacenter answers an ACL call; see place.h. */
+/* Decides which datacenter answers a call; see place.h. */
 #include "agent_tokens.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/acl.h"
@@ -153,6 +153,26 @@ place_of(const struct catalogd *c, enum method method, const void *request,
 	}
 }
 
+/* With Connect off, a secondary datacenter has intentions of its own, and no
+ * copies of configuration entries (connect/replication.h). */
+static bool
+is_primary_connect_call(const struct catalogd *c, enum method method)
+{
+	switch (method) {
+	case METHOD_Intention_Apply:
+		return (c->daemon->config->keys.connect.enabled);
+	case METHOD_ConfigEntry_Get:
+	case METHOD_ConfigEntry_List:
+	case METHOD_ConfigEntry_ListAll:
+		return (!c->daemon->config->keys.connect.enabled);
+	case METHOD_ConfigEntry_Apply:
+	case METHOD_ConfigEntry_Delete:
+		return (true);
+	default:
+		return (false);
+	}
+}
+
 /* Address a request to the primary datacenter, and not to its local tokens.
  * Returns false if another secondary datacenter has already done that. */
 static bool
@@ -205,6 +225,10 @@ place_divert(struct catalogd *c, struct call *call, const void *request)
 	enum place place = HERE;
 	const char *why = ACL_DISABLED;
 
+	if (is_primary_connect_call(c, call->method) && !place_is_primary(c)) {
+		place_ask_primary(c, call);
+		return (true);
+	}
 	if (rows[call->method].place == NOT_ACL)
 		return (false);
 	if (acl_mode(c) == ACL_MODE_LEGACY &&

@@ -4,6 +4,8 @@
  * copies (replication.h); if it copies tokens, it also has local tokens and
  * auth methods of its own.
  *
+ * The primary datacenter also owns intentions and configuration entries.
+ *
  * Source  docs/consul/acl.md 7.3, 8
  * Tests   tests/cluster/acl_datacenters_test.py
  */

@@ -118,10 +118,6 @@ on_entry_write(struct daemon *d, struct call *call, const void *request)
 	struct catalogd *c = catalogd_of(d);
 	struct buf why = { 0 };
 
-	if (!place_is_primary(c)) {
-		place_ask_primary(c, call);
-		return;
-	}
 	if (is_delete)
 		r.op = SLICE("delete");
 	entry_normalize(&r.entry, &call->arena);

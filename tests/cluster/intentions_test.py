@@ -7,7 +7,7 @@ import json
 from concurrent.futures import ThreadPoolExecutor
 
 from acls import (DENIED, MASTER, NOT_FOUND, REAL, expect, manage, outcome, policy, settings, soon,
-                  tell, token)
+                  tags, tell, token)
 from federation import same
 
 ALL = "connect/intentions"
@@ -56,6 +56,17 @@ def replication(f, primary_kind, kind):
     converged(primary, secondary)
 
 
+def connect_off(f):
+    primary = f.server(REAL, "a1", "dc1", **QUICK)
+    secondary = f.server("ours", "b1", "dc2", wan=primary, primary_datacenter="dc1", **QUICK)
+    secondary.wait_for_path("dc1")
+    secondary.wait_for_path("dc2")
+    manage(secondary, "PUT", "config", ENTRIES[1])
+    same(everything(secondary), everything(primary))
+    intend(secondary, "web")
+    same([len(everything(server)) for server in (primary, secondary)], [1, 2])
+
+
 def catching_up(f):
     """The secondary sees many changes at once, because it has no token meanwhile."""
     def replicate(secret):
@@ -94,6 +105,7 @@ def authorizing(f, server_kind, kind):
     server = f.server(server_kind, "a1", "dc1", **settings(), **QUICK)
     client = f.client(kind, "c1", "dc1", **settings())
     expect("ok", client, MASTER, "acl/tokens")
+    soon(lambda: tags(server), {"a1": "1", "c1": "1"})
     rules = policy(server, "db", 'service "db" { policy = "write" }')
     own = token(server, rules)
     same(is_authorized(), False)
@@ -128,6 +140,7 @@ STORIES = {
     "replication survives a lost token, swapped sources and a restore": (catching_up,),
     "our client authorizes by a real server": (authorizing, REAL, "ours"),
     "a real client authorizes by our server": (authorizing, "ours", REAL),
+    "without Connect a secondary asks for entries, and keeps its intentions": (connect_off,),
     "a client authorizes while its servers are down": (without_servers,),
 }
 

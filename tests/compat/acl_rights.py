@@ -25,12 +25,13 @@ from agents import Cluster, have, wait_for          # noqa: E402
 from alike import Alike                             # noqa: E402
 from pair import UUID                               # noqa: E402
 
-NOT_BUILT = re.compile(r"connect/|ingress|gateway|federation-state| config|discovery-chain|pprof")
+NOT_BUILT = re.compile(r"connect/(?!intentions|authorize)|ingress|gateway|federation-state| config|discovery-chain|pprof")
 ONLY_SERVERS = re.compile("wan=1|keyring")
 # Answers that describe the agent or the moment: only their status is compared.
 OWN = re.compile(r"agent/(self|metrics|monitor|host|join|reload)|GET operator/|snapshot|GET /|"
                  r"coordinate/datacenters|GET acl/(tokens|policies|list)")
-VARYING = {"CreateIndex", "ModifyIndex", "LTime", "CreateTime", "Hash", "ContentHash"}
+VARYING = {"CreateIndex", "ModifyIndex", "LTime", "CreateTime", "Hash", "ContentHash",
+           "CreatedAt", "UpdatedAt"}
 LOWER = {"write": "read", "list": "read", "read": "deny"}
 QUESTIONS = {
     "node N read": ["far.node.consul A", "-x 127.9.9.9"],
@@ -68,6 +69,8 @@ def right_of(text, names):
 
 def rules_of(rights):
     return "\n".join('%s = "%s"' % (resource, level) if name is None else
+                     'service "%s" { policy = "read" intentions = "%s" }' % (name, level)
+                     if resource == "intentions" else
                      '%s "%s" { policy = "%s" }' % (resource, name, level)
                      for resource, name, level in rights)
 
@@ -84,7 +87,8 @@ def policies(rule, names):
             others = [other for other in rights if other != right]
             yield ("%s %s too low" % (resource, name or level),
                    rules_of(others + [(resource, name, LOWER[level])]))
-            if name is not None:
+            # A right to a service includes reading its intentions.
+            if name is not None and not (resource == "intentions" and others):
                 yield ("%s %s misnamed" % (resource, name),
                        rules_of(others + [(resource, name + "x", level)]))
     for rights in ways:

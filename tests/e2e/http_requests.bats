@@ -111,11 +111,6 @@ teardown() {
 	[ "$(http GET '/v1/kv/zip?raw' --compressed)" = hello ]
 }
 
-@test "endpoints that are not built yet say so" {
-	run curl -sS -w '%{http_code}' "http://$(address):8500/v1/connect/intentions"
-	[ "$output" = "GET /v1/connect/intentions is not built yet in proconsul501" ]
-}
-
 # A path is split at its slashes before escapes are decoded.
 @test "an escaped slash belongs to the name" {
 	local id=http:%2F%2F10.0.0.1:80%2Fapi path

@@ -19,6 +19,7 @@ NODE_CHECK = {"Node": "far", "CheckID": "disk", "Name": "disk", "Status": "passi
 SERVICE_CHECK = {**NODE_CHECK, "CheckID": "alive", "ServiceID": "web", "ServiceName": "web"}
 COORDINATE = {"Node": "far", "Coord": {"Vec": [0] * 8, "Error": 1.5, "Height": 1e-5}}
 PROXY = {"Kind": "connect-proxy", "Port": 81, "Proxy": {"DestinationServiceName": "target"}}
+INTENTION = {"SourceName": "caller", "DestinationName": "callee", "Action": "allow"}
 
 
 class World:
@@ -63,6 +64,15 @@ class World:
     def no_queries(self):
         for old in self.do("GET", "query"):
             self.do("DELETE", "query/" + old["ID"])
+
+    def intention(self):
+        """Make an intention that is the only one."""
+        self.no_intentions()
+        return self.do("POST", "connect/intentions", INTENTION)["ID"]
+
+    def no_intentions(self):
+        for old in self.do("GET", "connect/intentions"):
+            self.do("DELETE", "connect/intentions/" + old["ID"])
 
     def acl_body(self, kind):
         if kind == "binding-rule":
@@ -155,6 +165,13 @@ RECIPES = {
 
     "PUT coordinate/update": fixed(COORDINATE),
 
+    "POST connect/intentions": lambda w: (w.no_intentions(), INTENTION),
+    **dict.fromkeys((
+        "GET connect/intentions", "GET connect/intentions/ID", "PUT connect/intentions/ID",
+        "DELETE connect/intentions/ID", "GET connect/intentions/match",
+        "GET connect/intentions/check"), lambda w: (w.intention(), INTENTION)),
+    "POST agent/connect/authorize": lambda w: (None, {
+        "Target": "callee", "ClientCertURI": "spiffe://x/ns/default/dc/dc1/svc/stranger"}),
     "POST query": lambda w: (w.no_queries(), query()),
     "POST query (no name)": lambda w: (None, query(**w.unnamed())),
     **dict.fromkeys((
@@ -194,6 +211,8 @@ RECIPES = {
 ENDINGS = {
     "PUT kv/K?acquire": "=" + NOBODY,
     "PUT kv/K?release": "=" + NOBODY,
+    "GET connect/intentions/match": "?by=destination&name=callee",
+    "GET connect/intentions/check": "?source=caller&destination=callee",
     "PUT agent/maintenance": "?enable=false",
     "PUT agent/service/maintenance/ID": "?enable=false",
     "DELETE operator/raft/peer": "?id=" + NOBODY,
@@ -205,6 +224,7 @@ def names(request, agent):
     catalog's, because it reaches the catalog at an unknown time."""
     service = "local" if " agent/" in request else "web"
     return {"K": "app/key", "N": "far", "S": service, "ID": service, "A": agent, "E": "deploy",
+            "SRC": "caller", "D": "callee",
             "Q": "nearest", "Q2": "renamed", "N.DC": "s1.dc1", "destination": "target",
             "S-sidecar-proxy": "local-sidecar-proxy", "consul": "consul", "*": ""}
 
