@@ -64,7 +64,7 @@ ALL_CFLAGS = -std=gnu11 -D_GNU_SOURCE -DPROCONSUL_VERSION='"$(VERSION)"' \
 # The subfolders that a program's folder, or common/, may have. In common/ each
 # includes only those before it in this list; tests/lint/rooms holds all rules.
 LAYERS	 := base data match archive config acl tls metrics ipc daemon
-ROOMS	 := $(LAYERS) core lib commands launcher audit login changes connect
+ROOMS	 := $(LAYERS) core lib commands launcher audit proxy login changes connect
 files	 = $(sort $(wildcard $(1)/*.$(2) $(ROOMS:%=$(1)/%/*.$(2))))
 sources	 = $(call files,$(1),c)
 objects	 = $(patsubst %.c,$(BUILD)/obj/%.o,$(call sources,$(1)))
@@ -78,7 +78,7 @@ SIMS	 := $(patsubst tests/sim/%.c,$(BUILD)/tests/sim/%,$(sort \
 	    $(wildcard tests/sim/*_sim.c)))
 FUZZERS	 := $(patsubst tests/fuzz/%.c,$(BUILD)/fuzz/%,$(sort \
 	    $(wildcard tests/fuzz/*_fuzz.c)))
-HEADERS	 := $(foreach d,common $(PROGRAMS) healthd/prober,$(call files,$(d),h))
+HEADERS	 := $(foreach d,common $(PROGRAMS) healthd/prober proconsul/relay,$(call files,$(d),h))
 
 .SECONDARY: # keep objects
 # `make V=1` shows whole command lines.
@@ -88,7 +88,7 @@ say	 = $(if $(V),,@printf '%-4s %s\n' '$(1)' '$@';)
 PAGES	 := $(patsubst man/%,$(BUILD)/man/%,$(sort $(wildcard man/*.[0-9])))
 
 .PHONY: all
-all: $(addprefix $(BUILD)/,$(PROGRAMS) healthd-prober) $(PAGES)
+all: $(addprefix $(BUILD)/,$(PROGRAMS) healthd-prober proconsul-relay) $(PAGES)
 
 $(BUILD)/obj/proconsul/commands/version.o: conf/debian/changelog
 $(BUILD)/obj/proconsul/commands/version.o: ALL_CFLAGS += -DPROCONSUL_RELEASE='"$(RELEASE)"'
@@ -115,6 +115,11 @@ $(foreach p,$(PROGRAMS),$(eval $(call program,$(p))))
 $(BUILD)/healthd-prober: $(call objects,healthd/prober) \
     $(patsubst %,$(BUILD)/obj/healthd/%.o,health_types core/link_local core/probe_text core/proxy result core/tail) $(COMMON)
 	$(call say,LD)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_prober) $(LIBS_common)
+
+# The confined half of `connect proxy` (proconsul/proxy/proxy.h).
+$(BUILD)/proconsul-relay: $(call objects,proconsul/relay) \
+    $(BUILD)/obj/proconsul/proxy/message.o $(COMMON)
+	$(call say,LD)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_common)
 
 # A build tool that generates the lists in manual pages from the tables.
 $(BUILD)/pages: $(call objects,man) \

@@ -47,7 +47,7 @@ install:
 
 install-programs: all
 	install -d -m 755 $(bindir) $(libexecdir)
-	install -m 755 $(addprefix $(BUILD)/,$(DAEMONS) healthd-prober) $(libexecdir)
+	install -m 755 $(addprefix $(BUILD)/,$(DAEMONS) healthd-prober proconsul-relay) $(libexecdir)
 	install -m 755 $(BUILD)/proconsul $(bindir)
 	install -m 755 systemd/unit-ended $(libexecdir)
 

@@ -18,6 +18,7 @@
 /* The number of the helpers' user, for PRIVSEP_UID_BASE. The numbers before it
  * belong to the daemons and to the group of the pages. */
 #define HELPER_NUMBER (DAEMON_COUNT + 1)
+#define RELAY_NUMBER  (DAEMON_COUNT + 2)
 
 /* linux/prctl.h of Debian 12 lacks PR_SET_MDWE. */
 #ifndef PR_SET_MDWE
@@ -187,6 +188,17 @@ privsep_confine_prober(void)
 	privsep_landlock_restrict(ruleset);
 	privsep_limits_set(scope.id, true);
 	privsep_seccomp(scope.id, true);
+}
+
+void
+privsep_confine_relay(void)
+{
+	tzset();
+	privsep_become(privsep_ids_of("_proconsul-relay", RELAY_NUMBER), false);
+	process_narrow();
+	privsep_limits_set(PRIVSEP_RELAY, false);
+	privsep_limits_set(PRIVSEP_RELAY, true);
+	privsep_seccomp(PRIVSEP_RELAY, false);
 }
 
 /*

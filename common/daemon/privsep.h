@@ -52,6 +52,9 @@ void privsep_tie_to_parent(pid_t parent);
  * once. */
 void privsep_drop_runner(void);
 void privsep_confine_prober(void);
+/* For the relay of `connect proxy`: become a user of its own. Its filter has no
+ * call that takes a path or an address, so it needs no Landlock. */
+void privsep_confine_relay(void);
 /* For `raftd -check`: become this daemon's user, and keep only the system calls
  * for memory and for the descriptors that are open. */
 void privsep_confine_reader(enum daemon_id);

@@ -21,8 +21,9 @@ struct privsep_scope {
 };
 
 /* The programs of privsep_calls.h: the daemons by their ids, then the
- * prober. */
-#define PRIVSEP_PROGRAM_COUNT (DAEMON_COUNT + 1)
+ * prober and the relay. */
+#define PRIVSEP_RELAY	      (DAEMON_COUNT + 1)
+#define PRIVSEP_PROGRAM_COUNT (DAEMON_COUNT + 2)
 
 /* The ids of the user of this name, or PRIVSEP_UID_BASE + number if the system
  * has no such user; our own ids if we may not change users. */

@@ -132,6 +132,8 @@ allowed_find(uint32_t architecture, size_t program, bool reaches_out,
 static const char *
 program_name(size_t program)
 {
+	if (program == PRIVSEP_RELAY)
+		return ("relay");
 	return (program < DAEMON_COUNT ? daemon_rows[program].name
 				       : helper_rows[HELPER_prober].name);
 }

@@ -77,6 +77,7 @@
 	X(SSL_do_handshake) \
 	X(SSL_free) \
 	X(SSL_get0_alpn_selected) \
+	X(SSL_get0_peer_certificate) \
 	X(SSL_get_error) \
 	X(SSL_get_ex_data) \
 	X(SSL_get_ex_data_X509_STORE_CTX_idx) \

@@ -360,6 +360,27 @@ tls_protocol(const struct tls_stream *s)
 	return (slice(name, size));
 }
 
+void
+tls_peer_uri(const struct tls_stream *s, struct buf *out)
+{
+	const X509 *peer = libssl.SSL_get0_peer_certificate(s->ssl);
+	void *names;
+
+	if (peer == NULL)
+		return;
+	names = libssl.X509_get_ext_d2i(peer, NID_subject_alt_name, NULL, NULL);
+	for (int i = 0; i < libssl.OPENSSL_sk_num(names); i++) {
+		const GENERAL_NAME *name = libssl.OPENSSL_sk_value(names, i);
+
+		if (name->type == GEN_URI) {
+			buf_put(out, name->d.ia5->data,
+			    (size_t)name->d.ia5->length);
+			break;
+		}
+	}
+	libssl.GENERAL_NAMES_free(names);
+}
+
 const char *
 tls_error(struct tls_stream *s)
 {

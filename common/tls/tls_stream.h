@@ -60,6 +60,8 @@ void tls_finish(struct tls_stream *, struct buf *wire);
 enum tls_state tls_state(const struct tls_stream *);
 /* Returns the protocol that ALPN has chosen; empty if there is none. */
 struct slice tls_protocol(const struct tls_stream *);
+/* Append the first URI in the peer's certificate, if it has one. */
+void tls_peer_uri(const struct tls_stream *, struct buf *);
 /* Returns Go's text for the failure; lent by the stream. */
 const char *tls_error(struct tls_stream *);
 

@@ -93,6 +93,8 @@
 	    "Lists the services of a datacenter")                              \
 	X("changes",                   changes_run,                            \
 	    "Prints changes as they happen, or runs a command for each")       \
+	X("connect proxy",             connect_proxy_run,                      \
+	    "Carries a service's connections in mutual TLS")                   \
 	X("daemon leave",              daemon_leave_run,                       \
 	    "Makes gossipd leave before the daemons are stopped")              \
 	X("daemon reader",             daemon_reader_run,                      \

@@ -189,10 +189,27 @@ test_catalogd_has_neither_network_nor_disk(void)
 	}
 }
 
+static void
+test_relay_can_name_nothing(void)
+{
+	static const char *const calls[] = { "openat", "statx", "socket",
+		"connect", "bind", "sendto", "sendmsg", "execve", "clone",
+		"kill", "ptrace", "ioctl" };
+	static struct filter f;
+
+	for (size_t a = 0; a < COUNT(architectures); a++) {
+		names_load(architectures[a]);
+		filter_build(architectures[a], PRIVSEP_RELAY, &f);
+		for (size_t i = 0; i < COUNT(calls); i++)
+			CHECK(!allows(&f, calls[i], AF_UNIX));
+	}
+}
+
 int
 main(void)
 {
 	RUN(test_declared_calls_are_allowed);
 	RUN(test_catalogd_has_neither_network_nor_disk);
+	RUN(test_relay_can_name_nothing);
 	return (tap_done());
 }

@@ -1,0 +1,244 @@
+/* The flags and the banner of `connect proxy`; see proxy.h. */
+#include <strings.h>
+
+#include "common/data/log.h"
+#include "proconsul/acl/doc.h"
+#include "proxy.h"
+
+struct proxy_options {
+	struct client_options client;
+	const char *proxy_id, *sidecar_for;
+	const char *service, *service_addr, *listen, *register_id;
+	const char *log_level, *pprof_addr;
+	struct flag_list upstreams;
+	bool registers, logs_json;
+};
+
+#define AT(member) offsetof(struct proxy_options, member)
+
+/* clang-format off */
+static const struct flag flags[] = {
+	{ "sidecar-for", FLAG_TEXT, AT(sidecar_for), "string",
+	    "ID of a service of the agent; run the one proxy that is "
+	    "registered for it. Environment: CONNECT_SIDECAR_FOR." },
+	{ "proxy-id", FLAG_TEXT, AT(proxy_id), "string",
+	    "ID of the proxy's own registration at the agent. Environment: "
+	    "CONNECT_PROXY_ID." },
+	{ "service", FLAG_TEXT, AT(service), "string",
+	    "Name of the service to act as, without a registration." },
+	{ "upstream", FLAG_LIST, AT(upstreams), "value",
+	    "With -service: offer a service on a local port, as "
+	    "NAME:[HOST:]PORT. NAME.query is a prepared query. May be "
+	    "repeated." },
+	{ "listen", FLAG_TEXT, AT(listen), "string",
+	    "With -service: accept mutual TLS at this [HOST]:PORT." },
+	{ "service-addr", FLAG_TEXT, AT(service_addr), "string",
+	    "HOST:PORT of the service, which gets the connections of -listen." },
+	{ "register", FLAG_BOOL, AT(registers), NULL,
+	    "With -listen: register as SERVICE-proxy while running." },
+	{ "register-id", FLAG_TEXT, AT(register_id), "string",
+	    "Suffix for the ID of -register, to tell proxies apart." },
+	{ "log-level", FLAG_TEXT, AT(log_level), "string",
+	    "TRACE, DEBUG, INFO, WARN or ERR.", "\"INFO\"" },
+	{ "log-json", FLAG_BOOL, AT(logs_json), NULL, "Log in JSON." },
+	{ "pprof-addr", FLAG_TEXT, AT(pprof_addr), "string",
+	    "Refused: the proxy has no profiles of Go." },
+	CLIENT_FLAGS(proxy_options),
+	SERVER_FLAGS(proxy_options),
+	FLAGS_END,
+};
+/* clang-format on */
+
+static bool
+is_given(const char *text)
+{
+	return (text != NULL && *text != '\0');
+}
+
+static void
+banner(const char *label, const char *text)
+{
+	printf("%22s: %s\n", label, text);
+}
+
+static bool
+sidecar_find(struct proxy *p, const char *wanted)
+{
+	struct run *run = p->run;
+	const struct json *services = doc_get(run, "/v1/agent/services");
+	size_t count = 0;
+
+	if (services == NULL) {
+		const char *why = run_keep(run, &run->why);
+
+		buf_printf(&run->why,
+		    "Failed looking up sidecar proxy info for %s: %s", wanted,
+		    why);
+		return (false);
+	}
+	DOC_FOREACH(service, services) {
+		const char *id = doc_text(
+		    run, json_get(service, "Proxy"), "DestinationServiceID");
+
+		if (doc_is(service, "Kind", "connect-proxy") &&
+		    strcasecmp(id, wanted) == 0)
+			buf_printf(&p->id, "%s%s", count++ > 0 ? ", " : "",
+			    doc_text(run, service, "ID"));
+	}
+	if (count == 0)
+		buf_printf(
+		    &run->why, "No sidecar proxy registered for %s", wanted);
+	if (count > 1)
+		buf_printf(&run->why,
+		    "More than one sidecar proxy registered for %s.\n"
+		    "    Start proxy with -proxy-id and one of the following "
+		    "IDs: %s",
+		    wanted, buf_text(&p->id));
+	return (count == 1);
+}
+
+static bool
+configure_by_agent(struct proxy *p, const struct proxy_options *o)
+{
+	if (is_given(o->proxy_id))
+		buf_put_text(&p->id, o->proxy_id);
+	else if (!sidecar_find(p, o->sidecar_for))
+		return (false);
+	banner("Configuration mode", "Agent API");
+	if (!is_given(o->proxy_id))
+		banner("Sidecar for ID", o->sidecar_for);
+	banner("Proxy ID", buf_text(&p->id));
+	return (true);
+}
+
+static bool
+configure_public(struct proxy *p, const struct proxy_options *o)
+{
+	struct route r = { .kind = ROUTE_PUBLIC,
+		.timeout_ms = PROXY_TIMEOUT_MS,
+		.local_timeout_ms = LOCAL_TIMEOUT_MS };
+	struct buf *why = &p->run->why;
+
+	if (!endpoint_parse(&p->plan.arena, o->listen, &r.bind, why))
+		return (false);
+	if (!is_given(o->service_addr)) {
+		buf_put_text(why,
+		    "-service-addr must be specified with -listen so the "
+		    "proxy knows the backend service address.");
+		return (false);
+	}
+	if (!endpoint_parse(&p->plan.arena, o->service_addr, &r.local, why))
+		return (false);
+	p->plan.routes[p->plan.count++] = r;
+	banner("Public listener",
+	    run_printf(p->run, "%s => %s", o->listen, o->service_addr));
+	return (true);
+}
+
+static bool
+configure_by_flags(struct proxy *p, const struct proxy_options *o)
+{
+	struct plan *plan = &p->plan;
+	struct run *run = p->run;
+
+	if (!is_given(o->service)) {
+		buf_put_text(&run->why,
+		    "-service or -proxy-id must be specified so "
+		    "that proxy can configure itself.");
+		return (false);
+	}
+	banner("Configuration mode", "Flags");
+	banner("Service", o->service);
+	plan->service = o->service;
+	plan->routes = arena_array(
+	    &plan->arena, o->upstreams.count + 1, sizeof(*plan->routes));
+	for (size_t i = 0; i < o->upstreams.count; i++) {
+		struct route *r = &plan->routes[plan->count++];
+
+		if (!route_parse(
+			&plan->arena, o->upstreams.items[i], r, &run->why))
+			return (false);
+		banner("Upstream", run_printf(run, "%s => %s", r->name,
+				       endpoint_text(run, r->bind)));
+	}
+	if (is_given(o->listen))
+		return (configure_public(p, o));
+	banner("Public listener", "Disabled");
+	return (true);
+}
+
+static int
+configure_and_serve(struct proxy *p, const struct proxy_options *o)
+{
+	bool by_agent = is_given(o->proxy_id) || is_given(o->sidecar_for);
+
+	puts("==> Consul Connect proxy starting...");
+	if (!(by_agent ? configure_by_agent(p, o) : configure_by_flags(p, o)))
+		return (run_fail(p->run, "==> Error preparing configuration"));
+	if (o->registers) {
+		if (by_agent || !is_given(o->listen))
+			return (say_error(
+			    "==> Failed initializing registration: -register "
+			    "may only be specified with -service and -listen"));
+		buf_printf(&p->own_id, "%s-proxy", o->service);
+		if (is_given(o->register_id))
+			buf_printf(&p->own_id, "-%s", o->register_id);
+	}
+	puts("\n==> Log data will now stream in as it occurs:\n");
+	if (!proxy_serve(p, o->log_level, o->logs_json))
+		return (run_fail(p->run, "==> Failed running proxy"));
+	puts("==> Consul Connect proxy shutdown");
+	return (0);
+}
+
+static int
+proxy_work(struct run *run, const void *options)
+{
+	const struct proxy_options *o = options;
+	struct proxy p = { .run = run };
+	enum log_level level;
+	int status;
+
+	if (run->argc > 0)
+		return (say_error("==> Should have no non-flag arguments."));
+	if (!log_level_parse(slice_of_text(o->log_level), &level))
+		return (say_error("==> Invalid log level: %s. Valid log levels "
+				  "are: [TRACE DEBUG INFO WARN ERR ERROR]",
+		    o->log_level));
+	if (is_given(o->pprof_addr))
+		return (say_error("==> -pprof-addr is not available in "
+				  "proconsul; use perf(1)"));
+	if (!run_connect(run, &o->client))
+		return (1);
+	setvbuf(stdout, NULL, _IOLBF, 0);
+	log_set_level(level);
+	log_set_json(o->logs_json);
+	status = configure_and_serve(&p, o);
+	arena_deinit(&p.plan.arena);
+	buf_deinit(&p.id);
+	buf_deinit(&p.own_id);
+	return (status);
+}
+
+static const struct command_spec spec = {
+	.usage = "connect proxy [options]",
+	.about = "Lets a service that knows only plain TCP use the mesh: "
+		 "accepts mutual TLS for it, and offers its upstreams on local "
+		 "ports. Runs until it is interrupted. The token needs "
+		 "service:write for the service.",
+	.flags = flags,
+	.work = proxy_work,
+	.connect_error = "==> Error connecting to Consul agent",
+};
+
+int
+connect_proxy_run(int argc, char **argv)
+{
+	struct proxy_options options = {
+		.proxy_id = getenv("CONNECT_PROXY_ID"),
+		.sidecar_for = getenv("CONNECT_SIDECAR_FOR"),
+		.log_level = "INFO",
+	};
+
+	return (command_main(&spec, argc, argv, &options));
+}

@@ -1,0 +1,53 @@
+/*
+ * Messages between `connect proxy` and its relay (proxy.h). Each is one packet
+ * on a socket pair: a head, a text, and at most one descriptor.
+ *
+ * The command blocks when it sends and the relay never does, so they cannot
+ * wait for each other.
+ */
+#ifndef PROCONSUL_MESSAGE_H
+#define PROCONSUL_MESSAGE_H
+
+#include "common/base/bytes.h"
+#include "common/base/err.h"
+
+#define MESSAGE_TEXT_MAX (128 * 1024)
+#define URI_BYTES_MAX	 2048
+
+enum message_kind {
+	/* To the relay. The first three have PEM, and take effect with the key.
+	 */
+	MESSAGE_ROOT, /* one for each */
+	MESSAGE_CERTIFICATE,
+	MESSAGE_KEY,
+	MESSAGE_PUBLIC,	  /* accept TLS on this socket */
+	MESSAGE_UPSTREAM, /* accept plain TCP on this socket */
+	MESSAGE_CLOSE,	  /* close the listener; its tunnels go on */
+	/* The second socket of a tunnel, still connecting, or none to refuse.
+	 * For an upstream, the text is the URI to expect, without a host. */
+	MESSAGE_ANSWER,
+	/* From the relay: a tunnel needs its second socket. For the public
+	 * listener, the text is the client's URI. */
+	MESSAGE_ASK,
+};
+
+struct message {
+	uint64_t kind;
+	uint64_t listener; /* ids are never used twice */
+	uint64_t tunnel;
+	uint64_t timeout_ms; /* for a tunnel to open; 0: unchanged */
+};
+
+/* `fd` is lent, or -1. Returns false and errno on failure. */
+MUST_CHECK bool message_send(
+    int channel, struct message, struct slice text, int fd);
+/*
+ * Take a message without waiting. The text is lent until the next call. *fd is
+ * owned, or -1; if `fd` is NULL, descriptors are discarded.
+ *
+ * Errors  ERR_NOT_FOUND: there is none; ERR_IO: the peer is gone or broken
+ */
+MUST_CHECK enum err message_receive(
+    int channel, struct message *, struct slice *text, int *fd);
+
+#endif
