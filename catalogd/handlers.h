@@ -54,6 +54,8 @@ void on_keyring(struct daemon *, struct call *, const void *);
 
 /* --- on_kvs.c --- */
 void on_kvs_apply(struct daemon *, struct call *, const void *);
+
+/* --- connect/on_entries.c --- */
 void on_entry_write(struct daemon *, struct call *, const void *);
 
 /* --- on_leave.c --- */

@@ -35,8 +35,8 @@ struct names {
 struct change_kind {
 	const char *name;
 	enum table table;
-	enum resource resource;	 /* of the ACL rules that cover it */
-	const struct type *type; /* NULL if the state has no such things */
+	enum resource resource; /* of the ACL rules that cover it */
+	const struct type *type;
 	struct names (*names)(const struct row *);
 	/* Fill in an object of `type` as the thing's endpoint shows it. Returns
 	 * false if the caller may not read the thing. */

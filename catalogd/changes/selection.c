@@ -43,8 +43,6 @@ has_empty_name(const struct selection *s, enum selector by)
 static void
 kind_select(struct selection *s, size_t kind, bool may_be_whole)
 {
-	if (change_kinds[kind].type == NULL)
-		return;
 	for (enum selector by = BY_SERVICE; by < SELECTOR_COUNT; by++)
 		if (s->names[by].count > 0 &&
 		    change_kinds[kind].orders[by] != ORDER_COUNT)

@@ -226,7 +226,7 @@ query_same(const struct row *old, const struct row *new)
 	return (type_equal(&prepared_query_type, &query, QUERY_OF(old)));
 }
 
-/* Only checks and queries are stored again by a write that changes nothing. */
+/* A check or query that is stored again unchanged counts as no change. */
 static enum track
 track_of(struct state *s, const struct row *old, const struct row *new)
 {

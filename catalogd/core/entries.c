@@ -1,7 +1,7 @@
 /*
  * The table of configuration entries; see entries.h.
  *
- * Tests  tests/compat/config_entries.py, tests/catalogd/replay_test.c
+ * Tests  tests/compat/config_entries.py
  */
 #include "entries.h"
 #include "index.h"

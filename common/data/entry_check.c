@@ -12,6 +12,7 @@
 #include "entry.h"
 #include "entry_words.h"
 
+#define ENTRY_KIB_MAX	 512 /* encoded; servers check entries in their loop */
 #define META_COUNT_MAX	 64
 #define META_NAME_MAX	 128
 #define META_CONTENT_MAX 512
@@ -460,6 +461,23 @@ terminating_check(struct checker *c, const struct config_entry *e)
 
 /* --- All kinds. --- */
 
+static enum err
+size_check(const struct config_entry *e, struct buf *why)
+{
+	struct buf encoded = { 0 };
+	size_t size;
+
+	type_encode(entry_face(e), e, &encoded);
+	size = encoded.size;
+	buf_deinit(&encoded);
+	if (size / 1024 < ENTRY_KIB_MAX)
+		return (ERR_OK);
+	buf_printf(why,
+	    "config entry is too large: %zu bytes, the limit is %d KiB", size,
+	    ENTRY_KIB_MAX);
+	return (ERR_INVALID);
+}
+
 /* Unlike the other checks, this one reports all mistakes. */
 static enum err
 meta_check(struct checker *c, const struct pair_list *meta, struct buf *why)
@@ -500,7 +518,8 @@ entry_check(const struct config_entry *e, struct arena *arena, struct buf *why)
 	enum entry_kind kind = entry_kind_of(e->kind);
 
 	assert(kind < ENTRY_KIND_COUNT);
-	if (meta_check(&c, &e->meta, why) != ERR_OK)
+	if (size_check(e, why) != ERR_OK ||
+	    meta_check(&c, &e->meta, why) != ERR_OK)
 		return (ERR_INVALID);
 	REQUIRE(&c, given(e->name), "%s is required",
 	    kind == ENTRY_SERVICE_DEFAULTS ? "serviceName" : "Name");

@@ -201,7 +201,7 @@ test_cut_and_damaged(void)
 	world_deinit(&w);
 }
 
-/* Records of a type that we do not use (here an intention) are kept, and
+/* Records of federation states are kept as they came, and
  * written to our next snapshot unchanged. */
 static void
 test_unused_records_are_kept(void)
@@ -213,11 +213,11 @@ test_unused_records_are_kept(void)
 	pack_map(&bytes, 1);
 	pack_text(&bytes, "LastIndex");
 	pack_uint(&bytes, 7);
-	buf_put_u8(&bytes, 12);
+	buf_put_u8(&bytes, FSM_FEDERATION);
 	pack_map(&bytes, 1);
 	pack_text(&bytes, "ID");
 	pack_text(&bytes, "a");
-	buf_put_u8(&bytes, 12);
+	buf_put_u8(&bytes, FSM_FEDERATION);
 	pack_map(&bytes, 0);
 	CHECK_EQ(read_in(&s, buf_slice(&bytes), 3, &why), ERR_OK);
 	buf_put_u8(&bytes, 29);
@@ -432,15 +432,13 @@ test_captured_entries(void)
 static void
 test_unsupported_entries(void)
 {
-	static const char *const names[] = { "fsm-012-Intention",
-		"fsm-022-ConfigEntry-proxy-defaults" };
 	struct world w;
 
 	world_init(&w);
-	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
-		CHECK_EQ(vector_apply(&w, names[i]), ERR_UNAVAILABLE);
+	CHECK_EQ(
+	    fsm_apply(&w.s, 1, SLICE("\x0a\x80"), &w.result), ERR_UNAVAILABLE);
 	/* This entry has the flag for ignoring unknown types. */
-	CHECK_EQ(vector_apply(&w, "fsm-149-ConnectCALeaf"), ERR_OK);
+	CHECK_EQ(fsm_apply(&w.s, 2, SLICE("\x8a\x80"), &w.result), ERR_OK);
 	CHECK_EQ(w.s.change_count, 0);
 	CHECK_EQ(fsm_apply(&w.s, 999, SLICE(""), &w.result), ERR_INVALID);
 	CHECK_EQ(

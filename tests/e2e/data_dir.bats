@@ -111,20 +111,18 @@ value_is() {
 	[ "$(grep -c "took over Consul's Raft data.* term=3 vote=127.0.0.1:8300" "$BATS_TEST_TMPDIR/ours.log")" = 1 ]
 }
 
-@test "a Consul server's data is refused if it is in use, unsupported or damaged" {
+@test "a Consul server's data is refused if it is in use or damaged" {
 	local db=$DATA/raft/raft.db
 	consul_data config "$DATA"
 	exec 7<"$db"
 	flock 7
 	refused "$db: is locked by a running Consul" "${FLAGS[@]}" "${OLD[@]}"
 	exec 7<&-
-	refused "has type 22 (config entry), which is not supported" "${FLAGS[@]}" "${OLD[@]}"
 	truncate -s 20000 "$db"
 	refused "$db: is damaged: its end is missing" "${FLAGS[@]}" "${OLD[@]}"
-	# The same server after the snapshot that the refusal asks for.
-	consul_data covered "$DATA"
+	consul_data config "$DATA"
 	ours_start "${OLD[@]}"
-	wait_until 20 value_is started covered
+	wait_until 20 value_is started config
 }
 
 @test "if Consul has run again after a takeover, the operator chooses the log" {

@@ -179,7 +179,7 @@ read_entry(uint64_t type, struct slice data)
 static void
 test_entries_that_would_stop_catalogd(void)
 {
-	CHECK(says(read_entry(0, SLICE("\x0c\x80")), "type 12 (intention)"));
+	CHECK(says(read_entry(0, SLICE("\x0a\x80")), "type 10 (network area)"));
 	CHECK_EQ(read_after(2, 1), ERR_OK);
 	CHECK(says(read_entry(0, SLICE("\x1f\x80")), "unknown to Consul 1.8"));
 	CHECK_EQ(read_entry(0, SLICE("\x95\x80")), ERR_OK); /* may be ignored */

@@ -58,6 +58,13 @@ class World:
         self.no_queries()
         return self.do("POST", "query", query(**fields))["ID"]
 
+    def entry(self, kind="service-defaults", name="web", **fields):
+        """Make a configuration entry, after removing the splitter that could conflict."""
+        self.do("DELETE", "config/service-splitter/web")
+        self.do("PUT", "config", HTTP_EVERYWHERE)
+        self.do("PUT", "config", {"Kind": kind, "Name": name, **fields})
+        return None, {"Kind": kind, "Name": name, **fields}
+
     def unnamed(self):
         return {"Name": "", "Session": self.session()}
 
@@ -92,6 +99,7 @@ class World:
         return self.do("PUT", "acl/create", {"Rules": 'key "a" { policy = "read" }'})["ID"]
 
 
+HTTP_EVERYWHERE = {"Kind": "proxy-defaults", "Config": {"protocol": "http"}}
 SESSION = {"Node": "far", "Checks": [], "LockDelay": "1ms"}
 
 
@@ -172,6 +180,17 @@ RECIPES = {
         "GET connect/intentions/check"), lambda w: (w.intention(), INTENTION)),
     "POST agent/connect/authorize": lambda w: (None, {
         "Target": "callee", "ClientCertURI": "spiffe://x/ns/default/dc/dc1/svc/stranger"}),
+
+    **dict.fromkeys((
+        "GET config/KIND", "GET config/KIND/S", "PUT config", "DELETE config/KIND/S",
+        "GET config/proxy-defaults", "GET config/proxy-defaults/global",
+        "DELETE config/proxy-defaults/global"), lambda w: w.entry()),
+    "PUT config (service-splitter S to S2)":
+        lambda w: w.entry("service-splitter", Splits=[{"Weight": 100, "Service": "next"}]),
+    "PUT config (proxy-defaults)": fixed(HTTP_EVERYWHERE),
+    "PUT config (ingress-gateway, terminating-gateway)":
+        lambda w: w.entry("ingress-gateway", "door"),
+
     "POST query": lambda w: (w.no_queries(), query()),
     "POST query (no name)": lambda w: (None, query(**w.unnamed())),
     **dict.fromkeys((
@@ -226,6 +245,7 @@ def names(request, agent):
     return {"K": "app/key", "N": "far", "S": service, "ID": service, "A": agent, "E": "deploy",
             "SRC": "caller", "D": "callee",
             "Q": "nearest", "Q2": "renamed", "N.DC": "s1.dc1", "destination": "target",
+            "KIND": "service-defaults", "S2": "next", "G": "door",
             "S-sidecar-proxy": "local-sidecar-proxy", "consul": "consul", "*": ""}
 
 
