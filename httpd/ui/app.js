@@ -21,6 +21,7 @@ const SECTIONS = new Map([
 	["services", [t("Services", "服务"), (path) => path[0] ? "service" : "services"]],
 	["nodes", [t("Nodes", "节点"), (path) => path[0] ? "node" : "nodes"]],
 	["kv", [t("Keys", "键值"), (path) => path.at(-1) ? "key" : "keys"]],
+	["intentions", [t("Mesh", "网格"), (path) => path[0] === "entries" ? "entries" : "intentions"]],
 	["queries", [t("Queries", "查询"), (path) => path[0] ? "query" : "queries"]],
 	["events", [t("Events", "事件"), () => "events"]],
 	["acls", [t("Access", "访问控制"), () => "access"]],

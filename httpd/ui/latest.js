@@ -21,6 +21,9 @@ const KINDS = {
 	session: [t("session", "会话"), (c, thing) => [thing.Name || c.ID, href("nodes", c.Node)]],
 	query: [t("query", "查询"), (c) => [c.Name || c.ID, href("queries")]],
 	event: [t("event", "事件"), (c) => [c.Name, href("events")]],
+	intention: [t("intention", "意图"), (c, thing) =>
+		[`${thing.SourceName} → ${thing.DestinationName}`, href("intentions")]],
+	config: [t("entry", "条目"), (c, thing) => [`${thing.Kind}/${thing.Name}`, href("intentions", "entries")]],
 };
 
 function outcome({ Kind, Old, New }) {

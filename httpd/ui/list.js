@@ -34,12 +34,14 @@ export function list({ label, columns, key, empty, signal }) {
 		return count > 0 && line;
 	}
 
-	function draw() {
+	/* Scrolling makes only the rows that are not among those `kept`. */
+	function draw(kept = []) {
+		const drawn = new Map([...kept].map((line) => [line.dataset.key, line]));
 		const size = Math.ceil(innerHeight / ROW_PX) + 2 * SPARE_ROWS;
 		const from = Math.max(0, Math.min(firstVisible() - SPARE_ROWS, rows.length - size));
 
 		patch(body, gap("above", from),
-			rows.slice(from, from + size).map((row, i) =>
+			rows.slice(from, from + size).map((row, i) => drawn.get("=" + key(row)) ??
 				h("tr", { "data-key": "=" + key(row), "aria-rowindex": from + i + 2 },
 					columns.map((column) => h("td", { class: classOf(column) }, column.cell(row))))),
 			gap("below", rows.length - from - size));
@@ -59,7 +61,7 @@ export function list({ label, columns, key, empty, signal }) {
 		if (after >= 0 && after !== before)
 			scrollTo({ top });
 	};
-	addEventListener("scroll", draw, { signal });
-	addEventListener("resize", draw, { signal });
+	addEventListener("scroll", () => draw(body.children), { signal });
+	addEventListener("resize", () => draw(body.children), { signal });
 	return element;
 }

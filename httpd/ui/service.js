@@ -4,21 +4,22 @@ import { get } from "./api.js";
 import { h, patch } from "./dom.js";
 import { NO_MATCH, checksCard, endpoint, filtered, instanceColumns, pairs, stateFilter, stateOf, tally,
 	valueFilter } from "./health.js";
+import { intentionsCard } from "./intentions.js";
 import { list } from "./list.js";
 import { follow } from "./live.js";
 import { count, t } from "./text.js";
 import { instanceButtons } from "./upkeep.js";
 import { STATES, card, empty, facts, heading, link, search, status, table, tags } from "./widgets.js";
 
-/* Call show() with the instances now and after each change, and with the queries if asked. */
-function instancesFollow(name, signal, show, wantsQueries) {
+/* Call show() with the instances now and after each change, and with its users if asked. */
+function instancesFollow(name, signal, show, wantsUsers) {
 	const word = encodeURIComponent(name);
 
-	follow(signal, `service=${word}&output&kind=service&kind=check&kind=node&kind=query`, async () => {
-		const [instances, queries] = await Promise.all([get("health/service/" + word, signal),
-			wantsQueries && get("query", signal)]);
+	follow(signal, `service=${word}&output&kind=service&kind=check&kind=node&kind=query&kind=intention`, async () => {
+		const [instances, ...users] = await Promise.all([get("health/service/" + word, signal),
+			wantsUsers && get("query", signal), wantsUsers && intentionsCard(name, signal)]);
 
-		show(instances ?? [], queries);
+		show(instances ?? [], ...users);
 	});
 }
 
@@ -79,7 +80,7 @@ function serviceView(main, signal, name) {
 	let instances = null;
 
 	const ages = checkAges({ service: name }, signal, draw);
-	const total = h("p.total"), users = h("div");
+	const total = h("p.total"), users = h("div.stack");
 	const grid = list({ label: t("Instances", "实例"), signal,
 		columns: instanceColumns({ title: t("Node", "节点"),
 			cell: ({ Node }) => link(Node.Node, "nodes", Node.Node) }, ages),
@@ -108,10 +109,10 @@ function serviceView(main, signal, name) {
 		h("div.row.filters", search(t("Search instances", "搜索实例"), draw), stateFilter(draw),
 			valueFilter("tag", () => (instances ?? []).flatMap((row) => row.Service.Tags ?? []), draw)),
 		grid, users);
-	instancesFollow(name, signal, (fresh, queries) => {
+	instancesFollow(name, signal, (fresh, queries, intentions) => {
 		instances = fresh;
 		draw();
-		patch(users, queriesCard(name, queries ?? []));
+		patch(users, intentions, queriesCard(name, queries ?? []));
 	}, true);
 }
 

@@ -171,6 +171,7 @@ def reader(page):
 
 def without_acls(page):
     page.agent = page.cluster.server("ours", "open", "open", ui=True)
+    page.until("the agent leads", lambda: page.agent.get("/v1/status/leader"))
     page.open("dc1/acls")
     page.see("Access control is off", "proconsul acl setup")
     page.accessible()

@@ -6,6 +6,7 @@
 Each page_NAME.py has CASES, a dictionary of names and functions that take a Page.
 All share one cluster and one browser, so a case removes the faults that it causes.
 """
+# Takes long.
 import importlib
 import pathlib
 import sys

@@ -1,0 +1,114 @@
+/* Intentions: which services may connect to which, the strongest first. */
+import { action, cli } from "./action.js";
+import { get } from "./api.js";
+import { h, patch } from "./dom.js";
+import { meshShow } from "./mesh.js";
+import { t } from "./text.js";
+import { button, card, field, link, notice, select, status, table } from "./widgets.js";
+
+const PATH = "connect/intentions";
+const ACTIONS = { allow: t("allow", "允许"), deny: t("deny", "拒绝") };
+const SOURCE = t("Source", "来源"), DESTINATION = t("Destination", "目标"), ACTION = t("Action", "动作");
+
+function side(name) {
+	return name === "*" ? t("all services", "所有服务") : link(name, "services", name);
+}
+
+function verdict({ Action }) {
+	return status(Action === "allow" ? "passing" : "critical", ACTIONS[Action]);
+}
+
+function sideFields(old, hint) {
+	return [[SOURCE, "SourceName"], [DESTINATION, "DestinationName"]].map(([label, name]) =>
+		field(label, h("input", { name, value: old[name], required: true, spellcheck: "false" }), hint));
+}
+
+function remove({ ID, SourceName, DestinationName }) {
+	action({
+		title: t("Delete intention", "删除意图"),
+		content: h("p", t(`A weaker intention, or else the default, will decide for ${SourceName} → ${DestinationName}.`,
+			`${SourceName} → ${DestinationName} 将由优先级更低的意图或默认策略决定。`)),
+		verb: t("Delete", "删除"),
+		isDangerous: true,
+		request: () => ({ method: "DELETE", path: `${PATH}/${ID}` }),
+		command: () => cli("intention delete", ID),
+		done: t("Intention deleted.", "意图已删除。"),
+	});
+}
+
+/* The command can neither describe an intention nor change its services. */
+function commandOf(old, { SourceName, DestinationName, Action, Description }) {
+	const isSame = old.SourceName === SourceName && old.DestinationName === DestinationName;
+
+	return !Description && (isSame || !old.ID) && cli("intention create", "-" + Action, isSame && "-replace",
+		Object.entries(old.Meta ?? {}).map((pair) => "-meta=" + pair.join("=")),
+		SourceName.startsWith("-") && "--", SourceName, DestinationName);
+}
+
+function edit(old = {}) {
+	const { ID, SourceNS, DestinationNS, Meta } = old;
+	const box = action({
+		title: ID ? t("Edit intention", "编辑意图") : t("New intention", "新建意图"),
+		content: [sideFields(old, t("A service, or * for all", "服务名，或用 * 表示全部")),
+			field(ACTION, select({ name: "Action" }, Object.entries(ACTIONS), old.Action)),
+			field(t("Description", "描述"), h("input", { name: "Description", value: old.Description })),
+			ID && h("div", button(t("Delete…", "删除…"), () => {
+				box.close();
+				remove(old);
+			}, "danger"))],
+		verb: t("Save", "保存"),
+		request: (values) => ({ method: ID ? "PUT" : "POST", path: ID ? `${PATH}/${ID}` : PATH,
+			body: { SourceType: "consul", SourceNS, DestinationNS, Meta, ...values } }),
+		command: (values) => commandOf(old, values),
+		done: t("Intention saved.", "意图已保存。"),
+	});
+}
+
+/* Ask the servers. The answer stays above the list until the next question. */
+function check(result) {
+	action({
+		title: t("Check a connection", "检查连接"),
+		content: sideFields({}),
+		verb: t("Check", "检查"),
+		request: ({ SourceName: source, DestinationName: destination }) =>
+			({ path: `${PATH}/check?${new URLSearchParams({ source, destination })}` }),
+		command: (values) => cli("intention check", values.SourceName, values.DestinationName),
+		then: ({ Allowed }, { SourceName, DestinationName }) => patch(result,
+			notice(Allowed ? "passing" : "critical", `${SourceName} → ${DestinationName}: `,
+				Allowed ? t("allowed", "允许") : t("denied", "拒绝"))),
+	});
+}
+
+/* Returns a card of the intentions that apply to a service, or false. */
+export async function intentionsCard(name, signal) {
+	const applies = (other) => other === "*" || other.toLowerCase() === name.toLowerCase();
+	const rows = (await get(PATH, signal))
+		.filter((row) => applies(row.SourceName) || applies(row.DestinationName));
+
+	return rows.length > 0 && card(link(t("Intentions", "意图"), "intentions"), table([SOURCE, DESTINATION, ACTION],
+		rows.map((row) => [side(row.SourceName), side(row.DestinationName), verdict(row)])));
+}
+
+export default function (view) {
+	const result = h("div", { "aria-live": "polite" });
+
+	meshShow(view, {
+		kind: "intention",
+		load: () => get(PATH, view.signal),
+		actions: [button(t("Check a connection", "检查连接"), () => check(result)),
+			button(t("New intention", "新建意图"), () => edit(), "primary")],
+		columns: [
+			{ title: SOURCE, cell: (row) => side(row.SourceName) },
+			{ title: DESTINATION, cell: (row) => side(row.DestinationName) },
+			{ title: ACTION, cell: verdict, width: "5rem" },
+			{ title: t("Description", "描述"), cell: (row) => row.Description, isMinor: true },
+			{ title: h("span.unseen", t("Edit", "编辑")), width: "4.75rem",
+				cell: (row) => button(t("Edit", "编辑"), () => edit(row), "small") },
+		],
+		key: (row) => row.ID,
+		words: (row) => [row.SourceName, row.DestinationName, row.Action, row.Description],
+		none: t("No intentions to show. Without any, services may connect unless ACLs deny by default.",
+			"没有可显示的意图。没有意图时，除非 ACL 默认拒绝，服务之间均可连接。"),
+	});
+	view.main.lastChild.before(result);
+}

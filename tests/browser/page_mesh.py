@@ -1,0 +1,83 @@
+"""Intentions and configuration entries on the page."""
+import json
+
+from page import MARKUP
+
+
+def intention_make(page, source, destination):
+    page.click("New intention")
+    page.fill("Source", source)
+    page.fill("Destination", destination)
+
+
+def intentions(page):
+    page.open("dc1/intentions")
+    intention_make(page, "m-*", "m-db")
+    page.click("Save")
+    page.see("cannot be used with partial values")
+    page.fill("Source", "m-web")
+    page.see("proconsul intention create -allow m-web m-db")
+    page.fill("Description", MARKUP)
+    page.accessible()
+    page.click("Save")
+    page.see(MARKUP, "allow", within="main tbody")
+    page.click("Check a connection")
+    page.fill("Source", "m-web")
+    page.fill("Destination", "m-db")
+    page.click("Check")
+    page.see("m-web → m-db: allowed")
+    page.click("Edit", near="m-web")
+    page.fill("Action", "deny")
+    page.click("Save")
+    page.see("deny", within="main tbody")
+    page.width(360)
+    page.accessible()
+    page.click("m-db")
+    page.see("m-web", "deny", within="main .card")
+    page.click("Intentions")
+    page.click("Edit", near="m-web")
+    page.click("Delete…")
+    page.click("Delete")
+    page.see("No intentions to show")
+
+
+def entries(page):
+    entry = {"Kind": "service-defaults", "Name": MARKUP, "Protocol": "http"}
+    page.open("dc1/intentions/entries")
+    page.click("New entry")
+    page.fill("Entry", json.dumps({**entry, "Colour": 1}))
+    page.click("Save")
+    page.see('invalid config key "Colour"')
+    page.fill("Entry", json.dumps(entry))
+    page.accessible()
+    page.click("Save")
+    page.see(MARKUP, within="main tbody")
+    page.click("Edit", near="service-defaults")
+    page.api("PUT", "config", {**entry, "Protocol": "grpc"})
+    page.click("Save")
+    page.see("was changed meanwhile")
+    assert page.api("GET", "config/service-defaults")[0]["Protocol"] == "grpc"
+    page.click("Delete…")
+    page.click("Delete")
+    page.see("No entries to show")
+
+
+def few_rights(page):
+    page.login(page.token('service "m-open" { policy = "read" }'))
+    made = [page.api("POST", "connect/intentions", {"SourceName": "m-a", "DestinationName": name, "Action": "deny"})
+            for name in ("m-secret", "m-open")]
+    page.open("dc1/intentions")
+    page.see("m-open")
+    intention_make(page, "m-b", "m-open")
+    page.click("Save")
+    page.see("Permission denied")
+    assert "m-secret" not in page.text()
+    for intention in made:
+        page.api("DELETE", "connect/intentions/" + intention["ID"])
+
+
+CASES = {
+    "intentions are made, checked, changed, shown with their service and deleted": intentions,
+    "an entry is made, refuses to overwrite a newer one, and is deleted": entries,
+    "a token with few rights sees only its intentions, and cannot write": few_rights,
+}
