@@ -1,21 +1,7 @@
 /* `login` and `logout`. */
-#include "doc.h"
+#include "proconsul/lib/doc.h"
 #include "options.h"
 #include "proconsul/lib/files.h"
-
-static const struct json *
-meta_of(struct run *run, struct flag_list pairs)
-{
-	struct json *meta = doc_new(run, JSON_OBJECT);
-
-	for (size_t i = 0; i < pairs.count; i++) {
-		char *value = run_printf(run, "%s", pairs.items[i]);
-		const char *key = strsep(&value, "=");
-
-		doc_set_text(run, meta, key, value);
-	}
-	return (meta);
-}
 
 static int
 logout(struct run *run)
@@ -33,7 +19,7 @@ login(struct run *run, const struct acl_options *o, const char *bearer)
 	const char *secret;
 
 	doc_set_text(run, body, "BearerToken", bearer);
-	doc_set(run, body, "Meta", meta_of(run, o->meta));
+	doc_set(run, body, "Meta", doc_of_pairs(run, o->meta));
 	if ((token = doc_ask(run, "POST", "/v1/acl/login", "", body)) == NULL)
 		return (run_fail(run, "Error logging in"));
 	secret = doc_text(run, token, "SecretID");

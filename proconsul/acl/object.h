@@ -9,7 +9,7 @@
 #ifndef PROCONSUL_OBJECT_H
 #define PROCONSUL_OBJECT_H
 
-#include "doc.h"
+#include "proconsul/lib/doc.h"
 #include "options.h"
 
 /* How a field is printed. */

@@ -3,6 +3,7 @@
 #include <stdarg.h>
 
 #include "command.h"
+#include "files.h"
 
 #define ABOUT_INDENT  2
 #define ABOUT_COLUMNS 78
@@ -85,6 +86,35 @@ run_keep(struct run *run, struct buf *buf)
 
 	buf_deinit(buf);
 	return (text);
+}
+
+char *
+run_quote(struct run *run, const char *text)
+{
+	struct buf quoted = { 0 };
+
+	buf_put_quoted(&quoted, slice_of_text(text));
+	return (run_keep(run, &quoted));
+}
+
+const char *
+run_read_text(struct run *run, const char *path)
+{
+	struct buf bytes = { 0 };
+	enum err err = strcmp(path, "-") == 0
+			   ? argument_read(path, &bytes, &run->why)
+			   : file_read(path, &bytes, &run->why);
+	size_t size = bytes.size;
+	const char *text = run_keep(run, &bytes);
+
+	if (err != ERR_OK)
+		return (NULL);
+	if (strlen(text) < size) {
+		buf_printf(
+		    &run->why, "%s has NUL bytes: save it as UTF-8", path);
+		return (NULL);
+	}
+	return (strncmp(text, "\xef\xbb\xbf", 3) == 0 ? text + 3 : text);
 }
 
 const struct json *

@@ -35,6 +35,7 @@ struct command_spec {
 	int (*work)(struct run *, const void *options);
 	const char
 	    *connect_error; /* NULL: "Error connecting to Consul agent" */
+	int flag_status;    /* the exit status after a wrong flag; 0 means 1 */
 };
 
 /* `options` holds the defaults, and is filled from the flags. */
@@ -58,6 +59,11 @@ int run_check_count(const struct run *, int limit);
  */
 char *run_printf(struct run *, const char *format, ...) PRINTF_LIKE(2, 3);
 char *run_keep(struct run *, struct buf *);
+/* Returns the text in quotes, as Go's %q prints it. */
+char *run_quote(struct run *, const char *);
+/* Returns the text of a file, or for "-" of standard input, without a byte
+ * order mark. On failure NULL, and run->why is set. */
+MUST_CHECK const char *run_read_text(struct run *, const char *path);
 /* Parse JSON text. On failure NULL, and run->why is set. */
 MUST_CHECK const struct json *run_parse(struct run *, struct slice text);
 /* GET and parse JSON. On failure NULL, and run->why is set. */

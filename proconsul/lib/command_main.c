@@ -10,7 +10,7 @@ command_main(
 	const struct flag *flags = spec->flags != NULL ? spec->flags : no_flags;
 	struct run run = { .spec = spec };
 	enum err err;
-	int status = 1;
+	int status = spec->flag_status != 0 ? spec->flag_status : 1;
 
 	if (argc == 1 && strcmp(argv[0], "-h") == 0) {
 		command_usage(stdout, spec);

@@ -93,6 +93,20 @@
 	    "Lists the services of a datacenter")                              \
 	X("changes",                   changes_run,                            \
 	    "Prints changes as they happen, or runs a command for each")       \
+	X("config delete",             config_delete_run,                      \
+	    "Deletes a configuration entry")                                   \
+	X("config list",               config_list_run,                        \
+	    "Lists the configuration entries of a kind")                       \
+	X("config read",               config_read_run,                        \
+	    "Prints a configuration entry")                                    \
+	X("config write",              config_write_run,                       \
+	    "Creates or replaces a configuration entry")                       \
+	X("connect ca get-config",     connect_ca_get_run,                     \
+	    "Prints the configuration of the CA")                              \
+	X("connect ca set-config",     connect_ca_set_run,                     \
+	    "Replaces the configuration of the CA")                            \
+	X("connect expose",            connect_expose_run,                     \
+	    "Offers a service through an ingress gateway")                     \
 	X("connect proxy",             connect_proxy_run,                      \
 	    "Carries a service's connections in mutual TLS")                   \
 	X("daemon leave",              daemon_leave_run,                       \
@@ -109,6 +123,16 @@
 	    "Marks a failed member as left")                                   \
 	X("info",                      info_run,                               \
 	    "Prints statistics of the agent")                                  \
+	X("intention check",           intention_check_run,                    \
+	    "Says whether one service may connect to another")                 \
+	X("intention create",          intention_create_run,                   \
+	    "Allows or denies connections between services")                   \
+	X("intention delete",          intention_delete_run,                   \
+	    "Deletes an intention")                                            \
+	X("intention get",             intention_get_run,                      \
+	    "Prints an intention")                                             \
+	X("intention match",           intention_match_run,                    \
+	    "Lists the intentions that apply to a service")                    \
 	X("join",                      join_run,                               \
 	    "Makes the agent join a cluster")                                  \
 	X("keygen",                    keygen_run,                             \
@@ -188,10 +212,8 @@
  * refused by name. */
 /*	name                  synopsis */
 #define COMMANDS_LATER(X)                                                      \
-	X("config",             "Manages central configuration entries")       \
-	X("connect",            "Manages the service mesh")                    \
-	X("debug",              "Records an archive for debugging")            \
-	X("intention",          "Manages who may talk to whom in the mesh")
+	X("connect envoy", "Runs Envoy, which needs xDS")                      \
+	X("debug",         "Records an archive for debugging")
 
 /* Groups: first words of commands that are no commands themselves, like `kv` in
  * `kv get`. */
@@ -211,8 +233,16 @@
 	    "  A token's accessor names it; its secret gives its rights.")     \
 	X("catalog",       "Reads the catalog of nodes and services",          \
 	    "  Queries to the catalog of the whole datacenter.")               \
+	X("config",        "Manages central configuration entries",            \
+	    "  Defaults, routes and gateways of services.")                    \
+	X("connect",       "Manages the service mesh",                         \
+	    "  Mutual TLS between services.")                                  \
+	X("connect ca",    "Manages the certificate authority",                \
+	    "  The authority that signs the certificates of services.")        \
 	X("daemon",        "Sends signals to the daemons of this machine",     \
 	    "  For service managers, and for callers without a token.")        \
+	X("intention",     "Manages who may talk to whom in the mesh",         \
+	    "  An intention allows or denies connections of services.")        \
 	X("kv",            "Reads and writes keys",                            \
 	    "  Keys and values of the store.")                                 \
 	X("operator",      "Tools for operators of the cluster",               \

@@ -2,7 +2,7 @@
 #include <strings.h>
 
 #include "common/data/log.h"
-#include "proconsul/acl/doc.h"
+#include "proconsul/lib/doc.h"
 #include "proxy.h"
 
 struct proxy_options {

@@ -4,7 +4,7 @@
  * fails, its last answer stays in use. See proxy.h.
  */
 #include "common/data/log.h"
-#include "proconsul/acl/doc.h"
+#include "proconsul/lib/doc.h"
 #include "proxy.h"
 
 #define WAIT	       "5m"

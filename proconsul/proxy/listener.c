@@ -12,7 +12,7 @@
 #include "common/base/xmalloc.h"
 #include "common/data/log.h"
 #include "common/data/spiffe.h"
-#include "proconsul/acl/doc.h"
+#include "proconsul/lib/doc.h"
 #include "proxy.h"
 
 #define ASKS_MAX 16384 /* for each listener */

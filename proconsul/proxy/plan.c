@@ -2,7 +2,7 @@
 #include <limits.h>
 
 #include "common/data/log.h"
-#include "proconsul/acl/doc.h"
+#include "proconsul/lib/doc.h"
 #include "proxy.h"
 
 int

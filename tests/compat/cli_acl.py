@@ -6,6 +6,7 @@ is the measure, and ours with an agent of either kind. Prints TAP.
 """
 
 import base64
+import collections
 import concurrent.futures
 import json
 import os
@@ -28,6 +29,7 @@ COMMANDS = ["login", "logout", "acl bootstrap", "acl set-agent-token", "acl tran
     "acl %s %s" % (kind, verb)
     for kind in ("policy", "role", "token", "auth-method", "binding-rule")
     for verb in ("create", "read", "update", "delete", "list")]
+Script = collections.namedtuple("Script", "name network configuration commands files_make prepare")
 
 
 def openssl(words, text=None):
@@ -55,7 +57,7 @@ def steady(text, line):
     """Output without what differs from run to run."""
     text = re.sub(r'(Hash: +|"Hash": ")([0-9a-f]{64}|[A-Za-z0-9+/]{43}=)', r"\1H", normal(text))
     text = re.sub(r"( Index: +|reset index: )[0-9]+", r"\1N", text)
-    text = re.sub(r"2[0-9-]{9} [0-9:.]+ \+0000 UTC", "<time>", text)
+    text = re.sub(r"2[0-9-]{9} [0-9:.]+ \+0000 UTC|\w+day, \d\d-\w+-\d\d [0-9:]{8}", "<time>", text)
     # Only our agents explain a refusal, and report on a reload.
     text = re.sub(r"(?m)^(Denied|Reloaded): .*\n", "", text)
     if " list" in line:  # in the order of random IDs
@@ -77,9 +79,9 @@ def prepare(world):
     world.until(lambda: world.get("/v1/acl/token/self?token=old")["AccessorID"], "an accessor")
 
 
-def play(world, files):
-    names = {"NONE": "99999999-9999-9999-9999-999999999999", "JWT": files["jwt"]}
-    with open(HERE + "/cli/acl.txt") as file:
+def play(script, world, files):
+    names = {"NONE": "99999999-9999-9999-9999-999999999999", "JWT": files.get("jwt")}
+    with open(HERE + "/cli/" + script.name) as file:
         lines = [line.strip() for line in file if line.strip()]
     for line in lines:
         if line.startswith("#"):
@@ -93,19 +95,19 @@ def play(world, files):
         world.results.append((group, line, (status, steady(out, line), steady(err, ""))))
 
 
-def results_of(number, files):
+def results_of(script, number, files):
     _, program, agent_program = WORLDS[number]
-    address = "127.0.214.%d" % (number + 1)
+    address = "%s.%d" % (script.network, number + 1)
     world = World(program, address, os.path.abspath(address), number == 0)
     for name, text in files.items():
         with open(os.path.join(world.folder, name), "w") as file:
             file.write(text)
     with subprocess.Popen([agent_program, "agent", "-dev", "-node=n1", "-bind=" + address,
-                           "-client=" + address, "-hcl=" + CONFIGURATION],
+                           "-client=" + address, "-hcl=" + script.configuration],
                           stdout=subprocess.DEVNULL, cwd="/") as agent:
         try:
-            prepare(world)
-            play(world, files)
+            script.prepare(world)
+            play(script, world, files)
         finally:
             agent.terminate()
     return world.results
@@ -115,15 +117,15 @@ def flags_of(program, command):
     return usage_head(run(program, command.split() + ["-h"], ".")[1]).split("\n")[1:]
 
 
-def main():
+def compare(script):
     real_or_skip()
     alike = Alike("cli")
     with tempfile.TemporaryDirectory(prefix="cli-acl-") as folder, \
             concurrent.futures.ThreadPoolExecutor() as pool:
         os.chdir(folder)
-        files = files_make()
-        real, *others = [pool.submit(results_of, n, files) for n in range(len(WORLDS))]
-        for command in COMMANDS:
+        files = script.files_make()
+        real, *others = [pool.submit(results_of, script, n, files) for n in range(len(WORLDS))]
+        for command in script.commands:
             alike.same(command + " -h", flags_of(REAL, command), flags_of(OURS, command), "flags")
         for (name, _, _), other in zip(WORLDS[1:], others):
             for (group, line, expected), (_, _, got) in zip(real.result(), other.result()):
@@ -132,4 +134,4 @@ def main():
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    sys.exit(compare(Script("acl.txt", "127.0.214", CONFIGURATION, COMMANDS, files_make, prepare)))

@@ -548,7 +548,7 @@ commands_below() {
 }
 
 @test "commands that are not built yet are refused by name" {
-	for command in connect "connect ca get-config" intention config debug; do
+	for command in "connect envoy -bootstrap" debug; do
 		# shellcheck disable=SC2086
 		run cli $command
 		[ "$status" -eq 1 ]

@@ -7,7 +7,7 @@
 #ifndef PROCONSUL_DOC_H
 #define PROCONSUL_DOC_H
 
-#include "proconsul/lib/command.h"
+#include "command.h"
 
 /* Visit the children of an array or object, which may be NULL. */
 #define DOC_FOREACH(child, parent)                                        \
@@ -26,6 +26,12 @@ struct json *doc_new(struct run *, enum json_kind);
 struct json *doc_of_text(struct run *, const char *);
 /* Returns the object {key: text}. */
 struct json *doc_of_pair(struct run *, const char *key, const char *text);
+/* Returns the object of flags that are given as key=value. */
+struct json *doc_of_pairs(struct run *, struct flag_list);
+/* Returns a copy with only these fields, in any case. The keys end with NULL.
+ */
+struct json *doc_pick(
+    struct run *, const struct json *, const char *const *keys);
 /* Returns a copy that may be changed; NULL and null give an empty one. */
 struct json *doc_copy(struct run *, const struct json *, enum json_kind);
 void doc_append(struct run *, struct json *parent, const struct json *child);
@@ -46,6 +52,8 @@ void doc_drop(struct run *, struct json *, const char *key, const char *field,
     const char *text);
 
 void doc_print(const struct json *, unsigned indent); /* without a newline */
+void doc_print_tabbed(struct run *, const struct json *); /* with one */
+struct slice doc_encode(struct run *, const struct json *);
 
 /*
  * Ask the agent. `name` is escaped and appended to `path`; `body` may be NULL.

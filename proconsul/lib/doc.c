@@ -64,6 +64,33 @@ doc_of_pair(struct run *run, const char *key, const char *text)
 	return (doc);
 }
 
+struct json *
+doc_of_pairs(struct run *run, struct flag_list pairs)
+{
+	struct json *doc = doc_new(run, JSON_OBJECT);
+
+	for (size_t i = 0; i < pairs.count; i++) {
+		char *value = run_printf(run, "%s", pairs.items[i]);
+		const char *key = strsep(&value, "=");
+
+		doc_set_text(run, doc, key, value);
+	}
+	return (doc);
+}
+
+struct json *
+doc_pick(struct run *run, const struct json *doc, const char *const *keys)
+{
+	struct json *picked = doc_new(run, JSON_OBJECT);
+
+	for (; *keys != NULL; keys++)
+		DOC_FOREACH(field, doc) {
+			if (slice_equal_fold(field->key, slice_of_text(*keys)))
+				doc_set(run, picked, *keys, field);
+		}
+	return (picked);
+}
+
 /* A value has room for one sibling only, so each parent gets its own copy. */
 static struct json *
 insert(struct run *run, struct json *parent, struct json **at,
@@ -210,19 +237,39 @@ doc_print(const struct json *doc, unsigned indent)
 	buf_deinit(&pretty);
 }
 
+struct slice
+doc_encode(struct run *run, const struct json *doc)
+{
+	struct buf text = { 0 };
+
+	put(&text, doc);
+	return (slice_of_text(run_keep(run, &text)));
+}
+
+void
+doc_print_tabbed(struct run *run, const struct json *doc)
+{
+	struct buf pretty = { 0 };
+	char *text;
+
+	json_pretty(doc_encode(run, doc), 1, &pretty);
+	text = run_keep(run, &pretty);
+	for (char *at = text; (at = strchr(at, '\n')) != NULL; at++)
+		memset(at + 1, '\t', strspn(at + 1, " "));
+	puts(text);
+}
+
 const struct json *
 doc_ask(struct run *run, const char *method, const char *path, const char *name,
     const struct json *body)
 {
 	struct request request;
 	struct response response;
-	struct buf text = { 0 };
 
 	request_init_name(
 	    &request, &run->arena, method, path, slice_of_text(name));
 	if (body != NULL)
-		put(&text, body);
-	request.body = slice_of_text(run_keep(run, &text));
+		request.body = doc_encode(run, body);
 	if (client_ask(run->client, &request, &response, &run->why) != ERR_OK)
 		return (NULL);
 	if (response.status == 404 && strcmp(method, "GET") == 0)

@@ -1,0 +1,60 @@
+/* `connect ca`: reads and changes the configuration of the mesh's CA. */
+#include "mesh.h"
+
+#define CONFIGURATION "/v1/connect/ca/configuration"
+#define NO_CLIENT     "Error initializing client"
+
+static int
+get_work(struct run *run, const void *options)
+{
+	static const char *const fields[] = { "Provider", "Config", "State",
+		"CreateIndex", "ModifyIndex", NULL };
+	const struct mesh_options *o = options;
+	const struct json *doc;
+
+	if (!run_connect(run, &o->client))
+		return (1);
+	if ((doc = doc_get(run, CONFIGURATION)) == NULL)
+		return (run_fail(run, "Error querying CA configuration"));
+	doc_print_tabbed(run, doc_pick(run, doc, fields));
+	return (0);
+}
+
+static int
+set_work(struct run *run, const void *options)
+{
+	static const char *const fields[] = { "Provider", "Config", "State",
+		"ForceWithoutCrossSigning", NULL };
+	const struct mesh_options *o = options;
+	char why[JSON_WHY_MAX];
+	struct json *doc;
+	const char *text;
+
+	if (!run_connect(run, &o->client))
+		return (1);
+	if (*o->file == '\0')
+		return (say_error("The -config-file flag is required"));
+	if ((text = run_read_text(run, o->file)) == NULL)
+		return (run_fail(run, "Error reading config file"));
+	if (json_parse_all(slice_of_text(text), &run->arena, &doc, why) !=
+	    ERR_OK)
+		return (say_error("Error parsing config file: %s", why));
+	if (doc_ask(run, "PUT", CONFIGURATION, "",
+		doc_pick(run, doc, fields)) == NULL)
+		return (run_fail(run, "Error setting CA configuration"));
+	puts("Configuration updated!");
+	return (0);
+}
+
+/* clang-format off */
+MESH_COMMAND(connect_ca_get_run, "connect ca get-config [options]",
+    "Prints the configuration of the CA as JSON.",
+    MESH_FLAGS(), get_work, NO_CLIENT)
+
+MESH_COMMAND(connect_ca_set_run, "connect ca set-config [options]",
+    "Replaces the configuration of the CA. Another PrivateKey or RootCert "
+    "rotates the root.",
+    MESH_FLAGS(MESH_FLAG(TEXT, "config-file", file, "value",
+	"File with the configuration, as get-config prints it.")),
+    set_work, NO_CLIENT)
+/* clang-format on */

@@ -1,0 +1,357 @@
+/* `intention`: says which services may connect to which. */
+#include <time.h>
+
+#include "mesh.h"
+#include "proconsul/lib/table.h"
+
+#define INTENTIONS "/v1/connect/intentions"
+/* For `check`, whose status 1 means "denied". */
+#define EXIT_TROUBLE 2
+
+/* --- Naming an intention. --- */
+
+bool
+intention_set_side(
+    struct run *run, struct json *doc, const char *side, const char *target)
+{
+	char *name = run_printf(run, "%s", target);
+
+	if (strchr(name, '/') != NULL)
+		doc_set_text(run, doc, run_printf(run, "%sNS", side),
+		    strsep(&name, "/"));
+	doc_set_text(run, doc, run_printf(run, "%sName", side), name);
+	if (strchr(target, '/') == strrchr(target, '/'))
+		return (true);
+	buf_put_text(&run->why, "target can contain at most one '/'");
+	return (false);
+}
+
+static const char *
+side_of(struct run *run, const struct json *doc, const char *side)
+{
+	const char *space = doc_text(run, doc, run_printf(run, "%sNS", side));
+	const char *name = doc_text(run, doc, run_printf(run, "%sName", side));
+
+	if (*space == '\0' || strcmp(space, "default") == 0)
+		return (name);
+	return (run_printf(run, "%s/%s", space, name));
+}
+
+static const char *
+line_of(struct run *run, const struct json *doc)
+{
+	return (run_printf(run, "%s => %s (%s)", side_of(run, doc, "Source"),
+	    side_of(run, doc, "Destination"), doc_text(run, doc, "Action")));
+}
+
+static const char *
+sides_of(struct run *run, const struct json *doc)
+{
+	return (run_printf(run, "source %s and destination %s",
+	    run_quote(run, side_of(run, doc, "Source")),
+	    run_quote(run, side_of(run, doc, "Destination"))));
+}
+
+const struct json *
+intention_stored(struct run *run, const struct json *doc)
+{
+	const struct json *all = doc_get(run, INTENTIONS);
+	const char *sides = sides_of(run, doc);
+
+	DOC_FOREACH(stored, all) {
+		if (strcmp(sides_of(run, stored), sides) == 0)
+			return (stored);
+	}
+	return (all == NULL ? NULL : doc_new(run, JSON_NULL));
+}
+
+/* Returns the intention of the arguments SRC DST, or NULL after an error. */
+static struct json *
+of_arguments(struct run *run)
+{
+	struct json *doc = doc_of_pair(run, "SourceType", "consul");
+
+	if (run->argc != 2)
+		say_error("Error: Must specify two arguments: source and "
+			  "destination");
+	else if (!intention_set_side(run, doc, "Source", run->argv[0]))
+		run_fail(run, "Error: Invalid intention source");
+	else if (!intention_set_side(run, doc, "Destination", run->argv[1]))
+		run_fail(run, "Error: Invalid intention destination");
+	else
+		return (doc);
+	return (NULL);
+}
+
+/* Connect. Returns the ID that the arguments mean, or NULL after an error. */
+static const char *
+id_find(struct run *run, const struct mesh_options *o)
+{
+	const struct json *doc, *stored;
+
+	if (!run_connect(run, &o->client))
+		return (NULL);
+	if (run->argc == 1)
+		return (run->argv[0]);
+	if (run->argc != 2) {
+		say_error("Error: command requires exactly 1 or 2 arguments");
+		return (NULL);
+	}
+	if ((doc = of_arguments(run)) == NULL)
+		return (NULL);
+	if ((stored = intention_stored(run, doc)) == NULL)
+		run_fail(run, "Error");
+	else if (stored->kind == JSON_NULL)
+		say_error(
+		    "Error: Intention with %s not found.", sides_of(run, doc));
+	else
+		return (doc_text(run, stored, "ID"));
+	return (NULL);
+}
+
+/* --- Writing. --- */
+
+bool
+intention_store(
+    struct run *run, const struct json *doc, const struct json *stored)
+{
+	const char *id = doc_text(run, stored, "ID");
+
+	if (*id == '\0')
+		return (doc_ask(run, "POST", INTENTIONS, "", doc) != NULL);
+	return (doc_ask(run, "PUT", INTENTIONS "/", id, doc) != NULL);
+}
+
+static int
+create_one(struct run *run, const struct json *doc, bool replaces)
+{
+	const struct json *stored =
+	    replaces ? intention_stored(run, doc) : doc_new(run, JSON_NULL);
+	bool is_stored;
+
+	if (stored == NULL)
+		return (run_fail(run,
+		    "Error looking up intention for replacement with %s",
+		    sides_of(run, doc)));
+	is_stored = intention_store(run, doc, stored);
+	if (!is_stored && stored->kind != JSON_NULL)
+		return (run_fail(run, "Error replacing intention with %s",
+		    sides_of(run, doc)));
+	if (!is_stored)
+		return (run_fail(run, "Error creating intention %s",
+		    run_quote(run, line_of(run, doc))));
+	if (stored->kind == JSON_NULL)
+		printf("Created: %s\n", line_of(run, doc));
+	return (0);
+}
+
+/* All files are read before the first intention is written. */
+static int
+files_read(struct run *run, struct json *all)
+{
+	static const char *const fields[] = { "ID", "Description", "SourceNS",
+		"SourceName", "DestinationNS", "DestinationName", "SourceType",
+		"Action", "DefaultAddr", "DefaultPort", "Meta", NULL };
+
+	for (int i = 0; i < run->argc; i++) {
+		const char *text = run_read_text(run, run->argv[i]);
+		const struct json *doc =
+		    text == NULL ? NULL : run_parse(run, slice_of_text(text));
+
+		if (doc == NULL)
+			return (run_fail(run, "Error"));
+		doc_append(run, all, doc_pick(run, doc, fields));
+	}
+	return (0);
+}
+
+static int
+create_work(struct run *run, const void *options)
+{
+	const struct mesh_options *o = options;
+	struct json *all = doc_new(run, JSON_ARRAY), *one;
+
+	if (o->allows && o->denies)
+		return (
+		    say_error("Only one of -allow or -deny may be specified."));
+	if (o->has_files) {
+		if (files_read(run, all) != 0)
+			return (1);
+	} else {
+		if ((one = of_arguments(run)) == NULL)
+			return (1);
+		doc_set_text(run, one, "Action", o->denies ? "deny" : "allow");
+		doc_set(run, one, "Meta", doc_of_pairs(run, o->meta));
+		doc_append(run, all, one);
+	}
+	if (!run_connect(run, &o->client))
+		return (1);
+	DOC_FOREACH(doc, all) {
+		if (create_one(run, doc, o->replaces) != 0)
+			return (1);
+	}
+	return (0);
+}
+
+static int
+delete_work(struct run *run, const void *options)
+{
+	const char *id = id_find(run, options);
+
+	if (id == NULL)
+		return (1);
+	if (doc_ask(run, "DELETE", INTENTIONS "/", id, NULL) == NULL)
+		return (run_fail(run, "Error reading the intention"));
+	puts("Intention deleted.");
+	return (0);
+}
+
+/* --- Reading. --- */
+
+/* Returns a time of RFC 3339 in the local zone and the form of RFC 850. */
+static const char *
+time_shown(struct run *run, const char *text)
+{
+	struct tm tm = { 0 };
+	const char *rest = strptime(text, "%Y-%m-%dT%T", &tm);
+	char shown[64];
+	time_t time;
+
+	if (rest == NULL ||
+	    strptime(rest + strspn(rest, ".0123456789"), "%z", &tm) == NULL)
+		return (text);
+	time = -tm.tm_gmtoff; /* which timegm() clears */
+	time += timegm(&tm);
+	strftime(shown, sizeof(shown), "%A, %d-%b-%y %T %Z",
+	    localtime_r(&time, &tm));
+	return (run_printf(run, "%s", shown));
+}
+
+static void
+row_add(struct table *table, const char *name, const char *value)
+{
+	table_add_text(table, name);
+	table_add_text(table, value);
+}
+
+static int
+get_work(struct run *run, const void *options)
+{
+	const char *id = id_find(run, options);
+	const struct json *doc;
+	struct table table;
+
+	if (id == NULL)
+		return (1);
+	if ((doc = doc_ask(run, "GET", INTENTIONS "/", id, NULL)) == NULL)
+		return (run_fail(run, "Error reading the intention"));
+	if (doc->kind == JSON_NULL)
+		return (say_error(
+		    "Error: Intention %s not found.", run_quote(run, id)));
+	table_init(&table, &run->arena, 2);
+	row_add(&table, "Source:", side_of(run, doc, "Source"));
+	row_add(&table, "Destination:", side_of(run, doc, "Destination"));
+	row_add(&table, "Action:", doc_text(run, doc, "Action"));
+	row_add(&table, "ID:", doc_text(run, doc, "ID"));
+	if (!doc_is(doc, "Description", ""))
+		row_add(
+		    &table, "Description:", doc_text(run, doc, "Description"));
+	DOC_FOREACH(pair, json_get(doc, "Meta"))
+		row_add(&table,
+		    run_printf(run, "Meta[%.*s]:", SLICE_ARGS(pair->key)),
+		    say_text(&run->arena, pair->text));
+	row_add(&table,
+	    "Created At:", time_shown(run, doc_text(run, doc, "CreatedAt")));
+	table_print(&table, 2, stdout);
+	return (0);
+}
+
+static int
+match_work(struct run *run, const void *options)
+{
+	const struct mesh_options *o = options;
+	const struct json *matches;
+	struct request request;
+
+	if (run->argc != 1)
+		return (say_error("Error: command requires exactly one "
+				  "argument: src or dst"));
+	if (o->by_source && o->by_destination)
+		return (say_error("Error: only one of -source or -destination "
+				  "may be specified"));
+	if (!run_connect(run, &o->client))
+		return (1);
+	request_init(&request, &run->arena, "GET", INTENTIONS "/match");
+	request_param(&request, "by", o->by_source ? "source" : "destination");
+	request_param(&request, "name", run->argv[0]);
+	if ((matches = run_get(run, &request)) == NULL)
+		return (run_fail(run, "Error matching the connection"));
+	DOC_FOREACH(doc, doc_first(matches))
+		puts(line_of(run, doc));
+	return (0);
+}
+
+static int
+check_work(struct run *run, const void *options)
+{
+	const struct mesh_options *o = options;
+	const struct json *verdict;
+	struct request request;
+	bool is_allowed;
+
+	if (run->argc != 2) {
+		say_error("Error: command requires exactly two arguments: src "
+			  "and dst");
+		return (EXIT_TROUBLE);
+	}
+	if (!run_connect(run, &o->client))
+		return (EXIT_TROUBLE);
+	request_init(&request, &run->arena, "GET", INTENTIONS "/check");
+	request_param(&request, "source", run->argv[0]);
+	request_param(&request, "destination", run->argv[1]);
+	request_param(&request, "source-type", "consul");
+	if ((verdict = run_get(run, &request)) == NULL) {
+		run_fail(run, "Error checking the connection");
+		return (EXIT_TROUBLE);
+	}
+	is_allowed = doc_is(verdict, "Allowed", "true");
+	puts(is_allowed ? "Allowed" : "Denied");
+	return (is_allowed ? 0 : 1);
+}
+
+/* clang-format off */
+MESH_COMMAND(intention_create_run, "intention create [options] SRC DST",
+    "Allows or denies connections from the service SRC to the service DST. "
+    "Either may be *, for all services.",
+    MESH_FLAGS(
+	MESH_FLAG(BOOL, "allow", allows, "", "Allow them, which is the default."),
+	MESH_FLAG(BOOL, "deny", denies, "", "Deny them."),
+	MESH_FLAG(BOOL, "file", has_files, "",
+	    "The arguments are files, each with an intention in JSON."),
+	MESH_FLAG(PAIRS, "meta", meta, "value",
+	    "Metadata as key=value; may be repeated."),
+	MESH_FLAG(BOOL, "replace", replaces, "",
+	    "Replace the intention of the same two services, if there is one.")),
+    create_work)
+
+MESH_COMMAND(intention_delete_run, "intention delete [options] SRC DST",
+    "Deletes the intention of two services, or the one whose ID is given.",
+    MESH_FLAGS(), delete_work)
+
+MESH_COMMAND(intention_get_run, "intention get [options] SRC DST",
+    "Prints the intention of two services, or the one whose ID is given.",
+    MESH_FLAGS(), get_work)
+
+MESH_COMMAND(intention_match_run, "intention match [options] SRC|DST",
+    "Lists the intentions that apply to a service, the strongest first.",
+    MESH_FLAGS(
+	MESH_FLAG(BOOL, "destination", by_destination, "",
+	    "The service is the destination, which is the default."),
+	MESH_FLAG(BOOL, "source", by_source, "", "The service is the source.")),
+    match_work, .flag_status = EXIT_TROUBLE)
+
+MESH_COMMAND(intention_check_run, "intention check [options] SRC DST",
+    "Says whether SRC may connect to DST. Exits with 0 if it may, 1 if not, "
+    "and 2 on an error.",
+    MESH_FLAGS(), check_work, .flag_status = EXIT_TROUBLE)
+/* clang-format on */
