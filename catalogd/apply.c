@@ -3,6 +3,7 @@
  * the generation page, blocking requests, and the timers of the leader.
  */
 #include "catalogd.h"
+#include "catalogd/connect/mesh.h"
 #include "catalogd/core/changelog.h"
 #include "catalogd/core/index.h"
 
@@ -239,7 +240,7 @@ on_kept(struct catalogd *c, const struct row *old, const struct row *new)
 {
 	(void)old;
 	(void)new;
-	watch_fire(c, thing_of(WATCH_FEDERATION, SLICE("")), SLICE(""));
+	notify(c, GEN_FEDERATION, SLICE(""));
 }
 
 /* Requests for prepared queries watch the index of their table. Reads of
@@ -321,8 +322,10 @@ apply_changes(struct catalogd *c)
 	}
 	if (btree_count(&s->cut.before) > 0)
 		on_cut(c);
-	if (c->watches.count > 0)
+	if (c->watches.count > 0) {
 		notify_streams(c);
+		mesh_notify(c);
+	}
 	lock_delays_note(&c->lock_delays, s, instant_now());
 	leader_changes(c);
 }

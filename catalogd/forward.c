@@ -571,10 +571,13 @@ forward_init(struct catalogd *c, call_fn *const *handlers)
 	for (unsigned i = 0; i < METHOD_COUNT; i++) {
 		const struct type *type = method_rows[i].request;
 		size_t stale = type_offset(type, KIND_BOOL, "AllowStale");
+		const char *target = i == METHOD_FederationState_Get
+					 ? "TargetDatacenter"
+					 : "Datacenter";
 
 		all->methods[i] = (struct forward_method){
 			.handler = handlers[i],
-			.datacenter = type_offset(type, KIND_STR, "Datacenter"),
+			.datacenter = type_offset(type, KIND_STR, target),
 			.token = type_offset(type, KIND_STR, "Token"),
 			.options = stale == SIZE_MAX
 				       ? SIZE_MAX

@@ -102,9 +102,11 @@ service_measure(const struct service_metrics *m,
 {
 	struct slice labels[2] = { q->service_name };
 
-	if (q->connect)
-		return;
 	metrics_add_for(m->query, q->service_name);
+	if (!is_found)
+		metrics_add_for(m->not_found, q->service_name);
+	if (q->connect || q->ingress) /* these ignore tags */
+		return;
 	if (q->service_tag.size > 0) {
 		labels[1] = q->service_tag;
 		metrics_add_labelled(m->query_tag, labels, 1);
@@ -113,8 +115,6 @@ service_measure(const struct service_metrics *m,
 		labels[1] = last_tag(&q->service_tags);
 		metrics_add_labelled(m->query_tags, labels, 1);
 	}
-	if (!is_found)
-		metrics_add_for(m->not_found, q->service_name);
 }
 
 bool
@@ -144,9 +144,26 @@ measure_read(enum method method, const void *request, bool has_instances)
 		METRIC_health_query_tags,
 		METRIC_health_not_found,
 	};
+	static const struct service_metrics catalog_connect = {
+		.query = METRIC_catalog_connect_query,
+		.not_found = METRIC_catalog_connect_not_found,
+	};
+	static const struct service_metrics health_connect = {
+		.query = METRIC_health_connect_query,
+		.not_found = METRIC_health_connect_not_found,
+	};
+	static const struct service_metrics health_ingress = {
+		.query = METRIC_health_ingress_query,
+		.not_found = METRIC_health_ingress_not_found,
+	};
+	const struct service_specific_request *q = request;
 
 	if (method == METHOD_Catalog_ServiceNodes)
-		service_measure(&catalog, request, has_instances);
+		service_measure(
+		    q->connect ? &catalog_connect : &catalog, q, has_instances);
+	else if (method == METHOD_Health_ServiceNodes && q->ingress)
+		service_measure(&health_ingress, q, has_instances);
 	else if (method == METHOD_Health_ServiceNodes)
-		service_measure(&health, request, has_instances);
+		service_measure(
+		    q->connect ? &health_connect : &health, q, has_instances);
 }

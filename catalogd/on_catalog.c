@@ -63,8 +63,7 @@ text_is_any(struct slice text)
 enum err
 service_prepare(struct node_service *service, struct buf *why)
 {
-	if (slice_is(service->kind, "connect-proxy") &&
-	    config_proxy_check(service, why) != ERR_OK)
+	if (config_proxy_check(service, why) != ERR_OK)
 		return (ERR_INVALID);
 	if (service->id.size == 0)
 		service->id = service->service;

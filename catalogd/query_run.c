@@ -13,30 +13,19 @@
 /* --- The instances of the service. --- */
 
 static void
-instances_find(struct view *v, struct slice service,
+instances_find(struct view *v, struct slice service, bool must_connect,
     struct prepared_query_execute_response *reply)
 {
 	struct indexed_check_service_nodes found = { 0 };
-	const struct service_specific_request request = { .service_name =
-							      service };
+	const struct service_specific_request request = {
+		.service_name = service,
+		.connect = must_connect,
+	};
 
 	if (service.size == 0) /* rendered from a template */
 		return;
 	v->reply = &found;
 	view_check_service_nodes(v, &request);
-	v->reply = NULL;
-	reply->nodes.items = found.nodes.items;
-	reply->nodes.count = found.nodes.count;
-}
-
-static void
-instances_find_connect(struct view *v, struct slice service,
-    struct prepared_query_execute_response *reply)
-{
-	struct indexed_check_service_nodes found = { 0 };
-
-	v->reply = &found;
-	view_connect_nodes(v, service);
 	v->reply = NULL;
 	reply->nodes.items = found.nodes.items;
 	reply->nodes.count = found.nodes.count;
@@ -103,10 +92,8 @@ query_run(const struct state *s, const struct prepared_query *query,
 	struct view v = { .state = s, .arena = arena };
 	size_t kept = 0;
 
-	if (query->service.connect || must_connect)
-		instances_find_connect(&v, query->service.service, reply);
-	else
-		instances_find(&v, query->service.service, reply);
+	instances_find(&v, query->service.service,
+	    query->service.connect || must_connect, reply);
 	for (size_t i = 0; i < reply->nodes.count; i++) {
 		struct check_service_node row = reply->nodes.items[i];
 

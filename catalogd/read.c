@@ -32,6 +32,7 @@ struct read_row {
 #define READS(X)                                                               \
 	X(Catalog, ListNodes,       view_nodes,               dc_specific_request,      indexed_nodes)               \
 	X(Catalog, ListServices,    view_services,            dc_specific_request,      indexed_services)            \
+	X(Catalog, ServiceList,     view_service_list,        dc_specific_request,      indexed_service_list)        \
 	X(Catalog, ServiceNodes,    view_service_nodes,       service_specific_request, indexed_service_nodes)       \
 	X(Catalog, NodeServices,    view_node_services,       node_specific_request,    indexed_node_services)       \
 	X(Catalog, NodeServiceList, view_node_service_list,   node_specific_request,    indexed_node_service_list)   \
@@ -75,6 +76,8 @@ struct read_row {
 	X(ACL, AuthMethodList,      view_acl_list,            acl_query,                acl_found)                   \
 	X(ACL, Get,                 view_acl_legacy,          acl_query,                acl_found)                   \
 	X(ACL, List,                view_acl_legacy_list,     dc_specific_request,      acl_found)                   \
+	X(FederationState, Get,     view_federation_state,    federation_state_query,   federation_state_response)   \
+	X(FederationState, ListMeshGateways, view_mesh_gateways, dc_specific_request,   indexed_mesh_gateways)       \
 	X(FederationState, List,    view_federation_states,   dc_specific_request,      indexed_federation_states)   \
 	X(Coordinate, ListNodes,    view_coordinates,         dc_specific_request,      indexed_coordinates)         \
 	X(Coordinate, Node,         view_node_coordinates,    node_specific_request,    indexed_coordinates)

@@ -38,6 +38,13 @@ view_depends(struct view *v, enum gen_kind kind, struct slice key)
 	view_shows(v, kind, key);
 }
 
+void
+view_raise(struct view *v, uint64_t index)
+{
+	if (v->index < index)
+		v->index = index;
+}
+
 struct slice
 view_name(struct view *v, struct slice name)
 {

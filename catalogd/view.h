@@ -51,6 +51,9 @@ void view_shows(struct view *, enum gen_kind, struct slice key);
  * page, such as one session. */
 void view_watches(struct view *, unsigned kind, struct slice key);
 
+/* Let the index be at least this. */
+void view_raise(struct view *, uint64_t index);
+
 /* Returns the name in lower case, as in keys of things and buckets. */
 struct slice view_name(struct view *, struct slice);
 
@@ -110,6 +113,7 @@ view_fn view_kv_history;
 /* --- view_catalog.c --- */
 view_fn view_nodes;
 view_fn view_services;
+view_fn view_service_list;
 view_fn view_service_nodes;
 view_fn view_node_services;
 view_fn view_node_service_list;
@@ -119,10 +123,6 @@ view_fn view_checks_in_state;
 view_fn view_node_checks;
 view_fn view_service_checks;
 view_fn view_check_service_nodes;
-
-/* All instances that Connect can reach under this name: native ones, and
- * proxies for the service. The reply has the type of Health.ServiceNodes. */
-void view_connect_nodes(struct view *, struct slice service);
 
 /* --- view_dump.c --- */
 view_fn view_node_info;
@@ -134,7 +134,9 @@ view_fn view_coordinates;
 view_fn view_node_coordinates;
 
 /* --- on_federation.c --- */
+view_fn view_federation_state;
 view_fn view_federation_states;
+view_fn view_mesh_gateways;
 
 /* --- view_query.c --- */
 view_fn view_query;

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/connect/mesh.h"
 #include "catalogd/core/index.h"
 #include "catalogd/core/node.h"
 #include "catalogd/core/service.h"
@@ -121,6 +122,25 @@ view_services(struct view *v, const void *request)
 	}
 }
 
+void
+view_service_list(struct view *v, const void *request)
+{
+	struct indexed_service_list *reply = v->reply;
+	struct service_names names = { 0 };
+	struct row *row;
+
+	(void)request;
+	STATE_EACH(v->state, ORDER_SERVICES_BY_NAME, SLICE(""), row)
+		name_find(v, &names, SERVICE_OF(row)->name);
+	reply->services.items = arena_array(
+	    v->arena, names.count + 1, sizeof(*reply->services.items));
+	for (size_t i = 0; i < names.count; i++)
+		reply->services.items[i].name = names.items[i].name;
+	reply->services.count = names.count;
+	v->index = index_of(v->state, INDEX_SERVICES);
+	view_depends(v, GEN_SERVICES_TABLE, SLICE(""));
+}
+
 /* --- Instances of one service. --- */
 
 const struct slice_list *
@@ -152,7 +172,7 @@ address_matches(const struct service_row *service, struct slice address)
 }
 
 static void
-service_node_add(struct view *v, struct row *row,
+service_node_add(struct view *v, const struct row *row,
     const struct pair_list *node_meta, size_t *room)
 {
 	struct indexed_service_nodes *reply = v->reply;
@@ -190,44 +210,52 @@ node_of_service(const void *item)
 }
 
 static void
-service_nodes_sort(struct view *v, const struct service_specific_request *q)
+service_nodes_in_mesh(struct view *v, const struct service_specific_request *q)
 {
-	struct indexed_service_nodes *reply = v->reply;
+	struct mesh_instances found = mesh_find(v, q);
+	size_t room = 0;
 
-	view_near(v, &q->source, reply->service_nodes.items,
-	    reply->service_nodes.count, sizeof(*reply->service_nodes.items),
-	    node_of_service);
+	for (size_t i = 0; i < found.count; i++)
+		service_node_add(
+		    v, &found.items[i]->row, &q->node_meta_filters, &room);
 }
 
-void
-view_service_nodes(struct view *v, const void *request)
+static void
+service_nodes_named(struct view *v, const struct service_specific_request *q)
 {
-	const struct service_specific_request *q = request;
 	const struct slice_list *tags = tags_wanted(v, q);
-	struct indexed_service_nodes *reply = v->reply;
 	struct slice prefix = KEY(v->arena, q->service_name);
 	bool is_there = false;
 	size_t room = 0;
 	struct row *row;
 
-	reply->service_nodes.items =
-	    arena_array(v->arena, 1, sizeof(*reply->service_nodes.items));
-	if (q->service_address.size > 0) {
-		service_nodes_at(v, q);
-		service_nodes_sort(v, q);
-		return;
-	}
-	if (q->service_name.size == 0) {
-		v->refusal = "Must provide service name";
-		return;
-	}
 	STATE_EACH(v->state, ORDER_SERVICES_BY_NAME, prefix, row) {
 		is_there = true;
 		if (tags_match(&SERVICE_OF(row)->tags, tags))
 			service_node_add(v, row, &q->node_meta_filters, &room);
 	}
 	view_service_index(v, q->service_name, is_there, false);
-	service_nodes_sort(v, q);
+}
+
+void
+view_service_nodes(struct view *v, const void *request)
+{
+	const struct service_specific_request *q = request;
+	struct indexed_service_nodes *reply = v->reply;
+
+	reply->service_nodes.items =
+	    arena_array(v->arena, 1, sizeof(*reply->service_nodes.items));
+	if (q->service_address.size > 0)
+		service_nodes_at(v, q);
+	else if (q->service_name.size == 0)
+		v->refusal = "Must provide service name";
+	else if (q->connect)
+		service_nodes_in_mesh(v, q);
+	else
+		service_nodes_named(v, q);
+	view_near(v, &q->source, reply->service_nodes.items,
+	    reply->service_nodes.count, sizeof(*reply->service_nodes.items),
+	    node_of_service);
 }
 
 /* --- Services of one node. --- */

@@ -1,6 +1,7 @@
 /* Views of health checks, and of services with their checks. */
 #include <string.h>
 
+#include "catalogd/connect/mesh.h"
 #include "catalogd/core/check.h"
 #include "catalogd/core/index.h"
 #include "catalogd/core/node.h"
@@ -158,23 +159,25 @@ node_of_instance(const void *item)
 	return (((const struct check_service_node *)item)->node->node);
 }
 
-void
-view_check_service_nodes(struct view *v, const void *request)
+static void
+instances_in_mesh(struct view *v, const struct service_specific_request *q)
 {
-	const struct service_specific_request *q = request;
+	struct mesh_instances found = mesh_find(v, q);
+	size_t room = 0;
+
+	for (size_t i = 0; i < found.count; i++)
+		instance_add(v, found.items[i], &q->node_meta_filters, &room);
+}
+
+static void
+instances_named(struct view *v, const struct service_specific_request *q)
+{
 	const struct slice_list *tags = tags_wanted(v, q);
-	struct indexed_check_service_nodes *reply = v->reply;
 	struct slice prefix = KEY(v->arena, q->service_name);
 	bool is_there = false;
 	size_t room = 0;
 	struct row *row;
 
-	if (q->service_name.size == 0) {
-		v->refusal = "Must provide service name";
-		return;
-	}
-	reply->nodes.items =
-	    arena_array(v->arena, 1, sizeof(*reply->nodes.items));
 	STATE_EACH(v->state, ORDER_SERVICES_BY_NAME, prefix, row) {
 		is_there = true;
 		if (tags_match(&SERVICE_OF(row)->tags, tags))
@@ -182,35 +185,24 @@ view_check_service_nodes(struct view *v, const void *request)
 			    v, SERVICE_OF(row), &q->node_meta_filters, &room);
 	}
 	view_service_index(v, q->service_name, is_there, true);
-	view_near(v, &q->source, reply->nodes.items, reply->nodes.count,
-	    sizeof(*reply->nodes.items), node_of_instance);
-}
-
-/* Can Connect reach this instance under that name? As Consul's index "connect"
- * (state/index_connect.go). */
-static bool
-is_connected(
-    struct view *v, const struct service_row *row, struct slice service)
-{
-	struct node_service full;
-
-	if (row->proxy.size == 0 && row->connect.size == 0)
-		return (false);
-	service_to_node_service(row, v->arena, &full);
-	if (slice_is(row->kind, "connect-proxy"))
-		return (slice_equal_fold(
-		    full.proxy.destination_service_name, service));
-	return (full.connect.native && slice_equal_fold(row->name, service));
 }
 
 void
-view_connect_nodes(struct view *v, struct slice service)
+view_check_service_nodes(struct view *v, const void *request)
 {
-	static const struct pair_list any;
-	size_t room = 0;
-	struct row *row;
+	const struct service_specific_request *q = request;
+	struct indexed_check_service_nodes *reply = v->reply;
 
-	STATE_EACH(v->state, ORDER_SERVICES, SLICE(""), row)
-		if (is_connected(v, SERVICE_OF(row), service))
-			instance_add(v, SERVICE_OF(row), &any, &room);
+	if (q->service_name.size == 0) {
+		v->refusal = "Must provide service name";
+		return;
+	}
+	reply->nodes.items =
+	    arena_array(v->arena, 1, sizeof(*reply->nodes.items));
+	if (q->connect || q->ingress)
+		instances_in_mesh(v, q);
+	else
+		instances_named(v, q);
+	view_near(v, &q->source, reply->nodes.items, reply->nodes.count,
+	    sizeof(*reply->nodes.items), node_of_instance);
 }

@@ -31,8 +31,9 @@ enum watch_kind {
 	WATCH_CHECK_STATE,	   /* by status, and "any" */
 	WATCH_SESSION,		   /* by id */
 	WATCH_NODE_SESSIONS,	   /* by node */
+	WATCH_MESH,		   /* by service_mesh_key() */
+	WATCH_GATEWAYS,		   /* their entries and instances */
 	WATCH_RIGHTS,	   /* of any token; a second watch of a request */
-	WATCH_FEDERATION,  /* all federation states */
 	WATCH_COORDINATES, /* by node */
 	WATCH_TABLE,	   /* plus an enum table: any logged change of it */
 };

@@ -217,8 +217,11 @@ static void
 build_service(struct build *b, const struct question *q, struct asking *asking,
     struct draft *d)
 {
+	enum fact_kind kind = q->kind == QUESTION_CONNECT   ? FACT_CONNECT
+			      : q->kind == QUESTION_INGRESS ? FACT_INGRESS
+							    : FACT_SERVICE;
 	const struct fact *f =
-	    fact_find(b, FACT_SERVICE, q->datacenter, q->name, q->tag);
+	    fact_find(b, kind, q->datacenter, q->name, q->tag);
 
 	if (!fact_is_usable(f, d))
 		return;
@@ -508,6 +511,8 @@ build_any(struct build *b, const struct question *q, struct asking *asking,
 		build_zone(b, q, asking, d);
 		break;
 	case QUESTION_SERVICE:
+	case QUESTION_CONNECT:
+	case QUESTION_INGRESS:
 		build_service(b, q, asking, d);
 		break;
 	case QUESTION_QUERY:
@@ -525,7 +530,6 @@ build_any(struct build *b, const struct question *q, struct asking *asking,
 	case QUESTION_EMPTY:
 		break;
 	case QUESTION_INVALID:
-	case QUESTION_CONNECT: /* as if there were no instances */
 		no_such_name(d);
 		break;
 	}

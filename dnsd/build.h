@@ -19,6 +19,8 @@
 
 enum fact_kind {
 	FACT_SERVICE, /* Health.ServiceNodes */
+	FACT_CONNECT, /* the same with Connect */
+	FACT_INGRESS, /* the same with Ingress */
 	FACT_NODE,    /* Catalog.NodeServices */
 	FACT_NODES,   /* Catalog.ListNodes */
 	FACT_ADDRESS, /* Catalog.ServiceNodes of a service address */

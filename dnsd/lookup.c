@@ -101,7 +101,7 @@ struct reply {
 };
 
 static const struct reply replies[] = {
-	[FACT_SERVICE] = { &indexed_check_service_nodes_type,
+	[FACT_SERVICE... FACT_INGRESS] = { &indexed_check_service_nodes_type,
 	    offsetof(struct fact, instances),
 	    offsetof(struct fact, instances.meta) },
 	[FACT_NODE] = { &indexed_node_services_type,
@@ -273,6 +273,8 @@ ask_service(struct lookup *l, const struct query_options *options)
 	struct fact_key *key = &l->fact.key;
 	struct service_specific_request q = { .datacenter = key->datacenter,
 		.service_name = key->name,
+		.connect = key->kind == FACT_CONNECT,
+		.ingress = key->kind == FACT_INGRESS,
 		.options = *options };
 
 	if (key->tag.size > 0) {
@@ -364,7 +366,7 @@ lookup_ask(struct lookup *l)
 {
 	static void (*const asks[])(
 	    struct lookup *, const struct query_options *) = {
-		[FACT_SERVICE] = ask_service,
+		[FACT_SERVICE... FACT_INGRESS] = ask_service,
 		[FACT_NODE] = ask_node,
 		[FACT_NODES] = ask_nodes,
 		[FACT_ADDRESS] = ask_address,

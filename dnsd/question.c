@@ -197,7 +197,7 @@ struct keyword {
 static const struct keyword keywords[] = {
 	{ "service", QUESTION_SERVICE },
 	{ "connect", QUESTION_CONNECT },
-	{ "ingress", QUESTION_CONNECT },
+	{ "ingress", QUESTION_INGRESS },
 	{ "node", QUESTION_NODE },
 	{ "query", QUESTION_QUERY },
 	{ "addr", QUESTION_ADDRESS },
@@ -315,6 +315,8 @@ route_zone(
 	q->kind = kind;
 	if (kind == QUESTION_SERVICE)
 		route_service(&labels, count, &used, q);
+	else if (kind == QUESTION_CONNECT || kind == QUESTION_INGRESS)
+		q->name = text_join(q, &used, &labels, count - 1, count);
 	else
 		q->name = text_join(q, &used, &labels, 0, count);
 }

@@ -25,8 +25,9 @@ enum question_kind {
 	QUESTION_PARENT, /* only has names below it, if its datacenter exists */
 	QUESTION_SERVICE,
 	QUESTION_NODE,
-	QUESTION_QUERY,	  /* a prepared query */
-	QUESTION_CONNECT, /* connect and ingress */
+	QUESTION_QUERY, /* a prepared query */
+	QUESTION_CONNECT,
+	QUESTION_INGRESS,
 	QUESTION_ADDRESS,
 	QUESTION_EMPTY, /* addr with a wrong number of digits */
 };

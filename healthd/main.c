@@ -37,6 +37,8 @@ local_config_from(const struct config *c, struct local_config *out)
 		.update_interval = keys->check_update_interval,
 		.sidecar_port_min = keys->ports.sidecar_min_port,
 		.sidecar_port_max = keys->ports.sidecar_max_port,
+		.expose_port_min = keys->ports.expose_min_port,
+		.expose_port_max = keys->ports.expose_max_port,
 		.has_remote_scripts = keys->enable_script_checks,
 		.has_local_scripts = keys->enable_script_checks ||
 				     keys->enable_local_script_checks,

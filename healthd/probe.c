@@ -4,6 +4,7 @@
  */
 #include "errand.h"
 #include "healthd.h"
+#include "healthd/core/expose.h"
 #include "common/daemon/configuration.h"
 #include "common/data/log.h"
 
@@ -96,6 +97,7 @@ run_start(struct healthd *h, struct local_check *c)
 {
 	struct helper *helper =
 	    c->kind == CHECK_SCRIPT ? h->scripts : h->probes;
+	struct buf target = { 0 };
 	struct probe_request request = {
 		.run = c->run,
 		.output_max =
@@ -104,11 +106,12 @@ run_start(struct healthd *h, struct local_check *c)
 		.avoids_link_local =
 		    h->daemon->config->keys.disable_link_local_checks,
 		.check_id = c->row.id,
-		.check = c->type,
+		.check = expose_route(&h->local, c, &target),
 	};
 	enum err err = run_send(h, helper, request);
 	struct slice text = slice_of_text(err_text(err));
 
+	buf_deinit(&target);
 	if (err != ERR_OK)
 		local_run_ended(&h->local, c->row.id, c->run, RUN_NOT_STARTED,
 		    CHECK_CRITICAL, text, instant_now());

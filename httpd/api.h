@@ -31,17 +31,24 @@ route_fn api_catalog_datacenters;
 route_fn api_catalog_nodes;
 route_fn api_catalog_services;
 route_fn api_catalog_service;
+route_fn api_catalog_connect;
 route_fn api_catalog_node;
 route_fn api_catalog_node_services;
 
 route_fn api_health_node;
 route_fn api_health_checks;
 route_fn api_health_service;
+route_fn api_health_ingress;
+route_fn api_health_connect;
 route_fn api_health_state;
 
 route_fn api_ui_nodes;
 route_fn api_ui_node;
 route_fn api_ui_services;
+
+route_fn api_federation_state;
+route_fn api_federation_states;
+route_fn api_mesh_gateways;
 
 route_fn api_agent_self;
 route_fn api_agent_host;

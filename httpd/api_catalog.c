@@ -148,19 +148,34 @@ render_service_nodes(const struct view *view, const void *const *replies,
 	    reply->service_nodes.count, &out->body);
 }
 
-void
-api_catalog_service(struct request *r)
+static void
+instances_ask(struct request *r, struct service_specific_request *q)
 {
-	struct service_specific_request q = { 0 };
 	struct view view = { .render = render_service_nodes };
 
-	if (!request_service(r, &q))
+	if (!request_service(r, q))
 		return;
 	if (r->argument.size == 0)
 		request_text(r, 400, "Missing service name");
 	else
 		ask_cached(
-		    r, METHOD_Catalog_ServiceNodes, &q, &q.options, &view);
+		    r, METHOD_Catalog_ServiceNodes, q, &q->options, &view);
+}
+
+void
+api_catalog_service(struct request *r)
+{
+	struct service_specific_request q = { 0 };
+
+	instances_ask(r, &q);
+}
+
+void
+api_catalog_connect(struct request *r)
+{
+	struct service_specific_request q = { .connect = true };
+
+	instances_ask(r, &q);
 }
 
 static void

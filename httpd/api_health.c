@@ -96,17 +96,40 @@ passing_take(struct request *r, struct view *view)
 	return (true);
 }
 
-void
-api_health_service(struct request *r)
+static void
+instances_ask(struct request *r, struct service_specific_request *q)
 {
-	struct service_specific_request q = { 0 };
 	struct view view = { .render = render_instances };
 
-	if (!request_service(r, &q))
+	if (!request_service(r, q))
 		return;
 	if (r->argument.size == 0)
 		request_text(r, 400, "Missing service name");
 	else if (passing_take(r, &view))
 		ask_cached(
-		    r, METHOD_Health_ServiceNodes, &q, &q.options, &view);
+		    r, METHOD_Health_ServiceNodes, q, &q->options, &view);
+}
+
+void
+api_health_service(struct request *r)
+{
+	struct service_specific_request q = { 0 };
+
+	instances_ask(r, &q);
+}
+
+void
+api_health_connect(struct request *r)
+{
+	struct service_specific_request q = { .connect = true };
+
+	instances_ask(r, &q);
+}
+
+void
+api_health_ingress(struct request *r)
+{
+	struct service_specific_request q = { .ingress = true };
+
+	instances_ask(r, &q);
 }

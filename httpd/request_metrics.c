@@ -24,6 +24,8 @@ static const struct {
 	{ "/v1/catalog/nodes", "catalog_nodes" },
 	{ "/v1/catalog/services", "catalog_services" },
 	{ "/v1/catalog/service/", "catalog_service_nodes" },
+	{ "/v1/catalog/connect/", "catalog_connect_service_nodes" },
+	{ "/v1/catalog/gateway-services/", "catalog_gateway_services" },
 	{ "/v1/catalog/node/", "catalog_node_services" },
 	{ "/v1/catalog/node-services/", "catalog_node_service_list" },
 };

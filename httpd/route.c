@@ -45,15 +45,15 @@
 	X("/v1/catalog/service/",           GET, api_catalog_service,       ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/catalog/node/",              GET, api_catalog_node,          ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/catalog/node-services/",     GET, api_catalog_node_services, ROUTE_META_ON_ERROR, BODY_ANY) \
-	X("/v1/catalog/connect/",           GET, api_not_built,                     0, BODY_ANY)  \
+	X("/v1/catalog/connect/",           GET, api_catalog_connect, ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/catalog/gateway-services/",  GET, api_not_built,                     0, BODY_ANY)  \
 	/* section 6: health */                                                                   \
 	X("/v1/health/node/",               GET, api_health_node,     ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/health/checks/",             GET, api_health_checks,   ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/health/service/",            GET, api_health_service,  ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/health/state/",              GET, api_health_state,    ROUTE_META_ON_ERROR, BODY_ANY) \
-	X("/v1/health/connect/",            GET, api_not_built,                     0, BODY_ANY)  \
-	X("/v1/health/ingress/",            GET, api_not_built,                     0, BODY_ANY)  \
+	X("/v1/health/connect/",            GET, api_health_connect,  ROUTE_META_ON_ERROR, BODY_ANY) \
+	X("/v1/health/ingress/",            GET, api_health_ingress,  ROUTE_META_ON_ERROR, BODY_ANY) \
 	/* section 7: agent */                                                                    \
 	X("/v1/agent/self",                 GET, api_agent_self,       ROUTE_TAKES_NS, BODY_ANY)  \
 	X("/v1/agent/host",                 GET, api_agent_host,       ROUTE_TAKES_NS, BODY_ANY)  \
@@ -142,9 +142,9 @@
 	X("/v1/internal/ui/servers",        GET, api_ui_servers,  0, BODY_ANY) \
 	X("/v1/internal/ui/services",       GET, api_ui_services, ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/internal/ui/gateway-services-nodes/", GET, api_not_built,            0, BODY_ANY)  \
-	X("/v1/internal/federation-states", GET, api_not_built,                     0, BODY_ANY)  \
-	X("/v1/internal/federation-states/mesh-gateways", GET, api_not_built,       0, BODY_ANY)  \
-	X("/v1/internal/federation-state/", GET, api_not_built,                     0, BODY_ANY)  \
+	X("/v1/internal/federation-states", GET, api_federation_states, ROUTE_META_ON_ERROR | ROUTE_TAKES_NS, BODY_ANY) \
+	X("/v1/internal/federation-states/mesh-gateways", GET, api_mesh_gateways,   ROUTE_META_ON_ERROR | ROUTE_TAKES_NS, BODY_ANY) \
+	X("/v1/internal/federation-state/", GET, api_federation_state, ROUTE_META_ON_ERROR | ROUTE_TAKES_NS, BODY_ANY) \
 	/* section 16: connect, config entries */                                                 \
 	X("/v1/connect/ca/roots",           GET, api_connect_roots, ROUTE_META_ON_ERROR | ROUTE_TAKES_NS, BODY_ANY) \
 	X("/v1/connect/ca/configuration",   GET_PUT, api_connect_configuration, ROUTE_TAKES_NS, BODY_ANY)  \

@@ -101,6 +101,46 @@ coordinates(const struct call *call, struct indexed_coordinates *r)
 	KEEP(r->coordinates, sees(call, RESOURCE_NODE, it->node));
 }
 
+/* --- Gateways. --- */
+
+static void
+service_list(const struct call *call, struct indexed_service_list *r)
+{
+	KEEP(r->services, sees(call, RESOURCE_SERVICE, it->name));
+}
+
+static void
+links(const struct call *call, struct indexed_gateway_services *r)
+{
+	KEEP(r->services, sees(call, RESOURCE_SERVICE, it->service.name));
+	if (r->services.count == 0)
+		r->services.items = TYPE_EMPTY;
+}
+
+/* The instances in a federation state are unchecked, and may lack a part. */
+static bool
+sees_instance(const struct call *call, const struct check_service_node *of)
+{
+	return (of->node != NULL && of->service != NULL &&
+		hide_sees_both(call, of->node->node, of->service->service));
+}
+
+static void
+linked_instances(const struct call *call, struct indexed_service_dump *r)
+{
+	KEEP(r->dump, sees(call, RESOURCE_SERVICE, it->link.service.name));
+	KEEP(r->dump,
+	    it->instance.node == NULL || sees_instance(call, &it->instance));
+}
+
+static void
+mesh_gateways(const struct call *call, struct indexed_mesh_gateways *r)
+{
+	for (size_t at = 0; at < r->datacenters.count; at++)
+		KEEP(r->datacenters.items[at].value, sees_instance(call, it));
+	KEEP(r->datacenters, it->value.count > 0);
+}
+
 /* --- Keys, sessions, transactions. --- */
 
 static void
@@ -226,6 +266,10 @@ executed(const struct call *call, struct prepared_query_execute_response *r)
 	X(indexed_health_checks,           checks) \
 	X(indexed_check_service_nodes,     instances) \
 	X(indexed_node_dump,               node_dump) \
+	X(indexed_service_list,            service_list) \
+	X(indexed_gateway_services,        links) \
+	X(indexed_service_dump,            linked_instances) \
+	X(indexed_mesh_gateways,           mesh_gateways) \
 	X(indexed_coordinates,             coordinates) \
 	X(indexed_dir_entries,             entries) \
 	X(indexed_sessions,                sessions) \

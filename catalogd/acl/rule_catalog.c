@@ -207,6 +207,16 @@ rule_catalog_operation(
 /* --- Coordinates. --- */
 
 bool
+rule_gateway_read(struct catalogd *c, struct call *call, const void *request)
+{
+	const struct service_specific_request *q = request;
+
+	return (
+	    judge_needs(call, RESOURCE_SERVICE, q->service_name, ACCESS_READ) &&
+	    rule_filtered(c, call, request));
+}
+
+bool
 rule_coordinate_read(struct catalogd *c, struct call *call, const void *request)
 {
 	const struct node_specific_request *q = request;

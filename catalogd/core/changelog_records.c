@@ -136,7 +136,7 @@ row_of(
 	case TABLE_SERVICES:
 		service_from_node_service(
 		    s, unpack_raw(in), &o->service, &service);
-		return (row_of_service(&service));
+		return (row_of_service(&service, SLICE("")));
 	case TABLE_CHECKS:
 		check_from_health_check(s, &o->check, &check);
 		return (row_of_check(&check));

@@ -16,6 +16,7 @@
 #define INDEX_TOMBSTONES  SLICE("tombstones")
 #define INDEX_SESSIONS	  SLICE("sessions")
 #define INDEX_COORDINATES SLICE("coordinates")
+#define INDEX_GATEWAYS	  SLICE("gateway-services")
 #define INDEX_ENTRIES	  SLICE("config-entries")
 #define INDEX_QUERIES	  SLICE("prepared-queries")
 #define INDEX_FEDERATION  SLICE("federation-states")

@@ -156,13 +156,16 @@ pack_service(struct packer *p, void *row)
 	pack_addresses(p, s);
 	PACK_KEY(p, &s->row.keys[0], s->node, s->id);
 	PACK_KEY(p, &s->row.keys[1], s->name, s->node, s->id);
+	if (s->row.key_count > 2)
+		PACK_KEY(p, &s->row.keys[2], *p->keys, s->node, s->id);
 }
 
 struct row *
-row_of_service(const struct service_row *service)
+row_of_service(const struct service_row *service, struct slice destination)
 {
-	static const struct layout layout = { TABLE_SERVICES,
-		sizeof(struct service_row), 2, pack_service };
+	const struct layout layout = { TABLE_SERVICES,
+		sizeof(struct service_row), destination.size > 0 ? 3 : 2,
+		pack_service, &destination };
 
 	return (row_new(&layout, service));
 }

@@ -207,7 +207,10 @@ struct change_row {
 /* Create a row with copies of all texts and lists. The caller has the only
  * reference. */
 struct row *row_of_node(const struct node *);
-struct row *row_of_service(const struct service_row *);
+/* `destination` is the service that Connect reaches at this instance, or empty.
+ */
+struct row *row_of_service(
+    const struct service_row *, struct slice destination);
 struct row *row_of_check(const struct check_row *);
 struct row *row_of_kv(const struct dir_entry *);
 struct row *row_of_tombstone(struct slice key, uint64_t index);

@@ -30,6 +30,18 @@ service_name_is_there(
 	    state_first(s, ORDER_SERVICES_BY_NAME, KEY(arena, name)) != NULL);
 }
 
+struct slice
+service_mesh_key(const struct row *row)
+{
+	struct slice key;
+
+	if (row == NULL ||
+	    row->key_count <= ORDER_SERVICES_IN_MESH - ORDER_SERVICES)
+		return (SLICE(""));
+	key = state_key_of(ORDER_SERVICES_IN_MESH, row);
+	return (slice_head(key, slice_find(key, '\0', 0) + 1));
+}
+
 /* --- Conversion from and to Consul's structs. --- */
 
 /* Returns the encoding, or an empty slice if all fields are zero. */
@@ -279,6 +291,26 @@ meta_check(struct state *s, const struct pair_list *meta)
 
 /* --- Writing. --- */
 
+static struct slice
+destination_of(const struct node_service *service)
+{
+	if (slice_is(service->kind, "connect-proxy"))
+		return (service->proxy.destination_service_name);
+	return (service->connect.native ? service->service : SLICE(""));
+}
+
+/* An instance that turns to another destination may have been the last of its
+ * name at the old one, whose readers need a higher index to notice. */
+static void
+replace(struct state *s, const struct row *old, struct row *new)
+{
+	struct slice before = service_mesh_key(old);
+
+	if (before.size > 0 && !slice_equal(before, service_mesh_key(new)))
+		index_raise(s, INDEX_EXTINCTION);
+	state_put(s, new);
+}
+
 /* Consul's ensureServiceTxn. */
 enum err
 service_set(
@@ -306,7 +338,7 @@ service_set(
 		new.indexes.modify_index = s->index;
 	assert(new.weight_passing >= 1);
 	assert(new.weight_warning >= 0);
-	state_put(s, row_of_service(&new));
+	replace(s, row, row_of_service(&new, destination_of(service)));
 	index_raise(s, INDEX_SERVICES);
 	index_raise_service(s, new.name, new.kind);
 	return (ERR_OK);

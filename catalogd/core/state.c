@@ -38,6 +38,7 @@ static const enum order first_orders[TABLE_COUNT] = {
 static const uint8_t order_keys[ORDER_COUNT] = {
 	[ORDER_NODES_BY_ID] = 1,
 	[ORDER_SERVICES_BY_NAME] = 1,
+	[ORDER_SERVICES_IN_MESH] = 2,
 	[ORDER_CHECKS_BY_SERVICE] = 1,
 	[ORDER_CHECKS_BY_NAME] = 2,
 	[ORDER_KV_BY_SESSION] = 1,

@@ -37,6 +37,7 @@ enum order {
 	ORDER_NODES_BY_ID,	  /* UUID */
 	ORDER_SERVICES,		  /* node, id */
 	ORDER_SERVICES_BY_NAME,	  /* name, node, id */
+	ORDER_SERVICES_IN_MESH,	  /* destination, node, id; see row.h */
 	ORDER_CHECKS,		  /* node, id */
 	ORDER_CHECKS_BY_SERVICE,  /* node, service id or "", id */
 	ORDER_CHECKS_BY_NAME,	  /* service name or "", node, id */

@@ -218,8 +218,8 @@
 	X("performance.rpc_hold_timeout", RESTART, IN(catalogd), "How long a call waits while there is no leader.") \
 	X("pid_file", RESTART, LAUNCHER, "File with the agent's process ID while it runs.") \
 	X("ports.dns", RESTART, IN(dnsd), "Port of DNS; -1 is off, as for the others.") \
-	X("ports.expose_max_port", NOTHING, 0, "Ports of exposed checks of the mesh.") \
-	X("ports.expose_min_port", NOTHING, 0, "Ports of exposed checks of the mesh.") \
+	X("ports.expose_max_port", APPLIED, IN(healthd), "The last port of a proxy to which exposed checks go.") \
+	X("ports.expose_min_port", APPLIED, IN(healthd), "The first port of a proxy to which exposed checks go.") \
 	X("ports.grpc", NOTHING, 0, "Port of xDS for Envoy. Not built: the port stays closed, and a warning says so.") \
 	X("ports.http", RESTART, IN(httpd), "Port of HTTP.") \
 	X("ports.https", RESTART, IN(httpd), "Port of HTTPS, by convention 8501.") \

@@ -11,7 +11,7 @@
 /* clang-format off */
 
 #define GATEWAY_SUMMARY(F) \
-	F(INT, _, associated_service_count, "AssociatedServiceCount", 0, JSON_OMITEMPTY)
+	F(STRS, _, addresses, "Addresses", 0, JSON_OMITEMPTY)
 
 /* An element of the answer to /v1/internal/ui/services. */
 #define SERVICE_SUMMARY(F) \

@@ -247,9 +247,9 @@
 
 #define FEDERATION_STATE(F) \
 	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
-	F(LIST, check_service_node, mesh_gateways, "MeshGateways", 0, 0) \
-	F(U64, _, primary_modify_index, "PrimaryModifyIndex", 0, 0) \
+	F(LIST, check_service_node, mesh_gateways, "MeshGateways", 0, JSON_OMITEMPTY) \
 	F(TIME, _, updated_at, "UpdatedAt", 0, 0) \
+	F(U64, _, primary_modify_index, "PrimaryModifyIndex", 0, 0) \
 	F(INC, raft_index, indexes, "", 0, 0)
 
 #define FEDERATION_STATE_REQUEST(F) \

@@ -37,6 +37,7 @@ enum gen_kind {
 	GEN_SERVICES_TABLE,
 	GEN_CHECKS_TABLE,
 	GEN_SESSIONS_TABLE,
+	GEN_FEDERATION,
 	GEN_INTENTIONS,
 	GEN_COORDINATES_TABLE,
 	GEN_CA,		   /* the roots and the configuration of Connect's CA */

@@ -21,6 +21,7 @@
 #include "common/data/ca_types.h"
 #include "common/data/change_types.h"
 #include "common/data/entry_types.h"
+#include "common/data/gateway_types.h"
 #include "common/data/history_types.h"
 #include "common/data/intention_types.h"
 #include "common/data/local_types.h"
@@ -44,6 +45,8 @@
 	X(Catalog, ServiceNodes,     catalogd, service_specific_request, indexed_service_nodes,       READ,   FILTERED,      FROM(httpd) | DNS | PEER) \
 	X(Catalog, NodeServices,     catalogd, node_specific_request,    indexed_node_services,       READ,   FILTERED,      FROM(httpd) | DNS | PEER) \
 	X(Catalog, NodeServiceList,  catalogd, node_specific_request,    indexed_node_service_list,   READ,   FILTERED,      ASK | PEER) \
+	X(Catalog, ServiceList,      catalogd, dc_specific_request,      indexed_service_list,        READ,   FILTERED,      PEER) \
+	X(Catalog, GatewayServices,  catalogd, service_specific_request, indexed_gateway_services,    READ,   GATEWAY_READ,  FROM(httpd) | PEER) \
 	X(Health,  ChecksInState,    catalogd, checks_in_state_request,  indexed_health_checks,       READ,   FILTERED,      ASK | PEER) \
 	X(Health,  NodeChecks,       catalogd, node_specific_request,    indexed_health_checks,       READ,   FILTERED,      ASK | PEER) \
 	X(Health,  ServiceChecks,    catalogd, service_specific_request, indexed_health_checks,       READ,   FILTERED,      ASK | PEER) \
@@ -80,6 +83,7 @@
 	X(Internal, NodeInfo,        catalogd, node_specific_request,    indexed_node_dump,           READ,   FILTERED,      FROM(httpd) | PEER) \
 	X(Internal, NodeDump,        catalogd, dc_specific_request,      indexed_node_dump,           READ,   FILTERED,      FROM(httpd) | PEER) \
 	X(Internal, ServiceDump,     catalogd, service_summary_request,  service_summaries,           READ,   FILTERED,      FROM(httpd) | PEER) \
+	X(Internal, GatewayServiceDump, catalogd, service_specific_request, indexed_service_dump,     READ,   GATEWAY_READ,  FROM(httpd) | PEER) \
 	X(Internal, TokenRights,     catalogd, acl_rights_request,       acl_rights,                  READ,   ACL_READ,      FROM(httpd) | PEER) \
 	X(Internal, EventFire,       catalogd, event_fire_request,       event_fire_response,         READ,   EVENT_WRITE,   FROM(httpd) | PEER) \
 	X(Operator, RaftGetConfiguration, catalogd, dc_specific_request, raft_configuration_response, READ,   OPERATOR_READ, FROM(httpd) | PEER) \
@@ -99,7 +103,9 @@
 	X(Coordinate, ListNodes,      catalogd, dc_specific_request,        indexed_coordinates,         READ,   FILTERED,      FROM(httpd) | PEER) \
 	X(Coordinate, Node,           catalogd, node_specific_request,      indexed_coordinates,         READ,   COORD_READ,    FROM(httpd) | PEER) \
 	X(FederationState, Apply,     catalogd, federation_state_request,   boolean,                     WRITE,  OPERATOR_WRITE, PEER) \
-	X(FederationState, List,      catalogd, dc_specific_request,        indexed_federation_states,   READ,   OPERATOR_READ, PEER) \
+	X(FederationState, Get,       catalogd, federation_state_query,     federation_state_response,   READ,   OPERATOR_READ, FROM(httpd) | PEER) \
+	X(FederationState, ListMeshGateways, catalogd, dc_specific_request, indexed_mesh_gateways,       READ,   FILTERED,      FROM(httpd) | PEER) \
+	X(FederationState, List,      catalogd, dc_specific_request,        indexed_federation_states,   READ,   OPERATOR_READ, FROM(httpd) | PEER) \
 	X(PreparedQuery, Apply,         catalogd, prepared_query_request,                text,                            WRITE,  QUERY_WRITE,   FROM(httpd) | PEER) \
 	X(PreparedQuery, Get,           catalogd, prepared_query_specific_request,       indexed_prepared_queries,        READ,   QUERY_READ,    FROM(httpd) | PEER) \
 	X(PreparedQuery, List,          catalogd, dc_specific_request,                   indexed_prepared_queries,        READ,   FILTERED,      FROM(httpd) | PEER) \

@@ -9,7 +9,7 @@ scope_of(enum method method, const void *request, struct slice *name)
 
 	if (method == METHOD_Health_ServiceNodes) {
 		*name = service->service_name;
-		return (true);
+		return (!service->connect && !service->ingress);
 	}
 	if (method != METHOD_KVS_Get)
 		return (false);

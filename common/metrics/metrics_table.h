@@ -84,6 +84,12 @@ enum metric_kind {
 	X(health_query_tag,   COUNTER, "health.service.query-tag", "service tag") \
 	X(health_query_tags,  COUNTER, "health.service.query-tags", "service tag") \
 	X(health_not_found,   COUNTER, "health.service.not-found", "service")  \
+	X(catalog_connect_query, COUNTER, "catalog.connect.query", "service") \
+	X(catalog_connect_not_found, COUNTER, "catalog.connect.not-found", "service") \
+	X(health_connect_query, COUNTER, "health.connect.query", "service") \
+	X(health_connect_not_found, COUNTER, "health.connect.not-found", "service") \
+	X(health_ingress_query, COUNTER, "health.ingress.query", "service") \
+	X(health_ingress_not_found, COUNTER, "health.ingress.not-found", "service") \
 	/* the state machine */                                                \
 	X(fsm_register,       SAMPLE,  "fsm.register",           "")           \
 	X(fsm_deregister,     SAMPLE,  "fsm.deregister",         "")           \

@@ -69,6 +69,7 @@ void
 local_service_changed(struct local *l, struct local_service *s)
 {
 	l->service_changes++;
+	l->has_stale_exposures = true;
 	local_changed(l, &s->mark);
 }
 

@@ -79,7 +79,8 @@ struct local_check {
 	/* healthd alone was restarted, and the check has not run since, so the
 	 * catalog's status is the latest. */
 	bool is_unproven;
-	bool was_lost; /* the last run's helper died */
+	bool was_lost;	       /* the last run's helper died */
+	uint16_t exposed_port; /* of its proxy (expose.h), or 0 */
 	struct mark mark;
 };
 
@@ -90,6 +91,7 @@ struct local_config {
 	/* Delay before new output is pushed, if the status is the same. */
 	struct duration update_interval;
 	int64_t sidecar_port_min, sidecar_port_max; /* below 1: none */
+	int64_t expose_port_min, expose_port_max;
 	bool has_remote_scripts;
 	bool has_local_scripts;
 	bool discards_output;
@@ -124,6 +126,7 @@ struct local {
 	uint64_t runs;
 	uint64_t random; /* state of the generator */
 	bool has_stale_aliases;
+	bool has_stale_exposures;
 };
 
 void local_init(struct local *, const struct local_config *, uint64_t seed);
@@ -218,7 +221,8 @@ void local_maintenance(struct local *, const struct local_service *,
 /* Call this if healthd alone was restarted: checks take over their status from
  * the catalog until they have run. */
 void local_resume(struct local *);
-/* Update alias checks. Call it after all other events of a turn. */
+/* Update alias checks and exposed ones. Call it after all other events of a
+ * turn. */
 void local_settle(struct local *, struct instant now);
 
 /* --- Time and runs (local_run.c). --- */

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "alias.h"
+#include "expose.h"
 #include "local.h"
 #include "common/data/log.h"
 #include "common/base/xmalloc.h"
@@ -226,9 +227,12 @@ local_check_insert(struct local *l, struct local_check *c, bool keeps_schedule,
 	if (old != NULL && old->source != SOURCE_FILE &&
 	    c->source == SOURCE_FILE)
 		local_effect(l, EFFECT_DROP_CHECK, old->row.id, 0);
-	if (old != NULL)
+	if (old != NULL) {
+		c->exposed_port = old->exposed_port;
 		local_check_forget(l, old);
+	}
 	table_insert(&l->checks, &c->row);
+	l->has_stale_exposures = true;
 	if (!keeps) {
 		intervals_warn(c);
 		check_schedule(l, c, now);
@@ -445,4 +449,5 @@ local_settle(struct local *l, struct instant now)
 	for (int i = 0; i < SETTLE_ROUNDS_MAX && l->has_stale_aliases; i++)
 		aliases_refresh(l, now);
 	l->has_stale_aliases = false;
+	expose_refresh(l);
 }

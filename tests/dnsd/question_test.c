@@ -39,7 +39,7 @@ static const struct expectation expectations[] = {
 	{ "node.service.node.consul", DNS_A, QUESTION_NODE, "node.service", "", "dc1" },
 	{ "a.b.query.consul", DNS_A, QUESTION_QUERY, "a.b", "", "dc1" },
 	{ "web.connect.consul", DNS_A, QUESTION_CONNECT, "web", "", "dc1" },
-	{ "web.ingress.consul", DNS_A, QUESTION_CONNECT, "web", "", "dc1" },
+	{ "v1.web.ingress.consul", DNS_A, QUESTION_INGRESS, "web", "", "dc1" },
 	{ "web.service.a.b.consul", DNS_A, QUESTION_INVALID, "", "", "" },
 	{ "service.consul", DNS_A, QUESTION_PARENT, "", "", "dc1" },
 	{ "consul", DNS_A, QUESTION_PARENT, "", "", "dc1" },

@@ -1,0 +1,97 @@
+/* The instances of a service in the mesh; see mesh.h. */
+#include "catalogd/acl/judge.h"
+#include "catalogd/catalogd.h"
+#include "catalogd/core/index.h"
+#include "catalogd/core/service.h"
+#include "mesh.h"
+
+/* --- Reading. --- */
+
+static void
+instances_add(struct view *v, enum order order, struct slice name,
+    struct mesh_instances *to)
+{
+	struct slice prefix = KEY(v->arena, name), last = SLICE("");
+	struct row *row;
+
+	STATE_EACH(v->state, order, prefix, row) {
+		const struct service_row *service = SERVICE_OF(row);
+
+		to->items = view_grow(v, to->items, to->count, &to->room,
+		    sizeof(struct service_row *));
+		to->items[to->count++] = service;
+		if (!slice_equal(service->name, last))
+			view_raise(v, index_of_service(
+					  v->state, service->name, true, true));
+		last = service->name;
+	}
+}
+
+struct mesh_instances
+mesh_find(struct view *v, const struct service_specific_request *q)
+{
+	struct slice name = q->service_name;
+	struct mesh_instances found = { 0 };
+
+	view_watches(v, WATCH_MESH, KEY(v->arena, name));
+	view_shows(v, GEN_SERVICES_TABLE, SLICE(""));
+	view_shows(v, GEN_NODES_TABLE, SLICE(""));
+	view_shows(v, GEN_CHECKS_TABLE, SLICE(""));
+	/* A prepared query has no call here; only its rows are judged. */
+	if (v->call != NULL &&
+	    !judge_allows(v->call, RESOURCE_SERVICE, name, ACCESS_READ))
+		return (found);
+	if (q->connect)
+		instances_add(v, ORDER_SERVICES_IN_MESH, name, &found);
+	view_raise(v, index_of(v->state, INDEX_EXTINCTION));
+	return (found);
+}
+
+/* --- Waking. --- */
+
+static void
+notify_instance(struct catalogd *c, const struct row *row)
+{
+	struct slice key = service_mesh_key(row);
+
+	if (key.size > 0)
+		watch_fire(c, thing_of(WATCH_MESH, key), SLICE(""));
+}
+
+/* An empty id stands for all instances on the node. */
+static void
+notify_instances(struct catalogd *c, struct slice node, struct slice id)
+{
+	struct slice prefix;
+	struct row *row;
+
+	if (btree_count(&c->state->orders[ORDER_SERVICES_IN_MESH]) == 0)
+		return;
+	prefix =
+	    id.size > 0 ? KEY(&c->scratch, node, id) : KEY(&c->scratch, node);
+	STATE_EACH(c->state, ORDER_SERVICES, prefix, row)
+		notify_instance(c, row);
+}
+
+static void
+notify_row(struct catalogd *c, const struct row *row)
+{
+	if (row == NULL)
+		return;
+	if (row->table == TABLE_SERVICES)
+		notify_instance(c, row);
+	else if (row->table == TABLE_NODES)
+		notify_instances(c, NODE_OF(row)->node, SLICE(""));
+	else if (row->table == TABLE_CHECKS)
+		notify_instances(
+		    c, CHECK_OF(row)->node, CHECK_OF(row)->service_id);
+}
+
+void
+mesh_notify(struct catalogd *c)
+{
+	for (size_t i = 0; i < c->state->change_count; i++) {
+		notify_row(c, c->state->changes[i].old);
+		notify_row(c, c->state->changes[i].new);
+	}
+}

@@ -1,0 +1,130 @@
+/* Checks that go through a proxy; see expose.h. */
+#include "common/data/log.h"
+#include "expose.h"
+#include "probe_text.h"
+
+static bool
+exposes(const struct local_service *s)
+{
+	return (!s->mark.is_deleted && s->service.proxy.expose.checks &&
+		s->service.proxy.destination_service_id.size > 0);
+}
+
+/* Returns the proxy that exposes this check, or NULL. */
+static const struct node_service *
+proxy_of(const struct local *l, const struct local_check *c)
+{
+	if (c->mark.is_deleted ||
+	    (c->kind != CHECK_HTTP && c->kind != CHECK_GRPC))
+		return (NULL);
+	for (size_t i = 0; i < l->services.count; i++) {
+		const struct local_service *s = (void *)l->services.rows[i];
+
+		if (exposes(s) &&
+		    slice_equal(s->service.proxy.destination_service_id,
+			c->check.service_id))
+			return (&s->service);
+	}
+	return (NULL);
+}
+
+static bool
+port_is_taken(const struct local *l, int64_t port)
+{
+	for (size_t i = 0; i < l->checks.count; i++)
+		if (((struct local_check *)l->checks.rows[i])->exposed_port ==
+		    port)
+			return (true);
+	return (false);
+}
+
+/* *next is the lowest port that may be free. */
+static void
+port_give(const struct local *l, struct local_check *c, int64_t *next)
+{
+	while (*next > 0 && port_is_taken(l, *next))
+		++*next;
+	if (*next > 0 && *next <= l->config.expose_port_max &&
+	    *next <= UINT16_MAX)
+		c->exposed_port = (uint16_t)*next;
+	else
+		log_warn("agent", "error exposing check",
+		    "check=%.*s error=\"no port is left between "
+		    "ports.expose_min_port and expose_max_port\"",
+		    SLICE_ARGS(c->row.id));
+}
+
+static void
+ports_give(struct local *l, struct slice service_id, int64_t *next)
+{
+	for (size_t i = 0; i < l->checks.count; i++) {
+		struct local_check *c = (void *)l->checks.rows[i];
+
+		if (c->exposed_port == 0 &&
+		    slice_equal(c->check.service_id, service_id) &&
+		    proxy_of(l, c) != NULL)
+			port_give(l, c, next);
+	}
+}
+
+void
+expose_refresh(struct local *l)
+{
+	int64_t next = l->config.expose_port_min;
+
+	if (!l->has_stale_exposures)
+		return;
+	l->has_stale_exposures = false;
+	for (size_t i = 0; i < l->checks.count; i++) {
+		struct local_check *c = (void *)l->checks.rows[i];
+
+		if (c->exposed_port != 0 && proxy_of(l, c) == NULL)
+			c->exposed_port = 0;
+	}
+	for (size_t i = 0; i < l->services.count; i++) {
+		const struct local_service *s = (void *)l->services.rows[i];
+
+		if (exposes(s))
+			ports_give(
+			    l, s->service.proxy.destination_service_id, &next);
+	}
+}
+
+/* Returns the host and port in the target of a check. That of gRPC is
+ * "host:port/service". */
+static struct slice
+authority_of(const struct local_check *c)
+{
+	size_t slash = slice_find(c->type.grpc, '/', 0);
+
+	if (c->kind == CHECK_HTTP)
+		return (probe_url_authority(c->type.http));
+	return (
+	    slash == SIZE_MAX ? c->type.grpc : slice_head(c->type.grpc, slash));
+}
+
+struct check_type
+expose_route(
+    const struct local *l, const struct local_check *c, struct buf *text)
+{
+	struct check_type type = c->type;
+	struct slice *target = c->kind == CHECK_HTTP ? &type.http : &type.grpc;
+	const struct node_service *proxy;
+	struct slice old, host;
+	size_t at;
+
+	if (c->exposed_port == 0 || (proxy = proxy_of(l, c)) == NULL)
+		return (type);
+	old = authority_of(c);
+	if (old.size == 0) /* the prober says what is wrong */
+		return (type);
+	at = (size_t)(old.data - target->data);
+	host = proxy->address.size > 0 ? proxy->address : SLICE("127.0.0.1");
+	buf_put_slice(text, slice_head(*target, at));
+	buf_printf(text,
+	    slice_find(host, ':', 0) == SIZE_MAX ? "%.*s:%d" : "[%.*s]:%d",
+	    SLICE_ARGS(host), c->exposed_port);
+	buf_put_slice(text, slice_tail(*target, at + old.size));
+	*target = buf_slice(text);
+	return (type);
+}

@@ -1,0 +1,20 @@
+/*
+ * Exposed checks. If a proxy has Expose.Checks, the HTTP and gRPC checks of its
+ * destination go to the proxy instead, each to a port of its own.
+ *
+ * Source  docs/consul/connect.md 9.2
+ * Tests   tests/compat/gateways.py
+ */
+#ifndef HEALTHD_EXPOSE_H
+#define HEALTHD_EXPOSE_H
+
+#include "local.h"
+
+/* Give a port to each exposed check that has none, and take back the others. A
+ * check for which none is left keeps going to its service. */
+void expose_refresh(struct local *);
+/* Returns the check as it is to be run. A new target is lent by `text`. */
+struct check_type expose_route(
+    const struct local *, const struct local_check *, struct buf *text);
+
+#endif
