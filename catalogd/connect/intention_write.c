@@ -11,6 +11,7 @@
 #include "catalogd/on_writes.h"
 #include "common/config/config_errors.h"
 #include "common/data/blake2b.h"
+#include "common/data/entry.h"
 
 /* --- Rights. --- */
 
@@ -56,31 +57,10 @@ wildcards_check(
 		    side);
 }
 
-static void
-meta_check(struct config_errors *errors, const struct pair_list *meta)
-{
-	if (meta->count > META_PAIRS_MAX)
-		config_errors_add(errors,
-		    "Meta exceeds maximum element count %d", META_PAIRS_MAX);
-	for (size_t i = 0; i < meta->count; i++) {
-		struct buf key = { 0 };
-
-		buf_put_quoted(&key, meta->items[i].key);
-		if (meta->items[i].key.size > META_KEY_BYTES_MAX)
-			config_errors_add(errors,
-			    "Meta key %s exceeds maximum length %d",
-			    buf_text(&key), META_KEY_BYTES_MAX);
-		if (meta->items[i].value.size > META_VALUE_BYTES_MAX)
-			config_errors_add(errors,
-			    "Meta value for key %s exceeds maximum length %d",
-			    buf_text(&key), META_VALUE_BYTES_MAX);
-		buf_deinit(&key);
-	}
-}
-
 static enum err
-validate(const struct intention *it, struct buf *why)
+validate(const struct intention *it, struct arena *arena, struct buf *why)
 {
+	struct slice_list of_meta = entry_meta_mistakes(&it->meta, arena);
 	struct config_errors errors = { 0 };
 	enum err err;
 
@@ -95,7 +75,9 @@ validate(const struct intention *it, struct buf *why)
 		config_errors_add(&errors,
 		    "Description exceeds maximum length %d",
 		    META_VALUE_BYTES_MAX);
-	meta_check(&errors, &it->meta);
+	for (size_t i = 0; i < of_meta.count; i++)
+		config_errors_add(
+		    &errors, "%.*s", SLICE_ARGS(of_meta.items[i]));
 	if (!intention_allows(it) && !slice_is(it->action, "deny"))
 		config_errors_add(
 		    &errors, "Action must be set to 'allow' or 'deny'");
@@ -186,7 +168,7 @@ prepare(const struct state *s, struct slice op, struct intention *it,
 	if (slice_is(op, "delete"))
 		return (ERR_OK);
 	complete(it, arena);
-	return (validate(it, why));
+	return (validate(it, arena, why));
 }
 
 void

@@ -26,6 +26,8 @@ int64_t entry_hundredths(double weight);
 /* Check a normalized entry. */
 MUST_CHECK enum err entry_check(
     const struct config_entry *, struct arena *, struct buf *why);
+/* Returns all mistakes in the Meta of an entry or of an intention. */
+struct slice_list entry_meta_mistakes(const struct pair_list *, struct arena *);
 /* Returns the services to which a router, splitter, resolver or ingress gateway
  * sends traffic by name, sorted and each once. */
 struct slice_list entry_related(const struct config_entry *, struct arena *);

@@ -12,12 +12,9 @@
 #include "entry.h"
 #include "entry_words.h"
 
-#define ENTRY_KIB_MAX	 512 /* encoded; servers check entries in their loop */
-#define META_COUNT_MAX	 64
-#define META_NAME_MAX	 128
-#define META_CONTENT_MAX 512
-#define LABEL_MAX	 63 /* bytes of a DNS label, as which a subset is used */
-#define HOST_MAX	 255
+#define ENTRY_KIB_MAX 512 /* encoded; servers check entries in their loop */
+#define LABEL_MAX     63  /* bytes of a DNS label, as which a subset is used */
+#define HOST_MAX      255
 
 struct checker {
 	const struct config_entry *entry;
@@ -478,29 +475,29 @@ size_check(const struct config_entry *e, struct buf *why)
 	return (ERR_INVALID);
 }
 
-/* Unlike the other checks, this one reports all mistakes. */
-static enum err
-meta_check(struct checker *c, const struct pair_list *meta, struct buf *why)
+struct slice_list
+entry_meta_mistakes(const struct pair_list *meta, struct arena *arena)
 {
-	struct slice *all = keys_new(c, 2 * meta->count + 1);
+	struct slice *all =
+	    arena_array(arena, 2 * meta->count + 1, sizeof(*all));
 	size_t count = 0;
 
-	if (meta->count > META_COUNT_MAX)
-		all[count++] = arena_printf(c->arena,
-		    "Meta exceeds maximum element count %d", META_COUNT_MAX);
+	if (meta->count > META_PAIRS_MAX)
+		all[count++] = arena_printf(arena,
+		    "Meta exceeds maximum element count %d", META_PAIRS_MAX);
 	for (size_t i = 0; i < meta->count; i++) {
 		const struct pair *p = &meta->items[i];
 
-		if (p->key.size > META_NAME_MAX)
-			all[count++] = arena_printf(c->arena,
+		if (p->key.size > META_KEY_BYTES_MAX)
+			all[count++] = arena_printf(arena,
 			    "Meta key %s exceeds maximum length %d",
-			    QUOTED(c, p->key), META_NAME_MAX);
-		if (p->value.size > META_CONTENT_MAX)
-			all[count++] = arena_printf(c->arena,
+			    entry_quote(arena, p->key), META_KEY_BYTES_MAX);
+		if (p->value.size > META_VALUE_BYTES_MAX)
+			all[count++] = arena_printf(arena,
 			    "Meta value for key %s exceeds maximum length %d",
-			    QUOTED(c, p->key), META_CONTENT_MAX);
+			    entry_quote(arena, p->key), META_VALUE_BYTES_MAX);
 	}
-	return (entry_refuse(all, count, why));
+	return ((struct slice_list){ all, count });
 }
 
 enum err
@@ -515,11 +512,12 @@ entry_check(const struct config_entry *e, struct arena *arena, struct buf *why)
 		[ENTRY_TERMINATING] = terminating_check,
 	};
 	struct checker c = { .entry = e, .arena = arena };
+	struct slice_list of_meta = entry_meta_mistakes(&e->meta, arena);
 	enum entry_kind kind = entry_kind_of(e->kind);
 
 	assert(kind < ENTRY_KIND_COUNT);
 	if (size_check(e, why) != ERR_OK ||
-	    meta_check(&c, &e->meta, why) != ERR_OK)
+	    entry_refuse(of_meta.items, of_meta.count, why) != ERR_OK)
 		return (ERR_INVALID);
 	REQUIRE(&c, given(e->name), "%s is required",
 	    kind == ENTRY_SERVICE_DEFAULTS ? "serviceName" : "Name");

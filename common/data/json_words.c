@@ -49,7 +49,7 @@ is_opaque(const struct type *type)
 		"CheckDefinition", "HealthCheckDefinition", "ServiceConnect",
 		"ConnectProxyConfig", "Upstream", "ExposePath",
 		"DeregisterRequest", "Session", "ACLToken", "ACLPolicy",
-		"ACLRole", "ACLAuthMethod" };
+		"ACLRole", "ACLAuthMethod", "Intention" };
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
 		if (strcmp(type->name, names[i]) == 0)
@@ -112,6 +112,8 @@ static const struct go_name {
 	{ "DeregisterRequest",	   "CheckID",	    "types.CheckID" },
 	{ "Session",		   "Checks",	    "[]types.CheckID" },
 	{ "Session",		   "Behavior",	    "structs.SessionBehavior" },
+	{ "Intention",		   "Action",	    "structs.IntentionAction" },
+	{ "Intention",		   "SourceType",    "structs.IntentionSourceType" },
 	{ "RegisterRequest",	   "ID",	    "types.NodeID" },
 	{ "RegisterRequest",	   "Checks",	    "structs.HealthChecks" },
 	{ "ServiceDefinition",	   "Kind",	    "structs.ServiceKind" },

@@ -39,7 +39,7 @@ static const struct flag flags[] = {
 	    "Follow this key; may be repeated.", NULL, false },
 	{ "kind", FLAG_LIST, AT(kinds), "kind",
 	    "Follow this kind of thing: kv, service, check, node, session, "
-	    "query or event; may be repeated.", NULL, false },
+	    "query, event, config or intention; may be repeated.", NULL, false },
 	{ "node", FLAG_LIST, AT(nodes), "name",
 	    "Follow this node and what is on it; may be repeated.", NULL,
 	    false },

@@ -303,6 +303,9 @@ def writes_need_what_they_replace():
                {"Check": {"Verb": "set", "Check": {**check, "CheckID": "new", "ServiceID": "db1"}}},
                {"Session": {"Verb": "delete", "Session": {"ID": session}}}):
         assert b"Permission denied" in rpc("Txn.Apply", Token=token.secret, Ops=[op]), str(op)
+    op = {"Intention": {"Op": "delete", "Intention": {"ID": NODE_ID}}}
+    for method in ("Txn.Apply", "Txn.Read"):
+        assert b"not supported" in rpc(method, Token=token.secret, Ops=[op]), method
 
 
 def events_keep_their_name():

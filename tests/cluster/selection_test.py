@@ -163,6 +163,18 @@ def only_the_readable_is_told():
     named.tells("set kv r/1")
 
 
+def intentions_are_told_to_their_ends():
+    secret, _ = token("caller", 'service "caller" { policy = "read" }')
+    stream = Stream("kind=intention", secret).tells("ready")
+    for source in ("stranger", "caller"):
+        path = "connect/intentions/" + ok("POST", "connect/intentions", {
+            "SourceName": source, "DestinationName": "callee", "Action": "allow"})["ID"]
+    assert stream.tells("set intention").told[0]["New"] == ok("GET", path)
+    Stream("kind=intention", secret).tells("set intention", "ready")
+    ok("DELETE", path)
+    stream.tells("delete intention")
+
+
 def other_rights_reset():
     put_all(["t/1", "t/2"])
     secret, policy = token("changing", 'key "t/1" { policy = "read" }')
@@ -229,7 +241,8 @@ with Tap() as TAP:
         wait_for("ACLs", lambda: SERVER.get("/v1/acl/policies?token=" + MASTER), 60)
         for test in (selectors_add_up, things_look_as_at_their_endpoints, node_checks_count_for_services,
                      filters_keep_a_view, mistakes_are_named, events_have_an_index, snapshots_keep_events_and_health,
-                     only_the_readable_is_told, other_rights_reset, long_writes_end_once,
+                     only_the_readable_is_told, intentions_are_told_to_their_ends,
+                     other_rights_reset, long_writes_end_once,
                      large_states_show_one_moment, quiet_streams_outlast_the_log):
             TAP.test(test.__name__.replace("_", " "), test)
         if TAP.bad:

@@ -36,7 +36,8 @@ FULL = intention("web", "db", Description="<é>", DefaultAddr="h", DefaultPort=5
                  Meta={"z": "1", "a": "2"}, CreatedAt="then", updatedat="", Hash="?", CreateIndex=3)
 GOOD = [FULL, intention("*", "db", "deny"), intention("Web", "*", "deny"), intention("*", "*"),
         intention("blue/*", "db"), intention("*/*", "*/*", "deny"), intention("db", "blue/web")]
-BAD = [b"", b"null", b"{}", b"{", intention(Foo=1), intention(ID=NOBODY), intention("WEB", "db"),
+BAD = [b"", b"null", b"{}", b"{", intention(action=1), intention(SourceType=1),
+       intention(Foo=1), intention(ID=NOBODY), intention("WEB", "db"),
        intention(action="ALLOW"), intention(SourceType="x"), intention("a*/*b", "**/c*"),
        intention("*/a", "*/"), intention(Description="x" * 513), intention(DefaultPort="1"),
        intention(Meta={'"' * 129: "v" * 513}), intention(Meta={str(n): "" for n in range(65)})]
