@@ -310,12 +310,13 @@ waiter_ready(const struct entry *e, bool is_error)
 {
 	struct cache_waiter *w;
 
-	TAILQ_FOREACH(w, &e->waiters, link)
+	TAILQ_FOREACH(w, &e->waiters, link) {
 		/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): was unlinked */
-		if (is_error ||
-		    (w->claim_id == 0 &&
-			(w->min_index == 0 || e->index > w->min_index)))
+		if (w->claim_id != 0 && e->reply != NULL)
+			continue; /* it may not see the reply yet */
+		if (is_error || w->min_index == 0 || e->index > w->min_index)
 			break;
+	}
 	return (w);
 }
 

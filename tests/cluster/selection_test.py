@@ -170,7 +170,7 @@ def intentions_are_told_to_their_ends():
         path = "connect/intentions/" + ok("POST", "connect/intentions", {
             "SourceName": source, "DestinationName": "callee", "Action": "allow"})["ID"]
     assert stream.tells("set intention").told[0]["New"] == ok("GET", path)
-    Stream("kind=intention", secret).tells("set intention", "ready")
+    Stream("initial&kind=intention", secret).tells("set intention", "ready")
     ok("DELETE", path)
     stream.tells("delete intention")
 
