@@ -64,7 +64,7 @@ function edit(old = {}) {
 	});
 }
 
-/* Ask the servers. The answer stays above the list until the next question. */
+/* Ask the servers. The answer stays above the list until an intention changes. */
 function check(result) {
 	action({
 		title: t("Check a connection", "检查连接"),
@@ -94,7 +94,10 @@ export default function (view) {
 
 	meshShow(view, {
 		kind: "intention",
-		load: () => get(PATH, view.signal),
+		load: () => {
+			patch(result);
+			return get(PATH, view.signal);
+		},
 		actions: [button(t("Check a connection", "检查连接"), () => check(result)),
 			button(t("New intention", "新建意图"), () => edit(), "primary")],
 		columns: [

@@ -30,6 +30,7 @@ def intentions(page):
     page.fill("Action", "deny")
     page.click("Save")
     page.see("deny", within="main tbody")
+    page.gone("allowed")
     page.width(360)
     page.accessible()
     page.click("m-db")
