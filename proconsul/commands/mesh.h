@@ -39,7 +39,7 @@ struct mesh_options {
 	}
 #define MESH_FLAGS(...)                                                        \
 	(const struct flag[]){ CLIENT_FLAGS(mesh_options),                     \
-	    SERVER_FLAGS(mesh_options), __VA_OPT__(__VA_ARGS__,) FLAGS_END }
+	    SERVER_FLAGS(mesh_options), ##__VA_ARGS__, FLAGS_END }
 /* clang-format on */
 
 /* These return NULL or false on failure, and set run->why. */
