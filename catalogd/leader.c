@@ -6,6 +6,7 @@
 #include <stdlib.h>
 
 #include "catalogd.h"
+#include "catalogd/connect/ca.h"
 #include "common/data/log.h"
 #include "common/metrics/metrics.h"
 #include "catalogd/core/session.h"
@@ -134,6 +135,7 @@ leader_gained(struct catalogd *c)
 	leader_acls_reset(c);
 	leader_bootstrap_entries(c);
 	autopilot_start(c);
+	ca_reset(c);
 	sessions_start(c);
 	tombstones_start(c);
 	ev_timer_again(c->daemon->loop, &c->leader.reconcile);
@@ -148,6 +150,7 @@ leader_lost(struct catalogd *c)
 	ev_timer_stop(c->daemon->loop, &c->leader.reconcile);
 	leader_acls_reset(c);
 	autopilot_stop(c);
+	ca_reset(c);
 	sessions_stop(c);
 	tombstones_stop(c);
 }
@@ -205,6 +208,7 @@ leader_restored(struct catalogd *c)
 		return;
 	sessions_stop(c);
 	sessions_start(c);
+	ca_reset(c);
 	tombstones_hint(c, c->applied);
 	leader_acls_reset(c);
 }

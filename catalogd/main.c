@@ -10,6 +10,7 @@
 
 #include "catalogd/acl/judge.h"
 #include "catalogd.h"
+#include "catalogd/connect/ca.h"
 #include "common/data/log.h"
 #include "common/base/xmalloc.h"
 #include "guard.h"
@@ -124,6 +125,11 @@ static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_Operator_AutopilotSetConfiguration] = on_autopilot_set,
 	[METHOD_Operator_ServerHealth] = on_server_health,
 	[METHOD_Internal_KeyringOperation] = on_keyring,
+	[METHOD_ConnectCA_Roots] = on_ca_roots,
+	[METHOD_ConnectCA_ConfigurationGet] = on_ca_config_get,
+	[METHOD_ConnectCA_ConfigurationSet] = on_ca_config_set,
+	[METHOD_ConnectCA_Sign] = on_ca_sign,
+	[METHOD_ConnectCA_SignIntermediate] = on_ca_sign,
 	[METHOD_Coordinate_Update] = on_coordinate_update,
 	[METHOD_Coordinate_ListDatacenters] = on_coordinate_datacenters,
 	[METHOD_Internal_EventFire] = on_event_fire,
@@ -200,6 +206,7 @@ catalogd_open(struct daemon *d)
 	forward_init(c, handlers);
 	leader_init(c);
 	logins_open(c);
+	ca_open(c);
 	lock_delays_init(&c->lock_delays);
 	TAILQ_INIT(&c->lock_waits);
 	autopilot_init(c);

@@ -8,6 +8,7 @@
 
 #include "catalogd/acl/hide.h"
 #include "catalogd.h"
+#include "catalogd/connect/ca.h"
 #include "handlers.h"
 #include "measure.h"
 #include "filtered.h"
@@ -51,6 +52,7 @@ struct read_row {
 	X(ConfigEntry, Get,         view_entries,             config_entry_query,       indexed_config_entries)      \
 	X(ConfigEntry, List,        view_entries,             config_entry_query,       indexed_config_entries)      \
 	X(ConfigEntry, ListAll,     view_all_entries,         dc_specific_request,      indexed_config_entries)      \
+	X(ConnectCA, Roots,         view_ca_roots,            dc_specific_request,      indexed_ca_roots)            \
 	X(Session, Get,             view_session,             session_specific_request, indexed_sessions)            \
 	X(Session, List,            view_sessions,            session_specific_request, indexed_sessions)            \
 	X(Session, NodeSessions,    view_node_sessions,       node_specific_request,    indexed_sessions)            \

@@ -92,6 +92,9 @@ route_fn api_intention_match;
 route_fn api_intention_check;
 route_fn api_connect_authorize;
 
+route_fn api_ca_roots;
+route_fn api_ca_configuration;
+
 route_fn api_query;
 route_fn api_query_id;
 
@@ -128,7 +131,6 @@ route_fn api_coordinate_update;
 
 /* Endpoints of features that are off answer as Consul does then; those that we
  * do not implement yet answer 501 with their name. */
-route_fn api_connect_configuration;
 route_fn api_connect_leaf;
 route_fn api_connect_roots;
 route_fn api_discovery_chain;

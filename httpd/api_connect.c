@@ -58,20 +58,6 @@ api_connect_leaf(struct request *r)
 		connect_refuse(r);
 }
 
-void
-api_connect_configuration(struct request *r)
-{
-	struct ca_configuration body = { 0 };
-	struct query_options options = { 0 };
-
-	if (r->head->method == HTTP_GET) {
-		if (request_options(r, &options))
-			connect_refuse(r);
-	} else if (request_decode(r, JSON_API, &ca_configuration_type, &body,
-		       "Bad request: Request decode failed: "))
-		connect_refuse(r);
-}
-
 /* Check the syntax of the body, then refuse the request. */
 void
 api_discovery_chain(struct request *r)

@@ -110,6 +110,10 @@ render_error(const struct question *q, struct response *out)
 	}
 	if (is_bootstrap_over(q, text))
 		response_text(out, 403, ACL_DENIED ": %.*s", SLICE_ARGS(text));
+	else if (slice_is(text, CA_STATE_IS_READ_ONLY))
+		response_text(out, 400,
+		    "Bad request: Provider State is read-only. It must be "
+		    "omitted or identical to the current value");
 	else if (status == 500 && is_of_history(q))
 		render_history_error(text, out);
 	else if (status == 500 && q->pieces[0].method == METHOD_Intention_Get)

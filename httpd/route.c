@@ -146,8 +146,8 @@
 	X("/v1/internal/federation-states/mesh-gateways", GET, api_mesh_gateways,   ROUTE_META_ON_ERROR | ROUTE_TAKES_NS, BODY_ANY) \
 	X("/v1/internal/federation-state/", GET, api_federation_state, ROUTE_META_ON_ERROR | ROUTE_TAKES_NS, BODY_ANY) \
 	/* section 16: connect, config entries */                                                 \
-	X("/v1/connect/ca/roots",           GET, api_connect_roots, ROUTE_META_ON_ERROR | ROUTE_TAKES_NS, BODY_ANY) \
-	X("/v1/connect/ca/configuration",   GET_PUT, api_connect_configuration, ROUTE_TAKES_NS, BODY_ANY)  \
+	X("/v1/connect/ca/roots",           GET, api_ca_roots, ROUTE_META_ON_ERROR | ROUTE_TAKES_NS, BODY_ANY) \
+	X("/v1/connect/ca/configuration",   GET_PUT, api_ca_configuration, ROUTE_TAKES_NS, BODY_ANY)  \
 	X("/v1/connect/intentions",         GET_POST, api_intentions,  ROUTE_META_ON_ERROR | ROUTE_TAKES_NS, BODY_ANY)  \
 	X("/v1/connect/intentions/match",   GET, api_intention_match,  ROUTE_TAKES_NS, BODY_ANY)  \
 	X("/v1/connect/intentions/check",   GET, api_intention_check,  ROUTE_TAKES_NS, BODY_ANY)  \

@@ -25,6 +25,7 @@ static const struct alias {
 	{ "deregister_critical_service_after", "DeregisterCriticalServiceAfter" },
 	{ "disable_redirects",		       "DisableRedirects" },
 	{ "docker_container_id",	       "DockerContainerID" },
+	{ "force_without_cross_signing",       "ForceWithoutCrossSigning" },
 	{ "tls_skip_verify",		       "TLSSkipVerify" },
 	{ "service_id",			       "ServiceID" },
 	{ "enable_tag_override",	       "EnableTagOverride" },

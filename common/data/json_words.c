@@ -49,7 +49,7 @@ is_opaque(const struct type *type)
 		"CheckDefinition", "HealthCheckDefinition", "ServiceConnect",
 		"ConnectProxyConfig", "Upstream", "ExposePath",
 		"DeregisterRequest", "Session", "ACLToken", "ACLPolicy",
-		"ACLRole", "ACLAuthMethod", "Intention" };
+		"ACLRole", "ACLAuthMethod", "Intention", "CAConfiguration" };
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
 		if (strcmp(type->name, names[i]) == 0)

@@ -1,0 +1,401 @@
+/*
+ * Decides when the certificate authority changes; see ca.h.
+ *
+ * The upkeep compares the state with what it should be, and mends one thing at
+ * a time. It runs when leadership begins, after each change, and each hour.
+ */
+#include "ca_task.h"
+#include "catalogd/acl/place.h"
+#include "catalogd/core/index.h"
+#include "catalogd/on_writes.h"
+#include "common/base/xmalloc.h"
+#include "common/data/log.h"
+#include "common/data/msgpack.h"
+
+#define UPKEEP_S       3600.0
+#define RETRY_S	       0.25 /* doubles with each failure */
+#define DOUBLINGS_MAX  6
+#define WATCH_WAIT     SECONDS(60)
+#define WATCH_DEADLINE SECONDS(75)
+
+static void
+timer_set(struct catalogd *c, ev_timer *timer, double seconds)
+{
+	ev_timer_stop(c->daemon->loop, timer);
+	ev_timer_set(timer, seconds, 0);
+	ev_timer_start(c->daemon->loop, timer);
+}
+
+static void
+retry(struct catalogd *c, ev_timer *timer, unsigned *failure_count)
+{
+	timer_set(c, timer, RETRY_S * (1U << *failure_count));
+	if (*failure_count < DOUBLINGS_MAX)
+		++*failure_count;
+}
+
+/* --- The upkeep. --- */
+
+/* The first configuration is ca_config with Consul's defaults. */
+static void
+config_create(struct ca_task *t)
+{
+	const struct pair_list *given =
+	    &t->owner->daemon->config->keys.connect.ca_config;
+	const struct pair defaults[] = {
+		{ SLICE("IntermediateCertTTL"), SLICE("\xa5"
+						      "8760h") },
+		{ SLICE("LeafCertTTL"), SLICE("\xa3"
+					      "72h") },
+		{ SLICE("RotationPeriod"), SLICE("\xa5"
+						 "2160h") },
+	}; /* in msgpack */
+	const size_t count = sizeof(defaults) / sizeof(*defaults);
+	struct ca_configuration config = { uuid_new(&t->arena),
+		SLICE(CA_PROVIDER) };
+	const struct ca_request r = { CA_SET_CONFIG, .config = &config };
+	struct pair_list *map = &config.config;
+
+	map->items =
+	    arena_array(&t->arena, count + given->count, sizeof(*defaults));
+	for (; map->count < count; map->count++)
+		map->items[map->count] = defaults[map->count];
+	for (size_t i = 0; i < given->count; i++) {
+		struct pair pair = given->items[i];
+		struct reader value = reader(pair.value);
+		size_t at = 0;
+
+		while (at < count && !slice_equal(pair.key, defaults[at].key))
+			at++;
+		map->items[at < count ? at : map->count++] = pair;
+		if (slice_is(pair.key, "cluster_id"))
+			config.cluster_id = unpack_raw(&value);
+	}
+	ca_task_write(t, &r, ca_task_end);
+}
+
+/* Lives of less than an hour, which SkipValidate allows, need more care. */
+static double
+upkeep_seconds(const struct ca_settings *settings)
+{
+	double seconds = duration_seconds(settings->leaf_ttl);
+
+	return (seconds > UPKEEP_S ? UPKEEP_S : seconds < 1 ? 1 : seconds);
+}
+
+static bool
+intermediate_is_outdated(struct ca_task *t, const struct ca_signer *s)
+{
+	struct ca *ca = t->owner->ca;
+	int64_t half_time = (s->cert.not_before.seconds + CA_DRIFT_S +
+				s->cert.not_after.seconds) /
+			    2;
+
+	if (ca->primary.root == NULL)
+		return (false);
+	if (!slice_equal(s->root.id, ca->primary.root->id) ||
+	    !slice_equal(
+		s->root.signing_key_id, x509_hex(s->cert.key_id, &t->arena)))
+		return (true);
+	/* If our clock is far ahead, even a new one seems old. So no renewal
+	 * directly follows a change. */
+	return (!ca->has_changed && wall_now().seconds >= half_time);
+}
+
+/* Find a key that a rotation has left behind. The one for the other role stays,
+ * in case primary_datacenter was changed by mistake. */
+static bool
+unused_provider_find(
+    struct ca_task *t, const struct ca_signer *s, struct ca_request *r)
+{
+	struct slice other = ca_provider_id(
+	    &s->settings, !place_is_primary(t->owner), &t->arena);
+	struct row *row;
+
+	CA_EACH(t->owner->state, FSM_CA_PROVIDER, row) {
+		struct slice id = CA_OF(row)->object.provider.id;
+
+		if (slice_equal(id, s->provider.id) || slice_equal(id, other))
+			continue;
+		r->op = CA_DELETE_PROVIDER;
+		r->provider_state = arena_alloc(&t->arena, sizeof(s->provider));
+		r->provider_state->id = id;
+		return (true);
+	}
+	return (false);
+}
+
+/* Find roots that were rotated out two lives of a leaf ago. */
+static bool
+old_roots_find(
+    struct ca_task *t, const struct ca_signer *s, struct ca_request *r)
+{
+	int64_t limit = wire_time_of(wall_now()).seconds -
+			2 * (s->settings.leaf_ttl.ns / SECONDS(1).ns);
+	size_t count;
+
+	r->op = CA_SET_ROOTS;
+	r->index = index_of(t->owner->state, INDEX_CA_ROOTS);
+	r->roots.items = ca_roots_copy(t->owner->state, &t->arena, &count);
+	for (size_t i = 0; i < count; i++) {
+		struct ca_root root = r->roots.items[i];
+		int64_t since = root.rotated_out_at.seconds;
+
+		if (root.active || since == 0 || since >= limit)
+			r->roots.items[r->roots.count++] = root;
+		else
+			log_info(CA_LOG, "pruning old unused root CA",
+			    "id=%.*s", SLICE_ARGS(root.id));
+	}
+	return (r->roots.count < count);
+}
+
+static void
+clock_check(const struct x509 *cert)
+{
+	int64_t now = wall_now().seconds;
+
+	if (now + CA_DRIFT_S < cert->not_before.seconds)
+		log_warn(CA_LOG,
+		    "the CA's certificate is not valid yet; check the servers' "
+		    "clocks",
+		    "");
+	else if (now > cert->not_after.seconds)
+		log_error(CA_LOG,
+		    "the CA's certificate has expired, or this server's clock "
+		    "is wrong",
+		    "");
+}
+
+static void change_next(struct catalogd *);
+
+static void
+on_idle(struct ca_task *t)
+{
+	struct ca *ca = t->owner->ca;
+
+	ca->is_changing = ca->has_changed = false;
+	ca->failure_count = 0;
+	change_next(t->owner);
+}
+
+static void
+idle(struct ca_task *t, double seconds)
+{
+	timer_set(t->owner, &t->owner->ca->upkeep, seconds);
+	t->on_end = on_idle;
+	ca_task_end(t);
+}
+
+/* A primary replaces an active root only when the operator says so. */
+static void
+upkeep_without_signer(struct ca_task *t)
+{
+	struct catalogd *c = t->owner;
+
+	if (place_is_primary(c) && ca_active_root(c->state) != NULL)
+		ca_task_end(t);
+	else if (place_is_primary(c) || c->ca->primary.root != NULL)
+		ca_change_start(t);
+	else
+		idle(t, UPKEEP_S);
+}
+
+static void
+upkeep(struct ca_task *t)
+{
+	struct ca_request r = { 0 };
+	struct ca_signer s;
+
+	if (ca_config(t->owner->state) == NULL) {
+		config_create(t);
+	} else if (ca_signer_load(t, &s) != ERR_OK) {
+		upkeep_without_signer(t);
+	} else if (intermediate_is_outdated(t, &s)) {
+		ca_change_start(t);
+	} else if (unused_provider_find(t, &s, &r) ||
+		   old_roots_find(t, &s, &r)) {
+		ca_task_write(t, &r, ca_task_end);
+	} else {
+		clock_check(&s.cert);
+		idle(t, upkeep_seconds(&s.settings));
+	}
+}
+
+/* --- One change at a time. --- */
+
+static void
+on_changed(struct ca_task *t)
+{
+	struct catalogd *c = t->owner;
+	struct ca *ca = c->ca;
+
+	ca->is_changing = false;
+	ca->has_changed = t->why.size == 0;
+	if (ca->has_changed || t->call != NULL) {
+		ca->is_upkeep_due = true;
+	} else {
+		log_error(CA_LOG, "failed to update the CA, will retry",
+		    "error=\"%s\"", buf_text(&t->why));
+		retry(c, &ca->upkeep, &ca->failure_count);
+	}
+	change_next(c);
+}
+
+static void
+change_next(struct catalogd *c)
+{
+	struct ca *ca = c->ca;
+	struct ca_task *t = STAILQ_FIRST(&ca->waiting);
+
+	if (ca->is_changing)
+		return;
+	if (ca->is_upkeep_due && c->leader.is_leading) {
+		ca->is_upkeep_due = false;
+		ca->is_changing = true;
+		t = ca_change_new(c, NULL, ca_config(c->state));
+		t->on_end = on_changed;
+		upkeep(t);
+	} else if (t != NULL) {
+		STAILQ_REMOVE_HEAD(&ca->waiting, entry);
+		ca->is_changing = true;
+		t->on_end = on_changed;
+		ca_task_pause(t, SECONDS(0), ca_change_start);
+	}
+}
+
+static void
+upkeep_wake(struct catalogd *c)
+{
+	c->ca->is_upkeep_due = true;
+	change_next(c);
+}
+
+static void
+on_upkeep(struct ev_loop *loop, ev_timer *w, int events)
+{
+	(void)loop;
+	(void)events;
+	upkeep_wake(w->data);
+}
+
+void
+on_ca_config_set(struct daemon *d, struct call *call, const void *request)
+{
+	const struct ca_request *q = request;
+	struct catalogd *c = catalogd_of(d);
+	struct ca_task *t;
+
+	if (!ca_is_on(c, call))
+		return;
+	if (ca_config(c->state) == NULL) {
+		forward_again(call, SLICE(CA_NOT_READY));
+		return;
+	}
+	t = ca_change_new(c, call, q->config);
+	STAILQ_INSERT_TAIL(&c->ca->waiting, t, entry);
+	change_next(c);
+}
+
+/* --- A secondary follows the roots of the primary. --- */
+
+static void
+on_primary_roots(void *arg, const struct answer *answer)
+{
+	struct catalogd *c = arg;
+	struct ca_primary *p = &c->ca->primary;
+	struct indexed_ca_roots reply;
+
+	p->is_watching = false;
+	p->root = NULL;
+	p->index = 0;
+	arena_reset(&p->reply);
+	if (answer->err != ERR_OK || type_decode_all(&indexed_ca_roots_type,
+					 arena_copy(&p->reply, answer->body),
+					 &p->reply, &reply) != ERR_OK) {
+		struct slice why = answer->err != ERR_OK
+				       ? answer->text
+				       : SLICE("malformed reply");
+
+		log_warn(CA_LOG, "CA root replication failed, will retry",
+		    "error=\"%.*s\"", SLICE_ARGS(why));
+		retry(c, &p->pause, &p->failure_count);
+		return;
+	}
+	for (size_t i = 0; i < reply.roots.count; i++)
+		if (reply.roots.items[i].active)
+			p->root = &reply.roots.items[i];
+	p->index = reply.meta.index;
+	p->failure_count = 0;
+	timer_set(c, &p->pause, RETRY_S);
+	upkeep_wake(c);
+}
+
+static void
+on_watch(struct ev_loop *loop, ev_timer *w, int events)
+{
+	struct catalogd *c = w->data;
+	struct ca_primary *p = &c->ca->primary;
+	struct dc_specific_request q = {
+		.options.min_query_index = p->index,
+		.options.max_query_time = WATCH_WAIT,
+	};
+
+	(void)loop;
+	(void)events;
+	arena_reset(&p->request);
+	q.datacenter = arena_printf(
+	    &p->request, "%s", c->daemon->config->primary_datacenter);
+	p->watch = (struct remote){ c, &p->request,
+		instant_add(instant_now(), WATCH_DEADLINE), q.datacenter,
+		METHOD_ConnectCA_Roots, on_primary_roots, c };
+	p->is_watching = true;
+	remote_ask(&p->watch, &q);
+}
+
+/* --- The start. --- */
+
+void
+ca_reset(struct catalogd *c)
+{
+	struct ca_primary *p;
+
+	if (c->ca == NULL)
+		return;
+	c->ca->reign++;
+	p = &c->ca->primary;
+	if (p->is_watching)
+		remote_cancel(&p->watch);
+	p->is_watching = false;
+	p->root = NULL;
+	p->index = 0;
+	ev_timer_stop(c->daemon->loop, &p->pause);
+	if (c->leader.is_leading && !place_is_primary(c))
+		timer_set(c, &p->pause, 0);
+	upkeep_wake(c);
+}
+
+void
+ca_open(struct catalogd *c)
+{
+	const struct connect_keys *connect = &c->daemon->config->keys.connect;
+	struct ca_settings settings;
+	struct arena arena = { 0 };
+	struct buf why = { 0 };
+
+	if (!connect->enabled || !c->daemon->config->is_server)
+		return;
+	if (pki_load(&why) != ERR_OK)
+		fatal("Connect needs libcrypto: %s", buf_text(&why));
+	if (ca_settings_read(&connect->ca_config, &settings, &why) == ERR_OK &&
+	    settings.private_key.size > 0)
+		pki_key_free(ca_key_read(&settings, &arena, &why));
+	if (why.size > 0)
+		fatal("connect.ca_config: %s", buf_text(&why));
+	arena_deinit(&arena);
+	c->ca = xcalloc(1, sizeof(*c->ca));
+	STAILQ_INIT(&c->ca->waiting);
+	ev_init(&c->ca->upkeep, on_upkeep);
+	ev_init(&c->ca->primary.pause, on_watch);
+	c->ca->upkeep.data = c->ca->primary.pause.data = c;
+}

@@ -1,0 +1,37 @@
+/*
+ * Connect's built-in certificate authority, on the leader.
+ *
+ *	ca.c	     starts changes one at a time, and follows the primary
+ *	ca_task.c    runs the steps of a change or a signature
+ *	ca_change.c  makes roots, rotates them, and obtains intermediates
+ *	ca_sign.c    signs the requests of agents and secondaries
+ *	ca_read.c    shows the roots and the configuration
+ *
+ * Faults   all that lasts is in the state (core/ca.h). A new root and its
+ *          configuration take effect in one log entry, so a leader that dies
+ *          earlier leaves only an unused key, which its successor deletes
+ * Threads  private keys are made, decoded and used only in workers
+ * Source   docs/consul/connect.md 1, 2, 4
+ * Tests    tests/compat/connect_ca.py
+ */
+#ifndef CATALOGD_CONNECT_CA_H
+#define CATALOGD_CONNECT_CA_H
+
+#include "catalogd/view.h"
+#include "common/ipc/ipc.h"
+
+struct catalogd;
+
+/* Create c->ca on a server with Connect. fatal() if the key or certificate in
+ * ca_config is unusable. */
+void ca_open(struct catalogd *);
+/* The role has changed, or a snapshot has replaced the state. */
+void ca_reset(struct catalogd *);
+
+call_fn on_ca_roots;
+call_fn on_ca_config_get;
+call_fn on_ca_config_set;
+call_fn on_ca_sign; /* leaves and intermediates */
+view_fn view_ca_roots;
+
+#endif

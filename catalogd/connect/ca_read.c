@@ -1,0 +1,160 @@
+/* Reads the certificate authority from the state; see ca.h. */
+#include "ca_task.h"
+#include "catalogd/acl/place.h"
+#include "catalogd/core/index.h"
+#include "catalogd/handlers.h"
+
+bool
+ca_is_on(struct catalogd *c, struct call *call)
+{
+	if (c->ca == NULL)
+		call_fail(call, CONNECT_DISABLED);
+	return (c->ca != NULL);
+}
+
+struct slice
+ca_trust_domain(struct slice cluster_id, struct arena *arena)
+{
+	return (arena_lower(
+	    arena, arena_printf(arena, "%.*s.consul", SLICE_ARGS(cluster_id))));
+}
+
+struct slice
+ca_provider_id(
+    const struct ca_settings *s, bool is_primary, struct arena *arena)
+{
+	struct slice text =
+	    arena_printf(arena, "%.*s,%.*s,%s", SLICE_ARGS(s->private_key),
+		SLICE_ARGS(s->root_cert), is_primary ? "true" : "false");
+
+	return (x509_hex(pki_digest("SHA256", text, arena), arena));
+}
+
+enum err
+ca_config_read(const struct ca_configuration *config,
+    struct ca_settings *settings, struct buf *why)
+{
+	struct slice name = config->provider;
+	struct buf cause = { 0 };
+
+	if (slice_is(name, "vault") || slice_is(name, "aws-pca"))
+		buf_printf(why,
+		    "could not initialize provider: CA provider \"%.*s\" is "
+		    "not supported, only \"consul\" is",
+		    SLICE_ARGS(name));
+	else if (!slice_is(name, CA_PROVIDER))
+		buf_printf(why,
+		    "could not initialize provider: unknown CA provider "
+		    "\"%.*s\"",
+		    SLICE_ARGS(name));
+	else if (ca_settings_read(&config->config, settings, &cause) != ERR_OK)
+		buf_printf(
+		    why, "error configuring provider: %s", buf_text(&cause));
+	else
+		return (ERR_OK);
+	buf_deinit(&cause);
+	return (ERR_INVALID);
+}
+
+enum err
+ca_signer_load(struct ca_task *t, struct ca_signer *s)
+{
+	const struct state *state = t->owner->state;
+	const struct ca_root *root = ca_active_root(state);
+	bool is_primary = place_is_primary(t->owner);
+	const struct ca_provider_state *provider;
+	struct ca_configuration config;
+	struct arena *arena = &t->arena;
+
+	if (root == NULL || ca_config(state) == NULL) {
+		buf_put_text(&t->why, CA_NOT_READY);
+		return (ERR_UNAVAILABLE);
+	}
+	type_copy(&ca_configuration_type, ca_config(state), arena, &config);
+	if (ca_config_read(&config, &s->settings, &t->why) != ERR_OK)
+		return (ERR_INVALID);
+	provider =
+	    ca_provider(state, ca_provider_id(&s->settings, is_primary, arena));
+	if (provider == NULL) {
+		buf_put_text(&t->why,
+		    "this datacenter has no key for its active CA "
+		    "root: has primary_datacenter changed?");
+		return (ERR_NOT_FOUND);
+	}
+	type_copy(&ca_provider_state_type, provider, arena, &s->provider);
+	type_copy(&ca_root_type, root, arena, &s->root);
+	s->trust_domain = ca_trust_domain(config.cluster_id, arena);
+	return (x509_read(
+	    is_primary ? s->provider.root_cert : s->provider.intermediate_cert,
+	    arena, &s->cert, &t->why));
+}
+
+struct ca_root *
+ca_roots_copy(const struct state *state, struct arena *arena, size_t *count)
+{
+	struct ca_root *roots = arena_array(
+	    arena, state_count(state, TABLE_CA) + 1, sizeof(*roots));
+	struct row *row;
+
+	*count = 0;
+	CA_EACH(state, FSM_CA, row)
+		roots[(*count)++] = CA_OF(row)->object.root;
+	return (roots);
+}
+
+/* --- The methods. --- */
+
+void
+view_ca_roots(struct view *v, const void *request)
+{
+	const struct ca_configuration *config = ca_config(v->state);
+	struct indexed_ca_roots *reply = v->reply;
+
+	(void)request;
+	view_depends(v, GEN_CA, SLICE(""));
+	v->index = index_of(v->state, INDEX_CA_ROOTS);
+	reply->roots.items =
+	    ca_roots_copy(v->state, v->arena, &reply->roots.count);
+	for (size_t i = 0; i < reply->roots.count; i++) {
+		struct ca_root *root = &reply->roots.items[i];
+
+		root->signing_cert = root->signing_key = SLICE("");
+		root->rotated_out_at = (struct wire_time){ 0 };
+		if (root->active)
+			reply->active_root_id = root->id;
+	}
+	if (config == NULL)
+		return;
+	reply->trust_domain = ca_trust_domain(config->cluster_id, v->arena);
+	if (config->indexes.modify_index > v->index)
+		v->index = config->indexes.modify_index;
+}
+
+/* A new primary has its root within milliseconds, so the call waits for it. */
+void
+on_ca_roots(struct daemon *d, struct call *call, const void *request)
+{
+	struct catalogd *c = catalogd_of(d);
+
+	if (!ca_is_on(c, call))
+		return;
+	if (c->ca->is_changing && place_is_primary(c) &&
+	    ca_active_root(c->state) == NULL)
+		forward_again(call, SLICE(CA_NOT_READY));
+	else
+		on_read(d, call, request);
+}
+
+void
+on_ca_config_get(struct daemon *d, struct call *call, const void *request)
+{
+	struct catalogd *c = catalogd_of(d);
+
+	(void)request;
+	if (!ca_is_on(c, call))
+		return;
+	if (ca_config(c->state) == NULL)
+		forward_again(call, SLICE(CA_NOT_READY));
+	else
+		call_answer(call, &ca_configuration_type, ca_config(c->state));
+}
