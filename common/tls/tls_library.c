@@ -19,11 +19,9 @@ tls_library_load(struct buf *why)
 	if (library_load("libssl.so.3", functions,
 		sizeof(functions) / sizeof(*functions), &libssl, why) != ERR_OK)
 		return (false);
-	/* The agent's configuration decides alone, not openssl.cnf. A worker
-	 * may still use the library when the process exits. */
-	libssl.is_loaded = libssl.OPENSSL_init_ssl(OPENSSL_INIT_NO_LOAD_CONFIG |
-						       OPENSSL_INIT_NO_ATEXIT,
-			       NULL) == 1;
+	/* The agent's configuration decides alone, not openssl.cnf. */
+	libssl.is_loaded =
+	    libssl.OPENSSL_init_ssl(OPENSSL_INIT_NO_LOAD_CONFIG, NULL) == 1;
 	if (!libssl.is_loaded)
 		buf_put_text(why, "libssl does not start");
 	return (libssl.is_loaded);

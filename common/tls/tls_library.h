@@ -32,27 +32,18 @@
 	X(BIO_meth_set_write_ex) \
 	X(BIO_new) \
 	X(BIO_new_mem_buf) \
-	X(BIO_read) \
-	X(BIO_s_mem) \
 	X(BIO_set_data) \
 	X(BIO_set_flags) \
 	X(ERR_clear_error) \
 	X(ERR_peek_last_error) \
 	X(ERR_reason_error_string) \
-	X(EVP_PKEY_Q_keygen) \
 	X(EVP_PKEY_free) \
-	X(EVP_sha256) \
 	X(GENERAL_NAMES_free) \
-	X(GENERAL_NAMES_new) \
 	X(OPENSSL_init_ssl) \
 	X(OPENSSL_sk_num) \
-	X(OPENSSL_sk_pop_free) \
-	X(OPENSSL_sk_push) \
 	X(OPENSSL_sk_value) \
 	X(PEM_read_bio_PrivateKey) \
 	X(PEM_read_bio_X509) \
-	X(PEM_write_bio_PrivateKey_traditional) \
-	X(PEM_write_bio_X509_REQ) \
 	X(SSL_CTX_check_private_key) \
 	X(SSL_CTX_ctrl) \
 	X(SSL_CTX_free) \
@@ -97,15 +88,6 @@
 	X(SSL_shutdown) \
 	X(SSL_write_ex) \
 	X(TLS_method) \
-	X(X509V3_add1_i2d) \
-	X(X509_EXTENSION_free) \
-	X(X509_NAME_add_entry_by_NID) \
-	X(X509_REQ_add_extensions) \
-	X(X509_REQ_free) \
-	X(X509_REQ_get_subject_name) \
-	X(X509_REQ_new) \
-	X(X509_REQ_set_pubkey) \
-	X(X509_REQ_sign) \
 	X(X509_STORE_CTX_get0_param) \
 	X(X509_STORE_CTX_get_current_cert) \
 	X(X509_STORE_CTX_get_error) \
@@ -121,8 +103,7 @@
 	X(X509_get0_notBefore) \
 	X(X509_get_ext_d2i) \
 	X(X509_verify_cert) \
-	X(X509_verify_cert_error_string) \
-	X(a2i_GENERAL_NAME)
+	X(X509_verify_cert_error_string)
 /* clang-format on */
 
 struct tls_library {
