@@ -58,7 +58,7 @@ find_folded(const struct shape *shape, struct slice key)
 	for (size_t i = 0; i < shape->count; i++) {
 		const struct field *f = shape->wire[i].field;
 
-		if (f->name_size == key.size && (f->flags & JSON_SKIP) == 0 &&
+		if (f->name_size == key.size && shape->wire[i].is_in_json &&
 		    slice_equal_fold(field_name(f), key))
 			return (&shape->wire[i]);
 	}

@@ -269,9 +269,8 @@ put_struct(
 		const struct field *f = slot->field;
 		const void *at = (const char *)object + slot->offset;
 
-		if ((f->flags & JSON_SKIP) != 0 ||
-		    ((f->flags & JSON_OMITEMPTY) != 0 &&
-			kind_is_empty(f->kind, at)))
+		if (!slot->is_in_json || ((f->flags & JSON_OMITEMPTY) != 0 &&
+					     kind_is_empty(f->kind, at)))
 			continue;
 		if (!is_first)
 			buf_put_u8(b, ',');

@@ -89,7 +89,8 @@ rows_count(const struct type *type)
 }
 
 static void
-rows_flatten(const struct type *type, size_t offset, struct shape *out)
+rows_flatten(
+    const struct type *type, size_t offset, unsigned flags, struct shape *out)
 {
 	struct type_rows rows = type->rows();
 	const struct type *const *inner = rows.inner;
@@ -100,10 +101,12 @@ rows_flatten(const struct type *type, size_t offset, struct shape *out)
 		    kind_has_type(f->kind) ? *inner++ : NULL;
 
 		if (f->kind == KIND_INC)
-			rows_flatten(of, offset + f->offset, out);
+			rows_flatten(
+			    of, offset + f->offset, flags | f->flags, out);
 		else
 			out->wire[out->count++] =
-			    (struct slot){ f, of, offset + f->offset };
+			    (struct slot){ f, of, offset + f->offset,
+				    ((flags | f->flags) & JSON_SKIP) == 0 };
 	}
 }
 
@@ -142,7 +145,7 @@ shape_new(const struct type *type)
 	struct slot *declared = xcalloc(count + 1, sizeof(*declared));
 
 	shape->wire = declared;
-	rows_flatten(type, 0, shape);
+	rows_flatten(type, 0, 0, shape);
 	assert(shape->count == count);
 	assert(!type->is_bare || count == 1);
 	shape->wire = xcalloc(count + 1, sizeof(*shape->wire));

@@ -12,6 +12,7 @@ struct slot {
 	const struct field *field;
 	const struct type *type; /* the inner struct type, or NULL */
 	size_t offset;		 /* from the start of the outermost struct */
+	bool is_in_json; /* neither its row nor its group has JSON_SKIP */
 };
 
 struct shape {
