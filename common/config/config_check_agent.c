@@ -1,11 +1,14 @@
-/* Checks of the log level and node ID; see config_check.h. */
+/* Checks of the log level, node ID and Connect's CA; see config_check.h. */
 #include <ctype.h>
 #include <errno.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "config_check.h"
+#include "config_check_parts.h"
+#include "common/data/ca_settings.h"
 #include "common/data/log.h"
+#include "common/data/msgpack.h"
 #include "common/base/advice.h"
 
 #define UUID_TEXT_SIZE 36
@@ -95,4 +98,49 @@ config_check_agent(const struct config *config, struct buf *why)
 		return (ERR_INVALID);
 	}
 	return (node_id_check(config, why));
+}
+
+static enum err
+cluster_id_check(struct check *c, struct slice value)
+{
+	struct reader rd = reader(value);
+	const char *id = arena_text(&c->sources->arena, unpack_raw(&rd));
+	char ignored[64];
+
+	if (rd.has_failed)
+		return (config_refuse_text(
+		    c, "cluster_id was supplied but was not a string"));
+	if (uuid_mistake(id, ignored) != NULL)
+		return (config_refuse_text(
+		    c, "cluster_id was supplied but was not a valid UUID"));
+	return (ERR_OK);
+}
+
+/* Consul starts with settings that its CA refuses, and then has no leader. */
+enum err
+config_check_ca(struct check *c)
+{
+	const struct connect_keys *k = &c->config->keys.connect;
+	struct ca_settings settings;
+	struct buf why = { 0 };
+	enum err err;
+
+	if (!k->enabled || !c->config->is_server)
+		return (ERR_OK);
+	if (k->ca_provider.size > 0 && !slice_is(k->ca_provider, "consul")) {
+		buf_printf(c->why,
+		    "connect.ca_provider \"%.*s\" is not supported by "
+		    "proconsul "
+		    "yet: only the built-in provider \"consul\" is",
+		    SLICE_ARGS(k->ca_provider));
+		return (ERR_UNAVAILABLE);
+	}
+	err = ca_settings_read(&k->ca_config, &settings, &why);
+	if (err != ERR_OK)
+		buf_printf(c->why, "connect.ca_config: %s", buf_text(&why));
+	buf_deinit(&why);
+	for (size_t i = 0; err == ERR_OK && i < k->ca_config.count; i++)
+		if (slice_is(k->ca_config.items[i].key, "cluster_id"))
+			err = cluster_id_check(c, k->ca_config.items[i].value);
+	return (err);
 }

@@ -119,8 +119,8 @@
 	X("connect.ca_config", RESTART, IN(catalogd), "First settings of the certificate authority: cluster_id, leaf_cert_ttl, intermediate_cert_ttl, rotation_period, private_key, root_cert, private_key_type, private_key_bits, csr_max_per_second, csr_max_concurrent. Once the authority exists, only connect ca set-config changes them.") \
 	X("connect.ca_provider", RESTART, IN(catalogd), "Provider of the certificate authority: consul. With Connect on, a server refuses vault and aws-pca.") \
 	X("connect.enable_mesh_gateway_wan_federation", NOTHING, 0, "Join datacenters through mesh gateways. Not built yet: true is refused.") \
-	X("connect.enabled", RESTART, ALL, "Run the certificate authority of Connect, the service mesh. Each server needs this key; -dev sets it.") \
-	X("connect.test_ca_leaf_root_change_spread", NOTHING, 0, "For tests only.") \
+	X("connect.enabled", RESTART, ALL, "Run the certificate authority of Connect, the service mesh. Each server needs this key, and each client that hands out leaf certificates; -dev sets it.") \
+	X("connect.test_ca_leaf_root_change_spread", RESTART, IN(httpd), "For tests: the time within which leaf certificates follow a new root, instead of 30s.") \
 	X("consul.coordinate.update_batch_size", NOTHING, 0, "Fixed, like all keys of consul.") \
 	X("consul.coordinate.update_max_batches", NOTHING, 0, "Fixed.") \
 	X("consul.coordinate.update_period", NOTHING, 0, "Fixed.") \

@@ -465,6 +465,28 @@ test_refused(void)
 }
 
 static void
+test_connect(void)
+{
+	struct buf why = { 0 };
+	struct config *c = load("-dev -grpc-port=8502 -node=a", &why);
+
+	CHECK(c != NULL && c->keys.connect.enabled && c->warning_count == 1 &&
+	      strstr(c->warnings[0], "port 8502 stays closed") != NULL);
+	config_free(c);
+	buf_deinit(&why);
+	CHECK(fails_with("-dev -hcl=connect{ca_config{leaf_cert_ttl=\"1m\"}}",
+	    "connect.ca_config: leaf cert TTL must be greater or equal than "
+	    "1h0m0s"));
+	CHECK(fails_with("-dev -hcl=connect{ca_config{cluster_id=\"x\"}}",
+	    "cluster_id was supplied but was not a valid UUID"));
+	CHECK(fails_with("-dev -hcl=connect{ca_config{cluster_id=7}}",
+	    "cluster_id was supplied but was not a string"));
+	CHECK(fails_with("-dev -hcl=connect{ca_provider=\"vault\"}",
+	    "connect.ca_provider \"vault\" is not supported by proconsul yet: "
+	    "only the built-in provider \"consul\" is"));
+}
+
+static void
 test_recursors(void)
 {
 	struct config_recursors list;
@@ -635,6 +657,7 @@ main(void)
 	RUN(test_directory);
 	RUN(test_flags);
 	RUN(test_refused);
+	RUN(test_connect);
 	RUN(test_recursors);
 	RUN(test_node_id);
 	RUN(test_newer_keys);
