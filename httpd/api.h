@@ -76,6 +76,8 @@ route_fn api_agent_check_fail;
 route_fn api_agent_check_update;
 route_fn api_agent_health_id;
 route_fn api_agent_health_name;
+route_fn api_agent_leaf;
+route_fn api_agent_roots;
 
 route_fn api_event_fire;
 route_fn api_event_list;
@@ -131,8 +133,6 @@ route_fn api_coordinate_update;
 
 /* Endpoints of features that are off answer as Consul does then; those that we
  * do not implement yet answer 501 with their name. */
-route_fn api_connect_leaf;
-route_fn api_connect_roots;
 route_fn api_discovery_chain;
 route_fn api_not_built;
 

@@ -1,11 +1,12 @@
 /* /v1/connect/ca/: the certificate authority; docs/consul/connect.md 2.1. */
+#include "agent_cache.h"
 #include "api.h"
 #include "ask_read.h"
 #include "httpd.h"
 #include "render.h"
 
 /* Consul loses all of the reply's metadata but the index. */
-void
+static void
 render_ca_roots(const struct view *view, const void *const *replies,
     struct arena *arena, struct response *out)
 {
@@ -64,6 +65,16 @@ api_ca_roots(struct request *r)
 	if (is_pem)
 		view = (struct view){ render_pem, VIEW_RAW };
 	ask_read(r, METHOD_ConnectCA_Roots, &q, &q.options, &view);
+}
+
+void
+api_agent_roots(struct request *r)
+{
+	struct dc_specific_request q = { .datacenter = request_datacenter(r) };
+
+	if (request_options(r, &q.options))
+		agent_cache_ask(r, METHOD_ConnectCA_Roots, &q, &q.options,
+		    &(struct view){ .render = render_ca_roots });
 }
 
 static void

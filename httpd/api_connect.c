@@ -32,32 +32,6 @@ connect_refuse(struct request *r)
 	request_answer(r, &out);
 }
 
-/* As Consul: the request goes to its datacenter before it is refused, so an
- * unknown ?dc is another error. */
-void
-api_connect_roots(struct request *r)
-{
-	struct query_options options = { 0 };
-	struct dc_specific_request q = { .datacenter = request_datacenter(r) };
-	struct view view = { .render = render_refusal };
-
-	if (!request_options(r, &options))
-		return;
-	if (slice_equal(q.datacenter, request_agent_datacenter(r)))
-		connect_refuse(r);
-	else
-		ask(r, METHOD_Status_Leader, &q, &view);
-}
-
-void
-api_connect_leaf(struct request *r)
-{
-	struct query_options options = { 0 };
-
-	if (request_options(r, &options))
-		connect_refuse(r);
-}
-
 /* Check the syntax of the body, then refuse the request. */
 void
 api_discovery_chain(struct request *r)

@@ -18,6 +18,7 @@ struct agent_cache;
 struct answers;
 struct asking;
 struct conns;
+struct leaves;
 struct request_metrics;
 struct monitors;
 struct routes;
@@ -33,6 +34,7 @@ struct httpd {
 	struct answers *answers;
 	struct asking *asking;
 	struct agent_cache *agent_cache;
+	struct leaves *leaves; /* NULL when Connect is off */
 	struct conns *conns;
 	struct request_metrics *request_metrics;
 	struct monitors *monitors;

@@ -14,6 +14,7 @@
 #include "httpd.h"
 #include "common/base/limits.h"
 #include "common/data/log.h"
+#include "leaves.h"
 #include "monitor.h"
 #include "route.h"
 #include "serve.h"
@@ -54,6 +55,7 @@ httpd_open(struct daemon *d)
 	h->answers = answers_new(ANSWER_CACHE_BYTES_MAX);
 	h->asking = asking_new(h);
 	h->agent_cache = agent_cache_new(h);
+	h->leaves = leaves_new(h);
 	h->conns = conns_new(h, &callbacks);
 	h->request_metrics = request_metrics_new(d->config);
 	h->monitors = monitors_new(h);

@@ -2,7 +2,7 @@
  * A question: one or several requests to catalogd that are answered together,
  * and all HTTP requests that wait for this answer.
  *
- * For ask*.c and agent_cache.c; handlers use ask.h.
+ * For ask*.c, agent_cache.c and api_leaf.c; other handlers use ask.h.
  */
 #ifndef HTTPD_QUESTION_H
 #define HTTPD_QUESTION_H

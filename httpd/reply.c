@@ -18,6 +18,16 @@ reply_new(const struct answer *answer)
 	return (r);
 }
 
+struct reply *
+reply_encode(const struct type *type, const void *object)
+{
+	struct reply *r = xcalloc(1, sizeof(*r));
+
+	r->references = 1;
+	type_encode(type, object, &r->bytes);
+	return (r);
+}
+
 void
 reply_release(struct reply *r)
 {

@@ -25,6 +25,7 @@ struct reply {
 
 /* The caller owns a reference. */
 struct reply *reply_new(const struct answer *);
+struct reply *reply_encode(const struct type *, const void *object);
 void reply_release(struct reply *); /* NULL is fine */
 /* Returns the bytes of the reply and its hits. */
 size_t reply_size(const struct reply *);

@@ -81,8 +81,8 @@
 	X("/v1/agent/health/service/id/",   GET, api_agent_health_id,               0, BODY_ANY)  \
 	X("/v1/agent/health/service/name/", GET, api_agent_health_name,             0, BODY_ANY)  \
 	X("/v1/agent/connect/authorize",    POST, api_connect_authorize,            0, BODY_ANY)  \
-	X("/v1/agent/connect/ca/roots",     GET, api_connect_roots,    ROUTE_TAKES_NS, BODY_ANY)  \
-	X("/v1/agent/connect/ca/leaf/",     GET, api_connect_leaf,                  0, BODY_ANY)  \
+	X("/v1/agent/connect/ca/roots",     GET, api_agent_roots,      ROUTE_TAKES_NS, BODY_ANY)  \
+	X("/v1/agent/connect/ca/leaf/",     GET, api_agent_leaf,                    0, BODY_ANY)  \
 	/* section 8 to 10 */                                                                     \
 	X("/v1/event/fire/",                PUT, api_event_fire,                    0, BODY_ANY)  \
 	X("/v1/event/list",                 GET, api_event_list,       ROUTE_TAKES_NS, BODY_ANY)  \
