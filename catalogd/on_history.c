@@ -29,7 +29,8 @@ history_is_on(struct daemon *d, struct call *call)
 {
 	if (retention_has_history(catalogd_of(d)))
 		return (true);
-	call_fail(call, HISTORY_OFF ": history.max_bytes or history.max_age is 0");
+	call_fail(
+	    call, HISTORY_OFF ": history.max_bytes or history.max_age is 0");
 	return (false);
 }
 
@@ -93,7 +94,8 @@ txn_plan(struct rollback *r, struct key_changes firsts,
 	struct txn_request txn = { .datacenter = q->datacenter };
 	size_t size = 0;
 
-	txn.ops.items = arena_array(arena, firsts.count + 1, sizeof(struct txn_op));
+	txn.ops.items =
+	    arena_array(arena, firsts.count + 1, sizeof(struct txn_op));
 	for (size_t i = 0; i < firsts.count; i++) {
 		struct slice key = firsts.items[i].key;
 		const struct row *then = firsts.items[i].row->old;
@@ -102,20 +104,25 @@ txn_plan(struct rollback *r, struct key_changes firsts,
 
 		if (is_same(now, then))
 			continue;
-		if (!q->is_forced && now != NULL && KV_OF(now)->session.size > 0)
-			return (conflict(arena, arena_printf(arena,
-			    "key \"%.*s\" is locked", SLICE_ARGS(key))));
+		if (!q->is_forced && now != NULL &&
+		    KV_OF(now)->session.size > 0)
+			return (conflict(
+			    arena, arena_printf(arena, "key \"%.*s\" is locked",
+				       SLICE_ARGS(key))));
 		op = op_of(now, then, q->is_forced, arena);
 		txn.ops.items[txn.ops.count++].kv = op;
 		size += OP_BYTES + key.size + op->dir_ent.value.size;
 	}
 	if (txn.ops.count > LIMIT_OPS_MAX || size > LIMIT_BYTES_MAX)
-		return (conflict(arena, arena_printf(arena,
-		    "%zu keys of %zu bytes do not fit into a transaction (%d "
-		    "keys, %d bytes): roll back one subtree at a time",
-		    txn.ops.count, size, LIMIT_OPS_MAX, LIMIT_BYTES_MAX)));
+		return (conflict(arena,
+		    arena_printf(arena,
+			"%zu keys of %zu bytes do not fit into a transaction "
+			"(%d "
+			"keys, %d bytes): roll back one subtree at a time",
+			txn.ops.count, size, LIMIT_OPS_MAX, LIMIT_BYTES_MAX)));
 	if (!state_is_over_budget(state))
-		type_copy(&txn_request_type, &txn, &r->scan.call->arena, &r->txn);
+		type_copy(
+		    &txn_request_type, &txn, &r->scan.call->arena, &r->txn);
 	return (NULL);
 }
 
@@ -130,17 +137,19 @@ rollback_read(struct scan *scan, struct state *state, struct arena *arena)
 
 	err = history_rewind(state, q->range, q->to, arena, &firsts, &why);
 	if (err == ERR_OK && q->seen != UINT64_MAX)
-		err = history_rewind(state, q->range, q->seen, arena, &unseen, &why);
+		err = history_rewind(
+		    state, q->range, q->seen, arena, &unseen, &why);
 	if (err != ERR_OK) {
 		scan->refusal = arena_copy(&scan->call->arena, buf_slice(&why));
 		buf_deinit(&why);
 		return (NULL);
 	}
 	if (unseen.count > 0)
-		return (conflict(arena, arena_printf(arena,
-		    "key \"%.*s\" was written meanwhile, at index %ju",
-		    SLICE_ARGS(unseen.items[0].key),
-		    (uintmax_t)unseen.items[0].row->index)));
+		return (conflict(arena,
+		    arena_printf(arena,
+			"key \"%.*s\" was written meanwhile, at index %ju",
+			SLICE_ARGS(unseen.items[0].key),
+			(uintmax_t)unseen.items[0].row->index)));
 	return (txn_plan(r, firsts, state, arena));
 }
 
@@ -152,16 +161,20 @@ rollback_end(struct scan *scan)
 	if (scan_has_answer(scan))
 		scan_answer(scan);
 	else
-		propose_call(scan->owner, scan->call, FSM_TXN, &txn_request_type, &r->txn);
+		propose_call(scan->owner, scan->call, FSM_TXN,
+		    &txn_request_type, &r->txn);
 }
 
 void
 on_rollback(struct daemon *d, struct call *call, const void *request)
 {
-	static const struct scan_steps steps = { rollback_read, NULL, rollback_end };
+	static const struct scan_steps steps = { rollback_read, NULL,
+		rollback_end };
 	struct rollback *r = arena_alloc(&call->arena, sizeof(*r));
 
-	r->scan = (struct scan){ .owner = catalogd_of(d), .call = call, .steps = &steps };
+	r->scan = (struct scan){
+		.owner = catalogd_of(d), .call = call, .steps = &steps
+	};
 	r->request = request;
 	if (history_is_on(d, call))
 		scan_start(&r->scan);
