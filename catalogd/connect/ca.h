@@ -12,7 +12,7 @@
  *          earlier leaves only an unused key, which its successor deletes
  * Threads  private keys are made, decoded and used only in workers
  * Source   docs/consul/connect.md 1, 2, 4
- * Tests    tests/compat/connect_ca.py
+ * Tests    tests/cluster/ca_test.py
  */
 #ifndef CATALOGD_CONNECT_CA_H
 #define CATALOGD_CONNECT_CA_H

@@ -5,7 +5,7 @@
  * A stranger's request is read only by this code, and never by libcrypto.
  *
  * Source  RFC 5280 4, RFC 2986 4, RFC 7468; docs/consul/connect.md 2.3
- * Tests   tests/common/x509_test.c, tests/fuzz/x509_fuzz.c
+ * Tests   tests/cluster/ca_test.py, tests/fuzz/x509_fuzz.c
  */
 #ifndef COMMON_X509_H
 #define COMMON_X509_H

@@ -15,6 +15,7 @@ from concurrent.futures import ThreadPoolExecutor
 from agents import ROOT, Answer, Clock, Cluster, wait_for
 from network import Loopback
 from tap import Skip, Tap
+from wire import pack
 
 MASTER = "5ec2e700-0000-4000-8000-00000000aaaa"
 ANONYMOUS = "00000000-0000-0000-0000-000000000002"
@@ -73,18 +74,6 @@ class Token:
 
     def delete(self):
         ok(MASTER, "DELETE", "acl/token/" + self.accessor)
-
-
-def pack(value):
-    """msgpack of small values."""
-    if isinstance(value, dict):
-        return bytes([0x80 + len(value)]) + b"".join(pack(k) + pack(v) for k, v in value.items())
-    if isinstance(value, list):
-        return bytes([0x90 + len(value)]) + b"".join(map(pack, value))
-    if isinstance(value, int):
-        return bytes([value])
-    raw = value.encode() if isinstance(value, str) else value
-    return b"\xda" + len(raw).to_bytes(2, "big") + raw
 
 
 def rpc(method, *listed, **request):

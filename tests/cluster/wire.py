@@ -1,0 +1,41 @@
+"""Calls a server on port 8300, as another agent does."""
+import socket
+
+
+def pack(value):
+    """msgpack of small values."""
+    if isinstance(value, dict):
+        return bytes([0x80 + len(value)]) + b"".join(pack(k) + pack(v) for k, v in value.items())
+    if isinstance(value, list):
+        return bytes([0x90 + len(value)]) + b"".join(map(pack, value))
+    if isinstance(value, int):
+        return bytes([value])
+    raw = value.encode() if isinstance(value, str) else value
+    return b"\xda" + len(raw).to_bytes(2, "big") + raw
+
+
+def unpack(stream):
+    """Read nil, a text, a natural number, or a small map of these."""
+    def number(size):
+        return int.from_bytes(stream.read(size), "big")
+
+    first = stream.read(1)[0]
+    if first < 0x80:
+        return first
+    if first < 0x90:
+        return {unpack(stream): unpack(stream) for _ in range(first & 15)}
+    if 0xa0 <= first < 0xc0 or first == 0xda:
+        return stream.read(number(2) if first == 0xda else first & 31).decode("latin-1")
+    if 0xcc <= first <= 0xcf:
+        return number(1 << (first - 0xcc))
+    assert first == 0xc0, hex(first)
+    return None
+
+
+def call(server, method, **request):
+    """Returns the reply, or the text of the error."""
+    with socket.create_connection((server.address, 8300), 30) as peer:
+        peer.sendall(b"\0" + pack({"ServiceMethod": method}) +
+                     pack({"Datacenter": server.dc, **request}))
+        with peer.makefile("rb") as stream:
+            return unpack(stream)["Error"] or unpack(stream)

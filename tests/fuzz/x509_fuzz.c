@@ -1,0 +1,72 @@
+/*
+ * Any bytes as PEM, as the DER of a request and of a certificate, and as a
+ * SPIFFE ID. A leaf made from an accepted request has its key and names, and is
+ * never a CA.
+ */
+#include <assert.h>
+
+#include "common/data/spiffe.h"
+#include "common/data/x509.h"
+
+int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
+
+static void
+lists_check(const struct slice_list *a, const struct slice_list *b)
+{
+	assert(a->count == b->count);
+	for (size_t i = 0; i < a->count; i++)
+		assert(slice_equal(a->items[i], b->items[i]));
+}
+
+static void
+leaf_try(struct x509 *wish, struct arena *arena, struct buf *why)
+{
+	struct slice der;
+	struct x509 leaf;
+	enum err err;
+
+	wish->role = X509_LEAF;
+	der = x509_signed(x509_body(wish, wish, arena), false, SLICE("x"), arena);
+	if (der.size > INT16_MAX)
+		return;
+	err = x509_read(x509_pem(X509_CERTIFICATE, der, arena), arena, &leaf, why);
+	assert(err == ERR_OK);
+	assert(leaf.role == X509_LEAF);
+	assert(slice_equal(leaf.public_key, wish->public_key));
+	lists_check(&leaf.uris, &wish->uris);
+	lists_check(&leaf.dns_names, &wish->dns_names);
+	lists_check(&leaf.addresses, &wish->addresses);
+}
+
+static void
+uri_try(struct slice uri, struct arena *arena, struct buf *why)
+{
+	struct spiffe_id id, again;
+
+	if (spiffe_parse(uri, arena, &id, why) != ERR_OK || id.kind == SPIFFE_AUTHORITY)
+		return;
+	assert(spiffe_common_name(&id, arena).size <= 64);
+	if (spiffe_parse(spiffe_uri(&id, arena), arena, &again, why) == ERR_OK)
+		assert(again.kind == id.kind && slice_equal(again.name, id.name));
+}
+
+int
+LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	struct slice bytes = slice(data, size);
+	struct arena arena = { 0 };
+	struct slice request = x509_pem(X509_REQUEST, bytes, &arena);
+	struct slice cert = x509_pem(X509_CERTIFICATE, bytes, &arena);
+	struct buf why = { 0 };
+	struct x509 x;
+
+	if (x509_read(cert, &arena, &x, &why) != ERR_OK)
+		assert(why.size > 0);
+	if (x509_read_request(bytes, &arena, &x, &why) == ERR_OK ||
+	    x509_read_request(request, &arena, &x, &why) == ERR_OK)
+		leaf_try(&x, &arena, &why);
+	uri_try(bytes, &arena, &why);
+	buf_deinit(&why);
+	arena_deinit(&arena);
+	return (0);
+}
