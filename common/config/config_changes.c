@@ -126,7 +126,9 @@ static void
 change_visit(struct walk *w, const struct config_doc *doc,
     const struct slot *slot, const void *now, void *next)
 {
-	if (doc->fate == CONFIG_APPLIED && slot->field->kind == KIND_LIST)
+	if (slot->type == &config_service_type ||
+	    slot->type == &config_check_type ||
+	    strcmp(doc->path, "watches") == 0)
 		return; /* things_diff() counts its changes */
 	if (!slot_equal(slot, now, next))
 		change_add(w, doc);

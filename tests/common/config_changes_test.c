@@ -140,7 +140,7 @@ test_every_key(void)
 	type_check(&config_keys_type, "", 0);
 	printf("# applied %u, restart %u, no effect %u\n", applied, restarted,
 	    ignored);
-	CHECK(applied > 20 && restarted > 80 && ignored > 80);
+	CHECK(applied > 20 && restarted > 80 && ignored > 60);
 }
 
 static void
