@@ -25,11 +25,11 @@ from agents import Cluster, have, wait_for          # noqa: E402
 from alike import Alike                             # noqa: E402
 from pair import UUID                               # noqa: E402
 
-NOT_BUILT = re.compile(r"connect/(?!intentions|authorize)|ingress|gateway|federation-state|discovery-chain|pprof")
+NOT_BUILT = re.compile(r"ingress|gateway|federation-state|discovery-chain|pprof")
 ONLY_SERVERS = re.compile("wan=1|keyring")
 # Answers that describe the agent or the moment: only their status is compared.
 OWN = re.compile(r"agent/(self|metrics|monitor|host|join|reload)|GET operator/|snapshot|GET /|"
-                 r"coordinate/datacenters|GET acl/(tokens|policies|list)")
+                 r"coordinate/datacenters|GET acl/(tokens|policies|list)|connect/ca/")
 VARYING = {"CreateIndex", "ModifyIndex", "LTime", "CreateTime", "Hash", "ContentHash",
            "CreatedAt", "UpdatedAt"}
 LOWER = {"write": "read", "list": "read", "read": "deny"}
@@ -227,7 +227,7 @@ def ask_all(number, kinds, has_list_policy, public_key):
     """Start a server and a client; returns their answers by case and label."""
     cluster = Cluster(kinds[0], Addresses(number), 1, 1, ["-ui"], kinds[1], settings={
         "primary_datacenter": "dc1", "encrypt": requests.GOSSIP_KEY,
-        "performance": {"raft_multiplier": 1},
+        "performance": {"raft_multiplier": 1}, "connect": {"enabled": True},
         "acl": {"enabled": True, "default_policy": "deny",
                 "enable_key_list_policy": has_list_policy,
                 "tokens": {"master": MASTER, "agent": MASTER}}})
