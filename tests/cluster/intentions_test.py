@@ -7,7 +7,7 @@ import json
 from concurrent.futures import ThreadPoolExecutor
 
 from acls import (DENIED, MASTER, NOT_FOUND, REAL, expect, manage, outcome, policy, settings, soon,
-                  tags, tell, token)
+                  tell, token)
 from federation import same
 
 ALL = "connect/intentions"
@@ -105,9 +105,9 @@ def authorizing(f, server_kind, kind):
     server = f.server(server_kind, "a1", "dc1", **settings(), **QUICK)
     client = f.client(kind, "c1", "dc1", **settings())
     expect("ok", client, MASTER, "acl/tokens")
-    soon(lambda: tags(server), {"a1": "1", "c1": "1"})
     rules = policy(server, "db", 'service "db" { policy = "write" }')
     own = token(server, rules)
+    expect("ok", client, own["SecretID"], AUTHORIZE, "POST", WEB_TO_DB)
     same(is_authorized(), False)
     intend(client, "*")
     soon(is_authorized, True)
