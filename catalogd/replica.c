@@ -10,7 +10,11 @@
 #include "common/data/log.h"
 #include "replica.h"
 
-#define WAIT	    SECONDS(300) /* of a blocking list */
+/* Of a blocking list. If the primary restores a snapshot between two lists, its
+ * index falls, and we notice that only when the wait ends. So waits are short
+ * after a change, and grow while nothing changes. */
+#define WAIT_MIN    SECONDS(4)
+#define WAIT_MAX    SECONDS(256)
 #define DEADLINE    SECONDS(360)
 #define RETRY_S_MAX 16.0
 /* Between rounds. Long lists are costly for the primary, so they get more. */
@@ -81,6 +85,10 @@ replica_fail(struct replica *r, const char *action, struct slice why)
 void
 replica_succeed(struct replica *r)
 {
+	if (r->index != r->list_index)
+		r->wait = WAIT_MIN;
+	else if (r->wait.ns < WAIT_MAX.ns)
+		r->wait.ns *= 8;
 	r->index = r->list_index;
 	r->retry_s = 0;
 	log_debug(r->kind->logger,
@@ -195,7 +203,7 @@ on_pause(struct ev_loop *loop, ev_timer *w, int events)
 	const struct query_options options = {
 		.token = agent_token(r->owner, AGENT_TOKEN_REPLICATION),
 		.min_query_index = r->retry_s > 0 ? 0 : r->index,
-		.max_query_time = WAIT,
+		.max_query_time = r->wait,
 	};
 
 	(void)loop;

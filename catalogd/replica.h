@@ -50,6 +50,7 @@ struct replica {
 	/* private to replica.c */
 	struct replica_times *times; /* lent */
 	double retry_s; /* the last pause after an error; 0 after a success */
+	struct duration wait; /* of the next list */
 	ev_timer pause;
 	struct remote remote;
 	struct buf list; /* encoded */

@@ -201,8 +201,8 @@ readdress(const struct catalogd *c, struct slice request, struct buf *out)
 	return (true);
 }
 
-void
-place_ask_primary(struct catalogd *c, struct call *call)
+static void
+primary_ask(struct catalogd *c, struct call *call)
 {
 	struct buf body = { 0 };
 
@@ -226,7 +226,7 @@ place_divert(struct catalogd *c, struct call *call, const void *request)
 	const char *why = ACL_DISABLED;
 
 	if (is_primary_connect_call(c, call->method) && !place_is_primary(c)) {
-		place_ask_primary(c, call);
+		primary_ask(c, call);
 		return (true);
 	}
 	if (rows[call->method].place == NOT_ACL)
@@ -247,6 +247,6 @@ place_divert(struct catalogd *c, struct call *call, const void *request)
 	if (place == NOWHERE)
 		call_fail(call, "%s", why);
 	else if (place == PRIMARY)
-		place_ask_primary(c, call);
+		primary_ask(c, call);
 	return (place != HERE);
 }

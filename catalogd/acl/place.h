@@ -26,7 +26,5 @@ bool place_has_tokens(const struct catalogd *);
 /* Called before this server handles a call of any method. Returns true if it
  * has refused the call instead, or has sent it to the primary datacenter. */
 bool place_divert(struct catalogd *, struct call *, const void *request);
-/* Have the primary datacenter answer a call. */
-void place_ask_primary(struct catalogd *, struct call *);
 
 #endif
