@@ -38,6 +38,9 @@ void on_catalog_datacenters(struct daemon *, struct call *, const void *);
 void on_coordinate_update(struct daemon *, struct call *, const void *);
 void on_coordinate_datacenters(struct daemon *, struct call *, const void *);
 
+/* --- connect/view_chain.c --- */
+void on_chain(struct daemon *, struct call *, const void *);
+
 /* --- on_event.c --- */
 void on_event_fire(struct daemon *, struct call *, const void *);
 void on_event_heard(struct daemon *, struct call *, const void *);

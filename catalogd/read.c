@@ -53,6 +53,8 @@ struct read_row {
 	X(ConfigEntry, List,        view_entries,             config_entry_query,       indexed_config_entries)      \
 	X(ConfigEntry, ListAll,     view_all_entries,         dc_specific_request,      indexed_config_entries)      \
 	X(ConnectCA, Roots,         view_ca_roots,            dc_specific_request,      indexed_ca_roots)            \
+	X(DiscoveryChain, Get,      view_chain,               chain_request,            chain_response)              \
+	X(ConfigEntry, ResolveServiceConfig, view_defaults,   defaults_request,         defaults_response)           \
 	X(Session, Get,             view_session,             session_specific_request, indexed_sessions)            \
 	X(Session, List,            view_sessions,            session_specific_request, indexed_sessions)            \
 	X(Session, NodeSessions,    view_node_sessions,       node_specific_request,    indexed_sessions)            \

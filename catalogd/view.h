@@ -138,6 +138,10 @@ view_fn view_federation_state;
 view_fn view_federation_states;
 view_fn view_mesh_gateways;
 
+/* --- connect/view_chain.c --- */
+view_fn view_chain;
+view_fn view_defaults;
+
 /* --- view_query.c --- */
 view_fn view_query;
 view_fn view_queries;

@@ -8,7 +8,7 @@
 #ifndef HEALTHD_HEALTH_TYPES_H
 #define HEALTHD_HEALTH_TYPES_H
 
-#include "common/data/rpc_types.h"
+#include "common/data/chain_types.h"
 
 /* clang-format off */
 
@@ -17,6 +17,11 @@
 	F(STR, _, token, "Token", 0, 0) \
 	F(PTR, node_service, service, "Service", 0, 0) \
 	F(STR, _, source, "Source", 0, 0)
+
+/* services/configs/MD5: the central configuration of a proxy. */
+#define SAVED_DEFAULTS(F) \
+	F(STR, _, service_id, "ServiceID", 0, 0) \
+	F(STRUCT, defaults, defaults, "Defaults", 0, 0)
 
 /* checks/MD5: a check that the API registered, or maintenance mode, which has
  * no ChkType. */
@@ -80,6 +85,7 @@
 
 #define HEALTH_TYPES(X) \
 	X(saved_service, SAVED_SERVICE, "persistedService") \
+	X(saved_defaults, SAVED_DEFAULTS, "persistedServiceConfig") \
 	X(saved_check, SAVED_CHECK, "persistedCheck") \
 	X(saved_state, SAVED_STATE, "persistedCheckState") \
 	X(probe_request, PROBE_REQUEST, "ProbeRequest") \

@@ -23,6 +23,14 @@ struct service_waiter {
 	struct healthd *owner;
 };
 
+/* Central configuration. */
+struct central {
+	bool is_enabled;
+	struct table followers; /* owned; one for each proxy */
+	size_t new_count;	/* of followers that await their first answer */
+	uint64_t service_changes; /* when the followers were last updated */
+};
+
 struct errand;
 struct remote_alias;
 struct waiter;
@@ -33,6 +41,7 @@ struct healthd {
 	struct local local;
 	struct sync sync;
 	struct persist persist;
+	struct central central;
 	struct runner_ends ends;
 	struct helper *scripts; /* owned; the runner */
 	struct helper *probes;	/* owned; the prober */
@@ -62,6 +71,9 @@ void probe_do(struct healthd *, const struct effect *);
 
 /* --- alias_remote.c: aliases of services on other nodes. --- */
 void alias_remote_watch(struct healthd *); /* after checks have changed */
+
+/* --- central.c: the defaults of proxies. --- */
+void central_follow(struct healthd *); /* after services have changed */
 
 /* --- on_catalogd.c: requests from catalogd. --- */
 extern call_fn *const healthd_handlers[METHOD_COUNT];

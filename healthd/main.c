@@ -138,7 +138,9 @@ turn(struct daemon *d)
 	effects_do(h);
 	/* 3. Only now push to the catalog and answer callers. */
 	alias_remote_watch(h);
-	catalog_push(h);
+	central_follow(h);
+	if (h->central.new_count == 0) /* else a proxy lacks its defaults */
+		catalog_push(h);
 	waiters_answer(h);
 	service_waiters_answer(h);
 	timer_set(h, now);
@@ -189,6 +191,9 @@ healthd_open(struct daemon *d)
 	runner_user_check(d->config);
 	h->ends = runner_start(&d->config->keys);
 	persist_open(&h->persist, d->config->data_dir);
+	h->central.is_enabled = d->config->keys.enable_central_service_config;
+	if (h->central.is_enabled)
+		persist_open_defaults(&h->persist);
 	local_config_from(d->config, &config);
 	sync_node_from(d->config, &node);
 	local_init(&h->local, &config, seed);

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "healthd/core/defaults.h"
 #include "health_types.h"
 #include "common/data/json.h"
 #include "common/data/log.h"
@@ -63,12 +64,19 @@ folder_open(const char *data_dir, const char *name)
 void
 persist_open(struct persist *p, const char *data_dir)
 {
-	*p = (struct persist){ data_dir, -1, -1, -1 };
+	*p = (struct persist){ data_dir, -1, -1, -1, -1 };
 	if (data_dir[0] == '\0')
 		return;
 	p->services = folder_open(data_dir, "services");
 	p->checks = folder_open(data_dir, "checks");
 	p->states = folder_open(data_dir, "checks/state");
+}
+
+void
+persist_open_defaults(struct persist *p)
+{
+	if (p->services >= 0)
+		p->defaults = folder_open(p->data_dir, "services/configs");
 }
 
 /* --- Files. These functions return 0 or an errno. --- */
@@ -273,6 +281,25 @@ persist_state(struct persist *p, const struct local_check *c, struct buf *why)
 	return (files_save(&file, 1, why));
 }
 
+void
+persist_defaults(struct persist *p, const struct local_service *s)
+{
+	const struct saved_defaults saved = { s->row.id, s->merge->defaults };
+	struct buf why = { 0 };
+	struct file file;
+
+	if (p->defaults < 0)
+		return;
+	file = file_of(p->defaults, s->row.id, &saved_defaults_type, &saved);
+	/* One entry can change the files of all proxies at once. */
+	file.is_volatile = true;
+	if (files_save(&file, 1, &why) != ERR_OK)
+		log_error(LOG_NAME, "Failed to save the defaults of a proxy",
+		    "service=%.*s error=\"%s\"", SLICE_ARGS(s->row.id),
+		    buf_text(&why));
+	buf_deinit(&why);
+}
+
 enum err
 persist_drop_service(struct persist *p, struct slice id, struct buf *why)
 {
@@ -296,6 +323,12 @@ drop_or_log(int folder, struct slice id)
 		log_error(LOG_NAME, "Failed to drop a saved definition",
 		    "id=%.*s error=\"%s\"", SLICE_ARGS(id), buf_text(&why));
 	buf_deinit(&why);
+}
+
+void
+persist_drop_defaults(struct persist *p, struct slice id)
+{
+	drop_or_log(p->defaults, id);
 }
 
 void

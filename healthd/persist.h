@@ -4,8 +4,8 @@
  * byte.
  *
  * A file is written under a temporary name, synced and renamed, so that a crash
- * leaves the old or the new one. Only the states of TTL checks are not synced.
- * With -dev nothing is written.
+ * leaves the old or the new one. Only the states of TTL checks and the defaults
+ * of proxies are not synced. With -dev nothing is written.
  *
  * Errors  ERR_IO, with the system's error text in `why`, for the caller of the
  *         API. Consul reports it too, but keeps half of the registration
@@ -22,11 +22,14 @@ struct persist {
 	int services;	      /* folders; -1 where nothing is saved */
 	int checks;
 	int states;
+	int defaults;
 };
 
 /* Create missing folders, and give them to healthd's user. Call it before
  * privileges are dropped; fatal() on failure. */
 void persist_open(struct persist *, const char *data_dir);
+/* The same for the folder of central configuration. */
+void persist_open_defaults(struct persist *);
 /* Load everything saved into the tables. Definitions of configuration files
  * must be there already: they win, and their saved copies are deleted. */
 void persist_load(struct persist *, struct local *, struct instant now);
@@ -46,6 +49,10 @@ MUST_CHECK enum err persist_drop_service(
     struct persist *, struct slice id, struct buf *why);
 MUST_CHECK enum err persist_drop_check(
     struct persist *, struct slice id, struct buf *why);
+/* Save or delete the defaults of a proxy. Failures are only logged, since the
+ * servers have the original. */
+void persist_defaults(struct persist *, const struct local_service *);
+void persist_drop_defaults(struct persist *, struct slice id);
 /* Delete the file that the effect names, if it is an EFFECT_DROP_*. Failures
  * are logged. */
 void persist_do(struct persist *, const struct effect *);

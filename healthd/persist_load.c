@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "healthd/core/defaults.h"
 #include "health_types.h"
 #include "common/data/json.h"
 #include "common/data/log.h"
@@ -130,6 +131,21 @@ service_load(struct loader *load, const char *name, const struct json *tree)
 }
 
 static void
+defaults_load(struct loader *load, const char *name, const struct json *tree)
+{
+	struct saved_defaults saved = { 0 };
+	struct local_service *s;
+
+	if (!decode(load, tree, &saved_defaults_type, &saved, name))
+		return;
+	s = local_service_find(load->local, saved.service_id);
+	if (defaults_name(s).size > 0)
+		defaults_set(load->local, s, &saved.defaults);
+	else
+		persist_drop_defaults(load->persist, saved.service_id);
+}
+
+static void
 check_restore(
     struct loader *load, const char *name, const struct saved_check *saved)
 {
@@ -209,6 +225,8 @@ persist_load(struct persist *p, struct local *l, struct instant now)
 	if (p->services < 0)
 		return;
 	folder_load(&load, p->services, service_load);
+	if (p->defaults >= 0)
+		folder_load(&load, p->defaults, defaults_load);
 	folder_load(&load, p->checks, check_load);
 	folder_load(&load, p->states, state_load);
 }

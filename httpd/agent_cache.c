@@ -191,6 +191,7 @@ entry_new(struct agent_cache *cache, struct slice key, uint64_t hash,
 	e->cache = cache;
 	e->is_watched = method == METHOD_Catalog_ListServices ||
 			method == METHOD_Intention_Match ||
+			method == METHOD_DiscoveryChain_Get ||
 			method == METHOD_Catalog_ServiceNodes ||
 			method == METHOD_ConnectCA_Roots ||
 			method == METHOD_Health_ServiceNodes;

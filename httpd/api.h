@@ -17,6 +17,7 @@ route_fn api_changes;
 
 route_fn api_config;
 route_fn api_config_write;
+route_fn api_discovery_chain;
 
 route_fn api_session_create;
 route_fn api_session_destroy;
@@ -133,7 +134,6 @@ route_fn api_coordinate_update;
 
 /* Endpoints of features that are off answer as Consul does then; those that we
  * do not implement yet answer 501 with their name. */
-route_fn api_discovery_chain;
 route_fn api_not_built;
 
 #endif

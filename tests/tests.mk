@@ -106,6 +106,8 @@ CATALOGD_CALLS := __assert_fail __ctype_b_loc __ctype_tolower_loc __memcpy_chk \
 	    slice_equal slice_equal_fold slice_is slice_starts_with \
 	    slice_tail type_copy type_decode type_decode_all type_encode \
 	    type_equal unpack unpack_array unpack_map unpack_object unpack_peek \
+	    arena_lower buf_text entry_related roundf slice_head unpack_bool \
+	    unpack_float \
 	    unpack_int unpack_raw unpack_uint \
 	    xcalloc xmalloc xreallocarray
 # healthd's core also writes its decisions to the log.
@@ -118,10 +120,12 @@ HEALTHD_CALLS := __assert_fail __ctype_b_loc __ctype_tolower_loc \
 	    memcmp memcpy memmove memset secret_put_url slice slice_compare \
 	    slice_ends_with \
 	    slice_equal slice_equal_fold slice_find slice_head slice_is \
+	    arena_reset pack_map pack_raw reader unpack unpack_bool unpack_float \
+	    unpack_map unpack_object unpack_peek unpack_raw \
 	    slice_of_text slice_starts_with slice_tail strchr strerror strlen \
 	    type_copy type_encode type_equal xcalloc xreallocarray
 HEALTHD_TYPES := check_type_type health_check_type node_service_type \
-	    node_type service_definition_type
+	    node_type service_definition_type defaults_type
 # httpd's pure files: those that parse input from the network.
 HTTPD_CALLS := __assert_fail __stack_chk_fail arena_alloc arena_array \
 	    arena_printf arena_text buf_put buf_put_text buf_put_u8 \
@@ -170,6 +174,7 @@ FUZZ_raft_wire_fuzz := $(addprefix raftd/,raft_wire.c msgpack_end.c codec.c \
 FUZZ_http_fuzz := $(wildcard httpd/core/*.c)
 FUZZ_http2_fuzz := $(wildcard httpd/http2*.c) $(FUZZ_http_fuzz)
 FUZZ_fsm_fuzz := $(wildcard catalogd/core/*.c)
+FUZZ_chain_fuzz := $(FUZZ_fsm_fuzz)
 FUZZ_snapshot_fuzz := $(FUZZ_fsm_fuzz)
 FUZZ_template_fuzz := $(addprefix catalogd/core/,hil.c hil_number.c hil_parse.c \
     template.c)

@@ -66,8 +66,9 @@ agent_token(const struct catalogd *c, enum agent_token which)
 
 /* --- Using them. --- */
 
-/* Returns whether a call of healthd or gossipd is about the agent's own node,
- * or part of a remote execution. They can use the agent token for no other. */
+/* Returns whether a call of healthd or gossipd is about the agent's own node
+ * or the defaults of its proxies, or part of a remote execution. They can use
+ * the agent token for no other. */
 static bool
 is_agent_work(
     const struct config *config, enum method method, const void *request)
@@ -90,6 +91,8 @@ is_agent_work(
 	case METHOD_Catalog_NodeServiceList:
 	case METHOD_Health_NodeChecks:
 		return (slice_is(node->node, config->node_name));
+	case METHOD_ConfigEntry_ResolveServiceConfig:
+		return (config->keys.enable_central_service_config);
 	case METHOD_KVS_Get: /* unlike a watch, a job does not wait */
 		return (has_exec && slice_ends_with(read->key, SLICE("/job")) &&
 			read->options.max_query_time.ns == 0);

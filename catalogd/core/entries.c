@@ -3,6 +3,7 @@
  *
  * Tests  tests/compat/config_entries.py
  */
+#include "chain.h"
 #include "entries.h"
 #include "index.h"
 
@@ -37,8 +38,12 @@ entries_put(struct state *s, const struct config_entry *entry)
 static enum err
 upsert(struct state *s, const struct row *old, const struct config_entry *given)
 {
+	const struct entry_change change = { entry_kind_of(given->kind),
+		given->name, given };
 	struct config_entry new = *given;
 
+	if (chain_check(s, &change) != ERR_OK)
+		return (ERR_REFUSED);
 	new.indexes.create_index =
 	    old == NULL ? s->index : ENTRY_OF(old)->indexes.create_index;
 	new.indexes.modify_index = s->index;
@@ -46,8 +51,13 @@ upsert(struct state *s, const struct row *old, const struct config_entry *given)
 }
 
 static enum err
-drop(struct state *s, struct row *old)
+drop(struct state *s, struct row *old, const struct config_entry *given)
 {
+	const struct entry_change change = { entry_kind_of(given->kind),
+		given->name, NULL };
+
+	if (chain_check(s, &change) != ERR_OK)
+		return (ERR_REFUSED);
 	state_remove(s, old);
 	index_raise(s, INDEX_ENTRIES);
 	return (ERR_OK);
@@ -63,7 +73,7 @@ entries_apply(
 
 	*is_done = true;
 	if (slice_is(r->op, "delete"))
-		return (old == NULL ? ERR_OK : drop(s, old));
+		return (old == NULL ? ERR_OK : drop(s, old, given));
 	if (slice_is(r->op, "upsert-cas"))
 		*is_done =
 		    given->indexes.modify_index ==

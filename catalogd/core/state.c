@@ -271,13 +271,17 @@ state_is_over_budget(const struct state *s)
 	return (s->budget != NULL && *s->budget == 0);
 }
 
+void
+state_spend(const struct state *s, size_t cost)
+{
+	if (s->budget != NULL)
+		*s->budget -= cost < *s->budget ? cost : *s->budget;
+}
+
 struct row *
 state_charge(const struct state *s, struct row *row)
 {
-	size_t cost = row == NULL ? 0 : row->kibibytes + 1U;
-
-	if (s->budget != NULL)
-		*s->budget -= cost < *s->budget ? cost : *s->budget;
+	state_spend(s, row == NULL ? 0 : row->kibibytes + 1U);
 	return (row);
 }
 

@@ -145,6 +145,8 @@ enum err state_refuse_in(struct state *, const char *format, ...)
 /* --- Reading. Rows are lent until the state changes. --- */
 size_t state_count(const struct state *, enum table);
 bool state_is_over_budget(const struct state *);
+/* Take the cost of work other than reading rows from the budget. */
+void state_spend(const struct state *, size_t cost);
 /* Take the cost of a row, which may be NULL, from the budget. Returns it. */
 struct row *state_charge(const struct state *, struct row *);
 struct row *state_find(const struct state *, enum order, struct slice key);

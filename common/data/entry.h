@@ -17,6 +17,9 @@
 /* Read a tree of JSON or HCL, which lends the texts. */
 MUST_CHECK enum err entry_from_json(const struct json *, struct arena *,
     struct config_entry *, struct buf *why);
+/* Read a struct of another type just as laxly, and skip unknown keys. */
+MUST_CHECK enum err entry_read_alike(const struct json *, const struct type *,
+    struct arena *, void *object, char why[JSON_WHY_MAX]);
 void entry_to_json(const struct config_entry *, struct buf *);
 
 /* Fill in defaults and unify spellings. This changes the entry's lists. */

@@ -10,6 +10,7 @@
 #include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "entry.h"
@@ -336,6 +337,24 @@ entry_from_json(const struct json *tree, struct arena *arena,
 	json_read_value(&r, &root, tree, e);
 	e->kind = kind; /* whatever a second spelling of the key said */
 	return (mistakes_tell(&r, why));
+}
+
+enum err
+entry_read_alike(const struct json *tree, const struct type *type,
+    struct arena *arena, void *object, char why[JSON_WHY_MAX])
+{
+	struct json_reader r = {
+		.dialect = JSON_CONFIG, .arena = arena, .adapt = adapt
+	};
+	const struct place root = { .kind = KIND_STRUCT, .type = type };
+
+	if (tree->kind != JSON_OBJECT && tree->kind != JSON_NULL) {
+		json_read_mismatch(&r, &root, tree);
+		snprintf(why, JSON_WHY_MAX, "%.*s", SLICE_ARGS(r.errors[0]));
+		return (ERR_INVALID);
+	}
+	json_read_value(&r, &root, tree, object);
+	return (r.error_count > 0 ? json_read_result(&r, why) : ERR_OK);
 }
 
 void

@@ -19,6 +19,7 @@
 
 #include "common/data/acl_types.h"
 #include "common/data/ca_types.h"
+#include "common/data/chain_types.h"
 #include "common/data/change_types.h"
 #include "common/data/entry_types.h"
 #include "common/data/gateway_types.h"
@@ -70,6 +71,8 @@
 	X(ConfigEntry, Get,          catalogd, config_entry_query,       config_entry_found,          READ,   ENTRY_READ,    FROM(httpd) | PEER) \
 	X(ConfigEntry, List,         catalogd, config_entry_query,       indexed_config_entries,      READ,   FILTERED,      FROM(httpd) | PEER) \
 	X(ConfigEntry, ListAll,      catalogd, dc_specific_request,      all_config_entries,          READ,   FILTERED,      FROM(httpd) | PEER) \
+	X(DiscoveryChain, Get,       catalogd, chain_request,            chain_response,              READ,   CHAIN_READ,    FROM(httpd) | PEER) \
+	X(ConfigEntry, ResolveServiceConfig, catalogd, defaults_request, defaults_response,           READ,   DEFAULTS_READ, FROM(healthd) | PEER) \
 	X(Changes, Read,             catalogd, changes_request,          changes_reply,               READ,   CHANGES,       ASK | PEER) \
 	X(Intention, Apply,          catalogd, intention_request,        text,                        WRITE,  INTENTION_WRITE, FROM(httpd) | PEER) \
 	X(Intention, Get,            catalogd, intention_query,          indexed_intentions,          READ,   INTENTION_READ, FROM(httpd) | PEER) \

@@ -2,6 +2,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "defaults.h"
 #include "local.h"
 #include "common/base/xmalloc.h"
 
@@ -110,6 +111,8 @@ local_effects_clear(struct local *l)
 void
 local_service_free(struct local_service *s)
 {
+	if (s->merge != NULL)
+		arena_deinit(&s->merge->arena);
 	arena_deinit(&s->arena);
 	free(s);
 }

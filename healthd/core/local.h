@@ -50,12 +50,14 @@ struct local_service {
 	struct row row; /* must be first; holds the ID */
 	struct arena arena;
 	struct node_service service;
+	struct merge *merge; /* in the arena, or NULL; see defaults.h */
 	struct slice token;
 	/* As in its file, encoded; compared at a reload. */
 	struct slice definition;
 	enum source source;
 	bool is_sidecar; /* of a sidecar_service block: goes with its service */
 	bool is_listed;	 /* during a reload: it is in the files */
+	bool is_followed; /* its defaults are being watched */
 	struct mark mark;
 };
 
@@ -269,6 +271,7 @@ MUST_CHECK enum err local_reload_check(
     const struct local *, const struct definitions *, struct buf *why);
 
 /* --- Shared by local*.c and sync*.c. --- */
+bool mark_is_open(const struct mark *); /* does its change await a push? */
 void local_changed(struct local *, struct mark *);
 void local_service_changed(struct local *, struct local_service *);
 void local_effect(

@@ -5,6 +5,7 @@
  */
 #include <stdlib.h>
 
+#include "defaults.h"
 #include "definition.h"
 #include "local.h"
 #include "sidecar.h"
@@ -35,6 +36,7 @@ service_insert(struct local *l, struct local_service *s)
 	struct row *old = table_find(&l->services, s->row.id);
 
 	local_service_changed(l, s);
+	defaults_inherit(l, s, (struct local_service *)old);
 	if (s->source == SOURCE_FILE)
 		local_effect(l, EFFECT_DROP_SERVICE, s->row.id, 0);
 	if (old != NULL)

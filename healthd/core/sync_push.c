@@ -12,7 +12,7 @@
 
 #define LOG_NAME "agent"
 
-static bool
+bool
 mark_is_open(const struct mark *m)
 {
 	return (!m->is_in_sync && !m->has_failed && m->pushing != m->change);

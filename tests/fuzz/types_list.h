@@ -4,13 +4,14 @@
 
 #include "common/data/acl_types.h"
 #include "common/data/ca_types.h"
+#include "common/data/chain_types.h"
 #include "common/data/change_types.h"
 #include "common/data/local_types.h"
 
 static const struct type *const types_list[] = {
 #define X(name, rows, go_name) &name##_type,
 	RPC_MAP_TYPES(X) CA_TYPES(X) RPC_BARE_TYPES(X) LOCAL_TYPES(X)
-	    CHANGE_TYPES(X) ACL_TYPES(X)
+	    CHANGE_TYPES(X) ACL_TYPES(X) CHAIN_TYPES(X)
 #undef X
 };
 

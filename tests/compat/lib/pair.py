@@ -28,6 +28,8 @@ class Agent:
     Programs derive their own kind of agent from this class, with its configuration and
     with functions that send requests."""
 
+    ROLE = ["-server", "-bootstrap-expect=1"]
+
     def __init__(self, name, program, address, folder, flags):
         self.name = name
         self.program = program
@@ -39,8 +41,7 @@ class Agent:
         words = [program, "agent", "-node=n1", "-bind=" + address,
                  "-client=" + address] + flags
         if "-dev" not in flags:
-            words += ["-server", "-bootstrap-expect=1",
-                      "-data-dir=" + os.path.join(self.folder, "data")]
+            words += self.ROLE + ["-data-dir=" + os.path.join(self.folder, "data")]
         config = self.config()
         if config is not None:
             self.config_path = os.path.join(self.folder, "config.json")

@@ -1,0 +1,186 @@
+/*
+ * Views that are computed from configuration entries: the discovery chain of a
+ * service, and the defaults of its proxies.
+ *
+ * Source  docs/consul/connect.md 12 and 13
+ */
+#include "ca_task.h"
+#include "catalogd/acl/rule.h"
+#include "catalogd/core/chain.h"
+#include "catalogd/core/entries.h"
+#include "catalogd/core/index.h"
+#include "catalogd/handlers.h"
+#include "catalogd/view.h"
+#include "common/data/msgpack.h"
+
+#define PROTOCOL SLICE("protocol")
+
+/* --- Discovery chains. --- */
+
+bool
+rule_chain_read(struct catalogd *c, struct call *call, const void *request)
+{
+	const struct chain_request *q = request;
+
+	(void)c;
+	return (judge_needs(call, RESOURCE_SERVICE, q->name, ACCESS_READ));
+}
+
+void
+on_chain(struct daemon *d, struct call *call, const void *request)
+{
+	if (ca_is_on(catalogd_of(d), call))
+		on_read(d, call, request);
+}
+
+void
+view_chain(struct view *v, const void *request)
+{
+	const struct chain_request *q = request;
+	struct chain_response *reply = v->reply;
+	const struct ca_configuration *ca = ca_config(v->state);
+	const struct chain_source source = {
+		.state = v->state,
+		.datacenter = v->datacenter,
+		.trust_domain = ca != NULL
+				    ? ca_trust_domain(ca->cluster_id, v->arena)
+				    : SLICE(""),
+	};
+
+	v->index = index_of(v->state, INDEX_ENTRIES);
+	view_depends(v, GEN_ENTRIES_TABLE, SLICE(""));
+	view_depends(v, GEN_CA, SLICE(""));
+	if (q->name.size == 0)
+		v->refusal = "Must provide service name";
+	else if (ca == NULL)
+		v->refusal = "no cluster ca config setup";
+	else if (chain_compile(&source, q, v->arena, &reply->chain, &v->why) !=
+		 ERR_OK)
+		v->refusal = buf_text(&v->why);
+}
+
+/* --- The defaults of proxies. --- */
+
+bool
+rule_defaults_read(struct catalogd *c, struct call *call, const void *request)
+{
+	const struct defaults_request *q = request;
+
+	(void)c;
+	return (judge_needs(call, RESOURCE_SERVICE, q->name, ACCESS_READ));
+}
+
+/* Returns the protocol in a service's defaults, or `fallback`; both encoded. */
+static struct slice
+protocol_of(struct view *v, struct slice service, struct slice fallback)
+{
+	const struct config_entry *e =
+	    entries_find(v->state, v->arena, ENTRY_SERVICE_DEFAULTS, service);
+	struct buf encoded = { 0 };
+	struct slice protocol;
+
+	state_spend(v->state, 1);
+	if (e == NULL || e->protocol.size == 0)
+		return (fallback);
+	pack_raw(&encoded, e->protocol);
+	protocol = arena_copy(v->arena, buf_slice(&encoded));
+	buf_deinit(&encoded);
+	return (protocol);
+}
+
+/* Start with proxy-defaults. Their protocol is returned instead of copied, and
+ * room is left for one. */
+static struct slice
+global_take(struct view *v, struct defaults *d)
+{
+	const struct config_entry *e = entries_find(
+	    v->state, v->arena, ENTRY_PROXY_DEFAULTS, ENTRY_GLOBAL);
+	struct slice protocol = SLICE("");
+
+	d->config.items = arena_array(
+	    v->arena, e != NULL ? e->config.count + 1 : 1, sizeof(struct pair));
+	if (e == NULL)
+		return (protocol);
+	d->mesh_gateway = e->mesh_gateway;
+	d->expose = e->expose;
+	for (size_t i = 0; i < e->config.count; i++)
+		if (slice_equal(e->config.items[i].key, PROTOCOL))
+			protocol = e->config.items[i].value;
+		else
+			d->config.items[d->config.count++] = e->config.items[i];
+	return (protocol);
+}
+
+static void
+service_take(struct view *v, struct defaults *d, struct slice name,
+    struct slice fallback)
+{
+	const struct config_entry *e =
+	    entries_find(v->state, v->arena, ENTRY_SERVICE_DEFAULTS, name);
+	struct pair protocol = { PROTOCOL, protocol_of(v, name, fallback) };
+
+	if (protocol.value.size > 0)
+		d->config.items[d->config.count++] = protocol;
+	if (e == NULL)
+		return;
+	d->expose.checks |= e->expose.checks;
+	if (e->expose.paths.count > 0)
+		d->expose.paths = e->expose.paths;
+	if (e->mesh_gateway.mode.size > 0)
+		d->mesh_gateway = e->mesh_gateway;
+}
+
+static void
+upstream_take(struct view *v, struct defaults *d, struct slice name,
+    struct slice fallback)
+{
+	struct pair *protocol = arena_alloc(v->arena, sizeof(*protocol));
+
+	*protocol = (struct pair){ PROTOCOL, protocol_of(v, name, fallback) };
+	if (protocol->value.size > 0)
+		d->upstreams.items[d->upstreams.count++] =
+		    (struct upstream_defaults){ { name }, { protocol, 1 } };
+}
+
+/* Turn the list of upstreams into the map that old agents read. */
+static void
+upstreams_to_map(struct defaults_response *reply, struct arena *arena)
+{
+	struct defaults *d = &reply->defaults;
+	struct buf map = { 0 };
+
+	pack_map(&map, d->upstreams.count);
+	for (size_t i = 0; i < d->upstreams.count; i++) {
+		pack_raw(&map, d->upstreams.items[i].upstream.id);
+		pack_map(&map, 1);
+		pack_raw(&map, PROTOCOL);
+		buf_put_slice(&map, d->upstreams.items[i].config.items->value);
+	}
+	reply->old_upstreams = arena_copy(arena, buf_slice(&map));
+	d->upstreams.count = 0;
+	buf_deinit(&map);
+}
+
+void
+view_defaults(struct view *v, const void *request)
+{
+	const struct defaults_request *q = request;
+	struct defaults_response *reply = v->reply;
+	struct defaults *d = &reply->defaults;
+	struct slice protocol = global_take(v, d);
+	bool is_old = q->upstreams.count == 0;
+	size_t count = is_old ? q->old_upstreams.count : q->upstreams.count;
+
+	v->index = index_of(v->state, INDEX_ENTRIES);
+	view_depends(v, GEN_ENTRIES_TABLE, SLICE(""));
+	service_take(v, d, q->name, protocol);
+	d->upstreams.items =
+	    arena_array(v->arena, count, sizeof(*d->upstreams.items));
+	for (size_t i = 0; i < count && !state_is_over_budget(v->state); i++)
+		upstream_take(v, d,
+		    is_old ? q->old_upstreams.items[i]
+			   : q->upstreams.items[i].id,
+		    protocol);
+	if (is_old && d->upstreams.count > 0)
+		upstreams_to_map(reply, v->arena);
+}

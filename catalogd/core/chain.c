@@ -1,0 +1,681 @@
+/*
+ * Compiles discovery chains; see chain.h.
+ *
+ * The first pass makes a graph of the entries. The second finds circles, and
+ * replaces each split that leads to a splitter by the splits of that one. The
+ * third lists what can still be reached. After an error, every loop ends at its
+ * next step.
+ */
+#include <assert.h>
+#include <math.h>
+
+#include "chain.h"
+#include "common/data/msgpack.h"
+#include "entries.h"
+#include "tree.h"
+
+#define NAMESPACE	SLICE("default")
+#define CONNECT_TIMEOUT SECONDS(5)
+/* So many bytes of a name, or items of a searched list, cost one more step. */
+#define STEP_SIZE 64
+
+struct vertex {
+	struct link link; /* "splitter:web.default" */
+	struct chain_node node;
+	struct chain_target target; /* of a resolver */
+	size_t walk;	   /* the last walk of redirects that came by */
+	bool has_failover; /* it is compiled, if there is any */
+	bool is_on_path;
+	bool is_flat;
+	bool is_listed;
+};
+
+struct compiler {
+	const struct chain_source *source;   /* lent */
+	const struct chain_request *request; /* lent */
+	struct arena *arena;		     /* lent */
+	struct buf *why;		     /* lent */
+	struct chain chain;
+	struct chain_overrides used; /* those that changed something */
+	struct slice default_protocol;
+	struct slice default_mode; /* of mesh gateways */
+	struct tree vertices;
+	size_t vertex_count;
+	struct buf path; /* "a -> b", for the error about a circle */
+	size_t walks;
+	size_t steps;
+	bool has_failed;
+};
+
+/* Names a target. Empty parts are those of the target that refers to it. */
+struct reference {
+	struct slice service, subset, namespace, datacenter;
+};
+
+static struct slice
+either(struct slice text, struct slice fallback)
+{
+	return (text.size > 0 ? text : fallback);
+}
+
+/* --- Errors and limits. --- */
+
+/* Note the first error. Each % in the format stands for the next text, in
+ * quotes. */
+static void
+fail(struct compiler *c, const char *format, const struct slice *texts)
+{
+	for (; !c->has_failed && *format != '\0'; format++)
+		if (*format == '%')
+			buf_put_quoted(c->why, *texts++);
+		else
+			buf_put_u8(c->why, (uint8_t)*format);
+	c->has_failed = true;
+}
+
+static void
+fail_circle(struct compiler *c, const char *what)
+{
+	if (!c->has_failed)
+		buf_printf(c->why, "detected circular %s: [%s]", what,
+		    buf_text(&c->path));
+	c->has_failed = true;
+}
+
+static void
+path_add(struct compiler *c, struct slice name)
+{
+	if (c->path.size > 0)
+		buf_put_text(&c->path, " -> ");
+	buf_put_slice(&c->path, name);
+}
+
+/* Count a step that handles so many bytes or items. Returns whether to go on.
+ */
+static bool
+step(struct compiler *c, size_t size)
+{
+	size_t cost = 1 + size / STEP_SIZE;
+
+	c->steps += cost;
+	state_spend(c->source->state, cost);
+	if (c->steps > CHAIN_STEPS_MAX ||
+	    state_is_over_budget(c->source->state))
+		fail(c,
+		    "discovery chain % has too many routes, splits and targets",
+		    &c->request->name);
+	return (!c->has_failed);
+}
+
+static bool
+may_descend(struct compiler *c, unsigned depth)
+{
+	if (depth >= CHAIN_DEPTH_MAX)
+		fail(c, "discovery chain % has too many nested splitters",
+		    &c->request->name);
+	return (!c->has_failed);
+}
+
+/* --- Entries and protocols. --- */
+
+/* Stands for a missing entry, which mostly means the same as an empty one. */
+static const struct config_entry absent;
+
+static const struct config_entry *
+lookup(struct compiler *c, enum entry_kind kind, struct slice name)
+{
+	const struct entry_change *change = c->source->change;
+	const struct config_entry *e;
+
+	if (change != NULL && change->kind == kind &&
+	    slice_equal(change->name, name))
+		e = change->entry;
+	else
+		e = entries_find(c->source->state, c->arena, kind, name);
+	return (e != NULL ? e : &absent);
+}
+
+static bool
+is_http(struct slice protocol)
+{
+	return (slice_is(protocol, "http") || slice_is(protocol, "http2") ||
+		slice_is(protocol, "grpc"));
+}
+
+/* Returns a router or splitter, unless the caller's protocol rules it out. */
+static const struct config_entry *
+lookup_http(struct compiler *c, enum entry_kind kind, struct slice name)
+{
+	const struct config_entry *e = lookup(c, kind, name);
+	struct slice protocol = c->request->overrides.protocol;
+
+	if (e == &absent || protocol.size == 0 || is_http(protocol))
+		return (e);
+	c->used.protocol = protocol;
+	return (&absent);
+}
+
+/* Returns a value of free-form configuration as Consul reads it into a text. */
+static struct slice
+text_of(struct slice value, struct arena *arena)
+{
+	struct reader rd = reader(value);
+	enum token token = unpack_peek(&rd);
+
+	if (token == TOKEN_BOOL)
+		return (unpack_bool(&rd) ? SLICE("1") : SLICE("0"));
+	if (token == TOKEN_UINT || token == TOKEN_INT || token == TOKEN_FLOAT)
+		return (arena_printf(arena, "%.15g", unpack_float(&rd)));
+	return (unpack_raw(&rd));
+}
+
+static void
+proxy_defaults_read(struct compiler *c)
+{
+	const struct config_entry *e =
+	    lookup(c, ENTRY_PROXY_DEFAULTS, ENTRY_GLOBAL);
+
+	c->default_mode = e->mesh_gateway.mode;
+	for (size_t i = 0; i < e->config.count; i++) {
+		const struct pair *p = &e->config.items[i];
+
+		if (slice_equal_fold(p->key, SLICE("protocol")))
+			c->default_protocol = text_of(p->value, c->arena);
+		if (slice_is(p->key, "protocol"))
+			break;
+	}
+}
+
+/* All services of a chain must speak the same protocol. As in Consul,
+ * service-defaults without one mean tcp, whatever proxy-defaults says. */
+static void
+protocol_note(struct compiler *c, struct slice service)
+{
+	const struct config_entry *e =
+	    lookup(c, ENTRY_SERVICE_DEFAULTS, service);
+	struct slice protocol = arena_lower(
+	    c->arena, either(e != &absent ? e->protocol : c->default_protocol,
+			  SLICE("tcp")));
+
+	c->chain.protocol = either(c->chain.protocol, protocol);
+	if (step(c, protocol.size) && !slice_equal(protocol, c->chain.protocol))
+		fail(c,
+		    "discovery chain % uses inconsistent protocols; service % "
+		    "has % which is not %",
+		    (struct slice[]){ c->request->name, service, protocol,
+			c->chain.protocol });
+}
+
+/* --- Vertices. --- */
+
+static struct vertex *
+vertex_find(const struct compiler *c, struct slice key)
+{
+	return ((struct vertex *)tree_find(&c->vertices, key));
+}
+
+/* Returns the vertex of this type and name, which is made at its first use. */
+static struct vertex *
+vertex_of(struct compiler *c, const char *type, struct slice name)
+{
+	struct slice key =
+	    arena_printf(c->arena, "%s:%.*s", type, SLICE_ARGS(name));
+	struct vertex *v = vertex_find(c, key);
+
+	step(c, key.size);
+	if (v != NULL)
+		return (v);
+	v = arena_alloc(c->arena, sizeof(*v));
+	v->link.key = key;
+	v->node.type = slice_of_text(type);
+	v->node.name = name;
+	tree_put(&c->vertices, &v->link);
+	c->vertex_count++;
+	return (v);
+}
+
+static struct slice
+dotted(struct compiler *c, struct slice left, struct slice right)
+{
+	if (left.size == 0)
+		return (right);
+	return (arena_printf(
+	    c->arena, "%.*s.%.*s", SLICE_ARGS(left), SLICE_ARGS(right)));
+}
+
+/* Returns the resolver of the target to which `from` refers. */
+static struct vertex *
+refer(struct compiler *c, const struct chain_target *from, struct reference to)
+{
+	struct chain_target t = {
+		.service = either(to.service, from->service),
+		.service_subset = to.subset,
+		.namespace = either(to.namespace, from->namespace),
+		.datacenter = either(to.datacenter, from->datacenter),
+	};
+	struct vertex *v;
+
+	if (slice_equal(t.service, from->service))
+		t.service_subset = either(to.subset, from->service_subset);
+	t.id = dotted(c, dotted(c, t.service_subset, t.service),
+	    dotted(c, t.namespace, t.datacenter));
+	v = vertex_of(c, "resolver", t.id);
+	if (v->target.id.size == 0)
+		v->target = t;
+	return (v);
+}
+
+/* --- Resolvers. --- */
+
+static void
+subset_fill(
+    struct compiler *c, struct chain_target *t, const struct config_entry *e)
+{
+	for (size_t i = 0; i < e->subsets.count; i++)
+		if (slice_equal(e->subsets.items[i].key, t->service_subset)) {
+			t->subset = e->subsets.items[i].value;
+			return;
+		}
+	fail(c, "service % does not have a subset named %",
+	    (struct slice[]){ t->service, t->service_subset });
+}
+
+#define EXTERNAL(what)                                           \
+	"service % has an external SNI set; cannot define " what \
+	" for external services"
+
+static void
+target_fill(struct compiler *c, struct chain_target *t,
+    const struct config_entry *resolver)
+{
+	const struct config_entry *e =
+	    lookup(c, ENTRY_SERVICE_DEFAULTS, t->service);
+	struct mesh_gateway_config wanted = c->request->overrides.mesh_gateway;
+
+	if (t->service_subset.size > 0)
+		subset_fill(c, t, resolver);
+	t->name = dotted(
+	    c, t->id, dotted(c, SLICE("internal"), c->source->trust_domain));
+	t->sni = either(e->external_sni, t->name);
+	t->is_external = e->external_sni.size > 0;
+	if (t->is_external) {
+		if (resolver->redirect != NULL)
+			fail(c, EXTERNAL("redirects"), &t->service);
+		if (resolver->subsets.count > 0)
+			fail(c, EXTERNAL("subsets"), &t->service);
+		if (resolver->failover.count > 0)
+			fail(c, EXTERNAL("failover"), &t->service);
+	} else if (!slice_equal(t->datacenter, c->source->datacenter)) {
+		t->mesh_gateway.mode =
+		    either(e->mesh_gateway.mode, c->default_mode);
+		if (wanted.mode.size > 0 &&
+		    !slice_equal(wanted.mode, t->mesh_gateway.mode))
+			t->mesh_gateway = c->used.mesh_gateway = wanted;
+	}
+	step(c, resolver->subsets.count + resolver->failover.count +
+		    t->subset.filter.size + e->external_sni.size +
+		    t->mesh_gateway.mode.size);
+}
+
+static void
+resolver_fill(
+    struct compiler *c, struct vertex *v, const struct config_entry *e)
+{
+	struct chain_resolver *r = arena_alloc(c->arena, sizeof(*r));
+	struct duration wanted = c->request->overrides.connect_timeout;
+
+	r->target = v->target.id;
+	r->is_default = e->subsets.count == 0 && e->redirect == NULL &&
+			e->failover.count == 0 && e->connect_timeout.ns == 0;
+	r->connect_timeout =
+	    e->connect_timeout.ns > 0 ? e->connect_timeout : CONNECT_TIMEOUT;
+	if (wanted.ns > 0 && wanted.ns != r->connect_timeout.ns)
+		r->connect_timeout = c->used.connect_timeout = wanted;
+	v->node.resolver = r;
+	target_fill(c, &v->target, e);
+}
+
+/* Returns where a redirect or the default subset leads, or else `v`. */
+static struct vertex *
+redirect(struct compiler *c, struct vertex *v, const struct config_entry *e)
+{
+	const struct service_resolver_redirect *r = e->redirect;
+	struct vertex *next = v;
+
+	if (r != NULL)
+		next = refer(c, &v->target,
+		    (struct reference){ r->service, r->service_subset,
+			r->namespace, r->datacenter });
+	if (next == v && v->target.service_subset.size == 0 &&
+	    e->default_subset.size > 0)
+		next = refer(c, &v->target,
+		    (struct reference){ .subset = e->default_subset });
+	return (next);
+}
+
+/* Follow all redirects. Returns the resolver at their end. */
+static struct vertex *
+resolve(struct compiler *c, struct vertex *v)
+{
+	c->walks++;
+	while (v->node.resolver == NULL && !c->has_failed) {
+		const struct config_entry *e =
+		    lookup(c, ENTRY_RESOLVER, v->target.service);
+		struct vertex *next = redirect(c, v, e);
+
+		protocol_note(c, v->target.service);
+		path_add(c, v->target.id);
+		if (v->walk == c->walks)
+			fail_circle(c, "resolver redirect");
+		v->walk = c->walks;
+		if (next == v)
+			resolver_fill(c, v, e);
+		v = next;
+	}
+	buf_reset(&c->path);
+	return (v);
+}
+
+static const struct service_resolver_failover *
+failover_find(struct compiler *c, const struct chain_target *t)
+{
+	const struct config_entry *e = lookup(c, ENTRY_RESOLVER, t->service);
+	const struct service_resolver_failover *for_all = NULL;
+
+	for (size_t i = 0; i < e->failover.count; i++) {
+		if (slice_equal(e->failover.items[i].key, t->service_subset))
+			return (&e->failover.items[i].value);
+		if (slice_is(e->failover.items[i].key, "*"))
+			for_all = &e->failover.items[i].value;
+	}
+	return (for_all);
+}
+
+/* The targets of a failover are redirected, but do not fail over in turn. */
+static void
+failover_compile(struct compiler *c, struct vertex *v,
+    const struct service_resolver_failover *f)
+{
+	struct reference to = { f->service, f->service_subset, f->namespace,
+		SLICE("") };
+	size_t count = f->datacenters.count > 0 ? f->datacenters.count : 1;
+	struct chain_failover *out = arena_alloc(c->arena, sizeof(*out));
+
+	assert(v->node.resolver != NULL);
+	out->targets.items = arena_array(c->arena, count, sizeof(struct slice));
+	for (size_t i = 0; i < count && !c->has_failed; i++) {
+		struct vertex *other;
+
+		if (f->datacenters.count > 0)
+			to.datacenter = f->datacenters.items[i];
+		if ((other = refer(c, &v->target, to)) != v)
+			out->targets.items[out->targets.count++] =
+			    resolve(c, other)->target.id;
+	}
+	if (out->targets.count > 0)
+		v->node.resolver->failover = out;
+}
+
+/* This and the following functions return the key of their vertex. */
+static struct slice
+resolver_compile(struct compiler *c, struct reference to)
+{
+	const struct chain_target here = { .namespace = NAMESPACE,
+		.datacenter = c->chain.datacenter };
+	struct vertex *v = resolve(c, refer(c, &here, to));
+	const struct service_resolver_failover *f;
+
+	if (!c->has_failed && !v->has_failover &&
+	    (f = failover_find(c, &v->target)) != NULL)
+		failover_compile(c, v, f);
+	v->has_failover = true;
+	return (v->link.key);
+}
+
+/* --- Splitters and routers. --- */
+
+/* Compile the splitter of a service. If it has none, or if a subset is asked
+ * for, compile its resolver. */
+static struct slice
+splitter_compile(struct compiler *c, struct reference to, unsigned depth)
+{
+	const struct config_entry *e;
+	struct chain_split *splits;
+	struct vertex *v;
+
+	if (to.subset.size > 0 ||
+	    (e = lookup_http(c, ENTRY_SPLITTER, to.service)) == &absent)
+		return (resolver_compile(c, to));
+	v = vertex_of(c, "splitter", dotted(c, to.service, NAMESPACE));
+	if (v->node.splits.items != NULL)
+		return (v->link.key);
+	splits = arena_array(c->arena, e->splits.count, sizeof(*splits));
+	v->node.splits.items = splits;
+	v->node.splits.count = e->splits.count;
+	for (size_t i = 0; i < e->splits.count && may_descend(c, depth); i++) {
+		const struct service_split *s = &e->splits.items[i];
+		struct reference next = {
+			.service = either(s->service, to.service),
+			.subset = s->service_subset,
+		};
+
+		splits[i].weight = (float)s->weight;
+		if (slice_equal(next.service, to.service))
+			splits[i].next_node = resolver_compile(c, next);
+		else
+			splits[i].next_node =
+			    splitter_compile(c, next, depth + 1);
+	}
+	return (v->link.key);
+}
+
+/* Returns a router's last route, which leads all other requests to the service
+ * itself. */
+static struct service_route *
+last_route(struct slice service, struct arena *arena)
+{
+	struct service_route *r = arena_alloc(arena, sizeof(*r));
+
+	r->match = arena_alloc(arena, sizeof(*r->match));
+	r->match->http = arena_alloc(arena, sizeof(*r->match->http));
+	r->match->http->path_prefix = SLICE("/");
+	r->destination = arena_alloc(arena, sizeof(*r->destination));
+	r->destination->service = service;
+	r->destination->namespace = NAMESPACE;
+	return (r);
+}
+
+static struct chain_route
+route_compile(struct compiler *c, struct service_route *r)
+{
+	struct reference to = { .service = c->request->name };
+
+	if (r->destination != NULL) {
+		to.service = either(r->destination->service, to.service);
+		to.subset = r->destination->service_subset;
+		to.namespace = r->destination->namespace;
+	}
+	return ((struct chain_route){ r, splitter_compile(c, to, 0) });
+}
+
+static struct slice
+router_compile(struct compiler *c, struct slice service)
+{
+	const struct config_entry *e = lookup_http(c, ENTRY_ROUTER, service);
+	size_t count = e->routes.count;
+	struct chain_route *routes;
+	struct vertex *v;
+
+	if (e == &absent)
+		return (splitter_compile(
+		    c, (struct reference){ .service = service }, 0));
+	protocol_note(c, e->name);
+	routes = arena_array(c->arena, count + 1, sizeof(*routes));
+	for (size_t i = 0; i < count && !c->has_failed; i++)
+		routes[i] = route_compile(c, &e->routes.items[i]);
+	routes[count] = route_compile(c, last_route(e->name, c->arena));
+	v = vertex_of(c, "router", dotted(c, e->name, NAMESPACE));
+	v->node.routes.items = routes;
+	v->node.routes.count = count + 1;
+	return (v->link.key);
+}
+
+/* --- The second pass. --- */
+
+/* Multiply two percentages, and round to hundredths in floats, as Consul does.
+ */
+static float
+share_of(float outer, float inner)
+{
+	float share = outer * inner / 100;
+
+	return (roundf(share * 100) / 100);
+}
+
+/* Replace the splits that lead to splitters, which must be flat already. */
+static void
+splits_inline(struct compiler *c, struct chain_node *n)
+{
+	struct chain_split *flat;
+	size_t room = n->splits.count, count = 0;
+
+	for (size_t i = 0; i < n->splits.count; i++)
+		room += vertex_find(c, n->splits.items[i].next_node)
+			    ->node.splits.count;
+	if (!step(c, room * sizeof(double)))
+		return;
+	flat = arena_array(c->arena, room, sizeof(*flat));
+	for (size_t i = 0; i < n->splits.count; i++) {
+		const struct chain_split *outer = &n->splits.items[i];
+		const struct chain_node *next =
+		    &vertex_find(c, outer->next_node)->node;
+
+		if (next->resolver != NULL)
+			flat[count++] = *outer;
+		for (size_t k = 0; k < next->splits.count; k++) {
+			struct chain_split s = next->splits.items[k];
+
+			if (!step(c, s.next_node.size))
+				return;
+			s.weight =
+			    share_of((float)outer->weight, (float)s.weight);
+			flat[count++] = s;
+		}
+	}
+	assert(count <= room);
+	n->splits.items = flat;
+	n->splits.count = count;
+}
+
+/* Of several circles Consul names the last, so the loops go backwards. */
+static void
+flatten(struct compiler *c, struct slice key, unsigned depth)
+{
+	struct vertex *v = vertex_find(c, key);
+	struct chain_node *n = &v->node;
+	size_t path_size = c->path.size;
+
+	if (n->resolver != NULL || v->is_flat || !may_descend(c, depth))
+		return;
+	path_add(c, key);
+	if (v->is_on_path)
+		fail_circle(c, "reference");
+	v->is_on_path = true;
+	for (size_t i = n->routes.count; i > 0 && !c->has_failed; i--)
+		flatten(c, n->routes.items[i - 1].next_node, depth);
+	for (size_t i = n->splits.count; i > 0 && !c->has_failed; i--)
+		flatten(c, n->splits.items[i - 1].next_node, depth + 1);
+	if (n->splits.count > 0)
+		splits_inline(c, n);
+	v->is_flat = true;
+	c->path.size = path_size;
+}
+
+/* --- The third pass. --- */
+
+static void
+nodes_list(struct compiler *c, struct slice key)
+{
+	struct vertex *v = vertex_find(c, key);
+
+	if (v->is_listed)
+		return;
+	v->is_listed = true;
+	assert(c->chain.nodes.count < c->vertex_count);
+	c->chain.nodes.items[c->chain.nodes.count++] =
+	    (struct chain_node_entry){ key, v->node };
+	for (size_t i = 0; i < v->node.routes.count; i++)
+		nodes_list(c, v->node.routes.items[i].next_node);
+	for (size_t i = 0; i < v->node.splits.count; i++)
+		nodes_list(c, v->node.splits.items[i].next_node);
+}
+
+static void
+vertices_list(struct compiler *c)
+{
+	struct chain *chain = &c->chain;
+
+	chain->nodes.items =
+	    arena_array(c->arena, c->vertex_count, sizeof(*chain->nodes.items));
+	chain->targets.items = arena_array(
+	    c->arena, c->vertex_count, sizeof(*chain->targets.items));
+	nodes_list(c, chain->start_node);
+	for (struct link *l = tree_from(&c->vertices, SLICE("")); l != NULL;
+	     l = tree_next(l)) {
+		const struct vertex *v = (struct vertex *)l;
+
+		if (v->node.resolver != NULL)
+			chain->targets.items[chain->targets.count++] =
+			    (struct chain_target_entry){ v->target.id,
+				    v->target };
+	}
+}
+
+static void
+overrides_finish(struct compiler *c)
+{
+	struct slice protocol = c->request->overrides.protocol;
+
+	if (protocol.size > 0 && !slice_equal(protocol, c->chain.protocol))
+		c->chain.protocol = c->used.protocol = protocol;
+	if (c->used.protocol.size > 0 || c->used.connect_timeout.ns > 0 ||
+	    c->used.mesh_gateway.mode.size > 0)
+		c->chain.customization_hash = chain_hash(&c->used, c->arena);
+}
+
+enum err
+chain_compile(const struct chain_source *source, const struct chain_request *q,
+    struct arena *arena, struct chain *out, struct buf *why)
+{
+	struct compiler c = {
+		.source = source,
+		.request = q,
+		.arena = arena,
+		.why = why,
+		.chain.service_name = q->name,
+		.chain.namespace = NAMESPACE,
+		.chain.datacenter = either(q->evaluate_in, source->datacenter),
+	};
+
+	if (q->name.size == 0) {
+		buf_put_text(why, "serviceName is required");
+		return (ERR_REFUSED);
+	}
+	tree_init(&c.vertices);
+	proxy_defaults_read(&c);
+	c.chain.start_node = router_compile(&c, q->name);
+	flatten(&c, c.chain.start_node, 0);
+	buf_deinit(&c.path);
+	if (!is_http(c.chain.protocol) &&
+	    vertex_find(&c, c.chain.start_node)->node.resolver == NULL)
+		fail(&c,
+		    "discovery chain % uses a protocol % that does not permit "
+		    "advanced routing or splitting behavior",
+		    (struct slice[]){ q->name, c.chain.protocol });
+	if (c.has_failed)
+		return (ERR_REFUSED);
+	vertices_list(&c);
+	overrides_finish(&c);
+	*out = c.chain;
+	return (ERR_OK);
+}

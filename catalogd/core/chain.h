@@ -1,0 +1,48 @@
+/*
+ * The compiler of discovery chains. A chain is the way of a request for a
+ * service: through its router, through splitters, and by a resolver to a
+ * target, which is a subset of a service in a datacenter.
+ *
+ * Limits  CHAIN_STEPS_MAX and CHAIN_DEPTH_MAX. Consul has none, although each
+ *         nested splitter can double the size of a chain. Steps also count
+ *         against the budget of the state
+ * Tests   tests/catalogd/chain_test.c, tests/compat/chain.py
+ * Source  docs/consul/connect.md 5.2 and 13
+ */
+#ifndef CATALOGD_CHAIN_H
+#define CATALOGD_CHAIN_H
+
+#include "common/data/chain_types.h"
+#include "state.h"
+
+#define CHAIN_STEPS_MAX 32768
+#define CHAIN_DEPTH_MAX 64 /* of splitters that lead to splitters */
+
+/* A write that is not in the state yet. */
+struct entry_change {
+	enum entry_kind kind;
+	struct slice name;
+	const struct config_entry *entry; /* lent; NULL if it is deleted */
+};
+
+struct chain_source {
+	const struct state *state;	   /* lent */
+	const struct entry_change *change; /* lent, or NULL */
+	struct slice datacenter;	   /* ours */
+	struct slice trust_domain;
+};
+
+/* Compile the chain of a service. The arena and the entries lend its parts.
+ * ERR_REFUSED, and `why`, if the entries contradict each other. */
+MUST_CHECK enum err chain_compile(const struct chain_source *,
+    const struct chain_request *, struct arena *, struct chain *,
+    struct buf *why);
+
+/* ERR_REFUSED, and state->why, if the change would break a chain or a gateway
+ * (chain_check.c). */
+MUST_CHECK enum err chain_check(struct state *, const struct entry_change *);
+
+/* Returns the CustomizationHash of these overrides (chain_hash.c). */
+struct slice chain_hash(const struct chain_overrides *, struct arena *);
+
+#endif

@@ -1,0 +1,217 @@
+/* Merges central configuration into proxies; see defaults.h. */
+#include <assert.h>
+
+#include "defaults.h"
+#include "common/data/msgpack.h"
+
+/* --- Free-form configuration. --- */
+
+static struct pair_list config_merge(
+    struct pair_list, struct pair_list, struct arena *);
+
+/* As in Consul, the zero of any type counts as not set. */
+static bool
+is_set(struct slice value)
+{
+	struct reader rd = reader(value);
+
+	switch (unpack_peek(&rd)) {
+	case TOKEN_BOOL:
+		return (unpack_bool(&rd));
+	case TOKEN_RAW:
+		return (unpack_raw(&rd).size > 0);
+	case TOKEN_ARRAY:
+	case TOKEN_MAP:
+		return (unpack(&rd).as.count > 0);
+	default:
+		return (unpack_float(&rd) != 0);
+	}
+}
+
+static enum token
+token_of(struct slice value)
+{
+	struct reader rd = reader(value);
+
+	return (rd.rest.size > 0 ? unpack_peek(&rd) : TOKEN_NIL);
+}
+
+static struct pair_list
+map_unpack(struct slice map, struct arena *arena)
+{
+	struct reader rd = reader(map);
+	size_t count = unpack_map(&rd);
+	struct pair *pairs = arena_array(arena, count, sizeof(*pairs));
+
+	for (size_t i = 0; i < count; i++) {
+		pairs[i].key = unpack_raw(&rd);
+		pairs[i].value = unpack_object(&rd);
+	}
+	return ((struct pair_list){ pairs, rd.has_failed ? 0 : count });
+}
+
+static struct slice
+value_merge(struct slice own, struct slice central, struct arena *arena)
+{
+	struct buf map = { 0 };
+	struct pair_list all;
+	struct slice merged;
+
+	if (token_of(own) != TOKEN_MAP || token_of(central) != TOKEN_MAP)
+		return (is_set(own) ? own : central);
+	all = config_merge(
+	    map_unpack(own, arena), map_unpack(central, arena), arena);
+	pack_map(&map, all.count);
+	for (size_t i = 0; i < all.count; i++) {
+		pack_raw(&map, all.items[i].key);
+		buf_put_slice(&map, all.items[i].value);
+	}
+	merged = arena_copy(arena, buf_slice(&map));
+	buf_deinit(&map);
+	return (merged);
+}
+
+static struct pair_list
+config_merge(
+    struct pair_list own, struct pair_list central, struct arena *arena)
+{
+	struct pair_list all = own;
+
+	if (central.count == 0)
+		return (own);
+	all.items =
+	    arena_array(arena, own.count + central.count, sizeof(*all.items));
+	for (size_t i = 0; i < own.count; i++)
+		all.items[i] = own.items[i];
+	for (size_t i = 0; i < central.count; i++) {
+		const struct pair *p = &central.items[i];
+		size_t at = 0;
+
+		if (token_of(p->value) == TOKEN_NIL)
+			continue;
+		while (
+		    at < own.count && !slice_equal(own.items[at].key, p->key))
+			at++;
+		if (at == own.count)
+			all.items[all.count++] = *p;
+		else
+			all.items[at].value =
+			    value_merge(own.items[at].value, p->value, arena);
+	}
+	return (all);
+}
+
+/* --- Proxies. --- */
+
+/* The other upstreams are prepared queries, which have no defaults. */
+static bool
+is_service(const struct upstream *u)
+{
+	return (u->destination_type.size == 0 ||
+		slice_is(u->destination_type, "service"));
+}
+
+static struct upstream
+upstream_merge(
+    struct merge *m, struct upstream u, struct mesh_gateway_config of_proxy)
+{
+	if (!is_service(&u))
+		return (u);
+	if (u.mesh_gateway.mode.size == 0)
+		u.mesh_gateway = of_proxy;
+	/* Consul's servers list outdated values too, before the current one. */
+	for (size_t i = m->defaults.upstreams.count; i-- > 0;) {
+		const struct upstream_defaults *d =
+		    &m->defaults.upstreams.items[i];
+
+		if (slice_equal(d->upstream.id, u.destination_name)) {
+			u.config = config_merge(u.config, d->config, &m->arena);
+			break;
+		}
+	}
+	return (u);
+}
+
+static struct connect_proxy_config
+proxy_merge(struct merge *m)
+{
+	struct connect_proxy_config p = m->own;
+
+	p.config = config_merge(p.config, m->defaults.config, &m->arena);
+	if (p.mesh_gateway.mode.size == 0)
+		p.mesh_gateway = m->defaults.mesh_gateway;
+	p.expose.checks |= m->defaults.expose.checks;
+	if (p.expose.paths.count == 0)
+		p.expose.paths = m->defaults.expose.paths;
+	if (p.upstreams.count > 0)
+		p.upstreams.items = arena_array(
+		    &m->arena, p.upstreams.count, sizeof(struct upstream));
+	for (size_t i = 0; i < p.upstreams.count; i++)
+		p.upstreams.items[i] = upstream_merge(
+		    m, m->own.upstreams.items[i], p.mesh_gateway);
+	return (p);
+}
+
+/* --- Services. --- */
+
+struct slice
+defaults_name(const struct local_service *s)
+{
+	if (s == NULL || s->mark.is_deleted)
+		return (SLICE(""));
+	if (slice_ends_with(s->service.kind, SLICE("-gateway")))
+		return (s->service.service);
+	if (slice_is(s->service.kind, "connect-proxy") &&
+	    s->service.proxy.destination_service_id.size > 0)
+		return (s->service.proxy.destination_service_name);
+	return (SLICE(""));
+}
+
+void
+defaults_request_fill(const struct local_service *s, struct arena *arena,
+    struct defaults_request *q)
+{
+	const struct connect_proxy_config *p = &s->service.proxy;
+
+	q->name = defaults_name(s);
+	q->options.token = s->token;
+	q->upstreams.items =
+	    arena_array(arena, p->upstreams.count, sizeof(struct upstream_id));
+	for (size_t i = 0; i < p->upstreams.count; i++)
+		if (is_service(&p->upstreams.items[i]))
+			q->upstreams.items[q->upstreams.count++].id =
+			    p->upstreams.items[i].destination_name;
+}
+
+bool
+defaults_set(struct local *l, struct local_service *s, const struct defaults *d)
+{
+	const struct mark before = s->mark;
+
+	assert(defaults_name(s).size > 0);
+	if (s->merge == NULL) {
+		s->merge = arena_alloc(&s->arena, sizeof(*s->merge));
+		s->merge->own = s->service.proxy;
+		arena_init(&s->merge->arena);
+	} else if (type_equal(&defaults_type, &s->merge->defaults, d)) {
+		return (false);
+	}
+	arena_reset(&s->merge->arena);
+	type_copy(&defaults_type, d, &s->merge->arena, &s->merge->defaults);
+	s->service.proxy = proxy_merge(s->merge);
+	local_service_changed(l, s);
+	/* A change that has yet to be pushed keeps its number, for which the
+	 * caller of the API waits. */
+	if (mark_is_open(&before))
+		s->mark = before;
+	return (true);
+}
+
+void
+defaults_inherit(
+    struct local *l, struct local_service *s, const struct local_service *old)
+{
+	if (old != NULL && old->merge != NULL && !old->mark.is_deleted &&
+	    slice_equal(defaults_name(s), defaults_name(old)))
+		defaults_set(l, s, &old->merge->defaults);
+}

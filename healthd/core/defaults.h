@@ -1,0 +1,36 @@
+/*
+ * Central configuration: proxies and gateways take what their definitions leave
+ * open from proxy-defaults and service-defaults. central.c gets these defaults
+ * from the servers.
+ *
+ * Tests   tests/compat/central.py
+ * Source  docs/consul/connect.md 12
+ */
+#ifndef HEALTHD_DEFAULTS_H
+#define HEALTHD_DEFAULTS_H
+
+#include "common/data/chain_types.h"
+#include "local.h"
+
+/* The two sources of a service's `proxy`. */
+struct merge {
+	struct connect_proxy_config own; /* as it was registered */
+	struct defaults defaults;
+	struct arena arena; /* of the defaults and the result */
+};
+
+/* Returns the name whose service-defaults apply; empty if the service, which
+ * may be NULL, takes no defaults. */
+struct slice defaults_name(const struct local_service *);
+/* Fill in the name, upstreams and token to ask the servers with. */
+void defaults_request_fill(
+    const struct local_service *, struct arena *, struct defaults_request *);
+/* Merge the defaults into the service, in place of earlier ones. Returns false
+ * if they are the same as those. */
+bool defaults_set(
+    struct local *, struct local_service *, const struct defaults *);
+/* Pass the defaults on to a new registration, so that it never lacks them. */
+void defaults_inherit(
+    struct local *, struct local_service *, const struct local_service *old);
+
+#endif
