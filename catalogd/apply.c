@@ -3,6 +3,7 @@
  * the generation page, blocking requests, and the timers of the leader.
  */
 #include "catalogd.h"
+#include "catalogd/connect/auto_encrypt.h"
 #include "catalogd/connect/mesh.h"
 #include "catalogd/core/changelog.h"
 #include "catalogd/core/index.h"
@@ -176,6 +177,7 @@ on_ca(struct catalogd *c, const struct row *old, const struct row *new)
 	(void)old;
 	(void)new;
 	notify(c, GEN_CA, SLICE(""));
+	auto_encrypt_roots_changed(c);
 }
 
 /* Requests for configuration entries watch the key of one, or of its kind. */
@@ -336,5 +338,6 @@ apply_restored(struct catalogd *c)
 	genpage_raise_all(c->page);
 	resolve_forget(c);
 	watch_end_all(c);
+	auto_encrypt_roots_changed(c);
 	leader_restored(c);
 }

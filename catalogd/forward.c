@@ -5,6 +5,7 @@
 
 #include "catalogd/acl/judge.h"
 #include "catalogd.h"
+#include "catalogd/connect/auto_encrypt.h"
 #include "catalogd/acl/place.h"
 #include "peer.h"
 #include "common/data/log.h"
@@ -412,10 +413,14 @@ static void
 try_as_client(struct forward *f)
 {
 	struct slice address = servers_first(&f->owner->servers);
+	struct slice obstacle = auto_encrypt_obstacle(f->owner);
 
 	if (address.size == 0)
 		call_fail_text(f->call, SERVERS_NONE);
-	else if (!servers_may_ask(f->owner))
+	else if (obstacle.size > 0) {
+		if (!has_ended(f, obstacle))
+			wait_for(f, pause_random(f));
+	} else if (!servers_may_ask(f->owner))
 		call_fail_text(f->call, PEER_RATE_EXCEEDED);
 	else
 		put(f, address);

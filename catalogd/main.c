@@ -11,6 +11,7 @@
 #include "catalogd/acl/judge.h"
 #include "catalogd.h"
 #include "catalogd/connect/ca.h"
+#include "catalogd/connect/auto_encrypt.h"
 #include "common/data/log.h"
 #include "common/base/xmalloc.h"
 #include "guard.h"
@@ -203,6 +204,7 @@ catalogd_open(struct daemon *d)
 	idmap_init(&c->usage.seen);
 	agent_tokens_init(c);
 	servers_init(c);
+	auto_encrypt_open(c);
 	router_init(c);
 	token_cache_init(&c->token_cache);
 	forward_init(c, handlers);
@@ -232,6 +234,7 @@ catalogd_turn(struct daemon *d)
 	lock_waits_turn(c);
 	watch_turn(c);
 	scans_turn(c);
+	auto_encrypt_turn(c);
 	retention_turn(c);
 	if (trash_free_some(&c->trash))
 		daemon_turn_again(d);
@@ -258,9 +261,10 @@ catalogd_on_peer(struct daemon *d, struct edge *edge, bool is_up)
 
 	if (peer == DAEMON_healthd && is_up)
 		healthd_up(c, edge);
-	if (is_up)
+	if (is_up) {
 		monitor_peer_up(c, edge);
-	else if (peer == DAEMON_httpd)
+		auto_encrypt_tell(c, peer);
+	} else if (peer == DAEMON_httpd)
 		monitor_httpd_down(c);
 	if (peer == DAEMON_gossipd && is_up) {
 		leader_gossipd_up(c);

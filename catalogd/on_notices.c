@@ -2,6 +2,7 @@
  * Notices from other daemons: changes of members, a reload, log lines.
  */
 #include "catalogd.h"
+#include "catalogd/connect/auto_encrypt.h"
 #include "handlers.h"
 #include "common/data/log.h"
 #include "common/base/utf8.h"
@@ -44,6 +45,8 @@ on_reloaded(struct daemon *d, struct call *call, const void *request)
 		    edge_is_up(d->edges[i]))
 			(void)edge_notify(d->edges[i], METHOD_Edge_Reload,
 			    &empty_type, &notice);
+	/* enable_agent_tls_for_checks may be new. */
+	auto_encrypt_tell(catalogd_of(d), DAEMON_healthd);
 }
 
 /* --- Monitor: httpd gets the log lines of all daemons. --- */

@@ -53,6 +53,7 @@ route_fn api_mesh_gateways;
 
 route_fn api_agent_self;
 route_fn api_agent_host;
+route_fn api_profile;
 route_fn api_agent_metrics;
 route_fn api_agent_monitor;
 route_fn api_agent_members;

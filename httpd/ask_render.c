@@ -120,8 +120,10 @@ render_error(const struct question *q, struct response *out)
 		render_intention_error(text, out);
 	else
 		response_text_slice(out, status, text);
-	/* As Consul: no body if limits.rpc_rate is exceeded. */
-	if (status == 429 && q->err == ERR_REFUSED) {
+	/* As Consul: no body if limits.rpc_rate is exceeded, or a profile is
+	 * denied. */
+	if ((status == 429 && q->err == ERR_REFUSED) ||
+	    (status == 403 && q->pieces[0].method == METHOD_Agent_Profile)) {
 		buf_reset(&out->body);
 		out->content = CONTENT_NONE;
 	}

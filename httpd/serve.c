@@ -37,17 +37,6 @@ redirect(struct request *r, struct slice path)
 	buf_deinit(&location);
 }
 
-/* Returns whether this is one of Go's profiling pages, which are refused. They
- * do not exist here, even with enable_debug. */
-static bool
-is_profiling(const struct request *r)
-{
-	const struct config_keys *keys = &r->httpd->daemon->config->keys;
-
-	return (slice_starts_with(r->path, SLICE("/debug/pprof/")) &&
-		(keys->acl.enabled || !keys->enable_debug));
-}
-
 /* Answer a path that is no /v1 endpoint. */
 static void
 page_serve(struct request *r)
@@ -64,14 +53,6 @@ page_serve(struct request *r)
 		/* Escaped slashes: no file has them in its name. A view of our
 		 * own page may. */
 		request_empty(r, 404);
-	} else if (is_profiling(r)) {
-		out.extra_headers = SLICE("Vary: Accept-Encoding\r\n");
-		if (h->daemon->config->keys.acl.enabled) {
-			out.status = 403;
-			out.content = CONTENT_NONE;
-		} else
-			response_text(&out, 401, "ACL support disabled");
-		request_answer(r, &out);
 	} else if (h->ui != NULL && slice_is(r->path, "/"))
 		redirect(r, h->policy.ui_path);
 	else if (slice_is(r->path, "/")) {

@@ -39,7 +39,9 @@ net_dial(struct net *net, const char *address, struct slice datacenter,
 {
 	const struct config *config = net->daemon->config;
 	const struct tls *tls = net->daemon->tls;
-	bool is_tls = tls_is_outgoing(&config->keys);
+	bool is_tls =
+	    tls_is_outgoing(&config->keys) || config->keys.auto_encrypt.tls;
+	bool is_insecure = first == FIRST_TLS_INSECURE;
 	/* In the last turn before a restart for libssl, dialling must fail. */
 	struct link *link = link_dial(
 	    &net->links, is_tls && tls == NULL ? "" : address, use, keeper);
@@ -49,15 +51,21 @@ net_dial(struct net *net, const char *address, struct slice datacenter,
 
 		if (datacenter.size == 0)
 			datacenter = slice_of_text(config->datacenter);
-		if (config->keys.verify_server_hostname)
+		if (config->keys.verify_server_hostname ||
+		    net->daemon->certificates.issued.verify_server_hostname)
 			buf_printf(&name, "server.%.*s.%.*s",
 			    SLICE_ARGS(datacenter),
 			    (int)strlen(config->domain) - 1, config->domain);
-		buf_put_u8(&link->out, FIRST_TLS);
+		buf_put_u8(
+		    &link->out, is_insecure ? FIRST_TLS_INSECURE : FIRST_TLS);
 		link_dial_tls(link, tls, buf_text(&name));
+		tls_expect(link->tls, is_insecure && !tls->has_authorities
+					  ? TLS_EXPECT_ANYONE
+					  : TLS_EXPECT_SERVER);
 		buf_deinit(&name);
 	}
-	buf_put_u8(&link->out, (uint8_t)first);
+	if (!is_insecure)
+		buf_put_u8(&link->out, (uint8_t)first);
 	return (link);
 }
 
@@ -81,16 +89,18 @@ begin(struct link *link, uint8_t first)
 		rpc_server_begin(net, link, true);
 		break;
 	case FIRST_RAFT:
+		if (link->tls != NULL && tls_is_of_connect(link->tls)) {
+			refuse(link, "Raft connection attempted with a "
+				     "certificate of Connect");
+			break;
+		}
 		metrics_add(METRIC_rpc_handoff, 1);
 		raft_server_begin(net, link);
 		break;
 	case FIRST_TLS:
+	case FIRST_TLS_INSECURE:
 		refuse(link, "TLS connection attempting to establish inner TLS "
 			     "connection");
-		break;
-	case FIRST_TLS_INSECURE:
-		refuse(link, "auto_encrypt and auto_config are not supported "
-			     "by proconsul yet");
 		break;
 	case FIRST_SNAPSHOT:
 		snapshot_server_begin(net, link);
@@ -144,6 +154,12 @@ static const struct link_use native = {
 	.on_end = on_end,
 };
 
+static const struct link_use insecure = {
+	.on_secured = certify_server_begin,
+	.on_timer = on_late,
+	.on_end = on_end,
+};
+
 /* Answer a client's hello with the alert unrecognized_name, as Consul does if
  * it has no certificate. This needs no libssl. */
 static void
@@ -173,6 +189,8 @@ on_first_byte(struct link *link)
 	const struct tls *tls = net->daemon->tls;
 	bool is_plain = link->tls == NULL;
 	uint8_t first = link->in.data[0];
+	bool wants_tls =
+	    is_plain && (first == FIRST_TLS || first == FIRST_TLS_INSECURE);
 
 	if (is_plain && first == TLS_FIRST_BYTE && tls != NULL &&
 	    tls->has_certificate && tls->has_authorities) {
@@ -181,13 +199,15 @@ on_first_byte(struct link *link)
 		return;
 	}
 	buf_drop_front(&link->in, 1);
-	if (first == FIRST_TLS && is_plain && tls == NULL) {
+	if (wants_tls && tls == NULL) {
 		link->use = &without_tls;
 		on_hello_without_tls(link);
-	} else if (first == FIRST_TLS && is_plain)
+	} else if (wants_tls && first == FIRST_TLS_INSECURE) {
+		link->use = &insecure;
+		link_accept_tls(link, tls, TLS_PORT_INSECURE, NULL);
+	} else if (wants_tls)
 		link_accept_tls(link, tls, TLS_PORT_RPC, NULL);
-	else if (is_plain && first != FIRST_TLS_INSECURE && tls != NULL &&
-		 tls->verifies_rpc)
+	else if (is_plain && tls != NULL && tls->verifies_rpc)
 		refuse(link,
 		    "Non-TLS connection attempted with VerifyIncoming set");
 	else

@@ -6,11 +6,13 @@
  *	raft_server.c      Raft requests of other servers
  *	install.c          a snapshot that a leader sends
  *	snapshot_server.c  snapshots that other agents save or restore here
+ *	certify_server.c   a client that asks for a certificate (auto_encrypt)
  *
  *	rpc_client.c       calls of our catalogd to other agents
+ *	certify_client.c   our own request for a certificate
  *	raft_client.c      Raft requests to other servers
  *
- * A client agent does not listen; it only has rpc_client.c.
+ * A client agent does not listen; it only calls.
  *
  * Source  docs/consul/rpc.md 1 (first bytes), 2, 3, 5; docs/consul/raft.md 1
  */
@@ -167,6 +169,9 @@ void install_stored(struct net *, const struct store_result *);
 /* --- rpc_server.c --- */
 
 void rpc_server_begin(struct net *, struct link *, bool is_mux);
+/* Returns the error text for a failed call, in words that Consul's agents know
+ * (docs/consul/rpc.md 5): they retry reads after an "EOF". */
+struct slice rpc_server_failure(const struct answer *);
 
 /* --- snapshot_server.c --- */
 
@@ -175,6 +180,12 @@ void snapshot_server_begin(struct net *, struct link *);
 void snapshot_server_turn(struct net *);
 /* Close the connections that are done. */
 void snapshot_server_tidy(struct net *);
+
+/* --- certify_server.c, certify_client.c --- */
+
+/* Take a link whose keeper is the struct net. */
+void certify_server_begin(struct link *);
+void on_certify(struct daemon *, struct call *, const void *request);
 
 /* --- rpc_client.c --- */
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "codec.h"
+#include "common/data/auto_encrypt_types.h"
 #include "common/base/limits.h"
 #include "common/base/xmalloc.h"
 #include "raftd.h"
@@ -351,7 +352,14 @@ on_transfer(struct daemon *daemon, struct call *call, const void *request)
 static void
 on_forward(struct daemon *daemon, struct call *call, const void *request)
 {
-	rpc_client_forward(&self(daemon)->net, call, request);
+	/* A connection lasts, so none is opened before we know how to verify
+	 * the server. */
+	if (daemon->config->keys.auto_encrypt.tls &&
+	    daemon->certificates.issued.key.size == 0)
+		call_fail(
+		    call, "rpc error getting client: " AUTO_ENCRYPT_NOT_YET);
+	else
+		rpc_client_forward(&self(daemon)->net, call, request);
 }
 
 void
@@ -388,6 +396,7 @@ call_fn *const raftd_handlers[METHOD_COUNT] = {
 	[METHOD_Raft_Transfer] = on_transfer,
 	[METHOD_Peer_Exchange] = on_exchange,
 	[METHOD_Peer_Forward] = on_forward,
+	[METHOD_Peer_Certify] = on_certify,
 	[METHOD_Raft_OpenSnapshot] = on_open_snapshot,
 	[METHOD_Snapshot_Read] = on_snapshot_read,
 	[METHOD_Snapshot_Write] = on_snapshot_write,

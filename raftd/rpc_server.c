@@ -47,8 +47,8 @@ struct server_call {
 
 /* The services of Consul's RPC server, and our Changes. The error for an
  * unknown method depends on whether its service is known. */
-static const char *const services[] = { "ACL", "AutoEncrypt", "Catalog",
-	"Changes", "ConfigEntry", "ConnectCA", "Coordinate", "DiscoveryChain",
+static const char *const services[] = { "ACL", "Catalog", "Changes",
+	"ConfigEntry", "ConnectCA", "Coordinate", "DiscoveryChain",
 	"FederationState", "Health", "Intention", "Internal", "KVS", "Operator",
 	"PreparedQuery", "Session", "Status", "Txn" };
 
@@ -148,10 +148,8 @@ put_error(struct server_call *one, struct slice text)
 
 static const struct slice too_many = SLICE("RPC rate limit exceeded");
 
-/* Returns the error text for a failed call, in words that Consul's agents know
- * (docs/consul/rpc.md 5): they retry reads after an "EOF". */
-static struct slice
-failure_text(const struct answer *answer)
+struct slice
+rpc_server_failure(const struct answer *answer)
 {
 	switch (answer->err) {
 	case ERR_REFUSED:
@@ -198,7 +196,7 @@ on_answer(void *arg, const struct answer *answer)
 
 	one->ask = 0;
 	if (answer->err != ERR_OK)
-		put_error(one, failure_text(answer));
+		put_error(one, rpc_server_failure(answer));
 	else if (caller->is_mux &&
 		 !mux_link_fits(&caller->mux, answer->body.size))
 		put_error(one, too_many);

@@ -47,9 +47,14 @@ tls_status_start(const struct config *config)
 		    "The agent has no certificate: cert_file and key_file must "
 		    "both be set",
 		    "");
+	if (keys->auto_encrypt.tls && !tls_has_authorities(keys))
+		log_warn(LOG_TLS,
+		    "auto_encrypt believes the first server that answers: set "
+		    "ca_file",
+		    "");
 	if (!tls_has_files(keys))
 		return;
-	if (!tls_is_outgoing(keys))
+	if (!tls_is_outgoing(keys) && !keys->auto_encrypt.tls)
 		plain_warn("calls to servers", "verify_outgoing = true");
 	if (config->is_server && !keys->verify_incoming &&
 	    !keys->verify_incoming_rpc)
@@ -84,7 +89,7 @@ date_of(struct wall end, struct arena *arena)
 }
 
 /* Report the days left whenever their number changes. `end` is NULL if there is
- * no such certificate. */
+ * no such certificate. One without a file is renewed by auto_encrypt. */
 static void
 expiry_follow(struct expiry *told, enum metric_id metric, struct slice file,
     const struct wall *end, int64_t now)
@@ -108,7 +113,7 @@ expiry_follow(struct expiry *told, enum metric_id metric, struct slice file,
 	if (next.days < 0)
 		log_error(LOG_TLS, "TLS certificate has expired", "%s",
 		    buf_text(&fields));
-	else if (next.days <= WARN_DAYS)
+	else if (next.days <= WARN_DAYS && file.size > 0)
 		log_warn(LOG_TLS, "TLS certificate expires soon", "%s",
 		    buf_text(&fields));
 	buf_deinit(&fields);
@@ -121,7 +126,8 @@ tls_status_turn(struct raftd *d)
 	const struct tls *tls = d->daemon->tls;
 	int64_t now = (int64_t)ev_now(d->daemon->loop);
 
-	expiry_follow(&d->certificate, METRIC_tls_days, keys->cert_file,
+	expiry_follow(&d->certificate, METRIC_tls_days,
+	    keys->auto_encrypt.tls ? SLICE("") : keys->cert_file,
 	    tls != NULL && tls->has_certificate ? &tls->certificate_end : NULL,
 	    now);
 	expiry_follow(&d->authorities, METRIC_tls_ca_days,

@@ -3,6 +3,7 @@
 
 #include "agent_tokens.h"
 #include "catalogd/catalogd.h"
+#include "catalogd/connect/auto_encrypt.h"
 #include "common/data/log.h"
 #include "common/data/secret.h"
 #include "common/ipc/status.h"
@@ -182,6 +183,7 @@ static void
 change_announce(struct catalogd *c)
 {
 	resolve_forget(c);
+	auto_encrypt_retry(c);
 	(void)edge_notify(c->daemon->edges[DAEMON_healthd],
 	    METHOD_Edge_TokensChanged, &empty_type, &(struct empty){});
 }

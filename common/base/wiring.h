@@ -23,7 +23,8 @@
  *          TLS: the agent's certificate, key and CAs, if the configuration has
  *          a use for them in this daemon (certificates.h); on a server with
  *          ACLs, raftd also reads the system's CAs at its start, to call the
- *          identity providers of auth methods (raftd/exchange.h)
+ *          identity providers of auth methods (raftd/exchange.h). With
+ *          auto_encrypt, catalogd makes the key and gives it to these daemons
  * writes   folders in the data directory that only this daemon uses
  * network  NONE; SERVE: accepts connections on sockets opened at the start;
  *          CONNECT: also reaches out by TCP and UDP, from ports that the

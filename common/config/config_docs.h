@@ -163,7 +163,7 @@
 	X("enable_acl_replication", RESTART, IN(catalogd), "Old name of acl.enable_token_replication.") \
 	X("enable_agent_tls_for_checks", APPLIED, IN(healthd), "HTTP and gRPC checks use the agent's authorities, certificate and versions of TLS, and expect the name server_name.") \
 	X("enable_central_service_config", RESTART, IN(healthd), "Proxies and gateways of this agent take defaults from configuration entries.") \
-	X("enable_debug", RESTART, IN(httpd), "Serve profiles of the process.") \
+	X("enable_debug", RESTART, IN(httpd), "Without ACLs, /debug/pprof/ answers 501 instead of 401. There are no profiles.") \
 	X("enable_local_script_checks", RESTART, IN(healthd), "Allow checks that run commands if they come from configuration files.") \
 	X("enable_script_checks", RESTART, IN(healthd), "Allow checks that run commands, wherever they come from. Dangerous without access control.") \
 	X("enable_syslog", RESTART, LAUNCHER, "Write the log to syslog, too.") \

@@ -36,26 +36,87 @@ restart(struct daemon *d, struct buf *why)
 	return (true);
 }
 
+/* As in Consul, HTTPS prefers the certificate of the files, and calls prefer
+ * the issued one. Only checks trust the roots of Connect in those whom they
+ * call. */
+static void
+merge(const struct daemon *d, const struct edge_issued *issued,
+    struct slice copy, struct buf *merged)
+{
+	struct tls_files files = tls_files_of(copy);
+	struct buf authorities = { 0 };
+
+	if (issued->key.size > 0 &&
+	    (d->id != DAEMON_httpd || files.key.size == 0)) {
+		files.certificate = issued->certificate;
+		files.key = issued->key;
+	}
+	buf_put_slice(&authorities, files.authorities);
+	buf_put_slice(&authorities, issued->authorities);
+	if (d->id == DAEMON_healthd)
+		buf_put_slice(&authorities, issued->connect_roots);
+	files.authorities = buf_slice(&authorities);
+	tls_files_put(&files, merged);
+	buf_deinit(&authorities);
+}
+
+static bool
+rebuild(struct daemon *d, const struct config_keys *keys,
+    const struct edge_issued *issued, struct slice copy, struct buf *why)
+{
+	struct buf merged = { 0 };
+	struct tls *tls = NULL;
+
+	merge(d, issued, copy, &merged);
+	if (needs_library(d, keys)) {
+		struct tls_files files = tls_files_of(buf_slice(&merged));
+
+		files.connect_roots = issued->connect_roots;
+		tls = tls_new(keys, &files, why);
+		if (tls == NULL) {
+			secret_wipe(&merged);
+			return (false);
+		}
+	}
+	tls_free(d->tls);
+	d->tls = tls;
+	secret_wipe(&d->certificates.merged);
+	d->certificates.merged = merged;
+	return (true);
+}
+
 static bool
 apply(struct daemon *d, const struct config_keys *keys, struct slice copy,
     struct buf *why)
 {
-	const struct tls_files files = tls_files_of(copy);
 	struct certificates *c = &d->certificates;
-	struct tls *tls = NULL;
 
-	if (needs_library(d, keys)) {
-		if (c->is_started && !libssl.is_loaded)
-			return (restart(d, why));
-		tls = tls_new(keys, &files, why);
-		if (tls == NULL)
-			return (false);
-	}
-	tls_free(d->tls);
-	d->tls = tls;
+	if (needs_library(d, keys) && c->is_started && !libssl.is_loaded)
+		return (restart(d, why));
+	if (!rebuild(d, keys, &c->issued, copy, why))
+		return (false);
 	secret_wipe(&c->copy);
 	buf_put_slice(&c->copy, copy);
 	return (true);
+}
+
+void
+certificates_issued(struct daemon *d, const struct edge_issued *issued)
+{
+	struct certificates *c = &d->certificates;
+	struct buf why = { 0 };
+
+	if (needs_library(d, &d->config->keys) && !libssl.is_loaded)
+		return; /* about to restart */
+	if (!rebuild(d, &d->config->keys, issued, buf_slice(&c->copy), &why)) {
+		log_error(LOG_TLS, "Cannot use the certificate of auto_encrypt",
+		    "daemon=%s error=\"%s\"", daemon_name(d->id),
+		    buf_text(&why));
+		buf_deinit(&why);
+		return;
+	}
+	arena_wipe(&c->arena);
+	type_copy(&edge_issued_type, issued, &c->arena, &c->issued);
 }
 
 /* --- Watching. --- */

@@ -441,6 +441,13 @@ on_reload(struct daemon *d, struct call *call, const void *request)
 }
 
 static void
+on_issued(struct daemon *d, struct call *call, const void *request)
+{
+	(void)call;
+	certificates_issued(d, request);
+}
+
+static void
 handlers_fill(struct daemon *d)
 {
 	memcpy(d->handlers, d->spec->handlers, sizeof(d->handlers));
@@ -448,6 +455,8 @@ handlers_fill(struct daemon *d)
 		d->handlers[METHOD_Edge_Monitor] = on_monitor;
 	if (d->handlers[METHOD_Edge_Reload] == NULL)
 		d->handlers[METHOD_Edge_Reload] = on_reload;
+	if (daemon_rows[d->id].reads & READ_TLS)
+		d->handlers[METHOD_Edge_Issued] = on_issued;
 }
 
 static void

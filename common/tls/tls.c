@@ -131,13 +131,13 @@ key_use(const struct tls *tls, struct slice text, struct buf *why)
 	return (is_used);
 }
 
-/* Skips malformed certificates, as Go does. */
-static void
-authorities_use(struct tls *tls, struct slice text)
+/* Skips malformed certificates, as Go does. Returns whether any was added, and
+ * raises *last to their latest end. */
+static bool
+store_fill(X509_STORE *store, struct slice text, struct wall *last)
 {
-	X509_STORE *store = libssl.SSL_CTX_get_cert_store(tls->context);
 	BIO *in = text_open(text);
-	bool is_broken;
+	bool is_broken, has_any = false;
 	X509 *one;
 
 	libssl.X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
@@ -148,23 +148,43 @@ authorities_use(struct tls *tls, struct slice text)
 			struct wall end =
 			    tls_wall(libssl.X509_get0_notAfter(one));
 
-			if (end.seconds > tls->authorities_end.seconds)
-				tls->authorities_end = end;
-			tls->has_authorities = true;
+			if (end.seconds > last->seconds)
+				*last = end;
+			has_any = true;
 		}
 		libssl.X509_free(one);
 	}
 	libssl.BIO_free(in);
+	return (has_any);
+}
+
+static void
+authorities_use(struct tls *tls, const struct tls_files *files)
+{
+	struct wall end = { 0 };
+
+	tls->has_authorities =
+	    store_fill(libssl.SSL_CTX_get_cert_store(tls->context),
+		files->authorities, &tls->authorities_end);
+	if (files->connect_roots.size == 0)
+		return;
+	tls->connect_roots = libssl.X509_STORE_new();
+	if (tls->connect_roots == NULL)
+		fatal("out of memory");
+	store_fill(tls->connect_roots, files->connect_roots, &end);
 }
 
 static bool
 files_use(struct tls *tls, const struct config_keys *keys,
     const struct tls_files *files, struct buf *why)
 {
-	if (tls_has_pair(keys) && (!chain_use(tls, files->certificate, why) ||
-				      !key_use(tls, files->key, why)))
+	bool has_pair = tls_has_pair(keys) ||
+			(files->certificate.size > 0 && files->key.size > 0);
+
+	if (has_pair && (!chain_use(tls, files->certificate, why) ||
+			    !key_use(tls, files->key, why)))
 		return (false);
-	authorities_use(tls, files->authorities);
+	authorities_use(tls, files);
 	if (tls->has_authorities || !tls_has_authorities(keys))
 		return (true);
 	/* Consul prints the whole file here, which may be a private key. */
@@ -243,6 +263,7 @@ tls_free(struct tls *tls)
 	if (tls == NULL)
 		return;
 	libssl.SSL_CTX_free(tls->context);
+	libssl.X509_STORE_free(tls->connect_roots);
 	buf_deinit(&tls->ciphers);
 	free(tls);
 }

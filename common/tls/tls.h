@@ -12,10 +12,12 @@
 #include "tls_files.h"
 
 struct ssl_ctx_st;
+struct x509_store_st;
 
 struct tls {
-	struct ssl_ctx_st *context; /* owned */
-	struct buf ciphers;	    /* in the syntax of OpenSSL, with a NUL */
+	struct ssl_ctx_st *context;	     /* owned */
+	struct x509_store_st *connect_roots; /* owned; may be NULL */
+	struct buf ciphers; /* in the syntax of OpenSSL, with a NUL */
 	int min_version;
 	bool has_certificate;
 	bool has_authorities;

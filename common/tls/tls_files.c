@@ -45,7 +45,7 @@ tls_is_used_by(const struct config_keys *keys, enum daemon_id id)
 {
 	switch (id) {
 	case DAEMON_raftd:
-		return (tls_has_files(keys));
+		return (tls_has_files(keys) || keys->auto_encrypt.tls);
 	case DAEMON_httpd:
 		return (keys->ports.https > 0);
 	case DAEMON_healthd:
@@ -97,7 +97,7 @@ tls_keys_check(const struct config_keys *keys, struct buf *why)
 	else if (is_incoming && !tls_has_authorities(keys))
 		buf_put_text(why,
 		    "VerifyIncoming set but no CA certificates were provided");
-	else if (is_incoming && !tls_has_pair(keys))
+	else if (is_incoming && !tls_has_pair(keys) && !keys->auto_encrypt.tls)
 		buf_put_text(why, "VerifyIncoming requires either a Cert and "
 				  "Key pair in the configuration file, or "
 				  "auto_encrypt/auto_config be enabled");
@@ -290,7 +290,6 @@ tls_files_copy(
     const struct config_keys *keys, struct buf *copy, struct buf *why)
 {
 	struct buf certificate = { 0 }, key = { 0 }, authorities = { 0 };
-	struct buf *parts[] = { &certificate, &authorities, &key };
 	struct arena arena = { 0 };
 	enum err err = ERR_OK;
 
@@ -307,22 +306,35 @@ tls_files_copy(
 	else if (err == ERR_OK && keys->ca_path.size > 0)
 		err = authorities_walk(
 		    arena_text(&arena, keys->ca_path), 0, &authorities, why);
-	for (size_t i = 0; i < sizeof(parts) / sizeof(struct buf *); i++) {
-		if (err == ERR_OK) {
-			buf_put_be32(copy, (uint32_t)parts[i]->size);
-			buf_put_slice(copy, buf_slice(parts[i]));
-		}
-		secret_wipe(parts[i]);
-	}
+	if (err == ERR_OK)
+		tls_files_put(&(struct tls_files){ buf_slice(&certificate),
+				  buf_slice(&key), buf_slice(&authorities) },
+		    copy);
+	secret_wipe(&certificate);
+	secret_wipe(&key);
+	buf_deinit(&authorities);
 	arena_deinit(&arena);
 	return (err);
+}
+
+/* The key comes last, so that a growing buffer leaves no trace of it. */
+void
+tls_files_put(const struct tls_files *files, struct buf *copy)
+{
+	const struct slice parts[] = { files->certificate, files->authorities,
+		files->key };
+
+	for (size_t i = 0; i < sizeof(parts) / sizeof(*parts); i++) {
+		buf_put_be32(copy, (uint32_t)parts[i].size);
+		buf_put_slice(copy, parts[i]);
+	}
 }
 
 struct tls_files
 tls_files_of(struct slice copy)
 {
 	struct reader in = reader(copy);
-	struct tls_files files;
+	struct tls_files files = { 0 };
 
 	files.certificate = read_bytes(&in, read_be32(&in));
 	files.authorities = read_bytes(&in, read_be32(&in));

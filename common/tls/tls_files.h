@@ -20,6 +20,7 @@ struct tls_files {
 	struct slice certificate;
 	struct slice key;
 	struct slice authorities;
+	struct slice connect_roots; /* vouch for callers only; in no copy */
 };
 
 bool tls_has_authorities(const struct config_keys *);
@@ -43,6 +44,7 @@ size_t tls_folders(const struct config_keys *, struct arena *,
  * Errors  ERR_REFUSED: permission denied; ERR_IO: any other reason */
 MUST_CHECK enum err tls_files_copy(
     const struct config_keys *, struct buf *copy, struct buf *why);
+void tls_files_put(const struct tls_files *, struct buf *copy);
 struct tls_files tls_files_of(struct slice copy);
 
 #endif

@@ -88,13 +88,22 @@
 	X(SSL_shutdown) \
 	X(SSL_write_ex) \
 	X(TLS_method) \
+	X(X509_STORE_CTX_free) \
+	X(X509_STORE_CTX_get0_cert) \
 	X(X509_STORE_CTX_get0_param) \
+	X(X509_STORE_CTX_get0_untrusted) \
 	X(X509_STORE_CTX_get_current_cert) \
 	X(X509_STORE_CTX_get_error) \
 	X(X509_STORE_CTX_get_ex_data) \
+	X(X509_STORE_CTX_init) \
+	X(X509_STORE_CTX_new) \
+	X(X509_STORE_CTX_set_default) \
 	X(X509_STORE_CTX_set_error) \
 	X(X509_STORE_add_cert) \
+	X(X509_STORE_free) \
+	X(X509_STORE_new) \
 	X(X509_STORE_set_flags) \
+	X(X509_STORE_up_ref) \
 	X(X509_VERIFY_PARAM_get0_host) \
 	X(X509_VERIFY_PARAM_set_auth_level) \
 	X(X509_check_host) \

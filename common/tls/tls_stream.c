@@ -14,6 +14,9 @@
 struct tls_stream {
 	SSL *ssl; /* owned */
 	enum tls_state state;
+	X509_STORE *connect_roots; /* a reference, or NULL */
+	enum tls_expected expected;
+	bool is_of_connect;
 	bool has_certificate;
 	bool is_finished;	      /* see tls_finish() */
 	const char *const *protocols; /* lent */
@@ -119,6 +122,78 @@ on_protocols(SSL *ssl, const uint8_t **chosen, uint8_t *chosen_size,
 	return (SSL_TLSEXT_ERR_NOACK);
 }
 
+/* Matches spiffe://CLUSTER.consul/... */
+static bool
+is_connect_uri(struct slice uri)
+{
+	const struct slice scheme = SLICE("spiffe://"),
+			   domain = SLICE(".consul");
+	size_t end;
+
+	if (!slice_starts_with(uri, scheme))
+		return (false);
+	end = slice_find(uri, '/', scheme.size);
+	return (
+	    end != SIZE_MAX &&
+	    slice_equal_fold(
+		slice_tail(slice_head(uri, end), end - domain.size), domain));
+}
+
+/* Connect signs any DNS name, also a server's. Its URI gives such a certificate
+ * away even if the operator has put Connect under the CA of the agents. */
+static bool
+has_connect_uri(const X509 *certificate)
+{
+	GENERAL_NAMES *names = libssl.X509_get_ext_d2i(
+	    certificate, NID_subject_alt_name, NULL, NULL);
+	const OPENSSL_STACK *all = (const OPENSSL_STACK *)names;
+	bool is_found = false;
+
+	for (int i = 0; !is_found && i < libssl.OPENSSL_sk_num(all); i++) {
+		const GENERAL_NAME *name = libssl.OPENSSL_sk_value(all, i);
+
+		is_found = name->type == GEN_URI &&
+			   is_connect_uri(slice(
+			       name->d.ia5->data, (size_t)name->d.ia5->length));
+	}
+	libssl.GENERAL_NAMES_free(names);
+	return (is_found);
+}
+
+/* Signatures by MD5 and SHA-1 can be forged, whatever tls_min_version allows.
+ */
+static bool
+is_trusted(X509_STORE_CTX *chain)
+{
+	libssl.X509_VERIFY_PARAM_set_auth_level(
+	    libssl.X509_STORE_CTX_get0_param(chain), 1);
+	return (libssl.X509_verify_cert(chain) == 1);
+}
+
+static bool
+is_client_of(X509_STORE *roots, const X509_STORE_CTX *shown)
+{
+	X509_STORE_CTX *chain = libssl.X509_STORE_CTX_new();
+	bool is_good =
+	    chain != NULL &&
+	    libssl.X509_STORE_CTX_init(chain, roots,
+		libssl.X509_STORE_CTX_get0_cert(shown),
+		libssl.X509_STORE_CTX_get0_untrusted(shown)) == 1 &&
+	    libssl.X509_STORE_CTX_set_default(chain, "ssl_client") == 1 &&
+	    is_trusted(chain);
+
+	libssl.X509_STORE_CTX_free(chain);
+	return (is_good);
+}
+
+/* Sends the alert bad_certificate, as Go does for every reason. */
+static int
+reject(X509_STORE_CTX *chain)
+{
+	libssl.X509_STORE_CTX_set_error(chain, X509_V_ERR_CERT_REJECTED);
+	return (0);
+}
+
 static int
 on_chain(X509_STORE_CTX *chain, void *arg)
 {
@@ -128,20 +203,27 @@ on_chain(X509_STORE_CTX *chain, void *arg)
 	struct tls_stream *s = stream_of(ssl);
 
 	(void)arg;
-	/* Signatures by MD5 and SHA-1 can be forged, whatever tls_min_version
-	 * allows. */
-	libssl.X509_VERIFY_PARAM_set_auth_level(rules, 1);
-	if (libssl.X509_verify_cert(chain) == 1)
+	s->is_of_connect =
+	    has_connect_uri(libssl.X509_STORE_CTX_get0_cert(chain));
+	if (s->is_of_connect && s->expected != TLS_EXPECT_TRUSTED) {
+		buf_put_text(&s->error,
+		    "x509: a certificate of Connect is not valid for a server");
+		return (reject(chain));
+	}
+	if (s->expected == TLS_EXPECT_ANYONE || is_trusted(chain))
 		return (1);
+	if (s->connect_roots != NULL && is_client_of(s->connect_roots, chain)) {
+		s->is_of_connect = true;
+		libssl.X509_STORE_CTX_set_error(chain, X509_V_OK);
+		return (1);
+	}
 	if (libssl.SSL_is_server(ssl))
 		buf_put_text(
 		    &s->error, "tls: failed to verify client certificate: ");
 	tls_text_certificate(libssl.X509_STORE_CTX_get_error(chain),
 	    libssl.X509_STORE_CTX_get_current_cert(chain),
 	    libssl.X509_VERIFY_PARAM_get0_host(rules, 0), &s->error);
-	/* This sends the alert bad_certificate, as Go does for every reason. */
-	libssl.X509_STORE_CTX_set_error(chain, X509_V_ERR_CERT_REJECTED);
-	return (0);
+	return (reject(chain));
 }
 
 /* A ticket must not let a client in after its certificate has expired. */
@@ -240,8 +322,11 @@ tls_accept(
 	uint8_t sessions = (uint8_t)port;
 
 	s->protocols = protocols;
-	if (port == TLS_PORT_NATIVE ||
-	    (is_https ? tls->verifies_https : tls->verifies_rpc))
+	if (tls->connect_roots != NULL &&
+	    libssl.X509_STORE_up_ref(tls->connect_roots) == 1)
+		s->connect_roots = tls->connect_roots;
+	if (port == TLS_PORT_NATIVE || (is_https && tls->verifies_https) ||
+	    (port == TLS_PORT_RPC && tls->verifies_rpc))
 		libssl.SSL_set_verify(s->ssl,
 		    SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
 	libssl.SSL_set_session_id_context(s->ssl, &sessions, 1);
@@ -283,11 +368,19 @@ tls_connect(const struct tls *tls, const char *name, struct buf *wire)
 }
 
 void
+tls_expect(struct tls_stream *s, enum tls_expected expected)
+{
+	assert(s->state != TLS_OPEN);
+	s->expected = expected;
+}
+
+void
 tls_stream_free(struct tls_stream *s)
 {
 	if (s == NULL)
 		return;
 	libssl.SSL_free(s->ssl);
+	libssl.X509_STORE_free(s->connect_roots);
 	buf_deinit(&s->error);
 	free(s);
 }
@@ -348,6 +441,12 @@ enum tls_state
 tls_state(const struct tls_stream *s)
 {
 	return (s->state);
+}
+
+bool
+tls_is_of_connect(const struct tls_stream *s)
+{
+	return (s->is_of_connect);
 }
 
 struct slice

@@ -20,9 +20,17 @@ struct tls_stream;
 
 /* Decides whether a client must show a certificate. */
 enum tls_port {
-	TLS_PORT_HTTPS, /* if verify_incoming(_https); resumes sessions */
-	TLS_PORT_RPC,	/* if verify_incoming(_rpc) */
-	TLS_PORT_NATIVE /* always: port 8300 without a first byte */
+	TLS_PORT_HTTPS,	   /* if verify_incoming(_https); resumes sessions */
+	TLS_PORT_RPC,	   /* if verify_incoming(_rpc) */
+	TLS_PORT_INSECURE, /* never: it comes to ask for one */
+	TLS_PORT_NATIVE	   /* always: port 8300 without a first byte */
+};
+
+/* Whose certificate a client accepts. */
+enum tls_expected {
+	TLS_EXPECT_TRUSTED, /* see tls_connect() */
+	TLS_EXPECT_SERVER,  /* likewise, but none that Connect has issued */
+	TLS_EXPECT_ANYONE   /* of any CA and name, but not of Connect either */
 };
 
 enum tls_state {
@@ -43,6 +51,8 @@ struct tls_stream *tls_accept(
  * unless `name` is "", have that name. */
 struct tls_stream *tls_connect(
     const struct tls *, const char *name, struct buf *wire);
+/* Must come before the first tls_receive(). */
+void tls_expect(struct tls_stream *, enum tls_expected);
 void tls_stream_free(struct tls_stream *);
 
 /* Take all received bytes, and append the content of complete records to
@@ -58,6 +68,8 @@ MUST_CHECK bool tls_send(
 void tls_finish(struct tls_stream *, struct buf *wire);
 
 enum tls_state tls_state(const struct tls_stream *);
+/* Returns whether the peer has shown a certificate of Connect. */
+bool tls_is_of_connect(const struct tls_stream *);
 /* Returns the protocol that ALPN has chosen; empty if there is none. */
 struct slice tls_protocol(const struct tls_stream *);
 /* Append the first URI in the peer's certificate, if it has one. */

@@ -252,6 +252,11 @@ key_look(struct audit_report *r, const struct audit_suite *suite)
 	    arena_text(r->arena, buf_slice(&users)),
 	    "according to the configuration");
 	buf_deinit(&users);
+	if (keys->auto_encrypt.tls)
+		audit_add(r, AUDIT_NOTE, "made by", "catalogd", "catalogd",
+		    "auto_encrypt keeps its key in memory");
+	if (!tls_has_pair(keys))
+		return;
 	if (path[0] != '/' || stat(path, &st) != 0)
 		audit_add(r, AUDIT_NOTE, "file", "closed to other users", path,
 		    "its mode cannot be seen from here");
@@ -418,6 +423,7 @@ audit_places_look(struct audit_report *r, const struct audit_suite *suite)
 		data_dir_look(r, suite);
 	if (suite->config_path_count > 0)
 		config_look(r, suite);
-	if (suite->config != NULL && tls_has_pair(&suite->config->keys))
+	if (suite->config != NULL && (tls_has_pair(&suite->config->keys) ||
+					 suite->config->keys.auto_encrypt.tls))
 		key_look(r, suite);
 }

@@ -100,10 +100,12 @@ methods_print(void)
 	}
 }
 
-/* Notices that all daemons serve (daemon.h). */
+/* Notices that daemon.c serves, whoever their owner is. */
 static bool
-is_for_all(size_t method)
+is_shared(size_t method, enum daemon_id peer)
 {
+	if (method == METHOD_Edge_Issued)
+		return ((daemon_rows[peer].reads & READ_TLS) != 0);
 	return (method == METHOD_Edge_Monitor || method == METHOD_Edge_Reload);
 }
 
@@ -123,7 +125,7 @@ edge_print(enum daemon_id peer)
 
 		if (row->kind == METHOD_NOTICE
 			? (row->from & FROM(catalogd)) != 0 &&
-			      (row->owner == peer || is_for_all(i))
+			      (row->owner == peer || is_shared(i, peer))
 			: row->owner == peer)
 			printf("edge %s hears %s\n", name, row->name);
 	}

@@ -240,13 +240,15 @@ report_end(struct checkup *c, const char *label, struct wall end)
 {
 	int64_t left = end.seconds - wall_now().seconds;
 	int64_t days = left / DAY_SECONDS;
+	bool is_renewed = setting(c, "AutoEncryptTLS")->boolean &&
+			  setting(c, "CertFile")->text.size == 0;
 	struct buf text = { 0 };
 
 	wall_print(end, 0, &text);
 	if (left < 0)
 		line(c, false, label, "%s, expired", buf_text(&text));
 	else
-		line(c, days >= c->options->warn_days, label,
+		line(c, is_renewed || days >= c->options->warn_days, label,
 		    "%s, %" PRId64 " day%s left", buf_text(&text), days,
 		    days == 1 ? "" : "s");
 	buf_deinit(&text);
@@ -354,7 +356,8 @@ report_self(struct checkup *c)
 	if (setting(c, "VerifyServerHostname")->boolean)
 		line(c, true, "its calls",
 		    "use TLS, and verify the server's CA and name");
-	else if (setting(c, "VerifyOutgoing")->boolean)
+	else if (setting(c, "VerifyOutgoing")->boolean ||
+		 setting(c, "AutoEncryptTLS")->boolean)
 		line(c, false, "its calls",
 		    "use TLS, but would take a client for a "
 		    "server (verify_server_hostname)");

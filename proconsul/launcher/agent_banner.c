@@ -43,9 +43,10 @@ agent_banner_print(const struct config *c)
 	printf("%18s: %s (LAN: %d, WAN: %d)\n", "Cluster Addr",
 	    c->advertise_address, c->serf_lan_port, c->serf_wan_port);
 	printf("%18s: Gossip: %s, TLS-Outgoing: %s, TLS-Incoming: %s, "
-	       "Auto-Encrypt-TLS: false\n",
+	       "Auto-Encrypt-TLS: %s\n",
 	    "Encrypt", truth(c->keys.encrypt.size > 0 || config_has_keyring(c)),
-	    truth(tls_is_outgoing(&c->keys)), truth(c->keys.verify_incoming));
+	    truth(tls_is_outgoing(&c->keys)), truth(c->keys.verify_incoming),
+	    truth(c->keys.auto_encrypt.tls || c->keys.auto_encrypt.allow_tls));
 	printf("\n==> Log data will now stream in as it occurs:\n\n");
 	fflush(stdout);
 }

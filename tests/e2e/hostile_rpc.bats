@@ -33,7 +33,6 @@ log_has() {
 	hostile tls
 	log_has 'unrecognized RPC byte: byte=6'
 	log_has 'tls: no certificates configured'
-	log_has 'auto_encrypt and auto_config are not supported'
 	goes_on
 }
 

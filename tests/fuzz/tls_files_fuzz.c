@@ -24,7 +24,8 @@ static void
 use(const struct config_keys *keys, struct slice bytes)
 {
 	static const char *const protocols[] = { "h2", NULL };
-	const struct tls_files files = { bytes, bytes, bytes };
+	const struct slice pair = tls_has_pair(keys) ? bytes : SLICE("");
+	const struct tls_files files = { pair, pair, bytes, bytes };
 	struct buf why = { 0 }, wire = { 0 };
 	struct tls *tls = tls_new(keys, &files, &why);
 

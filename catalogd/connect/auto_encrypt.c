@@ -1,0 +1,410 @@
+/* Obtains and renews a client's certificate; see auto_encrypt.h. */
+#include <arpa/inet.h>
+#include <stdlib.h>
+
+#include "auto_encrypt.h"
+#include "catalogd/catalogd.h"
+#include "catalogd/core/ca.h"
+#include "catalogd/peer.h"
+#include "common/base/xmalloc.h"
+#include "common/data/auto_encrypt_types.h"
+#include "common/data/log.h"
+#include "common/tls/pki.h"
+#include "common/tls/tls_files.h"
+
+#define LOG_AUTO      "agent.auto_config"
+#define ASK_S	      30
+#define WATCH_S	      300
+#define PAUSE_MS      100U
+#define DOUBLINGS_MAX 7U   /* of the pause, after failures */
+#define SPREAD_MS     3000 /* of the renewals after a rotation */
+#define LIFE_S_MIN    60
+#define LIFE_S_MAX    (366 * 24 * 60 * 60)
+
+struct auto_encrypt {
+	struct catalogd *owner; /* lent */
+	struct edge_issued issued;
+	struct arena arena; /* of `issued` */
+	unsigned untold;    /* FROM_BIT() of the daemons that lack `issued` */
+	bool has_new_roots; /* in the state of a server */
+
+	/* Of a client. */
+	struct buf root_id; /* active when the certificate was signed */
+	uint64_t roots_index;
+	struct buf obstacle;
+	struct instant renew_at;
+	unsigned failures;
+	ev_timer pause;
+	bool is_asking;
+	struct arena attempt; /* of the open request and its reply */
+	struct slice server, key;
+};
+
+/* --- Telling the other daemons. --- */
+
+static void
+untold_tell(struct auto_encrypt *a)
+{
+	const struct daemon *d = a->owner->daemon;
+
+	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++) {
+		if ((a->untold & FROM_BIT(id)) == 0)
+			continue;
+		if (!tls_is_used_by(&d->config->keys, id) ||
+		    edge_notify(d->edges[id], METHOD_Edge_Issued,
+			&edge_issued_type, &a->issued) != ERR_FULL)
+			a->untold &= ~FROM_BIT(id);
+	}
+}
+
+void
+auto_encrypt_tell(struct catalogd *c, enum daemon_id id)
+{
+	struct auto_encrypt *a = c->auto_encrypt;
+
+	if (a == NULL || a->issued.connect_roots.size == 0)
+		return;
+	a->untold |= FROM_BIT(id);
+	untold_tell(a);
+}
+
+/* Keep a copy of `next` with these roots, and pass it on if it is new. Frees
+ * the roots. */
+static void
+issued_set(struct auto_encrypt *a, struct edge_issued next, struct buf roots)
+{
+	next.connect_roots = buf_slice(&roots);
+	if (!type_equal(&edge_issued_type, &next, &a->issued)) {
+		struct arena former = a->arena;
+
+		arena_init(&a->arena);
+		type_copy(&edge_issued_type, &next, &a->arena, &a->issued);
+		arena_wipe(&former);
+		a->untold = ~0U;
+		untold_tell(a);
+	}
+	buf_deinit(&roots);
+}
+
+static void
+pem_put(struct buf *out, struct slice pem)
+{
+	buf_put_slice(out, pem);
+	buf_put_u8(out, '\n');
+}
+
+static struct buf
+pems_of(const struct indexed_ca_roots *all)
+{
+	struct buf pems = { 0 };
+
+	for (size_t i = 0; i < all->roots.count; i++)
+		pem_put(&pems, all->roots.items[i].root_cert);
+	return (pems);
+}
+
+/* --- A client's requests, one at a time. --- */
+
+/* The end of a pause only has to begin a turn. */
+static void
+on_pause(struct ev_loop *loop, ev_timer *w, int events)
+{
+	(void)loop;
+	(void)w;
+	(void)events;
+}
+
+void
+auto_encrypt_retry(struct catalogd *c)
+{
+	if (c->auto_encrypt != NULL)
+		ev_timer_stop(c->daemon->loop, &c->auto_encrypt->pause);
+}
+
+/* Decode a reply. Returns the error, or an empty text. */
+static struct slice
+reply_read(struct auto_encrypt *a, const struct answer *answer,
+    const struct type *type, void *reply)
+{
+	if (answer->err != ERR_OK)
+		return (peer_failure(answer));
+	if (type_decode_all(type, answer->body, &a->attempt, reply) != ERR_OK)
+		return (SLICE("malformed reply"));
+	return (SLICE(""));
+}
+
+static void
+attempt_end(struct auto_encrypt *a, const char *failure, struct slice why)
+{
+	uint32_t ms;
+
+	if (why.size > 0) {
+		log_error(LOG_AUTO, failure, "addr=%.*s error=\"%.*s\"",
+		    SLICE_ARGS(a->server), SLICE_ARGS(why));
+		servers_failed(&a->owner->servers, a->server);
+		a->failures += a->failures < DOUBLINGS_MAX;
+	} else
+		a->failures = 0;
+	arena_wipe(&a->attempt);
+	a->is_asking = false;
+	ms = PAUSE_MS << a->failures;
+	ev_timer_set(&a->pause, (ms + arc4random_uniform(ms)) / 1000.0, 0);
+	ev_timer_start(a->owner->daemon->loop, &a->pause);
+}
+
+/* --- The certificate. --- */
+
+static struct duration
+renewal_after(const struct issued_cert *issued)
+{
+	double life = (double)issued->valid_before.seconds -
+		      (double)issued->valid_after.seconds;
+
+	if (life < LIFE_S_MIN)
+		life = LIFE_S_MIN;
+	if (life > LIFE_S_MAX)
+		life = LIFE_S_MAX;
+	/* 600 to 900 ms for each second. */
+	return (MILLISECONDS(life * (600 + arc4random_uniform(300))));
+}
+
+static void
+certificate_take(struct auto_encrypt *a, const struct signed_response *reply)
+{
+	struct edge_issued next = {
+		.certificate = reply->issued.cert_pem,
+		.key = a->key,
+		.verify_server_hostname = reply->verify_server_hostname,
+	};
+	bool is_first = a->obstacle.size > 0;
+	struct buf authorities = { 0 };
+
+	for (size_t i = 0; i < reply->authorities.count; i++)
+		pem_put(&authorities, reply->authorities.items[i]);
+	next.authorities = buf_slice(&authorities);
+	issued_set(a, next, pems_of(&reply->roots));
+	buf_deinit(&authorities);
+	buf_deinit(&a->obstacle);
+	buf_reset(&a->root_id);
+	buf_put_slice(&a->root_id, reply->roots.active_root_id);
+	a->roots_index = reply->roots.meta.index;
+	a->renew_at = instant_add(instant_now(), renewal_after(&reply->issued));
+	log_info(LOG_AUTO,
+	    is_first ? "automatically upgraded to TLS"
+		     : "renewed the certificate",
+	    "serial=%.*s", SLICE_ARGS(reply->issued.serial_number));
+	/* healthd may have failed to register the node so far. */
+	if (is_first)
+		(void)edge_notify(a->owner->daemon->edges[DAEMON_healthd],
+		    METHOD_Edge_ServerJoined, &empty_type, &(struct empty){});
+}
+
+static void
+on_signed(void *arg, const struct answer *answer)
+{
+	struct auto_encrypt *a = arg;
+	struct signed_response reply = { 0 };
+	struct slice why = reply_read(a, answer, &signed_response_type, &reply);
+
+	if (why.size == 0 &&
+	    (reply.issued.cert_pem.size == 0 || reply.roots.roots.count == 0))
+		why = SLICE("the reply lacks the certificate or its root");
+	if (why.size == 0)
+		certificate_take(a, &reply);
+	else if (a->obstacle.size > 0) {
+		buf_reset(&a->obstacle);
+		buf_printf(&a->obstacle, AUTO_ENCRYPT_NOT_YET ": %.*s",
+		    SLICE_ARGS(why));
+	}
+	attempt_end(a, "AutoEncrypt.Sign RPC failed", why);
+}
+
+/* Skips a malformed address, of which the start has warned. */
+static void
+address_add(struct slice_list *list, struct slice text, struct arena *arena)
+{
+	int family = slice_find(text, ':', 0) == SIZE_MAX ? AF_INET : AF_INET6;
+	size_t size = family == AF_INET ? 4 : 16;
+	void *bytes = arena_alloc(arena, size);
+
+	if (inet_pton(family, arena_text(arena, text), bytes) == 1)
+		list->items[list->count++] = slice(bytes, size);
+}
+
+static struct slice
+csr_of(
+    const struct pki_key *key, const struct config *config, struct arena *arena)
+{
+	const struct auto_encrypt_keys *more = &config->keys.auto_encrypt;
+	const struct spiffe_id id = {
+		.kind = SPIFFE_AGENT,
+		.host = SLICE("unknown"), /* the CA puts in its own */
+		.datacenter = slice_of_text(config->datacenter),
+		.name = slice_of_text(config->node_name),
+	};
+	struct slice_list names = { 0 }, addresses = { 0 };
+
+	names.items =
+	    arena_array(arena, 1 + more->dns_san.count, sizeof(struct slice));
+	names.items[names.count++] = SLICE("localhost");
+	for (size_t i = 0; i < more->dns_san.count; i++)
+		names.items[names.count++] = more->dns_san.items[i];
+	addresses.items =
+	    arena_array(arena, 2 + more->ip_san.count, sizeof(struct slice));
+	address_add(&addresses, SLICE("127.0.0.1"), arena);
+	address_add(&addresses, SLICE("::1"), arena);
+	for (size_t i = 0; i < more->ip_san.count; i++)
+		address_add(&addresses, more->ip_san.items[i], arena);
+	return (pki_request(key, &id, &names, &addresses, arena));
+}
+
+/* Renewals go the same way, so that they work with an expired certificate. */
+static void
+certificate_ask(struct auto_encrypt *a)
+{
+	const struct daemon *d = a->owner->daemon;
+	struct pki_key *key = pki_key_new(SLICE("ec"), 256);
+	const struct ca_sign_request request = {
+		.datacenter = slice_of_text(d->config->datacenter),
+		.csr = csr_of(key, d->config, &a->attempt),
+		.write.token = agent_token(a->owner, AGENT_TOKEN_AGENT),
+	};
+	struct peer_forward wanted = { a->server, AUTO_ENCRYPT_SIGN };
+	struct buf body = { 0 };
+
+	a->key = pki_key_pem(key, &a->attempt);
+	pki_key_free(key);
+	type_encode(&ca_sign_request_type, &request, &body);
+	wanted.body = buf_slice(&body);
+	log_debug(LOG_AUTO, "making AutoEncrypt.Sign RPC", "addr=%.*s",
+	    SLICE_ARGS(a->server));
+	edge_ask(d->edges[DAEMON_raftd], METHOD_Peer_Certify,
+	    &peer_forward_type, &wanted, SECONDS(ASK_S), on_signed, a);
+	buf_deinit(&body);
+}
+
+/* --- The roots. --- */
+
+static void
+renew_soon(struct auto_encrypt *a)
+{
+	struct instant soon = instant_add(
+	    instant_now(), MILLISECONDS(arc4random_uniform(SPREAD_MS)));
+
+	if (instant_before(soon, a->renew_at))
+		a->renew_at = soon;
+}
+
+static void
+on_roots(void *arg, const struct answer *answer)
+{
+	struct auto_encrypt *a = arg;
+	struct indexed_ca_roots reply = { 0 };
+	struct slice why =
+	    reply_read(a, answer, &indexed_ca_roots_type, &reply);
+
+	a->roots_index = reply.meta.index;
+	if (why.size == 0 && reply.roots.count > 0) {
+		issued_set(a, a->issued, pems_of(&reply));
+		if (!slice_equal(reply.active_root_id, buf_slice(&a->root_id)))
+			renew_soon(a);
+	} else if (slice_ends_with(why, SLICE("tls: bad certificate")))
+		renew_soon(a);
+	attempt_end(a, "ConnectCA.Roots RPC failed", why);
+}
+
+static void
+roots_watch(struct auto_encrypt *a, struct duration wait)
+{
+	const struct dc_specific_request request = {
+		.datacenter =
+		    slice_of_text(a->owner->daemon->config->datacenter),
+		.options.min_query_index = a->roots_index,
+		.options.max_query_time =
+		    wait.ns < SECONDS(WATCH_S).ns ? wait : SECONDS(WATCH_S),
+	};
+
+	peer_ask(a->owner, a->server, METHOD_ConnectCA_Roots, &request,
+	    SECONDS(WATCH_S + ASK_S), on_roots, a);
+}
+
+/* --- Turns. --- */
+
+static void
+client_turn(struct auto_encrypt *a)
+{
+	const struct catalogd *c = a->owner;
+	struct duration left;
+
+	if (a->is_asking || ev_is_active(&a->pause) || !c->tokens.is_loaded ||
+	    servers_count(&c->servers) == 0)
+		return;
+	a->is_asking = true;
+	a->server = arena_copy(&a->attempt, servers_first(&c->servers));
+	left = instant_since(a->renew_at, instant_now());
+	if (left.ns > 0)
+		roots_watch(a, left);
+	else
+		certificate_ask(a);
+}
+
+void
+auto_encrypt_roots_changed(struct catalogd *c)
+{
+	if (c->auto_encrypt != NULL)
+		c->auto_encrypt->has_new_roots = true;
+}
+
+static void
+server_turn(struct auto_encrypt *a)
+{
+	const struct catalogd *c = a->owner;
+	struct buf roots = { 0 };
+	struct row *row;
+
+	if (!a->has_new_roots || !c->raft.has_replayed)
+		return;
+	a->has_new_roots = false;
+	CA_EACH(c->state, FSM_CA, row)
+		pem_put(&roots, CA_OF(row)->object.root.root_cert);
+	issued_set(a, a->issued, roots);
+}
+
+void
+auto_encrypt_turn(struct catalogd *c)
+{
+	if (c->auto_encrypt == NULL)
+		return;
+	untold_tell(c->auto_encrypt);
+	if (c->daemon->config->is_server)
+		server_turn(c->auto_encrypt);
+	else
+		client_turn(c->auto_encrypt);
+}
+
+struct slice
+auto_encrypt_obstacle(const struct catalogd *c)
+{
+	return (c->auto_encrypt != NULL ? buf_slice(&c->auto_encrypt->obstacle)
+					: SLICE(""));
+}
+
+void
+auto_encrypt_open(struct catalogd *c)
+{
+	const struct auto_encrypt_keys *keys =
+	    &c->daemon->config->keys.auto_encrypt;
+	struct buf why = { 0 };
+	struct auto_encrypt *a;
+
+	if (!keys->tls && !keys->allow_tls)
+		return;
+	c->auto_encrypt = a = xcalloc(1, sizeof(*a));
+	a->owner = c;
+	if (!keys->tls)
+		return;
+	if (pki_load(&why) != ERR_OK)
+		fatal("auto_encrypt: %s", buf_text(&why));
+	ev_init(&a->pause, on_pause);
+	buf_put_text(&a->obstacle, AUTO_ENCRYPT_NOT_YET);
+}
