@@ -5,6 +5,8 @@
 #include "httpd.h"
 #include "render.h"
 
+#define UNDECODABLE "Bad request: Request decoding failed: "
+
 static void
 render_chain(const struct view *view, const void *const *replies,
     struct arena *arena, struct response *out)
@@ -36,16 +38,14 @@ mode_is_valid(struct slice mode)
 static bool
 overrides_read(struct request *r, struct chain_overrides *o)
 {
+	const struct json *tree = request_parse(r, UNDECODABLE);
 	char why[JSON_WHY_MAX];
-	struct json *tree;
 
-	if (r->body_error != NULL ||
-	    json_parse_bounded(r->body, JSON_VALUES_MAX, r->arena, &tree, NULL,
-		why) != ERR_OK ||
-	    entry_read_alike(tree, &chain_overrides_type, r->arena, o, why) !=
-		ERR_OK)
-		request_text(r, 400, "Bad request: Request decoding failed: %s",
-		    r->body_error != NULL ? r->body_error : why);
+	if (tree == NULL)
+		return (false);
+	if (entry_read_alike(tree, &chain_overrides_type, r->arena, o, why) !=
+	    ERR_OK)
+		request_text(r, 400, UNDECODABLE "%s", why);
 	else if (!mode_is_valid(o->mesh_gateway.mode))
 		request_text(
 		    r, 400, "Invalid OverrideMeshGateway.Mode parameter");

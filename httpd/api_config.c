@@ -96,6 +96,7 @@ render_deleted(const struct view *view, const void *const *replies,
 {
 	(void)view;
 	(void)arena;
+	out->content = CONTENT_JSON;
 	json_from_type(&empty_type, replies[0], &out->body);
 }
 

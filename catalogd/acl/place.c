@@ -164,6 +164,7 @@ is_primary_connect_call(const struct catalogd *c, enum method method)
 	case METHOD_ConfigEntry_Get:
 	case METHOD_ConfigEntry_List:
 	case METHOD_ConfigEntry_ListAll:
+	case METHOD_ConfigEntry_ResolveServiceConfig:
 		return (!c->daemon->config->keys.connect.enabled);
 	case METHOD_ConfigEntry_Apply:
 	case METHOD_ConfigEntry_Delete:

@@ -10,7 +10,6 @@
 #include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 
 #include "entry.h"
@@ -349,9 +348,10 @@ entry_read_alike(const struct json *tree, const struct type *type,
 	const struct place root = { .kind = KIND_STRUCT, .type = type };
 
 	if (tree->kind != JSON_OBJECT && tree->kind != JSON_NULL) {
-		json_read_mismatch(&r, &root, tree);
-		snprintf(why, JSON_WHY_MAX, "%.*s", SLICE_ARGS(r.errors[0]));
-		return (ERR_INVALID);
+		r.dialect = JSON_API;
+		json_read_mismatch(
+		    &r, &(struct place){ .kind = KIND_MAP_ANY }, tree);
+		return (json_read_result(&r, why));
 	}
 	json_read_value(&r, &root, tree, object);
 	return (r.error_count > 0 ? json_read_result(&r, why) : ERR_OK);

@@ -25,7 +25,7 @@ from agents import Cluster, have, wait_for          # noqa: E402
 from alike import Alike                             # noqa: E402
 from pair import UUID                               # noqa: E402
 
-NOT_BUILT = re.compile(r"ingress|gateway|federation-state|discovery-chain")
+NOT_BUILT = re.compile(r"ingress|gateway|federation-state")
 ONLY_SERVERS = re.compile("wan=1|keyring")
 # Answers that describe the agent or the moment: only their status is compared.
 OWN = re.compile(r"agent/(self|metrics|monitor|host|join|reload)|GET operator/|snapshot|GET /|"

@@ -187,6 +187,7 @@ RECIPES = {
         "DELETE config/proxy-defaults/global"), lambda w: w.entry()),
     "PUT config (service-splitter S to S2)":
         lambda w: w.entry("service-splitter", Splits=[{"Weight": 100, "Service": "next"}]),
+    "POST discovery-chain/S": fixed({}),
     "PUT config (proxy-defaults)": fixed(HTTP_EVERYWHERE),
     "PUT config (ingress-gateway, terminating-gateway)":
         lambda w: w.entry("ingress-gateway", "door"),
