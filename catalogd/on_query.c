@@ -9,7 +9,7 @@
 #include "catalogd/acl/hide.h"
 #include "catalogd.h"
 #include "handlers.h"
-#include "common/config/config_definitions.h"
+#include "common/data/meta.h"
 #include "common/data/log.h"
 #include "on_writes.h"
 #include "catalogd/core/queries.h"
@@ -45,7 +45,7 @@ static bool
 meta_is_valid(struct call *call, const struct pair_list *meta)
 {
 	struct buf why = { 0 };
-	enum err err = config_meta_filter_check(meta, true, &why);
+	enum err err = meta_check_filter(meta, &why);
 
 	if (err != ERR_OK)
 		call_fail(call, INVALID_QUERY "%s", buf_text(&why));

@@ -37,6 +37,7 @@ struct read_row {
 	X(Catalog, ServiceNodes,    view_service_nodes,       service_specific_request, indexed_service_nodes)       \
 	X(Catalog, NodeServices,    view_node_services,       node_specific_request,    indexed_node_services)       \
 	X(Catalog, NodeServiceList, view_node_service_list,   node_specific_request,    indexed_node_service_list)   \
+	X(Catalog, GatewayServices, view_gateway_services,    service_specific_request, indexed_gateway_services)    \
 	X(Health,  ChecksInState,   view_checks_in_state,     checks_in_state_request,  indexed_health_checks)       \
 	X(Health,  NodeChecks,      view_node_checks,         node_specific_request,    indexed_health_checks)       \
 	X(Health,  ServiceChecks,   view_service_checks,      service_specific_request, indexed_health_checks)       \
@@ -44,6 +45,7 @@ struct read_row {
 	X(Internal, NodeInfo,       view_node_info,           node_specific_request,    indexed_node_dump)           \
 	X(Internal, NodeDump,       view_node_dump,           dc_specific_request,      indexed_node_dump)           \
 	X(Internal, ServiceDump,    view_service_dump,        service_summary_request,  service_summaries)           \
+	X(Internal, GatewayServiceDump, view_gateway_dump,    service_specific_request, indexed_service_dump)        \
 	X(KVS,     Get,             view_kv_get,              key_request,              indexed_dir_entries)         \
 	X(KVS,     List,            view_kv_list,             key_request,              indexed_dir_entries)         \
 	X(KVS,     ListKeys,        view_kv_keys,             key_list_request,         indexed_key_list)            \

@@ -124,6 +124,10 @@ view_fn view_node_checks;
 view_fn view_service_checks;
 view_fn view_check_service_nodes;
 
+/* --- connect/gateway.c --- */
+view_fn view_gateway_services;
+view_fn view_gateway_dump;
+
 /* --- view_dump.c --- */
 view_fn view_node_info;
 view_fn view_node_dump;

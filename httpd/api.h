@@ -50,6 +50,8 @@ route_fn api_ui_services;
 route_fn api_federation_state;
 route_fn api_federation_states;
 route_fn api_mesh_gateways;
+route_fn api_gateway_services;
+route_fn api_gateway_summaries;
 
 route_fn api_agent_self;
 route_fn api_agent_host;
@@ -132,9 +134,5 @@ route_fn api_coordinate_datacenters;
 route_fn api_coordinate_nodes;
 route_fn api_coordinate_node;
 route_fn api_coordinate_update;
-
-/* Endpoints of features that are off answer as Consul does then; those that we
- * do not implement yet answer 501 with their name. */
-route_fn api_not_built;
 
 #endif

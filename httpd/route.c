@@ -46,7 +46,7 @@
 	X("/v1/catalog/node/",              GET, api_catalog_node,          ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/catalog/node-services/",     GET, api_catalog_node_services, ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/catalog/connect/",           GET, api_catalog_connect, ROUTE_META_ON_ERROR, BODY_ANY) \
-	X("/v1/catalog/gateway-services/",  GET, api_not_built,                     0, BODY_ANY)  \
+	X("/v1/catalog/gateway-services/",  GET, api_gateway_services, ROUTE_META_ON_ERROR, BODY_ANY) \
 	/* section 6: health */                                                                   \
 	X("/v1/health/node/",               GET, api_health_node,     ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/health/checks/",             GET, api_health_checks,   ROUTE_META_ON_ERROR, BODY_ANY) \
@@ -142,7 +142,7 @@
 	X("/v1/internal/ui/node/",          GET, api_ui_node,     ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/internal/ui/servers",        GET, api_ui_servers,  0, BODY_ANY) \
 	X("/v1/internal/ui/services",       GET, api_ui_services, ROUTE_META_ON_ERROR, BODY_ANY) \
-	X("/v1/internal/ui/gateway-services-nodes/", GET, api_not_built,            0, BODY_ANY)  \
+	X("/v1/internal/ui/gateway-services-nodes/", GET, api_gateway_summaries, ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/internal/federation-states", GET, api_federation_states, ROUTE_META_ON_ERROR | ROUTE_TAKES_NS, BODY_ANY) \
 	X("/v1/internal/federation-states/mesh-gateways", GET, api_mesh_gateways,   ROUTE_META_ON_ERROR | ROUTE_TAKES_NS, BODY_ANY) \
 	X("/v1/internal/federation-state/", GET, api_federation_state, ROUTE_META_ON_ERROR | ROUTE_TAKES_NS, BODY_ANY) \

@@ -99,6 +99,7 @@ CATALOGD_CALLS := __assert_fail __ctype_b_loc __ctype_tolower_loc __memcpy_chk \
 	    arena_copy arena_deinit arena_init arena_reset buf_deinit buf_extend \
 	    buf_drop_front buf_init buf_printf buf_put_slice buf_put_text \
 	    buf_put_u8 buf_reset buf_slice free instant_add instant_before \
+	    meta_check slice_find slice_head \
 	    instant_since memcpy memmove memset __memmove_chk \
 	    pack_array pack_int pack_map pack_nil pack_raw pack_text pack_uint \
 	    qsort read_bytes intention_covers intention_describe \
@@ -118,7 +119,7 @@ HEALTHD_CALLS := __assert_fail __ctype_b_loc __ctype_tolower_loc \
 	    buf_put_text buf_put_u8 buf_reset buf_slice buf_text \
 	    duration_print free inet_pton instant_add instant_before log_write \
 	    memcmp memcpy memmove memset secret_put_url slice slice_compare \
-	    slice_ends_with \
+	    meta_check slice_ends_with \
 	    slice_equal slice_equal_fold slice_find slice_head slice_is \
 	    arena_reset pack_map pack_raw reader unpack unpack_bool unpack_float \
 	    unpack_map unpack_object unpack_peek unpack_raw \

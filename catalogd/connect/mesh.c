@@ -1,8 +1,10 @@
 /* The instances of a service in the mesh; see mesh.h. */
 #include "catalogd/acl/judge.h"
 #include "catalogd/catalogd.h"
+#include "catalogd/core/entries.h"
 #include "catalogd/core/index.h"
 #include "catalogd/core/service.h"
+#include "gateway.h"
 #include "mesh.h"
 
 /* --- Reading. --- */
@@ -27,6 +29,20 @@ instances_add(struct view *v, enum order order, struct slice name,
 	}
 }
 
+static void
+gateways_add(struct view *v, enum entry_kind kind, struct slice service,
+    struct mesh_instances *to)
+{
+	struct slice prefix = entries_prefix(v->arena, kind);
+	struct row *row;
+
+	STATE_EACH(v->state, ORDER_ENTRIES, prefix, row)
+		if (gateway_leads_to(v, ENTRY_OF(row), service))
+			instances_add(
+			    v, ORDER_SERVICES_BY_NAME, ENTRY_OF(row)->name, to);
+	view_raise(v, index_of(v->state, INDEX_GATEWAYS));
+}
+
 struct mesh_instances
 mesh_find(struct view *v, const struct service_specific_request *q)
 {
@@ -34,6 +50,9 @@ mesh_find(struct view *v, const struct service_specific_request *q)
 	struct mesh_instances found = { 0 };
 
 	view_watches(v, WATCH_MESH, KEY(v->arena, name));
+	view_watches(v, WATCH_GATEWAYS, SLICE(""));
+	view_watches(v, GEN_SERVICE, view_name(v, name)); /* for wildcards */
+	view_shows(v, GEN_ENTRIES_TABLE, SLICE(""));
 	view_shows(v, GEN_SERVICES_TABLE, SLICE(""));
 	view_shows(v, GEN_NODES_TABLE, SLICE(""));
 	view_shows(v, GEN_CHECKS_TABLE, SLICE(""));
@@ -43,6 +62,8 @@ mesh_find(struct view *v, const struct service_specific_request *q)
 		return (found);
 	if (q->connect)
 		instances_add(v, ORDER_SERVICES_IN_MESH, name, &found);
+	gateways_add(
+	    v, q->connect ? ENTRY_TERMINATING : ENTRY_INGRESS, name, &found);
 	view_raise(v, index_of(v->state, INDEX_EXTINCTION));
 	return (found);
 }
@@ -56,6 +77,8 @@ notify_instance(struct catalogd *c, const struct row *row)
 
 	if (key.size > 0)
 		watch_fire(c, thing_of(WATCH_MESH, key), SLICE(""));
+	if (gateway_find(c->state, &c->scratch, SERVICE_OF(row)->name) != NULL)
+		watch_fire(c, thing_of(WATCH_GATEWAYS, SLICE("")), SLICE(""));
 }
 
 /* An empty id stands for all instances on the node. */
@@ -65,7 +88,8 @@ notify_instances(struct catalogd *c, struct slice node, struct slice id)
 	struct slice prefix;
 	struct row *row;
 
-	if (btree_count(&c->state->orders[ORDER_SERVICES_IN_MESH]) == 0)
+	if (btree_count(&c->state->orders[ORDER_SERVICES_IN_MESH]) == 0 &&
+	    state_count(c->state, TABLE_ENTRIES) == 0)
 		return;
 	prefix =
 	    id.size > 0 ? KEY(&c->scratch, node, id) : KEY(&c->scratch, node);
@@ -80,6 +104,9 @@ notify_row(struct catalogd *c, const struct row *row)
 		return;
 	if (row->table == TABLE_SERVICES)
 		notify_instance(c, row);
+	else if (row->table == TABLE_ENTRIES &&
+		 entries_is_gateway(ENTRY_OF(row)))
+		watch_fire(c, thing_of(WATCH_GATEWAYS, SLICE("")), SLICE(""));
 	else if (row->table == TABLE_NODES)
 		notify_instances(c, NODE_OF(row)->node, SLICE(""));
 	else if (row->table == TABLE_CHECKS)

@@ -186,16 +186,34 @@ proxy_defaults_read(struct compiler *c)
 	}
 }
 
-/* All services of a chain must speak the same protocol. As in Consul,
- * service-defaults without one mean tcp, whatever proxy-defaults says. */
-static void
-protocol_note(struct compiler *c, struct slice service)
+/* As in Consul, service-defaults without a protocol mean tcp, whatever
+ * proxy-defaults says. */
+static struct slice
+protocol_of(struct compiler *c, struct slice service)
 {
 	const struct config_entry *e =
 	    lookup(c, ENTRY_SERVICE_DEFAULTS, service);
-	struct slice protocol = arena_lower(
-	    c->arena, either(e != &absent ? e->protocol : c->default_protocol,
-			  SLICE("tcp")));
+	struct slice given = e != &absent ? e->protocol : c->default_protocol;
+
+	return (arena_lower(c->arena, either(given, SLICE("tcp"))));
+}
+
+struct slice
+chain_protocol_of(
+    const struct state *s, struct arena *arena, struct slice service)
+{
+	const struct chain_source source = { .state = s };
+	struct compiler c = { .source = &source, .arena = arena };
+
+	proxy_defaults_read(&c);
+	return (protocol_of(&c, service));
+}
+
+/* All services of a chain must speak the same protocol. */
+static void
+protocol_note(struct compiler *c, struct slice service)
+{
+	struct slice protocol = protocol_of(c, service);
 
 	c->chain.protocol = either(c->chain.protocol, protocol);
 	if (step(c, protocol.size) && !slice_equal(protocol, c->chain.protocol))

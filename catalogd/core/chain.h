@@ -38,6 +38,10 @@ MUST_CHECK enum err chain_compile(const struct chain_source *,
     const struct chain_request *, struct arena *, struct chain *,
     struct buf *why);
 
+/* Returns the protocol that the defaults give a service, in lower case. */
+struct slice chain_protocol_of(
+    const struct state *, struct arena *, struct slice service);
+
 /* ERR_REFUSED, and state->why, if the change would break a chain or a gateway
  * (chain_check.c). */
 MUST_CHECK enum err chain_check(struct state *, const struct entry_change *);

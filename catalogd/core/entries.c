@@ -23,6 +23,22 @@ entries_prefix(struct arena *arena, enum entry_kind kind)
 	return (KEY(arena, entry_kind_name(kind)));
 }
 
+bool
+entries_is_gateway(const struct config_entry *entry)
+{
+	enum entry_kind kind = entry_kind_of(entry->kind);
+
+	return (kind == ENTRY_INGRESS || kind == ENTRY_TERMINATING);
+}
+
+static void
+indexes_raise(struct state *s, const struct config_entry *changed)
+{
+	index_raise(s, INDEX_ENTRIES);
+	if (entries_is_gateway(changed))
+		index_raise(s, INDEX_GATEWAYS);
+}
+
 enum err
 entries_put(struct state *s, const struct config_entry *entry)
 {
@@ -31,7 +47,7 @@ entries_put(struct state *s, const struct config_entry *entry)
 		return (state_refuse(s, "failed inserting config entry: "
 					"object missing primary index"));
 	state_put(s, row_of_entry(entry));
-	index_raise(s, INDEX_ENTRIES);
+	indexes_raise(s, entry);
 	return (ERR_OK);
 }
 
@@ -59,7 +75,7 @@ drop(struct state *s, struct row *old, const struct config_entry *given)
 	if (chain_check(s, &change) != ERR_OK)
 		return (ERR_REFUSED);
 	state_remove(s, old);
-	index_raise(s, INDEX_ENTRIES);
+	indexes_raise(s, ENTRY_OF(old));
 	return (ERR_OK);
 }
 

@@ -13,6 +13,7 @@ const struct config_entry *entries_find(
     const struct state *, struct arena *, enum entry_kind, struct slice name);
 /* Returns the prefix of all entries of a kind in ORDER_ENTRIES. */
 struct slice entries_prefix(struct arena *, enum entry_kind);
+bool entries_is_gateway(const struct config_entry *);
 
 /* Apply entry 22 of the log. *is_done is false if a compare-and-set failed. */
 MUST_CHECK enum err entries_apply(

@@ -4,16 +4,13 @@
  * Tests  tests/catalogd/index_test.c, session_test.c
  */
 #include <assert.h>
-#include <ctype.h>
 #include <string.h>
 
 #include "check.h"
 #include "index.h"
-#include "common/base/limits.h"
+#include "common/data/meta.h"
 #include "node.h"
 #include "service.h"
-
-#define META_RESERVED_PREFIX "consul-"
 
 struct row *
 service_find(const struct state *s, struct arena *arena, struct slice node,
@@ -241,54 +238,6 @@ service_same(struct state *s, const struct service_row *a,
 	    part_same(s, &service_connect_type, a->connect, of_row->connect));
 }
 
-/* --- Metadata, Consul's ValidateMetadata. --- */
-
-static bool
-meta_key_is_plain(struct slice key)
-{
-	for (size_t i = 0; i < key.size; i++)
-		if (!isalnum(key.data[i]) && key.data[i] != '-' &&
-		    key.data[i] != '_')
-			return (false);
-	return (true);
-}
-
-/* Returns what is wrong with the pair, or NULL. */
-static const char *
-meta_fault(const struct pair *pair)
-{
-	if (pair->key.size == 0)
-		return ("Key cannot be blank");
-	if (!meta_key_is_plain(pair->key))
-		return ("Key contains invalid characters");
-	if (pair->key.size > META_KEY_BYTES_MAX)
-		return ("Key is too long (limit: 128 characters)");
-	if (slice_starts_with(pair->key, SLICE(META_RESERVED_PREFIX)))
-		return ("Key prefix 'consul-' is reserved for internal use");
-	if (pair->value.size > META_VALUE_BYTES_MAX)
-		return ("Value is too long (limit: 512 characters)");
-	return (NULL);
-}
-
-static enum err
-meta_check(struct state *s, const struct pair_list *meta)
-{
-	if (meta->count > META_PAIRS_MAX)
-		return (state_refuse(s,
-		    "Node metadata cannot contain more than %d key/value pairs",
-		    META_PAIRS_MAX));
-	for (size_t i = 0; i < meta->count; i++) {
-		const char *fault = meta_fault(&meta->items[i]);
-
-		if (fault != NULL)
-			return (state_refuse(s,
-			    "Couldn't load metadata pair ('%.*s', '%.*s'): %s",
-			    SLICE_ARGS(meta->items[i].key),
-			    SLICE_ARGS(meta->items[i].value), fault));
-	}
-	return (ERR_OK);
-}
-
 /* --- Writing. --- */
 
 static struct slice
@@ -319,7 +268,8 @@ service_set(
 	struct row *row = service_find(s, &s->arena, node, service->id);
 	struct service_row new;
 
-	if (meta_check(s, &service->meta) != ERR_OK)
+	buf_reset(&s->why);
+	if (meta_check(&service->meta, service->kind, &s->why) != ERR_OK)
 		return (state_refuse_in(s,
 		    "Invalid Service Meta for node %.*s and serviceID %.*s: ",
 		    SLICE_ARGS(node), SLICE_ARGS(service->id)));

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "common/data/meta.h"
 #include "config_check.h"
 #include "config_check_parts.h"
 #include "config_definitions.h"
@@ -362,7 +363,7 @@ static enum err
 check_node_meta(struct check *c)
 {
 	struct buf why = { 0 };
-	enum err err = config_meta_check(&c->config->keys.node_meta, &why);
+	enum err err = meta_check(&c->config->keys.node_meta, SLICE(""), &why);
 
 	if (err != ERR_OK)
 		buf_printf(c->why, "node_meta invalid: %s", buf_text(&why));

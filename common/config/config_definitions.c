@@ -1,8 +1,8 @@
 /* Normalizes and validates the services and checks of configuration files; see
  * config_definitions.h. */
-#include <ctype.h>
 #include <stdio.h>
 
+#include "common/data/meta.h"
 #include "config_definitions.h"
 #include "config_proxies.h"
 #include "config_tree.h"
@@ -65,68 +65,6 @@ config_definitions_gather(struct json *tree, struct arena *arena)
 	     service = service->next)
 		service_gather(service, arena);
 	config_tree_put(tree, "services", services, arena);
-}
-
-static bool
-is_meta_key(struct slice key)
-{
-	size_t i;
-
-	for (i = 0; i < key.size; i++) {
-		if (!isalnum(key.data[i]) && key.data[i] != '_' &&
-		    key.data[i] != '-')
-			return (false);
-	}
-	return (true);
-}
-
-static const char *
-pair_mistake(const struct pair *pair, bool may_be_reserved)
-{
-	if (pair->key.size == 0)
-		return ("Key cannot be blank");
-	if (!is_meta_key(pair->key))
-		return ("Key contains invalid characters");
-	if (pair->key.size > META_KEY_BYTES_MAX)
-		return ("Key is too long (limit: 128 characters)");
-	if (!may_be_reserved && slice_starts_with(pair->key, SLICE("consul-")))
-		return ("Key prefix 'consul-' is reserved for internal use");
-	if (pair->value.size > META_VALUE_BYTES_MAX)
-		return ("Value is too long (limit: 512 characters)");
-	return (NULL);
-}
-
-enum err
-config_meta_check(const struct pair_list *meta, struct buf *why)
-{
-	return (config_meta_filter_check(meta, false, why));
-}
-
-enum err
-config_meta_filter_check(
-    const struct pair_list *meta, bool may_be_reserved, struct buf *why)
-{
-	const char *mistake;
-	size_t i;
-
-	if (meta->count > META_PAIRS_MAX) {
-		buf_printf(why,
-		    "Node metadata cannot contain more than %d key/value "
-		    "pairs",
-		    META_PAIRS_MAX);
-		return (ERR_INVALID);
-	}
-	for (i = 0; i < meta->count; i++) {
-		mistake = pair_mistake(&meta->items[i], may_be_reserved);
-		if (mistake == NULL)
-			continue;
-		buf_printf(why,
-		    "Couldn't load metadata pair ('%.*s', '%.*s'): %s",
-		    SLICE_ARGS(meta->items[i].key),
-		    SLICE_ARGS(meta->items[i].value), mistake);
-		return (ERR_INVALID);
-	}
-	return (ERR_OK);
 }
 
 static const char *
@@ -206,7 +144,7 @@ config_definitions_check(
 	for (i = 0; i < config->service_count; i++) {
 		s = &config->services[i];
 		buf_reset(&why);
-		if (config_meta_check(&s->meta, &why) != ERR_OK)
+		if (meta_check(&s->meta, s->kind, &why) != ERR_OK)
 			config_errors_add(errors,
 			    "invalid meta for service %.*s: %s",
 			    SLICE_ARGS(s->name), buf_text(&why));

@@ -17,13 +17,5 @@ void config_definitions_gather(struct json *tree, struct arena *);
 void config_definitions_check(const struct config *, struct config_errors *);
 MUST_CHECK enum err config_proxies_check(
     const struct config *, struct buf *why);
-/* Checks the metadata of a node. *why gets a text like "Couldn't load metadata
- * pair ('a b', '1'): Key contains invalid characters". */
-MUST_CHECK enum err config_meta_check(
-    const struct pair_list *, struct buf *why);
-/* Checks metadata that nodes are filtered by, which may name keys that are
- * reserved for Consul. */
-MUST_CHECK enum err config_meta_filter_check(
-    const struct pair_list *, bool may_be_reserved, struct buf *why);
 
 #endif

@@ -100,6 +100,17 @@ summaries_add(struct summaries *all, const struct check_service_node *row)
 	}
 }
 
+void
+summaries_link(
+    struct summaries *all, struct slice service, struct slice_list addresses)
+{
+	struct service_summary *sum = summary_of(all, service);
+
+	for (size_t i = 0; i < addresses.count; i++)
+		texts_add(all->arena, &sum->gateway.addresses,
+		    addresses.items[i], SIZE_MAX);
+}
+
 static int
 summary_compare(const void *left, const void *right)
 {

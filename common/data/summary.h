@@ -19,6 +19,10 @@ struct summaries {
 
 void summaries_init(struct summaries *, struct arena *);
 void summaries_add(struct summaries *, const struct check_service_node *);
+/* List a service, with or without instances, that a gateway offers at these
+ * addresses. */
+void summaries_link(
+    struct summaries *, struct slice service, struct slice_list addresses);
 /* Put the summaries into a reply, sorted by name, and free the rest. */
 void summaries_end(struct summaries *, struct service_summaries *);
 

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/data/meta.h"
 #include "check.h"
 #include "definition.h"
 #include "common/base/limits.h"
@@ -63,56 +64,17 @@ weights_fault(const struct weights *w)
 }
 
 static bool
-meta_key_is_clean(struct slice key)
+meta_validate(
+    const struct service_definition *s, const char *before, struct buf *why)
 {
-	for (size_t i = 0; i < key.size; i++) {
-		uint8_t c = key.data[i];
+	struct buf fault = { 0 };
+	bool is_valid = meta_check(&s->meta, s->kind, &fault) == ERR_OK;
 
-		if (!((c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') ||
-			(c >= '0' && c <= '9') || c == '-' || c == '_'))
-			return (false);
-	}
-	return (true);
-}
-
-static const char *
-meta_pair_fault(const struct pair *p)
-{
-	if (p->key.size == 0)
-		return ("Key cannot be blank");
-	if (!meta_key_is_clean(p->key))
-		return ("Key contains invalid characters");
-	if (p->key.size > META_KEY_BYTES_MAX)
-		return ("Key is too long (limit: 128 characters)");
-	if (slice_starts_with(p->key, SLICE("consul-")))
-		return ("Key prefix 'consul-' is reserved for internal use");
-	if (p->value.size > META_VALUE_BYTES_MAX)
-		return ("Value is too long (limit: 512 characters)");
-	return (NULL);
-}
-
-static bool
-meta_validate(const struct pair_list *meta, const char *before, struct buf *why)
-{
-	if (meta->count > META_PAIRS_MAX) {
-		buf_printf(why,
-		    "%s: Node metadata cannot contain more than 64 key/value "
-		    "pairs",
-		    before);
-		return (false);
-	}
-	for (size_t i = 0; i < meta->count; i++) {
-		const struct pair *p = &meta->items[i];
-		const char *fault = meta_pair_fault(p);
-
-		if (fault == NULL)
-			continue;
-		buf_printf(why,
-		    "%s: Couldn't load metadata pair ('%.*s', '%.*s'): %s",
-		    before, SLICE_ARGS(p->key), SLICE_ARGS(p->value), fault);
-		return (false);
-	}
-	return (true);
+	if (!is_valid)
+		buf_printf(
+		    why, "%s: %.*s", before, SLICE_ARGS(buf_slice(&fault)));
+	buf_deinit(&fault);
+	return (is_valid);
 }
 
 static bool
@@ -151,14 +113,14 @@ definition_service_validate(const struct service_definition *s, struct buf *why)
 		buf_printf(why, "Invalid Weights: %s", fault);
 		return (false);
 	}
-	return (meta_validate(&s->meta, "Invalid Service Meta", why) &&
+	return (meta_validate(s, "Invalid Service Meta", why) &&
 		checks_validate(s, "Invalid check", why));
 }
 
 bool
 definition_sidecar_validate(const struct service_definition *s, struct buf *why)
 {
-	return (meta_validate(&s->meta, "Invalid SidecarService", why) &&
+	return (meta_validate(s, "Invalid SidecarService", why) &&
 		checks_validate(s, "Invalid check in sidecar_service", why));
 }
 

@@ -25,11 +25,10 @@ from agents import Cluster, have, wait_for          # noqa: E402
 from alike import Alike                             # noqa: E402
 from pair import UUID                               # noqa: E402
 
-NOT_BUILT = re.compile(r"ingress|gateway|federation-state")
 ONLY_SERVERS = re.compile("wan=1|keyring")
 # Answers that describe the agent or the moment: only their status is compared.
 OWN = re.compile(r"agent/(self|metrics|monitor|host|join|reload)|GET operator/|snapshot|GET /|"
-                 r"coordinate/datacenters|GET acl/(tokens|policies|list)|connect/ca/")
+                 r"coordinate/datacenters|federation-states$|GET acl/(tokens|policies|list)|connect/ca/")
 VARYING = {"CreateIndex", "ModifyIndex", "LTime", "CreateTime", "Hash", "ContentHash",
            "CreatedAt", "UpdatedAt"}
 LOWER = {"write": "read", "list": "read", "read": "deny"}
@@ -53,8 +52,7 @@ def rows():
         for request in listed.split(" · "):
             head, choices, tail = re.fullmatch(r"([^{]*)\{?([^}]*)\}?(.*)", request).groups()
             for choice in choices.split(","):
-                if not NOT_BUILT.search(request):
-                    yield rule, without, head + choice + tail
+                yield rule, without, head + choice + tail
 
 
 def right_of(text, names):
@@ -121,6 +119,8 @@ def faults(rule, without, answers):
             is_right = is_refusal(answer)
         elif rule == "any" or label.startswith("exactly"):
             is_right = not is_refusal(answer)
+        elif rule.startswith("service G") and label.startswith(("node", "service web")):
+            is_right = answer == (200, [])
         elif label == "no token" or without in ("PD", "PD:"):
             is_right = is_as_promised(without, answer) and answer not in granted
         else:

@@ -109,13 +109,13 @@ def routes():
     """(pattern, methods, is it built?) of each row."""
     with open(ROUTES) as file:
         text = file.read()
-    for pattern, methods, handler in re.findall(
-            r'X\("(/v1/[^"]*)",\s*([A-Z_]+),\s*(\w+),', text):
+    for pattern, methods in re.findall(
+            r'X\("(/v1/[^"]*)",\s*([A-Z_]+),', text):
         if pattern not in OWN:
-            yield pattern, methods.split("_"), handler != "api_not_built"
+            yield pattern, methods.split("_")
 
 
-def calls(pattern, methods, is_built):
+def calls(pattern, methods):
     """(name, method, bytes) of every request of one route."""
     def call(method, target, body=None, headers=None):
         name = "%s %s" % (method, target if len(target) < 120 else
@@ -147,8 +147,6 @@ def calls(pattern, methods, is_built):
         yield call("OPTIONS", target)
         if (methods[0], pattern) not in SILENT:
             yield call(methods[0], target)
-    if not is_built:
-        return  # refused by name, whatever the parameters
     queries, bodies = QUERIES, BODIES
     if pattern == "/v1/operator/keyring":
         # Each valid request asks all members, which takes seconds.
@@ -238,10 +236,10 @@ def made_alike(pattern, answer):
 def sweep(result, ours, real, only):
     lines = [Line(real), Line(ours)]
     total = 0
-    for pattern, methods, is_built in routes():
+    for pattern, methods in routes():
         if only and not any(part in pattern for part in only):
             continue
-        for name, method, data in calls(pattern, methods, is_built):
+        for name, method, data in calls(pattern, methods):
             for line in lines:
                 line.send(data)
             total += 1

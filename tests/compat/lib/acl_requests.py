@@ -50,6 +50,15 @@ class World:
         self.do("PUT", "agent/check/register", {"Name": "own", "TTL": "1h"})
         return result
 
+    def mesh(self):
+        """Give the service a proxy and an ingress gateway."""
+        for service in ({"Service": "door", "Kind": "ingress-gateway"},
+                        {**PROXY, "Service": "side", "Proxy": {"DestinationServiceName": "web"}}):
+            self.do("PUT", "catalog/register", {**NODE, "Service": service})
+        self.entry()
+        return self.entry("ingress-gateway", "door",
+                          Listeners=[{"Port": 82, "Services": [{"Name": "web"}]}])
+
     def session(self):
         return self.do("PUT", "session/create", SESSION)["ID"]
 
@@ -59,7 +68,8 @@ class World:
         return self.do("POST", "query", query(**fields))["ID"]
 
     def entry(self, kind="service-defaults", name="web", **fields):
-        """Make a configuration entry, after removing the splitter that could conflict."""
+        """Make a configuration entry, after removing those that could conflict."""
+        self.do("DELETE", "config/ingress-gateway/door")
         self.do("DELETE", "config/service-splitter/web")
         self.do("PUT", "config", HTTP_EVERYWHERE)
         self.do("PUT", "config", {"Kind": kind, "Name": name, **fields})
@@ -136,6 +146,10 @@ RECIPES = {
     "txn Check get (of a service)": txn("Check", "get", {"Check": SERVICE_CHECK}),
     "txn Check writes without ServiceName": txn("Check", "set delete", {"Check": NODE_CHECK}),
     "txn Check writes with ServiceName": txn("Check", "set delete", {"Check": SERVICE_CHECK}),
+
+    **dict.fromkeys((
+        "GET catalog/connect/S", "GET health/connect/S", "GET health/ingress/S",
+        "GET catalog/gateway-services/G", "GET internal/ui/gateway-services-nodes/G"), World.mesh),
 
     "PUT session/create": fixed(SESSION),
     **dict.fromkeys(("PUT session/destroy/ID", "PUT session/renew/ID", "GET session/info/ID"),
@@ -246,7 +260,7 @@ def names(request, agent):
     return {"K": "app/key", "N": "far", "S": service, "ID": service, "A": agent, "E": "deploy",
             "SRC": "caller", "D": "callee",
             "Q": "nearest", "Q2": "renamed", "N.DC": "s1.dc1", "destination": "target",
-            "KIND": "service-defaults", "S2": "next", "G": "door",
+            "KIND": "service-defaults", "S2": "next", "G": "door", "P": "side", "DC": "dc9",
             "S-sidecar-proxy": "local-sidecar-proxy", "consul": "consul", "*": ""}
 
 
