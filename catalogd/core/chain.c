@@ -7,7 +7,6 @@
  * next step.
  */
 #include <assert.h>
-#include <math.h>
 
 #include "chain.h"
 #include "common/data/msgpack.h"
@@ -540,14 +539,16 @@ router_compile(struct compiler *c, struct slice service)
 
 /* --- The second pass. --- */
 
-/* Multiply two percentages, and round to hundredths in floats, as Consul does.
- */
+/* Multiply two percentages and round to hundredths, in floats like Consul.
+ * roundf() would make every catalogd load libm. */
 static float
 share_of(float outer, float inner)
 {
-	float share = outer * inner / 100;
+	float share = outer * inner / 100, scaled = share * 100;
 
-	return (roundf(share * 100) / 100);
+	if (scaled > -1e9F && scaled < 1e9F)
+		scaled = (float)(int32_t)(scaled + (scaled < 0 ? -0.5 : 0.5));
+	return (scaled / 100);
 }
 
 /* Replace the splits that lead to splitters, which must be flat already. */

@@ -6,6 +6,7 @@
  * entries that name it, and look no further. They do so for a datacenter called
  * dc1, wherever they run.
  *
+ * Tests   tests/compat/chain.py
  * Source  docs/consul/connect.md 5.2
  */
 #include "chain.h"

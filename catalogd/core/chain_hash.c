@@ -3,6 +3,7 @@
  * so it must not depend on whether one of Consul's servers answers or one of
  * ours.
  *
+ * Tests   tests/compat/chain.py
  * Source  mitchellh/hashstructure: a struct is the XOR of the hashes of its
  *         type's name and of its fields, all by FNV-1
  */

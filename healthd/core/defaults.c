@@ -1,4 +1,8 @@
-/* Merges central configuration into proxies; see defaults.h. */
+/*
+ * Merges central configuration into proxies; see defaults.h.
+ *
+ * Tests  tests/compat/central.py
+ */
 #include <assert.h>
 
 #include "defaults.h"

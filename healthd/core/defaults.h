@@ -3,7 +3,6 @@
  * open from proxy-defaults and service-defaults. central.c gets these defaults
  * from the servers.
  *
- * Tests   tests/compat/central.py
  * Source  docs/consul/connect.md 12
  */
 #ifndef HEALTHD_DEFAULTS_H
