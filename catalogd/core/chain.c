@@ -9,6 +9,7 @@
 #include <assert.h>
 
 #include "chain.h"
+#include "common/data/entry.h"
 #include "common/data/msgpack.h"
 #include "entries.h"
 #include "tree.h"
@@ -539,16 +540,11 @@ router_compile(struct compiler *c, struct slice service)
 
 /* --- The second pass. --- */
 
-/* Multiply two percentages and round to hundredths, in floats like Consul.
- * roundf() would make every catalogd load libm. */
+/* Multiply two percentages and round to hundredths, in floats like Consul. */
 static float
 share_of(float outer, float inner)
 {
-	float share = outer * inner / 100, scaled = share * 100;
-
-	if (scaled > -1e9F && scaled < 1e9F)
-		scaled = (float)(int32_t)(scaled + (scaled < 0 ? -0.5 : 0.5));
-	return (scaled / 100);
+	return ((float)entry_hundredths(outer * inner / 100) / 100);
 }
 
 /* Replace the splits that lead to splitters, which must be flat already. */
