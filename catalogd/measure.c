@@ -9,6 +9,7 @@ static const struct {
 } entries[] = {
 	{ FSM_REGISTER, METRIC_fsm_register, false },
 	{ FSM_DEREGISTER, METRIC_fsm_deregister, false },
+	{ FSM_CA, METRIC_fsm_ca, true },
 	{ FSM_KVS, METRIC_fsm_kvs, true },
 	{ FSM_SESSION, METRIC_fsm_session, true },
 	{ FSM_TOMBSTONE, METRIC_fsm_tombstone, true },

@@ -12,11 +12,13 @@
 #include "catalogd/acl/place.h"
 #include "catalogd/core/index.h"
 #include "common/data/log.h"
+#include "common/data/msgpack.h"
 
-#define DAYS(n)		 SECONDS((n)*86400)
-#define ROOT_LIFE	 DAYS(3653)
-#define CROSS_LIFE	 DAYS(7)
-#define PRIMARY_DEADLINE SECONDS(15)
+#define DAYS(n)		     SECONDS((n)*86400)
+#define ROOT_LIFE	     DAYS(3653)
+#define CROSS_LIFE	     DAYS(7)
+#define TEST_STATE_BYTES_MAX 1024
+#define PRIMARY_DEADLINE     SECONDS(15)
 
 #define CANNOT_CROSS_SIGN                                                      \
 	"The current CA Provider does not support cross-signing. You can try " \
@@ -279,7 +281,7 @@ root_made(struct ca_task *t)
 		return;
 	}
 	ch->root = (struct ca_root){
-		.id = x509_hex(pki_digest("SHA1", cert->der, arena), arena),
+		.id = ca_root_id(cert, arena),
 		.name = SLICE("Consul CA Root Cert"),
 		.serial_number = cert->serial,
 		.external_trust_domain = ch->config.cluster_id,
@@ -424,6 +426,28 @@ maps_equal(const struct pair_list *a, const struct pair_list *b)
 	return (type_equal(&ca_configuration_type, &left, &right));
 }
 
+/* The provider has no State of its own, but shows the setting test_state there.
+ * The tests of client libraries rely on this. */
+static struct pair_list
+test_state_of(const struct pair_list *settings, struct arena *arena)
+{
+	struct reader in = reader(SLICE(""));
+	struct pair_list state;
+
+	for (size_t i = 0; i < settings->count; i++)
+		if (slice_is(settings->items[i].key, "test_state"))
+			in = reader(settings->items[i].value);
+	if (in.rest.size > TEST_STATE_BYTES_MAX)
+		reader_fail(&in);
+	state.count = unpack_map(&in);
+	state.items = arena_array(arena, state.count, sizeof(*state.items));
+	for (size_t i = 0; i < state.count; i++) {
+		state.items[i].key = unpack_raw(&in);
+		state.items[i].value = unpack_raw(&in);
+	}
+	return (reader_done(&in) ? state : (struct pair_list){ 0 });
+}
+
 /* Check the new configuration, and add what the caller cannot change. */
 static void
 config_complete(struct ca_change *ch, const struct ca_configuration *stored)
@@ -437,7 +461,7 @@ config_complete(struct ca_change *ch, const struct ca_configuration *stored)
 	else if (ca_config_read(config, &ch->settings, &t->why) == ERR_OK)
 		ch->provider.id = ca_provider_id(
 		    &ch->settings, place_is_primary(t->owner), &t->arena);
-	config->state = (struct pair_list){ 0 };
+	config->state = test_state_of(&config->config, &t->arena);
 	config->cluster_id = arena_copy(&t->arena, stored->cluster_id);
 	config->indexes = stored->indexes;
 }

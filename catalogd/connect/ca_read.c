@@ -30,6 +30,12 @@ ca_provider_id(
 	return (x509_hex(pki_digest("SHA256", text, arena), arena));
 }
 
+struct slice
+ca_root_id(const struct x509 *cert, struct arena *arena)
+{
+	return (x509_hex(pki_digest("SHA1", cert->der, arena), arena));
+}
+
 enum err
 ca_config_read(const struct ca_configuration *config,
     struct ca_settings *settings, struct buf *why)
@@ -56,6 +62,14 @@ ca_config_read(const struct ca_configuration *config,
 	return (ERR_INVALID);
 }
 
+static enum err
+key_is_missing(struct ca_task *t)
+{
+	buf_put_text(&t->why, "this datacenter has no key for its active CA "
+			      "root: has primary_datacenter changed?");
+	return (ERR_NOT_FOUND);
+}
+
 enum err
 ca_signer_load(struct ca_task *t, struct ca_signer *s)
 {
@@ -75,18 +89,20 @@ ca_signer_load(struct ca_task *t, struct ca_signer *s)
 		return (ERR_INVALID);
 	provider =
 	    ca_provider(state, ca_provider_id(&s->settings, is_primary, arena));
-	if (provider == NULL) {
-		buf_put_text(&t->why,
-		    "this datacenter has no key for its active CA "
-		    "root: has primary_datacenter changed?");
-		return (ERR_NOT_FOUND);
-	}
+	if (provider == NULL)
+		return (key_is_missing(t));
 	type_copy(&ca_provider_state_type, provider, arena, &s->provider);
 	type_copy(&ca_root_type, root, arena, &s->root);
 	s->trust_domain = ca_trust_domain(config.cluster_id, arena);
-	return (x509_read(
-	    is_primary ? s->provider.root_cert : s->provider.intermediate_cert,
-	    arena, &s->cert, &t->why));
+	if (!is_primary)
+		return (x509_read(
+		    s->provider.intermediate_cert, arena, &s->cert, &t->why));
+	if (x509_read(s->provider.root_cert, arena, &s->cert, &t->why) !=
+	    ERR_OK)
+		return (ERR_INVALID);
+	if (!slice_equal(ca_root_id(&s->cert, arena), root->id))
+		return (key_is_missing(t));
+	return (ERR_OK);
 }
 
 struct ca_root *

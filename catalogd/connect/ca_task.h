@@ -81,7 +81,7 @@ struct ca_signer {
 void *ca_task_new(struct catalogd *, struct call *, size_t size);
 void ca_task_end(struct ca_task *);
 void ca_task_fail(struct ca_task *, const char *why);
-/* Go on after waiting for something else than the following. */
+/* Run `next` at once, unless the task has failed. */
 void ca_task_resume(struct ca_task *, ca_step *next);
 void ca_task_pause(struct ca_task *, struct duration, ca_step *next);
 /* `work` may use only the task, and fails by writing to `why`. */
@@ -98,6 +98,7 @@ void ca_task_index(struct ca_task *, ca_step *next);
 /* Refuse the call if Connect is off, and return false. */
 bool ca_is_on(struct catalogd *, struct call *);
 struct slice ca_trust_domain(struct slice cluster_id, struct arena *);
+struct slice ca_root_id(const struct x509 *, struct arena *);
 struct slice ca_provider_id(
     const struct ca_settings *, bool is_primary, struct arena *);
 /* ERR_INVALID and *why for bad settings, and for other providers. */

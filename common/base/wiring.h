@@ -84,6 +84,16 @@
 	X("CONSUL_CACERT") X("CONSUL_CAPATH") X("CONSUL_TLS_SERVER_NAME")
 
 /*
+ * Who may hold the private key of Connect's CA. Consul's protocol replicates it
+ * through Raft, so it cannot stay in one process. Of the other daemons, none
+ * has a method that returns it, and their configuration has a stand-in.
+ */
+#define CA_KEY_HOLDERS(X)                                                      \
+	X(catalogd, "keeps it in the state, and signs")                        \
+	X(raftd,    "stores and replicates it in the log and in snapshots")    \
+	X(httpd,    "relays it in snapshots and in the CA's configuration")
+
+/*
  * One row per edge: the socket between catalogd and another daemon, after which
  * the edge is named. Other daemons do not talk to each other. catalogd binds
  * the socket of each edge, in a folder that only catalogd and that daemon may

@@ -99,6 +99,7 @@ enum metric_kind {
 	X(fsm_acl_role,       SAMPLE,  "fsm.acl.role",           "op")         \
 	X(fsm_acl_bindingrule, SAMPLE,  "fsm.acl.bindingrule",    "op")        \
 	X(fsm_acl_authmethod, SAMPLE,  "fsm.acl.authmethod",     "op")         \
+	X(fsm_ca,             SAMPLE,  "fsm.ca",                 "op")         \
 	X(fsm_kvs,            SAMPLE,  "fsm.kvs",                "op")         \
 	X(fsm_session,        SAMPLE,  "fsm.session",            "op")         \
 	X(fsm_tombstone,      SAMPLE,  "fsm.tombstone",          "op")         \

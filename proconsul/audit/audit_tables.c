@@ -84,6 +84,15 @@ scripts_print(void)
 }
 
 static void
+key_holders_print(void)
+{
+	puts("# holders of the private key of Connect's CA");
+#define X(daemon, how) puts("ca-key " #daemon " " how);
+	CA_KEY_HOLDERS(X)
+#undef X
+}
+
+static void
 methods_print(void)
 {
 	puts("# method owner kind request reply; from");
@@ -171,6 +180,7 @@ audit_print_tables(void)
 	rows_print("daemon", daemon_rows, DAEMON_COUNT);
 	rows_print("helper", helper_rows, HELPER_COUNT);
 	scripts_print();
+	key_holders_print();
 	edges_print();
 	methods_print();
 	puts("# system calls and limits");

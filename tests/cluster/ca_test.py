@@ -165,7 +165,7 @@ def configuring(f):
             body(PrivateKeyBits=1), body(RootCert="x"), body(RootCert="x", PrivateKey=KEY),
             body(PrivateKeyBits="384", leafcertttl="2h", other=True),
             body(PrivateKey=RSA_KEY), body(PrivateKey=KEY, DisableCrossSigning=True), body(),
-            {**body(), "force_without_cross_signing": True}):
+            {**body(), "force_without_cross_signing": True}, body(test_state={"a": "b"})):
         alike(both, http, "PUT", CONFIG, content)
         alike(both, http, "GET", CONFIG)
     alike(both, http, "GET", ROOTS)
@@ -292,6 +292,19 @@ def secondary(f, primary_kind, kind):
     verify(server, old, new)
 
 
+def promoted(f):
+    server = start(f, "ours", "b", "dc2", wan=start(f, "ours", "a"))
+    active(server)
+    server.kill()
+    server.settings["primary_datacenter"] = "dc2"
+    server.start()
+    server.wait_for_log("has primary_datacenter changed?")
+    contains(server.error("PUT", CONFIG, json.dumps(body())), "does not support cross-signing")
+    contains(str(sign(server)), "no key for its active CA root")
+    server.call("PUT", CONFIG, {**body(), "ForceWithoutCrossSigning": True})
+    verify(server, active(server))
+
+
 def clocks(f):
     """Short leaves make the upkeep run each second."""
     primary = start(f, "ours", "a")
@@ -324,6 +337,7 @@ STORIES = {
     "certificates and refusals are those of Consul": (signing,),
     "configurations, rotations and snapshots are those of Consul": (configuring,),
     "a wrong clock is reported; time prunes roots and renews intermediates": (clocks,),
+    "a secondary that becomes primary needs a forced rotation": (promoted,),
     "a leader dies in the middle of rotations": (dying,),
     "an operator's key and root are checked, then used": (own_keys,),
     "a certificate needs the right to its name": (rights,),

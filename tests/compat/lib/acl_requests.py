@@ -192,6 +192,7 @@ RECIPES = {
         "GET connect/intentions", "GET connect/intentions/ID", "PUT connect/intentions/ID",
         "DELETE connect/intentions/ID", "GET connect/intentions/match",
         "GET connect/intentions/check"), lambda w: (w.intention(), INTENTION)),
+    "PUT connect/ca/configuration": fixed({"Provider": "consul", "Config": {"LeafCertTTL": "9h"}}),
     "POST agent/connect/authorize": lambda w: (None, {
         "Target": "callee", "ClientCertURI": "spiffe://x/ns/default/dc/dc1/svc/stranger"}),
 
