@@ -26,6 +26,8 @@ struct slice
 slice_tail(struct slice s, size_t from)
 {
 	assert(from <= s.size);
+	if (from == 0)
+		return (s); /* even NULL + 0 is undefined */
 	return (slice(s.data + from, s.size - from));
 }
 
