@@ -1,4 +1,8 @@
-/* The certificate authority in the state; see ca.h. */
+/*
+ * The certificate authority in the state; see ca.h.
+ *
+ * Tests  tests/cluster/ca_test.py
+ */
 #include "ca.h"
 #include "fsm.h"
 #include "index.h"

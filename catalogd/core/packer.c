@@ -1,4 +1,8 @@
-/* Packing rows, and the keys of row.h; see packer.h. */
+/*
+ * Packing rows, and the keys of row.h; see packer.h.
+ *
+ * Tests  tests/catalogd/snapshot_test.c
+ */
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
