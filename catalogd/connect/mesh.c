@@ -65,6 +65,7 @@ mesh_find(struct view *v, const struct service_specific_request *q)
 	gateways_add(
 	    v, q->connect ? ENTRY_TERMINATING : ENTRY_INGRESS, name, &found);
 	view_raise(v, index_of(v->state, INDEX_EXTINCTION));
+	view_raise(v, v->state->retargeted);
 	return (found);
 }
 

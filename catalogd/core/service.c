@@ -256,7 +256,7 @@ replace(struct state *s, const struct row *old, struct row *new)
 	struct slice before = service_mesh_key(old);
 
 	if (before.size > 0 && !slice_equal(before, service_mesh_key(new)))
-		index_raise(s, INDEX_EXTINCTION);
+		s->retargeted = s->index;
 	state_put(s, new);
 }
 

@@ -71,6 +71,7 @@ state_init_copy(struct state *s, const struct state *of)
 		s->orders[i] = btree_copy(&of->orders[i]);
 	s->index = of->index;
 	s->log = of->log;
+	s->retargeted = of->retargeted;
 }
 
 /* Returns a row's key in the i-th order of its table. The key has no data if

@@ -111,6 +111,9 @@ struct state {
 	size_t change_room;
 	struct cut cut;
 	struct changelog log;
+	/* The last entry that took an instance from its destination without
+	 * deleting it. Consul has no such index, so snapshots leave it out. */
+	uint64_t retargeted;
 	struct pieces pieces; /* of large entries that are not complete yet */
 	struct arena arena;   /* of the entry being applied */
 	struct buf why;	      /* why the last operation was refused */
