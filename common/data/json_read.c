@@ -428,7 +428,6 @@ read_one(struct json_reader *r, const struct place *at,
 		read_text(r, at, value, out);
 		break;
 	case KIND_BYTES:
-	case KIND_BLOB:
 		read_bytes64(r, at, value, out);
 		break;
 	case KIND_DURATION:

@@ -199,7 +199,6 @@ put_one(struct buf *b, enum kind kind, const struct type *type, unsigned flags,
 		json_put_text(b, *raw);
 		break;
 	case KIND_BYTES:
-	case KIND_BLOB:
 		if (raw->size == 0)
 			buf_put_text(b, "null");
 		else

@@ -44,7 +44,6 @@ enum kind {
 	KIND_INC,      /* struct T whose fields belong to the outer map */
 	KIND_STRUCT,   /* struct T inside, a map */
 	KIND_PTR,      /* struct T *, map or nil; lent by the arena */
-	KIND_BLOB,     /* struct slice: a raw holding encoded objects */
 	KIND_STRS,     /* struct slice_list */
 	KIND_LIST,     /* struct { struct T *items; size_t count; } */
 	KIND_LISTS,    /* list of struct { items, count } lists of T */
@@ -182,7 +181,6 @@ extern char type_empty[1];
 #define TYPE_MEMBER_INC(t, m)	   struct t m;
 #define TYPE_MEMBER_STRUCT(t, m)   struct t m;
 #define TYPE_MEMBER_PTR(t, m)	   struct t *m;
-#define TYPE_MEMBER_BLOB(t, m)	   struct slice m;
 #define TYPE_MEMBER_STRS(t, m)	   struct slice_list m;
 #define TYPE_MEMBER_LIST(t, m)   \
 	struct {                 \
@@ -246,7 +244,6 @@ extern char type_empty[1];
 #define TYPE_INNER_INC(t)    &t##_type,
 #define TYPE_INNER_STRUCT(t) &t##_type,
 #define TYPE_INNER_PTR(t)    &t##_type,
-#define TYPE_INNER_BLOB(t)
 #define TYPE_INNER_STRS(t)
 #define TYPE_INNER_LIST(t)  &t##_type,
 #define TYPE_INNER_LISTS(t) &t##_type,

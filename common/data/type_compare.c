@@ -108,7 +108,6 @@ equal_one(enum kind kind, const struct type *type, const void *a, const void *b)
 		return (memcmp(a, b, sizeof(uint64_t)) == 0);
 	case KIND_STR:
 	case KIND_BYTES:
-	case KIND_BLOB:
 	case KIND_ANY:
 	case KIND_MAP_MAP_ANY:
 		return (slice_equal(
@@ -209,7 +208,6 @@ copy_value(enum kind kind, const struct type *type, const void *from,
 	switch (kind) {
 	case KIND_STR:
 	case KIND_BYTES:
-	case KIND_BLOB:
 	case KIND_ANY:
 	case KIND_MAP_MAP_ANY:
 		*(struct slice *)to =

@@ -122,7 +122,6 @@ decode_one(struct decoder *d, enum kind kind, const struct type *type,
 		break;
 	case KIND_STR:
 	case KIND_BYTES:
-	case KIND_BLOB:
 		*(struct slice *)at = decode_raw(d, limit);
 		break;
 	case KIND_TIME:

@@ -68,9 +68,9 @@ encode_pointer(struct buf *b, const struct type *type, const void *pointer)
 }
 
 static void
-encode_raw_or_nil(struct buf *b, struct slice raw, bool is_nil)
+encode_raw_or_nil(struct buf *b, struct slice raw)
 {
-	if (is_nil)
+	if (raw.size == 0)
 		pack_nil(b);
 	else
 		pack_raw(b, raw);
@@ -102,10 +102,7 @@ encode_one(
 		pack_raw(b, *raw);
 		break;
 	case KIND_BYTES:
-		encode_raw_or_nil(b, *raw, raw->size == 0);
-		break;
-	case KIND_BLOB:
-		encode_raw_or_nil(b, *raw, raw->data == NULL);
+		encode_raw_or_nil(b, *raw);
 		break;
 	case KIND_TIME:
 		encode_time(b, at);

@@ -22,7 +22,6 @@ const struct kind_row kind_rows[] = {
 	[KIND_INC]	   = { FORM_ONE,  0,	      0 },
 	[KIND_STRUCT]	   = { FORM_ONE,  0,	      0 },
 	[KIND_PTR]	   = { FORM_ONE,  0,	      sizeof(void *) },
-	[KIND_BLOB]	   = { FORM_ONE,  0,	      sizeof(struct slice) },
 	[KIND_STRS]	   = { FORM_LIST, KIND_STR,   sizeof(struct any_list) },
 	[KIND_LIST]	   = { FORM_LIST, KIND_STRUCT, sizeof(struct any_list) },
 	[KIND_LISTS]	   = { FORM_LIST, KIND_LIST,  sizeof(struct any_list) },

@@ -213,7 +213,7 @@ test_records_that_would_stop_catalogd(void)
 	/* The pieces of this file end at every place of a record. */
 	buf_put_u8(&many, 0x80);
 	for (size_t i = 0; i < 300000; i++)
-		buf_put_text(&many, "\x16\x81\xa1k\x01");
+		buf_put_text(&many, "\x1e\x81\xa1k\x01");
 	CHECK_EQ(read_state(buf_slice(&many)), ERR_OK);
 	buf_put_text(&many, "\x1f\x80");
 	CHECK(says(read_state(buf_slice(&many)), "record of type 31"));
