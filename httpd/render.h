@@ -26,6 +26,6 @@ render_fn render_boolean;
 render_fn render_text;
 render_fn render_texts;
 render_fn render_created; /* a text, as {"ID":...} */
-render_fn render_txn; /* of a write; 409 if it has errors */
+render_fn render_txn;	  /* of a write; 409 if it has errors */
 
 #endif

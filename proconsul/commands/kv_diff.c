@@ -18,7 +18,8 @@ static const struct flag flags[] = {
 static bool
 is_text(struct slice value)
 {
-	for (size_t at = 0; (at = utf8_find_unsafe(value, at)) != SIZE_MAX; at++)
+	for (size_t at = 0; (at = utf8_find_unsafe(value, at)) != SIZE_MAX;
+	     at++)
 		if (slice_find(SLICE("\t\n\r"), value.data[at], 0) == SIZE_MAX)
 			return (false);
 	return (true);
@@ -49,7 +50,8 @@ print_difference(struct run *run, const struct difference *d)
 	if (is_text(from) && is_text(to))
 		diff_print(from, to, stdout);
 	else if (!slice_equal(from, to))
-		printf("Binary values of %zu and %zu bytes differ\n", from.size, to.size);
+		printf("Binary values of %zu and %zu bytes differ\n", from.size,
+		    to.size);
 }
 
 static int
@@ -81,9 +83,10 @@ kv_diff_work(struct run *run, const void *options)
 
 static const struct command_spec spec = {
 	.usage = "kv diff [options] KEY_OR_PREFIX [INDEX [INDEX]]",
-	.about = "Shows as a unified diff what the last write changed, what has "
-		 "changed since an index, or what changed between two. A "
-		 "prefix ends in a slash.",
+	.about =
+	    "Shows as a unified diff what the last write changed, what has "
+	    "changed since an index, or what changed between two. A "
+	    "prefix ends in a slash.",
 	.flags = flags,
 	.work = kv_diff_work,
 };

@@ -70,7 +70,8 @@ print_table(const struct past *p)
 
 	for (size_t i = 0; i < h->versions.count; i++)
 		has_writers |= h->versions.items[i].accessor.size > 0;
-	table_init(&table, &run->arena, 3U + 2U * has_writers + p->range.is_prefix);
+	table_init(
+	    &table, &run->arena, 3U + 2U * has_writers + p->range.is_prefix);
 	for (size_t i = 0; i <= h->versions.count; i++) {
 		const struct key_version *v =
 		    i == 0 ? &head : &h->versions.items[i - 1];
@@ -114,7 +115,9 @@ kv_history_work(struct run *run, const void *options)
 	struct past past;
 
 	if (!is_json && strcmp(o->format, "pretty") != 0)
-		return (say_error("Error! Unknown format \"%s\": expected pretty or json", o->format));
+		return (say_error(
+		    "Error! Unknown format \"%s\": expected pretty or json",
+		    o->format));
 	if (run_check_count(run, 1) != 0 ||
 	    !past_open(&past, run, &o->client, o->limit))
 		return (1);

@@ -37,7 +37,8 @@ pair_write(struct run *run, const struct api_kv_pair *pair)
 	request.body = pair->value;
 	if (kv_key_check(key, &run->why) != ERR_OK ||
 	    kv_write(run->client, &request, &is_written, &run->why) != ERR_OK)
-		return (run_fail(run, "Error! Failed writing data for key %s", key));
+		return (run_fail(
+		    run, "Error! Failed writing data for key %s", key));
 	printf("Imported: %s\n", key);
 	return (0);
 }
@@ -53,8 +54,9 @@ entry_write(struct run *run, const struct kv_entry *entry)
 		pair.value = buf_slice(&value);
 		status = pair_write(run, &pair);
 	} else
-		status = run_fail(run, "Error base 64 decoding value for key %s",
-		    say_text(&run->arena, entry->key));
+		status =
+		    run_fail(run, "Error base 64 decoding value for key %s",
+			say_text(&run->arena, entry->key));
 	buf_deinit(&value);
 	return (status);
 }

@@ -13,7 +13,8 @@ past_parse_index(const char *text, uint64_t *index)
 	buf_deinit(&why);
 	if (err != ERR_OK || number <= 0) {
 		say_error("Error! Invalid index \"%s\": expected a positive "
-			  "number, as `kv history` lists them", text);
+			  "number, as `kv history` lists them",
+		    text);
 		return (false);
 	}
 	*index = (uint64_t)number;
@@ -78,7 +79,8 @@ history_get(struct past *p, uint64_t limit)
 		return (fail(p));
 	}
 	p->now = response.index;
-	if (run_parse_type(p->run, response.body, &key_history_type, &p->history) != ERR_OK)
+	if (run_parse_type(p->run, response.body, &key_history_type,
+		&p->history) != ERR_OK)
 		return (fail(p));
 	return (true);
 }
@@ -94,8 +96,8 @@ pairs_get(const struct past *p, uint64_t index, struct api_kv_pairs *pairs)
 	request_param_uint(&request, "at", index);
 	if (!ask(p, &request, &response))
 		return (false);
-	if (response.status == 200 &&
-	    run_parse_type(p->run, response.body, &api_kv_pairs_type, pairs) != ERR_OK)
+	if (response.status == 200 && run_parse_type(p->run, response.body,
+					  &api_kv_pairs_type, pairs) != ERR_OK)
 		return (fail(p));
 	return (true);
 }
@@ -156,8 +158,9 @@ pair_take(struct api_kv_pairs *pairs, struct slice key)
 static struct slice
 key_first(const struct api_kv_pairs *a, const struct api_kv_pairs *b)
 {
-	if (a->list.count == 0 || (b->list.count > 0 &&
-	    slice_compare(b->list.items->key, a->list.items->key) < 0))
+	if (a->list.count == 0 ||
+	    (b->list.count > 0 &&
+		slice_compare(b->list.items->key, a->list.items->key) < 0))
 		return (b->list.items->key);
 	return (a->list.items->key);
 }

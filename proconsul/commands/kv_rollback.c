@@ -44,7 +44,8 @@ rollback_send(const struct past *p, uint64_t to, uint64_t seen, bool is_forced)
 	struct request request;
 	struct response response;
 
-	request_init_name(&request, &run->arena, "PUT", "/v1/rollback/", p->range.key);
+	request_init_name(
+	    &request, &run->arena, "PUT", "/v1/rollback/", p->range.key);
 	request_param_uint(&request, "to", to);
 	if (p->range.is_prefix)
 		request_param(&request, "recurse", "");
@@ -67,7 +68,8 @@ print_keys(struct run *run, const struct differences *all, const char *restored,
     const char *deleted)
 {
 	for (size_t i = 0; i < all->count; i++)
-		printf("%s: %s\n", all->items[i].to != NULL ? restored : deleted,
+		printf("%s: %s\n",
+		    all->items[i].to != NULL ? restored : deleted,
 		    past_printable(run, all->items[i].key));
 }
 
@@ -80,9 +82,11 @@ kv_rollback_work(struct run *run, const void *options)
 	uint64_t to, seen = UINT64_MAX;
 
 	if (run->argc < 2)
-		return (say_error("Error! Missing %s argument", run->argc == 0 ? "KEY" : "INDEX"));
+		return (say_error("Error! Missing %s argument",
+		    run->argc == 0 ? "KEY" : "INDEX"));
 	if (o->is_forced && o->seen != NULL)
-		return (say_error("Cannot specify both -force and -modify-index!"));
+		return (
+		    say_error("Cannot specify both -force and -modify-index!"));
 	if (run_check_count(run, 2) != 0 ||
 	    !past_parse_index(run->argv[1], &to) ||
 	    (o->seen != NULL && !past_parse_index(o->seen, &seen)) ||
@@ -102,9 +106,11 @@ kv_rollback_work(struct run *run, const void *options)
 		return (1);
 	print_keys(run, &all, "Restored", "Deleted");
 	if (all.count == 0)
-		printf("Nothing to do: %s is as it was at index %" PRIu64 "\n", run->argv[0], to);
+		printf("Nothing to do: %s is as it was at index %" PRIu64 "\n",
+		    run->argv[0], to);
 	else
-		printf("Success! Rolled back %s from index %" PRIu64 " to %" PRIu64 "\n",
+		printf("Success! Rolled back %s from index %" PRIu64
+		       " to %" PRIu64 "\n",
 		    run->argv[0], past.now, to);
 	return (0);
 }

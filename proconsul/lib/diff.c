@@ -47,7 +47,8 @@ lines_of(struct arena *arena, struct slice text, bool is_exact)
 static bool
 deletes(const struct diff *d, size_t n, size_t i)
 {
-	return (i > 0 && (i == n || d->reach[n - 1][i - 1] >= d->reach[n - 1][i]));
+	return (
+	    i > 0 && (i == n || d->reach[n - 1][i - 1] >= d->reach[n - 1][i]));
 }
 
 /* Returns the line of `a` that follows this edit. */
@@ -56,7 +57,8 @@ start_of(const struct diff *d, size_t n, size_t i)
 {
 	if (n == 0)
 		return (0);
-	return (deletes(d, n, i) ? d->reach[n - 1][i - 1] + 1 : d->reach[n - 1][i]);
+	return (
+	    deletes(d, n, i) ? d->reach[n - 1][i - 1] + 1 : d->reach[n - 1][i]);
 }
 
 /* Write the way to reach[n][i] backwards from `script`. Returns its start. */

@@ -62,9 +62,9 @@ static void
 test_circles_are_named(void)
 {
 	CHECK(*split(3, 3, 4) == '\0');
-	CHECK(strstr(
-	    split(4, 4, 3), "[splitter:s4.default -> splitter:s3.default -> "
-			    "splitter:s4.default]"));
+	CHECK(strstr(split(4, 4, 3),
+	    "[splitter:s4.default -> splitter:s3.default -> "
+	    "splitter:s4.default]"));
 	CHECK(*redirect(1, 2) == '\0');
 	CHECK(strstr(redirect(2, 1),
 	    "[r2.default.dc1 -> r1.default.dc1 -> r2.default.dc1]"));

@@ -26,10 +26,12 @@ leaf_try(struct x509 *wish, struct arena *arena, struct buf *why)
 	enum err err;
 
 	wish->role = X509_LEAF;
-	der = x509_signed(x509_body(wish, wish, arena), false, SLICE("x"), arena);
+	der =
+	    x509_signed(x509_body(wish, wish, arena), false, SLICE("x"), arena);
 	if (der.size > INT16_MAX)
 		return;
-	err = x509_read(x509_pem(X509_CERTIFICATE, der, arena), arena, &leaf, why);
+	err = x509_read(
+	    x509_pem(X509_CERTIFICATE, der, arena), arena, &leaf, why);
 	assert(err == ERR_OK);
 	assert(leaf.role == X509_LEAF);
 	assert(slice_equal(leaf.public_key, wish->public_key));
@@ -43,11 +45,13 @@ uri_try(struct slice uri, struct arena *arena, struct buf *why)
 {
 	struct spiffe_id id, again;
 
-	if (spiffe_parse(uri, arena, &id, why) != ERR_OK || id.kind == SPIFFE_AUTHORITY)
+	if (spiffe_parse(uri, arena, &id, why) != ERR_OK ||
+	    id.kind == SPIFFE_AUTHORITY)
 		return;
 	assert(spiffe_common_name(&id, arena).size <= 64);
 	if (spiffe_parse(spiffe_uri(&id, arena), arena, &again, why) == ERR_OK)
-		assert(again.kind == id.kind && slice_equal(again.name, id.name));
+		assert(
+		    again.kind == id.kind && slice_equal(again.name, id.name));
 }
 
 int
