@@ -96,10 +96,10 @@
 	X(Operator, AutopilotSetConfiguration, catalogd, autopilot_set_config_request, boolean,                     WRITE,  OPERATOR_WRITE, FROM(httpd) | PEER) \
 	X(Operator, ServerHealth,   catalogd, dc_specific_request,        leader_report,               READ,   OPERATOR_READ, FROM(httpd) | PEER) \
 	X(Internal, KeyringOperation, catalogd, keyring_request,            keyring_responses,           LOCAL,  KEYRING,       FROM(httpd) | PEER) \
-	X(ConnectCA, Roots,            catalogd, dc_specific_request,    indexed_ca_roots,            READ,   ANYONE,        ASK | PEER) \
+	X(ConnectCA, Roots,            catalogd, dc_specific_request,    indexed_ca_roots,            READ,   ANYONE,        FROM(httpd) | PEER) \
 	X(ConnectCA, ConfigurationGet, catalogd, dc_specific_request,    ca_configuration,            READ,   OPERATOR_WRITE, FROM(httpd) | PEER) \
 	X(ConnectCA, ConfigurationSet, catalogd, ca_request,             empty,                       WRITE,  OPERATOR_WRITE, FROM(httpd) | PEER) \
-	X(ConnectCA, Sign,             catalogd, ca_sign_request,        issued_cert,                 WRITE,  TOKEN,         ASK | PEER) \
+	X(ConnectCA, Sign,             catalogd, ca_sign_request,        issued_cert,                 WRITE,  TOKEN,         FROM(httpd) | PEER) \
 	X(ConnectCA, SignIntermediate, catalogd, ca_sign_request,        text,                        WRITE,  OPERATOR_WRITE, PEER) \
 	X(Coordinate, Update,         catalogd, coordinate_update_request,  empty,                       WRITE,  COORD_WRITE,   FROM(httpd) | FROM(gossipd) | PEER) \
 	X(Coordinate, ListDatacenters, catalogd, datacenters_request,        datacenter_maps,             READ,   ANYONE,        FROM(httpd) | PEER) \
