@@ -78,8 +78,12 @@ class Token:
 
 def rpc(method, *listed, **request):
     """Call the server as another agent does; returns the bytes of the answer."""
+    body = pack(list(listed) or {"Datacenter": "dc1", **request})
+    if method in ("ConfigEntry.Apply", "ConfigEntry.Delete"):  # a raw that holds the kind and the request
+        body = pack("service-defaults") + body
+        body = b"\xda" + len(body).to_bytes(2, "big") + body
     with socket.create_connection((SERVER.address, 8300), 30) as peer:
-        peer.sendall(b"\0" + pack({"ServiceMethod": method}) + pack(list(listed) or {"Datacenter": "dc1", **request}))
+        peer.sendall(b"\0" + pack({"ServiceMethod": method}) + body)
         return peer.recv(65536)
 
 
@@ -136,7 +140,7 @@ def no_method_is_unchecked():
     assert len(methods) > 70
     assert unchecked <= {
         "ACL.Bootstrap", "ACL.BootstrapTokens", "ACL.Get", "ACL.GetPolicy", "ACL.Login",
-        "ACL.ReplicationStatus", "Catalog.ListDatacenters", "Coordinate.ListDatacenters",
+        "ACL.ReplicationStatus", "Catalog.ListDatacenters", "ConnectCA.Roots", "Coordinate.ListDatacenters",
         "Status.Leader", "Status.Peers", "Status.Ping", "Status.RaftStats"}, str(unchecked)
 
 

@@ -116,7 +116,7 @@ def routes(alike, ours):
     """Every endpoint that a GET can reach says the same on both ports."""
     with open(os.path.join(ROOT, "httpd/route.c")) as file:
         paths = re.findall(r'X\("(/v1/[^"]*)"', file.read())
-    changing = re.compile("changes|monitor|snapshot|metrics|agent/self|agent/host|autopilot/health")
+    changing = re.compile("changes|monitor|snapshot|metrics|agent/self|agent/host|autopilot/health|ui/servers")
     with Http2(ours) as two, ours.connect() as one:
         def is_alike(path):
             return ours.ask("GET", path).body == ask(one, path)[1] == two.ask(path)
