@@ -80,8 +80,8 @@ def rpc(method, *listed, **request):
     """Call the server as another agent does; returns the bytes of the answer."""
     body = pack(list(listed) or {"Datacenter": "dc1", **request})
     if method in ("ConfigEntry.Apply", "ConfigEntry.Delete"):  # a raw that holds the kind and the request
-        body = pack("service-defaults") + body
-        body = b"\xda" + len(body).to_bytes(2, "big") + body
+        entry = {"Kind": "service-defaults", "Name": "web"}
+        body = pack(pack(entry["Kind"]) + pack({"Datacenter": "dc1", "Entry": entry, **request}))
     with socket.create_connection((SERVER.address, 8300), 30) as peer:
         peer.sendall(b"\0" + pack({"ServiceMethod": method}) + body)
         return peer.recv(65536)
