@@ -164,11 +164,20 @@ know_address(struct fact *f)
 	}
 }
 
+/* Finds no instance: the catalog has neither proxies nor gateways. */
+static void
+know_proxies(struct fact *f)
+{
+	f->instances.nodes.count = 0;
+}
+
 static const struct fact *
 know(const struct fact_key *key)
 {
 	static void (*const kinds[])(struct fact *) = {
 		[FACT_SERVICE] = know_service,
+		[FACT_CONNECT] = know_proxies,
+		[FACT_INGRESS] = know_proxies,
 		[FACT_NODE] = know_node,
 		[FACT_NODES] = know_nodes,
 		[FACT_ADDRESS] = know_address,
