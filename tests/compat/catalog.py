@@ -14,6 +14,7 @@ import sys
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "..", "catalogd"))
+sys.path.insert(0, os.path.join(HERE, "lib"))
 
 # pylint: disable=wrong-import-position
 import json
@@ -28,12 +29,12 @@ import urllib.request
 
 from alike import Alike, real_or_skip
 from mixture import Mixture
+from pair import SPAN
 
 REAL = os.environ.get("CONSUL_REAL") or os.path.expanduser(
     "~/.cache/real-consul/root/usr/bin/consul")
 OURS = os.path.join(os.environ.get("PROCONSUL_BUILD") or os.path.join(
     HERE, "..", "..", "build"), "proconsul")
-NET = 3 + os.getpid() % 90
 WRITES = 80
 READS = 8  # after each write
 FAR = 10**9
@@ -180,8 +181,8 @@ class Pair:
 def compare(tally, seed, net):
     sides = []
     try:
-        sides.append(Side(REAL, "127.%d.%d.1" % (NET, net)))
-        sides.append(Side(OURS, "127.%d.%d.2" % (NET, net)))
+        sides.append(Side(REAL, "127.%d.%d.1" % (SPAN, net)))
+        sides.append(Side(OURS, "127.%d.%d.2" % (SPAN, net)))
         for side in sides:
             side.wait()
         pair = Pair(*sides, tally, "a mixture of %d writes, seed %d" % (

@@ -10,6 +10,7 @@ import os
 import re
 import shutil
 import signal
+import socket
 import subprocess
 import tempfile
 import time
@@ -19,7 +20,22 @@ import urllib.request
 from alike import BUILD, real_or_skip
 
 PORT = 8500
-SPAN = os.getpid() % 200 + 20  # so that files may run at the same time
+RESERVATION = socket.socket(socket.AF_UNIX)
+
+
+def reserve_span():
+    """Reserve 127.N/16 until this program ends, so that files may run at the same time."""
+    for step in range(76):
+        span = 24 + (os.getpid() + step) % 76
+        try:
+            RESERVATION.bind("\0proconsul-test-127.%d" % span)
+        except OSError:
+            continue
+        return span
+    raise AssertionError("other tests hold all addresses from 127.24 to 127.99")
+
+
+SPAN = reserve_span()
 
 
 class Agent:
