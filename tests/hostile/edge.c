@@ -146,23 +146,26 @@ connections(struct daemon *d, const char *argument)
 }
 
 /* Commit violations until the edge is cut, and check that it stays cut for a
- * while. */
+ * while. One refusal is no cut: the last connection may still hold the edge. */
 static const char *
 cut(struct daemon *d, const char *argument)
 {
+	unsigned served = 0, refused = 0;
+
 	(void)argument;
-	for (unsigned i = 0; i < 10 * IPC_VIOLATIONS_MAX; i++) {
-		if (!wire_open(&wire, d, d->id))
-			break;
+	while (refused < 10) {
+		if (!wire_open(&wire, d, d->id) || !wire_hello(&wire)) {
+			wire_close(&wire);
+			refused++;
+			rest(50);
+			continue;
+		}
+		if (++served > 3 * IPC_VIOLATIONS_MAX)
+			return (end("serves us after all that"));
+		refused = 0;
 		(void)wire_put(&wire, SLICE("\3\0\0\0\0\0\0\0\1x"));
 		(void)wire_ends(&wire, 1000);
 		wire_close(&wire);
-	}
-	for (unsigned i = 0; i < 5; i++) {
-		if (wire_open(&wire, d, d->id) && wire_hello(&wire))
-			return (end("serves us after all that"));
-		wire_close(&wire);
-		rest(50);
 	}
 	return (NULL);
 }
