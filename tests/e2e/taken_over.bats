@@ -132,12 +132,17 @@ logged() {
 	local pid
 	take_over httpd
 	pid=$(daemon_pid n1 httpd)
-	for attack in bad_type huge slow descriptors; do
+	# Wait for each line: violations that come together share one cause.
+	holds httpd bad_type
+	logged "Violation on an edge: peer=httpd pid=$pid what=\"malformed message of the transport\" count="
+	dns_answers
+	holds httpd huge
+	logged "pid=$pid what=\"message too large for the transport\""
+	dns_answers
+	for attack in slow descriptors; do
 		holds httpd $attack
 		dns_answers
 	done
-	logged "Violation on an edge: peer=httpd pid=$pid what=\"malformed message of the transport\" count="
-	logged "pid=$pid what=\"message too large for the transport\""
 	logged "pid=$pid what=\"descriptors passed\""
 }
 
