@@ -15,20 +15,37 @@
 #define ARGUMENTS_MAX 16
 
 struct run {
+	const char *name, *text; /* of the template */
 	struct arena arena;
 	struct buf *out;
 	struct buf *why;
 	struct value variables[TEMPLATE_VARIABLES_MAX];
 };
 
+/* Begins an error text with the line of an offset. Returns the column. */
+static size_t
+line_put(struct run *r, size_t offset)
+{
+	size_t line = 1, start = 0;
+
+	for (size_t i = 0; i < offset; i++) {
+		if (r->text[i] == '\n') {
+			line++;
+			start = i + 1;
+		}
+	}
+	buf_printf(r->why, "template: %s:%zu:", r->name, line);
+	return (offset - start);
+}
+
 /* Begins an error text with the place of `source` in the template. */
 static void
 place_put(struct run *r, const struct operand *o, struct slice source)
 {
-	buf_printf(r->why,
-	    "template: sockaddr.Parse:1:%zu: executing \"sockaddr.Parse\" at "
-	    "<%.*s>: ",
-	    o->column, SLICE_ARGS(source));
+	size_t column = line_put(r, o->offset);
+
+	buf_printf(r->why, "%zu: executing \"%s\" at <%.*s>: ", column, r->name,
+	    SLICE_ARGS(source));
 }
 
 static enum err pipeline_run(struct run *, const struct pipeline *,
@@ -313,21 +330,50 @@ nodes_run(struct run *r, const struct node *n, const struct value *dot)
 
 /* --- The whole. --- */
 
+static enum err
+tree_parse(struct run *r, struct node **tree)
+{
+	struct buf reason = { 0 };
+	size_t stop;
+	enum err err = template_parse(r->text, &r->arena, tree, &stop, &reason);
+
+	if (err != ERR_OK) {
+		line_put(r, stop);
+		buf_printf(r->why, " %s", buf_text(&reason));
+	}
+	buf_deinit(&reason);
+	return (err);
+}
+
+enum err
+config_template_fill(const char *name, const char *text,
+    const struct value *dot, struct buf *out, struct buf *why)
+{
+	struct run r = { .name = name, .text = text, .out = out, .why = why };
+	struct node *tree;
+	enum err err = tree_parse(&r, &tree);
+
+	r.variables[0] = *dot; /* $ */
+	if (err == ERR_OK)
+		err = nodes_run(&r, tree, dot);
+	arena_deinit(&r.arena);
+	return (err);
+}
+
 static void
-fail(struct buf *why, const char *text, const char *doing, const char *before,
+fail(struct buf *why, const char *text, const char *doing,
     const struct buf *reason)
 {
 	buf_put_text(why, "error parsing ");
 	flag_put_quoted(why, text);
 	buf_printf(why, ": unable to %s ", doing);
 	flag_put_quoted(why, text);
-	buf_printf(why, ": %s%.*s", before, (int)reason->size,
-	    (const char *)reason->data);
+	buf_printf(
+	    why, ": %.*s", (int)reason->size, (const char *)reason->data);
 }
 
 static enum err
-template_run(
-    const char *text, const struct node *tree, struct run *r, struct buf *why)
+template_run(const struct node *tree, struct run *r, struct buf *why)
 {
 	struct interface_list *all = arena_alloc(&r->arena, sizeof(*all));
 	struct value dot = { .kind = VALUE_LIST, .list = all };
@@ -337,7 +383,7 @@ template_run(
 	r->variables[0] = dot; /* $ */
 	err = nodes_run(r, tree, &dot);
 	if (err != ERR_OK)
-		fail(why, text, "execute sockaddr input", "", r->why);
+		fail(why, r->text, "execute sockaddr input", r->why);
 	return (err);
 }
 
@@ -345,9 +391,8 @@ enum err
 config_template_expand(struct slice text, struct buf *out, struct buf *why)
 {
 	struct buf reason = { 0 };
-	struct run r = { .out = out, .why = &reason };
+	struct run r = { .name = "sockaddr.Parse", .out = out, .why = &reason };
 	struct node *tree;
-	char *copy;
 	enum err err;
 
 	if (text.size == 0 || memmem(text.data, text.size, "{{", 2) == NULL) {
@@ -355,13 +400,12 @@ config_template_expand(struct slice text, struct buf *out, struct buf *why)
 		return (ERR_OK);
 	}
 	arena_init(&r.arena);
-	copy = arena_text(&r.arena, text);
-	err = template_parse(copy, &r.arena, &tree, &reason);
+	r.text = arena_text(&r.arena, text);
+	err = tree_parse(&r, &tree);
 	if (err == ERR_OK)
-		err = template_run(copy, tree, &r, why);
+		err = template_run(tree, &r, why);
 	else
-		fail(why, copy, "parse template",
-		    "template: sockaddr.Parse:1: ", &reason);
+		fail(why, r.text, "parse template", &reason);
 	arena_deinit(&r.arena);
 	buf_deinit(&reason);
 	return (err);

@@ -38,6 +38,9 @@ value_put(struct buf *out, const struct value *v)
 		    v->kind == VALUE_INTERFACE)
 			buf_printf(out, " {%s}", v->one->name);
 		break;
+	case VALUE_RECORD:
+		buf_printf(out, "{%s}", value_type(v));
+		break;
 	}
 	buf_deinit(&ignored);
 }
@@ -70,6 +73,8 @@ value_type(const struct value *v)
 		[VALUE_ADDRESS] = "sockaddr.IPv4Addr",
 	};
 
+	if (v->kind == VALUE_RECORD)
+		return ((const char *)v->text.data);
 	if (v->kind == VALUE_ADDRESS && v->one->ip.family == AF_INET6)
 		return ("sockaddr.IPv6Addr");
 	return (names[v->kind]);
@@ -80,6 +85,18 @@ text_set(struct value *v, const struct buf *text, struct arena *arena)
 {
 	*v = (struct value){ .kind = VALUE_TEXT,
 		.text = arena_copy(arena, buf_slice(text)) };
+}
+
+static bool
+record_field(struct value *v, struct slice name)
+{
+	for (const struct value_field *f = v->fields; f->name != NULL; f++) {
+		if (slice_is(name, f->name)) {
+			*v = f->value;
+			return (true);
+		}
+	}
+	return (false);
 }
 
 bool
@@ -104,6 +121,8 @@ value_field(struct value *v, struct slice name, struct arena *arena)
 	struct buf text = { 0 }, ignored = { 0 };
 	bool is_interface = v->kind == VALUE_INTERFACE, has_it = false;
 
+	if (v->kind == VALUE_RECORD)
+		return (record_field(v, name));
 	if (!is_interface && v->kind != VALUE_ADDRESS)
 		return (false);
 	if (is_interface && slice_is(name, "Interface"))

@@ -17,6 +17,7 @@ enum value_kind {
 	VALUE_LIST,	 /* of interfaces */
 	VALUE_INTERFACE, /* an element of a list */
 	VALUE_ADDRESS,	 /* an interface's address and network size */
+	VALUE_RECORD, /* fields; `text` is the name of its type, with a NUL */
 };
 
 struct value {
@@ -25,6 +26,12 @@ struct value {
 	struct slice text;
 	const struct interface_list *list;
 	const struct interface *one;
+	const struct value_field *fields; /* end with one without a name */
+};
+
+struct value_field {
+	const char *name;
+	struct value value;
 };
 
 struct template_call {

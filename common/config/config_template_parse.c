@@ -251,7 +251,7 @@ operand_parse(struct parser *p, struct operand **out)
 		o->fields[o->field_count++] = name_take(p);
 	}
 	o->source = slice(from, (size_t)(p->at - from));
-	o->column = (size_t)(from - p->start);
+	o->offset = (size_t)(from - p->start);
 	*out = o;
 	return (err);
 }
@@ -516,8 +516,8 @@ nodes_parse(struct parser *p, struct node **out, enum ending *ending)
 }
 
 enum err
-template_parse(
-    const char *text, struct arena *arena, struct node **out, struct buf *why)
+template_parse(const char *text, struct arena *arena, struct node **out,
+    size_t *stop, struct buf *why)
 {
 	struct parser p = { .arena = arena,
 		.start = text,
@@ -528,6 +528,7 @@ template_parse(
 	enum ending ending;
 	enum err err = nodes_parse(&p, out, &ending);
 
+	*stop = (size_t)(p.at - text);
 	if (err == ERR_OK && ending != ENDING_TEXT)
 		err = fail(&p, ending == ENDING_END ? "unexpected {{end}}"
 						    : "unexpected {{else}}");

@@ -28,7 +28,7 @@ enum operand_kind {
 struct operand {
 	enum operand_kind kind;
 	struct slice source; /* as it is written */
-	size_t column;	     /* in the template, from 0 */
+	size_t offset;	     /* in the template, from 0 */
 	struct slice text;   /* a text's value, or a function's name */
 	int64_t number;	     /* a literal's value, or a variable's slot */
 	struct pipeline *pipeline;
@@ -67,8 +67,9 @@ struct node {
 	struct node *next;
 };
 
-/* `text` ends with a NUL. `why` gets the text behind "sockaddr.Parse:1: ". */
-MUST_CHECK enum err template_parse(
-    const char *text, struct arena *, struct node **out, struct buf *why);
+/* `text` ends with a NUL. `why` gets the text behind "template: NAME:LINE: ",
+ * and *stop the offset at which parsing ended. */
+MUST_CHECK enum err template_parse(const char *text, struct arena *,
+    struct node **out, size_t *stop, struct buf *why);
 
 #endif
