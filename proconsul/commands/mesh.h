@@ -56,5 +56,7 @@ bool intention_store(
  * Returns the answer, true or false. */
 const struct json *entry_store(
     struct run *, struct slice body, const char *cas);
+/* Returns the ID of the agent's only proxy for the service with this ID. */
+const char *sidecar_find(struct run *, const char *service_id);
 
 #endif

@@ -1,5 +1,6 @@
 /* `services register`: registers services, given by flags or files, with the
  * local agent. */
+#include "proconsul/lib/host.h"
 #include "services_file.h"
 
 struct register_options {
@@ -81,26 +82,12 @@ meta_read(struct run *run, const struct flag_list *list, struct pair_list *out)
 static enum err
 address_split(struct run *run, struct slice text, struct service_address *out)
 {
-	const char *whole = arena_text(&run->arena, text);
-	const char *port = strrchr(whole, ':');
-	const char *what = NULL;
-	struct slice host;
+	const char *host, *port;
 
-	if (port == NULL || (*whole == '[' && port[-1] != ']'))
-		what = "missing port in address";
-	else if (*whole != '[' && strchr(whole, ':') != port)
-		what = "too many colons in address";
-	if (what != NULL) {
-		buf_printf(&run->why, "address %s: %s", whole, what);
+	if (!host_split(run, arena_text(&run->arena, text), &host, &port))
 		return (ERR_INVALID);
-	}
-	if (flag_parse_int(port + 1, &out->port, &run->why) != ERR_OK)
-		return (ERR_INVALID);
-	host = slice(whole, (size_t)(port - whole));
-	if (host.size >= 2 && host.data[0] == '[')
-		host = slice(whole + 1, host.size - 2);
-	out->address = host;
-	return (ERR_OK);
+	out->address = slice_of_text(host);
+	return (flag_parse_int(port, &out->port, &run->why));
 }
 
 static enum err

@@ -3,6 +3,7 @@
 #include <stdarg.h>
 
 #include "command.h"
+#include "common/data/log.h"
 #include "files.h"
 
 #define ABOUT_INDENT  2
@@ -51,6 +52,23 @@ run_fail(struct run *run, const char *format, ...)
 	fputc('\n', stderr);
 	buf_reset(&run->why);
 	return (1);
+}
+
+bool
+run_explain(struct run *run, const char *format, ...)
+{
+	const char *cause = run_keep(run, &run->why);
+	va_list args;
+	char *text;
+
+	va_start(args, format);
+	if (vasprintf(&text, format, args) < 0)
+		fatal("out of memory");
+	va_end(args);
+	buf_printf(
+	    &run->why, "%s%s%s", text, *cause != '\0' ? ": " : "", cause);
+	free(text);
+	return (false);
 }
 
 int

@@ -52,6 +52,8 @@ void run_deinit(struct run *);
 MUST_CHECK bool run_connect(struct run *, const struct client_options *);
 /* Print `text: why`, or only the text if run->why is empty. Returns 1. */
 int run_fail(struct run *, const char *format, ...) PRINTF_LIKE(2, 3);
+/* Put `text: ` before run->why, or set it if it is empty. Returns false. */
+bool run_explain(struct run *, const char *format, ...) PRINTF_LIKE(2, 3);
 /* Returns 0, or 1 after printing "Too many arguments (expected 1, got 2)" if
  * there are more than `limit`. */
 int run_check_count(const struct run *, int limit);

@@ -1,8 +1,6 @@
 /* The flags and the banner of `connect proxy`; see proxy.h. */
-#include <strings.h>
-
 #include "common/data/log.h"
-#include "proconsul/lib/doc.h"
+#include "proconsul/commands/mesh.h"
 #include "proxy.h"
 
 struct proxy_options {
@@ -62,48 +60,15 @@ banner(const char *label, const char *text)
 }
 
 static bool
-sidecar_find(struct proxy *p, const char *wanted)
-{
-	struct run *run = p->run;
-	const struct json *services = doc_get(run, "/v1/agent/services");
-	size_t count = 0;
-
-	if (services == NULL) {
-		const char *why = run_keep(run, &run->why);
-
-		buf_printf(&run->why,
-		    "Failed looking up sidecar proxy info for %s: %s", wanted,
-		    why);
-		return (false);
-	}
-	DOC_FOREACH(service, services) {
-		const char *id = doc_text(
-		    run, json_get(service, "Proxy"), "DestinationServiceID");
-
-		if (doc_is(service, "Kind", "connect-proxy") &&
-		    strcasecmp(id, wanted) == 0)
-			buf_printf(&p->id, "%s%s", count++ > 0 ? ", " : "",
-			    doc_text(run, service, "ID"));
-	}
-	if (count == 0)
-		buf_printf(
-		    &run->why, "No sidecar proxy registered for %s", wanted);
-	if (count > 1)
-		buf_printf(&run->why,
-		    "More than one sidecar proxy registered for %s.\n"
-		    "    Start proxy with -proxy-id and one of the following "
-		    "IDs: %s",
-		    wanted, buf_text(&p->id));
-	return (count == 1);
-}
-
-static bool
 configure_by_agent(struct proxy *p, const struct proxy_options *o)
 {
-	if (is_given(o->proxy_id))
-		buf_put_text(&p->id, o->proxy_id);
-	else if (!sidecar_find(p, o->sidecar_for))
+	const char *id = is_given(o->proxy_id)
+			     ? o->proxy_id
+			     : sidecar_find(p->run, o->sidecar_for);
+
+	if (id == NULL)
 		return (false);
+	buf_put_text(&p->id, id);
 	banner("Configuration mode", "Agent API");
 	if (!is_given(o->proxy_id))
 		banner("Sidecar for ID", o->sidecar_for);

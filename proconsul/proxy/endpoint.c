@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "proconsul/lib/files.h"
+#include "proconsul/lib/host.h"
 #include "proxy.h"
 
 #define KEEPALIVE_S 15 /* as in Go */
@@ -65,16 +66,6 @@ socket_start(int fd, const struct addrinfo *at, bool listens)
 		listen(fd, SOMAXCONN) == 0);
 }
 
-/* A service on "localhost" often listens on IPv4 alone. */
-static const struct addrinfo *
-prefer_ipv4(const struct addrinfo *all)
-{
-	for (const struct addrinfo *one = all; one != NULL; one = one->ai_next)
-		if (one->ai_family == AF_INET)
-			return (one);
-	return (all);
-}
-
 static int
 socket_open(struct run *run, struct endpoint e, bool listens)
 {
@@ -89,7 +80,7 @@ socket_open(struct run *run, struct endpoint e, bool listens)
 		    &run->why, "lookup %s: %s", e.host, gai_strerror(error));
 		return (-1);
 	}
-	at = prefer_ipv4(all);
+	at = host_prefer_ipv4(all);
 	fd = socket(
 	    at->ai_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	if (fd < 0 || !socket_start(fd, at, listens)) {
