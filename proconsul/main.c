@@ -57,10 +57,21 @@ later_run(const struct command *c, bool wants_help)
 }
 
 static int
-command_run(const struct command *c, int argc, char **argv, bool wants_help)
+help_run(const struct command *c)
 {
 	char help[] = "-h", *only_help[] = { help, NULL };
+	int status = c->run(1, only_help);
 
+	if (command_after(c->name, NULL) != NULL) {
+		puts("\nSubcommands:");
+		print_commands_below(stdout, c->name);
+	}
+	return (status);
+}
+
+static int
+command_run(const struct command *c, int argc, char **argv, bool wants_help)
+{
 	if (c->run == NULL && c->about == NULL)
 		return (later_run(c, wants_help));
 	if (c->run == NULL) {
@@ -68,7 +79,7 @@ command_run(const struct command *c, int argc, char **argv, bool wants_help)
 		return (wants_help ? 0 : 1);
 	}
 	if (wants_help)
-		return (c->run(1, only_help));
+		return (help_run(c));
 	return (c->run(argc, argv));
 }
 

@@ -51,6 +51,12 @@ client_free(struct client *c)
 	free(c);
 }
 
+const struct client_target *
+client_target_of(const struct client *c)
+{
+	return (&c->target);
+}
+
 const char *
 client_token(const struct client *c)
 {

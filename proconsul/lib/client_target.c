@@ -175,6 +175,8 @@ authority_add(struct client_target *t, const char *path, const char *what,
 	struct buf reason = { 0 };
 	enum err err;
 
+	if (before > 0 && t->authorities.data[before - 1] != '\n')
+		buf_put_u8(&t->authorities, '\n');
 	err = file_read(path, &t->authorities, &reason);
 	if (err != ERR_OK) {
 		buf_printf(
@@ -186,8 +188,6 @@ authority_add(struct client_target *t, const char *path, const char *what,
 		    "Error loading CA %s: Couldn't parse PEM in: %s", what,
 		    path);
 		err = ERR_INVALID;
-	} else {
-		buf_put_u8(&t->authorities, '\n');
 	}
 	buf_deinit(&reason);
 	return (err);
@@ -317,7 +317,8 @@ client_target_init(
 			err = authorities_add_below(t, file, 8, why);
 			/* An empty folder means nobody, not the system's CAs.
 			 */
-			buf_put_u8(&t->authorities, '\n');
+			if (t->authorities.size == 0)
+				buf_put_u8(&t->authorities, '\n');
 		}
 	}
 	if (err == ERR_OK && (t->is_https || t->client_cert != NULL))

@@ -30,6 +30,7 @@ struct client_target {
 MUST_CHECK enum err client_target_init(
     struct client_target *, const struct client_options *, struct buf *why);
 void client_target_deinit(struct client_target *);
+const struct client_target *client_target_of(const struct client *);
 /* Set `tls`, even if the address is not one of HTTPS. */
 MUST_CHECK enum err client_target_need_tls(
     struct client_target *, struct buf *why);

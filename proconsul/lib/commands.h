@@ -105,6 +105,10 @@
 	    "Prints the configuration of the CA")                              \
 	X("connect ca set-config",     connect_ca_set_run,                     \
 	    "Replaces the configuration of the CA")                            \
+	X("connect envoy",             connect_envoy_run,                      \
+	    "Runs Envoy as a sidecar or gateway")                              \
+	X("connect envoy pipe-bootstrap", connect_envoy_pipe_run,              \
+	    "Passes a bootstrap to Envoy through a named pipe")                \
 	X("connect expose",            connect_expose_run,                     \
 	    "Offers a service through an ingress gateway")                     \
 	X("connect proxy",             connect_proxy_run,                      \
@@ -212,7 +216,6 @@
  * refused by name. */
 /*	name                  synopsis */
 #define COMMANDS_LATER(X)                                                      \
-	X("connect envoy", "Runs Envoy, which needs xDS")                      \
 	X("debug",         "Records an archive for debugging")
 
 /* Groups: first words of commands that are no commands themselves, like `kv` in

@@ -548,12 +548,9 @@ commands_below() {
 }
 
 @test "commands that are not built yet are refused by name" {
-	for command in "connect envoy -bootstrap" debug; do
-		# shellcheck disable=SC2086
-		run cli $command
-		[ "$status" -eq 1 ]
-		[[ $output == "consul "*" is not available in this version of proconsul" ]]
-	done
+	run cli debug
+	[ "$status" -eq 1 ]
+	[ "$output" = "consul debug is not available in this version of proconsul" ]
 	run cli join 127.0.0.2
 	[ "$status" -eq 1 ]
 	[[ $output == "Error joining address '127.0.0.2': Unexpected response code: "*$'\nFailed to join any nodes.' ]]

@@ -1,0 +1,326 @@
+/* The flags of `connect envoy`, and what it asks the agent; see envoy.h. */
+#include <strings.h>
+
+#include "envoy.h"
+#include "proconsul/commands/mesh.h"
+#include "proconsul/lib/client_target.h"
+#include "proconsul/lib/files.h"
+
+#define GRPC_PORT     8502
+#define ENVOY_VERSION "1.14.5"
+#define ADMIN_BIND    "localhost:19000"
+#define ACCESS_LOG    "/dev/null"
+
+struct envoy_options {
+	struct client_options client;
+	const char *proxy_id, *sidecar_for, *gateway, *service;
+	const char *address, *wan_address; /* NULL if not given */
+	const char *deregister_after;
+	struct flag_list binds;
+	const char *grpc_addr, *admin_bind, *access_log, *program, *version;
+	bool is_mesh_gateway, registers, exposes_servers;
+	bool prints, skips_config;
+};
+
+#define AT(member) offsetof(struct envoy_options, member)
+
+/* clang-format off */
+static const struct flag flags[] = {
+	{ "sidecar-for", FLAG_TEXT, AT(sidecar_for), "string",
+	    "ID of a service of the agent; be the one proxy that is "
+	    "registered for it. Environment: CONNECT_SIDECAR_FOR." },
+	{ "proxy-id", FLAG_TEXT, AT(proxy_id), "string",
+	    "ID of the proxy or gateway at the agent. Environment: "
+	    "CONNECT_PROXY_ID." },
+	{ "gateway", FLAG_TEXT, AT(gateway), "string",
+	    "Be a gateway of this kind: mesh, terminating or ingress." },
+	{ "mesh-gateway", FLAG_BOOL, AT(is_mesh_gateway), NULL,
+	    "The older form of -gateway=mesh." },
+	{ "register", FLAG_BOOL, AT(registers), NULL,
+	    "Register the gateway first, with a TCP check." },
+	{ "service", FLAG_TEXT, AT(service), "string",
+	    "Name of the gateway's service; KIND-gateway by default." },
+	{ "address", FLAG_TEXT, AT(address), "value",
+	    "The gateway's address in its datacenter, as IP or [HOST]:PORT. "
+	    "May be an address template. The default port is 443." },
+	{ "wan-address", FLAG_TEXT, AT(wan_address), "value",
+	    "The gateway's address for other datacenters, like -address." },
+	{ "bind-address", FLAG_LIST, AT(binds), "<name>=<ip>:<port>",
+	    "With -register: listen here, and not at the registered "
+	    "addresses. May be repeated." },
+	{ "deregister-after-critical", FLAG_TEXT, AT(deregister_after),
+	    "string", "With -register: remove the gateway once its check has "
+	    "failed for this long.", "\"6h\"" },
+	{ "expose-servers", FLAG_BOOL, AT(exposes_servers), NULL,
+	    "Refused: servers do not federate through mesh gateways." },
+	{ "grpc-addr", FLAG_TEXT, AT(grpc_addr), "string",
+	    "Where the agent serves xDS: host:port, http://host:port, "
+	    "https://host:port or unix:///path. Environment: "
+	    "CONSUL_GRPC_ADDR. The default is localhost with the agent's "
+	    "ports.grpc, or else 8502." },
+	{ "admin-bind", FLAG_TEXT, AT(admin_bind), "string",
+	    "HOST:PORT of Envoy's admin server. Anybody who reaches it can "
+	    "read the token and stop Envoy.", "\"" ADMIN_BIND "\"" },
+	{ "admin-access-log-path", FLAG_TEXT, AT(access_log), "string",
+	    "File for the requests to the admin server.",
+	    "\"" ACCESS_LOG "\"" },
+	{ "envoy-binary", FLAG_TEXT, AT(program), "string",
+	    "Path of Envoy; by default, envoy is looked for in PATH." },
+	{ "envoy-version", FLAG_TEXT, AT(version), "string",
+	    "Version of that Envoy.", "\"" ENVOY_VERSION "\"" },
+	{ "bootstrap", FLAG_BOOL, AT(prints), NULL,
+	    "Print the bootstrap, token included, and do not run Envoy." },
+	{ "no-central-config", FLAG_BOOL, AT(skips_config), NULL,
+	    "Do not read the proxy's registration. With -proxy-id and "
+	    "-grpc-addr, no agent is needed." },
+	CLIENT_FLAGS(envoy_options),
+	NAMESPACE_FLAG(envoy_options),
+	FLAGS_END,
+};
+/* clang-format on */
+
+/* --- Which proxy. --- */
+
+static bool
+kind_choose(struct run *run, const struct envoy_options *o, struct gateway *g)
+{
+	const char *word = o->is_mesh_gateway ? "mesh" : o->gateway;
+
+	if (o->is_mesh_gateway && *o->gateway != '\0')
+		return (run_explain(run,
+		    "The mesh-gateway flag is deprecated and cannot be "
+		    "used alongside the gateway flag"));
+	if (o->exposes_servers)
+		return (run_explain(run,
+		    "-expose-servers is not available in proconsul: "
+		    "servers do not federate through mesh gateways"));
+	if (*word == '\0')
+		return (true);
+	if (strcmp(word, "mesh") != 0 && strcmp(word, "terminating") != 0 &&
+	    strcmp(word, "ingress") != 0)
+		return (run_explain(run,
+		    "Gateway must be one of: terminating, mesh, or ingress"));
+	g->kind = run_printf(run, "%s-gateway", word);
+	g->service = *o->service != '\0' ? o->service : g->kind;
+	return (true);
+}
+
+static const char *
+id_choose(struct run *run, const struct envoy_options *o, struct gateway *g)
+{
+	if (*o->proxy_id != '\0')
+		return (o->proxy_id);
+	if (*o->sidecar_for != '\0')
+		return (sidecar_find(run, o->sidecar_for));
+	if (*g->kind != '\0')
+		return (o->registers ? g->service : gateway_find(run, g));
+	run_explain(run, "No proxy ID specified. One of -proxy-id, "
+			 "-sidecar-for, or -gateway is required");
+	return (NULL);
+}
+
+static bool
+proxy_choose(struct run *run, const struct envoy_options *o, struct gateway *g,
+    struct bootstrap *b)
+{
+	b->proxy_id = kind_choose(run, o, g) ? id_choose(run, o, g) : NULL;
+	if (b->proxy_id == NULL)
+		return (false);
+	if (*o->sidecar_for != '\0')
+		b->cluster = o->sidecar_for;
+	else
+		b->cluster = *g->kind != '\0' ? g->service : b->proxy_id;
+	/* Without routes, an ingress gateway has no other port for a check. */
+	if (strcmp(g->kind, "ingress-gateway") == 0)
+		b->ready = gateway_check_address(g);
+	if (o->registers && *g->kind == '\0')
+		return (run_explain(
+		    run, "Auto-Registration can only be used for gateways"));
+	return (!o->registers || gateway_register(run, g, b->proxy_id));
+}
+
+static bool
+registration_read(struct run *run, struct bootstrap *b)
+{
+	const struct json *service, *proxy;
+	struct request request;
+	const char *destination;
+
+	request_init_name(&request, &run->arena, "GET", "/v1/agent/service/",
+	    slice_of_text(b->proxy_id));
+	service = run_get(run, &request);
+	if (service == NULL)
+		return (run_explain(
+		    run, "failed fetch proxy config from local agent"));
+	proxy = json_get(service, "Proxy");
+	if (proxy == NULL || proxy->kind != JSON_OBJECT)
+		return (run_explain(
+		    run, "service is not a Connect proxy or gateway"));
+	destination = doc_text(run, proxy, "DestinationServiceName");
+	if (*destination != '\0')
+		b->cluster = destination;
+	return (settings_read(run, json_get(proxy, "Config"), &b->settings));
+}
+
+/* --- Addresses. --- */
+
+/* Envoy takes only IP addresses here, so names are resolved now. */
+static bool
+address_resolve(
+    struct run *run, const char *what, const char *text, struct host_port *out)
+{
+	const char *port;
+
+	if (!host_split(run, text, &out->host, &port))
+		return (run_explain(run, "Invalid Consul HTTP address"));
+	if (!host_port_parse(run, port, &out->port) ||
+	    !host_resolve(run, &out->host))
+		return (run_explain(run, "Failed to resolve %s address", what));
+	return (true);
+}
+
+/* A failure is only reported: a proxy's token need not have agent:read. */
+static long
+grpc_port_ask(struct run *run)
+{
+	const struct json *self = doc_get(run, "/v1/agent/self");
+	long port = strtol(
+	    doc_text(run, json_get(self, "DebugConfig"), "GRPCPort"), NULL, 10);
+
+	if (self == NULL)
+		run_fail(run, "==> Error connecting to Consul agent");
+	if (port > 0)
+		return (port);
+	printf("    Defaulting to grpc port = %d\n", GRPC_PORT);
+	return (GRPC_PORT);
+}
+
+static bool
+scheme_take(const char **text, const char *scheme)
+{
+	if (strncasecmp(*text, scheme, strlen(scheme)) != 0)
+		return (false);
+	*text += strlen(scheme);
+	return (true);
+}
+
+static bool
+grpc_choose(struct run *run, const char *text, struct bootstrap *b)
+{
+	if (*text == '\0')
+		text = run_printf(run, "localhost:%ld", grpc_port_ask(run));
+	if (scheme_take(&text, "unix://")) {
+		b->agent_socket = text;
+		return (
+		    *text != '\0' ||
+		    run_explain(run, "The gRPC address unix:// has no path"));
+	}
+	if (!scheme_take(&text, "http://") && scheme_take(&text, "https://"))
+		b->uses_tls = true;
+	return (address_resolve(run, "agent", text, &b->agent));
+}
+
+/* --- The whole. --- */
+
+static bool
+authorities_take(struct run *run, struct slice pem, struct bootstrap *b)
+{
+	if (pem.size > 0 && slice_trim(pem).size == 0)
+		return (run_explain(
+		    run, "Error loading from CAPath: no CAs found"));
+	b->authorities = arena_text(&run->arena, pem);
+	return (true);
+}
+
+static const char *
+bootstrap_make(
+    struct run *run, const struct envoy_options *o, struct gateway *g)
+{
+	const struct client_target *target = client_target_of(run->client);
+	struct bootstrap b = {
+		.name_space = target->name_space,
+		.envoy_version = o->version,
+		.token = target->token,
+		.access_log =
+		    *o->access_log != '\0' ? o->access_log : ACCESS_LOG,
+		.agent.host = "",
+		.agent_socket = "",
+		.uses_tls = target->is_https,
+		.ready.host = "",
+	};
+
+	if (!proxy_choose(run, o, g, &b) ||
+	    !grpc_choose(run, o->grpc_addr, &b) ||
+	    !address_resolve(run, "admin bind", o->admin_bind, &b.admin) ||
+	    !authorities_take(run, buf_slice(&target->authorities), &b))
+		return (NULL);
+	if (o->skips_config ? !settings_read(run, NULL, &b.settings)
+			    : !registration_read(run, &b))
+		return (NULL);
+	return (bootstrap_render(run, &b));
+}
+
+static int
+envoy_work(struct run *run, const void *options)
+{
+	const struct envoy_options *o = options;
+	struct gateway g = { .kind = "",
+		.service = "",
+		.deregister_after = o->deregister_after };
+	const char *bootstrap;
+
+	if (!gateway_read_addresses(
+		run, o->address, o->wan_address, o->binds, &g)) {
+		say_error("%s", buf_text(&run->why));
+		flags_usage(stderr, flags);
+		return (1);
+	}
+	if (!run_connect(run, &o->client))
+		return (1);
+	bootstrap = bootstrap_make(run, o, &g);
+	if (bootstrap != NULL && o->prints)
+		return (fputs(bootstrap, stdout) != EOF
+			    ? 0
+			    : say_error("write error on standard output"));
+	if (bootstrap != NULL)
+		envoy_exec(run, o->program, bootstrap);
+	return (run_fail(run, "==> %s", run_keep(run, &run->why)));
+}
+
+static const struct command_spec spec = {
+	.usage = "connect envoy [options]",
+	.about =
+	    "Makes the bootstrap with which Envoy gets its configuration from "
+	    "the agent, and becomes Envoy. Arguments after -- go to Envoy. The "
+	    "token needs service:write for the service or gateway.",
+	.flags = flags,
+	.work = envoy_work,
+	.connect_error = "==> Error connecting to Consul agent",
+};
+
+static const char *
+variable(const char *name)
+{
+	const char *value = getenv(name);
+
+	return (value != NULL ? value : "");
+}
+
+int
+connect_envoy_run(int argc, char **argv)
+{
+	struct envoy_options options = {
+		.proxy_id = variable("CONNECT_PROXY_ID"),
+		.sidecar_for = variable("CONNECT_SIDECAR_FOR"),
+		.grpc_addr = variable("CONSUL_GRPC_ADDR"),
+		.gateway = "",
+		.service = "",
+		.deregister_after = "6h",
+		.admin_bind = ADMIN_BIND,
+		.access_log = ACCESS_LOG,
+		.program = "",
+		.version = ENVOY_VERSION,
+	};
+
+	return (command_main(&spec, argc, argv, &options));
+}

@@ -1,0 +1,104 @@
+/*
+ * `connect envoy`: makes the bootstrap, the JSON with which Envoy finds the
+ * agent's xDS port, and prints it or becomes Envoy.
+ *
+ * command.c gathers a struct bootstrap from the flags and the agent. stats.c
+ * and listeners.c add what Proxy.Config asks for, bootstrap.c joins the parts,
+ * and exec.c hands the result to Envoy. The parts are texts and not trees,
+ * because users' templates and pieces of JSON are valid only once joined.
+ *
+ * Errors  false or NULL, and run->why
+ * Memory  texts last as long as the run; a text that is not set is ""
+ * Source  docs/consul/connect.md 14.2
+ * Tests   tests/compat/cli_envoy.py
+ */
+#ifndef PROCONSUL_ENVOY_H
+#define PROCONSUL_ENVOY_H
+
+#include "proconsul/lib/doc.h"
+#include "proconsul/lib/host.h"
+
+/* Makes a string literal of JSON, whose quotes then need no backslashes. */
+#define JSON(...) #__VA_ARGS__
+
+struct host_port {
+	const char *host;
+	int port;
+};
+
+struct gateway {
+	const char *kind; /* "mesh-gateway"; "" for a sidecar */
+	const char *service;
+	const char *deregister_after;
+	struct host_port lan, wan;
+	struct json *binds; /* -bind-address: {NAME: {Address, Port}} */
+};
+
+/* The keys of Proxy.Config that shape the bootstrap. */
+struct settings {
+	const char *statsd_url, *dogstatsd_url, *flush_interval;
+	const char *prometheus_address, *stats_address;
+	struct flag_list tags;
+	const char *clusters, *listeners, *sinks; /* JSON, joined by commas */
+	const char *stats_config, *tracing;	  /* JSON */
+	const char *template_text;
+};
+
+struct bootstrap {
+	const char *proxy_id, *cluster, *name_space, *envoy_version, *token;
+	const char *access_log;
+	struct host_port admin, agent;
+	const char *agent_socket; /* a path, instead of `agent` */
+	bool uses_tls;
+	const char *authorities; /* PEM */
+	struct host_port ready;	 /* set only for an ingress gateway */
+	struct settings settings;
+	/* JSON as in `settings`, together with what is generated. */
+	const char *clusters, *listeners, *sinks, *stats_config;
+};
+
+/* gateway.c */
+/* Read the address flags; `lan` and `wan` are NULL if they were not given. */
+MUST_CHECK bool gateway_read_addresses(struct run *, const char *lan,
+    const char *wan, struct flag_list binds, struct gateway *);
+/* Returns the ID of the agent's only gateway of this kind; sets `service`. */
+MUST_CHECK const char *gateway_find(struct run *, struct gateway *);
+MUST_CHECK bool gateway_register(
+    struct run *, const struct gateway *, const char *id);
+/* Returns the address at which the agent checks the gateway. */
+struct host_port gateway_check_address(const struct gateway *);
+
+/* settings.c */
+/* `config` may be NULL. */
+MUST_CHECK bool settings_read(
+    struct run *, const struct json *config, struct settings *);
+/* After a syntax error, add a line to run->why that names the faulty key. */
+void settings_blame(struct run *, const struct settings *);
+
+/* stats.c: sets `sinks` and `stats_config`. */
+MUST_CHECK bool stats_make(struct run *, struct bootstrap *);
+
+/* listeners.c: sets `listeners` and `clusters`. */
+MUST_CHECK bool listeners_make(struct run *, struct bootstrap *);
+
+/* bootstrap.c */
+MUST_CHECK const char *bootstrap_render(struct run *, struct bootstrap *);
+
+/* text.c */
+/* Returns the text as it must stand between the quotes of a JSON string. */
+const char *text_escape(struct run *, const char *);
+/* Returns both lists with a comma between them; either may be empty. */
+const char *text_join(struct run *, const char *, const char *);
+/* Both return the JSON of an address of Envoy's. */
+const char *text_of_socket(struct run *, struct host_port);
+const char *text_of_pipe(struct run *, const char *path);
+/* Check and indent JSON as Go's json.Indent does: escapes, numbers and the
+ * blanks at the end stay as they are. */
+MUST_CHECK const char *text_indent(struct run *, const char *);
+
+/* exec.c */
+/* Become Envoy, with run->argv as its last arguments. An empty `program` is
+ * looked for in $PATH. Returns only on failure. */
+void envoy_exec(struct run *, const char *program, const char *bootstrap);
+
+#endif

@@ -1,0 +1,208 @@
+/* The sinks and tags of Envoy's metrics; see envoy.h. */
+#include <ctype.h>
+#include <locale.h>
+#include <wctype.h>
+
+#include "common/base/utf8.h"
+#include "envoy.h"
+
+/* --- Sinks. --- */
+
+struct sink_url {
+	const char *scheme, *authority, *path;
+};
+
+static bool
+path_decode(struct run *run, const char *text, const char **path)
+{
+	char *to = arena_alloc(&run->arena, strlen(text) + 1);
+
+	*path = to;
+	for (; strchr("?#", *text) == NULL; text++, to++) {
+		*to = *text;
+		if (*text != '%')
+			continue;
+		if (!isxdigit((uint8_t)text[1]) || !isxdigit((uint8_t)text[2]))
+			return (false);
+		*to = (char)strtol(run_printf(run, "%.2s", text + 1), NULL, 16);
+		if (*to == '\0')
+			return (false);
+		text += 2;
+	}
+	return (true);
+}
+
+/* Split [SCHEME:][//AUTHORITY][PATH], as in RFC 3986 3. */
+static bool
+url_parse(struct run *run, const char *text, struct sink_url *url)
+{
+	size_t size = strcspn(text, ":/");
+
+	*url = (struct sink_url){ "", "", "" };
+	if (text[size] == ':') {
+		if (!isalpha((uint8_t)*text))
+			return (false);
+		url->scheme = arena_text(
+		    &run->arena, arena_lower(&run->arena, slice(text, size)));
+		text += size + 1;
+	}
+	if (strncmp(text, "//", 2) == 0) {
+		size = strcspn(text + 2, "/?#");
+		url->authority = arena_text(&run->arena, slice(text + 2, size));
+		text += 2 + size;
+	}
+	return (strpbrk(url->authority, " @\\^`{|}") == NULL &&
+		path_decode(run, text, &url->path));
+}
+
+static bool
+udp_parse(struct run *run, const char *authority, struct host_port *at)
+{
+	const char *port;
+
+	return (host_split(run, authority, &at->host, &port) &&
+		host_port_parse(run, port, &at->port));
+}
+
+static bool
+sink_add(
+    struct run *run, const char *name, const char *text, const char **sinks)
+{
+	struct sink_url url;
+	struct host_port at = { "", 0 };
+	const char *address;
+
+	if (*text == '\0')
+		return (true);
+	if (*text == '$') {
+		text = getenv(text + 1);
+		text = text != NULL ? text : "";
+	}
+	if (!url_parse(run, text, &url) ||
+	    (strcmp(url.scheme, "udp") == 0 &&
+		!udp_parse(run, url.authority, &at)))
+		return (run_explain(run, "failed to parse %s sink address %s",
+		    name, run_quote(run, text)));
+	if (strcmp(url.scheme, "udp") == 0)
+		address = text_of_socket(run, at);
+	else if (strcmp(url.scheme, "unix") == 0)
+		address = text_of_pipe(run, url.path);
+	else
+		return (run_explain(run,
+		    "unsupported address protocol %s for %s sink",
+		    run_quote(run, url.scheme), name));
+	*sinks = text_join(run, *sinks,
+	    run_printf(run, "{\"name\":\"%s\",\"config\":{\"address\":%s}}",
+		name, address));
+	return (true);
+}
+
+/* --- Tags. --- */
+
+/*
+ * Envoy cuts these tags out of the name of a cluster, which is
+ * [HASH~][SUBSET.]SERVICE.NAMESPACE.DATACENTER.ROUTING.DOMAIN.consul. In the
+ * patterns, "w" stands for a word and "." for a dot.
+ */
+/* clang-format off */
+static const struct {
+	const char *name, *pattern;
+} name_tags[] = {
+	{ "custom_hash",    "(?:(w)~)?(?:w.)?w.w.w.w.w" },
+	{ "service_subset", "(?:w~)?(?:(w).)?w.w.w.w.w" },
+	{ "service",        "(?:w~)?(?:w.)?(w).w.w.w.w" },
+	{ "namespace",      "(?:w~)?(?:w.)?w.(w).w.w.w" },
+	{ "datacenter",     "(?:w~)?(?:w.)?w.w.(w).w.w" },
+	{ "routing_type",   "(?:w~)?(?:w.)?w.w.w.(w).w" },
+	{ "trust_domain",   "(?:w~)?(?:w.)?w.w.w.w.(w)" },
+	{ "target",         "((?:w~)?(?:w.)?w.w.w).w.w" },
+	{ "full_target",    "((?:w~)?(?:w.)?w.w.w.w.w)" },
+};
+/* clang-format on */
+
+static void
+name_tag_put(
+    struct run *run, struct buf *out, const char *name, const char *pattern)
+{
+	const char *at = run_printf(run, "^cluster.(%s.consul.)", pattern);
+
+	buf_put_text(out, out->size > 0 ? ",{\"regex\":\"" : "{\"regex\":\"");
+	for (; *at != '\0'; at++) {
+		if (*at == 'w')
+			buf_put_text(out, "[^.]+");
+		else if (*at == '.')
+			buf_put_text(out, "\\\\.");
+		else
+			buf_put(out, at, 1);
+	}
+	buf_printf(out, "\",\"tag_name\":\"consul.%s\"}", name);
+}
+
+static void
+fixed_tag_put(
+    struct run *run, struct buf *out, const char *name, const char *value)
+{
+	buf_printf(out, ",{\"tag_name\":\"%s\",\"fixed_value\":\"%s\"}",
+	    text_escape(run, name), text_escape(run, value));
+}
+
+/* On a system without the locale C.UTF-8, only ASCII letters change. */
+static const char *
+lower_case(struct run *run, struct slice text)
+{
+	locale_t locale = newlocale(LC_CTYPE_MASK, "C.UTF-8", NULL);
+	struct buf out = { 0 };
+	size_t width;
+
+	if (locale == NULL)
+		return (
+		    arena_text(&run->arena, arena_lower(&run->arena, text)));
+	while (text.size > 0) {
+		wint_t letter = (wint_t)utf8_decode(text, &width);
+
+		utf8_put(&out, (int32_t)towlower_l(letter, locale));
+		text = slice_tail(text, width);
+	}
+	freelocale(locale);
+	return (run_keep(run, &out));
+}
+
+static const char *
+stats_config_make(struct run *run, const struct bootstrap *b)
+{
+	struct buf tags = { 0 };
+	bool has_cluster = false;
+
+	for (size_t i = 0; i < sizeof(name_tags) / sizeof(name_tags[0]); i++)
+		name_tag_put(
+		    run, &tags, name_tags[i].name, name_tags[i].pattern);
+	for (size_t i = 0; i < b->settings.tags.count; i++) {
+		const char *tag = b->settings.tags.items[i];
+		size_t size = strcspn(tag, "=");
+		const char *name = lower_case(run, slice(tag, size));
+
+		fixed_tag_put(
+		    run, &tags, name, tag[size] == '=' ? tag + size + 1 : "1");
+		has_cluster |= strcmp(name, "local_cluster") == 0;
+	}
+	if (!has_cluster)
+		fixed_tag_put(run, &tags, "local_cluster", b->cluster);
+	return (run_printf(run,
+	    "{\"stats_tags\":[%s],\"use_all_default_tags\":true}",
+	    run_keep(run, &tags)));
+}
+
+bool
+stats_make(struct run *run, struct bootstrap *b)
+{
+	const struct settings *s = &b->settings;
+	const char *sinks = "";
+
+	if (!sink_add(run, "envoy.statsd", s->statsd_url, &sinks) ||
+	    !sink_add(run, "envoy.dog_statsd", s->dogstatsd_url, &sinks))
+		return (false);
+	b->sinks = text_join(run, sinks, s->sinks);
+	b->stats_config = *s->stats_config != '\0' ? s->stats_config
+						   : stats_config_make(run, b);
+	return (true);
+}
