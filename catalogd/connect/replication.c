@@ -9,23 +9,21 @@
 
 #include "catalogd/acl/place.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/core/entries.h"
+#include "catalogd/core/entries_plan.h"
 #include "catalogd/core/intentions.h"
 
 #define BATCH_COUNT 256 /* operations on intentions in one transaction */
 
-/* The differences between the primary's list and our state. */
+/* The differences between the primary's intentions and ours. */
 struct round {
 	struct operation {
 		bool is_deletion;
-		void *object;
+		struct intention *object;
 	} * todo; /* a stack, with the deletions on top */
 	size_t todo_count;
 	uintptr_t *kept; /* the addresses of our objects that stay */
 	size_t kept_count;
 	size_t write_count;
-	size_t refusal_count;
-	struct slice refusal; /* the last one */
 };
 
 static void
@@ -62,28 +60,25 @@ address_compare(const void *left, const void *right)
 	return ((*a > *b) - (*a < *b));
 }
 
-/* Add a deletion for each object of ours that is not kept. */
+/* Add a deletion for each intention of ours that is not kept. */
 static void
-deletions_add(struct replica *r, const struct state *s, enum order order,
-    const struct type *type)
+deletions_add(struct replica *r, const struct state *s)
 {
 	struct round *round = r->round;
 	const struct row *row;
 
 	qsort(round->kept, round->kept_count, sizeof(*round->kept),
 	    address_compare);
-	STATE_EACH(s, order, SLICE(""), row) {
-		const void *ours = order == ORDER_ENTRIES
-				       ? (const void *)ENTRY_OF(row)
-				       : INTENTION_OF(row);
+	STATE_EACH(s, ORDER_INTENTIONS, SLICE(""), row) {
+		const struct intention *ours = INTENTION_OF(row);
 		uintptr_t address = (uintptr_t)ours;
-		void *copy;
+		struct intention *copy;
 
 		if (bsearch(&address, round->kept, round->kept_count,
 			sizeof(address), address_compare) != NULL)
 			continue;
-		copy = arena_alloc(&r->arena, type->size);
-		type_copy(type, ours, &r->arena, copy);
+		copy = arena_alloc(&r->arena, sizeof(*copy));
+		type_copy(&intention_type, ours, &r->arena, copy);
 		round->todo[round->todo_count++] =
 		    (struct operation){ true, copy };
 	}
@@ -94,10 +89,7 @@ deletions_add(struct replica *r, const struct state *s, enum order order,
 static bool
 blindness_refuse(struct replica *r)
 {
-	const struct round *round = r->round;
-
-	if (r->list_count > 0 || round->todo_count == 0 ||
-	    acl_mode(r->owner) == ACL_MODE_OFF ||
+	if (r->list_count > 0 || acl_mode(r->owner) == ACL_MODE_OFF ||
 	    identity_default(r->owner) == RIGHTS_ALLOW ||
 	    agent_token(r->owner, AGENT_TOKEN_REPLICATION).size > 0)
 		return (false);
@@ -147,7 +139,7 @@ intentions_compare(struct replica *r, const struct state *s, void *reply)
 		}
 		round->todo[round->todo_count++].object = theirs;
 	}
-	deletions_add(r, s, ORDER_INTENTIONS, &intention_type);
+	deletions_add(r, s);
 }
 
 static void
@@ -209,65 +201,48 @@ entries_list(struct replica *r, const struct query_options *options)
 static void
 entries_compare(struct replica *r, const struct state *s, void *reply)
 {
-	struct indexed_config_entries *list = reply;
-	struct round *round = round_new(r, list->meta.index,
-	    list->entries.count, state_count(s, TABLE_ENTRIES));
+	const struct indexed_config_entries *list = reply;
+	struct entries_plan *plan = arena_alloc(&r->arena, sizeof(*plan));
 
-	for (size_t left = list->entries.count; left > 0; left--) {
-		struct config_entry *theirs = &list->entries.items[left - 1];
-		const struct config_entry *ours = entries_find(
-		    s, &r->arena, entry_kind_of(theirs->kind), theirs->name);
-
-		if (ours != NULL) {
-			round->kept[round->kept_count++] = (uintptr_t)ours;
-			theirs->indexes = ours->indexes;
-			if (type_equal(&config_entry_type, ours, theirs))
-				continue;
-		}
-		round->todo[round->todo_count++].object = theirs;
+	*plan = entries_plan(
+	    s, list->entries.items, list->entries.count, &r->arena);
+	r->round = plan;
+	r->list_index = list->meta.index;
+	r->list_count = list->entries.count;
+	/* Only a round that gets nothing done is an error. */
+	if (plan->count > 0 && plan->refusal.size > 0) {
+		plan->refusal.size = 0;
+		r->list_index = 0;
 	}
-	deletions_add(r, s, ORDER_ENTRIES, &config_entry_type);
 }
 
 static void
-entry_write(struct replica *r, struct round *round)
+entry_write(struct replica *r, struct entries_plan *plan)
 {
-	struct operation next = round->todo[--round->todo_count];
+	const struct entry_write *next = plan->writes++;
 	const struct config_entry_request request = {
-		.op = next.is_deletion ? SLICE("delete") : SLICE("upsert"),
-		.entry = *(const struct config_entry *)next.object,
+		.op = next->is_deletion ? SLICE("delete") : SLICE("upsert"),
+		.entry = *next->entry,
 	};
 
-	round->write_count++;
+	plan->count--;
 	replica_write(r, FSM_CONFIG_ENTRY, &request);
 }
 
-/* Entries depend on each other, so one that is refused may fit once others have
- * been written. Only a round that gets nothing done is an error. Consul stops
- * at the first refusal, and may never get past it. */
 static void
 entries_step(struct replica *r, struct slice why)
 {
-	const struct fsm_result *last = &r->owner->result;
-	struct round *round = r->round;
+	struct entries_plan *plan = r->round;
 
-	/* An error of Raft would meet the other entries too. */
-	if (why.size > 0 && !slice_equal(why, buf_slice(&last->text))) {
+	if (why.size == 0)
+		why = plan->refusal;
+	if (why.size == 0 && plan->count > 0) {
+		if (!blindness_refuse(r))
+			entry_write(r, plan);
+		return;
+	}
+	if (why.size > 0)
 		replica_fail(r, "update local", why);
-		return;
-	}
-	if (why.size > 0) {
-		round->refusal = arena_copy(&r->arena, why);
-		round->refusal_count++;
-		r->list_index = 0;
-	}
-	if (blindness_refuse(r))
-		return;
-	if (round->todo_count > 0)
-		entry_write(r, round);
-	else if (round->write_count > 0 &&
-		 round->refusal_count == round->write_count)
-		replica_fail(r, "update local", round->refusal);
 	else
 		replica_succeed(r);
 }

@@ -1,6 +1,6 @@
 /*
  * On the leader of a secondary datacenter with Connect on, copies the
- *intentions and the configuration entries of the primary one (replica.h).
+ * intentions and the configuration entries of the primary one (replica.h).
  *
  * Log     Consul copies configuration entries even with Connect off. We do not,
  *	   because another server may be a release that stops at such an entry

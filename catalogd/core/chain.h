@@ -45,6 +45,9 @@ struct slice chain_protocol_of(
 /* ERR_REFUSED, and state->why, if the change would break a chain or a gateway
  * (chain_check.c). */
 MUST_CHECK enum err chain_check(struct state *, const struct entry_change *);
+/* Do all chains and gateways work? chain_check() looks only one entry far, so
+ * it lets some break. */
+bool chain_all_fit(struct state *);
 
 /* Returns the CustomizationHash of these overrides (chain_hash.c). */
 struct slice chain_hash(const struct chain_overrides *, struct arena *);

@@ -141,3 +141,14 @@ chain_check(struct state *s, const struct entry_change *change)
 	arena_deinit(&t.arena);
 	return (fits ? ERR_OK : ERR_REFUSED);
 }
+
+bool
+chain_all_fit(struct state *s)
+{
+	/* Writing proxy-defaults again affects every chain. */
+	const struct entry_change same = { ENTRY_PROXY_DEFAULTS, ENTRY_GLOBAL,
+		entries_find(
+		    s, &s->arena, ENTRY_PROXY_DEFAULTS, ENTRY_GLOBAL) };
+
+	return (chain_check(s, &same) == ERR_OK);
+}

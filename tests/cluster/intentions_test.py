@@ -93,6 +93,14 @@ def catching_up(f):
     replicate(MASTER)
     converged(primary, secondary)
 
+    # Neither the gateway nor its service can change its protocol first.
+    replicate("")
+    manage(primary, "DELETE", "config/ingress-gateway/door")
+    for entry in json.loads(json.dumps(ENTRIES).replace("http", "grpc")):
+        manage(primary, "PUT", "config", entry)
+    replicate(MASTER)
+    converged(primary, secondary)
+
     manage(primary, "PUT", "snapshot", saved)
     same(len(everything(primary)), 2)
     converged(primary, secondary)
@@ -137,7 +145,7 @@ def without_servers(f):
 STORIES = {
     "our secondary copies from a real primary": (replication, REAL, "ours"),
     "a real secondary copies from our primary": (replication, "ours", REAL),
-    "replication survives a lost token, swapped sources and a restore": (catching_up,),
+    "replication survives a lost token, swapped sources, new protocols and a restore": (catching_up,),
     "our client authorizes by a real server": (authorizing, REAL, "ours"),
     "a real client authorizes by our server": (authorizing, "ours", REAL),
     "without Connect a secondary asks for entries, and keeps its intentions": (connect_off,),
