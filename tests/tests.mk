@@ -108,7 +108,7 @@ CATALOGD_CALLS := __assert_fail __ctype_b_loc __ctype_tolower_loc __memcpy_chk \
 	    slice_tail type_copy type_decode type_decode_all type_encode \
 	    type_equal unpack unpack_array unpack_map unpack_object unpack_peek \
 	    arena_lower buf_text entry_hundredths entry_related slice_head unpack_bool \
-	    unpack_float \
+	    unpack_float go_hash_field go_hash_number go_hash_text \
 	    unpack_int unpack_raw unpack_uint \
 	    xcalloc xmalloc xreallocarray
 # healthd's core also writes its decisions to the log.

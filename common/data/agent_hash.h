@@ -10,7 +10,7 @@
 
 #include "local_types.h"
 
-/* Hash of all fields except `content_hash`, as 16 hexadecimal digits. */
+/* Returns Consul's hash of all fields except `content_hash`, in hexadecimal. */
 struct slice agent_service_hash(const struct agent_service *, struct arena *);
 
 #endif

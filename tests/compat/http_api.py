@@ -86,14 +86,13 @@ ALIKE = [
     (rb"[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}",
      b"UUID"),
     (rb'"(Create|Modify)Index": ?\d+', b'"\\1Index":N'),
-    (rb'"ContentHash": ?"[0-9a-f]+"', b'"ContentHash":"H"'),
     (rb"\d{4}-\d\d-\d\d[T ][0-9:.]+( \+0000 UTC|Z)", b"TIME"),
     (rb"Go value of type .*", b"Go value of type T"),  # Go's names for types
     (rb"(Go struct field \.\w+ of type) struct.*", b"\\1 T"),
     (rb"current modify index \d+", b"current modify index N"),
 ]
 IGNORED = (b"date", b"content-length", b"transfer-encoding")
-NUMBERED = (b"x-consul-index", b"x-consul-contenthash", b"last-modified", b"age")
+NUMBERED = (b"x-consul-index", b"last-modified", b"age")
 
 
 def unchunk(body):
@@ -166,6 +165,7 @@ def cases():
     yield from session_cases()
     yield from catalog_cases()
     yield from agent_cases()
+    yield from hash_cases()
     yield from namespace_cases()
     yield from route_cases()
     yield from raw_cases()
@@ -470,6 +470,21 @@ def agent_cases():
     yield get("/v1/agent/services")
     yield get("/v1/agent/checks")
     yield get("/v1/agent/metrics?format=prometheus")
+
+
+def hash_cases():
+    config = {"a": 1, "b": [-2.5, True, "x"], "c": {"d": {}, "e": []}}
+    for fields in [
+            {"Tags": ["bar", "baz"]},
+            {"Connect": {"Native": True}, "Weights": {"Passing": 3, "Warning": 0}},
+            {"Kind": "mesh-gateway"},
+            {"Kind": "connect-proxy", "Proxy": {
+                "DestinationServiceName": "web", "Config": config,
+                "Upstreams": [{"DestinationName": "db", "LocalBindPort": 1, "Config": config}],
+                "Expose": {"Paths": [{"Path": "/", "ListenerPort": 2, "LocalPathPort": 3}]}}}]:
+        yield put("/v1/agent/service/register", json.dumps({"Name": "foo", "Port": 8000, **fields}))
+        yield get("/v1/agent/service/foo")
+    yield put("/v1/agent/service/deregister/foo")
 
 
 def namespace_cases():
