@@ -59,6 +59,7 @@ void on_keyring(struct daemon *, struct call *, const void *);
 void on_kvs_apply(struct daemon *, struct call *, const void *);
 
 /* --- connect/on_entries.c --- */
+void on_entry_read(struct daemon *, struct call *, const void *);
 void on_entry_write(struct daemon *, struct call *, const void *);
 
 /* --- on_leave.c --- */

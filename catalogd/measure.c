@@ -30,6 +30,16 @@ static const enum metric_id acl_entries[ACL_KIND_COUNT] = {
 	[ACL_AUTH_METHODS] = METRIC_fsm_acl_authmethod,
 };
 
+static const enum metric_id config_entries[ENTRY_KIND_COUNT] = {
+	[ENTRY_SERVICE_DEFAULTS] = METRIC_fsm_service_defaults,
+	[ENTRY_PROXY_DEFAULTS] = METRIC_fsm_proxy_defaults,
+	[ENTRY_ROUTER] = METRIC_fsm_router,
+	[ENTRY_SPLITTER] = METRIC_fsm_splitter,
+	[ENTRY_RESOLVER] = METRIC_fsm_resolver,
+	[ENTRY_INGRESS] = METRIC_fsm_ingress,
+	[ENTRY_TERMINATING] = METRIC_fsm_terminating,
+};
+
 void
 measure_entry(
     uint8_t type, const struct fsm_result *result, struct instant begun)
@@ -47,6 +57,10 @@ measure_entry(
 		else
 			metrics_add(entries[i].metric, ms);
 	}
+	if (type == FSM_CONFIG_ENTRY && result->op.size > 0 &&
+	    result->entry_kind < ENTRY_KIND_COUNT)
+		metrics_add_labelled(
+		    config_entries[result->entry_kind], &result->op, ms);
 	for (enum acl_kind k = 0; k < ACL_KIND_COUNT; k++)
 		if (type == acl_kinds[k].set_entry ||
 		    type == acl_kinds[k].delete_entry)

@@ -181,6 +181,7 @@ on_list(void *arg, const struct answer *answer)
 		replica_fail(r, "retrieve remote", answer->text);
 		return;
 	}
+	r->listed_at = instant_now();
 	r->list = answer_take(answer);
 	r->job = (struct job){ .run = compare, .done = on_compared, .arg = r };
 	r->is_busy = true;
@@ -191,6 +192,7 @@ on_list(void *arg, const struct answer *answer)
 void
 replica_list(struct replica *r, enum method method, const void *request)
 {
+	r->asked_at = instant_now();
 	replica_ask(r, method, request, on_list);
 }
 

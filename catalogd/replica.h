@@ -47,6 +47,7 @@ struct replica {
 	void *round;		 /* the work that is left; in the arena */
 	uint64_t list_index;	 /* 0 makes another round follow at once */
 	size_t list_count;
+	struct instant asked_at, listed_at; /* for the list of this round */
 	/* private to replica.c */
 	struct replica_times *times; /* lent */
 	double retry_s; /* the last pause after an error; 0 after a success */

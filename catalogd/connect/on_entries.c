@@ -58,6 +58,21 @@ rule_entry_write(struct catalogd *c, struct call *call, const void *request)
 
 /* --- Reading. --- */
 
+void
+on_entry_read(struct daemon *d, struct call *call, const void *request)
+{
+	static const enum metric_id metrics[METHOD_COUNT] = {
+		[METHOD_ConfigEntry_Get] = METRIC_entry_get,
+		[METHOD_ConfigEntry_List] = METRIC_entry_list,
+		[METHOD_ConfigEntry_ListAll] = METRIC_entry_list_all,
+		[METHOD_ConfigEntry_ResolveServiceConfig] =
+		    METRIC_entry_resolve,
+	};
+
+	call_measure(call, metrics[call->method]);
+	on_read(d, call, request);
+}
+
 static void
 view_prefix(struct view *v, struct slice prefix)
 {
@@ -118,6 +133,8 @@ on_entry_write(struct daemon *d, struct call *call, const void *request)
 	struct catalogd *c = catalogd_of(d);
 	struct buf why = { 0 };
 
+	call_measure(
+	    call, is_delete ? METRIC_entry_delete : METRIC_entry_apply);
 	if (is_delete)
 		r.op = SLICE("delete");
 	entry_normalize(&r.entry, &call->arena);

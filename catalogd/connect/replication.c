@@ -11,6 +11,7 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/core/entries_plan.h"
 #include "catalogd/core/intentions.h"
+#include "common/metrics/metrics.h"
 
 #define BATCH_COUNT 256 /* operations on intentions in one transaction */
 
@@ -230,6 +231,16 @@ entry_write(struct replica *r, struct entries_plan *plan)
 }
 
 static void
+entries_measure(const struct replica *r)
+{
+	double apply_ms = milliseconds_since(r->listed_at);
+
+	metrics_add(
+	    METRIC_entries_fetch, milliseconds_since(r->asked_at) - apply_ms);
+	metrics_add(METRIC_entries_apply, apply_ms);
+}
+
+static void
 entries_step(struct replica *r, struct slice why)
 {
 	struct entries_plan *plan = r->round;
@@ -241,6 +252,7 @@ entries_step(struct replica *r, struct slice why)
 			entry_write(r, plan);
 		return;
 	}
+	entries_measure(r);
 	if (why.size > 0)
 		replica_fail(r, "update local", why);
 	else

@@ -29,8 +29,10 @@ rule_chain_read(struct catalogd *c, struct call *call, const void *request)
 void
 on_chain(struct daemon *d, struct call *call, const void *request)
 {
-	if (ca_is_on(catalogd_of(d), call))
-		on_read(d, call, request);
+	if (!ca_is_on(catalogd_of(d), call))
+		return;
+	call_measure(call, METRIC_chain_get);
+	on_read(d, call, request);
 }
 
 void

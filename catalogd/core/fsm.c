@@ -321,6 +321,8 @@ apply_config_entry(struct apply *a, const void *request)
 	bool is_done;
 	enum err err = entries_apply(a->state, r, &is_done);
 
+	a->result->op = slice_is(r->op, "delete") ? r->op : SLICE("upsert");
+	a->result->entry_kind = entry_kind_of(r->entry.kind);
 	if (slice_is(r->op, "delete"))
 		reply_set(a, &empty_type, &empty);
 	else

@@ -45,8 +45,9 @@ struct fsm_result {
 	bool is_refused;  /* `text` says why; nothing has changed */
 	bool is_outdated; /* skipped: its token has changed since it was made */
 	struct buf text;
-	struct slice op;  /* such as "set"; lent by the state */
-	struct buf reply; /* encoded reply of the method */
+	struct slice op;	    /* such as "set"; lent by the state */
+	enum entry_kind entry_kind; /* if `op` is of a configuration entry */
+	struct buf reply;	    /* encoded reply of the method */
 };
 
 void fsm_result_deinit(struct fsm_result *);

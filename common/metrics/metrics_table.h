@@ -72,6 +72,13 @@ enum metric_kind {
 	X(txn_apply,          SAMPLE,  "txn.apply",              "")           \
 	X(txn_read,           SAMPLE,  "txn.read",               "")           \
 	X(intention_apply,    SAMPLE,  "intention.apply",        "")           \
+	X(entry_apply,        SAMPLE,  "config_entry.apply",     "")           \
+	X(entry_delete,       SAMPLE,  "config_entry.delete",    "")           \
+	X(entry_get,          SAMPLE,  "config_entry.get",       "")           \
+	X(entry_list,         SAMPLE,  "config_entry.list",      "")           \
+	X(entry_list_all,     SAMPLE,  "config_entry.listAll",   "")           \
+	X(entry_resolve,      SAMPLE,  "config_entry.resolve_service_config", "") \
+	X(chain_get,          SAMPLE,  "discovery_chain.get",    "")           \
 	X(query_apply,        SAMPLE,  "prepared-query.apply",   "")           \
 	X(query_explain,      SAMPLE,  "prepared-query.explain", "")           \
 	X(query_execute,      SAMPLE,  "prepared-query.execute", "")           \
@@ -105,6 +112,13 @@ enum metric_kind {
 	X(fsm_tombstone,      SAMPLE,  "fsm.tombstone",          "op")         \
 	X(fsm_txn,            SAMPLE,  "fsm.txn",                "")           \
 	X(fsm_intention,      SAMPLE,  "fsm.intention",          "op")         \
+	X(fsm_service_defaults, SAMPLE,  "fsm.config_entry.service-defaults", "op") \
+	X(fsm_proxy_defaults, SAMPLE,  "fsm.config_entry.proxy-defaults", "op") \
+	X(fsm_router,         SAMPLE,  "fsm.config_entry.service-router", "op") \
+	X(fsm_splitter,       SAMPLE,  "fsm.config_entry.service-splitter", "op") \
+	X(fsm_resolver,       SAMPLE,  "fsm.config_entry.service-resolver", "op") \
+	X(fsm_ingress,        SAMPLE,  "fsm.config_entry.ingress-gateway", "op") \
+	X(fsm_terminating,    SAMPLE,  "fsm.config_entry.terminating-gateway", "op") \
 	X(fsm_query,          SAMPLE,  "fsm.prepared-query",     "op")         \
 	X(fsm_coordinate,     SAMPLE,  "fsm.coordinate.batch-update", "")      \
 	X(fsm_autopilot,      SAMPLE,  "fsm.autopilot",          "")           \
@@ -112,6 +126,8 @@ enum metric_kind {
 	X(leader_barrier,     SAMPLE,  "leader.barrier",         "")           \
 	X(leader_reconcile,   SAMPLE,  "leader.reconcile",       "")           \
 	X(leader_member,      SAMPLE,  "leader.reconcileMember", "")           \
+	X(entries_fetch,      SAMPLE,  "leader.replication.config-entries.fetch", "") \
+	X(entries_apply,      SAMPLE,  "leader.replication.config.apply", "")  \
 	X(autopilot_healthy,  LEVEL,   "autopilot.healthy",      "")           \
 	X(autopilot_tolerance, LEVEL,  "autopilot.failure_tolerance", "")      \
 	X(sessions_active,    LEVEL,   "session_ttl.active",     "")           \

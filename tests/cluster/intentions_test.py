@@ -15,6 +15,7 @@ AUTHORIZE = "agent/connect/authorize"
 WEB_TO_DB = {"Target": "db", "ClientCertURI": "spiffe://x.consul/ns/default/dc/dc1/svc/web"}
 CONNECT = {"primary_datacenter": "dc1", "connect": {"enabled": True}}
 QUICK = {"performance": {"raft_multiplier": 1}}
+MEASURED = {"telemetry": {"prometheus_retention_time": "60s"}}
 # Each needs the one before it, and Consul's list has the gateway first.
 ENTRIES = [
     {"Kind": "proxy-defaults", "Name": "global", "Config": {"a": {"b": 1, "c": [2]}}},
@@ -40,9 +41,13 @@ def converged(primary, secondary):
     soon(lambda: everything(secondary), everything(primary))
 
 
+def is_measured(server, name):
+    return f"consul_{name}_count".encode() in manage(server, "GET", "agent/metrics?format=prometheus")
+
+
 def replication(f, primary_kind, kind):
-    primary = f.server(primary_kind, "a1", "dc1", **CONNECT, **QUICK)
-    secondary = f.server(kind, "b1", "dc2", wan=primary, **CONNECT, **QUICK)
+    primary = f.server(primary_kind, "a1", "dc1", **CONNECT, **QUICK, **MEASURED)
+    secondary = f.server(kind, "b1", "dc2", wan=primary, **CONNECT, **QUICK, **MEASURED)
     secondary.wait_for_path("dc1")
     web, api = intend(secondary, "web", Meta={"a": "b"}), intend(primary, "api")
     for entry in ENTRIES[:3]:
@@ -54,6 +59,10 @@ def replication(f, primary_kind, kind):
     manage(secondary, "DELETE", "config/service-splitter/db")
     same(len(everything(primary)), 3)
     converged(primary, secondary)
+    for server, name in ((primary, "config_entry_listAll"),
+                         (secondary, "leader_replication_config_entries_fetch"),
+                         (secondary, "leader_replication_config_apply")):
+        same((name, is_measured(server, name)), (name, True))
 
 
 def connect_off(f):

@@ -47,6 +47,14 @@ TRAFFIC = [
     ("PUT", "/v1/session/renew/adf4238a-882b-9ddc-4a9d-5b6758e4159e", None),
     ("POST", "/v1/query", '{"Name":"q","Service":{"Service":"web"}}'),
     ("GET", "/v1/query/q/execute", None), ("GET", "/v1/query/q/explain", None),
+    ("PUT", "/v1/config", '{"Kind":"service-defaults","Name":"web"}'),
+    ("PUT", "/v1/config?cas=0", '{"Kind":"service-resolver","Name":"web"}'),
+    ("GET", "/v1/config/service-defaults/web", None),
+    ("GET", "/v1/config/service-defaults", None),
+    ("GET", "/v1/discovery-chain/web", None),
+    *(("DELETE", f"/v1/config/{kind}/global", None) for kind in (
+        "proxy-defaults", "service-router", "service-splitter",
+        "ingress-gateway", "terminating-gateway")),
     ("PUT", "/v1/event/fire/deploy", None),
     ("PUT", "/v1/agent/check/pass/none", None),
     ("GET", "/v1/agent/self", None), ("GET", "/v1/status/leader", None),
@@ -58,6 +66,7 @@ TRAFFIC = [
 # Metrics whose counts must be equal.
 COUNTED = re.compile(
     r"consul_(http_|client_api_|kvs_|txn_|fsm_(kvs|txn|prepared)|"
+    r"(fsm_)?config_entry_|discovery_chain_|"
     r"prepared_query|(health|catalog)_service_(query|not))")
 
 
