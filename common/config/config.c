@@ -101,14 +101,17 @@ config_make(struct config_sources *s, const struct config_flags *flags,
 
 	config->is_dev = flags->is_dev;
 	err = keys_read(s, flags, config, why);
-	if (err == ERR_OK)
-		err = config_build(s, config, is_agent, why);
+	if (err != ERR_OK)
+		return (err);
+	err = config_build(s, config, is_agent, why);
 	if (err == ERR_OK)
 		err = config_check(s, config, why);
 	if (err == ERR_OK && is_agent)
 		err = config_check_agent(config, why);
 	if (err == ERR_OK)
 		err = config_refuse(s, why);
+	if (err != ERR_OK && s->hidden_keys.size > 0)
+		buf_printf(why, " (%.*s)", SLICE_ARGS(s->hidden_keys));
 	if (err != ERR_OK)
 		return (err);
 	given_keep(config, s->set);

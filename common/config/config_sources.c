@@ -99,6 +99,9 @@ hcl_read(
 	char reason[JSON_WHY_MAX];
 	enum err err = hcl_parse(text, arena, out, reason);
 
+	/* Consul accepts such a file; see misreading_warn(). */
+	if (err == ERR_NOT_FOUND)
+		err = hcl_parse(SLICE(""), arena, out, reason);
 	if (err != ERR_OK)
 		buf_put_text(why, reason);
 	return (err);
@@ -229,14 +232,15 @@ misreading_warn(struct config_sources *s, const char *path, enum format format,
 		    "%s is not UTF-8, so some of its characters are lost: save "
 		    "it as UTF-8",
 		    path);
-	if (format == FORMAT_HCL && slice_find(text, '\r', 0) < text.size &&
-	    slice_find(text, '\n', 0) >= text.size &&
+	if (format == FORMAT_HCL && hcl_has_bare_returns(text) &&
 	    (slice_find(text, '#', 0) < text.size ||
-		memmem(text.data, text.size, "//", 2) != NULL))
+		memmem(text.data, text.size, "//", 2) != NULL)) {
 		config_sources_warn(s,
 		    "the lines of %s end in CR alone, so a comment hides all "
 		    "that follows: save it with LF",
 		    path);
+		s->hidden_keys = s->warnings.items[s->warnings.count - 1];
+	}
 }
 
 /* Merges the text of one file. */

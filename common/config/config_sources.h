@@ -17,6 +17,8 @@ struct config_sources {
 	struct json *set;    /* all trees merged */
 	struct json *merged; /* `set` merged over the defaults */
 	struct slice_list warnings;
+	struct slice
+	    hidden_keys; /* a warning that keys went unread, or empty */
 	const struct slice *copy; /* lent; copy of the files; NULL: read them */
 	struct buf *copy_to;	  /* lent; NULL unless files are copied */
 	enum daemon_id copy_for;  /* see config_copy() */

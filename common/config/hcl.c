@@ -337,6 +337,8 @@ list_parse(struct parser *p, struct hcl_node **out)
 
 /* --- A whole source. --- */
 
+#define BARE_RETURNS "the lines end in CR alone: save the text with LF"
+
 static struct slice
 without_returns(struct slice text, struct arena *arena)
 {
@@ -352,6 +354,13 @@ without_returns(struct slice text, struct arena *arena)
 			copy[size++] = text.data[i];
 	}
 	return (slice(copy, size));
+}
+
+bool
+hcl_has_bare_returns(struct slice text)
+{
+	return (slice_find(text, '\r', 0) != SIZE_MAX &&
+		slice_find(text, '\n', 0) == SIZE_MAX);
 }
 
 static bool
@@ -406,7 +415,10 @@ hcl_items_parse(
 	hcl_scan_init(&p.scan, *text);
 	err = items_parse(&p, false, out);
 	if (p.scan.why != NULL)
-		return (hcl_fail(why, p.scan.why_at, "%s", p.scan.why));
+		err = hcl_fail(why, p.scan.why_at, "%s", p.scan.why);
+	if (err != ERR_OK && hcl_has_bare_returns(*text))
+		snprintf(why + strlen(why), JSON_WHY_MAX - strlen(why), " (%s)",
+		    BARE_RETURNS);
 	return (err);
 }
 
@@ -426,5 +438,9 @@ hcl_parse(struct slice text, struct arena *arena, struct json **out,
 	err = hcl_items_parse(&text, arena, &items, why);
 	if (err != ERR_OK)
 		return (err);
+	if (items == NULL && hcl_has_bare_returns(text)) {
+		snprintf(why, JSON_WHY_MAX, "no keys found (%s)", BARE_RETURNS);
+		return (ERR_NOT_FOUND);
+	}
 	return (hcl_tree_build(items, arena, out, why));
 }

@@ -110,6 +110,17 @@ registered() {
 	[[ $output == *"the lines of cr.hcl end in CR alone"* ]]
 }
 
+@test "a refusal of HCL with CR alone names that cause" {
+	local text
+	for text in '# a\rdata_dir = "d"\r' 'ports {\r# a\r}\r' 'a = <<E\rb\rE\r'; do
+		printf %b "$text" >cr.hcl
+		run "$PROCONSUL" validate cr.hcl
+		[[ $status == 1 && $output == *"end in CR alone"* ]]
+		run cli config write cr.hcl
+		[[ $status == 1 && $output == *"end in CR alone"* ]]
+	done
+}
+
 @test "the error for a body that is a list names the type" {
 	local row
 	for row in session/create=structs.Session operator/keyring=agent.keyringArgs \
