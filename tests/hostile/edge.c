@@ -365,8 +365,8 @@ bombs(struct daemon *d, const char *argument)
 		uint64_t id;
 
 		memset(text, "(n["[i], sizeof(text));
-		for (size_t k = 0; i == 1 && k + 4 <= sizeof(text); k += 4)
-			memcpy(text + k, "not ", 4);
+		for (size_t k = 0; i == 1 && k < sizeof(text); k++)
+			text[k] = "not "[k % 4];
 		q.options.filter = slice(text, sizeof(text));
 		type_encode(&dc_specific_request_type, &q, &body);
 		id = call_put(
