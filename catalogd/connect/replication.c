@@ -9,6 +9,7 @@
 
 #include "catalogd/acl/place.h"
 #include "catalogd/catalogd.h"
+#include "catalogd/core/entries.h"
 #include "catalogd/core/entries_plan.h"
 #include "catalogd/core/intentions.h"
 #include "common/metrics/metrics.h"
@@ -199,6 +200,22 @@ entries_list(struct replica *r, const struct query_options *options)
 	list_ask(r, METHOD_ConfigEntry_ListAll, options);
 }
 
+/* Everybody may read proxy-defaults. A list of them alone counts as empty for
+ * blindness_refuse(), if we have other entries to lose. */
+static size_t
+entries_count(struct replica *r, const struct state *s,
+    const struct indexed_config_entries *list)
+{
+	size_t public_count = entries_find(s, &r->arena, ENTRY_PROXY_DEFAULTS,
+				  ENTRY_GLOBAL) != NULL;
+
+	if (list->entries.count == 1 &&
+	    entry_kind_of(list->entries.items->kind) == ENTRY_PROXY_DEFAULTS &&
+	    state_count(s, TABLE_ENTRIES) > public_count)
+		return (0);
+	return (list->entries.count);
+}
+
 static void
 entries_compare(struct replica *r, const struct state *s, void *reply)
 {
@@ -209,7 +226,7 @@ entries_compare(struct replica *r, const struct state *s, void *reply)
 	    s, list->entries.items, list->entries.count, &r->arena);
 	r->round = plan;
 	r->list_index = list->meta.index;
-	r->list_count = list->entries.count;
+	r->list_count = entries_count(r, s, list);
 	/* Only a round that gets nothing done is an error. */
 	if (plan->count > 0 && plan->refusal.size > 0) {
 		plan->refusal.size = 0;

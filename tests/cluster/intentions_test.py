@@ -104,6 +104,8 @@ def catching_up(f):
 
     # Neither the gateway nor its service can change its protocol first.
     replicate("")
+    secondary.wait_for_log("failed to retrieve remote config entries: no replication token is set")
+    same(everything(secondary), everything(primary))
     manage(primary, "DELETE", "config/ingress-gateway/door")
     for entry in json.loads(json.dumps(ENTRIES).replace("http", "grpc")):
         manage(primary, "PUT", "config", entry)
