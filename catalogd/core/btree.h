@@ -7,8 +7,8 @@
  *
  * Ownership  a tree holds a reference to each of its rows, which lend the keys;
  *            a zeroed struct is an empty tree
- * Threads    one thread changes, copies and frees all trees; any other may read
- *            a copy meanwhile
+ * Threads    one thread changes, copies and frees all trees that share nodes or
+ *            rows; any other may read a copy meanwhile
  */
 #ifndef CATALOGD_BTREE_H
 #define CATALOGD_BTREE_H

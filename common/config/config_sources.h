@@ -17,8 +17,7 @@ struct config_sources {
 	struct json *set;    /* all trees merged */
 	struct json *merged; /* `set` merged over the defaults */
 	struct slice_list warnings;
-	struct slice
-	    hidden_keys; /* a warning that keys went unread, or empty */
+	struct slice hidden_keys; /* a warning of unread keys, or empty */
 	const struct slice *copy; /* lent; copy of the files; NULL: read them */
 	struct buf *copy_to;	  /* lent; NULL unless files are copied */
 	enum daemon_id copy_for;  /* see config_copy() */
