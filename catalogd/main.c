@@ -7,10 +7,12 @@
  * Start reading at core/fsm.h (the core) and catalogd.h (the rest).
  */
 #include <stdlib.h>
+#include <string.h>
 
 #include "catalogd/acl/judge.h"
 #include "catalogd.h"
 #include "catalogd/connect/ca.h"
+#include "catalogd/connect/ca_parser.h"
 #include "catalogd/connect/auto_encrypt.h"
 #include "common/data/log.h"
 #include "common/base/xmalloc.h"
@@ -298,5 +300,7 @@ main(int argc, char **argv)
 		.guard = &edge_guard,
 	};
 
+	if (argc == 1 && strcmp(argv[0], FORKER_NAME) == 0)
+		return (ca_forker_main(argv[0]));
 	return (daemon_main(&spec, argc, argv));
 }

@@ -143,7 +143,7 @@ GOSSIP_CALLS := arena_alloc arena_array arena_copy arena_deinit arena_init \
 	    unpack_map unpack_object unpack_raw _GLOBAL_OFFSET_TABLE_
 # The pure part of the audit: it draws conclusions from what other files read.
 AUDIT_CORE := $(patsubst %,$(BUILD)/obj/proconsul/audit/audit_%.o,parse process \
-	    things record edges report)
+	    things record edges ca report)
 AUDIT_CALLS := __assert_fail __isoc99_sscanf __popcountdi2 __stack_chk_fail \
 	    __vsnprintf_chk arena_alloc arena_array arena_text audit_row \
 	    daemon_name inet_ntop inet_pton memcpy powers_access_text \
@@ -168,6 +168,7 @@ FUZZ_tls_agents_fuzz := proconsul/commands/tls_agents.c
 FUZZ_membership_fuzz := raftd/codec.c raftd/core/membership.c
 FUZZ_bolt_fuzz := $(addprefix raftd/,bolt.c consul_files.c msgpack_end.c snapshot.c) \
     $(FUZZ_membership_fuzz)
+FUZZ_x509_fuzz := catalogd/connect/ca_fields.c
 FUZZ_yamux_fuzz := raftd/yamux.c
 FUZZ_calls_fuzz := raftd/call_frame.c raftd/msgpack_end.c
 FUZZ_raft_wire_fuzz := $(addprefix raftd/,raft_wire.c msgpack_end.c codec.c \

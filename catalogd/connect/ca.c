@@ -383,7 +383,7 @@ ca_open(struct catalogd *c)
 	struct arena arena = { 0 };
 	struct buf why = { 0 };
 
-	if (!connect->enabled || !c->daemon->config->is_server)
+	if (!config_has_ca(c->daemon->config))
 		return;
 	if (pki_load(&why) != ERR_OK)
 		fatal("Connect needs libcrypto: %s", buf_text(&why));
@@ -395,6 +395,7 @@ ca_open(struct catalogd *c)
 	arena_deinit(&arena);
 	c->ca = xcalloc(1, sizeof(*c->ca));
 	STAILQ_INIT(&c->ca->waiting);
+	ca_queue_open(c);
 	ev_init(&c->ca->upkeep, on_upkeep);
 	ev_init(&c->ca->primary.pause, on_watch);
 	c->ca->upkeep.data = c->ca->primary.pause.data = c;

@@ -5,6 +5,7 @@
  *	ca_task.c    runs the steps of a change or a signature
  *	ca_change.c  makes roots, rotates them, and obtains intermediates
  *	ca_sign.c    signs the requests of agents and secondaries
+ *	ca_queue.c   has these requests parsed in another process (ca_parser.h)
  *	ca_read.c    shows the roots and the configuration
  *
  * Faults   all that lasts is in the state (core/ca.h). A new root and its

@@ -1,8 +1,8 @@
 /*
  * Signs leaves for agents, and intermediates for secondaries; see ca.h.
  *
- * The event loop reduces a request to a public key and names that the caller
- * may have. The worker, which holds the private key, sees only these.
+ * The parser (ca_parser.h) reduces a request to a public key and names. The
+ * event loop checks that the caller may have these names, and a worker signs.
  */
 #include <endian.h>
 #include <stdlib.h>
@@ -20,6 +20,7 @@ struct signing {
 	struct ca_task task;
 	struct ca_signer signer;
 	struct spiffe_id id;
+	struct x509 csr;
 	struct x509 cert;
 	struct text pem;
 	bool is_counted; /* in signing_count */
@@ -201,15 +202,14 @@ limit(struct ca_task *t)
 
 /* --- Checking a request. An objection goes to the task's `why`. --- */
 
-/* Consul checks the rights for the first URI alone, and signs them all. */
+/* The parser does not split the URI, because the rights must be those for the
+ * very text that is signed. Consul checks the rights for the first URI alone,
+ * and signs them all. */
 static void
-request_read(struct signing *s, struct slice pem, struct x509 *csr)
+uri_check(struct signing *s, const struct x509 *csr)
 {
 	struct ca_task *t = &s->task;
 
-	if (x509_read_request(pem, &t->arena, csr, &t->why) != ERR_OK)
-		return;
-	s->cert.public_key = csr->public_key;
 	/* Other providers ask for their intermediate without a URI. */
 	if (csr->uris.count == 0 && s->cert.role == X509_INTERMEDIATE)
 		return;
@@ -280,30 +280,37 @@ may_have(struct call *call, const struct spiffe_id *id)
 }
 
 static void
+parsed(struct ca_task *t)
+{
+	struct signing *s = (struct signing *)t;
+
+	s->cert.public_key = s->csr.public_key;
+	uri_check(s, &s->csr);
+	if (t->why.size > 0 || ca_signer_load(t, &s->signer) != ERR_OK) {
+		ca_task_end(t);
+	} else if (s->cert.role != X509_LEAF) {
+		intermediate_check(s, &s->csr);
+		ca_task_resume(t, admitted);
+	} else if (may_have(t->call, &s->id)) {
+		leaf_check(s, &s->csr);
+		ca_task_resume(t, limit);
+	} else {
+		judge_deny(t->call);
+		t->call = NULL;
+		ca_task_end(t);
+	}
+}
+
+static void
 signing_start(struct catalogd *c, struct call *call, struct slice pem)
 {
 	struct signing *s = ca_task_new(c, call, sizeof(*s));
 	bool is_leaf = call->method == METHOD_ConnectCA_Sign;
-	struct ca_task *t = &s->task;
-	struct x509 csr = { 0 };
 
-	t->on_end = on_end;
-	t->reply = &s->pem;
+	s->task.on_end = on_end;
+	s->task.reply = &s->pem;
 	s->cert.role = is_leaf ? X509_LEAF : X509_INTERMEDIATE;
-	request_read(s, pem, &csr);
-	if (t->why.size > 0 || ca_signer_load(t, &s->signer) != ERR_OK) {
-		ca_task_end(t);
-	} else if (!is_leaf) {
-		intermediate_check(s, &csr);
-		ca_task_resume(t, admitted);
-	} else if (may_have(call, &s->id)) {
-		leaf_check(s, &csr);
-		ca_task_resume(t, limit);
-	} else {
-		judge_deny(call);
-		t->call = NULL;
-		ca_task_end(t);
-	}
+	ca_task_parse(&s->task, pem, &s->csr, parsed);
 }
 
 void

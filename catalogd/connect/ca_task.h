@@ -34,9 +34,11 @@ struct ca_task {
 	struct buf why;		/* not empty if the task has failed */
 	ca_step *on_end;
 	STAILQ_ENTRY(ca_task) entry;
-	/* private to ca_task.c */
+	/* private to ca_task.c and ca_queue.c */
 	uint64_t reign;
 	ca_step *work, *next;
+	struct slice pem; /* lent */
+	struct x509 *csr; /* lent */
 	struct job job;
 	ev_timer pause;
 };
@@ -60,6 +62,15 @@ struct ca {
 		unsigned failure_count;
 		ev_timer pause;
 	} primary;
+	/* Requests that wait for the parser, which has the first one. */
+	struct ca_queue {
+		STAILQ_HEAD(, ca_task) tasks;
+		size_t count;
+		uint64_t id;	    /* of the last request that was sent */
+		struct buf message; /* for both directions */
+		ev_io readable;
+		ev_timer deadline;
+	} queue;
 	/* Signatures. */
 	struct instant last_slot;
 	int64_t signing_count;
@@ -92,6 +103,15 @@ void ca_task_write(struct ca_task *, const struct ca_request *, ca_step *next);
 void ca_task_serial(struct ca_task *, ca_step *next);
 /* Write an entry that changes nothing, for its index. */
 void ca_task_index(struct ca_task *, ca_step *next);
+
+/* --- ca_queue.c --- */
+
+/* Start the parser. */
+void ca_queue_open(struct catalogd *);
+/* Have the parser read a certificate request. `next` finds its subject, public
+ * key and names in *csr. */
+void ca_task_parse(
+    struct ca_task *, struct slice pem, struct x509 *csr, ca_step *next);
 
 /* --- ca_read.c --- */
 

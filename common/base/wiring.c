@@ -5,14 +5,14 @@
 
 const struct daemon_row daemon_rows[DAEMON_COUNT] = {
 #define X(id, user, reads, writes, network, runs) \
-	[DAEMON_##id] = { #id, user, reads, writes, network, runs },
+	{ #id, user, reads, writes, network, runs, DAEMON_##id },
 	DAEMONS(X)
 #undef X
 };
 
 const struct daemon_row helper_rows[HELPER_COUNT] = {
-#define X(id, user, reads, writes, network, runs) \
-	[HELPER_##id] = { #id, user, reads, writes, network, runs },
+#define X(id, of, user, reads, network, runs) \
+	{ #id, user, reads, "", network, runs, DAEMON_##of },
 	HELPERS(X)
 #undef X
 };

@@ -30,30 +30,40 @@
  *          CONNECT: also reaches out by TCP and UDP, from ports that the
  *          kernel picks; RECURSE: SERVE and, if `recursors` are configured,
  *          UDP out, and TCP out to the ports of the recursors only
- * runs     HELPERS: starts the two programs of HELPERS below
+ * runs     HELPERS: starts its processes of HELPERS below
  */
 #define DAEMONS(X)                                                             \
 	/* id       user         reads               writes     network  runs */\
 	X(gossipd,  "_gossipd",  READ_CONFIG | READ_NAMES | READ_METRICS, "serf", NET_CONNECT, RUNS_NOTHING) \
 	X(raftd,    "_raftd",    READ_CONFIG | READ_TLS,    "raft",  NET_CONNECT, RUNS_NOTHING) \
-	X(catalogd, "_catalogd", READ_CONFIG,               "",      NET_NONE,    RUNS_NOTHING) \
+	X(catalogd, "_catalogd", READ_CONFIG,               "",      NET_NONE,    RUNS_HELPERS) \
 	X(healthd,  "_healthd",  READ_CONFIG | READ_TLS,    "services checks", NET_NONE, RUNS_HELPERS) \
 	X(httpd,    "_httpd",    READ_CONFIG | READ_PAGE | READ_METRICS | READ_HOST | READ_UI | READ_TLS, "", NET_SERVE, RUNS_NOTHING) \
 	X(dnsd,     "_dnsd",     READ_CONFIG | READ_PAGE,   "",      NET_RECURSE,  RUNS_NOTHING)
 
 /*
- * One row per helper. healthd starts the runner before it drops its own
- * privileges and talks to it over a socket pair. Helpers have no edge, and
- * another user than healthd, so that a script can't touch healthd.
+ * One row per helper. A daemon starts its first helper before it drops its own
+ * privileges, and talks to its helpers over socket pairs. Helpers have no edge.
+ * Those of healthd have another user, so that a script can't touch healthd.
+ * Those of catalogd run only on servers with Connect.
  * runner  forks the scripts of checks, so only its user restricts it; starts
  *         the prober when there is something to probe
  * prober  HTTP, TCP, gRPC and Docker checks and the requests of watches, by
  *         libcurl; a separate program
+ * forker  starts the parser, and again when it ends; reads no input
+ * parser  reads certificate requests, which strangers send, so that the process
+ *         with the CA's key need not (catalogd/connect/ca_parser.h)
  */
 #define HELPERS(X)                                                             \
-	/* id     user        reads        writes network      runs */         \
-	X(runner, "_runner", 0,           "",    NET_CONNECT, RUNS_ANYTHING)   \
-	X(prober, "_runner", READ_SYSTEM, "",    NET_CONNECT, RUNS_NOTHING)
+	/* id     of        user         reads        network      runs */     \
+	X(runner, healthd,  "_runner",   0,           NET_CONNECT, RUNS_ANYTHING) \
+	X(prober, healthd,  "_runner",   READ_SYSTEM, NET_CONNECT, RUNS_NOTHING) \
+	X(forker, catalogd, "_catalogd", 0,           NET_NONE,    RUNS_HELPERS) \
+	X(parser, catalogd, "_catalogd", 0,           NET_NONE,    RUNS_NOTHING)
+
+/* The names of catalogd's helpers, as ps(1) shows them. */
+#define FORKER_NAME "catalogd-forker"
+#define PARSER_NAME "catalogd-parser"
 
 /*
  * Resource limits of each script: one row per rlimit, with its value and the
@@ -86,7 +96,10 @@
 /*
  * Who may hold the private key of Connect's CA. Consul's protocol replicates it
  * through Raft, so it cannot stay in one process. Of the other daemons, none
- * has a method that returns it, and their configuration has a stand-in.
+ * has a method that returns it, and their configuration has a stand-in. No
+ * helper has it, and no holder parses a certificate request.
+ *
+ * Tests  tests/common/methods_test.c, tests/cluster/ca_key_test.py
  */
 #define CA_KEY_HOLDERS(X)                                                      \
 	X(catalogd, "keeps it in the state, and signs")                        \
@@ -145,7 +158,7 @@ enum daemon_id {
 };
 
 enum helper_id {
-#define X(id, user, reads, writes, network, runs) HELPER_##id,
+#define X(id, of, user, reads, network, runs) HELPER_##id,
 	HELPERS(X)
 #undef X
 	    HELPER_COUNT
@@ -162,6 +175,7 @@ struct daemon_row {
 	const char *writes; /* folders below the data directory */
 	enum daemon_network network;
 	enum daemon_runs runs;
+	enum daemon_id daemon; /* itself, or the one that a helper serves */
 };
 
 extern const struct daemon_row daemon_rows[DAEMON_COUNT];

@@ -115,6 +115,14 @@ MUST_CHECK struct config *config_load_keys(
 void config_free(struct config *);
 /* Whether a flag or file sets this top-level key, even to its default. */
 bool config_is_given(const struct config *, const char *key);
+
+/* Returns whether this agent may have to run Connect's authority. */
+static inline bool
+config_has_ca(const struct config *config)
+{
+	return (config->is_server && config->keys.connect.enabled);
+}
+
 /* For `validate`: `argv` has paths of files and folders, after
  * "-config-format=FORMAT" if that was given. */
 MUST_CHECK struct config *config_validate(

@@ -346,7 +346,7 @@ watchers_start(struct daemon *d, struct watchers *w)
 	w->daemon = d;
 	signal(SIGINT, SIG_IGN);
 	/* libev's default loop would call waitpid(), which seccomp forbids.
-	 * healthd notices the death of its helpers by their sockets. */
+	 * Daemons notice the death of their helpers by their sockets. */
 	signal(SIGCHLD, SIG_DFL);
 	ev_signal_init(&w->terminate, on_terminate, SIGTERM);
 	ev_signal_init(&w->hang_up, on_hang_up, SIGHUP);
@@ -535,14 +535,14 @@ places_give(const struct daemon *d)
 static void
 daemon_open(struct daemon *d)
 {
-	bool has_helpers = daemon_rows[d->id].runs == RUNS_HELPERS;
+	bool has_runner = d->id == helper_rows[HELPER_runner].daemon;
 	struct buf why = { 0 };
 
-	if (has_helpers)
+	if (has_runner)
 		d->spec->open(d);
 	if (!certificates_load(d, d->config, &why))
 		fatal("%s", buf_text(&why));
-	if (!has_helpers)
+	if (!has_runner)
 		d->spec->open(d);
 }
 

@@ -348,13 +348,16 @@ folder_check(const struct places *p, const char *name, struct owner owner,
 bool
 places_file_name(enum daemon_id id, size_t i, char out[PLACES_NAME_MAX])
 {
-	size_t count = daemon_rows[id].runs == RUNS_HELPERS ? HELPER_COUNT : 0;
-	const char *name;
+	const char *names[1 + HELPER_COUNT] = { daemon_name(id) };
+	size_t count = 1;
 
-	if (i / 2 > count)
+	for (size_t k = 0; k < HELPER_COUNT; k++)
+		if (helper_rows[k].daemon == id)
+			names[count++] = helper_rows[k].name;
+	if (i / 2 >= count)
 		return (false);
-	name = i / 2 == 0 ? daemon_name(id) : helper_rows[i / 2 - 1].name;
-	snprintf(out, PLACES_NAME_MAX, "%s%s", name, i % 2 == 0 ? "" : ".new");
+	snprintf(out, PLACES_NAME_MAX, "%s%s", names[i / 2],
+	    i % 2 == 0 ? "" : ".new");
 	return (true);
 }
 

@@ -24,7 +24,7 @@
  *	                             not set if the log is a file
  *	end                          the record is complete
  *
- * healthd's helpers (wiring.h) have records too, which healthd writes for them.
+ * Helpers (wiring.h) have records too, which their daemon writes for them.
  */
 #ifndef COMMON_POWERS_RECORD_H
 #define COMMON_POWERS_RECORD_H

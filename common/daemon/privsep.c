@@ -15,7 +15,7 @@
 #include "privsep_parts.h"
 #include "common/base/xmalloc.h"
 
-/* The number of the helpers' user, for PRIVSEP_UID_BASE. The numbers before it
+/* The number of the runner's user, for PRIVSEP_UID_BASE. The numbers before it
  * belong to the daemons and to the group of the pages. */
 #define HELPER_NUMBER (DAEMON_COUNT + 1)
 #define RELAY_NUMBER  (DAEMON_COUNT + 2)
@@ -70,11 +70,39 @@ process_narrow(void)
 	(void)prctl(PR_SET_MDWE, PR_MDWE_REFUSE_EXEC_GAIN, 0, 0, 0);
 }
 
-/* All of healthd's helpers have the same user. */
-static struct privsep_ids
-helper_ids(void)
+/* Returns whether a process has the user and the groups of a daemon. A service
+ * manager starts catalogd without the right to give its helpers others. */
+static bool
+has_daemon_user(const struct daemon_row *row)
 {
-	return (privsep_ids_of(helper_rows[HELPER_runner].user, HELPER_NUMBER));
+	return (strcmp(row->user, daemon_user(row->daemon)) == 0);
+}
+
+static size_t
+user_number(const struct daemon_row *row)
+{
+	return (has_daemon_user(row) ? row->daemon : HELPER_NUMBER);
+}
+
+static struct privsep_ids
+ids_of(const struct daemon_row *row)
+{
+	return (privsep_ids_of(row->user, user_number(row)));
+}
+
+/* The runner has no scope, because only its user restricts it. */
+static struct privsep_scope
+helper_scope(size_t helper)
+{
+	static const size_t programs[HELPER_COUNT] = {
+		[HELPER_prober] = PRIVSEP_PROBER,
+		[HELPER_forker] = PRIVSEP_FORKER,
+		[HELPER_parser] = PRIVSEP_PARSER,
+	};
+
+	assert(helper != HELPER_runner);
+	return (
+	    (struct privsep_scope){ programs[helper], &helper_rows[helper] });
 }
 
 static bool
@@ -88,37 +116,49 @@ reaches_out(const struct daemon_row *row, const struct config *config)
 /* --- The record. --- */
 
 static void
-head_put(struct privsep_ids ids, bool has_page_group, struct buf *out)
+head_put(const struct daemon_row *row, struct buf *out)
 {
+	struct privsep_ids ids = ids_of(row);
+
 	buf_printf(out, "powers 1\nuser %u %u\ngroups", (unsigned)ids.uid,
 	    (unsigned)ids.gid);
-	if (has_page_group)
+	if (has_daemon_user(row))
 		buf_printf(out, " %u", (unsigned)privsep_page_gid());
 	buf_put_u8(out, '\n');
 }
 
 static void
-helpers_write(const char *run_dir)
+helper_write(size_t helper, const char *run_dir)
 {
-	struct privsep_scope scope = {
-		.id = DAEMON_COUNT,
-		.row = &helper_rows[HELPER_prober],
-	};
+	const struct daemon_row *row = &helper_rows[helper];
 	struct buf record = { 0 };
 
-	head_put(helper_ids(), false, &record);
-	(void)privsep_landlock_prepare(&scope, false, &record);
-	privsep_seccomp_put(scope.id, true, &record);
-	privsep_limits_put(scope.id, &record);
+	head_put(row, &record);
+	if (helper == HELPER_runner) {
+		buf_put_text(&record,
+		    "landlock missing what scripts may do is their user's "
+		    "affair\nseccomp missing likewise\n");
+	} else {
+		struct privsep_scope scope = helper_scope(helper);
+
+		(void)privsep_landlock_prepare(&scope, false, &record);
+		privsep_seccomp_put(scope.id, false, &record);
+		privsep_limits_put(scope.id, &record);
+	}
 	buf_put_text(&record, "end\n");
-	powers_record_write(run_dir, "prober", buf_slice(&record));
-	buf_reset(&record);
-	head_put(helper_ids(), false, &record);
-	buf_put_text(&record,
-	    "landlock missing what scripts may do is their user's affair\n"
-	    "seccomp missing likewise\nend\n");
-	powers_record_write(run_dir, "runner", buf_slice(&record));
+	powers_record_write(run_dir, row->name, buf_slice(&record));
 	buf_deinit(&record);
+}
+
+static void
+helpers_write(
+    enum daemon_id id, const struct config *config, const char *run_dir)
+{
+	if (id == DAEMON_catalogd && !config_has_ca(config))
+		return;
+	for (size_t i = 0; i < HELPER_COUNT; i++)
+		if (helper_rows[i].daemon == id)
+			helper_write(i, run_dir);
 }
 
 /* --- Dropping, then locking. --- */
@@ -133,22 +173,20 @@ privsep_drop(
 		.config = config,
 		.run_dir = run_dir,
 	};
-	struct privsep_ids ids = privsep_ids_of(scope.row->user, id);
 	struct buf record = { 0 };
 	int ruleset;
 
 	tzset(); /* load /etc/localtime while it is still readable */
-	head_put(ids, true, &record);
+	head_put(scope.row, &record);
 	ruleset = privsep_landlock_prepare(&scope, true, &record);
 	privsep_seccomp_put(scope.id, reaches_out(scope.row, config), &record);
 	privsep_limits_put(scope.id, &record);
 	buf_put_text(&record, "end\n");
 	powers_record_write(run_dir, scope.row->name, buf_slice(&record));
 	buf_deinit(&record);
-	if (scope.row->runs == RUNS_HELPERS)
-		helpers_write(run_dir);
+	helpers_write(id, config, run_dir);
 	environment_clear();
-	privsep_become(ids, true);
+	privsep_become(ids_of(scope.row), true);
 	process_narrow();
 	privsep_limits_set(id, false);
 	privsep_landlock_restrict(ruleset);
@@ -166,28 +204,46 @@ privsep_lock(enum daemon_id id, const struct config *config)
 void
 privsep_drop_runner(void)
 {
-	privsep_become(helper_ids(), false);
+	privsep_become(ids_of(&helper_rows[HELPER_runner]), false);
 	flag_set(PR_SET_NO_NEW_PRIVS, 1, "give up new privileges");
 	flag_set(PR_SET_DUMPABLE, 0, "become undumpable");
+}
+
+static void
+helper_confine(size_t helper)
+{
+	struct privsep_scope scope = helper_scope(helper);
+	struct buf record = { 0 };
+	int ruleset = privsep_landlock_prepare(&scope, true, &record);
+
+	buf_deinit(&record);
+	process_narrow();
+	privsep_limits_set(scope.id, false);
+	privsep_landlock_restrict(ruleset);
+	privsep_limits_set(scope.id, true);
+	privsep_seccomp(scope.id, false);
 }
 
 void
 privsep_confine_prober(void)
 {
-	struct privsep_scope scope = {
-		.id = DAEMON_COUNT,
-		.row = &helper_rows[HELPER_prober],
-	};
-	struct buf record = { 0 };
-	int ruleset = privsep_landlock_prepare(&scope, true, &record);
-
-	buf_deinit(&record);
 	privsep_tie_to_parent(getppid());
-	process_narrow();
-	privsep_limits_set(scope.id, false);
-	privsep_landlock_restrict(ruleset);
-	privsep_limits_set(scope.id, true);
-	privsep_seccomp(scope.id, true);
+	helper_confine(HELPER_prober);
+}
+
+void
+privsep_confine_forker(void)
+{
+	tzset();
+	environment_clear();
+	privsep_become(ids_of(&helper_rows[HELPER_forker]), true);
+	helper_confine(HELPER_forker);
+}
+
+void
+privsep_confine_parser(void)
+{
+	privsep_seccomp(PRIVSEP_PARSER, false);
 }
 
 void
@@ -240,15 +296,13 @@ struct privsep_declared
 privsep_declared(size_t subject)
 {
 	const struct daemon_row *row = subject_row(subject);
-	bool is_daemon = subject < DAEMON_COUNT;
-	struct privsep_ids ids =
-	    privsep_ids_named(row->user, is_daemon ? subject : HELPER_NUMBER);
+	struct privsep_ids ids = privsep_ids_named(row->user, user_number(row));
 
 	return ((struct privsep_declared){
 	    .uid = ids.uid,
 	    .gid = ids.gid,
 	    .page_gid = privsep_page_gid_named(),
-	    .has_page_group = is_daemon,
+	    .has_page_group = has_daemon_user(row),
 	    .is_confined = row->runs != RUNS_ANYTHING,
 	    .has_users = privsep_users_are_mapped(),
 	});
@@ -259,13 +313,14 @@ privsep_declare_record(size_t subject, const struct config *config,
     const char *run_dir, struct buf *record)
 {
 	struct privsep_scope scope = {
-		.id = subject < DAEMON_COUNT ? (enum daemon_id)subject
-					     : DAEMON_COUNT,
+		.id = subject,
 		.row = subject_row(subject),
 		.config = config,
 		.run_dir = run_dir,
 	};
 
+	if (subject >= DAEMON_COUNT)
+		scope = helper_scope(subject - DAEMON_COUNT);
 	(void)privsep_landlock_prepare(&scope, false, record);
 	privsep_seccomp_put(scope.id, reaches_out(scope.row, config), record);
 	privsep_limits_declare(scope.id, record);

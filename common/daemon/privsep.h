@@ -41,7 +41,7 @@ void privsep_lock(enum daemon_id, const struct config *);
  * their start, and its children cannot have others. */
 void privsep_bound_launcher(void);
 /* Get killed when our parent process dies, and exit if it is dead already. Only
- * for processes that the launcher or healthd has started: the kernel sends the
+ * for processes that the launcher or a helper has started: the kernel sends the
  * signal when the thread that started us ends, and a supervisor's thread, or a
  * shell, may end while we should go on. A change of users undoes this. */
 void privsep_tie_to_parent(pid_t parent);
@@ -52,6 +52,10 @@ void privsep_tie_to_parent(pid_t parent);
  * once. */
 void privsep_drop_runner(void);
 void privsep_confine_prober(void);
+/* For catalogd's helpers. The parser inherits the user, the limits and the
+ * empty Landlock ruleset of the forker, and adds a narrower filter. */
+void privsep_confine_forker(void);
+void privsep_confine_parser(void);
 /* For the relay of `connect proxy`: become a user of its own. Its filter has no
  * call that takes a path or an address, so it needs no Landlock. */
 void privsep_confine_relay(void);

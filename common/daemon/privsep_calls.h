@@ -3,7 +3,8 @@
  * Any other call ends the process, and the log names the call.
  *
  * One row per call, one column per program: gossipd, raftd, catalogd, healthd,
- * httpd, dnsd, healthd's prober, and the relay of `connect proxy`.
+ * httpd, dnsd, healthd's prober, the relay of `connect proxy`, and catalogd's
+ * forker and parser. The forker's filter also binds the parser, its child.
  *	+  allowed
  *	r  dnsd: allowed only if `recursors` are configured
  *	-  forbidden
@@ -18,130 +19,140 @@
 #define COMMON_PRIVSEP_CALLS_H
 
 /* clang-format off */
-#define PRIVSEP_PROGRAMS "GRCHWDPL"
+#define PRIVSEP_PROGRAMS "GRCHWDPLFQ"
 
 #define PRIVSEP_CALLS(X)                                                       \
 	/* Our event loop and nanomsg's: waiting, waking, time. */             \
-	X(epoll_wait,        "++++++++", ANY)                                  \
-	X(epoll_pwait,       "++++++++", ANY)                                  \
-	X(epoll_ctl,         "++++++++", ANY)                                  \
-	X(epoll_create1,     "-------+", ANY) /* libev, for shared sockets */  \
-	X(poll,              "+-----+-", ANY) /* the resolver, libcurl */      \
-	X(ppoll,             "+-----+-", ANY)                                  \
-	X(futex,             "++++++++", ANY)                                  \
-	X(restart_syscall,   "++++++++", ANY)                                  \
-	X(clock_gettime,     "++++++++", ANY) /* if the vDSO can't */          \
-	X(gettimeofday,      "++++++++", ANY)                                  \
-	X(time,              "++++++++", ANY)                                  \
-	X(nanosleep,         "-+------", ANY) /* SQLite, busy */               \
-	X(clock_nanosleep,   "-+------", ANY)                                  \
+	X(epoll_wait,        "++++++++--", ANY)                                \
+	X(epoll_pwait,       "++++++++--", ANY)                                \
+	X(epoll_ctl,         "++++++++--", ANY)                                \
+	X(epoll_create1,     "-------+--", ANY) /* libev, for shared sockets */ \
+	X(poll,              "+-----+---", ANY) /* the resolver, libcurl */    \
+	X(ppoll,             "+-----+---", ANY)                                \
+	X(futex,             "++++++++--", ANY)                                \
+	X(restart_syscall,   "+++++++++-", ANY)                                \
+	X(clock_gettime,     "++++++++++", ANY) /* if the vDSO can't */        \
+	X(gettimeofday,      "++++++++--", ANY)                                \
+	X(time,              "++++++++--", ANY)                                \
+	X(nanosleep,         "-+--------", ANY) /* SQLite, busy */             \
+	X(clock_nanosleep,   "-+------+-", ANY)                                \
 	/* Memory: malloc, and qsort, which queries the size of RAM. */        \
-	X(brk,               "++++++++", ANY)                                  \
-	X(mmap,              "++++++++", NO_CODE)                              \
-	X(mprotect,          "+++++++-", NO_CODE)                              \
-	X(munmap,            "++++++++", ANY)                                  \
-	X(mremap,            "++++++++", ANY)                                  \
-	X(madvise,           "++++++++", ANY)                                  \
-	X(sysinfo,           "++++++++", ANY)                                  \
-	X(getrandom,         "++++++++", ANY)                                  \
+	X(brk,               "++++++++++", ANY)                                \
+	X(mmap,              "++++++++++", NO_CODE)                            \
+	X(mprotect,          "+++++++---", NO_CODE)                            \
+	X(munmap,            "++++++++++", ANY)                                \
+	X(mremap,            "++++++++++", ANY)                                \
+	X(madvise,           "+++++++++-", ANY)                                \
+	X(sysinfo,           "++++++++--", ANY)                                \
+	X(getrandom,         "++++++++--", ANY)                                \
 	/* Signals; the end of a thread, of the process, and abort(). */       \
-	X(rt_sigprocmask,    "++++++++", ANY)                                  \
-	X(rt_sigreturn,      "++++++++", ANY)                                  \
-	X(rt_sigaction,      "++++++++", ABORT)                                \
-	X(rt_sigaction,      "------+-", SETXID) /* at its first new thread */ \
-	X(getpid,            "++++++++", ANY)                                  \
-	X(gettid,            "++++++++", ANY)                                  \
-	X(tgkill,            "++++++++", OURSELVES)                            \
-	X(alarm,             "++++++++", ANY) /* if logging a breach hangs */  \
-	X(exit,              "+++++++-", ANY)                                  \
-	X(exit_group,        "++++++++", ANY)                                  \
+	X(rt_sigprocmask,    "+++++++++-", ANY)                                \
+	X(rt_sigreturn,      "++++++++--", ANY)                                \
+	X(rt_sigaction,      "++++++++--", ABORT)                              \
+	X(rt_sigaction,      "------+---", SETXID) /* at its first new thread */ \
+	X(getpid,            "++++++++--", ANY)                                \
+	X(gettid,            "++++++++--", ANY)                                \
+	X(tgkill,            "++++++++--", OURSELVES)                          \
+	X(alarm,             "++++++++++", ANY) /* if logging a breach hangs */ \
+	X(exit,              "+++++++---", ANY)                                \
+	X(exit_group,        "++++++++++", ANY)                                \
 	/* Threads: nanomsg's at its start, the resolver's, the log's. */      \
-	X(set_robust_list,   "+++++++-", ANY)                                  \
-	X(rseq,              "+++++++-", ANY)                                  \
-	X(clone,             "++----+-", THREAD)                               \
-	X(sched_getaffinity, "+-----+-", ANY)                                  \
+	X(set_robust_list,   "+++++++-+-", ANY)                                \
+	X(rseq,              "+++++++---", ANY)                                \
+	X(clone,             "++----+---", THREAD)                             \
+	X(sched_getaffinity, "+-----+---", ANY)                                \
+	/* Starting a parser, which confines itself and limits its time. */    \
+	X(clone,             "--------+-", PROCESS)                            \
+	X(wait4,             "--------+-", ANY)                                \
+	X(getppid,           "--------+-", ANY)                                \
+	X(prctl,             "--------+-", CONFINING)                          \
+	X(rt_sigaction,      "--------+-", BREACH)                             \
+	X(seccomp,           "--------+-", ANY)                                \
+	X(setitimer,         "--------++", ANY)                                \
 	/* Open descriptors. */                                                \
-	X(read,              "++++++++", ANY)                                  \
-	X(write,             "++++++++", ANY)                                  \
-	X(writev,            "++++++++", ANY)                                  \
-	X(pread64,           "+++++++-", ANY)                                  \
-	X(lseek,             "+++++++-", ANY)                                  \
-	X(close,             "++++++++", ANY)                                  \
-	X(fcntl,             "++++++++", FLAGS)                                \
-	X(fcntl,             "-+------", LOCKS)                                \
-	X(ioctl,             "+-----+-", READABLE)                             \
-	X(prlimit64,         "+++++++-", GET)                                  \
+	X(read,              "++++++++++", ANY)                                \
+	X(write,             "++++++++++", ANY)                                \
+	X(writev,            "++++++++--", ANY)                                \
+	X(pread64,           "+++++++---", ANY)                                \
+	X(lseek,             "+++++++---", ANY)                                \
+	X(close,             "++++++++--", ANY)                                \
+	X(fcntl,             "++++++++--", FLAGS)                              \
+	X(fcntl,             "-+--------", LOCKS)                              \
+	X(ioctl,             "+-----+---", READABLE)                           \
+	X(prlimit64,         "+++++++---", GET)                                \
 	/* Reading files, as for a reload; Landlock limits which. */           \
-	X(openat,            "--+-+++-", READING)                              \
-	X(newfstatat,        "+++++++-", ANY)                                  \
-	X(fstat,             "+++++++-", ANY)                                  \
-	X(stat,              "+++++++-", ANY)                                  \
-	X(lstat,             "+++++++-", ANY)                                  \
-	X(getdents64,        "+++++++-", ANY)                                  \
-	X(access,            "++----+-", ANY) /* SQLite; the resolver */       \
-	X(readlink,          "++----+-", ANY)                                  \
-	X(getcwd,            "++----+-", ANY)                                  \
-	X(statfs,            "----+---", ANY) /* /v1/agent/host */             \
-	X(uname,             "+++++++-", ANY) /* a node without a name */      \
+	X(openat,            "--+-+++---", READING)                            \
+	X(newfstatat,        "+++++++---", ANY)                                \
+	X(fstat,             "+++++++---", ANY)                                \
+	X(stat,              "+++++++---", ANY)                                \
+	X(lstat,             "+++++++---", ANY)                                \
+	X(getdents64,        "+++++++---", ANY)                                \
+	X(access,            "++----+---", ANY) /* SQLite; the resolver */     \
+	X(readlink,          "++----+---", ANY)                                \
+	X(getcwd,            "++----+---", ANY)                                \
+	X(statfs,            "----+-----", ANY) /* /v1/agent/host */           \
+	X(uname,             "+++++++---", ANY) /* a node without a name */    \
 	/* Writing files, in the folders of wiring.h. */                       \
-	X(openat,            "++-+----", ANY)                                  \
-	X(fsync,             "++-+----", ANY)                                  \
-	X(rename,            "++------", ANY)                                  \
-	X(renameat,          "---+----", ANY)                                  \
-	X(unlink,            "-+------", ANY)                                  \
-	X(unlinkat,          "---+----", ANY)                                  \
-	X(ftruncate,         "-+------", ANY)                                  \
-	X(mkdir,             "-+------", ANY) /* snapshots, archives */        \
-	X(rmdir,             "-+------", ANY)                                  \
-	X(pwrite64,          "-+------", ANY) /* SQLite */                     \
-	X(fdatasync,         "-+------", ANY)                                  \
-	X(flock,             "-+------", ANY) /* snapshots, Consul's raft.db */\
-	X(sync_file_range,   "-+------", ANY) /* snapshots */                  \
-	X(fchmod,            "-+------", ANY)                                  \
-	X(geteuid,           "++----+-", ANY)                                  \
-	X(fchown,            "-+------", ANY) /* SQLite, if it is root */      \
+	X(openat,            "++-+------", ANY)                                \
+	X(fsync,             "++-+------", ANY)                                \
+	X(rename,            "++--------", ANY)                                \
+	X(renameat,          "---+------", ANY)                                \
+	X(unlink,            "-+--------", ANY)                                \
+	X(unlinkat,          "---+------", ANY)                                \
+	X(ftruncate,         "-+--------", ANY)                                \
+	X(mkdir,             "-+--------", ANY) /* snapshots, archives */      \
+	X(rmdir,             "-+--------", ANY)                                \
+	X(pwrite64,          "-+--------", ANY) /* SQLite */                   \
+	X(fdatasync,         "-+--------", ANY)                                \
+	X(flock,             "-+--------", ANY) /* snapshots, Consul's raft.db */ \
+	X(sync_file_range,   "-+--------", ANY) /* snapshots */                \
+	X(fchmod,            "-+--------", ANY)                                \
+	X(geteuid,           "++----+---", ANY)                                \
+	X(fchown,            "-+--------", ANY) /* SQLite, if it is root */    \
 	/* nanomsg's sockets: catalogd accepts, the others connect. */         \
-	X(recvmsg,           "++++++++", ANY)                                  \
-	X(sendmsg,           "+++++++-", ANY)                                  \
-	X(setsockopt,        "--++----", PLAIN)                                \
-	X(getsockopt,        "++++++++", ANY)                                  \
-	X(accept4,           "+++-++-+", ANY)                                  \
-	X(socket,            "+++++++-", LOCAL)                                \
-	X(connect,           "++-++++-", ANY)                                  \
+	X(recvmsg,           "++++++++--", ANY)                                \
+	X(sendmsg,           "+++++++---", ANY)                                \
+	X(setsockopt,        "--++------", PLAIN)                              \
+	X(getsockopt,        "++++++++--", ANY)                                \
+	X(accept4,           "+++-++-+--", ANY)                                \
+	X(socket,            "+++++++---", LOCAL)                              \
+	X(connect,           "++-++++---", ANY)                                \
 	/* TCP and UDP sockets. */                                             \
-	X(socket,            "++---r+-", INTERNET)                             \
-	X(socket,            "+-----+-", NETLINK) /* the resolver */           \
-	X(bind,              "++----+-", ANY)                                  \
-	X(setsockopt,        "++--+++-", ANY)                                  \
-	X(recvfrom,          "++-++++-", ANY)                                  \
-	X(sendto,            "++-++++-", ANY)                                  \
-	X(recvmmsg,          "+----+--", ANY)                                  \
-	X(sendmmsg,          "+----++-", ANY)                                  \
-	X(getpeername,       "++--+++-", ANY)                                  \
-	X(getsockname,       "+++++++-", ANY)                                  \
-	X(shutdown,          "++--+-++", ANY)                                  \
-	X(socketpair,        "------+-", ANY) /* libcurl's threads */          \
-	X(eventfd2,          "+-----+-", ANY)                                  \
+	X(socket,            "++---r+---", INTERNET)                           \
+	X(socket,            "+-----+---", NETLINK) /* the resolver */         \
+	X(bind,              "++----+---", ANY)                                \
+	X(setsockopt,        "++--+++---", ANY)                                \
+	X(recvfrom,          "++-++++---", ANY)                                \
+	X(sendto,            "++-++++---", ANY)                                \
+	X(recvmmsg,          "+----+----", ANY)                                \
+	X(sendmmsg,          "+----++---", ANY)                                \
+	X(getpeername,       "++--+++---", ANY)                                \
+	X(getsockname,       "+++++++---", ANY)                                \
+	X(shutdown,          "++--+-++--", ANY)                                \
+	X(socketpair,        "------+---", ANY) /* libcurl's threads */        \
+	X(eventfd2,          "+-----+---", ANY)                                \
 	/* The resolver and its name service modules. */                       \
-	X(getuid,            "+-----+-", ANY)                                  \
-	X(getgid,            "+-----+-", ANY)                                  \
-	X(getegid,           "+-----+-", ANY)                                  \
-	X(faccessat,         "+-----+-", ANY)                                  \
-	X(faccessat2,        "+-----+-", ANY)                                  \
-	X(readlinkat,        "+-----+-", ANY)                                  \
-	X(statx,             "+-----+-", ANY)                                  \
-	X(fstatfs,           "+-----+-", ANY)                                  \
-	X(pipe2,             "+-----+-", ANY)                                  \
-	X(sched_yield,       "+-----+-", ANY)                                  \
-	X(sigaltstack,       "+-----+-", ANY)
+	X(getuid,            "+-----+---", ANY)                                \
+	X(getgid,            "+-----+---", ANY)                                \
+	X(getegid,           "+-----+---", ANY)                                \
+	X(faccessat,         "+-----+---", ANY)                                \
+	X(faccessat2,        "+-----+---", ANY)                                \
+	X(readlinkat,        "+-----+---", ANY)                                \
+	X(statx,             "+-----+---", ANY)                                \
+	X(fstatfs,           "+-----+---", ANY)                                \
+	X(pipe2,             "+-----+---", ANY)                                \
+	X(sched_yield,       "+-----+---", ANY)                                \
+	X(sigaltstack,       "+-----+---", ANY)
 
 /* Calls that the sanitizers of `make asan` need as well. */
 #ifdef __SANITIZE_ADDRESS__
 #define PRIVSEP_CALLS_OF_CHECKS(X)                                             \
-	X(sigaltstack,       "++++++++", ANY)                                  \
-	X(sched_getaffinity, "++++++++", ANY)                                  \
-	X(sched_yield,       "++++++++", ANY)                                  \
-	X(readlink,          "++++++++", ANY)
+	X(sigaltstack,       "++++++++++", ANY)                                \
+	X(sched_getaffinity, "++++++++++", ANY)                                \
+	X(sched_yield,       "++++++++++", ANY)                                \
+	X(getrandom,         "--------+-", ANY)                                \
+	X(madvise,           "---------+", ANY)                                \
+	X(readlink,          "++++++++++", ANY)
 #else
 #define PRIVSEP_CALLS_OF_CHECKS(X)
 #endif
@@ -191,6 +202,11 @@
 	    O_ACCMODE | O_CREAT | O_TRUNC, O_RDONLY)                           \
 	X(THREAD,       "CLONE_THREAD",     0,                                 \
 	    CLONE_THREAD | CLONE_VM | NEW_NAMESPACES, CLONE_THREAD | CLONE_VM) \
+	X(PROCESS,      "as fork",          0,                                 \
+	    INT_BITS & ~(CLONE_CHILD_SETTID | CLONE_CHILD_CLEARTID), SIGCHLD)  \
+	X(CONFINING,    "name, confinement", 0, INT_BITS,                      \
+	    PR_SET_NAME, PR_SET_PDEATHSIG, PR_SET_NO_NEW_PRIVS)                \
+	X(BREACH,       "SIGSYS SIGALRM",   0, INT_BITS, SIGSYS, SIGALRM)      \
 	X(FLAGS,        "flags",            1, INT_BITS,                       \
 	    F_GETFD, F_SETFD, F_GETFL, F_SETFL)                                \
 	X(LOCKS,        "locks",            1, INT_BITS,                       \

@@ -24,18 +24,18 @@ static const struct limit {
 	bool spares_log; /* not set if the log is a file */
 	uint64_t most[PRIVSEP_PROGRAM_COUNT];
 } limits[] = {
-	/*                                            gossipd raftd catalogd healthd httpd dnsd  prober relay */
-	{ "core",     RLIMIT_CORE,     false, false, { 0,     0,     0,      0,      0,    0,    0,     0 } },
+	/*                                            gossipd raftd catalogd healthd httpd dnsd  prober relay  forker parser */
+	{ "core",     RLIMIT_CORE,     false, false, { 0,     0,     0,      0,      0,    0,    0,     0,     0,     0 } },
 	/* AS_IS for programs that write files. */
-	{ "fsize",    RLIMIT_FSIZE,    false, true,  { AS_IS, AS_IS, 0,      AS_IS,  0,    0,    0,     0 } },
-	{ "memlock",  RLIMIT_MEMLOCK,  false, false, { 0,     0,     0,      0,      0,    0,    0,     0 } },
-	{ "msgqueue", RLIMIT_MSGQUEUE, false, false, { 0,     0,     0,      0,      0,    0,    0,     0 } },
+	{ "fsize",    RLIMIT_FSIZE,    false, true,  { AS_IS, AS_IS, 0,      AS_IS,  0,    0,    0,     0,     0,     0 } },
+	{ "memlock",  RLIMIT_MEMLOCK,  false, false, { 0,     0,     0,      0,      0,    0,    0,     0,     0,     0 } },
+	{ "msgqueue", RLIMIT_MSGQUEUE, false, false, { 0,     0,     0,      0,      0,    0,    0,     0,     0,     0 } },
 	/* Enough for the connections of limits.h and some files; httpd limits
 	 * its connections itself. */
-	{ "nofile",   RLIMIT_NOFILE,   false, false, { 4096,  16384, 256,    256,    AS_IS, 2048, 8192,  AS_IS } },
+	{ "nofile",   RLIMIT_NOFILE,   false, false, { 4096,  16384, 256,    256,    AS_IS, 2048, 8192,  AS_IS, 0,     0 } },
 	/* Programs with AS_IS start threads later, for name resolution and the
-	 * Raft log. */
-	{ "nproc",    RLIMIT_NPROC,    true,  false, { AS_IS, AS_IS, 0,      0,      0,    0,    AS_IS, 0 } },
+	 * Raft log. The forker starts the parser, which inherits its limits. */
+	{ "nproc",    RLIMIT_NPROC,    true,  false, { AS_IS, AS_IS, 0,      0,      0,    0,    AS_IS, 0,     AS_IS, AS_IS } },
 };
 /* clang-format on */
 

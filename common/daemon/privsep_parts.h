@@ -14,16 +14,19 @@ struct privsep_ids {
 };
 
 struct privsep_scope {
-	enum daemon_id id;
+	size_t id;		      /* of a program; see below */
 	const struct daemon_row *row; /* lent */
 	const struct config *config;  /* lent */
 	const char *run_dir;	      /* lent */
 };
 
 /* The programs of privsep_calls.h: the daemons by their ids, then the
- * prober and the relay. */
+ * others. */
+#define PRIVSEP_PROBER	      DAEMON_COUNT
 #define PRIVSEP_RELAY	      (DAEMON_COUNT + 1)
-#define PRIVSEP_PROGRAM_COUNT (DAEMON_COUNT + 2)
+#define PRIVSEP_FORKER	      (DAEMON_COUNT + 2)
+#define PRIVSEP_PARSER	      (DAEMON_COUNT + 3)
+#define PRIVSEP_PROGRAM_COUNT (DAEMON_COUNT + 4)
 
 /* The ids of the user of this name, or PRIVSEP_UID_BASE + number if the system
  * has no such user; our own ids if we may not change users. */

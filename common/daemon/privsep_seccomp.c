@@ -16,6 +16,7 @@
 #include <string.h>
 #include <sys/ioctl.h>
 #include <sys/mman.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <sys/uio.h>
@@ -132,10 +133,15 @@ allowed_find(uint32_t architecture, size_t program, bool reaches_out,
 static const char *
 program_name(size_t program)
 {
-	if (program == PRIVSEP_RELAY)
-		return ("relay");
-	return (program < DAEMON_COUNT ? daemon_rows[program].name
-				       : helper_rows[HELPER_prober].name);
+	static const char *const others[PRIVSEP_PROGRAM_COUNT] = {
+		[PRIVSEP_PROBER] = "prober",
+		[PRIVSEP_RELAY] = "relay",
+		[PRIVSEP_FORKER] = "forker",
+		[PRIVSEP_PARSER] = "parser",
+	};
+
+	return (
+	    others[program] != NULL ? others[program] : daemon_name(program));
 }
 
 static bool

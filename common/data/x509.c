@@ -126,14 +126,16 @@ pem_read(struct slice pem, const char *label, struct arena *arena,
 
 /* --- Reading. --- */
 
-/* Returns the size of a key in bits, or 0 if the key is not valid. */
-static int
-ec_bits(struct slice curve, struct slice point)
+struct curve {
+	struct slice oid;
+	int bits;
+};
+
+/* Returns the curve whose points have this form; 0 bits if there is none. */
+static struct curve
+curve_of(struct slice point)
 {
-	const struct {
-		struct slice oid;
-		int bits;
-	} curves[] = {
+	const struct curve curves[] = {
 		{ SLICE("\x06\x05\x2b\x81\x04\x00\x21"), 224 },
 		{ SLICE("\x06\x08\x2a\x86\x48\xce\x3d\x03\x01\x07"), 256 },
 		{ SLICE("\x06\x05\x2b\x81\x04\x00\x22"), 384 },
@@ -142,30 +144,47 @@ ec_bits(struct slice curve, struct slice point)
 
 	/* SEC 1, 2.3.3: a point is a 4 and both of its coordinates. */
 	for (size_t i = 0; i < sizeof(curves) / sizeof(*curves); i++)
-		if (slice_equal(curve, curves[i].oid) &&
-		    point.size == 1 + 2 * (((size_t)curves[i].bits + 7) / 8) &&
+		if (point.size == 1 + 2 * (((size_t)curves[i].bits + 7) / 8) &&
 		    point.data[0] == 4)
-			return (curves[i].bits);
-	return (0);
+			return (curves[i]);
+	return ((struct curve){ 0 });
 }
 
+/* Returns the size of a key in bits, or 0 if the key is not valid. */
 static int
-rsa_bits(struct reader *in)
+rsa_bits(struct slice modulus, struct slice exponent)
 {
-	struct reader key = der_enter(in, DER_SEQUENCE);
-	struct slice modulus = der_read(&key, DER_INTEGER);
-	struct slice exponent = der_read(&key, DER_INTEGER);
 	int bits;
 
-	der_leave(in, &key);
-	if (!reader_done(in) || modulus.size == 0 ||
-	    modulus.data[0] > INT8_MAX || exponent.size == 0 ||
-	    exponent.size > sizeof(uint32_t))
+	if (modulus.size == 0 || modulus.data[0] > INT8_MAX ||
+	    exponent.size == 0 || exponent.size > sizeof(uint32_t))
 		return (0);
 	bits = 8 * ((int)modulus.size - 1);
 	for (unsigned top = modulus.data[0]; top != 0; top >>= 1)
 		bits++;
 	return (bits >= RSA_BITS_MIN && bits <= RSA_BITS_MAX ? bits : 0);
+}
+
+static void
+rsa_read(struct reader *in, struct x509 *x)
+{
+	struct reader key = der_enter(in, DER_SEQUENCE);
+
+	x->key_number = der_read(&key, DER_INTEGER);
+	x->key_exponent = der_read(&key, DER_INTEGER);
+	der_leave(in, &key);
+	if (reader_done(in))
+		x->key_bits = rsa_bits(x->key_number, x->key_exponent);
+}
+
+static void
+ec_read(struct slice oid, struct slice point, struct x509 *x)
+{
+	struct curve curve = curve_of(point);
+
+	x->key_number = point;
+	if (slice_equal(oid, curve.oid))
+		x->key_bits = curve.bits;
 }
 
 static void
@@ -183,9 +202,9 @@ key_read(struct reader *in, struct x509 *x)
 	if (read_u8(&key) != 0) /* the number of unused bits */
 		reader_fail(in);
 	else if (x->is_rsa && slice_equal(algorithm.rest, NO_PARAMETERS))
-		x->key_bits = rsa_bits(&key);
+		rsa_read(&key, x);
 	else if (slice_equal(oid, OID_EC))
-		x->key_bits = ec_bits(algorithm.rest, key.rest);
+		ec_read(algorithm.rest, key.rest, x);
 }
 
 static bool
@@ -401,6 +420,25 @@ static struct slice
 wrap(struct arena *a, uint8_t tag, struct slice content)
 {
 	return (der_of(a, tag, &content, 1));
+}
+
+struct slice
+x509_public_key(struct slice number, struct slice exponent, struct arena *a)
+{
+	struct curve curve = curve_of(number);
+	struct slice algorithm, key = number;
+
+	if (rsa_bits(number, exponent) > 0) {
+		algorithm = SEQUENCE(a, OID_RSA, NO_PARAMETERS);
+		key = SEQUENCE(a, wrap(a, DER_INTEGER, number),
+		    wrap(a, DER_INTEGER, exponent));
+	} else if (exponent.size == 0 && curve.bits > 0) {
+		algorithm = SEQUENCE(a, OID_EC, curve.oid);
+	} else {
+		return (NOTHING);
+	}
+	key = DER(a, DER_BITS, SLICE("\0"), key);
+	return (SEQUENCE(a, algorithm, key));
 }
 
 struct slice

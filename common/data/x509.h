@@ -2,7 +2,8 @@
  * Reads and writes the parts of certificates and signing requests that Connect
  * uses. No signature is made or checked here (common/tls/pki.h).
  *
- * A stranger's request is read only by this code, and never by libcrypto.
+ * A stranger's request is read only by this code, never by libcrypto, and only
+ * in the process of catalogd/connect/ca_parser.h.
  *
  * Source  RFC 5280 4, RFC 2986 4, RFC 7468; docs/consul/connect.md 2.3
  * Tests   tests/cluster/ca_test.py, tests/fuzz/x509_fuzz.c
@@ -27,6 +28,8 @@ struct x509 {
 	struct slice public_key; /* DER */
 	bool is_rsa;		 /* or else EC */
 	int key_bits;
+	struct slice key_number;   /* the point or the modulus, after reading */
+	struct slice key_exponent; /* only of RSA */
 	struct slice_list dns_names;
 	struct slice_list addresses; /* of 4 or 16 bytes */
 	struct slice_list uris;
@@ -46,6 +49,10 @@ MUST_CHECK enum err x509_read(
 MUST_CHECK enum err x509_read_request(
     struct slice pem, struct arena *, struct x509 *, struct buf *why);
 
+/* Returns the DER of a public key, or an empty text if the key is not valid.
+ * An EC key has no exponent, and the size of its point tells the curve. */
+struct slice x509_public_key(
+    struct slice number, struct slice exponent, struct arena *);
 /* Return the DER of a subject, and of the part that is to be signed. */
 struct slice x509_subject(struct slice common_name, struct arena *);
 struct slice x509_body(

@@ -92,6 +92,12 @@ process_compare(struct audit_report *r, const struct audit_suite *suite,
 	audit_compare_handles(r, p, d);
 }
 
+static bool
+has_ca(const struct audit_suite *suite)
+{
+	return (suite->config != NULL && config_has_ca(suite->config));
+}
+
 /* Report a process that is missing. A missing prober is fine: it only runs when
  * there is something to probe. */
 static void
@@ -104,6 +110,10 @@ missing_report(
 	if (subject == DAEMON_COUNT + HELPER_prober)
 		audit_add(
 		    r, AUDIT_SAME, "processes", "one, when needed", "none", "");
+	else if (subject >= DAEMON_COUNT && d->row->daemon == DAEMON_catalogd &&
+		 !has_ca(suite))
+		audit_add(
+		    r, AUDIT_SAME, "processes", "one, with a CA", "none", "");
 	else
 		audit_add(r, AUDIT_DIFFERENT, "processes", "one", "missing",
 		    "it does not run");
@@ -156,6 +166,8 @@ suite_compare(const struct audit_suite *suite, struct audit_report *r)
 			if (suite->processes[i].subject == subject)
 				process_compare(r, suite, &suite->processes[i]);
 	}
+	if (has_ca(suite))
+		audit_compare_ca(r, suite);
 	audit_places_look(r, suite);
 }
 

@@ -13,6 +13,7 @@
  *	audit_things.c   compares its files and sockets                (core)
  *	audit_record.c   compares the privileges that it recorded      (core)
  *	audit_edges.c    compares folders, and the ends of edges       (core)
+ *	audit_ca.c       checks what guards the key of Connect's CA    (core)
  *	audit_report.c   collects the lines of the report              (core)
  *	audit_print.c    prints the report, for people and as JSON
  *	audit_tables.c   prints the declaration alone
@@ -31,6 +32,7 @@
 #include "common/base/wiring.h"
 
 #define AUDIT_SUBJECTS	    (DAEMON_COUNT + HELPER_COUNT)
+#define AUDIT_STREAMS	    3		  /* standard input, output and error */
 #define AUDIT_PROCESSES_MAX 64		  /* of one suite */
 #define AUDIT_SUITES_MAX    64		  /* of one machine */
 #define AUDIT_THREADS_MAX   4096	  /* of one process */
@@ -100,7 +102,8 @@ struct audit_thread {
 	const char *groups; /* "61406", "none" */
 	uint64_t capabilities[AUDIT_SETS];
 	int no_new_privs;
-	int seccomp; /* 0 none, 1 strict, 2 filter */
+	int seccomp;	       /* 0 none, 1 strict, 2 filter */
+	uint64_t filter_count; /* 0 before Linux 5.9 */
 };
 
 enum audit_family {
@@ -315,6 +318,8 @@ void audit_compare_place(struct audit_report *, const struct audit_place *);
  * the ends of its connections. */
 void audit_compare_ends(
     struct audit_report *, const struct audit_suite *, enum daemon_id peer);
+/* Add the block of the CA's key, for a server with Connect. */
+void audit_compare_ca(struct audit_report *, const struct audit_suite *);
 /* Add the blocks of the edges, the run directory and the data directory. */
 void audit_places_look(struct audit_report *, const struct audit_suite *);
 

@@ -117,6 +117,8 @@ audit_parse_status(
 	    !number_read(text, "NoNewPrivs", 10, &no_new_privs) ||
 	    !number_read(text, "Seccomp", 10, &seccomp))
 		return (false);
+	if (!number_read(text, "Seccomp_filters", 10, &t.filter_count))
+		t.filter_count = 0;
 	t.id = (pid_t)id;
 	t.parent = (pid_t)parent;
 	t.no_new_privs = (int)no_new_privs;

@@ -85,8 +85,10 @@ files_look(struct audit_report *r, const struct audit_suite *suite,
 {
 	for (size_t i = 0; i < subjects; i++) {
 		const struct audit_declared *d = declared(suite, i);
-		/* healthd writes the files of its helpers. */
-		size_t writer = i < DAEMON_COUNT ? i : DAEMON_healthd;
+		/* A daemon writes the files of its helpers, and catalogd has
+		 * helpers only with Connect. */
+		size_t writer = d->row->daemon;
+		bool is_optional = i != writer && writer == DAEMON_catalogd;
 
 		place_look(r, (struct audit_place){
 				  .path = audit_text(r->arena, "%s/%s/%s",
@@ -97,7 +99,8 @@ files_look(struct audit_report *r, const struct audit_suite *suite,
 				  .other_uid = top_uid(suite),
 				  .gid = d->page_gid,
 				  .mode = 0640,
-				  .other_mode = 0640 });
+				  .other_mode = 0640,
+				  .is_optional = is_optional });
 	}
 }
 

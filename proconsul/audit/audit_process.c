@@ -227,7 +227,7 @@ users_compare(struct audit_report *r, const struct audit_process *p,
 {
 	const char *name = d->is_shared ? "" : d->row->user;
 	const char *hint = d->is_shared ? ""
-			   : d->subject < DAEMON_COUNT
+			   : d->has_page_group
 			       ? "start it as root, or as that user"
 			       : "healthd may not change users: start "
 				 "it as root, or with CAP_SETUID and "
@@ -273,8 +273,7 @@ program_name(size_t subject)
 {
 	if (subject == DAEMON_COUNT + HELPER_prober)
 		return ("healthd-prober");
-	return (daemon_name(
-	    subject < DAEMON_COUNT ? (enum daemon_id)subject : DAEMON_healthd));
+	return (daemon_name(audit_row(subject)->daemon));
 }
 
 /* "/usr/libexec/proconsul/dnsd (deleted)" is dnsd, too. */
@@ -326,8 +325,8 @@ program_compare(struct audit_report *r, const struct audit_process *p)
 	    audit_text(r->arena, "writable: %s", p->writable_code), "");
 }
 
-/* Daemons empty their environment once they have read it. Helpers get the
- * agent's: scripts need it, and so do probes through a proxy. */
+/* Daemons empty their environment once they have read it. healthd's helpers
+ * get the agent's: scripts need it, and so do probes through a proxy. */
 static void
 environment_compare(struct audit_report *r, const struct audit_process *p,
     const struct audit_declared *d)
@@ -342,7 +341,7 @@ environment_compare(struct audit_report *r, const struct audit_process *p,
 	else if (!p->is_open)
 		audit_add(
 		    r, AUDIT_UNSEEN, "environment", "empty", "hidden", "");
-	else if (d->subject >= DAEMON_COUNT)
+	else if (d->subject >= DAEMON_COUNT && d->row->daemon == DAEMON_healthd)
 		audit_add(
 		    r, AUDIT_SAME, "environment", "the agent's", found, "");
 	else

@@ -38,6 +38,10 @@ subject_of(const char *called)
 	for (i = 0; i < DAEMON_COUNT; i++)
 		if (strcmp(called, daemon_rows[i].name) == 0)
 			return (i);
+	if (strcmp(called, FORKER_NAME) == 0)
+		return (DAEMON_COUNT + HELPER_forker);
+	if (strcmp(called, PARSER_NAME) == 0)
+		return (DAEMON_COUNT + HELPER_parser);
 	return (strcmp(called, PROBER_NAME) == 0 ? DAEMON_COUNT + HELPER_prober
 						 : SUBJECT_NONE);
 }
@@ -63,7 +67,7 @@ candidate_read(struct arena *arena, pid_t pid, struct audit_candidate *c)
 	words = buf_text(&text);
 	c->subject = subject_of(words);
 	word = words + strlen(words) + 1;
-	is_ours = c->subject == DAEMON_COUNT + HELPER_prober;
+	is_ours = c->subject >= DAEMON_COUNT && c->subject != SUBJECT_NONE;
 	if (c->subject < DAEMON_COUNT && word < words + text.size &&
 	    strcmp(word, "-run-dir") == 0) {
 		word += strlen(word) + 1;
@@ -143,7 +147,21 @@ candidate_find(const struct candidates *all, pid_t pid)
 				      sizeof(key), pid_compare));
 }
 
-/* The runner is a fork of healthd; the prober is the runner's child. */
+/* Give the processes of a helper the run directory of their parents. */
+static void
+run_dir_inherit(struct candidates *all, enum helper_id helper)
+{
+	for (size_t i = 0; i < all->count; i++) {
+		struct audit_candidate *c = &all->list[i];
+		const struct audit_candidate *parent =
+		    candidate_find(all, c->parent);
+
+		if (c->subject == DAEMON_COUNT + helper && parent != NULL)
+			c->run_dir = parent->run_dir;
+	}
+}
+
+/* The runner is a fork of healthd; the other helpers have their own names. */
 static void
 helpers_find(struct candidates *all)
 {
@@ -158,11 +176,9 @@ helpers_find(struct candidates *all)
 		    strcmp(parent->run_dir, c->run_dir) == 0)
 			c->subject = DAEMON_COUNT + HELPER_runner;
 	}
-	for (c = all->list; c < all->list + all->count; c++) {
-		parent = candidate_find(all, c->parent);
-		if (c->subject == DAEMON_COUNT + HELPER_prober)
-			c->run_dir = parent != NULL ? parent->run_dir : "";
-	}
+	run_dir_inherit(all, HELPER_prober);
+	run_dir_inherit(all, HELPER_forker);
+	run_dir_inherit(all, HELPER_parser);
 }
 
 /* Anybody can start processes with names like ours, and more of them than we

@@ -9,8 +9,6 @@
 #include "audit.h"
 #include "common/daemon/configuration.h"
 
-#define STREAMS 3 /* standard input, output and error */
-
 static const char *
 mode_text(const struct audit_handle *h)
 {
@@ -244,7 +242,7 @@ is_notice(const struct audit_process *p, const struct audit_declared *d,
 		(s->peer_pid != 0 && s->peer_pid == p->parent));
 }
 
-/* healthd and its helpers talk over socket pairs. */
+/* Daemons and their helpers talk over socket pairs. */
 static bool
 is_helpers(const struct audit_declared *d, const struct audit_socket *s)
 {
@@ -270,11 +268,12 @@ unix_word(const struct audit_process *p, const struct audit_declared *d,
 	if (is_notice(p, d, s))
 		return ("tells that it is up");
 	/* A check may connect to Docker, and a script to anything. */
-	if (d->subject >= DAEMON_COUNT && *s->peer_path != '\0')
+	if (d->subject >= DAEMON_COUNT && d->row->network == NET_CONNECT &&
+	    *s->peer_path != '\0')
 		return ("reaches out");
 	if (is_helpers(d, s))
-		return (
-		    d->subject < DAEMON_COUNT ? "runs helpers" : "for healthd");
+		return (d->subject < DAEMON_COUNT ? "runs helpers"
+						  : "for its daemon");
 	return (NULL);
 }
 
@@ -386,7 +385,7 @@ audit_compare_handles(struct audit_report *r, const struct audit_process *p,
 	for (size_t i = 0; i < p->handle_count; i++) {
 		const struct audit_handle *h = &p->handles[i];
 
-		if (h->number >= 0 && h->number < STREAMS &&
+		if (h->number >= 0 && h->number < AUDIT_STREAMS &&
 		    stream_compare(r, h))
 			continue;
 		if (has_prefix(h->target, "socket:["))

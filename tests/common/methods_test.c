@@ -1,4 +1,5 @@
 /* The method table: names, owners and kinds. */
+#include "common/data/type_shape.h"
 #include "common/ipc/rpc_methods.h"
 #include "tests/lib/tap.h"
 
@@ -33,6 +34,46 @@ test_rows_are_complete(void)
 	CHECK(method_rows[METHOD_Agent_RegisterService].kind == METHOD_AGAIN);
 }
 
+/* Returns whether a struct has room for the private key of Connect's CA: in a
+ * field, in the log, in a snapshot, or in a forwarded call. */
+static bool
+may_carry_key(const struct type *type, int depth)
+{
+	const struct type *const carriers[] = { &ca_configuration_type,
+		&ca_provider_state_type, &ca_root_type, &raft_submit_type,
+		&raft_committed_type, &snapshot_bytes_type,
+		&snapshot_piece_type, &snapshot_write_type, &peer_forward_type,
+		&peer_reply_type };
+	const struct shape *shape = type_shape(type);
+
+	for (size_t i = 0; i < sizeof(carriers) / sizeof(*carriers); i++)
+		if (type == carriers[i])
+			return (true);
+	for (size_t i = 0; i < shape->count && depth < TYPE_DEPTH_MAX; i++)
+		if (shape->wire[i].type != NULL &&
+		    may_carry_key(shape->wire[i].type, depth + 1))
+			return (true);
+	return (false);
+}
+
+static void
+test_ca_key_travels_only_between_holders(void)
+{
+#define X(daemon, how) | FROM(daemon)
+	const unsigned holders = 0 CA_KEY_HOLDERS(X);
+#undef X
+
+	CHECK(may_carry_key(&ca_request_type, 0));
+	for (enum method m = 0; m < METHOD_COUNT; m++) {
+		const struct method_row *row = &method_rows[m];
+
+		if (may_carry_key(row->request, 0) ||
+		    may_carry_key(row->reply, 0))
+			CHECK_EQ(
+			    (row->from | FROM_BIT(row->owner)) & ~holders, 0);
+	}
+}
+
 static void
 test_daemons(void)
 {
@@ -46,6 +87,7 @@ main(void)
 {
 	RUN(test_every_name_is_found);
 	RUN(test_rows_are_complete);
+	RUN(test_ca_key_travels_only_between_holders);
 	RUN(test_daemons);
 	return (tap_done());
 }

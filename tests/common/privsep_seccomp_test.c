@@ -5,6 +5,7 @@
  */
 #include <linux/filter.h>
 #include <linux/seccomp.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -190,7 +191,7 @@ test_catalogd_has_neither_network_nor_disk(void)
 }
 
 static void
-test_relay_can_name_nothing(void)
+test_relay_and_helpers_of_ca_can_name_nothing(void)
 {
 	static const char *const calls[] = { "openat", "statx", "socket",
 		"connect", "bind", "sendto", "sendmsg", "execve", "clone",
@@ -199,9 +200,13 @@ test_relay_can_name_nothing(void)
 
 	for (size_t a = 0; a < COUNT(architectures); a++) {
 		names_load(architectures[a]);
-		filter_build(architectures[a], PRIVSEP_RELAY, &f);
-		for (size_t i = 0; i < COUNT(calls); i++)
-			CHECK(!allows(&f, calls[i], AF_UNIX));
+		for (size_t p = PRIVSEP_RELAY; p <= PRIVSEP_PARSER; p++) {
+			filter_build(architectures[a], p, &f);
+			for (size_t i = 0; i < COUNT(calls); i++)
+				CHECK(!allows(&f, calls[i], AF_UNIX));
+			CHECK_EQ(
+			    allows(&f, "clone", SIGCHLD), p == PRIVSEP_FORKER);
+		}
 	}
 }
 
@@ -210,6 +215,6 @@ main(void)
 {
 	RUN(test_declared_calls_are_allowed);
 	RUN(test_catalogd_has_neither_network_nor_disk);
-	RUN(test_relay_can_name_nothing);
+	RUN(test_relay_and_helpers_of_ca_can_name_nothing);
 	return (tap_done());
 }

@@ -49,7 +49,7 @@ write_daemons() { # write_daemons FOLDER
 	mkdir "$1/conf"
 	cat >"$1/conf/proconsul.json" <<-END
 		{"data_dir": "$1/data", "bind_addr": "$(address)", "client_addr": "$(address)",
-		 "node_name": "n1", "server": true, "bootstrap_expect": 1}
+		 "node_name": "n1", "server": true, "bootstrap_expect": 1, "connect": {"enabled": true}}
 	END
 	write_conf "$1" "$1/daemons.conf"
 }
@@ -117,6 +117,7 @@ operate() { # operate FOLDER
 	control restart proconsul:catalogd
 	control restart proconsul:raftd
 	[ "$(http GET '/v1/kv/before?raw')" = kept ]
+	http GET /v1/agent/connect/ca/leaf/web | grep -q CertPEM
 	kill -9 "$(pid_of gossipd)"
 	wait_until 20 all_run
 	[ "$(pid_of httpd)" = "$pid" ]

@@ -125,6 +125,7 @@ now_ms() {
 	# Both can be asked for at the start only, and a reload keeps them.
 	configure where <<-'EOF'
 		performance { leave_drain_time = "500ms" }
+		connect { enabled = true }
 		client_addr = "{{ GetAllInterfaces | include \"name\" \"lo\" | include \"type\" \"IPv4\" | join \"address\" \" \" }}"
 	EOF
 	begun=$(now_ms)
@@ -142,6 +143,7 @@ now_ms() {
 	done
 	[ "$(in_machine stat -c %U "/proc/$(in_machine pgrep -x healthd-runner)")" = _runner ]
 	[ "$(ctl is-system-running)" = running ]
+	api GET /v1/agent/connect/ca/leaf/web >/dev/null
 	in_machine proconsul audit -quiet
 	# Lines have no time of their own, because the journal adds it.
 	journal -u 'proconsul-*' | grep -qx '\[INFO\]  agent.server.raft: election won: tally=1'

@@ -1,10 +1,11 @@
 /*
- * Any bytes as PEM, as the DER of a request and of a certificate, and as a
- * SPIFFE ID. A leaf made from an accepted request has its key and names, and is
- * never a CA.
+ * Any bytes as PEM, as the DER of a request and of a certificate, as a reply of
+ * the parser, and as a SPIFFE ID. A leaf made from an accepted request or reply
+ * has its key and names, and is never a CA.
  */
 #include <assert.h>
 
+#include "catalogd/connect/ca_fields.h"
 #include "common/data/spiffe.h"
 #include "common/data/x509.h"
 
@@ -41,6 +42,18 @@ leaf_try(struct x509 *wish, struct arena *arena, struct buf *why)
 }
 
 static void
+request_try(struct slice pem, struct arena *arena, struct buf *why)
+{
+	struct buf reply = { 0 };
+	struct x509 x;
+
+	ca_fields_put(pem, &reply);
+	if (ca_fields_read(buf_slice(&reply), arena, &x, why) == ERR_OK)
+		leaf_try(&x, arena, why);
+	buf_deinit(&reply);
+}
+
+static void
 uri_try(struct slice uri, struct arena *arena, struct buf *why)
 {
 	struct spiffe_id id, again;
@@ -66,8 +79,9 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 	if (x509_read(cert, &arena, &x, &why) != ERR_OK)
 		assert(why.size > 0);
-	if (x509_read_request(bytes, &arena, &x, &why) == ERR_OK ||
-	    x509_read_request(request, &arena, &x, &why) == ERR_OK)
+	request_try(bytes, &arena, &why);
+	request_try(request, &arena, &why);
+	if (ca_fields_read(bytes, &arena, &x, &why) == ERR_OK)
 		leaf_try(&x, &arena, &why);
 	uri_try(bytes, &arena, &why);
 	buf_deinit(&why);

@@ -717,6 +717,38 @@ test_unreadable_files(void)
 	arena_deinit(&arena);
 }
 
+static size_t
+ca_differences(uint64_t filter_count, pid_t peer)
+{
+	struct audit_thread forker = { .filter_count = 1 };
+	struct audit_thread parser = { .filter_count = filter_count };
+	struct audit_socket socket = { .knows_peer = true, .peer_pid = peer };
+	struct audit_handle handle = { .number = 3, .socket = &socket };
+	struct audit_process processes[] = {
+		{ 70, DAEMON_catalogd },
+		{ 71, DAEMON_COUNT + HELPER_forker, .threads = &forker },
+		{ 72, DAEMON_COUNT + HELPER_parser, .threads = &parser,
+		    .handles = &handle, .handle_count = 1 },
+	};
+	struct audit_suite suite = { .processes = processes, .count = 3 };
+	struct arena arena = { 0 };
+	struct audit_report report = { .arena = &arena };
+	size_t count;
+
+	audit_compare_ca(&report, &suite);
+	count = audit_count(&report, AUDIT_DIFFERENT);
+	arena_deinit(&arena);
+	return (count);
+}
+
+static void
+test_parser_of_ca(void)
+{
+	CHECK_EQ(ca_differences(2, 70), 0);
+	CHECK_EQ(ca_differences(1, 70), 1);
+	CHECK_EQ(ca_differences(2, 99), 1);
+}
+
 int
 main(void)
 {
@@ -730,5 +762,6 @@ main(void)
 	RUN(test_counts);
 	RUN(test_real_daemons_come_first);
 	RUN(test_unreadable_files);
+	RUN(test_parser_of_ca);
 	return (tap_done());
 }

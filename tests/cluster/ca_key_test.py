@@ -1,0 +1,133 @@
+#!/usr/bin/env python3
+"""Where the private key of Connect's CA is, and the processes that parse requests without it."""
+import base64
+import gzip
+import os
+import re
+import signal
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+from acls import tell
+from agents import table, wait_for
+from ca_test import CLUSTER, active, configure, new_key, request, service, sign, start, verify
+from federation import contains, same
+from tap import Skip
+
+FORKER, PARSER = "catalogd-forker", "catalogd-parser"
+SHADOW_BYTES = 128 << 20  # only the sanitizers map so much at once
+
+
+def ready(f, **ca):
+    server = start(f, "ours", "a", ca={"cluster_id": CLUSTER, **ca})
+    verify(server, active(server))
+    return server
+
+
+def memory(pid):
+    """The pages that a process may write, but for those that are empty."""
+    pages, empty = [], bytes(4096)
+    try:
+        with open(f"/proc/{pid}/maps") as maps, open(f"/proc/{pid}/mem", "rb") as mem:
+            for bounds in re.findall(r"(?m)^(\w+)-(\w+) rw", maps.read()):
+                begin, end = (int(bound, 16) for bound in bounds)
+                if end - begin < SHADOW_BYTES:
+                    mem.seek(begin)
+                    pages += filter(empty.__ne__, (mem.read(4096) for _ in range(begin, end, 4096)))
+    except PermissionError:
+        raise Skip("only root may read the memory of daemons") from None
+    return b"".join(pages)
+
+
+def holders(memories, pem):
+    """The processes that have a P-256 key as text, or its number in either byte order."""
+    line = pem.splitlines()[1]
+    number = base64.b64decode(line)[7:39]
+    return {name for name, data in memories.items()
+            if any(form in data for form in (line, number, number[::-1]))}
+
+
+def keys(f):
+    given = new_key()
+    server = ready(f, private_key=given)
+    configure(server)  # rotates to a key that catalogd makes
+    server.call("GET", "agent/connect/ca/leaf/web")
+    server.pause()
+    processes = table()
+    memories = {processes[pid][1]: memory(pid) for pid in server.paused}
+    server.resume()
+    assert {FORKER, PARSER, "httpd", "dnsd", "gossipd", "healthd"} <= set(memories)
+    assert b"CERTIFICATE REQUEST" in memories[PARSER]
+    state = gzip.decompress(server.call("GET", "snapshot"))
+    made, = set(re.findall(rb"-----BEGIN EC PRIVATE KEY-----\n.*\n", state.replace(given.encode(), b"")))
+    same(holders(memories, made) - {"raftd"}, {"catalogd"})
+    # The launcher reads the configuration.
+    same(holders(memories, given.encode()) - {"raftd", "proconsul"}, {"catalogd"})
+
+
+def parser_dies(f):
+    server = ready(f)
+    catalogd = server.daemon("catalogd")
+    for number in (signal.SIGKILL, signal.SIGPROF, signal.SIGSYS):
+        parser = server.daemon(PARSER)
+        os.kill(parser, signal.SIGSTOP)
+        with ThreadPoolExecutor(4) as pool:
+            replies = pool.map(sign, [server] * 4)
+            time.sleep(0.2)
+            server.send(number, [parser])
+            server.send(signal.SIGCONT, [parser])
+        errors = [reply for reply in replies if isinstance(reply, str)]
+        assert errors in ([], ["the parser of certificate requests has ended"]), errors
+        assert server.daemon(PARSER) not in (parser, None)
+    contains(server.logged(), "has ended: signal=9")
+    contains(server.logged(), "System call not allowed")
+    same(server.daemon("catalogd"), catalogd)
+
+
+def parser_hangs(f):
+    server = ready(f)
+    parser = server.daemon(PARSER)
+    os.kill(parser, signal.SIGSTOP)
+    contains(sign(server), "does not reply")
+    with ThreadPoolExecutor() as pool:
+        reply = pool.submit(sign, server, request(service("db")))
+        time.sleep(0.2)
+        os.kill(parser, signal.SIGCONT)
+    same(reply.result()["Service"], "db")
+
+
+def others_die(f):
+    server = ready(f)
+    root = active(server)
+    for name in (FORKER, "catalogd"):
+        old = {server.daemon(FORKER), server.daemon(PARSER)}
+        os.kill(server.daemon(name), signal.SIGKILL)
+        wait_for("the end of the old helpers", lambda: not old & set(table()))
+        verify(server, root)
+
+
+def large(f):
+    server = ready(f)
+    same(sign(server, request(service() + ",DNS:a.example" * 4000))["Service"], "web")
+    contains(sign(server, request(service() + ",DNS:a" * 15000)), "invalid or too large")
+    assert "has ended" not in server.logged()
+
+
+def only_with_a_ca(f):
+    for agent in (f.server("ours", "a", "dc1"),
+                  f.client("ours", "b", "dc1", connect={"enabled": True})):
+        agent.wait_for_log("Consul agent running")
+        same((agent.daemon(FORKER), agent.daemon(PARSER)), (None, None))
+
+
+STORIES = {
+    "a stopped parser fails requests, and its late reply is dropped": (parser_hangs,),
+    "the key is only in the memory of its holders": (keys,),
+    "a parser that dies costs one request, and comes back": (parser_dies,),
+    "the helpers end and start with catalogd": (others_die,),
+    "a request may have many names, up to a limit": (large,),
+    "clients, and servers without Connect, have no parser": (only_with_a_ca,),
+}
+
+if __name__ == "__main__":
+    tell(STORIES)
