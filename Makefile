@@ -64,7 +64,8 @@ ALL_CFLAGS = -std=gnu11 -D_GNU_SOURCE -DPROCONSUL_VERSION='"$(VERSION)"' \
 # The subfolders that a program's folder, or common/, may have. In common/ each
 # includes only those before it in this list; tests/lint/rooms holds all rules.
 LAYERS	 := base data match archive config acl tls metrics ipc daemon
-ROOMS	 := $(LAYERS) core lib commands launcher audit proxy envoy login changes connect
+ROOMS	 := $(LAYERS) core lib commands launcher audit proxy envoy login \
+	    changes connect xds xds/core
 files	 = $(sort $(wildcard $(1)/*.$(2) $(ROOMS:%=$(1)/%/*.$(2))))
 sources	 = $(call files,$(1),c)
 objects	 = $(patsubst %.c,$(BUILD)/obj/%.o,$(call sources,$(1)))

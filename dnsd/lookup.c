@@ -129,7 +129,7 @@ is_no_datacenter(struct slice text)
 static bool
 is_no_query(const struct lookup *l, struct slice text)
 {
-	static const char words[] = "Query not found";
+	static const char words[] = QUERY_NOT_FOUND;
 
 	return (l->fact.key.kind == FACT_QUERY &&
 		memmem(text.data, text.size, words, sizeof(words) - 1) != NULL);

@@ -17,6 +17,7 @@
 #include "grant.h"
 #include "healthd.h"
 #include "common/data/log.h"
+#include "healthd/core/expose.h"
 #include "remote_exec.h"
 #include "common/ipc/status.h"
 #include "watch.h"
@@ -107,7 +108,10 @@ services_answer(struct healthd *h, struct call *call,
 		out->tagged_addresses.items = n->tagged_addresses.items;
 		out->tagged_addresses.count = n->tagged_addresses.count;
 		if (config_kind_has_proxy(n->kind))
-			out->proxy = &n->proxy;
+			out->proxy = q->is_for_proxy
+					 ? expose_paths(&h->local, &n->proxy,
+					       &call->arena)
+					 : &n->proxy;
 		if (n->connect.native)
 			out->connect = &n->connect;
 	}

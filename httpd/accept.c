@@ -33,15 +33,17 @@ struct listener {
 	ev_timer rest;	     /* runs after a failed accept() */
 	struct conns *conns; /* lent */
 	bool is_tls;
+	bool is_grpc;
 };
 
-/* The port of HTTP, or that of HTTPS. */
+/* The port of HTTP, HTTPS or gRPC. */
 struct port {
 	const char *name;
 	const char *started;			  /* the event for the log */
 	const struct config_addresses *addresses; /* lent */
 	int number;
 	bool is_tls;
+	bool is_grpc;
 };
 
 static void
@@ -88,7 +90,9 @@ on_connection(struct ev_loop *loop, ev_io *w, int events)
 		int fd = accept4(
 		    w->fd, address, &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
 
-		if (fd >= 0) {
+		if (fd >= 0 && listener->is_grpc)
+			conns_add_grpc(listener->conns, fd, listener->is_tls);
+		else if (fd >= 0) {
 			listen_unmap(&from);
 			conns_add(listener->conns, fd, &from, listener->is_tls);
 		} else if (errno == EAGAIN)
@@ -101,13 +105,15 @@ on_connection(struct ev_loop *loop, ev_io *w, int events)
 	}
 }
 
+/* As in Consul, a Unix socket is plain even if it is an address of HTTPS. */
 static void
-listener_start(struct httpd *h, int fd, bool is_tls)
+listener_start(struct httpd *h, int fd, const struct port *port, bool is_unix)
 {
 	struct listener *listener = xcalloc(1, sizeof(*listener));
 
 	listener->conns = h->conns;
-	listener->is_tls = is_tls;
+	listener->is_tls = port->is_tls && (port->is_grpc || !is_unix);
+	listener->is_grpc = port->is_grpc;
 	ev_io_init(&listener->io, on_connection, fd, EV_READ);
 	ev_timer_init(&listener->rest, on_rested, REST_S, 0);
 	listener->io.data = listener->rest.data = listener;
@@ -131,7 +137,7 @@ tcp_open(struct httpd *h, const char *address, const struct port *port)
 		fd, IPPROTO_TCP, TCP_KEEPINTVL, &seconds, sizeof(seconds)) != 0)
 		log_warn(LOG_NAME, "cannot set options of a socket",
 		    "error=\"%s\"", strerror(errno));
-	listener_start(h, fd, port->is_tls);
+	listener_start(h, fd, port, false);
 	log_info(LOG_NAME, port->started,
 	    strchr(address, ':') != NULL ? "address=[%s]:%d network=tcp"
 					 : "address=%s:%d network=tcp",
@@ -191,7 +197,6 @@ unix_permit(const char *path, const struct unix_sockets_keys *keys)
 	arena_deinit(&arena);
 }
 
-/* As in Consul, a Unix socket is plain even if it is an address of HTTPS. */
 static void
 unix_open(struct httpd *h, const char *path, const struct port *port,
     const struct config *config)
@@ -206,7 +211,7 @@ unix_open(struct httpd *h, const char *path, const struct port *port,
 	memcpy(address.sun_path, path, strlen(path) + 1);
 	fd = listen_given_take(at, sizeof(address), SOCK_STREAM);
 	if (fd >= 0) {
-		listener_start(h, fd, false);
+		listener_start(h, fd, port, true);
 		log_info(
 		    LOG_NAME, port->started, "address=%s network=unix", path);
 		return;
@@ -221,8 +226,23 @@ unix_open(struct httpd *h, const char *path, const struct port *port,
 	unix_permit(path, &config->keys.unix_sockets);
 	if (listen(fd, BACKLOG) != 0)
 		fatal("cannot listen on %s: %s", path, strerror(errno));
-	listener_start(h, fd, false);
+	listener_start(h, fd, port, true);
 	log_info(LOG_NAME, port->started, "address=%s network=unix", path);
+}
+
+/* Returns whether the port that -dev has chosen can be opened, or warns. */
+static bool
+is_free(const char *address, const struct port *port)
+{
+	struct buf why = { 0 };
+
+	if (listen_look(address, port->number, port->name, false,
+		port->addresses->has_v4, &why) == ERR_OK)
+		return (true);
+	log_warn(LOG_NAME, "Serving no gRPC; choose a port with -grpc-port",
+	    "error=\"%s\"", buf_text(&why));
+	buf_deinit(&why);
+	return (false);
 }
 
 static void
@@ -236,7 +256,8 @@ port_open(struct httpd *h, const struct port *port, const struct config *config)
 		if (strncmp(address, UNIX_PREFIX, strlen(UNIX_PREFIX)) == 0)
 			unix_open(
 			    h, address + strlen(UNIX_PREFIX), port, config);
-		else
+		else if (!port->is_grpc || !config->is_grpc_optional ||
+			 is_free(address, port))
 			tcp_open(h, address, port);
 	}
 }
@@ -248,10 +269,18 @@ accept_open(struct httpd *h, const struct config *config)
 		&config->http_addresses, config->http_port, false };
 	const struct port https = { "HTTPS", "Started HTTPS server",
 		&config->https_addresses, config->https_port, true };
+	bool has_certificate =
+	    config->keys.cert_file.size > 0 || config->keys.auto_encrypt.tls;
+	const struct port grpc = { "gRPC", "Started gRPC server",
+		&config->grpc_addresses, config->grpc_port,
+		https.number > 0 && has_certificate, true };
 	struct buf why = { 0 };
 
-	if (https.number > 0 && http2_library_load(&why) != ERR_OK)
-		fatal("ports.https: %s", buf_text(&why));
+	if ((https.number > 0 || grpc.number > 0) &&
+	    http2_library_load(&why) != ERR_OK)
+		fatal("ports.%s: %s", https.number > 0 ? "https" : "grpc",
+		    buf_text(&why));
 	port_open(h, &http, config);
 	port_open(h, &https, config);
+	port_open(h, &grpc, config);
 }

@@ -96,19 +96,6 @@ agent_cache_new(struct httpd *h)
 	return (cache);
 }
 
-/* Shorten a time for which an answer is used without asking the servers, which
- * judge its token. */
-static struct duration
-within_token_ttl(const struct agent_cache *cache, struct duration time)
-{
-	const struct acl_keys *acl = &cache->httpd->daemon->config->keys.acl;
-
-	if (!acl->enabled || time.ns <= acl->token_ttl.ns)
-		return (time);
-	return (
-	    acl->token_ttl.ns > SECONDS(1).ns ? acl->token_ttl : SECONDS(1));
-}
-
 /* --- Entries. --- */
 
 static void
@@ -454,8 +441,8 @@ entry_request(const struct entry *e, struct buf *wire)
 		/* After a failure the servers may have other data, with lower
 		 * indexes, and would block although the entry is outdated. */
 		options->min_query_index = e->failures > 0 ? 0 : e->index;
-		options->max_query_time = within_token_ttl(
-		    e->cache, e->cache->httpd->policy.wait_max);
+		options->max_query_time = httpd_within_token_ttl(
+		    e->cache->httpd, e->cache->httpd->policy.wait_max);
 	}
 	type_encode(type, request, wire);
 }
@@ -545,7 +532,7 @@ is_hit(const struct entry *e, const struct wish *wish)
 		return (false);
 	if (e->is_watched)
 		return (true);
-	if (within_token_ttl(e->cache, age).ns < age.ns)
+	if (httpd_within_token_ttl(e->cache->httpd, age).ns < age.ns)
 		return (false);
 	return (!control->must_revalidate &&
 		(control->max_age.ns == 0 || age.ns <= control->max_age.ns));

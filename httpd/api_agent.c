@@ -319,7 +319,7 @@ put_meta(struct buf *out, const struct pair_list *meta, struct arena *arena)
 		buf_put_u8(out, ':');
 		json_put_text(out, sorted[i].value);
 	}
-	buf_put_text(out, "}}");
+	buf_put_u8(out, '}');
 }
 
 /* The view's note holds a pointer to struct httpd. */
@@ -346,6 +346,11 @@ render_self(const struct view *view, const void *const *replies,
 	    slice_of_text(config->node_name));
 	put_stats(&out->body, stats, sizeof(stats) / sizeof(stats[0]), arena);
 	put_meta(&out->body, &config->node_meta, arena);
+	if (config->grpc_port > 0)
+		buf_put_text(&out->body,
+		    ",\"xDS\":{\"SupportedProxies\":{\"envoy\":"
+		    "[\"1.14.5\",\"1.13.6\",\"1.12.7\",\"1.11.2\"]}}");
+	buf_put_u8(&out->body, '}');
 }
 
 void

@@ -10,9 +10,9 @@
 #include "api.h"
 #include "ask_read.h"
 #include "common/data/msgpack.h"
-#include "common/data/spiffe.h"
 #include "httpd.h"
 #include "render.h"
+#include "verdict.h"
 
 /* --- Writing. --- */
 
@@ -285,68 +285,35 @@ api_intention_check(struct request *r)
 
 /* --- Authorize. --- */
 
-/* The fate of a connection that no intention covers. */
-enum fallback { NO_ACLS, ACLS_ALLOW, ACLS_DENY };
-
-static enum fallback
-fallback_of(const struct acl_keys *acl)
-{
-	if (!acl->enabled)
-		return (NO_ACLS);
-	return (
-	    slice_is(acl->default_policy, "allow") ? ACLS_ALLOW : ACLS_DENY);
-}
-
-static void
-authorization_put(struct response *out, bool is_allowed, struct slice reason)
-{
-	out->content = CONTENT_JSON;
-	buf_printf(&out->body,
-	    "{\"Authorized\":%s,\"Reason\":", is_allowed ? "true" : "false");
-	json_put_text(&out->body, reason);
-	buf_put_u8(&out->body, '}');
-}
-
 /* The reply has the intentions of the target, and the note has the fallback and
  * the source. */
 static void
 render_authorization(const struct view *view, const void *const *replies,
     struct arena *arena, struct response *out)
 {
-	const struct intention_matches *reply = replies[0];
 	struct reader note = reader(view->note);
 	enum fallback fallback = read_u8(&note);
 	struct intention_end source;
+	struct verdict v;
 
 	source.namespace = unpack_raw(&note);
 	source.name = unpack_raw(&note);
-	if (reply->matches.count != 1) {
-		response_text(out, 500, "Internal error loading matches");
+	if (verdict_reach(replies[0], source, fallback, arena, &v) != ERR_OK) {
+		response_text_slice(out, 500, v.reason);
 		return;
 	}
-	for (size_t i = 0; i < reply->matches.items[0].count; i++) {
-		const struct intention *it = &reply->matches.items[0].items[i];
-		struct slice text;
-
-		if (!intention_covers(it, source))
-			continue;
-		text = intention_describe(it, arena);
-		authorization_put(out, intention_allows(it),
-		    arena_printf(
-			arena, "Matched intention: %.*s", SLICE_ARGS(text)));
-		return;
-	}
-	authorization_put(out, fallback != ACLS_DENY,
-	    fallback == NO_ACLS
-		? SLICE("ACLs disabled, access is allowed by default")
-		: SLICE("Default behavior configured by ACLs"));
+	out->content = CONTENT_JSON;
+	buf_printf(&out->body,
+	    "{\"Authorized\":%s,\"Reason\":", v.is_allowed ? "true" : "false");
+	json_put_text(&out->body, v.reason);
+	buf_put_u8(&out->body, '}');
 }
 
 /* The agent's cache keeps the intentions of the target up to date, so no
  * connection but the first waits for a server. */
 static void
 authorize(
-    struct request *r, struct slice target, const struct spiffe_id *source)
+    struct request *r, struct slice target, const struct intention_end *source)
 {
 	struct intention_end end = { SLICE("default"), target };
 	struct intention_match match = { SLICE("destination"), { &end, 1 } };
@@ -356,7 +323,8 @@ authorize(
 	struct view view = { .render = render_authorization };
 	struct buf note = { 0 };
 
-	buf_put_u8(&note, fallback_of(&r->httpd->daemon->config->keys.acl));
+	buf_put_u8(
+	    &note, verdict_fallback(&r->httpd->daemon->config->keys.acl));
 	pack_raw(&note, source->namespace);
 	pack_raw(&note, source->name);
 	view.note = buf_slice(&note);
@@ -365,14 +333,12 @@ authorize(
 	buf_deinit(&note);
 }
 
-/* The caller has verified the certificate, so its trust domain, datacenter and
- * serial number do not count. */
 void
 api_connect_authorize(struct request *r)
 {
 	struct connect_authorize body = { 0 };
-	struct spiffe_id source;
-	struct buf why = { 0 };
+	struct intention_end source;
+	const char *fault;
 
 	if (!request_refuse_namespace(r) ||
 	    !request_decode(r, JSON_API, &connect_authorize_type, &body,
@@ -381,16 +347,11 @@ api_connect_authorize(struct request *r)
 	if (body.target.size == 0)
 		request_text(
 		    r, 400, "Bad request: Target service must be specified");
-	else if (spiffe_parse(body.client_cert_uri, r->arena, &source, &why) !=
-		 ERR_OK)
+	else if ((fault = verdict_read_uri(
+		      body.client_cert_uri, r->arena, &source)) != NULL)
 		request_text(r, 400,
-		    "Bad request: ClientCertURI not a valid Connect "
-		    "identifier");
-	else if (source.kind != SPIFFE_SERVICE)
-		request_text(r, 400,
-		    "Bad request: ClientCertURI not a valid Service "
-		    "identifier");
+		    "Bad request: ClientCertURI not a valid %s identifier",
+		    fault);
 	else
 		authorize(r, body.target, &source);
-	buf_deinit(&why);
 }

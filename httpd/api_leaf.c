@@ -117,9 +117,7 @@ static void
 step_after(struct leaf_request *l, struct duration pause, step_fn *next)
 {
 	l->next = next;
-	ev_timer_stop(l->httpd->daemon->loop, &l->timer);
-	ev_timer_set(&l->timer, duration_seconds(pause), 0);
-	ev_timer_start(l->httpd->daemon->loop, &l->timer);
+	httpd_timer_set(l->httpd, &l->timer, pause);
 }
 
 static void

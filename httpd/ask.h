@@ -85,6 +85,8 @@ void ask_again(struct request *, enum method, const void *request,
  * ACLs on, the request is marked with the client's address. */
 uint64_t ask_for(struct httpd *, const struct conn *, enum method,
     struct slice request, struct duration deadline, answer_fn *done, void *arg);
+/* Returns whether an error contains these words. */
+bool ask_says(struct slice error, const char *words);
 /* Returns whether an error says that the token is unknown or lacks a right. */
 bool ask_is_denied(struct slice error);
 /* Returns the HTTP status for an error whose text carries none (status.h). */

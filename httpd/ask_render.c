@@ -11,8 +11,8 @@
 #include "question.h"
 #include "translate.h"
 
-static bool
-says(struct slice text, const char *words)
+bool
+ask_says(struct slice text, const char *words)
 {
 	return (memmem(text.data, text.size, words, strlen(words)) != NULL);
 }
@@ -28,20 +28,20 @@ is_no_query(const struct question *q, struct slice text)
 		(method == METHOD_PreparedQuery_Get ||
 		    method == METHOD_PreparedQuery_Explain ||
 		    method == METHOD_PreparedQuery_Execute) &&
-		says(text, "Query not found"));
+		ask_says(text, QUERY_NOT_FOUND));
 }
 
 bool
 ask_is_denied(struct slice error)
 {
-	return (says(error, ACL_DENIED) || says(error, ACL_NOT_FOUND));
+	return (ask_says(error, ACL_DENIED) || ask_says(error, ACL_NOT_FOUND));
 }
 
 static bool
 is_bootstrap_over(const struct question *q, struct slice text)
 {
 	return (q->pieces[0].method == METHOD_ACL_BootstrapTokens &&
-		says(text, ACL_BOOTSTRAP_IS_OVER));
+		ask_says(text, ACL_BOOTSTRAP_IS_OVER));
 }
 
 static bool
@@ -56,7 +56,7 @@ is_of_history(const struct question *q)
 int
 ask_status(enum err err, struct slice text)
 {
-	if (err == ERR_FULL || says(text, "RPC rate limit exceeded"))
+	if (err == ERR_FULL || ask_says(text, "RPC rate limit exceeded"))
 		return (429); /* refused early, under load: docs/architecture.md
 				 2 */
 	if (ask_is_denied(text))
@@ -67,25 +67,25 @@ ask_status(enum err err, struct slice text)
 static void
 render_history_error(struct slice text, struct response *out)
 {
-	if (says(text, "can't find method"))
+	if (ask_says(text, "can't find method"))
 		response_text(out, 501,
 		    "The servers keep no history of keys: they run Consul or "
 		    "an older proconsul");
-	else if (says(text, HISTORY_OFF))
+	else if (ask_says(text, HISTORY_OFF))
 		response_text_slice(out, 501, text);
-	else if (says(text, HISTORY_GONE))
+	else if (ask_says(text, HISTORY_GONE))
 		response_text_slice(out, 410, text);
 	else
 		response_text_slice(
-		    out, says(text, HISTORY_AHEAD) ? 400 : 500, text);
+		    out, ask_says(text, HISTORY_AHEAD) ? 400 : 500, text);
 }
 
 static void
 render_intention_error(struct slice text, struct response *out)
 {
-	if (says(text, INTENTION_NOT_FOUND))
+	if (ask_says(text, INTENTION_NOT_FOUND))
 		response_text(out, 404, INTENTION_NOT_FOUND);
-	else if (says(text, "UUID"))
+	else if (ask_says(text, "UUID"))
 		response_text(out, 400, "Bad request: %.*s", SLICE_ARGS(text));
 	else
 		response_text_slice(out, 500, text);

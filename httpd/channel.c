@@ -13,7 +13,6 @@
 #include "http2.h"
 #include "common/base/clock.h"
 #include "common/base/xmalloc.h"
-#include "common/tls/tls_stream.h"
 
 /* How much is encrypted or decrypted at a time. */
 #define PIECE_BYTES (64 * 1024)
@@ -288,7 +287,7 @@ wire_decrypt(struct channel *ch, size_t size)
 }
 
 enum channel_handshake
-channel_handshake(struct channel *ch, const struct tls *tls)
+channel_handshake(struct channel *ch, const struct tls *tls, enum tls_port port)
 {
 	static const char *const protocols[] = { "h2", "http/1.1", NULL };
 	struct channel_layer *l = ch->layer;
@@ -307,7 +306,7 @@ channel_handshake(struct channel *ch, const struct tls *tls)
 						       : HANDSHAKE_FAILED);
 	}
 	if (l->tls == NULL)
-		l->tls = tls_accept(tls, TLS_PORT_HTTPS, protocols);
+		l->tls = tls_accept(tls, port, protocols);
 	if (!wire_decrypt(ch, (size_t)size) || wire_send(ch) == CHANNEL_BROKEN)
 		return (HANDSHAKE_FAILED);
 	if (tls_state(l->tls) == TLS_HANDSHAKE)
@@ -400,7 +399,7 @@ channel_finish(struct channel *ch)
 	if (l == NULL)
 		return;
 	if (l->stream != NULL) {
-		http2_stream_end(l->stream);
+		http2_stream_end(l->stream, SLICE(""));
 		return;
 	}
 	if (l->tls != NULL)

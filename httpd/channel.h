@@ -11,12 +11,11 @@
 #include <ev.h>
 #include <sys/types.h>
 
-#include "common/base/bytes.h"
+#include "common/tls/tls_stream.h"
 
 struct channel_layer;
 struct channels;
 struct http2_stream;
-struct tls;
 
 struct channel {
 	ev_io io; /* a stream has its connection's socket, and never polls it */
@@ -50,7 +49,8 @@ struct channels *channels_new(struct ev_loop *);
 /* A channel is plain at first. After channel_use_tls(), call
  * channel_handshake() for each event until the handshake is over. */
 void channel_use_tls(struct channel *, struct channels *);
-enum channel_handshake channel_handshake(struct channel *, const struct tls *);
+enum channel_handshake channel_handshake(
+    struct channel *, const struct tls *, enum tls_port);
 void channel_use_stream(
     struct channel *, struct channels *, struct http2_stream *);
 bool channel_is_stream(const struct channel *);

@@ -48,6 +48,8 @@ struct conns *conns_new(struct httpd *, const struct conn_callbacks *callbacks);
  * answered with 429. */
 void conns_add(
     struct conns *, int fd, const struct sockaddr_storage *peer, bool is_tls);
+/* Serve a new connection of gRPC. As in Consul, a peer may have any number. */
+void conns_add_grpc(struct conns *, int fd, bool is_tls);
 /* Close the connection that has waited for its client longest. Returns false if
  * none waits for its client. */
 bool conns_make_room(struct conns *);

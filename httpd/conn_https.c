@@ -1,15 +1,17 @@
 /*
  * Connections of the HTTPS port: the handshake, and then either HTTP/1.1 as on
- * the plain port, or HTTP/2.
+ * the plain port, or HTTP/2. Those of the gRPC port are always HTTP/2, with or
+ * without a handshake.
  *
  * A connection of HTTP/2, the carrier, only moves frames. Each of its streams
- * is a struct conn of its own, which serves one request and ends with the
- * carrier at the latest.
+ * is a struct conn or a call of gRPC, which serves one request and ends with
+ * the carrier at the latest.
  *
  * Source  docs/consul/tls.md 2, 9
  */
 #include "conn_state.h"
 #include "http2.h"
+#include "httpd/xds/grpc.h"
 
 #define FRAMES_BYTES (48 * 1024) /* enough for one write */
 
@@ -41,12 +43,24 @@ on_stream_opened(void *arg, struct http2_stream *stream)
 	return (c);
 }
 
+static void *
+on_call_opened(void *arg, struct http2_stream *stream)
+{
+	const struct conn *carrier = arg;
+
+	return (grpc_open(carrier->conns->httpd, stream));
+}
+
+/* Either way, one write takes the frames of all streams. */
 static void
 on_output(void *arg)
 {
 	struct conn *carrier = arg;
 
-	channel_queue(&carrier->channel, CHANNEL_FRAMES);
+	if (carrier->channel.layer != NULL)
+		channel_queue(&carrier->channel, CHANNEL_FRAMES);
+	else
+		conn_want(carrier, EV_WRITE);
 }
 
 static void
@@ -111,17 +125,24 @@ on_carrier_io(struct ev_loop *loop, ev_io *w, int events)
 		frames_write(w->data);
 }
 
-static void
-carrier_begin(struct conn *c)
+void
+conn_carrier_begin(struct conn *c)
 {
-	static const struct http2_callbacks callbacks = {
+	static const struct http2_callbacks of_https = {
 		.opened = on_stream_opened,
 		.has_output = on_output,
 		.changed = on_stream_changed,
 		.lost = on_stream_lost,
 	};
+	static const struct http2_callbacks of_grpc = {
+		.opened = on_call_opened,
+		.has_output = on_output,
+		.changed = grpc_wake,
+		.lost = grpc_free,
+		.has_bare_bodies = true,
+	};
 
-	c->http2 = http2_new(&callbacks, c);
+	c->http2 = http2_new(c->is_grpc ? &of_grpc : &of_https, c);
 	ev_set_cb(&c->channel.io, on_carrier_io);
 	on_output(c);
 }
@@ -138,14 +159,18 @@ on_handshake_io(struct ev_loop *loop, ev_io *w, int events)
 		channel_queue(&c->channel, CHANNEL_HANDSHAKES);
 		return;
 	}
-	switch (channel_handshake(&c->channel, c->conns->httpd->daemon->tls)) {
+	switch (channel_handshake(&c->channel, c->conns->httpd->daemon->tls,
+	    c->is_grpc ? TLS_PORT_INSECURE : TLS_PORT_HTTPS)) {
 	case HANDSHAKE_MORE:
 		break;
 	case HANDSHAKE_HTTP1:
-		ev_set_cb(w, conn_on_io);
+		if (c->is_grpc) /* Envoy offers no protocol */
+			conn_carrier_begin(c);
+		else
+			ev_set_cb(w, conn_on_io);
 		break;
 	case HANDSHAKE_HTTP2:
-		carrier_begin(c);
+		conn_carrier_begin(c);
 		break;
 	case HANDSHAKE_PLAIN:
 		buf_put_text(&c->out,

@@ -59,6 +59,7 @@ struct conn {
 	bool is_waiting;
 	bool is_watching; /* awaits a change; ends if the client closes */
 	/* State of the connection: */
+	bool is_grpc;
 	bool is_stream;
 	bool is_last;	   /* closes when all is written */
 	bool is_lingering; /* all is written; skips what still comes */
@@ -116,6 +117,8 @@ struct conn *conn_new(struct conns *, int fd, struct client *);
 void conn_free(struct conn *);
 /* Expect a handshake of TLS on a new connection. */
 void conn_https_begin(struct conn *);
+/* Expect frames of HTTP/2. */
+void conn_carrier_begin(struct conn *);
 
 /* The channel's callback while requests are served. */
 void conn_on_io(struct ev_loop *, ev_io *, int events);

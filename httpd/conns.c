@@ -220,6 +220,21 @@ conns_add(
 	conn_want(c, EV_READ);
 }
 
+void
+conns_add_grpc(struct conns *all, int fd, bool is_tls)
+{
+	static const struct sockaddr_storage unlimited = { AF_UNIX };
+	struct conn *c =
+	    conn_new(all, fd, clients_enter(all->clients, &unlimited));
+
+	c->is_grpc = true;
+	if (is_tls) {
+		conn_https_begin(c);
+		conn_want(c, EV_READ);
+	} else
+		conn_carrier_begin(c);
+}
+
 struct conns *
 conns_new(struct httpd *h, const struct conn_callbacks *callbacks)
 {

@@ -33,6 +33,7 @@ enum put {
 	PUT_ADDRESSES,
 	PUT_HTTP_LISTENERS,
 	PUT_HTTPS_LISTENERS,
+	PUT_GRPC_LISTENERS,
 	PUT_DNS_LISTENERS,
 	PUT_SERVER_URL, /* a URL of an address and its port */
 	PUT_SERF_LAN_URL,
@@ -212,8 +213,8 @@ static const struct row rows[] = {
 	{ "EnterpriseRuntimeConfig", PUT_FIXED, .text = "{}" },
 	{ "ExposeMaxPort", PUT_INT, AT(keys.ports.expose_max_port) },
 	{ "ExposeMinPort", PUT_INT, AT(keys.ports.expose_min_port) },
-	{ "GRPCAddrs", PUT_FIXED, .text = "[]" },
-	{ "GRPCPort", PUT_FIXED, .text = "-1" },
+	{ "GRPCAddrs", PUT_GRPC_LISTENERS, AT(grpc_addresses) },
+	{ "GRPCPort", PUT_PORT, AT(grpc_port) },
 	{ "GossipLANGossipInterval", PUT_DURATION, AT(keys.gossip_lan.gossip_interval) },
 	{ "GossipLANGossipNodes", PUT_INT, AT(keys.gossip_lan.gossip_nodes) },
 	{ "GossipLANProbeInterval", PUT_DURATION, AT(keys.gossip_lan.probe_interval) },
@@ -544,6 +545,8 @@ put_network(struct buf *out, const struct row *row, const struct config *c)
 		put_addresses(out, at, tcp, c->http_port);
 	else if (row->kind == PUT_HTTPS_LISTENERS)
 		put_addresses(out, at, tcp, c->https_port);
+	else if (row->kind == PUT_GRPC_LISTENERS)
+		put_addresses(out, at, tcp, c->grpc_port);
 	else if (row->kind == PUT_DNS_LISTENERS)
 		put_addresses(out, at, both, c->dns_port);
 	else if (row->kind == PUT_ADDRESSES)
@@ -638,6 +641,7 @@ put_value(struct buf *out, const struct row *row, const struct config *c)
 	case PUT_ADDRESSES:
 	case PUT_HTTP_LISTENERS:
 	case PUT_HTTPS_LISTENERS:
+	case PUT_GRPC_LISTENERS:
 	case PUT_DNS_LISTENERS:
 	case PUT_SERVER_URL:
 	case PUT_SERF_LAN_URL:

@@ -32,6 +32,7 @@ struct http2_stream {
 	struct buf in;	    /* the request, not read yet */
 	size_t window_used; /* given back when `in` is empty */
 	struct buf out;	    /* the answer's body, not sent yet */
+	struct buf trailers;
 	bool is_chunked;
 	bool has_request; /* all of it has come */
 	bool has_status;  /* the final one has been written */
@@ -90,6 +91,7 @@ stream_free(struct http2_stream *s)
 	LIST_REMOVE(s, link);
 	buf_deinit(&s->in);
 	buf_deinit(&s->out);
+	buf_deinit(&s->trailers);
 	free(s);
 }
 
@@ -183,8 +185,9 @@ on_frame(nghttp2_session *session, const nghttp2_frame *frame, void *arg)
 	if (s == NULL)
 		return (0);
 	if (is_request_head(frame)) {
-		s->is_chunked =
-		    http2_head_put(&h2->head, !ends_stream(frame), &s->in);
+		s->is_chunked = http2_head_put(&h2->head,
+		    !ends_stream(frame) && !h2->callbacks->has_bare_bodies,
+		    &s->in);
 		http2_head_deinit(&h2->head);
 		s->owner = h2->callbacks->opened(h2->arg, s);
 	}
@@ -195,6 +198,12 @@ on_frame(nghttp2_session *session, const nghttp2_frame *frame, void *arg)
 	}
 	stream_changed(s);
 	return (0);
+}
+
+bool
+http2_stream_has_request(const struct http2_stream *s)
+{
+	return (s->has_request);
 }
 
 bool
@@ -218,6 +227,22 @@ http2_stream_read(struct http2_stream *s, uint8_t *to, size_t room)
 
 /* --- Answers. --- */
 
+/* Returns the flags of the last frame of data. */
+static uint32_t
+body_end(struct http2_stream *s)
+{
+	nghttp2_nv *fields;
+	size_t count;
+
+	if (s->trailers.size == 0)
+		return (NGHTTP2_DATA_FLAG_EOF);
+	fields = http2_head_fields(buf_slice(&s->trailers), &count);
+	check(s->h2,
+	    nghttp2.submit_trailer(s->h2->session, s->id, fields, count));
+	free(fields);
+	return (NGHTTP2_DATA_FLAG_EOF | NGHTTP2_DATA_FLAG_NO_END_STREAM);
+}
+
 static ssize_t
 on_room(nghttp2_session *session, int32_t id, uint8_t *to, size_t room,
     uint32_t *flags, nghttp2_data_source *source, void *arg)
@@ -229,7 +254,7 @@ on_room(nghttp2_session *session, int32_t id, uint8_t *to, size_t room,
 	(void)id;
 	(void)arg;
 	if (s->out.size == 0 && s->has_answer)
-		*flags |= NGHTTP2_DATA_FLAG_EOF;
+		*flags |= body_end(s);
 	else if (size == 0)
 		return (NGHTTP2_ERR_DEFERRED);
 	stream_changed(s);
@@ -319,9 +344,10 @@ http2_stream_write(struct http2_stream *s, struct slice bytes)
 }
 
 void
-http2_stream_end(struct http2_stream *s)
+http2_stream_end(struct http2_stream *s, struct slice trailers)
 {
 	assert(s->has_status);
+	buf_put_slice(&s->trailers, trailers);
 	s->has_answer = true;
 	queued(s->h2, nghttp2.session_resume_data(s->h2->session, s->id));
 }

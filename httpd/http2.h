@@ -30,6 +30,9 @@ struct http2_callbacks {
 	/* The stream was reset, or the connection ends. The owner must call
 	 * http2_stream_close() now. */
 	void (*lost)(void *owner);
+	/* A body of unknown size comes without chunks, and
+	 * http2_stream_has_request() tells its end. */
+	bool has_bare_bodies;
 };
 
 /* Needs http2_library_load(). The callbacks are lent. */
@@ -47,14 +50,15 @@ bool http2_has_streams(const struct http2 *);
 /* Returns the bytes of requests and answers that wait in the streams. */
 size_t http2_size(const struct http2 *);
 
+bool http2_stream_has_request(const struct http2_stream *); /* all of it */
 bool http2_stream_is_readable(const struct http2_stream *);
 bool http2_stream_is_writable(const struct http2_stream *);
 /* Both return the number of bytes, which may be 0. A head must be written in
  * one piece. */
 size_t http2_stream_read(struct http2_stream *, uint8_t *to, size_t room);
 size_t http2_stream_write(struct http2_stream *, struct slice);
-/* The answer is complete. */
-void http2_stream_end(struct http2_stream *);
+/* The answer is complete. Its trailers are header lines, or empty. */
+void http2_stream_end(struct http2_stream *, struct slice trailers);
 /* Give the stream up. Unless its answer is complete, the stream is reset. */
 void http2_stream_close(struct http2_stream *);
 

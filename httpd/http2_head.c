@@ -1,6 +1,4 @@
 /* Heads of HTTP/2; see http2_head.h. */
-#include <assert.h>
-
 #include "http2_head.h"
 #include "httpd/core/parse.h"
 #include "common/base/xmalloc.h"
@@ -90,15 +88,16 @@ http2_head_fields(struct slice head, size_t *count)
 	size_t lines = 0, at, end;
 	nghttp2_nv *fields;
 
-	assert(slice_starts_with(head, SLICE("HTTP/1.1 ")));
 	for (at = 0; (at = slice_find(head, '\n', at)) != SIZE_MAX; at++)
 		lines++;
 	fields = xcalloc(lines, sizeof(*fields));
-	fields[0] = field(SLICE(":status"),
-	    slice_head(slice_tail(head, STATUS_AT), STATUS_BYTES));
-	*count = 1;
-	for (at = slice_find(head, '\n', 0) + 1;
-	     (end = slice_find(head, '\n', at)) != SIZE_MAX; at = end + 1) {
+	at = *count = 0;
+	if (slice_starts_with(head, SLICE("HTTP/1.1 "))) {
+		fields[(*count)++] = field(SLICE(":status"),
+		    slice_head(slice_tail(head, STATUS_AT), STATUS_BYTES));
+		at = slice_find(head, '\n', 0) + 1;
+	}
+	for (; (end = slice_find(head, '\n', at)) != SIZE_MAX; at = end + 1) {
 		struct slice line = slice_tail(slice_head(head, end), at);
 		size_t colon = slice_find(line, ':', 0);
 

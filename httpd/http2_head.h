@@ -29,8 +29,8 @@ void http2_head_add(struct http2_head *, struct slice name, struct slice value);
 bool http2_head_put(const struct http2_head *, bool has_body, struct buf *out);
 void http2_head_deinit(struct http2_head *); /* zeroes it again */
 
-/* Returns the fields of an answer's complete head, :status first. The caller
- * frees the array; its texts are lent by `head`. */
+/* Returns the fields of an answer's complete head, :status first, or of its
+ * trailers. The caller frees the array; its texts are lent by `head`. */
 nghttp2_nv *http2_head_fields(struct slice head, size_t *count);
 
 #endif

@@ -1,4 +1,4 @@
-/* libnghttp2, which is loaded only by an agent that serves HTTPS. */
+/* libnghttp2, which is loaded only by an agent that serves HTTPS or gRPC. */
 #ifndef HTTPD_HTTP2_LIBRARY_H
 #define HTTPD_HTTP2_LIBRARY_H
 
@@ -39,6 +39,7 @@
 	X(submit_settings)                                                     \
 	X(submit_headers)                                                      \
 	X(submit_response)                                                     \
+	X(submit_trailer)                                                      \
 	X(submit_rst_stream)                                                   \
 	X(submit_goaway)
 /* clang-format on */

@@ -1,5 +1,5 @@
 /*
- * httpd: the HTTP API and the bare web page.
+ * httpd: the HTTP API, the web page, and xDS for Envoy.
  *
  * httpd parses untrusted input and decides nothing: each request goes to
  * catalogd with its token, and the reply is made into JSON. Reads are answered
@@ -11,6 +11,7 @@
 
 #include "common/daemon/daemon.h"
 #include "common/ipc/genpage.h"
+#include "httpd/xds/xds.h"
 #include "policy.h"
 #include "respond.h"
 
@@ -34,7 +35,7 @@ struct httpd {
 	struct answers *answers;
 	struct asking *asking;
 	struct agent_cache *agent_cache;
-	struct leaves *leaves; /* NULL when Connect is off */
+	struct leaves *leaves; /* NULL when Connect and xDS are off */
 	struct conns *conns;
 	struct request_metrics *request_metrics;
 	struct monitors *monitors;
@@ -42,6 +43,7 @@ struct httpd {
 	struct ui *ui; /* NULL when it is off */
 	struct gzip *gzip;
 	struct policy policy;
+	struct xds xds;
 	unsigned cpu_count;   /* of this host */
 	struct arena arena;   /* of the request that is being handled */
 	struct buf scratch;   /* for a key or a body, until the next use */
@@ -55,5 +57,10 @@ struct httpd {
 /* Returns the current time for a Date header; lent. */
 const char *httpd_date(struct httpd *);
 struct edge *httpd_catalogd(const struct httpd *);
+/* Start a timer, also if it runs already. */
+void httpd_timer_set(const struct httpd *, ev_timer *, struct duration);
+/* Shorten a time for which an answer is used without asking the servers, which
+ * judge its token. */
+struct duration httpd_within_token_ttl(const struct httpd *, struct duration);
 
 #endif

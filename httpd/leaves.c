@@ -87,6 +87,11 @@ name_compare(const void *left, const void *right)
 
 	if (order == 0)
 		order = slice_compare(a->datacenter, b->datacenter);
+	if (order == 0)
+		order = (int)a->dns_names.count - (int)b->dns_names.count;
+	for (size_t i = 0; order == 0 && i < a->dns_names.count; i++)
+		order =
+		    slice_compare(a->dns_names.items[i], b->dns_names.items[i]);
 	return (order != 0 ? order : slice_compare(a->token, b->token));
 }
 
@@ -168,9 +173,7 @@ static void
 leaf_renew_in(struct leaf *l, struct duration pause)
 {
 	l->renewal_age.ns = leaf_age(l).ns + pause.ns;
-	ev_timer_stop(l->all->loop, &l->renewal);
-	ev_timer_set(&l->renewal, duration_seconds(pause), 0);
-	ev_timer_start(l->all->loop, &l->renewal);
+	httpd_timer_set(l->all->httpd, &l->renewal, pause);
 }
 
 static void
@@ -201,6 +204,7 @@ leaf_new(struct leaves *all, const struct leaf_name *name)
 	l->name.service = arena_copy(&l->arena, name->service);
 	l->name.datacenter = arena_copy(&l->arena, name->datacenter);
 	l->name.token = arena_copy(&l->arena, name->token);
+	l->name.dns_names = texts_copy(&l->arena, &name->dns_names);
 	ev_timer_init(&l->renewal, on_renewal, 0, 0);
 	l->renewal.data = l;
 	if (tsearch(l, &all->tree, name_compare) == NULL)
@@ -282,7 +286,8 @@ key_make(void *arg)
 
 	assert(key != NULL);
 	s->key = pki_key_pem(key, &s->arena);
-	s->request = pki_request(key, &s->id, NULL, NULL, &s->arena);
+	s->request =
+	    pki_request(key, &s->id, &s->leaf->name.dns_names, NULL, &s->arena);
 	pki_key_free(key);
 }
 
@@ -442,7 +447,8 @@ leaves_new(struct httpd *h)
 	struct leaves *all;
 	char ignored[128];
 
-	if (!keys->connect.enabled && !keys->auto_encrypt.tls)
+	if (!keys->connect.enabled && !keys->auto_encrypt.tls &&
+	    h->daemon->config->grpc_port <= 0)
 		return (NULL);
 	if (pki_load(&why) != ERR_OK)
 		fatal("connect.enabled: %s", buf_text(&why));

@@ -27,6 +27,7 @@ struct leaf_name {
 	struct slice service;
 	struct slice datacenter;
 	struct slice token;
+	struct slice_list dns_names; /* of an ingress gateway */
 };
 
 struct leaf_cert {
@@ -44,8 +45,8 @@ struct leaf_waiter {
 	void *arg;
 };
 
-/* Returns NULL if Connect is off. Loads libcrypto, so it must be called before
- * privsep_drop(). */
+/* Returns NULL if Connect and xDS are off. Loads libcrypto, so it must be
+ * called before privsep_drop(). */
 struct leaves *leaves_new(struct httpd *);
 /* Returns the valid certificate of this name, if there is one. */
 struct leaf_cert leaves_get(struct leaves *, const struct leaf_name *);

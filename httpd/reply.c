@@ -49,6 +49,12 @@ reply_size(const struct reply *r)
 	return (size);
 }
 
+static bool
+is_index(struct slice name)
+{
+	return (slice_is(name, "Index") || slice_is(name, "Generation"));
+}
+
 /* Fields are sorted by name, so Index comes before Nodes and Services. */
 uint64_t
 reply_index(const struct reply *r)
@@ -57,11 +63,38 @@ reply_index(const struct reply *r)
 	size_t count = unpack_map(&rd);
 
 	for (size_t i = 0; i < count && !rd.has_failed; i++) {
-		if (slice_is(unpack_raw(&rd), "Index"))
+		if (is_index(unpack_raw(&rd)))
 			return (unpack_uint(&rd));
 		unpack_object(&rd);
 	}
 	return (0);
+}
+
+/* The rows behind LastContact are compared without being parsed. */
+bool
+reply_says_same(const struct reply *first, const struct reply *second)
+{
+	struct reader a = reader(buf_slice(&first->bytes));
+	struct reader b = reader(buf_slice(&second->bytes));
+	size_t count;
+
+	if (slice_equal(a.rest, b.rest))
+		return (true);
+	if ((count = unpack_map(&a)) != unpack_map(&b))
+		return (false);
+	for (size_t i = 0; i < count; i++) {
+		struct slice name = unpack_raw(&a);
+		int order = slice_compare(name, SLICE("LastContact"));
+
+		if (!slice_equal(name, unpack_raw(&b)))
+			return (false);
+		if (order > 0)
+			break;
+		if (!slice_equal(unpack_object(&a), unpack_object(&b)) &&
+		    order != 0 && !is_index(name))
+			return (false);
+	}
+	return (!a.has_failed && !b.has_failed && slice_equal(a.rest, b.rest));
 }
 
 struct blob *

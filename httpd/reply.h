@@ -29,8 +29,11 @@ struct reply *reply_encode(const struct type *, const void *object);
 void reply_release(struct reply *); /* NULL is fine */
 /* Returns the bytes of the reply and its hits. */
 size_t reply_size(const struct reply *);
-/* Returns the reply's Index without decoding its rows; 0 if it has none. */
+/* Returns the reply's Index or Generation without decoding its rows; 0 if it
+ * has none. */
 uint64_t reply_index(const struct reply *);
+/* Returns true only if the replies differ in nothing but index and age. */
+bool reply_says_same(const struct reply *, const struct reply *);
 
 /* Returns the answer for this view, lent by the reply, or NULL. */
 struct blob *reply_find_hit(const struct reply *, const struct view *);

@@ -109,6 +109,7 @@ CATALOGD_CALLS := __assert_fail __ctype_b_loc __ctype_tolower_loc __memcpy_chk \
 	    type_equal unpack unpack_array unpack_map unpack_object unpack_peek \
 	    arena_lower buf_text entry_hundredths entry_related slice_head unpack_bool \
 	    unpack_float go_hash_field go_hash_number go_hash_text \
+	    protobuf_next protobuf_put_uint \
 	    unpack_int unpack_raw unpack_uint \
 	    xcalloc xmalloc xreallocarray
 # healthd's core also writes its decisions to the log.
@@ -133,6 +134,29 @@ HTTPD_CALLS := __assert_fail __stack_chk_fail arena_alloc arena_array \
 	    duration_parse memcpy qsort slice slice_compare slice_ends_with \
 	    slice_equal_fold slice_find slice_head slice_is slice_of_text \
 	    slice_starts_with slice_tail strchr strncasecmp
+# The build of Envoy's configuration.
+XDS_CALLS := __assert_fail __ctype_b_loc __stack_chk_fail \
+	    agent_services_request_type agent_services_type arena_alloc \
+	    arena_array arena_copy arena_deinit arena_lower arena_printf \
+	    arena_reset arena_text base64_decode buf_deinit buf_printf buf_put \
+	    buf_put_slice buf_put_text buf_put_u8 buf_reset buf_slice buf_text \
+	    chain_request_type chain_response_type check_service_node_type \
+	    config_entry_query_type datacenters_request_type \
+	    dc_specific_request_type duration_parse entry_hundredths \
+	    entry_kind_name filter_holds filter_read hash_bytes \
+	    indexed_ca_roots_type indexed_check_service_nodes_type \
+	    indexed_config_entries_type indexed_gateway_services_type \
+	    indexed_service_list_type inet_pton intention_matches_type \
+	    intention_query_type issued_cert_type json_parse_all json_put_any \
+	    json_put_text memcpy memmem prepared_query_execute_request_type \
+	    prepared_query_execute_response_type protobuf_close protobuf_next \
+	    protobuf_open protobuf_put_bytes protobuf_put_double \
+	    protobuf_put_text protobuf_put_uint protobuf_put_varint qsort \
+	    reader service_specific_request_type service_summaries_type \
+	    service_summary_request_type slice slice_compare slice_ends_with \
+	    slice_equal slice_equal_fold slice_find slice_is slice_of_text \
+	    slice_starts_with slice_tail slices_sort_unique strcspn strtod \
+	    texts_copy texts_type type_decode_all type_encode type_offset
 
 # gossipd's core also computes and sorts.
 GOSSIP_CALLS := arena_alloc arena_array arena_copy arena_deinit arena_init \
@@ -151,13 +175,14 @@ AUDIT_CALLS := __assert_fail __isoc99_sscanf __popcountdi2 __stack_chk_fail \
 	    strchr strcmp strlen strncmp strrchr strsep strtoul \
 	    strtoull
 .PHONY: purity
-purity: $(foreach d,raftd gossipd catalogd healthd httpd,$(call core_objects,$(d))) \
+purity: $(foreach d,raftd gossipd catalogd healthd httpd httpd/xds,$(call core_objects,$(d))) \
     $(AUDIT_CORE)
 	tests/lint/purity "$(PURE_CALLS)" $(call core_objects,raftd)
 	tests/lint/purity "$(PURE_CALLS) $(GOSSIP_CALLS)" $(call core_objects,gossipd)
 	tests/lint/purity "$(CATALOGD_CALLS) $(CATALOGD_TYPES)" $(call core_objects,catalogd)
 	tests/lint/purity "$(HEALTHD_CALLS) $(HEALTHD_TYPES)" $(call core_objects,healthd)
 	tests/lint/purity "$(HTTPD_CALLS)" $(call core_objects,httpd)
+	tests/lint/purity "$(XDS_CALLS)" $(call core_objects,httpd/xds)
 	tests/lint/purity "$(AUDIT_CALLS)" $(AUDIT_CORE)
 
 # Fuzz targets and the code that they fuzz are compiled by clang.
@@ -175,6 +200,7 @@ FUZZ_raft_wire_fuzz := $(addprefix raftd/,raft_wire.c msgpack_end.c codec.c \
     core/membership.c core/effects.c)
 FUZZ_http_fuzz := $(wildcard httpd/core/*.c)
 FUZZ_http2_fuzz := $(wildcard httpd/http2*.c) $(FUZZ_http_fuzz)
+FUZZ_xds_fuzz := $(wildcard httpd/xds/core/*.c)
 FUZZ_fsm_fuzz := $(wildcard catalogd/core/*.c)
 FUZZ_chain_fuzz := $(FUZZ_fsm_fuzz)
 FUZZ_snapshot_fuzz := $(FUZZ_fsm_fuzz)

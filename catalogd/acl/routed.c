@@ -87,6 +87,25 @@ needs_judge(
 	return (true);
 }
 
+/* A sidecar acts as its destination, and a gateway as itself. */
+static bool
+proxies_judge(struct call *call, struct agent_services *reply)
+{
+	for (size_t i = 0; i < reply->services.count; i++) {
+		const struct agent_service *s = &reply->services.items[i];
+		bool is_sidecar =
+		    s->proxy != NULL && slice_is(s->kind, "connect-proxy");
+
+		if (!judge_needs(call, RESOURCE_SERVICE,
+			is_sidecar ? s->proxy->destination_service_name
+				   : s->service,
+			ACCESS_WRITE))
+			return (false);
+	}
+	reply->checks.count = 0;
+	return (true);
+}
+
 /* A service that is asked for by ID or name is refused, not left out. Its
  * health includes the checks of the node. */
 static bool
@@ -95,6 +114,8 @@ services_judge(struct call *call, const struct agent_services_request *q,
 {
 	struct slice name = q->name;
 
+	if (q->is_for_proxy)
+		return (proxies_judge(call, reply));
 	if (q->id.size > 0 && reply->services.count > 0)
 		name = reply->services.items[0].service;
 	if (name.size > 0 &&

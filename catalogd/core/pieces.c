@@ -1,4 +1,5 @@
 /* Joining large log entries from pieces; see pieces.h. */
+#include "common/data/protobuf.h"
 #include "pieces.h"
 
 #include <assert.h>
@@ -17,19 +18,11 @@ struct pieces_whole {
 
 /* --- Extensions: a protobuf message, ChunkInfo. --- */
 
-#define FIELD(number, wire) (uint8_t)((number) << 3 | (wire))
-#define WIRE_VARINT	    0
-#define WIRE_BYTES	    2
-
 static void
 put_field(struct buf *out, unsigned number, uint64_t value)
 {
-	if (value == 0)
-		return; /* protobuf 3 omits zeros */
-	buf_put_u8(out, FIELD(number, WIRE_VARINT));
-	for (; value >= 0x80; value >>= 7)
-		buf_put_u8(out, (uint8_t)(value | 0x80));
-	buf_put_u8(out, (uint8_t)value);
+	if (value != 0) /* protobuf 3 omits zeros */
+		protobuf_put_uint(out, number, value);
 }
 
 void
@@ -40,40 +33,20 @@ piece_head_put(const struct piece_head *head, struct buf *out)
 	put_field(out, 3, head->count);
 }
 
-static uint64_t
-read_varint(struct reader *rd)
-{
-	uint64_t value = 0;
-
-	for (unsigned shift = 0; shift < 64; shift += 7) {
-		uint8_t byte = read_u8(rd);
-
-		value |= (uint64_t)(byte & 0x7f) << shift;
-		if ((byte & 0x80) == 0)
-			return (value);
-	}
-	reader_fail(rd);
-	return (0);
-}
-
 enum err
 piece_head_read(struct slice extensions, struct piece_head *out)
 {
 	struct reader rd = reader(extensions);
 	uint64_t fields[4] = { 0 };
+	struct protobuf_field field;
 
-	while (rd.rest.size > 0 && !rd.has_failed) {
-		uint64_t field = read_varint(&rd);
-		uint64_t value = read_varint(&rd);
-
-		/* Field 4 holds the extensions of the whole entry. Consul never
-		 * sets any. */
-		if ((field & 7) == WIRE_BYTES && value <= rd.rest.size)
-			(void)read_bytes(&rd, value);
-		else if ((field & 7) == WIRE_VARINT && field >> 3 < 4)
-			fields[field >> 3] = value;
-		else
-			reader_fail(&rd);
+	/* Field 4 holds the extensions of the whole entry. Consul never sets
+	 * any. */
+	while (protobuf_next(&rd, &field)) {
+		if (field.is_varint && field.number >= 4)
+			return (ERR_INVALID);
+		if (field.is_varint)
+			fields[field.number] = field.varint;
 	}
 	if (rd.has_failed || fields[3] == 0 || fields[3] > PIECES_MAX ||
 	    fields[2] >= fields[3])

@@ -10,8 +10,6 @@
 
 #include "state.h"
 
-#define QUERY_NOT_FOUND "Query not found"
-
 bool query_is_template(const struct prepared_query *);
 
 /* ERR_INVALID and *why ("index error: ...") if the id is not a UUID. *row is

@@ -65,7 +65,13 @@
 #define HTTP_DISCARD_BYTES_MAX (256 * 1024)
 /* Requests that one connection of HTTP/2 may have open, as in Go's server. */
 #define HTTP2_STREAMS_MAX 250
-#define UI_FILE_BYTES_MAX (16 * 1024 * 1024) /* of ui_dir; Consul: any */
+/* One request of gRPC, as in Consul, and the incomplete ones of all calls. */
+#define GRPC_MESSAGE_BYTES_MAX (4 * 1024 * 1024)
+#define GRPC_UNREAD_BYTES_MAX  (64 * 1024 * 1024)
+/* The Envoys of one agent, and the memory for building one configuration. */
+#define XDS_STREAMS_MAX	    4096
+#define XDS_BUILD_BYTES_MAX (512 * 1024 * 1024)
+#define UI_FILE_BYTES_MAX   (16 * 1024 * 1024) /* of ui_dir; Consul: any */
 /* A full cache refuses no request. Consul has only the agent cache, which it
  * limits by age. */
 #define ANSWER_CACHE_BYTES_MAX	(8 * 1024 * 1024)

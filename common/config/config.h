@@ -63,9 +63,13 @@ struct config {
 	struct config_addresses client_addresses;
 	struct config_addresses http_addresses;
 	struct config_addresses https_addresses;
+	struct config_addresses grpc_addresses;
 	struct config_addresses dns_addresses;
 	int http_port; /* -1: off; likewise for all ports */
 	int https_port;
+	int grpc_port;
+	bool
+	    is_grpc_optional; /* -dev has chosen its port, which may be taken */
 	int dns_port;
 	int serf_lan_port;
 	int serf_wan_port;

@@ -16,6 +16,8 @@
 #include "config_template.h"
 #include "config_tree.h"
 
+#define DEV_GRPC_PORT 8502 /* as in config_dev_defaults */
+
 #define JOIN_ADDRESSES_MORE 64 /* how many addresses templates may add */
 
 struct build {
@@ -323,18 +325,19 @@ static void
 clients_build(struct build *b)
 {
 	struct config *c = b->config;
-	struct addresses clients, http, https, dns, ignored;
+	struct addresses clients, http, https, grpc, dns;
 
 	ips_read(b, "client_addr", c->keys.client_addr, &clients);
 	addresses_read(b, "addresses.dns", c->keys.addresses.dns, &dns);
 	addresses_read(b, "addresses.http", c->keys.addresses.http, &http);
 	addresses_read(b, "addresses.https", c->keys.addresses.https, &https);
-	addresses_read(b, "addresses.grpc", c->keys.addresses.grpc, &ignored);
+	addresses_read(b, "addresses.grpc", c->keys.addresses.grpc, &grpc);
 	addresses_keep(&clients, &c->client_addresses);
 	addresses_keep(dns.count > 0 ? &dns : &clients, &c->dns_addresses);
 	addresses_keep(http.count > 0 ? &http : &clients, &c->http_addresses);
 	addresses_keep(
 	    https.count > 0 ? &https : &clients, &c->https_addresses);
+	addresses_keep(grpc.count > 0 ? &grpc : &clients, &c->grpc_addresses);
 }
 
 static void
@@ -408,7 +411,17 @@ ports_build(struct build *b)
 	c->serf_wan_port = port_build(b, "ports.serf_wan", p->serf_wan);
 	c->server_port = port_build(b, "ports.server", p->server);
 	c->https_port = port_build(b, "ports.https", p->https);
-	port_build(b, "ports.grpc", p->grpc);
+	c->grpc_port = port_build(b, "ports.grpc", p->grpc);
+	/* Unlike Consul's, two agents with -dev need no -grpc-port to differ.
+	 */
+	c->is_grpc_optional = c->is_dev && c->grpc_port == DEV_GRPC_PORT;
+	if (c->is_grpc_optional &&
+	    (c->grpc_port == c->dns_port || c->grpc_port == c->http_port ||
+		c->grpc_port == c->https_port ||
+		c->grpc_port == c->serf_lan_port ||
+		c->grpc_port == c->serf_wan_port ||
+		c->grpc_port == c->server_port))
+		c->grpc_port = -1;
 }
 
 /* A range that ends before it begins is reported at once, invalid ports later.

@@ -318,6 +318,8 @@ derived_pin(const struct config *now, struct config *next)
 	PIN(dns_addresses);
 	PIN(http_port);
 	PIN(https_port);
+	PIN(grpc_addresses);
+	PIN(grpc_port);
 	PIN(dns_port);
 	PIN(serf_lan_port);
 	PIN(serf_wan_port);

@@ -102,7 +102,7 @@ config_check_listeners(struct check *c)
 {
 	const struct config *config = c->config;
 	const char *advertised = config->advertise_address;
-	struct listener list[3 * CONFIG_ADDRESSES_MAX + 3];
+	struct listener list[4 * CONFIG_ADDRESSES_MAX + 3];
 	size_t count = 0, i, j;
 
 	count = listeners_add(
@@ -111,6 +111,8 @@ config_check_listeners(struct check *c)
 	    list, count, "HTTP", &config->http_addresses, config->http_port);
 	count = listeners_add(
 	    list, count, "HTTPS", &config->https_addresses, config->https_port);
+	count = listeners_add(
+	    list, count, "gRPC", &config->grpc_addresses, config->grpc_port);
 	list[count++] = (struct listener){ "RPC Advertise", advertised,
 		config->server_port };
 	list[count++] = (struct listener){ "Serf Advertise LAN", advertised,

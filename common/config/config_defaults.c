@@ -58,7 +58,7 @@ const char config_defaults[] =
     "\"metrics_prefix\":\"consul\",\"prometheus_retention_time\":\"0s\"},"
     "\"tls_min_version\":\"tls12\",\"ui_content_path\":\"/ui/\"}";
 
-/* Defaults of -dev. Consul also turns on gRPC, which is not built. */
+/* Defaults of -dev. */
 const char config_dev_defaults[] =
     "{\"bind_addr\":\"127.0.0.1\",\"disable_anonymous_signature\":true,"
     "\"connect\":{\"enabled\":true},"
@@ -70,4 +70,4 @@ const char config_dev_defaults[] =
     "\"probe_interval\":\"100ms\",\"probe_timeout\":\"100ms\","
     "\"suspicion_mult\":3},"
     "\"log_level\":\"DEBUG\",\"performance\":{\"raft_multiplier\":1},"
-    "\"server\":true,\"ui\":true}";
+    "\"ports\":{\"grpc\":8502},\"server\":true,\"ui\":true}";

@@ -54,7 +54,7 @@
 	X("acl_token", APPLIED, IN(catalogd), "Old name of acl.tokens.default.") \
 	X("acl_ttl", RESTART, IN(catalogd), "Old name of acl.token_ttl.") \
 	X("addresses.dns", RESTART, IN(dnsd), "Addresses, separated by blanks, on which DNS is served; client_addr by default.") \
-	X("addresses.grpc", NOTHING, 0, "Addresses of gRPC, whose port stays closed.") \
+	X("addresses.grpc", RESTART, IN(httpd), "Addresses on which xDS is served, written as addresses.http.") \
 	X("addresses.http", RESTART, IN(httpd), "Addresses, separated by blanks, on which HTTP is served: IP addresses, or unix:// and the path of a socket; client_addr by default.") \
 	X("addresses.https", RESTART, IN(httpd), "Addresses on which HTTPS is served, written as addresses.http. A Unix socket among them speaks plain HTTP.") \
 	X("advertise_addr", RESTART, ALL, "Address that other agents are told to use for this one; bind_addr by default. May be a template.") \
@@ -220,7 +220,7 @@
 	X("ports.dns", RESTART, IN(dnsd), "Port of DNS; -1 is off, as for the others.") \
 	X("ports.expose_max_port", APPLIED, IN(healthd), "The last port of a proxy to which exposed checks go.") \
 	X("ports.expose_min_port", APPLIED, IN(healthd), "The first port of a proxy to which exposed checks go.") \
-	X("ports.grpc", NOTHING, 0, "Port of xDS for Envoy. Not built: the port stays closed, and a warning says so.") \
+	X("ports.grpc", RESTART, IN(httpd), "Port of xDS for Envoy; 8502 with -dev. With ports.https and a certificate, it speaks TLS.") \
 	X("ports.http", RESTART, IN(httpd), "Port of HTTP.") \
 	X("ports.https", RESTART, IN(httpd), "Port of HTTPS, by convention 8501.") \
 	X("ports.proxy_max_port", NOTHING, 0, "Ports of managed proxies, which Consul no longer has.") \

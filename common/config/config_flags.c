@@ -56,7 +56,7 @@
 	X(TEXT, "encrypt", "encrypt", "value", \
 	    "Key that gossip is encrypted with.") \
 	X(INT,  "grpc-port", "ports.grpc", "value", \
-	    "Port of xDS for Envoy, which stays closed.") \
+	    "Port of xDS for Envoy.") \
 	X(LIST, "hcl", NULL, "value", \
 	    "A piece of configuration in HCL. May be given several times.") \
 	X(INT,  "http-port", "ports.http", "value", \

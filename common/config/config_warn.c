@@ -77,11 +77,6 @@ config_warn_connect(struct check *c)
 {
 	const struct config_keys *k = &c->config->keys;
 
-	if (k->ports.grpc > 0)
-		config_sources_warn(c->sources,
-		    "ports.grpc: port %lld stays closed, because proconsul "
-		    "does not serve xDS to Envoy",
-		    (long long)k->ports.grpc);
 	if (k->auto_encrypt.allow_tls && !k->verify_incoming &&
 	    !k->verify_incoming_rpc)
 		config_sources_warn(c->sources,

@@ -98,11 +98,13 @@
 	AGENT_CALLER(F)
 
 /* Ask for the services with this ID or name, or for all. WithChecks adds their
- * checks and those of the node. */
+ * checks and those of the node. ForProxy needs a token that may act as the
+ * proxy, and adds the exposed checks to its paths. */
 #define AGENT_SERVICES_REQUEST(F) \
 	F(STR, _, id, "ID", 0, 0) \
 	F(STR, _, name, "Name", 0, 0) \
 	F(BOOL, _, has_checks, "WithChecks", 0, 0) \
+	F(BOOL, _, is_for_proxy, "ForProxy", 0, 0) \
 	AGENT_AFTER(F)
 
 #define AGENT_CHECKS(F) \

@@ -15,6 +15,8 @@
 #include "common/base/limits.h"
 #include "type.h"
 
+#define QUERY_NOT_FOUND "Query not found"
+
 /* clang-format off */
 
 /* --- Groups that other structs include. --- */

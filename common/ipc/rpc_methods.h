@@ -46,7 +46,7 @@
 	X(Catalog, ServiceNodes,     catalogd, service_specific_request, indexed_service_nodes,       READ,   FILTERED,      FROM(httpd) | DNS | PEER) \
 	X(Catalog, NodeServices,     catalogd, node_specific_request,    indexed_node_services,       READ,   FILTERED,      FROM(httpd) | DNS | PEER) \
 	X(Catalog, NodeServiceList,  catalogd, node_specific_request,    indexed_node_service_list,   READ,   FILTERED,      ASK | PEER) \
-	X(Catalog, ServiceList,      catalogd, dc_specific_request,      indexed_service_list,        READ,   FILTERED,      PEER) \
+	X(Catalog, ServiceList,      catalogd, dc_specific_request,      indexed_service_list,        READ,   FILTERED,      FROM(httpd) | PEER) \
 	X(Catalog, GatewayServices,  catalogd, service_specific_request, indexed_gateway_services,    READ,   GATEWAY_READ,  FROM(httpd) | PEER) \
 	X(Health,  ChecksInState,    catalogd, checks_in_state_request,  indexed_health_checks,       READ,   FILTERED,      ASK | PEER) \
 	X(Health,  NodeChecks,       catalogd, node_specific_request,    indexed_health_checks,       READ,   FILTERED,      ASK | PEER) \

@@ -46,6 +46,10 @@ enum metric_kind {
 	X(changes_reads,      COUNTER, "proconsul.changes.reads", "")          \
 	X(changes_retries,    COUNTER, "proconsul.changes.retries", "")        \
 	X(changes_resets,     COUNTER, "proconsul.changes.resets", "")         \
+	/* xDS */                                                              \
+	X(xds_streams,        LEVEL,   "proconsul.xds.streams",  "")           \
+	X(xds_responses,      COUNTER, "proconsul.xds.responses", "")          \
+	X(xds_rejections,     COUNTER, "proconsul.xds.rejections", "")         \
 	/* TLS */                                                              \
 	X(tls_days,           LEVEL,   "proconsul.tls.cert.days_left", "")     \
 	X(tls_ca_days,        LEVEL,   "proconsul.tls.ca.days_left", "")       \

@@ -22,7 +22,7 @@ struct tls_stream;
 enum tls_port {
 	TLS_PORT_HTTPS,	   /* if verify_incoming(_https); resumes sessions */
 	TLS_PORT_RPC,	   /* if verify_incoming(_rpc) */
-	TLS_PORT_INSECURE, /* never: it comes to ask for one */
+	TLS_PORT_INSECURE, /* never: gRPC, or it comes to ask for one */
 	TLS_PORT_NATIVE	   /* always: port 8300 without a first byte */
 };
 

@@ -84,9 +84,10 @@ expose_refresh(struct local *l)
 	for (size_t i = 0; i < l->services.count; i++) {
 		const struct local_service *s = (void *)l->services.rows[i];
 
-		if (exposes(s))
-			ports_give(
-			    l, s->service.proxy.destination_service_id, &next);
+		if (!exposes(s))
+			continue;
+		ports_give(l, s->service.proxy.destination_service_id, &next);
+		l->service_changes++; /* its paths may differ */
 	}
 }
 
@@ -127,4 +128,76 @@ expose_route(
 	buf_put_slice(text, slice_tail(*target, at + old.size));
 	*target = buf_slice(text);
 	return (type);
+}
+
+/* Returns the port to which a check would go without the proxy. */
+static int64_t
+port_of(const struct local_check *c)
+{
+	struct slice authority = authority_of(c);
+	int64_t port = 0, scale = 1;
+
+	for (size_t i = authority.size; i-- > 0 && scale <= 100000;
+	     scale *= 10) {
+		uint8_t byte = authority.data[i];
+
+		if (byte == ':' && port > 0)
+			return (port);
+		if (byte < '0' || byte > '9')
+			break;
+		port += scale * (byte - '0');
+	}
+	return (probe_url_is_tls(c->type.http) ? 443 : 80);
+}
+
+/* An empty path would expose the whole port. */
+static struct slice
+path_of(const struct local_check *c)
+{
+	struct slice authority = authority_of(c), url = c->type.http;
+	size_t size = 0;
+
+	if (c->kind == CHECK_GRPC)
+		return (SLICE("/grpc.health.v1.Health/Check"));
+	url = slice_tail(
+	    url, (size_t)(authority.data - url.data) + authority.size);
+	while (
+	    size < url.size && url.data[size] != '?' && url.data[size] != '#')
+		size++;
+	return (size > 0 ? slice_head(url, size) : SLICE("/"));
+}
+
+struct connect_proxy_config *
+expose_paths(const struct local *l, const struct connect_proxy_config *proxy,
+    struct arena *arena)
+{
+	struct connect_proxy_config *copy = arena_alloc(arena, sizeof(*copy));
+	struct expose_path *paths;
+
+	*copy = *proxy;
+	if (!proxy->expose.checks)
+		return (copy);
+	paths = arena_array(
+	    arena, proxy->expose.paths.count + l->checks.count, sizeof(*paths));
+	for (size_t i = 0; i < proxy->expose.paths.count; i++)
+		paths[i] = proxy->expose.paths.items[i];
+	copy->expose.paths.items = paths;
+	for (size_t i = 0; i < l->checks.count; i++) {
+		const struct local_check *c = (void *)l->checks.rows[i];
+
+		if (c->exposed_port == 0 || c->mark.is_deleted ||
+		    authority_of(c).size == 0 ||
+		    !slice_equal(
+			c->check.service_id, proxy->destination_service_id))
+			continue;
+		paths[copy->expose.paths.count++] = (struct expose_path){
+			.listener_port = c->exposed_port,
+			.path = path_of(c),
+			.local_path_port = port_of(c),
+			.protocol = c->kind == CHECK_GRPC ? SLICE("http2")
+							  : SLICE("http"),
+			.parsed_from_check = true,
+		};
+	}
+	return (copy);
 }

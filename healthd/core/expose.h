@@ -16,5 +16,8 @@ void expose_refresh(struct local *);
 /* Returns the check as it is to be run. A new target is lent by `text`. */
 struct check_type expose_route(
     const struct local *, const struct local_check *, struct buf *text);
+/* Returns a copy of a proxy whose paths include those of its exposed checks. */
+struct connect_proxy_config *expose_paths(
+    const struct local *, const struct connect_proxy_config *, struct arena *);
 
 #endif

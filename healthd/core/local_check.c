@@ -269,6 +269,7 @@ local_deregister_check(struct local *l, struct slice id)
 		local_effect(l, EFFECT_DROP_STATE, c->row.id, 0);
 	c->mark.is_deleted = true;
 	local_changed(l, &c->mark);
+	l->has_stale_exposures |= c->exposed_port != 0;
 	l->has_stale_aliases = true;
 }
 

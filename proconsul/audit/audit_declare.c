@@ -348,6 +348,11 @@ listeners_of_config(const struct config *c, struct audit_declared *d)
 	     i++)
 		listener_add(d, AUDIT_TCP, c->https_addresses.text[i],
 		    c->https_port, "the HTTP API over TLS");
+	for (i = 0; d->subject == DAEMON_httpd && c->grpc_port > 0 &&
+		    i < c->grpc_addresses.count;
+	     i++)
+		listener_add(d, AUDIT_TCP, c->grpc_addresses.text[i],
+		    c->grpc_port, "xDS for Envoy");
 	for (i = 0; d->subject == DAEMON_dnsd && c->dns_port > 0 &&
 		    i < c->dns_addresses.count;
 	     i++)

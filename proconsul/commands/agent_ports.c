@@ -53,6 +53,9 @@ agent_ports_look(const struct config *c, struct buf *why)
 	if (err == ERR_OK)
 		err = addresses_look(
 		    &c->https_addresses, c->https_port, TCP, "HTTPS", why);
+	if (err == ERR_OK && !c->is_grpc_optional)
+		err = addresses_look(
+		    &c->grpc_addresses, c->grpc_port, TCP, "gRPC", why);
 	if (err == ERR_OK)
 		err = addresses_look(
 		    &c->dns_addresses, c->dns_port, TCP | UDP, "DNS", why);

@@ -24,8 +24,8 @@ print_clients(const struct config *c)
 	printf("%18s: [", "Client Addr");
 	for (i = 0; i < c->client_addresses.count; i++)
 		printf("%s%s", i > 0 ? " " : "", c->client_addresses.text[i]);
-	printf("] (HTTP: %d, HTTPS: %d, gRPC: -1, DNS: %d)\n", c->http_port,
-	    c->https_port, c->dns_port);
+	printf("] (HTTP: %d, HTTPS: %d, gRPC: %d, DNS: %d)\n", c->http_port,
+	    c->https_port, c->grpc_port, c->dns_port);
 }
 
 void

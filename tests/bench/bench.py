@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/usr/bin/python3
 """proconsul beside the real Consul: the same load on both, interleaved.
 
     tests/bench/bench.py [--rounds 5] [--seconds 2] [--clients 100] [ROW...]
@@ -10,7 +10,7 @@ agent and all its processes) is more reliable than rates. A sample with
 errors fails its row. Loads come from wrk and dnsperf.
 
 Rows: start memory put get health filter near query cached dns, acl (acl.py),
-flood (flood.py), leaf (leaf.py), proxy (proxy.py), ui (ui.py), wake quiet (wake.py), of HTTPS (https.py):
+flood (flood.py), leaf (leaf.py), proxy (proxy.py), ui (ui.py), xds (xds.py), wake quiet (wake.py), of HTTPS (https.py):
 https-get https-handshake https-idle, and of clusters
 (cluster.py): c3-start c3-put c3-get c3-kill c3-stop client clients large. The real Consul is CONSUL_REAL,
 ours that of PROCONSUL_BUILD, or of build/.
@@ -36,6 +36,7 @@ import leaf
 import proxy
 import ui
 import wake
+import xds
 from agents import binary, have
 
 TICKS = os.sysconf("SC_CLK_TCK")
@@ -245,8 +246,8 @@ def main():
     parser.add_argument("--clients", type=int, default=100)
     parser.add_argument("rows", nargs="*")
     options = parser.parse_args()
-    rows = options.rows or [*ALONE, "acl", "flood", "leaf", "proxy", "ui", *wake.ROWS, *https.ROWS, *cluster.ROWS]
-    unknown = [row for row in rows if row not in [*ALONE, "acl", "flood", "leaf", "proxy", "ui", *wake.ROWS, *https.ROWS, *cluster.ROWS]]
+    rows = options.rows or [*ALONE, "acl", "flood", "leaf", "proxy", "ui", "xds", *wake.ROWS, *https.ROWS, *cluster.ROWS]
+    unknown = [row for row in rows if row not in [*ALONE, "acl", "flood", "leaf", "proxy", "ui", "xds", *wake.ROWS, *https.ROWS, *cluster.ROWS]]
     if unknown:
         parser.error("no such row: " + ", ".join(unknown))
     kinds = [kind for kind in ("real", "ours") if have(kind)]
@@ -259,6 +260,8 @@ def main():
         fine &= all([report(*line) for kind in kinds
                      for line in acl.lines(kind, options, sys.modules[__name__])])
     fine &= all([report(*line) for line in wake.lines(rows, kinds, options, sys.modules[__name__])])
+    if "xds" in rows:
+        fine &= all([report(*line) for line in xds.lines(kinds, options)])
     if "leaf" in rows:
         fine &= all([report(*line) for line in leaf.lines(kinds, options)])
     if "ui" in rows:

@@ -468,10 +468,12 @@ static void
 test_connect(void)
 {
 	struct buf why = { 0 };
-	struct config *c = load("-dev -grpc-port=8502 -node=a", &why);
+	struct config *c = load("-dev -node=a", &why);
 
-	CHECK(c != NULL && c->keys.connect.enabled && c->warning_count == 1 &&
-	      strstr(c->warnings[0], "port 8502 stays closed") != NULL);
+	CHECK(c != NULL && c->keys.connect.enabled && c->grpc_port == 8502);
+	config_free(c);
+	c = load("-dev -http-port=8502 -node=a", &why);
+	CHECK(c != NULL && c->grpc_port == -1);
 	config_free(c);
 	buf_deinit(&why);
 	CHECK(fails_with("-dev -hcl=connect{ca_config{leaf_cert_ttl=\"1m\"}}",

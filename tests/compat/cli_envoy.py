@@ -197,8 +197,7 @@ def results_of(alike, number, certificate):
             if agent_program == OURS:
                 check_texts(alike, world)
                 check_pipes(alike, world)
-            else:
-                keep(world, "the gRPC port of the agent", ALONE + "-bootstrap -grpc-addr=")
+            keep(world, "the gRPC port of the agent", ALONE + "-bootstrap -grpc-addr=")
         finally:
             agent.terminate()
     return world.results

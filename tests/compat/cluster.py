@@ -438,7 +438,7 @@ def self_shape(answer):
     tree = json.loads(lines[-1])
     stats = tree["Stats"]
     shown = {
-        "keys": sorted(set(tree) - {"xDS"}), "Config": tree["Config"],
+        "keys": sorted(tree), "Config": tree["Config"],
         "Member": tree["Member"], "Meta": tree["Meta"],
         "Coord": sorted(tree["Coord"]), "Vec": len(tree["Coord"]["Vec"]),
         "stats": sorted(name for name in stats

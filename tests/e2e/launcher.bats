@@ -65,7 +65,7 @@ nothing_is_left() {
          Node name: 'n1'
         Datacenter: 'dc1' (Segment: '<all>')
             Server: true (Bootstrap: false)
-       Client Addr: [$(address)] (HTTP: 8500, HTTPS: -1, gRPC: -1, DNS: 8600)
+       Client Addr: [$(address)] (HTTP: 8500, HTTPS: -1, gRPC: 8502, DNS: 8600)
       Cluster Addr: $(address) (LAN: 8301, WAN: 8302)
            Encrypt: Gossip: false, TLS-Outgoing: false, TLS-Incoming: false, Auto-Encrypt-TLS: false
 

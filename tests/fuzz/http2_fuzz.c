@@ -115,7 +115,7 @@ owner_serve(struct owner *o)
 	size = http2_stream_write(o->stream, SLICE(ANSWER));
 	assert(size == SLICE(ANSWER).size);
 	if (o->manner != RESETS)
-		http2_stream_end(o->stream);
+		http2_stream_end(o->stream, SLICE(""));
 	owner_free(o);
 }
 

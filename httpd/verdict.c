@@ -1,0 +1,56 @@
+/* Allows or denies a connection; see verdict.h. */
+#include "verdict.h"
+
+enum fallback
+verdict_fallback(const struct acl_keys *acl)
+{
+	if (!acl->enabled)
+		return (NO_ACLS);
+	return (
+	    slice_is(acl->default_policy, "allow") ? ACLS_ALLOW : ACLS_DENY);
+}
+
+const char *
+verdict_read_uri(
+    struct slice uri, struct arena *arena, struct intention_end *out)
+{
+	struct buf why = { 0 };
+	struct spiffe_id id;
+	enum err err = spiffe_parse(uri, arena, &id, &why);
+
+	buf_deinit(&why);
+	if (err != ERR_OK)
+		return ("Connect");
+	if (id.kind != SPIFFE_SERVICE)
+		return ("Service");
+	*out = (struct intention_end){ id.namespace, id.name };
+	return (NULL);
+}
+
+enum err
+verdict_reach(const struct intention_matches *reply,
+    struct intention_end source, enum fallback fallback, struct arena *arena,
+    struct verdict *out)
+{
+	if (reply->matches.count != 1) {
+		out->reason = SLICE("Internal error loading matches");
+		return (ERR_INVALID);
+	}
+	for (size_t i = 0; i < reply->matches.items[0].count; i++) {
+		const struct intention *it = &reply->matches.items[0].items[i];
+		struct slice text;
+
+		if (!intention_covers(it, source))
+			continue;
+		text = intention_describe(it, arena);
+		out->is_allowed = intention_allows(it);
+		out->reason = arena_printf(
+		    arena, "Matched intention: %.*s", SLICE_ARGS(text));
+		return (ERR_OK);
+	}
+	out->is_allowed = fallback != ACLS_DENY;
+	out->reason = fallback == NO_ACLS
+			  ? SLICE("ACLs disabled, access is allowed by default")
+			  : SLICE("Default behavior configured by ACLs");
+	return (ERR_OK);
+}

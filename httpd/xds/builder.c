@@ -1,0 +1,259 @@
+/* Builds a configuration whenever its facts change; see builder.h. */
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "builder.h"
+#include "common/base/xmalloc.h"
+#include "common/daemon/worker.h"
+#include "facts.h"
+
+/* How long a partial result is held back. The first may go to an Envoy that
+ * has had a whole one from an earlier stream. */
+#define HOLD_FIRST SECONDS(5)
+#define HOLD	   MILLISECONDS(250)
+/* The rest after a result, and how much longer it is than the build was. */
+#define REST_MIN    MILLISECONDS(20)
+#define REST_FACTOR 3
+#define SHORT_BYTES (256 * 1024) /* of facts, for WORKER_SHORT */
+
+struct dependency {
+	LIST_ENTRY(dependency) link;
+	struct follower follower;
+	struct reply *reply; /* a reference during a build, or NULL */
+};
+
+struct builder {
+	struct httpd *httpd; /* lent */
+	built_fn *built;     /* NULL: free the builder after this build */
+	void *arg;
+	struct arena arena; /* of the input's texts */
+	LIST_HEAD(, dependency) dependencies;
+	ev_timer next; /* begins a build */
+	struct instant rests_until;
+	struct instant holds_until; /* INSTANT_NEVER if nothing is held back */
+	bool has_result;
+	bool is_stale; /* a fact has changed since the last build began */
+	uint64_t warnings_hash; /* of those that were logged last */
+	bool is_building;	/* a worker uses the members below */
+	struct job job;
+	struct arena facts; /* of the input's facts */
+	struct build_input input;
+	struct build_result result;
+	struct duration took;
+};
+
+static void
+build_schedule(struct builder *b)
+{
+	struct instant at = b->is_stale ? b->rests_until : b->holds_until;
+
+	if (!b->is_building && at.ns != INSTANT_NEVER.ns)
+		httpd_timer_set(
+		    b->httpd, &b->next, instant_since(at, instant_now()));
+}
+
+static void
+on_changed(void *arg)
+{
+	struct builder *b = arg;
+
+	if (b->is_stale)
+		return;
+	b->is_stale = true;
+	build_schedule(b);
+}
+
+/* --- Dependencies. --- */
+
+static void
+dependency_add(struct builder *b, struct slice key)
+{
+	struct dependency *d = xcalloc(1, sizeof(*d));
+
+	d->follower = (struct follower){ .changed = on_changed, .arg = b };
+	fact_follow(b->httpd, key, &d->follower);
+	LIST_INSERT_HEAD(&b->dependencies, d, link);
+	b->is_stale |= fact_reply(d->follower.fact) != NULL ||
+		       fact_error(d->follower.fact).size > 0;
+}
+
+static void
+dependency_free(struct dependency *d)
+{
+	LIST_REMOVE(d, link);
+	fact_leave(&d->follower);
+	free(d);
+}
+
+/* Give the input the facts as they are now. Returns their size. */
+static size_t
+facts_lend(struct builder *b)
+{
+	struct build_fact *to;
+	struct dependency *d;
+	size_t count = 0, size = 0;
+
+	LIST_FOREACH(d, &b->dependencies, link)
+		count++;
+	b->input.facts = to = arena_array(&b->facts, count, sizeof(*to));
+	b->input.fact_count = count;
+	LIST_FOREACH(d, &b->dependencies, link) {
+		const struct fact *fact = d->follower.fact;
+
+		*to = (struct build_fact){ .key = fact_key(fact), .owner = d };
+		if ((d->reply = fact_reply(fact)) != NULL) {
+			d->reply->references++;
+			to->reply = buf_slice(&d->reply->bytes);
+		} else
+			to->error = arena_copy(&b->facts, fact_error(fact));
+		size += to->key.size + to->reply.size;
+		to++;
+	}
+	return (size);
+}
+
+static void
+facts_take_back(struct builder *b)
+{
+	for (size_t i = 0; i < b->input.fact_count; i++) {
+		struct dependency *d = b->input.facts[i].owner;
+
+		reply_release(d->reply);
+		if (!b->input.facts[i].is_used)
+			dependency_free(d);
+	}
+	arena_deinit(&b->facts);
+}
+
+/* --- Builds. --- */
+
+static void
+warnings_log(struct builder *b)
+{
+	struct slice rest = buf_slice(&b->result.warnings);
+	size_t end;
+
+	if (slice_hash(rest) == b->warnings_hash)
+		return;
+	b->warnings_hash = slice_hash(rest);
+	while ((end = slice_find(rest, '\0', 0)) != SIZE_MAX) {
+		log_warn(XDS_LOG_NAME, "incomplete configuration",
+		    "proxy=%.*s error=\"%.*s\"", SLICE_ARGS(b->input.proxy_id),
+		    SLICE_ARGS(slice_head(rest, end)));
+		rest = slice_tail(rest, end + 1);
+	}
+}
+
+static void
+result_take(struct builder *b)
+{
+	enum build_outcome outcome = b->result.outcome;
+	struct instant now = instant_now();
+
+	for (size_t i = 0;
+	     outcome <= BUILD_BLOCKED && i < b->result.missing.count; i++)
+		dependency_add(b, b->result.missing.items[i]);
+	warnings_log(b);
+	if (outcome == BUILD_PARTIAL && b->holds_until.ns == INSTANT_NEVER.ns)
+		b->holds_until =
+		    instant_add(now, b->has_result ? HOLD : HOLD_FIRST);
+	if (outcome == BUILD_PARTIAL && instant_before(now, b->holds_until))
+		return;
+	b->holds_until = INSTANT_NEVER;
+	if (outcome == BUILD_BLOCKED)
+		return;
+	b->has_result = true;
+	b->rests_until = instant_add(
+	    now, NANOSECONDS(MAX(REST_MIN.ns, REST_FACTOR * b->took.ns)));
+	b->built(b->arg, &b->result);
+}
+
+static void
+on_built(void *arg)
+{
+	struct builder *b = arg;
+
+	facts_take_back(b);
+	if (b->built != NULL)
+		result_take(b);
+	build_result_deinit(&b->result);
+	b->is_building = false;
+	if (b->built != NULL)
+		build_schedule(b);
+	else
+		builder_free(b);
+}
+
+/* Runs in a worker. */
+static void
+build(void *arg)
+{
+	struct builder *b = arg;
+	struct instant begun = instant_now();
+
+	build_run(&b->input, &b->result);
+	b->took = instant_since(instant_now(), begun);
+}
+
+static void
+on_next(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	struct builder *b = timer->data;
+	bool is_short = facts_lend(b) < SHORT_BYTES;
+
+	(void)loop;
+	(void)events;
+	b->is_stale = false;
+	b->is_building = true;
+	b->job = (struct job){ .run = build, .done = on_built, .arg = b };
+	worker_add(
+	    b->httpd->daemon->workers[is_short ? WORKER_SHORT : WORKER_LONG],
+	    &b->job);
+}
+
+/* The texts are copied, because a reload frees the configuration. */
+struct builder *
+builder_new(struct httpd *h, struct slice proxy_id, struct slice token,
+    bool has_safe_regex, built_fn *built, void *arg)
+{
+	const struct config *config = h->daemon->config;
+	struct builder *b = xcalloc(1, sizeof(*b));
+	struct arena *arena = &b->arena;
+
+	b->httpd = h;
+	b->built = built;
+	b->arg = arg;
+	b->input = (struct build_input){
+		.proxy_id = arena_copy(arena, proxy_id),
+		.token = arena_copy(arena, token),
+		.has_safe_regex = has_safe_regex,
+		.datacenter =
+		    arena_copy(arena, slice_of_text(config->datacenter)),
+		.domains[0] = arena_copy(arena, config->keys.domain),
+		.domains[1] = arena_copy(arena, config->keys.alt_domain),
+		.agent_address =
+		    arena_copy(arena, slice_of_text(config->advertise_address)),
+	};
+	b->holds_until = INSTANT_NEVER;
+	ev_timer_init(&b->next, on_next, 0, 0);
+	b->next.data = b;
+	on_changed(b);
+	return (b);
+}
+
+void
+builder_free(struct builder *b)
+{
+	struct dependency *d, *next;
+
+	if (b == NULL)
+		return;
+	b->built = NULL;
+	if (b->is_building)
+		return;
+	LIST_FOREACH_SAFE(d, &b->dependencies, link, next)
+		dependency_free(d);
+	ev_timer_stop(b->httpd->daemon->loop, &b->next);
+	arena_wipe(&b->arena);
+	free(b);
+}

@@ -1,0 +1,114 @@
+/*
+ * Builds the configuration of one Envoy from facts: replies of catalogd, and
+ * leaf certificates.
+ *
+ * A build says which facts it lacks and which it has used. The caller follows
+ * exactly these, and builds again when one changes. So no state lasts from one
+ * build to the next.
+ *
+ * Threads  any
+ * Source   docs/consul/connect.md 15
+ */
+#ifndef HTTPD_XDS_BUILD_H
+#define HTTPD_XDS_BUILD_H
+
+#include "common/data/ca_types.h"
+#include "common/data/chain_types.h"
+#include "common/data/gateway_types.h"
+#include "common/data/intention_types.h"
+#include "common/data/local_types.h"
+
+/* clang-format off */
+
+/* In the order of sending: each refers only to those before it. */
+#define RESOURCES(X)                                                           \
+	X(CLUSTERS,  Cluster)                                                  \
+	X(ENDPOINTS, ClusterLoadAssignment)                                    \
+	X(ROUTES,    RouteConfiguration)                                       \
+	X(LISTENERS, Listener)
+
+/* Kind, its name in errors, method, request, reply. */
+#define FACTS(X)                                                               \
+	X(PROXY,       "the registration",       Agent_ServicesAfter,     agent_services_request,   agent_services) \
+	X(ROOTS,       "the CA's roots",         ConnectCA_Roots,         dc_specific_request,      indexed_ca_roots) \
+	X(LEAF,        "the certificate",        ConnectCA_Sign,          leaf_query,               issued_cert) \
+	X(INTENTIONS,  "the intentions",         Intention_Match,         intention_query,          intention_matches) \
+	X(CHAIN,       "the discovery chain",    DiscoveryChain_Get,      chain_request,            chain_response) \
+	X(INSTANCES,   "the instances",          Health_ServiceNodes,     service_specific_request, indexed_check_service_nodes) \
+	X(QUERY,       "the query's result",     PreparedQuery_Execute,   prepared_query_execute_request, prepared_query_execute_response) \
+	X(GATEWAYS,    "the mesh gateways",      Internal_ServiceDump,    service_summary_request,  service_summaries) \
+	X(DATACENTERS, "the datacenters",        Catalog_ListDatacenters, datacenters_request,      texts) \
+	X(SERVICES,    "the services",           Catalog_ServiceList,     dc_specific_request,      indexed_service_list) \
+	X(LINKS,       "the gateway's services", Catalog_GatewayServices, service_specific_request, indexed_gateway_services) \
+	X(ENTRIES,     "the entries",            ConfigEntry_List,        config_entry_query,       indexed_config_entries)
+
+#define LEAF_QUERY(F)                                                          \
+	F(STR,  _, service, "Service", 0, 0)                                   \
+	F(STRS, _, dns_names, "DNSSAN", 0, 0)                                  \
+	F(STR,  _, datacenter, "Datacenter", 0, 0)                             \
+	F(STR,  _, token, "Token", 0, 0)
+
+struct leaf_query { LEAF_QUERY(TYPE_MEMBER) };
+
+#define X(name, ...) XDS_##name,
+enum xds_resource { RESOURCES(X) XDS_RESOURCE_COUNT };
+#undef X
+#define X(name, ...) FACT_##name,
+enum fact_kind { FACTS(X) FACT_KIND_COUNT };
+#undef X
+/* clang-format on */
+
+extern const struct fact_row {
+	const char *name;
+	const struct type *request, *reply;
+} fact_rows[FACT_KIND_COUNT];
+
+/* If both reply and error are empty, the fact has not come yet. */
+struct build_fact {
+	struct slice key; /* from fact_key_put() */
+	struct slice reply;
+	struct slice error;
+	void *owner;   /* for the caller */
+	void *decoded; /* for the build */
+	bool is_used;  /* set by the build */
+};
+
+/* All is lent. */
+struct build_input {
+	struct slice proxy_id;
+	struct slice token;
+	bool has_safe_regex; /* Envoy 1.11.2 or later */
+	struct slice datacenter;
+	struct slice domains[2]; /* of DNS; the second may be empty */
+	struct slice agent_address;
+	struct build_fact *facts; /* the build sorts them */
+	size_t fact_count;
+};
+
+/* From the best to the worst. */
+enum build_outcome {
+	BUILD_WHOLE,
+	BUILD_PARTIAL, /* usable, but lacks parts whose facts have not come */
+	BUILD_BLOCKED, /* waits for a fact, or for the registration */
+	BUILD_UNAVAILABLE, /* a fact has failed */
+	BUILD_INVALID,	   /* the registration is of no use */
+};
+
+struct build_result {
+	struct arena arena; /* of `missing` and `error` */
+	enum build_outcome outcome;
+	struct slice error;
+	struct buf warnings;	   /* each ends with a NUL */
+	struct slice_list missing; /* keys */
+	/* The field `resources` of a DiscoveryResponse, sorted by name. */
+	struct buf resources[XDS_RESOURCE_COUNT];
+};
+
+/* Append a fact's key: its kind in one byte, and its encoded request. */
+void fact_key_put(enum fact_kind, const void *request, struct buf *);
+struct slice xds_type_url(enum xds_resource);
+
+void build_run(const struct build_input *, struct build_result *);
+void build_result_deinit(struct build_result *);
+
+#endif

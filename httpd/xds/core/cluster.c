@@ -1,0 +1,160 @@
+/*
+ * Parts of clusters and of their endpoints.
+ *
+ * Tests  tests/cluster/xds_compare_test.py, tests/fuzz/xds_fuzz.c
+ */
+#include <sys/param.h>
+
+#include "parts.h"
+
+#define WEIGHT_MAX 128 /* Envoy's */
+
+/* --- Instances. --- */
+
+/* An instance in another datacenter is reached at its WAN address. */
+struct service_address
+instance_address(const struct build *b, const struct check_service_node *it)
+{
+	struct service_address at = { 0 };
+	struct slice of_node;
+
+	if (it->node == NULL || it->service == NULL)
+		return (at);
+	at =
+	    (struct service_address){ it->service->address, it->service->port };
+	of_node = it->node->address;
+	if (!slice_equal(it->node->datacenter, b->input->datacenter)) {
+		EACH(tagged, it->service->tagged_addresses)
+			if (slice_is(tagged->key, "wan"))
+				at = tagged->value;
+		EACH(tagged, it->node->tagged_addresses)
+			if (slice_is(tagged->key, "wan"))
+				of_node = tagged->value;
+	}
+	at.address = text_or(at.address, of_node);
+	at.port = at.port != 0 ? at.port : it->service->port;
+	return (at);
+}
+
+static int64_t
+instance_weight(const struct check_service_node *it)
+{
+	if (it->service == NULL || it->service->weights == NULL)
+		return (1);
+	EACH(check, it->checks)
+		if (slice_is(check->status, "warning"))
+			return (it->service->weights->warning);
+	return (it->service->weights->passing);
+}
+
+static bool
+instance_is_healthy(const struct check_service_node *it, bool is_only_passing)
+{
+	EACH(check, it->checks)
+		if (is_only_passing ? !slice_is(check->status, "passing")
+				    : slice_is(check->status, "critical"))
+			return (false);
+	return (instance_weight(it) > 0);
+}
+
+const struct check_service_node *
+instances_find_healthy(struct instances all)
+{
+	EACH(it, all)
+		if (instance_is_healthy(it, all.is_only_passing))
+			return (it);
+	return (NULL);
+}
+
+bool
+instances_of_gateways(
+    struct build *b, struct slice datacenter, struct instances *out)
+{
+	struct service_summary_request request = { .datacenter = datacenter,
+		.service_kind = SLICE("mesh-gateway"),
+		.use_service_kind = true };
+	const struct service_summaries *reply =
+	    build_want(b, FACT_GATEWAYS, datacenter, &request);
+
+	if (reply != NULL)
+		*out = INSTANCES(reply->nodes);
+	return (reply != NULL);
+}
+
+/* --- Endpoints. --- */
+
+void
+address_put(struct tree *t, struct service_address at)
+{
+	t = tree_at(t, "address.socket_address");
+	tree_text(t, "address", at.address);
+	tree_number(t, "port_value", at.port);
+}
+
+struct tree *
+endpoints_put(struct build *b, struct tree *assignment, struct instances all,
+    const struct instances *behind)
+{
+	struct tree *group = tree_at(assignment, "endpoints[]");
+	bool is_healthy =
+	    behind != NULL && instances_find_healthy(*behind) != NULL;
+
+	EACH(it, all) {
+		struct tree *t = tree_at(group, "lb_endpoints[]");
+		int64_t weight = instance_weight(it);
+
+		if (behind == NULL)
+			is_healthy =
+			    instance_is_healthy(it, all.is_only_passing);
+		address_put(tree_at(t, "endpoint"), instance_address(b, it));
+		tree_word(
+		    t, "health_status", is_healthy ? "HEALTHY" : "UNHEALTHY");
+		tree_number(t, "load_balancing_weight",
+		    MAX(1, MIN(weight, WEIGHT_MAX)));
+	}
+	return (group);
+}
+
+void
+endpoints_emit(struct build *b, struct slice cluster, struct instances all)
+{
+	struct tree *t = tree_new(&b->trees);
+
+	tree_text(t, "cluster_name", cluster);
+	endpoints_put(b, t, all, NULL);
+	build_emit(b, XDS_ENDPOINTS, t);
+}
+
+/* --- Clusters. --- */
+
+struct tree *
+cluster_new(struct build *b, struct slice name, struct duration connect_timeout)
+{
+	struct tree *t = tree_new(&b->trees);
+
+	tree_text(t, "name", name);
+	tree_duration(t, "connect_timeout", connect_timeout);
+	return (t);
+}
+
+void
+cluster_put_discovery(struct tree *cluster)
+{
+	tree_word(cluster, "type", "EDS");
+	tree_at(cluster, "eds_cluster_config.eds_config.ads");
+}
+
+struct tree *
+tls_put(struct build *b, struct tree *t, const struct issued_cert *leaf)
+{
+	struct tree *context = tree_clear(t, "tls_context");
+	struct tree *common = tree_at(context, "common_tls_context");
+	struct tree *pair = tree_at(common, "tls_certificates[]");
+
+	tree_at(common, "tls_params");
+	tree_text(pair, "certificate_chain.inline_string", leaf->cert_pem);
+	tree_text(pair, "private_key.inline_string", leaf->private_key_pem);
+	tree_text(
+	    common, "validation_context.trusted_ca.inline_string", b->roots);
+	return (context);
+}

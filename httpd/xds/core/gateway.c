@@ -1,0 +1,372 @@
+/*
+ * Mesh gateways and terminating gateways. Both send a connection to the cluster
+ * that its SNI names. A mesh gateway leaves it encrypted; a terminating gateway
+ * ends TLS with the service's certificate.
+ *
+ * Tests  tests/cluster/xds_compare_test.py, tests/fuzz/xds_fuzz.c
+ */
+#include <arpa/inet.h>
+
+#include "common/match/filter.h"
+#include "parts.h"
+
+/* A cluster of the gateway. */
+struct exit {
+	struct slice sni;
+	struct slice name; /* of the service or datacenter */
+	struct instances instances;
+	struct duration timeout;
+	bool may_use_dns;
+	const struct gateway_service *link; /* of a terminating gateway */
+	const struct issued_cert *leaf;	    /* likewise */
+};
+
+struct resolver_entry {
+	struct slice name;
+	struct config_entry *entry;
+};
+
+struct gateway {
+	TYPE_MEMBER_LIST(resolver_entry, resolvers) /* sorted */
+	struct buf matched;	 /* struct exit: those with a filter chain */
+	const char *stat_prefix; /* of connections that match none */
+};
+
+/* --- Clusters. --- */
+
+static bool
+has_hostname(
+    struct build *b, const struct check_service_node *it, const void *arg)
+{
+	const char *host =
+	    arena_text(&b->arena, instance_address(b, it).address);
+	struct in6_addr ip;
+
+	(void)arg;
+	return (inet_pton(AF_INET, host, &ip) != 1 &&
+		inet_pton(AF_INET6, host, &ip) != 1);
+}
+
+static bool
+passes_filter(
+    struct build *b, const struct check_service_node *it, const void *filter)
+{
+	(void)b;
+	return (filter_holds(filter, it));
+}
+
+static struct instances
+instances_keep(struct build *b, struct instances all,
+    bool (*keeps)(
+	struct build *, const struct check_service_node *, const void *),
+    const void *arg)
+{
+	struct check_service_node *kept =
+	    arena_array(&b->arena, all.count, sizeof(*kept));
+	size_t count = 0;
+
+	EACH(it, all)
+		if (keeps(b, it, arg))
+			kept[count++] = *it;
+	return ((struct instances){ kept, count, all.is_only_passing });
+}
+
+/* Discovered endpoints must be IP addresses. A hostname stands in the cluster
+ * instead, and LOGICAL_DNS takes only one. */
+static void
+hostname_put(struct build *b, struct tree *t, const struct exit *e,
+    struct instances named)
+{
+	const struct check_service_node *healthy =
+	    instances_find_healthy(named);
+	struct slice type =
+	    setting_word(b, setting(b->settings, "envoy_dns_discovery_type"));
+
+	if (e->instances.count > 1)
+		build_warn(b, FORMAT(b,
+				  "only one instance of %.*s gets traffic, "
+				  "because an address is a hostname",
+				  SLICE_ARGS(e->name)));
+	named.items = healthy != NULL ? healthy : &named.items[named.count - 1];
+	named.count = 1;
+	tree_word(t, "type",
+	    slice_is(type, "strict_dns") ? "STRICT_DNS" : "LOGICAL_DNS");
+	tree_duration(t, "dns_refresh_rate", SECONDS(10));
+	tree_word(t, "dns_lookup_family", "V4_ONLY");
+	tree_text(t, "load_assignment.cluster_name", e->sni);
+	endpoints_put(b, tree_at(t, "load_assignment"), named, NULL);
+}
+
+/* Let the gateway speak TLS to the service, with files on its own host. */
+static void
+files_put(struct tree *cluster, const struct gateway_service *link)
+{
+	struct tree *t = tree_at(cluster, "tls_context.common_tls_context");
+
+	tree_text(cluster, "tls_context.sni", link->sni);
+	tree_at(t, "tls_params");
+	tree_text(t, "validation_context.trusted_ca.filename", link->ca_file);
+	if (link->cert_file.size == 0 || link->key_file.size == 0)
+		return;
+	t = tree_at(t, "tls_certificates[]");
+	tree_text(t, "certificate_chain.filename", link->cert_file);
+	tree_text(t, "private_key.filename", link->key_file);
+}
+
+static void
+exit_emit(struct build *b, const struct exit *e)
+{
+	struct duration timeout = e->timeout;
+	struct instances named = { 0 };
+	struct tree *t;
+
+	if (timeout.ns <= 0)
+		timeout =
+		    setting_ms(b, setting(b->settings, "connect_timeout_ms"),
+			CONNECT_TIMEOUT_MS);
+	if (e->may_use_dns)
+		named = instances_keep(b, e->instances, has_hostname, NULL);
+	if (named.count == 0)
+		endpoints_emit(b, e->sni, e->instances);
+	t = cluster_new(b, e->sni, timeout);
+	tree_at(t, "outlier_detection");
+	if (named.count == 0)
+		cluster_put_discovery(t);
+	else
+		hostname_put(b, t, e, named);
+	if (e->link != NULL && e->link->ca_file.size > 0)
+		files_put(t, e->link);
+	build_emit(b, XDS_CLUSTERS, t);
+}
+
+/* --- Services and their subsets. --- */
+
+static void
+resolvers_need(struct build *b, struct gateway *g)
+{
+	struct config_entry_query request = { .kind = entry_kind_name(
+						  ENTRY_RESOLVER) };
+	const struct indexed_config_entries *reply =
+	    build_need(b, FACT_ENTRIES, request.kind, &request);
+
+	if (reply == NULL)
+		return;
+	g->resolvers.items = arena_array(
+	    &b->arena, reply->entries.count, sizeof(*g->resolvers.items));
+	EACH(it, reply->entries)
+		g->resolvers.items[g->resolvers.count++] =
+		    (struct resolver_entry){ it->name, it };
+	MAP_SORT(g->resolvers);
+}
+
+/* A wrong filter empties its subset. In Consul it stops the whole gateway. */
+static struct exit
+subset_of(struct build *b, struct exit e,
+    const struct service_resolver_subset_entry *subset)
+{
+	const struct filter *filter;
+	struct buf why = { 0 };
+
+	e.sni =
+	    FORMAT(b, "%.*s.%.*s", SLICE_ARGS(subset->key), SLICE_ARGS(e.sni));
+	e.instances.is_only_passing = subset->value.only_passing;
+	if (filter_read(subset->value.filter, &check_service_node_type,
+		&b->arena, &filter, &why) == ERR_OK)
+		e.instances =
+		    instances_keep(b, e.instances, passes_filter, filter);
+	else {
+		build_warn(b, FORMAT(b, "subset %.*s of %.*s is empty: %s",
+				  SLICE_ARGS(subset->key), SLICE_ARGS(e.name),
+				  buf_text(&why)));
+		e.instances.count = 0;
+	}
+	buf_deinit(&why);
+	return (e);
+}
+
+static void
+service_exit_emit(struct build *b, struct gateway *g, const struct exit *e)
+{
+	exit_emit(b, e);
+	if (e->leaf != NULL)
+		buf_put(&g->matched, e, sizeof(*e));
+}
+
+/* A service without instances has no cluster. */
+static void
+service_emit(struct build *b, struct gateway *g, struct exit e)
+{
+	struct service_specific_request request = { .service_name = e.name,
+		.connect = e.link == NULL };
+	const struct indexed_check_service_nodes *reply =
+	    build_want(b, FACT_INSTANCES, e.name, &request);
+	const struct resolver_entry *found = MAP_FIND(g->resolvers, e.name);
+	static const struct config_entry none;
+	const struct config_entry *resolver =
+	    found != NULL ? found->entry : &none;
+	struct exit unnamed, subset;
+
+	if (reply == NULL || reply->nodes.count == 0)
+		return;
+	e.sni = FORMAT(b, "%.*s.default.%.*s.internal.%.*s", SLICE_ARGS(e.name),
+	    SLICE_ARGS(b->input->datacenter), SLICE_ARGS(b->trust_domain));
+	e.instances = INSTANCES(reply->nodes);
+	e.timeout = resolver->connect_timeout;
+	unnamed = e;
+	EACH(it, resolver->subsets) {
+		if (!build_may_grow(b))
+			return;
+		subset = subset_of(b, e, it);
+		service_exit_emit(b, g, &subset);
+		if (slice_equal(it->key, resolver->default_subset))
+			unnamed.instances = subset.instances;
+	}
+	service_exit_emit(b, g, &unnamed);
+}
+
+/* --- Listeners. --- */
+
+static void
+by_sni_put(struct build *b, struct tree *chain, const char *stat_prefix,
+    struct slice listener)
+{
+	tree_word(chain, "filters[].name", "envoy.filters.network.sni_cluster");
+	forward_put(b, chain,
+	    &(struct forward){ .stat_prefix = stat_prefix, .name = listener });
+}
+
+static void
+service_chain_put(struct build *b, struct tree *chain, const struct exit *e,
+    struct slice listener)
+{
+	struct slice prefix =
+	    FORMAT(b, "terminating_gateway_default_%.*s_", SLICE_ARGS(e->name));
+
+	tree_text(chain, "filter_chain_match.server_names[]", e->sni);
+	by_sni_put(b, chain, arena_text(&b->arena, prefix), listener);
+	guard_put(b, chain, e->leaf);
+}
+
+static void
+datacenter_chain_put(struct build *b, struct tree *chain, const struct exit *e,
+    struct slice listener)
+{
+	const struct forward f = {
+		.stat_prefix = "mesh_gateway_remote_",
+		.name = FORMAT(
+		    b, "%.*s_%.*s", SLICE_ARGS(listener), SLICE_ARGS(e->name)),
+		.cluster = e->sni,
+	};
+
+	tree_text(chain, "filter_chain_match.server_names[]",
+	    FORMAT(b, "*.%.*s", SLICE_ARGS(e->sni)));
+	forward_put(b, chain, &f);
+}
+
+static void
+listener_emit(struct build *b, struct slice name, struct service_address at,
+    const void *arg)
+{
+	const struct gateway *g = arg;
+	const struct exit *exits = (const void *)g->matched.data;
+	struct tree *t = listener_new(b, name, at);
+
+	tree_word(t, "listener_filters[].name", "envoy.listener.tls_inspector");
+	for (size_t i = 0; i < g->matched.size / sizeof(*exits); i++) {
+		struct tree *chain = tree_at(t, "filter_chains[]");
+
+		if (exits[i].leaf != NULL)
+			service_chain_put(b, chain, &exits[i], name);
+		else
+			datacenter_chain_put(b, chain, &exits[i], name);
+	}
+	by_sni_put(b, tree_at(t, "filter_chains[]"), g->stat_prefix, name);
+	build_emit(b, XDS_LISTENERS, t);
+}
+
+/* The chains are sorted, because Envoy drains a listener that has changed. */
+static void
+gateway_finish(struct build *b, struct gateway *g)
+{
+	keys_sort(g->matched.data, g->matched.size / sizeof(struct exit),
+	    sizeof(struct exit));
+	binds_each(b, listener_emit, g);
+	buf_deinit(&g->matched);
+}
+
+/* --- The two kinds. --- */
+
+static void
+datacenter_emit(struct build *b, struct gateway *g, struct slice name)
+{
+	struct exit e = { .name = name, .may_use_dns = true };
+
+	if (slice_equal(name, b->input->datacenter) ||
+	    !instances_of_gateways(b, name, &e.instances) ||
+	    e.instances.count == 0)
+		return;
+	e.sni = FORMAT(b, "%.*s.internal.%.*s", SLICE_ARGS(name),
+	    SLICE_ARGS(b->trust_domain));
+	exit_emit(b, &e);
+	buf_put(&g->matched, &e, sizeof(e));
+}
+
+void
+mesh_gateway_build(struct build *b)
+{
+	struct slice name = b->service->service;
+	const struct texts *datacenters = build_need(
+	    b, FACT_DATACENTERS, name, &(struct datacenters_request){ 0 });
+	const struct indexed_service_list *list = build_need(
+	    b, FACT_SERVICES, name, &(struct dc_specific_request){ 0 });
+	struct gateway g = { .stat_prefix = "mesh_gateway_local_" };
+
+	EACH(it, b->service->meta)
+		if (slice_is(it->key, "consul-wan-federation") &&
+		    slice_is(it->value, "1"))
+			build_refuse(
+			    b, SLICE("consul-wan-federation: federation by "
+				     "mesh gateways is not built"));
+	resolvers_need(b, &g);
+	if (datacenters != NULL)
+		EACH(it, datacenters->value)
+			datacenter_emit(b, &g, *it);
+	if (list != NULL)
+		EACH(it, list->services)
+			service_emit(b, &g, (struct exit){ .name = it->name });
+	gateway_finish(b, &g);
+}
+
+/* Without a certificate, a service has no guarded filter chain. Consul still
+ * sends its cluster, which the last chain would then open to anybody. */
+static void
+link_emit(
+    struct build *b, struct gateway *g, const struct gateway_service *link)
+{
+	struct exit e = {
+		.name = link->service.name, .link = link, .may_use_dns = true
+	};
+
+	e.leaf =
+	    build_want(b, FACT_LEAF, e.name, &(struct leaf_query){ e.name });
+	build_keep_intentions(b, e.name);
+	if (e.leaf != NULL)
+		service_emit(b, g, e);
+}
+
+void
+terminating_gateway_build(struct build *b)
+{
+	struct service_specific_request request = { .service_name =
+							b->service->service };
+	const struct indexed_gateway_services *links =
+	    build_need(b, FACT_LINKS, request.service_name, &request);
+	struct gateway g = { .stat_prefix = "terminating_gateway_" };
+
+	resolvers_need(b, &g);
+	if (links != NULL)
+		EACH(it, links->services)
+			if (slice_equal(it->kind, b->service->kind))
+				link_emit(b, &g, it);
+	gateway_finish(b, &g);
+}

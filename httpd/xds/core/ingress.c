@@ -1,0 +1,173 @@
+/*
+ * An ingress gateway: ports on which outsiders reach services of the mesh.
+ *
+ * Tests  tests/cluster/xds_compare_test.py, tests/fuzz/xds_fuzz.c
+ */
+#include "parts.h"
+
+/* A port, and the services that it leads to. */
+struct entrance {
+	const struct ingress_listener *listener;
+	struct destination first;
+};
+
+struct ingress {
+	const struct config_entry *entry;
+	const struct indexed_gateway_services *links;
+	TYPE_MEMBER_LIST(entrance, entrances)
+};
+
+static struct slice_list
+dns_names_of(struct build *b, const struct ingress *in)
+{
+	struct slice_list names = { 0 };
+	size_t most = 4;
+
+	if (!in->entry->tls.enabled || in->links->services.count == 0)
+		return (names);
+	EACH(link, in->links->services)
+		most += link->hosts.count;
+	names.items = arena_array(&b->arena, most, sizeof(*names.items));
+	for (size_t i = 0; i < 2 && b->input->domains[i].size > 0; i++) {
+		struct slice domain = b->input->domains[i];
+
+		names.items[names.count++] =
+		    FORMAT(b, "*.ingress.%.*s", SLICE_ARGS(domain));
+		names.items[names.count++] = FORMAT(b, "*.ingress.%.*s.%.*s",
+		    SLICE_ARGS(b->input->datacenter), SLICE_ARGS(domain));
+	}
+	EACH(link, in->links->services)
+		EACH(host, link->hosts)
+			names.items[names.count++] = *host;
+	return (names);
+}
+
+/* Envoy compares the whole Host header, so each name also gets the port. */
+static void
+domains_put(struct build *b, struct tree *t, const struct gateway_service *link)
+{
+	struct slice own =
+	    FORMAT(b, "%.*s.ingress.*", SLICE_ARGS(link->service.name));
+	struct slice_list hosts = link->hosts.count > 0
+				      ? link->hosts
+				      : (struct slice_list){ &own, 1 };
+	struct slice_list sorted = texts_copy(&b->arena, &hosts);
+
+	MAP_SORT(sorted);
+	EACH(host, hosts)
+		tree_text(t, "domains[]", *host);
+	EACH(host, hosts) {
+		struct slice with_port = FORMAT(
+		    b, "%.*s:%lld", SLICE_ARGS(*host), (long long)link->port);
+
+		if (slice_find(*host, ':', 0) == SIZE_MAX &&
+		    MAP_FIND(sorted, with_port) == NULL)
+			tree_text(t, "domains[]", with_port);
+	}
+}
+
+/* Returns whether the link belongs to this port and its chain has come. */
+static bool
+destination_read(struct build *b, const struct entrance *e,
+    const struct gateway_service *link, struct destination *d)
+{
+	if (link->port != e->listener->port)
+		return (false);
+	*d = (struct destination){ link->service.name, e->listener->protocol };
+	d->chain = chain_need(b, &(struct chain_request){ .name = d->id });
+	return (d->chain != NULL);
+}
+
+static struct slice
+routes_name(struct build *b, const struct entrance *e)
+{
+	return (FORMAT(b, "%lld", (long long)e->listener->port));
+}
+
+/* A port without services stays closed. */
+static void
+entrance_add(struct build *b, struct ingress *in,
+    const struct ingress_listener *listener)
+{
+	struct entrance e = { listener };
+	struct destination d;
+	struct tree *t;
+
+	EACH(link, in->links->services) {
+		if (!destination_read(b, &e, link, &d))
+			continue;
+		destination_emit(b, &d);
+		if (e.first.chain == NULL)
+			e.first = d;
+	}
+	if (e.first.chain == NULL)
+		return;
+	in->entrances.items[in->entrances.count++] = e;
+	if (!protocol_is_http(listener->protocol))
+		return;
+	t = route_table_new(b, routes_name(b, &e));
+	EACH(link, in->links->services)
+		if (destination_read(b, &e, link, &d))
+			domains_put(
+			    b, route_table_put_host(b, t, d.id, d.chain), link);
+	build_emit(b, XDS_ROUTES, t);
+}
+
+static void
+listeners_emit(struct build *b, struct slice name, struct service_address at,
+    const void *arg)
+{
+	const struct ingress *in = arg;
+
+	(void)name;
+	EACH(e, in->entrances) {
+		const struct forward f = { e->listener->protocol,
+			"ingress_upstream_", routes_name(b, e) };
+		bool is_http = protocol_is_http(f.protocol);
+		struct tree *t, *chain;
+
+		at.port = e->listener->port;
+		t = listener_new(b, is_http ? f.protocol : e->first.id, at);
+		chain = tree_at(t, "filter_chains[]");
+		if (is_http)
+			forward_put(b, chain, &f);
+		else
+			destination_put_forward(b, chain, &e->first);
+		if (in->entry->tls.enabled)
+			tree_bool(tls_put(b, chain, &b->leaf),
+			    "require_client_certificate", false);
+		build_emit(b, XDS_LISTENERS, t);
+	}
+}
+
+/* The links have the wildcards resolved. Ports and TLS both come from the
+ * entry, so a port never opens without its TLS while the two facts differ. */
+void
+ingress_gateway_build(struct build *b)
+{
+	struct slice name = b->service->service;
+	struct config_entry_query request = { .kind = b->service->kind };
+	const struct indexed_config_entries *all =
+	    build_need(b, FACT_ENTRIES, request.kind, &request);
+	struct ingress in = { 0 };
+
+	in.links = build_need(b, FACT_LINKS, name,
+	    &(struct service_specific_request){ .service_name = name });
+	if (all == NULL || in.links == NULL)
+		return;
+	EACH(it, all->entries)
+		if (slice_equal_fold(it->name, name))
+			in.entry = it;
+	if (in.entry == NULL) {
+		build_warn(
+		    b, FORMAT(b, "no ingress-gateway entry has the name %.*s",
+			   SLICE_ARGS(name)));
+		return;
+	}
+	build_need_leaf(b, name, dns_names_of(b, &in));
+	in.entrances.items = arena_array(
+	    &b->arena, in.entry->listeners.count, sizeof(struct entrance));
+	EACH(it, in.entry->listeners)
+		entrance_add(b, &in, it);
+	binds_each(b, listeners_emit, &in);
+}

@@ -1,0 +1,34 @@
+/*
+ * Reads Envoy's requests, and writes the responses around our results.
+ *
+ * Memory  texts point into the request
+ * Source  discovery.proto and external_auth.proto of Envoy's API, version 2
+ */
+#ifndef HTTPD_XDS_MESSAGES_H
+#define HTTPD_XDS_MESSAGES_H
+
+#include "build.h"
+
+struct discovery_request {
+	struct slice type_url;
+	struct slice proxy_id; /* only the first request must have it */
+	bool has_safe_regex;   /* likewise */
+	uint64_t names_hash;   /* of the wanted resources, in any order */
+	bool is_rejection;     /* of our last response */
+	struct slice error;    /* Envoy's reason */
+};
+
+/* The URIs in the certificates at both ends of a connection. */
+struct check_request {
+	bool has_peers;
+	struct slice source, destination;
+};
+
+MUST_CHECK enum err discovery_request_read(
+    struct slice, struct discovery_request *);
+MUST_CHECK enum err check_request_read(struct slice, struct check_request *);
+void discovery_response_put(enum xds_resource, struct slice resources,
+    uint64_t version, uint64_t nonce, struct buf *);
+void check_response_put(unsigned status, struct slice reason, struct buf *);
+
+#endif

@@ -1,0 +1,184 @@
+/* What the files behind build.h share. */
+#ifndef HTTPD_XDS_PARTS_H
+#define HTTPD_XDS_PARTS_H
+
+#include "build.h"
+#include "tree.h"
+
+#define CONNECT_TIMEOUT_MS 5000 /* the default of all such settings */
+
+struct build {
+	const struct build_input *input;
+	struct build_result *result;
+	struct arena arena; /* of decoded facts, and names */
+	struct arena trees; /* of the one resource that is being made */
+	struct buf scratch;
+	struct buf missing;			/* struct slice */
+	struct buf emitted[XDS_RESOURCE_COUNT]; /* struct pair: name, bytes */
+	const struct agent_service *service;	/* the proxy or gateway */
+	const struct json *settings;		/* its Proxy.Config */
+	struct slice trust_domain;
+	struct slice roots;	 /* as PEM */
+	struct issued_cert leaf; /* of a sidecar or an ingress gateway */
+};
+
+/* Formats a text that lasts as long as the build. */
+#define FORMAT(b, ...) arena_printf(&(b)->arena, __VA_ARGS__)
+/* Loops over a list of type.h. */
+#define EACH(it, list)                                     \
+	for (__typeof__(*(list).items) *it = (list).items; \
+	     (list).count > 0 && it < (list).items + (list).count; it++)
+/* Sorts a map of type.h, and finds an entry in a sorted one. */
+#define MAP_SORT(map) keys_sort((map).items, (map).count, sizeof(*(map).items))
+#define MAP_FIND(map, key) \
+	keys_find((map).items, (map).count, sizeof(*(map).items), key)
+
+static inline struct slice
+text_or(struct slice text, struct slice fallback)
+{
+	return (text.size > 0 ? text : fallback);
+}
+
+/* --- build.c --- */
+
+/* For arrays of structs that begin with a struct slice. */
+void keys_sort(void *items, size_t count, size_t size);
+void *keys_find(void *items, size_t count, size_t size, struct slice key);
+
+/* Return a fact's reply, or NULL. Without a needed fact, nothing is sent. Both
+ * put the token into the request, and our datacenter if it has none. `subject`
+ * is for errors. */
+void *build_need(
+    struct build *, enum fact_kind, struct slice subject, void *request);
+void *build_want(
+    struct build *, enum fact_kind, struct slice subject, void *request);
+/* Follow the intentions of a service, so that its connections can be authorized
+ * without a server. */
+void build_keep_intentions(struct build *, struct slice service);
+/* Fill in b->leaf. */
+void build_need_leaf(
+    struct build *, struct slice service, struct slice_list dns_names);
+void build_warn(struct build *, struct slice text);
+void build_refuse(struct build *, struct slice why);
+/* Returns false if the build has failed, or fails now for its size. Loops that
+ * multiply their input ask this. */
+bool build_may_grow(struct build *);
+/* Add a resource to the result, and free all trees. */
+void build_emit(struct build *, enum xds_resource, const struct tree *);
+/* Returns the resource that a user has written as JSON in this setting. NULL if
+ * there is none, or if it is refused. */
+struct tree *build_custom(struct build *, enum xds_resource,
+    const struct json *settings, const char *key);
+
+/* --- settings.c: a wrong setting gets a warning, and counts as missing. --- */
+
+const struct json *settings_read(struct build *, const struct pair_list *);
+/* Returns NULL if the key is missing, or `settings` is NULL. */
+const struct json *setting(const struct json *settings, const char *key);
+struct slice setting_text(struct build *, const struct json *);
+struct slice setting_word(struct build *, const struct json *); /* lower case */
+int64_t setting_number(struct build *, const struct json *, int64_t fallback);
+bool setting_flag(struct build *, const struct json *);
+struct duration setting_ms(
+    struct build *, const struct json *, int64_t fallback);
+struct duration setting_duration(struct build *, const struct json *);
+
+/* --- cluster.c --- */
+
+struct instances {
+	const struct check_service_node *items;
+	size_t count;
+	bool is_only_passing; /* a warning makes an instance unhealthy */
+};
+
+#define INSTANCES(list) ((struct instances){ (list).items, (list).count })
+
+struct service_address instance_address(
+    const struct build *, const struct check_service_node *);
+/* Returns the first healthy instance, or NULL. */
+const struct check_service_node *instances_find_healthy(struct instances);
+/* Returns false if the gateways are not known yet. */
+bool instances_of_gateways(
+    struct build *, struct slice datacenter, struct instances *);
+void address_put(struct tree *, struct service_address);
+/* Append a group of endpoints to a ClusterLoadAssignment, and return the group.
+ * If `behind` is not NULL, its health stands for that of each endpoint. */
+struct tree *endpoints_put(struct build *, struct tree *, struct instances,
+    const struct instances *behind);
+void endpoints_emit(struct build *, struct slice cluster, struct instances);
+struct tree *cluster_new(
+    struct build *, struct slice name, struct duration connect_timeout);
+/* Let a cluster get its endpoints from the agent. */
+void cluster_put_discovery(struct tree *);
+/* Replace the tls_context of a cluster or filter chain, and return it. */
+struct tree *tls_put(struct build *, struct tree *, const struct issued_cert *);
+
+/* --- listener.c --- */
+
+/* The last filter of a chain, which passes traffic on. */
+struct forward {
+	struct slice protocol;
+	const char *stat_prefix;
+	struct slice name;
+	struct slice
+	    cluster;	   /* if empty, HTTP takes the routes called `name` */
+	struct slice path; /* the only one that passes, or empty */
+	bool is_inbound;
+};
+
+bool protocol_is_http(struct slice);
+bool protocol_is_http2(struct slice);
+struct tree *listener_new(
+    struct build *, struct slice name, struct service_address);
+void forward_put(struct build *, struct tree *chain, const struct forward *);
+/* Let a filter chain take only clients that have a certificate and are allowed
+ * by the intentions. */
+void guard_put(struct build *, struct tree *chain, const struct issued_cert *);
+/* Call `emit` for each address on which a gateway listens. */
+typedef void bind_fn(
+    struct build *, struct slice name, struct service_address, const void *arg);
+void binds_each(struct build *, bind_fn *emit, const void *arg);
+
+/* --- chain.c --- */
+
+/* Returns NULL if the chain has not come, or is refused. */
+const struct chain *chain_need(struct build *, struct chain_request *);
+const struct chain_node *chain_node(const struct chain *, struct slice id);
+const struct chain_target *chain_target(const struct chain *, struct slice id);
+/* Returns whether no entry routes, splits or resolves the service. */
+bool chain_is_default(const struct chain *);
+struct slice chain_cluster(
+    struct build *, const struct chain *, const struct chain_resolver *);
+
+/* --- routes.c --- */
+
+struct tree *route_table_new(struct build *, struct slice name);
+/* Append a virtual host without domains, and return it. */
+struct tree *route_table_put_host(
+    struct build *, struct tree *, struct slice name, const struct chain *);
+
+/* --- upstream.c --- */
+
+/* A service or prepared query to which the proxy sends traffic. */
+struct destination {
+	struct slice id;
+	struct slice protocol;	     /* may be empty */
+	const struct json *settings; /* may be NULL */
+	const struct chain *chain;   /* NULL for a query */
+	struct slice query_cluster;
+};
+
+/* Emit the clusters and endpoints of a destination's chain. */
+void destination_emit(struct build *, const struct destination *);
+void destination_put_forward(
+    struct build *, struct tree *chain, const struct destination *);
+void upstream_emit(struct build *, const struct upstream *);
+
+/* --- sidecar.c, gateway.c, ingress.c: one function for each kind. --- */
+
+void sidecar_build(struct build *);
+void mesh_gateway_build(struct build *);
+void terminating_gateway_build(struct build *);
+void ingress_gateway_build(struct build *);
+
+#endif

@@ -1,0 +1,135 @@
+/*
+ * Reads the free-form Config of a proxy or an upstream, as leniently as Consul:
+ * keys in any case, numbers in quotes, and blocks of HCL, which are lists of
+ * one object.
+ *
+ * Tests  tests/cluster/xds_compare_test.py, tests/fuzz/xds_fuzz.c
+ */
+#include <stdlib.h>
+
+#include "parts.h"
+
+const struct json *
+settings_read(struct build *b, const struct pair_list *config)
+{
+	struct buf *text = &b->scratch;
+	char why[JSON_WHY_MAX];
+	struct json *json;
+
+	if (config->count == 0)
+		return (NULL);
+	buf_reset(text);
+	EACH(it, *config) {
+		buf_put_u8(text, it == config->items ? '{' : ',');
+		json_put_text(text, it->key);
+		buf_put_u8(text, ':');
+		json_put_any(text, it->value);
+	}
+	buf_put_u8(text, '}');
+	if (json_parse_all(buf_slice(text), &b->arena, &json, why) == ERR_OK)
+		return (json);
+	build_refuse(b, FORMAT(b, "Config: %s", why));
+	return (NULL);
+}
+
+const struct json *
+setting(const struct json *settings, const char *key)
+{
+	if (settings != NULL && settings->kind == JSON_ARRAY &&
+	    settings->count == 1)
+		settings = settings->first;
+	if (settings == NULL)
+		return (NULL);
+	for (const struct json *j = settings->first; j != NULL; j = j->next)
+		if (j->kind != JSON_NULL &&
+		    slice_equal_fold(j->key, slice_of_text(key)))
+			return (j);
+	return (NULL);
+}
+
+static void
+ignore(struct build *b, const struct json *j, const char *expected)
+{
+	build_warn(b, FORMAT(b, "%.*s is ignored: it must be %s",
+			  SLICE_ARGS(j->key), expected));
+}
+
+struct slice
+setting_text(struct build *b, const struct json *j)
+{
+	if (j == NULL)
+		return (SLICE(""));
+	if (j->kind == JSON_STRING || j->kind == JSON_NUMBER)
+		return (j->text);
+	ignore(b, j, "a string");
+	return (SLICE(""));
+}
+
+struct slice
+setting_word(struct build *b, const struct json *j)
+{
+	return (arena_lower(&b->arena, setting_text(b, j)));
+}
+
+/* Returns false unless the value is a number from 0 to `most`. */
+static bool
+number_read(struct build *b, const struct json *j, double most, int64_t *out)
+{
+	char *end, *text = arena_text(&b->arena, j->text);
+	double number = strtod(text, &end);
+
+	if (end == text || *end != '\0' || !(number >= 0 && number <= most))
+		return (false);
+	*out = (int64_t)number;
+	return (true);
+}
+
+int64_t
+setting_number(struct build *b, const struct json *j, int64_t fallback)
+{
+	int64_t number = fallback;
+
+	if (j != NULL && !number_read(b, j, UINT32_MAX, &number))
+		ignore(b, j, "a number from 0 to 4294967295");
+	return (number);
+}
+
+bool
+setting_flag(struct build *b, const struct json *j)
+{
+	struct slice word;
+
+	if (j == NULL || j->kind == JSON_BOOL)
+		return (j != NULL && j->boolean);
+	word = arena_lower(&b->arena, j->text);
+	if (slice_is(word, "1") || slice_is(word, "t") ||
+	    slice_is(word, "true"))
+		return (true);
+	if (!slice_is(word, "0") && !slice_is(word, "f") &&
+	    !slice_is(word, "false"))
+		ignore(b, j, "true or false");
+	return (false);
+}
+
+struct duration
+setting_ms(struct build *b, const struct json *j, int64_t fallback)
+{
+	int64_t ms = setting_number(b, j, 0);
+
+	return (MILLISECONDS(ms > 0 ? ms : fallback));
+}
+
+/* A number counts nanoseconds. */
+struct duration
+setting_duration(struct build *b, const struct json *j)
+{
+	struct duration d = { 0 };
+	char why[128];
+
+	if (j == NULL ||
+	    (j->kind == JSON_NUMBER && number_read(b, j, 1e18, &d.ns)) ||
+	    duration_parse(j->text, &d, why, sizeof(why)) == ERR_OK)
+		return (d);
+	ignore(b, j, "a duration, such as 10s");
+	return (SECONDS(0));
+}

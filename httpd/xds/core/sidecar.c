@@ -1,0 +1,155 @@
+/*
+ * A sidecar: the traffic that comes in to its service, and its upstreams.
+ *
+ * Tests  tests/cluster/xds_compare_test.py, tests/fuzz/xds_fuzz.c
+ */
+#include <ctype.h>
+
+#include "parts.h"
+
+#define LOCAL_APP SLICE("local_app")
+
+static struct slice
+bind_address(struct build *b)
+{
+	return (text_or(setting_text(b, setting(b->settings, "bind_address")),
+	    text_or(b->service->address, SLICE("0.0.0.0"))));
+}
+
+/* Returns a cluster for one port of the service. */
+static struct tree *
+local_cluster(
+    struct build *b, struct slice name, struct slice protocol, int64_t port)
+{
+	const struct json *timeout =
+	    setting(b->settings, "local_connect_timeout_ms");
+	struct slice host = text_or(
+	    b->service->proxy->local_service_address, SLICE("127.0.0.1"));
+	struct tree *t =
+	    cluster_new(b, name, setting_ms(b, timeout, CONNECT_TIMEOUT_MS));
+
+	tree_word(t, "type", "STATIC");
+	tree_text(t, "load_assignment.cluster_name", name);
+	address_put(
+	    tree_at(t, "load_assignment.endpoints[].lb_endpoints[].endpoint"),
+	    (struct service_address){ host, port });
+	if (protocol_is_http2(protocol))
+		tree_at(t, "http2_protocol_options");
+	return (t);
+}
+
+/* A listener that the user has written is guarded too. */
+static void
+public_listener_emit(struct build *b, struct slice protocol)
+{
+	const struct forward f = { protocol, "", SLICE("public_listener"),
+		LOCAL_APP, .is_inbound = true };
+	struct tree *t = build_custom(
+	    b, XDS_LISTENERS, b->settings, "envoy_public_listener_json");
+	struct service_address at = { bind_address(b),
+		setting_number(b, setting(b->settings, "bind_port"), 0) };
+	const struct tree *chains;
+
+	if (at.port == 0)
+		at.port = b->service->port;
+	if (t == NULL) {
+		t = listener_new(b, f.name, at);
+		forward_put(b, tree_at(t, "filter_chains[]"), &f);
+	}
+	if ((chains = tree_find(t, SLICE("filter_chains"))) != NULL)
+		for (struct tree *c = chains->first;
+		     c != NULL && build_may_grow(b); c = c->next)
+			guard_put(b, c, &b->leaf);
+	build_emit(b, XDS_LISTENERS, t);
+}
+
+/* --- Exposed paths, which pass without TLS. --- */
+
+static void
+source_put(struct tree *chain, struct slice address, int bits)
+{
+	struct tree *t =
+	    tree_at(chain, "filter_chain_match.source_prefix_ranges[]");
+
+	tree_text(t, "address_prefix", address);
+	tree_number(t, "prefix_len", bits);
+}
+
+/* Let only this host through, whose agent runs the check. */
+static void
+sources_put(const struct build *b, struct tree *chain)
+{
+	struct slice agent = b->input->agent_address;
+
+	source_put(chain, SLICE("127.0.0.1"), 8);
+	source_put(chain, SLICE("::1"), 128);
+	source_put(
+	    chain, agent, slice_find(agent, ':', 0) == SIZE_MAX ? 32 : 128);
+}
+
+static const char *
+letters_and_digits(struct build *b, struct slice text)
+{
+	char *kept = arena_alloc(&b->arena, text.size + 1), *end = kept;
+
+	for (size_t i = 0; i < text.size; i++)
+		if (isalnum(text.data[i]))
+			*end++ = (char)text.data[i];
+	return (kept);
+}
+
+static void
+path_emit(struct build *b, const struct expose_path *p)
+{
+	const char *label = letters_and_digits(b, p->path);
+	struct forward f = {
+		.protocol = text_or(p->protocol, SLICE("http")),
+		.stat_prefix = "",
+		.name = FORMAT(b, "exposed_path_filter_%s_%lld", label,
+		    (long long)p->listener_port),
+		.cluster = LOCAL_APP,
+		.path = p->path,
+		.is_inbound = true,
+	};
+	struct tree *t, *chain;
+
+	/* Consul takes "HTTP" for TCP, and so exposes the whole port. */
+	f.protocol = arena_lower(&b->arena, f.protocol);
+	if (p->local_path_port != b->service->proxy->local_service_port) {
+		f.cluster = FORMAT(
+		    b, "exposed_cluster_%lld", (long long)p->local_path_port);
+		build_emit(b, XDS_CLUSTERS,
+		    local_cluster(
+			b, f.cluster, f.protocol, p->local_path_port));
+	}
+	t = listener_new(b, FORMAT(b, "exposed_path_%s", label),
+	    (struct service_address){ bind_address(b), p->listener_port });
+	chain = tree_at(t, "filter_chains[]");
+	forward_put(b, chain, &f);
+	if (p->parsed_from_check)
+		sources_put(b, chain);
+	build_emit(b, XDS_LISTENERS, t);
+}
+
+void
+sidecar_build(struct build *b)
+{
+	const struct connect_proxy_config *p = b->service->proxy;
+	struct slice protocol =
+	    setting_word(b, setting(b->settings, "protocol"));
+	struct tree *t = build_custom(
+	    b, XDS_CLUSTERS, b->settings, "envoy_local_cluster_json");
+
+	if (t == NULL)
+		t = local_cluster(
+		    b, LOCAL_APP, protocol, p->local_service_port);
+	build_emit(b, XDS_CLUSTERS, t);
+	build_need_leaf(
+	    b, p->destination_service_name, (struct slice_list){ 0 });
+	build_keep_intentions(b, p->destination_service_name);
+	public_listener_emit(b, protocol);
+	EACH(it, p->upstreams)
+		upstream_emit(b, it);
+	EACH(it, p->expose.paths)
+		path_emit(b, it);
+}

@@ -1,0 +1,43 @@
+/*
+ * A message of Envoy's API while it is being made, in the form that it has in
+ * JSON. So parts that a user has written and our own are edited alike.
+ *
+ * Paths   "address.socket_address.port_value" names a member of a member.
+ *         Missing ones are made, and "" is the tree itself. "filters[]" appends
+ *         a new element to that list
+ * Memory  nodes are in the arena of their root; paths and texts are lent
+ */
+#ifndef HTTPD_XDS_TREE_H
+#define HTTPD_XDS_TREE_H
+
+#include "common/data/json.h"
+
+struct tree {
+	struct arena *arena; /* lent */
+	enum json_kind kind;
+	struct slice key;  /* if the parent is an object */
+	struct slice text; /* of a string, number or boolean */
+	struct tree *first, *last, *next;
+};
+
+struct tree *tree_new(struct arena *); /* an empty object */
+struct tree *tree_of_json(struct arena *, const struct json *);
+/* Returns whether the key is the name of this field, or its camel case. */
+bool tree_key_is(struct slice key, struct slice field);
+/* Returns the member for this field, or NULL. */
+struct tree *tree_find(const struct tree *, struct slice field);
+
+/* Returns the object at this path. tree_clear() also empties it. */
+struct tree *tree_at(struct tree *, const char *path);
+struct tree *tree_clear(struct tree *, const char *path);
+/* Returns a new first element of the list at this path. */
+struct tree *tree_prepend(struct tree *, const char *path);
+
+void tree_text(struct tree *, const char *path, struct slice);
+void tree_word(struct tree *, const char *path, const char *);
+/* Numbers are cut to 32 bits without a sign, as Consul does. */
+void tree_number(struct tree *, const char *path, int64_t);
+void tree_bool(struct tree *, const char *path, bool);
+void tree_duration(struct tree *, const char *path, struct duration);
+
+#endif

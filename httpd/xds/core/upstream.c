@@ -1,0 +1,334 @@
+/*
+ * Resources for the traffic that a sidecar or an ingress gateway sends out.
+ *
+ * Tests  tests/cluster/xds_compare_test.py, tests/fuzz/xds_fuzz.c
+ */
+#include "parts.h"
+
+/* In percent. It is so high that one healthy instance prevents a failover. */
+#define OVERPROVISIONING 100000
+
+/* --- Clusters. --- */
+
+/* Returns the user's own cluster or listener, or NULL. */
+static struct tree *
+custom_of(
+    struct build *b, const struct destination *d, enum xds_resource resource)
+{
+	const char *key = resource == XDS_CLUSTERS ? "envoy_cluster_json"
+						   : "envoy_listener_json";
+
+	if (d->chain == NULL || chain_is_default(d->chain))
+		return (build_custom(b, resource, d->settings, key));
+	if (setting(d->settings, key) != NULL)
+		build_warn(b, FORMAT(b,
+				  "%s is ignored: %.*s has a router, splitter "
+				  "or resolver",
+				  key, SLICE_ARGS(d->id)));
+	return (NULL);
+}
+
+static void
+limits_put(struct build *b, struct tree *breakers, const struct json *limits)
+{
+	static const struct {
+		const char *setting, *field;
+	} rows[] = {
+		{ "max_connections", "max_connections" },
+		{ "max_pending_requests", "max_pending_requests" },
+		{ "max_concurrent_requests", "max_requests" },
+	};
+	struct tree *t = NULL;
+
+	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+		int64_t most =
+		    setting_number(b, setting(limits, rows[i].setting), -1);
+
+		if (most < 0)
+			continue;
+		if (t == NULL)
+			t = tree_at(breakers, "thresholds[]");
+		tree_number(t, rows[i].field, most);
+	}
+}
+
+static void
+outliers_put(struct build *b, struct tree *t, const struct json *check)
+{
+	struct duration interval =
+	    setting_duration(b, setting(check, "interval"));
+	int64_t failures = setting_number(b, setting(check, "max_failures"), 0);
+
+	if (interval.ns != 0)
+		tree_duration(t, "interval", interval);
+	if (failures != 0)
+		tree_number(t, "consecutive_5xx", failures);
+}
+
+static struct tree *
+cluster_make(struct build *b, const struct destination *d, struct slice name,
+    struct duration timeout)
+{
+	struct tree *t = cluster_new(b, name, timeout);
+	struct slice protocol = d->protocol;
+
+	cluster_put_discovery(t);
+	limits_put(
+	    b, tree_at(t, "circuit_breakers"), setting(d->settings, "limits"));
+	outliers_put(b, tree_at(t, "outlier_detection"),
+	    setting(d->settings, "passive_health_check"));
+	if (d->chain != NULL) {
+		protocol = text_or(protocol, d->chain->protocol);
+		tree_text(t, "alt_stat_name", name);
+		/* 0 %: unhealthy instances never get traffic. */
+		tree_at(t, "common_lb_config.healthy_panic_threshold");
+	}
+	if (protocol_is_http2(protocol))
+		tree_at(t, "http2_protocol_options");
+	return (t);
+}
+
+/* Returns the cluster's name, which a user may have replaced. */
+static struct slice
+cluster_emit(struct build *b, const struct destination *d, struct slice name,
+    struct slice sni, struct duration timeout)
+{
+	struct tree *t = custom_of(b, d, XDS_CLUSTERS);
+	const struct tree *named;
+
+	if (t == NULL)
+		t = cluster_make(b, d, name, timeout);
+	else if ((named = tree_find(t, SLICE("name"))) != NULL)
+		name = named->text;
+	tree_text(tls_put(b, t, &b->leaf), "sni", sni);
+	build_emit(b, XDS_CLUSTERS, t);
+	return (name);
+}
+
+/* --- Resolvers. --- */
+
+/* A resolver's target, or one to which it fails over. */
+struct choice {
+	const struct chain_target *target;
+	struct instances instances;
+	struct instances gateways;
+	bool has_gateways; /* traffic goes through mesh gateways */
+	bool is_known;	   /* both lists have come */
+};
+
+struct choices {
+	struct choice *items;
+	size_t count;
+};
+
+static struct choice
+choice_read(struct build *b, const struct chain_target *target)
+{
+	struct service_specific_request request = { .connect = true,
+		.datacenter = target->datacenter,
+		.service_name = target->service,
+		.options.filter = target->subset.filter };
+	const struct indexed_check_service_nodes *reply =
+	    build_want(b, FACT_INSTANCES, target->id, &request);
+	bool is_local = slice_is(target->mesh_gateway.mode, "local");
+	struct choice c = { .target = target, .is_known = reply != NULL };
+
+	if (reply != NULL)
+		c.instances = INSTANCES(reply->nodes);
+	c.instances.is_only_passing = target->subset.only_passing;
+	c.has_gateways =
+	    is_local || slice_is(target->mesh_gateway.mode, "remote");
+	if (c.has_gateways)
+		c.is_known &= instances_of_gateways(b,
+		    is_local ? b->input->datacenter : target->datacenter,
+		    &c.gateways);
+	return (c);
+}
+
+/* Returns the choices that Envoy gets, the preferred one first. A mesh gateway
+ * routes by SNI, and a cluster has only one. So Envoy cannot fail over through
+ * a gateway by itself, and gets just the first healthy choice. */
+static struct choices
+choices_read(
+    struct build *b, const struct chain *c, const struct chain_resolver *r)
+{
+	size_t count =
+	    1 + (r->failover != NULL ? r->failover->targets.count : 0);
+	struct choices all = {
+		arena_array(&b->arena, count, sizeof(*all.items)), count
+	};
+	bool has_gateways = false;
+
+	all.items[0] = choice_read(b, chain_target(c, r->target));
+	for (size_t i = 1; i < count; i++) {
+		all.items[i] = choice_read(
+		    b, chain_target(c, r->failover->targets.items[i - 1]));
+		has_gateways |= all.items[i].has_gateways;
+	}
+	if (!has_gateways)
+		return (all);
+	EACH(it, all)
+		if (instances_find_healthy(it->instances) != NULL)
+			return ((struct choices){ it, 1 });
+	return ((struct choices){ all.items, 1 });
+}
+
+static void
+choices_emit(struct build *b, struct slice cluster, struct choices all)
+{
+	struct tree *t = tree_new(&b->trees), *group;
+	int64_t priority = 0;
+
+	tree_text(t, "cluster_name", cluster);
+	EACH(it, all) {
+		if (!it->is_known || !build_may_grow(b))
+			continue;
+		if (it->has_gateways)
+			group =
+			    endpoints_put(b, t, it->gateways, &it->instances);
+		else
+			group = endpoints_put(b, t, it->instances, NULL);
+		tree_number(group, "priority", priority++);
+	}
+	if (priority > 1)
+		tree_number(
+		    t, "policy.overprovisioning_factor", OVERPROVISIONING);
+	build_emit(b, XDS_ENDPOINTS, t);
+}
+
+void
+destination_emit(struct build *b, const struct destination *d)
+{
+	EACH(node, d->chain->nodes) {
+		const struct chain_resolver *r = node->value.resolver;
+		struct choices all;
+		struct slice name;
+
+		if (r == NULL || !build_may_grow(b))
+			continue;
+		all = choices_read(b, d->chain, r);
+		name = cluster_emit(b, d, chain_cluster(b, d->chain, r),
+		    all.items[0].target->sni, r->connect_timeout);
+		if (all.items[0].is_known)
+			choices_emit(b, name, all);
+	}
+}
+
+/* --- Listeners. --- */
+
+/* As in Consul, the protocol of a default chain counts for a listener only if
+ * central configuration has copied it into the upstream's settings. */
+void
+destination_put_forward(
+    struct build *b, struct tree *chain, const struct destination *d)
+{
+	struct forward f = { d->protocol, "upstream_", d->id,
+		d->query_cluster };
+	const struct chain *c = d->chain;
+	bool has_routes = c != NULL && !chain_is_default(c);
+
+	if (has_routes)
+		f.protocol = text_or(f.protocol, c->protocol);
+	if (c != NULL && !(has_routes && protocol_is_http(f.protocol))) {
+		const struct chain_resolver *r =
+		    chain_node(c, c->start_node)->resolver;
+
+		if (r != NULL)
+			f.cluster = chain_cluster(b, c, r);
+		else
+			build_refuse(
+			    b, FORMAT(b,
+				   "%.*s has a router or splitter, but its "
+				   "protocol is %.*s",
+				   SLICE_ARGS(d->id), SLICE_ARGS(f.protocol)));
+	}
+	forward_put(b, chain, &f);
+}
+
+/* --- The upstreams of a sidecar. --- */
+
+static void
+query_emit(struct build *b, const struct upstream *u, struct destination *d)
+{
+	struct prepared_query_execute_request request = { .connect = true,
+		.datacenter = text_or(u->datacenter, b->input->datacenter),
+		.query_id_or_name = u->destination_name };
+	const struct prepared_query_execute_response *reply =
+	    build_want(b, FACT_QUERY, u->destination_name, &request);
+	struct slice name;
+
+	d->query_cluster = FORMAT(b, "%.*s.default.%.*s.query.%.*s",
+	    SLICE_ARGS(u->destination_name), SLICE_ARGS(request.datacenter),
+	    SLICE_ARGS(b->trust_domain));
+	name = cluster_emit(b, d, d->query_cluster, d->query_cluster,
+	    setting_ms(b, setting(d->settings, "connect_timeout_ms"),
+		CONNECT_TIMEOUT_MS));
+	if (reply != NULL)
+		endpoints_emit(b, name, INSTANCES(reply->nodes));
+}
+
+static void
+service_emit(struct build *b, const struct upstream *u, struct destination *d)
+{
+	struct chain_request request = {
+		.name = u->destination_name,
+		.evaluate_in = u->datacenter,
+		.namespace = u->destination_namespace,
+		.overrides.protocol = d->protocol,
+	};
+	struct tree *t;
+
+	request.overrides.mesh_gateway.mode =
+	    text_or(u->mesh_gateway.mode, b->service->proxy->mesh_gateway.mode);
+	request.overrides.connect_timeout =
+	    setting_ms(b, setting(d->settings, "connect_timeout_ms"), 0);
+	if ((d->chain = chain_need(b, &request)) == NULL)
+		return;
+	destination_emit(b, d);
+	if (chain_is_default(d->chain))
+		return;
+	t = route_table_new(b, d->id);
+	tree_word(
+	    route_table_put_host(b, t, d->id, d->chain), "domains[]", "*");
+	build_emit(b, XDS_ROUTES, t);
+}
+
+static struct slice
+id_of(struct build *b, const struct upstream *u, bool is_query)
+{
+	struct slice id = u->destination_name, space = u->destination_namespace;
+
+	if (is_query)
+		id = FORMAT(b, "prepared_query:%.*s", SLICE_ARGS(id));
+	else if (space.size > 0 && !slice_is(space, "default"))
+		id = FORMAT(b, "%.*s/%.*s", SLICE_ARGS(space), SLICE_ARGS(id));
+	if (u->datacenter.size > 0)
+		id = FORMAT(b, "%.*s?dc=%.*s", SLICE_ARGS(id),
+		    SLICE_ARGS(u->datacenter));
+	return (id);
+}
+
+void
+upstream_emit(struct build *b, const struct upstream *u)
+{
+	bool is_query = slice_is(u->destination_type, "prepared_query");
+	struct destination d = { .id = id_of(b, u, is_query),
+		.settings = settings_read(b, &u->config) };
+	const struct service_address at = { text_or(u->local_bind_address,
+						SLICE("127.0.0.1")),
+		u->local_bind_port };
+	struct tree *t;
+
+	d.protocol = setting_word(b, setting(d.settings, "protocol"));
+	if (is_query)
+		query_emit(b, u, &d);
+	else
+		service_emit(b, u, &d);
+	if (!is_query && d.chain == NULL)
+		return;
+	if ((t = custom_of(b, &d, XDS_LISTENERS)) == NULL) {
+		t = listener_new(b, d.id, at);
+		destination_put_forward(b, tree_at(t, "filter_chains[]"), &d);
+	}
+	build_emit(b, XDS_LISTENERS, t);
+}

@@ -1,0 +1,210 @@
+/*
+ * StreamAggregatedResources: the stream that carries one Envoy's configuration.
+ *
+ * As in Consul, each response has all resources of its type, whichever names
+ * Envoy has asked for. A client that reads slowly skips versions.
+ *
+ * Source  "xDS REST and gRPC protocol" in the documentation of Envoy
+ */
+#include <stdlib.h>
+
+#include "builder.h"
+#include "common/base/xmalloc.h"
+#include "common/metrics/metrics.h"
+#include "grpc.h"
+#include "httpd/ask.h"
+#include "httpd/xds/core/messages.h"
+
+/* One type of resource. */
+struct subscription {
+	struct buf resources; /* the newest */
+	uint64_t names_hash;
+	bool is_requested;
+	bool is_due;
+	bool is_rejected; /* since it was last sent */
+};
+
+struct stream {
+	struct httpd *httpd;	/* lent */
+	struct grpc_call *call; /* lent */
+	struct arena arena;
+	struct slice token, proxy_id;
+	struct builder *builder; /* owned; NULL before the first request */
+	uint64_t version;	 /* 0 before the first build */
+	uint64_t nonce;
+	struct subscription types[XDS_RESOURCE_COUNT];
+};
+
+/* --- Builds. --- */
+
+static void
+stream_fail(const struct stream *s, const struct build_result *result)
+{
+	enum grpc_status status = GRPC_UNAVAILABLE;
+
+	if (result->outcome == BUILD_INVALID)
+		status = GRPC_FAILED_PRECONDITION;
+	else if (ask_says(result->error, ACL_NOT_FOUND))
+		status = GRPC_UNAUTHENTICATED;
+	else if (ask_says(result->error, ACL_DENIED))
+		status = GRPC_PERMISSION_DENIED;
+	log_warn(XDS_LOG_NAME, "Error handling ADS stream",
+	    "proxy=%.*s error=\"%.*s\"", SLICE_ARGS(s->proxy_id),
+	    SLICE_ARGS(result->error));
+	grpc_end(s->call, status, "%.*s", SLICE_ARGS(result->error));
+}
+
+/* Envoy warms a changed cluster until its endpoints come again, and a listener
+ * likewise with its routes. So all types are sent, unless only endpoints have
+ * changed. */
+static void
+on_built(void *arg, struct build_result *result)
+{
+	struct stream *s = arg;
+	bool is_new = s->version == 0, is_all_due = is_new;
+	enum xds_resource r;
+
+	if (result->outcome > BUILD_PARTIAL) {
+		stream_fail(s, result);
+		return;
+	}
+	for (r = 0; r < XDS_RESOURCE_COUNT; r++) {
+		struct buf old = s->types[r].resources;
+
+		if (slice_equal(
+			buf_slice(&old), buf_slice(&result->resources[r])))
+			continue;
+		s->types[r].resources = result->resources[r];
+		result->resources[r] = old;
+		is_new = s->types[r].is_due = true;
+		is_all_due |= r != XDS_ENDPOINTS;
+	}
+	if (!is_new)
+		return;
+	for (r = 0; r < XDS_RESOURCE_COUNT; r++)
+		s->types[r].is_due |= is_all_due || s->types[r].is_rejected;
+	s->version++;
+	grpc_wake(s->call);
+}
+
+/* A response removes the clusters and listeners that it lacks. For the other
+ * types, an empty one says nothing. */
+static void
+response_send(struct stream *s, enum xds_resource r)
+{
+	struct subscription *type = &s->types[r];
+	struct buf out = { 0 };
+
+	type->is_due = type->is_rejected = false;
+	if (type->resources.size == 0 &&
+	    (r == XDS_ENDPOINTS || r == XDS_ROUTES))
+		return;
+	discovery_response_put(
+	    r, buf_slice(&type->resources), s->version, ++s->nonce, &out);
+	grpc_send(s->call, buf_slice(&out));
+	buf_deinit(&out);
+	metrics_add(METRIC_xds_responses, 1);
+}
+
+/* --- Requests. --- */
+
+/* A request with the same names as before only acknowledges or rejects. */
+static void
+subscription_update(const struct stream *s, struct subscription *type,
+    const struct discovery_request *q)
+{
+	type->is_due |= q->names_hash != type->names_hash;
+	type->names_hash = q->names_hash;
+	type->is_requested = true;
+	if (!q->is_rejection || type->is_rejected || s->version == 0)
+		return;
+	type->is_rejected = true;
+	log_warn(XDS_LOG_NAME, "Envoy has rejected its configuration",
+	    "proxy=%.*s type=%.*s error=\"%.*s\"", SLICE_ARGS(s->proxy_id),
+	    SLICE_ARGS(q->type_url), SLICE_ARGS(q->error));
+	metrics_add(METRIC_xds_rejections, 1);
+}
+
+static void
+stream_begin(struct stream *s, const struct discovery_request *q)
+{
+	if (q->proxy_id.size == 0 || q->proxy_id.size > NAME_BYTES_MAX) {
+		grpc_end(s->call, GRPC_INVALID_ARGUMENT,
+		    "node.id must be the ID of a proxy, with at most %d bytes",
+		    NAME_BYTES_MAX);
+		return;
+	}
+	s->proxy_id = arena_copy(&s->arena, q->proxy_id);
+	s->builder = builder_new(
+	    s->httpd, s->proxy_id, s->token, q->has_safe_regex, on_built, s);
+}
+
+static void
+request_take(struct stream *s, struct slice message)
+{
+	struct discovery_request q;
+
+	if (discovery_request_read(message, &q) != ERR_OK) {
+		grpc_end(s->call, GRPC_INTERNAL, "malformed DiscoveryRequest");
+		return;
+	}
+	if (q.type_url.size == 0)
+		grpc_end(s->call, GRPC_INVALID_ARGUMENT,
+		    "type URL is required for ADS");
+	else if (s->builder == NULL)
+		stream_begin(s, &q);
+	for (enum xds_resource r = 0; r < XDS_RESOURCE_COUNT; r++)
+		if (slice_equal(q.type_url, xds_type_url(r)))
+			subscription_update(s, &s->types[r], &q);
+}
+
+/* --- The stream. --- */
+
+static void
+stream_run(void *state)
+{
+	struct stream *s = state;
+	struct slice message;
+
+	while (grpc_receive(s->call, &message))
+		request_take(s, message);
+	if (grpc_is_half_closed(s->call))
+		grpc_end(s->call, GRPC_OK, "");
+	if (s->version == 0 || grpc_is_congested(s->call))
+		return;
+	for (enum xds_resource r = 0; r < XDS_RESOURCE_COUNT; r++)
+		if (s->types[r].is_requested && s->types[r].is_due)
+			response_send(s, r);
+}
+
+static void *
+stream_open(struct httpd *h, struct grpc_call *call, struct slice token)
+{
+	struct stream *s = xcalloc(1, sizeof(*s));
+
+	s->httpd = h;
+	s->call = call;
+	s->token = arena_copy(&s->arena, token);
+	if (++h->xds.streams > XDS_STREAMS_MAX)
+		grpc_end(call, GRPC_RESOURCE_EXHAUSTED,
+		    "an agent serves at most %d streams (XDS_STREAMS_MAX)",
+		    XDS_STREAMS_MAX);
+	metrics_add(METRIC_xds_streams, (double)h->xds.streams);
+	return (s);
+}
+
+static void
+stream_close(void *state)
+{
+	struct stream *s = state;
+
+	metrics_add(METRIC_xds_streams, (double)--s->httpd->xds.streams);
+	builder_free(s->builder);
+	for (enum xds_resource r = 0; r < XDS_RESOURCE_COUNT; r++)
+		buf_deinit(&s->types[r].resources);
+	arena_wipe(&s->arena);
+	free(s);
+}
+
+const struct grpc_method discovery_method = { stream_open, stream_run,
+	stream_close };

@@ -1,0 +1,333 @@
+/* Follows replies of catalogd, and leaf certificates; see facts.h. */
+#include <search.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "common/base/xmalloc.h"
+#include "common/ipc/mark.h"
+#include "facts.h"
+#include "httpd/leaves.h"
+
+#define DEADLINE    SECONDS(30)
+#define POLL	    SECONDS(10)
+#define IDLE	    SECONDS(60)
+#define PAUSE	    MILLISECONDS(250) /* doubled with each failure */
+#define DOUBLED_MAX 5U
+
+static const enum method methods[FACT_KIND_COUNT] = {
+#define X(kind, name, method, request, reply) METHOD_##method,
+	FACTS(X)
+#undef X
+};
+
+struct fact {
+	struct slice key;    /* first, for the tree; points to `key_bytes` */
+	struct httpd *httpd; /* lent */
+	enum fact_kind kind;
+	unsigned failures;
+	LIST_HEAD(, follower) followers;
+	struct reply *reply; /* a reference, or NULL */
+	struct buf error;    /* if there is no reply */
+	uint64_t index;	     /* to block on; 0: do not block */
+	uint64_t ask_id;
+	struct leaf_waiter waiter;
+	ev_timer again; /* asks again */
+	ev_timer idle;	/* runs while nobody follows */
+	uint8_t key_bytes[];
+};
+
+static void fact_ask(struct fact *);
+
+struct slice
+fact_key(const struct fact *f)
+{
+	return (f->key);
+}
+
+struct reply *
+fact_reply(const struct fact *f)
+{
+	return (f->reply);
+}
+
+struct slice
+fact_error(const struct fact *f)
+{
+	return (buf_slice(&f->error));
+}
+
+/* --- Answers. --- */
+
+static void
+followers_notify(const struct fact *f)
+{
+	struct follower *it;
+
+	LIST_FOREACH(it, &f->followers, link)
+		it->changed(it->arg);
+}
+
+static void
+fact_set(struct fact *f, struct reply *reply)
+{
+	f->failures = 0;
+	if (f->reply != NULL && reply_says_same(f->reply, reply))
+		return;
+	reply->references++;
+	reply_release(f->reply);
+	f->reply = reply;
+	buf_deinit(&f->error);
+	followers_notify(f);
+}
+
+/* Afterwards the servers may have other data, with lower indexes, so the next
+ * request does not block. A leaf fails only when it is no longer valid. */
+static void
+fact_fail(struct fact *f, struct slice error)
+{
+	struct slice reason = mark_take_reason(&error);
+
+	f->index = 0;
+	httpd_timer_set(
+	    f->httpd, &f->again, NANOSECONDS(PAUSE.ns << f->failures));
+	f->failures = MIN(f->failures + 1, DOUBLED_MAX);
+	if (f->reply != NULL && f->kind != FACT_LEAF && !ask_is_denied(error) &&
+	    !ask_says(error, QUERY_NOT_FOUND))
+		return;
+	reply_release(f->reply);
+	f->reply = NULL;
+	buf_reset(&f->error);
+	buf_put_slice(&f->error, error);
+	if (reason.size > 0)
+		buf_printf(&f->error, ": %.*s", SLICE_ARGS(reason));
+	followers_notify(f);
+}
+
+static uint64_t
+index_of(const struct fact *f, const struct reply *reply)
+{
+	struct arena *arena = &f->httpd->arena;
+	struct indexed_config_entries boxed;
+
+	if (f->kind != FACT_ENTRIES)
+		return (reply_index(reply));
+	arena_reset(arena);
+	if (type_decode_all(&indexed_config_entries_type,
+		buf_slice(&reply->bytes), arena, &boxed) != ERR_OK)
+		return (0);
+	return (boxed.meta.index);
+}
+
+static void
+on_answer(void *arg, const struct answer *answer)
+{
+	struct fact *f = arg;
+	struct reply *reply;
+	uint64_t index;
+
+	f->ask_id = 0;
+	if (answer->err != ERR_OK) {
+		fact_fail(f, answer->text);
+		return;
+	}
+	reply = reply_new(answer);
+	index = index_of(f, reply);
+	fact_set(f, reply);
+	reply_release(reply);
+	if (f->kind == FACT_QUERY || f->kind == FACT_DATACENTERS)
+		httpd_timer_set(f->httpd, &f->again, POLL);
+	else if (index == f->index) /* a server might not block at all */
+		httpd_timer_set(f->httpd, &f->again, PAUSE);
+	else {
+		f->index = index;
+		fact_ask(f);
+	}
+}
+
+static void
+on_leaf(void *arg, struct reply *reply, struct slice error)
+{
+	struct fact *f = arg;
+
+	if (reply == NULL)
+		fact_fail(f, error);
+	else
+		httpd_timer_set(f->httpd, &f->again, SECONDS(0));
+}
+
+/* --- Requests. --- */
+
+static void
+leaf_ask(struct fact *f, const struct leaf_query *q)
+{
+	const struct leaf_name name = { q->service, q->datacenter, q->token,
+		q->dns_names };
+	struct reply *reply = leaves_get(f->httpd->leaves, &name).reply;
+
+	if (reply != NULL)
+		fact_set(f, reply);
+	leaves_wait(f->httpd->leaves, &name, &f->waiter);
+}
+
+/* healthd blocks without an end, so our timer ends its wait. Any server may
+ * answer the other requests. */
+static void
+request_block(struct fact *f, void *request, struct duration wait)
+{
+	struct agent_services_request *local = request;
+	struct query_options *options;
+
+	if (f->kind == FACT_PROXY) {
+		local->generation = f->index;
+		if (f->index > 0)
+			httpd_timer_set(f->httpd, &f->again, wait);
+		return;
+	}
+	options = (void *)((char *)request +
+			   type_offset(
+			       fact_rows[f->kind].request, KIND_STR, "Token") -
+			   offsetof(struct query_options, token));
+	options->allow_stale = true;
+	options->min_query_index = f->index;
+	options->max_query_time = wait;
+}
+
+/* The mark makes catalogd name the missing right in a refusal. */
+static void
+catalogd_ask(struct fact *f, void *request)
+{
+	struct httpd *h = f->httpd;
+	struct duration wait = httpd_within_token_ttl(h, h->policy.wait_max);
+	int64_t deadline_ns = DEADLINE.ns + (f->index > 0 ? 2 * wait.ns : 0);
+
+	request_block(f, request, wait);
+	buf_reset(&h->scratch);
+	type_encode(fact_rows[f->kind].request, request, &h->scratch);
+	f->ask_id = mark_ask(httpd_catalogd(h), methods[f->kind],
+	    buf_slice(&h->scratch), MARK_CLIENT,
+	    h->daemon->config->keys.acl.enabled ? "xDS" : NULL,
+	    NANOSECONDS(deadline_ns), on_answer, f);
+}
+
+static void
+fact_ask(struct fact *f)
+{
+	const struct type *type = fact_rows[f->kind].request;
+	struct arena *arena = &f->httpd->arena;
+	void *request;
+
+	arena_reset(arena);
+	request = arena_alloc(arena, type->size);
+	if (type_decode_all(type, slice_tail(f->key, 1), arena, request) !=
+	    ERR_OK)
+		fact_fail(f, SLICE("a name is too long"));
+	else if (f->kind == FACT_LEAF)
+		leaf_ask(f, request);
+	else
+		catalogd_ask(f, request);
+}
+
+static void
+request_cancel(struct fact *f)
+{
+	leaves_cancel(&f->waiter);
+	if (f->ask_id == 0)
+		return;
+	edge_cancel(httpd_catalogd(f->httpd), f->ask_id);
+	f->ask_id = f->index = 0;
+}
+
+static void
+on_again(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	(void)loop;
+	(void)events;
+	request_cancel(timer->data);
+	fact_ask(timer->data);
+}
+
+/* --- Followers. --- */
+
+static int
+fact_compare(const void *a, const void *b)
+{
+	return (
+	    slice_compare(*(const struct slice *)a, *(const struct slice *)b));
+}
+
+static void
+fact_free(struct fact *f)
+{
+	request_cancel(f);
+	ev_timer_stop(f->httpd->daemon->loop, &f->again);
+	tdelete(f, &f->httpd->xds.facts, fact_compare);
+	reply_release(f->reply);
+	buf_deinit(&f->error);
+	explicit_bzero(f->key_bytes, f->key.size);
+	free(f);
+}
+
+static void
+on_idle(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	struct fact *f = timer->data;
+
+	(void)loop;
+	(void)events;
+	f->httpd->xds.idle_facts--;
+	fact_free(f);
+}
+
+static struct fact *
+fact_new(struct httpd *h, struct slice key)
+{
+	struct fact *f = xcalloc(1, sizeof(*f) + key.size);
+
+	f->key = slice(memcpy(f->key_bytes, key.data, key.size), key.size);
+	f->httpd = h;
+	f->kind = key.data[0];
+	f->waiter = (struct leaf_waiter){ .wake = on_leaf, .arg = f };
+	ev_timer_init(&f->again, on_again, 0, 0);
+	ev_timer_init(&f->idle, on_idle, 0, 0);
+	f->again.data = f->idle.data = f;
+	if (f->kind != FACT_PROXY &&
+	    tsearch(f, &h->xds.facts, fact_compare) == NULL)
+		fatal("out of memory");
+	fact_ask(f);
+	return (f);
+}
+
+void
+fact_follow(struct httpd *h, struct slice key, struct follower *follower)
+{
+	struct fact *const *found = tfind(&key, &h->xds.facts, fact_compare);
+	struct fact *f = found != NULL ? *found : fact_new(h, key);
+
+	if (found != NULL && LIST_EMPTY(&f->followers)) {
+		ev_timer_stop(h->daemon->loop, &f->idle);
+		h->xds.idle_facts--;
+	}
+	follower->fact = f;
+	LIST_INSERT_HEAD(&f->followers, follower, link);
+}
+
+void
+fact_leave(struct follower *follower)
+{
+	struct fact *f = follower->fact;
+
+	if (f == NULL)
+		return;
+	follower->fact = NULL;
+	LIST_REMOVE(follower, link);
+	if (!LIST_EMPTY(&f->followers))
+		return;
+	if (f->kind == FACT_PROXY || f->reply == NULL ||
+	    f->httpd->xds.idle_facts >= AGENT_CACHE_ENTRIES_MAX) {
+		fact_free(f);
+		return;
+	}
+	f->httpd->xds.idle_facts++;
+	httpd_timer_set(f->httpd, &f->idle, IDLE);
+}

@@ -1,0 +1,256 @@
+/* Calls of gRPC; see grpc.h. */
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/base/xmalloc.h"
+#include "grpc.h"
+#include "httpd/core/parse.h"
+
+#define PREFIX_BYTES	 5 /* of a message: whether it is compressed, its size */
+#define REASON_BYTES_MAX 1024
+
+static const struct {
+	const char *path;
+	const struct grpc_method *method;
+} methods[] = {
+	{ "/envoy.service.discovery.v2.AggregatedDiscoveryService/"
+	  "StreamAggregatedResources",
+	    &discovery_method },
+	{ "/envoy.service.auth.v2.Authorization/Check", &check_method },
+	{ "/envoy.service.auth.v2alpha.Authorization/Check", &check_method },
+};
+
+struct grpc_call {
+	struct httpd *httpd;	     /* lent */
+	struct http2_stream *stream; /* lent */
+	const struct grpc_method *method;
+	void *state; /* the method's; NULL before the head and after the end */
+	ev_timer wake;
+	struct buf in;
+	size_t in_taken;
+	struct buf out;
+	size_t out_sent;
+	bool has_head;	     /* of the response */
+	struct buf trailers; /* empty until the call is ended */
+};
+
+/* --- Responses. --- */
+
+static void
+head_put(struct grpc_call *c)
+{
+	if (!c->has_head)
+		buf_put_text(&c->out, "HTTP/1.1 200 OK\r\ncontent-type: "
+				      "application/grpc\r\n\r\n");
+	c->has_head = true;
+}
+
+void
+grpc_send(struct grpc_call *c, struct slice message)
+{
+	if (c->trailers.size > 0)
+		return;
+	head_put(c);
+	buf_put_u8(&c->out, false);
+	buf_put_be32(&c->out, (uint32_t)message.size);
+	buf_put_slice(&c->out, message);
+	grpc_wake(c);
+}
+
+void
+grpc_end(struct grpc_call *c, enum grpc_status status, const char *format, ...)
+{
+	char reason[REASON_BYTES_MAX];
+	va_list arguments;
+
+	if (c->trailers.size > 0)
+		return;
+	va_start(arguments, format);
+	vsnprintf(reason, sizeof(reason), format, arguments);
+	va_end(arguments);
+	head_put(c);
+	buf_printf(&c->trailers, "grpc-status: %d\r\ngrpc-message: ", status);
+	for (const char *at = reason; *at != '\0'; at++)
+		buf_printf(&c->trailers,
+		    *at < ' ' || *at > '~' || *at == '%' ? "%%%02X" : "%c",
+		    (uint8_t)*at);
+	buf_put_text(&c->trailers, "\r\n");
+	grpc_wake(c);
+}
+
+bool
+grpc_is_congested(const struct grpc_call *c)
+{
+	return (c->out.size > 0);
+}
+
+static void
+out_write(struct grpc_call *c)
+{
+	c->out_sent += http2_stream_write(
+	    c->stream, slice_tail(buf_slice(&c->out), c->out_sent));
+	if (c->out_sent < c->out.size)
+		return;
+	buf_deinit(&c->out);
+	c->out_sent = 0;
+}
+
+/* --- Requests. --- */
+
+static void
+in_read(struct grpc_call *c)
+{
+	struct httpd *h = c->httpd;
+	size_t size;
+
+	while ((size = http2_stream_read(
+		    c->stream, h->read_buffer, HTTPD_READ_BYTES)) > 0) {
+		buf_put(&c->in, h->read_buffer, size);
+		h->xds.unread_bytes += size;
+	}
+}
+
+static void
+in_drop(struct grpc_call *c, size_t size)
+{
+	buf_drop_front(&c->in, size);
+	c->httpd->xds.unread_bytes -= size;
+	c->in_taken = 0;
+	if (c->in.size == 0)
+		buf_deinit(&c->in);
+}
+
+bool
+grpc_receive(struct grpc_call *c, struct slice *message)
+{
+	struct reader rd = reader(slice_tail(buf_slice(&c->in), c->in_taken));
+	bool is_compressed = read_u8(&rd) != 0;
+	uint32_t size = read_be32(&rd);
+
+	*message = read_bytes(&rd, size);
+	if (is_compressed)
+		grpc_end(c, GRPC_UNIMPLEMENTED, "compression is not supported");
+	else if (size > GRPC_MESSAGE_BYTES_MAX)
+		grpc_end(c, GRPC_RESOURCE_EXHAUSTED,
+		    "grpc: received message larger than max (%u vs. %d)", size,
+		    GRPC_MESSAGE_BYTES_MAX);
+	if (rd.has_failed || c->trailers.size > 0)
+		return (false);
+	c->in_taken += PREFIX_BYTES + size;
+	return (true);
+}
+
+bool
+grpc_is_half_closed(const struct grpc_call *c)
+{
+	return (http2_stream_has_request(c->stream));
+}
+
+/* A stream opens with its whole head. */
+static void
+method_open(struct grpc_call *c)
+{
+	struct slice bytes = buf_slice(&c->in);
+	size_t scanned = 0;
+	struct head head;
+
+	c->in_taken = head_find_end(bytes, &scanned);
+	if (head_parse(slice_head(bytes, c->in_taken), &head) != REFUSAL_NONE) {
+		grpc_end(c, GRPC_INTERNAL, "malformed headers");
+		return;
+	}
+	for (size_t i = 0; i < sizeof(methods) / sizeof(*methods); i++)
+		if (head.method == HTTP_POST &&
+		    slice_is(head.path, methods[i].path))
+			c->method = methods[i].method;
+	if (c->method == NULL)
+		grpc_end(c, GRPC_UNIMPLEMENTED,
+		    "unknown method %.*s: this agent serves version 2 of xDS, "
+		    "without deltas",
+		    SLICE_ARGS(head.path));
+	else if (head.consul_token.size > TOKEN_BYTES_MAX)
+		grpc_end(c, GRPC_UNAUTHENTICATED,
+		    "x-consul-token has more than %d bytes", TOKEN_BYTES_MAX);
+	else
+		c->state = c->method->open(c->httpd, c, head.consul_token);
+}
+
+/* --- The call. --- */
+
+static void
+method_close(struct grpc_call *c)
+{
+	if (c->state != NULL)
+		c->method->close(c->state);
+	c->state = NULL;
+	in_drop(c, c->in.size);
+}
+
+static void
+method_run(struct grpc_call *c)
+{
+	in_read(c);
+	if (c->method == NULL)
+		method_open(c);
+	if (c->trailers.size == 0)
+		c->method->run(c->state);
+	in_drop(c, c->in_taken);
+	if (c->in.size > 0 &&
+	    c->httpd->xds.unread_bytes > GRPC_UNREAD_BYTES_MAX)
+		grpc_end(c, GRPC_RESOURCE_EXHAUSTED,
+		    "too many incomplete requests (GRPC_UNREAD_BYTES_MAX)");
+}
+
+static void
+on_wake(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	struct grpc_call *c = timer->data;
+
+	(void)loop;
+	(void)events;
+	if (c->trailers.size == 0)
+		method_run(c);
+	out_write(c);
+	if (c->trailers.size == 0)
+		return;
+	method_close(c);
+	if (c->out.size == 0) {
+		http2_stream_end(c->stream, buf_slice(&c->trailers));
+		grpc_free(c);
+	}
+}
+
+struct grpc_call *
+grpc_open(struct httpd *h, struct http2_stream *stream)
+{
+	struct grpc_call *c = xcalloc(1, sizeof(*c));
+
+	c->httpd = h;
+	c->stream = stream;
+	ev_timer_init(&c->wake, on_wake, 0, 0);
+	c->wake.data = c;
+	return (c);
+}
+
+void
+grpc_wake(void *call)
+{
+	struct grpc_call *c = call;
+
+	if (!ev_is_pending(&c->wake))
+		httpd_timer_set(c->httpd, &c->wake, SECONDS(0));
+}
+
+void
+grpc_free(void *call)
+{
+	struct grpc_call *c = call;
+
+	method_close(c);
+	ev_timer_stop(c->httpd->daemon->loop, &c->wake);
+	http2_stream_close(c->stream);
+	buf_deinit(&c->out);
+	buf_deinit(&c->trailers);
+	free(c);
+}

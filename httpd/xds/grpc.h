@@ -1,0 +1,55 @@
+/*
+ * The server's side of a gRPC call, on one stream of HTTP/2.
+ *
+ * Events  a method's `run` is called from the event loop whenever the call may
+ *         have changed, and never from within a function of this file
+ * Limits  GRPC_MESSAGE_BYTES_MAX for a request; no compression
+ * Source  "gRPC over HTTP2" in the documentation of gRPC
+ */
+#ifndef HTTPD_XDS_GRPC_H
+#define HTTPD_XDS_GRPC_H
+
+#include "httpd/http2.h"
+#include "httpd/httpd.h"
+
+enum grpc_status {
+	GRPC_OK = 0,
+	GRPC_INVALID_ARGUMENT = 3,
+	GRPC_PERMISSION_DENIED = 7,
+	GRPC_RESOURCE_EXHAUSTED = 8,
+	GRPC_FAILED_PRECONDITION = 9,
+	GRPC_UNIMPLEMENTED = 12,
+	GRPC_INTERNAL = 13,
+	GRPC_UNAVAILABLE = 14,
+	GRPC_UNAUTHENTICATED = 16,
+};
+
+struct grpc_call;
+
+struct grpc_method {
+	/* Returns the state of a new call. The token is lent meanwhile. */
+	void *(*open)(struct httpd *, struct grpc_call *, struct slice token);
+	void (*run)(void *state);
+	/* The call has ended, and must not be used any more. */
+	void (*close)(void *state);
+};
+
+extern const struct grpc_method discovery_method, check_method;
+
+/* For http2_callbacks. grpc_wake() also serves to have `run` called. */
+struct grpc_call *grpc_open(struct httpd *, struct http2_stream *);
+void grpc_wake(void *call);
+void grpc_free(void *call);
+
+/* Take the next request, which is lent until `run` returns. */
+bool grpc_receive(struct grpc_call *, struct slice *message);
+/* Returns whether the client has sent its last byte. */
+bool grpc_is_half_closed(const struct grpc_call *);
+/* Returns whether responses wait for a client that is slow to read. */
+bool grpc_is_congested(const struct grpc_call *);
+void grpc_send(struct grpc_call *, struct slice message);
+/* End the call after its responses. Only the first status counts. */
+void grpc_end(struct grpc_call *, enum grpc_status, const char *format, ...)
+    PRINTF_LIKE(3, 4);
+
+#endif

@@ -1,0 +1,28 @@
+/*
+ * xDS: the gRPC services from which Envoy gets its configuration.
+ *
+ * grpc.c       calls and their messages, on streams of HTTP/2
+ * discovery.c  the stream that carries one Envoy's configuration
+ * builder.c    builds that configuration again when a fact changes
+ * check.c      authorizes each connection that comes in to an Envoy
+ * facts.c      follows the replies of catalogd that these depend on
+ * core/        makes the configuration from the facts
+ *
+ * Source  docs/consul/connect.md 15
+ * Tests   tests/cluster/xds_test.py, xds_compare_test.py
+ */
+#ifndef HTTPD_XDS_H
+#define HTTPD_XDS_H
+
+#include <stddef.h>
+
+#define XDS_LOG_NAME "agent.envoy"
+
+struct xds {
+	void *facts;	   /* a tree of tsearch(3) */
+	size_t idle_facts; /* without followers */
+	size_t streams;
+	size_t unread_bytes; /* of all calls */
+};
+
+#endif

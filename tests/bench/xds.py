@@ -1,0 +1,59 @@
+"""The row `xds` of bench.py: one agent with 100 sidecars, whose 10 upstreams have 20 instances each."""
+import json
+import statistics
+import time
+
+from agents import Cluster, wait_for
+from cluster import NAMES
+from envoy import ENDPOINTS, Envoy, call, connect, peers, uri
+from network import Loopback
+from xds_mesh import native, sidecar, upstream
+
+PROXIES, UPSTREAMS, INSTANCES, CHANGES, CHECKS = 100, 10, 20, 6, 3000
+
+
+def write(agent, path, body):
+    assert agent.put("/v1/" + path, json.dumps(body))
+
+
+def changed(agent, envoys):
+    """From a write until the last Envoy has it in ms, the CPU for that in ms, and the memory."""
+    times, cpu = [], agent.cpu_fine()
+    for number in range(CHANGES):
+        begun = time.monotonic()
+        write(agent, *native("n0", "up0", "passing" if number % 2 else "critical"))
+        time.sleep(1.5)
+        times.append(max(min(at for kind, at in e.log if kind == ENDPOINTS and at > begun) for e in envoys) - begun)
+    return statistics.median(times) * 1000, (agent.cpu_fine() - cpu) * 1000 / CHANGES, agent.pss_mib()
+
+
+def checked(agent, channel):
+    cpu = agent.cpu_fine()
+    assert all(b"ALLOWED" in call(channel, peers(uri("a"), uri("web0"))) for _ in range(CHECKS))
+    return [(agent.cpu_fine() - cpu) * 1e6 / CHECKS]
+
+
+def lines(kinds, options):
+    """Yields the arguments of report()."""
+    changes, checks = {}, {}
+    for kind in kinds:
+        cluster = Cluster(kind, Loopback(), servers=1, flags=["-grpc-port=8502"], settings={
+            "performance": {"raft_multiplier": 1}, "connect": {"enabled": True, "ca_config": {"csr_max_per_second": 0}}})
+        agent = cluster.servers[0]
+        try:
+            cluster.start()
+            wait_for("a leaf", lambda: agent.get("/v1/agent/connect/ca/leaf/web"))
+            for number in range(UPSTREAMS * INSTANCES):
+                write(agent, *native(f"n{number}", f"up{number % UPSTREAMS}"))
+            for number in range(PROXIES):
+                write(agent, "agent/service/register", {"Name": f"p{number}", **sidecar(
+                    *(upstream(f"up{n}") for n in range(UPSTREAMS)), DestinationServiceName=f"web{number}")})
+            time.sleep(3)
+            channels = [connect(agent.address + ":8502") for _ in range(PROXIES)]
+            envoys = [Envoy(channel, f"p{number}").wait() for number, channel in enumerate(channels)]
+            changes[NAMES[kind]] = [changed(agent, envoys) for _ in range(options.rounds)]
+            checks[NAMES[kind]] = [checked(agent, channels[0]) for _ in range(options.rounds)]
+        finally:
+            cluster.end()
+    yield "xds, a change", changes, [("ms", 0), ("CPU ms", 0), ("MiB", 0)]
+    yield "xds, a check", checks, [("CPU us/req", 0)]
