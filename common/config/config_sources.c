@@ -232,9 +232,7 @@ misreading_warn(struct config_sources *s, const char *path, enum format format,
 		    "%s is not UTF-8, so some of its characters are lost: save "
 		    "it as UTF-8",
 		    path);
-	if (format == FORMAT_HCL && hcl_has_bare_returns(text) &&
-	    (slice_find(text, '#', 0) < text.size ||
-		memmem(text.data, text.size, "//", 2) != NULL)) {
+	if (format == FORMAT_HCL && hcl_may_hide_lines(text)) {
 		config_sources_warn(s,
 		    "the lines of %s end in CR alone, so a comment hides all "
 		    "that follows: save it with LF",

@@ -356,11 +356,20 @@ without_returns(struct slice text, struct arena *arena)
 	return (slice(copy, size));
 }
 
-bool
-hcl_has_bare_returns(struct slice text)
+/* Returns whether the lines end in CR alone. */
+static bool
+has_bare_returns(struct slice text)
 {
 	return (slice_find(text, '\r', 0) != SIZE_MAX &&
 		slice_find(text, '\n', 0) == SIZE_MAX);
+}
+
+bool
+hcl_may_hide_lines(struct slice text)
+{
+	return (has_bare_returns(text) &&
+		(slice_find(text, '#', 0) < text.size ||
+		    memmem(text.data, text.size, "//", 2) != NULL));
 }
 
 static bool
@@ -416,7 +425,7 @@ hcl_items_parse(
 	err = items_parse(&p, false, out);
 	if (p.scan.why != NULL)
 		err = hcl_fail(why, p.scan.why_at, "%s", p.scan.why);
-	if (err != ERR_OK && hcl_has_bare_returns(*text))
+	if (err != ERR_OK && has_bare_returns(*text))
 		snprintf(why + strlen(why), JSON_WHY_MAX - strlen(why), " (%s)",
 		    BARE_RETURNS);
 	return (err);
@@ -438,7 +447,7 @@ hcl_parse(struct slice text, struct arena *arena, struct json **out,
 	err = hcl_items_parse(&text, arena, &items, why);
 	if (err != ERR_OK)
 		return (err);
-	if (items == NULL && hcl_has_bare_returns(text)) {
+	if (items == NULL && has_bare_returns(text)) {
 		snprintf(why, JSON_WHY_MAX, "no keys found (%s)", BARE_RETURNS);
 		return (ERR_NOT_FOUND);
 	}

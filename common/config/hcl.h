@@ -28,8 +28,9 @@
 #define HCL_NODES_MAX	 262144
 #define HCL_LABELLED_MAX 4096
 
-/* Do the lines end in CR alone? That ends neither a comment nor a heredoc. */
-bool hcl_has_bare_returns(struct slice text);
+/* Returns whether the lines end in CR alone and there may be a comment. HCL
+ * ends that only at LF, so it hides all that follows. */
+bool hcl_may_hide_lines(struct slice text);
 /* ERR_NOT_FOUND if a text with such lines has no keys, as after a comment. */
 MUST_CHECK enum err hcl_parse(
     struct slice text, struct arena *, struct json **, char why[JSON_WHY_MAX]);

@@ -26,9 +26,10 @@ entry_parse(struct run *run, const char *text, struct config_entry *entry)
 {
 	char why[JSON_WHY_MAX];
 	struct json *tree;
+	bool is_json = text[strspn(text, " \t\r\n")] == '{';
 	enum err err;
 
-	if (text[strspn(text, " \t\r\n")] == '{')
+	if (is_json)
 		err = json_parse_all(
 		    slice_of_text(text), &run->arena, &tree, why);
 	else
@@ -37,6 +38,10 @@ entry_parse(struct run *run, const char *text, struct config_entry *entry)
 		buf_printf(&run->why, UNDECODABLE ": %s", why);
 	else
 		err = entry_from_json(tree, &run->arena, entry, &run->why);
+	if (err == ERR_OK && !is_json &&
+	    hcl_may_hide_lines(slice_of_text(text)))
+		say_error("Warning: the lines end in CR alone, so a comment "
+			  "hides all that follows: save the entry with LF");
 	return (err == ERR_OK ? tree : NULL);
 }
 

@@ -108,6 +108,9 @@ registered() {
 	printf '# web\rservice { name = "cr" }\r' >cr.hcl
 	run cli services register cr.hcl
 	[[ $output == *"the lines of cr.hcl end in CR alone"* ]]
+	printf 'kind = "service-defaults"\rname = "cr"\r# a\rprotocol = "http"\r' >cr.hcl
+	run cli config write cr.hcl
+	[[ $status == 0 && $output == *"end in CR alone"* ]]
 }
 
 @test "a refusal of HCL with CR alone names that cause" {
