@@ -239,8 +239,8 @@ is_free(const char *address, const struct port *port)
 	if (listen_look(address, port->number, port->name, false,
 		port->addresses->has_v4, &why) == ERR_OK)
 		return (true);
-	log_warn(LOG_NAME, "Serving no gRPC; choose a port with -grpc-port",
-	    "error=\"%s\"", buf_text(&why));
+	log_warn(LOG_NAME, "Cannot serve gRPC; choose a port with -grpc-port",
+	    "address=%s port=%d", address, port->number);
 	buf_deinit(&why);
 	return (false);
 }

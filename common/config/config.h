@@ -68,8 +68,7 @@ struct config {
 	int http_port; /* -1: off; likewise for all ports */
 	int https_port;
 	int grpc_port;
-	bool
-	    is_grpc_optional; /* -dev has chosen its port, which may be taken */
+	bool is_grpc_optional; /* the port of -dev, which may be taken */
 	int dns_port;
 	int serf_lan_port;
 	int serf_wan_port;

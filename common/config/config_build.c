@@ -412,8 +412,7 @@ ports_build(struct build *b)
 	c->server_port = port_build(b, "ports.server", p->server);
 	c->https_port = port_build(b, "ports.https", p->https);
 	c->grpc_port = port_build(b, "ports.grpc", p->grpc);
-	/* Unlike Consul's, two agents with -dev need no -grpc-port to differ.
-	 */
+	/* Two agents with -dev can share a host without -grpc-port. */
 	c->is_grpc_optional = c->is_dev && c->grpc_port == DEV_GRPC_PORT;
 	if (c->is_grpc_optional &&
 	    (c->grpc_port == c->dns_port || c->grpc_port == c->http_port ||

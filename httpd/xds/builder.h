@@ -3,9 +3,9 @@
  * last build has used, and builds again in a worker when one changes.
  *
  * Pace     a change after a quiet time is built at once. Then the builder
- * rests, so that a stream of changes takes a part of a worker at most Partial
- * a result that lacks optional facts is held back for a while. Envoy would drop
- * the clusters that are missing
+ *          rests, so that constant changes take only a part of a worker
+ * Partial  a result that lacks optional facts is held back for a while, because
+ *          Envoy would drop the clusters that are missing
  */
 #ifndef HTTPD_XDS_BUILDER_H
 #define HTTPD_XDS_BUILDER_H

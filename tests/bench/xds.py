@@ -16,14 +16,18 @@ def write(agent, path, body):
     assert agent.put("/v1/" + path, json.dumps(body))
 
 
+def arrival(envoy, after):
+    return next((at for kind, at in envoy.log if kind == ENDPOINTS and at > after), None)
+
+
 def changed(agent, envoys):
     """From a write until the last Envoy has it in ms, the CPU for that in ms, and the memory."""
     times, cpu = [], agent.cpu_fine()
     for number in range(CHANGES):
         begun = time.monotonic()
         write(agent, *native("n0", "up0", "passing" if number % 2 else "critical"))
-        time.sleep(1.5)
-        times.append(max(min(at for kind, at in e.log if kind == ENDPOINTS and at > begun) for e in envoys) - begun)
+        times.append(max(wait_for("the change", lambda: arrival(envoy, begun)) for envoy in envoys) - begun)
+        time.sleep(1)
     return statistics.median(times) * 1000, (agent.cpu_fine() - cpu) * 1000 / CHANGES, agent.pss_mib()
 
 

@@ -153,11 +153,11 @@ def gateways():
     envoy = start("out", gateway("terminating"), token_for("out", "mine")["SecretID"]).wait()
     assert names(envoy) == ["mine", "odd.mine"] and count(envoy) == 1, names(envoy)
     logged("cannot get the certificate for theirs")
-    mesh = start("mesh", gateway("mesh"))
+    mesh = start("mesh", gateway("mesh"), token_for("mesh")["SecretID"])
     wait_for("the link", lambda: "theirs" in names(mesh))
     write("config/terminating-gateway/out?", method="DELETE")
     wait_for("no links", lambda: names(envoy) == [] and "theirs" not in names(mesh))
-    envoy = start("in", gateway("ingress")).wait()
+    envoy = start("in", gateway("ingress"), token_for("in")["SecretID"]).wait()
     write(*entry("ingress-gateway", "in", Listeners=[{"Port": 1, "Services": [{"Name": "db"}]}]))
     wait_for("a listener", lambda: envoy.encoded(LISTENERS))
     write("config/ingress-gateway/in?", method="DELETE")
@@ -195,7 +195,8 @@ def slow_reader():
     envoy = start("slow", sidecar(upstream("many"))).wait()
     for number in range(60):
         write(*native(f"n{number}", "many", Address="x" * 1000))
-    head = {":method": "POST", ":scheme": "http", ":authority": "x", ":path": ADS, "x-consul-token": MASTER}
+    head = {":method": "POST", ":scheme": "http", ":authority": "local_agent", ":path": ADS, "te": "trailers",
+            "x-consul-token": MASTER}
     request = node("slow") + put(4, URL + ENDPOINTS)
     with socket.create_connection((CLIENT.address, 8502), 10) as raw:
         raw.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n" + frame(4, struct.pack(">HI", 4, 0), stream=0) +
@@ -248,6 +249,23 @@ def dev(number, *flags):
     return agent
 
 
+def silent_server():
+    server = dev(3)
+    client = Agent("ours", "c2", NETWORK.address(4), CLUSTER.folder,
+                   ["-grpc-port=8502", "-retry-interval=100ms", "-retry-join=" + server.address])
+    CLUSTER.clients.append(client)
+    client.start()
+    wait_for("a leaf", lambda: client.get("/v1/agent/connect/ca/leaf/web"))
+    assert client.put("/v1/agent/service/register", json.dumps({"Name": "p", **sidecar()}))
+    with connect(client.address + ":8502") as channel:
+        envoy = Envoy(channel, "p").wait()
+        server.send(signal.SIGSTOP, [server.daemon("catalogd")])
+        proxy = sidecar(upstream("q", DestinationType="prepared_query"))
+        client.put("/v1/agent/service/register", json.dumps({"Name": "p", **proxy}), 0.5)
+        wait_for("the new listener", lambda: len(envoy.encoded(LISTENERS)) == 2, 3)
+        assert ENDPOINTS not in envoy.last
+
+
 def tls():
     folder = os.path.join(CLUSTER.folder, "tls")
     subprocess.run([ROOT + "/tests/lib/certificates", folder, NETWORK.address(5)], check=True, capture_output=True)
@@ -298,6 +316,7 @@ with Tap() as TAP:
                 ("a slow reader skips versions", slow_reader),
                 ("a rotation brings new roots and a new leaf", rotation),
                 ("streams outlast kill -9 of daemons and of the server", kills),
+                ("instances that do not come hold up no other change", silent_server),
                 ("with HTTPS, gRPC has TLS and needs no client certificate", tls),
                 ("a taken port; a Unix socket, plain without a certificate", ports)):
             with connect(CLIENT.address + ":8502") as CHANNEL:
