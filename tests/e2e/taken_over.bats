@@ -91,7 +91,7 @@ has_verdicts() {
 attack() {
 	local data=$BATS_FILE_TMPDIR/n1.$1 count
 	count=$(wc -l <"$data.verdicts")
-	echo "$2" >"$data.attacks"
+	timeout 20 tee "$data.attacks" <<<"$2" >/dev/null # it may have no reader
 	wait_until 20 has_verdicts "$data.verdicts" "$count"
 	verdict=$(tail -n 1 "$data.verdicts")
 }
@@ -241,7 +241,7 @@ resident_kb() {
 ends() {
 	local old
 	old=$(daemon_pid n1 "$1")
-	echo "$2" >"$BATS_FILE_TMPDIR/n1.$1.attacks"
+	timeout 20 tee "$BATS_FILE_TMPDIR/n1.$1.attacks" <<<"$2" >/dev/null
 	wait_until 10 is_replaced "$1" "$old"
 	logged "System call not allowed, ending this daemon: .*syscall=$3"
 	catalogd_lives
