@@ -11,7 +11,8 @@
 
 /* --- Instances. --- */
 
-/* An instance in another datacenter is reached at its WAN address. */
+/* An instance in another datacenter is reached at its WAN address. Unlike in
+ * tagged.h, a `wan` tag with only a port leads to the node's WAN address. */
 struct service_address
 instance_address(const struct build *b, const struct check_service_node *it)
 {
