@@ -449,6 +449,17 @@ tls_is_of_connect(const struct tls_stream *s)
 	return (s->is_of_connect);
 }
 
+bool
+tls_peer_has_name(const struct tls_stream *s, const char *name)
+{
+	X509 *peer = libssl.SSL_get0_peer_certificate(s->ssl);
+
+	return (
+	    (s->state == TLS_OPEN || s->state == TLS_FINISHED) &&
+	    s->expected != TLS_EXPECT_ANYONE && peer != NULL &&
+	    libssl.X509_check_host(peer, name, 0, TLS_NAME_RULES, NULL) == 1);
+}
+
 struct slice
 tls_protocol(const struct tls_stream *s)
 {

@@ -70,6 +70,10 @@ void tls_finish(struct tls_stream *, struct buf *wire);
 enum tls_state tls_state(const struct tls_stream *);
 /* Returns whether the peer has shown a certificate of Connect. */
 bool tls_is_of_connect(const struct tls_stream *);
+/* Returns whether the peer has shown a verified certificate that is valid for
+ * this DNS name, by the rules of tls_connect(). Connect signs any name, so also
+ * ask tls_is_of_connect(). */
+bool tls_peer_has_name(const struct tls_stream *, const char *name);
 /* Returns the protocol that ALPN has chosen; empty if there is none. */
 struct slice tls_protocol(const struct tls_stream *);
 /* Append the first URI in the peer's certificate, if it has one. */
