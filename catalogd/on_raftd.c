@@ -191,12 +191,14 @@ command_apply(
 	struct instant begun = instant_now();
 	enum err err = fsm_apply(c->state, entry->index, data, &c->result);
 	struct write_stamp stamp;
+	struct lineage lineage;
 
 	if (err != ERR_OK)
 		cannot_apply(entry, err);
 	/* A leader that is Consul stamps nothing. */
-	if (!stamp_of_entry(data, &stamp))
+	if (!stamp_of_entry(data, &stamp, &lineage))
 		stamp = (struct write_stamp){ .time = wall_now() };
+	changelog_adopt(c->state, lineage);
 	changelog_note(c->state, &stamp);
 	measure_entry(data.data[0], &c->result, begun);
 	c->applied = entry->index;
@@ -354,6 +356,8 @@ load_done(struct catalogd *c, struct snapshot_load *load,
 	lock_delays_compare(&c->lock_delays, old, load->state, instant_now());
 	lock_delays_add(&c->lock_delays, &load->lock_delays, instant_now());
 	c->state = load->state;
+	changelog_inherit(c->state, load->lineage, piece->index);
+	c->proposals.identity = 0;
 	retention_loaded(c, &load->changelog, piece->index);
 	/* Do not show the state before the entries after the snapshot are
 	 * applied. */

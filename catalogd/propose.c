@@ -131,6 +131,18 @@ submit_pieces(struct catalogd *c, uint64_t id, struct slice entry)
 	return (err);
 }
 
+static struct lineage
+lineage_of(struct catalogd *c)
+{
+	uint64_t known = changelog_identity(c->state);
+	uint64_t *offer = &c->proposals.identity;
+
+	while (known == 0 && *offer == 0)
+		arc4random_buf(offer, sizeof(*offer));
+	return ((struct lineage){
+	    known != 0 ? known : *offer, changelog_end(c->state) });
+}
+
 static void
 submit(struct catalogd *c, struct proposal *p, enum fsm_type type,
     const struct type *shape, const void *request)
@@ -146,7 +158,7 @@ submit(struct catalogd *c, struct proposal *p, enum fsm_type type,
 		stamp.accessor = judge_caller(p->call)->accessor;
 		stamp.address = audit_origin(p->call);
 	}
-	stamp_entry(&entry, type, shape, request, &stamp);
+	stamp_entry(&entry, type, shape, request, &stamp, lineage_of(c));
 	submit.data = buf_slice(&entry);
 	if (entry.size <= PIECE_BYTES)
 		err = submit_one(c, &submit);

@@ -23,6 +23,7 @@ typedef void propose_fn(
 struct proposals {
 	struct idmap open;
 	uint64_t last_id;
+	uint64_t identity;  /* offered for a history that has none; or 0 */
 	size_t delay_count; /* open ones that may start a lock-delay */
 };
 

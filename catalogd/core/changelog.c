@@ -36,6 +36,12 @@ changelog_end(const struct state *s)
 }
 
 uint64_t
+changelog_identity(const struct state *s)
+{
+	return (s->log.identity);
+}
+
+uint64_t
 changelog_back(const struct state *s, unsigned tracks, uint64_t count)
 {
 	uint64_t index = changelog_start(s, tracks);
@@ -96,6 +102,26 @@ changelog_next(struct changelog_cursor *c)
 	state_charge(c->state, change->old);
 	state_charge(c->state, change->new);
 	return (change);
+}
+
+/* --- The identity. --- */
+
+/* Every stamp repeats the identity, and the latest counts. So a server that was
+ * upgraded after the others comes to agree with them. An entry that was made
+ * before a restore may be committed after it. */
+void
+changelog_adopt(struct state *s, struct lineage lineage)
+{
+	if (lineage.identity != 0 && lineage.end >= s->log.doubted)
+		s->log.identity = lineage.identity;
+}
+
+/* A snapshot that a user restores gets a new index. */
+void
+changelog_inherit(struct state *s, struct lineage lineage, uint64_t index)
+{
+	s->log.identity = lineage.end == index ? lineage.identity : 0;
+	s->log.doubted = s->log.identity == 0 ? index : 0;
 }
 
 /* --- Memory. --- */

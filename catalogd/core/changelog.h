@@ -37,6 +37,10 @@ enum track changelog_track(enum table);
  * entry that was applied, whatever it changed. */
 uint64_t changelog_start(const struct state *, unsigned tracks);
 uint64_t changelog_end(const struct state *);
+/* Returns a random number that is the same on all servers, and changes when the
+ * cluster begins anew or a user restores a snapshot. It is 0 from then until
+ * the first write, and as long as no leader has stamped one (stamp.h). */
+uint64_t changelog_identity(const struct state *);
 /* Returns the last index after which one of the tracks has `count` changes, or
  * else their start. */
 uint64_t changelog_back(const struct state *, unsigned tracks, uint64_t count);
@@ -63,6 +67,16 @@ change_subject(const struct change_row *change)
 
 /* --- Writing. --- */
 
+/* An identity, and the end of the log that had it. */
+struct lineage {
+	uint64_t identity;
+	uint64_t end;
+};
+
+/* Take the identity from an entry. */
+void changelog_adopt(struct state *, struct lineage);
+/* Take the identity from the snapshot that was loaded under this index. */
+void changelog_inherit(struct state *, struct lineage, uint64_t index);
 /* Note the changes of the entry that fsm_apply() has just applied. */
 void changelog_note(struct state *, const struct write_stamp *);
 /* Insert one change, and return it. Takes the references to its rows. */

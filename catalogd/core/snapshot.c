@@ -9,6 +9,7 @@
 #include "common/data/msgpack.h"
 #include "service.h"
 #include "snapshot.h"
+#include "stamp.h"
 #include "common/base/xmalloc.h"
 
 /* The orders whose rows are written, one after the other. The first three
@@ -274,10 +275,16 @@ static write_fn *const writers[TABLE_COUNT] = {
 static void
 write_head(struct snapshot *snap, struct buf *out)
 {
+	const struct changelog *log = &snap->state.log;
+
 	snap->has_head = true;
-	pack_map(out, snap->delays.size > 0 ? 2 : 1);
+	pack_map(out, 1U + (log->identity != 0) + (snap->delays.size > 0));
 	pack_text(out, "LastIndex");
 	pack_uint(out, snap->state.index);
+	if (log->identity != 0) {
+		pack_text(out, LINEAGE_FIELD);
+		lineage_pack(out, (struct lineage){ log->identity, log->end });
+	}
 	if (snap->delays.size == 0)
 		return;
 	pack_text(out, "LockDelays");

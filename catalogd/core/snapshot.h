@@ -11,6 +11,7 @@
 #ifndef CATALOGD_SNAPSHOT_H
 #define CATALOGD_SNAPSHOT_H
 
+#include "changelog.h"
 #include "changelog_records.h"
 #include "locks.h"
 #include "state.h"
@@ -38,6 +39,7 @@ struct snapshot_load {
 	bool has_head;
 	uint64_t index;			/* LastIndex in the header */
 	struct lock_delays lock_delays; /* from the header; see locks.h */
+	struct lineage lineage;		/* from the header */
 	struct changelog_loader changelog;
 };
 

@@ -18,6 +18,7 @@
 #include "queries.h"
 #include "session.h"
 #include "snapshot.h"
+#include "stamp.h"
 
 typedef enum err load_fn(struct snapshot_load *, const void *record);
 
@@ -255,6 +256,8 @@ head_load(struct snapshot_load *load, struct slice head)
 			load->index = unpack_uint(&from);
 		else if (slice_is(name, "LockDelays"))
 			lock_delays_read(&load->lock_delays, &from);
+		else if (slice_is(name, LINEAGE_FIELD))
+			load->lineage = lineage_unpack(&from);
 		else
 			unpack_object(&from);
 	}

@@ -40,6 +40,26 @@ stamp_unpack(struct reader *in)
 	return (stamp);
 }
 
+void
+lineage_pack(struct buf *out, struct lineage lineage)
+{
+	pack_array(out, 2);
+	pack_uint(out, lineage.identity);
+	pack_uint(out, lineage.end);
+}
+
+struct lineage
+lineage_unpack(struct reader *from)
+{
+	struct reader in = reader(unpack_object(from));
+	struct lineage lineage;
+
+	(void)unpack_array(&in);
+	lineage.identity = unpack_uint(&in);
+	lineage.end = unpack_uint(&in);
+	return (in.has_failed ? (struct lineage){ 0 } : lineage);
+}
+
 static bool
 is_stamped(enum fsm_type type)
 {
@@ -51,7 +71,8 @@ is_stamped(enum fsm_type type)
 
 void
 stamp_entry(struct buf *out, enum fsm_type type, const struct type *shape,
-    const void *request, const struct write_stamp *stamp)
+    const void *request, const struct write_stamp *stamp,
+    struct lineage lineage)
 {
 	struct buf plain = { 0 };
 	struct reader fields;
@@ -64,24 +85,32 @@ stamp_entry(struct buf *out, enum fsm_type type, const struct type *shape,
 	}
 	type_encode(shape, request, &plain);
 	fields = box_open(buf_slice(&plain));
-	pack_map(out, unpack_map(&fields) + 1);
+	pack_map(out, unpack_map(&fields) + 2);
 	assert(!fields.has_failed);
 	pack_text(out, FIELD);
 	stamp_pack(out, stamp);
+	pack_text(out, LINEAGE_FIELD);
+	lineage_pack(out, lineage);
 	buf_put_slice(out, fields.rest);
 	box_close(buf_slice(&plain), out, start);
 	buf_deinit(&plain);
 }
 
 bool
-stamp_of_entry(struct slice entry, struct write_stamp *stamp)
+stamp_of_entry(
+    struct slice entry, struct write_stamp *stamp, struct lineage *lineage)
 {
 	struct reader in = reader(entry);
 
+	*lineage = (struct lineage){ 0 };
 	(void)read_u8(&in);
 	in = box_open(in.rest);
 	if (unpack_map(&in) == 0 || !slice_is(unpack_raw(&in), FIELD))
 		return (false);
 	*stamp = stamp_unpack(&in);
-	return (!in.has_failed);
+	if (in.has_failed)
+		return (false);
+	if (slice_is(unpack_raw(&in), LINEAGE_FIELD))
+		*lineage = lineage_unpack(&in);
+	return (true);
 }

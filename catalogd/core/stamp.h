@@ -3,22 +3,30 @@
  * that all servers note the same, also when they replay the log.
  *
  * The stamp is the first field of the entry's map, where it is found without a
- * search. Consul ignores it, like any field that it does not know.
+ * search. The second has the identity of the history. Consul ignores both, like
+ * any field that it does not know.
  */
 #ifndef CATALOGD_STAMP_H
 #define CATALOGD_STAMP_H
 
+#include "changelog.h"
 #include "fsm.h"
+
+#define LINEAGE_FIELD "Lineage" /* also in the header of a snapshot */
 
 void stamp_pack(struct buf *, const struct write_stamp *);
 struct write_stamp stamp_unpack(
     struct reader *); /* the reader lends the texts */
+void lineage_pack(struct buf *, struct lineage);
+/* Reads one object of any form. Returns zeros unless it is a lineage. */
+struct lineage lineage_unpack(struct reader *);
 
 /* Append the log entry for a request. It gets the stamp if entries of its type
  * can show in the change log. */
 void stamp_entry(struct buf *, enum fsm_type, const struct type *,
-    const void *request, const struct write_stamp *);
-/* Returns false if the entry has no valid stamp. */
-bool stamp_of_entry(struct slice entry, struct write_stamp *);
+    const void *request, const struct write_stamp *, struct lineage);
+/* Returns false if the entry has no valid stamp. The lineage is always set, to
+ * zeros if there is none. */
+bool stamp_of_entry(struct slice entry, struct write_stamp *, struct lineage *);
 
 #endif

@@ -96,6 +96,8 @@ struct changelog {
 	uint64_t end;
 	size_t bytes[TRACK_COUNT];
 	size_t trim_credit; /* see changelog_trim() */
+	uint64_t identity;  /* see changelog_identity() */
+	uint64_t doubted;   /* identities from before this index are ignored */
 };
 
 struct state {

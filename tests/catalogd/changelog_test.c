@@ -190,16 +190,19 @@ test_stamps(void)
 		T("::1") };
 	struct kvs_request r = { .op = T("set"), .dir_ent.key = T("k") };
 	struct write_stamp got = { 0 };
+	struct lineage lineage = { UINT64_MAX, 7 };
 	struct buf bytes = { 0 };
 	struct world w;
 
 	world_init(&w);
-	stamp_entry(&bytes, FSM_KVS, &kvs_request_type, &r, &stamp);
-	CHECK(stamp_of_entry(buf_slice(&bytes), &got));
+	stamp_entry(&bytes, FSM_KVS, &kvs_request_type, &r, &stamp, lineage);
+	CHECK(stamp_of_entry(buf_slice(&bytes), &got, &lineage));
+	CHECK(lineage.identity == UINT64_MAX && lineage.end == 7);
 	CHECK_EQ(got.time.seconds, 1800000000);
 	CHECK_EQ(got.time.ns, 44000000);
 	CHECK(slice_is(got.accessor, ID) && slice_is(got.address, "::1"));
-	CHECK(!stamp_of_entry(slice(bytes.data, 30), &got));
+	CHECK(!stamp_of_entry(slice(bytes.data, 30), &got, &lineage));
+	CHECK_EQ(lineage.identity, 0);
 	CHECK_EQ(fsm_apply(&w.s, 1, buf_slice(&bytes), &w.result), ERR_OK);
 	CHECK(entry(&w, "k") != NULL);
 	buf_deinit(&bytes);
@@ -322,6 +325,7 @@ load(struct state *s, const struct buf *bytes)
 	snapshot_load_init(&loading, s);
 	CHECK_EQ(snapshot_load_piece(&loading, buf_slice(bytes), true, &why),
 	    ERR_OK);
+	changelog_inherit(s, loading.lineage, loading.index);
 	snapshot_load_deinit(&loading);
 	buf_deinit(&why);
 	return (!loading.changelog.has_failed);
@@ -402,6 +406,30 @@ test_damaged_logs_spare_the_state(void)
 	world_deinit(&w);
 }
 
+static void
+test_identity_lasts_until_a_restore(void)
+{
+	struct state loaded;
+	struct buf bytes;
+	struct world w;
+
+	world_init(&w);
+	changelog_adopt(&w.s, (struct lineage){ 11, 0 });
+	changelog_adopt(&w.s, (struct lineage){ 0 });
+	noted(&w, kv_do(&w, "set", "k", "1", ""));
+	bytes = saved(&w.s);
+	CHECK(load(&loaded, &bytes));
+	CHECK_EQ(changelog_identity(&loaded), 11);
+	changelog_inherit(&loaded, (struct lineage){ 11, w.index }, 500);
+	changelog_adopt(&loaded, (struct lineage){ 11, 499 });
+	CHECK_EQ(changelog_identity(&loaded), 0);
+	changelog_adopt(&loaded, (struct lineage){ 12, 500 });
+	CHECK_EQ(changelog_identity(&loaded), 12);
+	state_deinit(&loaded);
+	buf_deinit(&bytes);
+	world_deinit(&w);
+}
+
 int
 main(void)
 {
@@ -412,5 +440,6 @@ main(void)
 	RUN(test_stamps);
 	RUN(test_random_histories);
 	RUN(test_damaged_logs_spare_the_state);
+	RUN(test_identity_lasts_until_a_restore);
 	return (tap_done());
 }

@@ -65,7 +65,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
 		if (err != ERR_OK || result.is_refused)
 			assert(s.change_count == 0);
-		if (!stamp_of_entry(entry, &stamp))
+		if (!stamp_of_entry(entry, &stamp, &(struct lineage){ 0 }))
 			stamp = (struct write_stamp){ 0 };
 		changelog_note(&s, &stamp);
 	}
