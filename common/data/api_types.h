@@ -119,6 +119,7 @@
 	F(STR, _, kind, "Kind", 0, 0) \
 	F(STR, _, action, "Action", 0, 0) \
 	F(STR, _, reason, "Reason", 0, 0) \
+	F(STR, _, history, "History", 0, 0) \
 	F(BOOL, _, is_initial, "Initial", 0, 0) \
 	F(BOOL, _, has_more, "More", 0, 0)
 

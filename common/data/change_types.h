@@ -14,10 +14,17 @@
 /* Begins the error for a request that no retry can mend. */
 #define CHANGES_INVALID "Invalid request for changes: "
 
+#define CHANGES_HISTORY_BYTES_MAX 64
+
 /* clang-format off */
 
-/* Without a cursor the stream begins with the present state if `initial` is
- * set, else after `index` if `has_index` is set, else `past` changes ago. */
+/*
+ * Without a cursor the stream begins with the present state if `initial` is
+ * set, else after `index` if `has_index` is set, else `past` changes ago.
+ *
+ * hidden   for the name of a kind, the prefixes of the names to leave out
+ * history  the history to which the cursor or index belongs; empty if unknown
+ */
 #define CHANGES_REQUEST(F) \
 	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
 	F(STRS, _, services, "Services", 0, 0) \
@@ -25,12 +32,14 @@
 	F(STRS, _, keys, "Keys", 0, 0) \
 	F(STRS, _, prefixes, "Prefixes", 0, 0) \
 	F(STRS, _, kinds, "Kinds", 0, 0) \
+	F(MAP_STRS, _, hidden, "Hidden", 0, 0) \
 	F(BOOL, _, output, "Output", 0, 0) \
 	F(BOOL, _, initial, "Initial", 0, 0) \
 	F(BOOL, _, has_index, "HasIndex", 0, 0) \
 	F(U64, _, index, "Index", 0, 0) \
 	F(U64, _, past, "Past", 0, 0) \
 	F(BYTES, _, cursor, "Cursor", 0, 0) \
+	F(STR, _, history, "History", CHANGES_HISTORY_BYTES_MAX, 0) \
 	F(INC, query_options, options, "", 0, 0)
 
 #define CHANGE_LINE(F) \
@@ -42,6 +51,7 @@
 /*
  * reset       the reason, if the reader must forget all that it was told; the
  *             state at meta.index begins in this reply
+ * history     the identity of the server's history; empty if it has none
  * is_initial  the lines are a part of the state at meta.index
  * is_partial  more lines with meta.index may follow; all before it are told
  * is_current  nothing is left to tell
@@ -50,6 +60,7 @@
 	F(STR, _, reset, "Reset", 0, 0) \
 	F(LIST, change_line, lines, "Lines", 0, 0) \
 	F(BYTES, _, cursor, "Cursor", 0, 0) \
+	F(STR, _, history, "History", CHANGES_HISTORY_BYTES_MAX, 0) \
 	F(BOOL, _, is_initial, "Initial", 0, 0) \
 	F(BOOL, _, is_partial, "Partial", 0, 0) \
 	F(BOOL, _, is_current, "Current", 0, 0) \
