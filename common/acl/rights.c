@@ -5,8 +5,12 @@
  * prefix rule that covers it. Every prefix of a name also covers the last rule
  * that is sorted before the name, so a binary search and a few steps up find
  * the rule that decides.
+ *
+ * The catalog takes "DB" for "db", so a rule that restricts one must restrict
+ * the other. Such resources have a second tree, in which case is ignored.
  */
 #include <assert.h>
+#include <ctype.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 
@@ -25,14 +29,17 @@ struct tree {
 	size_t count;
 	const struct node *root; /* covers all names; may be NULL */
 	enum access least;	 /* that a node grants */
+	bool ignores_case;
 };
 
 struct rights {
 	atomic_size_t references;
 	enum rights_default fallback;
 	struct tree trees[RESOURCE_COUNT];
-	struct node *nodes;	   /* owned */
-	struct rights_rule *rules; /* owned */
+	struct tree folded[RESOURCE_COUNT]; /* empty where case matters */
+	struct node *folded_nodes;	    /* owned */
+	struct node *nodes;		    /* owned */
+	struct rights_rule *rules;	    /* owned */
 	size_t rule_count;
 	struct rights_source *sources; /* owned */
 	struct buf names;	       /* of rules and sources */
@@ -74,14 +81,35 @@ suffices(enum access grant, enum access asked)
 		grant >= (asked == ACCESS_WRITE_PREFIX ? ACCESS_WRITE : asked));
 }
 
+static int
+folded_compare(struct slice a, struct slice b)
+{
+	for (size_t i = 0; i < a.size && i < b.size; i++) {
+		int order = tolower(a.data[i]) - tolower(b.data[i]);
+
+		if (order != 0)
+			return (order);
+	}
+	return ((a.size > b.size) - (a.size < b.size));
+}
+
+static int
+name_compare(const struct tree *tree, struct slice a, struct slice b)
+{
+	return (
+	    tree->ignores_case ? folded_compare(a, b) : slice_compare(a, b));
+}
+
 /* Climb from `node` to the first prefix rule that covers the name. */
 static const struct node *
-covering(const struct node *node, struct slice name)
+covering(const struct tree *tree, const struct node *node, struct slice name)
 {
 	for (; node != NULL; node = node->parent) {
 		const struct rule *rule = &node->policy->rule;
 
-		if (rule->is_prefix && slice_starts_with(name, rule->name))
+		if (rule->is_prefix && rule->name.size <= name.size &&
+		    name_compare(tree, rule->name,
+			slice_head(name, rule->name.size)) == 0)
 			break;
 	}
 	return (node);
@@ -97,7 +125,7 @@ place_of(const struct tree *tree, struct slice name)
 	while (low < high) {
 		size_t middle = low + (high - low) / 2;
 		const struct rule *rule = &tree->nodes[middle].policy->rule;
-		int order = slice_compare(rule->name, name);
+		int order = name_compare(tree, rule->name, name);
 
 		if (order < 0 || (order == 0 && rule->is_prefix))
 			low = middle + 1;
@@ -113,9 +141,9 @@ find_one(const struct tree *tree, struct slice name)
 	size_t at = place_of(tree, name);
 
 	if (at < tree->count &&
-	    slice_equal(tree->nodes[at].policy->rule.name, name))
+	    name_compare(tree, tree->nodes[at].policy->rule.name, name) == 0)
 		return (&tree->nodes[at]);
-	return (at > 0 ? covering(&tree->nodes[at - 1], name) : NULL);
+	return (at > 0 ? covering(tree, &tree->nodes[at - 1], name) : NULL);
 }
 
 /* Returns a node that forbids the access to some name with this prefix, or else
@@ -134,7 +162,7 @@ find_lacking(const struct tree *tree, enum resource resource,
 		if (!suffices(node_grant(node, resource), access))
 			return (node);
 	}
-	return (at > 0 ? covering(&tree->nodes[at - 1], prefix) : NULL);
+	return (at > 0 ? covering(tree, &tree->nodes[at - 1], prefix) : NULL);
 }
 
 /* Returns a node that allows reading some name, or else the root. */
@@ -146,6 +174,38 @@ find_readable(const struct tree *tree, enum resource resource)
 			return (&tree->nodes[i]);
 	}
 	return (tree->root);
+}
+
+/* Returns a rank among the nodes that match one name; the highest wins. */
+static size_t
+closeness(const struct node *node)
+{
+	if (node == NULL)
+		return (0);
+	return (node->policy->rule.is_prefix ? node->policy->rule.name.size + 1
+					     : SIZE_MAX);
+}
+
+/* A rule in another case decides if it matches more closely and grants less. */
+static const struct node *
+find_named(
+    const struct rights *rights, enum resource resource, struct slice name)
+{
+	const struct node *node = find_one(&rights->trees[resource], name);
+	const struct tree *folded = &rights->folded[resource];
+	const struct node *other;
+	enum access grant =
+	    rights->fallback == RIGHTS_DENY ? ACCESS_NONE : ACCESS_WRITE;
+
+	if (node != NULL)
+		grant = node_grant(node, resource);
+	if (grant <= folded->least)
+		return (node);
+	other = find_one(folded, name);
+	if (other != NULL && closeness(other) > closeness(node) &&
+	    node_grant(other, resource) < grant)
+		return (other);
+	return (node);
 }
 
 /* Returns the node that decides, or NULL if the default does. */
@@ -162,7 +222,7 @@ find(const struct rights *rights, enum resource resource, struct slice name,
 	if (access == ACCESS_WRITE_PREFIX)
 		return (find_lacking(tree, resource, name, access));
 	if (resource != RESOURCE_INTENTION || !slice_is(name, "*"))
-		return (find_one(tree, name));
+		return (find_named(rights, resource, name));
 	if (access == ACCESS_READ)
 		return (find_readable(tree, resource));
 	return (find_lacking(tree, resource, SLICE(""), ACCESS_WRITE));
@@ -373,7 +433,7 @@ tree_append(struct tree *tree, enum resource resource, struct node *node)
 		tree->nodes = node;
 		tree->least = grant;
 	} else {
-		node->parent = covering(node - 1, rule->name);
+		node->parent = covering(tree, node - 1, rule->name);
 	}
 	if (grant < tree->least)
 		tree->least = grant;
@@ -419,6 +479,62 @@ trees_build(struct rights *rights, size_t count)
 	}
 }
 
+static int
+folded_node_compare(const void *left, const void *right)
+{
+	const struct rule *a = &((const struct node *)left)->policy->rule;
+	const struct rule *b = &((const struct node *)right)->policy->rule;
+	int order = folded_compare(a->name, b->name);
+
+	return (order != 0 ? order : b->is_prefix - a->is_prefix);
+}
+
+/* Build the folded tree of a resource in `nodes`. Of rules that differ only in
+ * case, it has the one that grants least. */
+static void
+tree_fold(struct rights *rights, enum resource resource, struct node *nodes)
+{
+	const struct tree *from = &rights->trees[resource];
+	struct tree *to = &rights->folded[resource];
+
+	to->ignores_case = true;
+	for (size_t i = 0; i < from->count; i++)
+		nodes[i] = from->nodes[i];
+	qsort(nodes, from->count, sizeof(*nodes), folded_node_compare);
+	for (size_t i = 0; i < from->count;) {
+		struct node least = nodes[i];
+
+		while (++i < from->count &&
+		       folded_node_compare(&least, &nodes[i]) == 0) {
+			if (node_grant(&nodes[i], resource) <
+			    node_grant(&least, resource))
+				least = nodes[i];
+		}
+		least.parent = NULL;
+		nodes[to->count] = least;
+		tree_append(to, resource, &nodes[to->count]);
+	}
+}
+
+static void
+trees_fold(struct rights *rights)
+{
+	static const enum resource caseless[] = { RESOURCE_NODE,
+		RESOURCE_SERVICE, RESOURCE_SESSION, RESOURCE_QUERY,
+		RESOURCE_INTENTION };
+	const size_t kinds = sizeof(caseless) / sizeof(*caseless);
+	struct node *next;
+	size_t count = 0;
+
+	for (size_t i = 0; i < kinds; i++)
+		count += rights->trees[caseless[i]].count;
+	next = rights->folded_nodes = xcalloc(count, sizeof(*next));
+	for (size_t i = 0; i < kinds; i++) {
+		tree_fold(rights, caseless[i], next);
+		next += rights->folded[caseless[i]].count;
+	}
+}
+
 enum err
 rights_new(const struct rights_source *sources, size_t count,
     enum rights_default fallback, struct rights **out, struct buf *why)
@@ -436,6 +552,7 @@ rights_new(const struct rights_source *sources, size_t count,
 	}
 	if (err == ERR_OK) {
 		trees_build(rights, rules_gather(rights, count));
+		trees_fold(rights);
 		*out = rights;
 	} else {
 		rights_release(rights);
@@ -473,5 +590,6 @@ rights_release(struct rights *rights)
 	free(rights->sources);
 	free(rights->rules);
 	free(rights->nodes);
+	free(rights->folded_nodes);
 	free(rights);
 }

@@ -54,13 +54,14 @@ struct rights *rights_hold(struct rights *); /* returns its argument */
 void rights_release(struct rights *);	     /* both accept NULL */
 
 /* The name is ignored for acl, keyring and operator. For intentions, "*" asks
- * to read any or to write all. */
+ * to read any or to write all. Rules for nodes, services, sessions and queries
+ * grant only to the name as it is written, but restrict it in any case. */
 bool rights_allow(
     const struct rights *, enum resource, struct slice name, enum access);
 /* Returns true if the access is allowed whatever the name, so that an answer
  * needs no filtering. Takes constant time. */
 bool rights_allow_all(const struct rights *, enum resource, enum access);
-/* The same for all names with a prefix; visits the rules below it. */
+/* The same for all keys with a prefix; visits the rules below it. */
 bool rights_allow_prefix(
     const struct rights *, enum resource, struct slice prefix, enum access);
 

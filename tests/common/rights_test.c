@@ -40,6 +40,21 @@ test_answers(void)
 		{ "service a { policy = \"deny\" }", "intention", "*", "read", false, true },
 		{ "service a { policy = \"read\" }", "intention", "*", "write", false, false },
 		{ "service_prefix \"\" { policy = \"deny\" intentions = \"write\" }", "intention", "*", "write", true, true },
+		{ "key \"a\" { policy = \"deny\" }", "key", "A", "read", false, true },
+		{ "event \"a\" { policy = \"deny\" }", "event", "A", "read", false, true },
+		{ "service \"a\" { policy = \"write\" }", "service", "A", "write", false, true },
+		{ "service \"a\" { policy = \"deny\" }", "service", "A", "read", false, false },
+		{ "service \"a\" { policy = \"write\" }", "intention", "A", "write", false, false },
+		{ "node \"A\" { policy = \"read\" }", "node", "a", "write", false, false },
+		{ "node \"A\" { policy = \"read\" }", "node", "a", "read", false, true },
+		{ "session_prefix \"aB\" { policy = \"deny\" }", "session", "Abc", "read", false, false },
+		{ "query_prefix \"\" { policy = \"write\" } query \"a\" { policy = \"read\" }", "query", "A", "write", false, false },
+		{ "node \"a\" { policy = \"write\" } node \"A\" { policy = \"deny\" }", "node", "a", "write", true, true },
+		{ "node_prefix \"a\" { policy = \"write\" } node_prefix \"A\" { policy = \"deny\" }", "node", "ab", "write", true, true },
+		{ "node_prefix \"a\" { policy = \"write\" } node \"A\" { policy = \"deny\" }", "node", "a", "write", false, false },
+		{ "node \"Ab\" { policy = \"write\" } node \"ab\" { policy = \"deny\" }", "node", "AB", "read", false, false },
+		{ "node_prefix \"a\" { policy = \"deny\" } node \"ab\" { policy = \"write\" }", "node", "AB", "write", false, true },
+		{ "node_prefix \"a\" { policy = \"deny\" } node \"Ab\" { policy = \"write\" } node \"B\" { policy = \"write\" }", "node", "AC", "read", false, false },
 	};
 	/* clang-format on */
 

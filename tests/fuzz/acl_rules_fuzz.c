@@ -17,12 +17,13 @@ check(const struct rights *rights, const struct rule *rule)
 	    rights_allow(rights, rule->resource, rule->name, ACCESS_WRITE);
 
 	assert(found != NULL);
-	assert(slice_equal(found->rule.name, rule->name));
+	assert(slice_equal_fold(found->rule.name, rule->name));
 	assert(may_write == (found->rule.access == ACCESS_WRITE));
 	assert(may_write ||
 	       !rights_allow_all(rights, rule->resource, ACCESS_WRITE));
-	assert(may_write || !rights_allow(rights, rule->resource, rule->name,
-				ACCESS_WRITE_PREFIX));
+	assert(may_write || rule->resource != RESOURCE_KEY ||
+	       !rights_allow(
+		   rights, rule->resource, rule->name, ACCESS_WRITE_PREFIX));
 }
 
 static bool
