@@ -136,7 +136,9 @@ audit_put_reason(
 {
 	buf_printf(out, "token %.*s lacks %s:%s", SLICE_ARGS(accessor_of(call)),
 	    resource_word(right->resource), access_word(right->access));
-	if (resource_has_names(right->resource)) {
+	if (right->is_name_hidden) {
+		buf_put_text(out, " on a name that it may not read");
+	} else if (resource_has_names(right->resource)) {
 		buf_put_text(out, " on ");
 		buf_put_quoted(out, cut(right->name, NAME_SHOWN));
 	}

@@ -15,7 +15,8 @@ struct catalogd;
 struct right {
 	enum resource resource;
 	struct slice name;
-	enum access access; /* ACCESS_NONE if no right was asked for */
+	enum access access;  /* ACCESS_NONE if no right was asked for */
+	bool is_name_hidden; /* from the caller, not from the log */
 };
 
 /* Returns the address of the HTTP client, or else the last hop of the call. */

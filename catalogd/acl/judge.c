@@ -97,6 +97,21 @@ judge_needs(struct call *call, enum resource resource, struct slice name,
 	return (true);
 }
 
+bool
+judge_needs_stored(struct call *call, enum resource resource, struct slice name,
+    enum access access)
+{
+	struct trial *t = call->trial;
+	bool is_allowed = judge_needs(call, resource, name, access);
+
+	if (!is_allowed)
+		t->missing.is_name_hidden =
+		    !judge_allows(call, resource, name, ACCESS_READ) &&
+		    (resource != RESOURCE_AGENT ||
+			!judge_allows(call, RESOURCE_NODE, name, ACCESS_READ));
+	return (is_allowed);
+}
+
 /* --- Refusals. --- */
 
 void

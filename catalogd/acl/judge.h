@@ -51,6 +51,10 @@ bool judge_allows(
 /* The same for a right without which the call is refused. The right is noted
  * for judge_deny() and the audit log. */
 bool judge_needs(struct call *, enum resource, struct slice name, enum access);
+/* The same for a name that the caller has not sent. A refusal tells that name
+ * only if the caller may read it. */
+bool judge_needs_stored(
+    struct call *, enum resource, struct slice name, enum access);
 /* Set the text of a refusal, if it is not "Permission denied". */
 void judge_words(struct call *, const char *format, ...) PRINTF_LIKE(2, 3);
 /* Refuse the call, and log the right that judge_needs() missed last. */

@@ -12,7 +12,7 @@ bool
 rule_own_node_write(struct catalogd *c, struct call *call, const void *request)
 {
 	(void)request;
-	return (judge_needs(call, RESOURCE_NODE,
+	return (judge_needs_stored(call, RESOURCE_NODE,
 	    slice_of_text(c->daemon->config->node_name), ACCESS_WRITE));
 }
 
@@ -68,20 +68,47 @@ may_read_check(const struct call *call, const struct health_check *check)
 	return (may_read(call, RESOURCE_NODE, check->node));
 }
 
+/* Returns whether the request is a registration that has this name in it, or
+ * implies it for a sidecar. */
 static bool
-needs_judge(
-    struct call *call, const struct agent_needs *needs, struct slice node)
+is_sent(struct call *call, const void *request, struct slice name)
+{
+	const struct agent_register_service *q = request;
+	const struct service_definition *d;
+
+	if (call->method != METHOD_Agent_RegisterService)
+		return (false);
+	for (d = &q->service; d != NULL;
+	     d = d->connect != NULL ? d->connect->sidecar_service : NULL)
+		if (slice_equal(name, d->name) ||
+		    (d->proxy != NULL &&
+			slice_equal(name, d->proxy->destination_service_name)))
+			return (true);
+	return (
+	    slice_equal(name, arena_printf(&call->arena, "%.*s-sidecar-proxy",
+				  SLICE_ARGS(q->service.name))));
+}
+
+static bool
+needs_judge(struct call *call, const void *request,
+    const struct agent_needs *needs, struct slice node)
 {
 	for (size_t i = 0; i < needs->names.count; i++) {
 		bool is_node = needs->names.items[i].size == 0;
+		enum resource resource =
+		    is_node ? RESOURCE_NODE : RESOURCE_SERVICE;
 		struct slice name = is_node ? node : needs->names.items[i];
+		bool is_known = may_read(call, resource, name) ||
+				is_sent(call, request, name);
 
-		if (judge_needs(call,
-			is_node ? RESOURCE_NODE : RESOURCE_SERVICE, name,
-			ACCESS_WRITE))
+		if (is_known ? judge_needs(call, resource, name, ACCESS_WRITE)
+			     : judge_needs_stored(
+				   call, resource, name, ACCESS_WRITE))
 			continue;
+		if (!is_known)
+			name = SLICE(ACL_HIDDEN);
 		judge_words(call, "Permission denied: Missing %s:write on %.*s",
-		    is_node ? "node" : "service", SLICE_ARGS(name));
+		    resource_word(resource), SLICE_ARGS(name));
 		return (false);
 	}
 	return (true);
@@ -96,7 +123,7 @@ proxies_judge(struct call *call, struct agent_services *reply)
 		bool is_sidecar =
 		    s->proxy != NULL && slice_is(s->kind, "connect-proxy");
 
-		if (!judge_needs(call, RESOURCE_SERVICE,
+		if (!judge_needs_stored(call, RESOURCE_SERVICE,
 			is_sidecar ? s->proxy->destination_service_name
 				   : s->service,
 			ACCESS_WRITE))
@@ -116,11 +143,15 @@ services_judge(struct call *call, const struct agent_services_request *q,
 
 	if (q->is_for_proxy)
 		return (proxies_judge(call, reply));
-	if (q->id.size > 0 && reply->services.count > 0)
+	if (q->id.size > 0 && reply->services.count > 0) {
 		name = reply->services.items[0].service;
-	if (name.size > 0 &&
-	    !judge_needs(call, RESOURCE_SERVICE, name, ACCESS_READ))
+		if (!judge_needs_stored(
+			call, RESOURCE_SERVICE, name, ACCESS_READ))
+			return (false);
+	} else if (name.size > 0 &&
+		   !judge_needs(call, RESOURCE_SERVICE, name, ACCESS_READ)) {
 		return (false);
+	}
 	KEEP(reply->services, may_read(call, RESOURCE_SERVICE, it->service));
 	if (name.size == 0 || reply->services.count == 0)
 		reply->checks.count = 0;
@@ -138,7 +169,7 @@ routed_judge(
 	struct user_events *events = reply;
 
 	if (method_rows[call->method].reply == &agent_needs_type)
-		return (needs_judge(call, reply, node));
+		return (needs_judge(call, request, reply, node));
 	if (call->method == METHOD_Agent_ServicesAfter)
 		return (services_judge(call, request, reply));
 	if (call->method == METHOD_Agent_Checks)

@@ -88,7 +88,7 @@ bool
 rule_agent_read(struct catalogd *c, struct call *call, const void *request)
 {
 	(void)request;
-	return (judge_needs(call, RESOURCE_AGENT,
+	return (judge_needs_stored(call, RESOURCE_AGENT,
 	    slice_of_text(c->daemon->config->node_name), ACCESS_READ));
 }
 
@@ -96,7 +96,7 @@ bool
 rule_agent_write(struct catalogd *c, struct call *call, const void *request)
 {
 	(void)request;
-	return (judge_needs(call, RESOURCE_AGENT,
+	return (judge_needs_stored(call, RESOURCE_AGENT,
 	    slice_of_text(c->daemon->config->node_name), ACCESS_WRITE));
 }
 
@@ -251,8 +251,8 @@ may_write_session(struct catalogd *c, struct call *call, struct slice id)
 
 	return (session_find(c->state, id, &row, NULL) != ERR_OK ||
 		row == NULL ||
-		judge_needs(call, RESOURCE_SESSION, SESSION_OF(row)->node,
-		    ACCESS_WRITE));
+		judge_needs_stored(call, RESOURCE_SESSION,
+		    SESSION_OF(row)->node, ACCESS_WRITE));
 }
 
 bool
@@ -341,7 +341,7 @@ may_use_query(
     struct call *call, const struct prepared_query *query, enum access access)
 {
 	return (query == NULL || !rule_covers_query(query) ||
-		judge_needs(call, RESOURCE_QUERY, query->name, access));
+		judge_needs_stored(call, RESOURCE_QUERY, query->name, access));
 }
 
 bool
@@ -371,10 +371,13 @@ rule_query_write(struct catalogd *c, struct call *call, const void *request)
 {
 	const struct prepared_query_request *q = request;
 
-	return (q->query == NULL ||
-		(may_use_query(call, q->query, ACCESS_WRITE) &&
-		    may_use_query(
-			call, query_stored(c, q->query->id), ACCESS_WRITE)));
+	if (q->query == NULL)
+		return (true);
+	if (rule_covers_query(q->query) &&
+	    !judge_needs(call, RESOURCE_QUERY, q->query->name, ACCESS_WRITE))
+		return (false);
+	return (
+	    may_use_query(call, query_stored(c, q->query->id), ACCESS_WRITE));
 }
 
 struct slice

@@ -11,8 +11,8 @@
 #include "catalogd/core/service.h"
 #include "rule.h"
 
-/* Rules tell upper case from lower, and the catalog does not. So the stored
- * name counts too. */
+/* A rule grants one spelling, and the catalog ignores case. So the stored name
+ * counts too. */
 static bool
 needs_node(struct catalogd *c, struct call *call, struct slice name,
     enum access access)
@@ -20,7 +20,7 @@ needs_node(struct catalogd *c, struct call *call, struct slice name,
 	const struct row *row = node_find(c->state, &call->arena, name);
 
 	return (judge_needs(call, RESOURCE_NODE, name, access) &&
-		(row == NULL || judge_needs(call, RESOURCE_NODE,
+		(row == NULL || judge_needs_stored(call, RESOURCE_NODE,
 				    NODE_OF(row)->node, access)));
 }
 
@@ -30,23 +30,23 @@ needs_service(struct call *call, struct slice name)
 	return (judge_needs(call, RESOURCE_SERVICE, name, ACCESS_WRITE));
 }
 
-/* Taking the id of another node deletes that node. This is free only if its
- * agent has failed, as it has when it comes back under a new name. */
+static bool
+needs_stored_service(struct call *call, struct slice name)
+{
+	return (judge_needs_stored(call, RESOURCE_SERVICE, name, ACCESS_WRITE));
+}
+
+/* Taking the id of another node deletes that node. An agent that comes back
+ * under a new name needs no right to the old one: the leader renames it. */
 static bool
 may_set_node(
     struct catalogd *c, struct call *call, struct slice name, struct slice id)
 {
-	const struct row *holder = node_find_id(c->state, id), *alive;
+	const struct row *holder = node_find_id(c->state, id);
 
-	if (!needs_node(c, call, name, ACCESS_WRITE))
-		return (false);
-	if (holder == NULL)
-		return (true);
-	alive = check_find(
-	    c->state, &call->arena, NODE_OF(holder)->node, SERF_CHECK_ID);
-	return (
-	    (alive != NULL && slice_equal(CHECK_OF(alive)->status, CRITICAL)) ||
-	    needs_node(c, call, NODE_OF(holder)->node, ACCESS_WRITE));
+	return (needs_node(c, call, name, ACCESS_WRITE) &&
+		(holder == NULL || judge_needs_stored(call, RESOURCE_NODE,
+				       NODE_OF(holder)->node, ACCESS_WRITE)));
 }
 
 static struct slice
@@ -64,7 +64,8 @@ may_set_service(struct catalogd *c, struct call *call, struct slice node,
 
 	return (
 	    needs_service(call, service->service) &&
-	    (old == NULL || needs_service(call, SERVICE_OF(old)->name)) &&
+	    (old == NULL ||
+		needs_stored_service(call, SERVICE_OF(old)->name)) &&
 	    (!slice_is(service->kind, "connect-proxy") ||
 		needs_service(call, service->proxy.destination_service_name)));
 }
@@ -75,7 +76,7 @@ may_remove_check(
     struct catalogd *c, struct call *call, const struct check_row *check)
 {
 	return ((check->service_id.size > 0 &&
-		    needs_service(call, check->service_name)) ||
+		    needs_stored_service(call, check->service_name)) ||
 		needs_node(c, call, check->node, ACCESS_WRITE));
 }
 
@@ -117,7 +118,7 @@ may_register_check(struct catalogd *c, struct call *call,
 		    SLICE_ARGS(check->service_id), SLICE_ARGS(check->check_id));
 		return (false);
 	}
-	return (needs_service(call, SERVICE_OF(service)->name) &&
+	return (needs_stored_service(call, SERVICE_OF(service)->name) &&
 		may_replace_check(c, call, q->node, check));
 }
 
@@ -151,7 +152,8 @@ rule_deregister(struct catalogd *c, struct call *call, const void *request)
 		row = service_find(
 		    c->state, &call->arena, q->node, q->service_id);
 		if (row != NULL)
-			return (needs_service(call, SERVICE_OF(row)->name));
+			return (
+			    needs_stored_service(call, SERVICE_OF(row)->name));
 		judge_words(
 		    call, "Unknown service '%.*s'", SLICE_ARGS(q->service_id));
 	} else if (q->check_id.size > 0) {
@@ -186,8 +188,8 @@ check_operation(
 		return (needs_node(c, call, check->node, ACCESS_WRITE));
 	service = service_find(
 	    c->state, &call->arena, check->node, check->service_id);
-	return (
-	    service == NULL || needs_service(call, SERVICE_OF(service)->name));
+	return (service == NULL ||
+		needs_stored_service(call, SERVICE_OF(service)->name));
 }
 
 bool

@@ -79,8 +79,8 @@ rule_intention_read(struct catalogd *c, struct call *call, const void *request)
 	const struct intention *it = intention_find(c->state, q->id, NULL);
 
 	return (it == NULL ||
-		judge_needs(call, RESOURCE_INTENTION, it->destination_name,
-		    ACCESS_READ) ||
+		judge_needs_stored(call, RESOURCE_INTENTION,
+		    it->destination_name, ACCESS_READ) ||
 		hide_sees_intention(call, it));
 }
 

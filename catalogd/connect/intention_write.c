@@ -34,7 +34,8 @@ rule_intention_write(struct catalogd *c, struct call *call, const void *request)
 	if (q->intention != NULL && !slice_is(q->op, "create"))
 		old = intention_find(c->state, q->intention->id, NULL);
 	return ((slice_is(q->op, "delete") || may_write(call, q->intention)) &&
-		(old == NULL || may_write(call, old)));
+		(old == NULL || judge_needs_stored(call, RESOURCE_INTENTION,
+				    old->destination_name, ACCESS_WRITE)));
 }
 
 /* --- Validation. --- */

@@ -52,8 +52,8 @@ rule_entry_write(struct catalogd *c, struct call *call, const void *request)
 	/* The table ignores case and rules do not, so in Consul the right to
 	 * "WEB" is enough to replace the entry of "web". */
 	old = entries_find(c->state, &call->arena, kind, q->entry.name);
-	return (old == NULL ||
-		judge_needs(call, RESOURCE_SERVICE, old->name, ACCESS_WRITE));
+	return (old == NULL || judge_needs_stored(call, RESOURCE_SERVICE,
+				   old->name, ACCESS_WRITE));
 }
 
 /* --- Reading. --- */

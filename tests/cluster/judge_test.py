@@ -276,7 +276,7 @@ def rows_are_filtered():
 
 
 def writes_need_what_they_replace():
-    token = Token("service:web:write node:mine:write node:N1:write")
+    token = Token("service:web:write node:mine:write node:N1:write service:db:read node:n1:read")
     node = {"Node": "n1", "SkipNodeUpdate": True}
     proxy = {"Service": "web", "Kind": "connect-proxy", "Port": 1, "Proxy": {"DestinationServiceName": "db"}}
     ok(token, "PUT", "catalog/register", {**node, "Check": {
