@@ -5,6 +5,7 @@
 
 #include "cache.h"
 #include "common/base/xmalloc.h"
+#include "common/data/hash.h"
 
 #define BUCKETS 4096U
 
@@ -45,23 +46,10 @@ entry_size(const struct entry *e)
 		e->name_size + e->answer->size);
 }
 
-/* Eight bytes at a time, mixed with the secret (as MurmurHash's finalizer). */
 static uint64_t
 hash_of(const struct cache *c, struct slice name, uint16_t type)
 {
-	uint64_t hash = c->secret ^ (name.size << 16 | type);
-
-	for (size_t i = 0; i < name.size; i += 8) {
-		size_t size = name.size - i < 8 ? name.size - i : 8;
-		uint64_t word = 0;
-
-		memcpy(&word, &name.data[i], size);
-		hash = (hash ^ word) * 0xff51afd7ed558ccdU;
-		hash ^= hash >> 32;
-		hash *= c->secret | 1;
-		hash ^= hash >> 29;
-	}
-	return (hash);
+	return (hash_bytes(c->secret + type, name));
 }
 
 struct cache *

@@ -7,11 +7,38 @@
 #include <unistd.h>
 
 #include "common/config/config_flags.h"
-#include "common/data/hash.h"
 #include "common/data/log.h"
 #include "configuration.h"
 
 #define ANSWER_S 10 /* shorter than the launcher waits for a silent daemon */
+
+#define ODD_1 0x9e3779b97f4a7c15U
+#define ODD_2 0xd6e8feb86659fd93U
+
+static uint64_t
+fold(uint64_t a, uint64_t b)
+{
+	__extension__ unsigned __int128 product = (unsigned __int128)a * b;
+
+	return ((uint64_t)product ^ (uint64_t)(product >> 64));
+}
+
+/* Add a text to a checksum. The result must never change: after an upgrade, the
+ * running launcher compares its own with that of newer daemons. */
+static uint64_t
+id_add(uint64_t id, struct slice s)
+{
+	uint64_t sum = id ^ ODD_1, word;
+
+	for (; s.size >= sizeof(word); s = slice_tail(s, sizeof(word))) {
+		memcpy(&word, s.data, sizeof(word));
+		sum = fold(sum ^ word, ODD_2 ^ id);
+	}
+	word = s.size;
+	for (size_t i = 0; i < s.size; i++)
+		word = word << 8 | s.data[i];
+	return (fold(sum ^ word, ODD_1 ^ id));
+}
 
 uint64_t
 configuration_id(int argc, char **argv)
@@ -23,10 +50,9 @@ configuration_id(int argc, char **argv)
 
 	arena_init(&arena);
 	if (config_flags_read(argc, argv, &arena, &flags, &ignored) == ERR_OK) {
-		id = hash_bytes(id, slice_of_text(flags.format));
+		id = id_add(id, slice_of_text(flags.format));
 		for (size_t i = 0; i < flags.paths.count; i++)
-			id =
-			    hash_bytes(id, slice_of_text(flags.paths.items[i]));
+			id = id_add(id, slice_of_text(flags.paths.items[i]));
 	}
 	arena_deinit(&arena);
 	buf_deinit(&ignored);

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "common/base/xmalloc.h"
+#include "common/data/hash.h"
 #include "core.h"
 
 #define BUCKETS_MIN 16
@@ -63,7 +64,7 @@ member_name(const struct member *member)
 struct member *
 members_find(const struct members *members, struct slice name)
 {
-	uint64_t hash = keyed_hash(members->key, name);
+	uint64_t hash = hash_keyed(members->key, name);
 	struct member *member = *bucket_of(members, hash);
 
 	while (member != NULL && (member->hash != hash ||
@@ -110,7 +111,7 @@ members_add(struct members *members, struct slice name)
 	if (members->count >= members->bucket_count)
 		grow(members);
 	member = xcalloc(1, sizeof(*member) + name.size);
-	member->hash = keyed_hash(members->key, name);
+	member->hash = hash_keyed(members->key, name);
 	member->name_size = (uint16_t)name.size;
 	memcpy(member->name, name.data, name.size);
 	member->place = UNLISTED;

@@ -7,7 +7,7 @@
 
 #include <assert.h>
 
-#include "random.h"
+#include "common/data/hash.h"
 
 void
 names_init(struct names *names, struct arena *arena, const uint64_t key[2],
@@ -25,7 +25,7 @@ names_init(struct names *names, struct arena *arena, const uint64_t key[2],
 static struct name_slot *
 find(const struct names *names, struct slice name)
 {
-	size_t at = (size_t)keyed_hash(names->key, name);
+	size_t at = (size_t)hash_keyed(names->key, name);
 	struct name_slot *slot = &names->slots[at & (names->slot_count - 1)];
 
 	assert((names->slot_count & (names->slot_count - 1)) == 0);

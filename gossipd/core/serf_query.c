@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "common/base/xmalloc.h"
+#include "common/data/hash.h"
 #include "core.h"
 #include "logarithm.h"
 
@@ -284,7 +285,7 @@ serf_query_fire(struct step *s, const struct gossip_event *event)
 static bool
 is_first_from(struct gossip *g, struct names_seen *seen, struct slice name)
 {
-	uint64_t hash = keyed_hash(g->members.key, name);
+	uint64_t hash = hash_keyed(g->members.key, name);
 
 	assert(seen->count <= seen->capacity);
 	for (size_t i = 0; i < seen->count; i++)

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/base/xmalloc.h"
+#include "common/data/hash.h"
 #include "core.h"
 
 #define CONFIRMATIONS_BELOW_MULT 2 /* suspectNode: k = SuspicionMult - 2 */
@@ -509,7 +510,7 @@ swim_on_alive(struct step *s, const struct alive *a)
 static uint64_t
 accuser_hash(const struct gossip *g, struct slice from)
 {
-	return (keyed_hash(g->members.key, from));
+	return (hash_keyed(g->members.key, from));
 }
 
 /* Set how many other members should confirm the suspicion, and its deadline
