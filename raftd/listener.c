@@ -33,6 +33,15 @@ net_open(struct net *net, struct daemon *daemon, struct raftd *raftd)
 
 /* --- The first byte. --- */
 
+/* Append the name in the certificates of a datacenter's servers. */
+static void
+server_name_put(
+    struct buf *out, const struct config *config, struct slice datacenter)
+{
+	buf_printf(out, "server.%.*s.%.*s", SLICE_ARGS(datacenter),
+	    (int)strlen(config->domain) - 1, config->domain);
+}
+
 struct link *
 net_dial(struct net *net, const char *address, struct slice datacenter,
     enum first_byte first, const struct link_use *use, void *keeper)
@@ -53,9 +62,7 @@ net_dial(struct net *net, const char *address, struct slice datacenter,
 			datacenter = slice_of_text(config->datacenter);
 		if (config->keys.verify_server_hostname ||
 		    net->daemon->certificates.issued.verify_server_hostname)
-			buf_printf(&name, "server.%.*s.%.*s",
-			    SLICE_ARGS(datacenter),
-			    (int)strlen(config->domain) - 1, config->domain);
+			server_name_put(&name, config, datacenter);
 		buf_put_u8(
 		    &link->out, is_insecure ? FIRST_TLS_INSECURE : FIRST_TLS);
 		link_dial_tls(link, tls, buf_text(&name));
@@ -76,6 +83,34 @@ refuse(struct link *link, const char *event)
 	link_close(link);
 }
 
+/* Hand a connection to Raft, which knows no tokens: so the certificate must be
+ * that of a server of this datacenter. Without verify_server_hostname servers
+ * need not have that name, and without verify_incoming they show none. */
+static void
+raft_begin(struct net *net, struct link *link)
+{
+	const struct config *config = net->daemon->config;
+	const struct tls *tls = net->daemon->tls;
+	struct buf name = { 0 };
+
+	server_name_put(&name, config, slice_of_text(config->datacenter));
+	if (link->tls != NULL && tls_is_of_connect(link->tls))
+		refuse(link,
+		    "Raft connection attempted with a certificate of Connect");
+	else if (tls != NULL && tls->verifies_rpc &&
+		 config->keys.verify_server_hostname &&
+		 !tls_peer_has_name(link->tls, buf_text(&name))) {
+		log_warn(LOG_RPC,
+		    "Raft connection attempted without a server's certificate",
+		    "conn=from=%s wanted=%s", link->remote, buf_text(&name));
+		link_close(link);
+	} else {
+		metrics_add(METRIC_rpc_handoff, 1);
+		raft_server_begin(net, link);
+	}
+	buf_deinit(&name);
+}
+
 static void
 begin(struct link *link, uint8_t first)
 {
@@ -89,13 +124,7 @@ begin(struct link *link, uint8_t first)
 		rpc_server_begin(net, link, true);
 		break;
 	case FIRST_RAFT:
-		if (link->tls != NULL && tls_is_of_connect(link->tls)) {
-			refuse(link, "Raft connection attempted with a "
-				     "certificate of Connect");
-			break;
-		}
-		metrics_add(METRIC_rpc_handoff, 1);
-		raft_server_begin(net, link);
+		raft_begin(net, link);
 		break;
 	case FIRST_TLS:
 	case FIRST_TLS_INSECURE:

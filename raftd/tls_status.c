@@ -60,6 +60,12 @@ tls_status_start(const struct config *config)
 	    !keys->verify_incoming_rpc)
 		plain_warn("plain callers on ports.server",
 		    "verify_incoming_rpc = true");
+	else if (config->is_server && keys->acl.enabled &&
+		 !keys->verify_server_hostname)
+		log_warn(LOG_TLS,
+		    "Every certificate of the CA is let into Raft, past the "
+		    "ACLs: set verify_server_hostname = true",
+		    "");
 	if (config->http_port > 0 && !is_local(&config->http_addresses))
 		plain_warn("HTTP from other machines",
 		    "ports.http = -1, or addresses.http = 127.0.0.1");
