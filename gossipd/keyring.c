@@ -29,8 +29,8 @@ struct keyring {
 	const struct crypto_library *crypto; /* lent; set with the first key */
 	struct key keys[KEYRING_KEYS_MAX];
 	size_t count;
-	bool is_seeking;
-	bool has_found;
+	struct key trial;    /* size 0: none */
+	bool is_trial_heard; /* it has opened the last message */
 };
 
 struct keyring *
@@ -46,6 +46,14 @@ key_wipe(struct keyring *k, struct key *key)
 	explicit_bzero(key, sizeof(*key));
 }
 
+static void
+trial_drop(struct keyring *k)
+{
+	if (keyring_is_trying(k))
+		key_wipe(k, &k->trial);
+	k->is_trial_heard = false;
+}
+
 void
 keyring_free(struct keyring *k)
 {
@@ -53,6 +61,7 @@ keyring_free(struct keyring *k)
 		return;
 	for (size_t i = 0; i < k->count; i++)
 		key_wipe(k, &k->keys[i]);
+	trial_drop(k);
 	free(k);
 }
 
@@ -81,6 +90,12 @@ key_find(const struct keyring *k, struct slice key)
 	return (i);
 }
 
+bool
+keyring_has(const struct keyring *k, struct slice key)
+{
+	return (key_find(k, key) < k->count);
+}
+
 static const EVP_CIPHER *
 cipher_of(const struct crypto_library *crypto, size_t key_size)
 {
@@ -96,19 +111,14 @@ cipher_of(const struct crypto_library *crypto, size_t key_size)
 	}
 }
 
-const char *
-keyring_install(struct keyring *k, struct slice bytes)
+static const char *
+key_make(struct keyring *k, struct key *key, struct slice bytes)
 {
 	struct buf why = { 0 };
-	struct key *key = &k->keys[k->count];
 	const EVP_CIPHER *cipher;
 
 	if (bytes.size != 16 && bytes.size != 24 && bytes.size != 32)
 		return ("key size must be 16, 24 or 32 bytes");
-	if (key_find(k, bytes) < k->count)
-		return (NULL);
-	if (k->count == KEYRING_KEYS_MAX)
-		return ("too many keys");
 	if (k->crypto == NULL &&
 	    (k->crypto = crypto_library_load(&why)) == NULL)
 		fatal("gossip encryption needs libcrypto: %s", buf_text(&why));
@@ -120,8 +130,22 @@ keyring_install(struct keyring *k, struct slice bytes)
 	    k->crypto->EVP_CipherInit_ex(
 		key->context, cipher, NULL, key->bytes, NULL, OPENS) != 1)
 		fatal("libcrypto has no AES-GCM");
-	k->count++;
 	return (NULL);
+}
+
+const char *
+keyring_install(struct keyring *k, struct slice bytes)
+{
+	const char *mistake;
+
+	if (keyring_has(k, bytes))
+		return (NULL);
+	if (k->count == KEYRING_KEYS_MAX)
+		return ("too many keys");
+	mistake = key_make(k, &k->keys[k->count], bytes);
+	if (mistake == NULL)
+		k->count++;
+	return (mistake);
 }
 
 /* Move a key to the front, which makes it the primary. */
@@ -151,6 +175,8 @@ keyring_remove(struct keyring *k, struct slice bytes)
 {
 	size_t at = key_find(k, bytes);
 
+	if (slice_equal(slice(k->trial.bytes, k->trial.size), bytes))
+		trial_drop(k);
 	if (at == k->count)
 		return (NULL);
 	if (at == 0)
@@ -163,23 +189,33 @@ keyring_remove(struct keyring *k, struct slice bytes)
 	return (NULL);
 }
 
-void
-keyring_seek(struct keyring *k, bool is_seeking)
+const char *
+keyring_try(struct keyring *k, struct slice bytes)
 {
-	k->is_seeking = is_seeking;
-	k->has_found = false;
+	assert(k->count > 0);
+	assert(!keyring_is_trying(k));
+	return (key_make(k, &k->trial, bytes));
 }
 
 bool
-keyring_is_seeking(const struct keyring *k)
+keyring_is_trying(const struct keyring *k)
 {
-	return (k->is_seeking);
+	return (k->trial.size > 0);
 }
 
 bool
-keyring_has_found(const struct keyring *k)
+keyring_settle(struct keyring *k)
 {
-	return (k->has_found);
+	bool is_taken = k->is_trial_heard;
+
+	if (is_taken) {
+		while (k->count > 0)
+			key_wipe(k, &k->keys[--k->count]);
+		k->keys[k->count++] = k->trial;
+		explicit_bzero(&k->trial, sizeof(k->trial));
+	}
+	trial_drop(k);
+	return (is_taken);
 }
 
 /* --- Sealing and opening. --- */
@@ -205,7 +241,7 @@ void
 keyring_seal(
     struct keyring *k, struct slice plain, struct slice also, struct buf *out)
 {
-	struct key *key = &k->keys[0];
+	struct key *key = k->is_trial_heard ? &k->trial : &k->keys[0];
 	uint8_t *head, *body;
 	int size;
 
@@ -266,16 +302,15 @@ keyring_open(
 	    sealed.data[0] > 1)
 		return (ERR_REFUSED);
 	to = buf_extend(out, sealed.size - SEAL_BYTES + BLOCK_BYTES);
-	for (size_t i = 0; i < k->count; i++) {
-		if (!opens(k, &k->keys[i], sealed, also, to))
+	for (size_t i = 0; i < k->count + keyring_is_trying(k); i++) {
+		struct key *key = i < k->count ? &k->keys[i] : &k->trial;
+
+		if (!opens(k, key, sealed, also, to))
 			continue;
 		out->size = start + sealed.size - SEAL_BYTES;
 		if (sealed.data[0] != 1 && !padding_drop(out, start))
 			break;
-		if (k->is_seeking && i > 0) {
-			key_lead(k, i);
-			k->has_found = true;
-		}
+		k->is_trial_heard = key == &k->trial;
 		return (ERR_OK);
 	}
 	out->size = start;

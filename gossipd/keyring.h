@@ -25,6 +25,7 @@ struct keyring *keyring_new(void);
 void keyring_free(struct keyring *); /* its keys are wiped */
 
 size_t keyring_count(const struct keyring *);
+bool keyring_has(const struct keyring *, struct slice key);
 /* Returns a key; index 0 is the primary. The key is lent until one is removed.
  */
 struct slice keyring_key(const struct keyring *, size_t index);
@@ -36,11 +37,14 @@ const char *keyring_install(struct keyring *, struct slice key);
 const char *keyring_use(struct keyring *, struct slice key);
 const char *keyring_remove(struct keyring *, struct slice key);
 
-/* While the keyring is seeking, the key that opens a packet becomes the
- * primary, because that is the one the other members use. */
-void keyring_seek(struct keyring *, bool is_seeking);
-bool keyring_is_seeking(const struct keyring *);
-bool keyring_has_found(const struct keyring *); /* has the primary changed? */
+/* Put a key on trial, beside those of a keyring that is not empty. It is not
+ * counted, listed or saved. It opens messages, and seals as long as the last
+ * message was opened by it. Returns NULL, or why it is no key. */
+const char *keyring_try(struct keyring *, struct slice key);
+bool keyring_is_trying(const struct keyring *);
+/* End the trial. Returns true if its key has opened the last message: it then
+ * replaces all others. Otherwise it is dropped. */
+bool keyring_settle(struct keyring *);
 
 /* Append version 1, nonce, ciphertext and tag. The tag also protects `also`,
  * which is not encrypted. The keyring must not be empty. */
@@ -55,8 +59,8 @@ MUST_CHECK enum err keyring_open(
  * if there is no file; ERR_CORRUPT with *why. */
 MUST_CHECK enum err keyring_load(
     struct keyring *, const char *path, struct buf *why);
-/* Write the file under another name, then rename it; mode 0600. ERR_IO with
- * *why. */
+/* Write the file under another name, rename it, and sync its folder; mode
+ * 0600. ERR_IO with *why. */
 MUST_CHECK enum err keyring_save(
     const struct keyring *, const char *path, struct buf *why);
 

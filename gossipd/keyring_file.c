@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "common/base/base64.h"
+#include "common/base/folder.h"
 #include "common/data/json.h"
 #include "keyring.h"
 
@@ -76,7 +77,8 @@ keyring_load(struct keyring *k, const char *path, struct buf *why)
 static bool
 file_write(const char *path, struct slice text)
 {
-	int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	int fd = open(
+	    path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
 	bool is_written;
 
 	if (fd < 0)
@@ -103,7 +105,7 @@ keyring_save(const struct keyring *k, const char *path, struct buf *why)
 	is_saved = snprintf(beside, sizeof(beside), "%s.tmp", path) <
 		       (int)sizeof(beside) &&
 		   file_write(beside, buf_slice(&text)) &&
-		   rename(beside, path) == 0;
+		   rename(beside, path) == 0 && folder_sync_above(path);
 	if (!is_saved)
 		buf_put_text(why, strerror(errno));
 	explicit_bzero(text.data, text.capacity);

@@ -8,6 +8,7 @@
 #include "common/data/log.h"
 #include "common/base/xmalloc.h"
 #include "keys.h"
+#include "past_keys.h"
 #include "payload.h"
 
 #define NO_KEYRING "No keyring to modify (encryption not enabled)"
@@ -72,14 +73,16 @@ list_fill(struct pool *pool, struct arena *arena, struct key_response *r)
 }
 
 const char *
-keys_keep(struct pool *pool)
+keys_keep(struct pool *pool, struct slice changed)
 {
 	struct buf why = { 0 };
 	enum err err = ERR_OK;
 
 	gossip_set_encrypted(pool->core, pool_is_encrypted(pool));
-	if (pool->keyring_path[0] != '\0')
+	if (pool->keyring_path[0] != '\0') {
+		past_keys_add(pool->keyring_path, pool->keyring, changed);
 		err = keyring_save(pool->keyring, pool->keyring_path, &why);
+	}
 	if (err != ERR_OK)
 		log_error(pool->serf_log, "serf: Failed to write keyring file",
 		    "error=\"%s\"", buf_text(&why));
@@ -120,7 +123,7 @@ operation_asked(struct pool *pool, const struct gossip_asked *asked,
 	else if (operation->run == NULL)
 		list_fill(pool, &arena, &response);
 	else if ((mistake = operation->run(pool->keyring, key)) == NULL)
-		mistake = keys_keep(pool);
+		mistake = keys_keep(pool, key);
 	if (mistake == NULL)
 		response.is_ok = true;
 	else

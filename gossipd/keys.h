@@ -19,6 +19,6 @@ void keys_ask(
 
 /* Write the file after a change. Returns NULL, or the error text for the
  * reply. */
-const char *keys_keep(struct pool *);
+const char *keys_keep(struct pool *, struct slice changed_key);
 
 #endif

@@ -5,7 +5,9 @@
 #include "common/base/folder.h"
 #include "common/data/json.h"
 #include "common/data/log.h"
+#include "gossipd.h"
 #include "keys.h"
+#include "past_keys.h"
 #include "pool_keys.h"
 
 static void
@@ -21,27 +23,45 @@ file_write(struct pool *pool)
 	buf_deinit(&why);
 }
 
-/* Add the configured key to those of the file. If that is not possible, only
- * the file's are used. */
+/* Try the configured key, which the file lacks, if it is new. */
 static void
-key_add(struct pool *pool, struct slice key)
+key_try(struct pool *pool, struct slice key)
 {
-	size_t count = keyring_count(pool->keyring);
-	const char *mistake = keyring_install(pool->keyring, key);
 	char name[FOLDER_NAME_MAX];
+	const char *help =
+	    "the given key is not used, since it may have been removed; "
+	    "set encrypt to the key that `consul keyring -list` shows, "
+	    "or delete the file to start with the given key";
 
-	if (mistake == NULL && keyring_count(pool->keyring) == count)
-		return;
+	if (past_keys_is_new(pool->keyring_path, pool->keyring, key))
+		help = keyring_try(pool->keyring, key);
+	if (help == NULL)
+		help =
+		    "the given key is used only if the other members use it; "
+		    "set encrypt to the key that `consul keyring -list` "
+		    "shows, or change the key of all with `consul keyring`";
 	log_warn("agent",
 	    "keyring doesn't include key provided with -encrypt, using keyring",
 	    "keyring=%s file=%s help=\"%s\"", pool->is_wan ? "WAN" : "LAN",
-	    folder_name(pool->keyring_path, name),
-	    mistake != NULL
-		? mistake
-		: "the given key is used only if the other members use it; "
-		  "set encrypt to the key that `consul keyring -list` shows, "
-		  "or change the key of all with `consul keyring`");
-	keyring_seek(pool->keyring, mistake == NULL);
+	    folder_name(pool->keyring_path, name), help);
+}
+
+/* Begin a keyring with the configured key. If the LAN pool has given that up,
+ * as on a client that becomes a server, the WAN pool takes the LAN's instead.
+ */
+static void
+keyring_begin(struct pool *pool, struct slice key)
+{
+	const struct gossipd *g = pool->daemon->state;
+	const char *mistake;
+
+	if (pool->is_wan && !keyring_has(g->lan->keyring, key) &&
+	    !keyring_is_trying(g->lan->keyring))
+		key = keyring_key(g->lan->keyring, 0);
+	mistake = keyring_install(pool->keyring, key);
+	if (mistake != NULL)
+		fatal("Invalid encryption key: %s", mistake);
+	file_write(pool);
 }
 
 /* config.c has already checked the base64. */
@@ -49,18 +69,16 @@ static void
 key_of_config(struct pool *pool, struct slice text, bool has_file)
 {
 	struct buf key = { 0 };
-	const char *mistake = NULL;
 
 	if (base64_decode(text, &key) != ERR_OK)
 		fatal("Invalid encryption key");
-	if (has_file)
-		key_add(pool, buf_slice(&key));
-	else
-		mistake = keyring_install(pool->keyring, buf_slice(&key));
-	if (mistake != NULL)
-		fatal("Invalid encryption key: %s", mistake);
 	if (!has_file)
-		file_write(pool);
+		keyring_begin(pool, buf_slice(&key));
+	else if (!keyring_has(pool->keyring, buf_slice(&key)))
+		key_try(pool, buf_slice(&key));
+	if (pool->keyring_path[0] != '\0' && !keyring_is_trying(pool->keyring))
+		past_keys_add(
+		    pool->keyring_path, pool->keyring, buf_slice(&key));
 	explicit_bzero(key.data, key.capacity);
 	buf_deinit(&key);
 }
@@ -89,16 +107,15 @@ pool_keys_settle(struct pool *pool)
 	struct gossip_stats stats;
 	char name[FOLDER_NAME_MAX];
 
-	if (!keyring_is_seeking(pool->keyring))
+	if (!keyring_is_trying(pool->keyring))
 		return;
 	gossip_stats(pool->core, &stats);
 	if (stats.alive <= 1)
 		return;
-	if (keyring_has_found(pool->keyring) && keys_keep(pool) == NULL)
+	if (keyring_settle(pool->keyring) && keys_keep(pool, SLICE("")) == NULL)
 		log_info("agent",
 		    "The pool uses the key provided with -encrypt: it is the "
 		    "primary key now",
 		    "keyring=%s file=%s", pool->is_wan ? "WAN" : "LAN",
 		    folder_name(pool->keyring_path, name));
-	keyring_seek(pool->keyring, false);
 }

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "common/base/arena.h"
+#include "common/base/folder.h"
 #include "common/base/utf8.h"
 #include "common/data/json_syntax.h"
 #include "common/data/local_types.h"
@@ -289,7 +290,7 @@ peers_file_delete(const char *folder, struct buf *why)
 	char path[PATH_BYTES];
 
 	print_path(folder, "peers.json", path);
-	if (unlink(path) != 0)
+	if (unlink(path) != 0 || !folder_sync_above(path))
 		return (fail_errno(why,
 		    "failed to delete peers.json, please delete manually "
 		    "(see peers.info for details)"));

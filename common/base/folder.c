@@ -1,5 +1,7 @@
 /* Folders that stay open; see folder.h. */
+#include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -41,4 +43,20 @@ folder_name(const char *path, char out[FOLDER_NAME_MAX])
 	snprintf(
 	    out + named, FOLDER_NAME_MAX - (size_t)named, "%s", path + size);
 	return (out);
+}
+
+bool
+folder_sync_above(const char *path)
+{
+	char copy[FOLDER_NAME_MAX];
+	bool is_synced;
+	int fd;
+
+	snprintf(copy, sizeof(copy), "%s", path);
+	fd = open(dirname(copy), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (fd < 0)
+		return (errno == EACCES);
+	is_synced = fsync(fd) == 0 || errno == EINVAL;
+	close(fd);
+	return (is_synced);
 }

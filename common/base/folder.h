@@ -20,5 +20,9 @@ MUST_CHECK bool folder_hold(const char *path, char held[FOLDER_HELD_MAX]);
 /* Returns a path for messages: if it leads through a held folder, that part is
  * replaced by the folder's own path; any other path stays as it is. */
 const char *folder_name(const char *path, char out[FOLDER_NAME_MAX]);
+/* Sync the folder that holds `path`, so that a rename() or unlink() of it
+ * outlasts a power cut. Returns false, and errno, if that fails. A folder that
+ * may not be read, or whose file system syncs no folders, is no failure. */
+MUST_CHECK bool folder_sync_above(const char *path);
 
 #endif

@@ -10,6 +10,7 @@
 #include <fcntl.h>
 #include <unistd.h>
 
+#include "common/base/folder.h"
 #include "proconsul/lib/command.h"
 #include "proconsul/lib/files.h"
 #include "snapshot_file.h"
@@ -119,7 +120,7 @@ put_in_place(struct run *run, struct saving *saving, const char *path)
 {
 	const char *from = buf_text(&saving->name);
 
-	if (rename(from, path) == 0)
+	if (rename(from, path) == 0 && folder_sync_above(path))
 		return (0);
 	buf_printf(&run->why, "rename %s %s: ", from, path);
 	errno_put(&run->why, errno);

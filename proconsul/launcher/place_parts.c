@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/folder.h"
 #include "place_parts.h"
 
 enum err
@@ -65,7 +66,8 @@ place_file_put(const char *path, const char *text, struct buf *why)
 	if (fd < 0)
 		return (place_error(why, "open", beside));
 	if (fchmod(fd, 0644) != 0 || write(fd, text, size) != (ssize_t)size ||
-	    fsync(fd) != 0 || close(fd) != 0 || rename(beside, path) != 0) {
+	    fsync(fd) != 0 || close(fd) != 0 || rename(beside, path) != 0 ||
+	    !folder_sync_above(path)) {
 		unlink(beside);
 		return (place_error(why, "write", path));
 	}

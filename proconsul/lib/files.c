@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/folder.h"
 #include "files.h"
 
 void
@@ -123,7 +124,7 @@ file_replace(
 	fd = mkostemp((char *)name.data, O_CLOEXEC);
 	if (fd == -1 || fchmod(fd, mode) != 0 ||
 	    !descriptor_write(fd, content) || fsync(fd) != 0 ||
-	    rename(buf_text(&name), path) != 0) {
+	    rename(buf_text(&name), path) != 0 || !folder_sync_above(path)) {
 		buf_printf(why, "write %s: ", path);
 		errno_put(why, errno);
 		err = ERR_IO;

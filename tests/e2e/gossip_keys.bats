@@ -46,12 +46,10 @@ file_is() { # file_is KEY...: the client's key file, primary key first
 	wait_until 20 client_is 1
 	grep "agent: keyring doesn't include key provided with -encrypt, using keyring: keyring=LAN file=$BATS_FILE_TMPDIR/client/serf/local.keyring" \
 		"$BATS_FILE_TMPDIR/client.log"
-	wait_until 5 file_is $NEW $OLD
+	wait_until 5 file_is $NEW
 }
 
 @test "an old key in the configuration does not keep a member out" {
-	cli keyring -remove=$OLD
-	file_is $NEW
 	agent_stop client KILL
 	client_start $OLD
 	wait_until 20 client_is 1

@@ -10,6 +10,7 @@
 #define KEY_A SLICE("aaaaaaaaaaaaaaaa")
 #define KEY_B SLICE("bbbbbbbbbbbbbbbbbbbbbbbb")
 #define KEY_C SLICE("cccccccccccccccccccccccccccccccc")
+#define KEY_D SLICE("dddddddddddddddd")
 #define NONE  ((struct slice){ 0 })
 
 static struct keyring *
@@ -52,30 +53,41 @@ packet_of(struct slice key, struct buf *out)
 	keyring_free(k);
 }
 
+static bool
+hears(struct keyring *k, struct slice key)
+{
+	struct buf packet = { 0 }, plain = { 0 };
+	enum err err;
+
+	packet_of(key, &packet);
+	err = keyring_open(k, buf_slice(&packet), NONE, &plain);
+	buf_deinit(&packet);
+	buf_deinit(&plain);
+	return (err == ERR_OK);
+}
+
 static void
-test_seeking(void)
+test_trial(void)
 {
 	struct keyring *k = keyring_abc();
-	struct buf a = { 0 }, c = { 0 }, plain = { 0 };
 
-	packet_of(KEY_A, &a);
-	packet_of(KEY_C, &c);
-	CHECK_EQ(keyring_open(k, buf_slice(&c), NONE, &plain), ERR_OK);
-	CHECK(slice_equal(keyring_key(k, 0), KEY_A));
-	keyring_seek(k, true);
-	CHECK_EQ(keyring_open(k, buf_slice(&a), NONE, &plain), ERR_OK);
-	CHECK(!keyring_has_found(k));
-	CHECK_EQ(keyring_open(k, buf_slice(&c), NONE, &plain), ERR_OK);
-	CHECK(keyring_has_found(k));
-	CHECK(slice_equal(keyring_key(k, 0), KEY_C));
-	CHECK(slice_equal(keyring_key(k, 1), KEY_A));
+	CHECK(keyring_try(k, KEY_D) == NULL);
 	CHECK_EQ(keyring_count(k), 3);
-	keyring_seek(k, false);
-	CHECK_EQ(keyring_open(k, buf_slice(&a), NONE, &plain), ERR_OK);
-	CHECK(slice_equal(keyring_key(k, 0), KEY_C));
-	buf_deinit(&a);
-	buf_deinit(&c);
-	buf_deinit(&plain);
+	CHECK(hears(k, KEY_C));
+	CHECK(!keyring_settle(k));
+	CHECK(slice_equal(keyring_key(k, 0), KEY_A));
+	CHECK(!hears(k, KEY_D));
+
+	CHECK(keyring_try(k, KEY_D) == NULL);
+	CHECK(keyring_remove(k, KEY_D) == NULL);
+	CHECK(!hears(k, KEY_D));
+
+	CHECK(keyring_try(k, KEY_D) == NULL);
+	CHECK(hears(k, KEY_D));
+	CHECK(keyring_settle(k));
+	CHECK(slice_equal(keyring_key(k, 0), KEY_D));
+	CHECK(hears(k, KEY_D));
+	CHECK(!hears(k, KEY_A));
 	keyring_free(k);
 }
 
@@ -259,7 +271,7 @@ int
 main(void)
 {
 	RUN(test_order);
-	RUN(test_seeking);
+	RUN(test_trial);
 	RUN(test_refused);
 	RUN(test_full);
 	RUN(test_any_key_opens);

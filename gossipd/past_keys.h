@@ -1,0 +1,22 @@
+/*
+ * Remembers every gossip key that a data directory has had, so that a removed
+ * one is not taken for new if the configuration still names it.
+ *
+ * Format  the file KEYRING.past holds a BLAKE2b-256 digest for each key
+ * Tests   tests/cluster/gossip_keys_test.py
+ */
+#ifndef GOSSIPD_PAST_KEYS_H
+#define GOSSIPD_PAST_KEYS_H
+
+#include "keyring.h"
+
+/* Is the key certain to be new? No key is if the file lacks one of the keyring:
+ * then another program has written the keyring, and may have removed any. */
+bool past_keys_is_new(
+    const char *keyring_path, const struct keyring *, struct slice key);
+/* Remember `key`, unless it is empty, and those of the keyring. A failure is
+ * logged; it makes no key of this keyring look new. */
+void past_keys_add(
+    const char *keyring_path, const struct keyring *, struct slice key);
+
+#endif

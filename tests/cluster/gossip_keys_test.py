@@ -1,0 +1,72 @@
+#!/usr/bin/env python3
+"""A gossip key that was removed stays removed, although the configuration still names it."""
+import json
+import re
+from pathlib import Path
+
+from acls import REAL, tell
+from agents import wait_for
+from federation import same
+from tap import Skip
+
+OLD = "cg8StVXbQJ0gPvMd9o7yrg=="
+NEW = "nNkVcCNBnWQhzNW7lZ9aHrlqtRrsXmUoLDrHSWTXAhM="
+
+
+def keys(agent, pool="local"):
+    return json.loads(Path(agent.data, "serf", pool + ".keyring").read_text())
+
+
+def rotate(server):
+    server.wait_for_path("dc1")
+    for method, key in (("POST", NEW), ("PUT", NEW), ("DELETE", OLD)):
+        server.call(method, "operator/keyring", {"Key": key})
+
+
+def stays_out(f, kind):
+    if kind not in ("ours", REAL):
+        raise Skip("no real Consul")
+    server = f.server(kind, "s", "dc1", encrypt=OLD)
+    rotate(server)
+    holder = f.client("ours", "holder", "dc1", encrypt=OLD)
+    wait_for("the client", lambda: holder.get("/v1/agent/members"))
+    server.kind = "ours"
+    for _ in range(2):
+        server.kill()
+        server.start()
+        server.wait_for_path("dc1")
+        holder.error("PUT", "agent/join/" + server.address)
+        same([m["Name"] for m in server.call("GET", "agent/members")], ["s"])
+        same([list(ring["Keys"]) for ring in server.call("GET", "operator/keyring")], [[NEW]] * 2)
+        same(keys(server), [NEW])
+
+
+def first_wan_keyring(f):
+    server = f.server("ours", "s", "dc1", encrypt=OLD, ports={"serf_wan": -1})
+    rotate(server)
+    server.kill()
+    del server.settings["ports"]
+    server.start()
+    server.wait_for_path("dc1")
+    same(keys(server, "remote"), [NEW])
+
+
+def folder_is_synced(f):
+    server = f.server("ours", "s", "dc1", encrypt=OLD, ports={"serf_wan": -1})
+    server.wait_for_path("dc1")
+    server.kill()
+    trace = Path(f.folder, "trace")
+    server.prefix = ["strace", "-fy", "-e", "trace=fsync", "-o", str(trace)]
+    server.start()
+    rotate(server)
+    same(re.findall(r"/(serf|local\.keyring\.tmp)>", trace.read_text()),
+         ["local.keyring.tmp", "serf"] * 3)
+
+
+if __name__ == "__main__":
+    tell({
+        "a removed key lets nobody in after kill -9": (stays_out, "ours"),
+        "nor does a key that Consul removed before the takeover": (stays_out, "real"),
+        "a new WAN keyring does not begin with a removed key": (first_wan_keyring,),
+        "each change of the keyring syncs its folder": (folder_is_synced,),
+    })
