@@ -390,7 +390,7 @@ ask(struct watch *w)
 
 	w->is_event_heard = false;
 	w->ask_id = watch_ask(d->edges[DAEMON_catalogd], w->plan, d->config,
-	    w->index, buf_slice(&w->changes.cursor), on_answer, w);
+	    w->index, &w->changes, on_answer, w);
 }
 
 static void

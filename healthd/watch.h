@@ -19,8 +19,10 @@
 
 #include "common/ipc/ipc.h"
 #include "common/config/watch_plan.h"
+#include "common/data/change_text.h"
 
 struct healthd;
+struct watch_changes;
 
 /* Replace the watches by those of the current configuration. */
 void watches_start(struct healthd *);
@@ -29,10 +31,10 @@ void on_event_heard(struct daemon *, struct call *, const void *request);
 
 /* --- watch_ask.c --- */
 /* Send the query, which blocks until there is a result newer than `index`, or
- * a change after `cursor`. Returns the id of the request. */
+ * a change after the cursor. Returns the id of the request. */
 uint64_t watch_ask(struct edge *, const struct watch_plan *,
-    const struct config *, uint64_t index, struct slice cursor, answer_fn *,
-    void *arg);
+    const struct config *, uint64_t index, const struct watch_changes *,
+    answer_fn *, void *arg);
 /* Convert an answer into the JSON that Consul's client library prints, and its
  * index. Events are included only if they are newer than index `known`. On
  * failure *why may have a reason, for the log. */
@@ -41,10 +43,11 @@ MUST_CHECK enum err watch_read(const struct watch_plan *, struct slice body,
 
 /* --- watch_changes.c --- */
 struct watch_changes {
-	struct buf cursor; /* of the last reply */
-	struct buf lines;  /* that the handler has yet to get */
-	bool is_ready;	   /* `ready` has come since the start or a reset */
-	bool is_current;   /* the servers had nothing more to tell */
+	struct buf cursor;  /* of the last reply */
+	struct buf history; /* of the cursor */
+	struct buf lines;   /* that the handler has yet to get */
+	struct change_form form;
+	bool is_current; /* the servers had nothing more to tell */
 };
 
 /* Append the lines of a reply of Changes.Read. */

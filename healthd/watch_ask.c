@@ -113,12 +113,13 @@ ask_own_services(const struct watch_request *q)
 }
 
 static uint64_t
-ask_changes(const struct watch_request *q, struct slice cursor)
+ask_changes(const struct watch_request *q, const struct watch_changes *changes)
 {
 	struct changes_request request = q->plan->changes;
 
 	request.datacenter = q->datacenter;
-	request.cursor = cursor;
+	request.cursor = buf_slice(&changes->cursor);
+	request.history = buf_slice(&changes->history);
 	request.options = q->options;
 	request.options.filter = q->plan->changes.options.filter;
 	return (edge_ask(q->edge, METHOD_Changes_Read, &changes_request_type,
@@ -127,7 +128,7 @@ ask_changes(const struct watch_request *q, struct slice cursor)
 
 uint64_t
 watch_ask(struct edge *edge, const struct watch_plan *plan,
-    const struct config *c, uint64_t index, struct slice cursor,
+    const struct config *c, uint64_t index, const struct watch_changes *changes,
     answer_fn *done, void *arg)
 {
 	struct duration wait = plan->kind == WATCH_CHANGES
@@ -168,7 +169,7 @@ watch_ask(struct edge *edge, const struct watch_plan *plan,
 	case WATCH_EVENT:
 		return (ask_events(&q));
 	case WATCH_CHANGES:
-		return (ask_changes(&q, cursor));
+		return (ask_changes(&q, changes));
 	case WATCH_AGENT_SERVICE:
 		break;
 	}

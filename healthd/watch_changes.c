@@ -1,5 +1,4 @@
 /* The place of a watch in the stream of changes; see watch.h. */
-#include "common/data/change_text.h"
 #include "watch.h"
 
 /* A larger write or state is split among several runs of the handler. */
@@ -8,7 +7,13 @@
 static void
 reply_take(struct watch_changes *c, const struct changes_reply *reply)
 {
-	change_text_reply(&c->lines, CHANGE_LINES, reply, &c->is_ready);
+	struct buf history = { 0 };
+
+	buf_put_slice(
+	    &history, change_history_after(reply, buf_slice(&c->history)));
+	buf_deinit(&c->history);
+	c->history = history;
+	change_text_reply(&c->lines, &c->form, reply);
 	c->is_current = reply->is_current;
 	buf_reset(&c->cursor);
 	buf_put_slice(&c->cursor, reply->cursor);
@@ -49,5 +54,6 @@ void
 watch_changes_deinit(struct watch_changes *c)
 {
 	buf_deinit(&c->cursor);
+	buf_deinit(&c->history);
 	buf_deinit(&c->lines);
 }

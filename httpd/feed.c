@@ -7,6 +7,7 @@
 #include "ask.h"
 #include "conn.h"
 #include "feed.h"
+#include "feed_topic.h"
 #include "httpd.h"
 #include "common/base/xmalloc.h"
 #include "common/data/hash.h"
@@ -15,8 +16,12 @@
 
 #define FEED_KEPT_BYTES_MAX ((size_t)8 * 1024 * 1024)
 /* How long a server holds a call, and when a silent server is given up. */
-#define WAIT	 SECONDS(15)
-#define DEADLINE SECONDS(30)
+#define WAIT	      SECONDS(15)
+#define WAIT_DEADLINE SECONDS(20)
+/* The same for a first call or a retry. A retry must not wait for changes,
+ * since only its answer shows that the servers are back. */
+#define PROBE	       MILLISECONDS(1)
+#define PROBE_DEADLINE SECONDS(30)
 /* The pause before a retry doubles from the first to the second. */
 #define RETRY_MIN_S 0.05
 #define RETRY_MAX_S 1.0
@@ -25,19 +30,14 @@
 	"/v1/changes is not offered by the servers: they run Consul or an " \
 	"older proconsul"
 
-/* All that decides a page's text, besides the reply. */
-struct form {
-	enum change_format format;
-	bool has_chunks;
-	bool is_ready;
-};
-
 struct page {
-	struct idmap_node node; /* node.id: the hash of request and form */
+	struct idmap_node node; /* node.id: the hash of topic, place and form */
 	struct feed *feed;	/* lent */
 	unsigned references;	/* of readers and earlier pages */
-	struct buf request;
-	struct form form;
+	struct topic *topic;	/* a reference */
+	struct topic_place place;
+	struct change_form form;
+	bool has_chunks;
 	bool is_open; /* other chains may find it */
 	bool may_retry;
 	/* Until it is answered: */
@@ -49,13 +49,14 @@ struct page {
 	struct blob *text; /* a reference, or NULL */
 	TAILQ_ENTRY(page) link;
 	/* If it has failed: */
-	int status;
+	int status; /* 0 if it is retried */
 	struct buf why;
 };
 
 struct feed {
 	struct httpd *httpd; /* lent */
-	feed_fn *on_read;
+	feed_fn *on_read, *on_delay;
+	struct idmap topics;
 	/* Only unanswered pages are open, so no chain can become a circle. */
 	struct idmap open;
 	uint64_t seed;
@@ -66,12 +67,14 @@ struct feed {
 static answer_fn on_answer;
 
 struct feed *
-feed_new(struct httpd *h, feed_fn *on_read)
+feed_new(struct httpd *h, feed_fn *on_read, feed_fn *on_delay)
 {
 	struct feed *f = xcalloc(1, sizeof(*f));
 
 	f->httpd = h;
 	f->on_read = on_read;
+	f->on_delay = on_delay;
+	idmap_init(&f->topics);
 	f->seed = hash_seed();
 	idmap_init(&f->open);
 	TAILQ_INIT(&f->kept);
@@ -83,10 +86,16 @@ feed_new(struct httpd *h, feed_fn *on_read)
 static void
 page_ask(struct page *p)
 {
+	bool may_wait = p->place.cursor.size > 0 && p->why.size == 0;
+	struct buf request = { 0 };
+
 	assert(p->ask_id == 0);
+	topic_put_request(
+	    p->topic, &p->place, may_wait ? WAIT : PROBE, &request);
 	p->ask_id = ask_for(p->feed->httpd, TAILQ_FIRST(&p->waiting)->conn,
-	    METHOD_Changes_Read, buf_slice(&p->request), DEADLINE, on_answer,
-	    p);
+	    METHOD_Changes_Read, buf_slice(&request),
+	    may_wait ? WAIT_DEADLINE : PROBE_DEADLINE, on_answer, p);
+	secret_wipe(&request);
 	metrics_add(METRIC_changes_reads, 1);
 }
 
@@ -101,6 +110,10 @@ on_retry(struct ev_loop *loop, ev_timer *timer, int events)
 static void
 page_retry(struct page *p)
 {
+	struct feed_reader *r;
+
+	TAILQ_FOREACH(r, &p->waiting, link)
+		p->feed->on_delay(r);
 	p->retry.repeat =
 	    MIN(MAX(2 * p->retry.repeat, RETRY_MIN_S), RETRY_MAX_S);
 	ev_timer_again(p->feed->httpd->daemon->loop, &p->retry);
@@ -119,15 +132,14 @@ page_cancel(struct page *p)
 /* --- Chains. --- */
 
 static struct page *
-page_new(
-    struct feed *f, const struct changes_request *request, struct form form)
+page_new(struct feed *f, struct change_form form, bool has_chunks)
 {
 	struct page *p = xcalloc(1, sizeof(*p));
 
 	p->feed = f;
 	p->references = 1;
-	type_encode(&changes_request_type, request, &p->request);
 	p->form = form;
+	p->has_chunks = has_chunks;
 	p->may_retry = true;
 	TAILQ_INIT(&p->waiting);
 	ev_timer_init(&p->retry, on_retry, 0, 0);
@@ -138,7 +150,8 @@ page_new(
 static size_t
 page_size(const struct page *p)
 {
-	return (sizeof(*p) + p->request.capacity +
+	return (sizeof(*p) + p->place.cursor.capacity +
+		p->place.history.capacity +
 		(p->text != NULL ? p->text->size : 0));
 }
 
@@ -174,11 +187,23 @@ page_release(struct page *p)
 
 		assert(TAILQ_EMPTY(&p->waiting));
 		page_close(p);
-		secret_wipe(&p->request);
+		topic_release(&p->feed->topics, p->topic);
+		buf_deinit(&p->place.cursor);
+		buf_deinit(&p->place.history);
 		buf_deinit(&p->why);
 		free(p);
 		p = next;
 	}
+}
+
+static bool
+page_asks_as(const struct page *a, const struct page *b)
+{
+	return (a->topic == b->topic &&
+		slice_equal(
+		    buf_slice(&a->place.cursor), buf_slice(&b->place.cursor)) &&
+		slice_equal(buf_slice(&a->place.history),
+		    buf_slice(&b->place.history)));
 }
 
 /* Open a new page, or exchange it for an equal one that is open. Equal requests
@@ -187,17 +212,19 @@ static struct page *
 page_share(struct page *p)
 {
 	struct feed *f = p->feed;
-	struct slice request = buf_slice(&p->request);
+	unsigned form = 16U * p->form.format + 8U * p->form.has_progress +
+			4U * p->form.is_ready + 2U * p->form.is_history_told +
+			p->has_chunks;
 	struct page *found;
 
-	p->node.id = hash_bytes(f->seed, request) + 4U * p->form.format +
-		     2U * p->form.has_chunks + p->form.is_ready;
+	p->node.id = p->topic->node.id +
+		     hash_bytes(f->seed, buf_slice(&p->place.cursor)) + form;
 	found = idmap_get(&f->open, p->node.id);
 	if (found == NULL) {
 		idmap_put(&f->open, &p->node);
 		p->is_open = true;
 	}
-	if (found == NULL || !slice_equal(buf_slice(&found->request), request))
+	if (found == NULL || !page_asks_as(found, p))
 		return (p);
 	page_release(p);
 	found->references++;
@@ -214,28 +241,27 @@ page_fill(struct page *p, struct slice body)
 	struct feed *f = p->feed;
 	struct arena *arena = &f->httpd->arena;
 	struct buf *text = &f->httpd->scratch;
-	struct changes_request request = { 0 };
 	struct changes_reply reply = { 0 };
-	struct form form = p->form;
+	struct page *next;
 
 	arena_reset(arena);
-	if (type_decode_all(&changes_reply_type, body, arena, &reply) !=
-		ERR_OK ||
-	    type_decode_all(&changes_request_type, buf_slice(&p->request),
-		arena, &request) != ERR_OK)
+	if (type_decode_all(&changes_reply_type, body, arena, &reply) != ERR_OK)
 		return (false);
 	if (reply.reset.size > 0)
 		metrics_add(METRIC_changes_resets, 1);
+	reply.history =
+	    change_history_after(&reply, buf_slice(&p->place.history));
+	next = page_new(f, p->form, p->has_chunks);
 	buf_reset(text);
-	change_text_reply(text, form.format, &reply, &form.is_ready);
+	change_text_reply(text, &next->form, &reply);
 	if (text->size > 0)
-		p->text = blob_of_piece(buf_slice(text), form.has_chunks);
+		p->text = blob_of_piece(buf_slice(text), p->has_chunks);
 
-	/* How the stream began must not keep it apart from others. */
-	request.initial = request.has_index = false;
-	request.index = request.past = 0;
-	request.cursor = reply.cursor;
-	p->next = page_share(page_new(f, &request, form));
+	next->topic = p->topic;
+	next->topic->references++;
+	buf_put_slice(&next->place.cursor, reply.cursor);
+	buf_put_slice(&next->place.history, reply.history);
+	p->next = page_share(next);
 	TAILQ_INSERT_TAIL(&f->kept, p, link);
 	f->kept_size += page_size(p);
 	return (true);
@@ -245,6 +271,7 @@ static void
 page_fail(struct page *p, int status, struct slice why)
 {
 	p->status = status;
+	buf_reset(&p->why);
 	buf_put_slice(&p->why, why);
 }
 
@@ -314,6 +341,10 @@ on_answer(void *arg, const struct answer *answer)
 	p->ask_id = 0;
 	if (answer->err == ERR_PEER_GONE ||
 	    (p->may_retry && (status == 429 || status == 500))) {
+		page_fail(p, 0,
+		    answer->err == ERR_TIMEOUT
+			? SLICE("the servers do not answer")
+			: why);
 		page_retry(p);
 		return;
 	}
@@ -335,12 +366,9 @@ void
 feed_join(struct feed *f, struct feed_reader *r,
     const struct changes_request *request, bool has_begun)
 {
-	struct form form = { .format = r->format,
-		.has_chunks = conn_has_chunks(r->conn) };
-	struct changes_request first = *request;
-
-	first.options.max_query_time = WAIT;
-	r->page = page_new(f, &first, form);
+	r->page = page_new(f, r->form, conn_has_chunks(r->conn));
+	r->page->topic =
+	    topic_get(&f->topics, f->seed, request, &r->page->place);
 	r->page->may_retry = has_begun;
 }
 

@@ -25,8 +25,8 @@ struct feed;
 struct httpd;
 
 struct feed_reader {
-	struct conn *conn; /* lent */
-	enum change_format format;
+	struct conn *conn;	 /* lent */
+	struct change_form form; /* of its first page */
 	/* The result of feed_read(), for conn_push(): a reference that the
 	 * caller takes. NULL if the page was empty or has failed. */
 	struct blob *text;
@@ -36,11 +36,13 @@ struct feed_reader {
 	bool is_waiting;
 };
 
-/* Reports that feed_read() is done. It must not call back into the feed. */
+/* Must not call back into the feed. */
 typedef void feed_fn(struct feed_reader *);
 
-struct feed *feed_new(struct httpd *, feed_fn *on_read);
-/* Add a reader that has its connection and format. If it `has_begun` on an
+/* on_read() reports that feed_read() is done, and on_delay() each failure after
+ * which the feed tries again. */
+struct feed *feed_new(struct httpd *, feed_fn *on_read, feed_fn *on_delay);
+/* Add a reader that has its connection and form. If it `has_begun` on an
  * earlier connection, its first page is retried too. */
 void feed_join(struct feed *, struct feed_reader *,
     const struct changes_request *, bool has_begun);
@@ -48,7 +50,8 @@ void feed_leave(struct feed_reader *);
 /* Read the next page. on_read() is called at once or later. */
 void feed_read(struct feed_reader *);
 /* Returns 0, or the HTTP status of the error that has stopped the reader. *why
- * is lent until feed_leave(). */
+ * is the last failure, also of a delay; it is lent for this turn, until
+ * feed_leave(). */
 int feed_error(const struct feed_reader *, struct slice *why);
 
 #endif

@@ -11,6 +11,10 @@
 #include "common/metrics/metrics.h"
 
 #define HEARTBEAT_S 15.0
+/* The time from the first failed call to `stalled`, and to the end of a stream
+ * that cannot say so. An election or a server's restart ends no stream. */
+#define STALL_S	  5.0
+#define GIVE_UP_S 20.0
 /* A turn of the event loop writes about this much, which takes milliseconds. A
  * system call counts as a number of bytes. */
 #define TURN_BYTES ((size_t)4 * 1024 * 1024)
@@ -30,6 +34,7 @@ struct stream {
 	enum stream_state state;
 	TAILQ_ENTRY(stream) link; /* while it is due */
 	ev_timer heartbeat;
+	ev_timer outage; /* runs while the feed retries */
 };
 
 struct streams {
@@ -48,6 +53,7 @@ stream_free(void *arg)
 	if (s->state == STREAM_DUE)
 		TAILQ_REMOVE(&all->due, s, link);
 	ev_timer_stop(all->httpd->daemon->loop, &s->heartbeat);
+	ev_timer_stop(all->httpd->daemon->loop, &s->outage);
 	feed_leave(&s->reader);
 	free(s);
 	metrics_add(METRIC_changes_streams, (double)--all->count);
@@ -77,8 +83,8 @@ on_heartbeat(struct ev_loop *loop, ev_timer *timer, int events)
 	(void)loop;
 	(void)events;
 	if (s->state != STREAM_WRITING)
-		(void)conn_chunk(
-		    s->reader.conn, change_text_heartbeat(s->reader.format));
+		(void)conn_chunk(s->reader.conn,
+		    change_text_heartbeat(s->reader.form.format));
 }
 
 /* --- Beginning and end. --- */
@@ -91,7 +97,7 @@ stream_begin(struct stream *s)
 	struct render_options options = { 0 };
 	struct blob *head;
 
-	out.content_type = s->reader.format == CHANGE_EVENTS
+	out.content_type = s->reader.form.format == CHANGE_EVENTS
 			       ? SLICE("text/event-stream")
 			       : SLICE("application/x-ndjson");
 	buf_reset(&h->scratch);
@@ -125,18 +131,54 @@ stream_refuse(struct stream *s, int status, struct slice why)
 }
 
 static void
+stream_say(struct stream *s, const char *kind, struct slice why)
+{
+	struct buf text = { 0 };
+
+	change_text_trouble(&text, s->reader.form.format, kind, why);
+	(void)conn_chunk(s->reader.conn, buf_slice(&text));
+	buf_deinit(&text);
+}
+
+static void
 stream_end(struct stream *s, struct slice why)
 {
 	struct conn *conn = s->reader.conn;
-	struct buf text = { 0 };
 
-	(void)mark_take_reason(&why);
-	change_text_error(&text, s->reader.format, why);
-	(void)conn_chunk(conn, buf_slice(&text));
-	buf_deinit(&text);
 	conn_log_error(conn, why);
 	stream_free(s);
 	conn_stream_end(conn);
+}
+
+/* --- Outages. --- */
+
+static void
+on_outage(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	struct stream *s = timer->data;
+	struct slice why;
+
+	(void)loop;
+	(void)events;
+	assert(s->state == STREAM_READING);
+	(void)feed_error(&s->reader, &why);
+	if (s->reader.form.has_progress)
+		stream_say(s, "stalled", why);
+	else
+		stream_end(s, why);
+}
+
+/* A client without the head of an answer knows that it is not following. */
+static void
+on_delay(struct feed_reader *reader)
+{
+	struct stream *s = (struct stream *)reader;
+
+	if (ev_is_active(&s->outage) || conn_is_waiting(reader->conn))
+		return;
+	ev_timer_set(&s->outage,
+	    reader->form.has_progress ? STALL_S : GIVE_UP_S, HEARTBEAT_S);
+	ev_timer_start(s->all->httpd->daemon->loop, &s->outage);
 }
 
 /* --- Taking turns. --- */
@@ -151,11 +193,14 @@ stream_write(struct stream *s)
 	int status = feed_error(&s->reader, &why);
 
 	s->state = STREAM_WRITING;
+	if (status != 0 && !has_head) {
+		stream_refuse(s, status, why);
+		return;
+	}
 	if (status != 0) {
-		if (has_head)
-			stream_end(s, why);
-		else
-			stream_refuse(s, status, why);
+		(void)mark_take_reason(&why);
+		stream_say(s, "error", why);
+		stream_end(s, why);
 		return;
 	}
 	if (!has_head)
@@ -191,6 +236,7 @@ on_read(struct feed_reader *reader)
 	struct stream *s = (struct stream *)reader;
 
 	assert(s->state == STREAM_READING);
+	ev_timer_stop(s->all->httpd->daemon->loop, &s->outage);
 	s->state = STREAM_DUE;
 	TAILQ_INSERT_TAIL(&s->all->due, s, link);
 	daemon_turn_again(s->all->httpd->daemon);
@@ -202,23 +248,25 @@ streams_new(struct httpd *h)
 	struct streams *all = xcalloc(1, sizeof(*all));
 
 	all->httpd = h;
-	all->feed = feed_new(h, on_read);
+	all->feed = feed_new(h, on_read, on_delay);
 	TAILQ_INIT(&all->due);
 	return (all);
 }
 
 void
 streams_add(struct streams *all, struct conn *conn,
-    const struct changes_request *request, enum change_format format,
+    const struct changes_request *request, struct change_form form,
     bool has_begun)
 {
 	struct stream *s = xcalloc(1, sizeof(*s));
 
 	s->all = all;
 	s->reader.conn = conn;
-	s->reader.format = format;
+	s->reader.form = form;
 	ev_timer_init(&s->heartbeat, on_heartbeat, HEARTBEAT_S, HEARTBEAT_S);
 	s->heartbeat.data = s;
+	ev_timer_init(&s->outage, on_outage, 0, 0);
+	s->outage.data = s;
 	conn_own(conn, on_written, stream_free, s);
 	conn_watch(conn);
 	feed_join(all->feed, &s->reader, request, has_begun);

@@ -5,6 +5,9 @@
  *           client that stops reading holds one page and delays nobody
  * Fairness  streams take turns page by page, for a few milliseconds in each
  *           turn of the event loop
+ * Outages   a stream whose calls keep failing says `stalled`. If its client has
+ *           not asked for progress, the stream ends instead, without a line:
+ *           such a client knows no `stalled`, and gives up at an `error`
  * Tests     tests/cluster/stream_test.py
  */
 #ifndef HTTPD_STREAMS_H
@@ -20,7 +23,7 @@ struct streams *streams_new(struct httpd *);
 /* Answer the connection's request with a stream, or with the error of its first
  * page. `has_begun` is that of feed_join(). */
 void streams_add(struct streams *, struct conn *,
-    const struct changes_request *, enum change_format, bool has_begun);
+    const struct changes_request *, struct change_form, bool has_begun);
 /* End of a turn of the event loop, before conns_turn(): write what is due. */
 void streams_turn(struct streams *);
 

@@ -7,6 +7,8 @@
  *
  * Tests  tests/cluster/selection_test.py
  */
+#include <inttypes.h>
+
 #include "batch.h"
 #include "catalogd/acl/judge.h"
 #include "catalogd/catalogd.h"
@@ -48,12 +50,42 @@ has_other_rights(const struct reading *r)
 		caller->edit_index > r->cursor.index);
 }
 
+/* Returns an empty text if the history has no identity yet. */
+static struct slice
+history_of(struct catalogd *c)
+{
+	uint64_t identity = changelog_identity(c->state);
+
+	return (identity != 0
+		    ? arena_printf(&c->scratch, "%016" PRIx64, identity)
+		    : SLICE(""));
+}
+
+static bool
+has_other_history(const struct reading *r)
+{
+	struct slice own = history_of(r->owner), theirs = r->request->history;
+
+	return (own.size > 0 && theirs.size > 0 && !slice_equal(own, theirs));
+}
+
+/* Returns true if the reader may know entries that this server lacks. */
+static bool
+may_be_ahead(const struct reading *r)
+{
+	return (cursor_reach(&r->cursor) > changelog_end(r->owner->state) ||
+		has_other_history(r));
+}
+
 /* Returns why the stream cannot go on from the cursor, or an empty text. */
 static struct slice
 reset_reason(const struct reading *r, uint64_t start)
 {
 	const struct cursor *at = &r->cursor;
 
+	if (has_other_history(r))
+		return (SLICE("the index is of another history: the cluster "
+			      "was rebuilt or restored"));
 	if (at->index > changelog_end(r->owner->state))
 		return (SLICE("the index is not of this cluster"));
 	if (at->index < start || at->index == 0)
@@ -194,6 +226,7 @@ answer_or_wait(struct reading *r, struct batch *b)
 	reply.lines.items = (void *)b->lines.data;
 	reply.lines.count = b->lines.size / sizeof(*reply.lines.items);
 	reply.cursor = cursor_encode(at, b->selection.arena);
+	reply.history = history_of(r->owner);
 	reply.is_partial = at->phase == PHASE_STATE || at->step != 0;
 	reply.meta.index = cursor_reach(at);
 	role_meta(r->owner, &reply.meta);
@@ -214,9 +247,8 @@ on_judged(struct daemon *d, struct call *call, const void *request)
 	arena_reset(&c->scratch);
 	if (selection_read(request, &c->scratch, &b.selection, &why) != ERR_OK)
 		call_fail(call, CHANGES_INVALID "%s", buf_text(&why));
-	else if (cursor_reach(&r->cursor) > changelog_end(c->state) &&
-		 !role_can_read(c))
-		pass_to_leader(r); /* the reader is only ahead of this server */
+	else if (!role_can_read(c) && may_be_ahead(r))
+		pass_to_leader(r);
 	else
 		answer_or_wait(r, &b);
 	batch_deinit(&b);

@@ -19,8 +19,8 @@ name_covers(enum selector by, struct slice wanted, struct slice name)
 				: slice_equal(name, wanted));
 }
 
-static void
-names_read(struct selection *s, enum selector by, struct slice_list given)
+static struct slice_list
+names_read(const struct selection *s, enum selector by, struct slice_list given)
 {
 	struct slice *all = arena_array(s->arena, given.count, sizeof(*all));
 	size_t kept = 0;
@@ -31,7 +31,19 @@ names_read(struct selection *s, enum selector by, struct slice_list given)
 	for (size_t i = 0; i < given.count; i++)
 		if (kept == 0 || !name_covers(by, all[kept - 1], all[i]))
 			all[kept++] = all[i];
-	s->names[by] = (struct slice_list){ all, kept };
+	return ((struct slice_list){ all, kept });
+}
+
+static void
+hidden_read(struct selection *s, struct strs_entry_list given)
+{
+	for (size_t i = 0; i < given.count; i++) {
+		size_t kind = change_kind_named(given.items[i].key);
+
+		if (kind < CHANGE_KIND_COUNT)
+			s->hidden[kind] =
+			    names_read(s, BY_PREFIX, given.items[i].value);
+	}
 }
 
 static bool
@@ -108,11 +120,13 @@ selection_read(const struct changes_request *q, struct arena *arena,
 		return (ERR_INVALID);
 	}
 	*s = (struct selection){ .arena = arena };
-	names_read(s, BY_KIND, (struct slice_list){ &SLICE(""), 1 });
-	names_read(s, BY_SERVICE, q->services);
-	names_read(s, BY_NODE, q->nodes);
-	names_read(s, BY_PREFIX, q->prefixes);
-	names_read(s, BY_KEY, q->keys);
+	s->names[BY_KIND] =
+	    names_read(s, BY_KIND, (struct slice_list){ &SLICE(""), 1 });
+	s->names[BY_SERVICE] = names_read(s, BY_SERVICE, q->services);
+	s->names[BY_NODE] = names_read(s, BY_NODE, q->nodes);
+	s->names[BY_PREFIX] = names_read(s, BY_PREFIX, q->prefixes);
+	s->names[BY_KEY] = names_read(s, BY_KEY, q->keys);
+	hidden_read(s, q->hidden);
 	if (has_empty_name(s, BY_SERVICE) || has_empty_name(s, BY_NODE) ||
 	    has_empty_name(s, BY_KEY)) {
 		buf_put_text(
@@ -145,12 +159,11 @@ selection_uses(const struct selection *s, size_t kind, enum selector by)
 
 /* Only the last selected name that is not after `name` can cover it. */
 static bool
-names_cover(const struct selection *s, enum selector by, struct slice name)
+names_cover(struct slice_list names, enum selector by, struct slice name)
 {
-	const struct slice *all = s->names[by].items;
-	size_t low = 0, high = s->names[by].count;
+	const struct slice *all = names.items;
+	size_t low = 0, high = names.count;
 
-	name = name_folded(s, by, name);
 	while (low < high) {
 		size_t middle = low + (high - low) / 2;
 
@@ -160,6 +173,17 @@ names_cover(const struct selection *s, enum selector by, struct slice name)
 			high = middle;
 	}
 	return (low > 0 && name_covers(by, all[low - 1], name));
+}
+
+/* Returns the name by which the thing's endpoint finds it. */
+static struct slice
+name_in_path(size_t kind, const struct names *of)
+{
+	if (change_kinds[kind].table == TABLE_NODES)
+		return (of->node);
+	if (change_kinds[kind].table == TABLE_KV)
+		return (of->key);
+	return (of->id.size > 0 ? of->id : of->service);
 }
 
 enum selector
@@ -173,9 +197,12 @@ selection_find(const struct selection *s, size_t kind, const struct names *of)
 		[BY_KEY] = of->key,
 	};
 
+	if (names_cover(s->hidden[kind], BY_PREFIX, name_in_path(kind, of)))
+		return (SELECTOR_COUNT);
 	for (enum selector by = 0; by < SELECTOR_COUNT; by++)
 		if (selection_uses(s, kind, by) &&
-		    names_cover(s, by, names[by]))
+		    names_cover(
+			s->names[by], by, name_folded(s, by, names[by])))
 			return (by);
 	return (SELECTOR_COUNT);
 }

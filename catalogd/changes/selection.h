@@ -19,6 +19,8 @@ struct selection {
 	/* Sorted, and no prefix begins with another. Services and nodes are in
 	 * lower case. BY_KIND has one empty name. */
 	struct slice_list names[SELECTOR_COUNT];
+	/* The prefixes of names that are left out, sorted likewise. */
+	struct slice_list hidden[CHANGE_KIND_COUNT];
 	unsigned selectors[CHANGE_KIND_COUNT]; /* a bit for each in use */
 	const struct filter *filters[CHANGE_KIND_COUNT];
 	unsigned filter_cost; /* for each row */

@@ -48,7 +48,7 @@ async function streamRead(query, signal, onLines) {
 	signal.addEventListener("abort", end, { signal: own.signal });
 	document.addEventListener("visibilitychange", end, { signal: own.signal });
 	try {
-		const response = await send("changes?" + query, { signal: own.signal });
+		const response = await send("changes?" + query + "&progress", { signal: own.signal });
 		const reader = response.body.pipeThrough(new TextDecoderStream()).getReader();
 
 		for (;;) {
@@ -79,15 +79,21 @@ async function streamRead(query, signal, onLines) {
  */
 export async function stream(signal, query, onChanges, onGap, isWanted = (line) => line.Action && !line.Initial) {
 	const report = reporter(signal);
+	let isStalled = false;
 	const take = (lines) => {
-		const changes = lines.filter(isWanted);
+		const changes = lines.filter((line) => line.Kind !== "progress" && line.Kind !== "stalled" && isWanted(line));
+		const isReady = lines.some((line) => line.Kind === "ready"), last = lines.at(-1);
 
 		if (changes.length > 0)
 			onChanges(changes);
-		if (lines.some((line) => line.Kind === "ready")) {
-			report();
-			onGap();
+		if (last && (isReady || isStalled || last.Kind === "stalled")) {
+			isStalled = last.Kind === "stalled";
+			report(isStalled && new Error(t(
+				"The agent gets no changes from the servers. This may be out of date.",
+				"代理无法从服务器获取变更。内容可能已过时。")));
 		}
+		if (isReady)
+			onGap();
 	};
 
 	while (!signal.aborted) {

@@ -30,6 +30,9 @@ static const struct flag flags[] = {
 	    "each.", NULL, false },
 	{ "filter", FLAG_TEXT, AT(filter), "expression",
 	    "Follow only the things that match this expression.", NULL, false },
+	{ "history", FLAG_TEXT, AT(history), "id",
+	    "The History to which -index belongs. If the servers have another, "
+	    "begin with a reset.", NULL, false },
 	{ "index", FLAG_UINT, AT(index), "uint",
 	    "Begin with the changes after this index.", NULL, false,
 	    AT(has_index) },
@@ -170,8 +173,14 @@ static void
 bytes_take(struct follower *f)
 {
 	struct buf why = { 0 };
+	struct buf *stall = &f->reader.stall;
+	bool was_stalled = stall->size > 0;
 	enum err err = changes_reader_read(&f->reader, &why);
 
+	if (!was_stalled && stall->size > 0)
+		say_log("WARN", "changes", "Stalled: %s", buf_text(stall));
+	else if (was_stalled && stall->size == 0)
+		say_log("INFO", "changes", "Following again");
 	lines_pass(f);
 	if (err != ERR_OK) {
 		buf_put_slice(&f->run->why, buf_slice(&why));
@@ -249,28 +258,11 @@ retry_wait(struct follower *f)
 }
 
 static void
-follow(struct follower *f, struct request *request)
-{
-	while (!f->is_over) {
-		bool may_retry = connection_follow(f, request);
-
-		if (f->is_over)
-			return;
-		if (!may_retry || f->reader.last_id.size == 0) {
-			fail(f, "Error following changes");
-			return;
-		}
-		changes_reader_cut(&f->reader);
-		request->last_event_id = buf_text(&f->reader.last_id);
-		retry_wait(f);
-	}
-}
-
-static void
 request_make(
     const struct changes_options *o, struct arena *arena, struct request *r)
 {
 	request_init(r, arena, "GET", "/v1/changes");
+	request_param(r, "progress", "");
 	for (size_t i = 0; i < o->services.count; i++)
 		request_param(r, "service", o->services.items[i]);
 	for (size_t i = 0; i < o->nodes.count; i++)
@@ -293,6 +285,45 @@ request_make(
 		request_param(r, "stale", "");
 }
 
+/* Follow a new connection from the reader's place. The history is a parameter,
+ * because agents of earlier releases would refuse it in Last-Event-ID. */
+static bool
+follow_once(struct follower *f)
+{
+	struct changes_reader *r = &f->reader;
+	struct request request;
+	struct arena arena;
+	bool may_retry;
+
+	arena_init(&arena);
+	request_make(f->options, &arena, &request);
+	if (r->last_id.size > 0)
+		request.last_event_id =
+		    arena_text(&arena, buf_slice(&r->last_id));
+	if (r->history.size > 0)
+		request_param(&request, "history", buf_text(&r->history));
+	may_retry = connection_follow(f, &request);
+	arena_deinit(&arena);
+	return (may_retry);
+}
+
+static void
+follow(struct follower *f)
+{
+	while (!f->is_over) {
+		bool may_retry = follow_once(f);
+
+		if (f->is_over)
+			return;
+		if (!may_retry || f->reader.last_id.size == 0) {
+			fail(f, "Error following changes");
+			return;
+		}
+		changes_reader_cut(&f->reader);
+		retry_wait(f);
+	}
+}
+
 int
 changes_work(struct run *run, const void *options)
 {
@@ -303,18 +334,20 @@ changes_work(struct run *run, const void *options)
 		.reader.is_in_state = o->wants_initial,
 		.reader.wants_ready = run->argc == 0,
 	};
-	struct request request;
 
 	if (o->has_index && o->wants_initial)
 		return (say_error("Cannot specify both -index and -initial"));
+	if (o->history != NULL && !o->has_index)
+		return (say_error("Cannot specify -history without -index"));
 	if (o->is_batch && run->argc == 0)
 		return (say_error("Cannot specify -batch without a command"));
 	if (!run_connect(run, &o->client))
 		return (1);
-	request_make(o, &run->arena, &request);
+	if (o->history != NULL)
+		buf_put_text(&f.reader.history, o->history);
 	f.signals = signals_open();
 	arena_init(&f.arena);
-	follow(&f, &request);
+	follow(&f);
 	arena_deinit(&f.arena);
 	changes_reader_deinit(&f.reader);
 	return (f.status);

@@ -11,7 +11,8 @@
 struct changes_options {
 	struct client_options client;
 	struct flag_list services, nodes, keys, prefixes, kinds;
-	const char *filter; /* NULL: none */
+	const char *filter;  /* NULL: none */
+	const char *history; /* of the index; NULL: unknown */
 	uint64_t index;
 	bool has_index;
 	bool wants_initial;
@@ -30,6 +31,8 @@ struct changes_reader {
 	struct buf write;    /* lines of a write whose end has not come yet */
 	struct buf lines;    /* the result, which the caller empties */
 	struct buf last_id;  /* Last-Event-ID of the next connection, if any */
+	struct buf history;  /* to which that index belongs, if known */
+	struct buf stall;    /* the reason, while the stream is stalled */
 	bool is_in_state;    /* between `initial` or a reset, and `ready` */
 	bool wants_ready; /* pass the next `ready` on, even without a state */
 };

@@ -19,9 +19,19 @@ line_take(struct changes_reader *r, const struct api_change *change,
 {
 	if (slice_is(change->kind, "reset")) {
 		buf_reset(&r->write);
+		buf_reset(&r->history);
 		r->is_in_state = true;
 	}
-	if (slice_is(change->kind, "ready")) {
+	if (change->history.size > 0) {
+		buf_reset(&r->history);
+		buf_put_slice(&r->history, change->history);
+	}
+	buf_reset(&r->stall);
+	if (slice_is(change->kind, "stalled")) {
+		buf_put_slice(&r->stall, change->reason);
+	} else if (slice_is(change->kind, "progress")) {
+		resume_after(r, change->index);
+	} else if (slice_is(change->kind, "ready")) {
 		if (r->is_in_state || r->wants_ready)
 			buf_put_slice(&r->lines, line);
 		r->is_in_state = r->wants_ready = false;
@@ -101,4 +111,6 @@ changes_reader_deinit(struct changes_reader *r)
 	changes_reader_cut(r);
 	buf_deinit(&r->lines);
 	buf_deinit(&r->last_id);
+	buf_deinit(&r->history);
+	buf_deinit(&r->stall);
 }

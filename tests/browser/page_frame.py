@@ -139,10 +139,15 @@ def deaths(page):
 
 @with_services
 def no_quorum(page):
+    page.open("dc1/services?search=frame-")
+    page.see(*SERVICES)
+    register(page, "frame-d")
+    page.see("frame-d")
     try:
         for server in page.servers[1:]:
             server.kill()
         acls.soon(lambda: page.agent.get("/v1/status/leader"), "")
+        page.until("the open view warns", lambda: "gets no changes" in page.text("#faults"), 60)
         page.open("dc1/services?search=frame-")
         page.see("No cluster leader", *SERVICES)
     finally:

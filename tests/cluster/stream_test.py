@@ -31,7 +31,7 @@ class Stream:
         self.socket.sendall(f"GET /v1/changes?{query} HTTP/{version}\r\nHost: a\r\n{fields}\r\n".encode())
         self.answer = http.client.HTTPResponse(self.socket)
         self.answer.begin()
-        self.id = None
+        self.id, self.has_progress = None, "progress" in query
 
     def close(self):
         self.answer.close()
@@ -40,7 +40,7 @@ class Stream:
     def next(self):
         for line in self.answer:
             if line.startswith(b"id: "):
-                self.id = int(line[4:])
+                self.id = line[4:-1].decode() if self.has_progress else int(line[4:])
             elif line.startswith((b"{", b"data: ")):
                 return json.loads(line.removeprefix(b"data: "))
         raise AssertionError(f"the stream has ended, status {self.answer.status}")
@@ -101,6 +101,8 @@ def parameters(f):
     for query, words in (("kind=cheese", "cheese"), ("index=-1", 'index "-1": invalid syntax'),
                          ("index=" + "9" * 20, "out of range"), ("initial=maybe", "true or false"),
                          ("past=x", 'past "x": invalid syntax'), ("past&initial", "cannot be combined"),
+                         ("history=ab", "needs an index"), ("index=1&history=a%0A", "not the History"),
+                         ("index=1@" + "a" * 65, "not the History"), ("index=@a", "invalid syntax"),
                          ("filter=%3D%3D", "Invalid request"), ("key=%zz", "URL escape"),
                          ("stale&consistent", "stale"), ("ns=a", "Namespaces"), ("key=a&" * 16384, "16384")):
         refused(Stream(server, query), 400, words)
@@ -211,6 +213,41 @@ def stalled(f, count, kept, is_reset):
     same([stream.next()["Index"] for stream in (fast, slow[0])], [index] * 2)
 
 
+def large_request(f):
+    """The text fits into what httpd keeps for a slow reader; a request for each page would not."""
+    server = alone(f)
+    query = "key=a" + "".join(f"&key={n:0800}" for n in range(1000))
+    fast, slow = (Stream(server, query).ready() for _ in range(2))
+    for _ in range(30):
+        write(server, "a", 50_000)
+        same(fast.keys(1), ["a"])
+    before = metric(server, "reads")
+    same(slow.keys(30), ["a"] * 30)
+    assert metric(server, "reads") - before < 4, "pages were dropped"
+
+
+def blocked(f):
+    server = alone(f, http_config={"block_endpoints": [
+        "/v1/kv/sec", "/v1/session/list", "/v1/health/service/db", "/v1/catalog/node/m", "/v1/event/fire"]})
+    for query in "prefix=sec/&initial", "key=a&key=secret", "kind=session", "service=db", "node=m":
+        refused(Stream(server, query), 403, "blocked by agent configuration")
+    Stream(server, "kind=event&service=web&prefix=se").ready()
+    wait_for("the server's node", lambda: server.get("/v1/health/node/s"))
+    live = Stream(server).ready()
+    server.call("PUT", "session/create")
+    for node, service in ("m", "db"), ("n", "web"):
+        server.call("PUT", "catalog/register", {"Node": node, "Address": "127.0.0.1", "Service": {"Service": service}})
+    write(server, ["se", "sec/a"])
+    write(server, "z")
+    for stream in live, Stream(server, "initial"), Stream(server, "past"):
+        told = [stream.next()]
+        while told[-1].get("Key") != "z":
+            told.append(stream.next())
+        names = {line.get("Key") or line.get("ID") or line.get("Service") or line["Node"] for line in told}
+        same(names - {"s", "consul", "ready"}, {"n", "web", "se", "z"})
+        assert not any("More" in line for line in told if "Key" in line)
+
+
 def faults(f):
     servers = [f.server("ours", f"s{n}", "dc1", 3) for n in range(3)]
     client = f.client("ours", "c", "dc1")
@@ -293,5 +330,7 @@ if __name__ == "__main__":
         "100 equal streams share their calls": [sharing],
         "a stalled stream catches up from the log": [stalled, 1, 64 << 20, False],
         "1,000 stalled streams delay nobody, and are reset": [stalled, 1000, 2 << 20, True],
+        "pages share a large request": [large_request],
+        "things of blocked endpoints are not told": [blocked],
         "tokens share nothing, and a deleted one ends its stream": [tokens],
         "under Consul's servers the stream is refused": [under_consul]})

@@ -62,6 +62,22 @@ test_reset(void)
 }
 
 static void
+test_progress_and_stall_are_no_changes(void)
+{
+	struct changes_reader r = { 0 };
+
+	connection(&r, SLICE(LINE(progress, 5, ",\"History\":\"ab\"")));
+	connection(&r, SLICE(MORE(6) LINE(stalled, 0, ",\"Reason\":\"no\"")));
+	CHECK(r.lines.size == 0 && slice_is(buf_slice(&r.last_id), "5"));
+	CHECK(slice_is(buf_slice(&r.stall), "no"));
+	connection(&r, SLICE(READY(6)));
+	CHECK(r.stall.size == 0 && slice_is(buf_slice(&r.history), "ab"));
+	connection(&r, SLICE(RESET(7)));
+	CHECK_EQ(r.history.size, 0);
+	changes_reader_deinit(&r);
+}
+
+static void
 test_errors(void)
 {
 	static const char *const lines[] = { "<html>\n", "{}\n", "[]\n",
@@ -114,6 +130,7 @@ main(void)
 {
 	RUN(test_cut_anywhere);
 	RUN(test_reset);
+	RUN(test_progress_and_stall_are_no_changes);
 	RUN(test_errors);
 	RUN(test_input);
 	return (tap_done());
