@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "common/data/log.h"
+#include "common/data/web_text.h"
 #include "common/tls/tls.h"
 #include "common/tls/tls_library.h"
 #include "raftd.h"
@@ -59,13 +60,6 @@ on_end(struct link *link, const char *why)
 }
 
 static void
-on_bytes(struct link *link)
-{
-	if (link->in.size > LOGIN_REPLY_BYTES_MAX)
-		on_end(link, "the reply is too large");
-}
-
-static void
 on_timer(struct link *link)
 {
 	on_end(link, "i/o timeout");
@@ -77,6 +71,15 @@ on_finished(struct link *link)
 	call_answer(
 	    link->keeper, &text_type, &(struct text){ buf_slice(&link->in) });
 	link_close(link);
+}
+
+static void
+on_bytes(struct link *link)
+{
+	if (link->in.size > LOGIN_REPLY_BYTES_MAX)
+		on_end(link, "the reply is too large");
+	else if (web_reply_is_whole(buf_slice(&link->in)))
+		on_finished(link);
 }
 
 static void

@@ -1,6 +1,7 @@
 /*
  * Carries catalogd's requests to the identity providers of auth methods, and
- * their replies back. raftd does TCP and TLS, and reads neither of the two.
+ * their replies back. raftd does TCP and TLS, and reads a reply only to find
+ * its end.
  *
  * A forged reply would be a forged login. That is why this is raftd's task and
  * not the prober's: raftd holds the log, and with it every token anyway.

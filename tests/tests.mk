@@ -207,7 +207,7 @@ FUZZ_snapshot_fuzz := $(FUZZ_fsm_fuzz)
 FUZZ_template_fuzz := $(addprefix catalogd/core/,hil.c hil_number.c hil_parse.c \
     template.c)
 FUZZ_login_fuzz := $(addprefix catalogd/login/,auth_config.c claims.c jwt.c \
-    signature.c web_text.c) catalogd/core/hil_number.c
+    signature.c) catalogd/core/hil_number.c
 FUZZ_gossip_fuzz := $(addprefix gossipd/,codec.c codec_stream.c fields.c \
     layouts.c lzw.c)
 FUZZ_member_fuzz := $(wildcard gossipd/core/*.c) $(FUZZ_gossip_fuzz)

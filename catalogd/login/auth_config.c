@@ -12,7 +12,7 @@
 #include "jwt.h"
 #include "refuse.h"
 #include "signature.h"
-#include "web_text.h"
+#include "common/data/web_text.h"
 
 #define FAULTS_MAX 32 /* reported */
 

@@ -98,6 +98,9 @@ static bool
 discovered_check(const struct auth_config *config, struct slice issuer,
     struct times t, double now, struct buf *why)
 {
+	bool is_bound =
+	    config->issuer.size == 0 || slice_equal(config->issuer, issuer);
+
 	/* Google leaves out the scheme. */
 	if (slice_is(issuer, "accounts.google.com"))
 		issuer = SLICE("https://accounts.google.com");
@@ -106,6 +109,9 @@ discovered_check(const struct auth_config *config, struct slice issuer,
 		    BAD_OIDC "id token issued by a different provider, "
 			     "expected \"%.*s\" got \"%.*s\"",
 		    SLICE_ARGS(config->discovery_url), SLICE_ARGS(issuer)));
+	/* Consul accepts BoundIssuer here, but ignores it. */
+	if (!is_bound && !slice_equal(config->issuer, issuer))
+		return (REFUSE(why, BAD_JOSE "invalid issuer claim (iss)"));
 	if (now >= t.end)
 		return (REFUSE(why, BAD_OIDC "token is expired"));
 	if (now + CLOCK_SKEW_DEFAULT_S < t.start)
@@ -114,7 +120,8 @@ discovered_check(const struct auth_config *config, struct slice issuer,
 	return (true);
 }
 
-/* As in Consul, JWTSupportedAlgs counts only for discovered keys. */
+/* JWTSupportedAlgs counts for all keys (RFC 8725 3.1), in Consul only for
+ * discovered ones. Only these have a default. */
 static bool
 algorithm_check(
     const struct auth_config *config, struct slice used, struct buf *why)
@@ -122,9 +129,9 @@ algorithm_check(
 	struct slice_list allowed = config->algorithms;
 	struct slice usual = SLICE("RS256");
 
-	if (allowed.count == 0)
+	if (allowed.count == 0 && config->discovery_url.size > 0)
 		allowed = (struct slice_list){ &usual, 1 };
-	if (config->discovery_url.size == 0 || list_has(allowed, used))
+	if (allowed.count == 0 || list_has(allowed, used))
 		return (true);
 	buf_put_text(why,
 	    BAD_OIDC "id token signed with unsupported algorithm, expected [");

@@ -6,6 +6,7 @@
 #include "key_set.h"
 #include "web.h"
 
+#define PAUSE  SECONDS(5)
 #define RECENT SECONDS(5 * 60)
 #define USABLE SECONDS(24 * 60 * 60)
 
@@ -15,7 +16,9 @@ struct key_set {
 	bool is_discovered;
 	struct buf url, authorities;
 	struct buf keys;
-	struct instant renew_at, drop_at;
+	struct buf why; /* of the last fetch, if it has failed */
+	struct instant renew_at, drop_at, paused_until;
+	bool is_for_login;		       /* the fetch that is under way */
 	SLIST_HEAD(key_waits, key_wait) waits; /* not empty during a fetch */
 	struct arena arena;		       /* of that fetch */
 };
@@ -27,7 +30,14 @@ set_free(struct key_set *set)
 	buf_deinit(&set->url);
 	buf_deinit(&set->authorities);
 	buf_deinit(&set->keys);
+	buf_deinit(&set->why);
 	free(set);
+}
+
+static bool
+is_paused(const struct key_set *set)
+{
+	return (instant_before(instant_now(), set->paused_until));
 }
 
 /* Find or add the set of an auth method, and drop those without usable keys. */
@@ -43,7 +53,7 @@ set_of(struct key_sets *sets, const struct auth_config *config)
 
 	for (set = LIST_FIRST(sets); set != NULL; set = next) {
 		next = LIST_NEXT(set, entry);
-		if (SLIST_EMPTY(&set->waits) &&
+		if (SLIST_EMPTY(&set->waits) && !is_paused(set) &&
 		    instant_before(set->drop_at, instant_now()))
 			set_free(set);
 		else if (set->is_discovered == is_discovered &&
@@ -74,8 +84,17 @@ finish(struct key_set *set, struct slice why)
 {
 	struct key_wait *wait = SLIST_FIRST(&set->waits), *next;
 	struct arena arena = set->arena;
-	struct slice keys = arena_copy(&arena, buf_slice(&set->keys));
+	struct slice keys;
 
+	/* Fetches and pauses may follow each other and keep the set alive. */
+	if (instant_before(set->drop_at, instant_now()))
+		buf_reset(&set->keys);
+	keys = arena_copy(&arena, buf_slice(&set->keys));
+	buf_reset(&set->why);
+	buf_put_slice(&set->why, why);
+	if (set->is_for_login)
+		set->paused_until = instant_add(instant_now(), PAUSE);
+	set->is_for_login = false;
 	/* A callback may begin the next fetch, or drop the set. */
 	set->renew_at = instant_add(instant_now(), RECENT);
 	SLIST_INIT(&set->waits);
@@ -153,11 +172,9 @@ on_discovery(void *arg, const struct web_reply *reply, struct slice why)
 			     buf_text(&set->url), SLICE_ARGS(issuer)));
 }
 
-void
-key_set_fetch(struct key_sets *sets, struct daemon *daemon,
-    const struct auth_config *config, struct key_wait *wait)
+static void
+fetch(struct key_set *set, struct daemon *daemon, struct key_wait *wait)
 {
-	struct key_set *set = set_of(sets, config);
 	struct slice url = buf_slice(&set->url);
 
 	SLIST_INSERT_HEAD(&set->waits, wait, entry);
@@ -171,4 +188,26 @@ key_set_fetch(struct key_sets *sets, struct daemon *daemon,
 		    on_discovery);
 	else
 		get(set, url, on_keys);
+}
+
+void
+key_set_fetch(struct key_sets *sets, struct daemon *daemon,
+    const struct auth_config *config, struct key_wait *wait)
+{
+	fetch(set_of(sets, config), daemon, wait);
+}
+
+void
+key_set_fetch_rarely(struct key_sets *sets, struct daemon *daemon,
+    const struct auth_config *config, struct key_wait *wait)
+{
+	struct key_set *set = set_of(sets, config);
+
+	if (is_paused(set)) {
+		wait->done(
+		    wait->arg, buf_slice(&set->keys), buf_slice(&set->why));
+		return;
+	}
+	set->is_for_login = true;
+	fetch(set, daemon, wait);
 }

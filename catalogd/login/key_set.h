@@ -28,5 +28,9 @@ struct slice key_set_cached(struct key_sets *, const struct auth_config *);
 /* `done` is called once, perhaps before this returns. */
 void key_set_fetch(struct key_sets *, struct daemon *,
     const struct auth_config *, struct key_wait *);
+/* The same for a login, which anybody may try. For five seconds after such a
+ * fetch, `done` gets its result again, and the provider is left alone. */
+void key_set_fetch_rarely(struct key_sets *, struct daemon *,
+    const struct auth_config *, struct key_wait *);
 
 #endif

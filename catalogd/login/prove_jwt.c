@@ -81,8 +81,8 @@ keys_fetch(struct attempt *a)
 {
 	a->has_fetched = true;
 	a->key_wait = (struct key_wait){ .done = on_keys, .arg = a };
-	key_set_fetch(&a->owner->logins.key_sets, a->owner->daemon, &a->config,
-	    &a->key_wait);
+	key_set_fetch_rarely(&a->owner->logins.key_sets, a->owner->daemon,
+	    &a->config, &a->key_wait);
 }
 
 static void

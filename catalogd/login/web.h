@@ -10,7 +10,7 @@
 #define CATALOGD_WEB_H
 
 #include "common/daemon/daemon.h"
-#include "web_text.h"
+#include "common/data/web_text.h"
 
 /* Called once, perhaps before web_ask() returns. If the reply is NULL, `why`
  * has the reason. */

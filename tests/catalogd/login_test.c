@@ -1,7 +1,7 @@
 /* The parts of a login that depend on the second, or on a broken server;
  * tests/compat/acl_login.py has the rest. */
 #include "catalogd/login/claims.h"
-#include "catalogd/login/web_text.h"
+#include "common/data/web_text.h"
 #include "tests/lib/tap.h"
 
 static struct arena arena;
@@ -97,10 +97,18 @@ test_a_reply_that_is_cut_is_refused(void)
 		SLICE("HTTP/1.1 200 OK\r\ncontent-length: 2\r\n\r\n{}"),
 		SLICE("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"
 		      "1\r\n{\r\n1\r\n}\r\n0\r\n\r\n"),
+		SLICE("HTTP/1.1 103 Early Hints\r\nContent-Length: 0\r\n\r\n"
+		      "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n{}"),
 	};
 	struct web_reply reply;
 
-	for (size_t i = 0; i < 2; i++) {
+	CHECK(!web_reply_is_whole(SLICE("HTTP/1.0 200 OK\r\n\r\n{}")));
+	CHECK(web_reply_is_whole(SLICE("HTTP/1.1 204 No Content\r\n\r\n")));
+	for (size_t i = 0; i < sizeof(replies) / sizeof(*replies); i++) {
+		for (size_t size = 0; size <= replies[i].size; size++)
+			CHECK_EQ(
+			    web_reply_is_whole(slice_head(replies[i], size)),
+			    size == replies[i].size);
 		for (size_t size = 0; size < replies[i].size; size++)
 			CHECK(web_reply_parse(slice_head(replies[i], size),
 				  &arena, &reply) != NULL);

@@ -203,6 +203,47 @@ def key_sets(side):
     yield "cached key, provider fails", 200, login(side, STRANGER.sign("ES256", CLAIMS))
 
 
+def open_connections(side):
+    web, keys = provider(), json.dumps(KEY_SET[1]).encode()
+    counted = b"HTTP/1.1 200 OK\r\nContent-Length: %d\r\n\r\n%s" % (len(keys), keys)
+    web.pages = {
+        "/length": counted, "/hints": b"HTTP/1.1 103 Early Hints\r\nLink: </a>\r\n\r\n" + counted,
+        "/chunks": b"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n%x\r\n%s\r\n0\r\n\r\n" % (len(keys), keys)}
+    for path in web.pages:
+        yield path, 200, set_method(side, {"JWKSURL": web.url + path, "JWKSCACert": CA})
+
+
+def restrictions(side):
+    web = provider(None)
+    web.pages["/.well-known/openid-configuration"] = 200, {"issuer": web.url, "jwks_uri": web.url + "/keys"}
+    by_url, token = {"JWKSURL": web.url + "/keys"}, bearer(iss=web.url)
+    for status, word, algorithm, issuer, use, operation in (
+            (200, "fitting", "RS256", web.url, "sig", "verify"), (500, "other", "RS512", "x", "enc", "encrypt")):
+        for name, config, members in (
+                ("algorithm for PEM", {**OWN_KEY, "JWTSupportedAlgs": [algorithm]}, {}),
+                ("algorithm for JWKS", {**by_url, "JWTSupportedAlgs": [algorithm]}, {}),
+                ("issuer", {"OIDCDiscoveryURL": web.url, "BoundIssuer": issuer}, {})):
+            web.pages["/keys"] = 200, {"keys": [{**RSA.jwk, **members}]}
+            method(side, config)
+            yield f"{word} {name}", status, login(side, token)[:1]
+
+
+def rare_fetches(side):
+    """Consul goes by the provider's Cache-Control instead."""
+    if not side.is_ours:
+        return
+    tokens = [STRANGER.sign("ES256", CLAIMS, kid=kid) for kid in ("stranger", "P-256", "")]
+    for page in KEY_SET, (429, {}):
+        web = provider(None)
+        method(side, {"JWKSURL": web.url + "/keys"})
+        web.pages["/keys"], begun = page, time.monotonic()
+        yield "bad signatures", 500, min(login(side, token)[:1] for token in tokens * 10)
+        yield "few fetches", True, (len(web.asked) <= 2 + (time.monotonic() - begun) / 5, len(web.asked))
+        yield "a good one meanwhile", 200, login(side, bearer())
+    web.pages["/keys"] = 200, {"keys": [STRANGER.jwk]}
+    wait_for("the new key counts", lambda: login(side, tokens[0])[0] == 200, every=0.25)
+
+
 def discovery(side):
     web = provider()
     config = {"OIDCDiscoveryURL": web.url, "OIDCDiscoveryCACert": CA}
@@ -278,5 +319,6 @@ def guards(side):
 
 if __name__ == "__main__":
     sys.exit(compare("127.172", [configurations, binding_rules, signatures, claims, bindings,
-                                 logout, key_sets, discovery, kubernetes, guards],
+                                 logout, key_sets, open_connections, restrictions, rare_fetches,
+                                 discovery, kubernetes, guards],
                      {"SSL_CERT_FILE": str(FOLDER / "other-ca.pem")}))

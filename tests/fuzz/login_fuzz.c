@@ -7,7 +7,7 @@
 
 #include "catalogd/login/claims.h"
 #include "catalogd/login/signature.h"
-#include "catalogd/login/web_text.h"
+#include "common/data/web_text.h"
 
 #define KEYS                                                     \
 	"{\"keys\":[{\"kty\":\"EC\",\"crv\":\"P-256\","          \
@@ -76,6 +76,8 @@ as_web(struct slice text, struct arena *arena)
 
 	if (web_reply_parse(text, arena, &reply) == NULL)
 		assert(reply.body.size < text.size);
+	else
+		assert(!web_reply_is_whole(text));
 	if (url_parse(text, arena, &url) != NULL)
 		return;
 	assert(slice_find(url.target, ' ', 0) == SIZE_MAX);

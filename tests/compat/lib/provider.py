@@ -64,6 +64,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
         body = self.rfile.read(int(self.headers.get("Content-Length", 0)))
         self.server.asked.append((self.path, self.headers.get("Authorization")))
         page = self.server.pages.get(self.path, (404, {"message": "no such page"}))
+        if isinstance(page, bytes):
+            self.wfile.write(page)
+            self.close_connection = False
+            return
         status, value = page(body) if callable(page) else page
         data = json.dumps(value).encode()
         self.send_response(status)
@@ -81,7 +85,10 @@ class Handler(http.server.BaseHTTPRequestHandler):
 
 
 class Provider(http.server.ThreadingHTTPServer):
-    """`pages` maps a path to a status and JSON, or to a function of the request's body."""
+    """`pages` maps a path to a status and JSON, or to a function of the request's body.
+
+    A page of bytes is sent as it is, and its connection stays open.
+    """
 
     def __init__(self, pages, certificate=None):
         super().__init__(("127.0.0.1", 0), Handler)

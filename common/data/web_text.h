@@ -1,13 +1,13 @@
 /*
- * URLs and replies of HTTP/1.1, as far as web.h needs them.
+ * URLs and replies of HTTP/1.1, as far as logins need them.
  *
  * Memory  results point into the text or the arena
  * Errors  the parsers return NULL, or the reason why they refuse
  * Source  RFC 3986, RFC 9112
  * Tests   tests/catalogd/login_test.c, tests/fuzz/login_fuzz.c
  */
-#ifndef CATALOGD_WEB_TEXT_H
-#define CATALOGD_WEB_TEXT_H
+#ifndef COMMON_WEB_TEXT_H
+#define COMMON_WEB_TEXT_H
 
 #include "common/base/arena.h"
 
@@ -34,7 +34,10 @@ struct slice url_below(struct slice base, struct slice path, struct arena *);
 struct slice url_follow(
     const struct url *base, struct slice location, struct arena *);
 
-/* Parse all that a server has sent before it closed the connection. */
+/* Returns true if the bytes hold a reply up to its length or last chunk. */
+bool web_reply_is_whole(struct slice);
+/* Parse a whole reply, or all that a server has sent before it closed the
+ * connection. Interim replies (1xx) are skipped. */
 MUST_CHECK const char *web_reply_parse(
     struct slice, struct arena *, struct web_reply *);
 

@@ -2,7 +2,7 @@
 #include <ctype.h>
 
 #include "common/base/limits.h"
-#include "common/data/chunks.h"
+#include "chunks.h"
 #include "web_text.h"
 
 #define DIGITS_MAX 9
@@ -153,35 +153,82 @@ chunks_read(struct slice text, struct arena *arena, struct slice *out)
 	return (NULL);
 }
 
+/* How the end of a body is found; with neither, by that of the connection. */
+struct framing {
+	bool is_chunked;
+	struct slice length;
+};
+
+static const char *
+head_take(struct slice *text, struct web_reply *out, struct framing *framing)
+{
+	struct slice status;
+
+	if (!skip(text, "HTTP/1.1 ") && !skip(text, "HTTP/1.0 "))
+		return (text->size == 0 ? "EOF" : "malformed HTTP response");
+	*framing = (struct framing){ 0 };
+	*out = (struct web_reply){ .status = line_take(text) };
+	status = out->status;
+	out->code = number_of(take_until(&status, " "));
+	while (!skip(text, "\r\n") && !skip(text, "\n")) {
+		if (text->size == 0)
+			return ("unexpected EOF");
+		if (skip(text, "Content-Length:"))
+			framing->length = line_take(text);
+		else if (skip(text, "Location:"))
+			out->location = line_take(text);
+		else if (skip(text, "Transfer-Encoding:"))
+			framing->is_chunked =
+			    slice_equal_fold(line_take(text), SLICE("chunked"));
+		else
+			line_take(text);
+	}
+	/* RFC 9112 6.3: these have no body, whatever their fields say. */
+	if (out->code == 204 || out->code == 304)
+		*framing = (struct framing){ .length = SLICE("0") };
+	return (NULL);
+}
+
+static const char *
+final_head_take(
+    struct slice *text, struct web_reply *out, struct framing *framing)
+{
+	const char *fault;
+
+	do
+		fault = head_take(text, out, framing);
+	while (fault == NULL && out->code / 100 == 1);
+	return (fault);
+}
+
+bool
+web_reply_is_whole(struct slice text)
+{
+	struct chunk_scan scan = { 0 };
+	struct framing framing;
+	struct web_reply reply;
+
+	if (final_head_take(&text, &reply, &framing) != NULL)
+		return (false);
+	if (framing.is_chunked)
+		return (chunks_scan(&scan, text) == CHUNKS_DONE);
+	return (number_of(framing.length) <= text.size);
+}
+
 const char *
 web_reply_parse(struct slice text, struct arena *arena, struct web_reply *out)
 {
-	struct slice status, length = { 0 };
-	bool is_chunked = false;
+	struct framing framing;
+	const char *fault = final_head_take(&text, out, &framing);
+	size_t size;
 
-	if (!skip(&text, "HTTP/1.1 ") && !skip(&text, "HTTP/1.0 "))
-		return (text.size == 0 ? "EOF" : "malformed HTTP response");
-	*out = (struct web_reply){ .status = line_take(&text) };
-	status = out->status;
-	out->code = number_of(take_until(&status, " "));
-	while (!skip(&text, "\r\n") && !skip(&text, "\n")) {
-		if (text.size == 0)
-			return ("unexpected EOF");
-		if (skip(&text, "Content-Length:"))
-			length = line_take(&text);
-		else if (skip(&text, "Location:"))
-			out->location = line_take(&text);
-		else if (skip(&text, "Transfer-Encoding:"))
-			is_chunked = slice_equal_fold(
-			    line_take(&text), SLICE("chunked"));
-		else
-			line_take(&text);
-	}
-	if (is_chunked)
+	if (fault != NULL)
+		return (fault);
+	if (framing.is_chunked)
 		return (chunks_read(text, arena, &out->body));
-	if (length.size > 0 && number_of(length) > text.size)
+	size = framing.length.size > 0 ? number_of(framing.length) : text.size;
+	if (size > text.size)
 		return ("unexpected EOF");
-	out->body =
-	    length.size > 0 ? slice_head(text, number_of(length)) : text;
+	out->body = slice_head(text, size);
 	return (NULL);
 }
