@@ -90,6 +90,25 @@ delay_put(struct lock_delays *d, struct slice key, struct duration length,
 	assert(instant_before(now, delay->until));
 }
 
+/* The leader proposes a lock only after the delay of its key. */
+static void
+delay_end_if_locked(
+    struct lock_delays *d, const struct row *old, const struct row *new)
+{
+	struct link *link;
+
+	if (new == NULL || new->table != TABLE_KV ||
+	    KV_OF(new)->session.size == 0 ||
+	    (old != NULL && KV_OF(old)->lock_index >= KV_OF(new)->lock_index &&
+		KV_OF(old)->session.size > 0))
+		return;
+	link = tree_find(&d->keys, KV_OF(new)->key);
+	if (link != NULL) {
+		tree_remove(&d->keys, link);
+		free(link);
+	}
+}
+
 /* In the journal, the removal of a session is followed by the changes of its
  * keys (session_destroy()). */
 void
@@ -98,6 +117,9 @@ lock_delays_note(
 {
 	const struct session *ended = NULL;
 
+	/* Locks come first: none may end a delay that its own entry starts. */
+	for (size_t i = 0; i < s->change_count; i++)
+		delay_end_if_locked(d, s->changes[i].old, s->changes[i].new);
 	for (size_t i = 0; i < s->change_count; i++) {
 		const struct row *old = s->changes[i].old;
 
@@ -185,6 +207,7 @@ lock_delays_compare(struct lock_delays *d, const struct state *old,
 		    session != NULL)
 			delay_put(d, entry->key,
 			    SESSION_OF(session)->lock_delay, now);
+		delay_end_if_locked(d, held, kv);
 	}
 }
 

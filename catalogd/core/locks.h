@@ -6,8 +6,9 @@
  * they survive a change of the leader. Only the leader checks them, before it
  * proposes a lock: applying an entry never depends on the time. If the end of a
  * session is proposed, but not applied yet, locks wait for it. Replaying the
- * log after a restart starts the delays again at full length, because the log
- * has no times.
+ * log after a restart starts the delays again at full length, unless the log
+ * has a later lock of the key. The stamps of entries are not used, because a
+ * wrong wall clock would then cut a delay short.
  *
  * Source  Consul's state/delay.go and session.go, deleteSessionTxn
  * Time    `now` is the caller's clock
@@ -27,7 +28,8 @@ struct lock_delays {
 
 void lock_delays_init(struct lock_delays *);
 void lock_delays_deinit(struct lock_delays *);
-/* Record the delays of the keys that the last applied entry released. */
+/* Record the delays of the keys that the last applied entry released, and end
+ * those of the keys that it locked. */
 void lock_delays_note(
     struct lock_delays *, const struct state *, struct instant now);
 /* Record the delays after a snapshot replaced the state: a key that was locked

@@ -193,8 +193,31 @@ test_other_state(void)
 	session_with_delay(&other, S2, 0, "release");
 	kv_do(&other.w, "lock", "dir/k", "v", S2);
 	lock_delays_compare(&l.delays, &l.w.s, &other.w.s, at(0));
+	CHECK(is_delayed(&l, "k", 39));
+	CHECK(!is_delayed(&l, "k", 40));
+	CHECK(!is_delayed(&l, "dir/k", 0));
 	end(&other);
-	check_delays(&l);
+	end(&l);
+}
+
+/* In a replay, all entries are applied at the same time. */
+static void
+test_a_later_lock_ends_the_delay(void)
+{
+	struct locks_world l;
+
+	begin(&l, "delete");
+	session_end_of(&l.w, S1);
+	lock_delays_note(&l.delays, &l.w.s, at(0));
+	session_with_delay(&l, S2, 5, "release");
+	kv_do(&l.w, "set", "k", "v", S2);
+	lock_delays_note(&l.delays, &l.w.s, at(0));
+	CHECK(is_delayed(&l, "k", 0));
+	kv_do(&l.w, "lock", "k", "v", S2);
+	lock_delays_note(&l.delays, &l.w.s, at(0));
+	CHECK(!is_delayed(&l, "k", 0));
+	CHECK(is_delayed(&l, "dir/k", 0));
+	end(&l);
 }
 
 static enum err
@@ -279,6 +302,7 @@ main(void)
 	RUN(test_unlocked_key);
 	RUN(test_lengths);
 	RUN(test_other_state);
+	RUN(test_a_later_lock_ends_the_delay);
 	RUN(test_snapshot);
 	RUN(test_snapshot_without_delays);
 	return (tap_done());
