@@ -67,7 +67,7 @@ acl_id_is_valid(
 {
 	struct buf why = { 0 };
 
-	if (acl_id_check(kind, id, &why) != ERR_OK)
+	if (!uuid_is_overlong(id) && acl_id_check(kind, id, &why) != ERR_OK)
 		return (
 		    ACL_REFUSE(call, "%s%s", prefix, text_keep(call, &why)));
 	return (true);

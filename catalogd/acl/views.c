@@ -65,7 +65,7 @@ object_add(struct view *v, enum acl_kind kind, const void *object, size_t *room)
 static const void *
 find_by_id(struct view *v, enum acl_kind kind, struct slice id)
 {
-	if (acl_id_check(kind, id, &v->why) != ERR_OK)
+	if (!uuid_is_overlong(id) && acl_id_check(kind, id, &v->why) != ERR_OK)
 		v->refusal = buf_text(&v->why);
 	return (acl_find(v->state, kind, id));
 }

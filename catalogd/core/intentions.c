@@ -44,7 +44,7 @@ row_by_id(const struct state *s, struct slice id, struct buf *why)
 	if (uuid_parse(id, uuid, &cause) == ERR_OK)
 		return (
 		    state_find(s, ORDER_INTENTIONS, slice(uuid, UUID_SIZE)));
-	if (why != NULL)
+	if (why != NULL && !uuid_is_overlong(id))
 		buf_printf(
 		    why, "failed intention lookup: %.*s", SLICE_ARGS(cause));
 	buf_deinit(&cause);
@@ -101,6 +101,9 @@ intention_load(struct state *s, const struct intention *it)
 
 	if (it->id.size == 0)
 		return (state_refuse(s, "Missing Intention ID"));
+	if (uuid_is_overlong(it->id))
+		return (
+		    state_refuse(s, "Intention ID has more than 32 digits"));
 	assert(s->why.size == 0);
 	if (row_by_id(s, it->id, &s->why) == NULL && s->why.size > 0)
 		return (ERR_REFUSED);

@@ -22,6 +22,8 @@ query_find(
 	uint8_t uuid[UUID_SIZE];
 
 	*row = NULL;
+	if (uuid_is_overlong(id))
+		return (ERR_OK);
 	if (uuid_parse(id, uuid, why) != ERR_OK)
 		return (ERR_INVALID);
 	*row = state_find(s, ORDER_QUERIES, slice(uuid, UUID_SIZE));
@@ -121,6 +123,16 @@ find_for_write(struct state *s, struct slice id, struct row **row)
 	return (ERR_OK);
 }
 
+static enum err
+find_for_put(struct state *s, struct slice id, struct row **row)
+{
+	enum err err = find_for_write(s, id, row);
+
+	if (uuid_is_overlong(id))
+		return (state_refuse(s, "Query ID has more than 32 digits"));
+	return (err);
+}
+
 /* Does another query have this name already? `other` is the query found by the
  * name, and `existing` the one that is being replaced; both may be NULL. */
 static bool
@@ -198,7 +210,7 @@ query_set(struct state *s, const struct prepared_query *given)
 
 	if (given->id.size == 0)
 		return (state_refuse(s, "Missing Query ID"));
-	err = find_for_write(s, given->id, &existing);
+	err = find_for_put(s, given->id, &existing);
 	if (err != ERR_OK)
 		return (err);
 	new.indexes.modify_index = s->index;
@@ -250,7 +262,7 @@ enum err
 query_load(struct state *s, const struct prepared_query *q)
 {
 	struct row *existing;
-	enum err err = find_for_write(s, q->id, &existing);
+	enum err err = find_for_put(s, q->id, &existing);
 
 	if (err == ERR_OK)
 		err = name_check(s, q, existing);

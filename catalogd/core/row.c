@@ -653,6 +653,22 @@ uuid_parse(struct slice text, uint8_t uuid[UUID_SIZE], struct buf *why)
 }
 
 bool
+uuid_is_overlong(struct slice text)
+{
+	size_t digits = 0;
+
+	if (text.size != 36)
+		return (false);
+	for (size_t i = 0; i < text.size; i++) {
+		if (uuid_digit(text.data[i]) >= 0)
+			digits++;
+		else if (text.data[i] != '-')
+			return (false);
+	}
+	return (digits == 34 || digits == 36);
+}
+
+bool
 uuid_is_valid(struct slice text)
 {
 	if (text.size != 36)

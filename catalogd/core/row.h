@@ -284,6 +284,9 @@ struct slice change_key(
  * go-memdb ("index error: UUID must be 36 characters"); it may be NULL. */
 MUST_CHECK enum err uuid_parse(
     struct slice text, uint8_t uuid[UUID_SIZE], struct buf *why);
+/* Returns true for 34 or 36 digits in 36 characters. No row can have such an
+ * id, but as in go-memdb, looking for one is no error. */
+bool uuid_is_overlong(struct slice);
 bool uuid_is_valid(struct slice); /* strictly: 8-4-4-4-12 digits */
 int uuid_digit(uint8_t c);	  /* -1 if not hexadecimal */
 

@@ -15,6 +15,8 @@ session_find(
 	uint8_t uuid[UUID_SIZE];
 
 	*row = NULL;
+	if (uuid_is_overlong(id))
+		return (ERR_OK);
 	if (uuid_parse(id, uuid, why) != ERR_OK)
 		return (ERR_INVALID);
 	*row = state_find(s, ORDER_SESSIONS, slice(uuid, UUID_SIZE));

@@ -33,6 +33,18 @@ TOKENS = (("default", {"Token": "web"}), ("acl_token", {"token": "node"}),
           ("agent_master", {"Token": "other"}), ("acl_agent_master_token", {}),
           ("default", None), ("default", {"Token": 1}), ("default", {"Other": 1}),
           ("default", {"Token": "unknown"}), ("default", {"Token": ""}))
+BY_ID = (*((f"{method} {path}/@", None) for method in ("GET", "DELETE")
+           for path in ("query", "connect/intentions", "acl/token", "acl/policy", "acl/role",
+                        "acl/binding-rule")),
+         ("GET session/info/@", None), ("PUT session/renew/@", None),
+         ("PUT session/destroy/@", None), ("PUT kv/k?acquire=@", None),
+         ("GET query/@/execute", None), ("GET catalog/node/@", None),
+         ("PUT query/@", {"Service": {"Service": "a"}}),
+         ("POST query", {"Session": "@", "Service": {"Service": "a"}}),
+         ("PUT connect/intentions/@", {"SourceName": "a", "DestinationName": "b"}),
+         ("PUT acl/token", {"Policies": [{"ID": "@"}]}),
+         ("PUT acl/token/@/clone", {"Description": "d"}),
+         ("PUT acl/policy/@", {"Name": "p"}))
 
 
 class OldSpellings(WithACLs):
@@ -72,6 +84,10 @@ def answers(agent):
         for path, body in WRITES:
             yield "services and checks", f"PUT {path} {body} as {token}", agent.put(
                 "agent/" + path, body, token)
+    for one in ("1" * 36, "1" * 34 + "--"):
+        for request, body in BY_ID:
+            yield "IDs with too many digits", f"{request} {body} {one}", agent.send(
+                *request.replace("@", one).split(), body and json.dumps(body).replace("@", one))
     for name, body in TOKENS:
         yield "agent/token", f"{name} {body}", (
             agent.put("agent/token/" + name, body), agent.tokens_in_effect())
