@@ -2,7 +2,6 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <md5.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,12 +13,13 @@
 #include "common/data/json.h"
 #include "common/data/log.h"
 #include "persist.h"
+#include "persist_name.h"
 #include "common/daemon/privsep.h"
 #include "healthd/core/probe_text.h"
 #include "common/base/xmalloc.h"
 
 #define LOG_NAME  "agent"
-#define NAME_SIZE (MD5_DIGEST_STRING_LENGTH + sizeof(".tmp"))
+#define NAME_SIZE (sizeof(struct persist_name) + sizeof(".tmp"))
 
 /* --- Folders. --- */
 
@@ -82,8 +82,9 @@ persist_open_defaults(struct persist *p)
 /* --- Files. These functions return 0 or an errno. --- */
 
 struct file {
-	int folder; /* lent */
-	char name[MD5_DIGEST_STRING_LENGTH];
+	int folder;	 /* lent */
+	struct slice id; /* lent */
+	struct persist_name name;
 	struct buf json;
 	bool is_volatile; /* not synced, so a power cut may lose it */
 };
@@ -91,7 +92,7 @@ struct file {
 static void
 name_temporary(const struct file *f, char out[NAME_SIZE])
 {
-	snprintf(out, NAME_SIZE, "%s.tmp", f->name);
+	snprintf(out, NAME_SIZE, "%s.tmp", f->name.text);
 }
 
 static int
@@ -134,7 +135,7 @@ file_place(const struct file *f)
 	char name[NAME_SIZE];
 
 	name_temporary(f, name);
-	if (renameat(f->folder, name, f->folder, f->name) != 0 ||
+	if (renameat(f->folder, name, f->folder, f->name.text) != 0 ||
 	    (!f->is_volatile && fsync(f->folder) != 0))
 		return (errno);
 	return (0);
@@ -169,20 +170,39 @@ static struct file
 file_of(
     int folder, struct slice id, const struct type *type, const void *object)
 {
-	struct file f = { .folder = folder };
+	struct file f = { folder, id, persist_name_find(folder, id) };
 
-	MD5Data(id.data, id.size, f.name);
 	json_from_type(type, object, &f.json);
 	return (f);
 }
 
-static enum err
-drop(int folder, struct slice id, struct buf *why)
+/* Rename the file if one that is saved with it has taken its name. */
+static void
+file_set_apart(struct file *f, const struct file *others, size_t count)
 {
-	char name[MD5_DIGEST_STRING_LENGTH];
+	for (size_t i = 0; i < count; i++)
+		if (strcmp(others[i].name.text, f->name.text) == 0 &&
+		    !slice_equal(others[i].id, f->id))
+			f->name = persist_name_sha256(f->id);
+}
 
-	MD5Data(id.data, id.size, name);
-	if (folder < 0 || unlinkat(folder, name, 0) == 0 || errno == ENOENT)
+static bool
+file_remove(int folder, struct persist_name name, bool is_volatile)
+{
+	if (unlinkat(folder, name.text, 0) != 0)
+		return (errno == ENOENT);
+	return (is_volatile || fsync(folder) == 0);
+}
+
+/* If an ID has a file under each name, the outdated one goes first, so that a
+ * crash in between cannot bring it back. */
+static enum err
+drop(int folder, struct slice id, bool is_volatile, struct buf *why)
+{
+	if (folder < 0 ||
+	    (file_remove(folder, persist_name_sha256(id), is_volatile) &&
+		file_remove(
+		    folder, persist_name_find(folder, id), is_volatile)))
 		return (ERR_OK);
 	buf_put_text(why, "cannot remove it from the data directory: ");
 	probe_errno_text(errno, why);
@@ -246,8 +266,10 @@ persist_arrivals(struct persist *p, const struct arrivals *a, struct buf *why)
 	if (p->services < 0)
 		return (ERR_OK);
 	files = xcalloc(a->check_count + 1, sizeof(*files));
-	for (size_t i = 0; i < a->check_count; i++)
-		files[count++] = check_file(p, a->checks[i]);
+	for (; count < a->check_count; count++) {
+		files[count] = check_file(p, a->checks[count]);
+		file_set_apart(&files[count], files, count);
+	}
 	/* The service is last: if a crash comes between, loading drops the
 	 * checks, which lack their service. */
 	if (a->service != NULL)
@@ -303,13 +325,13 @@ persist_defaults(struct persist *p, const struct local_service *s)
 enum err
 persist_drop_service(struct persist *p, struct slice id, struct buf *why)
 {
-	return (drop(p->services, id, why));
+	return (drop(p->services, id, false, why));
 }
 
 enum err
 persist_drop_check(struct persist *p, struct slice id, struct buf *why)
 {
-	return (drop(p->checks, id, why));
+	return (drop(p->checks, id, false, why));
 }
 
 /* --- Effects. --- */
@@ -319,7 +341,7 @@ drop_or_log(int folder, struct slice id)
 {
 	struct buf why = { 0 };
 
-	if (drop(folder, id, &why) != ERR_OK)
+	if (drop(folder, id, true, &why) != ERR_OK)
 		log_error(LOG_NAME, "Failed to drop a saved definition",
 		    "id=%.*s error=\"%s\"", SLICE_ARGS(id), buf_text(&why));
 	buf_deinit(&why);

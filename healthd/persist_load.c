@@ -2,19 +2,16 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
-#include <md5.h>
 #include <string.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include "healthd/core/defaults.h"
 #include "health_types.h"
 #include "common/data/json.h"
 #include "common/data/log.h"
 #include "persist.h"
+#include "persist_name.h"
 
-#define LOG_NAME       "agent"
-#define FILE_BYTES_MAX (4U << 20)
+#define LOG_NAME "agent"
 
 struct loader {
 	struct persist *persist; /* lent */
@@ -25,25 +22,6 @@ struct loader {
 
 typedef void load_fn(
     struct loader *, const char *name, const struct json *tree);
-
-/* Returns false if the file can't be read, is too large, or is no regular
- * file. */
-static bool
-file_read(int folder, const char *name, struct buf *out)
-{
-	int fd = openat(folder, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
-	struct stat st;
-	ssize_t size = -1;
-
-	if (fd < 0)
-		return (false);
-	if (fstat(fd, &st) == 0 && S_ISREG(st.st_mode) &&
-	    st.st_size <= (off_t)FILE_BYTES_MAX)
-		size = read(fd, buf_extend(out, (size_t)st.st_size),
-		    (size_t)st.st_size);
-	close(fd);
-	return (size >= 0 && size == st.st_size);
-}
 
 static bool
 decode(struct loader *load, const struct json *tree, const struct type *type,
@@ -63,30 +41,21 @@ decode(struct loader *load, const struct json *tree, const struct type *type,
 static void
 file_load(struct loader *load, int folder, const char *name, load_fn *done)
 {
-	struct buf text = { 0 };
-	struct json *tree;
-	char why[JSON_WHY_MAX] = "unreadable";
+	const struct json *tree;
+	char why[JSON_WHY_MAX];
 
 	arena_init(&load->arena);
-	if (file_read(folder, name, &text) &&
-	    json_parse_all(buf_slice(&text), &load->arena, &tree, why) ==
-		ERR_OK)
-		done(load, name, tree);
-	else
+	tree = persist_name_read(folder, name, &load->arena, why);
+	if (tree == NULL)
 		log_error(LOG_NAME, "failed decoding a saved definition",
 		    "file=%s error=\"%s\"", name, why);
+	else if (persist_name_is_outdated(folder, name, tree))
+		log_warn(LOG_NAME,
+		    "skipped a saved definition that is not the file of its ID",
+		    "file=%s", name);
+	else
+		done(load, name, tree);
 	arena_deinit(&load->arena);
-	buf_deinit(&text);
-}
-
-/* Saved definitions have hashes for names. Skip other entries, such as folders,
- * and temporary files that a crash left behind. */
-static bool
-is_hash(const char *name)
-{
-	return (
-	    strlen(name) == MD5_DIGEST_STRING_LENGTH - 1 &&
-	    strspn(name, "0123456789abcdef") == MD5_DIGEST_STRING_LENGTH - 1);
 }
 
 static void
@@ -102,7 +71,7 @@ folder_load(struct loader *load, int folder, load_fn *done)
 		return;
 	}
 	while ((entry = readdir(dir)) != NULL)
-		if (is_hash(entry->d_name))
+		if (persist_name_is_hash(entry->d_name))
 			file_load(load, folder, entry->d_name, done);
 	closedir(dir);
 }

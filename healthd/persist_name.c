@@ -1,0 +1,122 @@
+/* Names the files of saved services and checks; see persist_name.h. */
+#include <fcntl.h>
+#include <md5.h>
+#include <sha2.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "persist_name.h"
+
+#define FILE_BYTES_MAX (4U << 20)
+
+const struct json *
+persist_name_read(
+    int folder, const char *name, struct arena *arena, char why[JSON_WHY_MAX])
+{
+	int fd = openat(
+	    folder, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+	struct json *tree = NULL;
+	struct stat st;
+
+	snprintf(why, JSON_WHY_MAX, "unreadable");
+	if (fd < 0)
+		return (NULL);
+	if (fstat(fd, &st) == 0 && S_ISREG(st.st_mode) &&
+	    st.st_size <= (off_t)FILE_BYTES_MAX) {
+		size_t size = (size_t)st.st_size;
+		void *text = arena_alloc(arena, size + 1);
+
+		if (read(fd, text, size) != st.st_size ||
+		    json_parse_all(slice(text, size), arena, &tree, why) !=
+			ERR_OK)
+			tree = NULL;
+	}
+	close(fd);
+	return (tree);
+}
+
+static const struct json *
+member(const struct json *object, const char *key)
+{
+	return (object != NULL && object->kind == JSON_OBJECT
+		    ? json_get(object, key)
+		    : NULL);
+}
+
+/* Returns the ID in any of the files of health_types.h, or an empty text. */
+static struct slice
+id_of(const struct json *content)
+{
+	const struct json *const places[] = {
+		member(member(content, "Service"), "ID"),
+		member(member(content, "Check"), "CheckID"),
+		member(content, "ServiceID"),
+		member(content, "CheckID"),
+	};
+
+	for (size_t i = 0; i < sizeof(places) / sizeof(places[0]); i++)
+		if (places[i] != NULL && places[i]->kind == JSON_STRING)
+			return (places[i]->text);
+	return (SLICE(""));
+}
+
+static struct persist_name
+name_md5(struct slice id)
+{
+	struct persist_name name;
+
+	MD5Data(id.data, id.size, name.text);
+	return (name);
+}
+
+struct persist_name
+persist_name_sha256(struct slice id)
+{
+	struct persist_name name;
+
+	SHA256Data(id.data, id.size, name.text);
+	return (name);
+}
+
+struct persist_name
+persist_name_find(int folder, struct slice id)
+{
+	struct persist_name md5 = name_md5(id), sha256;
+	struct arena arena = { 0 };
+	char why[JSON_WHY_MAX];
+	struct slice holder =
+	    id_of(persist_name_read(folder, md5.text, &arena, why));
+	bool is_own = slice_equal(holder, id);
+	bool is_taken = strcmp(name_md5(holder).text, md5.text) == 0;
+	struct stat st;
+
+	arena_deinit(&arena);
+	if (is_own)
+		return (md5);
+	sha256 = persist_name_sha256(id);
+	if (is_taken ||
+	    fstatat(folder, sha256.text, &st, AT_SYMLINK_NOFOLLOW) == 0)
+		return (sha256);
+	return (md5);
+}
+
+bool
+persist_name_is_hash(const char *name)
+{
+	size_t size = strspn(name, "0123456789abcdef");
+
+	return (
+	    name[size] == '\0' && (size == MD5_DIGEST_STRING_LENGTH - 1 ||
+				      size == SHA256_DIGEST_STRING_LENGTH - 1));
+}
+
+bool
+persist_name_is_outdated(
+    int folder, const char *name, const struct json *content)
+{
+	return (
+	    strlen(name) == SHA256_DIGEST_STRING_LENGTH - 1 &&
+	    strcmp(persist_name_find(folder, id_of(content)).text, name) != 0);
+}
