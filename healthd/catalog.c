@@ -8,6 +8,7 @@
 
 #include "healthd.h"
 #include "common/data/log.h"
+#include "common/ipc/mark.h"
 #include "common/base/xmalloc.h"
 
 /* catalogd holds a request for 7 s while there is no leader. */
@@ -151,6 +152,20 @@ on_pushed(void *arg, const struct answer *answer)
 	free(p);
 }
 
+static void
+removal_ask(struct pushing *p)
+{
+	struct buf request = { 0 };
+
+	type_encode(
+	    &deregister_request_type, &p->push->deregistration, &request);
+	mark_ask(edge_of(p->healthd), METHOD_Catalog_Deregister,
+	    buf_slice(&request), MARK_AS_AGENT,
+	    p->push->is_as_agent ? "yes" : NULL, CATALOG_DEADLINE, on_pushed,
+	    p);
+	buf_deinit(&request);
+}
+
 void
 catalog_push(struct healthd *h)
 {
@@ -164,9 +179,7 @@ catalog_push(struct healthd *h)
 		p->healthd = h;
 		p->push = push;
 		if (is_gone)
-			edge_ask(edge_of(h), METHOD_Catalog_Deregister,
-			    &deregister_request_type, &push->deregistration,
-			    CATALOG_DEADLINE, on_pushed, p);
+			removal_ask(p);
 		else
 			edge_ask(edge_of(h), METHOD_Catalog_Register,
 			    &register_request_type, &push->registration,

@@ -6,6 +6,7 @@
 #include "catalogd/connect/auto_encrypt.h"
 #include "common/data/log.h"
 #include "common/data/secret.h"
+#include "common/ipc/mark.h"
 #include "common/ipc/status.h"
 #include "rule.h"
 
@@ -72,8 +73,9 @@ agent_token(const struct catalogd *c, enum agent_token which)
  * the agent token for no other. */
 static bool
 is_agent_work(
-    const struct config *config, enum method method, const void *request)
+    const struct config *config, const struct call *call, const void *request)
 {
+	const struct deregister_request *removal = request;
 	const struct coordinate_update_request *coordinate = request;
 	const struct register_request *registration = request;
 	const struct node_specific_request *node = request;
@@ -81,7 +83,7 @@ is_agent_work(
 	const struct key_request *read = request;
 	bool has_exec = !config->keys.disable_remote_exec;
 
-	switch (method) {
+	switch (call->method) {
 	case METHOD_Coordinate_Update:
 		return (slice_is(coordinate->node, config->node_name));
 	case METHOD_Catalog_Register:
@@ -89,6 +91,10 @@ is_agent_work(
 			registration->service == NULL &&
 			registration->check == NULL &&
 			registration->checks.count == 0);
+	case METHOD_Catalog_Deregister:
+		return (slice_is(removal->node, config->node_name) &&
+			removal->service_id.size + removal->check_id.size > 0 &&
+			mark_get(call->body, MARK_AS_AGENT).size > 0);
 	case METHOD_Catalog_NodeServiceList:
 	case METHOD_Health_NodeChecks:
 		return (slice_is(node->node, config->node_name));
@@ -118,7 +124,7 @@ agent_tokens_for(
 	    method_rows[call->method].owner != DAEMON_catalogd)
 		return (SLICE(""));
 	if ((peer == DAEMON_healthd || peer == DAEMON_gossipd) &&
-	    is_agent_work(config, call->method, request))
+	    is_agent_work(config, call, request))
 		return (agent_token(c, AGENT_TOKEN_AGENT));
 	return (agent_token(c, AGENT_TOKEN_DEFAULT));
 }

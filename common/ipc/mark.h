@@ -7,7 +7,8 @@
  * then does the text go on with MARK_REASON and the missing right, which httpd
  * moves into a header.
  *
- * Trust  marks are for logs and decide nothing: a peer can claim any client
+ * Trust  marks are for logs and decide nothing: a peer can claim any client.
+ *        The exception is MARK_AS_AGENT, which counts only from healthd
  * Tests  tests/fuzz/mark_fuzz.c
  */
 #ifndef COMMON_MARK_H
@@ -20,6 +21,8 @@
 				 */
 #define MARK_AGENT  "FromAgent" /* that of the last agent, by raftd */
 #define MARK_REASON "\nACL: "
+/* Asks for the agent token in place of the default token, for a removal. */
+#define MARK_AS_AGENT "AsAgent"
 
 /* Append the request with this key set to a text. A request that is no map is
  * appended as it is. */

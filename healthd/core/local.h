@@ -44,6 +44,7 @@ struct mark {
 	bool has_failed;  /* the push failed; wait for the next comparison */
 	uint64_t change;  /* number of the last change, never 0 */
 	uint64_t pushing; /* change that is being pushed, or 0 */
+	uint64_t refused; /* removal that needs the agent token, or 0 */
 };
 
 struct local_service {

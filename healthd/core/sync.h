@@ -8,7 +8,8 @@
  * Order   the node first, on its own; then each service, together with its
  *         changed checks that have the same token; then all other checks
  * Errors  a push that fails is logged, and waits for the next comparison. A
- *         push that ACLs refuse counts as done until then
+ *         push that ACLs refuse counts as done until then, but a removal is
+ *         first repeated with the agent token
  * Source  docs/consul/semantics.md 8, docs/consul/rpc.md 7; Consul
  *         agent/local/state.go, agent/ae/ae.go
  */
@@ -47,6 +48,7 @@ struct sync {
 	bool has_compared; /* at least once; nothing is pushed before */
 	bool is_node_in_sync;
 	bool has_node_failed;
+	bool was_node_blocked; /* by ACLs, at any time */
 	bool is_node_pushing;
 	bool is_cut_off;  /* no leader takes pushes, so no call waits */
 	size_t pushes;	  /* not answered yet */
@@ -73,7 +75,8 @@ struct push {
 	size_t check_count;
 	struct register_request registration;
 	struct deregister_request deregistration;
-	void *sender; /* for the caller's use */
+	bool is_as_agent; /* to be sent with the agent token */
+	void *sender;	  /* for the caller's use */
 };
 
 void sync_init(struct sync *, const struct sync_node *);

@@ -10,7 +10,8 @@
 #include "sync_parts.h"
 #include "common/base/xmalloc.h"
 
-#define LOG_NAME "agent"
+#define LOG_NAME    "agent"
+#define RENAME_WAIT SECONDS(3)
 
 bool
 mark_is_open(const struct mark *m)
@@ -59,8 +60,10 @@ push_new(struct sync *s, enum push_kind kind, struct slice id,
 	arena_init(&p->arena);
 	p->kind = kind;
 	p->id = arena_copy(&p->arena, id);
-	if (mark != NULL)
+	if (mark != NULL) {
 		p->change = mark->pushing = mark->change;
+		p->is_as_agent = mark->refused == mark->change;
+	}
 	s->pushes++;
 	p->registration = (struct register_request){
 		.datacenter = arena_copy(&p->arena, node->datacenter),
@@ -76,7 +79,8 @@ push_new(struct sync *s, enum push_kind kind, struct slice id,
 		.datacenter = p->registration.datacenter,
 		.node = p->registration.node,
 	};
-	p->deregistration.write.token = p->registration.write.token;
+	if (!p->is_as_agent)
+		p->deregistration.write.token = p->registration.write.token;
 	return (p);
 }
 
@@ -304,6 +308,50 @@ push_log(const struct push *p, const char *message, bool is_warning)
 		    LOG_NAME, message, "%s=%.*s", field, SLICE_ARGS(p->id));
 }
 
+/* Returns the mark of a removal, or NULL if the agent token must not be used
+ * for it. Any token can register and remove an ID here that the catalog, which
+ * ignores case, takes for the leader's or for that of another row. */
+static struct mark *
+removal_mark(const struct local *l, const struct push *p)
+{
+	bool is_service = p->kind == PUSH_SERVICE_GONE;
+	const struct table *table = is_service ? &l->services : &l->checks;
+	struct mark *found = NULL;
+
+	if (slice_equal_fold(p->id,
+		is_service ? SLICE(LEADER_SERVICE_ID) : SLICE(LEADER_CHECK_ID)))
+		return (NULL);
+	for (size_t i = 0; i < table->count; i++) {
+		struct mark *m = is_service ? &service_at(l, i)->mark
+					    : &check_at(l, i)->mark;
+
+		if (m->change == p->change)
+			found = m;
+		else if (!m->is_deleted &&
+			 slice_equal_fold(table->rows[i]->id, p->id))
+			return (NULL);
+	}
+	return (found);
+}
+
+/* The token of a service may be gone before the service. Returns true if the
+ * refused push is a removal that will be repeated with the agent token. */
+static bool
+removal_repeat(struct local *l, const struct push *p)
+{
+	struct mark *m;
+
+	if (p->is_as_agent ||
+	    (p->kind != PUSH_SERVICE_GONE && p->kind != PUSH_CHECK_GONE))
+		return (false);
+	m = removal_mark(l, p);
+	if (m == NULL)
+		return (false);
+	m->refused = p->change;
+	m->pushing = 0;
+	return (true);
+}
+
 void
 sync_pushed(struct sync *s, struct local *l, struct push *p, bool is_ok,
     struct slice text, struct instant now)
@@ -315,10 +363,13 @@ sync_pushed(struct sync *s, struct local *l, struct push *p, bool is_ok,
 					(p->kind == PUSH_CHECK_GONE &&
 					    text_has(text, "Unknown check")));
 	bool is_synced = is_ok || is_blocked || is_unknown;
+	bool is_repeated = is_blocked && removal_repeat(l, p);
 
 	assert(s->pushes > 0);
 	s->pushes--;
-	if (is_blocked)
+	if (is_repeated)
+		push_log(p, "Deregistering with the agent token", false);
+	else if (is_blocked)
 		push_log(p, push_texts[p->kind].blocked, true);
 	else if (is_synced)
 		push_log(p, push_texts[p->kind].done, false);
@@ -326,7 +377,13 @@ sync_pushed(struct sync *s, struct local *l, struct push *p, bool is_ok,
 		sync_retry(s, l, text, now);
 	if (is_synced)
 		s->is_cut_off = false;
-	push_end(s, l, p, is_synced);
+	/* A renamed agent is refused until the leader has renamed its node. */
+	if (is_blocked && p->kind == PUSH_NODE && !s->was_node_blocked) {
+		s->was_node_blocked = true;
+		sync_hasten(s, l, instant_add(now, RENAME_WAIT));
+	}
+	if (!is_repeated)
+		push_end(s, l, p, is_synced);
 	s->scanned = 0;
 	arena_deinit(&p->arena);
 	free(p);
