@@ -49,7 +49,7 @@ login_work(struct run *run, const void *options)
 		return (option_missing("token-sink-file"));
 	if (!option_given(o->bearer_file))
 		return (option_missing("bearer-token-file"));
-	err = file_read(o->bearer_file, &content, &run->why);
+	err = file_read_text(o->bearer_file, &content, &run->why);
 	bearer = slice_trim(slice_of_text(run_keep(run, &content)));
 	if (err != ERR_OK)
 		return (say_error("%s", buf_text(&run->why)));

@@ -27,7 +27,7 @@ const char *
 option_read(struct run *run, const char *argument)
 {
 	struct buf content = { 0 };
-	enum err err = argument_read(argument, &content, &run->why);
+	enum err err = argument_read_text(argument, &content, &run->why);
 	size_t size = content.size;
 	const char *text = run_keep(run, &content);
 

@@ -1,6 +1,7 @@
 /* `acl policy` and `acl translate-rules`. */
 #include "common/acl/rules.h"
 #include "object.h"
+#include "rules_warn.h"
 
 /* The next three return rules. On failure NULL, and run->why is set. */
 
@@ -70,6 +71,8 @@ fill(struct run *run, const struct acl_options *o, struct json *policy,
 	    (rules = rules_of_flags(run, o)) == NULL)
 		return (run_fail(
 		    run, "Error loading %s", is_new ? "rules" : "data source"));
+	if (rules != NULL)
+		rules_warn(slice_of_text(rules), &run->arena);
 	doc_set_text(run, policy, "Name", o->name);
 	doc_set_text(run, policy, "Description", o->description);
 	doc_set_text(run, policy, "Rules", rules);

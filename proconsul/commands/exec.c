@@ -381,7 +381,7 @@ command_read(struct exec *x)
 				  "from stdin");
 			return (false);
 		}
-		if (argument_read("-", &x->script, &run->why) != ERR_OK) {
+		if (argument_read_text("-", &x->script, &run->why) != ERR_OK) {
 			run_fail(run, "%s", "");
 			return (false);
 		}

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "common/base/folder.h"
+#include "common/base/utf8.h"
 #include "files.h"
 
 void
@@ -94,6 +95,35 @@ argument_read(const char *argument, struct buf *out, struct buf *why)
 	}
 	buf_deinit(&reason);
 	return (err);
+}
+
+static enum err
+mark_remove(struct buf *text, struct buf *why)
+{
+	struct slice rest = buf_slice(text);
+	enum err err = utf8_skip_mark(&rest, why);
+
+	if (rest.size < text->size) {
+		memmove(text->data, rest.data, rest.size);
+		text->size = rest.size;
+	}
+	return (err);
+}
+
+enum err
+file_read_text(const char *path, struct buf *out, struct buf *why)
+{
+	enum err err = file_read(path, out, why);
+
+	return (err == ERR_OK ? mark_remove(out, why) : err);
+}
+
+enum err
+argument_read_text(const char *argument, struct buf *out, struct buf *why)
+{
+	enum err err = argument_read(argument, out, why);
+
+	return (err == ERR_OK ? mark_remove(out, why) : err);
 }
 
 static bool
