@@ -2,23 +2,60 @@
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 
 #include "access.h"
 #include "common/daemon/listen.h"
 #include "common/data/log.h"
+#include "httpd/core/uri.h"
 
-#define LOG_NAME "agent.http"
+#define LOG_NAME       "agent.http"
+#define PART_BYTES_MAX 1000 /* of a method, path or query in the log */
 
-/* Append the path. Legacy ACL endpoints have a token in it, which is hidden. */
 static void
-put_path(struct buf *out, struct slice path)
+put_part(struct buf *out, struct slice part)
+{
+	buf_put(out, part.data, MIN(part.size, PART_BYTES_MAX));
+	if (part.size > PART_BYTES_MAX)
+		buf_put_text(out, "...");
+}
+
+void
+access_begin(struct access *a, const struct head *head)
+{
+	buf_reset(&a->what);
+	put_part(&a->what, head->method_text);
+	buf_put_text(&a->what, " url=");
+	a->path_at = a->what.size;
+	put_part(&a->what, head->path);
+	a->query_at = a->what.size;
+	if (head->has_query) {
+		buf_put_u8(&a->what, '?');
+		put_part(&a->what, head->query);
+	}
+	if (log_is_wanted(LOG_LEVEL_DEBUG))
+		a->begun = instant_now();
+}
+
+/* Append the path. Legacy ACL endpoints have a token in it, which is hidden
+ * however the path is spelt. */
+static void
+put_path(struct buf *out, struct slice path, struct arena *arena)
 {
 	static const char *const secret[] = { "/v1/acl/destroy/",
 		"/v1/acl/info/", "/v1/acl/clone/" };
+	/* put_part() may have cut an escape. */
+	size_t cut = path.size > PART_BYTES_MAX
+			 ? slice_find(path, '%', PART_BYTES_MAX - 2)
+			 : SIZE_MAX;
+	struct slice clean =
+	    uri_path_decode(slice_head(path, MIN(cut, path.size)), arena);
 
+	if (slice_starts_with(clean, SLICE("/")))
+		clean = uri_path_clean(clean, arena);
 	for (size_t i = 0; i < sizeof(secret) / sizeof(secret[0]); i++)
-		if (slice_starts_with(path, slice_of_text(secret[i]))) {
+		if (slice_starts_with(clean, slice_of_text(secret[i]))) {
 			buf_put_text(out, secret[i]);
 			buf_put_text(out, "<hidden>");
 			return;
@@ -26,43 +63,24 @@ put_path(struct buf *out, struct slice path)
 	buf_put_slice(out, path);
 }
 
-void
-access_begin(struct access *a, const struct head *head)
-{
-	buf_reset(&a->what);
-	buf_put_slice(&a->what, head->method_text);
-	buf_put_text(&a->what, " url=");
-	put_path(&a->what, head->path);
-	if (head->has_query) {
-		buf_put_u8(&a->what, '?');
-		buf_put_slice(&a->what, head->query);
-	}
-	if (log_is_wanted(LOG_LEVEL_DEBUG))
-		a->begun = instant_now();
-}
-
-/* Append `what` with <hidden> in place of the values of token=. */
+/* Append a target with <hidden> in place of the values of `token`, however that
+ * name is escaped. A misplaced '?' or '&' is a common slip, so any of them may
+ * begin the parameter. */
 static void
-put_redacted(struct buf *out, struct slice what)
+put_redacted(struct buf *out, const char *rest, struct arena *arena)
 {
-	static const char name[] = "token=";
-	size_t size = strlen(name), at = 0;
+	while (*rest != '\0') {
+		struct slice name = slice(rest, strcspn(rest, "?&;="));
+		char end = rest[name.size];
+		size_t size = name.size + (end != '\0');
 
-	while (at < what.size) {
-		struct slice rest = slice_tail(what, at);
-		bool is_start =
-		    at > 0 && strchr("?&;", what.data[at - 1]) != NULL;
-
-		if (!is_start || !slice_starts_with(rest, SLICE("token="))) {
-			buf_put_u8(out, what.data[at++]);
-			continue;
+		buf_put(out, rest, size);
+		rest += size;
+		if (end == '=' && uri_query_decode(name, arena, &name) &&
+		    slice_equal_fold(name, SLICE("token"))) {
+			buf_put_text(out, "<hidden>");
+			rest += strcspn(rest, "&;");
 		}
-		buf_put(out, rest.data, size);
-		buf_put_text(out, "<hidden>");
-		at += size;
-		while (at < what.size && what.data[at] != '&' &&
-		       what.data[at] != ';')
-			at++;
 	}
 }
 
@@ -94,8 +112,18 @@ access_put_peer(struct buf *out, int fd)
 static void
 put_request(struct buf *out, const struct access *a, int fd)
 {
+	struct slice what = buf_slice(&a->what);
+	struct arena arena = { 0 };
+	struct buf target = { 0 };
+
 	buf_put_text(out, "method=");
-	put_redacted(out, buf_slice(&a->what));
+	buf_put_slice(out, slice_head(what, a->path_at));
+	put_path(&target, slice_tail(slice_head(what, a->query_at), a->path_at),
+	    &arena);
+	buf_put_slice(&target, slice_tail(what, a->query_at));
+	put_redacted(out, buf_text(&target), &arena);
+	buf_deinit(&target);
+	arena_deinit(&arena);
 	buf_put_text(out, " from=");
 	access_put_peer(out, fd);
 }

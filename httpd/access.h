@@ -14,6 +14,8 @@
  * next request. */
 struct access {
 	struct buf what; /* method, target */
+	size_t path_at;
+	size_t query_at;
 	struct instant begun;
 };
 

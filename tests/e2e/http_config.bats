@@ -151,12 +151,16 @@ ten_are_left() {
 }
 
 @test "the log shows requests without their tokens" {
-	local log=$BATS_FILE_TMPDIR/plain.log
+	local path log=$BATS_FILE_TMPDIR/plain.log
 	curl -sS -N -m 3 "http://$(address 2):8500/v1/agent/monitor?loglevel=debug" \
 		>"$BATS_TEST_TMPDIR/lines" 2>/dev/null &
 	sleep 0.5
 	curl -sS "http://$(address 2):8500/v1/kv/a?dc=none&token=se%20cret"
 	curl -sS "http://$(address 2):8500/v1/acl/info/secret"
+	for path in 'kv/a?dc=none&%74oken=secret' 'kv/a?x;t%6F%6be%6E=secret' \
+		'kv/a?x=1?token=secret' acl/%69nfo/secret acl//info/secret; do
+		curl -sS "http://$(address 2):8500/v1/$path"
+	done
 	curl -sS -H 'X-Consul-Token: secret' "http://$(address 2):8500/v1/kv/b"
 	wait_until 3 grep -q 'Request finished: method=GET url=/v1/kv/b from=127' \
 		"$BATS_TEST_TMPDIR/lines"
