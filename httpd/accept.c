@@ -90,12 +90,13 @@ on_connection(struct ev_loop *loop, ev_io *w, int events)
 		int fd = accept4(
 		    w->fd, address, &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
 
+		listen_unmap(&from);
 		if (fd >= 0 && listener->is_grpc)
-			conns_add_grpc(listener->conns, fd, listener->is_tls);
-		else if (fd >= 0) {
-			listen_unmap(&from);
+			conns_add_grpc(
+			    listener->conns, fd, &from, listener->is_tls);
+		else if (fd >= 0)
 			conns_add(listener->conns, fd, &from, listener->is_tls);
-		} else if (errno == EAGAIN)
+		else if (errno == EAGAIN)
 			return;
 		else if (errno != ECONNABORTED && errno != EINTR &&
 			 !room_make(listener)) {

@@ -352,6 +352,7 @@ api_connect_authorize(struct request *r)
 		request_text(r, 400,
 		    "Bad request: ClientCertURI not a valid %s identifier",
 		    fault);
-	else
+	else if (request_hold_calls(
+		     r, 2 * (body.target.size + body.client_cert_uri.size)))
 		authorize(r, body.target, &source);
 }

@@ -138,15 +138,6 @@ ops_convert(
 	struct api_txn_ops body = { 0 };
 	uint64_t most = r->httpd->policy.txn_ops_max;
 
-	/* Chunked bodies are checked here: they do not announce their size. */
-	if (r->body.size > r->httpd->policy.txn_max) {
-		request_text(r, 413,
-		    "Request body too large, max size: %ju bytes. See "
-		    "https://www.consul.io/docs/agent/options.html#"
-		    "txn_max_req_len.",
-		    (uintmax_t)r->httpd->policy.txn_max);
-		return (false);
-	}
 	if (!request_decode(r, JSON_API, &api_txn_ops_type, &body,
 		"Failed to parse body: "))
 		return (false);

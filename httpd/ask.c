@@ -601,12 +601,21 @@ ask_parts(struct request *r, const struct part *parts, size_t count,
 {
 	struct view full = view_of(r, view);
 	struct question *q = question_new(r->httpd->asking, &full);
+	size_t size = 0;
 
 	for (size_t i = 0; i < count; i++) {
 		struct piece *piece = question_add(q, parts[i].method);
 
 		type_encode(method_rows[parts[i].method].request,
 		    parts[i].request, &piece->wire);
+		size += piece->wire.size;
+		/* Doubling may have left half of it unused. */
+		if (piece->wire.size > HTTP_ALLOWANCE_BYTES)
+			buf_set_capacity(&piece->wire, piece->wire.size);
+	}
+	if (!request_hold_calls(r, size)) {
+		question_free(q);
+		return;
 	}
 	waiter_join(conn_waiter(r->conn), q);
 	question_ask(q);
@@ -626,7 +635,8 @@ ask_then(struct request *r, enum method method, const void *request,
     then_fn *then, const struct view *view)
 {
 	ask(r, method, request, view);
-	conn_waiter(r->conn)->question->then = then;
+	if (conn_is_waiting(r->conn))
+		conn_waiter(r->conn)->question->then = then;
 }
 
 void
@@ -638,7 +648,9 @@ ask_again(struct request *r, enum method method, const void *request,
 
 	ask(r, method, request, view);
 	q = conn_waiter(r->conn)->question;
-	q->patient_until = instant_add(instant_now(), patience(a, wait));
+	if (q != NULL)
+		q->patient_until =
+		    instant_add(instant_now(), patience(a, wait));
 }
 
 void

@@ -116,6 +116,8 @@ question_open(struct asking *a, const struct read *read, uint64_t hash)
 	struct question *q = question_new(a, &read->view);
 	struct piece *piece = question_add(q, read->method);
 
+	buf_set_capacity(&q->key, read->key.size);
+	buf_set_capacity(&piece->wire, read->wire.size);
 	buf_put_slice(&q->key, read->key);
 	buf_put_slice(&piece->wire, read->wire);
 	q->hash = hash;
@@ -260,10 +262,24 @@ ask_read(struct request *r, enum method method, void *request,
 	buf_deinit(&wire);
 }
 
+/* A read with a body keeps it twice: in its key and in its call. Returns false
+ * if it has refused the request. */
+static bool
+body_hold(struct request *r, enum method method, const void *request)
+{
+	struct buf *wire = &r->httpd->scratch;
+
+	buf_reset(wire);
+	type_encode(method_rows[method].request, request, wire);
+	return (request_hold_calls(r, 2 * wire->size));
+}
+
 void
 ask_cached(struct request *r, enum method method, void *request,
     struct query_options *options, const struct view *view)
 {
+	if (r->body.size > 0 && !body_hold(r, method, request))
+		return;
 	if (agent_cache_is_wanted(r, options))
 		agent_cache_ask(r, method, request, options, view);
 	else

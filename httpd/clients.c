@@ -16,6 +16,8 @@ struct client {
 	uint8_t address[16];
 	size_t size;
 	unsigned connections;
+	unsigned limited_connections;
+	size_t held;
 };
 
 struct clients {
@@ -69,7 +71,8 @@ client_new(struct clients *all, struct slice address, uint64_t hash)
 }
 
 struct client *
-clients_enter(struct clients *all, const struct sockaddr_storage *from)
+clients_enter(
+    struct clients *all, const struct sockaddr_storage *from, bool is_limited)
 {
 	struct slice address = address_of(from);
 	uint64_t hash = hash_bytes(all->seed, address);
@@ -80,10 +83,11 @@ clients_enter(struct clients *all, const struct sockaddr_storage *from)
 		client = client->next;
 	if (client == NULL)
 		client = client_new(all, address, hash);
-	if (address.size > 0 && *all->connections_max > 0 &&
-	    client->connections >= *all->connections_max)
+	if (is_limited && address.size > 0 && *all->connections_max > 0 &&
+	    client->limited_connections >= *all->connections_max)
 		return (NULL);
 	client->connections++;
+	client->limited_connections += is_limited;
 	return (client);
 }
 
@@ -93,16 +97,24 @@ client_address(const struct client *client)
 	return (slice(client->address, client->size));
 }
 
+size_t *
+client_held(struct client *client)
+{
+	return (&client->held);
+}
+
 void
-clients_leave(struct clients *all, struct client *client)
+clients_leave(struct clients *all, struct client *client, bool is_limited)
 {
 	struct client **at;
 
 	if (client == NULL)
 		return;
 	assert(client->connections > 0);
+	client->limited_connections -= is_limited;
 	if (--client->connections > 0)
 		return;
+	assert(client->held == 0);
 	at = &all->buckets[client->hash % BUCKETS];
 	while (*at != client)
 		at = &(*at)->next;

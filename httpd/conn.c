@@ -116,7 +116,7 @@ requests_take(struct conn *c, struct slice bytes)
 			conn_refuse(c, served.refusal);
 			return (bytes.size);
 		}
-		if (served.wants_continue) {
+		if (served.wants_continue && c->intake.needed <= conn_room(c)) {
 			buf_put_text(&c->out, "HTTP/1.1 100 Continue\r\n\r\n");
 			c->intake.has_continued = true;
 		}
@@ -147,6 +147,9 @@ conn_serve(struct conn *c, struct slice bytes)
 		buf_deinit(&c->in);
 	else
 		buf_drop_front(&c->in, taken);
+	if (!is_buffered && c->in.size > 0)
+		c->active = instant_now(); /* a request begins */
+	conn_input_grant(c);
 }
 
 /* Close our side, and skip what the client still sends. If the socket were
@@ -188,6 +191,10 @@ conn_settle(struct conn *c)
 		if (conn_unsent(c) > 0 && !conn_write(c)) {
 			conn_free(c);
 			return;
+		}
+		if (c->has_no_room && may_serve(c)) {
+			conn_refuse_input(c);
+			continue;
 		}
 		if (before == 0 || conn_unsent(c) > 0 || !may_serve(c))
 			break;
@@ -278,14 +285,17 @@ on_bytes(struct conn *c, struct slice bytes)
 		conn_refuse_client(c);
 	else if (may_serve(c))
 		conn_serve(c, bytes);
-	else if (c->in.size == 0)
-		buf_put_slice(&c->in, bytes);
+	else {
+		if (c->in.size == 0)
+			buf_put_slice(&c->in, bytes);
+		conn_input_grant(c);
+	}
 	if (was_flowing) {
 		conn_want(c, conn_events(c));
 		c->on_event(c->on_close_arg);
 		return;
 	}
-	if (conn_unsent(c) > 0 || c->is_last) {
+	if (conn_unsent(c) > 0 || c->is_last || c->has_no_room) {
 		conn_settle(c);
 		return;
 	}
@@ -300,10 +310,9 @@ on_readable(struct conn *c)
 	ssize_t size;
 
 	if (c->in.size > 0) {
-		if (c->intake.needed > c->in.size)
-			buf_reserve(&c->in, c->intake.needed - c->in.size);
-		else
-			buf_reserve(&c->in, HTTPD_READ_BYTES / 4);
+		if (c->intake.needed > c->in.capacity)
+			buf_set_capacity(&c->in, c->intake.needed);
+		buf_reserve(&c->in, 1);
 		to = c->in.data + c->in.size;
 		room = c->in.capacity - c->in.size;
 	}
@@ -314,7 +323,7 @@ on_readable(struct conn *c)
 		conn_free(c);
 	else if (size == 0)
 		on_eof(c);
-	else if (c->is_lingering)
+	else if (c->is_lingering || c->has_no_room)
 		return;
 	else if (c->in.size > 0) {
 		c->in.size += (size_t)size;

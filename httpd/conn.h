@@ -5,9 +5,11 @@
  *	    pipelined requests see each other's effects, as with Go's server
  * Pressure nothing is read or served while too much waits to be written; while
  *	    a request waits, only a limited part of the next ones is read
+ * Memory   input, waiting requests and unread answers count against the
+ *	    budget (budget.h)
  * Time     as with Consul, a client may take as long as it likes. If
  *	    descriptors or memory run short, the connections that have waited
- *	    longest for their clients are closed
+ *	    long for their clients are closed
  * Crowds   if a turn answers many waiting requests, all but the first few are
  *	    written at its end, by the event loop and the workers together
  * HTTP/2   each stream is a connection of its own, with one request
@@ -20,6 +22,7 @@
 
 #include "respond.h"
 
+struct account;
 struct conn;
 struct conns;
 struct counted_endpoint;
@@ -48,8 +51,10 @@ struct conns *conns_new(struct httpd *, const struct conn_callbacks *callbacks);
  * answered with 429. */
 void conns_add(
     struct conns *, int fd, const struct sockaddr_storage *peer, bool is_tls);
-/* Serve a new connection of gRPC. As in Consul, a peer may have any number. */
-void conns_add_grpc(struct conns *, int fd, bool is_tls);
+/* Serve a new connection of gRPC. A peer may have any number, but all peers
+ * together get only half of the descriptors. */
+void conns_add_grpc(
+    struct conns *, int fd, const struct sockaddr_storage *peer, bool is_tls);
 /* Close the connection that has waited for its client longest. Returns false if
  * none waits for its client. */
 bool conns_make_room(struct conns *);
@@ -66,6 +71,11 @@ void conn_measure(
     struct conn *, struct metric *timed, const struct counted_endpoint *);
 /* Returns the peer's address, 4 or 16 bytes; empty for Unix sockets. */
 struct slice conn_address(const struct conn *);
+const struct account *conn_account(const struct conn *);
+/* Returns how many bytes the request that is being served may hold. */
+size_t conn_room(const struct conn *);
+/* Count so many bytes for this request until it is answered. */
+void conn_hold(struct conn *, size_t size);
 /* Append a finished answer to the request that is being served. */
 void conn_send(struct conn *, struct blob *);
 /* The same for a stale answer from the cache. `contact` is how long ago the

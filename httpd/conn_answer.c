@@ -143,18 +143,36 @@ conn_refuse(struct conn *c, enum refusal refusal)
 	c->is_last = c->may_have_more = true;
 }
 
+/* Answer 429 with this text, which is freed, and close. */
+static void
+too_many_put(struct conn *c, struct buf *text)
+{
+	buf_printf(&c->out,
+	    "HTTP/1.1 429 Too Many Requests\r\nContent-Type: text/plain\r\n"
+	    "Content-Length: %zu\r\nConnection: close\r\n\r\n",
+	    text->size);
+	buf_put_slice(&c->out, buf_slice(text));
+	buf_deinit(text);
+	c->is_last = c->may_have_more = true;
+}
+
 void
 conn_refuse_client(struct conn *c)
 {
-	char text[128];
-	int size = snprintf(text, sizeof(text),
+	struct buf text = { 0 };
+
+	buf_printf(&text,
 	    "Too many connections from this address: "
 	    "limits.http_max_conns_per_client is %u\n",
 	    c->conns->httpd->policy.connections_max);
+	too_many_put(c, &text);
+}
 
-	buf_printf(&c->out,
-	    "HTTP/1.1 429 Too Many Requests\r\nContent-Type: text/plain\r\n"
-	    "Content-Length: %d\r\nConnection: close\r\n\r\n%s",
-	    size, text);
-	c->is_last = c->may_have_more = true;
+void
+conn_refuse_input(struct conn *c)
+{
+	struct buf text = { 0 };
+
+	account_put_refusal(c->account, &text);
+	too_many_put(c, &text);
 }

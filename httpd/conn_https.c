@@ -14,6 +14,10 @@
 #include "httpd/xds/grpc.h"
 
 #define FRAMES_BYTES (48 * 1024) /* enough for one write */
+/* A stream holds memory before it is refused, and until its client has read the
+ * refusal. A carrier that goes on growing at this much of the budget is closed.
+ */
+#define OVERDRAWN_PERCENT 125
 
 /* Write what is left, and close without losing it to a reset. */
 static void
@@ -35,6 +39,7 @@ on_stream_opened(void *arg, struct http2_stream *stream)
 	struct conn *c =
 	    conn_new(carrier->conns, carrier->channel.io.fd, carrier->client);
 
+	c->account = carrier->account;
 	channel_use_stream(&c->channel, c->conns->channels, stream);
 	conn_want(c, EV_READ);
 	/* The stream gets a 429, and the client must not try again here. */
@@ -48,7 +53,7 @@ on_call_opened(void *arg, struct http2_stream *stream)
 {
 	const struct conn *carrier = arg;
 
-	return (grpc_open(carrier->conns->httpd, stream));
+	return (grpc_open(carrier->conns->httpd, stream, carrier->account));
 }
 
 /* Either way, one write takes the frames of all streams. */
@@ -71,6 +76,12 @@ on_stream_changed(void *owner)
 	channel_queue(&c->channel, CHANNEL_BUFFERED);
 }
 
+static bool
+stream_is_idle(const void *owner)
+{
+	return (conn_waits_for_client(owner));
+}
+
 static void
 on_stream_lost(void *owner)
 {
@@ -87,6 +98,7 @@ frames_write(struct conn *c)
 	if (conn_unsent(c) == 0) {
 		http2_send(c->http2, FRAMES_BYTES, &c->out);
 		is_all = c->out.size < FRAMES_BYTES;
+		conn_recount(c);
 	}
 	if (conn_unsent(c) > 0 && !conn_write(c))
 		conn_free(c);
@@ -102,16 +114,29 @@ frames_write(struct conn *c)
 }
 
 static void
+frames_take(struct conn *c, struct slice bytes)
+{
+	size_t before = http2_size(c->http2);
+
+	c->is_mute = false;
+	http2_receive(c->http2, bytes);
+	conn_recount(c);
+	if (c->work_size > before &&
+	    account_is_above(c->account, OVERDRAWN_PERCENT))
+		conn_evict(c);
+	else
+		on_output(c);
+}
+
+static void
 frames_read(struct conn *c)
 {
 	uint8_t *to = c->conns->httpd->read_buffer;
 	ssize_t size = channel_read(&c->channel, to, HTTPD_READ_BYTES);
 
-	if (size > 0) {
-		c->is_mute = false;
-		http2_receive(c->http2, slice(to, (size_t)size));
-		on_output(c);
-	} else if (size != CHANNEL_AGAIN)
+	if (size > 0)
+		frames_take(c, slice(to, (size_t)size));
+	else if (size != CHANNEL_AGAIN)
 		conn_free(c);
 }
 
@@ -133,12 +158,14 @@ conn_carrier_begin(struct conn *c)
 		.has_output = on_output,
 		.changed = on_stream_changed,
 		.lost = on_stream_lost,
+		.is_idle = stream_is_idle,
 	};
 	static const struct http2_callbacks of_grpc = {
 		.opened = on_call_opened,
 		.has_output = on_output,
 		.changed = grpc_wake,
 		.lost = grpc_free,
+		.is_idle = grpc_is_idle,
 		.has_bare_bodies = true,
 	};
 

@@ -4,6 +4,7 @@
  * conns.c        opens and closes connections
  * conn.c         reads, serves and writes
  * conn_answer.c  puts answers into the output
+ * conn_budget.c  counts what a connection holds
  * conn_pieces.c  large bodies and endless answers
  * conn_crowd.c   writes to many connections at once
  * conn_https.c   the handshake, and connections of HTTP/2
@@ -50,6 +51,11 @@ struct conn {
 	uint64_t flow_left; /* bytes still to come, if it is not chunked */
 	bool is_flowing;
 	bool is_flow_chunked;
+	struct account *account; /* lent: own_account, or the carrier's */
+	struct account own_account;
+	size_t charged;	   /* its part of the account, which includes: */
+	size_t in_granted; /* for `in` */
+	size_t work_size;  /* for the request, or for a carrier's streams */
 	/* State of the request that is being served: */
 	struct instant begun;
 	struct metric *timed;			 /* lent; NULL: not measured */
@@ -63,6 +69,7 @@ struct conn {
 	bool is_stream;
 	bool is_last;	   /* closes when all is written */
 	bool is_lingering; /* all is written; skips what still comes */
+	bool has_no_room;  /* its input is dropped, and gets a 429 */
 	bool has_eof;
 	bool is_broken; /* a write has failed */
 	bool is_in_crowd;
@@ -82,6 +89,9 @@ struct conns {
 	size_t crowd_count;
 	size_t finished_count; /* calls of conn_finish() in this turn */
 	size_t refusals;       /* connections whose `client` is NULL */
+	size_t refusals_held;  /* by these, as if they were one client */
+	size_t grpc_count;
+	size_t grpc_count_max;
 	struct instant refusal_logged;
 	struct instant shortage_logged;
 	ev_timer tick; /* runs while there are connections */
@@ -106,15 +116,30 @@ conn_unsent(const struct conn *c)
 	return (size);
 }
 
+/* Bring the connection's part of its account up to date. */
+void conn_charge(struct conn *);
+/* The same, with the streams if it is a carrier. */
+void conn_recount(struct conn *);
+/* Get room for the input and for the rest of an announced body. If there is
+ * none, the input is dropped and has_no_room is set. */
+void conn_input_grant(struct conn *);
+
+/* Every change of a connection ends here, so it is counted here. */
 static inline void
 conn_want(struct conn *c, int events)
 {
+	conn_charge(c);
 	channel_want(&c->channel, conn_loop(c), events);
 }
 
 /* Returns a plain connection that waits for no event yet. */
 struct conn *conn_new(struct conns *, int fd, struct client *);
 void conn_free(struct conn *);
+/* Free a connection because memory is short, and log that. */
+void conn_evict(struct conn *);
+/* Returns whether the connection is waiting for its client to send a request,
+ * finish one, or read an answer. */
+bool conn_waits_for_client(const struct conn *);
 /* Expect a handshake of TLS on a new connection. */
 void conn_https_begin(struct conn *);
 /* Expect frames of HTTP/2. */
@@ -148,5 +173,7 @@ void conn_measure_end(struct conn *);
 void conn_refuse(struct conn *, enum refusal);
 /* Answer a client that has too many connections. */
 void conn_refuse_client(struct conn *);
+/* Answer a request for whose bytes the budget has no room. */
+void conn_refuse_input(struct conn *);
 
 #endif

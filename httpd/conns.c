@@ -1,7 +1,7 @@
 /* All connections: opens them, and closes those that stall; see conn.h. */
 #include <assert.h>
 #include <stdlib.h>
-#include <sys/param.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 #include "clients.h"
@@ -14,10 +14,11 @@
 #define TICK_S 1.0
 /* How long to linger before closing, and how long to wait for the request of a
  * client that has too many connections. */
-#define LINGER	  MILLISECONDS(2000)
-#define UNREAD	  SECONDS(10) /* see holds_up_others() */
-#define LOG_EVERY SECONDS(10)
-#define LOG_NAME  "agent.http"
+#define LINGER	      MILLISECONDS(2000)
+#define UNREAD	      SECONDS(10) /* see holds_up_others() */
+#define SHORT_PERCENT 50	  /* of the budget; likewise */
+#define LOG_EVERY     SECONDS(10)
+#define LOG_NAME      "agent.http"
 
 void
 conn_free(struct conn *c)
@@ -29,8 +30,11 @@ conn_free(struct conn *c)
 	if (c->on_close != NULL)
 		c->on_close(c->on_close_arg);
 	http2_free(c->http2);
+	account_charge(c->account, &c->charged, 0);
+	all->grpc_count -= c->is_grpc;
 	if (!channel_is_stream(&c->channel)) {
-		clients_leave(all->clients, c->client);
+		assert(c->own_account.held == 0);
+		clients_leave(all->clients, c->client, !c->is_grpc);
 		all->refusals -= c->client == NULL;
 	}
 	channel_close(&c->channel, conn_loop(c));
@@ -52,6 +56,10 @@ conn_new(struct conns *all, int fd, struct client *client)
 
 	c->conns = all;
 	c->client = client;
+	c->own_account.budget = &all->httpd->budget;
+	c->own_account.client_held =
+	    client != NULL ? client_held(client) : &all->refusals_held;
+	c->account = &c->own_account;
 	ev_io_init(&c->channel.io, conn_on_io, fd, 0);
 	c->channel.io.data = c;
 	c->active = instant_now();
@@ -61,40 +69,27 @@ conn_new(struct conns *all, int fd, struct client *client)
 	return (c);
 }
 
-/* Returns whether the connection is waiting for its client to send a request,
- * finish one, or read an answer. */
-static bool
-waits_for_client(const struct conn *c)
+bool
+conn_waits_for_client(const struct conn *c)
 {
 	if (c->is_in_crowd)
 		return (false);
 	if (c->http2 != NULL)
-		return (conn_unsent(c) > 0 || !http2_has_streams(c->http2));
+		return (conn_unsent(c) > 0 || http2_is_idle(c->http2));
 	return (conn_unsent(c) > 0 || c->is_flowing || c->is_lingering ||
 		(!c->is_waiting && !c->is_stream));
 }
 
-/* Returns the bytes that count against HTTP_INCOMPLETE_BYTES_MAX. With HTTP/2,
- * unread answers do too, since one connection can have hundreds of them. */
-static size_t
-held_size(const struct conn *c)
-{
-	if (c->http2 != NULL)
-		return (http2_size(c->http2));
-	return (
-	    c->in.size + (channel_is_stream(&c->channel) ? c->out.size : 0));
-}
-
 static bool
-wastes_memory(const struct conn *c)
+is_idle_grpc(const struct conn *c)
 {
-	return ((c->http2 != NULL || waits_for_client(c)) && held_size(c) > 0);
+	return (c->is_grpc && conn_waits_for_client(c));
 }
 
 static bool
 wastes_descriptor(const struct conn *c)
 {
-	return (waits_for_client(c) && !channel_is_stream(&c->channel));
+	return (conn_waits_for_client(c) && !channel_is_stream(&c->channel));
 }
 
 /* Returns the wasteful connection that has been idle longest, or NULL. */
@@ -139,13 +134,32 @@ conns_make_room(struct conns *all)
 	return (true);
 }
 
-/* Has the client stopped reading its answer, while others wait for memory? */
+/* Has the client stopped sending its request or reading its answer, while
+ * memory is short? A body in pieces may be waiting for the servers instead. */
 static bool
 holds_up_others(const struct conn *c, struct instant now)
 {
-	return (c->lent != NULL && !c->is_in_crowd &&
-		blobs_size() >= IPC_BACKLOG_HUGE_BYTES &&
-		instant_since(now, c->active).ns > UNREAD.ns);
+	if (instant_since(now, c->active).ns <= UNREAD.ns || c->is_flowing ||
+	    !conn_waits_for_client(c))
+		return (false);
+	return (account_is_above(c->account, SHORT_PERCENT) ||
+		(c->lent != NULL && blobs_size() >= IPC_BACKLOG_HUGE_BYTES));
+}
+
+void
+conn_evict(struct conn *c)
+{
+	struct buf peer = { 0 };
+
+	if (log_is_due(&c->conns->shortage_logged)) {
+		access_put_peer(&peer, c->channel.io.fd);
+		log_warn(LOG_NAME,
+		    "Memory for requests is short, closing stalled connections",
+		    "from=%s http_request_memory=%zu", buf_text(&peer),
+		    c->account->budget->total_max);
+		buf_deinit(&peer);
+	}
+	conn_free(c);
 }
 
 static bool
@@ -166,7 +180,6 @@ on_tick(struct ev_loop *loop, ev_timer *w, int events)
 	struct conns *all = w->data;
 	struct instant now = instant_now();
 	struct conn *c, *next;
-	size_t incomplete = 0;
 
 	(void)loop;
 	(void)events;
@@ -174,15 +187,11 @@ on_tick(struct ev_loop *loop, ev_timer *w, int events)
 	 * it. */
 	for (c = TAILQ_FIRST(&all->all); c != NULL; c = next) {
 		next = TAILQ_NEXT(c, link);
-		if (holds_up_others(c, now) || is_overdue(c, now))
+		conn_recount(c);
+		if (is_overdue(c, now))
 			conn_free(c);
-		else
-			incomplete += held_size(c);
-	}
-	while (incomplete > HTTP_INCOMPLETE_BYTES_MAX &&
-	       (c = stalled_find(all, wastes_memory)) != NULL) {
-		incomplete -= MIN(incomplete, held_size(c));
-		conn_free(c);
+		else if (holds_up_others(c, now))
+			conn_evict(c);
 	}
 }
 
@@ -204,7 +213,7 @@ void
 conns_add(
     struct conns *all, int fd, const struct sockaddr_storage *from, bool is_tls)
 {
-	struct client *client = clients_enter(all->clients, from);
+	struct client *client = clients_enter(all->clients, from, true);
 	struct conn *c;
 
 	if (client == NULL)
@@ -220,13 +229,50 @@ conns_add(
 	conn_want(c, EV_READ);
 }
 
-void
-conns_add_grpc(struct conns *all, int fd, bool is_tls)
+static bool
+grpc_is_full(struct conns *all)
 {
-	static const struct sockaddr_storage unlimited = { AF_UNIX };
-	struct conn *c =
-	    conn_new(all, fd, clients_enter(all->clients, &unlimited));
+	const struct conn *c;
+	size_t idle = 0;
 
+	if (all->grpc_count >= all->grpc_count_max)
+		return (true);
+	if (all->grpc_count >= GRPC_IDLE_CONNS_MAX)
+		TAILQ_FOREACH(c, &all->all, link)
+			idle += is_idle_grpc(c);
+	return (idle >= GRPC_IDLE_CONNS_MAX);
+}
+
+/* Close the connection of gRPC that has been idle longest. Returns false if
+ * none is idle. */
+static bool
+grpc_make_room(struct conns *all)
+{
+	struct conn *stalled = stalled_find(all, is_idle_grpc);
+
+	if (log_is_due(&all->shortage_logged))
+		log_warn(LOG_NAME,
+		    "Too many connections of gRPC, closing idle or new ones",
+		    "connections=%zu limit=%zu idle_limit=%d", all->grpc_count,
+		    all->grpc_count_max, GRPC_IDLE_CONNS_MAX);
+	if (stalled == NULL)
+		return (false);
+	conn_free(stalled);
+	return (true);
+}
+
+void
+conns_add_grpc(
+    struct conns *all, int fd, const struct sockaddr_storage *from, bool is_tls)
+{
+	struct conn *c;
+
+	if (grpc_is_full(all) && !grpc_make_room(all)) {
+		close(fd);
+		return;
+	}
+	c = conn_new(all, fd, clients_enter(all->clients, from, false));
+	all->grpc_count++;
 	c->is_grpc = true;
 	if (is_tls) {
 		conn_https_begin(c);
@@ -239,7 +285,11 @@ struct conns *
 conns_new(struct httpd *h, const struct conn_callbacks *callbacks)
 {
 	struct conns *all = xcalloc(1, sizeof(*all));
+	struct rlimit files;
 
+	if (getrlimit(RLIMIT_NOFILE, &files) != 0)
+		fatal("cannot read the limit of open files");
+	all->grpc_count_max = files.rlim_cur / 2;
 	all->httpd = h;
 	all->callbacks = callbacks;
 	all->clients = clients_new(&h->policy.connections_max);

@@ -16,10 +16,15 @@
 /* How much of their bodies clients may send ahead. */
 #define STREAM_WINDOW_BYTES	(256 * 1024)
 #define CONNECTION_WINDOW_BYTES (1024 * 1024)
-/* How much of an answer waits in its stream. */
+/* How much of an answer waits in its stream: the first, or the second while all
+ * streams together have more than the third. */
 #define STREAM_OUT_BYTES_MAX (32 * 1024)
-/* One compressed byte can stand for a field of 4 KiB. This limits the memory of
- * the heads of all open streams, and the work of one http2_receive(). */
+#define STREAM_OUT_BYTES_MIN 512
+#define ALL_OUT_BYTES	     (256 * 1024)
+/* The structs of a stream: ours, its owner's and libnghttp2's. */
+#define STREAM_BYTES 1280
+/* One compressed byte can stand for a field of 4 KiB. This limits one head, and
+ * the work of one http2_receive(). */
 #define HEADS_BYTES_MAX (4 * 1024 * 1024)
 #define FIELD_OVERHEAD	32 /* RFC 9113 6.5.2 */
 
@@ -46,7 +51,7 @@ struct http2 {
 	void *arg;
 	LIST_HEAD(, http2_stream) streams;
 	struct http2_head head; /* heads never interleave */
-	size_t heads_size;	/* of all streams */
+	size_t out_size;	/* of all streams */
 	size_t decoded_size;	/* of fields, in this http2_receive() */
 	bool has_failed;
 };
@@ -87,7 +92,7 @@ stream_free(struct http2_stream *s)
 	if (s->owner != NULL)
 		s->h2->callbacks->lost(s->owner);
 	assert(s->owner == NULL);
-	s->h2->heads_size -= s->head_size;
+	s->h2->out_size -= s->out.size;
 	LIST_REMOVE(s, link);
 	buf_deinit(&s->in);
 	buf_deinit(&s->out);
@@ -141,9 +146,8 @@ on_field(nghttp2_session *session, const nghttp2_frame *frame,
 	if (s == NULL)
 		return (0);
 	s->head_size += size;
-	h2->heads_size += size;
 	h2->decoded_size += size;
-	if (MAX(h2->heads_size, h2->decoded_size) > HEADS_BYTES_MAX) {
+	if (MAX(s->head_size, h2->decoded_size) > HEADS_BYTES_MAX) {
 		check(h2, nghttp2.session_terminate_session(
 			      session, NGHTTP2_ENHANCE_YOUR_CALM));
 		return (NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE);
@@ -253,6 +257,7 @@ on_room(nghttp2_session *session, int32_t id, uint8_t *to, size_t room,
 	(void)session;
 	(void)id;
 	(void)arg;
+	s->h2->out_size -= size;
 	if (s->out.size == 0 && s->has_answer)
 		*flags |= body_end(s);
 	else if (size == 0)
@@ -320,10 +325,19 @@ head_write(struct http2_stream *s, struct slice bytes)
 	return (size);
 }
 
+static size_t
+out_room(const struct http2_stream *s)
+{
+	size_t most = s->h2->out_size < ALL_OUT_BYTES ? STREAM_OUT_BYTES_MAX
+						      : STREAM_OUT_BYTES_MIN;
+
+	return (most - MIN(most, s->out.size));
+}
+
 bool
 http2_stream_is_writable(const struct http2_stream *s)
 {
-	return (s->out.size < STREAM_OUT_BYTES_MAX);
+	return (out_room(s) > 0);
 }
 
 size_t
@@ -334,9 +348,10 @@ http2_stream_write(struct http2_stream *s, struct slice bytes)
 	assert(!s->has_answer);
 	while (!s->has_status && at < bytes.size)
 		at += head_write(s, slice_tail(bytes, at));
-	size = MIN(bytes.size - at, STREAM_OUT_BYTES_MAX - s->out.size);
+	size = MIN(bytes.size - at, out_room(s));
 	if (size > 0) {
 		buf_put(&s->out, bytes.data + at, size);
+		s->h2->out_size += size;
 		queued(
 		    s->h2, nghttp2.session_resume_data(s->h2->session, s->id));
 	}
@@ -421,7 +436,7 @@ http2_free(struct http2 *h2)
 		return;
 	LIST_FOREACH_SAFE(s, &h2->streams, link, next)
 		stream_free(s);
-	assert(h2->heads_size == 0);
+	assert(h2->out_size == 0);
 	nghttp2.session_del(h2->session);
 	http2_head_deinit(&h2->head);
 	free(h2);
@@ -467,18 +482,25 @@ http2_is_over(const struct http2 *h2)
 }
 
 bool
-http2_has_streams(const struct http2 *h2)
+http2_is_idle(const struct http2 *h2)
 {
-	return (!LIST_EMPTY(&h2->streams));
+	const struct http2_stream *s;
+
+	LIST_FOREACH(s, &h2->streams, link)
+		if (s->owner != NULL && !h2->callbacks->is_idle(s->owner))
+			return (false);
+	return (true);
 }
 
 size_t
 http2_size(const struct http2 *h2)
 {
 	const struct http2_stream *s;
-	size_t size = h2->head.lines.size;
+	size_t size = h2->head.method.capacity + h2->head.path.capacity +
+		      h2->head.lines.capacity;
 
 	LIST_FOREACH(s, &h2->streams, link)
-		size += s->in.size + s->out.size;
+		size += STREAM_BYTES + s->in.capacity + s->out.capacity +
+			s->trailers.capacity;
 	return (size);
 }

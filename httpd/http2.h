@@ -7,7 +7,7 @@
  *
  * Pressure  a client may send more of a body when the owner has read what came
  *           before; a stream takes little more than the client has room for
- * Limits    HTTP2_STREAMS_MAX streams, whose heads have 4 MiB together.
+ * Limits    HTTP2_STREAMS_MAX streams; 4 MiB of heads in one read.
  *           libnghttp2 ends floods of resets, pings and CONTINUATION frames
  * Source    RFC 9113
  * Tests     tests/fuzz/http2_fuzz.c, tests/cluster/https_test.py
@@ -30,6 +30,8 @@ struct http2_callbacks {
 	/* The stream was reset, or the connection ends. The owner must call
 	 * http2_stream_close() now. */
 	void (*lost)(void *owner);
+	/* Returns whether the stream only waits for its client. */
+	bool (*is_idle)(const void *owner);
 	/* A body of unknown size comes without chunks, and
 	 * http2_stream_has_request() tells its end. */
 	bool has_bare_bodies;
@@ -46,8 +48,9 @@ void http2_send(struct http2 *, size_t enough, struct buf *out);
 void http2_go_away(struct http2 *);
 /* Returns whether the connection should close once its frames are sent. */
 bool http2_is_over(const struct http2 *);
-bool http2_has_streams(const struct http2 *);
-/* Returns the bytes of requests and answers that wait in the streams. */
+/* Returns whether all streams, if there are any, wait for the client. */
+bool http2_is_idle(const struct http2 *);
+/* Returns the memory of the streams, with the bytes that wait in them. */
 size_t http2_size(const struct http2 *);
 
 bool http2_stream_has_request(const struct http2_stream *); /* all of it */

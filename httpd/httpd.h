@@ -9,6 +9,7 @@
 #ifndef HTTPD_HTTPD_H
 #define HTTPD_HTTPD_H
 
+#include "budget.h"
 #include "common/daemon/daemon.h"
 #include "common/ipc/genpage.h"
 #include "httpd/xds/xds.h"
@@ -43,6 +44,7 @@ struct httpd {
 	struct ui *ui; /* NULL when it is off */
 	struct gzip *gzip;
 	struct policy policy;
+	struct budget budget;
 	struct xds xds;
 	unsigned cpu_count;   /* of this host */
 	struct arena arena;   /* of the request that is being handled */

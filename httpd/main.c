@@ -51,6 +51,9 @@ httpd_open(struct daemon *d)
 
 	h->daemon = d;
 	policy_init(&h->policy, d->config);
+	budget_set(&h->budget, d->config->keys.limits.http_request_memory,
+	    h->policy.txn_max);
+	files_raise();
 	h->routes = routes_new();
 	h->answers = answers_new(ANSWER_CACHE_BYTES_MAX);
 	h->asking = asking_new(h);
@@ -67,7 +70,6 @@ httpd_open(struct daemon *d)
 	h->cpu_count = (unsigned)sysconf(_SC_NPROCESSORS_ONLN);
 	h->read_buffer = xmalloc(HTTPD_READ_BYTES);
 	arena_init(&h->arena);
-	files_raise();
 	accept_open(h, d->config);
 }
 
@@ -77,8 +79,8 @@ httpd_start(struct daemon *d)
 	(void)d;
 }
 
-/* Only the limit of connections and the rates of the cache can be reloaded:
- * docs/consul/semantics.md 13. */
+/* Only the limits of connections and memory and the rates of the cache can be
+ * reloaded: docs/consul/semantics.md 13. */
 static void
 httpd_reload(struct daemon *d, const struct config *old)
 {
@@ -87,6 +89,8 @@ httpd_reload(struct daemon *d, const struct config *old)
 	(void)old;
 	h->policy.connections_max =
 	    (unsigned)d->config->keys.limits.http_max_conns_per_client;
+	budget_set(&h->budget, d->config->keys.limits.http_request_memory,
+	    h->policy.txn_max);
 	agent_cache_reload(h->agent_cache, d->config);
 }
 

@@ -139,7 +139,6 @@ policy_init(struct policy *p, const struct config *config)
 	/* As Consul: a transaction may be as large as a value. */
 	if (p->txn_max < p->kv_value_max)
 		p->txn_max = p->kv_value_max;
-	p->body_max = p->txn_max;
 	p->ui_path =
 	    arena_copy(&p->arena, slice_of_text(config->ui_content_path));
 	p->ui_dir = arena_copy(&p->arena, keys->ui_dir);

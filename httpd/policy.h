@@ -20,7 +20,6 @@ struct policy {
 	uint64_t kv_value_max; /* bytes, for requests with Content-Length */
 	uint64_t txn_max;      /* likewise */
 	uint64_t txn_ops_max;
-	size_t body_max;	      /* the larger of the two */
 	struct duration wait_default; /* of blocking reads */
 	struct duration wait_max;
 	struct duration discovery_max_stale; /* 0: reads ask the leader */

@@ -4,12 +4,39 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "conn.h"
 #include "httpd.h"
 #include "common/base/limits.h"
 #include "common/data/log.h"
 #include "request.h"
+
+/* Estimates for the budget. A waiting request has structs of its own, copies of
+ * its target in a key, a call and a queue, and a watch for each parameter. */
+#define REQUEST_BYTES 1024
+#define TARGET_COPIES 3
+#define PARAM_BYTES   128
+#define FLOW_BYTES    (256 * 1024) /* what is read ahead of a body in pieces */
+/* Requests are decoded one at a time, so this much needs no room. */
+#define DECODED_BYTES_MIN (256 * 1024)
+
+/* Make the answer to a request that has not got `size` bytes: 413 if it never
+ * will, since `most` is the limit, or else 429. */
+static void
+refusal_make(
+    const struct request *r, size_t size, size_t most, struct response *out)
+{
+	if (size > most) {
+		response_text(out, 413,
+		    "Request too large: it takes more than %zu bytes of "
+		    "memory: see " BUDGET_KEY,
+		    most);
+		return;
+	}
+	response_text_slice(out, 429, SLICE(""));
+	account_put_refusal(conn_account(r->conn), &out->body);
+}
 
 void
 request_answer(struct request *r, struct response *out)
@@ -24,6 +51,9 @@ request_answer(struct request *r, struct response *out)
 	};
 	struct blob *blob;
 
+	if (r->arena->refused_size > 0)
+		refusal_make(
+		    r, r->arena->refused_size, h->budget.decoded_max, out);
 	out->is_api = r->route != NULL;
 	if (out->body.size > 0 && (out->status >= 500 || out->status == 405))
 		conn_log_error(r->conn, buf_slice(&out->body));
@@ -62,6 +92,47 @@ request_empty(struct request *r, int status)
 	struct response out = { .status = status };
 
 	request_answer(r, &out);
+}
+
+/* Hold `size` bytes, of which `own_size` count against the limit of one
+ * request. */
+static bool
+hold(struct request *r, size_t size, size_t own_size)
+{
+	size_t most = r->httpd->budget.request_max;
+
+	if (own_size > most || size > conn_room(r->conn)) {
+		struct response out = { 0 };
+
+		refusal_make(r, own_size, most, &out);
+		request_answer(r, &out);
+		return (false);
+	}
+	conn_hold(r->conn, size);
+	return (true);
+}
+
+bool
+request_hold_head(struct request *r)
+{
+	size_t room = conn_room(r->conn) + DECODED_BYTES_MIN;
+
+	r->head_cost = REQUEST_BYTES + PARAM_BYTES * r->query.count +
+		       TARGET_COPIES *
+			   (r->path.size + r->head->query.size + r->token.size);
+	if (r->route->body == BODY_FLOW)
+		r->head_cost += FLOW_BYTES;
+	r->arena->size_max = MIN(room, r->httpd->budget.decoded_max);
+	return (hold(r, r->head_cost, r->head_cost));
+}
+
+/* catalogd decodes a call again. It makes no tree and copies no text, so half
+ * of the arena stands for its structs. */
+bool
+request_hold_calls(struct request *r, size_t size)
+{
+	return (r->body.size == 0 ||
+		hold(r, r->head_cost + size + r->arena->size / 2, size));
 }
 
 struct slice

@@ -29,16 +29,27 @@ struct request {
 	struct slice body;
 	const char *body_error; /* Go's text if the body was broken, or NULL */
 	struct arena *arena;	/* until the handler returns */
+	size_t head_cost;	/* see request_hold_head() */
 };
 
 /* --- Answering at once. --- */
 
-/* Send *response, and deinit it. */
+/* Send *response, and deinit it. If decoding has failed for lack of room, 413
+ * or 429 is sent instead of the handler's error. */
 void request_answer(struct request *, struct response *);
 void request_text(struct request *, int status, const char *format, ...)
     PRINTF_LIKE(3, 4);
 void request_json(struct request *, const char *json); /* 200 */
 void request_empty(struct request *, int status);
+
+/* --- The budget. These return false if they have answered 413 or 429. --- */
+
+/* Before the handler: get room for what a waiting request keeps of its head,
+ * and limit the arena into which its body is decoded. */
+MUST_CHECK bool request_hold_head(struct request *);
+/* Get room for `size` bytes of calls to catalogd too, if the request has a
+ * body. */
+MUST_CHECK bool request_hold_calls(struct request *, size_t size);
 
 /* --- What many handlers need. --- */
 

@@ -182,35 +182,40 @@ method_check(struct request *r)
 	return (false);
 }
 
-static bool
-size_check(struct request *r)
+static uint64_t
+body_max(const struct request *r)
 {
-	const struct policy *policy = &r->httpd->policy;
-	const struct {
-		uint64_t most;
-		const char *see; /* the option that raises the limit */
-	} rules[] = {
-		[BODY_KV] = { policy->kv_value_max, "kv_max_value_size" },
-		[BODY_TXN] = { policy->txn_max, "txn_max_req_len" },
-		[BODY_ANY] = { HTTP_BODY_BYTES_MAX, NULL },
-		[BODY_FLOW] = { UINT64_MAX, NULL },
+	const uint64_t sizes[] = {
+		[BODY_KV] = r->httpd->policy.kv_value_max,
+		[BODY_TXN] = r->httpd->policy.txn_max,
+		[BODY_ANY] = HTTP_BODY_BYTES_MAX,
+		[BODY_FLOW] = r->head->method == HTTP_PUT ? UINT64_MAX
+							  : HTTP_BODY_BYTES_MAX,
 	};
-	uint64_t size = r->head->content_length;
-	uint64_t most = rules[r->route->body].most;
 
-	if (size <= most)
+	return (sizes[r->route->body]);
+}
+
+/* Check the size of the body: the announced one, or that of its chunks so far.
+ */
+static bool
+size_check(struct request *r, uint64_t size)
+{
+	enum body_rule rule = r->route->body;
+	struct slice announced = SLICE(""), see = SLICE("");
+
+	if (size <= body_max(r))
 		return (true);
-	if (rules[r->route->body].see == NULL)
-		request_text(r, 413,
-		    "Request body too large, max size: %llu "
-		    "bytes.",
-		    (unsigned long long)most);
-	else
-		request_text(r, 413,
-		    "Request body(%llu bytes) too large, max size: %llu bytes. "
-		    "See https://www.consul.io/docs/agent/options.html#%s.",
-		    (unsigned long long)size, (unsigned long long)most,
-		    rules[r->route->body].see);
+	if (rule == BODY_KV || rule == BODY_TXN)
+		see = arena_printf(r->arena,
+		    " See https://www.consul.io/docs/agent/options.html#%s.",
+		    rule == BODY_KV ? "kv_max_value_size" : "txn_max_req_len");
+	if (see.size > 0 && !r->head->is_chunked)
+		announced =
+		    arena_printf(r->arena, "(%ju bytes)", (uintmax_t)size);
+	request_text(r, 413,
+	    "Request body%.*s too large, max size: %ju bytes.%.*s",
+	    SLICE_ARGS(announced), (uintmax_t)body_max(r), SLICE_ARGS(see));
 	return (false);
 }
 
@@ -296,11 +301,11 @@ admit(struct request *r, const struct intake *intake)
 		return (false);
 	if (!intake->is_in_body)
 		request_metrics_begin(r);
-	if (!query_take(r) || !policy_check(r) || !size_check(r) ||
-	    !argument_check(r))
+	if (!query_take(r) || !policy_check(r) ||
+	    !size_check(r, r->head->content_length) || !argument_check(r))
 		return (false);
 	token_take(r);
-	return (true);
+	return (request_hold_head(r));
 }
 
 /* --- Bodies. --- */
@@ -324,7 +329,7 @@ body_take(
 		r->body = slice_head(rest, *size);
 		return (BODY_THERE);
 	}
-	intake->chunks.body_max = r->httpd->policy.body_max;
+	intake->chunks.body_max = body_max(r);
 	if (intake->head_size == 0)
 		intake->chunks_found = chunks_scan(&intake->chunks, rest);
 	switch (intake->chunks_found) {
@@ -427,6 +432,8 @@ handle(struct request *r, struct intake *intake, struct slice bytes,
 	}
 	conn_begin(r->conn, head, keeps && r->body_error == NULL);
 	out->taken = head->size + body_size;
+	if (!size_check(r, intake->chunks.body_size))
+		return;
 	if (is_off(r))
 		request_text(r, 401, ACL_DISABLED);
 	else
@@ -474,6 +481,7 @@ serve(struct httpd *h, struct conn *conn, struct intake *intake,
 		return;
 	arena_reset(&h->arena);
 	conn_log_begin(conn, &head);
+	conn_hold(conn, head.size); /* a redirect repeats the target */
 	if (head.expects_more) {
 		conn_begin(conn, &head, false);
 		out->taken = bytes.size;
@@ -481,4 +489,5 @@ serve(struct httpd *h, struct conn *conn, struct intake *intake,
 		return;
 	}
 	handle(&r, intake, bytes, out);
+	arena_reset(&h->arena);
 }

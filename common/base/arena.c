@@ -53,7 +53,8 @@ arena_reset(struct arena *a)
 {
 	struct arena_block *block = a->blocks;
 
-	while (block != NULL && block->next != NULL) {
+	while (block != NULL &&
+	       (block->next != NULL || block->size > ARENA_BLOCK_MAX)) {
 		struct arena_block *next = block->next;
 
 		xfree(block, block->size);
@@ -61,8 +62,16 @@ arena_reset(struct arena *a)
 	}
 	if (block != NULL)
 		block->used = 0;
-	a->blocks = block;
-	a->size = 0;
+	*a = (struct arena){ .blocks = block };
+}
+
+bool
+arena_has_room(struct arena *a, size_t size)
+{
+	if (a->size_max > 0 && a->refused_size == 0 &&
+	    a->size + size > a->size_max)
+		a->refused_size = a->size + size;
+	return (a->refused_size == 0);
 }
 
 static struct arena_block *

@@ -2,7 +2,7 @@
  * Memory for one request: it is freed all at once, never piece by piece.
  *
  * Memory  arena_alloc returns zeroed, 16-byte aligned bytes; all of them go
- *         with arena_reset (which keeps the first block) or arena_deinit
+ *         with arena_reset (which keeps one small block) or arena_deinit
  */
 #ifndef COMMON_ARENA_H
 #define COMMON_ARENA_H
@@ -14,12 +14,18 @@ struct arena_block;
 struct arena {
 	struct arena_block *blocks; /* owned; newest first */
 	size_t size;		    /* bytes handed out, for limits */
+	/* For arena_has_room(); arena_reset() clears both: */
+	size_t size_max;     /* 0: no limit */
+	size_t refused_size; /* the size that passed the limit, or 0 */
 };
 
 void arena_init(struct arena *);
 void arena_deinit(struct arena *); /* usable again as if initialised */
 void arena_wipe(struct arena *);   /* arena_deinit() for secrets */
 void arena_reset(struct arena *);
+/* Returns whether `size` more bytes stay within size_max. After one refusal
+ * there is no more room. Allocation itself ignores the limit. */
+bool arena_has_room(struct arena *, size_t size);
 void *arena_alloc(struct arena *, size_t size) __attribute__((returns_nonnull));
 void *arena_array(struct arena *, size_t count, size_t size)
     __attribute__((returns_nonnull));

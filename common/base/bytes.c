@@ -171,6 +171,13 @@ buf_reserve(struct buf *b, size_t more)
 		capacity = BUF_CAPACITY_MIN;
 	while (capacity < b->size + more)
 		capacity *= 2;
+	buf_set_capacity(b, capacity);
+}
+
+void
+buf_set_capacity(struct buf *b, size_t capacity)
+{
+	assert(capacity >= b->size);
 	b->data = xrealloc(b->data, capacity);
 	b->capacity = capacity;
 }

@@ -61,6 +61,8 @@ void buf_init(struct buf *);
 void buf_deinit(struct buf *); /* frees; usable again as if initialised */
 void buf_reset(struct buf *);  /* empties, keeps the memory */
 void buf_reserve(struct buf *, size_t more);
+/* Grow or shrink to exactly this capacity, which is at least the size. */
+void buf_set_capacity(struct buf *, size_t capacity);
 uint8_t *buf_extend(struct buf *, size_t more); /* new bytes, not cleared */
 void buf_drop_front(struct buf *, size_t size);
 void buf_put(struct buf *, const void *data, size_t size);

@@ -58,16 +58,21 @@
  * 429 at once. Consul closes them all without an answer.
  */
 #define HTTP_REFUSALS_MAX 64
-/* Incomplete requests of all connections. Consul has no limit. */
-#define HTTP_INCOMPLETE_BYTES_MAX (256 * 1024 * 1024)
+/* The least limits.http_request_memory, and what each connection may hold
+ * besides: enough for a usual request (httpd/budget.h). Consul has no limit. */
+#define HTTP_MEMORY_BYTES_MIN (16 * 1024 * 1024)
+#define HTTP_ALLOWANCE_BYTES  (8 * 1024)
 /* How much of an unread request body is skipped to keep the connection open:
  * Go's maxPostHandlerReadBytes. */
 #define HTTP_DISCARD_BYTES_MAX (256 * 1024)
 /* Requests that one connection of HTTP/2 may have open, as in Go's server. */
 #define HTTP2_STREAMS_MAX 250
-/* One request of gRPC, as in Consul, and the incomplete ones of all calls. */
+/* One request of gRPC, as in Consul. */
 #define GRPC_MESSAGE_BYTES_MAX (4 * 1024 * 1024)
-#define GRPC_UNREAD_BYTES_MAX  (64 * 1024 * 1024)
+/* How long a call may take for its first request, and how many connections may
+ * be without a call that has made one. Consul limits neither. */
+#define GRPC_FIRST_MESSAGE_S 5
+#define GRPC_IDLE_CONNS_MAX  1024
 /* The Envoys of one agent, and the memory for building one configuration. */
 #define XDS_STREAMS_MAX	    4096
 #define XDS_BUILD_BYTES_MAX (512 * 1024 * 1024)

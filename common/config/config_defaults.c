@@ -33,6 +33,7 @@ const char config_defaults[] =
     "\"history\":{\"max_age\":\"168h\",\"max_bytes\":16777216},"
     "\"http_config\":{\"use_cache\":true},"
     "\"limits\":{\"http_max_conns_per_client\":200,"
+    "\"http_request_memory\":67108864,"
     "\"https_handshake_timeout\":\"5s\",\"kv_max_value_size\":524288,"
     "\"rpc_handshake_timeout\":\"5s\",\"rpc_max_burst\":1000,"
     "\"rpc_max_conns_per_client\":100,\"rpc_rate\":-1,"

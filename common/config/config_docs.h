@@ -191,6 +191,7 @@
 	X("key_file", APPLIED, IN(raftd) | IN(httpd) | IN(healthd), "PEM file with the key of cert_file, without a password. It may be readable for root alone.") \
 	X("leave_on_terminate", RESTART, LAUNCHER, "Leave the cluster on SIGTERM; true for clients, false for servers.") \
 	X("limits.http_max_conns_per_client", APPLIED, IN(httpd), "Connections to HTTP from one address at most; 0 is no limit.") \
+	X("limits.http_request_memory", APPLIED, IN(httpd), "Bytes that open requests of HTTP and gRPC may hold; one address gets three quarters. At least 16 MiB. Consul does not have it.") \
 	X("limits.https_handshake_timeout", RESTART, IN(httpd), "How long a client of HTTPS may take for its handshake and the first byte of a request; 0 is no limit.") \
 	X("limits.kv_max_value_size", RESTART, IN(httpd), "Bytes of a value in the key/value store; at most 33554432.") \
 	X("limits.rpc_handshake_timeout", RESTART, IN(raftd), "How long a new connection of another agent may take to send its first byte.") \

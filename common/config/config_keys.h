@@ -190,6 +190,7 @@
 
 #define LIMITS_KEYS(F) \
 	F(INT, _, http_max_conns_per_client, "http_max_conns_per_client", 0, 0) \
+	F(U64, _, http_request_memory, "http_request_memory", 0, 0) /* ours */ \
 	F(DURATION, _, https_handshake_timeout, "https_handshake_timeout", 0, 0) \
 	F(U64, _, kv_max_value_size, "kv_max_value_size", 0, 0) \
 	F(DURATION, _, rpc_handshake_timeout, "rpc_handshake_timeout", 0, 0) \

@@ -83,9 +83,7 @@ trailers_scan(struct chunk_scan *scan, struct slice bytes, size_t at)
 enum chunks
 chunks_scan(struct chunk_scan *scan, struct slice bytes)
 {
-	size_t most = scan->body_max > HTTP_BODY_BYTES_MAX
-			  ? scan->body_max
-			  : HTTP_BODY_BYTES_MAX;
+	size_t most = scan->body_max > 0 ? scan->body_max : HTTP_BODY_BYTES_MAX;
 
 	for (;;) {
 		size_t end = slice_find(bytes, '\n', scan->at);
@@ -107,9 +105,11 @@ chunks_scan(struct chunk_scan *scan, struct slice bytes)
 			return (CHUNKS_BAD);
 		if (size == 0)
 			return (trailers_scan(scan, bytes, next));
-		if (size > most || scan->body_size + size > most)
+		if (size > most || scan->body_size + size > most) {
+			scan->body_size += size;
 			return (
 			    chunks_fail(scan, "http: request body too large"));
+		}
 		if (bytes.size - next < size + 2)
 			return (CHUNKS_MORE);
 		next += size;

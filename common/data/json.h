@@ -2,7 +2,8 @@
  * JSON: parses text into a small tree (with yajl), reads trees into structs,
  * and prints structs.
  *
- * Limits   depth JSON_DEPTH_MAX; the caller sets how many values
+ * Limits   depth JSON_DEPTH_MAX; the caller sets how many values. Parsing
+ *          and reading fail once the arena has no room (arena_has_room())
  * Memory   a tree lives in its arena; texts in it too
  * Source   docs/consul/http.md 1.4 and 1.5 (Go's encoding/json),
  *          docs/consul/config.md 1
@@ -18,6 +19,7 @@
 #define JSON_DEPTH_MAX	64
 #define JSON_VALUES_MAX 262144 /* in an untrusted text */
 #define JSON_WHY_MAX	512
+#define JSON_NO_ROOM	"decoding takes more than %zu bytes"
 
 enum json_kind {
 	JSON_NULL,

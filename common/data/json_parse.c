@@ -29,7 +29,7 @@ add_value(struct builder *b, enum json_kind kind)
 	struct json *value;
 
 	b->is_full = b->count == b->count_max;
-	if (b->is_full)
+	if (b->is_full || !arena_has_room(b->arena, sizeof(*value)))
 		return (NULL);
 	b->count++;
 	value = arena_alloc(b->arena, sizeof(*value));
@@ -200,6 +200,10 @@ json_parse_bounded(struct slice text, size_t values_max, struct arena *arena,
 	else if (status == yajl_status_ok)
 		status = yajl_complete_parse(handle);
 	yajl_free(handle);
+	if (!arena_has_room(arena, 0)) {
+		snprintf(why, JSON_WHY_MAX, JSON_NO_ROOM, arena->size_max);
+		return (ERR_INVALID);
+	}
 	if (status != yajl_status_ok || b.root == NULL ||
 	    has_odd_blank(slice_head(text, used))) {
 		json_syntax_error(text, why);

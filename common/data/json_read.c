@@ -98,19 +98,38 @@ struct spelling {
 	void *value;
 };
 
+/* Returns the slots whose real keys are in the object, as bits. */
+static uint64_t
+real_keys_of(const struct shape *shape, const struct json *object)
+{
+	uint64_t keys = 0;
+
+	assert(shape->count < 64);
+	for (const struct json *child = object->first; child != NULL;
+	     child = child->next) {
+		const struct slot *slot = find_folded(shape, child->key);
+
+		if (slot != NULL)
+			keys |= UINT64_C(1) << (slot - shape->wire);
+	}
+	return (keys);
+}
+
+/* *real_keys is UINT64_MAX for an object's first alias, so that the object is
+ * searched only once. */
 static bool
 is_second_spelling(const struct json_reader *r, const struct slot *slot,
-    const struct json *object, struct slice found_as)
+    const struct json *object, const struct place *found, uint64_t *real_keys)
 {
-	struct slice name = field_name(slot->field);
+	const struct shape *shape;
 
-	if (r->dialect == JSON_CONFIG || found_as.data == name.data)
+	if (r->dialect == JSON_CONFIG ||
+	    found->name.data == field_name(slot->field).data)
 		return (false);
-	for (const struct json *child = object->first; child != NULL;
-	     child = child->next)
-		if (slice_equal_fold(child->key, name))
-			return (true);
-	return (false);
+	shape = type_shape(found->owner);
+	if (*real_keys == UINT64_MAX)
+		*real_keys = real_keys_of(shape, object);
+	return ((*real_keys >> (slot - shape->wire) & 1) != 0);
 }
 
 /* Returns memory for the value of an alias. spelling_use() copies it to the
@@ -141,6 +160,7 @@ read_object(struct json_reader *r, const struct place *at,
     const struct json *value, void *out)
 {
 	struct spelling *others = NULL;
+	uint64_t real_keys = UINT64_MAX;
 
 	if (value->kind != JSON_OBJECT) {
 		json_read_mismatch(r, at, value);
@@ -162,12 +182,22 @@ read_object(struct json_reader *r, const struct place *at,
 		inner.type = slot->type;
 		inner.limit = slot->field->limit;
 		field = (char *)out + slot->offset;
-		if (is_second_spelling(r, slot, value, inner.name))
+		if (is_second_spelling(r, slot, value, &inner, &real_keys))
 			field = spelling_add(r, &others, slot);
 		json_read_value(r, &inner, child, field);
 	}
 	for (; others != NULL; others = others->next)
 		spelling_use(others, out);
+}
+
+/* Returns whether `size` more bytes may be allocated, or adds an error. */
+static bool
+room_check(struct json_reader *r, size_t size)
+{
+	if (arena_has_room(r->arena, size))
+		return (true);
+	json_read_fail(r, JSON_NO_ROOM, r->arena->size_max);
+	return (false);
 }
 
 static struct place
@@ -199,6 +229,8 @@ read_list(struct json_reader *r, const struct place *at,
 		json_read_too_big(r, at);
 		return;
 	}
+	if (!room_check(r, value->count * size))
+		return;
 	out->items = arena_array(r->arena, value->count, size);
 	out->count = value->count;
 	for (size_t i = 0; i < value->count; i++, child = child->next) {
@@ -283,6 +315,8 @@ read_map(struct json_reader *r, const struct place *at,
 		json_read_too_big(r, at);
 		return;
 	}
+	if (!room_check(r, (before.count + value->count) * size))
+		return;
 	out->items = arena_array(r->arena, value->count, size);
 	all = children_sorted(value);
 	for (size_t i = 0; i < value->count; i++) {
@@ -471,7 +505,7 @@ json_read_value(struct json_reader *r, const struct place *at,
 {
 	enum form form = kind_rows[at->kind].form;
 
-	if (json_read_is_over(r))
+	if (json_read_is_over(r) || !room_check(r, 0))
 		return;
 	if (r->adapt != NULL && (value = r->adapt(r, at, value)) == NULL)
 		return;

@@ -104,11 +104,13 @@ edge_empty(struct edge *e)
 }
 
 /* Free the space of sent frames even if the queue never becomes empty, as with
- * a peer that reads slowly. */
+ * a peer that reads slowly. Waiting longer would let a full queue double its
+ * buffer once more. */
 static void
 queue_compact(struct edge *e)
 {
-	if (e->out_start < KEPT_BUFFER_MAX || e->out_start < edge_queue_size(e))
+	if (e->out_start < KEPT_BUFFER_MAX ||
+	    e->out_start < edge_queue_size(e) / 2)
 		return;
 	buf_drop_front(&e->out, e->out_start);
 	e->out_start = 0;

@@ -9,6 +9,7 @@
 
 #define PREFIX_BYTES	 5 /* of a message: whether it is compressed, its size */
 #define REASON_BYTES_MAX 1024
+#define STATE_BYTES	 2048 /* of a method, for the budget */
 
 static const struct {
 	const char *path;
@@ -26,7 +27,10 @@ struct grpc_call {
 	struct http2_stream *stream; /* lent */
 	const struct grpc_method *method;
 	void *state; /* the method's; NULL before the head and after the end */
+	struct account *account; /* lent by the carrier */
+	size_t charged;
 	ev_timer wake;
+	ev_timer silence; /* runs until the first request has come */
 	struct buf in;
 	size_t in_taken;
 	struct buf out;
@@ -105,17 +109,14 @@ in_read(struct grpc_call *c)
 	size_t size;
 
 	while ((size = http2_stream_read(
-		    c->stream, h->read_buffer, HTTPD_READ_BYTES)) > 0) {
+		    c->stream, h->read_buffer, HTTPD_READ_BYTES)) > 0)
 		buf_put(&c->in, h->read_buffer, size);
-		h->xds.unread_bytes += size;
-	}
 }
 
 static void
 in_drop(struct grpc_call *c, size_t size)
 {
 	buf_drop_front(&c->in, size);
-	c->httpd->xds.unread_bytes -= size;
 	c->in_taken = 0;
 	if (c->in.size == 0)
 		buf_deinit(&c->in);
@@ -138,6 +139,7 @@ grpc_receive(struct grpc_call *c, struct slice *message)
 	if (rd.has_failed || c->trailers.size > 0)
 		return (false);
 	c->in_taken += PREFIX_BYTES + size;
+	ev_timer_stop(c->httpd->daemon->loop, &c->silence);
 	return (true);
 }
 
@@ -185,6 +187,24 @@ method_close(struct grpc_call *c)
 		c->method->close(c->state);
 	c->state = NULL;
 	in_drop(c, c->in.size);
+	account_charge(c->account, &c->charged, 0);
+	ev_timer_stop(c->httpd->daemon->loop, &c->silence);
+}
+
+/* Count the call and its incomplete request, or end the call. */
+static void
+call_charge(struct grpc_call *c)
+{
+	size_t size = STATE_BYTES + c->in.capacity;
+	struct buf why = { 0 };
+
+	if (size <= c->charged + account_room(c->account)) {
+		account_charge(c->account, &c->charged, size);
+		return;
+	}
+	account_put_refusal(c->account, &why);
+	grpc_end(c, GRPC_RESOURCE_EXHAUSTED, "%s", buf_text(&why));
+	buf_deinit(&why);
 }
 
 static void
@@ -196,10 +216,16 @@ method_run(struct grpc_call *c)
 	if (c->trailers.size == 0)
 		c->method->run(c->state);
 	in_drop(c, c->in_taken);
-	if (c->in.size > 0 &&
-	    c->httpd->xds.unread_bytes > GRPC_UNREAD_BYTES_MAX)
-		grpc_end(c, GRPC_RESOURCE_EXHAUSTED,
-		    "too many incomplete requests (GRPC_UNREAD_BYTES_MAX)");
+	call_charge(c);
+}
+
+static void
+on_silence(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	(void)loop;
+	(void)events;
+	grpc_end(timer->data, GRPC_UNAVAILABLE, "no request within %d seconds",
+	    GRPC_FIRST_MESSAGE_S);
 }
 
 static void
@@ -222,15 +248,26 @@ on_wake(struct ev_loop *loop, ev_timer *timer, int events)
 }
 
 struct grpc_call *
-grpc_open(struct httpd *h, struct http2_stream *stream)
+grpc_open(struct httpd *h, struct http2_stream *stream, struct account *account)
 {
 	struct grpc_call *c = xcalloc(1, sizeof(*c));
 
 	c->httpd = h;
 	c->stream = stream;
+	c->account = account;
 	ev_timer_init(&c->wake, on_wake, 0, 0);
-	c->wake.data = c;
+	ev_timer_init(&c->silence, on_silence, 0, 0);
+	c->wake.data = c->silence.data = c;
+	httpd_timer_set(h, &c->silence, SECONDS(GRPC_FIRST_MESSAGE_S));
 	return (c);
+}
+
+bool
+grpc_is_idle(const void *call)
+{
+	const struct grpc_call *c = call;
+
+	return (ev_is_active(&c->silence) || c->trailers.size > 0);
 }
 
 void

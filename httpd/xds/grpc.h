@@ -3,7 +3,8 @@
  *
  * Events  a method's `run` is called from the event loop whenever the call may
  *         have changed, and never from within a function of this file
- * Limits  GRPC_MESSAGE_BYTES_MAX for a request; no compression
+ * Limits  GRPC_MESSAGE_BYTES_MAX for a request, GRPC_FIRST_MESSAGE_S until the
+ *         first, and the budget (budget.h); no compression
  * Source  "gRPC over HTTP2" in the documentation of gRPC
  */
 #ifndef HTTPD_XDS_GRPC_H
@@ -37,7 +38,9 @@ struct grpc_method {
 extern const struct grpc_method discovery_method, check_method;
 
 /* For http2_callbacks. grpc_wake() also serves to have `run` called. */
-struct grpc_call *grpc_open(struct httpd *, struct http2_stream *);
+struct grpc_call *grpc_open(
+    struct httpd *, struct http2_stream *, struct account *);
+bool grpc_is_idle(const void *call);
 void grpc_wake(void *call);
 void grpc_free(void *call);
 

@@ -22,7 +22,6 @@ struct xds {
 	void *facts;	   /* a tree of tsearch(3) */
 	size_t idle_facts; /* without followers */
 	size_t streams;
-	size_t unread_bytes; /* of all calls */
 };
 
 #endif

@@ -22,19 +22,20 @@ test_limit(void)
 				local = { 0 };
 	unsigned most = 2;
 	struct clients *all = clients_new(&most);
-	struct client *first = clients_enter(all, &one);
+	struct client *first = clients_enter(all, &one, true);
 
 	local.ss_family = AF_UNIX;
 	CHECK(first != NULL);
-	CHECK(clients_enter(all, &one) == first);
-	CHECK(clients_enter(all, &one) == NULL);
-	CHECK(clients_enter(all, &two) != NULL);
+	CHECK(clients_enter(all, &one, true) == first);
+	CHECK(clients_enter(all, &one, true) == NULL);
+	CHECK(clients_enter(all, &two, true) != NULL);
 	for (int i = 0; i < 5; i++)
-		CHECK(clients_enter(all, &local) != NULL);
-	clients_leave(all, first);
-	CHECK(clients_enter(all, &one) == first);
+		CHECK(clients_enter(all, &local, true) != NULL);
+	CHECK(clients_enter(all, &one, false) == first);
+	clients_leave(all, first, true);
+	CHECK(clients_enter(all, &one, true) == first);
 	most = 0; /* no limit */
-	CHECK(clients_enter(all, &one) == first);
+	CHECK(clients_enter(all, &one, true) == first);
 }
 
 int
