@@ -53,11 +53,12 @@ struct dnsd {
 	size_t waiter_count;
 	struct lookup_list lookups;
 	/* Sockets. */
-	struct udp_socket *udp[CONFIG_ADDRESSES_MAX];
+	struct udp_socket **udp; /* owned; one for each address */
+	size_t udp_count;
 	struct tcp_listener {
 		ev_io watcher;
 		struct dnsd *dnsd;
-	} tcp[CONFIG_ADDRESSES_MAX];
+	} * tcp; /* owned; likewise */
 	size_t tcp_count;
 	struct tcp_conn_list conns; /* the longest idle one comes first */
 	size_t conn_count;

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "dnsd.h"
+#include "common/base/xmalloc.h"
 #include "common/data/log.h"
 
 static void
@@ -14,6 +15,8 @@ open_sockets(struct daemon *daemon)
 	d->daemon = daemon;
 	TAILQ_INIT(&d->conns);
 	recursors_open(&d->recursors, daemon->config);
+	d->udp = xcalloc(a->count, sizeof(struct udp_socket *));
+	d->tcp = xcalloc(a->count, sizeof(*d->tcp));
 	for (size_t i = 0; i < a->count && port > 0; i++) {
 		udp_open(d, i, a, port);
 		tcp_open(d, i, a, port);

@@ -126,8 +126,8 @@ udp_reply(struct dnsd *d, const struct asker *asker, struct slice message)
 void
 udp_flush(struct dnsd *d)
 {
-	for (size_t i = 0; i < CONFIG_ADDRESSES_MAX; i++)
-		if (d->udp[i] != NULL && d->udp[i]->out_count > 0)
+	for (size_t i = 0; i < d->udp_count; i++)
+		if (d->udp[i]->out_count > 0)
 			socket_flush(d->udp[i]);
 }
 
@@ -196,7 +196,7 @@ udp_open(struct dnsd *d, size_t i, const struct config_addresses *all, int port)
 	struct udp_socket *s = xcalloc(1, sizeof(*s));
 	int on = 1;
 
-	assert(i < CONFIG_ADDRESSES_MAX);
+	assert(d->udp_count < all->count);
 	s->dnsd = d;
 	s->fd = listen_udp(address, port, "DNS", all->has_v4);
 	s->is_wildcard = is_wildcard(address);
@@ -212,13 +212,12 @@ udp_open(struct dnsd *d, size_t i, const struct config_addresses *all, int port)
 	}
 	ev_io_init(&s->watcher, on_readable, s->fd, EV_READ);
 	s->watcher.data = s;
-	d->udp[i] = s;
+	d->udp[d->udp_count++] = s;
 }
 
 void
 udp_start(struct dnsd *d)
 {
-	for (size_t i = 0; i < CONFIG_ADDRESSES_MAX; i++)
-		if (d->udp[i] != NULL)
-			ev_io_start(d->daemon->loop, &d->udp[i]->watcher);
+	for (size_t i = 0; i < d->udp_count; i++)
+		ev_io_start(d->daemon->loop, &d->udp[i]->watcher);
 }

@@ -20,16 +20,13 @@
 #include "common/data/local_types.h"
 #include "common/data/log.h"
 
-#define CONFIG_ADDRESSES_MAX 8
-
 struct reload_changes {
 	struct reload_change *items;
 	size_t count;
 };
 
 struct config_addresses {
-	char text[CONFIG_ADDRESSES_MAX][ADDRESS_TEXT_MAX]; /* "127.0.0.1",
-							    * "unix:///path" */
+	const char **text; /* lent by the arena: "127.0.0.1", "unix:///path" */
 	size_t count;
 	bool has_v4; /* has an IPv4 address; see listen.h */
 };

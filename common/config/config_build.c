@@ -30,7 +30,7 @@ struct build {
 
 /* IP addresses and unix sockets. */
 struct addresses {
-	struct address items[CONFIG_ADDRESSES_MAX];
+	struct address *items; /* lent by the configuration's arena */
 	size_t count;
 };
 
@@ -75,6 +75,16 @@ word_next(struct slice *rest)
 	return (word);
 }
 
+static size_t
+words_count(struct slice text)
+{
+	size_t count = 0;
+
+	while (word_next(&text).size > 0)
+		count++;
+	return (count);
+}
+
 /* Expands templates, then reads each word as an address. A word that is no
  * address is added to the errors, and *out is then empty. */
 static void
@@ -84,20 +94,19 @@ addresses_read(
 	struct buf expanded = { 0 }, reason = { 0 };
 	struct slice rest, word;
 
-	out->count = 0;
+	*out = (struct addresses){ 0 };
 	if (config_template_expand(text, &expanded, &reason) != ERR_OK) {
 		config_errors_add(&b->errors, "%s: %s", key, buf_text(&reason));
 		goto out;
 	}
 	rest = buf_slice(&expanded);
+	out->items = arena_array(
+	    &b->config->arena, words_count(rest), sizeof(*out->items));
 	while ((word = word_next(&rest)).size > 0) {
-		if (out->count == CONFIG_ADDRESSES_MAX ||
-		    address_parse(word, &out->items[out->count]) != ERR_OK) {
+		if (address_parse(word, &out->items[out->count]) != ERR_OK) {
 			config_errors_add(&b->errors,
-			    out->count == CONFIG_ADDRESSES_MAX
-				? "%s: too many addresses: %.*s"
-				: "%s: invalid ip address: %.*s",
-			    key, SLICE_ARGS(word));
+			    "%s: invalid ip address: %.*s", key,
+			    SLICE_ARGS(word));
 			out->count = 0;
 			goto out;
 		}
@@ -310,13 +319,15 @@ advertise_build(struct build *b, const struct address *bind)
 }
 
 static void
-addresses_keep(const struct addresses *from, struct config_addresses *to)
+addresses_keep(
+    struct build *b, const struct addresses *from, struct config_addresses *to)
 {
 	size_t i;
 
 	to->count = from->count;
+	to->text = arena_array(&b->config->arena, to->count, sizeof(*to->text));
 	for (i = 0; i < from->count; i++) {
-		memcpy(to->text[i], from->items[i].text, ADDRESS_TEXT_MAX);
+		to->text[i] = from->items[i].text;
 		to->has_v4 |= from->items[i].family == AF_INET;
 	}
 }
@@ -332,12 +343,14 @@ clients_build(struct build *b)
 	addresses_read(b, "addresses.http", c->keys.addresses.http, &http);
 	addresses_read(b, "addresses.https", c->keys.addresses.https, &https);
 	addresses_read(b, "addresses.grpc", c->keys.addresses.grpc, &grpc);
-	addresses_keep(&clients, &c->client_addresses);
-	addresses_keep(dns.count > 0 ? &dns : &clients, &c->dns_addresses);
-	addresses_keep(http.count > 0 ? &http : &clients, &c->http_addresses);
+	addresses_keep(b, &clients, &c->client_addresses);
+	addresses_keep(b, dns.count > 0 ? &dns : &clients, &c->dns_addresses);
 	addresses_keep(
-	    https.count > 0 ? &https : &clients, &c->https_addresses);
-	addresses_keep(grpc.count > 0 ? &grpc : &clients, &c->grpc_addresses);
+	    b, http.count > 0 ? &http : &clients, &c->http_addresses);
+	addresses_keep(
+	    b, https.count > 0 ? &https : &clients, &c->https_addresses);
+	addresses_keep(
+	    b, grpc.count > 0 ? &grpc : &clients, &c->grpc_addresses);
 }
 
 static void

@@ -285,6 +285,17 @@ pin_visit(struct walk *w, const struct config_doc *doc, const struct slot *slot,
 		slot_copy(slot, now, w->arena, next);
 }
 
+static struct config_addresses
+addresses_copy(const struct config_addresses *from, struct arena *arena)
+{
+	struct config_addresses to = *from;
+
+	to.text = arena_array(arena, to.count, sizeof(*to.text));
+	for (size_t i = 0; i < to.count; i++)
+		to.text[i] = arena_text(arena, slice_of_text(from->text[i]));
+	return (to);
+}
+
 /* Keeps the old value of each member of struct config that is derived from keys
  * that need a restart. */
 static void
@@ -292,6 +303,8 @@ derived_pin(const struct config *now, struct config *next)
 {
 #define PIN_TEXT(member) \
 	next->member = arena_text(&next->arena, slice_of_text(now->member))
+#define PIN_ADDRESSES(member) \
+	next->member = addresses_copy(&now->member, &next->arena)
 #define PIN(member) next->member = now->member
 	PIN_TEXT(data_dir);
 	PIN_TEXT(datacenter);
@@ -312,13 +325,13 @@ derived_pin(const struct config *now, struct config *next)
 	PIN(has_bootstrap);
 	PIN(has_ui);
 	PIN(bootstrap_expect);
-	PIN(client_addresses);
-	PIN(http_addresses);
-	PIN(https_addresses);
-	PIN(dns_addresses);
+	PIN_ADDRESSES(client_addresses);
+	PIN_ADDRESSES(http_addresses);
+	PIN_ADDRESSES(https_addresses);
+	PIN_ADDRESSES(dns_addresses);
 	PIN(http_port);
 	PIN(https_port);
-	PIN(grpc_addresses);
+	PIN_ADDRESSES(grpc_addresses);
 	PIN(grpc_port);
 	PIN(dns_port);
 	PIN(serf_lan_port);
@@ -328,6 +341,7 @@ derived_pin(const struct config *now, struct config *next)
 	PIN(leave_on_terminate);
 	PIN(skip_leave_on_interrupt);
 #undef PIN_TEXT
+#undef PIN_ADDRESSES
 #undef PIN
 }
 

@@ -1,11 +1,13 @@
 /*
  * Consul's checks of addresses and ports; see config_check.h.
  */
+#include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
 
 #include "config_check_parts.h"
 #include "config_errors.h"
+#include "common/base/xmalloc.h"
 #include "config_recursors.h"
 #include "common/base/limits.h"
 
@@ -102,8 +104,13 @@ config_check_listeners(struct check *c)
 {
 	const struct config *config = c->config;
 	const char *advertised = config->advertise_address;
-	struct listener list[4 * CONFIG_ADDRESSES_MAX + 3];
+	struct listener *list =
+	    xcalloc(config->dns_addresses.count + config->http_addresses.count +
+			config->https_addresses.count +
+			config->grpc_addresses.count + 3,
+		sizeof(*list));
 	size_t count = 0, i, j;
+	enum err err = ERR_OK;
 
 	count = listeners_add(
 	    list, count, "DNS", &config->dns_addresses, config->dns_port);
@@ -120,14 +127,15 @@ config_check_listeners(struct check *c)
 	list[count++] = (struct listener){ "Serf Advertise WAN",
 		config->advertise_wan_address, config->serf_wan_port };
 	for (i = 0; i < count; i++) {
-		for (j = 0; j < i; j++) {
+		for (j = 0; j < i && err == ERR_OK; j++) {
 			if (list[i].port <= 0 || list[i].port != list[j].port ||
 			    strcmp(list[i].address, list[j].address) != 0)
 				continue;
-			return (refuse_listener(c, &list[i], list[j].name));
+			err = refuse_listener(c, &list[i], list[j].name);
 		}
 	}
-	return (ERR_OK);
+	free(list);
+	return (err);
 }
 
 /* Returns the limit at our start. Most daemons lower theirs later
@@ -175,8 +183,18 @@ config_check_sizes(struct check *c)
 		    LIMIT_BYTES_MAX },
 		{ "txn_max_req_len", limits->txn_max_req_len, LIMIT_BYTES_MAX },
 		{ "txn_max_ops", limits->txn_max_ops, LIMIT_OPS_MAX },
+		{ "http_request_memory", limits->http_request_memory,
+		    SIZE_MAX / 2 },
 	};
 
+	if (limits->http_request_memory < HTTP_MEMORY_BYTES_MIN) {
+		buf_printf(c->why,
+		    "limits.http_request_memory: %ju bytes are fewer than the "
+		    "least, %d",
+		    (uintmax_t)limits->http_request_memory,
+		    HTTP_MEMORY_BYTES_MIN);
+		return (ERR_INVALID);
+	}
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
 		if (rows[i].value <= rows[i].most)
 			continue;

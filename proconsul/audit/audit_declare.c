@@ -25,7 +25,6 @@
 #define UNIX_PREFIX   "unix://"
 #define ARGUMENTS_MAX 4096
 #define EXTRA_PATHS   8 /* beside the rules of Landlock */
-#define LISTENERS_MAX (4 * CONFIG_ADDRESSES_MAX + DAEMON_COUNT)
 
 /* --- The configuration. --- */
 
@@ -303,8 +302,6 @@ listener_add(struct audit_declared *d, enum audit_family family,
 {
 	size_t size = strlen(UNIX_PREFIX);
 
-	if (d->listener_count == LISTENERS_MAX)
-		return;
 	if (strncmp(address, UNIX_PREFIX, size) == 0) {
 		family = AUDIT_UNIX;
 		address += size;
@@ -363,8 +360,13 @@ listeners_of_config(const struct config *c, struct audit_declared *d)
 static void
 listeners_declare(const struct audit_suite *suite, struct audit_declared *d)
 {
-	d->listeners =
-	    arena_array(suite->arena, LISTENERS_MAX, sizeof(*d->listeners));
+	const struct config *c = suite->config;
+	size_t most = DAEMON_COUNT; /* for edges, or the ports of agents */
+
+	if (c != NULL)
+		most += c->http_addresses.count + c->https_addresses.count +
+			c->grpc_addresses.count + 2 * c->dns_addresses.count;
+	d->listeners = arena_array(suite->arena, most, sizeof(*d->listeners));
 	d->listener_count = 0;
 	if (d->subject == DAEMON_catalogd) {
 #define X(peer)                                                            \
