@@ -56,6 +56,8 @@ struct healthd {
 	unsigned job_count;	  /* running jobs of remote execution */
 	struct watch *watches;	  /* owned */
 	struct arena watch_arena; /* of the plans of watches */
+	/* Owned; CONSUL_HTTP_TOKEN. NULL if not set, empty once it is wiped. */
+	char *watch_token;
 	bool has_watches_begun;
 	bool has_new_tokens; /* catalogd has, since the last comparison */
 	ev_timer timer;	     /* until the first entry of the agenda */

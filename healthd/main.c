@@ -18,6 +18,7 @@
 #include "common/data/log.h"
 #include "common/daemon/privsep.h"
 #include "watch.h"
+#include "watch_token.h"
 
 static struct healthd *
 healthd_of(struct daemon *d)
@@ -190,6 +191,7 @@ healthd_open(struct daemon *d)
 	h->born = (uint64_t)now.ns | 1;
 	runner_user_check(d->config);
 	h->ends = runner_start(&d->config->keys);
+	watch_token_open(h);
 	persist_open(&h->persist, d->config->data_dir);
 	h->central.is_enabled = d->config->keys.enable_central_service_config;
 	if (h->central.is_enabled)

@@ -9,6 +9,7 @@
 #include "common/data/log.h"
 #include "common/data/secret.h"
 #include "watch.h"
+#include "watch_token.h"
 #include "common/base/xmalloc.h"
 
 #define LOG_NAME       "agent"
@@ -474,13 +475,15 @@ watches_start(struct healthd *h)
 	arena_deinit(&h->watch_arena);
 	arena_init(&h->watch_arena);
 	if (watch_plans_read(
-		h->daemon->config, &h->watch_arena, &plans, &why) != ERR_OK)
+		h->daemon->config, &h->watch_arena, &plans, &why) != ERR_OK) {
 		log_error(LOG_NAME, "Failed to run watch", "error=\"%s\"",
 		    buf_text(&why));
-	else
+	} else {
+		watch_token_supply(h, plans);
 		for (size_t i = 0; i < plans.count; i++)
 			if (!watch_keep(&old, &plans.items[i]))
 				watch_new(h, &plans.items[i]);
+	}
 	while (old != NULL) {
 		struct watch *w = old;
 

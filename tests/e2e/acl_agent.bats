@@ -103,9 +103,11 @@ teardown_file() {
 }
 
 @test "no ID leads to a service or check of somebody else" {
-	local path body
+	local path body name
 	while read -r path body; do
-		[ "$(as "$DB" PUT "/v1/agent/$path" "$body")" = "Permission denied: Missing service:write on web" ]
+		name='<hidden>'
+		[[ $body != *'"web"'* ]] || name=web
+		[ "$(as "$DB" PUT "/v1/agent/$path" "$body")" = "Permission denied: Missing service:write on $name" ]
 	done <<-EOF
 		service/register {"Name": "db", "ID": "w"}
 		service/register {"Name": "db", "Check": {"CheckID": "beat", "TTL": "1h"}}

@@ -286,6 +286,25 @@ test_refused_by_acls_counts_as_done(void)
 }
 
 static void
+test_a_refused_node_is_soon_compared_again_once(void)
+{
+	const struct node_service_list nothing = { 0 };
+	const struct indexed_health_checks checks = { 0 };
+
+	begin();
+	for (int round = 0; round < 2; round++) {
+		CHECK(sync_begin(&sync_state));
+		sync_compare(&sync_state, &local, &nothing, &checks, now);
+		pushed(
+		    sync_next(&sync_state, &local), false, "Permission denied");
+		CHECK_EQ(instant_before(sync_state.timer.due,
+			     instant_add(now, SYNC_RETRY_INTERVAL)),
+		    round == 0);
+	}
+	end();
+}
+
+static void
 test_without_a_catalog_no_call_waits(void)
 {
 	begin();
@@ -489,6 +508,7 @@ main(void)
 	RUN(test_tags_that_may_be_overridden);
 	RUN(test_failed_pushes_wait);
 	RUN(test_refused_by_acls_counts_as_done);
+	RUN(test_a_refused_node_is_soon_compared_again_once);
 	RUN(test_without_a_catalog_no_call_waits);
 	RUN(test_cut_off);
 	RUN(test_cut_off_ends_without_a_push);
