@@ -113,8 +113,13 @@ def node(proxy, version=(1, 14, 5)):
     return put(2, put(1, proxy), put(5, "%s/%d.%d.%d/Clean/RELEASE/BoringSSL" % ("a" * 40, *version)))
 
 
-def uri(service):
-    return f"spiffe://{DOMAIN}/ns/default/dc/dc1/svc/{service}"
+def uri(service, dc="dc1"):
+    return f"spiffe://{DOMAIN}/ns/default/dc/{dc}/svc/{service}"
+
+
+def take_identities(cluster):
+    """Removes and returns the names that a cluster demands of its peers."""
+    return cluster["tls_context"]["common_tls_context"]["validation_context"].pop("verify_subject_alt_name", [])
 
 
 def peers(source, destination):

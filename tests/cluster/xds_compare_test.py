@@ -4,6 +4,8 @@
 Resources must have the same bytes, apart from keys, certificates, the agent's address, and the
 orders that are random in Consul. Their digests are recorded from Consul (--record), so that the
 test also runs without it.
+
+Only our clusters name their peers. That field is taken out, and tested on its own.
 """
 import difflib
 import functools
@@ -19,7 +21,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import envoy_api
 from agents import ROOT, Agent, have, wait_for
-from envoy import CHECK, DOMAIN, ROUTES, SCHEMA, TYPES, Envoy, call, connect, peers, put, uri
+from envoy import CHECK, DOMAIN, ROUTES, SCHEMA, TYPES, Envoy, call, connect, peers, put, take_identities, uri
 from network import Loopback
 from tap import Skip, Tap
 from xds_mesh import PHASES
@@ -54,13 +56,14 @@ class World:
                        Agent(servers, "s2", second, folder, ["-dev", "-datacenter=dc2", "-retry-join-wan=" + first, *common]),
                        Agent(client, "a", third, folder, ["-retry-join=" + first, *common])]
         self.agent, self.envoys, self.channel = self.agents[2], {}, connect(third + ":8502")
+        self.identities = {}
 
     def write(self, path, body):
         method = "POST" if path.startswith(("query", "connect")) else "PUT"
         answer = self.agent.ask(method, "/v1/" + path, json.dumps(body))
         assert answer.status == 200, (path, body, answer.body)
 
-    def text(self, name):
+    def text(self, phase, name):
         """Connects if need be, and returns the configuration that has come so far."""
         proxy, _, version = name.partition(" ")
         if self.envoys.get(name) is None or (self.envoys[name].end and self.agent.kind == "real"):
@@ -70,6 +73,9 @@ class World:
                                       tuple(map(int, (version or "1.14.5").split("."))))
         found = {kind: sorted(self.envoys[name].resources(kind), key=lambda r: r.get("name") or r["cluster_name"])
                  for kind in TYPES}
+        self.identities[phase, name] = {
+            one["name"]: (one["tls_context"].get("sni"), take_identities(one))
+            for one in found["Cluster"] if "common_tls_context" in one.get("tls_context", {})}
         for listener in found["Listener"]:
             listener["filter_chains"][:-1] = sorted(listener["filter_chains"][:-1], key=lambda c: str(c.get("filter_chain_match")))
         text = json.dumps([self.envoys[name].end, found], indent=1).replace(f'"{self.agent.address}"', "AGENT")
@@ -84,7 +90,7 @@ class World:
         names = {*self.envoys, *proxies, *(["routed 1.11.1", "routed 1.12.7"] * ("routed" in proxies))}
         texts, end = {}, time.monotonic() + (8 if RECORDS else 30)
         while names and time.monotonic() < end:
-            texts.update({f"{number} {name}": self.text(name) for name in names})
+            texts.update({f"{number} {name}": self.text(number, name) for name in names})
             names = [name for name in names if digest(texts[f"{number} {name}"]) != EXPECTED.get(f"{number} {name}")]
             time.sleep(0.2)
         return texts
@@ -113,7 +119,7 @@ def play(numbered):
         os.chmod(folder, 0o755)
         world = World(numbered[0], *numbered[1], folder)
         try:
-            return world.play(), world.encoded
+            return world.play(), world.encoded, world.identities
         finally:
             world.channel.close()
             for agent in world.agents:
@@ -121,10 +127,31 @@ def play(numbered):
 
 
 def alike(name):
-    for kinds, (texts, _) in RESULTS.items():
+    for kinds, (texts, *_) in RESULTS.items():
         real = RESULTS["real", "real"][0][name] if have("real") else ""
         assert digest(texts[name]) == EXPECTED[name], "\n".join(list(difflib.unified_diff(
             real.splitlines(), texts[name].splitlines(), "Consul", "servers %s, client %s" % kinds))[:40]) or kinds
+
+
+def identities_for(proxy, sni):
+    if proxy.startswith("terminating"):
+        return [sni] if sni else []
+    if sni == "outer.invalid":
+        return [uri("outer")]
+    service, _, dc, kind = sni.split(".")[-6:-2]
+    if kind == "query":
+        return [uri({"nearest": "one", "unknown": ""}[service])]
+    if service == "geo" and proxy not in ("local", "remote"):  # Envoy itself fails over
+        return [uri("geo"), uri("geo", "dc2")]
+    return [uri(service, dc)]
+
+
+def identities():
+    for (_, client), (*_, found) in RESULTS.items():
+        assert sum(map(len, found.values())) > 100
+        for (_, proxy), clusters in found.items():
+            for sni, names in clusters.values():
+                assert names == identities_for(proxy, sni) * (client == "ours"), (client, proxy, sni, names)
 
 
 def published():
@@ -150,4 +177,5 @@ with Tap() as TAP, open(DIGESTS) as FILE:
     RESULTS = dict(zip(KINDS, ThreadPoolExecutor(4).map(play, enumerate(KINDS))))
     for NAME in RESULTS["ours", "ours"][0]:
         TAP.test(NAME, alike, NAME)
+    TAP.test("each cluster accepts only the certificates of its targets", identities)
     TAP.test("schema and resources follow the published definitions", published)

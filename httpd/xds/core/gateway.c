@@ -99,13 +99,22 @@ hostname_put(struct build *b, struct tree *t, const struct exit *e,
 
 /* Let the gateway speak TLS to the service, with files on its own host. */
 static void
-files_put(struct tree *cluster, const struct gateway_service *link)
+files_put(
+    struct build *b, struct tree *cluster, const struct gateway_service *link)
 {
 	struct tree *t = tree_at(cluster, "tls_context.common_tls_context");
 
 	tree_text(cluster, "tls_context.sni", link->sni);
 	tree_at(t, "tls_params");
 	tree_text(t, "validation_context.trusted_ca.filename", link->ca_file);
+	if (link->sni.size > 0)
+		tree_text(t, "validation_context.verify_subject_alt_name[]",
+		    link->sni);
+	else
+		build_warn(b, FORMAT(b,
+				  "%.*s has a CAFile but no SNI, so any "
+				  "certificate of that CA is accepted",
+				  SLICE_ARGS(link->service.name)));
 	if (link->cert_file.size == 0 || link->key_file.size == 0)
 		return;
 	t = tree_at(t, "tls_certificates[]");
@@ -135,7 +144,7 @@ exit_emit(struct build *b, const struct exit *e)
 	else
 		hostname_put(b, t, e, named);
 	if (e->link != NULL && e->link->ca_file.size > 0)
-		files_put(t, e->link);
+		files_put(b, t, e->link);
 	build_emit(b, XDS_CLUSTERS, t);
 }
 

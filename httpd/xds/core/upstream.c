@@ -3,10 +3,59 @@
  *
  * Tests  tests/cluster/xds_compare_test.py, tests/fuzz/xds_fuzz.c
  */
+#include "common/data/spiffe.h"
 #include "parts.h"
 
 /* In percent. It is so high that one healthy instance prevents a failover. */
 #define OVERPROVISIONING 100000
+
+/* --- Identities. Consul 1.8.7 lets Envoy accept any (CVE-2021-32574). --- */
+
+static void
+identity_add(struct build *b, struct buf *identities, struct slice datacenter,
+    struct slice service)
+{
+	const struct spiffe_id id = { .kind = SPIFFE_SERVICE,
+		.host = b->trust_domain,
+		.datacenter = datacenter,
+		.name = service };
+	struct slice uri = spiffe_uri(&id, &b->arena);
+
+	buf_put(identities, &uri, sizeof(uri));
+}
+
+/* Append the URIs of a service, as slices. The catalog ignores case and Envoy
+ * does not, so the spellings of the instances count too. */
+static void
+identities_add(struct build *b, struct buf *identities, struct slice datacenter,
+    struct slice service, struct instances instances)
+{
+	identity_add(b, identities, datacenter, service);
+	EACH(it, instances) {
+		const struct node_service *s = it->service;
+		struct slice name;
+
+		if (s == NULL)
+			continue;
+		name = text_or(s->proxy.destination_service_name, s->service);
+		if (slice_equal_fold(name, service) &&
+		    !slice_equal(name, service))
+			identity_add(b, identities, datacenter, name);
+	}
+}
+
+/* Envoy 1.11 and 1.12 lack match_subject_alt_names, the newer field. */
+static void
+identities_put(struct tree *tls, struct buf *identities)
+{
+	struct slice_list all = { (void *)identities->data,
+		identities->size / sizeof(struct slice) };
+	struct tree *t = tree_at(tls, "common_tls_context.validation_context");
+
+	slices_sort_unique(all.items, &all.count);
+	EACH(it, all)
+		tree_text(t, "verify_subject_alt_name[]", *it);
+}
 
 /* --- Clusters. --- */
 
@@ -88,19 +137,23 @@ cluster_make(struct build *b, const struct destination *d, struct slice name,
 	return (t);
 }
 
-/* Returns the cluster's name, which a user may have replaced. */
+/* Returns the cluster's name, which a user may have replaced. Frees the
+ * identities. */
 static struct slice
 cluster_emit(struct build *b, const struct destination *d, struct slice name,
-    struct slice sni, struct duration timeout)
+    struct slice sni, struct buf *identities, struct duration timeout)
 {
-	struct tree *t = custom_of(b, d, XDS_CLUSTERS);
+	struct tree *t = custom_of(b, d, XDS_CLUSTERS), *tls;
 	const struct tree *named;
 
 	if (t == NULL)
 		t = cluster_make(b, d, name, timeout);
 	else if ((named = tree_find(t, SLICE("name"))) != NULL)
 		name = named->text;
-	tree_text(tls_put(b, t, &b->leaf), "sni", sni);
+	tls = tls_put(b, t, &b->leaf);
+	tree_text(tls, "sni", sni);
+	identities_put(tls, identities);
+	buf_deinit(identities);
 	build_emit(b, XDS_CLUSTERS, t);
 	return (name);
 }
@@ -201,14 +254,18 @@ destination_emit(struct build *b, const struct destination *d)
 {
 	EACH(node, d->chain->nodes) {
 		const struct chain_resolver *r = node->value.resolver;
+		struct buf identities = { 0 };
 		struct choices all;
 		struct slice name;
 
 		if (r == NULL || !build_may_grow(b))
 			continue;
 		all = choices_read(b, d->chain, r);
+		EACH(it, all)
+			identities_add(b, &identities, it->target->datacenter,
+			    it->target->service, it->instances);
 		name = cluster_emit(b, d, chain_cluster(b, d->chain, r),
-		    all.items[0].target->sni, r->connect_timeout);
+		    all.items[0].target->sni, &identities, r->connect_timeout);
 		if (all.items[0].is_known)
 			choices_emit(b, name, all);
 	}
@@ -255,14 +312,23 @@ query_emit(struct build *b, const struct upstream *u, struct destination *d)
 		.query_id_or_name = u->destination_name };
 	const struct prepared_query_execute_response *reply =
 	    build_want(b, FACT_QUERY, u->destination_name, &request);
+	struct buf identities = { 0 };
 	struct slice name;
 
+	/* Only the reply tells the service. Until then an empty name, which no
+	 * certificate has, keeps Envoy from accepting all. */
+	if (reply == NULL)
+		identity_add(b, &identities, request.datacenter, SLICE(""));
+	else
+		identities_add(b, &identities, reply->datacenter,
+		    reply->service, INSTANCES(reply->nodes));
 	d->query_cluster = FORMAT(b, "%.*s.default.%.*s.query.%.*s",
 	    SLICE_ARGS(u->destination_name), SLICE_ARGS(request.datacenter),
 	    SLICE_ARGS(b->trust_domain));
-	name = cluster_emit(b, d, d->query_cluster, d->query_cluster,
-	    setting_ms(b, setting(d->settings, "connect_timeout_ms"),
-		CONNECT_TIMEOUT_MS));
+	name =
+	    cluster_emit(b, d, d->query_cluster, d->query_cluster, &identities,
+		setting_ms(b, setting(d->settings, "connect_timeout_ms"),
+		    CONNECT_TIMEOUT_MS));
 	if (reply != NULL)
 		endpoints_emit(b, name, INSTANCES(reply->nodes));
 }
