@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "catalogd/catalogd.h"
+#include "catalogd/connect/envoy_json.h"
 #include "hide.h"
 #include "routed.h"
 #include "rule.h"
@@ -168,6 +169,10 @@ routed_judge(
 	struct agent_checks *checks = reply;
 	struct user_events *events = reply;
 
+	/* healthd has changed nothing before its first reply. */
+	if (call->method == METHOD_Agent_RegisterService &&
+	    !envoy_json_judge(call, request))
+		return (false);
 	if (method_rows[call->method].reply == &agent_needs_type)
 		return (needs_judge(call, request, reply, node));
 	if (call->method == METHOD_Agent_ServicesAfter)
