@@ -36,6 +36,14 @@ verdict_reach(const struct intention_matches *reply,
 		out->reason = SLICE("Internal error loading matches");
 		return (ERR_INVALID);
 	}
+	/* Consul 1.8.7 signs any namespace for a service. Such a certificate
+	 * would escape the intentions that deny the service. */
+	if (!slice_is(source.namespace, "default")) {
+		*out = (struct verdict){ false,
+			SLICE("The client's certificate is not of the "
+			      "namespace default") };
+		return (ERR_OK);
+	}
 	for (size_t i = 0; i < reply->matches.items[0].count; i++) {
 		const struct intention *it = &reply->matches.items[0].items[i];
 		struct slice text;

@@ -167,6 +167,18 @@ clock_check(const struct x509 *cert)
 		    "");
 }
 
+static void
+path_check(struct ca_task *t, const struct ca_root *active)
+{
+	struct x509 root;
+
+	if (x509_read(active->root_cert, &t->arena, &root, &t->why) == ERR_OK &&
+	    root.role == X509_INTERMEDIATE &&
+	    (!place_is_primary(t->owner) ||
+		router_others(t->owner, &t->arena).count > 0))
+		log_warn(CA_LOG, CA_ONLY_LEAVES, "");
+}
+
 static void change_next(struct catalogd *);
 
 static void
@@ -218,6 +230,7 @@ upkeep(struct ca_task *t)
 		ca_task_write(t, &r, ca_task_end);
 	} else {
 		clock_check(&s.cert);
+		path_check(t, &s.root);
 		idle(t, upkeep_seconds(&s.settings));
 	}
 }

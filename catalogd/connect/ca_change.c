@@ -269,15 +269,38 @@ root_stored(struct ca_task *t)
 		ca_task_fail(t, CANNOT_CROSS_SIGN);
 }
 
+/* Returns why a root must not become active, or NULL. root_check() cannot ask
+ * this: it also runs at each start, on settings that may be long outdated. */
+static const char *
+root_flaw(const struct x509 *root)
+{
+	int64_t now = wall_now().seconds;
+
+	if (now > root->not_after.seconds)
+		return ("RootCert has expired");
+	if (now + CA_DRIFT_S < root->not_before.seconds)
+		return ("RootCert is not valid yet");
+	if (root->lacks_cert_sign)
+		return ("RootCert lacks the key usage keyCertSign");
+	if (root->is_rsa && root->key_bits < X509_RSA_BITS_NEW)
+		return ("PrivateKey is an RSA key of less than 2048 bits");
+	return (NULL);
+}
+
 static void
 root_made(struct ca_task *t)
 {
 	struct ca_change *ch = change_of(t);
 	struct arena *arena = &t->arena;
 	struct x509 *cert = &ch->cert;
+	const char *flaw;
 
 	if (x509_read(ch->provider.root_cert, arena, cert, &t->why) != ERR_OK) {
 		ca_task_end(t);
+		return;
+	}
+	if ((flaw = root_flaw(cert)) != NULL) {
+		ca_task_fail(t, flaw);
 		return;
 	}
 	ch->root = (struct ca_root){
@@ -339,6 +362,8 @@ intermediate_received(struct ca_task *t)
 		   !slice_equal(ch->cert.public_key, public_key)) {
 		ca_task_fail(
 		    t, "intermediate is not a CA certificate for our key");
+	} else if (root.role == X509_INTERMEDIATE) {
+		ca_task_fail(t, CA_ONLY_LEAVES);
 	} else if (!slice_equal(ch->cert.issuer, root.subject)) {
 		ca_task_fail(
 		    t, "the primary datacenter has rotated its root meanwhile");

@@ -222,6 +222,23 @@ uri_check(struct signing *s, const struct x509 *csr)
 		s->cert.uris = csr->uris;
 }
 
+/* A service has one URI. Another namespace or spelling could escape those who
+ * deny it by name. */
+static void
+form_check(struct signing *s)
+{
+	struct spiffe_id id = s->id;
+	struct slice uri;
+
+	id.namespace = SLICE("default");
+	uri = spiffe_uri(&id, &s->task.arena);
+	if (!slice_equal(uri, s->cert.uris.items[0]))
+		buf_printf(&s->task.why,
+		    "SPIFFE ID in CSR must have the namespace default and the "
+		    "plain form: %.*s",
+		    SLICE_ARGS(uri));
+}
+
 static void
 leaf_check(struct signing *s, const struct x509 *csr)
 {
@@ -232,25 +249,28 @@ leaf_check(struct signing *s, const struct x509 *csr)
 	if (s->id.kind == SPIFFE_AUTHORITY) {
 		buf_put_text(
 		    &t->why, "SPIFFE ID in CSR must be a service or agent ID");
-	} else if (s->id.kind == SPIFFE_AGENT) {
-		/* A new agent cannot know the trust domain. */
-		s->id.host = domain;
-		s->cert.uris.items[0] = spiffe_uri(&s->id, &t->arena);
 	} else if (!slice_is(s->id.datacenter, datacenter)) {
 		buf_printf(&t->why,
 		    "SPIFFE ID in CSR from a different datacenter: %.*s, we "
 		    "are %s",
 		    SLICE_ARGS(s->id.datacenter), datacenter);
+	} else if (s->id.kind == SPIFFE_AGENT) {
+		/* A new agent cannot know the trust domain. */
+		s->id.host = domain;
+		s->cert.uris.items[0] = spiffe_uri(&s->id, &t->arena);
 	} else if (!slice_equal_fold(s->id.host, domain)) {
 		buf_printf(&t->why,
 		    "SPIFFE ID in CSR from a different trust domain: %.*s, we "
 		    "are %.*s",
 		    SLICE_ARGS(s->id.host), SLICE_ARGS(domain));
+	} else {
+		form_check(s);
 	}
 	s->cert.subject =
 	    x509_subject(spiffe_common_name(&s->id, &t->arena), &t->arena);
 	s->cert.dns_names = csr->dns_names;
 	s->cert.addresses = csr->addresses;
+	ca_names_restrict(t, &s->cert);
 }
 
 static void
@@ -260,6 +280,8 @@ intermediate_check(struct signing *s, const struct x509 *csr)
 
 	if (!place_is_primary(s->task.owner))
 		buf_put_text(&s->task.why, "not the primary datacenter");
+	else if (s->signer.cert.role == X509_INTERMEDIATE)
+		buf_put_text(&s->task.why, CA_ONLY_LEAVES);
 	else if (csr->uris.count > 0 &&
 		 (s->id.kind == SPIFFE_AGENT ||
 		     !slice_equal_fold(s->id.host, domain)))

@@ -22,6 +22,9 @@
 #define CA_DRIFT_S                                                \
 	60 /* certificates begin so much earlier, for slow clocks \
 	    */
+#define CA_ONLY_LEAVES                                                      \
+	"the root of the primary datacenter has pathlen:0, so a secondary " \
+	"datacenter cannot issue valid leaves"
 
 struct ca_task;
 typedef void ca_step(struct ca_task *);
@@ -129,6 +132,12 @@ MUST_CHECK enum err ca_signer_load(struct ca_task *, struct ca_signer *);
 /* Returns all roots, with room for one more. The state lends their texts. */
 struct ca_root *ca_roots_copy(
     const struct state *, struct arena *, size_t *count);
+
+/* --- ca_names.c --- */
+
+/* Remove the DNS names by which a leaf could pass for a server or for another
+ * service, and warn of them. */
+void ca_names_restrict(struct ca_task *, struct x509 *leaf);
 
 /* --- ca_sign.c --- */
 

@@ -10,8 +10,8 @@
 #include "x509.h"
 
 #define PEM_BYTES_MAX  65536
-#define PEM_LINE_BYTES 48 /* before base64 */
-#define RSA_BITS_MIN   1024
+#define PEM_LINE_BYTES 48   /* before base64 */
+#define RSA_BITS_MIN   1024 /* of a CA that is already in use */
 #define RSA_BITS_MAX   16384
 
 #define NAME_DNS     DER_VALUE(2)
@@ -41,7 +41,8 @@
 /* digitalSignature, keyEncipherment, dataEncipherment, keyAgreement */
 #define USAGE_OF_LEAF SLICE("\x03\x02\x03\xb8")
 /* digitalSignature, keyCertSign, cRLSign */
-#define USAGE_OF_CA SLICE("\x03\x02\x01\x86")
+#define USAGE_OF_CA	SLICE("\x03\x02\x01\x86")
+#define USAGE_CERT_SIGN 0x04 /* in the first byte of the bits */
 
 /* Move the bytes to the arena. They may be those of a private key. */
 static struct slice
@@ -255,6 +256,11 @@ extension_read(struct reader *in, struct arena *arena, struct x509 *x)
 	der_leave(in, &extension);
 	if (slice_equal(oid, OID_KEY_ID)) {
 		x->key_id = der_read(&value, DER_OCTETS);
+	} else if (slice_equal(oid, OID_USAGE)) {
+		struct slice bits = der_read(&value, DER_BITS);
+
+		x->lacks_cert_sign =
+		    bits.size < 2 || (bits.data[1] & USAGE_CERT_SIGN) == 0;
 	} else if (slice_equal(oid, OID_CONSTRAINTS)) {
 		struct slice limits = der_read(&value, DER_SEQUENCE);
 
@@ -367,7 +373,7 @@ request_read(struct reader *in, struct arena *arena, struct x509 *x)
 
 static enum err
 signed_read(struct slice pem, const char *label, body_fn *body_read,
-    struct arena *arena, struct x509 *out, struct buf *why)
+    int rsa_bits_min, struct arena *arena, struct x509 *out, struct buf *why)
 {
 	struct reader in, whole, body;
 	struct x509 x = { 0 };
@@ -386,11 +392,11 @@ signed_read(struct slice pem, const char *label, body_fn *body_read,
 		buf_printf(why, "x509: malformed %s", label);
 		return (ERR_INVALID);
 	}
-	if (x.key_bits == 0) {
+	if (x.key_bits == 0 || (x.is_rsa && x.key_bits < rsa_bits_min)) {
 		buf_printf(why,
 		    "x509: the public key must be EC on a NIST curve, or RSA "
 		    "of %d to %d bits",
-		    RSA_BITS_MIN, RSA_BITS_MAX);
+		    X509_RSA_BITS_NEW, RSA_BITS_MAX);
 		return (ERR_INVALID);
 	}
 	*out = x;
@@ -401,15 +407,16 @@ enum err
 x509_read(
     struct slice pem, struct arena *arena, struct x509 *x, struct buf *why)
 {
-	return (signed_read(
-	    pem, X509_CERTIFICATE, certificate_read, arena, x, why));
+	return (signed_read(pem, X509_CERTIFICATE, certificate_read,
+	    RSA_BITS_MIN, arena, x, why));
 }
 
 enum err
 x509_read_request(
     struct slice pem, struct arena *arena, struct x509 *x, struct buf *why)
 {
-	return (signed_read(pem, X509_REQUEST, request_read, arena, x, why));
+	return (signed_read(
+	    pem, X509_REQUEST, request_read, X509_RSA_BITS_NEW, arena, x, why));
 }
 
 /* --- Writing. --- */
@@ -428,7 +435,7 @@ x509_public_key(struct slice number, struct slice exponent, struct arena *a)
 	struct curve curve = curve_of(number);
 	struct slice algorithm, key = number;
 
-	if (rsa_bits(number, exponent) > 0) {
+	if (rsa_bits(number, exponent) >= X509_RSA_BITS_NEW) {
 		algorithm = SEQUENCE(a, OID_RSA, NO_PARAMETERS);
 		key = SEQUENCE(a, wrap(a, DER_INTEGER, number),
 		    wrap(a, DER_INTEGER, exponent));

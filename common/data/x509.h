@@ -16,6 +16,9 @@
 #define X509_CERTIFICATE "CERTIFICATE" /* labels of PEM */
 #define X509_REQUEST	 "CERTIFICATE REQUEST"
 
+/* The least size of an RSA key that gets a certificate, or becomes a root. */
+#define X509_RSA_BITS_NEW 2048
+
 enum x509_role {
 	X509_LEAF,
 	X509_INTERMEDIATE, /* may sign only leaves */
@@ -36,8 +39,9 @@ struct x509 {
 	enum x509_role role;
 	struct slice key_id;
 	/* Only in certificates. */
-	struct slice issuer; /* DER, after reading */
-	uint64_t serial;     /* its lowest bits */
+	bool lacks_cert_sign; /* in its key usage, after reading */
+	struct slice issuer;  /* DER, after reading */
+	uint64_t serial;      /* its lowest bits */
 	struct wall not_before;
 	struct wall not_after;
 };
@@ -49,8 +53,9 @@ MUST_CHECK enum err x509_read(
 MUST_CHECK enum err x509_read_request(
     struct slice pem, struct arena *, struct x509 *, struct buf *why);
 
-/* Returns the DER of a public key, or an empty text if the key is not valid.
- * An EC key has no exponent, and the size of its point tells the curve. */
+/* Returns the DER of a public key, or an empty text if the key is invalid or
+ * weak. An EC key has no exponent, and the size of its point tells the curve.
+ */
 struct slice x509_public_key(
     struct slice number, struct slice exponent, struct arena *);
 /* Return the DER of a subject, and of the part that is to be signed. */

@@ -39,9 +39,10 @@ test_keys(void)
 	CHECK(!ACCEPTED(.key_number = slice(number, POINT_BYTES + 1)));
 	CHECK(!ACCEPTED(.key_number = slice(number + 1, POINT_BYTES)));
 	CHECK(!ACCEPTED(.key_exponent = three));
-	CHECK(ACCEPTED(.key_number = slice(number, 256), three));
+	CHECK(ACCEPTED(.key_number = slice(number, 257), three));
+	CHECK(!ACCEPTED(.key_number = slice(number, 256), three));
 	CHECK(!ACCEPTED(.key_number = slice(number, 2049), three));
-	CHECK(!ACCEPTED(.key_number = slice(number, 256), SLICE("12345")));
+	CHECK(!ACCEPTED(.key_number = slice(number, 257), SLICE("12345")));
 }
 
 static void

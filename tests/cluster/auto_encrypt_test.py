@@ -126,12 +126,20 @@ class World:
             check=True, capture_output=True, text=True).stdout
 
     def issued(self, server, dc):
-        """Files of a certificate from this server, with the name of the servers of `dc`."""
+        """Files of a certificate from this server, requested with the name of the servers of `dc`."""
         reply = sign(server, Token=MASTER, CSR=self.csr(
             f"URI:spiffe://unknown/agent/client/dc/{server.dc}/id/x,DNS:server.{dc}.consul"))
         contains(reply, "CertPEM")
         with open(self.folder + "/issued.pem", "w") as file:
             file.write(CERTIFICATE.search(reply, reply.index("CertPEM"))[0])
+        return self.folder + "/issued.pem", self.folder + "/issued-key.pem"
+
+    def issued_by_consul(self):
+        """The same for dc3 as Consul signs it, which does not leave that name out."""
+        csr = self.csr("URI:spiffe://x.consul/agent/client/dc/dc3/id/x,DNS:server.dc3.consul")
+        subprocess.run(["openssl", "x509", "-req", "-copy_extensions", "copy", "-CA", self.ca,
+                        "-CAkey", self.folder + "/consul-agent-ca-key.pem", "-out", self.folder + "/issued.pem"],
+                       input=csr, check=True, capture_output=True, text=True)
         return self.folder + "/issued.pem", self.folder + "/issued-key.pem"
 
     def start(self):
@@ -186,7 +194,7 @@ class World:
         vote = b"\1" + pack(Candidate="127.0.0.1:1")  # of term 0, so it is not granted
         ping = CALLS + pack(ServiceMethod="Status.Ping") + pack()
         for server in (self.guarded, self.ours):
-            pair = self.issued(server, server.dc)
+            pair = self.issued_by_consul() if server is self.guarded else self.issued(server, server.dc)
             contains(exchange(server, TLS, ping, pair), "Status.Ping")
             for first, request in ((TLS, RAFT + vote), (b"", vote)):
                 assert exchange(server, first, request, self.pair(server.dc))
