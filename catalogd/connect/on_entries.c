@@ -10,6 +10,7 @@
 #include "catalogd/acl/rule.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/entries.h"
+#include "catalogd/core/entries_plan.h"
 #include "catalogd/core/index.h"
 #include "catalogd/handlers.h"
 #include "catalogd/view.h"
@@ -157,28 +158,49 @@ on_bootstrapped(struct catalogd *c, struct slice entry, const struct buf *why)
 		    SLICE_ARGS(*why));
 }
 
+/* Returns the entries of the configuration that the state lacks. */
+static struct config_entry *
+missing_find(struct catalogd *c, struct arena *arena, size_t *count)
+{
+	const struct config *config = c->daemon->config;
+	size_t room = config->keys.config_entries.bootstrap.count;
+	struct config_entry *all = arena_array(arena, room, sizeof(*all));
+
+	*count = 0;
+	for (size_t i = 0; i < room; i++) {
+		struct config_entry e = { 0 };
+		struct buf why = { 0 };
+
+		if (config_entries_read(config, i, arena, &e, &why) != ERR_OK)
+			on_bootstrapped(c, arena_printf(arena, "%zu", i), &why);
+		else if (entries_find(c->state, arena, entry_kind_of(e.kind),
+			     e.name) == NULL)
+			all[(*count)++] = e;
+		buf_deinit(&why);
+	}
+	return (all);
+}
+
 void
 leader_bootstrap_entries(struct catalogd *c)
 {
-	const struct config *config = c->daemon->config;
 	struct config_entry_request r = { .op = SLICE("upsert-cas") };
-	struct config_entry *e = &r.entry;
-	struct buf why = { 0 };
+	struct config_entry *missing;
 	struct arena arena;
+	size_t count;
 
 	if (!c->leader.is_leading || !place_is_primary(c))
 		return;
 	arena_init(&arena);
-	for (size_t i = 0; i < config->keys.config_entries.bootstrap.count; i++)
-		if (config_entries_read(config, i, &arena, e, &why) != ERR_OK)
-			on_bootstrapped(
-			    c, arena_printf(&arena, "%zu", i), &why);
-		else if (entries_find(c->state, &arena, entry_kind_of(e->kind),
-			     e->name) == NULL)
-			propose(c, FSM_CONFIG_ENTRY, &config_entry_request_type,
-			    &r, on_bootstrapped,
-			    arena_printf(&arena, "%.*s/%.*s",
-				SLICE_ARGS(e->kind), SLICE_ARGS(e->name)));
+	missing = missing_find(c, &arena, &count);
+	if (count > 1)
+		entries_plan_order(c->state, missing, count, &arena);
+	for (size_t i = 0; i < count; i++) {
+		r.entry = missing[i];
+		propose(c, FSM_CONFIG_ENTRY, &config_entry_request_type, &r,
+		    on_bootstrapped,
+		    arena_printf(&arena, "%.*s/%.*s", SLICE_ARGS(r.entry.kind),
+			SLICE_ARGS(r.entry.name)));
+	}
 	arena_deinit(&arena);
-	buf_deinit(&why);
 }

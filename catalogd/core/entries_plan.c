@@ -342,3 +342,51 @@ entries_plan(const struct state *ours, const struct config_entry *theirs,
 	state_deinit(&p.trial);
 	return (p.plan);
 }
+
+/* --- The order of new entries. --- */
+
+/* Plan the writes of the new entries that pass, and return how many are left.
+ */
+static size_t
+additions_settle(struct planner *p, bool is_defaults_first)
+{
+	static const enum entry_kind first[] = { ENTRY_PROXY_DEFAULTS,
+		ENTRY_SERVICE_DEFAULTS };
+
+	trial_reset(p);
+	for (size_t k = 0;
+	     is_defaults_first && k < sizeof(first) / sizeof(*first); k++)
+		for (size_t i = 0; i < p->count; i++)
+			if (p->items[i].kind == first[k])
+				item_advance(p, &p->items[i], FORM_THEIRS);
+	return (settle(p, FORM_THEIRS));
+}
+
+/* Neither order is always better: a redirect fixes the protocols of its
+ * services, and a tcp listener must precede another protocol. */
+void
+entries_plan_order(const struct state *s, struct config_entry *entries,
+    size_t count, struct arena *arena)
+{
+	size_t room = count + state_count(s, TABLE_ENTRIES), left;
+	struct planner p = { .arena = arena };
+	const struct row *row;
+
+	p.items = arena_array(arena, room, sizeof(*p.items));
+	p.plan.writes = arena_array(arena, count, sizeof(*p.plan.writes));
+	for (size_t i = 0; i < count; i++)
+		item_add(&p, NULL, copy_of(&p, &entries[i]));
+	STATE_EACH(s, ORDER_ENTRIES, SLICE(""), row)
+		item_add(&p, ENTRY_OF(row), ENTRY_OF(row));
+	state_init(&p.trial);
+	left = additions_settle(&p, false);
+	if (left > 0 && additions_settle(&p, true) > left)
+		additions_settle(&p, false);
+	for (size_t i = 0; i < p.plan.count; i++)
+		*entries++ = *p.plan.writes[i].entry;
+	for (size_t i = 0; i < count; i++)
+		if (p.items[i].now == NULL)
+			*entries++ = *p.items[i].forms[FORM_THEIRS];
+	buf_deinit(&p.refusal);
+	state_deinit(&p.trial);
+}

@@ -30,5 +30,9 @@ struct entries_plan {
  * further. */
 struct entries_plan entries_plan(const struct state *ours,
     const struct config_entry *theirs, size_t their_count, struct arena *);
+/* Reorder new entries so that as many as possible pass when they are written
+ * one after another. Those that would be refused come last. */
+void entries_plan_order(
+    const struct state *, struct config_entry *, size_t count, struct arena *);
 
 #endif
