@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/acl/arrival.h"
 #include "catalogd/acl/judge.h"
 #include "catalogd.h"
 #include "catalogd/connect/auto_encrypt.h"
@@ -276,11 +277,9 @@ on_reply(void *arg, const struct answer *answer)
 
 	list_leave(f);
 	f->ask = 0;
-	if (answer->err == ERR_OK) {
-		struct buf reply = answer_take(answer);
-
-		call_answer_buf(f->call, &reply, 0);
-	} else
+	if (answer->err == ERR_OK)
+		arrival_answer(f->owner, f->call, datacenter_of(f), answer);
+	else
 		put_failed(f, peer_failure(answer));
 }
 

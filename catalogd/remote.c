@@ -2,6 +2,7 @@
 #include <assert.h>
 
 #include "catalogd.h"
+#include "catalogd/acl/arrival.h"
 #include "catalogd/core/acl.h"
 #include "common/data/log.h"
 #include "common/data/box.h"
@@ -231,13 +232,12 @@ static void
 on_forwarded(void *arg, const struct answer *answer)
 {
 	struct call *call = arg;
+	const struct remote *r = call->keeper;
 
 	call->on_cancel = NULL;
-	if (answer->err == ERR_OK) {
-		struct buf reply = answer_take(answer);
-
-		call_answer_buf(call, &reply, 0);
-	} else
+	if (answer->err == ERR_OK)
+		arrival_answer(r->owner, call, r->datacenter, answer);
+	else
 		call_fail_text(call, answer->text);
 }
 

@@ -1,0 +1,21 @@
+/*
+ * Holds back the reply to a forwarded write of a token, policy or role until
+ * this server has the object too, so that the caller can use it here at once.
+ * Consul answers first.
+ *
+ * Time   at most two seconds; the write has succeeded in any case
+ * Tests  tests/cluster/mesh_state_test.py
+ */
+#ifndef CATALOGD_ACL_ARRIVAL_H
+#define CATALOGD_ACL_ARRIVAL_H
+
+#include "common/ipc/ipc.h"
+
+struct catalogd;
+
+/* Answer a call of any method with the successful reply of a server in this
+ * datacenter. An empty name stands for ours. */
+void arrival_answer(struct catalogd *, struct call *, struct slice datacenter,
+    const struct answer *);
+
+#endif
