@@ -8,6 +8,7 @@
 #include "common/base/xmalloc.h"
 #include "common/data/fsm_kinds.h"
 #include "common/data/log.h"
+#include "common/data/secret.h"
 #include "replica.h"
 
 /* Of a blocking list. If the primary restores a snapshot between two lists, its
@@ -21,6 +22,7 @@
 #define PAUSE_S	     0.1
 #define PAUSE_LONG_S 1.0
 #define LONG_COUNT   1000
+#define NAMES_BYTES  700 /* in a line of the log; then no more are added */
 
 static void
 round_clear(struct replica *r)
@@ -28,6 +30,7 @@ round_clear(struct replica *r)
 	arena_deinit(&r->arena);
 	arena_wipe(&r->call_arena);
 	buf_deinit(&r->list);
+	secret_wipe(&r->token);
 	r->round = NULL;
 }
 
@@ -123,6 +126,29 @@ on_written(struct catalogd *c, struct slice arg, const struct buf *why)
 }
 
 void
+replica_log_deletions(const struct replica *r, struct slice_list names)
+{
+	const char *event =
+	    "deleting what the primary datacenter does not have";
+	struct buf text = { 0 }, fields = { 0 };
+
+	if (names.count == 0)
+		return;
+	for (size_t i = 0; i < names.count && text.size < NAMES_BYTES; i++)
+		buf_printf(&text, "%s%.*s", i > 0 ? ", " : "",
+		    SLICE_ARGS(names.items[i]));
+	buf_printf(&fields, "type=\"%s\" count=%zu names=", r->kind->plural,
+	    names.count);
+	buf_put_quoted(&fields, buf_slice(&text));
+	if (r->index == 0)
+		log_warn(r->kind->logger, event, "%s", buf_text(&fields));
+	else
+		log_info(r->kind->logger, event, "%s", buf_text(&fields));
+	buf_deinit(&text);
+	buf_deinit(&fields);
+}
+
+void
 replica_write(struct replica *r, enum fsm_type type, const void *entry)
 {
 	void *arg = r;
@@ -210,6 +236,7 @@ on_pause(struct ev_loop *loop, ev_timer *w, int events)
 
 	(void)loop;
 	(void)events;
+	buf_put_slice(&r->token, options.token);
 	r->kind->list(r, &options);
 }
 

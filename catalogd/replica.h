@@ -47,6 +47,7 @@ struct replica {
 	void *round;		 /* the work that is left; in the arena */
 	uint64_t list_index;	 /* 0 makes another round follow at once */
 	size_t list_count;
+	struct buf token;		    /* with which the list was read */
 	struct instant asked_at, listed_at; /* for the list of this round */
 	/* private to replica.c */
 	struct replica_times *times; /* lent */
@@ -74,6 +75,9 @@ void replica_ask(
     struct replica *, enum method, const void *request, answer_fn *done);
 /* Propose an entry. The next step follows as soon as it has been applied. */
 void replica_write(struct replica *, enum fsm_type, const void *entry);
+/* Log the objects that this round deletes. In the first round they may be this
+ * datacenter's own, so that gets a warning. */
+void replica_log_deletions(const struct replica *, struct slice_list names);
 /* End the round. An action is "retrieve remote" or "update local". */
 void replica_fail(struct replica *, const char *action, struct slice why);
 void replica_succeed(struct replica *);

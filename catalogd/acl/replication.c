@@ -13,9 +13,10 @@
 struct round {
 	struct replica *replica; /* lent */
 	enum acl_kind kind;
-	struct slice_list gone;	   /* IDs still to be deleted */
-	struct slice_list changed; /* IDs still to be read */
-	struct acl_objects batch;  /* read, and still to be written */
+	struct slice_list gone;	      /* IDs still to be deleted */
+	struct slice_list gone_names; /* still to be logged */
+	struct slice_list changed;    /* IDs still to be read */
+	struct acl_objects batch;     /* read, and still to be written */
 };
 
 static void list_ask(struct replica *, const struct query_options *);
@@ -149,6 +150,8 @@ step(struct replica *replica, struct slice why)
 {
 	struct round *r = replica->round;
 
+	replica_log_deletions(replica, r->gone_names);
+	r->gone_names.count = 0;
 	if (why.size > 0)
 		replica_fail(replica, "update local", why);
 	else if (r->gone.count > 0)
@@ -250,13 +253,18 @@ gone_find(struct round *r, const struct state *s, struct slice_list kept)
 
 	slices_sort(kept.items, kept.count);
 	r->gone.items = arena_array(arena, count, sizeof(struct slice));
+	r->gone_names.items = arena_array(arena, count, sizeof(struct slice));
 	ACL_EACH(s, r->kind, row) {
 		const struct slice *id = acl_id_of(r->kind, ACL_OF(row));
 
-		if (id->size > 0 && !is_local(r->kind, ACL_OF(row)) &&
+		if (id->size == 0 || is_local(r->kind, ACL_OF(row)) ||
 		    bsearch(id, kept.items, kept.count, sizeof(*id),
-			id_compare) == NULL)
-			r->gone.items[r->gone.count++] = arena_copy(arena, *id);
+			id_compare) != NULL)
+			continue;
+		r->gone.items[r->gone.count++] = arena_copy(arena, *id);
+		r->gone_names.items[r->gone_names.count++] = arena_copy(arena,
+		    acl_has_names(r->kind) ? acl_name_of(r->kind, ACL_OF(row))
+					   : *id);
 	}
 }
 

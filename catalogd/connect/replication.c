@@ -13,11 +13,13 @@
 #include "catalogd/core/entries_plan.h"
 #include "catalogd/core/intentions.h"
 #include "common/metrics/metrics.h"
+#include "sight.h"
 
 #define BATCH_COUNT 256 /* operations on intentions in one transaction */
 
 /* The differences between the primary's intentions and ours. */
 struct round {
+	struct sight sight; /* must be first */
 	struct operation {
 		bool is_deletion;
 		struct intention *object;
@@ -26,6 +28,12 @@ struct round {
 	uintptr_t *kept; /* the addresses of our objects that stay */
 	size_t kept_count;
 	size_t write_count;
+};
+
+struct entries_round {
+	struct sight sight; /* must be first */
+	struct entries_plan plan;
+	bool is_sifted;
 };
 
 static void
@@ -49,6 +57,7 @@ round_new(
 	    &r->arena, their_count + our_count, sizeof(*round->todo));
 	round->kept = arena_array(&r->arena, their_count, sizeof(*round->kept));
 	r->round = round;
+	sight_init(r, "intention", 2 * our_count);
 	r->list_index = index;
 	r->list_count = their_count;
 	return (round);
@@ -67,6 +76,7 @@ static void
 deletions_add(struct replica *r, const struct state *s)
 {
 	struct round *round = r->round;
+	struct slice_list *names = &round->sight.names;
 	const struct row *row;
 
 	qsort(round->kept, round->kept_count, sizeof(*round->kept),
@@ -83,21 +93,10 @@ deletions_add(struct replica *r, const struct state *s)
 		type_copy(&intention_type, ours, &r->arena, copy);
 		round->todo[round->todo_count++] =
 		    (struct operation){ true, copy };
+		names->items[names->count++] = copy->source_name;
+		names->items[names->count++] = copy->destination_name;
 	}
-}
-
-/* A leader that has lost its token is shown empty lists. Consul then deletes
- * all copies, which cuts the mesh. We fail the round, and return true. */
-static bool
-blindness_refuse(struct replica *r)
-{
-	if (r->list_count > 0 || acl_mode(r->owner) == ACL_MODE_OFF ||
-	    identity_default(r->owner) == RIGHTS_ALLOW ||
-	    agent_token(r->owner, AGENT_TOKEN_REPLICATION).size > 0)
-		return (false);
-	replica_fail(
-	    r, "retrieve remote", SLICE("no replication token is set"));
-	return (true);
+	slices_sort_unique(names->items, &names->count);
 }
 
 /* --- Intentions. --- */
@@ -177,18 +176,49 @@ transaction_error(struct replica *r)
 	return (reply.errors.items[0].what);
 }
 
+/* Drop the deletions of hidden intentions, and log the others. */
+static void
+intentions_sift(struct replica *r, struct round *round)
+{
+	size_t count = round->todo_count;
+	struct slice_list gone = { .items = arena_array(&r->arena, count,
+				       sizeof(struct slice)) };
+
+	round->todo_count = 0;
+	for (size_t i = 0; i < count; i++) {
+		struct operation op = round->todo[i];
+		struct slice from = op.object->source_name;
+		struct slice to = op.object->destination_name;
+
+		if (op.is_deletion && sight_is_hidden(&round->sight, from) &&
+		    sight_is_hidden(&round->sight, to)) {
+			round->sight.kept_count++;
+			continue;
+		}
+		round->todo[round->todo_count++] = op;
+		if (op.is_deletion)
+			gone.items[gone.count++] = arena_printf(&r->arena,
+			    "%.*s => %.*s", SLICE_ARGS(from), SLICE_ARGS(to));
+	}
+	replica_log_deletions(r, gone);
+}
+
 static void
 intentions_step(struct replica *r, struct slice why)
 {
 	struct round *round = r->round;
 
-	if (why.size == 0 && round->write_count > 0)
+	if (!sight_settle(r))
+		return;
+	if (round->write_count == 0)
+		intentions_sift(r, round);
+	else if (why.size == 0)
 		why = transaction_error(r);
 	if (why.size > 0)
 		replica_fail(r, "update local", why);
 	else if (round->todo_count == 0)
-		replica_succeed(r);
-	else if (!blindness_refuse(r))
+		sight_finish(r);
+	else
 		intentions_write(r, round);
 }
 
@@ -200,38 +230,59 @@ entries_list(struct replica *r, const struct query_options *options)
 	list_ask(r, METHOD_ConfigEntry_ListAll, options);
 }
 
-/* Everybody may read proxy-defaults. A list of them alone counts as empty for
- * blindness_refuse(), if we have other entries to lose. */
-static size_t
-entries_count(struct replica *r, const struct state *s,
-    const struct indexed_config_entries *list)
-{
-	size_t public_count = entries_find(s, &r->arena, ENTRY_PROXY_DEFAULTS,
-				  ENTRY_GLOBAL) != NULL;
-
-	if (list->entries.count == 1 &&
-	    entry_kind_of(list->entries.items->kind) == ENTRY_PROXY_DEFAULTS &&
-	    state_count(s, TABLE_ENTRIES) > public_count)
-		return (0);
-	return (list->entries.count);
-}
-
 static void
 entries_compare(struct replica *r, const struct state *s, void *reply)
 {
 	const struct indexed_config_entries *list = reply;
-	struct entries_plan *plan = arena_alloc(&r->arena, sizeof(*plan));
+	struct entries_round *round = arena_alloc(&r->arena, sizeof(*round));
+	struct slice_list *names = &round->sight.names;
+	struct entries_plan *plan = &round->plan;
 
 	*plan = entries_plan(
 	    s, list->entries.items, list->entries.count, &r->arena);
-	r->round = plan;
+	r->round = round;
 	r->list_index = list->meta.index;
-	r->list_count = entries_count(r, s, list);
+	r->list_count = list->entries.count;
+	sight_init(r, "service", plan->count);
+	for (size_t i = 0; i < plan->count; i++)
+		if (plan->writes[i].is_deletion)
+			names->items[names->count++] =
+			    plan->writes[i].entry->name;
+	slices_sort_unique(names->items, &names->count);
 	/* Only a round that gets nothing done is an error. */
 	if (plan->count > 0 && plan->refusal.size > 0) {
 		plan->refusal.size = 0;
 		r->list_index = 0;
 	}
+}
+
+/* Drop the writes of hidden entries, and log the deletions that remain.
+ * Everybody may read proxy-defaults. */
+static void
+entries_sift(struct replica *r, struct entries_round *round)
+{
+	struct entries_plan *plan = &round->plan;
+	size_t count = plan->count;
+	struct slice_list gone = { .items = arena_array(&r->arena, count,
+				       sizeof(struct slice)) };
+
+	round->is_sifted = true;
+	plan->count = 0;
+	for (size_t i = 0; i < count; i++) {
+		struct entry_write w = plan->writes[i];
+
+		if (entry_kind_of(w.entry->kind) != ENTRY_PROXY_DEFAULTS &&
+		    sight_is_hidden(&round->sight, w.entry->name)) {
+			round->sight.kept_count += w.is_deletion;
+			continue;
+		}
+		plan->writes[plan->count++] = w;
+		if (w.is_deletion)
+			gone.items[gone.count++] = arena_printf(&r->arena,
+			    "%.*s/%.*s", SLICE_ARGS(w.entry->kind),
+			    SLICE_ARGS(w.entry->name));
+	}
+	replica_log_deletions(r, gone);
 }
 
 static void
@@ -260,20 +311,24 @@ entries_measure(const struct replica *r)
 static void
 entries_step(struct replica *r, struct slice why)
 {
-	struct entries_plan *plan = r->round;
+	struct entries_round *round = r->round;
+	struct entries_plan *plan = &round->plan;
 
+	if (!sight_settle(r))
+		return;
+	if (!round->is_sifted)
+		entries_sift(r, round);
 	if (why.size == 0)
 		why = plan->refusal;
 	if (why.size == 0 && plan->count > 0) {
-		if (!blindness_refuse(r))
-			entry_write(r, plan);
+		entry_write(r, plan);
 		return;
 	}
 	entries_measure(r);
 	if (why.size > 0)
 		replica_fail(r, "update local", why);
 	else
-		replica_succeed(r);
+		sight_finish(r);
 }
 
 /* --- Both. --- */

@@ -1,0 +1,32 @@
+/*
+ * Finds out which services the replication token may not read.
+ *
+ * The primary datacenter leaves their intentions and entries out of its lists,
+ * so these look deleted. Consul then deletes the copies, which cuts the mesh or
+ * lifts its denials. We ask the primary about the token before any deletion.
+ *
+ * Tests  tests/cluster/mesh_state_test.py, intentions_test.py
+ */
+#ifndef CATALOGD_CONNECT_SIGHT_H
+#define CATALOGD_CONNECT_SIGHT_H
+
+#include "catalogd/replica.h"
+
+/* The first member of a replica's round. */
+struct sight {
+	const char *resource;	  /* "intention" or "service" */
+	struct slice_list names;  /* still to be asked about */
+	struct slice_list hidden; /* sorted */
+	size_t kept_count;	  /* copies that the round has spared */
+};
+
+/* Make room for so many names, which the caller appends and sorts. */
+void sight_init(struct replica *, const char *resource, size_t room);
+/* Returns true if all is known. Otherwise asks the primary, after which the
+ * replica takes another step, or fails. */
+bool sight_settle(struct replica *);
+bool sight_is_hidden(const struct sight *, struct slice name);
+/* End the round; with an error that names the cause if it has spared copies. */
+void sight_finish(struct replica *);
+
+#endif
