@@ -346,7 +346,8 @@ on_read(struct daemon *d, struct call *call, const void *request)
 	    arena_copy(&call->arena, slice_of_text(d->config->datacenter));
 	r->min_index = r->options->min_query_index;
 	if (r->min_index > 0)
-		r->until = instant_add(instant_now(), read_wait_of(r->options));
+		r->until = instant_add(instant_now(),
+		    watch_limit(c, r->min_index, read_wait_of(r->options)));
 	r->is_scanning = true;
 	scan_start(&r->scan);
 }

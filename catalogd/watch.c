@@ -5,6 +5,9 @@
 #include "common/metrics/metrics.h"
 #include "common/base/xmalloc.h"
 
+#define UNSETTLED      SECONDS(10)
+#define UNSETTLED_WAIT SECONDS(2)
+
 struct watch {
 	TAILQ_ENTRY(watch) entry; /* in `fired` */
 	struct catalogd *owner;	  /* lent */
@@ -174,6 +177,19 @@ void
 watch_end_all(struct catalogd *c)
 {
 	fire_all(&c->watches, true);
+	if (!c->raft.has_replayed)
+		return; /* the same state is being rebuilt */
+	c->watches.unsettled_until = instant_add(instant_now(), UNSETTLED);
+	c->watches.replaced_index = c->applied;
+}
+
+struct duration
+watch_limit(const struct catalogd *c, uint64_t index, struct duration wait)
+{
+	if (index < c->watches.replaced_index && wait.ns > UNSETTLED_WAIT.ns &&
+	    instant_before(instant_now(), c->watches.unsettled_until))
+		return (UNSETTLED_WAIT);
+	return (wait);
 }
 
 void

@@ -59,6 +59,8 @@ struct watches {
 	struct watch_links buckets[WATCH_BUCKETS];
 	struct watch_queue fired;
 	size_t count;
+	struct instant unsettled_until; /* see watch_limit() */
+	uint64_t replaced_index;
 };
 
 /* Called once, after the watch was freed. `is_over`: the request must be
@@ -81,6 +83,11 @@ void watch_fire_all(struct catalogd *);
 /* The same, but all are answered, since the state was replaced. (Consul ends
  * them as well.) */
 void watch_end_all(struct catalogd *);
+/* Returns how long a request may wait for a higher index. A caller that was
+ * between two requests when the state was replaced brings an index that means
+ * nothing any more. So waits are short for some seconds afterwards. */
+struct duration watch_limit(
+    const struct catalogd *, uint64_t index, struct duration wait);
 /* End of turn: wake the requests whose things have changed. If that takes long,
  * the rest follows in the next turns. */
 void watch_turn(struct catalogd *);

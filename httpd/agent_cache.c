@@ -20,6 +20,9 @@
 /* If an answer comes this soon and has nothing new, the next request waits for
  * PAUSE_MIN_S. */
 #define TOO_SOON MILLISECONDS(100)
+/* For so long after entry_rewind(), clients wait no longer than this. They may
+ * have been between two requests. */
+#define REWOUND SECONDS(1)
 
 struct entry {
 	TAILQ_ENTRY(entry) link;   /* most recently used first */
@@ -36,6 +39,7 @@ struct entry {
 	struct instant used;
 	struct instant asked;
 	struct instant fetched;
+	struct instant rewound;
 	struct instant lost; /* when requests began to fail; 0: they work */
 	uint64_t ask_id;
 	unsigned failures;
@@ -392,11 +396,24 @@ entry_refresh(struct entry *e, uint64_t old_index)
 		entry_fetch(e);
 }
 
+/* The reply has changed without a higher index, as after a restore. So the
+ * indexes of the waiting clients mean nothing. */
+static void
+entry_rewind(struct entry *e)
+{
+	struct cache_waiter *w;
+
+	e->rewound = instant_now();
+	TAILQ_FOREACH(w, &e->waiters, link)
+		w->min_index = 0;
+}
+
 static void
 on_fetched(void *arg, const struct answer *answer)
 {
 	struct entry *e = arg;
 	struct agent_cache *cache = e->cache;
+	struct reply *old = e->reply;
 	uint64_t old_index = e->index;
 
 	e->ask_id = 0;
@@ -404,9 +421,12 @@ on_fetched(void *arg, const struct answer *answer)
 		on_failed(e, answer);
 		return;
 	}
-	reply_release(e->reply);
 	e->reply = reply_new(answer);
 	e->index = e->is_watched ? reply_index(e->reply) : 0;
+	if (e->is_watched && old != NULL && e->index <= old_index &&
+	    !reply_says_same(old, e->reply))
+		entry_rewind(e);
+	reply_release(old);
 	e->fetched = instant_now();
 	e->lost = (struct instant){ 0 };
 	e->failures = 0;
@@ -573,6 +593,9 @@ entry_wait(struct entry *e, struct request *r, const struct view *view,
 	struct cache_waiter *w = xcalloc(1, sizeof(*w));
 	struct duration most = patience(r->httpd->asking, wish->wait);
 
+	if (most.ns > REWOUND.ns &&
+	    instant_since(instant_now(), e->rewound).ns < REWOUND.ns)
+		most = REWOUND;
 	w->entry = e;
 	w->conn = r->conn;
 	w->view = *view;

@@ -27,6 +27,7 @@ struct leaf {
 	TAILQ_ENTRY(leaf) in_queue;
 	enum leaf_state state;
 	bool is_wanted;	     /* asked for since it was signed */
+	bool is_retried;     /* after a refusal of its trust domain */
 	struct reply *reply; /* a reference, or NULL */
 	uint64_t index;
 	struct instant arrived;
@@ -61,11 +62,14 @@ struct leaves {
 	bool is_watching;
 	struct buf trust_domain; /* empty until it is known */
 	struct buf signer;	 /* the ID of its key */
+	struct buf root;	 /* the ID of the active one */
 	uint64_t roots_index;
+	uint64_t roots_ask_id; /* of the open request, or 0 */
 	ev_timer roots_pause;
 };
 
 static void queue_run(struct leaves *);
+static void roots_ask(struct leaves *);
 
 /* Returns a random part of a duration, between two percentages. */
 static struct duration
@@ -260,6 +264,25 @@ signing_finish(struct signing *s, struct slice body)
 	leaf_wake(l, l->reply, SLICE(""));
 }
 
+/* A restore has replaced the authority. Read the roots at once, unless that is
+ * under way or done. The queue stands still until they come. */
+static void
+signing_retry(struct signing *s)
+{
+	struct leaves *all = s->leaf->all;
+
+	if (slice_equal(s->id.host, buf_slice(&all->trust_domain))) {
+		ev_timer_stop(all->loop, &all->roots_pause);
+		if (all->roots_ask_id != 0)
+			edge_cancel(
+			    httpd_catalogd(all->httpd), all->roots_ask_id);
+		buf_reset(&all->trust_domain);
+		all->roots_index = 0;
+		roots_ask(all);
+	}
+	leaf_enqueue(s->leaf);
+}
+
 static void
 on_signed(void *arg, const struct answer *answer)
 {
@@ -267,8 +290,13 @@ on_signed(void *arg, const struct answer *answer)
 	struct leaves *all = s->leaf->all;
 
 	s->leaf->state = LEAF_RESTING;
+	s->leaf->is_retried =
+	    !s->leaf->is_retried && answer->err != ERR_OK &&
+	    ask_says(answer->text, "from a different trust domain");
 	if (answer->err == ERR_OK)
 		signing_finish(s, answer->body);
+	else if (s->leaf->is_retried)
+		signing_retry(s);
 	else
 		leaf_fail(s->leaf, answer->text);
 	arena_wipe(&s->arena);
@@ -343,18 +371,25 @@ queue_run(struct leaves *all)
 
 /* --- The authority. --- */
 
+/* After a rotation the former root stays valid, so renewals are spread. After a
+ * restore it may be gone, and nobody accepts its leaves. */
 static void
-signer_take(struct leaves *all, struct slice key_id)
+signer_take(struct leaves *all, const struct ca_root *active, bool has_former)
 {
 	struct leaf *l;
 
-	if (slice_equal(key_id, buf_slice(&all->signer)))
+	buf_reset(&all->root);
+	buf_put_slice(&all->root, active->id);
+	if (has_former &&
+	    slice_equal(active->signing_key_id, buf_slice(&all->signer)))
 		return;
 	buf_reset(&all->signer);
-	buf_put_slice(&all->signer, key_id);
+	buf_put_slice(&all->signer, active->signing_key_id);
 	TAILQ_FOREACH(l, &all->by_use, by_use)
-		if (l->state == LEAF_RESTING)
+		if (l->state == LEAF_RESTING && has_former)
 			leaf_renew_soon(l);
+		else if (l->state == LEAF_RESTING)
+			leaf_renew_in(l, SECONDS(0));
 }
 
 /* Returns false if the reply names no authority. */
@@ -363,6 +398,7 @@ roots_take(struct leaves *all, struct slice body)
 {
 	struct arena *arena = &all->httpd->arena;
 	struct indexed_ca_roots reply;
+	bool has_former = false;
 
 	arena_reset(arena);
 	if (type_decode_all(&indexed_ca_roots_type, body, arena, &reply) !=
@@ -373,8 +409,11 @@ roots_take(struct leaves *all, struct slice body)
 	buf_reset(&all->trust_domain);
 	buf_put_slice(&all->trust_domain, reply.trust_domain);
 	for (size_t i = 0; i < reply.roots.count; i++)
+		has_former |=
+		    slice_equal(reply.roots.items[i].id, buf_slice(&all->root));
+	for (size_t i = 0; i < reply.roots.count; i++)
 		if (reply.roots.items[i].active)
-			signer_take(all, reply.roots.items[i].signing_key_id);
+			signer_take(all, &reply.roots.items[i], has_former);
 	return (true);
 }
 
@@ -387,6 +426,8 @@ roots_fail(struct leaves *all, struct slice error)
 	all->roots_index = 0;
 	for (; l != NULL && all->trust_domain.size == 0; l = next) {
 		next = TAILQ_NEXT(l, in_queue);
+		TAILQ_REMOVE(&all->queue, l, in_queue);
+		l->state = LEAF_RESTING;
 		leaf_fail(l, error);
 	}
 }
@@ -396,6 +437,7 @@ on_roots(void *arg, const struct answer *answer)
 {
 	struct leaves *all = arg;
 
+	all->roots_ask_id = 0;
 	if (answer->err != ERR_OK)
 		roots_fail(all, answer->text);
 	else if (!roots_take(all, answer->body))
@@ -423,8 +465,8 @@ roots_ask(struct leaves *all)
 	};
 
 	all->is_watching = true;
-	edge_ask(httpd_catalogd(all->httpd), METHOD_ConnectCA_Roots,
-	    &dc_specific_request_type, &request,
+	all->roots_ask_id = edge_ask(httpd_catalogd(all->httpd),
+	    METHOD_ConnectCA_Roots, &dc_specific_request_type, &request,
 	    SECONDS(DEADLINE_S + (all->roots_index > 0 ? ROOTS_WAIT_S : 0)),
 	    on_roots, all);
 }

@@ -221,8 +221,9 @@ watch_round(struct watch *w, int *status)
 		return (!w->is_stopped);
 	}
 	w->failures = 0;
+	/* After a restore, the same index may come with other data. */
 	is_new = !w->has_last ||
-		 (response.index != w->index &&
+		 ((response.index != w->index || !w->type->is_unordered) &&
 		     !slice_equal(buf_slice(&json), buf_slice(&w->last)));
 	/* If the index went back, start again from 0. Indexes of events have no
 	 * order. (Consul compares them all the same, and shows some events
