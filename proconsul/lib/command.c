@@ -120,8 +120,8 @@ run_read_text(struct run *run, const char *path)
 {
 	struct buf bytes = { 0 };
 	enum err err = strcmp(path, "-") == 0
-			   ? argument_read(path, &bytes, &run->why)
-			   : file_read(path, &bytes, &run->why);
+			   ? argument_read_text(path, &bytes, &run->why)
+			   : file_read_text(path, &bytes, &run->why);
 	size_t size = bytes.size;
 	const char *text = run_keep(run, &bytes);
 
@@ -132,7 +132,7 @@ run_read_text(struct run *run, const char *path)
 		    &run->why, "%s has NUL bytes: save it as UTF-8", path);
 		return (NULL);
 	}
-	return (strncmp(text, "\xef\xbb\xbf", 3) == 0 ? text + 3 : text);
+	return (text);
 }
 
 const struct json *
