@@ -104,7 +104,6 @@ struct reading {
 	const struct read_row *row;
 	const void *request;
 	const struct query_options *options;
-	const struct filter *filter;
 	struct slice datacenter; /* ours; a copy, which outlasts a reload */
 	struct view view;	 /* of the last read */
 	struct stamp stamps[VIEW_BUCKETS_MAX];
@@ -236,12 +235,18 @@ reading_read(struct scan *scan, struct state *state, struct arena *arena)
 		.call = scan->call,
 		.arena = arena,
 		.datacenter = r->datacenter,
-		.filter = r->filter,
 		.reply = arena_alloc(arena, r->row->reply_size),
 	};
 	/* Every reply says whether there is a leader. */
 	view_shows(v, GEN_LEADER, SLICE(""));
-	r->row->look(v, r->request);
+	/* The filter is parsed for each scan, so that a waiting request does
+	 * not keep it: short patterns can take megabytes. */
+	if (filtered_read(scan->call->method, r->options->filter, arena,
+		&v->filter, &v->why) != ERR_OK)
+		scan->refusal =
+		    arena_copy(&scan->call->arena, buf_slice(&v->why));
+	else
+		r->row->look(v, r->request);
 	if (v->refusal != NULL)
 		scan->refusal =
 		    arena_copy(&scan->call->arena, slice_of_text(v->refusal));
@@ -257,7 +262,7 @@ reading_read(struct scan *scan, struct state *state, struct arena *arena)
 	r->earns_pass = hide_is_needless(scan->call, r->request, v->reply);
 	if (!r->earns_pass)
 		hide_rows(scan->call, v->reply);
-	filtered_apply(scan->call->method, r->filter, v->reply);
+	filtered_apply(scan->call->method, v->filter, v->reply);
 	r->has_instances = measure_has_instances(scan->call->method, v->reply);
 	return (v->reply);
 }
@@ -309,22 +314,6 @@ reading_end(struct scan *scan)
 
 /* --- Requests. --- */
 
-/* Parse the filter. Returns false after answering the call with an error. */
-static bool
-read_filter(struct call *call, struct reading *r)
-{
-	struct buf why = { 0 };
-	bool is_read = filtered_read(call->method, r->options->filter,
-			   &call->arena, &r->filter, &why) == ERR_OK;
-
-	if (is_read)
-		r->scan.extra_cost = filtered_cost(r->options->filter);
-	else
-		call_fail_text(call, buf_slice(&why));
-	buf_deinit(&why);
-	return (is_read);
-}
-
 void
 on_read(struct daemon *d, struct call *call, const void *request)
 {
@@ -340,8 +329,7 @@ on_read(struct daemon *d, struct call *call, const void *request)
 	r->row = row;
 	r->request = request;
 	r->options = (const void *)((const char *)request + row->options);
-	if (!read_filter(call, r))
-		return;
+	r->scan.extra_cost = filtered_cost(r->options->filter);
 	r->datacenter =
 	    arena_copy(&call->arena, slice_of_text(d->config->datacenter));
 	r->min_index = r->options->min_query_index;
