@@ -89,6 +89,20 @@ def routes():
     return found
 
 
+@contextlib.contextmanager
+def stopped(agent, name):
+    pids = [agent.daemon(name)]
+    agent.send(signal.SIGSTOP, pids)
+    try:
+        yield
+    finally:
+        agent.send(signal.SIGCONT, pids)
+
+
+def wait_for_write():
+    wait_for("a write", lambda: CLIENT.put(acls.with_token("/v1/kv/ready", acls.MASTER)), 60)
+
+
 def many(before, item, count, after):
     return (before + ",".join([item] * count) + after).encode()
 
@@ -126,7 +140,7 @@ def lists_of_every_route():
                                  and b"unmarshal number" in ask(method, path, b'{"%s":1}' % name.encode())[1]]
         filled += len(shapes) - 1
         for before, after in shapes:
-            waiting = send(method, path, many(before, "{}", 170_000, after))
+            waiting = send(method, path, many(before, "{}", 170_000 if len(before) > 1 else 20_000, after))
             assert ask("GET", "/v1/status/leader", source=9)[0] == 200
             assert answer(waiting)[0] >= 400, (method, path, before)
     assert filled >= 8, filled
@@ -158,7 +172,19 @@ def unfinished_bodies():
     others_are_served()
     refused([send("PUT", "/v1/kv/a", length=500_000, source=11) for _ in range(50)], b"all clients")
     others_are_served(1000)
-    wait_for("stalled uploads give way", lambda: ask("PUT", "/v1/kv/a", bytes(500_000), TOKEN)[0] == 200, every=0.5)
+    refused([send("PUT", "/v1/kv/a", length=16_000) for _ in range(50)], b"")
+    pipelined = send("PUT", "/v1/kv/a", b"xGET /" + b"x" * 40_000, TOKEN, length=1)
+    assert re.findall(rb"HTTP/1.1 (\d+)", h2.rest(pipelined)) == [b"200", b"429"]
+
+
+def time_limits():
+    """Stalled uploads give way if memory is short, and a silent call of gRPC ends."""
+    call, small = grpc_call(), send("PUT", "/v1/kv/slow", b"a", TOKEN, length=2)
+    refused([send("PUT", "/v1/kv/a", length=400_000) for _ in range(150)])
+    wait_for("room", lambda: ask("PUT", "/v1/kv/a", bytes(500_000), TOKEN)[0] == 200, every=0.5)
+    grpc_end(call)
+    small.sendall(b"b")
+    assert answer(small) == (200, b"true")
 
 
 def unfinished_heads():
@@ -176,16 +202,12 @@ def unread_answers():
 
 def calls_to_a_stopped_server():
     checks = many('{"Node":"a","Address":"a","Checks":[', "{}", 5000, "]}")
-    catalogd = [SERVER.daemon("catalogd")]
     for method, path, body, count in (("PUT", "/v1/kv/a", bytes(524288), 300),
                                       ("PUT", "/v1/catalog/register", checks, 100)):
-        SERVER.send(signal.SIGSTOP, catalogd)
-        try:
+        with stopped(SERVER, "catalogd"):
             held = [send(method, path, body, source=10 + n % 3) for n in range(count)]
             refused(held, b"all clients")
             assert ask("GET", "/", source=9)[0] == 200
-        finally:
-            SERVER.send(signal.SIGCONT, catalogd)
         assert {answer(connection)[0] for connection in held} == {403, 429}
 
 
@@ -223,6 +245,18 @@ def http2_streams():
     others_are_served()
 
 
+def deaf_http2_clients():
+    """Refusals hold memory too, while the client grants no window."""
+    field = b"\x44" + h2.literal("//?" + '"' * 3900)  # :path, which HPACK then repeats by one byte
+    heads = b"".join(h2.frame(h2.HEADERS, h2.END_HEADERS | h2.END_STREAM, n,
+                              b"\x82\x87\x01\x01a" + (field if n == 1 else b"\xbe")) for n in range(1, 500, 2))
+    for _ in range(100):
+        client = OPEN.enter_context(h2.Http2(CLIENT, window=0))
+        client.socket.sendall(heads)
+    h2.rest(client.socket)  # times out unless the agent closes
+    others_are_served(1000)
+
+
 def grpc_call(data=b""):
     connection = dial(port=8502, agent=SERVER)
     connection.sendall(h2.PREFACE + h2.frame(h2.SETTINGS, 0, 0) +
@@ -246,7 +280,6 @@ def idle_grpc_calls():
     calls[-1].recv(1, socket.MSG_PEEK)
     assert ask("GET", "/v1/status/leader", agent=SERVER)[0] == 200
     assert h2.rest(calls[400])  # closed, so that half of the files stay for HTTP
-    grpc_end(calls[-1])
 
 
 def unfinished_grpc_messages():
@@ -312,7 +345,7 @@ def case(run):
     """Run a case, which no daemon may die of."""
     def pids():
         return {(agent.name, name): agent.daemon(name) for agent in (SERVER, CLIENT) for name in DAEMONS}
-    wait_for("a write", lambda: CLIENT.put(acls.with_token("/v1/kv/ready", acls.MASTER)), 60)
+    wait_for_write()
     before = pids()
     with OPEN:
         run()
@@ -335,6 +368,7 @@ def main(tap):
     start(SERVER, f"--data={256 * MIB}", "--nofile=1024")
     start(CLIENT, f"--data={256 * MIB}")
     cases(tap, growing_bodies, repeated_alias, lists_of_every_route, chunked_bodies, unfinished_bodies,
+          time_limits, deaf_http2_clients,
           unfinished_heads, unread_answers, calls_to_a_stopped_server, streams, long_blocking_reads,
           large_filters, http2_streams, idle_grpc_calls, unfinished_grpc_messages, many_blocking_reads)
     for agent in (SERVER, CLIENT):

@@ -113,6 +113,20 @@ ten_are_left() {
 	[ "$(connections_left 25)" = 10 ]
 }
 
+@test "forty client addresses serve HTTP and DNS, also after a reload" {
+	local number all=
+	for number in {100..139}; do
+		all+=" $(address "$number")"
+	done
+	agent_launch forty -dev -grpc-port=-1 -bind="$(address 100)" -client="$all"
+	wait_until 20 curl -fsS "http://$(address 139):8500/v1/catalog/nodes"
+	curl -fsS -X PUT "http://$(address 139):8500/v1/agent/reload"
+	curl -fsS "http://$(address 139):8500/v1/agent/self" |
+		jq -e ".DebugConfig.ClientAddrs[39] == \"$(address 139)\""
+	dig -p 8600 "@$(address 139)" consul SOA | grep -q hostmaster
+	dig +tcp -p 8600 "@$(address 139)" consul SOA | grep -q hostmaster
+}
+
 @test "the page and its parts" {
 	[ "$(curl -sS -o /dev/null -w '%{redirect_url}' "http://$(address):8500/")" = "http://$(address):8500/ui/" ]
 	curl -sS "http://$(address):8500/ui/" | grep '<title>proconsul</title>'
