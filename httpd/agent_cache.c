@@ -353,7 +353,7 @@ entry_retry(struct entry *e)
 
 /* Returns whether a request is open, or will follow a pause. */
 static bool
-is_asking(const struct entry *e)
+is_asking(struct entry *e)
 {
 	return (e->ask_id != 0 || ev_is_active(&e->pause));
 }

@@ -15,9 +15,7 @@
 
 /* --- Words. --- */
 
-static const char *const access_names[] = { "read", "write", "socket" };
-
-#define ACCESS_COUNT (sizeof(access_names) / sizeof(access_names[0]))
+#define ACCESS_COUNT 3 /* bits: read, write, socket */
 
 const char *
 powers_access_text(unsigned access)

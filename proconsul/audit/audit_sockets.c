@@ -228,11 +228,11 @@ table_read(struct sockets *s, pid_t pid, const char *name,
 /* --- sock_diag. --- */
 
 static void
-diag_keep(struct sockets *s, const struct nlmsghdr *message)
+diag_keep(struct sockets *s, struct nlmsghdr *message)
 {
-	const struct unix_diag_msg *m = NLMSG_DATA(message);
+	struct unix_diag_msg *m = NLMSG_DATA(message);
 	int left = (int)(message->nlmsg_len - NLMSG_LENGTH(sizeof(*m)));
-	const struct rtattr *a = (const struct rtattr *)(m + 1);
+	struct rtattr *a = (struct rtattr *)(m + 1);
 	struct diag diag = { .inode = m->udiag_ino, .path = "" };
 	uint32_t peer;
 
@@ -290,7 +290,7 @@ diag_answers(struct sockets *s, int fd)
 	       (size = recv(fd, bytes, DIAG_BYTES, 0)) > 0) {
 		size_t left = (size_t)size;
 
-		for (const struct nlmsghdr *m = (const void *)bytes;
+		for (struct nlmsghdr *m = (void *)bytes;
 		     !is_done && NLMSG_OK(m, left); m = NLMSG_NEXT(m, left)) {
 			if (m->nlmsg_type == NLMSG_ERROR) {
 				free(bytes);
