@@ -1,19 +1,18 @@
 /* Public keys and signatures; see signature.h. */
 #include <openssl/err.h>
-#include <openssl/pem.h>
 #include <openssl/rsa.h>
+#include <openssl/x509.h>
 
 #include "common/base/library.h"
 #include "common/data/der.h"
+#include "common/data/pem.h"
+#include "common/data/secret.h"
 #include "signature.h"
 
 #define NUMBER_BYTES_MAX (OPENSSL_RSA_MAX_MODULUS_BITS / 8)
 
 /* clang-format off */
 #define CRYPTO_FUNCTIONS(X) \
-	X(BIO_free) \
-	X(BIO_new_mem_buf) \
-	X(CRYPTO_free) \
 	X(ERR_clear_error) \
 	X(EVP_DigestVerify) \
 	X(EVP_DigestVerifyInit_ex) \
@@ -28,7 +27,6 @@
 	X(EVP_PKEY_get_base_id) \
 	X(EVP_PKEY_new_raw_public_key) \
 	X(OPENSSL_init_crypto) \
-	X(PEM_read_bio) \
 	X(X509_free) \
 	X(X509_get_pubkey) \
 	X(d2i_PUBKEY) \
@@ -101,14 +99,12 @@ der_put_pair(struct buf *out, struct slice first, struct slice second)
 static EVP_PKEY *
 key_of_pem(struct slice text, bool may_be_bare)
 {
-	BIO *in = crypto.BIO_new_mem_buf(text.data, (int)text.size);
+	struct pem_block block = { 0 };
 	EVP_PKEY *key = NULL;
-	char *label, *header;
-	uint8_t *der;
-	long size;
 
-	while (key == NULL && in != NULL &&
-	       crypto.PEM_read_bio(in, &label, &header, &der, &size) == 1) {
+	while (key == NULL && pem_next(&text, &block)) {
+		const uint8_t *der = block.der.data;
+		long size = (long)block.der.size;
 		X509 *certificate =
 		    crypto.d2i_X509(NULL, &(const uint8_t *){ der }, size);
 
@@ -118,11 +114,8 @@ key_of_pem(struct slice text, bool may_be_bare)
 			key = crypto.d2i_PUBKEY(
 			    NULL, &(const uint8_t *){ der }, size);
 		crypto.X509_free(certificate);
-		crypto.OPENSSL_free(label);
-		crypto.OPENSSL_free(header);
-		crypto.OPENSSL_free(der);
 	}
-	crypto.BIO_free(in);
+	secret_wipe(&block.der);
 	return (key);
 }
 

@@ -6,6 +6,7 @@
 
 #include "common/base/base64.h"
 #include "der.h"
+#include "pem.h"
 #include "secret.h"
 #include "x509.h"
 
@@ -86,42 +87,23 @@ x509_pem(const char *label, struct slice der, struct arena *arena)
 	return (keep(&out, arena));
 }
 
-/* Returns the text before `mark`, and moves past both. */
-static struct slice
-read_until(struct reader *in, const char *mark)
-{
-	struct slice text = in->rest;
-	const uint8_t *at =
-	    text.size == 0 ? NULL
-			   : memmem(text.data, text.size, mark, strlen(mark));
-
-	text = read_bytes(in, at == NULL ? SIZE_MAX : (size_t)(at - text.data));
-	read_bytes(in, strlen(mark));
-	return (text);
-}
-
 static enum err
 pem_read(struct slice pem, const char *label, struct arena *arena,
     struct slice *der, struct buf *why)
 {
-	struct reader in = reader(pem);
-	struct buf bytes = { 0 };
-	struct slice found, body;
+	struct pem_block block = { 0 };
 	enum err err = ERR_INVALID;
 
-	read_until(&in, "-----BEGIN ");
-	found = read_until(&in, "-----");
-	body = read_until(&in, "-----END ");
-	if (body.size > PEM_BYTES_MAX)
+	if (!pem_next(&pem, &block))
+		buf_put_text(why, "no PEM-encoded data found");
+	else if (block.der.size > (size_t)PEM_BYTES_MAX / 4 * 3)
 		buf_printf(
 		    why, "PEM-block is larger than %d bytes", PEM_BYTES_MAX);
-	else if (in.has_failed || base64_decode(body, &bytes) != ERR_OK)
-		buf_put_text(why, "no PEM-encoded data found");
-	else if (!slice_is(found, label))
+	else if (!slice_is(block.label, label))
 		buf_printf(why, "first PEM-block should be %s type", label);
 	else
 		err = ERR_OK;
-	*der = keep(&bytes, arena);
+	*der = keep(&block.der, arena);
 	return (err);
 }
 

@@ -1,18 +1,18 @@
 /* Keys, signatures and digests; see pki.h. */
 #include <assert.h>
 #include <openssl/err.h>
-#include <openssl/pem.h>
+#include <openssl/x509.h>
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "common/base/library.h"
 #include "common/base/xmalloc.h"
+#include "common/data/pem.h"
+#include "common/data/secret.h"
 #include "pki.h"
 
 /* clang-format off */
 #define PKI_FUNCTIONS(X) \
-	X(BIO_free) \
-	X(BIO_new_mem_buf) \
 	X(ERR_clear_error) \
 	X(EVP_DigestSign) \
 	X(EVP_DigestSignInit_ex) \
@@ -25,7 +25,7 @@
 	X(EVP_Q_digest) \
 	X(CRYPTO_clear_free) \
 	X(OPENSSL_init_crypto) \
-	X(PEM_read_bio_PrivateKey) \
+	X(d2i_AutoPrivateKey) \
 	X(i2d_PUBKEY) \
 	X(i2d_PrivateKey)
 /* clang-format on */
@@ -103,13 +103,13 @@ pki_key_new(struct slice type, int64_t bits)
 struct pki_key *
 pki_key_read(struct slice pem)
 {
-	BIO *in = crypto.BIO_new_mem_buf(pem.data, (int)pem.size);
-	char password[] = ""; /* or libcrypto would ask the terminal */
+	struct pem_block block = { 0 };
 	EVP_PKEY *pair = NULL;
 
-	if (in != NULL)
-		pair = crypto.PEM_read_bio_PrivateKey(in, NULL, NULL, password);
-	crypto.BIO_free(in);
+	if (pem_next_key(&pem, &block) && !block.is_encrypted)
+		pair = crypto.d2i_AutoPrivateKey(NULL,
+		    &(const uint8_t *){ block.der.data }, (long)block.der.size);
+	secret_wipe(&block.der);
 	return (key_of_pair(pair));
 }
 

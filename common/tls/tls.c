@@ -1,12 +1,14 @@
 /* Makes a context of OpenSSL from the configuration; see tls.h. */
 #include <stdlib.h>
-#include <string.h>
 
 #include "common/base/xmalloc.h"
 #include "common/config/config_ciphers.h"
 #include "common/data/log.h"
+#include "common/data/pem.h"
+#include "common/data/secret.h"
 #include "tls.h"
 #include "tls_library.h"
+#include "tls_pem.h"
 #include "tls_stream.h"
 #include "tls_text.h"
 
@@ -20,104 +22,90 @@
 	"SHA384"
 /* Go's too. The large finite groups would let a client stall the event loop. */
 #define GROUPS "X25519:P-256:P-384:P-521"
+/* Java refuses handshake messages above 32 KiB. */
+#define CA_NAMES_BYTES_MAX 32000
 
-static BIO *
-text_open(struct slice text)
+static bool
+certificate_use(struct tls *tls, X509 *one)
 {
-	BIO *in = libssl.BIO_new_mem_buf(
-	    text.size > 0 ? (const char *)text.data : "", (int)text.size);
+	struct wall end = tls_wall(libssl.X509_get0_notAfter(one));
 
-	if (in == NULL)
-		fatal("out of memory");
-	return (in);
+	if (!tls->has_certificate || end.seconds < tls->certificate_end.seconds)
+		tls->certificate_end = end;
+	if (tls->has_certificate)
+		return (libssl.SSL_CTX_add1_chain_cert(tls->context, one) == 1);
+	tls->has_certificate = true;
+	return (libssl.SSL_CTX_use_certificate(tls->context, one) == 1);
 }
 
-/* Without this, OpenSSL would ask for a password on the terminal. */
-static int
-no_password(char *password, int size, int is_writing, void *arg)
+static const char *
+chain_fault(const struct tls *tls, struct slice text)
 {
-	(void)is_writing;
-	(void)arg;
-	if (size > 0)
-		password[0] = '\0';
-	return (-1);
-}
+	struct pem_block block = { 0 };
 
-/* Returns NULL at the end of the text, and sets *is_broken if that came early.
- */
-static X509 *
-certificate_next(BIO *in, bool *is_broken)
-{
-	X509 *one = libssl.PEM_read_bio_X509(in, NULL, no_password, NULL);
-
-	*is_broken =
-	    one == NULL &&
-	    ERR_GET_REASON(libssl.ERR_peek_last_error()) != PEM_R_NO_START_LINE;
-	return (one);
+	/* Go would use the rest, but the file may be half written. */
+	if (tls->has_certificate)
+		return (pem_ends_broken(text)
+			    ? "the last PEM block is cut short or malformed in "
+			      "certificate input"
+			    : NULL);
+	if (!pem_next_key(&text, &block))
+		return ("failed to find any PEM data in certificate input");
+	secret_wipe(&block.der);
+	return ("failed to find certificate PEM data in certificate input, but "
+		"did find a private key; PEM inputs may have been switched");
 }
 
 static bool
 chain_use(struct tls *tls, struct slice text, struct buf *why)
 {
-	BIO *in = text_open(text);
-	bool is_broken = false;
+	const char *fault;
 	X509 *one;
 
-	while (!is_broken && (one = certificate_next(in, &is_broken)) != NULL) {
-		struct wall end = tls_wall(libssl.X509_get0_notAfter(one));
+	for (struct slice rest = text; tls_pem_certificate(&rest, &one);) {
+		bool is_used = one != NULL && certificate_use(tls, one);
 
-		if (!tls->has_certificate ||
-		    end.seconds < tls->certificate_end.seconds)
-			tls->certificate_end = end;
-		if (tls->has_certificate)
-			is_broken = libssl.SSL_CTX_add1_chain_cert(
-					tls->context, one) != 1;
-		else
-			is_broken = libssl.SSL_CTX_use_certificate(
-					tls->context, one) != 1;
-		tls->has_certificate = true;
+		if (one == NULL) {
+			buf_put_text(
+			    why, TLS_PAIR_FAILED "x509: malformed certificate");
+		} else if (!is_used) {
+			buf_put_text(why, TLS_PAIR_FAILED);
+			tls_text_error(libssl.ERR_peek_last_error(), why);
+		}
 		libssl.X509_free(one);
+		if (!is_used) {
+			buf_put_text(why, " in certificate input");
+			return (false);
+		}
 	}
-	libssl.BIO_free(in);
-	if (tls->has_certificate && !is_broken)
-		return (true);
-	buf_put_text(why, TLS_PAIR_FAILED);
-	if (!is_broken && text.size > 0 &&
-	    memmem(text.data, text.size, "PRIVATE KEY",
-		strlen("PRIVATE KEY")) != NULL) {
-		buf_put_text(why, "tls: failed to find certificate PEM data in "
-				  "certificate input, but did find a private "
-				  "key; PEM inputs may have been switched");
-		return (false);
-	}
-	if (is_broken)
-		tls_text_error(libssl.ERR_peek_last_error(), why);
-	else
-		buf_put_text(why, "tls: failed to find any PEM data");
-	buf_put_text(why, " in certificate input");
-	return (false);
+	if ((fault = chain_fault(tls, text)) != NULL)
+		buf_printf(why, TLS_PAIR_FAILED "tls: %s", fault);
+	return (fault == NULL);
 }
 
 static const char *
 key_fault(struct slice text)
 {
-	static const char begin[] = "-----BEGIN ", key[] = "PRIVATE KEY-----";
+	const char *fault = "failed to find any PEM data in key input";
+	struct pem_block block = { 0 };
+	struct slice rest = text;
 
-	if (text.size == 0 ||
-	    memmem(text.data, text.size, begin, sizeof(begin) - 1) == NULL)
-		return ("failed to find any PEM data in key input");
-	if (memmem(text.data, text.size, key, sizeof(key) - 1) == NULL)
-		return ("found a certificate rather than a key in the PEM for "
-			"the private key");
-	return ("failed to parse private key");
+	if (pem_next_key(&rest, &block))
+		fault = block.is_encrypted
+			    ? "failed to parse private key: it is encrypted; "
+			      "`openssl pkey` removes the password"
+			    : "failed to parse private key";
+	else if (pem_next(&text, &block))
+		fault = "found a certificate rather than a key in the PEM for "
+			"the private key";
+	secret_wipe(&block.der);
+	return (fault);
 }
 
 static bool
 key_use(const struct tls *tls, struct slice text, struct buf *why)
 {
-	BIO *in = text_open(text);
-	EVP_PKEY *key =
-	    libssl.PEM_read_bio_PrivateKey(in, NULL, no_password, NULL);
+	EVP_PKEY *key = tls_pem_key(text);
 	bool is_used = key != NULL &&
 		       libssl.SSL_CTX_use_PrivateKey(tls->context, key) == 1 &&
 		       libssl.SSL_CTX_check_private_key(tls->context) == 1;
@@ -127,51 +115,71 @@ key_use(const struct tls *tls, struct slice text, struct buf *why)
 		    key == NULL ? key_fault(text)
 				: "private key does not match public key");
 	libssl.EVP_PKEY_free(key);
-	libssl.BIO_free(in);
 	return (is_used);
 }
 
-/* Skips malformed certificates, as Go does. Returns whether any was added, and
- * raises *last to their latest end. */
-static bool
-store_fill(X509_STORE *store, struct slice text, struct wall *last)
+/* The CAs that a request for a client's certificate names. Clients with several
+ * certificates choose by them. */
+struct ca_names {
+	void *list;  /* owned; a stack of X509_NAME */
+	size_t size; /* on the wire */
+};
+
+/* Clients look at issuers, also if their own certificate is the trusted one. */
+static void
+ca_name_add(struct ca_names *names, X509 *trusted)
 {
-	BIO *in = text_open(text);
-	bool is_broken, has_any = false;
-	X509 *one;
+	X509_NAME *name =
+	    libssl.X509_NAME_dup(libssl.X509_check_ca(trusted) != 0
+				     ? libssl.X509_get_subject_name(trusted)
+				     : libssl.X509_get_issuer_name(trusted));
 
-	libssl.X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN);
-	while ((one = certificate_next(in, &is_broken)) != NULL ||
-	       (is_broken && libssl.BIO_ctrl_pending(in) > 0)) {
-		if (one != NULL &&
-		    libssl.X509_STORE_add_cert(store, one) == 1) {
-			struct wall end =
-			    tls_wall(libssl.X509_get0_notAfter(one));
+	if (name == NULL || libssl.OPENSSL_sk_push(names->list, name) <= 0)
+		fatal("out of memory");
+	names->size +=
+	    sizeof(uint16_t) + (size_t)libssl.i2d_X509_NAME(name, NULL);
+}
 
-			if (end.seconds > last->seconds)
-				*last = end;
-			has_any = true;
-		}
-		libssl.X509_free(one);
+/* Skips malformed certificates, as Go does. Returns the latest end of the
+ * others. */
+static struct wall
+store_fill(X509_STORE *store, struct slice text, struct ca_names *names)
+{
+	struct wall last = { 0 };
+
+	for (X509 *one; tls_pem_certificate(&text, &one);
+	     libssl.X509_free(one)) {
+		struct wall end;
+
+		if (one == NULL || libssl.X509_STORE_add_cert(store, one) != 1)
+			continue;
+		end = tls_wall(libssl.X509_get0_notAfter(one));
+		if (end.seconds > last.seconds)
+			last = end;
+		ca_name_add(names, one);
 	}
-	libssl.BIO_free(in);
-	return (has_any);
+	return (last);
 }
 
 static void
 authorities_use(struct tls *tls, const struct tls_files *files)
 {
-	struct wall end = { 0 };
+	struct ca_names names = { libssl.OPENSSL_sk_new_null() };
 
-	tls->has_authorities =
+	tls->authorities_end =
 	    store_fill(libssl.SSL_CTX_get_cert_store(tls->context),
-		files->authorities, &tls->authorities_end);
-	if (files->connect_roots.size == 0)
-		return;
-	tls->connect_roots = libssl.X509_STORE_new();
-	if (tls->connect_roots == NULL)
-		fatal("out of memory");
-	store_fill(tls->connect_roots, files->connect_roots, &end);
+		files->authorities, &names);
+	tls->has_authorities = names.size > 0;
+	if (files->connect_roots.size > 0) {
+		tls->connect_roots = libssl.X509_STORE_new();
+		if (tls->connect_roots == NULL)
+			fatal("out of memory");
+		store_fill(tls->connect_roots, files->connect_roots, &names);
+	}
+	libssl.SSL_CTX_set_client_CA_list(tls->context, names.list);
+	/* No names mean any CA, while a part of them would exclude the rest. */
+	if (names.size > CA_NAMES_BYTES_MAX)
+		libssl.SSL_CTX_set_client_CA_list(tls->context, NULL);
 }
 
 static bool

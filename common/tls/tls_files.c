@@ -9,7 +9,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/data/pem.h"
 #include "common/data/secret.h"
+#include "common/data/x509.h"
 #include "tls_files.h"
 
 #define FOLDER_DEPTH_MAX 8
@@ -195,24 +197,13 @@ file_read(const char *path, struct buf *out)
 static void
 certificates_take(struct slice text, struct buf *out)
 {
-	const struct slice first = SLICE("-----BEGIN CERTIFICATE-----");
-	const struct slice last = SLICE("-----END CERTIFICATE-----");
+	struct pem_block block = { 0 };
+	struct arena arena = { 0 };
 
-	while (text.size > 0) {
-		const uint8_t *at =
-		    memmem(text.data, text.size, first.data, first.size);
-		size_t end;
-
-		if (at == NULL)
-			return;
-		text = slice_tail(text, (size_t)(at - text.data) + first.size);
-		end = slice_find(text, '-', 0);
-		if (end == SIZE_MAX ||
-		    !slice_starts_with(slice_tail(text, end), last))
-			continue;
-		buf_put(out, at, first.size + end + last.size);
-		buf_put_u8(out, '\n');
-	}
+	while (pem_next_certificate(&text, &block))
+		buf_put_slice(out,
+		    x509_pem(X509_CERTIFICATE, buf_slice(&block.der), &arena));
+	arena_deinit(&arena);
 }
 
 static enum err
@@ -272,6 +263,44 @@ authorities_walk(
 	free(entries);
 	buf_deinit(&child);
 	return (err);
+}
+
+enum err
+tls_authorities_read(const char *path, struct buf *out, struct buf *why)
+{
+	return (authorities_walk(path, 0, out, why));
+}
+
+void
+tls_system_file_read(const char *path, struct buf *out)
+{
+	struct buf why = { 0 };
+
+	(void)authority_read(path, out, &why);
+	buf_deinit(&why);
+}
+
+void
+tls_system_folders_read(const char *paths, struct buf *out)
+{
+	while (*paths != '\0') {
+		size_t size = strcspn(paths, ":");
+		const struct dirent *entry;
+		struct buf path = { 0 };
+		DIR *folder;
+
+		buf_put(&path, paths, size);
+		folder = opendir(buf_text(&path));
+		while (folder != NULL && (entry = readdir(folder)) != NULL) {
+			path.size = size;
+			buf_printf(&path, "/%s", entry->d_name);
+			tls_system_file_read(buf_text(&path), out);
+		}
+		if (folder != NULL)
+			closedir(folder);
+		buf_deinit(&path);
+		paths += size + (paths[size] == ':');
+	}
 }
 
 static enum err

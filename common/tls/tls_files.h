@@ -38,6 +38,14 @@ MUST_CHECK enum err tls_keys_check(const struct config_keys *, struct buf *why);
  * Returns their number. */
 size_t tls_folders(const struct config_keys *, struct arena *,
     const char *folders[TLS_FOLDERS_MAX]);
+/* Append the certificates of a file, or of all files in folders that are
+ * separated by colons. What cannot be read is skipped, as Go does for
+ * SSL_CERT_FILE and SSL_CERT_DIR. */
+void tls_system_file_read(const char *path, struct buf *out);
+void tls_system_folders_read(const char *paths, struct buf *out);
+/* Append the certificates in all files below `path`, as for ca_path. */
+MUST_CHECK enum err tls_authorities_read(
+    const char *path, struct buf *out, struct buf *why);
 /* Append a copy of the files. Only certificates are taken from the files of
  * CAs, so a CA's key that lies among them reaches no daemon.
  *

@@ -10,12 +10,14 @@
 #include "tls_library.h"
 #include "tls_stream.h"
 #include "tls_text.h"
+#include "tls_verify.h"
 
 struct tls_stream {
 	SSL *ssl; /* owned */
 	enum tls_state state;
 	X509_STORE *connect_roots; /* a reference, or NULL */
 	enum tls_expected expected;
+	char *name; /* owned; expected of the server, or NULL */
 	bool is_of_connect;
 	bool has_certificate;
 	bool is_finished;	      /* see tls_finish() */
@@ -160,38 +162,42 @@ has_connect_uri(const X509 *certificate)
 	return (is_found);
 }
 
-/* Signatures by MD5 and SHA-1 can be forged, whatever tls_min_version allows.
- */
 static bool
-is_trusted(X509_STORE_CTX *chain)
+is_client_of(X509_STORE *roots, const X509_STORE_CTX *shown, struct wall *end)
 {
-	libssl.X509_VERIFY_PARAM_set_auth_level(
-	    libssl.X509_STORE_CTX_get0_param(chain), 1);
-	return (libssl.X509_verify_cert(chain) == 1);
-}
-
-static bool
-is_client_of(X509_STORE *roots, const X509_STORE_CTX *shown)
-{
+	const struct tls_demand demand = { TLS_FOR_CLIENT };
 	X509_STORE_CTX *chain = libssl.X509_STORE_CTX_new();
-	bool is_good =
-	    chain != NULL &&
-	    libssl.X509_STORE_CTX_init(chain, roots,
-		libssl.X509_STORE_CTX_get0_cert(shown),
-		libssl.X509_STORE_CTX_get0_untrusted(shown)) == 1 &&
-	    libssl.X509_STORE_CTX_set_default(chain, "ssl_client") == 1 &&
-	    is_trusted(chain);
+	struct buf why = { 0 };
+	bool is_good = chain != NULL &&
+		       libssl.X509_STORE_CTX_init(chain, roots,
+			   libssl.X509_STORE_CTX_get0_cert(shown),
+			   libssl.X509_STORE_CTX_get0_untrusted(shown)) == 1 &&
+		       tls_verify(chain, &demand, end, &why);
 
 	libssl.X509_STORE_CTX_free(chain);
+	buf_deinit(&why);
 	return (is_good);
 }
 
-/* Sends the alert bad_certificate, as Go does for every reason. */
-static int
-reject(X509_STORE_CTX *chain)
+/* Also notes the end of the client's chain in the session, for on_ticket(). */
+static bool
+client_verify(struct tls_stream *s, X509_STORE_CTX *chain)
 {
-	libssl.X509_STORE_CTX_set_error(chain, X509_V_ERR_CERT_REJECTED);
-	return (0);
+	const struct tls_demand demand = { TLS_FOR_CLIENT };
+	struct wall end;
+
+	buf_put_text(&s->error, "tls: failed to verify client certificate: ");
+	if (!tls_verify(chain, &demand, &end, &s->error)) {
+		if (s->connect_roots == NULL ||
+		    !is_client_of(s->connect_roots, chain, &end))
+			return (false);
+		s->is_of_connect = true;
+		libssl.X509_STORE_CTX_set_error(chain, X509_V_OK);
+	}
+	buf_deinit(&s->error);
+	return (libssl.SSL_SESSION_set1_ticket_appdata(
+		    libssl.SSL_get_session(s->ssl), &end.seconds,
+		    sizeof(end.seconds)) == 1);
 }
 
 static int
@@ -199,8 +205,8 @@ on_chain(X509_STORE_CTX *chain, void *arg)
 {
 	const SSL *ssl = libssl.X509_STORE_CTX_get_ex_data(
 	    chain, libssl.SSL_get_ex_data_X509_STORE_CTX_idx());
-	X509_VERIFY_PARAM *rules = libssl.X509_STORE_CTX_get0_param(chain);
 	struct tls_stream *s = stream_of(ssl);
+	const struct tls_demand demand = { TLS_FOR_SERVER, s->name };
 
 	(void)arg;
 	s->is_of_connect =
@@ -208,40 +214,42 @@ on_chain(X509_STORE_CTX *chain, void *arg)
 	if (s->is_of_connect && s->expected != TLS_EXPECT_TRUSTED) {
 		buf_put_text(&s->error,
 		    "x509: a certificate of Connect is not valid for a server");
-		return (reject(chain));
-	}
-	if (s->expected == TLS_EXPECT_ANYONE || is_trusted(chain))
-		return (1);
-	if (s->connect_roots != NULL && is_client_of(s->connect_roots, chain)) {
-		s->is_of_connect = true;
-		libssl.X509_STORE_CTX_set_error(chain, X509_V_OK);
-		return (1);
+		libssl.X509_STORE_CTX_set_error(
+		    chain, X509_V_ERR_CERT_REJECTED);
+		return (0);
 	}
 	if (libssl.SSL_is_server(ssl))
-		buf_put_text(
-		    &s->error, "tls: failed to verify client certificate: ");
-	tls_text_certificate(libssl.X509_STORE_CTX_get_error(chain),
-	    libssl.X509_STORE_CTX_get_current_cert(chain),
-	    libssl.X509_VERIFY_PARAM_get0_host(rules, 0), &s->error);
-	return (reject(chain));
+		return (client_verify(s, chain));
+	return (s->expected == TLS_EXPECT_ANYONE ||
+		tls_verify(chain, &demand, NULL, &s->error));
 }
 
-/* A ticket must not let a client in after its certificate has expired. */
+static bool
+has_expired(SSL_SESSION *session)
+{
+	int64_t end = 0;
+	size_t size = 0;
+	void *noted;
+
+	libssl.SSL_SESSION_get0_ticket_appdata(session, &noted, &size);
+	if (size == sizeof(end))
+		memcpy(&end, noted, size);
+	return (libssl.SSL_SESSION_get0_peer(session) != NULL &&
+		end <= wall_now().seconds);
+}
+
+/* A ticket must not let a client in after any part of its chain has expired. */
 static SSL_TICKET_RETURN
 on_ticket(SSL *ssl, SSL_SESSION *session, const uint8_t *key_name, size_t size,
     SSL_TICKET_STATUS status, void *arg)
 {
-	const X509 *peer;
-
 	(void)ssl;
 	(void)key_name;
 	(void)size;
 	(void)arg;
 	if (status != SSL_TICKET_SUCCESS && status != SSL_TICKET_SUCCESS_RENEW)
 		return (SSL_TICKET_RETURN_IGNORE_RENEW);
-	peer = libssl.SSL_SESSION_get0_peer(session);
-	if (peer != NULL && tls_wall(libssl.X509_get0_notAfter(peer)).seconds <
-				wall_now().seconds)
+	if (has_expired(session))
 		return (SSL_TICKET_RETURN_IGNORE_RENEW);
 	return (status == SSL_TICKET_SUCCESS ? SSL_TICKET_RETURN_USE
 					     : SSL_TICKET_RETURN_USE_RENEW);
@@ -354,12 +362,10 @@ tls_connect(const struct tls *tls, const char *name, struct buf *wire)
 	char sent[TLSEXT_MAXLEN_host_name + 1];
 
 	libssl.SSL_set_verify(s->ssl, SSL_VERIFY_PEER, NULL);
-	libssl.SSL_set_hostflags(s->ssl, TLS_NAME_RULES);
 	snprintf(sent, sizeof(sent), "%s", name);
-	if (name[0] != '\0' &&
-	    (libssl.SSL_set1_host(s->ssl, name) != 1 ||
-		(!is_address(name) &&
-		    libssl.SSL_set_tlsext_host_name(s->ssl, sent) != 1)))
+	s->name = name[0] != '\0' ? xstrdup(name) : NULL;
+	if (s->name != NULL && !is_address(name) &&
+	    libssl.SSL_set_tlsext_host_name(s->ssl, sent) != 1)
 		fatal("out of memory");
 	libssl.SSL_set_connect_state(s->ssl);
 	s->wire = wire;
@@ -382,6 +388,7 @@ tls_stream_free(struct tls_stream *s)
 	libssl.SSL_free(s->ssl);
 	libssl.X509_STORE_free(s->connect_roots);
 	buf_deinit(&s->error);
+	free(s->name);
 	free(s);
 }
 
@@ -454,10 +461,9 @@ tls_peer_has_name(const struct tls_stream *s, const char *name)
 {
 	X509 *peer = libssl.SSL_get0_peer_certificate(s->ssl);
 
-	return (
-	    (s->state == TLS_OPEN || s->state == TLS_FINISHED) &&
-	    s->expected != TLS_EXPECT_ANYONE && peer != NULL &&
-	    libssl.X509_check_host(peer, name, 0, TLS_NAME_RULES, NULL) == 1);
+	return ((s->state == TLS_OPEN || s->state == TLS_FINISHED) &&
+		s->expected != TLS_EXPECT_ANYONE && peer != NULL &&
+		tls_has_name(peer, name));
 }
 
 struct slice

@@ -1,4 +1,5 @@
 /* Go's texts for failures of TLS; see tls_text.h. */
+#include <arpa/inet.h>
 #include <time.h>
 
 #include "tls_library.h"
@@ -17,26 +18,65 @@ tls_wall(const ASN1_TIME *time)
 }
 
 static void
-dns_names_put(const GENERAL_NAMES *names, struct buf *out)
+name_put(int type, const ASN1_STRING *name, struct buf *out)
 {
-	for (int i = 0; i < libssl.sk_GENERAL_NAME_num(names) &&
-			out->size < NAMES_BYTES_MAX;
-	     i++) {
-		const GENERAL_NAME *one =
-		    libssl.OPENSSL_sk_value((const OPENSSL_STACK *)names, i);
+	char text[INET6_ADDRSTRLEN] = "?";
 
-		if (one->type != GEN_DNS)
-			continue;
-		if (out->size > 0)
-			buf_put_text(out, ", ");
-		for (int k = 0;
-		     k < one->d.dNSName->length && out->size < NAMES_BYTES_MAX;
-		     k++) {
-			uint8_t c = one->d.dNSName->data[k];
-
-			buf_put_u8(out, c > '"' && c <= '~' ? c : '?');
-		}
+	if (type == GEN_IPADD) {
+		if (name->length == 4 || name->length == 16)
+			inet_ntop(name->length == 4 ? AF_INET : AF_INET6,
+			    name->data, text, sizeof(text));
+		buf_put_text(out, text);
+		return;
 	}
+	for (int i = 0; i < name->length; i++) {
+		uint8_t c = name->data[i];
+
+		buf_put_u8(out, c > '"' && c <= '~' ? c : '?');
+	}
+}
+
+void
+tls_text_names(const X509 *certificate, int type, struct buf *list)
+{
+	void *names = libssl.X509_get_ext_d2i(
+	    certificate, NID_subject_alt_name, NULL, NULL);
+
+	for (int i = 0; i < libssl.OPENSSL_sk_num(names); i++) {
+		const GENERAL_NAME *one = libssl.OPENSSL_sk_value(names, i);
+
+		if (one->type != type)
+			continue;
+		buf_put_text(list, list->size > 0 ? ", " : "");
+		name_put(type,
+		    type == GEN_DNS ? one->d.dNSName : one->d.iPAddress, list);
+	}
+	libssl.GENERAL_NAMES_free(names);
+}
+
+static const char *
+shortened(struct buf *names)
+{
+	if (names->size > NAMES_BYTES_MAX)
+		names->size = NAMES_BYTES_MAX;
+	return (buf_text(names));
+}
+
+static void
+wrong_address_put(const X509 *certificate, const char *address, struct buf *why)
+{
+	struct buf valid = { 0 };
+
+	tls_text_names(certificate, GEN_IPADD, &valid);
+	if (valid.size > 0)
+		buf_printf(why, "certificate is valid for %s, not %s",
+		    shortened(&valid), address);
+	else
+		buf_printf(why,
+		    "cannot validate certificate for %s because it "
+		    "doesn't contain any IP SANs",
+		    address);
+	buf_deinit(&valid);
 }
 
 static void
@@ -46,10 +86,10 @@ wrong_name_put(X509 *certificate, const char *name, struct buf *out)
 	    certificate, NID_subject_alt_name, NULL, NULL);
 	struct buf valid = { 0 };
 
-	dns_names_put(names, &valid);
+	tls_text_names(certificate, GEN_DNS, &valid);
 	if (valid.size > 0)
 		buf_printf(out, "certificate is valid for %s, not %s",
-		    buf_text(&valid), name);
+		    shortened(&valid), name);
 	else if (names == NULL &&
 		 libssl.X509_check_host(certificate, name, 0, 0, NULL) == 1)
 		buf_put_text(out,
@@ -90,17 +130,12 @@ tls_text_certificate(
 	case X509_V_ERR_HOSTNAME_MISMATCH:
 		wrong_name_put(certificate, name, out);
 		break;
+	case X509_V_ERR_IP_ADDRESS_MISMATCH:
+		wrong_address_put(certificate, name, out);
+		break;
 	case X509_V_ERR_INVALID_PURPOSE:
 		buf_put_text(
 		    out, "certificate specifies an incompatible key usage");
-		break;
-	case X509_V_ERR_CERT_SIGNATURE_FAILURE:
-	case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
-	case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
-	case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
-	case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
-	case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
-		buf_put_text(out, "certificate signed by unknown authority");
 		break;
 	default:
 		buf_put_text(out, libssl.X509_verify_cert_error_string(code));

@@ -12,6 +12,9 @@
 #include "common/base/clock.h"
 
 struct wall tls_wall(const ASN1_TIME *);
+/* Append a certificate's names of one type, GEN_DNS or GEN_IPADD, to a list
+ * with commas. */
+void tls_text_names(const X509 *, int type, struct buf *list);
 /* Append "x509: ..." for the X509_V_ERR_ code with which this certificate was
  * refused. `name` is the host name that was expected. */
 void tls_text_certificate(int code, X509 *, const char *name, struct buf *);

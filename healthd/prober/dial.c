@@ -1,6 +1,5 @@
 /* Go's texts for faults below HTTP: names, connections and TLS; see
  * prober.h. */
-#include <openssl/x509_vfy.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -92,32 +91,6 @@ connect_text(const struct probe *probe, struct buf *out)
 }
 
 static void
-certificate_text(const struct probe *probe, struct buf *out)
-{
-	long result = X509_V_OK;
-
-	curl_easy_getinfo(probe->easy, CURLINFO_SSL_VERIFYRESULT, &result);
-	buf_put_text(out, "x509: ");
-	switch (result) {
-	case X509_V_ERR_CERT_HAS_EXPIRED:
-	case X509_V_ERR_CERT_NOT_YET_VALID:
-		buf_put_text(
-		    out, "certificate has expired or is not yet valid");
-		break;
-	case X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT:
-	case X509_V_ERR_SELF_SIGNED_CERT_IN_CHAIN:
-	case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT:
-	case X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY:
-	case X509_V_ERR_UNABLE_TO_VERIFY_LEAF_SIGNATURE:
-		buf_put_text(out, "certificate signed by unknown authority");
-		break;
-	default:
-		buf_put_text(out, probe->error);
-		break;
-	}
-}
-
-static void
 tls_text(const struct probe *probe, struct buf *out)
 {
 	if (strstr(probe->error, "wrong version number") != NULL)
@@ -198,9 +171,6 @@ dial_fault(const struct probe *probe, CURLcode code, struct buf *out)
 		buf_put_text(out, "dial tcp ");
 		buf_put_slice(out, buf_slice(&probe->dialled));
 		buf_put_text(out, ": i/o timeout");
-		break;
-	case CURLE_PEER_FAILED_VERIFICATION:
-		certificate_text(probe, out);
 		break;
 	case CURLE_SSL_CONNECT_ERROR:
 		tls_text(probe, out);

@@ -12,6 +12,7 @@
 #include "healthd/core/link_local.h"
 #include "healthd/result.h"
 #include "common/data/log.h"
+#include "common/data/secret.h"
 #include "prober.h"
 #include "common/base/xmalloc.h"
 
@@ -58,6 +59,7 @@ probe_free(struct probe *probe)
 	handle_free(probe);
 	tail_deinit(&probe->body);
 	buf_deinit(&probe->input);
+	secret_wipe(&probe->tls_files);
 	buf_deinit(&probe->answer);
 	buf_deinit(&probe->grpc_status);
 	buf_deinit(&probe->grpc_message);
@@ -223,6 +225,10 @@ probe_begin(struct probe *probe, const struct probe_request *request,
 {
 	probe->arena = *arena; /* ours from now on */
 	probe->request = *request;
+	if (request->tls_name.size > 0) {
+		probe->tls_files = probe->input;
+		buf_init(&probe->input);
+	}
 	if (request->kind == PROBE_HANDLER)
 		probe->request.check.body = buf_slice(&probe->input);
 	probe->kind = kind_of(&request->check);

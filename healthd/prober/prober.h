@@ -47,6 +47,8 @@ struct probe {
 	struct probe_request request;
 	struct instant deadline;
 	struct buf input; /* body to send; complete when the probe begins */
+	struct buf
+	    tls_files; /* a copy with the agent's key; never to be sent */
 	int64_t exit_code;
 	CURL *easy;		    /* owned; NULL between requests */
 	struct curl_slist *headers; /* owned */

@@ -4,11 +4,8 @@
  *
  * Source  Go 1.14, crypto/tls and crypto/x509, loadSystemRoots
  */
-#include <dirent.h>
 #include <openssl/err.h>
-#include <openssl/pem.h>
 #include <openssl/ssl.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -18,152 +15,163 @@
 #include "common/data/hash.h"
 #include "common/tls/tls.h"
 #include "common/tls/tls_library.h"
+#include "common/tls/tls_pem.h"
 #include "common/tls/tls_text.h"
+#include "common/tls/tls_verify.h"
 #include "prober.h"
 
 #define SYSTEM_CERTIFICATES "/etc/ssl/certs"
 
-static X509_STORE *trusted; /* NULL: those of the system alone */
-
-/* Add all certificates of a file, except malformed ones. Returns their
- * number. */
-static size_t
-file_load(const char *path)
-{
-	struct stat st;
-	BIO *in = NULL;
-	size_t count = 0;
-	bool is_over;
-
-	if (stat(path, &st) == 0 && S_ISREG(st.st_mode))
-		in = BIO_new_file(path, "r");
-	for (is_over = in == NULL; !is_over;) {
-		X509 *certificate = PEM_read_bio_X509(in, NULL, NULL, NULL);
-
-		if (certificate != NULL &&
-		    X509_STORE_add_cert(trusted, certificate) == 1)
-			count++;
-		is_over =
-		    certificate == NULL &&
-		    (BIO_eof(in) || ERR_GET_REASON(ERR_peek_last_error()) ==
-					PEM_R_NO_START_LINE);
-		X509_free(certificate);
-		ERR_clear_error();
-	}
-	BIO_free(in);
-	return (count);
-}
-
-static size_t
-folder_load(const char *path)
-{
-	DIR *folder = opendir(path);
-	const struct dirent *entry;
-	size_t count = 0;
-	char file[4096];
-
-	while (folder != NULL && (entry = readdir(folder)) != NULL)
-		if (snprintf(file, sizeof(file), "%s/%s", path, entry->d_name) <
-		    (int)sizeof(file))
-			count += file_load(file);
-	if (folder != NULL)
-		closedir(folder);
-	return (count);
-}
-
-/* Add the certificates in these folders, which are separated by colons. Returns
- * their number. */
-static size_t
-folders_load(const char *paths)
-{
-	char path[4096];
-	size_t count = 0;
-
-	while (*paths != '\0') {
-		size_t size = strcspn(paths, ":");
-
-		if (size > 0 && size < sizeof(path)) {
-			memcpy(path, paths, size);
-			path[size] = '\0';
-			count += folder_load(path);
-		}
-		paths += size;
-		paths += *paths == ':' ? 1 : 0;
-	}
-	return (count);
-}
+/* The certificates that the environment names. Parsing them would delay the
+ * first check by a tenth of a second, so it waits for one that needs them. */
+static struct {
+	struct buf text;
+	bool has_file, has_folders;
+} named;
 
 static bool
-variable_load(const char *name, size_t (*load)(const char *))
+variable_load(const char *name, void (*load)(const char *, struct buf *))
 {
 	const char *value = getenv(name);
+	size_t before = named.text.size;
 
 	if (value == NULL || *value == '\0')
 		return (false);
-	if (load(value) == 0)
+	load(value, &named.text);
+	if (named.text.size == before)
 		log_warn("agent",
 		    "No certificates that checks can read in a variable",
 		    "variable=%s value=%s", name, value);
 	return (true);
 }
 
-/* SSL_CERT_FILE and SSL_CERT_DIR each replace one of the system's two sources
- * of certificates. Unless both are set, those of the system are trusted as
- * well. */
 void
 tls_certificates_load(void)
 {
 	struct buf why = { 0 };
-	bool has_file, has_folders;
 
 	if (!tls_library_load(&why))
 		fatal("%s", buf_text(&why));
-	trusted = X509_STORE_new();
-	if (trusted == NULL)
-		fatal("out of memory");
-	has_file = variable_load("SSL_CERT_FILE", file_load);
-	has_folders = variable_load("SSL_CERT_DIR", folders_load);
-	if (has_file != has_folders)
-		(void)X509_STORE_load_path(trusted, SYSTEM_CERTIFICATES);
-	if (has_file || has_folders) {
-		X509_STORE_set_flags(trusted,
-		    X509_V_FLAG_TRUSTED_FIRST | X509_V_FLAG_PARTIAL_CHAIN);
-		return;
-	}
-	X509_STORE_free(trusted);
-	trusted = NULL;
+	named.has_file = variable_load("SSL_CERT_FILE", tls_system_file_read);
+	named.has_folders =
+	    variable_load("SSL_CERT_DIR", tls_system_folders_read);
 }
 
-/* Refuse certificates signed with MD5, which can be forged but which security
- * level 0 accepts. Trusted certificates and the last of the chain are exempt,
- * because nobody relies on their signatures. */
-static int
-chain_verify(X509_STORE_CTX *context, void *arg)
+/* Frees the text. The folder, which may be NULL, is searched by hashes. */
+static X509_STORE *
+store_new(struct buf *text, const char *folder)
 {
-	const STACK_OF(X509) * chain;
-	int count, digest;
+	X509_STORE *store = X509_STORE_new();
+
+	if (store == NULL)
+		fatal("out of memory");
+	tls_pem_trust(store, buf_slice(text));
+	buf_deinit(text);
+	if (folder != NULL)
+		(void)X509_STORE_load_path(store, folder);
+	return (store);
+}
+
+/* Returns the system's CAs, lent. They are read again only if their file has
+ * changed; libcurl would parse them for each connection. */
+static X509_STORE *
+system_authorities(CURL *easy)
+{
+	static X509_STORE *cached;
+	static struct timespec changed;
+	char *file = NULL, *folder = NULL;
+	struct buf text = { 0 };
+	struct stat st = { 0 };
+
+	curl_easy_getinfo(easy, CURLINFO_CAINFO, &file);
+	curl_easy_getinfo(easy, CURLINFO_CAPATH, &folder);
+	if (file != NULL && stat(file, &st) == 0 && cached != NULL &&
+	    st.st_ctim.tv_sec == changed.tv_sec &&
+	    st.st_ctim.tv_nsec == changed.tv_nsec)
+		return (cached);
+	X509_STORE_free(cached);
+	if (file != NULL)
+		tls_system_file_read(file, &text);
+	changed = text.size > 0 ? st.st_ctim : (struct timespec){ 0 };
+	cached = store_new(&text, folder);
+	return (cached);
+}
+
+/* SSL_CERT_FILE and SSL_CERT_DIR each replace one of the system's two sources
+ * of certificates. Unless both are set, those of the system are trusted as
+ * well. */
+static X509_STORE *
+authorities(CURL *easy)
+{
+	static X509_STORE *cached;
+
+	if (!named.has_file && !named.has_folders)
+		return (system_authorities(easy));
+	if (cached == NULL)
+		cached = store_new(&named.text,
+		    named.has_file && named.has_folders ? NULL
+							: SYSTEM_CERTIFICATES);
+	return (cached);
+}
+
+/* Returns the host of the URL as a certificate would name it. libcurl has sent
+ * it to the server in that form, unless it is an IP address. */
+static const char *
+host_of(struct probe *probe, const SSL *ssl)
+{
+	const char *name = SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name);
+	char *text = NULL, *host = NULL;
+	CURLU *url;
+
+	if (name != NULL)
+		return (name);
+	url = curl_url();
+	curl_easy_getinfo(probe->easy, CURLINFO_EFFECTIVE_URL, &text);
+	if (curl_url_set(url, CURLUPART_URL, text, CURLU_ALLOW_SPACE) ==
+		CURLUE_OK &&
+	    curl_url_get(url, CURLUPART_HOST, &host, 0) == CURLUE_OK) {
+		const char *bare = host + (host[0] == '[');
+
+		name = probe_text_of(probe, slice(bare, strcspn(bare, "]")));
+	}
+	curl_free(host);
+	curl_url_cleanup(url);
+	return (name != NULL ? name : "");
+}
+
+static bool
+chain_verify(struct probe *probe, X509_STORE_CTX *chain, const char *host)
+{
+	struct tls_demand demand = {
+		.name = host, .allows_weak = true, .allows_common_name = true
+	};
+
+	/* The agent's TLS has level 0 if it allows versions before 1.2. */
+	if (probe->request.tls_name.size > 0)
+		demand = (struct tls_demand){ .name = probe_text_of(probe,
+						  probe->request.tls_name),
+			.allows_weak =
+			    X509_VERIFY_PARAM_get_auth_level(
+				X509_STORE_CTX_get0_param(chain)) == 0 };
+	return (tls_verify(chain, &demand, NULL, &probe->tls_fault));
+}
+
+static int
+on_server_chain(X509_STORE_CTX *chain, void *arg)
+{
+	const SSL *ssl = X509_STORE_CTX_get_ex_data(
+	    chain, SSL_get_ex_data_X509_STORE_CTX_idx());
 	struct probe *probe = arg;
 
-	if (X509_verify_cert(context) <= 0) {
-		if (probe->request.tls_name.size > 0 &&
-		    !probe->request.check.tls_skip_verify)
-			tls_text_certificate(X509_STORE_CTX_get_error(context),
-			    X509_STORE_CTX_get_current_cert(context),
-			    probe_text_of(probe, probe->request.tls_name),
-			    &probe->tls_fault);
-		return (0);
-	}
-	chain = X509_STORE_CTX_get0_chain(context);
-	count = X509_STORE_CTX_get_num_untrusted(context);
-	for (int i = 0; i < count && i < sk_X509_num(chain) - 1; i++) {
-		if (X509_get_signature_info(sk_X509_value(chain, i), &digest,
-			NULL, NULL, NULL) == 1 &&
-		    digest != NID_md5)
-			continue;
-		X509_STORE_CTX_set_error(context, X509_V_ERR_CA_MD_TOO_WEAK);
-		return (0);
-	}
-	return (1);
+	return (probe->request.check.tls_skip_verify ||
+		chain_verify(probe, chain, host_of(probe, ssl)));
+}
+
+/* libcurl checks the name of a proxy. */
+static int
+on_proxy_chain(X509_STORE_CTX *chain, void *arg)
+{
+	return (chain_verify(arg, chain, NULL));
 }
 
 /* Returns the agent's TLS as this request has it, or NULL and `tls_fault`. */
@@ -173,10 +181,11 @@ agent_tls(struct probe *probe)
 	static struct tls *cached;
 	static uint64_t cached_hash;
 	const struct probe_request *q = &probe->request;
-	const struct tls_files files = tls_files_of(buf_slice(&probe->input));
+	const struct tls_files files =
+	    tls_files_of(buf_slice(&probe->tls_files));
 	struct config_keys keys = { .tls_cipher_suites = q->tls_ciphers };
 	uint64_t hash = hash_bytes(slice_hash(q->tls_ciphers), q->tls_paths) ^
-			slice_hash(buf_slice(&probe->input));
+			slice_hash(buf_slice(&probe->tls_files));
 
 	if (cached == NULL || hash != cached_hash) {
 		configuration_paths_get(q->tls_paths, &keys);
@@ -188,16 +197,18 @@ agent_tls(struct probe *probe)
 }
 
 static bool
-agent_tls_use(struct probe *probe, SSL_CTX *context)
+certificates_use(struct probe *probe, SSL_CTX *context, bool verifies)
 {
-	X509_VERIFY_PARAM *rules = SSL_CTX_get0_param(context);
-	const char *name = probe_text_of(probe, probe->request.tls_name);
-	const struct tls *tls = agent_tls(probe);
+	if (probe->request.tls_name.size > 0) {
+		const struct tls *tls = agent_tls(probe);
 
-	X509_VERIFY_PARAM_set_hostflags(rules, TLS_NAME_RULES);
-	return (tls != NULL && tls_lend(tls, context) &&
-		(X509_VERIFY_PARAM_set1_ip_asc(rules, name) == 1 ||
-		    X509_VERIFY_PARAM_set1_host(rules, name, 0) == 1));
+		if (tls == NULL || !tls_lend(tls, context))
+			return (false);
+		if (tls->has_authorities)
+			return (true);
+	}
+	return (!verifies || SSL_CTX_set1_verify_cert_store(
+				 context, authorities(probe->easy)) == 1);
 }
 
 /* Note the server's alert, and replace the name that libcurl is about to send,
@@ -227,18 +238,21 @@ on_context(CURL *easy, void *context, void *arg)
 {
 	SSL_CTX *tls = context;
 	struct probe *probe = arg;
+	/* If libcurl still verifies, this is the connection to a proxy. */
+	bool is_proxy = SSL_CTX_get_verify_mode(tls) != SSL_VERIFY_NONE;
 
 	(void)easy;
 	SSL_CTX_set_security_level(tls, 0);
 	SSL_CTX_set_options(tls, SSL_OP_LEGACY_SERVER_CONNECT);
-	SSL_CTX_set_cert_verify_callback(tls, chain_verify, probe);
+	SSL_CTX_set_verify(tls, SSL_VERIFY_PEER, NULL);
+	SSL_CTX_set_cert_verify_callback(
+	    tls, is_proxy ? on_proxy_chain : on_server_chain, probe);
 	SSL_CTX_set_app_data(tls, probe);
 	SSL_CTX_set_info_callback(tls, on_step);
 	if (SSL_CTX_set_min_proto_version(tls, TLS1_VERSION) != 1)
 		return (CURLE_SSL_CONNECT_ERROR);
-	if (trusted != NULL)
-		SSL_CTX_set1_cert_store(tls, trusted);
-	if (probe->request.tls_name.size > 0 && !agent_tls_use(probe, tls))
+	if (!certificates_use(
+		probe, tls, is_proxy || !probe->request.check.tls_skip_verify))
 		return (CURLE_SSL_CONNECT_ERROR);
 	return (CURLE_OK);
 }
@@ -246,20 +260,15 @@ on_context(CURL *easy, void *context, void *arg)
 void
 tls_set(struct probe *probe)
 {
-	long verify = probe->request.check.tls_skip_verify ? 0L : 1L;
 	CURL *easy = probe->easy;
-	bool is_agents = probe->request.tls_name.size > 0;
-	bool has_authorities =
-	    is_agents &&
-	    tls_files_of(buf_slice(&probe->input)).authorities.size > 0;
 
-	curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, verify);
-	curl_easy_setopt(
-	    easy, CURLOPT_SSL_VERIFYHOST, is_agents ? 0 : 2 * verify);
-	curl_easy_setopt(easy, CURLOPT_SSL_CTX_FUNCTION, on_context);
+	if (curl_easy_setopt(easy, CURLOPT_SSL_CTX_FUNCTION, on_context) !=
+	    CURLE_OK)
+		fatal("libcurl is not built with OpenSSL");
 	curl_easy_setopt(easy, CURLOPT_SSL_CTX_DATA, probe);
-	if (trusted == NULL && !has_authorities)
-		return;
+	/* on_context() puts tls_verify() in the place of libcurl's checks. */
+	curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 0L);
+	curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, 0L);
 	curl_easy_setopt(easy, CURLOPT_CAINFO, NULL);
 	curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
 }

@@ -6,7 +6,10 @@
 #include <string.h>
 
 #include "common/data/log.h"
-#include "proconsul/lib/client_tls.h"
+#include "common/data/pem.h"
+#include "common/data/secret.h"
+#include "common/tls/tls_pem.h"
+#include "common/tls/tls_verify.h"
 #include "proconsul/lib/x509_library.h"
 #include "tls_agents.h"
 
@@ -51,70 +54,40 @@ pair_deinit(struct key_pair *pair)
 
 /* --- PEM. --- */
 
-/* Returns the type of the first block; empty if there is none. */
-static struct slice
-first_block(const char *text)
-{
-	const char *type = strstr(text, "-----BEGIN ");
-
-	if (type == NULL || strstr(type, "-----END ") == NULL)
-		return (SLICE(""));
-	type += strlen("-----BEGIN ");
-	return (
-	    slice(type, strspn(type, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789 ")));
-}
-
 static enum err
-refuse_malformed(const char *text, const char *fault, struct buf *why)
+key_fault(struct slice text, struct buf *why)
 {
-	buf_put_text(why, fault);
-	if (strchr(text, '\n') == NULL)
-		buf_put_text(why, ": its lines are joined, or end in CR alone");
-	return (ERR_INVALID);
-}
+	struct pem_block block = { 0 };
+	struct slice rest = text;
 
-static enum err
-key_fault(const char *text, struct buf *why)
-{
-	struct slice type = first_block(text);
-
-	if (type.size == 0)
-		buf_put_text(why, "no PEM-encoded data found");
-	else if (strstr(text, "ENCRYPTED") != NULL)
-		buf_put_text(why, "the signing key has a password; `openssl "
-				  "pkey` removes it");
-	else if (slice_ends_with(type, SLICE("PRIVATE KEY")))
-		return (refuse_malformed(
-		    text, "x509: failed to parse private key", why));
-	else
+	if (pem_next_key(&rest, &block))
+		buf_put_text(why, block.is_encrypted
+				      ? "the signing key has a password; "
+					"`openssl pkey` removes it"
+				      : "x509: failed to parse private key");
+	else if (pem_next(&text, &block))
 		buf_printf(why, "unknown PEM block type for signing key: %.*s",
-		    SLICE_ARGS(type));
+		    SLICE_ARGS(block.label));
+	else
+		buf_put_text(why, "no PEM-encoded data found");
+	secret_wipe(&block.der);
 	return (ERR_INVALID);
 }
 
 static enum err
-pair_parse(const struct pem_pair *pem, struct arena *arena,
-    struct key_pair *pair, struct buf *why)
+pair_parse(const struct pem_pair *pem, struct key_pair *pair, struct buf *why)
 {
-	const char *text = arena_text(arena, pem->key);
-	BIO *in = libssl.BIO_new_mem_buf(text, -1);
-	char password[] = ""; /* so that OpenSSL asks for none */
+	struct slice rest = pem->certificate;
 
-	pair->key = libssl.PEM_read_bio_PrivateKey(in, NULL, NULL, password);
-	libssl.BIO_free(in);
+	pair->key = tls_pem_key(pem->key);
 	if (pair->key == NULL)
-		return (key_fault(text, why));
-	text = arena_text(arena, pem->certificate);
-	in = libssl.BIO_new_mem_buf(text, -1);
-	pair->certificate = libssl.PEM_read_bio_X509(in, NULL, NULL, password);
-	libssl.BIO_free(in);
-	if (pair->certificate != NULL)
-		return (ERR_OK);
-	if (first_block(text).size == 0)
+		return (key_fault(pem->key, why));
+	if (tls_pem_certificate(&rest, &pair->certificate))
+		return (pair->certificate != NULL
+			    ? ERR_OK
+			    : refuse("x509: malformed certificate", why));
+	if (rest.size == pem->certificate.size)
 		return (refuse("no PEM-encoded data found", why));
-	if (slice_is(first_block(text), "CERTIFICATE"))
-		return (
-		    refuse_malformed(text, "x509: malformed certificate", why));
 	return (refuse("first PEM-block should be CERTIFICATE type", why));
 }
 
@@ -193,7 +166,7 @@ static void
 subject_set(X509 *made, struct slice name)
 {
 	must(libx509.X509_NAME_add_entry_by_NID(
-	    libx509.X509_get_subject_name(made), NID_commonName,
+	    libssl.X509_get_subject_name(made), NID_commonName,
 	    V_ASN1_UTF8STRING, name.data, (int)name.size, -1, 0));
 }
 
@@ -220,7 +193,7 @@ issuer_set(const struct key_pair *pair, const X509 *issuer)
 	X509 *made = pair->certificate;
 
 	must(libx509.X509_set_issuer_name(
-	    made, libx509.X509_get_subject_name(issuer)));
+	    made, libssl.X509_get_subject_name(issuer)));
 	must(libx509.i2d_PUBKEY(pair->key, NULL) <= (int)sizeof(public));
 	must(libx509.i2d_PUBKEY(pair->key, &end) > 0);
 	must(libx509.SHA256(public, (size_t)(end - public), hash));
@@ -245,13 +218,13 @@ name_push(void *names, int type, const char *text)
 	    IN6_IS_ADDR_V4MAPPED(&v6))
 		text = inet_ntop(AF_INET, &v6.s6_addr[12], v4, sizeof(v4));
 	name = libx509.a2i_GENERAL_NAME(NULL, NULL, NULL, type, text, 0);
-	must(name != NULL && libx509.OPENSSL_sk_push(names, name) > 0);
+	must(name != NULL && libssl.OPENSSL_sk_push(names, name) > 0);
 }
 
 static void
 names_add(X509 *made, struct flag_list names, struct flag_list addresses)
 {
-	void *all = libx509.OPENSSL_sk_new_null();
+	void *all = libssl.OPENSSL_sk_new_null();
 
 	for (size_t i = 0; i < names.count; i++)
 		name_push(all, GEN_DNS, names.items[i]);
@@ -266,14 +239,14 @@ static void
 constraints_add(X509 *made, struct flag_list permitted)
 {
 	NAME_CONSTRAINTS *constraints = libx509.NAME_CONSTRAINTS_new();
-	void *trees = libx509.OPENSSL_sk_new_null();
+	void *trees = libssl.OPENSSL_sk_new_null();
 
 	must(constraints != NULL);
 	constraints->permittedSubtrees = trees;
 	for (size_t i = 0; i < permitted.count; i++) {
 		GENERAL_SUBTREE *tree = libx509.GENERAL_SUBTREE_new();
 
-		must(tree != NULL && libx509.OPENSSL_sk_push(trees, tree) > 0);
+		must(tree != NULL && libssl.OPENSSL_sk_push(trees, tree) > 0);
 		must(libx509.a2i_GENERAL_NAME(
 		    tree->base, NULL, NULL, GEN_DNS, permitted.items[i], 1));
 	}
@@ -360,7 +333,7 @@ order_check(const struct key_pair *authority, const struct order *order,
 	if (libx509.X509_check_private_key(
 		authority->certificate, authority->key) != 1)
 		fault = "the key is not that of the CA";
-	else if (libx509.X509_check_ca(authority->certificate) == 0)
+	else if (libssl.X509_check_ca(authority->certificate) == 0)
 		fault = "the signing certificate is not a CA";
 	if (fault != NULL) {
 		buf_printf(why,
@@ -385,17 +358,17 @@ order_check(const struct key_pair *authority, const struct order *order,
 static enum err
 verify(X509 *made, X509 *authority, struct buf *why)
 {
-	X509_STORE *store = libx509.X509_STORE_new();
-	X509_STORE_CTX *chain = libx509.X509_STORE_CTX_new();
+	X509_STORE *store = libssl.X509_STORE_new();
+	X509_STORE_CTX *chain = libssl.X509_STORE_CTX_new();
 	bool is_good;
 
 	must(store != NULL && chain != NULL);
 	must(libssl.X509_STORE_add_cert(store, authority));
-	must(libssl.X509_STORE_set_flags(store, X509_V_FLAG_PARTIAL_CHAIN));
-	must(libx509.X509_STORE_CTX_init(chain, store, made, NULL));
-	is_good = client_tls_verify(chain, NULL, why);
-	libx509.X509_STORE_CTX_free(chain);
-	libx509.X509_STORE_free(store);
+	must(libssl.X509_STORE_CTX_init(chain, store, made, NULL));
+	is_good = tls_verify(
+	    chain, &(struct tls_demand){ TLS_FOR_ANYTHING }, NULL, why);
+	libssl.X509_STORE_CTX_free(chain);
+	libssl.X509_STORE_free(store);
 	return (is_good ? ERR_OK : ERR_INVALID);
 }
 
@@ -439,7 +412,7 @@ issue_certificate(const struct pem_pair *authority_pem,
 		flag_list_add(&order.addresses, "127.0.0.1", arena);
 	if ((err = terms_check(order.validity, order.names, why)) != ERR_OK)
 		return (err);
-	err = pair_parse(authority_pem, arena, &authority, why);
+	err = pair_parse(authority_pem, &authority, why);
 	if (err == ERR_OK)
 		err = order_check(&authority, &order, why);
 	if (err == ERR_OK && order.optional_name != NULL &&

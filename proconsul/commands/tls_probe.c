@@ -10,6 +10,7 @@
 #include "common/data/log.h"
 #include "common/data/msgpack.h"
 #include "common/tls/tls_text.h"
+#include "common/tls/tls_verify.h"
 #include "proconsul/lib/files.h"
 #include "proconsul/lib/x509_library.h"
 #include "tls_agents.h"
@@ -145,31 +146,23 @@ static int
 on_chain(X509_STORE_CTX *chain, void *arg)
 {
 	const struct attempt *a = arg;
-	const X509 *own = libx509.X509_STORE_CTX_get0_cert(chain);
+	const X509 *own = libssl.X509_STORE_CTX_get0_cert(chain);
 	struct findings *found = a->found;
 	struct buf text = { 0 };
 	char issuer[512] = "";
-	const void *above;
+	const struct tls_demand demand = { TLS_FOR_SERVER, a->probe->name };
 
-	if (!client_tls_verify(chain, a->probe->name, &text))
-		found->distrust = keep(a, &text);
-	client_tls_put_names(own, GEN_DNS, &text);
-	client_tls_put_names(own, GEN_IPADD, &text);
-	found->names = text.size > 0 ? keep(a, &text) : "none";
-	libx509.X509_NAME_oneline(
-	    libx509.X509_get_issuer_name(own), issuer, sizeof(issuer));
-	found->issuer =
-	    arena_text(a->arena, slice_of_text(issuer + strspn(issuer, "/")));
 	found->end = tls_wall(libssl.X509_get0_notAfter(own));
 	found->chain_end = found->end;
-	above = libx509.X509_STORE_CTX_get0_chain(chain);
-	for (int i = 1; i < libssl.OPENSSL_sk_num(above); i++) {
-		struct wall end = tls_wall(libssl.X509_get0_notAfter(
-		    libssl.OPENSSL_sk_value(above, i)));
-
-		if (end.seconds < found->chain_end.seconds)
-			found->chain_end = end;
-	}
+	if (!tls_verify(chain, &demand, &found->chain_end, &text))
+		found->distrust = keep(a, &text);
+	tls_text_names(own, GEN_DNS, &text);
+	tls_text_names(own, GEN_IPADD, &text);
+	found->names = text.size > 0 ? keep(a, &text) : "none";
+	libx509.X509_NAME_oneline(
+	    libssl.X509_get_issuer_name(own), issuer, sizeof(issuer));
+	found->issuer =
+	    arena_text(a->arena, slice_of_text(issuer + strspn(issuer, "/")));
 	buf_printf(&text, "%s, %s", libx509.SSL_get_version(a->ssl),
 	    libx509.SSL_CIPHER_standard_name(
 		libx509.SSL_get_pending_cipher(a->ssl)));

@@ -1,10 +1,11 @@
 /*
- * Puts the rules of client_tls.h in the place of libcurl's, which would trust
+ * Puts the rules of tls_verify.h in the place of libcurl's, which would trust
  * the system's CAs beside -ca-file and take a common name for a host name.
  */
 #include "client_call.h"
-#include "client_tls.h"
 #include "common/data/log.h"
+#include "common/tls/tls.h"
+#include "common/tls/tls_verify.h"
 #include "x509_library.h"
 
 static struct slice
@@ -33,7 +34,9 @@ on_chain(X509_STORE_CTX *chain, void *arg)
 	bool is_good;
 
 	buf_put_slice(&name, expected_name(&call->client->target));
-	is_good = client_tls_verify(chain, buf_text(&name), &call->why);
+	is_good = tls_verify(chain,
+	    &(struct tls_demand){ TLS_FOR_SERVER, buf_text(&name) }, NULL,
+	    &call->why);
 	buf_deinit(&name);
 	return (is_good);
 }

@@ -1,15 +1,10 @@
 /* Works out which agent to ask, and how; see client_target.h. */
-#include <dirent.h>
-#include <errno.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #include "client_target.h"
 #include "client_tls.h"
 #include "files.h"
-#include "common/data/log.h"
 #include "say.h"
 
 #define DEFAULT_ADDRESS "127.0.0.1:8500"
@@ -166,73 +161,21 @@ has_certificate(struct slice text)
 	return (is_found);
 }
 
-/* Add the certificates of a file. `what` is "File" or "Path", for errors. */
 static enum err
-authority_add(struct client_target *t, const char *path, const char *what,
-    struct buf *why)
+ca_file_read(struct client_target *t, const char *path, struct buf *why)
 {
-	size_t before = t->authorities.size;
 	struct buf reason = { 0 };
-	enum err err;
+	enum err err = file_read(path, &t->authorities, &reason);
 
-	if (before > 0 && t->authorities.data[before - 1] != '\n')
-		buf_put_u8(&t->authorities, '\n');
-	err = file_read(path, &t->authorities, &reason);
-	if (err != ERR_OK) {
-		buf_printf(
-		    why, "Error loading CA %s: %s", what, buf_text(&reason));
-	} else if (t->authorities.size == before ||
-		   !has_certificate(
-		       slice_tail(buf_slice(&t->authorities), before))) {
-		buf_printf(why,
-		    "Error loading CA %s: Couldn't parse PEM in: %s", what,
-		    path);
+	if (err == ERR_OK &&
+	    (t->authorities.size == 0 ||
+		!has_certificate(buf_slice(&t->authorities)))) {
+		buf_printf(&reason, "Couldn't parse PEM in: %s", path);
 		err = ERR_INVALID;
 	}
+	if (err != ERR_OK)
+		buf_printf(why, "Error loading CA File: %s", buf_text(&reason));
 	buf_deinit(&reason);
-	return (err);
-}
-
-/* Add the certificates in all files of a directory and of those below it. */
-static enum err
-authorities_add_below(
-    struct client_target *t, const char *path, int depth, struct buf *why)
-{
-	struct dirent **entries;
-	struct stat st;
-	enum err err = ERR_OK;
-	char *name;
-	int count, i;
-
-	if (lstat(path, &st) != 0) {
-		buf_printf(why, "lstat %s: ", path);
-		errno_put(why, errno);
-		return (ERR_IO);
-	}
-	if (!S_ISDIR(st.st_mode))
-		return (authority_add(t, path, "Path", why));
-	if (depth == 0) {
-		buf_printf(why, "%s is nested too deeply", path);
-		return (ERR_TOO_DEEP);
-	}
-	count = scandir(path, &entries, NULL, alphasort);
-	if (count < 0) {
-		buf_printf(why, "open %s: ", path);
-		errno_put(why, errno);
-		return (ERR_IO);
-	}
-	for (i = 0; i < count; i++) {
-		if (err == ERR_OK && strcmp(entries[i]->d_name, ".") != 0 &&
-		    strcmp(entries[i]->d_name, "..") != 0) {
-			if (asprintf(&name, "%s/%s", path, entries[i]->d_name) <
-			    0)
-				fatal("out of memory");
-			err = authorities_add_below(t, name, depth - 1, why);
-			free(name);
-		}
-		free(entries[i]);
-	}
-	free(entries);
 	return (err);
 }
 
@@ -310,11 +253,11 @@ client_target_init(
 		err = certificate_check(t, why);
 	file = choose(o->ca_file, "CONSUL_CACERT", NULL);
 	if (err == ERR_OK && file != NULL) {
-		err = authority_add(t, file, "File", why);
+		err = ca_file_read(t, file, why);
 	} else if (err == ERR_OK) {
 		file = choose(o->ca_path, "CONSUL_CAPATH", NULL);
 		if (file != NULL) {
-			err = authorities_add_below(t, file, 8, why);
+			err = tls_authorities_read(file, &t->authorities, why);
 			/* An empty folder means nobody, not the system's CAs.
 			 */
 			if (t->authorities.size == 0)

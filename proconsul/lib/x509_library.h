@@ -25,14 +25,12 @@
 	X(NAME_CONSTRAINTS_check) \
 	X(NAME_CONSTRAINTS_free) \
 	X(NAME_CONSTRAINTS_new) \
-	X(OPENSSL_sk_new_null) \
-	X(OPENSSL_sk_push) \
 	X(PEM_write_bio_PrivateKey_traditional) \
 	X(PEM_write_bio_X509) \
 	X(SHA256) \
 	X(SSL_CIPHER_standard_name) \
 	X(SSL_CTX_get_verify_mode) \
-	X(SSL_CTX_load_verify_file) \
+	X(SSL_CTX_set_default_verify_dir) \
 	X(SSL_CTX_set_default_verify_paths) \
 	X(SSL_CTX_set_verify) \
 	X(SSL_certs_clear) \
@@ -46,22 +44,11 @@
 	X(X509_EXTENSION_free) \
 	X(X509_NAME_add_entry_by_NID) \
 	X(X509_NAME_oneline) \
-	X(X509_STORE_CTX_free) \
-	X(X509_STORE_CTX_get0_cert) \
-	X(X509_STORE_CTX_get0_chain) \
-	X(X509_STORE_CTX_init) \
-	X(X509_STORE_CTX_new) \
-	X(X509_STORE_free) \
-	X(X509_STORE_new) \
 	X(X509_add1_ext_i2d) \
 	X(X509_add_ext) \
-	X(X509_check_ca) \
-	X(X509_check_ip_asc) \
 	X(X509_check_private_key) \
 	X(X509_check_purpose) \
-	X(X509_get_issuer_name) \
 	X(X509_get_serialNumber) \
-	X(X509_get_subject_name) \
 	X(X509_getm_notAfter) \
 	X(X509_getm_notBefore) \
 	X(X509_new) \

@@ -53,7 +53,6 @@ TLS_URLS = {
 }
 # Only the statuses must be the same.
 OWN_WORDS = {
-    "tls other name": "OpenSSL looks at the name last",
     "tls md5": "Go names the algorithm, OpenSSL calls it too weak",
 }
 

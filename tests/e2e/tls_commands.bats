@@ -102,7 +102,7 @@ names_of() {
 		openssl verify -CAfile ca "$kind-server-consul-0.pem"
 	done
 	tr '\n' '\r' <ca >mac-ca
-	refused "end in CR alone" cert create -cli -ca=mac-ca -key=key
+	tls cert create -cli -dc=mac -ca=mac-ca -key=key
 	openssl pkey -in key -aes128 -passout pass:secret -out locked
 	refused "password" cert create -cli -ca=ca -key=locked
 	refused "ASCII" cert create -client -ca=ca -key=key -additional-dnsname=bücher
