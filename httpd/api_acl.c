@@ -61,7 +61,7 @@ render_found(const struct view *view, const void *const *replies,
 	else if (words[kind].status_unknown == 403)
 		response_text(out, 403, ACL_NOT_FOUND);
 	else
-		*out = (struct response){ .status = 404 };
+		render_not_found(out);
 }
 
 static void

@@ -76,15 +76,10 @@ render_coordinates(const struct view *view, const void *const *replies,
 	const struct indexed_coordinates *reply = replies[0];
 
 	(void)arena;
-	if (put_coordinates(view, reply, &out->body) > 0 ||
-	    (view->flags & VIEW_OF_NODE) == 0) {
-		render_meta(view, &reply->meta, out);
-		return;
-	}
-	buf_reset(&out->body);
-	out->status = 404;
-	/* The index is not sent, but cached answers need it for blocking. */
-	out->index = reply->meta.index;
+	render_meta(view, &reply->meta, out);
+	if (put_coordinates(view, reply, &out->body) == 0 &&
+	    (view->flags & VIEW_OF_NODE) != 0)
+		render_not_found(out);
 }
 
 static struct view

@@ -10,12 +10,12 @@ render_state(const struct view *view, const void *const *replies,
 	const struct federation_state_response *reply = replies[0];
 
 	(void)arena;
-	if (reply->state == NULL) {
-		out->status = 404;
-		return;
-	}
 	render_meta(view, &reply->meta, out);
-	json_from_type(&federation_state_response_type, reply, &out->body);
+	if (reply->state == NULL)
+		render_not_found(out);
+	else
+		json_from_type(
+		    &federation_state_response_type, reply, &out->body);
 }
 
 void

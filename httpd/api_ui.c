@@ -79,14 +79,12 @@ render_node(const struct view *view, const void *const *replies,
 {
 	const struct indexed_node_dump *reply = replies[0];
 
-	(void)view;
 	(void)arena;
+	render_meta(view, &reply->meta, out);
 	if (reply->dump.count == 0) {
-		out->status = 404;
+		render_not_found(out);
 		return;
 	}
-	response_meta(out, &reply->meta);
-	out->content = CONTENT_JSON;
 	json_from_type(&ui_node_type, &reply->dump.items[0], &out->body);
 }
 

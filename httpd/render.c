@@ -36,6 +36,14 @@ render_meta_consistency(const struct view *view, const struct query_meta *meta,
 }
 
 void
+render_not_found(struct response *out)
+{
+	out->status = 404;
+	out->content = CONTENT_NONE;
+	buf_reset(&out->body);
+}
+
+void
 render_empty(const struct view *view, const void *const *replies,
     struct arena *arena, struct response *out)
 {

@@ -7,6 +7,7 @@ stands for the id that the agent gave the object with that name or description. 
 end each agent restores a snapshot of the other, and must list the same bytes.
 """
 
+import gzip
 import http.client
 import json
 import os
@@ -49,9 +50,14 @@ class WithACLs(Agent):
     def send(self, method, path, body=None, token=None):
         link = http.client.HTTPConnection(self.address, PORT, timeout=20)
         link.request(method, "/v1/" + path, body, {
+            # Without gzip, the real one loses the index headers of a 404.
+            "Accept-Encoding": "gzip" if method == "GET" and path != "snapshot" else "identity",
             "X-Consul-Token": self.token if token is None else token})
         answer = link.getresponse()
-        return answer.status, answer.read(), sorted(
+        text = answer.read()
+        if answer.headers["Content-Encoding"]:
+            text = gzip.decompress(text)
+        return answer.status, text, sorted(
             name for name in map(str.lower, answer.headers) if name not in (
                 "x-consul-acl-reason", "content-length", "transfer-encoding"))
 

@@ -16,6 +16,7 @@ see tests/e2e/helpers.bash) the test is skipped.
 import argparse
 import base64
 import concurrent.futures
+import gzip
 import json
 import os
 import re
@@ -94,8 +95,8 @@ class Agent:
 def body_of(answer):
     head, _, body = answer.partition(b"\r\n\r\n")
     if re.search(rb"(?i)transfer-encoding: chunked", head):
-        return http_api.unchunk(body)
-    return body
+        body = http_api.unchunk(body)
+    return gzip.decompress(body) if b"Content-Encoding: gzip" in head else body
 
 
 class Cluster:

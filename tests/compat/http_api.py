@@ -69,7 +69,13 @@ def is_whole(data):
     return length is not None and len(body) >= int(length.group(1))
 
 
+# The real one sends the index headers of a 404 here only if the client accepts gzip.
+LATE_HEADERS = ("/v1/coordinate/node/", "/v1/internal/ui/node/", "/v1/internal/federation-state/")
+
+
 def request(method, target, body=None, headers=None):
+    if method == "GET" and target.startswith(LATE_HEADERS):
+        headers = {"Accept-Encoding": "gzip", **(headers or {})}
     lines = ["%s %s HTTP/1.1" % (method, target), "Host: x"]
     if body is not None:
         lines.append("Content-Length: %d" % len(body))
