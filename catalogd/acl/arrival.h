@@ -13,8 +13,8 @@
 
 struct catalogd;
 
-/* Answer a call of any method with the successful reply of a server in this
- * datacenter. An empty name stands for ours. */
+/* Answer a call of any method with another server's successful reply.
+ * `datacenter` is that server's; an empty name stands for ours. */
 void arrival_answer(struct catalogd *, struct call *, struct slice datacenter,
     const struct answer *);
 

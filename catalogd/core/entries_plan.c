@@ -43,6 +43,7 @@ item_add(struct planner *p, const struct config_entry *ours,
 {
 	const struct config_entry *e = theirs != NULL ? theirs : ours;
 
+	assert(e != NULL);
 	p->items[p->count++] = (struct item){ .kind = entry_kind_of(e->kind),
 		.name = e->name,
 		.forms = { [FORM_THEIRS] = theirs, [FORM_OURS] = ours } };
