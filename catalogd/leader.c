@@ -98,6 +98,7 @@ leader_gossipd_up(struct catalogd *c)
 
 	announce(c);
 	acl_mode_announce(c);
+	peers_announce_log(c);
 
 	/* gossipd sends this answer after its first report of all members, so
 	 * it marks the end of the list. */
@@ -172,6 +173,7 @@ leader_init(struct catalogd *c)
 	struct leader *l = &c->leader;
 
 	members_init(&l->members);
+	peers_init(c);
 	tree_init(&l->session_timers);
 	ev_timer_init(&l->reconcile, on_reconcile, RECONCILE_S, RECONCILE_S);
 	l->reconcile.data = c;

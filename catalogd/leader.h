@@ -35,7 +35,8 @@ struct tombstone_step {
 /* The changes to Raft's servers, of which one runs at a time. */
 struct peers {
 	bool is_busy;
-	bool is_due; /* members have changed meanwhile: check again */
+	bool is_due;	/* members have changed meanwhile: check again */
+	ev_timer retry; /* asks doubted servers again */
 };
 
 struct leader {
@@ -82,6 +83,9 @@ void peers_check(struct catalogd *);
 /* Send raftd the address of this member, or of all servers. */
 void peers_address(struct catalogd *, const struct serf_member *);
 void peers_addresses(struct catalogd *);
+/* Give gossipd the ID of the Raft log, once raftd has told its state. */
+void peers_announce_log(struct catalogd *);
+void peers_init(struct catalogd *);
 
 /* --- sessions.c --- */
 void sessions_start(struct catalogd *); /* restarts all timers at full length */

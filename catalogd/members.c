@@ -36,6 +36,7 @@ members_put(struct members *all, const struct serf_member *serf)
 	arena_reset(&m->arena);
 	type_copy(&serf_member_type, serf, &m->arena, &m->serf);
 	m->is_reported = true;
+	m->is_doubted = false;
 	return (m);
 }
 

@@ -19,6 +19,7 @@ struct member {
 	struct arena arena; /* of `serf` */
 	struct serf_member serf;
 	bool is_reported; /* reported by the current gossipd */
+	bool is_doubted;  /* a server that may belong to another cluster */
 };
 
 struct members {

@@ -72,6 +72,8 @@ on_raft_state(struct daemon *d, struct call *call, const void *request)
 	const struct raft_state *new = request;
 	struct raft_view *raft = &c->raft;
 	bool has_moved = leader_moved(&raft->state, new);
+	bool is_new_log =
+	    !raft->is_known || !slice_equal(raft->state.log_id, new->log_id);
 
 	(void)call;
 	/* A new leader may have committed entries that we have not applied. */
@@ -86,6 +88,8 @@ on_raft_state(struct daemon *d, struct call *call, const void *request)
 	arena_reset(&raft->arena);
 	type_copy(&raft_state_type, new, &raft->arena, &raft->state);
 	raft->is_known = true;
+	if (is_new_log)
+		peers_announce_log(c);
 	if (has_moved) {
 		genpage_raise(c->page, genpage_bucket(GEN_LEADER, SLICE("")));
 		read_moved(c);

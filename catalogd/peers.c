@@ -8,6 +8,8 @@
 #include <stdlib.h>
 
 #include "catalogd.h"
+#include "peer.h"
+#include "common/base/advice.h"
 #include "common/data/log.h"
 #include "catalogd/core/quorum.h"
 #include "common/base/xmalloc.h"
@@ -15,6 +17,8 @@
 #define LOG_NAME	"agent.server"
 #define ASK_DEADLINE	SECONDS(10)
 #define CHANGE_DEADLINE SECONDS(60)
+#define PEERS_DEADLINE	SECONDS(3)
+#define RETRY_S		5.0
 
 /* --- Addresses. --- */
 
@@ -45,6 +49,16 @@ peers_addresses(struct catalogd *c)
 	TAILQ_FOREACH(m, &c->leader.members.list, entry)
 		if (member_is_server(&m->serf, c->daemon->config->datacenter))
 			peers_address(c, &m->serf);
+}
+
+void
+peers_announce_log(struct catalogd *c)
+{
+	/* If gossipd is down, its successor is told when it connects. */
+	if (c->raft.is_known)
+		(void)edge_notify(c->daemon->edges[DAEMON_gossipd],
+		    METHOD_Serf_LogID, &text_type,
+		    &(struct text){ c->raft.state.log_id });
 }
 
 /* --- Adding and removing. --- */
@@ -107,25 +121,157 @@ on_changed(void *arg, const struct answer *answer)
 }
 
 static void
-change(struct catalogd *c, const struct quorum_step *step)
+work_run(struct work *work)
 {
 	static const enum method methods[] = {
 		[QUORUM_ADD_NONVOTER] = METHOD_Raft_AddNonvoter,
 		[QUORUM_ADD_VOTER] = METHOD_Raft_AddVoter,
 		[QUORUM_REMOVE] = METHOD_Raft_RemoveServer,
 	};
+	const struct raft_change_request request = { work->id, work->address };
+
+	edge_ask(work->owner->daemon->edges[DAEMON_raftd],
+	    methods[work->action], &raft_change_request_type, &request,
+	    CHANGE_DEADLINE, on_changed, work);
+}
+
+static struct member *
+member_of(const struct work *work)
+{
+	struct catalogd *c = work->owner;
+
+	return (
+	    members_find(&c->leader.members, leader_member_name(c, work->id)));
+}
+
+/* Leave a server out for a while, and go on with the others. */
+static void
+doubt(struct work *work, struct slice why)
+{
+	struct catalogd *c = work->owner;
+	struct member *m;
+
+	log_error(LOG_NAME, "not adding server to Raft",
+	    "address=%.*s error=\"%.*s\"", SLICE_ARGS(work->address),
+	    SLICE_ARGS(why));
+	TAILQ_FOREACH(m, &c->leader.members.list, entry)
+		if (m->serf.status == MEMBER_ALIVE &&
+		    slice_equal(member_tag(&m->serf, "id"), work->id))
+			m->is_doubted = true;
+	ev_timer_again(c->daemon->loop, &c->leader.peers.retry);
+	work_free(work);
+	look(c);
+}
+
+static void
+doubt_as_foreign(struct work *work)
+{
+	struct buf why = { 0 };
+
+	advice_put_other_log(&why, work->owner->daemon->config->data_dir);
+	doubt(work, buf_slice(&why));
+	buf_deinit(&why);
+}
+
+static bool
+is_our_voter(const struct work *work, struct slice address)
+{
+	const struct slice_list *voters = &work->owner->raft.state.peers;
+
+	for (size_t i = 0; i < voters->count; i++)
+		if (slice_equal(voters->items[i], address))
+			return (true);
+	return (false);
+}
+
+static void
+newcomer_ask(struct work *work, enum method method, answer_fn *done)
+{
+	struct catalogd *c = work->owner;
+	const struct dc_specific_request request = {
+		.datacenter = slice_of_text(c->daemon->config->datacenter),
+	};
+
+	peer_ask(
+	    c, work->address, method, &request, PEERS_DEADLINE, done, work);
+}
+
+/* Decode a newcomer's reply. Returns false, and ends the work, without one. */
+static bool
+newcomer_reply(struct work *work, const struct answer *answer,
+    const struct type *type, void *reply)
+{
+	if (answer->err != ERR_OK)
+		doubt(work, peer_failure(answer));
+	else if (type_decode_all(type, answer->body, &work->arena, reply) !=
+		 ERR_OK)
+		doubt(work, SLICE("malformed reply"));
+	else
+		return (true);
+	return (false);
+}
+
+static void
+on_leader(void *arg, const struct answer *answer)
+{
+	struct work *work = arg;
+	struct text leader;
+
+	if (!newcomer_reply(work, answer, &text_type, &leader))
+		return;
+	if (leader.value.size == 0 || is_our_voter(work, leader.value))
+		work_run(work);
+	else
+		doubt_as_foreign(work);
+}
+
+/* One common peer proves nothing: a foreign Consul lists all that it meets. */
+static void
+on_peers(void *arg, const struct answer *answer)
+{
+	struct work *work = arg;
+	struct texts peers;
+	size_t common = 0;
+
+	if (!newcomer_reply(work, answer, &texts_type, &peers))
+		return;
+	for (size_t i = 0; i < peers.value.count; i++)
+		common += is_our_voter(work, peers.value.items[i]);
+	if (peers.value.count == 0)
+		work_run(work);
+	else if (2 * common > peers.value.count)
+		newcomer_ask(work, METHOD_Status_Leader, on_leader);
+	else
+		doubt_as_foreign(work);
+}
+
+static bool
+has_our_log_id(const struct work *work)
+{
+	struct slice ours = work->owner->raft.state.log_id;
+	const struct member *m = member_of(work);
+
+	return (m != NULL && ours.size > 0 &&
+		slice_equal(member_tag(&m->serf, "log_id"), ours));
+}
+
+/* Begin a change. Servers of Consul and of earlier releases have no log ID, so
+ * a newcomer without ours must be empty, or have mostly our voters as its
+ * peers, and no other leader. */
+static void
+change(struct catalogd *c, const struct quorum_step *step)
+{
 	struct work *work = xcalloc(1, sizeof(*work));
-	struct raft_change_request request;
 
 	work->owner = c;
 	work->action = step->action;
 	work->id = arena_copy(&work->arena, step->id);
 	work->address = arena_copy(&work->arena, step->address);
 	work->reason = step->reason;
-	request = (struct raft_change_request){ work->id, work->address };
-	edge_ask(c->daemon->edges[DAEMON_raftd], methods[step->action],
-	    &raft_change_request_type, &request, CHANGE_DEADLINE, on_changed,
-	    work);
+	if (step->is_newcomer && !has_our_log_id(work))
+		newcomer_ask(work, METHOD_Status_Peers, on_peers);
+	else
+		work_run(work);
 }
 
 static void
@@ -177,7 +323,7 @@ servers_of(struct catalogd *c)
 		    member_tag(serf, "id").size > RAFT_NAME_BYTES_MAX ||
 		    !member_is_server(serf, c->daemon->config->datacenter))
 			continue;
-		if (is_kept_out(c, serf))
+		if (m->is_doubted || is_kept_out(c, serf))
 			continue;
 		items[all.count++] = (struct quorum_member){
 			.name = serf->name,
@@ -242,4 +388,24 @@ peers_check(struct catalogd *c)
 	}
 	peers->is_busy = true;
 	look(c);
+}
+
+static void
+on_retry(struct ev_loop *loop, ev_timer *w, int events)
+{
+	struct catalogd *c = w->data;
+	struct member *m;
+
+	(void)events;
+	ev_timer_stop(loop, w);
+	TAILQ_FOREACH(m, &c->leader.members.list, entry)
+		m->is_doubted = false;
+	peers_check(c);
+}
+
+void
+peers_init(struct catalogd *c)
+{
+	ev_timer_init(&c->leader.peers.retry, on_retry, 0, RETRY_S);
+	c->leader.peers.retry.data = c;
 }

@@ -1,5 +1,9 @@
 # The agent of this machine. As it stands: one server on its own, which speaks
-# to this machine alone. That is enough for a first look, and safe to start.
+# to this machine alone. That is enough for a first look.
+#
+# For a cluster, edit this file BEFORE the first start. A server that has run on
+# its own joins no other until you stop it and give up its data:
+#	mv /var/lib/proconsul/raft /var/lib/proconsul/raft.old
 #
 # proconsul.conf(5) tells of every key. All files of this folder that end in
 # .hcl or .json are read, by name: definitions of services and checks are best

@@ -53,6 +53,8 @@ struct net_options {
 /* Open both ports; fatal() if that fails. */
 struct net *net_open(const struct net_options *);
 void net_start(struct net *, struct ev_loop *);
+/* Begin to accept streams; until then they wait in the backlog. */
+void net_accept(struct net *);
 
 /* Handle all packets that wait in the socket. */
 void net_read(struct net *);

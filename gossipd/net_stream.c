@@ -554,5 +554,10 @@ net_streams_start(struct net *n)
 	LIST_INIT(&n->theirs);
 	ev_io_init(&n->acceptable, on_acceptable, n->tcp, EV_READ);
 	n->acceptable.data = n;
+}
+
+void
+net_accept(struct net *n)
+{
 	ev_io_start(n->loop, &n->acceptable);
 }

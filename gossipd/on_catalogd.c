@@ -1,4 +1,5 @@
 /* Handles catalogd's requests; see on_catalogd.h. */
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "common/ipc/status.h"
@@ -249,17 +250,38 @@ on_resolve(struct daemon *d, struct call *call, const void *request)
 }
 
 static void
+acls_announce(struct pool *pool)
+{
+	if (pool == NULL)
+		return;
+	pool->told.are_acls_ready = true;
+	pool_announce(pool);
+}
+
+static void
 on_acls_ready(struct daemon *d, struct call *call, const void *request)
 {
 	(void)call;
 	(void)request;
-	pool_announce_acls(pool_of(d, false));
-	if (pool_of(d, true) != NULL)
-		pool_announce_acls(pool_of(d, true));
+	acls_announce(pool_of(d, false));
+	acls_announce(pool_of(d, true));
+}
+
+static void
+on_log_id(struct daemon *d, struct call *call, const void *request)
+{
+	const struct text *id = request;
+	struct gossipd *g = d->state;
+
+	snprintf(g->lan->told.log_id, sizeof(g->lan->told.log_id), "%s",
+	    arena_text(&call->arena, id->value));
+	pool_announce(g->lan);
+	retry_release(&g->lan_retry);
 }
 
 call_fn *const catalogd_handlers[METHOD_COUNT] = {
 	[METHOD_Serf_ACLsReady] = on_acls_ready,
+	[METHOD_Serf_LogID] = on_log_id,
 	[METHOD_Serf_Members] = on_members,
 	[METHOD_Serf_Self] = on_members,
 	[METHOD_Serf_Stats] = on_stats,

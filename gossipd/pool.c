@@ -6,6 +6,7 @@
 #include <sys/random.h>
 
 #include "address.h"
+#include "common/base/advice.h"
 #include "common/data/json.h"
 #include "common/data/log.h"
 #include "common/base/xmalloc.h"
@@ -341,8 +342,9 @@ core_make(struct pool *pool, const struct config *c)
 	const char *address =
 	    pool->is_wan ? c->advertise_wan_address : c->advertise_address;
 	struct arena arena = { 0 };
-	struct pair_list tags = tags_of_config(c, pool->is_wan, false, &arena);
-	struct buf meta = { 0 };
+	struct pair_list tags =
+	    tags_of_config(c, pool->is_wan, &pool->told, &arena);
+	struct buf meta = { 0 }, advice = { 0 };
 
 	if (!endpoint_parse_ip(address, &options.address))
 		fatal("advertise address \"%s\" is no IP address", address);
@@ -358,18 +360,21 @@ core_make(struct pool *pool, const struct config *c)
 	    networks_of(pool->is_wan ? &c->keys.serf_wan_allowed_cidrs
 				     : &c->keys.serf_lan_allowed_cidrs,
 		&arena, &options.networks);
+	advice_put_other_log(&advice, c->data_dir);
+	options.other_log_advice = buf_slice(&advice);
 	pool->core = gossip_new(&options);
+	buf_deinit(&advice);
 	buf_deinit(&meta);
 	arena_deinit(&arena);
 }
 
 void
-pool_announce_acls(struct pool *pool)
+pool_announce(struct pool *pool)
 {
 	struct gossip_event event = { .kind = GOSSIP_SET_META };
 	struct arena arena = { 0 };
-	struct pair_list tags =
-	    tags_of_config(pool->daemon->config, pool->is_wan, true, &arena);
+	struct pair_list tags = tags_of_config(
+	    pool->daemon->config, pool->is_wan, &pool->told, &arena);
 	struct buf meta = { 0 };
 
 	tags_encode(&tags, &meta);

@@ -18,6 +18,7 @@
 #include "keyring.h"
 #include "net.h"
 #include "snapshot.h"
+#include "tags.h"
 
 #define POOL_PATH_MAX 64
 
@@ -38,6 +39,7 @@ struct pool {
 	bool is_wan;
 	bool is_voting; /* a name conflict is being resolved (conflict.h) */
 	bool has_quit;
+	struct told_tags told;
 	struct endpoint address; /* of this member, as advertised */
 	const char *name;	 /* of this member in the pool; owned */
 	const char *serf_log;	 /* "agent.server.serf.lan"; lent */
@@ -82,8 +84,8 @@ void pool_step(struct pool *, struct gossip_event *);
 void pool_command(
     struct pool *, struct gossip_event *, const struct pool_command *);
 
-/* Tell the members that this agent has left the legacy mode of ACLs. */
-void pool_announce_acls(struct pool *);
+/* Tell the members this agent's tags, after a change of pool->told. */
+void pool_announce(struct pool *);
 
 bool pool_is_encrypted(const struct pool *);
 /* Is a server other than this agent alive in the pool? In the WAN pool only

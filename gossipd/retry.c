@@ -6,6 +6,7 @@
 #include "join.h"
 #include "retry.h"
 
+#define HOLD_S	      2.0
 #define KNOCKS_MAX    5
 #define KNOCK_FIRST_S 0.25 /* until the first extra attempt; then doubled */
 
@@ -177,6 +178,43 @@ past_shuffle(struct snapshot_past *past)
 
 /* --- Start. --- */
 
+static void
+begin(struct retry *r)
+{
+	struct pool *pool = r->pool;
+
+	net_accept(pool->net);
+	past_shuffle(&pool->past);
+	past_next(r);
+	if (r->at_start.count > 0) {
+		join_log_start(r->pool, &r->at_start);
+		join_start(
+		    pool, r->at_start.items, r->at_start.count, on_started, r);
+	}
+	if (r->addresses.count > 0) {
+		log_info(
+		    "agent", "Joining cluster...", "cluster=%s", cluster(r));
+		timer_set(r, 0);
+	}
+}
+
+static void
+on_held(struct ev_loop *loop, ev_timer *w, int events)
+{
+	(void)loop;
+	(void)events;
+	begin(w->data);
+}
+
+void
+retry_release(struct retry *r)
+{
+	if (!ev_is_active(&r->hold))
+		return;
+	ev_timer_stop(r->pool->daemon->loop, &r->hold);
+	begin(r);
+}
+
 void
 retry_start(struct retry *r, struct pool *pool)
 {
@@ -192,16 +230,10 @@ retry_start(struct retry *r, struct pool *pool)
 	r->attempts_max = pool->is_wan ? keys->retry_max_wan : keys->retry_max;
 	ev_timer_init(&r->timer, on_timer, 0, 0);
 	r->timer.data = r;
-	past_shuffle(&pool->past);
-	past_next(r);
-	if (r->at_start.count > 0) {
-		join_log_start(r->pool, &r->at_start);
-		join_start(
-		    pool, r->at_start.items, r->at_start.count, on_started, r);
-	}
-	if (r->addresses.count > 0) {
-		log_info(
-		    "agent", "Joining cluster...", "cluster=%s", cluster(r));
-		timer_set(r, 0);
-	}
+	ev_timer_init(&r->hold, on_held, HOLD_S, 0);
+	r->hold.data = r;
+	if (pool->daemon->config->is_server && !pool->is_wan)
+		ev_timer_start(pool->daemon->loop, &r->hold);
+	else
+		begin(r);
 }

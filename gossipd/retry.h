@@ -25,11 +25,15 @@ struct retry {
 	int64_t attempts;
 	unsigned knocks; /* extra attempts so far */
 	bool has_joined;
+	ev_timer hold; /* see retry_release() */
 	ev_timer timer;
 	/* Index of the next member of the last run to try. */
 	size_t next_past;
 };
 
 void retry_start(struct retry *, struct pool *);
+/* Let a server join its LAN pool, and be joined. It waits for this call, for
+ * two seconds at most, so that it meets nobody before it knows its log ID. */
+void retry_release(struct retry *);
 
 #endif

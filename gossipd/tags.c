@@ -63,20 +63,22 @@ server_tags_add(
 }
 
 struct pair_list
-tags_of_config(const struct config *c, bool is_wan, bool are_acls_ready,
-    struct arena *arena)
+tags_of_config(const struct config *c, bool is_wan,
+    const struct told_tags *told, struct arena *arena)
 {
 	struct tags tags = {
 		.items = arena_array(arena, OWN_TAGS_MAX, sizeof(struct pair)),
 	};
 
 	if (c->keys.acl.enabled)
-		tag_add_text(&tags, "acls", are_acls_ready ? "1" : "2");
+		tag_add_text(&tags, "acls", told->are_acls_ready ? "1" : "2");
 	else
 		tag_add_text(&tags, "acls", "0");
 	tag_add(&tags, "build", arena_printf(arena, "%s:", c->version));
 	tag_add_text(&tags, "dc", c->datacenter);
 	tag_add_text(&tags, "id", c->node_id);
+	if (told->log_id[0] != '\0')
+		tag_add_text(&tags, "log_id", told->log_id);
 	tag_add_text(&tags, "role", c->is_server ? "consul" : "node");
 	tag_add_text(&tags, "segment", "");
 	tag_add_text(&tags, "vsn", "2");

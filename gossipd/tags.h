@@ -8,11 +8,16 @@
 
 #include "common/config/config.h"
 
+/* The tags that catalogd decides. */
+struct told_tags {
+	bool are_acls_ready; /* the agent has left their legacy mode */
+	char log_id[17];     /* of a server's Raft log; "": none */
+};
+
 /* This agent's tags, in bytewise order of their names; lent by the
- * configuration and the arena. With ACLs, an agent is in legacy mode until
- * catalogd says that they are ready. */
-struct pair_list tags_of_config(
-    const struct config *, bool is_wan, bool are_acls_ready, struct arena *);
+ * arguments. */
+struct pair_list tags_of_config(const struct config *, bool is_wan,
+    const struct told_tags *, struct arena *);
 /* Encode tags as a member's meta: the byte ff and a map. */
 void tags_encode(const struct pair_list *, struct buf *);
 /* Decode a meta, sorted by name. A malformed tag ends the list. */

@@ -164,7 +164,7 @@ db_rollback(struct db *db)
 	/* What the file holds is not certain now: the next write deletes all
 	 * entries from its first index on, and writes term and vote again. */
 	db->last_index = UINT64_MAX;
-	db->term = 0;
+	db->term = db->log_id = 0;
 	memcpy(db->why, why, sizeof(why));
 }
 
@@ -287,6 +287,15 @@ db_put_state(struct db *db, uint64_t term, const struct raft_name *vote)
 		db->vote = *vote;
 	}
 	return (err);
+}
+
+enum err
+db_put_log_id(struct db *db, uint64_t log_id)
+{
+	if (log_id == db->log_id)
+		return (ERR_OK);
+	db->log_id = log_id;
+	return (put_number(db, DB_LOG_ID, log_id));
 }
 
 enum err

@@ -20,6 +20,7 @@
 #define DB_RECOVERED "recovered"
 #define DB_KNOWN     "known"
 #define DB_KNOWN_AT  "known_at"
+#define DB_LOG_ID    "log_id"
 
 enum db_statement {
 	DB_BEGIN,
@@ -49,6 +50,7 @@ struct db {
 	uint64_t last_index;
 	uint64_t term;
 	struct raft_name vote;
+	uint64_t log_id;
 	bool has_recovered;	  /* the row DB_RECOVERED exists */
 	struct commit_mark known; /* found by db_load() */
 	/* The last commit failed, but may be there after a crash: its frames
@@ -74,6 +76,7 @@ void db_rollback(struct db *);
 MUST_CHECK enum err db_put_entries(struct db *, const struct batch *);
 MUST_CHECK enum err db_put_state(
     struct db *, uint64_t term, const struct raft_name *vote);
+MUST_CHECK enum err db_put_log_id(struct db *, uint64_t log_id);
 
 /* Write how much of the log is known to be committed, in a transaction of its
  * own. If an entry below this mark is replaced later, the mark is lowered. */

@@ -330,6 +330,8 @@ load_state(struct db *db, struct raft *raft)
 			db->term = (uint64_t)sqlite3_column_int64(stmt, 1);
 		else if (strcmp(key, "vote") == 0)
 			db->vote = raft_name_of(text);
+		else if (strcmp(key, DB_LOG_ID) == 0)
+			db->log_id = (uint64_t)sqlite3_column_int64(stmt, 1);
 		else if (strcmp(key, DB_KNOWN) == 0)
 			db->known.index =
 			    (uint64_t)sqlite3_column_int64(stmt, 1);
@@ -339,7 +341,7 @@ load_state(struct db *db, struct raft *raft)
 	sqlite3_finalize(stmt);
 	if (code != SQLITE_DONE)
 		return (fail_sqlite(db));
-	raft_load_state(raft, db->term, &db->vote);
+	raft_load_state(raft, db->term, &db->vote, db->log_id);
 	return (ERR_OK);
 }
 

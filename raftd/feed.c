@@ -8,6 +8,7 @@
  */
 #include <assert.h>
 #include <inttypes.h>
+#include <stdio.h>
 
 #include "common/data/log.h"
 #include "common/metrics/metrics.h"
@@ -92,6 +93,7 @@ send_state(struct raftd *d)
 		"Leader" };
 	struct raft *raft = &d->raft;
 	struct slice peers[RAFT_SERVERS_MAX];
+	char log_id[17] = "";
 	struct raft_state state = {
 		.role = slice_of_text(roles[raft->role]),
 		.term = raft->term,
@@ -102,6 +104,9 @@ send_state(struct raftd *d)
 		.peers = { .items = peers },
 	};
 
+	if (raft->log_id != 0)
+		snprintf(log_id, sizeof(log_id), LOG_ID_FORMAT, raft->log_id);
+	state.log_id = slice_of_text(log_id);
 	for (size_t i = 0; i < raft->latest.count; i++)
 		if (raft->latest.members[i].suffrage == SUFFRAGE_VOTER)
 			peers[state.peers.count++] =

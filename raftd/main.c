@@ -8,11 +8,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/data/digest.h"
+#include "common/data/hash.h"
 #include "common/data/log.h"
 #include "common/data/raft_file.h"
 #include "common/daemon/listen_given.h"
@@ -64,11 +64,10 @@ options_of(const struct config *config)
 		.append_entries_max = 64,
 		.trailing_logs = (uint64_t)or_default(
 		    config->keys.raft_trailing_logs, TRAILING_LOGS_DEFAULT),
+		.fresh_log_id = hash_seed() | 1,
+		.seed = hash_seed(),
 	};
 
-	if (getrandom(&options.seed, sizeof(options.seed), 0) !=
-	    sizeof(options.seed))
-		fatal("no random numbers: %s", strerror(errno));
 	return (options);
 }
 

@@ -195,6 +195,10 @@ notes_log(const struct raft *raft, const struct note *notes, size_t count)
 	for (size_t i = 0; i < count; i++) {
 		note_measure(notes[i].kind);
 		switch (notes[i].kind) {
+		case NOTE_LOG_ID_TAKEN:
+			log_info(LOG_RAFT, "the log has an ID now",
+			    "log_id=" LOG_ID_FORMAT, notes[i].number);
+			break;
 		case NOTE_INITIAL_CONFIGURATION:
 		case NOTE_CONFIGURATION_CHANGED:
 			log_configuration(raft, &notes[i]);

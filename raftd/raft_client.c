@@ -266,7 +266,7 @@ send_beat(struct follower *follower, const struct message *message)
 	if (message->kind == MESSAGE_VOTE)
 		wire_put_vote(out, message, self(net));
 	else if (message->kind == MESSAGE_TIMEOUT_NOW)
-		wire_put_timeout_now(out);
+		wire_put_timeout_now(out, message);
 	else
 		wire_put_append(out, message, self(net), NULL);
 }

@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "call_frame.h"
+#include "common/base/advice.h"
 #include "common/data/log.h"
 #include "common/base/xmalloc.h"
 #include "raft_wire.h"
@@ -40,7 +41,8 @@ struct leader_conn {
 	struct msgpack_end whole;
 	STAILQ_HEAD(requests, request) open;
 	size_t open_count;
-	bool is_stopped; /* not read while OPEN_MAX requests are open */
+	bool was_refused; /* as foreign, which is logged once */
+	bool is_stopped;  /* not read while OPEN_MAX requests are open */
 	/* A snapshot that is being received. */
 	uint64_t body_left;
 	struct message install;
@@ -355,6 +357,29 @@ metric_of(const struct message *message)
 		    : METRIC_raft_append);
 }
 
+static void
+refuse(struct leader_conn *conn, const char *why)
+{
+	struct request *request = request_new(conn);
+
+	wire_put_error(&request->reply, why);
+	answered(request);
+}
+
+static void
+refuse_foreign(struct leader_conn *conn)
+{
+	struct buf why = { 0 };
+
+	advice_put_other_log(&why, conn->net->daemon->config->data_dir);
+	if (!conn->was_refused)
+		log_error(LOG_RAFT, "refusing a server of another cluster",
+		    "from=%s error=\"%s\"", conn->link->remote, buf_text(&why));
+	conn->was_refused = true;
+	refuse(conn, buf_text(&why));
+	buf_deinit(&why);
+}
+
 static bool
 use_request(struct leader_conn *conn, uint8_t type, struct slice map)
 {
@@ -367,12 +392,13 @@ use_request(struct leader_conn *conn, uint8_t type, struct slice map)
 
 	arena_init(&arena);
 	err = wire_get_request(type, map, &arena, &message, &size);
-	if (err == ERR_UNAVAILABLE) {
-		struct request *request = request_new(conn);
-
-		wire_put_error(&request->reply,
+	if (err == ERR_UNAVAILABLE)
+		refuse(conn,
 		    "operation not supported with current protocol version");
-		answered(request);
+	if (err == ERR_OK &&
+	    raft_is_foreign(&conn->net->raftd->raft, &message)) {
+		refuse_foreign(conn);
+		err = ERR_UNAVAILABLE;
 	}
 	if (err == ERR_OK && (type == WIRE_APPEND || type == WIRE_INSTALL))
 		conn->leader = message.peer;
@@ -387,8 +413,8 @@ use_request(struct leader_conn *conn, uint8_t type, struct slice map)
 		metrics_add_since(metric, begun);
 	}
 	arena_deinit(&arena);
-	/* After an install of an unknown version the next request cannot be
-	 * found, because the length of the snapshot is not known. */
+	/* After a refused install the next request cannot be found, because the
+	 * snapshot is not read. */
 	return (
 	    err == ERR_OK || (err == ERR_UNAVAILABLE && type != WIRE_INSTALL));
 }

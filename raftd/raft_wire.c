@@ -9,7 +9,8 @@
 #include "common/data/rpc_types.h"
 
 /* Higher than any real index, and low enough to add to without overflow. */
-#define INDEX_MAX (UINT64_MAX / 2)
+#define INDEX_MAX  (UINT64_MAX / 2)
+#define LOG_ID_KEY "LogID"
 
 static struct slice
 slice_of(const struct raft_name *name)
@@ -30,12 +31,36 @@ get_name(struct slice from, struct raft_name *to)
 
 /* --- Encoding. --- */
 
+/* Encode a map, with the message's log ID as its first pair. */
 static void
-put(struct buf *out, enum wire_type kind, const struct type *type,
-    const void *request)
+put_map(struct buf *out, const struct message *message, const struct type *type,
+    const void *map)
+{
+	size_t start = out->size, pair_size;
+	uint8_t head;
+
+	if (!message->knows_log_ids) {
+		type_encode(type, map, out);
+		return;
+	}
+	pack_text(out, LOG_ID_KEY);
+	pack_uint(out, message->log_id);
+	pair_size = out->size - start;
+	type_encode(type, map, out);
+	/* Move the map's head before the pair, so that entries need not move.
+	 */
+	head = out->data[start + pair_size];
+	assert(head >= 0x80 && head < 0x8f); /* one byte, with room to count */
+	memmove(out->data + start + 1, out->data + start, pair_size);
+	out->data[start] = head + 1;
+}
+
+static void
+put(struct buf *out, const struct message *message, enum wire_type kind,
+    const struct type *type, const void *request)
 {
 	buf_put_u8(out, kind);
-	type_encode(type, request, out);
+	put_map(out, message, type, request);
 }
 
 void
@@ -66,7 +91,7 @@ wire_put_append(struct buf *out, const struct message *message,
 			.term = entries[i]->term,
 			.type = entries[i]->type,
 		};
-	put(out, WIRE_APPEND, &append_entries_request_type, &wire);
+	put(out, message, WIRE_APPEND, &append_entries_request_type, &wire);
 }
 
 void
@@ -82,7 +107,7 @@ wire_put_vote(struct buf *out, const struct message *message,
 		.header.protocol_version = WIRE_VERSION,
 	};
 
-	put(out, WIRE_VOTE, &request_vote_request_type, &wire);
+	put(out, message, WIRE_VOTE, &request_vote_request_type, &wire);
 }
 
 /* Put the voters' addresses, for peers with older protocols. */
@@ -115,19 +140,19 @@ wire_put_install(struct buf *out, const struct message *message,
 	put_peers(&peers, &snapshot->membership);
 	wire.configuration = buf_slice(&configuration);
 	wire.peers = buf_slice(&peers);
-	put(out, WIRE_INSTALL, &install_snapshot_request_type, &wire);
+	put(out, message, WIRE_INSTALL, &install_snapshot_request_type, &wire);
 	buf_deinit(&configuration);
 	buf_deinit(&peers);
 }
 
 void
-wire_put_timeout_now(struct buf *out)
+wire_put_timeout_now(struct buf *out, const struct message *message)
 {
 	struct timeout_now_request wire = {
 		.header.protocol_version = WIRE_VERSION,
 	};
 
-	put(out, WIRE_TIMEOUT_NOW, &timeout_now_request_type, &wire);
+	put(out, message, WIRE_TIMEOUT_NOW, &timeout_now_request_type, &wire);
 }
 
 static void
@@ -141,7 +166,7 @@ put_append_reply(struct buf *out, const struct message *message)
 		.header.protocol_version = WIRE_VERSION,
 	};
 
-	type_encode(&append_entries_response_type, &wire, out);
+	put_map(out, message, &append_entries_response_type, &wire);
 }
 
 static void
@@ -200,6 +225,17 @@ wire_put_error(struct buf *out, const char *text)
 }
 
 /* --- Decoding requests. --- */
+
+static void
+get_log_id(struct slice map, struct message *message)
+{
+	struct reader rd = reader(map);
+
+	if (unpack_map(&rd) == 0 || !slice_is(unpack_raw(&rd), LOG_ID_KEY))
+		return;
+	message->log_id = unpack_uint(&rd);
+	message->knows_log_ids = !rd.has_failed;
+}
 
 /* hashicorp/raft, checkRPCHeader. */
 static enum err
@@ -339,6 +375,7 @@ wire_get_request(uint8_t type, struct slice map, struct arena *arena,
     struct message *message, uint64_t *size)
 {
 	memset(message, 0, sizeof(*message));
+	get_log_id(map, message);
 	*size = 0;
 	switch (type) {
 	case WIRE_APPEND:
@@ -412,6 +449,7 @@ wire_get_reply(
 	enum err err = ERR_OK;
 
 	memset(message, 0, sizeof(*message));
+	get_log_id(map, message);
 	arena_init(&arena);
 	if (asked == MESSAGE_APPEND)
 		err = get_append_reply(map, &arena, message);

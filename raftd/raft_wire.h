@@ -4,6 +4,9 @@
  * request  type byte, map           InstallSnapshot: then Size raw bytes
  * reply    error text, map or nil
  *
+ * The first key of a request, or of the reply to an append, may be LogID, which
+ * Consul ignores (core/log_id.c).
+ *
  * Source  docs/consul/raft.md 1 and 4
  */
 #ifndef RAFTD_RAFT_WIRE_H
@@ -38,7 +41,7 @@ void wire_put_vote(
 /* Puts everything but the snapshot's data, which follows it. */
 void wire_put_install(struct buf *, const struct message *,
     const struct raft_name *self, const struct snapshot *);
-void wire_put_timeout_now(struct buf *);
+void wire_put_timeout_now(struct buf *, const struct message *);
 void wire_put_reply(struct buf *, const struct message *);
 void wire_put_error(struct buf *, const char *text);
 

@@ -10,6 +10,7 @@
 #define RAFTD_RAFTD_H
 
 #include <ev.h>
+#include <inttypes.h>
 
 #include "common/base/arena.h"
 #include "common/base/folder.h"
@@ -24,8 +25,9 @@
 #include "store.h"
 #include "transfer.h"
 
-#define LOG_RAFT     "agent.server.raft"
-#define LOG_SNAPSHOT "agent.server.snapshot"
+#define LOG_RAFT      "agent.server.raft"
+#define LOG_SNAPSHOT  "agent.server.snapshot"
+#define LOG_ID_FORMAT "%016" PRIx64
 
 /* The proposals of one turn, which the core gets as one event. */
 struct inbox {

@@ -129,6 +129,8 @@ put_writes(struct store *store, const struct op *op, const struct op *end)
 	if (err == ERR_OK)
 		err = db_put_state(
 		    &store->db, last->write.term, &last->write.vote);
+	if (err == ERR_OK)
+		err = db_put_log_id(&store->db, last->write.log_id);
 	return (err == ERR_OK ? db_commit(&store->db) : err);
 }
 

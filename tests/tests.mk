@@ -29,6 +29,7 @@ FUZZ_TIME ?= 3
 #   make audit      edges, messages and privileges, declared and real
 #   make bench      against the real Consul, as a table of ratios
 #   make chaos      a cluster under faults: SECONDS=600 SEED=n KIND=real
+#   make upgrade    upgrade a cluster of an earlier commit: FROM=2ba2a121
 
 .PHONY: help
 help:
@@ -282,6 +283,16 @@ chaos: all
 	PROCONSUL_BUILD=$(CURDIR)/$(BUILD) tests/cluster/chaos.py \
 	    --seconds $(or $(SECONDS),600) $(if $(SEED),--seed $(SEED)) \
 	    --kind $(or $(KIND),ours) $(CHAOS_ARGS)
+
+FROM ?= 2ba2a121
+.PHONY: upgrade
+upgrade: all
+	mkdir -p $(BUILD)/from/$(FROM)
+	git archive $(FROM) | tar -x -C $(BUILD)/from/$(FROM)
+	$(MAKE) -C $(BUILD)/from/$(FROM) BUILD=build SANITIZE= all
+	PROCONSUL_BUILD=$(CURDIR)/$(BUILD) \
+	    PROCONSUL_EARLIER=$(CURDIR)/$(BUILD)/from/$(FROM)/build/proconsul \
+	    tests/cluster/upgrade.py
 
 .PHONY: lint
 lint:

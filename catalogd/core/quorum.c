@@ -68,6 +68,7 @@ join_step(const struct raft_configuration_response *now,
 		return ((struct quorum_step){ .action = QUORUM_REMOVE,
 		    .id = there->id,
 		    .reason = REASON_ADDRESS });
+	step.is_newcomer = same == NULL;
 	step.action = same != NULL && same->voter ? QUORUM_ADD_VOTER
 						  : QUORUM_ADD_NONVOTER;
 	return (step);

@@ -39,6 +39,7 @@ struct quorum_step {
 	enum quorum_action action;
 	struct slice id;
 	struct slice address; /* unused for QUORUM_REMOVE */
+	bool is_newcomer;     /* it is added, and not only moved */
 	const char *reason;   /* for the log; only for QUORUM_REMOVE */
 };
 

@@ -1,4 +1,4 @@
-/* Errors about owners and modes; see advice.h. */
+/* Errors about files; see advice.h. */
 #include <grp.h>
 #include <limits.h>
 #include <pwd.h>
@@ -125,4 +125,20 @@ advice_put_closed(struct buf *why, const char *path)
 	buf_deinit(&user);
 	buf_put_text(why, "; ");
 	(void)advice_mode(why, folder, what, st.st_mode, "chmod o+x");
+}
+
+void
+advice_put_other_log(struct buf *why, const char *data_dir)
+{
+	const char *folder = *data_dir != '\0' ? data_dir : "DATA_DIR";
+
+	buf_put_text(why,
+	    "servers that began as separate clusters cannot be "
+	    "merged. Stop the one whose data you give up, empty it "
+	    "with `mv ");
+	advice_put_word(why, folder);
+	buf_put_text(why, "/raft ");
+	advice_put_word(why, folder);
+	buf_put_text(why, "/raft.old` (or as its data_dir says), and start it "
+			  "without -dev, -bootstrap or -bootstrap-expect=1");
 }

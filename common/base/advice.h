@@ -1,6 +1,5 @@
 /*
- * Errors about the owner or mode of a file, each with the command that corrects
- * it, for root to run.
+ * Errors about files, each with the command that corrects it, for root to run.
  */
 #ifndef COMMON_ADVICE_H
 #define COMMON_ADVICE_H
@@ -26,5 +25,7 @@ enum err advice_mode(struct buf *why, const char *path, const char *what,
 /* After an error EACCES for `path`: append which folder above it is closed to
  * us, as "; DIR is closed to USER (mode 0700): run `...`". */
 void advice_put_closed(struct buf *why, const char *path);
+/* Append why two servers cannot be merged, and how to empty one of them. */
+void advice_put_other_log(struct buf *why, const char *data_dir);
 
 #endif

@@ -298,6 +298,7 @@
 	F(BOOL, _, is_leader, "IsLeader", 0, 0) /* true once its no-op is committed */ \
 	F(BOOL, _, is_sole_voter, "IsSoleVoter", 0, 0) /* then its lease never ends */ \
 	F(U64, _, commit_index, "CommitIndex", 0, 0) \
+	F(STR, _, log_id, "LogID", 16, 0) /* hexadecimal; "": none yet */ \
 	F(STRS, _, peers, "Peers", 0, 0) /* addresses of the voters */
 
 /* A piece of state.bin (docs/consul/raft.md 7), in order. catalogd sends them

@@ -213,6 +213,7 @@
 	X(Serf,    WANChanged,       catalogd, serf_member,              empty,                       NOTICE, ANYONE,        FROM(gossipd)) \
 	X(Serf,    EventHeard,       catalogd, user_event_entry,         empty,                       NOTICE, ANYONE,        FROM(gossipd)) \
 	X(Serf,    ACLsReady,        gossipd,  empty,                    empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
+	X(Serf,    LogID,            gossipd,  text,                     empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
 	X(Raft,    Follow,           raftd,    raft_follow,              empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
 	X(Raft,    Bootstrap,        raftd,    raft_bootstrap,           empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
 	X(Raft,    Address,          raftd,    raft_address,             empty,                       NOTICE, ANYONE,        FROM(catalogd)) \

@@ -283,6 +283,9 @@ void swim_set_meta(struct step *, struct slice meta);
 /* Is the address in an allowed network? */
 bool swim_is_inside(const struct gossip *, const struct endpoint *);
 void swim_on_alive(struct step *, const struct alive *);
+/* Suspect a member that has come back as a server of another cluster. It
+ * answers probes, but its refutation is refused too, and so it fails. */
+void swim_on_refused(struct step *, const struct push_node *);
 void swim_on_suspect(struct step *, const struct accusation *);
 void swim_on_dead(struct step *, const struct accusation *);
 void swim_leave(struct step *); /* gossip that we have left */
@@ -329,6 +332,8 @@ void pull_settle(struct step *);
 
 /* --- rule.c --- */
 
+/* Is this a server whose Raft log has another ID than those that we know? */
+bool rule_is_foreign(const struct gossip *, const struct push_node *);
 /* Does the pool's rule accept these members? If not, *why is Consul's error
  * text. */
 bool rule_allows(const struct gossip *, const struct push_node *, size_t count,

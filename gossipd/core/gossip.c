@@ -71,6 +71,7 @@ keep_options(struct gossip *g, const struct gossip_options *options)
 	o->datacenter = arena_copy(&g->texts, options->datacenter);
 	o->segment = arena_copy(&g->texts, options->segment);
 	o->node_id = arena_copy(&g->texts, options->node_id);
+	o->other_log_advice = arena_copy(&g->texts, options->other_log_advice);
 	o->networks = NULL;
 	if (options->network_count > 0)
 		o->networks = (const void *)arena_copy(&g->texts,

@@ -81,6 +81,7 @@ struct gossip_options {
 	struct slice datacenter; /* for RULE_CONSUL_* */
 	struct slice segment;
 	struct slice node_id;
+	struct slice other_log_advice; /* ends the refusal of another log ID */
 	const struct gossip_network *networks; /* none: all are allowed */
 	size_t network_count;
 	size_t packet_bytes;	   /* 0: GOSSIP_PACKET_BYTES */

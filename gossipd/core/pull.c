@@ -323,8 +323,11 @@ merge(struct step *s, const struct push_pull *state, bool ignores_old_events,
 	if (!has_common_version(s, state, why))
 		return (false);
 	if (state->is_join && !rule_allows(s->g, state->nodes,
-				  state->node_count, &s->fx->arena, why))
+				  state->node_count, &s->fx->arena, why)) {
+		for (size_t i = 0; i < state->node_count; i++)
+			swim_on_refused(s, &state->nodes[i]);
 		return (false);
+	}
 	assert(!s->is_newcomer);
 	/* memberlist rebroadcasts all of this state. But if we knew no other
 	 * member before, we could only send it back to those it came from; and

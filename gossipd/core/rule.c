@@ -1,6 +1,7 @@
 /*
  * Decides which members a pool accepts, as Consul's merge delegates for LAN and
- * WAN do (docs/consul/gossip.md 13.3).
+ * WAN do (docs/consul/gossip.md 13.3). A LAN pool also keeps out the servers of
+ * other clusters, since its clients would send them requests.
  */
 #include <assert.h>
 
@@ -158,6 +159,73 @@ is_in_segment(struct judging *j, const struct push_node *node)
 	return (false);
 }
 
+static struct slice
+log_id_of(const struct member *member)
+{
+	struct slice id;
+
+	(void)gossip_meta_tag(buf_slice(&member->meta), "log_id", &id);
+	return (id);
+}
+
+/* Returns our own log ID, or else that of a live server other than `node`. So
+ * clients take new servers once all old ones have failed or been emptied. */
+static struct slice
+pool_log_id(const struct gossip *g, const struct push_node *node)
+{
+	struct slice id = log_id_of(g->self);
+
+	for (size_t i = 0; i < g->node_count && id.size == 0; i++)
+		if (g->nodes[i]->state == SWIM_ALIVE &&
+		    !slice_equal(member_name(g->nodes[i]), node->name))
+			id = log_id_of(g->nodes[i]);
+	return (id);
+}
+
+/* Does the node's log ID count? That of our own past life does not. */
+static bool
+has_log_id(const struct gossip *g, const struct push_node *node)
+{
+	return (node->state == SWIM_ALIVE && tag(node, "log_id").size > 0 &&
+		!slice_equal(node->name, g->options.name));
+}
+
+bool
+rule_is_foreign(const struct gossip *g, const struct push_node *node)
+{
+	struct slice ours;
+
+	if (!has_log_id(g, node))
+		return (false);
+	ours = pool_log_id(g, node);
+	return (ours.size > 0 && !slice_equal(ours, tag(node, "log_id")));
+}
+
+/* Refuse members if all their servers are foreign. An agent of Consul may list
+ * both kinds; the foreign ones are then refused one by one. */
+static bool
+is_our_cluster(struct judging *j, const struct push_node *nodes, size_t count)
+{
+	const struct push_node *foreign = NULL;
+	struct slice theirs, ours;
+
+	for (size_t i = 0; i < count; i++) {
+		if (rule_is_foreign(j->g, &nodes[i]))
+			foreign = &nodes[i];
+		else if (has_log_id(j->g, &nodes[i]))
+			return (true);
+	}
+	if (foreign == NULL)
+		return (true);
+	theirs = tag(foreign, "log_id");
+	ours = pool_log_id(j->g, foreign);
+	*j->why = arena_printf(j->arena,
+	    "Member '%.*s' has log ID '%.*s' (expected '%.*s'): %.*s",
+	    SLICE_ARGS(foreign->name), SLICE_ARGS(theirs), SLICE_ARGS(ours),
+	    SLICE_ARGS(j->g->options.other_log_advice));
+	return (false);
+}
+
 static bool
 lan_allows(struct judging *j, const struct push_node *nodes, size_t count)
 {
@@ -167,7 +235,7 @@ lan_allows(struct judging *j, const struct push_node *nodes, size_t count)
 		    !is_in_datacenter(j, &nodes[i]) ||
 		    !is_in_segment(j, &nodes[i]))
 			return (false);
-	return (true);
+	return (is_our_cluster(j, nodes, count));
 }
 
 /* Clients and the tag wan_join_port exist only in LAN pools. Consul lets a LAN

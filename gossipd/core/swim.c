@@ -325,6 +325,21 @@ has_good_versions(const struct step *s, const struct alive *a)
 		a->versions.count == GOSSIP_VERSION_BYTES);
 }
 
+void
+swim_on_refused(struct step *s, const struct push_node *node)
+{
+	const struct member *member = members_find(&s->g->members, node->name);
+
+	if (member != NULL &&
+	    endpoint_equal(&member->address, &node->address) &&
+	    rule_is_foreign(s->g, node))
+		swim_on_suspect(s, &(struct accusation){
+				       .incarnation = member->incarnation,
+				       .node = node->name,
+				       .from = member_name(s->g->self),
+				   });
+}
+
 static bool
 is_allowed(struct step *s, const struct alive *a)
 {
@@ -343,6 +358,7 @@ is_allowed(struct step *s, const struct alive *a)
 	if (rule_allows(s->g, &node, 1, &s->fx->arena, &why))
 		return (true);
 	effects_note(s->fx, GOSSIP_NOTE_REFUSED, a->node, why);
+	swim_on_refused(s, &node);
 	return (false);
 }
 

@@ -96,4 +96,11 @@ void follower_on_install(struct step *, const struct message *);
 void follower_installed(struct step *, bool is_success);
 void follower_commit(struct step *);
 
+/* --- log_id.c --- */
+
+/* Learn from a message, before it is handled. */
+void log_id_hear(struct step *, const struct message *);
+/* End a step: put the ID into its messages. */
+void log_id_tell(struct step *);
+
 #endif

@@ -35,12 +35,14 @@ raft_deinit(struct raft *raft)
 /* --- Loading. --- */
 
 void
-raft_load_state(struct raft *raft, uint64_t term, const struct raft_name *vote)
+raft_load_state(struct raft *raft, uint64_t term, const struct raft_name *vote,
+    uint64_t log_id)
 {
 	assert(raft->trail.last_index == 0); /* nothing is loaded yet */
 	assert(raft->write == 0);
 	raft->term = term;
 	raft->vote = *vote;
+	raft->log_id = log_id;
 }
 
 void
@@ -563,6 +565,9 @@ snapshot_saved(struct step *s, uint64_t index, uint64_t term)
 static void
 receive(struct step *s, const struct message *message)
 {
+	if (raft_is_foreign(s->raft, message))
+		return;
+	log_id_hear(s, message);
 	switch (message->kind) {
 	case MESSAGE_APPEND:
 		follower_on_append(s, message);
@@ -662,11 +667,13 @@ raft_step(struct raft *raft, const struct event *event, struct effects *fx)
 	assert(write->number == 0); /* the last effects were carried out */
 	assert(fx->message_count == 0);
 	dispatch(&s, event);
+	log_id_tell(&s);
 	assert(raft->term >= term);
 	assert(raft->commit_index >= commit_index);
 	if (write->number != 0) {
 		write->term = raft->term;
 		write->vote = raft->vote;
+		write->log_id = raft->log_id;
 		write->last_index = raft->trail.last_index;
 		write->last_term = trail_last_term(&raft->trail);
 	}

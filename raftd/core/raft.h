@@ -81,6 +81,8 @@ struct message {
 	struct raft_name peer; /* address of the receiver, or of the sender */
 	uint64_t after; /* outgoing: the write that must be on disk; 0: none */
 	uint64_t term;
+	bool knows_log_ids; /* false: from Consul or an earlier release */
+	uint64_t log_id;    /* the sender's, or one that it offers; 0: none */
 	struct ticket ticket;
 	union {
 		struct {
@@ -229,6 +231,7 @@ enum refusal {
 	X(SNAPSHOT_SENT)         \
 	X(SNAPSHOT_RESTORED)     \
 	X(SNAPSHOT_NOT_SHARED)   \
+	X(LOG_ID_TAKEN)          \
 	X(LOG_TRUNCATED)         \
 	X(WRITE_FAILED)
 
@@ -249,6 +252,7 @@ struct write {
 	uint64_t number; /* 0: nothing to write */
 	uint64_t term;
 	struct raft_name vote; /* address of the candidate; "" is none */
+	uint64_t log_id;
 	struct entry *entries; /* owned; their data is lent */
 	size_t entry_count;
 	size_t entry_capacity;
@@ -320,6 +324,9 @@ struct raft_options {
 	struct duration disk_timeout;
 	uint64_t append_entries_max; /* in one message */
 	uint64_t trailing_logs;
+	/* The ID for a log that has none: random. With 0 this server knows no
+	 * log IDs, like Consul's. */
+	uint64_t fresh_log_id;
 	uint64_t seed;
 };
 
@@ -340,6 +347,7 @@ struct progress {
 	struct raft_name id;
 	struct raft_name address;
 	bool is_voter;
+	bool lacks_log_id; /* it has said so in this term */
 	enum replication_mode mode;
 	uint32_t generation;
 	uint32_t in_flight;
@@ -366,6 +374,7 @@ struct raft {
 	/* On disk, like the entries. */
 	uint64_t term;
 	struct raft_name vote; /* in this term */
+	uint64_t log_id;       /* 0: none yet; it never changes after that */
 	struct trail trail;
 	struct membership latest; /* newest in the log; the one in force */
 	uint64_t latest_index;
@@ -425,8 +434,8 @@ void raft_deinit(struct raft *);
 
 /* Load what is on disk, before RAFT_START: first state and snapshot, then each
  * entry. */
-void raft_load_state(
-    struct raft *, uint64_t term, const struct raft_name *vote);
+void raft_load_state(struct raft *, uint64_t term, const struct raft_name *vote,
+    uint64_t log_id);
 void raft_load_snapshot(struct raft *, uint64_t index, uint64_t term,
     const struct membership *, uint64_t membership_index);
 /* Set the index of the oldest entry in the log. It is not higher than the
@@ -448,6 +457,8 @@ struct instant raft_deadline(const struct raft *);
  * then does it know which entries are committed. */
 bool raft_is_ready(const struct raft *);
 bool raft_is_sole_voter(const struct raft *);
+/* Is this message from another cluster? RAFT_RECEIVE then ignores it. */
+bool raft_is_foreign(const struct raft *, const struct message *);
 /* Is RAFT_RESTORE allowed now? If not, *why is hashicorp/raft's text. */
 bool raft_may_restore(const struct raft *, const char **why);
 /* Is a user's snapshot being written to disk? Proposals are refused then. */

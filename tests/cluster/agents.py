@@ -24,8 +24,8 @@ TICKS = os.sysconf("SC_CLK_TCK")
 
 
 def binary(kind):
-    """The path of the program: kind is "ours" or "real"."""
-    return {"ours": OURS, "real": REAL}[kind]
+    """The path of the program: kind is "ours", "real", or an "earlier" release of ours."""
+    return {"ours": OURS, "real": REAL, "earlier": os.environ.get("PROCONSUL_EARLIER")}[kind]
 
 
 def have(kind):

@@ -53,6 +53,7 @@ NORMAL = [(re.compile(pattern, re.MULTILINE), new) for pattern, new in (
     (r"^[A-Za-z0-9+/]{43}=$", "<key>"),
     (r"127\.[0-9.]+:[0-9]+->", "<own address>->"),
     (r"(\.unverified\.tmp)[A-Za-z0-9]+", r"\1N"),
+    (r",log_id=[0-9a-f]{16}", ""),  # a tag that only our servers have
     # What our `version` says beyond Consul's.
     (r"^proconsul [0-9.]+\+[0-9]+$", ""),
     (r'^   "Release": "[^"]*",\n', ""),

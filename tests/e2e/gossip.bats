@@ -151,7 +151,7 @@ log_has() { # NAME TEXT
 @test "tags are those of Consul" {
 	need_real
 	run get clear 2 /v1/agent/members
-	[ "$(jq -r '.[] | select(.Name == "ours") | .Tags | del(.id) |
+	[ "$(jq -r '.[] | select(.Name == "ours") | .Tags | del(.id, .log_id) |
 		to_entries | map("\(.key)=\(.value)") | sort | join(" ")' \
 		<<<"$output")" = "acls=0 bootstrap=1 build=1.8.7: dc=dc1 ft_fs=1 port=8300 raft_vsn=3 role=consul segment= vsn=2 vsn_max=3 vsn_min=2 wan_join_port=8302" ]
 	[ "$(jq -r '.[] | select(.Name == "ours") | [.ProtocolMin, .ProtocolMax,

@@ -23,7 +23,7 @@ put_request(struct buf *out, const struct message *m)
 	if (m->kind == MESSAGE_VOTE)
 		wire_put_vote(out, m, &m->peer);
 	else if (m->kind == MESSAGE_TIMEOUT_NOW)
-		wire_put_timeout_now(out);
+		wire_put_timeout_now(out, m);
 	else {
 		for (size_t i = 0; i < m->as.append.count; i++)
 			entries[i] = &m->as.append.entries[i];
@@ -70,6 +70,7 @@ request(uint8_t type, struct slice map)
 	assert(wire_get_request(type, slice_tail(buf_slice(&out), 1), &arena,
 		   &twice, &size) == ERR_OK);
 	assert(twice.term == once.term || once.kind == MESSAGE_TIMEOUT_NOW);
+	assert(twice.log_id == once.log_id);
 	if (once.kind == MESSAGE_APPEND)
 		check_append(&once, &twice);
 	buf_deinit(&out);

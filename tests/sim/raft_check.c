@@ -370,9 +370,22 @@ check_verified(struct cluster *c, size_t at)
 		    at, asked->commit_index, asked->acknowledged);
 }
 
+static void
+check_log_id(struct cluster *c, size_t at)
+{
+	uint64_t id = c->nodes[at].raft.log_id;
+
+	for (size_t i = 0; id != 0 && i < c->node_count; i++)
+		if (c->nodes[i].disk.log_id != 0 &&
+		    c->nodes[i].disk.log_id != id)
+			broken(c, "nodes %zu and %zu have different log IDs",
+			    at, i);
+}
+
 void
 check_step(struct cluster *c, size_t at)
 {
+	check_log_id(c, at);
 	check_leader(c, at);
 	apply_all(c, at);
 	check_verified(c, at);
@@ -471,6 +484,8 @@ check_converged(struct cluster *c)
 			continue;
 		if (!c->nodes[i].is_alive ||
 		    raft->commit_index != leader->commit_index ||
+		    (raft->options.fresh_log_id != 0 &&
+			raft->log_id != leader->log_id) ||
 		    !raft_name_is(&raft->leader, &leader->options.address))
 			return (false);
 	}

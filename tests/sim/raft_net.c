@@ -427,6 +427,15 @@ node_disk(struct cluster *c, size_t at)
 
 /* --- Starting and crashing. --- */
 
+/* Does the node start as a release that knows log IDs? With some seeds nodes
+ * are upgraded at their first restart, so that the ID is made amid faults. */
+static bool
+is_upgraded(const struct cluster *c, const struct node *node)
+{
+	return (
+	    c->seed % 5 == 0 || node->life > 0 || (node - c->nodes) % 3 != 0);
+}
+
 static struct raft_options
 options_of(struct cluster *c, const struct node *node)
 {
@@ -441,6 +450,7 @@ options_of(struct cluster *c, const struct node *node)
 	    .reply_timeout = MILLISECONDS(300),
 	    .append_entries_max = 1 + roll(c, c->seed % 4 == 0 ? 3 : 64),
 	    .trailing_logs = roll(c, 60),
+	    .fresh_log_id = is_upgraded(c, node) ? 1 + roll(c, UINT64_MAX) : 0,
 	    .seed = roll(c, UINT64_MAX),
 	});
 }

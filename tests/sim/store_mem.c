@@ -114,6 +114,7 @@ put_write(struct disk *disk, const struct mem_op *op)
 {
 	disk->term = op->write.term;
 	disk->vote = op->write.vote;
+	disk->log_id = op->write.log_id;
 	if (op->batch == NULL)
 		return;
 	cut_tail(disk, op->batch->entries[0].index);
@@ -158,7 +159,7 @@ store_load(struct store *store, struct raft *raft, struct snapshot *newest,
 
 	(void)why;
 	*newest = disk->snapshot;
-	raft_load_state(raft, disk->term, &disk->vote);
+	raft_load_state(raft, disk->term, &disk->vote, disk->log_id);
 	if (newest->index > 0)
 		raft_load_snapshot(raft, newest->index, newest->term,
 		    &newest->membership, newest->membership_index);

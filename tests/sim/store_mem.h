@@ -12,6 +12,7 @@
 struct disk {
 	uint64_t term;
 	struct raft_name vote;
+	uint64_t log_id;
 	struct batch **entries; /* owned; one entry each */
 	size_t count, capacity;
 	struct snapshot snapshot; /* the newest */
