@@ -289,6 +289,27 @@ signature_by_pem(const struct jwt *jwt, struct slice_list keys)
 	return (false);
 }
 
+/* Returns false if the key is meant for something else (RFC 7517 4.2 to 4.4).
+ * Consul does not look. */
+static bool
+key_may_verify(const struct json *jwk, struct slice algorithm)
+{
+	struct slice use = jwt_text(jwk, "use"), meant = jwt_text(jwk, "alg");
+	const struct json *operations = jwt_find(jwk, SLICE("key_ops"));
+
+	if ((use.size > 0 && !slice_is(use, "sig")) ||
+	    (meant.size > 0 && !slice_equal(meant, algorithm)))
+		return (false);
+	/* An empty list counts as a member that is not set. */
+	if (operations == NULL || operations->first == NULL)
+		return (true);
+	for (const struct json *one = operations->first; one != NULL;
+	     one = one->next)
+		if (one->kind == JSON_STRING && slice_is(one->text, "verify"))
+			return (true);
+	return (false);
+}
+
 bool
 signature_by_set(const struct jwt *jwt, struct slice key_set)
 {
@@ -298,6 +319,8 @@ signature_by_set(const struct jwt *jwt, struct slice key_set)
 	bool is_valid = false;
 
 	for (; jwk != NULL && !is_valid; jwk = jwk->next) {
+		if (!key_may_verify(jwk, jwt->algorithm))
+			continue;
 		if (jwt->key_id.size == 0 ||
 		    slice_equal(jwt->key_id, jwt_text(jwk, "kid")))
 			is_valid = key_try(key_of_json(jwk, &arena), jwt);

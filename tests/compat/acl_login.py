@@ -222,7 +222,9 @@ def restrictions(side):
         for name, config, members in (
                 ("algorithm for PEM", {**OWN_KEY, "JWTSupportedAlgs": [algorithm]}, {}),
                 ("algorithm for JWKS", {**by_url, "JWTSupportedAlgs": [algorithm]}, {}),
-                ("issuer", {"OIDCDiscoveryURL": web.url, "BoundIssuer": issuer}, {})):
+                ("issuer", {"OIDCDiscoveryURL": web.url, "BoundIssuer": issuer}, {}),
+                ("use", by_url, {"use": use}), ("alg", by_url, {"alg": algorithm}),
+                ("key_ops", by_url, {"key_ops": [operation]})):
             web.pages["/keys"] = 200, {"keys": [{**RSA.jwk, **members}]}
             method(side, config)
             yield f"{word} {name}", status, login(side, token)[:1]
