@@ -79,15 +79,16 @@ is_sent(struct call *call, const void *request, struct slice name)
 
 	if (call->method != METHOD_Agent_RegisterService)
 		return (false);
+	if (slice_equal(name, arena_printf(&call->arena, "%.*s-sidecar-proxy",
+				  SLICE_ARGS(q->service.name))))
+		return (true);
 	for (d = &q->service; d != NULL;
 	     d = d->connect != NULL ? d->connect->sidecar_service : NULL)
 		if (slice_equal(name, d->name) ||
 		    (d->proxy != NULL &&
 			slice_equal(name, d->proxy->destination_service_name)))
 			return (true);
-	return (
-	    slice_equal(name, arena_printf(&call->arena, "%.*s-sidecar-proxy",
-				  SLICE_ARGS(q->service.name))));
+	return (false);
 }
 
 static bool
