@@ -14,7 +14,9 @@ from alike import Alike           # noqa: E402
 from pair import Pair             # noqa: E402
 
 RULES = {"web": 'service "web" { policy = "write" }',
-         "node": 'node "" { policy = "write" }'}
+         "node": 'node "" { policy = "write" }',
+         "most": 'service "" { policy = "write" } service "db" { policy = "deny" } '
+                 'node "mine" { policy = "write" }'}
 READS = ("services", "checks", "service/db", "service/none", "service/",
          "health/service/id/w", "health/service/id/db", "health/service/id/none",
          "health/service/name/web", "health/service/name/web2",
@@ -91,6 +93,12 @@ def answers(agent):
     for name, body in TOKENS:
         yield "agent/token", f"{name} {body}", (
             agent.put("agent/token/" + name, body), agent.tokens_in_effect())
+    yield "holes", "a denied name in capitals", agent.put(
+        "agent/service/register", {"Name": "DB"}, "most")
+    node = {"ID": "11111111-2222-4333-8444-555555555555", "Address": "127.0.9.9"}
+    agent.put("catalog/register", {**node, "Node": "failed", "Check": {"Name": "serfHealth"}})
+    yield "holes", "the ID of a failed node", agent.put(
+        "catalog/register", {**node, "Node": "mine"}, "most")
 
 
 def main():
