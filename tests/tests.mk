@@ -136,7 +136,7 @@ HTTPD_CALLS := __assert_fail __stack_chk_fail arena_alloc arena_array \
 	    slice_equal_fold slice_find slice_head slice_is slice_of_text \
 	    slice_starts_with slice_tail strchr strncasecmp
 # The build of Envoy's configuration.
-XDS_CALLS := __assert_fail __ctype_b_loc __stack_chk_fail \
+XDS_CALLS := __assert_fail __ctype_b_loc __stack_chk_fail spiffe_uri \
 	    agent_services_request_type agent_services_type arena_alloc \
 	    arena_array arena_copy arena_deinit arena_lower arena_printf \
 	    arena_reset arena_text base64_decode buf_deinit buf_printf buf_put \
