@@ -315,7 +315,8 @@ result_take(struct watch *w, struct buf *json, uint64_t index)
 	uint64_t before = w->index;
 	bool is_same;
 
-	if (w->has_last && index == before)
+	/* After a restore, the same index may come with other data. */
+	if (w->has_last && index == before && w->plan->kind == WATCH_EVENT)
 		return;
 	/* If the index went back, start over from 0. The index of events is a
 	 * hash of the last one, so it has no order. */
