@@ -42,6 +42,7 @@
 #include "catalogd/core/locks.h"
 #include "pending.h"
 #include "propose.h"
+#include "retention.h"
 #include "role.h"
 #include "router.h"
 #include "scan.h"
@@ -78,6 +79,7 @@ struct catalogd {
 	struct watches watches;
 	struct scan_queue scans[WORKER_COUNT];
 	struct moments moments;
+	struct retention retention;
 	struct trash trash;
 	struct forwarding forwarding;
 	struct resolver resolver;

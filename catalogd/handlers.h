@@ -48,6 +48,10 @@ void on_event_heard(struct daemon *, struct call *, const void *);
 /* --- on_federation.c --- */
 void on_federation_apply(struct daemon *, struct call *, const void *);
 
+/* --- on_forget.c --- */
+void on_forget(struct daemon *, struct call *, const void *);
+void on_forgotten(struct daemon *, struct call *, const void *);
+
 /* --- on_history.c --- */
 void on_history_read(struct daemon *, struct call *, const void *);
 void on_rollback(struct daemon *, struct call *, const void *);

@@ -136,6 +136,8 @@ rollback_read(struct scan *scan, struct state *state, struct arena *arena)
 	enum err err;
 
 	err = history_rewind(state, q->range, q->to, arena, &firsts, &why);
+	for (size_t i = 0; err == ERR_OK && i < firsts.count; i++)
+		err = history_check(firsts.items[i], q->to, &why);
 	if (err == ERR_OK && q->seen != UINT64_MAX)
 		err = history_rewind(
 		    state, q->range, q->seen, arena, &unseen, &why);

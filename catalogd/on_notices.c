@@ -39,6 +39,7 @@ on_reloaded(struct daemon *d, struct call *call, const void *request)
 		    buf_text(&why));
 	else
 		leader_bootstrap_entries(catalogd_of(d));
+	catalogd_of(d)->retention = (struct retention){ 0 };
 	buf_deinit(&why);
 	for (size_t i = 0; i < DAEMON_COUNT; i++)
 		if (i != DAEMON_healthd && d->edges[i] != NULL &&

@@ -12,7 +12,6 @@
 
 #include "catalogd.h"
 #include "catalogd/core/changelog.h"
-#include "catalogd/core/stamp.h"
 #include "handlers.h"
 #include "measure.h"
 #include "retention.h"
@@ -194,16 +193,10 @@ command_apply(
 {
 	struct instant begun = instant_now();
 	enum err err = fsm_apply(c->state, entry->index, data, &c->result);
-	struct write_stamp stamp;
-	struct lineage lineage;
 
 	if (err != ERR_OK)
 		cannot_apply(entry, err);
-	/* A leader that is Consul stamps nothing. */
-	if (!stamp_of_entry(data, &stamp, &lineage))
-		stamp = (struct write_stamp){ .time = wall_now() };
-	changelog_adopt(c->state, lineage);
-	changelog_note(c->state, &stamp);
+	retention_note(c, data);
 	measure_entry(data.data[0], &c->result, begun);
 	c->applied = entry->index;
 	c->applied_term = entry->term;

@@ -2,10 +2,13 @@
 #include "retention.h"
 #include "catalogd.h"
 #include "catalogd/core/changelog.h"
+#include "catalogd/core/changelog_keys.h"
+#include "catalogd/core/stamp.h"
 #include "common/data/log.h"
 
 #define STREAMS_BYTES (16 << 20)
 #define STREAMS_AGE   SECONDS(60)
+#define SEARCH_PAUSE  SECONDS(1)
 
 bool
 retention_has_history(const struct catalogd *c)
@@ -13,6 +16,61 @@ retention_has_history(const struct catalogd *c)
 	const struct history_keys *keys = &c->daemon->config->keys.history;
 
 	return (keys->max_bytes > 0 && keys->max_age.ns > 0);
+}
+
+/* The default is not in config_defaults.c, because lists are appended to those
+ * there, and a user could not remove it. */
+static struct slice_list
+excluded(const struct catalogd *c)
+{
+	static struct slice vault = { (const uint8_t *)"vault/",
+		sizeof("vault/") - 1 };
+	struct slice_list set = c->daemon->config->keys.history.exclude;
+
+	return (set.items != NULL ? set : (struct slice_list){ &vault, 1 });
+}
+
+void
+retention_note(struct catalogd *c, struct slice entry)
+{
+	struct write_stamp stamp;
+	struct lineage lineage;
+	bool is_stamped = stamp_of_entry(entry, &stamp, &lineage);
+
+	/* A leader that is Consul stamps nothing. */
+	if (!is_stamped)
+		stamp = (struct write_stamp){ .time = wall_now() };
+	changelog_adopt(c->state, lineage);
+	changelog_note(c->state, &stamp);
+	/* A stamp without a lineage is of a version that excluded nothing. The
+	 * replay after an upgrade must not erase the history that it kept. */
+	if (is_stamped && lineage.identity == 0)
+		c->retention.has_searched = false;
+	else
+		changelog_exclude(c->state, excluded(c));
+}
+
+static void
+excluded_search(struct catalogd *c)
+{
+	struct retention *r = &c->retention;
+	struct slice_list prefixes = excluded(c);
+
+	if (r->has_searched || r->has_warned || !c->raft.has_caught_up ||
+	    instant_before(instant_now(), r->next_search))
+		return;
+	r->has_searched = true;
+	r->next_search = instant_add(instant_now(), SEARCH_PAUSE);
+	for (size_t i = 0; i < prefixes.count; i++) {
+		if (!changelog_has_past(c->state, prefixes.items[i]))
+			continue;
+		r->has_warned = true;
+		log_warn("agent.server",
+		    "the history has keys from before history.exclude applied "
+		    "to them; they stay until they age out or `proconsul kv "
+		    "forget` erases them",
+		    "prefix=%.*s", SLICE_ARGS(prefixes.items[i]));
+	}
 }
 
 /* A snapshot that a user restores gets a new index, so its log ends too early.
@@ -26,11 +84,13 @@ retention_loaded(
 		log_warn("agent.server",
 		    "cannot read the history in a snapshot, starting a new one",
 		    "index=%ju", (uintmax_t)index);
+	c->retention = (struct retention){ 0 };
 	trash_add(&c->trash, &loader->later);
 	if (changelog_end(c->state) == index)
 		return;
 	for (enum track t = 0; t < TRACK_COUNT; t++)
 		trash_add(&c->trash, &c->state->orders[ORDER_CHANGES + t]);
+	trash_add(&c->trash, &c->state->orders[ORDER_LATEST]);
 	changelog_restart(c->state, index);
 }
 
@@ -48,4 +108,6 @@ retention_turn(struct catalogd *c)
 	oldest.seconds -= keys.max_age.ns / SECONDS(1).ns;
 	if (changelog_trim(c->state, (size_t)keys.max_bytes, oldest))
 		daemon_turn_again(c->daemon);
+	else
+		excluded_search(c);
 }

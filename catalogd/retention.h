@@ -11,6 +11,15 @@
 
 struct catalogd;
 
+/* The search for excluded keys that have a past. Zero it to search again. */
+struct retention {
+	bool has_searched;
+	bool has_warned;
+	struct instant next_search;
+};
+
+/* Note the entry that fsm_apply() has just applied. */
+void retention_note(struct catalogd *, struct slice entry);
 bool retention_has_history(const struct catalogd *);
 /* The snapshot with this index has replaced the state: go on with its change
  * log, or start a new one. */

@@ -162,6 +162,27 @@ past_depends(struct view *v, struct key_range range)
 		v->index = history_start(v->state);
 }
 
+static bool
+may_read(const struct view *v, struct slice key)
+{
+	return (judge_allows(v->call, RESOURCE_KEY, key, ACCESS_READ));
+}
+
+/* Keys that the caller may not read are removed from the reply later, so their
+ * past is not needed, and they must not be named. */
+static enum err
+rewind_readable(struct view *v, const struct key_past_request *q,
+    struct key_changes *firsts)
+{
+	enum err err = history_rewind(
+	    v->state, q->range, q->at, v->arena, firsts, &v->why);
+
+	for (size_t i = 0; err == ERR_OK && i < firsts->count; i++)
+		if (may_read(v, firsts->items[i].key))
+			err = history_check(firsts->items[i], q->at, &v->why);
+	return (err);
+}
+
 void
 view_kv_at(struct view *v, const void *request)
 {
@@ -171,8 +192,7 @@ view_kv_at(struct view *v, const void *request)
 	struct row *row;
 
 	past_depends(v, q->range);
-	if (history_rewind(v->state, q->range, q->at, v->arena, &firsts,
-		&v->why) != ERR_OK) {
+	if (rewind_readable(v, q, &firsts) != ERR_OK) {
 		v->refusal = buf_text(&v->why);
 		return;
 	}
@@ -222,8 +242,10 @@ newest_first(const void *left, const void *right)
 	return (slice_compare(a->entry->key, b->entry->key));
 }
 
+/* Erased versions are left out, and raise *since. */
 static struct version *
-versions_of(struct view *v, struct key_range range, size_t *count)
+versions_of(
+    struct view *v, struct key_range range, size_t *count, uint64_t *since)
 {
 	struct key_changes changes =
 	    history_changes(v->state, range, 0, v->arena);
@@ -233,9 +255,13 @@ versions_of(struct view *v, struct key_range range, size_t *count)
 	for (size_t i = 0; i < changes.count; i++) {
 		const struct change_row *change = changes.items[i].row;
 
-		*end++ = (struct version){ change->index,
-			KV_OF(change_subject(change)), change };
-		end = oldest_add(v, end, change->old);
+		if (!change->lacks_new && !change->is_cut)
+			*end++ = (struct version){ change->index,
+				KV_OF(change_subject(change)), change };
+		if (!change->lacks_old)
+			end = oldest_add(v, end, change->old);
+		else if (change->is_cut || may_read(v, changes.items[i].key))
+			*since = change->index;
 	}
 	if (!range.is_prefix && changes.count == 0)
 		end = oldest_add(v, end, kv_find(v->state, range.key));
@@ -278,15 +304,15 @@ view_kv_history(struct view *v, const void *request)
 	struct key_history *h =
 	    &((struct indexed_key_history *)v->reply)->history;
 	size_t count, room = 0;
-	const struct version *all = versions_of(v, q->range, &count);
+	const struct version *all;
 
 	past_depends(v, q->range);
 	h->since = history_start(v->state);
+	all = versions_of(v, q->range, &count, &h->since);
 	for (size_t i = 0; i < count; i++) {
 		size_t n = h->versions.count;
 
-		if (all[i].index > q->at || !judge_allows(v->call, RESOURCE_KEY,
-						all[i].entry->key, ACCESS_READ))
+		if (all[i].index > q->at || !may_read(v, all[i].entry->key))
 			continue;
 		h->has_more = q->limit > 0 && n >= q->limit &&
 			      all[i].index < h->versions.items[n - 1].index;

@@ -12,6 +12,7 @@
 
 route_fn api_kv;
 route_fn api_rollback;
+route_fn api_forget;
 route_fn api_txn;
 route_fn api_changes;
 

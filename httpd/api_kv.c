@@ -1,5 +1,5 @@
-/* /v1/kv/: docs/consul/http.md 2. The past of keys and /v1/rollback/:
- * docs/history.md. */
+/* /v1/kv/: docs/consul/http.md 2. The past of keys, /v1/rollback/ and
+ * /v1/forget/: docs/history.md. */
 #include "api.h"
 #include "ask_read.h"
 #include "common/base/limits.h"
@@ -243,6 +243,19 @@ past_get(struct request *r, const struct query_options *options)
 	ask_read(r, method, &q, &q.options, &view);
 }
 
+/* Returns false after refusing a request for a key that /v1/kv/ would block. */
+static bool
+key_is_open(struct request *r)
+{
+	struct slice path =
+	    arena_printf(r->arena, "/v1/kv/%.*s", SLICE_ARGS(r->argument));
+
+	if (!policy_blocks(&r->httpd->policy, path))
+		return (true);
+	request_text(r, 403, "The key is blocked by agent configuration");
+	return (false);
+}
+
 /* This is no parameter of /v1/kv/, because an agent that ignored it would write
  * an empty value. */
 void
@@ -254,20 +267,26 @@ api_rollback(struct request *r)
 		.is_forced = query_has(&r->query, "force"),
 		.write.token = r->token };
 	const struct view view = { .render = render_txn };
-	struct slice path =
-	    arena_printf(r->arena, "/v1/kv/%.*s", SLICE_ARGS(r->argument));
 
 	if (!key_fits(r) || flags_conflict(r, exclusive) ||
 	    !range_take(r, &q.range) || !option_take(r, "to", &q.to) ||
-	    !option_take(r, "cas", &q.seen))
+	    !option_take(r, "cas", &q.seen) || !key_is_open(r))
 		return;
-	if (policy_blocks(&r->httpd->policy, path))
-		request_text(
-		    r, 403, "The key is blocked by agent configuration");
-	else if (q.to == 0)
+	if (q.to == 0)
 		request_text(r, 400, "Missing the index to go back to: to=N");
 	else
 		ask(r, METHOD_KVS_Rollback, &q, &view);
+}
+
+void
+api_forget(struct request *r)
+{
+	struct forget_request q = { .datacenter = request_datacenter(r),
+		.write.token = r->token };
+	const struct view view = { .render = render_true };
+
+	if (key_fits(r) && range_take(r, &q.range) && key_is_open(r))
+		ask(r, METHOD_KVS_Forget, &q, &view);
 }
 
 /* --- The route. --- */

@@ -81,6 +81,18 @@ render_history_error(struct slice text, struct response *out)
 }
 
 static void
+render_forget_error(struct slice text, struct response *out)
+{
+	if (ask_says(text, "can't find method"))
+		response_text(out, 501,
+		    "Nothing was erased: a server runs Consul or an older "
+		    "proconsul");
+	else
+		response_text_slice(
+		    out, ask_says(text, HISTORY_KEPT) ? 502 : 500, text);
+}
+
+static void
 render_intention_error(struct slice text, struct response *out)
 {
 	if (ask_says(text, INTENTION_NOT_FOUND))
@@ -116,6 +128,8 @@ render_error(const struct question *q, struct response *out)
 		    "omitted or identical to the current value");
 	else if (status == 500 && is_of_history(q))
 		render_history_error(text, out);
+	else if (status == 500 && q->pieces[0].method == METHOD_KVS_Forget)
+		render_forget_error(text, out);
 	else if (status == 500 && q->pieces[0].method == METHOD_Intention_Get)
 		render_intention_error(text, out);
 	else

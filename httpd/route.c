@@ -27,6 +27,7 @@
 	/* docs/consul/http.md, sections 2 to 4 */                                                \
 	X("/v1/kv/",                        GET_PUT_DELETE, api_kv,                 0, BODY_KV)   \
 	X("/v1/rollback/",                  PUT, api_rollback,                      0, BODY_KV)   \
+	X("/v1/forget/",                    PUT, api_forget,                        0, BODY_KV)   \
 	X("/v1/txn",                        PUT, api_txn,                           ROUTE_TAKES_NS, BODY_TXN)  \
 	X("/v1/session/create",             PUT, api_session_create,                0, BODY_ANY)  \
 	X("/v1/session/destroy/",           PUT, api_session_destroy,               0, BODY_ANY)  \

@@ -241,6 +241,16 @@ rule_key_rollback(struct catalogd *c, struct call *call, const void *request)
 	    q->range.is_prefix ? ACCESS_WRITE_PREFIX : ACCESS_WRITE));
 }
 
+bool
+rule_key_forget(struct catalogd *c, struct call *call, const void *request)
+{
+	const struct forget_request *q = request;
+
+	(void)c;
+	return (judge_needs(call, RESOURCE_KEY, q->range.key,
+	    q->range.is_prefix ? ACCESS_WRITE_PREFIX : ACCESS_WRITE));
+}
+
 /* --- Sessions. --- */
 
 /* A session that does not exist needs no right. */

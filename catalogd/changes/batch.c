@@ -2,6 +2,7 @@
 #include "batch.h"
 #include "catalogd/acl/judge.h"
 #include "catalogd/core/changelog.h"
+#include "catalogd/core/changelog_secrets.h"
 #include "line.h"
 
 #define BATCH_BYTES (64 * 1024)
@@ -214,15 +215,16 @@ batch_add_state(struct batch *b, const struct state *state, struct cursor *c)
 
 /* Returns false, and leaves the line alone, if the view has not changed. */
 static bool
-line_of(struct batch *b, const struct change_row *change, size_t service,
-    struct line *line)
+line_of(struct batch *b, const struct state *state,
+    const struct change_row *change, size_t service, struct line *line)
 {
 	const struct pair *instance = service < change->services.count
 					  ? &change->services.items[service]
 					  : NULL;
 	size_t kind = change_kind_of(change_subject(change)->table);
 	struct sight before = sight_of(b, kind, change->old, instance);
-	struct sight after = sight_of(b, kind, change->new, instance);
+	struct sight after =
+	    sight_of(b, kind, changelog_new_row(state, change), instance);
 
 	if (!before.is_in_view && !after.is_in_view)
 		return (false);
@@ -230,6 +232,8 @@ line_of(struct batch *b, const struct change_row *change, size_t service,
 		.index = change->index,
 		.time = change->stamp.time,
 		.names = after.is_in_view ? after.names : before.names,
+		.lacks_old = change->lacks_old,
+		.lacks_new = change->lacks_new,
 		.old = before.object,
 		.new = after.is_in_view ? after.object : NULL };
 	return (true);
@@ -246,7 +250,8 @@ held_restore(struct batch *b, const struct state *state, struct cursor *c,
 	changelog_seek(&log, state, b->selection.tracks, c->index + 1,
 	    STEP_SEQUENCE(c->held));
 	change = changelog_next(&log);
-	if (change == NULL || !line_of(b, change, STEP_SERVICE(c->held), held))
+	if (change == NULL ||
+	    !line_of(b, state, change, STEP_SERVICE(c->held), held))
 		c->held = 0;
 	b->cost = 0; /* every batch must take a new step */
 }
@@ -270,8 +275,8 @@ writes_end(struct batch *b, struct cursor *c, struct line *held, uint64_t index)
 
 /* Returns false if the batch is full before the change's last step. */
 static bool
-change_add(struct batch *b, struct cursor *c, struct line *held,
-    const struct change_row *change)
+change_add(struct batch *b, const struct state *state, struct cursor *c,
+    struct line *held, const struct change_row *change)
 {
 	size_t count = change->services.count > 0 ? change->services.count : 1;
 	size_t first =
@@ -281,7 +286,7 @@ change_add(struct batch *b, struct cursor *c, struct line *held,
 	for (size_t i = first; i < count; i++) {
 		if (is_full(b))
 			return (false);
-		if (line_of(b, change, i, &line)) {
+		if (line_of(b, state, change, i, &line)) {
 			held_add(b, c, held, true);
 			*held = line;
 			c->held = STEP(change->sequence, i);
@@ -306,7 +311,7 @@ batch_add_changes(struct batch *b, const struct state *state, struct cursor *c)
 	while ((change = changelog_next(&log)) != NULL) {
 		if (change->index > c->index + 1)
 			writes_end(b, c, &held, change->index - 1);
-		if (!change_add(b, c, &held, change))
+		if (!change_add(b, state, c, &held, change))
 			return;
 	}
 	writes_end(b, c, &held, changelog_end(state));

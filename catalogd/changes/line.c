@@ -46,6 +46,10 @@ line_print(const struct line *l, struct buf *out)
 	text_print(out, FIELD("Name"), l->names.name);
 	object_print(out, FIELD("Old"), l->kind->type, l->old);
 	object_print(out, FIELD("New"), l->kind->type, l->new);
+	if (l->lacks_old && l->old != NULL)
+		buf_put_text(out, FIELD("OldErased") "true");
+	if (l->lacks_new && l->new != NULL)
+		buf_put_text(out, FIELD("NewErased") "true");
 	if (l->is_initial)
 		buf_put_text(out, FIELD("Initial") "true");
 	if (l->has_more)

@@ -119,6 +119,8 @@ start_back(struct reading *r, unsigned tracks)
 	uint64_t index =
 	    changelog_back(r->owner->state, tracks, r->request->past);
 
+	if (!retention_has_history(r->owner))
+		index = changelog_end(r->owner->state);
 	r->cursor.index = index > 0 ? index : 1;
 }
 

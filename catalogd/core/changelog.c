@@ -3,6 +3,8 @@
 #include <malloc.h>
 
 #include "changelog.h"
+#include "changelog_keys.h"
+#include "changelog_secrets.h"
 #include "check.h"
 
 #define TRIM_STEPS 1024 /* under a millisecond */
@@ -78,6 +80,20 @@ changelog_seek(struct changelog_cursor *c, const struct state *s,
 	}
 }
 
+void
+changelog_seek_keys(
+    struct changelog_cursor *c, const struct state *s, uint64_t index)
+{
+	uint64_t start = s->log.keys.start;
+	uint8_t room[CHANGE_KEY_SIZE];
+
+	*c = (struct changelog_cursor){ .state = s };
+	c->heads[TRACK_KEYS] =
+	    btree_first(&s->orders[ORDER_CHANGES + TRACK_KEYS], SLICE(""),
+		change_key(room, index > start ? index : start + 1, 0),
+		&c->cursors[TRACK_KEYS]);
+}
+
 /* Compares the heads of two tracks. One that has ended comes last. */
 static bool
 is_before(const struct row *a, const struct row *b)
@@ -127,7 +143,8 @@ changelog_inherit(struct state *s, struct lineage lineage, uint64_t index)
 /* --- Memory. --- */
 
 /* Returns the memory that a change keeps alive. The new row of a key is free:
- * it is still in the state, or is the old row of a later change. */
+ * it is still in the state, or is the old row of a later change. But the change
+ * may be in ORDER_LATEST too. */
 static size_t
 bytes_of(struct row *row, enum track track)
 {
@@ -135,19 +152,65 @@ bytes_of(struct row *row, enum track track)
 
 	return (SLOT_BYTES + malloc_usable_size(row) +
 		malloc_usable_size(change->old) +
-		(track == TRACK_KEYS ? 0 : malloc_usable_size(change->new)));
+		(track == TRACK_KEYS ? SLOT_BYTES
+				     : malloc_usable_size(change->new)));
+}
+
+void
+changelog_count(struct state *s, enum track track, struct row *row)
+{
+	size_t bytes = bytes_of(row, track);
+
+	s->log.bytes[track] += bytes;
+	if (CHANGE_OF(row)->chain.is_weighed) {
+		s->log.keys.weighed_count++;
+		s->log.keys.weighed_bytes += bytes;
+	}
+}
+
+void
+changelog_uncount(struct state *s, enum track track, struct row *row)
+{
+	size_t bytes = bytes_of(row, track);
+
+	s->log.bytes[track] -= bytes;
+	if (CHANGE_OF(row)->chain.is_weighed) {
+		s->log.keys.weighed_count--;
+		s->log.keys.weighed_bytes -= bytes;
+	}
 }
 
 struct row *
 changelog_put(
     struct state *s, enum track track, const struct change_row *change)
 {
-	struct row *row = row_of_change(change);
+	struct change_row bare = *change;
+	struct row *row;
 
+	(void)changelog_redact(s, &bare.old);
+	bare.is_redacted = changelog_redact(s, &bare.new);
+	row = row_of_change(&bare);
 	btree_put(&s->orders[ORDER_CHANGES + track], row->keys[0], row);
-	s->log.bytes[track] += bytes_of(row, track);
+	changelog_count(s, track, row);
 	row_drop(row);
 	return (row);
+}
+
+void
+changelog_remove(struct state *s, enum track track, struct row *row)
+{
+	if (track == TRACK_KEYS)
+		changelog_chain_leave(s, (struct change_row *)row);
+	changelog_uncount(s, track, row);
+	row_keep(row); /* the row lends the key */
+	btree_remove(&s->orders[ORDER_CHANGES + track], row->keys[0]);
+	row_drop(row);
+}
+
+uint64_t
+changelog_floor(const struct state *s, enum track track)
+{
+	return (track == TRACK_KEYS ? s->log.keys.start : s->log.starts[track]);
 }
 
 /* Free the oldest change of a track if it is due. That moves the start past its
@@ -155,24 +218,28 @@ changelog_put(
 static bool
 trim_one(struct state *s, enum track track, size_t share, struct wall oldest)
 {
-	struct btree *tree = &s->orders[ORDER_CHANGES + track];
-	struct row *row = btree_at(tree, 0);
+	struct row *row = btree_at(&s->orders[ORDER_CHANGES + track], 0);
+	uint64_t index;
 
 	if (row == NULL)
 		return (false);
-	if (CHANGE_OF(row)->index > s->log.starts[track]) {
-		if (s->log.bytes[track] <= share &&
-		    CHANGE_OF(row)->stamp.time.seconds >= oldest.seconds)
+	index = CHANGE_OF(row)->index;
+	if (index > changelog_floor(s, track) &&
+	    CHANGE_OF(row)->stamp.time.seconds >= oldest.seconds) {
+		if (track == TRACK_KEYS && changelog_thin(s, share))
+			return (true);
+		if (s->log.bytes[track] <= share)
 			return (false);
-		s->log.starts[track] = CHANGE_OF(row)->index;
 	}
-	s->log.bytes[track] -= bytes_of(row, track);
-	btree_remove(tree, row_keep(row)->keys[0]); /* the row lends the key */
-	row_drop(row);
+	if (index > s->log.starts[track])
+		s->log.starts[track] = index;
+	if (track == TRACK_KEYS && index > s->log.keys.start)
+		s->log.keys.start = index;
+	changelog_remove(s, track, row);
 	return (true);
 }
 
-/* Each new change earns a step, so that trimming keeps up with any load.
+/* Each new change earns two steps, so that trimming keeps up with any load.
  * The steps are spent over several calls, because one entry may earn many. */
 bool
 changelog_trim(struct state *s, size_t bytes_max, struct wall oldest)
@@ -201,6 +268,8 @@ changelog_restart(struct state *s, uint64_t index)
 		s->log.starts[t] = index;
 		s->log.bytes[t] = 0;
 	}
+	btree_deinit(&s->orders[ORDER_LATEST]);
+	s->log.keys = (struct key_track){ .start = index };
 	s->log.end = index;
 }
 
@@ -287,13 +356,16 @@ note(struct noting *n, struct row *old, struct row *new,
 	struct change_row change = { .index = n->state->index,
 		.stamp = *n->stamp,
 		.services = services };
+	struct row *row;
 
 	if (track == NO_TRACK)
 		return;
 	change.sequence = n->sequence++;
 	change.old = old == NULL ? NULL : row_keep(old);
 	change.new = new == NULL ? NULL : row_keep(new);
-	changelog_put(n->state, track, &change);
+	row = changelog_put(n->state, track, &change);
+	if (track == TRACK_KEYS)
+		changelog_chain_append(n->state, row);
 }
 
 /* A check that moves to another service is deleted, and set again as the last
@@ -330,6 +402,30 @@ note_step(struct noting *n, struct change step)
 	note(n, step.old, step.new, (struct pair_list){ 0 });
 }
 
+/* Note one change for each prefix that was cut, in place of its keys' past. */
+static void
+note_prefixes(struct noting *n)
+{
+	struct state *s = n->state;
+
+	s->log.starts[TRACK_KEYS] = s->index;
+	/* Servers keep different amounts, but must count sequences alike. */
+	if (!changelog_drop_cut(s))
+		s->log.keys.start = s->index;
+	for (struct cut_prefix *p = s->cut.prefixes; p != NULL; p = p->next) {
+		struct change_row change = { .index = s->index,
+			.sequence = n->sequence++,
+			.stamp = *n->stamp,
+			.lacks_old = true,
+			.is_cut = true };
+
+		if (s->log.keys.start == s->index)
+			continue;
+		change.old = row_of_kv(&(struct dir_entry){ .key = p->text });
+		changelog_put(s, TRACK_KEYS, &change);
+	}
+}
+
 static void
 note_cut(struct noting *n)
 {
@@ -338,7 +434,7 @@ note_cut(struct noting *n)
 
 	if (btree_count(&s->cut.before) >
 	    state_count(s, TABLE_KV) + CHANGELOG_CUT_MAX) {
-		s->log.starts[TRACK_KEYS] = s->index;
+		note_prefixes(n);
 		return;
 	}
 	for (struct cut_prefix *p = s->cut.prefixes; p != NULL; p = p->next)
@@ -522,6 +618,6 @@ changelog_note(struct state *s, const struct write_stamp *stamp)
 		note(&n, sole->old, sole->new, (struct pair_list){ 0 });
 	else
 		note_steps(&n);
-	s->log.trim_credit += n.sequence;
+	s->log.trim_credit += 2 * (size_t)n.sequence;
 	s->log.end = s->index;
 }

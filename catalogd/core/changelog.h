@@ -26,7 +26,8 @@
 #define TRACKS_ALL	 (TRACK_BIT(TRACK_COUNT) - 1)
 
 /* If one entry cuts more keys than this (state_cut_keys()), listing them would
- * stall the daemon, so the track of keys starts anew after that entry. */
+ * stall the daemon, so these keys lose their past, and streams of keys
+ * start after that entry. */
 #define CHANGELOG_CUT_MAX 16384
 
 /* --- Reading. Changes are lent until the state changes. --- */
@@ -37,6 +38,9 @@ enum track changelog_track(enum table);
  * entry that was applied, whatever it changed. */
 uint64_t changelog_start(const struct state *, unsigned tracks);
 uint64_t changelog_end(const struct state *);
+/* Returns the index up to which a track keeps nothing. Only that of keys can
+ * lie before the start (changelog_keys.h). */
+uint64_t changelog_floor(const struct state *, enum track);
 /* Returns a random number that is the same on all servers, and changes when the
  * cluster begins anew or a user restores a snapshot. It is 0 from then until
  * the first write, and as long as no leader has stamped one (stamp.h). */
@@ -55,6 +59,9 @@ struct changelog_cursor {
  * after the start of the tracks. */
 void changelog_seek(struct changelog_cursor *, const struct state *,
     unsigned tracks, uint64_t index, uint32_t sequence);
+/* The same for the history of keys, which may start before their track. */
+void changelog_seek_keys(
+    struct changelog_cursor *, const struct state *, uint64_t index);
 /* Returns the next change, or NULL at the end or if the budget is used up. */
 const struct change_row *changelog_next(struct changelog_cursor *);
 
@@ -82,6 +89,11 @@ void changelog_note(struct state *, const struct write_stamp *);
 /* Insert one change, and return it. Takes the references to its rows. */
 struct row *changelog_put(
     struct state *, enum track, const struct change_row *);
+/* Remove a change. That of a key must be the oldest of the key. */
+void changelog_remove(struct state *, enum track, struct row *);
+/* Add a change to the memory of its track, or take it off. */
+void changelog_count(struct state *, enum track, struct row *);
+void changelog_uncount(struct state *, enum track, struct row *);
 /* Move the end to an entry that changed nothing. */
 void changelog_pass(struct state *, uint64_t index);
 /* Free all changes: the log starts and ends at this index. */

@@ -10,6 +10,7 @@
 #include <assert.h>
 
 #include "changelog.h"
+#include "changelog_keys.h"
 #include "changelog_records.h"
 #include "check.h"
 #include "common/data/msgpack.h"
@@ -18,8 +19,15 @@
 #include "service.h"
 #include "stamp.h"
 
-#define FIELD	     "ChangeLog"
 #define RECORD_BYTES (32 * 1024)
+
+/* In place of the number of a track. A version that does not know these drops
+ * the log, so it never takes an erased value for an empty one. */
+enum mark {
+	MARK_START = 64, /* the start of the history of keys follows */
+	MARK_ERASED,	 /* a change of a key with `lacks_old` */
+	MARK_CUT,	 /* one with `is_cut` too */
+};
 
 /* --- Rows, as Consul's structs. --- */
 
@@ -176,6 +184,10 @@ bounds_write(const struct changelog *log, struct buf *out)
 	pack_array(out, TRACK_COUNT);
 	for (enum track t = 0; t < TRACK_COUNT; t++)
 		pack_uint(out, log->starts[t]);
+	if (log->keys.start == log->starts[TRACK_KEYS])
+		return;
+	pack_uint(out, MARK_START);
+	pack_uint(out, log->keys.start);
 }
 
 static void
@@ -184,7 +196,10 @@ change_write(struct state *s, enum track track, const struct change_row *change,
 {
 	const struct row *subject = change_subject(change);
 
-	pack_uint(out, track);
+	if (change->lacks_old)
+		pack_uint(out, change->is_cut ? MARK_CUT : MARK_ERASED);
+	else
+		pack_uint(out, track);
 	pack_int(out, form_of(subject) - forms);
 	pack_uint(out, change->index);
 	pack_uint(out, change->sequence);
@@ -211,7 +226,7 @@ change_next(struct changelog_writer *w, const struct state *s)
 		    left > 0 ? btree_at(tree, left - 1) : NULL;
 
 		if (row != NULL &&
-		    CHANGE_OF(row)->index > s->log.starts[w->track])
+		    CHANGE_OF(row)->index > changelog_floor(s, w->track))
 			return (CHANGE_OF(row));
 	}
 	return (NULL);
@@ -229,9 +244,7 @@ changelog_write(struct changelog_writer *w, struct state *s, struct buf *out)
 	w->has_bounds = true;
 	while (part.size < RECORD_BYTES && (change = change_next(w, s)) != NULL)
 		change_write(s, w->track, change, &part);
-	buf_put_u8(out, FSM_INDEX);
-	pack_map(out, 3);
-	pack_text(out, FIELD);
+	buf_put_text(out, CHANGELOG_RECORD);
 	pack_raw(out, buf_slice(&part));
 	pack_text(out, "Key");
 	pack_raw(out, INDEX_KV);
@@ -262,6 +275,11 @@ bounds_read(struct changelog *log, struct reader *in)
 		reader_fail(in);
 	for (enum track t = 0; t < TRACK_COUNT; t++)
 		log->starts[t] = number_read(in, log->end);
+	log->keys.start = log->starts[TRACK_KEYS];
+	if (in->rest.size == 0 || in->rest.data[0] != MARK_START)
+		return;
+	(void)unpack_uint(in);
+	log->keys.start = number_read(in, log->starts[TRACK_KEYS]);
 }
 
 static struct pair_list
@@ -319,10 +337,14 @@ is_possible(enum track track, const struct change_row *change)
 static void
 change_read(struct changelog_loader *l, struct state *s, struct reader *in)
 {
-	enum track track = (enum track)number_read(in, TRACK_COUNT - 1);
+	uint64_t mark = number_read(in, MARK_CUT);
+	enum track track = mark >= MARK_ERASED ? TRACK_KEYS : (enum track)mark;
 	const struct form *form = &forms[number_read(in, FORM_COUNT - 1)];
 	bool is_key = form->table == TABLE_KV;
-	struct change_row change = { .index = number_read(in, s->log.end) };
+	struct change_row change = { .index = number_read(in, s->log.end),
+		.lacks_old = mark >= MARK_ERASED,
+		.is_cut = mark == MARK_CUT };
+	struct slice key;
 	struct row *row;
 
 	change.sequence = (uint32_t)number_read(in, UINT32_MAX);
@@ -333,7 +355,7 @@ change_read(struct changelog_loader *l, struct state *s, struct reader *in)
 		change.new = row_read(s, form, in);
 	else if (change.old == NULL)
 		change.new = key_before(l, s, unpack_raw(in));
-	else
+	else if (!change.is_cut)
 		change.new = key_before(l, s, KV_OF(change.old)->key);
 	if (in->has_failed || !is_possible(track, &change) ||
 	    !is_oldest(s, track, &change)) {
@@ -343,8 +365,11 @@ change_read(struct changelog_loader *l, struct state *s, struct reader *in)
 		return;
 	}
 	row = changelog_put(s, track, &change);
-	if (is_key)
-		btree_put(&l->later, change_subject(&change)->keys[0], row);
+	if (!is_key || change.is_cut)
+		return;
+	key = change_subject(&change)->keys[0];
+	changelog_chain_prepend(s, row, btree_find(&l->later, key));
+	btree_put(&l->later, key, row);
 }
 
 bool
@@ -352,7 +377,7 @@ changelog_load(struct changelog_loader *l, struct state *s, struct slice body)
 {
 	struct reader in = reader(body);
 
-	if (unpack_map(&in) == 0 || !slice_is(unpack_raw(&in), FIELD))
+	if (unpack_map(&in) == 0 || !slice_is(unpack_raw(&in), CHANGELOG_FIELD))
 		return (false);
 	if (l->has_failed)
 		return (true);

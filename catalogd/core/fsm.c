@@ -8,6 +8,7 @@
 
 #include "acl_fsm.h"
 #include "ca.h"
+#include "changelog_keys.h"
 #include "check.h"
 #include "common/data/fsm_kinds.h"
 #include "coordinate.h"
@@ -351,6 +352,13 @@ apply_event(struct apply *a, const void *request)
 	return (ERR_OK);
 }
 
+static enum err
+apply_forget(struct apply *a, const void *request)
+{
+	changelog_forget(a->state, *(const struct key_range *)request);
+	return (ERR_OK);
+}
+
 /* --- All types. --- */
 
 /* Those of access control are in acl_fsm.c. */
@@ -369,6 +377,7 @@ static apply_fn *const appliers[] = {
 	[FSM_CONFIG_ENTRY] = apply_config_entry,
 	[FSM_FEDERATION] = apply_federation,
 	[FSM_EVENT] = apply_event,
+	[FSM_FORGET] = apply_forget,
 };
 
 void

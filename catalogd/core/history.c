@@ -13,7 +13,16 @@
 uint64_t
 history_start(const struct state *s)
 {
-	return (changelog_start(s, TRACK_BIT(TRACK_KEYS)));
+	return (changelog_floor(s, TRACK_KEYS));
+}
+
+static bool
+touches(struct key_change change, struct key_range range)
+{
+	if (change.row->is_cut && slice_starts_with(range.key, change.key))
+		return (true);
+	return (range.is_prefix ? slice_starts_with(change.key, range.key)
+				: slice_equal(change.key, range.key));
 }
 
 struct key_changes
@@ -27,11 +36,10 @@ history_changes(const struct state *s, struct key_range range, uint64_t after,
 
 	if (after >= changelog_end(s))
 		return (list);
-	changelog_seek(&cursor, s, TRACK_BIT(TRACK_KEYS), after + 1, 0);
+	changelog_seek_keys(&cursor, s, after + 1);
 	while ((change.row = changelog_next(&cursor)) != NULL) {
 		change.key = KV_OF(change_subject(change.row))->key;
-		if (range.is_prefix ? slice_starts_with(change.key, range.key)
-				    : slice_equal(change.key, range.key))
+		if (touches(change, range))
 			buf_put(&found, &change, sizeof(change));
 	}
 	list.count = found.size / sizeof(change);
@@ -78,6 +86,9 @@ reach_of(
 	uint64_t start = history_start(s);
 	const struct row *row;
 
+	for (size_t i = firsts.count; i > 0; i--)
+		if (firsts.items[i - 1].row->is_cut)
+			return (firsts.items[i - 1].row->index);
 	if (range.is_prefix)
 		return (start);
 	row =
@@ -108,4 +119,17 @@ history_rewind(const struct state *s, struct key_range range, uint64_t index,
 	assert(range.is_prefix || firsts.count <= 1);
 	*out = firsts;
 	return (ERR_OK);
+}
+
+enum err
+history_check(struct key_change first, uint64_t index, struct buf *why)
+{
+	if (!first.row->lacks_old)
+		return (ERR_OK);
+	buf_printf(why,
+	    HISTORY_GONE " %ju for the key \"%.*s\": its past is "
+			 "excluded (history.exclude), "
+			 "was forgotten, or took too much room",
+	    (uintmax_t)index, SLICE_ARGS(first.key));
+	return (ERR_REFUSED);
 }

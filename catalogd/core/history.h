@@ -22,7 +22,8 @@ struct key_changes {
 	size_t count;
 };
 
-/* Returns the index after which all changes of keys are known. */
+/* Returns the index after which all changes of keys are known, but for those
+ * before a change with `lacks_old`. */
 uint64_t history_start(const struct state *);
 /* Returns the known changes after an index, the oldest first. */
 struct key_changes history_changes(
@@ -31,5 +32,9 @@ struct key_changes history_changes(
  * the history does not tell what the keys were at that index. */
 MUST_CHECK enum err history_rewind(const struct state *, struct key_range,
     uint64_t index, struct arena *, struct key_changes *, struct buf *why);
+/* Check a result of history_rewind() before its old row is used. ERR_REFUSED:
+ * what the key was at the index is erased. *why names the key. */
+MUST_CHECK enum err history_check(
+    struct key_change first, uint64_t index, struct buf *why);
 
 #endif

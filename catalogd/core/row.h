@@ -191,17 +191,32 @@ struct write_stamp {
 	struct slice address;
 };
 
+/* The place of a change among those of its key (changelog_keys.h). Unlike the
+ * rest of a row this changes, so copies of the state must not read it. */
+struct change_chain {
+	struct change_row *earlier, *later; /* lent by the log; or NULL */
+	/* Running sums of replaced bytes and of changes. They may wrap. */
+	size_t size;
+	uint32_t count;
+	bool is_weighed; /* by changelog_thin() */
+};
+
 /* A change of one thing, in the change log (changelog.h). */
 struct change_row {
 	struct row row;
 	uint64_t index;
 	uint32_t sequence; /* among the changes of its entry, from 0 */
+	/* What a key was before or after is erased: that row has no value. */
+	bool lacks_old, lacks_new;
+	bool is_cut;	  /* the key of `old` is a prefix that was deleted */
+	bool is_redacted; /* `new` lacks secrets (changelog_secrets.h) */
 	struct write_stamp stamp;
 	struct row *old; /* owned; NULL if the thing was created */
 	struct row *new; /* owned; NULL if it was deleted */
 	/* If not empty, the rows are a check of a node, and this is a change to
 	 * the health of these services on it: their ids (key) and names. */
 	struct pair_list services;
+	struct change_chain chain;
 };
 
 /* Create a row with copies of all texts and lists. The caller has the only

@@ -69,6 +69,7 @@ enum order {
 	ORDER_AUTH_METHODS,	  /* name */
 	ORDER_INDEXES,		  /* name */
 	ORDER_KEPT,		  /* number */
+	ORDER_LATEST,		  /* bytes of a key; its newest change */
 	ORDER_CHANGES,		  /* index, sequence; one for each track */
 	ORDER_COUNT = ORDER_CHANGES + TRACK_COUNT
 };
@@ -90,11 +91,21 @@ struct cut {
 	struct cut_prefix *prefixes; /* in the arena of the entry */
 };
 
+/* See changelog_keys.h. */
+struct key_track {
+	uint64_t start; /* of the history; not after that of the track */
+	size_t weighed_count;
+	size_t weighed_bytes;
+	uint64_t weighed_index; /* the entry that was weighed last */
+	bool is_oversized;	/* that entry gives way as a whole */
+};
+
 /* The bounds of the change log, whose rows are in ORDER_CHANGES. */
 struct changelog {
 	uint64_t starts[TRACK_COUNT];
 	uint64_t end;
 	size_t bytes[TRACK_COUNT];
+	struct key_track keys;
 	size_t trim_credit; /* see changelog_trim() */
 	uint64_t identity;  /* see changelog_identity() */
 	uint64_t doubted;   /* identities from before this index are ignored */

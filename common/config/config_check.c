@@ -399,6 +399,11 @@ check_history(struct check *c)
 	if (keys->max_bytes < 0)
 		return (config_refuse_text(
 		    c, "history.max_bytes cannot be negative"));
+	for (size_t i = 0; i < keys->exclude.count; i++)
+		if (slice_starts_with(keys->exclude.items[i], SLICE("/")))
+			return (config_refuse_text(
+			    c, "history.exclude: a prefix cannot begin with a "
+			       "slash; \"\" stands for all keys"));
 	return (ERR_OK);
 }
 

@@ -182,7 +182,8 @@
 	X("gossip_wan.probe_timeout", RESTART, IN(gossipd), "The same between datacenters.") \
 	X("gossip_wan.retransmit_mult", RESTART, IN(gossipd), "The same between datacenters.") \
 	X("gossip_wan.suspicion_mult", RESTART, IN(gossipd), "The same between datacenters.") \
-	X("history.max_age", APPLIED, IN(catalogd), "How long a server keeps changes, for the history of keys and for streams that resume. Until then, overwritten and deleted values stay in its memory and its snapshots. 0s turns the history off; streams can then resume for a minute. Consul lacks this key.") \
+	X("history.exclude", APPLIED, IN(catalogd), "Prefixes of keys whose overwritten and deleted values a server never keeps; vault/ by default. A list replaces that default, and an empty one excludes nothing. Consul lacks this key.") \
+	X("history.max_age", APPLIED, IN(catalogd), "How long a server keeps changes, for the history of keys and for streams that resume. Until then, overwritten and deleted values stay in its memory and its data directory. 0s turns the history off; streams can then resume for a minute. Consul lacks this key.") \
 	X("history.max_bytes", APPLIED, IN(catalogd), "How much memory a server uses for changes: 10/16 for keys, 4/16 for the catalog, and 1/16 each for sessions and the output of checks. 0 turns the history off. Consul lacks this key.") \
 	X("http_config.allow_write_http_from", RESTART, IN(httpd), "Networks (CIDR) whose clients may call endpoints that write; all by default.") \
 	X("http_config.block_endpoints", RESTART, IN(httpd), "Prefixes of paths that are refused.") \

@@ -179,6 +179,7 @@
 	F(INT, _, suspicion_mult, "suspicion_mult", 0, 0)
 
 #define HISTORY_KEYS(F) \
+	F(STRS, _, exclude, "exclude", 0, 0) \
 	F(DURATION, _, max_age, "max_age", 0, 0) \
 	F(INT, _, max_bytes, "max_bytes", 0, 0)
 

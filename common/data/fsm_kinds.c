@@ -3,10 +3,12 @@
 #include "acl_types.h"
 #include "ca_types.h"
 #include "entry_types.h"
+#include "history_types.h"
 #include "local_types.h"
 
 #define MAY_BE_IGNORED 0x80 /* a bit in the type of an entry */
 #define USER_EVENT     (MAY_BE_IGNORED | 100) /* ours, far above Consul's */
+#define FORGETTING     (MAY_BE_IGNORED | 101)
 
 /* clang-format off */
 static const struct fsm_kind kinds[] = {
@@ -55,6 +57,9 @@ fsm_kind_of(uint8_t first)
 	else if (first == USER_EVENT)
 		kind = (struct fsm_kind){ .name = "user event",
 			.entry = &user_event_entry_type };
+	else if (first == FORGETTING)
+		kind = (struct fsm_kind){ .name = "forgetting of keys",
+			.entry = &key_range_type };
 	kind.is_entry_taken = kind.entry != NULL;
 	if ((first & MAY_BE_IGNORED) != 0) {
 		kind.is_entry_taken = true;

@@ -11,6 +11,12 @@
 #define HISTORY_GONE  "The history does not reach back to index"
 #define HISTORY_AHEAD "The cluster has not reached index"
 #define HISTORY_OFF   "The history is turned off"
+#define HISTORY_KEPT  "Some servers may still keep this past"
+
+/* How a snapshot's records of the change log begin: the type of an index
+ * record, a map of three fields, and the name of the first. */
+#define CHANGELOG_FIELD	 "ChangeLog"
+#define CHANGELOG_RECORD "\x10\x83\xa9" CHANGELOG_FIELD
 
 /* clang-format off */
 
@@ -57,12 +63,22 @@
 	F(BOOL, _, is_forced, "Force", 0, 0) \
 	F(INC, write_request, write, "", 0, 0)
 
+#define FORGET_REQUEST(F) \
+	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
+	F(INC, key_range, range, "", 0, 0) \
+	F(INC, write_request, write, "", 0, 0)
+
+#define APPLIED_INDEX(F) \
+	F(U64, _, index, "Index", 0, 0)
+
 #define HISTORY_TYPES(X) \
 	X(key_range, KEY_RANGE, "KeyRange") \
 	X(key_past_request, KEY_PAST_REQUEST, "KeyPastRequest") \
 	X(key_version, KEY_VERSION, "KeyVersion") \
 	X(key_history, KEY_HISTORY, "KeyHistory") \
 	X(indexed_key_history, INDEXED_KEY_HISTORY, "IndexedKeyHistory") \
+	X(forget_request, FORGET_REQUEST, "ForgetRequest") \
+	X(applied_index, APPLIED_INDEX, "AppliedIndex") \
 	X(rollback_request, ROLLBACK_REQUEST, "RollbackRequest")
 
 /* clang-format on */

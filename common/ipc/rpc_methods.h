@@ -59,6 +59,8 @@
 	X(KVS,     At,               catalogd, key_past_request,         indexed_dir_entries,         READ,   KEY_PAST,      FROM(httpd) | PEER) \
 	X(KVS,     History,          catalogd, key_past_request,         indexed_key_history,         READ,   KEY_PAST,      FROM(httpd) | PEER) \
 	X(KVS,     Rollback,         catalogd, rollback_request,         txn_response,                WRITE,  KEY_ROLLBACK,  FROM(httpd) | PEER) \
+	X(KVS,     Forget,           catalogd, forget_request,           empty,                       WRITE,  KEY_FORGET,    FROM(httpd) | PEER) \
+	X(KVS,     Forgotten,        catalogd, empty,                    applied_index,               LOCAL,  ANYONE,        PEER) \
 	X(Session, Apply,            catalogd, session_request,          text,                        WRITE,  SESSION_WRITE, FROM(httpd) | PEER) \
 	X(Session, Get,              catalogd, session_specific_request, indexed_sessions,            READ,   FILTERED,      FROM(httpd) | PEER) \
 	X(Session, List,             catalogd, session_specific_request, indexed_sessions,            READ,   FILTERED,      FROM(httpd) | PEER) \

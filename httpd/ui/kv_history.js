@@ -59,16 +59,19 @@ async function rollbackAsk(item, to) {
 
 async function versionCard(item, version, signal) {
 	const { Index, Key, Time, Action } = version;
-	const [before] = Time ? await pastRead({ key: Key }, Index - 1, signal) : [new Map()];
+	const [before] = Time ? await pastRead({ key: Key }, Index - 1, signal)
+		.catch((error) => error.status === 410 ? [] : Promise.reject(error)) : [new Map()];
 
 	return card(t("Index ", "索引 ") + Index,
 		facts([[t("Key", "键"), item.isFolder && h("a", { href: keyHref(Key) }, Key)],
 			[t("Time", "时间"), Time ? new Date(Time).toLocaleString(language) : t("before the history begins", "早于历史记录")],
 			[t("Token", "令牌"), version.Accessor], [t("Address", "地址"), version.Address],
 			[t("Locked by", "锁持有者"), version.Session]]),
-		entryDifference(before.get(Key), Action === "set" ? version : undefined),
+		!before && notice("warning", t("What the key was before is not kept: it is excluded, was forgotten, or took too much room.",
+			"此键之前的内容未保留：已被排除、已被清除或占用空间过多。")),
+		(before || Action === "set") && entryDifference(before?.get(Key), Action === "set" ? version : undefined),
 		h("div.row", readingButton(t("Go back to this…", "回到此版本…"), () => rollbackAsk(item, Index)),
-			Time && readingButton(t("Go back to before this…", "回到此版本之前…"), () => rollbackAsk(item, Index - 1))),
+			Time && before && readingButton(t("Go back to before this…", "回到此版本之前…"), () => rollbackAsk(item, Index - 1))),
 		item.isFolder && h("small", t("Both apply to the whole folder.", "两者均作用于整个文件夹。")));
 }
 
@@ -115,7 +118,7 @@ export function historyShow(main, signal, item) {
 			older();
 		rows.show(versions);
 		patch(foot, why && notice("warning", why), More ? button(t("Show older", "显示更早的"), older) :
-			Since > 0 && t(`The history begins at index ${Since}.`, `历史记录始于索引 ${Since}。`));
+			Since > 0 && t(`The history is complete from index ${Since} on.`, `历史记录自索引 ${Since} 起是完整的。`));
 		detailLoad();
 	});
 

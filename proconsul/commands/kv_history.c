@@ -64,6 +64,8 @@ print_table(const struct past *p)
 		.key = SLICE("Key"),
 		.value = SLICE("Value") };
 	const struct key_history *h = &p->history;
+	const struct key_version *oldest =
+	    &h->versions.items[h->versions.count - 1];
 	struct run *run = p->run;
 	struct table table;
 	bool has_writers = false;
@@ -91,6 +93,10 @@ print_table(const struct past *p)
 	fflush(stdout);
 	if (h->has_more)
 		say_error("There are older versions.");
+	else if (h->since > oldest->index && oldest->time.size > 0)
+		say_error("Some versions before index %" PRIu64
+			  " are not kept.",
+		    h->since);
 	else if (h->since > 0)
 		say_error("The history begins at index %" PRIu64 ".", h->since);
 }

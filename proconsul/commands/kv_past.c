@@ -33,6 +33,8 @@ past_printable(struct run *run, struct slice text)
 static bool
 fail(const struct past *p)
 {
+	/* The reason may name a key. */
+	utf8_hide_unsafe((char *)p->run->why.data, p->run->why.size, '?');
 	run_fail(p->run, "Error reading the history");
 	return (false);
 }
@@ -103,8 +105,7 @@ pairs_get(const struct past *p, uint64_t index, struct api_kv_pairs *pairs)
 }
 
 bool
-past_open(struct past *p, struct run *run, const struct client_options *client,
-    uint64_t limit)
+past_parse_range(const struct run *run, struct key_range *range)
 {
 	const char *name = run->argc > 0 ? run->argv[0] : "";
 
@@ -112,13 +113,18 @@ past_open(struct past *p, struct run *run, const struct client_options *client,
 		say_error("Error! Missing KEY argument");
 		return (false);
 	}
-	*p = (struct past){
-		.run = run,
-		.range.key = slice_of_text(kv_key_strip(name)),
-		.range.is_prefix = name[strlen(name) - 1] == '/',
-		.is_stale = client->is_stale,
-	};
-	return (run_connect(run, client) && history_get(p, limit));
+	range->key = slice_of_text(kv_key_strip(name));
+	range->is_prefix = name[strlen(name) - 1] == '/';
+	return (true);
+}
+
+bool
+past_open(struct past *p, struct run *run, const struct client_options *client,
+    uint64_t limit)
+{
+	*p = (struct past){ .run = run, .is_stale = client->is_stale };
+	return (past_parse_range(run, &p->range) && run_connect(run, client) &&
+		history_get(p, limit));
 }
 
 int

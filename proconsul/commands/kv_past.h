@@ -31,8 +31,9 @@ struct differences {
 };
 
 MUST_CHECK bool past_parse_index(const char *, uint64_t *);
-/* Connect, and read up to `limit` versions (0: all) of the first argument: a
- * key, or a prefix if it ends in a slash. */
+/* Read the first argument: a key, or a prefix if it ends in a slash. */
+MUST_CHECK bool past_parse_range(const struct run *, struct key_range *);
+/* Connect, and read up to `limit` versions (0: all) of the first argument. */
 MUST_CHECK bool past_open(
     struct past *, struct run *, const struct client_options *, uint64_t limit);
 /* Print that the history has no version. Returns 1. */

@@ -149,6 +149,8 @@
 	    "Shows how keys have changed")                                     \
 	X("kv export",                 kv_export_run,                          \
 	    "Prints keys and values as JSON")                                  \
+	X("kv forget",                 kv_forget_run,                          \
+	    "Erases the past values of keys")                                  \
 	X("kv get",                    kv_get_run,                             \
 	    "Prints values or keys")                                           \
 	X("kv history",                kv_history_run,                         \

@@ -284,6 +284,18 @@ def history(page):
     assert stored(page, "past/") == {"a": b"one", "b": b"kept"}
 
 
+def erased_history(page):
+    for value in (b"retired", b"present"):
+        put(page, {"vault/seal": value, "leak/k": value})
+    page.api("PUT", "forget/leak/k")
+    for key in ("vault/seal", "leak/k"):
+        page.open(f"dc1/kv/{key}/edit?history")
+        page.see("is not kept", "present", within=".key-version")
+        page.gone("retired")
+        page.gone("Go back to before this…")
+        page.api("DELETE", "kv/" + key)
+
+
 def lock(page):
     session = page.api("PUT", "session/create", {"Name": MARKUP})["ID"]
     put(page, {"held": b"old"}, "lock", Session=session)
@@ -325,6 +337,7 @@ CASES = {
     "the commands that are shown do the same": commands,
     "export, import, and values as files": files,
     "history and rollback": history,
+    "the history of excluded and forgotten keys": erased_history,
     "the holder of a lock": lock,
     "a token that may do little": few_rights,
 }

@@ -1,5 +1,7 @@
 /* The change log: what it notes, its bounds, and its records in snapshots. */
 #include "catalogd/core/changelog.h"
+#include "catalogd/core/changelog_keys.h"
+#include "catalogd/core/history.h"
 #include "catalogd/core/stamp.h"
 #include "common/data/msgpack.h"
 #include "fixture.h"
@@ -137,6 +139,9 @@ test_mass_deletes(void)
 	CHECK_EQ(noted(&w, kv_do(&w, "delete-tree", "c/", "", "")), 0);
 	CHECK_EQ(changelog_start(&w.s, KEYS), w.index);
 	CHECK_EQ(changelog_start(&w.s, TRACKS_ALL & ~KEYS), 0);
+	CHECK_EQ(history_start(&w.s), 0);
+	keys_put(&w, "c/", CHANGELOG_CUT_MAX + 3000);
+	noted(&w, kv_do(&w, "delete-tree", "", "", ""));
 	trim(&w, SIZE_MAX, EVER);
 	CHECK_EQ(w.s.log.bytes[TRACK_KEYS], 0);
 	world_deinit(&w);
@@ -430,6 +435,120 @@ test_identity_lasts_until_a_restore(void)
 	world_deinit(&w);
 }
 
+/* --- Keys that lose their past. --- */
+
+/* Exchange the state for what a snapshot makes of it. */
+static void
+reload(struct world *w)
+{
+	struct buf bytes = saved(&w->s);
+
+	state_deinit(&w->s);
+	CHECK(load(&w->s, &bytes));
+	buf_deinit(&bytes);
+}
+
+/* Returns the value of a key at an index, "-" for none, or "?" if unknown. */
+static struct slice
+value_at(struct world *w, const char *key, uint64_t index)
+{
+	const struct row *row = kv_find(&w->s, T(key));
+	struct key_changes firsts;
+	struct buf why = { 0 };
+	enum err err =
+	    history_rewind(&w->s, (struct key_range){ T(key), false }, index,
+		&w->arena, &firsts, &why);
+
+	if (err == ERR_OK && firsts.count > 0) {
+		err = history_check(firsts.items[0], index, &why);
+		row = firsts.items[0].row->old;
+	}
+	buf_deinit(&why);
+	if (err != ERR_OK)
+		return (T("?"));
+	return (row != NULL ? KV_OF(row)->value : T("-"));
+}
+
+static void
+test_heartbeats_and_cuts_spare_other_keys(void)
+{
+	struct world w;
+	uint64_t index;
+
+	world_init(&w);
+	noted(&w, kv_do(&w, "set", "c/z", "1", ""));
+	noted(&w, index = kv_do(&w, "set", "m", "1", ""));
+	noted(&w, kv_do(&w, "set", "m", "2", ""));
+	for (int i = 0; i < 20000; i++) {
+		char key[16], value[16];
+
+		snprintf(key, sizeof(key), "beat/%d", i % 20);
+		snprintf(value, sizeof(value), "%d", i);
+		noted(&w, kv_do(&w, "set", key, value, ""));
+		trim(&w, 1 << 20, EVER);
+	}
+	CHECK(w.s.log.bytes[TRACK_KEYS] < 1 << 20);
+	CHECK(changelog_start(&w.s, KEYS) > index);
+	keys_put(&w, "c/", CHANGELOG_CUT_MAX + 3000);
+	noted(&w, kv_do(&w, "delete-tree", "c/", "", ""));
+	for (int i = 0; i < 2; i++, reload(&w)) {
+		CHECK(slice_is(value_at(&w, "m", index), "1"));
+		CHECK(slice_is(value_at(&w, "beat/0", index + 50), "?"));
+		CHECK(slice_is(value_at(&w, "c/z", index), "?"));
+		CHECK(slice_is(value_at(&w, "c/19000", w.index - 1), "?"));
+		CHECK(slice_is(value_at(&w, "c/z", w.index), "-"));
+	}
+	world_deinit(&w);
+}
+
+#define STEPS 3000
+
+static void
+test_the_past_is_right_or_refused(void)
+{
+	static const char *const keys[] = { "a", "ab", "b", "x" };
+	static struct slice truth[STEPS][4];
+	struct slice excluded = T("x");
+	size_t known = 0;
+	struct world w;
+
+	srandom(1);
+	world_init(&w);
+	for (long step = 0; step < STEPS; step++) {
+		const char *key = keys[EITHER(EITHER(0, random() % 4), 0)];
+		char value[4096];
+
+		snprintf(value, sizeof(value), "%*ld", random() % 30 ? 1 : 4000,
+		    step);
+		noted(&w, kv_do(&w, random() % 5 ? "set" : "delete-tree", key,
+			      value, ""));
+		changelog_exclude(&w.s, (struct slice_list){ &excluded, 1 });
+		if (random() % 200 == 0)
+			changelog_forget(&w.s,
+			    (struct key_range){ T(key), EITHER(true, false) });
+		trim(&w, 65536, EVER);
+		if (random() % 100 == 0)
+			reload(&w);
+		CHECK(!changelog_has_past(&w.s, excluded));
+		for (size_t k = 0; k < 4; k++) {
+			long back = random() % 200 % (step + 1);
+			struct slice got =
+			    value_at(&w, keys[k], w.index - (uint64_t)back);
+
+			truth[step][k] = arena_copy(
+			    &w.arena, value_at(&w, keys[k], w.index));
+			known += !slice_is(got, "?");
+			CHECK(slice_is(got, "?") ||
+			      slice_equal(got, truth[step - back][k]));
+		}
+	}
+	CHECK(known > STEPS);
+	trim(&w, 0, EVER);
+	CHECK_EQ(w.s.log.bytes[TRACK_KEYS] + w.s.log.keys.weighed_bytes, 0);
+	CHECK_EQ(btree_count(&w.s.orders[ORDER_LATEST]), 0);
+	world_deinit(&w);
+}
+
 int
 main(void)
 {
@@ -441,5 +560,7 @@ main(void)
 	RUN(test_random_histories);
 	RUN(test_damaged_logs_spare_the_state);
 	RUN(test_identity_lasts_until_a_restore);
+	RUN(test_heartbeats_and_cuts_spare_other_keys);
+	RUN(test_the_past_is_right_or_refused);
 	return (tap_done());
 }

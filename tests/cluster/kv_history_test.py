@@ -215,7 +215,8 @@ def history_ends():
     lost, kept = put("e/k", "lost"), put("e/k", "kept")
     keep(max_bytes=1 << 20)
     for letter in "abcde":
-        put("filler", letter * 300000)
+        put("filler/" + letter, letter * 300000)
+        put("filler/" + letter, "")
     wait_for("a later start", lambda: read("e/k?history")["Since"] > kept)
     oldest = {"Index": kept, "Action": "set", "Key": "e/k", "Flags": 0, "Value": "a2VwdA=="}
     same(versions("e/k?history"), [oldest])

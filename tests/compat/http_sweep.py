@@ -24,7 +24,7 @@ ROUTES = os.path.join(HERE, "../../httpd/route.c")
 
 # Routes that Consul does not have.
 OWN = {"/v1/internal/ui/servers",
-       "/v1/changes", "/v1/rollback/", "/v1/internal/acl/explain",
+       "/v1/changes", "/v1/rollback/", "/v1/forget/", "/v1/internal/acl/explain",
        "/v1/internal/acl/rights", "/v1/internal/acl/anonymous"}
 
 # Answers that depend on the machine or the time: only status and headers count.

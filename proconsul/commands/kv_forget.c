@@ -1,0 +1,68 @@
+/* `kv forget`: erases the past of keys on all servers. */
+#include "kv_past.h"
+
+struct kv_forget_options {
+	struct client_options client;
+};
+
+/* clang-format off */
+static const struct flag flags[] = {
+	CLIENT_FLAGS(kv_forget_options),
+	SERVER_FLAGS(kv_forget_options),
+	FLAGS_END,
+};
+/* clang-format on */
+
+static bool
+forget_send(struct run *run, struct key_range range)
+{
+	struct request request;
+	struct response response;
+
+	request_init_name(
+	    &request, &run->arena, "PUT", "/v1/forget/", range.key);
+	if (range.is_prefix)
+		request_param(&request, "recurse", "");
+	if (client_ask(run->client, &request, &response, &run->why) != ERR_OK)
+		return (false);
+	if (response.status == 404)
+		buf_put_text(
+		    &run->why, "the agent runs Consul or an older proconsul");
+	else if (response.status != 200)
+		response_why(&response, &run->why);
+	return (response.status == 200);
+}
+
+static int
+kv_forget_work(struct run *run, const void *options)
+{
+	const struct kv_forget_options *o = options;
+	struct key_range range;
+
+	if (run_check_count(run, 1) != 0 || !past_parse_range(run, &range) ||
+	    !run_connect(run, &o->client))
+		return (1);
+	if (!forget_send(run, range))
+		return (run_fail(run, "Error forgetting %s", run->argv[0]));
+	printf("Success! Erased the past of %s: %s\n",
+	    range.is_prefix ? "all keys with the prefix" : "the single key",
+	    run->argv[0]);
+	return (0);
+}
+
+static const struct command_spec spec = {
+	.usage = "kv forget [options] KEY_OR_PREFIX",
+	.about = "Erases the overwritten and deleted values of keys from the "
+		 "history of all servers, for good. Present values stay. A "
+		 "prefix ends in a slash.",
+	.flags = flags,
+	.work = kv_forget_work,
+};
+
+int
+kv_forget_run(int argc, char **argv)
+{
+	struct kv_forget_options options = { 0 };
+
+	return (command_main(&spec, argc, argv, &options));
+}
