@@ -1,6 +1,7 @@
 /*
  * Saves this server's state for a user: gets a new snapshot from catalogd, and
- * makes an archive of it while it is read.
+ * makes an archive of it while it is read. The archive has no history, which
+ * holds deleted secrets and which a restore would discard.
  *
  * If the read must be consistent, catalogd has checked that we lead before it
  * opened the transfer. So the snapshot holds all writes that were acknowledged
@@ -39,6 +40,7 @@ snapshot_save_deinit(struct saving *saving)
 {
 	snapshot_close(&saving->file);
 	archive_writer_free(saving->writer);
+	buf_deinit(&saving->history.pending);
 	buf_deinit(&saving->piece);
 }
 
@@ -59,7 +61,7 @@ put_peers(struct buf *out, const struct membership *all)
 }
 
 static struct archive_writer *
-writer_of(const struct snapshot *snapshot)
+writer_of(const struct snapshot *snapshot, uint64_t size)
 {
 	struct raft_server_entry servers[RAFT_SERVERS_MAX];
 	struct buf peers = { 0 };
@@ -72,7 +74,7 @@ writer_of(const struct snapshot *snapshot)
 		.configuration = { .servers = { servers,
 				       snapshot->membership.count } },
 		.configuration_index = snapshot->membership_index,
-		.size = (int64_t)snapshot->size,
+		.size = (int64_t)size,
 	};
 
 	for (size_t i = 0; i < snapshot->membership.count; i++) {
@@ -97,23 +99,59 @@ make_ready(struct transfer *t)
 	struct raftd *d = t->d;
 	struct saving *saving = &t->as.saving;
 	struct query_meta meta = {
-		.index = d->newest.index,
+		.index = saving->snapshot.index,
 		.known_leader = raft_name_is_set(&d->raft.leader),
 	};
-	struct buf why = { 0 };
+	uint64_t omitted = saving->history.to - saving->history.from;
 
 	if (d->raft.role != ROLE_LEADER && d->raft.has_contact)
 		meta.last_contact =
 		    instant_since(instant_now(), d->raft.contact);
+	saving->file.size = 0; /* read it again */
+	saving->file.crc = 0;
+	saving->writer =
+	    writer_of(&saving->snapshot, saving->snapshot.size - omitted);
+	saving->stage = SAVING_READY;
+	transfer_opened(t, &meta);
+}
+
+/* An archive begins with its size, so the history must be found first. */
+static void
+search_begin(struct transfer *t)
+{
+	struct raftd *d = t->d;
+	struct saving *saving = &t->as.saving;
+	struct buf why = { 0 };
+
+	saving->snapshot = d->newest;
+	saving->stage = SAVING_SEARCHING;
 	if (snapshot_open(&d->snapshots, &d->newest, &saving->file, &why) !=
 	    ERR_OK)
 		transfer_fail(t, buf_text(&why));
-	else {
-		saving->snapshot = d->newest;
-		saving->writer = writer_of(&d->newest);
-		saving->stage = SAVING_READY;
-		transfer_opened(t, &meta);
-	}
+	buf_deinit(&why);
+	daemon_turn_again(d->daemon);
+}
+
+static void
+save_fail(struct transfer *t, const char *why)
+{
+	log_error(LOG_SNAPSHOT, "failed to save", "error=\"%s\"", why);
+	transfer_fail(t, why);
+}
+
+static void
+search_on(struct transfer *t)
+{
+	struct saving *saving = &t->as.saving;
+	struct buf why = { 0 };
+
+	if (snapshot_get(&saving->file, &saving->snapshot, STATE_BYTES,
+		&saving->history.pending, &why) != ERR_OK)
+		save_fail(t, buf_text(&why));
+	else if (!history_search_step(&saving->history))
+		save_fail(t, "the snapshot has a damaged record");
+	else if (saving->file.size == saving->snapshot.size)
+		make_ready(t);
 	buf_deinit(&why);
 }
 
@@ -123,11 +161,13 @@ snapshot_save_read(struct transfer *t)
 	struct saving *saving = &t->as.saving;
 	struct snapshot_file *file = &saving->file;
 	struct buf state = { 0 }, why = { 0 };
+	uint64_t offset = file->size;
 	enum err err;
 	bool is_last;
 
 	buf_reset(&saving->piece);
 	err = snapshot_get(file, &saving->snapshot, STATE_BYTES, &state, &why);
+	history_search_omit(&saving->history, offset, &state);
 	if (err == ERR_OK)
 		archive_writer_put(
 		    saving->writer, buf_slice(&state), &saving->piece);
@@ -136,11 +176,8 @@ snapshot_save_read(struct transfer *t)
 		archive_writer_end(saving->writer, &saving->piece);
 	if (err == ERR_OK)
 		transfer_piece(t, buf_slice(&saving->piece), is_last);
-	else {
-		log_error(LOG_SNAPSHOT, "failed to save", "error=\"%s\"",
-		    buf_text(&why));
-		transfer_fail(t, buf_text(&why));
-	}
+	else
+		save_fail(t, buf_text(&why));
 	buf_deinit(&state);
 	buf_deinit(&why);
 }
@@ -177,7 +214,7 @@ snapshot_save_taken(struct raftd *d, const char *why)
 		if (why != NULL)
 			transfer_fail(t, buf_text(&text));
 		else
-			make_ready(t);
+			search_begin(t);
 	}
 	buf_deinit(&text);
 }
@@ -190,6 +227,10 @@ snapshot_save_turn(struct raftd *d)
 	bool is_empty = d->newest.index == 0 && !is_new;
 	struct transfer *t, *next;
 
+	if ((t = first_at(d, SAVING_SEARCHING)) != NULL) {
+		search_on(t);
+		daemon_turn_again(d->daemon);
+	}
 	if (first_at(d, SAVING_WAITS) == NULL || d->taking.is_wanted ||
 	    !d->feed.is_on || d->feed.is_restoring)
 		return;

@@ -26,6 +26,7 @@
 #include "common/base/idmap.h"
 #include "link.h"
 #include "snapshot.h"
+#include "snapshot_history.h"
 #include "store.h"
 
 #define TRANSFERS_MAX	     64
@@ -56,12 +57,14 @@ enum transfer_kind {
 
 struct saving {
 	enum {
-		SAVING_WAITS,  /* until catalogd can be asked */
-		SAVING_TAKING, /* catalogd is making the snapshot */
+		SAVING_WAITS,	  /* until catalogd can be asked */
+		SAVING_TAKING,	  /* catalogd is making the snapshot */
+		SAVING_SEARCHING, /* for the history in its file */
 		SAVING_READY,
 	} stage;
 	struct snapshot snapshot;
 	struct snapshot_file file;
+	struct history_search history;
 	struct archive_writer *writer; /* owned */
 	struct buf piece;
 };

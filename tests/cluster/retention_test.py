@@ -92,7 +92,7 @@ def consul_skips_records_and_stamps(cluster):
 def a_restore_starts_it_anew(cluster):
     cluster.wait_for_write()
     archive = save(cluster.wait_for_leader())
-    assert b"first secret" in gzip.decompress(archive)
+    assert b"first secret" not in gzip.decompress(archive)
     write(cluster, b"7")
     last = max(version["Index"] for version in agreed(cluster, 7)["Versions"])
     assert cluster.wait_for_leader().put("/v1/snapshot", archive, 30)
@@ -109,16 +109,20 @@ def idle_servers_drop_old_changes(cluster):
 def zero_keeps_it_out_of_snapshots(cluster):
     reload(cluster, max_bytes=0)
     write(cluster, b"second secret", b"9")
-    assert b"second secret" not in gzip.decompress(save(cluster.wait_for_leader()))
+    leader = cluster.wait_for_leader()
+    save(leader)
+    newest = max(Path(leader.data).rglob("state.bin"), key=lambda path: path.stat().st_mtime)
+    assert b"second secret" not in newest.read_bytes()
 
 
-def negative_bounds_are_refused(cluster):
+def bad_settings_are_refused(cluster):
     path = Path(cluster.folder, "bad.json")
-    for key, value in (("max_age", "-1h"), ("max_bytes", -1)):
+    for key, value, why in (("max_age", "-1h", " cannot be negative"), ("max_bytes", -1, " cannot be negative"),
+                            ("exclude", ["/vault/"], ": a prefix cannot begin with a slash")):
         path.write_text(json.dumps({"data_dir": cluster.folder, "bind_addr": "127.0.0.1",
                                     "history": {key: value}}))
         done = subprocess.run([OURS, "validate", path], capture_output=True, text=True)
-        assert done.returncode == 1 and f"history.{key} cannot be negative" in done.stderr, done
+        assert done.returncode == 1 and f"history.{key}{why}" in done.stderr, done
 
 
 network.private()
@@ -129,7 +133,7 @@ with Tap() as tap:
         for test in (a_replay_gives_the_same_times, a_lost_leader_gets_it_by_snapshot,
                      it_outlives_all_servers, consul_skips_records_and_stamps,
                      a_restore_starts_it_anew, idle_servers_drop_old_changes,
-                     zero_keeps_it_out_of_snapshots, negative_bounds_are_refused):
+                     zero_keeps_it_out_of_snapshots, bad_settings_are_refused):
             tap.test(test.__name__.replace("_", " "), test, servers)
     finally:
         servers.end()
