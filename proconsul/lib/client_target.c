@@ -127,7 +127,7 @@ token_load(struct client_target *t, const char *path, struct buf *why)
 	struct slice token;
 	enum err err;
 
-	err = file_read(path, &content, &reason);
+	err = file_read_text(path, &content, &reason);
 	if (err != ERR_OK) {
 		buf_printf(
 		    why, "Error loading token file: %s", buf_text(&reason));
