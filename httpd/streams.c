@@ -11,10 +11,7 @@
 #include "common/metrics/metrics.h"
 
 #define HEARTBEAT_S 15.0
-/* The time from the first failed call to `stalled`, and to the end of a stream
- * that cannot say so. An election or a server's restart ends no stream. */
-#define STALL_S	  5.0
-#define GIVE_UP_S 20.0
+#define STALL_S	    5.0 /* from the first failed call; longer than an election */
 /* A turn of the event loop writes about this much, which takes milliseconds. A
  * system call counts as a number of bytes. */
 #define TURN_BYTES ((size_t)4 * 1024 * 1024)
@@ -35,6 +32,7 @@ struct stream {
 	TAILQ_ENTRY(stream) link; /* while it is due */
 	ev_timer heartbeat;
 	ev_timer outage; /* runs while the feed retries */
+	bool is_stalled;
 };
 
 struct streams {
@@ -82,7 +80,7 @@ on_heartbeat(struct ev_loop *loop, ev_timer *timer, int events)
 
 	(void)loop;
 	(void)events;
-	if (s->state != STREAM_WRITING)
+	if (s->state != STREAM_WRITING && !s->is_stalled)
 		(void)conn_chunk(s->reader.conn,
 		    change_text_heartbeat(s->reader.form.format));
 }
@@ -164,8 +162,9 @@ on_outage(struct ev_loop *loop, ev_timer *timer, int events)
 	(void)feed_error(&s->reader, &why);
 	if (s->reader.form.has_progress)
 		stream_say(s, "stalled", why);
-	else
-		stream_end(s, why);
+	else if (!s->is_stalled)
+		conn_log_error(s->reader.conn, why);
+	s->is_stalled = true;
 }
 
 /* A client without the head of an answer knows that it is not following. */
@@ -176,8 +175,7 @@ on_delay(struct feed_reader *reader)
 
 	if (ev_is_active(&s->outage) || conn_is_waiting(reader->conn))
 		return;
-	ev_timer_set(&s->outage,
-	    reader->form.has_progress ? STALL_S : GIVE_UP_S, HEARTBEAT_S);
+	ev_timer_set(&s->outage, STALL_S, HEARTBEAT_S);
 	ev_timer_start(s->all->httpd->daemon->loop, &s->outage);
 }
 
@@ -237,6 +235,7 @@ on_read(struct feed_reader *reader)
 
 	assert(s->state == STREAM_READING);
 	ev_timer_stop(s->all->httpd->daemon->loop, &s->outage);
+	s->is_stalled = false;
 	s->state = STREAM_DUE;
 	TAILQ_INSERT_TAIL(&s->all->due, s, link);
 	daemon_turn_again(s->all->httpd->daemon);

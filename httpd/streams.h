@@ -6,8 +6,8 @@
  * Fairness  streams take turns page by page, for a few milliseconds in each
  *           turn of the event loop
  * Outages   a stream whose calls keep failing says `stalled`. If its client has
- *           not asked for progress, the stream ends instead, without a line:
- *           such a client knows no `stalled`, and gives up at an `error`
+ *           not asked for progress, it only withholds its sign of life: such a
+ *           client knows no `stalled`, and may not resume after an end
  * Tests     tests/cluster/stream_test.py
  */
 #ifndef HTTPD_STREAMS_H

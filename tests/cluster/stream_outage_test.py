@@ -6,6 +6,7 @@ import contextlib
 import json
 import os
 import pathlib
+import select
 import shutil
 import signal
 import subprocess
@@ -52,6 +53,10 @@ def after(stream, *skipped):
     return next(line for line in iter(stream.next, None) if line["Kind"] not in skipped)
 
 
+def has_bytes(stream):
+    return bool(select.select([stream.answer], [], [], 2)[0])
+
+
 def secured(f):
     """Returns settings with a gossip key, TLS and ACLs."""
     subprocess.run([os.path.join(ROOT, "tests/lib/certificates"), f.folder], check=True)
@@ -77,14 +82,16 @@ def no_leader(f):
             server.kill()
         wait_for("a warning", lambda: "Stalled: " in log.read_text(), 60)
         same(after(told, "progress")["Kind"], "stalled")
-        same(plain.answer.read(8).strip(), b"")
-        assert plain.answer.isclosed(), "the stream looks healthy"
+        while has_bytes(plain):
+            same(plain.answer.readline(), b"\n")
+        same(told.next()["Kind"], "stalled")
+        assert not has_bytes(plain), "the stream looks healthy"
         refused(Stream(servers[0], "prefix=q/"), 500, "No cluster leader")
         assert client.logged().count("Watch errored") > errors
         servers[1].start()
         same(after(told, "stalled")["Kind"], "progress")
         wait_for("a write", lambda: client.put("/v1/kv/q/1"))
-        same([after(stream, "progress")["Key"] for stream in (told, stale)], ["q/1"] * 2)
+        same([after(stream, "progress")["Key"] for stream in (plain, told, stale)], ["q/1"] * 3)
         lines.tell("ready", "q/1")
         contains(log.read_text(), "Following again")
 
@@ -159,7 +166,7 @@ def rebuilt(f):
 
 if __name__ == "__main__":
     acls.tell({
-        "without a leader a stream says so or ends, unless it is stale": [no_leader],
+        "without a leader a stream says so or falls silent, unless it is stale": [no_leader],
         "a stream says that the servers do not answer": [silent_server],
         "a quiet stream learns its position, and resumes without a reset": [quiet],
         "all readers are reset after a cluster is rebuilt from a backup": [rebuilt]})
