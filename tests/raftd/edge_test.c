@@ -389,6 +389,7 @@ static void
 test_new_catalogd_follows_from_any_index(void)
 {
 	follow(4);
+	CHECK(wait_for_leader()); /* all entries have come */
 	CHECK(wait_for(&heard.commands, 1));
 	CHECK(heard.is_in_order);
 	CHECK_EQ(heard.first_byte[0], 'c');
@@ -397,6 +398,7 @@ test_new_catalogd_follows_from_any_index(void)
 	catalogd_start();
 	CHECK(wait_for(&heard.ups, 1));
 	follow(0);
+	CHECK(wait_for_leader());
 	CHECK(wait_for(&heard.commands, 3));
 	CHECK(heard.is_in_order);
 }
