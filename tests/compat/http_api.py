@@ -88,6 +88,7 @@ def request(method, target, body=None, headers=None):
 # --- Replacing what may differ. ---
 
 ALIKE = [
+    (rb'"log_id": ?"[0-9a-f]{16}",\s*', b""),  # a tag that only our servers have
     (rb"127\.\d+\.\d+\.\d+", b"ADDRESS"),
     (rb"[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}",
      b"UUID"),
