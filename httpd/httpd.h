@@ -1,7 +1,7 @@
 /*
  * httpd: the HTTP API, the web page, and xDS for Envoy.
  *
- * httpd parses untrusted input and decides nothing: each request goes to
+ * httpd parses untrusted input and judges no token: each request goes to
  * catalogd with its token, and the reply is made into JSON. Reads are answered
  * from memory while the generation page says that nothing in the answer has
  * changed.
