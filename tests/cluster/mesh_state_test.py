@@ -49,14 +49,18 @@ def polls(f):
 
 def watches(f):
     """The key has the same index in both clusters."""
+    def level():
+        behind = min(old, new, key=lambda one: index_of(one, "kv/k"))
+        # A write that changes nothing would keep the index.
+        behind.call("PUT", f"kv/k?flags={index_of(behind, 'kv/k')}", behind.name)
+        return index_of(old, "kv/k") == index_of(new, "kv/k")
+
     paths = [Path(f.folder, name) for name in ("by-agent", "by-command")]
     for path in paths:
         path.touch()
         path.chmod(0o666)
     old, new = two_clusters(f, watches=[{"type": "key", "key": "k", "args": ["tee", str(paths[0])]}])
-    while len({index_of(one, "kv/k") for one in (old, new)}) > 1 or not new.get("/v1/kv/k"):
-        behind = min(old, new, key=lambda one: index_of(one, "kv/k"))
-        behind.call("PUT", "kv/k", behind.name)
+    wait_for("equal indexes", level)
     with subprocess.Popen([OURS, "watch", f"-http-addr={new.address}:8500", "-type=key", "-key=k",
                            f"cat >{paths[1]}"]) as command:
         try:
