@@ -29,6 +29,8 @@ conn_chunk(struct conn *c, struct slice data)
 	assert(c->lent == NULL);
 	if (conn_unsent(c) > OUT_BYTES_MAX)
 		return (false);
+	if (conn_unsent(c) == 0)
+		c->active = instant_now(); /* the client has kept up */
 	if (conn_has_chunks(c))
 		buf_printf(&c->out, "%zx\r\n", data.size);
 	buf_put_slice(&c->out, data);
@@ -83,6 +85,7 @@ conn_stream_begin(struct conn *c, struct blob *head)
 	assert(c->is_waiting);
 	c->is_waiting = false;
 	c->is_stream = true;
+	c->active = instant_now();
 	conn_send(c, head);
 	conn_want(c, conn_events(c));
 }

@@ -135,12 +135,12 @@ conns_make_room(struct conns *all)
 }
 
 /* Has the client stopped sending its request or reading its answer, while
- * memory is short? A body in pieces may be waiting for the servers instead. */
+ * memory is short? Pieces of a body that have come wait for the servers. */
 static bool
 holds_up_others(const struct conn *c, struct instant now)
 {
-	if (instant_since(now, c->active).ns <= UNREAD.ns || c->is_flowing ||
-	    !conn_waits_for_client(c))
+	if (instant_since(now, c->active).ns <= UNREAD.ns ||
+	    (c->is_flowing && c->in.size > 0) || !conn_waits_for_client(c))
 		return (false);
 	return (account_is_above(c->account, SHORT_PERCENT) ||
 		(c->lent != NULL && blobs_size() >= IPC_BACKLOG_HUGE_BYTES));

@@ -17,8 +17,7 @@ enum chunks {
 /* Where in a chunked body the scan stands; zeroed at first. */
 struct chunk_scan {
 	size_t at;	  /* bytes scanned; at the end, the body's whole size */
-	size_t body_size; /* of all data so far, and of a chunk that is too
-			     large */
+	size_t body_size; /* of all data so far, with a refused chunk */
 	size_t body_max;  /* 0: HTTP_BODY_BYTES_MAX */
 	const char *why;  /* Go's text */
 };
