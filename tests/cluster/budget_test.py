@@ -152,8 +152,12 @@ def chunked_bodies():
         got = ask("PUT", "/v1/kv/chunked", b"1\r\nx\r\n%x\r\n%s\r\n0\r\n\r\n" % (size - 1, bytes(size - 1)),
                   TOKEN + chunked)
         assert got[0] == status and (status == 200 or b"kv_max_value_size" in got[1]), (size, got)
-    assert b"kv_max_value_size" in CLIENT.curl(
-        acls.with_token("/v1/kv/chunked", acls.MASTER), "--http2", "-T-", body=bytes(600_000)).stdout
+    with h2.Http2(CLIENT) as client:
+        stream = client.open(acls.with_token("/v1/kv/chunked", acls.MASTER), "PUT", has_body=True)
+        for last in [False] * 32 + [True]:
+            client.send(h2.DATA, h2.END_STREAM * last, stream, bytes(h2.FRAME_BYTES))
+            client.sync()  # which keeps within the window
+        assert b"kv_max_value_size" in client.body(stream)
     for method, path in routes():
         assert path == "/v1/snapshot" or ask(method, path, b"500000\r\n", chunked)[0] == 413, path
     assert ask("GET", "/v1/snapshot", length=10**10)[0] == 413
