@@ -57,7 +57,9 @@ lineage_unpack(struct reader *from)
 	(void)unpack_array(&in);
 	lineage.identity = unpack_uint(&in);
 	lineage.end = unpack_uint(&in);
-	return (in.has_failed ? (struct lineage){ 0 } : lineage);
+	if (in.has_failed)
+		return ((struct lineage){ 0 });
+	return (lineage);
 }
 
 static bool

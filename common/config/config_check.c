@@ -401,9 +401,9 @@ check_history(struct check *c)
 		    c, "history.max_bytes cannot be negative"));
 	for (size_t i = 0; i < keys->exclude.count; i++)
 		if (slice_starts_with(keys->exclude.items[i], SLICE("/")))
-			return (config_refuse_text(
-			    c, "history.exclude: a prefix cannot begin with a "
-			       "slash; \"\" stands for all keys"));
+			return (config_refuse_text(c,
+			    "history.exclude: a prefix cannot begin with a "
+			    "slash; \"\" stands for all keys"));
 	return (ERR_OK);
 }
 
