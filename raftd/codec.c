@@ -7,6 +7,7 @@
 
 #include <string.h>
 
+#include "common/data/msgpack.h"
 #include "common/data/rpc_types.h"
 
 static struct slice
@@ -29,6 +30,15 @@ codec_put_membership(struct buf *out, const struct membership *from)
 	wire.servers.items = rows;
 	wire.servers.count = from->count;
 	type_encode(&raft_configuration_type, &wire, out);
+}
+
+void
+codec_put_peers(struct buf *out, const struct membership *all)
+{
+	pack_array(out, membership_voter_count(all));
+	for (size_t i = 0; i < all->count; i++)
+		if (all->members[i].suffrage == SUFFRAGE_VOTER)
+			pack_raw(out, slice_of(&all->members[i].address));
 }
 
 enum err

@@ -14,6 +14,8 @@
 struct raft_configuration;
 
 void codec_put_membership(struct buf *, const struct membership *);
+/* Put the voters' addresses: Peers, for older protocols. */
+void codec_put_peers(struct buf *, const struct membership *);
 /* Returns ERR_INVALID or ERR_TOO_BIG, and leaves *out untouched then. */
 MUST_CHECK enum err codec_get_membership(struct slice, struct membership *out);
 /* The same for a configuration that is decoded already. */

@@ -110,16 +110,6 @@ wire_put_vote(struct buf *out, const struct message *message,
 	put(out, message, WIRE_VOTE, &request_vote_request_type, &wire);
 }
 
-/* Put the voters' addresses, for peers with older protocols. */
-static void
-put_peers(struct buf *out, const struct membership *all)
-{
-	pack_array(out, membership_voter_count(all));
-	for (size_t i = 0; i < all->count; i++)
-		if (all->members[i].suffrage == SUFFRAGE_VOTER)
-			pack_raw(out, slice_of(&all->members[i].address));
-}
-
 void
 wire_put_install(struct buf *out, const struct message *message,
     const struct raft_name *self, const struct snapshot *snapshot)
@@ -137,7 +127,7 @@ wire_put_install(struct buf *out, const struct message *message,
 	};
 
 	codec_put_membership(&configuration, &snapshot->membership);
-	put_peers(&peers, &snapshot->membership);
+	codec_put_peers(&peers, &snapshot->membership);
 	wire.configuration = buf_slice(&configuration);
 	wire.peers = buf_slice(&peers);
 	put(out, message, WIRE_INSTALL, &install_snapshot_request_type, &wire);

@@ -14,7 +14,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "codec.h"
 #include "common/base/folder.h"
+#include "common/data/json.h"
+
 #define PATH_BYTES  1024
 #define CHECK_BYTES (256 * 1024)
 
@@ -98,6 +101,8 @@ remove_one(const char *folder, const char *name)
 
 	/* Ignore failures: a snapshot that stays does no harm. */
 	snprintf(path, sizeof(path), "%s/%s/state.bin", folder, name);
+	(void)unlink(path);
+	snprintf(path, sizeof(path), "%s/%s/meta.json", folder, name);
 	(void)unlink(path);
 	snprintf(path, sizeof(path), "%s/%s", folder, name);
 	(void)rmdir(path);
@@ -368,10 +373,65 @@ snapshots_prune(const char *folder, uint64_t in_use)
 		closedir(dir);
 }
 
-enum err
-snapshot_publish(
-    const char *folder, const char *name, char *why, size_t why_size)
+struct archive_meta
+snapshot_meta(const struct snapshot *snapshot, struct arena *arena)
 {
+	const struct membership *all = &snapshot->membership;
+	struct raft_server_entry *servers =
+	    arena_array(arena, all->count, sizeof(*servers));
+	struct buf peers = { 0 };
+	struct archive_meta meta = {
+		.version = 1,
+		.id = slice_of_text(snapshot->name),
+		.index = snapshot->index,
+		.term = snapshot->term,
+		.configuration = { .servers = { servers, all->count } },
+		.configuration_index = snapshot->membership_index,
+		.size = (int64_t)snapshot->size,
+	};
+
+	for (size_t i = 0; i < all->count; i++)
+		servers[i] = (struct raft_server_entry){
+			.suffrage = all->members[i].suffrage,
+			.id = slice_of_text(all->members[i].id.text),
+			.address = slice_of_text(all->members[i].address.text),
+		};
+	codec_put_peers(&peers, all);
+	meta.peers = arena_copy(arena, buf_slice(&peers));
+	buf_deinit(&peers);
+	return (meta);
+}
+
+static bool
+meta_write(const char *folder, const struct snapshot *snapshot)
+{
+	char path[PATH_BYTES + 16];
+	struct arena arena = { 0 };
+	struct archive_meta meta;
+	struct buf json = { 0 };
+	bool is_written;
+	int fd;
+
+	snprintf(path, sizeof(path), "%s/meta.json", folder);
+	fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	if (fd < 0)
+		return (false);
+	meta = snapshot_meta(snapshot, &arena);
+	json_from_type(&archive_meta_type, &meta, &json);
+	errno = ENOSPC; /* the cause of a short write */
+	is_written = write(fd, json.data, json.size) == (ssize_t)json.size &&
+		     fsync(fd) == 0;
+	close(fd);
+	buf_deinit(&json);
+	arena_deinit(&arena);
+	return (is_written);
+}
+
+enum err
+snapshot_publish(const char *folder, const struct snapshot *snapshot, char *why,
+    size_t why_size)
+{
+	const char *name = snapshot->name;
 	char from[PATH_BYTES], to[PATH_BYTES], file[PATH_BYTES + 16];
 	char shown[FOLDER_NAME_MAX];
 	int error;
@@ -381,8 +441,8 @@ snapshot_publish(
 	snprintf(from, sizeof(from), "%s/%s.tmp", folder, name);
 	snprintf(to, sizeof(to), "%s/%s", folder, name);
 	snprintf(file, sizeof(file), "%s/state.bin", from);
-	if (!sync_path(file) || !sync_path(from) || rename(from, to) != 0 ||
-	    !sync_path(folder)) {
+	if (!meta_write(from, snapshot) || !sync_path(file) ||
+	    !sync_path(from) || rename(from, to) != 0 || !sync_path(folder)) {
 		error = errno;
 		snprintf(why, why_size, "failed to keep snapshot %s: %s",
 		    folder_name(to, shown), strerror(error));

@@ -1,6 +1,7 @@
 /*
  * Snapshots as files: FOLDER/snapshots/TERM-INDEX-MS/state.bin, written as
- * TERM-INDEX-MS.tmp until it is complete and synced.
+ * TERM-INDEX-MS.tmp until it is complete and synced. The meta.json beside it is
+ * only for users, who can pack the folder into an archive.
  *
  * Without a folder (-dev) the last two are kept in memory, as anonymous files.
  *
@@ -13,6 +14,7 @@
 #ifndef RAFTD_SNAPSHOT_H
 #define RAFTD_SNAPSHOT_H
 
+#include "common/data/local_types.h"
 #include "common/base/bytes.h"
 #include "common/base/err.h"
 #include "store.h"
@@ -77,9 +79,11 @@ void snapshots_promote(struct snapshots *);
 void snapshot_sync(const char *folder, const char *name);
 /* Delete all but the newest two snapshots, but none from index `in_use` on. */
 void snapshots_prune(const char *folder, uint64_t in_use);
-/* Sync NAME.tmp, rename it to NAME, and sync the folder. */
+/* Returns the content of meta.json, lent by the arguments. */
+struct archive_meta snapshot_meta(const struct snapshot *, struct arena *);
+/* Complete and sync NAME.tmp, rename it to NAME, and sync the folder. */
 MUST_CHECK enum err snapshot_publish(
-    const char *folder, const char *name, char *why, size_t why_size);
+    const char *folder, const struct snapshot *, char *why, size_t why_size);
 
 /* Open a published snapshot for reading. */
 MUST_CHECK enum err snapshot_open(struct snapshots *, const struct snapshot *,

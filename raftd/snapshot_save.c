@@ -14,10 +14,8 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "codec.h"
 #include "common/data/digest.h"
 #include "common/data/log.h"
-#include "common/data/msgpack.h"
 #include "raftd.h"
 
 /* How much of the state one piece of the archive holds. Compressing it holds up
@@ -46,50 +44,16 @@ snapshot_save_deinit(struct saving *saving)
 
 /* --- The archive. --- */
 
-/* Put the voters' addresses, as in Peers of hashicorp/raft's messages. */
-static void
-put_peers(struct buf *out, const struct membership *all)
-{
-	size_t count = 0;
-
-	for (size_t i = 0; i < all->count; i++)
-		count += all->members[i].suffrage == SUFFRAGE_VOTER;
-	pack_array(out, count);
-	for (size_t i = 0; i < all->count; i++)
-		if (all->members[i].suffrage == SUFFRAGE_VOTER)
-			pack_text(out, all->members[i].address.text);
-}
-
 static struct archive_writer *
 writer_of(const struct snapshot *snapshot, uint64_t size)
 {
-	struct raft_server_entry servers[RAFT_SERVERS_MAX];
-	struct buf peers = { 0 };
+	struct arena arena = { 0 };
+	struct archive_meta meta = snapshot_meta(snapshot, &arena);
 	struct archive_writer *writer;
-	struct archive_meta meta = {
-		.version = 1,
-		.id = slice_of_text(snapshot->name),
-		.index = snapshot->index,
-		.term = snapshot->term,
-		.configuration = { .servers = { servers,
-				       snapshot->membership.count } },
-		.configuration_index = snapshot->membership_index,
-		.size = (int64_t)size,
-	};
 
-	for (size_t i = 0; i < snapshot->membership.count; i++) {
-		const struct member *one = &snapshot->membership.members[i];
-
-		servers[i] = (struct raft_server_entry){
-			.suffrage = one->suffrage,
-			.id = slice_of_text(one->id.text),
-			.address = slice_of_text(one->address.text),
-		};
-	}
-	put_peers(&peers, &snapshot->membership);
-	meta.peers = buf_slice(&peers);
+	meta.size = (int64_t)size;
 	writer = archive_writer_new(&meta, wall_now().seconds);
-	buf_deinit(&peers);
+	arena_deinit(&arena);
 	return (writer);
 }
 

@@ -197,8 +197,8 @@ run_snapshot(struct store *store, struct op *op)
 		.snapshot = op->snapshot, /* given away */
 		.origin = op->origin,
 	};
-	enum err err = snapshot_publish(store->snapshots, op->snapshot->name,
-	    result.why, sizeof(result.why));
+	enum err err = snapshot_publish(
+	    store->snapshots, op->snapshot, result.why, sizeof(result.why));
 
 	if (err == ERR_OK) {
 		err = db_put_snapshot(&store->db, op->snapshot, op->origin);

@@ -388,8 +388,7 @@ newest_copy(struct takeover *t, struct copy *copy, struct buf *why)
 	snapshot_close(&copy->state);
 	if (err != ERR_OK)
 		return (err);
-	err = snapshot_publish(
-	    all->folder, t->snapshot.name, fault, sizeof(fault));
+	err = snapshot_publish(all->folder, &t->snapshot, fault, sizeof(fault));
 	if (err != ERR_OK) {
 		buf_put_text(why, fault);
 		return (err);

@@ -64,6 +64,7 @@ struct archive_reader {
 	uint64_t left;	/* rest of the file or of its padding */
 	size_t padding; /* of the current file */
 	uint64_t extra;
+	bool has_garbage; /* the extra bytes are not just tar's padding */
 	bool has_file[FILE_COUNT];
 	/* Contents of all files except state.bin. */
 	struct buf texts[FILE_COUNT];
@@ -264,6 +265,8 @@ untar(struct archive_reader *r, struct slice in, struct buf *why)
 
 		if (r->place == IN_TAIL) {
 			r->extra += in.size;
+			for (size_t i = 0; i < in.size; i++)
+				r->has_garbage |= in.data[i] != 0;
 			return (ERR_OK);
 		}
 		if (r->place == IN_HEADER) {
@@ -513,7 +516,7 @@ archive_reader_end(
 		err = read_meta(r, meta, why);
 	if (err == ERR_OK)
 		err = check_sums(r, why);
-	if (err == ERR_OK && r->extra > 0) {
+	if (err == ERR_OK && r->has_garbage) {
 		buf_printf(why, "%" PRIu64 " unread uncompressed bytes remain",
 		    r->extra);
 		err = ERR_INVALID;

@@ -127,13 +127,27 @@ repack() {
 	refuses "$dir/one" "unexpected EOF"
 	repack hash <<<'files["state.bin"] += b"x"'
 	refuses "$dir/hash" 'hash check failed for "state.bin"'
-	repack padded <<<'tar = pack() + b"\0" * 512'
+	repack padded <<<'tar = pack() + b"x" * 512'
 	refuses "$dir/padded" "512 unread uncompressed bytes remain"
 	repack more <<<'files["etc/passwd"] = b"x"'
 	refuses "$dir/more" 'unexpected file "etc/passwd" in snapshot'
 	repack none <<<'del files["SHA256SUMS"]'
 	refuses "$dir/none" 'file missing for "meta.json"' ||
 		refuses "$dir/none" 'file missing for "state.bin"'
+}
+
+@test "a snapshot in the data directory is packed by tar, and restored" {
+	local name
+	cd "$BATS_TEST_TMPDIR"
+	http PUT /v1/kv/packed -d before
+	cli snapshot save saved.snap
+	name=$(tar -xOf saved.snap meta.json | jq -r .ID)
+	cp -r "$BATS_FILE_TMPDIR/one/raft/snapshots/$name" copy
+	(cd copy && sha256sum -- * >SHA256SUMS && tar -czf ../packed.snap -- *)
+	http PUT /v1/kv/packed -d after
+	cli snapshot restore packed.snap
+	[ "$(http GET '/v1/kv/packed?raw')" = before ]
+	http DELETE /v1/kv/packed
 }
 
 # accepts NAME: the command line takes this file, and so does the real Consul.

@@ -36,7 +36,7 @@ write_one(
 	row.size = file.size;
 	row.crc = file.crc;
 	snapshot_close(&file);
-	CHECK_EQ(snapshot_publish(all->folder, name, reason, sizeof(reason)),
+	CHECK_EQ(snapshot_publish(all->folder, &row, reason, sizeof(reason)),
 	    ERR_OK);
 	snapshots_promote(all);
 	snapshots_prune(all->folder, index);
