@@ -687,7 +687,7 @@ class Comparison:
                 self.call("follower", "leave: pruned", request(
                     "PUT", "/v1/agent/force-leave/n4?prune"))
                 for cluster in self.clusters:
-                    wait_for("n4 to be gone", lambda: all(
+                    wait_for("n4 to be gone from %s" % cluster.name, lambda: all(
                         len(agent.json("/v1/agent/members")) < HOSTS
                         for agent in cluster.agents[:3]), 20)
         for cluster in self.clusters:
