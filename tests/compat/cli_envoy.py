@@ -70,7 +70,7 @@ LINES = [
     *(ALONE + flags for flags in (
         "-grpc-addr= -http-addr={address}:1", "-grpc-addr=8502", "-admin-bind=[::1",
         "-grpc-addr=http://localhost:1 -admin-bind=[0::1]:2 -admin-access-log-path=/log -namespace=n",
-        "-grpc-addr=https://127.0.0.1:1 -ca-file=cas/b", "-ca-path=tmp", "-ca-file=missing",
+        "-grpc-addr=https://127.0.0.1:1 -ca-file=bare", "-ca-path=tmp", "-ca-file=missing",
         "CONSUL_HTTP_SSL=true CONSUL_CAPATH=cas -grpc-addr=unix:///run/xds",
         "-gateway=ingress", "-gateway=ingress -address=127.0.0.9")),
 ]
@@ -117,7 +117,7 @@ def prepare(world, certificate):
     for name in ("bin", "cas", "tmp"):
         (folder / name).mkdir()
     for name, text in (("bin/envoy", ENVOY), ("secret", "from-file\n"), ("cas/a", certificate),
-                       ("cas/b", certificate.strip()), ("crlf", certificate.replace("\n", "\r\n"))):
+                       ("cas/b", certificate), ("bare", certificate.strip()), ("crlf", certificate.replace("\n", "\r\n"))):
         (folder / name).write_text(text)
     (folder / "bin/envoy").chmod(0o755)
     world.environment.update(CONSUL_GRPC_ADDR="127.0.0.1:9502", TMPDIR="tmp", SINK="UDP://[::1]:1")

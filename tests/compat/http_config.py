@@ -184,6 +184,7 @@ def shape(tree):
 
 def compare_self(result, real, ours):
     trees = [tree_of(server, "/v1/agent/self") for server in (real, ours)]
+    del trees[1]["Member"]["Tags"]["log_id"]  # only our servers have it
     rows = [flat(tree["DebugConfig"]) for tree in trees]
     result.same("DebugConfig: its keys", list(rows[0]), list(rows[1]))
     for key in rows[0]:
