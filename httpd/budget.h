@@ -16,6 +16,8 @@
 #include "common/base/bytes.h"
 
 #define BUDGET_KEY "limits.http_request_memory"
+/* At this much of a limit, room that was granted before counts no more. */
+#define BUDGET_OVERDRAWN_PERCENT 125
 
 struct budget {
 	size_t held;

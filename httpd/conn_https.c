@@ -14,10 +14,6 @@
 #include "httpd/xds/grpc.h"
 
 #define FRAMES_BYTES (48 * 1024) /* enough for one write */
-/* A stream holds memory before it is refused, and until its client has read the
- * refusal. A carrier that goes on growing at this much of the budget is closed.
- */
-#define OVERDRAWN_PERCENT 125
 
 /* Write what is left, and close without losing it to a reset. */
 static void
@@ -113,6 +109,8 @@ frames_write(struct conn *c)
 	}
 }
 
+/* A stream holds memory before it is refused, and until its client has read the
+ * refusal. So a carrier that grows beyond an overdrawn budget is closed. */
 static void
 frames_take(struct conn *c, struct slice bytes)
 {
@@ -122,7 +120,7 @@ frames_take(struct conn *c, struct slice bytes)
 	http2_receive(c->http2, bytes);
 	conn_recount(c);
 	if (c->work_size > before &&
-	    account_is_above(c->account, OVERDRAWN_PERCENT))
+	    account_is_above(c->account, BUDGET_OVERDRAWN_PERCENT))
 		conn_evict(c);
 	else
 		on_output(c);

@@ -94,6 +94,15 @@ request_empty(struct request *r, int status)
 	request_answer(r, &out);
 }
 
+static void
+refuse(struct request *r, size_t own_size)
+{
+	struct response out = { 0 };
+
+	refusal_make(r, own_size, r->httpd->budget.request_max, &out);
+	request_answer(r, &out);
+}
+
 /* Hold `size` bytes, of which `own_size` count against the limit of one
  * request. */
 static bool
@@ -102,14 +111,21 @@ hold(struct request *r, size_t size, size_t own_size)
 	size_t most = r->httpd->budget.request_max;
 
 	if (own_size > most || size > conn_room(r->conn)) {
-		struct response out = { 0 };
-
-		refusal_make(r, own_size, most, &out);
-		request_answer(r, &out);
+		refuse(r, own_size);
 		return (false);
 	}
 	conn_hold(r->conn, size);
 	return (true);
+}
+
+bool
+request_check_room(struct request *r)
+{
+	if (r->head->size <= conn_room(r->conn) &&
+	    !account_is_above(conn_account(r->conn), BUDGET_OVERDRAWN_PERCENT))
+		return (true);
+	refuse(r, 0);
+	return (false);
 }
 
 bool

@@ -44,6 +44,10 @@ void request_empty(struct request *, int status);
 
 /* --- The budget. These return false if they have answered 413 or 429. --- */
 
+/* Before any answer: refuse a large request if its head has no room, or
+ * unread answers have overdrawn the budget. Its own answer could be several
+ * times as long as its input. */
+MUST_CHECK bool request_check_room(struct request *);
 /* Before the handler: get room for what a waiting request keeps of its head,
  * and limit the arena into which its body is decoded. */
 MUST_CHECK bool request_hold_head(struct request *);

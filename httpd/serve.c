@@ -297,7 +297,7 @@ query_take(struct request *r)
 static bool
 admit(struct request *r, const struct intake *intake)
 {
-	if (!route_take(r))
+	if (!request_check_room(r) || !route_take(r))
 		return (false);
 	if (!intake->is_in_body)
 		request_metrics_begin(r);

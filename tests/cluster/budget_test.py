@@ -204,6 +204,21 @@ def unread_answers():
     refused(held)
 
 
+def heads_that_end_together():
+    """Each has got room as a head, and its redirect is six times as long."""
+    connections = [dial(source=10 + n % 2) for n in range(70)]
+    for connection in connections:
+        connection.sendall(b"GET //?" + b'"' * 1_000_000)
+    refused(connections, b"all clients")
+    refused([send("PUT", "/v1/kv/a", length=20_000) for _ in range(150)], b"")
+    assert ask("GET", "//?" + "x" * 30_000)[0] == 429  # comes in one read
+    for connection in connections:
+        with contextlib.suppress(ConnectionError):
+            connection.sendall(b" HTTP/1.1\r\nHost: a\r\n\r\n")
+    assert {c.recv(12) for c in connections} == {b"HTTP/1.1 301", b"HTTP/1.1 429"}
+    others_are_served(1000)
+
+
 def calls_to_a_stopped_server():
     checks = many('{"Node":"a","Address":"a","Checks":[', "{}", 5000, "]}")
     for method, path, body, count in (("PUT", "/v1/kv/a", bytes(524288), 300),
@@ -351,10 +366,12 @@ def case(run):
         return {(agent.name, name): agent.daemon(name) for agent in (SERVER, CLIENT) for name in DAEMONS}
     wait_for_write()
     before = pids()
-    with OPEN:
-        run()
-    dead = [name for name, pid in pids().items() if pid != before[name]]
-    assert not dead, f"have died: {dead}"
+    try:
+        with OPEN:
+            run()
+    finally:
+        dead = [name for name, pid in pids().items() if pid != before[name]]
+        assert not dead, f"have died: {dead}"
 
 
 def cases(tap, *runs):
@@ -372,7 +389,7 @@ def main(tap):
     start(SERVER, f"--data={256 * MIB}", "--nofile=1024")
     start(CLIENT, f"--data={256 * MIB}")
     cases(tap, growing_bodies, repeated_alias, lists_of_every_route, chunked_bodies, unfinished_bodies,
-          time_limits, deaf_http2_clients,
+          time_limits, deaf_http2_clients, heads_that_end_together,
           unfinished_heads, unread_answers, calls_to_a_stopped_server, streams, long_blocking_reads,
           large_filters, http2_streams, idle_grpc_calls, unfinished_grpc_messages, many_blocking_reads)
     for agent in (SERVER, CLIENT):
