@@ -1,6 +1,7 @@
 """The overview: calm when all is well, and each kind of fault at its top."""
 import contextlib
 import subprocess
+import time
 
 import acls
 from federation import same
@@ -112,6 +113,7 @@ def elsewhere(page):
         ca = cluster.folder + "/ov-ca.pem"
         subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-keyout", ca + ".key",
                         "-subj", "/CN=ov", "-days", "10", "-out", ca], check=True, capture_output=True)
+        time.sleep(1)  # in its first second the certificate has ten whole days
         far = cluster.server("ours", "ov-far", "ov-far")
         page.agent = cluster.server("ours", "ov-near", "ov-near", wan=far, ui=True, ca_file=ca)
         page.agent.wait_for_path("ov-far")

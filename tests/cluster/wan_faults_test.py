@@ -143,6 +143,8 @@ class World:
     def renamed(self):
         self.lone.kill()
         self.lone.settings["datacenter"] = "dc5"
+        # By default a leave is sent to four members, which may all be dead ones here.
+        self.lone.settings["gossip_wan"] = {"gossip_nodes": 10, "retransmit_mult": 20}
         time.sleep(0.3)
         self.lone.start()
         self.a1.wait_for_path("dc5")
