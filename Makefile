@@ -61,12 +61,11 @@ ALL_CFLAGS = -std=gnu11 -D_GNU_SOURCE -DPROCONSUL_VERSION='"$(VERSION)"' \
 	     $(WARNINGS) $(HARDEN) $(CFLAGS) \
 	     -I. -MMD -MP
 
-# The subfolders that a program's folder, or common/, may have. In common/ each
-# includes only those before it in this list; tests/lint/rooms holds all rules.
-LAYERS	 := base data match archive config acl tls metrics ipc daemon
-ROOMS	 := $(LAYERS) core lib commands launcher audit proxy envoy login \
-	    changes connect xds xds/core
-files	 = $(sort $(wildcard $(1)/*.$(2) $(ROOMS:%=$(1)/%/*.$(2))))
+# The files of a folder and its subfolders, without those that are programs of
+# their own. tests/lint/rooms says which folder may include which.
+HELPERS	 := healthd/prober proconsul/relay
+files	 = $(sort $(filter-out $(addsuffix /%,$(filter-out $(1),$(HELPERS))), \
+	    $(wildcard $(1)/*.$(2) $(1)/*/*.$(2) $(1)/*/*/*.$(2))))
 sources	 = $(call files,$(1),c)
 objects	 = $(patsubst %.c,$(BUILD)/obj/%.o,$(call sources,$(1)))
 # All objects of a folder but its main, for tests to link.
@@ -79,7 +78,6 @@ SIMS	 := $(patsubst tests/sim/%.c,$(BUILD)/tests/sim/%,$(sort \
 	    $(wildcard tests/sim/*_sim.c)))
 FUZZERS	 := $(patsubst tests/fuzz/%.c,$(BUILD)/fuzz/%,$(sort \
 	    $(wildcard tests/fuzz/*_fuzz.c)))
-HEADERS	 := $(foreach d,common $(PROGRAMS) healthd/prober proconsul/relay,$(call files,$(d),h))
 
 .SECONDARY: # keep objects
 # `make V=1` shows whole command lines.

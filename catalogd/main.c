@@ -9,13 +9,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/acl/judge.h"
 #include "catalogd.h"
+#include "catalogd/acl/judge.h"
+#include "catalogd/connect/auto_encrypt.h"
 #include "catalogd/connect/ca.h"
 #include "catalogd/connect/ca_parser.h"
-#include "catalogd/connect/auto_encrypt.h"
-#include "common/data/log.h"
 #include "common/base/xmalloc.h"
+#include "common/log/log.h"
 #include "guard.h"
 #include "handlers.h"
 #include "retention.h"

@@ -11,8 +11,8 @@
 
 #include "common/base/arena.h"
 #include "common/base/clock.h"
-#include "common/data/local_types.h"
-#include "common/data/member_status.h"
+#include "common/model/local_types.h"
+#include "common/model/member_status.h"
 
 struct member {
 	TAILQ_ENTRY(member) entry;

@@ -6,9 +6,9 @@
  *         internal_endpoint.go, EventFire
  */
 #include "catalogd.h"
+#include "common/log/log.h"
+#include "common/model/user_event.h"
 #include "handlers.h"
-#include "common/data/log.h"
-#include "common/data/user_event.h"
 
 #define FIRE_DEADLINE SECONDS(10)
 

@@ -8,8 +8,8 @@
  *         KeyringOperation
  */
 #include "catalogd.h"
+#include "catalogd/forward/remote.h"
 #include "handlers.h"
-#include "remote.h"
 
 #define ASK_DEADLINE SECONDS(30)
 

@@ -7,8 +7,8 @@
  * Source  docs/consul/raft.md 5; Consul's server.go, Leave
  */
 #include "catalogd.h"
+#include "common/log/log.h"
 #include "handlers.h"
-#include "common/data/log.h"
 
 #define LOG_NAME      "agent.server"
 #define HAND_OVER_FOR SECONDS(2)

@@ -3,9 +3,9 @@
  */
 #include "catalogd.h"
 #include "catalogd/connect/auto_encrypt.h"
-#include "handlers.h"
-#include "common/data/log.h"
 #include "common/base/utf8.h"
+#include "common/log/log.h"
+#include "handlers.h"
 
 void
 on_member_changed(struct daemon *d, struct call *call, const void *request)

@@ -4,11 +4,11 @@
  * Source  docs/consul/http.md 12; Consul's operator_raft_endpoint.go and
  *         operator_autopilot_endpoint.go
  */
-#include "autopilot_run.h"
 #include "catalogd.h"
-#include "handlers.h"
 #include "catalogd/core/coordinate.h"
-#include "common/data/log.h"
+#include "catalogd/leader/autopilot_run.h"
+#include "common/log/log.h"
+#include "handlers.h"
 
 #define LOG_NAME	"agent.server.operator"
 #define ASK_DEADLINE	SECONDS(10)

@@ -12,12 +12,12 @@
 
 #include "catalogd.h"
 #include "catalogd/core/changelog.h"
+#include "common/base/xmalloc.h"
+#include "common/log/log.h"
+#include "common/metrics/metrics.h"
 #include "handlers.h"
 #include "measure.h"
 #include "retention.h"
-#include "common/data/log.h"
-#include "common/metrics/metrics.h"
-#include "common/base/xmalloc.h"
 
 #define LOG_NAME	    "agent.server"
 #define SNAPSHOT_DEADLINE   SECONDS(600)

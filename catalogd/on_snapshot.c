@@ -6,11 +6,11 @@
  *
  * Source  docs/consul/rpc.md 10; Consul's snapshot_endpoint.go, dispatch
  */
-#include "catalogd/acl/judge.h"
 #include "catalogd.h"
+#include "catalogd/acl/judge.h"
+#include "catalogd/forward/remote.h"
+#include "common/log/log.h"
 #include "handlers.h"
-#include "common/data/log.h"
-#include "remote.h"
 
 /* Large snapshots take long. */
 #define OPEN_DEADLINE SECONDS(600)

@@ -1,10 +1,10 @@
 /* The bounds of the change log; see retention.h. */
-#include "retention.h"
 #include "catalogd.h"
 #include "catalogd/core/changelog.h"
 #include "catalogd/core/changelog_keys.h"
 #include "catalogd/core/stamp.h"
-#include "common/data/log.h"
+#include "common/log/log.h"
+#include "retention.h"
 
 #define STREAMS_BYTES (16 << 20)
 #define STREAMS_AGE   SECONDS(60)

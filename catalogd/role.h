@@ -7,7 +7,7 @@
 #ifndef CATALOGD_ROLE_H
 #define CATALOGD_ROLE_H
 
-#include "common/data/rpc_types.h"
+#include "common/model/rpc_types.h"
 
 struct catalogd;
 

@@ -8,9 +8,9 @@
 #define DNSD_BUILD_H
 
 #include "answer.h"
-#include "random.h"
+#include "common/model/rpc_types.h"
 #include "question.h"
-#include "common/data/rpc_types.h"
+#include "random.h"
 #include "settings.h"
 
 /* The number of facts that one answer may need: for the question itself and for

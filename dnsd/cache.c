@@ -5,7 +5,7 @@
 
 #include "cache.h"
 #include "common/base/xmalloc.h"
-#include "common/data/hash.h"
+#include "common/hash/hash.h"
 
 #define BUCKETS 4096U
 

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/data/tagged.h"
+#include "common/model/tagged.h"
 #include "instance.h"
 
 #define SRV_PRIORITY 1

@@ -7,11 +7,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "dnsd.h"
-#include "common/data/log.h"
-#include "common/metrics/metrics.h"
-#include "reply.h"
 #include "common/base/xmalloc.h"
+#include "common/log/log.h"
+#include "common/metrics/metrics.h"
+#include "dnsd.h"
+#include "reply.h"
 
 /* A server without a leader gives up after 7 s by itself. */
 #define DEADLINE SECONDS(10)

@@ -1,9 +1,9 @@
 /* dnsd: answers DNS from what catalogd knows; see dnsd.h. */
 #include <string.h>
 
-#include "dnsd.h"
 #include "common/base/xmalloc.h"
-#include "common/data/log.h"
+#include "common/log/log.h"
+#include "dnsd.h"
 
 static void
 open_sockets(struct daemon *daemon)

@@ -7,11 +7,11 @@
 #include <sys/random.h>
 #include <unistd.h>
 
-#include "dnsd.h"
 #include "common/base/limits.h"
-#include "common/data/log.h"
-#include "reply.h"
 #include "common/base/xmalloc.h"
+#include "common/log/log.h"
+#include "dnsd.h"
+#include "reply.h"
 
 #define PREFIX_BYTES 2U
 /* Datagrams read per turn, so that other sockets do not wait long. */

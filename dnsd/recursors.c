@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "common/config/config.h"
-#include "common/data/log.h"
+#include "common/log/log.h"
 #include "recurse.h"
 
 /* Returns false if the host is not an IP address. */

@@ -8,10 +8,10 @@
 #include <string.h>
 #include <sys/random.h>
 
-#include "dnsd.h"
 #include "common/base/limits.h"
-#include "common/data/log.h"
 #include "common/base/xmalloc.h"
+#include "common/log/log.h"
+#include "dnsd.h"
 
 struct waiter {
 	STAILQ_ENTRY(waiter) link;

@@ -8,10 +8,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "dnsd.h"
 #include "common/base/limits.h"
-#include "common/data/log.h"
 #include "common/base/xmalloc.h"
+#include "common/log/log.h"
+#include "dnsd.h"
 
 #define BATCH 64
 /* Buffer for the replies that wait; see socket_room(). */

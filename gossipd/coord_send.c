@@ -1,7 +1,7 @@
 /* Sends this agent's coordinate to the catalog; see coord_send.h. */
 #include <stdlib.h>
 
-#include "common/data/log.h"
+#include "common/log/log.h"
 #include "coord_send.h"
 #include "view.h"
 

@@ -1,10 +1,10 @@
 /* Receives, filters and lists user events; see events.h. */
 #include <stdlib.h>
 
-#include "common/data/log.h"
-#include "common/match/pattern.h"
-#include "common/data/user_event.h"
 #include "common/base/xmalloc.h"
+#include "common/log/log.h"
+#include "common/match/pattern.h"
+#include "common/model/user_event.h"
 #include "gossipd.h"
 
 #define SERVICES_DEADLINE SECONDS(10)

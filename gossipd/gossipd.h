@@ -4,12 +4,12 @@
 
 #include "coord_send.h"
 #include "events.h"
-#include "flood.h"
-#include "leave.h"
+#include "gossipd/join/flood.h"
+#include "gossipd/join/leave.h"
+#include "gossipd/join/retry.h"
+#include "gossipd/telemetry/sinks.h"
 #include "pool.h"
 #include "pool_notify.h"
-#include "retry.h"
-#include "sinks.h"
 
 struct gossipd {
 	struct pool *lan;

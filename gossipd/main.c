@@ -13,9 +13,9 @@
 #include <sys/random.h>
 
 #include "common/base/folder.h"
-#include "common/data/log.h"
 #include "common/daemon/names.h"
 #include "common/daemon/signals.h"
+#include "common/log/log.h"
 #include "gossipd.h"
 #include "on_catalogd.h"
 

@@ -6,11 +6,11 @@
 #include <string.h>
 
 #include "address.h"
-#include "codec.h"
-#include "common/daemon/listen.h"
-#include "common/data/log.h"
-#include "common/metrics/metrics.h"
 #include "common/base/xmalloc.h"
+#include "common/daemon/listen.h"
+#include "common/log/log.h"
+#include "common/metrics/metrics.h"
+#include "gossipd/wire/codec.h"
 #include "net_parts.h"
 
 #define ROUNDS_MAX     16 /* batches per turn, so that other work goes on */

@@ -15,7 +15,7 @@
 #include <ev.h>
 
 #include "gossipd/core/gossip.h"
-#include "keyring.h"
+#include "gossipd/keys/keyring.h"
 
 #define NET_STREAMS_MAX	 128 /* memberlist's maxPushPullRequests */
 #define NET_STREAM_BYTES (64U << 20)

@@ -19,10 +19,10 @@
 #include <unistd.h>
 
 #include "address.h"
-#include "codec.h"
-#include "common/data/log.h"
-#include "common/metrics/metrics.h"
 #include "common/base/xmalloc.h"
+#include "common/log/log.h"
+#include "common/metrics/metrics.h"
+#include "gossipd/wire/codec.h"
 #include "net_parts.h"
 
 #define READ_BYTES 65536

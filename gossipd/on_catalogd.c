@@ -2,15 +2,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "common/ipc/status.h"
-#include "common/data/user_event.h"
-#include "common/base/xmalloc.h"
 #include "address.h"
+#include "common/base/xmalloc.h"
+#include "common/ipc/status.h"
+#include "common/model/user_event.h"
 #include "gossipd.h"
-#include "join.h"
-#include "keys.h"
+#include "gossipd/join/join.h"
+#include "gossipd/join/resolve.h"
+#include "gossipd/keys/keys.h"
 #include "on_catalogd.h"
-#include "resolve.h"
 #include "view.h"
 
 static struct pool *

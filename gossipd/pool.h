@@ -15,7 +15,7 @@
 #include "common/daemon/daemon.h"
 #include "gossip_metrics.h"
 #include "gossipd/core/gossip.h"
-#include "keyring.h"
+#include "gossipd/keys/keyring.h"
 #include "net.h"
 #include "snapshot.h"
 #include "tags.h"

@@ -2,7 +2,7 @@
 #include <inttypes.h>
 
 #include "address.h"
-#include "common/data/log.h"
+#include "common/log/log.h"
 #include "pool_log.h"
 
 /* The events of Serf, and whether they are logged with the member's address. */

@@ -1,6 +1,6 @@
 /* Notifies catalogd of members and user events; see pool_notify.h. */
-#include "common/data/log.h"
-#include "common/data/user_event.h"
+#include "common/log/log.h"
+#include "common/model/user_event.h"
 #include "events.h"
 #include "pool_notify.h"
 #include "view.h"

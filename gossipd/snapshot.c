@@ -11,9 +11,9 @@
 
 #include "address.h"
 #include "common/base/folder.h"
-#include "common/data/log.h"
-#include "common/metrics/metrics.h"
 #include "common/base/xmalloc.h"
+#include "common/log/log.h"
+#include "common/metrics/metrics.h"
 #include "snapshot.h"
 
 #define FILE_BYTES_MAX	  (64U << 20)

@@ -1,8 +1,8 @@
 /* Encodes and decodes Consul's tags; see tags.h. */
 #include <stdlib.h>
 
+#include "common/codec/msgpack.h"
 #include "common/tls/tls_files.h"
-#include "common/data/msgpack.h"
 #include "gossipd/core/message.h"
 #include "gossipd/core/meta.h"
 #include "tags.h"

@@ -2,7 +2,7 @@
 #ifndef GOSSIPD_VIEW_H
 #define GOSSIPD_VIEW_H
 
-#include "common/data/local_types.h"
+#include "common/model/local_types.h"
 #include "pool.h"
 
 /* The result is lent by the member and the arena. */

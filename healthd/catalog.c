@@ -6,10 +6,10 @@
  */
 #include <stdlib.h>
 
-#include "healthd.h"
-#include "common/data/log.h"
-#include "common/ipc/mark.h"
 #include "common/base/xmalloc.h"
+#include "common/ipc/mark.h"
+#include "common/log/log.h"
+#include "healthd.h"
 
 /* catalogd holds a request for 7 s while there is no leader. */
 #define CATALOG_DEADLINE SECONDS(20)

@@ -7,10 +7,10 @@
  */
 #include <stdlib.h>
 
-#include "healthd/core/defaults.h"
-#include "healthd.h"
-#include "common/data/log.h"
 #include "common/base/xmalloc.h"
+#include "common/log/log.h"
+#include "healthd.h"
+#include "healthd/core/defaults.h"
 
 #define QUERY_TIME     SECONDS(300)
 #define QUERY_DEADLINE SECONDS(330)

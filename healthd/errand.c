@@ -2,10 +2,10 @@
  * errand.h. */
 #include <stdlib.h>
 
+#include "common/base/xmalloc.h"
+#include "common/log/log.h"
 #include "errand.h"
 #include "healthd.h"
-#include "common/data/log.h"
-#include "common/base/xmalloc.h"
 
 struct errand {
 	struct errand *next;

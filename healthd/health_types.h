@@ -1,14 +1,14 @@
 /*
  * Structs used only within healthd: files of the data directory, in Consul's
  * format, and messages to and from the helpers. Rows are as in
- * common/data/type.h.
+ * common/codec/type.h.
  *
  * Source  docs/consul/config.md 6
  */
 #ifndef HEALTHD_HEALTH_TYPES_H
 #define HEALTHD_HEALTH_TYPES_H
 
-#include "common/data/chain_types.h"
+#include "common/model/chain_types.h"
 
 /* clang-format off */
 

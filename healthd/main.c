@@ -14,9 +14,9 @@
 #include <unistd.h>
 
 #include "common/config/config_changes.h"
-#include "healthd.h"
-#include "common/data/log.h"
 #include "common/daemon/privsep.h"
+#include "common/log/log.h"
+#include "healthd.h"
 #include "watch.h"
 #include "watch_token.h"
 

@@ -11,17 +11,17 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/base/xmalloc.h"
 #include "common/config/config_proxies.h"
-#include "healthd/core/definition.h"
-#include "healthd/core/sidecar.h"
+#include "common/ipc/status.h"
+#include "common/log/log.h"
 #include "grant.h"
 #include "healthd.h"
-#include "common/data/log.h"
+#include "healthd/core/definition.h"
 #include "healthd/core/expose.h"
+#include "healthd/core/sidecar.h"
 #include "remote_exec.h"
-#include "common/ipc/status.h"
 #include "watch.h"
-#include "common/base/xmalloc.h"
 
 #define STATUS_BAD_REQUEST 400
 #define STATUS_NOT_FOUND   404

@@ -8,15 +8,15 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "healthd/core/defaults.h"
+#include "common/base/xmalloc.h"
+#include "common/codec/json.h"
+#include "common/daemon/privsep.h"
+#include "common/log/log.h"
 #include "health_types.h"
-#include "common/data/json.h"
-#include "common/data/log.h"
+#include "healthd/core/defaults.h"
+#include "healthd/core/probe_text.h"
 #include "persist.h"
 #include "persist_name.h"
-#include "common/daemon/privsep.h"
-#include "healthd/core/probe_text.h"
-#include "common/base/xmalloc.h"
 
 #define LOG_NAME  "agent"
 #define NAME_SIZE (sizeof(struct persist_name) + sizeof(".tmp"))

@@ -4,10 +4,10 @@
 #include <fcntl.h>
 #include <string.h>
 
-#include "healthd/core/defaults.h"
+#include "common/codec/json.h"
+#include "common/log/log.h"
 #include "health_types.h"
-#include "common/data/json.h"
-#include "common/data/log.h"
+#include "healthd/core/defaults.h"
 #include "persist.h"
 #include "persist_name.h"
 

@@ -11,7 +11,7 @@
 #ifndef HEALTHD_PERSIST_NAME_H
 #define HEALTHD_PERSIST_NAME_H
 
-#include "common/data/json.h"
+#include "common/codec/json.h"
 
 struct persist_name {
 	char text[64 + 1];

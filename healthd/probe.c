@@ -2,11 +2,11 @@
  * Runs checks: passes requests from the core to the right helper, and results
  * back to the core.
  */
+#include "common/daemon/configuration.h"
+#include "common/log/log.h"
 #include "errand.h"
 #include "healthd.h"
 #include "healthd/core/expose.h"
-#include "common/daemon/configuration.h"
-#include "common/data/log.h"
 
 static void
 run_ended(struct healthd *h, const struct probe_result *r)

@@ -2,13 +2,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/base/path.h"
+#include "common/base/xmalloc.h"
+#include "common/codec/json.h"
+#include "common/log/log.h"
 #include "errand.h"
 #include "healthd.h"
-#include "common/data/json.h"
-#include "common/data/log.h"
-#include "common/base/path.h"
 #include "remote_exec.h"
-#include "common/base/xmalloc.h"
 
 #define LOG_NAME      "agent"
 #define ASK_DEADLINE  SECONDS(60)

@@ -11,17 +11,17 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/base/trim.h"
+#include "common/base/xmalloc.h"
+#include "common/daemon/privsep.h"
+#include "common/log/log.h"
 #include "errand.h"
 #include "health_types.h"
-#include "helper.h"
 #include "healthd/core/local.h"
-#include "common/data/log.h"
-#include "common/daemon/privsep.h"
-#include "common/base/trim.h"
+#include "helper.h"
 #include "result.h"
 #include "runner.h"
 #include "script.h"
-#include "common/base/xmalloc.h"
 
 #define SCRIPTS_MAX 1024 /* at once */
 #define PATH_SIZE   4096

@@ -4,10 +4,10 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "common/data/log.h"
-#include "script_rules.h"
 #include "common/base/wiring.h"
 #include "common/base/xmalloc.h"
+#include "common/log/log.h"
+#include "script_rules.h"
 
 /* --- The environment. --- */
 

@@ -3,14 +3,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/xmalloc.h"
+#include "common/codec/secret.h"
+#include "common/log/log.h"
+#include "common/model/change_input.h"
 #include "errand.h"
 #include "healthd.h"
-#include "common/data/change_input.h"
-#include "common/data/log.h"
-#include "common/data/secret.h"
 #include "watch.h"
 #include "watch_token.h"
-#include "common/base/xmalloc.h"
 
 #define LOG_NAME       "agent"
 #define LOG_NAME_WATCH "agent.watch.watch"

@@ -17,9 +17,9 @@
 #ifndef HEALTHD_WATCH_H
 #define HEALTHD_WATCH_H
 
-#include "common/ipc/ipc.h"
 #include "common/config/watch_plan.h"
-#include "common/data/change_text.h"
+#include "common/ipc/ipc.h"
+#include "common/model/change_text.h"
 
 struct healthd;
 struct watch_changes;

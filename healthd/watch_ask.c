@@ -1,9 +1,9 @@
 /* Queries of watches, and the JSON that their handlers get; see watch.h. */
-#include "common/data/agent_hash.h"
-#include "common/data/api_types.h"
-#include "common/data/json.h"
-#include "common/data/passing.h"
-#include "common/data/user_event.h"
+#include "common/codec/json.h"
+#include "common/model/agent_hash.h"
+#include "common/model/api_types.h"
+#include "common/model/passing.h"
+#include "common/model/user_event.h"
 #include "watch.h"
 
 #define ASK_MARGIN     SECONDS(30)

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "common/base/xmalloc.h"
-#include "common/data/log.h"
+#include "common/log/log.h"
 #include "healthd.h"
 #include "watch_token.h"
 

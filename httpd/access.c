@@ -7,7 +7,7 @@
 
 #include "access.h"
 #include "common/daemon/listen.h"
-#include "common/data/log.h"
+#include "common/log/log.h"
 #include "httpd/core/uri.h"
 
 #define LOG_NAME       "agent.http"

@@ -9,9 +9,9 @@
 #ifndef HTTPD_HTTPD_H
 #define HTTPD_HTTPD_H
 
-#include "budget.h"
 #include "common/daemon/daemon.h"
 #include "common/ipc/genpage.h"
+#include "httpd/conn/budget.h"
 #include "httpd/xds/xds.h"
 #include "policy.h"
 #include "respond.h"

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "common/base/limits.h"
-#include "common/data/log.h"
+#include "common/log/log.h"
 #include "httpd/core/parse.h"
 #include "policy.h"
 

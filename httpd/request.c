@@ -6,10 +6,10 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "conn.h"
-#include "httpd.h"
 #include "common/base/limits.h"
-#include "common/data/log.h"
+#include "common/log/log.h"
+#include "httpd.h"
+#include "httpd/conn/conn.h"
 #include "request.h"
 
 /* Estimates for the budget. A waiting request has structs of its own, copies of

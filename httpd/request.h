@@ -8,7 +8,7 @@
 #define HTTPD_REQUEST_H
 
 #include "common/base/arena.h"
-#include "common/data/json.h"
+#include "common/codec/json.h"
 #include "httpd/core/parse.h"
 #include "httpd/core/query.h"
 #include "respond.h"

@@ -3,11 +3,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "conn.h"
-#include "request_metrics.h"
-#include "httpd.h"
-#include "request.h"
 #include "common/base/xmalloc.h"
+#include "httpd.h"
+#include "httpd/conn/conn.h"
+#include "request.h"
+#include "request_metrics.h"
 
 #define COMMON_METHODS 5  /* HTTP_GET to HTTP_HEAD */
 #define STATUS_AT      9  /* offset of the status in "HTTP/1.1 200 OK" */

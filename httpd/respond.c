@@ -8,9 +8,9 @@
 #include <string.h>
 #include <time.h>
 
-#include "common/data/json.h"
-#include "respond.h"
 #include "common/base/xmalloc.h"
+#include "common/codec/json.h"
+#include "respond.h"
 
 static atomic_size_t blob_bytes; /* workers make blobs too */
 

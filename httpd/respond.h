@@ -11,7 +11,7 @@
 #define HTTPD_RESPOND_H
 
 #include "common/base/bytes.h"
-#include "common/data/rpc_types.h"
+#include "common/model/rpc_types.h"
 
 struct gzip; /* a compressor, kept for reuse */
 

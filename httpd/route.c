@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "api.h"
-#include "route.h"
 #include "common/base/xmalloc.h"
+#include "httpd/api/api.h"
+#include "route.h"
 
 /* Slots of the hash table: a power of two, three times the number of routes. */
 #define SLOTS 512U

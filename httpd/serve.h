@@ -6,8 +6,8 @@
 #ifndef HTTPD_SERVE_H
 #define HTTPD_SERVE_H
 
-#include "conn.h"
-#include "common/data/chunks.h"
+#include "common/codec/chunks.h"
+#include "httpd/conn/conn.h"
 #include "httpd/core/parse.h"
 
 /* Progress of the request at the front of a connection; zeroed for each

@@ -16,6 +16,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/wiring.h"
+#include "common/codec/type_shape.h"
 #include "common/config/config_changes.h"
 #include "common/config/config_defaults.h"
 #include "common/config/config_docs.h"
@@ -23,8 +25,6 @@
 #include "common/config/config_tree.h"
 #include "common/metrics/metrics_table.h"
 #include "pages.h"
-#include "common/data/type_shape.h"
-#include "common/base/wiring.h"
 
 struct page {
 	struct arena arena;

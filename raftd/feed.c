@@ -10,7 +10,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-#include "common/data/log.h"
+#include "common/log/log.h"
 #include "common/metrics/metrics.h"
 #include "raftd.h"
 

@@ -5,10 +5,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/data/json.h"
-#include "common/data/log.h"
-#include "common/data/raft_file.h"
-#include "common/data/secret.h"
+#include "common/codec/json.h"
+#include "common/codec/secret.h"
+#include "common/log/log.h"
+#include "common/model/raft_file.h"
 #include "raftd.h"
 
 #define FILE_BYTES_MAX ((size_t)32 * TOKEN_BYTES_MAX) /* four, all escaped */

@@ -11,16 +11,16 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/data/digest.h"
-#include "common/data/hash.h"
-#include "common/data/log.h"
-#include "common/data/raft_file.h"
 #include "common/daemon/listen_given.h"
 #include "common/daemon/privsep.h"
+#include "common/hash/digest.h"
+#include "common/hash/hash.h"
+#include "common/log/log.h"
+#include "common/model/raft_file.h"
 #include "peers_file.h"
 #include "raftd.h"
-#include "sqlite_library.h"
-#include "takeover.h"
+#include "raftd/store/sqlite_library.h"
+#include "raftd/takeover/takeover.h"
 
 /* Consul's defaults (docs/consul/raft.md 3, docs/consul/config.md). */
 #define MULTIPLIER_DEFAULT	   5

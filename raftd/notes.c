@@ -4,7 +4,7 @@
  */
 #include <inttypes.h>
 
-#include "common/data/log.h"
+#include "common/log/log.h"
 #include "common/metrics/metrics.h"
 #include "raftd.h"
 

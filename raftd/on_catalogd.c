@@ -3,11 +3,11 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "codec.h"
-#include "common/data/auto_encrypt_types.h"
 #include "common/base/limits.h"
 #include "common/base/xmalloc.h"
+#include "common/model/auto_encrypt_types.h"
 #include "raftd.h"
+#include "raftd/wire/codec.h"
 
 static struct raftd *
 self(struct daemon *daemon)

@@ -11,9 +11,9 @@
 #include "common/base/arena.h"
 #include "common/base/folder.h"
 #include "common/base/utf8.h"
-#include "common/data/json_syntax.h"
-#include "common/data/local_types.h"
-#include "common/data/log.h"
+#include "common/codec/json_syntax.h"
+#include "common/log/log.h"
+#include "common/model/local_types.h"
 
 #define LOG_NAME   "agent.server"
 #define PATH_BYTES 600

@@ -9,8 +9,8 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "common/data/log.h"
 #include "common/base/xmalloc.h"
+#include "common/log/log.h"
 #include "raftd.h"
 
 static const char *

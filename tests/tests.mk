@@ -5,7 +5,7 @@ core_objects = $(patsubst %.c,$(BUILD)/obj/%.o,$(sort $(wildcard $(1)/core/*.c))
 simulation   = $(patsubst %,$(BUILD)/obj/tests/sim/%.o,$(1))
 # Objects that the simulations link: parts of the daemons, and their own.
 RAFT_SIM   := $(call core_objects,raftd) \
-	      $(patsubst %,$(BUILD)/obj/raftd/%.o,recent batch codec) \
+	      $(patsubst %,$(BUILD)/obj/raftd/%.o,store/recent store/batch wire/codec) \
 	      $(call simulation,raft_sim raft_net raft_check store_mem)
 GOSSIP_SIM := $(call core_objects,gossipd) \
 	      $(call simulation,gossip_sim gossip_net gossip_check)
@@ -191,16 +191,16 @@ FUZZ_dns_fuzz := $(addprefix dnsd/,answer.c build.c instance.c packet.c reply.c 
     question.c settings.c write.c)
 FUZZ_probe_text_fuzz := healthd/core/probe_text.c
 FUZZ_tls_agents_fuzz := proconsul/commands/tls_agents.c
-FUZZ_membership_fuzz := raftd/codec.c raftd/core/membership.c
-FUZZ_bolt_fuzz := $(addprefix raftd/,bolt.c consul_files.c msgpack_end.c snapshot.c) \
-    $(FUZZ_membership_fuzz)
+FUZZ_membership_fuzz := raftd/wire/codec.c raftd/core/membership.c
+FUZZ_bolt_fuzz := $(addprefix raftd/,takeover/bolt.c takeover/consul_files.c \
+    wire/msgpack_end.c store/snapshot.c) $(FUZZ_membership_fuzz)
 FUZZ_x509_fuzz := catalogd/connect/ca_fields.c
-FUZZ_yamux_fuzz := raftd/yamux.c
-FUZZ_calls_fuzz := raftd/call_frame.c raftd/msgpack_end.c
-FUZZ_raft_wire_fuzz := $(addprefix raftd/,raft_wire.c msgpack_end.c codec.c \
+FUZZ_yamux_fuzz := raftd/wire/yamux.c
+FUZZ_calls_fuzz := raftd/wire/call_frame.c raftd/wire/msgpack_end.c
+FUZZ_raft_wire_fuzz := $(addprefix raftd/,wire/raft_wire.c wire/msgpack_end.c wire/codec.c \
     core/membership.c core/effects.c)
 FUZZ_http_fuzz := $(wildcard httpd/core/*.c)
-FUZZ_http2_fuzz := $(wildcard httpd/http2*.c) $(FUZZ_http_fuzz)
+FUZZ_http2_fuzz := $(wildcard httpd/conn/http2*.c) $(FUZZ_http_fuzz)
 FUZZ_xds_fuzz := $(wildcard httpd/xds/core/*.c)
 FUZZ_fsm_fuzz := $(wildcard catalogd/core/*.c)
 FUZZ_chain_fuzz := $(FUZZ_fsm_fuzz)
@@ -209,7 +209,7 @@ FUZZ_template_fuzz := $(addprefix catalogd/core/,hil.c hil_number.c hil_parse.c 
     template.c)
 FUZZ_login_fuzz := $(addprefix catalogd/login/,auth_config.c claims.c jwt.c \
     signature.c) catalogd/core/hil_number.c
-FUZZ_gossip_fuzz := $(addprefix gossipd/,codec.c codec_stream.c fields.c \
+FUZZ_gossip_fuzz := $(addprefix gossipd/wire/,codec.c codec_stream.c fields.c \
     layouts.c lzw.c)
 FUZZ_member_fuzz := $(wildcard gossipd/core/*.c) $(FUZZ_gossip_fuzz)
 FUZZ_FLAGS := -std=gnu11 -D_GNU_SOURCE -g1 -O1 -Werror=switch -I. -MMD -MP \

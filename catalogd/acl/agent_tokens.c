@@ -4,10 +4,10 @@
 #include "agent_tokens.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/connect/auto_encrypt.h"
-#include "common/data/log.h"
-#include "common/data/secret.h"
+#include "common/codec/secret.h"
 #include "common/ipc/mark.h"
 #include "common/ipc/status.h"
+#include "common/log/log.h"
 #include "rule.h"
 
 #define KEEP_DEADLINE SECONDS(20)

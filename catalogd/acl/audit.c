@@ -1,9 +1,9 @@
 /* Logs verdicts; see audit.h. */
 #include "audit.h"
 #include "catalogd/catalogd.h"
-#include "common/data/json.h"
-#include "common/data/log.h"
+#include "common/codec/json.h"
 #include "common/ipc/mark.h"
+#include "common/log/log.h"
 #include "judge.h"
 
 /* Even with every byte escaped, a line must fit into one write to a pipe. */

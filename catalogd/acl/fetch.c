@@ -2,8 +2,8 @@
 #include <stdlib.h>
 
 #include "catalogd/catalogd.h"
-#include "catalogd/peer.h"
-#include "catalogd/remote.h"
+#include "catalogd/forward/peer.h"
+#include "catalogd/forward/remote.h"
 #include "common/acl/legacy_policy.h"
 #include "common/base/xmalloc.h"
 #include "fetch.h"

@@ -12,10 +12,10 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/core/index.h"
 #include "catalogd/handlers.h"
-#include "catalogd/on_writes.h"
+#include "catalogd/write/on_writes.h"
 #include "common/daemon/configuration.h"
 #include "common/daemon/reset_file.h"
-#include "common/data/log.h"
+#include "common/log/log.h"
 #include "objects.h"
 
 #define LOG_NAME  "agent.server.acl"

@@ -5,8 +5,8 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/core/acl.h"
 #include "common/base/xmalloc.h"
-#include "common/data/hash.h"
-#include "common/data/msgpack.h"
+#include "common/codec/msgpack.h"
+#include "common/hash/hash.h"
 #include "identity.h"
 
 /* --- Collecting the rules that count in this datacenter. --- */

@@ -9,7 +9,7 @@
 #define CATALOGD_ACL_IDENTITY_H
 
 #include "common/acl/rights.h"
-#include "common/data/acl_types.h"
+#include "common/model/acl_types.h"
 
 struct catalogd;
 struct shared;

@@ -1,7 +1,7 @@
 /* Leaves legacy mode, and announces it; see mode.h. */
 #include "catalogd/catalogd.h"
 #include "common/acl/legacy_policy.h"
-#include "common/data/log.h"
+#include "common/log/log.h"
 #include "place.h"
 #include "resolve.h"
 

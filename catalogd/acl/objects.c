@@ -8,9 +8,9 @@
 #include "catalogd/handlers.h"
 #include "catalogd/login/binding.h"
 #include "catalogd/measure.h"
-#include "catalogd/on_writes.h"
+#include "catalogd/write/on_writes.h"
 #include "common/acl/rules.h"
-#include "common/data/fsm_kinds.h"
+#include "common/model/fsm_kinds.h"
 #include "objects.h"
 #include "place.h"
 

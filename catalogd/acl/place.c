@@ -2,9 +2,9 @@
 #include "agent_tokens.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/acl.h"
-#include "catalogd/remote.h"
-#include "common/data/box.h"
-#include "common/data/msgpack.h"
+#include "catalogd/forward/remote.h"
+#include "common/codec/box.h"
+#include "common/codec/msgpack.h"
 #include "place.h"
 
 #define MARK "ToPrimary" /* a key in the requests that we have diverted */

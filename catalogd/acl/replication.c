@@ -4,7 +4,7 @@
 #include "agent_tokens.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/acl.h"
-#include "common/data/secret.h"
+#include "common/codec/secret.h"
 #include "place.h"
 
 #define BATCH_COUNT 128		 /* objects in a call or an entry */

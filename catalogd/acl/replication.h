@@ -11,7 +11,7 @@
 #ifndef CATALOGD_ACL_REPLICATION_H
 #define CATALOGD_ACL_REPLICATION_H
 
-#include "catalogd/replica.h"
+#include "catalogd/leader/replica.h"
 
 struct catalogd;
 

@@ -4,8 +4,8 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/core/acl.h"
 #include "common/base/xmalloc.h"
-#include "common/data/hash.h"
-#include "common/data/secret.h"
+#include "common/codec/secret.h"
+#include "common/hash/hash.h"
 #include "place.h"
 #include "resolve.h"
 

@@ -4,7 +4,7 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/core/queries.h"
 #include "catalogd/core/session.h"
-#include "common/data/user_event.h"
+#include "common/model/user_event.h"
 #include "rule.h"
 
 /* clang-format off */

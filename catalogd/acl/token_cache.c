@@ -4,10 +4,10 @@
 #include <string.h>
 
 #include "catalogd/catalogd.h"
-#include "catalogd/peer.h"
+#include "catalogd/forward/peer.h"
 #include "common/base/xmalloc.h"
-#include "common/data/blake2b.h"
-#include "common/data/log.h"
+#include "common/hash/blake2b.h"
+#include "common/log/log.h"
 #include "fetch.h"
 #include "resolve.h"
 

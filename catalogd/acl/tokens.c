@@ -2,7 +2,7 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/handlers.h"
 #include "catalogd/measure.h"
-#include "catalogd/on_writes.h"
+#include "catalogd/write/on_writes.h"
 #include "common/acl/rules.h"
 #include "common/ipc/status.h"
 #include "objects.h"

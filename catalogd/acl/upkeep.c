@@ -3,9 +3,9 @@
 
 #include "catalogd/catalogd.h"
 #include "catalogd/core/index.h"
-#include "catalogd/on_writes.h"
-#include "common/data/fsm_kinds.h"
-#include "common/data/log.h"
+#include "catalogd/write/on_writes.h"
+#include "common/log/log.h"
+#include "common/model/fsm_kinds.h"
 #include "objects.h"
 #include "place.h"
 #include "upkeep.h"

@@ -2,7 +2,7 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/changes/selection.h"
 #include "catalogd/handlers.h"
-#include "common/data/hash.h"
+#include "common/hash/hash.h"
 #include "judge.h"
 
 bool

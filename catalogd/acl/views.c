@@ -5,7 +5,7 @@
  * Source  docs/consul/acl.md 3 and 7.1
  * Tests   tests/compat/acl_objects.py
  */
-#include "catalogd/view.h"
+#include "catalogd/read/view.h"
 #include "judge.h"
 #include "objects.h"
 

@@ -1,5 +1,5 @@
 /* A reader's place in a stream of changes; see cursor.h. */
-#include "common/data/msgpack.h"
+#include "common/codec/msgpack.h"
 #include "cursor.h"
 
 struct slice

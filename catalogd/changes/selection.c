@@ -1,6 +1,6 @@
 /* The things that a request for changes asks for; see selection.h. */
 #include "catalogd/core/changelog.h"
-#include "catalogd/filtered.h"
+#include "catalogd/read/filtered.h"
 #include "selection.h"
 
 /* --- Reading a request. --- */

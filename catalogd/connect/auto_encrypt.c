@@ -5,10 +5,10 @@
 #include "auto_encrypt.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/ca.h"
-#include "catalogd/peer.h"
+#include "catalogd/forward/peer.h"
 #include "common/base/xmalloc.h"
-#include "common/data/auto_encrypt_types.h"
-#include "common/data/log.h"
+#include "common/log/log.h"
+#include "common/model/auto_encrypt_types.h"
 #include "common/tls/pki.h"
 #include "common/tls/tls_files.h"
 

@@ -7,10 +7,10 @@
 #include "ca_task.h"
 #include "catalogd/acl/place.h"
 #include "catalogd/core/index.h"
-#include "catalogd/on_writes.h"
+#include "catalogd/write/on_writes.h"
 #include "common/base/xmalloc.h"
-#include "common/data/log.h"
-#include "common/data/msgpack.h"
+#include "common/codec/msgpack.h"
+#include "common/log/log.h"
 
 #define UPKEEP_S       3600.0
 #define RETRY_S	       0.25 /* doubles with each failure */

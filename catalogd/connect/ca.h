@@ -18,7 +18,7 @@
 #ifndef CATALOGD_CONNECT_CA_H
 #define CATALOGD_CONNECT_CA_H
 
-#include "catalogd/view.h"
+#include "catalogd/read/view.h"
 #include "common/ipc/ipc.h"
 
 struct catalogd;

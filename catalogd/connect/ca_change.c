@@ -11,8 +11,8 @@
 #include "ca_task.h"
 #include "catalogd/acl/place.h"
 #include "catalogd/core/index.h"
-#include "common/data/log.h"
-#include "common/data/msgpack.h"
+#include "common/codec/msgpack.h"
+#include "common/log/log.h"
 
 #define DAYS(n)		     SECONDS((n)*86400)
 #define ROOT_LIFE	     DAYS(3653)

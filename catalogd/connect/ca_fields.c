@@ -2,7 +2,7 @@
 #include <ctype.h>
 
 #include "ca_fields.h"
-#include "common/data/der.h"
+#include "common/codec/der.h"
 
 /* clang-format off */
 TYPE_DEFINE(ca_fields, CA_FIELDS, "CAFields")

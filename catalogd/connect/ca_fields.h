@@ -9,7 +9,7 @@
 #ifndef CATALOGD_CONNECT_CA_FIELDS_H
 #define CATALOGD_CONNECT_CA_FIELDS_H
 
-#include "common/data/x509.h"
+#include "common/codec/x509.h"
 
 /* clang-format off */
 #define CA_FIELDS(F) \

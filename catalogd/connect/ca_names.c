@@ -7,7 +7,7 @@
  * Tests  tests/cluster/mesh_trust_test.py
  */
 #include "ca_task.h"
-#include "common/data/log.h"
+#include "common/log/log.h"
 
 static struct slice
 without_last_dot(struct slice name)

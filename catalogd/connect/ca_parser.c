@@ -14,7 +14,7 @@
 #include "common/base/trim.h"
 #include "common/base/xmalloc.h"
 #include "common/daemon/privsep.h"
-#include "common/data/log.h"
+#include "common/log/log.h"
 
 #define SOCKET		 3
 #define REQUEST_CPU_S	 1 /* then SIGPROF ends the parser */

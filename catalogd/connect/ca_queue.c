@@ -11,7 +11,7 @@
 #include "ca_fields.h"
 #include "ca_parser.h"
 #include "ca_task.h"
-#include "common/data/log.h"
+#include "common/log/log.h"
 
 #define QUEUE_MAX  4096
 #define DEADLINE_S 5.0 /* for one reply; then all waiting requests fail */

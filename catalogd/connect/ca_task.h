@@ -11,9 +11,9 @@
 #include "ca.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/ca.h"
-#include "catalogd/remote.h"
+#include "catalogd/forward/remote.h"
 #include "common/daemon/worker.h"
-#include "common/data/ca_settings.h"
+#include "common/model/ca_settings.h"
 #include "common/tls/pki.h"
 
 #define CA_LOG	     "agent.server.connect"

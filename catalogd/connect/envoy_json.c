@@ -1,6 +1,6 @@
 /* Guards the settings envoy_*_json; see envoy_json.h. */
 #include "catalogd/acl/judge.h"
-#include "common/data/msgpack.h"
+#include "common/codec/msgpack.h"
 #include "envoy_json.h"
 
 static bool

@@ -5,7 +5,7 @@
 #include "catalogd/core/chain.h"
 #include "catalogd/core/entries.h"
 #include "catalogd/core/index.h"
-#include "common/data/gateway_types.h"
+#include "common/model/gateway_types.h"
 #include "gateway.h"
 
 #define WILDCARD "*"

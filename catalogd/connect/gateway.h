@@ -11,7 +11,7 @@
 #ifndef CATALOGD_CONNECT_GATEWAY_H
 #define CATALOGD_CONNECT_GATEWAY_H
 
-#include "catalogd/view.h"
+#include "catalogd/read/view.h"
 
 /* Returns the entry of the gateway with this name, of either kind, or NULL. */
 const struct config_entry *gateway_find(

@@ -12,7 +12,7 @@
 #include "catalogd/core/index.h"
 #include "catalogd/core/intentions.h"
 #include "catalogd/handlers.h"
-#include "catalogd/view.h"
+#include "catalogd/read/view.h"
 
 struct found {
 	struct intention *items;

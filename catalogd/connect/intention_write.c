@@ -8,10 +8,10 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/core/intentions.h"
 #include "catalogd/handlers.h"
-#include "catalogd/on_writes.h"
+#include "catalogd/write/on_writes.h"
 #include "common/config/config_errors.h"
-#include "common/data/blake2b.h"
-#include "common/data/entry.h"
+#include "common/hash/blake2b.h"
+#include "common/model/entry.h"
 
 /* --- Rights. --- */
 

@@ -10,7 +10,7 @@
 #ifndef CATALOGD_CONNECT_MESH_H
 #define CATALOGD_CONNECT_MESH_H
 
-#include "catalogd/view.h"
+#include "catalogd/read/view.h"
 
 struct mesh_instances {
 	const struct service_row **items; /* in the arena of the view */

@@ -13,10 +13,10 @@
 #include "catalogd/core/entries_plan.h"
 #include "catalogd/core/index.h"
 #include "catalogd/handlers.h"
-#include "catalogd/view.h"
+#include "catalogd/read/view.h"
 #include "common/config/config_entries.h"
-#include "common/data/entry.h"
-#include "common/data/log.h"
+#include "common/log/log.h"
+#include "common/model/entry.h"
 
 /* --- Rights. --- */
 

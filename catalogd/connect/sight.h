@@ -10,7 +10,7 @@
 #ifndef CATALOGD_CONNECT_SIGHT_H
 #define CATALOGD_CONNECT_SIGHT_H
 
-#include "catalogd/replica.h"
+#include "catalogd/leader/replica.h"
 
 /* The first member of a replica's round. */
 struct sight {

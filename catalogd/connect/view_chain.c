@@ -10,8 +10,8 @@
 #include "catalogd/core/entries.h"
 #include "catalogd/core/index.h"
 #include "catalogd/handlers.h"
-#include "catalogd/view.h"
-#include "common/data/msgpack.h"
+#include "catalogd/read/view.h"
+#include "common/codec/msgpack.h"
 
 #define PROTOCOL SLICE("protocol")
 

@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "acl.h"
-#include "common/data/blake2b.h"
+#include "common/hash/blake2b.h"
 #include "index.h"
 
 /* clang-format off */

@@ -9,8 +9,8 @@
 #include <assert.h>
 
 #include "chain.h"
-#include "common/data/entry.h"
-#include "common/data/msgpack.h"
+#include "common/codec/msgpack.h"
+#include "common/model/entry.h"
 #include "entries.h"
 #include "tree.h"
 

@@ -12,7 +12,7 @@
 #ifndef CATALOGD_CHAIN_H
 #define CATALOGD_CHAIN_H
 
-#include "common/data/chain_types.h"
+#include "common/model/chain_types.h"
 #include "state.h"
 
 #define CHAIN_STEPS_MAX 32768

@@ -8,7 +8,7 @@
 #include <inttypes.h>
 
 #include "chain.h"
-#include "common/data/go_hash.h"
+#include "common/hash/go_hash.h"
 
 #define DIGITS 8
 

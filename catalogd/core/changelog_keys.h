@@ -13,7 +13,7 @@
 #ifndef CATALOGD_CHANGELOG_KEYS_H
 #define CATALOGD_CHANGELOG_KEYS_H
 
-#include "common/data/history_types.h"
+#include "common/model/history_types.h"
 #include "state.h"
 
 /* Erase all values of these keys but the present ones. */

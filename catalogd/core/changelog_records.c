@@ -13,7 +13,7 @@
 #include "changelog_keys.h"
 #include "changelog_records.h"
 #include "check.h"
-#include "common/data/msgpack.h"
+#include "common/codec/msgpack.h"
 #include "index.h"
 #include "kv.h"
 #include "service.h"

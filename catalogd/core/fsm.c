@@ -10,7 +10,7 @@
 #include "ca.h"
 #include "changelog_keys.h"
 #include "check.h"
-#include "common/data/fsm_kinds.h"
+#include "common/model/fsm_kinds.h"
 #include "coordinate.h"
 #include "entries.h"
 #include "federation.h"

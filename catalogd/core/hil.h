@@ -21,7 +21,7 @@
 #ifndef CATALOGD_HIL_H
 #define CATALOGD_HIL_H
 
-#include "common/data/type.h"
+#include "common/codec/type.h"
 
 /* The limit for nested expressions, since we walk the tree by recursion. HIL
  * has none. */

@@ -9,7 +9,7 @@
 #ifndef CATALOGD_HISTORY_H
 #define CATALOGD_HISTORY_H
 
-#include "common/data/history_types.h"
+#include "common/model/history_types.h"
 #include "state.h"
 
 struct key_change {

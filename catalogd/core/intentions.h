@@ -10,7 +10,7 @@
 #ifndef CATALOGD_INTENTIONS_H
 #define CATALOGD_INTENTIONS_H
 
-#include "common/data/intention_types.h"
+#include "common/model/intention_types.h"
 #include "state.h"
 
 #define INDEX_INTENTIONS SLICE("connect-intentions")

@@ -3,12 +3,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "kv.h"
-#include "node.h"
-#include "locks.h"
-#include "common/data/msgpack.h"
-#include "session.h"
 #include "common/base/xmalloc.h"
+#include "common/codec/msgpack.h"
+#include "kv.h"
+#include "locks.h"
+#include "node.h"
+#include "session.h"
 
 #define LOCK_DELAY_MAX SECONDS(60)
 

@@ -7,7 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/data/type_shape.h"
+#include "common/codec/type_shape.h"
 #include "packer.h"
 
 void *

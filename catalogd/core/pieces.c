@@ -1,13 +1,13 @@
 /* Joining large log entries from pieces; see pieces.h. */
-#include "common/data/protobuf.h"
+#include "common/codec/protobuf.h"
 #include "pieces.h"
 
 #include <assert.h>
 #include <stdlib.h>
 
-#include "common/data/msgpack.h"
-#include "common/data/type.h"
 #include "common/base/xmalloc.h"
+#include "common/codec/msgpack.h"
+#include "common/codec/type.h"
 
 struct pieces_whole {
 	struct pieces_whole *next;

@@ -11,10 +11,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/data/fsm_kinds.h"
-#include "row.h"
 #include "common/base/xmalloc.h"
+#include "common/model/fsm_kinds.h"
 #include "packer.h"
+#include "row.h"
 
 typedef void pack_fn(struct packer *, void *row);
 

@@ -18,10 +18,10 @@
 #include <assert.h>
 
 #include "common/base/arena.h"
-#include "common/data/acl_types.h"
-#include "common/data/ca_types.h"
-#include "common/data/entry_types.h"
-#include "common/data/local_types.h"
+#include "common/model/acl_types.h"
+#include "common/model/ca_types.h"
+#include "common/model/entry_types.h"
+#include "common/model/local_types.h"
 
 enum table {
 	TABLE_NODES,

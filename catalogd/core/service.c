@@ -7,8 +7,8 @@
 #include <string.h>
 
 #include "check.h"
+#include "common/model/meta.h"
 #include "index.h"
-#include "common/data/meta.h"
 #include "node.h"
 #include "service.h"
 

@@ -3,14 +3,14 @@
 #include <stdlib.h>
 
 #include "check.h"
+#include "common/base/xmalloc.h"
+#include "common/codec/msgpack.h"
+#include "common/model/fsm_kinds.h"
 #include "coordinate.h"
 #include "fsm.h"
-#include "common/data/fsm_kinds.h"
-#include "common/data/msgpack.h"
 #include "service.h"
 #include "snapshot.h"
 #include "stamp.h"
-#include "common/base/xmalloc.h"
 
 /* The orders whose rows are written, one after the other. The first three
  * repeat: each node is followed by its services and checks. */

@@ -5,8 +5,8 @@
  */
 #include <assert.h>
 
-#include "common/data/box.h"
-#include "common/data/msgpack.h"
+#include "common/codec/box.h"
+#include "common/codec/msgpack.h"
 #include "stamp.h"
 
 #define FIELD	      "Stamp"

@@ -9,7 +9,7 @@
 #define CATALOGD_TEMPLATE_H
 
 #include "common/base/arena.h"
-#include "common/data/rpc_types.h"
+#include "common/model/rpc_types.h"
 
 #define TEMPLATE_NAME_PREFIX_MATCH "name_prefix_match"
 #define TEMPLATE_GROUPS_MAX	   100 /* our limit for a regular expression */

@@ -8,11 +8,11 @@
 
 #include "auth_config.h"
 #include "catalogd/core/hil.h"
-#include "common/data/type_shape.h"
+#include "common/codec/type_shape.h"
+#include "common/codec/web_text.h"
 #include "jwt.h"
 #include "refuse.h"
 #include "signature.h"
-#include "common/data/web_text.h"
 
 #define FAULTS_MAX 32 /* reported */
 

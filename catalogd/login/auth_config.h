@@ -8,7 +8,7 @@
 #ifndef CATALOGD_AUTH_CONFIG_H
 #define CATALOGD_AUTH_CONFIG_H
 
-#include "common/data/acl_types.h"
+#include "common/model/acl_types.h"
 
 /* clang-format off */
 #define AUTH_JWT(F) \

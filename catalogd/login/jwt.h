@@ -10,7 +10,7 @@
 #ifndef CATALOGD_JWT_H
 #define CATALOGD_JWT_H
 
-#include "common/data/json.h"
+#include "common/codec/json.h"
 
 struct jwt {
 	struct slice compact; /* the token without white space */

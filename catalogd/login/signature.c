@@ -4,9 +4,9 @@
 #include <openssl/x509.h>
 
 #include "common/base/library.h"
-#include "common/data/der.h"
-#include "common/data/pem.h"
-#include "common/data/secret.h"
+#include "common/codec/der.h"
+#include "common/codec/pem.h"
+#include "common/codec/secret.h"
 #include "signature.h"
 
 #define NUMBER_BYTES_MAX (OPENSSL_RSA_MAX_MODULUS_BITS / 8)

@@ -1,7 +1,8 @@
 /*
  * Sends a request of HTTP to an identity provider. catalogd has no network:
- * gossipd resolves the name, and raftd carries the bytes (raftd/exchange.h).
- * With HTTPS, a wrong address from gossipd cannot forge a reply.
+ * gossipd resolves the name, and raftd carries the bytes
+ * (raftd/net/exchange.h). With HTTPS, a wrong address from gossipd cannot forge
+ * a reply.
  *
  * Redirects  are followed, unless the request has a bearer or they lead from
  *            HTTPS to HTTP
@@ -9,8 +10,8 @@
 #ifndef CATALOGD_WEB_H
 #define CATALOGD_WEB_H
 
+#include "common/codec/web_text.h"
 #include "common/daemon/daemon.h"
-#include "common/data/web_text.h"
 
 /* Called once, perhaps before web_ask() returns. If the reply is NULL, `why`
  * has the reason. */

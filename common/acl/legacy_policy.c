@@ -1,7 +1,7 @@
 /* Writes and reads the reply of ACL.GetPolicy; see legacy_policy.h. */
 #include <inttypes.h>
 
-#include "common/data/msgpack.h"
+#include "common/codec/msgpack.h"
 #include "legacy_policy.h"
 
 #define LISTED_COUNT RESOURCE_INTENTION /* intentions are part of services */

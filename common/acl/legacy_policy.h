@@ -10,7 +10,7 @@
 #ifndef COMMON_LEGACY_POLICY_H
 #define COMMON_LEGACY_POLICY_H
 
-#include "common/data/acl_types.h"
+#include "common/model/acl_types.h"
 #include "rights.h"
 
 /* Returns a reply with its ETag, Parent and Policy set. */

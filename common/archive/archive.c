@@ -7,10 +7,10 @@
 #include <zlib.h>
 
 #include "archive_tar.h"
-#include "common/data/digest.h"
-#include "common/data/json.h"
-#include "common/data/log.h"
 #include "common/base/xmalloc.h"
+#include "common/codec/json.h"
+#include "common/hash/digest.h"
+#include "common/log/log.h"
 
 #define OUT_STEP_BYTES (32 * 1024)
 /* zlib's largest window, with gzip's header */

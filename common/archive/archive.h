@@ -14,7 +14,7 @@
 
 #include "common/base/bytes.h"
 #include "common/base/err.h"
-#include "common/data/local_types.h"
+#include "common/model/local_types.h"
 
 #define ARCHIVE_META_BYTES_MAX	   (1024 * 1024)
 #define ARCHIVE_SUMS_BYTES_MAX	   (4 * 1024)

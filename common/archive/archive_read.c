@@ -7,10 +7,10 @@
 
 #include "archive.h"
 #include "archive_tar.h"
-#include "common/data/digest.h"
-#include "common/data/json.h"
-#include "common/data/log.h"
 #include "common/base/xmalloc.h"
+#include "common/codec/json.h"
+#include "common/hash/digest.h"
+#include "common/log/log.h"
 
 #define STEP_BYTES	  (64 * 1024)
 #define GZIP_WINDOW	  (15 + 16)

@@ -59,7 +59,8 @@
  */
 #define HTTP_REFUSALS_MAX 64
 /* The least limits.http_request_memory, and what each connection may hold
- * besides: enough for a usual request (httpd/budget.h). Consul has no limit. */
+ * besides: enough for a usual request (httpd/conn/budget.h). Consul has no
+ * limit. */
 #define HTTP_MEMORY_BYTES_MIN (16 * 1024 * 1024)
 #define HTTP_ALLOWANCE_BYTES  (8 * 1024)
 /* How much of an unread request body is skipped to keep the connection open:

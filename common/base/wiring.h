@@ -23,7 +23,7 @@
  *          TLS: the agent's certificate, key and CAs, if the configuration has
  *          a use for them in this daemon (certificates.h); on a server with
  *          ACLs, raftd also reads the system's CAs at its start, to call the
- *          identity providers of auth methods (raftd/exchange.h). With
+ *          identity providers of auth methods (raftd/net/exchange.h). With
  *          auto_encrypt, catalogd makes the key and gives it to these daemons
  * writes   folders in the data directory that only this daemon uses
  * network  NONE; SERVE: accepts connections on sockets opened at the start;

@@ -13,12 +13,12 @@
 #include "common/base/arena.h"
 #include "common/base/bytes.h"
 #include "common/base/clock.h"
-#include "config_address.h"
-#include "config_keys.h"
 #include "common/base/err.h"
 #include "common/base/wiring.h"
-#include "common/data/local_types.h"
-#include "common/data/log.h"
+#include "common/log/log.h"
+#include "common/model/local_types.h"
+#include "config_address.h"
+#include "config_keys.h"
 
 struct reload_changes {
 	struct reload_change *items;

@@ -4,11 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "config_changes.h"
-#include "config_docs.h"
-#include "common/data/type_shape.h"
 #include "common/base/wiring.h"
 #include "common/base/xmalloc.h"
+#include "common/codec/type_shape.h"
+#include "config_changes.h"
+#include "config_docs.h"
 
 #define CHANGES_MAX 320 /* more than there are keys */
 

@@ -5,14 +5,14 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "common/data/meta.h"
+#include "common/base/advice.h"
+#include "common/base/base64.h"
+#include "common/codec/json.h"
+#include "common/model/meta.h"
 #include "config_check.h"
 #include "config_check_parts.h"
 #include "config_definitions.h"
 #include "config_tree.h"
-#include "common/base/base64.h"
-#include "common/data/json.h"
-#include "common/base/advice.h"
 
 #define NODE_NAME_BYTES_MAX 63
 #define UUID_TEXT_SIZE	    36

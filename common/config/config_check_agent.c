@@ -4,12 +4,12 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/advice.h"
+#include "common/codec/msgpack.h"
+#include "common/log/log.h"
+#include "common/model/ca_settings.h"
 #include "config_check.h"
 #include "config_check_parts.h"
-#include "common/data/ca_settings.h"
-#include "common/data/log.h"
-#include "common/data/msgpack.h"
-#include "common/base/advice.h"
 
 #define UUID_TEXT_SIZE 36
 

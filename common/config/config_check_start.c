@@ -5,10 +5,10 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "common/base/base64.h"
+#include "common/codec/json.h"
 #include "config_check.h"
 #include "watch_plan.h"
-#include "common/base/base64.h"
-#include "common/data/json.h"
 
 #define GOSSIP_PROTOCOL_MIN 2
 #define GOSSIP_PROTOCOL_MAX 3

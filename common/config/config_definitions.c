@@ -2,11 +2,11 @@
  * config_definitions.h. */
 #include <stdio.h>
 
-#include "common/data/meta.h"
+#include "common/base/limits.h"
+#include "common/model/meta.h"
 #include "config_definitions.h"
 #include "config_proxies.h"
 #include "config_tree.h"
-#include "common/base/limits.h"
 
 #define WEIGHT_MAX 65535
 

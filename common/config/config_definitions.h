@@ -6,9 +6,9 @@
 #ifndef COMMON_CONFIG_DEFINITIONS_H
 #define COMMON_CONFIG_DEFINITIONS_H
 
+#include "common/codec/json.h"
 #include "config.h"
 #include "config_errors.h"
-#include "common/data/json.h"
 
 /* Normalizes the definitions of one file: appends its `service` to `services`,
  * a service's `check` to its `checks`, and so on. If only one weight is given,

@@ -6,9 +6,9 @@
  */
 #include <string.h>
 
+#include "common/codec/type_shape.h"
 #include "config_keys.h"
 #include "config_tree.h"
-#include "common/data/type_shape.h"
 
 static const struct {
 	const char *path;

@@ -3,7 +3,7 @@
  *
  * Source  docs/consul/connect.md 5.3
  */
-#include "common/data/entry.h"
+#include "common/model/entry.h"
 #include "config_check_parts.h"
 #include "config_entries.h"
 

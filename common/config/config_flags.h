@@ -6,8 +6,8 @@
 #ifndef COMMON_CONFIG_FLAGS_H
 #define COMMON_CONFIG_FLAGS_H
 
+#include "common/codec/json.h"
 #include "flags.h"
-#include "common/data/json.h"
 
 /* The values of the flags on a command line; texts are lent by argv. */
 struct config_flags {

@@ -13,8 +13,8 @@
 #ifndef COMMON_CONFIG_KEYS_H
 #define COMMON_CONFIG_KEYS_H
 
-#include "common/data/local_types.h"
-#include "common/data/rpc_types.h"
+#include "common/model/local_types.h"
+#include "common/model/rpc_types.h"
 
 /* clang-format off */
 

@@ -8,7 +8,7 @@
 #ifndef COMMON_CONFIG_PROXIES_H
 #define COMMON_CONFIG_PROXIES_H
 
-#include "common/data/rpc_types.h"
+#include "common/model/rpc_types.h"
 
 /* Whether a service of this kind has settings for a proxy: connect-proxy and
  * the gateways. */

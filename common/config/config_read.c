@@ -12,10 +12,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/codec/type_shape.h"
 #include "config_errors.h"
 #include "config_keys.h"
 #include "config_tree.h"
-#include "common/data/type_shape.h"
 
 /* A place in the source, for error texts. */
 struct path {

@@ -1,7 +1,7 @@
 /* Withholds tokens from daemons; see config_secrets.h. */
 #include <stdio.h>
 
-#include "common/data/hash.h"
+#include "common/hash/hash.h"
 #include "config_secrets.h"
 
 #define DEPTH_MAX (4 * JSON_DEPTH_MAX) /* blocks of HCL add levels */

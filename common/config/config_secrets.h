@@ -13,7 +13,7 @@
 #define COMMON_CONFIG_SECRETS_H
 
 #include "common/base/wiring.h"
-#include "common/data/json.h"
+#include "common/codec/json.h"
 
 /* The beginning of each stand-in. */
 #define CONFIG_WITHHELD "<withheld>"

@@ -9,6 +9,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/limits.h"
+#include "common/base/utf8.h"
+#include "common/base/xmalloc.h"
+#include "common/codec/json_syntax.h"
 #include "config_defaults.h"
 #include "config_definitions.h"
 #include "config_keys.h"
@@ -16,10 +20,6 @@
 #include "config_sources.h"
 #include "config_tree.h"
 #include "hcl.h"
-#include "common/data/json_syntax.h"
-#include "common/base/limits.h"
-#include "common/base/utf8.h"
-#include "common/base/xmalloc.h"
 
 enum format {
 	FORMAT_NONE,

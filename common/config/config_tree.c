@@ -2,8 +2,8 @@
 #include <assert.h>
 #include <string.h>
 
+#include "common/codec/type_shape.h"
 #include "config_tree.h"
-#include "common/data/type_shape.h"
 
 static struct json *
 node_new(struct arena *arena, enum json_kind kind)

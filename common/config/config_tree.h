@@ -10,7 +10,7 @@
 #ifndef COMMON_CONFIG_TREE_H
 #define COMMON_CONFIG_TREE_H
 
-#include "common/data/json.h"
+#include "common/codec/json.h"
 
 /* Reads one source: keys get their canonical names, nulls are dropped, and
  * one-element lists are replaced by the element where a single value is

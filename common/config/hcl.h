@@ -22,7 +22,7 @@
 #ifndef COMMON_HCL_H
 #define COMMON_HCL_H
 
-#include "common/data/json.h"
+#include "common/codec/json.h"
 
 #define HCL_DEPTH_MAX	 60
 #define HCL_NODES_MAX	 262144

@@ -3,8 +3,8 @@
 #ifndef COMMON_HCL_NODE_H
 #define COMMON_HCL_NODE_H
 
+#include "common/codec/json.h"
 #include "hcl_scan.h"
-#include "common/data/json.h"
 
 enum hcl_kind {
 	HCL_LITERAL, /* `token` */

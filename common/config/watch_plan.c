@@ -1,8 +1,8 @@
 /* Reads the watches of a configuration; see watch_plan.h. */
 #include <string.h>
 
-#include "common/data/json.h"
-#include "common/data/msgpack.h"
+#include "common/codec/json.h"
+#include "common/codec/msgpack.h"
 #include "watch_plan.h"
 
 #define HTTP_TIMEOUT SECONDS(10)

@@ -9,7 +9,7 @@
 #ifndef COMMON_WATCH_PLAN_H
 #define COMMON_WATCH_PLAN_H
 
-#include "common/data/change_types.h"
+#include "common/model/change_types.h"
 #include "config.h"
 
 enum watch_kind {

@@ -1,7 +1,7 @@
 /* Loads and watches the files of TLS; see certificates.h. */
-#include "common/data/secret.h"
 #include "certificates.h"
-#include "common/data/hash.h"
+#include "common/codec/secret.h"
+#include "common/hash/hash.h"
 #include "common/tls/tls.h"
 #include "common/tls/tls_library.h"
 #include "configuration.h"

@@ -15,7 +15,7 @@
 #include <ev.h>
 
 #include "common/config/config.h"
-#include "common/data/local_types.h"
+#include "common/model/local_types.h"
 
 struct daemon;
 

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "common/config/config_flags.h"
-#include "common/data/log.h"
+#include "common/log/log.h"
 #include "configuration.h"
 
 #define ANSWER_S 10 /* shorter than the launcher waits for a silent daemon */

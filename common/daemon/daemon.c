@@ -10,21 +10,21 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/base/trim.h"
+#include "common/base/xmalloc.h"
 #include "common/config/config_changes.h"
 #include "common/config/config_check.h"
 #include "common/config/config_secrets.h"
+#include "common/log/log.h"
+#include "common/metrics/metrics.h"
+#include "common/metrics/metrics_read.h"
 #include "configuration.h"
 #include "daemon.h"
 #include "listen_given.h"
-#include "common/data/log.h"
-#include "common/metrics/metrics.h"
-#include "common/metrics/metrics_read.h"
 #include "notify.h"
 #include "places.h"
 #include "privsep.h"
 #include "signals.h"
-#include "common/base/trim.h"
-#include "common/base/xmalloc.h"
 
 #define LOG_NAME "agent"
 

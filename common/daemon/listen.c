@@ -13,9 +13,9 @@
 #include <unistd.h>
 
 #include "common/base/bytes.h"
+#include "common/log/log.h"
 #include "listen.h"
 #include "listen_given.h"
-#include "common/data/log.h"
 
 #define BACKLOG		 1024
 #define UDP_BUFFER_BYTES (2 * 1024 * 1024) /* memberlist's udpRecvBufSize */

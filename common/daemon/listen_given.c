@@ -11,8 +11,8 @@
 #include <unistd.h>
 
 #include "common/base/bytes.h"
+#include "common/log/log.h"
 #include "listen_given.h"
-#include "common/data/log.h"
 
 #define FIRST_FD  3 /* SD_LISTEN_FDS_START */
 #define GIVEN_MAX 64

@@ -11,9 +11,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/config/config_flags.h"
 #include "common/base/advice.h"
-#include "common/data/log.h"
+#include "common/config/config_flags.h"
+#include "common/log/log.h"
 #include "common/metrics/metrics_read.h"
 #include "own.h"
 #include "places.h"

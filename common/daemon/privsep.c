@@ -9,11 +9,11 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "common/data/log.h"
+#include "common/base/xmalloc.h"
+#include "common/log/log.h"
 #include "powers_record.h"
 #include "privsep.h"
 #include "privsep_parts.h"
-#include "common/base/xmalloc.h"
 
 /* The number of the runner's user, for PRIVSEP_UID_BASE. The numbers before it
  * belong to the daemons and to the group of the pages. */

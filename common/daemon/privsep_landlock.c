@@ -18,7 +18,7 @@
 #include <unistd.h>
 
 #include "common/config/config_recursors.h"
-#include "common/data/log.h"
+#include "common/log/log.h"
 #include "common/metrics/metrics_read.h"
 #include "common/tls/tls_files.h"
 #include "names.h"

@@ -6,7 +6,7 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
-#include "common/data/log.h"
+#include "common/log/log.h"
 #include "privsep.h"
 
 /* All other calls fail with EPERM. */

@@ -14,7 +14,7 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include "common/data/log.h"
+#include "common/log/log.h"
 #include "privsep.h"
 #include "privsep_parts.h"
 

@@ -2,9 +2,9 @@
 #include <errno.h>
 #include <signal.h>
 
+#include "common/log/log.h"
 #include "notify.h"
 #include "signals.h"
-#include "common/data/log.h"
 
 /* Global, because a signal handler gets no argument of ours. */
 static pid_t launcher_pid;

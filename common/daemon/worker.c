@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "common/base/xmalloc.h"
-#include "common/data/log.h"
+#include "common/log/log.h"
 #include "worker.h"
 
 STAILQ_HEAD(jobs, job);

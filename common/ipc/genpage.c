@@ -15,8 +15,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/log/log.h"
 #include "genpage.h"
-#include "common/data/log.h"
 
 #define SHARED_BUCKETS (GENPAGE_BUCKETS - 2)
 

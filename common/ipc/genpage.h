@@ -46,7 +46,7 @@ enum gen_kind {
 	GEN_QUERIES_TABLE, /* prepared queries */
 	/* These two take no key, and share their buckets with nothing. */
 	GEN_ACL,  /* the rights of any token */
-	GEN_PASS, /* never raised; a stamp of it is a pass (httpd/pass.h) */
+	GEN_PASS, /* never raised; a stamp of it is a pass (httpd/ask/pass.h) */
 };
 
 uint32_t genpage_bucket(enum gen_kind, struct slice key);

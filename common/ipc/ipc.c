@@ -18,9 +18,9 @@
 #include <sys/random.h>
 #include <sys/stat.h>
 
-#include "ipc_edge.h"
-#include "common/data/log.h"
 #include "common/base/xmalloc.h"
+#include "common/log/log.h"
+#include "ipc_edge.h"
 
 #define LOG_NAME	 "ipc"
 #define HELLO_FIRST_S	 0.004

@@ -8,8 +8,8 @@
 #include <inttypes.h>
 #include <nanomsg/nn.h>
 
+#include "common/log/log.h"
 #include "ipc_edge.h"
-#include "common/data/log.h"
 
 #define LOG_NAME	"ipc"
 #define RECEIVES_A_TURN 16

@@ -10,8 +10,8 @@
  */
 #include <stdio.h>
 
+#include "common/log/log.h"
 #include "ipc_edge.h"
-#include "common/data/log.h"
 
 #define LOG_NAME "ipc"
 #define LOGGED	 8   /* log a process's first violations, up to this many */

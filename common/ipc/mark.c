@@ -1,8 +1,8 @@
 /* Keys of our own in encoded requests; see mark.h. */
 #include <string.h>
 
-#include "common/data/box.h"
-#include "common/data/msgpack.h"
+#include "common/codec/box.h"
+#include "common/codec/msgpack.h"
 #include "mark.h"
 
 /* Read one entry of a map. Returns its bytes, or none if it has this key. */

@@ -17,17 +17,17 @@
 #ifndef COMMON_RPC_METHODS_H
 #define COMMON_RPC_METHODS_H
 
-#include "common/data/acl_types.h"
-#include "common/data/ca_types.h"
-#include "common/data/chain_types.h"
-#include "common/data/change_types.h"
-#include "common/data/entry_types.h"
-#include "common/data/gateway_types.h"
-#include "common/data/history_types.h"
-#include "common/data/intention_types.h"
-#include "common/data/local_types.h"
-#include "common/data/rpc_types.h"
 #include "common/base/wiring.h"
+#include "common/model/acl_types.h"
+#include "common/model/ca_types.h"
+#include "common/model/chain_types.h"
+#include "common/model/change_types.h"
+#include "common/model/entry_types.h"
+#include "common/model/gateway_types.h"
+#include "common/model/history_types.h"
+#include "common/model/intention_types.h"
+#include "common/model/local_types.h"
+#include "common/model/rpc_types.h"
 
 /* clang-format off */
 #define ASK	(FROM(httpd) | FROM(healthd))

@@ -1,8 +1,8 @@
 /*
  * The scope of a read: the part of the state for which catalogd gives passes
- * (httpd/pass.h). For a key that is its folder, and for the health of a service
- * the service. Reads of its proxies and gateways have none: they show services
- * of other names.
+ * (httpd/ask/pass.h). For a key that is its folder, and for the health of a
+ * service the service. Reads of its proxies and gateways have none: they show
+ * services of other names.
  */
 #ifndef COMMON_SCOPE_H
 #define COMMON_SCOPE_H

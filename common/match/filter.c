@@ -2,8 +2,8 @@
 #include <assert.h>
 #include <string.h>
 
+#include "common/codec/type_shape.h"
 #include "filter_tree.h"
-#include "common/data/type_shape.h"
 
 /* A value that a selector has reached. */
 struct value {

@@ -21,7 +21,7 @@
 #define COMMON_FILTER_H
 
 #include "common/base/arena.h"
-#include "common/data/type.h"
+#include "common/codec/type.h"
 
 /* Limit of an expression; the head of an HTTP request holds less. */
 #define FILTER_BYTES_MAX (64 * 1024)

@@ -10,9 +10,9 @@
 #include <assert.h>
 #include <string.h>
 
+#include "common/codec/type_shape.h"
 #include "filter_number.h"
 #include "filter_tree.h"
-#include "common/data/type_shape.h"
 
 /* --- Hidden fields. --- */
 

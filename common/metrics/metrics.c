@@ -13,7 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/data/log.h"
+#include "common/log/log.h"
 #include "metrics.h"
 #include "metrics_page.h"
 

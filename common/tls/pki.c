@@ -7,8 +7,8 @@
 
 #include "common/base/library.h"
 #include "common/base/xmalloc.h"
-#include "common/data/pem.h"
-#include "common/data/secret.h"
+#include "common/codec/pem.h"
+#include "common/codec/secret.h"
 #include "pki.h"
 
 /* clang-format off */

@@ -1,6 +1,6 @@
 /*
  * Keys, signatures and digests for Connect's certificates, by libcrypto.
- * common/data/x509.h reads and writes all that is signed.
+ * common/codec/x509.h reads and writes all that is signed.
  *
  * Ownership  results are in the arena; use arena_wipe() if one is a key
  * Threads    any, after pki_load(). An EC key takes a millisecond to make, an
@@ -9,8 +9,8 @@
 #ifndef COMMON_PKI_H
 #define COMMON_PKI_H
 
-#include "common/data/spiffe.h"
-#include "common/data/x509.h"
+#include "common/codec/x509.h"
+#include "common/model/spiffe.h"
 
 struct pki_key; /* a private key */
 

@@ -2,10 +2,10 @@
 #include <stdlib.h>
 
 #include "common/base/xmalloc.h"
+#include "common/codec/pem.h"
+#include "common/codec/secret.h"
 #include "common/config/config_ciphers.h"
-#include "common/data/log.h"
-#include "common/data/pem.h"
-#include "common/data/secret.h"
+#include "common/log/log.h"
 #include "tls.h"
 #include "tls_library.h"
 #include "tls_pem.h"

@@ -9,9 +9,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/data/pem.h"
-#include "common/data/secret.h"
-#include "common/data/x509.h"
+#include "common/codec/pem.h"
+#include "common/codec/secret.h"
+#include "common/codec/x509.h"
 #include "tls_files.h"
 
 #define FOLDER_DEPTH_MAX 8

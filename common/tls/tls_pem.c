@@ -1,6 +1,6 @@
 /* Certificates and keys from PEM; see tls_pem.h. */
-#include "common/data/pem.h"
-#include "common/data/secret.h"
+#include "common/codec/pem.h"
+#include "common/codec/secret.h"
 #include "tls_library.h"
 #include "tls_pem.h"
 

@@ -1,5 +1,5 @@
 /*
- * Makes OpenSSL's certificates and keys from PEM (common/data/pem.h). libssl
+ * Makes OpenSSL's certificates and keys from PEM (common/codec/pem.h). libssl
  * must be loaded (tls_library.h).
  */
 #ifndef COMMON_TLS_PEM_H

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "common/base/xmalloc.h"
-#include "common/data/log.h"
+#include "common/log/log.h"
 #include "tls.h"
 #include "tls_library.h"
 #include "tls_stream.h"

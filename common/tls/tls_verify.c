@@ -1,7 +1,7 @@
 /* Judges a peer's certificate; see tls_verify.h. */
 #include <assert.h>
 
-#include "common/data/log.h"
+#include "common/log/log.h"
 #include "tls_library.h"
 #include "tls_text.h"
 #include "tls_verify.h"

@@ -5,7 +5,7 @@
  *
  * Tests  tests/gossipd/query_test.c
  */
-#include "common/data/msgpack.h"
+#include "common/codec/msgpack.h"
 #include "common/match/pattern.h"
 #include "core.h"
 

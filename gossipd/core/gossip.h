@@ -22,7 +22,7 @@
 #define GOSSIPD_GOSSIP_H
 
 #include "common/base/arena.h"
-#include "common/data/member_status.h"
+#include "common/model/member_status.h"
 #include "message.h"
 
 struct gossip; /* opaque; gossip_new() */

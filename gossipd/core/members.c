@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "common/base/xmalloc.h"
-#include "common/data/hash.h"
+#include "common/hash/hash.h"
 #include "core.h"
 
 #define BUCKETS_MIN 16

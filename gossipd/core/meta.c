@@ -5,7 +5,7 @@
  */
 #include "meta.h"
 
-#include "common/data/msgpack.h"
+#include "common/codec/msgpack.h"
 #include "gossip.h"
 
 #define META_IS_MAP 0xff /* serf.go, tagMagicByte */

@@ -7,7 +7,7 @@
 
 #include <assert.h>
 
-#include "common/data/hash.h"
+#include "common/hash/hash.h"
 
 void
 names_init(struct names *names, struct arena *arena, const uint64_t key[2],

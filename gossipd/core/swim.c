@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "common/base/xmalloc.h"
-#include "common/data/hash.h"
+#include "common/hash/hash.h"
 #include "core.h"
 
 #define CONFIRMATIONS_BELOW_MULT 2 /* suspectNode: k = SuspicionMult - 2 */

@@ -9,7 +9,7 @@
 #define HEALTHD_CHECK_H
 
 #include "common/base/clock.h"
-#include "common/data/rpc_types.h"
+#include "common/model/rpc_types.h"
 
 #define CHECK_INTERVAL_MIN   SECONDS(1)
 #define CHECK_DEREGISTER_MIN SECONDS(60)

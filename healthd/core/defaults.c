@@ -5,8 +5,8 @@
  */
 #include <assert.h>
 
+#include "common/codec/msgpack.h"
 #include "defaults.h"
-#include "common/data/msgpack.h"
 
 /* --- Free-form configuration. --- */
 

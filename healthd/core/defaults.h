@@ -8,7 +8,7 @@
 #ifndef HEALTHD_DEFAULTS_H
 #define HEALTHD_DEFAULTS_H
 
-#include "common/data/chain_types.h"
+#include "common/model/chain_types.h"
 #include "local.h"
 
 /* The two sources of a service's `proxy`. */

@@ -8,11 +8,11 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/data/meta.h"
 #include "check.h"
-#include "definition.h"
 #include "common/base/limits.h"
-#include "common/data/log.h"
+#include "common/log/log.h"
+#include "common/model/meta.h"
+#include "definition.h"
 
 #define LOG_NAME	    "agent"
 #define ADDRESS_TEXT_MAX    64

@@ -9,7 +9,7 @@
 #define HEALTHD_DEFINITION_H
 
 #include "common/base/arena.h"
-#include "common/data/local_types.h"
+#include "common/model/local_types.h"
 
 /* Returns false for definitions that the HTTP API refuses with status 400. */
 MUST_CHECK bool definition_service_validate(

@@ -1,5 +1,5 @@
 /* Checks that go through a proxy; see expose.h. */
-#include "common/data/log.h"
+#include "common/log/log.h"
 #include "expose.h"
 #include "probe_text.h"
 

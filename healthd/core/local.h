@@ -17,10 +17,10 @@
 #define HEALTHD_LOCAL_H
 
 #include "agenda.h"
-#include "common/base/arena.h"
 #include "check.h"
+#include "common/base/arena.h"
 #include "common/base/err.h"
-#include "common/data/local_types.h"
+#include "common/model/local_types.h"
 #include "table.h"
 
 /* Managed by the leader, so the agent never removes them from the catalog

@@ -7,10 +7,10 @@
 #include <string.h>
 
 #include "alias.h"
+#include "common/base/xmalloc.h"
+#include "common/log/log.h"
 #include "expose.h"
 #include "local.h"
-#include "common/data/log.h"
-#include "common/base/xmalloc.h"
 
 #define LOG_NAME "agent"
 

@@ -5,8 +5,8 @@
  */
 #include <assert.h>
 
+#include "common/log/log.h"
 #include "local.h"
-#include "common/data/log.h"
 
 #define LOG_NAME "agent"
 

@@ -5,12 +5,12 @@
  */
 #include <stdlib.h>
 
+#include "common/base/xmalloc.h"
+#include "common/log/log.h"
 #include "defaults.h"
 #include "definition.h"
 #include "local.h"
 #include "sidecar.h"
-#include "common/data/log.h"
-#include "common/base/xmalloc.h"
 
 #define LOG_NAME "agent"
 

@@ -2,8 +2,8 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "common/codec/secret.h"
 #include "probe_text.h"
-#include "common/data/secret.h"
 
 #define HTTP_TOO_MANY_REQUESTS 429
 

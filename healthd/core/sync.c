@@ -2,7 +2,7 @@
  */
 #include <assert.h>
 
-#include "common/data/log.h"
+#include "common/log/log.h"
 #include "sync_parts.h"
 
 #define LOG_NAME      "agent"

@@ -6,9 +6,9 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "common/data/log.h"
-#include "sync_parts.h"
 #include "common/base/xmalloc.h"
+#include "common/log/log.h"
+#include "sync_parts.h"
 
 #define LOG_NAME    "agent"
 #define RENAME_WAIT SECONDS(3)

@@ -13,9 +13,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/codec/json.h"
+#include "common/log/log.h"
 #include "healthd/core/probe_text.h"
-#include "common/data/json.h"
-#include "common/data/log.h"
 #include "prober.h"
 
 #define DEFAULT_HOST "unix:///var/run/docker.sock"

@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/log/log.h"
 #include "healthd/core/probe_text.h"
-#include "common/data/log.h"
 #include "prober.h"
 
 #define METHOD_PATH	"/grpc.health.v1.Health/Check"

@@ -8,10 +8,10 @@
 #include <string.h>
 #include <strings.h>
 
+#include "common/codec/secret.h"
+#include "common/log/log.h"
 #include "healthd/core/probe_text.h"
-#include "common/data/log.h"
 #include "prober.h"
-#include "common/data/secret.h"
 
 /* --- The request. --- */
 

@@ -8,13 +8,13 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "healthd/helper.h"
-#include "healthd/core/link_local.h"
-#include "healthd/result.h"
-#include "common/data/log.h"
-#include "common/data/secret.h"
-#include "prober.h"
 #include "common/base/xmalloc.h"
+#include "common/codec/secret.h"
+#include "common/log/log.h"
+#include "healthd/core/link_local.h"
+#include "healthd/helper.h"
+#include "healthd/result.h"
+#include "prober.h"
 
 struct prober {
 	struct ev_loop *loop; /* lent */

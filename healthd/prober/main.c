@@ -1,10 +1,10 @@
 /* Starts the prober; see prober.h. */
 #include <signal.h>
 
-#include "healthd/runner.h"
-#include "common/data/log.h"
 #include "common/daemon/names.h"
 #include "common/daemon/privsep.h"
+#include "common/log/log.h"
+#include "healthd/runner.h"
 #include "prober.h"
 
 int

@@ -11,9 +11,9 @@
  */
 #include <string.h>
 
-#include "healthd/core/probe_text.h"
 #include "common/base/base64.h"
-#include "common/data/json.h"
+#include "common/codec/json.h"
+#include "healthd/core/probe_text.h"
 #include "prober.h"
 
 #define REDIRECTS_MAX 10

@@ -10,9 +10,9 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "common/data/log.h"
 #include "common/daemon/configuration.h"
-#include "common/data/hash.h"
+#include "common/hash/hash.h"
+#include "common/log/log.h"
 #include "common/tls/tls.h"
 #include "common/tls/tls_library.h"
 #include "common/tls/tls_pem.h"

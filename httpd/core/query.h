@@ -10,7 +10,7 @@
 #include "common/base/arena.h"
 #include "common/base/bytes.h"
 #include "common/base/clock.h"
-#include "common/data/rpc_types.h"
+#include "common/model/rpc_types.h"
 
 #define QUERY_PARAMS_MAX      256 /* our own limit: a query with more is invalid */
 #define QUERY_MANY_PARAMS_MAX 16384 /* where each one is a subscription */

@@ -7,7 +7,7 @@
 #include "common/base/xmalloc.h"
 #include "facts.h"
 #include "grpc.h"
-#include "httpd/verdict.h"
+#include "httpd/connect/verdict.h"
 #include "httpd/xds/core/messages.h"
 
 #define JUDGE_DEADLINE SECONDS(30)

@@ -12,7 +12,7 @@
 #include "common/base/xmalloc.h"
 #include "common/metrics/metrics.h"
 #include "grpc.h"
-#include "httpd/ask.h"
+#include "httpd/ask/ask.h"
 #include "httpd/xds/core/messages.h"
 
 /* One type of resource. */

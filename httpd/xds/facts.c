@@ -7,7 +7,7 @@
 #include "common/base/xmalloc.h"
 #include "common/ipc/mark.h"
 #include "facts.h"
-#include "httpd/leaves.h"
+#include "httpd/connect/leaves.h"
 
 #define DEADLINE    SECONDS(30)
 #define POLL	    SECONDS(10)

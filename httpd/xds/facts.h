@@ -12,8 +12,8 @@
 #ifndef HTTPD_XDS_FACTS_H
 #define HTTPD_XDS_FACTS_H
 
+#include "httpd/ask/reply.h"
 #include "httpd/httpd.h"
-#include "httpd/reply.h"
 #include "httpd/xds/core/build.h"
 
 struct fact;

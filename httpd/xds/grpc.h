@@ -10,7 +10,7 @@
 #ifndef HTTPD_XDS_GRPC_H
 #define HTTPD_XDS_GRPC_H
 
-#include "httpd/http2.h"
+#include "httpd/conn/http2.h"
 #include "httpd/httpd.h"
 
 enum grpc_status {

@@ -1,7 +1,7 @@
 /* The steps of `acl setup`, forwards and backwards; see setup.h. */
 #include "setup.h"
 
-#include "common/data/member_status.h"
+#include "common/model/member_status.h"
 #include "proconsul/lib/files.h"
 #include "proconsul/lib/new_files.h"
 

@@ -2,7 +2,7 @@
 #include <ctype.h>
 #include <poll.h>
 
-#include "common/data/acl_types.h"
+#include "common/model/acl_types.h"
 #include "setup.h"
 
 #define VISIT_TIMEOUT SECONDS(5)

@@ -13,13 +13,13 @@
 #include <unistd.h>
 
 #include "audit.h"
-#include "common/daemon/reset_file.h"
 #include "common/config/config_recursors.h"
-#include "common/data/log.h"
-#include "common/metrics/metrics_read.h"
 #include "common/daemon/configuration.h"
 #include "common/daemon/names.h"
 #include "common/daemon/privsep.h"
+#include "common/daemon/reset_file.h"
+#include "common/log/log.h"
+#include "common/metrics/metrics_read.h"
 #include "common/tls/tls_files.h"
 
 #define UNIX_PREFIX   "unix://"

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "audit.h"
-#include "common/data/json.h"
 #include "common/base/utf8.h"
+#include "common/codec/json.h"
 
 #define WHAT_COLUMNS	 18
 #define DECLARED_COLUMNS 24

@@ -1,5 +1,5 @@
 /* `catalog datacenters`: one name a line. */
-#include "common/data/api_types.h"
+#include "common/model/api_types.h"
 #include "proconsul/lib/command.h"
 
 struct datacenters_options {

@@ -1,6 +1,6 @@
 /* `catalog nodes`: the nodes of a datacenter, or those of one service. */
-#include "common/data/api_types.h"
 #include "catalog.h"
+#include "common/model/api_types.h"
 #include "proconsul/lib/command.h"
 #include "proconsul/lib/table.h"
 

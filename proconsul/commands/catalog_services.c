@@ -1,6 +1,6 @@
 /* `catalog services`: the services of a datacenter, or of one node. */
-#include "common/data/api_types.h"
 #include "catalog.h"
+#include "common/model/api_types.h"
 #include "proconsul/lib/command.h"
 #include "proconsul/lib/table.h"
 

@@ -8,8 +8,8 @@
 #include <unistd.h>
 
 #include "changes.h"
-#include "common/data/api_types.h"
-#include "common/data/change_input.h"
+#include "common/model/api_types.h"
+#include "common/model/change_input.h"
 #include "kv.h"
 #include "proconsul/lib/files.h"
 #include "proconsul/lib/handler.h"

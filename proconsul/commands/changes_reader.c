@@ -3,8 +3,8 @@
  *
  * Source  docs/changes.md
  */
-#include "common/data/api_types.h"
 #include "changes.h"
+#include "common/model/api_types.h"
 
 static void
 resume_after(struct changes_reader *r, uint64_t index)

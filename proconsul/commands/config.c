@@ -1,6 +1,6 @@
 /* `config`: writes, reads and deletes configuration entries. */
 #include "common/config/hcl.h"
-#include "common/data/entry.h"
+#include "common/model/entry.h"
 #include "mesh.h"
 
 #define NO_AGENT    "Error connect to Consul agent"

@@ -1,5 +1,5 @@
 /* `keyring`: the keys that gossip is encrypted with, listed and changed. */
-#include "common/data/member_status.h"
+#include "common/model/member_status.h"
 #include "proconsul/lib/command.h"
 
 #define PATH		 "/v1/operator/keyring"

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "common/base/base64.h"
-#include "common/data/json.h"
+#include "common/codec/json.h"
 #include "kv.h"
 
 const char *

@@ -1,9 +1,9 @@
 /* `kv export`: keys and values below a prefix, as JSON for `kv import`. */
 #include "common/base/base64.h"
-#include "common/data/api_types.h"
-#include "proconsul/lib/command.h"
+#include "common/model/api_types.h"
 #include "kv.h"
 #include "kv_past.h"
+#include "proconsul/lib/command.h"
 
 struct kv_export_options {
 	struct client_options client;

@@ -1,8 +1,8 @@
 /* `kv get`: a value, or the keys and values below a prefix. */
 #include "common/base/base64.h"
-#include "common/data/api_types.h"
-#include "proconsul/lib/command.h"
+#include "common/model/api_types.h"
 #include "kv.h"
+#include "proconsul/lib/command.h"
 #include "proconsul/lib/table.h"
 
 struct kv_get_options {

@@ -1,11 +1,11 @@
 /* `kv import`: writes what `kv export` has printed. */
-#include "common/data/api_types.h"
-#include "proconsul/lib/command.h"
-#include "proconsul/lib/files.h"
-#include "common/data/json_syntax.h"
+#include "common/base/utf8.h"
+#include "common/codec/json_syntax.h"
+#include "common/model/api_types.h"
 #include "kv.h"
 #include "kv_past.h"
-#include "common/base/utf8.h"
+#include "proconsul/lib/command.h"
+#include "proconsul/lib/files.h"
 
 struct kv_import_options {
 	struct client_options client;

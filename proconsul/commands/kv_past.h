@@ -7,8 +7,8 @@
 #ifndef PROCONSUL_KV_PAST_H
 #define PROCONSUL_KV_PAST_H
 
-#include "common/data/api_types.h"
-#include "common/data/history_types.h"
+#include "common/model/api_types.h"
+#include "common/model/history_types.h"
 #include "proconsul/lib/command.h"
 
 struct past {

@@ -7,10 +7,10 @@
 #include <stdarg.h>
 #include <unistd.h>
 
-#include "proconsul/lib/handler.h"
-#include "lock.h"
-#include "common/data/log.h"
 #include "common/base/path.h"
+#include "common/log/log.h"
+#include "lock.h"
+#include "proconsul/lib/handler.h"
 #include "proconsul/lib/signals.h"
 
 #define EXIT_CHILD_FAILED 2

@@ -1,5 +1,5 @@
 /* A lock: one key, held by one session; see lock.h. */
-#include "common/data/api_types.h"
+#include "common/model/api_types.h"
 #include "lock.h"
 
 #define LOCK_DELAY_PAUSE SECONDS(5) /* before trying again under lock-delay */

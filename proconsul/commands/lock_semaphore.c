@@ -6,7 +6,7 @@
  * and each contender has a key PREFIX/<session>, held by its session, so that
  * everybody sees which holders are still alive; see lock.h.
  */
-#include "common/data/api_types.h"
+#include "common/model/api_types.h"
 #include "lock.h"
 
 #define HOLDERS_MAX 4096 /* of a list that others have written */

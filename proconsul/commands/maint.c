@@ -1,5 +1,5 @@
 /* `maint`: maintenance mode of the node or of a service, set or shown. */
-#include "common/data/api_types.h"
+#include "common/model/api_types.h"
 #include "proconsul/lib/command.h"
 
 #define NODE_CHECK_ID	     "_node_maintenance"

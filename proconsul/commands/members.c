@@ -1,9 +1,9 @@
 /* `members`: the agent's gossip pool as a table. */
 #include <arpa/inet.h>
 
-#include "common/data/api_types.h"
-#include "proconsul/lib/command.h"
 #include "common/match/pattern.h"
+#include "common/model/api_types.h"
+#include "proconsul/lib/command.h"
 #include "proconsul/lib/table.h"
 
 #define EXIT_NO_MEMBERS 2

@@ -1,7 +1,7 @@
 /* `operator autopilot`: shows or changes the settings of autopilot. */
-#include "proconsul/lib/command.h"
+#include "common/model/rpc_types.h"
 #include "kv.h"
-#include "common/data/rpc_types.h"
+#include "proconsul/lib/command.h"
 
 #define PATH "/v1/operator/autopilot/configuration"
 

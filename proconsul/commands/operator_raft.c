@@ -1,5 +1,5 @@
 /* `operator raft`: lists the Raft servers, or removes one. */
-#include "common/data/api_types.h"
+#include "common/model/api_types.h"
 #include "proconsul/lib/command.h"
 #include "proconsul/lib/table.h"
 

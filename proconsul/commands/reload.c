@@ -1,7 +1,7 @@
 /* `reload`: the agent reads its configuration again. */
-#include "proconsul/lib/command.h"
+#include "common/codec/json.h"
 #include "common/config/config_changes.h"
-#include "common/data/json.h"
+#include "proconsul/lib/command.h"
 
 struct reload_options {
 	struct client_options client;

@@ -6,8 +6,8 @@
  */
 #include <math.h>
 
+#include "common/model/rpc_types.h"
 #include "proconsul/lib/command.h"
-#include "common/data/rpc_types.h"
 
 struct rtt_options {
 	struct client_options client;

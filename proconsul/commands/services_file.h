@@ -2,8 +2,8 @@
 #ifndef PROCONSUL_SERVICES_FILE_H
 #define PROCONSUL_SERVICES_FILE_H
 
+#include "common/model/rpc_types.h"
 #include "proconsul/lib/command.h"
-#include "common/data/rpc_types.h"
 
 struct services_file {
 	struct service_definition *items;

@@ -3,7 +3,7 @@
 
 #include <errno.h>
 
-#include "common/data/digest.h"
+#include "common/hash/digest.h"
 #include "proconsul/lib/files.h"
 
 #define READ_BYTES (64 * 1024)

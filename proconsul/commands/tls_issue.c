@@ -5,9 +5,9 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "common/data/log.h"
-#include "common/data/pem.h"
-#include "common/data/secret.h"
+#include "common/codec/pem.h"
+#include "common/codec/secret.h"
+#include "common/log/log.h"
 #include "common/tls/tls_pem.h"
 #include "common/tls/tls_verify.h"
 #include "proconsul/lib/x509_library.h"

@@ -7,8 +7,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "common/data/log.h"
-#include "common/data/msgpack.h"
+#include "common/codec/msgpack.h"
+#include "common/log/log.h"
 #include "common/tls/tls_text.h"
 #include "common/tls/tls_verify.h"
 #include "proconsul/lib/files.h"

@@ -6,9 +6,9 @@
  *         retries, and what counts as a change
  */
 #include "changes.h"
-#include "common/data/api_types.h"
-#include "proconsul/lib/handler.h"
+#include "common/model/api_types.h"
 #include "proconsul/lib/command.h"
+#include "proconsul/lib/handler.h"
 #include "proconsul/lib/signals.h"
 #include "watch.h"
 

@@ -5,8 +5,8 @@
 #ifndef PROCONSUL_WATCH_H
 #define PROCONSUL_WATCH_H
 
+#include "common/codec/json.h"
 #include "proconsul/lib/client.h"
-#include "common/data/json.h"
 
 /* Parameters that only some types have, by the names of their flags. */
 enum watch_value {

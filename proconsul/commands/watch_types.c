@@ -1,9 +1,9 @@
 /* What can be watched; see watch.h. */
 #include <string.h>
 
-#include "common/data/api_types.h"
+#include "common/model/api_types.h"
+#include "common/model/user_event.h"
 #include "kv.h"
-#include "common/data/user_event.h"
 #include "watch.h"
 
 #define TAKES(value) (1U << WATCH_##value)

@@ -1,5 +1,5 @@
 /* Pieces of JSON as texts; see envoy.h. */
-#include "common/data/json_syntax.h"
+#include "common/codec/json_syntax.h"
 #include "envoy.h"
 
 #define INDENT 2

@@ -5,8 +5,8 @@
 #include <unistd.h>
 
 #include "agent_log.h"
-#include "common/data/log.h"
 #include "common/base/utf8.h"
+#include "common/log/log.h"
 
 #define LOG_NAME       "agent"
 #define INDENT	       "    " /* only on standard output */

@@ -7,9 +7,9 @@
 #include <unistd.h>
 
 #include "children.h"
-#include "common/data/log.h"
-#include "common/daemon/privsep.h"
 #include "common/base/xmalloc.h"
+#include "common/daemon/privsep.h"
+#include "common/log/log.h"
 
 static bool
 is_daemons_folder(const char *path)

@@ -9,10 +9,10 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "common/codec/secret.h"
 #include "common/config/config.h"
 #include "common/daemon/configuration.h"
 #include "common/daemon/privsep.h"
-#include "common/data/secret.h"
 #include "common/daemon/reset_file.h"
 #include "configuration_server.h"
 #include "place_parts.h"

@@ -4,9 +4,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "host_id.h"
 #include "common/base/library.h"
-#include "common/data/log.h"
+#include "common/log/log.h"
+#include "host_id.h"
 
 #define UUID_SIZE 36
 

@@ -8,15 +8,15 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/advice.h"
+#include "common/base/wiring.h"
+#include "common/base/xmalloc.h"
+#include "common/model/raft_file.h"
 #include "host_id.h"
 #include "place.h"
 #include "place_parts.h"
 #include "place_raft.h"
 #include "place_take.h"
-#include "common/base/advice.h"
-#include "common/data/raft_file.h"
-#include "common/base/wiring.h"
-#include "common/base/xmalloc.h"
 
 /* Make the folder, and those above it that are missing. */
 static enum err

@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "children.h"
-#include "common/data/raft_file.h"
+#include "common/model/raft_file.h"
 #include "place_parts.h"
 #include "place_raft.h"
 

@@ -3,9 +3,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/codec/secret.h"
 #include "common/config/config.h"
-#include "common/data/hash.h"
-#include "common/data/secret.h"
+#include "common/hash/hash.h"
 #include "common/tls/tls.h"
 #include "tls_reader.h"
 

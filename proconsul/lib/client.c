@@ -15,10 +15,10 @@
 
 #include "client.h"
 #include "client_call.h"
-#include "files.h"
-#include "common/data/log.h"
-#include "url.h"
 #include "common/base/xmalloc.h"
+#include "common/log/log.h"
+#include "files.h"
+#include "url.h"
 
 #define ANSWER_BYTES_MAX (1024UL * 1024 * 1024)
 

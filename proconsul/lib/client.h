@@ -16,8 +16,8 @@
 #include "common/base/arena.h"
 #include "common/base/bytes.h"
 #include "common/base/err.h"
+#include "common/codec/type.h"
 #include "common/config/flags.h"
-#include "common/data/type.h"
 
 /* Members hold NULL where a flag was not given. This is the first member in the
  * options of each command that talks to an agent. */

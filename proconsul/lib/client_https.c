@@ -3,7 +3,7 @@
  * the system's CAs beside -ca-file and take a common name for a host name.
  */
 #include "client_call.h"
-#include "common/data/log.h"
+#include "common/log/log.h"
 #include "common/tls/tls.h"
 #include "common/tls/tls_verify.h"
 #include "x509_library.h"

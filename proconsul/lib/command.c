@@ -3,7 +3,7 @@
 #include <stdarg.h>
 
 #include "command.h"
-#include "common/data/log.h"
+#include "common/log/log.h"
 #include "files.h"
 
 #define ABOUT_INDENT  2

@@ -15,7 +15,7 @@
 
 #include "client_options.h"
 #include "commands.h"
-#include "common/data/json.h"
+#include "common/codec/json.h"
 #include "say.h"
 
 /* One run of a command. */

@@ -16,11 +16,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "commands.h"
 #include "common/base/arena.h"
 #include "common/base/bytes.h"
-#include "commands.h"
+#include "common/log/log.h"
 #include "files.h"
-#include "common/data/log.h"
 #include "say.h"
 
 struct shells {

@@ -12,11 +12,11 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "handler.h"
-#include "files.h"
-#include "signals.h"
-#include "common/data/log.h"
 #include "common/base/xmalloc.h"
+#include "common/log/log.h"
+#include "files.h"
+#include "handler.h"
+#include "signals.h"
 
 #define DEFAULT_SHELL "/bin/sh"
 

@@ -11,7 +11,7 @@
 #include "common/base/bytes.h"
 #include "common/base/clock.h"
 #include "common/base/err.h"
-#include "common/data/type.h"
+#include "common/codec/type.h"
 
 #define HANDLER_GRACE SECONDS(5) /* between SIGTERM and SIGKILL */
 

@@ -1,5 +1,5 @@
 /* The flags and the banner of `connect proxy`; see proxy.h. */
-#include "common/data/log.h"
+#include "common/log/log.h"
 #include "proconsul/commands/mesh.h"
 #include "proxy.h"
 

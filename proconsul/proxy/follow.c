@@ -3,7 +3,7 @@
  * roots and its leaf certificate, and the heartbeat of -register. While one
  * fails, its last answer stays in use. See proxy.h.
  */
-#include "common/data/log.h"
+#include "common/log/log.h"
 #include "proconsul/lib/doc.h"
 #include "proxy.h"
 

@@ -1,7 +1,7 @@
 /* Reads the proxy's routes from its registration or flags; see proxy.h. */
 #include <limits.h>
 
-#include "common/data/log.h"
+#include "common/log/log.h"
 #include "proconsul/lib/doc.h"
 #include "proxy.h"
 

@@ -8,7 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/data/log.h"
+#include "common/log/log.h"
 #include "proconsul/launcher/children.h"
 #include "proconsul/lib/signals.h"
 #include "proxy.h"

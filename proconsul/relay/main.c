@@ -9,7 +9,7 @@
 
 #include "common/base/xmalloc.h"
 #include "common/daemon/privsep.h"
-#include "common/data/log.h"
+#include "common/log/log.h"
 #include "common/tls/tls.h"
 #include "common/tls/tls_library.h"
 #include "relay.h"

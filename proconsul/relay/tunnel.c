@@ -17,8 +17,8 @@
 #include <unistd.h>
 
 #include "common/base/xmalloc.h"
-#include "common/data/log.h"
-#include "common/data/spiffe.h"
+#include "common/log/log.h"
+#include "common/model/spiffe.h"
 #include "common/tls/tls_stream.h"
 #include "relay.h"
 

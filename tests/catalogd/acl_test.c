@@ -1,9 +1,9 @@
 /* ACL entries that the HTTP API cannot produce at will: races, batches,
  * replication, and the records of old snapshots. */
 #include "catalogd/core/acl.h"
-#include "common/data/blake2b.h"
-#include "common/data/fsm_kinds.h"
-#include "common/data/msgpack.h"
+#include "common/codec/msgpack.h"
+#include "common/hash/blake2b.h"
+#include "common/model/fsm_kinds.h"
 #include "fixture.h"
 
 #define A "aaaaaaaa-2222-3333-4444-555555555555"

@@ -10,7 +10,7 @@
 #include <string.h>
 
 #include "catalogd/catalogd.h"
-#include "common/data/log.h"
+#include "common/log/log.h"
 #include "tests/lib/tap.h"
 
 #define T(text) slice_of_text(text)

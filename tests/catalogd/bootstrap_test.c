@@ -1,4 +1,4 @@
-/* Starting a cluster with -bootstrap-expect: catalogd/bootstrap.c. */
+/* Starting a cluster with -bootstrap-expect: catalogd/leader/bootstrap.c. */
 #include "agent.h"
 
 #define ID(n) n n n n n n n n "-2222-3333-4444-555555555555"

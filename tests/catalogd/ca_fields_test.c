@@ -1,6 +1,6 @@
 /* catalogd checks all that the parser of certificate requests says. */
 #include "catalogd/connect/ca_fields.h"
-#include "common/data/der.h"
+#include "common/codec/der.h"
 #include "tests/lib/tap.h"
 
 #define POINT_BYTES 65 /* of P-256 */

@@ -4,7 +4,7 @@
  */
 #include "catalogd/core/chain.h"
 #include "catalogd/core/entries.h"
-#include "common/data/entry.h"
+#include "common/model/entry.h"
 #include "tests/lib/tap.h"
 
 static struct state state;

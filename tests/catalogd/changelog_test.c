@@ -3,7 +3,7 @@
 #include "catalogd/core/changelog_keys.h"
 #include "catalogd/core/history.h"
 #include "catalogd/core/stamp.h"
-#include "common/data/msgpack.h"
+#include "common/codec/msgpack.h"
 #include "fixture.h"
 
 #define ID   "11111111-2222-3333-4444-555555555555"

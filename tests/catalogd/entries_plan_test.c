@@ -3,7 +3,7 @@
 #include "catalogd/core/entries.h"
 #include "catalogd/core/entries_plan.h"
 #include "common/config/hcl.h"
-#include "common/data/entry.h"
+#include "common/model/entry.h"
 #include "tests/lib/tap.h"
 
 #define LISTED_MAX 32

@@ -15,7 +15,7 @@
 #include "catalogd/core/service.h"
 #include "catalogd/core/session.h"
 #include "catalogd/core/snapshot.h"
-#include "catalogd/view.h"
+#include "catalogd/read/view.h"
 #include "tests/lib/tap.h"
 
 #define T(text) slice_of_text(text)

@@ -11,9 +11,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/ipc/ipc.h"
-#include "common/data/log.h"
 #include "common/daemon/privsep.h"
+#include "common/ipc/ipc.h"
+#include "common/log/log.h"
 #include "tests/lib/start.h"
 #include "tests/lib/tap.h"
 

@@ -1,7 +1,7 @@
-/* common/data/fsm_kinds.c names exactly the types that catalogd takes. */
+/* common/model/fsm_kinds.c names exactly the types that catalogd takes. */
 #include "catalogd/core/fsm.h"
 #include "catalogd/core/snapshot.h"
-#include "common/data/fsm_kinds.h"
+#include "common/model/fsm_kinds.h"
 #include "tests/lib/tap.h"
 
 #define EMPTY_MAP 0x80

@@ -12,10 +12,10 @@
 #include <unistd.h>
 
 #include "catalogd/guard.h"
+#include "common/base/limits.h"
 #include "common/ipc/ipc.h"
 #include "common/ipc/ipc_frame.h"
-#include "common/base/limits.h"
-#include "common/data/log.h"
+#include "common/log/log.h"
 #include "tests/lib/tap.h"
 
 #define GREETING "\0SP\0\0\x10\0\0"

@@ -1,7 +1,7 @@
 /* The parts of a login that depend on the second, or on a broken server;
  * tests/compat/acl_login.py has the rest. */
 #include "catalogd/login/claims.h"
-#include "common/data/web_text.h"
+#include "common/codec/web_text.h"
 #include "tests/lib/tap.h"
 
 static struct arena arena;

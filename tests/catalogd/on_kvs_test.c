@@ -1,4 +1,5 @@
-/* Locks of keys whose session is about to end: catalogd/on_kvs.c, on_txn.c. */
+/* Locks of keys whose session is about to end: catalogd/write/on_kvs.c,
+ * on_txn.c. */
 #include "agent.h"
 #include "catalogd/core/kv.h"
 #include "catalogd/handlers.h"

@@ -1,7 +1,7 @@
 /* Large entries in pieces: catalogd/core/pieces.c. */
 #include "catalogd/core/pieces.h"
 
-#include "common/data/msgpack.h"
+#include "common/codec/msgpack.h"
 #include "tests/lib/tap.h"
 
 static struct slice

@@ -2,7 +2,7 @@
 #include "fixture.h"
 
 #include "catalogd/core/queries.h"
-#include "catalogd/query_run.h"
+#include "catalogd/read/query_run.h"
 
 #define ID1 "11111111-2222-3333-4444-555555555551"
 #define ID2 "11111111-2222-3333-4444-555555555552"

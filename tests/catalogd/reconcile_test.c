@@ -1,4 +1,4 @@
-/* Members of the gossip pool in the catalog: catalogd/reconcile.c. */
+/* Members of the gossip pool in the catalog: catalogd/leader/reconcile.c. */
 #include "agent.h"
 #include "catalogd/core/check.h"
 #include "catalogd/core/node.h"

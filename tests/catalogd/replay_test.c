@@ -6,10 +6,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tests/lib/tap.h"
 #include "catalogd/core/fsm.h"
 #include "catalogd/core/snapshot.h"
-#include "common/data/msgpack.h"
+#include "common/codec/msgpack.h"
+#include "tests/lib/tap.h"
 
 #define DATA "tests/catalogd/data/"
 

@@ -5,8 +5,8 @@
  */
 #include <zlib.h>
 
+#include "common/codec/msgpack.h"
 #include "fixture.h"
-#include "common/data/msgpack.h"
 
 #define S1 "11111111-2222-3333-4444-555555555555"
 

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Callers without a token cannot exhaust an agent's memory or descriptors (httpd/budget.h).
+"""Callers without a token cannot exhaust an agent's memory or descriptors (httpd/conn/budget.h).
 
 A client agent and its server deny by default, and each of their processes has 256 MiB.
 An argument selects the cases that have it in their names.
@@ -131,7 +131,7 @@ def lists_of_every_route():
     """Finds the lists of each route by its complaints about a wrong type, and fills them."""
     names = set()
     for table in ("rpc", "api", "acl", "local", "intention", "ca"):
-        with open(os.path.join(ROOT, f"common/data/{table}_types.h")) as file:
+        with open(os.path.join(ROOT, f"common/model/{table}_types.h")) as file:
             names.update(re.findall(r'F\(\w*(?:LIST|PTRS)\w*, \w+, \w+, "(\w+)"', file.read()))
     filled = 0
     for method, path in routes():

@@ -6,7 +6,7 @@
 
 #include "common/archive/archive.h"
 #include "common/archive/archive_tar.h"
-#include "common/data/digest.h"
+#include "common/hash/digest.h"
 #include "tests/lib/tap.h"
 
 #define REAL "tests/vectors/consul-1.8.7.snap"

@@ -1,5 +1,5 @@
 /* The text of a stream of changes, and where a client may resume it. */
-#include "common/data/change_text.h"
+#include "common/model/change_text.h"
 #include "tests/lib/tap.h"
 
 static struct change_form form;

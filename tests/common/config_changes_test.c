@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/xmalloc.h"
+#include "common/codec/type_shape.h"
 #include "common/config/config_changes.h"
 #include "tests/lib/tap.h"
-#include "common/data/type_shape.h"
-#include "common/base/xmalloc.h"
 
 static char flag_dev[] = "-dev", flag_bind[] = "-bind=127.0.0.1";
 static unsigned applied, restarted, ignored;

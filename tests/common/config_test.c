@@ -10,8 +10,8 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "common/codec/json.h"
 #include "common/config/config.h"
-#include "common/data/json.h"
 #include "common/config/config_recursors.h"
 #include "tests/lib/tap.h"
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/data/rpc_types.h"
+#include "common/model/rpc_types.h"
 #include "tests/lib/tap.h"
 
 #define PREFIX "Failed to create boolean expression evaluator: "

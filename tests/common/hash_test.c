@@ -1,5 +1,5 @@
-/* The keyed hash (common/data/hash.c). */
-#include "common/data/hash.h"
+/* The keyed hash (common/hash/hash.c). */
+#include "common/hash/hash.h"
 #include "tests/lib/tap.h"
 
 /* The results are those of `openssl mac -macopt size:8 SIPHASH`. */

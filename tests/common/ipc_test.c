@@ -7,10 +7,10 @@
 #include <unistd.h>
 
 #include "catalogd/guard.h"
+#include "common/base/limits.h"
 #include "common/ipc/ipc.h"
 #include "common/ipc/ipc_frame.h"
-#include "common/base/limits.h"
-#include "common/data/log.h"
+#include "common/log/log.h"
 #include "tests/lib/tap.h"
 
 /* One end of the edge: `catalogd` answers, `httpd` sends requests. */

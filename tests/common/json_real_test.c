@@ -8,7 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/data/json.h"
+#include "common/codec/json.h"
 #include "common/ipc/rpc_methods.h"
 #include "tests/lib/tap.h"
 

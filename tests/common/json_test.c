@@ -2,8 +2,8 @@
 #include <string.h>
 
 #include "common/base/base64.h"
-#include "common/data/json.h"
-#include "common/data/local_types.h"
+#include "common/codec/json.h"
+#include "common/model/local_types.h"
 #include "tests/lib/tap.h"
 
 static struct arena arena;

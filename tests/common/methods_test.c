@@ -1,5 +1,5 @@
 /* The method table: names, owners and kinds. */
-#include "common/data/type_shape.h"
+#include "common/codec/type_shape.h"
 #include "common/ipc/rpc_methods.h"
 #include "tests/lib/tap.h"
 

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "common/base/limits.h"
-#include "common/data/msgpack.h"
+#include "common/codec/msgpack.h"
 #include "tests/lib/tap.h"
 
 static bool

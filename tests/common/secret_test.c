@@ -1,7 +1,7 @@
 /* Secrets are hidden in texts that are shown to others. */
 #include <string.h>
 
-#include "common/data/secret.h"
+#include "common/codec/secret.h"
 #include "tests/lib/tap.h"
 
 static struct buf out;

@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/data/local_types.h"
-#include "common/data/msgpack.h"
-#include "common/data/type_shape.h"
+#include "common/codec/msgpack.h"
+#include "common/codec/type_shape.h"
+#include "common/model/local_types.h"
 #include "tests/lib/tap.h"
 
 static struct arena arena;

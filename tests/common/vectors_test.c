@@ -10,10 +10,10 @@
 #include <string.h>
 #include <zlib.h>
 
-#include "common/data/ca_types.h"
-#include "common/data/fsm_kinds.h"
-#include "common/data/msgpack.h"
+#include "common/codec/msgpack.h"
 #include "common/ipc/rpc_methods.h"
+#include "common/model/ca_types.h"
+#include "common/model/fsm_kinds.h"
 #include "tests/lib/tap.h"
 
 #define NAME_MAX_BYTES 256

@@ -8,11 +8,11 @@
 #include <string.h>
 #include <zlib.h>
 
-#include "tests/lib/tap.h"
+#include "common/codec/json.h"
 #include "common/config/config.h"
 #include "dnsd/build.h"
 #include "dnsd/write.h"
-#include "common/data/json.h"
+#include "tests/lib/tap.h"
 
 #define DATA "tests/dnsd/data/"
 

@@ -11,7 +11,7 @@
 #include <zlib.h>
 
 #include "common/archive/archive.h"
-#include "common/data/digest.h"
+#include "common/hash/digest.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 

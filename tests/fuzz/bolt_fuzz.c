@@ -4,7 +4,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "raftd/consul_files.h"
+#include "raftd/takeover/consul_files.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 

@@ -5,8 +5,8 @@
  */
 #include <assert.h>
 
-#include "common/data/msgpack.h"
-#include "raftd/call_frame.h"
+#include "common/codec/msgpack.h"
+#include "raftd/wire/call_frame.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 

@@ -8,7 +8,7 @@
 
 #include "catalogd/core/chain.h"
 #include "catalogd/core/entries.h"
-#include "common/data/entry.h"
+#include "common/model/entry.h"
 
 #define ENTRIES_MAX 16
 

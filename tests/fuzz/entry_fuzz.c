@@ -5,8 +5,8 @@
 #include <assert.h>
 
 #include "common/config/hcl.h"
-#include "common/data/entry.h"
 #include "common/ipc/mark.h"
+#include "common/model/entry.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 

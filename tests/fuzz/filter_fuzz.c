@@ -6,7 +6,7 @@
 #include <assert.h>
 
 #include "common/match/filter.h"
-#include "common/data/local_types.h"
+#include "common/model/local_types.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 

@@ -8,8 +8,8 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "common/data/user_event.h"
-#include "gossipd/codec.h"
+#include "common/model/user_event.h"
+#include "gossipd/wire/codec.h"
 
 static struct arena arena;
 

@@ -12,10 +12,10 @@
 
 #include "common/base/limits.h"
 #include "common/base/xmalloc.h"
-#include "common/data/chunks.h"
+#include "common/codec/chunks.h"
+#include "httpd/conn/http2.h"
+#include "httpd/conn/http2_library.h"
 #include "httpd/core/parse.h"
-#include "httpd/http2.h"
-#include "httpd/http2_library.h"
 
 /* The client's preface, and empty SETTINGS. */
 #define PREFACE NGHTTP2_CLIENT_MAGIC "\0\0\0\4\0\0\0\0\0"

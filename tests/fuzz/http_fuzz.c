@@ -6,11 +6,11 @@
 #include <assert.h>
 #include <string.h>
 
-#include "common/data/chunks.h"
+#include "common/base/limits.h"
+#include "common/codec/chunks.h"
 #include "httpd/core/parse.h"
 #include "httpd/core/query.h"
 #include "httpd/core/uri.h"
-#include "common/base/limits.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 

@@ -3,7 +3,7 @@
 #include <assert.h>
 #include <string.h>
 
-#include "common/data/json.h"
+#include "common/codec/json.h"
 #include "types_list.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);

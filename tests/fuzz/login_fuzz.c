@@ -7,7 +7,7 @@
 
 #include "catalogd/login/claims.h"
 #include "catalogd/login/signature.h"
-#include "common/data/web_text.h"
+#include "common/codec/web_text.h"
 
 #define KEYS                                                     \
 	"{\"keys\":[{\"kty\":\"EC\",\"crv\":\"P-256\","          \

@@ -2,7 +2,7 @@
  * text of a refusal. */
 #include <assert.h>
 
-#include "common/data/msgpack.h"
+#include "common/codec/msgpack.h"
 #include "common/ipc/mark.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);

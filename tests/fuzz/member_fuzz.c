@@ -10,8 +10,8 @@
 #include <assert.h>
 #include <string.h>
 
-#include "gossipd/codec.h"
 #include "gossipd/core/gossip.h"
+#include "gossipd/wire/codec.h"
 
 enum op {
 	OP_PACKET,

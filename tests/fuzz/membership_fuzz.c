@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "raftd/codec.h"
+#include "raftd/wire/codec.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 

@@ -2,8 +2,8 @@
  * byte. */
 #include <assert.h>
 
-#include "common/data/json.h"
-#include "common/data/msgpack.h"
+#include "common/codec/json.h"
+#include "common/codec/msgpack.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 

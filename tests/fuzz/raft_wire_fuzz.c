@@ -8,8 +8,8 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "raftd/raft_wire.h"
-#include "raftd/msgpack_end.h"
+#include "raftd/wire/msgpack_end.h"
+#include "raftd/wire/raft_wire.h"
 
 static struct arena arena;
 

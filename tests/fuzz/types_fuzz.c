@@ -2,7 +2,7 @@
  * it. */
 #include <assert.h>
 
-#include "common/data/json.h"
+#include "common/codec/json.h"
 #include "types_list.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);

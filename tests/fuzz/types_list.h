@@ -2,11 +2,11 @@
 #ifndef TESTS_FUZZ_TYPES_LIST_H
 #define TESTS_FUZZ_TYPES_LIST_H
 
-#include "common/data/acl_types.h"
-#include "common/data/ca_types.h"
-#include "common/data/chain_types.h"
-#include "common/data/change_types.h"
-#include "common/data/local_types.h"
+#include "common/model/acl_types.h"
+#include "common/model/ca_types.h"
+#include "common/model/chain_types.h"
+#include "common/model/change_types.h"
+#include "common/model/local_types.h"
 
 static const struct type *const types_list[] = {
 #define X(name, rows, go_name) &name##_type,

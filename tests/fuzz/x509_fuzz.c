@@ -6,8 +6,8 @@
 #include <assert.h>
 
 #include "catalogd/connect/ca_fields.h"
-#include "common/data/spiffe.h"
-#include "common/data/x509.h"
+#include "common/codec/x509.h"
+#include "common/model/spiffe.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 

@@ -7,7 +7,7 @@
  */
 #include <assert.h>
 
-#include "common/data/protobuf.h"
+#include "common/codec/protobuf.h"
 #include "httpd/xds/core/encode.h"
 #include "httpd/xds/core/messages.h"
 

@@ -7,7 +7,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "raftd/yamux.h"
+#include "raftd/wire/yamux.h"
 
 struct seen {
 	uint64_t sum;

@@ -1,10 +1,11 @@
-/* Keys, encryption and the key file (gossipd/keyring.c, keyring_file.c). */
+/* Keys, encryption and the key file (gossipd/keys/keyring.c, keyring_file.c).
+ */
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "gossipd/keyring.h"
+#include "gossipd/keys/keyring.h"
 #include "tests/lib/tap.h"
 
 #define KEY_A SLICE("aaaaaaaaaaaaaaaa")

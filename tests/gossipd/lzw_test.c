@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "gossipd/lzw.h"
+#include "gossipd/wire/lzw.h"
 #include "tests/lib/tap.h"
 
 #define LIMIT (1U << 20)

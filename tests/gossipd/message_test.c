@@ -1,8 +1,8 @@
 /* message_size() is exactly the number of bytes that the codec writes. */
 #include <string.h>
 
-#include "gossipd/codec.h"
 #include "gossipd/core/message.h"
+#include "gossipd/wire/codec.h"
 #include "tests/lib/tap.h"
 
 static uint8_t filler[GOSSIP_TEXT_BYTES_MAX];

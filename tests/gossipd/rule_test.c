@@ -1,5 +1,5 @@
 /* Which members a pool accepts (gossipd/core/rule.c, meta.c). */
-#include "common/data/msgpack.h"
+#include "common/codec/msgpack.h"
 #include "member.h"
 #include "tests/lib/tap.h"
 

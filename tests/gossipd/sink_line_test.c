@@ -1,7 +1,7 @@
 /* Lines for statsd and dogstatsd, as Consul sends them. */
 #include <string.h>
 
-#include "gossipd/sink_line.h"
+#include "gossipd/telemetry/sink_line.h"
 #include "tests/lib/tap.h"
 
 static void

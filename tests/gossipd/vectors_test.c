@@ -9,12 +9,12 @@
 #include <string.h>
 
 #include "common/base/base64.h"
-#include "common/data/json.h"
-#include "common/data/user_event.h"
-#include "gossipd/codec.h"
-#include "gossipd/keyring.h"
-#include "gossipd/lzw.h"
-#include "gossipd/packed.h"
+#include "common/codec/json.h"
+#include "common/model/user_event.h"
+#include "gossipd/keys/keyring.h"
+#include "gossipd/wire/codec.h"
+#include "gossipd/wire/lzw.h"
+#include "gossipd/wire/packed.h"
 #include "tests/lib/tap.h"
 
 #define FOLDER	     "tests/vectors/gossip"

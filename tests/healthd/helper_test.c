@@ -3,7 +3,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "common/data/log.h"
+#include "common/log/log.h"
 #include "healthd/helper.h"
 #include "tests/lib/tap.h"
 

@@ -1,8 +1,8 @@
 /* The agent's services and checks: registration, runs, TTLs, reload. */
 #include <string.h>
 
+#include "common/log/log.h"
 #include "healthd/core/local.h"
-#include "common/data/log.h"
 #include "tests/lib/tap.h"
 
 static struct local local;

@@ -6,8 +6,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/log/log.h"
 #include "healthd/persist.h"
-#include "common/data/log.h"
 #include "tests/lib/tap.h"
 
 static char folder[] = "/tmp/persist_test.XXXXXX";

@@ -2,7 +2,7 @@
  * deregistered. */
 #include <string.h>
 
-#include "common/data/log.h"
+#include "common/log/log.h"
 #include "healthd/core/sidecar.h"
 #include "tests/lib/tap.h"
 

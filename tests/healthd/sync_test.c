@@ -1,8 +1,8 @@
 /* Anti-entropy: what is pushed to the catalog, and in which order. */
 #include <string.h>
 
+#include "common/log/log.h"
 #include "healthd/core/sync.h"
-#include "common/data/log.h"
 #include "tests/lib/tap.h"
 
 static struct local local;

@@ -9,7 +9,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "common/data/log.h"
+#include "common/log/log.h"
 #include "hostile.h"
 
 struct hostile {

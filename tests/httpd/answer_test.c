@@ -3,7 +3,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "httpd/answer.h"
+#include "httpd/ask/answer.h"
 #include "tests/lib/tap.h"
 
 #define ROOM (64 * 1024)

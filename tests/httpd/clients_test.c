@@ -1,7 +1,7 @@
 /* The limit of connections for each client address. */
 #include <netinet/in.h>
 
-#include "httpd/clients.h"
+#include "httpd/conn/clients.h"
 #include "tests/lib/tap.h"
 
 static struct sockaddr_storage

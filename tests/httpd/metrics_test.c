@@ -6,8 +6,8 @@
 #include <unistd.h>
 
 #include "common/metrics/metrics.h"
-#include "httpd/metrics_json.h"
-#include "httpd/metrics_prometheus.h"
+#include "httpd/api/metrics_json.h"
+#include "httpd/api/metrics_prometheus.h"
 #include "tests/lib/tap.h"
 
 #define NOW	 1000000003.0

@@ -2,9 +2,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "common/data/chunks.h"
-#include "httpd/core/parse.h"
 #include "common/base/limits.h"
+#include "common/codec/chunks.h"
+#include "httpd/core/parse.h"
 #include "tests/lib/tap.h"
 
 static enum refusal

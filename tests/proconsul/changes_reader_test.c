@@ -1,5 +1,5 @@
 /* Lines of /v1/changes across connections, and what a command gets of them. */
-#include "common/data/change_input.h"
+#include "common/model/change_input.h"
 #include "proconsul/commands/changes.h"
 #include "tests/lib/tap.h"
 

@@ -3,7 +3,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/data/log.h"
+#include "common/log/log.h"
 #include "proconsul/launcher/children.h"
 #include "tests/lib/tap.h"
 

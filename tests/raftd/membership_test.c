@@ -1,8 +1,8 @@
 /* Configurations: changes, quorums, encoding and decoding. */
 #include <string.h>
 
-#include "raftd/codec.h"
 #include "raftd/core/membership.h"
+#include "raftd/wire/codec.h"
 #include "tests/lib/tap.h"
 
 static struct member

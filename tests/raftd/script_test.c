@@ -40,9 +40,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "raftd/codec.h"
 #include "raftd/core/raft.h"
-#include "raftd/recent.h"
+#include "raftd/store/recent.h"
+#include "raftd/wire/codec.h"
 #include "tests/sim/store_mem.h"
 
 #define SERVERS_MAX   6

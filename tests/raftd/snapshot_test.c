@@ -5,7 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "raftd/snapshot.h"
+#include "raftd/store/snapshot.h"
 #include "tests/lib/tap.h"
 
 static char folder[64];

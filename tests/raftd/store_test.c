@@ -15,7 +15,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "raftd/store.h"
+#include "raftd/store/store.h"
 #include "tests/lib/tap.h"
 
 static char folder[64], path[96];

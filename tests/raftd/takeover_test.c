@@ -8,12 +8,12 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "common/data/log.h"
-#include "common/data/rpc_types.h"
-#include "raftd/consul_files.h"
-#include "raftd/db.h"
-#include "raftd/snapshot.h"
-#include "raftd/takeover.h"
+#include "common/log/log.h"
+#include "common/model/rpc_types.h"
+#include "raftd/store/db.h"
+#include "raftd/store/snapshot.h"
+#include "raftd/takeover/consul_files.h"
+#include "raftd/takeover/takeover.h"
 #include "tests/lib/tap.h"
 
 static char top[] = "/tmp/takeover-XXXXXX", folder[64];

@@ -1,7 +1,7 @@
 /* yamux: how many streams may wait to be accepted, and the window. */
 #include <string.h>
 
-#include "raftd/yamux.h"
+#include "raftd/wire/yamux.h"
 #include "tests/lib/tap.h"
 
 static struct mux client, server;

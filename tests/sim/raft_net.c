@@ -5,7 +5,7 @@
 
 #include "common/base/xmalloc.h"
 #include "raft_sim.h"
-#include "raftd/codec.h"
+#include "raftd/wire/codec.h"
 
 #define MS 1000000LL
 

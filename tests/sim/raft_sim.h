@@ -15,8 +15,8 @@
 #include <stdbool.h>
 
 #include "raftd/core/raft.h"
-#include "raftd/recent.h"
-#include "raftd/store.h"
+#include "raftd/store/recent.h"
+#include "raftd/store/store.h"
 #include "store_mem.h"
 
 #define NODES_MAX 7

@@ -6,7 +6,7 @@
 #include <string.h>
 
 #include "common/base/xmalloc.h"
-#include "raftd/codec.h"
+#include "raftd/wire/codec.h"
 
 enum mem_kind {
 	MEM_WRITE,

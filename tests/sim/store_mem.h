@@ -6,7 +6,7 @@
 #ifndef TESTS_SIM_STORE_MEM_H
 #define TESTS_SIM_STORE_MEM_H
 
-#include "raftd/store.h"
+#include "raftd/store/store.h"
 
 /* What is left after a crash. */
 struct disk {

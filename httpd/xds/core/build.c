@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/data/protobuf.h"
+#include "common/codec/protobuf.h"
 #include "encode.h"
 #include "parts.h"
 

@@ -12,11 +12,11 @@
 #ifndef HTTPD_XDS_BUILD_H
 #define HTTPD_XDS_BUILD_H
 
-#include "common/data/ca_types.h"
-#include "common/data/chain_types.h"
-#include "common/data/gateway_types.h"
-#include "common/data/intention_types.h"
-#include "common/data/local_types.h"
+#include "common/model/ca_types.h"
+#include "common/model/chain_types.h"
+#include "common/model/gateway_types.h"
+#include "common/model/intention_types.h"
+#include "common/model/local_types.h"
 
 /* clang-format off */
 

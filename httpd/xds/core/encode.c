@@ -8,7 +8,7 @@
 #include <stdlib.h>
 
 #include "common/base/base64.h"
-#include "common/data/protobuf.h"
+#include "common/codec/protobuf.h"
 #include "encode.h"
 
 #define FIELDS_MAX 48 /* of one message */

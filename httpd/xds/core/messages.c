@@ -5,8 +5,8 @@
  */
 #include <inttypes.h>
 
-#include "common/data/hash.h"
-#include "common/data/protobuf.h"
+#include "common/codec/protobuf.h"
+#include "common/hash/hash.h"
 #include "messages.h"
 
 /* The numbers of the fields, one line for each message. */

@@ -3,7 +3,7 @@
  *
  * Tests  tests/cluster/xds_compare_test.py, tests/fuzz/xds_fuzz.c
  */
-#include "common/data/entry.h"
+#include "common/model/entry.h"
 #include "parts.h"
 
 /* --- Matches. --- */

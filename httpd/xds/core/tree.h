@@ -10,7 +10,7 @@
 #ifndef HTTPD_XDS_TREE_H
 #define HTTPD_XDS_TREE_H
 
-#include "common/data/json.h"
+#include "common/codec/json.h"
 
 struct tree {
 	struct arena *arena; /* lent */

@@ -3,7 +3,7 @@
  *
  * Tests  tests/cluster/xds_compare_test.py, tests/fuzz/xds_fuzz.c
  */
-#include "common/data/spiffe.h"
+#include "common/model/spiffe.h"
 #include "parts.h"
 
 /* In percent. It is so high that one healthy instance prevents a failover. */

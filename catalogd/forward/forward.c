@@ -1,0 +1,592 @@
+/* Answers a call here or forwards it; see forward.h. */
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "catalogd/acl/arrival.h"
+#include "catalogd/acl/judge.h"
+#include "catalogd/acl/place.h"
+#include "catalogd/catalogd.h"
+#include "catalogd/connect/auto_encrypt.h"
+#include "common/ipc/mark.h"
+#include "common/log/log.h"
+#include "common/metrics/metrics.h"
+#include "peer.h"
+#include "remote.h"
+#include "servers.h"
+
+#define PAUSE_SHARE 16 /* Consul's jitterFraction */
+#define NOT_READY   SLICE("Not ready to serve consistent reads")
+
+/* A call that another server answers, or that waits; in the arena of the
+ * call. */
+struct forward {
+	TAILQ_ENTRY(forward) entry; /* in `waiting` or `sent` */
+	struct catalogd *owner;	    /* lent */
+	struct call *call;
+	const void *request;  /* lives as the call does */
+	struct instant until; /* when to give up; set at the first failure */
+	struct slice why;     /* the last failure */
+	struct slice address; /* the server to which it was sent */
+	struct instant put_at;
+	uint64_t ask; /* the open request to raftd, or 0 */
+	unsigned servers_tried;
+	bool is_listed;
+	ev_timer timer;
+};
+
+/* --- Methods. --- */
+
+enum where {
+	BY_KIND,
+	ANYWHERE,  /* every server answers */
+	AT_LEADER, /* the leader answers, although it is a read */
+};
+
+static enum where
+where_of(enum method method)
+{
+	static const struct {
+		enum method method;
+		enum where where;
+	} rows[] = {
+		{ METHOD_Catalog_ListDatacenters, ANYWHERE },
+		{ METHOD_Status_Leader, ANYWHERE },
+		{ METHOD_Status_Peers, ANYWHERE },
+		{ METHOD_Status_Ping, ANYWHERE },
+		/* Only changes a timer of the leader. */
+		{ METHOD_Session_Renew, AT_LEADER },
+		/* Only the leader replicates. */
+		{ METHOD_ACL_ReplicationStatus, AT_LEADER },
+	};
+
+	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++)
+		if (rows[i].method == method)
+			return (rows[i].where);
+	return (BY_KIND);
+}
+
+static bool
+is_forwarded(enum method method)
+{
+	const struct method_row *row = &method_rows[method];
+
+	return (row->owner == DAEMON_catalogd &&
+		(row->kind == METHOD_READ || row->kind == METHOD_WRITE));
+}
+
+static struct slice
+datacenter_of(const struct forward *f)
+{
+	const struct forward_method *method =
+	    &f->owner->forwarding.methods[f->call->method];
+
+	if (method->datacenter == SIZE_MAX)
+		return (SLICE(""));
+	return (*(const struct slice *)(const void *)((const char *)f->request +
+						      method->datacenter));
+}
+
+/* Returns the query options of the request, or NULL if it has none. */
+static const struct query_options *
+options_of(const struct forward *f)
+{
+	const struct forward_method *method =
+	    &f->owner->forwarding.methods[f->call->method];
+
+	if (method->options == SIZE_MAX)
+		return (NULL);
+	return ((const void *)((const char *)f->request + method->options));
+}
+
+static bool
+is_read(const struct forward *f)
+{
+	return (method_rows[f->call->method].kind == METHOD_READ);
+}
+
+/* --- Waiting. --- */
+
+static void try(struct forward *);
+
+static void
+list_leave(struct forward *f)
+{
+	struct forwarding *all = &f->owner->forwarding;
+
+	if (f->is_listed && f->ask != 0)
+		TAILQ_REMOVE(&all->sent, f, entry);
+	else if (f->is_listed)
+		TAILQ_REMOVE(&all->waiting, f, entry);
+	f->is_listed = false;
+	ev_timer_stop(f->owner->daemon->loop, &f->timer);
+	f->call->on_cancel = NULL;
+	f->call->keeper = NULL;
+}
+
+static void
+on_cancel(struct call *call)
+{
+	struct forward *f = call->keeper;
+	struct daemon *d = f->owner->daemon;
+	uint64_t ask = f->ask;
+
+	list_leave(f);
+	if (ask != 0)
+		edge_cancel(d->edges[DAEMON_raftd], ask);
+}
+
+static void
+list_enter(struct forward *f, struct forwards *list)
+{
+	TAILQ_INSERT_TAIL(list, f, entry);
+	f->is_listed = true;
+	f->call->on_cancel = on_cancel;
+	f->call->keeper = f;
+}
+
+static void
+on_timer(struct ev_loop *loop, ev_timer *w, int events)
+{
+	struct forward *f = w->data;
+
+	(void)loop;
+	(void)events;
+	list_leave(f);
+	try(f);
+}
+
+/* Wait for `pause`, or until the Raft state changes. */
+static void
+wait_for(struct forward *f, struct duration pause)
+{
+	struct duration left = instant_since(f->until, instant_now());
+
+	list_enter(f, &f->owner->forwarding.waiting);
+	if (pause.ns > left.ns)
+		pause = left;
+	ev_timer_set(&f->timer, pause.ns > 0 ? duration_seconds(pause) : 0, 0);
+	ev_timer_start(f->owner->daemon->loop, &f->timer);
+}
+
+static struct duration
+hold_timeout(const struct forward *f)
+{
+	return (f->owner->daemon->config->keys.performance.rpc_hold_timeout);
+}
+
+static struct duration
+pause_random(const struct forward *f)
+{
+	int64_t ms = hold_timeout(f).ns / PAUSE_SHARE / 1000000;
+
+	if (ms > UINT32_MAX)
+		ms = UINT32_MAX;
+	return (MILLISECONDS(1 + arc4random_uniform((uint32_t)ms)));
+}
+
+/* Note a failure. Returns true if the time is up, after answering the call with
+ * the error. */
+static bool
+has_ended(struct forward *f, struct slice why)
+{
+	struct instant now = instant_now();
+
+	if (why.data != f->why.data)
+		f->why = arena_copy(&f->call->arena, why);
+	if (f->until.ns == 0)
+		f->until = instant_add(now, hold_timeout(f));
+	if (instant_before(now, f->until))
+		return (false);
+	call_fail_text(f->call, f->why);
+	return (true);
+}
+
+/* --- Forwarding. --- */
+
+static bool
+says_no_leader(struct slice text)
+{
+	(void)mark_take_reason(&text); /* quotes a name of the caller's */
+	return (memmem(text.data, text.size, "No cluster leader", 17) != NULL);
+}
+
+/* Was the call certainly not handled by any server? */
+static bool
+was_not_taken(struct slice why)
+{
+	return (says_no_leader(why) || peer_was_not_sent(why));
+}
+
+/* Consul's canRetry. A call that was not sent can always be sent again. */
+static bool
+may_try_again(const struct forward *f, struct slice why)
+{
+	return (was_not_taken(why) || (is_read(f) && peer_is_broken(why)));
+}
+
+/* Set when to give up. If the other server reports that there is no leader, it
+ * has waited for one itself, so that time counts. Any other failure after a
+ * long time is a new problem (a blocking read has lost its leader, say), for
+ * which the time starts again. */
+static void
+until_set(struct forward *f, struct slice why)
+{
+	struct instant held = instant_add(f->put_at, hold_timeout(f));
+
+	if (was_not_taken(why) && !slice_starts_with(why, PEER_NOT_SENT))
+		f->until = f->until.ns == 0 ? held : f->until;
+	else if (instant_before(held, instant_now()))
+		f->until.ns = 0;
+}
+
+static void
+put_failed(struct forward *f, struct slice why)
+{
+	struct catalogd *c = f->owner;
+	bool is_client = !c->daemon->config->is_server;
+
+	if (is_client) {
+		log_error("agent.client", "RPC failed to server",
+		    "method=%s server=%.*s error=\"%.*s\"",
+		    method_rows[f->call->method].name, SLICE_ARGS(f->address),
+		    SLICE_ARGS(why));
+		metrics_add_for(METRIC_client_failed, f->address);
+		if (may_try_again(f, why))
+			servers_failed(&c->servers, f->address);
+	}
+	if (!may_try_again(f, why)) {
+		call_fail_text(f->call, why);
+		return;
+	}
+	until_set(f, why);
+	if (has_ended(f, why))
+		return;
+	/* Another server may be reachable. */
+	if (is_client && slice_starts_with(why, PEER_NOT_SENT) &&
+	    ++f->servers_tried < servers_count(&c->servers))
+		try(f);
+	else
+		wait_for(f, pause_random(f));
+}
+
+static void
+on_reply(void *arg, const struct answer *answer)
+{
+	struct forward *f = arg;
+
+	list_leave(f);
+	f->ask = 0;
+	if (answer->err == ERR_OK)
+		arrival_answer(f->owner, f->call, datacenter_of(f), answer);
+	else
+		put_failed(f, peer_failure(answer));
+}
+
+static void
+put(struct forward *f, struct slice address)
+{
+	struct duration left = instant_since(f->call->deadline, instant_now());
+
+	f->address = arena_copy(&f->call->arena, address);
+	f->put_at = instant_now();
+	f->ask = peer_ask_bytes(f->owner, address, f->call->method,
+	    f->call->body, left, on_reply, f);
+	list_enter(f, &f->owner->forwarding.sent);
+}
+
+/* --- Deciding who answers. --- */
+
+enum verdict {
+	FOR_OTHERS,
+	FOR_US,
+	FOR_US_IF_LEADING, /* raftd must confirm that we lead */
+};
+
+/* Consul's forward(), for calls to our own datacenter. */
+static enum verdict
+verdict_of(const struct forward *f)
+{
+	struct catalogd *c = f->owner;
+	const struct query_options *options = options_of(f);
+	enum where where = where_of(f->call->method);
+	bool may_be_old = options != NULL && options->allow_stale;
+	bool is_sole = c->raft.state.is_sole_voter;
+
+	if (where == ANYWHERE)
+		return (FOR_US);
+	if (where == AT_LEADER || !is_read(f))
+		return (role_can_write(c) ? FOR_US : FOR_OTHERS);
+	if (may_be_old && (role_can_read(c) || role_can_read_stale(c)))
+		return (FOR_US);
+	if (!role_can_read(c))
+		return (FOR_OTHERS);
+	if (options != NULL && options->require_consistent && !is_sole)
+		return (FOR_US_IF_LEADING);
+	return (role_is_fresh(c) ? FOR_US : FOR_US_IF_LEADING);
+}
+
+/* We may have lost the leadership while the token was fetched. */
+static void
+on_admitted(struct daemon *d, struct call *call, const void *request)
+{
+	struct forward *f = call->forward;
+
+	if (!role_can_write(f->owner) && verdict_of(f) == FOR_OTHERS)
+		try(f);
+	else
+		f->owner->forwarding.methods[call->method].handler(
+		    d, call, request);
+}
+
+static void
+handle_here(struct forward *f)
+{
+	if (!place_divert(f->owner, f->call, f->request))
+		judge_call(f->owner->daemon, f->call, f->request, on_admitted);
+}
+
+/* Measure how long a consistent read waited for the confirmation. */
+static void
+consistent_measure(const struct forward *f)
+{
+	const struct query_options *options = options_of(f);
+
+	if (options != NULL && options->require_consistent)
+		metrics_add_since(METRIC_rpc_consistent, f->call->begun);
+}
+
+/* The only voter need not ask others whether it leads. Its consistent reads are
+ * counted in the metrics all the same. */
+static void
+sole_measure(const struct forward *f)
+{
+	const struct query_options *options = options_of(f);
+
+	if (options == NULL || !options->require_consistent || !is_read(f))
+		return;
+	metrics_add(METRIC_raft_verify, 1);
+	consistent_measure(f);
+}
+
+static void
+on_verified(void *arg, const struct answer *answer)
+{
+	struct forward *f = arg;
+
+	list_leave(f);
+	f->ask = 0;
+	if (answer->err == ERR_OK) {
+		consistent_measure(f);
+		handle_here(f);
+	} else if (!has_ended(f, peer_failure(answer)))
+		wait_for(f, pause_random(f));
+}
+
+static void
+verify(struct forward *f)
+{
+	struct daemon *d = f->owner->daemon;
+
+	f->address = SLICE("");
+	f->ask = edge_ask(d->edges[DAEMON_raftd], METHOD_Raft_Verify,
+	    &empty_type, &(struct empty){}, SECONDS(10), on_verified, f);
+	list_enter(f, &f->owner->forwarding.sent);
+}
+
+/* There is no leader, or we lead, but are not ready yet. */
+static void
+wait_for_leader(struct forward *f)
+{
+	const struct query_options *options = options_of(f);
+	bool is_leading = slice_is(f->owner->raft.state.role, "Leader");
+	bool is_consistent = options != NULL && options->require_consistent;
+	struct slice why =
+	    is_leading && is_consistent ? NOT_READY : PEER_NO_LEADER;
+
+	if (!has_ended(f, f->why.size > 0 ? f->why : why))
+		wait_for(f, hold_timeout(f));
+}
+
+static void
+try_as_client(struct forward *f)
+{
+	struct slice address = servers_first(&f->owner->servers);
+	struct slice obstacle = auto_encrypt_obstacle(f->owner);
+
+	if (address.size == 0)
+		call_fail_text(f->call, SERVERS_NONE);
+	else if (obstacle.size > 0) {
+		if (!has_ended(f, obstacle))
+			wait_for(f, pause_random(f));
+	} else if (!servers_may_ask(f->owner))
+		call_fail_text(f->call, PEER_RATE_EXCEEDED);
+	else
+		put(f, address);
+}
+
+static void
+try_as_server(struct forward *f)
+{
+	const struct raft_view *raft = &f->owner->raft;
+	enum verdict verdict = verdict_of(f);
+
+	if (verdict == FOR_US) {
+		sole_measure(f);
+		handle_here(f);
+	} else if (verdict == FOR_US_IF_LEADING)
+		verify(f);
+	else if (!raft->is_known || raft->state.leader_address.size == 0 ||
+		 slice_is(raft->state.role, "Leader"))
+		wait_for_leader(f);
+	else if (f->until.ns == 0 || !has_ended(f, f->why))
+		put(f, raft->state.leader_address);
+}
+
+/* Right after our start, gossipd has not reported the datacenters yet. */
+static void
+try_remote(struct forward *f)
+{
+	struct catalogd *c = f->owner;
+
+	if (c->leader.members.is_complete || c->router.count > 0)
+		remote_forward(c, f->call, datacenter_of(f));
+	else if (!has_ended(f, ROUTER_NO_PATH))
+		wait_for(f, pause_random(f));
+}
+
+static void
+try(struct forward *f)
+{
+	if (!f->owner->daemon->config->is_server)
+		try_as_client(f);
+	else if (router_is_remote(f->owner, datacenter_of(f)))
+		try_remote(f);
+	else
+		try_as_server(f);
+}
+
+static struct forward *
+forward_of(struct catalogd *c, struct call *call, const void *request)
+{
+	struct forward *f = call->forward;
+
+	if (f != NULL)
+		return (f);
+	f = arena_alloc(&call->arena, sizeof(*f));
+	*f = (struct forward){ .owner = c, .call = call, .request = request };
+	ev_timer_init(&f->timer, on_timer, 0, 0);
+	f->timer.data = f;
+	call->forward = f;
+	return (f);
+}
+
+bool
+forward_intercept(struct daemon *d, struct call *call, const void *request)
+{
+	if (!is_forwarded(call->method))
+		return (false);
+	if (edge_peer(call->edge) != DAEMON_raftd)
+		metrics_add(METRIC_client_rpc, 1);
+	try(forward_of(catalogd_of(d), call, request));
+	return (true);
+}
+
+void
+forward_again(struct call *call, struct slice why)
+{
+	struct forward *f = call->forward;
+
+	assert(f != NULL);
+	if (!has_ended(f, why))
+		wait_for(f, pause_random(f));
+}
+
+void
+forward_resume(struct catalogd *c, struct call *call, const void *request,
+    struct duration left)
+{
+	struct forward *f = forward_of(c, call, request);
+	const struct type *type = method_rows[call->method].request;
+	size_t at = c->forwarding.methods[call->method].options;
+	char *copy = arena_alloc(&call->arena, type->size);
+	struct query_options *options = (void *)(copy + at);
+	struct buf body = { 0 };
+
+	assert(at != SIZE_MAX);
+	memcpy(copy, request, type->size);
+	/* 0 would mean the default time. */
+	options->max_query_time = left.ns < 1000000 ? MILLISECONDS(1) : left;
+	type_encode(type, copy, &body);
+	call->body = arena_copy(&call->arena, buf_slice(&body));
+	buf_deinit(&body);
+	f->request = copy;
+	f->why = SLICE("");
+	f->until.ns = 0;
+	try(f);
+}
+
+/* Was this read sent to a server that no longer leads? */
+static bool
+is_at_former_leader(const struct forward *f)
+{
+	const struct raft_view *raft = &f->owner->raft;
+
+	return (is_read(f) && raft->is_known && f->address.size > 0 &&
+		raft->state.leader_address.size > 0 &&
+		!slice_equal(f->address, raft->state.leader_address));
+}
+
+void
+forward_release(struct catalogd *c)
+{
+	struct forwards ready = TAILQ_HEAD_INITIALIZER(ready);
+	struct edge *raftd = c->daemon->edges[DAEMON_raftd];
+	struct forward *f, *next;
+
+	if (!c->daemon->config->is_server)
+		return;
+	for (f = TAILQ_FIRST(&c->forwarding.sent); f != NULL; f = next) {
+		next = TAILQ_NEXT(f, entry);
+		if (!is_at_former_leader(f))
+			continue;
+		edge_cancel(raftd, f->ask);
+		list_leave(f);
+		f->ask = 0;
+		list_enter(f, &c->forwarding.waiting);
+	}
+	/* Calls that must wait longer are added to the emptied list. */
+	TAILQ_CONCAT(&ready, &c->forwarding.waiting, entry);
+	while ((f = TAILQ_FIRST(&ready)) != NULL) {
+		TAILQ_REMOVE(&ready, f, entry);
+		f->is_listed = false;
+		list_leave(f);
+		try(f);
+	}
+}
+
+void
+forward_init(struct catalogd *c, call_fn *const *handlers)
+{
+	struct forwarding *all = &c->forwarding;
+
+	TAILQ_INIT(&all->waiting);
+	TAILQ_INIT(&all->sent);
+	for (unsigned i = 0; i < METHOD_COUNT; i++) {
+		const struct type *type = method_rows[i].request;
+		size_t stale = type_offset(type, KIND_BOOL, "AllowStale");
+		const char *target = i == METHOD_FederationState_Get
+					 ? "TargetDatacenter"
+					 : "Datacenter";
+
+		all->methods[i] = (struct forward_method){
+			.handler = handlers[i],
+			.datacenter = type_offset(type, KIND_STR, target),
+			.token = type_offset(type, KIND_STR, "Token"),
+			.options = stale == SIZE_MAX
+				       ? SIZE_MAX
+				       : stale - offsetof(struct query_options,
+						     allow_stale),
+		};
+	}
+}

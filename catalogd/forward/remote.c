@@ -1,0 +1,264 @@
+/* Calls to other datacenters; see remote.h. */
+#include <assert.h>
+
+#include "catalogd/acl/arrival.h"
+#include "catalogd/catalogd.h"
+#include "catalogd/core/acl.h"
+#include "common/codec/box.h"
+#include "common/codec/msgpack.h"
+#include "common/ipc/mark.h"
+#include "common/log/log.h"
+#include "common/metrics/metrics.h"
+#include "peer.h"
+#include "remote.h"
+
+#define LOG_NAME  "agent.server.rpc"
+#define MARK	  "CrossedWAN" /* the first key of a request that we sent */
+#define TRIES_MAX 8
+
+/* --- The mark against loops. --- */
+
+static struct slice
+mark_add(struct slice request, struct arena *arena)
+{
+	struct reader in = box_open(request);
+	struct buf out = { 0 };
+	struct slice marked;
+
+	pack_map(&out, unpack_map(&in) + 1);
+	pack_text(&out, MARK);
+	pack_bool(&out, true);
+	buf_put_slice(&out, in.rest);
+	box_close(request, &out, 0);
+	marked = arena_copy(arena, buf_slice(&out));
+	buf_deinit(&out);
+	return (marked);
+}
+
+static bool
+has_mark(struct slice request)
+{
+	struct reader in = box_open(request);
+
+	return (unpack_map(&in) > 0 && slice_is(unpack_raw(&in), MARK));
+}
+
+/* --- Sending, and sending again. --- */
+
+/* The secret of a local token stays in this datacenter, so its call goes on as
+ * an anonymous one. */
+static void
+body_set(struct remote *r, struct slice request)
+{
+	struct buf stripped = { 0 };
+
+	if (acl_mode(r->owner) != ACL_MODE_OFF) {
+		const struct acl_token *token = acl_find_secret(
+		    r->owner->state, mark_get(request, "Token"));
+
+		if (token != NULL && token->local) {
+			mark_put(&stripped, request, "Token", SLICE(""));
+			request = buf_slice(&stripped);
+		}
+	}
+	r->body = mark_add(request, r->arena);
+	buf_deinit(&stripped);
+}
+
+static void try(struct remote *);
+
+static void
+detach(struct remote *r)
+{
+	if (r->server != NULL)
+		LIST_REMOVE(r, entry);
+	r->server = NULL;
+}
+
+static void
+fail(struct remote *r)
+{
+	r->done(r->arg, &(struct answer){ .err = ERR_REFUSED, .text = r->why });
+}
+
+static void
+on_refusal(struct ev_loop *loop, ev_timer *w, int events)
+{
+	(void)loop;
+	(void)events;
+	fail(w->data);
+}
+
+/* There is no server to ask. The error of an earlier try says more than `why`,
+ * so it is kept. */
+static void
+refuse(struct remote *r, struct slice why)
+{
+	if (slice_equal(why, ROUTER_NO_PATH))
+		log_warn(LOG_NAME,
+		    "RPC request for DC is currently failing as no path was "
+		    "found",
+		    "datacenter=%.*s method=%s", SLICE_ARGS(r->datacenter),
+		    method_rows[r->method].name);
+	else
+		log_warn(LOG_NAME,
+		    "RPC request to DC is currently failing as no server can "
+		    "be reached",
+		    "datacenter=%.*s", SLICE_ARGS(r->datacenter));
+	if (r->why.size == 0)
+		r->why = why;
+	ev_timer_init(&r->refusal, on_refusal, 0, 0);
+	r->refusal.data = r;
+	ev_timer_start(r->owner->daemon->loop, &r->refusal);
+}
+
+/* Firing an event counts as a read, but its handlers would run twice. */
+static bool
+is_repeatable(const struct remote *r)
+{
+	return (method_rows[r->method].kind != METHOD_WRITE &&
+		r->method != METHOD_Internal_EventFire);
+}
+
+static void
+on_answer(void *arg, const struct answer *answer)
+{
+	struct remote *r = arg;
+	struct wan_server *server = r->server;
+	bool was_not_taken, is_broken;
+
+	r->ask = 0;
+	detach(r);
+	if (server != NULL)
+		router_note(server, answer);
+	if (answer->err == ERR_OK) {
+		r->done(r->arg, answer);
+		return;
+	}
+	r->why = arena_copy(r->arena, peer_failure(answer));
+	log_error(LOG_NAME, "RPC failed to server in DC",
+	    "server=%.*s datacenter=%.*s method=%s error=\"%.*s\"",
+	    SLICE_ARGS(r->address), SLICE_ARGS(r->datacenter),
+	    method_rows[r->method].name, SLICE_ARGS(r->why));
+	was_not_taken = peer_was_not_sent(r->why);
+	is_broken = peer_is_broken(r->why);
+	if (server != NULL && (was_not_taken || is_broken ||
+				  slice_ends_with(r->why, ROUTER_NO_PATH) ||
+				  slice_ends_with(r->why, ACL_IS_LEGACY) ||
+				  slice_ends_with(r->why, PEER_NO_LEADER)))
+		router_rotate(server);
+	if (r->tries < TRIES_MAX &&
+	    (was_not_taken || (is_broken && is_repeatable(r))))
+		try(r);
+	else
+		fail(r);
+}
+
+static void
+try(struct remote *r)
+{
+	struct slice why;
+
+	assert(r->ask == 0);
+	assert(r->server == NULL);
+	r->server = router_pick(r->owner, r->datacenter, &why);
+	if (r->server == NULL) {
+		refuse(r, why);
+		return;
+	}
+	metrics_add_for(METRIC_rpc_cross_dc, r->datacenter);
+	LIST_INSERT_HEAD(&r->server->calls, r, entry);
+	r->tries++;
+	r->address = arena_copy(r->arena, r->server->address);
+	r->ask = peer_ask_remote(r->server, r->method, r->body,
+	    instant_since(r->deadline, instant_now()), on_answer, r);
+}
+
+void
+remote_ask(struct remote *r, const void *request)
+{
+	struct buf body = { 0 };
+
+	type_encode(method_rows[r->method].request, request, &body);
+	body_set(r, buf_slice(&body));
+	buf_deinit(&body);
+	try(r);
+}
+
+void
+remote_cancel(struct remote *r)
+{
+	struct daemon *d = r->owner->daemon;
+
+	if (r->ask != 0)
+		edge_cancel(d->edges[DAEMON_raftd], r->ask);
+	r->ask = 0;
+	ev_timer_stop(d->loop, &r->refusal);
+	detach(r);
+}
+
+/* Writes stay, since their answer may still come while the connection lasts. */
+void
+remote_move(struct wan_server *server)
+{
+	struct remote *r, *next;
+
+	assert(server->is_down);
+	for (r = LIST_FIRST(&server->calls); r != NULL; r = next) {
+		next = LIST_NEXT(r, entry);
+		if (!is_repeatable(r))
+			continue;
+		remote_cancel(r);
+		try(r);
+	}
+}
+
+void
+remote_detach(struct wan_server *server)
+{
+	while (!LIST_EMPTY(&server->calls))
+		detach(LIST_FIRST(&server->calls));
+}
+
+/* --- Forwarding. --- */
+
+static void
+on_cancel(struct call *call)
+{
+	remote_cancel(call->keeper);
+}
+
+static void
+on_forwarded(void *arg, const struct answer *answer)
+{
+	struct call *call = arg;
+	const struct remote *r = call->keeper;
+
+	call->on_cancel = NULL;
+	if (answer->err == ERR_OK)
+		arrival_answer(r->owner, call, r->datacenter, answer);
+	else
+		call_fail_text(call, answer->text);
+}
+
+void
+remote_forward(struct catalogd *c, struct call *call, struct slice datacenter)
+{
+	struct remote *r = arena_alloc(&call->arena, sizeof(*r));
+
+	*r = (struct remote){ .owner = c,
+		.arena = &call->arena,
+		.deadline = call->deadline,
+		.datacenter = datacenter,
+		.method = call->method,
+		.done = on_forwarded,
+		.arg = call };
+	call->on_cancel = on_cancel;
+	call->keeper = r;
+	if (has_mark(call->body)) {
+		refuse(r, ROUTER_NO_PATH);
+		return;
+	}
+	body_set(r, call->body);
+	try(r);
+}

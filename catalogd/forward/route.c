@@ -1,0 +1,130 @@
+/*
+ * Forwards calls that another daemon answers. Requests and replies pass as they
+ * are, unless ACLs apply (acl/routed.h).
+ *
+ * If that daemon dies during a call that may be repeated (AGAIN in
+ * rpc_methods.h), the call is sent again to its successor. The client only sees
+ * that it takes longer.
+ */
+#include "catalogd/acl/judge.h"
+#include "catalogd/acl/routed.h"
+#include "catalogd/catalogd.h"
+#include "catalogd/handlers.h"
+
+#define TRIES_MAX 3
+
+struct route {
+	struct daemon *daemon; /* lent */
+	struct edge *edge;     /* to the daemon that answers */
+	uint64_t ask;
+	unsigned tries;
+	struct call *call;
+	const void *request;
+	struct slice body;  /* the request as it is sent */
+	struct slice reply; /* until it is judged */
+};
+
+static void ask(struct route *);
+
+static bool
+may_ask_again(const struct route *route)
+{
+	return (method_rows[route->call->method].kind == METHOD_AGAIN &&
+		route->tries < TRIES_MAX);
+}
+
+static void
+reply_judge(struct daemon *d, struct call *call, const void *request)
+{
+	const struct type *type = method_rows[call->method].reply;
+	void *reply = arena_alloc(&call->arena, type->size);
+	const struct agent_needs *needs = reply;
+	struct route *route = call->keeper;
+
+	if (type_decode_all(type, route->reply, &call->arena, reply) != ERR_OK)
+		call_fail(call, "malformed answer of a daemon");
+	else if (!routed_judge(d, call, request, reply))
+		judge_deny(call);
+	else if (type != &agent_needs_type || needs->names.count == 0)
+		call_answer(call, type, reply);
+	else if (route->tries > TRIES_MAX)
+		call_fail(call,
+		    "other requests keep replacing this service or check");
+	else {
+		route->body = routed_request(call, request, needs->names);
+		ask(route);
+	}
+}
+
+/* While a call was blocking, its token may have lost rights. */
+static void
+reply_take(struct route *route, struct slice reply)
+{
+	struct call *call = route->call;
+
+	route->reply = arena_copy(&call->arena, reply);
+	if (call->method == METHOD_Agent_ServicesAfter ||
+	    call->method == METHOD_Serf_Events)
+		judge_call(route->daemon, call, route->request, reply_judge);
+	else
+		reply_judge(route->daemon, call, route->request);
+}
+
+static void
+on_answer(void *arg, const struct answer *answer)
+{
+	struct route *route = arg;
+	struct call *call = route->call;
+
+	if (answer->err == ERR_PEER_GONE && may_ask_again(route)) {
+		ask(route);
+		return;
+	}
+	call->on_cancel = NULL;
+	if (answer->err != ERR_OK)
+		call_fail_text(call, answer->text);
+	else if (judge_caller(call) != NULL)
+		reply_take(route, answer->body);
+	else
+		call_answer_bytes(call, answer->body);
+}
+
+static void
+on_cancel(struct call *call)
+{
+	struct route *route = call->keeper;
+
+	edge_cancel(route->edge, route->ask);
+}
+
+static void
+ask(struct route *route)
+{
+	struct call *call = route->call;
+	struct duration left = instant_since(call->deadline, instant_now());
+
+	route->tries++;
+	route->ask = edge_ask_bytes(
+	    route->edge, call->method, route->body, left, on_answer, route);
+	call->on_cancel = on_cancel;
+	call->keeper = route;
+}
+
+void
+on_routed(struct daemon *d, struct call *call, const void *request)
+{
+	const struct method_row *method = &method_rows[call->method];
+	struct route *route = arena_alloc(&call->arena, sizeof(*route));
+
+	*route = (struct route){
+		.daemon = d,
+		.edge = d->edges[method->owner],
+		.call = call,
+		.request = request,
+		.body = call->body,
+	};
+	if (judge_caller(call) != NULL)
+		route->body =
+		    routed_request(call, request, (struct slice_list){ 0 });
+	ask(route);
+}

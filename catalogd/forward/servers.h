@@ -1,0 +1,55 @@
+/*
+ * The servers of our datacenter, to which a client agent sends its calls.
+ *
+ * Calls go to the first server of the list. A server that fails is moved to the
+ * end. To spread the clients over all servers, the list is shuffled every two
+ * to three minutes, and the first server that answers a ping is moved to the
+ * front. New servers are inserted at a random place.
+ *
+ * Source  docs/consul/rpc.md 7, docs/consul/gossip.md 13.1; Consul's
+ *         router/manager.go
+ */
+#ifndef CATALOGD_SERVERS_H
+#define CATALOGD_SERVERS_H
+
+#include <ev.h>
+
+#include "common/model/local_types.h"
+
+#define SERVERS_NONE SLICE("No known Consul servers")
+
+struct catalogd;
+
+struct server {
+	struct buf name;    /* of the member */
+	struct buf address; /* "ip:port" of its RPC */
+};
+
+struct servers {
+	struct server *items; /* in the order of use */
+	size_t count;
+	ev_timer rebalance; /* runs on client agents only */
+	size_t pinged;	    /* servers that failed in this rebalancing */
+	uint64_t ping;	    /* the id of the open ping, or 0 */
+	double tokens;	    /* for limits.rpc_rate */
+	struct instant filled_at;
+};
+
+void servers_init(struct catalogd *);
+/* Update the list after a change of any member. */
+void servers_member(struct catalogd *, const struct serf_member *);
+/* The address of the first server, or an empty text. Lent until the list
+ * changes. */
+struct slice servers_first(const struct servers *);
+/* Does limits.rpc_rate allow another call? Counts this one. */
+bool servers_may_ask(struct catalogd *);
+/* The server at this address did not answer. */
+void servers_failed(struct servers *, struct slice address);
+
+static inline size_t
+servers_count(const struct servers *s)
+{
+	return (s->count);
+}
+
+#endif

@@ -1,0 +1,216 @@
+/*
+ * Gaining and losing leadership, and changes of members; see leader.h.
+ *
+ * Source  docs/consul/semantics.md 6; Consul's leader.go
+ */
+#include <stdlib.h>
+
+#include "catalogd/catalogd.h"
+#include "catalogd/connect/ca.h"
+#include "catalogd/core/session.h"
+#include "common/log/log.h"
+#include "common/metrics/metrics.h"
+
+#define LOG_NAME    "agent.server"
+#define RECONCILE_S 60.0
+
+/* --- Members. --- */
+
+/* A renamed node is in the list twice for a while; the live one counts. */
+struct slice
+leader_member_name(struct catalogd *c, struct slice id)
+{
+	struct slice name = SLICE("");
+	struct member *m;
+
+	TAILQ_FOREACH(m, &c->leader.members.list, entry)
+		if (slice_equal(member_tag(&m->serf, "id"), id) &&
+		    (name.size == 0 || m->serf.status == MEMBER_ALIVE))
+			name = m->serf.name;
+	return (name);
+}
+
+static void
+reconcile(struct catalogd *c)
+{
+	struct instant begun = instant_now();
+
+	peers_check(c);
+	reconcile_all(c);
+	metrics_add_since(METRIC_leader_reconcile, begun);
+}
+
+static void
+on_reconcile(struct ev_loop *loop, ev_timer *w, int events)
+{
+	(void)loop;
+	(void)events;
+	reconcile(w->data);
+}
+
+void
+leader_member(struct catalogd *c, const struct serf_member *serf)
+{
+	struct members *all = &c->leader.members;
+	struct member *m = members_put(all, serf);
+	const char *datacenter = c->daemon->config->datacenter;
+
+	if (member_is_server(&m->serf, datacenter)) {
+		acl_mode_member(c, &m->serf);
+		peers_address(c, &m->serf);
+		bootstrap_check(c);
+		peers_check(c);
+		autopilot_wake(c);
+	}
+	if (c->leader.is_leading)
+		reconcile_member(c, &m->serf);
+}
+
+static void
+on_members(void *arg, const struct answer *answer)
+{
+	struct catalogd *c = arg;
+	struct members *all = &c->leader.members;
+
+	if (answer->err != ERR_OK)
+		return; /* gossipd died; the next one is asked again */
+	all->is_complete = true;
+	all->complete_since = instant_now();
+}
+
+/* A single server may gain leadership before gossipd is up. */
+static void
+announce(struct catalogd *c)
+{
+	struct leader *l = &c->leader;
+
+	if (!l->is_leading || l->is_announced ||
+	    !edge_is_up(c->daemon->edges[DAEMON_gossipd]))
+		return;
+	l->is_announced = true;
+	event_new_leader(c);
+}
+
+void
+leader_gossipd_up(struct catalogd *c)
+{
+	const struct serf_members_request request = { 0 };
+
+	announce(c);
+	acl_mode_announce(c);
+	peers_announce_log(c);
+
+	/* gossipd sends this answer after its first report of all members, so
+	 * it marks the end of the list. */
+	members_begin(&c->leader.members);
+	edge_ask(c->daemon->edges[DAEMON_gossipd], METHOD_Serf_Members,
+	    &serf_members_request_type, &request, SECONDS(10), on_members, c);
+}
+
+/* --- Gaining and losing leadership. --- */
+
+void
+leader_replication_reset(struct catalogd *c)
+{
+	acl_replication_reset(c);
+	connect_replication_reset(c);
+}
+
+void
+leader_acls_reset(struct catalogd *c)
+{
+	acl_leader_stop(c);
+	if (c->leader.is_leading && acl_mode(c) == ACL_MODE_ON)
+		acl_leader_start(c);
+	leader_replication_reset(c);
+}
+
+static void
+leader_gained(struct catalogd *c)
+{
+	c->leader.is_leading = true;
+	metrics_add_since(METRIC_leader_barrier, c->raft.leads_since);
+	log_info(LOG_NAME, "cluster leadership acquired", "");
+	c->leader.is_announced = false;
+	announce(c);
+	leader_acls_reset(c);
+	leader_bootstrap_entries(c);
+	autopilot_start(c);
+	ca_reset(c);
+	sessions_start(c);
+	tombstones_start(c);
+	ev_timer_again(c->daemon->loop, &c->leader.reconcile);
+	reconcile(c);
+}
+
+static void
+leader_lost(struct catalogd *c)
+{
+	c->leader.is_leading = false;
+	log_info(LOG_NAME, "cluster leadership lost", "");
+	ev_timer_stop(c->daemon->loop, &c->leader.reconcile);
+	leader_acls_reset(c);
+	autopilot_stop(c);
+	ca_reset(c);
+	sessions_stop(c);
+	tombstones_stop(c);
+}
+
+void
+leader_update(struct catalogd *c)
+{
+	bool is_leading = role_can_write(c);
+
+	if (is_leading && !c->leader.is_leading)
+		leader_gained(c);
+	else if (!is_leading && c->leader.is_leading)
+		leader_lost(c);
+}
+
+void
+leader_init(struct catalogd *c)
+{
+	struct leader *l = &c->leader;
+
+	members_init(&l->members);
+	peers_init(c);
+	tree_init(&l->session_timers);
+	ev_timer_init(&l->reconcile, on_reconcile, RECONCILE_S, RECONCILE_S);
+	l->reconcile.data = c;
+}
+
+/* --- Applied entries. --- */
+
+void
+leader_changes(struct catalogd *c)
+{
+	const struct state *s = c->state;
+
+	if (!c->leader.is_leading)
+		return;
+	for (size_t i = 0; i < s->change_count; i++) {
+		const struct row *old = s->changes[i].old;
+		const struct row *new = s->changes[i].new;
+
+		if (new != NULL &&new->table == TABLE_SESSIONS)
+			session_timer_reset(c, SESSION_OF(new));
+		else if (new != NULL &&new->table == TABLE_TOMBSTONES)
+			tombstones_hint(c, TOMBSTONE_OF(new)->index);
+		else if (new == NULL && old->table == TABLE_SESSIONS)
+			session_timer_clear(c, SESSION_OF(old));
+		else if ((old != NULL ? old : new)->table == TABLE_ACL_TOKENS)
+			acl_leader_wake(c);
+	}
+}
+
+void
+leader_restored(struct catalogd *c)
+{
+	if (!c->leader.is_leading)
+		return;
+	sessions_stop(c);
+	sessions_start(c);
+	ca_reset(c);
+	tombstones_hint(c, c->applied);
+	leader_acls_reset(c);
+}

@@ -1,0 +1,106 @@
+/*
+ * The duties of the leader, and the state that only a leader needs.
+ *
+ *	leader.c      gains and loses leadership
+ *	reconcile.c   registers the members of the gossip pool in the catalog
+ *	peers.c       adds and removes servers in Raft, as quorum.h decides
+ *	sessions.c    ends sessions that were not renewed in time
+ *	tombstones.c  removes old tombstones of deleted keys
+ *	acl/upkeep.c  writes built-in ACL objects, deletes expired tokens
+ *
+ * Source  docs/consul/semantics.md 3, 4 and 6
+ */
+#ifndef CATALOGD_LEADER_H
+#define CATALOGD_LEADER_H
+
+#include <ev.h>
+#include <sys/queue.h>
+
+#include "catalogd/acl/upkeep.h"
+#include "catalogd/core/tree.h"
+#include "catalogd/members.h"
+#include "common/base/clock.h"
+#include "common/model/local_types.h"
+#include "common/model/rpc_types.h"
+
+struct catalogd;
+
+#define TOMBSTONE_STEPS_MAX 64
+
+struct tombstone_step {
+	struct instant expires;
+	uint64_t index; /* of the last tombstone */
+};
+
+/* The changes to Raft's servers, of which one runs at a time. */
+struct peers {
+	bool is_busy;
+	bool is_due;	/* members have changed meanwhile: check again */
+	ev_timer retry; /* asks doubted servers again */
+};
+
+struct leader {
+	bool is_leading;
+	bool is_announced;	/* the event for all agents was sent */
+	struct members members; /* also on followers and clients */
+	ev_timer reconcile;
+	struct peers peers;
+	int session_timer_count;
+	struct tree session_timers;			  /* by UUID */
+	struct tombstone_step steps[TOMBSTONE_STEPS_MAX]; /* oldest first */
+	size_t step_count;
+	ev_timer reap;
+	struct acl_upkeep acl;
+};
+
+void leader_init(struct catalogd *);
+/* Start or stop the duties if our role has changed. */
+void leader_update(struct catalogd *);
+/* Start the duties of ACLs afresh, or stop them, as role and mode demand. */
+void leader_acls_reset(struct catalogd *);
+/* The same for all copying from the primary datacenter. Called when the role,
+ * the ACL mode, the replication token or the whole state changes. */
+void leader_replication_reset(struct catalogd *);
+/* Called after an entry was applied, and after a snapshot replaced the
+ * state. */
+void leader_changes(struct catalogd *);
+void leader_restored(struct catalogd *);
+/* A member has joined or changed. */
+void leader_member(struct catalogd *, const struct serf_member *);
+/* gossipd has connected, and will report its members. */
+void leader_gossipd_up(struct catalogd *);
+/* The name of the member with this node id; empty if there is none. */
+struct slice leader_member_name(struct catalogd *, struct slice id);
+
+/* --- reconcile.c --- */
+void reconcile_member(struct catalogd *, const struct serf_member *);
+void reconcile_all(struct catalogd *);
+
+/* --- peers.c --- */
+/* On the leader, add and remove servers in Raft until they match the gossip
+ * pool. */
+void peers_check(struct catalogd *);
+/* Send raftd the address of this member, or of all servers. */
+void peers_address(struct catalogd *, const struct serf_member *);
+void peers_addresses(struct catalogd *);
+/* Give gossipd the ID of the Raft log, once raftd has told its state. */
+void peers_announce_log(struct catalogd *);
+void peers_init(struct catalogd *);
+
+/* --- sessions.c --- */
+void sessions_start(struct catalogd *); /* restarts all timers at full length */
+void sessions_stop(struct catalogd *);
+void session_timer_reset(struct catalogd *, const struct session *);
+void session_timer_clear(struct catalogd *, const struct session *);
+
+/* --- tombstones.c --- */
+void tombstones_start(struct catalogd *);
+void tombstones_stop(struct catalogd *);
+/* Remove the tombstones up to this index in a quarter of an hour. */
+void tombstones_hint(struct catalogd *, uint64_t index);
+
+/* If we lead the primary datacenter, write the entries of
+ * config_entries.bootstrap that do not exist (connect/on_entries.c). */
+void leader_bootstrap_entries(struct catalogd *);
+
+#endif

@@ -1,0 +1,258 @@
+/* The rounds of copying from the primary datacenter; see replica.h. */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "catalogd/acl/place.h"
+#include "catalogd/catalogd.h"
+#include "common/base/xmalloc.h"
+#include "common/codec/secret.h"
+#include "common/log/log.h"
+#include "common/model/fsm_kinds.h"
+#include "replica.h"
+
+/* Of a blocking list. If the primary restores a snapshot between two lists, its
+ * index falls, and we notice that only when the wait ends. So waits are short
+ * after a change, and grow while nothing changes. */
+#define WAIT_MIN    SECONDS(4)
+#define WAIT_MAX    SECONDS(256)
+#define DEADLINE    SECONDS(360)
+#define RETRY_S_MAX 16.0
+/* Between rounds. Long lists are costly for the primary, so they get more. */
+#define PAUSE_S	     0.1
+#define PAUSE_LONG_S 1.0
+#define LONG_COUNT   1000
+#define NAMES_BYTES  700 /* in a line of the log; then no more are added */
+
+static void
+round_clear(struct replica *r)
+{
+	arena_deinit(&r->arena);
+	arena_wipe(&r->call_arena);
+	buf_deinit(&r->list);
+	secret_wipe(&r->token);
+	r->round = NULL;
+}
+
+void
+replica_free(struct replica *r)
+{
+	if (r == NULL)
+		return;
+	r->is_stopped = true;
+	if (r->is_busy)
+		return;
+	ev_timer_stop(r->owner->daemon->loop, &r->pause);
+	remote_cancel(&r->remote);
+	round_clear(r);
+	free(r);
+}
+
+/* --- The end of a round. --- */
+
+static void
+round_end(struct replica *r, double pause_s)
+{
+	const struct wall now = { .seconds = wall_now().seconds };
+
+	if (r->times != NULL && r->retry_s > 0)
+		r->times->last_error = wire_time_of(now);
+	else if (r->times != NULL)
+		r->times->last_success = wire_time_of(now);
+	round_clear(r);
+	ev_timer_set(&r->pause, pause_s, 0);
+	ev_timer_start(r->owner->daemon->loop, &r->pause);
+}
+
+/* Returns an event for the log, in Consul's words. */
+static const char *
+event_of(struct replica *r, const char *before, const char *after)
+{
+	return (
+	    arena_text(&r->arena, arena_printf(&r->arena, "%s%s replication%s",
+				      before, r->kind->family, after)));
+}
+
+void
+replica_fail(struct replica *r, const char *action, struct slice why)
+{
+	log_warn(r->kind->logger,
+	    event_of(r, "", " error (will retry if still leader)"),
+	    "error=\"failed to %s %s: %.*s\"", action, r->kind->plural,
+	    SLICE_ARGS(why));
+	if (r->retry_s < RETRY_S_MAX)
+		r->retry_s = r->retry_s > 0 ? 2 * r->retry_s : 1;
+	round_end(r, r->retry_s);
+}
+
+void
+replica_succeed(struct replica *r)
+{
+	if (r->index != r->list_index)
+		r->wait = WAIT_MIN;
+	else if (r->wait.ns < WAIT_MAX.ns)
+		r->wait.ns *= 8;
+	r->index = r->list_index;
+	r->retry_s = 0;
+	log_debug(r->kind->logger,
+	    event_of(r, "", " completed through remote index"),
+	    "type=\"%s\" index=%" PRIu64, r->kind->plural, r->index);
+	round_end(r, r->list_count < LONG_COUNT ? PAUSE_S : PAUSE_LONG_S);
+}
+
+/* --- Steps. --- */
+
+/* A job or a proposal has ended. */
+static void
+resume(struct replica *r, struct slice why)
+{
+	r->is_busy = false;
+	if (r->is_stopped)
+		replica_free(r);
+	else if (r->round == NULL)
+		replica_fail(r, "retrieve remote", SLICE("malformed reply"));
+	else
+		r->kind->step(r, why);
+}
+
+static void
+on_written(struct catalogd *c, struct slice arg, const struct buf *why)
+{
+	void *r;
+
+	(void)c;
+	memcpy(&r, arg.data, sizeof(r));
+	resume(r, why != NULL ? buf_slice(why) : SLICE(""));
+}
+
+void
+replica_log_deletions(const struct replica *r, struct slice_list names)
+{
+	const char *event =
+	    "deleting what the primary datacenter does not have";
+	struct buf text = { 0 }, fields = { 0 };
+
+	if (names.count == 0)
+		return;
+	for (size_t i = 0; i < names.count && text.size < NAMES_BYTES; i++)
+		buf_printf(&text, "%s%.*s", i > 0 ? ", " : "",
+		    SLICE_ARGS(names.items[i]));
+	buf_printf(&fields, "type=\"%s\" count=%zu names=", r->kind->plural,
+	    names.count);
+	buf_put_quoted(&fields, buf_slice(&text));
+	if (r->index == 0)
+		log_warn(r->kind->logger, event, "%s", buf_text(&fields));
+	else
+		log_info(r->kind->logger, event, "%s", buf_text(&fields));
+	buf_deinit(&text);
+	buf_deinit(&fields);
+}
+
+void
+replica_write(struct replica *r, enum fsm_type type, const void *entry)
+{
+	void *arg = r;
+
+	r->is_busy = true;
+	propose(r->owner, type, fsm_kind_of(type).entry, entry, on_written,
+	    slice(&arg, sizeof(arg)));
+}
+
+void
+replica_ask(
+    struct replica *r, enum method method, const void *request, answer_fn *done)
+{
+	arena_wipe(&r->call_arena);
+	r->remote = (struct remote){ .owner = r->owner,
+		.arena = &r->call_arena,
+		.deadline = instant_add(instant_now(), DEADLINE),
+		.datacenter =
+		    arena_copy(&r->call_arena, place_primary(r->owner)),
+		.method = method,
+		.done = done,
+		.arg = r };
+	remote_ask(&r->remote, request);
+}
+
+/* --- The start of a round. --- */
+
+static void
+compare(void *arg)
+{
+	struct replica *r = arg;
+	const struct type *type = method_rows[r->remote.method].reply;
+	void *list = arena_alloc(&r->arena, type->size);
+
+	if (type_decode_all(type, buf_slice(&r->list), &r->arena, list) ==
+	    ERR_OK)
+		r->kind->compare(r, &r->state, list);
+}
+
+static void
+on_compared(void *arg)
+{
+	struct replica *r = arg;
+
+	trash_add_rows(&r->owner->trash, &r->state);
+	state_deinit(&r->state);
+	resume(r, SLICE(""));
+}
+
+static void
+on_list(void *arg, const struct answer *answer)
+{
+	struct replica *r = arg;
+
+	if (answer->err != ERR_OK) {
+		replica_fail(r, "retrieve remote", answer->text);
+		return;
+	}
+	r->listed_at = instant_now();
+	r->list = answer_take(answer);
+	r->job = (struct job){ .run = compare, .done = on_compared, .arg = r };
+	r->is_busy = true;
+	state_init_copy(&r->state, r->owner->state);
+	worker_add(r->owner->daemon->workers[WORKER_LONG], &r->job);
+}
+
+void
+replica_list(struct replica *r, enum method method, const void *request)
+{
+	r->asked_at = instant_now();
+	replica_ask(r, method, request, on_list);
+}
+
+/* After an error the list must not block, since the primary may have been
+ * restored to an earlier index. */
+static void
+on_pause(struct ev_loop *loop, ev_timer *w, int events)
+{
+	struct replica *r = w->data;
+	const struct query_options options = {
+		.token = agent_token(r->owner, AGENT_TOKEN_REPLICATION),
+		.min_query_index = r->retry_s > 0 ? 0 : r->index,
+		.max_query_time = r->wait,
+	};
+
+	(void)loop;
+	(void)events;
+	buf_put_slice(&r->token, options.token);
+	r->kind->list(r, &options);
+}
+
+struct replica *
+replica_new(struct catalogd *c, const struct replica_kind *kind,
+    struct replica_times *times)
+{
+	struct replica *r = xcalloc(1, sizeof(*r));
+
+	r->owner = r->remote.owner = c;
+	r->kind = kind;
+	r->times = times;
+	ev_timer_init(&r->pause, on_pause, 0, 0);
+	r->pause.data = r;
+	ev_timer_start(c->daemon->loop, &r->pause);
+	log_info(kind->logger, event_of(r, "started ", ""), "type=\"%s\"",
+	    kind->plural);
+	return (r);
+}

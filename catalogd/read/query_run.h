@@ -1,0 +1,37 @@
+/*
+ * Executes a prepared query in this datacenter, and sorts the instances.
+ *
+ * Memory  texts are lent by the state, lists by the arena
+ * Source  docs/consul/semantics.md 12; Consul's prepared_query_endpoint.go
+ */
+#ifndef CATALOGD_QUERY_RUN_H
+#define CATALOGD_QUERY_RUN_H
+
+#include "catalogd/core/state.h"
+#include "common/model/rpc_types.h"
+
+/* Find the instances that match the query, in no particular order. If
+ * `must_connect`, only those that Connect can reach. */
+void query_run(const struct state *, const struct prepared_query *,
+    bool must_connect, struct slice datacenter, struct arena *,
+    struct prepared_query_execute_response *reply);
+
+/* The node whose distance decides the order, or an empty text if none does.
+ * *is_without_address is set if the query asks for the address of the caller
+ * ("_ip"), but the request has none. */
+struct slice query_near(const struct state *, const struct prepared_query *,
+    const struct prepared_query_execute_request *, struct slice datacenter,
+    bool *is_without_address);
+/* Sort by the distance from `near`, and put `near` itself first. */
+void query_sort(const struct state *, struct slice near, struct arena *,
+    struct prepared_query_execute_response *reply);
+
+/*
+ * The datacenters for a failover, each once: the nearest N, then those that the
+ * query names. `known` lists the other datacenters, nearest first. *skipped
+ * gets the named ones that are not known.
+ */
+struct slice_list query_datacenters(const struct prepared_query *,
+    const struct slice_list *known, struct arena *, struct slice_list *skipped);
+
+#endif

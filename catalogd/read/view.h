@@ -1,0 +1,158 @@
+/*
+ * Views: each reads the state for one kind of request. Views neither wait nor
+ * send anything.
+ *
+ * A view fills in the reply, its index, the things that a blocking request must
+ * watch, and the buckets of the generation page that tell when a cached reply
+ * is outdated. The rows lend the texts, so a reply is valid until the state
+ * changes.
+ *
+ * A view may run in a thread, and its loops may end after their first row
+ * (scan.h). The things and buckets must not depend on later rows.
+ *
+ * Source  docs/consul/semantics.md 1 for each index
+ */
+#ifndef CATALOGD_VIEW_H
+#define CATALOGD_VIEW_H
+
+#include "catalogd/core/rtt.h"
+#include "catalogd/core/state.h"
+#include "common/match/filter.h"
+#include "common/model/rpc_types.h"
+#include "watch.h"
+
+#define VIEW_BUCKETS_MAX 8
+
+struct view {
+	const struct state *state;   /* lent */
+	const struct call *call;     /* lent; for judge_allows() */
+	struct arena *arena;	     /* lent; for this view */
+	struct slice datacenter;     /* lent; ours */
+	const struct filter *filter; /* lent, or NULL; for views that sum up */
+	void *reply;		     /* of the type of the method, zeroed */
+	uint64_t index;
+	const char *refusal; /* an error; then ignore the rest */
+	struct buf why;	     /* buffer for `refusal` */
+	struct thing things[WATCH_THINGS_MAX];
+	size_t thing_count;
+	uint32_t buckets[VIEW_BUCKETS_MAX];
+	size_t bucket_count;
+};
+
+typedef void view_fn(struct view *, const void *request);
+
+/* The reply depends on this: wake blocked requests, and invalidate cached
+ * replies. */
+void view_depends(struct view *, enum gen_kind, struct slice key);
+/* Only the index depends on this: invalidate cached replies, but wake
+ * nobody. */
+void view_shows(struct view *, enum gen_kind, struct slice key);
+/* Wake blocked requests. For things that have no counter in the generation
+ * page, such as one session. */
+void view_watches(struct view *, unsigned kind, struct slice key);
+
+/* Let the index be at least this. */
+void view_raise(struct view *, uint64_t index);
+
+/* Returns the name in lower case, as in keys of things and buckets. */
+struct slice view_name(struct view *, struct slice);
+
+/* Make room for one more element, doubling the array when it is full. */
+void *view_grow(
+    struct view *, void *items, size_t count, size_t *room, size_t size);
+
+/*
+ * near=: sort the items by their distance from a node of this datacenter. The
+ * reply then depends on the table of coordinates, which the leader writes every
+ * few seconds, so a cached order is not used for longer. Blocked requests are
+ * not woken: in Consul they wait for the index of the catalog only.
+ */
+void view_near(struct view *, const struct query_source *, void *items,
+    size_t count, size_t size, rtt_node_fn *);
+
+/* Does the metadata contain all of these pairs? */
+bool meta_matches(const struct pair_list *meta, const struct pair_list *wanted);
+bool node_matches(
+    struct view *, struct slice node, const struct pair_list *wanted);
+
+/* Does the service have all of these tags, ignoring case? */
+bool tags_match(const struct slice_list *have, const struct slice_list *wanted);
+/* The tags in the request; an empty list if there are none. */
+const struct slice_list *tags_wanted(
+    struct view *, const struct service_specific_request *);
+
+/* Set the index for a service name, and what it depends on. */
+void view_service_index(
+    struct view *, struct slice name, bool is_there, bool with_checks);
+
+/* --- acl/views.c --- */
+view_fn view_acl_token;
+view_fn view_acl_list;
+view_fn view_acl_batch;
+view_fn view_acl_object;
+view_fn view_acl_resolve;
+view_fn view_acl_legacy;
+view_fn view_acl_legacy_list;
+
+/* --- connect/intention_read.c --- */
+view_fn view_intention;
+view_fn view_intentions;
+view_fn view_intention_matches;
+
+/* --- connect/on_entries.c --- */
+view_fn view_entries;
+view_fn view_all_entries;
+
+/* --- view_kv.c --- */
+view_fn view_kv_get;
+view_fn view_kv_list;
+view_fn view_kv_keys;
+view_fn view_kv_at;
+view_fn view_kv_history;
+
+/* --- view_catalog.c --- */
+view_fn view_nodes;
+view_fn view_services;
+view_fn view_service_list;
+view_fn view_service_nodes;
+view_fn view_node_services;
+view_fn view_node_service_list;
+
+/* --- view_health.c --- */
+view_fn view_checks_in_state;
+view_fn view_node_checks;
+view_fn view_service_checks;
+view_fn view_check_service_nodes;
+
+/* --- connect/gateway.c --- */
+view_fn view_gateway_services;
+view_fn view_gateway_dump;
+
+/* --- view_dump.c --- */
+view_fn view_node_info;
+view_fn view_node_dump;
+view_fn view_service_dump;
+
+/* --- view_coordinate.c --- */
+view_fn view_coordinates;
+view_fn view_node_coordinates;
+
+/* --- on_federation.c --- */
+view_fn view_federation_state;
+view_fn view_federation_states;
+view_fn view_mesh_gateways;
+
+/* --- connect/view_chain.c --- */
+view_fn view_chain;
+view_fn view_defaults;
+
+/* --- view_query.c --- */
+view_fn view_query;
+view_fn view_queries;
+
+/* --- view_session.c --- */
+view_fn view_session;
+view_fn view_sessions;
+view_fn view_node_sessions;
+
+#endif

@@ -1,0 +1,307 @@
+/*
+ * PreparedQuery.*: write, explain and execute queries.
+ *
+ * Source  docs/consul/http.md 10, docs/consul/semantics.md 12; Consul's
+ *	   prepared_query_endpoint.go
+ */
+#include <stdlib.h>
+
+#include "catalogd/acl/hide.h"
+#include "catalogd/catalogd.h"
+#include "catalogd/core/queries.h"
+#include "catalogd/handlers.h"
+#include "catalogd/read/query_failover.h"
+#include "catalogd/read/query_run.h"
+#include "common/log/log.h"
+#include "common/model/meta.h"
+#include "on_writes.h"
+
+#define LOG_NAME      "agent.server.prepared_query"
+#define INVALID_QUERY "Invalid prepared query: "
+
+/* --- Writing. --- */
+
+/* Consul's parseDNS. Returns false after answering the call with an error. */
+static bool
+ttl_is_valid(struct call *call, struct slice text)
+{
+	struct duration ttl;
+	char why[128];
+
+	if (text.size == 0)
+		return (true);
+	if (duration_parse(text, &ttl, why, sizeof(why)) != ERR_OK)
+		call_fail(call, INVALID_QUERY "Bad DNS TTL '%.*s': %s",
+		    SLICE_ARGS(text), why);
+	else if (ttl.ns < 0)
+		call_fail(call, INVALID_QUERY "DNS TTL '%jd', must be >=0",
+		    (intmax_t)ttl.ns);
+	else
+		return (true);
+	return (false);
+}
+
+static bool
+meta_is_valid(struct call *call, const struct pair_list *meta)
+{
+	struct buf why = { 0 };
+	enum err err = meta_check_filter(meta, &why);
+
+	if (err != ERR_OK)
+		call_fail(call, INVALID_QUERY "%s", buf_text(&why));
+	buf_deinit(&why);
+	return (err == ERR_OK);
+}
+
+/* Consul's parseQuery. The name, the session and the template are checked when
+ * the entry is applied. */
+static bool
+query_is_valid(struct call *call, const struct prepared_query *q)
+{
+	if (q->name.size == 0 && q->template.type.size == 0 &&
+	    q->session.size == 0)
+		call_fail(call, INVALID_QUERY "Must be bound to a session");
+	else if (slice_is(q->token, ACL_HIDDEN))
+		call_fail(call,
+		    INVALID_QUERY
+		    "Bad Token '%.*s', it looks like a query definition with "
+		    "a redacted token was submitted",
+		    SLICE_ARGS(q->token));
+	else if (q->service.service.size == 0)
+		call_fail(
+		    call, INVALID_QUERY "Must provide a Service name to query");
+	else if (q->service.failover.nearest_n < 0)
+		call_fail(call,
+		    INVALID_QUERY "Bad NearestN '%jd', must be >= 0",
+		    (intmax_t)q->service.failover.nearest_n);
+	else
+		return (meta_is_valid(call, &q->service.node_meta) &&
+			ttl_is_valid(call, q->dns.ttl));
+	return (false);
+}
+
+/* Updates and deletions need an existing query. */
+static bool
+is_there(struct catalogd *c, struct call *call, struct slice id)
+{
+	struct buf why = { 0 };
+	struct row *row;
+	enum err err = query_find(c->state, id, &row, &why);
+
+	if (err != ERR_OK)
+		call_fail(call,
+		    "Prepared Query lookup failed: failed prepared query "
+		    "lookup: %s",
+		    buf_text(&why));
+	else if (row == NULL)
+		call_fail(call,
+		    "Cannot modify non-existent prepared query: '%.*s'",
+		    SLICE_ARGS(id));
+	buf_deinit(&why);
+	return (err == ERR_OK && row != NULL);
+}
+
+static bool
+id_prepare(struct catalogd *c, struct call *call, bool is_create,
+    struct prepared_query *query)
+{
+	if (!is_create)
+		return (is_there(c, call, query->id));
+	if (query->id.size > 0) {
+		call_fail(call,
+		    "ID must be empty when creating a new prepared query");
+		return (false);
+	}
+	query->id = uuid_new(&call->arena);
+	return (true);
+}
+
+void
+on_query_apply(struct daemon *d, struct call *call, const void *request)
+{
+	struct catalogd *c = catalogd_of(d);
+	struct prepared_query_request r =
+	    *(const struct prepared_query_request *)request;
+	bool is_delete = slice_is(r.op, "delete");
+	bool is_create = slice_is(r.op, "create");
+	struct prepared_query query;
+
+	if (r.query == NULL) { /* this crashes Consul */
+		call_fail(call, "Missing Query");
+		return;
+	}
+	query = *r.query;
+	if (!id_prepare(c, call, is_create, &query))
+		return;
+	if (!is_create && !is_delete && !slice_is(r.op, "update")) {
+		call_fail(call, "Unknown prepared query operation: %.*s",
+		    SLICE_ARGS(r.op));
+		return;
+	}
+	if (!is_delete && !query_is_valid(call, &query))
+		return;
+	r.query = &query;
+	call_measure(call, METRIC_query_apply);
+	propose_call(c, call, FSM_QUERY, &prepared_query_request_type, &r);
+}
+
+/* --- Finding the query. --- */
+
+/* Returns false after answering the call with an error. */
+static bool
+look_up(struct catalogd *c, struct call *call,
+    const struct prepared_query_execute_request *q,
+    struct prepared_query *query)
+{
+	struct buf why = { 0 };
+	enum err err;
+
+	err = query_resolve(c->state, q->query_id_or_name, q->agent.segment,
+	    &call->arena, query, &why);
+	if (err != ERR_OK)
+		call_fail_text(call, buf_slice(&why));
+	buf_deinit(&why);
+	return (err == ERR_OK);
+}
+
+void
+on_query_explain(struct daemon *d, struct call *call, const void *request)
+{
+	struct catalogd *c = catalogd_of(d);
+	struct prepared_query_explain_response reply = { 0 };
+
+	call_measure(call, METRIC_query_explain);
+	if (!look_up(c, call, request, &reply.query))
+		return;
+	hide_rows(call, &reply);
+	role_meta(c, &reply.meta);
+	call_answer(call, &prepared_query_explain_response_type, &reply);
+}
+
+/* --- Executing. --- */
+
+static void
+shuffle(struct prepared_query_execute_response *reply)
+{
+	struct check_service_node *rows = reply->nodes.items;
+
+	for (size_t left = reply->nodes.count; left > 1; left--) {
+		size_t at = arc4random_uniform((uint32_t)left);
+		struct check_service_node swap = rows[at];
+
+		rows[at] = rows[left - 1];
+		rows[left - 1] = swap;
+	}
+}
+
+static void
+cut(struct prepared_query_execute_response *reply, int64_t limit)
+{
+	if (limit > 0 && (uint64_t)limit < reply->nodes.count)
+		reply->nodes.count = (size_t)limit;
+}
+
+/* A query that is being executed; in the arena of its call. */
+struct execution {
+	struct scan scan;
+	struct prepared_query query;
+	/* NULL if a server of another datacenter has asked. */
+	const struct prepared_query_execute_request *request;
+	struct slice datacenter; /* ours */
+	bool must_connect;
+	int64_t limit;
+	bool is_without_address;
+	struct prepared_query_execute_response reply;
+};
+
+/* Returns no reply if other datacenters are to be tried. */
+static const void *
+execution_read(struct scan *scan, struct state *state, struct arena *arena)
+{
+	struct execution *e = (struct execution *)scan;
+
+	e->reply =
+	    (struct prepared_query_execute_response){ .meta = scan->meta };
+	query_run(
+	    state, &e->query, e->must_connect, e->datacenter, arena, &e->reply);
+	hide_rows(scan->call, &e->reply);
+	shuffle(&e->reply);
+	if (e->request != NULL)
+		query_sort(state,
+		    query_near(state, &e->query, e->request, e->datacenter,
+			&e->is_without_address),
+		    arena, &e->reply);
+	cut(&e->reply, e->limit);
+	return (
+	    e->reply.nodes.count > 0 || e->request == NULL ? &e->reply : NULL);
+}
+
+/* The reply has no stamps (genpage.h), so that it is not cached: each one has
+ * an order of its own. */
+static void
+execution_end(struct scan *scan)
+{
+	struct execution *e = (struct execution *)scan;
+
+	if (e->is_without_address)
+		log_warn(LOG_NAME,
+		    "Prepared Query using near=_ip requires the source IP to "
+		    "be set but none was provided. No distance sorting will "
+		    "be done.",
+		    NULL);
+	if (scan_has_answer(scan))
+		scan_answer(scan);
+	else
+		query_failover(
+		    scan->owner, scan->call, e->request, &e->query, &e->reply);
+}
+
+static struct execution *
+execution_new(
+    struct catalogd *c, struct call *call, const struct prepared_query *query)
+{
+	static const struct scan_steps steps = { execution_read, NULL,
+		execution_end };
+	struct execution *e = arena_alloc(&call->arena, sizeof(*e));
+
+	e->scan = (struct scan){ .owner = c, .call = call, .steps = &steps };
+	/* State and configuration may change before the scan ends. */
+	type_copy(&prepared_query_type, query, &call->arena, &e->query);
+	e->datacenter = arena_copy(
+	    &call->arena, slice_of_text(c->daemon->config->datacenter));
+	return (e);
+}
+
+void
+on_query_execute(struct daemon *d, struct call *call, const void *request)
+{
+	struct catalogd *c = catalogd_of(d);
+	const struct prepared_query_execute_request *q = request;
+	struct prepared_query query;
+	struct execution *e;
+
+	call_measure(call, METRIC_query_execute);
+	if (!look_up(c, call, q, &query))
+		return;
+	e = execution_new(c, call, &query);
+	e->request = q;
+	e->must_connect = q->connect;
+	e->limit = q->limit;
+	scan_start(&e->scan);
+}
+
+/* Called by a server of another datacenter that has found no instances. */
+void
+on_query_execute_remote(
+    struct daemon *d, struct call *call, const void *request)
+{
+	struct catalogd *c = catalogd_of(d);
+	const struct prepared_query_execute_remote_request *q = request;
+	struct execution *e;
+
+	call_measure(call, METRIC_query_remote);
+	e = execution_new(c, call, &q->query);
+	e->must_connect = q->connect;
+	e->limit = q->limit;
+	scan_start(&e->scan);
+}

@@ -1,0 +1,37 @@
+/*
+ * Checks and completes a write before it goes into the log: for values that may
+ * differ between servers (time, random ids), and for errors that Consul reports
+ * before it writes.
+ *
+ * Errors  ERR_INVALID, with Consul's text in *why
+ */
+#ifndef CATALOGD_ON_WRITES_H
+#define CATALOGD_ON_WRITES_H
+
+#include "common/ipc/ipc.h"
+#include "common/model/rpc_types.h"
+
+struct catalogd;
+
+/* A lock request must wait until all proposed session deletions are applied,
+ * because they may put a lock-delay on its key. Returns true if the call has to
+ * wait; `handler` is then called again later. */
+bool lock_waits(
+    struct catalogd *, struct call *, const void *request, call_fn *handler);
+/* ERR_REFUSED: the key has a lock-delay. */
+MUST_CHECK enum err kvs_check(struct catalogd *, struct slice op,
+    const struct dir_entry *, struct buf *why);
+MUST_CHECK enum err node_check(
+    struct slice name, struct slice id, struct buf *why);
+/* Uses the name as the id if there is none. */
+MUST_CHECK enum err service_prepare(struct node_service *, struct buf *why);
+/* Refuses a service without a name, which would stay in the list of services
+ * forever. */
+MUST_CHECK enum err service_has_name(
+    const struct node_service *, struct buf *why);
+/* A random id for a session or a query. */
+struct slice uuid_new(struct arena *);
+/* Uses the name as the id if there is none. */
+void check_prepare(struct health_check *);
+
+#endif

@@ -1,0 +1,94 @@
+/* Reads and extends the file of past keys; see past_keys.h. */
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/base/folder.h"
+#include "common/hash/blake2b.h"
+#include "common/log/log.h"
+#include "past_keys.h"
+
+/* Open the file and read it whole. Returns the descriptor, or -1 and errno. */
+static int
+file_open(const char *keyring_path, int flags, struct buf *digests)
+{
+	char path[FOLDER_NAME_MAX];
+	uint8_t piece[4096];
+	ssize_t size;
+	int fd;
+
+	snprintf(path, sizeof(path), "%s.past", keyring_path);
+	fd = open(path, flags | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC, 0600);
+	if (fd < 0)
+		return (-1);
+	while ((size = read(fd, piece, sizeof(piece))) > 0)
+		buf_put(digests, piece, (size_t)size);
+	if (size == 0)
+		return (fd);
+	close(fd);
+	return (-1);
+}
+
+/* Append the key's digest if it is missing, and return whether it was. Digests
+ * may lie at any offset, after a write that was cut short. */
+static bool
+digest_add(struct buf *digests, struct slice key)
+{
+	uint8_t digest[BLAKE2B_BYTES];
+
+	blake2b(key, digest);
+	if (digests->size > 0 && memmem(digests->data, digests->size, digest,
+				     sizeof(digest)) != NULL)
+		return (false);
+	buf_put(digests, digest, sizeof(digest));
+	return (true);
+}
+
+bool
+past_keys_is_new(
+    const char *keyring_path, const struct keyring *k, struct slice key)
+{
+	struct buf digests = { 0 };
+	int fd = file_open(keyring_path, O_RDONLY, &digests);
+	bool is_new = fd >= 0 && digest_add(&digests, key);
+
+	for (size_t i = 0; is_new && i < keyring_count(k); i++)
+		is_new = !digest_add(&digests, keyring_key(k, i));
+	if (fd >= 0)
+		close(fd);
+	buf_deinit(&digests);
+	return (is_new);
+}
+
+static bool
+file_append(int fd, struct slice bytes)
+{
+	errno = ENOSPC; /* the cause of a short write */
+	return (bytes.size == 0 ||
+		(write(fd, bytes.data, bytes.size) == (ssize_t)bytes.size &&
+		    fsync(fd) == 0));
+}
+
+void
+past_keys_add(
+    const char *keyring_path, const struct keyring *k, struct slice key)
+{
+	char name[FOLDER_NAME_MAX];
+	struct buf digests = { 0 };
+	int fd = file_open(keyring_path, O_RDWR | O_CREAT, &digests);
+	size_t stored = digests.size;
+
+	if (key.size > 0)
+		(void)digest_add(&digests, key);
+	for (size_t i = 0; i < keyring_count(k); i++)
+		(void)digest_add(&digests, keyring_key(k, i));
+	if (fd < 0 || !file_append(fd, slice_tail(buf_slice(&digests), stored)))
+		log_warn("agent", "Failed to write the digests of gossip keys",
+		    "file=%s.past error=\"%s\"",
+		    folder_name(keyring_path, name), strerror(errno));
+	if (fd >= 0)
+		close(fd);
+	buf_deinit(&digests);
+}

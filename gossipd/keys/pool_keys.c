@@ -1,0 +1,121 @@
+/* Loads the keys that a pool starts with; see pool_keys.h. */
+#include <string.h>
+
+#include "common/base/base64.h"
+#include "common/base/folder.h"
+#include "common/codec/json.h"
+#include "common/log/log.h"
+#include "gossipd/gossipd.h"
+#include "keys.h"
+#include "past_keys.h"
+#include "pool_keys.h"
+
+static void
+file_write(struct pool *pool)
+{
+	char name[FOLDER_NAME_MAX];
+	struct buf why = { 0 };
+
+	if (pool->keyring_path[0] != '\0' &&
+	    keyring_save(pool->keyring, pool->keyring_path, &why) != ERR_OK)
+		fatal("failed to write %s: %s",
+		    folder_name(pool->keyring_path, name), buf_text(&why));
+	buf_deinit(&why);
+}
+
+/* Try the configured key, which the file lacks, if it is new. */
+static void
+key_try(struct pool *pool, struct slice key)
+{
+	char name[FOLDER_NAME_MAX];
+	const char *help =
+	    "the given key is not used, since it may have been removed; "
+	    "set encrypt to the key that `consul keyring -list` shows, "
+	    "or delete the file to start with the given key";
+
+	if (past_keys_is_new(pool->keyring_path, pool->keyring, key))
+		help = keyring_try(pool->keyring, key);
+	if (help == NULL)
+		help =
+		    "the given key is used only if the other members use it; "
+		    "set encrypt to the key that `consul keyring -list` "
+		    "shows, or change the key of all with `consul keyring`";
+	log_warn("agent",
+	    "keyring doesn't include key provided with -encrypt, using keyring",
+	    "keyring=%s file=%s help=\"%s\"", pool->is_wan ? "WAN" : "LAN",
+	    folder_name(pool->keyring_path, name), help);
+}
+
+/* Begin a keyring with the configured key. If the LAN pool has given that up,
+ * as on a client that becomes a server, the WAN pool takes the LAN's instead.
+ */
+static void
+keyring_begin(struct pool *pool, struct slice key)
+{
+	const struct gossipd *g = pool->daemon->state;
+	const char *mistake;
+
+	if (pool->is_wan && !keyring_has(g->lan->keyring, key) &&
+	    !keyring_is_trying(g->lan->keyring))
+		key = keyring_key(g->lan->keyring, 0);
+	mistake = keyring_install(pool->keyring, key);
+	if (mistake != NULL)
+		fatal("Invalid encryption key: %s", mistake);
+	file_write(pool);
+}
+
+/* config.c has already checked the base64. */
+static void
+key_of_config(struct pool *pool, struct slice text, bool has_file)
+{
+	struct buf key = { 0 };
+
+	if (base64_decode(text, &key) != ERR_OK)
+		fatal("Invalid encryption key");
+	if (!has_file)
+		keyring_begin(pool, buf_slice(&key));
+	else if (!keyring_has(pool->keyring, buf_slice(&key)))
+		key_try(pool, buf_slice(&key));
+	if (pool->keyring_path[0] != '\0' && !keyring_is_trying(pool->keyring))
+		past_keys_add(
+		    pool->keyring_path, pool->keyring, buf_slice(&key));
+	explicit_bzero(key.data, key.capacity);
+	buf_deinit(&key);
+}
+
+void
+pool_keys_open(struct pool *pool, const struct config *c)
+{
+	char name[FOLDER_NAME_MAX];
+	struct buf why = { 0 };
+	enum err err = ERR_NOT_FOUND;
+
+	pool->keyring = keyring_new();
+	if (pool->keyring_path[0] != '\0')
+		err = keyring_load(pool->keyring, pool->keyring_path, &why);
+	if (err != ERR_OK && err != ERR_NOT_FOUND)
+		fatal("error initializing keyring: %s: %s",
+		    folder_name(pool->keyring_path, name), buf_text(&why));
+	if (c->keys.encrypt.size > 0)
+		key_of_config(pool, c->keys.encrypt, err == ERR_OK);
+	buf_deinit(&why);
+}
+
+void
+pool_keys_settle(struct pool *pool)
+{
+	struct gossip_stats stats;
+	char name[FOLDER_NAME_MAX];
+
+	if (!keyring_is_trying(pool->keyring))
+		return;
+	gossip_stats(pool->core, &stats);
+	if (stats.alive <= 1)
+		return;
+	if (keyring_settle(pool->keyring) && keys_keep(pool, SLICE("")) == NULL)
+		log_info("agent",
+		    "The pool uses the key provided with -encrypt: it is the "
+		    "primary key now",
+		    "keyring=%s file=%s", pool->is_wan ? "WAN" : "LAN",
+		    folder_name(pool->keyring_path, name));
+}

@@ -1,0 +1,139 @@
+/*
+ * The handlers of the route table, a file for each section of
+ * docs/consul/http.md.
+ *
+ * A handler checks syntax, fills in the request of a method, and names the
+ * renderer of its reply. Handlers decide nothing.
+ */
+#ifndef HTTPD_API_H
+#define HTTPD_API_H
+
+#include "httpd/request.h"
+
+route_fn api_kv;
+route_fn api_rollback;
+route_fn api_forget;
+route_fn api_txn;
+route_fn api_changes;
+
+route_fn api_config;
+route_fn api_config_write;
+route_fn api_discovery_chain;
+
+route_fn api_session_create;
+route_fn api_session_destroy;
+route_fn api_session_info;
+route_fn api_session_node;
+route_fn api_session_list;
+route_fn api_session_renew;
+
+route_fn api_catalog_register;
+route_fn api_catalog_deregister;
+route_fn api_catalog_datacenters;
+route_fn api_catalog_nodes;
+route_fn api_catalog_services;
+route_fn api_catalog_service;
+route_fn api_catalog_connect;
+route_fn api_catalog_node;
+route_fn api_catalog_node_services;
+
+route_fn api_health_node;
+route_fn api_health_checks;
+route_fn api_health_service;
+route_fn api_health_ingress;
+route_fn api_health_connect;
+route_fn api_health_state;
+
+route_fn api_ui_nodes;
+route_fn api_ui_node;
+route_fn api_ui_services;
+
+route_fn api_federation_state;
+route_fn api_federation_states;
+route_fn api_mesh_gateways;
+route_fn api_gateway_services;
+route_fn api_gateway_summaries;
+
+route_fn api_agent_self;
+route_fn api_agent_host;
+route_fn api_profile;
+route_fn api_agent_metrics;
+route_fn api_agent_monitor;
+route_fn api_agent_members;
+route_fn api_agent_join;
+route_fn api_agent_leave;
+route_fn api_agent_force_leave;
+route_fn api_agent_reload;
+route_fn api_agent_token;
+route_fn api_agent_maintenance;
+
+route_fn api_agent_services;
+route_fn api_agent_service;
+route_fn api_agent_service_register;
+route_fn api_agent_service_deregister;
+route_fn api_agent_service_maintenance;
+route_fn api_agent_checks;
+route_fn api_agent_check_register;
+route_fn api_agent_check_deregister;
+route_fn api_agent_check_pass;
+route_fn api_agent_check_warn;
+route_fn api_agent_check_fail;
+route_fn api_agent_check_update;
+route_fn api_agent_health_id;
+route_fn api_agent_health_name;
+route_fn api_agent_leaf;
+route_fn api_agent_roots;
+
+route_fn api_event_fire;
+route_fn api_event_list;
+route_fn api_snapshot;
+
+route_fn api_acl_authorize;
+route_fn api_acl_explain;
+route_fn api_acl_rights;
+route_fn api_acl_anonymous;
+
+route_fn api_intentions;
+route_fn api_intention;
+route_fn api_intention_match;
+route_fn api_intention_check;
+route_fn api_connect_authorize;
+
+route_fn api_ca_roots;
+route_fn api_ca_configuration;
+
+route_fn api_query;
+route_fn api_query_id;
+
+route_fn api_acl_bootstrap;
+route_fn api_acl_login;
+route_fn api_acl_logout;
+route_fn api_acl_create;
+route_fn api_acl_legacy_clone;
+route_fn api_acl_legacy_destroy;
+route_fn api_acl_legacy_info;
+route_fn api_acl_legacy_list;
+route_fn api_acl_legacy_set;
+route_fn api_acl_list;
+route_fn api_acl_named;
+route_fn api_acl_object;
+route_fn api_acl_replication;
+route_fn api_acl_self;
+route_fn api_acl_translate;
+route_fn api_acl_translate_token;
+
+route_fn api_status_leader;
+route_fn api_status_peers;
+route_fn api_operator_raft_configuration;
+route_fn api_operator_raft_peer;
+route_fn api_operator_autopilot_configuration;
+route_fn api_operator_autopilot_health;
+route_fn api_ui_servers;
+route_fn api_operator_keyring;
+
+route_fn api_coordinate_datacenters;
+route_fn api_coordinate_nodes;
+route_fn api_coordinate_node;
+route_fn api_coordinate_update;
+
+#endif

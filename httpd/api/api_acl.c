@@ -1,0 +1,321 @@
+/*
+ * /v1/acl: tokens, policies, roles, binding rules and auth methods, login and
+ * the bootstrap; docs/consul/acl.md 2 and 3.
+ */
+#include <assert.h>
+#include <string.h>
+
+#include "api.h"
+#include "httpd/ask/ask_read.h"
+#include "render.h"
+
+#define SUFFIX_CLONE SLICE("/clone")
+
+/* clang-format off */
+static const struct words {
+	const char *stem;	/* all routes of the kind begin so */
+	const char *body;	/* these three are parts of errors */
+	const char *id_in_body;
+	const char *id_in_path;
+	int status_unknown;
+} words[ACL_KIND_COUNT] = {
+	[ACL_TOKENS]        = { "/v1/acl/token",        "Token",       "Accessor ID", "ID",   403 },
+	[ACL_POLICIES]      = { "/v1/acl/polic",        "Policy",      "ID",          "ID",   403 },
+	[ACL_ROLES]         = { "/v1/acl/role",         "Role",        "ID",          "ID",   404 },
+	[ACL_BINDING_RULES] = { "/v1/acl/binding-rule", "BindingRule", "ID",          "ID",   404 },
+	[ACL_AUTH_METHODS]  = { "/v1/acl/auth-method",  "AuthMethod",  "Name",        "name", 404 },
+};
+/* clang-format on */
+
+static enum acl_kind
+kind_of(struct slice path)
+{
+	for (enum acl_kind kind = 0;; kind++) {
+		assert(kind < ACL_KIND_COUNT);
+		if (slice_starts_with(path, slice_of_text(words[kind].stem)))
+			return (kind);
+	}
+}
+
+/* Renderers learn the kind from the note. */
+static struct view
+view_for(enum acl_kind kind, render_fn *render)
+{
+	return ((struct view){
+	    .render = render, .note = slice_of_text(words[kind].stem) });
+}
+
+/* --- Reading. --- */
+
+static void
+render_found(const struct view *view, const void *const *replies,
+    struct arena *arena, struct response *out)
+{
+	const struct acl_found *found = replies[0];
+	enum acl_kind kind = kind_of(view->note);
+
+	(void)arena;
+	render_meta(view, &found->meta, out);
+	if (found->object != NULL)
+		json_from_type(acl_kinds[kind].type, found->object, &out->body);
+	else if (words[kind].status_unknown == 403)
+		response_text(out, 403, ACL_NOT_FOUND);
+	else
+		render_not_found(out);
+}
+
+static void
+render_listed(const struct view *view, const void *const *replies,
+    struct arena *arena, struct response *out)
+{
+	const struct acl_found *found = replies[0];
+
+	(void)arena;
+	render_meta(view, &found->meta, out);
+	render_list(acl_kinds[kind_of(view->note)].stub, found->objects.items,
+	    found->objects.count, &out->body);
+}
+
+static void
+query_ask(struct request *r, struct acl_query *q, bool is_list)
+{
+	enum acl_kind kind = kind_of(r->path);
+	const struct acl_methods *methods = &acl_methods[kind];
+	struct view view =
+	    view_for(kind, is_list ? render_listed : render_found);
+
+	q->datacenter = request_datacenter(r);
+	if (request_options(r, &q->options))
+		ask_read(r, is_list ? methods->list : methods->read, q,
+		    &q->options, &view);
+}
+
+/* Only the parameters that the kind knows are encoded. */
+void
+api_acl_list(struct request *r)
+{
+	struct acl_query q = {
+		.policy = query_get(&r->query, "policy"),
+		.role = query_get(&r->query, "role"),
+		.auth_method = query_get(&r->query, "authmethod"),
+		.include_local = true,
+		.include_global = true,
+	};
+
+	query_ask(r, &q, true);
+}
+
+void
+api_acl_named(struct request *r)
+{
+	struct acl_query q = { .name = r->argument };
+
+	if (q.name.size == 0)
+		request_text(r, 400, "Bad request: Missing %s Name",
+		    acl_kinds[kind_of(r->path)].noun);
+	else
+		query_ask(r, &q, false);
+}
+
+void
+api_acl_self(struct request *r)
+{
+	struct acl_query q = { .id = r->token, .id_type = SLICE("secret") };
+
+	query_ask(r, &q, false);
+}
+
+/* --- Writing. As in Consul, ?dc is ignored. --- */
+
+static void
+render_written(const struct view *view, const void *const *replies,
+    struct arena *arena, struct response *out)
+{
+	(void)arena;
+	out->content = CONTENT_JSON;
+	json_from_type(
+	    acl_kinds[kind_of(view->note)].type, replies[0], &out->body);
+}
+
+static void
+write_ask(struct request *r, enum method method, struct acl_write *w,
+    render_fn *render)
+{
+	struct view view = view_for(kind_of(r->path), render);
+
+	w->datacenter = request_agent_datacenter(r);
+	w->write.token = r->token;
+	ask(r, method, w, &view);
+}
+
+/* Consul ignores any text in Hash, and a TTL that is no text or number. */
+static void
+ignored_clear(struct json *body)
+{
+	for (struct json *m = body->first; m != NULL; m = m->next) {
+		bool is_ttl =
+		    slice_equal_fold(m->key, SLICE("ExpirationTTL")) ||
+		    slice_equal_fold(m->key, SLICE("MaxTokenTTL"));
+
+		if (m->kind == JSON_STRING
+			? slice_equal_fold(m->key, SLICE("Hash"))
+			: is_ttl && m->kind != JSON_NUMBER)
+			m->kind = JSON_NULL;
+	}
+}
+
+/* Returns false if it has answered the request. */
+static bool
+body_decode(struct request *r, struct slice failure, const struct type *type,
+    void *object)
+{
+	char why[JSON_WHY_MAX] = "";
+	struct json *body;
+
+	if (!request_refuse_namespace(r))
+		return (false);
+	if (r->body_error == NULL &&
+	    json_parse_bounded(r->body, JSON_VALUES_MAX, r->arena, &body, NULL,
+		why) == ERR_OK) {
+		ignored_clear(body);
+		if (json_to_type(body, JSON_API, type, r->arena, object, why) ==
+		    ERR_OK)
+			return (true);
+	}
+	request_text(r, 400, "Bad request: %.*s: %s%s", SLICE_ARGS(failure),
+	    r->body_error != NULL ? r->body_error : why,
+	    strcmp(why, "json: unknown field \"Namespace\"") == 0
+		? " - Namespaces are a Consul Enterprise feature"
+		: "");
+	return (false);
+}
+
+static bool
+body_read(struct request *r, enum acl_kind kind, union acl_object *object)
+{
+	struct slice failure =
+	    arena_printf(r->arena, "%s decoding failed", words[kind].body);
+
+	return (body_decode(r, failure, acl_kinds[kind].type, object));
+}
+
+static void
+object_set(struct request *r, enum acl_kind kind, bool is_new)
+{
+	struct acl_write w = { .create = is_new };
+	struct slice *id = acl_id_of(kind, &w.object);
+	bool may_choose_id =
+	    r->argument.size == 0 &&
+	    (kind == ACL_AUTH_METHODS || (kind == ACL_TOKENS && is_new));
+
+	if (!body_read(r, kind, &w.object))
+		return;
+	if (id->size == 0)
+		*id = r->argument;
+	if (may_choose_id || slice_equal(*id, r->argument))
+		write_ask(r, acl_methods[kind].set, &w, render_written);
+	else if (kind == ACL_POLICIES && is_new)
+		request_text(r, 400,
+		    "Bad request: Cannot specify the ID when creating a new "
+		    "policy");
+	else
+		request_text(r, 400,
+		    "Bad request: %s %s in URL and payload do not match",
+		    words[kind].body, words[kind].id_in_body);
+}
+
+static void
+token_clone(struct request *r)
+{
+	struct acl_write w = { .create = true };
+
+	if (!body_read(r, ACL_TOKENS, &w.object))
+		return;
+	w.object.token.accessor_id =
+	    slice_head(r->argument, r->argument.size - SUFFIX_CLONE.size);
+	write_ask(r, METHOD_ACL_TokenClone, &w, render_written);
+}
+
+void
+api_acl_create(struct request *r)
+{
+	object_set(r, kind_of(r->path), true);
+}
+
+void
+api_acl_object(struct request *r)
+{
+	enum acl_kind kind = kind_of(r->path);
+	bool is_put = r->head->method == HTTP_PUT;
+	struct acl_query q = { .id = r->argument,
+		.id_type = SLICE("accessor") };
+	struct acl_write w = { .id = r->argument };
+
+	if (is_put && kind == ACL_TOKENS &&
+	    slice_ends_with(r->argument, SUFFIX_CLONE))
+		token_clone(r);
+	else if (is_put)
+		object_set(r, kind, false);
+	else if (r->argument.size == 0)
+		request_text(r, 400, "Bad request: Missing %s %s",
+		    acl_kinds[kind].noun, words[kind].id_in_path);
+	else if (r->head->method == HTTP_GET)
+		query_ask(r, &q, false);
+	else if (request_refuse_namespace(r))
+		write_ask(r, acl_methods[kind].delete, &w, render_true);
+}
+
+/* --- Login and logout. --- */
+
+void
+api_acl_login(struct request *r)
+{
+	struct acl_login_params login = { 0 };
+	struct acl_login_request q = { .datacenter = request_datacenter(r),
+		.auth = &login };
+	struct view view = view_for(ACL_TOKENS, render_written);
+
+	if (body_decode(r, SLICE("Failed to decode request body"),
+		&acl_login_params_type, &login))
+		ask(r, METHOD_ACL_Login, &q, &view);
+}
+
+void
+api_acl_logout(struct request *r)
+{
+	struct acl_logout_request q = { .datacenter = request_datacenter(r),
+		.write.token = r->token };
+	struct view view = { .render = render_true };
+
+	ask(r, METHOD_ACL_Logout, &q, &view);
+}
+
+/* --- Bootstrap. --- */
+
+/* Old clients look for the secret in one more member, ID. */
+static void
+render_bootstrap(const struct view *view, const void *const *replies,
+    struct arena *arena, struct response *out)
+{
+	const struct acl_token *token = replies[0];
+	size_t brace;
+
+	(void)view;
+	(void)arena;
+	out->content = CONTENT_JSON;
+	buf_put_text(&out->body, "{\"ID\":");
+	json_put_text(&out->body, token->secret_id);
+	brace = out->body.size;
+	json_from_type(&acl_token_type, token, &out->body);
+	out->body.data[brace] = ',';
+}
+
+void
+api_acl_bootstrap(struct request *r)
+{
+	struct dc_specific_request q = { .datacenter =
+					     request_agent_datacenter(r) };
+	struct view view = { .render = render_bootstrap };
+
+	ask(r, METHOD_ACL_BootstrapTokens, &q, &view);
+}

@@ -1,0 +1,158 @@
+/* /v1/config: configuration entries; docs/consul/connect.md 5.1. */
+#include "api.h"
+#include "common/model/entry.h"
+#include "httpd/ask/ask_read.h"
+#include "render.h"
+
+#define UNDECODABLE "Bad request: Request decoding failed: "
+
+/* Split KIND/NAME. Returns false if the path has only a kind. */
+static bool
+path_split(struct slice path, struct slice *kind, struct slice *name)
+{
+	size_t slash = slice_find(path, '/', 0);
+
+	*kind = slash == SIZE_MAX ? path : slice_head(path, slash);
+	*name = slash == SIZE_MAX ? SLICE("") : slice_tail(path, slash + 1);
+	return (slash != SIZE_MAX);
+}
+
+/* --- Reading. --- */
+
+static void
+render_entries(const struct view *view, const void *const *replies,
+    struct arena *arena, struct response *out)
+{
+	const struct indexed_config_entries *reply = replies[0];
+
+	(void)arena;
+	render_meta(view, &reply->meta, out);
+	buf_put_u8(&out->body, '[');
+	for (size_t i = 0; i < reply->entries.count; i++) {
+		if (i > 0)
+			buf_put_u8(&out->body, ',');
+		entry_to_json(&reply->entries.items[i], &out->body);
+	}
+	buf_put_u8(&out->body, ']');
+}
+
+static void
+render_entry(const struct view *view, const void *const *replies,
+    struct arena *arena, struct response *out)
+{
+	const struct indexed_config_entries *reply = replies[0];
+	struct slice kind, name;
+
+	(void)arena;
+	render_meta(view, &reply->meta, out);
+	if (reply->entries.count > 0) {
+		entry_to_json(reply->entries.items, &out->body);
+		return;
+	}
+	(void)path_split(view->note, &kind, &name);
+	out->status = 404;
+	out->content = CONTENT_TEXT;
+	buf_put_text(&out->body, "Config entry not found for ");
+	buf_put_quoted(&out->body, kind);
+	buf_put_text(&out->body, " / ");
+	buf_put_quoted(&out->body, name);
+}
+
+static void
+entries_read(struct request *r)
+{
+	struct config_entry_query q = { .datacenter = request_datacenter(r) };
+	struct dc_specific_request all = { .datacenter = q.datacenter };
+	const struct view one = { .render = render_entry, .note = r->argument };
+	const struct view list = { .render = render_entries };
+
+	if (!request_options(r, &q.options))
+		return;
+	all.options = q.options;
+	if (path_split(r->argument, &q.kind, &q.name))
+		ask_read(r, METHOD_ConfigEntry_Get, &q, &q.options, &one);
+	else if (q.kind.size > 0)
+		ask_read(r, METHOD_ConfigEntry_List, &q, &q.options, &list);
+	else /* the reply of List cannot hold several kinds */
+		ask_read(
+		    r, METHOD_ConfigEntry_ListAll, &all, &all.options, &list);
+}
+
+/* --- Writing. Entries go to the primary datacenter, whatever ?dc says. --- */
+
+static struct config_entry_request
+write_of(const struct request *r, struct slice op)
+{
+	return ((struct config_entry_request){
+	    .op = op,
+	    .datacenter = request_agent_datacenter(r),
+	    .write.token = r->token,
+	});
+}
+
+static void
+render_deleted(const struct view *view, const void *const *replies,
+    struct arena *arena, struct response *out)
+{
+	(void)view;
+	(void)arena;
+	out->content = CONTENT_JSON;
+	json_from_type(&empty_type, replies[0], &out->body);
+}
+
+static void
+entry_delete(struct request *r)
+{
+	struct config_entry_request q = write_of(r, SLICE("delete"));
+	const struct view view = { .render = render_deleted };
+
+	if (!path_split(r->argument, &q.entry.kind, &q.entry.name))
+		request_text(
+		    r, 404, "Must provide both a kind and name to delete");
+	else if (entry_kind_of(q.entry.kind) == ENTRY_KIND_COUNT)
+		request_text(r, 400, ENTRY_BAD_KIND, SLICE_ARGS(q.entry.kind));
+	else if (request_refuse_namespace(r))
+		ask(r, METHOD_ConfigEntry_Delete, &q, &view);
+}
+
+/* Returns false if it has answered 400. */
+static bool
+entry_take(struct request *r, struct config_entry *entry)
+{
+	const struct json *tree = request_parse(r, UNDECODABLE);
+	struct buf why = { 0 };
+
+	if (tree == NULL)
+		return (false);
+	if (entry_from_json(tree, r->arena, entry, &why) == ERR_OK)
+		return (true);
+	request_text(r, 400, UNDECODABLE "%s", buf_text(&why));
+	buf_deinit(&why);
+	return (false);
+}
+
+void
+api_config_write(struct request *r)
+{
+	bool is_cas = query_get(&r->query, "cas").size > 0;
+	struct config_entry_request q =
+	    write_of(r, is_cas ? SLICE("upsert-cas") : SLICE("upsert"));
+	const struct view view = { .render = render_boolean };
+
+	if (!entry_take(r, &q.entry) || !request_refuse_namespace(r) ||
+	    (is_cas &&
+		!request_number(r, "cas", &q.entry.indexes.modify_index)))
+		return;
+	/* A real server could not decode numbers that are out of range. */
+	entry_normalize(&q.entry, r->arena);
+	ask(r, METHOD_ConfigEntry_Apply, &q, &view);
+}
+
+void
+api_config(struct request *r)
+{
+	if (r->head->method == HTTP_DELETE)
+		entry_delete(r);
+	else
+		entries_read(r);
+}

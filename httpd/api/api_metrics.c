@@ -1,0 +1,116 @@
+/*
+ * /v1/agent/metrics: metrics of all daemons, as JSON or for Prometheus.
+ *
+ * Source  docs/consul/http.md 7; go-metrics, inmem_endpoint.go and
+ *         prometheus.go
+ */
+#include <math.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <time.h>
+
+#include "api.h"
+#include "common/metrics/metrics_read.h"
+#include "httpd/ask/ask.h"
+#include "httpd/httpd.h"
+#include "httpd/request.h"
+#include "metrics_json.h"
+#include "metrics_prometheus.h"
+
+static struct slice
+blanks_trim(struct slice s)
+{
+	while (s.size > 0 && s.data[0] == ' ')
+		s = slice_tail(s, 1);
+	while (s.size > 0 && s.data[s.size - 1] == ' ')
+		s.size--;
+	return (s);
+}
+
+/* Returns whether Prometheus asks for this media type. */
+static bool
+is_for_prometheus(struct slice type)
+{
+	size_t end = slice_find(type, ';', 0);
+	struct slice rest = { 0 }, name = type;
+
+	if (end < type.size) {
+		name = slice_head(type, end);
+		rest = slice_tail(type, end + 1);
+		rest = slice_head(rest, slice_find(rest, ';', 0) < rest.size
+					    ? slice_find(rest, ';', 0)
+					    : rest.size);
+	}
+	name = blanks_trim(name);
+	return (slice_equal_fold(name, SLICE("application/openmetrics-text")) ||
+		(slice_equal_fold(name, SLICE("text/plain")) &&
+		    slice_is(blanks_trim(rest), "version=0.0.4")));
+}
+
+static bool
+wants_prometheus(const struct request *r)
+{
+	struct slice rest = r->head->accept;
+
+	if (slice_is(query_get(&r->query, "format"), "prometheus"))
+		return (true);
+	while (rest.size > 0) {
+		size_t end = slice_find(rest, ',', 0);
+
+		end = end < rest.size ? end : rest.size;
+		if (is_for_prometheus(slice_head(rest, end)))
+			return (true);
+		rest = slice_tail(rest, end < rest.size ? end + 1 : end);
+	}
+	return (false);
+}
+
+/* The view's note holds a pointer to struct daemon. */
+static void
+render_metrics(const struct view *view, const void *const *replies,
+    struct arena *arena, struct response *out)
+{
+	const struct daemon *d;
+	struct duration retention;
+	bool is_prometheus = (view->flags & VIEW_TEXT) != 0;
+	struct metrics_naming naming;
+	struct metrics_set set = { 0 };
+
+	(void)replies;
+	(void)arena;
+	memcpy(&d, view->note.data, sizeof(d));
+	retention = d->config->keys.telemetry.prometheus_retention_time;
+	if (is_prometheus && retention.ns <= 0) {
+		response_text(out, 415,
+		    "Prometheus is not enabled since its retention time is "
+		    "not positive");
+		return;
+	}
+	out->content = CONTENT_JSON;
+	metrics_naming_init(&naming, d->config);
+	metrics_gather(&set, d->run_dir, &naming);
+	if (is_prometheus) {
+		out->content_type =
+		    SLICE("text/plain; version=0.0.4; charset=utf-8");
+		out->content = CONTENT_PLAIN;
+		metrics_prometheus(&set, ev_now(d->loop),
+		    duration_seconds(retention), &out->body);
+	} else
+		metrics_json(&set,
+		    (uint32_t)(ev_now(d->loop) / METRICS_INTERVAL_S),
+		    &out->body);
+	metrics_set_deinit(&set);
+}
+
+void
+api_agent_metrics(struct request *r)
+{
+	const struct view view = {
+		.render = render_metrics,
+		.flags = wants_prometheus(r) ? VIEW_TEXT : 0,
+		.note = slice(&r->httpd->daemon, sizeof(r->httpd->daemon)),
+	};
+
+	ask_permission(r, METHOD_Agent_Metrics, &view);
+}

@@ -1,0 +1,228 @@
+/* Cached answers: a hash table, and a queue for eviction; see answer.h. */
+#include <assert.h>
+#include <bsd/sys/queue.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "answer.h"
+#include "common/base/xmalloc.h"
+#include "common/hash/hash.h"
+
+#define BUCKETS	   4096U /* a power of two */
+#define STAMPS_MAX 64	 /* answers with more are not cached */
+/* An answer may take 1/SHARE_MAX of all room. */
+#define SHARE_MAX 4
+
+struct cached {
+	TAILQ_ENTRY(cached) link; /* newest first */
+	struct cached *next;	  /* in its bucket */
+	struct blob *blob;	  /* a reference */
+	uint64_t hash;
+	uint64_t index;
+	uint64_t epoch;
+	size_t key_size;
+	size_t stamp_count;
+	bool was_used;	       /* since room_make() last passed it */
+	struct stamp stamps[]; /* followed by the key */
+};
+
+struct answers {
+	size_t bytes_max;
+	size_t bytes;
+	uint64_t seed;
+	TAILQ_HEAD(cached_queue, cached) queue;
+	struct cached *buckets[BUCKETS];
+};
+
+struct answers *
+answers_new(size_t bytes_max)
+{
+	struct answers *a = xcalloc(1, sizeof(*a));
+
+	a->bytes_max = bytes_max;
+	a->seed = hash_seed();
+	TAILQ_INIT(&a->queue);
+	return (a);
+}
+
+static uint8_t *
+cached_key(struct cached *cached)
+{
+	return ((uint8_t *)&cached->stamps[cached->stamp_count]);
+}
+
+static size_t
+cached_size(const struct cached *cached)
+{
+	return (sizeof(*cached) +
+		cached->stamp_count * sizeof(cached->stamps[0]) +
+		cached->key_size + sizeof(*cached->blob) + cached->blob->size);
+}
+
+static void
+cached_drop(struct answers *a, struct cached *cached)
+{
+	struct cached **at = &a->buckets[cached->hash % BUCKETS];
+
+	while (*at != cached)
+		at = &(*at)->next;
+	*at = cached->next;
+	TAILQ_REMOVE(&a->queue, cached, link);
+	assert(a->bytes >= cached_size(cached));
+	a->bytes -= cached_size(cached);
+	blob_release(cached->blob);
+	free(cached);
+}
+
+void
+answers_free(struct answers *a)
+{
+	struct cached *cached;
+
+	if (a == NULL)
+		return;
+	while ((cached = TAILQ_FIRST(&a->queue)) != NULL)
+		cached_drop(a, cached);
+	free(a);
+}
+
+static struct cached *
+cached_find(struct answers *a, struct slice key, uint64_t hash)
+{
+	struct cached *cached = a->buckets[hash % BUCKETS];
+
+	while (cached != NULL &&
+	       (cached->hash != hash || cached->key_size != key.size ||
+		   memcmp(cached_key(cached), key.data, key.size) != 0))
+		cached = cached->next;
+	return (cached);
+}
+
+static bool
+cached_is_valid(const struct cached *cached, const struct genpage *page)
+{
+	if (genpage_epoch(page) != cached->epoch)
+		return (false);
+	for (size_t i = 0; i < cached->stamp_count; i++)
+		if (genpage_generation(page, cached->stamps[i].bucket) !=
+		    cached->stamps[i].generation)
+			return (false);
+	return (true);
+}
+
+static struct blob *
+find_valid(struct answers *a, struct slice key, const struct genpage *page,
+    uint64_t *index)
+{
+	struct cached *cached = cached_find(a, key, hash_bytes(a->seed, key));
+
+	if (cached == NULL)
+		return (NULL);
+	if (!cached_is_valid(cached, page)) {
+		cached_drop(a, cached);
+		return (NULL);
+	}
+	cached->was_used = true;
+	*index = cached->index;
+	return (cached->blob);
+}
+
+bool
+answers_have(struct answers *a, struct slice key, const struct genpage *page)
+{
+	uint64_t index;
+
+	return (page != NULL && find_valid(a, key, page, &index) != NULL);
+}
+
+struct blob *
+answers_find(struct answers *a, struct slice key, const struct genpage *page,
+    struct instant now, uint64_t *index)
+{
+	if (page == NULL || !genpage_is_trusted(page, now))
+		return (NULL);
+	return (find_valid(a, key, page, index));
+}
+
+struct blob *
+answers_find_stale(struct answers *a, struct slice key,
+    const struct genpage *page, struct instant now, struct duration max,
+    struct duration *contact, uint64_t *index)
+{
+	struct instant heard;
+
+	if (page == NULL)
+		return (NULL);
+	heard = genpage_heard(page);
+	*contact = instant_since(now, heard);
+	if (heard.ns == 0 || (max.ns > 0 && contact->ns > max.ns))
+		return (NULL);
+	return (find_valid(a, key, page, index));
+}
+
+/* Evict from the end of the queue. An answer that was used since the last time
+ * gets a second chance and moves to the front. */
+static void
+room_make(struct answers *a, size_t size)
+{
+	while (a->bytes + size > a->bytes_max) {
+		struct cached *oldest = TAILQ_LAST(&a->queue, cached_queue);
+
+		/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): was unlinked */
+		if (!oldest->was_used) {
+			cached_drop(a, oldest);
+			continue;
+		}
+		oldest->was_used = false;
+		TAILQ_REMOVE(&a->queue, oldest, link);
+		TAILQ_INSERT_HEAD(&a->queue, oldest, link);
+	}
+}
+
+static bool
+may_be_cached(const struct answers *a, struct slice key,
+    const struct blob *blob, const struct stamp *stamps, size_t stamp_count)
+{
+	if (stamp_count == 0 || stamp_count > STAMPS_MAX)
+		return (false);
+	for (size_t i = 0; i < stamp_count; i++)
+		if (stamps[i].bucket >= GENPAGE_BUCKETS)
+			return (false);
+	return (key.size + blob->size < a->bytes_max / SHARE_MAX);
+}
+
+void
+answers_add(struct answers *a, struct slice key, struct blob *blob,
+    uint64_t index, uint64_t epoch, const struct stamp *stamps,
+    size_t stamp_count)
+{
+	uint64_t hash = hash_bytes(a->seed, key);
+	struct cached *cached = cached_find(a, key, hash);
+
+	if (cached != NULL)
+		cached_drop(a, cached);
+	if (!may_be_cached(a, key, blob, stamps, stamp_count))
+		return;
+	cached =
+	    xmalloc(sizeof(*cached) + stamp_count * sizeof(*stamps) + key.size);
+	*cached = (struct cached){ .blob = blob,
+		.hash = hash,
+		.index = index,
+		.epoch = epoch,
+		.key_size = key.size,
+		.stamp_count = stamp_count };
+	memcpy(cached->stamps, stamps, stamp_count * sizeof(*stamps));
+	memcpy(cached_key(cached), key.data, key.size);
+	blob->references++;
+	room_make(a, cached_size(cached));
+	a->bytes += cached_size(cached);
+	cached->next = a->buckets[hash % BUCKETS];
+	a->buckets[hash % BUCKETS] = cached;
+	TAILQ_INSERT_HEAD(&a->queue, cached, link);
+}
+
+size_t
+answers_size(const struct answers *a)
+{
+	return (a->bytes);
+}

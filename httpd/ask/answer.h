@@ -1,0 +1,50 @@
+/*
+ * Finished answers, cached while the generation page says that nothing in them
+ * has changed.
+ *
+ * Key     all that decides an answer: method, view, parameters, and the token
+ *	   unless a pass (pass.h) stands for it
+ * Valid   while the page is trusted, has the epoch in which the request was
+ *	   sent, and has the generations of all stamps (at least one). For
+ *	   requests that allow stale answers the page need not be trusted, but
+ *	   its writer must have heard from a leader
+ * Bounds  bytes of keys and answers; least recently used ones are evicted first
+ * Source  docs/architecture.md 4
+ */
+#ifndef HTTPD_ANSWER_H
+#define HTTPD_ANSWER_H
+
+#include "common/ipc/genpage.h"
+#include "common/ipc/ipc.h"
+#include "httpd/respond.h"
+
+struct answers;
+
+struct answers *answers_new(size_t bytes_max);
+void answers_free(struct answers *);
+
+/* Returns a valid answer, lent until the next call, and sets *index to its
+ * index. NULL if there is none, or if `page` is NULL. */
+struct blob *answers_find(struct answers *, struct slice key,
+    const struct genpage *page, struct instant now, uint64_t *index);
+
+/* The same for requests that allow stale answers, on a server that does not
+ * lead. *contact is how long ago the leader was heard; answers older than `max`
+ * (0: no limit) are not returned. */
+struct blob *answers_find_stale(struct answers *, struct slice key,
+    const struct genpage *page, struct instant now, struct duration max,
+    struct duration *contact, uint64_t *index);
+
+/* Returns whether the key is there with valid stamps, be the page trusted or
+ * not. */
+bool answers_have(
+    struct answers *, struct slice key, const struct genpage *page);
+
+/* Cache the answer to a request that was sent in `epoch`, with a reference of
+ * its own. Answers without stamps, or too large, are not cached. */
+void answers_add(struct answers *, struct slice key, struct blob *,
+    uint64_t index, uint64_t epoch, const struct stamp *, size_t stamp_count);
+
+size_t answers_size(const struct answers *); /* bytes in use */
+
+#endif

@@ -1,0 +1,670 @@
+/* Requests to catalogd, and their answers; see ask.h. */
+#include <arpa/inet.h>
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/xmalloc.h"
+#include "common/hash/hash.h"
+#include "common/ipc/mark.h"
+#include "common/ipc/status.h"
+#include "httpd/conn/conn.h"
+#include "httpd/httpd.h"
+#include "question.h"
+
+/* catalogd ends requests after rpc_hold_timeout. This is for a catalogd that
+ * never answers. */
+#define ASK_DEADLINE_S 30
+#define WAIT_JITTER    16 /* a random part of 1/16 is added */
+/* Added to the deadline of blocking requests. */
+#define WATCH_GRACE_S 60
+/* Replies up to this size are rendered in the event loop: about 2 ms. */
+#define RENDER_HERE_BYTES ((size_t)128 * 1024)
+
+struct asking *
+asking_new(struct httpd *h)
+{
+	struct asking *a = xcalloc(1, sizeof(*a));
+
+	a->httpd = h;
+	a->datacenter = xstrdup(h->daemon->config->datacenter);
+	a->seed = hash_seed();
+	a->random = hash_seed() | 1;
+	return (a);
+}
+
+void
+asking_turn(struct asking *a)
+{
+	a->httpd->turn++;
+	edge_set_backlog(
+	    httpd_catalogd(a->httpd), a->rendering_bytes + blobs_size());
+}
+
+/* --- Questions. --- */
+
+/* Returns the member Generation, which requests of ask_again() and their
+ * replies have. */
+static uint64_t *
+generation_at(const struct type *type, void *object)
+{
+	size_t offset = type_offset(type, KIND_U64, "Generation");
+
+	assert(offset != SIZE_MAX);
+	return ((void *)((char *)object + offset));
+}
+
+/* Returns the generation of the last reply; 0 if it cannot be decoded. */
+static uint64_t
+generation_of(const struct question *q)
+{
+	const struct type *type = method_rows[q->pieces[0].method].reply;
+	struct arena *arena = &q->asking->httpd->arena;
+	void *reply;
+
+	arena_reset(arena);
+	reply = arena_alloc(arena, type->size);
+	if (type_decode_all(type, buf_slice(&q->pieces[0].reply->bytes), arena,
+		reply) != ERR_OK)
+		return (0);
+	return (*generation_at(type, reply));
+}
+
+/* Set the generation in the request: catalogd replies when there is another
+ * one. With 0 it replies at once. */
+static void
+after_set(struct question *q, uint64_t generation)
+{
+	struct piece *piece = &q->pieces[0];
+	const struct type *type = method_rows[piece->method].request;
+	struct arena *arena = &q->asking->httpd->arena;
+	struct buf wire = { 0 };
+	void *request;
+	enum err err;
+
+	arena_reset(arena);
+	request = arena_alloc(arena, type->size);
+	err = type_decode_all(type, buf_slice(&piece->wire), arena, request);
+	assert(err == ERR_OK); /* encoded by us */
+	*generation_at(type, request) = generation;
+	type_encode(type, request, &wire);
+	buf_deinit(&piece->wire);
+	piece->wire = wire;
+}
+
+/* The client has the current state: ask again, which waits for a change, until
+ * the client's wait is over. */
+static void
+wait_on(struct question *q)
+{
+	struct ev_loop *loop = q->asking->httpd->daemon->loop;
+	struct duration left = instant_since(q->patient_until, instant_now());
+	uint64_t generation = generation_of(q);
+
+	after_set(q, generation);
+	if (!ev_is_active(&q->again)) {
+		ev_timer_set(&q->again, duration_seconds(left), 0);
+		ev_timer_start(loop, &q->again);
+	}
+	question_ask(q);
+}
+
+static void
+on_again(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	struct question *q = timer->data;
+
+	(void)loop;
+	(void)events;
+	if (q->is_rendering)
+		return; /* wait_on() starts the timer again */
+	if (q->pieces[0].ask_id != 0)
+		edge_cancel(
+		    httpd_catalogd(q->asking->httpd), q->pieces[0].ask_id);
+	after_set(q, 0);
+	question_ask(q);
+}
+
+struct question *
+question_new(struct asking *a, const struct view *view)
+{
+	struct question *q = xcalloc(1, sizeof(*q));
+
+	q->asking = a;
+	q->view = *view;
+	buf_put_slice(&q->note, view->note);
+	q->view.note = buf_slice(&q->note);
+	q->turn = a->httpd->turn;
+	TAILQ_INIT(&q->waiters);
+	ev_timer_init(&q->again, on_again, 0, 0);
+	q->again.data = q;
+	return (q);
+}
+
+struct piece *
+question_add(struct question *q, enum method method)
+{
+	struct piece *piece;
+
+	assert(q->piece_count < ASK_PARTS_MAX);
+	piece = &q->pieces[q->piece_count++];
+	piece->method = method;
+	piece->question = q;
+	return (piece);
+}
+
+static void
+question_unshare(struct question *q)
+{
+	struct question **at = &q->asking->buckets[q->hash % QUESTION_BUCKETS];
+
+	if (!q->is_shared)
+		return;
+	while (*at != q)
+		at = &(*at)->next;
+	*at = q->next;
+	q->is_shared = false;
+}
+
+void
+question_share(struct question *q)
+{
+	q->next = q->asking->buckets[q->hash % QUESTION_BUCKETS];
+	q->asking->buckets[q->hash % QUESTION_BUCKETS] = q;
+	q->is_shared = true;
+}
+
+void
+question_free(struct question *q)
+{
+	assert(TAILQ_EMPTY(&q->waiters));
+	if (q->is_rendering)
+		return;
+	question_unshare(q);
+	ev_timer_stop(q->asking->httpd->daemon->loop, &q->again);
+	for (size_t i = 0; i < q->piece_count; i++) {
+		if (q->pieces[i].ask_id != 0)
+			edge_cancel(httpd_catalogd(q->asking->httpd),
+			    q->pieces[i].ask_id);
+		buf_deinit(&q->pieces[i].wire);
+		reply_release(q->pieces[i].reply);
+	}
+	buf_deinit(&q->key);
+	buf_deinit(&q->note);
+	buf_deinit(&q->error_text);
+	buf_deinit(&q->stamps);
+	blob_release(q->blob);
+	free(q);
+}
+
+void
+waiter_join(struct waiter *w, struct question *q)
+{
+	assert(w->question == NULL);
+	w->question = q;
+	TAILQ_INSERT_TAIL(&q->waiters, w, link);
+	conn_wait(waiter_conn(w));
+}
+
+/* Remove the waiter from its question. The question stays open. */
+void
+waiter_leave(struct waiter *w)
+{
+	struct ev_loop *loop = w->question->asking->httpd->daemon->loop;
+
+	if (ev_is_active(&w->patience))
+		ev_timer_stop(loop, &w->patience);
+	TAILQ_REMOVE(&w->question->waiters, w, link);
+	w->question = NULL;
+}
+
+void
+asking_forget(struct waiter *w)
+{
+	struct question *q = w->question;
+
+	if (q == NULL)
+		return;
+	waiter_leave(w);
+	if (TAILQ_EMPTY(&q->waiters))
+		question_free(q);
+}
+
+bool
+asking_is_watch(const struct waiter *w)
+{
+	return (w->question != NULL && w->question->min_index > 0);
+}
+
+/* --- Answers. --- */
+
+static void
+error_log(const struct question *q, const struct conn *conn)
+{
+	struct slice text = buf_slice(&q->error_text);
+
+	if (q->err == ERR_OK)
+		return;
+	(void)status_take(&text, 0); /* removes the status from the text */
+	(void)mark_take_reason(&text);
+	conn_log_error(conn, text);
+}
+
+/* Ask again, now of any server or of the leader only. */
+static void
+question_ask_as(struct question *q, bool allow_stale)
+{
+	struct piece *piece = &q->pieces[0];
+	struct arena *arena = &q->asking->httpd->arena;
+	const struct type *type = method_rows[piece->method].request;
+	struct query_options *options;
+	struct buf wire = { 0 };
+	uint8_t *request;
+	enum err err;
+
+	arena_reset(arena);
+	request = arena_alloc(arena, type->size);
+	err = type_decode_all(type, buf_slice(&piece->wire), arena, request);
+	assert(err == ERR_OK); /* encoded by us */
+	options = (void *)(request + q->staleness.options_at);
+	options->allow_stale = allow_stale;
+	options->max_stale_duration = (struct duration){ 0 };
+	type_encode(type, request, &wire);
+	buf_deinit(&piece->wire);
+	piece->wire = wire;
+	q->may_be_cached = false; /* its key has the old options */
+	question_ask(q);
+}
+
+/* A follower's answer was too stale: ask the leader. */
+static void
+question_ask_leader(struct question *q)
+{
+	q->view.flags &= ~(unsigned)VIEW_STALE;
+	q->staleness =
+	    (struct staleness){ .options_at = q->staleness.options_at };
+	question_ask_as(q, false);
+}
+
+/* Returns whether there is no leader and the client prefers a stale answer to
+ * this error, as Consul's web page does. */
+static bool
+wants_old(const struct question *q)
+{
+	static const char words[] = "No cluster leader";
+
+	return ((q->view.flags & VIEW_OLD_IF_NO_LEADER) != 0 &&
+		q->err == ERR_REFUSED &&
+		memmem(q->error_text.data, q->error_text.size, words,
+		    sizeof(words) - 1) != NULL);
+}
+
+static void
+question_ask_any(struct question *q)
+{
+	q->view.flags &= ~(unsigned)VIEW_OLD_IF_NO_LEADER; /* retry only once */
+	q->err = ERR_OK;
+	buf_reset(&q->error_text);
+	question_ask_as(q, true);
+}
+
+static void
+answer_cache(struct question *q)
+{
+	if (q->is_lasting_hit)
+		reply_add_hit(q->pieces[0].reply, &q->view, q->blob);
+	if (q->may_be_cached && q->stamps.size > 0)
+		question_cache(q);
+}
+
+/* Send the rendered answer to all that wait for it, or ask again. */
+static void
+answer_send(struct question *q)
+{
+	struct waiter *w;
+
+	if (q->blob == NULL && q->is_too_stale) {
+		question_ask_leader(q);
+		return;
+	}
+	if (q->blob == NULL) {
+		wait_on(q);
+		return;
+	}
+	if (q->err == ERR_OK)
+		answer_cache(q);
+	while ((w = TAILQ_FIRST(&q->waiters)) != NULL) {
+		waiter_leave(w);
+		error_log(q, waiter_conn(w));
+		if (q->err == ERR_OK && q->view.stream != NULL) {
+			conn_stream_begin(waiter_conn(w), q->blob);
+			q->view.stream(
+			    q->asking->httpd, waiter_conn(w), &q->view);
+		} else
+			conn_finish(waiter_conn(w), q->blob);
+	}
+	question_free(q);
+}
+
+static void
+render_run(void *arg)
+{
+	struct arena arena = { 0 };
+	struct gzip *gzip = gzip_new();
+
+	question_render(arg, &arena, gzip);
+	gzip_free(gzip);
+	arena_deinit(&arena);
+}
+
+static void
+render_done(void *arg)
+{
+	struct question *q = arg;
+	struct reply *reply = q->pieces[0].reply;
+
+	q->is_rendering = false;
+	q->asking->rendering_bytes -= reply->bytes.size;
+	if (reply->rendering == q)
+		reply->rendering = NULL;
+	if (TAILQ_EMPTY(&q->waiters))
+		question_free(q);
+	else
+		answer_send(q);
+}
+
+bool
+question_is_large(const struct question *q)
+{
+	return (q->err == ERR_OK && q->piece_count == 1 &&
+		q->pieces[0].reply->bytes.size > RENDER_HERE_BYTES);
+}
+
+void
+question_answer(struct question *q)
+{
+	struct httpd *h = q->asking->httpd;
+	struct reply *reply = q->pieces[0].reply;
+	enum worker_id worker;
+
+	if (!question_is_large(q)) {
+		question_render(q, &h->arena, h->gzip);
+		answer_send(q);
+		return;
+	}
+	worker =
+	    reply->bytes.size > IPC_HUGE_BYTES ? WORKER_LONG : WORKER_SHORT;
+	reply->rendering = q;
+	q->is_rendering = true;
+	q->asking->rendering_bytes += reply->bytes.size;
+	q->job =
+	    (struct job){ .run = render_run, .done = render_done, .arg = q };
+	worker_add(h->daemon->workers[worker], &q->job);
+}
+
+/* Make the second call of ask_then(), or fail the question. */
+static void
+question_continue(struct question *q)
+{
+	struct piece *piece = &q->pieces[0];
+	const struct method_row *first = &method_rows[piece->method];
+	struct arena arena = { 0 };
+	void *request = arena_alloc(&arena, first->request->size);
+	void *reply = arena_alloc(&arena, first->reply->size);
+	struct slice wire = arena_copy(&arena, buf_slice(&piece->wire));
+	const char *error = "malformed answer of a daemon";
+	struct part next = { 0 };
+
+	if (type_decode_all(first->request, wire, &arena, request) == ERR_OK &&
+	    type_decode_all(first->reply, buf_slice(&piece->reply->bytes),
+		&arena, reply) == ERR_OK)
+		error = q->then(request, reply, &arena, &next);
+	q->then = NULL;
+	if (error == NULL) {
+		piece->method = next.method;
+		buf_reset(&piece->wire);
+		type_encode(method_rows[next.method].request, next.request,
+		    &piece->wire);
+		question_ask(q);
+	} else {
+		q->err = ERR_REFUSED;
+		buf_put_text(&q->error_text, error);
+		question_answer(q);
+	}
+	arena_deinit(&arena);
+}
+
+/* All pieces have come; `answer` is the last one. */
+static void
+question_finish(struct question *q, const struct answer *answer)
+{
+	question_unshare(q);
+	if (wants_old(q)) {
+		question_ask_any(q);
+		return;
+	}
+	if (q->then != NULL && q->err == ERR_OK) {
+		question_continue(q);
+		return;
+	}
+	buf_reset(&q->stamps);
+	buf_put(&q->stamps, answer->stamps,
+	    answer->stamp_count * sizeof(struct stamp));
+	question_answer(q);
+}
+
+static void
+question_fail(struct question *q, const struct answer *answer)
+{
+	if (q->err != ERR_OK)
+		return;
+	q->err = answer->err;
+	buf_put_slice(&q->error_text, answer->text);
+}
+
+static struct duration
+deadline_of(const struct question *q)
+{
+	if (q->min_index == 0 && q->patient_until.ns == 0)
+		return (SECONDS(ASK_DEADLINE_S));
+	return ((struct duration){ 2 * q->asking->httpd->policy.wait_max.ns +
+				   SECONDS(WATCH_GRACE_S).ns });
+}
+
+/* Returns whether the method may be repeated. Firing an event may not, because
+ * it would be delivered twice. */
+static bool
+may_ask_again(enum method method)
+{
+	enum method_kind kind = method_rows[method].kind;
+
+	return ((kind == METHOD_READ || kind == METHOD_AGAIN) &&
+		method != METHOD_Internal_EventFire);
+}
+
+uint64_t
+ask_for(struct httpd *h, const struct conn *conn, enum method method,
+    struct slice request, struct duration deadline, answer_fn *done, void *arg)
+{
+	bool is_marked = h->daemon->config->keys.acl.enabled && conn != NULL;
+	struct slice peer = is_marked ? conn_address(conn) : SLICE("");
+	char client[INET6_ADDRSTRLEN] = "@"; /* on a Unix socket */
+
+	if (peer.size > 0)
+		inet_ntop(peer.size == 4 ? AF_INET : AF_INET6, peer.data,
+		    client, sizeof(client));
+	return (mark_ask(httpd_catalogd(h), method, request, MARK_CLIENT,
+	    is_marked ? client : NULL, deadline, done, arg));
+}
+
+static answer_fn on_piece;
+
+static void
+piece_ask(struct piece *piece)
+{
+	struct question *q = piece->question;
+	struct waiter *w = TAILQ_FIRST(&q->waiters);
+
+	piece->ask_id = ask_for(q->asking->httpd,
+	    w != NULL ? waiter_conn(w) : NULL, piece->method,
+	    buf_slice(&piece->wire), deadline_of(q), on_piece, piece);
+}
+
+static void
+on_piece(void *arg, const struct answer *answer)
+{
+	struct piece *piece = arg;
+	struct question *q = piece->question;
+
+	piece->ask_id = 0;
+	/* catalogd died: ask again once it has restarted, if repeating does no
+	 * harm. */
+	if (answer->err == ERR_PEER_GONE && may_ask_again(piece->method)) {
+		piece_ask(piece);
+		return;
+	}
+	if (answer->err != ERR_OK)
+		question_fail(q, answer);
+	else
+		piece->reply = reply_new(answer);
+	if (--q->open_count == 0)
+		question_finish(q, answer);
+}
+
+void
+question_ask(struct question *q)
+{
+	struct httpd *h = q->asking->httpd;
+	q->epoch = h->page != NULL ? genpage_epoch(h->page) : 0;
+	q->open_count = q->piece_count;
+	for (size_t i = 0; i < q->piece_count; i++) {
+		struct piece *piece = &q->pieces[i];
+
+		reply_release(piece->reply);
+		piece->reply = NULL;
+		piece_ask(piece);
+	}
+}
+
+/* --- Time. --- */
+
+/* xorshift64*: spreads clients over time, and is not for secrets. */
+static uint64_t
+random_next(struct asking *a)
+{
+	a->random ^= a->random >> 12;
+	a->random ^= a->random << 25;
+	a->random ^= a->random >> 27;
+	return (a->random * 0x2545f4914f6cdd1dU);
+}
+
+/* See question.h. */
+struct duration
+patience(struct asking *a, struct duration wait)
+{
+	const struct policy *policy = &a->httpd->policy;
+
+	if (wait.ns <= 0)
+		wait = policy->wait_default;
+	if (wait.ns > policy->wait_max.ns)
+		wait = policy->wait_max;
+	wait.ns +=
+	    (int64_t)(random_next(a) % (uint64_t)(wait.ns / WAIT_JITTER + 1));
+	return (wait);
+}
+
+/* --- What handlers call. --- */
+
+struct view
+view_of(const struct request *r, const struct view *view)
+{
+	struct view full = *view;
+
+	if (r->httpd->is_pretty || query_has(&r->query, "pretty"))
+		full.flags |= VIEW_PRETTY;
+	if (r->head->accepts_gzip)
+		full.flags |= VIEW_GZIP;
+	if (r->route->flags & ROUTE_META_ON_ERROR)
+		full.flags |= VIEW_META_ON_ERROR;
+	if (r->httpd->daemon->config->keys.translate_wan_addrs) {
+		full.flags |= VIEW_TRANSLATE;
+		if (!slice_equal(
+			request_datacenter(r), request_agent_datacenter(r)))
+			full.flags |= VIEW_REMOTE;
+	}
+	return (full);
+}
+
+void
+ask_parts(struct request *r, const struct part *parts, size_t count,
+    const struct view *view)
+{
+	struct view full = view_of(r, view);
+	struct question *q = question_new(r->httpd->asking, &full);
+	size_t size = 0;
+
+	for (size_t i = 0; i < count; i++) {
+		struct piece *piece = question_add(q, parts[i].method);
+
+		type_encode(method_rows[parts[i].method].request,
+		    parts[i].request, &piece->wire);
+		size += piece->wire.size;
+		/* Doubling may have left half of it unused. */
+		if (piece->wire.size > HTTP_ALLOWANCE_BYTES)
+			buf_set_capacity(&piece->wire, piece->wire.size);
+	}
+	if (!request_hold_calls(r, size)) {
+		question_free(q);
+		return;
+	}
+	waiter_join(conn_waiter(r->conn), q);
+	question_ask(q);
+}
+
+void
+ask(struct request *r, enum method method, const void *request,
+    const struct view *view)
+{
+	struct part part = { .method = method, .request = request };
+
+	ask_parts(r, &part, 1, view);
+}
+
+void
+ask_then(struct request *r, enum method method, const void *request,
+    then_fn *then, const struct view *view)
+{
+	ask(r, method, request, view);
+	if (conn_is_waiting(r->conn))
+		conn_waiter(r->conn)->question->then = then;
+}
+
+void
+ask_again(struct request *r, enum method method, const void *request,
+    struct duration wait, const struct view *view)
+{
+	struct asking *a = r->httpd->asking;
+	struct question *q;
+
+	ask(r, method, request, view);
+	q = conn_waiter(r->conn)->question;
+	if (q != NULL)
+		q->patient_until =
+		    instant_add(instant_now(), patience(a, wait));
+}
+
+void
+ask_permission(struct request *r, enum method method, const struct view *view)
+{
+	const struct agent_caller caller = { r->token };
+	struct response out = { .status = 200 };
+
+	if (r->httpd->daemon->config->keys.acl.enabled) {
+		ask(r, method, &caller, view);
+		return;
+	}
+	view->render(view, NULL, r->arena, &out);
+	request_answer(r, &out);
+	if (view->stream != NULL)
+		view->stream(r->httpd, r->conn, view);
+}

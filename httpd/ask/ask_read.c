@@ -1,0 +1,287 @@
+/* Reads: cached, shared, blocking; see ask_read.h. */
+#include <assert.h>
+#include <string.h>
+
+#include "agent_cache.h"
+#include "answer.h"
+#include "ask_read.h"
+#include "common/hash/hash.h"
+#include "httpd/conn/conn.h"
+#include "httpd/httpd.h"
+#include "pass.h"
+
+/* The front of a cached answer's key. The view's note follows, and then the
+ * encoded request without index and wait, which do not change the answer. */
+struct key_head {
+	render_fn *render;
+	uint32_t method;
+	uint32_t flags;
+	uint64_t note_size;
+};
+
+struct read {
+	enum method method;
+	struct view view;
+	struct slice key;
+	struct slice wire; /* the request to send */
+	uint64_t min_index;
+	bool is_consistent; /* neither cached nor shared */
+	struct staleness staleness;
+};
+
+static struct slice
+key_request(const struct read *read)
+{
+	return (slice_tail(
+	    read->key, sizeof(struct key_head) + read->view.note.size));
+}
+
+static void
+key_make(const struct read *read, const void *request, struct buf *out)
+{
+	struct key_head head;
+
+	memset(&head, 0, sizeof(head));
+	head.render = read->view.render;
+	head.method = read->method;
+	head.flags = read->view.flags;
+	head.note_size = read->view.note.size;
+	buf_reset(out);
+	buf_put(out, &head, sizeof(head));
+	buf_put_slice(out, read->view.note);
+	type_encode(method_rows[read->method].request, request, out);
+}
+
+/* Returns the key of an answer for all tokens that have a pass, in h->scratch.
+ */
+static struct slice
+key_for_passes(struct httpd *h, const struct read *read, void *request,
+    struct query_options *options)
+{
+	struct slice token = options->token;
+
+	options->token = SLICE("");
+	key_make(read, request, &h->scratch);
+	options->token = token;
+	buf_put_u8(&h->scratch, 0); /* sets it apart from that of no token */
+	return (buf_slice(&h->scratch));
+}
+
+void
+question_cache(const struct question *q)
+{
+	struct httpd *h = q->asking->httpd;
+	struct read read = { .method = q->pieces[0].method,
+		.view = q->view,
+		.key = buf_slice(&q->key) };
+
+	if (pass_has_come(q)) {
+		const struct type *type = method_rows[read.method].request;
+		struct arena arena = { 0 };
+		char *request = arena_alloc(&arena, type->size);
+		struct query_options *options =
+		    (void *)(request + q->staleness.options_at);
+		enum err err =
+		    type_decode_all(type, key_request(&read), &arena, request);
+
+		assert(err == ERR_OK); /* as it was for catalogd */
+		pass_add(q, request, options->token);
+		read.key = key_for_passes(h, &read, request, options);
+		arena_deinit(&arena);
+	}
+	answers_add(h->answers, read.key, q->blob, q->index, q->epoch,
+	    (const void *)q->stamps.data,
+	    q->stamps.size / sizeof(struct stamp));
+}
+
+/* Returns an open question that this read may share, or NULL. */
+static struct question *
+question_find(struct asking *a, const struct read *read, uint64_t hash)
+{
+	struct question *q = a->buckets[hash % QUESTION_BUCKETS];
+
+	if (read->is_consistent)
+		return (NULL);
+	while (
+	    q != NULL && (q->hash != hash || q->min_index != read->min_index ||
+			     (q->min_index == 0 && q->turn != a->httpd->turn) ||
+			     !slice_equal(buf_slice(&q->key), read->key)))
+		q = q->next;
+	return (q);
+}
+
+static struct question *
+question_open(struct asking *a, const struct read *read, uint64_t hash)
+{
+	struct question *q = question_new(a, &read->view);
+	struct piece *piece = question_add(q, read->method);
+
+	buf_set_capacity(&q->key, read->key.size);
+	buf_set_capacity(&piece->wire, read->wire.size);
+	buf_put_slice(&q->key, read->key);
+	buf_put_slice(&piece->wire, read->wire);
+	q->hash = hash;
+	q->min_index = read->min_index;
+	q->staleness = read->staleness;
+	q->may_be_cached = !read->is_consistent;
+	question_share(q);
+	return (q);
+}
+
+/* Wait for an open question that has the same answer, or ask one. */
+static struct question *
+read_join(struct asking *a, const struct read *read, struct waiter *w)
+{
+	uint64_t hash = hash_bytes(a->seed + read->min_index, read->key);
+	struct question *q = question_find(a, read, hash);
+
+	if (q == NULL) {
+		q = question_open(a, read, hash);
+		waiter_join(w, q);
+		question_ask(q);
+	} else
+		waiter_join(w, q);
+	return (q);
+}
+
+/* --- Blocking. --- */
+
+/* The wait of a blocking read is over: answer with the current state. */
+static void
+on_impatient(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	struct waiter *w = timer->data;
+	struct question *watch = w->question;
+	struct asking *a = watch->asking;
+	struct read read = { .method = watch->pieces[0].method,
+		.view = watch->view,
+		.key = buf_slice(&watch->key),
+		.staleness = watch->staleness,
+		.is_consistent = !watch->may_be_cached };
+	struct blob *cached;
+	uint64_t index;
+
+	(void)loop;
+	(void)events;
+	read.wire = key_request(&read);
+	waiter_leave(w);
+	cached = answers_find(
+	    a->httpd->answers, read.key, a->httpd->page, instant_now(), &index);
+	if (cached != NULL && !read.is_consistent)
+		conn_finish(waiter_conn(w), cached);
+	else
+		read_join(a, &read, w);
+	if (TAILQ_EMPTY(&watch->waiters))
+		question_free(watch);
+}
+
+static void
+patience_start(struct asking *a, struct waiter *w, struct duration wait)
+{
+	ev_timer_init(
+	    &w->patience, on_impatient, duration_seconds(patience(a, wait)), 0);
+	w->patience.data = w;
+	ev_timer_start(a->httpd->daemon->loop, &w->patience);
+}
+
+static unsigned
+consistency_flags(const struct query_options *options)
+{
+	if (options->require_consistent)
+		return (VIEW_CONSISTENT);
+	return (options->allow_stale ? VIEW_STALE : 0);
+}
+
+/* Answer from the cache. Returns false if it has no answer that will do. */
+static bool
+send_cached(struct request *r, const struct read *read,
+    const struct query_options *options)
+{
+	struct httpd *h = r->httpd;
+	struct instant now = instant_now();
+	struct duration contact;
+	struct blob *cached;
+	uint64_t index = 0;
+
+	if (read->is_consistent)
+		return (false);
+	cached = answers_find(h->answers, read->key, h->page, now, &index);
+	if (cached != NULL &&
+	    (read->min_index == 0 || index > read->min_index)) {
+		conn_send(r->conn, cached);
+		return (true);
+	}
+	if (!options->allow_stale)
+		return (false);
+	cached = answers_find_stale(h->answers, read->key, h->page, now,
+	    options->max_stale_duration, &contact, &index);
+	if (cached == NULL || (read->min_index > 0 && index <= read->min_index))
+		return (false);
+	conn_send_stale(r->conn, cached, contact);
+	return (true);
+}
+
+void
+ask_read(struct request *r, enum method method, void *request,
+    struct query_options *options, const struct view *view)
+{
+	struct httpd *h = r->httpd;
+	struct read read = { .method = method,
+		.view = view_of(r, view),
+		.min_index = options->min_query_index,
+		.is_consistent = options->require_consistent,
+		.staleness = { .most = options->max_stale_duration,
+		    .options_at = (size_t)((const uint8_t *)options -
+					   (const uint8_t *)request) } };
+	struct duration wait = options->max_query_time;
+	struct buf wire = { 0 };
+
+	options->min_query_index = 0;
+	options->max_query_time = (struct duration){ 0 };
+	options->use_cache = false;
+	read.view.flags |= consistency_flags(options);
+	if (pass_is_held(h, method, request, options->token)) {
+		read.key = key_for_passes(h, &read, request, options);
+		if (send_cached(r, &read, options))
+			return;
+	}
+	key_make(&read, request, &h->scratch);
+	read.key = buf_slice(&h->scratch);
+	read.wire = key_request(&read);
+	if (send_cached(r, &read, options))
+		return;
+	if (read.min_index > 0) {
+		options->min_query_index = read.min_index;
+		options->max_query_time = h->policy.wait_max;
+		type_encode(method_rows[method].request, request, &wire);
+		read.wire = buf_slice(&wire);
+	}
+	read_join(h->asking, &read, conn_waiter(r->conn));
+	if (read.min_index > 0)
+		patience_start(h->asking, conn_waiter(r->conn), wait);
+	buf_deinit(&wire);
+}
+
+/* A read with a body keeps it twice: in its key and in its call. Returns false
+ * if it has refused the request. */
+static bool
+body_hold(struct request *r, enum method method, const void *request)
+{
+	struct buf *wire = &r->httpd->scratch;
+
+	buf_reset(wire);
+	type_encode(method_rows[method].request, request, wire);
+	return (request_hold_calls(r, 2 * wire->size));
+}
+
+void
+ask_cached(struct request *r, enum method method, void *request,
+    struct query_options *options, const struct view *view)
+{
+	if (r->body.size > 0 && !body_hold(r, method, request))
+		return;
+	if (agent_cache_is_wanted(r, options))
+		agent_cache_ask(r, method, request, options, view);
+	else
+		ask_read(r, method, request, options, view);
+}

@@ -1,0 +1,287 @@
+/* Listening sockets; see accept.h. */
+#include <errno.h>
+#include <ev.h>
+#include <grp.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <pwd.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "accept.h"
+#include "common/base/xmalloc.h"
+#include "common/daemon/listen.h"
+#include "common/daemon/listen_given.h"
+#include "common/log/log.h"
+#include "conn.h"
+#include "http2_library.h"
+#include "httpd/httpd.h"
+
+#define LOG_NAME       "agent"
+#define ACCEPTS_A_TURN 64
+#define BACKLOG	       1024
+#define REST_S	       0.2
+#define UNIX_PREFIX    "unix://"
+#define KEEPALIVE_S    30 /* as Consul: finds clients that have vanished */
+
+struct listener {
+	ev_io io;
+	ev_timer rest;	     /* runs after a failed accept() */
+	struct conns *conns; /* lent */
+	bool is_tls;
+	bool is_grpc;
+};
+
+/* The port of HTTP, HTTPS or gRPC. */
+struct port {
+	const char *name;
+	const char *started;			  /* the event for the log */
+	const struct config_addresses *addresses; /* lent */
+	int number;
+	bool is_tls;
+	bool is_grpc;
+};
+
+static void
+on_rested(struct ev_loop *loop, ev_timer *w, int events)
+{
+	struct listener *listener = w->data;
+
+	(void)events;
+	ev_io_start(loop, &listener->io);
+}
+
+/* Pause after a failed accept(). New connections stay in the backlog; retrying
+ * at once would only spin. */
+static void
+rest(struct ev_loop *loop, struct listener *listener)
+{
+	log_warn(LOG_NAME, "cannot accept a connection", "error=\"%s\"",
+	    strerror(errno));
+	ev_io_stop(loop, &listener->io);
+	ev_timer_set(&listener->rest, REST_S, 0);
+	ev_timer_start(loop, &listener->rest);
+}
+
+/* After a failed accept(): returns whether an idle connection was closed, so
+ * that the next accept() may succeed. */
+static bool
+room_make(const struct listener *listener)
+{
+	return ((errno == EMFILE || errno == ENFILE || errno == ENOBUFS ||
+		    errno == ENOMEM) &&
+		conns_make_room(listener->conns));
+}
+
+static void
+on_connection(struct ev_loop *loop, ev_io *w, int events)
+{
+	struct listener *listener = w->data;
+
+	(void)events;
+	for (unsigned i = 0; i < ACCEPTS_A_TURN; i++) {
+		struct sockaddr_storage from = { 0 };
+		socklen_t size = sizeof(from);
+		void *address = &from;
+		int fd = accept4(
+		    w->fd, address, &size, SOCK_NONBLOCK | SOCK_CLOEXEC);
+
+		listen_unmap(&from);
+		if (fd >= 0 && listener->is_grpc)
+			conns_add_grpc(
+			    listener->conns, fd, &from, listener->is_tls);
+		else if (fd >= 0)
+			conns_add(listener->conns, fd, &from, listener->is_tls);
+		else if (errno == EAGAIN)
+			return;
+		else if (errno != ECONNABORTED && errno != EINTR &&
+			 !room_make(listener)) {
+			rest(loop, listener);
+			return;
+		}
+	}
+}
+
+/* As in Consul, a Unix socket is plain even if it is an address of HTTPS. */
+static void
+listener_start(struct httpd *h, int fd, const struct port *port, bool is_unix)
+{
+	struct listener *listener = xcalloc(1, sizeof(*listener));
+
+	listener->conns = h->conns;
+	listener->is_tls = port->is_tls && (port->is_grpc || !is_unix);
+	listener->is_grpc = port->is_grpc;
+	ev_io_init(&listener->io, on_connection, fd, EV_READ);
+	ev_timer_init(&listener->rest, on_rested, REST_S, 0);
+	listener->io.data = listener->rest.data = listener;
+	ev_io_start(h->daemon->loop, &listener->io);
+}
+
+static void
+tcp_open(struct httpd *h, const char *address, const struct port *port)
+{
+	int fd = listen_tcp(
+	    address, port->number, port->name, port->addresses->has_v4);
+	int yes = 1, seconds = KEEPALIVE_S;
+
+	/* Accepted sockets inherit these options, which saves two system calls
+	 * each. */
+	if (setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &yes, sizeof(yes)) != 0 ||
+	    setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &yes, sizeof(yes)) != 0 ||
+	    setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &seconds,
+		sizeof(seconds)) != 0 ||
+	    setsockopt(
+		fd, IPPROTO_TCP, TCP_KEEPINTVL, &seconds, sizeof(seconds)) != 0)
+		log_warn(LOG_NAME, "cannot set options of a socket",
+		    "error=\"%s\"", strerror(errno));
+	listener_start(h, fd, port, false);
+	log_info(LOG_NAME, port->started,
+	    strchr(address, ':') != NULL ? "address=[%s]:%d network=tcp"
+					 : "address=%s:%d network=tcp",
+	    address, port->number);
+}
+
+/* Returns the uid that a number or a user's name stands for. */
+static unsigned
+user_find(const char *text)
+{
+	const struct passwd *user;
+	char *end;
+	unsigned long id = strtoul(text, &end, 10);
+
+	if (end != text && *end == '\0')
+		return ((unsigned)id);
+	user = getpwnam(text);
+	if (user == NULL)
+		fatal("unix_sockets: no user %s", text);
+	return (user->pw_uid);
+}
+
+static unsigned
+group_find(const char *text)
+{
+	const struct group *group;
+	char *end;
+	unsigned long id = strtoul(text, &end, 10);
+
+	if (end != text && *end == '\0')
+		return ((unsigned)id);
+	group = getgrnam(text);
+	if (group == NULL)
+		fatal("unix_sockets: no group %s", text);
+	return (group->gr_gid);
+}
+
+/* Set owner, group and mode of the socket's file as unix_sockets says. */
+static void
+unix_permit(const char *path, const struct unix_sockets_keys *keys)
+{
+	struct arena arena;
+	uid_t uid = (uid_t)-1;
+	gid_t gid = (gid_t)-1;
+
+	arena_init(&arena);
+	if (keys->user.size > 0)
+		uid = user_find(arena_text(&arena, keys->user));
+	if (keys->group.size > 0)
+		gid = group_find(arena_text(&arena, keys->group));
+	if (chown(path, uid, gid) != 0)
+		fatal("cannot give %s away: %s", path, strerror(errno));
+	if (keys->mode.size > 0 &&
+	    chmod(path,
+		(mode_t)strtoul(arena_text(&arena, keys->mode), NULL, 8)) != 0)
+		fatal("cannot set the mode of %s: %s", path, strerror(errno));
+	arena_deinit(&arena);
+}
+
+static void
+unix_open(struct httpd *h, const char *path, const struct port *port,
+    const struct config *config)
+{
+	struct sockaddr_un address = { .sun_family = AF_UNIX };
+	const void *at = &address;
+	struct stat old;
+	int fd;
+
+	if (strlen(path) >= sizeof(address.sun_path))
+		fatal("path too long for a socket: %s", path);
+	memcpy(address.sun_path, path, strlen(path) + 1);
+	fd = listen_given_take(at, sizeof(address), SOCK_STREAM);
+	if (fd >= 0) {
+		listener_start(h, fd, port, true);
+		log_info(
+		    LOG_NAME, port->started, "address=%s network=unix", path);
+		return;
+	}
+	/* Remove a socket that an earlier run left behind, but no other
+	 * file. */
+	if (lstat(path, &old) == 0 && S_ISSOCK(old.st_mode))
+		unlink(path);
+	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+	if (fd < 0 || bind(fd, at, sizeof(address)) != 0)
+		fatal("cannot listen on %s: %s", path, strerror(errno));
+	unix_permit(path, &config->keys.unix_sockets);
+	if (listen(fd, BACKLOG) != 0)
+		fatal("cannot listen on %s: %s", path, strerror(errno));
+	listener_start(h, fd, port, true);
+	log_info(LOG_NAME, port->started, "address=%s network=unix", path);
+}
+
+/* Returns whether the port that -dev has chosen can be opened, or warns. */
+static bool
+is_free(const char *address, const struct port *port)
+{
+	struct buf why = { 0 };
+
+	if (listen_look(address, port->number, port->name, false,
+		port->addresses->has_v4, &why) == ERR_OK)
+		return (true);
+	log_warn(LOG_NAME, "Cannot serve gRPC; choose a port with -grpc-port",
+	    "address=%s port=%d", address, port->number);
+	buf_deinit(&why);
+	return (false);
+}
+
+static void
+port_open(struct httpd *h, const struct port *port, const struct config *config)
+{
+	const struct config_addresses *addresses = port->addresses;
+
+	for (size_t i = 0; port->number > 0 && i < addresses->count; i++) {
+		const char *address = addresses->text[i];
+
+		if (strncmp(address, UNIX_PREFIX, strlen(UNIX_PREFIX)) == 0)
+			unix_open(
+			    h, address + strlen(UNIX_PREFIX), port, config);
+		else if (!port->is_grpc || !config->is_grpc_optional ||
+			 is_free(address, port))
+			tcp_open(h, address, port);
+	}
+}
+
+void
+accept_open(struct httpd *h, const struct config *config)
+{
+	const struct port http = { "HTTP", "Started HTTP server",
+		&config->http_addresses, config->http_port, false };
+	const struct port https = { "HTTPS", "Started HTTPS server",
+		&config->https_addresses, config->https_port, true };
+	bool has_certificate =
+	    config->keys.cert_file.size > 0 || config->keys.auto_encrypt.tls;
+	const struct port grpc = { "gRPC", "Started gRPC server",
+		&config->grpc_addresses, config->grpc_port,
+		https.number > 0 && has_certificate, true };
+	struct buf why = { 0 };
+
+	if ((https.number > 0 || grpc.number > 0) &&
+	    http2_library_load(&why) != ERR_OK)
+		fatal("ports.%s: %s", https.number > 0 ? "https" : "grpc",
+		    buf_text(&why));
+	port_open(h, &http, config);
+	port_open(h, &https, config);
+	port_open(h, &grpc, config);
+}

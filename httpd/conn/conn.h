@@ -1,0 +1,141 @@
+/*
+ * Connections: reading requests in order, one at a time, and writing answers.
+ *
+ * Order    a request is served when the one before it has been answered, so
+ *	    pipelined requests see each other's effects, as with Go's server
+ * Pressure nothing is read or served while too much waits to be written; while
+ *	    a request waits, only a limited part of the next ones is read
+ * Memory   input, waiting requests and unread answers count against the
+ *	    budget (budget.h)
+ * Time     as with Consul, a client may take as long as it likes. If
+ *	    descriptors or memory run short, the connections that have waited
+ *	    long for their clients are closed
+ * Crowds   if a turn answers many waiting requests, all but the first few are
+ *	    written at its end, by the event loop and the workers together
+ * HTTP/2   each stream is a connection of its own, with one request
+ * Source   docs/consul/http.md 1.11; RFC 7230 6
+ */
+#ifndef HTTPD_CONN_H
+#define HTTPD_CONN_H
+
+#include <sys/socket.h>
+
+#include "httpd/respond.h"
+
+struct account;
+struct conn;
+struct conns;
+struct counted_endpoint;
+struct head;
+struct httpd;
+struct intake;
+struct served;
+struct waiter;
+
+/* Functions of the layer above, called by connections. */
+struct conn_callbacks {
+	/* Serve the request at the front of `bytes` (serve.h). */
+	void (*serve)(struct httpd *, struct conn *, struct intake *,
+	    struct slice bytes, struct served *);
+	/* An API endpoint has been answered. */
+	void (*answered)(const struct counted_endpoint *, const struct blob *);
+	/* Returns whether the connection waits for a blocking read. */
+	bool (*is_watch)(const struct waiter *);
+	/* The client has disconnected: its question may be cancelled. */
+	void (*forget)(struct waiter *);
+};
+
+/* `callbacks` is lent for good. */
+struct conns *conns_new(struct httpd *, const struct conn_callbacks *callbacks);
+/* Serve a new connection. If its peer has too many, its first request is
+ * answered with 429. */
+void conns_add(
+    struct conns *, int fd, const struct sockaddr_storage *peer, bool is_tls);
+/* Serve a new connection of gRPC. A peer may have any number, but all peers
+ * together get only half of the descriptors. */
+void conns_add_grpc(
+    struct conns *, int fd, const struct sockaddr_storage *peer, bool is_tls);
+/* Close the connection that has waited for its client longest. Returns false if
+ * none waits for its client. */
+bool conns_make_room(struct conns *);
+/* End of turn: write to the crowd. This may serve further requests. */
+void conns_turn(struct conns *);
+
+/* Begin a request. Its answer gets the request's version, and a Connection
+ * header if needed. */
+void conn_begin(struct conn *, const struct head *, bool keeps_alive);
+/* Measure the request: add its time to `timed` when it is answered, and count
+ * its outcome for the endpoint (NULL: not counted). */
+struct metric;
+void conn_measure(
+    struct conn *, struct metric *timed, const struct counted_endpoint *);
+/* Returns the peer's address, 4 or 16 bytes; empty for Unix sockets. */
+struct slice conn_address(const struct conn *);
+const struct account *conn_account(const struct conn *);
+/* Returns how many bytes the request that is being served may hold. */
+size_t conn_room(const struct conn *);
+/* Count so many bytes for this request until it is answered. */
+void conn_hold(struct conn *, size_t size);
+/* Append a finished answer to the request that is being served. */
+void conn_send(struct conn *, struct blob *);
+/* The same for a stale answer from the cache. `contact` is how long ago the
+ * leader was heard. */
+void conn_send_stale(struct conn *, struct blob *, struct duration contact);
+/* Note the request that is being served, for the log. */
+void conn_log_begin(struct conn *, const struct head *);
+/* Log that the request that is being served has failed. */
+void conn_log_error(const struct conn *, struct slice why);
+/* Answer a waiting request from outside its handler, and serve the next ones.
+ * The connection may be freed afterwards. */
+void conn_finish(struct conn *, struct blob *);
+/* Let the request wait after its handler has returned. */
+void conn_wait(struct conn *);
+struct waiter *conn_waiter(struct conn *);
+struct conn *waiter_conn(struct waiter *);
+
+/* After the head was sent: stream chunks until the client disconnects.
+ * conn_chunk() returns false, and drops the chunk, if too much waits to be
+ * written. */
+void conn_stream(struct conn *, void (*on_close)(void *arg), void *arg);
+bool conn_chunk(struct conn *, struct slice);
+
+/* --- Bodies and answers that pass in pieces, since they are large. --- */
+
+/* Let the request wait, and call on_event() when more of its body has come or
+ * the last chunk has left, but never from within a function of this file.
+ * on_close() is called if the connection closes before the end. */
+void conn_own(struct conn *, void (*on_event)(void *arg),
+    void (*on_close)(void *arg), void *arg);
+
+/* The request waits for a change, so it ends when the client closes its
+ * side. */
+void conn_watch(struct conn *);
+
+enum conn_body {
+	CONN_BODY_MORE, /* more is still to come */
+	CONN_BODY_OVER,
+	CONN_BODY_BROKEN, /* cut off, or malformed chunks */
+};
+
+/* Append what has come of the body, about `most` bytes of it. */
+enum conn_body conn_body(struct conn *, size_t most, struct buf *out);
+/* For serve.c: begin taking this request's body in pieces, or give that up. */
+void conn_body_begin(struct conn *, const struct head *);
+void conn_body_leave(struct conn *);
+bool conn_is_waiting(const struct conn *);
+
+/* Send the answer's head. Calls of conn_chunk() follow, then the end. */
+void conn_stream_begin(struct conn *, struct blob *);
+void conn_stream_end(struct conn *);
+/* Like conn_chunk(), but in this turn and without a copy, for a piece that many
+ * connections share: blob_of_piece(..., conn_has_chunks()). Takes the caller's
+ * reference. Nothing may be added until on_event(). */
+void conn_push(struct conn *, struct blob *piece);
+bool conn_has_chunks(const struct conn *);
+/* Keep the kernel from holding megabytes for a client that stops reading. */
+void conn_limit_backlog(const struct conn *);
+/* Close in the middle of an answer: the only way to report an error after the
+ * status has been sent. */
+void conn_abort(struct conn *);
+
+#endif

@@ -1,0 +1,301 @@
+/* All connections: opens them, and closes those that stall; see conn.h. */
+#include <assert.h>
+#include <stdlib.h>
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include "clients.h"
+#include "common/base/limits.h"
+#include "common/base/xmalloc.h"
+#include "common/log/log.h"
+#include "conn_state.h"
+#include "http2.h"
+
+#define TICK_S 1.0
+/* How long to linger before closing, and how long to wait for the request of a
+ * client that has too many connections. */
+#define LINGER	      MILLISECONDS(2000)
+#define UNREAD	      SECONDS(10) /* see holds_up_others() */
+#define SHORT_PERCENT 50	  /* of the budget; likewise */
+#define LOG_EVERY     SECONDS(10)
+#define LOG_NAME      "agent.http"
+
+void
+conn_free(struct conn *c)
+{
+	struct conns *all = c->conns;
+
+	assert(!c->is_serving);
+	all->callbacks->forget(&c->waiter);
+	if (c->on_close != NULL)
+		c->on_close(c->on_close_arg);
+	http2_free(c->http2);
+	account_charge(c->account, &c->charged, 0);
+	all->grpc_count -= c->is_grpc;
+	if (!channel_is_stream(&c->channel)) {
+		assert(c->own_account.held == 0);
+		clients_leave(all->clients, c->client, !c->is_grpc);
+		all->refusals -= c->client == NULL;
+	}
+	channel_close(&c->channel, conn_loop(c));
+	conn_leave_crowd(c);
+	TAILQ_REMOVE(&all->all, c, link);
+	if (--all->count == 0)
+		ev_timer_stop(conn_loop(c), &all->tick);
+	buf_deinit(&c->in);
+	buf_deinit(&c->out);
+	access_deinit(&c->access);
+	blob_release(c->lent);
+	free(c);
+}
+
+struct conn *
+conn_new(struct conns *all, int fd, struct client *client)
+{
+	struct conn *c = xcalloc(1, sizeof(*c));
+
+	c->conns = all;
+	c->client = client;
+	c->own_account.budget = &all->httpd->budget;
+	c->own_account.client_held =
+	    client != NULL ? client_held(client) : &all->refusals_held;
+	c->account = &c->own_account;
+	ev_io_init(&c->channel.io, conn_on_io, fd, 0);
+	c->channel.io.data = c;
+	c->active = instant_now();
+	TAILQ_INSERT_HEAD(&all->all, c, link);
+	if (all->count++ == 0)
+		ev_timer_again(conn_loop(c), &all->tick);
+	return (c);
+}
+
+bool
+conn_waits_for_client(const struct conn *c)
+{
+	if (c->is_in_crowd)
+		return (false);
+	if (c->http2 != NULL)
+		return (conn_unsent(c) > 0 || http2_is_idle(c->http2));
+	return (conn_unsent(c) > 0 || c->is_flowing || c->is_lingering ||
+		(!c->is_waiting && !c->is_stream));
+}
+
+static bool
+is_idle_grpc(const struct conn *c)
+{
+	return (c->is_grpc && conn_waits_for_client(c));
+}
+
+static bool
+wastes_descriptor(const struct conn *c)
+{
+	return (conn_waits_for_client(c) && !channel_is_stream(&c->channel));
+}
+
+/* Returns the wasteful connection that has been idle longest, or NULL. */
+static struct conn *
+stalled_find(struct conns *all, bool (*is_wasteful)(const struct conn *))
+{
+	struct conn *c, *longest = NULL;
+
+	TAILQ_FOREACH(c, &all->all, link)
+		/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): was unlinked */
+		if (is_wasteful(c) &&
+		    (longest == NULL ||
+			instant_before(c->active, longest->active)))
+			longest = c;
+	return (longest);
+}
+
+/* Returns true at most once in LOG_EVERY. */
+static bool
+log_is_due(struct instant *last)
+{
+	struct instant now = instant_now();
+
+	if (last->ns != 0 && instant_since(now, *last).ns < LOG_EVERY.ns)
+		return (false);
+	*last = now;
+	return (true);
+}
+
+bool
+conns_make_room(struct conns *all)
+{
+	struct conn *stalled = stalled_find(all, wastes_descriptor);
+
+	if (stalled == NULL)
+		return (false);
+	if (log_is_due(&all->shortage_logged))
+		log_warn(LOG_NAME,
+		    "Out of file descriptors, closing idle connections",
+		    "connections=%zu", all->count);
+	conn_free(stalled);
+	return (true);
+}
+
+/* Has the client stopped sending its request or reading its answer, while
+ * memory is short? Pieces of a body that have come wait for the servers. */
+static bool
+holds_up_others(const struct conn *c, struct instant now)
+{
+	if (instant_since(now, c->active).ns <= UNREAD.ns ||
+	    (c->is_flowing && c->in.size > 0) || !conn_waits_for_client(c))
+		return (false);
+	return (account_is_above(c->account, SHORT_PERCENT) ||
+		(c->lent != NULL && blobs_size() >= IPC_BACKLOG_HUGE_BYTES));
+}
+
+void
+conn_evict(struct conn *c)
+{
+	struct buf peer = { 0 };
+
+	if (log_is_due(&c->conns->shortage_logged)) {
+		access_put_peer(&peer, c->channel.io.fd);
+		log_warn(LOG_NAME,
+		    "Memory for requests is short, closing stalled connections",
+		    "from=%s http_request_memory=%zu", buf_text(&peer),
+		    c->account->budget->total_max);
+		buf_deinit(&peer);
+	}
+	conn_free(c);
+}
+
+static bool
+is_overdue(const struct conn *c, struct instant now)
+{
+	struct duration limit = { 0 };
+
+	if (c->is_lingering || c->client == NULL)
+		limit = LINGER;
+	else if (c->is_mute)
+		limit = c->conns->httpd->policy.handshake_timeout;
+	return (limit.ns > 0 && instant_since(now, c->active).ns > limit.ns);
+}
+
+static void
+on_tick(struct ev_loop *loop, ev_timer *w, int events)
+{
+	struct conns *all = w->data;
+	struct instant now = instant_now();
+	struct conn *c, *next;
+
+	(void)loop;
+	(void)events;
+	/* Streams are newer than their carrier, so `next` is never freed with
+	 * it. */
+	for (c = TAILQ_FIRST(&all->all); c != NULL; c = next) {
+		next = TAILQ_NEXT(c, link);
+		conn_recount(c);
+		if (is_overdue(c, now))
+			conn_free(c);
+		else if (holds_up_others(c, now))
+			conn_evict(c);
+	}
+}
+
+static void
+refusal_log(struct conns *all, int fd)
+{
+	struct buf peer = { 0 };
+
+	if (!log_is_due(&all->refusal_logged))
+		return;
+	access_put_peer(&peer, fd);
+	log_warn(LOG_NAME, "Client has too many connections",
+	    "from=%s http_max_conns_per_client=%u", buf_text(&peer),
+	    all->httpd->policy.connections_max);
+	buf_deinit(&peer);
+}
+
+void
+conns_add(
+    struct conns *all, int fd, const struct sockaddr_storage *from, bool is_tls)
+{
+	struct client *client = clients_enter(all->clients, from, true);
+	struct conn *c;
+
+	if (client == NULL)
+		refusal_log(all, fd);
+	if (client == NULL && all->refusals >= HTTP_REFUSALS_MAX) {
+		close(fd);
+		return;
+	}
+	all->refusals += client == NULL;
+	c = conn_new(all, fd, client);
+	if (is_tls)
+		conn_https_begin(c);
+	conn_want(c, EV_READ);
+}
+
+static bool
+grpc_is_full(struct conns *all)
+{
+	const struct conn *c;
+	size_t idle = 0;
+
+	if (all->grpc_count >= all->grpc_count_max)
+		return (true);
+	if (all->grpc_count >= GRPC_IDLE_CONNS_MAX)
+		TAILQ_FOREACH(c, &all->all, link)
+			idle += is_idle_grpc(c);
+	return (idle >= GRPC_IDLE_CONNS_MAX);
+}
+
+/* Close the connection of gRPC that has been idle longest. Returns false if
+ * none is idle. */
+static bool
+grpc_make_room(struct conns *all)
+{
+	struct conn *stalled = stalled_find(all, is_idle_grpc);
+
+	if (log_is_due(&all->shortage_logged))
+		log_warn(LOG_NAME,
+		    "Too many connections of gRPC, closing idle or new ones",
+		    "connections=%zu limit=%zu idle_limit=%d", all->grpc_count,
+		    all->grpc_count_max, GRPC_IDLE_CONNS_MAX);
+	if (stalled == NULL)
+		return (false);
+	conn_free(stalled);
+	return (true);
+}
+
+void
+conns_add_grpc(
+    struct conns *all, int fd, const struct sockaddr_storage *from, bool is_tls)
+{
+	struct conn *c;
+
+	if (grpc_is_full(all) && !grpc_make_room(all)) {
+		close(fd);
+		return;
+	}
+	c = conn_new(all, fd, clients_enter(all->clients, from, false));
+	all->grpc_count++;
+	c->is_grpc = true;
+	if (is_tls) {
+		conn_https_begin(c);
+		conn_want(c, EV_READ);
+	} else
+		conn_carrier_begin(c);
+}
+
+struct conns *
+conns_new(struct httpd *h, const struct conn_callbacks *callbacks)
+{
+	struct conns *all = xcalloc(1, sizeof(*all));
+	struct rlimit files;
+
+	if (getrlimit(RLIMIT_NOFILE, &files) != 0)
+		fatal("cannot read the limit of open files");
+	all->grpc_count_max = files.rlim_cur / 2;
+	all->httpd = h;
+	all->callbacks = callbacks;
+	all->clients = clients_new(&h->policy.connections_max);
+	TAILQ_INIT(&all->all);
+	TAILQ_INIT(&all->crowd);
+	ev_timer_init(&all->tick, on_tick, TICK_S, TICK_S);
+	all->tick.data = all;
+	return (all);
+}

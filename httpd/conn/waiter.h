@@ -1,0 +1,16 @@
+/* A connection's place among those that wait for a question
+ * (httpd/ask/question.h). */
+#ifndef HTTPD_WAITER_H
+#define HTTPD_WAITER_H
+
+#include <sys/queue.h>
+
+#include <ev.h>
+
+struct waiter {
+	TAILQ_ENTRY(waiter) link;
+	struct question *question; /* NULL while it waits for nothing */
+	ev_timer patience;	   /* of a blocking read */
+};
+
+#endif

@@ -1,0 +1,217 @@
+/*
+ * Answers AutoEncrypt.Sign with ConnectCA.Sign and ConnectCA.Roots of our
+ * catalogd, which judges the token.
+ *
+ * The caller has shown no certificate, so it gets one small call of this one
+ * method, for this datacenter. Unlike Consul, we do not give it the certificate
+ * of a service.
+ *
+ * Source  docs/consul/tls.md 13
+ * Tests   tests/cluster/auto_encrypt_test.py
+ */
+#include <stdlib.h>
+
+#include "common/base/xmalloc.h"
+#include "common/ipc/mark.h"
+#include "common/metrics/metrics.h"
+#include "common/model/auto_encrypt_types.h"
+#include "common/tls/tls_files.h"
+#include "raftd/raftd.h"
+#include "raftd/wire/call_frame.h"
+
+#define REQUEST_BYTES_MAX (64 * 1024)
+#define ASK_TIMEOUT	  SECONDS(20)
+
+struct applicant {
+	struct net *net; /* lent */
+	struct link *link;
+	struct arena arena; /* of `head` and `issued` */
+	struct call_frame frame;
+	struct call_head head;
+	uint64_t ask; /* the open request to catalogd, or 0 */
+	struct issued_cert issued;
+};
+
+static struct edge *
+catalogd(const struct applicant *a)
+{
+	return (a->net->daemon->edges[DAEMON_catalogd]);
+}
+
+static void
+hang_up(struct link *link)
+{
+	struct applicant *a = link->keeper;
+
+	if (a->ask != 0)
+		edge_cancel(catalogd(a), a->ask);
+	link_close(link);
+	arena_deinit(&a->arena);
+	free(a);
+}
+
+static void
+on_end(struct link *link, const char *why)
+{
+	(void)why;
+	hang_up(link);
+}
+
+/* --- The reply. --- */
+
+static void
+finish(const struct applicant *a)
+{
+	link_finish(a->link);
+	link_set_timer(a->link, a->net->handshake_timeout);
+}
+
+static void
+refuse(const struct applicant *a, struct slice why)
+{
+	metrics_add(METRIC_rpc_request_error, 1);
+	call_put_error(&a->link->out, a->head.seq, a->head.method, why);
+	finish(a);
+}
+
+/* Decode a part of the reply. Returns false after refusing the call. */
+static bool
+part_take(struct applicant *a, const struct answer *answer,
+    const struct type *type, void *part)
+{
+	a->ask = 0;
+	if (answer->err != ERR_OK)
+		refuse(a, rpc_server_failure(answer));
+	else if (type_decode_all(type, arena_copy(&a->arena, answer->body),
+		     &a->arena, part) != ERR_OK)
+		refuse(a, SLICE("malformed reply of the leader"));
+	else
+		return (true);
+	return (false);
+}
+
+static void
+on_roots(void *arg, const struct answer *answer)
+{
+	struct applicant *a = arg;
+	const struct daemon *d = a->net->daemon;
+	struct tls_files files = tls_files_of(buf_slice(&d->certificates.copy));
+	struct signed_response reply = {
+		.issued = a->issued,
+		.authorities = { &files.authorities,
+		    files.authorities.size > 0 },
+		.verify_server_hostname =
+		    d->config->keys.verify_server_hostname,
+	};
+	struct buf body = { 0 };
+
+	if (!part_take(a, answer, &indexed_ca_roots_type, &reply.roots))
+		return;
+	type_encode(&signed_response_type, &reply, &body);
+	call_put_reply(
+	    &a->link->out, a->head.seq, a->head.method, buf_slice(&body));
+	buf_deinit(&body);
+	finish(a);
+}
+
+static void
+on_signed(void *arg, const struct answer *answer)
+{
+	struct applicant *a = arg;
+	const struct dc_specific_request request = {
+		.datacenter = slice_of_text(a->net->daemon->config->datacenter)
+	};
+
+	if (!part_take(a, answer, &issued_cert_type, &a->issued))
+		return;
+	if (a->issued.agent.size == 0)
+		refuse(a, SLICE("SPIFFE ID in CSR must be an agent ID"));
+	else
+		a->ask = edge_ask(catalogd(a), METHOD_ConnectCA_Roots,
+		    &dc_specific_request_type, &request, ASK_TIMEOUT, on_roots,
+		    a);
+}
+
+/* --- The request. --- */
+
+/* The request is encoded anew, so that a leader sees only what we have checked.
+ */
+static void
+sign(struct applicant *a, const struct ca_sign_request *request)
+{
+	struct buf body = { 0 };
+
+	type_encode(&ca_sign_request_type, request, &body);
+	a->ask = mark_ask(catalogd(a), METHOD_ConnectCA_Sign, buf_slice(&body),
+	    MARK_AGENT, net_origin(a->net, a->link), ASK_TIMEOUT, on_signed, a);
+	buf_deinit(&body);
+}
+
+static void
+serve(struct applicant *a, struct slice body)
+{
+	const struct config *config = a->net->daemon->config;
+	struct ca_sign_request request;
+
+	metrics_add(METRIC_rpc_request, 1);
+	if (!slice_equal(a->head.method, AUTO_ENCRYPT_SIGN))
+		refuse(
+		    a, arena_printf(&a->arena, "rpc: can't find service %.*s",
+			   SLICE_ARGS(a->head.method)));
+	else if (!config->keys.connect.enabled)
+		refuse(a, SLICE(CONNECT_DISABLED));
+	else if (!config->keys.auto_encrypt.allow_tls)
+		refuse(a, SLICE("AutoEncrypt.AllowTLS must be enabled in order "
+				"to use this endpoint"));
+	else if (type_decode_all(&ca_sign_request_type, body, &a->arena,
+		     &request) != ERR_OK)
+		refuse(a, SLICE("malformed request"));
+	else if (!slice_is(request.datacenter, config->datacenter))
+		refuse(a, SLICE("No path to datacenter"));
+	else
+		sign(a, &request);
+}
+
+static void
+on_bytes(struct link *link)
+{
+	static const struct link_use waiting = {
+		.on_bytes = hang_up,
+		.on_timer = hang_up,
+		.on_end = on_end,
+	};
+	struct applicant *a = link->keeper;
+	struct slice in = buf_slice(&link->in);
+	enum msgpack_end_state state = in.size > REQUEST_BYTES_MAX
+					   ? MSGPACK_BAD
+					   : call_frame_walk(&a->frame, in);
+
+	if (state == MSGPACK_MORE)
+		return;
+	if (state != MSGPACK_DONE ||
+	    call_frame_head(&a->frame, in, &a->head) != ERR_OK) {
+		hang_up(link);
+		return;
+	}
+	a->head.method = arena_copy(&a->arena, a->head.method);
+	link_give(link, &waiting, a);
+	serve(a, call_frame_body(&a->frame, in));
+	buf_reset(&link->in);
+}
+
+void
+certify_server_begin(struct link *link)
+{
+	static const struct link_use reading = {
+		.on_bytes = on_bytes,
+		.on_timer = hang_up,
+		.on_end = on_end,
+	};
+	struct applicant *a = xcalloc(1, sizeof(*a));
+
+	a->net = link->keeper;
+	a->link = link;
+	call_frame_init(&a->frame);
+	link_give(link, &reading, a);
+	link_set_timer(link, a->net->handshake_timeout);
+}

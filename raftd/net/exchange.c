@@ -1,0 +1,136 @@
+/* Requests to identity providers; see exchange.h. */
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "common/codec/web_text.h"
+#include "common/log/log.h"
+#include "common/tls/tls.h"
+#include "common/tls/tls_library.h"
+#include "raftd/raftd.h"
+
+#define SYSTEM_AUTHORITIES "/etc/ssl/certs/ca-certificates.crt"
+
+/* Lives in the arena of its call. */
+struct exchange {
+	struct exchanges *owner; /* lent */
+	struct call *call;
+	const struct peer_exchange *asked;
+	struct job job;
+	struct tls *tls; /* owned until the link has its stream */
+};
+
+static void
+authorities_read(struct buf *out)
+{
+	const char *path = getenv("SSL_CERT_FILE");
+	FILE *file = fopen(path != NULL ? path : SYSTEM_AUTHORITIES, "re");
+	char piece[4096];
+	size_t size;
+
+	if (file == NULL)
+		return;
+	while (out->size < TLS_FILES_BYTES_MAX &&
+	       (size = fread(piece, 1, sizeof(piece), file)) > 0)
+		buf_put(out, piece, size);
+	fclose(file);
+}
+
+void
+exchanges_open(struct exchanges *all, const struct daemon *daemon)
+{
+	struct buf why = { 0 };
+
+	links_init(&all->links, daemon->loop, "");
+	if (!daemon->config->is_server || !daemon->config->keys.acl.enabled)
+		return;
+	if (tls_library_load(&why))
+		authorities_read(&all->system_authorities);
+	else
+		log_warn("agent.server", "auth methods cannot use HTTPS",
+		    "error=\"%s\"", buf_text(&why));
+	buf_deinit(&why);
+}
+
+static void
+on_end(struct link *link, const char *why)
+{
+	link_close(link);
+	call_fail(link->keeper, "%s", why);
+}
+
+static void
+on_timer(struct link *link)
+{
+	on_end(link, "i/o timeout");
+}
+
+static void
+on_finished(struct link *link)
+{
+	call_answer(
+	    link->keeper, &text_type, &(struct text){ buf_slice(&link->in) });
+	link_close(link);
+}
+
+static void
+on_bytes(struct link *link)
+{
+	if (link->in.size > LOGIN_REPLY_BYTES_MAX)
+		on_end(link, "the reply is too large");
+	else if (web_reply_is_whole(buf_slice(&link->in)))
+		on_finished(link);
+}
+
+static void
+dial(void *arg)
+{
+	static const struct link_use use = {
+		.on_bytes = on_bytes,
+		.on_timer = on_timer,
+		.on_finished = on_finished,
+		.on_end = on_end,
+	};
+	struct exchange *e = arg;
+	struct arena *arena = &e->call->arena;
+	struct link *link = link_dial(&e->owner->links,
+	    arena_text(arena, e->asked->address), &use, e->call);
+
+	if (e->asked->server_name.size > 0)
+		link_dial_tls(
+		    link, e->tls, arena_text(arena, e->asked->server_name));
+	tls_free(e->tls);
+	buf_put_slice(&link->out, e->asked->request);
+	link_set_timer(link, MILLISECONDS(LOGIN_EXCHANGE_MS));
+}
+
+/* Runs in a worker: the system's CAs take tens of milliseconds to parse. */
+static void
+trust(void *arg)
+{
+	struct exchange *e = arg;
+	struct config_keys keys = { .tls_min_version = SLICE("tls12") };
+	struct tls_files files = { .authorities = e->asked->authorities };
+	struct buf why = { 0 };
+
+	if (files.authorities.size == 0)
+		files.authorities = buf_slice(&e->owner->system_authorities);
+	e->tls = tls_new(&keys, &files, &why);
+	assert(e->tls != NULL); /* only files that the keys name can fail */
+}
+
+void
+on_exchange(struct daemon *daemon, struct call *call, const void *request)
+{
+	struct raftd *d = daemon->state;
+	struct exchange *e = arena_alloc(&call->arena, sizeof(*e));
+
+	*e = (struct exchange){ &d->exchanges, call, request,
+		{ .run = trust, .done = dial, .arg = e } };
+	if (e->asked->server_name.size == 0)
+		dial(e);
+	else if (libssl.is_loaded)
+		worker_add(daemon->workers[WORKER_SHORT], &e->job);
+	else
+		call_fail(call, "libssl is not installed");
+}

@@ -1,0 +1,220 @@
+/*
+ * Connections between agents: port 8300, and those that raftd opens.
+ *
+ *	listener.c         accepts, reads the first byte, starts one of these:
+ *	rpc_server.c       calls of other agents, which our catalogd answers
+ *	raft_server.c      Raft requests of other servers
+ *	install.c          a snapshot that a leader sends
+ *	snapshot_server.c  snapshots that other agents save or restore here
+ *	certify_server.c   a client that asks for a certificate (auto_encrypt)
+ *
+ *	rpc_client.c       calls of our catalogd to other agents
+ *	certify_client.c   our own request for a certificate
+ *	raft_client.c      Raft requests to other servers
+ *
+ * A client agent does not listen; it only calls.
+ *
+ * Source  docs/consul/rpc.md 1 (first bytes), 2, 3, 5; docs/consul/raft.md 1
+ */
+#ifndef RAFTD_NET_H
+#define RAFTD_NET_H
+
+#include <ev.h>
+
+#include "common/daemon/daemon.h"
+#include "link.h"
+#include "raftd/core/raft.h"
+#include "raftd/store/snapshot.h"
+#include "raftd/store/store.h"
+#include "raftd/wire/yamux.h"
+
+#define LOG_RPC "agent.server.rpc"
+
+enum first_byte {
+	FIRST_CALLS = 0,
+	FIRST_RAFT = 1,
+	FIRST_OLD_MUX = 2,
+	FIRST_TLS = 3,
+	FIRST_MUX = 4,
+	FIRST_SNAPSHOT = 5,
+	FIRST_TLS_INSECURE = 7,
+};
+
+/* Both ends of a yamux connection send pings (docs/consul/rpc.md 2). */
+#define MUX_PING_EVERY	SECONDS(30)
+#define MUX_PONG_WITHIN SECONDS(10)
+/* If a peer does not read our replies, we stop reading its requests above the
+ * first limit, and close the connection at the second. */
+#define MUX_OUT_BYTES_HIGH (1024 * 1024)
+#define MUX_OUT_BYTES_MAX \
+	(PEER_REPLY_BYTES_MAX + IPC_BACKLOG_HUGE_BYTES + IPC_HUGE_BYTES)
+
+struct raftd;
+struct rpc_client_conn;
+struct follower;
+struct leader_conn;
+struct snapshot_conn;
+
+/* Where gossip has seen a server; used instead of the address in the log. */
+struct moved {
+	struct raft_name id;
+	struct raft_name address;
+};
+
+/* A request that got no reply, or a connection that has ended. The core is told
+ * in the next turn. */
+struct unreached {
+	struct raft_name peer;
+	struct ticket ticket;
+	bool is_connection;
+};
+
+struct net {
+	struct raftd *raftd;   /* lent */
+	struct daemon *daemon; /* lent */
+	struct links links;
+	int fd; /* -1: not a server */
+	ev_io acceptable;
+	size_t conns_per_address;
+	size_t body_max; /* bytes in a call of another agent */
+	struct duration handshake_timeout;
+	uint64_t last_seq; /* of our own calls */
+	TAILQ_HEAD(rpc_client_conns, rpc_client_conn) pool;
+
+	/* Snapshots. */
+	TAILQ_HEAD(snapshot_conns, snapshot_conn) snapshot_conns;
+	bool has_snapshot_work; /* snapshot_server_turn() has something to do */
+
+	/* Raft. */
+	TAILQ_HEAD(followers, follower) followers;
+	TAILQ_HEAD(leader_conns, leader_conn) leaders;
+	struct idmap requests; /* from other servers, not answered yet */
+	uint64_t last_request;
+	struct leader_conn *receiving; /* sends us a snapshot; lent */
+	struct snapshot_file received; /* that snapshot */
+	struct link *probe; /* asks a silent leader whether it still leads */
+	ev_timer probe_again;
+	struct raft_name probed;
+	struct instant probed_at;
+	bool is_renewing; /* addresses or members have changed */
+	struct moved moved[RAFT_SERVERS_MAX];
+	size_t moved_count;
+	struct message *held; /* owned; wait for a write to be on disk */
+	size_t held_count;
+	size_t held_capacity;
+	struct unreached *unreached; /* owned */
+	size_t unreached_count;
+	size_t unreached_capacity;
+};
+
+/* --- listener.c --- */
+
+/* Listen, on a server; must come before privileges are dropped. */
+void net_open(struct net *, struct daemon *, struct raftd *);
+void net_start(struct net *);
+void net_turn(struct net *);
+/* Dial a server of this datacenter (empty: ours), with TLS if the configuration
+ * asks for it, and send the first byte. */
+struct link *net_dial(struct net *, const char *address,
+    struct slice datacenter, enum first_byte, const struct link_use *,
+    void *keeper);
+
+/* Send a message of the core, now or once its write is on disk. */
+void net_send(struct net *, const struct message *);
+/* Send the messages that waited for the writes up to `number`, or drop them if
+ * these have failed. */
+void net_written(struct net *, uint64_t number, bool is_failure);
+/* Tell the core of requests that got no reply. */
+void net_report(struct net *);
+void net_unreached(
+    struct net *, const struct raft_name *peer, const struct ticket *);
+void net_disconnected(struct net *, const struct raft_name *peer);
+/* Note the address at which gossip sees a server; "" removes it. */
+void net_moved(struct net *, struct slice id, struct slice address);
+/* Returns where to dial a server that the configuration lists at `address`. */
+struct raft_name net_address(
+    const struct net *, const struct raft_name *address);
+
+/* --- raft_client.c --- */
+
+void raft_client_send(struct net *, const struct message *);
+/* Entries for this follower have been read from disk; NULL if the log does not
+ * have them any more. */
+void raft_client_read(struct net *, struct follower *, struct batch *);
+/* Close connections to servers that were removed or have another address. It
+ * may free followers, so it is called at the end of a turn. */
+void raft_client_renew(struct net *);
+
+/* --- raft_server.c --- */
+
+void raft_server_init(struct net *);
+void raft_server_begin(struct net *, struct link *);
+void raft_server_resume(struct net *);
+void raft_server_reply(struct net *, const struct message *);
+void raft_server_fail(struct net *, const struct message *, const char *text);
+
+/* --- install.c: a snapshot that a leader sends --- */
+
+/* Returns false if the snapshot cannot be received now; the caller drops its
+ * bytes. */
+bool install_begin(struct net *, struct leader_conn *, const struct message *);
+void install_bytes(struct net *, struct slice);
+void install_stop(struct net *); /* drop an incomplete snapshot */
+/* The snapshot is complete: ask the core, which may call install_keep(). */
+void install_end(struct net *, const struct message *);
+/* Write the snapshot to disk. */
+void install_keep(struct net *, const struct install *);
+void install_stored(struct net *, const struct store_result *);
+
+/* --- rpc_server.c --- */
+
+void rpc_server_begin(struct net *, struct link *, bool is_mux);
+/* Returns the error text for a failed call, in words that Consul's agents know
+ * (docs/consul/rpc.md 5): they retry reads after an "EOF". */
+struct slice rpc_server_failure(const struct answer *);
+
+/* --- snapshot_server.c --- */
+
+void snapshot_server_begin(struct net *, struct link *);
+/* Continue the connections whose last read or write has ended. */
+void snapshot_server_turn(struct net *);
+/* Close the connections that are done. */
+void snapshot_server_tidy(struct net *);
+
+/* --- certify_server.c, certify_client.c --- */
+
+/* Take a link whose keeper is the struct net. */
+void certify_server_begin(struct link *);
+void on_certify(struct daemon *, struct call *, const void *request);
+
+/* --- rpc_client.c --- */
+
+void rpc_client_forward(
+    struct net *, struct call *, const struct peer_forward *);
+
+/* --- mux_link.c: a yamux connection, of client or server --- */
+
+struct mux_link {
+	struct mux mux;
+	struct link *link;
+	size_t counted; /* see links_keep() */
+	uint32_t pings;
+	bool awaits_pong;
+};
+
+void mux_link_init(struct mux_link *, struct link *, bool is_client);
+void mux_link_deinit(struct mux_link *);
+/* Send what the mux has to send. Returns false if too much waits to be sent;
+ * the caller must close the connection. */
+bool mux_link_push(struct mux_link *);
+/* Is there room for a reply of this size? */
+bool mux_link_fits(const struct mux_link *, size_t size);
+/* Call it when the link's timer ends: sends a ping. Returns false if the last
+ * one was not answered; the caller must close the connection. */
+bool mux_link_tick(struct mux_link *);
+void mux_link_pong(struct mux_link *);
+
+/* Returns the text for MARK_AGENT (mark.h), or NULL if ACLs are off. */
+const char *net_origin(const struct net *, const struct link *);
+
+#endif

@@ -1,0 +1,443 @@
+/*
+ * Sends calls of our catalogd to other agents, over one yamux connection to
+ * each. It is opened when it is first needed, and has a stream for each open
+ * call. If too many new streams wait for the other agent to accept them,
+ * further calls wait for a stream.
+ *
+ * Source  docs/consul/rpc.md 2, 3, 5; Consul's agent/pool for the errors'
+ *         prefixes
+ */
+#include <assert.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/xmalloc.h"
+#include "common/log/log.h"
+#include "raftd/raftd.h"
+#include "raftd/wire/call_frame.h"
+
+#define IDLE_STREAMS_MAX 32
+#define IDLE_CLOSE	 SECONDS(127)
+
+struct client_call;
+
+struct rpc_client_conn {
+	TAILQ_ENTRY(rpc_client_conn) entry;
+	struct net *net; /* lent */
+	struct link *link;
+	struct mux_link mux;
+	char datacenter[DATACENTER_BYTES_MAX + 1]; /* "": ours */
+	char address[RAFT_NAME_BYTES_MAX + 1];
+	struct mux_stream *idle[IDLE_STREAMS_MAX];
+	size_t idle_count;
+	size_t open; /* calls without a reply, also those in `waiting` */
+	TAILQ_HEAD(waiting_calls, client_call) waiting; /* for a stream */
+	struct instant used_at;
+	bool is_retired; /* takes no more calls */
+};
+
+/* A call without a reply yet. */
+struct client_call {
+	TAILQ_ENTRY(client_call) entry;	   /* in conn->waiting */
+	struct rpc_client_conn *conn;	   /* lent */
+	struct mux_stream *stream;	   /* lent; NULL: waits for one */
+	struct call *call;		   /* catalogd's */
+	const struct peer_forward *wanted; /* lent by `call` */
+	struct call_frame frame;
+	struct buf in;
+	size_t in_counted; /* see links_keep() */
+	uint64_t seq;
+};
+
+/* --- Ending a call. --- */
+
+static void
+client_call_free(struct client_call *one)
+{
+	if (one->stream != NULL)
+		one->stream->keeper = NULL;
+	else
+		TAILQ_REMOVE(&one->conn->waiting, one, entry);
+	one->conn->open--;
+	one->conn->used_at = instant_now();
+	(void)links_keep(&one->conn->net->links, &one->in_counted, 0);
+	buf_deinit(&one->in);
+	free(one);
+}
+
+static void
+fail(struct client_call *one, const char *prefix, struct slice text)
+{
+	struct buf whole = { 0 };
+	struct call *call = one->call;
+
+	buf_put_text(&whole, prefix);
+	buf_put_slice(&whole, text); /* may point into what is freed next */
+	client_call_free(one);
+	call->on_cancel = NULL;
+	call_fail_text(call, buf_slice(&whole));
+	buf_deinit(&whole);
+}
+
+static void start_waiting(struct rpc_client_conn *);
+
+#define MAKING	"rpc error making call: "
+#define GETTING "rpc error getting client: failed to get conn: "
+
+static void
+stream_finish(struct rpc_client_conn *conn, struct mux_stream *stream)
+{
+	mux_finish(&conn->mux.mux, stream);
+	if (mux_is_over(stream))
+		mux_forget(&conn->mux.mux, stream);
+}
+
+static void
+stream_keep(struct rpc_client_conn *conn, struct mux_stream *stream)
+{
+	if (stream->is_in_closed || conn->idle_count == IDLE_STREAMS_MAX)
+		stream_finish(conn, stream);
+	else
+		conn->idle[conn->idle_count++] = stream;
+}
+
+static void
+stream_unkeep(struct rpc_client_conn *conn, struct mux_stream *stream)
+{
+	for (size_t i = 0; i < conn->idle_count; i++)
+		if (conn->idle[i] == stream) {
+			conn->idle[i] = conn->idle[--conn->idle_count];
+			return;
+		}
+}
+
+/* Fail all calls of a closed connection, and free it. */
+static void
+conn_free(struct rpc_client_conn *conn, const char *prefix, const char *why)
+{
+	struct mux_stream *stream;
+	struct client_call *one;
+
+	TAILQ_REMOVE(&conn->net->pool, conn, entry);
+	while ((one = TAILQ_FIRST(&conn->waiting)) != NULL)
+		/* NOLINTNEXTLINE(clang-analyzer-unix.Malloc): was unlinked */
+		fail(one, prefix, slice_of_text(why));
+	while ((stream = idmap_any(&conn->mux.mux.streams)) != NULL) {
+		if (stream->keeper != NULL)
+			fail(stream->keeper, prefix, slice_of_text(why));
+		mux_forget(&conn->mux.mux, stream);
+	}
+	mux_link_deinit(&conn->mux);
+	free(conn);
+}
+
+static void
+conn_end(struct rpc_client_conn *conn, const char *why)
+{
+	link_close(conn->link);
+	conn_free(conn, MAKING, why);
+}
+
+static void
+push(struct rpc_client_conn *conn)
+{
+	if (!mux_link_push(&conn->mux))
+		conn_end(conn, "connection write timeout");
+}
+
+/* --- Replies. --- */
+
+/* A reply is complete. Consul's client does not use a stream again after an
+ * error (docs/consul/rpc.md 5); neither do we. */
+static void
+on_reply(
+    struct client_call *one, const struct call_head *head, struct slice body)
+{
+	struct rpc_client_conn *conn = one->conn;
+	struct mux_stream *stream = one->stream;
+	struct call *call = one->call;
+
+	if (head->error.size > 0) {
+		fail(one, MAKING, head->error);
+		stream_finish(conn, stream);
+		return;
+	}
+	call->on_cancel = NULL;
+	call_answer_buf(call, &one->in, one->in.size - body.size);
+	client_call_free(one);
+	stream_keep(conn, stream);
+}
+
+static void
+give_up(struct client_call *one, const char *why)
+{
+	struct rpc_client_conn *conn = one->conn;
+	struct mux_stream *stream = one->stream;
+
+	fail(one, MAKING, slice_of_text(why));
+	mux_reset(&conn->mux.mux, stream);
+}
+
+static void
+on_data(struct rpc_client_conn *conn, struct mux_stream *stream)
+{
+	struct client_call *one = stream->keeper;
+	struct call_head head;
+	enum msgpack_end_state state;
+	size_t size = stream->in.size;
+
+	if (one != NULL)
+		buf_put_slice(&one->in, buf_slice(&stream->in));
+	mux_take(&conn->mux.mux, stream, size);
+	if (one == NULL)
+		return; /* no call is open on this stream */
+	if (!links_keep(&conn->net->links, &one->in_counted, one->in.size)) {
+		give_up(one, "too many replies at a time");
+		return;
+	}
+	state = call_frame_walk(&one->frame, buf_slice(&one->in));
+	if (state == MSGPACK_MORE) {
+		if (one->in.size > PEER_REPLY_BYTES_MAX)
+			give_up(one, "the limit of one reply is 1024 MiB: ask "
+				     "for a part of it");
+		return;
+	}
+	if (state != MSGPACK_DONE ||
+	    call_frame_head(&one->frame, buf_slice(&one->in), &head) !=
+		ERR_OK ||
+	    head.seq != one->seq ||
+	    call_frame_size(&one->frame) != one->in.size) {
+		give_up(one, "malformed reply");
+		return;
+	}
+	on_reply(one, &head, call_frame_body(&one->frame, buf_slice(&one->in)));
+}
+
+static void
+on_stream_over(struct rpc_client_conn *conn, const struct mux_event *event)
+{
+	struct mux_stream *stream = event->stream;
+
+	stream_unkeep(conn, stream);
+	if (stream->keeper != NULL)
+		fail(stream->keeper, MAKING, SLICE("EOF"));
+	if (event->news == MUX_RESET)
+		mux_forget(&conn->mux.mux, stream);
+	else
+		stream_finish(conn, stream);
+}
+
+static bool
+use_event(struct rpc_client_conn *conn, const struct mux_event *event)
+{
+	switch (event->news) {
+	case MUX_DATA:
+		on_data(conn, event->stream);
+		break;
+	case MUX_FINISHED:
+	case MUX_RESET:
+		on_stream_over(conn, event);
+		break;
+	case MUX_OPENED: /* a server opens no streams */
+		mux_reset(&conn->mux.mux, event->stream);
+		break;
+	case MUX_PONG:
+		mux_link_pong(&conn->mux);
+		break;
+	case MUX_GO_AWAY:
+		conn->is_retired = true;
+		break;
+	case MUX_BROKEN:
+		return (false);
+	case MUX_NOTHING:
+		break;
+	}
+	return (true);
+}
+
+static void
+on_bytes(struct link *link)
+{
+	struct rpc_client_conn *conn = link->keeper;
+	struct reader in = reader(buf_slice(&link->in));
+	struct mux_event event;
+
+	do {
+		event = mux_next(&conn->mux.mux, &in);
+		if (!use_event(conn, &event)) {
+			conn_end(conn, "session shutdown");
+			return;
+		}
+	} while (event.news != MUX_NOTHING);
+	buf_drop_front(&link->in, link->in.size - in.rest.size);
+	start_waiting(conn);
+	push(conn);
+}
+
+/* --- Connections. --- */
+
+static void
+on_timer(struct link *link)
+{
+	struct rpc_client_conn *conn = link->keeper;
+	struct instant until = instant_add(conn->used_at, IDLE_CLOSE);
+
+	if (conn->open == 0 &&
+	    (conn->is_retired || instant_before(until, instant_now())))
+		conn_end(conn, "");
+	else if (!mux_link_tick(&conn->mux))
+		conn_end(conn, "keepalive timeout");
+}
+
+static void
+on_end(struct link *link, const char *why)
+{
+	struct rpc_client_conn *conn = link->keeper;
+
+	/* Whatever has ended the connection, Consul's error is "EOF". We name
+	 * an alert: TLS 1.3 refuses our certificate only after the handshake.
+	 */
+	if (link->is_connected)
+		conn_free(conn, MAKING,
+		    link->tls != NULL && tls_state(link->tls) == TLS_FAILED
+			? why
+			: "EOF");
+	else
+		conn_free(conn, GETTING, why);
+}
+
+static const struct link_use use = {
+	.on_bytes = on_bytes,
+	.on_timer = on_timer,
+	.on_end = on_end,
+};
+
+static struct rpc_client_conn *
+conn_new(struct net *net, const char *address, const char *datacenter)
+{
+	struct rpc_client_conn *conn = xcalloc(1, sizeof(*conn));
+
+	conn->net = net;
+	TAILQ_INIT(&conn->waiting);
+	snprintf(conn->address, sizeof(conn->address), "%s", address);
+	snprintf(conn->datacenter, sizeof(conn->datacenter), "%s", datacenter);
+	conn->link = net_dial(
+	    net, address, slice_of_text(datacenter), FIRST_MUX, &use, conn);
+	mux_link_init(&conn->mux, conn->link, true);
+	TAILQ_INSERT_TAIL(&net->pool, conn, entry);
+	return (conn);
+}
+
+static struct rpc_client_conn *
+conn_to(struct net *net, const char *address, const char *datacenter)
+{
+	struct rpc_client_conn *conn;
+
+	TAILQ_FOREACH(conn, &net->pool, entry)
+		if (!conn->is_retired && strcmp(conn->address, address) == 0 &&
+		    strcmp(conn->datacenter, datacenter) == 0)
+			return (conn);
+	return (conn_new(net, address, datacenter));
+}
+
+/* --- Calls. --- */
+
+/* Returns a stream for a call, or NULL if there is none now. */
+static struct mux_stream *
+stream_of(struct rpc_client_conn *conn)
+{
+	struct mux_stream *stream;
+
+	if (conn->idle_count > 0)
+		return (conn->idle[--conn->idle_count]);
+	if (conn->is_retired || !mux_has_room(&conn->mux.mux))
+		return (NULL);
+	stream = mux_open(&conn->mux.mux);
+	conn->is_retired = stream == NULL; /* no stream id is left */
+	return (stream);
+}
+
+static void
+start(struct client_call *one, struct mux_stream *stream)
+{
+	struct buf out = { 0 };
+
+	TAILQ_REMOVE(&one->conn->waiting, one, entry);
+	one->stream = stream;
+	stream->keeper = one;
+	call_put_request(
+	    &out, one->seq, one->wanted->method, one->wanted->body);
+	mux_write(&one->conn->mux.mux, stream, buf_slice(&out));
+	buf_deinit(&out);
+}
+
+/* The connection takes no more calls: let those that wait use another one. */
+static void
+move_waiting(struct rpc_client_conn *from)
+{
+	struct rpc_client_conn *to =
+	    conn_to(from->net, from->address, from->datacenter);
+	struct client_call *one;
+
+	assert(to != from);
+	while ((one = TAILQ_FIRST(&from->waiting)) != NULL) {
+		TAILQ_REMOVE(&from->waiting, one, entry);
+		TAILQ_INSERT_TAIL(&to->waiting, one, entry);
+		one->conn = to;
+		from->open--;
+		to->open++;
+	}
+	start_waiting(to);
+	push(to);
+}
+
+/* Send the calls that wait, as far as there are streams for them. */
+static void
+start_waiting(struct rpc_client_conn *conn)
+{
+	struct mux_stream *stream;
+
+	while (
+	    !TAILQ_EMPTY(&conn->waiting) && (stream = stream_of(conn)) != NULL)
+		start(TAILQ_FIRST(&conn->waiting), stream);
+	if (conn->is_retired && !TAILQ_EMPTY(&conn->waiting))
+		move_waiting(conn);
+}
+
+static void
+on_cancel(struct call *call)
+{
+	struct client_call *one = call->keeper;
+	struct rpc_client_conn *conn = one->conn;
+	struct mux_stream *stream = one->stream;
+
+	client_call_free(one);
+	if (stream == NULL)
+		return;
+	mux_reset(&conn->mux.mux, stream);
+	start_waiting(conn);
+	push(conn);
+}
+
+void
+rpc_client_forward(
+    struct net *net, struct call *call, const struct peer_forward *wanted)
+{
+	const char *address = arena_text(&call->arena, wanted->address);
+	struct rpc_client_conn *conn =
+	    conn_to(net, address, arena_text(&call->arena, wanted->datacenter));
+	struct client_call *one = xcalloc(1, sizeof(*one));
+
+	one->conn = conn;
+	one->call = call;
+	one->wanted = wanted;
+	one->seq = ++net->last_seq;
+	call_frame_init(&one->frame);
+	call->keeper = one;
+	call->on_cancel = on_cancel;
+	conn->open++;
+	TAILQ_INSERT_TAIL(&conn->waiting, one, entry);
+	start_waiting(conn);
+	push(conn);
+}

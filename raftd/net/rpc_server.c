@@ -1,0 +1,518 @@
+/*
+ * Serves calls of other agents: forwards each to our catalogd, and sends the
+ * reply back unread.
+ *
+ * A stream carries one call at a time; the next one is read after the reply
+ * (docs/consul/rpc.md 3). If the caller ends the stream, its call is cancelled.
+ */
+#include <assert.h>
+#include <stdlib.h>
+
+#include "common/base/xmalloc.h"
+#include "common/ipc/mark.h"
+#include "common/log/log.h"
+#include "common/metrics/metrics.h"
+#include "raftd/raftd.h"
+#include "raftd/wire/call_frame.h"
+
+/* Longer than any blocking read: MaxQueryTime's cap of 600 s and its jitter. */
+#define CALL_DEADLINE SECONDS(660)
+
+/* How long a connection without streams stays open after its last reply. */
+#define LAST_WORDS MILLISECONDS(100)
+
+/* The memory of a call, without its request. */
+#define CALL_BYTES sizeof(struct server_call)
+
+struct caller {
+	struct net *net; /* lent */
+	struct link *link;
+	bool is_mux;
+	struct mux_link mux;
+	struct server_call *plain; /* of a connection without streams */
+};
+
+/* A stream, or a connection without streams, and its open call. */
+struct server_call {
+	struct caller *caller;	   /* lent */
+	struct mux_stream *stream; /* lent; NULL: the connection itself */
+	struct buf in;
+	size_t in_counted; /* see links_keep() */
+	struct call_frame frame;
+	uint64_t ask; /* 0: no call is open */
+	uint64_t seq;
+	struct buf method;
+	bool is_ending; /* end it once the last reply is sent */
+};
+
+/* The services of Consul's RPC server, and our Changes. The error for an
+ * unknown method depends on whether its service is known. */
+static const char *const services[] = { "ACL", "Catalog", "Changes",
+	"ConfigEntry", "ConnectCA", "Coordinate", "DiscoveryChain",
+	"FederationState", "Health", "Intention", "Internal", "KVS", "Operator",
+	"PreparedQuery", "Session", "Status", "Txn" };
+
+static void feed(struct server_call *);
+
+static struct edge *
+catalogd(const struct server_call *one)
+{
+	return (one->caller->net->daemon->edges[DAEMON_catalogd]);
+}
+
+static struct server_call *
+server_call_new(struct caller *caller, struct mux_stream *stream)
+{
+	struct server_call *one = xcalloc(1, sizeof(*one));
+
+	one->caller = caller;
+	one->stream = stream;
+	call_frame_init(&one->frame);
+	(void)links_keep(&caller->net->links, &one->in_counted, CALL_BYTES);
+	return (one);
+}
+
+static void
+server_call_free(struct server_call *one)
+{
+	if (one->ask != 0)
+		edge_cancel(catalogd(one), one->ask);
+	(void)links_keep(&one->caller->net->links, &one->in_counted, 0);
+	buf_deinit(&one->in);
+	buf_deinit(&one->method);
+	free(one);
+}
+
+static void
+caller_free(struct caller *caller)
+{
+	struct mux_stream *stream;
+
+	if (caller->plain != NULL)
+		server_call_free(caller->plain);
+	while (caller->is_mux &&
+	       (stream = idmap_any(&caller->mux.mux.streams)) != NULL) {
+		if (stream->keeper != NULL)
+			server_call_free(stream->keeper);
+		mux_forget(&caller->mux.mux, stream);
+	}
+	if (caller->is_mux)
+		mux_link_deinit(&caller->mux);
+	free(caller);
+}
+
+static void
+caller_end(struct caller *caller)
+{
+	link_close(caller->link);
+	caller_free(caller);
+}
+
+/* --- Replies. --- */
+
+static void
+put(struct server_call *one, struct slice bytes)
+{
+	if (one->stream != NULL)
+		mux_write(&one->caller->mux.mux, one->stream, bytes);
+	else
+		buf_put_slice(&one->caller->link->out, bytes);
+}
+
+/* Takes the body. */
+static void
+put_reply(struct server_call *one, struct buf body)
+{
+	bool is_large = one->stream != NULL && body.size > MUX_WINDOW;
+	struct buf out = { 0 };
+
+	call_put_reply(&out, one->seq, buf_slice(&one->method),
+	    is_large ? SLICE("") : buf_slice(&body));
+	put(one, buf_slice(&out));
+	if (is_large)
+		mux_write_buf(&one->caller->mux.mux, one->stream, &body);
+	buf_deinit(&out);
+	buf_deinit(&body);
+}
+
+static void
+put_error(struct server_call *one, struct slice text)
+{
+	struct buf out = { 0 };
+
+	metrics_add(METRIC_rpc_request_error, 1);
+	call_put_error(&out, one->seq, buf_slice(&one->method), text);
+	put(one, buf_slice(&out));
+	buf_deinit(&out);
+}
+
+static const struct slice too_many = SLICE("RPC rate limit exceeded");
+
+struct slice
+rpc_server_failure(const struct answer *answer)
+{
+	switch (answer->err) {
+	case ERR_REFUSED:
+		return (answer->text);
+	case ERR_FULL:
+		return (too_many);
+	case ERR_PEER_GONE:
+		return (SLICE("catalogd has restarted: EOF"));
+	default:
+		return (slice_of_text(err_text(answer->err)));
+	}
+}
+
+/* End our direction of a stream. It is freed once the caller ends its own. */
+static void
+end_stream(struct server_call *one)
+{
+	struct caller *caller = one->caller;
+	struct mux_stream *stream = one->stream;
+
+	assert(stream != NULL);
+	stream->keeper = NULL;
+	server_call_free(one);
+	mux_finish(&caller->mux.mux, stream);
+	if (mux_is_over(stream))
+		mux_forget(&caller->mux.mux, stream);
+}
+
+static void
+push(struct caller *caller)
+{
+	if (caller->is_mux && !mux_link_push(&caller->mux)) {
+		log_warn(LOG_RPC, "replies are not read", "from=%s",
+		    caller->link->remote);
+		caller_end(caller);
+	}
+}
+
+static void
+on_answer(void *arg, const struct answer *answer)
+{
+	struct server_call *one = arg;
+	struct caller *caller = one->caller;
+
+	one->ask = 0;
+	if (answer->err != ERR_OK)
+		put_error(one, rpc_server_failure(answer));
+	else if (caller->is_mux &&
+		 !mux_link_fits(&caller->mux, answer->body.size))
+		put_error(one, too_many);
+	else
+		put_reply(one, answer_take(answer));
+	if (!caller->is_mux)
+		link_pause(caller->link, false);
+	feed(one);
+	push(caller);
+}
+
+/* --- Forwarding to catalogd. --- */
+
+static bool
+is_service(struct slice name)
+{
+	for (size_t i = 0; i < sizeof(services) / sizeof(services[0]); i++)
+		if (slice_is(name, services[i]))
+			return (true);
+	return (false);
+}
+
+/* Reply with the error of Go's net/rpc for an unknown method. */
+static void
+refuse(struct server_call *one)
+{
+	struct slice name = buf_slice(&one->method);
+	size_t dot = slice_find(name, '.', 0);
+	struct buf text = { 0 };
+
+	if (dot == SIZE_MAX)
+		buf_put_text(&text, "rpc: service/method request ill-formed: ");
+	else if (is_service(slice_head(name, dot)))
+		buf_put_text(&text, "rpc: can't find method ");
+	else
+		buf_put_text(&text, "rpc: can't find service ");
+	buf_put_slice(&text, name);
+	put_error(one, buf_slice(&text));
+	buf_deinit(&text);
+	one->is_ending = true;
+}
+
+static void
+answer_stats(struct server_call *one)
+{
+	struct buf body = { 0 };
+
+	raftd_put_stats(one->caller->net->raftd, &body);
+	put_reply(one, body);
+}
+
+static void
+ask(struct server_call *one, struct slice body)
+{
+	struct slice name = buf_slice(&one->method);
+	enum method method = method_find(name);
+	const struct method_row *row;
+
+	metrics_add(METRIC_rpc_request, 1);
+	/* Refuse unknown methods, and those that are only for our daemons. */
+	if (method == METHOD_COUNT ||
+	    !is_service(slice_head(name, slice_find(name, '.', 0))) ||
+	    method_rows[method].kind == METHOD_NOTICE ||
+	    (method_rows[method].from & PEER) == 0) {
+		refuse(one);
+		return;
+	}
+	row = &method_rows[method];
+	if (row->owner == DAEMON_raftd) {
+		assert(method == METHOD_Status_RaftStats);
+		answer_stats(one);
+		return;
+	}
+	one->ask = mark_ask(catalogd(one), method, body, MARK_AGENT,
+	    net_origin(one->caller->net, one->caller->link), CALL_DEADLINE,
+	    on_answer, one);
+}
+
+/* --- Reading. --- */
+
+/* Forward the complete call at the front of `in`. Returns false if its header
+ * is malformed. */
+static bool
+take_call(struct server_call *one)
+{
+	struct slice in = buf_slice(&one->in);
+	struct call_head head;
+
+	if (call_frame_head(&one->frame, in, &head) != ERR_OK ||
+	    head.method.size > PEER_METHOD_BYTES_MAX)
+		return (false);
+	one->seq = head.seq;
+	buf_reset(&one->method);
+	buf_put_slice(&one->method, head.method);
+	ask(one, call_frame_body(&one->frame, in));
+	buf_drop_front(&one->in, call_frame_size(&one->frame));
+	if (one->in.size == 0)
+		buf_deinit(&one->in);
+	call_frame_init(&one->frame);
+	return (true);
+}
+
+static void
+gather(struct server_call *one)
+{
+	struct buf *from =
+	    one->stream != NULL ? &one->stream->in : &one->caller->link->in;
+	size_t size = from->size;
+
+	buf_put_slice(&one->in, buf_slice(from));
+	if (one->stream != NULL)
+		mux_take(&one->caller->mux.mux, one->stream, size);
+	else
+		buf_drop_front(from, size);
+}
+
+/* Read and forward calls until one waits for its reply. Returns false if the
+ * bytes are not a call, or too many. */
+static bool
+read_calls(struct server_call *one)
+{
+	while (one->ask == 0 && !one->is_ending) {
+		enum msgpack_end_state state;
+
+		gather(one);
+		if (!links_keep(&one->caller->net->links, &one->in_counted,
+			CALL_BYTES + one->in.size))
+			return (false);
+		state = call_frame_walk(&one->frame, buf_slice(&one->in));
+		if (state == MSGPACK_BAD ||
+		    one->in.size > one->caller->net->body_max)
+			return (false);
+		if (state == MSGPACK_MORE)
+			return (true);
+		if (!take_call(one))
+			return (false);
+	}
+	return (true);
+}
+
+/* Close a connection without streams after its last reply was sent. */
+static void
+end_plain(struct server_call *one)
+{
+	link_pause(one->caller->link, true);
+	link_set_timer(one->caller->link, LAST_WORDS);
+}
+
+static void
+feed(struct server_call *one)
+{
+	if (!read_calls(one))
+		one->is_ending = true;
+	if (!one->is_ending)
+		return;
+	if (one->stream != NULL)
+		end_stream(one);
+	else
+		end_plain(one);
+}
+
+/* --- Connections with streams. --- */
+
+/* Data on a stream. Many streams are opened long before they are used, so the
+ * call is allocated when the first data arrives. */
+static void
+on_data(struct caller *caller, struct mux_stream *stream)
+{
+	if (stream->is_out_closed) { /* we have ended the stream */
+		mux_take(&caller->mux.mux, stream, stream->in.size);
+		return;
+	}
+	if (stream->keeper == NULL)
+		stream->keeper = server_call_new(caller, stream);
+	feed(stream->keeper);
+}
+static void
+on_stream_over(struct caller *caller, const struct mux_event *event)
+{
+	struct mux_stream *stream = event->stream;
+
+	if (stream->keeper != NULL)
+		server_call_free(stream->keeper);
+	stream->keeper = NULL;
+	if (event->news != MUX_RESET)
+		mux_finish(&caller->mux.mux, stream);
+	if (event->news == MUX_RESET || mux_is_over(stream))
+		mux_forget(&caller->mux.mux, stream);
+}
+
+/* Returns false if the connection must be closed. */
+static bool
+use_event(struct caller *caller, const struct mux_event *event)
+{
+	switch (event->news) {
+	case MUX_OPENED:
+		mux_accept(&caller->mux.mux, event->stream);
+		break;
+	case MUX_DATA:
+		on_data(caller, event->stream);
+		break;
+	case MUX_FINISHED:
+	case MUX_RESET:
+		on_stream_over(caller, event);
+		break;
+	case MUX_PONG:
+		mux_link_pong(&caller->mux);
+		break;
+	case MUX_BROKEN:
+		log_warn(LOG_RPC, "multiplexing is broken", "from=%s",
+		    caller->link->remote);
+		return (false);
+	case MUX_GO_AWAY:
+	case MUX_NOTHING:
+		break;
+	}
+	return (true);
+}
+
+static void
+on_mux_bytes(struct link *link)
+{
+	struct caller *caller = link->keeper;
+	struct reader in = reader(buf_slice(&link->in));
+	struct mux_event event;
+
+	do {
+		event = mux_next(&caller->mux.mux, &in);
+		if (!use_event(caller, &event)) {
+			caller_end(caller);
+			return;
+		}
+	} while (event.news != MUX_NOTHING);
+	buf_drop_front(&link->in, link->in.size - in.rest.size);
+	/* Stop reading from a peer that does not read our answers to its pings,
+	 * or they would pile up. */
+	if (link_waiting(link) + caller->mux.mux.out.size >
+	    MUX_OUT_BYTES_HIGH) {
+		link_pause(link, true);
+		link->was_full = true;
+	}
+	push(caller);
+}
+
+static void
+on_mux_room(struct link *link)
+{
+	link_pause(link, false);
+}
+
+static void
+on_mux_timer(struct link *link)
+{
+	struct caller *caller = link->keeper;
+
+	if (mux_link_tick(&caller->mux))
+		return;
+	log_debug(LOG_RPC, "keepalive failed", "from=%s", link->remote);
+	caller_end(caller);
+}
+
+static void
+on_end(struct link *link, const char *why)
+{
+	(void)why;
+	caller_free(link->keeper);
+}
+
+/* --- Connections without streams. --- */
+
+static void
+on_plain_bytes(struct link *link)
+{
+	struct caller *caller = link->keeper;
+	struct server_call *one = caller->plain;
+
+	if (!read_calls(one))
+		one->is_ending = true;
+	if (one->is_ending)
+		end_plain(one);
+	else if (one->ask != 0)
+		link_pause(link, true);
+}
+
+static void
+on_plain_timer(struct link *link)
+{
+	caller_end(link->keeper);
+}
+
+static const struct link_use mux_use = {
+	.on_bytes = on_mux_bytes,
+	.on_room = on_mux_room,
+	.on_timer = on_mux_timer,
+	.on_end = on_end,
+};
+
+static const struct link_use plain_use = {
+	.on_bytes = on_plain_bytes,
+	.on_timer = on_plain_timer,
+	.on_end = on_end,
+};
+
+void
+rpc_server_begin(struct net *net, struct link *link, bool is_mux)
+{
+	struct caller *caller = xcalloc(1, sizeof(*caller));
+
+	caller->net = net;
+	caller->link = link;
+	caller->is_mux = is_mux;
+	link_give(link, is_mux ? &mux_use : &plain_use, caller);
+	if (is_mux)
+		mux_link_init(&caller->mux, link, false);
+	else
+		caller->plain = server_call_new(caller, NULL);
+	if (link->in.size > 0)
+		link->use->on_bytes(link);
+}

@@ -1,0 +1,169 @@
+/*
+ * Tells operators about TLS: which ports stay plain, and when certificates
+ * expire. raftd does it for the whole agent, because it alone has the files
+ * whenever any are configured.
+ */
+#include <inttypes.h>
+
+#include "common/log/log.h"
+#include "common/metrics/metrics.h"
+#include "common/tls/tls.h"
+#include "raftd/raftd.h"
+
+#define LOG_TLS	  "agent.tlsutil"
+#define DAY_S	  (24 * 60 * 60)
+#define WARN_DAYS 30
+
+/* --- Plain ports. --- */
+
+static bool
+is_local(const struct config_addresses *addresses)
+{
+	for (size_t i = 0; i < addresses->count; i++) {
+		struct slice one = slice_of_text(addresses->text[i]);
+
+		if (!slice_starts_with(one, SLICE("127.")) &&
+		    !slice_is(one, "::1") &&
+		    !slice_starts_with(one, SLICE("unix://")))
+			return (false);
+	}
+	return (true);
+}
+
+static void
+plain_warn(const char *port, const char *remedy)
+{
+	log_warn(LOG_TLS, "TLS is configured, but traffic stays plain",
+	    "traffic=\"%s\" remedy=\"%s\"", port, remedy);
+}
+
+void
+tls_status_start(const struct config *config)
+{
+	const struct config_keys *keys = &config->keys;
+
+	if ((keys->cert_file.size > 0) != (keys->key_file.size > 0))
+		log_warn(LOG_TLS,
+		    "The agent has no certificate: cert_file and key_file must "
+		    "both be set",
+		    "");
+	if (keys->auto_encrypt.tls && !tls_has_authorities(keys))
+		log_warn(LOG_TLS,
+		    "auto_encrypt believes the first server that answers: set "
+		    "ca_file",
+		    "");
+	if (!tls_has_files(keys))
+		return;
+	if (!tls_is_outgoing(keys) && !keys->auto_encrypt.tls)
+		plain_warn("calls to servers", "verify_outgoing = true");
+	if (config->is_server && !keys->verify_incoming &&
+	    !keys->verify_incoming_rpc)
+		plain_warn("plain callers on ports.server",
+		    "verify_incoming_rpc = true");
+	else if (config->is_server && keys->acl.enabled &&
+		 !keys->verify_server_hostname)
+		log_warn(LOG_TLS,
+		    "Every certificate of the CA is let into Raft, past the "
+		    "ACLs: set verify_server_hostname = true",
+		    "");
+	if (config->http_port > 0 && !is_local(&config->http_addresses))
+		plain_warn("HTTP from other machines",
+		    "ports.http = -1, or addresses.http = 127.0.0.1");
+}
+
+/* --- Expiry. --- */
+
+/* Returns whole days; negative from the moment of expiry on. */
+static int64_t
+days_left(struct wall end, int64_t now)
+{
+	int64_t left = end.seconds - now;
+
+	return (left >= 0 ? left / DAY_S : (left + 1) / DAY_S - 1);
+}
+
+static struct slice
+date_of(struct wall end, struct arena *arena)
+{
+	struct buf text = { 0 };
+	struct slice date;
+
+	wall_print(end, 0, &text);
+	date = arena_copy(arena, buf_slice(&text));
+	buf_deinit(&text);
+	return (date);
+}
+
+/* Report the days left whenever their number changes. `end` is NULL if there is
+ * no such certificate. One without a file is renewed by auto_encrypt. */
+static void
+expiry_follow(struct expiry *told, enum metric_id metric, struct slice file,
+    const struct wall *end, int64_t now)
+{
+	struct expiry next = { end != NULL,
+		end != NULL ? days_left(*end, now) : 0 };
+	struct buf fields = { 0 };
+
+	if (next.is_known == told->is_known && next.days == told->days)
+		return;
+	*told = next;
+	if (end == NULL) {
+		metrics_end(metric);
+		return;
+	}
+	metrics_add(metric, (double)next.days);
+	buf_printf(&fields,
+	    "file=\"%.*s\" days_left=%" PRId64 " expires=", SLICE_ARGS(file),
+	    next.days);
+	wall_print(*end, 0, &fields);
+	if (next.days < 0)
+		log_error(LOG_TLS, "TLS certificate has expired", "%s",
+		    buf_text(&fields));
+	else if (next.days <= WARN_DAYS && file.size > 0)
+		log_warn(LOG_TLS, "TLS certificate expires soon", "%s",
+		    buf_text(&fields));
+	buf_deinit(&fields);
+}
+
+void
+tls_status_turn(struct raftd *d)
+{
+	const struct config_keys *keys = &d->daemon->config->keys;
+	const struct tls *tls = d->daemon->tls;
+	int64_t now = (int64_t)ev_now(d->daemon->loop);
+
+	expiry_follow(&d->certificate, METRIC_tls_days,
+	    keys->auto_encrypt.tls ? SLICE("") : keys->cert_file,
+	    tls != NULL && tls->has_certificate ? &tls->certificate_end : NULL,
+	    now);
+	expiry_follow(&d->authorities, METRIC_tls_ca_days,
+	    keys->ca_file.size > 0 ? keys->ca_file : keys->ca_path,
+	    tls != NULL && tls->has_authorities ? &tls->authorities_end : NULL,
+	    now);
+}
+
+static void
+expiry_add(struct pair_list *list, const char *name, struct wall end,
+    struct arena *arena)
+{
+	list->items[list->count++] =
+	    (struct pair){ arena_printf(arena, "%s_days_left", name),
+		    arena_printf(arena, "%" PRId64,
+			days_left(end, wall_now().seconds)) };
+	list->items[list->count++] =
+	    (struct pair){ arena_printf(arena, "%s_expires", name),
+		    date_of(end, arena) };
+}
+
+struct stats_section
+tls_status_section(const struct tls *tls, struct arena *arena)
+{
+	struct pair_list list = { arena_array(arena, 4, sizeof(struct pair)),
+		0 };
+
+	if (tls->has_authorities)
+		expiry_add(&list, "ca", tls->authorities_end, arena);
+	if (tls->has_certificate)
+		expiry_add(&list, "cert", tls->certificate_end, arena);
+	return ((struct stats_section){ SLICE("tls"), list });
+}

@@ -1,0 +1,69 @@
+/*
+ * Slow disk work on snapshots, done by a worker so that writes to the log do
+ * not wait for it: syncing a snapshot while it is written, which leaves little
+ * for the last sync in the store's thread, and deleting old snapshots.
+ *
+ * Tests  tests/cluster/large_test.py, tests/e2e/snapshots.bats
+ */
+#include <string.h>
+
+#include "raftd/raftd.h"
+
+#define SYNC_EVERY_BYTES ((uint64_t)2 * 1024 * 1024)
+
+static void
+chores_run(void *arg)
+{
+	const struct raftd *d = arg;
+
+	if (d->chores.unfinished[0] != '\0')
+		snapshot_sync(d->snapshots.folder, d->chores.unfinished);
+	else
+		snapshots_prune(d->snapshots.folder, d->chores.pruned_at);
+}
+
+static void
+chores_done(void *arg)
+{
+	struct raftd *d = arg;
+
+	d->chores.is_running = false;
+}
+
+/* Returns a snapshot that has grown enough since its last sync, or NULL. */
+static struct snapshot_file *
+unsynced_find(struct raftd *d)
+{
+	struct transfer *restore = d->transfers.restore;
+	struct snapshot_file *files[] = { &d->taking.file, &d->net.received,
+		restore == NULL ? NULL : &restore->as.restoring.file };
+
+	for (size_t i = 0; i < sizeof(files) / sizeof(files[0]); i++)
+		if (files[i] != NULL && files[i]->fd >= 0 &&
+		    files[i]->size - files[i]->synced >= SYNC_EVERY_BYTES)
+			return (files[i]);
+	return (NULL);
+}
+
+void
+snapshot_chores_turn(struct raftd *d)
+{
+	struct snapshot_chores *chores = &d->chores;
+	struct snapshot_file *file;
+
+	if (chores->is_running || snapshots_are_in_memory(&d->snapshots))
+		return;
+	file = unsynced_find(d);
+	if (chores->pruned_at != d->newest.index) {
+		chores->pruned_at = d->newest.index;
+		chores->unfinished[0] = '\0';
+	} else if (file != NULL) {
+		file->synced = file->size;
+		memcpy(chores->unfinished, file->name, sizeof(file->name));
+	} else
+		return;
+	chores->is_running = true;
+	chores->job =
+	    (struct job){ .run = chores_run, .done = chores_done, .arg = d };
+	worker_add(d->daemon->workers[WORKER_LONG], &chores->job);
+}

@@ -1,0 +1,81 @@
+/*
+ * Remembers across restarts how much of the log is committed.
+ *
+ * In Raft a server that starts learns this from the next leader. Until there is
+ * one, catalogd should still have its old state, for stale reads. So the index
+ * is written to disk with the time, which says how old that state is.
+ *
+ * The core does not use this index. If an operator has recovered other servers
+ * without this one (peers.json), entries may be replaced that were committed
+ * once; feed.c then rebuilds catalogd's state.
+ *
+ * Tests  tests/raftd/store_test.c
+ */
+#include "raftd/raftd.h"
+
+/* How often the index is written to disk. */
+#define KEEP_EVERY SECONDS(1)
+
+uint64_t
+known_commit(const struct raftd *d)
+{
+	const struct raft *raft = &d->raft;
+	uint64_t known = d->known.index;
+
+	if (known > raft->trail.last_index)
+		known = raft->trail.last_index;
+	return (known > raft->commit_index ? known : raft->commit_index);
+}
+
+void
+known_learn(struct raftd *d, uint64_t index)
+{
+	/* An index beyond our log belongs to another log. */
+	if (index <= d->raft.trail.last_index && index > d->known.index)
+		d->known.index = index;
+}
+
+void
+known_load(struct raftd *d)
+{
+	struct commit_mark known = store_known(d->store);
+	int64_t age = wall_now().seconds - known.at_seconds;
+
+	if (known.index == 0)
+		return;
+	known_learn(d, known.index);
+	d->known.stored = known.index;
+	d->raft.has_contact = true;
+	d->raft.contact.ns = instant_now().ns - SECONDS(age > 0 ? age : 0).ns;
+}
+
+void
+known_replaced(struct raftd *d, uint64_t from)
+{
+	if (d->known.index >= from)
+		d->known.index = from - 1;
+}
+
+void
+known_keep(struct raftd *d)
+{
+	struct commit_mark known = {
+		.index = known_commit(d),
+		.at_seconds = wall_now().seconds,
+	};
+
+	/* A sole voter leads as soon as it starts, so it knows the index. */
+	if (known.index == d->known.stored || raft_is_sole_voter(&d->raft))
+		return;
+	store_keep_known(d->store, &known);
+	d->known.stored = known.index;
+	d->known.stored_at = instant_now();
+}
+
+void
+known_turn(struct raftd *d)
+{
+	if (instant_since(instant_now(), d->known.stored_at).ns >=
+	    KEEP_EVERY.ns)
+		known_keep(d);
+}

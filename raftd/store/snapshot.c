@@ -1,0 +1,541 @@
+/* Writes and reads snapshots as files. See snapshot.h. */
+#include "snapshot.h"
+
+#include <assert.h>
+#include <dirent.h>
+#include <endian.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/base/folder.h"
+#include "common/codec/json.h"
+#include "raftd/wire/codec.h"
+
+#define PATH_BYTES  1024
+#define CHECK_BYTES (256 * 1024)
+
+/* An old snapshot is deleted in steps, with pauses for the log's syncs. */
+#define SHRINK_BYTES	((off_t)4 * 1024 * 1024)
+#define SHRINK_PAUSE_US 10000
+
+#define POLYNOMIAL 0xc96c5795d7870f42ULL /* of ECMA-182, reflected */
+
+/* crc_tables[n][b] is the CRC of the byte b followed by n zero bytes. */
+static uint64_t crc_tables[8][256];
+
+static void
+crc_tables_fill(void)
+{
+	for (unsigned byte = 0; byte < 256; byte++) {
+		uint64_t crc = byte;
+
+		for (unsigned bit = 0; bit < 64; bit++) {
+			crc = crc >> 1 ^ ((crc & 1) != 0 ? POLYNOMIAL : 0);
+			crc_tables[bit / 8][byte] = crc;
+		}
+	}
+}
+
+uint64_t
+crc64(uint64_t crc, struct slice bytes)
+{
+	size_t at = 0;
+
+	if (crc_tables[0][1] == 0)
+		crc_tables_fill();
+	crc = ~crc;
+	for (uint64_t word; at + sizeof(word) <= bytes.size;
+	     at += sizeof(word)) {
+		memcpy(&word, bytes.data + at, sizeof(word));
+		word = le64toh(word) ^ crc;
+		crc = 0;
+		for (unsigned i = 0; i < 8; i++, word >>= 8)
+			crc ^= crc_tables[7 - i][word & 0xff];
+	}
+	for (; at < bytes.size; at++)
+		crc = crc_tables[0][(crc ^ bytes.data[at]) & 0xff] ^ crc >> 8;
+	return (~crc);
+}
+
+static enum err
+fail_errno(struct buf *why, const char *what, const char *path)
+{
+	int error = errno;
+	char name[FOLDER_NAME_MAX];
+
+	buf_printf(why, "failed to %s %s: %s", what, folder_name(path, name),
+	    strerror(error));
+	return (ERR_IO);
+}
+
+bool
+snapshots_are_in_memory(const struct snapshots *all)
+{
+	return (all->folder[0] == '\0');
+}
+
+/* --- The folder. --- */
+
+static enum err
+open_memory(struct snapshots *all, struct buf *why)
+{
+	for (size_t i = 0; i < SNAPSHOTS_KEPT; i++) {
+		all->memory[i] = memfd_create("state.bin", MFD_CLOEXEC);
+		if (all->memory[i] < 0)
+			return (fail_errno(why, "make", "state.bin"));
+	}
+	return (ERR_OK);
+}
+
+static void
+remove_one(const char *folder, const char *name)
+{
+	char path[PATH_BYTES];
+
+	/* Ignore failures: a snapshot that stays does no harm. */
+	snprintf(path, sizeof(path), "%s/%s/state.bin", folder, name);
+	(void)unlink(path);
+	snprintf(path, sizeof(path), "%s/%s/meta.json", folder, name);
+	(void)unlink(path);
+	snprintf(path, sizeof(path), "%s/%s", folder, name);
+	(void)rmdir(path);
+}
+
+static void
+remove_unfinished(const char *folder)
+{
+	struct dirent *one;
+	DIR *dir = opendir(folder);
+
+	while (dir != NULL && (one = readdir(dir)) != NULL)
+		if (slice_ends_with(slice_of_text(one->d_name), SLICE(".tmp")))
+			remove_one(folder, one->d_name);
+	if (dir != NULL)
+		closedir(dir);
+}
+
+enum err
+snapshots_open(struct snapshots *all, const char *folder, struct buf *why)
+{
+	*all = (struct snapshots){ .memory = { -1, -1 } };
+	if (folder[0] == '\0')
+		return (open_memory(all, why));
+	snprintf(all->folder, sizeof(all->folder), "%s/snapshots", folder);
+	if (mkdir(all->folder, 0700) != 0 && errno != EEXIST)
+		return (fail_errno(why, "make", all->folder));
+	remove_unfinished(all->folder);
+	return (ERR_OK);
+}
+
+void
+snapshots_close(struct snapshots *all)
+{
+	for (size_t i = 0; i < SNAPSHOTS_KEPT; i++)
+		if (all->memory[i] >= 0)
+			close(all->memory[i]);
+}
+
+/* --- Writing. --- */
+
+void
+snapshot_file_init(struct snapshot_file *file)
+{
+	*file = (struct snapshot_file){ .fd = -1 };
+}
+
+void
+snapshot_close(struct snapshot_file *file)
+{
+	if (file->fd >= 0 && !file->is_shared)
+		close(file->fd);
+	file->fd = -1;
+}
+
+static enum err
+create_memory(
+    struct snapshots *all, struct snapshot_file *file, struct buf *why)
+{
+	file->fd = all->memory[(all->newest + 1) % SNAPSHOTS_KEPT];
+	file->is_shared = true;
+	if (ftruncate(file->fd, 0) != 0)
+		return (fail_errno(why, "empty", "state.bin"));
+	return (ERR_OK);
+}
+
+enum err
+snapshot_create(struct snapshots *all, const char *name,
+    struct snapshot_file *file, struct buf *why)
+{
+	char path[PATH_BYTES];
+
+	assert(file->fd < 0);
+	snapshot_file_init(file);
+	snprintf(file->name, sizeof(file->name), "%s", name);
+	if (snapshots_are_in_memory(all))
+		return (create_memory(all, file, why));
+	snprintf(path, sizeof(path), "%s/%s.tmp", all->folder, name);
+	if (mkdir(path, 0700) != 0)
+		return (fail_errno(why, "make", path));
+	snprintf(path, sizeof(path), "%s/%s.tmp/state.bin", all->folder, name);
+	file->fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+	if (file->fd < 0)
+		return (fail_errno(why, "make", path));
+	return (ERR_OK);
+}
+
+enum err
+snapshot_put(struct snapshot_file *file, struct slice bytes, struct buf *why)
+{
+	file->crc = crc64(file->crc, bytes);
+	while (bytes.size > 0) {
+		ssize_t size =
+		    pwrite(file->fd, bytes.data, bytes.size, (off_t)file->size);
+
+		if (size < 0 && errno == EINTR)
+			continue;
+		if (size < 0)
+			return (fail_errno(why, "write", file->name));
+		file->size += (uint64_t)size;
+		bytes = slice_tail(bytes, (size_t)size);
+	}
+	return (ERR_OK);
+}
+
+enum err
+snapshot_look(const struct snapshot_file *file, uint64_t from, size_t bytes,
+    struct buf *out, struct buf *why)
+{
+	uint8_t *to;
+	ssize_t size;
+
+	if (bytes > file->size - from)
+		bytes = (size_t)(file->size - from);
+	to = buf_extend(out, bytes);
+	size = pread(file->fd, to, bytes, (off_t)from);
+	if (size == (ssize_t)bytes)
+		return (ERR_OK);
+	return (fail_errno(why, "read", file->name));
+}
+
+void
+snapshot_rename(
+    struct snapshots *all, struct snapshot_file *file, const char *name)
+{
+	char from[PATH_BYTES], to[PATH_BYTES];
+
+	snprintf(from, sizeof(from), "%s/%s.tmp", all->folder, file->name);
+	snprintf(to, sizeof(to), "%s/%s.tmp", all->folder, name);
+	if (!snapshots_are_in_memory(all))
+		(void)rename(from, to);
+	snprintf(file->name, sizeof(file->name), "%s", name);
+}
+
+void
+snapshot_discard(struct snapshots *all, const char *name)
+{
+	char unfinished[SNAPSHOT_NAME_MAX + 8];
+
+	if (snapshots_are_in_memory(all))
+		return;
+	snprintf(unfinished, sizeof(unfinished), "%s.tmp", name);
+	remove_one(all->folder, unfinished);
+	remove_one(all->folder, name);
+}
+
+void
+snapshot_failed(struct snapshots *all, const struct store_result *result)
+{
+	assert(result->kind == STORE_SNAPSHOT_FAILED);
+	if (!result->is_unsure)
+		snapshot_discard(all, result->snapshot->name);
+}
+
+void
+snapshot_abandon(struct snapshots *all, struct snapshot_file *file)
+{
+	if (file->fd >= 0)
+		snapshot_discard(all, file->name);
+	snapshot_close(file);
+}
+
+void
+snapshots_promote(struct snapshots *all)
+{
+	all->newest = (all->newest + 1) % SNAPSHOTS_KEPT;
+}
+
+/* --- Publishing. --- */
+
+static bool
+sync_path(const char *path)
+{
+	int fd = open(path, O_RDONLY | O_CLOEXEC);
+	bool is_synced = fd >= 0 && fsync(fd) == 0;
+
+	if (fd >= 0)
+		close(fd);
+	return (is_synced);
+}
+
+/* Unlike fsync(), this leaves a write error for snapshot_publish() to find. */
+void
+snapshot_sync(const char *folder, const char *name)
+{
+	char path[PATH_BYTES];
+	int fd;
+
+	snprintf(path, sizeof(path), "%s/%s.tmp/state.bin", folder, name);
+	fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (fd < 0)
+		return; /* published or abandoned meanwhile */
+	(void)sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE);
+	close(fd);
+}
+
+bool
+snapshot_parse_index(const char *name, uint64_t *index)
+{
+	uint64_t term, ms;
+	int end = 0;
+
+	return (sscanf(name, "%" SCNu64 "-%" SCNu64 "-%" SCNu64 "%n", &term,
+		    index, &ms, &end) == 3 &&
+		name[end] == '\0');
+}
+
+/* Returns the second highest index of all snapshots, or 0. */
+static uint64_t
+oldest_kept(const char *folder)
+{
+	uint64_t first = 0, second = 0, index;
+	struct dirent *one;
+	DIR *dir = opendir(folder);
+
+	while (dir != NULL && (one = readdir(dir)) != NULL) {
+		if (!snapshot_parse_index(one->d_name, &index))
+			continue;
+		if (index > first) {
+			second = first;
+			first = index;
+		} else if (index > second)
+			second = index;
+	}
+	if (dir != NULL)
+		closedir(dir);
+	return (second);
+}
+
+/*
+ * Delete a snapshot, and free its blocks in steps: a file system that frees
+ * hundreds of megabytes at once delays all syncs meanwhile. The steps are
+ * skipped if the file has another link, or if snapshot_open() has locked it for
+ * reading.
+ */
+static void
+remove_slowly(const char *folder, const char *name)
+{
+	char path[PATH_BYTES];
+	struct stat st;
+	int fd;
+
+	snprintf(path, sizeof(path), "%s/%s/state.bin", folder, name);
+	fd = open(path, O_WRONLY | O_CLOEXEC);
+	remove_one(folder, name);
+	if (fd < 0)
+		return;
+	if (fstat(fd, &st) == 0 && st.st_nlink == 0 &&
+	    flock(fd, LOCK_EX | LOCK_NB) == 0)
+		for (off_t size = st.st_size - SHRINK_BYTES;
+		     size > 0 && ftruncate(fd, size) == 0; size -= SHRINK_BYTES)
+			usleep(SHRINK_PAUSE_US);
+	close(fd);
+}
+
+void
+snapshots_prune(const char *folder, uint64_t in_use)
+{
+	uint64_t oldest = oldest_kept(folder), index;
+	struct dirent *one;
+	DIR *dir = opendir(folder);
+
+	while (dir != NULL && (one = readdir(dir)) != NULL)
+		if (snapshot_parse_index(one->d_name, &index) &&
+		    index < oldest && index < in_use)
+			remove_slowly(folder, one->d_name);
+	if (dir != NULL)
+		closedir(dir);
+}
+
+struct archive_meta
+snapshot_meta(const struct snapshot *snapshot, struct arena *arena)
+{
+	const struct membership *all = &snapshot->membership;
+	struct raft_server_entry *servers =
+	    arena_array(arena, all->count, sizeof(*servers));
+	struct buf peers = { 0 };
+	struct archive_meta meta = {
+		.version = 1,
+		.id = slice_of_text(snapshot->name),
+		.index = snapshot->index,
+		.term = snapshot->term,
+		.configuration = { .servers = { servers, all->count } },
+		.configuration_index = snapshot->membership_index,
+		.size = (int64_t)snapshot->size,
+	};
+
+	for (size_t i = 0; i < all->count; i++)
+		servers[i] = (struct raft_server_entry){
+			.suffrage = all->members[i].suffrage,
+			.id = slice_of_text(all->members[i].id.text),
+			.address = slice_of_text(all->members[i].address.text),
+		};
+	codec_put_peers(&peers, all);
+	meta.peers = arena_copy(arena, buf_slice(&peers));
+	buf_deinit(&peers);
+	return (meta);
+}
+
+static bool
+meta_write(const char *folder, const struct snapshot *snapshot)
+{
+	char path[PATH_BYTES + 16];
+	struct arena arena = { 0 };
+	struct archive_meta meta;
+	struct buf json = { 0 };
+	bool is_written;
+	int fd;
+
+	snprintf(path, sizeof(path), "%s/meta.json", folder);
+	fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0600);
+	if (fd < 0)
+		return (false);
+	meta = snapshot_meta(snapshot, &arena);
+	json_from_type(&archive_meta_type, &meta, &json);
+	errno = ENOSPC; /* the cause of a short write */
+	is_written = write(fd, json.data, json.size) == (ssize_t)json.size &&
+		     fsync(fd) == 0;
+	close(fd);
+	buf_deinit(&json);
+	arena_deinit(&arena);
+	return (is_written);
+}
+
+enum err
+snapshot_publish(const char *folder, const struct snapshot *snapshot, char *why,
+    size_t why_size)
+{
+	const char *name = snapshot->name;
+	char from[PATH_BYTES], to[PATH_BYTES], file[PATH_BYTES + 16];
+	char shown[FOLDER_NAME_MAX];
+	int error;
+
+	if (folder[0] == '\0')
+		return (ERR_OK);
+	snprintf(from, sizeof(from), "%s/%s.tmp", folder, name);
+	snprintf(to, sizeof(to), "%s/%s", folder, name);
+	snprintf(file, sizeof(file), "%s/state.bin", from);
+	if (!meta_write(from, snapshot) || !sync_path(file) ||
+	    !sync_path(from) || rename(from, to) != 0 || !sync_path(folder)) {
+		error = errno;
+		snprintf(why, why_size, "failed to keep snapshot %s: %s",
+		    folder_name(to, shown), strerror(error));
+		return (ERR_IO);
+	}
+	return (ERR_OK);
+}
+
+/* --- Reading. --- */
+
+enum err
+snapshot_open(struct snapshots *all, const struct snapshot *snapshot,
+    struct snapshot_file *file, struct buf *why)
+{
+	char path[PATH_BYTES];
+
+	assert(file->fd < 0);
+	snapshot_file_init(file);
+	snprintf(file->name, sizeof(file->name), "%s", snapshot->name);
+	if (snapshots_are_in_memory(all)) {
+		file->fd = all->memory[all->newest];
+		file->is_shared = true;
+		return (ERR_OK);
+	}
+	snprintf(
+	    path, sizeof(path), "%s/%s/state.bin", all->folder, snapshot->name);
+	file->fd = open(path, O_RDONLY | O_CLOEXEC);
+	if (file->fd < 0)
+		return (fail_errno(why, "open", path));
+	(void)flock(file->fd, LOCK_SH | LOCK_NB); /* see remove_slowly() */
+	return (ERR_OK);
+}
+
+static enum err
+read_some(
+    struct snapshot_file *file, size_t bytes, struct buf *out, struct buf *why)
+{
+	while (bytes > 0) {
+		ssize_t size;
+
+		buf_reserve(out, bytes);
+		size = pread(
+		    file->fd, out->data + out->size, bytes, (off_t)file->size);
+		if (size < 0 && errno == EINTR)
+			continue;
+		if (size < 0)
+			return (fail_errno(why, "read", file->name));
+		if (size == 0)
+			break;
+		out->size += (size_t)size;
+		file->size += (uint64_t)size;
+		bytes -= (size_t)size;
+	}
+	return (ERR_OK);
+}
+
+enum err
+snapshot_get(struct snapshot_file *file, const struct snapshot *snapshot,
+    size_t bytes, struct buf *out, struct buf *why)
+{
+	size_t from = out->size;
+	uint64_t left = snapshot->size - file->size;
+	enum err err;
+
+	if (bytes > left)
+		bytes = (size_t)left;
+	err = read_some(file, bytes, out, why);
+	if (err != ERR_OK)
+		return (err);
+	file->crc = crc64(file->crc, slice_tail(buf_slice(out), from));
+	if (out->size - from < bytes ||
+	    (file->size == snapshot->size && file->crc != snapshot->crc)) {
+		buf_printf(why, "snapshot %s is cut or damaged", file->name);
+		return (ERR_CORRUPT);
+	}
+	return (ERR_OK);
+}
+
+enum err
+snapshot_check(
+    struct snapshots *all, const struct snapshot *snapshot, struct buf *why)
+{
+	struct snapshot_file file = { .fd = -1 };
+	struct buf piece = { 0 };
+	enum err err = snapshot_open(all, snapshot, &file, why);
+	bool is_done = false;
+
+	while (err == ERR_OK && !is_done) {
+		buf_reset(&piece);
+		err = snapshot_get(&file, snapshot, CHECK_BYTES, &piece, why);
+		is_done = file.size == snapshot->size;
+	}
+	snapshot_close(&file);
+	buf_deinit(&piece);
+	return (err);
+}

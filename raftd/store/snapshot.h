@@ -1,0 +1,100 @@
+/*
+ * Snapshots as files: FOLDER/snapshots/TERM-INDEX-MS/state.bin, written as
+ * TERM-INDEX-MS.tmp until it is complete and synced. The meta.json beside it is
+ * only for users, who can pack the folder into an archive.
+ *
+ * Without a folder (-dev) the last two are kept in memory, as anonymous files.
+ *
+ * Checksum CRC-64 (ECMA) of state.bin, as in Consul; kept in raft.db and
+ *          compared whenever a snapshot is read
+ * Threads  functions that take a folder may run in any thread, all else in the
+ *          loop's
+ * Source   docs/consul/raft.md 8, docs/libraries.md 2
+ */
+#ifndef RAFTD_SNAPSHOT_H
+#define RAFTD_SNAPSHOT_H
+
+#include "common/base/bytes.h"
+#include "common/base/err.h"
+#include "common/model/local_types.h"
+#include "store.h"
+
+#define SNAPSHOTS_KEPT 2
+
+struct snapshots {
+	char folder[512]; /* "" in memory */
+	int memory[SNAPSHOTS_KEPT];
+	unsigned newest; /* index in `memory` */
+};
+
+/* One file being written or read. */
+struct snapshot_file {
+	int fd; /* -1: none */
+	char name[SNAPSHOT_NAME_MAX];
+	uint64_t size;	 /* so far */
+	uint64_t synced; /* the size when snapshot_sync() was last begun */
+	uint64_t crc;	 /* so far */
+	bool is_shared;	 /* fd belongs to struct snapshots */
+};
+
+/* Open the snapshots beside raft.db in `folder`, or in memory if that is "":
+ * create what is missing, and delete unfinished ones. With "" it must be called
+ * before privileges are dropped. */
+MUST_CHECK enum err snapshots_open(
+    struct snapshots *, const char *folder, struct buf *why);
+void snapshots_close(struct snapshots *);
+
+bool snapshots_are_in_memory(const struct snapshots *);
+
+/* Returns false if the name is not TERM-INDEX-MS. */
+bool snapshot_parse_index(const char *name, uint64_t *index);
+
+uint64_t crc64(uint64_t crc, struct slice);
+
+void snapshot_file_init(struct snapshot_file *);
+/* Begin to write a snapshot of this name. */
+MUST_CHECK enum err snapshot_create(struct snapshots *, const char *name,
+    struct snapshot_file *, struct buf *why);
+MUST_CHECK enum err snapshot_put(
+    struct snapshot_file *, struct slice, struct buf *why);
+/* Read what was written, from offset `from`; appends at most `bytes`. */
+MUST_CHECK enum err snapshot_look(const struct snapshot_file *, uint64_t from,
+    size_t bytes, struct buf *out, struct buf *why);
+/* Rename a snapshot that is being written. If this fails, snapshot_publish()
+ * will report it. */
+void snapshot_rename(
+    struct snapshots *, struct snapshot_file *, const char *name);
+/* Close and delete a snapshot that is being written. */
+void snapshot_abandon(struct snapshots *, struct snapshot_file *);
+/* Delete a snapshot that is complete, but could not be published. */
+void snapshot_discard(struct snapshots *, const char *name);
+/* Discard the snapshot of a failed result, unless raft.db may have its row
+ * after a crash. */
+void snapshot_failed(struct snapshots *, const struct store_result *);
+/* Call this when the row of the last written snapshot is on disk: from then on
+ * it counts as the newest one. */
+void snapshots_promote(struct snapshots *);
+
+/* Start writing what NAME.tmp has so far to the disk. */
+void snapshot_sync(const char *folder, const char *name);
+/* Delete all but the newest two snapshots, but none from index `in_use` on. */
+void snapshots_prune(const char *folder, uint64_t in_use);
+/* Returns the content of meta.json, lent by the arguments. */
+struct archive_meta snapshot_meta(const struct snapshot *, struct arena *);
+/* Complete and sync NAME.tmp, rename it to NAME, and sync the folder. */
+MUST_CHECK enum err snapshot_publish(
+    const char *folder, const struct snapshot *, char *why, size_t why_size);
+
+/* Open a published snapshot for reading. */
+MUST_CHECK enum err snapshot_open(struct snapshots *, const struct snapshot *,
+    struct snapshot_file *, struct buf *why);
+/* Append the next `bytes` to *out; fewer only at the end. Returns ERR_CORRUPT
+ * if the file is too short or its checksum is wrong. */
+MUST_CHECK enum err snapshot_get(struct snapshot_file *,
+    const struct snapshot *, size_t bytes, struct buf *out, struct buf *why);
+void snapshot_close(struct snapshot_file *);
+/* Read the whole snapshot to compare its checksum. */
+MUST_CHECK enum err snapshot_check(
+    struct snapshots *, const struct snapshot *, struct buf *why);
+
+#endif

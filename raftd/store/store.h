@@ -1,0 +1,109 @@
+/*
+ * The disk: everything that must outlive this process. store_sqlite.c is the
+ * real implementation; in simulations tests/sim/store_mem.c loses at a crash
+ * what was not synced.
+ *
+ * No function here waits for the disk. Calls queue work, and `wake` (called
+ * from any thread) says that store_next() has a result. Work ends in the order
+ * in which it was queued. All writes that queue up while another one is synced
+ * become one transaction (group commit).
+ *
+ * Failure  a failed write fails all that were queued after it, too, because the
+ *          log must have no hole. Nothing of them is on disk then, except if
+ *          is_unsure is set: they may be there after a crash, unless a later
+ *          write has succeeded. Writes that are queued after store_next() has
+ *          returned STORE_FAILED are new ones
+ * Source   docs/architecture.md 5, docs/libraries.md 2
+ */
+#ifndef RAFTD_STORE_H
+#define RAFTD_STORE_H
+
+#include "batch.h"
+#include "raftd/core/raft.h"
+#include "raftd/wire/snapshot_meta.h"
+
+struct store;
+
+#define STORE_WHY_BYTES 1024
+
+/* The entries that were committed when the server last ran. */
+struct commit_mark {
+	uint64_t index;	    /* 0: nothing is known */
+	int64_t at_seconds; /* of the wall clock */
+};
+
+struct store_options {
+	const char *folder; /* of raft.db; "" keeps all in memory */
+	void (*wake)(void *arg);
+	void *wake_arg;
+};
+
+/* Returns ERR_CORRUPT or ERR_IO if the file is not ours, cut, damaged or of
+ * another version; *why names it. Nothing is changed or deleted then. */
+MUST_CHECK enum err store_open(
+    const struct store_options *, struct store **, struct buf *why);
+void store_close(struct store *); /* NULL is fine; waits for queued work */
+
+/* Load all that is on disk into a fresh raft and *newest. Must come before the
+ * calls below, which start the store's thread. */
+MUST_CHECK enum err store_load(
+    struct store *, struct raft *, struct snapshot *newest, struct buf *why);
+
+/* Write the servers that an operator has set with peers.json when the log ended
+ * with `index`. They are on disk when this returns. Like store_load() it must
+ * come before the calls below. */
+MUST_CHECK enum err store_recover(
+    struct store *, uint64_t index, const struct membership *, struct buf *why);
+
+/* Returns the commit mark that store_load() has found. */
+struct commit_mark store_known(const struct store *);
+/* Write the commit mark. There is no result; after a failure the old one stays.
+ */
+void store_keep_known(struct store *, const struct commit_mark *);
+
+/* Write what the core wants written; `batch` holds the entries, or is NULL if
+ * there are none. */
+void store_write(struct store *, const struct write *, struct batch *);
+/* Read entries from first_index on: at least one, and up to `bytes`. */
+void store_read(struct store *, uint64_t first_index, size_t bytes);
+/* Delete the entries up to this index, some at a time, between writes. */
+void store_trim(struct store *, uint64_t to);
+
+enum snapshot_origin {
+	SNAPSHOT_OURS,
+	/* From a leader, or restored by a user. Later entries of the log stay
+	 * if it has the snapshot's last entry with the same term; otherwise
+	 * the whole log is deleted. */
+	SNAPSHOT_INSTALLED,
+};
+
+/* Finish the snapshot whose state.bin is complete in the folder NAME.tmp: sync
+ * it, rename the folder to NAME, write its row, and delete all but the newest
+ * two snapshots. */
+void store_keep_snapshot(
+    struct store *, const struct snapshot *, enum snapshot_origin);
+
+enum store_result_kind {
+	STORE_WRITTEN,
+	STORE_FAILED,
+	STORE_ENTRIES,
+	STORE_SNAPSHOT_KEPT,
+	STORE_SNAPSHOT_FAILED,
+};
+
+struct store_result {
+	enum store_result_kind kind;
+	uint64_t number;     /* WRITTEN, FAILED: the newest of these writes */
+	uint64_t last_index; /* WRITTEN: as in the write */
+	uint64_t last_term;
+	struct batch *batch;	   /* ENTRIES: owned; NULL: not in the log */
+	struct snapshot *snapshot; /* SNAPSHOT_*: owned */
+	enum snapshot_origin origin;
+	bool is_unsure;		   /* FAILED, SNAPSHOT_FAILED: see above */
+	char why[STORE_WHY_BYTES]; /* FAILED: for users, names the file */
+};
+
+/* Get the next result; returns false if there is none. */
+bool store_next(struct store *, struct store_result *);
+
+#endif
