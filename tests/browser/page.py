@@ -41,7 +41,7 @@ return axe.run({resultTypes: ["violations"], preload: false}).then(found => foun
 
 @functools.cache
 def axe_source():
-    folder = subprocess.check_output([f"{ROOT}/tests/lib/npm_package", "axe-core", "4.10.3"], text=True)
+    folder = subprocess.check_output([f"{ROOT}/tests/lib/tool", "npm:axe-core"], text=True)
     with open(folder.strip() + "/axe.min.js") as file:
         return file.read()
 

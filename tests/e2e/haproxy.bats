@@ -3,9 +3,10 @@
 # services, and have their weights.
 
 load helpers
+load tools
 
 setup_file() {
-	command -v haproxy >/dev/null || skip "no haproxy (conf/packages test)"
+	use haproxy
 	chmod 755 "$BATS_FILE_TMPDIR"
 	agent_start agent -server -bootstrap-expect=1
 	backends_start

@@ -1,18 +1,21 @@
 #!/usr/bin/env bats
-# Takes long.
 # Patroni, which manages PostgreSQL, with our agent as its store: two nodes
 # elect a leader, switch it on request, and elect a new one when it is killed.
 # Patroni uses sessions with a TTL, locks with check-and-set, and blocking
 # reads.
 
 load helpers
+load tools
+
+# PostgreSQL refuses to run as root.
+OWNER=$(id -un) AS_OWNER=()
+[ "$(id -u)" -ne 0 ] || OWNER=nobody AS_OWNER=(setpriv --reuid nobody --regid nogroup --clear-groups)
 
 setup_file() {
-	command -v patroni >/dev/null || skip "patroni is not installed"
-	[ -n "$(pg_bin)" ] || skip "postgresql is not installed"
-	[ "$(id -u)" -eq 0 ] || skip "needs root, to become the user postgres"
+	use postgresql
+	use patroni
 	agent_start store -server -bootstrap-expect=1
-	install -d -o postgres "$BATS_FILE_TMPDIR/pg"
+	install -d -o "$OWNER" "$BATS_FILE_TMPDIR/pg"
 	node_start a 2
 	wait_until 60 leads a
 	node_start b 3
@@ -32,7 +35,7 @@ teardown_file() {
 node_start() {
 	local name=$1 host data=$BATS_FILE_TMPDIR/pg/$1
 	host=$(address "$2")
-	install -d -o postgres "$data.sockets"
+	install -d -o "$OWNER" "$data.sockets"
 	cat >"$BATS_FILE_TMPDIR/$name.yml" <<-END
 		scope: shop
 		name: $name
@@ -47,21 +50,17 @@ node_start() {
 		  listen: $host:5432
 		  connect_address: $host:5432
 		  data_dir: $data
-		  bin_dir: $(pg_bin)
+		  bin_dir: $(dirname "$(command -v initdb)")
 		  authentication:
 		    replication: {username: replicator, password: r}
 		    superuser: {username: postgres, password: s}
 		  parameters: {unix_socket_directories: "$data.sockets",
 		               fsync: off, shared_buffers: 16MB}
 	END
-	runuser -u postgres -- patroni "$BATS_FILE_TMPDIR/$name.yml" \
+	HOME=$BATS_FILE_TMPDIR/pg "${AS_OWNER[@]}" patroni "$BATS_FILE_TMPDIR/$name.yml" \
 		>>"$BATS_FILE_TMPDIR/pg/$name.log" 2>&1 3>&- 4>&- &
 	echo $! >"$BATS_FILE_TMPDIR/$name.patroni"
 	echo "$2" >"$BATS_FILE_TMPDIR/$name.number"
-}
-
-pg_bin() {
-	find /usr/lib/postgresql -name bin -type d | sort | tail -n 1
 }
 
 node_host() {
@@ -70,16 +69,15 @@ node_host() {
 
 # node_end NAME SIGNAL: signals patroni and its child processes.
 node_end() {
-	local runuser pid postmaster=$BATS_FILE_TMPDIR/pg/$1/postmaster.pid
+	local pid postmaster=$BATS_FILE_TMPDIR/pg/$1/postmaster.pid
 	[ -e "$BATS_FILE_TMPDIR/$1.patroni" ] || return 0
-	runuser=$(cat "$BATS_FILE_TMPDIR/$1.patroni")
+	pid=$(cat "$BATS_FILE_TMPDIR/$1.patroni")
 	rm "$BATS_FILE_TMPDIR/$1.patroni"
-	pid=$(pgrep -P "$runuser") || return 0
 	kill "-$2" "$pid" || return 0
 	if [ "$2" = KILL ]; then
 		kill -QUIT "$(head -n 1 "$postmaster")" || true
 	fi
-	wait_until 30 process_gone "$runuser"
+	wait_until 30 process_gone "$pid"
 }
 
 asks() { # asks NAME PATH: succeeds if the status is below 300

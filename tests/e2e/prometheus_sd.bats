@@ -3,9 +3,10 @@
 # reads of the catalog's services and of their health.
 
 load helpers
+load tools
 
 setup_file() {
-	command -v prometheus >/dev/null || skip "prometheus is not installed"
+	use prometheus
 	agent_start store -server -bootstrap-expect=1
 	http PUT /v1/agent/service/register -d '{"Name": "shop", "ID": "shop1",
 	    "Address": "127.0.0.7", "Port": 8081, "Tags": ["v1", "blue"],

@@ -4,11 +4,14 @@
 # python3-consul.
 
 load helpers
+load tools
 
 web_port=5000
 
 setup_file() {
 	local run=$BATS_FILE_TMPDIR
+	use supervisor
+	use python3-consul
 	mkdir -p "$run/bin" "$run/logs" "$run/conf"
 	ln -s "$(realpath "$PROCONSUL")" "$run/bin/consul"
 	# conf/supervisord/consul.conf, with `consul` run as root and with this

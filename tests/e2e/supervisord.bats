@@ -5,11 +5,13 @@
 # consul). Users are added in a mount namespace of the test's own.
 
 load helpers
+load tools
 
 conf=$BATS_TEST_DIRNAME/../../conf/supervisord
 
 setup_file() {
 	local run=$BATS_FILE_TMPDIR
+	use supervisor
 	mkdir "$run/programs"
 	cp "$BUILD"/{proconsul,gossipd,raftd,catalogd,healthd,healthd-prober,httpd,dnsd} \
 		"$conf/proconsul-ended" "$run/programs"
@@ -127,8 +129,8 @@ operate() { # operate FOLDER
 }
 
 @test "one program a daemon, each as its own user" {
-	is_root || skip "only root has other users"
-	unshare -m true || skip "no mount namespaces here"
+	is_root || skip "needs root"
+	unshare -m true || skip "needs namespaces"
 	local folder=$BATS_FILE_TMPDIR/own i=0 name
 	mkdir "$folder"
 	chmod 755 "$folder"
@@ -188,7 +190,7 @@ uids() { ps -o uid= --pid "$1" --ppid "$1" | sort | uniq -c | awk '{ print $1 ":
 	[ "$(wc -l <"$folder/before")" -eq 1 ]
 	write_conf "$folder" "$folder/program.conf"
 	if is_root; then
-		unshare -m true || skip "no mount namespaces here"
+		unshare -m true || skip "needs namespaces"
 		for name in passwd group; do
 			sed '/^consul:/d' "/etc/$name" >"$folder/$name"
 		done

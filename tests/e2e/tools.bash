@@ -1,0 +1,16 @@
+# shellcheck shell=bash
+# Others' programs, from the cache of tests/lib/tool. Source it with `load tools`.
+
+# use NAME: puts that program, and the libraries unpacked with it, on the paths.
+use() {
+	local root folder
+	root=$("$BATS_TEST_DIRNAME/../lib/tool" "$1") || return
+	for folder in "$root"/usr/{bin,sbin,lib/postgresql/*/bin}; do
+		[ ! -d "$folder" ] || PATH=$folder:$PATH
+	done
+	for folder in "$root"/{,usr/}lib/*-linux-*; do
+		[ ! -d "$folder" ] || export LD_LIBRARY_PATH=$folder${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}
+	done
+	folder=$root/usr/lib/python3/dist-packages
+	[ ! -d "$folder" ] || export PYTHONPATH=$folder${PYTHONPATH:+:$PYTHONPATH}
+}
