@@ -2,8 +2,7 @@
 # Takes long.
 """ACLs within one datacenter: docs/consul/acl.md 7.1, 7.2 and 8.
 
-Each story has a cluster of its own, and all run at the same time. Without the real
-Consul all agents are ours.
+Each story has a cluster of its own, and all run at the same time.
 """
 import os
 import signal
@@ -13,7 +12,6 @@ import uuid
 from acls import (DENIED, LEGACY, MASTER, NOT_FOUND, REAL, expect, links, manage, outcome, policy,
                   settings, soon, tags, tell, token)
 from federation import contains, same
-from tap import Skip
 
 OWN = "agent/metrics"  # judged by the agent that is asked
 AGENTS = 'agent_prefix "" { policy = "read" }'
@@ -139,8 +137,6 @@ def server_without_acls(f):
 
 def legacy_servers(f, kind, client_kind):
     """A server without ACLs keeps the leader in legacy mode, where ACL.GetPolicy is used."""
-    if REAL != "real":
-        raise Skip("no real Consul")
     leader = f.server(kind, "s1", "dc1", autopilot={"server_stabilization_time": "1h"})
     f.server("ours", "s2", "dc1", 0)
     soon(lambda: voters(leader), {"s1": True, "s2": False})
@@ -181,6 +177,7 @@ def legacy_rules(f):
 
 
 STORIES = {
+    "our leader dies, and ours follows": (mixed, "ours", "ours"),
     "our leader dies, and a real one follows": (mixed, "ours", REAL),
     "a real leader dies, and ours follows": (mixed, REAL, "ours"),
     "clients keep tokens for their TTL, then go by down_policy": (down_policies,),

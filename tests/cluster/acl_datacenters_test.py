@@ -2,8 +2,7 @@
 # Takes long.
 """ACLs in a primary and a secondary datacenter: docs/consul/acl.md 7.3.
 
-The same story is told with either kind as the primary. Without the real Consul all
-agents are ours.
+The same story is told with either kind as the primary.
 """
 from acls import (DENIED, LEGACY, MASTER, NOT_FOUND, REAL, expect, links, manage, outcome, policy,
                   settings, soon, tags, tell, token)
@@ -164,6 +163,8 @@ def late_primary(f):
 
 
 STORIES = {
+    "our secondary asks our primary for tokens": (without_tokens, "ours", "ours"),
+    "our secondary copies the tokens of our primary": (with_tokens, "ours", "ours"),
     "our secondary asks a real primary for tokens": (without_tokens, REAL, "ours"),
     "a real secondary asks our primary for tokens": (without_tokens, "ours", REAL),
     "our secondary copies the tokens of a real primary": (with_tokens, REAL, "ours"),

@@ -37,7 +37,7 @@ def main():
             network.Loopback()
             follow(tap)
         else:
-            tap.skip("docs/acl.md", "needs 127.0.0.1 for itself: " + network.can_unshare())
+            tap.skip("docs/acl.md", network.can_unshare())  # the page uses 127.0.0.1
 
 
 if __name__ == "__main__":

@@ -14,8 +14,8 @@ import urllib.parse
 import urllib.request
 
 import network
-from agents import OURS, Agent, Cluster, have, wait_for
-from tap import Skip, Tap
+from agents import OURS, Agent, Cluster, need_real, wait_for
+from tap import Tap
 
 ODD_KEYS = ["/v1/kv/" + urllib.parse.quote(key) for key in (
     "a${", '}" { policy = "read" }\nacl = "write" #', "\u00e9\ue123\\/x")]
@@ -215,8 +215,7 @@ class Setup:
         self.application_works()
 
     def an_agent_of_consul_gets_a_token_too(self):
-        if not have("real"):
-            raise Skip("no real Consul")
+        need_real()
         real = Agent("real", "c3", self.net.address(4), self.cluster.folder, self.c1.flags)
         self.cluster.clients.append(real)
         real.start()

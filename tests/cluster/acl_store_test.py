@@ -11,6 +11,7 @@ import tempfile
 from pathlib import Path
 
 from agents import ROOT, Agent, binary, wait_for
+from network import Loopback
 from tap import Skip, Tap
 
 DEFAULT = "11111111-2222-3333-4444-555555555555"
@@ -134,7 +135,7 @@ def tokens_expire(s):
 
 with Tap() as tap, tempfile.TemporaryDirectory(prefix="proconsul-acl-") as folder:
     os.chmod(folder, 0o755)
-    server = Server("ours", "s1", "127.243.14.1", folder, [])
+    server = Server("ours", "s1", Loopback().address(1), folder, [])
     try:
         for test in (one_bootstrap_wins, reset_needs_a_safe_file, reads_block,
                      updates_revive_no_token, restart_keeps_objects,

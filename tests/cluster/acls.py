@@ -4,11 +4,11 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 
 import network
-from agents import Unanswered, have, wait_for
+from agents import Unanswered, need_real, wait_for
 from federation import Federation
 from tap import Tap
 
-REAL = "real" if have("real") else "ours"
+REAL = "real"
 MASTER = "6d617374-6572-4000-8000-000000000000"
 DENIED, NOT_FOUND = "Permission denied", "ACL not found"
 LEGACY = "The ACL system is currently in legacy mode."
@@ -74,11 +74,16 @@ def tags(agent, pool=""):
 
 
 def tell(stories):
-    """Run stories at the same time, each with agents of its own; arguments select by name."""
+    """Run stories at the same time, each with agents of its own; arguments select by name.
+
+    A story that gets REAL as an argument is skipped without the real Consul.
+    """
     network.private()
     loopback = network.Loopback()
 
     def run(number, story, *arguments):
+        if REAL in arguments:
+            need_real()
         with Federation(loopback, 1 + 10 * number) as f:
             try:
                 story(f, *arguments)

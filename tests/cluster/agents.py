@@ -16,10 +16,13 @@ import subprocess
 import tempfile
 import time
 
+from tap import Skip
+
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 OURS = os.path.join(os.environ.get("PROCONSUL_BUILD", os.path.join(ROOT, "build")), "proconsul")
 REAL = os.environ.get("CONSUL_REAL", os.path.expanduser("~/.cache/real-consul/root/usr/bin/consul"))
 DAEMONS = ("gossipd", "raftd", "catalogd", "healthd", "httpd", "dnsd")
+NO_REAL = "needs the real Consul"
 TICKS = os.sysconf("SC_CLK_TCK")
 
 
@@ -30,6 +33,20 @@ def binary(kind):
 
 def have(kind):
     return os.access(binary(kind), os.X_OK)
+
+
+def need_real():
+    if not have("real"):
+        raise Skip(NO_REAL)
+
+
+def kinds(tap, name):
+    """Yield "ours", then "real". Without the real Consul, a case of this name is skipped."""
+    yield "ours"
+    if have("real"):
+        yield "real"
+    else:
+        tap.skip(name, NO_REAL)
 
 
 class Unanswered(Exception):

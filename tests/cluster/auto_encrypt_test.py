@@ -1,8 +1,8 @@
 #!/usr/bin/env python3
 """auto_encrypt between our agents and real ones, and what its certificates may not do.
 
-dc1 has our server, dc2 a real one. dc3 has ACLs, and its Connect signs with the CA of the
-agents. They are not joined. dc7 is a secondary of dc1.
+dc1 has our server, dc2 the other one: ours in the first run, real in the second. dc3 has ACLs, and
+its Connect signs with the CA of the agents. They are not joined. dc7 is a secondary of dc1.
 """
 import os
 import re
@@ -13,11 +13,10 @@ import struct
 import subprocess
 
 import network
-from agents import OURS, have, wait_for
+from agents import OURS, kinds, wait_for
 from federation import NO_PATH, Federation, contains, same
 from tap import Tap
 
-OTHER = "real" if have("real") else "ours"
 MASTER = "5ad0c2f1-7e0b-4a53-9d1c-6f3b8e24a7c9"
 CALLS, RAFT, TLS, INSECURE = b"\0", b"\1", b"\3", b"\7"
 CERTIFICATE = re.compile("-----BEGIN CERTIFICATE-----[^-]*-----END CERTIFICATE-----\n")
@@ -80,13 +79,14 @@ def restart(agent, daemon):
 
 
 class World:
-    def __init__(self, f):
+    def __init__(self, f, kind):
+        self.kind = kind
         self.f, self.folder = f, os.path.join(f.folder, "tls")
         subprocess.run([OURS, "tls", "init", "-dir=" + self.folder,
                         "-server=dc1/s,dc2/s,dc3/s,dc7/s"], check=True, capture_output=True)
         self.ca = self.folder + "/consul-agent-ca.pem"
         acl = {"enabled": True, "default_policy": "deny"}
-        self.ours, self.real = self.server("ours", "s1", "dc1"), self.server(OTHER, "s2", "dc2")
+        self.ours, self.other = self.server("ours", "s1", "dc1"), self.server(self.kind, "s2", "dc2")
         self.guarded = self.server(
             "ours", "s3", "dc3", primary_datacenter="dc3",
             acl={**acl, "tokens": {"master": MASTER, "default": MASTER}},
@@ -99,7 +99,7 @@ class World:
                                      acl={**acl, "tokens": {"agent_master": "local"}},
                                      performance={"rpc_hold_timeout": "100ms"})
         self.ours.wait_for_path("dc1")
-        self.real_client = self.client(OTHER, "c4", "dc1", retry_join=[self.ours.address])
+        self.other_client = self.client(self.kind, "c4", "dc1", retry_join=[self.ours.address])
         self.server("ours", "s7", "dc7", wan=self.ours, primary_datacenter="dc1")
         self.far_client = self.client("ours", "c7", "dc7")
 
@@ -143,7 +143,7 @@ class World:
         return self.folder + "/issued.pem", self.folder + "/issued-key.pem"
 
     def start(self):
-        for client in (*self.clients, self.real_client, self.far_client):
+        for client in (*self.clients, self.other_client, self.far_client):
             client.wait_for_path(client.dc)
             domain = client.call("GET", "connect/ca/roots")["TrustDomain"]
             shown = served(client)
@@ -176,7 +176,7 @@ class World:
                  lambda: client.call("GET", "agent/checks")["strict"]["Status"] == "passing")
 
     def strangers(self):
-        for server in (self.real, self.ours):
+        for server in (self.other, self.ours):
             contains(sign(server, Datacenter="dc9"), NO_PATH)
             contains(sign(server, CSR="nonsense"), "no PEM-encoded data found")
             contains(exchange(server, INSECURE, pack(ServiceMethod="KVS.Get") + pack()),
@@ -228,20 +228,20 @@ class World:
 
     def rotation(self):
         before = [served(client) for client in self.clients]
-        for server in (self.ours, self.real):
+        for server in (self.ours, self.other):
             key = subprocess.check_output(
                 ["openssl", "ecparam", "-genkey", "-noout", "-name", "prime256v1"], text=True)
             server.call("PUT", "connect/ca/configuration",
                         {"Provider": "consul", "Config": {"PrivateKey": key}})
         for client, old in zip(self.clients, before):
             wait_for("the renewal", lambda: served(client) not in (None, old), every=0.2)
-        for client in (*self.clients, self.real_client):
+        for client in (*self.clients, self.other_client):
             assert client.call("GET", "snapshot")  # on a new connection
 
     def other_ca(self):
         client = self.clients[0]
         before = served(client)
-        self.ours.call("PUT", "snapshot", self.real.call("GET", "snapshot"))
+        self.ours.call("PUT", "snapshot", self.other.call("GET", "snapshot"))
         wait_for("the renewal", lambda: served(client) not in (None, before), every=0.2)
         assert client.call("GET", "snapshot")
 
@@ -255,19 +255,18 @@ class World:
         wait_for("the renewal", lambda: served(client) not in (None, before), every=0.2)
 
     def followers(self):
-        for follower in (self.server(OTHER, "f1", "dc1", expect=0),
+        for follower in (self.server(self.kind, "f1", "dc1", expect=0),
                          self.server("ours", "f2", "dc2", expect=0)):
             follower.wait_for_path(follower.dc)
             contains(sign(follower, CSR=self.csr(
                 f"URI:spiffe://unknown/agent/client/dc/{follower.dc}/id/x")), "ActiveRootID")
 
 
-def main():
-    network.private()
-    with Tap() as tap, Federation(network.Loopback(), first=10) as f:
-        world = World(f)
+def run(tap, kind):
+    with Federation(network.Loopback(), first=10) as f:
+        world = World(f, kind)
         tap.test("with ACLs a client waits for its token, and says so", world.token)
-        tap.test("clients of both kinds get the same names from either server", world.start)
+        tap.test("clients get the same names from either server", world.start)
         tap.test("checks show the certificate, and a server's HTTPS accepts it", world.check)
         tap.test("a caller without a certificate can only ask for an agent's", world.strangers)
         tap.test("a certificate of Connect may call, but not speak Raft", world.raft)
@@ -276,8 +275,16 @@ def main():
         tap.test("a rotation renews the certificates", world.rotation)
         tap.test("so does a snapshot with another CA", world.other_ca)
         tap.test("so does a server that refuses the certificate", world.missed_ca)
-        tap.test("a follower of either kind asks its leader", world.followers)
+        tap.test("a follower asks its leader", world.followers)
         tap.test("no daemon has crashed", f.check_no_crash)
+
+
+def main():
+    network.private()
+    with Tap() as tap:
+        for kind in kinds(tap, "auto_encrypt with real servers and clients"):
+            tap.prefix = "beside Consul: " if kind == "real" else ""
+            run(tap, kind)
 
 
 if __name__ == "__main__":

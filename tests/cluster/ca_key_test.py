@@ -35,7 +35,7 @@ def memory(pid):
                     mem.seek(begin)
                     pages += filter(empty.__ne__, (mem.read(4096) for _ in range(begin, end, 4096)))
     except PermissionError:
-        raise Skip("only root may read the memory of daemons") from None
+        raise Skip("needs root") from None
     return b"".join(pages)
 
 

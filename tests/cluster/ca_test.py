@@ -1,8 +1,7 @@
 #!/usr/bin/env python3
 """Connect's certificate authority, beside the real Consul and together with it.
 
-openssl makes the requests and judges the certificates. Without the real Consul all agents
-are ours.
+openssl makes the requests and judges the certificates.
 """
 import gzip
 import itertools
@@ -129,15 +128,15 @@ def http(server, method, path, content=None):
             "body": answer.json() if kind == "application/json" else answer.body.decode()}
 
 
-def pair(f):
-    servers = start(f, "ours", "a"), start(f, REAL, "b", retry_join=[])
+def pair(f, kind):
+    servers = start(f, "ours", "a"), start(f, kind, "b", retry_join=[])
     for server in servers:
         verify(server, active(server))
     return servers
 
 
-def signing(f):
-    both = pair(f)
+def signing(f, kind):
+    both = pair(f, kind)
     for names in (service() + ",DNS:*.example.org,IP:127.0.0.1,IP:::1,email:a@example.org",
                   service("A%20b_" + "c" * 70), service(dc="dc9"), service("a/b"), service(""),
                   service().replace("1111", "9999"), "URI:" + DOMAIN, "URI:http://example.org",
@@ -154,8 +153,8 @@ def signing(f):
         contains(sign(both[0], csr), error)
 
 
-def configuring(f):
-    both = ours, real = pair(f)
+def configuring(f, kind):
+    both = pair(f, kind)
     for path in (ROOTS, ROOTS + "?pem=true", ROOTS + "?pem=x", CONFIG):
         alike(both, http, "GET", path)
     for content in (
@@ -169,7 +168,7 @@ def configuring(f):
         alike(both, http, "PUT", CONFIG, content)
         alike(both, http, "GET", CONFIG)
     alike(both, http, "GET", ROOTS)
-    for giver, taker in ((ours, real), (real, ours)):
+    for giver, taker in (both, both[::-1]):
         configure(giver, PrivateKey=new_key(), IntermediateCertTTL="300h")
         taker.call("PUT", "snapshot", giver.call("GET", "snapshot"))
         for path in (ROOTS, CONFIG):
@@ -330,12 +329,16 @@ def clocks(f):
 
 
 STORIES = {
+    "our secondary follows our primary": (secondary, "ours", "ours"),
+    "the next leader takes over the CA": (mixed, "ours", "ours"),
+    "two of our servers sign and refuse alike": (signing, "ours"),
+    "two of our servers rotate alike, and take each other's snapshots": (configuring, "ours"),
     "a real secondary follows our primary": (secondary, "ours", REAL),
     "our secondary follows a real primary": (secondary, REAL, "ours"),
     "a real server takes over our CA": (mixed, "ours", REAL),
     "we take over a real server's CA": (mixed, REAL, "ours"),
-    "certificates and refusals are those of Consul": (signing,),
-    "configurations, rotations and snapshots are those of Consul": (configuring,),
+    "certificates and refusals are those of Consul": (signing, REAL),
+    "configurations, rotations and snapshots are those of Consul": (configuring, REAL),
     "a wrong clock is reported; time prunes roots and renews intermediates": (clocks,),
     "a secondary that becomes primary needs a forced rotation": (promoted,),
     "a leader dies in the middle of rotations": (dying,),

@@ -2,9 +2,9 @@
 # Takes long.
 """A healthy federation, by the sections of docs/consul/datacenters.md.
 
-dc1 and dc2 are ours, dc3 and dc4 real; dc1 has a real client and dc3 one of ours.
+In the first run all agents are ours. In the second, dc3, dc4 and a client of dc1 are real.
 The same expectations hold for every pair of asker and datacenter, so the pair of
-real ones shows that they are Consul's. Without the real Consul all agents are ours.
+real ones shows that they are Consul's.
 """
 import base64
 import shutil
@@ -13,11 +13,10 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 import network
-from agents import have, wait_for
+from agents import kinds, wait_for
 from federation import ALIVE, MAKING, NO_PATH, Federation, contains, same
-from tap import Skip, Tap
+from tap import Tap
 
-REAL = "real" if have("real") else "ours"
 KEY, NEW_KEY = (base64.b64encode(byte * 32).decode() for byte in (b"a", b"b"))
 
 
@@ -129,16 +128,16 @@ def snapshots(asker, far):
 
 
 class World:
-    def __init__(self, f):
+    def __init__(self, f, kind):
         self.f = f
         common = {"encrypt": KEY, "translate_wan_addrs": True, "primary_datacenter": "dc1"}
         self.a1 = a1 = f.server("ours", "a1", "dc1", 2, **common)
         self.a2 = a2 = f.server("ours", "a2", "dc1", 2, **{**common, "translate_wan_addrs": False})
         self.b1 = b1 = f.server("ours", "b1", "dc2", wan=a1, **common)
-        self.r1 = r1 = f.server(REAL, "r1", "dc3", wan=b1, **common)
-        self.s1 = s1 = f.server(REAL, "s1", "dc4", **common)
+        self.r1 = r1 = f.server(kind, "r1", "dc3", wan=b1, **common)
+        self.s1 = s1 = f.server(kind, "s1", "dc4", **common)
         self.c1 = c1 = f.client("ours", "c1", "dc1", dns_config={"node_ttl": "11s"}, **common)
-        c2 = f.client(REAL, "c2", "dc1", **common)
+        c2 = f.client(kind, "c2", "dc1", **common)
         c3 = f.client("ours", "c3", "dc3", **common)
         self.servers = [a1, a2, b1, r1, s1]
         self.pairs = [(r1, s1), (a1, b1), (b1, a1), (a2, r1), (r1, a1), (c1, r1), (c2, b1),
@@ -224,8 +223,6 @@ class World:
                 contains(peer.recv(4096), wanted.encode())
 
     def primary(self):
-        if REAL != "real":
-            raise Skip("no real Consul")
         wait_for("dc3 has dc4's state", lambda: "dc4" in [
             s["Datacenter"] for s in self.r1.get("/v1/internal/federation-states") or []], 90)
 
@@ -280,10 +277,9 @@ class World:
         contains(twice.logged(), "agent: max join WAN retry exhausted, exiting")
 
 
-def main():
-    network.private()
-    with Tap() as tap, Federation(network.Loopback()) as f:
-        world = World(f)
+def run(tap, kind):
+    with Federation(network.Loopback()) as f:
+        world = World(f, kind)
         if not tap.test("three joins and flooding connect all servers", world.join):
             return
         tap.test("lists of datacenters, members and coordinates", world.lists)
@@ -296,9 +292,18 @@ def main():
         tap.test("the keyring of all datacenters", world.keyring)
         tap.test("different WAN keys in one datacenter are reported", world.split_keys)
         tap.test("joins that fail say why", world.bad_joins)
-        tap.test("real secondaries exchange federation states through us", world.primary)
+        if kind == "real":
+            tap.test("real secondaries exchange federation states through us", world.primary)
         tap.test("dc=: snapshots", world.for_all_pairs, snapshots)
         tap.test("no daemon has crashed", f.check_no_crash)
+
+
+def main():
+    network.private()
+    with Tap() as tap:
+        for kind in kinds(tap, "a federation with real datacenters"):
+            tap.prefix = "beside Consul: " if kind == "real" else ""
+            run(tap, kind)
 
 
 if __name__ == "__main__":

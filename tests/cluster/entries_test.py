@@ -2,9 +2,9 @@
 """Configuration entries between a client and a server of different makes, with ACLs."""
 import json
 
-from agents import Cluster, have, wait_for
+from agents import Cluster, need_real, wait_for
 from network import Loopback
-from tap import Skip, Tap
+from tap import Tap
 
 MASTER = "0b6f2c1e-54a7-4d0c-8e37-6a1d9c4f7e25"
 SETTINGS = {"primary_datacenter": "dc1", "performance": {"raft_multiplier": 1},
@@ -31,10 +31,9 @@ def other_case(server):
     assert [server.ask(method, path).status for method in ("GET", "DELETE")] == [404, 403]
 
 
-def mixed(net, server_kind, client_kind):
-    if not have("real"):
-        raise Skip("no real Consul")
-    cluster = Cluster(server_kind, Loopback(net), 1, 1, client_kind=client_kind, settings=SETTINGS)
+def mixed(server_kind, client_kind):
+    need_real()
+    cluster = Cluster(server_kind, Loopback(), 1, 1, client_kind=client_kind, settings=SETTINGS)
     server, client = cluster.agents
     try:
         cluster.start()
@@ -60,5 +59,5 @@ def mixed(net, server_kind, client_kind):
 
 
 with Tap() as tap:
-    tap.test("a real client and our server", mixed, "127.61.222", "ours", "real")
-    tap.test("our client and a real server", mixed, "127.61.223", "real", "ours")
+    tap.test("a real client and our server", mixed, "ours", "real")
+    tap.test("our client and a real server", mixed, "real", "ours")

@@ -12,7 +12,7 @@ import threading
 import time
 
 import network
-from agents import Cluster, have, wait_for
+from agents import NO_REAL, Cluster, have, wait_for
 from federation import Federation
 from tap import Tap
 
@@ -106,7 +106,7 @@ def main():
     network.private()
     with Tap() as tap:
         if not have("real"):
-            tap.skip("a cluster moves from Consul", "no real Consul here (CONSUL_REAL)")
+            tap.skip("a cluster moves from Consul", NO_REAL)
             return
         move = Move()
         try:

@@ -21,9 +21,10 @@ import time
 from agents import OURS, wait_for
 from https_client import (DATA, END_HEADERS, END_STREAM, HEADERS, PORT, RESET, SETTINGS, Http2,
                           Server, ask, certificates, frame, head, literal, rest)
+from network import Loopback
 from tap import Tap
 
-ADDRESS = "127.0.85.1"
+ADDRESS = Loopback().address(1)
 VALUE = os.urandom(500_000)
 VALUES = 12
 VERSIONS = (ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3)

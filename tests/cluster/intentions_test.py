@@ -1,8 +1,5 @@
 #!/usr/bin/env python3
-"""Intentions on clients, and the replication of intentions and configuration entries.
-
-Without the real Consul all agents are ours.
-"""
+"""Intentions on clients, and the replication of intentions and configuration entries."""
 import json
 from concurrent.futures import ThreadPoolExecutor
 
@@ -65,8 +62,8 @@ def replication(f, primary_kind, kind):
         same((name, is_measured(server, name)), (name, True))
 
 
-def connect_off(f):
-    primary = f.server(REAL, "a1", "dc1", **QUICK)
+def connect_off(f, kind):
+    primary = f.server(kind, "a1", "dc1", **QUICK)
     secondary = f.server("ours", "b1", "dc2", wan=primary, primary_datacenter="dc1", **QUICK)
     secondary.wait_for_path("dc1")
     secondary.wait_for_path("dc2")
@@ -154,12 +151,15 @@ def without_servers(f):
 
 
 STORIES = {
+    "our secondary copies from our primary": (replication, "ours", "ours"),
+    "our client authorizes by our server": (authorizing, "ours", "ours"),
     "our secondary copies from a real primary": (replication, REAL, "ours"),
     "a real secondary copies from our primary": (replication, "ours", REAL),
     "replication survives a lost token, swapped sources, new protocols and a restore": (catching_up,),
     "our client authorizes by a real server": (authorizing, REAL, "ours"),
     "a real client authorizes by our server": (authorizing, "ours", REAL),
-    "without Connect a secondary asks for entries, and keeps its intentions": (connect_off,),
+    "without Connect a secondary asks for entries, and keeps its intentions": (connect_off, "ours"),
+    "it does so under a real primary too": (connect_off, REAL),
     "a client authorizes while its servers are down": (without_servers,),
 }
 

@@ -375,7 +375,7 @@ def audit_log():
 
 
 with Tap() as TAP:
-    NETWORK = Loopback("127.61.14")
+    NETWORK = Loopback()
     CLUSTER = Cluster("ours", NETWORK, servers=1, clients=1, settings={
         "primary_datacenter": "dc1",
         "acl": {"enabled": True, "default_policy": "deny", "audit_log": True, "token_ttl": "1s",

@@ -9,9 +9,9 @@ from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime
 
 import acls
-from agents import OURS, Cluster, have, wait_for
+from agents import OURS, Cluster, need_real, wait_for
 from network import Loopback
-from tap import Skip, Tap
+from tap import Tap
 
 RANDOM = random.Random(1)
 POOL = ThreadPoolExecutor(2)
@@ -234,9 +234,8 @@ def history_ends():
 
 def consul_is_named():
     global AGENT
-    if not have("real"):
-        raise Skip("no real Consul")
-    cluster = Cluster("real", Loopback("127.61.153"), servers=1, clients=1, client_kind="ours",
+    need_real()
+    cluster = Cluster("real", Loopback(), servers=1, clients=1, client_kind="ours",
                       settings={"performance": {"raft_multiplier": 1}})
     try:
         cluster.start()
@@ -250,7 +249,7 @@ def consul_is_named():
 
 
 with Tap() as TAP:
-    CLUSTER = Cluster("ours", Loopback("127.61.152"), servers=1, clients=1, settings={
+    CLUSTER = Cluster("ours", Loopback(), servers=1, clients=1, settings={
         **acls.settings(), "limits": {"txn_max_ops": 3000},
         "http_config": {"block_endpoints": ["/v1/kv/blocked"]}})
     AGENT = CLUSTER.clients[0]

@@ -179,7 +179,7 @@ def main(tap, cluster):
 
 
 with Tap() as TAP:
-    CLUSTER = Cluster("ours", Loopback("127.61.1"), servers=1, clients=1)
+    CLUSTER = Cluster("ours", Loopback(), servers=1, clients=1)
     try:
         main(TAP, CLUSTER)
     finally:

@@ -9,7 +9,7 @@ import time
 import uuid
 from concurrent.futures import ThreadPoolExecutor
 
-from agents import OURS, Agent, Clock, Cluster, Unanswered, have, wait_for
+from agents import OURS, Agent, Clock, Cluster, Unanswered, kinds, wait_for
 from network import Loopback
 from tap import Skip, Tap
 
@@ -161,7 +161,7 @@ def harness():
 
 with Tap() as TAP:
     TAP.test("an agent of the Go harness has a root and leaves", harness)
-    for kind in filter(have, ("real", "ours")):
+    for kind in kinds(TAP, "leaves from a real server"):
         CLUSTER = Cluster(kind, NETWORK, servers=1, clients=2, client_kind="ours", settings={
             "performance": {"raft_multiplier": 1, "rpc_hold_timeout": "200ms"}, "primary_datacenter": "dc1",
             "acl": {"enabled": True, "default_policy": "deny", "token_ttl": "200ms", "tokens": {"master": MASTER}},

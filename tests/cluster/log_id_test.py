@@ -5,10 +5,9 @@ import re
 import subprocess
 from pathlib import Path
 
-from acls import REAL, soon, tell
-from agents import wait_for
+from acls import soon, tell
+from agents import need_real, wait_for
 from federation import ALIVE, contains, same
-from tap import Skip
 
 REFUSAL = "began as separate clusters"
 QUICK = {"autopilot": {"server_stabilization_time": "100ms"},
@@ -145,13 +144,8 @@ def lasts(f):
     same((own_id(first), hello(first)), (log_id, ["other"]))
 
 
-def need_consul():
-    if REAL != "real":
-        raise Skip("no real Consul")
-
-
 def beside_consul(f):
-    need_consul()
+    need_real()
     real, ours = alone(f, "real", "real"), alone(f, "ours")
     # At the second start, Consul has ours among its peers already.
     for _ in range(2):
@@ -164,7 +158,7 @@ def beside_consul(f):
 
 
 def after_takeover(f):
-    need_consul()
+    need_real()
     servers = [f.server(kind, name, "dc1", expect=3, **QUICK)
                for kind, name in zip(("real", "ours", "ours"), "abc")]
     for server in servers:

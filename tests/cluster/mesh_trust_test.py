@@ -3,6 +3,7 @@
 import json
 
 from acls import MASTER, REAL, expect, manage, outcome, settings, soon, tell, token
+from agents import need_real
 from ca_test import (
     CONFIG,
     DOMAIN,
@@ -19,7 +20,6 @@ from ca_test import (
 )
 from envoy import CLUSTERS, Envoy, call, connect, peers, take_identities, uri
 from federation import contains, same
-from tap import Skip
 from xds_mesh import entry, gateway, instance, native, sidecar, upstream
 
 AGENT = "URI:spiffe://unknown/agent/client/dc/dc1/id/n"
@@ -85,8 +85,7 @@ def weak_keys(f):
 
 
 def weak_heritage(f):
-    if REAL != "real":
-        raise Skip("no real Consul")
+    need_real()
     server, real = ready(f), start(f, REAL, "b", retry_join=[])
     active(real)
     configure(real, PrivateKey=WEAK_KEY)
@@ -180,7 +179,7 @@ STORIES = {
     "envoy_*_json needs operator:write": (own_json,),
     "Envoy accepts the spellings of instances, and the targets of failovers": (identities,),
     "a root with pathlen:0 signs no intermediate": (short_path, "ours"),
-    "a secondary takes no intermediate under pathlen:0": (short_path, REAL),
+    "a secondary takes no intermediate from a real root with pathlen:0": (short_path, REAL),
     "a root that cannot sign is refused, but stops no start": (useless_roots,),
     "a service has one URI": (uris,),
     "a certificate of another namespace is denied": (namespaces,),

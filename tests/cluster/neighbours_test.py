@@ -15,8 +15,8 @@ import threading
 import time
 
 import network
-from agents import Cluster, binary, have, wait_for
-from tap import Skip, Tap
+from agents import NO_REAL, Cluster, binary, have, wait_for
+from tap import Tap
 
 SECONDS = float(os.environ.get("NEIGHBOUR_SECONDS", "10"))
 DOUBTS = re.compile(r"Suspect |as failed|Refuting|Failed (UDP )?ping|fallback TCP|panic")
@@ -188,22 +188,21 @@ STEPS = (("joins", "joins"), ("registers a service with checks", "service"),
          ("and nobody suspects anybody", "live_together"),
          ("goes on under the next leader", "fails_over"),
          ("leaves, and is gone from the catalog", "leaves"))
-PAIRS = (("a real client under our servers", "ours", "real", 0),
-         ("our client under real servers", "real", "ours", 1))
+PAIRS = (("a real client under our servers", "ours", "real"),
+         ("our client under real servers", "real", "ours"))
 
 
 def main():
     network.private()
     wanted = os.environ.get("NEIGHBOURS", "ours real").split()
     with Tap() as tap:
-        for title, servers, client, number in PAIRS:
+        for title, servers, client in PAIRS:
             if servers not in wanted:
                 continue
             if not have("real"):
-                tap.test(title, need_real)
+                tap.skip(title, NO_REAL)
                 continue
             net = network.Loopback()
-            net.net += "" if network.is_private() else f"{number}"
             mixed = Mixed(servers, client, net)
             try:
                 for name, step in STEPS:
@@ -211,10 +210,6 @@ def main():
                         tap.note("\n".join(mixed.cluster.tails()))
             finally:
                 mixed.cluster.end()
-
-
-def need_real():
-    raise Skip("no real Consul here (CONSUL_REAL)")
 
 
 if __name__ == "__main__":

@@ -8,22 +8,28 @@ one direction, as a broken cable would.
 private() first puts the whole test into namespaces of its own. So its addresses are
 used by nobody else, its mounts and links vanish with it, and when it dies in any way,
 every agent dies, too.
+
+`network.py PID` prints a net of loopback addresses, which stays reserved as long as that
+process lives. The tests in bats use it.
 """
-import hashlib
 import os
+import select
+import socket
 import subprocess
 import sys
 
 MARK = "PROCONSUL_TEST_PRIVATE"
+NETS = [f"127.{second}.{third}" for second in range(100, 250) for third in range(250)]
+RESERVATIONS = []
 
 
 def can_unshare():
     """Whether namespaces can be made here, or the reason why not."""
     if os.geteuid() != 0:
-        return "not root"
+        return "needs root"
     done = subprocess.run(["unshare", "--net", "--mount", "--pid", "--fork", "--mount-proc",
                            "ip", "link", "set", "lo", "up"], capture_output=True, text=True)
-    return "" if done.returncode == 0 else done.stderr.strip() or "unshare failed"
+    return "" if done.returncode == 0 else "needs namespaces"
 
 
 def private():
@@ -45,18 +51,37 @@ def run(*words):
         raise AssertionError(f"{' '.join(words)}: {done.stderr.strip()}")
 
 
+def reserve():
+    """Return a net 127.X.Y that no other test gets until this program ends."""
+    holder = socket.socket(socket.AF_UNIX)
+    RESERVATIONS.append(holder)
+    first = os.getpid() % len(NETS)
+    for net in NETS[first:] + NETS[:first]:
+        try:
+            holder.bind("\0proconsul-test-" + net)
+        except OSError:
+            continue
+        return net
+    raise AssertionError("other tests hold all addresses from 127.100 to 127.249")
+
+
+def reserve_for(pid):
+    """Print a net, and leave a process behind that holds it until `pid` ends."""
+    owner = os.pidfd_open(pid)
+    print(reserve(), flush=True)
+    if os.fork() == 0:
+        os.closerange(0, 3)
+        select.select([owner], [], [])
+
+
 class Loopback:
-    """127.0.0.N in namespaces of its own, else addresses that depend on the test's name."""
+    """127.0.0.N in namespaces of its own, else addresses of a reserved net."""
 
     def __init__(self, net=None):
         if net is None and is_private():
             run("ip", "link", "set", "lo", "up")
             net = "127.0.0"
-        if net is None:
-            sum_of = hashlib.sha256((os.path.abspath(sys.argv[0]) +
-                                     os.environ.get("PROCONSUL_BUILD", "")).encode()).digest()
-            net = f"127.{200 + sum_of[0] % 50}.{sum_of[1]}"
-        self.net = net
+        self.net = net or reserve()
 
     def address(self, number):
         return f"{self.net}.{number}"
@@ -124,3 +149,7 @@ class Routed:
         for rule in self.rules:
             run("ip", "rule", "del", *rule)
         self.rules = []
+
+
+if __name__ == "__main__":
+    reserve_for(int(sys.argv[1]))

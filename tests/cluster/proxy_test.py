@@ -13,11 +13,12 @@ import subprocess
 import sys
 import threading
 
-from agents import OURS, ROOT, binary, have, wait_for
+from agents import OURS, ROOT, binary, need_real, wait_for
+from network import Loopback, can_unshare
 from proxies import Mesh, echoes
 from tap import Skip, Tap
 
-ADDRESS = "127.60.171.1"
+ADDRESS = Loopback().address(1)
 ECHO, PUBLIC, DB, QUERY, IMPOSTOR, NOBODY = range(19000, 19006)
 MISTAKES = ("", "extra", "-sidecar-for=nobody", "-service=a -listen=nonsense",
             "-service=a -listen=:1", "-service=a -register")
@@ -181,8 +182,7 @@ def mistakes():
 
 
 def beside_real():
-    if not have("real"):
-        raise Skip("no real Consul")
+    need_real()
     mesh.inbound("real", "theirs", 19020, ECHO)
     mesh.outbound("ours", {"theirs": 19021})
     mesh.outbound("real", {"db": 19022})
@@ -261,8 +261,8 @@ def outage():
 def guide():
     """The page uses the default addresses, so it runs in namespaces of its own."""
     alone = ["unshare", "--net", "--pid", "--kill-child", "--mount-proc"]
-    if subprocess.run([*alone, "ip", "link"], capture_output=True).returncode != 0:
-        raise Skip("no namespaces")
+    if why := can_unshare():
+        raise Skip(why)
     with open(ROOT + "/docs/connect.md") as page:
         start, deny = re.findall(r"```sh\n(.*?)```", page.read(), re.S)[:2]
     script = f"ip link set lo up\n{start}{deny.splitlines()[0]}\n" \

@@ -9,8 +9,8 @@ import subprocess
 from pathlib import Path
 
 import network
-from agents import OURS, Agent, Cluster, have, wait_for
-from tap import Skip, Tap
+from agents import OURS, Agent, Cluster, need_real, wait_for
+from tap import Tap
 
 SETTINGS = {"performance": {"raft_multiplier": 2}, "raft_trailing_logs": 1}
 
@@ -74,8 +74,7 @@ def it_outlives_all_servers(cluster):
 
 
 def consul_skips_records_and_stamps(cluster):
-    if not have("real"):
-        raise Skip("the real Consul is missing")
+    need_real()
     cluster.wait_for_write()
     leader = cluster.wait_for_leader()
     save(leader)

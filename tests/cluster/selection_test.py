@@ -232,7 +232,7 @@ def quiet_streams_outlast_the_log():
 
 
 with Tap() as TAP:
-    CLUSTER = Cluster("ours", Loopback("127.61.53"), servers=1, settings={
+    CLUSTER = Cluster("ours", Loopback(), servers=1, settings={
         **acls.settings(enable_key_list_policy=True),
         "limits": {"txn_max_ops": 9000, "txn_max_req_len": 1 << 20}})
     SERVER, = CLUSTER.agents

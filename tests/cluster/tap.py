@@ -16,6 +16,7 @@ class Skip(Exception):
 class Tap:
     def __init__(self):
         self.count = self.bad = 0
+        self.prefix = ""  # of the names of cases
 
     def __enter__(self):
         return self
@@ -31,7 +32,7 @@ class Tap:
 
     def skip(self, name, why):
         self.count += 1
-        print(f"ok {self.count} {name} # skip {why}", flush=True)
+        print(f"ok {self.count} {self.prefix}{name} # skip {why}", flush=True)
 
     def test(self, name, run, *arguments):
         """Run a test, which fails by raising an exception; True if it passed."""
@@ -44,10 +45,10 @@ class Tap:
         except Exception as error:
             self.count += 1
             self.bad += 1
-            print(f"not ok {self.count} {name}", flush=True)
+            print(f"not ok {self.count} {self.prefix}{name}", flush=True)
             self.note(str(error) if isinstance(error, AssertionError) and str(error)
                       else traceback.format_exc())
             return False
         self.count += 1
-        print(f"ok {self.count} {name} ({time.monotonic() - begun:.1f} s)", flush=True)
+        print(f"ok {self.count} {self.prefix}{name} ({time.monotonic() - begun:.1f} s)", flush=True)
         return True

@@ -12,7 +12,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 import network
-from agents import have, wait_for
+from agents import kinds, wait_for
 from federation import ALIVE, LEFT, MAKING, NO_PATH, UNREACHABLE, Federation, contains, same
 from tap import Tap
 
@@ -21,13 +21,13 @@ CACHED = "health/service/old?cached&dc=dc3"
 
 
 class World:
-    def __init__(self, f):
+    def __init__(self, f, kind):
         self.f = f
         self.a1 = f.server("ours", "a1", "dc1")
         self.client = f.client("ours", "c1", "dc1")
         self.far = [f.server("ours", f"b{n}", "dc2", 3, wan=self.a1) for n in (1, 2, 3)]
         self.lone = f.server("ours", "n1", "dc3", wan=self.a1)
-        self.real = f.server("real" if have("real") else "ours", "r1", "dc4", wan=self.a1)
+        self.other = f.server(kind, "r1", "dc4", wan=self.a1)
         # These three only know each other.
         self.twin = f.server("ours", "t1", "twin", reconnect_timeout_wan="1s", gossip_wan={
             "probe_interval": "500ms", "probe_timeout": "250ms"})
@@ -114,10 +114,10 @@ class World:
         return sum(int(line.split()[1]) for line in sockets.splitlines())
 
     def refuses(self):
-        self.real.kill()
+        self.other.kill()
         same(self.a1.error("GET", "kv/a?dc=dc4"),
              "rpc error getting client: failed to get conn: dial tcp "
-             f"{self.a1.address}:0->{self.real.address}:8300: connect: connection refused")
+             f"{self.a1.address}:0->{self.other.address}:8300: connect: connection refused")
         same(self.a1.error("GET", "kv/a?dc=dc4"), UNREACHABLE)
 
     def other_data(self):
@@ -172,10 +172,9 @@ class World:
         assert "must not share" not in self.far[0].logged()
 
 
-def main():
-    network.private()
-    with Tap() as tap, Federation(network.Loopback()) as f:
-        world = World(f)
+def run(tap, kind):
+    with Federation(network.Loopback()) as f:
+        world = World(f, kind)
         for name, step in (
                 ("four datacenters join", world.join),
                 ("a blocking read survives the death of its server", world.server_dies),
@@ -194,6 +193,14 @@ def main():
                 tap.note(world.a1.logged()[-4000:])
                 break
         tap.test("no daemon has crashed", f.check_no_crash)
+
+
+def main():
+    network.private()
+    with Tap() as tap:
+        for kind in kinds(tap, "faults in a federation with a real datacenter"):
+            tap.prefix = "beside Consul: " if kind == "real" else ""
+            run(tap, kind)
 
 
 if __name__ == "__main__":

@@ -87,7 +87,7 @@ def main():
     network.private()
     with Tap() as tap:
         if not network.is_private() or not delay.is_possible():
-            tap.skip("datacenters at a distance", "needs namespaces and /dev/net/tun")
+            tap.skip("datacenters at a distance", network.can_unshare() or "needs /dev/net/tun")
             return
         net = network.Routed(5)
         delay.start(net, dict(enumerate([0, *FAR.values()], 1)))

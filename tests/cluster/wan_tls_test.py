@@ -1,13 +1,13 @@
 #!/usr/bin/env python3
 """TLS between datacenters: the steps of docs/datacenters.md, and a federation with a
-real server, a server with another datacenter's certificate, and a plain one.
+server of either kind, a server with another datacenter's certificate, and a plain one.
 """
 import os
 import re
 import subprocess
 
 import network
-from agents import OURS, ROOT, have, wait_for
+from agents import OURS, ROOT, kinds, wait_for
 from federation import UNREACHABLE, Federation, contains, same
 from tap import Skip, Tap
 
@@ -25,7 +25,7 @@ prints() {
 def manual(folder):
     """Run the page's commands. A comment after one is a part of what it must print."""
     if not network.is_private():
-        raise Skip("the page uses 127.0.0.1, which needs a network namespace")
+        raise Skip(network.can_unshare())  # the page uses 127.0.0.1
     with open(os.path.join(ROOT, "docs", "datacenters.md")) as page:
         script = "".join(line[4:] for line in page if line.startswith("    "))
     script, count = re.subn(r"(?m)^((?:proconsul|dig) .*?) +# (.*)$", r"prints '\2' \1", script)
@@ -37,14 +37,14 @@ def manual(folder):
 
 
 class World:
-    def __init__(self, f):
+    def __init__(self, f, kind):
         self.folder = os.path.join(f.folder, "certificates")
         subprocess.run([OURS, "tls", "init", "-dir=" + self.folder, "-client=dc1/c",
                         "-server=dc1/s,dc2/s,dc3/s"], check=True, capture_output=True)
         self.home = home = f.server("ours", "s1", "dc1", **self.tls("dc1/s"))
         self.client = f.client("ours", "c1", "dc1", **self.tls("dc1/c"))
         self.others = [f.server("ours", "s2", "dc2", wan=home, **self.tls("dc2/s")),
-                       f.server("real" if have("real") else "ours", "s3", "dc3", wan=home,
+                       f.server(kind, "s3", "dc3", wan=home,
                                 **self.tls("dc3/s"))]
         self.misnamed = f.server("ours", "s4", "dc4", wan=home, **self.tls("dc2/s"))
         self.plain = f.server("ours", "s5", "dc5", wan=home)
@@ -80,15 +80,23 @@ class World:
             wait_for(UNREACHABLE, lambda: self.refusal(asker, far) == UNREACHABLE, every=0.3)
 
 
-def main():
-    network.private()
-    with Tap() as tap, Federation(network.Loopback(), first=10) as f:
-        world = World(f)
-        tap.test("the manual leads from one plain datacenter to two with TLS", manual, f.folder)
+def run(tap, kind):
+    with Federation(network.Loopback(), first=10) as f:
+        world = World(f, kind)
+        if kind == "ours":
+            tap.test("the manual leads from one plain datacenter to two with TLS", manual, f.folder)
         tap.test("calls and snapshots cross in both directions", world.calls)
         tap.test("the certificate of another datacenter is refused", world.wrong_name)
         tap.test("a plain and a strict datacenter cannot call each other", world.without_tls)
         tap.test("no daemon has crashed", f.check_no_crash)
+
+
+def main():
+    network.private()
+    with Tap() as tap:
+        for kind in kinds(tap, "TLS with a real datacenter"):
+            tap.prefix = "beside Consul: " if kind == "real" else ""
+            run(tap, kind)
 
 
 if __name__ == "__main__":

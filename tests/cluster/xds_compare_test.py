@@ -20,10 +20,10 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 import envoy_api
-from agents import ROOT, Agent, have, wait_for
+from agents import NO_REAL, ROOT, Agent, have, need_real, wait_for
 from envoy import CHECK, DOMAIN, ROUTES, SCHEMA, TYPES, Envoy, call, connect, peers, put, take_identities, uri
 from network import Loopback
-from tap import Skip, Tap
+from tap import Tap
 from xds_mesh import PHASES
 
 DIGESTS = os.path.join(ROOT, "tests/vectors/xds.json")
@@ -155,8 +155,7 @@ def identities():
 
 
 def published():
-    if not have("real"):
-        raise Skip("no real Consul")
+    need_real()
     with open(SCHEMA) as file:
         assert file.read().split(" */\n")[1] == envoy_api.rows()
     for kind, data in RESULTS["ours", "ours"][1]:
@@ -177,5 +176,7 @@ with Tap() as TAP, open(DIGESTS) as FILE:
     RESULTS = dict(zip(KINDS, ThreadPoolExecutor(4).map(play, enumerate(KINDS))))
     for NAME in RESULTS["ours", "ours"][0]:
         TAP.test(NAME, alike, NAME)
+    if not have("real"):
+        TAP.skip("all this with real servers, and with a real client", NO_REAL)
     TAP.test("each cluster accepts only the certificates of its targets", identities)
     TAP.test("schema and resources follow the published definitions", published)

@@ -5,7 +5,7 @@
 load helpers
 
 setup() {
-	[ -n "$CONSUL_REAL" ] || skip "no real Consul to compare with"
+	need_real
 	cd "$BATS_TEST_TMPDIR" || return 1
 }
 
@@ -17,7 +17,7 @@ ended_by() {
 	shift
 	rm -rf data
 	timeout 20 "$binary" agent -bind="$(address)" -client="$(address)" \
-		-node=n1 "$@" >out 2>err </dev/null || status=$?
+		-node=n1 -hcl=disable_update_check=true "$@" >out 2>err </dev/null || status=$?
 	echo "status $status"
 	sed -E -e 's/^ +[0-9][0-9T:.Z+-]+ //' out err |
 		grep -vE '^(Usage:|  -|    	|$|==> Starting|==> Log| +[A-Z]|\[INFO\])' |

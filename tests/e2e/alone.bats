@@ -23,7 +23,7 @@ setup_file() {
 }
 
 setup() {
-	is_root || [[ "$BATS_TEST_DESCRIPTION" == *"one user"* ]] || skip "only root has other users"
+	is_root || [[ "$BATS_TEST_DESCRIPTION" == *"one user"* ]] || skip "needs root"
 	run_dir=$BATS_FILE_TMPDIR/run
 	data=$BATS_FILE_TMPDIR/up/data
 	as=own
@@ -245,7 +245,7 @@ first_run() {
 @test "refused: a read-only file system" {
 	prepare
 	mount -t tmpfs -o mode=700,uid="$(stat -c %u "$data/raft")",gid="$(stat -c %g "$data/raft")" \
-		none "$data/raft" || skip "nothing may be mounted here"
+		none "$data/raft" || skip "needs namespaces"
 	mount -o remount,ro "$data/raft"
 	refused_and_mended raftd "$data/raft is on a file system that is mounted read-only"
 }

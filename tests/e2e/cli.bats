@@ -558,7 +558,6 @@ commands_below() {
 }
 
 @test "over a Unix socket" {
-	command -v python3 >/dev/null || skip "needs python3"
 	python3 "$BATS_TEST_DIRNAME/cli_server.py" unix "$PWD/s" log 3>&- 4>&- &
 	echo $! >"$BATS_FILE_TMPDIR/unix.pid"
 	wait_until 10 test -S s
@@ -570,7 +569,6 @@ m     [::1]:1  failed  client  1.2.3  2         d   <default>" \
 }
 
 @test "over TLS: trusted and untrusted certificates" {
-	command -v python3 >/dev/null || skip "needs python3"
 	openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes \
 		-keyout key -out cert -days 2 -subj /CN=server.dc1.consul \
 		-addext "subjectAltName=DNS:server.dc1.consul,IP:$(address)" 2>/dev/null

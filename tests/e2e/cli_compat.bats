@@ -8,10 +8,8 @@ setup_file() {
 	[ -n "$CONSUL_REAL" ] || return 0
 	export CONSUL_HTTP_ADDR
 	CONSUL_HTTP_ADDR=$(address):8500
-	"$CONSUL_REAL" agent -dev -bind="$(address)" -client="$(address)" \
-		-node=n1 -log-level=err >"$BATS_FILE_TMPDIR/real.log" 2>&1 \
-		3>&- 4>&- &
-	echo $! >"$BATS_FILE_TMPDIR/real.pid"
+	real_launch real -dev -bind="$(address)" -client="$(address)" \
+		-node=n1 -log-level=err
 	wait_for_leader
 }
 
@@ -20,13 +18,12 @@ teardown_file() {
 }
 
 setup() {
-	[ -n "$CONSUL_REAL" ] || skip "no real Consul to compare with"
+	need_real
 	cd "$BATS_TEST_TMPDIR" || return 1
 }
 
 # Both register the same services at a server that records the requests.
 @test "services register: both send the same requests" {
-	command -v python3 >/dev/null || skip "needs python3"
 	cat >recorder.py <<-'PY'
 	import http.server, json, sys
 	class Recorder(http.server.BaseHTTPRequestHandler):

@@ -219,7 +219,7 @@ has_no_metrics() {
 
 @test "validate only warns if this host has no private address" {
 	local file=$BATS_TEST_TMPDIR/other.hcl
-	unshare -n true || skip "no network namespaces here"
+	need_namespaces -n
 	echo 'data_dir = "/var/lib/consul"' >"$file"
 	run unshare -n "$PROCONSUL" validate "$file"
 	[ "$status" -eq 0 ]

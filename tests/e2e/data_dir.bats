@@ -21,14 +21,6 @@ teardown() {
 	done
 }
 
-need_root() {
-	[ "$(id -u)" -eq 0 ] || skip "needs root"
-}
-
-need_real() {
-	[ -n "$CONSUL_REAL" ] || skip "no real Consul here (CONSUL_REAL)"
-}
-
 # Everything that a refused start must leave unchanged.
 picture() {
 	find "$DATA" -printf '%p %U:%G %m %y %s\n' 2>/dev/null | sort
@@ -138,8 +130,8 @@ value_is() {
 }
 
 @test "a real server is taken over when it has stopped, and a snapshot leads back" {
-	need_root
 	need_real
+	need_root
 	local before server=("${SERVER[@]}" -hcl 'performance { raft_multiplier = 1 }')
 	install -d -o 12345 -g 12345 "$DATA"
 	consul_start "${server[@]}"
@@ -163,8 +155,8 @@ value_is() {
 }
 
 @test "a Consul client's data is taken over, and the log tells the way back" {
-	need_root
 	need_real
+	need_root
 	install -d -o 12345 -g 12345 "$DATA"
 	consul_start
 	http PUT /v1/agent/service/register -d '{"Name": "web"}'
@@ -181,8 +173,8 @@ value_is() {
 }
 
 @test "data of an agent that still runs is not taken over" {
-	need_root
 	need_real
+	need_root
 	install -d -o 12345 -g 12345 "$DATA"
 	consul_start
 	local before

@@ -13,10 +13,10 @@ put() {
 }
 
 @test "a full disk: writes get a clear error, reads go on, and space ends the trouble" {
-	[ "$(id -u)" -eq 0 ] || skip "needs root, to mount a small file system"
+	need_root
 	mkdir -p "$BATS_FILE_TMPDIR/full"
 	mount -t tmpfs -o size=24m,mode=755 none "$BATS_FILE_TMPDIR/full" ||
-		skip "no tmpfs can be mounted here"
+		skip "needs namespaces"
 	agent_launch full -server -bootstrap-expect=1 -bind="$(address)" \
 		-client="$(address)" -node=full -data-dir="$BATS_FILE_TMPDIR/full/data"
 	wait_for_leader
@@ -68,11 +68,11 @@ check_statuses() {
 }
 
 @test "a full disk: a registration that can't be saved fails and has no effect" {
-	[ "$(id -u)" -eq 0 ] || skip "needs root, to mount a small file system"
+	need_root
 	local data=$BATS_FILE_TMPDIR/full/data
 	mkdir -p "$BATS_FILE_TMPDIR/full"
 	mount -t tmpfs -o size=24m,mode=755 none "$BATS_FILE_TMPDIR/full" ||
-		skip "no tmpfs can be mounted here"
+		skip "needs namespaces"
 	agent_start full -server -bootstrap-expect=1 -data-dir="$data"
 	agent_write service/register '{"Name": "old", "Port": 1, "Check": {"TTL": "1h"}}'
 	agent_write service/register '{"Name": "gone"}'

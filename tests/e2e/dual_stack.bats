@@ -30,6 +30,7 @@ has_members() {
 }
 
 setup_file() {
+	has_namespaces -n || return 0
 	unshare -n sh -c '
 		ip link set lo up && ip address add 10.99.0.1/32 dev lo &&
 		ip address add 10.99.0.2/32 dev lo && touch "$1/ready"
@@ -42,9 +43,13 @@ setup_file() {
 	wait_until 20 leads
 }
 
+setup() {
+	need_namespaces -n
+}
+
 teardown_file() {
 	agents_stop
-	kill "$(cat "$BATS_FILE_TMPDIR/holder")"
+	[ ! -e "$BATS_FILE_TMPDIR/holder" ] || kill "$(cat "$BATS_FILE_TMPDIR/holder")"
 }
 
 @test "HTTP answers over both families" {

@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
-# Remote execution in a cluster of our server, one of our clients and a real one
-# (if there is a real Consul), requested by our command line and by the real
-# one.
+# Remote execution in a cluster of our server, one of our clients and a real one,
+# requested by our command line and by the real one. `exec` ends when no node
+# has answered for the time of -wait, so that time allows for a busy machine.
 
 load helpers
 bats_require_minimum_version 1.5.0
@@ -18,14 +18,6 @@ setup_file() {
 	agent_launch off -data-dir="$folder/off" -bind="$(address 2)" \
 		-client="$(address 2)" -node=off -retry-join="$(address)" \
 		-config-file="$folder/off.json"
-	if [ -n "$CONSUL_REAL" ]; then
-		"$CONSUL_REAL" agent -data-dir="$folder/real" \
-			-bind="$(address 3)" -client="$(address 3)" -node=real \
-			-retry-join="$(address)" -config-file="$folder/on.json" \
-			>"$folder/real.log" 2>&1 3>&- 4>&- &
-		echo $! >"$folder/real.pid"
-		wait_until 20 is_member real
-	fi
 	wait_until 20 is_member off
 }
 
@@ -37,49 +29,61 @@ is_member() {
 	cli members | grep -q "^$1 .*alive"
 }
 
-# job STATUS FLAGS COMMAND...: runs `exec` by both command lines. Their output,
+# alike STATUS FLAGS COMMAND...: runs `exec` by both command lines. Their output,
 # which is left in $output, must be the same except for the order of nodes.
-job() {
+alike() {
 	local status=$1
 	shift
 	run -"$status" env CONSUL_HTTP_ADDR="$(address):8500" "$PROCONSUL" exec "$@"
-	[ -n "$CONSUL_REAL" ] || return 0
 	sort <<<"$output" >"$BATS_TEST_TMPDIR/ours"
 	run -"$status" env CONSUL_HTTP_ADDR="$(address):8500" "$CONSUL_REAL" exec "$@"
 	sort <<<"$output" | diff -u - "$BATS_TEST_TMPDIR/ours"
 }
 
 @test "a command runs on the chosen nodes, which report its exit status" {
-	job 2 -node=ours -wait=700ms 'echo out; echo err >&2; exit 3'
+	run -2 cli exec -node=ours -wait=2s 'echo out; echo err >&2; exit 3'
 	[ "$output" = "    ours: out
     ours: err
     ours:
 ==> ours: finished with exit code 3
 1 / 1 node(s) completed / acknowledged" ]
-	job 0 -node=nobody -wait=200ms true
+	run -0 cli exec -node=nobody -wait=200ms true
 	[ "$output" = "0 / 0 node(s) completed / acknowledged" ]
-	run -0 cli exec -node=ours -shell=false -wait=500ms echo 'a  b' c
+	run -0 cli exec -node=ours -shell=false -wait=2s echo 'a  b' c
 	[ "${lines[0]}" = "    ours: a  b c" ]
-	run -2 cli exec -node=ours -shell=false -wait=500ms /nonexistent
+	run -2 cli exec -node=ours -shell=false -wait=2s /nonexistent
 	[ "${lines[0]}" = "==> ours: finished with exit code 255" ]
 	# shellcheck disable=SC2016 # the shell of the agent expands it
-	run -2 cli exec -node=ours -wait=500ms 'kill -9 $$'
+	run -2 cli exec -node=ours -wait=2s 'kill -9 $$'
 	[ "${lines[0]}" = "==> ours: finished with exit code -1" ]
 }
 
-@test "both kinds of agents run it, unless remote execution is disabled" {
-	[ -n "$CONSUL_REAL" ] || skip "no real Consul to compare with"
-	job 0 -wait=700ms 'echo hello'
-	grep -q "==> real: finished with exit code 0" <<<"$output"
-	grep -q "==> ours: finished with exit code 0" <<<"$output"
-	grep -q "2 / 2 node(s)" <<<"$output"
+@test "an agent with disabled remote execution does not run it" {
+	run -0 cli exec -wait=2s 'echo hello'
+	grep -q "1 / 1 node(s)" <<<"$output"
 	wait_until 10 grep -q "ignoring remote exec event, disabled" \
 		"$BATS_FILE_TMPDIR/off.log"
 }
 
+@test "a real agent runs it too, and the real command line prints the same" {
+	need_real
+	real_launch real -data-dir="$BATS_FILE_TMPDIR/real" -node=real \
+		-bind="$(address 3)" -client="$(address 3)" \
+		-retry-join="$(address)" -config-file="$BATS_FILE_TMPDIR/on.json"
+	wait_until 20 curl -sSf "http://$(address 3):8500/v1/catalog/nodes"
+	alike 2 -node=ours -wait=2s 'echo out; echo err >&2; exit 3'
+	alike 0 -node=nobody -wait=200ms true
+	alike 1 -tag=x true
+	alike 1 -node='(' true
+	alike 0 -wait=2s 'echo hello'
+	grep -q "==> real: finished with exit code 0" <<<"$output"
+	grep -q "==> ours: finished with exit code 0" <<<"$output"
+	grep -q "2 / 2 node(s)" <<<"$output"
+}
+
 @test "commands run as the runner's user, with output in pieces and heartbeats" {
-	run -0 cli exec -node=ours -wait=600ms -verbose \
-		'seq 1 4000; sleep 1.3; id -u'
+	run -0 cli exec -node=ours -wait=2s -verbose \
+		'seq 1 4000; sleep 5; id -u'
 	[ "$(grep -c "^    ours: [0-9]*$" <<<"$output")" -ge 4000 ]
 	grep -q "^==> ours: heartbeat received" <<<"$output"
 	grep -q "^==> ours: acknowledged" <<<"$output"
@@ -92,17 +96,17 @@ job() {
 
 @test "a script from standard input" {
 	run -0 bash -c "printf '#!/bin/sh\necho \"script of \$#\"\n' |
-		CONSUL_HTTP_ADDR=$(address):8500 $PROCONSUL exec -node=ours -wait=500ms -"
+		CONSUL_HTTP_ADDR=$(address):8500 $PROCONSUL exec -node=ours -wait=2s -"
 	[ "${lines[0]}" = "    ours: script of 0" ]
 	run -1 cli exec -shell=false - </dev/null
 	[ "$output" = "Cannot configure -shell=false when reading from stdin" ]
 }
 
-@test "an interrupted `exec` removes its keys, and the job runs to its end" {
+@test "an interrupted exec removes its keys, and the job runs to its end" {
 	local folder=$BATS_TEST_TMPDIR pid status=0
 	CONSUL_HTTP_ADDR="$(address):8500" "$PROCONSUL" exec -node=ours \
-		-wait=300ms -verbose \
-		"sleep 1.5; yes | head -c 300000; echo done >/dev/shm/rexec.$$" \
+		-wait=2s -verbose \
+		"sleep 3; yes | head -c 300000; echo done >/dev/shm/rexec.$$" \
 		>"$folder/out" 3>&- &
 	pid=$!
 	wait_until 10 grep -q acknowledged "$folder/out"
@@ -117,9 +121,9 @@ job() {
 }
 
 @test "wrong flags, events and jobs are refused" {
-	job 1 -tag=x true
+	run -1 cli exec -tag=x true
 	[ "$output" = "Cannot provide tag filter without service filter." ]
-	job 1 -node='(' true
+	run -1 cli exec -node='(' true
 	run -1 cli exec -prefix=/x true
 	grep -q "Invalid key. Key must not begin with a '/': /x/" <<<"$output"
 	run -1 cli exec

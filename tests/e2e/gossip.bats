@@ -88,12 +88,8 @@ sleep_until() {
 	[ "$left" -le 0 ] || sleep "$left"
 }
 
-need_real() {
-	[ -n "$CONSUL_REAL" ] || skip "no real Consul here (CONSUL_REAL)"
-}
-
 need_serf() {
-	has_serf || skip "no serf here (Debian's package serf)"
+	has_serf || skip "needs serf"
 }
 
 get() { # POOL NUMBER PATH
@@ -186,12 +182,12 @@ log_has() { # NAME TEXT
 
 @test "a real client's event arrives here and at serf" {
 	need_real
+	need_serf
 	for pool in $POOLS; do
 		"$CONSUL_REAL" event -http-addr="$(at "$pool" 2):8500" \
 			-name=from-real payload
 		wait_until 10 event_is_here "$pool" 1 from-real
-		! has_serf ||
-			wait_until 10 log_has "$pool.serf" "consul:event:from-real"
+		wait_until 10 log_has "$pool.serf" "consul:event:from-real"
 	done
 }
 
@@ -202,6 +198,7 @@ event_is_here() { # POOL NUMBER NAME
 
 @test "our event arrives at the real client and at serf, with its payload" {
 	need_real
+	need_serf
 	for pool in $POOLS; do
 		put "$pool" 1 "/v1/event/fire/from-ours?node=rea" --data-binary hello
 		wait_until 10 event_is_here "$pool" 2 from-ours
@@ -209,8 +206,7 @@ event_is_here() { # POOL NUMBER NAME
 			jq -r '.[0].Payload')" = aGVsbG8= ]
 		# The event is for other nodes, so ours does not list it.
 		[ "$(get "$pool" 1 "/v1/event/list?name=from-ours")" = "[]" ]
-		! has_serf ||
-			wait_until 10 log_has "$pool.serf" "consul:event:from-ours"
+		wait_until 10 log_has "$pool.serf" "consul:event:from-ours"
 	done
 }
 
@@ -309,12 +305,12 @@ keyring() {
 @test "no member suspects another while they probe each other" {
 	local pool name
 	need_real
+	need_serf
 	sleep_until "$(cat "$BATS_FILE_TMPDIR/together")" "${GOSSIP_SECONDS:-60}"
 	for pool in $POOLS; do
 		sees_alive "$pool" 1 real
 		sees_alive "$pool" 2 ours
 		for name in ours real serf; do
-			[ -e "$BATS_FILE_TMPDIR/$pool.$name.log" ] || continue
 			run grep -E "Suspect|as failed|Refuting|Failed (UDP )?ping|fallback" \
 				"$BATS_FILE_TMPDIR/$pool.$name.log"
 			echo "$pool $name: $output"
@@ -351,13 +347,14 @@ keyring() {
 	wait_until 20 has_status clear 1 real 3
 }
 
-@test "ours leaves, and the real one shows it as left" {
+@test "ours leaves, and the real one and serf show it as left" {
 	need_real
+	need_serf
 	"$PROCONSUL" leave -http-addr="$(at sealed 1):8500"
-	has_status sealed 2 ours 3
+	wait_until 10 has_status sealed 2 ours 3
 	wait_until 20 process_gone "$(agent_pid sealed.ours)"
 	log_has sealed.ours "Exit code: code=0"
-	! has_serf || serf_sees sealed ours left
+	wait_until 10 serf_sees sealed ours left
 }
 
 @test "a failed join is reported, and ends a start with -join" {

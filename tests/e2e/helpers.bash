@@ -17,12 +17,34 @@ CONSUL_REAL=${CONSUL_REAL-$HOME/.cache/real-consul/root/usr/bin/consul}
 # Daemons that root starts have users of their own, who need the data folders.
 chmod o+x "$BATS_RUN_TMPDIR" "$BATS_RUN_TMPDIR"/* "$BATS_FILE_TMPDIR" 2>/dev/null || true
 
+# The process that runs a file loads this first, and its tests inherit the net.
+if [ "${RESERVED_FOR:-}" != "$BATS_FILE_TMPDIR" ]; then
+	RESERVED_NET=$(python3 -IS "$BATS_TEST_DIRNAME/../cluster/network.py" $$ 3>&- 4>&-)
+	export RESERVED_NET RESERVED_FOR=$BATS_FILE_TMPDIR
+fi
+
 # address [NUMBER]: a loopback address that only this test file uses.
 # shellcheck disable=SC2120 # tests may pass the number
 address() {
-	local sum
-	sum=$(printf '%s %s' "$BATS_TEST_FILENAME" "$PROCONSUL" | cksum | cut -d' ' -f1)
-	echo "127.$((100 + sum % 100)).$((sum / 100 % 250)).${1:-1}"
+	echo "$RESERVED_NET.${1:-1}"
+}
+
+need_real() {
+	[ -n "$CONSUL_REAL" ] || skip "needs the real Consul"
+}
+
+need_root() {
+	[ "$(id -u)" -eq 0 ] || skip "needs root"
+}
+
+# has_namespaces FLAGS: the user is root, and can run unshare with these flags.
+has_namespaces() {
+	[ "$(id -u)" -eq 0 ] && unshare "$@" true 2>/dev/null
+}
+
+need_namespaces() {
+	need_root
+	has_namespaces "$@" || skip "needs namespaces"
 }
 
 # agent_start NAME [flags]: starts it in the background, waits for a leader.
@@ -42,6 +64,11 @@ agent_launch() {
 	shift
 	"$PROCONSUL" agent "$@" >>"$BATS_FILE_TMPDIR/$name.log" 2>&1 3>&- 4>&- &
 	echo $! >"$BATS_FILE_TMPDIR/$name.pid"
+}
+
+# real_launch NAME flags: the same for the real Consul.
+real_launch() {
+	PROCONSUL=$CONSUL_REAL agent_launch "$@" -hcl=disable_update_check=true
 }
 
 agent_pid() {

@@ -68,7 +68,7 @@ server_start() {
 
 setup_file() {
 	local ours
-	[ "$(id -u)" -eq 0 ] || skip "needs root"
+	has_namespaces -n -m || return 0
 	namespace_make
 	server_start "$(address)"
 	server_start $LINK_LOCAL
@@ -85,6 +85,10 @@ setup_file() {
 		-bind="$ours" -client="$ours" \
 		-config-file="$BATS_FILE_TMPDIR/checks.json"
 	wait_for_leader
+}
+
+setup() {
+	need_namespaces -n -m
 }
 
 teardown_file() {

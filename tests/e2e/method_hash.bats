@@ -7,7 +7,7 @@ hash_with() {
 	local top=$BATS_TEST_DIRNAME/../.. copy
 	copy=$(mktemp -d -p "$BATS_TEST_TMPDIR")
 	mkdir "$copy/common"
-	cp -r "$top"/common/{base,data,ipc} "$copy/common"
+	cp -r "$top"/common/{base,codec,data,ipc,model} "$copy/common"
 	cd "$copy" && sed -i -E "$2" "common/$1" || return 1
 	cat >main.c <<-'END'
 		#include "common/ipc/rpc_methods.c"
@@ -24,19 +24,19 @@ changes_hash() {
 }
 
 setup() {
-	original=$(hash_with data/rpc_types.h '')
+	original=$(hash_with model/rpc_types.h '')
 }
 
 @test "comments and layout do not change the hash" {
-	[ "$(hash_with data/rpc_types.h 's|F\(STR, |F(STR, /* text */  |')" = "$original" ]
+	[ "$(hash_with model/rpc_types.h 's|F\(STR, |F(STR, /* text */  |')" = "$original" ]
 }
 
 @test "a field's kind, inner type, name, limit and flags change the hash" {
-	changes_hash data/rpc_types.h 's/F\(STR(, _, key,)/F(BYTES\1/'
-	changes_hash data/rpc_types.h 's/F\(INC, query_options,/F(INC, query_meta,/'
-	changes_hash data/rpc_types.h 's/"Datacenter"/"Datacentre"/'
+	changes_hash model/rpc_types.h 's/F\(STR(, _, key,)/F(BYTES\1/'
+	changes_hash model/rpc_types.h 's/F\(INC, query_options,/F(INC, query_meta,/'
+	changes_hash model/rpc_types.h 's/"Datacenter"/"Datacentre"/'
 	changes_hash base/limits.h 's/(define KEY_BYTES_MAX).*/\1 7/'
-	changes_hash data/rpc_types.h 's/("Key", KEY_BYTES_MAX,) 0/\1 WIRE_SKIP/'
+	changes_hash model/rpc_types.h 's/("Key", KEY_BYTES_MAX,) 0/\1 WIRE_SKIP/'
 }
 
 @test "a method's name and edges change the hash" {

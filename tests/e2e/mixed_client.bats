@@ -5,11 +5,8 @@ load helpers
 
 setup_file() {
 	[ -n "$CONSUL_REAL" ] || return 0
-	"$CONSUL_REAL" agent -server -bootstrap-expect=1 -node=real \
-		-hcl 'disable_update_check = true' -bind="$(address 1)" \
-		-client="$(address 1)" -data-dir="$BATS_FILE_TMPDIR/real" \
-		>>"$BATS_FILE_TMPDIR/real.log" 2>&1 3>&- 4>&- &
-	echo $! >"$BATS_FILE_TMPDIR/real.pid"
+	real_launch real -server -bootstrap-expect=1 -node=real -bind="$(address 1)" \
+		-client="$(address 1)" -data-dir="$BATS_FILE_TMPDIR/real"
 	agent_launch ours -node=ours -bind="$(address 2)" \
 		-client="$(address 2)" -retry-interval=1s \
 		-retry-join="$(address 1)" -data-dir="$BATS_FILE_TMPDIR/ours" \
@@ -18,7 +15,7 @@ setup_file() {
 }
 
 setup() {
-	[ -n "$CONSUL_REAL" ] || skip "no real Consul to be a client of"
+	need_real
 }
 
 teardown_file() {

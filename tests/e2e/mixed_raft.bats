@@ -11,7 +11,7 @@ setup_file() {
 	# Short timers, and early snapshots, so that a new server needs one.
 	head -c 700000 /dev/urandom >"$BATS_FILE_TMPDIR/large"
 	cat >"$BATS_FILE_TMPDIR/fast.json" <<-'END'
-		{"performance": {"raft_multiplier": 1},
+		{"performance": {"raft_multiplier": 1}, "disable_update_check": true,
 		 "raft_snapshot_threshold": 20, "raft_trailing_logs": 5,
 		 "raft_snapshot_interval": "1s",
 		 "limits": {"kv_max_value_size": 900000},
@@ -21,7 +21,7 @@ setup_file() {
 }
 
 setup() {
-	[ -n "$CONSUL_REAL" ] || skip "no real Consul to be in one cluster with"
+	need_real
 }
 
 teardown_file() {

@@ -9,7 +9,7 @@ load helpers
 DAEMONS='gossipd raftd catalogd healthd httpd dnsd'
 
 setup_file() {
-	[ "$(id -u)" -eq 0 ] || skip "starts daemons as several users: needs root"
+	[ "$(id -u)" -eq 0 ] || return 0
 	# Short, because it is part of the paths of sockets.
 	PLACE=$(mktemp -d /tmp/powers.XXXXXX)
 	export PLACE
@@ -20,8 +20,13 @@ setup_file() {
 	manager_start 3 nobody -enable-local-script-checks
 }
 
+setup() {
+	need_root
+}
+
 teardown_file() {
 	local file
+	[ -n "${PLACE:-}" ] || return 0
 	agents_stop
 	for file in "$PLACE"/*/*.pid; do
 		[ -e "$file" ] || continue
@@ -254,6 +259,7 @@ gossipd_is_new() { # gossipd_is_new PID
 
 @test "gossipd restarts to read a replaced /etc/hosts" {
 	local address before pid join
+	need_namespaces -m
 	address=$(address 5)
 	join=http://$address:8500/v1/agent/join/surely-new
 	unshare -m "$PROCONSUL" agent -server -bootstrap-expect=1 \

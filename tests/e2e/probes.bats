@@ -52,13 +52,6 @@ setup_file() {
 	export DOCKER_HOST=unix://$socket
 	agent_launch ours -dev -bind="$(address)" -client="$(address)" -node=n1 \
 		-config-file="$BATS_FILE_TMPDIR/checks.json"
-	if [ -n "$CONSUL_REAL" ]; then
-		"$CONSUL_REAL" agent -dev -bind="$(address 2)" -node=n1 \
-			-client="$(address 2)" -log-level=err \
-			-config-file="$BATS_FILE_TMPDIR/checks.json" \
-			>"$BATS_FILE_TMPDIR/real.log" 2>&1 3>&- 4>&- &
-		echo $! >"$BATS_FILE_TMPDIR/real.pid"
-	fi
 }
 
 teardown_file() {
@@ -84,9 +77,11 @@ of() {
 }
 
 @test "outputs and statuses equal the real one's" {
+	need_real
+	real_launch real -dev -bind="$(address 2)" -client="$(address 2)" -node=n1 \
+		-log-level=err -config-file="$BATS_FILE_TMPDIR/checks.json"
 	wait_until 20 all_have_run "$(address)"
 	checks "$(address)" >"$BATS_TEST_TMPDIR/ours"
-	[ -n "$CONSUL_REAL" ] || return 0
 	wait_until 20 all_have_run "$(address 2)"
 	checks "$(address 2)" | diff - "$BATS_TEST_TMPDIR/ours"
 }

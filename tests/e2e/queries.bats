@@ -145,13 +145,12 @@ ordered() {
 }
 
 @test "a real server that follows ours has the same queries" {
-	[ -n "$CONSUL_REAL" ] || skip "no real Consul here"
+	need_real
 	local ours theirs
-	"$CONSUL_REAL" agent -server -node=real -bind="$(address 5)" \
+	real_launch real -server -node=real -bind="$(address 5)" \
 		-client="$(address 5)" -data-dir="$BATS_FILE_TMPDIR/real" \
 		-config-file="$CONFIG" -retry-join="$(address 1)" \
-		-retry-interval=1s >"$BATS_FILE_TMPDIR/real.log" 2>&1 3>&- 4>&- &
-	echo $! >"$BATS_FILE_TMPDIR/real.pid"
+		-retry-interval=1s
 	wait_until 40 finds 5 all "a b"
 	# This server answers from its own copy of our leader's log.
 	wait_until 40 explained 5 geo-db-x db

@@ -8,13 +8,9 @@ setup_file() {
 	agent_launch two -server -bootstrap-expect=1 -node=two -datacenter=dc2 \
 		-data-dir="$BATS_FILE_TMPDIR/two" -bind="$(address 2)" \
 		-client="$(address 2)"
-	if [ -n "$CONSUL_REAL" ]; then
-		"$CONSUL_REAL" agent -server -bootstrap-expect=1 -node=three \
-			-datacenter=dc3 -data-dir="$BATS_FILE_TMPDIR/three" \
-			-bind="$(address 3)" -client="$(address 3)" \
-			>"$BATS_FILE_TMPDIR/three.log" 2>&1 3>&- 4>&- &
-		echo $! >"$BATS_FILE_TMPDIR/three.pid"
-	fi
+	agent_launch three -server -bootstrap-expect=1 -node=three -datacenter=dc3 \
+		-data-dir="$BATS_FILE_TMPDIR/three" -bind="$(address 3)" \
+		-client="$(address 3)"
 }
 
 teardown_file() {
@@ -74,19 +70,28 @@ joined() { # N, over the WAN
 	[ "$output" = "1 1 0 x2.node.dc2.consul." ]
 }
 
+@test "queries fail over to a real datacenter, and from it" {
+	need_real
+	real_launch four -server -bootstrap-expect=1 -node=four -datacenter=dc4 \
+		-data-dir="$BATS_FILE_TMPDIR/four" -bind="$(address 4)" \
+		-client="$(address 4)"
+	wait_until 30 offered 4 theirs
+	wait_until 10 joined 4
+	asked 1 '{"Name":"fourth","Service":{"Service":"theirs",
+		"Failover":{"Datacenters":["dc2","dc4"]}}}'
+	wait_until 30 finds 1 fourth "dc4 2 x4"
+	wait_until 20 sees 4 3
+	asked 4 '{"Name":"second","Service":{"Service":"far",
+		"Failover":{"Datacenters":["dc1","dc2"]}}}'
+	wait_until 20 finds 4 second "dc2 2 x2"
+}
+
 @test "a datacenter that does not answer is skipped" {
-	[ -n "$CONSUL_REAL" ] || skip "no real Consul to be the third"
 	wait_until 30 offered 3 farther
 	wait_until 10 joined 3
-	wait_until 30 sees 1 3
-	# Failover to the real one, and from it.
 	asked 1 '{"Name":"third","Service":{"Service":"farther",
 		"Failover":{"Datacenters":["dc2","dc3"]}}}'
-	wait_until 20 finds 1 third "dc3 2 x3"
-	wait_until 20 sees 3 3
-	asked 3 '{"Name":"second","Service":{"Service":"far",
-		"Failover":{"Datacenters":["dc1","dc2"]}}}'
-	wait_until 20 finds 3 second "dc2 2 x2"
+	wait_until 30 finds 1 third "dc3 2 x3"
 	# Kill all of its processes at once, so that it does not leave.
 	# shellcheck disable=SC2046 # several
 	kill -KILL "$(agent_pid two)" $(pgrep -P "$(agent_pid two)")

@@ -8,6 +8,7 @@ load helpers
 bats_require_minimum_version 1.5.0
 
 PROCESSES=400
+WHY="Scripts run with no new privileges: set-user-ID bits and file capabilities have no effect."
 
 # script NAME: makes a check of that name that runs the script on standard
 # input.
@@ -175,14 +176,16 @@ said() {
 }
 
 @test "a script that fails for lack of privileges says why" {
-	local why="Scripts run with no new privileges: set-user-ID bits and file capabilities have no effect."
-	wait_until 10 said unprivileged critical "ping: socket: Operation not permitted"$'\n'"$why"
+	wait_until 10 said unprivileged critical "ping: socket: Operation not permitted"$'\n'"$WHY"
 	wait_until 10 said refuses critical "no such thing"
 	[ "$(output refuses)" = "no such thing" ]
-	[ "$(id -u)" -eq 0 ] || return 0
-	wait_until 10 said setuid warning "$why"
+}
+
+@test "so does a program with a set-user-ID bit or with capabilities" {
+	need_root
+	wait_until 10 said setuid warning "$WHY"
 	wait_until 10 said capable critical \
-		"fork/exec $BATS_FILE_TMPDIR/capable: operation not permitted. $why"
+		"fork/exec $BATS_FILE_TMPDIR/capable: operation not permitted. $WHY"
 }
 
 @test "a script cannot write a file beyond its limit" {

@@ -15,8 +15,10 @@ node_id = "$ID"
 primary_datacenter = "dc1"
 tagged_addresses { rack = "10.9.9.9", lan = "10.0.0.1" }
 addresses { http = "$(address) unix://$BATS_FILE_TMPDIR/http.sock" }
-unix_sockets { user = "nobody", group = "nogroup", mode = "0640" }
 END
+	[ "$(id -u)" -ne 0 ] ||
+		echo 'unix_sockets { user = "nobody", group = "nogroup", mode = "0640" }' \
+			>>"$BATS_FILE_TMPDIR/one.hcl"
 	cat >"$BATS_FILE_TMPDIR/two.hcl" <<END
 $(grep encrypt "$BATS_FILE_TMPDIR/one.hcl")
 limits { rpc_rate = 0.01, rpc_max_burst = 1 }
@@ -68,7 +70,7 @@ said() {
 }
 
 @test "a Unix socket has the configured owner and mode" {
-	[ "$(id -u)" -eq 0 ] || skip "only root may give a socket away"
+	need_root
 	[ "$(stat -c '%U %G %a' "$BATS_FILE_TMPDIR/http.sock")" = "nobody nogroup 640" ]
 	curl -sSf --unix-socket "$BATS_FILE_TMPDIR/http.sock" \
 		http://x/v1/status/leader | grep -q 8300

@@ -73,7 +73,7 @@ as_nobody() {
 }
 
 @test "as root: each directory is its daemon's, and wrong owners are corrected" {
-	[ "$(id -u)" -eq 0 ] || skip "needs root"
+	need_root
 	"$PROCONSUL" setup -run-dir="$RUN" -verbose "${FLAGS[@]}" >"$BATS_TEST_TMPDIR/said"
 	grep -q "made $DATA/raft for raftd" "$BATS_TEST_TMPDIR/said"
 	local raftd id
@@ -99,7 +99,7 @@ as_nobody() {
 }
 
 @test "as root: symbolic links are not followed" {
-	[ "$(id -u)" -eq 0 ] || skip "needs root"
+	need_root
 	local said=$BATS_TEST_TMPDIR/said elsewhere=$BATS_TEST_TMPDIR/elsewhere
 	mkdir "$DATA" "$elsewhere"
 	echo mine >"$elsewhere/file"
@@ -119,7 +119,7 @@ as_nobody() {
 }
 
 @test "as root: a data directory that only the group of all daemons may enter" {
-	[ "$(id -u)" -eq 0 ] || skip "needs root"
+	need_root
 	mkdir "$DATA"
 	chgrp "$(getent group _proconsul | cut -d: -f3 | grep . || echo 61406)" "$DATA"
 	chmod 750 "$DATA"

@@ -150,22 +150,13 @@ repack() {
 	http DELETE /v1/kv/packed
 }
 
-# accepts NAME: the command line takes this file, and so does the real Consul.
-accepts() {
-	cli snapshot inspect "$BATS_TEST_TMPDIR/$1"
-	[ "$(cli snapshot restore "$BATS_TEST_TMPDIR/$1")" = "Restored snapshot" ]
-	[ -z "$CONSUL_REAL" ] ||
-		"$CONSUL_REAL" snapshot inspect "$BATS_TEST_TMPDIR/$1"
-}
-
-@test "archives that other programs have packed again are restored" {
+# Writes archives as other programs pack them.
+repack_variants() {
 	repack no-padding <<-'EOF'
 		files["SHA256SUMS"] = files.pop("SHA256SUMS")
 		tar = pack()[:-1024 - -len(files["SHA256SUMS"]) % 512]
 	EOF
-	accepts no-padding
 	repack cut-padding <<<'tar = pack()[:-1034]'
-	accepts cut-padding
 	repack pax <<-'EOF'
 		out = io.BytesIO()
 		for name, body in files.items():
@@ -177,12 +168,25 @@ accepts() {
 		    out.write(b"\0" * (-len(body) % 512))
 		tar = out.getvalue() + b"\0" * 1024
 	EOF
-	accepts pax
 	repack one-space <<<'files["SHA256SUMS"] = sums().replace(b"  ", b" ")'
-	accepts one-space
 	repack spaces <<<'files["SHA256SUMS"] = sums().replace(b"  ", b" \t  ").replace(b"\n", b" \r\n")'
-	accepts spaces
+}
+
+@test "archives that other programs have packed again are restored" {
+	repack_variants
+	for file in "$BATS_TEST_TMPDIR"/*; do
+		cli snapshot inspect "$file"
+		[ "$(cli snapshot restore "$file")" = "Restored snapshot" ]
+	done
 	http PUT /v1/kv/marker -d still
+}
+
+@test "the real Consul takes these archives too" {
+	need_real
+	repack_variants
+	for file in "$BATS_TEST_TMPDIR"/*; do
+		"$CONSUL_REAL" snapshot inspect "$file"
+	done
 }
 
 @test "hostile archives: wrong sizes, a bomb, unknown types" {
@@ -277,7 +281,7 @@ accepts() {
 }
 
 @test "ours and the real Consul restore each other's snapshots" {
-	[ -n "$CONSUL_REAL" ] || skip "no real Consul here"
+	need_real
 	local dir=$BATS_TEST_TMPDIR theirs
 	theirs=$(address 7)
 	http PUT /v1/catalog/register -d '{"Node":"n9","Address":"10.0.0.9",
@@ -288,9 +292,8 @@ accepts() {
 	"$CONSUL_REAL" snapshot inspect "$dir/ours.snap" >"$dir/theirs.txt"
 	cli snapshot inspect "$dir/ours.snap" | diff - "$dir/theirs.txt"
 
-	"$CONSUL_REAL" agent -server -bootstrap -node=real -bind="$theirs" \
-		-client="$theirs" -data-dir="$dir/real" >"$dir/real.log" 2>&1 3>&- &
-	echo $! >"$BATS_FILE_TMPDIR/real.pid"
+	real_launch real -server -bootstrap -node=real -bind="$theirs" \
+		-client="$theirs" -data-dir="$dir/real"
 	export CONSUL_HTTP_ADDR=$theirs:8500
 	wait_until 30 "$CONSUL_REAL" kv put before restore
 	"$CONSUL_REAL" snapshot restore "$dir/ours.snap"
@@ -342,28 +345,10 @@ print(json.dumps([{"KV":{"Verb":"set","Key":"many/%d" % n,"Value":"YWJj"}} for n
 	done
 }
 
-@test "followers and clients, of ours and of the real one, save and restore" {
-	local dir=$BATS_TEST_TMPDIR i api client=$PROCONSUL
-	agents_stop
-	for i in 11 12 13 14; do
-		local role=()
-		[ "$i" = 14 ] || role=(-server -bootstrap-expect=3)
-		agent_launch "a$i" -node="a$i" -bind="$(address "$i")" \
-			-client="$(address "$i")" -data-dir="$dir/a$i" \
-			-retry-interval=1s -retry-join="$(address 11)" \
-			-retry-join="$(address 12)" "${role[@]}"
-	done
-	if [ -n "$CONSUL_REAL" ]; then
-		client=$CONSUL_REAL
-		"$CONSUL_REAL" agent -node=a15 -bind="$(address 15)" \
-			-client="$(address 15)" -data-dir="$dir/a15" \
-			-retry-join="$(address 11)" >"$dir/a15.log" 2>&1 3>&- &
-		echo $! >"$BATS_FILE_TMPDIR/a15.pid"
-	fi
-	wait_until 40 curl -sSf -m 5 -X PUT -d 1 \
-		"http://$(address 14):8500/v1/kv/kept"
-	for i in 11 12 13 14 15; do
-		[ -e "$BATS_FILE_TMPDIR/a$i.pid" ] || continue
+# saves_and_restores PROGRAM N...: this command line does so through agents N.
+saves_and_restores() {
+	local dir=$BATS_TEST_TMPDIR i api client=$1
+	for i in "${@:2}"; do
 		api=$(address "$i"):8500
 		wait_until 40 curl -sSf -m 5 "http://$api/v1/kv/kept"
 		"$PROCONSUL" snapshot save -http-addr="$api" "$dir/$i.snap"
@@ -377,12 +362,39 @@ print(json.dumps([{"KV":{"Verb":"set","Key":"many/%d" % n,"Value":"YWJj"}} for n
 		[ "$status" -eq 1 ]
 		[[ $output == *"unexpected EOF)" ]]
 	done
+}
+
+only_kept_at() { # N
+	[ "$(curl -sS "http://$(address "$1"):8500/v1/kv/?keys&stale")" = '["kept"]' ]
+}
+
+@test "followers and clients save and restore" {
+	local dir=$BATS_FILE_TMPDIR i api
+	agents_stop
+	for i in 11 12 13 14; do
+		local role=()
+		[ "$i" = 14 ] || role=(-server -bootstrap-expect=3)
+		agent_launch "a$i" -node="a$i" -bind="$(address "$i")" \
+			-client="$(address "$i")" -data-dir="$dir/a$i" \
+			-retry-interval=1s -retry-join="$(address 11)" \
+			-retry-join="$(address 12)" "${role[@]}"
+	done
+	wait_until 40 curl -sSf -m 5 -X PUT -d 1 \
+		"http://$(address 14):8500/v1/kv/kept"
+	saves_and_restores "$PROCONSUL" 11 12 13 14
 	# Every server has the state itself.
 	for i in 11 12 13; do
 		api=$(address "$i"):8500
-		run curl -sS "http://$api/v1/kv/?keys&stale"
-		[ "$output" = '["kept"]' ]
+		wait_until 20 only_kept_at "$i"
 		"$PROCONSUL" snapshot save -stale -http-addr="$api" "$dir/stale"
 	done
 	curl -sSf -X PUT -d x "http://$(address 14):8500/v1/kv/goes/on"
+	curl -sSf -X DELETE "http://$(address 14):8500/v1/kv/goes/on"
+}
+
+@test "so do a real client and the real command line" {
+	need_real
+	real_launch a15 -node=a15 -bind="$(address 15)" -client="$(address 15)" \
+		-data-dir="$BATS_FILE_TMPDIR/a15" -retry-join="$(address 11)"
+	saves_and_restores "$CONSUL_REAL" 11 12 13 14 15
 }

@@ -249,7 +249,7 @@ ends() {
 
 @test "it can't use the files and processes of other daemons" {
 	local daemon call
-	[ "$(id -u)" = 0 ] || skip "without users of their own all are one"
+	need_root
 	take_over httpd
 	for attack in files genpage edges; do
 		holds httpd $attack

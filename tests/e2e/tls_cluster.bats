@@ -1,7 +1,7 @@
 #!/usr/bin/env bats
 # TLS between agents: a plain cluster of three servers and a client gets it by
-# reloads, then new certificates. Server 3 is the real Consul, if there is one.
-# The tests build on each other.
+# reloads, then new certificates. The tests build on each other. Under the name
+# mixed_tls.bats, which is a link to this file, server 3 is the real Consul.
 # Takes long.
 
 load helpers
@@ -10,9 +10,13 @@ TMP=$BATS_FILE_TMPDIR
 PEM=$TMP/closed
 FILES="ca_file=\"$PEM/ca.pem\" cert_file=\"$PEM/own.pem\" key_file=\"$PEM/own-key.pem\""
 
+is_mixed() {
+	[[ $BATS_TEST_FILENAME == */mixed_tls.bats ]]
+}
+
 start() { # start NUMBER
 	local program=$PROCONSUL role=(-server -bootstrap-expect=3)
-	[ "$1" != 3 ] || program=${CONSUL_REAL:-$PROCONSUL}
+	[ "$1" != 3 ] || ! is_mixed || program=$CONSUL_REAL
 	[ "$1" != 4 ] || role=()
 	PROCONSUL=$program agent_launch "n$1" -node="n$1" -data-dir="$TMP/n$1" "${role[@]}" \
 		-bind="$(address "$1")" -client="$(address "$1")" -config-file="$TMP/tls.hcl" \
@@ -53,6 +57,7 @@ load_stop() {
 }
 
 setup_file() {
+	! is_mixed || [ -n "$CONSUL_REAL" ] || return 0
 	"$BATS_TEST_DIRNAME/../lib/certificates" "$PEM"
 	use server
 	chmod -R go= "$PEM"
@@ -63,9 +68,13 @@ setup_file() {
 	wait_until 60 all_write
 }
 
+setup() {
+	! is_mixed || need_real
+}
+
 teardown() {
 	touch "$TMP/enough"
-	[ -n "${BATS_TEST_COMPLETED:-}" ] || tail -n 12 "$TMP"/*.log "$TMP/load"
+	[ -n "${BATS_TEST_COMPLETED:-}${BATS_TEST_SKIPPED:-}" ] || tail -n 12 "$TMP"/*.log "$TMP/load"
 }
 
 teardown_file() { agents_stop; }
@@ -169,7 +178,7 @@ teardown_file() { agents_stop; }
 }
 
 @test "only raftd has libssl and the key, and the audit says so" {
-	[ "$(id -u)" -eq 0 ] || skip "only root may look into the daemons"
+	need_root
 	raftd=$(daemon_pid n1 raftd)
 	grep -q libssl "/proc/$raftd/maps"
 	for pid in $(agent_pid n1) $(pgrep -P "$(agent_pid n1)"); do

@@ -48,6 +48,7 @@ END
 start() {
 	(exec "$1" agent -dev -node=n1 -bind="$(address)" -client="$(address)" \
 		-config-file="$BATS_TEST_TMPDIR/watches.json" -log-level=debug \
+		-hcl=disable_update_check=true \
 		>"$BATS_FILE_TMPDIR/agent.log" 2>&1 3>&- 4>&-) &
 	echo $! >"$BATS_FILE_TMPDIR/agent.pid"
 	wait_for_leader
@@ -129,26 +130,35 @@ hooks() {
 	[ "$(jq -c length "$OUT/event" | tr '\n' ' ')" = "0 1 1 1 1 1 1 1 1 " ]
 }
 
-@test "handlers get the same input as those of the real one" {
-	local log=$BATS_FILE_TMPDIR/agent.log binary
+# handles_all BINARY NAME: leaves the last input of each handler in words.NAME.
+handles_all() {
+	local log=$BATS_FILE_TMPDIR/agent.log
+	rm -f "$OUT"/*
+	start "$1"
+	change_all
+	last_words >"$BATS_TEST_TMPDIR/words.$2"
+	# CONSUL_INDEX is the index of the answer.
+	wait_until 10 index_is_right
+	wait_until 10 grep -q 'Failed to run watch handler.*exit status 3' "$log"
+	wait_until 10 grep -q 'fork/exec /nonexistent: no such file' "$log"
+	wait_until 10 grep -q 'watch handler output.*words' "$log"
+	wait_until 10 grep -q hook "$BATS_TEST_TMPDIR/hooks"
+	wait_until 10 grep -q "http watch handler failed with output.*418" "$log"
+	agent_stop agent
+}
+
+@test "handlers of every type get their input, and failures are logged" {
 	configure
 	hooks
-	for binary in "$PROCONSUL" "$CONSUL_REAL"; do
-		[ -n "$binary" ] || continue
-		rm -f "$OUT"/*
-		start "$binary"
-		change_all
-		last_words >"$BATS_TEST_TMPDIR/words.$(basename "$binary")"
-		# CONSUL_INDEX is the index of the answer.
-		wait_until 10 index_is_right
-		wait_until 10 grep -q 'Failed to run watch handler.*exit status 3' "$log"
-		wait_until 10 grep -q 'fork/exec /nonexistent: no such file' "$log"
-		wait_until 10 grep -q 'watch handler output.*words' "$log"
-		wait_until 10 grep -q hook "$BATS_TEST_TMPDIR/hooks"
-		wait_until 10 grep -q "http watch handler failed with output.*418" "$log"
-		agent_stop agent
-	done
-	[ -n "$CONSUL_REAL" ] || return 0
+	handles_all "$PROCONSUL" proconsul
+}
+
+@test "handlers get the same input as those of the real one" {
+	need_real
+	configure
+	hooks
+	handles_all "$PROCONSUL" proconsul
+	handles_all "$CONSUL_REAL" consul
 	diff "$BATS_TEST_TMPDIR/words.consul" "$BATS_TEST_TMPDIR/words.proconsul"
 	# The last HTTP request of each agent is the same, with all headers.
 	[ "$(grep 'Value' "$BATS_TEST_TMPDIR/hooks" | sed -E \
