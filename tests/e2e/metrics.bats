@@ -3,6 +3,7 @@
 # SIGUSR1.
 # shellcheck disable=SC2317 # functions that wait_until calls
 load helpers
+load tools
 
 sink_start() {
 	python3 "$BATS_TEST_DIRNAME/metrics_sink.py" "$(address)" \
@@ -151,14 +152,15 @@ last_interval() { # last_interval JQ: true for the metrics of the plain agent
 }
 
 @test "the real Prometheus scrapes an agent" {
-	command -v prometheus >/dev/null || skip "prometheus is not installed"
 	local at
+	only_in_check_all
+	use prometheus
 	at=$(address 3):9090
 	cat >"$BATS_TEST_TMPDIR/prometheus.yml" <<-EOF
 		scrape_configs:
 		  - job_name: consul
-		    scrape_interval: 500ms
-		    scrape_timeout: 500ms
+		    scrape_interval: 2s
+		    scrape_timeout: 2s
 		    metrics_path: /v1/agent/metrics
 		    params: {format: [prometheus]}
 		    static_configs:

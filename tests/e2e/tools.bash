@@ -1,6 +1,12 @@
 # shellcheck shell=bash
 # Others' programs, from the cache of tests/lib/tool. Source it with `load tools`.
 
+# only_in_check_all: skips a case in `make check`, which has Debian's basic
+# packages alone.
+only_in_check_all() {
+	[ "${TESTS_LEVEL:-all}" = all ] || skip "needs check-all"
+}
+
 # use NAME: puts that program, and the libraries unpacked with it, on the paths.
 use() {
 	local root folder
