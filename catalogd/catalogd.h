@@ -2,13 +2,15 @@
  * catalogd's main struct, and the parts of the daemon around the pure core
  * (catalogd/core/).
  *
- *	main       the table of handlers, the start, and the end of each
- *		   turn of the event loop
+ *	main       the start, and the end of each turn of the event loop
+ *	dispatch   lets a call in: hold, token, forward, resolve, authorize,
+ *		   handle
+ *	methods    the handler, the rule and the view of each method
  *	on_raftd   receives log entries, snapshots and the Raft state
  *	propose    sends writes to raftd, each as a log entry
  *	role       what this server may answer by itself
- *	forward    answers a call here, or forwards it to another server
- *	acl/judge  decides what the token of a call allows
+ *	forward    decides which server answers a call, and sends it there
+ *	acl/judge  tells rules, handlers and views what the caller may do
  *	peer       calls to other agents
  *	servers    the servers that a client agent asks
  *	router     the servers of all datacenters, and their health
@@ -51,6 +53,7 @@
 #include "catalogd/write/propose.h"
 #include "common/daemon/daemon.h"
 #include "common/ipc/genpage.h"
+#include "dispatch.h"
 #include "retention.h"
 #include "role.h"
 #include "trash.h"
@@ -67,9 +70,10 @@ struct raft_view {
 };
 
 struct catalogd {
-	struct daemon *daemon; /* lent */
-	struct state *state;   /* replaced when a snapshot is loaded */
-	uint64_t applied;      /* index of the last entry */
+	struct daemon *daemon;	       /* lent */
+	const struct methods *methods; /* lent by main.c */
+	struct state *state;	       /* replaced when a snapshot is loaded */
+	uint64_t applied;	       /* index of the last entry */
 	uint64_t applied_term;
 	struct fsm_result result; /* of the last entry */
 	struct genpage *page;	  /* owned */
@@ -81,6 +85,7 @@ struct catalogd {
 	struct moments moments;
 	struct retention retention;
 	struct trash trash;
+	struct dispatch dispatch;
 	struct forwarding forwarding;
 	struct resolver resolver;
 	struct usage usage;

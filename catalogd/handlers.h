@@ -1,11 +1,13 @@
 /*
- * The handlers of catalogd's methods, for the table in main.c. Each answers its
- * call, now or later; the request lives as long as the call does.
+ * The handlers of catalogd's methods, for the table in methods.c. Each answers
+ * its call, now or later; the request lives as long as the call does.
  */
 #ifndef CATALOGD_HANDLERS_H
 #define CATALOGD_HANDLERS_H
 
 #include "common/ipc/ipc.h"
+
+struct catalogd;
 
 /* --- acl/first_token.c --- */
 void on_acl_bootstrap(struct daemon *, struct call *, const void *);
@@ -104,6 +106,10 @@ void on_session_renew(struct daemon *, struct call *, const void *);
 void on_raft_try_snapshot(struct daemon *, struct call *, const void *);
 
 /* --- on_snapshot.c --- */
+/* Pass the call to the server that must answer it. If that is this one, call
+ * `here` instead. */
+void snapshot_forward(
+    struct catalogd *, struct call *, const void *request, call_fn *here);
 void on_snapshot_open(struct daemon *, struct call *, const void *);
 
 /* --- on_status.c --- */

@@ -21,7 +21,7 @@ on_wan_changed(struct daemon *d, struct call *call, const void *request)
 	(void)call;
 	router_member(catalogd_of(d), request);
 	if (acl_mode(catalogd_of(d)) == ACL_MODE_LEGACY)
-		peers_check(catalogd_of(d)); /* ends in acl_mode_lead() */
+		peers_check(catalogd_of(d)); /* ends in legacy_on_leading() */
 }
 
 /* healthd reloads first, because it reports errors in the files. Then we

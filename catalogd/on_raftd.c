@@ -10,6 +10,7 @@
  */
 #include <stdlib.h>
 
+#include "catalogd/acl/legacy.h"
 #include "catalogd.h"
 #include "catalogd/core/changelog.h"
 #include "common/base/xmalloc.h"
@@ -52,7 +53,7 @@ void
 catalogd_ready(struct catalogd *c)
 {
 	role_trust(c);
-	acl_mode_applied(c);
+	legacy_on_applied(c);
 	leader_update(c);
 	forward_release(c);
 }

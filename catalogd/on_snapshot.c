@@ -7,7 +7,6 @@
  * Source  docs/consul/rpc.md 10; Consul's snapshot_endpoint.go, dispatch
  */
 #include "catalogd.h"
-#include "catalogd/acl/judge.h"
 #include "catalogd/forward/remote.h"
 #include "common/log/log.h"
 #include "handlers.h"
@@ -21,6 +20,7 @@ struct opening {
 	struct catalogd *owner; /* lent */
 	struct call *call;
 	const struct snapshot_request *request;
+	call_fn *here; /* the next step in dispatch.c */
 	uint64_t ask;
 	struct remote probe; /* finds a server of another datacenter */
 };
@@ -67,8 +67,9 @@ open_at(struct opening *o, struct slice address)
 	    &raft_snapshot_open_type, &wanted, OPEN_DEADLINE, on_opened, o);
 }
 
-static void
-on_allowed(struct daemon *d, struct call *call, const void *request)
+/* The call has come through snapshot_forward(), which made its keeper. */
+void
+on_snapshot_open(struct daemon *d, struct call *call, const void *request)
 {
 	(void)d;
 	(void)request;
@@ -78,7 +79,7 @@ on_allowed(struct daemon *d, struct call *call, const void *request)
 static void
 open_here(struct opening *o)
 {
-	judge_call(o->owner->daemon, o->call, o->request, on_allowed);
+	o->here(o->owner->daemon, o->call, o->request);
 }
 
 static void
@@ -174,15 +175,17 @@ open_remote(struct opening *o)
 }
 
 void
-on_snapshot_open(struct daemon *d, struct call *call, const void *request)
+snapshot_forward(
+    struct catalogd *c, struct call *call, const void *request, call_fn *here)
 {
-	struct catalogd *c = catalogd_of(d);
 	const struct snapshot_request *q = request;
 	struct opening *o = arena_alloc(&call->arena, sizeof(*o));
 
-	*o = (struct opening){ .owner = c, .call = call, .request = q };
+	*o = (struct opening){
+		.owner = c, .call = call, .request = q, .here = here
+	};
 	call->keeper = o;
-	if (!d->config->is_server)
+	if (!c->daemon->config->is_server)
 		open_as_client(o);
 	else if (router_is_remote(c, q->datacenter))
 		open_remote(o);

@@ -1,16 +1,11 @@
 /* The agent's own tokens; see agent_tokens.h. */
-#include <stdio.h>
+#include <assert.h>
 
 #include "agent_tokens.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/connect/auto_encrypt.h"
 #include "common/codec/secret.h"
 #include "common/ipc/mark.h"
-#include "common/ipc/status.h"
 #include "common/log/log.h"
-#include "rule.h"
-
-#define KEEP_DEADLINE SECONDS(20)
 
 /* clang-format off */
 #define AT(member) offsetof(struct config, keys.acl.tokens.member)
@@ -26,17 +21,15 @@ static const struct {
 };
 /* clang-format on */
 
-/* A call that waits for raftd; in its arena. */
-struct held_call {
-	TAILQ_ENTRY(held_call) entry;
-	struct catalogd *owner; /* lent */
-	struct call *call;
-	const void *request;
-};
+const char *
+agent_token_name(enum agent_token which)
+{
+	assert(which < AGENT_TOKEN_COUNT);
+	return (kinds[which].name);
+}
 
-/* Returns AGENT_TOKEN_COUNT for an unknown name. */
-static enum agent_token
-kind_find(struct slice name)
+enum agent_token
+agent_token_named(struct slice name)
 {
 	enum agent_token i = 0;
 
@@ -46,18 +39,20 @@ kind_find(struct slice name)
 	return (i);
 }
 
-static struct slice
-configured(const struct config *config, enum agent_token which)
+struct slice
+agent_token_configured(const struct config *config, enum agent_token which)
 {
-	const void *token = (const char *)config + kinds[which].at;
+	const void *token;
 
+	assert(which < AGENT_TOKEN_COUNT);
+	token = (const char *)config + kinds[which].at;
 	return (*(const struct slice *)token);
 }
 
 struct slice
 agent_token(const struct catalogd *c, enum agent_token which)
 {
-	struct slice token = configured(c->daemon->config, which);
+	struct slice token = agent_token_configured(c->daemon->config, which);
 
 	if (c->tokens.of_api[which].is_set)
 		token = buf_slice(&c->tokens.of_api[which].secret);
@@ -160,214 +155,4 @@ agent_tokens_master(
 		c->tokens.master =
 		    master_new(slice_of_text(c->daemon->config->node_name));
 	return (c->tokens.master);
-}
-
-/* --- Setting them. --- */
-
-static struct held_call *
-held_new(struct catalogd *c, struct call *call, const void *request)
-{
-	struct held_call *held = arena_alloc(&call->arena, sizeof(*held));
-
-	*held =
-	    (struct held_call){ .owner = c, .call = call, .request = request };
-	return (held);
-}
-
-static void
-token_set(struct catalogd *c, enum agent_token which, bool is_set,
-    struct slice secret)
-{
-	c->tokens.of_api[which].is_set = is_set;
-	secret_wipe(&c->tokens.of_api[which].secret);
-	buf_put_slice(&c->tokens.of_api[which].secret, secret);
-}
-
-/* Drop the answers that were cached under the former tokens, and let healthd
- * try again what they were refused. */
-static void
-change_announce(struct catalogd *c)
-{
-	resolve_forget(c);
-	auto_encrypt_retry(c);
-	(void)edge_notify(c->daemon->edges[DAEMON_healthd],
-	    METHOD_Edge_TokensChanged, &empty_type, &(struct empty){});
-}
-
-/* `arg` is the call that sets the token, or NULL if we have it already. */
-static void
-on_kept(void *arg, const struct answer *answer)
-{
-	const struct held_call *held = arg;
-	const struct agent_set_token *q;
-
-	if (held == NULL)
-		return;
-	if (answer->err != ERR_OK) {
-		call_fail_text(held->call, answer->text);
-		return;
-	}
-	q = held->request;
-	token_set(held->owner, kind_find(q->name), true, q->secret);
-	change_announce(held->owner);
-	if (kind_find(q->name) == AGENT_TOKEN_REPLICATION)
-		leader_replication_reset(held->owner);
-	log_info("agent", "Updated agent's ACL token", "token=%.*s",
-	    SLICE_ARGS(q->name));
-	call_answer(held->call, &empty_type, &(struct empty){});
-}
-
-static void
-keep(struct catalogd *c, enum agent_token which, struct slice secret,
-    struct held_call *held)
-{
-	const struct agent_set_token q = { slice_of_text(kinds[which].name),
-		secret };
-
-	edge_ask(c->daemon->edges[DAEMON_raftd], METHOD_Raft_KeepToken,
-	    &agent_set_token_type, &q, KEEP_DEADLINE, on_kept, held);
-}
-
-void
-on_set_token(struct daemon *d, struct call *call, const void *request)
-{
-	const struct agent_set_token *q = request;
-	enum agent_token which = kind_find(q->name);
-	struct catalogd *c = catalogd_of(d);
-
-	if (!d->config->keys.acl.enabled)
-		call_fail_status(call, 401, SLICE("ACL support disabled"));
-	else if (which == AGENT_TOKEN_COUNT)
-		call_fail_status(call, 404,
-		    arena_printf(&call->arena, "Token \"%.*s\" is unknown",
-			SLICE_ARGS(q->name)));
-	else
-		keep(c, which, q->secret, held_new(c, call, request));
-}
-
-/* --- Loading raftd's copy. --- */
-
-static void
-held_remove(struct call *call)
-{
-	struct held_call *held = call->keeper;
-
-	TAILQ_REMOVE(&held->owner->tokens.held, held, entry);
-	call->on_cancel = NULL;
-}
-
-bool
-agent_tokens_intercept(struct daemon *d, struct call *call, const void *request)
-{
-	struct catalogd *c = catalogd_of(d);
-	struct held_call *held;
-
-	if (c->tokens.is_loaded || rule_of(call->method, request) == NULL)
-		return (judge_intercept(d, call, request));
-	held = held_new(c, call, request);
-	TAILQ_INSERT_TAIL(&c->tokens.held, held, entry);
-	call->keeper = held;
-	call->on_cancel = held_remove;
-	return (true);
-}
-
-static void
-copy_take(struct catalogd *c, struct pair_list secrets)
-{
-	const struct config *config = c->daemon->config;
-	char warning[128];
-
-	for (enum agent_token i = 0; i < AGENT_TOKEN_COUNT; i++)
-		token_set(c, i, false, SLICE(""));
-	for (size_t i = 0; i < secrets.count; i++) {
-		enum agent_token which = kind_find(secrets.items[i].key);
-
-		if (which == AGENT_TOKEN_COUNT)
-			continue;
-		token_set(c, which, true, secrets.items[i].value);
-		if (!config->keys.acl.enable_token_persistence ||
-		    configured(config, which).size == 0)
-			continue;
-		snprintf(warning, sizeof(warning),
-		    "\"%s\" token present in both the configuration and "
-		    "persisted token store, using the persisted token",
-		    kinds[which].name);
-		log_warn("agent", warning, "");
-	}
-	if (c->tokens.is_loaded)
-		change_announce(c);
-}
-
-static void
-on_loaded(void *arg, const struct answer *answer)
-{
-	struct catalogd *c = arg;
-	struct arena arena = { 0 };
-	struct kept_tokens copy;
-	struct held_call *held;
-
-	if (answer->err == ERR_PEER_GONE && !c->tokens.is_loaded)
-		return; /* its successor is asked */
-	if (answer->err == ERR_OK && type_decode_all(&kept_tokens_type,
-					 answer->body, &arena, &copy) == ERR_OK)
-		copy_take(c, copy.secrets);
-	else
-		log_warn("agent", "unable to load persisted tokens",
-		    "error=\"%.*s\"", SLICE_ARGS(answer->text));
-	arena_deinit(&arena);
-	c->tokens.is_loaded = true;
-	leader_replication_reset(c);
-	while ((held = TAILQ_FIRST(&c->tokens.held)) != NULL) {
-		held_remove(held->call);
-		judge_intercept(c->daemon, held->call, held->request);
-	}
-}
-
-static void
-load(struct catalogd *c, bool is_reload)
-{
-	const struct kept_tokens_request q = { is_reload };
-
-	edge_ask(c->daemon->edges[DAEMON_raftd], METHOD_Raft_KeptTokens,
-	    &kept_tokens_request_type, &q, KEEP_DEADLINE, on_loaded, c);
-}
-
-static bool
-may_have_copy(const struct config *config)
-{
-	return (config->keys.acl.enabled ||
-		config->keys.acl.enable_token_persistence);
-}
-
-void
-agent_tokens_init(struct catalogd *c)
-{
-	TAILQ_INIT(&c->tokens.held);
-	c->tokens.is_loaded = !may_have_copy(c->daemon->config);
-}
-
-void
-agent_tokens_raftd_up(struct catalogd *c)
-{
-	if (!c->tokens.is_loaded)
-		load(c, false);
-	for (enum agent_token i = 0; i < AGENT_TOKEN_COUNT; i++)
-		if (c->tokens.of_api[i].is_set)
-			keep(
-			    c, i, buf_slice(&c->tokens.of_api[i].secret), NULL);
-}
-
-void
-agent_tokens_reload(struct daemon *d, const struct config *old)
-{
-	struct catalogd *c = catalogd_of(d);
-
-	(void)old;
-	if (!may_have_copy(d->config))
-		return;
-	if (!d->config->keys.acl.enable_token_persistence)
-		for (enum agent_token i = 0; i < AGENT_TOKEN_COUNT; i++)
-			token_set(c, i, false, SLICE(""));
-	resolve_forget(c);
-	load(c, true);
 }

@@ -12,8 +12,6 @@
 #ifndef CATALOGD_AGENT_TOKENS_H
 #define CATALOGD_AGENT_TOKENS_H
 
-#include <sys/queue.h>
-
 #include "common/ipc/ipc.h"
 
 struct catalogd;
@@ -34,13 +32,13 @@ struct agent_tokens {
 	} of_api[AGENT_TOKEN_COUNT];
 	struct identity *master; /* owned; of agent_master, once it is used */
 	bool is_loaded;		 /* raftd has sent its copy, or needs not */
-	TAILQ_HEAD(, held_call) held;
 };
 
-void agent_tokens_init(struct catalogd *);
-void agent_tokens_raftd_up(struct catalogd *);
-/* Apply the tokens and default_policy of a new configuration. */
-void agent_tokens_reload(struct daemon *, const struct config *old);
+const char *agent_token_name(enum agent_token);
+/* Returns AGENT_TOKEN_COUNT for an unknown name. */
+enum agent_token agent_token_named(struct slice name);
+/* Returns the token in a configuration, or an empty text. */
+struct slice agent_token_configured(const struct config *, enum agent_token);
 
 /* Returns a token, or an empty text. It is lent until the handler returns. */
 struct slice agent_token(const struct catalogd *, enum agent_token);
@@ -52,10 +50,12 @@ struct slice agent_tokens_for(
 struct identity *agent_tokens_master(
     struct catalogd *, const struct call *, struct slice secret);
 
-/* Pass a call to the judge. Right after our start it first waits for raftd's
- * copy of the tokens. */
-bool agent_tokens_intercept(
-    struct daemon *, struct call *, const void *request);
+/* --- agent_tokens_set.c --- */
+
+void agent_tokens_init(struct catalogd *);
+void agent_tokens_raftd_up(struct catalogd *);
+/* Apply the tokens and default_policy of a new configuration. */
+void agent_tokens_reload(struct daemon *, const struct config *old);
 void on_set_token(struct daemon *, struct call *, const void *request);
 
 #endif

@@ -1,7 +1,9 @@
 /* Filters replies by the rights of the caller; see hide.h. */
+#include <assert.h>
+
+#include "catalogd/core/queries.h"
 #include "common/ipc/scope.h"
 #include "hide.h"
-#include "rule.h"
 
 static bool
 sees(const struct call *call, enum resource resource, struct slice name)
@@ -183,6 +185,7 @@ hide_answer(struct call *call, struct slice reply)
 {
 	struct txn_response r;
 
+	assert(judge_is_authorized(call));
 	if (call->trial == NULL || call->method != METHOD_Txn_Apply) {
 		call_answer_bytes(call, reply);
 	} else if (type_decode_all(
@@ -212,6 +215,12 @@ intentions(const struct call *call, struct indexed_intentions *r)
 
 /* --- Prepared queries. --- */
 
+bool
+hide_covers_query(const struct prepared_query *query)
+{
+	return (query->name.size > 0 || query_is_template(query));
+}
+
 static bool
 sees_secrets(const struct call *call)
 {
@@ -232,7 +241,7 @@ hide_sees_query(const struct call *call, struct prepared_query *query)
 	query_redact(call, query);
 	if (sees_secrets(call))
 		return (true);
-	return (rule_covers_query(query)
+	return (hide_covers_query(query)
 		    ? sees(call, RESOURCE_QUERY, query->name)
 		    : call->method == METHOD_PreparedQuery_Get);
 }
@@ -285,6 +294,7 @@ hide_rows(const struct call *call, void *reply)
 {
 	const struct type *type = method_rows[call->method].reply;
 
+	assert(judge_is_authorized(call));
 	if (call->trial == NULL)
 		return;
 #define X(name, filter)                             \

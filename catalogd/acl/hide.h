@@ -31,6 +31,9 @@ bool hide_sees_intention(const struct call *, const struct intention *);
 /* The same for a prepared query, whose token is hidden if need be. */
 bool hide_sees_query(const struct call *, struct prepared_query *);
 bool hide_sees_entry(const struct call *, const struct config_entry *);
+/* Returns whether query rules apply. Other queries are protected only by their
+ * ids, which cannot be guessed. */
+bool hide_covers_query(const struct prepared_query *);
 
 /* Keep the items of a list for which the condition holds; it sees each as
  * `it`. */

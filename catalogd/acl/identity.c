@@ -246,7 +246,10 @@ identity_hold(struct identity *identity)
 void
 identity_release(struct identity *identity)
 {
-	if (identity == NULL || --identity->references > 0)
+	if (identity == NULL)
+		return;
+	assert(identity->references > 0);
+	if (--identity->references > 0)
 		return;
 	shared_release(identity->shared);
 	rights_release(identity->rights);

@@ -1,33 +1,13 @@
-/* Decides what a call may do; see judge.h. */
+/* Tells what the caller of a call may do; see judge.h and trial.h. */
+#include <assert.h>
 #include <stdarg.h>
 #include <stdio.h>
-#include <string.h>
 
-#include "agent_tokens.h"
 #include "audit.h"
 #include "catalogd/catalogd.h"
-#include "common/codec/box.h"
-#include "common/codec/msgpack.h"
 #include "common/ipc/mark.h"
 #include "judge.h"
-#include "rule.h"
-
-/* What the judge knows of a call; in its arena. Every call has one if ACLs are
- * on, and none otherwise. */
-struct trial {
-	struct resolving resolving;
-	struct call *call;
-	const void *request;
-	call_fn *then;
-	struct slice secret;
-	struct identity *caller; /* a reference, or NULL */
-	uint64_t generation;	 /* in which the caller was resolved */
-	bool has_changed;
-	struct right missing;
-	struct slice words; /* of the refusal */
-	bool is_denied;
-	struct buf granted; /* struct right, not yet in the audit log */
-};
+#include "trial.h"
 
 /* --- Rights. --- */
 
@@ -121,6 +101,7 @@ judge_words(struct call *call, const char *format, ...)
 	char text[1024];
 	va_list args;
 
+	assert(t != NULL);
 	va_start(args, format);
 	vsnprintf(text, sizeof(text), format, args);
 	va_end(args);
@@ -132,6 +113,7 @@ judge_log_denial(struct call *call)
 {
 	struct trial *t = call->trial;
 
+	assert(t != NULL); /* without ACLs nothing is refused */
 	t->is_denied = true;
 	audit_denied(t->resolving.owner, call, &t->missing);
 }
@@ -153,102 +135,7 @@ judge_deny(struct call *call)
 	buf_deinit(&text);
 }
 
-/* --- Judging. --- */
-
-static bool
-has_expired(const struct identity *identity)
-{
-	return (acl_token_is_expired(&identity->token, wall_now()));
-}
-
-static void
-caller_set(struct trial *t, struct identity *caller)
-{
-	struct identity *former = t->caller;
-
-	t->has_changed |= former != NULL && former->rights != caller->rights;
-	t->caller = identity_hold(caller);
-	t->generation = resolve_generation(t->resolving.owner);
-	identity_release(former);
-}
-
-static void
-admit(struct trial *t)
-{
-	enum method method = t->call->method;
-	struct catalogd *c = t->resolving.owner;
-
-	/* Some writes, such as a login, need no right. A transaction asks for
-	 * its rights later. */
-	if (t->granted.size == 0 && method_rows[method].kind == METHOD_WRITE &&
-	    method != METHOD_Txn_Apply && audit_is_wanted(c, t->call))
-		audit_attempted(t->call);
-	granted_log(t);
-	t->then(c->daemon, t->call, t->request);
-}
-
-static void
-on_resolved(struct resolving *r, struct identity *caller, struct slice error)
-{
-	struct trial *t = (struct trial *)r;
-	struct call *call = t->call;
-
-	call->on_cancel = NULL;
-	if (caller != NULL)
-		caller_set(t, caller);
-	if (caller == NULL || has_expired(caller)) {
-		t->words = caller == NULL ? error : RESOLVE_NOT_FOUND;
-		judge_deny(call);
-	} else if (!slice_equal(
-		       rule_secret(r->owner, call, t->request), t->secret)) {
-		/* A prepared query was replaced while we asked for its token.
-		 */
-		judge_call(r->owner->daemon, call, t->request, t->then);
-	} else if (rule_of(call->method, t->request)(
-		       r->owner, call, t->request)) {
-		admit(t);
-	} else {
-		judge_deny(call);
-	}
-}
-
-static void
-on_cancel(struct call *call)
-{
-	struct trial *t = call->trial;
-
-	resolve_cancel(&t->resolving);
-}
-
-void
-judge_call(
-    struct daemon *d, struct call *call, const void *request, call_fn *then)
-{
-	struct catalogd *c = catalogd_of(d);
-	struct trial *t = call->trial;
-	struct identity *master;
-
-	if (t == NULL) {
-		then(d, call, request);
-		return;
-	}
-	t->request = request;
-	t->then = then;
-	if (rule_of(call->method, t->request) == NULL) {
-		admit(t);
-		return;
-	}
-	t->resolving.secret = t->secret = rule_secret(c, call, request);
-	master = agent_tokens_master(c, call, t->secret);
-	if (master != NULL) {
-		on_resolved(&t->resolving, master, SLICE(""));
-		return;
-	}
-	call->on_cancel = on_cancel;
-	resolve(&t->resolving);
-}
-
-/* --- New calls. --- */
+/* --- The record of a call. --- */
 
 static void
 on_free(struct call *call)
@@ -259,76 +146,54 @@ on_free(struct call *call)
 	identity_release(t->caller);
 }
 
-/* GET acl/token/self without a token asks for the one that was supplied. */
-static void
-self_supply(struct call *call, struct acl_query *q)
+struct trial *
+judge_open(struct catalogd *c, struct call *call)
 {
-	struct buf body = { 0 };
+	struct trial *t = arena_alloc(&call->arena, sizeof(*t));
 
-	if (q->id.size > 0 || !slice_is(q->id_type, "secret"))
-		return;
-	q->id = q->options.token;
-	mark_put(&body, call->body, "TokenID", q->id);
-	call->body = arena_copy(&call->arena, buf_slice(&body));
-	buf_deinit(&body);
+	assert(call->trial == NULL);
+	assert(call->on_free == NULL);
+	t->resolving.owner = c;
+	t->call = call;
+	call->trial = t;
+	call->on_free = on_free;
+	return (t);
 }
 
-/* Returns the request with the agent's token, if it has none of its own. The
- * encoded request gets it too, for the case that it is forwarded. */
-static const void *
-token_supply(struct catalogd *c, struct call *call, const void *request)
+void
+judge_set_caller(struct trial *t, struct identity *caller)
 {
-	size_t at = c->forwarding.methods[call->method].token;
-	size_t size = method_rows[call->method].request->size;
-	struct slice token = agent_tokens_for(c, call, request);
-	struct buf body = { 0 };
-	char *copy;
+	struct identity *former = t->caller;
 
-	if (at == SIZE_MAX || token.size == 0 ||
-	    rule_token(c, call, request).size > 0)
-		return (request);
-	mark_put(&body, call->body, "Token", token);
-	call->body = arena_copy(&call->arena, buf_slice(&body));
-	buf_deinit(&body);
-	token = arena_copy(&call->arena, token);
-	copy = memcpy(arena_alloc(&call->arena, size), request, size);
-	memcpy(copy + at, &token, sizeof(token));
-	if (call->method == METHOD_ACL_TokenRead)
-		self_supply(call, (void *)copy);
-	return (copy);
+	assert(caller->rights != NULL);
+	t->has_changed |= former != NULL && former->rights != caller->rights;
+	t->caller = identity_hold(caller);
+	t->generation = resolve_generation(t->resolving.owner);
+	identity_release(former);
+}
+
+void
+judge_admit(struct trial *t)
+{
+	enum method method = t->call->method;
+
+	assert(!t->is_authorized);
+	/* Some writes, such as a login, need no right. A transaction asks for
+	 * its rights later. */
+	if (t->granted.size == 0 && method_rows[method].kind == METHOD_WRITE &&
+	    method != METHOD_Txn_Apply &&
+	    audit_is_wanted(t->resolving.owner, t->call))
+		audit_attempted(t->call);
+	granted_log(t);
+	t->is_authorized = true;
 }
 
 bool
-judge_intercept(struct daemon *d, struct call *call, const void *request)
+judge_is_authorized(const struct call *call)
 {
-	struct catalogd *c = catalogd_of(d);
-	call_fn *handler = c->forwarding.methods[call->method].handler;
+	const struct trial *t = call->trial;
 
-	if (d->config->keys.acl.enabled) {
-		struct trial *t = arena_alloc(&call->arena, sizeof(*t));
-		struct reader body = box_open(call->body);
-
-		t->resolving =
-		    (struct resolving){ .owner = c, .done = on_resolved };
-		t->call = call;
-		call->trial = t;
-		call->on_free = on_free;
-		/* No agent sends a list, which would hide the sender from the
-		 * audit log, as it takes no mark. */
-		if (unpack_peek(&body) == TOKEN_ARRAY &&
-		    !method_rows[call->method].request->is_bare) {
-			call_fail(
-			    call, "with ACLs on, a request must be a map");
-			return (true);
-		}
-	}
-	request = token_supply(c, call, request);
-	/* on_snapshot.c and forward.c come back if this agent answers. */
-	if (call->method == METHOD_Snapshot_Open)
-		handler(d, call, request);
-	else if (!forward_intercept(d, call, request))
-		judge_call(d, call, request, handler);
-	return (true);
+	return (t == NULL || t->is_authorized);
 }
 
 /* --- Answers that last. --- */
@@ -339,6 +204,7 @@ judge_stamp(struct call *call, bool with_pass)
 	uint32_t pass = genpage_bucket(GEN_PASS, SLICE(""));
 	const struct trial *t = call->trial;
 
+	assert(judge_is_authorized(call));
 	if (t == NULL)
 		return (true);
 	if (t->caller == NULL || !t->caller->is_of_state ||
@@ -376,13 +242,14 @@ judge_confirm(struct call *call)
 	struct identity *caller = NULL;
 	struct buf why = { 0 };
 
+	assert(t->is_authorized);
 	if (t->caller->is_of_state)
 		caller =
 		    resolve_here(t->resolving.owner, t->resolving.secret, &why);
 	buf_deinit(&why);
-	if (caller == NULL || has_expired(caller))
+	if (caller == NULL || acl_token_is_expired(&caller->token, wall_now()))
 		return (false);
-	caller_set(t, caller);
+	judge_set_caller(t, caller);
 	return (!t->has_changed);
 }
 

@@ -1,9 +1,6 @@
 /*
- * The one place that decides what a call may do.
- *
- * On the agent that answers a call, the judge resolves its token (resolve.h)
- * and applies the rule of its method (rule.h) before the handler runs. Rows
- * that the token may not see are then removed from the reply (hide.h).
+ * Tells rules, handlers and views what the caller of a call may do, and words
+ * and logs refusals. dispatch.c has found the caller before any of them runs.
  *
  * Without ACLs everything is allowed. With them, a call whose token has not
  * been resolved has no right at all.
@@ -19,16 +16,6 @@
 #include "common/acl/rights.h"
 #include "common/ipc/ipc.h"
 #include "resolve.h"
-
-/* --- The way of a call. --- */
-
-/* Take every call that reaches catalogd, and give it the agent's token if it
- * has none. It is then forwarded, or judged and handled. */
-bool judge_intercept(struct daemon *, struct call *, const void *request);
-/* Refuse the call, or run `then`, perhaps after other agents were asked for the
- * token. A call may be judged again. */
-void judge_call(
-    struct daemon *, struct call *, const void *request, call_fn *then);
 
 /* --- For reads, whose answers last. --- */
 
@@ -63,5 +50,8 @@ void judge_deny(struct call *);
 void judge_log_denial(struct call *);
 /* Returns the caller; NULL without ACLs, or if the rule is ANYONE. */
 const struct identity *judge_caller(const struct call *);
+/* Returns whether the call has passed its rule, or ACLs are off. For asserts.
+ */
+bool judge_is_authorized(const struct call *);
 
 #endif

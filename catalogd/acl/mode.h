@@ -1,7 +1,7 @@
 /*
  * How far this agent is with ACLs, which it announces in the gossip tag `acls`.
  *
- * An agent with ACLs starts in legacy mode, and leaves it for good:
+ * An agent with ACLs starts in legacy mode, and leaves it for good (legacy.h):
  *
  *	the leader	  when all servers have ACLs on, and the primary
  *			  datacenter has left legacy mode
@@ -37,17 +37,5 @@ enum acl_mode acl_mode(const struct catalogd *);
 enum acl_mode acl_mode_of(const struct serf_member *);
 /* Tell gossipd if we have left legacy mode. */
 void acl_mode_announce(struct catalogd *);
-/* Resolves a token for an agent in legacy mode. */
-void on_acl_get_policy(struct daemon *, struct call *, const void *);
-
-/* --- Events that may end legacy mode. --- */
-
-/* A server of our datacenter has joined or changed. */
-void acl_mode_member(struct catalogd *, const struct serf_member *);
-/* Entries or a snapshot were applied. */
-void acl_mode_applied(struct catalogd *);
-/* We lead these servers, and none is being added. */
-void acl_mode_lead(
-    struct catalogd *, const struct raft_configuration_response *);
 
 #endif

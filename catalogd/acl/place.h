@@ -1,8 +1,8 @@
 /*
- * Decides which datacenter answers a call of the service ACL. The primary
- * datacenter owns policies, roles and global tokens. A secondary one may have
- * copies (replication.h); if it copies tokens, it also has local tokens and
- * auth methods of its own.
+ * Tells what this datacenter owns; divert.h sends calls accordingly. The
+ * primary datacenter owns policies, roles and global tokens. A secondary one
+ * may have copies (replication.h); if it copies tokens, it also has local
+ * tokens and auth methods of its own.
  *
  * The primary datacenter also owns intentions and configuration entries.
  *
@@ -22,9 +22,5 @@ bool place_is_primary(const struct catalogd *);
 bool place_has_policies(const struct catalogd *);
 /* Does our state decide which tokens exist? */
 bool place_has_tokens(const struct catalogd *);
-
-/* Called before this server handles a call of any method. Returns true if it
- * has refused the call instead, or has sent it to the primary datacenter. */
-bool place_divert(struct catalogd *, struct call *, const void *request);
 
 #endif

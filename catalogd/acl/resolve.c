@@ -1,4 +1,5 @@
 /* From a secret to an identity; see resolve.h. */
+#include <assert.h>
 #include <stdlib.h>
 
 #include "catalogd/catalogd.h"
@@ -69,6 +70,7 @@ resolve_token(
 		.generation = resolve_generation(c),
 		.identity = identity };
 	idmap_put(map, &cached->node);
+	assert(map->count <= CACHED_MAX);
 	return (identity);
 }
 
@@ -117,6 +119,7 @@ resolve(struct resolving *r)
 	struct identity *identity;
 	struct buf why = { 0 };
 
+	assert(r->done != NULL);
 	if (r->secret.size == 0)
 		r->secret = SLICE(ACL_ANONYMOUS_SECRET);
 	if (acl_secret_is_root(r->secret)) {

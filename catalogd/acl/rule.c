@@ -1,55 +1,10 @@
 /* The rules of methods, but for those of the catalog; see rule.h. */
-#include <string.h>
-
 #include "catalogd/catalogd.h"
 #include "catalogd/core/queries.h"
 #include "catalogd/core/session.h"
 #include "common/model/user_event.h"
+#include "hide.h"
 #include "rule.h"
-
-/* clang-format off */
-enum rule_id {
-	RULE_ANYONE,
-#define X(name, function) RULE_##name,
-	RULES(X)
-#undef X
-};
-
-static rule_fn *const functions[] = {
-#define X(name, function) [RULE_##name] = function,
-	RULES(X)
-#undef X
-};
-
-static const uint8_t method_rules[METHOD_COUNT] = {
-#define X(service, method, owner, request, reply, kind, rule, from) RULE_##rule,
-	METHODS(X)
-#undef X
-};
-/* clang-format on */
-
-rule_fn *
-rule_of(enum method method, const void *request)
-{
-	const struct acl_query *q = request;
-
-	/* Knowing the secret of a token is enough to read it. */
-	if (method == METHOD_ACL_TokenRead && slice_is(q->id_type, "secret"))
-		return (NULL);
-	return (functions[method_rules[method]]);
-}
-
-struct slice
-rule_token(
-    const struct catalogd *c, const struct call *call, const void *request)
-{
-	size_t at = c->forwarding.methods[call->method].token;
-	struct slice token = SLICE("");
-
-	if (at != SIZE_MAX)
-		memcpy(&token, (const char *)request + at, sizeof(token));
-	return (token);
-}
 
 /* --- Rules that are the same for any request. --- */
 
@@ -316,12 +271,6 @@ rule_operation(struct catalogd *c, struct call *call, const struct txn_op *op)
 
 /* --- Prepared queries. --- */
 
-bool
-rule_covers_query(const struct prepared_query *query)
-{
-	return (query->name.size > 0 || query_is_template(query));
-}
-
 /* Returns the query with this id, or NULL. */
 static const struct prepared_query *
 query_stored(struct catalogd *c, struct slice id)
@@ -350,7 +299,7 @@ static bool
 may_use_query(
     struct call *call, const struct prepared_query *query, enum access access)
 {
-	return (query == NULL || !rule_covers_query(query) ||
+	return (query == NULL || !hide_covers_query(query) ||
 		judge_needs_stored(call, RESOURCE_QUERY, query->name, access));
 }
 
@@ -371,7 +320,7 @@ rule_query_explain(struct catalogd *c, struct call *call, const void *request)
 	if (judge_allows(call, RESOURCE_ACL, SLICE(""), ACCESS_WRITE) ||
 	    !query_meant(c, call, request, &query))
 		return (true);
-	return (rule_covers_query(&query)
+	return (hide_covers_query(&query)
 		    ? may_use_query(call, &query, ACCESS_READ)
 		    : rule_acl_write(c, call, request));
 }
@@ -383,7 +332,7 @@ rule_query_write(struct catalogd *c, struct call *call, const void *request)
 
 	if (q->query == NULL)
 		return (true);
-	if (rule_covers_query(q->query) &&
+	if (hide_covers_query(q->query) &&
 	    !judge_needs(call, RESOURCE_QUERY, q->query->name, ACCESS_WRITE))
 		return (false);
 	return (
@@ -391,16 +340,15 @@ rule_query_write(struct catalogd *c, struct call *call, const void *request)
 }
 
 struct slice
-rule_secret(struct catalogd *c, struct call *call, const void *request)
+rule_query_secret(struct catalogd *c, struct call *call, const void *request)
 {
 	const struct prepared_query_execute_remote_request *remote = request;
 	struct prepared_query query;
 
-	if (call->method == METHOD_PreparedQuery_ExecuteRemote &&
-	    remote->query.token.size > 0)
+	if (call->method == METHOD_PreparedQuery_ExecuteRemote)
 		return (remote->query.token);
 	if (call->method == METHOD_PreparedQuery_Execute &&
 	    query_meant(c, call, request, &query) && query.token.size > 0)
 		return (arena_copy(&call->arena, query.token));
-	return (rule_token(c, call, request));
+	return (SLICE(""));
 }

@@ -60,14 +60,10 @@ typedef bool rule_fn(struct catalogd *, struct call *, const void *request);
 RULES(X)
 #undef X
 
-/* Returns the rule of a request, or NULL for ANYONE. */
-rule_fn *rule_of(enum method, const void *request);
-/* Returns the token in a request. */
-struct slice rule_token(
-    const struct catalogd *, const struct call *, const void *request);
-/* Returns the token that a request runs with: a prepared query may have its
- * own. It lasts as long as the call. */
-struct slice rule_secret(struct catalogd *, struct call *, const void *request);
+/* Returns the token of the prepared query that a request would run, or an empty
+ * text. It lasts as long as the call. */
+struct slice rule_query_secret(
+    struct catalogd *, struct call *, const void *request);
 
 /* The rule of one operation of a transaction, whose refusals are part of its
  * reply. */
@@ -75,8 +71,5 @@ bool rule_operation(struct catalogd *, struct call *, const struct txn_op *);
 /* Its part for nodes, services and checks. */
 bool rule_catalog_operation(
     struct catalogd *, struct call *, const struct txn_op *);
-/* Returns whether query rules apply. Other queries are protected only by their
- * ids, which cannot be guessed. */
-bool rule_covers_query(const struct prepared_query *);
 
 #endif

@@ -144,6 +144,7 @@ on_fetched(void *arg, const struct fetched *result)
 	struct token_cache *cache = &t->owner->token_cache;
 	struct resolving *r;
 
+	assert(t->queue == &cache->fetching);
 	if (result->outcome != FETCH_DOWN) {
 		identity_release(t->identity);
 		t->identity = result->identity;

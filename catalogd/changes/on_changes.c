@@ -151,7 +151,7 @@ on_wake(void *arg, bool is_over)
 	else if (r->woken_by > r->cursor.index)
 		r->cursor.index = r->woken_by - 1;
 	if (r->request->options.allow_stale || role_is_fresh(c))
-		judge_call(c->daemon, r->call, r->request, on_judged);
+		dispatch_again(c->daemon, r->call, r->request, on_judged);
 	else
 		pass_to_leader(r);
 }

@@ -4,8 +4,6 @@
 #include <string.h>
 
 #include "catalogd/acl/arrival.h"
-#include "catalogd/acl/judge.h"
-#include "catalogd/acl/place.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/connect/auto_encrypt.h"
 #include "common/ipc/mark.h"
@@ -66,8 +64,8 @@ where_of(enum method method)
 	return (BY_KIND);
 }
 
-static bool
-is_forwarded(enum method method)
+bool
+forward_is_for_servers(enum method method)
 {
 	const struct method_row *row = &method_rows[method];
 
@@ -326,24 +324,10 @@ verdict_of(const struct forward *f)
 	return (role_is_fresh(c) ? FOR_US : FOR_US_IF_LEADING);
 }
 
-/* We may have lost the leadership while the token was fetched. */
-static void
-on_admitted(struct daemon *d, struct call *call, const void *request)
-{
-	struct forward *f = call->forward;
-
-	if (!role_can_write(f->owner) && verdict_of(f) == FOR_OTHERS)
-		try(f);
-	else
-		f->owner->forwarding.methods[call->method].handler(
-		    d, call, request);
-}
-
 static void
 handle_here(struct forward *f)
 {
-	if (!place_divert(f->owner, f->call, f->request))
-		judge_call(f->owner->daemon, f->call, f->request, on_admitted);
+	f->owner->forwarding.here(f->owner->daemon, f->call, f->request);
 }
 
 /* Measure how long a consistent read waited for the confirmation. */
@@ -481,14 +465,24 @@ forward_of(struct catalogd *c, struct call *call, const void *request)
 	return (f);
 }
 
-bool
-forward_intercept(struct daemon *d, struct call *call, const void *request)
+void
+forward_call(struct catalogd *c, struct call *call, const void *request)
 {
-	if (!is_forwarded(call->method))
-		return (false);
+	assert(forward_is_for_servers(call->method));
 	if (edge_peer(call->edge) != DAEMON_raftd)
 		metrics_add(METRIC_client_rpc, 1);
-	try(forward_of(catalogd_of(d), call, request));
+	try(forward_of(c, call, request));
+}
+
+bool
+forward_if_deposed(struct call *call)
+{
+	struct forward *f = call->forward;
+
+	assert(f != NULL);
+	if (role_can_write(f->owner) || verdict_of(f) != FOR_OTHERS)
+		return (false);
+	try(f);
 	return (true);
 }
 
@@ -566,10 +560,11 @@ forward_release(struct catalogd *c)
 }
 
 void
-forward_init(struct catalogd *c, call_fn *const *handlers)
+forward_init(struct catalogd *c, call_fn *here)
 {
 	struct forwarding *all = &c->forwarding;
 
+	all->here = here;
 	TAILQ_INIT(&all->waiting);
 	TAILQ_INIT(&all->sent);
 	for (unsigned i = 0; i < METHOD_COUNT; i++) {
@@ -580,9 +575,7 @@ forward_init(struct catalogd *c, call_fn *const *handlers)
 					 : "Datacenter";
 
 		all->methods[i] = (struct forward_method){
-			.handler = handlers[i],
 			.datacenter = type_offset(type, KIND_STR, target),
-			.token = type_offset(type, KIND_STR, "Token"),
 			.options = stale == SIZE_MAX
 				       ? SIZE_MAX
 				       : stale - offsetof(struct query_options,

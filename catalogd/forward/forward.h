@@ -38,27 +38,29 @@ struct catalogd;
 struct forward;
 TAILQ_HEAD(forwards, forward);
 
-/* A method's handler, and where its request has the fields that decide who
- * answers (SIZE_MAX if a field is absent). */
+/* The offsets in a method's request of the fields that decide who answers
+ * (SIZE_MAX if a field is absent). */
 struct forward_method {
-	call_fn *handler; /* catalogd's own */
 	size_t datacenter;
-	size_t token;
 	size_t options;
 };
 
 struct forwarding {
+	call_fn *here; /* the next step in dispatch.c */
 	struct forwards waiting;
 	struct forwards sent;
 	struct forward_method methods[METHOD_COUNT];
 };
 
-/* `handlers` has METHOD_COUNT items, and must stay valid. */
-void forward_init(struct catalogd *, call_fn *const *handlers);
-/* Take a call of a method that catalogd owns: call its handler if this server
- * may answer, or forward the call. Returns false for methods of other
- * daemons. */
-bool forward_intercept(struct daemon *, struct call *, const void *request);
+/* `here` gets each call that this server may answer. */
+void forward_init(struct catalogd *, call_fn *here);
+/* Returns false for the methods that each agent answers for itself. */
+bool forward_is_for_servers(enum method);
+/* Forward a call of a method for servers, or pass it to `here`. */
+void forward_call(struct catalogd *, struct call *, const void *request);
+/* For a call that has waited since it was passed to `here`. Returns true, and
+ * takes the call back, if this server may no longer answer it. */
+bool forward_if_deposed(struct call *);
 
 /* Called by a handler that has done nothing yet, if another server must answer.
  * After a pause we decide again who answers. */

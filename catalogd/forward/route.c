@@ -65,7 +65,8 @@ reply_take(struct route *route, struct slice reply)
 	route->reply = arena_copy(&call->arena, reply);
 	if (call->method == METHOD_Agent_ServicesAfter ||
 	    call->method == METHOD_Serf_Events)
-		judge_call(route->daemon, call, route->request, reply_judge);
+		dispatch_again(
+		    route->daemon, call, route->request, reply_judge);
 	else
 		reply_judge(route->daemon, call, route->request);
 }

@@ -5,6 +5,7 @@
  */
 #include <stdlib.h>
 
+#include "catalogd/acl/legacy.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/connect/ca.h"
 #include "catalogd/core/session.h"
@@ -56,7 +57,7 @@ leader_member(struct catalogd *c, const struct serf_member *serf)
 	const char *datacenter = c->daemon->config->datacenter;
 
 	if (member_is_server(&m->serf, datacenter)) {
-		acl_mode_member(c, &m->serf);
+		legacy_on_member(c, &m->serf);
 		peers_address(c, &m->serf);
 		bootstrap_check(c);
 		peers_check(c);

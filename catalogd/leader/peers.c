@@ -7,6 +7,7 @@
  */
 #include <stdlib.h>
 
+#include "catalogd/acl/legacy.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/quorum.h"
 #include "catalogd/forward/peer.h"
@@ -362,7 +363,7 @@ on_configuration(void *arg, const struct answer *answer)
 		return;
 	}
 	rival_log(&all);
-	acl_mode_lead(c, &now);
+	legacy_on_leading(c, &now);
 	rest(c);
 }
 

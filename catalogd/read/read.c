@@ -3,14 +3,15 @@
  *
  * Source  docs/consul/rpc.md 6, docs/consul/semantics.md 2 and 9
  */
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "catalogd/acl/hide.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/connect/ca.h"
 #include "catalogd/handlers.h"
 #include "catalogd/measure.h"
+#include "catalogd/methods.h"
 #include "common/base/xmalloc.h"
 #include "common/metrics/metrics.h"
 #include "filtered.h"
@@ -19,84 +20,6 @@
 #define WAIT_DEFAULT SECONDS(300) /* default_query_time */
 #define WAIT_MAX     SECONDS(600) /* max_query_time */
 #define JITTER	     16		  /* a wait is up to 1/16 longer */
-
-/* A row for each method: its view, and the offsets of the fields that all
- * requests and replies have. */
-struct read_row {
-	view_fn *look;
-	size_t reply_size;
-	size_t options; /* in the request */
-	size_t meta;	/* in the reply */
-};
-
-/* clang-format off */
-#define READS(X)                                                               \
-	X(Catalog, ListNodes,       view_nodes,               dc_specific_request,      indexed_nodes)               \
-	X(Catalog, ListServices,    view_services,            dc_specific_request,      indexed_services)            \
-	X(Catalog, ServiceList,     view_service_list,        dc_specific_request,      indexed_service_list)        \
-	X(Catalog, ServiceNodes,    view_service_nodes,       service_specific_request, indexed_service_nodes)       \
-	X(Catalog, NodeServices,    view_node_services,       node_specific_request,    indexed_node_services)       \
-	X(Catalog, NodeServiceList, view_node_service_list,   node_specific_request,    indexed_node_service_list)   \
-	X(Catalog, GatewayServices, view_gateway_services,    service_specific_request, indexed_gateway_services)    \
-	X(Health,  ChecksInState,   view_checks_in_state,     checks_in_state_request,  indexed_health_checks)       \
-	X(Health,  NodeChecks,      view_node_checks,         node_specific_request,    indexed_health_checks)       \
-	X(Health,  ServiceChecks,   view_service_checks,      service_specific_request, indexed_health_checks)       \
-	X(Health,  ServiceNodes,    view_check_service_nodes, service_specific_request, indexed_check_service_nodes) \
-	X(Internal, NodeInfo,       view_node_info,           node_specific_request,    indexed_node_dump)           \
-	X(Internal, NodeDump,       view_node_dump,           dc_specific_request,      indexed_node_dump)           \
-	X(Internal, ServiceDump,    view_service_dump,        service_summary_request,  service_summaries)           \
-	X(Internal, GatewayServiceDump, view_gateway_dump,    service_specific_request, indexed_service_dump)        \
-	X(KVS,     Get,             view_kv_get,              key_request,              indexed_dir_entries)         \
-	X(KVS,     List,            view_kv_list,             key_request,              indexed_dir_entries)         \
-	X(KVS,     ListKeys,        view_kv_keys,             key_list_request,         indexed_key_list)            \
-	X(KVS,     At,              view_kv_at,               key_past_request,         indexed_dir_entries)         \
-	X(KVS,     History,         view_kv_history,          key_past_request,         indexed_key_history)         \
-	X(ConfigEntry, Get,         view_entries,             config_entry_query,       indexed_config_entries)      \
-	X(ConfigEntry, List,        view_entries,             config_entry_query,       indexed_config_entries)      \
-	X(ConfigEntry, ListAll,     view_all_entries,         dc_specific_request,      indexed_config_entries)      \
-	X(ConnectCA, Roots,         view_ca_roots,            dc_specific_request,      indexed_ca_roots)            \
-	X(DiscoveryChain, Get,      view_chain,               chain_request,            chain_response)              \
-	X(ConfigEntry, ResolveServiceConfig, view_defaults,   defaults_request,         defaults_response)           \
-	X(Session, Get,             view_session,             session_specific_request, indexed_sessions)            \
-	X(Session, List,            view_sessions,            session_specific_request, indexed_sessions)            \
-	X(Session, NodeSessions,    view_node_sessions,       node_specific_request,    indexed_sessions)            \
-	X(Intention, Get,           view_intention,           intention_query,          indexed_intentions)          \
-	X(Intention, List,          view_intentions,          dc_specific_request,      indexed_intentions)          \
-	X(Intention, Match,         view_intention_matches,   intention_query,          intention_matches)           \
-	X(PreparedQuery, Get,       view_query,               prepared_query_specific_request, indexed_prepared_queries) \
-	X(PreparedQuery, List,      view_queries,             dc_specific_request,      indexed_prepared_queries)    \
-	X(ACL, TokenRead,           view_acl_token,           acl_query,                acl_found)                   \
-	X(ACL, TokenList,           view_acl_list,            acl_query,                acl_found)                   \
-	X(ACL, TokenBatchRead,      view_acl_batch,           acl_query,                acl_found)                   \
-	X(ACL, PolicyRead,          view_acl_object,          acl_query,                acl_found)                   \
-	X(ACL, PolicyList,          view_acl_list,            acl_query,                acl_found)                   \
-	X(ACL, PolicyBatchRead,     view_acl_batch,           acl_query,                acl_found)                   \
-	X(ACL, PolicyResolve,       view_acl_resolve,         acl_query,                acl_found)                   \
-	X(ACL, RoleRead,            view_acl_object,          acl_query,                acl_found)                   \
-	X(ACL, RoleList,            view_acl_list,            acl_query,                acl_found)                   \
-	X(ACL, RoleBatchRead,       view_acl_batch,           acl_query,                acl_found)                   \
-	X(ACL, RoleResolve,         view_acl_resolve,         acl_query,                acl_found)                   \
-	X(ACL, BindingRuleRead,     view_acl_object,          acl_query,                acl_found)                   \
-	X(ACL, BindingRuleList,     view_acl_list,            acl_query,                acl_found)                   \
-	X(ACL, AuthMethodRead,      view_acl_object,          acl_query,                acl_found)                   \
-	X(ACL, AuthMethodList,      view_acl_list,            acl_query,                acl_found)                   \
-	X(ACL, Get,                 view_acl_legacy,          acl_query,                acl_found)                   \
-	X(ACL, List,                view_acl_legacy_list,     dc_specific_request,      acl_found)                   \
-	X(FederationState, Get,     view_federation_state,    federation_state_query,   federation_state_response)   \
-	X(FederationState, ListMeshGateways, view_mesh_gateways, dc_specific_request,   indexed_mesh_gateways)       \
-	X(FederationState, List,    view_federation_states,   dc_specific_request,      indexed_federation_states)   \
-	X(Coordinate, ListNodes,    view_coordinates,         dc_specific_request,      indexed_coordinates)         \
-	X(Coordinate, Node,         view_node_coordinates,    node_specific_request,    indexed_coordinates)
-
-static const struct read_row read_rows[METHOD_COUNT] = {
-#define X(service, method, view, request, reply)                               \
-	[METHOD_##service##_##method] = { view, sizeof(struct reply),          \
-	    offsetof(struct request, options),                                 \
-	    offsetof(struct reply, meta) },
-	READS(X)
-#undef X
-};
-/* clang-format on */
 
 /* A request that is being answered; in the arena of its call. */
 struct reading {
@@ -174,7 +97,7 @@ read_again(struct reading *r)
 	}
 	if (r->is_over || left.ns <= 0)
 		r->min_index = 0;
-	judge_call(c->daemon, r->scan.call, r->request, on_judged);
+	dispatch_again(c->daemon, r->scan.call, r->request, on_judged);
 }
 
 static void
@@ -320,9 +243,10 @@ on_read(struct daemon *d, struct call *call, const void *request)
 	static const struct scan_steps steps = { reading_read, reading_mark,
 		reading_end };
 	struct catalogd *c = catalogd_of(d);
-	const struct read_row *row = &read_rows[call->method];
+	const struct read_row *row = &c->methods->reads[call->method];
 	struct reading *r = arena_alloc(&call->arena, sizeof(*r));
 
+	assert(row->look != NULL);
 	metrics_add(METRIC_rpc_query, 1);
 	r->scan = (struct scan){ .owner = c, .call = call, .steps = &steps };
 	call->keeper = r;

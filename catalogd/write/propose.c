@@ -1,4 +1,5 @@
 /* Proposing log entries; see propose.h. */
+#include <assert.h>
 #include <stdlib.h>
 
 #include "catalogd/acl/audit.h"
@@ -152,6 +153,7 @@ submit(struct catalogd *c, struct proposal *p, enum fsm_type type,
 	struct write_stamp stamp = { .time = wall_now() };
 	enum err err;
 
+	assert(p->call == NULL || judge_is_authorized(p->call));
 	p->may_delay = lock_delay_may_start(c->state, type, request);
 	c->proposals.delay_count += p->may_delay;
 	if (p->call != NULL && judge_caller(p->call) != NULL) {

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "catalogd/catalogd.h"
+#include "catalogd/methods.h"
 #include "common/log/log.h"
 #include "tests/lib/tap.h"
 
@@ -134,6 +135,7 @@ agent_init(struct agent *a, call_fn *const *handlers)
 	a->d.loop = ev_loop_new(EVFLAG_NOENV);
 	a->d.state = &a->c;
 	a->c.daemon = &a->d;
+	a->c.methods = &catalogd_methods;
 	a->c.state = calloc(1, sizeof(*a->c.state));
 	state_init(a->c.state);
 	arena_init(&a->c.scratch);

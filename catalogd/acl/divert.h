@@ -1,0 +1,19 @@
+/*
+ * Decides which datacenter answers a call about ACLs, intentions or
+ * configuration entries, by what each owns (place.h).
+ *
+ * Source  docs/consul/acl.md 7.3, 8
+ * Tests   tests/cluster/acl_datacenters_test.py
+ */
+#ifndef CATALOGD_ACL_DIVERT_H
+#define CATALOGD_ACL_DIVERT_H
+
+#include "common/ipc/ipc.h"
+
+struct catalogd;
+
+/* Called before this server handles a call of any method. Returns true if it
+ * has refused the call instead, or has sent it to the primary datacenter. */
+bool divert_call(struct catalogd *, struct call *, const void *request);
+
+#endif

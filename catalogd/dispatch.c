@@ -1,0 +1,365 @@
+/*
+ * How a call is let in. Every call that reaches catalogd, from a daemon of this
+ * agent or, through raftd, from another agent, takes these steps in this order:
+ *
+ *	1 hold       right after our start, wait for the agent's tokens
+ *	2 token      give the agent's token to a call that has none
+ *	3 forward    if another agent must answer, send the call there; that
+ *		     agent takes all the steps itself
+ *	4 resolve    find the identity of the token
+ *	5 authorize  apply the rule of the method, or refuse the call
+ *	6 handle     run the handler of the method
+ *
+ * A step ends by answering the call or by calling the next step, at once or
+ * after a wait. With ACLs off, steps 4 and 5 do nothing. Handlers then remove
+ * from their replies the rows that the caller may not see (acl/hide.h).
+ *
+ * Going back  a call returns to step 3 if this server can no longer answer it
+ *	       (forward.h), and to step 4 after it has blocked
+ * Notices     get no answer and do not come here. Only methods without a rule
+ *	       are notices, and each edge accepts only those of its daemon
+ * Source      docs/consul/acl.md 5, 6; docs/consul/rpc.md 5
+ */
+#include <assert.h>
+#include <string.h>
+
+#include "catalogd.h"
+#include "catalogd/acl/divert.h"
+#include "catalogd/acl/trial.h"
+#include "common/codec/box.h"
+#include "common/codec/msgpack.h"
+#include "common/ipc/mark.h"
+#include "handlers.h"
+#include "methods.h"
+
+static void step_token(struct catalogd *, struct call *, const void *request);
+static void step_forward(struct catalogd *, struct call *, const void *request);
+static void step_resolve(
+    struct catalogd *, struct call *, const void *request, call_fn *then);
+static void step_authorize(
+    struct resolving *, struct identity *, struct slice error);
+static call_fn step_handle, step_handle_if_still_ours;
+
+/* Returns the rule of a request, or NULL if anyone may make it. */
+static rule_fn *
+rule_of(const struct catalogd *c, enum method method, const void *request)
+{
+	const struct acl_query *q = request;
+
+	/* Knowing the secret of a token is enough to read it. */
+	if (method == METHOD_ACL_TokenRead && slice_is(q->id_type, "secret"))
+		return (NULL);
+	return (c->methods->rules[method]);
+}
+
+/* Returns the token in a request, or an empty text. */
+static struct slice
+token_of(const struct catalogd *c, enum method method, const void *request)
+{
+	size_t at = c->dispatch.token_at[method];
+	struct slice token = SLICE("");
+
+	if (at != SIZE_MAX)
+		memcpy(&token, (const char *)request + at, sizeof(token));
+	return (token);
+}
+
+/* --- 1. Hold. --- */
+
+/* A call that waits for raftd's copy of the agent's tokens; in its arena. */
+struct held_call {
+	TAILQ_ENTRY(held_call) entry;
+	struct catalogd *owner; /* lent */
+	struct call *call;
+	const void *request;
+};
+
+static void
+held_remove(struct call *call)
+{
+	struct held_call *held = call->keeper;
+
+	TAILQ_REMOVE(&held->owner->dispatch.held, held, entry);
+	call->on_cancel = NULL;
+}
+
+static void
+step_hold(struct catalogd *c, struct call *call, const void *request)
+{
+	struct held_call *held;
+
+	if (c->tokens.is_loaded || rule_of(c, call->method, request) == NULL) {
+		step_token(c, call, request);
+		return;
+	}
+	held = arena_alloc(&call->arena, sizeof(*held));
+	*held =
+	    (struct held_call){ .owner = c, .call = call, .request = request };
+	TAILQ_INSERT_TAIL(&c->dispatch.held, held, entry);
+	call->keeper = held;
+	call->on_cancel = held_remove;
+}
+
+bool
+dispatch_call(struct daemon *d, struct call *call, const void *request)
+{
+	assert(call->trial == NULL);
+	assert(call->forward == NULL);
+	step_hold(catalogd_of(d), call, request);
+	return (true);
+}
+
+void
+dispatch_release(struct catalogd *c)
+{
+	struct held_call *held;
+
+	assert(c->tokens.is_loaded);
+	while ((held = TAILQ_FIRST(&c->dispatch.held)) != NULL) {
+		held_remove(held->call);
+		step_token(c, held->call, held->request);
+	}
+}
+
+/* --- 2. Token. --- */
+
+/* GET acl/token/self without a token asks for the one that was supplied. */
+static void
+self_supply(struct call *call, struct acl_query *q)
+{
+	struct buf body = { 0 };
+
+	if (q->id.size > 0 || !slice_is(q->id_type, "secret"))
+		return;
+	q->id = q->options.token;
+	mark_put(&body, call->body, "TokenID", q->id);
+	call->body = arena_copy(&call->arena, buf_slice(&body));
+	buf_deinit(&body);
+}
+
+/* Returns the request with the agent's token, if it has none of its own. The
+ * encoded request gets it too, for the case that it is forwarded. */
+static const void *
+token_supply(struct catalogd *c, struct call *call, const void *request)
+{
+	size_t at = c->dispatch.token_at[call->method];
+	size_t size = method_rows[call->method].request->size;
+	struct slice token = agent_tokens_for(c, call, request);
+	struct buf body = { 0 };
+	char *copy;
+
+	if (at == SIZE_MAX || token.size == 0 ||
+	    token_of(c, call->method, request).size > 0)
+		return (request);
+	/* The calls of other agents never get our tokens. */
+	assert(edge_peer(call->edge) != DAEMON_raftd);
+	mark_put(&body, call->body, "Token", token);
+	call->body = arena_copy(&call->arena, buf_slice(&body));
+	buf_deinit(&body);
+	token = arena_copy(&call->arena, token);
+	copy = memcpy(arena_alloc(&call->arena, size), request, size);
+	memcpy(copy + at, &token, sizeof(token));
+	if (call->method == METHOD_ACL_TokenRead)
+		self_supply(call, (void *)copy);
+	return (copy);
+}
+
+/* No agent sends a list, which would hide the sender from the audit log, as it
+ * takes no mark. */
+static bool
+is_list(const struct call *call)
+{
+	struct reader body = box_open(call->body);
+
+	return (unpack_peek(&body) == TOKEN_ARRAY &&
+		!method_rows[call->method].request->is_bare);
+}
+
+static void
+step_token(struct catalogd *c, struct call *call, const void *request)
+{
+	if (c->daemon->config->keys.acl.enabled) {
+		judge_open(c, call);
+		if (is_list(call)) {
+			call_fail(
+			    call, "with ACLs on, a request must be a map");
+			return;
+		}
+	}
+	step_forward(c, call, token_supply(c, call, request));
+}
+
+/* --- 3. Forward. --- */
+
+/* forward.c has found that this server answers for its datacenter. The primary
+ * datacenter may still own what the call is about. */
+static void
+on_ours(struct daemon *d, struct call *call, const void *request)
+{
+	struct catalogd *c = catalogd_of(d);
+
+	assert(d->config->is_server);
+	if (!divert_call(c, call, request))
+		step_resolve(c, call, request, step_handle_if_still_ours);
+}
+
+static void
+on_snapshot_ours(struct daemon *d, struct call *call, const void *request)
+{
+	assert(d->config->is_server);
+	step_resolve(catalogd_of(d), call, request, step_handle);
+}
+
+static void
+step_forward(struct catalogd *c, struct call *call, const void *request)
+{
+	if (call->method == METHOD_Snapshot_Open)
+		snapshot_forward(c, call, request, on_snapshot_ours);
+	else if (forward_is_for_servers(call->method))
+		forward_call(c, call, request); /* may end in on_ours() */
+	else
+		step_resolve(c, call, request, step_handle);
+}
+
+/* --- 4. Resolve. --- */
+
+/* Returns the token that a request runs with: a prepared query may have its
+ * own. It lasts as long as the call. */
+static struct slice
+secret_of(struct catalogd *c, struct call *call, const void *request)
+{
+	struct slice secret = rule_query_secret(c, call, request);
+
+	return (secret.size > 0 ? secret : token_of(c, call->method, request));
+}
+
+static void
+on_resolve_cancel(struct call *call)
+{
+	struct trial *t = call->trial;
+
+	resolve_cancel(&t->resolving);
+}
+
+static void
+admit(struct trial *t)
+{
+	judge_admit(t);
+	t->then(t->resolving.owner->daemon, t->call, t->request);
+}
+
+/* `then` runs if the call is authorized. */
+static void
+step_resolve(
+    struct catalogd *c, struct call *call, const void *request, call_fn *then)
+{
+	struct trial *t = call->trial;
+	struct identity *master;
+
+	assert((t != NULL) == c->daemon->config->keys.acl.enabled);
+	if (t == NULL) {
+		then(c->daemon, call, request);
+		return;
+	}
+	t->is_authorized = false;
+	t->request = request;
+	t->then = then;
+	if (rule_of(c, call->method, request) == NULL) {
+		admit(t);
+		return;
+	}
+	assert(c->tokens.is_loaded);
+	t->resolving.secret = t->secret = secret_of(c, call, request);
+	t->resolving.done = step_authorize;
+	master = agent_tokens_master(c, call, t->secret);
+	if (master != NULL) {
+		step_authorize(&t->resolving, master, SLICE(""));
+		return;
+	}
+	call->on_cancel = on_resolve_cancel;
+	resolve(&t->resolving);
+}
+
+void
+dispatch_again(
+    struct daemon *d, struct call *call, const void *request, call_fn *then)
+{
+	assert(judge_is_authorized(call));
+	step_resolve(catalogd_of(d), call, request, then);
+}
+
+/* --- 5. Authorize. --- */
+
+/* `caller` is NULL if the token could not be resolved. */
+static void
+step_authorize(struct resolving *r, struct identity *caller, struct slice error)
+{
+	struct trial *t = (struct trial *)r;
+	struct catalogd *c = r->owner;
+	struct call *call = t->call;
+	rule_fn *rule = rule_of(c, call->method, t->request);
+
+	assert(rule != NULL);
+	assert(!t->is_authorized);
+	call->on_cancel = NULL;
+	if (caller != NULL)
+		judge_set_caller(t, caller);
+	if (caller == NULL ||
+	    acl_token_is_expired(&caller->token, wall_now())) {
+		t->words = caller == NULL ? error : RESOLVE_NOT_FOUND;
+		judge_deny(call);
+	} else if (!slice_equal(secret_of(c, call, t->request), t->secret)) {
+		/* A prepared query was replaced during step 4. */
+		step_resolve(c, call, t->request, t->then);
+	} else if (rule(c, call, t->request)) {
+		admit(t);
+	} else {
+		judge_deny(call);
+	}
+}
+
+/* --- 6. Handle. --- */
+
+/* We may have lost the leadership while the token was fetched. */
+static void
+step_handle_if_still_ours(
+    struct daemon *d, struct call *call, const void *request)
+{
+	if (!forward_if_deposed(call))
+		step_handle(d, call, request);
+}
+
+/* No other code runs the handler of a call from the table. */
+static void
+step_handle(struct daemon *d, struct call *call, const void *request)
+{
+	const struct catalogd *c = catalogd_of(d);
+	const struct trial *t = call->trial;
+
+	if (d->config->keys.acl.enabled) {
+		assert(t != NULL);
+		assert(t->is_authorized);
+		assert(t->request == request);
+		assert(t->caller != NULL ||
+		       rule_of(c, call->method, request) == NULL);
+	}
+	c->methods->handlers[call->method](d, call, request);
+}
+
+/* --- The start. --- */
+
+void
+dispatch_init(struct catalogd *c)
+{
+	TAILQ_INIT(&c->dispatch.held);
+	for (unsigned i = 0; i < METHOD_COUNT; i++) {
+		const struct method_row *row = &method_rows[i];
+
+		/* The rule of a notice would never be applied. */
+		assert(
+		    row->kind != METHOD_NOTICE || c->methods->rules[i] == NULL);
+		c->dispatch.token_at[i] =
+		    type_offset(row->request, KIND_STR, "Token");
+	}
+	forward_init(c, on_ours);
+}

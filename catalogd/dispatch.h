@@ -1,0 +1,33 @@
+/*
+ * Lets calls in; dispatch.c lists the steps.
+ *
+ * Tests  tests/cluster/judge_test.py, tests/catalogd/forward_test.c,
+ *        tests/compat/acl_rights.py
+ */
+#ifndef CATALOGD_DISPATCH_H
+#define CATALOGD_DISPATCH_H
+
+#include <sys/queue.h>
+
+#include "common/ipc/ipc.h"
+
+struct catalogd;
+
+struct dispatch {
+	TAILQ_HEAD(, held_call) held;
+	/* The offset of the token in each method's request, or SIZE_MAX. */
+	size_t token_at[METHOD_COUNT];
+};
+
+void dispatch_init(struct catalogd *);
+/* Take a call that has reached catalogd. Always returns true, so that the edge
+ * never runs a handler by itself. */
+bool dispatch_call(struct daemon *, struct call *, const void *request);
+/* The agent's tokens are loaded: go on with the calls that were held. */
+void dispatch_release(struct catalogd *);
+/* For a handler that has waited: resolve and authorize its call again. The call
+ * is refused, or `then` runs, perhaps after other agents were asked. */
+void dispatch_again(
+    struct daemon *, struct call *, const void *request, call_fn *then);
+
+#endif
