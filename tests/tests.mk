@@ -10,22 +10,27 @@ RAFT_SIM   := $(call core_objects,raftd) \
 GOSSIP_SIM := $(call core_objects,gossipd) \
 	      $(call simulation,gossip_sim gossip_net gossip_check)
 
-E2E	  := $(sort $(wildcard tests/e2e/*.bats))
-COMPAT	  := $(sort $(wildcard tests/compat/*.py tests/*/*_test.py))
-SHELL_FILES = $(sort conf/packages tests/run .ci/run \
-	    $(wildcard tests/e2e/*.bash tests/lint/* tests/bench/*.sh))
 SEEDS	  ?= 40
-FUZZ_TIME ?= 3
+CORES	  := $(shell nproc)
+RUN_TESTS  = tests/run --build $(BUILD) $(if $(STRICT),--strict)
+# The real Consul, fetched when a recipe first names it.
+CONSUL_REAL ?= $(shell tests/lib/tool consul)/usr/bin/consul
+# Fetched before the tests start, since these have no network.
+TOOLS	  := haproxy patroni postgresql prometheus python3-consul python3-consul2 \
+	    serf supervisor ruff npm:consul
+# A make that uses all cores, unless it was given -j.
+BUILD_ALL  = $(MAKE) --no-print-directory $(if $(filter -j%,$(MAKEFLAGS)),,-j$(CORES))
 
 #
 # Tests and checks:
-#   make test       unit tests, simulation and system tests of build/; one:
-#                   T=catalogd/txn, T=catalog.bats, T='catalog.bats:NAME'
-#   make asan       the same, built with AddressSanitizer and UBSan
+#   make quick      unit tests and simulations
+#   make test       one test: T=catalogd/txn, T=catalog.bats, T='catalog.bats:NAME',
+#                   T=compat/txn.py; LIVE=1 adds the real Consul, SANITIZE=1 ASan
+#   make coverage   the lines of each program that `make check` runs
 #   make sim        simulations alone: SEEDS=200, or SEED=n to replay one
 #   make bless      rewrite the transcripts of tests/raftd/*.script
 #   make fuzz       every fuzz target for FUZZ_TIME=60 seconds each
-#   make lint       formatting, clang-tidy, cppcheck, shellcheck, man pages
+#   make lint       formatting, clang-tidy, cppcheck, shellcheck, ruff, man pages
 #   make audit      edges, messages and privileges, declared and real
 #   make bench      against the real Consul, as a table of ratios
 #   make chaos      a cluster under faults: SECONDS=600 SEED=n KIND=real
@@ -41,7 +46,7 @@ packages:
 
 .PHONY: run
 run: packages
-	@$(MAKE) --no-print-directory all
+	@+$(BUILD_ALL) all
 	exec $(BUILD)/proconsul agent -dev -ui
 
 $(BUILD)/tests/sim/raft_sim: $(RAFT_SIM) $(COMMON)
@@ -245,42 +250,66 @@ $(HOSTILE): $(call objects,tests/hostile) $(COMMON)
 .PHONY: tests-built
 tests-built: all $(TESTS) $(SIMS) $(NEXT) $(HOSTILE)
 
+.PHONY: quick
+quick: $(TESTS) $(SIMS) all
+	$(RUN_TESTS) unit simulation
+
 .PHONY: test
 ifdef T
 T_FILE := $(firstword $(subst :, ,$(T)))
 test: all $(if $(filter %.bats %.py,$(T_FILE)),$(NEXT) $(HOSTILE),$(BUILD)/tests/$(T_FILE)_test)
-	PROCONSUL_BUILD=$(CURDIR)/$(BUILD) tests/one "$(T)"
+	$(if $(LIVE),CONSUL_REAL=$(CONSUL_REAL)) \
+	    PROCONSUL_BUILD=$(CURDIR)/$(BUILD) tests/one "$(T)"
 else
 test: tests-built
-	PROCONSUL_BUILD=$(CURDIR)/$(BUILD) tests/run $(TESTS) $(SIMS) $(E2E) $(COMPAT)
+	$(RUN_TESTS) check
 endif
 
-# Everything: lint, audit, plain tests, fuzzing for some seconds, and the unit
-# and system tests again under the sanitizers. Ends in one line of counts.
-.PHONY: check
+# check-all has all parts of check, so asking for both runs each file once.
+.PHONY: check check-all
+ifeq ($(filter check-all,$(MAKECMDGOALS)),)
 check:
-	@conf/packages build test
-	@$(MAKE) --no-print-directory -j2 tests-built fuzzers
-	@$(MAKE) --no-print-directory -j2 SANITIZE=1 tests-built
-	tests/check $(BUILD) build-asan $(FUZZ_TIME)
+	@conf/packages build check
+	@+$(BUILD_ALL) tests-built
+	$(RUN_TESTS) check
+else
+check: check-all
+	@:
+endif
+check-all:
+	@conf/packages build check check-all
+	@tests/lib/tool $(TOOLS) >/dev/null
+	@+$(BUILD_ALL) tests-built
+	@+$(BUILD_ALL) fuzzers
+	@+$(BUILD_ALL) SANITIZE=1 tests-built
+	@+$(BUILD_ALL) SANITIZE=thread threads-built
+	$(RUN_TESTS) all
+
+# The programs, and the unit tests that tests/plan.txt marks.
+.PHONY: threads-built
+threads-built: all $(addprefix $(BUILD)/tests/, \
+    $(shell sed -n 's/^\([^ #]*\)\.c .*threads.*/\1/p' tests/plan.txt))
 
 .PHONY: asan
-asan:
-	@$(MAKE) --no-print-directory SANITIZE=1 test
+asan: tests-built
+	@+$(BUILD_ALL) SANITIZE=1 tests-built
+	$(RUN_TESTS) asan
 
 .PHONY: fuzzers fuzz
 fuzzers: $(FUZZERS)
 fuzz: fuzzers
-	tests/fuzz/all $(BUILD)/fuzz $(FUZZ_TIME)
+	TEST_TIMEOUT=$$(($(or $(FUZZ_TIME),3) + 600)) $(RUN_TESTS) fuzz
 
 .PHONY: bench
 bench: all
 	@conf/packages bench
-	tests/bench/bench.py $(BENCH_ARGS)
+	PATH=$$(tests/lib/tool nginx)/usr/sbin:$$(tests/lib/tool etcd)/usr/bin:$$PATH \
+	    CONSUL_REAL=$(CONSUL_REAL) tests/bench/bench.py $(BENCH_ARGS)
 
 .PHONY: chaos
 chaos: all
-	PROCONSUL_BUILD=$(CURDIR)/$(BUILD) tests/cluster/chaos.py \
+	$(if $(filter real,$(KIND)),CONSUL_REAL=$(CONSUL_REAL)) \
+	    PROCONSUL_BUILD=$(CURDIR)/$(BUILD) tests/cluster/chaos.py \
 	    --seconds $(or $(SECONDS),600) $(if $(SEED),--seed $(SEED)) \
 	    --kind $(or $(KIND),ours) $(CHAOS_ARGS)
 
@@ -294,9 +323,12 @@ upgrade: all
 	    PROCONSUL_EARLIER=$(CURDIR)/$(BUILD)/from/$(FROM)/build/proconsul \
 	    tests/cluster/upgrade.py
 
-.PHONY: lint
-lint:
+.PHONY: lint warnings
+lint: all
 	tests/lint/all
+# tests/lint/tidy lets clang judge the code by these too.
+warnings:
+	@echo $(WARNINGS)
 
 .PHONY: audit
 audit: all

@@ -1,0 +1,69 @@
+"""Prints the counts of each file, and at the end the skips and the sum of each part."""
+
+import re
+import textwrap
+from collections import Counter, defaultdict
+
+ALIKE = re.compile(r"^# ([a-z]+): (\d+) of (\d+) alike, (\d+) on purpose$", re.M)
+
+
+def counts(name, sums):
+    return (
+        f"{name:<48}{sums['passed']:5} passed{sums['failed']:3} failed{sums['skipped']:4} skipped"
+    )
+
+
+class Report:
+    """The sums of all runs so far. `is_listed(job, reason)` says whether a skip may happen."""
+
+    def __init__(self, is_listed):
+        self.is_listed = is_listed
+        self.parts = defaultdict(Counter)
+        self.comparisons = defaultdict(Counter)
+        self.skips = Counter()
+        self.failed, self.tried_again = [], []
+
+    def add(self, run):
+        job, result = run.job, run.result
+        name = f"{job.part} {job.name}"
+        unlisted = [reason for reason in result.skips if not self.is_listed(job, reason)]
+        sums = Counter(
+            passed=result.passed,
+            failed=len(result.failures) + len(unlisted),
+            skipped=len(result.skips) - len(unlisted),
+            cpu=run.cpu_seconds,
+        )
+        self.parts[job.part].update(sums)
+        self.skips.update((job.part, reason) for reason in result.skips)
+        for area, *numbers in ALIKE.findall(result.output):
+            tally = dict(zip(("alike", "all", "meant"), map(int, numbers), strict=True))
+            self.comparisons[job.part, area].update(tally)
+        notes = re.findall(r"^# figure: (.*)", result.output, re.M)
+        notes += [f"this skip is not in tests/plan.txt: {reason}" for reason in unlisted]
+        if run.first_try:
+            self.tried_again.append(name)
+            notes += ["the first try was too slow:", *run.first_try.failures]
+        if sums["failed"]:
+            self.failed.append(f"{name} ({run.log})")
+            notes += [line for line in result.output.splitlines() if not line.startswith("ok ")]
+        print(f"{counts(name, sums)}{run.seconds:5.0f} s{run.cpu_seconds:4.0f} s of CPU")
+        print(textwrap.indent("".join(note + "\n" for note in notes), "    "), end="", flush=True)
+
+    def finish(self):
+        """Prints the sums; returns true if all is well."""
+        print()
+        for (part, area), sums in sorted(self.comparisons.items()):
+            alike, meant = f"{sums['alike']} of {sums['all']} alike", sums["meant"]
+            print(f"{part} comparisons of {area}: {alike}, {meant} differ on purpose")
+        for (part, reason), count in sorted(self.skips.items()):
+            print(f"skipped in {part}: {count} x {reason}")
+        for name in self.tried_again:
+            print(f"second try: {name}")
+        for name in self.failed:
+            print(f"FAILED: {name}")
+        print()
+        for part, sums in sorted(self.parts.items()):
+            print(f"{counts(part, sums)}{sums['cpu']:11.0f} s of CPU")
+        total = sum(self.parts.values(), Counter())
+        print(f"{total['passed']} passed, {total['failed']} failed, {total['skipped']} skipped")
+        return total["failed"] == 0 and total["passed"] > 0

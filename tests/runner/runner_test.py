@@ -1,0 +1,86 @@
+#!/usr/bin/env python3
+"""The runner counts every skip, forgives nothing but slowness, and leaves no process."""
+
+import contextlib
+import io
+import os
+import sys
+import tempfile
+from pathlib import Path
+
+TESTS = Path(__file__).resolve().parent.parent
+sys.path[:1] = [str(TESTS), str(TESTS / "cluster")]
+
+from runner import schedule  # noqa: E402
+from runner.job import Job  # noqa: E402
+from runner.plan import CHECK, Plan  # noqa: E402
+from runner.report import Report  # noqa: E402
+from tap import Tap  # noqa: E402
+
+GOOD = "echo 1..1; echo ok 1"
+SLOW = "echo 1..1; echo not ok 1; echo '# too slow: 2 s'"
+
+
+def once(script):
+    """Returns a script that does this at its first try, and passes at the second."""
+    return f'if mkdir "$STATE/tried" 2>/dev/null; then {script}; else {GOOD}; fi'
+
+
+# Name, script, marks, and the counts of the last line: passed, failed, skipped.
+CASES = [
+    ("a case passes", GOOD, "", (1, 0, 0)),
+    ("a skipped case is counted", "echo 1..1; echo 'ok 1 a # skip listed'", "", (0, 0, 1)),
+    ("a skipped file is counted", "echo '1..0 # SKIP listed'", "", (0, 0, 1)),
+    ("an unlisted skip fails", "echo '1..0 # skip other'", "", (0, 1, 0)),
+    ("a file without cases fails", "echo 1..0", "", (0, 1, 0)),
+    ("a file without a plan fails", "echo ok 1", "", (1, 1, 0)),
+    ("a file that ends early fails", "echo 1..2; echo ok 1", "", (1, 1, 0)),
+    ("a bad status fails", GOOD + "; exit 1", "", (1, 1, 0)),
+    ("a sanitizer's report fails", GOOD + "; echo '# ThreadSanitizer: race'", "", (1, 1, 0)),
+    ("there is no second try", once(SLOW), "", (0, 1, 0)),
+    ("a timed file has one if it was slow", once(SLOW), "timed", (1, 0, 0)),
+    ("but no third", SLOW, "timed", (0, 1, 0)),
+    ("nor one after a wrong result", once("echo 1..1; echo not ok 1"), "timed", (0, 1, 0)),
+    ("nor after a crash", once(SLOW + "; echo '# crash: httpd'"), "timed", (0, 2, 0)),
+    ("nor after a signal", once(SLOW + "; kill -ABRT $$"), "timed", (0, 2, 0)),
+]
+
+
+def printed_by(script, marks=""):
+    with tempfile.TemporaryDirectory() as state, contextlib.redirect_stdout(io.StringIO()) as out:
+        job = Job("part", "name", ["sh", "-c", script], {"STATE": state}, frozenset(marks.split()))
+        report = Report(lambda _, reason: reason == "listed")
+        for run in schedule.run_all([job], Path(state)):
+            report.add(run)
+        return report.finish(), out.getvalue()
+
+
+def counts(script, marks, expected):
+    is_well, printed = printed_by(script, marks)
+    assert printed.endswith("\n{} passed, {} failed, {} skipped\n".format(*expected)), printed
+    assert is_well == (expected[0] > 0 and expected[1] == 0)
+    assert ("second try: " in printed) == ("timed" in marks and expected[1] == 0 or script == SLOW)
+
+
+def hung_file():
+    schedule.SECONDS_MAX = 3
+    printed = printed_by('setsid sleep 100 & echo "# figure: $!"; sleep 100')[1]
+    assert "timed out" in printed, printed
+    assert not os.path.exists(f"/proc/{int(printed.splitlines()[1])}")
+
+
+def deferred_cases():
+    os.chdir(TESTS.parent)
+    plan = Plan("build", "consul")
+    jobs = list(plan.jobs())
+    live = {job.name for job in jobs if job.environment.get("CONSUL_REAL")}
+    for job in jobs:
+        may_defer = job.part in CHECK and job.name in live and "once" not in job.marks
+        assert plan.is_listed(job, "needs the real Consul") == may_defer, job
+
+
+with Tap() as tap:
+    for name, *case in CASES:
+        tap.test(name, counts, *case)
+    tap.test("a file that hangs fails, and its processes end", hung_file)
+    tap.test("a case may wait for the real Consul only if its file meets it", deferred_cases)

@@ -1,0 +1,84 @@
+"""Runs jobs side by side, as many as the processors can carry."""
+
+import os
+import signal
+import time
+import traceback
+from dataclasses import dataclass
+from pathlib import Path
+
+from .job import Job, Result, result_of, supervise
+
+# System tests mostly wait, so several share a processor. A `busy` job takes a whole one.
+SLOTS_A_CORE = 3
+SLOTS = int(os.environ.get("JOBS") or SLOTS_A_CORE * len(os.sched_getaffinity(0)))
+SECONDS_MAX = int(os.environ.get("TEST_TIMEOUT") or 600)
+
+
+@dataclass
+class Run:
+    job: Job
+    log: Path
+    begun: float
+    first_try: Result | None = None
+    result: Result | None = None
+    seconds: float = 0
+    cpu_seconds: float = 0
+
+
+def slots_of(job):
+    if "idle" in job.marks:
+        return 0
+    return min(SLOTS_A_CORE, SLOTS) if "busy" in job.marks else 1
+
+
+def start(job, logs, first_try=None):
+    """Returns the pid of the job's supervisor, and its run."""
+    log = logs / f"{job.part}-{job.name.replace('/', '-')}.log"
+    log.write_text("")
+    pid = os.fork()
+    if pid == 0:
+        try:
+            os._exit(supervise(job, log, SECONDS_MAX * (4 if "idle" in job.marks else 1)))
+        except BaseException:
+            log.write_text(traceback.format_exc())
+            os._exit(126)
+    return pid, Run(job, log, time.monotonic(), first_try)
+
+
+def has_room(job, running):
+    jobs = [run.job for run in running.values()]
+    if any("alone" in one.marks for one in [job, *jobs]):
+        return not jobs
+    return sum(map(slots_of, [job, *jobs])) <= SLOTS
+
+
+def rank(job):
+    """Long jobs start first, so that none is left running at the end."""
+    return ("alone" in job.marks, not job.marks & {"idle", "long"}, "busy" in job.marks)
+
+
+def run_all(jobs, logs):
+    """Yields each finished run. Only a `timed` job that was merely slow gets a second try."""
+    waiting, running = sorted(jobs, key=rank), {}
+    try:
+        while waiting or running:
+            while waiting and has_room(waiting[0], running):
+                running.update([start(waiting.pop(0), logs)])
+            pid, status, usage = os.wait4(-1, 0)
+            run = running.pop(pid, None)
+            if run is None:
+                continue
+            run.seconds = time.monotonic() - run.begun
+            run.cpu_seconds = usage.ru_utime + usage.ru_stime
+            output = run.log.read_text(errors="replace")
+            run.result = result_of(output, os.waitstatus_to_exitcode(status))
+            if "timed" in run.job.marks and not run.first_try and run.result.is_only_slow():
+                running.update([start(run.job, logs, run.result)])
+            else:
+                yield run
+    finally:
+        for pid in running:
+            os.kill(pid, signal.SIGTERM)
+        for pid in running:
+            os.waitpid(pid, 0)
