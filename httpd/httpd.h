@@ -1,10 +1,10 @@
 /*
  * httpd: the HTTP API, the web page, and xDS for Envoy.
  *
- * httpd parses untrusted input and judges no token: each request goes to
- * catalogd with its token, and the reply is made into JSON. Reads are answered
- * from memory while the generation page says that nothing in the answer has
- * changed.
+ * httpd parses untrusted input, and leaves each token for catalogd to judge.
+ * With Connect, it decides intentions for local proxies, and holds the private
+ * keys of local services. Reads are answered from memory while the generation
+ * page says that nothing in the answer has changed.
  */
 #ifndef HTTPD_HTTPD_H
 #define HTTPD_HTTPD_H
