@@ -23,6 +23,12 @@ defaultdir  := $(DESTDIR)$(SYSCONFDIR)/default
 UNITS	    := $(sort $(wildcard $(addprefix systemd/*.,service socket target)))
 SYSUSERS    := $(wildcard systemd/sysusers.d/*.conf)
 TMPFILES    := $(wildcard systemd/tmpfiles.d/*.conf)
+GUIDES	    := README.md CONTRIBUTING.md SECURITY.md \
+	       $(sort $(wildcard docs/*.md docs/consul/*.md))
+# Points links at the installed changelog, and makes plain text of those into
+# the source tree.
+relink	    := sed -E -e 's,conf/debian/changelog\),changelog.gz),g' \
+	       -e 's,\[([^][]*)\]\((\.\./)*(conf|man|tests)/[^)]*\),\1,g'
 # Puts this PREFIX into files that name paths of the package.
 fill	    := sed -e 's|/usr/libexec/proconsul|$(PREFIX)/libexec/proconsul|g' \
 	       -e 's|/usr/bin/proconsul|$(PREFIX)/bin/proconsul|g' \
@@ -83,8 +89,15 @@ install-conf:
 	$(call put_new,644,conf/proconsul.default,$(defaultdir)/proconsul)
 
 install-docs:
-	install -d -m 755 $(docdir)/examples/supervisord $(completedir)
-	install -m 644 README.md LICENSE $(docdir)
+	install -d -m 755 $(docdir)/examples/supervisord $(completedir) \
+	    $(docdir)/docs/consul $(docdir)/docs/pictures
+	install -m 644 LICENSE NOTICE $(docdir)
+	install -m 644 docs/pictures/*.png $(docdir)/docs/pictures
+	for page in $(GUIDES); do \
+		$(relink) $$page >$(docdir)/$$page || exit 1; \
+	done
+	gzip -9n <conf/debian/changelog >$(docdir)/changelog.gz
+	cd $(docdir) && chmod 644 $(GUIDES) changelog.gz
 	install -m 644 conf/supervisord/*.conf $(docdir)/examples/supervisord
 	install -m 755 conf/supervisord/proconsul-ended $(docdir)/examples/supervisord
 	echo 'complete -C $(PREFIX)/bin/proconsul proconsul' >$(completedir)/proconsul

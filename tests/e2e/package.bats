@@ -12,10 +12,12 @@ make_in() {
 		BUILD="$(realpath --relative-to="$TREE" "$BUILD")" "$@"
 }
 
-setup_file() {
-	if command -v dpkg-deb >/dev/null; then
-		make_in deb DEB_DIR="$BATS_FILE_TMPDIR/one"
-	fi
+# The strongest compression would take most of this file's time.
+export DPKG_DEB_COMPRESSOR_LEVEL=0
+
+# packages_make: builds the packages for the first case that needs them.
+packages_make() {
+	[ -d "$BATS_FILE_TMPDIR/one" ] || make_in deb DEB_DIR="$BATS_FILE_TMPDIR/one"
 }
 
 teardown_file() {
@@ -30,12 +32,29 @@ files() {
 		-mindepth 1 -printf '%m /%P\n' | LC_ALL=C sort -k2
 }
 
+# guides_check FOLDER: it has all of docs/, readable by everybody, and each
+# relative link of its pages leads to a file.
+guides_check() {
+	local page link count=0
+	diff -u <(files "$TREE/docs" | cut -d' ' -f2) <(files "$1/docs" | cut -d' ' -f2)
+	[ -z "$(find "$1/docs" -type f ! -perm 644 -o -type d ! -perm 755)" ]
+	while IFS=: read -r page link; do
+		[ -e "${page%/*}/$link" ] || {
+			echo "$page: no $link"
+			return 1
+		}
+		count=$((count + 1))
+	done < <(grep -roP --include='*.md' '\]\(\K[^)#:\s]+(?=[)#])' "$1")
+	[ "$count" -ge 100 ]
+}
+
 @test "make install creates the listed files with their modes, whatever the umask" {
 	local root=$BATS_TEST_TMPDIR/root
 	(umask 077 && make_in install install-name DESTDIR="$root" PREFIX=/usr)
-	files "$root" | grep -v -e /man/man -e /systemd/system/ >"$BATS_TEST_TMPDIR/is"
+	files "$root" | grep -v -e /man/man -e /systemd/system/ -e /docs/ >"$BATS_TEST_TMPDIR/is"
 	grep -v '^#' "$BATS_TEST_DIRNAME/package_files.txt" |
 		diff -u - "$BATS_TEST_TMPDIR/is"
+	guides_check "$root/usr/share/doc/proconsul"
 	# A second time works, too.
 	make_in install DESTDIR="$root" PREFIX=/usr
 }
@@ -102,7 +121,7 @@ files() {
 }
 
 @test "a user can install below their own folder" {
-	[ "$(id -u)" -eq 0 ] || skip "the other tests are run by who is not root"
+	[ "$(id -u)" -eq 0 ] || skip "needs root"
 	local root=$BATS_TEST_TMPDIR/root
 	chmod o+x "$BATS_TEST_TMPDIR"
 	install -d -o 65534 "$root"
@@ -147,13 +166,8 @@ suggestion_try() {
 	not "$PROCONSUL" validate <(sed 's/^#ui/#uo/; s/^#uo/uo/' "$TREE/conf/proconsul.hcl")
 }
 
-packages_need() {
-	command -v dpkg-deb >/dev/null || skip "no dpkg-deb here"
-}
-
 @test "the packages have no errors and no warnings by lintian, and no overrides" {
-	packages_need
-	command -v lintian >/dev/null || skip "no lintian here"
+	packages_make
 	run lintian --allow-root --fail-on error,warning "$BATS_FILE_TMPDIR"/one/*.deb
 	echo "$output"
 	[ "$status" -eq 0 ]
@@ -162,7 +176,7 @@ packages_need() {
 }
 
 @test "the package has the installed files, owned by root, and depends on its libraries" {
-	packages_need
+	packages_make
 	local deb root=$BATS_TEST_TMPDIR/deb depends library package
 	deb=$(echo "$BATS_FILE_TMPDIR"/one/proconsul_*.deb)
 	[ "$(dpkg-deb -c "$deb" | awk '{ print $2 }' | sort -u)" = root/root ]
@@ -170,6 +184,7 @@ packages_need() {
 		"/etc/default/proconsul /etc/proconsul.d/proconsul.hcl" ]
 	dpkg-deb -x "$deb" "$root"
 	(cd "$root" && dpkg-deb -I "$deb" md5sums | md5sum --quiet -c -)
+	guides_check "$root/usr/share/doc/proconsul"
 	# Also on those opened at run time, which no tool finds.
 	depends=$(dpkg-deb -f "$deb" Depends)
 	for library in $(cat "$root/usr/bin/proconsul" "$root"/usr/libexec/proconsul/* |
@@ -185,7 +200,7 @@ packages_need() {
 }
 
 @test "every program is position-independent, bound at its start, and fortified" {
-	packages_need
+	packages_make
 	local root=$BATS_TEST_TMPDIR/deb program
 	dpkg-deb -x "$BATS_FILE_TMPDIR"/one/proconsul_*.deb "$root"
 	for program in "$root/usr/bin/proconsul" "$root"/usr/libexec/proconsul/*d \
@@ -205,7 +220,7 @@ packages_need() {
 }
 
 @test "the same programs make the same packages, byte by byte" {
-	packages_need
+	packages_make
 	(
 		umask 077
 		export TZ=Asia/Tokyo LC_ALL=C.UTF-8 HOME=/nowhere
@@ -226,8 +241,9 @@ packages_need() {
 system_make() {
 	local at=$BATS_FILE_TMPDIR/system holder
 	[ ! -e "$BATS_FILE_TMPDIR/inside.pid" ] || return 0
-	[ "$(id -u)" -eq 0 ] || skip "needs root, for mounts"
-	[ ! -e "$at.log" ] || skip "no overlay can be mounted here"
+	[ "$(id -u)" -eq 0 ] || skip "needs root"
+	[ ! -e "$at.log" ] || skip "needs namespaces"
+	packages_make
 	mkdir -p "$at"
 	# The overlay needs a tmpfs, because /tmp may be an overlay itself.
 	unshare -m -n -p -u -f --kill-child --propagation private sh -eu -c '
@@ -247,8 +263,10 @@ system_make() {
 		sleep 600 & wait' "$at" >"$at.log" 2>&1 3>&- 4>&- &
 	holder=$!
 	echo "$holder" >"$BATS_FILE_TMPDIR/holder.pid"
-	wait_until 10 test -e "$at.ready" ||
-		skip "no overlay can be mounted here: $(tail -n 1 "$at.log")"
+	wait_until 30 test -e "$at.ready" || {
+		sed 's/^/# /' "$at.log" >&3
+		skip "needs namespaces"
+	}
 	pgrep -P "$holder" >"$BATS_FILE_TMPDIR/inside.pid"
 }
 
@@ -289,7 +307,6 @@ inside_agent_stop() {
 }
 
 @test "installed: a user for each daemon, private configuration, no unit enabled or started" {
-	packages_need
 	system_make
 	inside_copy "$BATS_FILE_TMPDIR"/one/*.deb
 	run inside sh -c 'dpkg -i /tmp/proconsul_*.deb'
@@ -311,7 +328,6 @@ inside_agent_stop() {
 }
 
 @test "installed: the agent starts with the packaged configuration, each daemon as its own user" {
-	packages_need
 	system_make
 	local daemon
 	inside proconsul validate /etc/proconsul.d
@@ -326,8 +342,7 @@ inside_agent_stop() {
 	inside_agent_stop
 }
 
-@test "a package of its own provides the command `consul`" {
-	packages_need
+@test "a package of its own provides the command consul" {
 	system_make
 	not inside sh -c 'command -v consul'
 	run inside sh -c 'dpkg -i /tmp/proconsul-consul_*.deb'
@@ -357,7 +372,6 @@ next_make() {
 }
 
 @test "an upgrade keeps edited files, their modes and running daemons" {
-	packages_need
 	system_make
 	next_make
 	inside_copy "$BATS_FILE_TMPDIR"/next/*.deb
@@ -383,7 +397,6 @@ next_make() {
 }
 
 @test "an administrator's own modes are kept (dpkg-statoverride)" {
-	packages_need
 	system_make
 	inside groupadd -r operators
 	inside dpkg-statoverride --add --update root operators 0640 /etc/proconsul.d/proconsul.hcl
@@ -393,7 +406,6 @@ next_make() {
 }
 
 @test "after removal configuration and data stay, and a new install uses them" {
-	packages_need
 	system_make
 	inside dpkg -r proconsul
 	not inside test -e /usr/bin/proconsul
@@ -407,7 +419,6 @@ next_make() {
 }
 
 @test "after a purge configuration and data are gone, and the users stay" {
-	packages_need
 	system_make
 	inside sh -c 'echo "service { name = \"mine\" }" >/etc/proconsul.d/mine.hcl'
 	inside dpkg -P proconsul
