@@ -34,8 +34,8 @@ struct checks {
 	struct committed *committed; /* by index - 1 */
 	size_t committed_count, committed_capacity;
 	uint64_t acknowledged; /* highest index that was confirmed */
-	uint64_t *lost;	       /* ids of proposals that have failed */
-	size_t lost_count, lost_capacity;
+	bool *is_lost;	       /* by id: the proposal has failed */
+	size_t lost_count;
 };
 
 struct checks *
@@ -56,7 +56,7 @@ checks_free(struct checks *checks)
 		}
 	free(checks->known);
 	free(checks->committed);
-	free(checks->lost);
+	free(checks->is_lost);
 	free(checks);
 }
 
@@ -248,12 +248,11 @@ check_fate(struct cluster *c, const struct entry *entry)
 	if (entry->type != ENTRY_COMMAND || entry->data.size != sizeof(id))
 		return;
 	memcpy(&id, entry->data.data, sizeof(id));
-	for (size_t i = 0; i < checks->lost_count; i++)
-		if (checks->lost[i] == id)
-			broken(c,
-			    "proposal %" PRIu64 " was refused for "
-			    "certain, and is committed at %" PRIu64,
-			    id, entry->index);
+	if (id < checks->lost_count && checks->is_lost[id])
+		broken(c,
+		    "proposal %" PRIu64 " was refused for "
+		    "certain, and is committed at %" PRIu64,
+		    id, entry->index);
 }
 
 /*
@@ -444,12 +443,16 @@ check_lost(struct cluster *c, uint64_t id)
 {
 	struct checks *checks = c->checks;
 
-	if (checks->lost_count == checks->lost_capacity) {
-		checks->lost_capacity = checks->lost_capacity * 2 + 64;
-		checks->lost = xreallocarray(
-		    checks->lost, checks->lost_capacity, sizeof(*checks->lost));
+	if (id >= checks->lost_count) {
+		size_t count = (size_t)id * 2 + 64;
+
+		checks->is_lost =
+		    xreallocarray(checks->is_lost, count, sizeof(bool));
+		memset(checks->is_lost + checks->lost_count, 0,
+		    (count - checks->lost_count) * sizeof(bool));
+		checks->lost_count = count;
 	}
-	checks->lost[checks->lost_count++] = id;
+	checks->is_lost[id] = true;
 }
 
 uint64_t

@@ -65,6 +65,14 @@ node_is_paused(const struct cluster *c, size_t at)
 	return (instant_before(c->now, c->nodes[at].paused_until));
 }
 
+void
+node_cut_off(struct cluster *c, size_t at)
+{
+	for (size_t i = 0; i < c->node_count; i++)
+		for (size_t j = 0; j < c->node_count; j++)
+			c->is_cut[i][j] = (i == at) != (j == at);
+}
+
 static size_t
 node_at(struct cluster *c, const struct raft_name *address)
 {
@@ -304,13 +312,35 @@ use_lost(struct cluster *c, size_t at)
 	}
 }
 
-/* Some new leaders crash at once, because many faults show only then. */
+/*
+ * Many faults show only if a leader does not last, so some new leaders crash at
+ * once. While terms are short a leader is cut off, either before its first
+ * entry arrives or as soon as it commits, and the one before it returns. That
+ * leaves logs which end in different terms, as in figure 8 of the Raft paper.
+ */
 static void
 elected(struct cluster *c, size_t at)
 {
 	c->elections++;
-	if (!c->is_calm && chance(c, 300))
+	c->nodes[at].is_doomed = false;
+	if (c->has_short_terms) {
+		if (chance(c, 500))
+			node_cut_off(c, at);
+		else
+			c->nodes[at].is_doomed = true;
+	} else if (!c->is_calm && chance(c, 300))
 		happen(c, HAPPEN_CRASH, at, (int64_t)roll(c, 30 * MS));
+}
+
+static void
+committed(struct cluster *c, size_t at)
+{
+	struct node *node = &c->nodes[at];
+
+	if (node->is_doomed && node->raft.role == ROLE_LEADER &&
+	    c->has_short_terms)
+		node_cut_off(c, at);
+	node->is_doomed = false;
 }
 
 /* Update until when the node's catalogd answers reads by the lease. */
@@ -332,6 +362,7 @@ node_step(struct cluster *c, size_t at, struct event *event)
 {
 	struct node *node = &c->nodes[at];
 	struct effects *fx = &node->fx;
+	uint64_t commit_index = node->raft.commit_index;
 
 	assert(node->is_alive);
 	event->now = node_now(c, at);
@@ -350,6 +381,8 @@ node_step(struct cluster *c, size_t at, struct event *event)
 	for (size_t i = 0; i < fx->note_count; i++)
 		if (fx->notes[i].kind == NOTE_ENTERING_LEADER)
 			elected(c, at);
+	if (node->raft.commit_index > commit_index)
+		committed(c, at);
 	effects_reset(fx);
 	begin_disk(c, at);
 	turn_page(c, at);
@@ -547,8 +580,7 @@ static void
 deliver_append(struct cluster *c, struct happening *one)
 {
 	struct entry entries[64];
-	struct membership *memberships =
-	    xcalloc(one->entries->count + 1, sizeof(*memberships));
+	static struct membership memberships[64]; /* large */
 
 	for (size_t i = 0; i < one->entries->count; i++) {
 		entries[i] = one->entries->entries[i];
@@ -564,7 +596,6 @@ deliver_append(struct cluster *c, struct happening *one)
 	node_step(c, one->node,
 	    &(struct event){
 		.kind = RAFT_RECEIVE, .as.receive = &one->message });
-	free(memberships);
 }
 
 void

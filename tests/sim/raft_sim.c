@@ -1,6 +1,7 @@
 /*
- * The simulation of raftd's core: runs each seed with faults, then without, and
- * checks that the cluster works again.
+ * The simulation of raftd's core: runs each seed with leaders that do not last,
+ * then with all kinds of faults, then without, and checks that the cluster
+ * works again.
  *
  *	raft_sim [-s SEED] [-n SEEDS]
  */
@@ -13,6 +14,7 @@
 #include "raft_sim.h"
 
 #define MS	  1000000LL
+#define SHORT_MS  2500	/* simulated time with short terms */
 #define WILD_MS	  6000	/* simulated time with faults */
 #define CALM_MS	  500	/* a step of the time without faults */
 #define CALMS_MAX 20	/* steps in which a write must succeed */
@@ -210,7 +212,9 @@ fault(struct cluster *c)
 
 	if (c->is_calm)
 		return;
-	faults[roll(c, sizeof(faults) / sizeof(faults[0]))](c);
+	/* More faults would leave too few elections for short terms. */
+	if (!c->has_short_terms || chance(c, 200))
+		faults[roll(c, sizeof(faults) / sizeof(faults[0]))](c);
 	happen(c, HAPPEN_FAULT, 0, (int64_t)roll(c, 2 * FAULT_MS * MS) + 1);
 }
 
@@ -479,7 +483,10 @@ run_seed(uint64_t seed)
 	c->checks = checks_new();
 	c->node_count = NODES_MAX;
 	c->first_count = seed % 2 == 0 ? 3 : 5;
+	c->has_short_terms = true;
 	populate(c);
+	run_until(c, instant_add(c->now, MILLISECONDS(SHORT_MS)), false);
+	c->has_short_terms = false;
 	run_until(c, instant_add(c->now, MILLISECONDS(WILD_MS)), false);
 	calm_down(c);
 	before = checks_committed(c);

@@ -5,8 +5,8 @@
  * Each node is the real core with a simulated disk (store_mem.c), which loses
  * at a crash what was not synced. The network drops, doubles, delays and
  * reorders messages, and is partitioned. Disks are slow or full. Nodes crash,
- * restart, and are added and removed. After every step the safety properties of
- * Raft are checked.
+ * restart, and are added and removed, and leaders are cut off one after the
+ * other. After every step the safety properties of Raft are checked.
  */
 #ifndef TESTS_SIM_RAFT_SIM_H
 #define TESTS_SIM_RAFT_SIM_H
@@ -76,6 +76,7 @@ struct node {
 	bool is_disk_busy;
 	bool is_keeping;  /* a snapshot is being written */
 	bool is_doubling; /* handling the copy of a request */
+	bool is_doomed;	  /* a leader that is cut off when it commits */
 	struct asked asked;
 	int64_t rate;		     /* speed of its clock; 1000 is right */
 	struct instant paused_until; /* as after SIGSTOP */
@@ -99,6 +100,7 @@ struct cluster {
 	struct happening *happenings;
 	size_t happening_count, happening_capacity;
 	uint64_t last_id;
+	bool has_short_terms;  /* each leader is soon cut off */
 	bool is_calm;	       /* no more faults */
 	bool is_quiet;	       /* no more clients */
 	struct checks *checks; /* raft_check.c */
@@ -122,6 +124,8 @@ struct instant node_now(const struct cluster *, size_t node);
 /* Converts a time of the node's clock to the cluster's. */
 struct instant node_when(const struct cluster *, size_t node, struct instant);
 bool node_is_paused(const struct cluster *, size_t node);
+/* Cut a node off from all others, and mend all other cuts. */
+void node_cut_off(struct cluster *, size_t node);
 /* Pass an event to a node, carry out its effects, and check everything. */
 void node_step(struct cluster *, size_t node, struct event *);
 void node_start(struct cluster *, size_t node);
