@@ -6,7 +6,7 @@
  * compare-and-set, since other entries may be committed before it.
  *
  * Source  docs/history.md
- * Tests   tests/cluster/kv_history_test.py
+ * Tests   tests/catalogd/on_history_test.c, tests/cluster/kv_history_test.py
  */
 #include "catalogd/catalogd.h"
 #include "catalogd/core/history.h"

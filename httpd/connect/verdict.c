@@ -1,4 +1,8 @@
-/* Allows or denies a connection; see verdict.h. */
+/*
+ * Allows or denies a connection; see verdict.h.
+ *
+ * Tests  tests/httpd/verdict_test.c
+ */
 #include "verdict.h"
 
 enum fallback

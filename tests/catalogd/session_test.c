@@ -149,6 +149,82 @@ test_removed_check_ends_sessions(void)
 	world_deinit(&w);
 }
 
+/* The three lists by which a session can name its checks. */
+enum binding { BY_CHECKS, BY_NODE_CHECKS, BY_SERVICE_CHECKS, BINDING_COUNT };
+
+/* Make S1 on n1, bound to the check "mem" and to this one. */
+static void
+session_bind(struct world *w, enum binding binding, const char *check)
+{
+	struct slice ids[] = { T("mem"), T(check) };
+	struct service_check checks[] = { { .id = ids[0] }, { .id = ids[1] } };
+	struct session_request r = { .op = T("create"),
+		.session = { .id = T(S1), .node = T("n1") } };
+
+	if (binding == BY_CHECKS)
+		r.session.checks = (struct slice_list){ ids, 2 };
+	if (binding == BY_NODE_CHECKS)
+		r.session.node_checks = (struct slice_list){ ids, 2 };
+	if (binding == BY_SERVICE_CHECKS) {
+		r.session.service_checks.items = checks;
+		r.session.service_checks.count = 2;
+	}
+	apply(w, FSM_SESSION, &session_request_type, &r);
+}
+
+/* S1 holds "k", and is bound to the check "alive" of the service web1. */
+static void
+world_with_binding(struct world *w, enum binding binding)
+{
+	world_init(w);
+	check_put(w, "n1", "mem", "", "passing");
+	service_put(w, "n1", "web1", "web", 80);
+	check_put(w, "n1", "alive", "web1", "passing");
+	session_bind(w, binding, "Alive");
+	kv_do(w, "lock", "k", "v", S1);
+	CHECK(answered_true(w));
+}
+
+static void
+test_each_list_of_checks_binds(void)
+{
+	struct world w;
+
+	for (enum binding b = 0; b < BINDING_COUNT; b++) {
+		world_with_binding(&w, b);
+		check_put(&w, "n1", "alive", "web1", "warning");
+		check_put(&w, "n1", "other", "web1", "critical");
+		check_put(&w, "n2", "alive", "", "critical");
+		CHECK_EQ(state_count(&w.s, TABLE_SESSIONS), 1);
+		check_put(&w, "n1", "alive", "web1", "critical");
+		CHECK_EQ(state_count(&w.s, TABLE_SESSIONS), 0);
+		CHECK_EQ(entry(&w, "k")->session.size, 0);
+		session_bind(&w, b, "alive");
+		CHECK(refused(&w, "Check 'alive' is in critical state"));
+		session_bind(&w, b, "nope");
+		CHECK(refused(&w, "Missing check 'nope' registration"));
+		world_deinit(&w);
+	}
+}
+
+/* The check is removed by itself, with its service, or with its node. */
+static void
+test_each_removal_of_a_check_ends_sessions(void)
+{
+	static const char *const removals[][2] = { { "", "alive" },
+		{ "web1", "" }, { "", "" } };
+	struct world w;
+
+	for (enum binding b = 0; b < BINDING_COUNT; b++)
+		for (size_t i = 0; i < sizeof(removals) / sizeof(*removals);
+		     i++) {
+			world_with_binding(&w, b);
+			deregister(&w, "n1", removals[i][0], removals[i][1]);
+			CHECK_EQ(state_count(&w.s, TABLE_SESSIONS), 0);
+			world_deinit(&w);
+		}
+}
+
 static void
 test_session_refusals(void)
 {
@@ -370,6 +446,8 @@ main(void)
 	RUN(test_end_of_session_deletes);
 	RUN(test_critical_check_ends_sessions);
 	RUN(test_removed_check_ends_sessions);
+	RUN(test_each_list_of_checks_binds);
+	RUN(test_each_removal_of_a_check_ends_sessions);
 	RUN(test_session_refusals);
 	RUN(test_same_id_other_name_renames);
 	RUN(test_rename_onto_a_healthy_name);
