@@ -175,6 +175,7 @@ is_list(const struct call *call)
 		!method_rows[call->method].request->is_bare);
 }
 
+/* With ACLs on, the call also gets the record that steps 4 and 5 fill in. */
 static void
 step_token(struct catalogd *c, struct call *call, const void *request)
 {

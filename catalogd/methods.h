@@ -1,7 +1,7 @@
 /*
  * The tables that lead from a method to its code. They name every feature, so
  * only main.c refers to them. It lends them to dispatch.c and read.c, which
- * thus depend on no feature.
+ * thus do not depend on the features that call them.
  */
 #ifndef CATALOGD_METHODS_H
 #define CATALOGD_METHODS_H
@@ -20,10 +20,9 @@ struct read_row {
 
 /* Each table has METHOD_COUNT rows. */
 struct methods {
-	call_fn *const *handlers; /* NULL if no daemon may call it here */
-	rule_fn *const *rules;	  /* NULL for ANYONE */
-	const struct read_row
-	    *reads; /* for the methods that on_read() answers */
+	call_fn *const *handlers;     /* NULL if no daemon may call it here */
+	rule_fn *const *rules;	      /* NULL for ANYONE */
+	const struct read_row *reads; /* for on_read() */
 };
 
 extern const struct methods catalogd_methods;
