@@ -1,8 +1,7 @@
 /*
  * Lets calls in; dispatch.c lists the steps.
  *
- * Tests  tests/cluster/judge_test.py, tests/catalogd/forward_test.c,
- *        tests/compat/acl_rights.py
+ * Tests  tests/cluster/judge_test.py, tests/catalogd/forward_test.c
  */
 #ifndef CATALOGD_DISPATCH_H
 #define CATALOGD_DISPATCH_H
