@@ -52,6 +52,7 @@ RUN apt-get update -q && \
 
 COPY --from=build /out/usr/bin/ /usr/bin/
 COPY --from=build /out/usr/libexec/ /usr/libexec/
+COPY LICENSE NOTICE /usr/share/doc/proconsul/
 COPY conf/docker/entrypoint /usr/local/bin/docker-entrypoint.sh
 
 VOLUME /consul/data
