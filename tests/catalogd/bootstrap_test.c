@@ -1,5 +1,6 @@
 /* Starting a cluster with -bootstrap-expect: catalogd/leader/bootstrap.c. */
 #include "agent.h"
+#include "tests/lib/await.h"
 
 #define ID(n) n n n n n n n n "-2222-3333-4444-555555555555"
 
@@ -75,7 +76,7 @@ test_three_servers(void)
 	CHECK_EQ(bootstraps, 0);
 	members_new(&a, "3");
 	bootstrap_check(&a.c);
-	agent_run(&a, 100);
+	AWAIT(bootstraps > 0, agent_run(&a, 50));
 	CHECK_EQ(bootstraps, 1);
 	CHECK_EQ(first_servers, 3);
 	agent_deinit(&a);
@@ -95,7 +96,7 @@ test_dead_server_with_another_expect(void)
 	CHECK_EQ(bootstraps, 0);
 	agent_member(&a, "old", ID("9"), "10.0.0.9", "5", MEMBER_FAILED);
 	bootstrap_check(&a.c);
-	agent_run(&a, 100);
+	AWAIT(bootstraps > 0, agent_run(&a, 50));
 	CHECK_EQ(bootstraps, 1);
 	CHECK_EQ(first_servers, 3);
 	agent_deinit(&a);
@@ -116,7 +117,7 @@ test_server_that_dies_meanwhile(void)
 	CHECK_EQ(bootstraps, 0);
 	agent_member(&a, "old", ID("9"), "10.0.0.9", "3", MEMBER_FAILED);
 	bootstrap_check(&a.c);
-	agent_run(&a, 1500); /* one retry */
+	AWAIT(bootstraps > 0, agent_run(&a, 50));
 	CHECK_EQ(bootstraps, 1);
 	CHECK_EQ(first_servers, 3);
 	CHECK(!has_dead);

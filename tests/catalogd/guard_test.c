@@ -3,6 +3,7 @@
  * usable for others. */
 #include <dirent.h>
 #include <errno.h>
+#include <poll.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -16,6 +17,7 @@
 #include "common/ipc/ipc.h"
 #include "common/ipc/ipc_frame.h"
 #include "common/log/log.h"
+#include "tests/lib/await.h"
 #include "tests/lib/tap.h"
 
 #define GREETING "\0SP\0\0\x10\0\0"
@@ -236,9 +238,9 @@ many_connections(void)
 		if (write(fd, GREETING, GREETED) < 0)
 			is_closed = true;
 	}
-	usleep(100000);
-	is_closed = is_closed || write(fd, "x", 1) < 0;
-	return (is_closed);
+	return (
+	    is_closed || poll(&(struct pollfd){ .fd = fd, .events = POLLRDHUP },
+			     1, PATIENCE_MS) == 1);
 }
 
 /* Send a greeting with thirty file descriptors attached. */
@@ -318,7 +320,7 @@ serves(void)
 	struct edge *client = end_open(DAEMON_httpd);
 	unsigned done = 0, before = answered;
 
-	edge_ask(client, METHOD_KVS_Get, &key_request_type, &q, SECONDS(5),
+	edge_ask(client, METHOD_KVS_Get, &key_request_type, &q, PATIENCE,
 	    on_done, &done);
 	while (done == 0) {
 		edge_flush(client);
@@ -350,7 +352,7 @@ test_peers_that_disconnect_early(void)
 	begin();
 	CHECK(run_in_child(half_connections));
 	client = end_open(DAEMON_httpd);
-	edge_ask(client, METHOD_KVS_Get, &key_request_type, &q, SECONDS(20),
+	edge_ask(client, METHOD_KVS_Get, &key_request_type, &q, PATIENCE,
 	    on_done, &done);
 	while (done == 0 && stuck == 0) {
 		edge_flush(client);
@@ -371,7 +373,7 @@ test_passed_descriptors_are_closed(void)
 	before = descriptors();
 	for (unsigned i = 0; i < 5; i++)
 		CHECK(run_in_child(pass_descriptors));
-	CHECK_EQ(descriptors(), before);
+	AWAIT(descriptors() <= before, turn());
 	CHECK(serves());
 	edge_free(server);
 }
@@ -384,7 +386,7 @@ test_connections_have_a_limit(void)
 	begin();
 	before = descriptors();
 	CHECK(run_in_child(many_connections));
-	CHECK(descriptors() <= before + 2);
+	AWAIT(descriptors() <= before + 2, turn());
 	CHECK(serves());
 	edge_free(server);
 }

@@ -3,6 +3,7 @@
 #include "agent.h"
 #include "catalogd/core/kv.h"
 #include "catalogd/handlers.h"
+#include "tests/lib/await.h"
 
 #define S1 "11111111-2222-3333-4444-555555555555"
 #define S2 "22222222-2222-3333-4444-555555555555"
@@ -13,7 +14,7 @@ static struct {
 	struct buf entry;
 } proposals[8];
 static size_t proposal_count;
-static unsigned answers;
+static unsigned asked, answers;
 static struct buf last_reply;
 
 static void
@@ -27,6 +28,16 @@ on_submit(struct daemon *d, struct call *call, const void *request)
 	buf_put_slice(&proposals[proposal_count++].entry, submit->data);
 }
 
+/* Wait until each request is answered, proposed, or the one lock that waits. */
+static void
+settle(struct agent *a)
+{
+	lock_waits_turn(&a->c);
+	AWAIT(
+	    answers + proposal_count + !TAILQ_EMPTY(&a->c.lock_waits) == asked,
+	    agent_run(a, 5));
+}
+
 static void
 commit(struct agent *a)
 {
@@ -36,7 +47,7 @@ commit(struct agent *a)
 		buf_deinit(&proposals[i].entry);
 	}
 	proposal_count = 0;
-	agent_run(a, 50);
+	settle(a);
 }
 
 static call_fn *const raftd_handlers[METHOD_COUNT] = {
@@ -63,8 +74,9 @@ static void
 ask(struct agent *a, enum method method, const void *request)
 {
 	edge_ask(a->httpd, method, method_rows[method].request, request,
-	    SECONDS(20), on_answer, NULL);
-	agent_run(a, 50);
+	    PATIENCE, on_answer, NULL);
+	asked++;
+	settle(a);
 }
 
 static void
@@ -97,7 +109,7 @@ begin(struct agent *a)
 {
 	const struct kvs_request lock = lock_by(S1);
 
-	answers = 0;
+	asked = answers = 0;
 	agent_init(a, raftd_handlers);
 	agent_serve(a, handlers);
 	session_make(a, S1, "n1");

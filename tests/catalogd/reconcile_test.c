@@ -2,6 +2,7 @@
 #include "agent.h"
 #include "catalogd/core/check.h"
 #include "catalogd/core/node.h"
+#include "tests/lib/await.h"
 
 #define OLD_ID	 "11111111-2222-3333-4444-555555555555"
 #define NEW_ID	 "22222222-2222-3333-4444-555555555555"
@@ -59,7 +60,7 @@ static void
 reconcile(struct agent *a, const struct serf_member *m)
 {
 	reconcile_member(&a->c, m);
-	agent_run(a, 50);
+	AWAIT(a->c.proposals.open.count == 0, agent_run(a, 5));
 }
 
 /* The node is replaced if the member has another address than the node, and

@@ -11,6 +11,7 @@
 #include "common/ipc/ipc.h"
 #include "common/ipc/ipc_frame.h"
 #include "common/log/log.h"
+#include "tests/lib/await.h"
 #include "tests/lib/tap.h"
 
 /* One end of the edge: `catalogd` answers, `httpd` sends requests. */
@@ -19,6 +20,7 @@ struct end {
 	unsigned ups;
 	unsigned downs;
 	unsigned answers;
+	unsigned kept; /* calls that stay open */
 	unsigned cancels;
 	unsigned notices;
 	enum err last_err;
@@ -81,6 +83,7 @@ on_list(struct daemon *d, struct call *call, const void *request)
 {
 	(void)d;
 	(void)request;
+	server.kept++;
 	call->on_cancel = on_kept_cancel;
 }
 
@@ -203,8 +206,8 @@ test_request_is_answered_with_stamps(void)
 {
 	begin();
 	server.reply_size = 3;
-	ask(METHOD_KVS_Get, "a", 2000);
-	CHECK(turn_until(&client.answers, 1, 2000));
+	ask(METHOD_KVS_Get, "a", PATIENCE_MS);
+	CHECK(turn_until(&client.answers, 1, PATIENCE_MS));
 	CHECK_EQ(client.last_err, ERR_OK);
 	CHECK_EQ(client.last_stamps, 2);
 	CHECK_EQ(client.ups, 1);
@@ -216,8 +219,8 @@ static void
 test_refusal_carries_its_text(void)
 {
 	begin();
-	ask(METHOD_KVS_Get, "refuse", 2000);
-	CHECK(turn_until(&client.answers, 1, 2000));
+	ask(METHOD_KVS_Get, "refuse", PATIENCE_MS);
+	CHECK(turn_until(&client.answers, 1, PATIENCE_MS));
 	CHECK_EQ(client.last_err, ERR_REFUSED);
 	CHECK(strcmp(buf_text(&client.last_text), "no key 7") == 0);
 	end();
@@ -228,9 +231,9 @@ test_large_answer_comes_in_pieces(void)
 {
 	begin();
 	server.reply_size = 5 * IPC_FRAME_BYTES_MAX + 17;
-	ask(METHOD_KVS_Get, "a", 5000);
-	ask(METHOD_KVS_Get, "b", 5000);
-	CHECK(turn_until(&client.answers, 2, 5000));
+	ask(METHOD_KVS_Get, "a", PATIENCE_MS);
+	ask(METHOD_KVS_Get, "b", PATIENCE_MS);
+	CHECK(turn_until(&client.answers, 2, PATIENCE_MS));
 	CHECK_EQ(client.last_err, ERR_OK);
 	CHECK(client.last_size > server.reply_size);
 	end();
@@ -240,11 +243,11 @@ static void
 test_small_answer_overtakes_an_offered_one(void)
 {
 	begin();
-	ask(METHOD_KVS_ListKeys, "a", 20000);
-	ask(METHOD_KVS_Get, "b", 20000);
-	CHECK(turn_until(&client.answers, 1, 20000));
+	ask(METHOD_KVS_ListKeys, "a", PATIENCE_MS);
+	ask(METHOD_KVS_Get, "b", PATIENCE_MS);
+	CHECK(turn_until(&client.answers, 1, PATIENCE_MS));
 	CHECK(client.last_size < 1000);
-	CHECK(turn_until(&client.answers, 2, 20000));
+	CHECK(turn_until(&client.answers, 2, PATIENCE_MS));
 	CHECK_EQ(client.last_size, IPC_HUGE_BYTES + 17);
 	CHECK_EQ(client.last_stamps, 1);
 	CHECK_EQ(edge_offered_bytes(server.edge), 0);
@@ -258,15 +261,15 @@ test_offer_waits_for_room_or_is_cancelled(void)
 
 	begin();
 	edge_set_backlog(client.edge, IPC_BACKLOG_HUGE_BYTES);
-	id = ask(METHOD_KVS_ListKeys, "a", 20000);
-	ask(METHOD_KVS_ListKeys, "b", 20000);
-	ask(METHOD_KVS_Get, "c", 20000);
-	CHECK(turn_until(&client.answers, 1, 20000));
+	id = ask(METHOD_KVS_ListKeys, "a", PATIENCE_MS);
+	ask(METHOD_KVS_ListKeys, "b", PATIENCE_MS);
+	ask(METHOD_KVS_Get, "c", PATIENCE_MS);
+	CHECK(turn_until(&client.answers, 1, PATIENCE_MS));
 	CHECK(!turn_until(&client.answers, 2, 300));
 	CHECK_EQ(edge_offered_bytes(server.edge), 2 * (IPC_HUGE_BYTES + 20));
 	edge_cancel(client.edge, id);
 	edge_set_backlog(client.edge, 0);
-	CHECK(turn_until(&client.answers, 2, 20000));
+	CHECK(turn_until(&client.answers, 2, PATIENCE_MS));
 	CHECK_EQ(client.last_err, ERR_OK);
 	CHECK_EQ(edge_offered_bytes(server.edge), 0);
 	end();
@@ -276,10 +279,11 @@ static void
 test_deadline_cancels_at_the_other_end(void)
 {
 	begin();
+	CHECK(turn_until(&client.ups, 1, PATIENCE_MS));
 	ask(METHOD_KVS_List, "a", 300);
-	CHECK(turn_until(&client.answers, 1, 3000));
+	CHECK(turn_until(&client.answers, 1, PATIENCE_MS));
 	CHECK_EQ(client.last_err, ERR_TIMEOUT);
-	CHECK(turn_until(&server.cancels, 1, 1000));
+	CHECK(turn_until(&server.cancels, 1, PATIENCE_MS));
 	end();
 }
 
@@ -290,10 +294,9 @@ test_cancelled_request_is_not_answered(void)
 
 	begin();
 	id = ask(METHOD_KVS_List, "a", 60000);
-	CHECK(turn_until(&client.ups, 1, 2000));
-	turn_until(&client.answers, 1, 100);
+	CHECK(turn_until(&server.kept, 1, PATIENCE_MS));
 	edge_cancel(client.edge, id);
-	CHECK(turn_until(&server.cancels, 1, 2000));
+	CHECK(turn_until(&server.cancels, 1, PATIENCE_MS));
 	CHECK_EQ(client.answers, 0);
 	end();
 }
@@ -303,18 +306,17 @@ test_death_of_the_server_fails_open_requests(void)
 {
 	begin();
 	ask(METHOD_KVS_List, "a", 60000);
-	CHECK(turn_until(&client.ups, 1, 2000));
-	turn_until(&client.answers, 1, 50);
+	CHECK(turn_until(&server.kept, 1, PATIENCE_MS));
 	edge_free(server.edge);
 	server.edge = NULL;
-	CHECK(turn_until(&client.answers, 1, 3000));
+	CHECK(turn_until(&client.answers, 1, PATIENCE_MS));
 	CHECK_EQ(client.last_err, ERR_PEER_GONE);
 	/* A request that is made while the peer is away waits for its
 	 * successor. */
-	ask(METHOD_KVS_Get, "a", 5000);
+	ask(METHOD_KVS_Get, "a", PATIENCE_MS);
 	turn_until(&client.answers, 2, 50);
 	server.edge = open_end(DAEMON_catalogd);
-	CHECK(turn_until(&client.answers, 2, 5000));
+	CHECK(turn_until(&client.answers, 2, PATIENCE_MS));
 	CHECK_EQ(client.last_err, ERR_OK);
 	CHECK_EQ(client.ups, 2);
 	CHECK_EQ(client.downs, 1);
@@ -326,14 +328,13 @@ test_death_of_the_caller_cancels_its_requests(void)
 {
 	begin();
 	ask(METHOD_KVS_List, "a", 60000);
-	CHECK(turn_until(&server.ups, 1, 2000));
-	turn_until(&server.cancels, 1, 50);
+	CHECK(turn_until(&server.kept, 1, PATIENCE_MS));
 	edge_free(client.edge);
 	client.edge = NULL;
-	CHECK(turn_until(&server.cancels, 1, 3000));
+	CHECK(turn_until(&server.cancels, 1, PATIENCE_MS));
 	client.edge = open_end(DAEMON_httpd);
-	ask(METHOD_KVS_Get, "a", 5000);
-	CHECK(turn_until(&client.answers, 1, 5000));
+	ask(METHOD_KVS_Get, "a", PATIENCE_MS);
+	CHECK(turn_until(&client.answers, 1, PATIENCE_MS));
 	CHECK_EQ(client.last_err, ERR_OK);
 	end();
 }
@@ -348,19 +349,19 @@ test_notice_arrives_and_forbidden_method_does_not(void)
 	CHECK_EQ(edge_notify(client.edge, METHOD_Edge_Monitor,
 		     &edge_monitor_type, &monitor),
 	    ERR_PEER_GONE);
-	CHECK(turn_until(&client.ups, 1, 2000));
+	CHECK(turn_until(&client.ups, 1, PATIENCE_MS));
 	CHECK_EQ(edge_notify(client.edge, METHOD_Edge_Monitor,
 		     &edge_monitor_type, &monitor),
 	    ERR_OK);
-	CHECK(turn_until(&server.notices, 1, 2000));
+	CHECK(turn_until(&server.notices, 1, PATIENCE_MS));
 	/* httpd may not send Raft.Submit: it is dropped, and the edge goes
 	 * on. */
 	edge_ask(client.edge, METHOD_Raft_Submit, &key_request_type, &q,
 	    MILLISECONDS(100), on_done, &client);
-	CHECK(turn_until(&client.answers, 1, 2000));
+	CHECK(turn_until(&client.answers, 1, PATIENCE_MS));
 	CHECK_EQ(client.last_err, ERR_TIMEOUT);
-	ask(METHOD_KVS_Get, "a", 2000);
-	CHECK(turn_until(&client.answers, 2, 2000));
+	ask(METHOD_KVS_Get, "a", PATIENCE_MS);
+	CHECK(turn_until(&client.answers, 2, PATIENCE_MS));
 	CHECK_EQ(client.last_err, ERR_OK);
 	end();
 }
@@ -389,7 +390,7 @@ raw_open(void)
 	snprintf(url, sizeof(url), "ipc://%s", path);
 	CHECK(raw >= 0 && nn_connect(raw, url) >= 0);
 	raw_to = 0;
-	for (unsigned i = 0; i < 100 && raw_to == 0; i++) {
+	for (unsigned i = 0; i < PATIENCE_MS / 20 && raw_to == 0; i++) {
 		(void)turn_until(&server.ups, 1, 20);
 		raw_listen(raw);
 	}
@@ -440,13 +441,14 @@ test_peer_that_changes_its_table_is_cut(void)
 		raw_hello(raw, table + 1, 100 + i);
 		raw_hello(raw, table, 200 + i);
 	}
-	CHECK(turn_until(&server.ups, IPC_EPOCHS_MAX, 2000));
+	CHECK(turn_until(&server.ups, IPC_EPOCHS_MAX, PATIENCE_MS));
 	for (unsigned i = 0; i < IPC_VIOLATIONS_MAX; i++) {
 		raw_hello(raw, table + 1, 300 + i);
 		raw_hello(raw, table, 400 + i);
 	}
+	AWAIT(server.downs == server.ups,
+	    turn_until(&server.downs, server.ups, 10));
 	CHECK(server.ups < IPC_EPOCHS_MAX + IPC_VIOLATIONS_MAX / 2);
-	CHECK_EQ(server.downs, server.ups);
 	nn_close(raw);
 	edge_free(server.edge);
 	server.edge = NULL;
@@ -474,12 +476,13 @@ pieces_try(bool is_honest)
 	server = (struct end){ .edge = open_end(DAEMON_catalogd) };
 	raw = raw_open();
 	raw_hello(raw, method_table_hash(), 100);
-	CHECK(turn_until(&server.ups, 1, 2000));
+	CHECK(turn_until(&server.ups, 1, PATIENCE_MS));
 	for (unsigned i = 0; i <= IPC_VIOLATIONS_MAX; i++) {
 		raw_piece(
 		    raw, is_honest ? FRAME_ANSWER : FRAME_CALL, FRAME_MORE, 7);
 		raw_piece(raw, FRAME_ANSWER, 0, 7);
 	}
+	CHECK(is_honest || turn_until(&server.downs, 1, PATIENCE_MS));
 	CHECK_EQ(server.downs, is_honest ? 0 : 1);
 	nn_close(raw);
 	edge_free(server.edge);
@@ -503,6 +506,8 @@ test_peer_with_endless_new_epochs_is_cut(void)
 	raw = raw_open();
 	for (unsigned i = 0; i < 3 * IPC_EPOCHS_MAX; i++)
 		raw_hello(raw, method_table_hash(), 100 + i);
+	CHECK(turn_until(
+	    &server.downs, IPC_EPOCHS_MAX + IPC_VIOLATIONS_MAX, PATIENCE_MS));
 	CHECK_EQ(server.ups, IPC_EPOCHS_MAX + IPC_VIOLATIONS_MAX);
 	CHECK_EQ(server.downs, server.ups);
 	nn_close(raw);
@@ -524,7 +529,7 @@ test_full_queue_refuses_at_once(void)
 	for (size_t i = 0; i <= IPC_QUEUE_BYTES_MAX / KEY_BYTES_MAX + 1; i++)
 		edge_ask(client.edge, METHOD_KVS_Get, &key_request_type, &q,
 		    MILLISECONDS(60000), on_done, &client);
-	CHECK(turn_until(&client.answers, 1, 2000));
+	CHECK(turn_until(&client.answers, 1, PATIENCE_MS));
 	CHECK_EQ(client.last_err, ERR_FULL);
 	end();
 	buf_deinit(&value);

@@ -48,11 +48,24 @@ test_both_families(void)
 	close(udp);
 }
 
+/* Close a socket of both families, and return its port. The port that the
+ * kernel picks for IPv6 alone may be another program's in IPv4. */
+static int
+port_freed(int fd)
+{
+	int port = port_of(fd);
+
+	close(fd);
+	return (port);
+}
+
 static void
 test_beside_v4(void)
 {
-	int tcp = listen_tcp("::", 0, "HTTP", true);
-	int udp = listen_udp("::", 0, "DNS", true);
+	int tcp = listen_tcp(
+	    "::", port_freed(listen_tcp("::", 0, "HTTP", false)), "HTTP", true);
+	int udp = listen_udp(
+	    "::", port_freed(listen_udp("::", 0, "DNS", false)), "DNS", true);
 
 	CHECK_EQ(connect_v4(SOCK_STREAM, port_of(tcp)), ECONNREFUSED);
 	CHECK_EQ(connect_v4(SOCK_DGRAM, port_of(udp)), ECONNREFUSED);

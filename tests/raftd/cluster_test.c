@@ -3,7 +3,13 @@
  * leader, copy its log, lose it to kill -9, get a snapshot from it, change
  * their number and addresses, and forward calls.
  */
+#include <arpa/inet.h>
+
 #include "played.h"
+
+/* A follower waits 3.5 s for a heartbeat, and gets one at least each second. */
+#define FAILOVER_MS   2000
+#define FAILOVERS_MAX 6
 
 static void
 test_three_elect_a_leader(void)
@@ -23,32 +29,52 @@ test_three_elect_a_leader(void)
 	CHECK_EQ(leader()->peers, SERVERS);
 }
 
+/* Does the leader report a lease, and each follower a recent contact? */
+static bool
+are_contacts_fresh(const void *arg)
+{
+	int64_t now = instant_now().ns;
+
+	(void)arg;
+	for (size_t i = 0; i < SERVERS; i++) {
+		const struct raft_contact *contact = &servers[i].contact;
+		bool is_leader = &servers[i] == leader();
+
+		CHECK(contact->lease_until < now + SECONDS(5).ns / 2);
+		if (contact->has_contact == is_leader ||
+		    (contact->lease_until > now) != is_leader ||
+		    (!is_leader &&
+			now - contact->last_contact >= SECONDS(2).ns))
+			return (false);
+	}
+	return (true);
+}
+
+static unsigned
+contacts_count(void)
+{
+	unsigned count = 0;
+
+	for (size_t i = 0; i < SERVERS; i++)
+		count += servers[i].contacts;
+	return (count);
+}
+
 /* The leader's lease ends in the future, but not later than its length allows;
  * followers report when they last heard the leader. */
 static void
 test_catalogd_learns_of_lease_and_contact(void)
 {
-	unsigned before = 0, after = 0;
-	int64_t now;
+	struct instant begun = instant_now();
+	unsigned before = contacts_count();
 
-	wait_ms(2500);
-	for (size_t i = 0; i < SERVERS; i++)
-		before += servers[i].contacts;
-	wait_ms(2000);
-	now = instant_now().ns;
-	for (size_t i = 0; i < SERVERS; i++) {
-		struct raft_contact *contact = &servers[i].contact;
-		bool is_leader = &servers[i] == leader();
-
-		after += servers[i].contacts;
-		CHECK_EQ(contact->has_contact, !is_leader);
-		CHECK_EQ(contact->lease_until > now, is_leader);
-		CHECK(contact->lease_until < now + SECONDS(5).ns / 2);
-		CHECK(is_leader || now - contact->last_contact < SECONDS(2).ns);
-	}
-	CHECK(after > before);
+	wait_ms(4500); /* the first lease and contacts are too old by then */
+	CHECK(wait_until(are_contacts_fresh, NULL));
+	CHECK(contacts_count() > before);
 	/* Once per heartbeat; there are at most two a second. */
-	CHECK(after - before <= 3 * 2 * 3);
+	CHECK(contacts_count() - before <=
+	      SERVERS * 2 *
+		  (duration_seconds(instant_since(instant_now(), begun)) + 2));
 }
 
 static void
@@ -71,21 +97,19 @@ test_follower_refuses_writes(void)
 	unsigned before = s->refusals;
 
 	submit(s, 10);
-	wait_ms(300);
+	AWAIT(s->refusals > before, run_once());
 	CHECK_EQ(s->refusals, before + 1);
 	CHECK(strcmp(s->why, "No cluster leader") == 0);
 	last_id--;
 }
 
-/* Kill the leader, and check how soon a write is committed again. Returns false
- * if the vote was split, as after a slow fsync: that time says nothing. */
+/* Kill the leader. Returns whether a write is committed again before any
+ * follower's timer can have fired. */
 static bool
 failover_measure(bool restarts_at_once)
 {
 	struct server *old = leader();
-	uint64_t term = old->state.term;
 	struct instant begun = instant_now();
-	bool is_split;
 	double ms;
 
 	stop(place_of(old));
@@ -96,8 +120,6 @@ failover_measure(bool restarts_at_once)
 	ms = duration_seconds(instant_since(instant_now(), begun)) * 1000;
 	printf("# %s of the leader to a committed write: %.0f ms\n",
 	    restarts_at_once ? "restart" : "kill -9", ms);
-	is_split = leader()->state.term > term + 1;
-	CHECK(is_split || ms < 1000);
 	if (!restarts_at_once) {
 		CHECK(write_some(200, 1000));
 		CHECK(wait_until(is_in_step, NULL));
@@ -105,14 +127,24 @@ failover_measure(bool restarts_at_once)
 	}
 	CHECK(wait_until(is_all_up, NULL));
 	CHECK(wait_until(is_in_step, NULL));
-	return (!is_split);
+	return (ms < FAILOVER_MS);
+}
+
+/* A slow fsync or a split vote can delay a failover, but nothing makes the
+ * timers faster. So one fast failover shows that they were not needed. */
+static bool
+failover_is_fast(bool restarts_at_once)
+{
+	for (unsigned i = 0; i < FAILOVERS_MAX; i++)
+		if (failover_measure(restarts_at_once))
+			return (true);
+	return (false);
 }
 
 static void
 test_killed_leader_is_replaced_at_once(void)
 {
-	if (!failover_measure(false))
-		CHECK(failover_measure(false));
+	CHECK(failover_is_fast(false));
 }
 
 /* A restarted leader may accept connections again before any follower has seen
@@ -120,8 +152,7 @@ test_killed_leader_is_replaced_at_once(void)
 static void
 test_restarted_leader_is_replaced_at_once(void)
 {
-	if (!failover_measure(true))
-		CHECK(failover_measure(true));
+	CHECK(failover_is_fast(true));
 }
 
 /* After SIGSTOP the leader's connections stay open, so only timers notice. When
@@ -139,12 +170,19 @@ test_stopped_leader_is_replaced(void)
 	CHECK(write_some(1, 10));
 	ms = duration_seconds(instant_since(instant_now(), begun)) * 1000;
 	printf("# SIGSTOP of the leader to a committed write: %.0f ms\n", ms);
-	CHECK(ms > 2500); /* the old leader's lease */
+	CHECK(instant_now().ns > old->contact.lease_until);
 	kill(old->pid, SIGCONT);
-	wait_ms(500);
+	AWAIT(!old->is_leader, run_once());
 	old->is_stopped = false;
 	CHECK(wait_until(is_in_step, NULL));
-	CHECK(!old->is_leader);
+}
+
+static bool
+leader_has_snapshot(void)
+{
+	return (
+	    ask(leader(), METHOD_Raft_Stats, &empty_type, &(struct empty){}) &&
+	    stats_have_snapshot(buf_slice(&reply.body)));
 }
 
 /* The leader's log no longer has the first entries, so a server with an empty
@@ -156,10 +194,7 @@ test_server_with_new_disk_gets_a_snapshot(void)
 	char command[256];
 
 	stop(place_of(s));
-	for (unsigned i = 0; i < 8 && leader()->snapshots == 0; i++) {
-		CHECK(write_some(50, 100));
-		wait_ms(500);
-	}
+	AWAIT(leader_has_snapshot(), wait_ms(50));
 	CHECK(leader()->snapshots > 0);
 	CHECK(write_some(20, 100));
 	snprintf(command, sizeof(command), "rm -rf %s/%zu/data/raft/*", folder,
@@ -216,13 +251,31 @@ test_calls_reach_other_agents(void)
 	CHECK(
 	    strcmp(reply.text,
 		"rpc error making call: rpc: can't find method KVS.Nope") == 0);
-	CHECK(forward(
-	    0, "127.0.0.1:1", "Status.Ping", &empty_type, &(struct empty){}));
+}
+
+/* The port is bound, so that no other program has it, but does not listen. */
+static void
+test_closed_port_fails_a_call(void)
+{
+	struct sockaddr_in at = { .sin_family = AF_INET };
+	socklen_t size = sizeof(at);
+	int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+	char address[80], end[128];
+
+	CHECK_EQ(inet_pton(AF_INET, servers[1].address, &at.sin_addr), 1);
+	CHECK_EQ(bind(fd, (struct sockaddr *)&at, size), 0);
+	CHECK_EQ(getsockname(fd, (struct sockaddr *)&at, &size), 0);
+	snprintf(address, sizeof(address), "%s:%u", servers[1].address,
+	    ntohs(at.sin_port));
+	snprintf(
+	    end, sizeof(end), ":0->%s: connect: connection refused", address);
+	CHECK(
+	    forward(0, address, "Status.Ping", &empty_type, &(struct empty){}));
 	CHECK_EQ(reply.err, ERR_REFUSED);
 	CHECK(strstr(reply.text, "rpc error getting client: failed to get "
 				 "conn: dial tcp ") == reply.text);
-	CHECK(strstr(reply.text,
-		  ":0->127.0.0.1:1: connect: connection refused") != NULL);
+	CHECK(strstr(reply.text, end) != NULL);
+	close(fd);
 }
 
 /* A forwarded reply may be as large as one to a server's own clients. */
@@ -397,7 +450,7 @@ main(int argc, char **argv)
 	if (mkdtemp(folder) == NULL)
 		return (1);
 	chmod(folder, 0755);
-	net = (unsigned)getpid() % 250 + 1;
+	net = net_claim();
 	loop = ev_loop_new(EVFLAG_NOENV); /* the default loop reaps children */
 	configure("{\"raft_snapshot_threshold\": 64,"
 		  " \"raft_snapshot_interval\": \"500ms\","
@@ -416,6 +469,7 @@ main(int argc, char **argv)
 	RUN(test_server_with_new_disk_gets_a_snapshot);
 	RUN(test_servers_are_removed_and_added);
 	RUN(test_calls_reach_other_agents);
+	RUN(test_closed_port_fails_a_call);
 	RUN(test_huge_reply_reaches_another_agent);
 	RUN(test_thousands_of_calls_are_open_at_once);
 	RUN(test_all_servers_change_their_address);

@@ -15,6 +15,8 @@
 #include "common/daemon/privsep.h"
 #include "common/ipc/ipc.h"
 #include "common/log/log.h"
+#include "harness.h"
+#include "tests/lib/await.h"
 #include "tests/lib/start.h"
 #include "tests/lib/tap.h"
 
@@ -48,6 +50,8 @@ static struct ev_loop *loop;
 static struct edge *edge;
 static struct heard heard;
 static char folder[128], program[512];
+static char address[32]; /* without the port */
+static uint64_t followed_index;
 static pid_t raftd = -1;
 static const char *data_dir = "data", *extra;
 
@@ -149,11 +153,11 @@ on_time_up(struct ev_loop *l, ev_timer *w, int events)
 	ev_break(l, EVBREAK_ALL);
 }
 
-/* Run the loop until the counter has reached `count`; false after 20 s. */
+/* Run the loop until the counter has reached `count`; false if it does not. */
 static bool
 wait_for(const unsigned *counter, unsigned count)
 {
-	struct instant end = instant_add(instant_now(), SECONDS(20));
+	struct instant end = instant_add(instant_now(), PATIENCE);
 	ev_timer limit;
 
 	while (*counter < count && instant_before(instant_now(), end)) {
@@ -176,24 +180,6 @@ wait_for_leader(void)
 }
 
 static void
-wait_ms(unsigned ms)
-{
-	struct instant end = instant_add(instant_now(), MILLISECONDS(ms));
-	unsigned never = 0;
-
-	(void)never;
-	while (instant_before(instant_now(), end)) {
-		ev_timer limit;
-
-		edge_flush(edge);
-		ev_timer_init(&limit, on_time_up, 0.01, 0);
-		ev_timer_start(loop, &limit);
-		ev_run(loop, EVRUN_ONCE);
-		ev_timer_stop(loop, &limit);
-	}
-}
-
-static void
 catalogd_start(void)
 {
 	char path[192];
@@ -212,18 +198,32 @@ catalogd_start(void)
 	start_own_socket(path, DAEMON_catalogd);
 }
 
-/* Reset `heard`, and call Raft.Follow. */
 static void
-follow(uint64_t index)
+on_followed(void *arg, const struct answer *answer)
 {
-	struct raft_follow notice = { .index = index };
-
+	CHECK_EQ(answer->err, ERR_OK);
 	buf_deinit(&heard.restored);
 	buf_deinit(&heard.last_text);
 	memset(&heard, 0, sizeof(heard));
 	heard.is_in_order = true;
-	heard.index = index;
+	heard.index = followed_index;
+	++*(unsigned *)arg;
+}
+
+/* Call Raft.Follow, and reset `heard`. Entries and states of the earlier feed
+ * may still be on their way. A call in the same batch marks their end: raftd
+ * answers it at once, and starts the new feed at the end of its turn. */
+static void
+follow(uint64_t index)
+{
+	static unsigned count;
+	struct raft_follow notice = { .index = index };
+
+	followed_index = index;
+	edge_ask(edge, METHOD_Raft_Configuration, &empty_type,
+	    &(struct empty){}, PATIENCE, on_followed, &count);
 	(void)edge_notify(edge, METHOD_Raft_Follow, &raft_follow_type, &notice);
+	CHECK(wait_for(&count, count + 1));
 }
 
 static void
@@ -242,16 +242,16 @@ submit(uint64_t id, char byte, size_t size)
 static void
 raftd_start(void)
 {
-	char data[192], config[192];
+	char data[192], config[192], bind[64];
 
+	snprintf(bind, sizeof(bind), "-bind=%s", address);
 	snprintf(data, sizeof(data), "-data-dir=%s/%s", folder, data_dir);
 	snprintf(config, sizeof(config), "-config-file=%s/config.json", folder);
 	raftd = fork();
 	if (raftd == 0) {
 		start_exec(program,
 		    (const char *[]){ "raftd", "-run-dir", folder,
-			data_dir == NULL ? "-dev" : "-server",
-			"-bind=127.0.14.9", "-node=n1",
+			data_dir == NULL ? "-dev" : "-server", bind, "-node=n1",
 			"-node-id=eb2a5df2-b4c5-cdc0-cca2-aa9075be0888", config,
 			data_dir == NULL ? "-log-level=info" : data, extra,
 			NULL });
@@ -300,13 +300,15 @@ static void
 test_single_server_leads_at_once(void)
 {
 	struct instant start = instant_now();
+	char leader[64];
 
+	snprintf(leader, sizeof(leader), "%s:8300", address);
 	CHECK(begin(0));
 	CHECK(wait_for_leader());
 	printf("# leader after %.0f ms\n",
 	    duration_seconds(instant_since(instant_now(), start)) * 1000);
 	CHECK(strcmp(heard.role, "Leader") == 0);
-	CHECK(strcmp(heard.leader, "127.0.14.9:8300") == 0);
+	CHECK(strcmp(heard.leader, leader) == 0);
 	CHECK(heard.is_sole_voter);
 	CHECK_EQ(heard.index, 2); /* the configuration and the no-op */
 }
@@ -339,7 +341,7 @@ on_answer(void *arg, const struct answer *answer)
 static void
 ask(enum method method)
 {
-	edge_ask(edge, method, &empty_type, &(struct empty){}, SECONDS(10),
+	edge_ask(edge, method, &empty_type, &(struct empty){}, PATIENCE,
 	    on_answer, NULL);
 }
 
@@ -389,7 +391,6 @@ static void
 test_new_catalogd_follows_from_any_index(void)
 {
 	follow(4);
-	CHECK(wait_for_leader()); /* all entries have come */
 	CHECK(wait_for(&heard.commands, 1));
 	CHECK(heard.is_in_order);
 	CHECK_EQ(heard.first_byte[0], 'c');
@@ -398,7 +399,6 @@ test_new_catalogd_follows_from_any_index(void)
 	catalogd_start();
 	CHECK(wait_for(&heard.ups, 1));
 	follow(0);
-	CHECK(wait_for_leader());
 	CHECK(wait_for(&heard.commands, 3));
 	CHECK(heard.is_in_order);
 }
@@ -463,6 +463,15 @@ on_piece_taken(void *arg, const struct answer *answer)
 
 /* --- Snapshots. --- */
 
+static bool
+has_snapshot(void)
+{
+	ask(METHOD_Raft_Stats);
+	return (wait_for(&heard.answers, heard.answers + 1) &&
+		stats_have_snapshot(buf_slice(&heard.last_text)));
+}
+
+/* Send the first snapshot, and wait until raftd has stored it. */
 static void
 send_snapshot(uint64_t index, uint64_t term, size_t size)
 {
@@ -475,9 +484,10 @@ send_snapshot(uint64_t index, uint64_t term, size_t size)
 			bytes[i] = (uint8_t)((piece.offset + i) % 251);
 		piece.is_last = piece.offset + sizeof(bytes) >= size;
 		edge_ask(edge, METHOD_Raft_SnapshotPiece, &snapshot_piece_type,
-		    &piece, SECONDS(60), on_piece_taken, NULL);
+		    &piece, PATIENCE, on_piece_taken, NULL);
 		piece.offset += sizeof(bytes);
 	}
+	AWAIT(has_snapshot(), usleep(10000));
 }
 
 static void
@@ -497,7 +507,6 @@ test_snapshot_is_taken_and_restored(void)
 	CHECK(wait_for(&heard.wanted, 1));
 	index = heard.index;
 	send_snapshot(index, 2, 700000);
-	wait_ms(500);
 	CHECK_EQ(heard.wanted, 1);
 	submit(500, 't', 10);
 	CHECK(wait_for(&heard.commands, 201));
@@ -551,7 +560,6 @@ test_dev_mode_keeps_all_in_memory(void)
 	CHECK(wait_for(&heard.commands, 200));
 	CHECK(wait_for(&heard.wanted, 1));
 	send_snapshot(heard.index, 2, 5000);
-	wait_ms(300);
 	follow(0);
 	CHECK(wait_for(&heard.restores, 1));
 	CHECK_EQ(heard.restored.size, 5000);
@@ -620,6 +628,7 @@ main(int argc, char **argv)
 	if (mkdtemp(folder) == NULL)
 		return (1);
 	chmod(folder, 0755);
+	snprintf(address, sizeof(address), "127.23.%u.1", net_claim());
 	make_edge_folder();
 	make_folder("data", true);
 	make_folder("snapshots", true);

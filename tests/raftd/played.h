@@ -22,11 +22,12 @@
 #include "common/daemon/privsep.h"
 #include "common/ipc/ipc.h"
 #include "common/log/log.h"
+#include "harness.h"
+#include "tests/lib/await.h"
 #include "tests/lib/start.h"
 #include "tests/lib/tap.h"
 
 #define SERVERS	     3
-#define PATIENCE     SECONDS(60)
 #define PADDING_SIZE (700 * 1024) /* makes a snapshot of several pieces */
 
 /* The state machine of a catalogd: a count and a checksum. */

@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "raftd/store/store.h"
+#include "tests/lib/await.h"
 #include "tests/lib/tap.h"
 
 static char folder[64], path[96];
@@ -280,7 +281,7 @@ next_result(void)
 	uint64_t count;
 
 	while (!store_next(server.store, &result)) {
-		if (poll(&wait, 1, 10000) != 1)
+		if (poll(&wait, 1, PATIENCE_MS) != 1)
 			abort();
 		if (read(woken, &count, sizeof(count)) != sizeof(count))
 			abort();
@@ -448,11 +449,9 @@ test_trimming_and_restart_across_terms(void)
 	keep_snapshot(5000, 5, SNAPSHOT_OURS);
 	CHECK_EQ(next_result().kind, STORE_SNAPSHOT_KEPT);
 	store_trim(server.store, 4500);
-	/* The log is trimmed in steps between writes; wait for the last. */
-	for (unsigned i = 0; i < 20; i++) {
+	/* The log is trimmed in nine steps, and one follows each write. */
+	for (unsigned i = 0; i < 20; i++)
 		CHECK(write_now(6001 + i, 1, 6, 10) != 0);
-		usleep(5000);
-	}
 	server_close();
 	CHECK_EQ(server_open(), ERR_OK);
 	CHECK_EQ(server.newest.index, 5000);
