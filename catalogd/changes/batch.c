@@ -213,7 +213,13 @@ batch_add_state(struct batch *b, const struct state *state, struct cursor *c)
 #define STEP_SEQUENCE(step)	((uint32_t)((step) >> 32))
 #define STEP_SERVICE(step)	((uint32_t)((step)-1))
 
-/* Returns false, and leaves the line alone, if the view has not changed. */
+/*
+ * Returns false, and leaves the line alone, if there is nothing to tell.
+ *
+ * A change to a value that is erased is left out, since a reader would take the
+ * value for an empty one. The change that replaced the value is later in the
+ * log, and its old row is in view just as this new one is, so it is told.
+ */
 static bool
 line_of(struct batch *b, const struct state *state,
     const struct change_row *change, size_t service, struct line *line)
@@ -228,12 +234,13 @@ line_of(struct batch *b, const struct state *state,
 
 	if (!before.is_in_view && !after.is_in_view)
 		return (false);
+	if (after.is_in_view && change->lacks_new)
+		return (false);
 	*line = (struct line){ .kind = &change_kinds[kind],
 		.index = change->index,
 		.time = change->stamp.time,
 		.names = after.is_in_view ? after.names : before.names,
 		.lacks_old = change->lacks_old,
-		.lacks_new = change->lacks_new,
 		.old = before.object,
 		.new = after.is_in_view ? after.object : NULL };
 	return (true);

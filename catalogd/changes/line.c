@@ -48,8 +48,6 @@ line_print(const struct line *l, struct buf *out)
 	object_print(out, FIELD("New"), l->kind->type, l->new);
 	if (l->lacks_old && l->old != NULL)
 		buf_put_text(out, FIELD("OldErased") "true");
-	if (l->lacks_new && l->new != NULL)
-		buf_put_text(out, FIELD("NewErased") "true");
 	if (l->is_initial)
 		buf_put_text(out, FIELD("Initial") "true");
 	if (l->has_more)

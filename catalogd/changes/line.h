@@ -9,8 +9,8 @@ struct line {
 	uint64_t index;
 	struct wall time;
 	struct names names;
-	const void *old, *new;	   /* of the kind's type, or NULL */
-	bool lacks_old, lacks_new; /* the value of that key is erased */
+	const void *old, *new; /* of the kind's type, or NULL */
+	bool lacks_old;	       /* the old value of a key is erased */
 	bool is_initial;
 	bool has_more; /* the same write has another line */
 };

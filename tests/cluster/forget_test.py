@@ -91,9 +91,8 @@ def vault_has_no_past():
     assert values("vault/") == ["present"]
     assert ask("GET", "kv/vault/seal?history").json()["Since"] == last
     assert b"retired-key" not in b"".join(snapshots(CLUSTER.wait_for_leader()))
-    told = [(value_of(c["Old"]), c.get("OldErased"), value_of(c["New"]), c.get("NewErased"))
-            for c in past("prefix=vault/")]
-    assert told == [(None, None, None, True), (None, True, "present", None)], told
+    told = [(value_of(c["Old"]), c.get("OldErased"), value_of(c["New"])) for c in past("prefix=vault/")]
+    assert told == [(None, True, "present")], told
     token = token_for("app", 'key_prefix "app/" { policy = "read" }')
     assert [e["Key"] for e in ask("GET", f"kv/?recurse&at={first}", token=token).json()] == ["app/k"]
     put("app/k", "2")
@@ -189,7 +188,7 @@ def without_history_streams_have_no_past():
 
 def servers_that_do_not_confirm_are_named():
     if not have("real"):
-        raise Skip("the real Consul is missing")
+        raise Skip("needs the real Consul")
     settings = Path(CLUSTER.config)
     settings.write_text(json.dumps({k: v for k, v in json.loads(settings.read_text()).items() if k != "history"}))
     real = Agent("real", "s5", CLUSTER.network.address(5), CLUSTER.folder, CLUSTER.servers[0].flags)

@@ -115,6 +115,30 @@ def parameters(f):
     same(many.keys(1), ["2999"])
 
 
+def erased(f):
+    """Keys under vault/ are excluded, and k is forgotten."""
+    def told(stream, count):
+        return [(c["Index"], c["Key"], c["Action"], c.get("More", False), bool(c["New"] and c["New"]["Value"]))
+                for c in (stream.next() for _ in range(count))]
+
+    server = alone(f)
+    start = write(server, "a")
+    first = write(server, ["a", "k", "vault/gone", "vault/k"])
+    write(server, ["vault/k"])
+    last = write(server, ["k", "vault/k"])
+    server.call("DELETE", "kv/vault/gone")
+    server.call("PUT", "forget/k")
+    end = int(server.ask("GET", "/v1/kv/vault/gone").headers["X-Consul-Index"])
+    for more in "", "&progress", "&filter=Key+!%3D+x":
+        stream = Stream(server, f"key=a&key=k&prefix=vault/&index={start}{more}")
+        same(told(stream, 4), [(first, "a", "set", False, True), (last, "k", "set", True, True),
+                               (last, "vault/k", "set", False, True), (end, "vault/gone", "delete", False, False)])
+        stream.ready()
+    for _ in range(3):
+        index = write(server, ["vault/k"])
+        same(told(stream, 1), [(index, "vault/k", "set", False, True)])
+
+
 def past(f):
     server = alone(f)
     indexes = [write(server, keys) for keys in ("a", "bc", "d")]
@@ -289,7 +313,7 @@ def tokens(f):
 
 def under_consul(f):
     if not have("real"):
-        raise Skip("no real Consul")
+        raise Skip("needs the real Consul")
     f.server("real", "s", "dc1")
     client = f.client("ours", "c", "dc1")
     client.wait_for_path("dc1")
@@ -325,6 +349,7 @@ if __name__ == "__main__":
         "a browser's EventSource resumes by itself": [event_source],
         "bad parameters are refused by name": [parameters],
         "a stream begins in the past, with whole writes": [past],
+        "a late reader gets no erased value, and the last change of its key": [erased],
         "resuming at any event loses nothing": [resuming],
         "HTTPS and HTTP/2, with a closed window": [https],
         "100 equal streams share their calls": [sharing],
