@@ -112,10 +112,15 @@ pool_keys_settle(struct pool *pool)
 	gossip_stats(pool->core, &stats);
 	if (stats.alive <= 1)
 		return;
-	if (keyring_settle(pool->keyring) && keys_keep(pool, SLICE("")) == NULL)
-		log_info("agent",
-		    "The pool uses the key provided with -encrypt: it is the "
-		    "primary key now",
-		    "keyring=%s file=%s", pool->is_wan ? "WAN" : "LAN",
-		    folder_name(pool->keyring_path, name));
+	if (!keyring_settle(pool->keyring))
+		return;
+	(void)keys_keep(pool, SLICE("")); /* logs its failure */
+	log_warn("agent",
+	    "The pool uses the key provided with -encrypt: it is the primary "
+	    "key now, and the former keys are dropped",
+	    "keyring=%s file=%s help=\"if this is the wrong pool, stop the "
+	    "agent, delete the file, and set encrypt to the key that `consul "
+	    "keyring -list` shows in the right one\"",
+	    pool->is_wan ? "WAN" : "LAN",
+	    folder_name(pool->keyring_path, name));
 }

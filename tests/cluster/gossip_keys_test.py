@@ -6,7 +6,7 @@ from pathlib import Path
 
 from acls import REAL, tell
 from agents import wait_for
-from federation import same
+from federation import contains, same
 from tap import Skip
 
 OLD = "cg8StVXbQJ0gPvMd9o7yrg=="
@@ -25,7 +25,7 @@ def rotate(server):
 
 def stays_out(f, kind):
     if kind not in ("ours", REAL):
-        raise Skip("no real Consul")
+        raise Skip("needs the real Consul")
     server = f.server(kind, "s", "dc1", encrypt=OLD)
     rotate(server)
     holder = f.client("ours", "holder", "dc1", encrypt=OLD)
@@ -51,6 +51,31 @@ def first_wan_keyring(f):
     same(keys(server, "remote"), [NEW])
 
 
+def replaced_keys(f):
+    own = f.server("ours", "own", "dc1", encrypt=OLD)
+    client = f.client("ours", "c", "dc1", encrypt=OLD)
+    other = f.server("ours", "other", "dc1", encrypt=NEW, retry_join=[])
+    client.wait_for_path("dc1")
+    client.kill()
+    own.kill()
+    client.settings["encrypt"] = NEW
+    client.start()
+    wait_for("the join", lambda: other.put("/v1/agent/join/" + client.address))
+    client.wait_for_log("former keys are dropped")
+    (line,) = [line for line in client.logged().splitlines() if "former keys" in line]
+    for part in "[WARN]", "serf/local.keyring", "delete the file":
+        contains(line, part)
+    same(keys(client), [NEW])
+
+    client.kill()
+    Path(client.data, "serf/local.keyring").unlink()
+    client.settings["encrypt"] = OLD
+    own.start()
+    client.start()
+    client.wait_for_path("dc1")
+    same(keys(client), [OLD])
+
+
 def folder_is_synced(f):
     server = f.server("ours", "s", "dc1", encrypt=OLD, ports={"serf_wan": -1})
     server.wait_for_path("dc1")
@@ -68,5 +93,6 @@ if __name__ == "__main__":
         "a removed key lets nobody in after kill -9": (stays_out, "ours"),
         "nor does a key that Consul removed before the takeover": (stays_out, "real"),
         "a new WAN keyring does not begin with a removed key": (first_wan_keyring,),
+        "a new key that replaces the keyring warns, and the way back works": (replaced_keys,),
         "each change of the keyring syncs its folder": (folder_is_synced,),
     })
