@@ -3,6 +3,7 @@
 
 #include "catalogd/catalogd.h"
 #include "common/base/xmalloc.h"
+#include "common/hash/hash.h"
 #include "common/metrics/metrics.h"
 
 #define UNSETTLED      SECONDS(10)
@@ -21,14 +22,15 @@ struct watch {
 	struct watch_link links[];
 };
 
+/* Callers choose the keys, and could crowd one bucket if they knew the hash.
+ * The seed is set at the start, before other threads call thing_of(). */
+static uint64_t seed;
+
 struct thing
 thing_of(unsigned kind, struct slice key)
 {
-	uint64_t hash = slice_hash(key) + kind * 0x9e3779b97f4a7c15U;
-
-	hash ^= hash >> 29;
-	return (
-	    (struct thing){ .kind = kind, .hash = hash * 0xbf58476d1ce4e5b9U });
+	return ((struct thing){ .kind = kind,
+	    .hash = hash_keyed((const uint64_t[2]){ seed, kind }, key) });
 }
 
 static struct watch_links *
@@ -40,6 +42,7 @@ bucket_of(struct watches *w, uint64_t hash)
 void
 watch_init(struct watches *w)
 {
+	seed = hash_seed();
 	for (size_t i = 0; i < WATCH_BUCKETS; i++)
 		LIST_INIT(&w->buckets[i]);
 	TAILQ_INIT(&w->fired);
