@@ -1,15 +1,19 @@
 #!/usr/bin/env python3
 """Upgrades a secured cluster of $PROCONSUL_EARLIER agent by agent, under writes."""
+import base64
+import http.client
 import itertools
+import json
 import os
 import subprocess
 import threading
 from concurrent.futures import ThreadPoolExecutor
+from urllib.request import urlopen
 
 import acls
 from acls import MASTER, expect, manage, outcome, soon, with_token
 from agents import ROOT, wait_for
-from federation import same
+from federation import contains, same
 
 
 def settings(f, certificate):
@@ -28,6 +32,44 @@ def write(agent, secret, acknowledged, stop):
             acknowledged.append(key)
         if stop.wait(0.002):
             return
+
+
+def follow(clients, index, told, stop):
+    """Read the stream without `progress`, as for the earlier release, and resume it at the next client."""
+    for client in itertools.cycle(clients):
+        path = with_token(f"/v1/changes?prefix=w/&index={index}", MASTER)
+        try:
+            with urlopen(f"http://{client.address}:8500{path}", timeout=5) as stream:
+                for line in stream:
+                    change = json.loads(line) if line.endswith(b"}\n") else {"Kind": "none"}
+                    assert change["Kind"] != "reset", change
+                    if change["Kind"] == "kv":
+                        assert change["Index"] > index, change
+                        same(value_of(change["New"]), change["Key"])
+                        index = change["Index"]
+                        told.add(change["Key"])
+        except (OSError, http.client.HTTPException):
+            pass
+        if stop.wait(0.1):
+            return
+
+
+def value_of(entry):
+    return base64.b64decode(entry["Value"]).decode()
+
+
+def seals(servers):
+    """Returns the versions of an excluded key that each server has."""
+    return [[value_of(version) for version in manage(server, "GET", "kv/vault/seal?history&stale")["Versions"]]
+            for server in servers]
+
+
+def forget_beside_earlier(servers):
+    """The first server is of the earlier release. It is named, and the others erase."""
+    answer = servers[1].ask("PUT", "/v1/" + with_token("forget/vault/?recurse", MASTER), timeout=60)
+    contains(answer.body.decode(), "s0 runs Consul or an older proconsul")
+    same(answer.status, 502)
+    same(seals(servers[1:]), [["present"]] * 2)
 
 
 def replace(agent, kind, acknowledged):
@@ -67,28 +109,39 @@ def upgrade(f):
     manage(client, "PUT", "agent/service/register", {"Name": "web", "Port": 80})
     manage(client, "POST", "connect/intentions",
            {"SourceName": "web", "DestinationName": "db", "Action": "allow"})
-    before = lasting(client)
-    acknowledged, stop = [], threading.Event()
+    for value in "retired", "present":
+        manage(client, "PUT", "kv/vault/seal", value)
+    before, index = lasting(client), manage(client, "GET", "kv/vault/seal")[0]["ModifyIndex"]
+    acknowledged, told, stop = [], set(), threading.Event()
     with ThreadPoolExecutor() as pool:
-        for one in clients:
-            pool.submit(write, one, secret, acknowledged, stop)
+        reader = pool.submit(follow, clients, index, told, stop)
+        writers = [pool.submit(write, one, secret, acknowledged, stop) for one in clients]
         try:
             for agent in (clients[0], *servers, clients[1]):
                 replace(agent, "ours", acknowledged)
             wait_for("a log ID", lambda: None not in log_ids(client))
             (log_id,) = log_ids(client)
             same(lasting(client), before)
-            for kind in ("earlier", "ours"):
-                replace(servers[0], kind, acknowledged)
+            same(seals(servers), [["present", "retired"]] * 3)
+            for server in servers:
+                server.wait_for_log("forget` erases them: prefix=vault/")
+            replace(servers[0], "earlier", acknowledged)
+            forget_beside_earlier(servers)
+            replace(servers[0], "ours", acknowledged)
+            manage(client, "PUT", "forget/vault/?recurse")
+            same(seals(servers), [["present"]] * 3)
         finally:
             stop.set()
+        for one in (*writers, reader):
+            one.result()
+    same(set(acknowledged) - told, set())
     for server in servers:
         soon(lambda s=server: set(acknowledged) - set(manage(s, "GET", "kv/w/?keys&stale")), set())
     soon(lambda: log_ids(client), {log_id})
     same(outcome(client, secret, "kv/other", "PUT"), acls.DENIED)
     manage(client, "GET", "agent/connect/ca/leaf/db")
-    print(f"# figure: {len(acknowledged)} acknowledged writes, all on each server")
+    print(f"# figure: {len(acknowledged)} acknowledged writes, all on each server and in the stream")
 
 
 if __name__ == "__main__":
-    acls.tell({"no write is lost, also when a server goes back and forth": (upgrade,)})
+    acls.tell({"no write, history or change is lost, also when a server goes back and forth": (upgrade,)})
