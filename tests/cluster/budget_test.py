@@ -127,23 +127,55 @@ def repeated_alias():
     assert CLIENT.cpu_seconds() - before < 5
 
 
-def lists_of_every_route():
-    """Finds the lists of each route by its complaints about a wrong type, and fills them."""
+def lists_in(*tables):
     names = set()
-    for table in ("rpc", "api", "acl", "local", "intention", "ca"):
+    for table in tables:
         with open(os.path.join(ROOT, f"common/model/{table}_types.h")) as file:
             names.update(re.findall(r'F\(\w*(?:LIST|PTRS)\w*, \w+, \w+, "(\w+)"', file.read()))
+    return names
+
+
+def fill(method, path, before, count, after):
+    """Returns the answer to a list of empty objects. Another client is served meanwhile."""
+    waiting = send(method, path, many(before, "{}", count, after))
+    assert ask("GET", "/v1/status/leader", source=9)[0] == 200
+    return answer(waiting)
+
+
+def lists_of_every_route():
+    """Finds the lists of each route by its complaints about a wrong type, and fills them."""
+    def is_refusal(status, text):
+        """A refusal for size names its limit; that of operations is in Consul's words."""
+        return 400 <= status < 500 and (status not in (413, 429) or re.search(rb"limits\.|operations .* > 64", text))
+
+    names = lists_in("rpc", "api", "acl", "local", "intention", "ca")
     filled = 0
     for method, path in routes():
         text = ask(method, path, b"1")[1]
-        shapes = [("[", "]")] + [(f'{{"{name}":[', "]}") for name in sorted(names) if b"unmarshal" in text
-                                 and b"unmarshal number" in ask(method, path, b'{"%s":1}' % name.encode())[1]]
-        filled += len(shapes) - 1
-        for before, after in shapes:
-            waiting = send(method, path, many(before, "{}", 170_000 if len(before) > 1 else 20_000, after))
-            assert ask("GET", "/v1/status/leader", source=9)[0] == 200
-            assert answer(waiting)[0] >= 400, (method, path, before)
+        lists = [name for name in sorted(names) if b"unmarshal" in text
+                 and b"unmarshal number" in ask(method, path, b'{"%s":1}' % name.encode())[1]]
+        filled += len(lists)
+        status, text = fill(method, path, "[", 20_000, "]")
+        # Like Consul, some routes answer 500 to an unknown ID or a body of the wrong type.
+        assert is_refusal(status, text) or (status, text) == ask(method, path, b"[{}]"), (path, status, text[:200])
+        for name in lists:
+            status, text = fill(method, path, f'{{"{name}":[', 170_000, "]}")
+            assert is_refusal(status, text), (path, name, status, text[:200])
     assert filled >= 8, filled
+
+
+def lists_of_entries():
+    """The Kind of a configuration entry decides which lists it has."""
+    match = '"Routes":[{"Match":{"HTTP":{'
+    shapes = (("service-router", "", "Routes", ""), ("service-router", match, "Header", "}}}]"),
+              ("service-router", match, "QueryParam", "}}}]"), ("service-splitter", "", "Splits", ""),
+              ("ingress-gateway", "", "Listeners", ""), ("ingress-gateway", '"Listeners":[{', "Services", "}]"),
+              ("terminating-gateway", "", "Services", ""))
+    assert {shape[2] for shape in shapes} == lists_in("entry") - {"Entries"}  # which only replies have
+    for kind, before, name, after in shapes:
+        status, text = fill("PUT", "/v1/config", f'{{"Kind":"{kind}","Name":"a",{before}"{name}":[', 260_000,
+                            f"]{after}}}")
+        assert status == 413 and KEY in text, (kind, name, status, text[:200])
 
 
 def chunked_bodies():
@@ -388,8 +420,8 @@ def peak_mib(agent, name):
 def main(tap):
     start(SERVER, f"--data={256 * MIB}", "--nofile=1024")
     start(CLIENT, f"--data={256 * MIB}")
-    cases(tap, growing_bodies, repeated_alias, lists_of_every_route, chunked_bodies, unfinished_bodies,
-          time_limits, deaf_http2_clients, heads_that_end_together,
+    cases(tap, growing_bodies, repeated_alias, lists_of_every_route, lists_of_entries, chunked_bodies,
+          unfinished_bodies, time_limits, deaf_http2_clients, heads_that_end_together,
           unfinished_heads, unread_answers, calls_to_a_stopped_server, streams, long_blocking_reads,
           large_filters, http2_streams, idle_grpc_calls, unfinished_grpc_messages, many_blocking_reads)
     for agent in (SERVER, CLIENT):

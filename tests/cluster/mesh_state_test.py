@@ -1,14 +1,21 @@
 #!/usr/bin/env python3
 """Agents and secondary datacenters keep up with the state: restores, replication, new tokens."""
 import subprocess
+import sys
+import time
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from acls import MASTER, REAL, expect, manage, outcome, policy, settings, soon, tell, token
-from agents import OURS, wait_for
-from ca_test import active
+from acls import MASTER, expect, manage, outcome, policy, settings, soon, tell, token
+from agents import OURS, ROOT, have, wait_for
+from ca_test import active, body, new_key, openssl
 from federation import contains, same
 from intentions_test import ALL, CONNECT, ENTRIES, QUICK, converged, intend
+from proxies import Mesh
+from tap import Skip
+
+sys.path.append(ROOT + "/tests/compat/lib")
+from provider import Key
 
 LEAF, ROOTS = "agent/connect/ca/leaf/", "agent/connect/ca/roots"
 GUARDED = {**settings({"replication": MASTER}, enable_token_replication=True), **CONNECT, **QUICK}
@@ -91,6 +98,8 @@ def narrow_token(f, primary_kind):
     def grant(rules):
         manage(primary, "PUT", "acl/policy/" + own["ID"], {**own, "Rules": 'acl = "write"\n' + rules})
 
+    if not have(primary_kind):
+        raise Skip("needs the real Consul")
     primary = f.server(primary_kind, "a", "dc1", **GUARDED)
     expect("ok", primary, MASTER, "acl/tokens")
     enough = 'operator = "write"\nservice_prefix "" { policy = "read" intentions = "read" }'
@@ -150,12 +159,58 @@ def new_tokens(f):
     same(policy(leader, "late", "")["Name"], "late")
 
 
+def logins(f):
+    servers = [f.server("ours", name, "dc1", 3, **settings()) for name in "abc"]
+    for server in servers:
+        expect("ok", server, MASTER, "acl/policy/name/global-management?stale")
+    key = Key(f.folder, "P-256")
+    manage(server, "PUT", "acl/auth-method", {"Name": "m", "Type": "jwt", "Config": {
+        "JWTValidationPubKeys": [key.pem], "JWTSupportedAlgs": ["ES256"]}})
+    manage(server, "PUT", "acl/binding-rule", {"AuthMethod": "m", "BindType": "service", "BindName": "web"})
+    now = int(time.time())
+    bearer = key.sign("ES256", {"iat": now, "exp": now + 3600})
+    leader = server.call("GET", "status/leader")
+    followers = [one for one in servers if one.address + ":8300" != leader]
+    for number in range(20):
+        follower = followers[number % 2]
+        secret = follower.call("POST", "acl/login", {"AuthMethod": "m", "BearerToken": bearer})["SecretID"]
+        same(outcome(follower, secret, "agent/service/register", "PUT", {"Name": "web", "ID": f"w{number}"}), "ok")
+
+
+def namesakes(f):
+    """Only signatures tell the two roots apart. The old proxies meet new ones in both directions."""
+    def rotate():
+        key = new_key()
+        mesh.send("PUT", "connect/ca/configuration", body(PrivateKey=key, RootCert=openssl(
+            "req", "-x509", "-days", "3650", "-subj", "/CN=Root", "-addext", "subjectKeyIdentifier=none",
+            "-addext", "authorityKeyIdentifier=none", key=key)))
+
+    echo, old_in, new_in, old_to_old, old_to_new, new_to_old = range(19000, 19006)
+    with Mesh("ours", f.network.address(f.first)) as mesh:
+        mesh.start()
+        mesh.serve(echo)
+        rotate()
+        old = mesh.inbound("ours", "old", old_in, echo), mesh.outbound("ours", {"old": old_to_old, "new": old_to_new})
+        mesh.wait(old_to_old)
+        rotate()
+        for proxy in old:
+            proxy.expect("roots=3")
+        assert mesh.reaches(old_to_old)
+        mesh.inbound("ours", "new", new_in, echo)
+        mesh.proxy("ours", "-service=late", f"-upstream=old:{mesh.address}:{new_to_old}")
+        mesh.wait(old_to_new)
+        mesh.wait(new_to_old)
+        same([proxy.said("x509") for proxy in mesh.proxies], [0] * 4)
+
+
 STORIES = {
     "copies that the replication token cannot read are kept": (narrow_token, "ours"),
-    "they are kept under a real primary too": (narrow_token, REAL),
+    "they are kept under a real primary too": (narrow_token, "real"),
     "a new token works at once where it was handed out": (new_tokens,),
+    "the token of a login at a follower works there at once": (logins,),
     "a new secondary logs what it loses": (annexed,),
     "leaves follow a restore into a new cluster": (leaves,),
+    "proxies outlive a rotation to a root of the same name without key IDs": (namesakes,),
     "blocking reads with an index from before a restore are answered": (polls,),
     "watches tell other data under the same index": (watches,),
     "config_entries.bootstrap may have any order": (bootstrap,),

@@ -4,9 +4,10 @@ import os
 import socket
 import ssl
 import subprocess
+from pathlib import Path
 
 import acls
-from agents import ROOT
+from agents import OURS, ROOT
 from federation import same
 from wire import pack
 
@@ -46,6 +47,31 @@ def strict(f):
     server.wait_for_log("without a server's certificate")
 
 
+def issue(f, name, issuer, extension):
+    """Make NAME.pem, which has its issuer's certificate after its own."""
+    subprocess.run(["openssl", "req", "-x509", "-config", os.devnull, "-newkey", "ec", "-pkeyopt",
+                    "ec_paramgen_curve:P-256", "-nodes", "-subj", "/CN=" + name, "-addext", extension,
+                    "-CA", issuer + ".pem", "-CAkey", issuer + "-key.pem", "-keyout", name + "-key.pem",
+                    "-out", name + ".pem"], cwd=f.folder, check=True, capture_output=True)
+    if issuer != "ca":
+        with open(f"{f.folder}/{name}.pem", "a") as file:
+            file.write(Path(f.folder, issuer + ".pem").read_text())
+
+
+def chains_and_command_lines(f):
+    server = start(f, verify_incoming_rpc=True, verify_server_hostname=True)
+    issue(f, "intermediate", "ca", "basicConstraints=critical,CA:TRUE")
+    for role in "server", "client":
+        issue(f, "chained-" + role, "intermediate", f"subjectAltName=DNS:{role}.dc1.consul")
+    subprocess.run([OURS, "tls", "cert", "create", "-cli", "-ca=ca.pem", "-key=ca-key.pem"],
+                   cwd=f.folder, check=True, capture_output=True)
+    for by_alpn in (False, True):
+        assert not is_answered(f, server, "dc1-cli-consul-0", by_alpn)
+        server.wait_for_log("without a server's certificate")
+        same([name for name in ("chained-client", "chained-server")
+              if is_answered(f, server, name, by_alpn)], ["chained-server"])
+
+
 def without_names(f):
     server = start(f, verify_incoming=True)
     assert is_answered(f, server, "client", False)
@@ -59,6 +85,7 @@ def during_rollout(f):
 if __name__ == "__main__":
     acls.tell({
         "clients and other datacenters are refused, by first byte and by ALPN": (strict,),
+        "a server gets in through an intermediate, and a command line does not": (chains_and_command_lines,),
         "without verify_server_hostname names do not count, and the log warns": (without_names,),
         "servers get in while incoming connections are not verified": (during_rollout,),
     })
