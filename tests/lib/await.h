@@ -10,17 +10,14 @@
 #define PATIENCE    MILLISECONDS(PATIENCE_MS)
 
 /* Repeat the statement `turn` until the condition holds, or fail the test. */
-#define AWAIT(condition, turn)                                          \
-	do {                                                            \
-		struct instant await_end =                              \
-		    instant_add(instant_now(), PATIENCE);               \
-		while (!(condition)) {                                  \
-			if (instant_before(await_end, instant_now())) { \
-				CHECK(condition);                       \
-				break;                                  \
-			}                                               \
-			turn;                                           \
-		}                                                       \
+#define AWAIT(condition, turn)                                                \
+	do {                                                                  \
+		struct instant await_end =                                    \
+		    instant_add(instant_now(), PATIENCE);                     \
+		while (                                                       \
+		    !(condition) && instant_before(instant_now(), await_end)) \
+			turn;                                                 \
+		CHECK(condition);                                             \
 	} while (0)
 
 #endif
