@@ -1,14 +1,9 @@
 /*
- * Returns memory to the kernel that only the start of a daemon has used, or
- * that an idle daemon no longer needs.
+ * Returns the free pages of the heap to the kernel.
  *
- * Why     an agent has eight small processes, most of which sleep. Pages that
- *         only their start needs (for reading the configuration, most of libc)
- *         would be two thirds of their memory
- * How     code and constants are unmapped until their next use, which reads
- *         them from the file at the cost of a minor fault. Free pages of the
- *         heap are returned as well
- * Threads any; other threads are only slowed down a little
+ * Why      an agent has eight small processes, most of which sleep, and free()
+ *          keeps most of what their start or a burst of work has used
+ * Threads  any; other threads are only slowed down a little
  */
 #ifndef COMMON_TRIM_H
 #define COMMON_TRIM_H
