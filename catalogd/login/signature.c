@@ -1,38 +1,16 @@
 /* Public keys and signatures; see signature.h. */
-#include <openssl/err.h>
 #include <openssl/rsa.h>
-#include <openssl/x509.h>
 
-#include "common/base/library.h"
+#include "common/base/openssl_library.h"
 #include "common/codec/der.h"
 #include "common/codec/pem.h"
 #include "common/codec/secret.h"
+#include "common/tls/pki.h"
 #include "signature.h"
 
 #define NUMBER_BYTES_MAX (OPENSSL_RSA_MAX_MODULUS_BITS / 8)
 
 /* clang-format off */
-#define CRYPTO_FUNCTIONS(X) \
-	X(ERR_clear_error) \
-	X(EVP_DigestVerify) \
-	X(EVP_DigestVerifyInit_ex) \
-	X(EVP_MD_CTX_free) \
-	X(EVP_MD_CTX_new) \
-	X(EVP_PKEY_CTX_free) \
-	X(EVP_PKEY_CTX_new_from_name) \
-	X(EVP_PKEY_CTX_set_rsa_padding) \
-	X(EVP_PKEY_free) \
-	X(EVP_PKEY_fromdata) \
-	X(EVP_PKEY_fromdata_init) \
-	X(EVP_PKEY_get_base_id) \
-	X(EVP_PKEY_new_raw_public_key) \
-	X(OPENSSL_init_crypto) \
-	X(X509_free) \
-	X(X509_get_pubkey) \
-	X(d2i_PUBKEY) \
-	X(d2i_PublicKey) \
-	X(d2i_X509)
-
 static const struct algorithm {
 	const char *name;
 	const char *digest;
@@ -54,28 +32,10 @@ static const struct algorithm {
 };
 /* clang-format on */
 
-static struct crypto {
-#define X(name) __typeof__(name) *name;
-	CRYPTO_FUNCTIONS(X)
-#undef X
-} crypto;
-
 enum err
 signature_load(struct buf *why)
 {
-	static const struct library_function functions[] = {
-#define X(name) { #name, offsetof(struct crypto, name) },
-		CRYPTO_FUNCTIONS(X)
-#undef X
-	};
-	enum err err = library_load("libcrypto.so.3", functions,
-	    sizeof(functions) / sizeof(*functions), &crypto, why);
-
-	/* A worker may still use the library when the process exits. */
-	if (err == ERR_OK)
-		crypto.OPENSSL_init_crypto(
-		    OPENSSL_INIT_NO_LOAD_CONFIG | OPENSSL_INIT_NO_ATEXIT, NULL);
-	return (err);
+	return (pki_load(why));
 }
 
 /* --- DER. --- */
@@ -106,14 +66,14 @@ key_of_pem(struct slice text, bool may_be_bare)
 		const uint8_t *der = block.der.data;
 		long size = (long)block.der.size;
 		X509 *certificate =
-		    crypto.d2i_X509(NULL, &(const uint8_t *){ der }, size);
+		    openssl.d2i_X509(NULL, &(const uint8_t *){ der }, size);
 
 		if (certificate != NULL)
-			key = crypto.X509_get_pubkey(certificate);
+			key = openssl.X509_get_pubkey(certificate);
 		else if (may_be_bare)
-			key = crypto.d2i_PUBKEY(
+			key = openssl.d2i_PUBKEY(
 			    NULL, &(const uint8_t *){ der }, size);
-		crypto.X509_free(certificate);
+		openssl.X509_free(certificate);
 	}
 	secret_wipe(&block.der);
 	return (key);
@@ -128,7 +88,7 @@ key_of_rsa(struct slice modulus, struct slice exponent)
 	if (modulus.size > NUMBER_BYTES_MAX || exponent.size > sizeof(int64_t))
 		return (NULL);
 	der_put_pair(&der, modulus, exponent);
-	key = crypto.d2i_PublicKey(
+	key = openssl.d2i_PublicKey(
 	    EVP_PKEY_RSA, NULL, &(const uint8_t *){ der.data }, (long)der.size);
 	buf_deinit(&der);
 	return (key);
@@ -139,14 +99,14 @@ key_of_point(
     struct slice curve, struct slice x, struct slice y, struct arena *arena)
 {
 	EVP_PKEY_CTX *context =
-	    crypto.EVP_PKEY_CTX_new_from_name(NULL, "EC", NULL);
+	    openssl.EVP_PKEY_CTX_new_from_name(NULL, "EC", NULL);
 	struct buf point = { 0 };
 	EVP_PKEY *key = NULL;
 
 	buf_put_u8(&point, POINT_CONVERSION_UNCOMPRESSED);
 	buf_put_slice(&point, x);
 	buf_put_slice(&point, y);
-	if (context != NULL && crypto.EVP_PKEY_fromdata_init(context) == 1) {
+	if (context != NULL && openssl.EVP_PKEY_fromdata_init(context) == 1) {
 		OSSL_PARAM parts[] = {
 			OSSL_PARAM_utf8_string(
 			    "group", arena_text(arena, curve), curve.size),
@@ -154,10 +114,10 @@ key_of_point(
 			OSSL_PARAM_END,
 		};
 
-		crypto.EVP_PKEY_fromdata(
+		openssl.EVP_PKEY_fromdata(
 		    context, &key, EVP_PKEY_PUBLIC_KEY, parts);
 	}
-	crypto.EVP_PKEY_CTX_free(context);
+	openssl.EVP_PKEY_CTX_free(context);
 	buf_deinit(&point);
 	return (key);
 }
@@ -181,7 +141,7 @@ key_of_json(const struct json *jwk, struct arena *arena)
 		slice_is(curve, "P-521")))
 		return (key_of_point(curve, first, second, arena));
 	if (slice_is(type, "OKP") && slice_is(curve, "Ed25519"))
-		return (crypto.EVP_PKEY_new_raw_public_key(
+		return (openssl.EVP_PKEY_new_raw_public_key(
 		    EVP_PKEY_ED25519, NULL, first.data, first.size));
 	return (NULL);
 }
@@ -189,8 +149,8 @@ key_of_json(const struct json *jwk, struct arena *arena)
 static void
 key_free(EVP_PKEY *key)
 {
-	crypto.EVP_PKEY_free(key);
-	crypto.ERR_clear_error();
+	openssl.EVP_PKEY_free(key);
+	openssl.ERR_clear_error();
 }
 
 static bool
@@ -198,7 +158,7 @@ pem_is_usable(struct slice text, bool may_be_bare)
 {
 	EVP_PKEY *key = key_of_pem(text, may_be_bare);
 	int type =
-	    key == NULL ? EVP_PKEY_NONE : crypto.EVP_PKEY_get_base_id(key);
+	    key == NULL ? EVP_PKEY_NONE : openssl.EVP_PKEY_get_base_id(key);
 
 	key_free(key);
 	return (type == EVP_PKEY_RSA || type == EVP_PKEY_EC ||
@@ -239,17 +199,18 @@ static bool
 verify(const struct algorithm *a, EVP_PKEY *key, struct slice text,
     struct slice signature)
 {
-	EVP_MD_CTX *context = crypto.EVP_MD_CTX_new();
+	EVP_MD_CTX *context = openssl.EVP_MD_CTX_new();
 	EVP_PKEY_CTX *options;
-	bool is_valid = context != NULL &&
-			crypto.EVP_DigestVerifyInit_ex(context, &options,
-			    a->digest, NULL, NULL, key, NULL) == 1 &&
-			(a->padding == 0 || crypto.EVP_PKEY_CTX_set_rsa_padding(
-						options, a->padding) == 1) &&
-			crypto.EVP_DigestVerify(context, signature.data,
-			    signature.size, text.data, text.size) == 1;
+	bool is_valid =
+	    context != NULL &&
+	    openssl.EVP_DigestVerifyInit_ex(
+		context, &options, a->digest, NULL, NULL, key, NULL) == 1 &&
+	    (a->padding == 0 || openssl.EVP_PKEY_CTX_set_rsa_padding(
+				    options, a->padding) == 1) &&
+	    openssl.EVP_DigestVerify(context, signature.data, signature.size,
+		text.data, text.size) == 1;
 
-	crypto.EVP_MD_CTX_free(context);
+	openssl.EVP_MD_CTX_free(context);
 	return (is_valid);
 }
 
@@ -263,7 +224,7 @@ key_try(EVP_PKEY *key, const struct jwt *jwt)
 	bool is_valid = false;
 
 	if (key != NULL && a != NULL &&
-	    crypto.EVP_PKEY_get_base_id(key) == a->key_type) {
+	    openssl.EVP_PKEY_get_base_id(key) == a->key_type) {
 		if (a->key_type != EVP_PKEY_EC) {
 			is_valid = verify(a, key, jwt->signed_part, signature);
 		} else if (signature.size == 2 * a->number_size) {

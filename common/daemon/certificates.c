@@ -1,9 +1,9 @@
 /* Loads and watches the files of TLS; see certificates.h. */
 #include "certificates.h"
+#include "common/base/openssl_library.h"
 #include "common/codec/secret.h"
 #include "common/hash/hash.h"
 #include "common/tls/tls.h"
-#include "common/tls/tls_library.h"
 #include "configuration.h"
 #include "daemon.h"
 
@@ -91,7 +91,7 @@ apply(struct daemon *d, const struct config_keys *keys, struct slice copy,
 {
 	struct certificates *c = &d->certificates;
 
-	if (needs_library(d, keys) && c->is_started && !libssl.is_loaded)
+	if (needs_library(d, keys) && c->is_started && !openssl.has_ssl)
 		return (restart(d, why));
 	if (!rebuild(d, keys, &c->issued, copy, why))
 		return (false);
@@ -106,7 +106,7 @@ certificates_issued(struct daemon *d, const struct edge_issued *issued)
 	struct certificates *c = &d->certificates;
 	struct buf why = { 0 };
 
-	if (needs_library(d, &d->config->keys) && !libssl.is_loaded)
+	if (needs_library(d, &d->config->keys) && !openssl.has_ssl)
 		return; /* about to restart */
 	if (!rebuild(d, &d->config->keys, issued, buf_slice(&c->copy), &why)) {
 		log_error(LOG_TLS, "Cannot use the certificate of auto_encrypt",

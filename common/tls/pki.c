@@ -1,41 +1,13 @@
 /* Keys, signatures and digests; see pki.h. */
 #include <assert.h>
-#include <openssl/err.h>
-#include <openssl/x509.h>
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "common/base/library.h"
+#include "common/base/openssl_library.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/pem.h"
 #include "common/codec/secret.h"
 #include "pki.h"
-
-/* clang-format off */
-#define PKI_FUNCTIONS(X) \
-	X(ERR_clear_error) \
-	X(EVP_DigestSign) \
-	X(EVP_DigestSignInit_ex) \
-	X(EVP_MD_CTX_free) \
-	X(EVP_MD_CTX_new) \
-	X(EVP_PKEY_Q_keygen) \
-	X(EVP_PKEY_free) \
-	X(EVP_PKEY_get_base_id) \
-	X(EVP_PKEY_get_size) \
-	X(EVP_Q_digest) \
-	X(CRYPTO_clear_free) \
-	X(OPENSSL_init_crypto) \
-	X(d2i_AutoPrivateKey) \
-	X(i2d_PUBKEY) \
-	X(i2d_PrivateKey)
-/* clang-format on */
-
-static struct pki_library {
-#define X(name) __typeof__(name) *name;
-	PKI_FUNCTIONS(X)
-#undef X
-	bool is_loaded;
-} crypto;
 
 struct pki_key {
 	EVP_PKEY *pair;	 /* owned */
@@ -46,20 +18,10 @@ struct pki_key {
 enum err
 pki_load(struct buf *why)
 {
-	static const struct library_function functions[] = {
-#define X(name) { #name, offsetof(struct pki_library, name) },
-		PKI_FUNCTIONS(X)
-#undef X
-	};
-
-	if (crypto.is_loaded)
-		return (ERR_OK);
-	if (library_load("libcrypto.so.3", functions,
-		sizeof(functions) / sizeof(*functions), &crypto, why) != ERR_OK)
+	if (!openssl_load_crypto(why))
 		return (ERR_UNAVAILABLE);
-	crypto.is_loaded = true;
-	/* A worker may still be signing when the process exits. */
-	crypto.OPENSSL_init_crypto(
+	/* A worker may still use the library when the process exits. */
+	openssl.OPENSSL_init_crypto(
 	    OPENSSL_INIT_NO_LOAD_CONFIG | OPENSSL_INIT_NO_ATEXIT, NULL);
 	return (ERR_OK);
 }
@@ -71,16 +33,16 @@ static struct pki_key *
 key_of_pair(EVP_PKEY *pair)
 {
 	int type =
-	    pair == NULL ? EVP_PKEY_NONE : crypto.EVP_PKEY_get_base_id(pair);
+	    pair == NULL ? EVP_PKEY_NONE : openssl.EVP_PKEY_get_base_id(pair);
 	uint8_t *public = NULL;
 	struct pki_key *key;
 	int size = 0;
 
 	if (type == EVP_PKEY_EC || type == EVP_PKEY_RSA)
-		size = crypto.i2d_PUBKEY(pair, &public);
-	crypto.ERR_clear_error();
+		size = openssl.i2d_PUBKEY(pair, &public);
+	openssl.ERR_clear_error();
 	if (size <= 0) {
-		crypto.EVP_PKEY_free(pair);
+		openssl.EVP_PKEY_free(pair);
 		return (NULL);
 	}
 	key = xmalloc(sizeof(*key));
@@ -94,10 +56,11 @@ pki_key_new(struct slice type, int64_t bits)
 	char curve[16];
 
 	if (slice_is(type, "rsa"))
-		return (key_of_pair(
-		    crypto.EVP_PKEY_Q_keygen(NULL, NULL, "RSA", (size_t)bits)));
+		return (key_of_pair(openssl.EVP_PKEY_Q_keygen(
+		    NULL, NULL, "RSA", (size_t)bits)));
 	snprintf(curve, sizeof(curve), "P-%d", (int)bits);
-	return (key_of_pair(crypto.EVP_PKEY_Q_keygen(NULL, NULL, "EC", curve)));
+	return (
+	    key_of_pair(openssl.EVP_PKEY_Q_keygen(NULL, NULL, "EC", curve)));
 }
 
 struct pki_key *
@@ -107,7 +70,7 @@ pki_key_read(struct slice pem)
 	EVP_PKEY *pair = NULL;
 
 	if (pem_next_key(&pem, &block) && !block.is_encrypted)
-		pair = crypto.d2i_AutoPrivateKey(NULL,
+		pair = openssl.d2i_AutoPrivateKey(NULL,
 		    &(const uint8_t *){ block.der.data }, (long)block.der.size);
 	secret_wipe(&block.der);
 	return (key_of_pair(pair));
@@ -118,29 +81,29 @@ pki_key_free(struct pki_key *key)
 {
 	if (key == NULL)
 		return;
-	crypto.EVP_PKEY_free(key->pair);
-	crypto.OPENSSL_clear_free(key->public, key->public_size);
+	openssl.EVP_PKEY_free(key->pair);
+	openssl.OPENSSL_clear_free(key->public, key->public_size);
 	free(key);
 }
 
 bool
 pki_key_is_rsa(const struct pki_key *key)
 {
-	return (crypto.EVP_PKEY_get_base_id(key->pair) == EVP_PKEY_RSA);
+	return (openssl.EVP_PKEY_get_base_id(key->pair) == EVP_PKEY_RSA);
 }
 
 struct slice
 pki_key_pem(const struct pki_key *key, struct arena *arena)
 {
 	uint8_t *der = NULL;
-	int size = crypto.i2d_PrivateKey(key->pair, &der);
+	int size = openssl.i2d_PrivateKey(key->pair, &der);
 	struct slice pem;
 
 	assert(size > 0);
 	pem =
 	    x509_pem(pki_key_is_rsa(key) ? "RSA PRIVATE KEY" : "EC PRIVATE KEY",
 		slice(der, (size_t)size), arena);
-	crypto.OPENSSL_clear_free(der, (size_t)size);
+	openssl.OPENSSL_clear_free(der, (size_t)size);
 	return (pem);
 }
 
@@ -156,17 +119,17 @@ static struct slice
 sign(const struct pki_key *key, const char *label, struct slice body,
     struct arena *arena)
 {
-	size_t size = (size_t)crypto.EVP_PKEY_get_size(key->pair);
+	size_t size = (size_t)openssl.EVP_PKEY_get_size(key->pair);
 	uint8_t *signature = arena_alloc(arena, size);
-	EVP_MD_CTX *context = crypto.EVP_MD_CTX_new();
+	EVP_MD_CTX *context = openssl.EVP_MD_CTX_new();
 	bool is_signed = context != NULL &&
-			 crypto.EVP_DigestSignInit_ex(context, NULL, "SHA256",
+			 openssl.EVP_DigestSignInit_ex(context, NULL, "SHA256",
 			     NULL, NULL, key->pair, NULL) == 1 &&
-			 crypto.EVP_DigestSign(context, signature, &size,
+			 openssl.EVP_DigestSign(context, signature, &size,
 			     body.data, body.size) == 1;
 
-	crypto.EVP_MD_CTX_free(context);
-	crypto.ERR_clear_error();
+	openssl.EVP_MD_CTX_free(context);
+	openssl.ERR_clear_error();
 	if (!is_signed)
 		return (SLICE(""));
 	body = x509_signed(
@@ -211,7 +174,7 @@ pki_digest(const char *name, struct slice bytes, struct arena *arena)
 	uint8_t *digest = arena_alloc(arena, EVP_MAX_MD_SIZE);
 	size_t size = 0;
 
-	crypto.EVP_Q_digest(
+	openssl.EVP_Q_digest(
 	    NULL, name, NULL, bytes.data, bytes.size, digest, &size);
 	assert(size > 0);
 	return (slice(digest, size));

@@ -1,13 +1,13 @@
 /* Makes a context of OpenSSL from the configuration; see tls.h. */
 #include <stdlib.h>
 
+#include "common/base/openssl_library.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/pem.h"
 #include "common/codec/secret.h"
 #include "common/config/config_ciphers.h"
 #include "common/log/log.h"
 #include "tls.h"
-#include "tls_library.h"
 #include "tls_pem.h"
 #include "tls_stream.h"
 #include "tls_text.h"
@@ -28,14 +28,15 @@
 static bool
 certificate_use(struct tls *tls, X509 *one)
 {
-	struct wall end = tls_wall(libssl.X509_get0_notAfter(one));
+	struct wall end = tls_wall(openssl.X509_get0_notAfter(one));
 
 	if (!tls->has_certificate || end.seconds < tls->certificate_end.seconds)
 		tls->certificate_end = end;
 	if (tls->has_certificate)
-		return (libssl.SSL_CTX_add1_chain_cert(tls->context, one) == 1);
+		return (
+		    openssl.SSL_CTX_add1_chain_cert(tls->context, one) == 1);
 	tls->has_certificate = true;
-	return (libssl.SSL_CTX_use_certificate(tls->context, one) == 1);
+	return (openssl.SSL_CTX_use_certificate(tls->context, one) == 1);
 }
 
 static const char *
@@ -70,9 +71,9 @@ chain_use(struct tls *tls, struct slice text, struct buf *why)
 			    why, TLS_PAIR_FAILED "x509: malformed certificate");
 		} else if (!is_used) {
 			buf_put_text(why, TLS_PAIR_FAILED);
-			tls_text_error(libssl.ERR_peek_last_error(), why);
+			tls_text_error(openssl.ERR_peek_last_error(), why);
 		}
-		libssl.X509_free(one);
+		openssl.X509_free(one);
 		if (!is_used) {
 			buf_put_text(why, " in certificate input");
 			return (false);
@@ -107,14 +108,14 @@ key_use(const struct tls *tls, struct slice text, struct buf *why)
 {
 	EVP_PKEY *key = tls_pem_key(text);
 	bool is_used = key != NULL &&
-		       libssl.SSL_CTX_use_PrivateKey(tls->context, key) == 1 &&
-		       libssl.SSL_CTX_check_private_key(tls->context) == 1;
+		       openssl.SSL_CTX_use_PrivateKey(tls->context, key) == 1 &&
+		       openssl.SSL_CTX_check_private_key(tls->context) == 1;
 
 	if (!is_used)
 		buf_printf(why, TLS_PAIR_FAILED "tls: %s",
 		    key == NULL ? key_fault(text)
 				: "private key does not match public key");
-	libssl.EVP_PKEY_free(key);
+	openssl.EVP_PKEY_free(key);
 	return (is_used);
 }
 
@@ -130,14 +131,14 @@ static void
 ca_name_add(struct ca_names *names, X509 *trusted)
 {
 	X509_NAME *name =
-	    libssl.X509_NAME_dup(libssl.X509_check_ca(trusted) != 0
-				     ? libssl.X509_get_subject_name(trusted)
-				     : libssl.X509_get_issuer_name(trusted));
+	    openssl.X509_NAME_dup(openssl.X509_check_ca(trusted) != 0
+				      ? openssl.X509_get_subject_name(trusted)
+				      : openssl.X509_get_issuer_name(trusted));
 
-	if (name == NULL || libssl.OPENSSL_sk_push(names->list, name) <= 0)
+	if (name == NULL || openssl.OPENSSL_sk_push(names->list, name) <= 0)
 		fatal("out of memory");
 	names->size +=
-	    sizeof(uint16_t) + (size_t)libssl.i2d_X509_NAME(name, NULL);
+	    sizeof(uint16_t) + (size_t)openssl.i2d_X509_NAME(name, NULL);
 }
 
 /* Skips malformed certificates, as Go does. Returns the latest end of the
@@ -148,12 +149,12 @@ store_fill(X509_STORE *store, struct slice text, struct ca_names *names)
 	struct wall last = { 0 };
 
 	for (X509 *one; tls_pem_certificate(&text, &one);
-	     libssl.X509_free(one)) {
+	     openssl.X509_free(one)) {
 		struct wall end;
 
-		if (one == NULL || libssl.X509_STORE_add_cert(store, one) != 1)
+		if (one == NULL || openssl.X509_STORE_add_cert(store, one) != 1)
 			continue;
-		end = tls_wall(libssl.X509_get0_notAfter(one));
+		end = tls_wall(openssl.X509_get0_notAfter(one));
 		if (end.seconds > last.seconds)
 			last = end;
 		ca_name_add(names, one);
@@ -164,22 +165,22 @@ store_fill(X509_STORE *store, struct slice text, struct ca_names *names)
 static void
 authorities_use(struct tls *tls, const struct tls_files *files)
 {
-	struct ca_names names = { libssl.OPENSSL_sk_new_null() };
+	struct ca_names names = { openssl.OPENSSL_sk_new_null() };
 
 	tls->authorities_end =
-	    store_fill(libssl.SSL_CTX_get_cert_store(tls->context),
+	    store_fill(openssl.SSL_CTX_get_cert_store(tls->context),
 		files->authorities, &names);
 	tls->has_authorities = names.size > 0;
 	if (files->connect_roots.size > 0) {
-		tls->connect_roots = libssl.X509_STORE_new();
+		tls->connect_roots = openssl.X509_STORE_new();
 		if (tls->connect_roots == NULL)
 			fatal("out of memory");
 		store_fill(tls->connect_roots, files->connect_roots, &names);
 	}
-	libssl.SSL_CTX_set_client_CA_list(tls->context, names.list);
+	openssl.SSL_CTX_set_client_CA_list(tls->context, names.list);
 	/* No names mean any CA, while a part of them would exclude the rest. */
 	if (names.size > CA_NAMES_BYTES_MAX)
-		libssl.SSL_CTX_set_client_CA_list(tls->context, NULL);
+		openssl.SSL_CTX_set_client_CA_list(tls->context, NULL);
 }
 
 static bool
@@ -210,14 +211,14 @@ versions_use(const struct tls *tls, SSL_CTX *context)
 	char groups[] = GROUPS;
 
 	/* Versions before 1.2 sign with SHA-1, which needs level 0. */
-	libssl.SSL_CTX_set_security_level(
+	openssl.SSL_CTX_set_security_level(
 	    context, tls->min_version < TLS1_2_VERSION ? 0 : 1);
-	return (libssl.SSL_CTX_set_min_proto_version(
+	return (openssl.SSL_CTX_set_min_proto_version(
 		    context, tls->min_version) == 1 &&
-		libssl.SSL_CTX_set_cipher_list(
+		openssl.SSL_CTX_set_cipher_list(
 		    context, (const char *)tls->ciphers.data) == 1 &&
-		libssl.SSL_CTX_set_ciphersuites(context, CIPHERS_13) == 1 &&
-		libssl.SSL_CTX_set1_groups_list(context, groups) == 1);
+		openssl.SSL_CTX_set_ciphersuites(context, CIPHERS_13) == 1 &&
+		openssl.SSL_CTX_set1_groups_list(context, groups) == 1);
 }
 
 static void
@@ -238,7 +239,7 @@ keys_use(struct tls *tls, const struct config_keys *keys)
 	if (!versions_use(tls, tls->context))
 		fatal("libssl lacks the versions or ciphers of TLS");
 	if (keys->tls_prefer_server_cipher_suites)
-		libssl.SSL_CTX_set_options(
+		openssl.SSL_CTX_set_options(
 		    tls->context, SSL_OP_CIPHER_SERVER_PREFERENCE);
 }
 
@@ -249,16 +250,16 @@ tls_new(const struct config_keys *keys, const struct tls_files *files,
 	struct tls *tls;
 	bool is_usable;
 
-	if (!tls_library_load(why))
+	if (!openssl_load_ssl(why))
 		return (NULL);
 	tls = xcalloc(1, sizeof(*tls));
-	tls->context = libssl.SSL_CTX_new(libssl.TLS_method());
+	tls->context = openssl.SSL_CTX_new(openssl.TLS_method());
 	if (tls->context == NULL)
 		fatal("out of memory");
 	keys_use(tls, keys);
 	tls_streams_prepare(tls);
 	is_usable = files_use(tls, keys, files, why);
-	libssl.ERR_clear_error();
+	openssl.ERR_clear_error();
 	if (is_usable)
 		return (tls);
 	tls_free(tls);
@@ -270,8 +271,8 @@ tls_free(struct tls *tls)
 {
 	if (tls == NULL)
 		return;
-	libssl.SSL_CTX_free(tls->context);
-	libssl.X509_STORE_free(tls->connect_roots);
+	openssl.SSL_CTX_free(tls->context);
+	openssl.X509_STORE_free(tls->connect_roots);
 	buf_deinit(&tls->ciphers);
 	free(tls);
 }
@@ -287,13 +288,13 @@ tls_lend(const struct tls *tls, SSL_CTX *to)
 	/* libcurl may later replace the ordinary store by one that it has
 	 * cached. */
 	if (tls->has_authorities &&
-	    libssl.SSL_CTX_set1_verify_cert_store(
-		to, libssl.SSL_CTX_get_cert_store(from)) != 1)
+	    openssl.SSL_CTX_set1_verify_cert_store(
+		to, openssl.SSL_CTX_get_cert_store(from)) != 1)
 		return (false);
 	if (!tls->has_certificate)
 		return (true);
-	return (libssl.SSL_CTX_get0_chain_certs(from, &chain) == 1 &&
-		libssl.SSL_CTX_use_cert_and_key(to,
-		    libssl.SSL_CTX_get0_certificate(from),
-		    libssl.SSL_CTX_get0_privatekey(from), chain, 1) == 1);
+	return (openssl.SSL_CTX_get0_chain_certs(from, &chain) == 1 &&
+		openssl.SSL_CTX_use_cert_and_key(to,
+		    openssl.SSL_CTX_get0_certificate(from),
+		    openssl.SSL_CTX_get0_privatekey(from), chain, 1) == 1);
 }

@@ -1,6 +1,6 @@
 /*
  * Makes OpenSSL's certificates and keys from PEM (common/codec/pem.h). libssl
- * must be loaded (tls_library.h).
+ * must be loaded (openssl_library.h).
  */
 #ifndef COMMON_TLS_PEM_H
 #define COMMON_TLS_PEM_H

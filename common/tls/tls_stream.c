@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/openssl_library.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
 #include "tls.h"
-#include "tls_library.h"
 #include "tls_stream.h"
 #include "tls_text.h"
 #include "tls_verify.h"
@@ -32,12 +32,12 @@ struct tls_stream {
 static int
 on_read(BIO *bio, char *to, size_t room, size_t *size)
 {
-	struct tls_stream *s = libssl.BIO_get_data(bio);
+	struct tls_stream *s = openssl.BIO_get_data(bio);
 
-	libssl.BIO_clear_retry_flags(bio);
+	openssl.BIO_clear_retry_flags(bio);
 	*size = room < s->received.size ? room : s->received.size;
 	if (*size == 0) {
-		libssl.BIO_set_retry_read(bio);
+		openssl.BIO_set_retry_read(bio);
 		return (0);
 	}
 	memcpy(to, s->received.data, *size);
@@ -48,7 +48,7 @@ on_read(BIO *bio, char *to, size_t room, size_t *size)
 static int
 on_write(BIO *bio, const char *from, size_t size, size_t *written)
 {
-	const struct tls_stream *s = libssl.BIO_get_data(bio);
+	const struct tls_stream *s = openssl.BIO_get_data(bio);
 
 	buf_put(s->wire, from, size);
 	*written = size;
@@ -71,12 +71,12 @@ buffers_method(void)
 
 	if (method != NULL)
 		return (method);
-	method = libssl.BIO_meth_new(BIO_TYPE_SOURCE_SINK, "buffers");
+	method = openssl.BIO_meth_new(BIO_TYPE_SOURCE_SINK, "buffers");
 	if (method == NULL)
 		fatal("out of memory");
-	libssl.BIO_meth_set_read_ex(method, on_read);
-	libssl.BIO_meth_set_write_ex(method, on_write);
-	libssl.BIO_meth_set_ctrl(method, on_control);
+	openssl.BIO_meth_set_read_ex(method, on_read);
+	openssl.BIO_meth_set_write_ex(method, on_write);
+	openssl.BIO_meth_set_ctrl(method, on_control);
 	return (method);
 }
 
@@ -85,7 +85,7 @@ buffers_method(void)
 static struct tls_stream *
 stream_of(const SSL *ssl)
 {
-	return (libssl.SSL_get_ex_data(ssl, 0));
+	return (openssl.SSL_get_ex_data(ssl, 0));
 }
 
 static int
@@ -146,19 +146,19 @@ is_connect_uri(struct slice uri)
 static bool
 has_connect_uri(const X509 *certificate)
 {
-	GENERAL_NAMES *names = libssl.X509_get_ext_d2i(
+	GENERAL_NAMES *names = openssl.X509_get_ext_d2i(
 	    certificate, NID_subject_alt_name, NULL, NULL);
 	const OPENSSL_STACK *all = (const OPENSSL_STACK *)names;
 	bool is_found = false;
 
-	for (int i = 0; !is_found && i < libssl.OPENSSL_sk_num(all); i++) {
-		const GENERAL_NAME *name = libssl.OPENSSL_sk_value(all, i);
+	for (int i = 0; !is_found && i < openssl.OPENSSL_sk_num(all); i++) {
+		const GENERAL_NAME *name = openssl.OPENSSL_sk_value(all, i);
 
 		is_found = name->type == GEN_URI &&
 			   is_connect_uri(slice(
 			       name->d.ia5->data, (size_t)name->d.ia5->length));
 	}
-	libssl.GENERAL_NAMES_free(names);
+	openssl.GENERAL_NAMES_free(names);
 	return (is_found);
 }
 
@@ -166,15 +166,15 @@ static bool
 is_client_of(X509_STORE *roots, const X509_STORE_CTX *shown, struct wall *end)
 {
 	const struct tls_demand demand = { TLS_FOR_CLIENT };
-	X509_STORE_CTX *chain = libssl.X509_STORE_CTX_new();
+	X509_STORE_CTX *chain = openssl.X509_STORE_CTX_new();
 	struct buf why = { 0 };
 	bool is_good = chain != NULL &&
-		       libssl.X509_STORE_CTX_init(chain, roots,
-			   libssl.X509_STORE_CTX_get0_cert(shown),
-			   libssl.X509_STORE_CTX_get0_untrusted(shown)) == 1 &&
+		       openssl.X509_STORE_CTX_init(chain, roots,
+			   openssl.X509_STORE_CTX_get0_cert(shown),
+			   openssl.X509_STORE_CTX_get0_untrusted(shown)) == 1 &&
 		       tls_verify(chain, &demand, end, &why);
 
-	libssl.X509_STORE_CTX_free(chain);
+	openssl.X509_STORE_CTX_free(chain);
 	buf_deinit(&why);
 	return (is_good);
 }
@@ -192,33 +192,33 @@ client_verify(struct tls_stream *s, X509_STORE_CTX *chain)
 		    !is_client_of(s->connect_roots, chain, &end))
 			return (false);
 		s->is_of_connect = true;
-		libssl.X509_STORE_CTX_set_error(chain, X509_V_OK);
+		openssl.X509_STORE_CTX_set_error(chain, X509_V_OK);
 	}
 	buf_deinit(&s->error);
-	return (libssl.SSL_SESSION_set1_ticket_appdata(
-		    libssl.SSL_get_session(s->ssl), &end.seconds,
+	return (openssl.SSL_SESSION_set1_ticket_appdata(
+		    openssl.SSL_get_session(s->ssl), &end.seconds,
 		    sizeof(end.seconds)) == 1);
 }
 
 static int
 on_chain(X509_STORE_CTX *chain, void *arg)
 {
-	const SSL *ssl = libssl.X509_STORE_CTX_get_ex_data(
-	    chain, libssl.SSL_get_ex_data_X509_STORE_CTX_idx());
+	const SSL *ssl = openssl.X509_STORE_CTX_get_ex_data(
+	    chain, openssl.SSL_get_ex_data_X509_STORE_CTX_idx());
 	struct tls_stream *s = stream_of(ssl);
 	const struct tls_demand demand = { TLS_FOR_SERVER, s->name };
 
 	(void)arg;
 	s->is_of_connect =
-	    has_connect_uri(libssl.X509_STORE_CTX_get0_cert(chain));
+	    has_connect_uri(openssl.X509_STORE_CTX_get0_cert(chain));
 	if (s->is_of_connect && s->expected != TLS_EXPECT_TRUSTED) {
 		buf_put_text(&s->error,
 		    "x509: a certificate of Connect is not valid for a server");
-		libssl.X509_STORE_CTX_set_error(
+		openssl.X509_STORE_CTX_set_error(
 		    chain, X509_V_ERR_CERT_REJECTED);
 		return (0);
 	}
-	if (libssl.SSL_is_server(ssl))
+	if (openssl.SSL_is_server(ssl))
 		return (client_verify(s, chain));
 	return (s->expected == TLS_EXPECT_ANYONE ||
 		tls_verify(chain, &demand, NULL, &s->error));
@@ -231,10 +231,10 @@ has_expired(SSL_SESSION *session)
 	size_t size = 0;
 	void *noted;
 
-	libssl.SSL_SESSION_get0_ticket_appdata(session, &noted, &size);
+	openssl.SSL_SESSION_get0_ticket_appdata(session, &noted, &size);
 	if (size == sizeof(end))
 		memcpy(&end, noted, size);
-	return (libssl.SSL_SESSION_get0_peer(session) != NULL &&
+	return (openssl.SSL_SESSION_get0_peer(session) != NULL &&
 		end <= wall_now().seconds);
 }
 
@@ -262,29 +262,29 @@ tls_streams_prepare(const struct tls *tls)
 {
 	SSL_CTX *context = tls->context;
 
-	libssl.SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION);
-	libssl.SSL_CTX_set_mode(
+	openssl.SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION);
+	openssl.SSL_CTX_set_mode(
 	    context, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
-	libssl.SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
-	libssl.SSL_CTX_set_session_ticket_cb(context, NULL, on_ticket, NULL);
-	libssl.SSL_CTX_set_client_hello_cb(context, on_hello, NULL);
-	libssl.SSL_CTX_set_alpn_select_cb(context, on_protocols, NULL);
-	libssl.SSL_CTX_set_cert_verify_callback(context, on_chain, NULL);
+	openssl.SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
+	openssl.SSL_CTX_set_session_ticket_cb(context, NULL, on_ticket, NULL);
+	openssl.SSL_CTX_set_client_hello_cb(context, on_hello, NULL);
+	openssl.SSL_CTX_set_alpn_select_cb(context, on_protocols, NULL);
+	openssl.SSL_CTX_set_cert_verify_callback(context, on_chain, NULL);
 }
 
 static struct tls_stream *
 stream_new(const struct tls *tls)
 {
 	struct tls_stream *s = xcalloc(1, sizeof(*s));
-	BIO *bio = libssl.BIO_new(buffers_method());
+	BIO *bio = openssl.BIO_new(buffers_method());
 
 	s->has_certificate = tls->has_certificate;
-	s->ssl = libssl.SSL_new(tls->context);
+	s->ssl = openssl.SSL_new(tls->context);
 	if (bio == NULL || s->ssl == NULL ||
-	    libssl.SSL_set_ex_data(s->ssl, 0, s) != 1)
+	    openssl.SSL_set_ex_data(s->ssl, 0, s) != 1)
 		fatal("out of memory");
-	libssl.BIO_set_data(bio, s);
-	libssl.SSL_set_bio(s->ssl, bio, bio);
+	openssl.BIO_set_data(bio, s);
+	openssl.SSL_set_bio(s->ssl, bio, bio);
 	return (s);
 }
 
@@ -293,7 +293,7 @@ stream_new(const struct tls *tls)
 static void
 stop_note(struct tls_stream *s, int result)
 {
-	int kind = libssl.SSL_get_error(s->ssl, result);
+	int kind = openssl.SSL_get_error(s->ssl, result);
 
 	if (kind == SSL_ERROR_WANT_READ)
 		return;
@@ -305,20 +305,20 @@ stop_note(struct tls_stream *s, int result)
 	if (kind == SSL_ERROR_ZERO_RETURN)
 		buf_put_text(&s->error, "EOF");
 	else if (s->error.size == 0)
-		tls_text_error(libssl.ERR_peek_last_error(), &s->error);
-	libssl.ERR_clear_error();
+		tls_text_error(openssl.ERR_peek_last_error(), &s->error);
+	openssl.ERR_clear_error();
 }
 
 static void
 handshake(struct tls_stream *s)
 {
-	int result = libssl.SSL_do_handshake(s->ssl);
+	int result = openssl.SSL_do_handshake(s->ssl);
 
 	if (result == 1)
 		s->state = TLS_OPEN;
 	else
 		stop_note(s, result);
-	libssl.ERR_clear_error();
+	openssl.ERR_clear_error();
 }
 
 struct tls_stream *
@@ -331,17 +331,17 @@ tls_accept(
 
 	s->protocols = protocols;
 	if (tls->connect_roots != NULL &&
-	    libssl.X509_STORE_up_ref(tls->connect_roots) == 1)
+	    openssl.X509_STORE_up_ref(tls->connect_roots) == 1)
 		s->connect_roots = tls->connect_roots;
 	if (port == TLS_PORT_NATIVE || (is_https && tls->verifies_https) ||
 	    (port == TLS_PORT_RPC && tls->verifies_rpc))
-		libssl.SSL_set_verify(s->ssl,
+		openssl.SSL_set_verify(s->ssl,
 		    SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
-	libssl.SSL_set_session_id_context(s->ssl, &sessions, 1);
-	libssl.SSL_set_num_tickets(s->ssl, is_https ? 1 : 0);
+	openssl.SSL_set_session_id_context(s->ssl, &sessions, 1);
+	openssl.SSL_set_num_tickets(s->ssl, is_https ? 1 : 0);
 	if (!is_https)
-		libssl.SSL_set_options(s->ssl, SSL_OP_NO_TICKET);
-	libssl.SSL_set_accept_state(s->ssl);
+		openssl.SSL_set_options(s->ssl, SSL_OP_NO_TICKET);
+	openssl.SSL_set_accept_state(s->ssl);
 	return (s);
 }
 
@@ -361,13 +361,13 @@ tls_connect(const struct tls *tls, const char *name, struct buf *wire)
 	struct tls_stream *s = stream_new(tls);
 	char sent[TLSEXT_MAXLEN_host_name + 1];
 
-	libssl.SSL_set_verify(s->ssl, SSL_VERIFY_PEER, NULL);
+	openssl.SSL_set_verify(s->ssl, SSL_VERIFY_PEER, NULL);
 	snprintf(sent, sizeof(sent), "%s", name);
 	s->name = name[0] != '\0' ? xstrdup(name) : NULL;
 	if (s->name != NULL && !is_address(name) &&
-	    libssl.SSL_set_tlsext_host_name(s->ssl, sent) != 1)
+	    openssl.SSL_set_tlsext_host_name(s->ssl, sent) != 1)
 		fatal("out of memory");
-	libssl.SSL_set_connect_state(s->ssl);
+	openssl.SSL_set_connect_state(s->ssl);
 	s->wire = wire;
 	handshake(s);
 	return (s);
@@ -385,8 +385,8 @@ tls_stream_free(struct tls_stream *s)
 {
 	if (s == NULL)
 		return;
-	libssl.SSL_free(s->ssl);
-	libssl.X509_STORE_free(s->connect_roots);
+	openssl.SSL_free(s->ssl);
+	openssl.X509_STORE_free(s->connect_roots);
 	buf_deinit(&s->error);
 	free(s->name);
 	free(s);
@@ -406,7 +406,7 @@ tls_receive(struct tls_stream *s, struct slice received, struct buf *plain,
 	if (s->state == TLS_HANDSHAKE)
 		handshake(s);
 	while (s->state == TLS_OPEN && s->received.size > 0) {
-		int size = libssl.SSL_read(s->ssl, record, sizeof(record));
+		int size = openssl.SSL_read(s->ssl, record, sizeof(record));
 
 		if (size > 0)
 			buf_put(plain, record, (size_t)size);
@@ -425,7 +425,7 @@ tls_send(struct tls_stream *s, struct slice plain, struct buf *wire)
 	assert(s->state != TLS_HANDSHAKE);
 	s->wire = wire;
 	if (s->state != TLS_FAILED && plain.size > 0 &&
-	    libssl.SSL_write_ex(s->ssl, plain.data, plain.size, &size) != 1) {
+	    openssl.SSL_write_ex(s->ssl, plain.data, plain.size, &size) != 1) {
 		stop_note(s, 0);
 		s->state = TLS_FAILED;
 	}
@@ -440,8 +440,8 @@ tls_finish(struct tls_stream *s, struct buf *wire)
 		return;
 	s->is_finished = true;
 	s->wire = wire;
-	if (libssl.SSL_shutdown(s->ssl) < 0)
-		libssl.ERR_clear_error();
+	if (openssl.SSL_shutdown(s->ssl) < 0)
+		openssl.ERR_clear_error();
 }
 
 enum tls_state
@@ -459,7 +459,7 @@ tls_is_of_connect(const struct tls_stream *s)
 bool
 tls_peer_has_name(const struct tls_stream *s, const char *name)
 {
-	X509 *peer = libssl.SSL_get0_peer_certificate(s->ssl);
+	X509 *peer = openssl.SSL_get0_peer_certificate(s->ssl);
 
 	return ((s->state == TLS_OPEN || s->state == TLS_FINISHED) &&
 		s->expected != TLS_EXPECT_ANYONE && peer != NULL &&
@@ -472,21 +472,22 @@ tls_protocol(const struct tls_stream *s)
 	const uint8_t *name;
 	unsigned size;
 
-	libssl.SSL_get0_alpn_selected(s->ssl, &name, &size);
+	openssl.SSL_get0_alpn_selected(s->ssl, &name, &size);
 	return (slice(name, size));
 }
 
 void
 tls_peer_uri(const struct tls_stream *s, struct buf *out)
 {
-	const X509 *peer = libssl.SSL_get0_peer_certificate(s->ssl);
+	const X509 *peer = openssl.SSL_get0_peer_certificate(s->ssl);
 	void *names;
 
 	if (peer == NULL)
 		return;
-	names = libssl.X509_get_ext_d2i(peer, NID_subject_alt_name, NULL, NULL);
-	for (int i = 0; i < libssl.OPENSSL_sk_num(names); i++) {
-		const GENERAL_NAME *name = libssl.OPENSSL_sk_value(names, i);
+	names =
+	    openssl.X509_get_ext_d2i(peer, NID_subject_alt_name, NULL, NULL);
+	for (int i = 0; i < openssl.OPENSSL_sk_num(names); i++) {
+		const GENERAL_NAME *name = openssl.OPENSSL_sk_value(names, i);
 
 		if (name->type == GEN_URI) {
 			buf_put(out, name->d.ia5->data,
@@ -494,7 +495,7 @@ tls_peer_uri(const struct tls_stream *s, struct buf *out)
 			break;
 		}
 	}
-	libssl.GENERAL_NAMES_free(names);
+	openssl.GENERAL_NAMES_free(names);
 }
 
 const char *

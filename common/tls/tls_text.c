@@ -2,7 +2,7 @@
 #include <arpa/inet.h>
 #include <time.h>
 
-#include "tls_library.h"
+#include "common/base/openssl_library.h"
 #include "tls_text.h"
 
 #define NAMES_BYTES_MAX 512 /* of a stranger's names in one text */
@@ -12,7 +12,7 @@ tls_wall(const ASN1_TIME *time)
 {
 	struct tm parts;
 
-	if (libssl.ASN1_TIME_to_tm(time, &parts) != 1)
+	if (openssl.ASN1_TIME_to_tm(time, &parts) != 1)
 		return ((struct wall){ 0 });
 	return ((struct wall){ .seconds = timegm(&parts) });
 }
@@ -39,11 +39,11 @@ name_put(int type, const ASN1_STRING *name, struct buf *out)
 void
 tls_text_names(const X509 *certificate, int type, struct buf *list)
 {
-	void *names = libssl.X509_get_ext_d2i(
+	void *names = openssl.X509_get_ext_d2i(
 	    certificate, NID_subject_alt_name, NULL, NULL);
 
-	for (int i = 0; i < libssl.OPENSSL_sk_num(names); i++) {
-		const GENERAL_NAME *one = libssl.OPENSSL_sk_value(names, i);
+	for (int i = 0; i < openssl.OPENSSL_sk_num(names); i++) {
+		const GENERAL_NAME *one = openssl.OPENSSL_sk_value(names, i);
 
 		if (one->type != type)
 			continue;
@@ -51,7 +51,7 @@ tls_text_names(const X509 *certificate, int type, struct buf *list)
 		name_put(type,
 		    type == GEN_DNS ? one->d.dNSName : one->d.iPAddress, list);
 	}
-	libssl.GENERAL_NAMES_free(names);
+	openssl.GENERAL_NAMES_free(names);
 }
 
 static const char *
@@ -82,7 +82,7 @@ wrong_address_put(const X509 *certificate, const char *address, struct buf *why)
 static void
 wrong_name_put(X509 *certificate, const char *name, struct buf *out)
 {
-	GENERAL_NAMES *names = libssl.X509_get_ext_d2i(
+	GENERAL_NAMES *names = openssl.X509_get_ext_d2i(
 	    certificate, NID_subject_alt_name, NULL, NULL);
 	struct buf valid = { 0 };
 
@@ -91,7 +91,7 @@ wrong_name_put(X509 *certificate, const char *name, struct buf *out)
 		buf_printf(out, "certificate is valid for %s, not %s",
 		    shortened(&valid), name);
 	else if (names == NULL &&
-		 libssl.X509_check_host(certificate, name, 0, 0, NULL) == 1)
+		 openssl.X509_check_host(certificate, name, 0, 0, NULL) == 1)
 		buf_put_text(out,
 		    "certificate relies on legacy Common Name field, use SANs");
 	else
@@ -99,7 +99,7 @@ wrong_name_put(X509 *certificate, const char *name, struct buf *out)
 		    "certificate is not valid for any names, but wanted to "
 		    "match %s",
 		    name);
-	libssl.GENERAL_NAMES_free(names);
+	openssl.GENERAL_NAMES_free(names);
 	buf_deinit(&valid);
 }
 
@@ -121,11 +121,11 @@ tls_text_certificate(
 	switch (certificate != NULL ? code : X509_V_ERR_UNSPECIFIED) {
 	case X509_V_ERR_CERT_HAS_EXPIRED:
 		wrong_time_put(
-		    "after", libssl.X509_get0_notAfter(certificate), out);
+		    "after", openssl.X509_get0_notAfter(certificate), out);
 		break;
 	case X509_V_ERR_CERT_NOT_YET_VALID:
 		wrong_time_put(
-		    "before", libssl.X509_get0_notBefore(certificate), out);
+		    "before", openssl.X509_get0_notBefore(certificate), out);
 		break;
 	case X509_V_ERR_HOSTNAME_MISMATCH:
 		wrong_name_put(certificate, name, out);
@@ -138,7 +138,7 @@ tls_text_certificate(
 		    out, "certificate specifies an incompatible key usage");
 		break;
 	default:
-		buf_put_text(out, libssl.X509_verify_cert_error_string(code));
+		buf_put_text(out, openssl.X509_verify_cert_error_string(code));
 	}
 }
 
@@ -168,11 +168,11 @@ tls_text_error(unsigned long error, struct buf *out)
 	int reason =
 	    ERR_GET_LIB(error) == ERR_LIB_SSL ? ERR_GET_REASON(error) : 0;
 	int alert = reason - SSL_AD_REASON_OFFSET;
-	const char *text = libssl.ERR_reason_error_string(error);
+	const char *text = openssl.ERR_reason_error_string(error);
 
 	if (alert >= 0 && alert <= UINT8_MAX) {
 		buf_put_text(out, "remote error: ");
-		text = libssl.SSL_alert_desc_string_long(alert);
+		text = openssl.SSL_alert_desc_string_long(alert);
 	}
 	for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++)
 		if (texts[i].reason == reason)

@@ -1,5 +1,5 @@
 /*
- * Go's texts for failures of TLS. libssl must be loaded (tls_library.h).
+ * Go's texts for failures of TLS. libssl must be loaded (openssl_library.h).
  *
  * Source  docs/consul/tls.md 3, 4, 6
  */

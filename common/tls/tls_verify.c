@@ -1,8 +1,8 @@
 /* Judges a peer's certificate; see tls_verify.h. */
 #include <assert.h>
 
+#include "common/base/openssl_library.h"
 #include "common/log/log.h"
-#include "tls_library.h"
 #include "tls_text.h"
 #include "tls_verify.h"
 
@@ -47,17 +47,17 @@ name_matches(struct slice pattern, struct slice name)
 static int
 name_check(X509 *certificate, const char *name)
 {
-	int found = libssl.X509_check_ip_asc(certificate, name, 0);
+	int found = openssl.X509_check_ip_asc(certificate, name, 0);
 	int code = X509_V_ERR_HOSTNAME_MISMATCH;
 	void *names;
 
 	if (found != -2) /* the name is an IP address */
 		return (
 		    found == 1 ? X509_V_OK : X509_V_ERR_IP_ADDRESS_MISMATCH);
-	names = libssl.X509_get_ext_d2i(
+	names = openssl.X509_get_ext_d2i(
 	    certificate, NID_subject_alt_name, NULL, NULL);
-	for (int i = 0; i < libssl.OPENSSL_sk_num(names); i++) {
-		const GENERAL_NAME *one = libssl.OPENSSL_sk_value(names, i);
+	for (int i = 0; i < openssl.OPENSSL_sk_num(names); i++) {
+		const GENERAL_NAME *one = openssl.OPENSSL_sk_value(names, i);
 
 		if (one->type == GEN_DNS &&
 		    name_matches(
@@ -65,7 +65,7 @@ name_check(X509 *certificate, const char *name)
 			slice_of_text(name)))
 			code = X509_V_OK;
 	}
-	libssl.GENERAL_NAMES_free(names);
+	openssl.GENERAL_NAMES_free(names);
 	return (code);
 }
 
@@ -88,7 +88,7 @@ has_common_name(X509 *certificate, const char *name, bool is_address)
 	buf_deinit(&hosts);
 	/* OpenSSL takes a leading dot for "any name below". */
 	return (!has_hosts && name[0] != '.' &&
-		libssl.X509_check_host(certificate, name, 0,
+		openssl.X509_check_host(certificate, name, 0,
 		    is_address ? X509_CHECK_FLAG_NO_WILDCARDS
 			       : X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS,
 		    NULL) == 1);
@@ -101,21 +101,21 @@ has_common_name(X509 *certificate, const char *name, bool is_address)
 static int
 on_check(int is_good, X509_STORE_CTX *trial)
 {
-	struct search *s = libssl.X509_STORE_CTX_get_ex_data(trial, 0);
-	int code = libssl.X509_STORE_CTX_get_error(trial);
+	struct search *s = openssl.X509_STORE_CTX_get_ex_data(trial, 0);
+	int code = openssl.X509_STORE_CTX_get_error(trial);
 	void *path;
 
 	if (is_good || s->is_placed ||
 	    (code != X509_V_ERR_UNABLE_TO_GET_ISSUER_CERT_LOCALLY &&
 		code != X509_V_ERR_DEPTH_ZERO_SELF_SIGNED_CERT))
 		return (is_good);
-	path = libssl.OPENSSL_sk_new_null();
+	path = openssl.OPENSSL_sk_new_null();
 	for (int i = 0; i < s->count; i++)
-		if (libssl.X509_add_cert(
+		if (openssl.X509_add_cert(
 			path, s->path[i], X509_ADD_FLAG_UP_REF) != 1)
 			fatal("out of memory");
-	libssl.X509_STORE_CTX_set0_verified_chain(trial, path);
-	libssl.X509_STORE_CTX_set_error(trial, X509_V_OK);
+	openssl.X509_STORE_CTX_set0_verified_chain(trial, path);
+	openssl.X509_STORE_CTX_set_error(trial, X509_V_OK);
 	s->is_placed = true;
 	return (1);
 }
@@ -132,30 +132,30 @@ refuse(struct search *s, int code, X509 *certificate)
 static bool
 library_accepts(struct search *s)
 {
-	X509_STORE_CTX *trial = libssl.X509_STORE_CTX_new();
+	X509_STORE_CTX *trial = openssl.X509_STORE_CTX_new();
 	X509_VERIFY_PARAM *rules;
 	bool is_good;
 
 	if (trial == NULL ||
-	    libssl.X509_STORE_CTX_init(trial, NULL, s->path[0], NULL) != 1 ||
-	    libssl.X509_STORE_CTX_set_ex_data(trial, 0, s) != 1)
+	    openssl.X509_STORE_CTX_init(trial, NULL, s->path[0], NULL) != 1 ||
+	    openssl.X509_STORE_CTX_set_ex_data(trial, 0, s) != 1)
 		fatal("out of memory");
-	libssl.X509_STORE_CTX_set_verify_cb(trial, on_check);
-	rules = libssl.X509_STORE_CTX_get0_param(trial);
-	libssl.X509_VERIFY_PARAM_set_flags(rules, X509_V_FLAG_PARTIAL_CHAIN);
+	openssl.X509_STORE_CTX_set_verify_cb(trial, on_check);
+	rules = openssl.X509_STORE_CTX_get0_param(trial);
+	openssl.X509_VERIFY_PARAM_set_flags(rules, X509_V_FLAG_PARTIAL_CHAIN);
 	/* Level 1 refuses SHA-1, and RSA below 1,024 bits. */
-	libssl.X509_VERIFY_PARAM_set_auth_level(
+	openssl.X509_VERIFY_PARAM_set_auth_level(
 	    rules, s->demand->allows_weak ? 0 : 1);
 	/* Name constraints cover the common name only if it can name a host. */
 	if (!s->demand->allows_common_name)
-		libssl.X509_VERIFY_PARAM_set_hostflags(
+		openssl.X509_VERIFY_PARAM_set_hostflags(
 		    rules, X509_CHECK_FLAG_NEVER_CHECK_SUBJECT);
 	s->is_placed = false;
-	is_good = libssl.X509_verify_cert(trial) == 1 && s->is_placed;
+	is_good = openssl.X509_verify_cert(trial) == 1 && s->is_placed;
 	if (!is_good)
-		refuse(s, libssl.X509_STORE_CTX_get_error(trial),
-		    libssl.X509_STORE_CTX_get_current_cert(trial));
-	libssl.X509_STORE_CTX_free(trial);
+		refuse(s, openssl.X509_STORE_CTX_get_error(trial),
+		    openssl.X509_STORE_CTX_get_current_cert(trial));
+	openssl.X509_STORE_CTX_free(trial);
 	return (is_good);
 }
 
@@ -169,17 +169,17 @@ member_check(X509 *one, enum tls_purpose purpose, bool is_trusted)
 						    : XKU_SSL_SERVER | XKU_SGC);
 	int digest;
 
-	if (libssl.X509_get_extension_flags(one) & EXFLAG_INVALID)
+	if (openssl.X509_get_extension_flags(one) & EXFLAG_INVALID)
 		return (X509_V_ERR_INVALID_EXTENSION);
 	if (purpose != TLS_FOR_ANYTHING &&
-	    (libssl.X509_get_extended_key_usage(one) & usages) == 0)
+	    (openssl.X509_get_extended_key_usage(one) & usages) == 0)
 		return (X509_V_ERR_INVALID_PURPOSE);
 	/* The system's store can mark a CA as distrusted. */
-	if (libssl.X509_check_trust(one, X509_TRUST_SSL_SERVER, 0) ==
+	if (openssl.X509_check_trust(one, X509_TRUST_SSL_SERVER, 0) ==
 	    X509_TRUST_REJECTED)
 		return (X509_V_ERR_CERT_REJECTED);
 	/* Level 0 accepts MD5. */
-	if (!is_trusted && (libssl.X509_get_signature_info(
+	if (!is_trusted && (openssl.X509_get_signature_info(
 				one, &digest, NULL, NULL, NULL) != 1 ||
 			       digest == NID_md5))
 		return (X509_V_ERR_CA_MD_TOO_WEAK);
@@ -195,7 +195,7 @@ path_is_good(struct search *s)
 		return (false);
 	for (int i = 0; i < s->count; i++) {
 		X509 *one = s->path[i];
-		struct wall end = tls_wall(libssl.X509_get0_notAfter(one));
+		struct wall end = tls_wall(openssl.X509_get0_notAfter(one));
 		int code =
 		    member_check(one, s->demand->purpose, i == s->count - 1);
 
@@ -215,13 +215,13 @@ may_follow(struct search *s, X509 *issuer)
 	X509 *last = s->path[s->count - 1];
 	int code;
 
-	if (libssl.X509_NAME_cmp(libssl.X509_get_issuer_name(last),
-		libssl.X509_get_subject_name(issuer)) != 0)
+	if (openssl.X509_NAME_cmp(openssl.X509_get_issuer_name(last),
+		openssl.X509_get_subject_name(issuer)) != 0)
 		return (false);
 	for (int i = 0; i < s->count; i++)
-		if (libssl.X509_cmp(s->path[i], issuer) == 0)
+		if (openssl.X509_cmp(s->path[i], issuer) == 0)
 			return (false);
-	code = libssl.X509_check_issued(issuer, last);
+	code = openssl.X509_check_issued(issuer, last);
 	if (s->ignores_key_ids || code != X509_V_ERR_AKID_SKID_MISMATCH)
 		return (true);
 	s->has_skipped = true;
@@ -235,8 +235,8 @@ issuers_try(
 {
 	bool is_good = false;
 
-	for (int i = 0; !is_good && i < libssl.OPENSSL_sk_num(issuers); i++) {
-		X509 *issuer = libssl.OPENSSL_sk_value(issuers, i);
+	for (int i = 0; !is_good && i < openssl.OPENSSL_sk_num(issuers); i++) {
+		X509 *issuer = openssl.OPENSSL_sk_value(issuers, i);
 
 		if (!may_follow(s, issuer))
 			continue;
@@ -253,21 +253,21 @@ issuers_try(
 static void
 certificates_free(void *list)
 {
-	for (int i = 0; i < libssl.OPENSSL_sk_num(list); i++)
-		libssl.X509_free(libssl.OPENSSL_sk_value(list, i));
-	libssl.OPENSSL_sk_free(list);
+	for (int i = 0; i < openssl.OPENSSL_sk_num(list); i++)
+		openssl.X509_free(openssl.OPENSSL_sk_value(list, i));
+	openssl.OPENSSL_sk_free(list);
 }
 
 static bool
 path_complete(struct search *s)
 {
-	void *trusted = libssl.X509_STORE_CTX_get1_certs(
-	    s->shown, libssl.X509_get_issuer_name(s->path[s->count - 1]));
+	void *trusted = openssl.X509_STORE_CTX_get1_certs(
+	    s->shown, openssl.X509_get_issuer_name(s->path[s->count - 1]));
 	bool is_good = issuers_try(s, trusted, path_is_good);
 
 	certificates_free(trusted);
 	return (is_good ||
-		issuers_try(s, libssl.X509_STORE_CTX_get0_untrusted(s->shown),
+		issuers_try(s, openssl.X509_STORE_CTX_get0_untrusted(s->shown),
 		    path_complete));
 }
 
@@ -276,14 +276,14 @@ static bool
 is_trusted_alone(struct search *s)
 {
 	X509 *own = s->path[0];
-	void *trusted = libssl.X509_STORE_CTX_get1_certs(
-	    s->shown, libssl.X509_get_subject_name(own));
+	void *trusted = openssl.X509_STORE_CTX_get1_certs(
+	    s->shown, openssl.X509_get_subject_name(own));
 	bool is_good = false;
 
-	for (int i = 0; !is_good && i < libssl.OPENSSL_sk_num(trusted); i++) {
-		s->path[0] = libssl.OPENSSL_sk_value(trusted, i);
+	for (int i = 0; !is_good && i < openssl.OPENSSL_sk_num(trusted); i++) {
+		s->path[0] = openssl.OPENSSL_sk_value(trusted, i);
 		is_good =
-		    libssl.X509_cmp(own, s->path[0]) == 0 && path_is_good(s);
+		    openssl.X509_cmp(own, s->path[0]) == 0 && path_is_good(s);
 	}
 	s->path[0] = own;
 	certificates_free(trusted);
@@ -296,9 +296,9 @@ own_check(X509 *own, const struct tls_demand *demand)
 {
 	int code;
 
-	if (libssl.X509_cmp_current_time(libssl.X509_get0_notBefore(own)) > 0)
+	if (openssl.X509_cmp_current_time(openssl.X509_get0_notBefore(own)) > 0)
 		return (X509_V_ERR_CERT_NOT_YET_VALID);
-	if (libssl.X509_cmp_current_time(libssl.X509_get0_notAfter(own)) < 0)
+	if (openssl.X509_cmp_current_time(openssl.X509_get0_notAfter(own)) < 0)
 		return (X509_V_ERR_CERT_HAS_EXPIRED);
 	code = demand->name == NULL ? X509_V_OK : name_check(own, demand->name);
 	if (code != X509_V_OK && demand->allows_common_name &&
@@ -329,7 +329,7 @@ tls_verify(X509_STORE_CTX *shown, const struct tls_demand *demand,
 {
 	struct search s = { .shown = shown,
 		.demand = demand,
-		.path = { libssl.X509_STORE_CTX_get0_cert(shown) },
+		.path = { openssl.X509_STORE_CTX_get0_cert(shown) },
 		.count = 1 };
 	bool is_good = search(&s);
 
@@ -347,9 +347,9 @@ tls_verify(X509_STORE_CTX *shown, const struct tls_demand *demand,
 		buf_put_text(
 		    why, "x509: certificate signed by unknown authority");
 	buf_deinit(&s.fault);
-	libssl.ERR_clear_error();
+	openssl.ERR_clear_error();
 	/* This sends the alert bad_certificate, as Go does for every reason. */
-	libssl.X509_STORE_CTX_set_error(
+	openssl.X509_STORE_CTX_set_error(
 	    shown, is_good ? X509_V_OK : X509_V_ERR_CERT_REJECTED);
 	return (is_good);
 }

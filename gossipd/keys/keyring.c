@@ -6,9 +6,9 @@
 #include <string.h>
 #include <sys/random.h>
 
+#include "common/base/openssl_library.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
-#include "crypto_library.h"
 #include "keyring.h"
 
 #define NONCE_BYTES   12
@@ -26,7 +26,6 @@ struct key {
 };
 
 struct keyring {
-	const struct crypto_library *crypto; /* lent; set with the first key */
 	struct key keys[KEYRING_KEYS_MAX];
 	size_t count;
 	struct key trial;    /* size 0: none */
@@ -40,9 +39,9 @@ keyring_new(void)
 }
 
 static void
-key_wipe(struct keyring *k, struct key *key)
+key_wipe(struct key *key)
 {
-	k->crypto->EVP_CIPHER_CTX_free(key->context);
+	openssl.EVP_CIPHER_CTX_free(key->context);
 	explicit_bzero(key, sizeof(*key));
 }
 
@@ -50,7 +49,7 @@ static void
 trial_drop(struct keyring *k)
 {
 	if (keyring_is_trying(k))
-		key_wipe(k, &k->trial);
+		key_wipe(&k->trial);
 	k->is_trial_heard = false;
 }
 
@@ -60,7 +59,7 @@ keyring_free(struct keyring *k)
 	if (k == NULL)
 		return;
 	for (size_t i = 0; i < k->count; i++)
-		key_wipe(k, &k->keys[i]);
+		key_wipe(&k->keys[i]);
 	trial_drop(k);
 	free(k);
 }
@@ -97,37 +96,36 @@ keyring_has(const struct keyring *k, struct slice key)
 }
 
 static const EVP_CIPHER *
-cipher_of(const struct crypto_library *crypto, size_t key_size)
+cipher_of(size_t key_size)
 {
 	switch (key_size) {
 	case 16:
-		return (crypto->EVP_aes_128_gcm());
+		return (openssl.EVP_aes_128_gcm());
 	case 24:
-		return (crypto->EVP_aes_192_gcm());
+		return (openssl.EVP_aes_192_gcm());
 	case 32:
-		return (crypto->EVP_aes_256_gcm());
+		return (openssl.EVP_aes_256_gcm());
 	default:
 		return (NULL);
 	}
 }
 
 static const char *
-key_make(struct keyring *k, struct key *key, struct slice bytes)
+key_make(struct key *key, struct slice bytes)
 {
 	struct buf why = { 0 };
 	const EVP_CIPHER *cipher;
 
 	if (bytes.size != 16 && bytes.size != 24 && bytes.size != 32)
 		return ("key size must be 16, 24 or 32 bytes");
-	if (k->crypto == NULL &&
-	    (k->crypto = crypto_library_load(&why)) == NULL)
+	if (!openssl_load_crypto(&why))
 		fatal("gossip encryption needs libcrypto: %s", buf_text(&why));
-	cipher = cipher_of(k->crypto, bytes.size);
+	cipher = cipher_of(bytes.size);
 	memcpy(key->bytes, bytes.data, bytes.size);
 	key->size = bytes.size;
-	key->context = k->crypto->EVP_CIPHER_CTX_new();
+	key->context = openssl.EVP_CIPHER_CTX_new();
 	if (key->context == NULL || cipher == NULL ||
-	    k->crypto->EVP_CipherInit_ex(
+	    openssl.EVP_CipherInit_ex(
 		key->context, cipher, NULL, key->bytes, NULL, OPENS) != 1)
 		fatal("libcrypto has no AES-GCM");
 	return (NULL);
@@ -142,7 +140,7 @@ keyring_install(struct keyring *k, struct slice bytes)
 		return (NULL);
 	if (k->count == KEYRING_KEYS_MAX)
 		return ("too many keys");
-	mistake = key_make(k, &k->keys[k->count], bytes);
+	mistake = key_make(&k->keys[k->count], bytes);
 	if (mistake == NULL)
 		k->count++;
 	return (mistake);
@@ -181,7 +179,7 @@ keyring_remove(struct keyring *k, struct slice bytes)
 		return (NULL);
 	if (at == 0)
 		return ("Removing the primary key is not allowed");
-	key_wipe(k, &k->keys[at]);
+	key_wipe(&k->keys[at]);
 	k->count--;
 	memmove(&k->keys[at], &k->keys[at + 1],
 	    (k->count - at) * sizeof(struct key));
@@ -194,7 +192,7 @@ keyring_try(struct keyring *k, struct slice bytes)
 {
 	assert(k->count > 0);
 	assert(!keyring_is_trying(k));
-	return (key_make(k, &k->trial, bytes));
+	return (key_make(&k->trial, bytes));
 }
 
 bool
@@ -210,7 +208,7 @@ keyring_settle(struct keyring *k)
 
 	if (is_taken) {
 		while (k->count > 0)
-			key_wipe(k, &k->keys[--k->count]);
+			key_wipe(&k->keys[--k->count]);
 		k->keys[k->count++] = k->trial;
 		explicit_bzero(&k->trial, sizeof(k->trial));
 	}
@@ -222,18 +220,17 @@ keyring_settle(struct keyring *k)
 
 /* Encrypt or decrypt `in` to `out`, which has the same size. */
 static bool
-cipher_run(const struct crypto_library *crypto, struct key *key,
-    const uint8_t *nonce, int direction, struct slice also, struct slice in,
-    uint8_t *out)
+cipher_run(struct key *key, const uint8_t *nonce, int direction,
+    struct slice also, struct slice in, uint8_t *out)
 {
 	int size;
 
 	return (
-	    crypto->EVP_CipherInit_ex(
+	    openssl.EVP_CipherInit_ex(
 		key->context, NULL, NULL, NULL, nonce, direction) == 1 &&
-	    (also.size == 0 || crypto->EVP_CipherUpdate(key->context, NULL,
+	    (also.size == 0 || openssl.EVP_CipherUpdate(key->context, NULL,
 				   &size, also.data, (int)also.size) == 1) &&
-	    crypto->EVP_CipherUpdate(
+	    openssl.EVP_CipherUpdate(
 		key->context, out, &size, in.data, (int)in.size) == 1);
 }
 
@@ -252,18 +249,16 @@ keyring_seal(
 	head[0] = 1;
 	if (getrandom(head + VERSION_BYTES, NONCE_BYTES, 0) != NONCE_BYTES)
 		fatal("the kernel gives no random bytes: %s", strerror(errno));
-	if (!cipher_run(k->crypto, key, head + VERSION_BYTES, SEALS, also,
-		plain, body) ||
-	    k->crypto->EVP_CipherFinal_ex(
+	if (!cipher_run(key, head + VERSION_BYTES, SEALS, also, plain, body) ||
+	    openssl.EVP_CipherFinal_ex(
 		key->context, body + plain.size, &size) != 1 ||
-	    k->crypto->EVP_CIPHER_CTX_ctrl(key->context, EVP_CTRL_AEAD_GET_TAG,
+	    openssl.EVP_CIPHER_CTX_ctrl(key->context, EVP_CTRL_AEAD_GET_TAG,
 		TAG_BYTES, body + plain.size) != 1)
 		fatal("libcrypto does not seal");
 }
 
 static bool
-opens(struct keyring *k, struct key *key, struct slice sealed,
-    struct slice also, uint8_t *out)
+opens(struct key *key, struct slice sealed, struct slice also, uint8_t *out)
 {
 	const uint8_t *nonce = sealed.data + VERSION_BYTES;
 	struct slice body =
@@ -272,10 +267,10 @@ opens(struct keyring *k, struct key *key, struct slice sealed,
 	int size;
 
 	memcpy(tag, body.data + body.size, TAG_BYTES);
-	return (cipher_run(k->crypto, key, nonce, OPENS, also, body, out) &&
-		k->crypto->EVP_CIPHER_CTX_ctrl(
+	return (cipher_run(key, nonce, OPENS, also, body, out) &&
+		openssl.EVP_CIPHER_CTX_ctrl(
 		    key->context, EVP_CTRL_AEAD_SET_TAG, TAG_BYTES, tag) == 1 &&
-		k->crypto->EVP_CipherFinal_ex(
+		openssl.EVP_CipherFinal_ex(
 		    key->context, out + body.size, &size) == 1);
 }
 
@@ -305,7 +300,7 @@ keyring_open(
 	for (size_t i = 0; i < k->count + keyring_is_trying(k); i++) {
 		struct key *key = i < k->count ? &k->keys[i] : &k->trial;
 
-		if (!opens(k, key, sealed, also, to))
+		if (!opens(key, sealed, also, to))
 			continue;
 		out->size = start + sealed.size - SEAL_BYTES;
 		if (sealed.data[0] != 1 && !padding_drop(out, start))

@@ -10,11 +10,11 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "common/base/openssl_library.h"
 #include "common/daemon/configuration.h"
 #include "common/hash/hash.h"
 #include "common/log/log.h"
 #include "common/tls/tls.h"
-#include "common/tls/tls_library.h"
 #include "common/tls/tls_pem.h"
 #include "common/tls/tls_text.h"
 #include "common/tls/tls_verify.h"
@@ -50,7 +50,7 @@ tls_certificates_load(void)
 {
 	struct buf why = { 0 };
 
-	if (!tls_library_load(&why))
+	if (!openssl_load_ssl(&why))
 		fatal("%s", buf_text(&why));
 	named.has_file = variable_load("SSL_CERT_FILE", tls_system_file_read);
 	named.has_folders =

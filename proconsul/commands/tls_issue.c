@@ -5,12 +5,12 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "common/base/openssl_library.h"
 #include "common/codec/pem.h"
 #include "common/codec/secret.h"
 #include "common/log/log.h"
 #include "common/tls/tls_pem.h"
 #include "common/tls/tls_verify.h"
-#include "proconsul/lib/x509_library.h"
 #include "tls_agents.h"
 
 #define SERIAL_BITS	  128
@@ -35,7 +35,7 @@ must(bool has_worked)
 {
 	if (!has_worked)
 		fatal("libcrypto fails with error %lx",
-		    libssl.ERR_peek_last_error());
+		    openssl.ERR_peek_last_error());
 }
 
 static enum err
@@ -48,8 +48,8 @@ refuse(const char *text, struct buf *why)
 static void
 pair_deinit(struct key_pair *pair)
 {
-	libssl.X509_free(pair->certificate);
-	libssl.EVP_PKEY_free(pair->key);
+	openssl.X509_free(pair->certificate);
+	openssl.EVP_PKEY_free(pair->key);
 }
 
 /* --- PEM. --- */
@@ -94,10 +94,10 @@ pair_parse(const struct pem_pair *pem, struct key_pair *pair, struct buf *why)
 static struct slice
 drain(BIO *from, struct arena *arena)
 {
-	size_t size = libssl.BIO_ctrl_pending(from);
+	size_t size = openssl.BIO_ctrl_pending(from);
 	void *text = arena_alloc(arena, size);
 
-	must(libx509.BIO_read(from, text, (int)size) == (int)size);
+	must(openssl.BIO_read(from, text, (int)size) == (int)size);
 	return (slice(text, size));
 }
 
@@ -105,15 +105,15 @@ static void
 pair_print(
     const struct key_pair *pair, struct arena *arena, struct pem_pair *pem)
 {
-	BIO *out = libssl.BIO_new(libx509.BIO_s_mem());
+	BIO *out = openssl.BIO_new(openssl.BIO_s_mem());
 
-	must(libx509.PEM_write_bio_X509(out, pair->certificate));
+	must(openssl.PEM_write_bio_X509(out, pair->certificate));
 	pem->certificate = drain(out, arena);
 	/* Consul signs with no other form than "EC PRIVATE KEY". */
-	must(libx509.PEM_write_bio_PrivateKey_traditional(
+	must(openssl.PEM_write_bio_PrivateKey_traditional(
 	    out, pair->key, NULL, NULL, 0, NULL, NULL));
 	pem->key = drain(out, arena);
-	libssl.BIO_free(out);
+	openssl.BIO_free(out);
 }
 
 /* --- The parts of a certificate. --- */
@@ -136,37 +136,37 @@ terms_check(struct validity validity, struct flag_list names, struct buf *why)
 			return (refuse(" is not a DNS name in ASCII", why));
 		}
 	}
-	return (x509_library_load(why) ? ERR_OK : ERR_UNAVAILABLE);
+	return (openssl_load_ssl(why) ? ERR_OK : ERR_UNAVAILABLE);
 }
 
 /* Returns a new key, and a certificate with it, a serial number and dates. */
 static struct key_pair
 pair_begin(struct validity validity)
 {
-	EVP_PKEY *key = libx509.EVP_PKEY_Q_keygen(NULL, NULL, "EC", "P-256");
-	X509 *made = libx509.X509_new();
-	BIGNUM *serial = libx509.BN_new();
+	EVP_PKEY *key = openssl.EVP_PKEY_Q_keygen(NULL, NULL, "EC", "P-256");
+	X509 *made = openssl.X509_new();
+	BIGNUM *serial = openssl.BN_new();
 
 	must(key != NULL && made != NULL && serial != NULL);
-	must(libx509.X509_set_version(made, X509_VERSION_3));
-	must(libx509.X509_set_pubkey(made, key));
-	must(libx509.BN_rand(
+	must(openssl.X509_set_version(made, X509_VERSION_3));
+	must(openssl.X509_set_pubkey(made, key));
+	must(openssl.BN_rand(
 	    serial, SERIAL_BITS, BN_RAND_TOP_ANY, BN_RAND_BOTTOM_ANY));
-	must(libx509.BN_to_ASN1_INTEGER(
-	    serial, libx509.X509_get_serialNumber(made)));
-	must(libx509.X509_time_adj_ex(libx509.X509_getm_notBefore(made), 0,
+	must(openssl.BN_to_ASN1_INTEGER(
+	    serial, openssl.X509_get_serialNumber(made)));
+	must(openssl.X509_time_adj_ex(openssl.X509_getm_notBefore(made), 0,
 	    -(long)duration_seconds(validity.backdate), NULL));
-	must(libx509.X509_time_adj_ex(
-	    libx509.X509_getm_notAfter(made), (int)validity.days, 0, NULL));
-	libx509.BN_free(serial);
+	must(openssl.X509_time_adj_ex(
+	    openssl.X509_getm_notAfter(made), (int)validity.days, 0, NULL));
+	openssl.BN_free(serial);
 	return ((struct key_pair){ made, key });
 }
 
 static void
 subject_set(X509 *made, struct slice name)
 {
-	must(libx509.X509_NAME_add_entry_by_NID(
-	    libssl.X509_get_subject_name(made), NID_commonName,
+	must(openssl.X509_NAME_add_entry_by_NID(
+	    openssl.X509_get_subject_name(made), NID_commonName,
 	    V_ASN1_UTF8STRING, name.data, (int)name.size, -1, 0));
 }
 
@@ -175,10 +175,10 @@ static void
 extension_add(X509 *made, int nid, const char *value)
 {
 	X509_EXTENSION *extension =
-	    libx509.X509V3_EXT_nconf_nid(NULL, NULL, nid, value);
+	    openssl.X509V3_EXT_nconf_nid(NULL, NULL, nid, value);
 
-	must(extension != NULL && libx509.X509_add_ext(made, extension, -1));
-	libx509.X509_EXTENSION_free(extension);
+	must(extension != NULL && openssl.X509_add_ext(made, extension, -1));
+	openssl.X509_EXTENSION_free(extension);
 }
 
 /* Name the issuer, and add the IDs of both keys. */
@@ -192,19 +192,19 @@ issuer_set(const struct key_pair *pair, const X509 *issuer)
 	AUTHORITY_KEYID above = { 0 };
 	X509 *made = pair->certificate;
 
-	must(libx509.X509_set_issuer_name(
-	    made, libssl.X509_get_subject_name(issuer)));
-	must(libx509.i2d_PUBKEY(pair->key, NULL) <= (int)sizeof(public));
-	must(libx509.i2d_PUBKEY(pair->key, &end) > 0);
-	must(libx509.SHA256(public, (size_t)(end - public), hash));
-	must(libx509.X509_add1_ext_i2d(
+	must(openssl.X509_set_issuer_name(
+	    made, openssl.X509_get_subject_name(issuer)));
+	must(openssl.i2d_PUBKEY(pair->key, NULL) <= (int)sizeof(public));
+	must(openssl.i2d_PUBKEY(pair->key, &end) > 0);
+	must(openssl.SHA256(public, (size_t)(end - public), hash));
+	must(openssl.X509_add1_ext_i2d(
 		 made, NID_subject_key_identifier, &id, 0, 0) == 1);
-	above.keyid = libssl.X509_get_ext_d2i(
+	above.keyid = openssl.X509_get_ext_d2i(
 	    issuer, NID_subject_key_identifier, NULL, NULL);
 	if (above.keyid != NULL)
-		must(libx509.X509_add1_ext_i2d(made,
+		must(openssl.X509_add1_ext_i2d(made,
 			 NID_authority_key_identifier, &above, 0, 0) == 1);
-	libx509.ASN1_OCTET_STRING_free(above.keyid);
+	openssl.ASN1_OCTET_STRING_free(above.keyid);
 }
 
 static void
@@ -217,42 +217,42 @@ name_push(void *names, int type, const char *text)
 	if (type == GEN_IPADD && inet_pton(AF_INET6, text, &v6) == 1 &&
 	    IN6_IS_ADDR_V4MAPPED(&v6))
 		text = inet_ntop(AF_INET, &v6.s6_addr[12], v4, sizeof(v4));
-	name = libx509.a2i_GENERAL_NAME(NULL, NULL, NULL, type, text, 0);
-	must(name != NULL && libssl.OPENSSL_sk_push(names, name) > 0);
+	name = openssl.a2i_GENERAL_NAME(NULL, NULL, NULL, type, text, 0);
+	must(name != NULL && openssl.OPENSSL_sk_push(names, name) > 0);
 }
 
 static void
 names_add(X509 *made, struct flag_list names, struct flag_list addresses)
 {
-	void *all = libssl.OPENSSL_sk_new_null();
+	void *all = openssl.OPENSSL_sk_new_null();
 
 	for (size_t i = 0; i < names.count; i++)
 		name_push(all, GEN_DNS, names.items[i]);
 	for (size_t i = 0; i < addresses.count; i++)
 		name_push(all, GEN_IPADD, addresses.items[i]);
-	must(libx509.X509_add1_ext_i2d(made, NID_subject_alt_name, all, 0, 0) ==
+	must(openssl.X509_add1_ext_i2d(made, NID_subject_alt_name, all, 0, 0) ==
 	     1);
-	libssl.GENERAL_NAMES_free(all);
+	openssl.GENERAL_NAMES_free(all);
 }
 
 static void
 constraints_add(X509 *made, struct flag_list permitted)
 {
-	NAME_CONSTRAINTS *constraints = libx509.NAME_CONSTRAINTS_new();
-	void *trees = libssl.OPENSSL_sk_new_null();
+	NAME_CONSTRAINTS *constraints = openssl.NAME_CONSTRAINTS_new();
+	void *trees = openssl.OPENSSL_sk_new_null();
 
 	must(constraints != NULL);
 	constraints->permittedSubtrees = trees;
 	for (size_t i = 0; i < permitted.count; i++) {
-		GENERAL_SUBTREE *tree = libx509.GENERAL_SUBTREE_new();
+		GENERAL_SUBTREE *tree = openssl.GENERAL_SUBTREE_new();
 
-		must(tree != NULL && libssl.OPENSSL_sk_push(trees, tree) > 0);
-		must(libx509.a2i_GENERAL_NAME(
+		must(tree != NULL && openssl.OPENSSL_sk_push(trees, tree) > 0);
+		must(openssl.a2i_GENERAL_NAME(
 		    tree->base, NULL, NULL, GEN_DNS, permitted.items[i], 1));
 	}
-	must(libx509.X509_add1_ext_i2d(
+	must(openssl.X509_add1_ext_i2d(
 		 made, NID_name_constraints, constraints, 1, 0) == 1);
-	libx509.NAME_CONSTRAINTS_free(constraints);
+	openssl.NAME_CONSTRAINTS_free(constraints);
 }
 
 /* --- Authorities. --- */
@@ -271,22 +271,22 @@ issue_authority(struct validity validity, struct flag_list permitted,
 		return (err);
 	pair = pair_begin(validity);
 	made = pair.certificate;
-	serial = libx509.ASN1_INTEGER_to_BN(
-	    libx509.X509_get_serialNumber(made), NULL);
+	serial = openssl.ASN1_INTEGER_to_BN(
+	    openssl.X509_get_serialNumber(made), NULL);
 	must(serial != NULL);
-	digits = libx509.BN_bn2dec(serial);
+	digits = openssl.BN_bn2dec(serial);
 	must(digits != NULL);
 	/* Consul also puts the name and address of its makers here. */
 	subject_set(made, arena_printf(arena, "Consul Agent CA %s", digits));
-	libx509.CRYPTO_free(digits, __FILE__, __LINE__);
-	libx509.BN_free(serial);
+	openssl.CRYPTO_free(digits, __FILE__, __LINE__);
+	openssl.BN_free(serial);
 	extension_add(made, NID_key_usage,
 	    "critical,digitalSignature,keyCertSign,cRLSign");
 	extension_add(made, NID_basic_constraints, "critical,CA:TRUE");
 	issuer_set(&pair, made);
 	if (permitted.count > 0)
 		constraints_add(made, permitted);
-	must(libx509.X509_sign(made, pair.key, NULL) > 0);
+	must(openssl.X509_sign(made, pair.key, NULL) > 0);
 	pair_print(&pair, arena, pem);
 	pair_deinit(&pair);
 	return (ERR_OK);
@@ -298,7 +298,7 @@ issue_authority(struct validity validity, struct flag_list permitted,
 static bool
 permits(const X509 *authority, const char *name)
 {
-	NAME_CONSTRAINTS *constraints = libssl.X509_get_ext_d2i(
+	NAME_CONSTRAINTS *constraints = openssl.X509_get_ext_d2i(
 	    authority, NID_name_constraints, NULL, NULL);
 	struct key_pair trial;
 	int code;
@@ -309,9 +309,9 @@ permits(const X509 *authority, const char *name)
 	names_add(trial.certificate, (struct flag_list){ &name, 1 },
 	    (struct flag_list){ 0 });
 	/* This makes OpenSSL read the names that were just added. */
-	libx509.X509_check_purpose(trial.certificate, -1, 0);
-	code = libx509.NAME_CONSTRAINTS_check(trial.certificate, constraints);
-	libx509.NAME_CONSTRAINTS_free(constraints);
+	openssl.X509_check_purpose(trial.certificate, -1, 0);
+	code = openssl.NAME_CONSTRAINTS_check(trial.certificate, constraints);
+	openssl.NAME_CONSTRAINTS_free(constraints);
 	pair_deinit(&trial);
 	return (code == X509_V_OK);
 }
@@ -330,10 +330,10 @@ order_check(const struct key_pair *authority, const struct order *order,
 		    order->addresses.items[i]);
 		return (ERR_INVALID);
 	}
-	if (libx509.X509_check_private_key(
+	if (openssl.X509_check_private_key(
 		authority->certificate, authority->key) != 1)
 		fault = "the key is not that of the CA";
-	else if (libssl.X509_check_ca(authority->certificate) == 0)
+	else if (openssl.X509_check_ca(authority->certificate) == 0)
 		fault = "the signing certificate is not a CA";
 	if (fault != NULL) {
 		buf_printf(why,
@@ -358,17 +358,17 @@ order_check(const struct key_pair *authority, const struct order *order,
 static enum err
 verify(X509 *made, X509 *authority, struct buf *why)
 {
-	X509_STORE *store = libssl.X509_STORE_new();
-	X509_STORE_CTX *chain = libssl.X509_STORE_CTX_new();
+	X509_STORE *store = openssl.X509_STORE_new();
+	X509_STORE_CTX *chain = openssl.X509_STORE_CTX_new();
 	bool is_good;
 
 	must(store != NULL && chain != NULL);
-	must(libssl.X509_STORE_add_cert(store, authority));
-	must(libssl.X509_STORE_CTX_init(chain, store, made, NULL));
+	must(openssl.X509_STORE_add_cert(store, authority));
+	must(openssl.X509_STORE_CTX_init(chain, store, made, NULL));
 	is_good = tls_verify(
 	    chain, &(struct tls_demand){ TLS_FOR_ANYTHING }, NULL, why);
-	libssl.X509_STORE_CTX_free(chain);
-	libssl.X509_STORE_free(store);
+	openssl.X509_STORE_CTX_free(chain);
+	openssl.X509_STORE_free(store);
 	return (is_good ? ERR_OK : ERR_INVALID);
 }
 
@@ -390,7 +390,7 @@ sign(const struct key_pair *authority, const struct order *order,
 	extension_add(made, NID_basic_constraints, "critical,CA:FALSE");
 	issuer_set(pair, authority->certificate);
 	names_add(made, order->names, order->addresses);
-	if (libx509.X509_sign(made, authority->key, NULL) <= 0)
+	if (openssl.X509_sign(made, authority->key, NULL) <= 0)
 		return (refuse("the key of the CA cannot sign", why));
 	return (verify(made, authority->certificate, why));
 }

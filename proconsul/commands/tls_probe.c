@@ -7,12 +7,12 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/base/openssl_library.h"
 #include "common/codec/msgpack.h"
 #include "common/log/log.h"
 #include "common/tls/tls_text.h"
 #include "common/tls/tls_verify.h"
 #include "proconsul/lib/files.h"
-#include "proconsul/lib/x509_library.h"
 #include "tls_agents.h"
 
 #define PROBE_ANSWER_BYTES_MAX (16UL * 1024 * 1024)
@@ -123,13 +123,13 @@ may_retry(struct attempt *a, int result, short events)
 	struct buf text = { 0 };
 
 	if (a->ssl != NULL) {
-		int kind = libssl.SSL_get_error(a->ssl, result);
+		int kind = openssl.SSL_get_error(a->ssl, result);
 
 		is_blocked =
 		    kind == SSL_ERROR_WANT_READ || kind == SSL_ERROR_WANT_WRITE;
 		events = kind == SSL_ERROR_WANT_READ ? POLLIN : POLLOUT;
 		if (kind == SSL_ERROR_SSL) {
-			tls_text_error(libssl.ERR_peek_last_error(), &text);
+			tls_text_error(openssl.ERR_peek_last_error(), &text);
 			a->found->failure = keep(a, &text);
 		}
 	}
@@ -146,28 +146,28 @@ static int
 on_chain(X509_STORE_CTX *chain, void *arg)
 {
 	const struct attempt *a = arg;
-	const X509 *own = libssl.X509_STORE_CTX_get0_cert(chain);
+	const X509 *own = openssl.X509_STORE_CTX_get0_cert(chain);
 	struct findings *found = a->found;
 	struct buf text = { 0 };
 	char issuer[512] = "";
 	const struct tls_demand demand = { TLS_FOR_SERVER, a->probe->name };
 
-	found->end = tls_wall(libssl.X509_get0_notAfter(own));
+	found->end = tls_wall(openssl.X509_get0_notAfter(own));
 	found->chain_end = found->end;
 	if (!tls_verify(chain, &demand, &found->chain_end, &text))
 		found->distrust = keep(a, &text);
 	tls_text_names(own, GEN_DNS, &text);
 	tls_text_names(own, GEN_IPADD, &text);
 	found->names = text.size > 0 ? keep(a, &text) : "none";
-	libx509.X509_NAME_oneline(
-	    libssl.X509_get_issuer_name(own), issuer, sizeof(issuer));
+	openssl.X509_NAME_oneline(
+	    openssl.X509_get_issuer_name(own), issuer, sizeof(issuer));
 	found->issuer =
 	    arena_text(a->arena, slice_of_text(issuer + strspn(issuer, "/")));
-	buf_printf(&text, "%s, %s", libx509.SSL_get_version(a->ssl),
-	    libx509.SSL_CIPHER_standard_name(
-		libx509.SSL_get_pending_cipher(a->ssl)));
+	buf_printf(&text, "%s, %s", openssl.SSL_get_version(a->ssl),
+	    openssl.SSL_CIPHER_standard_name(
+		openssl.SSL_get_pending_cipher(a->ssl)));
 	found->cipher = keep(a, &text);
-	libssl.ERR_clear_error();
+	openssl.ERR_clear_error();
 	return (1);
 }
 
@@ -191,18 +191,18 @@ handshake(struct attempt *a, enum manner manner)
 
 	if (a->probe->kind == PORT_RPC && write(a->fd, &first, 1) != 1)
 		return (false);
-	libssl.ERR_clear_error();
-	libssl.SSL_CTX_set_cert_verify_callback(context, on_chain, a);
-	a->ssl = libssl.SSL_new(context);
-	if (a->ssl == NULL || libx509.SSL_set_fd(a->ssl, a->fd) != 1)
+	openssl.ERR_clear_error();
+	openssl.SSL_CTX_set_cert_verify_callback(context, on_chain, a);
+	a->ssl = openssl.SSL_new(context);
+	if (a->ssl == NULL || openssl.SSL_set_fd(a->ssl, a->fd) != 1)
 		fatal("out of memory");
 	if (manner == WITHOUT_CERTIFICATE)
-		libx509.SSL_certs_clear(a->ssl);
-	libx509.SSL_set_cert_cb(a->ssl, on_certificate_request, a->found);
+		openssl.SSL_certs_clear(a->ssl);
+	openssl.SSL_set_cert_cb(a->ssl, on_certificate_request, a->found);
 	if (name != NULL && !is_ip_address(name))
-		libssl.SSL_set_tlsext_host_name(
+		openssl.SSL_set_tlsext_host_name(
 		    a->ssl, arena_text(a->arena, slice_of_text(name)));
-	while ((result = libx509.SSL_connect(a->ssl)) != 1) {
+	while ((result = openssl.SSL_connect(a->ssl)) != 1) {
 		if (!may_retry(a, result, POLLIN))
 			return (false);
 	}
@@ -231,7 +231,7 @@ request_send(struct attempt *a)
 	while (out.size > 0) {
 		int size =
 		    a->ssl != NULL
-			? libx509.SSL_write(a->ssl, out.data, (int)out.size)
+			? openssl.SSL_write(a->ssl, out.data, (int)out.size)
 			: (int)write(a->fd, out.data, out.size);
 
 		if (size > 0)
@@ -251,7 +251,7 @@ answer_read(struct attempt *a)
 
 	while (a->answer.size < PROBE_ANSWER_BYTES_MAX) {
 		int size = a->ssl != NULL
-			       ? libssl.SSL_read(a->ssl, chunk, sizeof(chunk))
+			       ? openssl.SSL_read(a->ssl, chunk, sizeof(chunk))
 			       : (int)read(a->fd, chunk, sizeof(chunk));
 
 		if (size > 0)
@@ -287,7 +287,7 @@ is_served(struct attempt a, enum manner manner)
 		request_send(&a);
 		has_answered = answer_read(&a);
 	}
-	libssl.SSL_free(a.ssl);
+	openssl.SSL_free(a.ssl);
 	close(a.fd);
 	buf_deinit(&a.answer);
 	return (has_answered);

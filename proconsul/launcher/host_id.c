@@ -1,10 +1,9 @@
 /* Makes a node ID from the host; see host_id.h. */
 #include <ctype.h>
-#include <openssl/sha.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "common/base/library.h"
+#include "common/base/openssl_library.h"
 #include "common/log/log.h"
 #include "host_id.h"
 
@@ -68,21 +67,16 @@ host_name(const char *root, char out[HOST_ID_TEXT_MAX])
 static bool
 hash(const char *text, uint8_t out[SHA512_DIGEST_LENGTH])
 {
-	static const struct library_function function = { "SHA512", 0 };
-	struct {
-		__typeof__(SHA512) *sha512;
-	} library;
 	struct buf why = { 0 };
-	enum err err =
-	    library_load("libcrypto.so.3", &function, 1, &library, &why);
+	bool is_loaded = openssl_load_crypto(&why);
 
-	if (err == ERR_OK)
-		library.sha512((const uint8_t *)text, strlen(text), out);
+	if (is_loaded)
+		openssl.SHA512((const uint8_t *)text, strlen(text), out);
 	else
 		log_warn("agent", "The node ID is not that of the host",
 		    "error=\"%s\"", buf_text(&why));
 	buf_deinit(&why);
-	return (err == ERR_OK);
+	return (is_loaded);
 }
 
 bool

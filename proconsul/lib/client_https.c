@@ -3,10 +3,10 @@
  * the system's CAs beside -ca-file and take a common name for a host name.
  */
 #include "client_call.h"
+#include "common/base/openssl_library.h"
 #include "common/log/log.h"
 #include "common/tls/tls.h"
 #include "common/tls/tls_verify.h"
-#include "x509_library.h"
 
 static struct slice
 expected_name(const struct client_target *t)
@@ -49,18 +49,18 @@ on_context(CURL *easy, void *context, void *arg)
 
 	(void)easy;
 	/* If libcurl still verifies, this is the connection to a proxy. */
-	if (libx509.SSL_CTX_get_verify_mode(context) != SSL_VERIFY_NONE)
+	if (openssl.SSL_CTX_get_verify_mode(context) != SSL_VERIFY_NONE)
 		return (CURLE_OK);
 	if (!tls_lend(t->tls, context))
 		return (CURLE_SSL_CERTPROBLEM);
 	if (!t->verifies)
 		return (CURLE_OK);
-	libssl.SSL_CTX_set1_verify_cert_store(
-	    context, libssl.SSL_CTX_get_cert_store(t->tls->context));
-	libx509.SSL_CTX_set_verify(context, SSL_VERIFY_PEER, NULL);
-	libssl.SSL_CTX_set_cert_verify_callback(context, on_chain, call);
+	openssl.SSL_CTX_set1_verify_cert_store(
+	    context, openssl.SSL_CTX_get_cert_store(t->tls->context));
+	openssl.SSL_CTX_set_verify(context, SSL_VERIFY_PEER, NULL);
+	openssl.SSL_CTX_set_cert_verify_callback(context, on_chain, call);
 	/* The connection outlives the call, so it gets no second handshake. */
-	libssl.SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION);
+	openssl.SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION);
 	return (CURLE_OK);
 }
 

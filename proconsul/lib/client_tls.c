@@ -4,15 +4,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/openssl_library.h"
 #include "common/tls/tls_pem.h"
-#include "x509_library.h"
 
 /* OpenSSL reads the two variables too, but finds only files that are named
  * after a hash in SSL_CERT_DIR, and stops at a malformed block. */
 static void
 trust_system(SSL_CTX *context)
 {
-	X509_STORE *store = libssl.SSL_CTX_get_cert_store(context);
+	X509_STORE *store = openssl.SSL_CTX_get_cert_store(context);
 	const char *file = getenv("SSL_CERT_FILE");
 	const char *folders = getenv("SSL_CERT_DIR");
 	struct buf text = { 0 };
@@ -20,14 +20,14 @@ trust_system(SSL_CTX *context)
 	if (file != NULL)
 		tls_system_file_read(file, &text);
 	if (text.size > 0)
-		libx509.SSL_CTX_set_default_verify_dir(context);
+		openssl.SSL_CTX_set_default_verify_dir(context);
 	else
-		libx509.SSL_CTX_set_default_verify_paths(context);
+		openssl.SSL_CTX_set_default_verify_paths(context);
 	if (folders != NULL)
 		tls_system_folders_read(folders, &text);
 	tls_pem_trust(store, buf_slice(&text));
 	buf_deinit(&text);
-	libssl.ERR_clear_error();
+	openssl.ERR_clear_error();
 }
 
 struct tls *
@@ -36,7 +36,7 @@ client_tls_new(const struct tls_files *files, struct buf *why)
 	struct config_keys keys = { .tls_min_version = SLICE("tls12") };
 	struct tls *tls;
 
-	if (!x509_library_load(why))
+	if (!openssl_load_ssl(why))
 		return (NULL);
 	if (files->certificate.size > 0) {
 		keys.cert_file = SLICE("-client-cert");

@@ -7,11 +7,11 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "common/base/openssl_library.h"
 #include "common/base/xmalloc.h"
 #include "common/daemon/privsep.h"
 #include "common/log/log.h"
 #include "common/tls/tls.h"
-#include "common/tls/tls_library.h"
 #include "relay.h"
 
 #define ACCEPT_PAUSE_S	 0.5
@@ -180,7 +180,7 @@ main(int argc, char **argv)
 	/* Tunnels free their buffers after each write; keep these at hand. */
 	mallopt(M_MMAP_THRESHOLD, HEAP_SPARE_BYTES);
 	mallopt(M_TRIM_THRESHOLD, HEAP_SPARE_BYTES);
-	if (!tls_library_load(&why))
+	if (!openssl_load_ssl(&why))
 		fatal("%s", buf_text(&why));
 	if ((r.loop = ev_loop_new(EVBACKEND_EPOLL)) == NULL)
 		fatal("cannot make an event loop");

@@ -3,10 +3,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/base/openssl_library.h"
 #include "common/codec/web_text.h"
 #include "common/log/log.h"
 #include "common/tls/tls.h"
-#include "common/tls/tls_library.h"
 #include "raftd/raftd.h"
 
 #define SYSTEM_AUTHORITIES "/etc/ssl/certs/ca-certificates.crt"
@@ -44,7 +44,7 @@ exchanges_open(struct exchanges *all, const struct daemon *daemon)
 	links_init(&all->links, daemon->loop, "");
 	if (!daemon->config->is_server || !daemon->config->keys.acl.enabled)
 		return;
-	if (tls_library_load(&why))
+	if (openssl_load_ssl(&why))
 		authorities_read(&all->system_authorities);
 	else
 		log_warn("agent.server", "auth methods cannot use HTTPS",
@@ -129,7 +129,7 @@ on_exchange(struct daemon *daemon, struct call *call, const void *request)
 		{ .run = trust, .done = dial, .arg = e } };
 	if (e->asked->server_name.size == 0)
 		dial(e);
-	else if (libssl.is_loaded)
+	else if (openssl.has_ssl)
 		worker_add(daemon->workers[WORKER_SHORT], &e->job);
 	else
 		call_fail(call, "libssl is not installed");

@@ -1,0 +1,47 @@
+/* Loads OpenSSL; see openssl_library.h. */
+#include "openssl_library.h"
+
+#include "library.h"
+
+struct openssl_library openssl; /* global, like linked functions */
+
+bool
+openssl_load_crypto(struct buf *why)
+{
+	static const struct library_function rows[] = {
+#define X(name) { #name, offsetof(struct openssl_library, name) },
+		LIBCRYPTO_FUNCTIONS(X)
+#undef X
+	};
+
+	if (openssl.has_crypto)
+		return (true);
+	if (library_load("libcrypto.so.3", rows, sizeof(rows) / sizeof(*rows),
+		&openssl, why) != ERR_OK)
+		return (false);
+	openssl.has_crypto = true;
+	return (true);
+}
+
+bool
+openssl_load_ssl(struct buf *why)
+{
+	static const struct library_function rows[] = {
+#define X(name) { #name, offsetof(struct openssl_library, name) },
+		LIBSSL_FUNCTIONS(X)
+#undef X
+	};
+
+	if (openssl.has_ssl)
+		return (true);
+	if (library_load("libssl.so.3", rows, sizeof(rows) / sizeof(*rows),
+		&openssl, why) != ERR_OK ||
+	    !openssl_load_crypto(why))
+		return (false);
+	/* The agent's configuration decides alone, not openssl.cnf. */
+	openssl.has_ssl =
+	    openssl.OPENSSL_init_ssl(OPENSSL_INIT_NO_LOAD_CONFIG, NULL) == 1;
+	if (!openssl.has_ssl)
+		buf_put_text(why, "libssl does not start");
+	return (openssl.has_ssl);
+}
