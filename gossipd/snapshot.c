@@ -6,10 +6,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
 #include <unistd.h>
 
 #include "address.h"
+#include "common/base/file.h"
 #include "common/base/folder.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
@@ -146,22 +146,14 @@ read_lines(struct reading *r, struct slice rest)
 }
 
 static void
-file_read(struct snapshot *s, struct reading *r)
+past_read(struct snapshot *s, struct reading *r)
 {
 	struct buf text = { 0 };
-	struct stat st;
-	ssize_t size = 0;
 
-	if (fstat(s->fd, &st) != 0 || st.st_size <= 0 ||
-	    st.st_size > FILE_BYTES_MAX)
-		return;
-	buf_reserve(&text, (size_t)st.st_size);
-	while (text.size < (size_t)st.st_size &&
-	       (size = pread(s->fd, text.data + text.size,
-		    (size_t)st.st_size - text.size, (off_t)text.size)) > 0)
-		text.size += (size_t)size;
-	read_lines(r, buf_slice(&text));
-	s->size = text.size;
+	if (file_read_open(s->fd, FILE_BYTES_MAX, &text)) {
+		read_lines(r, buf_slice(&text));
+		s->size = text.size;
+	}
 	buf_deinit(&text);
 }
 
@@ -181,7 +173,7 @@ snapshot_open(const char *path, bool keeps_after_leave, const char *log_name,
 	if (s->fd < 0)
 		fatal("failed to open snapshot: open %s: %s",
 		    folder_name(path, name), strerror(errno));
-	file_read(s, &r);
+	past_read(s, &r);
 	s->alive = past->count;
 	s->clocks = past->clocks;
 	return (s);
@@ -263,19 +255,6 @@ give_up(struct snapshot *s)
 	buf_deinit(&s->lines);
 }
 
-static bool
-write_all(int fd, struct slice text)
-{
-	while (text.size > 0) {
-		ssize_t size = write(fd, text.data, text.size);
-
-		if (size < 0 && errno != EINTR)
-			return (false);
-		text = slice_tail(text, size < 0 ? 0 : (size_t)size);
-	}
-	return (true);
-}
-
 static void
 whole_put(const struct snapshot *s, const struct gossip *g, struct buf *out)
 {
@@ -291,30 +270,25 @@ whole_put(const struct snapshot *s, const struct gossip *g, struct buf *out)
 	arena_deinit(&arena);
 }
 
-/* Write a new file, then rename it over the old one. */
+/* Replace the file. It is not synced, because gossip would have to wait. */
 static bool
 compact(struct snapshot *s, const struct gossip *g)
 {
+	struct file_update update = { AT_FDCWD, s->path, DRAFT_REUSED, 0644,
+		.is_volatile = true };
 	struct buf whole = { 0 };
-	char beside[4096];
 	int fd = -1;
-	bool is_done = false;
 
 	whole_put(s, g, &whole);
-	if (snprintf(beside, sizeof(beside), "%s.compact", s->path) <
-	    (int)sizeof(beside))
-		fd = open(beside,
-		    O_RDWR | O_CREAT | O_TRUNC | O_APPEND | O_CLOEXEC, 0644);
-	if (fd >= 0 && write_all(fd, buf_slice(&whole)) &&
-	    rename(beside, s->path) == 0) {
+	if (file_replace(&update, buf_slice(&whole)))
+		fd = open(s->path, O_WRONLY | O_APPEND | O_CLOEXEC);
+	if (fd >= 0) {
 		close(s->fd);
 		s->fd = fd;
 		s->size = whole.size;
-		is_done = true;
-	} else if (fd >= 0)
-		close(fd);
+	}
 	buf_deinit(&whole);
-	return (is_done);
+	return (fd >= 0);
 }
 
 void
@@ -328,7 +302,7 @@ snapshot_flush(struct snapshot *s, const struct gossip *g)
 	limit = s->alive * BYTES_PER_NODE;
 	if (limit < COMPACT_BYTES_MIN)
 		limit = COMPACT_BYTES_MIN;
-	if (!write_all(s->fd, buf_slice(&s->lines))) {
+	if (!file_write_open(s->fd, buf_slice(&s->lines))) {
 		give_up(s);
 		return;
 	}

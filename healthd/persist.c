@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/file.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/json.h"
 #include "common/daemon/privsep.h"
@@ -18,8 +19,7 @@
 #include "persist.h"
 #include "persist_name.h"
 
-#define LOG_NAME  "agent"
-#define NAME_SIZE (sizeof(struct persist_name) + sizeof(".tmp"))
+#define LOG_NAME "agent"
 
 /* --- Folders. --- */
 
@@ -79,7 +79,7 @@ persist_open_defaults(struct persist *p)
 		p->defaults = folder_open(p->data_dir, "services/configs");
 }
 
-/* --- Files. These functions return 0 or an errno. --- */
+/* --- Files. --- */
 
 struct file {
 	int folder;	 /* lent */
@@ -89,76 +89,30 @@ struct file {
 	bool is_volatile; /* not synced, so a power cut may lose it */
 };
 
-static void
-name_temporary(const struct file *f, char out[NAME_SIZE])
-{
-	snprintf(out, NAME_SIZE, "%s.tmp", f->name.text);
-}
-
-static int
-bytes_write(int fd, struct slice bytes)
-{
-	while (bytes.size > 0) {
-		ssize_t size = write(fd, bytes.data, bytes.size);
-
-		if (size < 0 && errno == EINTR)
-			continue;
-		if (size <= 0)
-			return (size < 0 ? errno : ENOSPC);
-		bytes = slice_tail(bytes, (size_t)size);
-	}
-	return (0);
-}
-
-static int
-file_write(const struct file *f)
-{
-	char name[NAME_SIZE];
-	int fd, error;
-
-	name_temporary(f, name);
-	fd = openat(f->folder, name,
-	    O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC | O_NOFOLLOW, 0600);
-	if (fd < 0)
-		return (errno);
-	error = bytes_write(fd, buf_slice(&f->json));
-	if (error == 0 && !f->is_volatile && fsync(fd) != 0)
-		error = errno;
-	if (close(fd) != 0 && error == 0)
-		error = errno;
-	return (error);
-}
-
-static int
-file_place(const struct file *f)
-{
-	char name[NAME_SIZE];
-
-	name_temporary(f, name);
-	if (renameat(f->folder, name, f->folder, f->name.text) != 0 ||
-	    (!f->is_volatile && fsync(f->folder) != 0))
-		return (errno);
-	return (0);
-}
-
 /* Write all files before renaming the first: if the disk is full, all old ones
  * stay. */
 static enum err
 files_save(struct file *files, size_t count, struct buf *why)
 {
-	char name[NAME_SIZE];
+	struct file_update *updates = xcalloc(count, sizeof(*updates));
 	int error = 0;
 
+	for (size_t i = 0; i < count && error == 0; i++) {
+		updates[i] =
+		    (struct file_update){ files[i].folder, files[i].name.text,
+			    DRAFT_REUSED, 0600, files[i].is_volatile };
+		if (!file_draft(&updates[i], buf_slice(&files[i].json)))
+			error = errno;
+	}
 	for (size_t i = 0; i < count && error == 0; i++)
-		error = file_write(&files[i]);
-	for (size_t i = 0; i < count && error == 0; i++)
-		error = file_place(&files[i]);
+		if (!file_commit(&updates[i]))
+			error = errno;
 	for (size_t i = 0; i < count; i++) {
-		name_temporary(&files[i], name);
 		if (error != 0)
-			(void)unlinkat(files[i].folder, name, 0);
+			file_discard(&updates[i]);
 		buf_deinit(&files[i].json);
 	}
+	free(updates);
 	if (error == 0)
 		return (ERR_OK);
 	buf_put_text(why, "cannot save it in the data directory: ");

@@ -15,6 +15,7 @@
 #include "keeper.h"
 #include "healthd/core/probe_text.h"
 #include "script.h"
+#include "common/base/file.h"
 #include "common/base/xmalloc.h"
 
 #define READ_SIZE 4096
@@ -161,20 +162,6 @@ texts_free(char **texts)
 
 /* --- Input. --- */
 
-static bool
-write_all(int fd, struct slice bytes)
-{
-	while (bytes.size > 0) {
-		ssize_t size = write(fd, bytes.data, bytes.size);
-
-		if (size < 0 && errno != EINTR)
-			return (false);
-		if (size > 0)
-			bytes = slice_tail(bytes, (size_t)size);
-	}
-	return (true);
-}
-
 /* Open the standard input. A handler's is a file in memory, because a pipe
  * would block if the script doesn't read it. */
 static int
@@ -185,7 +172,7 @@ input_open(const struct script *s)
 	if (s->kind != PROBE_HANDLER)
 		return (open("/dev/null", O_RDONLY | O_CLOEXEC));
 	fd = memfd_create("watch", MFD_CLOEXEC);
-	if (fd < 0 || !write_all(fd, buf_slice(&s->input)) ||
+	if (fd < 0 || !file_write_open(fd, buf_slice(&s->input)) ||
 	    lseek(fd, 0, SEEK_SET) != 0) {
 		if (fd >= 0)
 			close(fd);
@@ -212,7 +199,8 @@ file_make(struct script *s)
 	if (fd < 0)
 		return (false);
 	s->file = xstrdup(path);
-	is_good = write_all(fd, buf_slice(&s->input)) && fchmod(fd, 0750) == 0;
+	is_good =
+	    file_write_open(fd, buf_slice(&s->input)) && fchmod(fd, 0750) == 0;
 	return (close(fd) == 0 && is_good);
 }
 

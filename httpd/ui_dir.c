@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "httpd.h"
+#include "common/base/file.h"
 #include "common/base/limits.h"
 #include "request.h"
 #include "ui_dir.h"
@@ -24,24 +25,9 @@ enum found {
 
 /* --- Reading. --- */
 
-static bool
-text_read(int fd, size_t size, struct buf *out)
-{
-	while (out->size < size) {
-		size_t left = size - out->size;
-		uint8_t *to = buf_extend(out, left);
-		ssize_t got = read(fd, to, left);
-
-		out->size -= left - (got > 0 ? (size_t)got : 0);
-		if (got <= 0)
-			return (false);
-	}
-	return (true);
-}
-
 /* `name` is a clean path below the folder, without a slash in front. */
 static enum found
-file_read(const struct request *r, struct slice name, struct file *out)
+file_find(const struct request *r, struct slice name, struct file *out)
 {
 	struct slice folder = r->httpd->policy.ui_dir;
 	enum found found = FOUND_NONE;
@@ -60,7 +46,7 @@ file_read(const struct request *r, struct slice name, struct file *out)
 	if (fstat(fd, &st) == 0 && S_ISDIR(st.st_mode))
 		found = FOUND_FOLDER;
 	else if (S_ISREG(st.st_mode) && st.st_size <= UI_FILE_BYTES_MAX &&
-		 text_read(fd, (size_t)st.st_size, &out->text)) {
+		 file_read_open(fd, UI_FILE_BYTES_MAX, &out->text)) {
 		found = FOUND_FILE;
 		http_date((int64_t)st.st_mtime, out->date);
 	}
@@ -165,7 +151,7 @@ index_send(struct request *r)
 	struct response out = { .status = 404, .content = CONTENT_TEXT };
 	struct file file;
 
-	if (file_read(r, SLICE(UI_INDEX), &file) == FOUND_FILE) {
+	if (file_find(r, SLICE(UI_INDEX), &file) == FOUND_FILE) {
 		ui_dir_fill_in(
 		    &file.text, "{{.ContentPath}}", r->httpd->policy.ui_path);
 		ui_dir_fill_in(&file.text, "{{.ACLsEnabled}}",
@@ -188,7 +174,7 @@ folder_send(struct request *r, struct slice name)
 	    arena_printf(r->arena, "%.*s/" UI_INDEX, SLICE_ARGS(name));
 	struct file file;
 
-	if (file_read(r, index, &file) == FOUND_FILE)
+	if (file_find(r, index, &file) == FOUND_FILE)
 		file_send(r, index, &file);
 	else
 		index_send(r);
@@ -211,7 +197,7 @@ name_serve(struct request *r, struct slice name, bool has_slash)
 {
 	struct slice last = last_part(name);
 	struct file file;
-	enum found found = file_read(r, name, &file);
+	enum found found = file_find(r, name, &file);
 
 	if (found == FOUND_NONE)
 		index_send(r);

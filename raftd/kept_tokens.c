@@ -1,10 +1,9 @@
 /* Keeps the agent's tokens for catalogd; see kept_tokens.h. */
 #include <errno.h>
-#include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
+#include "common/base/file.h"
 #include "common/codec/json.h"
 #include "common/codec/secret.h"
 #include "common/log/log.h"
@@ -12,7 +11,7 @@
 #include "raftd.h"
 
 #define FILE_BYTES_MAX ((size_t)32 * TOKEN_BYTES_MAX) /* four, all escaped */
-#define PATH_BYTES     (FOLDER_HELD_MAX + sizeof(RAFT_FILE_TOKENS ".tmp"))
+#define PATH_BYTES     (FOLDER_HELD_MAX + sizeof("/" RAFT_FILE_TOKENS))
 
 /* A call on its way through the worker; in the arena of the call. */
 struct keeping {
@@ -81,54 +80,24 @@ tokens_print(const struct keeping *k, bool is_for_file, struct buf *out)
 static int
 file_load(const char *path, struct buf *out)
 {
-	int fd = open(path, O_RDONLY | O_CLOEXEC), error;
-	ssize_t size;
-
-	if (fd < 0)
-		return (errno == ENOENT ? 0 : errno);
-	buf_reserve(out, FILE_BYTES_MAX);
-	size = read(fd, out->data, FILE_BYTES_MAX);
-	error = size < 0 ? errno : 0;
-	out->size = size < 0 ? 0 : (size_t)size;
-	close(fd);
-	return (error);
-}
-
-/* Write a text, if there is one, and sync the file or folder. */
-static int
-file_sync(const char *path, int flags, struct slice text)
-{
-	int fd = open(path, flags | O_CLOEXEC, 0600), error = 0;
-
-	if (fd < 0)
-		return (errno);
-	errno = ENOSPC; /* the cause of a short write */
-	if ((text.size > 0 &&
-		write(fd, text.data, text.size) != (ssize_t)text.size) ||
-	    fsync(fd) != 0)
-		error = errno;
-	close(fd);
-	return (error);
+	return (file_read(path, FILE_BYTES_MAX, out) || errno == ENOENT
+		    ? 0
+		    : errno);
 }
 
 static int
 file_save(const struct keeping *k)
 {
+	struct file_update update = { AT_FDCWD, k->path, DRAFT_REUSED, 0600 };
 	struct buf text = { 0 };
-	char beside[PATH_BYTES];
-	int error;
+	int error = 0;
 
-	snprintf(
-	    beside, sizeof(beside), "%s/" RAFT_FILE_TOKENS ".tmp", k->folder);
 	tokens_print(k, true, &text);
-	error =
-	    file_sync(beside, O_WRONLY | O_CREAT | O_TRUNC, buf_slice(&text));
-	secret_wipe(&text);
-	if (error == 0 && rename(beside, k->path) != 0)
+	if (!file_replace(&update, buf_slice(&text))) {
 		error = errno;
-	if (error == 0)
-		return (file_sync(k->folder, O_RDONLY, SLICE("")));
-	(void)unlink(beside);
+		file_discard(&update);
+	}
+	secret_wipe(&text);
 	return (error);
 }
 

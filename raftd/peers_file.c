@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "common/base/arena.h"
+#include "common/base/file.h"
 #include "common/base/folder.h"
 #include "common/base/utf8.h"
 #include "common/codec/json_syntax.h"
@@ -205,9 +206,7 @@ write_info(const char *path, struct buf *why)
 	int fd = open(path, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0644);
 	enum err err = ERR_OK;
 
-	if (fd < 0 ||
-	    write(fd, info, sizeof(info) - 1) != (ssize_t)sizeof(info) - 1 ||
-	    fsync(fd) != 0)
+	if (fd < 0 || !file_write_open(fd, SLICE(info)) || fsync(fd) != 0)
 		err = fail_errno(why, "failed to write peers.info file");
 	if (fd >= 0)
 		close(fd);
@@ -217,19 +216,11 @@ write_info(const char *path, struct buf *why)
 static enum err
 read_all(const char *path, struct buf *out, struct buf *why)
 {
-	FILE *file = fopen(path, "re");
-	size_t size;
-
-	if (file == NULL)
+	if (file_read(path, BYTES_MAX, out))
+		return (ERR_OK);
+	if (errno != EFBIG)
 		return (fail_errno(
 		    why, "recovery failed to parse peers.json: cannot read"));
-	do {
-		size = fread(buf_extend(out, 4096), 1, 4096, file);
-		out->size -= 4096 - size;
-	} while (size > 0 && out->size <= BYTES_MAX);
-	fclose(file);
-	if (out->size <= BYTES_MAX)
-		return (ERR_OK);
 	buf_printf(why,
 	    "recovery failed to parse peers.json: larger than %d bytes",
 	    BYTES_MAX);

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/file.h"
 #include "common/base/limits.h"
 #include "common/base/utf8.h"
 #include "common/base/xmalloc.h"
@@ -184,28 +185,17 @@ put_errno(struct buf *why, const char *path)
 }
 
 static enum err
-file_load(int file, const char *path, struct buf *out, struct buf *why)
+text_read(int file, const char *path, struct buf *out, struct buf *why)
 {
-	ssize_t n;
-
-	do {
-		buf_reserve(out, 4096);
-		n = read(
-		    file, out->data + out->size, out->capacity - out->size);
-		if (n > 0)
-			out->size += (size_t)n;
-	} while (n > 0 && out->size <= CONFIG_FILE_BYTES_MAX);
-	if (n < 0) {
-		buf_printf(why, "config: Read failed on %s: %s", path,
-		    strerror(errno));
-		return (ERR_IO);
-	}
-	if (out->size > CONFIG_FILE_BYTES_MAX) {
+	if (file_read_open(file, CONFIG_FILE_BYTES_MAX, out))
+		return (ERR_OK);
+	if (errno == EFBIG) {
 		buf_printf(why, "config: %s has more than %d bytes", path,
 		    CONFIG_FILE_BYTES_MAX);
 		return (ERR_TOO_BIG);
 	}
-	return (ERR_OK);
+	buf_printf(why, "config: Read failed on %s: %s", path, strerror(errno));
+	return (ERR_IO);
 }
 
 static enum format
@@ -323,14 +313,14 @@ copy_read(struct config_sources *s, const char *format, struct buf *why)
 }
 
 static enum err
-file_read(struct config_sources *s, int file, const char *path,
+file_add(struct config_sources *s, int file, const char *path,
     const char *format, struct buf *why)
 {
 	struct buf text = { 0 };
 	enum err err = ERR_OK;
 
 	if (format_of(path, format) != FORMAT_NONE)
-		err = file_load(file, path, &text, why);
+		err = text_read(file, path, &text, why);
 	if (err == ERR_OK && s->copy_to != NULL)
 		err = copy_add(s, path, format, &text, why);
 	else if (err == ERR_OK)
@@ -402,7 +392,7 @@ path_read(struct config_sources *s, const char *path, const char *format,
 		return (ERR_IO);
 	}
 	if (!S_ISDIR(st.st_mode))
-		err = file_read(s, file, path, format, why);
+		err = file_add(s, file, path, format, why);
 	else if (!is_inside)
 		err = directory_read(s, path, format, why);
 	close(file);

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/file.h"
 #include "common/log/log.h"
 #include "powers_record.h"
 
@@ -291,31 +292,13 @@ powers_record_parse(struct slice text, struct arena *arena,
 
 /* --- Files. --- */
 
-static enum err
-file_read(int fd, struct buf *text, struct buf *why)
-{
-	ssize_t size = 1;
-
-	while (size > 0 && text->size <= POWERS_BYTES_MAX) {
-		buf_reserve(text, 4096);
-		size = read(fd, text->data + text->size, 4096);
-		if (size > 0)
-			text->size += (size_t)size;
-	}
-	if (size < 0) {
-		buf_put_text(why, strerror(errno));
-		return (ERR_IO);
-	}
-	return (ERR_OK);
-}
-
 enum err
 powers_record_read(const char *run_dir, const char *name, struct arena *arena,
     struct powers_record *out, struct buf *why)
 {
 	struct buf text = { 0 };
 	char path[4096];
-	enum err err;
+	enum err err = ERR_IO;
 	int fd;
 
 	if (snprintf(path, sizeof(path), "%s/%s/%s", run_dir, POWERS_FOLDER,
@@ -328,10 +311,12 @@ powers_record_read(const char *run_dir, const char *name, struct arena *arena,
 		buf_put_text(why, strerror(errno));
 		return (errno == ENOENT ? ERR_NOT_FOUND : ERR_IO);
 	}
-	err = file_read(fd, &text, why);
-	close(fd);
-	if (err == ERR_OK)
+	/* powers_record_parse() reports a text that is too long. */
+	if (file_read_open(fd, POWERS_BYTES_MAX, &text) || errno == EFBIG)
 		err = powers_record_parse(buf_slice(&text), arena, out, why);
+	else
+		buf_put_text(why, strerror(errno));
+	close(fd);
 	buf_deinit(&text);
 	return (err);
 }
@@ -339,8 +324,10 @@ powers_record_read(const char *run_dir, const char *name, struct arena *arena,
 void
 powers_record_write(const char *run_dir, const char *name, struct slice text)
 {
-	char path[PATH_SIZE], beside[PATH_SIZE + sizeof(".new")];
-	int fd, size;
+	char path[PATH_SIZE];
+	struct file_update update = { AT_FDCWD, path, DRAFT_FRESH, 0640,
+		.is_volatile = true };
+	int size;
 
 	size = snprintf(path, sizeof(path), "%s/" POWERS_FOLDER, run_dir);
 	if (size < 0 || (size_t)size + strlen(name) + 2 > sizeof(path))
@@ -349,14 +336,10 @@ powers_record_write(const char *run_dir, const char *name, struct slice text)
 	if (mkdir(path, 0750) != 0 && errno != EEXIST)
 		fatal("cannot make %s: %s", path, strerror(errno));
 	snprintf(path + size, sizeof(path) - (size_t)size, "/%s", name);
-	snprintf(beside, sizeof(beside), "%s.new", path);
-	(void)unlink(beside);
 	/* The file gets the folder's group, because the folder is setgid. */
-	fd = open(
-	    beside, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0640);
-	if (fd < 0 || fchmod(fd, 0640) != 0)
-		fatal("cannot make %s: %s", beside, strerror(errno));
-	if (write(fd, text.data, text.size) != (ssize_t)text.size ||
-	    close(fd) != 0 || rename(beside, path) != 0)
-		fatal("cannot write %s: %s", path, strerror(errno));
+	if (file_replace(&update, text))
+		return;
+	if (!update.was_opened)
+		fatal("cannot make %s.new: %s", path, strerror(errno));
+	fatal("cannot write %s: %s", path, strerror(errno));
 }

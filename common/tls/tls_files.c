@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/file.h"
 #include "common/codec/pem.h"
 #include "common/codec/secret.h"
 #include "common/codec/x509.h"
@@ -169,12 +170,11 @@ fail(struct buf *why, const char *call, const char *path, int error)
 /* Returns 0 or an errno. A pipe or a device reads as empty, and cannot block.
  */
 static int
-file_read(const char *path, struct buf *out)
+pem_file_read(const char *path, struct buf *out)
 {
 	int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
 	int error = 0;
 	struct stat st;
-	ssize_t size;
 
 	if (fd < 0)
 		return (errno);
@@ -184,12 +184,9 @@ file_read(const char *path, struct buf *out)
 		error = EISDIR;
 	else if (st.st_size > TLS_FILES_BYTES_MAX)
 		error = EFBIG;
-	else if (st.st_size > 0) {
-		buf_reserve(out, (size_t)st.st_size);
-		size = read(fd, out->data, (size_t)st.st_size);
-		error = size < 0 ? errno : 0;
-		out->size = size < 0 ? 0 : (size_t)size;
-	}
+	else if (st.st_size > 0 &&
+		 !file_read_open(fd, TLS_FILES_BYTES_MAX, out))
+		error = errno;
 	close(fd);
 	return (error);
 }
@@ -210,7 +207,7 @@ static enum err
 authority_read(const char *path, struct buf *out, struct buf *why)
 {
 	struct buf text = { 0 };
-	int error = file_read(path, &text);
+	int error = pem_file_read(path, &text);
 
 	certificates_take(buf_slice(&text), out);
 	secret_wipe(&text);
@@ -306,7 +303,7 @@ tls_system_folders_read(const char *paths, struct buf *out)
 static enum err
 pair_read(const char *path, struct buf *out, struct buf *why)
 {
-	int error = file_read(path, out);
+	int error = pem_file_read(path, out);
 
 	if (error == 0)
 		return (ERR_OK);

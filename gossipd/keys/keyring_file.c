@@ -1,16 +1,14 @@
 /* Reads and writes the file of a keyring; see keyring.h. */
 #include <errno.h>
-#include <fcntl.h>
-#include <stdio.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "common/base/base64.h"
-#include "common/base/folder.h"
+#include "common/base/file.h"
 #include "common/codec/json.h"
+#include "common/codec/secret.h"
 #include "keyring.h"
 
-#define FILE_BYTES_MAX (KEYRING_KEYS_MAX * 64)
+#define FILE_BYTES_MAX ((size_t)KEYRING_KEYS_MAX * 64)
 
 static const char *
 key_install_text(struct keyring *k, const struct json *text)
@@ -54,46 +52,25 @@ keys_install(struct keyring *k, struct slice text, struct buf *why)
 enum err
 keyring_load(struct keyring *k, const char *path, struct buf *why)
 {
-	uint8_t text[FILE_BYTES_MAX];
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	ssize_t size;
-	enum err err;
+	struct buf text = { 0 };
+	enum err err = ERR_CORRUPT;
 
-	if (fd < 0 && errno == ENOENT)
-		return (ERR_NOT_FOUND);
-	size = fd < 0 ? -1 : read(fd, text, sizeof(text));
-	if (size < 0 || size == sizeof(text)) {
+	if (file_read(path, FILE_BYTES_MAX, &text))
+		err = keys_install(k, buf_slice(&text), why);
+	else if (errno == ENOENT)
+		err = ERR_NOT_FOUND;
+	else
 		buf_put_text(
-		    why, size < 0 ? strerror(errno) : "it is too large");
-		err = ERR_CORRUPT;
-	} else
-		err = keys_install(k, slice(text, (size_t)size), why);
-	explicit_bzero(text, sizeof(text));
-	if (fd >= 0)
-		close(fd);
+		    why, errno == EFBIG ? "it is too large" : strerror(errno));
+	secret_wipe(&text);
 	return (err);
-}
-
-static bool
-file_write(const char *path, struct slice text)
-{
-	int fd = open(
-	    path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
-	bool is_written;
-
-	if (fd < 0)
-		return (false);
-	is_written = write(fd, text.data, text.size) == (ssize_t)text.size &&
-		     fsync(fd) == 0;
-	close(fd);
-	return (is_written);
 }
 
 enum err
 keyring_save(const struct keyring *k, const char *path, struct buf *why)
 {
 	struct buf text = { 0 };
-	char beside[4096];
+	struct file_update update = { AT_FDCWD, path, DRAFT_REUSED, 0600 };
 	bool is_saved;
 
 	buf_put_u8(&text, '[');
@@ -102,13 +79,9 @@ keyring_save(const struct keyring *k, const char *path, struct buf *why)
 		json_put_base64(&text, keyring_key(k, i));
 	}
 	buf_put_text(&text, "\n]");
-	is_saved = snprintf(beside, sizeof(beside), "%s.tmp", path) <
-		       (int)sizeof(beside) &&
-		   file_write(beside, buf_slice(&text)) &&
-		   rename(beside, path) == 0 && folder_sync_above(path);
+	is_saved = file_replace(&update, buf_slice(&text));
 	if (!is_saved)
 		buf_put_text(why, strerror(errno));
-	explicit_bzero(text.data, text.capacity);
-	buf_deinit(&text);
+	secret_wipe(&text);
 	return (is_saved ? ERR_OK : ERR_IO);
 }

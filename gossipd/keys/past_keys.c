@@ -5,6 +5,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/base/file.h"
 #include "common/base/folder.h"
 #include "common/hash/blake2b.h"
 #include "common/log/log.h"
@@ -65,10 +66,8 @@ past_keys_is_new(
 static bool
 file_append(int fd, struct slice bytes)
 {
-	errno = ENOSPC; /* the cause of a short write */
-	return (bytes.size == 0 ||
-		(write(fd, bytes.data, bytes.size) == (ssize_t)bytes.size &&
-		    fsync(fd) == 0));
+	return (
+	    bytes.size == 0 || (file_write_open(fd, bytes) && fsync(fd) == 0));
 }
 
 void

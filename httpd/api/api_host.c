@@ -6,7 +6,6 @@
  *
  * Source  docs/consul/http.md 7; proc(5), os-release(5); answers of Consul
  */
-#include <fcntl.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,31 +16,22 @@
 #include <unistd.h>
 
 #include "api.h"
+#include "common/base/file.h"
 #include "common/codec/json.h"
 #include "httpd/ask/ask.h"
 
-#define FILE_BYTES_MAX (4 * 1024 * 1024) /* cpuinfo of very many CPUs */
-#define STEP_BYTES     (16 * 1024)
+#define FILE_BYTES_MAX (4U << 20) /* cpuinfo of very many CPUs */
 
 /* --- Files. --- */
 
 /* Returns the file's text; empty if it cannot be read. */
 static struct slice
-file_read(const char *path, struct arena *arena)
+text_of_file(const char *path, struct arena *arena)
 {
 	struct buf text = { 0 };
 	struct slice copy;
-	ssize_t size = 1;
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
 
-	while (fd >= 0 && size > 0 && text.size < FILE_BYTES_MAX) {
-		uint8_t *to = buf_extend(&text, STEP_BYTES);
-
-		size = read(fd, to, STEP_BYTES);
-		text.size -= STEP_BYTES - (size > 0 ? (size_t)size : 0);
-	}
-	if (fd >= 0)
-		close(fd);
+	(void)file_read(path, FILE_BYTES_MAX, &text);
 	copy = arena_copy(arena, buf_slice(&text));
 	buf_deinit(&text);
 	return (copy);
@@ -180,7 +170,7 @@ memory_of(struct slice text, const char *row)
 static void
 put_memory(struct buf *out, struct arena *arena)
 {
-	struct slice text = file_read("/proc/meminfo", arena);
+	struct slice text = text_of_file("/proc/meminfo", arena);
 	uint64_t total = memory_of(text, "MemTotal");
 	uint64_t free = memory_of(text, "MemFree");
 	uint64_t cached =
@@ -300,11 +290,11 @@ family_of(struct slice platform)
 static struct slice
 host_id(struct arena *arena)
 {
-	struct slice id = trim(file_read("/etc/machine-id", arena));
+	struct slice id = trim(text_of_file("/etc/machine-id", arena));
 
 	if (id.size != 32)
-		return (
-		    trim(file_read("/proc/sys/kernel/random/boot_id", arena)));
+		return (trim(
+		    text_of_file("/proc/sys/kernel/random/boot_id", arena)));
 	return (arena_printf(arena, "%.8s-%.4s-%.4s-%.4s-%.12s",
 	    (const char *)id.data, (const char *)id.data + 8,
 	    (const char *)id.data + 12, (const char *)id.data + 16,
@@ -314,9 +304,9 @@ host_id(struct arena *arena)
 static void
 put_platform(struct buf *out, struct arena *arena)
 {
-	struct slice release = file_read("/etc/os-release", arena);
+	struct slice release = text_of_file("/etc/os-release", arena);
 	struct slice platform = value_of(release, "ID", '=');
-	struct slice version = trim(file_read("/etc/debian_version", arena));
+	struct slice version = trim(text_of_file("/etc/debian_version", arena));
 
 	if (!slice_is(platform, "debian") || version.size == 0)
 		version = value_of(release, "VERSION_ID", '=');
@@ -403,7 +393,7 @@ static void
 render_host(const struct view *view, const void *const *replies,
     struct arena *arena, struct response *out)
 {
-	struct slice cpuinfo = file_read("/proc/cpuinfo", arena);
+	struct slice cpuinfo = text_of_file("/proc/cpuinfo", arena);
 	struct timespec now;
 
 	(void)view;

@@ -76,7 +76,7 @@ recover(struct run *run, const struct acl_options *o, const char *index)
 	sigprocmask(SIG_BLOCK, &all, NULL);
 	client_set_timeout(run->client, SECONDS(15));
 	buf_reset(&run->why);
-	if (file_replace(path, slice_of_text(index), 0644, &run->why) !=
+	if (user_file_replace(path, slice_of_text(index), 0644, &run->why) !=
 	    ERR_OK) {
 		run_fail(run, "Error writing the reset file");
 		return (point_to_leader(run));

@@ -23,7 +23,7 @@ login(struct run *run, const struct acl_options *o, const char *bearer)
 	if ((token = doc_ask(run, "POST", "/v1/acl/login", "", body)) == NULL)
 		return (run_fail(run, "Error logging in"));
 	secret = doc_text(run, token, "SecretID");
-	if (file_replace(
+	if (user_file_replace(
 		o->sink_file, slice_of_text(secret), 0600, &run->why) == ERR_OK)
 		return (0);
 	run_fail(run, "Error writing token to file sink");
@@ -49,7 +49,7 @@ login_work(struct run *run, const void *options)
 		return (option_missing("token-sink-file"));
 	if (!option_given(o->bearer_file))
 		return (option_missing("bearer-token-file"));
-	err = file_read_text(o->bearer_file, &content, &run->why);
+	err = user_file_read_text(o->bearer_file, &content, &run->why);
 	bearer = slice_trim(slice_of_text(run_keep(run, &content)));
 	if (err != ERR_OK)
 		return (say_error("%s", buf_text(&run->why)));

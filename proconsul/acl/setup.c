@@ -251,8 +251,8 @@ step_bootstrap(struct setup *s)
 	    NULL)
 		return (bootstrap_failed(run));
 	secret = doc_text(run, token, "SecretID");
-	if (file_replace(path, arena_printf(&run->arena, "%s\n", secret), 0600,
-		&run->why) != ERR_OK ||
+	if (user_file_replace(path, arena_printf(&run->arena, "%s\n", secret),
+		0600, &run->why) != ERR_OK ||
 	    client_set_token(run->client, secret, &run->why) != ERR_OK) {
 		printf("   Keep this management token: %s\n", secret);
 		return (run_fail(run, "Error saving the token"));

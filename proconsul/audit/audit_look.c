@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "audit.h"
+#include "common/base/file.h"
 
 #define DELETED		"(deleted)"
 #define ARGUMENTS_SHOWN 4096
@@ -20,23 +21,8 @@
 bool
 audit_file_read(const char *path, struct buf *out)
 {
-	int fd = open(path, O_RDONLY | O_CLOEXEC);
-	ssize_t size = -1;
-	int error;
-
 	buf_reset(out);
-	if (fd < 0)
-		return (false);
-	do {
-		buf_reserve(out, 4096);
-		size = read(fd, out->data + out->size, 4096);
-		if (size > 0)
-			out->size += (size_t)size;
-	} while (size > 0 && out->size <= AUDIT_TEXT_MAX);
-	error = size < 0 ? errno : EFBIG;
-	close(fd);
-	errno = error;
-	return (size == 0);
+	return (file_read(path, AUDIT_TEXT_MAX, out));
 }
 
 /* The next entry of a folder whose name is a number; -1 at the end. */

@@ -43,7 +43,7 @@ static enum err
 read_whole(struct run *run, const char *path, struct slice *out)
 {
 	struct buf content = { 0 };
-	enum err err = file_read_text(path, &content, &run->why);
+	enum err err = user_file_read_text(path, &content, &run->why);
 
 	if (err == ERR_OK)
 		*out = arena_copy(&run->arena, buf_slice(&content));

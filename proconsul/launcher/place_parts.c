@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/base/folder.h"
+#include "common/base/file.h"
 #include "place_parts.h"
 
 enum err
@@ -47,29 +47,17 @@ place_report(FILE *report, const char *format, ...)
 }
 
 /* The folder may belong to another user, who may have put a link where we
- * write: hence unlink() and O_EXCL. */
+ * write: hence DRAFT_FRESH. */
 enum err
 place_file_put(const char *path, const char *text, struct buf *why)
 {
-	char beside[PLACE_PATH_MAX];
-	size_t size = strlen(text);
-	int fd;
+	struct file_update update = { AT_FDCWD, path, DRAFT_FRESH, 0644 };
 
-	if (snprintf(beside, sizeof(beside), "%s.new", path) >=
-	    (int)sizeof(beside)) {
-		errno = ENAMETOOLONG;
-		return (place_error(why, "open", path));
-	}
-	(void)unlink(beside);
-	fd = open(
-	    beside, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0644);
-	if (fd < 0)
-		return (place_error(why, "open", beside));
-	if (fchmod(fd, 0644) != 0 || write(fd, text, size) != (ssize_t)size ||
-	    fsync(fd) != 0 || close(fd) != 0 || rename(beside, path) != 0 ||
-	    !folder_sync_above(path)) {
-		unlink(beside);
-		return (place_error(why, "write", path));
-	}
-	return (ERR_OK);
+	if (file_replace(&update, slice_of_text(text)))
+		return (ERR_OK);
+	if (!update.was_opened)
+		return (place_error(why, "open",
+		    update.draft[0] != '\0' ? update.draft : path));
+	file_discard(&update);
+	return (place_error(why, "write", path));
 }

@@ -127,7 +127,7 @@ token_load(struct client_target *t, const char *path, struct buf *why)
 	struct slice token;
 	enum err err;
 
-	err = file_read_text(path, &content, &reason);
+	err = user_file_read_text(path, &content, &reason);
 	if (err != ERR_OK) {
 		buf_printf(
 		    why, "Error loading token file: %s", buf_text(&reason));
@@ -165,7 +165,7 @@ static enum err
 ca_file_read(struct client_target *t, const char *path, struct buf *why)
 {
 	struct buf reason = { 0 };
-	enum err err = file_read(path, &t->authorities, &reason);
+	enum err err = user_file_read(path, &t->authorities, &reason);
 
 	if (err == ERR_OK &&
 	    (t->authorities.size == 0 ||
@@ -196,7 +196,7 @@ certificate_check(struct client_target *t, struct buf *why)
 		return (ERR_INVALID);
 	}
 	for (i = 0; err == ERR_OK && i < 2; i++) {
-		err = file_read(paths[i], contents[i], why);
+		err = user_file_read(paths[i], contents[i], why);
 		if (err == ERR_OK &&
 		    strstr(buf_text(contents[i]), "-----END ") == NULL) {
 			buf_printf(why,

@@ -121,7 +121,7 @@ run_read_text(struct run *run, const char *path)
 	struct buf bytes = { 0 };
 	enum err err = strcmp(path, "-") == 0
 			   ? argument_read_text(path, &bytes, &run->why)
-			   : file_read_text(path, &bytes, &run->why);
+			   : user_file_read_text(path, &bytes, &run->why);
 	size_t size = bytes.size;
 	const char *text = run_keep(run, &bytes);
 

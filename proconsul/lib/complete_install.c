@@ -96,7 +96,7 @@ rewrite(struct shells *s, const char *path, struct slice content)
 
 	if (stat(path, &st) != 0)
 		fail(s, "open", path, errno);
-	else if (file_replace(path, content, st.st_mode & 07777, &why) !=
+	else if (user_file_replace(path, content, st.st_mode & 07777, &why) !=
 		 ERR_OK)
 		fail(s, "cannot", buf_text(&why), 0);
 	buf_deinit(&why);
@@ -112,7 +112,7 @@ start_file_change(
 	const char *at, *behind;
 
 	s->found_count++;
-	if (file_read(path, &old, &why) != ERR_OK) {
+	if (user_file_read(path, &old, &why) != ERR_OK) {
 		fail(s, "open", path, errno);
 	} else if (s->installs == (line_find(buf_text(&old), line) != NULL)) {
 		fail(s,

@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/base/folder.h"
+#include "common/base/file.h"
 #include "common/base/utf8.h"
 #include "files.h"
 
@@ -35,31 +35,23 @@ slice_trim(struct slice text)
 static enum err
 descriptor_read(int fd, const char *name, struct buf *out, struct buf *why)
 {
-	size_t before = out->size;
-	uint8_t chunk[16384];
-	ssize_t size;
+	int error;
 
-	while ((size = read(fd, chunk, sizeof(chunk))) != 0) {
-		if (size < 0 && errno == EINTR)
-			continue;
-		if (size < 0) {
-			buf_printf(why, "read %s: ", name);
-			errno_put(why, errno);
-			return (ERR_IO);
-		}
-		if (out->size - before + (size_t)size >
-		    ARGUMENT_FILE_BYTES_MAX) {
-			buf_printf(why, "read %s: larger than %d bytes", name,
-			    ARGUMENT_FILE_BYTES_MAX);
-			return (ERR_TOO_BIG);
-		}
-		buf_put(out, chunk, (size_t)size);
+	if (file_read_open(fd, ARGUMENT_FILE_BYTES_MAX, out))
+		return (ERR_OK);
+	error = errno;
+	buf_printf(why, "read %s: ", name);
+	if (error == EFBIG) {
+		buf_printf(
+		    why, "larger than %d bytes", ARGUMENT_FILE_BYTES_MAX);
+		return (ERR_TOO_BIG);
 	}
-	return (ERR_OK);
+	errno_put(why, error);
+	return (ERR_IO);
 }
 
 enum err
-file_read(const char *path, struct buf *out, struct buf *why)
+user_file_read(const char *path, struct buf *out, struct buf *why)
 {
 	enum err err;
 	int fd;
@@ -81,7 +73,7 @@ argument_read(const char *argument, struct buf *out, struct buf *why)
 	enum err err = ERR_OK;
 
 	if (*argument == '@') {
-		err = file_read(argument + 1, out, &reason);
+		err = user_file_read(argument + 1, out, &reason);
 		if (err != ERR_OK)
 			buf_printf(
 			    why, "Failed to read file: %s", buf_text(&reason));
@@ -111,9 +103,9 @@ mark_remove(struct buf *text, struct buf *why)
 }
 
 enum err
-file_read_text(const char *path, struct buf *out, struct buf *why)
+user_file_read_text(const char *path, struct buf *out, struct buf *why)
 {
-	enum err err = file_read(path, out, why);
+	enum err err = user_file_read(path, out, why);
 
 	return (err == ERR_OK ? mark_remove(out, why) : err);
 }
@@ -126,46 +118,23 @@ argument_read_text(const char *argument, struct buf *out, struct buf *why)
 	return (err == ERR_OK ? mark_remove(out, why) : err);
 }
 
-static bool
-descriptor_write(int fd, struct slice rest)
-{
-	ssize_t size;
-
-	while (rest.size > 0 && (size = write(fd, rest.data, rest.size)) > 0)
-		rest = slice_tail(rest, (size_t)size);
-	return (rest.size == 0);
-}
-
 enum err
-file_replace(
+user_file_replace(
     const char *path, struct slice content, mode_t mode, struct buf *why)
 {
-	struct buf name = { 0 };
-	enum err err = ERR_OK;
+	struct file_update update = { AT_FDCWD, path, DRAFT_UNIQUE, mode };
 	struct stat old;
-	int fd;
 
 	if (stat(path, &old) == 0 && !S_ISREG(old.st_mode)) {
 		buf_printf(why, "write %s: not a regular file", path);
 		return (ERR_INVALID);
 	}
-	buf_printf(&name, "%s.XXXXXX", path);
-	buf_put_u8(&name, '\0');
-	fd = mkostemp((char *)name.data, O_CLOEXEC);
-	if (fd == -1 || fchmod(fd, mode) != 0 ||
-	    !descriptor_write(fd, content) || fsync(fd) != 0 ||
-	    rename(buf_text(&name), path) != 0 || !folder_sync_above(path)) {
-		buf_printf(why, "write %s: ", path);
-		errno_put(why, errno);
-		err = ERR_IO;
-	}
-	if (fd != -1) {
-		close(fd);
-		if (err != ERR_OK)
-			unlink(buf_text(&name));
-	}
-	buf_deinit(&name);
-	return (err);
+	if (file_replace(&update, content))
+		return (ERR_OK);
+	file_discard(&update);
+	buf_printf(why, "write %s: ", path);
+	errno_put(why, errno);
+	return (ERR_IO);
 }
 
 void

@@ -10,18 +10,19 @@
 #define ARGUMENT_FILE_BYTES_MAX (64 * 1024 * 1024)
 
 /* Append what is in a file. *why: "open x: no such file or directory". */
-MUST_CHECK enum err file_read(const char *path, struct buf *, struct buf *why);
+MUST_CHECK enum err user_file_read(
+    const char *path, struct buf *, struct buf *why);
 /* Read an argument as `kv put` and `kv import` take it: "TEXT", "@FILE", or "-"
  * for standard input. */
 MUST_CHECK enum err argument_read(const char *, struct buf *, struct buf *why);
 /* The same two for a text, read into an empty buffer. A byte order mark is left
  * out, and UTF-16 is refused. */
-MUST_CHECK enum err file_read_text(
+MUST_CHECK enum err user_file_read_text(
     const char *path, struct buf *, struct buf *why);
 MUST_CHECK enum err argument_read_text(
     const char *, struct buf *, struct buf *why);
 /* Create or replace a file in one step; a link in its place is not followed. */
-MUST_CHECK enum err file_replace(
+MUST_CHECK enum err user_file_replace(
     const char *path, struct slice, mode_t, struct buf *why);
 /* Try to make the missing folders of a file's path. */
 void folders_make_above(const char *path);

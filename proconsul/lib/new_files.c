@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/file.h"
 #include "files.h"
 
 struct new_file {
@@ -56,13 +57,8 @@ fail(const char *verb, const struct new_file *file, struct buf *why)
 static enum err
 fill(int fd, const struct new_file *file, struct buf *why)
 {
-	for (struct slice rest = file->content; rest.size > 0;) {
-		ssize_t size = write(fd, rest.data, rest.size);
-
-		if (size < 0)
-			return (fail("write", file, why));
-		rest = slice_tail(rest, (size_t)size);
-	}
+	if (!file_write_open(fd, file->content))
+		return (fail("write", file, why));
 	return (fsync(fd) == 0 ? ERR_OK : fail("sync", file, why));
 }
 

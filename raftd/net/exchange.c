@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "common/base/file.h"
 #include "common/base/openssl_library.h"
 #include "common/codec/web_text.h"
 #include "common/log/log.h"
@@ -24,16 +25,9 @@ static void
 authorities_read(struct buf *out)
 {
 	const char *path = getenv("SSL_CERT_FILE");
-	FILE *file = fopen(path != NULL ? path : SYSTEM_AUTHORITIES, "re");
-	char piece[4096];
-	size_t size;
 
-	if (file == NULL)
-		return;
-	while (out->size < TLS_FILES_BYTES_MAX &&
-	       (size = fread(piece, 1, sizeof(piece), file)) > 0)
-		buf_put(out, piece, size);
-	fclose(file);
+	(void)file_read(
+	    path != NULL ? path : SYSTEM_AUTHORITIES, TLS_FILES_BYTES_MAX, out);
 }
 
 void

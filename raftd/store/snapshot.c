@@ -14,6 +14,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/file.h"
 #include "common/base/folder.h"
 #include "common/codec/json.h"
 #include "raftd/wire/codec.h"
@@ -418,9 +419,7 @@ meta_write(const char *folder, const struct snapshot *snapshot)
 		return (false);
 	meta = snapshot_meta(snapshot, &arena);
 	json_from_type(&archive_meta_type, &meta, &json);
-	errno = ENOSPC; /* the cause of a short write */
-	is_written = write(fd, json.data, json.size) == (ssize_t)json.size &&
-		     fsync(fd) == 0;
+	is_written = file_write_open(fd, buf_slice(&json)) && fsync(fd) == 0;
 	close(fd);
 	buf_deinit(&json);
 	arena_deinit(&arena);
