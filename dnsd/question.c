@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/hex.h"
 #include "question.h"
 
 struct labels {
@@ -69,28 +70,17 @@ text_join(struct question *q, size_t *used, const struct labels *l,
 
 /* --- Addresses in names. --- */
 
-static int
-hex_digit(uint8_t c)
-{
-	if (c >= '0' && c <= '9')
-		return (c - '0');
-	if (c >= 'a' && c <= 'f')
-		return (c - 'a' + 10);
-	return (-1);
-}
-
 static bool
 hex_decode(struct slice digits, uint8_t *out)
 {
 	if (digits.size % 2 != 0)
 		return (false);
 	for (size_t i = 0; i < digits.size; i += 2) {
-		int high = hex_digit(digits.data[i]);
-		int low = hex_digit(digits.data[i + 1]);
+		int byte = hex_byte(digits.data[i], digits.data[i + 1]);
 
-		if (high < 0 || low < 0)
+		if (byte < 0)
 			return (false);
-		out[i / 2] = (uint8_t)(high << 4 | low);
+		out[i / 2] = (uint8_t)byte;
 	}
 	return (true);
 }

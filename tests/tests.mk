@@ -126,7 +126,7 @@ HEALTHD_CALLS := __assert_fail __ctype_b_loc __ctype_tolower_loc \
 	    buf_put_text buf_put_u8 buf_reset buf_slice buf_text \
 	    duration_print free inet_pton instant_add instant_before log_write \
 	    memcmp memcpy memmove memset secret_put_url slice slice_compare \
-	    meta_check slice_ends_with \
+	    host_port_split meta_check slice_ends_with \
 	    slice_equal slice_equal_fold slice_find slice_head slice_is \
 	    arena_reset pack_map pack_raw reader unpack unpack_bool unpack_float \
 	    unpack_map unpack_object unpack_peek unpack_raw \

@@ -12,7 +12,7 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/core/index.h"
 #include "catalogd/handlers.h"
-#include "catalogd/write/on_writes.h"
+#include "common/base/uuid.h"
 #include "common/daemon/configuration.h"
 #include "common/daemon/reset_file.h"
 #include "common/log/log.h"

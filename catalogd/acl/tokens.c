@@ -2,8 +2,8 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/handlers.h"
 #include "catalogd/measure.h"
-#include "catalogd/write/on_writes.h"
 #include "common/acl/rules.h"
+#include "common/base/uuid.h"
 #include "common/ipc/status.h"
 #include "objects.h"
 

@@ -3,7 +3,7 @@
 
 #include "catalogd/catalogd.h"
 #include "catalogd/core/index.h"
-#include "catalogd/write/on_writes.h"
+#include "common/base/uuid.h"
 #include "common/log/log.h"
 #include "common/model/fsm_kinds.h"
 #include "objects.h"

@@ -7,7 +7,7 @@
 #include "ca_task.h"
 #include "catalogd/acl/place.h"
 #include "catalogd/core/index.h"
-#include "catalogd/write/on_writes.h"
+#include "common/base/uuid.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/msgpack.h"
 #include "common/log/log.h"

@@ -8,7 +8,7 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/core/intentions.h"
 #include "catalogd/handlers.h"
-#include "catalogd/write/on_writes.h"
+#include "common/base/uuid.h"
 #include "common/config/config_errors.h"
 #include "common/hash/blake2b.h"
 #include "common/model/entry.h"

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "check.h"
+#include "common/base/hex.h"
 #include "coordinate.h"
 #include "index.h"
 #include "node.h"
@@ -40,7 +41,7 @@ prefix_parse(struct slice text, uint8_t prefix[UUID_SIZE])
 
 	for (size_t i = 0; i < (text.size & ~(size_t)1); i++) {
 		uint8_t c = text.data[i];
-		int value = uuid_digit(c);
+		int value = hex_digit(c);
 
 		if (c == '-')
 			continue;

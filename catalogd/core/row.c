@@ -11,6 +11,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/hex.h"
 #include "common/base/xmalloc.h"
 #include "common/model/fsm_kinds.h"
 #include "packer.h"
@@ -593,15 +594,6 @@ uuid_wrong(struct buf *why, const char *text)
 	return (ERR_INVALID);
 }
 
-int
-uuid_digit(uint8_t c)
-{
-	if (c >= '0' && c <= '9')
-		return (c - '0');
-	c |= 0x20;
-	return (c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1);
-}
-
 static enum err
 uuid_digit_wrong(struct buf *why, uint8_t c)
 {
@@ -628,7 +620,7 @@ uuid_parse(struct slice text, uint8_t uuid[UUID_SIZE], struct buf *why)
 		digits += text.data[i] != '-';
 	if (digits % 2 == 0 && digits >= 2 * UUID_SIZE)
 		for (size_t i = 0; i < text.size; i++)
-			if (text.data[i] != '-' && uuid_digit(text.data[i]) < 0)
+			if (text.data[i] != '-' && hex_digit(text.data[i]) < 0)
 				return (uuid_digit_wrong(why, text.data[i]));
 	if (digits != 2 * UUID_SIZE)
 		return (uuid_wrong(
@@ -638,7 +630,7 @@ uuid_parse(struct slice text, uint8_t uuid[UUID_SIZE], struct buf *why)
 			     : "UUID must be 36 characters"));
 	digits = 0;
 	for (size_t i = 0; i < text.size; i++) {
-		int value = uuid_digit(text.data[i]);
+		int value = hex_digit(text.data[i]);
 
 		if (text.data[i] == '-')
 			continue;
@@ -660,7 +652,7 @@ uuid_is_overlong(struct slice text)
 	if (text.size != 36)
 		return (false);
 	for (size_t i = 0; i < text.size; i++) {
-		if (uuid_digit(text.data[i]) >= 0)
+		if (hex_digit(text.data[i]) >= 0)
 			digits++;
 		else if (text.data[i] != '-')
 			return (false);
@@ -677,7 +669,7 @@ uuid_is_valid(struct slice text)
 		bool is_hyphen = i == 8 || i == 13 || i == 18 || i == 23;
 
 		if (is_hyphen ? text.data[i] != '-'
-			      : uuid_digit(text.data[i]) < 0)
+			      : hex_digit(text.data[i]) < 0)
 			return (false);
 	}
 	return (true);

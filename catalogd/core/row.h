@@ -18,6 +18,7 @@
 #include <assert.h>
 
 #include "common/base/arena.h"
+#include "common/base/uuid.h"
 #include "common/model/acl_types.h"
 #include "common/model/ca_types.h"
 #include "common/model/entry_types.h"
@@ -294,7 +295,6 @@ void key_put(struct buf *, struct slice name); /* appends one name */
 struct slice change_key(
     uint8_t to[CHANGE_KEY_SIZE], uint64_t index, uint32_t sequence);
 
-#define UUID_SIZE 16
 /* Parse the id of a node, session or query. *why gets the error text of
  * go-memdb ("index error: UUID must be 36 characters"); it may be NULL. */
 MUST_CHECK enum err uuid_parse(
@@ -303,7 +303,6 @@ MUST_CHECK enum err uuid_parse(
  * id, but as in go-memdb, looking for one is no error. */
 bool uuid_is_overlong(struct slice);
 bool uuid_is_valid(struct slice); /* strictly: 8-4-4-4-12 digits */
-int uuid_digit(uint8_t c);	  /* -1 if not hexadecimal */
 
 /* Compare as Go's reflect.DeepEqual: nil and empty lists differ. */
 bool texts_same(const struct slice_list *, const struct slice_list *);

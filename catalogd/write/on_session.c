@@ -3,27 +3,12 @@
  *
  * Source  docs/consul/http.md 4; Consul's session_endpoint.go
  */
-#include <stdlib.h>
-
 #include "catalogd/catalogd.h"
 #include "catalogd/core/session.h"
 #include "catalogd/handlers.h"
 #include "on_writes.h"
 
 #define TTL_MAX SECONDS(24 * 3600)
-
-struct slice
-uuid_new(struct arena *arena)
-{
-	uint8_t b[UUID_SIZE];
-
-	arc4random_buf(b, sizeof(b));
-	return (arena_printf(arena,
-	    "%02x%02x%02x%02x-%02x%02x-%02x%02x-%02x%02x-"
-	    "%02x%02x%02x%02x%02x%02x",
-	    b[0], b[1], b[2], b[3], b[4], b[5], b[6], b[7], b[8], b[9], b[10],
-	    b[11], b[12], b[13], b[14], b[15]));
-}
 
 static struct duration
 ttl_min_of(struct catalogd *c)

@@ -29,8 +29,6 @@ MUST_CHECK enum err service_prepare(struct node_service *, struct buf *why);
  * forever. */
 MUST_CHECK enum err service_has_name(
     const struct node_service *, struct buf *why);
-/* A random id for a session or a query. */
-struct slice uuid_new(struct arena *);
 /* Uses the name as the id if there is none. */
 void check_prepare(struct health_check *);
 

@@ -7,6 +7,7 @@
 
 #include "archive.h"
 #include "archive_tar.h"
+#include "common/base/hex.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/json.h"
 #include "common/hash/digest.h"
@@ -372,16 +373,6 @@ archive_reader_put(
 
 /* --- The end. --- */
 
-static int
-nibble(uint8_t c)
-{
-	if (c >= '0' && c <= '9')
-		return (c - '0');
-	if (c >= 'a' && c <= 'f')
-		return (c - 'a' + 10);
-	return (c >= 'A' && c <= 'F' ? c - 'A' + 10 : -1);
-}
-
 /* Take the next word from a line. */
 static struct slice
 next_word(struct slice *line)
@@ -408,12 +399,11 @@ get_sum(struct slice line, uint8_t sum[DIGEST_BYTES], struct slice *name)
 	if (digits.size != (size_t)2 * DIGEST_BYTES || name->size == 0)
 		return (false);
 	for (size_t i = 0; i < DIGEST_BYTES; i++) {
-		int high = nibble(digits.data[2 * i]);
-		int low = nibble(digits.data[2 * i + 1]);
+		int byte = hex_byte(digits.data[2 * i], digits.data[2 * i + 1]);
 
-		if (high < 0 || low < 0)
+		if (byte < 0)
 			return (false);
-		sum[i] = (uint8_t)(high << 4 | low);
+		sum[i] = (uint8_t)byte;
 	}
 	return (true);
 }

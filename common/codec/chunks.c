@@ -6,16 +6,10 @@
 #include <assert.h>
 
 #include "chunks.h"
+#include "common/base/hex.h"
 #include "common/base/limits.h"
 
 #define CHUNK_LINE_MAX 4096 /* Go's maxLineLength */
-
-static bool
-is_hex(uint8_t c)
-{
-	return (
-	    (c >= '0' && c <= '9') || ((c | 0x20) >= 'a' && (c | 0x20) <= 'f'));
-}
 
 static bool
 is_blank(uint8_t c)
@@ -37,14 +31,13 @@ chunk_line_parse(struct slice line, size_t *size)
 	if (line.size == 0)
 		return ("invalid byte in chunk length");
 	for (size_t i = 0; i < line.size; i++) {
-		uint8_t c = line.data[i];
+		int digit = hex_digit(line.data[i]);
 
-		if (!is_hex(c))
+		if (digit < 0)
 			return ("invalid byte in chunk length");
 		if (i == 15)
 			return ("http chunk length too large");
-		value =
-		    value << 4 | (c <= '9' ? c - '0' : (c | 0x20) - 'a' + 10);
+		value = value << 4 | (size_t)digit;
 	}
 	*size = value;
 	return (NULL);

@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/base/hex.h"
 #include "json_syntax.h"
 
 struct scan {
@@ -323,14 +324,11 @@ unicode_escape(struct slice text, size_t at)
 	    text.data[at + 1] != 'u')
 		return (-1);
 	for (size_t i = at + 2; i < at + 6; i++) {
-		uint8_t c = text.data[i];
+		int digit = hex_digit(text.data[i]);
 
-		if (is_digit(c))
-			code = code << 4 | (c - '0');
-		else if ((c | 0x20) >= 'a' && (c | 0x20) <= 'f')
-			code = code << 4 | ((c | 0x20) - 'a' + 10);
-		else
+		if (digit < 0)
 			return (-1);
+		code = code << 4 | digit;
 	}
 	return (code);
 }

@@ -15,7 +15,6 @@
 #include "config_tree.h"
 
 #define NODE_NAME_BYTES_MAX 63
-#define UUID_TEXT_SIZE	    36
 
 enum err
 config_refuse_text(struct check *c, const char *text)

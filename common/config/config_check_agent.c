@@ -5,13 +5,12 @@
 #include <string.h>
 
 #include "common/base/advice.h"
+#include "common/base/uuid.h"
 #include "common/codec/msgpack.h"
 #include "common/log/log.h"
 #include "common/model/ca_settings.h"
 #include "config_check.h"
 #include "config_check_parts.h"
-
-#define UUID_TEXT_SIZE 36
 
 /* Returns what is wrong, or NULL. `why` is room for a text that quotes the ID.
  */

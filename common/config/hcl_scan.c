@@ -6,6 +6,7 @@
  */
 #include <string.h>
 
+#include "common/base/hex.h"
 #include "hcl_scan.h"
 
 #define END	    0 /* of the source, or a NUL in it */
@@ -142,13 +143,6 @@ is_decimal(uint32_t c)
 	return (c >= '0' && c <= '9');
 }
 
-static bool
-is_hexadecimal(uint32_t c)
-{
-	return (
-	    is_decimal(c) || (c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F'));
-}
-
 /* Beyond ASCII, all but punctuation, blanks and symbols count as letters;
  * hashicorp/hcl uses Unicode's tables. */
 static bool
@@ -264,9 +258,9 @@ scan_hexadecimal(struct hcl_scan *s)
 {
 	uint32_t c = next(s);
 
-	if (!is_hexadecimal(c))
+	if (hex_digit(c) < 0)
 		fail(s, "illegal hexadecimal number");
-	while (is_hexadecimal(c))
+	while (hex_digit(c) >= 0)
 		c = next(s);
 	if (c != END)
 		back(s);
@@ -301,21 +295,13 @@ scan_number(struct hcl_scan *s, uint32_t c)
 	return (HCL_NUMBER);
 }
 
-static unsigned
-digit_of(uint32_t c)
-{
-	if (is_decimal(c))
-		return (c - '0');
-	return (is_hexadecimal(c) ? (c | 0x20) - 'a' + 10 : 16);
-}
-
 static void
 scan_escape_digits(
     struct hcl_scan *s, uint32_t c, unsigned base, unsigned count)
 {
 	unsigned left = count;
 
-	while (left > 0 && digit_of(c) < base) {
+	while (left > 0 && hex_digit(c) >= 0 && hex_digit(c) < (int)base) {
 		c = next(s);
 		if (c == END)
 			break;

@@ -1,5 +1,6 @@
 /* Loads and watches the files of TLS; see certificates.h. */
 #include "certificates.h"
+
 #include "common/base/openssl_library.h"
 #include "common/codec/secret.h"
 #include "common/hash/hash.h"

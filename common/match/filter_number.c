@@ -1,6 +1,8 @@
 /* Numbers and booleans in filters; see filter_number.h. */
 #include "filter_number.h"
 
+#include "common/base/hex.h"
+
 static const char invalid[] = "invalid syntax";
 static const char out_of_range[] = "value out of range";
 
@@ -56,16 +58,6 @@ underscores_are_right(struct slice digits, bool has_base)
 	return (before != '_' || digits.size == 0);
 }
 
-static unsigned
-digit_of(uint8_t byte)
-{
-	if (byte >= '0' && byte <= '9')
-		return (byte - '0');
-	if ((byte | 0x20) >= 'a' && (byte | 0x20) <= 'f')
-		return ((byte | 0x20U) - 'a' + 10U);
-	return (16);
-}
-
 /* Parse the digits. The first invalid digit or overflow decides the error. */
 static const char *
 magnitude(struct slice digits, unsigned base, uint64_t most, uint64_t *out)
@@ -74,11 +66,11 @@ magnitude(struct slice digits, unsigned base, uint64_t most, uint64_t *out)
 	uint64_t value = 0;
 
 	for (size_t i = 0; i < digits.size; i++) {
-		unsigned digit = digit_of(digits.data[i]);
+		int digit = hex_digit(digits.data[i]);
 
 		if (digits.data[i] == '_')
 			continue;
-		if (digit >= base)
+		if (digit < 0 || digit >= (int)base)
 			return (invalid);
 		if (value > (UINT64_MAX - digit) / base)
 			return (out_of_range);

@@ -4,17 +4,8 @@
 #include <assert.h>
 #include <string.h>
 
+#include "common/base/hex.h"
 #include "common/base/utf8.h"
-
-static int
-digit_of(uint8_t byte)
-{
-	if (byte >= '0' && byte <= '9')
-		return (byte - '0');
-	if ((byte | 0x20) >= 'a' && (byte | 0x20) <= 'f')
-		return ((byte | 0x20) - 'a' + 10);
-	return (16);
-}
 
 static int32_t
 read_digits(struct reader *rd, size_t count, int base)
@@ -23,9 +14,9 @@ read_digits(struct reader *rd, size_t count, int base)
 	int32_t value = 0;
 
 	for (size_t i = 0; i < digits.size; i++) {
-		int digit = digit_of(digits.data[i]);
+		int digit = hex_digit(digits.data[i]);
 
-		if (digit >= base || value > UTF8_MAX) {
+		if (digit < 0 || digit >= base || value > UTF8_MAX) {
 			reader_fail(rd);
 			return (0);
 		}

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "pattern_program.h"
+#include "common/base/hex.h"
 #include "common/base/utf8.h"
 #include "common/base/xmalloc.h"
 
@@ -247,16 +248,6 @@ repeat(struct compiler *c, size_t from, int low, int high)
 }
 
 /* --- Parsing. --- */
-
-static int
-hex_digit(int byte)
-{
-	if (byte >= '0' && byte <= '9')
-		return (byte - '0');
-	if ((byte | 0x20) >= 'a' && (byte | 0x20) <= 'f')
-		return ((byte | 0x20) - 'a' + 10);
-	return (-1);
-}
 
 static int32_t
 fail_escape(struct compiler *c)

@@ -1,8 +1,8 @@
 /* SPIFFE IDs; see spiffe.h. */
 #include <ctype.h>
-#include <stdlib.h>
 #include <string.h>
 
+#include "common/base/hex.h"
 #include "spiffe.h"
 
 #define SCHEME		SLICE("spiffe://")
@@ -20,16 +20,17 @@ unescape(struct slice text, struct arena *arena)
 	size_t size = 0;
 
 	for (; in.rest.size > 0; size++) {
-		uint8_t hex[3] = { 0 };
+		uint8_t first;
+		int byte;
 
 		to[size] = read_u8(&in);
 		if (to[size] != '%')
 			continue;
-		hex[0] = read_u8(&in);
-		hex[1] = read_u8(&in);
-		if (!isxdigit(hex[0]) || !isxdigit(hex[1]))
+		first = read_u8(&in);
+		byte = hex_byte(first, read_u8(&in));
+		if (byte < 0)
 			return (SLICE(""));
-		to[size] = (uint8_t)strtol((char *)hex, NULL, 16);
+		to[size] = (uint8_t)byte;
 	}
 	return (slice(to, size));
 }

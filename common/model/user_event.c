@@ -1,6 +1,8 @@
 /* Consul's envelope of user events; see user_event.h. */
 #include <string.h>
 
+#include "common/base/hex.h"
+#include "common/base/uuid.h"
 #include "common/codec/msgpack.h"
 #include "user_event.h"
 
@@ -98,14 +100,6 @@ user_event_decode(struct slice in, struct user_event_entry *out)
 	return (rd.has_failed ? ERR_INVALID : ERR_OK);
 }
 
-#define UUID_TEXT_BYTES 36
-
-static uint8_t
-hex_digit(uint8_t c)
-{
-	return ((uint8_t)(c <= '9' ? c - '0' : (c | 0x20) - 'a' + 10));
-}
-
 uint64_t
 user_event_index(struct slice id)
 {
@@ -113,7 +107,7 @@ user_event_index(struct slice id)
 	unsigned digits = 0;
 	size_t i;
 
-	if (id.size != UUID_TEXT_BYTES)
+	if (id.size != UUID_TEXT_SIZE)
 		return (0);
 	for (i = 0; i < id.size; i++) {
 		if (id.data[i] != '-')

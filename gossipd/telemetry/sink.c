@@ -7,6 +7,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "common/base/host_port.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
 #include "gossipd/address.h"
@@ -114,9 +115,8 @@ on_resolved(void *arg, const struct resolved *found)
 void
 sink_open(struct sink *s, struct instant now)
 {
-	const char *port;
+	struct host_and_port parts;
 	char host[256];
-	size_t size;
 
 	if (s->target == NULL || s->fd >= 0 || s->is_resolving ||
 	    instant_before(now, s->again_at))
@@ -126,17 +126,11 @@ sink_open(struct sink *s, struct instant now)
 		dial_path(s, s->target + strlen(UNIX_START));
 		return;
 	}
-	port = strrchr(s->target, ':');
-	size = port == NULL ? 0 : (size_t)(port - s->target);
-	if (size >= 2 && s->target[0] == '[' && port[-1] == ']')
-		snprintf(
-		    host, sizeof(host), "%.*s", (int)size - 2, s->target + 1);
-	else
-		snprintf(host, sizeof(host), "%.*s", (int)size, s->target);
-	if (port == NULL) {
-		sink_fail(s, "missing port in address");
+	if (!host_port_split(slice_of_text(s->target), &parts)) {
+		sink_fail(s, parts.fault);
 		return;
 	}
+	snprintf(host, sizeof(host), "%.*s", SLICE_ARGS(parts.host));
 	s->is_resolving = true;
 	resolve(s->loop, host[0] == '\0' ? "localhost" : host, on_resolved, s);
 }

@@ -2,6 +2,7 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "common/base/host_port.h"
 #include "common/codec/secret.h"
 #include "probe_text.h"
 
@@ -347,41 +348,18 @@ probe_header_read(struct slice line, struct slice name, struct slice *value)
 	return (true);
 }
 
-static bool
-split_fault(struct slice address, const char *fault, struct buf *out)
-{
-	buf_printf(
-	    out, "dial tcp: address %.*s: %s", SLICE_ARGS(address), fault);
-	return (false);
-}
-
 bool
 probe_split(struct slice address, struct slice *host, struct slice *port,
     struct buf *out)
 {
-	size_t colon = SIZE_MAX;
-	struct slice name;
+	struct host_and_port parts;
 
-	for (size_t i = address.size; i-- > 0 && colon == SIZE_MAX;)
-		if (address.data[i] == ':')
-			colon = i;
-	if (colon == SIZE_MAX)
-		return (split_fault(address, "missing port in address", out));
-	name = slice_head(address, colon);
-	if (name.size > 0 && name.data[0] == '[') {
-		size_t end = slice_find(name, ']', 0);
-
-		if (slice_find(address, ']', 0) == SIZE_MAX)
-			return (split_fault(
-			    address, "missing ']' in address", out));
-		if (end != name.size - 1)
-			return (split_fault(
-			    address, "missing port in address", out));
-		name = slice_head(slice_tail(name, 1), name.size - 2);
-	} else if (slice_find(name, ':', 0) != SIZE_MAX)
-		return (
-		    split_fault(address, "too many colons in address", out));
-	*host = name;
-	*port = slice_tail(address, colon + 1);
+	if (!host_port_split(address, &parts) || parts.fault != NULL) {
+		buf_printf(out, "dial tcp: address %.*s: %s",
+		    SLICE_ARGS(address), parts.fault);
+		return (false);
+	}
+	*host = parts.host;
+	*port = parts.port;
 	return (true);
 }

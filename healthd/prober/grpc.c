@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/base/hex.h"
 #include "common/log/log.h"
 #include "healthd/core/probe_text.h"
 #include "prober.h"
@@ -196,25 +197,16 @@ status_read(struct slice answer)
 	return (rd.has_failed ? 0 : value);
 }
 
-static unsigned
-hex_digit(uint8_t c)
-{
-	if (c >= '0' && c <= '9')
-		return (c - '0');
-	c |= 0x20;
-	return (c >= 'a' && c <= 'f' ? c - 'a' + 10U : 16);
-}
-
 static void
 message_decode(struct slice in, struct buf *out)
 {
 	for (size_t i = 0; i < in.size; i++) {
-		if (in.data[i] == '%' && i + 2 < in.size &&
-		    hex_digit(in.data[i + 1]) < 16 &&
-		    hex_digit(in.data[i + 2]) < 16) {
-			buf_put_u8(
-			    out, (uint8_t)(hex_digit(in.data[i + 1]) << 4 |
-					   hex_digit(in.data[i + 2])));
+		int byte = in.data[i] == '%' && i + 2 < in.size
+			       ? hex_byte(in.data[i + 1], in.data[i + 2])
+			       : -1;
+
+		if (byte >= 0) {
+			buf_put_u8(out, (uint8_t)byte);
 			i += 2;
 		} else
 			buf_put_u8(out, in.data[i]);

@@ -3,33 +3,15 @@
  */
 #include <inttypes.h>
 #include <string.h>
-#include <sys/random.h>
 
 #include "api.h"
+#include "common/base/uuid.h"
 #include "common/match/pattern.h"
 #include "common/model/user_event.h"
 #include "httpd/httpd.h"
 #include "render.h"
 
-#define UUID_BYTES 16
-
 /* --- Fire. --- */
-
-/* A random UUID, in the form of RFC 4122 and without its version bits, as
- * hashicorp/go-uuid makes them. */
-static struct slice
-uuid_make(struct arena *arena)
-{
-	uint8_t b[UUID_BYTES];
-
-	if (getrandom(b, sizeof(b), 0) != sizeof(b))
-		memset(b, 0, sizeof(b));
-	return (arena_printf(arena,
-	    "%02x%02x%02x%02x-%02x%02x-%02x%02x-%02x%02x-"
-	    "%02x%02x%02x%02x%02x%02x",
-	    b[0], b[1], b[2], b[3], b[4], b[5], b[6], b[7], b[8], b[9], b[10],
-	    b[11], b[12], b[13], b[14], b[15]));
-}
 
 /* The view's note is the event as JSON, since the reply is empty. */
 static void
@@ -96,7 +78,7 @@ void
 api_event_fire(struct request *r)
 {
 	struct user_event_entry event = {
-		.id = uuid_make(r->arena),
+		.id = uuid_new(r->arena),
 		.name = r->argument,
 		.payload = r->body,
 		.node_filter = query_get(&r->query, "node"),

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <strings.h>
 
+#include "common/base/hex.h"
 #include "common/base/limits.h"
 #include "parse.h"
 
@@ -195,20 +196,13 @@ version_parse(struct slice text, struct head *head)
 }
 
 static bool
-is_hex(uint8_t c)
-{
-	return (
-	    (c >= '0' && c <= '9') || ((c | 0x20) >= 'a' && (c | 0x20) <= 'f'));
-}
-
-static bool
 escapes_are_valid(struct slice s)
 {
 	size_t at = 0;
 
 	while ((at = slice_find(s, '%', at)) != SIZE_MAX) {
-		if (at + 2 >= s.size || !is_hex(s.data[at + 1]) ||
-		    !is_hex(s.data[at + 2]))
+		if (at + 2 >= s.size ||
+		    hex_byte(s.data[at + 1], s.data[at + 2]) < 0)
 			return (false);
 		at += 3;
 	}

@@ -1,20 +1,8 @@
 /* Paths and their escapes; see uri.h. */
 #include <string.h>
 
+#include "common/base/hex.h"
 #include "uri.h"
-
-static unsigned
-hex_value(uint8_t c)
-{
-	return (c <= '9' ? c - (unsigned)'0' : (c | 0x20U) - 'a' + 10U);
-}
-
-static bool
-is_hex(uint8_t c)
-{
-	return (
-	    (c >= '0' && c <= '9') || ((c | 0x20) >= 'a' && (c | 0x20) <= 'f'));
-}
 
 /* Decode escapes, but not those of characters in `kept`. The character `plus`
  * becomes a blank; pass '%' to convert none. Returns false if an escape is
@@ -36,11 +24,13 @@ decode(struct slice in, uint8_t plus, const char *kept, struct arena *arena,
 		uint8_t c = in.data[i];
 
 		if (c == '%') {
-			if (i + 2 >= in.size || !is_hex(in.data[i + 1]) ||
-			    !is_hex(in.data[i + 2]))
+			int byte = i + 2 < in.size ? hex_byte(in.data[i + 1],
+							 in.data[i + 2])
+						   : -1;
+
+			if (byte < 0)
 				return (false);
-			c = (uint8_t)(hex_value(in.data[i + 1]) << 4 |
-				      hex_value(in.data[i + 2]));
+			c = (uint8_t)byte;
 			if (c != '\0' && strchr(kept, c) != NULL) {
 				memcpy(data + size, in.data + i, 2);
 				size += 2;

@@ -1,7 +1,7 @@
 /* The commands that all kinds of ACL objects have; see object.h. */
 #include "object.h"
 
-#define UUID_TEXT_BYTES 36
+#include "common/base/uuid.h"
 
 /* Consul checks the format last, when the only bootstrap token is lost. */
 bool
@@ -27,7 +27,7 @@ object_complete_id(
 	if (kind->builtin_name != NULL &&
 	    strcmp(prefix, kind->builtin_name) == 0)
 		return (kind->builtin_id);
-	if (strlen(prefix) == UUID_TEXT_BYTES)
+	if (strlen(prefix) == UUID_TEXT_SIZE)
 		return (prefix);
 	if ((list = doc_get(run, kind->list_path)) == NULL)
 		return (NULL);

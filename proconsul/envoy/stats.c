@@ -3,6 +3,7 @@
 #include <locale.h>
 #include <wctype.h>
 
+#include "common/base/hex.h"
 #include "common/base/utf8.h"
 #include "envoy.h"
 
@@ -19,14 +20,15 @@ path_decode(struct run *run, const char *text, const char **path)
 
 	*path = to;
 	for (; strchr("?#", *text) == NULL; text++, to++) {
+		int byte;
+
 		*to = *text;
 		if (*text != '%')
 			continue;
-		if (!isxdigit((uint8_t)text[1]) || !isxdigit((uint8_t)text[2]))
+		byte = text[1] != '\0' ? hex_byte(text[1], text[2]) : -1;
+		if (byte <= 0)
 			return (false);
-		*to = (char)strtol(run_printf(run, "%.2s", text + 1), NULL, 16);
-		if (*to == '\0')
-			return (false);
+		*to = (char)byte;
 		text += 2;
 	}
 	return (true);

@@ -4,10 +4,9 @@
 #include <string.h>
 
 #include "common/base/openssl_library.h"
+#include "common/base/uuid.h"
 #include "common/log/log.h"
 #include "host_id.h"
-
-#define UUID_SIZE 36
 
 /* The first line of a file, in lower case; "" where there is none. */
 static void
@@ -34,9 +33,9 @@ is_uuid(const char *text)
 	static const char form[] = "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx";
 	size_t i;
 
-	if (strlen(text) != UUID_SIZE)
+	if (strlen(text) != UUID_TEXT_SIZE)
 		return (false);
-	for (i = 0; i < UUID_SIZE; i++) {
+	for (i = 0; i < UUID_TEXT_SIZE; i++) {
 		if (form[i] == '-' ? text[i] != '-'
 				   : !isxdigit((unsigned char)text[i]))
 			return (false);
@@ -88,10 +87,6 @@ host_id_make(const char *root, char out[HOST_ID_TEXT_MAX])
 	host_name(root, name);
 	if (!is_uuid(name) || !hash(name, b))
 		return (false);
-	snprintf(out, HOST_ID_TEXT_MAX,
-	    "%02x%02x%02x%02x-%02x%02x-%02x%02x-%02x%02x-"
-	    "%02x%02x%02x%02x%02x%02x",
-	    b[0], b[1], b[2], b[3], b[4], b[5], b[6], b[7], b[8], b[9], b[10],
-	    b[11], b[12], b[13], b[14], b[15]);
+	uuid_print(b, out);
 	return (true);
 }

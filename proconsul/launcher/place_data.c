@@ -4,11 +4,11 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/random.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/base/advice.h"
+#include "common/base/uuid.h"
 #include "common/base/wiring.h"
 #include "common/base/xmalloc.h"
 #include "common/model/raft_file.h"
@@ -150,17 +150,12 @@ place_data_look(const struct config *config, bool *is_change, struct buf *why)
 static void
 uuid_make(char out[PLACE_NODE_ID_BYTES])
 {
-	uint8_t b[16];
+	uint8_t b[UUID_SIZE];
 
-	if (getrandom(b, sizeof(b), 0) != sizeof(b))
-		fatal("no random bytes: %s", strerror(errno));
+	arc4random_buf(b, sizeof(b));
 	b[6] = (uint8_t)((b[6] & 0x0f) | 0x40);
 	b[8] = (uint8_t)((b[8] & 0x3f) | 0x80);
-	snprintf(out, PLACE_NODE_ID_BYTES,
-	    "%02x%02x%02x%02x-%02x%02x-%02x%02x-%02x%02x-"
-	    "%02x%02x%02x%02x%02x%02x",
-	    b[0], b[1], b[2], b[3], b[4], b[5], b[6], b[7], b[8], b[9], b[10],
-	    b[11], b[12], b[13], b[14], b[15]);
+	uuid_print(b, out);
 }
 
 /* config_load() has read the node-id file if there is one. If not, this is a

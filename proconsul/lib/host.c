@@ -1,25 +1,19 @@
 /* Hosts and ports as users write them; see host.h. */
 #include "host.h"
 
+#include "common/base/host_port.h"
+
 bool
 host_split(
     struct run *run, const char *text, const char **host, const char **port)
 {
-	const char *colon = strrchr(text, ':'), *what = NULL;
-	size_t bracket = *text == '[';
+	struct host_and_port parts;
 
-	if (colon != NULL && bracket && strchr(text, ']') == NULL)
-		what = "missing ']'";
-	else if (colon == NULL || (bracket && colon[-1] != ']'))
-		what = "missing port";
-	else if (!bracket && strchr(text, ':') != colon)
-		what = "too many colons";
-	if (what != NULL)
-		return (
-		    run_explain(run, "address %s: %s in address", text, what));
-	*host = arena_text(&run->arena,
-	    slice(text + bracket, (size_t)(colon - text) - 2 * bracket));
-	*port = colon + 1;
+	if (!host_port_split(slice_of_text(text), &parts) ||
+	    parts.fault != NULL)
+		return (run_explain(run, "address %s: %s", text, parts.fault));
+	*host = arena_text(&run->arena, parts.host);
+	*port = arena_text(&run->arena, parts.port);
 	return (true);
 }
 

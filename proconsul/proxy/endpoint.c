@@ -4,6 +4,7 @@
 #include <netinet/tcp.h>
 #include <unistd.h>
 
+#include "common/base/host_port.h"
 #include "proconsul/lib/files.h"
 #include "proconsul/lib/host.h"
 #include "proxy.h"
@@ -14,24 +15,20 @@ bool
 endpoint_parse(struct arena *arena, const char *text, struct endpoint *out,
     struct buf *why)
 {
-	const char *colon = strrchr(text, ':');
-	struct slice host;
+	struct host_and_port parts;
 	int64_t port;
 
-	if (colon == NULL) {
-		buf_printf(why, "address %s: missing port in address", text);
+	if (!host_port_split(slice_of_text(text), &parts)) {
+		buf_printf(why, "address %s: %s", text, parts.fault);
 		return (false);
 	}
-	if (flag_parse_int(colon + 1, &port, why) != ERR_OK)
+	if (flag_parse_int(arena_text(arena, parts.port), &port, why) != ERR_OK)
 		return (false);
 	if (port < 1 || port > UINT16_MAX) {
 		buf_printf(why, "address %s: invalid port", text);
 		return (false);
 	}
-	host = slice(text, (size_t)(colon - text));
-	if (text[0] == '[' && colon[-1] == ']')
-		host = slice(text + 1, host.size - 2);
-	*out = (struct endpoint){ arena_text(arena, host), (int)port };
+	*out = (struct endpoint){ arena_text(arena, parts.host), (int)port };
 	return (true);
 }
 
