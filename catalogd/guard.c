@@ -27,6 +27,16 @@
  * loop. */
 #define TAKEN_HOLD SECONDS(10)
 
+/* ThreadSanitizer must see descriptors come and go, or it takes two with the
+ * same number for one. */
+#ifdef __SANITIZE_THREAD__
+int __interceptor_accept4(int, struct sockaddr *, socklen_t *, int);
+int __interceptor_close(int);
+#define REAL(name, ...) __interceptor_##name(__VA_ARGS__)
+#else
+#define REAL(name, ...) ((int)syscall(SYS_##name, __VA_ARGS__))
+#endif
+
 struct guard {
 	void (*on_breach)(void *arg, const char *what, pid_t);
 	void *arg;
@@ -35,7 +45,8 @@ struct guard {
 	atomic_int state;    /* enum guard_state */
 	atomic_int taken_by; /* the process that made it TAKEN */
 	struct instant begun;
-	bool is_used;
+	atomic_bool
+	    is_used; /* set last: nanomsg's thread looks at all guards */
 	char path[sizeof(((struct sockaddr_un *)NULL)->sun_path)];
 };
 
@@ -68,11 +79,11 @@ guard_new(const char *path,
 		memcpy(g->path, path, strlen(path) + 1);
 		g->on_breach = on_breach;
 		g->arg = arg;
-		g->is_used = true;
 		g->begun = instant_now();
 		atomic_store(&g->peer, 0);
 		atomic_store(&g->refused, GUARD_NOBODY);
 		atomic_store(&g->state, GUARD_FREE);
+		atomic_store(&g->is_used, true);
 		atomic_fetch_add(&guard_count, 1);
 		return (g);
 	}
@@ -318,7 +329,7 @@ is_free(struct guard *g, pid_t pid)
 int
 accept4(int listener, struct sockaddr *address, socklen_t *size, int flags)
 {
-	int fd = (int)syscall(SYS_accept4, listener, address, size, flags);
+	int fd = REAL(accept4, listener, address, size, flags);
 	struct guard *g;
 	pid_t pid;
 
@@ -329,7 +340,7 @@ accept4(int listener, struct sockaddr *address, socklen_t *size, int flags)
 	if (!is_left(fd) && !is_refused(g, pid) && is_free(g, pid) &&
 	    connection_add(g, fd, pid))
 		return (fd);
-	(void)syscall(SYS_close, fd);
+	(void)REAL(close, fd);
 	errno = ECONNABORTED; /* nanomsg then waits for the next one */
 	return (-1);
 }
@@ -342,7 +353,6 @@ connection_remove(struct connection *c)
 	struct guard *g = c->guard;
 	unsigned others = 0;
 
-	pthread_mutex_lock(&lock);
 	c->guard = NULL;
 	for (size_t i = 0; i < FDS_MAX; i++)
 		others += connections[i].guard == g;
@@ -351,15 +361,18 @@ connection_remove(struct connection *c)
 		atomic_store(&g->taken_by, c->pid);
 		atomic_store(&g->state, GUARD_TAKEN);
 	}
-	pthread_mutex_unlock(&lock);
 }
 
 int
 close(int fd)
 {
-	struct connection *c = connection_find(fd);
+	struct connection *c;
 
-	if (c != NULL)
-		connection_remove(c);
-	return ((int)syscall(SYS_close, fd));
+	if (atomic_load(&guard_count) > 0) {
+		pthread_mutex_lock(&lock);
+		if ((c = connection_find(fd)) != NULL)
+			connection_remove(c);
+		pthread_mutex_unlock(&lock);
+	}
+	return (REAL(close, fd));
 }
