@@ -17,6 +17,8 @@
 #define HOST_BYTES  256
 
 struct lookup {
+	pthread_t thread;
+	bool has_thread;
 	struct ev_loop *loop; /* lent */
 	ev_async is_done;
 	resolve_fn *done;
@@ -74,6 +76,8 @@ on_done(struct ev_loop *loop, ev_async *w, int events)
 	struct lookup *q = w->data;
 
 	(void)events;
+	if (q->has_thread) /* which has only to return */
+		pthread_join(q->thread, NULL);
 	ev_async_stop(loop, w);
 	q->done(q->arg, &q->answer);
 	free(q);
@@ -85,15 +89,13 @@ thread_start(struct lookup *q)
 {
 	pthread_attr_t attributes;
 	sigset_t all, before;
-	pthread_t thread;
 	int result;
 
 	sigfillset(&all);
 	pthread_attr_init(&attributes);
 	pthread_attr_setstacksize(&attributes, STACK_BYTES);
-	pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED);
 	pthread_sigmask(SIG_SETMASK, &all, &before);
-	result = pthread_create(&thread, &attributes, run, q);
+	result = pthread_create(&q->thread, &attributes, run, q);
 	pthread_sigmask(SIG_SETMASK, &before, NULL);
 	pthread_attr_destroy(&attributes);
 	return (result);
@@ -124,7 +126,9 @@ resolve(struct ev_loop *loop, const char *host, resolve_fn *done, void *arg)
 	ev_async_init(&q->is_done, on_done);
 	q->is_done.data = q;
 	ev_async_start(loop, &q->is_done);
-	if ((result = thread_start(q)) == 0)
+	result = thread_start(q);
+	q->has_thread = result == 0;
+	if (q->has_thread)
 		return;
 	snprintf(q->answer.why, sizeof(q->answer.why), "lookup %s: %s", q->host,
 	    strerror(result));
