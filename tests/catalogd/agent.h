@@ -176,6 +176,7 @@ agent_deinit(struct agent *a)
 		edge_free(a->d.edges[DAEMON_httpd]);
 	}
 	ev_loop_destroy(a->d.loop);
+	idmap_deinit(&a->c.proposals.open);
 	fsm_result_deinit(&a->c.result);
 	arena_deinit(&a->c.scratch);
 	arena_deinit(&a->c.bootstrap.arena);

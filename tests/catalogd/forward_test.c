@@ -40,6 +40,8 @@ static const char *refusals[8];
 static const char *config_json = "{}"; /* the configuration file */
 static bool is_silent;	/* our raftd does not answer Peer.Forward */
 static bool is_deposed; /* our raftd refuses Raft.Verify and Raft.Submit */
+static struct call *unanswered[8]; /* while is_silent */
+static size_t unanswered_count;
 
 static void
 on_peer(struct daemon *d, struct edge *edge, bool is_up)
@@ -107,8 +109,8 @@ on_forward(struct daemon *d, struct call *call, const void *request)
 	set_text(&last_method, f->method);
 	set_text(&last_body, f->body);
 	if (is_silent)
-		return;
-	if (refusal != NULL)
+		unanswered[unanswered_count++] = call;
+	else if (refusal != NULL)
 		call_fail(call, "%s", refusal);
 	else
 		reply_remote(call);
@@ -260,6 +262,8 @@ end(void)
 
 	kill(catalogd, SIGKILL);
 	waitpid(catalogd, NULL, 0);
+	while (unanswered_count > 0)
+		call_fail(unanswered[--unanswered_count], "the test is over");
 	edge_free(as_raftd);
 	edge_free(as_httpd);
 	edge_free(as_gossipd);

@@ -22,20 +22,26 @@ test_limit(void)
 				local = { 0 };
 	unsigned most = 2;
 	struct clients *all = clients_new(&most);
-	struct client *first = clients_enter(all, &one, true);
+	struct client *first = clients_enter(all, &one, true), *other;
 
 	local.ss_family = AF_UNIX;
 	CHECK(first != NULL);
 	CHECK(clients_enter(all, &one, true) == first);
 	CHECK(clients_enter(all, &one, true) == NULL);
-	CHECK(clients_enter(all, &two, true) != NULL);
+	CHECK((other = clients_enter(all, &two, true)) != NULL);
+	clients_leave(all, other, true);
 	for (int i = 0; i < 5; i++)
-		CHECK(clients_enter(all, &local, true) != NULL);
+		CHECK((other = clients_enter(all, &local, true)) != NULL);
+	for (int i = 0; i < 5; i++)
+		clients_leave(all, other, true);
 	CHECK(clients_enter(all, &one, false) == first);
 	clients_leave(all, first, true);
 	CHECK(clients_enter(all, &one, true) == first);
 	most = 0; /* no limit */
 	CHECK(clients_enter(all, &one, true) == first);
+	for (int i = 0; i < 4; i++)
+		clients_leave(all, first, i > 0);
+	free(all);
 }
 
 int
