@@ -26,6 +26,8 @@
 #define PR_MDWE_REFUSE_EXEC_GAIN 1
 #endif
 
+bool privsep_is_confined;
+
 static void
 flag_set(int option, unsigned long value, const char *what)
 {
@@ -64,6 +66,7 @@ environment_clear(void)
 static void
 process_narrow(void)
 {
+	privsep_is_confined = true;
 	flag_set(PR_SET_NO_NEW_PRIVS, 1, "give up new privileges");
 	flag_set(PR_SET_DUMPABLE, 0, "become undumpable");
 	/* Forbids memory that is writable and executable; since Linux 6.3. */
@@ -326,14 +329,41 @@ privsep_declare_record(size_t subject, const struct config *config,
 	privsep_limits_declare(scope.id, record);
 }
 
+/* --- For the sanitizers. --- */
+
+/* To choose colours they would ask for the terminal, which seccomp forbids.
+ * Leaks are looked for only if ASAN_OPTIONS asks for it. */
 #ifdef __SANITIZE_ADDRESS__
-/* LeakSanitizer traces the process from another thread, which seccomp forbids,
- * so that it would wait for ever at exit. */
 const char *__asan_default_options(void);
+const char *__ubsan_default_options(void);
+int __lsan_is_turned_off(void);
 
 const char *
 __asan_default_options(void)
 {
-	return ("detect_leaks=0");
+	return ("color=never:detect_leaks=0");
+}
+
+const char *
+__ubsan_default_options(void)
+{
+	return ("color=never:print_stacktrace=1");
+}
+
+/* LeakSanitizer traces the process at exit, which a confined one forbids. */
+int
+__lsan_is_turned_off(void)
+{
+	return (privsep_is_confined);
+}
+#endif
+
+#ifdef __SANITIZE_THREAD__
+const char *__tsan_default_options(void);
+
+const char *
+__tsan_default_options(void)
+{
+	return ("color=never:atexit_sleep_ms=0");
 }
 #endif

@@ -144,16 +144,30 @@
 	X(sched_yield,       "+-----+---", ANY)                                \
 	X(sigaltstack,       "+-----+---", ANY)
 
-/* Calls that the sanitizers of `make asan` need as well. */
-#ifdef __SANITIZE_ADDRESS__
+/* Calls that the sanitizers need as well. ThreadSanitizer has a thread of its
+ * own in each process, which it starts again after fork(). */
+#if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
+#define PRIVSEP_IS_SANITIZED 1
 #define PRIVSEP_CALLS_OF_CHECKS(X)                                             \
 	X(sigaltstack,       "++++++++++", ANY)                                \
 	X(sched_getaffinity, "++++++++++", ANY)                                \
 	X(sched_yield,       "++++++++++", ANY)                                \
+	X(readlink,          "++++++++++", ANY)                                \
+	X(nanosleep,         "++++++++++", ANY)                                \
 	X(getrandom,         "--------+-", ANY)                                \
 	X(madvise,           "---------+", ANY)                                \
-	X(readlink,          "++++++++++", ANY)
+	X(getpid,            "--------++", ANY)                                \
+	X(gettid,            "--------++", ANY)                                \
+	X(gettimeofday,      "--------++", ANY)                                \
+	X(futex,             "--------++", ANY)                                \
+	X(rseq,              "--------++", ANY)                                \
+	X(mprotect,          "--------++", NO_CODE)                            \
+	X(clone,             "--------+-", THREAD)                             \
+	X(rt_sigaction,      "--------+-", SETXID)                             \
+	X(rt_sigprocmask,    "---------+", ANY)                                \
+	X(set_robust_list,   "---------+", ANY)
 #else
+#define PRIVSEP_IS_SANITIZED 0
 #define PRIVSEP_CALLS_OF_CHECKS(X)
 #endif
 

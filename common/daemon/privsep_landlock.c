@@ -23,6 +23,7 @@
 #include "common/tls/tls_files.h"
 #include "names.h"
 #include "powers_record.h"
+#include "privsep_calls.h"
 #include "privsep_parts.h"
 #include "reset_file.h"
 
@@ -279,6 +280,19 @@ allow_writes(const struct ruleset *ruleset, const struct privsep_scope *scope)
 		    POWERS_READ | POWERS_WRITE);
 }
 
+/* A sanitizer reads the names for its report from the program and its
+ * libraries. The record stays that of the plain build. */
+static void
+allow_symbols(const struct ruleset *ruleset)
+{
+	struct buf unused = { 0 };
+	struct ruleset unrecorded = { ruleset->fd, ruleset->handled, &unused };
+
+	allow(&unrecorded, "/proc/self/exe", POWERS_READ);
+	allow(&unrecorded, "/usr/lib", POWERS_READ);
+	buf_deinit(&unused);
+}
+
 #define RULE_NET_PORT 2
 
 struct net_port_attr {
@@ -377,6 +391,8 @@ privsep_landlock_prepare(
 	allow_reads(&ruleset, scope);
 	allow_writes(&ruleset, scope);
 	allow_edges(&ruleset, scope);
+	if (PRIVSEP_IS_SANITIZED)
+		allow_symbols(&ruleset);
 	allow_ports(&ruleset, abi, scope);
 	return (ruleset.fd);
 }

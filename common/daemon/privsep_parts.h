@@ -28,6 +28,9 @@ struct privsep_scope {
 #define PRIVSEP_PARSER	      (DAEMON_COUNT + 3)
 #define PRIVSEP_PROGRAM_COUNT (DAEMON_COUNT + 4)
 
+/* Set when this process enters its sandbox, where it cannot be traced. */
+extern bool privsep_is_confined;
+
 /* The ids of the user of this name, or PRIVSEP_UID_BASE + number if the system
  * has no such user; our own ids if we may not change users. */
 struct privsep_ids privsep_ids_of(const char *name, size_t number);

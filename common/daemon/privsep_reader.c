@@ -8,6 +8,7 @@
 
 #include "common/log/log.h"
 #include "privsep.h"
+#include "privsep_parts.h"
 
 /* All other calls fail with EPERM. */
 static const char *const calls[] = { "pread64", "lseek", "_llseek", "write",
@@ -36,6 +37,7 @@ privsep_confine_reader(enum daemon_id id)
 	scmp_filter_ctx filter;
 	int error = 0;
 
+	privsep_is_confined = true;
 	user_change(id);
 	if (prctl(PR_GET_SECCOMP, 0, 0, 0, 0) < 0)
 		return; /* the kernel lacks it, as each daemon will log */

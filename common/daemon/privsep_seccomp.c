@@ -257,6 +257,11 @@ privsep_seccomp_filter(uint32_t architecture, size_t program, bool reaches_out)
 	if (has_call(architecture, "socketcall"))
 		call_hide(filter, "socketcall");
 	allowed_find(architecture, program, reaches_out, &allowed);
+	/* A sanitizer opens files for its report, and goes on without them. */
+	if (PRIVSEP_IS_SANITIZED && has_call(architecture, "open"))
+		call_hide(filter, "open");
+	if (PRIVSEP_IS_SANITIZED && !allowed_has(&allowed, "openat"))
+		call_hide(filter, "openat");
 	for (size_t i = 0; i < allowed.count; i++)
 		if (has_call(architecture, allowed.items[i].name))
 			rule_add(filter, &allowed.items[i]);

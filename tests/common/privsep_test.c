@@ -33,6 +33,7 @@
 #include "common/config/config.h"
 #include "common/daemon/powers_record.h"
 #include "common/daemon/privsep.h"
+#include "common/daemon/privsep_calls.h"
 #include "tests/lib/tap.h"
 
 #define DIED	 (128 + SIGSYS)
@@ -313,7 +314,7 @@ static const struct {
 	X(inotify_init1), X(io_setup), X(io_uring_setup), X(ioperm), X(kcmp),
 	X(kexec_load), X(keyctl), X(kill), X(landlock_restrict_self), X(link),
 	X(listen), X(memfd_create), X(mknodat), X(mlock), X(mount), X(mq_open),
-	X(name_to_handle_at), X(open), X(open_by_handle_at), X(openat2),
+	X(name_to_handle_at), X(open_by_handle_at), X(openat2),
 	X(perf_event_open), X(personality), X(pidfd_getfd), X(pidfd_open),
 	X(pivot_root), X(pkey_mprotect), X(prctl), X(process_vm_readv),
 	X(process_vm_writev), X(ptrace), X(reboot), X(request_key), X(seccomp),
@@ -321,6 +322,9 @@ static const struct {
 	X(setresuid), X(setsid), X(setuid), X(shmget), X(signalfd4), X(splice),
 	X(swapon), X(symlink), X(tkill), X(truncate), X(umount2), X(unshare),
 	X(userfaultfd), X(vfork), X(wait4),
+#if !PRIVSEP_IS_SANITIZED
+	X(open),
+#endif
 #undef X
 	/* clang-format on */
 };
