@@ -6,6 +6,7 @@
 #   make install    PREFIX=/usr/local SYSCONFDIR=/etc DESTDIR= CONSUL_NAME=no
 #   make uninstall  removes what install added; configuration and data stay
 #   make deb        Debian packages into build/
+#   make clean      remove build/ and the builds for tests
 #   make help       the rest
 #
 CC	 := gcc
@@ -46,7 +47,24 @@ CFLAGS	 ?= -O2 -g
 LDFLAGS	 ?= -pie -Wl,-z,relro,-z,now,-z,noexecstack -Wl,--as-needed \
 	    -Wl,--gc-sections
 
-ifdef SANITIZE
+# Builds for the tests, each in a folder of its own: SANITIZE=thread has
+# ThreadSanitizer, SANITIZE=coverage counts lines for tests/coverage, and
+# SANITIZE=1 has AddressSanitizer and UBSan.
+ifeq ($(SANITIZE),thread)
+BUILD	 := build-tsan
+CFLAGS	 := -O1 -g1 -fsanitize=thread
+HARDEN	 := -fPIE
+LDFLAGS	 := -pie -fsanitize=thread -Wl,--as-needed
+else ifeq ($(SANITIZE),coverage)
+BUILD	 := build-coverage
+COUNTERS := $(BUILD)/obj/tests/lib/counters.o
+# With builtins, gcc makes fork() and exec*() write and reset the counters.
+CFLAGS	 := -O0 -g1 --coverage -fprofile-update=atomic -fno-builtin -fdata-sections
+HARDEN	 := -fPIE
+LDFLAGS	 := -pie --coverage $(COUNTERS) -Wl,-T,tests/lib/counters.ld \
+	    -Wl,--wrap=__gcov_exit -Wl,--build-id=sha1 -Wl,--as-needed
+LIBS_common += -lm
+else ifdef SANITIZE
 BUILD	 := build-asan
 CFLAGS	 := -O1 -g1 -fsanitize=address,undefined -fno-sanitize-recover=all \
 	    -fno-omit-frame-pointer
@@ -100,9 +118,15 @@ UI_FILES := $(sort $(wildcard $(addprefix httpd/ui/*.,html js css svg)))
 $(BUILD)/obj/httpd/ui.o: httpd/ui/ $(UI_FILES)
 $(BUILD)/obj/httpd/ui.o: ALL_CFLAGS += -DUI_FILES='"$(notdir $(UI_FILES))"'
 
-$(COMMON): $(call objects,common)
+$(COMMON): $(call objects,common) $(COUNTERS)
 	@mkdir -p $(@D)
-	$(call say,AR)rm -f $@ && $(AR) rcs $@ $^
+	$(call say,AR)rm -f $@ && $(AR) rcs $@ $(call objects,common)
+
+# Tests start programs as other users, who must be able to add their files.
+$(BUILD)/obj/tests/lib/counters.o: tests/lib/counters.c tests/lib/counters.ld
+	@mkdir -p $(@D) && mkdir -p -m 777 $(BUILD)/counters
+	$(call say,CC)$(CC) $(filter-out --coverage,$(ALL_CFLAGS)) \
+	    -DCOUNTERS_FOLDER='"$(abspath $(BUILD))/counters"' -c -o $@ $<
 
 define program
 $(BUILD)/$(1): $$(call objects,$(1)) $$(COMMON)
@@ -145,6 +169,10 @@ $(BUILD)/tests/$(1)/%_test: $(BUILD)/obj/tests/$(1)/%_test.o \
 	$$(call say,LD)$$(CC) $$(LDFLAGS) -o $$@ $$^ $$(LIBS_$(1)) $$(LIBS_common) -lm -lz
 endef
 $(foreach p,common $(PROGRAMS),$(eval $(call test_folder,$(p))))
+
+.PHONY: clean
+clean:
+	rm -rf build build-asan build-tsan build-coverage
 
 include conf/install.mk
 include tests/tests.mk

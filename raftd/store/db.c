@@ -451,7 +451,7 @@ read_term(struct db *db, uint64_t index, uint64_t *term)
 static enum err
 drop_behind(struct db *db, const struct snapshot *snapshot)
 {
-	uint64_t term;
+	uint64_t term = 0;
 	enum err err = read_term(db, snapshot->index, &term);
 
 	if (err != ERR_OK)
