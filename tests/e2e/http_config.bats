@@ -127,6 +127,18 @@ ten_are_left() {
 	dig +tcp -p 8600 "@$(address 139)" consul SOA | grep -q hostmaster
 }
 
+@test "twenty addresses each serve HTTP and DNS" {
+	local number http= dns=
+	for number in {140..159}; do
+		http+=" $(address "$number")" dns+=" $(address $((number + 20)))"
+	done
+	agent_launch twenty -dev -grpc-port=-1 -bind="$(address 140)" \
+		-hcl="addresses { http = \"$http\", dns = \"$dns\" }"
+	wait_until 20 curl -fsS "http://$(address 159):8500/v1/catalog/nodes"
+	wait_until 20 dig -p 8600 "@$(address 179)" consul SOA
+	dig +tcp -p 8600 "@$(address 179)" consul SOA | grep -q hostmaster
+}
+
 @test "the page and its parts" {
 	[ "$(curl -sS -o /dev/null -w '%{redirect_url}' "http://$(address):8500/")" = "http://$(address):8500/ui/" ]
 	curl -sS "http://$(address):8500/ui/" | grep '<title>proconsul</title>'
