@@ -5,6 +5,7 @@
  *
  * Source  docs/consul/gossip.md 12; serf snapshot.go
  * Errors  a failed write is logged once; the pool goes on without the file
+ * Tests   tests/cluster/serf_file_test.py
  */
 #ifndef GOSSIPD_SNAPSHOT_H
 #define GOSSIPD_SNAPSHOT_H
