@@ -17,10 +17,11 @@ import subprocess
 import sys
 import threading
 import time
+import urllib.parse
 from concurrent.futures import ThreadPoolExecutor
 
 import large
-from agents import ROOT, Cluster, wait_for
+from agents import ROOT, Agent, Cluster, wait_for
 from envoy import ENDPOINTS, Envoy, connect
 from network import Loopback
 from tap import Tap
@@ -34,6 +35,7 @@ KEYS = 3000  # more than LOOP_BUDGET of catalogd/read/scan.c
 WIDE = 200  # instances, with a reply of more than IPC_FRAME_BYTES_MAX
 CROWD = 180  # more than twice CROWD_COUNT_MIN
 ALL_KEYS = "kv/large/?recurse"
+COSTLY = 'Name matches "p{1}" or Status matches "s{2}"'  # a filter that needs WORKER_LONG
 PATIENCE = 120
 REPORT = re.compile(r"Sanitizer|runtime error|Assertion|System call not allowed")
 SETTINGS = {
@@ -99,6 +101,7 @@ def scans(server, client):
         ALL_KEYS,
         "kv/large/?keys",
         "health/state/any?filter=%22t0%22+in+ServiceTags",
+        "health/state/any?filter=" + urllib.parse.quote(COSTLY),
         "health/service/wide?near=_agent",
         "internal/ui/nodes",
         "internal/ui/services",
@@ -218,6 +221,20 @@ def restarts(server, client):
         assert len(ask(client, ALL_KEYS).json()) == KEYS
 
 
+def replication(cluster):
+    primary = cluster.servers[0]
+    flags = ["-server", "-bootstrap", "-datacenter=dc2", "-config-file=" + cluster.config]
+    flags += ["-retry-join-wan=" + primary.address, f'-hcl=acl{{tokens{{replication="{MASTER}"}}}}']
+    secondary = Agent("ours", "b1", cluster.network.address(3), cluster.folder, flags)
+    cluster.servers.append(secondary)
+    secondary.start()
+    for name in ("a", "b", "c"):
+        ask(primary, "config", "PUT", {"Kind": "service-defaults", "Name": name})
+        path = "/v1/config/service-defaults/" + name
+        wait_for(path, lambda p=path: secondary.put("/v1/kv/a") and secondary.get(p), PATIENCE)
+    wait_for("a leaf", lambda: secondary.get("/v1/agent/connect/ca/leaf/far"), PATIENCE)
+
+
 def beside_writes(run, server, client):
     with writes(server):
         run(server, client)
@@ -251,6 +268,7 @@ def main(tap, cluster):
         ("catalogd checks logins, gossipd resolves, raftd fetches keys and keeps tokens", logins),
     ):
         tap.test(title + " beside writes", beside_writes, run, server, client)
+    tap.test("catalogd of a second datacenter compares replicas", replication, cluster)
     tap.test("raftd syncs, prunes and restores snapshots", snapshots, server, client)
     tap.test("catalogd and raftd start again", restarts, server, client)
 
