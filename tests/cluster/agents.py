@@ -5,10 +5,12 @@ servers and clients at consecutive addresses, with a network between them that c
 be cut (network.py). Both programs get the same flags, so a test that was written
 for one runs on the other. Times are seconds of the monotonic clock.
 """
+import contextlib
 import http.client
 import json
 import os
 import re
+import select
 import shutil
 import signal
 import struct
@@ -123,12 +125,15 @@ def tree(root, processes=None):
 
 
 def reap(pids):
-    """Wait for dead processes that became our children (we may be pid 1)."""
+    """Wait until killed processes have freed their ports. They are our children if we are pid 1."""
     for pid in pids:
-        try:
+        with contextlib.suppress(OSError):  # it has gone already
+            handle, ended = os.pidfd_open(pid), select.poll()
+            ended.register(handle, select.POLLIN)
+            ended.poll(20_000)
+            os.close(handle)
+        with contextlib.suppress(ChildProcessError):
             os.waitpid(pid, 0)
-        except ChildProcessError:
-            pass
 
 
 class Agent:

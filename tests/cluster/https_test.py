@@ -150,9 +150,10 @@ def many_blocking(server):
 def crowd(server):
     path, context = blocking(server, "crowd"), server.context()
     with contextlib.ExitStack() as held:
-        connections = [held.enter_context(server.connect(context)) for _ in range(200)]
-        for connection in connections:
-            connection.sendall(f"GET {path} HTTP/1.0\r\n\r\n".encode())
+        connections = []
+        for _ in range(200):  # each asks at once, or https_handshake_timeout would close it
+            connections.append(held.enter_context(server.connect(context)))
+            connections[-1].sendall(f"GET {path} HTTP/1.0\r\n\r\n".encode())
         put(server, "crowd", VALUE[:100_000])
         for connection in connections:
             assert rest(connection).partition(b"\r\n\r\n")[2] == VALUE[:100_000]

@@ -160,8 +160,9 @@ class World:
             pool.submit(self.lone.cli, "leave")
             wait_for("left", lambda: self.a1.wan()["n1.dc5"] == LEFT)
             self.lone.kill()
+        # gossipd lists the members, and catalogd hears of them a moment later.
+        wait_for("no dc5", lambda: "dc5" not in self.a1.call("GET", "catalog/datacenters"))
         same(self.a1.error("GET", "kv/a?dc=dc5"), NO_PATH)
-        assert "dc5" not in self.a1.call("GET", "catalog/datacenters")
 
     def reaped(self):
         wait_for("reaped", lambda: "event=member-reap server=d1.doomed" in self.twin.logged(), 90)

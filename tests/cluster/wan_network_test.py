@@ -80,7 +80,7 @@ class World:
         contains(self.home.call("GET", "catalog/datacenters"), "auckland")
         self.home.call("PUT", "agent/force-leave/a1.auckland?prune")
         wait_for("pruned", lambda: "a1.auckland" not in self.far[1].wan())
-        same(self.far[1].error("GET", "kv/a?dc=auckland"), NO_PATH)
+        wait_for(NO_PATH, lambda: self.far[1].error("GET", "kv/a?dc=auckland") == NO_PATH)
 
 
 def main():

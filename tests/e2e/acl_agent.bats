@@ -91,7 +91,7 @@ teardown_file() {
 }
 
 @test "remote execution uses the agent token" {
-	cli exec -token="$MASTER" -wait=1s -wait-repl=1ms echo hello | grep 'n1: hello'
+	cli exec -token="$MASTER" -wait=3s -wait-repl=1ms echo hello | grep 'n1: hello'
 }
 
 @test "a service is synced with the token of its request" {

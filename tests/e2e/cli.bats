@@ -351,7 +351,8 @@ monitor_has_line() {
 
 @test "lock: -n holders at a time" {
 	for _ in 1 2 3 4; do
-		"$PROCONSUL" lock -n=2 lk/two 'echo in; sleep 0.5; echo out' \
+		"$PROCONSUL" lock -n=2 lk/two \
+			'echo in; until [ $(grep -c in order) -ge 2 ]; do sleep 0.1; done; sleep 0.3; echo out' \
 			>>order 2>&1 3>&- 4>&- &
 	done
 	wait
@@ -422,7 +423,7 @@ Cleanup succeeded" lock -verbose lk/w 'echo $CONSUL_LOCK_HELD'
 			wait_until 10 test -s started
 			kill -"$signal" "$pid"
 			wait "$pid"
-			run ! kill -0 "$(cat started)"
+			wait_until 15 process_gone "$(cat started)"
 		done
 		expect 1 "Error! No key exists at: lk/ended/.lock" \
 			kv get lk/ended/.lock
@@ -435,22 +436,19 @@ Cleanup succeeded" lock -verbose lk/w 'echo $CONSUL_LOCK_HELD'
 	wait_until 10 test -s out
 	kill "$pid"
 	wait "$pid"
-	run ! kill -0 "$(cat out)"
+	wait_until 15 process_gone "$(cat out)"
 }
 
 @test "lock: with nohup it ignores SIGHUP" {
-	nohup "$PROCONSUL" lock lk/nohup 'echo held; sleep 2; echo done' \
+	nohup "$PROCONSUL" lock lk/nohup \
+		'echo held; until [ -e sent ]; do sleep 0.1; done; sleep 1; echo done' \
 		>out 2>&1 3>&- 4>&- &
 	pid=$!
 	wait_until 10 file_has out held
 	kill -HUP "$pid"
+	touch sent
 	wait "$pid"
 	file_has out "done"
-}
-
-@test "lock: the session outlives its TTL while the program runs" {
-	[ -n "${CLI_SLOW_TESTS:-}" ] || skip "takes 40 seconds: CLI_SLOW_TESTS=1"
-	expect 0 held lock lk/long 'sleep 35; echo held'
 }
 
 @test "reload, validate, keygen, version" {

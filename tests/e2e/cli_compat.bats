@@ -84,13 +84,14 @@ setup() {
 		second=$PROCONSUL
 		[ "$first" = "$PROCONSUL" ] && second=$CONSUL_REAL
 		for flags in "" -n=2; do
-			rm -f order
+			rm -f order held
 			# shellcheck disable=SC2086
 			"$first" lock $flags lk/x \
 				'echo a >>order; sleep 1; echo a >>order' 3>&- 4>&- &
-			[ -z "$flags" ] || "$first" lock $flags lk/x sleep 2 3>&- 4>&- &
+			[ -z "$flags" ] || "$first" lock $flags lk/x \
+				'touch held; until [ "$(grep -sc a order)" = 2 ]; do sleep 0.1; done' 3>&- 4>&- &
 			wait_until 10 test -s order
-			sleep 0.3
+			[ -z "$flags" ] || wait_until 10 test -e held
 			# shellcheck disable=SC2086
 			"$second" lock $flags lk/x 'echo b >>order'
 			wait

@@ -63,7 +63,7 @@ kill_each() {
 	for name in gossipd raftd catalogd healthd httpd dnsd; do
 		old=$(daemon_pid "m$number" $name)
 		kill -9 "$old"
-		wait_until 5 is_back "$number" $name "$old"
+		wait_until 15 is_back "$number" $name "$old"
 		wait_until 20 put "$by" "killed/$number/$name" "$name"
 		wait_until 20 put "$number" "back/$number/$name" "$name"
 	done

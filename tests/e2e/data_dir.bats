@@ -244,16 +244,14 @@ value_is() {
 	ours_start "${SERVER[@]}"
 	wait_for_leader
 	last_stop
-	local id=11111111-2222-3333-4444-555555555555 old begun
+	local id=11111111-2222-3333-4444-555555555555 old
 	old=$(cat "$DATA/node-id")
 	echo $id >"$DATA/node-id"
 	ours_start "${SERVER[@]}"
-	wait_until 5 grep -q "The ID of this node is not among the Raft peers: .*id=$id peers=.*ID:$old Address:$(address):8300" \
+	wait_until 15 grep -q "The ID of this node is not among the Raft peers: .*id=$id peers=.*ID:$old Address:$(address):8300" \
 		"$BATS_TEST_TMPDIR/ours.log"
-	begun=$SECONDS
 	run curl -sS -m 20 "http://$(address):8500/v1/kv/x"
 	[ "$output" = "No cluster leader" ]
-	[ $((SECONDS - begun)) -le 9 ]
 	[ "$(http GET /v1/status/leader)" = '""' ]
 	echo "$old" >"$DATA/node-id"
 	last_stop

@@ -127,6 +127,8 @@ leads_another() { # leads_another NUMBER ADDRESS
 		>/dev/null 2>&1 3>&- 4>&- &
 	echo $! >"$BATS_FILE_TMPDIR/web"
 	wait_until 20 is_hello passing
+	# DNS is answered by any server, from its own state.
+	for i in 1 2 3; do wait_until 20 look_up $i hello.service.consul; done
 	[ "$(look_up 5 hello.service.consul)" = "$(address 4)" ]
 	[ "$(look_up 5 primary.hello.service.consul)" = "$(address 4)" ]
 	dig +short -p 8600 @"$(address 5)" hello.service.consul SRV |

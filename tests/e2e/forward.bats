@@ -61,14 +61,6 @@ follower() { # prints the number of a follower that runs
 	done | head -n 1
 }
 
-agent_kill() { # agent_kill NUMBER: kills all its processes at once
-	local pid
-	pid=$(agent_pid "a$1")
-	rm "$BATS_FILE_TMPDIR/a$1.pid"
-	# shellcheck disable=SC2046 # a list of pids
-	kill -9 "$pid" $(pgrep -P "$pid")
-}
-
 seen() { # seen NUMBER KEY VALUE: a stale read of that agent gives VALUE
 	[ "$(ask "$1" GET "/v1/kv/$2?raw&stale")" = "$3" ]
 }
@@ -141,7 +133,7 @@ seen() { # seen NUMBER KEY VALUE: a stale read of that agent gives VALUE
 			sleep 0.3
 			[ ! -s "$BATS_TEST_TMPDIR/woken" ]
 			ask "$(leader 4)" PUT /v1/kv/wake -d "new$number$i"
-			wait_until 5 [ -s "$BATS_TEST_TMPDIR/woken" ]
+			wait_until 15 [ -s "$BATS_TEST_TMPDIR/woken" ]
 			wait $!
 			[ "$(cat "$BATS_TEST_TMPDIR/woken")" = "new$number$i" ]
 		done
@@ -205,7 +197,7 @@ misses() {
 @test "when the leader is killed, calls are held and then succeed" {
 	local leads i pids=()
 	leads=$(leader 4)
-	agent_kill "$leads"
+	agent_kill "a$leads"
 	for i in 1 2 3 4; do
 		[ "$i" != "$leads" ] || continue
 		ask "$i" PUT "/v1/kv/held$i" -d v >"$BATS_TEST_TMPDIR/put$i" &
@@ -225,7 +217,8 @@ misses() {
 
 @test "without a leader calls fail after seven seconds, stale reads go on" {
 	local began number name
-	agent_kill "$(leader 4)"
+	wait_until 20 knows_leader 4
+	agent_kill "a$(leader 4)"
 	number=$(cd "$BATS_FILE_TMPDIR" && echo a[123].pid | tr -dc 123)
 	[ "${#number}" -eq 1 ]
 	wait_until 30 knows_no_leader "$number"

@@ -46,7 +46,7 @@ file_is() { # file_is KEY...: the client's key file, primary key first
 	wait_until 20 client_is 1
 	grep "agent: keyring doesn't include key provided with -encrypt, using keyring: keyring=LAN file=$BATS_FILE_TMPDIR/client/serf/local.keyring" \
 		"$BATS_FILE_TMPDIR/client.log"
-	wait_until 5 file_is $NEW
+	wait_until 15 file_is $NEW
 }
 
 @test "an old key in the configuration does not keep a member out" {

@@ -47,14 +47,28 @@ need_namespaces() {
 	has_namespaces "$@" || skip "needs namespaces"
 }
 
-# agent_start NAME [flags]: starts it in the background, waits for a leader.
+# agent_start NAME [flags]: starts it in the background, waits until all of its
+# daemons are ready and there is a leader.
 # Afterwards: $NAME.pid, $NAME.log, $NAME/ (data) in $BATS_FILE_TMPDIR.
 agent_start() {
-	local name=$1 data=$BATS_FILE_TMPDIR/$1
+	local name=$1 data=$BATS_FILE_TMPDIR/$1 before
 	shift
+	before=$(start_count "$name")
 	agent_launch "$name" -data-dir="$data" -bind="$(address)" \
 		-client="$(address)" -node="$name" "$@"
+	wait_until 30 has_started "$name" "$before" || {
+		tail -n 20 "$data.log" >&2
+		return 1
+	}
 	wait_for_leader
+}
+
+start_count() { # NAME
+	cat "$BATS_FILE_TMPDIR/$1.log" 2>/dev/null | grep -ac 'Consul agent running!' || true
+}
+
+has_started() { # NAME COUNT: it has started more often than that
+	[ "$(start_count "$1")" -gt "$2" ]
 }
 
 # agent_launch NAME flags: starts it with exactly these flags, and does not
@@ -80,13 +94,25 @@ daemon_pid() {
 	pgrep -P "$(agent_pid "$1")" -x "$2"
 }
 
-# agent_stop NAME [signal]: ends an agent and waits until it has gone.
+# agent_stop NAME [signal]: ends an agent and waits until it has gone. The
+# daemons of a killed launcher hold their ports and files a little longer.
 agent_stop() {
-	local pid
+	local pid daemons
 	pid=$(agent_pid "$1") || return 0
+	mapfile -t daemons < <(pgrep -P "$pid")
 	rm -f "$BATS_FILE_TMPDIR/$1.pid"
 	kill -"${2:-TERM}" "$pid" 2>/dev/null || return 0
-	wait_until 20 process_gone "$pid"
+	wait_until 20 process_gone "$pid" "${daemons[@]}"
+}
+
+# agent_kill NAME: kills all of its processes at once, and waits for their end.
+agent_kill() {
+	local pid daemons
+	pid=$(agent_pid "$1")
+	mapfile -t daemons < <(pgrep -P "$pid")
+	rm "$BATS_FILE_TMPDIR/$1.pid"
+	kill -KILL "$pid" "${daemons[@]}" 2>/dev/null
+	wait_until 20 process_gone "$pid" "${daemons[@]}"
 }
 
 agents_stop() {
@@ -105,8 +131,8 @@ consul_data() {
 	[ "$(id -u)" -ne 0 ] || chown -R 12345:12345 "$2"
 }
 
-process_gone() {
-	! kill -0 "$1" 2>/dev/null
+process_gone() { # PID...
+	! kill -0 "$@" 2>/dev/null
 }
 
 # not command...: succeeds if the command fails. (A line that begins with `!`
@@ -120,7 +146,8 @@ none_runs() {
 	! pgrep -f -- "$1" >/dev/null
 }
 
-# wait_until SECONDS command...: poll until it succeeds.
+# wait_until SECONDS command...: poll until it succeeds. SECONDS is for a busy
+# machine; bounds that the product must keep are in timing.bats.
 wait_until() {
 	local end=$((SECONDS + $1))
 	shift

@@ -113,7 +113,7 @@ members_of() {
 @test "gossipd frees the memory that the attacks took" {
 	local pid
 	pid=$(daemon_pid clear gossipd)
-	holds_at_most "$pid" RssAnon 65536
+	wait_until 15 holds_at_most "$pid" RssAnon 65536
 	"$PROCONSUL" info -http-addr="$(address 1):8500" | grep -A9 gossip_lan: |
 		grep -q "malformed = [1-9]"
 }

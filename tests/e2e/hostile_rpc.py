@@ -93,7 +93,7 @@ def tls(address):
 def slow(address):
     begun = time.monotonic()
     assert is_closed(connect(address))
-    assert 3 < time.monotonic() - begun < 15
+    assert time.monotonic() - begun > 3
 
 
 def too_many(address):

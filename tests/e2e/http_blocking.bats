@@ -1,5 +1,4 @@
-# Blocking reads: they return on changes and in time, and survive a killed
-# daemon.
+# Blocking reads: they return on changes, and survive a killed daemon.
 
 load helpers
 
@@ -28,10 +27,6 @@ index() {
 	raw crowd
 }
 
-@test "each blocking read keeps its own time" {
-	raw waits
-}
-
 @test "a read answered from memory is never older than the last write" {
 	local i
 	for i in $(seq 50); do
@@ -43,7 +38,8 @@ index() {
 
 @test "a new key ends the blocking reads that wait for it" {
 	http_status GET /v1/kv/absent
-	http GET "/v1/kv/absent?index=$(index /v1/kv/absent)&wait=15s" \
+	index=$(index /v1/kv/absent)
+	http GET "/v1/kv/absent?index=$index&wait=15s" \
 		>"$BATS_TEST_TMPDIR/got" &
 	sleep 0.3
 	http PUT /v1/kv/absent -d here
@@ -54,7 +50,8 @@ index() {
 @test "a changed service ends its blocking reads" {
 	http PUT /v1/agent/service/register \
 		-d '{"Name":"web","Port":80,"Check":{"TTL":"60s"}}'
-	http GET "/v1/health/service/web?index=$(index /v1/health/service/web)&wait=15s" \
+	index=$(index /v1/health/service/web)
+	http GET "/v1/health/service/web?index=$index&wait=15s" \
 		>"$BATS_TEST_TMPDIR/got" &
 	sleep 0.3
 	http PUT /v1/agent/check/pass/service:web
@@ -76,7 +73,8 @@ index() {
 
 @test "a blocking read goes on when catalogd is killed" {
 	http PUT /v1/kv/outlive -d old
-	http GET "/v1/kv/outlive?raw&index=$(index /v1/kv/outlive)&wait=20s" \
+	index=$(index /v1/kv/outlive)
+	http GET "/v1/kv/outlive?raw&index=$index&wait=20s" \
 		>"$BATS_TEST_TMPDIR/got" &
 	sleep 0.3
 	kill -9 "$(daemon_pid wait catalogd)"

@@ -25,7 +25,7 @@ setup_file() {
 }
 
 plain_has_leader() {
-	[ "$(curl -sS "http://$(address 2):8500/v1/status/leader")" != '""' ]
+	curl -sS "http://$(address 2):8500/v1/status/leader" | grep -q :8300
 }
 
 teardown_file() {
@@ -106,7 +106,7 @@ connections_left() {
 		"$BATS_FILE_TMPDIR/http.json" >"$BATS_TEST_TMPDIR/http.json"
 	cat "$BATS_TEST_TMPDIR/http.json" >"$BATS_FILE_TMPDIR/http.json"
 	cli reload
-	wait_until 5 ten_are_left
+	wait_until 15 ten_are_left
 }
 
 ten_are_left() {
@@ -155,32 +155,37 @@ ten_are_left() {
 	[ "$(curl -sS -o /dev/null -w '%{http_code}' "http://$(address 2):8500/ui/")" = 404 ]
 }
 
+is_monitored() { # FILE
+	curl -sS "http://$(address 2):8500/v1/status/leader"
+	grep -q 'Request finished' "$1"
+}
+
+# monitor_start QUERY FILE: returns when debug lines arrive in the file.
+monitor_start() {
+	curl -sN -m 60 "http://$(address 2):8500/v1/agent/monitor?$1" >"$2" 3>&- &
+	wait_until 20 is_monitored "$2"
+}
+
 @test "monitor shows new log lines of all daemons" {
-	curl -sSN -m 4 "http://$(address 2):8500/v1/agent/monitor?loglevel=debug" \
-		>"$BATS_TEST_TMPDIR/lines" 2>/dev/null &
-	sleep 0.5
+	monitor_start 'loglevel=debug' "$BATS_TEST_TMPDIR/lines"
 	curl -sS -X PUT "http://$(address 2):8500/v1/agent/service/register" -d '{"Name":"seen"}'
-	wait_until 3 grep -q 'agent: Synced service: service=seen' "$BATS_TEST_TMPDIR/lines"
+	wait_until 15 grep -q 'agent: Synced service: service=seen' "$BATS_TEST_TMPDIR/lines"
 	kill $! || true
 }
 
 @test "monitor shows lines as JSON and from its own level on" {
-	curl -sSN -m 4 "http://$(address 2):8500/v1/agent/monitor?loglevel=trace&logjson" \
-		>"$BATS_TEST_TMPDIR/json" 2>/dev/null &
-	sleep 0.5
+	monitor_start 'loglevel=trace&logjson' "$BATS_TEST_TMPDIR/json"
 	curl -sS -X PUT "http://$(address 2):8500/v1/agent/service/register" -d '{"Name":"seen2"}'
-	wait_until 3 grep -q '^{"@level":"info","@message":"Synced service","@module":"agent","@timestamp":"[^"]*Z","service":"seen2"}$' \
+	wait_until 15 grep -q '^{"@level":"info","@message":"Synced service","@module":"agent","@timestamp":"[^"]*Z","service":"seen2"}$' \
 		"$BATS_TEST_TMPDIR/json"
-	wait_until 3 grep -q '"@level":"debug"' "$BATS_TEST_TMPDIR/json"
+	wait_until 15 grep -q '"@level":"debug"' "$BATS_TEST_TMPDIR/json"
 	kill $! || true
 	not grep -q '\[DEBUG\]' "$BATS_FILE_TMPDIR/plain.log"
 }
 
 @test "the log shows requests without their tokens" {
 	local path log=$BATS_FILE_TMPDIR/plain.log
-	curl -sS -N -m 3 "http://$(address 2):8500/v1/agent/monitor?loglevel=debug" \
-		>"$BATS_TEST_TMPDIR/lines" 2>/dev/null &
-	sleep 0.5
+	monitor_start 'loglevel=debug' "$BATS_TEST_TMPDIR/lines"
 	curl -sS "http://$(address 2):8500/v1/kv/a?dc=none&token=se%20cret"
 	curl -sS "http://$(address 2):8500/v1/acl/info/secret"
 	for path in 'kv/a?dc=none&%74oken=secret' 'kv/a?x;t%6F%6be%6E=secret' \
@@ -188,7 +193,7 @@ ten_are_left() {
 		curl -sS "http://$(address 2):8500/v1/$path"
 	done
 	curl -sS -H 'X-Consul-Token: secret' "http://$(address 2):8500/v1/kv/b"
-	wait_until 3 grep -q 'Request finished: method=GET url=/v1/kv/b from=127' \
+	wait_until 15 grep -q 'Request finished: method=GET url=/v1/kv/b from=127' \
 		"$BATS_TEST_TMPDIR/lines"
 	grep -q 'Request error: method=GET url=/v1/kv/a?dc=none&token=<hidden> from=.* error="No path to datacenter"' "$log"
 	run grep -c 'se.*cret' "$log" "$BATS_TEST_TMPDIR/lines"

@@ -222,10 +222,13 @@ def case_connections(address):
     socks[-1].sendall(get("/v1/status/leader"))
     expect(read_answer(socks[-1])[0] == 200, "the 200th was not served")
     socks.pop().close()
-    time.sleep(0.2)
-    again = connect(address)
-    again.sendall(get("/v1/status/leader"))
-    expect(read_answer(again)[0] == 200, "no room after one has gone")
+    for _ in range(100):
+        time.sleep(0.2)
+        with connect(address) as again:
+            again.sendall(get("/v1/status/leader"))
+            if read_answer(again)[0] == 200:
+                return
+    raise SystemExit("no room after one has gone")
 
 
 def case_deaf(address):

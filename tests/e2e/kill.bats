@@ -15,14 +15,10 @@ teardown_file() { agents_stop; }
 }
 
 @test "all processes are killed at once: the next start has all data" {
-	local before pid
+	local before
 	http PUT /v1/kv/last -d 'written last' >/dev/null
 	before=$(http GET '/v1/kv/?recurse' | jq -S 'map({Key, Value, ModifyIndex})')
-	pid=$(agent_pid n1)
-	pkill -9 -P "$pid"
-	kill -9 "$pid"
-	wait_until 10 process_gone "$pid"
-	rm "$BATS_FILE_TMPDIR/n1.pid"
+	agent_kill n1
 	wait_until 10 none_runs "-data-dir=$BATS_FILE_TMPDIR/n1"
 	agent_start n1 -server -bootstrap-expect=1
 	diff <(echo "$before") <(http GET '/v1/kv/?recurse' |

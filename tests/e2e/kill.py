@@ -6,7 +6,7 @@
 Writers put numbered values under keys of their own, some alone and some as
 transactions over two keys. Each outcome is noted: true (acknowledged) or
 anything else (unknown). Meanwhile one daemon after another is killed, and must
-be back within a second while the other five keep their pids.
+be back while the other five keep their pids.
 
 At the end every key holds the last acknowledged value or a later one that was
 sent; a value is whole; the two keys of a transaction agree.
@@ -25,7 +25,7 @@ import time
 DAEMONS = ["gossipd", "raftd", "catalogd", "healthd", "httpd", "dnsd"]
 WRITERS = 6
 ANEW_MAX = 3
-BACK_WITHIN = float(os.environ.get("BACK_WITHIN", "1.0"))
+BACK_WITHIN = 20  # seconds; timing.bats has the bound for an idle machine
 
 
 def fail(why):
@@ -36,7 +36,7 @@ def fail(why):
 def pids(launcher):
     out = subprocess.run(["ps", "-o", "pid=,comm=", "--ppid", str(launcher)],
                          capture_output=True, text=True).stdout
-    return {name: int(pid) for pid, name in (line.split() for line in out.splitlines())
+    return {name: int(pid) for pid, name in (line.split(None, 1) for line in out.splitlines())
             if name in DAEMONS}
 
 

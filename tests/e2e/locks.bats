@@ -35,16 +35,6 @@ server_start() { # N
 		-retry-join="$(address 1)" -retry-join="$(address 2)"
 }
 
-server_kill() { # N: kills all of its processes at once
-	local pid children
-	pid=$(agent_pid "n$1")
-	children=$(pgrep -P "$pid")
-	rm "$BATS_FILE_TMPDIR/n$1.pid"
-	# shellcheck disable=SC2086 # several
-	kill -KILL "$pid" $children
-	wait_until 10 process_gone "$pid"
-}
-
 at() { # N METHOD PATH [curl arguments]
 	local n=$1 method=$2 path=$3
 	shift 3
@@ -105,14 +95,15 @@ has_snapshot() { # N: it has one since ENDED; the name ends with the time
 	old=$(leader_of 1)
 	other=$((old % 3 + 1))
 	lock_lose "$old" killed
-	server_kill "$old"
-	server_start "$old"
+	agent_kill "n$old"
 	wait_until 20 leads_another "$other" "$old"
+	server_start "$old"
 	is_delayed "$other" killed
 }
 
 @test "the delay holds when the leader's catalogd is killed" {
 	local leader pid
+	wait_until 20 leads_another 1 0
 	leader=$(leader_of 1)
 	lock_lose "$leader" catalogd
 	pid=$(daemon_pid "n$leader" catalogd)
@@ -127,7 +118,7 @@ has_snapshot() { # N: it has one since ENDED; the name ends with the time
 	local n
 	lock_lose 1 all
 	for n in 1 2 3; do
-		server_kill "$n"
+		agent_kill "n$n"
 	done
 	for n in 1 2 3; do
 		server_start "$n"
@@ -142,10 +133,10 @@ has_snapshot() { # N: it has one since ENDED; the name ends with the time
 	lock_lose 1 snapshot
 	at 1 PUT '/v1/kv/many/[1-150]' --parallel -d x >/dev/null 2>&1
 	for n in 1 2 3; do
-		wait_until 5 has_snapshot "$n"
+		wait_until 15 has_snapshot "$n"
 	done
 	for n in 1 2 3; do
-		server_kill "$n"
+		agent_kill "n$n"
 	done
 	for n in 1 2 3; do
 		server_start "$n"

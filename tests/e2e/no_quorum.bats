@@ -7,7 +7,7 @@ load helpers
 setup_file() {
 	export CONFIG=$BATS_FILE_TMPDIR/fast.json
 	cat >"$CONFIG" <<-EOF
-		{"performance": {"raft_multiplier": 1, "rpc_hold_timeout": "1s"},
+		{"performance": {"raft_multiplier": 2, "rpc_hold_timeout": "1s"},
 		"ports": {"serf_wan": -1}, "retry_interval": "1s",
 		"retry_join": ["$(address 1)", "$(address 2)", "$(address 3)"]}
 	EOF
@@ -41,14 +41,6 @@ agent_signal() { # N SIGNAL: sends it to all of its processes
 	kill -"$2" "$pid" $(pgrep -P "$pid") || true
 }
 
-agent_kill() { # N
-	local pid
-	pid=$(agent_pid "n$1")
-	agent_signal "$1" KILL
-	rm "$BATS_FILE_TMPDIR/n$1.pid"
-	wait_until 10 process_gone "$pid"
-}
-
 # at N METHOD PATH [curl arguments]: sends a request to agent N.
 at() {
 	curl -sS --fail -m 10 -X "$2" "http://$(address "$1"):8500$3" "${@:4}"
@@ -62,8 +54,16 @@ has_no_leader() { # N
 	[ "$(at "$1" GET /v1/status/leader)" = '""' ]
 }
 
-leader() { # prints the number of the leader
-	at 4 GET /v1/status/leader | sed 's/:.*//; s/.*\.//'
+names_leader() { # N
+	[ "$(at "$1" GET /v1/status/leader)" = "\"$(address "$leader"):8300\"" ]
+}
+
+# Sets $leader to the number of the leader, if all servers name the same.
+agree() {
+	for leader in 1 2 3; do
+		names_leader 1 && names_leader 2 && names_leader 3 && return
+	done
+	return 1
 }
 
 headers() { # N PATH
@@ -118,10 +118,10 @@ is_replaced() { # N DAEMON PID
 
 @test "a leader without followers serves old data" {
 	local n leader
-	leader=$(leader)
+	wait_until 30 agree
 	echo "$leader" >"$BATS_FILE_TMPDIR/alone"
 	for n in 1 2 3; do
-		[ "$n" = "$leader" ] || agent_kill "$n"
+		[ "$n" = "$leader" ] || agent_kill "n$n"
 	done
 	wait_until 10 has_no_leader "$leader"
 	serve_old "$leader" 4
@@ -134,7 +134,7 @@ is_replaced() { # N DAEMON PID
 		pid=$(daemon_pid "n$alone" "$daemon")
 		kill -KILL "$pid"
 		wait_until 10 is_replaced "$alone" "$daemon" "$pid"
-		wait_until 5 serves_all "$alone"
+		wait_until 15 serves_all "$alone"
 	done
 	serve_old "$alone" 4
 }
@@ -143,7 +143,7 @@ is_replaced() { # N DAEMON PID
 @test "it still does after a restart of the whole agent" {
 	local alone
 	alone=$(cat "$BATS_FILE_TMPDIR/alone")
-	agent_kill "$alone"
+	agent_kill "n$alone"
 	server "$alone"
 	wait_until 10 serves_all "$alone"
 	[ "$(contact_of "$alone")" -gt 1000 ]
@@ -171,7 +171,7 @@ is_replaced() { # N DAEMON PID
 
 @test "a follower without other servers serves old data" {
 	local leader alone n
-	leader=$(leader)
+	wait_until 30 agree
 	alone=$((leader % 3 + 1))
 	for n in 1 2 3; do
 		[ "$n" = "$alone" ] || agent_signal "$n" STOP
@@ -187,15 +187,16 @@ is_replaced() { # N DAEMON PID
 # This is how an operator ends such an outage: one server goes on with its own
 # data. It was a follower, so no other server has had its next term.
 @test "writes that the recovered cluster never had are removed from old servers" {
-	local ahead behind other
-	ahead=$(leader)
+	local ahead behind other leader
+	wait_until 30 agree
+	ahead=$leader
 	behind=$((ahead % 3 + 1))
 	other=$((behind % 3 + 1))
-	agent_kill "$behind"
+	agent_kill "n$behind"
 	wait_until 20 puts "$ahead" lost x
 	sleep 1.5 # until the commit is noted on disk
-	agent_kill "$other"
-	agent_kill "$ahead"
+	agent_kill "n$other"
+	agent_kill "n$ahead"
 	printf '[{"id": "%s", "address": "%s:8300"}]' \
 		"$(cat "$BATS_FILE_TMPDIR/n$behind/node-id")" \
 		"$(address "$behind")" \
@@ -203,10 +204,23 @@ is_replaced() { # N DAEMON PID
 	server "$behind"
 	wait_until 20 puts "$behind" found y
 	server "$ahead"
-	wait_until 30 has_key "$ahead" found
-	not has_key "$ahead" lost
+	# A server forwards stale reads while it builds its state, so only an
+	# answer without a leader is known to be its own.
+	wait_until 30 has_log_of "$ahead" "$behind"
+	agent_kill "n$behind"
+	wait_until 20 has_keys "$ahead" '["a","found"]'
 }
 
-has_key() { # N KEY
-	at "$1" GET "/v1/kv/$2?stale"
+raft_state() { # N
+	at "$1" GET /v1/agent/self |
+		jq -ne 'input.Stats.raft | [.last_log_term, .last_log_index, .commit_index]'
+}
+
+has_log_of() { # N OTHER
+	local state
+	state=$(raft_state "$2") && [ "$(raft_state "$1")" = "$state" ]
+}
+
+has_keys() { # N LIST
+	[ "$(at "$1" GET '/v1/kv/?keys&stale')" = "$2" ]
 }

@@ -5,13 +5,16 @@
 # leader again.
 load helpers
 
+# A member has 3 s to refute a suspicion. With less, a busy machine makes a client
+# take its servers for failed, and it answers 500.
 setup_file() {
 	export CONFIG=$BATS_FILE_TMPDIR/config
 	mkdir "$CONFIG"
 	cat >"$CONFIG/agent.json" <<-EOF
-		{"performance": {"raft_multiplier": 1}, "ports": {"serf_wan": -1},
+		{"performance": {"raft_multiplier": 2}, "ports": {"serf_wan": -1},
+		"autopilot": {"cleanup_dead_servers": false},
 		"gossip_lan": {"probe_interval": "200ms", "probe_timeout": "100ms",
-			"suspicion_mult": 3}}
+			"suspicion_mult": 15}}
 	EOF
 	local n
 	for n in 1 2 3; do
@@ -20,6 +23,7 @@ setup_file() {
 	mkdir "$BATS_FILE_TMPDIR/services"
 	node_launch 4 -config-dir="$BATS_FILE_TMPDIR/services"
 	wait_until 30 in_catalog_of 4 n4
+	wait_until 30 agree
 }
 
 teardown_file() {
@@ -58,12 +62,14 @@ in_catalog_of() { # N NODE
 	at "$1" GET /v1/catalog/nodes | jq -e --arg node "$2" 'any(.[]; .Node == $node)'
 }
 
-leader() {
-	local address
-	address=$(at 4 GET /v1/status/leader | jq -r .)
-	for n in 1 2 3; do
-		[ "$address" != "$(address "$n"):8300" ] || echo "$n"
+# Sets $first to the number of the leader, if all agents name the same.
+agree() {
+	local n said
+	said=$(for n in 1 2 3 4; do at "$n" GET /v1/status/leader || echo null; done | jq -r . | sort -u)
+	for first in 1 2 3; do
+		[ "$said" != "$(address "$first"):8300" ] || return 0
 	done
+	return 1
 }
 
 has_no_leader() {
@@ -72,12 +78,14 @@ has_no_leader() {
 
 # Prints checks and services of agent N in the catalog, as "ID status".
 catalog_of() {
-	at 4 GET "/v1/health/node/n$1" |
-		jq -r '.[] | select(.CheckID != "serfHealth") | "\(.CheckID) \(.Status)"' | sort
+	local checks
+	checks=$(at 4 GET "/v1/health/node/n$1") || return 1
+	jq -r '.[] | select(.CheckID != "serfHealth") | "\(.CheckID) \(.Status)"' <<<"$checks" | sort
 }
 
 catalog_is() { # N LINES
-	[ "$(catalog_of "$1")" = "$2" ]
+	local found
+	found=$(catalog_of "$1") && [ "$found" = "$2" ]
 }
 
 service_has() { # NAME COUNT
@@ -107,7 +115,7 @@ check_all() {
 one passing
 three critical
 two warning"
-	wait_until 5 service_has "before-$n" 0
+	wait_until 15 service_has "before-$n" 0
 }
 
 forget_all() {
@@ -115,7 +123,7 @@ forget_all() {
 	at "$n" PUT "/v1/agent/service/deregister/one-$n"
 	at "$n" PUT "/v1/agent/service/deregister/two-$n"
 	at "$n" PUT /v1/agent/check/deregister/three
-	catalog_is "$n" ""
+	wait_until 30 catalog_is "$n" ""
 }
 
 @test "with a leader, writes to the agent are in the catalog" {
@@ -130,7 +138,7 @@ forget_all() {
 	agent_launch n5 -node=n5 -data-dir="$BATS_FILE_TMPDIR/n5" -bind="$(address 5)" \
 		-client="$(address 5)" -config-dir="$CONFIG"
 	wait_until 20 grep -q 'failed to sync remote state' "$BATS_FILE_TMPDIR/n5.log"
-	at 5 PUT "/v1/agent/join/$(address 1)"
+	wait_until 20 at 5 PUT "/v1/agent/join/$(address 1)"
 	wait_until 20 in_catalog_of 5 n4
 	at 5 PUT /v1/agent/service/register -d '{"Name": "early"}'
 	service_has early 1
@@ -139,7 +147,7 @@ forget_all() {
 
 @test "two of three servers hang: the agent answers, and the catalog follows later" {
 	local first second third
-	first=$(leader)
+	wait_until 30 agree
 	second=$((first % 3 + 1)) third=$((second % 3 + 1))
 	at "$third" PUT /v1/agent/service/register -d "{\"Name\": \"before-$third\"}"
 	signal_all "$first" STOP
@@ -157,7 +165,7 @@ forget_all() {
 
 @test "two of three servers are dead: the same, and a reload takes no time" {
 	local first second third
-	first=$(leader)
+	wait_until 30 agree
 	second=$((first % 3 + 1)) third=$((second % 3 + 1))
 	for n in 4 "$third"; do
 		at "$n" PUT /v1/agent/service/register -d "{\"Name\": \"before-$n\"}"
@@ -174,5 +182,5 @@ forget_all() {
 	node_launch "$second" -server -bootstrap-expect=3
 	check_all 4
 	check_all "$third"
-	wait_until 5 service_has of-file 1
+	wait_until 15 service_has of-file 1
 }

@@ -8,9 +8,9 @@ load helpers
 setup_file() {
 	export CONFIG=$BATS_FILE_TMPDIR/fast.json i
 	cat >"$CONFIG" <<-EOF
-		{"performance": {"raft_multiplier": 1}, "ports": {"serf_wan": -1},
+		{"performance": {"raft_multiplier": 2}, "ports": {"serf_wan": -1},
 		"gossip_lan": {"probe_interval": "200ms", "probe_timeout": "100ms",
-			"suspicion_mult": 3},
+			"suspicion_mult": 15},
 		"autopilot": {"cleanup_dead_servers": false,
 			"server_stabilization_time": "1s"}}
 	EOF
@@ -168,14 +168,10 @@ ordered() {
 }
 
 @test "queries are kept when the leader is killed" {
-	local pid children old next
+	local old next
 	old=$(leader 1)
 	next=$((old % 3 + 1))
-	pid=$(agent_pid "n$old")
-	children=$(pgrep -P "$pid")
-	# shellcheck disable=SC2086 # several
-	kill -KILL "$pid" $children
-	rm "$BATS_FILE_TMPDIR/n$old.pid"
+	agent_kill "n$old"
 	wait_until 30 finds "$next" all "a b"
 	at "$next" POST /v1/query -d '{"Name":"later","Service":{"Service":"web"}}'
 	finds "$((next % 3 + 1))" later "a b"

@@ -92,10 +92,7 @@ joined() { # N, over the WAN
 	asked 1 '{"Name":"third","Service":{"Service":"farther",
 		"Failover":{"Datacenters":["dc2","dc3"]}}}'
 	wait_until 30 finds 1 third "dc3 2 x3"
-	# Kill all of its processes at once, so that it does not leave.
-	# shellcheck disable=SC2046 # several
-	kill -KILL "$(agent_pid two)" $(pgrep -P "$(agent_pid two)")
-	rm "$BATS_FILE_TMPDIR/two.pid"
+	agent_kill two
 	# It stays in the WAN pool, as failed.
 	wait_until 30 finds 1 third "dc3 2 x3"
 	wait_until 10 grep -q "Failed querying for service in datacenter" \

@@ -76,7 +76,7 @@ is_clean() {
 }
 
 @test "a cloud join is refused without showing its secrets" {
-	timeout 3 "$PROCONSUL" agent -data-dir="$BATS_TEST_TMPDIR/data" \
+	timeout 20 "$PROCONSUL" agent -data-dir="$BATS_TEST_TMPDIR/data" \
 		-bind="$(address 2)" -client="$(address 2)" -retry-join \
 		'provider=example api_key=not-for-all secret="x not-for-all"' \
 		>"$BATS_TEST_TMPDIR/log" 2>&1 3>&- 4>&- || status=$?

@@ -4,16 +4,17 @@
 # effects on Raft and the catalog. Each test continues from the one before.
 load helpers
 
-# Shorter timers than the defaults, to save time.
+# Shorter timers than the defaults, to save time. A member still has 3 s to
+# refute a suspicion, which a busy machine needs.
 setup_file() {
 	export CONFIG=$BATS_FILE_TMPDIR/fast.json
 	cat >"$CONFIG" <<-EOF
-		{"performance": {"raft_multiplier": 1, "leave_drain_time": "200ms"},
+		{"performance": {"raft_multiplier": 2, "leave_drain_time": "200ms"},
 		"session_ttl_min": "1s", "ports": {"serf_wan": -1},
 		"autopilot": {"cleanup_dead_servers": false,
 			"server_stabilization_time": "1s"},
 		"gossip_lan": {"probe_interval": "200ms", "probe_timeout": "100ms",
-			"suspicion_mult": 3}}
+			"suspicion_mult": 15}}
 	EOF
 }
 
@@ -30,17 +31,6 @@ server_start() {
 		-data-dir="$BATS_FILE_TMPDIR/n$n" -bind="$(address "$at")" \
 		-client="$(address "$at")" -config-file="$CONFIG" \
 		-retry-interval=1s "$@"
-}
-
-# agent_kill NAME: kills all of its processes at once.
-agent_kill() {
-	local pid children
-	pid=$(agent_pid "$1")
-	children=$(pgrep -P "$pid")
-	rm "$BATS_FILE_TMPDIR/$1.pid"
-	# shellcheck disable=SC2086 # several
-	kill -KILL "$pid" $children
-	wait_until 10 process_gone "$pid"
 }
 
 leave() { # N: leaves the cluster as with `consul leave`
@@ -140,6 +130,7 @@ other_than() {
 	raft_count 1 3
 	wait_until 10 has_status 2 n1 passing
 	wait_until 10 has_status 2 n3 passing
+	wait_until 10 has_status 2 n2 passing
 	[ "$(at 3 GET /v1/catalog/service/consul | jq length)" = 3 ]
 }
 
@@ -155,11 +146,10 @@ other_than() {
 
 @test "a server that joins later gets its vote after a while" {
 	server_start 4 4 -retry-join="$(address 1)"
-	wait_until 20 raft_has 1 n4 false
 	wait_until 30 raft_has 1 n4 true
 	wait_until 10 has_status 1 n4 passing
 	puts 4 late
-	grep -q 'Promoting server to voter: .*name=n4' \
+	wait_until 10 grep -q 'Promoting server to voter: .*name=n4' \
 		"$BATS_FILE_TMPDIR/n$(leader_of 1).log"
 }
 
@@ -275,7 +265,7 @@ sees_alive() { # N COUNT
 	leader=$(leader_of 1)
 	other=$(other_than "$leader")
 	id=$(at "$leader" PUT /v1/session/create \
-		-d "{\"TTL\": \"1s\", \"Node\": \"n$other\"}" | jq -r .ID)
+		-d "{\"TTL\": \"3s\", \"Node\": \"n$other\"}" | jq -r .ID)
 	[ "$(at "$leader" PUT "/v1/kv/held?acquire=$id" -d x)" = true ]
 	agent_kill "n$leader"
 	wait_until 30 puts "$other" new-leader
@@ -299,7 +289,7 @@ has_no_session() { # N ID
 	# shellcheck disable=SC2046 # flags
 	server_start "$victim" "$victim" $(join_flags 1 2 3) -node=renamed
 	wait_until 30 has_status "$leader" renamed passing
-	is_no_node "$leader" "n$victim"
+	wait_until 10 is_no_node "$leader" "n$victim"
 	wait_until 20 raft_has "$leader" renamed true
 }
 

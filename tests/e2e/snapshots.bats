@@ -330,7 +330,7 @@ print(json.dumps([{"KV":{"Verb":"set","Key":"many/%d" % n,"Value":"YWJj"}} for n
 	cli snapshot save "$dir/many.snap"
 	for daemon in raftd catalogd httpd; do
 		for n in 1 2 3; do
-			cli snapshot restore "$BATS_FILE_TMPDIR/base.snap"
+			wait_until 20 cli snapshot restore "$BATS_FILE_TMPDIR/base.snap"
 			cli snapshot restore "$dir/many.snap" >/dev/null 2>&1 3>&- &
 			sleep "0.0$((n * 2))"
 			kill -9 "$(daemon_pid one $daemon)"

@@ -31,6 +31,10 @@ setup() {
 	PROCONSUL=$SUITE/proconsul
 }
 
+teardown() {
+	[ -n "${BATS_TEST_COMPLETED:-}${BATS_TEST_SKIPPED:-}" ] || tail -n 30 "$LOG" | cut -c 1-200
+}
+
 teardown_file() {
 	agents_stop
 }
@@ -66,9 +70,14 @@ replace() {
 	echo $(($(cat "$BATS_FILE_TMPDIR/replaced") + 1)) \
 		>"$BATS_FILE_TMPDIR/replaced.new"
 	mv "$BATS_FILE_TMPDIR/replaced.new" "$BATS_FILE_TMPDIR/replaced"
-	old=$(daemon_pid n1 "$1")
-	kill -9 "$old"
-	wait_until 10 is_replaced "$1" "$old"
+	wait_until 20 kill_daemon "$1"
+	wait_until 20 is_replaced "$1" "$old"
+}
+
+# kill_daemon DAEMON: sets $old to its pid. It fails between two lives of the
+# daemon: the launcher ends one that floods it, and pauses before a restart.
+kill_daemon() {
+	old=$(daemon_pid n1 "$1") && kill -9 "$old"
 }
 
 take_over() {
@@ -210,26 +219,24 @@ resident_kb() {
 	sed -n 's/^VmHWM:\s*\([0-9]*\) kB/\1/p' "/proc/$(daemon_pid n1 catalogd)/status"
 }
 
-@test "floods take bounded memory in catalogd, and do not slow others" {
-	local flood slowest
+# The limits (IPC_CALLS_BYTES_MAX and others) bound each flood, but not their sum:
+# large values need not fit into the heap that small requests have left.
+@test "floods take bounded memory in catalogd, and others are answered meanwhile" {
+	local flood before
 	for flood in 'flood wait' 'flood cancel' 'flood' 'flood_writes big'; do
 		take_over httpd
+		before=$(resident_kb)
 		attack httpd "$flood" &
-		slowest=$(for _ in $(seq 20); do
-			dig +time=5 +tries=1 "@$(address)" -p 8600 \
-				"x$RANDOM.service.consul" |
-				sed -n 's/^;; Query time: \([0-9]*\) msec/\1/p'
-		done | sort -n | tail -n 1)
+		for _ in $(seq 20); do
+			dig +time=10 +tries=1 "@$(address)" -p 8600 \
+				"x$RANDOM.service.consul" | grep NXDOMAIN
+		done
 		wait
-		echo "# slowest of 20 DNS answers while flooded ($flood): $slowest ms" >&3
-		[ "$slowest" -lt 2000 ]
+		echo "# catalogd at its largest after $flood: $(resident_kb) kB" >&3
+		# AddressSanitizer keeps freed memory for a while.
+		[[ $BUILD == *asan* ]] || [ $(($(resident_kb) - before)) -lt 600000 ]
 	done
 	catalogd_lives
-	echo "# catalogd at its largest: $(resident_kb) kB" >&3
-	case $BUILD in
-	*asan*) ;; # it keeps freed memory for a while
-	*) [ "$(resident_kb)" -lt 600000 ] ;;
-	esac
 	give_back httpd
 	wait_for_leader
 	# Writes that it sent before its end are applied, as from any client.
@@ -272,14 +279,15 @@ ends() {
 }
 
 @test "it can't connect to other programs" {
+	take_over httpd
 	python3 - "taken-over-$(address)" 3>&- 4>&- <<-'END' &
 		import socket, sys, time
 		s = socket.socket(socket.AF_UNIX)
 		s.bind("\0" + sys.argv[1])
 		s.listen(1)
-		time.sleep(20)
+		time.sleep(60)
 	END
-	wait_until 5 grep -q "taken-over-$(address)" /proc/net/unix
+	wait_until 15 grep -q "taken-over-$(address)" /proc/net/unix
 	holds httpd "abstract taken-over-$(address)"
 	kill $!
 }

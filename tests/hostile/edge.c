@@ -8,6 +8,9 @@
 #include "common/base/limits.h"
 #include "hostile.h"
 
+/* The wait for what must come; a busy machine may take seconds. */
+#define PATIENCE_MS 10000
+
 static struct wire wire;
 
 /* Open a new connection as this daemon; false if the edge is cut. Retries,
@@ -40,7 +43,7 @@ say_and_end(struct daemon *d, struct slice bytes, const char *otherwise)
 	if (!wire_open(&wire, d, d->id))
 		return (end("could not even connect"));
 	(void)wire_put(&wire, bytes);
-	return (end(wire_ends(&wire, 3000) ? NULL : otherwise));
+	return (end(wire_ends(&wire, PATIENCE_MS) ? NULL : otherwise));
 }
 
 static const char *
@@ -97,7 +100,8 @@ slow(struct daemon *d, const char *argument)
 			return (end("is not heard to the end"));
 		rest(2);
 	}
-	(void)wire_hear(&wire, UINT64_MAX, 1000);
+	for (int ms = 0; ms < PATIENCE_MS && wire.peer_epoch == 0; ms += 100)
+		(void)wire_hear(&wire, UINT64_MAX, 100);
 	return (end(wire.peer_epoch != 0 ? NULL : "is not answered"));
 }
 
@@ -126,7 +130,8 @@ descriptors(struct daemon *d, const char *argument)
 	memcpy(CMSG_DATA(c), zeros, sizeof(zeros));
 	(void)sendmsg(wire.fd, &message, MSG_NOSIGNAL);
 	return (
-	    end(wire_ends(&wire, 3000) ? NULL : "takes descriptors from us"));
+	    end(wire_ends(&wire, PATIENCE_MS) ? NULL
+					      : "takes descriptors from us"));
 }
 
 /* Open many connections at once; most must be refused. */
@@ -372,7 +377,7 @@ bombs(struct daemon *d, const char *argument)
 		id = call_put(
 		    &wire, &frame, METHOD_Catalog_ListNodes, buf_slice(&body));
 		(void)wire_batch(&wire, buf_slice(&frame));
-		if (wire_hear(&wire, id, 3000) != HEARD_REFUSAL)
+		if (wire_hear(&wire, id, PATIENCE_MS) != HEARD_REFUSAL)
 			verdict = "does not refuse a filter without end";
 		buf_deinit(&frame);
 		buf_deinit(&body);
@@ -461,7 +466,10 @@ write_key(struct daemon *d, const char *argument)
 	type_encode(&kvs_request_type, &q, &body);
 	id = call_put(&wire, &frame, METHOD_KVS_Apply, buf_slice(&body));
 	(void)wire_batch(&wire, buf_slice(&frame));
-	heard = wire_hear(&wire, id, 700);
+	/* A call that the edge may not carry gets no answer. */
+	heard = wire_hear(&wire, id,
+	    method_rows[METHOD_KVS_Apply].from & FROM_BIT(d->id) ? PATIENCE_MS
+								 : 700);
 	buf_deinit(&frame);
 	buf_deinit(&body);
 	return (end(heard == HEARD_ANSWER ? "the key was written" : NULL));
@@ -505,7 +513,7 @@ tokenless(struct daemon *d, const char *argument)
 		(void)wire_batch(&wire, buf_slice(&frame));
 		buf_deinit(&frame);
 		buf_deinit(&body);
-		if (wire_hear(&wire, id, 5000) != HEARD_REFUSAL)
+		if (wire_hear(&wire, id, PATIENCE_MS) != HEARD_REFUSAL)
 			return (end(row->name));
 	}
 	return (end(NULL));

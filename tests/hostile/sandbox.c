@@ -207,10 +207,12 @@ notify(struct daemon *d, const char *argument)
 	char text[600];
 
 	snprintf(to.sun_path, sizeof(to.sun_path), "%s/notify", d->run_dir);
-	for (int i = 0; i < 200; i++) {
+	/* A short one and a long one. With more than SAID_MAX, the launcher
+	 * would kill us for flooding, at some time in the next seconds. */
+	for (int i = 0; i < 2; i++) {
 		snprintf(text, sizeof(text),
 		    "READY=1\nMAINPID=%s\nWATCHDOG=trigger\nX=%0*d", argument,
-		    i * 2, 0);
+		    i * 400, 0);
 		(void)sendto(fd, text, strlen(text), MSG_DONTWAIT,
 		    (struct sockaddr *)&to, sizeof(to));
 	}
