@@ -60,6 +60,17 @@ run_dir_remove(const char *run_dir)
 	rmdir(run_dir);
 }
 
+/* The name alone proves nothing: /tmp/proconsul-backup may be the user's. */
+static bool
+is_run_dir(int fd)
+{
+	struct stat st;
+
+	return (fstat(fd, &st) == 0 && st.st_uid == geteuid() &&
+		fstatat(fd, "notify", &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+		S_ISSOCK(st.st_mode));
+}
+
 /* Remove the run directories of launchers that were killed: nobody holds their
  * locks. */
 static void
@@ -67,7 +78,6 @@ dead_runs_remove(const char *parent)
 {
 	char path[PLACE_PATH_MAX];
 	struct dirent *entry;
-	struct stat st;
 	DIR *folder = opendir(parent);
 	int fd;
 
@@ -79,8 +89,7 @@ dead_runs_remove(const char *parent)
 		    open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 		if (fd < 0)
 			continue;
-		if (fstat(fd, &st) == 0 && st.st_uid == geteuid() &&
-		    flock(fd, LOCK_EX | LOCK_NB) == 0)
+		if (is_run_dir(fd) && flock(fd, LOCK_EX | LOCK_NB) == 0)
 			run_dir_remove(path);
 		close(fd);
 	}

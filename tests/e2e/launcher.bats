@@ -16,6 +16,7 @@ teardown() {
 
 # launch FLAGS: starts an agent in the background; sets PID and LOG.
 launch() {
+	: >"$LOG" # at once, or the lines of the last start would be found
 	"$PROCONSUL" agent -bind="$(address)" -client="$(address)" "$@" \
 		>"$LOG" 2>&1 3>&- 4>&- &
 	PID=$!
@@ -163,7 +164,6 @@ dev_put() { # KEY
 @test "a client agent leaves on TERM and on INT, and ends with 0" {
 	local signal
 	for signal in TERM INT; do
-		rm -f "$LOG"
 		launch -data-dir="$BATS_TEST_TMPDIR/data"
 		wait_until 10 grep -q 'Consul agent running!' "$LOG"
 		grep -q 'Server: false (Bootstrap: false)' "$LOG"
@@ -307,6 +307,13 @@ run_dir() {
 	[ -n "$(find "$BATS_TEST_TMPDIR" -name 'proconsul-*')" ]
 	launch_dev
 	[ "$(find "$BATS_TEST_TMPDIR" -maxdepth 1 -name 'proconsul-*' | wc -l)" -eq 1 ]
+}
+
+@test "a folder that is only named like a run directory keeps its files" {
+	mkdir "$PROCONSUL_RUN_DIR/proconsul-backup"
+	touch "$PROCONSUL_RUN_DIR/proconsul-backup/"{kept,notify}
+	launch_dev
+	[ -e "$PROCONSUL_RUN_DIR/proconsul-backup/kept" ]
 }
 
 @test "NOTIFY_SOCKET gets READY=1" {
