@@ -23,12 +23,12 @@ setup_file() {
 }
 
 setup() {
-	is_root || [[ "$BATS_TEST_DESCRIPTION" == *"one user"* ]] || skip "needs root"
 	run_dir=$BATS_FILE_TMPDIR/run
 	data=$BATS_FILE_TMPDIR/up/data
 	as=own
 	flags=(-data-dir="$data" -bind="$(address)" -client="$(address)" -node=n1 -server
 		-bootstrap-expect=1 -encrypt=MDEyMzQ1Njc4OWFiY2RlZg==)
+	[[ "$BATS_TEST_DESCRIPTION" == *"one user"* ]] || need_root
 }
 
 teardown() {

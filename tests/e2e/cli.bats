@@ -614,6 +614,7 @@ cli_here() {
 }
 
 @test "the launcher does not load libcurl, though it is the same program" {
+	need_root
 	grep -q libyajl "/proc/$(agent_pid one)/maps"
 	run ! grep -q libcurl "/proc/$(agent_pid one)/maps"
 }
