@@ -295,6 +295,13 @@ asan: tests-built
 	@+$(BUILD_ALL) SANITIZE=1 tests-built
 	$(RUN_TESTS) asan
 
+.PHONY: coverage
+coverage:
+	@+$(BUILD_ALL) SANITIZE=coverage tests-built
+	rm -f build-coverage/counters/*
+	-tests/run --build build-coverage check
+	tests/coverage build-coverage
+
 .PHONY: fuzzers fuzz
 fuzzers: $(FUZZERS)
 fuzz: fuzzers
