@@ -5,6 +5,7 @@
 more than half a minute to notice a failure, so these tests see the router's own work.
 """
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -41,13 +42,21 @@ class World:
         self.twin.wait_for_path("doomed")
         self.doomed.kill()
 
+    def sent_to(self, server):
+        sockets = subprocess.run(
+            ["ss", "-Htni", "src", self.a1.address, "dst", server.address + ":8300"],
+            capture_output=True, text=True).stdout
+        return sum(map(int, re.findall(r"bytes_acked:([0-9]+)", sockets)))
+
     def in_use(self):
-        """The server of dc2 that a1 has dialled."""
-        sockets = subprocess.run(["ss", "-Htn", "src", self.a1.address],
-                                 capture_output=True, text=True).stdout
-        dialled = [s for s in self.far if s.address + ":8300" in sockets]
-        same(len(dialled), 1)
-        return dialled[0]
+        """The server of dc2 that gets a1's calls. After errors, a1 is connected to others too."""
+        def takes_a_write():
+            before = [self.sent_to(server) for server in self.far]
+            is_written = self.a1.put("/v1/kv/probe?dc=dc2", bytes(20_000))
+            takers = [s for s, old in zip(self.far, before) if self.sent_to(s) - old > 20_000]
+            return is_written and len(takers) == 1 and takers[0]
+
+        return wait_for("a write that one server takes", takes_a_write)
 
     def server_dies(self):
         victim = self.in_use()
