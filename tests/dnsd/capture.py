@@ -103,7 +103,7 @@ def write(name, content):
 def main():
     binary, address = sys.argv[1:3]
     with tempfile.TemporaryDirectory() as folder:
-        agent = dns.Agent(binary, address, folder)
+        agent = dns.Asked("real", binary, address, folder, ["-dev"])
         try:
             agent.wait()
             for row in dns.catalog():
