@@ -17,12 +17,13 @@ class Mixture:
     """`ask(method, path, body)` gives (status, bytes). `agent` is the node of
     the server asked; `far` is an index that no row has."""
 
-    def __init__(self, seed, ask, nodes, agent, far=10**9):
+    def __init__(self, seed, ask, nodes, agent, far=10**9, checks=CHECKS):
         self.rng = random.Random(seed)
         self.ask = ask
         self.nodes = nodes
         self.agent = agent
         self.far = far
+        self.checks = checks
         self.sessions = []
         self.writes = ([self.register] * 8 + [self.deregister] * 4 +
                        [self.key_write] * 8 + [self.key_delete] * 3 +
@@ -66,7 +67,7 @@ class Mixture:
         return s
 
     def check(self):
-        c = {"Name": self.pick(CHECKS),
+        c = {"Name": self.pick(self.checks),
              "Status": self.pick(["passing", "passing", "warning", "critical",
                                   ""])}
         for chance, name, choices in (
@@ -108,7 +109,7 @@ class Mixture:
         if self.maybe(.5):
             r["ServiceID"] = self.pick(["web1", "web2", "api1", "web", "api"])
         elif self.maybe(.8):
-            r["CheckID"] = self.pick(CHECKS)
+            r["CheckID"] = self.pick(self.checks)
         return self.ask("PUT", "/v1/catalog/deregister", r)
 
     def key_write(self):
@@ -188,7 +189,7 @@ class Mixture:
             return {"Service": {"Verb": verb, "Node": self.pick(self.nodes),
                                 "Service": row}}
         row.update({"Node": self.pick(self.nodes),
-                    "CheckID": self.pick(CHECKS), "Name": "x",
+                    "CheckID": self.pick(self.checks), "Name": "x",
                     "Status": self.pick(["passing", "critical"]),
                     "ServiceID": self.pick(["", "", "web1"])})
         return {"Check": {"Verb": verb, "Check": row}}

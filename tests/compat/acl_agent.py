@@ -51,7 +51,7 @@ BY_ID = (*((f"{method} {path}/@", None) for method in ("GET", "DELETE")
 
 class OldSpellings(WithACLs):
     def config(self):
-        return {"disable_update_check": True, "performance": {"raft_multiplier": 1},
+        return {"performance": {"raft_multiplier": 1},
                 "acl_datacenter": "DC1", "acl_master_token": "root",
                 "acl_agent_master_token": "rescue", "acl_replication_token": "r",
                 "acl_default_policy": "deny", "acl_down_policy": "allow",
@@ -104,8 +104,9 @@ def answers(agent):
 def main():
     alike = Alike("http")
     with Pair("acl-agent", agent=OldSpellings) as pair:
-        for (group, name, real), (_, _, ours) in zip(*map(answers, pair)):
-            alike.same("acl agent: " + name, real, ours, group)
+        for sides in zip(*map(answers, pair)):
+            group, name, _ = sides[0]
+            alike.same("acl agent: " + name, [answer for _, _, answer in sides], group)
     return alike.done()
 
 

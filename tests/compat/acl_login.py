@@ -17,6 +17,7 @@ sys.path.insert(0, os.path.join(HERE, "lib"))
 from acl_sides import compare                       # noqa: E402
 from agents import wait_for                         # noqa: E402
 from provider import CURVES, Key, Provider, encoded  # noqa: E402
+from record import hide                             # noqa: E402
 
 TEMPORARY = tempfile.TemporaryDirectory()
 FOLDER = pathlib.Path(TEMPORARY.name)
@@ -140,7 +141,8 @@ def claims(side):
             (500, {"iss": "x"}), (500, {"exp": NOW - 100}), (500, {"nbf": NOW + 3000}),
             (500, {"iat": NOW + 3000, "nbf": NOW}), (500, {"iat": None, "exp": None}),
             (500, {"iat": NOW - 300, "exp": None}), (500, {"iat": None})]:
-        yield change, status, login(side, bearer(**{"iss": "i", "aud": "a", **change}))
+        name = {key: value - NOW if isinstance(value, int) else value for key, value in change.items()}
+        yield name, status, login(side, bearer(**{"iss": "i", "aud": "a", **change}))
 
 
 def bindings(side):
@@ -232,8 +234,6 @@ def restrictions(side):
 
 def rare_fetches(side):
     """Consul goes by the provider's Cache-Control instead."""
-    if not side.is_ours:
-        return
     tokens = [STRANGER.sign("ES256", CLAIMS, kid=kid) for kid in ("stranger", "P-256", "")]
     for page in KEY_SET, (429, {}):
         web = provider(None)
@@ -274,6 +274,7 @@ def kubernetes(side):
         return {"authenticated": is_known, "user": {"username": name, "uid": "U1"}}
 
     web, reviews, reviewer = provider(), {}, bearer(sub="reviewer")
+    hide(reviewer, "reviewer")
     accounts = "/api/v1/namespaces/ns/serviceaccounts/"
     refusal = 403, {"kind": "Status", "apiVersion": "v1", "status": "Failure", "message": "no"}
     web.pages.update({
@@ -299,8 +300,6 @@ def kubernetes(side):
 
 def guards(side):
     """Consul has none of these."""
-    if not side.is_ours:
-        return
     web, may_answer = provider(), threading.Event()
     web.pages.update({"/plain": (302, provider(None).url + "/keys"),
                       "/large": (200, {"keys": [], "x": "x" * 600000})})
@@ -320,7 +319,6 @@ def guards(side):
 
 
 if __name__ == "__main__":
-    sys.exit(compare("127.172", [configurations, binding_rules, signatures, claims, bindings,
-                                 logout, key_sets, open_connections, restrictions, rare_fetches,
-                                 discovery, kubernetes, guards],
-                     {"SSL_CERT_FILE": str(FOLDER / "other-ca.pem")}))
+    sys.exit(compare([configurations, binding_rules, signatures, claims, bindings, logout,
+                      key_sets, open_connections, restrictions, discovery, kubernetes],
+                     {"SSL_CERT_FILE": str(FOLDER / "other-ca.pem")}, [rare_fetches, guards]))

@@ -17,8 +17,8 @@ import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)),
                                 "lib"))
-from alike import Alike                   # noqa: E402
-from pair import PORT, UUID, Agent, Pair  # noqa: E402
+from alike import PATIENCE, Alike                # noqa: E402
+from pair import PORT, UUID, Agent, Pair, until  # noqa: E402
 
 NONE, ACCESSOR, SECRET, READER = ("%d1111111-2222-3333-4444-55555555555a" % i
                                   for i in range(4))
@@ -26,6 +26,7 @@ MANAGEMENT, ANONYMOUS, RESERVED = ("00000000-0000-0000-0000-00000000000%d" % i
                                    for i in (1, 2, 3))
 KINDS = ("token", "policy", "role", "binding-rule", "auth-method")
 LISTS = ("tokens", "policies", "roles", "binding-rules", "auth-methods", "list")
+SOON = time.strftime("%FT%TZ", time.gmtime(time.time() + 3600))
 RULES = 'key "a" { policy = "read" }'
 CONFIG = {"ClaimMappings": {"a": "a"}, "JWTValidationPubKeys": ["""\
 -----BEGIN PUBLIC KEY-----
@@ -40,7 +41,7 @@ class WithACLs(Agent):
 
     def config(self):
         self.ids = {}
-        return {"disable_update_check": True, "primary_datacenter": "dc1",
+        return {"primary_datacenter": "dc1",
                 "performance": {"raft_multiplier": 1},
                 "acl": {"enabled": True, "tokens": {"master": "root"}}}
 
@@ -48,7 +49,7 @@ class WithACLs(Agent):
         return self.send("GET", "acl/token/" + ANONYMOUS)[0] == 200
 
     def send(self, method, path, body=None, token=None):
-        link = http.client.HTTPConnection(self.address, PORT, timeout=20)
+        link = http.client.HTTPConnection(self.address, PORT, timeout=PATIENCE)
         link.request(method, "/v1/" + path, body, {
             # Without gzip, the real one loses the index headers of a 404.
             "Accept-Encoding": "gzip" if method == "GET" and path != "snapshot" else "identity",
@@ -154,25 +155,24 @@ def grants():
 
 
 def tokens():
-    soon = time.strftime("%FT%TZ", time.gmtime(time.time() + 3600))
     yield from puts(
         "token",
         {"AccessorID": ACCESSOR, "SecretID": SECRET, "Description": "t1",
          "Roles": [{"Name": "r1"}, {"Name": "r2"}], "Policies": [{"Name": "p1"}]},
         {"SecretID": READER, "Policies": [{"Name": "reader"}]},
-        {"Description": "t2", "Local": True, "ExpirationTime": soon},
+        {"Description": "t2", "Local": True, "ExpirationTime": SOON},
         *({key: value} for key in ("AccessorID", "SecretID")
           for value in (ACCESSOR, SECRET, RESERVED, "abc")),
         *({"ExpirationTTL": ttl} for ttl in (
             "1s", "1m", "24h", "48h", "-1h", "0s", "x", 3600e9, True, None)),
         *({"ExpirationTime": year + "-01-01T00:00:00Z"}
           for year in ("0001", "2001", "9999")),
-        {"ExpirationTTL": "1h", "ExpirationTime": soon}, {"Rules": RULES},
+        {"ExpirationTTL": "1h", "ExpirationTime": SOON}, {"Rules": RULES},
         {"AuthMethod": "m"}, {"Type": "management"}, {"Legacy": True})
     yield from puts("token/@t2", {}, *({"Local": True, **more} for more in (
         {"SecretID": SECRET}, {"SecretID": "allow"}, {"AuthMethod": "m"}, {},
         {"ExpirationTTL": "1h"}, {"ExpirationTime": "2001-01-01T00:00:00Z"},
-        {"ExpirationTime": soon})))
+        {"ExpirationTime": SOON})))
     yield "PUT", "token/" + ANONYMOUS, {"Policies": [{"Name": "p3"}]}
     for name in ("@t1", "@t2", NONE, "abc"):
         yield from puts(f"token/{name}/clone", "", {}, {"Description": "copy"})
@@ -228,10 +228,7 @@ def upgraded():
 
 
 def upgrade_wait(agent):
-    for _ in range(200):
-        if b'"AccessorID":""' not in agent.send("GET", "acl/tokens")[1]:
-            break
-        time.sleep(0.1)
+    until("accessors", lambda: b'"AccessorID":""' not in agent.send("GET", "acl/tokens")[1])
     for name in ("old", "boss"):
         text = agent.send("GET", "acl/token/self", None, name)[1]
         agent.ids[name] = json.loads(text)["AccessorID"]
@@ -245,6 +242,17 @@ def reset(agent, content):
     return agent.step("PUT", "bootstrap"), os.path.exists(path)
 
 
+def snapshots(alike, pair):
+    saved = [(agent.send("GET", "snapshot")[1],
+              [agent.send("GET", "acl/" + path) for path in LISTS])
+             for agent in pair]
+    for agent, (snapshot, lists) in zip(pair, reversed(saved)):
+        agent.send("PUT", "snapshot", snapshot)
+        for path, before in zip(LISTS, lists):
+            alike.same(f"acl objects: {path} restored by {agent.name}",
+                       [before, agent.send("GET", "acl/" + path)], "snapshots")
+
+
 def main():
     alike = Alike("http")
     with Pair("acl-objects", agent=WithACLs) as pair:
@@ -254,22 +262,16 @@ def main():
                 for agent in pair:
                     upgrade_wait(agent)
             for step in part():
-                name = " ".join(map(str, step))
-                real, ours = (agent.step(*step) for agent in pair)
-                if real[::2] == ours[::2]:
-                    name = "headers of " + name
-                alike.same("acl objects: " + name, real, ours, part.__name__)
+                name = " ".join(map(str, step)).replace(SOON, "<soon>")
+                answers = [agent.step(*step) for agent in pair]
+                alike.same("acl objects: " + name, [one[::2] for one in answers],
+                           part.__name__)
+                alike.same("acl objects: headers of " + name, [one[1] for one in answers],
+                           part.__name__)
         for content in (b"", b"x", b"0", b"-N", b"99999", b" Nx", b"N\n"):
             alike.same(f"acl objects: reset by {content}",
-                       *(reset(agent, content) for agent in pair), "reset")
-        saved = [(agent.send("GET", "snapshot")[1],
-                  [agent.send("GET", "acl/" + path) for path in LISTS])
-                 for agent in pair]
-        for agent, (snapshot, lists) in zip(pair, reversed(saved)):
-            agent.send("PUT", "snapshot", snapshot)
-            for path, before in zip(LISTS, lists):
-                alike.same(f"acl objects: {path} restored by {agent.name}", before,
-                           agent.send("GET", "acl/" + path), "snapshots")
+                       [reset(agent, content) for agent in pair], "reset")
+        alike.only_live("snapshots of each other", snapshots, alike, pair)
     return alike.done()
 
 

@@ -21,9 +21,11 @@ HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.join(HERE, "lib"), os.path.join(HERE, "../cluster")]
 import acl_requests as requests                     # noqa: E402
 from acl_requests import MASTER, NOBODY             # noqa: E402
-from agents import Cluster, have, wait_for          # noqa: E402
-from alike import Alike                             # noqa: E402
-from pair import UUID                               # noqa: E402
+from agents import Cluster, wait_for                # noqa: E402
+from alike import HAS_REAL, PROGRAMS, Alike         # noqa: E402
+from network import Loopback                        # noqa: E402
+from pair import SPAN, UUID                         # noqa: E402
+from record import hide                             # noqa: E402
 
 ONLY_SERVERS = re.compile("wan=1|keyring")
 # Answers that describe the agent or the moment: only their status is compared.
@@ -140,7 +142,7 @@ def plain(value):
     if isinstance(value, list):
         return sorted(map(plain, value), key=str)
     if isinstance(value, str):
-        return re.sub(r"127\.231\.\d+|(?<=index)(:? |=)\d+", "*", UUID.sub("<uuid>", value))
+        return re.sub(rf"127\.{SPAN}\.\d+|(?<=index)(:? |=)\d+", "*", UUID.sub("<uuid>", value))
     return value
 
 
@@ -217,15 +219,10 @@ class Asker:
         self.world.do("PUT", "agent/token/default", {})
 
 
-class Addresses:
-    def __init__(self, number):
-        self.address = lambda n: "127.231.%d.%d" % (number, n)
-        self.prefix = lambda n: []
-
-
 def ask_all(number, kinds, has_list_policy, public_key):
     """Start a server and a client; returns their answers by case and label."""
-    cluster = Cluster(kinds[0], Addresses(number), 1, 1, ["-ui"], kinds[1], settings={
+    network = Loopback(f"127.{SPAN}.{number}")
+    cluster = Cluster(kinds[0], network, 1, 1, ["-ui"], kinds[1], settings={
         "primary_datacenter": "dc1", "encrypt": requests.GOSSIP_KEY,
         "performance": {"raft_multiplier": 1}, "connect": {"enabled": True},
         "acl": {"enabled": True, "default_policy": "deny",
@@ -263,10 +260,19 @@ def check_table(alike, answers):
         alike.holds("%s at %s: %s" % (request, agent, rule), not wrong, *wrong)
 
 
+def compare(alike, client, sides):
+    for case, got in sides[-1].items():
+        for label in got:
+            alike.same("rights: %s at %s, %s" % (case[3], case[0], label),
+                       [side[case][label] for side in sides],
+                       "as Consul, at %s, with a client of the kind %s" % (case[0], client))
+
+
 def main():
     private = subprocess.check_output("openssl ecparam -genkey -name prime256v1".split())
     public_key = subprocess.check_output(["openssl", "pkey", "-pubout"], input=private).decode()
-    sides = [("ours", "ours")] + ([("ours", "real"), ("real", "real")] if have("real") else [])
+    hide(public_key, "key")
+    sides = [(kind, kind) for kind in PROGRAMS] + [("ours", "real")] * HAS_REAL
     runs = [(kinds, has_list_policy) for kinds in sides for has_list_policy in (False, True)]
     answers = {kinds: {} for kinds in sides}
     with concurrent.futures.ThreadPoolExecutor(len(runs)) as pool:
@@ -274,13 +280,10 @@ def main():
                 lambda run: ask_all(runs.index(run), *run, public_key), runs)):
             answers[run[0]].update(got)
     alike = Alike("http")
-    check_table(alike, answers[sides[0]])
-    for kinds in sides[:-1]:
-        for case, got in answers[kinds].items():
-            for label, answer in got.items():
-                alike.same("rights: %s at %s, %s" % (case[3], case[0], label),
-                           answers[sides[-1]][case][label], answer,
-                           "as Consul, at %s, with a client of the kind %s" % (case[0], kinds[1]))
+    check_table(alike, answers["ours", "ours"])
+    compare(alike, "ours", [answers[kind, kind] for kind in PROGRAMS])
+    alike.only_live("a real client of our server", lambda: compare(
+        alike, "real", [answers["real", "real"], answers["ours", "real"]]))
     return alike.done()
 
 

@@ -143,4 +143,4 @@ def translation(side):
 
 
 if __name__ == "__main__":
-    sys.exit(compare("127.171", [invalid_rules, valid_rules, random_rules, translation]))
+    sys.exit(compare([invalid_rules, valid_rules, random_rules, translation]))

@@ -2,8 +2,14 @@
 """Compares what the real Consul and ours answer: one frame for all programs here.
 
     alike = Alike("http")
-    alike.same("GET /v1/kv/a", real_answer, our_answer)
+    alike.same("GET /v1/kv/a", [agent.get("/v1/kv/a") for agent in pair])
     sys.exit(alike.done())
+
+With the real Consul (CONSUL_REAL) both sides run, and the real one's answer comes first.
+RECORD=1 also writes its answers to recorded/ (lib/record.py). Without it only ours runs,
+and is compared with that record. A comparison that the record lacks fails, and so does
+one that is recorded and no longer made. What cannot be recorded goes through only_live(),
+and is skipped by name.
 
 Each comparison, or each group of them, is a line of TAP. Deliberate differences are in
 differences.txt beside this file, a line each:
@@ -12,23 +18,38 @@ differences.txt beside this file, a line each:
 
 The name is that of the comparison, and may contain *. A line whose comparisons no
 longer differ is a failure, unless its area ends in `?`: that is for differences that
-do not always show (times, races).
+do not always show (times, races). Listed comparisons are not recorded, because
+many of their answers are new in each run.
 
 Run by itself, this file tests itself and differences.txt.
 """
 
+import json
 import os
-import pprint
 import re
 import sys
+import tempfile
+import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
+sys.path.insert(0, os.path.join(HERE, "lib"))
+from record import Record, portable  # noqa: E402
+
 LIST = os.path.join(HERE, "differences.txt")
 AREAS = ("http", "dns", "cli", "config")
-BUILD = os.environ.get("PROCONSUL_BUILD", os.path.join(HERE, "../../build"))
+BUILD = os.path.abspath(os.environ.get("PROCONSUL_BUILD", os.path.join(HERE, "../../build")))
 REAL = os.environ.get("CONSUL_REAL", os.path.expanduser(
     "~/.cache/real-consul/root/usr/bin/consul"))
+OURS = os.path.join(BUILD, "proconsul")
+HAS_REAL = os.access(REAL, os.X_OK)
+PROGRAMS = {"real": REAL, "ours": OURS} if HAS_REAL else {"ours": OURS}
+NO_REAL = "needs the real Consul"
+PROGRAM = os.path.splitext(os.path.basename(sys.argv[0]))[0]
+LIVE, RECORD, REPLAY = "live", "record", "replay"
 SHOWN = 600  # characters shown of a difference
+PATIENCE = 60  # seconds, the longest wait for an answer or a condition
+
+os.environ["TZ"] = "UTC"  # agents print local times
 
 
 class Difference:
@@ -59,20 +80,40 @@ def printable(text):
             .replace("\n", "\\n").replace("#", "\\#"))
 
 
-def show(value):
-    text = value if isinstance(value, str) else pprint.pformat(
-        value, width=200)
-    return printable(text)[:SHOWN]
+def show(real, ours):
+    """Returns a line for each answer, from a little before the first difference."""
+    texts = [json.dumps(answer, sort_keys=True) for answer in (real, ours)]
+    start = max(0, len(os.path.commonprefix(texts)) - SHOWN // 3)
+    return ["  %s: %s%s" % (side, "..." if start else "", text[start:start + SHOWN])
+            for side, text in zip(("real", "ours"), texts)]
+
+
+def mode_of_run():
+    if HAS_REAL and os.path.samefile(REAL, OURS):
+        raise SystemExit("Bail out! CONSUL_REAL names our own program")
+    if os.environ.get("RECORD") != "1":
+        return LIVE if HAS_REAL else REPLAY
+    if not HAS_REAL:
+        raise SystemExit("Bail out! RECORD=1 " + NO_REAL)
+    return RECORD
 
 
 class Alike:
-    """Counts and prints the comparisons of one program."""
+    """Counts and prints the comparisons of one program.
 
-    def __init__(self, area, differences=None, out=print):
+    A run with other than the usual comparisons (is_usual) may leave recorded answers
+    unused, and writes no record."""
+
+    def __init__(self, area, is_usual=True, differences=None, out=print, mode=None,
+                 record=None):
         if area not in AREAS:
             raise ValueError(area)
         self.area = area
+        self.is_usual = is_usual
         self.out = out
+        self.mode = mode or mode_of_run()
+        self.record = record or Record(PROGRAM)
+        self.is_recordable = True
         self.listed = [d for d in (differences_read() if differences is None
                                    else differences) if d.area == area]
         self.lines = 0       # lines of TAP
@@ -80,13 +121,14 @@ class Alike:
         self.compared = 0
         self.alike = 0
         self.on_purpose = 0
+        self.unjudged = 0    # listed comparisons of a replay
         self.open = None     # the current group: its name, count and texts to print
 
-    def _line(self, is_ok, name, notes):
+    def _line(self, is_ok, name, notes, directive=""):
         self.lines += 1
         self.failures += not is_ok
-        self.out("%s %d - %s" % ("ok" if is_ok else "not ok", self.lines,
-                                 printable(name)[:200]))
+        self.out("%s %d - %s%s" % ("ok" if is_ok else "not ok", self.lines,
+                                   printable(name)[:200], directive))
         for note in notes:
             self.out("# " + note)
         if self.out is print:
@@ -98,30 +140,44 @@ class Alike:
             self.open = None
             self._line(not notes, "%s: %d compared" % (name, count), notes)
 
-    def _judge(self, name, is_same):
-        """Whether a comparison is alike, differs on purpose, or (None) fails."""
+    def _fits(self, name):
+        return [d for d in self.listed if d.pattern.fullmatch(name)]
+
+    def _how_to_record(self):
+        return "to record: make test T=compat/%s.py LIVE=1 RECORD=1" % PROGRAM
+
+    def _judge(self, name, fits, answers):
+        """Count a comparison; returns what to print if it fails."""
         self.compared += 1
+        if self.mode == REPLAY:
+            if not self.record.has(name):
+                return ["%s is not recorded" % printable(name)[:SHOWN],
+                        "  " + self._how_to_record()]
+            answers = [self.record.take(name), *answers]
+        real, ours = answers
+        if self.mode == RECORD and self.is_recordable and not fits:
+            self.record.add(name, real)
+        is_same = real == ours
         self.alike += is_same
-        fits = [d for d in self.listed if d.pattern.fullmatch(name)]
+        self.on_purpose += bool(fits) and not is_same
         for one in fits:
             one.hits += not is_same
             one.misses += is_same
-        if is_same:
-            return ""
-        if fits:
-            self.on_purpose += 1
-            return fits[0].reason
-        return None
+        if is_same or fits:
+            return []
+        return ["%s differs:" % printable(name)[:SHOWN], *show(real, ours)]
 
-    def same(self, name, real, ours, group=None):
-        """Compare two answers; False if they differ and that is not on purpose.
+    def same(self, name, answers, group=None):
+        """Compare the answers of the sides that run; False if the comparison fails.
 
         Consecutive comparisons with the same group are one line of TAP.
         """
-        verdict = self._judge(name, real == ours)
-        notes = [] if verdict is not None else [
-            "%s differs:" % printable(name)[:SHOWN],
-            "  real: " + show(real), "  ours: " + show(ours)]
+        name, answers = portable(name), portable(list(answers))
+        fits = self._fits(name)
+        if self.mode == REPLAY and fits:
+            self.unjudged += 1
+            return True
+        notes = self._judge(name, fits, answers)
         if self.open is not None and self.open[0] != group:
             self._group_close()
         if group is None:
@@ -130,6 +186,49 @@ class Alike:
             count, told = self.open[1:] if self.open else (0, [])
             self.open = (group, count + 1, told + notes)
         return not notes
+
+    def is_settled(self, name, answers):
+        """Whether asking again would be in vain: the answers are alike, listed, or not
+        recorded. Counts nothing."""
+        name, answers = portable(name), portable(list(answers))
+        if self._fits(name):
+            return True
+        if self.mode != REPLAY:
+            return answers[0] == answers[1]
+        return not self.record.has(name) or self.record.peek(name) == answers[0]
+
+    def soon(self, name, ask, group=None):
+        """Compare answers that take a while to become alike; ask() returns them.
+
+        After a failure it waits no more, so that many of them do not take an hour."""
+        end = time.monotonic() + (0 if self.failures else PATIENCE)
+        while not self.is_settled(name, answers := ask()) and time.monotonic() < end:
+            time.sleep(0.1)
+        return self.same(name, answers, group)
+
+    def of_real(self, name, ask):
+        """Returns what ask() learns from the real Consul, or has learnt when recording."""
+        if self.mode == REPLAY:
+            if not self.record.has(name):
+                raise SystemExit("Bail out! %s is not recorded; %s" % (
+                    name, self._how_to_record()))
+            return self.record.take(name)
+        answer = portable(ask())
+        self.record.add(name, answer)
+        return answer
+
+    def only_live(self, name, part, *arguments):
+        """Run a part that cannot be recorded, or skip it by this name."""
+        if self.mode == REPLAY:
+            self._skip(name)
+            return
+        self.is_recordable = False
+        part(*arguments)
+        self.is_recordable = True
+
+    def _skip(self, name):
+        self._group_close()
+        self._line(True, name, [], " # skip " + NO_REAL)
 
     def holds(self, name, is_true, *notes):
         """Check something that is no comparison."""
@@ -144,6 +243,13 @@ class Alike:
             if one.is_stale():
                 self._line(False, "differences.txt: %s" % one.name,
                            ["is listed, and differs no more"])
+        if self.unjudged:
+            self._skip("comparisons that differences.txt lists")
+        if self.is_usual and self.mode == RECORD:
+            self.record.write()
+        if self.is_usual and self.mode == REPLAY and (left := self.record.left()):
+            self.holds("%d recorded comparisons are no longer made" % len(left), False,
+                       *left[:10], self._how_to_record())
         self.out("1..%d" % self.lines)
         self.out("# %s: %d of %d alike, %d on purpose" % (
             self.area, self.alike, self.compared, self.on_purpose))
@@ -151,53 +257,83 @@ class Alike:
 
 
 def real_or_skip():
-    """The path of the real Consul; if there is none, the test ends here as skipped."""
-    if not os.access(REAL, os.X_OK):
-        print("1..0 # SKIP no real Consul at CONSUL_REAL (%s)" % REAL)
+    """End the program as skipped if there is no real Consul."""
+    if not HAS_REAL:
+        print("1..0 # skip " + NO_REAL)
         sys.exit(0)
-    return REAL
 
 
 # --- This file's own test. ---
 
-def self_test():
+def live_checks():
     said = []
-    inner = Alike("dns", [Difference("dns\twrong *\twhy"),
-                          Difference("dns\told\twas so"),
-                          Difference("dns?\tsometimes\ta race"),
-                          Difference("dns\tof another program\tunused")],
-                  said.append)
-    inner.same("right", [1], [1])
-    inner.same("wrong one", 1, 2)
-    inner.same("wrong two", 2, 2)
-    inner.same("old", 1, 1)
-    inner.same("sometimes", 1, 1)
-    inner.same("bad", "a\nb", "c", group="many")
-    inner.same("good", 1, 1, group="many")
+    inner = Alike("dns", True, [Difference("dns\twrong *\twhy"),
+                                Difference("dns\told\twas so"),
+                                Difference("dns?\tsometimes\ta race"),
+                                Difference("dns\tof another program\tunused")],
+                  said.append, LIVE)
+    inner.same("right", ([1], [1]))
+    inner.same("wrong one", (1, 2))
+    inner.same("wrong two", (2, 2))
+    inner.same("old", (1, 1))
+    inner.same("sometimes", (1, 1))
+    inner.same("bad", ("a\nb", "c"), group="many")
+    inner.same("good", (1, 1), group="many")
     status = inner.done()
-    checks = [
-        ("alike is ok", said[0] == "ok 1 - right"),
-        ("on purpose is ok", said[1] == "ok 2 - wrong one"),
-        ("a group is a line, with what differs in it",
-         "not ok 6 - many: 2 compared" in said and
-         "#   real: a\\nb" in said),
-        ("what is listed and differs no more fails",
-         "not ok 7 - differences.txt: old" in said),
-        ("the plan and the tally end it",
-         said[-2:] == ["1..7", "# dns: 5 of 7 alike, 1 on purpose"]),
-        ("it fails", status == 1)]
-    for line in open(LIST, encoding="utf-8"):
-        if line.startswith("#") or not line.strip():
-            continue
-        fields = line.rstrip("\n").split("\t")
-        checks.append(("listed: " + line.strip()[:80],
-                       len(fields) == 3 and fields[2].strip() != "" and
-                       fields[0].rstrip("?") in AREAS))
-    for number, (name, is_true) in enumerate(checks, 1):
-        print("%s %d - %s" % ("ok" if is_true else "not ok", number,
-                              printable(name)))
-    print("1..%d" % len(checks))
-    return 0 if all(is_true for _, is_true in checks) else 1
+    yield "alike is ok", said[0] == "ok 1 - right"
+    yield "on purpose is ok", said[1] == "ok 2 - wrong one"
+    yield ("a group is a line, with what differs in it",
+           "not ok 6 - many: 2 compared" in said and '#   real: "a\\nb"' in said)
+    yield ("what is listed and differs no more fails",
+           "not ok 7 - differences.txt: old" in said)
+    yield ("the plan and the tally end it",
+           said[-2:] == ["1..7", "# dns: 5 of 7 alike, 1 on purpose"])
+    yield "it fails", status == 1
+
+
+def record_checks(folder):
+    def run(mode, rows):
+        said = []
+        inner = Alike("dns", True, [Difference("dns\tlisted\twhy")], said.append, mode,
+                      Record("test", folder))
+        for name, answer in rows:
+            inner.same(name, [answer] * (1 if mode == REPLAY else 2))
+        inner.only_live("mixed", inner.same, "only live", (1, 1))
+        return inner.done(), "\n".join(said)
+
+    def rows(span, last="z"):
+        return [("a", (1, b"\xff")), ("a", {2}), ("at 127.%d.3.1" % span, "x" * 9000 + last),
+                ("path", "%s/compat-%d/a" % (tempfile.gettempdir(), span))]
+
+    run(RECORD, rows(24))
+    status, text = run(REPLAY, rows(99) + [("listed", 1)])
+    yield "a record holds with other addresses and folders", status == 0
+    yield "a live part is skipped by name", "ok 5 - mixed # skip " + NO_REAL in text
+    yield "so are listed comparisons", "lists # skip " + NO_REAL in text
+    status, text = run(REPLAY, [("a", 7)] + rows(24)[1:])
+    yield "another answer fails, and shows both", (
+        status == 1 and "real: [1, " in text and "ours: 7" in text)
+    yield "the end of a long answer counts", run(REPLAY, rows(24, "y"))[0] == 1
+    status, text = run(REPLAY, rows(24) + [("a", 3)])
+    yield "a comparison that is not recorded fails", status == 1 and "RECORD=1" in text
+    status, text = run(REPLAY, rows(24)[:-1])
+    yield "one that is no longer made fails", status == 1 and "no longer made" in text
+    many = [(str(number), "x" * 100) for number in range(1000)]
+    run(RECORD, many)
+    yield "a large record is compressed", (
+        os.listdir(folder) == ["test.jsonl.gz"] and run(REPLAY, many)[0] == 0)
+
+
+def self_test():
+    alike = Alike("http", differences=[], mode=LIVE)
+    with tempfile.TemporaryDirectory() as folder:
+        for name, is_true in (*live_checks(), *record_checks(folder)):
+            alike.holds(name, is_true)
+    with open(LIST, encoding="utf-8") as lines:
+        wrong = [line for line in lines if not re.fullmatch(
+            r"\s*|#.*\n|(%s)\??\t[^\t]+\t[^\t]*\S[^\t]*" % "|".join(AREAS), line)]
+    alike.holds("each line of differences.txt has area, name and reason", not wrong, *wrong)
+    return alike.done()
 
 
 if __name__ == "__main__":

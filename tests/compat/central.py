@@ -2,7 +2,8 @@
 """Compares central configuration with the real Consul.
 
 Each server has a client of the other kind, and all four register the same proxies. So the
-merge is compared, and the methods behind it and behind chains are tried both ways. Prints TAP.
+merge is compared, and the methods behind it and behind chains are tried both ways. Without
+the real Consul only our server runs. Prints TAP.
 """
 
 import hashlib
@@ -12,12 +13,12 @@ import sys
 import time
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "lib"))
-from alike import Alike              # noqa: E402
+from alike import PATIENCE, Alike    # noqa: E402
 from pair import Agent, Pair, plain  # noqa: E402
 
 SIDECAR = "web-sidecar-proxy"
 IDS = [SIDECAR, "own", "loose", "gate"]
-CONFIG = {"disable_update_check": True, "enable_central_service_config": True}
+CONFIG = {"enable_central_service_config": True}
 
 
 def exposed(path):
@@ -70,7 +71,7 @@ def in_catalog(agent):
 
 
 def until(condition):
-    end = time.monotonic() + 15
+    end = time.monotonic() + PATIENCE
     while time.monotonic() < end:
         try:
             if condition():
@@ -81,16 +82,24 @@ def until(condition):
     return False
 
 
-def compare(alike, when, protocol, real, *others):
-    until(lambda: proxies(real)[0]["Config"]["protocol"] == protocol and
-          all(proxies(agent) == proxies(real) for agent in others))
-    for agent in others:
-        for name, theirs, ours in zip(IDS, proxies(real), proxies(agent)):
-            alike.same("%s of %s" % (name, agent.name), theirs, ours, when)
+def compare(alike, pair, when, ask):
+    """Compare what ask() gets from each agent with what it gets from the real server."""
+    def compare_with(*agents):
+        for agent in agents:
+            alike.soon("%s, at %s" % (when, agent.name),
+                       lambda agent=agent: [ask(one) for one in (pair.real, agent) if one])
+
+    compare_with(pair.ours)
+    alike.only_live(when + ", at clients of the other kind", compare_with, *pair.agents[2:])
 
 
-def merges(alike, agents):
-    real, ours = servers = agents[:2]
+def merges(alike, pair):
+    def compare_proxies(when, protocol):
+        until(lambda: proxies(agents[0])[0]["Config"]["protocol"] == protocol)
+        compare(alike, pair, "proxies " + when, proxies)
+
+    agents, ours = pair.agents, pair.ours
+    servers = agents[:2]
     for server in servers:
         server.call("PUT", "/v1/config", GLOBAL)
         server.call("PUT", "/v1/config", UPSTREAM)
@@ -100,23 +109,22 @@ def merges(alike, agents):
     row = ours.json("/v1/catalog/service/" + SIDECAR + "?filter=Node==n1")[0]
     alike.holds("the catalog never has a proxy without its defaults",
                 "Config" in row["ServiceProxy"] and row["CreateIndex"] == row["ModifyIndex"], row)
-    compare(alike, "at the registration", "http", *agents)
+    compare_proxies("at the registration", "http")
     for server in servers:
         for entry in LATER:
             server.call("PUT", "/v1/config", entry)
-    compare(alike, "after new entries", "http2", *agents)
+    compare_proxies("after new entries", "http2")
     alike.holds("the catalog follows", until(lambda: in_catalog(ours)["Config"]["protocol"] == "http2"))
     for server in servers:
         server.call("DELETE", "/v1/config/service-defaults/web")
-    compare(alike, "after a deletion", "http", *agents)
-    for agent in agents[1:]:
-        alike.same("a chain through " + agent.name,
-                   *(plain(one.json("/v1/discovery-chain/api"), one) for one in (real, agent)))
+    compare_proxies("after a deletion", "http")
+    compare(alike, pair, "a chain", lambda one: plain(one.json("/v1/discovery-chain/api"), one))
     # Consul on its own misses this change (docs/consul/connect.md 18).
     for server in servers:
         server.call("PUT", "/v1/config", {**UPSTREAM, "Protocol": "grpc"})
     alike.holds("an upstream follows its defaults", until(lambda: all(
-        proxies(agent)[0]["Upstreams"][0]["Config"] == {"protocol": "grpc"} for agent in agents[1:])))
+        proxies(agent)[0]["Upstreams"][0]["Config"] == {"protocol": "grpc"}
+        for agent in agents if agent is not pair.real)))
 
 
 def restart(alike, client, server):
@@ -135,14 +143,14 @@ def restart(alike, client, server):
 def main():
     alike = Alike("http")
     with Pair("central", ["-dev"], Server) as pair:
-        real, ours = pair
-        for number, kind, server in [("3", real, ours), ("4", ours, real)]:
+        real, ours = pair.real, pair.ours
+        for number, kind, server in [("3", real, ours), ("4", ours, real)] if real else []:
             pair.agents.append(Client(kind.name + "-client", kind.program, pair.network + number, pair.folder,
                                       ["-retry-join=" + server.address, "-hcl=leave_on_terminate=false"]))
         for agent in pair:
             agent.wait()
-        merges(alike, pair.agents)
-        restart(alike, pair.agents[-1], real)
+        merges(alike, pair)
+        alike.only_live("a restart of our client of a real server", restart, alike, pair.agents[-1], real)
     return alike.done()
 
 

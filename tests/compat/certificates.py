@@ -23,8 +23,8 @@ from pathlib import Path
 from alike import Alike
 from lib.certificate_sets import (FOLDER, HOST, TEMPORARY, all_sets, joined, key_file, leaf, middle,
                                   openssl, root, saved)
-from lib.pair import Agent, Pair
-from tls import BASE, NUMBERS, PING, V12, V13, until
+from pair import Agent, Pair, until
+from tls import BASE, NUMBERS, PING, V12, V13
 
 SPELLINGS = {
     "empty last line": lambda text: text.replace("-----END", "\n-----END"),
@@ -130,7 +130,7 @@ def checked(agent, urls, **keys):
     names = [f"check{next(NUMBERS)}" for _ in urls]
     agent.reload(**keys, checks=[{"name": name, "http": url, "interval": "1s", "timeout": "25s"}
                                  for name, url in zip(names, urls)])
-    found = until(results)
+    found = until("the checks", results)
     agent.reload()
     return [found[name]["Status"] == "passing" for name in names]
 
@@ -138,8 +138,9 @@ def checked(agent, urls, **keys):
 def verdicts(alike, pair, peers, use, roles, judge):
     wrong = []
     with ThreadPoolExecutor() as both:
-        for peer, real, ours in zip(peers, *both.map(judge, pair)):
-            alike.same(f"certificates, {use}: {peer.name}", real, ours, group=use)
+        for peer, *answers in zip(peers, *both.map(judge, pair)):
+            alike.same(f"certificates, {use}: {peer.name}", answers, group=use)
+            ours = answers[-1]
             if ours != bool(roles & peer.verdict):
                 wrong.append(f"{'accepts' if ours else 'refuses'} {peer.name}")
     alike.holds(use + " gives the listed verdicts", not wrong, *wrong)
@@ -155,7 +156,7 @@ def connections(alike, pair, peers):
     compare("command", "name", lambda agent, peer: ask(agent, peer).returncode == 0)
     compare("login", "address", lambda agent, peer: agent.method_create(
         str(peer.port), OIDCDiscoveryURL=peer.url, OIDCDiscoveryCACert=joined(peer.trusted))[0] == 200)
-    text = ask(pair.agents[1], next(peer for peer in peers if peer.name == "maze")).stderr
+    text = ask(pair.ours, next(peer for peer in peers if peer.name == "maze")).stderr
     alike.holds("the search for a path names its limit", "within 100 steps" in text, text)
 
 
@@ -188,8 +189,8 @@ def named_authorities(alike, pair, peer):
 
     other = root(subject="x" * 64)
     alike.same("the request for a certificate names the CAs",
-               *(names(agent, joined([*peer.trusted, other])) for agent in pair))
-    ours = pair.agents[1]
+               (names(agent, joined([*peer.trusted, other])) for agent in pair))
+    ours = pair.ours
     alike.holds("with too many CAs none is named, and callers are served",
                 names(ours, joined(peer.trusted + [other] * 900)) == [[], []]
                 and bool(visit(ours, peer.client)))
@@ -199,21 +200,21 @@ def spellings(alike, pair, peer):
     texts = {key: Path(path).read_text() for key, path in Judge.keys.items()}
     texts["ca_file"] = joined(peer.trusted)
     public = openssl("pkey", "-in", key_file("leaf"), "-pubout")
-    ours = pair.agents[1]
+    ours = pair.ours
     for name, spell in SPELLINGS.items():
         files = {key: saved(spell(text)) for key, text in texts.items()}
-        alike.same("PEM with " + name, *((
+        alike.same("PEM with " + name, ((
             agent.reload(**files), bool(visit(agent, peer.client)),
             ask(agent, peer, "-ca-file=" + files["ca_file"]).returncode,
             agent.method_create(name, JWTValidationPubKeys=[spell(public)])[0]) for agent in pair))
     for name, spell in SPELLINGS.items():
         config = {"RootCert": spell(root(key=name).pem), "LeafCertTTL": "72h", "IntermediateCertTTL": "8760h",
                   "PrivateKey": spell(Path(key_file(name)).read_text())}
-        alike.same("RootCert with " + name, *(agent.call(
+        alike.same("RootCert with " + name, (agent.call(
             "PUT", "/v1/connect/ca/configuration", {"Provider": "consul", "Config": config}) for agent in pair))
     hidden = saved(root().pem + "# " + texts["ca_file"])
-    alike.same("a CA is commented out", *((agent.reload(ca_file=hidden), visit(agent, peer.client))
-                                          for agent in pair))
+    alike.same("a CA is commented out", ((agent.reload(ca_file=hidden), visit(agent, peer.client))
+                                         for agent in pair))
     for form in ([], ["-traditional"]):
         locked = openssl("pkey", "-in", key_file("leaf"), "-aes128", "-passout", "pass:word", *form)
         text = ours.reload(key_file=saved(locked))[1]
@@ -284,14 +285,14 @@ def main():
     with Pair("certificates", ["-dev"], Judge) as pair:
         with tickets(alike, pair, top):
             connections(alike, pair, peers)
-        first_check(alike, pair.agents[1], peers[0])
+        first_check(alike, pair.ours, peers[0])
         verdicts(alike, pair, peers, "check as agent", {"name"}, lambda agent: checked(agent, urls))
         verdicts(alike, pair, peers, "check", {"address", "check"},
                  lambda agent: checked(agent, urls, enable_agent_tls_for_checks=False))
         named_authorities(alike, pair, peers[0])
         spellings(alike, pair, peers[0])
-        mounted_folder(alike, pair.agents[1], peers[0])
-        grpc_request(alike, pair.agents[1], top)
+        mounted_folder(alike, pair.ours, peers[0])
+        grpc_request(alike, pair.ours, top)
     return alike.done()
 
 

@@ -23,7 +23,7 @@ DATACENTERS = ["dc1", "dc2", "dc3"]
 
 class Server(Agent):
     def config(self):
-        return {"disable_update_check": True, "log_level": "warn"}
+        return {"log_level": "warn"}
 
     def is_ready(self):
         return self.get(CHAIN + "a")[0] == 200
@@ -71,7 +71,7 @@ KINDS = {
 
 class Both:
     def __init__(self, pair, alike):
-        self.real, self.ours = pair
+        self.pair, self.real, self.ours = pair, pair.real, pair.ours
         self.alike = alike
 
     def ask(self, group, method, path, body=None):
@@ -79,14 +79,15 @@ class Both:
             status, text = agent.call(method, path, body)
             return status, UUID.sub("<uuid>", text)
 
-        real, ours = answer(self.real), answer(self.ours)
+        answers = [answer(agent) for agent in self.pair]
         # Consul takes chains and splitters in a random order. That decides which of several
         # errors it reports, and how it rounds the weights of deeply nested splitters.
-        for _ in range(300):
+        for _ in range(300 if self.real else 0):
+            real, ours = answers
             if real == ours or real[0] != ours[0] or (real[0] != 500 and "Weight" not in real[1]):
                 break
-            real = answer(self.real)
-        self.alike.same("%s %s %s" % (method, path, body), real, ours, group)
+            answers[0] = answer(self.real)
+        self.alike.same("%s %s %s" % (method, path, body), answers, group)
 
     def put(self, group, kind, name, **fields):
         self.ask(group, "PUT", "/v1/config", {"Kind": kind, "Name": name, **fields})
@@ -134,7 +135,7 @@ def change(both, group):
 
 
 def main(seed=1, rounds=400):
-    alike = Alike("http")
+    alike = Alike("http", is_usual=not sys.argv[1:])
     random.seed(seed)
     with Pair("chain", ["-dev"], Server) as pair:
         both = Both(pair, alike)

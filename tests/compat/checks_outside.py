@@ -18,12 +18,11 @@ import subprocess
 import sys
 import tempfile
 import threading
-import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "lib"))
-from alike import Alike       # noqa: E402  (beside this file)
-from pair import Agent, Pair  # noqa: E402
+from alike import Alike              # noqa: E402  (beside this file)
+from pair import Agent, Pair, until  # noqa: E402
 
 OUTSIDE = "192.0.2.1"
 NAMES = ("app.test", "deep.app.test", "other.test", "tls.test",
@@ -207,11 +206,9 @@ def checking(urls):
 
         def results(self):
             """Once all have run."""
-            for _ in range(200):
-                rows = self.json("/v1/agent/checks")
-                if all(row["Output"] for row in rows.values()):
-                    break
-                time.sleep(0.1)
+            until("the checks", lambda: all(
+                row["Output"] for row in self.json("/v1/agent/checks").values()))
+            rows = self.json("/v1/agent/checks")
             return {name: (row["Status"], row["Output"])
                     for name, row in rows.items()}
     return Checking
@@ -219,7 +216,7 @@ def checking(urls):
 
 def main():
     """All environments, one after the other."""
-    folder = tempfile.mkdtemp(prefix="outside.")
+    folder = tempfile.mkdtemp(prefix="compat-outside.")
     os.chmod(folder, 0o755)  # our daemons do not stay root
     tally = Alike("http")
     try:
@@ -232,11 +229,11 @@ def main():
             for key in values:  # not for our own requests
                 del os.environ[key]
             with started as pair:
-                real, ours = [agent.results() for agent in pair]
+                results = [agent.results() for agent in pair]
             for check in urls:
                 size = 1 if check in OWN_WORDS else 2
-                tally.same("%s: %s" % (name, check), real[check][:size],
-                           ours[check][:size])
+                tally.same("%s: %s" % (name, check),
+                           [one[check][:size] for one in results])
     finally:
         shutil.rmtree(folder, ignore_errors=True)
     return tally.done()

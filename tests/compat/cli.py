@@ -2,12 +2,13 @@
 # Takes long.
 """Runs the same command lines with the real Consul's program and with ours.
 
-usage: cli.py [--net N] [--only TEXT]
+usage: cli.py [--only TEXT]
 
 Command lines that need no agent are run once by each program. The rest are scenarios.
 Each runs in four worlds: both programs with a real agent, and both with one of ours,
 each in a cluster of its own, so that all four begin with the same state. The output of
-the real program with the real agent is the expected one for the other three.
+the real program with the real agent is the expected one for the other three. Without the
+real Consul there is one world, ours with ours.
 
 Standard output, standard error and the exit status are compared, after addresses,
 indexes, ids and times have been replaced (normal). Usages are in our own words: only
@@ -16,11 +17,11 @@ their first line and their flags are compared. Prints TAP.
 
 import argparse
 import concurrent.futures
-import itertools
+import contextlib
 import json
 import os
 import re
-import signal
+import socket
 import subprocess
 import sys
 import tempfile
@@ -28,17 +29,21 @@ import time
 import urllib.error
 import urllib.request
 
-from alike import Alike, BUILD, REAL, real_or_skip
+from alike import HAS_REAL, OURS, PATIENCE, PROGRAMS, REAL, Alike
+from pair import SPAN, Agent
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)),
                                 "cli"))
 import alone
 import scenarios
 
-OURS = os.path.join(os.path.abspath(BUILD), "proconsul")
+NET = "127.%d.47." % SPAN
+# The program and its agent in each world. The first one of the real Consul is the measure.
+WORLDS = {"real": (REAL, REAL), "ours at ours": (OURS, OURS),
+          "ours at the real one": (OURS, REAL), "the real one at ours": (REAL, OURS)}
+PURE = ["real", "ours at ours"] if HAS_REAL else ["ours at ours"]
 KEY = "cg8StVXbQJ0gPvMd9o7yrg=="
 NODE_ID = "11111111-2222-3333-4444-555555555555"
-WAIT_MAX = 30  # seconds, longest wait for a condition
 COMMAND_MAX = 60  # seconds a command may take
 
 # Texts that differ in each run, and their replacements.
@@ -54,6 +59,8 @@ NORMAL = [(re.compile(pattern, re.MULTILINE), new) for pattern, new in (
     (r"127\.[0-9.]+:[0-9]+->", "<own address>->"),
     (r"(\.unverified\.tmp)[A-Za-z0-9]+", r"\1N"),
     (r",log_id=[0-9a-f]{16}", ""),  # a tag that only our servers have
+    (r'^Node name "%s" will not be discoverable.*\n' % re.escape(
+        socket.gethostname()), ""),
     # What our `version` says beyond Consul's.
     (r"^proconsul [0-9.]+\+[0-9]+$", ""),
     (r'^   "Release": "[^"]*",\n', ""),
@@ -82,7 +89,8 @@ def usage_head(text):
 
 def run(program, words, folder, environment=None, text=None):
     """Exit status, standard output and standard error of a command."""
-    every = {"PATH": os.environ["PATH"], "HOME": folder, "SHELL": "/bin/sh"}
+    every = {"PATH": os.environ["PATH"], "HOME": folder, "SHELL": "/bin/sh",
+             "TZ": "UTC"}
     every.update(environment or {})
     process = subprocess.Popen(
         [program] + list(words), cwd=folder, env=every,
@@ -152,7 +160,7 @@ class World:
             "http://%s:8500%s" % (self.address, path),
             None if body is None else body.encode(), {}, method=method)
         try:
-            with urllib.request.urlopen(request, timeout=20) as answer:
+            with urllib.request.urlopen(request, timeout=PATIENCE) as answer:
                 return answer.status, answer.read().decode()
         except urllib.error.HTTPError as error:
             return error.code, error.read().decode()
@@ -173,7 +181,7 @@ class World:
         """Start a command in the background; its output goes to a file."""
         out = tempfile.NamedTemporaryFile(dir=self.folder, delete=False)
         every = {"PATH": os.environ["PATH"], "HOME": self.folder,
-                 "SHELL": "/bin/sh"}
+                 "SHELL": "/bin/sh", "TZ": "UTC"}
         every.update(self.environment)
         every.update(environment)
         process = subprocess.Popen(
@@ -184,45 +192,26 @@ class World:
 
     def until(self, condition, what):
         """Wait until a condition holds."""
-        end = time.monotonic() + WAIT_MAX
+        end = time.monotonic() + PATIENCE
         while not condition():
             if time.monotonic() > end:
                 raise RuntimeError("waited for " + what)
             time.sleep(0.05)
 
 
-class Agent:
-    """An agent, ours or the real one."""
-
-    def __init__(self, program, address, folder):
-        self.address = address
-        self.log = os.path.join(folder, address + ".log")
-        with open(self.log, "wb") as log:
-            self.process = subprocess.Popen(
-                [program, "agent", "-dev", "-bind=" + address, "-node=n1",
-                 "-client=" + address, "-encrypt=" + KEY,
-                 "-node-id=" + NODE_ID],
-                stdout=log, stderr=log, stdin=subprocess.DEVNULL, cwd="/")
-
-    def wait(self, world):
-        """Wait until it leads, and is in its own catalog."""
-        def ready():
-            try:
-                return (world.get("/v1/catalog/node/n1") is not None and
-                        world.get("/v1/coordinate/nodes") is not None and
-                        world.get("/v1/health/node/n1"))
-            except OSError:
-                return False
-        world.until(ready, "an agent at " + self.address)
-
-    def stop(self):
-        """Stop it, and wait until it has gone."""
-        self.process.send_signal(signal.SIGTERM)
-        try:
-            self.process.wait(20)
-        except subprocess.TimeoutExpired:
-            self.process.kill()
-            self.process.wait()
+@contextlib.contextmanager
+def world_of(name, folder, flags):
+    """Yields one of WORLDS, whose agent has been started with -dev and these flags."""
+    program, agent_program = WORLDS[name]
+    number = list(WORLDS).index(name) + 1
+    world = World(program, NET + str(number), "%s/world%d" % (folder, number),
+                  name == "real")
+    agent = Agent("agent%d" % number, agent_program, world.address, folder,
+                  ["-dev", *flags])
+    try:
+        yield world, agent
+    finally:
+        agent.stop()
 
 
 def name_of(words, environment, text):
@@ -254,20 +243,24 @@ def chosen(rows, only):
             only in name_of(row[1], row[2], row[3]) or only == row[0]]
 
 
+def compare_rows(alike, folder, rows, pool):
+    runs = [pool.submit(run_alone, program, "%s/%s" % (folder, kind), rows)
+            for kind, program in PROGRAMS.items()]
+    for sides in sorted(zip(*(each.result() for each in runs)),
+                        key=lambda sides: sides[0][0]):
+        group, name, _ = sides[0]
+        alike.same(name, [result for _, _, result in sides], group=group)
+
+
 def compare_alone(alike, folder, only, pool):
     """Compare command lines that need no agent."""
-    rows = chosen(alone.rows(flags_of), only)
-    parts = [rows[i::2] for i in range(2)]
-    runs = [pool.submit(run_alone, program, "%s/%s%d" % (folder, kind, i),
-                        part)
-            for i, part in enumerate(parts)
-            for kind, program in (("real", REAL), ("ours", OURS))]
-    runs = [each.result() for each in runs]
-    real = itertools.chain(runs[0], runs[2])
-    ours = itertools.chain(runs[1], runs[3])
-    both = sorted(zip(real, ours), key=lambda pair: pair[0][0])
-    for (group, name, result), (_, _, other) in both:
-        alike.same(name, result, other, group=group)
+    rows = chosen(alone.rows(lambda words: alike.of_real(
+        "flags of " + " ".join(words), lambda: list(flags_of(words)))), only)
+    local = [row for row in rows
+             if row[2].get("CONSUL_HTTP_ADDR") in alone.OF_MACHINE]
+    compare_rows(alike, folder, [row for row in rows if row not in local], pool)
+    alike.only_live("addresses that depend on the machine", compare_rows,
+                    alike, folder + "/machine", local, pool)
 
 
 TLS = (  # flags, environment
@@ -323,15 +316,16 @@ def compare_tls(alike, folder, address):
         try:
             good = {"CONSUL_HTTP_ADDR": "https://" + host,
                     "CONSUL_HTTP_SSL_VERIFY": "false"}
-            end = time.monotonic() + WAIT_MAX
-            while run(REAL, ["members"], folder, good)[0] != 0:
+            end = time.monotonic() + PATIENCE
+            while run(OURS, ["members"], folder, good)[0] != 0:
                 if time.monotonic() > end:
                     raise RuntimeError("waited for a TLS server")
+                time.sleep(0.05)
             for flags, more in TLS:
                 environment = {"CONSUL_HTTP_ADDR": "https://" + host}
                 environment.update((k, fill(v)) for k, v in more.items())
                 results = []
-                for program in (REAL, OURS):
+                for program in PROGRAMS.values():
                     status, out, err = run(
                         program, ["members"] + fill(flags).split(), folder,
                         environment)
@@ -339,7 +333,7 @@ def compare_tls(alike, folder, address):
                     results.append((status, out, err,
                                     log_line() if status == 0 else ""))
                 alike.same("tls: %s %s" % (flags, sorted(more.items())),
-                           *results, group="tls")
+                           results, group="tls")
         finally:
             process.terminate()
 
@@ -352,21 +346,21 @@ def compare_unix(alike, folder):
     with subprocess.Popen([sys.executable, server, "unix", folder + "/s",
                            folder + "/log"]) as process:
         try:
-            end = time.monotonic() + WAIT_MAX
+            end = time.monotonic() + PATIENCE
             while not os.path.exists(folder + "/s"):
                 if time.monotonic() > end:
                     raise RuntimeError("waited for a socket")
             for words in (["members", "-token=x"], ["kv", "get", "a"],
                           ["kv", "put", "a", "b"]):
                 results = []
-                for program in (REAL, OURS):
+                for program in PROGRAMS.values():
                     result = run(program, words, folder, {
                         "CONSUL_HTTP_ADDR": "unix://" + folder + "/s"})
                     with open(folder + "/log", encoding="utf-8") as log:
                         asked = log.read().split("\n")[-2]
                     results.append((result, re.sub(
                         r"^(\S+) \S* ", r"\1 <host> ", asked)))
-                alike.same("unix: " + " ".join(words), *results,
+                alike.same("unix: " + " ".join(words), results,
                            group="unix")
         finally:
             process.terminate()
@@ -399,58 +393,44 @@ def play(world, only):
             world.keep("it goes through", "yes")
 
 
-def compare_worlds(alike, worlds):
-    """Compare the real program at the real agent with all others."""
-    real = worlds[0]
-    for world, where in zip(worlds[1:], (
-            "ours at ours", "ours at the real one", "the real one at ours")):
-        others = dict()
-        for name, result in world.results:
-            others.setdefault(name, []).append(result)
-        for name, result in real.results:
-            other = others.get(name, [None]).pop(0) if others.get(
-                name) else "never came to it"
-            alike.same("%s (%s)" % (name, where), result, other,
-                       group="%s, %s" % (name.split(":")[0], where))
+def results_of(name, folder, only):
+    with world_of(name, folder, ["-encrypt=" + KEY, "-node-id=" + NODE_ID]) as (
+            world, agent):
+        agent.wait()
+        play(world, only)
+    return world.results
+
+
+def compare_worlds(alike, where, *sides):
+    """Compare the results of the real program at the real agent, if it ran, with those
+    of another world."""
+    others = {}
+    for name, result in sides[-1]:
+        others.setdefault(name, []).append(result)
+    for name, result in sides[0]:
+        other = others[name].pop(0) if others.get(name) else "never came to it"
+        alike.same("%s (%s)" % (name, where), [result, other][-len(sides):],
+                   group="%s, %s" % (name.split(":")[0], where))
 
 
 def main():
     parser = argparse.ArgumentParser()
-    parser.add_argument("--net", default="0.47")
     parser.add_argument("--only", help="what has this in its name")
     args = parser.parse_args()
-    real_or_skip()
-    net = "127.%s." % args.net
-    alike = Alike("cli")
-    with tempfile.TemporaryDirectory(prefix="cli-") as folder, \
-            concurrent.futures.ThreadPoolExecutor(2) as pool:
+    alike = Alike("cli", is_usual=args.only is None)
+    with tempfile.TemporaryDirectory(prefix="compat-cli.") as folder, \
+            concurrent.futures.ThreadPoolExecutor(6) as pool:
         os.chmod(folder, 0o755)
-        agents = [Agent(REAL, net + "1", folder),
-                  Agent(OURS, net + "2", folder),
-                  Agent(REAL, net + "3", folder),
-                  Agent(OURS, net + "4", folder)]
-        try:
-            compare_alone(alike, folder + "/alone", args.only, pool)
-            if args.only in (None, "tls"):
-                compare_tls(alike, folder + "/tls", net + "5")
-                compare_unix(alike, folder + "/unix")
-            worlds = [World(program, agent.address, "%s/world%d" % (
-                folder, number), number == 0) for number, (program, agent) in enumerate((
-                    (REAL, agents[0]), (OURS, agents[1]),
-                    (OURS, agents[2]), (REAL, agents[3])))]
-            for agent, world in zip((agents[0], agents[1], agents[2],
-                                     agents[3]), worlds):
-                agent.wait(world)
-            # The real program is slower, so both threads run it.
-            runs = [pool.submit(play, world, args.only)
-                    for world in (worlds[0], worlds[3], worlds[1],
-                                  worlds[2])]
-            for each in runs:
-                each.result()
-            compare_worlds(alike, worlds)
-        finally:
-            for agent in agents:
-                agent.stop()
+        runs = {name: pool.submit(results_of, name, folder, args.only)
+                for name in (WORLDS if HAS_REAL else PURE)}
+        compare_alone(alike, folder + "/alone", args.only, pool)
+        if args.only in (None, "tls"):
+            compare_tls(alike, folder + "/tls", NET + "5")
+            compare_unix(alike, folder + "/unix")
+        compare_worlds(alike, PURE[-1], *(runs[name].result() for name in PURE))
+        for name in ("ours at the real one", "the real one at ours"):
+            alike.only_live("scenarios, " + name, lambda name=name: compare_worlds(
+                alike, name, runs["real"].result(), runs[name].result()))
     return alike.done()
 
 

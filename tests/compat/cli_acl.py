@@ -17,11 +17,12 @@ import sys
 import tempfile
 import time
 
-from alike import Alike, HERE, REAL, real_or_skip
-from cli import OURS, World, normal, run, usage_head
+from alike import HAS_REAL, HERE, PROGRAMS, Alike
+from cli import PURE, normal, run, usage_head, world_of
+from record import hide
 
-WORLDS = (("real", REAL, REAL), ("real agent", OURS, REAL), ("our agent", OURS, OURS))
-CONFIGURATION = """disable_update_check = true, primary_datacenter = "dc1"
+MIXED = "ours at the real one"
+CONFIGURATION = """primary_datacenter = "dc1"
 acl { enabled = true, default_policy = "deny" }"""
 UUID = r"[0-9a-f]{8}-[0-9a-f-]{27}"
 COMMANDS = ["login", "logout", "acl bootstrap", "acl set-agent-token", "acl translate-rules",
@@ -29,7 +30,7 @@ COMMANDS = ["login", "logout", "acl bootstrap", "acl set-agent-token", "acl tran
     "acl %s %s" % (kind, verb)
     for kind in ("policy", "role", "token", "auth-method", "binding-rule")
     for verb in ("create", "read", "update", "delete", "list")]
-Script = collections.namedtuple("Script", "name network configuration commands files_make prepare")
+Script = collections.namedtuple("Script", "name flags commands files_make prepare")
 
 
 def openssl(words, text=None):
@@ -44,12 +45,15 @@ def files_make():
     certificate = openssl("req -x509 -newkey rsa:2048 -nodes -keyout key.pem -subj /CN=test")
     signed = b".".join(encode(json.dumps(part).encode()) for part in (
         {"alg": "RS256"}, {"sub": "web", "iat": int(time.time()), "exp": int(time.time()) + 3600}))
+    jwt = (signed + b"." + encode(openssl("dgst -sha256 -sign key.pem", signed))).decode()
+    public_key = openssl("pkey -in key.pem -pubout").decode()
+    for word, text in (("certificate", certificate.decode()), ("jwt", jwt), ("key", public_key)):
+        hide(text, word)
     return {
         "rules.hcl": 'key_prefix "a" {\n  policy = "read"\n}\n', "empty": "", "old.token": "old\n",
-        "ca.pem": certificate.decode(),
-        "jwt": (signed + b"." + encode(openssl("dgst -sha256 -sign key.pem", signed))).decode(),
+        "ca.pem": certificate.decode(), "jwt": jwt,
         "jwt.json": json.dumps({
-            "JWTValidationPubKeys": [openssl("pkey -in key.pem -pubout").decode()],
+            "JWTValidationPubKeys": [public_key],
             "ClaimMappings": {"sub": "name"}, "BoundAudiences": []})}
 
 
@@ -95,22 +99,26 @@ def play(script, world, files):
         world.results.append((group, line, (status, steady(out, line), steady(err, ""))))
 
 
-def results_of(script, number, files):
-    _, program, agent_program = WORLDS[number]
-    address = "%s.%d" % (script.network, number + 1)
-    world = World(program, address, os.path.abspath(address), number == 0)
-    for name, text in files.items():
-        with open(os.path.join(world.folder, name), "w") as file:
-            file.write(text)
-    with subprocess.Popen([agent_program, "agent", "-dev", "-node=n1", "-bind=" + address,
-                           "-client=" + address, "-hcl=" + script.configuration],
-                          stdout=subprocess.DEVNULL, cwd="/") as agent:
-        try:
-            script.prepare(world)
-            play(script, world, files)
-        finally:
-            agent.terminate()
+def results_of(script, where, files):
+    with world_of(where, os.getcwd(), script.flags) as (world, _):
+        for name, text in files.items():
+            with open(os.path.join(world.folder, name), "w") as file:
+                file.write(text)
+        script.prepare(world)
+        play(script, world, files)
     return world.results
+
+
+def compare_worlds(alike, pool, results):
+    """Call results(name) for each world, and compare what they return."""
+    def compare_with(*names):
+        for sides in zip(*(runs[name].result() for name in names), strict=True):
+            group, line, _ = sides[0]
+            alike.same(line, [result for _, _, result in sides], "%s, %s" % (group, names[-1]))
+
+    runs = {name: pool.submit(results, name) for name in PURE + [MIXED] * HAS_REAL}
+    compare_with(*PURE)
+    alike.only_live(MIXED, compare_with, "real", MIXED)
 
 
 def flags_of(program, command):
@@ -118,20 +126,17 @@ def flags_of(program, command):
 
 
 def compare(script):
-    real_or_skip()
     alike = Alike("cli")
-    with tempfile.TemporaryDirectory(prefix="cli-acl-") as folder, \
+    with tempfile.TemporaryDirectory(prefix="compat-cli.") as folder, \
             concurrent.futures.ThreadPoolExecutor() as pool:
+        os.chmod(folder, 0o755)
         os.chdir(folder)
         files = script.files_make()
-        real, *others = [pool.submit(results_of, script, n, files) for n in range(len(WORLDS))]
         for command in script.commands:
-            alike.same(command + " -h", flags_of(REAL, command), flags_of(OURS, command), "flags")
-        for (name, _, _), other in zip(WORLDS[1:], others):
-            for (group, line, expected), (_, _, got) in zip(real.result(), other.result()):
-                alike.same(line, expected, got, "%s, %s" % (group, name))
+            alike.same(command + " -h", [flags_of(each, command) for each in PROGRAMS.values()], "flags")
+        compare_worlds(alike, pool, lambda where: results_of(script, where, files))
     return alike.done()
 
 
 if __name__ == "__main__":
-    sys.exit(compare(Script("acl.txt", "127.0.214", CONFIGURATION, COMMANDS, files_make, prepare)))
+    sys.exit(compare(Script("acl.txt", ["-hcl=" + CONFIGURATION], COMMANDS, files_make, prepare)))

@@ -39,5 +39,4 @@ def prepare(world):
 
 
 if __name__ == "__main__":
-    sys.exit(compare(Script("connect.txt", "127.0.217", "disable_update_check = true", COMMANDS,
-                            lambda: FILES, prepare)))
+    sys.exit(compare(Script("connect.txt", [], COMMANDS, lambda: FILES, prepare)))

@@ -10,15 +10,14 @@ import os
 import pathlib
 import re
 import shlex
-import subprocess
 import sys
 import tempfile
 
-from alike import Alike, REAL, real_or_skip
-from cli import OURS, World, run
-from cli_acl import WORLDS, flags_of, openssl
+from alike import PROGRAMS, Alike
+from cli import PURE, run, world_of
+from cli_acl import compare_worlds, flags_of, openssl
+from record import hide
 
-NETWORK = "127.0.229"
 ALONE = "-proxy-id=p -no-central-config "
 ENVOY = """#!/bin/sh
 printf '%s\\n' "$0" "$@"
@@ -184,40 +183,30 @@ def check_pipes(alike, world):
                 and pathlib.Path(world.folder, "secret").read_text() == "from-file\n")
 
 
-def results_of(alike, number, certificate):
-    _, program, agent_program = WORLDS[number]
-    address = "%s.%d" % (NETWORK, number + 1)
-    world = World(program, address, os.path.abspath(address), number == 0)
-    with subprocess.Popen([agent_program, "agent", "-dev", "-node=n1", "-bind=" + address,
-                           "-client=" + address, "-grpc-port=8512", "-hcl=disable_update_check=true"],
-                          stdout=subprocess.DEVNULL, cwd="/") as agent:
-        try:
-            prepare(world, certificate)
-            play(world)
-            if agent_program == OURS:
-                check_texts(alike, world)
-                check_pipes(alike, world)
-            keep(world, "the gRPC port of the agent", ALONE + "-bootstrap -grpc-addr=")
-        finally:
-            agent.terminate()
+def results_of(alike, where, certificate):
+    with world_of(where, os.getcwd(), ["-grpc-port=8512"]) as (world, _):
+        prepare(world, certificate)
+        play(world)
+        if where == PURE[-1]:
+            check_texts(alike, world)
+            check_pipes(alike, world)
+        keep(world, "the gRPC port of the agent", ALONE + "-bootstrap -grpc-addr=")
     return world.results
 
 
 def main():
-    real_or_skip()
     alike = Alike("cli")
-    with tempfile.TemporaryDirectory(prefix="cli-envoy-") as folder, \
+    with tempfile.TemporaryDirectory(prefix="compat-cli.") as folder, \
             concurrent.futures.ThreadPoolExecutor() as pool:
+        os.chmod(folder, 0o755)
         os.chdir(folder)
         certificate = openssl("req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes "
                               "-keyout key.pem -subj /CN=test").decode()
-        real, *others = pool.map(lambda n: results_of(alike, n, certificate), range(len(WORLDS)))
-        alike.same("connect envoy -h", *(flags_of(each, "connect envoy") for each in (REAL, OURS)))
-        alike.same("completion", *(run(each, [], ".", {"COMP_LINE": "consul connect envoy p"})
-                                   for each in (REAL, OURS)))
-        for (name, _, _), other in zip(WORLDS[1:], others):
-            for (group, line, expected), (_, _, got) in zip(real, other):
-                alike.same(line, expected, got, "%s, %s" % (group, name))
+        hide(certificate, "certificate")
+        compare_worlds(alike, pool, lambda where: results_of(alike, where, certificate))
+        alike.same("connect envoy -h", [flags_of(each, "connect envoy") for each in PROGRAMS.values()])
+        alike.same("completion", [run(each, [], ".", {"COMP_LINE": "consul connect envoy p"})
+                                  for each in PROGRAMS.values()])
     return alike.done()
 
 

@@ -16,10 +16,10 @@ import sys
 import tempfile
 import time
 
-from alike import Alike, HERE, REAL, real_or_skip
-from cli import KEY, OURS, WAIT_MAX, normal, run, usage_head
+from alike import HERE, OURS, PATIENCE, PROGRAMS, REAL, Alike
+from cli import KEY, NET, normal, run, usage_head
 
-ADDRESS = "127.0.147.1"
+ADDRESS = NET + "1"
 
 # One after the other in one folder, so later lines use the files of earlier ones.
 CREATE = """
@@ -126,8 +126,9 @@ def describe(path):
         ["openssl", "x509", "-in", path, "-noout", "-text", "-certopt", "no_serial,no_sigdump"],
         text=True)
     start, end = (ssl.cert_time_to_seconds(t) for t in re.findall(r"Not \w+ ?: (.*)", text))
+    text = text.replace(" = ", "=")  # as newer versions of openssl print names
     # Our authorities do not bear the name and address of Consul's makers.
-    text = re.sub(r"Not \w+ ?: .*|C = US, .*Inc\., ", "", without_serials(text))
+    text = re.sub(r"Not \w+ ?: .*|C=US, .*Inc\., ", "", without_serials(text))
     text = re.sub(r"(?i)\b[0-9a-f]{2}(:[0-9a-f]{2}){4,}", lambda m: "<%d>" % len(m[0]), text)
     return round((end - start) / 86400), " ".join(text.split())
 
@@ -141,10 +142,14 @@ def create(program, line, folder):
 
 
 def compare_create(alike):
-    os.mkdir("real")
-    os.mkdir("ours")
+    for kind in PROGRAMS:
+        os.mkdir(kind)
     for line in CREATE.strip().split("\n"):
-        alike.same(line, create(REAL, line, "real"), create(OURS, line, "ours"), group="create")
+        alike.same(line, [create(program, line, kind) for kind, program in PROGRAMS.items()],
+                   group="create")
+
+
+def compare_swapped(alike):
     for domain in ("consul", "narrow"):
         line = "tls cert create -server -dc=swapped -domain=" + domain
         real, ours = create(REAL, line, "ours"), create(OURS, line, "real")
@@ -178,13 +183,13 @@ def client_files_make():
 
 
 def compare_client(alike):
-    end = time.monotonic() + WAIT_MAX
+    end = time.monotonic() + PATIENCE
     while ask(REAL, "")[0] != 0:
         if time.monotonic() > end:
             raise RuntimeError("waited for the agent: %s" % (ask(REAL, ""),))
         time.sleep(0.1)
     for line in CLIENT.strip().split("\n"):
-        alike.same("https: " + line, ask(REAL, line), ask(OURS, line), group="https")
+        alike.same("https: " + line, [ask(REAL, line), ask(OURS, line)], group="https")
     status, out, err = ask(OURS, "", ("tls", "check"), ())
     alike.holds("tls check understands a real agent",
                 status == 0 and out.count("yours is accepted") == 2 and
@@ -195,25 +200,29 @@ def compare_client(alike):
         subprocess.run([OURS, "reload", "-http-addr=%s:8500" % ADDRESS], check=True,
                        stdout=subprocess.DEVNULL)
         for line in ("", "-tls-server-name=server.dc1.consul"):
-            alike.same("https: agent is %s %s" % (name, line), ask(REAL, line), ask(OURS, line),
+            alike.same("https: agent is %s %s" % (name, line), [ask(REAL, line), ask(OURS, line)],
                        group="the agent's certificate")
 
 
+def with_real_agent(alike):
+    client_files_make()
+    with subprocess.Popen(
+            [REAL, "agent", "-dev", "-bind=" + ADDRESS, "-client=" + ADDRESS,
+             "-encrypt=" + KEY, "-config-dir=tls/dc1/s1", "-hcl=disable_update_check=true"],
+            stdout=subprocess.DEVNULL) as agent:
+        try:
+            compare_client(alike)
+        finally:
+            agent.kill()
+
+
 def main():
-    real_or_skip()
     alike = Alike("cli")
-    with tempfile.TemporaryDirectory(prefix="cli-tls-") as folder:
+    with tempfile.TemporaryDirectory(prefix="compat-cli.") as folder:
         os.chdir(folder)
         compare_create(alike)
-        client_files_make()
-        with subprocess.Popen(
-                [REAL, "agent", "-dev", "-bind=" + ADDRESS, "-client=" + ADDRESS,
-                 "-encrypt=" + KEY, "-config-dir=tls/dc1/s1", "-hcl=disable_update_check=true"],
-                stdout=subprocess.DEVNULL) as agent:
-            try:
-                compare_client(alike)
-            finally:
-                agent.kill()
+        alike.only_live("each signs with the other's CA", compare_swapped, alike)
+        alike.only_live("HTTPS clients of a real agent", with_real_agent, alike)
     return alike.done()
 
 

@@ -9,8 +9,7 @@ and with encrypted gossip: one of the real Consul, one of ours. Each request goe
 leader, to a follower and to the client of both. The answers are compared: status,
 headers and body, after ids, indexes, names, addresses and times have been replaced. At
 the end the clusters lose servers, and the answers of the
-last one are compared, too. Prints TAP; without a real Consul (CONSUL_REAL,
-see tests/e2e/helpers.bash) the test is skipped.
+last one are compared, too. Prints TAP.
 """
 
 import argparse
@@ -20,76 +19,38 @@ import gzip
 import json
 import os
 import re
-import shutil
-import signal
-import subprocess
 import sys
 import tempfile
-import threading
-import time
 
 import dns
 import http_api
-from alike import BUILD, real_or_skip
+from alike import PATIENCE, PROGRAMS, Alike
 from http_api import get, put, delete, request
-from pair import SPAN
+from pair import SPAN, until
+
+import agents  # pair.py says where it is
 
 HOSTS = 4  # three servers, and n4, the client
 KEY = base64.b64encode(bytes(range(32))).decode()
 KEY2 = base64.b64encode(bytes(range(1, 33))).decode()
 ROLES = ("leader", "follower", "client")
 
-# Deliberate differences: request and reason.
-ON_PURPOSE = {
-    "GET /v1/agent/members?wan=1":
-        "servers of ours join one another's WAN pool only when they are told",
-    "GET /v1/agent/members?segment=_all&wan=1": "the same",
-    "GET /v1/agent/members?wan=1&pretty": "the same",
-    "PUT /v1/coordinate/update {}":
-        "Consul's server dies of the missing Coord; ours says 400",
-}
-
 
 # --- Clusters. ---
 
-class Agent:
-    """One agent and its log."""
+class Agent(agents.Agent):
+    """An agent that is sent requests as bytes."""
 
-    def __init__(self, name, argv, address, folder):
-        self.name = name
-        self.address = address
-        self.log = open(os.path.join(folder, name + ".log"), "w")
-        self.argv = argv
-        self.process = subprocess.Popen(
-            argv, stdout=self.log, stderr=self.log, start_new_session=True)
-
-    def send(self, data, patience=12.0):
-        return http_api.send(self.address, data, patience)
+    def exchange(self, data):
+        return http_api.send(self.address, data)
 
     def json(self, target):
         """The body of a GET as JSON, or None."""
         try:
-            body = body_of(self.send(request("GET", target)))
+            body = body_of(self.exchange(request("GET", target)))
             return json.loads(body)
         except (OSError, ValueError):
             return None
-
-    def kill(self):
-        """Kill all of its processes at once."""
-        try:
-            os.killpg(self.process.pid, signal.SIGKILL)
-        except ProcessLookupError:
-            pass
-        self.process.wait()
-
-    def stop(self):
-        if self.process.poll() is None:
-            self.process.send_signal(signal.SIGTERM)
-        try:
-            self.process.wait(10)
-        except subprocess.TimeoutExpired:
-            pass
-        self.kill()
 
 
 def body_of(answer):
@@ -102,7 +63,7 @@ def body_of(answer):
 class Cluster:
     """Three servers and a client."""
 
-    def __init__(self, name, argv0, net, folder):
+    def __init__(self, name, net, folder):
         self.name = name
         self.net = net
         folder = os.path.join(folder, name)
@@ -110,25 +71,26 @@ class Cluster:
         for kind, more in (("server", {}),
                            ("client", {"discovery_max_stale": "1h"})):
             with open(os.path.join(folder, kind + ".json"), "w") as config:
-                json.dump({"performance": {"raft_multiplier": 1},
+                json.dump({"disable_update_check": True, "retry_interval": "1s",
+                           "autopilot": {"last_contact_threshold": "20s"},
                            "leave_on_terminate": False, **more}, config)
-        self.argv0, self.folder = argv0, folder
+        self.folder = folder
         self.agents = [self.start(i) for i in range(1, HOSTS)]
         self.leader = self.follower = self.client = None
 
     def start(self, number):
         folder = self.folder
         address = "%s.%d" % (self.net, number)
-        argv = self.argv0 + [
-            "agent", "-node=n%d" % number, "-bind=" + address,
-            "-client=" + address, "-encrypt=" + KEY,
-            "-data-dir=" + os.path.join(folder, "data%d" % number),
+        flags = [
+            "-encrypt=" + KEY,
             "-config-file=" + os.path.join(folder, "server.json" if number
                                            < HOSTS else "client.json"),
             "-retry-join=%s.1" % self.net]
         if number < HOSTS:
-            argv += ["-server", "-bootstrap-expect=3"]
-        return Agent("n%d" % number, argv, address, folder)
+            flags += ["-server", "-bootstrap-expect=3"]
+        agent = Agent(self.name, "n%d" % number, address, folder, flags)
+        agent.start()
+        return agent
 
     def is_up(self):
         """Whether all four agents are in the catalog, and three are voters."""
@@ -138,8 +100,12 @@ class Cluster:
                                for row in rows) < HOSTS:
                 return False
         nodes = self.agents[-1].json("/v1/catalog/nodes") or []
-        if sum(node["Meta"] is not None for node in nodes) < HOSTS:
-            return False
+        synced = [node["Node"] for node in nodes if node["Meta"] is not None]
+        for agent in self.agents:
+            if agent.name not in synced:
+                # The leader's registration may overwrite the agent's; a reload syncs again.
+                agent.put("/v1/agent/reload")
+                return False
         raft = self.agents[-1].json("/v1/operator/raft/configuration")
         return raft is not None and sum(
             server["Voter"] for server in raft["Servers"]) == 3
@@ -153,11 +119,11 @@ class Cluster:
 
     def add_client(self):
         """Start the client once there is a leader, so that its first registration succeeds."""
-        wait_for("a leader of %s" % self.name, self.has_leader, 45)
+        until("a leader of %s" % self.name, self.has_leader)
         self.agents.append(self.start(HOSTS))
 
     def wait(self):
-        wait_for("%s to be a cluster" % self.name, self.is_up, 45)
+        until("%s to be a cluster" % self.name, self.is_up)
         self.client = self.agents[-1]
         address = self.client.json("/v1/status/leader").partition(":")[0]
         servers = self.agents[:-1]
@@ -167,19 +133,7 @@ class Cluster:
 
     def stop(self):
         for agent in self.agents:
-            if agent.process.poll() is None:
-                agent.process.send_signal(signal.SIGTERM)
-        for agent in self.agents:
-            agent.stop()
-
-
-def wait_for(what, condition, seconds):
-    deadline = time.monotonic() + seconds
-    while time.monotonic() < deadline:
-        if condition():
-            return
-        time.sleep(0.2)
-    raise SystemExit("Bail out! waited in vain for " + what)
+            agent.kill()
 
 
 # --- Replacing what may differ. ---
@@ -193,7 +147,7 @@ ALIKE = http_api.ALIKE + [
     # A client asks a random server, which adds this prefix if it does not lead.
     (rb"(rpc error making call: ){2,}", b"rpc error making call: "),
     (rb"ADDRESS:\d+->", b"ADDRESS:0->"),
-    (rb" on [0-9.]+:53: ", b": "),  # the resolver that was asked
+    (rb"(lookup zz.invalid).*", b"\\1"),  # what the machine's resolver says
     (rb"of type uint\d*", b"of type uint"),
 ]
 
@@ -281,7 +235,7 @@ def raft_cases():
                request(method, "/v1/operator/raft/peer"))
 
 
-DEFAULT = ('{"CleanupDeadServers":true,"LastContactThreshold":"200ms",'
+DEFAULT = ('{"CleanupDeadServers":true,"LastContactThreshold":"20s",'
            '"MaxTrailingLogs":250,"ServerStabilizationTime":"10s"}')
 
 
@@ -322,7 +276,7 @@ def autopilot_cases():
 
 
 def without_wan(answer):
-    """Only the LAN's part of an answer: see ON_PURPOSE, ?wan=1."""
+    """Only the LAN's part of an answer: see differences.txt, ?wan=1."""
     lines = alike(answer)
     body = lines[-1]
     if b" occurred:" in body:
@@ -423,7 +377,7 @@ def member_cases():
                   "?stale&consistent", "?pretty", "?wan=1&pretty"):
         yield get("/v1/agent/members" + query)
     for name in ("", "127.0.0.1:1", "127.0.0.1:99999", "127.0.0.1:x",
-                 "127.0.0.1:8301:3", "zz.invalid"):
+                 "127.0.0.1:8301:3"):
         yield put("/v1/agent/join/" + name)
     for name in ("", "none", "none?prune", "none?prune=0", "none.dc1"):
         yield put("/v1/agent/force-leave/" + name)
@@ -539,37 +493,21 @@ def write_cases():
 # --- The comparison. ---
 
 class Comparison:
-    """Counts, and prints what differs."""
+    """Sends requests to both clusters, and compares."""
 
-    def __init__(self, real, ours, only):
-        self.clusters = (real, ours)
+    def __init__(self, tally, clusters, only):
+        self.tally, self.clusters = tally, clusters
         self.only = re.compile(only) if only else None
-        self.count = self.failures = 0
-        self.lock = threading.Lock()
+        self.pool = concurrent.futures.ThreadPoolExecutor(64)
 
     def report(self, name, answers):
-        with self.lock:
-            self.report_one(name, answers)
+        self.tally.same("cluster " + name, answers)
 
-    def report_one(self, name, answers):
-        self.count += 1
-        purpose = ON_PURPOSE.get(name.partition(": ")[2])
-        is_same = answers[0] == answers[1] or purpose is not None
-        self.failures += not is_same
-        print("%s %d - %s" % ("ok" if is_same else "not ok", self.count,
-                              name.encode("ascii", "replace").decode()))
-        if not is_same:
-            for server, answer in zip(("real", "ours"), answers):
-                for line in answer:
-                    print("# %s: %s" % (server, line[:1500].decode("latin-1")
-                                        .replace("\n", "\\n")))
-        sys.stdout.flush()
-
-    def call(self, role, name, data, normal=alike, patience=12.0):
+    def ask(self, role, data, normal=alike):
         """Send one request to an agent of each cluster, at the same time."""
         def one(cluster):
             try:
-                answer = getattr(cluster, role).send(data, patience)
+                answer = getattr(cluster, role).exchange(data)
             except OSError as error:
                 answer = str(error).encode()
             try:
@@ -577,11 +515,18 @@ class Comparison:
             except (ValueError, KeyError, TypeError) as error:
                 return [repr(error).encode(), answer]
 
-        if self.only and not self.only.search(role + ": " + name):
+        return self.pool.map(one, self.clusters)
+
+    def call(self, role, name, data, normal=alike):
+        name = "%s: %s" % (role, name)
+        if not self.wanted(name):
             return
-        with concurrent.futures.ThreadPoolExecutor(2) as pool:
-            self.report("%s: %s" % (role, name),
-                        list(pool.map(one, self.clusters)))
+        if data.startswith(b"GET "):
+            # Gossip, replication and autopilot take their time on a busy machine.
+            self.tally.soon("cluster " + name,
+                            lambda: list(self.ask(role, data, normal)))
+        else:
+            self.report(name, self.ask(role, data, normal))
 
     def wanted(self, name):
         return not self.only or self.only.search(name)
@@ -595,6 +540,8 @@ class Comparison:
                 if role == "follower" and case in slow:
                     continue
                 self.call(role, *case)
+            self.tally.only_live(role + ": a join by a name that the resolver lacks",
+                                 self.call, role, *put("/v1/agent/join/zz.invalid"))
         self.call("client", "PUT /v1/agent/join/127.0.0.1?wan=1", request(
             "PUT", "/v1/agent/join/127.0.0.1?wan=1"))
         self.ages()
@@ -608,23 +555,22 @@ class Comparison:
         """Register a node with a coordinate and write a key; wait until all servers have them."""
         for cluster in self.clusters:
             for i in (1, 2):
-                cluster.leader.send(request(
+                cluster.leader.exchange(request(
                     "PUT", "/v1/catalog/register",
                     '{"Node":"ext%d","Address":"10.0.0.%d","Service":'
                     '{"Service":"ext","Port":80}}' % (i, i)))
-            cluster.client.send(request("PUT", "/v1/kv/k", "value"))
-            cluster.client.send(request(
+            cluster.client.exchange(request("PUT", "/v1/kv/k", "value"))
+            cluster.client.exchange(request(
                 "PUT", "/v1/coordinate/update",
                 '{"Node":"ext1","Coord":{"Vec":[0.5,0.25,0,-1,0,0,0,0.125],'
                 '"Error":0.5,"Adjustment":0.001,"Height":0.002}}'))
         for cluster in self.clusters:
             if self.wanted("client: GET /v1/operator/autopilot/health"):
-                wait_for("%s's health" % cluster.name, cluster.is_healthy, 20)
+                until("%s's health" % cluster.name, cluster.is_healthy)
             for agent in cluster.agents[:3]:
                 if self.wanted("client: GET /v1/coordinate/node/ext1"):
-                    wait_for("%s's coordinate" % cluster.name,
-                             lambda: agent.json(
-                                 "/v1/coordinate/node/ext1?stale"), 20)
+                    until("%s's coordinate" % cluster.name,
+                          lambda: agent.json("/v1/coordinate/node/ext1?stale"))
 
     def ages(self):
         """Compare LastContact and KnownLeader, which other comparisons ignore."""
@@ -638,13 +584,13 @@ class Comparison:
         if not self.wanted("events"):
             return
         for cluster in self.clusters:
-            cluster.client.send(request("PUT", "/v1/event/fire/seen", "load"))
-            cluster.client.send(request("PUT", "/v1/event/fire/none?node=zz"))
-            cluster.follower.send(request(
+            cluster.client.exchange(request("PUT", "/v1/event/fire/seen", "load"))
+            cluster.client.exchange(request("PUT", "/v1/event/fire/none?node=zz"))
+            cluster.follower.exchange(request(
                 "PUT", "/v1/event/fire/seen?node=n[0-9]", "load2"))
             for agent in cluster.agents:
-                wait_for("the events at " + agent.name, lambda: len(agent.json(
-                    "/v1/event/list?name=seen") or []) == 2, 10)
+                until("the events at " + agent.name, lambda: len(agent.json(
+                    "/v1/event/list?name=seen") or []) == 2)
         for role in ROLES:
             self.call(role, "events: listed", request(
                 "GET", "/v1/event/list?name=seen"))
@@ -675,10 +621,10 @@ class Comparison:
         self.call("client", "leave", request("PUT", "/v1/agent/leave"),
                   lambda answer: [answer.partition(b"\r\n")[0]])
         for cluster in self.clusters:
-            cluster.client.process.wait(30)
-            wait_for("%s to forget" % cluster.name, lambda: body_of(
-                cluster.leader.send(request(
-                    "GET", "/v1/catalog/node/n4"))) == b"null", 20)
+            cluster.client.process.wait(PATIENCE)
+            until("%s to forget" % cluster.name, lambda: body_of(
+                cluster.leader.exchange(request(
+                    "GET", "/v1/catalog/node/n4"))) == b"null")
         for what in ("members after leave", "members after prune"):
             for role in ROLES[:2]:
                 self.call(role, what + " (leave)",
@@ -687,9 +633,9 @@ class Comparison:
                 self.call("follower", "leave: pruned", request(
                     "PUT", "/v1/agent/force-leave/n4?prune"))
                 for cluster in self.clusters:
-                    wait_for("n4 to be gone from %s" % cluster.name, lambda: all(
+                    until("n4 to be gone from %s" % cluster.name, lambda: all(
                         len(agent.json("/v1/agent/members")) < HOSTS
-                        for agent in cluster.agents[:3]), 20)
+                        for agent in cluster.agents[:3]))
         for cluster in self.clusters:
             cluster.client = cluster.follower
 
@@ -699,21 +645,21 @@ class Comparison:
             return
         for cluster in self.clusters:
             # Otherwise autopilot would remove the dead server.
-            cluster.leader.send(request(
+            cluster.leader.exchange(request(
                 "PUT", "/v1/operator/autopilot/configuration",
                 DEFAULT.replace("true", "false")))
             cluster.other.kill()
         for cluster in self.clusters:
-            wait_for("%s to miss a member" % cluster.name, lambda: all(
+            until("%s to miss a member" % cluster.name, lambda: all(
                 any(member["Status"] == 4 for member in
                     agent.json("/v1/agent/members"))
-                for agent in (cluster.leader, cluster.follower)), 30)
-            wait_for("%s to feel ill" % cluster.name, lambda: b'"failed"' in
-                     cluster.leader.send(request(
-                         "GET", "/v1/operator/autopilot/health")), 30)
-        wait_for("serfHealth", lambda: all(
+                for agent in (cluster.leader, cluster.follower)))
+            until("%s to feel ill" % cluster.name, lambda: b'"failed"' in
+                  cluster.leader.exchange(request(
+                      "GET", "/v1/operator/autopilot/health")))
+        until("serfHealth", lambda: all(
             cluster.leader.json("/v1/health/state/critical")
-            for cluster in self.clusters), 30)
+            for cluster in self.clusters))
         for role in ROLES[:2]:
             for path in ("/v1/operator/autopilot/health",
                          "/v1/agent/members", "/v1/health/state/critical",
@@ -730,9 +676,8 @@ class Comparison:
             cluster.other.kill()
             cluster.leader.kill()
         for cluster in self.clusters:
-            wait_for("%s to miss its leader" % cluster.name,
-                     lambda: cluster.follower.json("/v1/status/leader") == "",
-                     20)
+            until("%s to miss its leader" % cluster.name,
+                  lambda: cluster.follower.json("/v1/status/leader") == "")
         calls = [("GET", path) for path in (
             "/v1/kv/k", "/v1/kv/k?stale", "/v1/kv/none?stale",
             "/v1/kv/k?consistent", "/v1/catalog/nodes?stale",
@@ -748,11 +693,10 @@ class Comparison:
         calls += [("PUT", "/v1/kv/k"), ("PUT", "/v1/session/create"),
                   ("PUT", "/v1/event/fire/x"), ("DELETE", "/v1/kv/k"),
                   ("DELETE", "/v1/operator/raft/peer?id=x")]
-        with concurrent.futures.ThreadPoolExecutor(len(calls)) as pool:
-            for _ in pool.map(lambda call: self.call(
-                    "follower", "leaderless: %s %s" % call,
-                    request(*call), alike, 15.0), calls):
-                pass
+        asked = {"follower: leaderless: %s %s" % call: self.ask("follower", request(*call))
+                 for call in calls}
+        for name in filter(self.wanted, asked):
+            self.report(name, asked[name])
         for name in ("ext.service.consul.", "n1.node.consul.",
                      "zz.node.consul."):
             self.report("leaderless: DNS " + name, [
@@ -773,7 +717,7 @@ def age(answer):
 def records(agent, name, rtype):
     """Code and records of an answer, which must be the same for both clusters."""
     wire = dns.encode(name, rtype)
-    answer = dns.ask(agent.address, 8600, wire, "tcp", 10)
+    answer = dns.ask(agent.address, 8600, wire, "tcp", PATIENCE)
     if answer is None:
         return [b"no answer"]
     answer = dns.decode(answer)
@@ -792,33 +736,22 @@ def main():
     parser.add_argument("--only", help="calls that match, as `role: METHOD "
                         "path`")
     args = parser.parse_args()
-    real = real_or_skip()
-    folder = tempfile.mkdtemp(prefix="compat-cluster.")
-    os.chmod(folder, 0o755)  # our daemons do not stay root
+    tally = Alike("http", is_usual=not args.only)
     clusters = []
-    status = 1
-    try:
-        for name, binary, third in (
-                ("real", real, 35),
-                ("ours", os.path.join(BUILD, "proconsul"), 36)):
-            clusters.append(Cluster(name, [binary], "127.%d.%d" % (
-                SPAN, third), folder))
-        for cluster in clusters:
-            cluster.add_client()
-        for cluster in clusters:
-            cluster.wait()
-        comparison = Comparison(*clusters, args.only)
-        comparison.all()
-        print("1..%d" % comparison.count)
-        status = 1 if comparison.failures else 0
-    finally:
-        for cluster in clusters:
-            cluster.stop()
-        if os.environ.get("CLUSTER_KEEP"):
-            print("# logs in " + folder)
-        else:
-            shutil.rmtree(folder, ignore_errors=True)
-    return status
+    with tempfile.TemporaryDirectory(prefix="compat-cluster.") as folder:
+        os.chmod(folder, 0o755)  # our daemons do not stay root
+        try:
+            for third, kind in enumerate(PROGRAMS, 35):
+                clusters.append(Cluster(kind, "127.%d.%d" % (SPAN, third), folder))
+            for cluster in clusters:
+                cluster.add_client()
+            for cluster in clusters:
+                cluster.wait()
+            Comparison(tally, clusters, args.only).all()
+        finally:
+            for cluster in clusters:
+                cluster.stop()
+    return tally.done()
 
 
 if __name__ == "__main__":

@@ -21,12 +21,13 @@ import sys
 import tempfile
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from alike import BUILD, HERE, Alike, real_or_skip  # noqa: E402
+from alike import BUILD, HERE, PATIENCE, PROGRAMS, Alike  # noqa: E402
 
 SEED = 187
 SAMPLE = 240       # values of keys, and half as many texts
 OPEN_FILES = 1024  # one check compares with it
-BASE = '{"bind_addr":"127.0.0.1","data_dir":"data"}'
+BASE = ('{"bind_addr":"127.0.0.1","data_dir":"data","node_name":"n1",'
+        '"disable_update_check":true}')
 REFUSED = "is not supported by proconsul yet"
 VALUES = [
     True, False, 0, 7, -1, 1.5, 70000, 2 ** 40, 10 ** 20, "", "x", "10s",
@@ -107,14 +108,14 @@ def plain(got):
 def validate(program, folder, kind):
     return plain(subprocess.run(
         [program, "validate", "base.json", "case." + kind], cwd=folder,
-        capture_output=True, text=True, errors="replace", timeout=30))
+        capture_output=True, text=True, errors="replace", timeout=PATIENCE))
 
 
 def start(program, folder, flags):
     """Run an agent that ends by itself; the text before "==>" is its log."""
     got = subprocess.run(
         [program, "agent", "-config-file=base.json"] + flags, cwd=folder,
-        capture_output=True, text=True, errors="replace", timeout=30)
+        capture_output=True, text=True, errors="replace", timeout=PATIENCE)
     text = got.stdout + got.stderr
     errors = re.findall(r"^(?:==> )?(.*(?:\n\t.*)*)", text, re.M)
     said = [e for e in errors if e.strip() and "Starting Consul" not in e and
@@ -123,8 +124,7 @@ def start(program, folder, flags):
 
 
 class Ask:
-    def __init__(self, real):
-        self.programs = [real, os.path.join(BUILD, "proconsul")]
+    def __init__(self):
         self.folder = tempfile.mkdtemp(prefix="compat-config.")
         self.count = 0
 
@@ -145,7 +145,7 @@ class Ask:
                 out.write(text)
         ask = start if kind == "start" else validate
         what = text if kind == "start" else kind
-        answers = [ask(program, folder, what) for program in self.programs]
+        answers = [ask(program, folder, what) for program in PROGRAMS.values()]
         shutil.rmtree(folder, ignore_errors=True)
         return name, answers
 
@@ -156,17 +156,20 @@ class Ask:
 
 
 def compare(alike, ask, cases, group):
-    for name, (real, ours) in ask.run(cases):
-        if any(REFUSED in line for line in ours[1]):
+    rows = list(ask.run(cases))
+    crashes = alike.of_real(group + " that crash it", lambda: [
+        name for name, (real, _) in rows if "panic" in real[1]])
+    for name, answers in rows:
+        if any(REFUSED in line for line in answers[-1][1]):
             name = "refused " + name
-        elif "panic" in real[1]:
+        elif name in crashes:
             name = "crash " + name
-        alike.same(name, real, ours, group)
+        alike.same(name, answers, group)
 
 
 def main():
-    alike = Alike("config")
-    ask = Ask(real_or_skip())
+    alike = Alike("config", is_usual=not sys.argv[1:])
+    ask = Ask()
     _, most = resource.getrlimit(resource.RLIMIT_NOFILE)
     resource.setrlimit(resource.RLIMIT_NOFILE, (OPEN_FILES, most))
     keys, texts = list(key_cases()), list(text_cases())

@@ -11,7 +11,7 @@ import time
 import urllib.request
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "lib"))
-from alike import Alike                     # noqa: E402
+from alike import PATIENCE, Alike           # noqa: E402
 from pair import PORT, Agent, Pair, plain   # noqa: E402
 
 BOOTSTRAP = """-hcl=config_entries { bootstrap = [
@@ -101,7 +101,7 @@ PATHS = ["", "zz", "zz/a", "service-router", "service-splitter", "service-router
 
 class Server(Agent):
     def config(self):
-        return {"disable_update_check": True, "performance": {"raft_multiplier": 1}}
+        return {"performance": {"raft_multiplier": 1}}
 
     def ask(self, method, path, body=None):
         """Returns status and text, with the order of keys but without indexes."""
@@ -109,7 +109,7 @@ class Server(Agent):
         return status, json.dumps(plain(json.loads(text), self)) if status == 200 else text
 
     def open(self, path):
-        return urllib.request.urlopen(f"http://{self.address}:{PORT}/v1/{path}", timeout=20)
+        return urllib.request.urlopen(f"http://{self.address}:{PORT}/v1/{path}", timeout=PATIENCE)
 
 
 def defaults(name, protocol="http"):
@@ -172,8 +172,8 @@ def snapshots(alike, real, ours):
     for source, target in ((ours, real), (real, ours)):
         with source.open("snapshot") as answer:
             status, _ = target.call("PUT", "/v1/snapshot", answer.read())
-        alike.same(f"entries restored by {target.name}", (200, before),
-                   (status, target.get("/v1/config/")))
+        alike.same(f"entries restored by {target.name}",
+                   [(200, before), (status, target.get("/v1/config/"))])
 
 
 def only_ours(alike, ours):
@@ -197,7 +197,7 @@ def only_ours(alike, ours):
         defaults("cas"), defaults("plain", "tcp"), {"Kind": "service-router", "Name": "plain"},
         defaults("late")]}})
     ours.call("PUT", "/v1/agent/reload")
-    deadline = time.monotonic() + 20
+    deadline = time.monotonic() + PATIENCE
     while ours.get(path + "late")[0] != 200 and time.monotonic() < deadline:
         time.sleep(0.05)
     alike.holds("a reload writes missing entries, and goes on after a refused one",
@@ -207,12 +207,13 @@ def only_ours(alike, ours):
 
 def main():
     alike = Alike("http")
-    with Pair("entries", [BOOTSTRAP], Server) as (real, ours):
+    with Pair("entries", [BOOTSTRAP], Server) as pair:
         for part in (requests, kinds, free_forms, compare_and_set, wrong_bootstrap):
-            for (name, theirs), (_, mine) in zip(part(real), part(ours)):
-                alike.same("entries: " + name, theirs, mine, part.__name__.replace("_", " "))
-        only_ours(alike, ours)
-        snapshots(alike, real, ours)
+            for sides in zip(*map(part, pair)):
+                alike.same("entries: " + sides[0][0], [answer for _, answer in sides],
+                           part.__name__.replace("_", " "))
+        only_ours(alike, pair.ours)
+        alike.only_live("snapshots of each other", snapshots, alike, *pair)
     return alike.done()
 
 

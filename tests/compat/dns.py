@@ -8,7 +8,7 @@ Starts both agents, registers one catalog in each through
 x UDP, TCP and EDNS sizes, and malformed messages) and compares the answers:
 header, question and records, without regard to order, message id and the
 serial of the SOA. If an answer is a random choice of records, their number is
-compared, and that all belong to the full set. Recursors are lib/recursor.py on
+compared, and the full set that they are from. Recursors are lib/recursor.py on
 addresses 3 and 4, which both agents use. Prints TAP. Needs only Python.
 """
 
@@ -16,18 +16,17 @@ import argparse
 import collections
 import concurrent.futures
 import os
-import random
 import re
 import socket
 import struct
 import sys
-import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "lib"))
-from alike import Alike         # noqa: E402  (beside this file)
-from pair import Agent, Pair    # noqa: E402
-from recursor import Recursor   # noqa: E402
+from alike import Alike              # noqa: E402  (beside this file)
+from pair import Agent, Pair, until  # noqa: E402
+from record import digest            # noqa: E402
+from recursor import Recursor        # noqa: E402
 
 TYPES = {"A": 1, "NS": 2, "CNAME": 5, "SOA": 6, "PTR": 12, "MX": 15, "TXT": 16,
          "AAAA": 28, "SRV": 33, "OPT": 41, "DS": 43, "AXFR": 252, "ANY": 255}
@@ -625,48 +624,36 @@ def decode(wire):
     return Answer(flags, counts, question, sections, len(wire))
 
 
-def show(answer):
+def show(answer, whole=None, is_relayed=False):
+    """An answer as a text that must be the same for both agents. `whole` has every record
+    that the agent may choose from. Ours forwards answers of recursors unchanged, while
+    the real one compresses them again, so their size is left out."""
     if answer is None:
-        return ["no answer"]
-    lines = ["flags %04x counts %s size %d" % (answer.flags, answer.counts,
-                                               answer.size)]
-    for label, rows in zip(("answer", "authority", "additional"),
-                           answer.sections):
-        lines += ["%s %s" % (label, " ".join(map(str, row)))
-                  for row in rows[:8]]
-    return lines
-
-
-def differs(real, ours, whole, is_relayed=False):
-    """Why two answers are not the same, or None. `whole` has every record that the
-    real one may choose from, or is None if it does not choose. Ours forwards answers of
-    recursors unchanged, while the real one compresses them again."""
-    if real is None or ours is None:
-        return None if real is ours else "only one answers"
-    for member in ("flags", "counts", "question"):
-        if getattr(real, member) != getattr(ours, member):
-            return member
-    for number, section in enumerate(("answer", "authority", "additional")):
-        want = sorted(map(str, real.sections[number]))
-        have = sorted(map(str, ours.sections[number]))
-        if want == have:
-            continue
-        if whole is None:
-            return section
-        pool = {str(row) for row in whole.sections[number]}
-        for row in real.sections[number] + ours.sections[number]:
-            if row[1] != "OPT" and str(row) not in pool:
-                return "%s: %s" % (section, row)
-    if real.size != ours.size and not is_relayed and sorted(map(str, real.sections[0])) == \
-            sorted(map(str, ours.sections[0])):
-        return "size"
-    return None
+        return "no answer"
+    lines = ["flags %04x counts %s %s" % answer[:3]]
+    has_size = not is_relayed
+    for number, label in enumerate(("answer", "authority", "additional")):
+        rows = answer.sections[number]
+        chosen = {row for row in rows if row[1] != "OPT"}
+        if whole and chosen and chosen < set(whole.sections[number]):
+            pool = sorted(set(map(str, whole.sections[number])))
+            lines.append("%s: some of the %d from %s on (%s)" % (
+                label, len(pool), pool[0], digest(str(pool))))
+            rows = [row for row in rows if row not in chosen]
+            has_size = False
+        lines += sorted("%s %s" % (label, " ".join(map(str, row)))
+                        for row in rows)
+    return "\n".join(lines + ["size %d" % answer.size] * has_size)
 
 
 # --- Agents. ---
 
 class Asked(Agent):
     """An agent whose configuration file changes, and which is asked by DNS."""
+
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        self.wholes = {}
 
     def config(self):
         return CONFIG
@@ -679,15 +666,31 @@ class Asked(Agent):
         status, text = self.call(method, path, body)
         if status != 200:
             raise OSError("%s %s: %s" % (method, path, text))
+        return text
 
     def wait_for(self, question, is_it):
         """Ask until the answer is the expected one."""
-        for _ in range(100):
-            if is_it(self.ask(question)):
-                return
-            time.sleep(0.1)
-        raise SystemExit("Bail out! %s: a reload had no effect" %
-                         self.address)
+        until("the effect of a reload", lambda: is_it(self.ask(question)))
+
+    def whole(self, question):
+        """Every record that the agent may choose from."""
+        key = (question.name, question.type)
+        if key not in self.wholes:
+            whole = normal(self.ask(question._replace(via="tcp", size=0)),
+                           question, self.address)
+            if question.name == "tomany.service.consul":
+                many = self.ask(question._replace(
+                    name="many.service.consul", type="A", via="tcp", size=0))
+                for section in (0, 2):
+                    whole.sections[section].extend(many.sections[0])
+            self.wholes[key] = whole
+        return self.wholes[key]
+
+    def shown(self, question, is_relayed):
+        whole = None if question.raw is not None or is_relayed else \
+            self.whole(question)
+        return show(normal(self.ask(question), question, self.address), whole,
+                    is_relayed)
 
     def ask(self, question):
         wire = question.raw
@@ -719,64 +722,49 @@ def main():
         for agent in pair:
             for row in catalog():
                 agent.http("PUT", "/v1/catalog/register", row)
-        return Comparison(*pair, re.compile(args.only)).all(pair.network)
+        return Comparison(pair, args.only).all(pair.network)
 
 
-# With random choices the counts may differ in one try, but not in all of them.
-TRIES = 20
+# Answers may differ in one try, by a random choice or a timeout, but not in all of them.
+# An agent that is seen to choose gets more, because a recorded choice may be a rare one.
+TRIES = 10
+TRIES_OF_CHOICES = 1000
 
 
 class Comparison:
     """Asks both, prints TAP."""
 
-    def __init__(self, real, ours, only):
-        self.real, self.ours, self.only = real, ours, only
-        self.alike = Alike("dns")
-        self.wholes = {}
+    def __init__(self, pair, only):
+        self.pair, self.only = pair, re.compile(only)
+        self.alike = Alike("dns", is_usual=not only)
 
-    def whole(self, question):
-        """Every record that the real one may choose from."""
-        key = (question.name, question.type)
-        if key not in self.wholes:
-            whole = normal(self.real.ask(question._replace(
-                via="tcp", size=0)), question, self.real.address)
-            if question.name == "tomany.service.consul":
-                many = self.real.ask(question._replace(
-                    name="many.service.consul", type="A", via="tcp", size=0))
-                for section in (0, 2):
-                    whole.sections[section].extend(many.sections[0])
-            self.wholes[key] = whole
-        return self.wholes[key]
+    def answers(self, name, question, is_relayed):
+        """The answers of the first try in which they are alike, or of the last."""
+        seen = set()
+        for number in range(1, TRIES_OF_CHOICES):
+            answers = [agent.shown(question, is_relayed) for agent in self.pair]
+            seen.add(answers[-1])
+            if self.alike.is_settled(name, answers) or (
+                    number >= TRIES and (is_relayed or len(seen) == 1)):
+                break
+        return answers
 
-    def compare(self, question, tries):
-        """Both answers as text, or two empty texts if they are equivalent."""
-        whole = None if question.raw or tries < TRIES else \
-            self.whole(question)
-        for _ in range(tries):
-            real, ours = [normal(agent.ask(question), question, agent.address)
-                          for agent in (self.real, self.ours)]
-            why = differs(real, ours, whole, tries < TRIES)
-            if not why:
-                return ("", "")
-        return ("\n".join(show(real)),
-                "\n".join(["differs: " + why] + show(ours)))
-
-    def group(self, rows, label, tries=TRIES, pool=None):
-        """Compare these questions; each name is a line of TAP."""
-        rows = [q for q in rows if self.only.search(
-            "%s%s %s %s %s" % ((label,) + q[:4]))]
-        verdicts = (pool.map if pool else map)(
-            lambda question: self.compare(question, tries), rows)
+    def group(self, rows, label, pool=None):
+        """Compare these questions; each name is a line of TAP. With a pool of threads
+        they are questions for recursors."""
+        named = {"%s%s %s %s %s" % ((label,) + q[:4]): q for q in rows}
+        names = list(filter(self.only.search, named))
+        answers = (pool.map if pool else map)(
+            lambda name: self.answers(name, named[name], bool(pool)), names)
         groups = {}
-        for question, verdict in zip(rows, verdicts):
-            groups.setdefault(question.name, []).append((question, verdict))
-        for name, members in groups.items():
-            for question, (real, ours) in members:
-                self.alike.same("%s%s %s %s %s" % ((label,) + question[:4]),
-                                real, ours, group=label + name)
+        for name, both in zip(names, answers):
+            groups.setdefault(named[name].name, []).append((name, both))
+        for group, members in groups.items():
+            for name, both in members:
+                self.alike.same(name, both, group=label + group)
 
     def reload(self, config):
-        for agent in (self.real, self.ours):
+        for agent in self.pair:
             agent.reload(config)
 
     def recursors(self, network):
@@ -789,13 +777,13 @@ class Comparison:
         with concurrent.futures.ThreadPoolExecutor(32) as pool:
             for name in RECURSORS:
                 self.reload(with_recursors(name, network))
-                for agent in (self.real, self.ours):
+                for agent in self.pair:
                     agent.wait_for(probe, lambda a: a and a.flags & 0x80)
-                self.group(recursor_questions(), name + ": ", 2, pool)
+                self.group(recursor_questions(), name + ": ", pool)
                 if name == "one recursor":
                     self.what_recursors_see(servers[0])
         self.reload(CONFIG)
-        for agent in (self.real, self.ours):
+        for agent in self.pair:
             agent.wait_for(probe, lambda a: a and a.flags & 0xf == 5)
         self.group([probe], "no recursor again: ")
         for server in servers:
@@ -822,17 +810,19 @@ class Comparison:
                 ("a node's address", encode("outsix.node.consul", "AAAA"),
                  "udp")):
             seen = []
-            for agent in (self.real, self.ours):
+            for agent in self.pair:
                 server.asked.clear()
-                agent.ask(Question(what, "", via, 0, wire))
+                agent.wait_for(Question(what, "", via, 0, wire),
+                               lambda answer: answer and server.asked)
                 seen.append(sorted(set(server.asked)))
-            self.alike.same("recursors see: " + what, *seen,
+            self.alike.same("recursors see: " + what, seen,
                             group="recursors see")
 
     def all(self, network):
         self.group(questions() + strange(), "")
         for question in variant_questions():
-            self.whole(question)  # asked before a limit is set
+            for agent in self.pair:
+                agent.whole(question)  # asked before a limit is set
         for name in VARIANTS:
             self.reload(variant(name))
             self.group(variant_questions(), name + ": ")
@@ -841,5 +831,4 @@ class Comparison:
 
 
 if __name__ == "__main__":
-    random.seed(1)
     sys.exit(main())

@@ -13,13 +13,12 @@ import json
 import os
 import re
 import sys
-import time
 import urllib.parse
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "lib"))
-from alike import Alike             # noqa: E402  (beside this file)
-from pair import PORT, Agent, Pair  # noqa: E402
+from alike import PATIENCE, Alike          # noqa: E402  (beside this file)
+from pair import PORT, Agent, Pair, until  # noqa: E402
 
 CONFIG = {"log_level": "warn", "enable_script_checks": True,
           "ports": {"dns": -1}}
@@ -269,7 +268,7 @@ class Filled(Agent):
             try:
                 if self.connection is None:
                     self.connection = http.client.HTTPConnection(
-                        self.address, PORT, timeout=20)
+                        self.address, PORT, timeout=PATIENCE)
                 self.connection.request(method, target, body=body)
                 answer = self.connection.getresponse()
                 return (answer.status,
@@ -288,11 +287,8 @@ class Filled(Agent):
             self.ask("PUT", "/v1/agent/service/register", json.dumps(service))
         self.ask("PUT", "/v1/agent/check/register",
                  json.dumps({"Name": "nodettl", "TTL": "1h"}))
-        deadline = time.monotonic() + 20
-        while time.monotonic() < deadline:
-            if "nodettl" in self.ask("GET", "/v1/health/state/any")[2]:
-                return
-            time.sleep(0.1)
+        until("the check", lambda: "nodettl" in self.ask("GET", "/v1/health/state/any")[2])
+        self.place()
 
 
 def plain(agent, answer):
@@ -316,11 +312,10 @@ def targets():
         yield "other questions", target, "filter GET " + target
 
 
-def compare(alike, real, ours):
+def compare(alike, pair):
     for group, target, name in targets():
-        answers = [plain(agent, agent.ask("GET", target))
-                   for agent in (real, ours)]
-        alike.same(name, answers[0], answers[1], group)
+        answers = [plain(agent, agent.ask("GET", target)) for agent in pair]
+        alike.same(name, answers, group)
 
 
 def main():
@@ -328,7 +323,7 @@ def main():
     with Pair("filter", agent=Filled) as pair:
         for agent in pair:
             agent.fill()
-        compare(alike, *pair)
+        compare(alike, pair)
     return alike.done()
 
 

@@ -2,7 +2,7 @@
 """Proxies and gateways: how they are registered and found (docs/consul/connect.md 9 to 11).
 
 A server of ours has a real client, and a real server has a client of ours, so every read
-also crosses the wire in both directions.
+also crosses the wire in both directions. Without the real Consul only our server runs.
 """
 
 import concurrent.futures
@@ -15,11 +15,11 @@ import threading
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path[:0] = [os.path.join(HERE, "lib"), os.path.join(HERE, "../cluster")]
-from agents import Cluster, have, wait_for          # noqa: E402
-from alike import Alike                             # noqa: E402
-from pair import plain                              # noqa: E402
+from agents import Cluster, wait_for                # noqa: E402
+from alike import HAS_REAL, Alike                   # noqa: E402
+from pair import SPAN, plain                        # noqa: E402
 
-NET = "127.244.17."
+NET = "127.%d.17." % SPAN
 NAMES = ["web", "WEB", "api", "db", "late", "absent", "consul", "side"]
 READS = [path + name for name in NAMES
          for path in ("catalog/connect/", "health/connect/", "health/ingress/")] + [
@@ -111,11 +111,16 @@ def reads(agent):
 
 
 def compare(alike, step, real, ours):
-    expected = dict(reads(real.servers[0]))
-    for agent in ours.agents + real.clients:
-        for path, got in reads(agent):
-            alike.same("gateways: " + path, expected[path], got,
-                       "%s, at %s (%s)" % (step, agent.name, agent.kind))
+    def compare_with(*agents):
+        for agent in agents:
+            for sides in zip(*expected, reads(agent)):
+                alike.same("gateways: %s, %s" % (sides[0][0], step), [got for _, got in sides],
+                           "%s, at %s (%s)" % (step, agent.name, agent.kind))
+
+    expected = [list(reads(real.servers[0]))] if real else []
+    compare_with(*ours.servers)
+    alike.only_live(step + ", at clients of the other kind",
+                    lambda: compare_with(*ours.clients, *real.clients))
 
 
 def check_wakes(alike, agent):
@@ -146,7 +151,7 @@ def check_federation(alike, real, ours):
     for path in ["catalog/gateway-services/in", "health/connect/db", *(
             "internal/federation-state" + end for end in ("s", "s/mesh-gateways", "/dc1", "/dc2"))]:
         for agent in ours.agents + real.clients:
-            alike.same("gateways: restored " + path, read(source, path), read(agent, path),
+            alike.same("gateways: restored " + path, [read(source, path), read(agent, path)],
                        "a real snapshot")
 
 
@@ -186,25 +191,23 @@ class Addresses:
 def main():
     alike = Alike("http")
     settings = {"performance": {"raft_multiplier": 1}, "alt_domain": "other."}
-    ours = Cluster("ours", Addresses(0), 1, int(have("real")), (), "real", settings=settings)
-    real = have("real") and Cluster("real", Addresses(10), 1, 1, (), "ours", settings=settings)
+    ours = Cluster("ours", Addresses(0), 1, int(HAS_REAL), (), "real", settings=settings)
+    real = HAS_REAL and Cluster("real", Addresses(10), 1, 1, (), "ours", settings=settings)
     clusters = [real, ours] if real else [ours]
     try:
         for cluster in clusters:
             cluster.start()
         wait_for("the clusters", lambda: all(
-            agent.get("/v1/health/service/consul") for one in clusters for agent in one.agents))
+            "lan_ipv4" in str(agent.get("/v1/health/service/consul"))
+            for one in clusters for agent in one.agents), 60)
         for step, writes in STEPS.items():
             for write in writes:
                 answers = [put(cluster.servers[0], *write) for cluster in clusters]
-                if real:
-                    alike.same("gateways: %s %s" % write, *answers, step)
-            if real:
-                compare(alike, step, real, ours)
+                alike.same("gateways: %s %s" % write, answers, step)
+            compare(alike, step, real, ours)
         check_wakes(alike, ours.servers[0])
         check_exposed(alike, [cluster.servers[0] for cluster in clusters])
-        if real:
-            check_federation(alike, real, ours)
+        alike.only_live("a real snapshot", check_federation, alike, real, ours)
     finally:
         for cluster in clusters:
             cluster.end()

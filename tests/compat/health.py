@@ -15,8 +15,9 @@ import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "lib"))
-from alike import Alike       # noqa: E402  (beside this file)
-from pair import Agent, Pair  # noqa: E402
+from alike import PATIENCE, Alike  # noqa: E402  (beside this file)
+from pair import Agent, Pair       # noqa: E402
+from record import portable        # noqa: E402
 
 SERVER = os.path.join(HERE, "..", "e2e", "health_server.py")
 
@@ -29,6 +30,11 @@ LOOSE = {
     "service:web1:5": "an alias of several that fail names one by chance",
     "http full": "Go says one of two things, by chance",
 }
+
+# Checks whose output depends on the machine's IPv6 and /etc/hosts.
+OF_MACHINE = {"http six", "tcp six", "tcp name"}
+# The status that shows a whole run, where an output does not.
+ENDS = {"http slow body": "passing", "sh killed": "critical"}
 
 SERVICES = [
     {"Name": "a"},
@@ -163,7 +169,7 @@ def redirected(server):
 
 
 def running(server):
-    """Checks that run each second, by id."""
+    """Checks that run, by id."""
     web = "http://%s:8080" % server
     rows = {"http " + path: {"HTTP": web + path} for path in (
         "/echo", "/code/204", "/code/429", "/code/500", "/redirect",
@@ -186,7 +192,7 @@ def running(server):
         "http empty": {"HTTP": web + "/echo", "Header": {"X-E": [""]}},
         "http tail": {"HTTP": web + "/big", "OutputMaxSize": 10},
         "http slow": {"HTTP": web + "/slow", "Timeout": "500ms"},
-        "http slow body": {"HTTP": web + "/slowbody", "Timeout": "500ms"},
+        "http slow body": {"HTTP": web + "/slowbody", "Timeout": "2500ms"},
         "http user": {"HTTP": "http://u:p@%s:8080/echo" % server},
         "http password": {"HTTP": "http://u:p@127.0.0.1:1/"},
         "http full": {"HTTP": "http://%s:8081/" % server,
@@ -206,17 +212,17 @@ def running(server):
         "tcp no port": {"TCP": "localhost"},
         "tcp colons": {"TCP": "a:b:c"},
         "tcp name": {"TCP": "localhost:1"},
-        "sh timeout": {"Args": ["sh", "-c", "echo hi; sleep 5"],
-                       "Timeout": "500ms"},
+        "sh timeout": {"Args": ["sh", "-c", "echo hi; sleep 20"],
+                       "Timeout": "2500ms"},
         "sh long": {"Args": ["sh", "-c", "seq 2000; exit 1"]},
-        "sh killed": {"Args": ["sh", "-c", "kill -9 $$"]},
+        "sh killed": {"Args": ["sh", "-c", "kill -9 $$"], "Status": "warning"},
         "sh none": {"Args": ["nosuchcmd"]},
         "sh true": {"Args": ["true"]},
         "sh not exec": {"Args": ["/etc/passwd"]},
         "sh both": {"Args": ["sh", "-c", "echo out; echo err >&2; exit 2"]},
         "sh small": {"Args": ["sh", "-c", "seq 100"], "OutputMaxSize": 10},
         "sh background": {"Args": ["sh", "-c", "sleep 20 & echo bg"],
-                          "Timeout": "700ms"},
+                          "Timeout": "2500ms"},
     })
     return rows
 
@@ -231,28 +237,51 @@ class Checking(Agent):
 class Comparison:
     """Sends requests to both agents and compares the answers."""
 
-    def __init__(self, real, ours):
-        self.real, self.ours = real, ours
+    def __init__(self, pair):
+        self.pair = pair
         self.tally = Alike("http")
-
-    def check(self, name, real, ours):
-        """One comparison."""
-        self.tally.same("checks " + name, real, ours)
 
     def same(self, method, path, body=None):
         """Send the same request to both: status and text must be the same."""
         name = "%s %s %s" % (method, path, json.dumps(body) if body else "")
-        self.check(name[:100], self.real.call(method, path, body),
-                   self.ours.call(method, path, body))
+        self.tally.same("checks " + portable(name)[:100],
+                        [agent.call(method, path, body) for agent in self.pair])
 
-    def rows(self, path, key, loose=()):
-        """Compare a JSON object of both agents, member by member."""
-        tables = [key(json.loads(agent.call("GET", path)[1]))
-                  for agent in (self.real, self.ours)]
-        for row in sorted(set(tables[0]) | set(tables[1])):
-            if row not in loose:
-                self.check("%s: %s" % (path, row), tables[0].get(row),
-                           tables[1].get(row))
+    def rows(self, path, key, is_wanted=lambda row: True):
+        """Compare a JSON object of both agents, member by member.
+
+        On a busy machine any run of a check may miss its timeout, so each member
+        counts as soon as it has been seen alike."""
+        seen, settled = {}, set()
+        end = time.monotonic() + PATIENCE
+        while True:
+            tables = [key(agent.json(path)) for agent in self.pair]
+            for row in filter(is_wanted, set().union(*tables)):
+                name = "checks %s: %s" % (path, row)
+                if name not in settled:
+                    seen[name] = [table.get(row) for table in tables]
+                    if all(has_run(row, one) for one in seen[name]) and \
+                            self.tally.is_settled(name, seen[name]):
+                        settled.add(name)
+            if len(settled) == len(seen) or time.monotonic() > end:
+                break
+            time.sleep(1)
+        for name in sorted(seen):
+            self.tally.same(name, seen[name])
+
+    def checks(self, path, key):
+        self.rows(path, key, lambda row: row not in LOOSE and row not in OF_MACHINE)
+        self.tally.only_live("checks %s: IPv6 and localhost" % path,
+                             self.rows, path, key, OF_MACHINE.__contains__)
+
+
+def has_run(name, row):
+    """Whether a row is more than what both agents show before a check has done its work."""
+    if row is None or row.get("Type") not in ("http", "tcp", "script"):
+        return True
+    if name in ENDS:
+        return row["Status"] == ENDS[name]
+    return bool(row["Output"]) or row["Status"] != "critical"
 
 
 def without_indexes(row):
@@ -268,7 +297,7 @@ def compare(both, server):
     for body in CHECKS:
         both.same("PUT", CHECK, body)
     for name, body in (running(server) | redirected(server)).items():
-        both.same("PUT", CHECK, dict(body, Name=name, Interval="1s"))
+        both.same("PUT", CHECK, {"Name": name, "Interval": "5s", "Timeout": "60s", **body})
     for path in OTHERS:
         both.same("PUT", "/v1/agent/" + path)
     for name, body in UPDATES:
@@ -277,11 +306,10 @@ def compare(both, server):
     both.same("PUT", SERVICE, {"Name": "i", "Port": 3, "Check": {
         "TTL": "1h", "Status": "warning"}})
     both.same("PUT", CHECK, {"Name": "nn", "TTL": "2h", "ServiceID": "a"})
-    time.sleep(4)
-    both.rows("/v1/agent/checks", lambda table: table, LOOSE)
+    both.checks("/v1/agent/checks", lambda table: table)
     both.rows("/v1/agent/services", lambda table: table)
-    both.rows("/v1/health/node/n1", lambda rows: {
-        row["CheckID"]: without_indexes(row) for row in rows}, LOOSE)
+    both.checks("/v1/health/node/n1", lambda rows: {
+        row["CheckID"]: without_indexes(row) for row in rows})
     both.rows("/v1/catalog/node-services/n1", lambda reply: {
         row["ID"]: without_indexes(row) for row in reply["Services"]})
     both.same("PUT", SERVICE + "?replace-existing-checks",
@@ -289,7 +317,7 @@ def compare(both, server):
     both.same("PUT", "/v1/agent/service/maintenance/c?enable=false")
     both.same("PUT", "/v1/agent/service/deregister/web1")
     both.same("PUT", "/v1/agent/check/deregister/y")
-    both.rows("/v1/agent/checks", lambda table: table, LOOSE)
+    both.checks("/v1/agent/checks", lambda table: table)
 
 
 def main():
@@ -299,7 +327,7 @@ def main():
         with subprocess.Popen([sys.executable, SERVER, server, "8080"],
                               stderr=subprocess.DEVNULL) as web:
             try:
-                both = Comparison(*pair)
+                both = Comparison(pair)
                 compare(both, server)
             finally:
                 web.terminate()

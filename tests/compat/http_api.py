@@ -1,8 +1,7 @@
 #!/usr/bin/env python3
 """Sends the same HTTP requests to the real Consul and to ours, and compares.
 
-Both are started here, each on a loopback address of its own. Without a real Consul
-(CONSUL_REAL, see tests/e2e/helpers.bash) the test is skipped. Status, headers and body
+Both are started here, each on a loopback address of its own. Status, headers and body
 are compared after ids, indexes, addresses and times have been replaced. Each request is
 one TAP line.
 """
@@ -17,7 +16,7 @@ import sys
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "lib"))
 
-from alike import Alike             # noqa: E402  (beside this file)
+from alike import PATIENCE, Alike   # noqa: E402  (beside this file)
 from pair import PORT, Agent, Pair  # noqa: E402
 
 UUID = "adf4238a-882b-9ddc-4a9d-5b6758e4159e"  # an id that nothing has
@@ -26,10 +25,9 @@ TEXT = {"Content-Type": "text/plain"}
 
 # --- Sending. ---
 
-def send(address, data, patience):
+def send(address, data):
     """Open a connection, send, and read until the answer is complete or the connection ends."""
-    with socket.create_connection((address, PORT), 5) as sock:
-        sock.settimeout(patience)
+    with socket.create_connection((address, PORT), PATIENCE) as sock:
         sock.sendall(data)
         got = b""
         try:
@@ -50,8 +48,8 @@ class Server(Agent):
 
     session = None
 
-    def send(self, data, patience=5.0):
-        return send(self.address, data, patience)
+    def send(self, data):
+        return send(self.address, data)
 
 
 def is_whole(data):
@@ -572,12 +570,14 @@ def raw_cases():
 def main():
     result = Alike("http")
     with Pair("http", ["-ui"], Server) as pair:
+        for server in pair:
+            server.place()
         for name, data in cases():
             answers = [
                 [line.decode("latin-1") for line in alike(
                     data(server) if callable(data) else server.send(data))]
                 for server in pair]
-            result.same(name, *answers)
+            result.same(name, answers)
     return result.done()
 
 

@@ -14,7 +14,7 @@ import stat
 import subprocess
 import sys
 
-from alike import Alike
+from alike import PATIENCE, Alike
 from http_api import Pair, Server, alike, is_whole, request, unchunk
 
 
@@ -29,7 +29,7 @@ def configuration(folder, address):
             "use_cache": False,
         },
         "addresses": {"http": "%s unix://%s/http.sock" % (address, folder)},
-        "unix_sockets": {"mode": "0640", "group": "0"},
+        "unix_sockets": {"mode": "0640", "group": str(os.getgid())},
         "translate_wan_addrs": True,
         "discovery_max_stale": "10s",
         "disable_http_unprintable_char_filter": True,
@@ -84,7 +84,7 @@ class Configured(Server):
 
     def by_socket(self, data):
         with socket.socket(socket.AF_UNIX) as sock:
-            sock.settimeout(5)
+            sock.settimeout(PATIENCE)
             sock.connect(self.folder + "/http.sock")
             sock.sendall(data)
             got = b""
@@ -126,31 +126,31 @@ def cases():
     yield "POST /v1/acl/login", request("POST", "/v1/acl/login", "{}")
 
 
-def compare(result, real, ours):
+def compare(result, pair):
     def same(name, answers):
-        result.same("configured " + name, *[
+        result.same("configured " + name, [
             [line.decode("latin-1") for line in alike(answer)]
             for answer in answers])
 
     for name, data in cases():
-        same(name, [server.send(data) for server in (real, ours)])
+        same(name, [server.send(data) for server in pair])
     for name, data in [
             ("GET", request("GET", "/v1/kv/none")),
             ("PUT", request("PUT", "/v1/kv/a", "x")),
             ("PUT big", request("PUT", "/v1/kv/a", "x" * 1001)),
             ("PUT txn", request("PUT", "/v1/txn", "[" + " " * 2000 + "]"))]:
         same("socket " + name,
-             [server.by_socket(data) for server in (real, ours)])
-    result.same("configured socket's mode and group", *[
+             [server.by_socket(data) for server in pair])
+    result.same("configured socket's mode and group", [
         [oct(stat.S_IMODE(os.stat(server.folder + "/http.sock").st_mode)),
-         os.stat(server.folder + "/http.sock").st_gid]
-        for server in (real, ours)])
-    result.same("configured CLI over the socket", *[
+         os.stat(server.folder + "/http.sock").st_gid == os.getgid()]
+        for server in pair])
+    result.same("configured CLI over the socket", [
         subprocess.run([server.program, "kv", "get", "none"], capture_output=True,
                        env={"CONSUL_HTTP_ADDR":
                             "unix://%s/http.sock" % server.folder},
                        check=False).stderr.decode()
-        for server in (real, ours)])
+        for server in pair])
 
 
 def tree_of(server, path):
@@ -182,46 +182,51 @@ def shape(tree):
     return type(tree).__name__
 
 
-def compare_self(result, real, ours):
-    trees = [tree_of(server, "/v1/agent/self") for server in (real, ours)]
-    del trees[1]["Member"]["Tags"]["log_id"]  # only our servers have it
+def compare_self(result, pair):
+    trees = [tree_of(server, "/v1/agent/self") for server in pair]
+    del trees[-1]["Member"]["Tags"]["log_id"]  # only our servers have it
     rows = [flat(tree["DebugConfig"]) for tree in trees]
-    result.same("DebugConfig: its keys", list(rows[0]), list(rows[1]))
+    result.same("DebugConfig: its keys", map(list, rows))
     for key in rows[0]:
         values = []
-        for server, row in ((real, rows[0]), (ours, rows[1])):
+        for server, row in zip(pair, rows):
             text = json.dumps(row.get(key), sort_keys=True)
+            if key == ".UnixSocketGroup":
+                text = text.replace(str(os.getgid()), "OWN")
             for own in (server.folder, server.address):
                 text = text.replace(own, "OWN")
             text = re.sub(r"/(real|ours)\b", "/OWN", text)
             values.append(re.sub(r"[0-9a-f-]{36}", "UUID", text))
-        result.same("DebugConfig" + key, *values, group="DebugConfig")
+        result.same("DebugConfig" + key, values, group="DebugConfig")
     for part in ("Config", "Coord", "Member", "Meta"):
-        result.same("self: shape of " + part, shape(trees[0][part]),
-                    shape(trees[1][part]))
+        result.same("self: shape of " + part,
+                    [shape(tree[part]) for tree in trees])
     stats = [{part: sorted(values) for part, values in tree["Stats"].items()}
              for tree in trees]
-    for part in stats[0]:
-        result.same("self: Stats of " + part, stats[0][part],
-                    stats[1].get(part))
-    hosts = [tree_of(server, "/v1/agent/host") for server in (real, ours)]
-    result.same("host: its shape", shape(hosts[0]), shape(hosts[1]))
+    for part in result.of_real("self: parts of Stats", lambda: list(stats[0])):
+        result.same("self: Stats of " + part, [one.get(part) for one in stats])
+
+
+def compare_host(result, pair):
+    hosts = [tree_of(server, "/v1/agent/host") for server in pair]
+    result.same("host: its shape", map(shape, hosts))
     for part, key in [("Memory", "total"), ("Host", "hostname"),
                       ("Host", "platform"), ("Host", "platformVersion"),
                       ("Host", "platformFamily"), ("Host", "kernelVersion"),
                       ("Host", "kernelArch"), ("Host", "hostid"),
                       ("Host", "virtualizationRole"), ("Disk", "total"),
                       ("Disk", "fstype"), ("Disk", "path")]:
-        result.same("host: %s.%s" % (part, key), hosts[0][part][key],
-                    hosts[1][part][key], group="host")
-    result.same("host: CPU", hosts[0]["CPU"], hosts[1]["CPU"])
+        result.same("host: %s.%s" % (part, key),
+                    [host[part][key] for host in hosts], group="host")
+    result.same("host: CPU", [host["CPU"] for host in hosts])
 
 
 def main():
     result = Alike("http")
     with Pair("config", ["-ui"], Configured) as pair:
-        compare(result, *pair)
-        compare_self(result, *pair)
+        compare(result, pair)
+        compare_self(result, pair)
+        result.only_live("/v1/agent/host", compare_host, result, pair)
     return result.done()
 
 

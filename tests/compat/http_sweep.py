@@ -16,7 +16,7 @@ import socket
 import sys
 import time
 
-from alike import Alike
+from alike import PATIENCE, Alike
 from http_api import (HERE, PORT, UUID, Pair, Server, alike, is_whole,
                       request)
 
@@ -180,8 +180,8 @@ class Line:
 
     def send(self, data):
         if self.sock is None:
-            self.sock = socket.create_connection((self.server.address, PORT), 5)
-            self.sock.settimeout(10)
+            self.sock = socket.create_connection(
+                (self.server.address, PORT), PATIENCE)
         try:
             self.sock.sendall(data)
         except OSError:
@@ -233,8 +233,8 @@ def made_alike(pattern, answer):
     return [line.decode("latin-1") for line in lines]
 
 
-def sweep(result, ours, real, only):
-    lines = [Line(real), Line(ours)]
+def sweep(result, pair, only):
+    lines = [Line(server) for server in pair]
     total = 0
     for pattern, methods in routes():
         if only and not any(part in pattern for part in only):
@@ -251,16 +251,16 @@ def sweep(result, ours, real, only):
                     print("# %s took %.1f s: %s" % (
                         line.server.name, time.monotonic() - started, name))
                 rows.append(made_alike(pattern, answer))
-            result.same("sweep " + name, rows[0], rows[1],
-                        group="sweep " + pattern)
+            result.same("sweep " + name, rows, group="sweep " + pattern)
     print("# %d requests" % total)
 
 
 def main():
-    result = Alike("http")
+    result = Alike("http", is_usual=not sys.argv[1:])
     with Pair("sweep", ["-ui"], Server) as pair:
-        real, ours = pair
-        sweep(result, ours, real, sys.argv[1:])
+        for server in pair:
+            server.place()
+        sweep(result, pair, sys.argv[1:])
     return result.done()
 
 

@@ -13,14 +13,15 @@ import sys
 import tempfile
 import warnings
 
-from alike import Alike, real_or_skip
+from alike import PROGRAMS, Alike
+from pair import SPAN
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "../cluster"))
 
 from agents import ROOT, wait_for  # noqa: E402
 from https_client import PREFACE, Http2, Server, ask, certificates, rest  # noqa: E402
 
-ADDRESSES = {"real": "127.0.85.2", "ours": "127.0.85.3"}
+ADDRESSES = {"real": f"127.{SPAN}.85.2", "ours": f"127.{SPAN}.85.3"}
 TLS = ssl.TLSVersion
 NO_PAIR = {"cert_file": None, "key_file": None}
 ADMISSION = {
@@ -47,7 +48,7 @@ REQUESTS = (("/",), ("/", "-I"), ("/nothing",), ("/v1//kv/a",), ("/v1/kv/a", "-X
 @contextlib.contextmanager
 def pair(folder, keys, flags=(), waits=True):
     """Yields the real agent and ours. `keys` may be a function of the agent."""
-    agents = [Server(kind, address, folder, flags) for kind, address in ADDRESSES.items()]
+    agents = [Server(kind, ADDRESSES[kind], folder, flags) for kind in PROGRAMS]
     try:
         for agent in agents:
             agent.configure(**(keys(agent) if callable(keys) else keys))
@@ -128,7 +129,7 @@ def routes(alike, ours):
 
 def compare(alike, folder):
     def same(group, name, agents, observe, *arguments):
-        alike.same(f"https, {group}: {name}", *(observe(a, *arguments) for a in agents), group)
+        alike.same(f"https, {group}: {name}", [observe(a, *arguments) for a in agents], group)
 
     for row, keys in ADMISSION.items():
         with pair(folder, keys) as agents:
@@ -162,11 +163,10 @@ def compare(alike, folder):
         for version in ("--http1.1", "--http2"):
             for request in REQUESTS:
                 same(version, " ".join(request), agents, answer, *request, version)
-        routes(alike, agents[1])
+        routes(alike, agents[-1])
 
 
 def main():
-    real_or_skip()
     warnings.simplefilter("ignore", DeprecationWarning)  # of TLS 1.0 and 1.1
     alike = Alike("http")
     with tempfile.TemporaryDirectory(prefix="compat-https.") as folder:

@@ -45,7 +45,7 @@ BAD = [b"", b"null", b"{}", b"{", intention(action=1), intention(SourceType=1),
 
 class Server(Agent):
     def config(self):
-        return {"disable_update_check": True, "performance": {"raft_multiplier": 1}}
+        return {"performance": {"raft_multiplier": 1}}
 
     def open(self, method, path, body=None):
         connection = http.client.HTTPConnection(self.address, PORT, timeout=30)
@@ -114,12 +114,12 @@ def snapshots(alike, real, ours):
     for giver, taker in ((real, ours), (ours, real)):
         giver.call("POST", "/v1/" + ALL, intention(giver.name, "*"))
         taker.open("PUT", "snapshot", giver.open("GET", "snapshot").read()).read()
-        alike.same("intentions in a snapshot of " + giver.name, real.listed(), ours.listed())
+        alike.same("intentions in a snapshot of " + giver.name, [real.listed(), ours.listed()])
     for server in (real, ours):
         server.answer("PUT", ALL + "/FIRST", {**FULL, "SourceName": "a"})
     for field in ("SourceName", "Hash", "CreatedAt", "CreateIndex"):
         alike.same(f"intentions: {field} after an update",
-                   real.listed()[0][field], ours.listed()[0][field])
+                   [real.listed()[0][field], ours.listed()[0][field]])
 
 
 def main():
@@ -127,10 +127,10 @@ def main():
     with Pair("intentions", agent=Server) as pair:
         for request in itertools.chain(authorizations(["early"]), reads(), writes(), reads(),
                                        authorizations(["db", "DB", "other", "*", ""])):
-            alike.same("%s %s %.100s" % request, *(server.answer(*request) for server in pair),
+            alike.same("%s %s %.100s" % request, [server.answer(*request) for server in pair],
                        "%s %s" % (request[0], request[1].split("?")[0]))
-        alike.same("a blocking match", *map(blocking, pair))
-        snapshots(alike, *pair)
+        alike.same("a blocking match", map(blocking, pair))
+        alike.only_live("snapshots of each other", snapshots, alike, *pair)
     return alike.done()
 
 

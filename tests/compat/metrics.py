@@ -14,8 +14,8 @@ import sys
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "lib"))
-from alike import Alike       # noqa: E402  (beside this file)
-from pair import Agent, Pair  # noqa: E402
+from alike import Alike              # noqa: E402  (beside this file)
+from pair import Agent, Pair, until  # noqa: E402
 
 CONFIG = {"telemetry": {
     "prometheus_retention_time": "60s", "disable_hostname": True,
@@ -89,7 +89,7 @@ class Measured(Agent):
             self.ask(method, path, body)
         for question in (["web.service.consul"], ["n1.node.consul"],
                          ["-x", self.address], ["example.com"]):
-            subprocess.run(["dig", "+short", "+tries=1", "+time=2", "-p",
+            subprocess.run(["dig", "+short", "+tries=1", "+time=30", "-p",
                             "8600", "@" + self.address] + question,
                            stdout=subprocess.DEVNULL, check=False)
 
@@ -131,27 +131,29 @@ def label_names(kind_and_labels):
     return kind, sorted({tuple(name for name, _ in one) for one in sets})
 
 
-def compare(alike, real, ours):
-    (theirs, their_counts), (own, own_counts) = (
+def compare(alike, pair):
+    kinds, counts = zip(*(
         take_apart(agent.ask("GET", "/v1/agent/metrics?format=prometheus"))
-        for agent in (real, ours))
-    for name in sorted(set(theirs) | set(own)):
+        for agent in pair))
+    for name in sorted(set().union(*kinds)):
         alike.same("metric " + name,
-                   label_names(theirs[name]) if name in theirs else None,
-                   label_names(own[name]) if name in own else None,
+                   [label_names(one[name]) if name in one else None for one in kinds],
                    group="names, kinds and labels of metrics")
-    for key in sorted(set(their_counts) | set(own_counts)):
+    for key in sorted(set().union(*counts)):
         if COUNTED.match(key[0]) and "health_node" not in key[0]:
             alike.same("counted %s%s" % (key[0], dict(key[1]) or ""),
-                       their_counts.get(key), own_counts.get(key),
-                       group="how often")
-    shapes = [shape(json.loads(agent.ask("GET", "/v1/agent/metrics")))
-              for agent in (real, ours)]
-    alike.same("shape of /v1/agent/metrics", *shapes)
-    for agent in (real, ours):
+                       [one.get(key) for one in counts], group="how often")
+
+    def shapes():
+        return [shape(agent.json("/v1/agent/metrics")) for agent in pair]
+
+    until("an interval with all kinds of metrics", lambda: all(
+        one[kind] for one in shapes() for kind in ("Gauges", "Counters", "Samples")))
+    alike.soon("shape of /v1/agent/metrics", shapes)
+    for agent in pair:
         pretty = agent.ask("GET", "/v1/agent/metrics?pretty")
         names = [one["Name"] for one in json.loads(pretty)["Gauges"]]
-        alike.holds("gauges are sorted at " + agent.address,
+        alike.holds("gauges are sorted at " + agent.name,
                     names == sorted(names), str(names))
 
 
@@ -160,7 +162,7 @@ def main():
     with Pair("metrics", ["-dev"], Measured) as pair:
         for agent in pair:
             agent.traffic()
-        compare(alike, *pair)
+        compare(alike, pair)
     return alike.done()
 
 

@@ -14,15 +14,14 @@ import json
 import os
 import re
 import sys
-import time
 import urllib.error
 import urllib.request
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)),
                                 "lib"))
 import dns                         # noqa: E402  (beside this file)
-from alike import Alike            # noqa: E402
-from pair import PORT, Pair, UUID  # noqa: E402
+from alike import PATIENCE, Alike  # noqa: E402
+from pair import PORT, Pair, UUID, until  # noqa: E402
 
 NO_UUID = "11111111-2222-3333-4444-555555555555"
 HEADERS = ("content-type", "x-consul-effective-consistency", "allow",
@@ -260,7 +259,7 @@ def call(agent, method, path, body=None, headers=None):
         "http://%s:%d%s" % (agent.address, PORT, path), data,
         headers or {}, method=method)
     try:
-        with urllib.request.urlopen(request, timeout=20) as answer:
+        with urllib.request.urlopen(request, timeout=PATIENCE) as answer:
             return answer.status, dict(answer.headers), answer.read().decode()
     except urllib.error.HTTPError as error:
         return error.code, dict(error.headers), error.read().decode()
@@ -330,7 +329,7 @@ class Both:
         name = "query %s %s %s" % (method, path, "" if body is None else body
                                    if isinstance(body, bytes) else
                                    json.dumps(body)[:150])
-        self.alike.same(name.strip(), seen[0], seen[1], group=self.group)
+        self.alike.same(name.strip(), seen, group=self.group)
 
     def create(self, body, name):
         """Create a query in both agents; its ids are kept under this name."""
@@ -341,7 +340,7 @@ class Both:
             if status == 200:
                 self.learn(agent, name, json.loads(text)["ID"])
             seen.append((status, own(text, agent)))
-        self.alike.same("query create %s" % name, *seen, group=self.group)
+        self.alike.same("query create %s" % name, seen, group=self.group)
 
     def dns(self, name, kind, via, size, options=b""):
         seen = []
@@ -356,13 +355,13 @@ class Both:
                 [sorted(str(row).replace(host, "<address>") for row in part)
                  for part in answer.sections]))
         self.alike.same("query dns %s %s %s %d %s" % (
-            name, kind, via, size, options.hex()), *seen, group=self.group)
+            name, kind, via, size, options.hex()), seen, group=self.group)
 
     def dns_order(self, name):
         seen = [[row[4] for row in dns.decode(dns.ask(
             agent.address, 8600, dns.encode(name, "SRV"), "tcp")).sections[0][:3]]
                 for agent in self.agents]
-        self.alike.same("query dns order of %s" % name, *seen,
+        self.alike.same("query dns order of %s" % name, seen,
                         group=self.group)
 
 
@@ -544,11 +543,9 @@ def main():
         prepare(both)
         writes(both)
         reads(both)
-        end = time.monotonic() + 20  # coordinates go into the log in batches
-        while time.monotonic() < end and not all(
-                call(agent, "GET", "/v1/coordinate/node/nb")[0] == 200
-                for agent in both.agents):
-            time.sleep(0.2)
+        until("coordinates, which go into the log in batches", lambda: all(
+            agent.get("/v1/coordinate/node/" + row["Node"])[0] == 200
+            for agent in pair for row in coordinates()))
         executes(both)
         near(both)
         names(both)

@@ -2,7 +2,7 @@
 """TLS between agents and in checks, by the real Consul and by ours.
 
 Compares sections 1 to 4, 6, 8 and 10 of docs/consul/tls.md. Each client agent
-calls the server of the other kind. Prints TAP.
+calls the server of the other kind; without the real Consul ours calls ours. Prints TAP.
 """
 
 import http.server
@@ -15,16 +15,16 @@ import subprocess
 import sys
 import tempfile
 import threading
-import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "lib"))
-from alike import Alike       # noqa: E402  (beside this file)
-from pair import Agent, Pair  # noqa: E402
+from alike import PATIENCE, Alike     # noqa: E402  (beside this file)
+from pair import Agent, Pair, until  # noqa: E402
+from record import hide              # noqa: E402
 
 FOLDER = tempfile.TemporaryDirectory(prefix="compat-certificates.")
 PING = b"\x82\xa3Seq\x01\xadServiceMethod\xabStatus.Ping\x80"
-BASE = {"disable_update_check": True, "ports": {"grpc": -1}, "leave_on_terminate": False,
+BASE = {"ports": {"grpc": -1}, "leave_on_terminate": False,
         "performance": {"rpc_hold_timeout": "50ms", "leave_drain_time": "1ms"}}
 NUMBERS = itertools.count(10)
 V12, V13 = ssl.TLSVersion.TLSv1_2, ssl.TLSVersion.TLSv1_3
@@ -101,20 +101,8 @@ class TlsAgent(Agent):
                          "-data-dir=" + os.path.join(pair.folder, "data" + number)], keys=keys)
 
 
-def until(function):
-    deadline = time.monotonic() + 30
-    while time.monotonic() < deadline:
-        try:
-            if result := function():
-                return result
-        except OSError:
-            pass
-        time.sleep(0.03)
-    raise SystemExit("Bail out! waited in vain")
-
-
 def timeless(text):
-    return re.sub(r"current time \S+| or temporarily enable.*", "", text)
+    return re.sub(r"current time \S+|\d{4}-\d\d-\d\dT\S+Z| or temporarily enable.*", "", text)
 
 
 def ping(agent, way, name=None, version=V13):
@@ -157,26 +145,26 @@ def refusals(alike, pair):
         agents = [agent.client(pair, keys) for agent in pair]
         try:
             alike.same("tls start: " + name,
-                       *((one.process.wait(30), one.log()) for one in agents), group="start")
+                       [(one.process.wait(PATIENCE), one.log()) for one in agents], group="start")
         finally:
             for one in agents:
                 one.stop()
     for name, keys in REFUSED.items():
-        alike.same("tls reload: " + name, *((agent.reload(keys), ping(agent, "byte 3"))
-                                            for agent in pair), group="reload")
+        alike.same("tls reload: " + name, [(agent.reload(keys), ping(agent, "byte 3"))
+                                           for agent in pair], group="reload")
 
 
 def called(alike, pair):
     for row, keys in CALLED.items():
         group = "called with " + row
-        alike.same(group, *((agent.reload(keys), ping(agent, "plain")) for agent in pair),
+        alike.same(group, [(agent.reload(keys), ping(agent, "plain")) for agent in pair],
                    group=group)
         for way, name, version in itertools.product(
                 ("byte 3", "native"), CALLERS if keys is STRICT else CALLERS[:3], (V12, V13)):
             alike.same("tls %s, %s, %s, %s" % (row, way, name, version.name),
-                       *(ping(agent, way, name, version) for agent in pair), group=group)
-    alike.same("tls log", *({timeless(text) for text in re.findall(
-        r'failed to read byte: .* error="(.*certificate.*)"', agent.log())} for agent in pair))
+                       [ping(agent, way, name, version) for agent in pair], group=group)
+    alike.same("tls log", [{timeless(text) for text in re.findall(
+        r'failed to read byte: .* error="(.*certificate.*)"', agent.log())} for agent in pair])
 
 
 def write(client):
@@ -189,7 +177,7 @@ def dial(pair, keys):
     clients = [agent.client(pair, keys | {"start_join": [server.address]})
                for agent, server in zip(pair, reversed(pair.agents))]
     try:
-        texts = [until(lambda one=one: write(one)) for one in clients]
+        texts = [until("an answer to a write", lambda one=one: write(one)) for one in clients]
         # How a caller learns that the server has closed the connection is a race.
         return ["closed" if text.startswith("rpc error") and "get conn" not in text else text
                 for text in texts]
@@ -210,9 +198,7 @@ def dialling(alike, pair):
         for agent in pair:
             agent.reload(keys)
         for mode, client in clients.items():
-            real, ours = dial(pair, client)
-            alike.same("tls %s dials %s" % (mode, name), real, ours)
-            print("# " + ours.strip())
+            alike.same("tls %s dials %s" % (mode, name), dial(pair, client))
 
 
 class Checked(http.server.BaseHTTPRequestHandler):
@@ -228,7 +214,7 @@ def check(agent, keys, url, skips):
     agent.reload(keys | {"enable_agent_tls_for_checks": True})
     agent.call("PUT", "/v1/agent/check/register",
                {"Name": name, "HTTP": url, "Interval": "1s", "TLSSkipVerify": skips})
-    return until(lambda: agent.json("/v1/agent/checks")[name]["Output"])
+    return until("a result", lambda: agent.json("/v1/agent/checks")[name]["Output"])
 
 
 def checks(alike, pair):
@@ -241,15 +227,14 @@ def checks(alike, pair):
     server.socket = context.wrap_socket(server.socket, server_side=True)
     threading.Thread(target=server.serve_forever, daemon=True).start()
     url = "https://%s:%d/" % server.server_address
+    hide(url, "url")
     named = {"server_name": "server.dc1.consul"}
     for name, keys, skips in (
             ("server_name", FULL | named, False), ("node name", FULL, False),
             ("skipped", FULL, True), ("no certificate", CA | named, False),
             ("other CA", FULL | named | {"ca_file": pem("other-ca")}, False),
             ("tls13", FULL | named | {"tls_min_version": "tls13"}, False)):
-        real, ours = (check(agent, keys, url, skips) for agent in pair)
-        alike.same("tls check: " + name, real, ours)
-        print("# " + ours)
+        alike.same("tls check: " + name, [check(agent, keys, url, skips) for agent in pair])
 
 
 def main():
@@ -257,7 +242,7 @@ def main():
     subprocess.run([os.path.join(HERE, "../lib/certificates"), FOLDER.name], check=True)
     os.mkdir(os.path.join(FOLDER.name, "empty"))
     with Pair("tls", ["-dev"], TlsAgent) as pair:
-        alike.same("tls settings shown", *(shown(agent) for agent in pair))
+        alike.same("tls settings shown", map(shown, pair))
         for part in (refusals, called, dialling, checks):
             part(alike, pair)
     return alike.done()

@@ -134,7 +134,7 @@ def both(alike, agents, name, group, *request):
         if callable(body):
             body = body()
         answers.append(plain(agent, agent.ask(method, target, body)))
-    alike.same("txn " + name[:200], answers[0], answers[1], group)
+    alike.same("txn " + name[:200], answers, group)
 
 
 def sizes(alike, agents):

@@ -474,6 +474,8 @@ ADDRESSES = (
     "127.0.0.1:99999", "127.0.0.1:zz", "ftp://127.0.0.1:1", "localhost:1",
     "http://127.0.0.1:1/", "https://127.0.0.1:1", "[::1]:1", "a b:1", ":1",
     "http://", "127.0.0.1", "unix://", "http://user@127.0.0.1:1")
+# Their errors depend on /etc/hosts, IPv6, or what listens on port 80.
+OF_MACHINE = ("localhost:1", "[::1]:1", "127.0.0.1")
 
 CLIENT = """
 members -http-addr=127.0.0.1:2

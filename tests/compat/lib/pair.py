@@ -1,7 +1,7 @@
 """A real Consul and one of ours, started in the same way on addresses of their own.
 
     with Pair("clients", ["-ui"]) as pair:
-        for agent in pair:              # the real one, then ours
+        for agent in pair:              # the real one if there is one, then ours
             agent.name, agent.address
 """
 
@@ -12,12 +12,16 @@ import shutil
 import signal
 import socket
 import subprocess
+import sys
 import tempfile
 import time
 import urllib.error
 import urllib.request
 
-from alike import BUILD, real_or_skip
+from alike import HERE, PATIENCE, PROGRAMS
+
+sys.path.append(os.path.join(HERE, "../cluster"))
+from agents import wait_for  # noqa: E402
 
 PORT = 8500
 RESERVATION = socket.socket(socket.AF_UNIX)
@@ -38,6 +42,17 @@ def reserve_span():
 SPAN = reserve_span()
 
 
+def until(what, condition):
+    """Wait until condition() returns something true, and return that."""
+    def attempt():
+        try:
+            return condition()
+        except OSError:
+            return None
+
+    return wait_for(what, attempt, PATIENCE)
+
+
 class Agent:
     """A server on its own; ready when it leads and its own checks are in the catalog.
 
@@ -45,6 +60,7 @@ class Agent:
     with functions that send requests."""
 
     ROLE = ["-server", "-bootstrap-expect=1"]
+    unsynced = 0  # times that is_ready() saw its node without addresses
 
     def __init__(self, name, program, address, folder, flags):
         self.name = name
@@ -55,7 +71,7 @@ class Agent:
         os.chmod(self.folder, 0o755)  # our daemons do not stay root
         self.log_path = os.path.join(folder, name + ".log")
         words = [program, "agent", "-node=n1", "-bind=" + address,
-                 "-client=" + address] + flags
+                 "-client=" + address, "-hcl=disable_update_check=true"] + flags
         if "-dev" not in flags:
             words += self.ROLE + ["-data-dir=" + os.path.join(self.folder, "data")]
         config = self.config()
@@ -86,7 +102,7 @@ class Agent:
         request = urllib.request.Request("http://%s:%d%s" % (
             self.address, PORT, path), body, {}, method=method)
         try:
-            with urllib.request.urlopen(request, timeout=20) as answer:
+            with urllib.request.urlopen(request, timeout=PATIENCE) as answer:
                 return answer.status, answer.read().decode()
         except urllib.error.HTTPError as error:
             return error.code, error.read().decode()
@@ -99,10 +115,15 @@ class Agent:
 
     def is_ready(self):
         text = self.get("/v1/health/service/consul")[1]
+        if '"serfHealth"' in text and '"lan_ipv4"' not in text:
+            # The leader's registration may overwrite the agent's; a reload syncs again.
+            self.unsynced += 1
+            if self.unsynced % 100 == 0:
+                self.call("PUT", "/v1/agent/reload")
         return '"serfHealth"' in text and '"lan_ipv4"' in text
 
     def wait(self):
-        deadline = time.monotonic() + 60
+        deadline = time.monotonic() + PATIENCE
         while time.monotonic() < deadline and self.process.poll() is None:
             try:
                 if self.is_ready():
@@ -115,6 +136,13 @@ class Agent:
                 print("# " + line.rstrip())
         raise SystemExit("Bail out! %s does not lead" % self.name)
 
+    def place(self):
+        """Set its own coordinate. An agent sends it only after a random time, and its
+        arrival changes answers."""
+        self.call("PUT", "/v1/coordinate/update", {"Node": "n1", "Coord": {
+            "Vec": [0] * 8, "Error": 1.5, "Height": 1e-5}})
+        until("a coordinate", lambda: self.get("/v1/coordinate/node/n1")[0] == 200)
+
     def stop(self):
         self.process.send_signal(signal.SIGTERM)
         try:
@@ -125,18 +153,18 @@ class Agent:
 
 
 class Pair:
-    """Both agents; without a real Consul the test ends as skipped."""
+    """Both agents, or ours alone if there is no real Consul; `real` is None then."""
 
     def __init__(self, name, flags=(), agent=Agent):
-        real = real_or_skip()
         self.folder = tempfile.mkdtemp(prefix="compat-%s." % name)
         os.chmod(self.folder, 0o755)  # our daemons do not stay root
         self.network = "127.%d.3." % SPAN
         self.agents = [
-            agent("real", real, self.network + "2", self.folder,
-                  list(flags)),
-            agent("ours", os.path.join(os.path.abspath(BUILD), "proconsul"),
-                  self.network + "1", self.folder, list(flags))]
+            agent(kind, program, self.network + ("1" if kind == "ours" else "2"),
+                  self.folder, list(flags))
+            for kind, program in PROGRAMS.items()]
+        *others, self.ours = self.agents
+        self.real = others[0] if others else None
 
     def __iter__(self):
         return iter(self.agents)
