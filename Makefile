@@ -2,7 +2,8 @@
 #
 #   make            build into build/
 #   make run        install what is missing, build, start an agent (-dev -ui)
-#   make check      install the test tools, lint, and run every test
+#   make check      install what is missing, and test every feature
+#   make check-all  also linters, sanitizers, fuzzers, the real Consul and more
 #   make install    PREFIX=/usr/local SYSCONFDIR=/etc DESTDIR= CONSUL_NAME=no
 #   make uninstall  removes what install added; configuration and data stay
 #   make deb        Debian packages into build/
