@@ -20,10 +20,6 @@ FLAGS = ["--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--d
          "--no-proxy-server", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.*"]
 
 
-def have_browser():
-    return bool(shutil.which("chromium") and shutil.which("chromedriver"))
-
-
 class Browser:
     def __enter__(self):
         with contextlib.ExitStack() as held:

@@ -6,7 +6,6 @@
 Each page_NAME.py has CASES, a dictionary of names and functions that take a Page.
 All share one cluster and one browser, so a case removes the faults that it causes.
 """
-# Takes long.
 import importlib
 import pathlib
 import sys
@@ -15,7 +14,7 @@ HERE = pathlib.Path(__file__).resolve().parent
 sys.path.append(str(HERE.parent / "cluster"))
 import acls
 import network
-from driver import Browser, have_browser
+from driver import Browser
 from federation import Federation
 from page import Page, axe_source
 from tap import Tap
@@ -48,10 +47,7 @@ def run_all(tap, only="*", words=""):
 
 def main():
     with Tap() as tap:
-        if have_browser():
-            run_all(tap, *sys.argv[1:])
-        else:
-            tap.skip("the management page", "no chromium")
+        run_all(tap, *sys.argv[1:])
 
 
 if __name__ == "__main__":

@@ -1,5 +1,4 @@
 #!/usr/bin/env python3
-# Takes long.
 """ACLs within one datacenter: docs/consul/acl.md 7.1, 7.2 and 8.
 
 Each story has a cluster of its own, and all run at the same time.

@@ -1,5 +1,4 @@
 #!/usr/bin/env python3
-# Takes long.
 """ACLs in a primary and a secondary datacenter: docs/consul/acl.md 7.3.
 
 The same story is told with either kind as the primary.

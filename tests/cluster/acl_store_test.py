@@ -119,7 +119,7 @@ def tokens_expire(s):
     s.environment = {"LD_PRELOAD": library, "TEST_CLOCK": str(clock)}
     if subprocess.run([binary("ours"), "version"], env=s.environment,
                       capture_output=True).returncode != 0:
-        raise Skip("a sanitizer allows no other clock")
+        raise Skip("ASan allows no preloaded library")
     s.boot()
     lasting = s.make("token", ExpirationTTL="2h")
     brief = [s.make("token", ExpirationTTL="10m", Local=i == 0) for i in range(140)]

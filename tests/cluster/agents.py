@@ -22,7 +22,7 @@ from tap import Skip
 
 ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 OURS = os.path.join(os.environ.get("PROCONSUL_BUILD", os.path.join(ROOT, "build")), "proconsul")
-REAL = os.environ.get("CONSUL_REAL", os.path.expanduser("~/.cache/real-consul/root/usr/bin/consul"))
+REAL = os.environ.get("CONSUL_REAL", "")
 DAEMONS = ("gossipd", "raftd", "catalogd", "healthd", "httpd", "dnsd")
 NO_REAL = "needs the real Consul"
 TICKS = os.sysconf("SC_CLK_TCK")
@@ -136,6 +136,18 @@ def reap(pids):
             os.waitpid(pid, 0)
 
 
+def crashes_tell(log):
+    """Print the crashes in a log, for which tests/run fails the file; True if there are any.
+
+    The launcher restarts a daemon so quickly that cases may not notice."""
+    signs = os.path.join(ROOT, "tests/lib/crash_signs.txt")
+    found = subprocess.run(["grep", "-aE", "-A", "25", "-m", "4", "-f", signs, log],
+                           capture_output=True, text=True, errors="replace").stdout
+    for line in found.splitlines():
+        print("# crash: " + line, flush=True)
+    return bool(found)
+
+
 class Agent:
     """One agent, running or not. Its data and log are kept when it stops."""
 
@@ -189,6 +201,7 @@ class Agent:
         self.process.wait()
         reap(pids[1:])
         self.process, self.paused = None, []
+        crashes_tell(self.log)
 
     def stop(self, how=signal.SIGTERM, limit=20):
         """Ask the agent to end, and kill it after `limit` seconds; True if it ended itself."""
@@ -202,6 +215,7 @@ class Agent:
             self.kill()
             return False
         self.process = None
+        crashes_tell(self.log)
         return True
 
     def pause(self):

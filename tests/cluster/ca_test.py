@@ -311,7 +311,7 @@ def clocks(f):
     server.kill()
     clock = Clock(server, f.folder)
     if not clock.is_loaded:
-        raise Skip("the clock cannot be set")
+        raise Skip("ASan allows no preloaded library")
     clock.set(-3 * DAY)
     server.start()
     server.wait_for_log("not valid yet; check the servers' clocks")

@@ -1,5 +1,4 @@
 #!/usr/bin/env python3
-# Takes long.
 """A healthy federation, by the sections of docs/consul/datacenters.md.
 
 In the first run all agents are ours. In the second, dc3, dc4 and a client of dc1 are real.

@@ -3,7 +3,6 @@
 
 FAULT_SECONDS (40) is its length, FAULT_SEED its seed; `make chaos` runs longer.
 """
-# Runs alone.
 import os
 import random
 import sys

@@ -5,7 +5,7 @@ import shutil
 import subprocess
 import tempfile
 
-from agents import Agent, binary, wait_for
+from agents import Agent, crashes_tell, binary, wait_for
 
 ALIVE, LEFT, FAILED = 1, 3, 4
 NO_PATH = "No path to datacenter"
@@ -117,5 +117,4 @@ class Federation:
 
     def check_no_crash(self):
         for agent in self.agents:
-            for sign in ("Sanitizer", "runtime error", "Assertion", "panic:"):
-                assert sign not in agent.logged(), agent.logged()[-3000:]
+            assert not crashes_tell(agent.log), f"{agent.name} has crashed"

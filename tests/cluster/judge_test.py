@@ -191,7 +191,7 @@ def passes_keep_to_their_scope():
 
 def tokens_expire():
     if not CLOCK.is_loaded:
-        raise Skip("this build takes no preloaded clock")
+        raise Skip("ASan allows no preloaded library")
     token = Token("key_prefix::read", ExpirationTTL="1m")
     for _ in range(2):
         ok(token, "GET", "kv/a/1")

@@ -1,6 +1,5 @@
 #!/usr/bin/env python3
 """Large requests: whole, of one moment, and without stalling small ones."""
-# Runs alone.
 import gzip
 import http.client
 import json
@@ -65,7 +64,7 @@ def nothing_stalls(agent, path, *flags, output="/dev/null"):
         seconds, slowest = large.beside(agent, lambda: large.curl(agent, path, *flags, output=output))
         if max(slowest) < max(seconds / 8, 0.03):
             return
-    raise AssertionError(f"{slowest} s beside a request of {seconds} s")
+    raise AssertionError(f"too slow: {slowest} s beside a request of {seconds} s")
 
 
 def one_moment(agent):

@@ -120,7 +120,7 @@ def switched_off():
 
 def ageing():
     if not CLOCK.is_loaded:
-        raise Skip("the clock cannot be set")
+        raise Skip("ASan allows no preloaded library")
     old = issued("old")
     CLOCK.set(42 * HOUR)
     assert issued("old", after(old, "100ms")) == old

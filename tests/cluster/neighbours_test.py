@@ -1,5 +1,4 @@
 #!/usr/bin/env python3
-# Takes long.
 """Mixed clusters: a real client agent with three servers of ours, and a client of
 ours with three real servers. Both get the same tests.
 

@@ -1,5 +1,4 @@
 #!/usr/bin/env python3
-# Takes long.
 """A stream of changes says when it stalls, where it stands, and when the history is another."""
 import base64
 import contextlib

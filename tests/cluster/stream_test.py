@@ -17,7 +17,7 @@ from https_client import Http2, Server, certificates
 from tap import Skip
 
 sys.path.append(os.path.join(ROOT, "tests/browser"))
-from driver import Browser, have_browser
+from driver import Browser
 
 EVENTS = {"Accept": "text/event-stream"}
 
@@ -322,8 +322,8 @@ def under_consul(f):
 
 
 def event_source(f):
-    if not have_browser():
-        raise Skip("no chromium")
+    if os.environ.get("TESTS_LEVEL") == "check":
+        raise Skip("needs check-all")
     server = alone(f)
     write(server, ["k1"])
     with Browser() as browser:

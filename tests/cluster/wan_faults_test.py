@@ -1,5 +1,4 @@
 #!/usr/bin/env python3
-# Takes long.
 """Another datacenter dies, hangs, is renamed, comes back with other data, or leaves
 (docs/consul/datacenters.md 5, 10, 14). Gossip has its default timers, which take
 more than half a minute to notice a failure, so these tests see the router's own work.

@@ -1,5 +1,4 @@
 #!/usr/bin/env python3
-# Takes long.
 """Datacenters that are 30, 100 and 250 ms away, each in a network namespace, and a
 line that is cut (docs/consul/datacenters.md 3, 8, 10, 11).
 """

@@ -4,6 +4,7 @@
 # shellcheck disable=SC2016 # the shells of handlers expand the variables
 
 load helpers
+load tools
 bats_require_minimum_version 1.5.0
 
 setup_file() {
@@ -224,14 +225,17 @@ follows() {
 }
 
 @test "docs/changes.md: Go" {
+	need_check_all
 	example Go
 	echo 'package main; import ("encoding/json"; "fmt"; "log"; "net/http")' >main.go
 	echo "func main() { $(cat example) }" >>main.go
-	GOCACHE=$PWD/cache go build -ldflags=-w main.go
+	# Debian's Go has its standard library compiled.
+	GOCACHE=$PWD/cache env -u GOROOT /usr/bin/go build -ldflags=-w main.go
 	follows ./main
 }
 
 @test "docs/changes.md: JavaScript" {
+	need_check_all
 	example JavaScript
 	follows node example
 }

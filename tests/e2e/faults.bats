@@ -1,5 +1,4 @@
 #!/usr/bin/env bats
-# Runs alone.
 # One daemon is killed, restarted or stopped while clients of every kind work.
 # The effects on each of them are those that docs/faults.md lists.
 

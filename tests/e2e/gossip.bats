@@ -1,5 +1,4 @@
 #!/usr/bin/env bats
-# Takes long.
 # Our agent in one pool with the real Consul and with serf, with and without
 # encryption: they join, see each other alive, exchange events, fail and leave.
 # GOSSIP_SECONDS is the time for which nobody may suspect another.
@@ -8,6 +7,7 @@
 # the tags of a client. The encrypted pool has .11, .12 and .13.
 
 load helpers
+load tools
 
 KEY=cg8StVXbQJ0gPvMd9o7yrg==
 OTHER_KEY=nNkVcCNBnWQhzNW7lZ9aHrlqtRrsXmUoLDrHSWTXAhM=
@@ -60,16 +60,13 @@ serf_cli() { # POOL COMMAND [arguments]
 	serf "$command" -rpc-addr="$(at "$pool" 3):7373" "$@"
 }
 
-has_serf() {
-	command -v serf >/dev/null
-}
-
 setup_file() {
 	local pool
+	! is_check_all || use serf
 	for pool in $POOLS; do
 		ours_start "$pool"
 		[ -z "$CONSUL_REAL" ] || real_start "$pool"
-		! has_serf || serf_start "$pool"
+		! is_check_all || serf_start "$pool"
 	done
 }
 
@@ -80,16 +77,13 @@ teardown_file() {
 		agent_stop "$pool.serf"
 		agent_stop "$pool.ours"
 	done
+	crashes_tell
 }
 
 # sleep_until BEGUN SECONDS: sleeps until SECONDS after BEGUN.
 sleep_until() {
 	local left=$(($1 + $2 - $(date +%s)))
 	[ "$left" -le 0 ] || sleep "$left"
-}
-
-need_serf() {
-	has_serf || skip "needs serf"
 }
 
 get() { # POOL NUMBER PATH
@@ -135,7 +129,7 @@ log_has() { # NAME TEXT
 }
 
 @test "serf joins, with and without encryption" {
-	need_serf
+	need_check_all
 	for pool in $POOLS; do
 		wait_until 20 sees_alive "$pool" 1 serf
 		wait_until 10 serf_sees "$pool" ours alive
@@ -182,7 +176,7 @@ log_has() { # NAME TEXT
 
 @test "a real client's event arrives here and at serf" {
 	need_real
-	need_serf
+	need_check_all
 	for pool in $POOLS; do
 		"$CONSUL_REAL" event -http-addr="$(at "$pool" 2):8500" \
 			-name=from-real payload
@@ -198,7 +192,7 @@ event_is_here() { # POOL NUMBER NAME
 
 @test "our event arrives at the real client and at serf, with its payload" {
 	need_real
-	need_serf
+	need_check_all
 	for pool in $POOLS; do
 		put "$pool" 1 "/v1/event/fire/from-ours?node=rea" --data-binary hello
 		wait_until 10 event_is_here "$pool" 2 from-ours
@@ -245,7 +239,7 @@ event_is_here() { # POOL NUMBER NAME
 }
 
 @test "serf's queries are acknowledged, and its coordinates understood" {
-	need_serf
+	need_check_all
 	for pool in $POOLS; do
 		run serf_cli "$pool" query -timeout=3s load now
 		[[ "$output" == *"Ack from 'ours'"* ]]
@@ -256,7 +250,7 @@ event_is_here() { # POOL NUMBER NAME
 
 @test "keys are installed, used and removed by serf's queries" {
 	local file=$BATS_FILE_TMPDIR/sealed.ours/serf/local.keyring
-	need_serf
+	need_check_all
 	run serf_cli sealed keys -install="$OTHER_KEY"
 	[[ "$output" == *"Successfully installed"* ]]
 	[ "$(jq -r length "$file")" = 2 ]
@@ -282,7 +276,7 @@ event_is_here() { # POOL NUMBER NAME
 	local ours=$BATS_FILE_TMPDIR/sealed.ours/serf/local.keyring
 	local theirs=$BATS_FILE_TMPDIR/sealed.real/serf/local.keyring
 	need_real
-	need_serf
+	need_check_all
 	for file in "$ours" "$theirs" "$BATS_FILE_TMPDIR/serf.keyring"; do
 		[ "$(jq -c . "$file")" = "[\"$OTHER_KEY\"]" ]
 	done
@@ -305,7 +299,7 @@ keyring() {
 @test "no member suspects another while they probe each other" {
 	local pool name
 	need_real
-	need_serf
+	need_check_all
 	sleep_until "$(cat "$BATS_FILE_TMPDIR/together")" "${GOSSIP_SECONDS:-60}"
 	for pool in $POOLS; do
 		sees_alive "$pool" 1 real
@@ -330,7 +324,7 @@ keyring() {
 }
 
 @test "a killed member counts as failed, and can be forced to leave" {
-	need_serf
+	need_check_all
 	agent_stop clear.serf KILL
 	wait_until 30 has_status clear 1 serf 4
 	"$PROCONSUL" force-leave -http-addr="$(at clear 1):8500" serf
@@ -349,7 +343,7 @@ keyring() {
 
 @test "ours leaves, and the real one and serf show it as left" {
 	need_real
-	need_serf
+	need_check_all
 	"$PROCONSUL" leave -http-addr="$(at sealed 1):8500"
 	wait_until 10 has_status sealed 2 ours 3
 	wait_until 20 process_gone "$(agent_pid sealed.ours)"

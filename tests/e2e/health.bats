@@ -1,5 +1,4 @@
 #!/usr/bin/env bats
-# Takes long.
 # Checks of a real agent against real servers and scripts: they pass, fail and
 # time out, survive restarts, and a reload changes only those that differ.
 

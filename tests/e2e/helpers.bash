@@ -11,8 +11,7 @@
 BUILD=${PROCONSUL_BUILD:-$BATS_TEST_DIRNAME/../../build}
 PROCONSUL=$BUILD/proconsul
 # The real Consul, for comparisons; empty if there is none.
-CONSUL_REAL=${CONSUL_REAL-$HOME/.cache/real-consul/root/usr/bin/consul}
-[ -x "$CONSUL_REAL" ] || CONSUL_REAL=
+CONSUL_REAL=${CONSUL_REAL:-}
 
 # Daemons that root starts have users of their own, who need the data folders.
 chmod o+x "$BATS_RUN_TMPDIR" "$BATS_RUN_TMPDIR"/* "$BATS_FILE_TMPDIR" 2>/dev/null || true
@@ -115,12 +114,20 @@ agent_kill() {
 	wait_until 20 process_gone "$pid" "${daemons[@]}"
 }
 
+# crashes_tell: prints the crashes in all logs, for which tests/run fails the
+# file. The launcher restarts a daemon so quickly that cases may not notice.
+crashes_tell() {
+	grep -rhaE -A 25 --include='*.log' -f "$BATS_TEST_DIRNAME/../lib/crash_signs.txt" \
+		"$BATS_RUN_TMPDIR" 2>/dev/null | head -n 100 | sed 's/^/# crash: /' >&3
+}
+
 agents_stop() {
 	local file
 	for file in "$BATS_FILE_TMPDIR"/*.pid; do
 		[ -e "$file" ] || continue
 		agent_stop "$(basename "$file" .pid)"
 	done
+	crashes_tell
 }
 
 # consul_data NAME FOLDER: unpacks a data directory that a real server has written

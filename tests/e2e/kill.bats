@@ -1,14 +1,17 @@
 #!/usr/bin/env bats
-# Runs alone.
 # Daemons are killed under a write load: no acknowledged write is lost, and no
 # transaction is half done.
 
 load helpers
+load tools
+
+# The second run, which has sanitizers, is the longer one.
+is_check_all && KILLS=${KILLS:-200} || KILLS=${KILLS:-50}
 
 setup_file() { agent_start n1 -server -bootstrap-expect=1; }
 teardown_file() { agents_stop; }
 
-@test "random daemons are killed ${KILLS:=200} times under a write load" {
+@test "random daemons are killed $KILLS times under a write load" {
 	run python3 "$BATS_TEST_DIRNAME/kill.py" "$(address)" "$(agent_pid n1)" "$KILLS"
 	echo "$output"
 	[ "$status" -eq 0 ]

@@ -1,5 +1,4 @@
 #!/usr/bin/env bats
-# Takes long.
 # The lock-delay with three servers: until it is over no session gets the key,
 # whichever server leads by then. Each test continues from the one before.
 load helpers

@@ -153,7 +153,7 @@ last_interval() { # last_interval JQ: true for the metrics of the plain agent
 
 @test "the real Prometheus scrapes an agent" {
 	local at
-	only_in_check_all
+	need_check_all
 	use prometheus
 	at=$(address 3):9090
 	cat >"$BATS_TEST_TMPDIR/prometheus.yml" <<-EOF

@@ -1,5 +1,4 @@
 #!/usr/bin/env bats
-# Takes long.
 # One Raft cluster of real Consul servers and ours. Ours first follows a real
 # leader (snapshot, entries, votes), then leads real followers and sends one of
 # them a snapshot. Writes that one server accepts are visible on all.

@@ -1,5 +1,4 @@
 #!/usr/bin/env bats
-# Takes long.
 # Three servers and a client lose their quorum: the agents that are left serve
 # old data, as docs/faults.md says. Each test continues from the one before.
 load helpers

@@ -1,5 +1,4 @@
 #!/usr/bin/env bats
-# Takes long.
 # Applications register and report to their own agent during an outage of the
 # servers. The agent answers at once, and updates the catalog when there is a
 # leader again.

@@ -1,5 +1,4 @@
 #!/usr/bin/env bats
-# Takes long.
 # Prepared queries in a cluster: created at one server, executed at all, at a
 # client and over DNS; kept when a leader is killed and in a snapshot; and a
 # real Consul server that follows ours executes them, too.

@@ -7,7 +7,6 @@
 load helpers
 bats_require_minimum_version 1.5.0
 
-PROCESSES=400
 WHY="Scripts run with no new privileges: set-user-ID bits and file capabilities have no effect."
 
 # script NAME: makes a check of that name that runs the script on standard
@@ -118,6 +117,9 @@ launch() {
 }
 
 setup_file() {
+	# Without root, the limit counts the user's other threads too.
+	export PROCESSES=400
+	[ "$(id -u)" -eq 0 ] || PROCESSES=$(($(ps -L -U "$(id -u)" | wc -l) + 800))
 	echo '{"enable_local_script_checks": true, "script_environment": ["FOR_SCRIPTS"],
 		"limits": {"script_max_processes": '$PROCESSES', "script_max_file_size": 1000000}}' \
 		>"$BATS_FILE_TMPDIR/n0.json"

@@ -1,5 +1,4 @@
 #!/usr/bin/env bats
-# Takes long.
 # Several servers: bootstrap, join, leave, failure, new addresses; and the
 # effects on Raft and the catalog. Each test continues from the one before.
 load helpers

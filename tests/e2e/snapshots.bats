@@ -1,5 +1,4 @@
 #!/usr/bin/env bats
-# Takes long.
 # Snapshots that users save, restore and inspect: by the command line, over
 # HTTP, between agents, and with files and agents of the real Consul.
 

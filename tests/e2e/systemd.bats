@@ -1,7 +1,6 @@
 #!/usr/bin/env bats
 # The systemd units, run by a real systemd in a container that has the suite
 # installed (machine.sh).
-# Runs alone.
 
 load helpers
 
@@ -10,7 +9,6 @@ DAEMONS="gossipd raftd catalogd healthd httpd dnsd"
 setup_file() {
 	export MACHINE=$BATS_FILE_TMPDIR/machine BOOT_PID LEADER WHY=
 	[ "$(id -u)" -eq 0 ] || WHY="needs root"
-	command -v systemd-nspawn >/dev/null || WHY="needs systemd-nspawn"
 	[ "${PROCONSUL_BUILD:-}" != "${PROCONSUL_BUILD%-asan}" ] &&
 		WHY="AddressSanitizer does not start in units"
 	export WHY
@@ -507,7 +505,6 @@ packages_make() {
 }
 
 @test "a package upgrade restarts the daemons one by one, and no write is lost" {
-	command -v dpkg-deb >/dev/null || skip "no dpkg-deb here"
 	local install="dpkg --force-depends --force-confold -i" daemon pid
 	local load=$BATS_TEST_TMPDIR/load
 	ctl stop proconsul.target

@@ -18,12 +18,15 @@ takes() {
 	spent=$(((${EPOCHREALTIME/[.,]/} - begun) / 1000))
 	echo "$spent ms: ${*:3}"
 	[ "$spent" -ge "$1" ]
-	[ "$spent" -le "$2" ]
+	[ "$spent" -le "$2" ] || {
+		echo "too slow: more than $2 ms"
+		return 1
+	}
 }
 
 @test "a blocking read ends after its wait and at most a sixteenth more" {
 	http GET '/v1/catalog/nodes?index=999999&wait=1s' -o /dev/null -w '%{time_total}\n' |
-		awk '{ print; exit $1 < 1 || $1 > 1.3 } END { if (NR == 0) exit 1 }'
+		awk '{ print ($1 > 1.3 ? "too slow: " : "") $1; exit $1 < 1 || $1 > 1.3 } END { if (NR == 0) exit 1 }'
 }
 
 @test "each blocking read keeps its own time" {

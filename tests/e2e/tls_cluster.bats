@@ -2,7 +2,6 @@
 # TLS between agents: a plain cluster of three servers and a client gets it by
 # reloads, then new certificates. The tests build on each other. Under the name
 # mixed_tls.bats, which is a link to this file, server 3 is the real Consul.
-# Takes long.
 
 load helpers
 

@@ -1,10 +1,13 @@
 # shellcheck shell=bash
 # Others' programs, from the cache of tests/lib/tool. Source it with `load tools`.
 
-# only_in_check_all: skips a case in `make check`, which has Debian's basic
-# packages alone.
-only_in_check_all() {
-	[ "${TESTS_LEVEL:-all}" = all ] || skip "needs check-all"
+# is_check_all: fails in `make check`, which has only a few of Debian's packages.
+is_check_all() {
+	[ "${TESTS_LEVEL:-all}" = all ]
+}
+
+need_check_all() {
+	is_check_all || skip "needs check-all"
 }
 
 # use NAME: puts that program, and the libraries unpacked with it, on the paths.

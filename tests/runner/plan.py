@@ -26,9 +26,9 @@ def table_read():
         if first == "skip":
             skips.append((words[0], words[1], " ".join(words[2:])))
         elif not first.startswith("#"):
-            if not (TESTS / first).exists() or not MARKS.issuperset(words):
+            if not names(first) or not MARKS.issuperset(words):
                 sys.exit(f"tests/plan.txt: no such file or mark: {line}")
-            marks[first] = frozenset(words)
+            marks |= dict.fromkeys(names(first), frozenset(words))
     return marks, skips
 
 

@@ -46,11 +46,15 @@ def start(job, logs, first_try=None):
     return pid, Run(job, log, time.monotonic(), first_try)
 
 
-def has_room(job, running):
-    jobs = [run.job for run in running.values()]
-    if any("alone" in one.marks for one in [job, *jobs]):
-        return not jobs
-    return sum(map(slots_of, [job, *jobs])) <= SLOTS
+def next_of(waiting, running):
+    """Returns the job to start now, or None. Two runs of a file would see each other's daemons."""
+    names = {job.name for job in running}
+    job = next((job for job in waiting if job.name not in names), None)
+    if job is None or not running:
+        return job
+    jobs = [job, *running]
+    is_full = sum(map(slots_of, jobs)) > SLOTS or any("alone" in one.marks for one in jobs)
+    return None if is_full else job
 
 
 def rank(job):
@@ -63,8 +67,9 @@ def run_all(jobs, logs):
     waiting, running = sorted(jobs, key=rank), {}
     try:
         while waiting or running:
-            while waiting and has_room(waiting[0], running):
-                running.update([start(waiting.pop(0), logs)])
+            while job := next_of(waiting, [run.job for run in running.values()]):
+                waiting.remove(job)
+                running.update([start(job, logs)])
             pid, status, usage = os.wait4(-1, 0)
             run = running.pop(pid, None)
             if run is None:
