@@ -6,7 +6,6 @@ its row, and with each of these rights one level too low and for a wrong name. I
 server and to a client. The answers must be what the table says, and what the real Consul
 answers. A real client of our server covers the methods of 5.2 on the wire.
 """
-# Takes long.
 
 import concurrent.futures
 import contextlib

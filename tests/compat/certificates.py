@@ -1,5 +1,4 @@
 #!/usr/bin/env python3
-# Takes long.
 """Which certificates and PEM files the real Consul and ours accept, in each use of TLS.
 
 Each set of lib/certificate_sets.py must get the verdict that is written there,

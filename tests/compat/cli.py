@@ -1,5 +1,4 @@
 #!/usr/bin/env python3
-# Takes long.
 """Runs the same command lines with the real Consul's program and with ours.
 
 usage: cli.py [--only TEXT]

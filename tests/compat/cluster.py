@@ -1,5 +1,4 @@
 #!/usr/bin/env python3
-# Takes long.
 """Sends the same requests to a cluster of the real Consul and to one of ours.
 
 usage: cluster.py [--only REGEX]
