@@ -3,10 +3,9 @@
 # transaction is half done.
 
 load helpers
-load tools
 
-# The second run, which has sanitizers, is the longer one.
-is_check_all && KILLS=${KILLS:-200} || KILLS=${KILLS:-50}
+# Sanitized daemons start slowly.
+[[ $BUILD == *-asan ]] && KILLS=${KILLS:-50} || KILLS=${KILLS:-200}
 
 setup_file() { agent_start n1 -server -bootstrap-expect=1; }
 teardown_file() { agents_stop; }
