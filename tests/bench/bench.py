@@ -37,7 +37,7 @@ import proxy
 import ui
 import wake
 import xds
-from agents import binary, have
+from agents import binary, have, memory_mib
 
 TICKS = os.sysconf("SC_CLK_TCK")
 CONNECTIONS = 64
@@ -135,27 +135,6 @@ class System:
                 continue
             total += (int(fields[11]) + int(fields[12])) / TICKS
         return total
-
-    def memory_mib(self):
-        """Memory as if the agent were alone on the host: anonymous memory, and every file once."""
-        anonymous, files = 0, {}
-        for pid in self.processes():
-            with open(f"/proc/{pid}/smaps") as file:
-                region, resident = None, 0
-                for line in file:
-                    head = re.match(r"[0-9a-f]+-[0-9a-f]+ \S+ ([0-9a-f]+) (\S+) (\d+)", line)
-                    if head:
-                        region = head.groups() if head.group(3) != "0" else None
-                        continue
-                    key, value = line.split(":", 1)
-                    if key == "Anonymous":
-                        anonymous += int(value.split()[0])
-                        private = int(value.split()[0])
-                        if region:
-                            files[region] = max(files.get(region, 0), resident - private)
-                    elif key == "Rss":
-                        resident = int(value.split()[0])
-        return (anonymous + sum(files.values())) / 1024
 
 
 def wrk(system, seconds, script=None, path="/"):
@@ -311,8 +290,8 @@ def alone(kinds, options, rows):
             s.start()
         if "memory" in rows:
             time.sleep(5)
-            fine &= report("idle memory, alone", {s.name: [(s.memory_mib(),)] for s in systems},
-                           [("MiB", 1)])
+            fine &= report("idle memory, alone", {s.name: [memory_mib(s.processes())] for s in systems},
+                           [("MiB", 1), ("MiB private", 1)])
         for s in systems:
             fill(s)
         if "put" in rows:

@@ -16,7 +16,7 @@ ROOT = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__)
 sys.path.insert(0, os.path.join(ROOT, "tests", "cluster"))
 
 import large  # noqa: E402
-from agents import Cluster, wait_for  # noqa: E402
+from agents import Cluster, memory_mib, wait_for  # noqa: E402
 from network import Loopback  # noqa: E402
 
 NAMES = {"real": "consul", "ours": "proconsul"}
@@ -280,9 +280,10 @@ def row_client(bench):
     time.sleep(30)
     for kind, cluster in clusters.items():
         client = cluster.clients[0]
-        samples[kind].append(((client.cpu_fine() - before[kind]) * 2, client.alone_mib()))
+        samples[kind].append(((client.cpu_fine() - before[kind]) * 2,
+                              *memory_mib(client.pids())))
         bench.drop(cluster)
-    bench.tell("idle client agent", samples, [("CPU s/min", 3), ("MiB alone", 1)])
+    bench.tell("idle client agent", samples, [("CPU s/min", 3), ("MiB alone", 1), ("MiB private", 1)])
 
 
 def large_requests(archive):

@@ -136,6 +136,30 @@ def reap(pids):
             os.waitpid(pid, 0)
 
 
+def memory_mib(pids):
+    """Memory as if these were alone on the host, with every file once; and its private part."""
+    anonymous, files = 0, {}
+    for pid in pids:
+        try:
+            with open(f"/proc/{pid}/smaps") as file:
+                lines = file.readlines()
+        except OSError:
+            continue
+        region, resident = None, 0
+        for line in lines:
+            head = re.match(r"[0-9a-f]+-[0-9a-f]+ \S+ ([0-9a-f]+) (\S+) (\d+)", line)
+            if head:
+                region = head.groups() if head.group(3) != "0" else None
+            elif line.startswith("Rss:"):
+                resident = int(line.split()[1])
+            elif line.startswith("Anonymous:"):
+                private = int(line.split()[1])
+                anonymous += private
+                if region:
+                    files[region] = max(files.get(region, 0), resident - private)
+    return (anonymous + sum(files.values())) / 1024, anonymous / 1024
+
+
 def crashes_tell(log):
     """Print the crashes in a log, for which tests/run fails the file; True if there are any.
 
@@ -277,27 +301,7 @@ class Agent:
         return total / 1024
 
     def alone_mib(self):
-        """Memory as if the agent were alone on the host: anonymous memory, and every file once."""
-        anonymous, files = 0, {}
-        for pid in self.pids():
-            try:
-                with open(f"/proc/{pid}/smaps") as file:
-                    lines = file.readlines()
-            except OSError:
-                continue
-            region, resident = None, 0
-            for line in lines:
-                head = re.match(r"[0-9a-f]+-[0-9a-f]+ \S+ ([0-9a-f]+) (\S+) (\d+)", line)
-                if head:
-                    region = head.groups() if head.group(3) != "0" else None
-                elif line.startswith("Rss:"):
-                    resident = int(line.split()[1])
-                elif line.startswith("Anonymous:"):
-                    private = int(line.split()[1])
-                    anonymous += private
-                    if region:
-                        files[region] = max(files.get(region, 0), resident - private)
-        return (anonymous + sum(files.values())) / 1024
+        return memory_mib(self.pids())[0]
 
 
 class Clock:

@@ -330,9 +330,10 @@ def case_waits(address):
     for thread in threads:
         thread.join()
     for seconds, (spent, status, got) in took.items():
-        expect(seconds <= spent < seconds * 17 / 16 + 0.5,
-               "wait=%ds took %.2f s" % (seconds, spent))
         expect((status, got) == (200, index), "%s %s" % (status, got))
+        expect(seconds <= spent, "wait=%ds took %.2f s" % (seconds, spent))
+        expect(spent < seconds * 17 / 16 + 0.5,
+               "too slow: wait=%ds took %.2f s" % (seconds, spent))
 
 
 def main():
