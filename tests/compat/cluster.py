@@ -99,12 +99,8 @@ class Cluster:
                                for row in rows) < HOSTS:
                 return False
         nodes = self.agents[-1].json("/v1/catalog/nodes") or []
-        synced = [node["Node"] for node in nodes if node["Meta"] is not None]
-        for agent in self.agents:
-            if agent.name not in synced:
-                # The leader's registration may overwrite the agent's; a reload syncs again.
-                agent.put("/v1/agent/reload")
-                return False
+        if sum(node["Meta"] is not None for node in nodes) < HOSTS:
+            return False
         raft = self.agents[-1].json("/v1/operator/raft/configuration")
         return raft is not None and sum(
             server["Voter"] for server in raft["Servers"]) == 3
@@ -122,7 +118,8 @@ class Cluster:
         self.agents.append(self.start(HOSTS))
 
     def wait(self):
-        until("%s to be a cluster" % self.name, self.is_up)
+        # A node's first registration may be overwritten by the leader's, until the next sync.
+        agents.wait_for("%s to be a cluster" % self.name, self.is_up, 3 * PATIENCE, 0.2)
         self.client = self.agents[-1]
         address = self.client.json("/v1/status/leader").partition(":")[0]
         servers = self.agents[:-1]

@@ -60,7 +60,6 @@ class Agent:
     with functions that send requests."""
 
     ROLE = ["-server", "-bootstrap-expect=1"]
-    unsynced = 0  # times that is_ready() saw its node without addresses
 
     def __init__(self, name, program, address, folder, flags):
         self.name = name
@@ -115,11 +114,6 @@ class Agent:
 
     def is_ready(self):
         text = self.get("/v1/health/service/consul")[1]
-        if '"serfHealth"' in text and '"lan_ipv4"' not in text:
-            # The leader's registration may overwrite the agent's; a reload syncs again.
-            self.unsynced += 1
-            if self.unsynced % 100 == 0:
-                self.call("PUT", "/v1/agent/reload")
         return '"serfHealth"' in text and '"lan_ipv4"' in text
 
     def wait(self):
