@@ -178,6 +178,10 @@ member_alive(struct catalogd *c, const struct serf_member *m)
 		r.tagged_addresses = node->tagged_addresses;
 		r.node_meta = node->meta;
 	}
+	/* The agent's own registration may be in the log, but not applied. */
+	r.skip_node_update =
+	    node == NULL || (slice_equal(node->address, m->addr) &&
+				slice_equal_fold(node->id, r.id));
 	r.check = serf_check(arena, m, PASSING, OUTPUT_ALIVE);
 	propose(c, FSM_REGISTER, &register_request_type, &r, on_write, m->name);
 }

@@ -130,6 +130,25 @@ test_a_registered_member_writes_nothing(void)
 	agent_deinit(&a);
 }
 
+/* The member's own registration is applied between the leader's look at the
+ * catalog and its write. */
+static void
+test_a_registration_under_way_is_kept(void)
+{
+	const struct serf_member *m;
+	struct agent a;
+
+	agent_init(&a, handlers);
+	settle(&a);
+	m = agent_member(&a, "n1", OLD_ID, "10.0.0.1", "3", MEMBER_ALIVE);
+	reconcile_member(&a.c, m);
+	restored(&a);
+	AWAIT(a.c.proposals.open.count == 0, agent_run(&a, 5));
+	CHECK_EQ(node_now(&a)->tagged_addresses.count, 1);
+	CHECK(is_passing(&a));
+	agent_deinit(&a);
+}
+
 int
 main(void)
 {
@@ -137,5 +156,6 @@ main(void)
 	RUN(test_a_live_member_replaces_a_node_of_another_cluster);
 	RUN(test_a_node_with_a_live_member_stays);
 	RUN(test_a_registered_member_writes_nothing);
+	RUN(test_a_registration_under_way_is_kept);
 	return (tap_done());
 }

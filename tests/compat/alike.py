@@ -38,8 +38,7 @@ from record import Record, portable  # noqa: E402
 LIST = os.path.join(HERE, "differences.txt")
 AREAS = ("http", "dns", "cli", "config")
 BUILD = os.path.abspath(os.environ.get("PROCONSUL_BUILD", os.path.join(HERE, "../../build")))
-REAL = os.environ.get("CONSUL_REAL", os.path.expanduser(
-    "~/.cache/real-consul/root/usr/bin/consul"))
+REAL = os.environ.get("CONSUL_REAL", "")
 OURS = os.path.join(BUILD, "proconsul")
 HAS_REAL = os.access(REAL, os.X_OK)
 PROGRAMS = {"real": REAL, "ours": OURS} if HAS_REAL else {"ours": OURS}

@@ -118,8 +118,7 @@ class Cluster:
         self.agents.append(self.start(HOSTS))
 
     def wait(self):
-        # A node's first registration may be overwritten by the leader's, until the next sync.
-        agents.wait_for("%s to be a cluster" % self.name, self.is_up, 3 * PATIENCE, 0.2)
+        until("%s to be a cluster" % self.name, self.is_up)
         self.client = self.agents[-1]
         address = self.client.json("/v1/status/leader").partition(":")[0]
         servers = self.agents[:-1]

@@ -21,7 +21,7 @@ import urllib.request
 from alike import HERE, PATIENCE, PROGRAMS
 
 sys.path.append(os.path.join(HERE, "../cluster"))
-from agents import wait_for  # noqa: E402
+from agents import crashes_tell, wait_for  # noqa: E402
 
 PORT = 8500
 RESERVATION = socket.socket(socket.AF_UNIX)
@@ -144,6 +144,7 @@ class Agent:
         except subprocess.TimeoutExpired:
             os.killpg(self.process.pid, signal.SIGKILL)
             self.process.wait()
+        crashes_tell(self.log_path)
 
 
 class Pair:
