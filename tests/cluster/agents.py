@@ -175,6 +175,8 @@ def crashes_tell(log):
 class Agent:
     """One agent, running or not. Its data and log are kept when it stops."""
 
+    cwd = None
+
     def __init__(self, kind, name, address, folder, flags, prefix=(), environment=None):
         self.kind, self.name, self.address = kind, name, address
         self.data = os.path.join(folder, name)
@@ -189,9 +191,12 @@ class Agent:
 
     def start(self):
         os.makedirs(self.data, exist_ok=True)
+        self.launch()
+
+    def launch(self):
         with open(self.log, "a") as log:
             self.process = subprocess.Popen(
-                self.command(), stdout=log, stderr=log, stdin=subprocess.DEVNULL,
+                self.command(), stdout=log, stderr=log, stdin=subprocess.DEVNULL, cwd=self.cwd,
                 start_new_session=True, env={**os.environ, **(self.environment or {})})
 
     def running(self):
@@ -208,7 +213,7 @@ class Agent:
                 return pid
         return None
 
-    def send(self, number, pids):
+    def send_signal(self, number, pids):
         for pid in pids:
             try:
                 os.kill(pid, number)
@@ -219,9 +224,9 @@ class Agent:
         """kill -9 of all its processes at one time."""
         if not self.process:
             return
-        self.send(signal.SIGSTOP, [self.process.pid])  # so that it restarts no daemon
+        self.send_signal(signal.SIGSTOP, [self.process.pid])  # so that it restarts no daemon
         pids = self.pids()
-        self.send(signal.SIGKILL, reversed(pids))
+        self.send_signal(signal.SIGKILL, reversed(pids))
         self.process.wait()
         reap(pids[1:])
         self.process, self.paused = None, []
@@ -232,7 +237,7 @@ class Agent:
         if not self.process:
             return True
         self.resume()
-        self.send(how, [self.process.pid])
+        self.send_signal(how, [self.process.pid])
         try:
             self.process.wait(limit)
         except subprocess.TimeoutExpired:
@@ -244,10 +249,10 @@ class Agent:
 
     def pause(self):
         self.paused = self.pids()
-        self.send(signal.SIGSTOP, self.paused)
+        self.send_signal(signal.SIGSTOP, self.paused)
 
     def resume(self):
-        self.send(signal.SIGCONT, reversed(self.paused))
+        self.send_signal(signal.SIGCONT, reversed(self.paused))
         self.paused = []
 
     def ask(self, method, path, body=None, timeout=10.0):

@@ -92,11 +92,11 @@ def routes():
 @contextlib.contextmanager
 def stopped(agent, name):
     pids = [agent.daemon(name)]
-    agent.send(signal.SIGSTOP, pids)
+    agent.send_signal(signal.SIGSTOP, pids)
     try:
         yield
     finally:
-        agent.send(signal.SIGCONT, pids)
+        agent.send_signal(signal.SIGCONT, pids)
 
 
 def wait_for_write():

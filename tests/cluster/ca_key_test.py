@@ -74,8 +74,8 @@ def parser_dies(f):
         with ThreadPoolExecutor(4) as pool:
             replies = pool.map(sign, [server] * 4)
             time.sleep(0.2)
-            server.send(number, [parser])
-            server.send(signal.SIGCONT, [parser])
+            server.send_signal(number, [parser])
+            server.send_signal(signal.SIGCONT, [parser])
         errors = [reply for reply in replies if isinstance(reply, str)]
         assert errors in ([], ["the parser of certificate requests has ended"]), errors
         assert server.daemon(PARSER) not in (parser, None)

@@ -243,7 +243,7 @@ def dying(f):
         try:
             for daemon in ("catalogd", "raftd"):
                 wait_for("rotations", lambda: sum(done) > 2)
-                server.send(signal.SIGKILL, [server.daemon(daemon)])
+                server.send_signal(signal.SIGKILL, [server.daemon(daemon)])
                 done.clear()
         finally:
             is_over.set()

@@ -118,8 +118,8 @@ class Chaos:
         pid = agent.daemon(name)
         if pid is None:
             return lambda: None
-        agent.send(19, [pid])
-        return lambda: agent.send(18, [pid])
+        agent.send_signal(19, [pid])
+        return lambda: agent.send_signal(18, [pid])
 
     def isolate(self, agent):
         self.net.isolate(self.cluster.agents.index(agent) + 1, range(1, self.count + 1))

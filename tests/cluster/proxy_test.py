@@ -231,7 +231,7 @@ def few_files():
         proxy.pause()
         for _ in range(40):
             held.enter_context(mesh.connect(19040))
-        proxy.send(signal.SIGCONT, [proxy.daemon("proconsul-relay")])
+        proxy.send_signal(signal.SIGCONT, [proxy.daemon("proconsul-relay")])
         proxy.expect("Too many open files")
         proxy.resume()
     mesh.wait(19040)

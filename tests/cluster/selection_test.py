@@ -138,7 +138,7 @@ def snapshots_keep_events_and_health():
     before = past()
     assert {line["Kind"] for line in before} == {"check", "event"}
     assert SERVER.ask("GET", "/v1/snapshot?token=" + MASTER).status == 200
-    SERVER.send(signal.SIGKILL, [SERVER.daemon("catalogd")])
+    SERVER.send_signal(signal.SIGKILL, [SERVER.daemon("catalogd")])
     wait_for("catalogd", lambda: SERVER.put("/v1/kv/back?token=" + MASTER))
     assert past() == before
 

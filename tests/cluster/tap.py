@@ -14,7 +14,8 @@ class Skip(Exception):
 
 
 class Tap:
-    def __init__(self):
+    def __init__(self, out=lambda line: print(line, flush=True)):
+        self.out = out
         self.count = self.bad = 0
         self.prefix = ""  # of the names of cases
 
@@ -23,16 +24,24 @@ class Tap:
 
     def __exit__(self, kind, *_):
         if kind is None:
-            print(f"1..{self.count}", flush=True)
-            sys.exit(1 if self.bad else 0)
+            sys.exit(self.done())
+
+    def done(self):
+        """Print the plan; returns the exit status."""
+        self.out(f"1..{self.count}")
+        return 1 if self.bad else 0
+
+    def case(self, is_ok, name):
+        self.count += 1
+        self.bad += not is_ok
+        self.out(f"{'ok' if is_ok else 'not ok'} {self.count} - {self.prefix}{name}")
 
     def note(self, text):
         for line in str(text).splitlines():
-            print("# " + line, flush=True)
+            self.out("# " + line)
 
     def skip(self, name, why):
-        self.count += 1
-        print(f"ok {self.count} {self.prefix}{name} # skip {why}", flush=True)
+        self.case(True, f"{name} # skip {why}")
 
     def test(self, name, run, *arguments):
         """Run a test, which fails by raising an exception; True if it passed."""
@@ -43,12 +52,9 @@ class Tap:
             self.skip(name, why)
             return True
         except Exception as error:
-            self.count += 1
-            self.bad += 1
-            print(f"not ok {self.count} {self.prefix}{name}", flush=True)
+            self.case(False, name)
             self.note(str(error) if isinstance(error, AssertionError) and str(error)
                       else traceback.format_exc())
             return False
-        self.count += 1
-        print(f"ok {self.count} {self.prefix}{name} ({time.monotonic() - begun:.1f} s)", flush=True)
+        self.case(True, f"{name} ({time.monotonic() - begun:.1f} s)")
         return True

@@ -259,7 +259,7 @@ def silent_server():
     assert client.put("/v1/agent/service/register", json.dumps({"Name": "p", **sidecar()}))
     with connect(client.address + ":8502") as channel:
         envoy = Envoy(channel, "p").wait()
-        server.send(signal.SIGSTOP, [server.daemon("catalogd")])
+        server.send_signal(signal.SIGSTOP, [server.daemon("catalogd")])
         proxy = sidecar(upstream("q", DestinationType="prepared_query"))
         client.put("/v1/agent/service/register", json.dumps({"Name": "p", **proxy}), 0.5)
         wait_for("the new listener", lambda: len(envoy.encoded(LISTENERS)) == 2, 3)

@@ -33,7 +33,9 @@ import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "lib"))
+sys.path.append(os.path.join(HERE, "../cluster"))
 from record import Record, portable  # noqa: E402
+from tap import Tap  # noqa: E402
 
 LIST = os.path.join(HERE, "differences.txt")
 AREAS = ("http", "dns", "cli", "config")
@@ -103,35 +105,27 @@ class Alike:
     A run with other than the usual comparisons (is_usual) may leave recorded answers
     unused, and writes no record."""
 
-    def __init__(self, area, is_usual=True, differences=None, out=print, mode=None,
+    def __init__(self, area, is_usual=True, differences=None, out=None, mode=None,
                  record=None):
         if area not in AREAS:
             raise ValueError(area)
         self.area = area
         self.is_usual = is_usual
-        self.out = out
+        self.tap = Tap(out) if out else Tap()
         self.mode = mode or mode_of_run()
         self.record = record or Record(PROGRAM)
         self.is_recordable = True
         self.listed = [d for d in (differences_read() if differences is None
                                    else differences) if d.area == area]
-        self.lines = 0       # lines of TAP
-        self.failures = 0    # failed ones
         self.compared = 0
         self.alike = 0
         self.on_purpose = 0
         self.unjudged = 0    # listed comparisons of a replay
         self.open = None     # the current group: its name, count and texts to print
 
-    def _line(self, is_ok, name, notes, directive=""):
-        self.lines += 1
-        self.failures += not is_ok
-        self.out("%s %d - %s%s" % ("ok" if is_ok else "not ok", self.lines,
-                                   printable(name)[:200], directive))
-        for note in notes:
-            self.out("# " + note)
-        if self.out is print:
-            sys.stdout.flush()
+    def _line(self, is_ok, name, notes):
+        self.tap.case(is_ok, printable(name)[:200])
+        self.tap.note("\n".join(notes))
 
     def _group_close(self):
         if self.open is not None:
@@ -200,7 +194,7 @@ class Alike:
         """Compare answers that take a while to become alike; ask() returns them.
 
         After a failure it waits no more, so that many of them do not take an hour."""
-        end = time.monotonic() + (0 if self.failures else PATIENCE)
+        end = time.monotonic() + (0 if self.tap.bad else PATIENCE)
         while not self.is_settled(name, answers := ask()) and time.monotonic() < end:
             time.sleep(0.1)
         return self.same(name, answers, group)
@@ -227,7 +221,7 @@ class Alike:
 
     def _skip(self, name):
         self._group_close()
-        self._line(True, name, [], " # skip " + NO_REAL)
+        self.tap.skip(printable(name), NO_REAL)
 
     def holds(self, name, is_true, *notes):
         """Check something that is no comparison."""
@@ -249,10 +243,10 @@ class Alike:
         if self.is_usual and self.mode == REPLAY and (left := self.record.left()):
             self.holds("%d recorded comparisons are no longer made" % len(left), False,
                        *left[:10], self._how_to_record())
-        self.out("1..%d" % self.lines)
-        self.out("# %s: %d of %d alike, %d on purpose" % (
+        status = self.tap.done()
+        self.tap.note("%s: %d of %d alike, %d on purpose" % (
             self.area, self.alike, self.compared, self.on_purpose))
-        return 1 if self.failures else 0
+        return status
 
 
 def real_or_skip():

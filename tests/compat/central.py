@@ -8,7 +8,6 @@ the real Consul only our server runs. Prints TAP.
 
 import hashlib
 import os
-import subprocess
 import sys
 import time
 
@@ -132,7 +131,7 @@ def restart(alike, client, server):
     before = proxies(client)
     server.process.kill()
     client.stop()
-    client.process = subprocess.Popen(client.process.args, stdout=subprocess.DEVNULL, start_new_session=True)
+    client.launch()
     alike.holds("the defaults outlast a restart without servers", until(lambda: proxies(client) == before))
     client.call("PUT", "/v1/agent/service/register", SERVICES[1])
     alike.holds("and a new registration", proxies(client) == before and os.path.exists(saved))

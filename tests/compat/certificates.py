@@ -55,7 +55,7 @@ class Judge(Agent):
         self.get("/v1/agent/self")  # our other daemons answer this after their reload
         return answer
 
-    def command(self, *words):
+    def cli(self, *words):
         return subprocess.run([self.program, *words], capture_output=True, text=True, timeout=60)
 
     def method_create(self, name, **config):
@@ -116,7 +116,7 @@ def visit(agent, context, port=8501, session=None):
 
 
 def ask(agent, peer, flag=None):
-    return agent.command("catalog", "datacenters", "-http-addr=" + peer.url, "-tls-server-name=" + HOST,
+    return agent.cli("catalog", "datacenters", "-http-addr=" + peer.url, "-tls-server-name=" + HOST,
                          flag or "-ca-file=" + saved(joined(peer.trusted)))
 
 

@@ -90,8 +90,8 @@ class TlsAgent(Agent):
         self.get("/v1/agent/self")  # our raftd answers this after its reload
         return answer
 
-    def log(self):
-        with open(self.log_path, encoding="utf-8") as log:
+    def logged(self):
+        with open(self.log, encoding="utf-8") as log:
             return log.read()
 
     def client(self, pair, keys):
@@ -137,7 +137,7 @@ def shown(agent):
     self = agent.json("/v1/agent/self")
     return ({key: value for key, value in self["DebugConfig"].items()
              if re.search("TLS|^Verify|^CA|^(Cert|Key)File|ServerName", key)},
-            self["Member"]["Tags"].get("use_tls"), re.findall("Encrypt: .*", agent.log()))
+            self["Member"]["Tags"].get("use_tls"), re.findall("Encrypt: .*", agent.logged()))
 
 
 def refusals(alike, pair):
@@ -145,7 +145,7 @@ def refusals(alike, pair):
         agents = [agent.client(pair, keys) for agent in pair]
         try:
             alike.same("tls start: " + name,
-                       [(one.process.wait(PATIENCE), one.log()) for one in agents], group="start")
+                       [(one.process.wait(PATIENCE), one.logged()) for one in agents], group="start")
         finally:
             for one in agents:
                 one.stop()
@@ -164,7 +164,7 @@ def called(alike, pair):
             alike.same("tls %s, %s, %s, %s" % (row, way, name, version.name),
                        [ping(agent, way, name, version) for agent in pair], group=group)
     alike.same("tls log", [{timeless(text) for text in re.findall(
-        r'failed to read byte: .* error="(.*certificate.*)"', agent.log())} for agent in pair])
+        r'failed to read byte: .* error="(.*certificate.*)"', agent.logged())} for agent in pair])
 
 
 def write(client):

@@ -9,9 +9,7 @@ import json
 import os
 import re
 import shutil
-import signal
 import socket
-import subprocess
 import sys
 import tempfile
 import time
@@ -21,7 +19,7 @@ import urllib.request
 from alike import HERE, PATIENCE, PROGRAMS
 
 sys.path.append(os.path.join(HERE, "../cluster"))
-from agents import crashes_tell, wait_for  # noqa: E402
+import agents  # noqa: E402
 
 PORT = 8500
 RESERVATION = socket.socket(socket.AF_UNIX)
@@ -50,10 +48,10 @@ def until(what, condition):
         except OSError:
             return None
 
-    return wait_for(what, attempt, PATIENCE)
+    return agents.wait_for(what, attempt, PATIENCE)
 
 
-class Agent:
+class Agent(agents.Agent):
     """A server on its own; ready when it leads and its own checks are in the catalog.
 
     Programs derive their own kind of agent from this class, with its configuration and
@@ -62,26 +60,24 @@ class Agent:
     ROLE = ["-server", "-bootstrap-expect=1"]
 
     def __init__(self, name, program, address, folder, flags):
-        self.name = name
+        super().__init__(name, name, address, folder, ["-hcl=disable_update_check=true", *flags])
         self.program = program
-        self.address = address
-        self.folder = os.path.join(folder, name)
+        self.folder = self.cwd = os.path.join(folder, name)
+        self.data = os.path.join(self.folder, "data")
         os.mkdir(self.folder)
         os.chmod(self.folder, 0o755)  # our daemons do not stay root
-        self.log_path = os.path.join(folder, name + ".log")
-        words = [program, "agent", "-node=n1", "-bind=" + address,
-                 "-client=" + address, "-hcl=disable_update_check=true"] + flags
         if "-dev" not in flags:
-            words += self.ROLE + ["-data-dir=" + os.path.join(self.folder, "data")]
+            self.flags += self.ROLE + ["-data-dir=" + self.data]
         config = self.config()
         if config is not None:
             self.config_path = os.path.join(self.folder, "config.json")
             self.configure(config)
-            words.append("-config-file=" + self.config_path)
-        with open(self.log_path, "wb") as log:
-            self.process = subprocess.Popen(
-                words, stdout=log, stderr=log, cwd=self.folder,
-                start_new_session=True)
+            self.flags.append("-config-file=" + self.config_path)
+        self.launch()
+
+    def command(self):
+        return [self.program, "agent", "-node=n1", "-bind=" + self.address,
+                "-client=" + self.address, *self.flags]
 
     def config(self):
         """The content of its configuration file, or None for no file."""
@@ -125,7 +121,7 @@ class Agent:
             except OSError:
                 pass
             time.sleep(0.1)
-        with open(self.log_path, encoding="utf-8", errors="replace") as log:
+        with open(self.log, encoding="utf-8", errors="replace") as log:
             for line in log.readlines()[-20:]:
                 print("# " + line.rstrip())
         raise SystemExit("Bail out! %s does not lead" % self.name)
@@ -136,15 +132,6 @@ class Agent:
         self.call("PUT", "/v1/coordinate/update", {"Node": "n1", "Coord": {
             "Vec": [0] * 8, "Error": 1.5, "Height": 1e-5}})
         until("a coordinate", lambda: self.get("/v1/coordinate/node/n1")[0] == 200)
-
-    def stop(self):
-        self.process.send_signal(signal.SIGTERM)
-        try:
-            self.process.wait(20)
-        except subprocess.TimeoutExpired:
-            os.killpg(self.process.pid, signal.SIGKILL)
-            self.process.wait()
-        crashes_tell(self.log_path)
 
 
 class Pair:
