@@ -5,7 +5,7 @@ import shutil
 import subprocess
 import tempfile
 
-from agents import Agent, crashes_tell, binary, wait_for
+from agents import Agent, Unanswered, crashes_tell, binary, wait_for
 
 ALIVE, LEFT, FAILED = 1, 3, 4
 NO_PATH = "No path to datacenter"
@@ -39,18 +39,29 @@ class Member(Agent):
             json.dump(self.settings, file)
         super().start()
 
+    def ask_once_up(self, method, path, body):
+        """Wait while connections are refused: other daemons may be ready before httpd."""
+        def attempt():
+            try:
+                return self.ask(method, path, body, timeout=40)
+            except Unanswered as error:
+                if error.sent or not self.running():
+                    raise
+                return None
+        return wait_for(f"{self.name} accepts connections", attempt)
+
     def call(self, method, path, body=None):
         """The decoded answer of a request that must succeed."""
         if isinstance(body, (dict, list)):
             body = json.dumps(body)
-        answer = self.ask(method, "/v1/" + path, body, timeout=40)
+        answer = self.ask_once_up(method, "/v1/" + path, body)
         assert answer.status == 200, f"{self.name}: {path}: {answer.status} {answer.body!r}"
         is_json = answer.headers["Content-Type"] == "application/json"
         return answer.json() if is_json else answer.body
 
     def error(self, method, path, body=None):
         """The text of a request that must fail with status 500."""
-        answer = self.ask(method, "/v1/" + path, body, timeout=40)
+        answer = self.ask_once_up(method, "/v1/" + path, body)
         assert answer.status == 500, f"{self.name}: {path}: {answer.status} {answer.body!r}"
         return answer.body.decode()
 

@@ -105,6 +105,15 @@ class Cluster:
         return raft is not None and sum(
             server["Voter"] for server in raft["Servers"]) == 3
 
+    def is_pruned(self):
+        """Whether no server knows n4. The real Consul may learn of it again from another
+        member, and is then asked again."""
+        knowing = [agent for agent in self.agents[:HOSTS - 1]
+                   if len(agent.json("/v1/agent/members")) == HOSTS]
+        for agent in knowing if self.name == "real" else ():
+            agent.put("/v1/agent/force-leave/n4?prune", timeout=PATIENCE)
+        return not knowing
+
     def is_healthy(self):
         health = self.leader.json("/v1/operator/autopilot/health")
         return health is not None and health["Healthy"]
@@ -628,9 +637,7 @@ class Comparison:
                 self.call("follower", "leave: pruned", request(
                     "PUT", "/v1/agent/force-leave/n4?prune"))
                 for cluster in self.clusters:
-                    until("n4 to be gone from %s" % cluster.name, lambda: all(
-                        len(agent.json("/v1/agent/members")) < HOSTS
-                        for agent in cluster.agents[:3]))
+                    until("n4 to be gone from %s" % cluster.name, cluster.is_pruned)
         for cluster in self.clusters:
             cluster.client = cluster.follower
 
