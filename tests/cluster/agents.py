@@ -10,6 +10,7 @@ import http.client
 import json
 import os
 import re
+import resource
 import select
 import shutil
 import signal
@@ -25,6 +26,9 @@ OURS = os.path.join(os.environ.get("PROCONSUL_BUILD", os.path.join(ROOT, "build"
 REAL = os.environ.get("CONSUL_REAL", "")
 DAEMONS = ("gossipd", "raftd", "catalogd", "healthd", "httpd", "dnsd")
 NO_REAL = "needs the real Consul"
+# Users' shells allow 1,024 open files until a program asks for more.
+FILES = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+resource.setrlimit(resource.RLIMIT_NOFILE, (FILES, FILES))
 TICKS = os.sysconf("SC_CLK_TCK")
 
 
@@ -356,7 +360,8 @@ class Cluster:
         self.config = os.path.join(self.folder, "settings.json")
         with open(self.config, "w") as file:
             json.dump({"disable_update_check": True,
-                       "limits": {"http_max_conns_per_client": 15000}, **(settings or {})}, file)
+                       "limits": {"http_max_conns_per_client": min(15000, FILES - 100)},
+                       **(settings or {})}, file)
         joins = ["-retry-join=" + network.address(n) for n in range(1, servers + 1)]
         common = ["-config-file=" + self.config, "-retry-interval=1s", *joins, *flags]
         self.servers = [Agent(kind, f"s{n}", network.address(n), self.folder,

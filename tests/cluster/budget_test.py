@@ -9,7 +9,6 @@ import http.client
 import json
 import os
 import re
-import resource
 import select
 import signal
 import socket
@@ -21,7 +20,7 @@ from urllib.parse import quote
 import acls
 import https_client as h2
 import network
-from agents import DAEMONS, ROOT, wait_for
+from agents import DAEMONS, FILES, ROOT, wait_for
 from tap import Skip, Tap
 
 MIB = 1 << 20
@@ -433,8 +432,6 @@ def main(tap):
 if __name__ == "__main__":
     network.private()
     NET = network.Loopback()
-    FILES = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
-    resource.setrlimit(resource.RLIMIT_NOFILE, (FILES, FILES))
     with tempfile.TemporaryDirectory() as folder, Tap() as report:
         h2.certificates(folder, NET.address(1), NET.address(2))
         SERVER = h2.Server("ours", NET.address(1), folder)

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """A gossip key that was removed stays removed, although the configuration still names it."""
 import json
+import os
 import re
 from pathlib import Path
 
@@ -77,6 +78,8 @@ def replaced_keys(f):
 
 
 def folder_is_synced(f):
+    if os.geteuid() != 0:
+        raise Skip("needs root")  # to see the names of a daemon's files
     server = f.server("ours", "s", "dc1", encrypt=OLD, ports={"serf_wan": -1})
     server.wait_for_path("dc1")
     server.kill()

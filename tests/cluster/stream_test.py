@@ -5,7 +5,6 @@ import contextlib
 import http.client
 import json
 import os
-import resource
 import signal
 import socket
 import sys
@@ -342,7 +341,6 @@ def event_source(f):
 
 
 if __name__ == "__main__":
-    resource.setrlimit(resource.RLIMIT_NOFILE, [resource.getrlimit(resource.RLIMIT_NOFILE)[1]] * 2)
     acls.tell({
         "lines, events and HTTP/1.0 tell the same, with heartbeats": [formats],
         "streams outlive a reload, and kill -9 of daemons and the leader": [faults],

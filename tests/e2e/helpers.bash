@@ -13,6 +13,9 @@ PROCONSUL=$BUILD/proconsul
 # The real Consul, for comparisons; empty if there is none.
 CONSUL_REAL=${CONSUL_REAL:-}
 
+# Users' shells allow 1,024 open files until a program asks for more.
+ulimit -Sn hard
+
 # Daemons that root starts have users of their own, who need the data folders.
 chmod o+x "$BATS_RUN_TMPDIR" "$BATS_RUN_TMPDIR"/* "$BATS_FILE_TMPDIR" 2>/dev/null || true
 

@@ -7,6 +7,7 @@
 load helpers
 bats_require_minimum_version 1.5.0
 
+PROCESSES=400
 WHY="Scripts run with no new privileges: set-user-ID bits and file capabilities have no effect."
 
 # script NAME: makes a check of that name that runs the script on standard
@@ -117,9 +118,6 @@ launch() {
 }
 
 setup_file() {
-	# Without root, the limit counts the user's other threads too.
-	export PROCESSES=400
-	[ "$(id -u)" -eq 0 ] || PROCESSES=$(($(ps -L -U "$(id -u)" | wc -l) + 800))
 	echo '{"enable_local_script_checks": true, "script_environment": ["FOR_SCRIPTS"],
 		"limits": {"script_max_processes": '$PROCESSES', "script_max_file_size": 1000000}}' \
 		>"$BATS_FILE_TMPDIR/n0.json"
@@ -173,7 +171,7 @@ said() {
 	[[ ${lines[5]} == NoNewPrivs:*1 ]]
 	[[ ${lines[6]} =~ ^Max\ file\ size\ +1000000\ +1000000 ]]
 	[[ ${lines[7]} =~ ^Max\ core\ file\ size\ +0\ +0 ]]
-	[[ ${lines[8]} =~ ^Max\ processes\ +$PROCESSES\ +$PROCESSES ]]
+	[ "$(id -u)" -ne 0 ] || [[ ${lines[8]} =~ ^Max\ processes\ +$PROCESSES\ +$PROCESSES ]]
 	[[ ${lines[9]} =~ ^Max\ open\ files\ +1024\ +4096 ]]
 }
 
@@ -299,6 +297,7 @@ sleepers() {
 # process.
 @test "a fork bomb is bounded, and is killed at its timeout" {
 	local most=0 now
+	need_root # only a user of their own gives scripts a limit
 	only bomb 2s <<-'END'
 		#!/bin/sh
 		"$0" & "$0" &
