@@ -30,7 +30,7 @@ server:
   storage: 10Gi
   # Of the volumes; the cluster's default if null.
   storageClass: null
-  # An idle server takes about 10 MiB. All state is in memory: leave room for
+  # An idle server takes about 16 MiB. All state is in memory: leave room for
   # three times what `consul snapshot save` writes. A CPU limit would
   # cause elections under load.
   resources:
