@@ -153,7 +153,7 @@ test_counts_are_bounded(void)
 static void
 test_depth_is_bounded(void)
 {
-	uint8_t deep[TYPE_DEPTH_MAX + 2];
+	uint8_t deep[TYPE_DEPTH_MAX + 2] = { 0 };
 	struct reader rd = reader(slice(deep, TYPE_DEPTH_MAX));
 
 	memset(deep, 0x91, sizeof(deep));
