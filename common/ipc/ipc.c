@@ -30,6 +30,7 @@
 #define RECONNECT_MS	 20
 #define RECONNECT_MAX_MS 100
 #define SOCKET_BUFFER	 (1024 * 1024)
+#define QUEUE_STEP_BYTES ((size_t)8 * 1024 * 1024)
 #define KEPT_BUFFER_MAX	 (256 * 1024)
 
 static void hello_start(struct edge *);
@@ -114,6 +115,21 @@ queue_compact(struct edge *e)
 		return;
 	buf_drop_front(&e->out, e->out_start);
 	e->out_start = 0;
+}
+
+void
+edge_make_room(struct edge *e, size_t size)
+{
+	if (e->out.capacity < QUEUE_STEP_BYTES ||
+	    e->out.capacity - e->out.size >= size)
+		return;
+	if (e->out_start >= QUEUE_STEP_BYTES) {
+		buf_drop_front(&e->out, e->out_start);
+		e->out_start = 0;
+	}
+	if (e->out.capacity - e->out.size < size)
+		buf_set_capacity(
+		    &e->out, e->out.size + size + QUEUE_STEP_BYTES);
 }
 
 void

@@ -107,6 +107,8 @@ ask_put(struct edge *e, struct ask *ask, enum method method,
 
 	if (ask->failure != ERR_TIMEOUT)
 		return;
+	/* The size of a request that is yet to be encoded is a guess. */
+	edge_make_room(e, bytes.size + IPC_FRAME_BYTES_MAX);
 	begun = frame_begin(&e->out);
 	buf_put(&e->out, &deadline.ns, sizeof(deadline.ns));
 	if (type != NULL)

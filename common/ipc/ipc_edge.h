@@ -87,6 +87,9 @@ void edge_found(struct edge *, uint64_t epoch);
 void edge_lost(struct edge *);
 void edge_hello(struct edge *, uint8_t flags);
 void edge_empty(struct edge *); /* drop all frames that wait to be sent */
+/* Make room for a frame in a long queue by a fixed step. Doubling would give a
+ * full queue twice IPC_QUEUE_BYTES_MAX. */
+void edge_make_room(struct edge *, size_t size);
 
 /* ipc_read.c: read messages and frames until there are no more, or until the
  * edge's time in this turn is over. */

@@ -9,6 +9,7 @@
 #include "catalogd/guard.h"
 #include "common/base/limits.h"
 #include "common/ipc/ipc.h"
+#include "common/ipc/ipc_edge.h"
 #include "common/ipc/ipc_frame.h"
 #include "common/log/log.h"
 #include "tests/lib/await.h"
@@ -531,6 +532,7 @@ test_full_queue_refuses_at_once(void)
 		    MILLISECONDS(60000), on_done, &client);
 	CHECK(turn_until(&client.answers, 1, PATIENCE_MS));
 	CHECK_EQ(client.last_err, ERR_FULL);
+	CHECK(client.edge->out.capacity < (size_t)IPC_QUEUE_BYTES_MAX / 4 * 5);
 	end();
 	buf_deinit(&value);
 }
