@@ -82,6 +82,7 @@ void on_monitor(struct daemon *, struct call *, const void *);
 /* --- on_operator.c --- */
 void on_remove_by_address(struct daemon *, struct call *, const void *);
 void on_remove_by_id(struct daemon *, struct call *, const void *);
+void on_transfer_leader(struct daemon *, struct call *, const void *);
 void on_autopilot_get(struct daemon *, struct call *, const void *);
 void on_autopilot_set(struct daemon *, struct call *, const void *);
 void on_server_health(struct daemon *, struct call *, const void *);

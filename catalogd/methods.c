@@ -116,6 +116,7 @@ static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_Operator_RaftGetConfiguration] = on_raft_configuration,
 	[METHOD_Operator_RaftRemovePeerByAddress] = on_remove_by_address,
 	[METHOD_Operator_RaftRemovePeerByID] = on_remove_by_id,
+	[METHOD_Operator_RaftTransferLeader] = on_transfer_leader,
 	[METHOD_Operator_AutopilotGetConfiguration] = on_autopilot_get,
 	[METHOD_Operator_AutopilotSetConfiguration] = on_autopilot_set,
 	[METHOD_Operator_ServerHealth] = on_server_health,

@@ -113,14 +113,15 @@ leave_raft(struct catalogd *c, struct call *call)
 {
 	struct leaving *leaving =
 	    leaving_new(c, call, HAND_OVER_FOR, on_handed);
-	const struct empty empty = {};
+	const struct raft_change_request any = { 0 };
 
 	c->has_left_raft = false;
 	if (!c->leader.is_leading || c->raft.state.peers.count < 2)
 		leave_done(leaving);
 	else
 		edge_ask(c->daemon->edges[DAEMON_raftd], METHOD_Raft_Transfer,
-		    &empty_type, &empty, ASK_DEADLINE, on_transfer, leaving);
+		    &raft_change_request_type, &any, ASK_DEADLINE, on_transfer,
+		    leaving);
 }
 
 /* --- After leaving the pool: the follower. --- */

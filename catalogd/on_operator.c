@@ -112,6 +112,28 @@ on_remove_by_id(struct daemon *d, struct call *call, const void *request)
 	remove_peer(d, call, request, true);
 }
 
+/* --- Letting another server lead. --- */
+
+static void
+on_transferred(void *arg, const struct answer *answer)
+{
+	if (answer->err == ERR_OK)
+		call_answer_bytes(arg, answer->body);
+	else
+		call_fail_text(arg, answer->text);
+}
+
+void
+on_transfer_leader(struct daemon *d, struct call *call, const void *request)
+{
+	const struct raft_remove_peer_request *q = request;
+	struct raft_change_request wanted = { .id = q->id };
+
+	edge_ask(d->edges[DAEMON_raftd], METHOD_Raft_Transfer,
+	    &raft_change_request_type, &wanted, ASK_DEADLINE, on_transferred,
+	    call);
+}
+
 /* --- Autopilot. --- */
 
 void

@@ -64,7 +64,7 @@ reload(struct daemon *daemon, const struct config *old)
 	(void)old;
 	/* Only a restart gives back the privileges that were dropped. */
 	if (!recursors_reload(&d->recursors, daemon->config)) {
-		daemon_stop(daemon, EXIT_RESTART);
+		daemon_drain(daemon, EXIT_RESTART);
 		return;
 	}
 	settings_reload(&d->settings, daemon->config);

@@ -236,8 +236,8 @@ NEXT := $(DAEMONS:%=$(BUILD)/next/%)
 define next
 $(BUILD)/next/$(1): $$(call objects,$(1)) $(BUILD)/obj/tests/next/table.o $$(COMMON)
 	@mkdir -p $$(@D)
-	$$(call say,LD)$$(CC) $$(LDFLAGS) -Wl,--wrap=method_table_hash -o $$@ $$^ \
-	    $$(LIBS_$(1)) $$(LIBS_common)
+	$$(call say,LD)$$(CC) $$(LDFLAGS) -Wl,--wrap=method_names_put,--wrap=frame_end \
+	    -o $$@ $$^ $$(LIBS_$(1)) $$(LIBS_common)
 endef
 $(foreach d,$(DAEMONS),$(eval $(call next,$(d))))
 

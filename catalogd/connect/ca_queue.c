@@ -133,7 +133,7 @@ on_readable(struct ev_loop *loop, ev_io *w, int events)
 		on_message(c, reader(slice(message, (size_t)size)));
 	} else if (size == 0 && is_closed(w->fd)) {
 		log_error(CA_LOG, FORKER_NAME " has ended, restarting", "");
-		daemon_stop(c->daemon, EXIT_RESTART);
+		daemon_drain(c->daemon, EXIT_RESTART);
 	}
 }
 

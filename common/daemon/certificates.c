@@ -33,7 +33,7 @@ restart(struct daemon *d, struct buf *why)
 	}
 	log_info(LOG_TLS, "Restarting to load libssl", "daemon=%s",
 	    daemon_name(d->id));
-	daemon_stop(d, EXIT_RESTART);
+	daemon_drain(d, EXIT_RESTART);
 	return (true);
 }
 

@@ -13,10 +13,11 @@
  * Every daemon is started as
  *	NAME -run-dir DIR [flags of `consul agent`]
  *
- * SIGTERM ends it; SIGINT is ignored, because a terminal sends it to the
- * launcher as well; SIGHUP reloads; SIGUSR1 writes its metrics (metrics.h) to
- * standard error, but makes gossipd leave the cluster. A daemon that has a
- * launcher obeys SIGTERM and SIGUSR1 only from there (signals.h).
+ * SIGTERM ends it when its work is done (drain.h); SIGINT is ignored, because a
+ *terminal sends it to the launcher as well; SIGHUP reloads; SIGUSR1 writes its
+ *metrics (metrics.h) to standard error, but makes gossipd leave the cluster. A
+ *daemon that has a launcher obeys SIGTERM and SIGUSR1 only from there
+ *(signals.h).
  *
  * Exit status:
  *	0	stopped as asked
@@ -34,6 +35,7 @@
 #include "certificates.h"
 #include "common/config/config.h"
 #include "common/ipc/ipc.h"
+#include "drain.h"
 #include "listen.h"
 #include "common/base/wiring.h"
 #include "worker.h"
@@ -60,6 +62,7 @@ struct daemon {
 	void *state;		  /* the daemon's own struct */
 	struct worker *workers[WORKER_COUNT]; /* if spec->has_workers */
 	/* private to daemon.c */
+	struct drain drain;
 	ev_idle busy; /* see daemon_turn_again() */
 	int argc;
 	char **argv; /* without -run-dir */
@@ -84,6 +87,9 @@ struct daemon_spec {
 	    const struct daemon *, const struct config *, struct buf *why);
 	/* The new configuration is in d->config, the old one still valid. */
 	void (*reload)(struct daemon *, const struct config *old);
+	/* Called after each turn once the daemon must end; see drain.h. NULL if
+	 * it has nothing to finish but its neighbours' calls. */
+	enum drain_state (*drain)(struct daemon *);
 	void (*stop)(struct daemon *); /* may be NULL; before exit */
 	void (*on_peer)(struct daemon *, struct edge *, bool is_up);
 	/* METHOD_COUNT handlers, NULL for methods that are not served.
@@ -97,7 +103,7 @@ struct daemon_spec {
 };
 
 int daemon_main(const struct daemon_spec *, int argc, char **argv);
-/* Leave the event loop and exit with this status. */
+/* Leave the event loop at once, and exit with this status. */
 void daemon_stop(struct daemon *, int status);
 /* Begin the next turn without waiting for an event: for work that is done a
  * little in each turn. */

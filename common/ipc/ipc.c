@@ -6,7 +6,7 @@
  * When the peer is lost (its connection is gone, or it has a new epoch), every
  * open request fails and the queue is emptied, so nothing meant for a dead
  * process reaches its successor. Requests that are made while the peer is away
- * wait in the queue until it is back or their deadline passes.
+ * or closing wait until its successor is there or their deadline passes.
  */
 #include <assert.h>
 #include <errno.h>
@@ -27,8 +27,8 @@
 #define HELLO_SLOWEST_S	 0.2
 #define HELLOS_IN_VAIN	 4 /* then reconnect; see zombie_check() */
 #define LIVENESS_S	 0.2
-#define RECONNECT_MS	 20
-#define RECONNECT_MAX_MS 100
+#define RECONNECT_MS	 5
+#define RECONNECT_MAX_MS 50
 #define SOCKET_BUFFER	 (1024 * 1024)
 #define QUEUE_STEP_BYTES ((size_t)8 * 1024 * 1024)
 #define KEPT_BUFFER_MAX	 (256 * 1024)
@@ -62,13 +62,12 @@ edge_queue_size(const struct edge *e)
 
 /* --- Sending. --- */
 
-/* Send one message; false if nanomsg does not take it now. */
-static bool
-batch_send(struct edge *e, struct slice frames)
+bool
+edge_send(struct edge *e, struct slice frames)
 {
 	struct batch_head head = {
 		.magic = BATCH_MAGIC,
-		.table_hash = e->table,
+		.protocol = BATCH_PROTOCOL,
 		.from_epoch = e->epoch,
 		.to_epoch = e->peer_epoch,
 	};
@@ -88,10 +87,11 @@ void
 edge_hello(struct edge *e, uint8_t flags)
 {
 	struct buf frame = { 0 };
-	size_t begun = frame_begin(&frame);
 
-	frame_end(&frame, begun, FRAME_HELLO, flags, 0, 0);
-	(void)batch_send(e, buf_slice(&frame));
+	if (e->stage != EDGE_OPEN)
+		return; /* the peer would take us for our successor */
+	hello_put(&frame, flags);
+	(void)edge_send(e, buf_slice(&frame));
 	buf_deinit(&frame);
 }
 
@@ -141,7 +141,7 @@ edge_flush(struct edge *e)
 		    slice_tail(buf_slice(&e->out), e->out_start);
 		size_t size = frames_fit(waiting, IPC_MESSAGE_BYTES_MAX);
 
-		if (!batch_send(e, slice_head(waiting, size))) {
+		if (!edge_send(e, slice_head(waiting, size))) {
 			e->is_blocked = true;
 			edge_liveness(e);
 			ev_io_start(e->config.loop, &e->writable);
@@ -194,13 +194,18 @@ void
 edge_lost(struct edge *e)
 {
 	e->peer_epoch = 0;
-	edge_empty(e);
+	e->is_peer_closing = false;
 	buf_deinit(&e->joining);
+	buf_deinit(&e->out);
+	e->out = e->kept;
+	e->out_start = 0;
+	e->kept = (struct buf){ 0 };
 	calls_abandon(e);
 	e->config.on_peer(e->config.daemon, e, false);
 	asks_fail(e, ERR_PEER_GONE);
 	edge_liveness(e);
-	hello_start(e);
+	if (e->stage == EDGE_OPEN)
+		hello_start(e);
 }
 
 static void
@@ -214,17 +219,34 @@ on_liveness(struct ev_loop *loop, ev_timer *w, int events)
 		edge_lost(e);
 }
 
+/* The peer must know our methods before it reads a request. */
+static void
+hello_prepend(struct edge *e)
+{
+	struct buf hello = { 0 };
+	size_t size = e->out.size;
+
+	assert(e->out_start == 0);
+	hello_put(&hello, 0);
+	edge_make_room(e, hello.size);
+	buf_extend(&e->out, hello.size);
+	memmove(e->out.data + hello.size, e->out.data, size);
+	memcpy(e->out.data, hello.data, hello.size);
+	buf_deinit(&hello);
+}
+
 void
 edge_found(struct edge *e, uint64_t epoch)
 {
 	if (edge_is_up(e))
 		edge_lost(e);
-	if (e->other_table != 0 && e->is_other_logged)
+	if (e->other_protocol != 0 && e->is_other_logged)
 		log_info(LOG_NAME, "The peer is of our build again", "peer=%s",
 		    daemon_name(e->config.peer));
-	e->other_table = 0;
+	e->other_protocol = 0;
 	e->is_other_logged = false;
 	e->peer_epoch = epoch;
+	hello_prepend(e);
 	e->hellos_in_vain = 0;
 	ev_timer_stop(e->config.loop, &e->hello);
 	edge_liveness(e);
@@ -383,7 +405,6 @@ edge_new(const struct edge_config *config)
 	e->config = *config;
 	memcpy(e->path, config->path, strlen(config->path) + 1);
 	e->config.path = e->path;
-	e->table = method_table_hash();
 	epoch_choose(e);
 	e->last_id = e->epoch << 16;
 	TAILQ_INIT(&e->pulls);
@@ -409,6 +430,7 @@ edge_free(struct edge *e)
 	nn_close(e->socket);
 	violations_deinit(e);
 	buf_deinit(&e->out);
+	buf_deinit(&e->kept);
 	buf_deinit(&e->joining);
 	free(e);
 }

@@ -2,7 +2,7 @@
  * One end of an edge, the connection between catalogd and another daemon: an
  * NN_PAIR socket over ipc:// that carries batches of frames.
  *
- * A nanomsg message is a batch: a header (magic, hash of the method table, the
+ * A nanomsg message is a batch: a header (magic, number of the protocol, the
  * sender's epoch, the epoch that the sender knows the receiver by), then
  * frames. An epoch is a random number that a process chooses at its start.
  * Frames are gathered during a turn of the event loop and leave together at its
@@ -12,9 +12,13 @@
  *
  * Delivery   at most once: what was on its way to a peer that dies is lost, and
  *            open requests then end with ERR_PEER_GONE
- * Bounds     limits.h, IPC_*; if a queue is full, ERR_FULL is returned at once
- * Fairness   an edge handles its peer's frames for at most IPC_TURN_MS per turn
- *            of the loop, and reads none while unread answers fill the queue to
+ * Restart    a daemon that ends as planned closes its edges first. It answers
+ *            all calls that may not be repeated, while its peer keeps new ones
+ *            for the successor (ipc_close.c)
+ * Builds     each end names its methods at the start, so their tables may
+ * differ Bounds     limits.h, IPC_*; if a queue is full, ERR_FULL is returned
+ * at once Fairness   an edge handles its peer's frames for at most IPC_TURN_MS
+ * per turn of the loop, and reads none while unread answers fill the queue to
  *            that peer: no peer can starve another edge or fill our memory
  * Violation  a frame that the edge may not carry is dropped and logged with the
  *            peer's pid. It never kills catalogd: ipc_guard.h drops bytes that
@@ -66,6 +70,9 @@ struct call {
 	 * then freed and must not be answered. If it is NULL, the call stays
 	 * until it is answered, and the answer is dropped. */
 	void (*on_cancel)(struct call *);
+	/* The caller repeats it if we end, so a closing edge does not wait for
+	 * it. At first what method_may_repeat() says. */
+	bool may_repeat;
 	void *keeper;  /* for the use of the code that set on_cancel */
 	void *forward; /* for the use of edge_config.intercept */
 	void *trial;   /* likewise */
@@ -162,6 +169,8 @@ bool edge_is_up(const struct edge *);
 /* Is the edge up, and does nanomsg still have its connection? This is the
  * earliest sign that a peer has died. */
 bool edge_is_connected(const struct edge *);
+/* Is the peer about to end? Notices still reach it, new requests do not. */
+bool edge_is_peer_closing(const struct edge *);
 enum daemon_id edge_peer(const struct edge *);
 size_t edge_queue_size(const struct edge *); /* bytes waiting to leave */
 /* Returns the bytes of large replies that the peer has yet to fetch. */
@@ -169,5 +178,13 @@ size_t edge_offered_bytes(const struct edge *);
 /* Say how many bytes of earlier replies this daemon still holds. Further large
  * ones wait at the peer while that is too much (IPC_BACKLOG_BYTES). */
 void edge_set_backlog(struct edge *, size_t bytes);
+
+/* --- A planned end, in two steps (drain.c takes them). --- */
+
+/* Ask the peer to keep new requests for our successor. Returns true once it
+ * does, and all calls are answered that may not be repeated. */
+bool edge_close(struct edge *);
+/* Say that nothing follows. Returns true once the peer has all that we sent. */
+bool edge_leave(struct edge *);
 
 #endif

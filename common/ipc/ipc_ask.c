@@ -13,6 +13,7 @@ struct ask {
 	answer_fn *done;
 	void *arg;
 	struct pull *pull; /* owned; of a large answer, or NULL */
+	bool is_kept;	   /* for the successor of a closing peer */
 };
 
 static struct ask *
@@ -48,15 +49,20 @@ ask_fail(struct ask *ask, enum err err)
 	ask_end(ask, &answer);
 }
 
-static void
-cancel_send(struct edge *e, uint64_t id)
+static struct buf *
+queue_of(const struct ask *ask)
 {
-	size_t begun;
+	return (ask->is_kept ? &ask->edge->kept : &ask->edge->out);
+}
 
-	if (!edge_is_up(e))
-		return;
-	begun = frame_begin(&e->out);
-	frame_end(&e->out, begun, FRAME_CANCEL, 0, 0, id);
+static void
+cancel_send(const struct ask *ask)
+{
+	struct buf *out = queue_of(ask);
+
+	if (edge_is_up(ask->edge))
+		frame_end(
+		    out, frame_begin(out), FRAME_CANCEL, 0, 0, ask->node.id);
 }
 
 static void
@@ -67,7 +73,7 @@ on_deadline(struct ev_loop *loop, ev_timer *w, int events)
 	(void)loop;
 	(void)events;
 	if (ask->failure == ERR_TIMEOUT)
-		cancel_send(ask->edge, ask->node.id);
+		cancel_send(ask);
 	ask_fail(ask, ask->failure);
 }
 
@@ -82,7 +88,8 @@ ask_new(struct edge *e, struct duration deadline, answer_fn *done, void *arg)
 	ask->failure = ERR_TIMEOUT;
 	ask->done = done;
 	ask->arg = arg;
-	if (edge_queue_size(e) > IPC_QUEUE_BYTES_MAX ||
+	ask->is_kept = e->is_peer_closing;
+	if (edge_queue_size(e) + e->kept.size > IPC_QUEUE_BYTES_MAX ||
 	    e->asks.count >= IPC_ASKS_MAX) {
 		ask->failure = ERR_FULL;
 		seconds = 0;
@@ -103,19 +110,20 @@ ask_put(struct edge *e, struct ask *ask, enum method method,
     const struct type *type, const void *request, struct slice bytes,
     struct duration deadline)
 {
+	struct buf *out = queue_of(ask);
 	size_t begun;
 
 	if (ask->failure != ERR_TIMEOUT)
 		return;
 	/* The size of a request that is yet to be encoded is a guess. */
 	edge_make_room(e, bytes.size + IPC_FRAME_BYTES_MAX);
-	begun = frame_begin(&e->out);
-	buf_put(&e->out, &deadline.ns, sizeof(deadline.ns));
+	begun = frame_begin(out);
+	buf_put(out, &deadline.ns, sizeof(deadline.ns));
 	if (type != NULL)
-		type_encode(type, request, &e->out);
+		type_encode(type, request, out);
 	else
-		buf_put_slice(&e->out, bytes);
-	frame_end(&e->out, begun, FRAME_CALL, 0, method, ask->node.id);
+		buf_put_slice(out, bytes);
+	frame_end(out, begun, FRAME_CALL, 0, method, ask->node.id);
 }
 
 uint64_t
@@ -146,7 +154,7 @@ edge_cancel(struct edge *e, uint64_t id)
 	if (ask == NULL)
 		return;
 	ev_timer_stop(e->config.loop, &ask->deadline);
-	cancel_send(e, id);
+	cancel_send(ask);
 	pull_free(e, ask->pull);
 	free(ask);
 }
@@ -220,8 +228,15 @@ asks_fail(struct edge *e, enum err err)
 	 * keep them apart from the lost ones. */
 	e->lost = e->asks;
 	idmap_init(&e->asks);
-	while ((ask = idmap_any(&e->lost)) != NULL)
-		ask_fail(ask, err);
+	while ((ask = idmap_any(&e->lost)) != NULL) {
+		if (!ask->is_kept) {
+			ask_fail(ask, err);
+			continue;
+		}
+		ask->is_kept = false;
+		idmap_take(&e->lost, ask->node.id);
+		idmap_put(&e->asks, &ask->node);
+	}
 	idmap_deinit(&e->lost);
 }
 

@@ -296,11 +296,11 @@ is_full(const struct edge *e)
 }
 
 static void
-call_refuse_full(struct edge *e, const struct frame *frame)
+call_refuse(struct edge *e, const struct frame *frame, enum err why)
 {
 	size_t begun = frame_begin(&e->out);
 
-	buf_put_text(&e->out, err_text(ERR_FULL));
+	buf_put_text(&e->out, err_text(why));
 	frame_end(&e->out, begun, FRAME_REFUSAL, 0, frame->head.method,
 	    frame->head.id);
 }
@@ -312,6 +312,12 @@ calls_receive(struct edge *e, const struct frame *frame)
 	int64_t ns = 0;
 	struct slice payload = frame->payload;
 
+	/* The peer is of a build that has a method which ours lacks. */
+	if (frame->head.method == METHOD_COUNT) {
+		if (frame->head.kind == FRAME_CALL)
+			call_refuse(e, frame, ERR_OTHER_BUILD);
+		return;
+	}
 	if (!is_allowed(e, frame->head.kind, frame->head.method)) {
 		edge_violation(e, method_rows[frame->head.method].name);
 		return;
@@ -327,7 +333,7 @@ calls_receive(struct edge *e, const struct frame *frame)
 			return;
 		}
 		if (is_full(e)) {
-			call_refuse_full(e, frame);
+			call_refuse(e, frame, ERR_FULL);
 			return;
 		}
 		memcpy(&ns, payload.data, sizeof(ns));
@@ -337,6 +343,7 @@ calls_receive(struct edge *e, const struct frame *frame)
 	call->node.id = frame->head.kind == FRAME_CALL ? frame->head.id : 0;
 	call->edge = e;
 	call->method = frame->head.method;
+	call->may_repeat = method_may_repeat(call->method);
 	call->begun = instant_now();
 	call->deadline = instant_add(call->begun, NANOSECONDS(ns));
 	if (call->node.id != 0) {
@@ -355,6 +362,21 @@ calls_cancel(struct edge *e, const struct frame *frame)
 		call_abandon(e, call);
 	offers_drop(e, frame->head.id);
 	edge_liveness(e);
+}
+
+static void
+due_note(void *call, void *is_due)
+{
+	*(bool *)is_due |= !((const struct call *)call)->may_repeat;
+}
+
+bool
+calls_are_due(struct edge *e)
+{
+	bool is_due = e->offers.count > 0;
+
+	idmap_each(&e->calls, due_note, &is_due);
+	return (is_due);
 }
 
 static void

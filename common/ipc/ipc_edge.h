@@ -32,14 +32,26 @@ struct violations {
 	ev_timer cut; /* active while the edge is cut */
 };
 
+/* How far this end has come with its planned end; see ipc_close.c. */
+enum edge_stage {
+	EDGE_OPEN,
+	EDGE_CLOSING, /* FRAME_CLOSING was sent */
+	EDGE_CLOSED,  /* the peer sends no more requests */
+	EDGE_LEAVING, /* FRAME_GOODBYE was sent */
+};
+
 struct edge {
 	struct edge_config config;
 	char path[128];
 	int socket;
 	int endpoint;
-	uint32_t table; /* hash of our method table */
 	uint64_t epoch;
 	uint64_t peer_epoch; /* 0 while it is away */
+	struct peer_methods methods;
+	enum edge_stage stage;
+	struct instant closing_since;
+	bool is_peer_closing;
+	struct buf kept; /* requests for the successor of a closing peer */
 	uint64_t last_id;
 	struct buf out; /* frames waiting; from out_start on */
 	size_t out_start;
@@ -66,9 +78,8 @@ struct edge {
 	unsigned pulled_parts; /* on their way */
 	size_t backlog;	       /* see edge_set_backlog() */
 	unsigned hellos_in_vain;
-	/* The method table hash of a peer from another build, which we refuse;
-	 * 0 if there is none. */
-	uint32_t other_table;
+	/* The protocol of a peer that we refuse for it; 0 if there is none. */
+	uint32_t other_protocol;
 	struct instant other_since, other_logged;
 	pid_t other_pid;      /* process of the peer from another build */
 	bool is_other_logged; /* the refusal was logged, its end not yet */
@@ -86,6 +97,8 @@ struct edge {
 void edge_found(struct edge *, uint64_t epoch);
 void edge_lost(struct edge *);
 void edge_hello(struct edge *, uint8_t flags);
+/* Send these frames ahead of the queue; false if nanomsg can't take them. */
+bool edge_send(struct edge *, struct slice frames);
 void edge_empty(struct edge *); /* drop all frames that wait to be sent */
 /* Make room for a frame in a long queue by a fixed step. Doubling would give a
  * full queue twice IPC_QUEUE_BYTES_MAX. */
@@ -125,16 +138,22 @@ void violations_deinit(struct edge *);
  * while something depends on the peer. */
 void edge_liveness(struct edge *);
 
+/* ipc_close.c */
+void closing_receive(struct edge *, enum frame_kind);
+
 /* ipc_ask.c */
 void asks_receive(struct edge *, const struct frame *answer);
 void asks_receive_large(struct edge *, const struct frame *offer_or_part);
-void asks_fail(struct edge *, enum err); /* all of them */
+/* Fail all requests but those that are kept for a successor. */
+void asks_fail(struct edge *, enum err);
 void asks_deinit(struct edge *);
 
 /* ipc_call.c */
 void calls_receive(struct edge *, const struct frame *);
 void calls_cancel(struct edge *, const struct frame *);
 void calls_abandon(struct edge *); /* the callers have gone */
+/* Is a call open that may not be repeated, or a large answer under way? */
+bool calls_are_due(struct edge *);
 void calls_deinit(struct edge *);
 
 /* ipc_large.c: take the bytes of a reply, and hold them for the peer. */

@@ -10,6 +10,7 @@
 
 _Static_assert(sizeof(struct batch_head) == 24, "no padding in a batch head");
 _Static_assert(sizeof(struct frame_head) == 16, "no padding in a frame head");
+_Static_assert(METHOD_COUNT <= HELLO_METHODS_MAX, "a HELLO names all methods");
 
 size_t
 frame_begin(struct buf *out)
@@ -109,11 +110,37 @@ frame_read(struct reader *rd, struct frame *out)
 	if (rd->has_failed)
 		return (ERR_INVALID);
 	memcpy(&out->head, bytes.data, sizeof(out->head));
-	if (out->head.kind >= FRAME_KIND_COUNT ||
-	    out->head.method >= METHOD_COUNT)
+	if (out->head.kind >= FRAME_KIND_COUNT)
 		return (ERR_INVALID);
 	out->payload = read_bytes(rd, out->head.size);
 	return (rd->has_failed ? ERR_INVALID : ERR_OK);
+}
+
+void
+hello_put(struct buf *out, uint8_t flags)
+{
+	size_t begun = frame_begin(out);
+
+	method_names_put(out);
+	frame_end(out, begun, FRAME_HELLO, flags, 0, 0);
+}
+
+enum err
+hello_read(struct slice payload, struct peer_methods *out)
+{
+	for (out->count = 0; payload.size > 0; out->count++) {
+		size_t size = slice_find(payload, '\n', 0), at = out->count;
+		struct slice name;
+
+		if (size == SIZE_MAX || at == HELLO_METHODS_MAX)
+			return (ERR_INVALID);
+		name = slice_head(payload, size);
+		if (at >= METHOD_COUNT || !slice_is(name, method_rows[at].name))
+			at = method_find(name);
+		out->ours[out->count] = (uint16_t)at;
+		payload = slice_tail(payload, size + 1);
+	}
+	return (ERR_OK);
 }
 
 void

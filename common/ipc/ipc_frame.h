@@ -11,10 +11,17 @@
 #include "ipc.h"
 
 #define BATCH_MAGIC 0x31424350U /* "PCB1" */
+/* Daemons with different numbers refuse each other. Releases before 1.8.7+7
+ * have a hash of their method table in its place. */
+#define BATCH_PROTOCOL 1U
+
+#define HELLO_METHODS_MAX 1024
 
 enum frame_kind {
-	FRAME_HELLO, /* flags: perhaps FRAME_WANTS_ANSWER */
-	FRAME_CALL,  /* payload: deadline in ns (i64), request */
+	/* flags: perhaps FRAME_WANTS_ANSWER; payload: the names of the sender's
+	 * methods in the order of their numbers, a line each */
+	FRAME_HELLO,
+	FRAME_CALL, /* payload: deadline in ns (i64), request */
 	FRAME_NOTICE,
 	FRAME_ANSWER,  /* payload: stamp count (u32), stamps, reply */
 	FRAME_REFUSAL, /* payload: text */
@@ -23,6 +30,11 @@ enum frame_kind {
 	FRAME_OFFER, /* payload: stamp count, stamps, reply size (size_t) */
 	FRAME_PULL,  /* asks for the next part */
 	FRAME_PART,  /* payload: bytes of the reply */
+	/* A planned end (ipc_close.c): */
+	FRAME_CLOSING,	/* keep new requests for my successor */
+	FRAME_HOLDING,	/* I do */
+	FRAME_GOODBYE,	/* nothing follows */
+	FRAME_FAREWELL, /* I have all that you sent */
 	FRAME_KIND_COUNT
 };
 
@@ -31,7 +43,7 @@ enum frame_kind {
 
 struct batch_head {
 	uint32_t magic;
-	uint32_t table_hash;
+	uint32_t protocol;
 	uint64_t from_epoch;
 	uint64_t to_epoch; /* 0: not known yet */
 };
@@ -40,13 +52,19 @@ struct frame_head {
 	uint32_t size; /* of the payload that follows */
 	uint8_t kind;
 	uint8_t flags;
-	uint16_t method;
+	uint16_t method; /* the sender's number for it */
 	uint64_t id;
 };
 
 struct frame {
 	struct frame_head head;
 	struct slice payload; /* lent */
+};
+
+/* Our numbers for the methods of a peer; METHOD_COUNT for one that we lack. */
+struct peer_methods {
+	uint16_t ours[HELLO_METHODS_MAX];
+	size_t count;
 };
 
 /* To append a frame, call frame_begin(), append the payload to the buffer, then
@@ -61,6 +79,10 @@ size_t frames_fit(struct slice frames, size_t room);
 
 MUST_CHECK enum err batch_head_read(struct reader *, struct batch_head *);
 MUST_CHECK enum err frame_read(struct reader *, struct frame *);
+
+/* Append a whole FRAME_HELLO, and read the payload of one. */
+void hello_put(struct buf *, uint8_t flags);
+MUST_CHECK enum err hello_read(struct slice payload, struct peer_methods *);
 
 /* Write the beginning of an answer's payload, and read a whole one; its stamps
  * are in the arena. */

@@ -13,7 +13,7 @@
 
 #define LOG_NAME	"ipc"
 #define RECEIVES_A_TURN 16
-/* For a peer from another build: how often this is logged, and how long
+/* For a peer with another protocol: how often this is logged, and how long
  * requests wait for an upgrade to replace the peer. */
 #define OTHER_BUILD_LOG_EVERY SECONDS(60)
 #define OTHER_BUILD_HOLD      SECONDS(7)
@@ -43,6 +43,12 @@ on_frame(struct edge *e, const struct frame *frame)
 	case FRAME_HELLO:
 		if (frame->head.flags & FRAME_WANTS_ANSWER)
 			edge_hello(e, 0);
+		break;
+	case FRAME_CLOSING:
+	case FRAME_HOLDING:
+	case FRAME_GOODBYE:
+	case FRAME_FAREWELL:
+		closing_receive(e, frame->head.kind);
 		break;
 	case FRAME_KIND_COUNT:
 		break;
@@ -116,20 +122,31 @@ frame_join(struct edge *e, struct frame *frame)
 }
 
 static bool
-is_hello(struct reader rd)
+is_hello(struct reader rd, struct frame *frame)
 {
-	struct frame frame;
-
-	return (frame_read(&rd, &frame) == ERR_OK &&
-		frame.head.kind == FRAME_HELLO);
+	return (frame_read(&rd, frame) == ERR_OK &&
+		frame->head.kind == FRAME_HELLO);
 }
 
-/* --- A peer from another build. --- */
+/* Replace the peer's number for the method of a request by ours. Returns false
+ * if the peer has named no such method. */
+static bool
+method_translate(const struct edge *e, struct frame_head *head)
+{
+	if (head->kind != FRAME_CALL && head->kind != FRAME_NOTICE)
+		return (true);
+	if (head->method >= e->methods.count)
+		return (false);
+	head->method = e->methods.ours[head->method];
+	return (true);
+}
+
+/* --- A peer with another protocol. --- */
 
 bool
 edge_is_refused(const struct edge *e)
 {
-	return (e->other_table != 0 &&
+	return (e->other_protocol != 0 &&
 		instant_since(instant_now(), e->other_since).ns >=
 		    OTHER_BUILD_HOLD.ns);
 }
@@ -138,32 +155,32 @@ static void
 other_build_log(struct edge *e)
 {
 	log_error(LOG_NAME,
-	    "Peer refused: built from another method table; restart both from "
-	    "the same build",
-	    "self=%s table=%08" PRIx32 " peer=%s peer_table=%08" PRIx32,
-	    daemon_name(e->config.self), e->table, daemon_name(e->config.peer),
-	    e->other_table);
+	    "Peer refused: it speaks another protocol; restart both from the "
+	    "same build",
+	    "self=%s peer=%s peer_protocol=%08" PRIx32,
+	    daemon_name(e->config.self), daemon_name(e->config.peer),
+	    e->other_protocol);
 }
 
-/* Remember the table hash of a peer from another build. A process cannot change
- * its table, so a new hash from the same process is a violation, and is not
- * logged as another build. */
+/* Remember the protocol of a peer from another build. A process cannot change
+ * it, so a new one from the same process is a violation, and is not logged as
+ * another build. */
 static void
-other_table_set(struct edge *e, uint32_t table, struct instant now)
+other_protocol_set(struct edge *e, uint32_t protocol, struct instant now)
 {
 	pid_t pid = edge_peer_pid(e);
 
 	if (!e->config.is_binder || pid != e->other_pid)
 		e->other_logged.ns = 0;
-	else if (e->other_table != 0 ||
+	else if (e->other_protocol != 0 ||
 		 (e->other_since.ns != 0 &&
 		     instant_since(now, e->other_since).ns <
 			 OTHER_BUILD_HOLD.ns))
-		edge_violation(e, "method table that changes");
-	if (e->other_table == 0)
+		edge_violation(e, "protocol that changes");
+	if (e->other_protocol == 0)
 		e->other_since = now;
 	e->other_pid = pid;
-	e->other_table = table;
+	e->other_protocol = protocol;
 }
 
 void
@@ -175,7 +192,7 @@ edge_refuse_asks(struct edge *e)
 	}
 }
 
-/* Refuse a peer from another build: one of the two daemons was replaced, and
+/* Refuse a peer with another protocol: one of the two daemons was replaced, and
  * they would not understand each other. This is not a violation, and it ends
  * when the other daemon is replaced as well. */
 static void
@@ -185,8 +202,8 @@ other_build(struct edge *e, const struct batch_head *head)
 
 	if (edge_is_up(e) && head->from_epoch != e->peer_epoch)
 		edge_lost(e);
-	if (e->other_table != head->table_hash)
-		other_table_set(e, head->table_hash, now);
+	if (e->other_protocol != head->protocol)
+		other_protocol_set(e, head->protocol, now);
 	if (e->other_logged.ns == 0 || instant_since(now, e->other_logged).ns >=
 					   OTHER_BUILD_LOG_EVERY.ns) {
 		other_build_log(e);
@@ -198,6 +215,27 @@ other_build(struct edge *e, const struct batch_head *head)
 	edge_refuse_asks(e);
 }
 
+/* A new peer begins with a HELLO. We meet none while we are closing. */
+static bool
+peer_meet(struct edge *e, uint64_t epoch, const struct frame *hello)
+{
+	struct peer_methods methods;
+
+	if (e->stage != EDGE_OPEN) {
+		if (edge_is_up(e))
+			edge_lost(e);
+		return (false);
+	}
+	edge_epoch_count(e);
+	if (hello_read(hello->payload, &methods) != ERR_OK) {
+		edge_violation(e, "malformed frame");
+		return (false);
+	}
+	e->methods = methods;
+	edge_found(e, epoch);
+	return (true);
+}
+
 /* Check a message's sender and receiver; returns true if its frames may be
  * read. */
 static bool
@@ -205,28 +243,32 @@ batch_begin(struct edge *e, struct slice message)
 {
 	struct reader rd = reader(message);
 	struct batch_head head;
+	struct frame first;
 
 	if (batch_head_read(&rd, &head) != ERR_OK || head.from_epoch == 0) {
 		edge_violation(e, "malformed batch");
 		return (false);
 	}
-	if (head.table_hash != e->table) {
+	if (head.protocol != BATCH_PROTOCOL) {
 		other_build(e, &head);
 		return (false);
 	}
-	if (head.to_epoch != e->epoch && !is_hello(rd)) {
-		/* The message is for our predecessor. Tell the sender our epoch
-		 * at once, because it may not send anything else for a long
-		 * time. */
+	if ((head.to_epoch != e->epoch || head.from_epoch != e->peer_epoch) &&
+	    !is_hello(rd, &first)) {
+		/* The message is for our predecessor, or from a peer that we
+		 * have given up. Greet the sender at once, because it may not
+		 * send anything else for a long time. */
 		edge_hello(e, 0);
 		return (false);
 	}
-	if (head.from_epoch != e->peer_epoch) {
-		edge_epoch_count(e);
-		edge_found(e, head.from_epoch);
-	}
-	if (head.to_epoch != 0 && head.to_epoch != e->epoch)
+	if (head.from_epoch != e->peer_epoch &&
+	    !peer_meet(e, head.from_epoch, &first))
+		return (false);
+	if (head.to_epoch != 0 && head.to_epoch != e->epoch) {
+		/* What follows the HELLO is for our predecessor. */
 		edge_hello(e, 0);
+		return (false);
+	}
 	e->unread = rd;
 	e->message_epoch = head.from_epoch;
 	return (true);
@@ -266,7 +308,8 @@ message_read(struct edge *e)
 		edge_read_end(e);
 		return;
 	}
-	if (frame_read(&e->unread, &frame) != ERR_OK) {
+	if (frame_read(&e->unread, &frame) != ERR_OK ||
+	    !method_translate(e, &frame.head)) {
 		edge_violation(e, "malformed frame");
 		edge_read_end(e);
 		return;

@@ -1,4 +1,4 @@
-/* The method table and its hash; see rpc_methods.h. */
+/* The method table; see rpc_methods.h. */
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -23,19 +23,6 @@ const struct acl_methods acl_methods[ACL_KIND_COUNT] = {
 	[ACL_BINDING_RULES] = OF(BindingRule, METHOD_COUNT),
 	[ACL_AUTH_METHODS]  = OF(AuthMethod,  METHOD_COUNT),
 };
-
-/* All rows as text, for the hash. Macros in them are expanded, so that the
- * values of limits and flags count and not their names. */
-#define LINE_OF(...) #__VA_ARGS__ "\n"
-#define METHOD(...) LINE_OF(__VA_ARGS__)
-#define FIELD(kind, type, member, name, limit, flags)                          \
-	LINE_OF(kind type name limit flags)
-#define STRUCT(name, rows, go_name) LINE_OF(name) rows(FIELD)
-static const char tables_text[] = METHODS(METHOD) RPC_MAP_TYPES(STRUCT)
-    "bare\n" RPC_BARE_TYPES(STRUCT) "local\n" LOCAL_TYPES(STRUCT)
-    "ca\n" CA_TYPES(STRUCT)
-    "changes\n" CHANGE_TYPES(STRUCT)
-    "acl\n" ACL_TYPES(STRUCT);
 /* clang-format on */
 
 enum method
@@ -47,10 +34,21 @@ method_find(struct slice name)
 	return (METHOD_COUNT);
 }
 
-uint32_t
-method_table_hash(void)
+void
+method_names_put(struct buf *out)
 {
-	uint64_t hash = slice_hash(slice_of_text(tables_text));
+	for (enum method m = 0; m < METHOD_COUNT; m++) {
+		buf_put_text(out, method_rows[m].name);
+		buf_put_text(out, "\n");
+	}
+}
 
-	return ((uint32_t)(hash ^ hash >> 32));
+/* An event that is fired again would be delivered twice. */
+bool
+method_may_repeat(enum method method)
+{
+	enum method_kind kind = method_rows[method].kind;
+
+	return ((kind == METHOD_READ || kind == METHOD_AGAIN) &&
+		method != METHOD_Internal_EventFire);
 }

@@ -13,6 +13,11 @@
  *   rule              what an ACL token must grant (catalogd/acl/rule.h)
  *   from              the edges that may carry the request (catalogd: it
  *                     forwards or makes the request itself)
+ *
+ * During an upgrade, daemons of two builds talk to each other. They know
+ * methods and fields by name, so either may be added, moved or removed: an
+ * unknown method is refused, an unknown field is skipped, and a missing one is
+ * zero. A name must keep its kind and its meaning.
  */
 #ifndef COMMON_RPC_METHODS_H
 #define COMMON_RPC_METHODS_H
@@ -94,6 +99,7 @@
 	X(Operator, RaftGetConfiguration, catalogd, dc_specific_request, raft_configuration_response, READ,   OPERATOR_READ, FROM(httpd) | PEER) \
 	X(Operator, RaftRemovePeerByAddress, catalogd, raft_remove_peer_request,   empty,                       WRITE,  OPERATOR_WRITE, FROM(httpd) | PEER) \
 	X(Operator, RaftRemovePeerByID, catalogd, raft_remove_peer_request,   empty,                       WRITE,  OPERATOR_WRITE, FROM(httpd) | PEER) \
+	X(Operator, RaftTransferLeader, catalogd, raft_remove_peer_request,  empty,                       WRITE,  OPERATOR_WRITE, FROM(httpd) | PEER) \
 	X(Operator, AutopilotGetConfiguration, catalogd, dc_specific_request,        autopilot_config,            READ,   OPERATOR_READ, FROM(httpd) | PEER) \
 	X(Operator, AutopilotSetConfiguration, catalogd, autopilot_set_config_request, boolean,                     WRITE,  OPERATOR_WRITE, FROM(httpd) | PEER) \
 	X(Operator, ServerHealth,   catalogd, dc_specific_request,        leader_report,               READ,   OPERATOR_READ, FROM(httpd) | PEER) \
@@ -196,7 +202,7 @@
 	X(Raft,    AddNonvoter,      raftd,    raft_change_request,      empty,                       LOCAL,  ANYONE,        ROUTED) \
 	X(Raft,    RemoveServer,     raftd,    raft_change_request,      empty,                       LOCAL,  ANYONE,        ROUTED) \
 	X(Raft,    Leave,            catalogd, raft_leave,               empty,                       LOCAL,  ANYONE,        FROM(gossipd)) \
-	X(Raft,    Transfer,         raftd,    empty,                    empty,                       LOCAL,  ANYONE,        ROUTED) \
+	X(Raft,    Transfer,         raftd,    raft_change_request,      empty,                       LOCAL,  ANYONE,        ROUTED) \
 	X(Peer,    Exchange,         raftd,    peer_exchange,            text,                        LOCAL,  ANYONE,        ROUTED) \
 	X(Peer,    Forward,          raftd,    peer_forward,             peer_reply,                  LOCAL,  ANYONE,        ROUTED) \
 	X(Peer,    Certify,          raftd,    peer_forward,             peer_reply,                  LOCAL,  ANYONE,        ROUTED) \
@@ -216,6 +222,7 @@
 	X(Serf,    EventHeard,       catalogd, user_event_entry,         empty,                       NOTICE, ANYONE,        FROM(gossipd)) \
 	X(Serf,    ACLsReady,        gossipd,  empty,                    empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
 	X(Serf,    LogID,            gossipd,  text,                     empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
+	X(Serf,    Missing,          gossipd,  text,                     empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
 	X(Raft,    Follow,           raftd,    raft_follow,              empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
 	X(Raft,    Bootstrap,        raftd,    raft_bootstrap,           empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
 	X(Raft,    Address,          raftd,    raft_address,             empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
@@ -271,12 +278,9 @@ extern const struct acl_methods {
 
 /* Returns METHOD_COUNT if no method has this name. */
 enum method method_find(struct slice name);
-/* A fingerprint of the protocol between daemons: two daemons whose fingerprints
- * differ refuse each other, as they come from different builds.
- *
- * It covers every column of METHODS and, for each struct, the order of its
- * fields and their kinds, inner types, wire names, limits and flags. Comments,
- * layout and the names of C members do not count. */
-uint32_t method_table_hash(void);
+/* Append the names of all methods, a line each. */
+void method_names_put(struct buf *);
+/* May a call be sent again if it is not known whether it was handled? */
+bool method_may_repeat(enum method);
 
 #endif

@@ -110,7 +110,7 @@ resolve_check_files(struct daemon *d)
 	    "Files of the resolver have been replaced, restarting to read "
 	    "them",
 	    "daemon=gossipd");
-	daemon_stop(d, EXIT_RESTART);
+	daemon_drain(d, EXIT_RESTART);
 }
 
 void

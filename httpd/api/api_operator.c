@@ -69,6 +69,29 @@ api_operator_raft_peer(struct request *r)
 		    &q, &view);
 }
 
+static void
+render_transfer(const struct view *view, const void *const *replies,
+    struct arena *arena, struct response *out)
+{
+	(void)view;
+	(void)replies;
+	(void)arena;
+	response_json_text(out, "{\"Success\":true}");
+}
+
+void
+api_operator_raft_transfer(struct request *r)
+{
+	struct raft_remove_peer_request q = {
+		.datacenter = request_datacenter(r),
+		.write.token = r->token,
+		.id = query_get(&r->query, "id"),
+	};
+	struct view view = { .render = render_transfer };
+
+	ask(r, METHOD_Operator_RaftTransferLeader, &q, &view);
+}
+
 /* --- Autopilot's configuration. --- */
 
 /* The body as Consul's api package sends it; its indexes are ignored. */

@@ -471,17 +471,6 @@ deadline_of(const struct question *q)
 				   SECONDS(WATCH_GRACE_S).ns });
 }
 
-/* Returns whether the method may be repeated. Firing an event may not, because
- * it would be delivered twice. */
-static bool
-may_ask_again(enum method method)
-{
-	enum method_kind kind = method_rows[method].kind;
-
-	return ((kind == METHOD_READ || kind == METHOD_AGAIN) &&
-		method != METHOD_Internal_EventFire);
-}
-
 uint64_t
 ask_for(struct httpd *h, const struct conn *conn, enum method method,
     struct slice request, struct duration deadline, answer_fn *done, void *arg)
@@ -519,7 +508,7 @@ on_piece(void *arg, const struct answer *answer)
 	piece->ask_id = 0;
 	/* catalogd died: ask again once it has restarted, if repeating does no
 	 * harm. */
-	if (answer->err == ERR_PEER_GONE && may_ask_again(piece->method)) {
+	if (answer->err == ERR_PEER_GONE && method_may_repeat(piece->method)) {
 		piece_ask(piece);
 		return;
 	}

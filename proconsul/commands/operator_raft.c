@@ -1,4 +1,5 @@
-/* `operator raft`: lists the Raft servers, or removes one. */
+/* `operator raft`: lists the Raft servers, removes one, or lets another lead.
+ */
 #include "common/model/api_types.h"
 #include "proconsul/lib/command.h"
 #include "proconsul/lib/table.h"
@@ -10,6 +11,11 @@ struct list_options {
 struct remove_options {
 	struct client_options client;
 	const char *address;
+	const char *id;
+};
+
+struct transfer_options {
+	struct client_options client;
 	const char *id;
 };
 
@@ -27,6 +33,15 @@ static const struct flag remove_flags[] = {
 	    "string", "Address of the server, with its port.", NULL, false },
 	{ "id", FLAG_TEXT, offsetof(struct remove_options, id), "string",
 	    "ID of the server.", NULL, false },
+	FLAGS_END,
+};
+
+static const struct flag transfer_flags[] = {
+	CLIENT_FLAGS(transfer_options),
+	SERVER_FLAGS(transfer_options),
+	{ "id", FLAG_TEXT, offsetof(struct transfer_options, id), "string",
+	    "ID of the server that shall lead. Without it, any voter that "
+	    "has the whole log.", NULL, false },
 	FLAGS_END,
 };
 /* clang-format on */
@@ -106,6 +121,26 @@ remove_work(struct run *run, const void *options)
 	return (0);
 }
 
+static int
+transfer_work(struct run *run, const void *options)
+{
+	const struct transfer_options *o = options;
+	struct request request;
+	struct response response;
+
+	if (!run_connect(run, &o->client))
+		return (1);
+	request_init(
+	    &request, &run->arena, "POST", "/v1/operator/raft/transfer-leader");
+	if (*o->id != '\0')
+		request_param(&request, "id", o->id);
+	if (client_ask_ok(run->client, &request, &response, &run->why) !=
+	    ERR_OK)
+		return (run_fail(run, "Error transferring leadership"));
+	printf("Success\n");
+	return (0);
+}
+
 static const struct command_spec list_spec = {
 	.usage = "operator raft list-peers [options]",
 	.about = "Lists the servers of the Raft configuration.",
@@ -123,6 +158,15 @@ static const struct command_spec remove_spec = {
 	.connect_error = "Error initializing client",
 };
 
+static const struct command_spec transfer_spec = {
+	.usage = "operator raft transfer-leader [options]",
+	.about = "Lets another server lead, and waits until it does. No write "
+		 "fails meanwhile.",
+	.flags = transfer_flags,
+	.work = transfer_work,
+	.connect_error = "Error initializing client",
+};
+
 int
 operator_raft_list_run(int argc, char **argv)
 {
@@ -137,4 +181,12 @@ operator_raft_remove_run(int argc, char **argv)
 	struct remove_options options = { .address = "", .id = "" };
 
 	return (command_main(&remove_spec, argc, argv, &options));
+}
+
+int
+operator_raft_transfer_run(int argc, char **argv)
+{
+	struct transfer_options options = { .id = "" };
+
+	return (command_main(&transfer_spec, argc, argv, &options));
 }

@@ -183,6 +183,8 @@
 	    "Lists the servers in the Raft configuration")                     \
 	X("operator raft remove-peer", operator_raft_remove_run,               \
 	    "Removes a server from the Raft configuration")                    \
+	X("operator raft transfer-leader", operator_raft_transfer_run,         \
+	    "Lets another server lead")                                        \
 	X("reload",                    reload_run,                             \
 	    "Makes the agent read its configuration again")                    \
 	X("rtt",                       rtt_run,                                \
@@ -199,6 +201,8 @@
 	    "Replaces the servers' state by a snapshot")                       \
 	X("snapshot save",             snapshot_save_run,                      \
 	    "Saves the servers' state into a file")                            \
+	X("status",                    status_run,                             \
+	    "Shows the daemons, the servers, and what is wrong")               \
 	X("tls ca create",             tls_ca_create_run,                      \
 	    "Makes a certificate authority")                                   \
 	X("tls cert create",           tls_cert_create_run,                    \

@@ -400,11 +400,11 @@ raw_open(void)
 }
 
 static void
-raw_send(int raw, uint32_t table, uint64_t epoch, struct slice frames)
+raw_send(int raw, uint32_t protocol, uint64_t epoch, struct slice frames)
 {
 	struct batch_head head = {
 		.magic = BATCH_MAGIC,
-		.table_hash = table,
+		.protocol = protocol,
 		.from_epoch = epoch,
 		.to_epoch = raw_to,
 	};
@@ -420,32 +420,31 @@ raw_send(int raw, uint32_t table, uint64_t epoch, struct slice frames)
 }
 
 static void
-raw_hello(int raw, uint32_t table, uint64_t epoch)
+raw_hello(int raw, uint32_t protocol, uint64_t epoch)
 {
 	struct buf frame = { 0 };
-	size_t begun = frame_begin(&frame);
 
-	frame_end(&frame, begun, FRAME_HELLO, 0, 0, 0);
-	raw_send(raw, table, epoch, buf_slice(&frame));
+	hello_put(&frame, 0);
+	raw_send(raw, protocol, epoch, buf_slice(&frame));
 	buf_deinit(&frame);
 }
 
 static void
-test_peer_that_changes_its_table_is_cut(void)
+test_peer_that_changes_its_protocol_is_cut(void)
 {
-	uint32_t table = method_table_hash();
+	uint32_t protocol = BATCH_PROTOCOL;
 	int raw;
 
 	server = (struct end){ .edge = open_end(DAEMON_catalogd) };
 	raw = raw_open();
 	for (unsigned i = 0; i < IPC_EPOCHS_MAX; i++) {
-		raw_hello(raw, table + 1, 100 + i);
-		raw_hello(raw, table, 200 + i);
+		raw_hello(raw, protocol + 1, 100 + i);
+		raw_hello(raw, protocol, 200 + i);
 	}
 	CHECK(turn_until(&server.ups, IPC_EPOCHS_MAX, PATIENCE_MS));
 	for (unsigned i = 0; i < IPC_VIOLATIONS_MAX; i++) {
-		raw_hello(raw, table + 1, 300 + i);
-		raw_hello(raw, table, 400 + i);
+		raw_hello(raw, protocol + 1, 300 + i);
+		raw_hello(raw, protocol, 400 + i);
 	}
 	AWAIT(server.downs == server.ups,
 	    turn_until(&server.downs, server.ups, 10));
@@ -463,7 +462,7 @@ raw_piece(int raw, enum frame_kind kind, uint8_t flags, uint64_t id)
 
 	buf_put_text(&frame, "piece");
 	frame_end(&frame, begun, kind, flags, METHOD_KVS_Get, id);
-	raw_send(raw, method_table_hash(), 100, buf_slice(&frame));
+	raw_send(raw, BATCH_PROTOCOL, 100, buf_slice(&frame));
 	buf_deinit(&frame);
 }
 
@@ -476,7 +475,7 @@ pieces_try(bool is_honest)
 
 	server = (struct end){ .edge = open_end(DAEMON_catalogd) };
 	raw = raw_open();
-	raw_hello(raw, method_table_hash(), 100);
+	raw_hello(raw, BATCH_PROTOCOL, 100);
 	CHECK(turn_until(&server.ups, 1, PATIENCE_MS));
 	for (unsigned i = 0; i <= IPC_VIOLATIONS_MAX; i++) {
 		raw_piece(
@@ -506,7 +505,7 @@ test_peer_with_endless_new_epochs_is_cut(void)
 	server = (struct end){ .edge = open_end(DAEMON_catalogd) };
 	raw = raw_open();
 	for (unsigned i = 0; i < 3 * IPC_EPOCHS_MAX; i++)
-		raw_hello(raw, method_table_hash(), 100 + i);
+		raw_hello(raw, BATCH_PROTOCOL, 100 + i);
 	CHECK(turn_until(
 	    &server.downs, IPC_EPOCHS_MAX + IPC_VIOLATIONS_MAX, PATIENCE_MS));
 	CHECK_EQ(server.ups, IPC_EPOCHS_MAX + IPC_VIOLATIONS_MAX);
@@ -576,7 +575,7 @@ main(void)
 	RUN(test_death_of_the_server_fails_open_requests);
 	RUN(test_death_of_the_caller_cancels_its_requests);
 	RUN(test_notice_arrives_and_forbidden_method_does_not);
-	RUN(test_peer_that_changes_its_table_is_cut);
+	RUN(test_peer_that_changes_its_protocol_is_cut);
 	RUN(test_pieces_belong_together);
 	RUN(test_peer_with_endless_new_epochs_is_cut);
 	RUN(test_full_queue_refuses_at_once);

@@ -29,6 +29,17 @@ payload_read(const struct frame *frame, struct arena *arena)
 		assert(rd.rest.size <= payload.size);
 }
 
+static void
+names_read(struct slice payload)
+{
+	struct peer_methods methods;
+
+	if (hello_read(payload, &methods) != ERR_OK)
+		return;
+	for (size_t i = 0; i < methods.count; i++)
+		assert(methods.ours[i] <= METHOD_COUNT);
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -47,9 +58,11 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	}
 	while (rd.rest.size > 0 && frame_read(&rd, &frame) == ERR_OK) {
 		assert(frame.head.kind < FRAME_KIND_COUNT);
-		assert(frame.head.method < METHOD_COUNT);
 		assert(frame.payload.size == frame.head.size);
-		payload_read(&frame, &arena);
+		if (frame.head.kind == FRAME_HELLO)
+			names_read(frame.payload);
+		else if (frame.head.method < METHOD_COUNT)
+			payload_read(&frame, &arena);
 		arena_reset(&arena);
 	}
 	arena_deinit(&arena);

@@ -82,7 +82,7 @@ slow(struct daemon *d, const char *argument)
 {
 	struct batch_head head = {
 		.magic = BATCH_MAGIC,
-		.table_hash = method_table_hash(),
+		.protocol = BATCH_PROTOCOL,
 	};
 	struct frame_head frame = { .kind = FRAME_HELLO,
 		.flags = FRAME_WANTS_ANSWER };
@@ -195,7 +195,7 @@ static const char *
 garbage(struct daemon *d, const char *argument)
 {
 	struct batch_head good = { .magic = BATCH_MAGIC,
-		.table_hash = method_table_hash() };
+		.protocol = BATCH_PROTOCOL };
 	struct batch_head heads[3];
 	uint8_t noise[512];
 
@@ -208,7 +208,7 @@ garbage(struct daemon *d, const char *argument)
 	good.to_epoch = wire.peer_epoch;
 	heads[0] = heads[1] = heads[2] = good;
 	heads[0].magic++;
-	heads[1].table_hash++;
+	heads[1].protocol++;
 	heads[2].from_epoch = 0;
 	for (size_t i = 0; i < 3; i++)
 		(void)wire_message(&wire, slice(&heads[i], sizeof(heads[i])));

@@ -100,7 +100,7 @@ wire_batch(struct wire *w, struct slice frames)
 {
 	struct batch_head head = {
 		.magic = BATCH_MAGIC,
-		.table_hash = method_table_hash(),
+		.protocol = BATCH_PROTOCOL,
 		.from_epoch = w->epoch,
 		.to_epoch = w->peer_epoch,
 	};
@@ -193,10 +193,9 @@ bool
 wire_hello(struct wire *w)
 {
 	struct buf frame = { 0 };
-	size_t begun = frame_begin(&frame);
 	enum heard heard = HEARD_NOTHING;
 
-	frame_end(&frame, begun, FRAME_HELLO, FRAME_WANTS_ANSWER, 0, 0);
+	hello_put(&frame, FRAME_WANTS_ANSWER);
 	/* The server may not have noticed yet that our last connection is
 	 * closed, so try several times. */
 	for (int i = 0; i < 20 && w->peer_epoch == 0 && heard != HEARD_END; i++)

@@ -1,15 +1,27 @@
 /*
- * Gives a daemon another hash of its method table, as a later build would have:
- * the linker puts this function in place of the real one (ld, --wrap).
+ * Gives a daemon the method table of a later build, in which a new first row
+ * has moved all others. The linker puts these functions in place of the real
+ * ones (ld, --wrap).
  */
-#include <stdint.h>
+#include "common/ipc/ipc_frame.h"
 
-/* The real function, under the name that the linker gives it. */
-uint32_t hash_of_this_build(void) __asm__("__real_method_table_hash");
-uint32_t hash_of_the_next(void) __asm__("__wrap_method_table_hash");
+void real_names_put(struct buf *) __asm__("__real_method_names_put");
+void next_names_put(struct buf *) __asm__("__wrap_method_names_put");
+void real_frame_end(struct buf *, size_t, enum frame_kind, uint8_t, enum method,
+    uint64_t) __asm__("__real_frame_end");
+void next_frame_end(struct buf *, size_t, enum frame_kind, uint8_t, enum method,
+    uint64_t) __asm__("__wrap_frame_end");
 
-uint32_t
-hash_of_the_next(void)
+void
+next_names_put(struct buf *out)
 {
-	return (hash_of_this_build() + 1);
+	buf_put_text(out, "Next.Method\n");
+	real_names_put(out);
+}
+
+void
+next_frame_end(struct buf *out, size_t begun, enum frame_kind kind,
+    uint8_t flags, enum method method, uint64_t id)
+{
+	real_frame_end(out, begun, kind, flags, method + 1, id);
 }
