@@ -407,6 +407,15 @@ check_history(struct check *c)
 }
 
 static enum err
+check_grace(struct check *c)
+{
+	if (c->config->keys.missing_daemon_grace.ns < 0)
+		return (config_refuse_text(
+		    c, "missing_daemon_grace cannot be negative"));
+	return (ERR_OK);
+}
+
+static enum err
 check_roles(struct check *c)
 {
 	const struct auto_encrypt_keys *e = &c->config->keys.auto_encrypt;
@@ -491,6 +500,7 @@ config_check(struct config_sources *sources, const struct config *config,
 		config_check_descriptors,
 		config_check_sizes,
 		check_history,
+		check_grace,
 		config_warn_bootstrap,
 		config_warn_scripts,
 		config_warn_filters,

@@ -41,7 +41,7 @@ const char config_defaults[] =
     "\"script_max_processes\":2048,"
     "\"txn_max_ops\":64,\"txn_max_req_len\":524288},"
     "\"log_level\":\"INFO\",\"log_rotate_duration\":\"24h\","
-    "\"max_query_time\":\"600s\","
+    "\"max_query_time\":\"600s\",\"missing_daemon_grace\":\"30s\","
     "\"performance\":{\"leave_drain_time\":\"5s\",\"raft_multiplier\":5,"
     "\"rpc_hold_timeout\":\"7s\"},"
     "\"ports\":{\"dns\":8600,\"expose_max_port\":21755,"

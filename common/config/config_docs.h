@@ -211,6 +211,7 @@
 	X("log_rotate_duration", RESTART, LAUNCHER, "Time after which a new log file is begun.") \
 	X("log_rotate_max_files", RESTART, LAUNCHER, "Old log files that are kept; 0 is all, -1 none.") \
 	X("max_query_time", RESTART, IN(httpd), "The longest that a blocking query may wait.") \
+	X("missing_daemon_grace", APPLIED, IN(catalogd) | IN(gossipd), "How long healthd, catalogd or raftd may be away before the node fails its check serfHealth; 0 is for ever. See gossipd(8). Consul does not have it.") \
 	X("node_id", RESTART, ALL, "UUID of this node; else the one in data_dir/node-id, which is made at the first start.") \
 	X("node_meta", APPLIED, IN(healthd) | IN(httpd), "Up to 64 keys and values that describe this node.") \
 	X("node_name", RESTART, ALL, "Name of this node, which no other in the cluster has; the host's name by default.") \

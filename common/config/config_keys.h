@@ -342,6 +342,7 @@
 	F(DURATION, _, log_rotate_duration, "log_rotate_duration", 0, 0) \
 	F(INT, _, log_rotate_max_files, "log_rotate_max_files", 0, 0) \
 	F(DURATION, _, max_query_time, "max_query_time", 0, 0) \
+	F(DURATION, _, missing_daemon_grace, "missing_daemon_grace", 0, 0) /* ours */ \
 	F(STR, _, node_id, "node_id", 0, 0) \
 	F(MAP_STR, _, node_meta, "node_meta", 0, 0) \
 	F(STR, _, node_name, "node_name", 0, 0) \
