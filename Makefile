@@ -108,8 +108,8 @@ PAGES	 := $(patsubst man/%,$(BUILD)/man/%,$(sort $(wildcard man/*.[0-9])))
 .PHONY: all
 all: $(addprefix $(BUILD)/,$(PROGRAMS) healthd-prober proconsul-relay) $(PAGES)
 
-$(BUILD)/obj/proconsul/commands/version.o: conf/debian/changelog
-$(BUILD)/obj/proconsul/commands/version.o: ALL_CFLAGS += -DPROCONSUL_RELEASE='"$(RELEASE)"'
+$(BUILD)/obj/common/base/release.o: conf/debian/changelog
+%/obj/common/base/release.o: ALL_CFLAGS += -DPROCONSUL_RELEASE='"$(RELEASE)"'
 $(BUILD)/obj/%.o: %.c
 	@mkdir -p $(@D)
 	$(call say,CC)$(CC) $(ALL_CFLAGS) -c -o $@ $<

@@ -23,6 +23,7 @@
  *	changes/   streams of changes, read from the change log
  *	route      forwards calls to the daemon that answers them
  *	leader     duties of the leader: members, sessions, tombstones
+ *	status/    asks the servers how they are, and says what is wrong
  */
 #ifndef CATALOGD_CATALOGD_H
 #define CATALOGD_CATALOGD_H
@@ -98,11 +99,16 @@ struct catalogd {
 	TAILQ_HEAD(, lock_wait) lock_waits; /* on_kvs.c */
 	struct bootstrap bootstrap;
 	bool has_left_raft; /* a leaving leader removed itself from Raft */
+	struct {
+		uint64_t transfer;
+		bool has_asked;
+	} ending; /* main.c: the handover before a planned end */
 	bool has_left_legacy_acls; /* see acl_mode() */
 	struct token_cache token_cache;
 	struct replication replication;
 	struct connect_replication connect_replication;
 	struct autopilot autopilot;
+	struct survey *survey; /* owned */
 	struct agent_tokens tokens;
 	struct auto_encrypt *auto_encrypt; /* owned; NULL if it is off */
 	struct pending_coordinates coordinates;

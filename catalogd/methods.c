@@ -131,6 +131,7 @@ static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_Internal_EventFire] = on_event_fire,
 	[METHOD_Agent_Stats] = on_agent_stats,
 	[METHOD_Agent_Metrics] = on_status_ping, /* only the rule matters */
+	[METHOD_Agent_Status] = on_status_ping,
 	[METHOD_Agent_Host] = on_status_ping,
 	[METHOD_Agent_MayServe] = on_status_ping,
 	[METHOD_Agent_Profile] = on_status_ping,

@@ -89,7 +89,7 @@
 	X(Status,  Leader,           catalogd, dc_specific_request,      text,                        READ,   ANYONE,        ASK | PEER) \
 	X(Status,  Peers,            catalogd, dc_specific_request,      texts,                       READ,   ANYONE,        FROM(httpd) | PEER) \
 	X(Status,  Ping,             catalogd, empty,                    empty,                       READ,   ANYONE,        PEER) \
-	X(Status,  RaftStats,        raftd,    empty,                    server_stats,                LOCAL,  ANYONE,        PEER)   \
+	X(Status,  RaftStats,        raftd,    empty,                    raft_report,                 LOCAL,  ANYONE,        PEER)   \
 	X(Internal, NodeInfo,        catalogd, node_specific_request,    indexed_node_dump,           READ,   FILTERED,      FROM(httpd) | PEER) \
 	X(Internal, NodeDump,        catalogd, dc_specific_request,      indexed_node_dump,           READ,   FILTERED,      FROM(httpd) | PEER) \
 	X(Internal, ServiceDump,     catalogd, service_summary_request,  service_summaries,           READ,   FILTERED,      FROM(httpd) | PEER) \
@@ -162,6 +162,7 @@
 	X(ACL,     GetPolicy,         catalogd, acl_get_policy_request,  acl_get_policy_response,    READ,   ANYONE,        PEER) \
 	\
 	X(Agent,   Stats,            catalogd, agent_caller,             stats,                       LOCAL,  AGENT_READ,    FROM(httpd)) \
+	X(Agent,   Status,           catalogd, agent_caller,             agent_status,                AGAIN,  AGENT_READ,    FROM(httpd)) \
 	X(Agent,   Metrics,          catalogd, agent_caller,             empty,                       AGAIN,  AGENT_READ,    FROM(httpd)) \
 	X(Agent,   Monitor,          catalogd, agent_caller,             empty,                       AGAIN,  AGENT_READ,    FROM(httpd)) \
 	X(Agent,   Host,             catalogd, agent_caller,             empty,                       AGAIN,  OPERATOR_READ, FROM(httpd)) \

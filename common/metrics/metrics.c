@@ -549,6 +549,7 @@ metrics_reloaded(const char *why)
 	if (state.page == NULL)
 		return;
 	if (why == NULL) {
+		state.page->refused_why[0] = '\0';
 		atomic_fetch_add(&state.page->reloads, 1);
 		return;
 	}

@@ -35,7 +35,7 @@ struct metrics_page {
 	_Atomic uint64_t values_at; /* how many were ever written */
 	_Atomic uint32_t pid;
 	/* Reloads of the configuration: how many succeeded, how many failed,
-	 * and the error of the last failure. */
+	 * and the error if the last one failed. */
 	_Atomic uint32_t reloads;
 	_Atomic uint32_t refusals;
 	char refused_why[METRICS_WHY_MAX];

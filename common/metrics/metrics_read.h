@@ -73,7 +73,7 @@ struct metrics_reloads {
 	pid_t pid;
 	uint32_t done;
 	uint32_t refused;
-	char why[METRICS_WHY_MAX]; /* error of the last failure, or "" */
+	char why[METRICS_WHY_MAX]; /* "" unless the last one was refused */
 };
 struct metrics_reloads metrics_page_reloads(const struct metrics_page *);
 size_t metrics_page_count(const struct metrics_page *);

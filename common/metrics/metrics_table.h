@@ -30,6 +30,17 @@ enum metric_kind {
 	X(runtime_threads,    LEVEL,   "runtime.num_goroutines", "")           \
 	X(dropped,            COUNTER, "proconsul.metrics.dropped", "")        \
 	X(folded,             COUNTER, "proconsul.metrics.folded", "")         \
+	/* each daemon */                                                      \
+	X(daemon_up,          LEVEL,   "proconsul.daemon.up",    "daemon")     \
+	X(daemon_restarts,    LEVEL,   "proconsul.daemon.restarts", "daemon")  \
+	X(daemon_start,       LEVEL,   "proconsul.daemon.start_time_seconds", "daemon") \
+	X(daemon_memory,      LEVEL,   "proconsul.daemon.memory_bytes", "daemon") \
+	X(daemon_release,     LEVEL,   "proconsul.daemon.release", "daemon release") \
+	X(reload_refused,     LEVEL,   "proconsul.daemon.reload_refused", "daemon") \
+	/* the cluster, as this agent sees it */                               \
+	X(has_leader,         LEVEL,   "proconsul.has_leader",   "")           \
+	X(is_leader,          LEVEL,   "proconsul.is_leader",    "")           \
+	X(peer_errors,        COUNTER, "proconsul.raft.peer_errors", "peer")   \
 	/* requests */                                                         \
 	X(client_rpc,         COUNTER, "client.rpc",             "")           \
 	X(client_failed,      COUNTER, "client.rpc.failed",      "server")     \

@@ -1,4 +1,5 @@
 /* `version`: the Consul version and protocol this program speaks. */
+#include "common/base/release.h"
 #include "proconsul/lib/command.h"
 
 struct version_options {
@@ -20,17 +21,21 @@ version_work(struct run *run, const void *options)
 
 	(void)run;
 	if (strcmp(o->format, "pretty") == 0) {
-		puts("Consul v" PROCONSUL_VERSION "\n"
-		     "Protocol 2 spoken by default, understands 2 to 3 (agent "
-		     "will automatically use protocol >2 when speaking to "
-		     "compatible agents)\n"
-		     "proconsul " PROCONSUL_RELEASE);
+		printf(
+		    "Consul v" PROCONSUL_VERSION "\n"
+		    "Protocol 2 spoken by default, understands 2 to 3 (agent "
+		    "will automatically use protocol >2 when speaking to "
+		    "compatible agents)\n"
+		    "proconsul %s\n",
+		    release_text());
 	} else if (strcmp(o->format, "json") == 0) {
-		puts("{\n   \"Version\": \"" PROCONSUL_VERSION "\",\n"
-		     "   \"Release\": \"" PROCONSUL_RELEASE "\",\n"
-		     "   \"Revision\": \"\",\n   \"Prerelease\": \"\",\n"
-		     "   \"RPC\": {\n      \"Default\": 2,\n      \"Min\": 2,\n"
-		     "      \"Max\": 3\n   }\n}");
+		printf(
+		    "{\n   \"Version\": \"" PROCONSUL_VERSION "\",\n"
+		    "   \"Release\": \"%s\",\n"
+		    "   \"Revision\": \"\",\n   \"Prerelease\": \"\",\n"
+		    "   \"RPC\": {\n      \"Default\": 2,\n      \"Min\": 2,\n"
+		    "      \"Max\": 3\n   }\n}\n",
+		    release_text());
 	} else {
 		return (say_error("Unknown format: %s", o->format));
 	}

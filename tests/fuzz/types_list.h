@@ -7,11 +7,12 @@
 #include "common/model/chain_types.h"
 #include "common/model/change_types.h"
 #include "common/model/local_types.h"
+#include "common/model/status_types.h"
 
 static const struct type *const types_list[] = {
 #define X(name, rows, go_name) &name##_type,
 	RPC_MAP_TYPES(X) CA_TYPES(X) RPC_BARE_TYPES(X) LOCAL_TYPES(X)
-	    CHANGE_TYPES(X) ACL_TYPES(X) CHAIN_TYPES(X)
+	    CHANGE_TYPES(X) ACL_TYPES(X) CHAIN_TYPES(X) STATUS_TYPES(X)
 #undef X
 };
 

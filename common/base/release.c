@@ -1,0 +1,8 @@
+/* The only file that is compiled anew for each release; see release.h. */
+#include "release.h"
+
+const char *
+release_text(void)
+{
+	return (PROCONSUL_RELEASE);
+}

@@ -1,0 +1,79 @@
+/*
+ * Structs of `proconsul status` and /v1/agent/status: the daemons of an agent,
+ * the servers of its datacenter, and what is wrong. type.h explains the rows.
+ */
+#ifndef COMMON_STATUS_TYPES_H
+#define COMMON_STATUS_TYPES_H
+
+#include "rpc_types.h"
+
+#define STATUS_TEXT_MAX 512
+
+/* clang-format off */
+
+#define STATUS_DAEMON(F) \
+	F(STR, _, name, "Name", 0, 0) \
+	F(STR, _, state, "State", 0, 0) /* running, starting, hangs, missing, unknown */ \
+	F(STR, _, release, "Release", 0, 0) \
+	F(U64, _, pid, "PID", 0, 0) \
+	F(U64, _, age, "AgeSeconds", 0, 0) \
+	F(U64, _, restarts, "Restarts", 0, 0) \
+	F(U64, _, memory, "MemoryBytes", 0, 0) \
+	F(STR, _, refused, "ReloadRefused", 0, JSON_OMITEMPTY)
+
+/* A number that is not known is 0. Error is the last one of a request to this
+ * server, until a request succeeds. */
+#define STATUS_SERVER(F) \
+	F(STR, _, name, "Name", NAME_BYTES_MAX, 0) \
+	F(STR, _, id, "ID", RAFT_NAME_BYTES_MAX, 0) \
+	F(STR, _, address, "Address", RAFT_NAME_BYTES_MAX, 0) \
+	F(STR, _, role, "Role", 16, 0) /* leader, follower, candidate, unknown */ \
+	F(BOOL, _, is_voter, "Voter", 0, 0) \
+	F(U64, _, term, "Term", 0, 0) \
+	F(U64, _, index, "Index", 0, 0) \
+	F(STR, _, release, "Release", STATUS_TEXT_MAX, 0) \
+	F(STR, _, error, "Error", STATUS_TEXT_MAX, 0)
+
+/* Status.RaftStats, which also travels between agents. Consul neither sends nor
+ * reads our fields. Servers is the Raft configuration as the sender sees it. */
+#define RAFT_REPORT(F) \
+	F(INC, server_stats, stats, "", 0, 0) \
+	F(PTR, status_server, self, "Self", 0, 0) \
+	F(LIST, status_server, servers, "Servers", RAFT_SERVERS_MAX, 0)
+
+#define STATUS_FAULT(F) \
+	F(STR, _, kind, "Kind", 0, 0) /* see status_faults.h */ \
+	F(STR, _, subject, "Subject", 0, 0) \
+	F(STR, _, cause, "Cause", 0, 0) \
+	F(STR, _, text, "Text", 0, 0) \
+	F(STR, _, advice, "Advice", 0, 0)
+
+/* Unknown says what could not be found out, and why. */
+#define AGENT_STATUS(F) \
+	F(STR, _, node, "Node", 0, 0) \
+	F(STR, _, datacenter, "Datacenter", 0, 0) \
+	F(BOOL, _, is_server, "Server", 0, 0) \
+	F(STR, _, leader, "Leader", 0, 0) \
+	F(LIST, status_daemon, daemons, "Daemons", 0, JSON_EMPTY_LIST) \
+	F(LIST, status_server, servers, "Servers", 0, JSON_EMPTY_LIST) \
+	F(LIST, status_fault, faults, "Faults", 0, JSON_EMPTY_LIST) \
+	F(STRS, _, unknown, "Unknown", 0, JSON_EMPTY_LIST)
+
+#define STATUS_TYPES(X) \
+	X(status_daemon, STATUS_DAEMON, "StatusDaemon") \
+	X(status_server, STATUS_SERVER, "StatusServer") \
+	X(raft_report, RAFT_REPORT, "ServerStats") \
+	X(status_fault, STATUS_FAULT, "StatusFault") \
+	X(agent_status, AGENT_STATUS, "AgentStatus")
+
+/* clang-format on */
+
+#define X(name, rows, go_name)    \
+	struct name {             \
+		rows(TYPE_MEMBER) \
+	};                        \
+	extern const struct type name##_type;
+STATUS_TYPES(X)
+#undef X
+
+#endif
