@@ -155,6 +155,44 @@ configuration_answer(int fd, enum daemon_id daemon, int argc, char **argv)
 	return (is_open);
 }
 
+enum daemon_id
+configuration_daemon_at(int fd)
+{
+	struct ucred peer;
+	socklen_t size = sizeof(peer);
+	enum daemon_id id = 0;
+
+	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0)
+		return (DAEMON_COUNT);
+	while (id < DAEMON_COUNT && privsep_declared(id).uid != peer.uid)
+		id++;
+	return (id);
+}
+
+struct config *
+configuration_reload(int argc, char **argv, struct buf *why)
+{
+	struct config *config = config_load(argc, argv, why);
+	struct buf reason = { 0 };
+
+	if (config != NULL &&
+	    tls_reader_check(&config->keys, &reason) != ERR_OK) {
+		buf_printf(why, TLS_RELOAD_FAILED "%s", buf_text(&reason));
+		config_free(config);
+		config = NULL;
+	}
+	buf_deinit(&reason);
+	return (config);
+}
+
+void
+configuration_forget(const char *run_dir)
+{
+	char path[PLACE_PATH_MAX];
+
+	unlink(place_path(path, run_dir, "accepted/files"));
+}
+
 static enum daemon_id
 daemon_at(int fd, struct children *children)
 {

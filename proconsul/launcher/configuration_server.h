@@ -5,6 +5,11 @@
  * The files are those that the agent's own flags name. A daemon cannot ask for
  * others. The kernel tells which daemon asks: each gets only its own tokens
  * (config_secrets.h), and only those that use TLS get its key (tls_reader.h).
+ *
+ * The first request fixes the configuration, and only a reload replaces it. It
+ * is kept beside the socket if `proconsul setup` has made the run directory, so
+ * that several readers share it and each may be restarted. Otherwise it is kept
+ * in this process.
  */
 #ifndef PROCONSUL_CONFIGURATION_SERVER_H
 #define PROCONSUL_CONFIGURATION_SERVER_H
@@ -12,6 +17,7 @@
 #include "children.h"
 #include "common/base/bytes.h"
 #include "common/base/err.h"
+#include "common/config/config.h"
 
 struct configuration_server {
 	int listener; /* owned */
@@ -28,5 +34,15 @@ void configuration_serve(
  * stands for any other process. `argv` has the flags of the agent. Returns
  * false if the connection is over. */
 bool configuration_answer(int fd, enum daemon_id, int argc, char **argv);
+/* Returns the daemon whose user has made this connection, or DAEMON_COUNT. */
+enum daemon_id configuration_daemon_at(int fd);
+/* For the launcher's SIGHUP: read the files anew. Returns NULL and *why if they
+ * are refused. Send SIGHUP to the daemons in both cases, so that they show a
+ * refusal; only the caller logs it. */
+MUST_CHECK struct config *configuration_reload(
+    int argc, char **argv, struct buf *why);
+/* Remove what is kept in the run directory, unless a daemon still runs. For a
+ * reader that ends with the agent. */
+void configuration_forget(const char *run_dir);
 
 #endif

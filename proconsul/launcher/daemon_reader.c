@@ -4,7 +4,6 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "common/daemon/privsep.h"
 #include "configuration_server.h"
 #include "proconsul/lib/command.h"
 
@@ -15,27 +14,12 @@ struct reader_options {
 
 static const struct flag flags[] = { FLAGS_END };
 
-/* Returns the daemon whose user has made this connection, or DAEMON_COUNT. */
-static enum daemon_id
-daemon_at(int fd)
-{
-	struct ucred peer;
-	socklen_t size = sizeof(peer);
-	enum daemon_id id = 0;
-
-	if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0)
-		return (DAEMON_COUNT);
-	while (id < DAEMON_COUNT && privsep_declared(id).uid != peer.uid)
-		id++;
-	return (id);
-}
-
 static int
 reader_work(struct run *run, const void *options)
 {
 	const struct reader_options *o = options;
 	struct pollfd peer = { .fd = STDIN_FILENO, .events = POLLIN };
-	enum daemon_id id = daemon_at(peer.fd);
+	enum daemon_id id = configuration_daemon_at(peer.fd);
 	int type = 0;
 	socklen_t size = sizeof(type);
 
