@@ -7,15 +7,20 @@
 #include <unistd.h>
 
 #include "audit.h"
+#include "common/daemon/drain.h"
 #include "proconsul/lib/command.h"
 
-#define LOOKS_MAX     5 /* attempts, because a daemon may just be starting */
-#define LOOK_AGAIN_MS 250
+#define LOOKS_STEADY  5	  /* in a row, until a difference is believed */
+#define PAUSE_STEP_MS 100 /* pauses between looks grow by this */
+#define PAUSE_MAX_MS  700
+#define START_MAX     SECONDS(2) /* after the drain of a restart */
 #define EXIT_UNKNOWN  2
 
 struct audit_options {
 	const char *format;
 	const char *run_dir;
+	bool is_summary;
+	bool is_long;
 	bool is_quiet;
 	bool is_declared;
 };
@@ -27,6 +32,12 @@ static const struct flag flags[] = {
 	{ "run-dir", FLAG_TEXT, offsetof(struct audit_options, run_dir),
 	    "directory", "Only the suite with this run directory. Without it "
 	    "every suite that runs here.", NULL, false },
+	{ "summary", FLAG_BOOL, offsetof(struct audit_options, is_summary), "",
+	    "One screen: a row for each daemon, then the differences. The "
+	    "default on a terminal.", NULL, false },
+	{ "long", FLAG_BOOL, offsetof(struct audit_options, is_long), "",
+	    "Every fact. The default if the output is no terminal.", NULL,
+	    false },
 	{ "quiet", FLAG_BOOL, offsetof(struct audit_options, is_quiet), "",
 	    "Only what is not as declared.", NULL, false },
 	{ "declared", FLAG_BOOL, offsetof(struct audit_options, is_declared),
@@ -79,7 +90,10 @@ process_compare(struct audit_report *r, const struct audit_suite *suite,
 	const struct audit_declared *d = &suite->declared[p->subject];
 	size_t count = process_count(suite, p->subject);
 
-	audit_block_add(r, d->kind, d->row->name, p->pid);
+	audit_block_add(r, d->kind, d->row->name, p->pid)->brief =
+	    audit_brief_of(suite, p);
+	/* Facts of a process that ends while we look are incomplete. */
+	r->is_changing = r->is_changing || !audit_is_running(p->pid);
 	if (count == 1)
 		audit_add(r, AUDIT_SAME, "processes", "one", "one", "");
 	else
@@ -105,8 +119,9 @@ missing_report(
     struct audit_report *r, const struct audit_suite *suite, size_t subject)
 {
 	const struct audit_declared *d = &suite->declared[subject];
+	struct audit_block *block =
+	    audit_block_add(r, d->kind, d->row->name, 0);
 
-	audit_block_add(r, d->kind, d->row->name, 0);
 	if (subject == DAEMON_COUNT + HELPER_prober)
 		audit_add(
 		    r, AUDIT_SAME, "processes", "one, when needed", "none", "");
@@ -114,9 +129,12 @@ missing_report(
 		 !has_ca(suite))
 		audit_add(
 		    r, AUDIT_SAME, "processes", "one, with a CA", "none", "");
-	else
+	else {
+		block->brief = (struct audit_brief){ "-", "-", "-", "-" };
+		r->is_changing = true;
 		audit_add(r, AUDIT_DIFFERENT, "processes", "one", "missing",
 		    "it does not run");
+	}
 }
 
 /* If somebody other than root started the suite, all daemons are that user.
@@ -191,14 +209,18 @@ suite_report(struct audit_suite *suite, struct audit_report *r)
 		.data_dir = "",
 	};
 	if (*suite->root != '\0') {
+		r->lacks_privilege = true;
 		elsewhere_report(suite, r);
 		return;
 	}
 	audit_suite_look(suite);
 	if (suite->missed > 0)
 		missed_report(r, suite);
-	if (suite->count == 0)
-		return; /* the suite has ended meanwhile */
+	r->lacks_privilege = !suite->knows_holders || !suite->knows_peers;
+	if (suite->count == 0) {
+		r->is_changing = true; /* the suite has ended meanwhile */
+		return;
+	}
 	audit_suite_declare(suite);
 	r->data_dir = suite->data_dir;
 	suite_compare(suite, r);
@@ -208,6 +230,7 @@ suite_report(struct audit_suite *suite, struct audit_report *r)
 /* --- All suites. --- */
 
 struct audit_result {
+	struct arena arena; /* of the last look */
 	struct audit_report
 	    reports[AUDIT_SUITES_MAX + 1]; /* last: suites over the limit */
 	size_t count;
@@ -240,38 +263,77 @@ others_report(struct arena *arena, size_t missed, struct audit_report *r)
 }
 
 static void
-look(
-    struct run *run, const struct audit_options *o, struct audit_result *result)
+look(const struct audit_options *o, struct audit_result *result)
 {
 	const char *only = *o->run_dir != '\0' ? o->run_dir : NULL;
-	struct audit_suite *suites =
-	    arena_array(&run->arena, AUDIT_SUITES_MAX, sizeof(*suites));
+	struct arena *arena = &result->arena;
+	struct audit_suite *suites;
 	size_t missed;
 
-	result->count = audit_suites_find(
-	    &run->arena, only, suites, AUDIT_SUITES_MAX, &missed);
+	arena_deinit(arena);
+	suites = arena_array(arena, AUDIT_SUITES_MAX, sizeof(*suites));
+	result->count =
+	    audit_suites_find(arena, only, suites, AUDIT_SUITES_MAX, &missed);
 	for (size_t i = 0; i < result->count; i++)
 		suite_report(&suites[i], &result->reports[i]);
 	if (missed > 0)
-		others_report(
-		    &run->arena, missed, &result->reports[result->count++]);
+		others_report(arena, missed, &result->reports[result->count++]);
 }
 
-/* Look again after a difference: a daemon may just have been starting or
- * ending. */
-static void
-look_until_sure(
-    struct run *run, const struct audit_options *o, struct audit_result *result)
+/* Returns a number that changes when a process comes or goes. */
+static uint64_t
+processes_sum(const struct audit_result *result)
 {
-	struct timespec pause = { .tv_nsec = LOOK_AGAIN_MS * 1000000L };
+	uint64_t sum = 0;
+
+	for (size_t i = 0; i < result->count; i++)
+		for (size_t k = 0; k < result->reports[i].count; k++)
+			sum += (uint64_t)result->reports[i].blocks[k].pid;
+	return (sum);
+}
+
+/* A restart looks like differences. So look until there is none, or until they
+ * have stayed while nothing came or went, or for as long as a restart takes. */
+static void
+look_until_sure(const struct audit_options *o, struct audit_result *result)
+{
+	struct timespec pause = { 0 };
+	struct instant end =
+	    instant_add(instant_add(instant_now(), DRAIN_MAX), START_MAX);
+	int steady = 0;
 
 	for (int looks = 1;; looks++) {
-		look(run, o, result);
-		if (looks == LOOKS_MAX ||
-		    result_count(result, AUDIT_DIFFERENT) == 0)
+		uint64_t before = processes_sum(result);
+		bool is_changing = false;
+
+		look(o, result);
+		for (size_t i = 0; i < result->count; i++)
+			is_changing |= result->reports[i].is_changing;
+		if (!is_changing && result_count(result, AUDIT_DIFFERENT) == 0)
 			return;
+		if (is_changing || processes_sum(result) != before)
+			steady = 0;
+		steady += !is_changing;
+		if (steady == LOOKS_STEADY ||
+		    (looks >= LOOKS_STEADY &&
+			instant_before(end, instant_now())))
+			return;
+		if (pause.tv_nsec < MILLISECONDS(PAUSE_MAX_MS).ns)
+			pause.tv_nsec += MILLISECONDS(PAUSE_STEP_MS).ns;
 		nanosleep(&pause, NULL);
 	}
+}
+
+static const char *
+unseen_reason(const struct audit_result *result)
+{
+	if (geteuid() != 0)
+		return ("run it as root");
+	for (size_t i = 0; i < result->count; i++)
+		if (result->reports[i].lacks_privilege)
+			return ("it takes CAP_SYS_PTRACE, CAP_SYS_ADMIN for "
+				"network namespaces, and the same container");
+	return ("the lines with a ? say why");
 }
 
 static int
@@ -279,11 +341,7 @@ status_report(const struct audit_result *result)
 {
 	if (result_count(result, AUDIT_UNSEEN) > 0) {
 		fflush(stdout);
-		say_error("Not all could be seen: %s",
-		    geteuid() == 0
-			? "it takes CAP_SYS_PTRACE, CAP_SYS_ADMIN for network "
-			  "namespaces, and the same container"
-			: "run it as root");
+		say_error("Not all could be seen: %s", unseen_reason(result));
 	}
 	if (result_count(result, AUDIT_DIFFERENT) > 0)
 		return (1);
@@ -291,12 +349,13 @@ status_report(const struct audit_result *result)
 }
 
 static int
-audit_show(struct run *run, const struct audit_options *o, bool is_json)
+audit_show(const struct audit_result *result, const struct audit_options *o,
+    bool is_json)
 {
-	struct audit_result *result = arena_alloc(&run->arena, sizeof(*result));
+	bool is_summary = o->is_summary || (!o->is_long && !o->is_quiet &&
+					       isatty(STDOUT_FILENO));
 	struct buf json = { 0 };
 
-	look_until_sure(run, o, result);
 	if (result->count == 0) {
 		if (*o->run_dir != '\0')
 			say_error("No suite with the run directory %s runs "
@@ -315,7 +374,10 @@ audit_show(struct run *run, const struct audit_options *o, bool is_json)
 	for (size_t i = 0; !is_json && i < result->count; i++) {
 		if (i > 0)
 			putchar('\n');
-		audit_print(&result->reports[i], o->is_quiet);
+		if (is_summary)
+			audit_print_summary(&result->reports[i]);
+		else
+			audit_print(&result->reports[i], o->is_quiet);
 	}
 	return (status_report(result));
 }
@@ -325,6 +387,8 @@ audit_work(struct run *run, const void *options)
 {
 	const struct audit_options *o = options;
 	bool is_json = strcmp(o->format, "json") == 0;
+	struct audit_result result = { 0 };
+	int status;
 
 	if (run_check_count(run, 0) != 0)
 		return (EXIT_UNKNOWN);
@@ -332,11 +396,19 @@ audit_work(struct run *run, const void *options)
 		say_error("Unknown format: %s", o->format);
 		return (EXIT_UNKNOWN);
 	}
+	if (o->is_summary + o->is_long + o->is_quiet > 1) {
+		say_error(
+		    "Only one of -summary, -long and -quiet may be given");
+		return (EXIT_UNKNOWN);
+	}
 	if (o->is_declared) {
 		audit_print_tables();
 		return (0);
 	}
-	return (audit_show(run, o, is_json));
+	look_until_sure(o, &result);
+	status = audit_show(&result, o, is_json);
+	arena_deinit(&result.arena);
+	return (status);
 }
 
 static const struct command_spec spec = {

@@ -15,7 +15,8 @@
  *	audit_edges.c    compares folders, and the ends of edges       (core)
  *	audit_ca.c       checks what guards the key of Connect's CA    (core)
  *	audit_report.c   collects the lines of the report              (core)
- *	audit_print.c    prints the report, for people and as JSON
+ *	audit_brief.c    sums up a process for its row of the summary
+ *	audit_print.c    prints the report: whole, as a summary and as JSON
  *	audit_tables.c   prints the declaration alone
  *
  * Memory  all of it lives in the arena of the run
@@ -59,10 +60,17 @@ struct audit_line {
 	unsigned count;	  /* how often the very same was found */
 };
 
+/* The cells of a process's row in the summary. */
+struct audit_brief {
+	const char *user; /* NULL: the block has no row */
+	const char *ports, *files, *keys;
+};
+
 struct audit_block {
 	const char *kind; /* "daemon", "helper", "edge", "folder" */
 	const char *name;
 	pid_t pid; /* 0: no process */
+	struct audit_brief brief;
 	struct audit_line *lines;
 	size_t count, capacity;
 };
@@ -71,6 +79,9 @@ struct audit_report {
 	struct arena *arena; /* lent */
 	const char *run_dir;
 	const char *data_dir; /* "" with -dev */
+	/* Something is absent that a restart would explain. */
+	bool is_changing;
+	bool lacks_privilege; /* we do, so some facts are unseen */
 	struct audit_block *blocks;
 	size_t count, capacity;
 };
@@ -123,6 +134,7 @@ struct audit_socket {
 	int port, remote_port;
 	/* Only for UNIX sockets, if the kernel tells: */
 	bool knows_peer;
+	uint64_t file; /* device and inode of its path; 0: unknown */
 	uint64_t peer; /* inode; 0: none */
 	const char *peer_path;
 	pid_t peer_pid; /* a process that holds it; 0: unknown */
@@ -135,6 +147,8 @@ struct audit_handle {
 	bool reads, writes;
 	const char *target;		   /* as /proc shows it */
 	const struct audit_socket *socket; /* NULL: none */
+	/* For a socket that is in no table, like "TCPv6"; NULL: unknown. */
+	const char *protocol;
 };
 
 struct audit_limit {
@@ -205,6 +219,7 @@ struct audit_declared {
 	size_t listener_count;
 	uint16_t *recursor_ports;
 	size_t recursor_count;
+	bool lacks_config;
 	/* False if the configuration cannot be read. */
 	bool has_record;
 	struct powers_record record; /* what it would record now */
@@ -246,6 +261,7 @@ struct audit_suite {
 	const char **config_paths; /* absolute */
 	size_t config_path_count;
 	struct audit_declared declared[AUDIT_SUBJECTS];
+	bool has_reader; /* which opens the configuration for the daemons */
 	struct audit_socket *sockets; /* all in RUN, whoever holds them */
 	size_t socket_count;
 	bool knows_peers;   /* false if we may not use sock_diag */
@@ -284,6 +300,10 @@ const struct daemon_row *audit_row(size_t subject);
  * ended meanwhile. */
 MUST_CHECK bool audit_look(
     struct arena *, pid_t, const char *run_dir, struct audit_process *);
+/* Returns false if the process is gone, or a zombie. */
+bool audit_is_running(pid_t);
+/* Returns whether the descriptor still refers to the same file or socket. */
+bool audit_is_still_open(pid_t, const struct audit_handle *);
 /* Read the words of a command line after `NAME -run-dir DIR`: the flags of
  * `agent`. (A process can change what is shown here.) Returns their number, or
  * -1 if they can't be read or are more than `max`. */
@@ -306,6 +326,8 @@ MUST_CHECK bool audit_parse_net(
     struct slice line, bool is_v6, struct arena *, struct audit_socket *);
 MUST_CHECK bool audit_parse_unix(
     struct slice line, struct arena *, struct audit_socket *);
+/* Returns AUDIT_TCP or AUDIT_UDP for the `protocol` of a handle, if it is. */
+enum audit_family audit_protocol_family(const char *);
 
 void audit_compare_process(struct audit_report *, const struct audit_process *,
     const struct audit_declared *);
@@ -323,8 +345,12 @@ void audit_compare_ca(struct audit_report *, const struct audit_suite *);
 /* Add the blocks of the edges, the run directory and the data directory. */
 void audit_places_look(struct audit_report *, const struct audit_suite *);
 
-/* `is_brief`: print only what differs from the declaration. */
-void audit_print(const struct audit_report *, bool is_brief);
+struct audit_brief audit_brief_of(
+    const struct audit_suite *, const struct audit_process *);
+/* `is_quiet`: print only what differs from the declaration. */
+void audit_print(const struct audit_report *, bool is_quiet);
+/* Print at most 23 lines of 80 columns. */
+void audit_print_summary(const struct audit_report *);
 void audit_print_json(
     const struct audit_report *reports, size_t count, struct buf *out);
 void audit_print_tables(void);

@@ -86,10 +86,7 @@ config_read(struct audit_suite *suite, pid_t pid, bool is_there)
 			suite->config->paths[suite->config_path_count]);
 		suite->config_path_count++;
 	}
-	/* A reader opens these files for the daemons. */
-	if (access(audit_text(suite->arena, "%s/" CONFIGURATION_SOCKET,
-		       suite->run_dir),
-		F_OK) == 0) {
+	if (suite->has_reader) {
 		suite->config->path_count = 0;
 		suite->config->is_copy = true;
 	}
@@ -443,16 +440,18 @@ subject_declare(struct audit_suite *suite, size_t subject)
 		.row = audit_row(subject),
 		.kind = subject < DAEMON_COUNT ? "daemon" : "helper",
 		.run_dir = suite->run_dir,
+		.lacks_config = suite->config == NULL,
 	};
 	ids_declare(suite, d);
 	listeners_declare(suite, d);
-	if (suite->config == NULL)
-		return;
-	d->keeps_in_memory = suite->config->is_dev && *d->row->writes != '\0';
-	if (d->is_confined)
-		record_declare(suite, d);
+	if (suite->config != NULL) {
+		d->keeps_in_memory =
+		    suite->config->is_dev && *d->row->writes != '\0';
+		if (d->is_confined)
+			record_declare(suite, d);
+		recursors_declare(suite, d);
+	}
 	paths_declare(suite, d);
-	recursors_declare(suite, d);
 }
 
 void
@@ -466,6 +465,10 @@ audit_suite_declare(struct audit_suite *suite)
 	snprintf(
 	    path, sizeof(path), "/proc/%d/cwd", (int)suite->processes[0].pid);
 	is_away = home >= 0 && chdir(path) == 0;
+	suite->has_reader =
+	    access(audit_text(suite->arena, "%s/" CONFIGURATION_SOCKET,
+		       suite->run_dir),
+		F_OK) == 0;
 	config_read(suite, suite->processes[0].pid, is_away);
 	for (size_t i = 0; i < AUDIT_SUBJECTS; i++)
 		subject_declare(suite, i);

@@ -49,6 +49,9 @@ declared_text(struct arena *arena, const struct audit_place *p)
 	if (p->only_writers)
 		return (audit_text(arena, "%s %s, written by no other",
 		    kind_text(p->kind), owners));
+	if (p->other_mode != p->mode)
+		return (audit_text(arena, "%s %04o or %04o %s",
+		    kind_text(p->kind), p->mode, p->other_mode, owners));
 	return (audit_text(
 	    arena, "%s %04o %s", kind_text(p->kind), p->mode, owners));
 }
@@ -167,6 +170,7 @@ audit_compare_ends(struct audit_report *r, const struct audit_suite *suite,
 			connection_compare(r, suite, name, s);
 		}
 	}
+	r->is_changing = r->is_changing || listeners == 0 || connections == 0;
 	if (listeners == 0)
 		audit_add(
 		    r, AUDIT_DIFFERENT, "listens", "catalogd", "nobody", "");

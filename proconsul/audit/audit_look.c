@@ -182,6 +182,21 @@ program_look(struct arena *arena, struct audit_process *p)
 
 /* --- Descriptors and mappings. --- */
 
+bool
+audit_is_still_open(pid_t pid, const struct audit_handle *handle)
+{
+	char path[64], target[4096];
+	ssize_t size;
+
+	snprintf(
+	    path, sizeof(path), "/proc/%d/fd/%d", (int)pid, handle->number);
+	size = readlink(path, target, sizeof(target));
+	return (
+	    size > 0 && slice_is(slice(target, (size_t)size), handle->target));
+}
+
+/* Leaves `target` NULL if the descriptor is closed meanwhile, because the flags
+ * may then be those of another file. */
 static void
 handle_look(struct arena *arena, struct audit_process *p, int number,
     struct audit_handle *handle)
@@ -197,8 +212,13 @@ handle_look(struct arena *arena, struct audit_process *p, int number,
 		p->handles_why = why;
 	/* If the flags can't be read, assume read and write. */
 	snprintf(path, sizeof(path), "/proc/%d/fdinfo/%d", (int)p->pid, number);
-	if (!audit_file_read(path, &text))
+	if (!audit_file_read(path, &text)) {
+		if (errno == ENOENT)
+			handle->target = NULL;
 		buf_reset(&text);
+	}
+	if (handle->target != NULL && !audit_is_still_open(p->pid, handle))
+		handle->target = NULL;
 	audit_parse_flags(buf_slice(&text), handle);
 	buf_deinit(&text);
 }
@@ -345,12 +365,27 @@ arguments_look(struct arena *arena, struct audit_process *p)
 	buf_deinit(&text);
 }
 
+/* A process loses its command line as soon as it begins to exit. */
+bool
+audit_is_running(pid_t pid)
+{
+	struct buf text = { 0 };
+	char path[64];
+	bool is_running;
+
+	snprintf(path, sizeof(path), "/proc/%d/cmdline", (int)pid);
+	is_running = audit_file_read(path, &text)
+			 ? text.size > 0
+			 : errno != ENOENT && errno != ESRCH;
+	buf_deinit(&text);
+	return (is_running);
+}
+
 bool
 audit_look(struct arena *arena, pid_t pid, const char *run_dir,
     struct audit_process *p)
 {
 	struct buf why = { 0 };
-	char path[64];
 
 	*p = (struct audit_process){
 		.pid = pid,
@@ -377,6 +412,5 @@ audit_look(struct arena *arena, pid_t pid, const char *run_dir,
 	buf_deinit(&why);
 	/* If the process has exited meanwhile, missing data does not mean that
 	 * access was denied. */
-	snprintf(path, sizeof(path), "/proc/%d", (int)pid);
-	return (access(path, F_OK) == 0);
+	return (audit_is_running(pid));
 }

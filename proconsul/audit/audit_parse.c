@@ -293,3 +293,15 @@ audit_parse_unix(
 	*socket = s;
 	return (true);
 }
+
+enum audit_family
+audit_protocol_family(const char *name)
+{
+	if (name == NULL)
+		return (AUDIT_UNKNOWN);
+	if (strcmp(name, "TCP") == 0 || strcmp(name, "TCPv6") == 0)
+		return (AUDIT_TCP);
+	if (strcmp(name, "UDP") == 0 || strcmp(name, "UDPv6") == 0)
+		return (AUDIT_UDP);
+	return (AUDIT_UNKNOWN);
+}

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "audit.h"
 #include "common/daemon/configuration.h"
@@ -179,6 +180,10 @@ run_dir_look(struct audit_report *r, const struct audit_suite *suite)
 	const struct audit_declared *catalogd =
 	    declared(suite, DAEMON_catalogd);
 	uint32_t top = top_uid(suite);
+	/* The launcher's daemons connect before they change users. */
+	bool is_launched =
+	    access(audit_text(r->arena, "%s/notify", suite->run_dir), F_OK) ==
+	    0;
 
 	audit_block_add(r, "folder", "run directory", 0);
 	place_look(r, (struct audit_place){ .path = suite->run_dir,
@@ -220,8 +225,8 @@ run_dir_look(struct audit_report *r, const struct audit_suite *suite)
 			  .uid = top,
 			  .other_uid = top,
 			  .gid = catalogd->page_gid,
-			  .mode = 0600,
-			  .other_mode = 0660, /* under systemd */
+			  .mode = is_launched ? 0600 : 0660,
+			  .other_mode = is_launched ? 0660 : 0600,
 			  .is_optional = true });
 	files_look(r, suite, METRICS_FOLDER, DAEMON_COUNT);
 	files_look(r, suite, POWERS_FOLDER, AUDIT_SUBJECTS);
@@ -265,7 +270,10 @@ key_look(struct audit_report *r, const struct audit_suite *suite)
 		    "its mode cannot be seen from here");
 	else if (st.st_mode & (S_IRGRP | S_IROTH))
 		audit_add(r, AUDIT_NOTE, "file", "closed to other users", path,
-		    "others may read it; mode 0600 is enough");
+		    suite->has_reader
+			? "others may read it; mode 0600 is enough"
+			: "others may read it; mode 0600 is enough only with a "
+			  "reader, see proconsul-daemon(8)");
 	else
 		audit_add(
 		    r, AUDIT_SAME, "file", "closed to other users", path, "");

@@ -21,7 +21,9 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/sysmacros.h>
 #include <sys/time.h>
+#include <sys/xattr.h>
 #include <unistd.h>
 
 #include "audit.h"
@@ -31,6 +33,7 @@
 #define DIAG_MAX	(1024 * 1024) /* AF_UNIX sockets on one machine */
 #define DIAG_TIMEOUT_S	5
 #define NAMESPACE_BYTES 64
+#define MINOR_BITS	20 /* of a device's number inside the kernel */
 
 /* A descriptor that is a socket. */
 struct wanted {
@@ -43,6 +46,7 @@ struct wanted {
 struct diag {
 	uint64_t inode;
 	uint64_t peer; /* 0: none */
+	uint64_t file; /* as in struct audit_socket */
 	const char *path;
 };
 
@@ -52,9 +56,7 @@ struct sockets {
 	size_t wanted_count, wanted_capacity;
 	struct diag *diags; /* owned; by inode */
 	size_t diag_count, diag_capacity;
-	char namespaces[AUDIT_PROCESSES_MAX]
-		       [NAMESPACE_BYTES]; /* read already */
-	size_t namespace_count;
+	struct buf namespaces; /* names of those that were read already */
 };
 
 static int
@@ -227,6 +229,12 @@ table_read(struct sockets *s, pid_t pid, const char *name,
 
 /* --- sock_diag. --- */
 
+static uint64_t
+file_id(uint32_t device, uint32_t inode)
+{
+	return ((uint64_t)device << 32 | inode);
+}
+
 static void
 diag_keep(struct sockets *s, struct nlmsghdr *message)
 {
@@ -234,6 +242,7 @@ diag_keep(struct sockets *s, struct nlmsghdr *message)
 	int left = (int)(message->nlmsg_len - NLMSG_LENGTH(sizeof(*m)));
 	struct rtattr *a = (struct rtattr *)(m + 1);
 	struct diag diag = { .inode = m->udiag_ino, .path = "" };
+	struct unix_diag_vfs file;
 	uint32_t peer;
 
 	for (; left > 0 && RTA_OK(a, left); a = RTA_NEXT(a, left)) {
@@ -241,6 +250,11 @@ diag_keep(struct sockets *s, struct nlmsghdr *message)
 		    RTA_PAYLOAD(a) == sizeof(peer)) {
 			memcpy(&peer, RTA_DATA(a), sizeof(peer));
 			diag.peer = peer;
+		} else if (a->rta_type == UNIX_DIAG_VFS &&
+			   RTA_PAYLOAD(a) == sizeof(file)) {
+			memcpy(&file, RTA_DATA(a), sizeof(file));
+			diag.file =
+			    file_id(file.udiag_vfs_dev, file.udiag_vfs_ino);
 		} else if (a->rta_type == UNIX_DIAG_NAME &&
 			   *(const char *)RTA_DATA(a) != '\0') {
 			diag.path = arena_text(s->suite->arena,
@@ -271,7 +285,8 @@ diag_ask(int fd)
 		.request = {
 			.sdiag_family = AF_UNIX,
 			.udiag_states = ~0U,
-			.udiag_show = UDIAG_SHOW_NAME | UDIAG_SHOW_PEER,
+			.udiag_show = UDIAG_SHOW_NAME | UDIAG_SHOW_PEER |
+			    UDIAG_SHOW_VFS,
 		},
 	};
 
@@ -424,6 +439,7 @@ peer_fill(const struct sockets *s, struct audit_socket *socket)
 	if (own == NULL)
 		return;
 	socket->knows_peer = true;
+	socket->file = own->file;
 	socket->peer = own->peer;
 	peer = diag_find(s, own->peer);
 	socket->peer_path = peer != NULL ? peer->path : "";
@@ -470,30 +486,156 @@ peers_fill(struct sockets *s)
 	}
 }
 
+/* --- Sockets of other containers. --- */
+
 static bool
-namespace_is_new(struct sockets *s, pid_t pid, const char **name)
+is_member(const struct audit_suite *suite, pid_t pid)
 {
-	char path[64], *out = s->namespaces[s->namespace_count];
+	for (size_t i = 0; i < suite->count; i++)
+		if (suite->processes[i].pid == pid)
+			return (true);
+	return (false);
+}
+
+/* Returns whether a socket only has the same path as one of the suite. That
+ * happens if containers share a network namespace. */
+static bool
+is_namesake(const struct audit_suite *suite, const struct audit_socket *socket)
+{
+	struct stat st;
+
+	if (socket->file == 0 || is_member(suite, socket->peer_pid))
+		return (false);
+	/* On overlayfs and btrfs, stat() names another device. */
+	for (size_t i = 0; i < suite->socket_count; i++)
+		if (suite->sockets[i].file == socket->file &&
+		    is_member(suite, suite->sockets[i].holder))
+			return (false);
+	return (stat(socket->address, &st) != 0 ||
+		socket->file !=
+		    file_id(major(st.st_dev) << MINOR_BITS | minor(st.st_dev),
+			(uint32_t)st.st_ino));
+}
+
+static void
+namesakes_drop(struct audit_suite *suite)
+{
+	struct audit_socket *kept =
+	    arena_array(suite->arena, suite->socket_count + 1, sizeof(*kept));
+	size_t count = 0;
+
+	for (size_t i = 0; i < suite->socket_count; i++)
+		if (!is_namesake(suite, &suite->sockets[i]))
+			kept[count++] = suite->sockets[i];
+	suite->sockets = kept;
+	suite->socket_count = count;
+}
+
+/* --- Network namespaces. --- */
+
+static bool
+namespace_is_new(struct sockets *s, pid_t pid, char name[NAMESPACE_BYTES])
+{
+	char path[64];
 	ssize_t size;
 
 	snprintf(path, sizeof(path), "/proc/%d/ns/net", (int)pid);
-	size = readlink(path, out, NAMESPACE_BYTES - 1);
+	size = readlink(path, name, NAMESPACE_BYTES - 1);
 	if (size <= 0)
 		return (false);
-	out[size] = '\0';
-	for (size_t i = 0; i < s->namespace_count; i++)
-		if (strcmp(s->namespaces[i], out) == 0)
-			return (false);
-	s->namespace_count++;
-	*name = out;
+	name[size] = '\0';
+	if (strstr(buf_text(&s->namespaces), name) != NULL)
+		return (false);
+	buf_put_text(&s->namespaces, name);
 	return (true);
+}
+
+static void
+internet_read(struct sockets *s, pid_t pid)
+{
+	table_read(s, pid, "tcp", AUDIT_TCP, false);
+	table_read(s, pid, "tcp6", AUDIT_TCP, true);
+	table_read(s, pid, "udp", AUDIT_UDP, false);
+	table_read(s, pid, "udp6", AUDIT_UDP, true);
+}
+
+/* Read the tables again, now of all namespaces: a socket may come from another
+ * one, or have been connected since. */
+static void
+internet_read_all(struct sockets *s)
+{
+	char namespace[NAMESPACE_BYTES];
+	DIR *folder = opendir("/proc");
+	struct dirent *entry;
+
+	buf_reset(&s->namespaces);
+	while (folder != NULL && (entry = readdir(folder)) != NULL) {
+		pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
+
+		if (pid > 0 && namespace_is_new(s, pid, namespace))
+			internet_read(s, pid);
+	}
+	if (folder != NULL)
+		closedir(folder);
+}
+
+/* --- Sockets that are in no table. --- */
+
+static const char *
+protocol_read(struct arena *arena, pid_t pid, int number)
+{
+	char path[64], name[32] = "";
+
+	snprintf(path, sizeof(path), "/proc/%d/fd/%d", (int)pid, number);
+	if (getxattr(path, "system.sockprotoname", name, sizeof(name) - 1) <= 0)
+		return (NULL);
+	return (arena_text(arena, slice_of_text(name)));
+}
+
+/* Ask each such socket for its protocol. Returns whether one is TCP or UDP. */
+static bool
+protocols_read(struct sockets *s)
+{
+	bool is_any = false;
+
+	for (size_t i = 0; i < s->wanted_count; i++) {
+		const struct wanted *w = &s->wanted[i];
+
+		if (w->handle->socket != NULL)
+			continue;
+		w->handle->protocol =
+		    protocol_read(s->suite->arena, w->pid, w->handle->number);
+		is_any = is_any || audit_protocol_family(w->handle->protocol) !=
+				       AUDIT_UNKNOWN;
+	}
+	return (is_any);
+}
+
+/* Forget the sockets that were closed before the tables could explain them. */
+static void
+closed_drop(struct audit_process *p)
+{
+	size_t kept = 0;
+	uint64_t inode;
+
+	for (size_t i = 0; i < p->handle_count; i++) {
+		const struct audit_handle *h = &p->handles[i];
+		bool is_explained =
+		    h->socket != NULL &&
+		    (h->socket->family != AUDIT_UNIX || h->socket->knows_peer);
+
+		if (is_explained || !inode_read(h->target, &inode) ||
+		    audit_is_still_open(p->pid, h))
+			p->handles[kept++] = *h;
+	}
+	p->handle_count = kept;
 }
 
 void
 audit_sockets_look(struct audit_suite *suite)
 {
 	struct sockets s = { .suite = suite };
-	const char *namespace;
+	char namespace[NAMESPACE_BYTES];
 
 	suite->sockets = NULL;
 	suite->socket_count = 0;
@@ -502,18 +644,21 @@ audit_sockets_look(struct audit_suite *suite)
 	for (size_t i = 0; i < suite->count; i++) {
 		pid_t pid = suite->processes[i].pid;
 
-		if (!namespace_is_new(&s, pid, &namespace))
+		if (!namespace_is_new(&s, pid, namespace))
 			continue;
-		table_read(&s, pid, "tcp", AUDIT_TCP, false);
-		table_read(&s, pid, "tcp6", AUDIT_TCP, true);
-		table_read(&s, pid, "udp", AUDIT_UDP, false);
-		table_read(&s, pid, "udp6", AUDIT_UDP, true);
+		internet_read(&s, pid);
 		table_read(&s, pid, "unix", AUDIT_UNIX, false);
 		diag_read(&s, pid, namespace);
 	}
+	if (protocols_read(&s))
+		internet_read_all(&s);
 	if (s.diag_count > 0)
 		qsort(s.diags, s.diag_count, sizeof(*s.diags), diag_compare);
 	peers_fill(&s);
+	namesakes_drop(suite);
+	for (size_t i = 0; i < suite->count; i++)
+		closed_drop(&suite->processes[i]);
+	buf_deinit(&s.namespaces);
 	free(s.wanted);
 	free(s.diags);
 }

@@ -371,15 +371,6 @@ has_launcher(struct arena *arena, pid_t parent)
 	return (is_launcher);
 }
 
-static bool
-is_there(pid_t pid)
-{
-	char path[64];
-
-	snprintf(path, sizeof(path), "/proc/%d", (int)pid);
-	return (access(path, F_OK) == 0);
-}
-
 void
 audit_suite_look(struct audit_suite *suite)
 {
@@ -396,7 +387,7 @@ audit_suite_look(struct audit_suite *suite)
 		struct audit_process p = suite->processes[i];
 
 		if (!audit_look(suite->arena, p.pid, suite->run_dir, &p)) {
-			suite->missed += is_there(p.pid);
+			suite->missed += audit_is_running(p.pid);
 			continue;
 		}
 		suite->knows_holders = suite->knows_holders && p.is_open;

@@ -9,6 +9,8 @@
 #include "audit.h"
 #include "common/daemon/configuration.h"
 
+#define BY_CONFIG "by the configuration"
+
 static const char *
 mode_text(const struct audit_handle *h)
 {
@@ -50,13 +52,35 @@ is_own_stat(const char *target)
 		size > 0 && target[size] == '\0');
 }
 
+/* Returns whether a rule for a file or folder covers the handle. A rule that
+ * allows writing also allows reading. */
+static bool
+is_covered(const struct audit_handle *h, unsigned access, const char *path)
+{
+	size_t size = strlen(path);
+
+	return (strncmp(h->target, path, size) == 0 &&
+		(h->target[size] == '\0' || h->target[size] == '/' ||
+		    h->target[size] == ' ') &&
+		((access & POWERS_WRITE) != 0 ||
+		    (!h->writes && (access & POWERS_READ) != 0)));
+}
+
+static bool
+is_recorded(const struct audit_process *p, const struct audit_handle *h)
+{
+	const struct powers_path *paths = p->record.paths;
+
+	for (size_t i = 0; p->record_err == ERR_OK && i < p->record.path_count;
+	     i++)
+		if (is_covered(h, paths[i].access, paths[i].path))
+			return (true);
+	return (false);
+}
+
 static const char *
 file_word(const struct audit_declared *d, const struct audit_handle *h)
 {
-	unsigned needed = h->writes ? POWERS_WRITE : POWERS_READ;
-	const struct audit_path *path;
-	size_t size;
-
 	if (is_event(h->target))
 		return ("events");
 	if (!h->writes && is_own_stat(h->target))
@@ -66,23 +90,15 @@ file_word(const struct audit_declared *d, const struct audit_handle *h)
 		return ("nothing in it");
 	if (d->keeps_in_memory && has_prefix(h->target, "/memfd:"))
 		return ("in memory, with -dev");
-	for (size_t i = 0; i < d->path_count; i++) {
-		path = &d->paths[i];
-		size = strlen(path->path);
-		/* A rule that allows writing also allows reading. */
-		if (strncmp(h->target, path->path, size) == 0 &&
-		    (h->target[size] == '\0' || h->target[size] == '/' ||
-			h->target[size] == ' ') &&
-		    ((path->access & needed) != 0 ||
-			(path->access & POWERS_WRITE) != 0))
-			return (path->why);
-	}
+	for (size_t i = 0; i < d->path_count; i++)
+		if (is_covered(h, d->paths[i].access, d->paths[i].path))
+			return (d->paths[i].why);
 	return (NULL);
 }
 
 static void
-file_compare(struct audit_report *r, const struct audit_declared *d,
-    const struct audit_handle *h)
+file_compare(struct audit_report *r, const struct audit_process *p,
+    const struct audit_declared *d, const struct audit_handle *h)
 {
 	const char *what = h->number < 0 ? "shared memory" : "open file";
 	const char *word = file_word(d, h);
@@ -103,6 +119,8 @@ file_compare(struct audit_report *r, const struct audit_declared *d,
 		word = "runs anything";
 	if (word != NULL)
 		audit_add(r, AUDIT_SAME, what, word, found, "");
+	else if (d->lacks_config && is_recorded(p, h))
+		audit_add(r, AUDIT_UNSEEN, what, BY_CONFIG, found, "");
 	else
 		audit_add(r, AUDIT_DIFFERENT, what, "not declared", found,
 		    has_prefix(h->target, "pipe:[")
@@ -200,6 +218,9 @@ internet_compare(struct audit_report *r, const struct audit_declared *d,
 			  s->is_listening ? "listening on" : "at", at);
 	if (!s->is_listening && may_reach(d, s))
 		audit_add(r, AUDIT_SAME, "socket", "reaches out", found, "");
+	else if (d->lacks_config && d->subject < DAEMON_COUNT &&
+		 d->row->network != NET_NONE)
+		audit_add(r, AUDIT_UNSEEN, "socket", BY_CONFIG, found, "");
 	else
 		audit_add(
 		    r, AUDIT_DIFFERENT, "socket", "not declared", found, "");
@@ -307,12 +328,39 @@ unix_compare(struct audit_report *r, const struct audit_process *p,
 	else if (!s->knows_peer && *s->address == '\0')
 		audit_add(r, AUDIT_UNSEEN, "socket", "an edge, or not declared",
 		    found, "");
+	else if (d->lacks_config && d->subject == DAEMON_httpd &&
+		 *s->address != '\0')
+		audit_add(r, AUDIT_UNSEEN, "socket", BY_CONFIG, found, "");
 	else
 		audit_add(
 		    r, AUDIT_DIFFERENT, "socket", "not declared", found, "");
 }
 
 /* --- All files and sockets. --- */
+
+/* The kernel lists a TCP socket only while it listens or is connected, and a
+ * UDP socket only once it has a port. Before and after that, nothing passes. */
+static void
+unlisted_compare(struct audit_report *r, const struct audit_declared *d,
+    const struct audit_handle *h)
+{
+	const char *protocol = h->protocol != NULL ? h->protocol : "unknown";
+	enum audit_family family = audit_protocol_family(h->protocol);
+	bool is_tcp = family == AUDIT_TCP;
+	bool may_ask = d->row->network == NET_CONNECT || d->recursor_count > 0;
+	const char *found =
+	    is_tcp ? "tcp, not connected" : "udp, without a port";
+
+	if (family == AUDIT_UNKNOWN)
+		audit_add(r, AUDIT_DIFFERENT, "socket", "not declared",
+		    audit_text(r->arena, "of protocol %s", protocol), "");
+	else if (is_tcp ? d->row->network != NET_NONE : may_ask)
+		audit_add(
+		    r, AUDIT_SAME, "socket", "opens or closes", found, "");
+	else
+		audit_add(
+		    r, AUDIT_DIFFERENT, "socket", "not declared", found, "");
+}
 
 static void
 socket_compare(struct audit_report *r, const struct audit_process *p,
@@ -321,8 +369,7 @@ socket_compare(struct audit_report *r, const struct audit_process *p,
 	const struct audit_socket *s = h->socket;
 
 	if (s == NULL)
-		audit_add(r, AUDIT_DIFFERENT, "socket", "not declared",
-		    "neither tcp, udp nor unix", "");
+		unlisted_compare(r, d, h);
 	else if (s->family == AUDIT_UNIX)
 		unix_compare(r, p, d, s);
 	else
@@ -359,6 +406,7 @@ listeners_missing(struct audit_report *r, const struct audit_process *p,
 			    is_there ||
 			    (p->handles[k].socket != NULL &&
 				listener_find(d, p->handles[k].socket) == l);
+		r->is_changing = r->is_changing || !is_there;
 		if (!is_there)
 			audit_add(r, AUDIT_DIFFERENT, "socket",
 			    audit_text(r->arena, "%s, on %s%s", l->why,
@@ -391,7 +439,7 @@ audit_compare_handles(struct audit_report *r, const struct audit_process *p,
 		if (has_prefix(h->target, "socket:["))
 			socket_compare(r, p, d, h);
 		else
-			file_compare(r, d, h);
+			file_compare(r, p, d, h);
 	}
 	listeners_missing(r, p, d);
 }

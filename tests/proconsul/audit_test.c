@@ -314,6 +314,16 @@ CHANGE(file_pipe, handle_add(f, 20, "pipe:[8]", true))
 CHANGE(file_kind, handle_add(f, 20, "anon_inode:bpf-prog", true))
 CHANGE(file_hidden, f->process.is_open = false)
 CHANGE(socket_kind, handle_add(f, 20, "socket:[2]", true))
+CHANGE(socket_raw, handle_add(f, 20, "socket:[2]", true)->protocol = "PACKET")
+CHANGE(tcp_reset, handle_add(f, 20, "socket:[2]", true)->protocol = "TCPv6")
+CHANGE(udp_new, handle_add(f, 20, "socket:[2]", true)->protocol = "UDP")
+CHANGE(udp_new_without_recursors, udp_new(f); f->declared.recursor_count = 0)
+CHANGE(recorded_without_config, f->declared.lacks_config = true;
+    f->declared.paths++; f->declared.path_count = 1;
+    f->declared.is_confined = false)
+CHANGE(file_without_config, f->declared.lacks_config = true; file_more(f))
+CHANGE(port_without_config, f->declared.lacks_config = true;
+    f->declared.listener_count = 1)
 CHANGE(stream_internet, f->handles[1].target = "socket:[3]";
     f->handles[1].socket = &f->sockets[7])
 CHANGE(listens_more, socket_add(f, (struct audit_socket){
@@ -414,7 +424,14 @@ static const struct change {
 	{ "files cut", files_cut, AUDIT_UNSEEN, "files, sockets", "more than" },
 	{ "environment unread", environment_unread, AUDIT_UNSEEN, "environment", "cannot be read" },
 	{ "code unread", code_unread, AUDIT_UNSEEN, "code in memory", "cannot be read" },
-	{ "socket kind", socket_kind, D, "socket", "neither" },
+	{ "socket kind", socket_kind, D, "socket", "protocol unknown" },
+	{ "socket raw", socket_raw, D, "socket", "protocol PACKET" },
+	{ "tcp reset", tcp_reset, AUDIT_SAME, "", "" },
+	{ "udp new", udp_new, AUDIT_SAME, "", "" },
+	{ "udp new, no recursors", udp_new_without_recursors, D, "socket", "udp, without a port" },
+	{ "recorded, no config", recorded_without_config, AUDIT_UNSEEN, "shared memory", "genpage" },
+	{ "file, no config", file_without_config, D, "open file", "/etc/shadow" },
+	{ "port, no config", port_without_config, AUDIT_UNSEEN, "socket", "8600" },
 	{ "stream internet", stream_internet, AUDIT_SAME, "", "" },
 	{ "listens more", listens_more, D, "socket", "tcp listening on 127.0.0.1:22" },
 	{ "other port", reaches_other_port, D, "socket", "tcp to 10.0.0.1:80" },
