@@ -334,6 +334,28 @@ snapshot_restore_stored(struct raftd *d, const struct store_result *result)
 
 /* The restore has ended when the no-op entry after the snapshot is committed,
  * which means that a quorum has both, and catalogd has been sent it. */
+static void
+on_applied(void *arg, const struct answer *answer)
+{
+	struct transfer *t = arg;
+
+	t->as.restoring.ask = 0;
+	if (answer->err == ERR_OK)
+		transfer_piece(t, slice(NULL, 0), true);
+	else
+		fail(t, "", "catalogd has not confirmed the restored state");
+}
+
+/* Another agent may get our answer before catalogd has read what we have sent
+ * it, and would then read the old state. A ping is answered after all that. */
+static void
+applied_ask(struct transfer *t)
+{
+	t->as.restoring.ask =
+	    edge_ask(t->d->daemon->edges[DAEMON_catalogd], METHOD_Status_Ping,
+		&empty_type, &(struct empty){}, TRY_DEADLINE, on_applied, t);
+}
+
 void
 snapshot_restore_turn(struct raftd *d)
 {
@@ -342,11 +364,11 @@ snapshot_restore_turn(struct raftd *d)
 
 	if (t != NULL && t->as.restoring.is_unpacking)
 		unpack_some(t);
-	if (index == 0)
+	if (index == 0 || t->as.restoring.ask != 0)
 		return;
 	if (d->raft.role != ROLE_LEADER || d->raft.noop_index != index)
 		fail(t, RAFT_ERROR, "leadership lost while committing log");
 	else if (raft_is_ready(&d->raft) && d->feed.is_on &&
 		 d->feed.sent_index >= index)
-		transfer_piece(t, slice(NULL, 0), true);
+		applied_ask(t);
 }

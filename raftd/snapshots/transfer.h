@@ -77,7 +77,7 @@ struct restoring {
 	bool is_unpacking;
 	bool is_last;	     /* no write follows */
 	uint64_t tried;	     /* bytes that catalogd has checked */
-	uint64_t ask;	     /* id of an open Raft.TrySnapshot; 0: none */
+	uint64_t ask;	     /* id of an open request to catalogd; 0: none */
 	uint64_t index;	     /* the snapshot's own last index */
 	uint64_t noop_index; /* done when that is committed; 0: not yet */
 	bool is_failed;
