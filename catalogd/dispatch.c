@@ -2,7 +2,8 @@
  * How a call is let in. Every call that reaches catalogd, from a daemon of this
  * agent or, through raftd, from another agent, takes these steps in this order:
  *
- *	1 hold       right after our start, wait for the agent's tokens
+ *	1 hold       right after our start, wait for the agent's tokens, the
+ *		     members and the Raft state
  *	2 token      give the agent's token to a call that has none
  *	3 forward    if another agent must answer, send the call there; that
  *		     agent takes all the steps itself
@@ -66,7 +67,10 @@ token_of(const struct catalogd *c, enum method method, const void *request)
 
 /* --- 1. Hold. --- */
 
-/* A call that waits for raftd's copy of the agent's tokens; in its arena. */
+/* Neighbours that have not reported by then are taken to be away. */
+#define BRIEFING_S 1
+
+/* A call that waits; in its arena. */
 struct held_call {
 	TAILQ_ENTRY(held_call) entry;
 	struct catalogd *owner; /* lent */
@@ -83,12 +87,25 @@ held_remove(struct call *call)
 	call->on_cancel = NULL;
 }
 
+/* Without the members and the Raft state we would know no server, no leader and
+ * not the mode of ACLs. */
+static bool
+must_wait(
+    const struct catalogd *c, const struct call *call, const void *request)
+{
+	if (ev_is_active(&c->dispatch.briefing) &&
+	    edge_peer(call->edge) != DAEMON_gossipd)
+		return (true);
+	return (
+	    !c->tokens.is_loaded && rule_of(c, call->method, request) != NULL);
+}
+
 static void
 step_hold(struct catalogd *c, struct call *call, const void *request)
 {
 	struct held_call *held;
 
-	if (c->tokens.is_loaded || rule_of(c, call->method, request) == NULL) {
+	if (!must_wait(c, call, request)) {
 		step_token(c, call, request);
 		return;
 	}
@@ -112,13 +129,40 @@ dispatch_call(struct daemon *d, struct call *call, const void *request)
 void
 dispatch_release(struct catalogd *c)
 {
+	struct held_calls all = TAILQ_HEAD_INITIALIZER(all);
 	struct held_call *held;
 
-	assert(c->tokens.is_loaded);
-	while ((held = TAILQ_FIRST(&c->dispatch.held)) != NULL) {
-		held_remove(held->call);
-		step_token(c, held->call, held->request);
+	TAILQ_CONCAT(&all, &c->dispatch.held, entry);
+	while ((held = TAILQ_FIRST(&all)) != NULL) {
+		TAILQ_REMOVE(&all, held, entry);
+		held->call->on_cancel = NULL;
+		step_hold(c, held->call, held->request);
 	}
+}
+
+static void
+on_briefed(struct ev_loop *loop, ev_timer *w, int events)
+{
+	(void)events;
+	ev_timer_stop(loop, w);
+	dispatch_release(w->data);
+}
+
+void
+dispatch_start(struct catalogd *c)
+{
+	ev_timer_init(&c->dispatch.briefing, on_briefed, BRIEFING_S, 0);
+	c->dispatch.briefing.data = c;
+	ev_timer_start(c->daemon->loop, &c->dispatch.briefing);
+}
+
+void
+dispatch_turn(struct catalogd *c)
+{
+	if (ev_is_active(&c->dispatch.briefing) &&
+	    c->leader.members.is_complete &&
+	    (c->raft.is_known || !c->daemon->config->is_server))
+		on_briefed(c->daemon->loop, &c->dispatch.briefing, 0);
 }
 
 /* --- 2. Token. --- */

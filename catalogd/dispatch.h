@@ -13,7 +13,8 @@
 struct catalogd;
 
 struct dispatch {
-	TAILQ_HEAD(, held_call) held;
+	TAILQ_HEAD(held_calls, held_call) held;
+	ev_timer briefing; /* active while we wait for the neighbours' state */
 	/* The offset of the token in each method's request, or SIZE_MAX. */
 	size_t token_at[METHOD_COUNT];
 };
@@ -22,7 +23,10 @@ void dispatch_init(struct catalogd *);
 /* Take a call that has reached catalogd. Always returns true, so that the edge
  * never runs a handler by itself. */
 bool dispatch_call(struct daemon *, struct call *, const void *request);
-/* The agent's tokens are loaded: go on with the calls that were held. */
+/* Hold calls until gossipd has told the members and raftd its state. */
+void dispatch_start(struct catalogd *);
+void dispatch_turn(struct catalogd *);
+/* Go on with the held calls that need wait no longer. */
 void dispatch_release(struct catalogd *);
 /* For a handler that has waited: resolve and authorize its call again. The call
  * is refused, or `then` runs, perhaps after other agents were asked. */

@@ -20,6 +20,8 @@
 #include "methods.h"
 #include "retention.h"
 
+#define RESIGN_DEADLINE SECONDS(6) /* leaves 2 s of DRAIN_MAX */
+
 static void
 catalogd_open(struct daemon *d)
 {
@@ -52,11 +54,39 @@ catalogd_open(struct daemon *d)
 	scans_init(c);
 }
 
-/* There is nothing to do before the other daemons connect. */
 static void
 catalogd_start(struct daemon *d)
 {
-	(void)d;
+	dispatch_start(d->state);
+}
+
+static void
+on_resigned(void *arg, const struct answer *answer)
+{
+	struct catalogd *c = arg;
+
+	(void)answer;
+	c->ending.transfer = 0;
+}
+
+/* Go on serving until raftd has ended users' snapshots and another server
+ * leads. */
+static enum drain_state
+catalogd_drain(struct daemon *d)
+{
+	struct catalogd *c = d->state;
+	struct edge *raftd = d->edges[DAEMON_raftd];
+
+	if (!c->ending.has_asked && edge_is_connected(raftd) &&
+	    !edge_is_peer_closing(raftd))
+		c->ending.transfer = edge_ask(raftd, METHOD_Raft_Transfer,
+		    &raft_change_request_type,
+		    &(struct raft_change_request){ 0 }, RESIGN_DEADLINE,
+		    on_resigned, c);
+	c->ending.has_asked = true;
+	return (c->ending.transfer != 0 && !edge_is_peer_closing(raftd)
+		    ? DRAIN_SERVING
+		    : DRAIN_DONE);
 }
 
 static void
@@ -64,6 +94,7 @@ catalogd_turn(struct daemon *d)
 {
 	struct catalogd *c = d->state;
 
+	dispatch_turn(c);
 	resolve_turn(c);
 	lock_waits_turn(c);
 	watch_turn(c);
@@ -124,6 +155,7 @@ main(int argc, char **argv)
 		.start = catalogd_start,
 		.reload = agent_tokens_reload,
 		.turn = catalogd_turn,
+		.drain = catalogd_drain,
 		.on_peer = catalogd_on_peer,
 		.handlers = catalogd_methods.handlers,
 		.intercept = dispatch_call,

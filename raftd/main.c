@@ -325,10 +325,49 @@ raftd_start(struct daemon *daemon)
 	srand48((long)options.seed);
 	limits_read(d);
 	watchers_start(d);
+	fitness_init(d);
 	log_open(d);
 	if (daemon->config->is_bootstrap)
 		bootstrap(d);
 	raftd_step(d, &(struct event){ .kind = RAFT_START });
+}
+
+/* Has catalogd been told the fate of all that it has proposed? */
+static bool
+is_settled(const struct raftd *d)
+{
+	const struct raft *raft = &d->raft;
+
+	return (
+	    !d->feed.is_on ||
+	    (d->inbox.count == 0 && d->feed.sent_index >= raft->commit_index &&
+		(raft->role != ROLE_LEADER ||
+		    raft->commit_index == raft->trail.last_index)));
+}
+
+/* Hand the lead over, send callers to other servers, and finish their writes.
+ * These may need Peer.Forward, so our edge closes last. */
+static enum drain_state
+raftd_drain(struct daemon *daemon)
+{
+	struct raftd *d = daemon->state;
+	struct ending *e = &d->ending;
+
+	if (!e->has_resigned)
+		resign(d);
+	e->has_resigned = true;
+	if (!e->is_turning_away && d->resignation.stage != RESIGN_NONE)
+		return (DRAIN_SERVING);
+	if (d->store == NULL)
+		return (DRAIN_DONE);
+	if (!e->is_turning_away) {
+		e->is_turning_away = true;
+		fitness_turn(d);
+		net_close(&d->net);
+	}
+	if (!net_is_quiet(&d->net))
+		return (DRAIN_SERVING);
+	return (is_settled(d) ? DRAIN_DONE : DRAIN_FINISHING);
 }
 
 static void
@@ -348,6 +387,7 @@ static const struct daemon_spec spec = {
 	.open = raftd_open,
 	.start = raftd_start,
 	.turn = raftd_turn,
+	.drain = raftd_drain,
 	.stop = raftd_stop,
 	.on_peer = raftd_on_peer,
 	.handlers = raftd_handlers,

@@ -336,20 +336,6 @@ on_address(struct daemon *daemon, struct call *call, const void *request)
 }
 
 static void
-on_transfer(struct daemon *daemon, struct call *call, const void *request)
-{
-	struct raftd *d = self(daemon);
-
-	(void)request;
-	if (d->store == NULL || d->raft.role != ROLE_LEADER) {
-		call_fail(call, "node is not the leader");
-		return;
-	}
-	raftd_step(d, &(struct event){ .kind = RAFT_TRANSFER });
-	call_answer(call, &empty_type, &(struct empty){});
-}
-
-static void
 on_forward(struct daemon *daemon, struct call *call, const void *request)
 {
 	/* A connection lasts, so none is opened before we know how to verify
@@ -377,6 +363,7 @@ raftd_on_peer(struct daemon *daemon, struct edge *edge, bool is_up)
 	snapshot_take_stop(d, "catalogd has restarted");
 	transfers_stop(d, "catalogd has restarted");
 	feed_forget(d);
+	fitness_forget(d);
 }
 
 call_fn *const raftd_handlers[METHOD_COUNT] = {

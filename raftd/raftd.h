@@ -109,6 +109,41 @@ struct snapshot_chores {
 	    pruned_at; /* index of the newest snapshot at the last deletion */
 };
 
+/* What raftd knows of catalogd's health; fitness.c. */
+struct checkup {
+	const char *ailment; /* why this server is unfit, or NULL */
+	uint64_t ping;	     /* the open Status.Ping, or 0 */
+	unsigned ticks;	     /* of the timer, since the last ping was sent */
+	uint64_t replay_end; /* the last entry of its replay */
+	enum {
+		REPLAY_NOT_BEGUN,
+		REPLAY_SENDING,
+		REPLAY_SENT, /* and the open ping follows it */
+		REPLAY_DONE,
+	} replay;
+	bool is_logged; /* the ailment */
+	struct instant ailing_since;
+	ev_timer timer;
+};
+
+/* Giving up the lead, for catalogd or before our own end; resign.c. */
+struct resignation {
+	enum {
+		RESIGN_NONE,
+		RESIGN_WANTED, /* snapshots of users must end first */
+		RESIGN_BEGUN,
+	} stage;
+	struct call *call;     /* Raft.Transfer, or NULL */
+	struct raft_name heir; /* its ID; "": any voter */
+	struct instant until;  /* the end of this stage */
+};
+
+/* The planned end; main.c. */
+struct ending {
+	bool has_resigned;
+	bool is_turning_away;
+};
+
 /* The last report on a certificate. */
 struct expiry {
 	bool is_known;
@@ -131,6 +166,9 @@ struct raftd {
 	struct inbox inbox;
 	struct feed feed;
 	struct known_so_far known;
+	struct checkup checkup;
+	struct resignation resignation;
+	struct ending ending;
 	struct raft_metrics metrics;
 	struct snapshot_take taking;
 	struct snapshot_chores chores;
@@ -185,6 +223,20 @@ void known_replaced(struct raftd *, uint64_t from);
 /* Write the index to disk: now, or if the last write is long enough ago. */
 void known_keep(struct raftd *);
 void known_turn(struct raftd *);
+
+/* --- fitness.c --- */
+
+void fitness_init(struct raftd *);
+/* catalogd has gone or is a new process. */
+void fitness_forget(struct raftd *);
+void fitness_turn(struct raftd *);
+
+/* --- resign.c --- */
+
+void on_transfer(struct daemon *, struct call *, const void *);
+/* Let any other server lead. It is over when the stage is RESIGN_NONE. */
+void resign(struct raftd *);
+void resign_turn(struct raftd *);
 
 /* --- contact.c --- */
 

@@ -259,6 +259,7 @@ raftd_turn(struct daemon *daemon)
 	edge_set_backlog(
 	    daemon->edges[DAEMON_catalogd], d->net.links.kept_bytes);
 	if (d->store == NULL) {
+		resign_turn(d);
 		net_turn(&d->net);
 		return;
 	}
@@ -270,7 +271,9 @@ raftd_turn(struct daemon *daemon)
 	member_changes_turn(d);
 	snapshot_save_turn(d);
 	snapshot_chores_turn(d);
+	resign_turn(d);
 	feed_push(d);
+	fitness_turn(d);
 	raft_metrics_turn(&d->metrics, &d->raft, d->feed.sent_index);
 	known_turn(d);
 	snapshot_restore_turn(d);

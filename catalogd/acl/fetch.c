@@ -12,6 +12,10 @@
 
 #define DEADLINE    SECONDS(10) /* of each call; outlasts an election */
 #define RETRIES_MAX 4
+/* A server that restarts is asked again for this long, before down_policy
+ * applies. */
+#define PAUSE_S	    0.05
+#define PAUSES_MAX  6
 #define TTL_DEFAULT SECONDS(30)
 
 struct fetch {
@@ -22,7 +26,8 @@ struct fetch {
 	struct slice datacenter;
 	struct query_options options; /* with the secret */
 	struct duration ttl;
-	unsigned retries;
+	unsigned retries, pauses;
+	ev_timer pause;
 	/* The open call. */
 	enum method method;
 	void *reply;		      /* one of the replies below */
@@ -73,6 +78,31 @@ missing(struct fetch *f)
 		end(f, FETCH_DOWN, NULL, RESOLVE_NOT_FOUND);
 }
 
+static void
+on_pause_over(struct ev_loop *loop, ev_timer *w, int events)
+{
+	(void)loop;
+	(void)events;
+	token_ask(w->data);
+}
+
+/* All servers were asked in vain. */
+static void
+give_up_or_pause(struct fetch *f, struct slice why)
+{
+	bool may_pass = peer_has_turned_away(why) || peer_was_not_sent(why) ||
+			peer_is_broken(why);
+
+	if (!may_pass || ++f->pauses > PAUSES_MAX) {
+		end(f, FETCH_DOWN, NULL, why);
+		return;
+	}
+	f->retries = 0;
+	ev_timer_init(&f->pause, on_pause_over, PAUSE_S, 0);
+	f->pause.data = f;
+	ev_timer_start(f->owner->daemon->loop, &f->pause);
+}
+
 /* "Permission denied" says that the token has lost a link since we read it. */
 static void
 failed(struct fetch *f, struct slice why)
@@ -94,7 +124,7 @@ failed(struct fetch *f, struct slice why)
 	} else if (has_changed || is_legacy)
 		token_ask(f);
 	else
-		end(f, FETCH_DOWN, NULL, why);
+		give_up_or_pause(f, why);
 }
 
 static void

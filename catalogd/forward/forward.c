@@ -13,8 +13,9 @@
 #include "remote.h"
 #include "servers.h"
 
-#define PAUSE_SHARE 16 /* Consul's jitterFraction */
-#define NOT_READY   SLICE("Not ready to serve consistent reads")
+#define PAUSE_SHARE    16 /* Consul's jitterFraction */
+#define PAUSE_FIRST_MS 8
+#define NOT_READY      SLICE("Not ready to serve consistent reads")
 
 /* A call that another server answers, or that waits; in the arena of the
  * call. */
@@ -29,6 +30,7 @@ struct forward {
 	struct instant put_at;
 	uint64_t ask; /* the open request to raftd, or 0 */
 	unsigned servers_tried;
+	uint32_t pause_ms; /* the bound of the last pause */
 	bool is_listed;
 	ev_timer timer;
 };
@@ -173,14 +175,19 @@ hold_timeout(const struct forward *f)
 	return (f->owner->daemon->config->keys.performance.rpc_hold_timeout);
 }
 
+/* Most failures last as long as a restart, so pauses begin short and grow to
+ * Consul's. */
 static struct duration
-pause_random(const struct forward *f)
+pause_random(struct forward *f)
 {
-	int64_t ms = hold_timeout(f).ns / PAUSE_SHARE / 1000000;
+	int64_t most = hold_timeout(f).ns / PAUSE_SHARE / 1000000;
+	int64_t ms = f->pause_ms == 0 ? PAUSE_FIRST_MS : f->pause_ms * 3LL / 2;
 
-	if (ms > UINT32_MAX)
-		ms = UINT32_MAX;
-	return (MILLISECONDS(1 + arc4random_uniform((uint32_t)ms)));
+	if (most > UINT32_MAX)
+		most = UINT32_MAX;
+	f->pause_ms = (uint32_t)(ms < most ? ms : most);
+	return (MILLISECONDS(
+	    1 + f->pause_ms / 2 + arc4random_uniform(f->pause_ms / 2)));
 }
 
 /* Note a failure. Returns true if the time is up, after answering the call with
@@ -220,7 +227,16 @@ was_not_taken(struct slice why)
 static bool
 may_try_again(const struct forward *f, struct slice why)
 {
-	return (was_not_taken(why) || (is_read(f) && peer_is_broken(why)));
+	return (was_not_taken(why) ||
+		(method_may_repeat(f->call->method) && peer_is_broken(why)));
+}
+
+/* Has only this one server failed, and at once? */
+static bool
+is_for_another(struct slice why)
+{
+	return (
+	    slice_starts_with(why, PEER_NOT_SENT) || peer_has_turned_away(why));
 }
 
 /* Set when to give up. If the other server reports that there is no leader, it
@@ -232,10 +248,12 @@ until_set(struct forward *f, struct slice why)
 {
 	struct instant held = instant_add(f->put_at, hold_timeout(f));
 
-	if (was_not_taken(why) && !slice_starts_with(why, PEER_NOT_SENT))
+	if (was_not_taken(why) && !is_for_another(why))
 		f->until = f->until.ns == 0 ? held : f->until;
-	else if (instant_before(held, instant_now()))
+	else if (instant_before(held, instant_now())) {
 		f->until.ns = 0;
+		f->servers_tried = f->pause_ms = 0;
+	}
 }
 
 static void
@@ -244,15 +262,15 @@ put_failed(struct forward *f, struct slice why)
 	struct catalogd *c = f->owner;
 	bool is_client = !c->daemon->config->is_server;
 
-	if (is_client) {
+	if (is_client && !peer_has_turned_away(why)) {
 		log_error("agent.client", "RPC failed to server",
 		    "method=%s server=%.*s error=\"%.*s\"",
 		    method_rows[f->call->method].name, SLICE_ARGS(f->address),
 		    SLICE_ARGS(why));
 		metrics_add_for(METRIC_client_failed, f->address);
-		if (may_try_again(f, why))
-			servers_failed(&c->servers, f->address);
 	}
+	if (is_client && may_try_again(f, why))
+		servers_failed(&c->servers, f->address);
 	if (!may_try_again(f, why)) {
 		call_fail_text(f->call, why);
 		return;
@@ -261,7 +279,7 @@ put_failed(struct forward *f, struct slice why)
 	if (has_ended(f, why))
 		return;
 	/* Another server may be reachable. */
-	if (is_client && slice_starts_with(why, PEER_NOT_SENT) &&
+	if (is_client && is_for_another(why) &&
 	    ++f->servers_tried < servers_count(&c->servers))
 		try(f);
 	else
@@ -277,6 +295,9 @@ on_reply(void *arg, const struct answer *answer)
 	f->ask = 0;
 	if (answer->err == ERR_OK)
 		arrival_answer(f->owner, f->call, datacenter_of(f), answer);
+	else if (answer->err == ERR_PEER_GONE &&
+		 method_may_repeat(f->call->method))
+		try(f); /* our raftd restarts; the server is not to blame */
 	else
 		put_failed(f, peer_failure(answer));
 }
@@ -398,7 +419,11 @@ try_as_client(struct forward *f)
 	struct slice address = servers_first(&f->owner->servers);
 	struct slice obstacle = auto_encrypt_obstacle(f->owner);
 
-	if (address.size == 0)
+	/* Without gossipd's word, we may know no server although there are
+	 * some. */
+	if (address.size == 0 && !f->owner->leader.members.is_complete)
+		obstacle = SERVERS_NONE;
+	if (address.size == 0 && f->owner->leader.members.is_complete)
 		call_fail_text(f->call, SERVERS_NONE);
 	else if (obstacle.size > 0) {
 		if (!has_ended(f, obstacle))

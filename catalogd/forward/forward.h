@@ -17,8 +17,8 @@
  *
  * Time      without a leader or a connection, and after "No cluster leader"
  *	     from the other end, a call is retried for rpc_hold_timeout: when
- *	     the Raft state changes, or else after a random pause. Then the last
- *	     error is the answer
+ *	     the Raft state changes, or else after a pause that grows. Then the
+ *	     last error is the answer
  * Twice     a write is repeated only if it certainly had no effect: it
  *	     never left this agent, or was refused before anything was done
  * Loops     a call from another agent may be forwarded once more, as in

@@ -1,5 +1,8 @@
 /* Calls to other agents; see peer.h. */
+#include <string.h>
+
 #include "catalogd/catalogd.h"
+#include "common/ipc/status.h"
 #include "peer.h"
 
 #define MAKING "rpc error making call: "
@@ -70,6 +73,17 @@ peer_was_not_sent(struct slice why)
 	while (slice_starts_with(why, SLICE(MAKING)))
 		why = slice_tail(why, SLICE(MAKING).size);
 	return (slice_starts_with(why, PEER_NOT_SENT));
+}
+
+bool
+peer_has_turned_away(struct slice why)
+{
+	while (slice_starts_with(why, SLICE(MAKING)))
+		why = slice_tail(why, SLICE(MAKING).size);
+	return (slice_starts_with(why, SLICE("server ")) &&
+		slice_ends_with(why, SLICE(TURNED_AWAY_END)) &&
+		memmem(why.data, why.size, TURNED_AWAY_WORDS,
+		    strlen(TURNED_AWAY_WORDS)) != NULL);
 }
 
 /* A bare "EOF" would also match the syntax errors of filters. */

@@ -27,6 +27,8 @@ struct slice peer_failure(const struct answer *);
 /* Does this error say that the last agent in a chain of forwards could not
  * connect to the next? */
 bool peer_was_not_sent(struct slice why);
+/* Does this error say that a server has turned the call away, unread? */
+bool peer_has_turned_away(struct slice why);
 /* Does this error say that a connection broke while the call was open? */
 bool peer_is_broken(struct slice why);
 

@@ -112,14 +112,6 @@ refuse(struct remote *r, struct slice why)
 	ev_timer_start(r->owner->daemon->loop, &r->refusal);
 }
 
-/* Firing an event counts as a read, but its handlers would run twice. */
-static bool
-is_repeatable(const struct remote *r)
-{
-	return (method_rows[r->method].kind != METHOD_WRITE &&
-		r->method != METHOD_Internal_EventFire);
-}
-
 static void
 on_answer(void *arg, const struct answer *answer)
 {
@@ -140,7 +132,8 @@ on_answer(void *arg, const struct answer *answer)
 	    "server=%.*s datacenter=%.*s method=%s error=\"%.*s\"",
 	    SLICE_ARGS(r->address), SLICE_ARGS(r->datacenter),
 	    method_rows[r->method].name, SLICE_ARGS(r->why));
-	was_not_taken = peer_was_not_sent(r->why);
+	was_not_taken =
+	    peer_was_not_sent(r->why) || peer_has_turned_away(r->why);
 	is_broken = peer_is_broken(r->why);
 	if (server != NULL && (was_not_taken || is_broken ||
 				  slice_ends_with(r->why, ROUTER_NO_PATH) ||
@@ -148,7 +141,7 @@ on_answer(void *arg, const struct answer *answer)
 				  slice_ends_with(r->why, PEER_NO_LEADER)))
 		router_rotate(server);
 	if (r->tries < TRIES_MAX &&
-	    (was_not_taken || (is_broken && is_repeatable(r))))
+	    (was_not_taken || (is_broken && method_may_repeat(r->method))))
 		try(r);
 	else
 		fail(r);
@@ -206,7 +199,7 @@ remote_move(struct wan_server *server)
 	assert(server->is_down);
 	for (r = LIST_FIRST(&server->calls); r != NULL; r = next) {
 		next = LIST_NEXT(r, entry);
-		if (!is_repeatable(r))
+		if (!method_may_repeat(r->method))
 			continue;
 		remote_cancel(r);
 		try(r);

@@ -88,6 +88,9 @@ on_witness_answer(void *arg, const struct answer *answer)
 	if (answer->err != ERR_OK && strstr(arena_text(arena, answer->text),
 					 "can't find method") != NULL)
 		witness_end(w, "runs Consul or an older proconsul");
+	else if (answer->err != ERR_OK && peer_has_turned_away(answer->text) &&
+		 !instant_before(f->until, instant_now()))
+		ev_timer_again(f->owner->daemon->loop, &w->timer);
 	else if (answer->err != ERR_OK ||
 		 type_decode_all(&applied_index_type, answer->body, arena,
 		     &applied) != ERR_OK)

@@ -103,8 +103,13 @@ proposal_return(struct catalogd *c, struct proposal *p)
 static enum err
 submit_one(struct catalogd *c, const struct raft_submit *submit)
 {
-	return (edge_notify(c->daemon->edges[DAEMON_raftd], METHOD_Raft_Submit,
-	    &raft_submit_type, submit));
+	struct edge *raftd = c->daemon->edges[DAEMON_raftd];
+
+	/* It would end before it can tell the fate of the entry. */
+	if (edge_is_peer_closing(raftd))
+		return (ERR_PEER_GONE);
+	return (
+	    edge_notify(raftd, METHOD_Raft_Submit, &raft_submit_type, submit));
 }
 
 /* A large entry is sent in pieces, so that heartbeats need not wait for it. */

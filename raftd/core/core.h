@@ -65,6 +65,8 @@ void election_tick(struct step *);
 void election_persisted(struct step *); /* counts our own vote */
 /* Set the timer after the first configuration was written. */
 void election_begun(struct step *);
+/* Stand soon, if only being unfit has kept us from it. */
+void election_fit_again(struct step *);
 void election_leader_gone(
     struct step *, const struct raft_name *leader, struct instant at);
 void election_on_vote(struct step *, const struct message *);
@@ -78,9 +80,8 @@ void replication_flush(struct step *);	/* send new entries to followers */
 void replication_commit(struct step *); /* commit what a quorum has */
 void replication_tick(struct step *);
 void replication_verify(struct step *);
-void replication_transfer(struct step *);
-/* Is this leader about to hand leadership to another server? */
-bool replication_is_leaving(const struct raft *);
+/* Is this leader no longer a voter, by a committed configuration? */
+bool replication_is_removed(const struct raft *);
 void replication_disconnected(struct step *, const struct raft_name *);
 void replication_set_members(struct step *);
 void replication_restored(struct step *);
@@ -88,6 +89,15 @@ void replication_on_reply(struct step *, const struct message *);
 void replication_on_unreachable(
     struct step *, const struct raft_name *, const struct ticket *);
 struct instant replication_deadline(const struct raft *);
+
+/* --- handover.c --- */
+
+/* Begin to let this voter lead, or any if its ID is "". */
+void handover_begin(struct step *, const struct raft_name *heir);
+void handover_tick(struct step *);
+void handover_fitness(struct step *, enum fitness);
+/* End a step: an unfit leader begins to hand over. */
+void handover_consider(struct step *);
 
 /* --- follower.c --- */
 

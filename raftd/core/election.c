@@ -109,6 +109,7 @@ election_arm(struct step *s)
 	assert(raft->role != ROLE_LEADER);
 	assert(wait.ns > 0);
 	raft->election_at = instant_add(s->now, wait);
+	raft->is_overdue = raft->is_needed = false;
 }
 
 static void
@@ -198,6 +199,31 @@ follower_timed_out(struct step *s)
 	raft->was_idle_logged = true;
 }
 
+/* An unfit server lets its turn pass. It stands all the same if its log is
+ * newer than a candidate's, since no other server may be able to win: it then
+ * brings the others up to date, and hands over. */
+static void
+stand_aside(struct step *s)
+{
+	if (s->raft->role == ROLE_CANDIDATE)
+		step_become_follower(s, s->raft->term);
+	step_set_leader(s, &(struct raft_name){ "" });
+	election_arm(s);
+	s->raft->is_overdue = true;
+}
+
+void
+election_fit_again(struct step *s)
+{
+	struct raft *raft = s->raft;
+	int64_t before = our_place(raft, &(struct raft_name){ "" });
+	struct instant at = instant_add(
+	    s->now, NANOSECONDS(BEGUN_FIRST.ns + before * LEADER_GONE_NEXT.ns));
+
+	if (raft->is_overdue && instant_before(at, raft->election_at))
+		raft->election_at = at;
+}
+
 void
 election_tick(struct step *s)
 {
@@ -215,6 +241,10 @@ election_tick(struct step *s)
 	/* Our own vote counts only once it is on disk. */
 	if (step_disk_hangs(s)) {
 		election_arm(s);
+		return;
+	}
+	if (raft->fitness == FITNESS_UNFIT && !raft->is_needed) {
+		stand_aside(s);
 		return;
 	}
 	if (raft->role == ROLE_FOLLOWER) {
@@ -344,6 +374,7 @@ may_grant(struct step *s, const struct message *ask)
 		raft->trail.last_index > ask->as.vote.last_index)) {
 		effects_note(
 		    s->fx, NOTE_REJECTING_VOTE_LOG, last_term, &ask->peer);
+		raft->is_needed = true;
 		return (false);
 	}
 	return (true);
@@ -444,6 +475,7 @@ election_on_timeout_now(struct step *s, const struct message *message)
 
 	(void)message;
 	if (raft->role == ROLE_LEADER || raft->installing.is_running ||
+	    raft->fitness != FITNESS_FIT ||
 	    !membership_is_voter(&raft->latest, &raft->options.id))
 		return;
 	election_start(s, true);

@@ -22,7 +22,6 @@ raft_init(struct raft *raft, const struct raft_options *options)
 	raft->random = options->seed;
 	raft->election_at = INSTANT_NEVER;
 	raft->heartbeat_at = INSTANT_NEVER;
-	raft->leaving_at = INSTANT_NEVER;
 	trail_init(&raft->trail);
 }
 
@@ -266,8 +265,8 @@ lease_left(const struct raft *raft, struct instant now)
 {
 	struct instant lease = raft_lease(raft);
 
-	if (replication_is_leaving(raft))
-		return (raft->leaving_at);
+	if (instant_before(lease, raft->trusted_until))
+		return (raft->trusted_until);
 	return (lease.ns == INSTANT_NEVER.ns ? now : lease);
 }
 
@@ -303,7 +302,8 @@ step_become_follower(struct step *s, uint64_t term)
 		step_set_leader(s, &(struct raft_name){ "" });
 		raft->progress_count = 0;
 		raft->heartbeat_at = INSTANT_NEVER;
-		raft->leaving_at = INSTANT_NEVER;
+		raft->handover = (struct handover){ 0 };
+		raft->lease_after = (struct instant){ 0 };
 		raft->leader_commit = raft->commit_index;
 	}
 	s->fx->has_changed = true;
@@ -380,7 +380,8 @@ propose(struct step *s, const struct proposal *items, size_t count)
 	struct raft *raft = s->raft;
 
 	for (size_t i = 0; i < count; i++) {
-		if (raft->role != ROLE_LEADER || replication_is_leaving(raft)) {
+		if (raft->role != ROLE_LEADER ||
+		    raft->handover.stage == HANDOVER_OFFERING) {
 			effects_refuse(s->fx, items[i].id, REFUSED_NOT_LEADER);
 			continue;
 		}
@@ -619,7 +620,10 @@ dispatch(struct step *s, const struct event *event)
 		break;
 	case RAFT_TRANSFER:
 		if (s->raft->role == ROLE_LEADER)
-			replication_transfer(s);
+			handover_begin(s, &event->as.heir);
+		break;
+	case RAFT_FITNESS:
+		handover_fitness(s, event->as.fitness);
 		break;
 	case RAFT_RECEIVE:
 		receive(s, event->as.receive);
@@ -667,6 +671,7 @@ raft_step(struct raft *raft, const struct event *event, struct effects *fx)
 	assert(write->number == 0); /* the last effects were carried out */
 	assert(fx->message_count == 0);
 	dispatch(&s, event);
+	handover_consider(&s);
 	log_id_tell(&s);
 	assert(raft->term >= term);
 	assert(raft->commit_index >= commit_index);
@@ -693,7 +698,8 @@ raft_deadline(const struct raft *raft)
 bool
 raft_is_ready(const struct raft *raft)
 {
-	return (raft->role == ROLE_LEADER && !replication_is_leaving(raft) &&
+	return (raft->role == ROLE_LEADER &&
+		raft->handover.stage != HANDOVER_OFFERING &&
 		raft->commit_index >= raft->noop_index);
 }
 

@@ -129,6 +129,7 @@ enum event_kind {
 	RAFT_CHANGE,   /* of the membership */
 	RAFT_VERIFY,   /* start a leadership check: raft_verify_round() */
 	RAFT_TRANSFER, /* let another server lead */
+	RAFT_FITNESS,  /* this server's fitness has changed */
 	RAFT_RECEIVE,
 	RAFT_UNREACHABLE,  /* a request got no reply */
 	RAFT_LEADER_GONE,  /* its connections ended, and its port refuses */
@@ -138,6 +139,14 @@ enum event_kind {
 	RAFT_SNAPSHOT_SAVED, /* a snapshot of our own state is on disk */
 	RAFT_INSTALLED,	     /* the effect `install` has ended */
 	RAFT_RESTORE, /* a user restores a snapshot; raft_may_restore() */
+};
+
+/* Could this server serve as the leader? That depends on its state machine,
+ * which is another process. */
+enum fitness {
+	FITNESS_FIT,
+	FITNESS_SLOW, /* it takes no lead that is offered, and gives no lease */
+	FITNESS_UNFIT, /* it hands the lead over, and does not stand */
 };
 
 struct proposal {
@@ -159,6 +168,8 @@ struct event {
 			uint64_t id;
 			struct change change;
 		} change;
+		struct raft_name heir; /* its ID; "": any voter */
+		enum fitness fitness;
 		const struct message *receive;
 		struct {
 			struct raft_name peer;
@@ -366,10 +377,25 @@ struct progress {
 	struct instant give_up_at; /* unreachable if no reply comes by then */
 };
 
+/* A leader's attempt to let another server lead; see handover.c. */
+struct handover {
+	enum {
+		HANDOVER_NONE,
+		HANDOVER_WAITING,  /* until no reader trusts the lease */
+		HANDOVER_OFFERING, /* proposals are refused */
+	} stage;
+	bool is_asked;	       /* false: begun for being unfit */
+	struct raft_name heir; /* its ID; "": any voter */
+	size_t next;	       /* the follower that gets the next offer */
+	struct instant at;     /* of the next step */
+	struct instant limit;  /* stay leader if no heir is found by then */
+};
+
 struct raft {
 	struct raft_options options;
 	uint64_t random;
 	enum role role;
+	enum fitness fitness;
 
 	/* On disk, like the entries. */
 	uint64_t term;
@@ -409,6 +435,8 @@ struct raft {
 	uint64_t leader_commit;
 	uint64_t votes; /* bit i: latest.members[i] has voted for us */
 	bool is_transfer;
+	bool is_overdue;      /* we would have stood, but are unfit */
+	bool is_needed;	      /* a candidate's log was older than ours */
 	bool was_idle_logged; /* "no known peers" was logged */
 	struct {
 		bool is_running;
@@ -425,8 +453,11 @@ struct raft {
 	uint64_t sent_index; /* highest entry that was sent to a follower */
 	uint64_t round;	     /* number of the newest leadership check */
 	struct instant heartbeat_at;
-	struct instant leaving_at; /* when to hand leadership over, or NEVER */
-	struct instant leaving_limit; /* stay leader if no heir by then */
+	struct handover handover;
+	/* Readers may trust a lease that we have withdrawn until then. */
+	struct instant trusted_until;
+	/* Only later answers of followers count for the lease. */
+	struct instant lease_after;
 };
 
 void raft_init(struct raft *, const struct raft_options *);
@@ -469,7 +500,7 @@ uint64_t raft_verify_round(const struct raft *);
 uint64_t raft_verified_round(const struct raft *);
 /* Returns until when no other server can commit anything, so that readers may
  * trust this leader: INSTANT_NEVER for a sole voter, a time in the past if it
- * is about to hand over. */
+ * is about to hand over or is not fit. */
 struct instant raft_lease(const struct raft *);
 
 #endif

@@ -17,9 +17,6 @@
 
 #define MISMATCH_DOUBLE_MAX 12
 
-/* How soon to look again for a follower that has all of our log. */
-#define HEIR_AGAIN MILLISECONDS(10)
-
 static struct progress *
 find(struct raft *raft, const struct raft_name *address)
 {
@@ -336,8 +333,8 @@ others_needed(const struct raft *raft)
 }
 
 /* Has a committed configuration taken our vote away? */
-static bool
-is_removed(const struct raft *raft)
+bool
+replication_is_removed(const struct raft *raft)
 {
 	return (raft->committed_index == raft->latest_index &&
 		!membership_is_voter(&raft->latest, &raft->options.id));
@@ -388,10 +385,10 @@ replication_commit(struct step *s)
 	}
 	/* Dissertation 4.2.2: a leader that is removed steps down once that is
 	 * committed. It hands leadership over, so that no time is lost. */
-	if (is_removed(raft) && !replication_is_leaving(raft)) {
+	if (replication_is_removed(raft) && !raft->handover.is_asked) {
 		effects_note(
 		    s->fx, NOTE_REMOVED_SELF, raft->latest_index, NULL);
-		replication_transfer(s);
+		handover_begin(s, &(struct raft_name){ "" });
 	}
 	replication_flush(s);
 }
@@ -438,11 +435,14 @@ contact_end(const struct raft *raft)
 struct instant
 raft_lease(const struct raft *raft)
 {
+	struct instant contact = quorum_contact(raft, true);
+
 	assert(raft->role == ROLE_LEADER);
-	if (replication_is_leaving(raft))
+	if (raft->handover.stage != HANDOVER_NONE ||
+	    raft->fitness != FITNESS_FIT ||
+	    instant_before(contact, raft->lease_after))
 		return ((struct instant){ 0 });
-	return (instant_add(
-	    quorum_contact(raft, true), raft->options.lease_timeout));
+	return (instant_add(contact, raft->options.lease_timeout));
 }
 
 void
@@ -486,67 +486,6 @@ replication_verify(struct step *s)
 	s->raft->round++;
 	if (s->raft->progress_count > 0)
 		send_heartbeats(s);
-}
-
-bool
-replication_is_leaving(const struct raft *raft)
-{
-	return (raft->leaving_at.ns != INSTANT_NEVER.ns);
-}
-
-/*
- * Dissertation 3.10: let another server lead. From now on we refuse proposals
- * and do not renew our lease. A follower that gets TimeoutNow wins every vote
- * at once, so we send it only after gone_wait, when no reader trusts our lease
- * any more, as in election_leader_gone().
- */
-void
-replication_transfer(struct step *s)
-{
-	struct raft *raft = s->raft;
-
-	assert(raft->role == ROLE_LEADER);
-	if (replication_is_leaving(raft) || raft->progress_count == 0)
-		return;
-	raft->leaving_at = instant_add(s->now, raft->options.gone_wait);
-	raft->leaving_limit =
-	    instant_add(raft->leaving_at, raft->options.election_timeout);
-	s->fx->has_changed = true;
-}
-
-/* Returns a voter that has all of our log, or NULL. */
-static struct progress *
-find_heir(struct raft *raft)
-{
-	for (size_t i = 0; i < raft->progress_count; i++)
-		if (raft->progress[i].is_voter &&
-		    raft->progress[i].match_index == raft->trail.last_index)
-			return (&raft->progress[i]);
-	return (NULL);
-}
-
-/* Hand over to a follower that has all of our log. Without one, try again until
- * leaving_limit; a removed leader steps down all the same. */
-static void
-leave(struct step *s)
-{
-	struct raft *raft = s->raft;
-	struct progress *heir = find_heir(raft);
-
-	assert(raft->role == ROLE_LEADER);
-	assert(replication_is_leaving(raft));
-	if (heir != NULL)
-		(void)effects_message(
-		    s->fx, MESSAGE_TIMEOUT_NOW, &heir->address, raft->term);
-	if (heir != NULL || is_removed(raft)) {
-		step_become_follower(s, raft->term);
-		raft->lease_end = s->now;
-	} else if (instant_before(s->now, raft->leaving_limit)) {
-		raft->leaving_at = instant_add(s->now, HEIR_AGAIN);
-	} else {
-		raft->leaving_at = INSTANT_NEVER;
-		s->fx->has_changed = true;
-	}
 }
 
 /* --- Replies. --- */
@@ -771,17 +710,18 @@ replication_tick(struct step *s)
 			raft->progress[i].sent_commit = 0;
 	}
 	replication_flush(s);
-	if (!instant_before(s->now, raft->leaving_at))
-		leave(s);
+	handover_tick(s);
 }
 
 struct instant
 replication_deadline(const struct raft *raft)
 {
-	struct instant next = earlier(raft->heartbeat_at, raft->leaving_at);
+	struct instant next = raft->heartbeat_at;
 	struct instant lease = contact_end(raft);
 
 	assert(raft->role == ROLE_LEADER);
+	if (raft->handover.stage != HANDOVER_NONE)
+		next = earlier(next, raft->handover.at);
 	/* The lease and give_up_at are inclusive, so they expire one nanosecond
 	 * later. */
 	if (lease.ns != INSTANT_NEVER.ns)

@@ -16,6 +16,7 @@
 #include "raftd/raftd.h"
 
 #define ACCEPTS_A_TURN 64
+#define CALLERS_WAIT   MILLISECONDS(500) /* for them to hear of our end */
 
 void
 net_open(struct net *net, struct daemon *daemon, struct raftd *raftd)
@@ -350,6 +351,7 @@ net_start(struct net *net)
 	limits_read(net);
 	links_init(&net->links, net->daemon->loop, source);
 	TAILQ_INIT(&net->pool);
+	LIST_INIT(&net->callers);
 	TAILQ_INIT(&net->followers);
 	raft_server_init(net);
 	TAILQ_INIT(&net->snapshot_conns);
@@ -360,6 +362,47 @@ net_start(struct net *net)
 	net->acceptable.data = net;
 	ev_io_start(net->daemon->loop, &net->acceptable);
 }
+
+/* --- A planned end. --- */
+
+/* Connections in the backlog are accepted first, as their calls may have been
+ * sent already. */
+void
+net_close(struct net *net)
+{
+	net->closed_at = instant_now();
+	if (net->fd >= 0) {
+		on_acceptable(net->daemon->loop, &net->acceptable, EV_READ);
+		ev_io_stop(net->daemon->loop, &net->acceptable);
+		close(net->fd);
+		net->fd = -1;
+	}
+	rpc_server_go_away(net);
+}
+
+static bool
+is_any_link_busy(const struct net *net)
+{
+	const struct link *link;
+
+	TAILQ_FOREACH(link, &net->links.all, entry)
+		if (link->is_incoming &&
+		    (link->use == &handshake || link->use == &native ||
+			link_waiting(link) > 0))
+			return (true);
+	return (false);
+}
+
+bool
+net_is_quiet(const struct net *net)
+{
+	return (net->calls_due == 0 &&
+		(instant_since(instant_now(), net->closed_at).ns >=
+			CALLERS_WAIT.ns ||
+		    (rpc_server_is_heard(net) && !is_any_link_busy(net))));
+}
+
+/* --- Each turn. --- */
 
 void
 net_turn(struct net *net)

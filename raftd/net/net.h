@@ -50,6 +50,7 @@ enum first_byte {
 	(PEER_REPLY_BYTES_MAX + IPC_BACKLOG_HUGE_BYTES + IPC_HUGE_BYTES)
 
 struct raftd;
+struct caller;
 struct rpc_client_conn;
 struct follower;
 struct leader_conn;
@@ -80,6 +81,9 @@ struct net {
 	struct duration handshake_timeout;
 	uint64_t last_seq; /* of our own calls */
 	TAILQ_HEAD(rpc_client_conns, rpc_client_conn) pool;
+	LIST_HEAD(, caller) callers;
+	size_t calls_due; /* open calls of others that may not be repeated */
+	struct instant closed_at; /* by net_close(); 0: not yet */
 
 	/* Snapshots. */
 	TAILQ_HEAD(snapshot_conns, snapshot_conn) snapshot_conns;
@@ -113,6 +117,10 @@ struct net {
 void net_open(struct net *, struct daemon *, struct raftd *);
 void net_start(struct net *);
 void net_turn(struct net *);
+/* Before a planned end: close the port, and tell callers to send no more. */
+void net_close(struct net *);
+/* After that: have they stopped, and got all answers that they depend on? */
+bool net_is_quiet(const struct net *);
 /* Dial a server of this datacenter (empty: ours), with TLS if the configuration
  * asks for it, and send the first byte. */
 struct link *net_dial(struct net *, const char *address,
@@ -169,6 +177,12 @@ void install_stored(struct net *, const struct store_result *);
 /* --- rpc_server.c --- */
 
 void rpc_server_begin(struct net *, struct link *, bool is_mux);
+/* This server has become unfit: turn away the open calls that may be repeated.
+ * New calls are turned away as they come. */
+void rpc_server_turn_away(struct net *);
+/* Tell all callers to use their connections no more; have they all heard it? */
+void rpc_server_go_away(struct net *);
+bool rpc_server_is_heard(const struct net *);
 /* Returns the error text for a failed call, in words that Consul's agents know
  * (docs/consul/rpc.md 5): they retry reads after an "EOF". */
 struct slice rpc_server_failure(const struct answer *);

@@ -349,9 +349,11 @@ stream_of(struct rpc_client_conn *conn)
 {
 	struct mux_stream *stream;
 
+	if (conn->is_retired)
+		return (NULL);
 	if (conn->idle_count > 0)
 		return (conn->idle[--conn->idle_count]);
-	if (conn->is_retired || !mux_has_room(&conn->mux.mux))
+	if (!mux_has_room(&conn->mux.mux))
 		return (NULL);
 	stream = mux_open(&conn->mux.mux);
 	conn->is_retired = stream == NULL; /* no stream id is left */
@@ -428,7 +430,9 @@ rpc_client_forward(
 	struct rpc_client_conn *conn =
 	    conn_to(net, address, arena_text(&call->arena, wanted->datacenter));
 	struct client_call *one = xcalloc(1, sizeof(*one));
+	enum method method = method_find(wanted->method);
 
+	call->may_repeat = method != METHOD_COUNT && method_may_repeat(method);
 	one->conn = conn;
 	one->call = call;
 	one->wanted = wanted;

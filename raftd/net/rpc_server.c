@@ -10,6 +10,7 @@
 
 #include "common/base/xmalloc.h"
 #include "common/ipc/mark.h"
+#include "common/ipc/status.h"
 #include "common/log/log.h"
 #include "common/metrics/metrics.h"
 #include "raftd/raftd.h"
@@ -24,10 +25,16 @@
 /* The memory of a call, without its request. */
 #define CALL_BYTES sizeof(struct server_call)
 
+/* The number of the ping that follows GoAway. A caller answers it after its
+ * last call. */
+#define LAST_PING UINT32_MAX
+
 struct caller {
+	LIST_ENTRY(caller) entry;
 	struct net *net; /* lent */
 	struct link *link;
 	bool is_mux;
+	bool has_stopped; /* it has answered LAST_PING */
 	struct mux_link mux;
 	struct server_call *plain; /* of a connection without streams */
 };
@@ -40,6 +47,7 @@ struct server_call {
 	size_t in_counted; /* see links_keep() */
 	struct call_frame frame;
 	uint64_t ask; /* 0: no call is open */
+	bool is_due;  /* the open call may not be repeated */
 	uint64_t seq;
 	struct buf method;
 	bool is_ending; /* end it once the last reply is sent */
@@ -73,10 +81,18 @@ server_call_new(struct caller *caller, struct mux_stream *stream)
 }
 
 static void
+ask_end(struct server_call *one)
+{
+	edge_cancel(catalogd(one), one->ask);
+	one->caller->net->calls_due -= one->is_due;
+	one->ask = 0;
+	one->is_due = false;
+}
+
+static void
 server_call_free(struct server_call *one)
 {
-	if (one->ask != 0)
-		edge_cancel(catalogd(one), one->ask);
+	ask_end(one);
 	(void)links_keep(&one->caller->net->links, &one->in_counted, 0);
 	buf_deinit(&one->in);
 	buf_deinit(&one->method);
@@ -98,6 +114,7 @@ caller_free(struct caller *caller)
 	}
 	if (caller->is_mux)
 		mux_link_deinit(&caller->mux);
+	LIST_REMOVE(caller, entry);
 	free(caller);
 }
 
@@ -144,6 +161,18 @@ put_error(struct server_call *one, struct slice text)
 	call_put_error(&out, one->seq, buf_slice(&one->method), text);
 	put(one, buf_slice(&out));
 	buf_deinit(&out);
+}
+
+static void
+put_turned_away(struct server_call *one)
+{
+	const struct net *net = one->caller->net;
+	struct buf text = { 0 };
+
+	buf_printf(&text, TURNED_AWAY_FORMAT, net->daemon->config->node_name,
+	    net->raftd->checkup.ailment);
+	put_error(one, buf_slice(&text));
+	buf_deinit(&text);
 }
 
 static const struct slice too_many = SLICE("RPC rate limit exceeded");
@@ -194,7 +223,7 @@ on_answer(void *arg, const struct answer *answer)
 	struct server_call *one = arg;
 	struct caller *caller = one->caller;
 
-	one->ask = 0;
+	ask_end(one);
 	if (answer->err != ERR_OK)
 		put_error(one, rpc_server_failure(answer));
 	else if (caller->is_mux &&
@@ -270,6 +299,12 @@ ask(struct server_call *one, struct slice body)
 		answer_stats(one);
 		return;
 	}
+	if (one->caller->net->raftd->checkup.ailment != NULL) {
+		put_turned_away(one);
+		return;
+	}
+	one->is_due = !method_may_repeat(method);
+	one->caller->net->calls_due += one->is_due;
 	one->ask = mark_ask(catalogd(one), method, body, MARK_AGENT,
 	    net_origin(one->caller->net, one->caller->link), CALL_DEADLINE,
 	    on_answer, one);
@@ -403,6 +438,7 @@ use_event(struct caller *caller, const struct mux_event *event)
 		on_stream_over(caller, event);
 		break;
 	case MUX_PONG:
+		caller->has_stopped |= event->number == LAST_PING;
 		mux_link_pong(&caller->mux);
 		break;
 	case MUX_BROKEN:
@@ -500,6 +536,75 @@ static const struct link_use plain_use = {
 	.on_end = on_end,
 };
 
+/* --- All callers. --- */
+
+static void
+call_turn_away(struct server_call *one)
+{
+	if (one == NULL || one->ask == 0 || one->is_due)
+		return;
+	ask_end(one);
+	put_turned_away(one);
+	if (!one->caller->is_mux)
+		link_pause(one->caller->link, false);
+	feed(one);
+}
+
+static void
+stream_turn_away(void *stream, void *arg)
+{
+	(void)arg;
+	call_turn_away(((struct mux_stream *)stream)->keeper);
+}
+
+void
+rpc_server_turn_away(struct net *net)
+{
+	struct caller *caller, *next;
+
+	for (caller = LIST_FIRST(&net->callers); caller != NULL;
+	     caller = next) {
+		next = LIST_NEXT(caller, entry);
+		if (caller->is_mux)
+			idmap_each(
+			    &caller->mux.mux.streams, stream_turn_away, NULL);
+		else
+			call_turn_away(caller->plain);
+		push(caller);
+	}
+}
+
+static void
+go_away(struct caller *caller)
+{
+	if (!caller->is_mux)
+		return;
+	mux_go_away(&caller->mux.mux, 0);
+	mux_ping(&caller->mux.mux, LAST_PING);
+	/* The next push() closes a connection that is too full. */
+	(void)mux_link_push(&caller->mux);
+}
+
+void
+rpc_server_go_away(struct net *net)
+{
+	struct caller *caller;
+
+	LIST_FOREACH(caller, &net->callers, entry)
+		go_away(caller);
+}
+
+bool
+rpc_server_is_heard(const struct net *net)
+{
+	const struct caller *caller;
+
+	LIST_FOREACH(caller, &net->callers, entry)
+		if (caller->is_mux && !caller->has_stopped)
+			return (false);
+	return (true);
+}
+
 void
 rpc_server_begin(struct net *net, struct link *link, bool is_mux)
 {
@@ -513,6 +618,9 @@ rpc_server_begin(struct net *net, struct link *link, bool is_mux)
 		mux_link_init(&caller->mux, link, false);
 	else
 		caller->plain = server_call_new(caller, NULL);
+	LIST_INSERT_HEAD(&net->callers, caller, entry);
+	if (net->closed_at.ns != 0)
+		go_away(caller);
 	if (link->in.size > 0)
 		link->use->on_bytes(link);
 }

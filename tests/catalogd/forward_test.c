@@ -21,6 +21,9 @@
 #define LEADER_1 "10.0.0.1:8300"
 #define LEADER_2 "10.0.0.2:8300"
 #define EOF_TEXT "rpc error making call: EOF"
+#define AWAY_TEXT                                                              \
+	"rpc error making call: server s1 takes no calls, as its catalogd is " \
+	"not running: No cluster leader"
 #define DIAL_TEXT                                                 \
 	"rpc error getting client: failed to get conn: dial tcp " \
 	"10.0.0.1:8300: connect: connection refused"
@@ -42,6 +45,8 @@ static bool is_silent;	/* our raftd does not answer Peer.Forward */
 static bool is_deposed; /* our raftd refuses Raft.Verify and Raft.Submit */
 static struct call *unanswered[8]; /* while is_silent */
 static size_t unanswered_count;
+static bool is_gossipd_slow; /* it keeps Serf.Members */
+static struct call *members_call;
 
 static void
 on_peer(struct daemon *d, struct edge *edge, bool is_up)
@@ -128,7 +133,20 @@ on_verify(struct daemon *d, struct call *call, const void *request)
 		call_answer(call, &empty_type, &(struct empty){});
 }
 
+static void
+on_members(struct daemon *d, struct call *call, const void *request)
+{
+	(void)d;
+	(void)request;
+	if (is_gossipd_slow)
+		members_call = call;
+	else
+		call_answer(
+		    call, &serf_members_type, &(struct serf_members){ 0 });
+}
+
 static call_fn *const handlers[METHOD_COUNT] = {
+	[METHOD_Serf_Members] = on_members,
 	[METHOD_Raft_Follow] = on_follow,
 	[METHOD_Raft_Submit] = on_submit,
 	[METHOD_Raft_Verify] = on_verify,
@@ -688,6 +706,42 @@ test_a_client_asks_servers(void)
 }
 
 static void
+test_a_new_catalogd_waits_for_the_members(void)
+{
+	is_gossipd_slow = true;
+	begin("-server=false");
+	ask_write();
+	CHECK(!turn_until(&answers, 1, 1500));
+	tell_server("s1", "10.0.0.1", 1);
+	CHECK(turn_until(&answers, 1, 5000));
+	CHECK_EQ(last_err, ERR_OK);
+	is_gossipd_slow = false;
+	if (members_call != NULL)
+		on_members(NULL, members_call, NULL);
+	end();
+}
+
+static void
+test_a_write_that_is_turned_away_takes_another_server(void)
+{
+	bool was_first;
+
+	begin("-server=false");
+	tell_server("s1", "10.0.0.1", 1);
+	tell_server("s2", "10.0.0.2", 1);
+	settle();
+	ask_write();
+	CHECK(turn_until(&answers, 1, 3000));
+	was_first = text_is(&last_address, LEADER_1);
+	refusals[1] = AWAY_TEXT;
+	ask_write();
+	CHECK(turn_until(&answers, 2, 3000));
+	CHECK_EQ(last_err, ERR_OK);
+	CHECK(text_is(&last_address, was_first ? LEADER_2 : LEADER_1));
+	end();
+}
+
+static void
 test_a_client_has_a_limit(void)
 {
 	config_json = "{\"limits\":{\"rpc_rate\":0.01,\"rpc_max_burst\":2}}";
@@ -736,6 +790,8 @@ main(void)
 	RUN(test_a_blocking_read_moves_with_the_leader);
 	RUN(test_a_refused_proposal_goes_to_the_leader);
 	RUN(test_a_client_asks_servers);
+	RUN(test_a_new_catalogd_waits_for_the_members);
+	RUN(test_a_write_that_is_turned_away_takes_another_server);
 	RUN(test_a_client_has_a_limit);
 	RUN(test_the_wait_is_configured);
 	buf_deinit(&last_value);

@@ -24,6 +24,8 @@ struct end {
 	unsigned kept; /* calls that stay open */
 	unsigned cancels;
 	unsigned notices;
+	unsigned writes;
+	struct call *write; /* the last one */
 	enum err last_err;
 	struct buf last_text;
 	size_t last_size;
@@ -111,7 +113,18 @@ on_keys(struct daemon *d, struct call *call, const void *request)
 	call_answer_buf(call, &reply, 3);
 }
 
+/* KVS.Apply may not be repeated; the test answers it. */
+static void
+on_write(struct daemon *d, struct call *call, const void *request)
+{
+	(void)d;
+	(void)request;
+	server.writes++;
+	server.write = call;
+}
+
 static call_fn *const handlers[METHOD_COUNT] = {
+	[METHOD_KVS_Apply] = on_write,
 	[METHOD_KVS_ListKeys] = on_keys,
 	[METHOD_KVS_Get] = on_get,
 	[METHOD_KVS_List] = on_list,
@@ -341,6 +354,58 @@ test_death_of_the_caller_cancels_its_requests(void)
 }
 
 static void
+write_ask(void)
+{
+	edge_ask(client.edge, METHOD_KVS_Apply, &kvs_request_type,
+	    &(struct kvs_request){ 0 }, SECONDS(60), on_done, &client);
+}
+
+static void
+write_answer(void)
+{
+	call_answer(server.write, &boolean_type, &(struct boolean){ true });
+}
+
+static void
+turn_once(void)
+{
+	unsigned never = 0;
+
+	(void)turn_until(&never, 1, 1);
+}
+
+static void
+test_planned_end_loses_no_write(void)
+{
+	begin();
+	ask(METHOD_KVS_List, "a", 60000);
+	CHECK(turn_until(&server.kept, 1, PATIENCE_MS));
+	/* This write crosses the word that the edge is closing. */
+	write_ask();
+	CHECK(!edge_close(server.edge));
+	CHECK(turn_until(&server.writes, 1, PATIENCE_MS));
+	AWAIT(server.edge->stage == EDGE_CLOSED, turn_once());
+	write_ask();
+	CHECK(!turn_until(&server.writes, 2, 50));
+	CHECK(!edge_close(server.edge));
+	write_answer();
+	CHECK(edge_close(server.edge)); /* although the read is open */
+	CHECK(turn_until(&client.answers, 1, PATIENCE_MS));
+	CHECK_EQ(client.last_err, ERR_OK);
+	AWAIT(edge_leave(server.edge), turn_once());
+	CHECK_EQ(client.answers, 2);
+	CHECK_EQ(client.last_err, ERR_PEER_GONE);
+	edge_free(server.edge);
+	server.edge = open_end(DAEMON_catalogd);
+	CHECK(turn_until(&server.writes, 2, PATIENCE_MS));
+	write_answer();
+	CHECK(turn_until(&client.answers, 3, PATIENCE_MS));
+	CHECK_EQ(client.last_err, ERR_OK);
+	CHECK_EQ(server.kept, 1);
+	end();
+}
+
+static void
 test_notice_arrives_and_forbidden_method_does_not(void)
 {
 	struct edge_monitor monitor = { .level = 3 };
@@ -427,6 +492,37 @@ raw_hello(int raw, uint32_t protocol, uint64_t epoch)
 	hello_put(&frame, 0);
 	raw_send(raw, protocol, epoch, buf_slice(&frame));
 	buf_deinit(&frame);
+}
+
+/* The peer has a method that we lack, and another number for KVS.List. */
+static void
+test_methods_are_known_by_name(void)
+{
+	struct buf frames = { 0 };
+	size_t begun = frame_begin(&frames);
+	int64_t deadline = SECONDS(60).ns;
+	int raw;
+
+	server = (struct end){ .edge = open_end(DAEMON_catalogd) };
+	raw = raw_open();
+	buf_put_text(&frames, "KVS.Later\nKVS.List\n");
+	frame_end(&frames, begun, FRAME_HELLO, 0, 0, 0);
+	for (uint64_t id = 1; id <= 2; id++) {
+		begun = frame_begin(&frames);
+		buf_put(&frames, &deadline, sizeof(deadline));
+		type_encode(
+		    &key_request_type, &(struct key_request){ 0 }, &frames);
+		frame_end(
+		    &frames, begun, FRAME_CALL, 0, (enum method)(id - 1), id);
+	}
+	raw_send(raw, BATCH_PROTOCOL, 100, buf_slice(&frames));
+	CHECK(turn_until(&server.kept, 1, PATIENCE_MS));
+	CHECK_EQ(server.edge->calls.count, 1);
+	CHECK_EQ(server.edge->violations.count, 0);
+	buf_deinit(&frames);
+	nn_close(raw);
+	edge_free(server.edge);
+	server.edge = NULL;
 }
 
 static void
@@ -574,6 +670,8 @@ main(void)
 	RUN(test_cancelled_request_is_not_answered);
 	RUN(test_death_of_the_server_fails_open_requests);
 	RUN(test_death_of_the_caller_cancels_its_requests);
+	RUN(test_planned_end_loses_no_write);
+	RUN(test_methods_are_known_by_name);
 	RUN(test_notice_arrives_and_forbidden_method_does_not);
 	RUN(test_peer_that_changes_its_protocol_is_cut);
 	RUN(test_pieces_belong_together);

@@ -5,6 +5,8 @@
  */
 #include <arpa/inet.h>
 
+#include "common/archive/archive.h"
+#include "common/hash/digest.h"
 #include "played.h"
 
 /* A follower waits 3.5 s for a heartbeat, and gets one at least each second. */
@@ -224,6 +226,170 @@ test_servers_are_removed_and_added(void)
 	CHECK(wait_until(is_in_step, NULL));
 }
 
+/* --- The lead goes to a server whose catalogd answers. --- */
+
+static void
+wake_up(struct server *s)
+{
+	s->is_hanging = false;
+	while (s->ping_count > 0)
+		call_answer(
+		    s->pings[--s->ping_count], &empty_type, &(struct empty){});
+}
+
+static bool
+is_led_by_another(const void *old)
+{
+	return (leader() != NULL && leader() != old && is_in_step(NULL));
+}
+
+static void
+test_transfer_names_its_heir(void)
+{
+	struct server *old = leader();
+	size_t heir = (place_of(old) + 2) % SERVERS;
+	struct raft_change_request wanted = { .id = SLICE("nobody") };
+
+	CHECK(
+	    ask(old, METHOD_Raft_Transfer, &raft_change_request_type, &wanted));
+	CHECK(strstr(reply.text, "id \"nobody\" is not a voter") != NULL);
+	CHECK(change(METHOD_Raft_Transfer, heir));
+	CHECK(wait_until(is_led_by_another, old));
+	CHECK(leader() == &servers[heir]);
+}
+
+static bool
+is_turned_away(const void *arg)
+{
+	const struct server *s = arg;
+	struct key_request key = { .key = SLICE("bad") };
+	char address[80];
+
+	print_address(place_of(s), address, sizeof(address));
+	return (forward((place_of(s) + 1) % SERVERS, address, "KVS.Get",
+		    &key_request_type, &key) &&
+		strstr(reply.text, "takes no calls, as its catalogd does not "
+				   "answer: No cluster leader") != NULL);
+}
+
+static bool
+is_served(const void *arg)
+{
+	return (!is_turned_away(arg));
+}
+
+static void
+test_hanging_catalogd_costs_the_lead(void)
+{
+	struct server *old = leader();
+
+	old->is_hanging = true;
+	CHECK(wait_until(is_led_by_another, old));
+	CHECK(is_turned_away(old));
+	CHECK(write_some(3, 10));
+	wake_up(old);
+	CHECK(wait_until(is_served, old));
+}
+
+static bool
+is_leading(const void *s)
+{
+	return (leader() == s);
+}
+
+/* As when all apply one huge entry. */
+static void
+test_slow_catalogds_cause_no_election(void)
+{
+	struct server *old = leader();
+	uint64_t term = old->state.term;
+
+	for (size_t i = 0; i < SERVERS; i++)
+		servers[i].is_hanging = true;
+	CHECK(wait_until(is_turned_away, old));
+	wait_ms(3000); /* the lead is offered to both */
+	wake_up(old);
+	CHECK(wait_until(is_leading, old));
+	CHECK(write_some(1, 10));
+	CHECK_EQ(old->state.term, term);
+	for (size_t i = 0; i < SERVERS; i++) {
+		wake_up(&servers[i]);
+		CHECK(wait_until(is_served, &servers[i]));
+	}
+}
+
+/* --- A user's snapshot. --- */
+
+static uint64_t
+restore_open(void)
+{
+	struct snapshot_opened opened = { 0 };
+	struct arena arena = { 0 };
+
+	CHECK(ask(leader(), METHOD_Raft_OpenSnapshot, &raft_snapshot_open_type,
+	    &(struct raft_snapshot_open){ .op = SNAPSHOT_RESTORE }));
+	CHECK_EQ(type_decode_all(&snapshot_opened_type, buf_slice(&reply.body),
+		     &arena, &opened),
+	    ERR_OK);
+	arena_deinit(&arena);
+	return (opened.handle);
+}
+
+static void
+archive_make(const struct state *state, struct buf *out)
+{
+	struct archive_meta meta = { .version = 1,
+		.index = state->index,
+		.size = sizeof(*state) + PADDING_SIZE };
+	struct archive_writer *writer;
+	struct buf bytes = { 0 };
+
+	CHECK_EQ(digest_load(&bytes), ERR_OK);
+	buf_put(&bytes, state, sizeof(*state));
+	memset(buf_extend(&bytes, PADDING_SIZE), 'p', PADDING_SIZE);
+	writer = archive_writer_new(&meta, 0);
+	archive_writer_put(writer, buf_slice(&bytes), out);
+	archive_writer_end(writer, out);
+	archive_writer_free(writer);
+	buf_deinit(&bytes);
+}
+
+static bool
+has_restored(const void *arg)
+{
+	const struct server *s = arg;
+
+	return (s->restores > 0 && s->is_leader);
+}
+
+static void
+test_restore_is_answered_once_catalogd_has_it(void)
+{
+	struct server *s = leader();
+	struct snapshot_write write = { .is_last = true };
+	struct buf archive = { 0 };
+	unsigned count;
+
+	archive_make(&s->state, &archive);
+	write.handle = restore_open();
+	write.data = buf_slice(&archive);
+	count = reply.count + 1;
+	s->restores = 0;
+	s->is_hanging = true;
+	edge_ask(s->edge, METHOD_Snapshot_Write, &snapshot_write_type, &write,
+	    SECONDS(60), on_answer, NULL);
+	CHECK(wait_until(has_restored, s));
+	wait_ms(100);
+	CHECK(!has_reply(&count));
+	wake_up(s);
+	CHECK(wait_until(has_reply, &count));
+	CHECK_EQ(reply.err, ERR_OK);
+	CHECK(wait_until(is_in_step, NULL));
+	buf_deinit(&archive);
+}
+
+/* --- Calls. --- */
+
 static void
 test_calls_reach_other_agents(void)
 {
@@ -235,7 +401,6 @@ test_calls_reach_other_agents(void)
 	CHECK(
 	    forward(0, address, "Status.Ping", &empty_type, &(struct empty){}));
 	CHECK_EQ(reply.err, ERR_OK);
-	CHECK_EQ(servers[1].pings, 1);
 	CHECK(forward(
 	    0, address, "Status.RaftStats", &empty_type, &(struct empty){}));
 	CHECK_EQ(reply.err, ERR_OK);
@@ -468,6 +633,10 @@ main(int argc, char **argv)
 	RUN(test_stopped_leader_is_replaced);
 	RUN(test_server_with_new_disk_gets_a_snapshot);
 	RUN(test_servers_are_removed_and_added);
+	RUN(test_transfer_names_its_heir);
+	RUN(test_hanging_catalogd_costs_the_lead);
+	RUN(test_slow_catalogds_cause_no_election);
+	RUN(test_restore_is_answered_once_catalogd_has_it);
 	RUN(test_calls_reach_other_agents);
 	RUN(test_closed_port_fails_a_call);
 	RUN(test_huge_reply_reaches_another_agent);

@@ -137,7 +137,16 @@ on_restore(struct daemon *d, struct call *call, const void *request)
 	}
 }
 
+static void
+on_ping(struct daemon *d, struct call *call, const void *request)
+{
+	(void)d;
+	(void)request;
+	call_answer(call, &empty_type, &(struct empty){});
+}
+
 static call_fn *const handlers[METHOD_COUNT] = {
+	[METHOD_Status_Ping] = on_ping,
 	[METHOD_Raft_State] = on_state,
 	[METHOD_Raft_Committed] = on_committed,
 	[METHOD_Raft_Refused] = on_refused,

@@ -44,14 +44,17 @@ struct server {
 	pid_t pid;
 	char address[64]; /* without the port */
 	struct state state;
-	struct buf restored;
+	struct buf restored, tried;
 	bool is_up;
 	bool is_stopped; /* by SIGSTOP: what it last said may be wrong */
+	bool is_hanging; /* catalogd keeps raftd's pings */
+	struct call *pings[2];
+	size_t ping_count;
 	bool is_leader;
 	bool is_in_order;
 	char leader[64];
 	size_t peers;
-	unsigned states, restores, snapshots, refusals, pings, contacts;
+	unsigned states, restores, snapshots, refusals, contacts;
 	struct raft_contact contact;
 	uint64_t last_id; /* of the newest proposal that was committed */
 	char why[256];
@@ -213,6 +216,13 @@ on_restore(struct daemon *daemon, struct call *call, const void *request)
 	struct server *s = of(daemon);
 
 	(void)call;
+	if (piece->was_tried) {
+		memcpy(&s->state, s->tried.data, sizeof(s->state));
+		s->state.index = piece->index;
+		s->restores++;
+		buf_deinit(&s->tried);
+		return;
+	}
 	if (piece->offset == 0)
 		buf_reset(&s->restored);
 	if (piece->offset != s->restored.size)
@@ -222,15 +232,29 @@ on_restore(struct daemon *daemon, struct call *call, const void *request)
 		return;
 	CHECK_EQ(s->restored.size, sizeof(s->state) + PADDING_SIZE);
 	memcpy(&s->state, s->restored.data, sizeof(s->state));
-	CHECK_EQ(s->state.index, piece->index);
+	CHECK(s->state.index <= piece->index); /* a user's is older */
+	s->state.index = piece->index;
 	s->restores++;
 }
 
 static void
 on_ping(struct daemon *daemon, struct call *call, const void *request)
 {
+	struct server *s = of(daemon);
+
 	(void)request;
-	of(daemon)->pings++;
+	if (s->is_hanging && s->ping_count < 2)
+		s->pings[s->ping_count++] = call;
+	else
+		call_answer(call, &empty_type, &(struct empty){});
+}
+
+static void
+on_try(struct daemon *daemon, struct call *call, const void *request)
+{
+	const struct snapshot_piece *piece = request;
+
+	buf_put_slice(&of(daemon)->tried, piece->data);
 	call_answer(call, &empty_type, &(struct empty){});
 }
 
@@ -268,6 +292,7 @@ static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_Raft_Refused] = on_refused,
 	[METHOD_Raft_SnapshotWanted] = on_wanted,
 	[METHOD_Raft_RestorePiece] = on_restore,
+	[METHOD_Raft_TrySnapshot] = on_try,
 	[METHOD_Status_Ping] = on_ping,
 	[METHOD_KVS_Get] = on_key,
 };

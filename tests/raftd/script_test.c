@@ -30,6 +30,8 @@
  *	snapshot X         take a snapshot of X, and trim its log
  *	restore X I        restore a user's snapshot with index I on X
  *	sleep N            let N ms pass
+ *	fit X, slow X, unfit X
+ *	                   set the fitness of X
  *	transfer X, restart X, show
  */
 #include <assert.h>
@@ -710,6 +712,13 @@ restore(struct world *w, size_t at, uint64_t index)
 		tell(w, "%zu may not restore: %s", at + 1, why);
 }
 
+static void
+fitness_set(struct world *w, size_t at, enum fitness fitness)
+{
+	step(w, at,
+	    &(struct event){ .kind = RAFT_FITNESS, .as.fitness = fitness });
+}
+
 /* Run a command about one or two servers. */
 static bool
 run_one(struct world *w, const char *verb, size_t a, size_t b)
@@ -747,6 +756,12 @@ run_one(struct world *w, const char *verb, size_t a, size_t b)
 		snapshot(w, a);
 	else if (strcmp(verb, "transfer") == 0)
 		step(w, a, &(struct event){ .kind = RAFT_TRANSFER });
+	else if (strcmp(verb, "fit") == 0)
+		fitness_set(w, a, FITNESS_FIT);
+	else if (strcmp(verb, "slow") == 0)
+		fitness_set(w, a, FITNESS_SLOW);
+	else if (strcmp(verb, "unfit") == 0)
+		fitness_set(w, a, FITNESS_UNFIT);
 	else if (strcmp(verb, "restart") == 0)
 		restart(w, a);
 	else

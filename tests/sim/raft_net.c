@@ -350,7 +350,7 @@ turn_page(struct cluster *c, size_t at)
 	struct node *node = &c->nodes[at];
 	struct instant limit = instant_add(node_now(c, at), PAGE_WAIT);
 
-	if (raft_is_ready(&node->raft)) {
+	if (raft_is_ready(&node->raft) && raft_lease(&node->raft).ns != 0) {
 		node->page_until = raft_lease(&node->raft);
 		node->page_term = node->raft.term;
 	} else if (instant_before(limit, node->page_until))

@@ -202,13 +202,34 @@ fault_transfer(struct cluster *c)
 }
 
 static void
+fitness_set(struct cluster *c, size_t at, enum fitness fitness)
+{
+	if (is_running(c, at))
+		node_step(c, at,
+		    &(struct event){
+			.kind = RAFT_FITNESS, .as.fitness = fitness });
+}
+
+/* One node's catalogd is slow, away, or back; those of the others are well. */
+static void
+fault_fitness(struct cluster *c)
+{
+	size_t at = chance(c, 600) ? leading_node(c) : some_node(c);
+
+	for (size_t i = 0; i < c->node_count; i++)
+		fitness_set(
+		    c, i, i == at ? (enum fitness)roll(c, 3) : FITNESS_FIT);
+}
+
+static void
 fault(struct cluster *c)
 {
 	static void (*const faults[])(struct cluster *) = { fault_crash,
 		fault_crash, fault_heal, fault_heal, fault_heal, fault_isolate,
 		fault_split, fault_one_way, fault_net, fault_disk, fault_disk,
 		fault_membership, fault_membership, fault_snapshot,
-		fault_snapshot, fault_snapshot, fault_transfer, fault_pause };
+		fault_snapshot, fault_snapshot, fault_transfer, fault_pause,
+		fault_fitness };
 
 	if (c->is_calm)
 		return;
@@ -431,6 +452,7 @@ calm_down(struct cluster *c)
 		c->nodes[i].paused_until = c->now;
 		if (!c->nodes[i].is_alive)
 			node_start(c, i);
+		fitness_set(c, i, FITNESS_FIT);
 	}
 }
 

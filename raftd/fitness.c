@@ -1,0 +1,168 @@
+/*
+ * Watches catalogd, without which this server can serve nobody. While it is
+ * away, hangs or replays the log, the core does not stand and hands the lead
+ * over, and callers are turned away so that they take another server. A sole
+ * voter has no other server, so it keeps the lead and its callers wait.
+ *
+ * Time  is counted in ticks of our own timer, so it stands still while the
+ * whole machine does. A catalogd that loads a snapshot or applies many entries
+ *       answers in between, and is fit
+ */
+#include "common/log/log.h"
+#include "raftd.h"
+
+#define TICK_S	      0.25
+#define PING_TICKS    2
+#define SLOW_TICKS    4
+#define HANGS_TICKS   12
+#define PING_DEADLINE SECONDS(3600)
+#define QUIET_FOR     SECONDS(1) /* a restart is not worth a warning */
+
+static struct edge *
+catalogd(const struct raftd *d)
+{
+	return (d->daemon->edges[DAEMON_catalogd]);
+}
+
+static void
+on_pong(void *arg, const struct answer *answer)
+{
+	struct checkup *c = &((struct raftd *)arg)->checkup;
+
+	c->ping = 0;
+	if (c->replay == REPLAY_SENT)
+		c->replay =
+		    answer->err == ERR_OK ? REPLAY_DONE : REPLAY_SENDING;
+}
+
+/* catalogd answers after all that we have sent before. */
+static void
+ping(struct raftd *d)
+{
+	struct checkup *c = &d->checkup;
+
+	c->ticks = 0;
+	c->ping = edge_ask(catalogd(d), METHOD_Status_Ping, &empty_type,
+	    &(struct empty){}, PING_DEADLINE, on_pong, d);
+}
+
+static void
+on_tick(struct ev_loop *loop, ev_timer *w, int events)
+{
+	struct raftd *d = w->data;
+	struct checkup *c = &d->checkup;
+
+	(void)loop;
+	(void)events;
+	if (++c->ticks >= PING_TICKS && c->ping == 0 &&
+	    c->replay == REPLAY_DONE)
+		ping(d);
+}
+
+void
+fitness_init(struct raftd *d)
+{
+	ev_timer_init(&d->checkup.timer, on_tick, 0, TICK_S);
+	d->checkup.timer.data = d;
+}
+
+void
+fitness_forget(struct raftd *d)
+{
+	struct checkup *c = &d->checkup;
+
+	edge_cancel(catalogd(d), c->ping);
+	c->ping = 0;
+	c->replay = REPLAY_NOT_BEGUN;
+}
+
+static void
+replay_follow(struct raftd *d)
+{
+	struct checkup *c = &d->checkup;
+
+	if (c->replay == REPLAY_NOT_BEGUN && d->feed.is_on) {
+		c->replay = REPLAY_SENDING;
+		c->replay_end = known_commit(d);
+	}
+	if (c->replay == REPLAY_SENDING && !d->feed.is_restoring &&
+	    (d->feed.sent_index >= c->replay_end ||
+		d->feed.sent_index >= known_commit(d))) {
+		c->replay = REPLAY_SENT;
+		ping(d);
+	}
+}
+
+static const char *
+ailment_of(const struct raftd *d)
+{
+	const struct checkup *c = &d->checkup;
+
+	if (!edge_is_connected(catalogd(d)))
+		return ("its catalogd is not running");
+	if (edge_is_peer_closing(catalogd(d)))
+		return ("its catalogd is restarting");
+	if (c->ping != 0 && c->ticks >= HANGS_TICKS)
+		return ("its catalogd does not answer");
+	if (c->replay != REPLAY_DONE)
+		return ("its catalogd is replaying the log");
+	return (NULL);
+}
+
+static void
+ailment_log(struct checkup *c)
+{
+	if (c->ailment == NULL && c->is_logged) {
+		log_info(
+		    LOG_RAFT, "this server can lead and take calls again", "");
+		c->is_logged = false;
+	} else if (c->ailment != NULL && !c->is_logged &&
+		   instant_since(instant_now(), c->ailing_since).ns >=
+		       QUIET_FOR.ns) {
+		log_warn(LOG_RAFT, "this server cannot lead or take calls",
+		    "cause=\"%s\"", c->ailment);
+		c->is_logged = true;
+	}
+}
+
+static bool
+has_other_voters(const struct raft *raft)
+{
+	return (membership_voter_count(&raft->latest) > 0 &&
+		!raft_is_sole_voter(raft));
+}
+
+static void
+timer_keep(struct raftd *d, bool is_wanted)
+{
+	if (!is_wanted)
+		ev_timer_stop(d->daemon->loop, &d->checkup.timer);
+	else if (!ev_is_active(&d->checkup.timer))
+		ev_timer_again(d->daemon->loop, &d->checkup.timer);
+}
+
+void
+fitness_turn(struct raftd *d)
+{
+	struct checkup *c = &d->checkup;
+	bool is_watched = has_other_voters(&d->raft);
+	bool was_ailing = c->ailment != NULL;
+	struct event event = { .kind = RAFT_FITNESS };
+
+	timer_keep(d, is_watched);
+	replay_follow(d);
+	c->ailment = is_watched ? ailment_of(d) : NULL;
+	if (d->ending.is_turning_away)
+		c->ailment = "its raftd is restarting";
+	if (is_watched && c->ailment != NULL)
+		event.as.fitness = FITNESS_UNFIT;
+	else if (is_watched && c->ping != 0 && c->ticks >= SLOW_TICKS)
+		event.as.fitness = FITNESS_SLOW;
+	if (event.as.fitness != d->raft.fitness)
+		raftd_step(d, &event);
+	if (c->ailment != NULL && !was_ailing) {
+		c->ailing_since = instant_now();
+		rpc_server_turn_away(&d->net);
+	}
+	ailment_log(c);
+}

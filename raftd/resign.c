@@ -1,0 +1,118 @@
+/*
+ * Lets another server lead: for an operator, for a leader that leaves the
+ * cluster, and before the planned end of catalogd or raftd.
+ *
+ * A change of the leader would break off the snapshots that users are saving or
+ * restoring, and so would a restart. So it waits for them first, on every
+ * agent.
+ */
+#include <string.h>
+
+#include "common/log/log.h"
+#include "raftd.h"
+
+#define TRANSFERS_WAIT SECONDS(4)
+#define ELECTION_WAIT  SECONDS(3) /* from the start of the handover */
+
+static void
+end(struct resignation *r, const char *why)
+{
+	struct call *call = r->call;
+
+	*r = (struct resignation){ 0 };
+	if (call != NULL && why != NULL)
+		call_fail(call, "%s", why);
+	else if (call != NULL)
+		call_answer(call, &empty_type, &(struct empty){});
+}
+
+void
+resign(struct raftd *d)
+{
+	struct resignation *r = &d->resignation;
+
+	if (r->stage != RESIGN_NONE)
+		return;
+	r->stage = RESIGN_WANTED;
+	r->until = instant_add(instant_now(), TRANSFERS_WAIT);
+}
+
+void
+on_transfer(struct daemon *daemon, struct call *call, const void *request)
+{
+	const struct raft_change_request *wanted = request;
+	struct raftd *d = daemon->state;
+	struct raft_name heir =
+	    raft_name_of(arena_text(&call->arena, wanted->id));
+
+	if (wanted->id.size > 0 && !membership_is_voter(&d->raft.latest, &heir))
+		call_fail(call,
+		    "id \"%.*s\" is not a voter in the Raft configuration",
+		    SLICE_ARGS(wanted->id));
+	else if (d->resignation.stage != RESIGN_NONE)
+		call_fail(call, "leadership transfer in progress");
+	else {
+		resign(d);
+		d->resignation.call = call;
+		d->resignation.heir = heir;
+	}
+}
+
+static bool
+is_leading(const struct raftd *d)
+{
+	return (d->store != NULL && d->raft.role == ROLE_LEADER);
+}
+
+/* Returns why the server that leads now is not the one wanted, or NULL. */
+static const char *
+heir_check(const struct raftd *d)
+{
+	const struct member *heir =
+	    membership_find(&d->raft.latest, &d->resignation.heir);
+
+	return (heir == NULL || raft_name_is(&heir->address, &d->raft.leader)
+		    ? NULL
+		    : "another server has taken the lead");
+}
+
+static void
+begin(struct raftd *d)
+{
+	struct resignation *r = &d->resignation;
+
+	if (!is_leading(d) || raft_name_is(&r->heir, &d->raft.options.id)) {
+		end(r, heir_check(d));
+		return;
+	}
+	if (raft_is_sole_voter(&d->raft)) {
+		end(r, "cannot find peer: there is no other voter");
+		return;
+	}
+	log_info(LOG_RAFT, "handing leadership over", "");
+	r->stage = RESIGN_BEGUN;
+	r->until = instant_add(instant_now(), ELECTION_WAIT);
+	raftd_step(
+	    d, &(struct event){ .kind = RAFT_TRANSFER, .as.heir = r->heir });
+}
+
+/* The timers of fitness.c and transfer.c make sure that turns come. */
+void
+resign_turn(struct raftd *d)
+{
+	struct resignation *r = &d->resignation;
+	bool is_late;
+
+	if (r->stage == RESIGN_NONE)
+		return;
+	is_late = instant_before(r->until, instant_now());
+	if (r->stage == RESIGN_WANTED) {
+		if (d->transfers.count == 0 || is_late)
+			begin(d);
+	} else if (!is_leading(d) && raft_name_is_set(&d->raft.leader))
+		end(r, heir_check(d));
+	else if (is_late || (is_leading(d) && !d->raft.handover.is_asked))
+		end(r,
+		    "no other server has taken the lead: it must be running, "
+		    "up to date and reachable");
+}
