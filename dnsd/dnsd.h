@@ -18,6 +18,7 @@
 #include "build.h"
 #include "cache.h"
 #include "common/daemon/daemon.h"
+#include "common/daemon/lull.h"
 #include "dns_metrics.h"
 #include "recurse.h"
 #include "write.h"
@@ -26,6 +27,7 @@ struct tcp_conn;
 struct udp_socket;
 struct pending;
 struct lookup;
+struct forward;
 
 TAILQ_HEAD(pending_list, pending);
 TAILQ_HEAD(lookup_list, lookup);
@@ -52,6 +54,7 @@ struct dnsd {
 	size_t pending_count;
 	size_t waiter_count;
 	struct lookup_list lookups;
+	TAILQ_HEAD(, forward) forwards; /* the oldest comes first */
 	/* Sockets. */
 	struct udp_socket **udp; /* owned; one for each address */
 	size_t udp_count;
@@ -62,6 +65,7 @@ struct dnsd {
 	size_t tcp_count;
 	struct tcp_conn_list conns; /* the longest idle one comes first */
 	size_t conn_count;
+	struct lull lull;
 };
 
 /* --- Clients: an address on a UDP socket, or a TCP connection. --- */
@@ -94,6 +98,9 @@ void pending_advance(struct dnsd *, struct pending *);
 /* Send a late reply. For a TCP connection this also ends its tcp_hold(). */
 void asker_reply(struct dnsd *, const struct asker *, struct slice message);
 
+/* Each turn of a drain: note the open questions in the lull. */
+void serve_drain(struct dnsd *);
+
 /* --- lookup.c --- */
 
 /* Request a fact, or join the open request for the same one. Lent until
@@ -116,17 +123,22 @@ void lookups_retry(struct dnsd *);
  * `message` is the question as received. */
 size_t forward(struct dnsd *, const struct dns_query *, struct slice message,
     const struct asker *, uint8_t *data);
+/* Like serve_drain(). */
+void forward_drain(struct dnsd *);
 
 /* --- udp.c, tcp.c --- */
 
 void udp_open(
     struct dnsd *, size_t i, const struct config_addresses *, int port);
-void udp_start(struct dnsd *);
+/* Read queries, or leave them in the socket for the successor. */
+void udp_listen(struct dnsd *, bool is_on);
 void udp_reply(struct dnsd *, const struct asker *, struct slice message);
 void udp_flush(struct dnsd *);
 void tcp_open(
     struct dnsd *, size_t i, const struct config_addresses *, int port);
-void tcp_start(struct dnsd *);
+void tcp_listen(struct dnsd *, bool is_on);
+/* Like serve_drain(). In a pause, connections without a question are closed. */
+void tcp_drain(struct dnsd *);
 void tcp_reply(struct dnsd *, struct tcp_conn *, struct slice message);
 /* Get the peer's address; AF_UNSPEC if the connection is closed. */
 void tcp_peer(const struct tcp_conn *, struct sockaddr_storage *);

@@ -11,6 +11,8 @@
 #include "common/base/xmalloc.h"
 
 struct forward {
+	TAILQ_ENTRY(forward) link;
+	struct instant begun;
 	struct dnsd *dnsd; /* lent */
 	struct dns_query query;
 	struct asker asker;
@@ -36,6 +38,7 @@ on_reply(void *arg, uint8_t *data, size_t size)
 	}
 	reply_set_id(data, f->query.id);
 	asker_reply(d, &f->asker, slice(data, size));
+	TAILQ_REMOVE(&d->forwards, f, link);
 	free(f);
 }
 
@@ -66,7 +69,16 @@ forward(struct dnsd *d, const struct dns_query *q, struct slice message,
 		free(f);
 		return (refusal_write(d, q, asker->conn != NULL, data));
 	}
+	f->begun = d->now;
+	TAILQ_INSERT_TAIL(&d->forwards, f, link);
 	if (asker->conn != NULL)
 		tcp_hold(asker->conn);
 	return (0);
+}
+
+void
+forward_drain(struct dnsd *d)
+{
+	if (!TAILQ_EMPTY(&d->forwards))
+		lull_note(&d->lull, TAILQ_FIRST(&d->forwards)->begun);
 }

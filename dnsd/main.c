@@ -42,8 +42,8 @@ start(struct daemon *daemon)
 	settings_init(&d->settings, daemon->config);
 	serve_init(d);
 	dns_metrics_init(&d->metrics, daemon->config);
-	udp_start(d);
-	tcp_start(d);
+	udp_listen(d, true);
+	tcp_listen(d, true);
 	for (size_t i = 0; i < a->count && port > 0; i++) {
 		log_started(a->text[i], port, "udp");
 		log_started(a->text[i], port, "tcp");
@@ -54,6 +54,21 @@ static void
 turn(struct daemon *daemon)
 {
 	udp_flush(daemon->state);
+}
+
+static enum drain_state
+drain(struct daemon *daemon)
+{
+	struct dnsd *d = daemon->state;
+	bool is_done;
+
+	serve_drain(d);
+	forward_drain(d);
+	tcp_drain(d);
+	is_done = lull_step(&d->lull, daemon);
+	udp_listen(d, !d->lull.is_paused);
+	tcp_listen(d, !d->lull.is_paused);
+	return (is_done ? DRAIN_DONE : DRAIN_SERVING);
 }
 
 static void
@@ -97,6 +112,7 @@ main(int argc, char **argv)
 		.open = open_sockets,
 		.start = start,
 		.turn = turn,
+		.drain = drain,
 		.reload = reload,
 		.on_peer = on_peer,
 		.handlers = handlers,

@@ -54,6 +54,7 @@ serve_init(struct dnsd *d)
 	for (size_t i = 0; i < PENDING_BUCKETS; i++)
 		TAILQ_INIT(&d->pendings[i]);
 	TAILQ_INIT(&d->lookups);
+	TAILQ_INIT(&d->forwards);
 	d->writer.random.state = random_word() | 1;
 	d->cache = cache_new(DNS_CACHE_BYTES_MAX, random_word());
 	draft_init(&draft, &d->scratch);
@@ -253,6 +254,16 @@ pending_advance(struct dnsd *d, struct pending *p)
 		pending_end(d, p, answer);
 	else
 		pending_need(d, p, &d->needs);
+}
+
+void
+serve_drain(struct dnsd *d)
+{
+	const struct pending *p;
+
+	for (size_t i = 0; i < PENDING_BUCKETS; i++)
+		TAILQ_FOREACH(p, &d->pendings[i], link)
+			lull_note(&d->lull, STAILQ_FIRST(&p->waiters)->begun);
 }
 
 /* --- Queries. --- */

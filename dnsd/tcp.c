@@ -31,6 +31,8 @@ struct tcp_conn {
 	ev_timer idle;
 	struct buf in;
 	struct buf out;
+	struct instant touched;
+	bool has_asked;
 	size_t held;	 /* open questions */
 	bool is_stalled; /* there is more in `in`, but no room for answers */
 	bool has_eof;	 /* the client asks no more, but may wait for answers */
@@ -68,6 +70,7 @@ conn_touch(struct tcp_conn *c)
 	TAILQ_REMOVE(&c->dnsd->conns, c, link);
 	TAILQ_INSERT_TAIL(&c->dnsd->conns, c, link);
 	ev_timer_again(c->dnsd->daemon->loop, &c->idle);
+	c->touched = instant_now();
 }
 
 static bool
@@ -159,6 +162,7 @@ conn_take(struct tcp_conn *c)
 	}
 	c->is_stalled = !has_room(c);
 	if (at > 0) {
+		c->has_asked = true;
 		buf_drop_front(&c->in, at);
 		conn_touch(c);
 	}
@@ -239,6 +243,7 @@ conn_new(struct dnsd *d, int fd)
 	c = xcalloc(1, sizeof(*c));
 	c->dnsd = d;
 	c->fd = fd;
+	c->touched = instant_now();
 	(void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
 	ev_io_init(&c->watcher, on_ready, fd, EV_READ);
 	ev_timer_init(&c->idle, on_idle, 0, DNS_TCP_IDLE_MS / 1e3);
@@ -295,6 +300,41 @@ tcp_release(struct dnsd *d, struct tcp_conn *c)
 		conn_settle(c);
 }
 
+/* --- Before dnsd exits. --- */
+
+/* Returns whether the client is about to send a question or take an answer. */
+static bool
+is_awaited(const struct tcp_conn *c)
+{
+	return ((!c->has_asked || c->in.size > 0 || c->out.size > 0) &&
+		instant_since(instant_now(), c->touched).ns <
+		    LULL_FIRST_REQUEST.ns);
+}
+
+static bool
+has_input(const struct tcp_conn *c)
+{
+	uint8_t byte;
+
+	return (has_room(c) && recv(c->fd, &byte, 1, MSG_PEEK) > 0);
+}
+
+/* DNS cannot announce a close. A client whose next question crosses it asks
+ * again (RFC 7766 6.2.4). */
+void
+tcp_drain(struct dnsd *d)
+{
+	struct tcp_conn *c = TAILQ_FIRST(&d->conns), *next;
+
+	for (; c != NULL; c = next) {
+		next = TAILQ_NEXT(c, link);
+		if (is_awaited(c) || (d->lull.is_paused && has_input(c)))
+			lull_note(&d->lull, c->touched);
+		else if (d->lull.is_paused && c->held == 0)
+			conn_close(c);
+	}
+}
+
 /* --- Opening. --- */
 
 void
@@ -309,8 +349,11 @@ tcp_open(struct dnsd *d, size_t i, const struct config_addresses *all, int port)
 }
 
 void
-tcp_start(struct dnsd *d)
+tcp_listen(struct dnsd *d, bool is_on)
 {
 	for (size_t i = 0; i < d->tcp_count; i++)
-		ev_io_start(d->daemon->loop, &d->tcp[i].watcher);
+		if (is_on)
+			ev_io_start(d->daemon->loop, &d->tcp[i].watcher);
+		else
+			ev_io_stop(d->daemon->loop, &d->tcp[i].watcher);
 }

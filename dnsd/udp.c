@@ -216,8 +216,11 @@ udp_open(struct dnsd *d, size_t i, const struct config_addresses *all, int port)
 }
 
 void
-udp_start(struct dnsd *d)
+udp_listen(struct dnsd *d, bool is_on)
 {
 	for (size_t i = 0; i < d->udp_count; i++)
-		ev_io_start(d->daemon->loop, &d->udp[i]->watcher);
+		if (is_on)
+			ev_io_start(d->daemon->loop, &d->udp[i]->watcher);
+		else
+			ev_io_stop(d->daemon->loop, &d->udp[i]->watcher);
 }

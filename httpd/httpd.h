@@ -10,6 +10,7 @@
 #define HTTPD_HTTPD_H
 
 #include "common/daemon/daemon.h"
+#include "common/daemon/lull.h"
 #include "common/ipc/genpage.h"
 #include "httpd/conn/budget.h"
 #include "httpd/xds/xds.h"
@@ -21,6 +22,7 @@ struct answers;
 struct asking;
 struct conns;
 struct leaves;
+struct listener;
 struct request_metrics;
 struct monitors;
 struct routes;
@@ -37,6 +39,7 @@ struct httpd {
 	struct asking *asking;
 	struct agent_cache *agent_cache;
 	struct leaves *leaves; /* NULL when Connect and xDS are off */
+	struct listener *listeners;
 	struct conns *conns;
 	struct request_metrics *request_metrics;
 	struct monitors *monitors;
@@ -46,6 +49,7 @@ struct httpd {
 	struct policy policy;
 	struct budget budget;
 	struct xds xds;
+	struct lull lull;
 	unsigned cpu_count;   /* of this host */
 	struct arena arena;   /* of the request that is being handled */
 	struct buf scratch;   /* for a key or a body, until the next use */

@@ -42,6 +42,7 @@ static const struct conn_callbacks callbacks = {
 	.answered = request_metrics_answered,
 	.is_watch = asking_is_watch,
 	.forget = asking_forget,
+	.hurry = asking_hurry,
 };
 
 static void
@@ -104,6 +105,18 @@ httpd_turn(struct daemon *d)
 	asking_turn(h->asking);
 }
 
+static enum drain_state
+httpd_drain(struct daemon *d)
+{
+	struct httpd *h = d->state;
+	bool is_done;
+
+	conns_end(h->conns, &h->lull);
+	is_done = lull_step(&h->lull, d);
+	accept_pause(h, h->lull.is_paused);
+	return (is_done ? DRAIN_DONE : DRAIN_SERVING);
+}
+
 /* A restarted catalogd has a new generation page, which exists before catalogd
  * connects. */
 static void
@@ -134,6 +147,7 @@ main(int argc, char **argv)
 		.open = httpd_open,
 		.start = httpd_start,
 		.turn = httpd_turn,
+		.drain = httpd_drain,
 		.reload = httpd_reload,
 		.on_peer = httpd_on_peer,
 		.handlers = handlers,

@@ -173,6 +173,17 @@ wait_end(struct leaf_request *l)
 	    SLICE(CA_RATE_LIMITED));
 }
 
+/* A first certificate is worth waiting for. */
+static void
+on_hurry(void *arg)
+{
+	struct leaf_request *l = arg;
+
+	if (l->next == wait_end &&
+	    leaves_get(l->httpd->leaves, &l->name).reply != NULL)
+		step_after(l, SECONDS(0), wait_end);
+}
+
 static void
 cache_look(struct leaf_request *l)
 {
@@ -213,7 +224,7 @@ request_begin(struct request *r, const struct query_options *options)
 	ev_timer_init(&l->timer, on_timer, 0, 0);
 	l->timer.data = l;
 	conn_own(r->conn, NULL, on_gone, l);
-	conn_watch(r->conn);
+	conn_watch(r->conn, on_hurry);
 	step_if_allowed(l, cache_look);
 }
 

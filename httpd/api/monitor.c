@@ -152,6 +152,15 @@ on_gone(void *arg)
 }
 
 static void
+on_hurry(void *arg)
+{
+	struct conn *conn = ((struct monitor *)arg)->conn;
+
+	on_gone(arg);
+	conn_stream_end(conn);
+}
+
+static void
 render_head(const struct view *view, const void *const *replies,
     struct arena *arena, struct response *out)
 {
@@ -174,6 +183,7 @@ monitor_begin(struct httpd *h, struct conn *conn, const struct view *view)
 	buf_put_slice(&m->token, slice_tail(view->note, 1));
 	TAILQ_INSERT_TAIL(&m->all->list, m, link);
 	conn_stream(conn, on_gone, m);
+	conn_watch(conn, on_hurry);
 	level_update(m->all);
 }
 

@@ -527,10 +527,21 @@ on_impatient(struct ev_loop *loop, ev_timer *timer, int events)
 
 	(void)loop;
 	(void)events;
-	if (w->entry->reply == NULL)
+	w->min_index = 0;
+	if (w->entry->reply == NULL || w->claim_id != 0)
 		return; /* the open request will answer it */
 	TAILQ_REMOVE(&w->entry->waiters, w, link);
 	waiter_answer(w, false, SLICE(""));
+}
+
+static void
+on_hurry(void *arg)
+{
+	struct cache_waiter *w = arg;
+
+	if (ev_is_active(&w->patience))
+		httpd_timer_set(
+		    w->entry->cache->httpd, &w->patience, SECONDS(0));
 }
 
 /* The client's requirements for a cached answer. */
@@ -609,7 +620,7 @@ entry_wait(struct entry *e, struct request *r, const struct view *view,
 		ev_timer_start(loop_of(e->cache), &w->patience);
 	TAILQ_INSERT_TAIL(&e->waiters, w, link);
 	conn_own(r->conn, NULL, on_gone, w);
-	conn_watch(r->conn);
+	conn_watch(r->conn, on_hurry);
 	if (wish->service.size > 0)
 		claim_ask(w, r, wish->service);
 	else if (!is_asking(e))

@@ -230,10 +230,31 @@ asking_forget(struct waiter *w)
 		question_free(q);
 }
 
+static bool
+is_blocking(const struct question *q)
+{
+	return (q->min_index > 0 || q->patient_until.ns != 0);
+}
+
 bool
 asking_is_watch(const struct waiter *w)
 {
-	return (w->question != NULL && w->question->min_index > 0);
+	return (w->question != NULL && is_blocking(w->question));
+}
+
+void
+asking_hurry(struct waiter *w)
+{
+	struct question *q = w->question;
+
+	if (q == NULL || q->is_rendering)
+		return;
+	if (ev_is_active(&w->patience))
+		httpd_timer_set(q->asking->httpd, &w->patience, SECONDS(0));
+	if (q->patient_until.ns != 0)
+		q->patient_until = instant_now();
+	if (ev_is_active(&q->again))
+		httpd_timer_set(q->asking->httpd, &q->again, SECONDS(0));
 }
 
 /* --- Answers. --- */
@@ -465,7 +486,7 @@ question_fail(struct question *q, const struct answer *answer)
 static struct duration
 deadline_of(const struct question *q)
 {
-	if (q->min_index == 0 && q->patient_until.ns == 0)
+	if (!is_blocking(q))
 		return (SECONDS(ASK_DEADLINE_S));
 	return ((struct duration){ 2 * q->asking->httpd->policy.wait_max.ns +
 				   SECONDS(WATCH_GRACE_S).ns });

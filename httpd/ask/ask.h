@@ -100,5 +100,7 @@ void asking_turn(struct asking *);
 void asking_forget(struct waiter *);
 /* Returns whether this is a blocking read. */
 bool asking_is_watch(const struct waiter *);
+/* If this is a blocking read, end its wait in the next turn. */
+void asking_hurry(struct waiter *);
 
 #endif

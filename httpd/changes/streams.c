@@ -148,6 +148,19 @@ stream_end(struct stream *s, struct slice why)
 	conn_stream_end(conn);
 }
 
+/* End between two pages, from where the client can resume. */
+static void
+on_hurry(void *arg)
+{
+	struct stream *s = arg;
+	struct conn *conn = s->reader.conn;
+
+	if (conn_is_waiting(conn) || s->state == STREAM_WRITING)
+		return;
+	stream_free(s);
+	conn_stream_end(conn);
+}
+
 /* --- Outages. --- */
 
 static void
@@ -267,7 +280,7 @@ streams_add(struct streams *all, struct conn *conn,
 	ev_timer_init(&s->outage, on_outage, 0, 0);
 	s->outage.data = s;
 	conn_own(conn, on_written, stream_free, s);
-	conn_watch(conn);
+	conn_watch(conn, on_hurry);
 	feed_join(all->feed, &s->reader, request, has_begun);
 	stream_read(s);
 	metrics_add(METRIC_changes_streams, (double)++all->count);

@@ -29,6 +29,7 @@
 #define KEEPALIVE_S    30 /* as Consul: finds clients that have vanished */
 
 struct listener {
+	struct listener *next;
 	ev_io io;
 	ev_timer rest;	     /* runs after a failed accept() */
 	struct conns *conns; /* lent */
@@ -112,6 +113,8 @@ listener_start(struct httpd *h, int fd, const struct port *port, bool is_unix)
 {
 	struct listener *listener = xcalloc(1, sizeof(*listener));
 
+	listener->next = h->listeners;
+	h->listeners = listener;
 	listener->conns = h->conns;
 	listener->is_tls = port->is_tls && (port->is_grpc || !is_unix);
 	listener->is_grpc = port->is_grpc;
@@ -261,6 +264,19 @@ port_open(struct httpd *h, const struct port *port, const struct config *config)
 			 is_free(address, port))
 			tcp_open(h, address, port);
 	}
+}
+
+void
+accept_pause(struct httpd *h, bool is_paused)
+{
+	struct ev_loop *loop = h->daemon->loop;
+
+	for (struct listener *l = h->listeners; l != NULL; l = l->next)
+		if (is_paused) {
+			ev_io_stop(loop, &l->io);
+			ev_timer_stop(loop, &l->rest);
+		} else if (!ev_is_active(&l->rest))
+			ev_io_start(loop, &l->io);
 }
 
 void

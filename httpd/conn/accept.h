@@ -7,11 +7,16 @@
 #ifndef HTTPD_ACCEPT_H
 #define HTTPD_ACCEPT_H
 
+#include <stdbool.h>
+
 struct config;
 struct httpd;
 
 /* Open and log all addresses of the configuration, while httpd still has the
  * privileges for that. fatal() if one cannot be opened. */
 void accept_open(struct httpd *, const struct config *);
+/* Leave new connections in the backlog, or accept them again. The sockets stay
+ * as they are, since the successor may get them. */
+void accept_pause(struct httpd *, bool is_paused);
 
 #endif

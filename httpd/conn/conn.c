@@ -110,6 +110,7 @@ requests_take(struct conn *c, struct slice bytes)
 			at += size;
 			continue;
 		}
+		c->offered = bytes.size - at;
 		c->conns->callbacks->serve(c->conns->httpd, c, &c->intake,
 		    slice_tail(bytes, at), &served);
 		if (served.refusal != REFUSAL_NONE) {
@@ -230,8 +231,7 @@ conn_is_waiting(const struct conn *c)
 void
 conn_disown(struct conn *c)
 {
-	c->on_event = c->on_close = NULL;
-	c->is_watching = false;
+	c->on_event = c->on_close = c->on_hurry = NULL;
 	if (c->is_flowing && !c->is_flow_chunked &&
 	    c->flow_left <= HTTP_DISCARD_BYTES_MAX)
 		c->discard = (size_t)c->flow_left;
@@ -268,7 +268,7 @@ on_eof(struct conn *c)
 		c->on_event(c->on_close_arg);
 		return;
 	}
-	if (c->is_stream || c->is_lingering || c->is_watching ||
+	if (c->is_stream || c->is_lingering || c->on_hurry != NULL ||
 	    (c->is_waiting && c->conns->callbacks->is_watch(&c->waiter)))
 		conn_free(c);
 	else

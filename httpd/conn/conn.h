@@ -13,6 +13,8 @@
  * Crowds   if a turn answers many waiting requests, all but the first few are
  *	    written at its end, by the event loop and the workers together
  * HTTP/2   each stream is a connection of its own, with one request
+ * End      before httpd exits, each connection's last answer says that it
+ *	    closes, and HTTP/2 sends GOAWAY in two steps
  * Source   docs/consul/http.md 1.11; RFC 7230 6
  */
 #ifndef HTTPD_CONN_H
@@ -29,6 +31,7 @@ struct counted_endpoint;
 struct head;
 struct httpd;
 struct intake;
+struct lull;
 struct served;
 struct waiter;
 
@@ -43,6 +46,8 @@ struct conn_callbacks {
 	bool (*is_watch)(const struct waiter *);
 	/* The client has disconnected: its question may be cancelled. */
 	void (*forget)(struct waiter *);
+	/* End the wait of a blocking read in the next turn. */
+	void (*hurry)(struct waiter *);
 };
 
 /* `callbacks` is lent for good. */
@@ -60,6 +65,9 @@ void conns_add_grpc(
 bool conns_make_room(struct conns *);
 /* End of turn: write to the crowd. This may serve further requests. */
 void conns_turn(struct conns *);
+/* Each turn of a drain: close what may be closed, and note the rest as work.
+ * Blocking reads and endless answers go on until the lull pauses. */
+void conns_end(struct conns *, struct lull *);
 
 /* Begin a request. Its answer gets the request's version, and a Connection
  * header if needed. */
@@ -108,8 +116,10 @@ void conn_own(struct conn *, void (*on_event)(void *arg),
     void (*on_close)(void *arg), void *arg);
 
 /* The request waits for a change, so it ends when the client closes its
- * side. */
-void conn_watch(struct conn *);
+ * side. If httpd is about to exit, on_hurry() is called in each turn, with the
+ * owner's argument, until it has answered with the present state or ended its
+ * stream. */
+void conn_watch(struct conn *, void (*on_hurry)(void *arg));
 
 enum conn_body {
 	CONN_BODY_MORE, /* more is still to come */

@@ -10,12 +10,17 @@
  * exist at the same time. */
 #define BLOB_COPY_MAX  (16 * 1024)
 #define CROWD_COPY_MAX 512
+/* Pipelined requests that a connection may add while httpd ends. */
+#define OVERTIME_MAX 256
 
 void
 conn_begin(struct conn *c, const struct head *head, bool keeps_alive)
 {
 	c->is_http10 = head->is_http10;
 	c->keeps_alive = keeps_alive;
+	c->has_served = true;
+	c->is_followed =
+	    !head->is_chunked && c->offered - head->size > head->content_length;
 	c->may_have_more =
 	    head->transfer_encoding_count > 0 || head->content_length > 0;
 }
@@ -79,6 +84,18 @@ head_put(struct conn *c, const struct blob *blob, const char *contact)
 					 : "Connection: close\r\n\r\n");
 }
 
+/* httpd ends: make this answer the last, unless another request has come. */
+static void
+last_choose(struct conn *c)
+{
+	bool has_next = c->is_serving ? c->is_followed : c->in.size > 0;
+
+	if (has_next && c->overtime++ < OVERTIME_MAX)
+		return;
+	c->keeps_alive = false;
+	c->may_have_more = true;
+}
+
 static void
 blob_put(struct conn *c, struct blob *blob, const char *contact)
 {
@@ -87,6 +104,8 @@ blob_put(struct conn *c, struct blob *blob, const char *contact)
 	    body_size <= (c->is_in_crowd ? CROWD_COPY_MAX : BLOB_COPY_MAX);
 
 	assert(c->lent == NULL);
+	if (c->conns->is_ending)
+		last_choose(c);
 	buf_reserve(
 	    &c->out, blob->head_size + 64 + (is_copied ? body_size : 0));
 	head_put(c, blob, contact);

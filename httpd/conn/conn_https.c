@@ -35,6 +35,8 @@ on_stream_opened(void *arg, struct http2_stream *stream)
 	struct conn *c =
 	    conn_new(carrier->conns, carrier->channel.io.fd, carrier->client);
 
+	carrier->has_served = true;
+	c->is_hurried = carrier->is_hurried;
 	c->account = carrier->account;
 	channel_use_stream(&c->channel, c->conns->channels, stream);
 	conn_want(c, EV_READ);
@@ -47,8 +49,9 @@ on_stream_opened(void *arg, struct http2_stream *stream)
 static void *
 on_call_opened(void *arg, struct http2_stream *stream)
 {
-	const struct conn *carrier = arg;
+	struct conn *carrier = arg;
 
+	carrier->has_served = true;
 	return (grpc_open(carrier->conns->httpd, stream, carrier->account));
 }
 

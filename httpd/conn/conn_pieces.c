@@ -67,16 +67,17 @@ conn_own(struct conn *c, void (*on_event)(void *arg),
     void (*on_close)(void *arg), void *arg)
 {
 	conn_wait(c);
+	c->on_hurry = NULL;
 	c->on_event = on_event;
 	c->on_close = on_close;
 	c->on_close_arg = arg;
 }
 
 void
-conn_watch(struct conn *c)
+conn_watch(struct conn *c, void (*on_hurry)(void *arg))
 {
-	assert(c->is_waiting);
-	c->is_watching = true;
+	assert(c->is_waiting || c->is_stream);
+	c->on_hurry = on_hurry;
 }
 
 void
@@ -86,6 +87,8 @@ conn_stream_begin(struct conn *c, struct blob *head)
 	c->is_waiting = false;
 	c->is_stream = true;
 	c->active = instant_now();
+	/* An endless answer is resumed on a new connection. */
+	c->keeps_alive &= c->on_hurry == NULL;
 	conn_send(c, head);
 	conn_want(c, conn_events(c));
 }
@@ -94,6 +97,7 @@ void
 conn_stream_end(struct conn *c)
 {
 	assert(c->is_stream);
+	c->is_last |= c->on_hurry != NULL;
 	conn_disown(c);
 	conn_measure_end(c);
 	c->is_stream = false;

@@ -7,6 +7,7 @@
  * conn_budget.c  counts what a connection holds
  * conn_pieces.c  large bodies and endless answers
  * conn_crowd.c   writes to many connections at once
+ * conn_end.c     ends all connections before httpd exits
  * conn_https.c   the handshake, and connections of HTTP/2
  */
 #ifndef HTTPD_CONN_STATE_H
@@ -33,7 +34,9 @@ struct conn {
 	struct client *client; /* counts the connections of its address; NULL:
 				* it has too many */
 	struct channel channel;
-	struct http2 *http2;   /* owned; NULL unless it carries streams */
+	struct http2 *http2; /* owned; NULL unless it carries streams */
+	struct instant opened;
+	struct instant warned; /* when a carrier announced its end, or 0 */
 	struct instant active; /* last progress of a request or an answer */
 	struct buf in;	       /* read, but not served yet */
 	struct intake intake;
@@ -47,6 +50,7 @@ struct conn {
 	void (*on_close)(void *arg); /* of conn_stream() or conn_own() */
 	void *on_close_arg;
 	void (*on_event)(void *arg); /* of conn_own() */
+	void (*on_hurry)(void *arg); /* of conn_watch(), or NULL */
 	struct chunk_flow flow;	     /* of a body that is taken in pieces */
 	uint64_t flow_left; /* bytes still to come, if it is not chunked */
 	bool is_flowing;
@@ -63,8 +67,12 @@ struct conn {
 	bool is_http10;
 	bool keeps_alive;
 	bool is_waiting;
-	bool is_watching; /* awaits a change; ends if the client closes */
+	size_t offered;	  /* bytes from its start on, inside conn_serve() */
+	bool is_followed; /* by another request among these */
 	/* State of the connection: */
+	unsigned overtime; /* pipelined requests since httpd began to end */
+	bool has_served;   /* a request or a stream has come */
+	bool is_hurried; /* httpd ends, and no request of it blocks any more */
 	bool is_grpc;
 	bool is_stream;
 	bool is_last;	   /* closes when all is written */
@@ -94,6 +102,7 @@ struct conns {
 	size_t grpc_count_max;
 	struct instant refusal_logged;
 	struct instant shortage_logged;
+	bool is_ending;
 	ev_timer tick; /* runs while there are connections */
 };
 

@@ -62,7 +62,7 @@ conn_new(struct conns *all, int fd, struct client *client)
 	c->account = &c->own_account;
 	ev_io_init(&c->channel.io, conn_on_io, fd, 0);
 	c->channel.io.data = c;
-	c->active = instant_now();
+	c->opened = c->active = instant_now();
 	TAILQ_INSERT_HEAD(&all->all, c, link);
 	if (all->count++ == 0)
 		ev_timer_again(conn_loop(c), &all->tick);

@@ -53,6 +53,8 @@ struct http2 {
 	struct http2_head head; /* heads never interleave */
 	size_t out_size;	/* of all streams */
 	size_t decoded_size;	/* of fields, in this http2_receive() */
+	bool has_warned;
+	bool is_gone_away;
 	bool has_failed;
 };
 
@@ -186,6 +188,9 @@ on_frame(nghttp2_session *session, const nghttp2_frame *frame, void *arg)
 	struct http2_stream *s = stream_find(h2, frame->hd.stream_id);
 
 	(void)session;
+	if (h2->has_warned && frame->hd.type == NGHTTP2_PING &&
+	    (frame->hd.flags & NGHTTP2_FLAG_ACK) != 0)
+		http2_go_away(h2);
 	if (s == NULL)
 		return (0);
 	if (is_request_head(frame)) {
@@ -277,6 +282,10 @@ on_frame_sent(nghttp2_session *session, const nghttp2_frame *frame, void *arg)
 	if (s != NULL && ends_stream(frame) && !s->has_request)
 		check(h2, nghttp2.submit_rst_stream(
 			      session, 0, s->id, NGHTTP2_NO_ERROR));
+	/* A ping that is queued together with the warning would overtake it. */
+	if (frame->hd.type == NGHTTP2_GOAWAY && h2->has_warned &&
+	    !h2->is_gone_away)
+		check(h2, nghttp2.submit_ping(session, 0, NULL));
 	return (0);
 }
 
@@ -468,9 +477,35 @@ http2_send(struct http2 *h2, size_t enough, struct buf *out)
 void
 http2_go_away(struct http2 *h2)
 {
+	if (h2->is_gone_away)
+		return;
+	h2->is_gone_away = true;
 	queued(h2, nghttp2.submit_goaway(h2->session, 0,
 		       nghttp2.session_get_last_proc_stream_id(h2->session),
 		       NGHTTP2_NO_ERROR, NULL, 0));
+}
+
+void
+http2_warn(struct http2 *h2)
+{
+	h2->has_warned = true;
+	queued(h2, nghttp2.submit_shutdown_notice(h2->session));
+}
+
+bool
+http2_is_gone_away(const struct http2 *h2)
+{
+	return (h2->is_gone_away);
+}
+
+void
+http2_each(const struct http2 *h2, void (*visit)(void *owner))
+{
+	const struct http2_stream *s;
+
+	LIST_FOREACH(s, &h2->streams, link)
+		if (s->owner != NULL)
+			visit(s->owner);
 }
 
 bool

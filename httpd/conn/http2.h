@@ -46,6 +46,12 @@ void http2_receive(struct http2 *, struct slice);
 void http2_send(struct http2 *, size_t enough, struct buf *out);
 /* Tell the client that only the streams that are open will be served. */
 void http2_go_away(struct http2 *);
+/* Ask the client to open no more streams. Those on their way are served:
+ * http2_go_away() follows by itself after one round trip. */
+void http2_warn(struct http2 *);
+bool http2_is_gone_away(const struct http2 *);
+/* Call a function, which closes no stream, with the owner of each. */
+void http2_each(const struct http2 *, void (*)(void *owner));
 /* Returns whether the connection should close once its frames are sent. */
 bool http2_is_over(const struct http2 *);
 /* Returns whether all streams, if there are any, wait for the client. */

@@ -41,6 +41,8 @@
 	X(submit_response)                                                     \
 	X(submit_trailer)                                                      \
 	X(submit_rst_stream)                                                   \
+	X(submit_ping)                                                         \
+	X(submit_shutdown_notice)                                              \
 	X(submit_goaway)
 /* clang-format on */
 

@@ -280,6 +280,15 @@ grpc_wake(void *call)
 }
 
 void
+grpc_hurry(void *call)
+{
+	struct grpc_call *c = call;
+
+	if (c->method == &discovery_method)
+		grpc_end(c, GRPC_UNAVAILABLE, "the agent restarts or stops");
+}
+
+void
 grpc_free(void *call)
 {
 	struct grpc_call *c = call;

@@ -43,6 +43,8 @@ struct grpc_call *grpc_open(
 bool grpc_is_idle(const void *call);
 void grpc_wake(void *call);
 void grpc_free(void *call);
+/* httpd is about to exit: end the call if it is endless. */
+void grpc_hurry(void *call);
 
 /* Take the next request, which is lent until `run` returns. */
 bool grpc_receive(struct grpc_call *, struct slice *message);
