@@ -117,7 +117,7 @@ ailment_log(struct checkup *c)
 		    LOG_RAFT, "this server can lead and take calls again", "");
 		c->is_logged = false;
 	} else if (c->ailment != NULL && !c->is_logged &&
-		   instant_since(instant_now(), c->ailing_since).ns >=
+		   instant_since(instant_now(), c->well_at).ns >=
 		       QUIET_FOR.ns) {
 		log_warn(LOG_RAFT, "this server cannot lead or take calls",
 		    "cause=\"%s\"", c->ailment);
@@ -141,28 +141,24 @@ timer_keep(struct raftd *d, bool is_wanted)
 		ev_timer_again(d->daemon->loop, &d->checkup.timer);
 }
 
-void
-fitness_turn(struct raftd *d)
+enum fitness
+fitness_look(struct raftd *d)
 {
 	struct checkup *c = &d->checkup;
 	bool is_watched = has_other_voters(&d->raft);
-	bool was_ailing = c->ailment != NULL;
-	struct event event = { .kind = RAFT_FITNESS };
 
 	timer_keep(d, is_watched);
 	replay_follow(d);
+	if (c->ailment == NULL)
+		c->well_at = instant_now();
 	c->ailment = is_watched ? ailment_of(d) : NULL;
 	if (d->ending.is_turning_away)
 		c->ailment = "its raftd is restarting";
-	if (is_watched && c->ailment != NULL)
-		event.as.fitness = FITNESS_UNFIT;
-	else if (is_watched && c->ping != 0 && c->ticks >= SLOW_TICKS)
-		event.as.fitness = FITNESS_SLOW;
-	if (event.as.fitness != d->raft.fitness)
-		raftd_step(d, &event);
-	if (c->ailment != NULL && !was_ailing) {
-		c->ailing_since = instant_now();
-		rpc_server_turn_away(&d->net);
-	}
 	ailment_log(c);
+	if (!is_watched)
+		return (FITNESS_FIT);
+	if (c->ailment != NULL)
+		return (FITNESS_UNFIT);
+	return (c->ping != 0 && c->ticks >= SLOW_TICKS ? FITNESS_SLOW
+						       : FITNESS_FIT);
 }

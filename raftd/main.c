@@ -362,8 +362,9 @@ raftd_drain(struct daemon *daemon)
 		return (DRAIN_DONE);
 	if (!e->is_turning_away) {
 		e->is_turning_away = true;
-		fitness_turn(d);
 		net_close(&d->net);
+		daemon_turn_again(daemon);
+		return (DRAIN_SERVING);
 	}
 	if (!net_is_quiet(&d->net))
 		return (DRAIN_SERVING);

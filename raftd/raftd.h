@@ -121,8 +121,8 @@ struct checkup {
 		REPLAY_SENT, /* and the open ping follows it */
 		REPLAY_DONE,
 	} replay;
-	bool is_logged; /* the ailment */
-	struct instant ailing_since;
+	bool is_logged;		/* the ailment */
+	struct instant well_at; /* the last turn without one */
 	ev_timer timer;
 };
 
@@ -229,14 +229,16 @@ void known_turn(struct raftd *);
 void fitness_init(struct raftd *);
 /* catalogd has gone or is a new process. */
 void fitness_forget(struct raftd *);
-void fitness_turn(struct raftd *);
+/* Set d->checkup.ailment, and return what the core should know. */
+enum fitness fitness_look(struct raftd *);
 
 /* --- resign.c --- */
 
 void on_transfer(struct daemon *, struct call *, const void *);
 /* Let any other server lead. It is over when the stage is RESIGN_NONE. */
 void resign(struct raftd *);
-void resign_turn(struct raftd *);
+/* Returns true if the core must begin to hand over to the heir now. */
+bool resign_look(struct raftd *);
 
 /* --- contact.c --- */
 

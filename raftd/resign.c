@@ -6,8 +6,6 @@
  * restoring, and so would a restart. So it waits for them first, on every
  * agent.
  */
-#include <string.h>
-
 #include "common/log/log.h"
 #include "raftd.h"
 
@@ -76,43 +74,40 @@ heir_check(const struct raftd *d)
 		    : "another server has taken the lead");
 }
 
-static void
+static bool
 begin(struct raftd *d)
 {
 	struct resignation *r = &d->resignation;
 
-	if (!is_leading(d) || raft_name_is(&r->heir, &d->raft.options.id)) {
+	if (!is_leading(d) || raft_name_is(&r->heir, &d->raft.options.id))
 		end(r, heir_check(d));
-		return;
-	}
-	if (raft_is_sole_voter(&d->raft)) {
+	else if (raft_is_sole_voter(&d->raft))
 		end(r, "cannot find peer: there is no other voter");
-		return;
+	else {
+		log_info(LOG_RAFT, "handing leadership over", "");
+		r->stage = RESIGN_BEGUN;
+		r->until = instant_add(instant_now(), ELECTION_WAIT);
 	}
-	log_info(LOG_RAFT, "handing leadership over", "");
-	r->stage = RESIGN_BEGUN;
-	r->until = instant_add(instant_now(), ELECTION_WAIT);
-	raftd_step(
-	    d, &(struct event){ .kind = RAFT_TRANSFER, .as.heir = r->heir });
+	return (r->stage == RESIGN_BEGUN);
 }
 
 /* The timers of fitness.c and transfer.c make sure that turns come. */
-void
-resign_turn(struct raftd *d)
+bool
+resign_look(struct raftd *d)
 {
 	struct resignation *r = &d->resignation;
 	bool is_late;
 
 	if (r->stage == RESIGN_NONE)
-		return;
+		return (false);
 	is_late = instant_before(r->until, instant_now());
-	if (r->stage == RESIGN_WANTED) {
-		if (d->transfers.count == 0 || is_late)
-			begin(d);
-	} else if (!is_leading(d) && raft_name_is_set(&d->raft.leader))
+	if (r->stage == RESIGN_WANTED)
+		return ((d->transfers.count == 0 || is_late) && begin(d));
+	if (!is_leading(d) && raft_name_is_set(&d->raft.leader))
 		end(r, heir_check(d));
 	else if (is_late || (is_leading(d) && !d->raft.handover.is_asked))
 		end(r,
 		    "no other server has taken the lead: it must be running, "
 		    "up to date and reachable");
+	return (false);
 }

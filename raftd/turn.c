@@ -235,6 +235,30 @@ use_inbox(struct raftd *d)
 }
 
 static void
+use_resignation(struct raftd *d)
+{
+	if (resign_look(d))
+		raftd_step(d, &(struct event){ .kind = RAFT_TRANSFER,
+				  .as.heir = d->resignation.heir });
+}
+
+static void
+use_fitness(struct raftd *d)
+{
+	bool was_well = d->checkup.ailment == NULL;
+	enum fitness fitness = fitness_look(d);
+
+	if (fitness != d->raft.fitness) {
+		raftd_step(d, &(struct event){ .kind = RAFT_FITNESS,
+				  .as.fitness = fitness });
+		daemon_turn_again(
+		    d->daemon); /* to tell catalogd of the lease */
+	}
+	if (was_well && d->checkup.ailment != NULL)
+		rpc_server_turn_away(&d->net);
+}
+
+static void
 set_timer(struct raftd *d)
 {
 	struct instant due = raft_deadline(&d->raft);
@@ -259,7 +283,7 @@ raftd_turn(struct daemon *daemon)
 	edge_set_backlog(
 	    daemon->edges[DAEMON_catalogd], d->net.links.kept_bytes);
 	if (d->store == NULL) {
-		resign_turn(d);
+		use_resignation(d);
 		net_turn(&d->net);
 		return;
 	}
@@ -271,9 +295,9 @@ raftd_turn(struct daemon *daemon)
 	member_changes_turn(d);
 	snapshot_save_turn(d);
 	snapshot_chores_turn(d);
-	resign_turn(d);
+	use_resignation(d);
 	feed_push(d);
-	fitness_turn(d);
+	use_fitness(d);
 	raft_metrics_turn(&d->metrics, &d->raft, d->feed.sent_index);
 	known_turn(d);
 	snapshot_restore_turn(d);
