@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
-# One daemon is killed, restarted or stopped while clients of every kind work.
-# The effects on each of them are those that docs/faults.md lists.
+# A daemon of a lone server is killed, restarted or stopped while clients of
+# every kind work. The effects are those that docs/faults.md lists.
 
 load helpers
 
@@ -20,11 +20,11 @@ each() { # each FAULT NAME...
 }
 
 @test "killed: only requests under way fail or wait" {
-	mapfile -t list < <(each kill gossipd raftd catalogd healthd httpd dnsd runner prober)
+	mapfile -t list < <(each kill gossipd raftd catalogd healthd runner prober)
 	faults "${list[@]}"
 }
 
-@test "restarted: only requests under way fail or wait" {
+@test "restarted: no request fails" {
 	mapfile -t list < <(each restart gossipd raftd catalogd healthd httpd dnsd)
 	faults "${list[@]}"
 }

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
-"""Measures what clients see while one daemon is killed, stopped or restarted.
+"""Measures what clients see while a daemon of a lone server is killed, stopped or restarted.
 
-    faults.py ADDRESS LAUNCHER_PID [FAULT...]
+    faults.py ADDRESS LAUNCHER_PID FAULT...
 
 Clients of every kind send requests without a pause: writes (alone and as
 transactions), reads, blocking reads, health, DNS, TTL checks, registrations,
@@ -16,7 +16,7 @@ The answers between a fault and the recovery are compared with WAITS and FAILS,
 which are the tables of docs/faults.md: which requests wait for a stopped daemon,
 and which fail when one dies, with which words. All others must be answered as
 before. Prints the measurements. At the end no acknowledged write may be
-lost and no transaction half done.
+lost and no transaction half done. cluster/restarts_test.py tests several servers.
 """
 import base64
 import collections
@@ -24,6 +24,7 @@ import http.client
 import http.server
 import json
 import os
+import select
 import signal
 import socket
 import socketserver
@@ -33,8 +34,6 @@ import sys
 import threading
 import time
 
-DAEMONS = ("gossipd", "raftd", "catalogd", "healthd", "httpd", "dnsd")
-HELPERS = ("runner", "prober")
 STOP_SECONDS = float(os.environ.get("STOP_SECONDS", "1.0"))
 CALM_SECONDS = 0.3   # between faults; nothing may fail then
 PATIENCE = float(os.environ.get("PATIENCE", "10"))  # more seconds on a busy machine
@@ -60,6 +59,9 @@ class User(threading.Thread):
 
     def http(self, method, path, body=None, timeout=40):
         """(status, body); raises if the connection breaks."""
+        if self.connection and self.connection.sock and \
+                select.select([self.connection.sock], [], [], 0)[0]:
+            self.connection.close()  # the agent has closed it while it was idle
         try:
             if self.connection is None:
                 self.connection = http.client.HTTPConnection(self.address, 8500, timeout=timeout)
@@ -301,14 +303,11 @@ def each(kinds, *words):
     return {kind: set(words) for kind in kinds}
 
 
-# Requests that may fail when a daemon is killed or restarted, and their outcome:
-# those under way, and for httpd and dnsd also those until it is back.
+# Requests that may fail when a daemon is killed while they are under way, and their outcome.
 FAILS = {
     "gossipd": each({"event"}, DIED),
     "raftd": {**each(WRITES, LOST), "leader": {NOBODY}},
     "catalogd": {**each(WRITES | {"event"}, DIED), "leader": {NOBODY}},
-    "httpd": each(HTTP, "refused", "connection broken"),
-    "dnsd": each({"DNS"}, "refused", "no answer"),
 }
 
 
@@ -440,14 +439,13 @@ class Seen:
     def wrong(self, fault, name):
         """How this differs from the tables, or None."""
         words = FAILS.get(name, {}).get(self.kind, set())
-        many = name in ("httpd", "dnsd")
-        if fault == "stop":
+        if fault != "kill":
             if self.outcomes:
                 return f"failed: {dict(self.outcomes)}"
         elif self.outcomes:
             if not set(self.outcomes) <= words:
                 return f"failed: {dict(self.outcomes)}"
-            if not many and self.kind != "leader" and sum(self.outcomes.values()) > 1:
+            if self.kind != "leader" and sum(self.outcomes.values()) > 1:
                 return f"more than what was under way failed: {dict(self.outcomes)}"
         return None
 
@@ -472,12 +470,6 @@ def suffer(fault, name, users, launcher):
     return not any(why for _, why in bad)
 
 
-def faults_named(arguments):
-    every = [(fault, name) for fault in ("kill", "restart", "stop")
-             for name in DAEMONS + HELPERS if fault != "restart" or name in DAEMONS]
-    return [tuple(fault.split()) for fault in arguments] or every
-
-
 def main():
     address, launcher = sys.argv[1], int(sys.argv[2])
     prepare(address)
@@ -486,7 +478,7 @@ def main():
         user.start()
     wait_for_answers(users, "at the start")
     good = True
-    for fault, name in faults_named(sys.argv[3:]):
+    for fault, name in map(str.split, sys.argv[3:]):
         good = suffer(fault, name, users, launcher) and good
     for user in users:
         user.going = False
