@@ -17,7 +17,7 @@ CALM = 4  # how much slower the users are when no daemon is about to end
 QUESTION = b"\3web\7service\6consul\0\0\1\0\1"
 
 # A request. `failure` is empty if all went well.
-Sample = collections.namedtuple("Sample", "user kind begun ended failure")
+Sample = collections.namedtuple("Sample", "user request kind begun ended failure")
 
 
 class Failed(Exception):
@@ -43,6 +43,7 @@ class Connection:
 
     def open(self, method, path, body=None):
         """Returns an answer with status 200, whose body is still to be read."""
+        self.request = f"{method} /v1/{path.partition('?')[0]}"
         if self.http.sock and select.select([self.http.sock], [], [], 0)[0]:
             self.close()
         text = None if body is None else json.dumps(body).encode()
@@ -90,7 +91,8 @@ class User(threading.Thread):
                 kind, failure = error.kind or kind, str(error)
             except Exception as error:
                 failure = f"{type(error).__name__}: {error}"
-            self.load.samples.append(Sample(self, kind, begun, time.monotonic(), failure))
+            request = self.connection.request if self.connection else "web.service.consul"
+            self.load.samples.append(Sample(self, request, kind, begun, time.monotonic(), failure))
             self.good_since = 0.0 if failure else begun
             pace = User.pace if failure else self.pace
             pace *= 1 if begun < self.load.rush_end else CALM

@@ -286,7 +286,11 @@ class Stage:
 
     def populate(self):
         """Make the users' token, and register the service `web` at each agent."""
-        self.until("ACLs", self.servers[1], "acl/tokens")
+
+        def have_acls(members):
+            return [member["Tags"]["acls"] for member in members] == ["1"] * len(self.agents)
+
+        self.until("the end of legacy ACLs", self.servers[1], "agent/members", have_acls)
         self.admin.call("PUT", "acl/policy", {"Name": "users", "Rules": RULES})
         self.admin.call("PUT", "acl/policy", {"Name": "dns", "Rules": DNS_RULES})
         self.admin.call("PUT", "acl/token/" + ANONYMOUS, {"Policies": [{"Name": "dns"}]})
@@ -298,7 +302,7 @@ class Stage:
         self.admin.call("POST", "connect/intentions", allowed)
         web = {"Name": "web", "Port": 80, "Check": {"TTL": "1h", "Status": "passing"}}
         for agent in self.agents:
-            self.until("ACLs", agent, "acl/tokens")
+            self.until("the end of legacy ACLs", agent, "agent/members", have_acls)
             Connection(agent.address, self.token).call("PUT", "agent/service/register", web)
         self.wait_until_whole()
 

@@ -9,6 +9,7 @@ Without arguments a part of the cases runs, which the variable SEED chooses.
 
 import argparse
 import collections
+import datetime
 import itertools
 import os
 import random
@@ -91,12 +92,13 @@ class Trial:
 
     def __init__(self, supervisors, is_timed):
         self.stage, self.load, self.is_timed = Stage(supervisors), None, is_timed
-        self.begun, self.samples, self.slow = 0, [], []
+        self.begun, self.marks, self.samples, self.slow = 0, [], [], []
 
     def start(self):
         stage = self.stage
         stage.start()
         self.load = Load((stage.server, stage.client), stage.token, stage.context, stage.admin)
+        self.mark("the start")
         self.load.start()
 
     def end(self, logs):
@@ -113,15 +115,15 @@ class Trial:
         leader = wait_for("a leader", stage.leader)
         if role != "client" and (leader is stage.server) != (role == "leader"):
             wanted = stage.server if role == "leader" else stage.servers[2]
-            self.load.rush()
+            self.mark("transfer-leader to " + wanted.name)
             stage.transfer(wanted)
             wait_for(f"{wanted.name} leads", lambda: stage.leader() is wanted)
             self.load.wait(self.load.users)
 
-    def replace(self, agent, daemon, end):
+    def replace(self, agent, daemon, end, event="the fault"):
         """Call end(), and wait until the daemon's successor serves."""
         old = wait_for(f"{daemon} runs", lambda: agent.daemon(daemon))
-        self.load.rush()
+        self.mark(event)
         end(old)
         wait_for(f"{daemon} is back", lambda: agent.daemon(daemon) not in (None, old), 60)
         self.load.wait(self.load.users)
@@ -132,7 +134,8 @@ class Trial:
         for build in BUILD, BUILD / "next", BUILD:
             self.give_role(case)
             agent.install(build / case.daemon)
-            self.replace(agent, case.daemon, lambda _: agent.terminate(case.daemon))
+            event = "the restart into " + build.name
+            self.replace(agent, case.daemon, lambda _: agent.terminate(case.daemon), event)
 
     def kill(self, case):
         self.replace(self.hit(case), case.daemon, lambda pid: os.kill(pid, signal.SIGKILL))
@@ -146,7 +149,7 @@ class Trial:
             self.see_others_go_on(case)
             while self.is_timed and not agent.is_blamed(case.daemon):
                 if agent.daemon(case.daemon) != pid:
-                    self.slow.append("too slow: the watchdog came before status named the daemon")
+                    self.slow.append("the watchdog came before status named the daemon")
                     break
                 time.sleep(0.25)
 
@@ -157,11 +160,13 @@ class Trial:
 
         def keep(_):
             agent.keep_away(case.daemon)
+            end = time.monotonic() + GRACE
             try:
                 self.see_others_go_on(case)
                 self.see_it_named(case)
-                time.sleep(max(0, self.begun + GRACE - time.monotonic()))
+                time.sleep(max(0, end - time.monotonic()))
             finally:
+                self.mark("its return")
                 agent.let_back(case.daemon)
 
         self.replace(agent, case.daemon, keep)
@@ -173,14 +178,16 @@ class Trial:
             wait_for("another leader", lambda: stage.leader() not in (None, agent), every=0.01)
             seconds = time.monotonic() - self.begun
             if self.is_timed and case.daemon == "catalogd" and seconds > HANDOVER[case.fault]:
-                self.slow.append(f"too slow: another server led after {seconds:.2f} s")
+                self.slow.append(f"another server led after {seconds:.2f} s")
         needy = MAY_FAIL[case.daemon, AWAY][1]
         users = [u for u in self.load.users if u.agent is not agent or u.kind not in needy]
         if needy & NODE:
             users = [u for u in users if u.agent is not agent or not u.needs_node]
         self.load.wait(users)
         if is_crippled and case.fault == AWAY:
+            self.mark("transfer-leader to the crippled server")
             assert stage.transfer(agent, check=False).returncode, "the crippled server was chosen"
+            self.mark("transfer-leader")
             stage.transfer()
             assert wait_for("a leader", stage.leader) is not agent, "the crippled server leads"
             self.load.wait(users)
@@ -224,29 +231,44 @@ class Trial:
             if not (is_first and sample.kind in (once if is_here else other)):
                 yield sample
 
+    def mark(self, event):
+        """Something is about to happen, from which the times of requests are counted."""
+        self.load.rush()
+        self.begun = time.monotonic()
+        clock = datetime.datetime.now().time().isoformat("milliseconds")
+        self.marks.append((self.begun, f"{event} at {clock}"))
+
     def describe(self, samples):
         """Returns a line for each user and text of a failure."""
-        groups = collections.defaultdict(list)
+        groups, lines = collections.defaultdict(list), []
         for sample in samples:
-            groups[sample.user.name, sample.failure].append(sample)
-        return [
-            f"{name}, from {first.begun - self.begun:+.3f} to {first.ended - self.begun:+.3f} s"
-            + (f" and {len(rest)} more until {rest[-1].ended - self.begun:+.3f} s" if rest else "")
-            + f": {failure}"
-            for (name, failure), (first, *rest) in groups.items()
-        ]
+            groups[sample.user, sample.failure].append(sample)
+        for first, *rest in groups.values():
+            zero, event = max(mark for mark in self.marks if mark[0] <= first.ended)
+            more = f", and {len(rest)} more until {rest[-1].ended - zero:+.3f} s" if rest else ""
+            lines.append(
+                f"{first.user.name}, {first.request}, {first.begun - zero:+.3f} to "
+                f"{first.ended - zero:+.3f} s from {event}{more}: {first.failure or 'answered'}"
+            )
+        return lines
 
     def watch(self, case, act):
-        """Call act(case), and return what went wrong meanwhile. Times count from its start."""
-        self.begun, self.slow, wrong = time.monotonic(), [], []
-        clock = time.strftime("%T") + f"{time.time() % 1:.3f}"[1:]
+        """Call act(case), and return what has gone wrong since the last call."""
+        wrong = []
         try:
             act(case)
         except AssertionError as error:
             wrong.append(str(error))
         self.samples = self.load.take()
-        wrong += self.describe(self.forbidden(case))
-        return [f"it began at {clock}", *wrong] if wrong else self.slow
+        return wrong + self.describe(self.forbidden(case))
+
+    def delayed(self, case):
+        """Yield the requests that waited for another agent's catalogd beyond the handover."""
+        if self.is_timed and case.daemon == "catalogd" and case.fault in HANDOVER:
+            for sample in self.samples:
+                is_here = sample.user.agent is self.hit(case)
+                if not is_here and pause([sample]) > HANDOVER[case.fault] + 1:
+                    yield sample
 
     def suffer(self, case):
         acts = {TERM: self.terminate, KILL: self.kill, HANG: self.hang, AWAY: self.stay_away}
@@ -257,11 +279,11 @@ class Trial:
             finally:
                 self.recover()
 
-        before = self.watch(case._replace(fault=TERM), self.give_role)
-        wrong = self.watch(case, act)
-        if before:
-            wrong += ["before the fault, or in transfer-leader:", *before]
+        self.slow = []
+        wrong = self.watch(case._replace(fault=TERM), self.give_role) + self.watch(case, act)
+        self.slow += self.describe(self.delayed(case))
         assert not wrong, "\n".join(wrong)
+        assert not self.slow, "too slow: " + "\n".join(self.slow)
 
     def summary(self, case):
         """Returns a row of a Markdown table about the last case."""
@@ -284,7 +306,7 @@ class Trial:
         for role, daemon in itertools.islice(itertools.cycle(TURNS), count):
             case = Case(daemon, TERM, role)
             for act in self.give_role, self.renew:
-                wrong += [f"{act.__name__}, {name(case)}: {line}" for line in self.watch(case, act)]
+                wrong += [f"{name(case)}: {line}" for line in self.watch(case, act)]
                 requests += len(self.samples)
                 failed += sum(bool(sample.failure) for sample in self.samples)
                 locks += sum(sample.failure == "lost" for sample in self.samples)
