@@ -55,7 +55,7 @@ install-programs: all
 	install -d -m 755 $(bindir) $(libexecdir)
 	install -m 755 $(addprefix $(BUILD)/,$(DAEMONS) healthd-prober proconsul-relay) $(libexecdir)
 	install -m 755 $(BUILD)/proconsul $(bindir)
-	install -m 755 systemd/unit-ended $(libexecdir)
+	install -m 755 systemd/unit-ended conf/supervisord/proconsul-ended $(libexecdir)
 
 # Commands that share a page have a page of their own name, that shows it.
 install-pages: $(PAGES)
@@ -98,8 +98,9 @@ install-docs:
 	done
 	gzip -9n <conf/debian/changelog >$(docdir)/changelog.gz
 	cd $(docdir) && chmod 644 $(GUIDES) changelog.gz
-	install -m 644 conf/supervisord/*.conf $(docdir)/examples/supervisord
-	install -m 755 conf/supervisord/proconsul-ended $(docdir)/examples/supervisord
+	for file in conf/supervisord/*.conf; do \
+		$(call put,644,$$file,$(docdir)/examples/$${file#conf/}) || exit 1; \
+	done
 	echo 'complete -C $(PREFIX)/bin/proconsul proconsul' >$(completedir)/proconsul
 	chmod 644 $(completedir)/proconsul
 

@@ -16,11 +16,13 @@
 #include "common/metrics/metrics_read.h"
 #include "configure.h"
 #include "daemon.h"
+#include "keeper.h"
 #include "listen_given.h"
 #include "notify.h"
 #include "places.h"
 #include "privsep.h"
 #include "signals.h"
+#include "starting.h"
 
 #define LOG_NAME "agent"
 
@@ -33,6 +35,7 @@ struct watchers {
 	ev_prepare turn;
 	ev_timer trim;
 	ev_timer watchdog;
+	bool has_keeper;
 	unsigned turns; /* of the loop when `trim` last ran */
 };
 
@@ -67,15 +70,15 @@ daemon_run_path(struct daemon *d, const char *name)
 	return (d->path);
 }
 
-/* Were we started by our launcher? Only the launcher listens in the run
- * directory. */
+/* Does $NOTIFY_SOCKET name this socket of the run directory? That tells the
+ * launcher and the keeper from systemd. */
 static bool
-has_launcher(struct daemon *d)
+reports_to(struct daemon *d, const char *name)
 {
 	const char *socket = getenv("NOTIFY_SOCKET");
 
-	return (socket != NULL &&
-		strcmp(socket, daemon_run_path(d, "notify")) == 0);
+	return (
+	    socket != NULL && strcmp(socket, daemon_run_path(d, name)) == 0);
 }
 
 /* Without a launcher, which writes the log files, a daemon logs only to
@@ -103,6 +106,8 @@ on_terminate(struct ev_loop *loop, ev_signal *w, int events)
 
 	(void)loop;
 	(void)events;
+	if (watchers->has_keeper && !daemon_is_draining(watchers->daemon))
+		listen_given_store_again();
 	daemon_drain(watchers->daemon, 0);
 }
 
@@ -407,6 +412,11 @@ daemon_open(struct daemon *d)
 		fatal("%s", buf_text(&why));
 	if (!has_runner)
 		d->spec->open(d);
+	listen_given_check();
+	/* The ports for other agents are not held: those should try elsewhere.
+	 */
+	if (d->id == DAEMON_httpd || d->id == DAEMON_dnsd)
+		listen_given_store();
 }
 
 int
@@ -419,11 +429,15 @@ daemon_main(const struct daemon_spec *spec, int argc, char **argv)
 	};
 	struct watchers watchers = { 0 };
 	pid_t parent = getppid();
+	int starting;
 
 	arguments_take(&d, argc, argv);
-	d.is_launched = has_launcher(&d);
+	d.is_launched = reports_to(&d, "notify");
+	watchers.has_keeper = reports_to(&d, KEEPER_SOCKET);
 	listen_given_close_others();
 	signal(SIGPIPE, SIG_IGN);
+	if (watchers.has_keeper)
+		keeper_join(d.id);
 	configure_connect(&d);
 	places_look(&d);
 	configure_start(&d);
@@ -437,10 +451,10 @@ daemon_main(const struct daemon_spec *spec, int argc, char **argv)
 	watchers_start(&d, &watchers);
 	watchdog_start(&d, &watchers);
 	places_look(&d);
+	starting = starting_begin(d.run_dir, d.id);
 	metrics_page_open(&d);
-	listen_given_read();
+	listen_given_read(d.notify);
 	daemon_open(&d);
-	listen_given_check();
 	places_give(&d);
 	privsep_drop(d.id, d.config, d.run_dir);
 	if (d.is_launched)
@@ -451,7 +465,9 @@ daemon_main(const struct daemon_spec *spec, int argc, char **argv)
 		d.workers[i] = worker_new(d.loop);
 	privsep_lock(d.id, d.config);
 	spec->start(&d);
-	notify_send(d.notify, "READY=1");
+	if (starting >= 0)
+		close(starting);
+	notify_deliver(d.notify, "READY=1", NULL, 0);
 	xfree_postpone();
 	ev_run(d.loop, 0);
 	notify_send(d.notify, "STOPPING=1");

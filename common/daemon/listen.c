@@ -6,6 +6,7 @@
 #include <inttypes.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,6 +20,8 @@
 
 #define BACKLOG		 1024
 #define UDP_BUFFER_BYTES (2 * 1024 * 1024) /* memberlist's udpRecvBufSize */
+#define RELEASE_MS	 5000 /* for the holder to close a socket */
+#define LOOK_MS		 5
 
 struct endpoint {
 	struct sockaddr_storage address;
@@ -198,6 +201,37 @@ socket_bind(const struct endpoint *endpoint, int type, bool has_v4)
 	return (-1);
 }
 
+/* Bind, even if a held socket with another address is in the way. */
+static int
+socket_bind_anew(
+    const struct endpoint *endpoint, int port, int type, bool has_v4)
+{
+	int fd = socket_bind(endpoint, type, has_v4), waited = 0;
+
+	if (fd >= 0 || errno != EADDRINUSE ||
+	    !listen_given_free_port(port, type))
+		return (fd);
+	while ((fd = socket_bind(endpoint, type, has_v4)) < 0 &&
+	       errno == EADDRINUSE && (waited += LOOK_MS) < RELEASE_MS)
+		(void)poll(NULL, 0, LOOK_MS);
+	return (fd);
+}
+
+/* A held `::` must take IPv4 or not, as a new one would. */
+static bool
+is_given(const struct endpoint *endpoint, int type, bool has_v4)
+{
+	const void *address = &endpoint->address;
+	int fd = listen_given_peek(address, endpoint->size, type),
+	    is_v6_only = 0;
+	socklen_t size = sizeof(is_v6_only);
+
+	if (fd < 0 || !listen_given_is_held(fd) || !is_any_v6(endpoint))
+		return (fd >= 0);
+	(void)getsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &is_v6_only, &size);
+	return ((is_v6_only != 0) == has_v4);
+}
+
 static int
 open_socket(
     const char *address, int port, const char *what, bool is_udp, bool has_v4)
@@ -208,10 +242,10 @@ open_socket(
 
 	if (!endpoint_parse(address, port, &endpoint))
 		fatal("%s: \"%s\" is no IP address", what, address);
-	fd = listen_given_take(
-	    (struct sockaddr *)&endpoint.address, endpoint.size, type);
-	if (fd < 0)
-		fd = socket_bind(&endpoint, type, has_v4);
+	if (is_given(&endpoint, type, has_v4))
+		return (listen_given_take(
+		    (struct sockaddr *)&endpoint.address, endpoint.size, type));
+	fd = socket_bind_anew(&endpoint, port, type, has_v4);
 	if (fd < 0)
 		refuse(address, port, what, is_udp);
 	return (fd);
@@ -221,12 +255,14 @@ enum err
 listen_look(const char *address, int port, const char *what, bool is_udp,
     bool has_v4, struct buf *why)
 {
+	int type = is_udp ? SOCK_DGRAM : SOCK_STREAM;
 	struct endpoint endpoint;
 	int fd;
 
-	if (!endpoint_parse(address, port, &endpoint))
+	if (!endpoint_parse(address, port, &endpoint) ||
+	    is_given(&endpoint, type, has_v4))
 		return (ERR_OK);
-	fd = socket_bind(&endpoint, is_udp ? SOCK_DGRAM : SOCK_STREAM, has_v4);
+	fd = socket_bind_anew(&endpoint, port, type, has_v4);
 	if (fd < 0) {
 		refusal_print(address, port, what, is_udp, why);
 		return (ERR_REFUSED);

@@ -8,11 +8,28 @@
 #ifndef COMMON_NOTIFY_H
 #define COMMON_NOTIFY_H
 
+#include <sys/socket.h>
+
 #include "common/base/bytes.h"
+#include "common/base/err.h"
 
 /* Messages that only the launcher understands. */
 #define NOTIFY_RESTART "X_RESTART=1" /* SIGTERM not from the launcher */
 #define NOTIFY_LEFT    "X_LEFT=1"    /* gossipd has left the cluster */
+
+/* The service manager holds the descriptors of this message for our successor,
+ * or closes those that it holds (listen_given.h). */
+#define NOTIFY_HELD_NAME "held"
+#define NOTIFY_STORE	 "FDSTORE=1\nFDNAME=" NOTIFY_HELD_NAME
+#define NOTIFY_RELEASE	 "FDSTOREREMOVE=1\nFDNAME=" NOTIFY_HELD_NAME
+#define NOTIFY_FDS_MAX	 64 /* as FileDescriptorStoreMax= in the units */
+
+struct notify_message {
+	char text[64];
+	struct ucred sender;	 /* pid 0 without SO_PASSCRED */
+	int fds[NOTIFY_FDS_MAX]; /* owned */
+	size_t fd_count;
+};
 
 /* Call this before privileges are dropped. Returns -1 if nobody waits for
  * notifications. */
@@ -21,6 +38,18 @@ int notify_open(void);
  * service manager assumes that we hang. 0 if it does not watch us
  * (WATCHDOG_USEC is missing or meant for another process). */
 double notify_watchdog_s(void);
-void notify_send(int fd, const char *text); /* "READY=1"; does nothing for -1 */
+/* Send "WATCHDOG=1" or the like; does nothing for -1. The message is lost if
+ * the receiver's queue is full, so a stopped launcher does not stop daemons. */
+void notify_send(int fd, const char *text);
+/* Like notify_send(), with descriptors, and waits up to two seconds for room in
+ * the queue. */
+void notify_deliver(int fd, const char *text, const int *fds, size_t count);
+/* Send a message over any connected socket, with flags of sendmsg(2). */
+bool notify_transmit(
+    int fd, const char *text, const int *fds, size_t count, int flags);
+
+/* Returns false if no message waits. */
+MUST_CHECK bool notify_receive(int fd, struct notify_message *);
+void notify_message_deinit(struct notify_message *);
 
 #endif

@@ -3,7 +3,7 @@
  * daemons need, starts all six, and restarts any that dies. It prints what
  * Consul prints and ends with Consul's exit status. It takes no part in what
  * the daemons tell each other: it learns only that one has ended, and by a
- * datagram that one is up or alive.
+ * datagram that one is up or alive, or has sockets to hold.
  *
  * Source  docs/architecture.md 6; docs/consul/cli.md 2
  */
@@ -39,15 +39,22 @@
 
 #define LOG_NAME      "agent"
 #define LEAVE_TIMEOUT SECONDS(15)
-#define STOP_TIMEOUT  SECONDS(5)
+#define STOP_TIMEOUT  SECONDS(10) /* of each stage; above DRAIN_MAX */
 
-#define NOTIFY_TURN_MAX 64 /* datagrams */
+/* The agent stops in stages, because a daemon needs those of later stages to
+ * finish its work. */
+static const unsigned stop_stages[] = {
+	FROM(httpd) | FROM(dnsd),
+	FROM(healthd) | FROM(gossipd) | FROM(raftd),
+	FROM(catalogd),
+};
+#define STOP_STAGE_COUNT (sizeof(stop_stages) / sizeof(*stop_stages))
 
 enum phase {
 	STARTING, /* not all daemons have been up yet */
 	RUNNING,
 	LEAVING,  /* gossipd was asked to leave the cluster */
-	STOPPING, /* all daemons were asked to end */
+	STOPPING, /* the daemons are asked to end */
 };
 
 struct agent {
@@ -56,6 +63,7 @@ struct agent {
 	struct agent_log log;
 	struct configuration_server configuration;
 	enum phase phase;
+	size_t stop_stage; /* index in stop_stages */
 	int exit_status;
 	struct instant deadline; /* of LEAVING and STOPPING */
 	struct instant trim_at;	 /* when to release startup memory; trim.h */
@@ -70,6 +78,34 @@ struct agent {
 	struct instant beat_at;
 };
 
+/* Signal the daemons of the present stage; returns whether any runs. */
+static bool
+stage_signal(const struct agent *a, int signal)
+{
+	bool is_running = false;
+
+	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++) {
+		pid_t pid = a->children.items[id].pid;
+
+		if (pid == 0 ||
+		    (stop_stages[a->stop_stage] & FROM_BIT(id)) == 0)
+			continue;
+		kill(pid, signal);
+		is_running = true;
+	}
+	return (is_running);
+}
+
+static void
+stop_advance(struct agent *a)
+{
+	while (!stage_signal(a, 0) && a->stop_stage + 1 < STOP_STAGE_COUNT) {
+		a->stop_stage++;
+		a->deadline = instant_add(instant_now(), STOP_TIMEOUT);
+		(void)stage_signal(a, SIGTERM);
+	}
+}
+
 static void
 stop_begin(struct agent *a, int status)
 {
@@ -80,7 +116,9 @@ stop_begin(struct agent *a, int status)
 	log_info(LOG_NAME, "Requesting shutdown", "");
 	log_info(a->is_server ? "agent.server" : "agent.client",
 	    a->is_server ? "shutting down server" : "shutting down client", "");
-	children_signal(&a->children, SIGTERM);
+	children_release(&a->children);
+	(void)stage_signal(a, SIGTERM);
+	stop_advance(a);
 }
 
 /* --- Signals. --- */
@@ -105,8 +143,7 @@ leave_begin(struct agent *a)
 	leave_ask(a);
 }
 
-/* Each daemon parses the files itself. Reading them here first logs a mistake
- * once, not six times. */
+/* The daemons get SIGHUP after a refusal too, so that they show it. */
 static void
 reload(struct agent *a)
 {
@@ -114,18 +151,15 @@ reload(struct agent *a)
 	struct config *config;
 
 	log_info(LOG_NAME, "Reloading configuration...", "");
-	config = config_load(a->children.argc, a->children.argv, &why);
+	config = configuration_reload(a->children.argc, a->children.argv, &why);
 	if (config == NULL) {
 		log_error(LOG_NAME, "Failed to reload configs", "error=\"%s\"",
 		    buf_text(&why));
-	} else if (tls_reader_check(&config->keys, &why) != ERR_OK) {
-		log_error(LOG_NAME, "Failed to reload configs",
-		    "error=\"" TLS_RELOAD_FAILED "%s\"", buf_text(&why));
 	} else {
 		log_set_level(config->log_level);
 		agent_log_tap(&a->log, config->log_level);
-		children_signal(&a->children, SIGHUP);
 	}
+	children_signal(&a->children, SIGHUP);
 	config_free(config);
 	buf_deinit(&why);
 	malloc_trim(0);
@@ -202,11 +236,23 @@ static void
 on_death(struct agent *a, struct child *child, int status)
 {
 	struct instant now = instant_now();
+	bool is_planned =
+	    child->is_ready && WIFEXITED(status) && WEXITSTATUS(status) == 0;
 	char text[32];
 
-	child_died(child, now);
-	if (a->phase == STOPPING)
+	if (is_planned)
+		child_ended(child, now);
+	else
+		child_died(child, now);
+	if (a->phase == STOPPING) {
+		stop_advance(a);
 		return;
+	}
+	if (is_planned) {
+		log_info(LOG_NAME, "Daemon restarts as asked", "daemon=%s",
+		    daemon_name(child->id));
+		return;
+	}
 	if (child->id == DAEMON_gossipd && WIFEXITED(status) &&
 	    WEXITSTATUS(status) == EXIT_HAS_LEFT) {
 		if (a->phase == LEAVING)
@@ -281,8 +327,6 @@ on_signals(struct agent *a)
 static void
 on_ready(struct agent *a, struct child *child)
 {
-	child->has_been_ready = true;
-	child->is_ready = true;
 	if (a->phase == LEAVING && child->id == DAEMON_gossipd)
 		leave_ask(a);
 	if (a->phase != STARTING || !children_are_ready(&a->children))
@@ -293,47 +337,18 @@ on_ready(struct agent *a, struct child *child)
 	notify_send(a->notify, "READY=1");
 }
 
-/* Reads at most NOTIFY_TURN_MAX datagrams a turn, so that a daemon that floods
- * the socket holds up neither the others nor our signals. */
 static void
 on_notify(struct agent *a)
 {
-	union {
-		char bytes[CMSG_SPACE(sizeof(struct ucred))];
-		struct cmsghdr align;
-	} control;
-	char text[64];
-	struct iovec part = { text, sizeof(text) - 1 };
-	struct msghdr message = { .msg_iov = &part, .msg_iovlen = 1 };
-	struct ucred sender;
-	struct child *child;
-	struct cmsghdr *c;
-	ssize_t size;
-	unsigned i;
+	struct notify_message m;
+	struct child *ready;
 
-	for (i = 0; i < NOTIFY_TURN_MAX; i++) {
-		message.msg_control = control.bytes;
-		message.msg_controllen = sizeof(control.bytes);
-		size = recvmsg(a->place.notify, &message, MSG_CMSG_CLOEXEC);
-		if (size < 0)
-			break;
-		text[size] = '\0';
-		c = CMSG_FIRSTHDR(&message);
-		if (c == NULL || c->cmsg_type != SCM_CREDENTIALS)
-			continue;
-		memcpy(&sender, CMSG_DATA(c), sizeof(sender));
-		child = children_find(&a->children, sender.pid);
-		if (child == NULL)
-			continue;
-		child->said++;
-		if (strcmp(text, "READY=1") == 0)
-			on_ready(a, child);
-		else if (strcmp(text, "WATCHDOG=1") == 0)
-			child_is_alive(child, instant_now());
-		else if (strcmp(text, NOTIFY_RESTART) == 0)
-			child_end_later(child, instant_now());
-		else if (strcmp(text, NOTIFY_LEFT) == 0)
-			child->has_left = true;
+	for (unsigned i = 0;
+	     i < NOTIFY_TURN_MAX && notify_receive(a->place.notify, &m); i++) {
+		ready = children_hear(&a->children, &m, instant_now());
+		notify_message_deinit(&m);
+		if (ready != NULL)
+			on_ready(a, ready);
 	}
 }
 
@@ -346,7 +361,7 @@ on_deadline(struct agent *a)
 		log_info(LOG_NAME, "Timeout on graceful leave. Exiting", "");
 		stop_begin(a, 1);
 	} else {
-		children_signal(&a->children, SIGKILL);
+		(void)stage_signal(a, SIGKILL);
 	}
 	if (a->phase == STOPPING)
 		a->deadline = instant_add(instant_now(), STOP_TIMEOUT);
@@ -374,14 +389,19 @@ beat_start(struct agent *a)
 		a->beat_at = instant_now();
 }
 
-static int
-wait_ms(struct instant until)
+/* Do what is due for the daemons; returns when to call again. */
+static struct instant
+children_tend(struct agent *a)
 {
-	int64_t ns = instant_since(until, instant_now()).ns;
+	struct children *c = &a->children;
+	struct instant now = instant_now(), next = children_expire(c, now);
+	struct instant watch = children_watch(c, now);
 
-	if (until.ns == INSTANT_NEVER.ns)
-		return (-1);
-	return (ns <= 0 ? 0 : (int)(ns / 1000000) + 1);
+	if (a->phase != STOPPING)
+		next = earlier(next, children_restart(c, now));
+	if (a->phase >= LEAVING)
+		return (earlier(next, a->deadline));
+	return (earlier(next, earlier(watch, children_end(c, now))));
 }
 
 static void
@@ -394,26 +414,12 @@ loop(struct agent *a)
 		{ .fd = a->log.input, .events = POLLIN },
 		{ .fd = a->configuration.events, .events = POLLIN },
 	};
-	struct instant next, watch, end;
+	struct instant next;
 
 	while (
 	    a->phase != STOPPING || children_count_running(&a->children) > 0) {
-		next = INSTANT_NEVER;
-		if (a->phase != STOPPING)
-			next = children_restart(&a->children, instant_now());
-		watch = children_watch(&a->children, instant_now());
-		if (a->phase <= RUNNING && instant_before(watch, next))
-			next = watch;
-		if (a->phase <= RUNNING) {
-			end = children_end(&a->children, instant_now());
-			next = instant_before(end, next) ? end : next;
-		}
-		if (a->phase >= LEAVING && instant_before(a->deadline, next))
-			next = a->deadline;
-		if (instant_before(a->trim_at, next))
-			next = a->trim_at;
-		if (instant_before(a->beat_at, next))
-			next = a->beat_at;
+		next =
+		    earlier(children_tend(a), earlier(a->trim_at, a->beat_at));
 		if (poll(fds, 4, wait_ms(next)) < 0 && errno != EINTR)
 			fatal("poll: %s", strerror(errno));
 		if (!instant_before(instant_now(), a->trim_at)) {
@@ -644,17 +650,6 @@ log_open(struct agent_log *log, const struct config *config)
 	return (err == ERR_OK);
 }
 
-/* PROCONSUL_WATCHDOG=0 lets a debugger stop a daemon; tests shorten the
- * time. */
-static void
-watchdog_read(struct children *c)
-{
-	const char *text = getenv("PROCONSUL_WATCHDOG");
-
-	if (text != NULL)
-		c->watchdog = SECONDS(strtol(text, NULL, 10));
-}
-
 /* Refuse sockets of a socket unit: nobody would accept connections there. */
 static bool
 were_sockets_given(void)
@@ -704,7 +699,7 @@ agent_run(int argc, char **argv)
 	a.signals = signals_open();
 	beat_start(&a);
 	children_init(&a.children);
-	watchdog_read(&a.children);
+	children_read_watchdog(&a.children);
 	a.children.folder = folder;
 	a.children.argc = argc;
 	a.children.argv = argv;

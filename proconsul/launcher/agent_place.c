@@ -35,19 +35,18 @@ run_parent(void)
 	return ("/tmp");
 }
 
-static enum err
-notify_make(struct place *p, struct buf *why)
+enum err
+place_notify_make(
+    const char *run_dir, const char *name, int *fd, struct buf *why)
 {
 	struct sockaddr_un at = { .sun_family = AF_UNIX };
 	int on = 1;
 
-	snprintf(at.sun_path, sizeof(at.sun_path), "%s/notify", p->run_dir);
-	p->notify =
-	    socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-	if (p->notify < 0 ||
-	    setsockopt(p->notify, SOL_SOCKET, SO_PASSCRED, &on, sizeof(on)) !=
-		0 ||
-	    bind(p->notify, (struct sockaddr *)&at, sizeof(at)) != 0 ||
+	snprintf(at.sun_path, sizeof(at.sun_path), "%s/%s", run_dir, name);
+	*fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	if (*fd < 0 ||
+	    setsockopt(*fd, SOL_SOCKET, SO_PASSCRED, &on, sizeof(on)) != 0 ||
+	    bind(*fd, (struct sockaddr *)&at, sizeof(at)) != 0 ||
 	    chmod(at.sun_path, 0600) != 0)
 		return (place_error(why, "socket", at.sun_path));
 	return (ERR_OK);
@@ -141,7 +140,7 @@ run_make(struct place *p, struct buf *why)
 	if (err == ERR_OK)
 		err = place_run_fill(p->run_dir, NULL, why);
 	if (err == ERR_OK)
-		err = notify_make(p, why);
+		err = place_notify_make(p->run_dir, "notify", &p->notify, why);
 	return (err);
 }
 

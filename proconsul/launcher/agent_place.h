@@ -31,5 +31,9 @@ struct place {
 MUST_CHECK enum err place_make(
     struct place *, const struct config *, FILE *report, struct buf *why);
 void place_remove(struct place *);
+/* Make a socket for notifications, for our own user only. *fd is to be closed
+ * even on failure, unless it is -1. */
+MUST_CHECK enum err place_notify_make(
+    const char *run_dir, const char *name, int *fd, struct buf *why);
 
 #endif

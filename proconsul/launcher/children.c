@@ -1,5 +1,6 @@
 /* Starting and restarting daemons; see children.h. */
 #include <errno.h>
+#include <fcntl.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,8 +9,25 @@
 
 #include "children.h"
 #include "common/base/xmalloc.h"
+#include "common/daemon/listen_given.h"
 #include "common/daemon/privsep.h"
 #include "common/log/log.h"
+
+struct instant
+earlier(struct instant a, struct instant b)
+{
+	return (instant_before(a, b) ? a : b);
+}
+
+int
+wait_ms(struct instant until)
+{
+	int64_t ns = instant_since(until, instant_now()).ns;
+
+	if (until.ns == INSTANT_NEVER.ns)
+		return (-1);
+	return (ns <= 0 ? 0 : (int)(ns / 1000000) + 1);
+}
 
 static bool
 is_daemons_folder(const char *path)
@@ -50,6 +68,7 @@ children_init(struct children *c)
 	*c = (struct children){
 		.log = -1,
 		.watchdog = WATCHDOG_TIME,
+		.said_max = SAID_MAX,
 		.watched_next = INSTANT_NEVER,
 	};
 	for (id = 0; id < DAEMON_COUNT; id++) {
@@ -57,7 +76,19 @@ children_init(struct children *c)
 		c->items[id].id = id;
 		c->items[id].restart_at = INSTANT_NEVER;
 		c->items[id].end_at = INSTANT_NEVER;
+		c->items[id].away_since = INSTANT_NEVER;
 	}
+}
+
+/* PROCONSUL_WATCHDOG=0 lets a debugger stop a daemon; tests shorten the
+ * time. */
+void
+children_read_watchdog(struct children *c)
+{
+	const char *text = getenv("PROCONSUL_WATCHDOG");
+
+	if (text != NULL)
+		c->watchdog = SECONDS(strtol(text, NULL, 10));
 }
 
 /* Returns a daemon's arguments: NAME -run-dir DIR, the user's flags, -node-id
@@ -95,6 +126,33 @@ watchdog_set(const struct children *c)
 	setenv("WATCHDOG_PID", text, 1);
 }
 
+/* Pass the held sockets as systemd does, from descriptor 3 on. The first copies
+ * keep them from overwriting each other. */
+static void
+held_pass(const struct child *child)
+{
+	const int first = STDERR_FILENO + 1, count = (int)child->held_count;
+	struct buf names = { 0 };
+	int copies[NOTIFY_FDS_MAX], i;
+	char text[32];
+
+	if (count == 0)
+		return;
+	for (i = 0; i < count; i++)
+		copies[i] =
+		    fcntl(child->held[i], F_DUPFD_CLOEXEC, first + count);
+	for (i = 0; i < count; i++) {
+		dup2(copies[i], first + i);
+		buf_printf(&names, "%s" NOTIFY_HELD_NAME, i > 0 ? ":" : "");
+	}
+	setenv("LISTEN_FDNAMES", buf_text(&names), 1);
+	snprintf(text, sizeof(text), "%d", count);
+	setenv("LISTEN_FDS", text, 1);
+	snprintf(text, sizeof(text), "%ld", (long)getpid());
+	setenv("LISTEN_PID", text, 1);
+	buf_deinit(&names);
+}
+
 static void
 child_run(const struct children *c, enum daemon_id id, pid_t launcher)
 {
@@ -110,30 +168,35 @@ child_run(const struct children *c, enum daemon_id id, pid_t launcher)
 	watchdog_set(c);
 	if (c->log >= 0)
 		dup2(c->log, STDOUT_FILENO);
+	held_pass(&c->items[id]);
 	execv(path, arguments_make(c, id));
 	fprintf(stderr, "==> Cannot start %s: %s\n", path, strerror(errno));
 	_exit(1);
 }
 
 void
-child_start(struct children *c, struct child *child, struct instant now)
+child_begin(struct child *child, pid_t pid, struct instant now)
 {
-	pid_t launcher = getpid(), pid;
-
+	child->pid = pid;
 	child->started = now;
 	child->restart_at = INSTANT_NEVER;
 	child->is_ready = false;
-	child->has_left = false;
+	child->has_left = child->has_stopped = false;
 	child->said = 0;
 	child->alive_at = INSTANT_NEVER;
 	child->end_at = INSTANT_NEVER;
-	pid = fork();
+}
+
+void
+child_start(struct children *c, struct child *child, struct instant now)
+{
+	pid_t launcher = getpid(), pid = fork();
+
 	if (pid == 0)
 		child_run(c, child->id, launcher);
-	if (pid > 0) {
-		child->pid = pid;
+	child_begin(child, pid, now);
+	if (pid > 0)
 		return;
-	}
 	log_error("agent", "Cannot start a daemon", "daemon=%s error=\"%s\"",
 	    daemon_name(child->id), strerror(errno));
 	child_died(child, now);
@@ -152,13 +215,21 @@ children_find(struct children *c, pid_t pid)
 }
 
 void
+child_ended(struct child *child, struct instant now)
+{
+	child->pid = 0;
+	child->restart_at = now;
+	child->away_since = earlier(child->away_since, now);
+}
+
+void
 child_died(struct child *child, struct instant now)
 {
 	struct duration lived = instant_since(now, child->started);
 	struct duration delay = { 0 };
 	unsigned i;
 
-	child->pid = 0;
+	child_ended(child, now);
 	child->quick_deaths =
 	    lived.ns < LONG_LIFE.ns ? child->quick_deaths + 1 : 0;
 	if (child->quick_deaths > 1)
@@ -191,10 +262,88 @@ children_restart(struct children *c, struct instant now)
 	return (next);
 }
 
-void
-child_end_later(struct child *child, struct instant now)
+static void
+held_close(struct child *child)
 {
-	child->end_at = instant_add(now, END_DELAY);
+	while (child->held_count > 0)
+		close(child->held[--child->held_count]);
+}
+
+static void
+held_replace(struct child *child, struct notify_message *m)
+{
+	for (size_t i = 0; i < m->fd_count; i++)
+		if (!listen_is_listener(m->fds[i]))
+			return;
+	held_close(child);
+	memcpy(child->held, m->fds, m->fd_count * sizeof(*m->fds));
+	child->held_count = m->fd_count;
+	m->fd_count = 0;
+}
+
+struct instant
+children_expire(struct children *c, struct instant now)
+{
+	struct instant next = INSTANT_NEVER, due;
+
+	for (size_t i = 0; i < DAEMON_COUNT; i++) {
+		struct child *child = &c->items[i];
+
+		if (child->held_count == 0 ||
+		    child->away_since.ns == INSTANT_NEVER.ns)
+			continue;
+		due = instant_add(child->away_since, HOLD_TIME);
+		if (instant_before(now, due)) {
+			next = earlier(next, due);
+			continue;
+		}
+		log_warn("agent", "Daemon stays away, closing its ports",
+		    "daemon=%s", daemon_name(child->id));
+		held_close(child);
+	}
+	return (next);
+}
+
+void
+children_release(struct children *c)
+{
+	for (size_t i = 0; i < DAEMON_COUNT; i++)
+		held_close(&c->items[i]);
+}
+
+struct child *
+children_hear(struct children *c, struct notify_message *m, struct instant now)
+{
+	struct child *child =
+	    m->sender.pid > 0 ? children_find(c, m->sender.pid) : NULL;
+
+	if (child == NULL)
+		return (NULL);
+	child->said++;
+	if (strcmp(m->text, "WATCHDOG=1") == 0)
+		child_is_alive(child, now);
+	/* The daemon got a SIGTERM that was not ours. If that was meant for all
+	 * processes of the agent, we get it too: so wait a moment. */
+	else if (strcmp(m->text, NOTIFY_RESTART) == 0)
+		child->end_at = instant_add(now, END_DELAY);
+	else if (strcmp(m->text, NOTIFY_LEFT) == 0)
+		child->has_left = true;
+	else if (strcmp(m->text, "STOPPING=1") == 0)
+		child->has_stopped = true;
+	if (child->is_ready)
+		return (NULL);
+	if (strcmp(m->text, NOTIFY_RELEASE) == 0)
+		held_close(child);
+	if (strcmp(m->text, NOTIFY_STORE) == 0) {
+		held_replace(child, m);
+		child->away_since = INSTANT_NEVER;
+	}
+	if (strcmp(m->text, "READY=1") != 0)
+		return (NULL);
+	child->is_ready = child->has_been_ready = true;
+	child->away_since = INSTANT_NEVER;
+	child->said = 0;
+	return (child);
 }
 
 struct instant
@@ -261,7 +410,7 @@ flooders_kill(struct children *c, bool is_late)
 	size_t i;
 
 	for (i = 0; i < DAEMON_COUNT; i++) {
-		if (c->items[i].pid > 0 && c->items[i].said > SAID_MAX &&
+		if (c->items[i].pid > 0 && c->items[i].said > c->said_max &&
 		    !is_late) {
 			flooder_kill(&c->items[i]);
 			found = true;
@@ -278,7 +427,7 @@ is_anyone_watched(const struct children *c)
 
 	for (i = 0; i < DAEMON_COUNT; i++) {
 		if (c->items[i].alive_at.ns != INSTANT_NEVER.ns ||
-		    c->items[i].said > SAID_MAX)
+		    c->items[i].said > c->said_max)
 			return (true);
 	}
 	return (false);

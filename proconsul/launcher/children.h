@@ -1,6 +1,6 @@
 /*
  * The six daemons as the launcher knows them: started, watched, and restarted
- * when they die.
+ * when they die. The keeper knows them likewise, but does not start them.
  *
  * A daemon that dies is restarted at once; one that keeps dying soon after its
  * start waits longer each time, RESTART_DELAY_MAX at most. The caller says what
@@ -15,6 +15,10 @@
  * default). A daemon that sends more than SAID_MAX in a quarter of
  * WATCHDOG_TIME may keep the others from being heard, so it is killed.
  *
+ * Listening sockets are held for a daemon's successor (listen_given.h), and
+ * never read. They are taken only from a daemon that is not ready yet, and so
+ * has served nobody. If no successor listens after HOLD_TIME, they are closed.
+ *
  * Source  sd_watchdog_enabled(3)
  */
 #ifndef PROCONSUL_CHILDREN_H
@@ -24,6 +28,7 @@
 
 #include "common/base/clock.h"
 #include "common/base/wiring.h"
+#include "common/daemon/notify.h"
 #include "place.h"
 
 #define RESTART_DELAY_STEP                                \
@@ -33,15 +38,18 @@
 #define WATCHDOG_TIME	  SECONDS(20)
 /* A check that is later than this means that the launcher itself hung. */
 #define WATCHDOG_LATE SECONDS(2)
-/* A daemon sends one datagram per half watchdog period, and one more at its
- * start. The queue has room for SAID_MAX datagrams plus one from each other
- * daemon. */
+/* A daemon that is ready sends one datagram per half watchdog period, and two
+ * at its end. The queue has room for SAID_MAX datagrams plus one from each
+ * other daemon. */
 #define SAID_MAX 5
+/* Datagrams to read in a turn, so that a flood holds up nothing else. */
+#define NOTIFY_TURN_MAX 64
 /* How much later than a daemon the launcher may receive a SIGTERM that was sent
  * to both. */
-#define END_DELAY MILLISECONDS(500)
+#define END_DELAY MILLISECONDS(100)
 /* A daemon that lives this long gets its quick_deaths reset. */
 #define LONG_LIFE SECONDS(5)
+#define HOLD_TIME SECONDS(10)
 
 struct child {
 	enum daemon_id id;
@@ -49,12 +57,16 @@ struct child {
 	bool has_been_ready;   /* after any of its starts */
 	bool is_ready;	       /* since its last start */
 	bool has_left;	       /* gossipd left the cluster and will exit */
+	bool has_stopped;      /* has finished its work and will exit */
 	unsigned quick_deaths; /* in a row */
 	unsigned said;	       /* datagrams since the last look */
 	struct instant started;
 	struct instant alive_at; /* last WATCHDOG=1; INSTANT_NEVER: none yet */
 	struct instant restart_at; /* INSTANT_NEVER while it runs */
-	struct instant end_at;	   /* when to end it, see child_end_later() */
+	struct instant end_at;	   /* when to end it, see children_hear() */
+	int held[NOTIFY_FDS_MAX];  /* owned */
+	size_t held_count;
+	struct instant away_since; /* INSTANT_NEVER while it listens */
 };
 
 struct children {
@@ -63,8 +75,9 @@ struct children {
 	const char *folder;
 	const char *run_dir;
 	const char *node_id;
-	int log;		     /* their standard output; lent, -1: ours */
-	struct duration watchdog;    /* 0: nobody is watched */
+	int log;		  /* their standard output; lent, -1: ours */
+	struct duration watchdog; /* 0: nobody is watched */
+	unsigned said_max;
 	struct instant watched_next; /* when to look again */
 	int argc;
 	char **argv; /* the user's flags */
@@ -74,17 +87,29 @@ struct children {
  * PREFIX/libexec/proconsul if we are in PREFIX/bin. */
 bool children_find_folder(char out[PLACE_PATH_MAX]);
 void children_init(struct children *);
+/* Obey $PROCONSUL_WATCHDOG. */
+void children_read_watchdog(struct children *);
+/* Note that this process is the daemon now. */
+void child_begin(struct child *, pid_t, struct instant now);
 /* Fork and exec a daemon. */
 void child_start(struct children *, struct child *, struct instant now);
 struct child *children_find(struct children *, pid_t);
-/* Note that the daemon has ended, and when to restart it. */
+/* Note that the daemon has ended as planned: it is restarted at once. */
+void child_ended(struct child *, struct instant now);
+/* Note that the daemon has died, and when to restart it. */
 void child_died(struct child *, struct instant now);
 /* Restart the daemons whose time has come. Returns when to call again, or
  * INSTANT_NEVER. */
 struct instant children_restart(struct children *, struct instant now);
-/* The daemon got a SIGTERM that was not ours. If it was meant for all processes
- * of the agent, we get it too: so wait a moment before ending the daemon. */
-void child_end_later(struct child *, struct instant now);
+/* Act on a notification, and take its descriptors if they are to be held.
+ * Returns the daemon if the message says that it is ready, else NULL. */
+struct child *children_hear(
+    struct children *, struct notify_message *, struct instant now);
+/* Close the sockets of daemons that stay away. Returns when to call again, or
+ * INSTANT_NEVER. */
+struct instant children_expire(struct children *, struct instant now);
+/* Close all held sockets. */
+void children_release(struct children *);
 /* End the daemons whose time has come. Returns when to call again, or
  * INSTANT_NEVER. */
 struct instant children_end(struct children *, struct instant now);
@@ -96,5 +121,9 @@ struct instant children_watch(struct children *, struct instant now);
 void children_signal(struct children *, int signal);
 size_t children_count_running(const struct children *);
 bool children_are_ready(const struct children *); /* each has been ready once */
+
+struct instant earlier(struct instant, struct instant);
+/* Returns the timeout for a poll(2) that lasts until then. */
+int wait_ms(struct instant until);
 
 #endif

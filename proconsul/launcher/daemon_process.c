@@ -77,7 +77,8 @@ daemon_process_open(struct daemon_process *p, const char *run_dir,
 	/* Open the handle before checking the process: the pid may soon be
 	 * another's. */
 	p->pidfd = (int)syscall(SYS_pidfd_open, p->pid, 0);
-	if (p->pidfd < 0 || !is_the_daemon(p, owner)) {
+	if (p->pidfd < 0 || daemon_process_wait(p, 0) ||
+	    !is_the_daemon(p, owner)) {
 		buf_printf(why, "%s: does not run", daemon_name(id));
 		daemon_process_close(p);
 		return (ERR_NOT_FOUND);

@@ -113,6 +113,8 @@
 	    "Offers a service through an ingress gateway")                     \
 	X("connect proxy",             connect_proxy_run,                      \
 	    "Carries a service's connections in mutual TLS")                   \
+	X("daemon keeper",             daemon_keeper_run,                      \
+	    "Serves daemons that supervisord starts one by one")               \
 	X("daemon leave",              daemon_leave_run,                       \
 	    "Makes gossipd leave before the daemons are stopped")              \
 	X("daemon reader",             daemon_reader_run,                      \
@@ -187,6 +189,8 @@
 	    "Lets another server lead")                                        \
 	X("reload",                    reload_run,                             \
 	    "Makes the agent read its configuration again")                    \
+	X("restart",                   restart_run,                            \
+	    "Restarts the daemons of this machine in turn")                    \
 	X("rtt",                       rtt_run,                                \
 	    "Estimates the round trip between nodes")                          \
 	X("services deregister",       services_deregister_run,                \

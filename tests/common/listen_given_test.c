@@ -95,7 +95,7 @@ take_all(void)
 
 	env_put("LISTEN_FDS", 2);
 	env_put("LISTEN_PID", getpid());
-	listen_given_read();
+	listen_given_read(-1);
 	CHECK(getenv("LISTEN_FDS") == NULL);
 	/* A socket of another type or port does not match. */
 	CHECK_EQ(
@@ -118,7 +118,7 @@ leave_one(void)
 	(void)bound(FIRST, SOCK_STREAM);
 	env_put("LISTEN_FDS", 1);
 	env_put("LISTEN_PID", getpid());
-	listen_given_read();
+	listen_given_read(-1);
 	listen_given_check();
 }
 
@@ -128,7 +128,7 @@ of_another(void)
 	(void)bound(FIRST, SOCK_STREAM);
 	env_put("LISTEN_FDS", 1);
 	env_put("LISTEN_PID", getppid());
-	listen_given_read();
+	listen_given_read(-1);
 	listen_given_check();
 }
 
@@ -138,7 +138,7 @@ no_socket(void)
 	CHECK_EQ(open("/dev/null", O_RDONLY), FIRST);
 	env_put("LISTEN_FDS", 1);
 	env_put("LISTEN_PID", getpid());
-	listen_given_read();
+	listen_given_read(-1);
 }
 
 static void
@@ -146,7 +146,7 @@ too_many(void)
 {
 	env_put("LISTEN_FDS", 65);
 	env_put("LISTEN_PID", getpid());
-	listen_given_read();
+	listen_given_read(-1);
 }
 
 static void
@@ -166,7 +166,7 @@ by_path(void)
 	unlink(at.sun_path);
 	env_put("LISTEN_FDS", 1);
 	env_put("LISTEN_PID", getpid());
-	listen_given_read();
+	listen_given_read(-1);
 	CHECK_EQ(listen_given_take(
 		     (struct sockaddr *)&other, sizeof(other), SOCK_STREAM),
 	    -1);
@@ -174,6 +174,36 @@ by_path(void)
 	    listen_given_take((struct sockaddr *)&at, sizeof(at), SOCK_STREAM),
 	    FIRST);
 	listen_given_check();
+}
+
+static void
+held_but_useless(void)
+{
+	uint16_t port = bound(FIRST, SOCK_STREAM);
+	struct buf why = { 0 };
+
+	(void)bound(FIRST + 1, SOCK_DGRAM);
+	CHECK_EQ(open("/dev/null", O_RDONLY), FIRST + 2);
+	env_put("LISTEN_FDS", 3);
+	env_put("LISTEN_PID", getpid());
+	setenv("LISTEN_FDNAMES", "held:held:held", 1);
+	listen_given_read(-1);
+	CHECK_EQ(
+	    listen_look("127.0.0.1", port, "gRPC", false, false, &why), ERR_OK);
+	CHECK_EQ(listen_tcp("127.0.0.1", port, "gRPC", false), FIRST);
+	listen_given_check();
+	CHECK(fcntl(FIRST, F_GETFD) >= 0);
+	CHECK(fcntl(FIRST + 1, F_GETFD) < 0);
+	CHECK(fcntl(FIRST + 2, F_GETFD) < 0);
+}
+
+static void
+test_useless_held_sockets_are_closed(void)
+{
+	struct buf said;
+
+	CHECK_EQ(child(held_but_useless, &said), 0);
+	buf_deinit(&said);
 }
 
 static void
@@ -225,6 +255,7 @@ main(void)
 {
 	RUN(test_sockets_are_found_by_address);
 	RUN(test_unused_socket_is_an_error);
+	RUN(test_useless_held_sockets_are_closed);
 	RUN(test_sockets_for_another_process_are_ignored);
 	RUN(test_other_files_are_refused);
 	return (tap_done());

@@ -233,6 +233,94 @@ run_dir() {
 	kill -TERM "$old"
 	wait_until 15 replaced httpd "$old"
 	wait_for_leader
+	not grep -q 'Daemon died' "$LOG"
+}
+
+# listeners: the sockets on the ports of HTTP, gRPC and DNS, with their inodes.
+listeners() {
+	ss -Hlntue src "$(address)" | awk '/:(8500|8502|8600) / { print $1, $5, $0 }' |
+		sed -E 's/^([^ ]+ [^ ]+) .*(ino:[0-9]+).*/\1 \2/' | sort
+}
+
+@test "the sockets of httpd and dnsd outlive them, also after kill -9" {
+	local before name old unix=$BATS_TEST_TMPDIR/http
+	launch_dev -hcl="addresses { http = \"$(address) unix://$unix\" }"
+	wait_for_leader
+	before=$(listeners && stat -c %i.%z "$unix")
+	[ "$(wc -l <<<"$before")" -eq 5 ]
+	for name in httpd dnsd; do
+		old=$(daemon $name)
+		kill -9 "$old"
+		wait_until 15 replaced $name "$old"
+	done
+	http GET /v1/status/leader
+	curl -sS --fail --unix-socket "$unix" http://x/v1/status/leader
+	dig +short +time=20 +tries=1 @"$(address)" -p 8600 n1.node.consul | grep -q .
+	[ "$(listeners && stat -c %i.%z "$unix")" = "$before" ]
+	# A socket whose file is gone is made anew.
+	rm "$unix"
+	"$PROCONSUL" restart -run-dir="$(run_dir)" httpd
+	curl -sS --fail --unix-socket "$unix" http://x/v1/status/leader
+}
+
+@test "a held socket that the configuration no longer names is closed" {
+	echo 'ports { dns = 8600 }' >"$BATS_TEST_TMPDIR/c.hcl"
+	launch_dev -config-file="$BATS_TEST_TMPDIR/c.hcl"
+	echo 'ports { dns = 8653 }' >"$BATS_TEST_TMPDIR/c.hcl"
+	kill -HUP "$PID"
+	wait_until 15 grep -q 'agent: Reloading configuration' "$LOG"
+	"$PROCONSUL" restart -run-dir="$(run_dir)" dnsd
+	dig +short +time=20 +tries=1 @"$(address)" -p 8653 n1.node.consul | grep -q .
+	not grep -q :8600 <(listeners)
+}
+
+@test "restart renews the daemons in turn, without an error or a delay" {
+	local before
+	launch -server -bootstrap-expect=1 -data-dir="$BATS_TEST_TMPDIR/data"
+	wait_until 10 grep -q 'Consul agent running!' "$LOG"
+	wait_for_leader
+	http PUT /v1/kv/a -d kept
+	before=$(pgrep -P "$PID")
+	run "$PROCONSUL" restart -run-dir="$(run_dir)"
+	[ "$status" -eq 0 ]
+	[ "$(cut -d: -f1 <<<"$output" | xargs)" = "raftd catalogd gossipd healthd httpd dnsd" ]
+	[[ ${lines[5]} == "dnsd: restarted in "*" ms, pid $(daemon dnsd)" ]]
+	not grep -qxF "$before" <(pgrep -P "$PID")
+	[ "$(http GET '/v1/kv/a?raw')" = kept ]
+	"$PROCONSUL" restart -run-dir="$(run_dir)" dnsd dnsd dnsd dnsd
+	[ "$(grep -c 'Daemon restarts as asked' "$LOG")" -eq 10 ]
+	not grep -q 'Daemon died\|Violation' "$LOG"
+}
+
+@test "restart names what is wrong, and stops at a daemon that fails" {
+	local httpd
+	run "$PROCONSUL" restart -run-dir=/nosuch
+	[ "$status" -eq 1 ]
+	[ "$output" = "Cannot restart: no daemon runs with the run directory /nosuch" ]
+	run "$PROCONSUL" restart httpd nosuch
+	[ "$status" -eq 1 ]
+	[ "$output" = 'No daemon is called "nosuch"' ]
+	launch_dev
+	httpd=$(daemon httpd)
+	kill -STOP "$(daemon dnsd)"
+	run "$PROCONSUL" restart -run-dir="$(run_dir)" -timeout=200ms dnsd httpd
+	[ "$status" -eq 1 ]
+	[ "$output" = "Restart failed: dnsd: does not end in time" ]
+	[ "$(daemon httpd)" = "$httpd" ]
+}
+
+@test "the agent stops catalogd last, and its ports first" {
+	local raftd
+	launch_dev
+	raftd=$(daemon raftd)
+	kill -STOP "$raftd"
+	kill -TERM "$PID"
+	wait_until 15 not daemon httpd
+	wait_until 15 not daemon dnsd
+	[ -z "$(listeners)" ]
+	daemon catalogd
+	kill -CONT "$raftd"
+	ended_with 1
 }
 
 @test "TERM right after consul leave does not change the status 0" {

@@ -128,6 +128,34 @@ operate() { # operate FOLDER
 	wait_until 20 has_service added
 }
 
+# listener: the inode of the socket of HTTP.
+listener() { ss -Hlnte src "$(address):8500" | grep -o 'ino:[0-9]*'; }
+
+is_new() { [ "$(pid_of "$1")" -gt 0 ] && [ "$(pid_of "$1")" != "$2" ]; } # is_new DAEMON PID
+
+keeper_said() { cat "$1"/proconsul-keeper-stdout-* | grep -q "$2"; } # keeper_said FOLDER TEXT
+
+# The keeper holds sockets and kills a daemon that hangs, also after its own
+# restart.
+keeper_works() { # keeper_works FOLDER
+	local socket pid
+	socket=$(listener)
+	"$PROCONSUL" restart -run-dir="$1/run"
+	kill -9 "$(pid_of httpd)"
+	wait_until 20 works
+	pid=$(pid_of dnsd)
+	kill -9 "$(control pid proconsul-keeper)"
+	wait_until 60 keeper_said "$1" 'dnsd: restarted'
+	is_new dnsd "$pid"
+	[ "$(listener)" = "$socket" ]
+	http PUT /v1/agent/reload
+	pid=$(pid_of dnsd)
+	kill -STOP "$pid"
+	wait_until 40 is_new dnsd "$pid"
+	keeper_said "$1" 'Daemon hangs, killing it: daemon=dnsd'
+	wait_until 20 works
+}
+
 @test "one program a daemon, each as its own user" {
 	is_root || skip "needs root"
 	unshare -m true || skip "needs namespaces"
@@ -145,8 +173,18 @@ operate() { # operate FOLDER
 	echo '_proconsul:x:61470:_gossipd,_raftd,_catalogd,_healthd,_httpd,_dnsd' >>"$folder/group"
 	write_daemons "$folder"
 	: >"$folder/before"
-	supervisor_start_with_users "$folder"
+	# The configuration and the key of TLS are root's alone.
+	"$BATS_TEST_DIRNAME/../lib/certificates" "$folder/conf/pem"
+	cat >"$folder/conf/tls.hcl" <<-END
+		cert_file = "$folder/conf/pem/server.pem"
+		key_file = "$folder/conf/pem/server-key.pem"
+		ports { https = 8501 }
+	END
+	chmod -R go= "$folder/conf"
+	PROCONSUL_WATCHDOG=6 supervisor_start_with_users "$folder"
 	operate "$folder"
+	keeper_works "$folder"
+	curl -sS --fail -k "https://$(address):8501/v1/status/leader"
 	# Each has only its own groups, and none has a capability.
 	[[ "$(identity raftd)" =~ ^61461:61461:[\ 0-9]*61470:0+$ ]]
 	[[ "$(identity healthd)" == "61463:61463: 61470:0000000000000000" ]]
@@ -155,6 +193,7 @@ operate() { # operate FOLDER
 	wait_until 30 all_stopped
 	control status proconsul:gossipd | grep -q 'EXITED\|STOPPED'
 	grep -q 'exited: gossipd (exit status 64; expected)' "$folder/supervisord.log"
+	wait_until 20 not listener
 }
 
 @test "one program a daemon, all as one user" {
@@ -172,6 +211,22 @@ operate() { # operate FOLDER
 	wait_until 20 works
 	wait_until 20 all_run
 	[[ "$(identity catalogd)" == "$(stat -c %u:%g "$folder"):"*":0000000000000000" ]]
+	"$PROCONSUL" restart -run-dir="$folder/run" httpd catalogd
+	wait_until 20 works
+}
+
+@test "one program a daemon, without a keeper" {
+	local folder=$BATS_FILE_TMPDIR/bare
+	mkdir "$folder"
+	write_daemons "$folder"
+	sed -i -e '/^user=/d; /^environment=/d; s/^startsecs=0/startretries=1000/' \
+		-e '/^\[program:proconsul-keeper/,/^$/s/^autorestart=.*/autorestart=false\nstartsecs=0/' \
+		-e 's/ daemon keeper / setup /' "$folder/daemons.conf"
+	chmod -R go+rX "$folder"
+	supervisor_start "$folder"
+	wait_until 30 works
+	"$PROCONSUL" restart -run-dir="$folder/run" dnsd
+	wait_until 20 works
 }
 
 # uids PID: users of that process and its children, as COUNT:UID.

@@ -168,10 +168,45 @@ now_ms() {
 	wait "$pid"
 	sed 's/^/# figure: load while it restarts: /' "$load" >&3
 	[ "$(grep -c ' lost=0 ' "$load")" -eq 6 ]
-	# Connections are refused only while httpd restarts, and not for long.
-	[ "$(grep -v '^httpd ' "$load" | grep -c ' refused=0 ')" -eq 5 ]
+	[ "$(grep -c ' refused=0 ' "$load")" -eq 6 ]
 	[ "$(sed -n 's/.*longest_ms=//p' "$load" | sort -n | tail -n 1)" -lt 5000 ]
 	all_are active
+}
+
+# listeners: the inodes of the sockets of HTTP and DNS.
+listeners() {
+	at_machine ss -Hlntue | grep -E ':(8500|8600) ' | grep -o 'ino:[0-9]*' | sort
+}
+
+@test "systemd holds the sockets through restart and kill -9, but not for a stopped unit" {
+	local before pid
+	before=$(listeners)
+	[ "$(wc -l <<<"$before")" -eq 3 ]
+	in_machine proconsul restart | sed 's/^/# figure: /' >&3
+	[ "${PIPESTATUS[0]}" -eq 0 ]
+	pid=$(pid_of httpd)
+	in_machine kill -9 "$pid"
+	wait_until 30 is_new httpd "$pid"
+	[ "$(listeners)" = "$before" ]
+	wait_until 30 answers
+	in_machine proconsul audit -quiet
+	# A new address on the same port takes the place of the held one.
+	configure zone <<<'addresses { dns = "0.0.0.0" }'
+	ctl reload proconsul.target
+	in_machine proconsul restart dnsd
+	at_machine dig +short +time=5 @127.0.0.2 -p 8600 consul.service.consul | grep -qx 127.0.0.1
+	in_machine rm /etc/proconsul.d/zone.hcl
+	ctl reload proconsul.target
+	# Clients do not wait for a daemon that cannot start.
+	drop_in proconsul-dnsd.service broken <<<$'[Service]\nExecStart=\nExecStart=/bin/false'
+	not in_machine proconsul restart -timeout=1s dnsd
+	wait_until 30 eval '[ "$(listeners | wc -l)" -eq 1 ]'
+	in_machine rm /run/systemd/system/proconsul-dnsd.service.d/broken.conf
+	ctl daemon-reload
+	ctl stop proconsul-httpd
+	wait_until 30 eval '[ -z "$(at_machine ss -Hlnt sport 8500)" ]'
+	ctl start proconsul-httpd
+	wait_until 30 all_are active
 }
 
 @test "a reload of the target reaches all daemons, and a refused one is reported" {

@@ -1,8 +1,11 @@
 /* Restarts of daemons that died, hang or flood the launcher. */
+#include <fcntl.h>
 #include <signal.h>
+#include <stdio.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "common/daemon/listen.h"
 #include "common/log/log.h"
 #include "proconsul/launcher/children.h"
 #include "tests/lib/tap.h"
@@ -177,6 +180,20 @@ test_flooding_daemon_is_killed(void)
 	waitpid(other->pid, &status, 0);
 }
 
+/* The daemon sends this text, with a descriptor unless that is -1. */
+static void
+say(struct children *c, const struct child *child, const char *text, int fd,
+    struct instant now)
+{
+	struct notify_message m = {
+		.sender.pid = child->pid, .fds = { fd }, .fd_count = fd >= 0
+	};
+
+	snprintf(m.text, sizeof(m.text), "%s", text);
+	(void)children_hear(c, &m, now);
+	notify_message_deinit(&m);
+}
+
 /* A SIGTERM that the launcher did not send ends a daemon, but only after a
  * moment. */
 static void
@@ -191,13 +208,80 @@ test_end_later(void)
 	CHECK_EQ(children_end(&c, now).ns, INSTANT_NEVER.ns);
 	child = &c.items[DAEMON_httpd];
 	child->pid = sleeper();
-	child_end_later(child, now);
+	say(&c, child, NOTIFY_RESTART, -1, now);
 	CHECK_EQ(children_end(&c, now).ns, now.ns + END_DELAY.ns);
 	CHECK_EQ(waitpid(child->pid, &status, WNOHANG), 0);
 	now = instant_add(now, END_DELAY);
 	CHECK_EQ(children_end(&c, now).ns, INSTANT_NEVER.ns);
 	CHECK_EQ(waitpid(child->pid, &status, 0), child->pid);
 	CHECK(WIFSIGNALED(status) && WTERMSIG(status) == SIGTERM);
+}
+
+static void
+test_planned_ends_cause_no_delay(void)
+{
+	struct child child = { .restart_at = INSTANT_NEVER };
+	struct instant now = { 1000 * MS };
+
+	for (unsigned i = 0; i < 1000; i++) {
+		child_begin(&child, 1, now);
+		child_ended(&child, now);
+		CHECK_EQ(delay_ms(&child, now), 0);
+	}
+	CHECK_EQ(life_of(&child, &now, 10), 0);
+}
+
+static bool
+is_open(int fd)
+{
+	return (fcntl(fd, F_GETFD) >= 0);
+}
+
+static void
+test_sockets_are_held_for_a_while(void)
+{
+	struct children c;
+	struct instant now = { 1000 * MS };
+	struct child *child = &c.items[DAEMON_httpd];
+	int fd = listen_tcp("127.0.0.1", 0, "HTTP", false);
+
+	children_init(&c);
+	child_begin(child, 100000000, now);
+	say(&c, child, NOTIFY_STORE, fd, now);
+	CHECK_EQ(children_expire(&c, now).ns, INSTANT_NEVER.ns);
+	child_died(child, now);
+	/* Successors that die at their start gain no time. */
+	child_begin(child, 100000001, now);
+	child_died(child, instant_add(now, SECONDS(1)));
+	CHECK_EQ(children_expire(&c, now).ns, now.ns + HOLD_TIME.ns);
+	CHECK(is_open(fd));
+	children_expire(&c, instant_add(now, HOLD_TIME));
+	CHECK(!is_open(fd));
+}
+
+/* A daemon that has served clients may have been taken over. */
+static void
+test_only_listeners_of_a_starting_daemon_are_held(void)
+{
+	struct children c;
+	struct instant now = { 1000 * MS };
+	struct child *child = &c.items[DAEMON_dnsd];
+	int held = listen_udp("127.0.0.1", 0, "DNS", false);
+	int late = listen_udp("127.0.0.1", 0, "DNS", false);
+	int file = open("/dev/null", O_RDONLY);
+
+	children_init(&c);
+	child_begin(child, 100000000, now);
+	say(&c, child, NOTIFY_STORE, held, now);
+	say(&c, child, NOTIFY_STORE, file, now);
+	say(&c, child, "READY=1", -1, now);
+	say(&c, child, NOTIFY_STORE, late, now);
+	say(&c, child, NOTIFY_RELEASE, -1, now);
+	CHECK(is_open(held));
+	CHECK(!is_open(file));
+	CHECK(!is_open(late));
+	children_release(&c);
+	CHECK(!is_open(held));
 }
 
 int
@@ -212,5 +296,8 @@ main(void)
 	RUN(test_a_late_launcher_kills_nobody);
 	RUN(test_flooding_daemon_is_killed);
 	RUN(test_end_later);
+	RUN(test_planned_ends_cause_no_delay);
+	RUN(test_sockets_are_held_for_a_while);
+	RUN(test_only_listeners_of_a_starting_daemon_are_held);
 	return (tap_done());
 }

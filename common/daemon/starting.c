@@ -1,0 +1,42 @@
+/* The lock of a daemon that is starting; see starting.h. */
+#include <fcntl.h>
+#include <limits.h>
+#include <stdio.h>
+#include <unistd.h>
+
+#include "common/metrics/metrics_read.h"
+#include "starting.h"
+
+static int
+folder_open(const char *run_dir)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), "%s/" METRICS_FOLDER, run_dir);
+	return (open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC));
+}
+
+int
+starting_begin(const char *run_dir, enum daemon_id id)
+{
+	struct flock lock = { .l_type = F_RDLCK, .l_start = id, .l_len = 1 };
+	int fd = folder_open(run_dir);
+
+	/* Without the lock, the daemon only seems to be ready too early. */
+	(void)fcntl(fd, F_SETLK, &lock);
+	return (fd);
+}
+
+bool
+starting_is_under_way(const char *run_dir, enum daemon_id id)
+{
+	struct flock lock = { .l_type = F_WRLCK, .l_start = id, .l_len = 1 };
+	int fd = folder_open(run_dir);
+	bool is_locked;
+
+	if (fd < 0)
+		return (false);
+	is_locked = fcntl(fd, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
+	close(fd);
+	return (is_locked);
+}

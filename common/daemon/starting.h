@@ -1,0 +1,18 @@
+/*
+ * Shows other processes that a daemon is not ready yet, under any supervisor.
+ *
+ * From before it makes its metrics page until it is ready, the daemon has a
+ * read lock on one byte of RUN/metrics: the byte of its id.
+ */
+#ifndef COMMON_DAEMON_STARTING_H
+#define COMMON_DAEMON_STARTING_H
+
+#include <stdbool.h>
+
+#include "common/base/wiring.h"
+
+/* Returns a descriptor to close when the daemon is ready, or -1. */
+int starting_begin(const char *run_dir, enum daemon_id);
+bool starting_is_under_way(const char *run_dir, enum daemon_id);
+
+#endif

@@ -1,0 +1,340 @@
+/*
+ * `daemon keeper`: the launcher's work for daemons that supervisord starts. It
+ * reads their configuration, kills one that hangs, and holds their listening
+ * sockets. Daemons report to it as common/daemon/keeper.h says.
+ */
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <sys/file.h>
+#include <sys/resource.h>
+#include <sys/stat.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include "agent_place.h"
+#include "children.h"
+#include "common/daemon/configuration.h"
+#include "common/daemon/keeper.h"
+#include "common/daemon/privsep.h"
+#include "common/log/log.h"
+#include "configuration_server.h"
+#include "daemon_process.h"
+#include "place_parts.h"
+#include "proconsul/lib/command.h"
+
+#define LOG_NAME "agent.keeper"
+
+/* Daemons without a launcher also report their reloads. */
+#define KEEPER_SAID_MAX 1000
+#define NUDGE_DELAY	MILLISECONDS(15)
+
+struct keeper_options {
+	const char *run_dir;
+	int own_argc; /* the flags of `agent` follow our own */
+	int argc;
+	char **argv;
+};
+
+/* clang-format off */
+static const struct flag flags[] = {
+	{ "run-dir", FLAG_TEXT, offsetof(struct keeper_options, run_dir),
+	    "string", "Run directory of the daemons.", NULL, false },
+	FLAGS_END,
+};
+/* clang-format on */
+
+/* A daemon's process, which is not our child. */
+struct ward {
+	int pidfd; /* owned; -1: not running */
+	int asker; /* owned; waits for the answer to its start; or -1 */
+	struct instant nudge_at;
+};
+
+struct keeper {
+	struct children children;
+	struct ward wards[DAEMON_COUNT];
+	struct configuration_server configuration;
+	int notify; /* owned */
+};
+
+/* --- Daemons that start and end. --- */
+
+static void
+fd_close(int *fd)
+{
+	if (*fd >= 0)
+		close(*fd);
+	*fd = -1;
+}
+
+/* Once all daemons have ended, the next start is one of the whole agent. */
+static void
+ended_look(struct keeper *k, enum daemon_id id)
+{
+	struct child *child = &k->children.items[id];
+	struct ward *ward = &k->wards[id];
+	struct pollfd end = { .fd = ward->pidfd, .events = POLLIN };
+	struct instant now = instant_now();
+
+	if (ward->pidfd < 0 || poll(&end, 1, 0) != 1)
+		return;
+	fd_close(&ward->pidfd);
+	fd_close(&ward->asker);
+	log_info(LOG_NAME, "Daemon has ended", "daemon=%s", daemon_name(id));
+	if (child->has_stopped)
+		child_ended(child, now);
+	else
+		child_died(child, now);
+	ward->nudge_at = instant_add(now, NUDGE_DELAY);
+	if (children_count_running(&k->children) > 0)
+		return;
+	children_release(&k->children);
+	configuration_forget(k->children.run_dir);
+}
+
+/* A process may start as a daemon if it has that daemon's user or ours, is no
+ * other daemon, and has no predecessor that runs. */
+static bool
+may_start(struct keeper *k, enum daemon_id id, const struct ucred *sender)
+{
+	ended_look(k, id);
+	return (sender->pid > 0 && k->children.items[id].pid == 0 &&
+		children_find(&k->children, sender->pid) == NULL &&
+		(sender->uid == geteuid() ||
+		    sender->uid == privsep_declared(id).uid));
+}
+
+static void
+on_start(struct keeper *k, struct notify_message *m)
+{
+	enum daemon_id id;
+	struct child *child;
+	struct instant due;
+
+	if (m->fd_count != 1 ||
+	    !daemon_find(m->text + strlen(KEEPER_START), &id) ||
+	    !may_start(k, id, &m->sender))
+		return;
+	k->wards[id].pidfd = (int)syscall(SYS_pidfd_open, m->sender.pid, 0);
+	if (k->wards[id].pidfd < 0)
+		return;
+	k->wards[id].asker = m->fds[0];
+	m->fd_count = 0;
+	child = &k->children.items[id];
+	due = child->restart_at;
+	child_begin(child, m->sender.pid, instant_now());
+	child->restart_at = due.ns == INSTANT_NEVER.ns ? child->started : due;
+}
+
+static void
+on_notify(struct keeper *k)
+{
+	struct notify_message m;
+
+	for (unsigned i = 0;
+	     i < NOTIFY_TURN_MAX && notify_receive(k->notify, &m); i++) {
+		if (strncmp(m.text, KEEPER_START, strlen(KEEPER_START)) == 0)
+			on_start(k, &m);
+		else
+			(void)children_hear(&k->children, &m, instant_now());
+		notify_message_deinit(&m);
+	}
+}
+
+/* Answer a daemon's start, but late if its predecessors died young.
+ * Returns when to call again. */
+static struct instant
+start_answer(struct keeper *k, enum daemon_id id, struct instant now)
+{
+	const struct child *child = &k->children.items[id];
+	struct ward *ward = &k->wards[id];
+	char text[32];
+
+	if (ward->asker < 0)
+		return (INSTANT_NEVER);
+	if (instant_before(now, child->restart_at))
+		return (child->restart_at);
+	snprintf(
+	    text, sizeof(text), "%" PRId64, k->children.watchdog.ns / 1000);
+	(void)notify_transmit(
+	    ward->asker, text, child->held, child->held_count, MSG_DONTWAIT);
+	fd_close(&ward->asker);
+	return (INSTANT_NEVER);
+}
+
+/* supervisord notes an end in one turn of its loop and starts the successor in
+ * the next, which takes a second unless a program writes something. */
+static struct instant
+nudge(struct keeper *k, enum daemon_id id, struct instant now)
+{
+	struct ward *ward = &k->wards[id];
+
+	if (instant_before(now, ward->nudge_at))
+		return (ward->nudge_at);
+	if (ward->pidfd < 0)
+		log_info(LOG_NAME, "Waiting for its successor", "daemon=%s",
+		    daemon_name(id));
+	return (ward->nudge_at = INSTANT_NEVER);
+}
+
+static void
+turn(struct keeper *k)
+{
+	struct pollfd fds[DAEMON_COUNT + 2] = {
+		[DAEMON_COUNT] = { k->notify, POLLIN, 0 },
+		[DAEMON_COUNT + 1] = { k->configuration.events, POLLIN, 0 },
+	};
+	struct instant now = instant_now();
+	struct instant next = earlier(children_watch(&k->children, now),
+	    children_expire(&k->children, now));
+	enum daemon_id id;
+
+	for (id = 0; id < DAEMON_COUNT; id++) {
+		next = earlier(next, start_answer(k, id, now));
+		next = earlier(next, nudge(k, id, now));
+		fds[id] = (struct pollfd){ k->wards[id].pidfd, POLLIN, 0 };
+	}
+	if (poll(fds, DAEMON_COUNT + 2, wait_ms(next)) < 0 && errno != EINTR)
+		fatal("poll: %s", strerror(errno));
+	on_notify(k);
+	for (id = 0; id < DAEMON_COUNT; id++)
+		if (fds[id].revents != 0)
+			ended_look(k, id);
+	if (fds[DAEMON_COUNT + 1].revents != 0)
+		configuration_serve(&k->configuration, &k->children);
+}
+
+/* --- Our own start. --- */
+
+/* Take on the daemons that run already. They count as not ready, so that we may
+ * hold the sockets that they offer before they end. */
+static void
+running_adopt(struct keeper *k)
+{
+	struct buf ignored = { 0 };
+	struct daemon_process p;
+
+	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++) {
+		k->wards[id] = (struct ward){ -1, -1, INSTANT_NEVER };
+		if (daemon_process_open(
+			&p, k->children.run_dir, id, &ignored) != ERR_OK)
+			continue;
+		child_begin(&k->children.items[id], p.pid, instant_now());
+		k->wards[id].pidfd = p.pidfd;
+		p.pidfd = -1;
+		daemon_process_close(&p);
+	}
+	buf_deinit(&ignored);
+}
+
+/* Daemons that ran before us have no connection to our reader, and their
+ * sandboxes let them make none: restart them in turn. */
+static void
+running_renew(const struct keeper_options *o)
+{
+	pid_t keeper = getpid(), pid;
+
+	log_info(LOG_NAME, "Restarting the daemons that run already", "");
+	signal(SIGCHLD, SIG_IGN);
+	pid = fork();
+	if (pid < 0)
+		fatal("fork: %s", strerror(errno));
+	signal(SIGCHLD, pid == 0 ? SIG_DFL : SIG_IGN);
+	if (pid > 0)
+		return;
+	privsep_tie_to_parent(keeper);
+	(void)close_range(STDERR_FILENO + 1, ~0U, 0);
+	_exit(restart_run(o->own_argc, o->argv));
+}
+
+static enum err
+socket_share(const char *path, struct buf *why)
+{
+	if (chown(path, (uid_t)-1, privsep_page_gid()) != 0 ||
+	    chmod(path, 0660) != 0)
+		return (place_error(why, "chmod", path));
+	return (ERR_OK);
+}
+
+/* The notify socket comes last, because daemons wait for it. */
+static enum err
+sockets_open(struct keeper *k, struct buf *why)
+{
+	const char *run_dir = k->children.run_dir;
+	char path[PLACE_PATH_MAX];
+	int lock = open(run_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	enum err err;
+
+	if (lock < 0)
+		return (place_error(why, "open", run_dir));
+	if (flock(lock, LOCK_EX | LOCK_NB) != 0) {
+		buf_printf(
+		    why, "%s has a keeper or a launcher already", run_dir);
+		return (ERR_REFUSED);
+	}
+	unlink(place_path(path, run_dir, CONFIGURATION_SOCKET));
+	err = configuration_listen(&k->configuration, run_dir, why);
+	if (err == ERR_OK)
+		err = socket_share(path, why);
+	unlink(place_path(path, run_dir, KEEPER_SOCKET));
+	if (err == ERR_OK)
+		err =
+		    place_notify_make(run_dir, KEEPER_SOCKET, &k->notify, why);
+	return (err == ERR_OK ? socket_share(path, why) : err);
+}
+
+static int
+keeper_work(struct run *run, const void *options)
+{
+	const struct keeper_options *o = options;
+	struct keeper k;
+	bool is_first;
+
+	if (*o->run_dir == '\0')
+		return (say_error("Must specify -run-dir"));
+	/* A core file would have the tokens and keys. */
+	(void)setrlimit(RLIMIT_CORE, &(struct rlimit){ 0, 0 });
+	signal(SIGHUP, SIG_IGN);
+	children_init(&k.children);
+	children_read_watchdog(&k.children);
+	k.children.said_max = KEEPER_SAID_MAX;
+	k.children.run_dir = o->run_dir;
+	k.children.argc = o->argc - o->own_argc;
+	k.children.argv = o->argv + o->own_argc;
+	running_adopt(&k);
+	is_first = children_count_running(&k.children) == 0;
+	if (is_first && setup_run(o->argc, o->argv) != 0)
+		return (1);
+	if (sockets_open(&k, &run->why) != ERR_OK)
+		return (run_fail(run, "Cannot keep the daemons"));
+	privsep_bound_launcher();
+	if (!is_first)
+		running_renew(o);
+	for (;;)
+		turn(&k);
+}
+
+static const struct command_spec spec = {
+	.usage = "daemon keeper [options] [AGENT_OPTION...]",
+	.about = "Serves daemons that supervisord starts one by one: makes "
+		 "their directories, reads their configuration, kills one "
+		 "that hangs, and holds the listening sockets of httpd and "
+		 "dnsd. Runs until it gets a signal.",
+	.flags = flags,
+	.work = keeper_work,
+};
+
+int
+daemon_keeper_run(int argc, char **argv)
+{
+	struct keeper_options options = {
+		.run_dir = "",
+		.own_argc = command_own_flags(flags, argc, argv),
+		.argc = argc,
+		.argv = argv,
+	};
+
+	return (command_main(&spec, options.own_argc, argv, &options));
+}

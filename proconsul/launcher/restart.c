@@ -1,0 +1,226 @@
+/* `restart`: ends the daemons of this machine in turn, and waits until their
+ * supervisor has started each again. */
+#include <poll.h>
+#include <signal.h>
+
+#include "common/daemon/starting.h"
+#include "daemon_process.h"
+#include "proconsul/audit/audit.h"
+#include "proconsul/lib/command.h"
+
+#define LOOK_MS	   5
+#define SUITES_MAX 64
+
+struct restart_options {
+	const char *run_dir;
+	struct duration timeout;
+};
+
+/* clang-format off */
+static const struct flag flags[] = {
+	{ "run-dir", FLAG_TEXT, offsetof(struct restart_options, run_dir),
+	    "directory", "Run directory of the daemons; needed only if several "
+	    "agents run here.", NULL, false },
+	{ "timeout", FLAG_DURATION, offsetof(struct restart_options, timeout),
+	    "duration", "How long to wait for each daemon; 1m by default.",
+	    NULL, false },
+	FLAGS_END,
+};
+/* clang-format on */
+
+/* Those that clients talk to come last. */
+static const enum daemon_id order[DAEMON_COUNT] = { DAEMON_raftd,
+	DAEMON_catalogd, DAEMON_gossipd, DAEMON_healthd, DAEMON_httpd,
+	DAEMON_dnsd };
+
+/* The restart of one daemon. */
+struct renewal {
+	const char *run_dir;
+	enum daemon_id id;
+	struct instant deadline;
+	struct buf *why; /* lent */
+};
+
+static enum err
+failure(const struct renewal *r, const char *what)
+{
+	buf_reset(r->why);
+	buf_printf(r->why, "%s: %s", daemon_name(r->id), what);
+	return (ERR_REFUSED);
+}
+
+static bool
+is_late(const struct renewal *r)
+{
+	return (!instant_before(instant_now(), r->deadline));
+}
+
+/* A process that exits loses its command line before its locks, and its pidfd
+ * shows the end only after both. */
+static bool
+is_exiting(const struct daemon_process *p)
+{
+	struct buf text = { 0 };
+	char path[64];
+	bool is_empty;
+
+	snprintf(path, sizeof(path), "/proc/%ld/cmdline", (long)p->pid);
+	is_empty = audit_file_read(path, &text) && text.size == 0;
+	buf_deinit(&text);
+	return (is_empty || daemon_process_wait(p, 0));
+}
+
+static enum err
+ready_wait(const struct renewal *r, const struct daemon_process *p)
+{
+	while (starting_is_under_way(r->run_dir, r->id)) {
+		if (is_late(r))
+			return (failure(r, "is not ready in time"));
+		if (daemon_process_wait(p, LOOK_MS))
+			break;
+	}
+	if (is_exiting(p))
+		return (failure(r, "ended while it started; its log says why"));
+	return (ERR_OK);
+}
+
+static enum err
+predecessor_end(const struct renewal *r)
+{
+	struct daemon_process p;
+	enum err err = daemon_process_open(&p, r->run_dir, r->id, r->why);
+
+	if (err == ERR_OK)
+		err = ready_wait(r, &p);
+	if (err == ERR_OK)
+		err = daemon_process_signal(&p, SIGTERM, r->why);
+	while (err == ERR_OK && !daemon_process_wait(&p, LOOK_MS))
+		if (is_late(r))
+			err = failure(r, "does not end in time");
+	daemon_process_close(&p);
+	return (err);
+}
+
+static enum err
+successor_wait(const struct renewal *r, pid_t *pid)
+{
+	struct daemon_process p;
+	enum err err;
+
+	while (daemon_process_open(&p, r->run_dir, r->id, r->why) != ERR_OK) {
+		buf_reset(r->why);
+		if (is_late(r))
+			return (failure(r, "has ended and is not back in time; "
+					   "see its log and its supervisor"));
+		(void)poll(NULL, 0, LOOK_MS);
+	}
+	*pid = p.pid;
+	err = ready_wait(r, &p);
+	daemon_process_close(&p);
+	return (err);
+}
+
+static enum err
+renew(const char *run_dir, enum daemon_id id, struct duration timeout,
+    struct buf *why)
+{
+	struct instant begun = instant_now();
+	struct renewal r = { run_dir, id, instant_add(begun, timeout), why };
+	enum err err = predecessor_end(&r);
+	pid_t pid = 0;
+
+	if (err == ERR_OK)
+		err = successor_wait(&r, &pid);
+	if (err == ERR_OK)
+		printf("%s: restarted in %" PRId64 " ms, pid %ld\n",
+		    daemon_name(id),
+		    instant_since(instant_now(), begun).ns / 1000000,
+		    (long)pid);
+	return (err);
+}
+
+/* Returns the one agent that runs outside containers, or NULL and run->why. */
+static const struct audit_suite *
+suite_find(struct run *run, const char *only)
+{
+	struct audit_suite *suites =
+	    arena_array(&run->arena, SUITES_MAX, sizeof(*suites));
+	size_t missed, own = 0;
+	size_t count = audit_suites_find(&run->arena,
+	    *only != '\0' ? only : NULL, suites, SUITES_MAX, &missed);
+
+	while (own < count && *suites[own].root == '\0')
+		own++;
+	if (own == 1)
+		return (&suites[0]);
+	if (own == 0 && *only != '\0')
+		buf_printf(&run->why,
+		    "no daemon runs with the run directory %s", only);
+	else if (own == 0)
+		buf_put_text(&run->why, "no daemon runs here");
+	else
+		buf_put_text(&run->why, "several agents run here; choose one:");
+	for (size_t i = 0; i < own; i++)
+		buf_printf(&run->why, "\n  -run-dir=%s",
+		    run_quote(run, suites[i].run_dir));
+	return (NULL);
+}
+
+static bool
+suite_has(const struct audit_suite *suite, enum daemon_id id)
+{
+	for (size_t i = 0; i < suite->count; i++)
+		if (suite->processes[i].subject == id)
+			return (true);
+	return (false);
+}
+
+static int
+restart_work(struct run *run, const void *options)
+{
+	const struct restart_options *o = options;
+	int count = run->argc > 0 ? run->argc : DAEMON_COUNT;
+	enum daemon_id *ids =
+	    arena_array(&run->arena, (size_t)count, sizeof(*ids));
+	const struct audit_suite *suite;
+
+	for (int i = 0; i < count; i++) {
+		if (run->argc == 0)
+			ids[i] = order[i];
+		else if (!daemon_find(run->argv[i], &ids[i]))
+			return (say_error(
+			    "No daemon is called \"%s\"", run->argv[i]));
+	}
+	if (o->timeout.ns <= 0)
+		return (say_error("-timeout must be positive"));
+	if ((suite = suite_find(run, o->run_dir)) == NULL)
+		return (run_fail(run, "Cannot restart"));
+	for (int i = 0; i < count; i++) {
+		if (run->argc == 0 && !suite_has(suite, ids[i]))
+			printf(
+			    "%s: does not run, skipped\n", daemon_name(ids[i]));
+		else if (renew(suite->run_dir, ids[i], o->timeout, &run->why) !=
+			 ERR_OK)
+			return (run_fail(run, "Restart failed"));
+		fflush(stdout);
+	}
+	return (0);
+}
+
+static const struct command_spec spec = {
+	.usage = "restart [options] [DAEMON...]",
+	.about = "Restarts daemons of this machine, all unless some are named, "
+		 "each when the one before is ready. The agent stays in its "
+		 "cluster, and requests wait meanwhile. Stops at the first "
+		 "daemon that does not come back.",
+	.flags = flags,
+	.work = restart_work,
+};
+
+int
+restart_run(int argc, char **argv)
+{
+	struct restart_options options = { "", SECONDS(60) };
+
+	return (command_main(&spec, argc, argv, &options));
+}
