@@ -17,7 +17,7 @@ RUN_TESTS  = tests/run --build $(BUILD) $(if $(STRICT),--strict)
 CONSUL_REAL ?= $(shell tests/lib/tool consul)/usr/bin/consul
 # Fetched before the tests start, since these have no network.
 TOOLS	  := haproxy patroni postgresql prometheus python3-consul python3-consul2 \
-	    serf supervisor ruff npm:consul
+	    serf supervisor ruff npm:consul go porcupine
 # A make that uses all cores, unless it was given -j.
 BUILD_ALL  = $(MAKE) --no-print-directory $(if $(filter -j%,$(MAKEFLAGS)),,-j$(CORES))
 

@@ -2,7 +2,7 @@
 """Makes faults in a cluster under load, and then checks all answers.
 
     chaos.py [--kind ours|real] [--seed N] [--seconds N] [--faults NAME,...]
-             [--servers 3] [--clients 1] [--multiplier 1] [--keep]
+             [--targets ROLE:DAEMON,...] [--servers 3] [--clients 1] [--multiplier 1] [--keep]
 
 Three servers and a client in network namespaces of their own; clients read,
 write and lock keys through all of them (load.py) while one fault after another
@@ -11,7 +11,11 @@ comes and goes, chosen by the seed. Then all faults end, and these must hold:
   every key's history is linearizable (history.py), default reads included;
   every acknowledged write to a key that is written once is there;
   no term had two leaders; all servers have the same state;
-  each stream of changes, replayed, gives that state (replay.py).
+  each stream of changes, replayed, gives that state (replay.py);
+  a checker that is not ours passes the histories, too (porcupine.py).
+
+The faults away_daemon and restart_daemon hit each of the targets in turn: by default all
+six daemons, on the leader, a follower and a client.
 
 A test cannot set the clock of the whole machine, and time namespaces shift only the
 monotonic clock. So the fault `clock` uses a library that is preloaded into our agents
@@ -19,21 +23,31 @@ monotonic clock. So the fault `clock` uses a library that is preloaded into our 
 """
 import argparse
 import collections
+import ctypes
 import os
 import random
 import shutil
+import signal
 import subprocess
 import sys
 import time
 
 import network
+import porcupine
 import replay
-from agents import DAEMONS, Clock, Cluster, wait_for
+from agents import DAEMONS, OURS, Clock, Cluster, wait_for
 from history import check
 from load import Watcher, Worker, differences, leaders_logged_and_seen, read
 
-WORKERS = 6
+ROAMING = 3  # workers that ask any agent; each agent also has a worker of its own
 DISK_MIB = 96
+TARGETS = [f"{role}:{name}" for role in ("leader", "follower", "client") for name in DAEMONS]
+
+
+def in_turn(rng, items):
+    """Yield all items in a random order, again and again."""
+    while True:
+        yield from rng.sample(items, len(items))
 
 
 class Chaos:
@@ -47,13 +61,16 @@ class Chaos:
             settings={"performance": {"raft_multiplier": options.multiplier}})
         self.begun = time.monotonic()
         self.done = collections.Counter()
-        self.heals = []
-        self.faults = self.possible()
+        self.ops = []
+        self.faults = in_turn(self.rng, self.possible())
+        self.away_targets = in_turn(self.rng, options.targets)
+        self.restart_targets = in_turn(self.rng, options.targets)
 
     def possible(self):
         names = ["kill_leader", "kill_server", "kill_client", "stop_leader", "stop_server"]
         if self.options.kind == "ours":
-            names += ["kill_daemon", "kill_daemon", "stop_daemon"]
+            names += ["kill_daemon", "kill_daemon", "stop_daemon", "transfer_leader"]
+            names += ["away_daemon", "restart_daemon"] * 3
         if network.is_private():
             names += ["partition_leader", "partition_server", "partition_one_way"]
             if self.mount_disk():
@@ -62,6 +79,7 @@ class Chaos:
                 names.append("clock_jump")
         if self.options.faults:
             names = [name for name in self.options.faults.split(",") if name in names]
+        assert names, f"none of these faults can be made here: {self.options.faults}"
         return names
 
     def mount_disk(self):
@@ -76,7 +94,7 @@ class Chaos:
         self.clock = Clock(self.cluster.servers[0], self.cluster.folder)
         return self.clock.is_loaded
 
-    # --- Faults: each function begins one and returns the function that ends it. ---
+    # --- Faults: each function begins one. If the fault lasts, it returns what ends it. ---
 
     def leader(self):
         return self.cluster.leader() or self.rng.choice(self.cluster.servers)
@@ -100,7 +118,44 @@ class Chaos:
         pid = agent.daemon(name)
         if pid:
             os.kill(pid, 9)
-        return lambda: None
+
+    def target(self, targets):
+        """The agent, name and pid of the next of these daemons, once all agents have started."""
+        role, name = next(targets).split(":")
+        self.cluster.wait_for_write()
+        leader = self.cluster.wait_for_leader()
+        others = {"leader": [], "client": self.cluster.clients,
+                  "follower": [server for server in self.cluster.servers if server is not leader]}
+        agent = self.rng.choice(others[role] or [leader])
+        self.detail = f" {name} of {role} {agent.name}"
+        return agent, name, wait_for(f"{name} runs on {agent.name}", lambda: agent.daemon(name))
+
+    def away_daemon(self):
+        """End a daemon while its launcher is stopped, so that nobody starts the next."""
+        agent, name, pid = self.target(self.away_targets)
+        how = self.rng.choice([signal.SIGTERM, signal.SIGKILL])
+        self.detail += f" by {how.name}"
+        agent.process.send_signal(signal.SIGSTOP)
+        ctypes.CDLL(None).sigqueue(pid, how, None)  # SIGTERM by kill(2) only asks the launcher
+        wait_for(f"{name} ends on {agent.name}", lambda: pid not in agent.pids())
+        return lambda: agent.process.send_signal(signal.SIGCONT)
+
+    def restart_daemon(self):
+        agent, name, pid = self.target(self.restart_targets)
+        agent.send_signal(signal.SIGTERM, [pid])
+        wait_for(f"a new {name} on {agent.name}", lambda: agent.daemon(name) not in (pid, None))
+
+    def transfer_leader(self):
+        """The cluster may still be recovering from the last fault, so the command may fail."""
+        agent = self.rng.choice(self.cluster.agents)
+        command = [OURS, "operator", "raft", "transfer-leader", f"-http-addr={agent.address}:8500"]
+
+        def is_transferred():
+            done = subprocess.run(command, capture_output=True, text=True)
+            if done.returncode != 0:
+                self.say(done.stderr.strip())
+            return done.returncode == 0
+        wait_for(f"a transfer through {agent.name}", is_transferred, 60, every=1)
 
     def stop(self, agent):
         agent.pause()
@@ -155,16 +210,17 @@ class Chaos:
 
     def round(self):
         """Make one fault, for a time chosen by the seed, and pause after it."""
-        name = self.rng.choice(self.faults)
+        name = next(self.faults)
         lasting = self.rng.uniform(0.3, 6.0 * self.options.multiplier ** 0.5)
         peace = self.rng.uniform(0.2, 3.0)
         self.done[name] += 1
-        begun = time.monotonic() - self.begun
+        begun, self.detail = time.monotonic() - self.begun, ""
         heal = getattr(self, name)()
-        if name != "kill_daemon":
+        if heal:
             time.sleep(lasting)
-        heal()
-        self.say(f"{begun:6.1f} s {name} {time.monotonic() - self.begun - begun:.1f} s")
+            heal()
+        took = time.monotonic() - self.begun - begun
+        self.say(f"{begun:6.1f} s {name}{self.detail} {took:.1f} s")
         time.sleep(peace)
 
     def run(self):
@@ -176,21 +232,27 @@ class Chaos:
             "/v1/catalog/register", b'{"Node":"locks","Address":"192.0.2.1"}'))
         addresses = [agent.address for agent in cluster.agents]
         reads = tuple(self.options.reads.split(","))
-        self.workers = [Worker(n, addresses, self.options.seed, reads)
-                        for n in range(WORKERS)]
+        # An agent's own worker awaits late answers, and goes on while other agents hang. The
+        # roaming ones give up soon, so that an agent that hangs is asked anew.
+        plans = [([address], 12) for address in addresses] + [(addresses, 1)] * ROAMING
+        self.workers = [Worker(n, asked, self.options.seed, reads, timeout)
+                        for n, (asked, timeout) in enumerate(plans)]
         self.watcher = Watcher(cluster.servers)
         threads = [*self.workers, self.watcher, replay.Writer(addresses, self.options.seed)]
         self.readers = replay.start(addresses) if self.options.kind == "ours" else []
         self.begun = time.monotonic()
         for thread in threads:
             thread.start()
-        while time.monotonic() - self.begun < self.options.seconds:
-            self.round()
-        time.sleep(1)
-        for thread in threads:
-            thread.going = False
-        for thread in threads:
-            thread.join(30)
+        try:
+            while time.monotonic() - self.begun < self.options.seconds:
+                self.round()
+            time.sleep(1)
+        finally:
+            for thread in threads:
+                thread.going = False
+            for thread in threads:
+                thread.join(30)
+            self.ops = [op for worker in self.workers for op in worker.ops]
         cluster.wait_for_leader()
         cluster.wait_for_write()
 
@@ -203,21 +265,20 @@ class Chaos:
                 if fine and key not in known]
         assert not lost, f"{len(lost)} acknowledged writes are lost: {lost[:10]}"
         link, ops = self.workers[0].links[0], []
-        for key in sorted({op.key for worker in self.workers for op in worker.ops}):
+        for key in sorted({op.key for op in self.ops}):
             op = wait_for("a last read of " + key, lambda k=key: read(link, k, "consistent"), 20)
             op.note = "at the end"
             ops.append(op)
         return ops
 
     def check_history(self):
-        ops = [op for worker in self.workers for op in worker.ops]
-        unknown = sum(op.returned is None for op in ops)
+        unknown = sum(op.returned is None for op in self.ops)
         alone = sum(fine for worker in self.workers for fine in worker.alone.values())
-        self.say(f"{len(ops)} operations, {unknown} of unknown outcome, "
+        self.say(f"{len(self.ops)} operations, {unknown} of unknown outcome, "
                  f"{alone} acknowledged keys of their own; faults: "
                  + ", ".join(f"{name} {count}" for name, count in sorted(self.done.items())))
-        ops += self.last_reads()
-        bad = check(ops)
+        self.ops += self.last_reads()
+        bad = check(self.ops)
         assert not bad, "not linearizable:\n" + "\n".join(
             f"{key}: {verdict.why}" for key, verdict in list(bad.items())[:3])
         assert alone > self.options.seconds, "hardly anything was written"
@@ -239,6 +300,9 @@ class Chaos:
     def check_streams(self):
         self.say(replay.check(self.readers, self.cluster.servers[0]))
 
+    def check_porcupine(self):
+        self.say(porcupine.check(self.ops, self.cluster.folder))
+
     def end(self):
         self.net.heal()
         self.cluster.stop()
@@ -255,17 +319,31 @@ def arguments(words=None):
     parser.add_argument("--seed", type=int, default=random.randrange(1 << 31))
     parser.add_argument("--seconds", type=float, default=60)
     parser.add_argument("--faults", default="")
+    parser.add_argument("--targets", type=lambda text: text.split(","), default=TARGETS)
     parser.add_argument("--reads", default="default,consistent")
     parser.add_argument("--servers", type=int, default=3)
     parser.add_argument("--clients", type=int, default=1)
     parser.add_argument("--multiplier", type=int, default=1)
     parser.add_argument("--keep", action="store_true")
-    return parser.parse_args(words)
+    options = parser.parse_args(words)
+    if not set(options.targets) <= set(TARGETS):
+        parser.error("--targets: each is one of " + ", ".join(TARGETS))
+    return options
+
+
+def passes(step):
+    try:
+        step()
+    except AssertionError as error:
+        print(error, flush=True)
+        return False
+    return True
 
 
 def main():
     if not os.environ.get(network.MARK) and "--seed" not in " ".join(sys.argv):
         sys.argv += ["--seed", str(random.randrange(1 << 31))]
+    porcupine.program()
     network.private()
     options = arguments()
     print(f"seed {options.seed}", flush=True)
@@ -273,17 +351,14 @@ def main():
         print(f"no partitions, full disks or clocks: {network.can_unshare()}")
     chaos = Chaos(options, lambda text: print(text, flush=True))
     try:
-        chaos.run()
-        chaos.check_history()
-        chaos.check_leaders()
-        chaos.check_equal()
-        chaos.check_streams()
-        print("all is well")
-        return 0
-    except AssertionError as error:
-        print(error)
+        checks = (chaos.check_history, chaos.check_leaders, chaos.check_equal, chaos.check_streams)
+        is_well = passes(chaos.run) and all([passes(one) for one in checks])
+        if not is_well:
+            print("\n".join(chaos.cluster.tails()))
+        if passes(chaos.check_porcupine) and is_well:
+            print("all is well")
+            return 0
         options.keep = True
-        print("\n".join(chaos.cluster.tails()))
         print(f"kept: {chaos.cluster.folder}; again: --seed {options.seed}")
         return 1
     finally:

@@ -18,16 +18,20 @@ WEIGHTS = (30, 15, 20, 20, 8, 4, 3, 5)
 
 
 class Worker(threading.Thread):
-    """One client; its operations follow each other."""
+    """One client; its operations follow each other.
 
-    def __init__(self, number, addresses, seed, reads=("default", "consistent"), pause=0.01):
+    After a write of unknown outcome it only reads that key, since each such write doubles
+    the orders that a checker must try."""
+
+    def __init__(self, number, addresses, seed, reads, timeout, pause=0.02):
         super().__init__(daemon=True)
         self.name = f"w{number}"
         self.rng = random.Random(f"{seed} {number}")
-        self.links = [Http(address, timeout=12) for address in addresses]
+        self.links = [Http(address, timeout) for address in addresses]
         self.reads, self.pause = reads, pause
         self.ops, self.alone, self.count = [], {}, 0
         self.seen = {}  # by key: value and index at the last read
+        self.unsure = set()  # keys with a write of unknown outcome
         self.session, self.going, self.begun = None, True, time.monotonic()
 
     def value(self):
@@ -45,6 +49,8 @@ class Worker(threading.Thread):
                 self.read(key, kind)
             elif kind == "alone":
                 self.write_alone()
+            elif key in self.unsure:
+                self.read(key, "get")
             else:
                 self.write(key, kind)
             time.sleep(self.rng.uniform(0, 2 * self.pause))
@@ -108,11 +114,13 @@ class Worker(threading.Thread):
                 op.returned, op.answer = time.monotonic(), answer.body.strip() == b"true"
             else:
                 op.note += f" {answer.status} {answer.body[:60]!r}"
+                self.unsure.add(op.key)
                 time.sleep(0.02)
             self.ops.append(op)
         except Unanswered as error:
             if error.sent:
                 op.note += f" {error}"
+                self.unsure.add(op.key)
                 self.ops.append(op)
             time.sleep(0.02)
 
