@@ -6,6 +6,8 @@
  * serving, and then pauses to finish what has come meanwhile. If some of that
  * is slow, it serves again until this is done too, and then allows a pause of
  * twice the length. The last pause begins shortly before DRAIN_MAX.
+ *
+ * Tests  tests/cluster/front_restart_test.py
  */
 #ifndef COMMON_DAEMON_LULL_H
 #define COMMON_DAEMON_LULL_H

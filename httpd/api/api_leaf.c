@@ -120,18 +120,22 @@ step_after(struct leaf_request *l, struct duration pause, step_fn *next)
 	httpd_timer_set(l->httpd, &l->timer, pause);
 }
 
+static void step_if_allowed(struct leaf_request *, step_fn *next);
+
 static void
 on_judged(void *arg, const struct answer *answer)
 {
 	struct leaf_request *l = arg;
 
 	l->ask_id = 0;
-	if (answer->err == ERR_OK) {
+	if (answer->err == ERR_OK)
 		l->next(l);
-		return;
+	else if (answer->err == ERR_PEER_GONE)
+		step_if_allowed(l, l->next);
+	else {
+		answer_set(l->answer, NULL, answer->text);
+		answer_send(l);
 	}
-	answer_set(l->answer, NULL, answer->text);
-	answer_send(l);
 }
 
 static void

@@ -6,6 +6,7 @@
 #include "agent_cache.h"
 #include "common/base/limits.h"
 #include "common/base/xmalloc.h"
+#include "common/codec/secret.h"
 #include "common/hash/hash.h"
 #include "httpd/conn/conn.h"
 #include "httpd/httpd.h"
@@ -45,8 +46,9 @@ struct entry {
 	unsigned failures;
 	double tokens; /* requests that may be sent now */
 	struct instant filled;
-	ev_timer pause; /* before the next request */
-	bool is_busy;	/* its waiters are being answered */
+	ev_timer pause;	  /* before the next request */
+	bool is_repeated; /* catalogd ended before it answered */
+	bool is_busy;	  /* its waiters are being answered */
 	TAILQ_HEAD(cache_waiters, cache_waiter) waiters;
 };
 
@@ -58,6 +60,7 @@ struct cache_waiter {
 	struct buf note;
 	uint64_t min_index;
 	struct duration stale_if_error;
+	struct buf claim;  /* the request, for asking again */
 	uint64_t claim_id; /* of its open Agent.MayServe, or 0 */
 	ev_timer patience;
 };
@@ -281,6 +284,7 @@ waiter_free(struct cache_waiter *w)
 		edge_cancel(
 		    httpd_catalogd(w->entry->cache->httpd), w->claim_id);
 	buf_deinit(&w->note);
+	secret_wipe(&w->claim);
 	free(w);
 }
 
@@ -367,8 +371,6 @@ on_failed(struct entry *e, const struct answer *answer)
 		e->reply = NULL;
 	}
 	e->failures++;
-	if (e->lost.ns == 0)
-		e->lost = instant_now();
 	if (e->reply == NULL) {
 		entry_unlink(e);
 		waiters_answer(e, answer->text);
@@ -381,7 +383,7 @@ on_failed(struct entry *e, const struct answer *answer)
 }
 
 static void
-entry_refresh(struct entry *e, uint64_t old_index)
+entry_refresh(struct entry *e, uint64_t old_index, bool was_repeated)
 {
 	struct instant now = instant_now();
 
@@ -389,7 +391,7 @@ entry_refresh(struct entry *e, uint64_t old_index)
 	    TAILQ_EMPTY(&e->waiters)) {
 		entry_unlink(e);
 		entry_free(e);
-	} else if (e->index == old_index &&
+	} else if (e->index == old_index && !was_repeated &&
 		   instant_since(now, e->asked).ns < TOO_SOON.ns)
 		entry_pause(e, PAUSE_MIN_S);
 	else
@@ -415,8 +417,16 @@ on_fetched(void *arg, const struct answer *answer)
 	struct agent_cache *cache = e->cache;
 	struct reply *old = e->reply;
 	uint64_t old_index = e->index;
+	bool was_repeated = e->is_repeated;
 
 	e->ask_id = 0;
+	e->is_repeated = answer->err == ERR_PEER_GONE;
+	if (answer->err != ERR_OK && e->lost.ns == 0)
+		e->lost = instant_now();
+	if (e->is_repeated) {
+		entry_fetch(e);
+		return;
+	}
 	if (answer->err != ERR_OK) {
 		on_failed(e, answer);
 		return;
@@ -433,7 +443,7 @@ on_fetched(void *arg, const struct answer *answer)
 	entry_count(e);
 	waiters_answer(e, SLICE(""));
 	if (e->is_watched && !is_asking(e))
-		entry_refresh(e, old_index);
+		entry_refresh(e, old_index, was_repeated);
 	room_make(cache);
 }
 
@@ -460,7 +470,8 @@ entry_request(const struct entry *e, struct buf *wire)
 		options->allow_stale = true;
 		/* After a failure the servers may have other data, with lower
 		 * indexes, and would block although the entry is outdated. */
-		options->min_query_index = e->failures > 0 ? 0 : e->index;
+		options->min_query_index =
+		    e->failures > 0 || e->is_repeated ? 0 : e->index;
 		options->max_query_time = httpd_within_token_ttl(
 		    e->cache->httpd, e->cache->httpd->policy.wait_max);
 	}
@@ -497,9 +508,9 @@ entry_fetch(struct entry *e)
 	struct buf wire = { 0 };
 
 	assert(e->ask_id == 0);
-	if (!token_take(e))
+	if (!e->is_repeated && !token_take(e))
 		return;
-	if (e->index > 0)
+	if (e->index > 0 && !e->is_repeated)
 		deadline.ns += 2 * h->policy.wait_max.ns;
 	e->asked = instant_now();
 	entry_request(e, &wire);
@@ -569,6 +580,16 @@ is_hit(const struct entry *e, const struct wish *wish)
 		(control->max_age.ns == 0 || age.ns <= control->max_age.ns));
 }
 
+static answer_fn on_claim_judged;
+
+static void
+claim_ask(struct cache_waiter *w)
+{
+	w->claim_id =
+	    ask_for(w->entry->cache->httpd, w->conn, METHOD_Agent_MayServe,
+		buf_slice(&w->claim), FETCH_DEADLINE, on_claim_judged, w);
+}
+
 static void
 on_claim_judged(void *arg, const struct answer *answer)
 {
@@ -576,25 +597,15 @@ on_claim_judged(void *arg, const struct answer *answer)
 	struct entry *e = w->entry;
 
 	w->claim_id = 0;
-	if (answer->err != ERR_OK || e->reply != NULL) {
+	if (answer->err == ERR_PEER_GONE)
+		claim_ask(w);
+	else if (answer->err != ERR_OK || e->reply != NULL) {
 		assert(answer->err == ERR_OK || answer->text.size > 0);
 		TAILQ_REMOVE(&e->waiters, w, link);
 		waiter_answer(
 		    w, true, answer->err == ERR_OK ? SLICE("") : answer->text);
 	} else if (!is_asking(e))
 		entry_fetch(e);
-}
-
-static void
-claim_ask(struct cache_waiter *w, struct request *r, struct slice service)
-{
-	const struct service_claim claim = { service, r->token };
-	struct buf wire = { 0 };
-
-	type_encode(&service_claim_type, &claim, &wire);
-	w->claim_id = ask_for(r->httpd, r->conn, METHOD_Agent_MayServe,
-	    buf_slice(&wire), FETCH_DEADLINE, on_claim_judged, w);
-	buf_deinit(&wire);
 }
 
 static void
@@ -621,9 +632,12 @@ entry_wait(struct entry *e, struct request *r, const struct view *view,
 	TAILQ_INSERT_TAIL(&e->waiters, w, link);
 	conn_own(r->conn, NULL, on_gone, w);
 	conn_watch(r->conn, on_hurry);
-	if (wish->service.size > 0)
-		claim_ask(w, r, wish->service);
-	else if (!is_asking(e))
+	if (wish->service.size > 0) {
+		const struct service_claim claim = { wish->service, r->token };
+
+		type_encode(&service_claim_type, &claim, &w->claim);
+		claim_ask(w);
+	} else if (!is_asking(e))
 		entry_fetch(e);
 }
 

@@ -488,6 +488,8 @@ http2_go_away(struct http2 *h2)
 void
 http2_warn(struct http2 *h2)
 {
+	if (h2->is_gone_away)
+		return;
 	h2->has_warned = true;
 	queued(h2, nghttp2.submit_shutdown_notice(h2->session));
 }

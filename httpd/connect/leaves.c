@@ -70,6 +70,7 @@ struct leaves {
 
 static void queue_run(struct leaves *);
 static void roots_ask(struct leaves *);
+static void signing_ask(void *signing);
 
 /* Returns a random part of a duration, between two percentages. */
 static struct duration
@@ -289,6 +290,11 @@ on_signed(void *arg, const struct answer *answer)
 	struct signing *s = arg;
 	struct leaves *all = s->leaf->all;
 
+	/* A certificate that is signed twice does no harm. */
+	if (answer->err == ERR_PEER_GONE) {
+		signing_ask(s);
+		return;
+	}
 	s->leaf->state = LEAF_RESTING;
 	s->leaf->is_retried =
 	    !s->leaf->is_retried && answer->err != ERR_OK &&
@@ -320,7 +326,7 @@ key_make(void *arg)
 }
 
 static void
-on_key_made(void *arg)
+signing_ask(void *arg)
 {
 	struct signing *s = arg;
 	const struct ca_sign_request request = {
@@ -349,7 +355,7 @@ signing_begin(struct leaves *all, struct leaf *l)
 		.datacenter = l->name.datacenter,
 		.name = l->name.service,
 	};
-	s->job = (struct job){ .run = key_make, .done = on_key_made, .arg = s };
+	s->job = (struct job){ .run = key_make, .done = signing_ask, .arg = s };
 	worker_add(all->httpd->daemon->workers[WORKER_SHORT], &s->job);
 }
 
@@ -438,6 +444,11 @@ on_roots(void *arg, const struct answer *answer)
 	struct leaves *all = arg;
 
 	all->roots_ask_id = 0;
+	if (answer->err == ERR_PEER_GONE) {
+		all->roots_index = 0;
+		roots_ask(all);
+		return;
+	}
 	if (answer->err != ERR_OK)
 		roots_fail(all, answer->text);
 	else if (!roots_take(all, answer->body))

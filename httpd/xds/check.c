@@ -88,12 +88,27 @@ intentions_follow(struct check *c)
 	buf_deinit(&key);
 }
 
+static answer_fn on_judged;
+
+static void
+claim_ask(struct check *c)
+{
+	const struct service_claim claim = { c->target.name, c->token };
+
+	c->ask_id = edge_ask(httpd_catalogd(c->httpd), METHOD_Agent_MayServe,
+	    &service_claim_type, &claim, JUDGE_DEADLINE, on_judged, c);
+}
+
 static void
 on_judged(void *arg, const struct answer *answer)
 {
 	struct check *c = arg;
 
 	c->ask_id = 0;
+	if (answer->err == ERR_PEER_GONE) {
+		claim_ask(c);
+		return;
+	}
 	if (answer->err == ERR_OK)
 		intentions_follow(c);
 	else
@@ -108,7 +123,6 @@ check_begin(struct check *c, struct slice source, struct slice destination)
 	struct httpd *h = c->httpd;
 	const char *fault =
 	    verdict_read_uri(destination, &c->arena, &c->target);
-	const struct service_claim claim = { c->target.name, c->token };
 
 	if (fault != NULL)
 		check_answer(c,
@@ -126,8 +140,7 @@ check_begin(struct check *c, struct slice source, struct slice destination)
 		    "the destination's name has more than %d bytes",
 		    NAME_BYTES_MAX);
 	else if (h->daemon->config->keys.acl.enabled)
-		c->ask_id = edge_ask(httpd_catalogd(h), METHOD_Agent_MayServe,
-		    &service_claim_type, &claim, JUDGE_DEADLINE, on_judged, c);
+		claim_ask(c);
 	else
 		intentions_follow(c);
 }

@@ -127,6 +127,11 @@ on_answer(void *arg, const struct answer *answer)
 	uint64_t index;
 
 	f->ask_id = 0;
+	if (answer->err == ERR_PEER_GONE) {
+		f->index = 0;
+		fact_ask(f);
+		return;
+	}
 	if (answer->err != ERR_OK) {
 		fact_fail(f, answer->text);
 		return;
