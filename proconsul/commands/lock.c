@@ -175,6 +175,10 @@ monitor_turn(struct guard *g)
 	if (g->monitor == NULL && !g->is_lost &&
 	    !instant_before(instant_now(), g->monitor_at))
 		monitor_start(g);
+	if (lock_is_unheard(&g->lock)) {
+		g->is_lost = true;
+		client_set_timeout(g->lock.run->client, MONITOR_RETRY);
+	}
 }
 
 /* --- The program. --- */

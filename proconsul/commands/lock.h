@@ -35,8 +35,8 @@ struct lock {
 	const char *session;  /* NULL: none */
 	struct arena scratch; /* of one request to the store */
 	struct arena renewal_arena;
-	struct call *renewal; /* owned; NULL: none under way */
-	struct instant renew_at;
+	struct call *renewal;	 /* owned; NULL: none under way */
+	struct instant renew_at; /* the next one, or the one under way */
 };
 
 /* The result of an attempt to acquire the lock. */
@@ -54,9 +54,12 @@ void lock_session_destroy(struct lock *);
  * Signals set is_stopped. Returns when something has happened; call again. */
 void lock_wait(struct lock *, const struct call *, struct instant until);
 /* Send a request and wait for the answer. A signal ends the wait with
- * ERR_TIMEOUT, unless `is_patient`. */
+ * ERR_TIMEOUT, unless `is_patient`. It is repeated if the connection breaks. */
 MUST_CHECK enum err lock_ask(
     struct lock *, const struct request *, bool is_patient, struct response *);
+/* Returns whether a renewal has had no answer for so long that the session may
+ * end. The agent's port takes requests even while httpd stays away. */
+bool lock_is_unheard(const struct lock *);
 /* Wait for this duration; false if a signal asked us to end meanwhile. */
 bool lock_sleep(struct lock *, struct duration);
 /* Sets *wait_ms to the time that the next blocking query may take; false when

@@ -268,11 +268,11 @@ holders_join(struct lock *l, const struct api_kv_pairs *pairs, uint64_t *index,
 		    holders.limit, l->limit);
 		return (ERR_INVALID);
 	}
-	*is_held = false;
-	if (holders.count >= (size_t)l->limit)
+	/* A write whose answer was lost may have added us. */
+	*is_held = holders_have(&holders, slice_of_text(l->session));
+	if (*is_held || holders.count >= (size_t)l->limit)
 		return (ERR_OK);
-	if (!holders_have(&holders, slice_of_text(l->session)))
-		holders.names[holders.count++] = slice_of_text(l->session);
+	holders.names[holders.count++] = slice_of_text(l->session);
 	err = holders_write(l, &holders, modify_index, is_held);
 	if (err != ERR_OK)
 		return (fail(l, err, "failed to update lock"));

@@ -6,6 +6,9 @@
 
 #define RENEW_EVERY MILLISECONDS(7500) /* half the TTL */
 #define RENEW_RETRY SECONDS(1)
+/* The servers end a session after twice its TTL. Half a TTL before a renewal,
+ * this wait and HANDLER_GRACE are less. */
+#define RENEW_SILENCE SECONDS(15)
 
 enum err
 lock_session_create(struct lock *l)
@@ -73,6 +76,7 @@ renewal_turn(struct lock *l)
 	if (l->session == NULL)
 		return;
 	if (l->renewal == NULL && !instant_before(instant_now(), l->renew_at)) {
+		l->renew_at = instant_now();
 		arena_reset(&l->renewal_arena);
 		request_init_name(&request, &l->renewal_arena, "PUT",
 		    "/v1/session/renew/", slice_of_text(l->session));
@@ -114,9 +118,11 @@ enum err
 lock_ask(struct lock *l, const struct request *request, bool is_patient,
     struct response *response)
 {
+	struct request again = *request;
 	struct call *call;
 
-	call = client_start(l->run->client, request, NULL, NULL);
+	again.may_repeat = true;
+	call = client_start(l->run->client, &again, NULL, NULL);
 	while (!call_is_done(call)) {
 		lock_wait(l, call, INSTANT_NEVER);
 		if (l->is_stopped && !is_patient) {
@@ -125,6 +131,14 @@ lock_ask(struct lock *l, const struct request *request, bool is_patient,
 		}
 	}
 	return (call_finish(call, request->arena, response, &l->run->why));
+}
+
+bool
+lock_is_unheard(const struct lock *l)
+{
+	return (
+	    l->renewal != NULL &&
+	    instant_since(instant_now(), l->renew_at).ns > RENEW_SILENCE.ns);
 }
 
 bool

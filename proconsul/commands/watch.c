@@ -84,6 +84,12 @@ watch_wait(struct watch *w, const struct call *call, struct instant until)
 	}
 }
 
+static bool
+has_ordered_index(const struct watch *w)
+{
+	return (w->index != 0 && !w->type->is_unordered);
+}
+
 /* Get one answer; blocks until the index changes. ERR_TIMEOUT if a signal
  * came. */
 static enum err
@@ -102,6 +108,7 @@ watch_ask(struct watch *w, struct response *response)
 		request_param(&request, "stale", "");
 	if (w->index != 0)
 		request_param_uint(&request, "index", w->index);
+	request.may_repeat = !has_ordered_index(w);
 	call = client_start(w->run->client, &request, NULL, NULL);
 	watch_wait(w, call, INSTANT_NEVER);
 	if (w->is_stopped) {
@@ -211,6 +218,12 @@ watch_round(struct watch *w, int *status)
 	if (err == ERR_NOT_FOUND) {
 		*status = run_fail(w->run, "Error querying Consul agent");
 		return (false);
+	}
+	/* A restarted agent may have lower indexes, so do not block. */
+	if (err == ERR_IO && has_ordered_index(w)) {
+		w->index = 0;
+		buf_reset(&w->run->why);
+		return (true);
 	}
 	if (err == ERR_OK)
 		err = watch_print(w, &response, &json);

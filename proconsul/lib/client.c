@@ -21,6 +21,8 @@
 #include "url.h"
 
 #define ANSWER_BYTES_MAX (1024UL * 1024 * 1024)
+#define REPEATS_MAX	 40
+#define REPEAT_PAUSE_MS	 50
 
 struct client *
 client_new(const struct client_options *options, struct buf *why)
@@ -363,6 +365,25 @@ set_request(struct call *call, const struct request *r)
 		set(call->easy, CURLOPT_HTTPHEADER, call->headers);
 }
 
+static void
+call_send(struct call *call)
+{
+	struct client *c = call->client;
+
+	if (c->curl->multi_add_handle(c->multi, call->easy) != CURLM_OK)
+		fatal("libcurl refuses a request");
+	c->started_count++;
+}
+
+static void
+call_withdraw(struct call *call)
+{
+	struct client *c = call->client;
+
+	c->curl->multi_remove_handle(c->multi, call->easy);
+	c->started_count--;
+}
+
 struct call *
 client_start(struct client *c, const struct request *r, client_data_fn *on_data,
     void *arg)
@@ -386,11 +407,48 @@ client_start(struct client *c, const struct request *r, client_data_fn *on_data,
 		fatal("out of memory");
 	set_target(call, buf_text(&path));
 	set_request(call, r);
-	if (c->curl->multi_add_handle(c->multi, call->easy) != CURLM_OK)
-		fatal("libcurl refuses a request");
-	c->started_count++;
+	call->repeats_left = r->may_repeat ? REPEATS_MAX : 0;
+	call_send(call);
 	buf_deinit(&path);
 	return (call);
+}
+
+/* Returns whether a restart of httpd can cause this result. */
+static bool
+is_broken_connection(CURLcode result)
+{
+	return (result == CURLE_COULDNT_CONNECT ||
+		result == CURLE_SSL_CONNECT_ERROR ||
+		result == CURLE_SEND_ERROR || result == CURLE_RECV_ERROR ||
+		result == CURLE_GOT_NOTHING || result == CURLE_PARTIAL_FILE);
+}
+
+static void
+call_pause(struct call *call)
+{
+	call_withdraw(call);
+	buf_reset(&call->body);
+	buf_reset(&call->reason);
+	call->index = 0;
+	call->repeats_left--;
+	call->repeat_at =
+	    instant_add(instant_now(), MILLISECONDS(REPEAT_PAUSE_MS));
+	LIST_INSERT_HEAD(&call->client->pausing, call, link);
+}
+
+static void
+pauses_end(struct client *c)
+{
+	struct call *call = LIST_FIRST(&c->pausing), *next;
+
+	for (; call != NULL; call = next) {
+		next = LIST_NEXT(call, link);
+		if (instant_before(instant_now(), call->repeat_at))
+			continue;
+		LIST_REMOVE(call, link);
+		call->repeat_at = (struct instant){ 0 };
+		call_send(call);
+	}
 }
 
 /* Store the results of the calls that have ended. */
@@ -406,8 +464,12 @@ collect(struct client *c)
 			continue;
 		c->curl->easy_getinfo(
 		    message->easy_handle, CURLINFO_PRIVATE, &call);
-		call->is_done = true;
 		call->result = message->data.result;
+		if (call->repeats_left > 0 &&
+		    is_broken_connection(call->result))
+			call_pause(call);
+		else
+			call->is_done = true;
 	}
 }
 
@@ -418,12 +480,15 @@ client_wait(struct client *c, int fd, int timeout_ms)
 	int running;
 
 	c->has_streamed = false;
+	pauses_end(c);
 	if (c->curl->multi_perform(c->multi, &running) != CURLM_OK)
 		fatal("libcurl fails");
 	collect(c);
 	/* The caller wants to know of an end or of new bytes at once. */
 	if (running < c->started_count || c->has_streamed)
 		return;
+	if (!LIST_EMPTY(&c->pausing) && timeout_ms > REPEAT_PAUSE_MS)
+		timeout_ms = REPEAT_PAUSE_MS;
 	if (c->curl->multi_poll(c->multi, &extra, fd >= 0 ? 1 : 0, timeout_ms,
 		NULL) != CURLM_OK)
 		fatal("libcurl fails");
@@ -456,11 +521,11 @@ call_cancel(struct call *call)
 	if (call == NULL)
 		return;
 	curl = call->client->curl;
-	if (call->easy != NULL) {
-		curl->multi_remove_handle(call->client->multi, call->easy);
-		curl->easy_cleanup(call->easy);
-		call->client->started_count--;
-	}
+	if (call->repeat_at.ns != 0)
+		LIST_REMOVE(call, link);
+	else if (call->easy != NULL)
+		call_withdraw(call);
+	curl->easy_cleanup(call->easy);
 	curl->slist_free_all(call->headers);
 	curl->slist_free_all(call->connect_to);
 	buf_deinit(&call->body);

@@ -49,6 +49,9 @@ struct request {
 	struct pair
 	    *params; /* sorted by key, as Go prints them; in the arena */
 	size_t param_count;
+	/* Send it again, for about two seconds, if the connection is refused or
+	 * breaks. Not with `body_file`, nor for streams. */
+	bool may_repeat;
 };
 
 struct response {

@@ -3,6 +3,7 @@
 #define PROCONSUL_CLIENT_CALL_H
 
 #include <netinet/in.h>
+#include <sys/queue.h>
 #include <sys/socket.h>
 
 #include "client.h"
@@ -15,6 +16,7 @@ struct client {
 	CURLM *multi;			 /* owned */
 	struct duration timeout;	 /* zero: none */
 	int started_count;		 /* calls in `multi` */
+	LIST_HEAD(, call) pausing;	 /* before they are sent again */
 	bool has_streamed;		 /* in this client_wait() */
 };
 
@@ -34,6 +36,9 @@ struct call {
 	struct sockaddr_storage peer; /* the address tried last */
 	char curl_why[CURL_ERROR_SIZE];
 	uint64_t index;
+	unsigned repeats_left;
+	struct instant repeat_at; /* 0: it is not pausing */
+	LIST_ENTRY(call) link;	  /* while it is */
 	CURLcode result;
 	bool is_done;
 };

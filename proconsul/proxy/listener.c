@@ -216,6 +216,7 @@ request_start(const struct proxy *p, struct listener *l)
 		request_authorize(p, uri, &request);
 	else
 		request_instances(&p->run->arena, l->route, &request);
+	request.may_repeat = true;
 	client_set_timeout(p->run->client, MILLISECONDS(l->route->timeout_ms));
 	l->call = client_start(p->run->client, &request, NULL, NULL);
 }
