@@ -307,7 +307,7 @@ def tokens(f):
     server.call("DELETE", "acl/token/" + token["AccessorID"])
     same(narrow.next(), {"Kind": "error", "Reason": acls.NOT_FOUND})
     same(narrow.answer.read(), b"")
-    refused(Stream(server, "", secret, connection=narrow.socket), 403, acls.NOT_FOUND)
+    refused(Stream(server, "", secret), 403, acls.NOT_FOUND)
 
 
 def under_consul(f):
