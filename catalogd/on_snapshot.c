@@ -7,12 +7,17 @@
  * Source  docs/consul/rpc.md 10; Consul's snapshot_endpoint.go, dispatch
  */
 #include "catalogd.h"
+#include "catalogd/forward/peer.h"
 #include "catalogd/forward/remote.h"
 #include "common/log/log.h"
 #include "handlers.h"
 
 /* Large snapshots take long. */
 #define OPEN_DEADLINE SECONDS(600)
+#define PING_DEADLINE SECONDS(10)
+/* Enough for a handover or a restart; Consul does not wait at all. */
+#define PAUSE_S	      0.05
+#define PAUSES_MAX    10
 #define NO_CONNECTION SLICE("rpc error getting client: failed to get conn: ")
 
 /* A request to open an archive; in the arena of the call. */
@@ -22,6 +27,9 @@ struct opening {
 	const struct snapshot_request *request;
 	call_fn *here; /* the next step in dispatch.c */
 	uint64_t ask;
+	struct slice address; /* of the server that a client has pinged */
+	unsigned pings, pauses;
+	ev_timer pause;
 	struct remote probe; /* finds a server of another datacenter */
 };
 
@@ -37,6 +45,34 @@ on_cancel(struct call *call)
 	struct opening *o = call->keeper;
 
 	edge_cancel(raftd_of(o), o->ask);
+	ev_timer_stop(o->owner->daemon->loop, &o->pause);
+}
+
+static void decide(struct opening *);
+
+static void
+on_pause_over(struct ev_loop *loop, ev_timer *w, int events)
+{
+	struct opening *o = w->data;
+
+	(void)loop;
+	(void)events;
+	o->call->on_cancel = NULL;
+	decide(o);
+}
+
+/* Nothing was opened yet: decide again after a pause, or fail. */
+static void
+pause_or_fail(struct opening *o, struct slice why)
+{
+	if (++o->pauses > PAUSES_MAX) {
+		call_fail_text(o->call, why);
+		return;
+	}
+	o->call->on_cancel = on_cancel;
+	ev_timer_init(&o->pause, on_pause_over, PAUSE_S, 0);
+	o->pause.data = o;
+	ev_timer_start(o->owner->daemon->loop, &o->pause);
 }
 
 static void
@@ -89,7 +125,7 @@ on_verified(void *arg, const struct answer *answer)
 
 	o->call->on_cancel = NULL;
 	if (answer->err != ERR_OK)
-		call_fail_text(o->call, answer->text);
+		pause_or_fail(o, answer->text);
 	else
 		open_here(o);
 }
@@ -106,15 +142,42 @@ verify(struct opening *o)
 	    SECONDS(30), on_verified, o);
 }
 
+/* If no server answers, the archive's own connection tells why. */
+static void
+on_pinged(void *arg, const struct answer *answer)
+{
+	struct opening *o = arg;
+	struct servers *servers = &o->owner->servers;
+
+	o->call->on_cancel = NULL;
+	if (answer->err == ERR_OK) {
+		open_at(o, o->address);
+		return;
+	}
+	servers_failed(servers, o->address);
+	if (++o->pings < servers_count(servers))
+		decide(o);
+	else if (o->pauses < PAUSES_MAX)
+		pause_or_fail(o, answer->text);
+	else
+		open_at(o, o->address);
+}
+
+/* An archive cannot be sent twice, so a ping first finds a server that takes
+ * calls. */
 static void
 open_as_client(struct opening *o)
 {
 	struct slice address = servers_first(&o->owner->servers);
 
-	if (address.size == 0)
+	if (address.size == 0) {
 		call_fail(o->call, "No known Consul servers");
-	else
-		open_at(o, address);
+		return;
+	}
+	o->address = arena_copy(&o->call->arena, address);
+	o->call->on_cancel = on_cancel;
+	o->ask = peer_ask(o->owner, address, METHOD_Status_Ping,
+	    &(struct empty){}, PING_DEADLINE, on_pinged, o);
 }
 
 static void
@@ -133,7 +196,7 @@ open_as_server(struct opening *o)
 		open_here(o);
 	else if (!c->raft.is_known || c->raft.state.leader_address.size == 0 ||
 		 slice_is(c->raft.state.role, "Leader"))
-		call_fail(o->call, "No cluster leader");
+		pause_or_fail(o, PEER_NO_LEADER);
 	else
 		open_at(o, c->raft.state.leader_address);
 }
@@ -155,8 +218,8 @@ on_probed(void *arg, const struct answer *answer)
 		call_fail_text(o->call, why);
 }
 
-/* An archive cannot be sent twice, so a small read first finds a server that is
- * alive and really belongs to the datacenter. */
+/* A small read first finds a server that is alive and really belongs to the
+ * datacenter. */
 static void
 open_remote(struct opening *o)
 {
@@ -174,6 +237,17 @@ open_remote(struct opening *o)
 	remote_ask(&o->probe, &request);
 }
 
+static void
+decide(struct opening *o)
+{
+	if (!o->owner->daemon->config->is_server)
+		open_as_client(o);
+	else if (router_is_remote(o->owner, o->request->datacenter))
+		open_remote(o);
+	else
+		open_as_server(o);
+}
+
 void
 snapshot_forward(
     struct catalogd *c, struct call *call, const void *request, call_fn *here)
@@ -185,10 +259,5 @@ snapshot_forward(
 		.owner = c, .call = call, .request = q, .here = here
 	};
 	call->keeper = o;
-	if (!c->daemon->config->is_server)
-		open_as_client(o);
-	else if (router_is_remote(c, q->datacenter))
-		open_remote(o);
-	else
-		open_as_server(o);
+	decide(o);
 }

@@ -112,16 +112,16 @@ ailment_of(const struct raftd *d)
 static void
 ailment_log(struct checkup *c)
 {
-	if (c->ailment == NULL && c->is_logged) {
+	if (c->ailment == NULL && c->logged != NULL) {
 		log_info(
 		    LOG_RAFT, "this server can lead and take calls again", "");
-		c->is_logged = false;
-	} else if (c->ailment != NULL && !c->is_logged &&
+		c->logged = NULL;
+	} else if (c->ailment != c->logged &&
 		   instant_since(instant_now(), c->well_at).ns >=
 		       QUIET_FOR.ns) {
 		log_warn(LOG_RAFT, "this server cannot lead or take calls",
 		    "cause=\"%s\"", c->ailment);
-		c->is_logged = true;
+		c->logged = c->ailment;
 	}
 }
 

@@ -121,7 +121,7 @@ struct checkup {
 		REPLAY_SENT, /* and the open ping follows it */
 		REPLAY_DONE,
 	} replay;
-	bool is_logged;		/* the ailment */
+	const char *logged;	/* the ailment that the log has last named */
 	struct instant well_at; /* the last turn without one */
 	ev_timer timer;
 };

@@ -148,6 +148,16 @@ sign(struct applicant *a, const struct ca_sign_request *request)
 }
 
 static void
+turn_away(struct applicant *a)
+{
+	struct buf why = { 0 };
+
+	net_put_turned_away(a->net, &why);
+	refuse(a, buf_slice(&why));
+	buf_deinit(&why);
+}
+
+static void
 serve(struct applicant *a, struct slice body)
 {
 	const struct config *config = a->net->daemon->config;
@@ -168,6 +178,8 @@ serve(struct applicant *a, struct slice body)
 		refuse(a, SLICE("malformed request"));
 	else if (!slice_is(request.datacenter, config->datacenter))
 		refuse(a, SLICE("No path to datacenter"));
+	else if (net_turns_away(a->net))
+		turn_away(a);
 	else
 		sign(a, &request);
 }

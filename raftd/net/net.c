@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/base/xmalloc.h"
+#include "common/ipc/status.h"
 #include "raftd/raftd.h"
 
 static bool
@@ -170,4 +171,17 @@ const char *
 net_origin(const struct net *net, const struct link *link)
 {
 	return (net->daemon->config->keys.acl.enabled ? link->remote : NULL);
+}
+
+bool
+net_turns_away(const struct net *net)
+{
+	return (net->raftd->checkup.ailment != NULL);
+}
+
+void
+net_put_turned_away(const struct net *net, struct buf *out)
+{
+	buf_printf(out, TURNED_AWAY_FORMAT, net->daemon->config->node_name,
+	    net->raftd->checkup.ailment);
 }

@@ -228,6 +228,9 @@ bool mux_link_fits(const struct mux_link *, size_t size);
 bool mux_link_tick(struct mux_link *);
 void mux_link_pong(struct mux_link *);
 
+/* Is this server unfit to take calls? Then append the error for its callers. */
+bool net_turns_away(const struct net *);
+void net_put_turned_away(const struct net *, struct buf *);
 /* Returns the text for MARK_AGENT (mark.h), or NULL if ACLs are off. */
 const char *net_origin(const struct net *, const struct link *);
 

@@ -10,7 +10,6 @@
 
 #include "common/base/xmalloc.h"
 #include "common/ipc/mark.h"
-#include "common/ipc/status.h"
 #include "common/log/log.h"
 #include "common/metrics/metrics.h"
 #include "raftd/raftd.h"
@@ -166,11 +165,9 @@ put_error(struct server_call *one, struct slice text)
 static void
 put_turned_away(struct server_call *one)
 {
-	const struct net *net = one->caller->net;
 	struct buf text = { 0 };
 
-	buf_printf(&text, TURNED_AWAY_FORMAT, net->daemon->config->node_name,
-	    net->raftd->checkup.ailment);
+	net_put_turned_away(one->caller->net, &text);
 	put_error(one, buf_slice(&text));
 	buf_deinit(&text);
 }
@@ -299,7 +296,7 @@ ask(struct server_call *one, struct slice body)
 		answer_stats(one);
 		return;
 	}
-	if (one->caller->net->raftd->checkup.ailment != NULL) {
+	if (net_turns_away(one->caller->net)) {
 		put_turned_away(one);
 		return;
 	}

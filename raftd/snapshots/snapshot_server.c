@@ -248,6 +248,13 @@ take_request(struct snapshot_conn *conn)
 	    (request.op != SNAPSHOT_SAVE && request.op != SNAPSHOT_RESTORE)) {
 		answer(conn, SLICE("unrecognized snapshot op"), NULL);
 		leave(conn);
+	} else if (net_turns_away(conn->net)) {
+		struct buf why = { 0 };
+
+		net_put_turned_away(conn->net, &why);
+		answer(conn, buf_slice(&why), NULL);
+		buf_deinit(&why);
+		leave(conn);
 	} else {
 		conn->is_save = request.op == SNAPSHOT_SAVE;
 		conn->ask = mark_ask(catalogd(conn), METHOD_Snapshot_Open, map,

@@ -159,3 +159,12 @@ log_has() {
 	wait_until 20 same_everywhere '/v1/catalog/services?stale'
 	wait_until 20 same_everywhere '/v1/health/state/any?stale'
 }
+
+@test "ours hands the lead to a real follower" {
+	agent_stop s1 KILL
+	wait_until 60 leader_is 2 2
+	wait_until 30 put 2 before handover
+	at 2 /v1/operator/raft/transfer-leader -X POST
+	leader_is 2 3
+	wait_until 30 put 2 after handover
+}
