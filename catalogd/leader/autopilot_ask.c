@@ -11,6 +11,8 @@
 #define LOG_NAME       "agent.server.autopilot"
 #define STATS_DEADLINE SECONDS(1) /* half a round's interval, as in Consul */
 #define ASK_DEADLINE   SECONDS(10)
+#define TRIES_MAX      4
+#define PAUSE_S	       0.05 /* between two tries */
 
 /* One round of requests to all servers. */
 struct autopilot_round {
@@ -19,6 +21,8 @@ struct autopilot_round {
 	struct autopilot_servers servers;
 	struct autopilot_target target;
 	size_t left; /* number of answers still missing */
+	unsigned tries;
+	ev_timer pause;
 };
 
 struct probe {
@@ -104,6 +108,29 @@ round_fail(struct autopilot_round *round, struct slice why)
 
 /* --- The request to each server. --- */
 
+/* Did the server answer, and has not heard from us for too long? */
+static bool
+is_late(const struct autopilot_round *round, const struct autopilot_server *one)
+{
+	return (one->health.last_contact.ns >
+		autopilot_config_now(round->owner).last_contact_threshold.ns);
+}
+
+static void
+try_end(struct autopilot_round *round)
+{
+	bool has_late = false;
+
+	for (size_t i = 0; i < round->servers.count; i++)
+		has_late |= is_late(round, &round->servers.items[i]);
+	if (++round->tries == TRIES_MAX || !has_late) {
+		round_end(round);
+		return;
+	}
+	ev_timer_set(&round->pause, PAUSE_S, 0);
+	ev_timer_start(round->owner->daemon->loop, &round->pause);
+}
+
 static void
 stats_note(struct probe *probe, const struct server_stats *stats)
 {
@@ -140,7 +167,7 @@ on_stats(void *arg, const struct answer *answer)
 		    SLICE_ARGS(answer->text));
 	arena_deinit(&arena);
 	if (--round->left == 0)
-		round_end(round);
+		try_end(round);
 }
 
 static void
@@ -241,23 +268,46 @@ raft_add(struct autopilot_round *round,
 	}
 }
 
-/* Consul's leader sends a message to its followers every 50 to 100 ms, ours
- * only when it has something to send. Most followers have just answered the
- * heartbeat of Raft.Verify, so a long time since the last contact means
- * trouble. */
 static void
 on_verified(void *arg, const struct answer *answer)
 {
 	struct autopilot_round *round = arg;
 
 	(void)answer;
-	/* Answers arrive only after this loop, so the round cannot end too
+	/* Answers arrive only after this loop, so the try cannot end too
 	 * early. */
-	for (size_t i = 0; i < round->servers.count; i++)
-		if (round->servers.items[i].is_in_raft)
-			ask_one(round, &round->servers.items[i]);
+	for (size_t i = 0; i < round->servers.count; i++) {
+		struct autopilot_server *one = &round->servers.items[i];
+
+		if (one->is_in_raft &&
+		    (round->tries == 0 || is_late(round, one)))
+			ask_one(round, one);
+	}
 	if (round->left == 0)
-		round_end(round);
+		try_end(round);
+}
+
+/*
+ * Consul's leader sends a message to its followers every 50 to 100 ms, an idle
+ * one of ours more rarely than last_contact_threshold. So Raft.Verify sends a
+ * heartbeat first. It waits only for a quorum, and our request to another
+ * server may overtake the heartbeat: a late server gets further tries.
+ */
+static void
+try_begin(struct autopilot_round *round)
+{
+	const struct empty empty = {};
+
+	edge_ask(round->owner->daemon->edges[DAEMON_raftd], METHOD_Raft_Verify,
+	    &empty_type, &empty, STATS_DEADLINE, on_verified, round);
+}
+
+static void
+on_pause(struct ev_loop *loop, ev_timer *w, int events)
+{
+	(void)loop;
+	(void)events;
+	try_begin(w->data);
 }
 
 static void
@@ -265,7 +315,6 @@ on_configuration(void *arg, const struct answer *answer)
 {
 	struct autopilot_round *round = arg;
 	struct raft_configuration_response now;
-	const struct empty empty = {};
 	struct arena arena = { 0 };
 
 	if (answer->err != ERR_OK ||
@@ -278,8 +327,7 @@ on_configuration(void *arg, const struct answer *answer)
 	raft_add(round, &now);
 	arena_deinit(&arena);
 	members_add(round);
-	edge_ask(round->owner->daemon->edges[DAEMON_raftd], METHOD_Raft_Verify,
-	    &empty_type, &empty, STATS_DEADLINE, on_verified, round);
+	try_begin(round);
 }
 
 void
@@ -292,6 +340,8 @@ autopilot_ask(struct catalogd *c)
 		return;
 	a->round = xcalloc(1, sizeof(*a->round));
 	a->round->owner = c;
+	ev_timer_init(&a->round->pause, on_pause, 0, 0);
+	a->round->pause.data = a->round;
 	edge_ask(c->daemon->edges[DAEMON_raftd], METHOD_Raft_Configuration,
 	    &empty_type, &empty, ASK_DEADLINE, on_configuration, a->round);
 }
