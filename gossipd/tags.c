@@ -1,6 +1,7 @@
 /* Encodes and decodes Consul's tags; see tags.h. */
 #include <stdlib.h>
 
+#include "common/base/release.h"
 #include "common/codec/msgpack.h"
 #include "common/tls/tls_files.h"
 #include "gossipd/core/message.h"
@@ -74,7 +75,8 @@ tags_of_config(const struct config *c, bool is_wan,
 		tag_add_text(&tags, "acls", told->are_acls_ready ? "1" : "2");
 	else
 		tag_add_text(&tags, "acls", "0");
-	tag_add(&tags, "build", arena_printf(arena, "%s:", c->version));
+	tag_add(&tags, "build",
+	    arena_printf(arena, "%s:%s", c->version, release_text()));
 	tag_add_text(&tags, "dc", c->datacenter);
 	tag_add_text(&tags, "id", c->node_id);
 	if (told->log_id[0] != '\0')
