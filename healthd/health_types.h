@@ -38,6 +38,21 @@
 	F(STR, _, status, "Status", 0, 0) \
 	F(INT, _, expires, "Expires", 0, 0) /* seconds of the wall clock */
 
+/* checks/state/resume, in msgpack, and not Consul's; see resume.h. */
+#define CHECK_PROGRESS(F) \
+	F(STR, _, check_id, "CheckID", 0, 0) \
+	F(STR, _, kind, "Kind", 0, 0) \
+	F(STR, _, status, "Status", 0, 0) \
+	F(BYTES, _, output, "Output", 0, 0) \
+	F(BYTES, _, note, "Note", 0, 0) \
+	F(INT, _, due, "Due", 0, 0) /* the next run, or the end of the TTL */ \
+	F(INT, _, critical_since, "CriticalSince", 0, 0) \
+	F(INT, _, successes, "Successes", 0, 0) \
+	F(INT, _, failures, "Failures", 0, 0)
+
+#define SAVED_PROGRESS(F) \
+	F(LIST, check_progress, checks, "Checks", 0, 0)
+
 /* To a helper: start a run, or cancel it. */
 #define PROBE_CHECK   0
 #define PROBE_HANDLER 1 /* of a watch; `input` is its stdin or its body */
@@ -88,6 +103,8 @@
 	X(saved_defaults, SAVED_DEFAULTS, "persistedServiceConfig") \
 	X(saved_check, SAVED_CHECK, "persistedCheck") \
 	X(saved_state, SAVED_STATE, "persistedCheckState") \
+	X(check_progress, CHECK_PROGRESS, "CheckProgress") \
+	X(saved_progress, SAVED_PROGRESS, "SavedProgress") \
 	X(probe_request, PROBE_REQUEST, "ProbeRequest") \
 	X(probe_result, PROBE_RESULT, "ProbeResult") \
 	X(remote_event, REMOTE_EVENT, "remoteExecEvent") \

@@ -12,6 +12,7 @@
 #include "helper.h"
 #include "healthd/core/local.h"
 #include "persist.h"
+#include "resume.h"
 #include "runner.h"
 #include "healthd/core/sync.h"
 
@@ -41,6 +42,7 @@ struct healthd {
 	struct local local;
 	struct sync sync;
 	struct persist persist;
+	struct resume resume;
 	struct central central;
 	struct runner_ends ends;
 	struct helper *scripts; /* owned; the runner */

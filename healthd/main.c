@@ -202,6 +202,7 @@ healthd_open(struct daemon *d)
 	sync_init(&h->sync, &node);
 	start_definitions(h, now);
 	persist_load(&h->persist, &h->local, now);
+	resume_open(h);
 }
 
 static void
@@ -299,6 +300,7 @@ healthd_on_peer(struct daemon *d, struct edge *edge, bool is_up)
 	(void)edge;
 	if (!is_up)
 		return;
+	resume_ask(h);
 	sync_hasten(&h->sync, &h->local, instant_now());
 	if (!h->has_watches_begun)
 		watches_start(h);
@@ -314,10 +316,13 @@ main(int argc, char **argv)
 		.open = healthd_open,
 		.start = healthd_start,
 		.turn = turn,
+		.drain = resume_drain,
+		.stop = resume_save,
 		.check = healthd_check,
 		.reload = healthd_reload,
 		.on_peer = healthd_on_peer,
 		.handlers = healthd_handlers,
+		.intercept = resume_intercept,
 	};
 
 	return (daemon_main(&spec, argc, argv));

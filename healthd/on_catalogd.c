@@ -531,7 +531,7 @@ on_resume(struct daemon *d, struct call *call, const void *request)
 {
 	(void)call;
 	(void)request;
-	local_resume(&healthd_of(d)->local);
+	resume_take(healthd_of(d));
 }
 
 call_fn *const healthd_handlers[METHOD_COUNT] = {

@@ -37,6 +37,9 @@ on_result(void *arg, const struct probe_result *result)
 {
 	struct healthd *h = arg;
 
+	/* A supervisor may send its signal to the helpers and scripts, too. */
+	if (daemon_is_draining(h->daemon))
+		return;
 	if (result->run == 0) {
 		probes_fail(h);
 		errands_fail_probes(h);
@@ -53,6 +56,8 @@ on_gone(void *arg)
 {
 	struct healthd *h = arg;
 
+	if (daemon_is_draining(h->daemon))
+		return;
 	log_error("agent", "The runner has died, starting over", "");
 	daemon_stop(h->daemon, 1);
 }
@@ -148,6 +153,7 @@ probe_do(struct healthd *h, const struct effect *e)
 		run_cancel(h, e->run);
 	else if (e->kind == EFFECT_HANGS)
 		on_hang(h, e);
-	else if (e->kind == EFFECT_RUN && c != NULL && c->run == e->run)
+	else if (e->kind == EFFECT_RUN && c != NULL && c->run == e->run &&
+		 !daemon_is_draining(h->daemon))
 		run_start(h, c);
 }

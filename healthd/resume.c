@@ -1,0 +1,200 @@
+/* The planned end, and the start after it; see resume.h. */
+#include <errno.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/base/file.h"
+#include "common/log/log.h"
+#include "health_types.h"
+#include "healthd.h"
+
+#define FILE_NAME      "resume"
+#define FILE_BYTES_MAX (1U << 30)
+#define ASK_DEADLINE   SECONDS(2)
+/* Calls that still wait for the catalog then are repeated by the successor. */
+#define CATALOG_WAIT MILLISECONDS(500)
+
+/* --- The end. --- */
+
+enum drain_state
+resume_drain(struct daemon *d)
+{
+	const struct healthd *h = d->state;
+
+	if ((h->waiters != NULL || h->sync.pushes > 0) &&
+	    daemon_drained_for(d).ns < CATALOG_WAIT.ns)
+		return (DRAIN_FINISHING);
+	return (DRAIN_DONE);
+}
+
+static struct check_progress
+progress_of(const struct local_check *c, struct instant now)
+{
+	struct instant due =
+	    agenda_has(&c->timer) ? c->timer.due : INSTANT_NEVER;
+
+	return ((struct check_progress){
+	    .check_id = c->row.id,
+	    .kind = slice_of_text(check_kind_text(c->kind)),
+	    .status = c->check.status,
+	    .output = c->check.output,
+	    .note = buf_slice(&c->last_note),
+	    .due = c->run != 0 ? now.ns : due.ns, /* the run ends with us */
+	    .critical_since = c->critical_since.ns,
+	    .successes = c->counts.successes,
+	    .failures = c->counts.failures,
+	});
+}
+
+static void
+checks_put(const struct local *l, struct buf *out)
+{
+	struct saved_progress all = { 0 };
+	struct arena arena = { 0 };
+	struct instant now = instant_now();
+
+	all.checks.items =
+	    arena_array(&arena, l->checks.count, sizeof(*all.checks.items));
+	for (size_t i = 0; i < l->checks.count; i++) {
+		const struct local_check *c =
+		    (const struct local_check *)l->checks.rows[i];
+
+		if (!c->mark.is_deleted && !c->is_unproven &&
+		    c->kind != CHECK_MAINTENANCE)
+			all.checks.items[all.checks.count++] =
+			    progress_of(c, now);
+	}
+	type_encode(&saved_progress_type, &all, out);
+	arena_deinit(&arena);
+}
+
+/* While the gate is closed, the predecessor's file is still the latest. */
+void
+resume_save(struct daemon *d)
+{
+	const struct healthd *h = d->state;
+	struct file_update update = { h->persist.states, FILE_NAME,
+		DRAFT_REUSED, 0600, .is_volatile = true };
+	struct buf bytes = { 0 };
+
+	if (h->persist.states < 0 || !daemon_is_draining(d) ||
+	    !h->resume.gate.is_open || h->local.checks.count == 0)
+		return;
+	checks_put(&h->local, &bytes);
+	if (!file_replace(&update, buf_slice(&bytes))) {
+		file_discard(&update);
+		log_warn("agent", "Failed to write checks/state/" FILE_NAME,
+		    "error=\"%s\"", strerror(errno));
+	}
+	buf_deinit(&bytes);
+}
+
+/* --- The start. --- */
+
+void
+resume_open(struct healthd *h)
+{
+	int fd = h->persist.states < 0 ? -1
+				       : openat(h->persist.states, FILE_NAME,
+					     O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
+
+	if (fd < 0) {
+		gate_open(&h->resume.gate, h->daemon);
+		return;
+	}
+	if (!file_read_open(fd, FILE_BYTES_MAX, &h->resume.saved))
+		buf_deinit(&h->resume.saved);
+	close(fd);
+}
+
+static void
+resume_end(struct healthd *h)
+{
+	if (h->resume.gate.is_open)
+		return;
+	(void)unlinkat(h->persist.states, FILE_NAME, 0);
+	buf_deinit(&h->resume.saved);
+	gate_open(&h->resume.gate, h->daemon);
+}
+
+static void
+on_answer(void *arg, const struct answer *answer)
+{
+	(void)answer;
+	resume_end(arg);
+}
+
+/* Any answer will do: Edge.Resume comes before it, or not at all. */
+void
+resume_ask(struct healthd *h)
+{
+	const struct dc_specific_request request = {
+		.datacenter = slice_of_text(h->daemon->config->datacenter),
+	};
+
+	if (!h->resume.gate.is_open)
+		edge_ask(h->daemon->edges[DAEMON_catalogd],
+		    METHOD_Status_Leader, &dc_specific_request_type, &request,
+		    ASK_DEADLINE, on_answer, h);
+}
+
+/* The definition may have changed, so its times are the limit. */
+static void
+schedule_take(struct local *l, struct local_check *c, struct instant due,
+    struct instant now)
+{
+	bool is_ttl = c->kind == CHECK_TTL;
+	struct instant latest =
+	    instant_add(now, is_ttl ? c->type.ttl : check_interval(&c->type));
+
+	if (is_ttl && due.ns == INSTANT_NEVER.ns)
+		agenda_clear(&l->agenda, &c->timer); /* it has expired */
+	else if (is_ttl || (check_is_probe(c->kind) && c->run == 0))
+		agenda_set(&l->agenda, &c->timer,
+		    instant_before(due, latest) ? due : latest);
+}
+
+static void
+progress_take(
+    struct local *l, const struct check_progress *p, struct instant now)
+{
+	struct local_check *c = local_check_find(l, p->check_id);
+	enum check_status status;
+
+	if (c == NULL || !slice_is(p->kind, check_kind_text(c->kind)) ||
+	    !check_status_parse(p->status, &status))
+		return;
+	local_set_status(l, c, status, p->output, now);
+	c->is_unproven = false;
+	c->critical_since.ns = p->critical_since;
+	c->counts.successes = p->successes;
+	c->counts.failures = p->failures;
+	buf_reset(&c->last_note);
+	buf_put_slice(&c->last_note, p->note);
+	schedule_take(l, c, (struct instant){ p->due }, now);
+}
+
+void
+resume_take(struct healthd *h)
+{
+	struct instant now = instant_now();
+	struct saved_progress all;
+	struct arena arena = { 0 };
+
+	local_resume(&h->local);
+	if (type_decode_all(&saved_progress_type, buf_slice(&h->resume.saved),
+		&arena, &all) == ERR_OK)
+		for (size_t i = 0; i < all.checks.count; i++)
+			progress_take(&h->local, &all.checks.items[i], now);
+	arena_deinit(&arena);
+	local_settle(&h->local, now);
+	resume_end(h);
+}
+
+bool
+resume_intercept(struct daemon *d, struct call *call, const void *request)
+{
+	struct healthd *h = d->state;
+
+	return (gate_hold(&h->resume.gate, call, request));
+}

@@ -1,0 +1,35 @@
+/*
+ * The planned end of healthd, and the start of its successor.
+ *
+ * At the end, each check's status, output, counters and next time go into the
+ * file checks/state/resume. The successor goes on from there if catalogd says
+ * that healthd alone was restarted; calls wait until that is known. After a
+ * start of the whole agent, checks begin anew, as in Consul.
+ *
+ * Time   the file has times of the monotonic clock: a catalogd that met the
+ *        predecessor shows that the machine has kept running
+ * Tests  tests/cluster/resume_test.py
+ */
+#ifndef HEALTHD_RESUME_H
+#define HEALTHD_RESUME_H
+
+#include "common/daemon/gate.h"
+
+struct healthd;
+
+struct resume {
+	struct buf saved; /* the file, until the gate opens */
+	struct gate gate;
+};
+
+/* Read the file, after the checks are loaded. */
+void resume_open(struct healthd *);
+/* catalogd has connected. */
+void resume_ask(struct healthd *);
+/* catalogd says that healthd alone was restarted. */
+void resume_take(struct healthd *);
+bool resume_intercept(struct daemon *, struct call *, const void *request);
+enum drain_state resume_drain(struct daemon *);
+void resume_save(struct daemon *);
+
+#endif
