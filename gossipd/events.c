@@ -77,8 +77,8 @@ generation_of(struct events *e)
 	return (e->generation);
 }
 
-static void
-list(const struct events *e, struct slice name, struct arena *arena,
+void
+events_list(const struct events *e, struct slice name, struct arena *arena,
     struct user_events *out)
 {
 	out->events.count = 0;
@@ -98,7 +98,7 @@ list_answer(struct events *e, struct call *call, struct slice name)
 {
 	struct user_events events = { .generation = generation_of(e) };
 
-	list(e, name, &call->arena, &events);
+	events_list(e, name, &call->arena, &events);
 	call_answer(call, &user_events_type, &events);
 }
 
@@ -146,8 +146,8 @@ waiters_answer(struct events *e)
 
 /* --- Keeping. --- */
 
-static void
-keep(struct events *e, const struct user_event_entry *entry)
+void
+events_keep(struct events *e, const struct user_event_entry *entry)
 {
 	size_t at = (e->first + e->count) % EVENTS_KEPT_MAX;
 	struct kept_event *kept = &e->kept[at];
@@ -160,8 +160,6 @@ keep(struct events *e, const struct user_event_entry *entry)
 	arena_init(&kept->arena);
 	type_copy(&user_event_entry_type, entry, &kept->arena, &kept->entry);
 	waiters_answer(e);
-	log_debug("agent", "new event", "event_name=%.*s event_id=%.*s",
-	    SLICE_ARGS(entry->name), SLICE_ARGS(entry->id));
 }
 
 /* --- Remote execution, which healthd does. --- */
@@ -208,7 +206,9 @@ ours(struct daemon *d, const struct user_event_entry *entry)
 		remote_exec(d, entry);
 		return;
 	}
-	keep(events_of(d), entry);
+	events_keep(events_of(d), entry);
+	log_debug("agent", "new event", "event_name=%.*s event_id=%.*s",
+	    SLICE_ARGS(entry->name), SLICE_ARGS(entry->id));
 	/* Notify the agent's watches. */
 	(void)edge_ask(d->edges[DAEMON_catalogd], METHOD_Agent_EventHeard,
 	    &empty_type, &nothing, EVENT_HEARD_TIME, on_event_sent, NULL);
@@ -237,6 +237,7 @@ on_services(void *arg, const struct answer *answer)
 		    SLICE_ARGS(answer->text));
 	else if (has_service(events_of(w->daemon), &services, &w->entry))
 		ours(w->daemon, &w->entry);
+	events_of(w->daemon)->filtering--;
 	arena_deinit(&w->arena);
 	free(w);
 }
@@ -248,6 +249,7 @@ services_ask(struct daemon *d, const struct user_event_entry *entry)
 	struct empty nothing;
 
 	w->daemon = d;
+	events_of(d)->filtering++;
 	arena_init(&w->arena);
 	type_copy(&user_event_entry_type, entry, &w->arena, &w->entry);
 	(void)edge_ask(d->edges[DAEMON_catalogd], METHOD_Agent_Services,

@@ -29,12 +29,18 @@ struct events {
 	size_t first, count;
 	uint64_t generation; /* never 0; changes with each kept event */
 	struct event_waiter *waiters; /* wait for the next event; owned */
-	uint64_t refused;	      /* events with an invalid filter */
+	size_t filtering; /* events that wait for the list of services */
+	uint64_t refused; /* events with an invalid filter */
 };
 
 /* Call this for each user event, also our own. It is kept if it is for this
  * agent. */
 void events_heard(struct daemon *, const struct user_event *);
+/* Add a copy of an event to the kept ones. */
+void events_keep(struct events *, const struct user_event_entry *);
+/* List the kept events of a name, or all if it is empty. Texts are lent. */
+void events_list(const struct events *, struct slice name, struct arena *,
+    struct user_events *);
 /* Answer a call with the kept events of a name, oldest first, as soon as the
  * generation of `events` differs from this one. */
 void events_answer_after(

@@ -8,8 +8,10 @@
 #include "gossipd/join/leave.h"
 #include "gossipd/join/retry.h"
 #include "gossipd/telemetry/sinks.h"
+#include "missing.h"
 #include "pool.h"
 #include "pool_notify.h"
+#include "resume.h"
 
 struct gossipd {
 	struct pool *lan;
@@ -19,6 +21,8 @@ struct gossipd {
 	struct flood flood;
 	struct coord_sender coord_sender;
 	struct events events;
+	struct missing missing;
+	struct resume resume;
 	struct sinks *sinks; /* NULL: metrics are sent nowhere */
 };
 

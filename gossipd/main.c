@@ -70,6 +70,7 @@ gossipd_open(struct daemon *d)
 	g->lan = pool_open(d, folder, false);
 	if (d->config->is_server && d->config->serf_wan_port > 0)
 		g->wan = pool_open(d, folder, true);
+	resume_open(d, folder);
 	ev_signal_init(&s->leave, on_leave_signal, SIGUSR1);
 	s->leave.data = d;
 	signal_start(d->loop, &s->leave);
@@ -80,12 +81,14 @@ gossipd_start(struct daemon *d)
 {
 	struct gossipd *g = d->state;
 
+	resume_start(d);
 	if (g->wan != NULL) {
 		flood_init(d);
 		pool_start(g->wan);
 		retry_start(&g->wan_retry, g->wan);
 	}
 	pool_start(g->lan);
+	missing_start(&g->missing, g->lan);
 	retry_start(&g->lan_retry, g->lan);
 	coord_send_start(&g->coord_sender, g->lan);
 	g->sinks = sinks_start(d);
@@ -96,8 +99,10 @@ gossipd_turn(struct daemon *d)
 {
 	struct gossipd *g = d->state;
 
+	missing_turn(&g->missing);
 	pool_turn(g->wan);
 	pool_turn(g->lan);
+	resume_turn(d);
 }
 
 static void
@@ -116,6 +121,7 @@ gossipd_stop(struct daemon *d)
 
 	pool_stop(g->wan);
 	pool_stop(g->lan);
+	resume_save(d);
 }
 
 static void
@@ -124,6 +130,7 @@ on_peer(struct daemon *d, struct edge *edge, bool is_up)
 	struct gossipd *g = d->state;
 
 	(void)edge;
+	missing_on_peer(&g->missing, is_up);
 	if (!is_up)
 		return;
 	pool_notify_all(g->lan);
@@ -141,9 +148,11 @@ main(int argc, char **argv)
 		.start = gossipd_start,
 		.turn = gossipd_turn,
 		.reload = gossipd_reload,
+		.drain = resume_drain,
 		.stop = gossipd_stop,
 		.on_peer = on_peer,
 		.handlers = catalogd_handlers,
+		.intercept = resume_intercept,
 	};
 
 	return (daemon_main(&spec, argc, argv));

@@ -55,6 +55,8 @@ struct net *net_open(const struct net_options *);
 void net_start(struct net *, struct ev_loop *);
 /* Begin to accept streams; until then they wait in the backlog. */
 void net_accept(struct net *);
+/* Close the streams that others open, unanswered; or serve them again. */
+void net_refuse(struct net *, bool is_refusing);
 
 /* Handle all packets that wait in the socket. */
 void net_read(struct net *);

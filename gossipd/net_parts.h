@@ -37,6 +37,7 @@ struct net {
 	/* Streams. */
 	int tcp;
 	ev_io acceptable;
+	bool is_refusing;
 	struct streams theirs, ours;
 	size_t their_count, our_count;
 	uint64_t last_stream; /* number of the last accepted one */

@@ -258,6 +258,8 @@ stream_take(struct stream *s)
 	}
 	if (why == NULL && s->is_ours)
 		our_answer(s, &m);
+	else if (why == NULL && n->is_refusing)
+		stream_free(s);
 	else if (why == NULL)
 		their_message(s, &m);
 	else if (s->is_ours)
@@ -554,6 +556,12 @@ net_streams_start(struct net *n)
 	LIST_INIT(&n->theirs);
 	ev_io_init(&n->acceptable, on_acceptable, n->tcp, EV_READ);
 	n->acceptable.data = n;
+}
+
+void
+net_refuse(struct net *n, bool is_refusing)
+{
+	n->is_refusing = is_refusing;
 }
 
 void

@@ -279,9 +279,20 @@ on_log_id(struct daemon *d, struct call *call, const void *request)
 	retry_release(&g->lan_retry);
 }
 
+static void
+on_missing(struct daemon *d, struct call *call, const void *request)
+{
+	const struct text *words = request;
+	struct gossipd *g = d->state;
+
+	(void)call;
+	missing_told(&g->missing, words->value);
+}
+
 call_fn *const catalogd_handlers[METHOD_COUNT] = {
 	[METHOD_Serf_ACLsReady] = on_acls_ready,
 	[METHOD_Serf_LogID] = on_log_id,
+	[METHOD_Serf_Missing] = on_missing,
 	[METHOD_Serf_Members] = on_members,
 	[METHOD_Serf_Self] = on_members,
 	[METHOD_Serf_Stats] = on_stats,

@@ -28,10 +28,17 @@
 
 /* --- Steps. --- */
 
+/* After our goodbye, catalogd would not hear of the effects of a step. */
+static bool
+is_stopped(const struct pool *pool)
+{
+	return (pool->has_quit || pool->daemon->drain.left.ns != 0);
+}
+
 void
 pool_step(struct pool *pool, struct gossip_event *event)
 {
-	if (pool->has_quit)
+	if (is_stopped(pool))
 		return;
 	event->now = instant_now();
 	gossip_step(pool->core, event, &pool->effects[pool->filling]);
@@ -90,11 +97,14 @@ on_message(
     void *arg, const struct endpoint *from, const struct message *message)
 {
 	struct gossip_event event = { .kind = GOSSIP_MESSAGE };
+	struct pool *pool = arg;
 
+	if (pool->is_silent)
+		return;
 	event.as.message.from = *from;
 	event.as.message.message = message;
-	gossip_metrics_heard(&((struct pool *)arg)->metrics, message);
-	pool_step(arg, &event);
+	gossip_metrics_heard(&pool->metrics, message);
+	pool_step(pool, &event);
 }
 
 static void
@@ -208,8 +218,9 @@ effects_do(struct pool *pool, struct gossip_effects *fx)
 static void
 tick_set(struct pool *pool)
 {
-	struct instant due =
-	    pool->has_quit ? INSTANT_NEVER : gossip_deadline(pool->core);
+	struct instant due = is_stopped(pool) || pool->is_silent
+				 ? INSTANT_NEVER
+				 : gossip_deadline(pool->core);
 	struct duration wait;
 
 	if (due.ns == pool->tick_at.ns && ev_is_active(&pool->tick))
@@ -264,9 +275,10 @@ snapshot_turn(struct pool *pool)
 	gossip_metrics_stats(&pool->metrics, &stats);
 	if (pool->snapshot == NULL)
 		return;
+	/* The file has the times of the last event and query, not the next. */
 	snapshot_tick(
 	    pool->snapshot, &(struct snapshot_clocks){ stats.clock,
-				stats.event_clock, stats.query_clock });
+				stats.event_clock - 1, stats.query_clock - 1 });
 	if (!snapshot_is_dirty(pool->snapshot) || ev_is_active(&pool->flush))
 		return;
 	ev_timer_set(&pool->flush, SNAPSHOT_FLUSH_S, 0);
@@ -287,6 +299,25 @@ pool_turn(struct pool *pool)
 		snapshot_turn(pool);
 	}
 	tick_set(pool);
+}
+
+void
+pool_silence(struct pool *pool, bool is_silent)
+{
+	pool->is_silent = is_silent;
+	net_refuse(pool->net, is_silent);
+}
+
+bool
+pool_hurry(struct pool *pool)
+{
+	struct gossip_event event = { .kind = GOSSIP_HURRY };
+	uint64_t before = net_counters(pool->net)->packets_out;
+
+	if (!pool->is_silent)
+		pool_step(pool, &event);
+	pool_turn(pool);
+	return (net_counters(pool->net)->packets_out > before);
 }
 
 /* --- Opening and closing. --- */

@@ -39,6 +39,8 @@ struct pool {
 	bool is_wan;
 	bool is_voting; /* a name conflict is being resolved (conflict.h) */
 	bool has_quit;
+	bool is_leaving;
+	bool is_silent;
 	struct told_tags told;
 	struct endpoint address; /* of this member, as advertised */
 	const char *name;	 /* of this member in the pool; owned */
@@ -57,6 +59,7 @@ struct pool {
 	struct arena past_arena;
 	struct pool_commands commands;
 	uint64_t last_command;
+	size_t keyring_calls; /* not answered yet (keys.h) */
 	struct instant logged_at[GOSSIP_NOTE_COUNT]; /* pool_log.c */
 	struct instant tick_at;			     /* when `tick` fires */
 	ev_timer tick;
@@ -73,6 +76,11 @@ void pool_turn(struct pool *);
 /* Stop gossiping for good, because our name belongs to another member. The list
  * of members stays as it is, and all commands fail. */
 void pool_quit(struct pool *);
+/* While silent, the pool neither sends nor answers, so the other members take
+ * this one for failed. The list of members stays as it is. */
+void pool_silence(struct pool *, bool is_silent);
+/* Send a round of waiting gossip now. Returns whether there was any. */
+bool pool_hurry(struct pool *);
 /* Call this before the process ends. */
 void pool_stop(struct pool *);
 

@@ -63,6 +63,22 @@ server_tags_add(
 		tag_add_number(tags, "wan_join_port", c->serf_wan_port, arena);
 }
 
+/* The tag is like "healthd,raftd", and absent if no daemon is missing. */
+static void
+missing_add(
+    struct tags *tags, const struct told_tags *told, struct arena *arena)
+{
+	struct slice names = SLICE("");
+
+	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++)
+		if (told->is_missing[id])
+			names =
+			    arena_printf(arena, "%.*s%s%s", SLICE_ARGS(names),
+				names.size > 0 ? "," : "", daemon_name(id));
+	if (names.size > 0)
+		tag_add(tags, "missing", names);
+}
+
 struct pair_list
 tags_of_config(const struct config *c, bool is_wan,
     const struct told_tags *told, struct arena *arena)
@@ -81,6 +97,7 @@ tags_of_config(const struct config *c, bool is_wan,
 	tag_add_text(&tags, "id", c->node_id);
 	if (told->log_id[0] != '\0')
 		tag_add_text(&tags, "log_id", told->log_id);
+	missing_add(&tags, told, arena);
 	tag_add_text(&tags, "role", c->is_server ? "consul" : "node");
 	tag_add_text(&tags, "segment", "");
 	tag_add_text(&tags, "vsn", "2");

@@ -6,12 +6,14 @@
 #ifndef GOSSIPD_TAGS_H
 #define GOSSIPD_TAGS_H
 
+#include "common/base/wiring.h"
 #include "common/config/config.h"
 
-/* The tags that catalogd decides. */
+/* The tags that change while the agent runs. */
 struct told_tags {
 	bool are_acls_ready; /* the agent has left their legacy mode */
 	char log_id[17];     /* of a server's Raft log; "": none */
+	bool is_missing[DAEMON_COUNT]; /* missing.h */
 };
 
 /* This agent's tags, in bytewise order of their names; lent by the

@@ -22,6 +22,7 @@
 #include "common/base/clock.h"
 #include "common/model/local_types.h"
 #include "common/model/rpc_types.h"
+#include "missing.h"
 
 struct catalogd;
 
@@ -43,6 +44,7 @@ struct leader {
 	bool is_leading;
 	bool is_announced;	/* the event for all agents was sent */
 	struct members members; /* also on followers and clients */
+	struct missing missing; /* likewise */
 	ev_timer reconcile;
 	struct peers peers;
 	int session_timer_count;

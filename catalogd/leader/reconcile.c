@@ -1,10 +1,13 @@
 /*
  * Registers the members of the gossip pool in the catalog: each has a node with
- * the check serfHealth, and each server also has the service `consul`.
+ * the check serfHealth, and each server also has the service `consul`. The
+ * check is critical if the member has failed, or says that a daemon is missing.
  *
  * Source  docs/consul/semantics.md 6; Consul's leader.go, handleAliveMember and
  *         others
  */
+#include <string.h>
+
 #include "catalogd/catalogd.h"
 #include "catalogd/core/check.h"
 #include "catalogd/core/node.h"
@@ -75,13 +78,17 @@ has_service(struct catalogd *c, const struct serf_member *m,
 	    row != NULL && pairs_same(&service->meta, &SERVICE_OF(row)->meta));
 }
 
+/* The output of a critical check counts, because it names the cause. */
 static bool
-has_status(struct catalogd *c, const struct serf_member *m, struct slice status)
+has_check(struct catalogd *c, const struct health_check *check)
 {
 	struct row *row =
-	    check_find(c->state, &c->scratch, m->name, SERF_CHECK_ID);
+	    check_find(c->state, &c->scratch, check->node, SERF_CHECK_ID);
 
-	return (row != NULL && slice_equal(CHECK_OF(row)->status, status));
+	return (row != NULL &&
+		slice_equal(CHECK_OF(row)->status, check->status) &&
+		(slice_equal(check->status, PASSING) ||
+		    slice_equal(CHECK_OF(row)->output, check->output)));
 }
 
 static struct health_check *
@@ -96,6 +103,38 @@ serf_check(struct arena *arena, const struct serf_member *m,
 	check->status = status;
 	check->output = output;
 	return (check);
+}
+
+/* Returns the daemons in the member's tag `missing`, as "healthd and raftd".
+ * Our own tag lags behind: we could not lead without catalogd and raftd. */
+static struct slice
+missing_names(struct catalogd *c, const struct serf_member *m)
+{
+	const char *tag = arena_text(&c->scratch, member_tag(m, "missing"));
+	bool is_self = slice_is(m->name, c->daemon->config->node_name);
+	struct slice names = SLICE("");
+
+	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++)
+		if (strstr(tag, daemon_name(id)) != NULL &&
+		    (!is_self || id == DAEMON_healthd))
+			names = arena_printf(&c->scratch, "%.*s%s%s",
+			    SLICE_ARGS(names), names.size > 0 ? " and " : "",
+			    daemon_name(id));
+	return (names);
+}
+
+static struct health_check *
+live_check(
+    struct arena *arena, const struct serf_member *m, struct slice missing)
+{
+	if (missing.size == 0)
+		return (serf_check(arena, m, PASSING, OUTPUT_ALIVE));
+	return (serf_check(arena, m, CRITICAL,
+	    arena_printf(arena,
+		"Agent runs without %.*s, so the results of its checks do not "
+		"reach the catalog. Run \"proconsul status\" on that node, and "
+		"start what is missing",
+		SLICE_ARGS(missing))));
 }
 
 /* Write a critical serfHealth for the node with the name of this member. */
@@ -150,11 +189,13 @@ member_alive(struct catalogd *c, const struct serf_member *m)
 	struct arena *arena = &c->scratch;
 	struct row *row = node_find(c->state, arena, m->name);
 	const struct node *node = row == NULL ? NULL : NODE_OF(row);
+	struct slice missing = missing_names(c, m);
 	struct register_request r = {
 		.datacenter = slice_of_text(c->daemon->config->datacenter),
 		.node = m->name,
 		.id = member_tag(m, "id"),
 		.address = m->addr,
+		.check = live_check(arena, m, missing),
 	};
 	bool is_replaced = node != NULL && is_outdated(c, node, m);
 
@@ -162,10 +203,16 @@ member_alive(struct catalogd *c, const struct serf_member *m)
 		r.service = server_service(arena, m);
 	if (node != NULL && !is_replaced &&
 	    slice_equal(node->address, m->addr) &&
-	    has_service(c, m, r.service) && has_status(c, m, PASSING))
+	    has_service(c, m, r.service) && has_check(c, r.check))
 		return;
-	log_info(LOG_NAME, "member joined, marking health alive", "member=%.*s",
-	    SLICE_ARGS(m->name));
+	if (missing.size > 0)
+		log_warn(LOG_NAME,
+		    "member lacks a daemon, marking health critical",
+		    "member=%.*s missing=\"%.*s\"", SLICE_ARGS(m->name),
+		    SLICE_ARGS(missing));
+	else
+		log_info(LOG_NAME, "member joined, marking health alive",
+		    "member=%.*s", SLICE_ARGS(m->name));
 	if (is_replaced) {
 		log_warn(LOG_NAME,
 		    "replacing the node of this name, which belongs to no live "
@@ -182,7 +229,6 @@ member_alive(struct catalogd *c, const struct serf_member *m)
 	r.skip_node_update =
 	    node == NULL || (slice_equal(node->address, m->addr) &&
 				slice_equal_fold(node->id, r.id));
-	r.check = serf_check(arena, m, PASSING, OUTPUT_ALIVE);
 	propose(c, FSM_REGISTER, &register_request_type, &r, on_write, m->name);
 }
 
@@ -194,7 +240,8 @@ member_failed(struct catalogd *c, const struct serf_member *m)
 	struct row *row = node_find(c->state, &c->scratch, m->name);
 
 	if (row == NULL || (slice_equal(NODE_OF(row)->address, m->addr) &&
-			       has_status(c, m, CRITICAL)))
+			       has_check(c, serf_check(&c->scratch, m, CRITICAL,
+						OUTPUT_FAILED))))
 		return;
 	log_info(LOG_NAME, "member failed, marking health critical",
 	    "member=%.*s", SLICE_ARGS(m->name));
@@ -221,6 +268,13 @@ node_deregister(struct catalogd *c, struct slice name, const char *reason)
 	    c, FSM_DEREGISTER, &deregister_request_type, &r, on_write, name);
 }
 
+/* Nodes without it were registered by users, and stay. */
+static bool
+has_serf_check(struct catalogd *c, struct slice name)
+{
+	return (check_find(c->state, &c->scratch, name, SERF_CHECK_ID) != NULL);
+}
+
 void
 reconcile_member(struct catalogd *c, const struct serf_member *m)
 {
@@ -233,6 +287,8 @@ reconcile_member(struct catalogd *c, const struct serf_member *m)
 		member_failed(c, m);
 	else if (m->status == MEMBER_LEFT)
 		node_deregister(c, m->name, "left");
+	else if (m->status == MEMBER_NONE && has_serf_check(c, m->name))
+		node_deregister(c, m->name, "reaped");
 	metrics_add_since(METRIC_leader_member, begun);
 }
 
@@ -247,8 +303,7 @@ reconcile_reaped(struct catalogd *c)
 		struct slice name = NODE_OF(row)->node;
 
 		if (members_find(&c->leader.members, name) == NULL &&
-		    check_find(c->state, &c->scratch, name, SERF_CHECK_ID) !=
-			NULL)
+		    has_serf_check(c, name))
 			node_deregister(c, name, "reaped");
 	}
 }

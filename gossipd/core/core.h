@@ -222,6 +222,7 @@ struct gossip {
 	size_t serf_count;
 	uint64_t clock, event_clock, query_clock;
 	uint64_t event_min, query_min;
+	struct instant catches_up_until; /* see gossip_catch_up() */
 	struct broadcast_queue intent_queue, query_queue, event_queue;
 	struct event_slot events[GOSSIP_EVENT_TICKS];
 	size_t event_bytes;

@@ -252,6 +252,14 @@ tick(struct step *s, const struct gossip_event *event)
 	gossip_tick(s);
 }
 
+static void
+hurry(struct step *s, const struct gossip_event *event)
+{
+	(void)event;
+	s->g->gossip_at = s->now;
+	gossip_tick(s);
+}
+
 struct instant
 gossip_deadline(const struct gossip *g)
 {
@@ -496,6 +504,7 @@ respond(struct step *s, const struct gossip_event *event)
 static on_event *const event_rules[GOSSIP_EVENT_COUNT] = {
 	[GOSSIP_START] = start,
 	[GOSSIP_TICK] = tick,
+	[GOSSIP_HURRY] = hurry,
 	[GOSSIP_MESSAGE] = message,
 	[GOSSIP_PUSH_PULL] = push_pull,
 	[GOSSIP_STREAM_ANSWER] = stream_answer,
@@ -519,6 +528,12 @@ gossip_step(struct gossip *g, const struct gossip_event *event,
 	assert(g->is_started || event->kind == GOSSIP_START);
 	event_rules[event->kind](&step, event);
 	serf_leave_tick(&step);
+}
+
+void
+gossip_catch_up(struct gossip *g, struct instant until)
+{
+	g->catches_up_until = until;
 }
 
 void

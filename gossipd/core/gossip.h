@@ -105,6 +105,7 @@ struct gossip_options {
 #define GOSSIP_EVENTS(X) \
 	X(START)         \
 	X(TICK)          \
+	X(HURRY)         \
 	X(MESSAGE)       \
 	X(PUSH_PULL)     \
 	X(STREAM_ANSWER) \
@@ -128,6 +129,7 @@ struct gossip_event {
 	enum gossip_event_kind kind;
 	struct instant now; /* never earlier than the step before */
 	union {
+		/* HURRY: a round of gossip, before its time. */
 		/* MESSAGE: one message of a packet or of a user stream. */
 		struct {
 			struct endpoint from;
@@ -344,6 +346,10 @@ void gossip_step(
     struct gossip *, const struct gossip_event *, struct gossip_effects *);
 /* When GOSSIP_TICK is due. */
 struct instant gossip_deadline(const struct gossip *);
+
+/* Until this time, deliver the user events that a join shows, as far as they
+ * are later than options.event_clock. Otherwise a join marks them as old. */
+void gossip_catch_up(struct gossip *, struct instant until);
 
 /* Call this when the keyring gets its first key or loses its last one. */
 void gossip_set_encrypted(struct gossip *, bool);

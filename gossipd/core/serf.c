@@ -315,7 +315,8 @@ serf_merge(struct step *s, const struct push_pull *state, bool ignores_old)
 	if (state->query_ltime > 0)
 		clock_witness(&g->query_clock, state->query_ltime - 1);
 	merge_statuses(s, state);
-	if (ignores_old && state->event_ltime > g->event_min)
+	if (ignores_old && state->event_ltime > g->event_min &&
+	    !instant_before(s->now, g->catches_up_until))
 		g->event_min = state->event_ltime;
 	merge_events(s, state);
 }

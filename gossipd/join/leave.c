@@ -96,6 +96,8 @@ pool_leave(struct pool *pool)
 	struct gossip_event event = { .kind = GOSSIP_LEAVE };
 
 	snapshot_leave(pool->snapshot);
+	pool->is_leaving = true;
+	pool_silence(pool, false);
 	if (pool->has_quit)
 		leave_pool_left(pool);
 	else

@@ -155,6 +155,7 @@ struct tally {
 };
 
 struct asking {
+	struct pool *pool; /* lent */
 	struct call *call; /* NULL: it has been answered */
 	struct tally keys, primaries;
 	struct pair *messages; /* owned */
@@ -210,6 +211,7 @@ asking_answer(struct asking *a)
 
 	call_answer(a->call, &serf_keyring_reply_type, &reply);
 	a->call = NULL;
+	a->pool->keyring_calls--;
 }
 
 static void
@@ -253,9 +255,10 @@ on_done(void *arg, bool is_ok, struct slice why)
 {
 	struct asking *a = arg;
 
-	if (a->call != NULL && !is_ok)
+	if (a->call != NULL && !is_ok) {
 		call_fail_text(a->call, why);
-	else if (a->call != NULL)
+		a->pool->keyring_calls--;
+	} else if (a->call != NULL)
 		asking_answer(a);
 	free(a->keys.items);
 	free(a->primaries.items);
@@ -273,6 +276,8 @@ query_start(struct pool *pool, struct call *call, const struct operation *o,
 	struct buf payload = { 0 };
 
 	gossip_stats(pool->core, &stats);
+	pool->keyring_calls++;
+	a->pool = pool;
 	a->call = call;
 	a->node_count = stats.alive;
 	key_request_put(key, &payload);

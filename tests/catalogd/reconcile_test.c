@@ -149,6 +149,78 @@ test_a_registration_under_way_is_kept(void)
 	agent_deinit(&a);
 }
 
+static struct serf_member
+missing_of(struct agent *a, const char *name, const char *daemons)
+{
+	static struct pair tags[2];
+	struct serf_member m =
+	    *agent_member(a, name, OLD_ID, "10.0.0.1", "3", MEMBER_ALIVE);
+
+	tags[0] = (struct pair){ T("id"), T(OLD_ID) };
+	tags[1] = (struct pair){ T("missing"), T(daemons) };
+	m.tags = (struct pair_list){ tags, 2 };
+	return (m);
+}
+
+static bool
+says(struct agent *a, struct serf_member m, struct slice status,
+    const char *output)
+{
+	struct row *row;
+
+	reconcile(a, &m);
+	row = check_find(a->c.state, &a->c.scratch, m.name, SERF_CHECK_ID);
+	return (slice_equal(CHECK_OF(row)->status, status) &&
+		slice_starts_with(CHECK_OF(row)->output, T(output)));
+}
+
+static void
+test_the_check_names_missing_daemons(void)
+{
+	struct serf_member m;
+	struct agent a;
+	uint64_t before;
+
+	agent_init(&a, handlers);
+	m = missing_of(&a, "n1", "healthd");
+	CHECK(says(&a, m, CRITICAL, "Agent runs without healthd,"));
+	before = a.c.applied;
+	reconcile(&a, &m);
+	CHECK_EQ(a.c.applied, before);
+	m = missing_of(&a, "n1", "raftd,healthd");
+	CHECK(says(&a, m, CRITICAL, "Agent runs without raftd and healthd,"));
+	m.status = MEMBER_FAILED;
+	CHECK(says(&a, m, CRITICAL, "Agent not live"));
+	CHECK(says(&a, missing_of(&a, "n1", ""), PASSING, "Agent alive"));
+	agent_deinit(&a);
+}
+
+/* A single server must not lose its locks when its raftd is back. */
+static void
+test_a_leader_knows_that_it_has_raftd_and_catalogd(void)
+{
+	struct agent a;
+
+	agent_init(&a, handlers);
+	CHECK(says(&a, missing_of(&a, "self", "raftd,catalogd"), PASSING, ""));
+	CHECK(says(&a, missing_of(&a, "self", "raftd,healthd"), CRITICAL,
+	    "Agent runs without healthd,"));
+	agent_deinit(&a);
+}
+
+static void
+test_a_reaped_member_is_deregistered(void)
+{
+	struct agent a;
+
+	agent_init(&a, handlers);
+	restored(&a);
+	reconcile(
+	    &a, agent_member(&a, "n1", OLD_ID, "10.0.0.1", "3", MEMBER_NONE));
+	CHECK(node_now(&a) == NULL);
+	agent_deinit(&a);
+}
+
 int
 main(void)
 {
@@ -157,5 +229,8 @@ main(void)
 	RUN(test_a_node_with_a_live_member_stays);
 	RUN(test_a_registered_member_writes_nothing);
 	RUN(test_a_registration_under_way_is_kept);
+	RUN(test_the_check_names_missing_daemons);
+	RUN(test_a_leader_knows_that_it_has_raftd_and_catalogd);
+	RUN(test_a_reaped_member_is_deregistered);
 	return (tap_done());
 }

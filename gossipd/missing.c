@@ -1,0 +1,134 @@
+/* Tells the cluster which daemons are missing; see missing.h. */
+#include <string.h>
+
+#include "common/log/log.h"
+#include "missing.h"
+
+#define LOG_NAME "agent"
+
+static void
+verdict_take(struct pool *lan, enum daemon_id id, bool is_missing)
+{
+	if (lan->told.is_missing[id] == is_missing)
+		return;
+	lan->told.is_missing[id] = is_missing;
+	if (is_missing)
+		log_error(LOG_NAME,
+		    "A daemon is missing, so this node is unhealthy",
+		    "daemon=%s", daemon_name(id));
+	else
+		log_info(LOG_NAME, "A daemon is no longer missing", "daemon=%s",
+		    daemon_name(id));
+	pool_announce(lan);
+}
+
+static void
+see(struct missing *m, enum sighting sighting)
+{
+	if (absence_see(&m->catalogd, sighting,
+		m->lan->daemon->config->keys.missing_daemon_grace,
+		instant_now()))
+		verdict_take(m->lan, DAEMON_catalogd,
+		    m->catalogd.verdict == PRESENCE_MISSING);
+}
+
+/* Servers that read the tag have a release in `build`, like "1.8.7:1.8.7+7".
+ * Others have a commit after the colon, or nothing. */
+static bool
+ignores_tag(const struct gossip_member *member)
+{
+	struct slice role, build;
+	size_t colon;
+
+	(void)gossip_meta_tag(member->meta, "role", &role);
+	(void)gossip_meta_tag(member->meta, "build", &build);
+	if (member->status != MEMBER_ALIVE || !slice_is(role, "consul"))
+		return (false);
+	colon = slice_find(build, ':', 0);
+	return (colon == SIZE_MAX || slice_find(build, '.', colon) == SIZE_MAX);
+}
+
+static bool
+must_be_silent(const struct pool *lan)
+{
+	struct gossip_member *members;
+	struct arena arena = { 0 };
+	bool is_missing = false, is_ignored = false;
+	size_t count;
+
+	for (size_t i = 0; i < DAEMON_COUNT; i++)
+		is_missing |= lan->told.is_missing[i];
+	if (!is_missing || lan->daemon->config->is_server || lan->is_leaving)
+		return (false);
+	gossip_members(lan->core, &arena, &members, &count);
+	for (size_t i = 0; i < count; i++)
+		is_ignored |= ignores_tag(&members[i]);
+	arena_deinit(&arena);
+	return (is_ignored);
+}
+
+static void
+on_timer(struct ev_loop *loop, ev_timer *w, int events)
+{
+	struct missing *m = w->data;
+	struct daemon *d = m->lan->daemon;
+	bool is_silent;
+
+	(void)events;
+	see(m,
+	    edge_is_connected(d->edges[DAEMON_catalogd]) ? SEEN_UP : SEEN_GONE);
+	is_silent = must_be_silent(m->lan);
+	if (is_silent && !m->lan->is_silent)
+		log_warn(LOG_NAME,
+		    "Gossip stops until no daemon is missing, because a server "
+		    "of Consul or of an earlier release may lead",
+		    "");
+	pool_silence(m->lan, is_silent);
+	w->repeat = duration_seconds(
+	    absence_period(d->config->keys.missing_daemon_grace));
+	ev_timer_again(loop, w);
+}
+
+void
+missing_start(struct missing *m, struct pool *lan)
+{
+	m->lan = lan;
+	pool_announce(lan); /* what the predecessor missed (resume.h) */
+	absence_init(&m->catalogd, instant_now());
+	ev_timer_init(&m->timer, on_timer, 0, 0);
+	m->timer.data = m;
+	ev_timer_start(lan->daemon->loop, &m->timer);
+}
+
+void
+missing_turn(struct missing *m)
+{
+	const struct edge *edge = m->lan->daemon->edges[DAEMON_catalogd];
+
+	if (edge_is_peer_closing(edge) && edge_is_connected(edge))
+		see(m, SEEN_ENDING);
+}
+
+void
+missing_on_peer(struct missing *m, bool is_up)
+{
+	see(m, is_up ? SEEN_UP : SEEN_GONE);
+}
+
+void
+missing_told(struct missing *m, struct slice words)
+{
+	struct arena arena = { 0 };
+	const char *text = arena_text(&arena, words);
+
+	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++) {
+		const char *word = strstr(text, daemon_name(id));
+
+		if (word != NULL)
+			verdict_take(m->lan, id,
+			    slice_starts_with(
+				slice_of_text(word + strlen(daemon_name(id))),
+				SLICE("=missing")));
+	}
+	arena_deinit(&arena);
+}

@@ -1,0 +1,199 @@
+/* The planned end, and the start after it; see resume.h. */
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "common/base/file.h"
+#include "common/log/log.h"
+#include "gossipd.h"
+
+#define FILE_BYTES_MAX (1U << 20)
+#define FRESH_S	       30 /* a later successor is not given old events */
+#define PACE_S	       0.05
+#define CATCH_UP       SECONDS(15) /* longer than a join that times out */
+/* How long calls wait for the members of the last run. */
+#define LAN_WAIT SECONDS(2)
+#define WAN_WAIT MILLISECONDS(250)
+/* How long the end waits. The successor repeats only a join. */
+#define JOIN_WAIT    MILLISECONDS(250)
+#define KEYRING_WAIT SECONDS(5)
+
+/* clang-format off */
+#define RESUME_FILE(F) \
+	F(INT, _, saved, "Saved", 0, 0) /* seconds of the wall clock */ \
+	F(STRS, _, missing, "Missing", 0, 0) \
+	F(INC, user_events, kept, "", 0, 0)
+
+struct resume_file {
+	RESUME_FILE(TYPE_MEMBER)
+};
+TYPE_DEFINE(resume_file, RESUME_FILE, "ResumeFile")
+/* clang-format on */
+
+/* --- The file. --- */
+
+static void
+file_put(const char *path, struct slice content)
+{
+	struct file_update update = { AT_FDCWD, path, DRAFT_REUSED, 0600,
+		.is_volatile = true };
+
+	if (!file_replace(&update, content))
+		log_warn("agent", "Failed to write serf/resume", "error=\"%s\"",
+		    strerror(errno));
+}
+
+void
+resume_save(struct daemon *d)
+{
+	struct gossipd *g = d->state;
+	struct slice names[DAEMON_COUNT];
+	struct resume_file file = { wall_now().seconds, { names, 0 } };
+	struct arena arena = { 0 };
+	struct buf bytes = { 0 };
+
+	if (g->resume.path[0] == '\0' || !daemon_is_draining(d) ||
+	    g->leave.is_begun)
+		return;
+	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++)
+		if (g->lan->told.is_missing[id])
+			names[file.missing.count++] =
+			    slice_of_text(daemon_name(id));
+	events_list(&g->events, SLICE(""), &arena, &file.kept);
+	type_encode(&resume_file_type, &file, &bytes);
+	file_put(g->resume.path, buf_slice(&bytes));
+	buf_deinit(&bytes);
+	arena_deinit(&arena);
+}
+
+static void
+file_take(struct gossipd *g, const struct resume_file *file)
+{
+	int64_t now = wall_now().seconds;
+
+	if (file->saved > now || file->saved < now - FRESH_S)
+		return;
+	for (size_t i = 0; i < file->kept.events.count; i++)
+		events_keep(&g->events, &file->kept.events.items[i]);
+	for (size_t i = 0; i < file->missing.count; i++)
+		for (enum daemon_id id = 0; id < DAEMON_COUNT; id++)
+			g->lan->told.is_missing[id] |=
+			    slice_is(file->missing.items[i], daemon_name(id));
+	gossip_catch_up(g->lan->core, instant_add(instant_now(), CATCH_UP));
+}
+
+/* The file serves once. gossipd may not remove files, so it is emptied. */
+static void
+file_load(struct gossipd *g)
+{
+	struct resume_file file;
+	struct arena arena = { 0 };
+	struct buf bytes = { 0 };
+
+	if (file_read(g->resume.path, FILE_BYTES_MAX, &bytes) &&
+	    type_decode_all(
+		&resume_file_type, buf_slice(&bytes), &arena, &file) == ERR_OK)
+		file_take(g, &file);
+	if (bytes.size > 0)
+		file_put(g->resume.path, SLICE(""));
+	arena_deinit(&arena);
+	buf_deinit(&bytes);
+}
+
+/* --- The start. --- */
+
+static void
+on_pace(struct ev_loop *loop, ev_timer *w, int events)
+{
+	(void)loop;
+	(void)w;
+	(void)events;
+}
+
+void
+resume_open(struct daemon *d, const char *folder)
+{
+	struct resume *r = &((struct gossipd *)d->state)->resume;
+
+	if (folder[0] != '\0')
+		snprintf(r->path, sizeof(r->path), "%s/resume", folder);
+}
+
+void
+resume_start(struct daemon *d)
+{
+	struct gossipd *g = d->state;
+	struct resume *r = &g->resume;
+
+	if (r->path[0] != '\0')
+		file_load(g);
+	r->begun = instant_now();
+	ev_timer_init(&r->pace, on_pace, PACE_S, PACE_S);
+	ev_timer_start(d->loop, &r->pace);
+}
+
+/* retry.c forgets the past once it has joined a member, or tried all. */
+static bool
+is_rejoining(const struct pool *pool)
+{
+	return (pool != NULL && pool->past.count > 1);
+}
+
+void
+resume_turn(struct daemon *d)
+{
+	struct gossipd *g = d->state;
+	struct resume *r = &g->resume;
+	struct duration waited;
+
+	if (r->gate.is_open)
+		return;
+	waited = instant_since(instant_now(), r->begun);
+	if ((is_rejoining(g->lan) && waited.ns < LAN_WAIT.ns) ||
+	    (is_rejoining(g->wan) && waited.ns < WAN_WAIT.ns))
+		return;
+	ev_timer_stop(d->loop, &r->pace);
+	gate_open(&r->gate, d);
+	daemon_turn_again(d); /* for the effects of the calls */
+}
+
+bool
+resume_intercept(struct daemon *d, struct call *call, const void *request)
+{
+	struct gossipd *g = d->state;
+
+	return (gate_hold(&g->resume.gate, call, request));
+}
+
+/* --- The end. --- */
+
+static bool
+is_awaited(const struct pool *pool)
+{
+	const struct pool_command *c;
+	struct duration waited;
+
+	if (pool == NULL)
+		return (false);
+	waited = daemon_drained_for(pool->daemon);
+	/* Only queries have replies. They stay open after the last one. */
+	LIST_FOREACH(c, &pool->commands, link)
+		if (c->reply == NULL && waited.ns < JOIN_WAIT.ns)
+			return (true);
+	return (pool->keyring_calls > 0 && waited.ns < KEYRING_WAIT.ns);
+}
+
+enum drain_state
+resume_drain(struct daemon *d)
+{
+	struct gossipd *g = d->state;
+	bool has_sent = pool_hurry(g->lan);
+
+	has_sent |= g->wan != NULL && pool_hurry(g->wan);
+	if (!g->resume.gate.is_open || is_awaited(g->lan) || is_awaited(g->wan))
+		return (DRAIN_SERVING);
+	if (has_sent || (g->events.filtering > 0 &&
+			    daemon_drained_for(d).ns < DRAIN_PATIENCE.ns))
+		return (DRAIN_FINISHING);
+	return (DRAIN_DONE);
+}

@@ -1,0 +1,147 @@
+#!/usr/bin/env python3
+"""Planned restarts of healthd and gossipd lose nothing. RESTARTS (6) is how many come in a row."""
+
+import base64
+import json
+import os
+import signal
+import socket
+import time
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+from agents import Cluster, wait_for
+from network import Loopback
+from tap import Tap
+
+RESTARTS = int(os.environ.get("RESTARTS", "6"))
+EVENTS_KEPT = 256
+KEYS = [base64.b64encode(bytes([n]) * 16).decode() for n in (1, 2)]
+ASKED = {"healthd": "checks", "gossipd": "members", "catalogd": "members"}
+
+
+def ask(agent, method, path, body=None):
+    body = None if body is None else json.dumps(body)
+    answer = agent.ask(method, "/v1/" + path, body, timeout=60)
+    assert answer.status == 200, f"{method} {path}: {answer.status} {answer.body}"
+    return answer.json() if answer.body else None
+
+
+def restart(agent, daemon):
+    old = agent.daemon(daemon)
+    os.kill(old, signal.SIGTERM)
+    wait_for(f"a new {daemon}", lambda: agent.daemon(daemon) not in (None, old), 60)
+    ask(agent, "GET", "agent/" + ASKED[daemon])
+
+
+def during_restarts(agent, daemon, step):
+    """Call step() again and again, while the daemon is restarted."""
+    with ThreadPoolExecutor() as pool:
+        restarts = pool.submit(lambda: [restart(agent, daemon) for _ in range(RESTARTS)])
+        while not restarts.done():
+            step()
+            time.sleep(0.02)
+        restarts.result()
+
+
+def checks(agent):
+    rows = ask(agent, "GET", "agent/checks")
+    return {name: (row["Status"], row["Output"]) for name, row in rows.items()}
+
+
+def new_session(agent, names):
+    body = json.dumps({"Checks": names})
+    wait_for("a session", lambda: agent.put("/v1/session/create", body))
+    return ask(agent, "GET", "session/list")
+
+
+def checks_go_on(server, client):
+    with socket.create_server((client.address, 0), backlog=1024) as service:
+        port = service.getsockname()[1]
+        for check in (
+            {"Name": "tcp", "TCP": f"{client.address}:{port}", "Interval": "1s"},
+            {"Name": "silent", "TTL": "1h", "Status": "passing"},
+            {"Name": "expired", "TTL": "1ms", "Status": "passing"},
+            {"Name": "alias", "AliasNode": server.name},
+            {"Name": "beat", "TTL": "1h", "Status": "passing"},
+        ):
+            ask(client, "PUT", "agent/check/register", check)
+        sessions = new_session(client, ["serfHealth", "tcp", "silent", "alias", "beat"])
+        wait_for("the expiry", lambda: checks(client)["expired"][0] == "critical")
+        wanted = checks(client)
+
+        def step():
+            note = str(time.monotonic())
+            ask(client, "PUT", "agent/check/pass/beat?note=" + note)
+            ask(client, "PUT", "agent/service/register", {"Name": "web", "Tags": [note]})
+            assert checks(client) == {**wanted, "beat": ("passing", note)}, checks(client)
+            assert ask(client, "GET", "agent/service/web")["Tags"] == [note]
+
+        during_restarts(client, "healthd", step)
+        restart(client, "catalogd")
+        restart(client, "healthd")
+        step()
+        assert ask(client, "GET", "session/list") == sessions
+
+
+def ttl_runs_out(_, client):
+    ask(client, "PUT", "agent/check/register", {"Name": "ttl", "TTL": "2s"})
+    ask(client, "PUT", "agent/check/pass/ttl?note=last")
+
+    def has_expired():
+        restart(client, "healthd")
+        return checks(client)["ttl"] == (
+            "critical",
+            "TTL expired (last output before timeout follows): last",
+        )
+
+    wait_for("the end of the TTL", has_expired, 60, 0.2)
+
+
+def events_arrive(server, client, restarted):
+    sessions = new_session(restarted, ["serfHealth"])
+    name, fired = restarted.name, []
+
+    def step():
+        members = ask(restarted, "GET", "agent/members")
+        assert [member["Status"] for member in members] == [1, 1], members
+        if len(fired) < EVENTS_KEPT:
+            fired.append(ask(server, "PUT", "event/fire/" + name)["ID"])
+
+    def has_all(agent):
+        listed = ask(agent, "GET", "event/list?name=" + name)
+        return sorted(event["ID"] for event in listed) == sorted(fired)
+
+    during_restarts(restarted, "gossipd", step)
+    wait_for("each event once", lambda: has_all(server) and has_all(client))
+    assert ask(server, "GET", "session/list") == sessions
+    assert "marking health critical" not in Path(server.log).read_text()
+
+
+def keys_reach_all(server, _):
+    ask(server, "POST", "operator/keyring", {"Key": KEYS[1]})
+
+    def step():
+        (lan,) = (ring for ring in ask(server, "GET", "operator/keyring") if not ring["WAN"])
+        assert lan["Keys"] == dict.fromkeys(KEYS, 2), lan
+        time.sleep(0.15)  # at most 32 queries are open, each for 3.2 s
+
+    during_restarts(server, "gossipd", step)
+
+
+if __name__ == "__main__":
+    cluster = Cluster("ours", Loopback(), 1, 1, settings={"encrypt": KEYS[0]})
+    pair = cluster.agents
+    with Tap() as tap:
+        try:
+            cluster.start()
+            cluster.wait_for_write()
+            tap.test("healthd: checks keep status and output", checks_go_on, *pair)
+            tap.test("healthd: a TTL runs out across restarts", ttl_runs_out, *pair)
+            tap.test("gossipd of the leader: no event is lost", events_arrive, *pair, pair[0])
+            tap.test("gossipd of a client: no event is lost", events_arrive, *pair, pair[1])
+            tap.test("gossipd: keyring operations reach all members", keys_reach_all, *pair)
+            if tap.bad:
+                tap.note("\n".join(cluster.tails(30)))
+        finally:
+            cluster.end()
