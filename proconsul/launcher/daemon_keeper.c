@@ -11,6 +11,7 @@
 #include <sys/resource.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "agent_place.h"
@@ -209,16 +210,17 @@ turn(struct keeper *k)
 /* --- Our own start. --- */
 
 /* Take on the daemons that run already. They count as not ready, so that we may
- * hold the sockets that they offer before they end. */
-static void
+ * hold the sockets that they offer before they end. Returns whether any runs.
+ */
+static bool
 running_adopt(struct keeper *k)
 {
 	struct buf ignored = { 0 };
 	struct daemon_process p;
 
 	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++) {
-		k->wards[id] = (struct ward){ -1, -1, INSTANT_NEVER };
-		if (daemon_process_open(
+		if (k->wards[id].pidfd >= 0 ||
+		    daemon_process_open(
 			&p, k->children.run_dir, id, &ignored) != ERR_OK)
 			continue;
 		child_begin(&k->children.items[id], p.pid, instant_now());
@@ -227,23 +229,22 @@ running_adopt(struct keeper *k)
 		daemon_process_close(&p);
 	}
 	buf_deinit(&ignored);
+	return (children_count_running(&k->children) > 0);
 }
 
 /* Daemons that ran before us have no connection to our reader, and their
- * sandboxes let them make none: restart them in turn. */
-static void
+ * sandboxes let them make none: restart them in turn, by a child. */
+static pid_t
 running_renew(const struct keeper_options *o)
 {
 	pid_t keeper = getpid(), pid;
 
 	log_info(LOG_NAME, "Restarting the daemons that run already", "");
-	signal(SIGCHLD, SIG_IGN);
 	pid = fork();
 	if (pid < 0)
 		fatal("fork: %s", strerror(errno));
-	signal(SIGCHLD, pid == 0 ? SIG_DFL : SIG_IGN);
 	if (pid > 0)
-		return;
+		return (pid);
 	privsep_tie_to_parent(keeper);
 	(void)close_range(STDERR_FILENO + 1, ~0U, 0);
 	_exit(restart_run(o->own_argc, o->argv));
@@ -290,7 +291,7 @@ keeper_work(struct run *run, const void *options)
 {
 	const struct keeper_options *o = options;
 	struct keeper k;
-	bool is_first;
+	pid_t renewer = 0;
 
 	if (*o->run_dir == '\0')
 		return (say_error("Must specify -run-dir"));
@@ -303,17 +304,21 @@ keeper_work(struct run *run, const void *options)
 	k.children.run_dir = o->run_dir;
 	k.children.argc = o->argc - o->own_argc;
 	k.children.argv = o->argv + o->own_argc;
-	running_adopt(&k);
-	is_first = children_count_running(&k.children) == 0;
-	if (is_first && setup_run(o->argc, o->argv) != 0)
+	for (size_t i = 0; i < DAEMON_COUNT; i++)
+		k.wards[i] = (struct ward){ -1, -1, INSTANT_NEVER };
+	if (!running_adopt(&k) && setup_run(o->argc, o->argv) != 0)
 		return (1);
 	if (sockets_open(&k, &run->why) != ERR_OK)
 		return (run_fail(run, "Cannot keep the daemons"));
 	privsep_bound_launcher();
-	if (!is_first)
-		running_renew(o);
-	for (;;)
+	/* A daemon may have given up waiting during a long setup. */
+	if (running_adopt(&k))
+		renewer = running_renew(o);
+	for (;;) {
 		turn(&k);
+		if (renewer > 0 && waitpid(renewer, NULL, WNOHANG) != 0)
+			renewer = 0;
+	}
 }
 
 static const struct command_spec spec = {

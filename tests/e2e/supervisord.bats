@@ -140,7 +140,8 @@ keeper_said() { cat "$1"/proconsul-keeper-stdout-* | grep -q "$2"; } # keeper_sa
 keeper_works() { # keeper_works FOLDER
 	local socket pid
 	socket=$(listener)
-	"$PROCONSUL" restart -run-dir="$1/run"
+	"$PROCONSUL" restart -run-dir="$1/run" >"$1/restart.out"
+	sed 's/^/# figure: /' "$1/restart.out" >&3
 	kill -9 "$(pid_of httpd)"
 	wait_until 20 works
 	pid=$(pid_of dnsd)
