@@ -149,6 +149,22 @@ def keep_alive():
         busy.ends()
 
 
+def late_upload():
+    whole = request("/v1/kv/upload", "PUT", b"slow")
+    first = Client(whole[:-1])
+    ask(LEADER)
+    with restart("httpd"):
+        wait_for("the drain", is_draining, every=0.01)
+        second = Client(whole[:-1])
+        assert is_draining()
+        first.send(whole[-1:]).answer()
+        first.ends()
+        time.sleep(0.05)
+        assert is_draining()
+        second.send(whole[-1:]).answer()
+        second.ends()
+
+
 def pipelined():
     with draining():
         pair = request("/v1/kv/piped", "PUT", b"1") + request("/v1/kv/piped?raw") + request("/")
@@ -438,6 +454,35 @@ def mesh():
         assert carried.result() and carries()
 
 
+def under_load():
+    """Restart both daemons $RESTARTS times, and print the longest wait of each client."""
+    over, kept = threading.Event(), Client()
+
+    def write():
+        nonlocal kept
+        kept.send(request("/v1/kv/load", "PUT")).answer()
+        if kept.is_last:
+            kept = Client()
+
+    def repeat(once):
+        longest = 0
+        while not over.wait(0.005):
+            begun = time.monotonic()
+            once()
+            longest = max(longest, time.monotonic() - begun)
+        return round(longest * 1000)
+
+    kinds = write, lambda: ask(LEADER), lambda: dns_check(dns_send("web.service.consul"))
+    with ThreadPoolExecutor() as pool:
+        clients = [pool.submit(repeat, once) for once in kinds]
+        try:
+            for name in ("httpd", "dnsd") * int(os.environ.get("RESTARTS", 2)):
+                restarted(name)
+        finally:
+            over.set()
+        print("# longest write, read and query in ms:", [one.result() for one in clients])
+
+
 def register():
     proxy = {
         "LocalServiceAddress": ADDRESS,
@@ -458,6 +503,7 @@ def register():
 CASES = (
     ("connections without a first request or handshake are served", within_grace, first_requests),
     ("a busy connection is told to close, and not cut", within_grace, keep_alive),
+    ("an upload that begins in the drain holds up nobody", late_upload),
     ("pipelined requests are answered", pipelined),
     ("a large answer arrives whole, and others are served meanwhile", large_answer),
     ("blocking reads of every kind get the present state", blocking_reads),
@@ -471,6 +517,7 @@ CASES = (
     ("tokens are judged again after a crash of catalogd", catalogd_judging),
     ("lock, watch and changes outlast httpd", commands),
     ("new connections of the mesh wait for httpd", mesh),
+    ("no request fails under load", under_load),
 )
 
 with Tap() as tap, tempfile.TemporaryDirectory(prefix="proconsul-front-") as folder:
