@@ -4,6 +4,7 @@
 #include "catalogd.h"
 #include "catalogd/connect/auto_encrypt.h"
 #include "common/base/utf8.h"
+#include "common/daemon/configure.h"
 #include "common/log/log.h"
 #include "handlers.h"
 
@@ -24,23 +25,18 @@ on_wan_changed(struct daemon *d, struct call *call, const void *request)
 		peers_check(catalogd_of(d)); /* ends in legacy_on_leading() */
 }
 
-/* healthd reloads first, because it reports errors in the files. Then we
- * reload, and notify the other daemons. */
+/* healthd reloads first, and answers the API. Then we take the result, be it a
+ * refusal, and notify the other daemons. */
 void
 on_reloaded(struct daemon *d, struct call *call, const void *request)
 {
 	const struct empty notice = {};
-	struct buf why = { 0 };
 
 	(void)call;
 	(void)request;
-	if (!daemon_reload(d, &why))
-		log_error("agent", "Failed to reload configs", "error=\"%s\"",
-		    buf_text(&why));
-	else
+	if (configure_follow(d))
 		leader_bootstrap_entries(catalogd_of(d));
 	catalogd_of(d)->retention = (struct retention){ 0 };
-	buf_deinit(&why);
 	for (size_t i = 0; i < DAEMON_COUNT; i++)
 		if (i != DAEMON_healthd && d->edges[i] != NULL &&
 		    edge_is_up(d->edges[i]))

@@ -10,13 +10,19 @@
  *
  * Source  docs/consul/semantics.md 5, 8 and 13; docs/consul/config.md 4 to 6
  */
+#include <errno.h>
+#include <string.h>
 #include <sys/random.h>
 #include <unistd.h>
 
+#include "common/base/file.h"
 #include "common/config/config_changes.h"
+#include "common/daemon/configuration.h"
+#include "common/daemon/configure.h"
 #include "common/daemon/privsep.h"
 #include "common/log/log.h"
 #include "healthd.h"
+#include "persist_name.h"
 #include "watch.h"
 #include "watch_token.h"
 
@@ -149,14 +155,55 @@ turn(struct daemon *d)
 
 /* --- Start, reload, peers. --- */
 
+/* The service of a check may have been deregistered since the files were
+ * accepted. */
 static void
-start_definitions(struct healthd *h, struct instant now)
+orphans_drop(
+    const struct local *l, struct definitions *all, struct arena *arena)
+{
+	struct check_definition *kept =
+	    arena_array(arena, all->check_count, sizeof(*kept));
+	size_t count = 0;
+
+	for (size_t i = 0; i < all->check_count; i++) {
+		const struct check_definition *c = &all->checks[i];
+
+		if (c->service_id.size == 0 ||
+		    local_service_find(l, c->service_id) != NULL)
+			kept[count++] = *c;
+		else
+			log_warn("agent",
+			    "Skipped a check whose service is gone",
+			    "service=%.*s", SLICE_ARGS(c->service_id));
+	}
+	all->checks = kept;
+	all->check_count = count;
+}
+
+/* Configuration files come first, because they win over saved definitions. But
+ * their checks must wait if one belongs to a saved service. */
+static void
+definitions_load(struct healthd *h, struct instant now)
 {
 	struct definitions all = definitions_from(h->daemon->config);
+	struct definitions first = all;
 	struct buf why = { 0 };
+	struct arena arena;
 
-	if (local_reload(&h->local, &all, now, &why) != ERR_OK)
+	arena_init(&arena);
+	if (local_reload_check(&h->local, &all, &why) != ERR_OK)
+		first.check_count = 0;
+	buf_reset(&why);
+	if (local_reload(&h->local, &first, now, &why) != ERR_OK)
 		fatal("%s", buf_text(&why));
+	persist_load(&h->persist, &h->local, now);
+	if (first.check_count < all.check_count) {
+		if (configure_is_accepted())
+			orphans_drop(&h->local, &all, &arena);
+		if (local_reload(&h->local, &all, now, &why) != ERR_OK)
+			fatal("%s", buf_text(&why));
+	}
+	arena_deinit(&arena);
 	buf_deinit(&why);
 }
 
@@ -174,8 +221,8 @@ runner_user_check(const struct config *config)
 		    "user=%u", (unsigned)geteuid());
 }
 
-/* Configuration files come first, because they win over saved definitions. Both
- * are loaded before the first comparison, or the catalog would drop them. */
+/* All definitions are loaded before the first comparison, or the catalog would
+ * drop them. */
 static void
 healthd_open(struct daemon *d)
 {
@@ -200,8 +247,7 @@ healthd_open(struct daemon *d)
 	sync_node_from(d->config, &node);
 	local_init(&h->local, &config, seed);
 	sync_init(&h->sync, &node);
-	start_definitions(h, now);
-	persist_load(&h->persist, &h->local, now);
+	definitions_load(h, now);
 	resume_open(h);
 }
 
@@ -236,19 +282,71 @@ watches_check(const struct config *next, struct buf *why)
 /* Validate definitions and watches before a reload: well-formed files may still
  * contain invalid ones. */
 static bool
-healthd_check(
-    const struct daemon *d, const struct config *next, struct buf *why)
+definitions_check(
+    const struct local *l, const struct config *next, struct buf *why)
 {
-	const struct healthd *h = d->state;
 	struct definitions all = definitions_from(next);
 	struct buf reason = { 0 };
-	enum err err = local_reload_check(&h->local, &all, &reason);
+	enum err err = local_reload_check(l, &all, &reason);
 
 	if (err != ERR_OK)
 		buf_printf(
 		    why, "Failed reloading services: %s", buf_text(&reason));
 	buf_deinit(&reason);
 	return (err == ERR_OK && watches_check(next, why));
+}
+
+static bool
+healthd_check(
+    const struct daemon *d, const struct config *next, struct buf *why)
+{
+	const struct healthd *h = d->state;
+
+	return (definitions_check(&h->local, next, why));
+}
+
+/* Turn the checks of saved services into checks of the node, which need no
+ * service to pass. With -dev nothing is saved, so any service may exist. */
+static void
+saved_services_assume(struct config *config)
+{
+	const struct slice path =
+	    arena_printf(&config->arena, "%s/services", config->data_dir);
+	int folder = open(arena_text(&config->arena, path),
+	    O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+	for (size_t i = 0; i < config->check_count; i++) {
+		struct slice *id = &config->checks[i].service_id;
+
+		if (*config->data_dir == '\0' ||
+		    persist_name_exists(folder, *id))
+			*id = SLICE("");
+	}
+	if (folder >= 0)
+		close(folder);
+}
+
+/* Judge a configuration for its reader; see CONFIGURATION_CHECK_FLAG. */
+static void __attribute__((noreturn)) check_main(int argc, char **argv)
+{
+	struct buf input = { 0 }, verdict = { 0 };
+	struct configuration_state state;
+	struct local_config settings;
+	struct config *config;
+	struct local local;
+
+	if (!file_read_open(STDIN_FILENO, UINT32_MAX / 2, &input))
+		fatal("cannot read standard input: %s", strerror(errno));
+	state = configuration_state_of(buf_slice(&input));
+	config = configuration_state_load(&state, argc, argv, &verdict);
+	if (config != NULL) {
+		local_config_from(config, &settings);
+		local_init(&local, &settings, 1);
+		saved_services_assume(config);
+		if (definitions_check(&local, config, &verdict))
+			buf_put_text(&verdict, CONFIGURATION_CHECK_PASSED);
+	}
+	_exit(file_write_open(STDOUT_FILENO, buf_slice(&verdict)) ? 0 : 1);
 }
 
 /* healthd reloads before the other daemons, so it logs the changes for all. */
@@ -325,5 +423,7 @@ main(int argc, char **argv)
 		.intercept = resume_intercept,
 	};
 
+	if (argc > 1 && strcmp(argv[1], CONFIGURATION_CHECK_FLAG) == 0)
+		check_main(argc - 2, argv + 2);
 	return (daemon_main(&spec, argc, argv));
 }

@@ -14,6 +14,7 @@
 #include "common/base/xmalloc.h"
 #include "common/config/config_proxies.h"
 #include "common/ipc/status.h"
+#include "common/daemon/configure.h"
 #include "common/log/log.h"
 #include "grant.h"
 #include "healthd.h"
@@ -448,15 +449,17 @@ on_reload(struct daemon *d, struct call *call, const void *request)
 	struct reload_report report = { 0 };
 	struct empty nothing;
 	struct buf why = { 0 };
+	bool is_done = daemon_reload(d, &why);
 
 	(void)request;
-	if (!daemon_reload(d, &why)) {
+	/* Without a reader the others would apply files that we refuse. */
+	if ((is_done || configure_is_accepted()) &&
+	    edge_notify(d->edges[DAEMON_catalogd], METHOD_Edge_Reloaded,
+		&empty_type, &nothing) != ERR_OK)
+		log_warn("agent", "Could not tell the others to reload", "");
+	if (!is_done) {
 		call_fail_text(call, buf_slice(&why));
 	} else {
-		if (edge_notify(d->edges[DAEMON_catalogd], METHOD_Edge_Reloaded,
-			&empty_type, &nothing) != ERR_OK)
-			log_warn(
-			    "agent", "Could not tell the others to reload", "");
 		report.changes.items = d->config->changes.items;
 		report.changes.count = d->config->changes.count;
 		call_answer(call, &reload_report_type, &report);

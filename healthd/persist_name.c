@@ -103,6 +103,17 @@ persist_name_find(int folder, struct slice id)
 }
 
 bool
+persist_name_exists(int folder, struct slice id)
+{
+	struct stat st;
+
+	return (
+	    fstatat(folder, name_md5(id).text, &st, AT_SYMLINK_NOFOLLOW) == 0 ||
+	    fstatat(folder, persist_name_sha256(id).text, &st,
+		AT_SYMLINK_NOFOLLOW) == 0);
+}
+
+bool
 persist_name_is_hash(const char *name)
 {
 	size_t size = strspn(name, "0123456789abcdef");

@@ -20,6 +20,8 @@ struct persist_name {
 /* Returns the name of the file that an ID has, or else of the one to create. */
 struct persist_name persist_name_find(int folder, struct slice id);
 struct persist_name persist_name_sha256(struct slice id);
+/* Returns whether an ID may have a file, without reading any. */
+bool persist_name_exists(int folder, struct slice id);
 /* Returns false for folders, and for temporary files that a crash left. */
 bool persist_name_is_hash(const char *name);
 /* Returns true if the ID in this file has a later file under its MD5 name. */

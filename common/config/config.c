@@ -9,6 +9,7 @@
 #include "config.h"
 #include "config_build.h"
 #include "config_check.h"
+#include "config_copy.h"
 #include "config_flags.h"
 #include "config_refuse.h"
 #include "config_sources.h"
@@ -173,21 +174,42 @@ config_load_copy(int argc, char **argv, struct slice copy, struct buf *why)
 	return (load(argc, argv, &copy, true, why));
 }
 
-enum err
-config_copy(
-    enum daemon_id id, int argc, char **argv, struct buf *copy, struct buf *why)
+struct config *
+config_copy_keys(int argc, char **argv, struct slice copy, struct buf *why)
+{
+	return (load(argc, argv, &copy, false, why));
+}
+
+static enum err
+copy_make(enum daemon_id id, int argc, char **argv, const struct slice *whole,
+    struct buf *copy, struct buf *why)
 {
 	struct config_sources sources;
 	struct config_flags flags;
 	enum err err;
 
 	config_sources_init(&sources);
+	sources.copy = whole;
 	sources.copy_for = id;
 	err = config_flags_read(argc, argv, &sources.arena, &flags, why);
 	if (err == ERR_OK)
 		err = config_sources_copy(&sources, &flags, copy, why);
 	config_sources_deinit(&sources);
 	return (err);
+}
+
+enum err
+config_copy(
+    enum daemon_id id, int argc, char **argv, struct buf *copy, struct buf *why)
+{
+	return (copy_make(id, argc, argv, NULL, copy, why));
+}
+
+enum err
+config_copy_narrow(enum daemon_id id, int argc, char **argv, struct slice whole,
+    struct buf *copy, struct buf *why)
+{
+	return (copy_make(id, argc, argv, &whole, copy, why));
 }
 
 struct config *

@@ -41,6 +41,7 @@ struct walk {
 	    const struct slot *, const void *now, void *next);
 	struct arena *arena;
 	struct reload_changes *changes;
+	bool has_shared_change;
 };
 
 static bool
@@ -276,6 +277,25 @@ config_change_put(const struct reload_change *change, struct buf *out)
 }
 
 /* --- Keys that need a restart keep their values. --- */
+
+static void
+shared_visit(struct walk *w, const struct config_doc *doc,
+    const struct slot *slot, const void *now, void *next)
+{
+	if (doc->fate == CONFIG_RESTART &&
+	    __builtin_popcount(doc->daemons & ~CONFIG_LAUNCHER) > 1 &&
+	    !slot_equal(slot, now, next))
+		w->has_shared_change = true;
+}
+
+bool
+config_needs_whole_restart(const struct config *now, struct config *next)
+{
+	struct walk w = { .visit = shared_visit };
+
+	walk(&w, &config_keys_type, slice(NULL, 0), &now->keys, &next->keys);
+	return (w.has_shared_change);
+}
 
 static void
 pin_visit(struct walk *w, const struct config_doc *doc, const struct slot *slot,

@@ -34,6 +34,9 @@ const struct config_doc *config_doc_find(const char *path);
 /* Lists the keys that differ from `now` in next->changes. Services, checks and
  * watches are counted, not named. */
 void config_changes(const struct config *now, struct config *next);
+/* Returns whether a key differs that needs a restart of more than one daemon.
+ * Only `keys` of both is used. */
+bool config_needs_whole_restart(const struct config *now, struct config *next);
 /* Gives `next` the values of `now` for all keys that need a restart. */
 void config_pin(const struct config *now, struct config *next);
 /* For a reload: lists the changes, then pins the keys that need a restart. */

@@ -266,25 +266,33 @@ copy_put(struct buf *copy, struct slice part)
  * empty path and its tree. */
 static enum err
 copy_add(struct config_sources *s, const char *path, const char *format,
-    struct buf *text, struct buf *why)
+    struct slice text, struct buf *why)
 {
+	const char *words = arena_text(&s->arena, text);
 	struct json *tree;
 	enum err err;
 
 	if (s->copy_for == DAEMON_COUNT ||
-	    (strcasestr(buf_text(text), "token") == NULL &&
-		strcasestr(buf_text(text), "ca_config") == NULL)) {
+	    (strcasestr(words, "token") == NULL &&
+		strcasestr(words, "ca_config") == NULL)) {
 		copy_put(s->copy_to, slice_of_text(path));
-		copy_put(s->copy_to, buf_slice(text));
+		copy_put(s->copy_to, text);
 		return (ERR_OK);
 	}
-	err = source_read(
-	    s, path, format_of(path, format), buf_slice(text), &tree, why);
+	err = source_read(s, path, format_of(path, format), text, &tree, why);
 	if (err == ERR_OK && tree != NULL) {
 		copy_put(s->copy_to, SLICE(""));
 		config_secrets_pack(tree, s->copy_for, s->copy_to);
 	}
 	return (err);
+}
+
+static enum err
+text_add(struct config_sources *s, const char *path, const char *format,
+    struct slice text, struct buf *why)
+{
+	return (s->copy_to != NULL ? copy_add(s, path, format, text, why)
+				   : text_merge(s, path, format, text, why));
 }
 
 static enum err
@@ -306,7 +314,7 @@ copy_read(struct config_sources *s, const char *format, struct buf *why)
 			return (ERR_INVALID);
 		}
 		if (path.size > 0)
-			err = text_merge(
+			err = text_add(
 			    s, arena_text(&s->arena, path), format, text, why);
 	}
 	return (err);
@@ -321,10 +329,8 @@ file_add(struct config_sources *s, int file, const char *path,
 
 	if (format_of(path, format) != FORMAT_NONE)
 		err = text_read(file, path, &text, why);
-	if (err == ERR_OK && s->copy_to != NULL)
-		err = copy_add(s, path, format, &text, why);
-	else if (err == ERR_OK)
-		err = text_merge(s, path, format, buf_slice(&text), why);
+	if (err == ERR_OK)
+		err = text_add(s, path, format, buf_slice(&text), why);
 	buf_deinit(&text);
 	return (err);
 }
@@ -443,6 +449,8 @@ files_read(
 	enum err err = ERR_OK;
 	size_t i;
 
+	if (s->copy != NULL)
+		return (copy_read(s, flags->format, why));
 	for (i = 0; err == ERR_OK && i < flags->paths.count; i++)
 		err = path_read(
 		    s, flags->paths.items[i], flags->format, false, why);
@@ -464,8 +472,7 @@ config_sources_read(
 	err = defaults_read(s, flags->is_dev, why);
 	tree_add(s, flags->lists);
 	if (err == ERR_OK)
-		err = s->copy != NULL ? copy_read(s, flags->format, why)
-				      : files_read(s, flags, why);
+		err = files_read(s, flags, why);
 	if (err != ERR_OK)
 		return (err);
 	tree_add(s, flags->values);

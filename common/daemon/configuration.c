@@ -6,6 +6,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "common/config/config_changes.h"
 #include "common/config/config_flags.h"
 #include "common/log/log.h"
 #include "configuration.h"
@@ -171,6 +172,57 @@ enum err
 configuration_ask(int fd, uint64_t id, struct buf *copy, struct buf *why)
 {
 	return (configuration_request(fd, slice(&id, sizeof(id)), copy, why));
+}
+
+/* --- The accepted configuration. --- */
+
+/* After an upgrade a daemon reads this from an older reader, so new parts go at
+ * the end. */
+#define PARTS(X) X(files) X(base) X(refusal)
+
+void
+configuration_state_put(const struct configuration_state *s, struct buf *out)
+{
+	buf_put_u8(out, s->has_files);
+	buf_put_u8(out, s->is_logged);
+#define X(part)                                    \
+	buf_put_be32(out, (uint32_t)s->part.size); \
+	buf_put_slice(out, s->part);
+	PARTS(X)
+#undef X
+}
+
+struct configuration_state
+configuration_state_of(struct slice bytes)
+{
+	struct configuration_state s = { 0 };
+	struct reader in = reader(bytes);
+
+	s.has_files = read_u8(&in);
+	s.is_logged = read_u8(&in);
+#define X(part) s.part = read_bytes(&in, read_be32(&in));
+	PARTS(X)
+#undef X
+	return (s);
+}
+
+struct config *
+configuration_state_load(
+    const struct configuration_state *s, int argc, char **argv, struct buf *why)
+{
+	struct config *config = config_load_copy(argc, argv, s->files, why);
+	struct config *base;
+
+	if (config == NULL || slice_equal(s->base, s->files))
+		return (config);
+	base = config_load_copy(argc, argv, s->base, why);
+	if (base == NULL) {
+		config_free(config);
+		return (NULL);
+	}
+	config_pin(base, config);
+	config_free(base);
+	return (config);
 }
 
 /* --- The files of TLS. --- */

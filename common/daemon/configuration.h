@@ -8,6 +8,8 @@
  * Protocol  a request is the daemon's configuration_id(); the answer is a
  *           status byte with a descriptor, whose file holds a copy
  *           (config_copy) or the reason why there is none
+ * State     after the id comes a wish; the copy is a configuration_state.
+ *           Readers of earlier releases refuse this
  * TLS       after the id come a wish and the paths of the files; the copy is
  *           that of tls_files_copy()
  * Reset     after the id come that wish and an index as a be64; the copy is the
@@ -18,7 +20,7 @@
 
 #include "common/base/bytes.h"
 #include "common/base/err.h"
-#include "common/config/config_keys.h"
+#include "common/config/config.h"
 
 #define CONFIGURATION_SOCKET		"configuration" /* in the run directory */
 #define CONFIGURATION_COPY		'c'
@@ -28,11 +30,32 @@
 #define CONFIGURATION_WATCH_REFUSED	'R'
 #define CONFIGURATION_REQUEST_BYTES_MAX (5 * 4096)
 
+/* With this flag before the agent's, healthd reads a configuration_state from
+ * standard input, prints why it would refuse it or that it passed, and ends. */
+#define CONFIGURATION_CHECK_FLAG   "-check"
+#define CONFIGURATION_CHECK_PASSED "passed"
+
 enum configuration_wish {
 	CONFIGURATION_TLS,
 	CONFIGURATION_TLS_CHECK, /* an empty copy if the files are usable */
 	CONFIGURATION_TLS_WATCH, /* answered with a status of its own */
 	CONFIGURATION_RESET,
+	CONFIGURATION_ACCEPTED, /* the state as it is */
+	CONFIGURATION_RELOAD,	/* the state after the files were read anew */
+};
+
+/*
+ * The configuration that a reader has accepted last. Keys that need a restart
+ * have the values of `base`. That is `files` as well, unless these change a key
+ * on which several daemons must agree: then it stays what it was, until the
+ * whole agent restarts.
+ */
+struct configuration_state {
+	bool has_files;	    /* false until something is accepted */
+	bool is_logged;	    /* the reader has logged the refusal */
+	struct slice files; /* config_copy() */
+	struct slice base;
+	struct slice refusal; /* why the last reload failed, or empty */
 };
 
 /* Returns a hash of the agent's flags that say which files are read. */
@@ -43,6 +66,13 @@ int configuration_connect(const char *path);
  * *why is what config_load() would say. */
 MUST_CHECK enum err configuration_ask(
     int fd, uint64_t id, struct buf *copy, struct buf *why);
+
+void configuration_state_put(const struct configuration_state *, struct buf *);
+/* The result is lent by the bytes. */
+struct configuration_state configuration_state_of(struct slice);
+/* As config_load_copy(), for a daemon that starts. */
+MUST_CHECK struct config *configuration_state_load(
+    const struct configuration_state *, int argc, char **argv, struct buf *why);
 
 /* Append the paths of the TLS files, with tls_min_version, on which it depends
  * whether they are usable; and read them back, lent by the bytes. */

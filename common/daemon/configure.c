@@ -16,6 +16,12 @@
 
 #define LOG_NAME "agent"
 
+static struct {
+	bool is_accepted;
+	uint64_t hash;	    /* of the accepted files in use */
+	struct buf refusal; /* from the start until configure_show() */
+} in_use;
+
 static void
 log_configure(const struct config *config)
 {
@@ -48,15 +54,39 @@ tokens_check(const struct daemon *d)
 		    "daemon=%s", daemon_name(d->id));
 }
 
-/* Without a launcher there may be
- * none, or one for other files, as when only our own unit's flags were changed.
- */
+/* Fill *state, which is lent by *answer. A reader of an earlier release keeps
+ * nothing, which looks as if nothing were accepted yet. */
+static enum err
+state_ask(const struct daemon *d, enum configuration_wish wish,
+    struct buf *answer, struct configuration_state *state, struct buf *why)
+{
+	uint64_t id = configuration_id(d->argc, d->argv);
+	struct buf request = { 0 }, reason = { 0 };
+	enum err err = ERR_REFUSED;
+
+	buf_put(&request, &id, sizeof(id));
+	buf_put_u8(&request, (uint8_t)wish);
+	if (d->configuration >= 0)
+		err = configuration_request(
+		    d->configuration, buf_slice(&request), answer, &reason);
+	*state = configuration_state_of(buf_slice(answer));
+	if (err == ERR_REFUSED)
+		err = ERR_OK;
+	else
+		buf_put_slice(why, buf_slice(&reason));
+	buf_deinit(&request);
+	buf_deinit(&reason);
+	return (err);
+}
+
+/* Without a launcher there may be no reader, or one for other files, as when
+ * only our own unit's flags were changed. */
 void
 configure_connect(struct daemon *d)
 {
 	const char *path = daemon_run_path(d, CONFIGURATION_SOCKET);
-	struct buf copy = { 0 }, why = { 0 };
-	enum err err;
+	struct buf answer = { 0 }, why = { 0 };
+	struct configuration_state state;
 
 	d->configuration = configuration_connect(path);
 	if (d->configuration < 0 && d->is_launched)
@@ -64,20 +94,20 @@ configure_connect(struct daemon *d)
 		    strerror(errno));
 	if (d->configuration < 0 || d->is_launched)
 		return;
-	err = configuration_ask(
-	    d->configuration, configuration_id(d->argc, d->argv), &copy, &why);
-	if (err != ERR_OK) {
+	if (state_ask(d, CONFIGURATION_ACCEPTED, &answer, &state, &why) !=
+	    ERR_OK) {
 		log_warn(LOG_NAME,
 		    "Reading the configuration as this daemon's own user",
 		    "reason=\"%s\"", buf_text(&why));
 		close(d->configuration);
 		d->configuration = -1;
 	}
-	buf_deinit(&copy);
+	buf_deinit(&answer);
 	buf_deinit(&why);
 }
 
-/* Ask the reader for the files, or read them ourselves if there is none. */
+/* Ask the reader for the files as they are now, or read them ourselves if there
+ * is none. */
 static struct config *
 configuration_read(struct daemon *d, struct buf *why)
 {
@@ -94,11 +124,30 @@ configuration_read(struct daemon *d, struct buf *why)
 	return (config);
 }
 
+static void
+state_note(const struct configuration_state *state)
+{
+	in_use.is_accepted = state->has_files;
+	in_use.hash = slice_hash(state->files);
+}
+
+bool
+configure_is_accepted(void)
+{
+	return (in_use.is_accepted);
+}
+
+/* --- Reloads. --- */
+
 static bool
-configuration_renew(struct daemon *d, struct buf *why)
+configuration_renew(
+    struct daemon *d, const struct configuration_state *state, struct buf *why)
 {
 	struct config *old = d->config;
-	struct config *config = configuration_read(d, why);
+	struct config *config =
+	    state->has_files
+		? config_load_copy(d->argc, d->argv, state->files, why)
+		: configuration_read(d, why);
 
 	if (config == NULL)
 		return (false);
@@ -110,12 +159,26 @@ configuration_renew(struct daemon *d, struct buf *why)
 		return (false);
 	}
 	d->config = config;
+	state_note(state);
 	log_configure(config);
 	tokens_check(d);
 	if (d->spec->reload != NULL)
 		d->spec->reload(d, old);
 	config_free(old);
 	return (true);
+}
+
+/* A refusal may hide an earlier reload that we have missed. */
+static bool
+state_apply(
+    struct daemon *d, const struct configuration_state *state, struct buf *why)
+{
+	if (state->refusal.size == 0)
+		return (configuration_renew(d, state, why));
+	if (!state->has_files || slice_hash(state->files) == in_use.hash ||
+	    configuration_renew(d, state, why))
+		buf_put_slice(why, state->refusal);
+	return (false);
 }
 
 /* Tell the service manager about a reload. The launcher does not need such
@@ -127,11 +190,50 @@ manager_notify(const struct daemon *d, const char *text)
 		notify_send(d->notify, text);
 }
 
-/* Reports the result to the service manager and in our metrics page. */
-bool
-daemon_reload(struct daemon *d, struct buf *why)
+/* Append a reason without what it quotes from a file, which may be a secret.
+ * Errors of HCL do that behind their line and column. */
+static void
+reason_put(const char *why, struct buf *out)
 {
-	struct buf text = { 0 };
+	const char *at = strstr(why, ": At ");
+	const char *token = strcasestr(why, "unknown token: ");
+	const char *end = why + strlen(why);
+
+	if (at != NULL)
+		end = at + strlen(": At ");
+	else if (token != NULL)
+		end = token + strlen("unknown token: ");
+	end += strspn(end, "0123456789:-");
+	buf_put(out, why, (size_t)(end - why));
+	if (*end != '\0')
+		buf_put_text(out, " see the log");
+}
+
+/* Report to the service manager and in our metrics page, which more users can
+ * read than the log. `why` is NULL after a success. */
+static void
+result_show(const struct daemon *d, const char *why, const char *notice)
+{
+	struct buf text = { 0 }, reason = { 0 };
+
+	buf_printf(&text, "%sSTATUS=", notice);
+	if (why != NULL) {
+		reason_put(why, &reason);
+		buf_printf(
+		    &text, "Configuration was not read: %s", buf_text(&reason));
+	}
+	metrics_reloaded(why != NULL ? buf_text(&reason) : NULL);
+	manager_notify(d, buf_text(&text));
+	buf_deinit(&text);
+	buf_deinit(&reason);
+}
+
+/* Logs a refusal, unless the reader or the daemon that we follow has. */
+static bool
+reload(struct daemon *d, enum configuration_wish wish, struct buf *why)
+{
+	struct buf text = { 0 }, answer = { 0 };
+	struct configuration_state state;
 	struct timespec now;
 	bool is_done;
 
@@ -139,26 +241,71 @@ daemon_reload(struct daemon *d, struct buf *why)
 	buf_printf(&text, "RELOADING=1\nMONOTONIC_USEC=%lld",
 	    (long long)now.tv_sec * 1000000 + now.tv_nsec / 1000);
 	manager_notify(d, buf_text(&text));
-	is_done = configuration_renew(d, why);
-	metrics_reloaded(is_done ? NULL : buf_text(why));
-	buf_reset(&text);
-	buf_put_text(&text, "READY=1\nSTATUS=");
-	if (!is_done)
-		buf_printf(
-		    &text, "Configuration was not read: %s", buf_text(why));
-	manager_notify(d, buf_text(&text));
+	is_done = state_ask(d, wish, &answer, &state, why) == ERR_OK &&
+		  state_apply(d, &state, why);
+	if (!is_done &&
+	    !(state.is_logged && slice_equal(state.refusal, buf_slice(why))))
+		log_error(LOG_NAME, "Failed to reload configs", "error=\"%s\"",
+		    buf_text(why));
+	result_show(d, is_done ? NULL : buf_text(why), "READY=1\n");
 	buf_deinit(&text);
+	buf_deinit(&answer);
 	return (is_done);
 }
+
+bool
+daemon_reload(struct daemon *d, struct buf *why)
+{
+	return (reload(d, CONFIGURATION_RELOAD, why));
+}
+
+void
+configure_hang_up(struct daemon *d)
+{
+	struct buf why = { 0 };
+
+	(void)reload(d, CONFIGURATION_RELOAD, &why);
+	buf_deinit(&why);
+}
+
+bool
+configure_follow(struct daemon *d)
+{
+	struct buf why = { 0 };
+	bool is_done = reload(d, CONFIGURATION_ACCEPTED, &why);
+
+	buf_deinit(&why);
+	return (is_done);
+}
+
+/* --- The start. --- */
 
 void
 configure_start(struct daemon *d)
 {
-	struct buf why = { 0 };
+	struct buf answer = { 0 }, why = { 0 };
+	struct configuration_state state;
 
-	d->config = configuration_read(d, &why);
+	if (state_ask(d, CONFIGURATION_ACCEPTED, &answer, &state, &why) !=
+	    ERR_OK)
+		fatal("%s", buf_text(&why));
+	d->config = state.has_files ? configuration_state_load(
+					  &state, d->argc, d->argv, &why)
+				    : configuration_read(d, &why);
 	if (d->config == NULL || config_check_acl(d->config, &why) != ERR_OK)
 		fatal("%s", buf_text(&why));
+	state_note(&state);
+	if (state.has_files)
+		buf_put_slice(&in_use.refusal, state.refusal);
+	buf_deinit(&answer);
 	log_configure(d->config);
 	tokens_check(d);
+}
+
+void
+configure_show(struct daemon *d)
+{
+	if (in_use.refusal.size > 0)
+		result_show(d, buf_text(&in_use.refusal), "");
+	buf_deinit(&in_use.refusal);
 }

@@ -1,5 +1,10 @@
-/* The steps of daemon_main() that give a daemon its configuration. daemon.h has
- * daemon_reload(). */
+/*
+ * Gives a daemon its configuration. daemon.h has daemon_reload().
+ *
+ * A daemon that has a reader starts with what was accepted last, and only a
+ * reload makes the reader look at the files (configuration.h). While the last
+ * reload stands refused, the metrics page has the reason.
+ */
 #ifndef COMMON_DAEMON_CONFIGURE_H
 #define COMMON_DAEMON_CONFIGURE_H
 
@@ -9,5 +14,15 @@
 void configure_connect(struct daemon *);
 /* Set d->config; fatal() on failure. */
 void configure_start(struct daemon *);
+/* Show a refusal from before our start, once the metrics page is open. */
+void configure_show(struct daemon *);
+/* Reload, and log a refusal. */
+void configure_hang_up(struct daemon *);
+/* Take the result of a reload that another daemon has asked for. Returns false
+ * if that was refused. */
+bool configure_follow(struct daemon *);
+/* Returns whether the configuration in use is one that a reader has accepted.
+ */
+bool configure_is_accepted(void);
 
 #endif

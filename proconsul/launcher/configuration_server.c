@@ -9,8 +9,9 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "acceptance.h"
 #include "common/codec/secret.h"
-#include "common/config/config.h"
+#include "common/config/config_copy.h"
 #include "common/daemon/configuration.h"
 #include "common/daemon/privsep.h"
 #include "common/daemon/reset_file.h"
@@ -20,6 +21,8 @@
 
 #define QUEUE_MAX 16
 #define TURN_MAX  8 /* events; the rest is for the next turn of the loop */
+
+static uint64_t logged; /* hash of the refusal that the launcher has logged */
 
 static bool
 watch(const struct configuration_server *s, int fd)
@@ -83,8 +86,8 @@ answer(int fd, char status, struct slice text)
 
 /* The folder is that of our own configuration, so a daemon chooses no path. */
 static enum err
-reset_answer(enum daemon_id daemon, struct slice request, int argc, char **argv,
-    struct buf *copy, struct buf *why)
+reset_answer(const struct accepted *a, enum daemon_id daemon,
+    struct slice request, struct buf *copy, struct buf *why)
 {
 	struct reader from = reader(slice_tail(request, 1));
 	struct buf folder = { 0 };
@@ -95,7 +98,7 @@ reset_answer(enum daemon_id daemon, struct slice request, int argc, char **argv,
 		buf_put_text(why, "only catalogd may ask for " RESET_FILE);
 		return (ERR_REFUSED);
 	}
-	if ((config = config_load_keys(argc, argv, why)) == NULL)
+	if ((config = accepted_keys(a, a->base, why)) == NULL)
 		return (ERR_REFUSED);
 	buf_put_slice(&folder, config->keys.data_dir);
 	if (folder.size > 0)
@@ -106,12 +109,81 @@ reset_answer(enum daemon_id daemon, struct slice request, int argc, char **argv,
 	return (err);
 }
 
+/* The first request of an agent's life is like a reload whose refusal the
+ * daemons find out for themselves. */
+static enum err
+state_answer(struct accepted *a, enum daemon_id daemon, bool is_reload,
+    struct buf *out, struct buf *why)
+{
+	struct configuration_state state = { 0 };
+	struct buf files = { 0 }, base = { 0 };
+	enum err err = ERR_OK;
+
+	if (is_reload || !a->has_files)
+		config_free(acceptance_try(a));
+	if (a->has_files)
+		err = config_copy_narrow(
+		    daemon, a->argc, a->argv, a->files, &files, why);
+	if (a->has_files && err == ERR_OK)
+		err = config_copy_narrow(
+		    daemon, a->argc, a->argv, a->base, &base, why);
+	state.has_files = a->has_files;
+	state.is_logged = !is_reload || slice_hash(a->refusal) == logged;
+	state.files = buf_slice(&files);
+	state.base = buf_slice(&base);
+	state.refusal = a->refusal;
+	configuration_state_put(&state, out);
+	secret_wipe(&files);
+	secret_wipe(&base);
+	return (err);
+}
+
+static enum err
+wish_answer(const char *run_dir, enum daemon_id daemon, struct slice request,
+    int argc, char **argv, struct buf *copy, struct buf *why)
+{
+	uint8_t wish = request.data[0];
+	struct accepted a;
+	enum err err;
+
+	/* If no daemon runs, the one that asks begins a start of the agent. */
+	if (wish == CONFIGURATION_ACCEPTED)
+		accepted_forget(run_dir);
+	accepted_open(&a, run_dir, argc, argv);
+	if (wish == CONFIGURATION_ACCEPTED || wish == CONFIGURATION_RELOAD)
+		err = state_answer(
+		    &a, daemon, wish == CONFIGURATION_RELOAD, copy, why);
+	else if (wish == CONFIGURATION_RESET)
+		err = reset_answer(&a, daemon, request, copy, why);
+	else
+		err = tls_reader_answer(&a, daemon, request, copy, why);
+	accepted_close(&a);
+	return (err);
+}
+
+/* Returns the folder of the socket at which this connection was made, lent by
+ * *at; NULL if there is none. */
+static const char *
+run_dir_of(int fd, struct sockaddr_un *at)
+{
+	socklen_t size = sizeof(*at) - 1;
+	char *slash;
+
+	*at = (struct sockaddr_un){ 0 };
+	if (getsockname(fd, (struct sockaddr *)at, &size) != 0 ||
+	    (slash = strrchr(at->sun_path, '/')) == NULL)
+		return (NULL);
+	*slash = '\0';
+	return (at->sun_path);
+}
+
 /* Fill *copy or *why. Returns the status of the answer. */
 static char
-prepare(enum daemon_id daemon, struct slice request, int argc, char **argv,
-    struct buf *copy, struct buf *why)
+prepare(int fd, enum daemon_id daemon, struct slice request, int argc,
+    char **argv, struct buf *copy, struct buf *why)
 {
 	uint64_t id = configuration_id(argc, argv);
+	struct sockaddr_un at;
 	enum err err;
 
 	if (!slice_starts_with(request, slice(&id, sizeof(id)))) {
@@ -121,10 +193,9 @@ prepare(enum daemon_id daemon, struct slice request, int argc, char **argv,
 	request = slice_tail(request, sizeof(id));
 	if (request.size == 0)
 		err = config_copy(daemon, argc, argv, copy, why);
-	else if (request.data[0] == CONFIGURATION_RESET)
-		err = reset_answer(daemon, request, argc, argv, copy, why);
 	else
-		err = tls_reader_answer(daemon, request, argc, argv, copy, why);
+		err = wish_answer(run_dir_of(fd, &at), daemon, request, argc,
+		    argv, copy, why);
 	if (err != ERR_OK)
 		secret_wipe(copy);
 	if (request.size > 0 && request.data[0] == CONFIGURATION_TLS_WATCH)
@@ -143,8 +214,8 @@ configuration_answer(int fd, enum daemon_id daemon, int argc, char **argv)
 	bool is_open = size >= (ssize_t)sizeof(uint64_t);
 
 	if (is_open) {
-		char status = prepare(daemon, slice(request.data, (size_t)size),
-		    argc, argv, &copy, &why);
+		char status = prepare(fd, daemon,
+		    slice(request.data, (size_t)size), argc, argv, &copy, &why);
 
 		is_open =
 		    answer(fd, status, buf_slice(copy.size > 0 ? &copy : &why));
@@ -172,25 +243,21 @@ configuration_daemon_at(int fd)
 struct config *
 configuration_reload(int argc, char **argv, struct buf *why)
 {
-	struct config *config = config_load(argc, argv, why);
-	struct buf reason = { 0 };
+	struct config *config;
+	struct accepted a;
 
-	if (config != NULL &&
-	    tls_reader_check(&config->keys, &reason) != ERR_OK) {
-		buf_printf(why, TLS_RELOAD_FAILED "%s", buf_text(&reason));
-		config_free(config);
-		config = NULL;
-	}
-	buf_deinit(&reason);
+	accepted_open(&a, NULL, argc, argv);
+	config = acceptance_try(&a);
+	buf_put_slice(why, a.refusal);
+	logged = slice_hash(a.refusal);
+	accepted_close(&a);
 	return (config);
 }
 
 void
 configuration_forget(const char *run_dir)
 {
-	char path[PLACE_PATH_MAX];
-
-	unlink(place_path(path, run_dir, "accepted/files"));
+	accepted_forget(run_dir);
 }
 
 static enum daemon_id

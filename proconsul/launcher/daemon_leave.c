@@ -3,7 +3,7 @@
 #include <signal.h>
 
 #include "proconsul/lib/command.h"
-#include "common/config/config.h"
+#include "accepted.h"
 #include "daemon_process.h"
 
 #define LEAVE_MS 15000 /* as long as the launcher waits */
@@ -32,7 +32,7 @@ is_wanted(const struct leave_options *o, bool *wanted, struct buf *why)
 	*wanted = true;
 	if (o->agent_argc == 0)
 		return (ERR_OK);
-	config = config_load(o->agent_argc, o->agent_argv, why);
+	config = accepted_load(o->run_dir, o->agent_argc, o->agent_argv, why);
 	if (config == NULL)
 		return (ERR_INVALID);
 	*wanted = config->leave_on_terminate;

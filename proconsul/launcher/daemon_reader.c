@@ -4,6 +4,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "accepted.h"
 #include "configuration_server.h"
 #include "proconsul/lib/command.h"
 
@@ -28,9 +29,11 @@ reader_work(struct run *run, const void *options)
 	    type != SOCK_SEQPACKET)
 		return (say_error("Standard input must be the connection of a "
 				  "daemon: see proconsul-daemon(8)"));
+	/* Without their folder the readers share nothing, and must keep
+	 * nothing. */
 	while (poll(&peer, 1, -1) == 1 &&
 	       configuration_answer(peer.fd, id, o->agent_argc, o->agent_argv))
-		continue;
+		accepted_forget_own();
 	return (0);
 }
 

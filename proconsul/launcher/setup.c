@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "proconsul/lib/command.h"
+#include "accepted.h"
 #include "common/config/config.h"
 #include "common/config/config_check.h"
 #include "common/daemon/places.h"
@@ -121,6 +122,10 @@ place_set_up(
 		err = ways_check(config, why); /* can daemons reach it? */
 	if (err == ERR_OK)
 		err = place_run_fill(o->run_dir, report, why);
+	if (err == ERR_OK)
+		err = accepted_folder_make(o->run_dir, report, why);
+	if (err == ERR_OK)
+		accepted_forget(o->run_dir);
 	return (err);
 }
 

@@ -8,15 +8,21 @@
 #ifndef PROCONSUL_TLS_READER_H
 #define PROCONSUL_TLS_READER_H
 
+#include "accepted.h"
 #include "common/daemon/configuration.h"
 #include "common/tls/tls_files.h"
 
 /* Check the keys and files of TLS as the daemons will. */
 MUST_CHECK enum err tls_reader_check(
     const struct config_keys *, struct buf *why);
+/* The same, and append a copy of the files if there are any. */
+MUST_CHECK enum err tls_reader_copy(
+    const struct config_keys *, struct buf *copy, struct buf *why);
 /* Answer a request with the paths of TLS files. These must be the ones that the
- * configuration of `argv` gives to this daemon, or has given to it earlier. */
-MUST_CHECK enum err tls_reader_answer(enum daemon_id, struct slice request,
-    int argc, char **argv, struct buf *copy, struct buf *why);
+ * accepted configuration gives to this daemon, or has given to it earlier. A
+ * daemon that watches them gets them as they are now, and what it will apply
+ * replaces the accepted ones. */
+MUST_CHECK enum err tls_reader_answer(struct accepted *, enum daemon_id,
+    struct slice request, struct buf *copy, struct buf *why);
 
 #endif

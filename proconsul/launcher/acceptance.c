@@ -1,0 +1,179 @@
+/* Accepts or refuses the files of the configuration; see acceptance.h. */
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "acceptance.h"
+#include "children.h"
+#include "common/base/file.h"
+#include "common/base/xmalloc.h"
+#include "common/codec/secret.h"
+#include "common/config/config_changes.h"
+#include "common/config/config_check.h"
+#include "common/config/config_copy.h"
+#include "place_parts.h"
+#include "tls_reader.h"
+
+#define CHECK_S		  8 /* a daemon waits ten for its answer */
+#define VERDICT_BYTES_MAX 65536
+
+/* --- Services, checks and watches, whose rules only healthd knows. --- */
+
+static void __attribute__((noreturn))
+healthd_exec(const struct accepted *a, int in, int out)
+{
+	char folder[PLACE_PATH_MAX], path[PLACE_PATH_MAX];
+	char **argv = xcalloc((size_t)a->argc + 3, sizeof(*argv));
+
+	argv[0] = path;
+	argv[1] = xstrdup(CONFIGURATION_CHECK_FLAG);
+	for (int i = 0; i < a->argc; i++)
+		argv[i + 2] = a->argv[i];
+	alarm(CHECK_S);
+	if (children_find_folder(folder) && dup2(in, STDIN_FILENO) >= 0 &&
+	    dup2(out, STDOUT_FILENO) >= 0)
+		execv(place_path(path, folder, daemon_name(DAEMON_healthd)),
+		    argv);
+	_exit(1);
+}
+
+static void
+healthd_ask(const struct accepted *a, struct slice state, struct buf *verdict)
+{
+	int in = memfd_create("configuration", MFD_CLOEXEC), ends[2];
+	pid_t pid;
+
+	if (in < 0)
+		return;
+	if (file_write_open(in, state) && lseek(in, 0, SEEK_SET) == 0 &&
+	    pipe2(ends, O_CLOEXEC) == 0) {
+		pid = fork();
+		if (pid == 0)
+			healthd_exec(a, in, ends[1]);
+		close(ends[1]);
+		(void)file_read_open(ends[0], VERDICT_BYTES_MAX, verdict);
+		close(ends[0]);
+		if (pid > 0)
+			waitpid(pid, NULL, 0);
+	}
+	close(in);
+}
+
+static enum err
+definitions_check(const struct accepted *a,
+    const struct configuration_state *next, const struct config *config,
+    struct buf *why)
+{
+	struct buf state = { 0 }, verdict = { 0 };
+	bool is_usable;
+
+	if (config->service_count == 0 && config->check_count == 0 &&
+	    config->keys.watches.count == 0)
+		return (ERR_OK);
+	configuration_state_put(next, &state);
+	healthd_ask(a, buf_slice(&state), &verdict);
+	is_usable = slice_is(buf_slice(&verdict), CONFIGURATION_CHECK_PASSED);
+	if (verdict.size == 0)
+		buf_put_text(why, "`healthd " CONFIGURATION_CHECK_FLAG
+				  "`, which checks the services, has failed");
+	else if (!is_usable)
+		buf_put_slice(why, buf_slice(&verdict));
+	secret_wipe(&state);
+	buf_deinit(&verdict);
+	return (is_usable ? ERR_OK : ERR_REFUSED);
+}
+
+/* --- The whole. --- */
+
+/* Returns the base of `config`: its own files, unless they change a key on
+ * which several daemons must agree. */
+static struct slice
+base_of(const struct accepted *a, struct config *config, struct slice files)
+{
+	struct buf ignored = { 0 };
+	struct config *base = NULL;
+	bool is_kept;
+
+	if (a->has_files)
+		base = config_copy_keys(a->argc, a->argv, a->base, &ignored);
+	is_kept = base != NULL && config_needs_whole_restart(base, config);
+	config_free(base);
+	buf_deinit(&ignored);
+	return (is_kept ? a->base : files);
+}
+
+static enum err
+tls_take(struct accepted *next, const struct config *config, struct buf *why)
+{
+	struct buf paths = { 0 }, copy = { 0 }, reason = { 0 };
+	enum err err = tls_reader_copy(&config->keys, &copy, &reason);
+
+	if (err != ERR_OK)
+		buf_printf(why, TLS_RELOAD_FAILED "%s", buf_text(&reason));
+	configuration_paths_put(&config->keys, &paths);
+	next->tls_paths = arena_copy(&next->arena, buf_slice(&paths));
+	next->tls = arena_copy(&next->arena, buf_slice(&copy));
+	buf_deinit(&paths);
+	secret_wipe(&copy);
+	buf_deinit(&reason);
+	return (err);
+}
+
+/* Put the files into *a and save it. After a failure only the slices of *a have
+ * changed. */
+static enum err
+take(struct accepted *a, struct config *config, struct slice files,
+    struct buf *why)
+{
+	const struct configuration_state state = { .has_files = true,
+		.files = files,
+		.base = base_of(a, config, files) };
+	bool is_known = a->has_files && slice_equal(a->files, files);
+	enum err err = config_check_acl(config, why);
+
+	if (err == ERR_OK && !is_known)
+		err = definitions_check(a, &state, config, why);
+	if (err == ERR_OK)
+		err = tls_take(a, config, why);
+	if (err == ERR_OK)
+		err = config_check_start(config, why);
+	if (err != ERR_OK)
+		return (err);
+	a->files = files;
+	a->base = state.base;
+	a->refusal = SLICE("");
+	return (accepted_save(a, why));
+}
+
+struct config *
+acceptance_try(struct accepted *a)
+{
+	const struct accepted before = *a;
+	struct buf copy = { 0 }, why = { 0 };
+	struct config *config = NULL;
+
+	if (config_copy(DAEMON_COUNT, a->argc, a->argv, &copy, &why) == ERR_OK)
+		config =
+		    config_load_copy(a->argc, a->argv, buf_slice(&copy), &why);
+	if (config != NULL &&
+	    take(a, config, arena_copy(&a->arena, buf_slice(&copy)), &why) ==
+		ERR_OK) {
+		a->has_files = true;
+	} else {
+		config_free(config);
+		config = NULL;
+		a->files = before.files;
+		a->base = before.base;
+		a->tls_paths = before.tls_paths;
+		a->tls = before.tls;
+		a->refusal = arena_copy(&a->arena, buf_slice(&why));
+		if (a->has_files && accepted_save(a, &why) != ERR_OK)
+			a->refusal = arena_printf(&a->arena,
+			    "%.*s (and the run directory cannot be written)",
+			    SLICE_ARGS(a->refusal));
+	}
+	secret_wipe(&copy);
+	buf_deinit(&why);
+	return (config);
+}

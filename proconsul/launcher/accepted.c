@@ -1,0 +1,199 @@
+/* Keeps the configuration that was accepted last; see accepted.h. */
+#include <dirent.h>
+#include <errno.h>
+#include <inttypes.h>
+#include <linux/magic.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <sys/vfs.h>
+#include <unistd.h>
+
+#include "accepted.h"
+#include "common/base/file.h"
+#include "common/codec/secret.h"
+#include "common/config/config_copy.h"
+#include "common/daemon/configuration.h"
+#include "daemon_process.h"
+#include "place_parts.h"
+
+#define RECORD_BYTES_MAX (1U << 30)
+
+/* A record has each of these after its size. A later release reads it after an
+ * upgrade, so new parts go at the end. */
+#define PARTS(X) X(files) X(base) X(refusal) X(tls_paths) X(tls)
+
+static struct buf own;
+
+/* Returns the locked folder, or -1. */
+static int
+folder_lock(const char *run_dir)
+{
+	char path[PLACE_PATH_MAX];
+	int fd;
+
+	if (run_dir == NULL)
+		return (-1);
+	fd = open(place_path(path, run_dir, ACCEPTED_FOLDER),
+	    O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	while (fd >= 0 && flock(fd, LOCK_EX) != 0 && errno == EINTR)
+		continue;
+	return (fd);
+}
+
+static void
+record_read(struct accepted *a, struct slice record)
+{
+	struct reader in = reader(arena_copy(&a->arena, record));
+
+#define X(part) a->part = read_bytes(&in, read_be32(&in));
+	PARTS(X)
+#undef X
+	a->has_files = !in.has_failed;
+}
+
+void
+accepted_open(struct accepted *a, const char *run_dir, int argc, char **argv)
+{
+	struct buf record = { 0 };
+	int file;
+
+	*a = (struct accepted){ .argc = argc, .argv = argv };
+	arena_init(&a->arena);
+	a->folder = folder_lock(run_dir);
+	if (a->folder < 0) {
+		record_read(a, buf_slice(&own));
+		return;
+	}
+	snprintf(a->name, sizeof(a->name), "%016" PRIx64,
+	    configuration_id(argc, argv));
+	file = openat(a->folder, a->name, O_RDONLY | O_CLOEXEC);
+	if (file < 0)
+		return;
+	if (file_read_open(file, RECORD_BYTES_MAX, &record))
+		record_read(a, buf_slice(&record));
+	close(file);
+	secret_wipe(&record);
+}
+
+enum err
+accepted_save(const struct accepted *a, struct buf *why)
+{
+	struct file_update update = { .folder = a->folder,
+		.path = a->name,
+		.kind = DRAFT_REUSED,
+		.mode = 0600,
+		.is_volatile = true };
+	struct buf record = { 0 };
+	enum err err = ERR_OK;
+
+#define X(part) +sizeof(uint32_t) + a->part.size
+	buf_set_capacity(&record, 1 PARTS(X));
+#undef X
+#define X(part)                                        \
+	buf_put_be32(&record, (uint32_t)a->part.size); \
+	buf_put_slice(&record, a->part);
+	PARTS(X)
+#undef X
+	if (a->folder < 0) {
+		secret_wipe(&own);
+		own = record;
+		return (ERR_OK);
+	}
+	if (!file_replace(&update, buf_slice(&record))) {
+		buf_printf(why,
+		    "cannot keep the configuration in the run directory: %s",
+		    strerror(errno));
+		file_discard(&update);
+		err = ERR_IO;
+	}
+	secret_wipe(&record);
+	return (err);
+}
+
+void
+accepted_close(struct accepted *a)
+{
+	arena_wipe(&a->arena);
+	if (a->folder >= 0)
+		close(a->folder);
+}
+
+struct config *
+accepted_keys(const struct accepted *a, struct slice copy, struct buf *why)
+{
+	return (a->has_files ? config_copy_keys(a->argc, a->argv, copy, why)
+			     : config_load_keys(a->argc, a->argv, why));
+}
+
+struct config *
+accepted_load(const char *run_dir, int argc, char **argv, struct buf *why)
+{
+	struct config *config;
+	struct accepted a;
+
+	accepted_open(&a, run_dir, argc, argv);
+	config = a.has_files ? config_load_copy(argc, argv, a.base, why)
+			     : config_load(argc, argv, why);
+	accepted_close(&a);
+	return (config);
+}
+
+enum err
+accepted_folder_make(const char *run_dir, FILE *report, struct buf *why)
+{
+	char path[PLACE_PATH_MAX];
+	struct statfs system;
+
+	if (mkdir(place_path(path, run_dir, ACCEPTED_FOLDER), 0700) != 0)
+		return (
+		    errno == EEXIST ? ERR_OK : place_error(why, "mkdir", path));
+	place_report(report, "made %s", path);
+	if (statfs(path, &system) == 0 && system.f_type != TMPFS_MAGIC &&
+	    system.f_type != RAMFS_MAGIC)
+		place_report(report,
+		    "%s will hold tokens and keys: put it on a tmpfs", path);
+	return (ERR_OK);
+}
+
+static bool
+is_agent_running(const char *run_dir)
+{
+	struct daemon_process p;
+	struct buf ignored = { 0 };
+	bool is_running = false;
+
+	for (enum daemon_id id = 0; !is_running && id < DAEMON_COUNT; id++) {
+		if (daemon_process_open(&p, run_dir, id, &ignored) != ERR_OK)
+			continue;
+		is_running = !daemon_process_wait(&p, 0);
+		daemon_process_close(&p);
+	}
+	buf_deinit(&ignored);
+	return (is_running);
+}
+
+void
+accepted_forget(const char *run_dir)
+{
+	int fd = folder_lock(run_dir);
+	const struct dirent *entry;
+	DIR *folder;
+
+	if (fd < 0)
+		return;
+	if (is_agent_running(run_dir) || (folder = fdopendir(fd)) == NULL) {
+		close(fd);
+		return;
+	}
+	while ((entry = readdir(folder)) != NULL)
+		if (entry->d_name[0] != '.')
+			(void)unlinkat(fd, entry->d_name, 0);
+	closedir(folder);
+}
+
+void
+accepted_forget_own(void)
+{
+	secret_wipe(&own);
+}

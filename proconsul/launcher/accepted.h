@@ -1,0 +1,54 @@
+/*
+ * Keeps the configuration that was accepted last, for daemons that restart.
+ *
+ * Place    a file in ACCEPTED_FOLDER if the run directory has that folder, else
+ *          this process's memory. It holds all secrets
+ * Readers  several may share the file: each locks the folder while it has the
+ *          record open
+ */
+#ifndef PROCONSUL_ACCEPTED_H
+#define PROCONSUL_ACCEPTED_H
+
+#include <stdio.h>
+
+#include "common/config/config.h"
+
+#define ACCEPTED_FOLDER "accepted" /* in the run directory */
+
+struct accepted {
+	bool has_files;		/* false until something is accepted */
+	struct slice files;	/* config_copy() for DAEMON_COUNT */
+	struct slice base;	/* the same; see struct configuration_state */
+	struct slice refusal;	/* why the last reload failed, or empty */
+	struct slice tls_paths; /* configuration_paths_put() */
+	struct slice tls;	/* tls_files_copy() of these paths */
+	int argc;		/* flags of the agent */
+	char **argv;		/* lent */
+	struct arena arena;	/* of the slices */
+	int folder;		/* owned; -1: the record is in memory */
+	char name[24];		/* of the file */
+};
+
+/* Reads the record that belongs to these flags. `run_dir` may be NULL. */
+void accepted_open(
+    struct accepted *, const char *run_dir, int argc, char **argv);
+MUST_CHECK enum err accepted_save(const struct accepted *, struct buf *why);
+void accepted_close(struct accepted *);
+
+/* As config_load_keys(), with `files` or `base`; without a record, with the
+ * files as they are now. */
+MUST_CHECK struct config *accepted_keys(
+    const struct accepted *, struct slice copy, struct buf *why);
+/* As config_load(), with the values that running daemons have for the keys that
+ * need a restart. */
+MUST_CHECK struct config *accepted_load(
+    const char *run_dir, int argc, char **argv, struct buf *why);
+
+MUST_CHECK enum err accepted_folder_make(
+    const char *run_dir, FILE *report, struct buf *why);
+/* Removes the records in the run directory, unless a daemon runs. */
+void accepted_forget(const char *run_dir);
+/* Wipes the record in this process's memory. */
+void accepted_forget_own(void);
+
+#endif
