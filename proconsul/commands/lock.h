@@ -35,8 +35,9 @@ struct lock {
 	const char *session;  /* NULL: none */
 	struct arena scratch; /* of one request to the store */
 	struct arena renewal_arena;
-	struct call *renewal;	 /* owned; NULL: none under way */
-	struct instant renew_at; /* the next one, or the one under way */
+	struct call *renewal; /* owned; NULL: none under way */
+	struct instant renew_at;
+	struct instant unanswered; /* the first such renewal; 0: none */
 };
 
 /* The result of an attempt to acquire the lock. */
@@ -57,7 +58,7 @@ void lock_wait(struct lock *, const struct call *, struct instant until);
  * ERR_TIMEOUT, unless `is_patient`. It is repeated if the connection breaks. */
 MUST_CHECK enum err lock_ask(
     struct lock *, const struct request *, bool is_patient, struct response *);
-/* Returns whether a renewal has had no answer for so long that the session may
+/* Returns whether renewals have had no answer for so long that the session may
  * end. The agent's port takes requests even while httpd stays away. */
 bool lock_is_unheard(const struct lock *);
 /* Wait for this duration; false if a signal asked us to end meanwhile. */

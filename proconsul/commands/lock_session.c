@@ -6,8 +6,8 @@
 
 #define RENEW_EVERY MILLISECONDS(7500) /* half the TTL */
 #define RENEW_RETRY SECONDS(1)
-/* The servers end a session after twice its TTL. Half a TTL before a renewal,
- * this wait and HANDLER_GRACE are less. */
+/* RENEW_EVERY, this and HANDLER_GRACE together are less than twice the TTL,
+ * after which the servers end the session. */
 #define RENEW_SILENCE SECONDS(15)
 
 enum err
@@ -63,6 +63,14 @@ lock_session_destroy(struct lock *l)
 	l->session = NULL;
 }
 
+/* An agent that answers at all will also tell if the lock is lost. */
+static void
+silence_end(struct lock *l, const struct call *done)
+{
+	if (call_status(done) != 0)
+		l->unanswered = (struct instant){ 0 };
+}
+
 /* Start or finish a renewal. After a failure it is tried again soon. If the
  * session is lost, so is the lock, which its watch notices. */
 static void
@@ -76,12 +84,14 @@ renewal_turn(struct lock *l)
 	if (l->session == NULL)
 		return;
 	if (l->renewal == NULL && !instant_before(instant_now(), l->renew_at)) {
-		l->renew_at = instant_now();
+		if (l->unanswered.ns == 0)
+			l->unanswered = instant_now();
 		arena_reset(&l->renewal_arena);
 		request_init_name(&request, &l->renewal_arena, "PUT",
 		    "/v1/session/renew/", slice_of_text(l->session));
 		l->renewal = client_start(l->run->client, &request, NULL, NULL);
 	} else if (l->renewal != NULL && call_is_done(l->renewal)) {
+		silence_end(l, l->renewal);
 		is_good = call_finish(l->renewal, &l->renewal_arena, &response,
 			      &why) == ERR_OK &&
 			  response.status == 200;
@@ -130,6 +140,7 @@ lock_ask(struct lock *l, const struct request *request, bool is_patient,
 			return (ERR_TIMEOUT);
 		}
 	}
+	silence_end(l, call);
 	return (call_finish(call, request->arena, response, &l->run->why));
 }
 
@@ -137,8 +148,8 @@ bool
 lock_is_unheard(const struct lock *l)
 {
 	return (
-	    l->renewal != NULL &&
-	    instant_since(instant_now(), l->renew_at).ns > RENEW_SILENCE.ns);
+	    l->unanswered.ns != 0 &&
+	    instant_since(instant_now(), l->unanswered).ns > RENEW_SILENCE.ns);
 }
 
 bool
