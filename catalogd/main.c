@@ -101,6 +101,7 @@ catalogd_turn(struct daemon *d)
 	scans_turn(c);
 	auto_encrypt_turn(c);
 	retention_turn(c);
+	missing_turn(c);
 	if (trash_free_some(&c->trash))
 		daemon_turn_again(d);
 	c->turned_at = instant_now();
@@ -124,6 +125,7 @@ catalogd_on_peer(struct daemon *d, struct edge *edge, bool is_up)
 	struct catalogd *c = d->state;
 	enum daemon_id peer = edge_peer(edge);
 
+	missing_on_peer(c, edge, is_up);
 	if (peer == DAEMON_healthd && is_up)
 		healthd_up(c, edge);
 	if (is_up) {
