@@ -28,7 +28,7 @@ static const struct flag flags[] = {
 };
 /* clang-format on */
 
-/* Those that clients talk to come last. */
+/* httpd and dnsd, which clients talk to, come last. */
 static const enum daemon_id order[DAEMON_COUNT] = { DAEMON_raftd,
 	DAEMON_catalogd, DAEMON_gossipd, DAEMON_healthd, DAEMON_httpd,
 	DAEMON_dnsd };

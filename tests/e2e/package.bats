@@ -90,7 +90,8 @@ guides_check() {
 	make_in install CONSUL_NAME=yes DESTDIR="$root" PREFIX=/opt/pc \
 		SYSCONFDIR=/opt/pc/etc
 	not grep -rE '/usr/(bin|libexec)|[^c]/etc/(proconsul|default)' \
-		"$root/opt/pc/lib/systemd"
+		"$root/opt/pc/lib/systemd" "$root/opt/pc/share/doc/proconsul/examples"
+	[ -x "$root/opt/pc/libexec/proconsul/proconsul-ended" ]
 	grep -q '/opt/pc/libexec/proconsul/raftd' \
 		"$root/opt/pc/lib/systemd/system/proconsul-raftd.service"
 	grep -q '/opt/pc/bin/consul' \
