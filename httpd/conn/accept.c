@@ -215,6 +215,8 @@ unix_open(struct httpd *h, const char *path, const struct port *port,
 	memcpy(address.sun_path, path, strlen(path) + 1);
 	fd = listen_given_take(at, sizeof(address), SOCK_STREAM);
 	if (fd >= 0) {
+		if (listen_given_is_held(fd))
+			unix_permit(path, &config->keys.unix_sockets);
 		listener_start(h, fd, port, true);
 		log_info(
 		    LOG_NAME, port->started, "address=%s network=unix", path);

@@ -246,7 +246,7 @@ listeners() {
 	local before name old unix=$BATS_TEST_TMPDIR/http
 	launch_dev -hcl="addresses { http = \"$(address) unix://$unix\" }"
 	wait_for_leader
-	before=$(listeners && stat -c %i.%z "$unix")
+	before=$(listeners && stat -c %i.%y "$unix")
 	[ "$(wc -l <<<"$before")" -eq 5 ]
 	for name in httpd dnsd; do
 		old=$(daemon $name)
@@ -256,7 +256,7 @@ listeners() {
 	http GET /v1/status/leader
 	curl -sS --fail --unix-socket "$unix" http://x/v1/status/leader
 	dig +short +time=20 +tries=1 @"$(address)" -p 8600 n1.node.consul | grep -q .
-	[ "$(listeners && stat -c %i.%z "$unix")" = "$before" ]
+	[ "$(listeners && stat -c %i.%y "$unix")" = "$before" ]
 	# A socket whose file is gone is made anew.
 	rm "$unix"
 	"$PROCONSUL" restart -run-dir="$(run_dir)" httpd
@@ -272,6 +272,18 @@ listeners() {
 	"$PROCONSUL" restart -run-dir="$(run_dir)" dnsd
 	dig +short +time=20 +tries=1 @"$(address)" -p 8653 n1.node.consul | grep -q .
 	not grep -q :8600 <(listeners)
+}
+
+@test "a held Unix socket gets the mode of the present configuration" {
+	local unix=$BATS_TEST_TMPDIR/http
+	echo 'unix_sockets { mode = "666" }' >"$BATS_TEST_TMPDIR/c.hcl"
+	launch_dev -config-file="$BATS_TEST_TMPDIR/c.hcl" \
+		-hcl="addresses { http = \"unix://$unix\" }"
+	echo 'unix_sockets { mode = "600" }' >"$BATS_TEST_TMPDIR/c.hcl"
+	kill -HUP "$PID"
+	wait_until 15 grep -q 'agent: Reloading configuration' "$LOG"
+	"$PROCONSUL" restart -run-dir="$(run_dir)" httpd
+	[ "$(stat -c %a "$unix")" = 600 ]
 }
 
 @test "restart renews the daemons in turn, without an error or a delay" {
