@@ -230,7 +230,7 @@
 	X("ports.proxy_min_port", NOTHING, 0, "Ports of managed proxies, which Consul no longer has.") \
 	X("ports.serf_lan", RESTART, IN(gossipd), "Port of gossip within the datacenter, UDP and TCP.") \
 	X("ports.serf_wan", RESTART, IN(gossipd), "Port of gossip between datacenters, UDP and TCP.") \
-	X("ports.server", RESTART, IN(raftd), "Port of calls between agents.") \
+	X("ports.server", RESTART, IN(gossipd) | IN(raftd), "Port of calls between agents.") \
 	X("ports.sidecar_max_port", APPLIED, IN(healthd), "The last port that sidecars get by themselves.") \
 	X("ports.sidecar_min_port", APPLIED, IN(healthd), "The first port that sidecars get by themselves; 0 is none.") \
 	X("primary_datacenter", RESTART, IN(catalogd) | IN(httpd), "Datacenter that is authoritative for access control.") \

@@ -112,24 +112,13 @@ on_terminate(struct ev_loop *loop, ev_signal *w, int events)
 }
 
 static void
-reload(struct daemon *d)
-{
-	struct buf why = { 0 };
-
-	if (!daemon_reload(d, &why))
-		log_error(LOG_NAME, "Failed to reload configs", "error=\"%s\"",
-		    buf_text(&why));
-	buf_deinit(&why);
-}
-
-static void
 on_hang_up(struct ev_loop *loop, ev_signal *w, int events)
 {
 	struct watchers *watchers = w->data;
 
 	(void)loop;
 	(void)events;
-	reload(watchers->daemon);
+	configure_hang_up(watchers->daemon);
 }
 
 static void
@@ -305,7 +294,7 @@ on_reload(struct daemon *d, struct call *call, const void *request)
 {
 	(void)call;
 	(void)request;
-	reload(d);
+	(void)configure_follow(d);
 }
 
 static void
@@ -453,6 +442,7 @@ daemon_main(const struct daemon_spec *spec, int argc, char **argv)
 	places_look(&d);
 	starting = starting_begin(d.run_dir, d.id);
 	metrics_page_open(&d);
+	configure_show(&d);
 	listen_given_read(d.notify);
 	daemon_open(&d);
 	places_give(&d);

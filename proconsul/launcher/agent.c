@@ -20,6 +20,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "accepted.h"
 #include "agent_banner.h"
 #include "agent_log.h"
 #include "agent_place.h"
@@ -171,7 +172,7 @@ dump(struct agent *a)
 {
 	struct buf why = { 0 };
 	struct config *config =
-	    config_load(a->children.argc, a->children.argv, &why);
+	    accepted_load(NULL, a->children.argc, a->children.argv, &why);
 
 	if (config != NULL)
 		metrics_dump_all(a->place.run_dir, config);

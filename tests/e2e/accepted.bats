@@ -81,6 +81,28 @@ serves() { # CERTIFICATE
 		openssl x509 | cmp - <(openssl x509 <"$1")
 }
 
+shown_by() { # COUNT TEXT: so many daemons have it in their metrics pages
+	[ "$(grep -la -- "$2" "$(run_dir)"/metrics/*d | wc -l)" -eq "$1" ]
+}
+
+refusal_stays() { # RELOAD...
+	echo 'acl { tokens { agent = bare-secret } }' >conf/typo.hcl
+	"$@" || :
+	wait_until 20 shown_by 6 'failed to parse .*typo.hcl: At 1:24'
+	rm conf/typo.hcl
+	crash dnsd
+	wait_until 20 shown_by 6 'failed to parse'
+	shown_by 0 bare-secret
+	"$@"
+	wait_until 20 shown_by 0 'failed to parse'
+}
+
+@test "a refusal is logged once, and shown without secrets until a reload succeeds" {
+	refusal_stays kill -HUP "$(agent_pid s1)"
+	[ "$(grep -c 'Failed to reload configs' s1.log)" -eq 1 ]
+	refusal_stays cli reload
+}
+
 @test "a typing error keeps no daemon from coming back" {
 	echo 'service { name = "x" prot = 1 }' >conf/typo.hcl
 	run -1 cli reload
@@ -177,6 +199,7 @@ serves() { # CERTIFICATE
 	[ "$(stat -c %a run/accepted run/accepted/*)" = $'700\n600' ]
 	echo 'service { name = "db" }' >conf/db.hcl
 	"$PROCONSUL" daemon reload -run-dir="$PWD/run"
+	refusal_stays "$PROCONSUL" daemon reload -run-dir="$PWD/run"
 	echo 'service { name = "unread" }' >conf/unread.hcl
 	"$PROCONSUL" setup -run-dir "$PWD/run" "${flags[@]}"
 	rm -r conf

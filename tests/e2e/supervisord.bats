@@ -145,8 +145,11 @@ keeper_works() { # keeper_works FOLDER
 	kill -9 "$(pid_of httpd)"
 	wait_until 20 works
 	pid=$(pid_of dnsd)
+	# Neither the next keeper nor the daemons that it renews read this.
+	echo '{' >"$1/conf/typo.hcl"
 	kill -9 "$(control pid proconsul-keeper)"
 	wait_until 60 keeper_said "$1" 'dnsd: restarted'
+	rm "$1/conf/typo.hcl"
 	is_new dnsd "$pid"
 	[ "$(listener)" = "$socket" ]
 	http PUT /v1/agent/reload

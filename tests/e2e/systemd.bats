@@ -224,6 +224,9 @@ listeners() {
 	ctl status proconsul-httpd | grep -q 'Status: "Configuration was not read: '
 	not ctl reload proconsul-setup
 	ctl is-active proconsul-httpd proconsul-setup
+	ctl restart proconsul-healthd
+	api GET /v1/agent/services | jq -e .reloaded
+	ctl status proconsul-healthd | grep -q 'Status: "Configuration was not read: '
 	configure extra <<<'log_level = "info"'
 	ctl reload 'proconsul-*.service'
 	api PUT /v1/agent/reload
@@ -242,6 +245,7 @@ listeners() {
 	in_machine sh -c "cd $pem && mv renewed.pem server.pem && mv renewed-key.pem server-key.pem"
 	wait_until 20 eval "api GET /v1/agent/self | grep 'cert_days_left\":\"730'"
 	in_machine rm -r "$pem" /etc/proconsul.d/tls.hcl
+	ctl reload proconsul-raftd
 	ctl restart proconsul-raftd
 	wait_until 20 answers
 }
@@ -290,6 +294,7 @@ listeners() {
 
 @test "ports 53 and 80 come from socket units, without any capability" {
 	configure extra <<<'ports { dns = 53 http = 80 }'
+	ctl reload proconsul-raftd
 	drop_in proconsul-httpd.socket port <<<$'[Socket]\nListenStream=\nListenStream=127.0.0.1:80'
 	ctl stop proconsul-httpd proconsul-dnsd
 	ctl start proconsul-httpd.socket proconsul-dnsd.socket
@@ -307,6 +312,7 @@ listeners() {
 	ctl stop proconsul-httpd.socket proconsul-httpd.service proconsul-dnsd.socket \
 		proconsul-dnsd.service
 	configure extra <<<'ports { dns = 8600 }'
+	ctl reload proconsul-raftd
 	ctl start proconsul-dnsd.socket
 	not ctl start proconsul-dnsd.service
 	says proconsul-dnsd "sockets were given that nothing here listens on: "
@@ -314,6 +320,7 @@ listeners() {
 	ctl stop proconsul-dnsd.socket proconsul-dnsd.service
 	# Without a socket unit, dnsd gets a capability, which it gives up.
 	configure extra <<<'ports { dns = 53 }'
+	ctl reload proconsul-raftd
 	drop_in proconsul-dnsd.service port <<-'EOF'
 		[Service]
 		CapabilityBoundingSet=CAP_NET_BIND_SERVICE
@@ -327,6 +334,7 @@ listeners() {
 	in_machine rm /run/systemd/system/proconsul-dnsd.service.d/port.conf
 	ctl daemon-reload
 	configure extra <<<'ports { dns = 8600 }'
+	ctl reload proconsul-raftd
 	ctl restart proconsul-dnsd
 	wait_until 30 answers
 }
@@ -368,6 +376,7 @@ listeners() {
 		  args = ["/bin/sh", "-c", "id -un; head -c 3 /etc/debian_version || head -c 3 /etc/os-release; echo here >/tmp/a && cat /tmp/a; touch /var/lib/x || echo closed"]
 		}
 	EOF
+	ctl reload proconsul-raftd
 	ctl restart proconsul-healthd
 	wait_until 30 script_passes
 	api GET /v1/agent/checks | jq -r .script.Output | tee "$BATS_TEST_TMPDIR/out"
@@ -375,6 +384,7 @@ listeners() {
 	grep -q here "$BATS_TEST_TMPDIR/out"
 	grep -qx closed "$BATS_TEST_TMPDIR/out"
 	in_machine rm /etc/proconsul.d/script.hcl
+	ctl reload proconsul-raftd
 	ctl restart proconsul-healthd
 }
 
@@ -390,6 +400,7 @@ script_passes() {
 	echo "# figure: stop of all: $(($(now_ms) - begun)) ms" >&3
 	[ "$(ctl is-system-running)" = running ]
 	[ -z "$(in_machine pgrep -f /usr/libexec/proconsul)" ]
+	wait_until 30 not in_machine test -e /run/proconsul/accepted
 	ctl start proconsul.target
 	wait_until 30 answers
 	[ "$(api GET /v1/kv/first?raw)" = 1 ]
