@@ -13,6 +13,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/release.h"
 #include "common/log/log.h"
 #include "metrics.h"
 #include "metrics_page.h"
@@ -418,9 +419,9 @@ process_measure(void)
 		"%*d %*d %ld %*d %*u %*u %ld",
 		&threads, &pages) != 2)
 		return;
+	state.page->facts.memory = (uint64_t)(pages * sysconf(_SC_PAGESIZE));
 	metrics_add(METRIC_runtime_threads, (double)threads);
-	metrics_add(
-	    METRIC_runtime_sys, (double)pages * (double)sysconf(_SC_PAGESIZE));
+	metrics_add(METRIC_runtime_sys, (double)state.page->facts.memory);
 }
 
 static void
@@ -451,6 +452,31 @@ metrics_turn(double now)
 	state.now = now;
 }
 
+void
+metrics_pulse(void)
+{
+	if (state.page == NULL)
+		return;
+	/* The start has taken memory since the page was opened. */
+	if (state.page->facts.pulse_ns == 0)
+		process_measure();
+	state.page->facts.pulse_ns = instant_now().ns;
+}
+
+void
+metrics_report(struct slice report)
+{
+	struct metrics_page *page = state.page;
+	size_t size = report.size <= sizeof(page->report) ? report.size : 0;
+
+	if (page == NULL)
+		return;
+	page->facts.report_sequence++;
+	memcpy(page->report, report.data, size);
+	page->facts.report_size = (uint32_t)size;
+	page->facts.report_sequence++;
+}
+
 const struct metrics_page *
 metrics_own_page(void)
 {
@@ -466,23 +492,44 @@ metrics_keep_values(bool keeps)
 /* --- The page. --- */
 
 /* Mark the page of our predecessor as obsolete, so that its readers open the
- * new one. */
-static void
+ * new one. Returns how many processes came before us. */
+static uint64_t
 page_retire(const char *path)
 {
-	struct metrics_page *old = MAP_FAILED;
 	int fd = open(path, O_RDWR | O_CLOEXEC | O_NOFOLLOW);
+	const uint32_t is_over = 1;
+	uint64_t restarts;
 
 	if (fd < 0)
-		return;
-	if (lseek(fd, 0, SEEK_END) == (off_t)sizeof(*old))
-		old = mmap(NULL, sizeof(*old), PROT_READ | PROT_WRITE,
-		    MAP_SHARED, fd, 0);
+		return (0);
+	if (pread(fd, &restarts, sizeof(restarts),
+		offsetof(struct metrics_page, facts.restarts)) !=
+	    (ssize_t)sizeof(restarts))
+		restarts = 0;
+	if (pwrite(fd, &is_over, sizeof(is_over),
+		offsetof(struct metrics_page, is_over)) < 0)
+		log_warn("agent", "cannot retire the old metrics page",
+		    "error=\"%s\"", strerror(errno));
 	close(fd);
-	if (old == MAP_FAILED)
-		return;
-	atomic_store(&old->is_over, 1);
-	munmap(old, sizeof(*old));
+	return (restarts + 1);
+}
+
+/* Without robust mutexes a daemon that has ended seems to hang. */
+static void
+facts_begin(struct page_facts *facts, uint64_t restarts)
+{
+	pthread_mutexattr_t kind;
+
+	facts->started_ns = instant_now().ns;
+	facts->started_s = wall_now().seconds;
+	facts->restarts = restarts;
+	snprintf(facts->release, sizeof(facts->release), "%s", release_text());
+	pthread_mutexattr_init(&kind);
+	pthread_mutexattr_setpshared(&kind, PTHREAD_PROCESS_SHARED);
+	pthread_mutexattr_setrobust(&kind, PTHREAD_MUTEX_ROBUST);
+	if (pthread_mutex_init(&facts->life.mutex, &kind) == 0)
+		pthread_mutex_lock(&facts->life.mutex);
+	pthread_mutexattr_destroy(&kind);
 }
 
 /* Runs in a forked helper, which must not write to our page. */
@@ -508,12 +555,13 @@ void
 metrics_open(const char *path, gid_t group)
 {
 	char early[256];
+	uint64_t restarts;
 	int fd;
 
 	if (snprintf(early, sizeof(early), "%s.new", path) >=
 	    (int)sizeof(early))
 		fatal("path too long: %s", path);
-	page_retire(path);
+	restarts = page_retire(path);
 	(void)unlink(early);
 	fd = open(
 	    early, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC | O_NOFOLLOW, 0600);
@@ -527,6 +575,7 @@ metrics_open(const char *path, gid_t group)
 		fatal("cannot map %s: %s", early, strerror(errno));
 	close(fd);
 	page_keep_from_children();
+	facts_begin(&state.page->facts, restarts);
 	atomic_store(&state.page->pid, (uint32_t)getpid());
 	atomic_store(&state.page->magic, METRICS_MAGIC);
 	if (rename(early, path) != 0)

@@ -24,16 +24,23 @@
 #include "common/base/clock.h"
 #include "metrics_table.h"
 
+#define METRICS_PULSE_S 2
+
 struct metric; /* a metric in this daemon's page */
 struct metrics_page;
 
 /* Create this daemon's page at `path`, readable by `group`; a page of an
- * earlier process is marked as obsolete. fatal() on failure. Values that are
- * added before this are ignored. */
+ * earlier process is marked as obsolete, and counts as a restart. fatal() on
+ * failure. Values that are added before this are ignored. */
 void metrics_open(const char *path, gid_t group);
 /* Record a reload of the configuration: `why` is its error, or NULL if it
  * succeeded. */
 void metrics_reloaded(const char *why);
+/* Call this from the event loop, at its start and then every METRICS_PULSE_S.
+ * Otherwise the daemon is taken to hang (daemon_facts.h). */
+void metrics_pulse(void);
+/* Replace the encoded struct that daemon_report_read() gets. */
+void metrics_report(struct slice);
 /* Should the page also hold the latest single values, for statsd and the
  * like? */
 void metrics_keep_values(bool);

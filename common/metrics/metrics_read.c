@@ -28,9 +28,10 @@ metrics_page_map_owned(const char *path, uint32_t *owner)
 
 	if (fd < 0)
 		return (NULL);
-	/* Reading beyond the end of a shorter file would kill us (SIGBUS). */
+	/* Reading beyond the end of a shorter file would kill us (SIGBUS). The
+	 * facts may be missing, since they are not read from a mapping. */
 	if (fstat(fd, &st) == 0 && S_ISREG(st.st_mode) &&
-	    st.st_size == (off_t)sizeof(*page))
+	    st.st_size >= (off_t)offsetof(struct metrics_page, facts))
 		page = mmap(NULL, sizeof(*page), PROT_READ, MAP_SHARED, fd, 0);
 	close(fd);
 	if (page == MAP_FAILED)
@@ -323,6 +324,25 @@ item_add(struct metrics_set *set)
 	return (&set->items[set->count++]);
 }
 
+static void
+row_add(struct metrics_set *set, const struct metrics_naming *naming,
+    const struct metric_row *row, double level)
+{
+	struct metric_shown *item;
+	struct slice name;
+
+	if (!shown_name(set, naming, row, &name))
+		return;
+	item = item_add(set);
+	item->name = name;
+	item->labels =
+	    arena_copy(&set->arena, slice(row->labels, row->labels_size));
+	item->key = key_make(&set->arena, name, item->labels);
+	item->row = arena_alloc(&set->arena, sizeof(*row));
+	*item->row = *row;
+	item->level = level;
+}
+
 void
 metrics_gather_page(struct metrics_set *set, const struct metrics_page *page,
     const struct metrics_naming *naming)
@@ -330,23 +350,50 @@ metrics_gather_page(struct metrics_set *set, const struct metrics_page *page,
 	uint32_t first = atomic_load(&page->first);
 	size_t count = metrics_page_count(page);
 	struct metric_row row;
-	struct slice name;
 
 	if (first != 0 && (set->first == 0 || first < set->first))
 		set->first = first;
-	for (size_t i = 0; i < count; i++) {
-		struct metric_shown *item;
+	for (size_t i = 0; i < count; i++)
+		if (metrics_page_row(page, i, &row) && row.count > 0)
+			row_add(set, naming, &row, row.last);
+}
 
-		if (!metrics_page_row(page, i, &row) || row.count == 0 ||
-		    !shown_name(set, naming, &row, &name))
-			continue;
-		item = item_add(set);
-		item->name = name;
-		item->labels =
-		    arena_copy(&set->arena, slice(row.labels, row.labels_size));
-		item->key = key_make(&set->arena, name, item->labels);
-		item->row = arena_alloc(&set->arena, sizeof(row));
-		*item->row = row;
+static void
+facts_gather(struct metrics_set *set, const struct metrics_naming *naming,
+    enum daemon_id id, const struct daemon_facts *facts)
+{
+	static const char *const names[METRIC_COUNT] = {
+#define X(id, kind, name, labels) name,
+		METRICS(X)
+#undef X
+	};
+	const struct {
+		enum metric_id id;
+		double value;
+	} levels[] = {
+		{ METRIC_daemon_up, facts->state == DAEMON_IS_RUNNING },
+		{ METRIC_daemon_restarts, (double)facts->restarts },
+		{ METRIC_daemon_start, (double)facts->started },
+		{ METRIC_daemon_memory, (double)facts->memory },
+		{ METRIC_reload_refused, facts->refused[0] != '\0' },
+		{ METRIC_daemon_release, facts->state != DAEMON_IS_MISSING },
+	};
+
+	for (size_t i = 0; i < sizeof(levels) / sizeof(*levels); i++) {
+		struct metric_row row = { .kind = METRIC_LEVEL,
+			.count = 1,
+			.last = (float)levels[i].value };
+		int size = snprintf(row.labels, sizeof(row.labels),
+		    "daemon%c%s%c", 0, daemon_name(id), 0);
+
+		if (levels[i].id == METRIC_daemon_release)
+			size += snprintf(row.labels + size,
+			    sizeof(row.labels) - (size_t)size, "release%c%s%c",
+			    0, facts->release, 0);
+		row.labels_size = (uint16_t)size;
+		row.name_size = (uint16_t)snprintf(
+		    row.name, sizeof(row.name), "%s", names[levels[i].id]);
+		row_add(set, naming, &row, levels[i].value);
 	}
 }
 
@@ -357,9 +404,15 @@ metrics_gather(struct metrics_set *set, const char *run_dir,
 	const struct metrics_page *page;
 	char path[256];
 
-	for (size_t id = 0; id < DAEMON_COUNT; id++) {
+	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++) {
+		struct daemon_facts facts = daemon_facts_read(run_dir, id);
+
+		if (facts.state != DAEMON_IS_UNKNOWN)
+			facts_gather(set, naming, id, &facts);
+		if (facts.state == DAEMON_IS_MISSING)
+			continue;
 		snprintf(path, sizeof(path), "%s/" METRICS_FOLDER "/%s",
-		    run_dir, daemon_name((enum daemon_id)id));
+		    run_dir, daemon_name(id));
 		page = metrics_page_map(path);
 		if (page != NULL)
 			metrics_gather_page(set, page, naming);
@@ -409,11 +462,15 @@ slot_merge(struct metric_slot *to, const struct metric_slot *from)
 }
 
 static void
-row_merge(struct metric_row *to, const struct metric_row *from)
+item_merge(struct metric_shown *item, const struct metric_shown *other)
 {
+	const struct metric_row *from = other->row;
+	struct metric_row *to = item->row;
+
 	to->count += from->count;
 	to->sum += from->sum;
 	to->last += from->last;
+	item->level = to->last;
 	to->updated = larger(to->updated, from->updated);
 	for (size_t i = 0; i < METRICS_INTERVALS; i++)
 		slot_merge(&to->slots[i], &from->slots[i]);
@@ -429,7 +486,7 @@ metrics_set_finish(struct metrics_set *set)
 	qsort(set->items, set->count, sizeof(*set->items), item_compare);
 	for (size_t i = 1; i < set->count; i++) {
 		if (item_compare(&set->items[kept], &set->items[i]) == 0)
-			row_merge(set->items[kept].row, set->items[i].row);
+			item_merge(&set->items[kept], &set->items[i]);
 		else
 			set->items[++kept] = set->items[i];
 	}

@@ -117,6 +117,7 @@ struct metric_shown {
 	struct slice labels;	/* "name\0value\0" */
 	struct slice key;	/* "name;label=value", for sorting */
 	struct metric_row *row; /* the sum over all daemons */
+	double level;		/* row->last, without the rounding of a float */
 };
 
 struct metrics_set {
@@ -127,7 +128,8 @@ struct metrics_set {
 	uint32_t first; /* the interval in which the oldest daemon began */
 };
 
-/* Add the metrics of all daemons of a run folder. */
+/* Add the metrics of all daemons of a run folder, and those that are made of
+ * their facts (daemon_facts.h). A missing daemon has only the latter. */
 void metrics_gather(
     struct metrics_set *, const char *run_dir, const struct metrics_naming *);
 void metrics_gather_page(struct metrics_set *, const struct metrics_page *,

@@ -375,6 +375,7 @@ test_malformed_page(void)
 	CHECK_EQ(metrics_page_count(page), METRICS_ROWS_MAX);
 	CHECK(truncate(path, 100) == 0);
 	CHECK(metrics_page_map(path) == NULL);
+	CHECK(truncate(path, sizeof(*page)) == 0); /* we still have it mapped */
 }
 
 /* Opening a FIFO does not hang, and links are not followed. */

@@ -3,7 +3,8 @@
 
 Both are started with the same telemetry stanza and get the same requests. Then
 Prometheus' text of each is parsed. The metrics' names, types and labels are compared,
-the counts that must be equal, and the structure of the JSON form.
+the counts that must be equal, and the structure of the JSON form. Those named
+proconsul.* are ours alone.
 """
 
 import json
@@ -112,7 +113,7 @@ def take_apart(text):
             if kinds[family] == "counter" or name.endswith("_count"):
                 counts[family, pairs] = float(value)
     return {name: (kind, labels[name]) for name, kind in kinds.items()
-            if name.startswith("consul_")}, counts
+            if re.match("consul_(?!proconsul_)", name)}, counts
 
 
 def shape(value):

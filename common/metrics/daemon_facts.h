@@ -1,0 +1,44 @@
+/*
+ * What a daemon's metrics page tells about the daemon itself, to any process
+ * that may read the page. No daemon has to answer for this, and builds of
+ * different releases read each other's pages (metrics_page.h).
+ *
+ * Tests  tests/common/status_test.c
+ */
+#ifndef COMMON_DAEMON_FACTS_H
+#define COMMON_DAEMON_FACTS_H
+
+#include "common/base/clock.h"
+#include "metrics_read.h"
+
+#define DAEMON_RELEASE_MAX 64
+#define DAEMON_HANGS_AFTER SECONDS(5) /* without metrics_pulse() */
+
+enum daemon_state {
+	DAEMON_IS_MISSING,
+	DAEMON_IS_STARTING,
+	DAEMON_IS_RUNNING,
+	DAEMON_IS_HANGING,
+	DAEMON_IS_UNKNOWN, /* its page is closed to us, or has no facts */
+};
+
+struct daemon_facts {
+	enum daemon_state state;
+	pid_t pid;
+	struct duration age;
+	int64_t started; /* seconds of the wall clock */
+	uint64_t restarts;
+	uint64_t memory;		  /* resident bytes */
+	char release[DAEMON_RELEASE_MAX]; /* "" if the page has no facts */
+	char refused[METRICS_WHY_MAX];	  /* error of the last reload, or "" */
+	uint32_t reports;		  /* changes with each report */
+};
+
+/* A missing daemon keeps release and restarts of its last process. */
+struct daemon_facts daemon_facts_read(const char *run_dir, enum daemon_id);
+/* Decode what a daemon last gave to metrics_report(). Returns false if there is
+ * nothing, or if it is malformed. */
+MUST_CHECK bool daemon_report_read(const char *run_dir, enum daemon_id,
+    const struct type *, struct arena *, void *out);
+
+#endif

@@ -1,0 +1,84 @@
+/* An agent's status from its pages; see status_pages.h. */
+#include "common/model/status_faults.h"
+#include "daemon_facts.h"
+#include "status_pages.h"
+
+void
+status_add_daemons(
+    struct agent_status *s, struct arena *arena, const char *run_dir)
+{
+	static const char *const states[] = {
+		[DAEMON_IS_MISSING] = "missing",
+		[DAEMON_IS_STARTING] = "starting",
+		[DAEMON_IS_RUNNING] = "running",
+		[DAEMON_IS_HANGING] = "hangs",
+		[DAEMON_IS_UNKNOWN] = "unknown",
+	};
+
+	s->daemons.count = DAEMON_COUNT;
+	s->daemons.items =
+	    arena_array(arena, DAEMON_COUNT, sizeof(*s->daemons.items));
+	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++) {
+		struct daemon_facts facts = daemon_facts_read(run_dir, id);
+
+		s->daemons.items[id] = (struct status_daemon){
+			.name = slice_of_text(daemon_name(id)),
+			.state = slice_of_text(states[facts.state]),
+			.release = arena_printf(arena, "%s", facts.release),
+			.pid = (uint32_t)facts.pid,
+			.age = (uint64_t)duration_seconds(facts.age),
+			.restarts = facts.restarts,
+			.memory = facts.memory,
+			.refused = arena_printf(arena, "%s", facts.refused),
+		};
+	}
+	status_judge_daemons(s, arena);
+}
+
+static void
+raft_add(
+    struct agent_status *s, struct arena *arena, struct raft_report *report)
+{
+	struct status_cluster all = {
+		.servers = report->servers.items,
+		.count = report->servers.count,
+	};
+
+	for (size_t i = 0; i < all.count; i++) {
+		struct status_server *one = &report->servers.items[i];
+
+		if (one->name.size == 0)
+			one->name = one->address;
+		if (slice_is(one->role, "leader"))
+			all.leader = one;
+	}
+	status_judge_leader(s, arena, &all);
+	s->servers.items = report->servers.items;
+	s->servers.count = all.count;
+}
+
+struct agent_status
+status_without_catalogd(
+    struct arena *arena, const char *run_dir, const char *why)
+{
+	struct agent_status s = { 0 }, last;
+	struct raft_report report;
+
+	if (daemon_report_read(
+		run_dir, DAEMON_catalogd, &agent_status_type, arena, &last)) {
+		s.node = last.node;
+		s.datacenter = last.datacenter;
+		s.is_server = last.is_server;
+	}
+	status_add_unknown(&s, arena,
+	    arena_printf(arena, "The servers were not asked: %s", why));
+	if (daemon_facts_read(run_dir, DAEMON_raftd).state ==
+		DAEMON_IS_RUNNING &&
+	    daemon_report_read(
+		run_dir, DAEMON_raftd, &raft_report_type, arena, &report) &&
+	    report.servers.count > 0) {
+		s.is_server = true;
+		raft_add(&s, arena, &report);
+	}
+	return (s);
+}

@@ -1,0 +1,297 @@
+/* The faults that `proconsul status` names; see status_faults.h. */
+#include <inttypes.h>
+#include <string.h>
+
+#include "status_faults.h"
+
+static const struct {
+	const char *kind;
+	const char *words;
+} rows[] = {
+#define X(id, kind, words) [FAULT_##id] = { kind, words },
+	STATUS_FAULTS(X)
+#undef X
+};
+
+static bool
+is_milder(const struct status_fault *fault, enum status_fault_kind than)
+{
+	for (size_t i = 0; i <= than; i++)
+		if (slice_is(fault->kind, rows[i].kind))
+			return (false);
+	return (true);
+}
+
+/* Returns a copy of a list with room for one more. */
+static void *
+grown(struct arena *arena, const void *items, size_t count, size_t size)
+{
+	void *copy = arena_array(arena, count + 1, size);
+
+	return (count > 0 ? memcpy(copy, items, count * size) : copy);
+}
+
+void
+status_add_fault(struct agent_status *s, struct arena *arena,
+    enum status_fault_kind kind, struct slice subject, struct slice cause,
+    struct slice advice)
+{
+	struct status_fault *all =
+	    grown(arena, s->faults.items, s->faults.count, sizeof(*all));
+	size_t at = s->faults.count++;
+
+	for (; at > 0 && is_milder(&all[at - 1], kind); at--)
+		all[at] = all[at - 1];
+	all[at] = (struct status_fault){
+		.kind = slice_of_text(rows[kind].kind),
+		.subject = subject,
+		.cause = cause,
+		.text = arena_printf(arena, "%.*s%s%s%.*s", SLICE_ARGS(subject),
+		    rows[kind].words, cause.size > 0 ? ": " : "",
+		    SLICE_ARGS(cause)),
+		.advice = advice,
+	};
+	s->faults.items = all;
+}
+
+void
+status_add_unknown(
+    struct agent_status *s, struct arena *arena, struct slice why)
+{
+	s->unknown.items =
+	    grown(arena, s->unknown.items, s->unknown.count, sizeof(why));
+	s->unknown.items[s->unknown.count++] = why;
+}
+
+struct slice
+status_error_brief(struct slice error)
+{
+	static const char *const steps[] = { "rpc error ", "failed to ",
+		"dial tcp ", "read tcp ", "write tcp ",
+		"connect:", "read:", "write:", "remote error:" };
+	const uint8_t *colon;
+	size_t i = 0;
+
+	while (i < sizeof(steps) / sizeof(*steps)) {
+		if (!slice_starts_with(error, slice_of_text(steps[i++])) ||
+		    (colon = memmem(error.data, error.size, ": ", 2)) == NULL)
+			continue;
+		error = slice_tail(error, (size_t)(colon - error.data) + 2);
+		i = 0;
+	}
+	if (slice_is(error, "EOF"))
+		return (SLICE("connection closed"));
+	return (error.size > STATUS_TEXT_MAX
+		    ? slice_head(error, STATUS_TEXT_MAX)
+		    : error);
+}
+
+/* --- Daemons. --- */
+
+static void
+state_judge(
+    struct agent_status *s, struct arena *arena, const struct status_daemon *d)
+{
+	if (slice_is(d->state, "missing"))
+		status_add_fault(s, arena, FAULT_MISSING, d->name, SLICE(""),
+		    arena_printf(arena,
+			"Read in the log why it ended, and start it. With "
+			"systemd: systemctl start proconsul-%.*s",
+			SLICE_ARGS(d->name)));
+	else if (slice_is(d->state, "hangs"))
+		status_add_fault(s, arena, FAULT_HANGS, d->name, SLICE(""),
+		    arena_printf(arena,
+			"Unless the watchdog ends it soon: kill -9 %" PRIu64,
+			d->pid));
+	else if (slice_is(d->state, "starting"))
+		status_add_fault(s, arena, FAULT_STARTS, d->name, SLICE(""),
+		    SLICE("Wait. If it takes long, read the log."));
+	else if (slice_is(d->state, "unknown"))
+		status_add_unknown(s, arena,
+		    arena_printf(arena,
+			"%.*s is of an earlier release, or its page in the run "
+			"directory may not be read",
+			SLICE_ARGS(d->name)));
+}
+
+void
+status_judge_daemons(struct agent_status *s, struct arena *arena)
+{
+	const struct status_daemon *first = NULL, *other = NULL;
+	struct slice refused = SLICE("");
+
+	for (size_t i = 0; i < s->daemons.count; i++) {
+		const struct status_daemon *d = &s->daemons.items[i];
+
+		state_judge(s, arena, d);
+		if (refused.size == 0)
+			refused = d->refused;
+		if (d->release.size == 0 || slice_is(d->state, "missing"))
+			continue;
+		if (first == NULL)
+			first = d;
+		else if (!slice_equal(d->release, first->release))
+			other = d;
+	}
+	if (refused.size > 0)
+		status_add_fault(s, arena, FAULT_REFUSED, SLICE(""), refused,
+		    SLICE("The agent runs with its earlier configuration. "
+			  "Correct the files, then: proconsul reload"));
+	if (other != NULL)
+		status_add_fault(s, arena, FAULT_RELEASES, SLICE(""),
+		    arena_printf(arena, "%.*s %.*s, %.*s %.*s",
+			SLICE_ARGS(first->name), SLICE_ARGS(first->release),
+			SLICE_ARGS(other->name), SLICE_ARGS(other->release)),
+		    SLICE("Finish the upgrade: proconsul restart"));
+}
+
+/* --- Servers. --- */
+
+static bool
+has_answered(const struct status_server *s)
+{
+	return (!slice_is(s->role, "unknown"));
+}
+
+bool
+status_server_lags(
+    const struct status_cluster *all, const struct status_server *s)
+{
+	return (all->leader != NULL && has_answered(s) &&
+		all->leader->index > s->index &&
+		all->leader->index - s->index > all->trailing_max);
+}
+
+struct tally {
+	size_t voters;
+	size_t needed;	/* for a majority */
+	size_t reached; /* voters that no error has kept from answering */
+	size_t well;	/* voters without any fault */
+	const struct status_server *claimant; /* says that it leads */
+};
+
+static struct tally
+tally_of(const struct status_cluster *all)
+{
+	struct tally t = { 0 };
+
+	for (size_t i = 0; i < all->count; i++) {
+		const struct status_server *s = &all->servers[i];
+
+		if (slice_is(s->role, "leader"))
+			t.claimant = s;
+		if (!s->is_voter)
+			continue;
+		t.voters++;
+		t.reached += has_answered(s) || s->error.size == 0;
+		t.well += s->error.size == 0 && !status_server_lags(all, s);
+	}
+	t.needed = t.voters / 2 + 1;
+	return (t);
+}
+
+/* Append why there is no leader, and return the advice. */
+static const char *
+cause_put(const struct status_cluster *all, struct buf *out)
+{
+	struct tally t = tally_of(all);
+
+	if (all->count == 0) {
+		buf_put_text(out, "no server is known");
+		return ("Name the servers in retry_join, or: proconsul join "
+			"ADDRESS");
+	}
+	if (t.claimant != NULL) {
+		buf_printf(out, "%.*s leads, but not this server",
+		    SLICE_ARGS(t.claimant->name));
+		return ("If this lasts, read the leader's log, and check its "
+			"way to this server's port.");
+	}
+	if (t.voters == 0 && all->expected == 0) {
+		buf_put_text(out, "no server has bootstrap_expect");
+		return ("Set it to the number of servers, or join a cluster "
+			"that runs.");
+	}
+	if (t.voters == 0) {
+		buf_printf(out, "%zu of %" PRIu64 " expected servers",
+		    all->count, all->expected);
+		if (all->count >= all->expected)
+			return ("Mend the errors that are named, or wait.");
+		return ("Start all servers with the same bootstrap_expect, and "
+			"name each other in retry_join.");
+	}
+	if (t.reached < t.needed) {
+		buf_printf(out, "%zu of %zu voters reached, %zu needed",
+		    t.reached, t.voters, t.needed);
+		return ("Start the others, or mend what keeps them away. If "
+			"they are lost for good, see peers.json in raftd(8).");
+	}
+	buf_put_text(out, "no server has won the election yet");
+	return ("If this lasts, run proconsul status on each server.");
+}
+
+void
+status_judge_leader(struct agent_status *s, struct arena *arena,
+    const struct status_cluster *all)
+{
+	struct buf cause = { 0 };
+	const char *advice;
+
+	if (all->leader != NULL) {
+		s->leader = all->leader->name;
+		return;
+	}
+	advice = cause_put(all, &cause);
+	for (size_t i = 0; i < all->count; i++)
+		if (all->servers[i].error.size > 0)
+			buf_printf(&cause, "; %.*s: %.*s",
+			    SLICE_ARGS(all->servers[i].name),
+			    SLICE_ARGS(all->servers[i].error));
+	status_add_fault(s, arena, FAULT_NO_LEADER, SLICE(""),
+	    arena_copy(arena, buf_slice(&cause)), slice_of_text(advice));
+	buf_deinit(&cause);
+}
+
+static void
+server_judge(struct agent_status *s, struct arena *arena,
+    const struct status_cluster *all, const struct status_server *one)
+{
+	if (one->error.size > 0 && !has_answered(one))
+		status_add_fault(s, arena, FAULT_UNREACHABLE, one->name,
+		    one->error,
+		    arena_printf(arena,
+			"Run proconsul status there. If it is gone for good: "
+			"proconsul force-leave %.*s",
+			SLICE_ARGS(one->name)));
+	else if (one->error.size > 0)
+		status_add_fault(s, arena, FAULT_IMPAIRED, one->name,
+		    one->error, SLICE("Run proconsul status there."));
+	else if (status_server_lags(all, one))
+		status_add_fault(s, arena, FAULT_LAGS, one->name,
+		    arena_printf(arena, "%" PRIu64 " entries behind",
+			all->leader->index - one->index),
+		    SLICE("If it does not catch up, check its disk and its "
+			  "network."));
+}
+
+void
+status_judge_servers(struct agent_status *s, struct arena *arena,
+    const struct status_cluster *all)
+{
+	struct tally t = tally_of(all);
+
+	s->servers.items =
+	    grown(arena, all->servers, all->count, sizeof(*all->servers));
+	s->servers.count = all->count;
+	if (all->leader == NULL)
+		return;
+	for (size_t i = 0; i < all->count; i++)
+		server_judge(s, arena, all, &all->servers[i]);
+	/* A single server is what its operator has chosen. */
+	if (t.voters > 1 && t.well <= t.needed)
+		status_add_fault(s, arena, FAULT_TOLERANCE, SLICE(""),
+		    arena_printf(arena, "%zu of %zu voters well, %zu needed",
+			t.well, t.voters, t.needed),
+		    SLICE("Restart no server until another is mended or "
+			  "added."));
+}

@@ -1,0 +1,220 @@
+/* The facts in a daemon's page, and the faults that are found in a status. */
+#include <fcntl.h>
+#include <signal.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "common/base/release.h"
+#include "common/metrics/metrics.h"
+#include "common/metrics/metrics_page.h"
+#include "common/metrics/status_pages.h"
+#include "common/model/status_faults.h"
+#include "tests/lib/tap.h"
+
+static char run_dir[] = "/tmp/status-test-XXXXXX";
+static char path[64];
+static struct arena arena;
+
+static struct daemon_facts
+facts(void)
+{
+	return (daemon_facts_read(run_dir, DAEMON_dnsd));
+}
+
+static void
+page_write(size_t at, const void *bytes, size_t size)
+{
+	int fd = open(path, O_WRONLY);
+
+	CHECK(pwrite(fd, bytes, size, (off_t)at) == (ssize_t)size);
+	close(fd);
+}
+
+static bool
+has_fault(const struct agent_status *s, size_t at, const char *text)
+{
+	if (at < s->faults.count && slice_is(s->faults.items[at].text, text))
+		return (true);
+	for (size_t i = 0; i < s->faults.count; i++)
+		printf("# %.*s\n", SLICE_ARGS(s->faults.items[i].text));
+	return (false);
+}
+
+static void
+test_a_life(void)
+{
+	const int64_t long_ago = instant_now().ns - 2 * DAEMON_HANGS_AFTER.ns;
+	pid_t child;
+
+	CHECK_EQ(facts().state, DAEMON_IS_MISSING);
+	if ((child = fork()) == 0) {
+		metrics_open(path, getgid());
+		metrics_pulse();
+		raise(SIGKILL);
+	}
+	CHECK_EQ(waitpid(child, NULL, 0), child);
+	CHECK_EQ(facts().state, DAEMON_IS_MISSING);
+	CHECK(strcmp(facts().release, release_text()) == 0);
+	metrics_open(path, getgid());
+	CHECK_EQ(facts().state, DAEMON_IS_STARTING);
+	CHECK_EQ(facts().restarts, 1);
+	metrics_pulse();
+	CHECK_EQ(facts().state, DAEMON_IS_RUNNING);
+	CHECK_EQ(facts().pid, getpid());
+	page_write(offsetof(struct metrics_page, facts.pulse_ns), &long_ago, 8);
+	CHECK_EQ(facts().state, DAEMON_IS_HANGING);
+	metrics_reloaded("bad\033key");
+	CHECK(strcmp(facts().refused, "bad key") == 0);
+	metrics_reloaded(NULL);
+	CHECK_EQ(facts().refused[0], '\0');
+}
+
+static void
+test_pages_of_other_builds(void)
+{
+	const struct metrics_page *page;
+	pid_t child;
+
+	/* A page is cut only when nobody holds its mutex. */
+	if ((child = fork()) == 0) {
+		metrics_open(path, getgid());
+		_exit(0);
+	}
+	CHECK_EQ(waitpid(child, NULL, 0), child);
+	CHECK(truncate(path, 2 * sizeof(*page)) == 0);
+	CHECK(strcmp(facts().release, release_text()) == 0);
+	CHECK(truncate(path, offsetof(struct metrics_page, facts)) == 0);
+	CHECK_EQ(facts().state, DAEMON_IS_UNKNOWN);
+	CHECK((page = metrics_page_map(path)) != NULL);
+	metrics_open(path, getgid());
+	CHECK_EQ(facts().restarts, 1);
+	CHECK(page != NULL && metrics_page_is_over(page));
+	metrics_page_unmap(page);
+}
+
+static void
+test_malformed_reports(void)
+{
+	const uint32_t too_big = METRICS_REPORT_MAX + 1;
+	struct text text;
+
+	metrics_report(SLICE("\xa2hi"));
+	CHECK(daemon_report_read(
+	    run_dir, DAEMON_dnsd, &text_type, &arena, &text));
+	CHECK(slice_is(text.value, "hi"));
+	page_write(
+	    offsetof(struct metrics_page, facts.report_size), &too_big, 4);
+	CHECK(!daemon_report_read(
+	    run_dir, DAEMON_dnsd, &text_type, &arena, &text));
+	metrics_report(SLICE("\xa9hi"));
+	CHECK(!daemon_report_read(
+	    run_dir, DAEMON_dnsd, &text_type, &arena, &text));
+}
+
+static void
+test_releases_differ(void)
+{
+	struct status_daemon daemons[] = {
+		{ SLICE("raftd"), SLICE("running"), SLICE("2") },
+		{ SLICE("httpd"), SLICE("running"), SLICE("3") },
+		{ SLICE("dnsd"), SLICE("missing"), SLICE("1") },
+	};
+	struct agent_status s = { .daemons = { daemons, 3 } };
+
+	status_judge_daemons(&s, &arena);
+	CHECK(has_fault(&s, 0, "dnsd does not run"));
+	CHECK(has_fault(
+	    &s, 1, "The daemons are of different releases: raftd 2, httpd 3"));
+}
+
+static struct status_server
+voter(const char *name, const char *role, uint64_t index, const char *error)
+{
+	return ((struct status_server){ .name = slice_of_text(name),
+	    .role = slice_of_text(role),
+	    .is_voter = true,
+	    .index = index,
+	    .error = slice_of_text(error) });
+}
+
+static void
+test_lag_costs_the_tolerance(void)
+{
+	const struct status_server rows[] = { voter("a", "leader", 1000, ""),
+		voter("b", "follower", 750, ""),
+		voter("c", "follower", 749, "") };
+	struct status_cluster all = { rows, 3, &rows[0], 3, 250 };
+	struct agent_status s = { 0 };
+
+	status_judge_servers(&s, &arena, &all);
+	CHECK(has_fault(&s, 0, "c lags: 251 entries behind"));
+	CHECK(has_fault(
+	    &s, 1, "No further server may fail: 2 of 3 voters well, 2 needed"));
+	all.count = 1;
+	s = (struct agent_status){ 0 };
+	status_judge_servers(&s, &arena, &all);
+	CHECK_EQ(s.faults.count, 0);
+}
+
+static void
+test_causes_of_no_leader(void)
+{
+	const struct status_server rows[] = {
+		voter("a", "follower", 9, "its catalogd is not running"),
+		voter("b", "leader", 9, ""),
+	};
+	struct status_cluster all = { rows, 1 };
+	struct agent_status s = { 0 };
+
+	status_judge_leader(&s, &arena, &all);
+	CHECK(has_fault(&s, 0,
+	    "No leader: no server has won the election yet; a: its catalogd is "
+	    "not running"));
+	all = (struct status_cluster){ rows + 1, 1 };
+	status_judge_leader(&s, &arena, &all);
+	CHECK(has_fault(&s, 1, "No leader: b leads, but not this server"));
+}
+
+static void
+test_brief_errors(void)
+{
+	static const char *const pairs[][2] = {
+		{ "rpc error getting client: failed to get conn: dial tcp "
+		  "[::1]:0->[::1]:8300: connect: connection refused",
+		    "connection refused" },
+		{ "remote error: tls: bad certificate",
+		    "tls: bad certificate" },
+		{ "rpc error making call: EOF", "connection closed" },
+		{ "failed to fly", "failed to fly" },
+	};
+
+	for (size_t i = 0; i < sizeof(pairs) / sizeof(*pairs); i++)
+		CHECK(slice_is(status_error_brief(slice_of_text(pairs[i][0])),
+		    pairs[i][1]));
+}
+
+int
+main(void)
+{
+	char folder[48];
+
+	if (mkdtemp(run_dir) == NULL)
+		return (1);
+	snprintf(folder, sizeof(folder), "%s/" METRICS_FOLDER, run_dir);
+	snprintf(path, sizeof(path), "%s/dnsd", folder);
+	if (mkdir(folder, 0700) != 0)
+		return (1);
+	RUN(test_a_life);
+	RUN(test_pages_of_other_builds);
+	RUN(test_malformed_reports);
+	RUN(test_releases_differ);
+	RUN(test_lag_costs_the_tolerance);
+	RUN(test_causes_of_no_leader);
+	RUN(test_brief_errors);
+	arena_deinit(&arena);
+	unlink(path);
+	rmdir(folder);
+	rmdir(run_dir);
+	return (tap_done());
+}
