@@ -131,9 +131,8 @@ log_leading(const struct note *note)
 		    "down",
 		    "");
 		break;
-	case NOTE_PEER_UNREACHABLE:
-		log_error(LOG_RAFT, "failed to appendEntries to", "peer=%s",
-		    note->name.text);
+	case NOTE_PEER_UNREACHABLE: /* raft_client.c logs the cause */
+		log_debug(LOG_RAFT, "backing off", "peer=%s", note->name.text);
 		break;
 	case NOTE_PIPELINE_STARTED:
 		log_info(LOG_RAFT, "pipelining replication", "peer=%s",

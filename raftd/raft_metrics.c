@@ -3,7 +3,11 @@
  *
  * Tests  tests/e2e/metrics.bats
  */
+#include <stdlib.h>
+
 #include "common/base/bytes.h"
+#include "common/base/xmalloc.h"
+#include "common/model/status_faults.h"
 #include "raft_metrics.h"
 
 void
@@ -102,6 +106,52 @@ raft_metrics_contact(const struct raft *raft, struct instant now)
 		if (heard.ns != 0)
 			metrics_add(METRIC_raft_contact, (double)ms);
 	}
+}
+
+/* --- Errors. --- */
+
+struct slice
+raft_metrics_error(
+    const struct raft_metrics *f, const struct raft_name *address)
+{
+	for (const struct peer_error *e = f->errors; e != NULL; e = e->next)
+		if (raft_name_is(&e->address, address))
+			return (buf_slice(&e->text));
+	return (SLICE(""));
+}
+
+void
+raft_metrics_forget_error(
+    struct raft_metrics *f, const struct raft_name *address)
+{
+	struct peer_error **at = &f->errors, *e;
+
+	while (*at != NULL && !raft_name_is(&(*at)->address, address))
+		at = &(*at)->next;
+	if ((e = *at) == NULL)
+		return;
+	*at = e->next;
+	buf_deinit(&e->text);
+	free(e);
+}
+
+bool
+raft_metrics_failed(
+    struct raft_metrics *f, const struct raft_name *address, struct slice error)
+{
+	struct slice brief = status_error_brief(error);
+	struct peer_error *e;
+
+	metrics_add_for(METRIC_peer_errors, slice_of_text(address->text));
+	if (slice_equal(brief, raft_metrics_error(f, address)))
+		return (false);
+	raft_metrics_forget_error(f, address);
+	e = xcalloc(1, sizeof(*e));
+	e->next = f->errors;
+	e->address = *address;
+	buf_put_slice(&e->text, brief);
+	f->errors = e;
+	return (true);
 }
 
 /* --- One follower. --- */

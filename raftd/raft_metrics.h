@@ -1,6 +1,6 @@
 /*
  * The metrics of raftd: how long proposals take to reach the disk and a
- * majority, and how long other servers take to reply.
+ * majority, and how long other servers take to reply, or why they do not.
  *
  * All proposals of one turn are one write, so they are measured once.
  *
@@ -14,6 +14,13 @@
 #include "raftd/core/raft.h"
 
 #define RAFT_METRICS_OPEN 64 /* uncommitted batches that are measured */
+
+/* The last error of a request to a server, until one succeeds. */
+struct peer_error {
+	struct peer_error *next; /* owned */
+	struct raft_name address;
+	struct buf text;
+};
 
 struct raft_metrics {
 	struct {
@@ -29,6 +36,8 @@ struct raft_metrics {
 	struct instant stored_since;
 	uint64_t applied;
 	uint64_t last;
+	struct peer_error *errors;  /* owned */
+	struct instant reported_at; /* report.c */
 };
 
 /* The last `count` entries of the log are proposals of this turn. */
@@ -44,6 +53,16 @@ void raft_metrics_turn(
     struct raft_metrics *, const struct raft *, uint64_t applied);
 /* On a leader, measure how long ago each follower has answered. */
 void raft_metrics_contact(const struct raft *, struct instant now);
+
+/* Count a failed request to a server, and keep its error. Returns false if that
+ * is the same as before. */
+bool raft_metrics_failed(
+    struct raft_metrics *, const struct raft_name *address, struct slice error);
+void raft_metrics_forget_error(
+    struct raft_metrics *, const struct raft_name *address);
+/* Returns an empty text if there is none. It is lent until it changes. */
+struct slice raft_metrics_error(
+    const struct raft_metrics *, const struct raft_name *address);
 
 /* The metrics of one follower, each created at its first use. */
 struct follower_metrics {

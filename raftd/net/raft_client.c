@@ -119,11 +119,32 @@ lane_end(struct lane *lane)
 	follower->queue_count = 0;
 }
 
+/* Note why the oldest request of a lane has failed. The log gets a line when
+ * the cause changes, not for each try. */
+static void
+lane_failed(struct lane *lane, struct slice why)
+{
+	struct follower *follower = lane->follower;
+	enum message_kind kind = oldest(lane)->kind;
+
+	if (!raft_metrics_failed(
+		&follower->net->raftd->metrics, &follower->name, why))
+		return;
+	log_error(LOG_RAFT,
+	    kind == MESSAGE_VOTE      ? "failed to make requestVote RPC"
+	    : kind == MESSAGE_INSTALL ? "failed to install snapshot"
+	    : kind == MESSAGE_APPEND  ? "failed to appendEntries to"
+				      : "failed to make TimeoutNow RPC",
+	    "peer=%s error=\"%.*s\"", follower->name.text, SLICE_ARGS(why));
+}
+
 static void
 on_end(struct link *link, const char *why)
 {
 	struct lane *lane = link->keeper;
 
+	if (lane->count > 0)
+		lane_failed(lane, slice_of_text(why));
 	log_debug(LOG_RAFT, "connection lost", "peer=%s error=\"%s\"",
 	    lane->follower->name.text, why);
 	lane_end(lane);
@@ -149,8 +170,7 @@ use_reply(struct lane *lane, struct slice error, struct slice body)
 	if (rd.has_failed)
 		return (false);
 	if (text.size > 0) {
-		log_warn(LOG_RAFT, "request refused", "peer=%s error=\"%.*s\"",
-		    follower->name.text, SLICE_ARGS(text));
+		lane_failed(lane, text);
 		pop(lane);
 		if (asked.kind == MESSAGE_APPEND ||
 		    asked.kind == MESSAGE_INSTALL)
@@ -161,6 +181,8 @@ use_reply(struct lane *lane, struct slice error, struct slice body)
 	if (wire_get_reply(asked.kind, body, &reply) != ERR_OK)
 		return (false);
 	pop(lane);
+	raft_metrics_forget_error(
+	    &follower->net->raftd->metrics, &follower->name);
 	raft_metrics_replied(&follower->metrics, &follower->net->raftd->raft,
 	    &follower->name, asked.kind, &asked.ticket);
 	reply.peer = follower->name;
@@ -511,6 +533,8 @@ static void
 follower_free(struct follower *follower)
 {
 	TAILQ_REMOVE(&follower->net->followers, follower, entry);
+	raft_metrics_forget_error(
+	    &follower->net->raftd->metrics, &follower->name);
 	forget_read(follower, UINT64_MAX);
 	free(follower->queue);
 	free(follower);

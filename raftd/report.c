@@ -1,0 +1,107 @@
+/* This server's view of the cluster; see report.h. */
+#include "common/base/release.h"
+#include "common/model/status_types.h"
+#include "raftd.h"
+#include "report.h"
+
+#define REPORT_EVERY SECONDS(1)
+
+struct slice
+report_contact(const struct raft *raft, struct arena *arena)
+{
+	struct buf text = { 0 };
+	struct slice copy;
+
+	if (raft->role == ROLE_LEADER)
+		return (SLICE("0"));
+	if (!raft->has_contact)
+		return (SLICE("never"));
+	duration_print(instant_since(instant_now(), raft->contact), &text);
+	copy = arena_copy(arena, buf_slice(&text));
+	buf_deinit(&text);
+	return (copy);
+}
+
+static struct status_server
+self_of(const struct raftd *d)
+{
+	static const char *const roles[] = {
+		[ROLE_FOLLOWER] = "follower",
+		[ROLE_CANDIDATE] = "candidate",
+		[ROLE_LEADER] = "leader",
+	};
+	const struct raft *raft = &d->raft;
+
+	return ((struct status_server){
+	    .name = slice_of_text(d->daemon->config->node_name),
+	    .id = slice_of_text(raft->options.id.text),
+	    .address = slice_of_text(raft->options.address.text),
+	    .role = slice_of_text(roles[raft->role]),
+	    .is_voter = membership_is_voter(&raft->latest, &raft->options.id),
+	    .term = raft->term,
+	    .index = raft->trail.last_index,
+	    .release = slice_of_text(release_text()),
+	    .error = slice_of_text(
+		d->checkup.ailment != NULL ? d->checkup.ailment : ""),
+	});
+}
+
+static struct status_server
+other_of(const struct raftd *d, const struct member *member)
+{
+	const struct raft *raft = &d->raft;
+	bool leads = raft_name_is(&member->address, &raft->leader);
+	struct status_server other = {
+		.id = slice_of_text(member->id.text),
+		.address = slice_of_text(member->address.text),
+		.role = leads ? SLICE("leader") : SLICE("unknown"),
+		.is_voter = member->suffrage == SUFFRAGE_VOTER,
+	};
+
+	/* A follower sends no requests, so its errors are outdated. */
+	if (raft->role != ROLE_FOLLOWER)
+		other.error = raft_metrics_error(&d->metrics, &member->address);
+	return (other);
+}
+
+void
+report_put(const struct raftd *d, struct buf *out)
+{
+	const struct raft *raft = &d->raft;
+	struct status_server self = self_of(d);
+	struct arena arena = { 0 };
+	struct raft_report report = {
+		.stats.last_contact = report_contact(raft, &arena),
+		.stats.last_index = raft->trail.last_index,
+		.stats.last_term = trail_last_term(&raft->trail),
+		.self = &self,
+		.servers.count = raft->latest.count,
+	};
+
+	report.servers.items =
+	    arena_array(&arena, raft->latest.count + 1, sizeof(self));
+	for (size_t i = 0; i < raft->latest.count; i++) {
+		const struct member *member = &raft->latest.members[i];
+
+		report.servers.items[i] =
+		    raft_name_is(&member->id, &raft->options.id)
+			? self
+			: other_of(d, member);
+	}
+	type_encode(&raft_report_type, &report, out);
+	arena_deinit(&arena);
+}
+
+void
+report_turn(struct raftd *d)
+{
+	struct instant now = instant_now();
+	struct buf report = { 0 };
+
+	if (instant_since(now, d->metrics.reported_at).ns < REPORT_EVERY.ns)
+		return;
+	d->metrics.reported_at = now;
+	report_put(d, &report);
+	metrics_report(buf_slice(&report));
+	buf_deinit(&report);
+}
