@@ -55,6 +55,7 @@ route_fn api_gateway_services;
 route_fn api_gateway_summaries;
 
 route_fn api_agent_self;
+route_fn api_agent_status;
 route_fn api_agent_host;
 route_fn api_profile;
 route_fn api_agent_metrics;

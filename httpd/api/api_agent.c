@@ -8,6 +8,7 @@
 #include <time.h>
 
 #include "api.h"
+#include "common/base/release.h"
 #include "debug_config.h"
 #include "httpd/httpd.h"
 #include "render.h"
@@ -224,7 +225,7 @@ program_stats(const struct httpd *h, struct arena *arena)
 	struct slice cpus = arena_printf(arena, "%u", h->cpu_count);
 	const struct pair build[] = {
 		{ SLICE("prerelease"), SLICE("") },
-		{ SLICE("revision"), SLICE("") },
+		{ SLICE("revision"), slice_of_text(release_text()) },
 		{ SLICE("version"), slice_of_text(h->daemon->config->version) },
 	};
 	const struct pair runtime[] = {
@@ -288,7 +289,7 @@ put_config(struct buf *out, const struct config *config)
 	put_named(out, "Datacenter", slice_of_text(config->datacenter));
 	put_named(out, "NodeName", slice_of_text(config->node_name));
 	put_named(out, "NodeID", slice_of_text(config->node_id));
-	put_named(out, "Revision", (struct slice){ 0 });
+	put_named(out, "Revision", slice_of_text(release_text()));
 	buf_printf(out, ",\"Server\":%s", config->is_server ? "true" : "false");
 	put_named(out, "Version", slice_of_text(config->version));
 	buf_put_u8(out, '}');

@@ -1,10 +1,316 @@
-/* `status`: the daemons, the servers, and what is wrong. */
+/*
+ * `status`: the daemons, the servers, and what is wrong.
+ *
+ * On the agent's machine the facts come from the pages in its run directory, so
+ * that no daemon and no token is needed. Elsewhere they come from
+ * /v1/agent/status.
+ */
+#include <signal.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "common/metrics/daemon_facts.h"
+#include "common/metrics/status_pages.h"
+#include "common/model/status_faults.h"
+#include "proconsul/audit/audit.h"
+#include "proconsul/launcher/daemon_process.h"
 #include "proconsul/lib/command.h"
+#include "status.h"
+
+#define STATUS_WRONG   1
+#define STATUS_UNKNOWN 2
+#define UNITS_RUN_DIR  "/run/proconsul"
+#define ANSWER_MS      10000 /* a token may take 7 s to fail, a round 4 s */
+#define LOOK_MS	       5
+
+struct status_options {
+	struct client_options client;
+	const char *run_dir;
+	const char *format;
+};
+
+/* clang-format off */
+static const struct flag flags[] = {
+	CLIENT_FLAGS(status_options),
+	{ "format", FLAG_TEXT, offsetof(struct status_options, format),
+	    "string", "How to print it: pretty or json.", "\"pretty\"", false },
+	{ "run-dir", FLAG_TEXT, offsetof(struct status_options, run_dir),
+	    "string", "Run directory of the agent to look at, in place of "
+	    "its HTTP API.", NULL, false },
+	FLAGS_END,
+};
+/* clang-format on */
+
+/* --- From the run directory. --- */
+
+static bool
+has_pages(struct run *run, const char *run_dir)
+{
+	return (
+	    access(run_printf(run, "%s/" METRICS_FOLDER, run_dir), X_OK) == 0);
+}
+
+/* Returns the run directory of the only agent that runs here, outside
+ * containers and in $PROCONSUL_RUN_DIR if that is set; or NULL. The directory
+ * of the units is also found if none of its daemons runs. */
+static const char *
+run_dir_find(struct run *run)
+{
+	struct audit_suite *suites =
+	    arena_array(&run->arena, AUDIT_SUITES_MAX, sizeof(*suites));
+	const char *parent = getenv("PROCONSUL_RUN_DIR"), *found = NULL;
+	bool has_parent = parent != NULL && *parent == '/';
+	const char *prefix = has_parent ? run_printf(run, "%s/", parent) : "";
+	size_t missed, count = audit_suites_find(&run->arena, NULL, suites,
+			   AUDIT_SUITES_MAX, &missed);
+
+	if (has_parent && has_pages(run, parent))
+		return (parent);
+	for (size_t i = 0; i < count; i++) {
+		if (*suites[i].root != '\0' ||
+		    strncmp(suites[i].run_dir, prefix, strlen(prefix)) != 0)
+			continue;
+		if (found != NULL)
+			return (NULL);
+		found = suites[i].run_dir;
+	}
+	if (found == NULL && !has_parent)
+		found = UNITS_RUN_DIR;
+	return (found != NULL && has_pages(run, found) ? found : NULL);
+}
+
+/* May we send signals to the daemons? */
+static bool
+is_ours(const char *run_dir)
+{
+	struct stat st;
+
+	return (stat(run_dir, &st) == 0 &&
+		(geteuid() == 0 || st.st_uid == geteuid()));
+}
+
+/* Make catalogd ask the servers, and wait for its report. Returns NULL, or why
+ * there is none. */
+static const char *
+survey(struct run *run, const char *run_dir, struct agent_status *out)
+{
+	struct daemon_facts now = daemon_facts_read(run_dir, DAEMON_catalogd);
+	const struct daemon_facts before = now;
+	struct daemon_process p;
+
+	if (now.state != DAEMON_IS_RUNNING)
+		return ("catalogd does not answer");
+	if (daemon_process_open(&p, run_dir, DAEMON_catalogd, &run->why) !=
+	    ERR_OK)
+		return (run_keep(run, &run->why));
+	if (daemon_process_signal(&p, SIGURG, &run->why) != ERR_OK) {
+		daemon_process_close(&p);
+		return (run_keep(run, &run->why));
+	}
+	for (int waited = 0;
+	     waited < ANSWER_MS && now.state == DAEMON_IS_RUNNING &&
+	     now.reports == before.reports && !daemon_process_wait(&p, LOOK_MS);
+	     waited += LOOK_MS)
+		now = daemon_facts_read(run_dir, DAEMON_catalogd);
+	daemon_process_close(&p);
+	if (now.pid != before.pid || now.reports == before.reports ||
+	    !daemon_report_read(
+		run_dir, DAEMON_catalogd, &agent_status_type, &run->arena, out))
+		return ("catalogd does not answer");
+	return (NULL);
+}
+
+static struct agent_status
+status_here(struct run *run, const char *run_dir)
+{
+	struct agent_status s = { 0 };
+	const char *why = survey(run, run_dir, &s);
+
+	if (why != NULL)
+		s = status_without_catalogd(&run->arena, run_dir, why);
+	status_add_daemons(&s, &run->arena, run_dir);
+	return (s);
+}
+
+/* --- Through the HTTP API. --- */
+
+/* On failure run->why is set. */
+static bool
+status_get(struct run *run, struct agent_status *out)
+{
+	struct response response;
+	struct request request;
+
+	client_set_timeout(run->client, MILLISECONDS(ANSWER_MS));
+	request_init(&request, &run->arena, "GET", "/v1/agent/status");
+	return (run_get_type(run, &request, &agent_status_type, out,
+		    &response) == ERR_OK);
+}
+
+void
+status_explain_no_leader(struct run *run)
+{
+	struct agent_status s = { 0 };
+	const char *why;
+
+	if (strstr(buf_text(&run->why), "No cluster leader") == NULL)
+		return;
+	why = run_keep(run, &run->why);
+	if (!status_get(run, &s))
+		s.faults.count = 0;
+	buf_reset(&run->why);
+	buf_put_text(&run->why, why);
+	for (size_t i = 0; i < s.faults.count; i++)
+		if (slice_is(s.faults.items[i].kind, "no-leader"))
+			buf_printf(&run->why, "\n%.*s",
+			    SLICE_ARGS(status_safe(
+				&run->arena, s.faults.items[i].text)));
+}
+
+/* Returns what anybody may know of an agent that has not told its status. A
+ * client cannot resolve a new token while there is no leader. */
+static struct agent_status
+status_public(struct run *run, const char *why)
+{
+	struct agent_status s = { 0 };
+	const struct json *leader;
+	struct request request;
+
+	status_add_unknown(&s, &run->arena,
+	    arena_printf(
+		&run->arena, "The agent did not tell its status: %s", why));
+	client_set_timeout(run->client, SECONDS(2));
+	request_init(&request, &run->arena, "GET", "/v1/status/leader");
+	leader = run_get(run, &request);
+	if (leader != NULL && leader->text.size > 0)
+		s.leader = leader->text;
+	else if (leader != NULL)
+		status_add_fault(&s, &run->arena, FAULT_NO_LEADER, SLICE(""),
+		    SLICE(""),
+		    SLICE("For the cause, use the agent's token agent_master, "
+			  "or run proconsul status as root on its machine."));
+	return (s);
+}
+
+/* --- The command. --- */
+
+/* Does the environment leave the commands with an agent of this machine? */
+static bool
+is_address_local(void)
+{
+	static const char *const hosts[] = { "127.", "[::1]",
+		"localhost:", "/" };
+	const char *address = getenv("CONSUL_HTTP_ADDR"), *scheme_end;
+
+	if (address == NULL || *address == '\0')
+		return (true);
+	if ((scheme_end = strstr(address, "://")) != NULL)
+		address = scheme_end + 3;
+	for (size_t i = 0; i < sizeof(hosts) / sizeof(*hosts); i++)
+		if (strncmp(address, hosts[i], strlen(hosts[i])) == 0)
+			return (true);
+	return (false);
+}
+
+/* Ask the HTTP API. If that fails, look at `run_dir`, unless it is NULL. */
+static struct agent_status
+status_there(struct run *run, const char *run_dir)
+{
+	struct agent_status s = { 0 };
+	const char *why;
+
+	if (status_get(run, &s))
+		return (s);
+	why = run_keep(run, &run->why);
+	if (run_dir == NULL)
+		return (status_public(run, why));
+	s = status_here(run, run_dir);
+	status_add_unknown(&s, &run->arena,
+	    arena_printf(&run->arena,
+		"This is the agent of this machine, as the HTTP API failed: %s",
+		why));
+	return (s);
+}
+
+/* Returns false after printing why nothing can be told. */
+static bool
+status_find(
+    struct run *run, const struct status_options *o, struct agent_status *out)
+{
+	const char *run_dir = o->run_dir;
+
+	if (run_dir != NULL && !has_pages(run, run_dir)) {
+		say_error(
+		    "%s is no run directory, or this user may not read it",
+		    run_dir);
+		return (false);
+	}
+	if (run_dir == NULL && o->client.http_addr == NULL)
+		run_dir = run_dir_find(run);
+	if (o->run_dir != NULL ||
+	    (run_dir != NULL && is_ours(run_dir) && is_address_local()))
+		*out = status_here(run, run_dir);
+	else if (run_connect(run, &o->client))
+		*out = status_there(run, run_dir);
+	else
+		return (false);
+	return (true);
+}
+
+static void
+json_print(const struct agent_status *s)
+{
+	struct buf compact = { 0 }, pretty = { 0 };
+
+	json_from_type(&agent_status_type, s, &compact);
+	json_pretty(buf_slice(&compact), 4, &pretty);
+	puts(buf_text(&pretty));
+	buf_deinit(&compact);
+	buf_deinit(&pretty);
+}
+
+static int
+status_work(struct run *run, const void *options)
+{
+	const struct status_options *o = options;
+	bool is_json = strcmp(o->format, "json") == 0;
+	struct agent_status s = { 0 };
+
+	if (!is_json && strcmp(o->format, "pretty") != 0) {
+		say_error("Unknown format: %s", o->format);
+		return (STATUS_UNKNOWN);
+	}
+	if (o->run_dir != NULL && o->client.http_addr != NULL) {
+		say_error("Give either -run-dir or -http-addr");
+		return (STATUS_UNKNOWN);
+	}
+	if (run_check_count(run, 0) != 0 || !status_find(run, o, &s))
+		return (STATUS_UNKNOWN);
+	if (is_json)
+		json_print(&s);
+	else
+		status_print(&run->arena, &s);
+	if (s.faults.count > 0)
+		return (STATUS_WRONG);
+	return (s.unknown.count > 0 ? STATUS_UNKNOWN : 0);
+}
+
+static const struct command_spec spec = {
+	.usage = "status [options]",
+	.about = "Shows the daemons of an agent, the servers of its "
+		 "datacenter, and what is wrong. It needs no leader, and on "
+		 "the agent's machine neither httpd nor a token. Exits with 0 "
+		 "if all is well, 1 if something is wrong, and 2 if it cannot "
+		 "tell.",
+	.flags = flags,
+	.work = status_work,
+	.flag_status = STATUS_UNKNOWN,
+};
 
 int
 status_run(int argc, char **argv)
 {
-	(void)argc;
-	(void)argv;
-	return (say_error("status is not available"));
+	struct status_options options = { .format = "pretty" };
+
+	return (command_main(&spec, argc, argv, &options));
 }

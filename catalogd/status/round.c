@@ -1,0 +1,369 @@
+/* Asks all servers how they are; see round.h. */
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "catalogd/catalogd.h"
+#include "catalogd/forward/peer.h"
+#include "common/base/xmalloc.h"
+#include "round.h"
+
+#define ASK_DEADLINE SECONDS(2)
+#define ASKED_MAX    (2 * RAFT_SERVERS_MAX)
+
+struct asked {
+	struct round *round; /* lent */
+	struct status_server row;
+	struct raft_report report;
+	bool has_answered;
+	bool is_alive; /* in the gossip pool */
+	unsigned asks;
+	struct slice expects; /* its tag */
+};
+
+struct round {
+	struct catalogd *owner; /* lent */
+	round_fn *done;
+	struct arena arena;
+	struct asked all[ASKED_MAX];
+	size_t count;
+	struct asked *self; /* NULL on a client */
+	size_t left;	    /* answers that are missing */
+};
+
+/* --- Who is asked. --- */
+
+static struct asked *
+find(struct round *r, struct slice id)
+{
+	for (size_t i = 0; i < r->count; i++)
+		if (slice_equal(r->all[i].row.id, id))
+			return (&r->all[i]);
+	return (NULL);
+}
+
+/* Returns NULL if there are too many. */
+static struct asked *
+find_or_add(struct round *r, struct slice id, struct slice address)
+{
+	struct asked *one = find(r, id);
+
+	if (one != NULL || r->count == ASKED_MAX)
+		return (one);
+	one = &r->all[r->count++];
+	one->round = r;
+	one->row.id = arena_copy(&r->arena, id);
+	one->row.name = one->row.address = arena_copy(&r->arena, address);
+	one->row.role = SLICE("unknown");
+	return (one);
+}
+
+/* Returns the release of the tag "1.8.7:1.8.7+7", and otherwise the version. */
+static struct slice
+release_of(const struct serf_member *m)
+{
+	struct slice build = member_tag(m, "build");
+	size_t colon = slice_find(build, ':', 0);
+
+	if (colon != SIZE_MAX && slice_find(build, '+', colon) != SIZE_MAX)
+		return (slice_tail(build, colon + 1));
+	return (member_version(m));
+}
+
+static void
+member_add(struct round *r, const struct serf_member *m)
+{
+	struct slice address = member_address(m, &r->arena);
+	struct asked *one = find_or_add(r, member_tag(m, "id"), address);
+
+	/* A renamed node has an older member with the same id. */
+	if (one == NULL || one->is_alive)
+		return;
+	one->is_alive = m->status == MEMBER_ALIVE;
+	one->expects = arena_copy(&r->arena, member_tag(m, "expect"));
+	one->row.name = arena_copy(&r->arena, m->name);
+	one->row.address = address;
+	one->row.release = arena_copy(&r->arena, release_of(m));
+	one->row.is_voter = !slice_is(member_tag(m, "nonvoter"), "1");
+}
+
+/* --- What the answers say. --- */
+
+/* Returns the server that leads by its own word, in the highest term. */
+static struct asked *
+claimant_of(struct round *r)
+{
+	struct asked *best = NULL;
+
+	for (struct asked *one = r->all; one < r->all + r->count; one++)
+		if (slice_is(one->row.role, "leader") &&
+		    (best == NULL || one->row.term > best->row.term))
+			best = one;
+	return (best);
+}
+
+/* Returns the leader as this agent knows it: a server goes by its own raftd. */
+static struct asked *
+leader_of(struct round *r)
+{
+	const struct raft_report *own;
+
+	if (r->self == NULL || r->self->report.self == NULL)
+		return (claimant_of(r));
+	own = &r->self->report;
+	if (slice_is(own->self->role, "leader"))
+		return (r->self);
+	for (size_t i = 0; i < own->servers.count; i++)
+		if (slice_is(own->servers.items[i].role, "leader"))
+			return (find(r, own->servers.items[i].id));
+	return (NULL);
+}
+
+/* Returns the report whose configuration counts: that of the longest log, and
+ * the leader's if it has one. NULL if none has a configuration. */
+static const struct raft_report *
+authority_of(struct round *r)
+{
+	const struct asked *leader = leader_of(r);
+	const struct raft_report *best = NULL;
+
+	if (leader != NULL && leader->report.servers.count > 0)
+		return (&leader->report);
+	for (struct asked *one = r->all; one < r->all + r->count; one++)
+		if (one->report.servers.count > 0 &&
+		    (best == NULL ||
+			one->report.stats.last_index > best->stats.last_index))
+			best = &one->report;
+	return (best);
+}
+
+static const struct status_server *
+seat_in(const struct raft_report *report, struct slice id)
+{
+	for (size_t i = 0; report != NULL && i < report->servers.count; i++)
+		if (slice_equal(report->servers.items[i].id, id))
+			return (&report->servers.items[i]);
+	return (NULL);
+}
+
+/* Have servers answered, and has none of them a log? */
+static bool
+is_unformed(const struct round *r)
+{
+	bool has_answer = false;
+
+	for (const struct asked *one = r->all; one < r->all + r->count; one++) {
+		if (one->row.index > 0)
+			return (false);
+		has_answer |= one->has_answered;
+	}
+	return (has_answer);
+}
+
+static uint64_t
+expected_of(struct round *r)
+{
+	int64_t own = r->owner->daemon->config->bootstrap_expect;
+
+	if (own > 0)
+		return ((uint64_t)own);
+	for (struct asked *one = r->all; one < r->all + r->count; one++)
+		if (one->is_alive && one->expects.size > 0)
+			return (strtoull(
+			    arena_text(&r->arena, one->expects), NULL, 10));
+	return (0);
+}
+
+/* Returns the trouble of a server that has answered us without any. */
+static struct slice
+trouble_of(struct round *r, const struct asked *one, uint64_t expected)
+{
+	const struct status_server *seen;
+
+	if (is_unformed(r) && one->expects.size > 0 &&
+	    !slice_equal(
+		one->expects, arena_printf(&r->arena, "%" PRIu64, expected)))
+		return (arena_printf(&r->arena, "expects %.*s servers",
+		    SLICE_ARGS(one->expects)));
+	for (struct asked *other = r->all; other < r->all + r->count; other++) {
+		seen = seat_in(&other->report, one->row.id);
+		if (seen != NULL && seen->error.size > 0)
+			return (arena_printf(&r->arena, "%.*s (from %.*s)",
+			    SLICE_ARGS(seen->error),
+			    SLICE_ARGS(other->row.name)));
+	}
+	return (SLICE(""));
+}
+
+static int
+row_compare(const void *a, const void *b)
+{
+	const struct status_server *x = a, *y = b;
+
+	return (slice_compare(x->name, y->name));
+}
+
+/* Servers that have no seat and are not alive are left out. */
+static struct status_cluster
+cluster_of(struct round *r)
+{
+	const struct raft_report *authority = authority_of(r);
+	const struct asked *leader = leader_of(r);
+	struct status_server *rows =
+	    arena_array(&r->arena, r->count + 1, sizeof(*rows));
+	struct status_cluster all = {
+		.servers = rows,
+		.expected = expected_of(r),
+		.trailing_max =
+		    autopilot_config_now(r->owner).max_trailing_logs,
+	};
+
+	for (struct asked *one = r->all; one < r->all + r->count; one++) {
+		const struct status_server *seat =
+		    seat_in(authority, one->row.id);
+		struct status_server row = one->row;
+		bool has_seat = seat != NULL;
+
+		if (authority != NULL || is_unformed(r))
+			row.is_voter = has_seat && seat->is_voter;
+		else
+			has_seat = row.is_voter; /* by its tags */
+		if (row.error.size == 0)
+			row.error = trouble_of(r, one, all.expected);
+		if (has_seat || one->is_alive || one == r->self)
+			rows[all.count++] = row;
+	}
+	qsort(rows, all.count, sizeof(*rows), row_compare);
+	for (size_t i = 0; leader != NULL && i < all.count; i++)
+		if (slice_equal(rows[i].id, leader->row.id))
+			all.leader = &rows[i];
+	return (all);
+}
+
+/* --- Asking. --- */
+
+static void go_on(struct round *);
+
+/* Consul and our earlier releases say only what autopilot needs. */
+static void
+report_take(struct round *r, struct asked *one)
+{
+	const struct raft_report *report = &one->report;
+	struct status_server *row = &one->row;
+
+	row->index = report->stats.last_index;
+	if (report->self == NULL) {
+		row->term = report->stats.last_term;
+		row->role = slice_is(report->stats.last_contact, "0")
+				? SLICE("leader")
+				: SLICE("follower");
+		return;
+	}
+	row->name = report->self->name;
+	row->role = report->self->role;
+	row->term = report->self->term;
+	row->release = report->self->release;
+	row->error = report->self->error;
+	if (row->address.size == 0)
+		row->address = report->self->address;
+	for (size_t i = 0; i < report->servers.count; i++)
+		(void)find_or_add(r, report->servers.items[i].id,
+		    report->servers.items[i].address);
+}
+
+static void
+on_report(void *arg, const struct answer *answer)
+{
+	struct asked *one = arg;
+	struct round *r = one->round;
+	struct raft_report report;
+
+	if (answer->err == ERR_TIMEOUT) {
+		one->row.error = SLICE("no reply in time");
+	} else if (answer->err != ERR_OK) {
+		one->row.error = arena_copy(
+		    &r->arena, status_error_brief(peer_failure(answer)));
+	} else if (type_decode_all(&raft_report_type,
+		       arena_copy(&r->arena, answer->body), &r->arena,
+		       &report) != ERR_OK) {
+		one->row.error = SLICE("malformed reply");
+	} else if (report.self != NULL &&
+		   !slice_equal(report.self->id, one->row.id)) {
+		one->row.error = SLICE("another server has its address");
+	} else {
+		one->has_answered = true;
+		one->report = report;
+		report_take(r, one);
+	}
+	r->left--;
+	go_on(r);
+}
+
+static void
+ask(struct round *r, struct asked *one)
+{
+	const struct empty empty = {};
+
+	one->asks++;
+	r->left++;
+	if (one == r->self)
+		edge_ask(r->owner->daemon->edges[DAEMON_raftd],
+		    METHOD_Status_RaftStats, &empty_type, &empty, ASK_DEADLINE,
+		    on_report, one);
+	else
+		peer_ask(r->owner, one->row.address, METHOD_Status_RaftStats,
+		    &empty, ASK_DEADLINE, on_report, one);
+}
+
+/* Under load a server seems to lag only because it has answered before the
+ * leader. Its second answer comes after the leader's. */
+static void
+laggards_ask(struct round *r, const struct status_cluster *all)
+{
+	for (struct asked *one = r->all; one < r->all + r->count; one++)
+		if (one->asks == 1 && status_server_lags(all, &one->row))
+			ask(r, one);
+}
+
+static void
+go_on(struct round *r)
+{
+	struct status_cluster all;
+
+	for (struct asked *one = r->all; one < r->all + r->count; one++)
+		if (one->asks == 0)
+			ask(r, one);
+	if (r->left > 0)
+		return;
+	all = cluster_of(r);
+	laggards_ask(r, &all);
+	if (r->left > 0)
+		return;
+	r->done(
+	    r->owner, r->self == NULL || r->self->has_answered ? &all : NULL);
+	arena_deinit(&r->arena);
+	free(r);
+}
+
+void
+round_start(struct catalogd *c, round_fn *done)
+{
+	const struct config *config = c->daemon->config;
+	struct round *r;
+	struct member *m;
+
+	if (!edge_is_up(c->daemon->edges[DAEMON_raftd])) {
+		done(c, NULL);
+		return;
+	}
+	r = xcalloc(1, sizeof(*r));
+	r->owner = c;
+	r->done = done;
+	if (config->is_server)
+		r->self =
+		    find_or_add(r, slice_of_text(config->node_id), SLICE(""));
+	TAILQ_FOREACH(m, &c->leader.members.list, entry)
+		if (member_is_server(&m->serf, config->datacenter) &&
+		    m->serf.status != MEMBER_LEFT)
+			member_add(r, &m->serf);
+	go_on(r);
+}

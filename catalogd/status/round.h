@@ -1,0 +1,22 @@
+/*
+ * One round of Status.RaftStats to all servers of our datacenter: those of the
+ * gossip pool, and those that any of them has in its Raft configuration. It
+ * needs no leader, and runs on client agents too.
+ *
+ * Time  a server gets 2 s to answer; one that seems to lag is asked twice
+ */
+#ifndef CATALOGD_STATUS_ROUND_H
+#define CATALOGD_STATUS_ROUND_H
+
+#include "common/model/status_faults.h"
+
+struct catalogd;
+
+/* The servers are sorted by name, and lent for the call. NULL if our raftd does
+ * not answer, without which nothing is known. */
+typedef void round_fn(struct catalogd *, const struct status_cluster *);
+
+/* `done` is called exactly once, perhaps before this returns. */
+void round_start(struct catalogd *, round_fn *done);
+
+#endif

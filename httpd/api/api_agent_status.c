@@ -1,0 +1,47 @@
+/*
+ * /v1/agent/status: the daemons, the servers, and what is wrong. Consul has no
+ * such endpoint; proconsul-cluster(1) describes it.
+ */
+#include <string.h>
+
+#include "api.h"
+#include "common/metrics/daemon_facts.h"
+#include "common/metrics/status_pages.h"
+#include "httpd/httpd.h"
+#include "render.h"
+
+#define NO_CATALOGD "catalogd does not answer"
+
+/* The view's note is the run directory. Without replies catalogd is away. */
+static void
+render_status(const struct view *view, const void *const *replies,
+    struct arena *arena, struct response *out)
+{
+	const char *run_dir = arena_text(arena, view->note);
+	struct agent_status status =
+	    replies != NULL
+		? *(const struct agent_status *)replies[0]
+		: status_without_catalogd(arena, run_dir, NO_CATALOGD);
+
+	status_add_daemons(&status, arena, run_dir);
+	out->content = CONTENT_JSON;
+	json_from_type(&agent_status_type, &status, &out->body);
+}
+
+void
+api_agent_status(struct request *r)
+{
+	const struct daemon *d = r->httpd->daemon;
+	const struct agent_caller caller = { r->token };
+	const struct view view = { .render = render_status,
+		.note = slice_of_text(d->run_dir) };
+	enum daemon_state state =
+	    daemon_facts_read(d->run_dir, DAEMON_catalogd).state;
+
+	if (state != DAEMON_IS_MISSING && state != DAEMON_IS_HANGING)
+		ask(r, METHOD_Agent_Status, &caller, &view);
+	else if (d->config->keys.acl.enabled)
+		request_text(r, 503, NO_CATALOGD ", so no token can be judged");
+	else
+		ask_permission(r, METHOD_Agent_Status, &view);
+}

@@ -1,0 +1,129 @@
+/* Prints an agent's status on one screen; see status.h. */
+#include <inttypes.h>
+
+#include "common/base/utf8.h"
+#include "proconsul/lib/table.h"
+#include "status.h"
+
+struct slice
+status_safe(struct arena *arena, struct slice text)
+{
+	char *copy = arena_text(arena, text);
+
+	utf8_hide_unsafe(copy, text.size, ' ');
+	return (text.size > 0 ? slice(copy, text.size) : SLICE("-"));
+}
+
+static struct slice
+number(struct arena *arena, uint64_t n)
+{
+	return (n > 0 ? arena_printf(arena, "%" PRIu64, n) : SLICE("-"));
+}
+
+/* Returns the two largest units: "45s", "3m07s", "2h05m", "12d03h". */
+static struct slice
+age_text(struct arena *arena, uint64_t s)
+{
+	static const struct {
+		uint64_t seconds;
+		char letter;
+	} units[] = { { 86400, 'd' }, { 3600, 'h' }, { 60, 'm' }, { 1, 's' } };
+
+	for (size_t i = 0; i < 3; i++)
+		if (s >= units[i].seconds)
+			return (
+			    arena_printf(arena, "%" PRIu64 "%c%02" PRIu64 "%c",
+				s / units[i].seconds, units[i].letter,
+				s % units[i].seconds / units[i + 1].seconds,
+				units[i + 1].letter));
+	return (arena_printf(arena, "%" PRIu64 "s", s));
+}
+
+static void
+table_begin(struct table *t, struct arena *arena, const char *const *heads)
+{
+	size_t count = 0;
+
+	while (heads[count] != NULL)
+		count++;
+	table_init(t, arena, count);
+	for (size_t i = 0; i < count; i++)
+		table_add_text(t, heads[i]);
+	putchar('\n');
+}
+
+static void
+daemons_print(struct arena *arena, const struct agent_status *s)
+{
+	struct table t;
+
+	table_begin(&t, arena,
+	    (const char *const[]){ "Daemon", "State", "Release", "Age",
+		"Restarts", "Memory", NULL });
+	for (size_t i = 0; i < s->daemons.count; i++) {
+		const struct status_daemon *d = &s->daemons.items[i];
+
+		table_add(&t, status_safe(arena, d->name));
+		table_add(&t, status_safe(arena, d->state));
+		table_add(&t, status_safe(arena, d->release));
+		table_add(
+		    &t, d->pid > 0 ? age_text(arena, d->age) : SLICE("-"));
+		table_add(&t, d->release.size > 0
+				  ? arena_printf(arena, "%" PRIu64, d->restarts)
+				  : SLICE("-"));
+		table_add(&t, d->memory > 0 ? arena_printf(arena, "%.1f MiB",
+						  (double)d->memory / (1 << 20))
+					    : SLICE("-"));
+	}
+	table_print(&t, 2, stdout);
+}
+
+static void
+servers_print(struct arena *arena, const struct agent_status *s)
+{
+	struct table t;
+
+	table_begin(&t, arena,
+	    (const char *const[]){ "Server", "Address", "Role", "Voter", "Term",
+		"Index", "Release", "Last error", NULL });
+	for (size_t i = 0; i < s->servers.count; i++) {
+		const struct status_server *one = &s->servers.items[i];
+
+		table_add(&t, status_safe(arena, one->name));
+		table_add(&t, status_safe(arena, one->address));
+		table_add(&t, status_safe(arena, one->role));
+		table_add_text(&t, one->is_voter ? "yes" : "no");
+		table_add(&t, number(arena, one->term));
+		table_add(&t, number(arena, one->index));
+		table_add(&t, status_safe(arena, one->release));
+		table_add(&t, status_safe(arena, one->error));
+	}
+	table_print(&t, 2, stdout);
+}
+
+void
+status_print(struct arena *arena, const struct agent_status *s)
+{
+	if (s->node.size > 0)
+		printf("%.*s, a %s of %.*s\n",
+		    SLICE_ARGS(status_safe(arena, s->node)),
+		    s->is_server ? "server" : "client",
+		    SLICE_ARGS(status_safe(arena, s->datacenter)));
+	if (s->leader.size > 0)
+		printf("The leader is %.*s\n",
+		    SLICE_ARGS(status_safe(arena, s->leader)));
+	if (s->daemons.count > 0)
+		daemons_print(arena, s);
+	if (s->servers.count > 0)
+		servers_print(arena, s);
+	putchar('\n');
+	for (size_t i = 0; i < s->faults.count; i++)
+		printf("! %.*s\n  %.*s\n",
+		    SLICE_ARGS(status_safe(arena, s->faults.items[i].text)),
+		    SLICE_ARGS(status_safe(arena, s->faults.items[i].advice)));
+	for (size_t i = 0; i < s->unknown.count; i++)
+		printf("? %.*s\n",
+		    SLICE_ARGS(status_safe(arena, s->unknown.items[i])));
+	if (s->faults.count == 0 && s->unknown.count == 0)
+		puts("All is well.");
+}
