@@ -77,6 +77,9 @@ catalogd_drain(struct daemon *d)
 	struct catalogd *c = d->state;
 	struct edge *raftd = d->edges[DAEMON_raftd];
 
+	/* Writes may be waiting for a raftd that is restarting. */
+	if (!edge_is_connected(raftd) && !TAILQ_EMPTY(&c->forwarding.waiting))
+		return (DRAIN_SERVING);
 	if (!c->ending.has_asked && edge_is_connected(raftd) &&
 	    !edge_is_peer_closing(raftd))
 		c->ending.transfer = edge_ask(raftd, METHOD_Raft_Transfer,

@@ -6,12 +6,15 @@
  */
 #include "catalogd.h"
 #include "catalogd/core/coordinate.h"
+#include "catalogd/forward/peer.h"
 #include "catalogd/leader/autopilot_run.h"
+#include "common/ipc/status.h"
 #include "common/log/log.h"
 #include "handlers.h"
 
 #define LOG_NAME	"agent.server.operator"
 #define ASK_DEADLINE	SECONDS(10)
+#define PING_DEADLINE	SECONDS(5)
 #define CHANGE_DEADLINE SECONDS(60)
 
 /* --- Removing a server from Raft. --- */
@@ -114,6 +117,12 @@ on_remove_by_id(struct daemon *d, struct call *call, const void *request)
 
 /* --- Letting another server lead. --- */
 
+struct succession {
+	struct catalogd *owner;
+	struct call *call;
+	struct raft_change_request heir; /* without an ID: any voter */
+};
+
 static void
 on_transferred(void *arg, const struct answer *answer)
 {
@@ -123,15 +132,65 @@ on_transferred(void *arg, const struct answer *answer)
 		call_fail_text(arg, answer->text);
 }
 
+static void
+transfer(struct succession *s)
+{
+	edge_ask(s->owner->daemon->edges[DAEMON_raftd], METHOD_Raft_Transfer,
+	    &raft_change_request_type, &s->heir, ASK_DEADLINE, on_transferred,
+	    s->call);
+}
+
+/* The heir's own error may end in "No cluster leader", which would make the
+ * caller ask again. */
+static void
+on_heir_pinged(void *arg, const struct answer *answer)
+{
+	struct succession *s = arg;
+	struct slice why = answer->text;
+
+	if (answer->err == ERR_OK) {
+		transfer(s);
+		return;
+	}
+	if (slice_ends_with(why, SLICE(TURNED_AWAY_END)))
+		why.size -= SLICE(TURNED_AWAY_END).size;
+	call_fail(s->call, "that server cannot lead: %.*s", SLICE_ARGS(why));
+}
+
+/* Writes wait while the lead is offered, so first ask whether the heir could
+ * take it. raftd refuses an ID that it does not know. */
+static void
+on_servers(void *arg, const struct answer *answer)
+{
+	struct succession *s = arg;
+	struct raft_configuration_response now = { 0 };
+
+	if (answer->err != ERR_OK ||
+	    type_decode_all(&raft_configuration_response_type, answer->body,
+		&s->call->arena, &now) != ERR_OK) {
+		call_fail_text(s->call, answer->text);
+		return;
+	}
+	for (size_t i = 0; i < now.servers.count; i++) {
+		if (!slice_equal(now.servers.items[i].id, s->heir.id))
+			continue;
+		peer_ask(s->owner, now.servers.items[i].address,
+		    METHOD_Status_Ping, &(struct empty){}, PING_DEADLINE,
+		    on_heir_pinged, s);
+		return;
+	}
+	transfer(s);
+}
+
 void
 on_transfer_leader(struct daemon *d, struct call *call, const void *request)
 {
 	const struct raft_remove_peer_request *q = request;
-	struct raft_change_request wanted = { .id = q->id };
+	struct succession *s = arena_alloc(&call->arena, sizeof(*s));
 
-	edge_ask(d->edges[DAEMON_raftd], METHOD_Raft_Transfer,
-	    &raft_change_request_type, &wanted, ASK_DEADLINE, on_transferred,
-	    call);
+	*s = (struct succession){ catalogd_of(d), call, { .id = q->id } };
+	edge_ask(d->edges[DAEMON_raftd], METHOD_Raft_Configuration, &empty_type,
+	    &(struct empty){}, ASK_DEADLINE, on_servers, s);
 }
 
 /* --- Autopilot. --- */

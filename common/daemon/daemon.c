@@ -24,7 +24,8 @@
 #include "signals.h"
 #include "starting.h"
 
-#define LOG_NAME "agent"
+#define LOG_NAME  "agent"
+#define MEETING_S 0.5 /* then a neighbour that has not connected is away */
 
 struct watchers {
 	struct daemon *daemon; /* lent */
@@ -35,6 +36,8 @@ struct watchers {
 	ev_prepare turn;
 	ev_timer trim;
 	ev_timer watchdog;
+	ev_timer meeting; /* active until we have said that we are ready */
+	int starting;	  /* owned; see starting_begin() */
 	bool has_keeper;
 	unsigned turns; /* of the loop when `trim` last ran */
 };
@@ -141,6 +144,40 @@ on_begin(struct ev_loop *loop, ev_check *w, int events)
 	metrics_turn(ev_now(loop));
 }
 
+static void
+on_ready(struct ev_loop *loop, ev_timer *w, int events)
+{
+	struct watchers *watchers = w->data;
+
+	(void)events;
+	ev_timer_stop(loop, w);
+	if (watchers->starting >= 0)
+		close(watchers->starting);
+	notify_deliver(watchers->daemon->notify, "READY=1", NULL, 0);
+}
+
+/* A daemon is ready when it has met its neighbours. One of them may be
+ * restarted next, and needs us to finish its work. */
+static void
+meeting_turn(struct watchers *w)
+{
+	const struct daemon *d = w->daemon;
+
+	for (size_t i = 0; i < DAEMON_COUNT; i++)
+		if (d->edges[i] != NULL && !edge_is_up(d->edges[i]))
+			return;
+	on_ready(d->loop, &w->meeting, 0);
+}
+
+static void
+meeting_start(struct daemon *d, struct watchers *w)
+{
+	ev_now_update(d->loop);
+	ev_timer_init(&w->meeting, on_ready, MEETING_S, 0);
+	w->meeting.data = w;
+	ev_timer_start(d->loop, &w->meeting);
+}
+
 /* The end of a turn: let the daemon act, then send the gathered frames. */
 static void
 on_turn(struct ev_loop *loop, ev_prepare *w, int events)
@@ -157,6 +194,8 @@ on_turn(struct ev_loop *loop, ev_prepare *w, int events)
 	for (size_t i = 0; i < DAEMON_COUNT; i++)
 		if (d->edges[i] != NULL)
 			edge_flush(d->edges[i]);
+	if (ev_is_active(&watchers->meeting))
+		meeting_turn(watchers);
 	if (xfree_step())
 		daemon_turn_again(d);
 }
@@ -418,7 +457,6 @@ daemon_main(const struct daemon_spec *spec, int argc, char **argv)
 	};
 	struct watchers watchers = { 0 };
 	pid_t parent = getppid();
-	int starting;
 
 	arguments_take(&d, argc, argv);
 	d.is_launched = reports_to(&d, "notify");
@@ -440,7 +478,7 @@ daemon_main(const struct daemon_spec *spec, int argc, char **argv)
 	watchers_start(&d, &watchers);
 	watchdog_start(&d, &watchers);
 	places_look(&d);
-	starting = starting_begin(d.run_dir, d.id);
+	watchers.starting = starting_begin(d.run_dir, d.id);
 	metrics_page_open(&d);
 	configure_show(&d);
 	listen_given_read(d.notify);
@@ -455,9 +493,7 @@ daemon_main(const struct daemon_spec *spec, int argc, char **argv)
 		d.workers[i] = worker_new(d.loop);
 	privsep_lock(d.id, d.config);
 	spec->start(&d);
-	if (starting >= 0)
-		close(starting);
-	notify_deliver(d.notify, "READY=1", NULL, 0);
+	meeting_start(&d, &watchers);
 	xfree_postpone();
 	ev_run(d.loop, 0);
 	notify_send(d.notify, "STOPPING=1");
