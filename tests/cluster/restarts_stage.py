@@ -79,18 +79,25 @@ class Launcher(Agent):
     def operator(self):
         return [self.programs / "proconsul"]
 
+    def local(self, command, *words, check=True):
+        """Run a command that works on the run directory."""
+        return self.cli(command, f"-run-dir={self.find_run_dir()}", *words, check=check)
+
+    def find_run_dir(self):
+        return next(self.run_dir.iterdir())
+
     def is_blamed(self, daemon):
         """Whether `proconsul status` fails, with a fault of this daemon."""
-        done = self.cli("status", "-format=json", check=False)
+        done = self.local("status", "-format=json", check=False)
         assert done.stdout, "status: " + done.stderr
         faults = json.loads(done.stdout)["Faults"]
         return done.returncode != 0 and any(fault["Subject"] == daemon for fault in faults)
 
     def wait_until_well(self):
         try:
-            wait_for("", lambda: self.cli("status", check=False).returncode == 0, every=0.25)
+            wait_for("", lambda: self.local("status", check=False).returncode == 0, every=0.25)
         except AssertionError:
-            self.cli("status")  # fails with what is wrong
+            self.local("status")  # fails with what is wrong
 
     def terminate(self, daemon):
         os.kill(self.daemon(daemon), signal.SIGTERM)
@@ -152,6 +159,9 @@ class Supervisord(Launcher):
     def command(self):
         return [self.tools / "supervisord", "-n", "-c", self.conf]
 
+    def find_run_dir(self):
+        return self.run_dir
+
     def control(self, verb, daemon):
         words = [self.tools / "supervisorctl", "-c", self.conf, verb, "proconsul:" + daemon]
         run(*words, env={**os.environ, **self.environment})
@@ -182,6 +192,7 @@ class Systemd(Supervisord):
         wait_for("the machine's boot", self.has_booted, 60, 0.2)
         self.root, self.config = Path(f"/proc/{self.first}/root"), Path("/etc/proconsul.d")
         self.programs, self.data = self.root / "usr/libexec/proconsul", "/var/lib/proconsul"
+        self.run_dir = "/run/proconsul"
         (self.root / "etc/proconsul.d/proconsul.hcl").unlink()
         for daemon in DAEMONS:
             folder = self.root / f"etc/systemd/system/proconsul-{daemon}.service.d"

@@ -297,7 +297,7 @@ class Trial:
 
     def renew(self, case):
         agent = self.hit(case)
-        self.replace(agent, case.daemon, lambda _: agent.cli("restart", case.daemon))
+        self.replace(agent, case.daemon, lambda _: agent.local("restart", case.daemon))
 
     def restart(self, count, out):
         """Restart the daemons in turn, and print what failed and the pauses."""
