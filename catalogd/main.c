@@ -14,6 +14,7 @@
 #include "catalogd/connect/auto_encrypt.h"
 #include "catalogd/connect/ca.h"
 #include "catalogd/connect/ca_parser.h"
+#include "catalogd/status/survey.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
 #include "guard.h"
@@ -52,6 +53,7 @@ catalogd_open(struct daemon *d)
 	autopilot_init(c);
 	coordinates_init(c);
 	scans_init(c);
+	survey_open(c);
 }
 
 static void
@@ -105,6 +107,7 @@ catalogd_turn(struct daemon *d)
 	auto_encrypt_turn(c);
 	retention_turn(c);
 	missing_turn(c);
+	survey_turn(c);
 	if (trash_free_some(&c->trash))
 		daemon_turn_again(d);
 	c->turned_at = instant_now();

@@ -4,6 +4,7 @@
 #include "catalogd/acl/replication.h"
 #include "catalogd/connect/ca.h"
 #include "catalogd/login/login.h"
+#include "catalogd/status/survey.h"
 #include "handlers.h"
 #include "methods.h"
 
@@ -130,9 +131,9 @@ static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_Coordinate_ListDatacenters] = on_coordinate_datacenters,
 	[METHOD_Internal_EventFire] = on_event_fire,
 	[METHOD_Agent_Stats] = on_agent_stats,
-	[METHOD_Agent_Metrics] = on_status_ping, /* only the rule matters */
-	[METHOD_Agent_Status] = on_status_ping,
-	[METHOD_Agent_Host] = on_status_ping,
+	[METHOD_Agent_Metrics] = on_agent_metrics,
+	[METHOD_Agent_Status] = on_agent_status,
+	[METHOD_Agent_Host] = on_status_ping, /* only the rule matters */
 	[METHOD_Agent_MayServe] = on_status_ping,
 	[METHOD_Agent_Profile] = on_status_ping,
 	[METHOD_Agent_Monitor] = on_agent_monitor,

@@ -57,6 +57,7 @@
 	X("/v1/health/ingress/",            GET, api_health_ingress,  ROUTE_META_ON_ERROR, BODY_ANY) \
 	/* section 7: agent */                                                                    \
 	X("/v1/agent/self",                 GET, api_agent_self,       ROUTE_TAKES_NS, BODY_ANY)  \
+	X("/v1/agent/status",               GET, api_agent_status,                  0, BODY_ANY)  \
 	X("/v1/agent/host",                 GET, api_agent_host,       ROUTE_TAKES_NS, BODY_ANY)  \
 	X("/debug/pprof/",                  GET, api_profile,          ROUTE_TAKES_NS, BODY_ANY)  \
 	X("/v1/agent/metrics",              GET, api_agent_metrics,    ROUTE_TAKES_NS, BODY_ANY)  \

@@ -7,6 +7,7 @@
 #include "common/base/xmalloc.h"
 #include "common/model/auto_encrypt_types.h"
 #include "raftd.h"
+#include "report.h"
 #include "raftd/wire/codec.h"
 
 static struct raftd *
@@ -166,22 +167,6 @@ on_configuration(struct daemon *daemon, struct call *call, const void *request)
 }
 
 static struct slice
-print_contact(const struct raft *raft, struct arena *arena)
-{
-	struct buf text = { 0 };
-	struct slice copy;
-
-	if (raft->role == ROLE_LEADER)
-		return (SLICE("0"));
-	if (!raft->has_contact)
-		return (SLICE("never"));
-	duration_print(instant_since(instant_now(), raft->contact), &text);
-	copy = arena_copy(arena, buf_slice(&text));
-	buf_deinit(&text);
-	return (copy);
-}
-
-static struct slice
 print_membership(const struct raft *raft, struct arena *arena)
 {
 	struct buf text = { 0 };
@@ -235,7 +220,7 @@ answer_stats(struct raftd *d, struct call *call)
 		    NUMBER(d->feed.sent_index < raft->commit_index
 			       ? raft->commit_index - d->feed.sent_index
 			       : 0) },
-		{ SLICE("last_contact"), print_contact(raft, arena) },
+		{ SLICE("last_contact"), report_contact(raft, arena) },
 		{ SLICE("last_log_index"), NUMBER(trail->last_index) },
 		{ SLICE("last_log_term"), NUMBER(trail_last_term(trail)) },
 		{ SLICE("last_snapshot_index"), NUMBER(trail->snapshot_index) },
@@ -275,29 +260,13 @@ on_stats(struct daemon *daemon, struct call *call, const void *request)
 		answer_stats(d, call);
 }
 
-void
-raftd_put_stats(struct raftd *d, struct buf *out)
-{
-	const struct raft *raft = &d->raft;
-	struct arena arena;
-	struct server_stats stats = {
-		.last_index = raft->trail.last_index,
-		.last_term = trail_last_term(&raft->trail),
-	};
-
-	arena_init(&arena);
-	stats.last_contact = print_contact(raft, &arena);
-	type_encode(&server_stats_type, &stats, out);
-	arena_deinit(&arena);
-}
-
 static void
 on_raft_stats(struct daemon *daemon, struct call *call, const void *request)
 {
 	struct buf body = { 0 };
 
 	(void)request;
-	raftd_put_stats(self(daemon), &body);
+	report_put(self(daemon), &body);
 	call_answer_bytes(call, buf_slice(&body));
 	buf_deinit(&body);
 }

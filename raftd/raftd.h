@@ -262,8 +262,6 @@ extern call_fn *const raftd_handlers[METHOD_COUNT];
 void raftd_on_peer(struct daemon *, struct edge *, bool is_up);
 /* Answer each Raft.Verify whose check has ended. */
 void raftd_answer_verifies(struct raftd *);
-/* Append the encoded reply to Status.RaftStats. */
-void raftd_put_stats(struct raftd *, struct buf *);
 
 /* --- tls_status.c --- */
 

@@ -12,6 +12,7 @@
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
 #include "raftd.h"
+#include "report.h"
 
 static const char *
 refusal_text(enum refusal why)
@@ -299,6 +300,7 @@ raftd_turn(struct daemon *daemon)
 	feed_push(d);
 	use_fitness(d);
 	raft_metrics_turn(&d->metrics, &d->raft, d->feed.sent_index);
+	report_turn(d);
 	known_turn(d);
 	snapshot_restore_turn(d);
 	raftd_answer_verifies(d);

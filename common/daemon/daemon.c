@@ -35,6 +35,7 @@ struct watchers {
 	ev_check begin;
 	ev_prepare turn;
 	ev_timer trim;
+	ev_timer pulse;
 	ev_timer watchdog;
 	ev_timer meeting; /* active until we have said that we are ready */
 	int starting;	  /* owned; see starting_begin() */
@@ -213,6 +214,15 @@ on_trim(struct ev_loop *loop, ev_timer *w, int events)
 	watchers->turns = turns;
 }
 
+static void
+on_pulse(struct ev_loop *loop, ev_timer *w, int events)
+{
+	(void)loop;
+	(void)w;
+	(void)events;
+	metrics_pulse();
+}
+
 /* If the event loop hangs, the watchdog is not notified. */
 static void
 on_watchdog(struct ev_loop *loop, ev_timer *w, int events)
@@ -262,6 +272,8 @@ watchers_start(struct daemon *d, struct watchers *w)
 	ev_check_start(d->loop, &w->begin);
 	ev_prepare_start(d->loop, &w->turn);
 	ev_timer_start(d->loop, &w->trim);
+	ev_timer_init(&w->pulse, on_pulse, 0, METRICS_PULSE_S);
+	ev_timer_start(d->loop, &w->pulse);
 }
 
 /* After privsep_lock() we can't bind the edge's socket again, so restart. */

@@ -11,6 +11,7 @@
 #include <time.h>
 
 #include "api.h"
+#include "common/metrics/daemon_facts.h"
 #include "common/metrics/metrics_read.h"
 #include "httpd/ask/ask.h"
 #include "httpd/httpd.h"
@@ -106,11 +107,19 @@ render_metrics(const struct view *view, const void *const *replies,
 void
 api_agent_metrics(struct request *r)
 {
+	const struct daemon *d = r->httpd->daemon;
+	const struct agent_caller caller = { r->token };
 	const struct view view = {
 		.render = render_metrics,
 		.flags = wants_prometheus(r) ? VIEW_TEXT : 0,
 		.note = slice(&r->httpd->daemon, sizeof(r->httpd->daemon)),
 	};
 
-	ask_permission(r, METHOD_Agent_Metrics, &view);
+	/* A client's catalogd measures has_leader only when it is asked. */
+	if (!d->config->is_server &&
+	    daemon_facts_read(d->run_dir, DAEMON_catalogd).state ==
+		DAEMON_IS_RUNNING)
+		ask(r, METHOD_Agent_Metrics, &caller, &view);
+	else
+		ask_permission(r, METHOD_Agent_Metrics, &view);
 }

@@ -6,15 +6,20 @@
 #include "common/codec/json.h"
 #include "metrics_json.h"
 
-/* Gauges are float32 in Go: print the fewest digits that identify one. */
+/* Gauges are float32 in Go: print the fewest digits that identify one. The
+ * facts of a daemon may have more. */
 static void
-put_single(struct buf *out, float value)
+put_gauge(struct buf *out, double value)
 {
 	char text[32];
 	int digits = 1;
 
+	if (value != (float)value) {
+		json_put_float(out, value);
+		return;
+	}
 	do
-		snprintf(text, sizeof(text), "%.*g", digits, (double)value);
+		snprintf(text, sizeof(text), "%.*g", digits, value);
 	while (strtof(text, NULL) != value && digits++ < 9);
 	json_put_float(out, strtod(text, NULL));
 }
@@ -77,10 +82,10 @@ put_kind(struct buf *out, const struct metrics_set *set, bool is_gauge,
 		json_put_text(out, item->name);
 		if (is_gauge) {
 			buf_put_text(out, ",\"Value\":");
-			put_single(
+			put_gauge(
 			    out, slot != NULL && !metric_is_level(item->row)
 				     ? (float)slot->sum
-				     : item->row->last);
+				     : item->level);
 		} else if (slot != NULL)
 			put_sampled(out, slot);
 		buf_put_text(out, ",\"Labels\":");

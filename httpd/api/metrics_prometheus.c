@@ -115,7 +115,7 @@ put_metric(struct buf *out, const struct line *line, double now)
 
 	if (row->kind != METRIC_SAMPLE) {
 		put_line(out, line, "", NULL,
-		    row->kind == METRIC_COUNTER ? row->sum : (double)row->last);
+		    row->kind == METRIC_COUNTER ? row->sum : line->item->level);
 		return;
 	}
 	for (size_t i = 0; i < sizeof(quantiles) / sizeof(quantiles[0]); i++)

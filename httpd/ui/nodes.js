@@ -8,12 +8,19 @@ import { follow } from "./live.js";
 import { count, number, t } from "./text.js";
 import { heading, link, search, tags } from "./widgets.js";
 
+/* The tag is "1.8.7:1.8.7+7"; Consul has a commit in place of the release. */
+function release(build = "") {
+	const [version, revision] = build.split(":");
+
+	return revision?.includes("+") ? revision : version || undefined;
+}
+
 /* Returns { version, isServer } by node. An agent gossips only with the nodes of its datacenter. */
 export async function membersRead(signal) {
 	const members = remote() ? [] : await get("agent/members", signal);
 
 	return new Map(members?.map(({ Name, Tags }) =>
-		[Name, { version: Tags.build?.split(":")[0], isServer: Tags.role === "consul" }]));
+		[Name, { version: release(Tags.build), isServer: Tags.role === "consul" }]));
 }
 
 const COLUMNS = [

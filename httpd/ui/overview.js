@@ -91,11 +91,27 @@ function serverRow(server, newest) {
 	];
 }
 
-function serversCard({ servers, leader, errors }) {
+/* Without a leader, the agent has asked each server itself. */
+function leaderlessRow({ Name, Address, Role, Term, Index, Error: error }) {
+	const role = { leader: t("leader", "领导者"), follower: t("follower", "跟随者"), candidate: t("candidate", "候选者") }[Role];
+
+	return [
+		[link(Name, "nodes", Name), h("div", h("small", Address))],
+		[role ? status("warning", role) : status("critical", t("unknown", "未知")), error && h("div", h("small", error))],
+		role && number(Term),
+		role && number(Index),
+	];
+}
+
+function serversCard({ servers, leader, errors, status: own }) {
 	const title = t("Servers", "服务器");
 
+	if (leader === "" && own?.Servers.length > 0)
+		return card(title, table([t("Name", "名称"), t("State", "状态"), t("Term", "任期"), t("Index", "索引")],
+			own.Servers.map(leaderlessRow)));
 	if (leader === "")
-		return card(title, empty(t("Only a leader can tell how the servers are.", "只有领导者才能报告服务器的状态。")));
+		return card(title, empty(t("Without a leader, only an agent of this datacenter can ask the servers, for a token with operator:read.",
+			"没有领导者时，只有本数据中心的代理才能查询服务器，且令牌须有 operator:read 权限。")));
 	if (!servers)
 		return card(title, errors.servers && notice("info", errors.servers.message));
 	const newest = Math.max(...servers.Servers.map((server) => server.LastIndex));
@@ -117,6 +133,28 @@ function datacentersCard(v) {
 			h("a", { href: `${root}${encodeURIComponent(name)}/overview` }, name)))));
 }
 
+/* --- The daemons of the agent that serves the page. --- */
+
+const DAEMON_STATES = {
+	running: ["passing", t("running", "运行中")],
+	starting: ["warning", t("starting", "启动中")],
+	hangs: ["critical", t("hangs", "无响应")],
+	missing: ["critical", t("missing", "未运行")],
+	unknown: ["", t("unknown", "未知")],
+};
+
+function daemonRow({ Name, State, Release, PID, AgeSeconds, Restarts, MemoryBytes }) {
+	return [h("strong", Name), status(...DAEMON_STATES[State] ?? DAEMON_STATES.unknown), Release,
+		PID > 0 && ago(Date.now() - 1000 * AgeSeconds), Release && number(Restarts),
+		MemoryBytes > 0 && (MemoryBytes / 2 ** 20).toFixed(1) + " MiB"];
+}
+
+function daemonsCard({ status: own }) {
+	return own && card(t(`Daemons of ${own.Node}`, `${own.Node} 的守护进程`),
+		table([t("Name", "名称"), t("State", "状态"), t("Release", "版本"), t("Started", "启动时间"),
+			t("Restarts", "重启次数"), t("Memory", "内存")], own.Daemons.map(daemonRow)));
+}
+
 /* Say why figures are missing. The frame shows all errors but refusals. */
 function gaps({ errors }) {
 	const refusals = Object.entries(errors)
@@ -125,13 +163,13 @@ function gaps({ errors }) {
 
 	return [
 		[...new Set(refusals)].map((text) => notice("info", text)),
-		remote() && h("p.quiet", t(`For members, rates and certificates, open the page of an agent in ${remote()}.`,
-			`成员、速率和证书请在 ${remote()} 中代理的页面上查看。`)),
+		remote() && h("p.quiet", t(`For members, rates, certificates and daemons, open the page of an agent in ${remote()}.`,
+			`成员、速率、证书和守护进程请在 ${remote()} 中代理的页面上查看。`)),
 	];
 }
 
 export default function overview({ main, signal }) {
-	const top = h("div.stack.overview"), side = h("div.stack.overview");
+	const top = h("div.stack.overview"), side = h("div.stack.overview"), foot = h("div.stack.daemons");
 	const v = vitals(signal, draw);
 
 	function draw() {
@@ -141,9 +179,10 @@ export default function overview({ main, signal }) {
 			h("dl.tiles", leaderTile(v), !remote() && [membersTile(v), rateTiles(v), certificateTile(v)]),
 			gaps(v));
 		patch(side, serversCard(v), datacentersCard(v));
+		patch(foot, daemonsCard(v));
 	}
 
 	main.append(h("div.unseen", heading(t("Overview", "概览"))), top,
-		h("div.columns.overview", side, latest(signal, v.onChanges)));
+		h("div.columns.overview", side, latest(signal, v.onChanges)), foot);
 	draw();
 }

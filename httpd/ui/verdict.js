@@ -9,6 +9,21 @@ const SHOWN = 6;
 const WARN_DAYS = 30; // as in the agent's log
 const ORDER = ["critical", "warning", "maintenance"];
 
+/* The faults of /v1/agent/status that nothing else here shows: state and words, by kind. */
+const AGENT_FAULTS = {
+	"daemon-missing": ["critical", t("does not run", "未运行")],
+	"daemon-hangs": ["critical", t("hangs", "无响应")],
+	"daemon-starts": ["warning", t("is still starting", "仍在启动")],
+	"no-leader": ["critical", t("No leader", "没有领导者")],
+	"reload-refused": ["warning", t("The last reload was refused", "上次重新加载被拒绝")],
+	"releases-differ": ["warning", t("The daemons are of different releases", "守护进程的版本不一致")],
+};
+const NODE_FAULTS = {
+	"server-unreachable": ["warning", t("cannot be reached", "无法访问")],
+	"server-impaired": ["warning", t("is impaired", "功能受损")],
+	"node-lacks-daemon": ["warning", t("lacks a daemon", "缺少守护进程")],
+};
+
 /* Returns the agent's certificates, the first to expire first. */
 export function certificates(agent) {
 	const tls = agent?.Stats.tls ?? {};
@@ -20,7 +35,7 @@ export function certificates(agent) {
 		.sort((a, b) => a.days - b.days);
 }
 
-/* --- Faults, each as { state, subject, what, detail, since }. --- */
+/* --- Faults, each as { state, subject, what, detail, advice, since }. --- */
 
 /* Autopilot soon removes a dead server, and then calls the others healthy. */
 function shortage({ servers, members = [] }) {
@@ -35,17 +50,28 @@ function shortage({ servers, members = [] }) {
 	};
 }
 
+function statusFault({ Kind, Subject, Cause, Advice }) {
+	const [state, words] = AGENT_FAULTS[Kind] ?? NODE_FAULTS[Kind];
+	const subject = Kind in NODE_FAULTS ? link(Subject, "nodes", Subject) : Subject;
+
+	return { state, subject: subject || words, what: subject && words, detail: Cause, advice: Advice };
+}
+
 function clusterFaults(v) {
+	const faults = v.status?.Faults ?? [];
 	const told = new Set(v.checks?.filter((check) => check.CheckID === "serfHealth").map((check) => check.Node));
 	const isUntold = (name) => !told.has(name) && told.add(name);
 
 	return [
-		v.leader === "" && { state: "critical", subject: t("No leader", "没有领导者"), detail: t(
-			"Nothing can be written until a majority of the servers reach each other.",
-			"多数服务器恢复互通之前无法写入。") },
+		faults.filter(({ Kind }) => Kind in AGENT_FAULTS).map(statusFault),
+		v.leader === "" && !faults.some(({ Kind }) => Kind === "no-leader") &&
+			{ state: "critical", subject: t("No leader", "没有领导者"), detail: t(
+				"Nothing can be written until a majority of the servers reach each other.",
+				"多数服务器恢复互通之前无法写入。") },
 		v.members?.filter((member) => member.status === "failed" && isUntold(member.name))
 			.map(({ name }) => ({ state: "critical", subject: link(name, "nodes", name),
 				what: t("has failed", "已故障") })),
+		faults.filter(({ Kind, Subject }) => Kind in NODE_FAULTS && isUntold(Subject)).map(statusFault),
 		v.servers?.Servers.filter((server) => !server.Healthy && isUntold(server.Name))
 			.map(({ Name, StableSince }) => ({ state: "warning", subject: link(Name, "nodes", Name),
 				what: t("lags or does not answer the leader", "落后或未响应领导者"), since: StableSince })),
@@ -73,9 +99,10 @@ function checkFault(check, ages) {
 	};
 }
 
-function faultRow({ key, state, subject, what, detail, since }) {
+function faultRow({ key, state, subject, what, detail, advice, since }) {
 	return h("li", { "data-key": key }, status(state),
-		h("div", h("strong", subject), " ", what, detail && h("div.detail", detail)),
+		h("div", h("strong", subject), " ", what, detail && h("div.detail", detail),
+			advice && h("div.quiet", { lang: "en" }, advice)),
 		since && ago(since));
 }
 

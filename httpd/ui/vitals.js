@@ -19,7 +19,7 @@ export const RATES_KEPT = 18;
 const STATUSES = ["alive", "alive", "alive", "left", "failed"];
 
 /* The page's own regular requests do not count as reads. */
-const READS = /\b(http\.GET\.v1\.(?!agent\.metrics|status\.leader|internal\.ui\.servers)|dns\.\w+_query)/;
+const READS = /\b(http\.GET\.v1\.(?!agent\.(metrics|status)|status\.leader|internal\.ui\.servers)|dns\.\w+_query)/;
 
 async function serversRead(signal) {
 	if (!cluster.hasLeader)
@@ -65,7 +65,7 @@ async function datacentersRead(signal) {
 /*
  * Returns an object that is kept up to date, and calls draw() when it changes.
  * A part is undefined until it has been read, and `errors` says why one could
- * not be. Members, rates and the agent exist only in the agent's datacenter.
+ * not be. Members, rates, the agent and its status exist only in the agent's datacenter.
  */
 export function vitals(signal, draw) {
 	const v = { errors: {} };
@@ -99,6 +99,7 @@ export function vitals(signal, draw) {
 	});
 	if (!remote()) {
 		ofMembers.push(part("members", SELDOM_S, membersRead));
+		ofMembers.push(part("status", INTERVAL_S, () => ask("agent/status", { signal })));
 		part("rates", INTERVAL_S, ratesRead);
 		part("agent", SELDOM_S, () => ask("agent/self", { signal }));
 	}

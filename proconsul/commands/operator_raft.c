@@ -3,6 +3,7 @@
 #include "common/model/api_types.h"
 #include "proconsul/lib/command.h"
 #include "proconsul/lib/table.h"
+#include "status.h"
 
 struct list_options {
 	struct client_options client;
@@ -87,9 +88,11 @@ list_work(struct run *run, const void *options)
 	if (o->client.is_stale)
 		request_param(&request, "stale", "");
 	if (run_get_type(run, &request, &api_raft_configuration_type, &peers,
-		&response) != ERR_OK)
+		&response) != ERR_OK) {
+		status_explain_no_leader(run);
 		return (run_fail(run, "Error getting peers: Failed to "
 				      "retrieve raft configuration"));
+	}
 	print_peers(run, &peers);
 	return (0);
 }

@@ -13,6 +13,7 @@
 #include "common/log/log.h"
 #include "common/metrics/metrics.h"
 #include "raftd/raftd.h"
+#include "raftd/report.h"
 #include "raftd/wire/call_frame.h"
 
 /* Longer than any blocking read: MaxQueryTime's cap of 600 s and its jitter. */
@@ -270,7 +271,7 @@ answer_stats(struct server_call *one)
 {
 	struct buf body = { 0 };
 
-	raftd_put_stats(one->caller->net->raftd, &body);
+	report_put(one->caller->net->raftd, &body);
 	put_reply(one, body);
 }
 

@@ -1,5 +1,6 @@
 """The overview: calm when all is well, and each kind of fault at its top."""
 import contextlib
+import signal
 import subprocess
 import time
 
@@ -27,6 +28,7 @@ def figures(page):
     leader = next(s for s in page.servers if s.address + ":8300" == page.api("GET", "status/leader"))
     page.see(leader.name + "\nelected", "in the datacenter", "through s1", "TLS is not set up", within=".tiles")
     page.see("s1", "s2", "s3", "follower", within="table")
+    page.see("Daemons of s1", "catalogd", "running", "MiB", within=".daemons")
 
 
 def checks(page):
@@ -105,7 +107,22 @@ def outage(page):
         second.kill()
         page.until("the leader steps down", lambda: page.agent.get("/v1/status/leader") == "")
         page.open()
-        page.see("No leader", within=".verdict")
+        page.see("No leader", "voters reached", second.name + ": connection refused", within=".verdict")
+        page.see("candidate", "connection refused", within="table")
+        page.accessible()
+
+
+def hanging(page):
+    pid = page.agent.daemon("dnsd")
+    page.agent.send_signal(signal.SIGSTOP, [pid])
+    try:
+        page.until("the agent knows", lambda: "daemon-hangs" in str(page.api("GET", "agent/status")))
+        page.open()
+        page.see("dnsd hangs", f"kill -9 {pid}", within=".verdict")
+        page.see("hangs", within=".daemons")
+    finally:
+        page.agent.send_signal(signal.SIGCONT, [pid])
+    page.until("it runs again", lambda: not page.api("GET", "agent/status")["Faults"])
 
 
 def elsewhere(page):
@@ -132,5 +149,6 @@ CASES = {
     "tells past and new changes, and pauses": changes,
     "a token that may do little is told what it lacks": little,
     "a server dies, and then the majority": outage,
+    "a daemon hangs": hanging,
     "a certificate runs out, and a datacenter is lost": elsewhere,
 }
