@@ -160,6 +160,16 @@ users_report(const struct audit_suite *suite, struct audit_report *r)
 			suite->config->node_name,
 			suite->config->is_server ? "server" : "client"),
 		    "");
+	if (suite->is_reader_silent) {
+		r->is_changing = true;
+		audit_add(r, AUDIT_UNSEEN, "accepted copy", "the reader has it",
+		    "it does not answer", "the files on disk are used instead");
+	}
+	if (suite->files_why != NULL)
+		audit_add(r, AUDIT_NOTE, "files on disk", "can be read",
+		    suite->files_why,
+		    "the daemons run on the configuration that was accepted "
+		    "last, but the agent would not start again");
 }
 
 static void
@@ -184,6 +194,7 @@ suite_compare(const struct audit_suite *suite, struct audit_report *r)
 			if (suite->processes[i].subject == subject)
 				process_compare(r, suite, &suite->processes[i]);
 	}
+	audit_compare_holders(r, suite);
 	if (has_ca(suite))
 		audit_compare_ca(r, suite);
 	audit_places_look(r, suite);

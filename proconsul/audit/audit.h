@@ -6,13 +6,16 @@
  *	audit_look.c     reads what /proc shows of one process
  *	audit_sockets.c  finds the sockets that processes hold, and who
  *	                 holds the other ends
+ *	audit_holders.c  finds other processes that hold sockets of daemons
  *	audit_parse.c    parses files of /proc                         (core)
  *	audit_places.c   looks at the folders and files of the suite
+ *	audit_config.c   gets the configuration that the daemons run on
  *	audit_declare.c  works out what is declared of each process
  *	audit_process.c  compares a process with its declaration       (core)
  *	audit_things.c   compares its files and sockets                (core)
  *	audit_record.c   compares the privileges that it recorded      (core)
  *	audit_edges.c    compares folders, and the ends of edges       (core)
+ *	audit_held.c     checks that holders take no input             (core)
  *	audit_ca.c       checks what guards the key of Connect's CA    (core)
  *	audit_report.c   collects the lines of the report              (core)
  *	audit_brief.c    sums up a process for its row of the summary
@@ -42,6 +45,9 @@
 /* If any of these limits is reached, a line of the report says so. */
 #define AUDIT_CANDIDATES_MAX 65536 /* processes with names like ours */
 
+/* The number that the kernel has inside for a dev_t; needs sys/sysmacros.h. */
+#define AUDIT_DEVICE(device) (major(device) << 20 | minor(device))
+
 /* --- What comes out. --- */
 
 enum audit_verdict {
@@ -67,7 +73,7 @@ struct audit_brief {
 };
 
 struct audit_block {
-	const char *kind; /* "daemon", "helper", "edge", "folder" */
+	const char *kind; /* "daemon", "helper", "holder", "edge", "folder" */
 	const char *name;
 	pid_t pid; /* 0: no process */
 	struct audit_brief brief;
@@ -145,6 +151,7 @@ struct audit_socket {
 struct audit_handle {
 	int number; /* -1: a mapping */
 	bool reads, writes;
+	bool is_awaited;		   /* a holder waits for input on it */
 	const char *target;		   /* as /proc shows it */
 	const struct audit_socket *socket; /* NULL: none */
 	/* For a socket that is in no table, like "TCPv6"; NULL: unknown. */
@@ -158,7 +165,8 @@ struct audit_limit {
 
 struct audit_process {
 	pid_t pid;
-	size_t subject; /* enum daemon_id, or DAEMON_COUNT + enum helper_id */
+	size_t subject;	  /* enum daemon_id, or DAEMON_COUNT + enum helper_id */
+	const char *name; /* only of a holder, which has no subject */
 	pid_t parent;
 	bool has_launcher; /* its parent is `proconsul agent` of root */
 	struct audit_thread *threads;
@@ -217,6 +225,7 @@ struct audit_declared {
 	size_t path_count;
 	struct audit_listener *listeners;
 	size_t listener_count;
+	const char *sink; /* Unix socket that gets the metrics; NULL: none */
 	uint16_t *recursor_ports;
 	size_t recursor_count;
 	bool lacks_config;
@@ -255,9 +264,14 @@ struct audit_suite {
 	const char *root; /* root directory of its processes; "": ours */
 	struct audit_process *processes;
 	size_t count;
+	/* Other processes that have sockets of the daemons, too. */
+	struct audit_process *holders;
+	size_t holder_count;
 	size_t missed;	       /* processes left out: too many, or unreadable */
 	struct config *config; /* owned; NULL: could not be read */
 	const char *config_why;
+	bool is_reader_silent; /* so `config` is that of the files */
+	const char *files_why; /* why the files would be refused; NULL: fine */
 	const char **config_paths; /* absolute */
 	size_t config_path_count;
 	struct audit_declared declared[AUDIT_SUBJECTS];
@@ -289,17 +303,24 @@ size_t audit_suites_find(struct arena *, const char *only,
 /* For a suite in a container: the process whose namespaces show all of it. */
 pid_t audit_suite_container(const struct audit_suite *);
 void audit_suite_look(struct audit_suite *);
+/* Call this in the folder in which the daemons were started; `is_there` says
+ * whether we could enter it. */
+void audit_config_read(struct audit_suite *, bool is_there);
 void audit_suite_declare(struct audit_suite *);
 void audit_suite_deinit(struct audit_suite *);
 
 /* --- The parts. --- */
 
 const struct daemon_row *audit_row(size_t subject);
+bool audit_is_member(const struct audit_suite *, pid_t);
 
 /* Read threads, limits, descriptors and mappings. False if the process has
  * ended meanwhile. */
 MUST_CHECK bool audit_look(
     struct arena *, pid_t, const char *run_dir, struct audit_process *);
+/* Like audit_look(), but reads only name, threads and descriptors. */
+MUST_CHECK bool audit_look_at_holder(
+    struct arena *, pid_t, struct audit_process *);
 /* Returns false if the process is gone, or a zombie. */
 bool audit_is_running(pid_t);
 /* Returns whether the descriptor still refers to the same file or socket. */
@@ -311,6 +332,11 @@ int audit_arguments_read(struct arena *, pid_t, char **arguments, size_t max);
 /* Read a whole file of /proc. False with errno set if it can't be read or is
  * too long (EFBIG; `out` then has its beginning). */
 MUST_CHECK bool audit_file_read(const char *path, struct buf *out);
+/* Returns whether this is a socket of a daemon that uses the network. Only such
+ * sockets are searched for in other processes. */
+bool audit_is_guarded(
+    const struct audit_process *, const struct audit_handle *);
+void audit_holders_find(struct audit_suite *);
 /* Find the sockets behind the handles, and all that are in the run
  * directory. */
 void audit_sockets_look(struct audit_suite *);
@@ -321,6 +347,9 @@ void audit_parse_limits(
     struct slice text, struct arena *, struct audit_process *);
 /* Set `reads` and `writes` from the flags in fdinfo. */
 void audit_parse_flags(struct slice text, struct audit_handle *);
+/* Returns whether the fdinfo of an epoll instance watches this file for input.
+ */
+bool audit_parse_polls(struct slice text, uint64_t device, uint64_t inode);
 /* Parse a line of /proc/net/tcp and the like; false if it is malformed. */
 MUST_CHECK bool audit_parse_net(
     struct slice line, bool is_v6, struct arena *, struct audit_socket *);
@@ -340,6 +369,8 @@ void audit_compare_place(struct audit_report *, const struct audit_place *);
  * the ends of its connections. */
 void audit_compare_ends(
     struct audit_report *, const struct audit_suite *, enum daemon_id peer);
+/* Add a block for each holder. */
+void audit_compare_holders(struct audit_report *, const struct audit_suite *);
 /* Add the block of the CA's key, for a server with Connect. */
 void audit_compare_ca(struct audit_report *, const struct audit_suite *);
 /* Add the blocks of the edges, the run directory and the data directory. */

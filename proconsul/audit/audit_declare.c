@@ -1,7 +1,6 @@
 /*
  * Works out from the tables and the configuration what each process of a suite
- * may have; see audit.h. The configuration is read as the daemons read it: with
- * the arguments of one of them, from the folder that it was started in.
+ * may have; see audit.h.
  */
 #include <assert.h>
 #include <errno.h>
@@ -14,7 +13,6 @@
 
 #include "audit.h"
 #include "common/config/config_recursors.h"
-#include "common/daemon/configuration.h"
 #include "common/daemon/names.h"
 #include "common/daemon/privsep.h"
 #include "common/daemon/reset_file.h"
@@ -22,75 +20,8 @@
 #include "common/metrics/metrics_read.h"
 #include "common/tls/tls_files.h"
 
-#define UNIX_PREFIX   "unix://"
-#define ARGUMENTS_MAX 4096
-#define EXTRA_PATHS   8 /* beside the rules of Landlock */
-
-/* --- The configuration. --- */
-
-static const char *
-path_absolute(struct arena *arena, const char *path)
-{
-	char *real = realpath(path, NULL);
-	const char *copy =
-	    arena_text(arena, slice_of_text(real != NULL ? real : path));
-
-	free(real);
-	return (copy);
-}
-
-/* Relative paths can only be resolved if we may enter the folder in which the
- * daemons were started. */
-static bool
-is_relative(const struct config *c)
-{
-	bool is_it = c->data_dir[0] != '\0' && c->data_dir[0] != '/';
-
-	for (size_t i = 0; i < c->path_count; i++)
-		is_it = is_it || c->paths[i][0] != '/';
-	return (is_it);
-}
-
-static void
-config_read(struct audit_suite *suite, pid_t pid, bool is_there)
-{
-	char **arguments =
-	    arena_array(suite->arena, ARGUMENTS_MAX + 1, sizeof(*arguments));
-	int count =
-	    audit_arguments_read(suite->arena, pid, arguments, ARGUMENTS_MAX);
-	struct buf why = { 0 };
-
-	if (count < 0)
-		buf_put_text(&why, "its command line cannot be read, or not "
-				   "to the end");
-	else
-		suite->config = config_load(count, arguments, &why);
-	suite->config_why = arena_text(suite->arena, buf_slice(&why));
-	buf_deinit(&why);
-	if (suite->config != NULL && !is_there && is_relative(suite->config)) {
-		config_free(suite->config);
-		suite->config = NULL;
-		suite->config_why = "it has relative paths, and the folder "
-				    "that they start from is hidden";
-	}
-	if (suite->config == NULL)
-		return;
-	if (suite->config->data_dir[0] != '\0')
-		suite->data_dir =
-		    path_absolute(suite->arena, suite->config->data_dir);
-	suite->config_paths = arena_array(suite->arena,
-	    suite->config->path_count + 1, sizeof(*suite->config_paths));
-	while (suite->config_path_count < suite->config->path_count) {
-		suite->config_paths[suite->config_path_count] =
-		    path_absolute(suite->arena,
-			suite->config->paths[suite->config_path_count]);
-		suite->config_path_count++;
-	}
-	if (suite->has_reader) {
-		suite->config->path_count = 0;
-		suite->config->is_copy = true;
-	}
-}
+#define UNIX_PREFIX "unix://"
+#define EXTRA_PATHS 8 /* beside the rules of Landlock */
 
 /* --- Paths. --- */
 
@@ -398,6 +329,17 @@ recursors_declare(const struct audit_suite *suite, struct audit_declared *d)
 	}
 }
 
+static void
+sink_declare(const struct audit_suite *suite, struct audit_declared *d)
+{
+	struct slice target = suite->config->keys.telemetry.dogstatsd_addr;
+
+	if (d->subject == DAEMON_gossipd &&
+	    slice_starts_with(target, SLICE(UNIX_PREFIX)))
+		d->sink = arena_text(
+		    suite->arena, slice_tail(target, strlen(UNIX_PREFIX)));
+}
+
 /* --- The whole declaration. --- */
 
 static void
@@ -450,6 +392,7 @@ subject_declare(struct audit_suite *suite, size_t subject)
 		if (d->is_confined)
 			record_declare(suite, d);
 		recursors_declare(suite, d);
+		sink_declare(suite, d);
 	}
 	paths_declare(suite, d);
 }
@@ -465,11 +408,7 @@ audit_suite_declare(struct audit_suite *suite)
 	snprintf(
 	    path, sizeof(path), "/proc/%d/cwd", (int)suite->processes[0].pid);
 	is_away = home >= 0 && chdir(path) == 0;
-	suite->has_reader =
-	    access(audit_text(suite->arena, "%s/" CONFIGURATION_SOCKET,
-		       suite->run_dir),
-		F_OK) == 0;
-	config_read(suite, suite->processes[0].pid, is_away);
+	audit_config_read(suite, is_away);
 	for (size_t i = 0; i < AUDIT_SUBJECTS; i++)
 		subject_declare(suite, i);
 	if (is_away && fchdir(home) != 0)

@@ -299,10 +299,9 @@ mappings_look(struct arena *arena, struct audit_process *p, size_t *capacity)
 }
 
 static void
-handles_look(struct arena *arena, struct audit_process *p)
+descriptors_look(struct arena *arena, struct audit_process *p, size_t *capacity)
 {
 	struct audit_handle handle;
-	size_t capacity = 0;
 	char path[64];
 	DIR *folder;
 	int number;
@@ -320,10 +319,9 @@ handles_look(struct arena *arena, struct audit_process *p)
 	    (number = number_next(folder)) >= 0) {
 		handle_look(arena, p, number, &handle);
 		if (handle.target != NULL) /* else closed meanwhile */
-			handle_keep(arena, p, &capacity, handle);
+			handle_keep(arena, p, capacity, handle);
 	}
 	closedir(folder);
-	mappings_look(arena, p, &capacity);
 }
 
 int
@@ -386,6 +384,7 @@ audit_look(struct arena *arena, pid_t pid, const char *run_dir,
     struct audit_process *p)
 {
 	struct buf why = { 0 };
+	size_t capacity = 0;
 
 	*p = (struct audit_process){
 		.pid = pid,
@@ -403,7 +402,8 @@ audit_look(struct arena *arena, pid_t pid, const char *run_dir,
 	arguments_look(arena, p);
 	program_look(arena, p);
 	if (p->is_open) {
-		handles_look(arena, p);
+		descriptors_look(arena, p, &capacity);
+		mappings_look(arena, p, &capacity);
 		environment_look(arena, p);
 	}
 	p->record_err = powers_record_read(
@@ -413,4 +413,22 @@ audit_look(struct arena *arena, pid_t pid, const char *run_dir,
 	/* If the process has exited meanwhile, missing data does not mean that
 	 * access was denied. */
 	return (audit_is_running(pid));
+}
+
+bool
+audit_look_at_holder(struct arena *arena, pid_t pid, struct audit_process *p)
+{
+	struct buf text = { 0 };
+	size_t capacity = 0;
+	char path[64];
+
+	*p = (struct audit_process){ .pid = pid, .name = "?" };
+	if (!threads_look(arena, p))
+		return (false);
+	snprintf(path, sizeof(path), "/proc/%d/comm", (int)pid);
+	if (audit_file_read(path, &text) && text.size > 1)
+		p->name = arena_text(arena, slice(text.data, text.size - 1));
+	buf_deinit(&text);
+	descriptors_look(arena, p, &capacity);
+	return (true);
 }

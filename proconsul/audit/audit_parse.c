@@ -9,6 +9,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/epoll.h>
 
 #include "audit.h"
 
@@ -214,6 +215,28 @@ audit_parse_flags(struct slice text, struct audit_handle *handle)
 	    (flags & O_PATH) == 0 && (flags & O_ACCMODE) != O_WRONLY;
 	handle->writes =
 	    (flags & O_PATH) == 0 && (flags & O_ACCMODE) != O_RDONLY;
+}
+
+/* Lines are like "tfd: 5 events: 19 data: 5  pos:0 ino:61af sdev:8". */
+bool
+audit_parse_polls(struct slice text, uint64_t device, uint64_t inode)
+{
+	unsigned long long events, found_inode, found_device;
+	char line[256];
+	size_t size;
+
+	for (; (size = slice_find(text, '\n', 0)) != SIZE_MAX;
+	     text = slice_tail(text, size + 1)) {
+		if (field_text(
+			slice_head(text, size), "tfd", line, sizeof(line)) &&
+		    sscanf(line,
+			"%*d events: %llx data: %*x pos:%*d ino:%llx sdev:%llx",
+			&events, &found_inode, &found_device) == 3 &&
+		    found_inode == inode && found_device == device &&
+		    (events & (EPOLLIN | EPOLLRDNORM)) != 0)
+			return (true);
+	}
+	return (false);
 }
 
 /* --- Sockets. --- */

@@ -8,8 +8,10 @@
 
 #include "audit.h"
 #include "common/daemon/configuration.h"
+#include "common/daemon/keeper.h"
 #include "common/metrics/metrics_read.h"
 #include "common/tls/tls_files.h"
+#include "proconsul/launcher/accepted.h"
 
 #define DEPTH_MAX   4
 #define ENTRIES_MAX 65536 /* of one part of the data directory */
@@ -131,6 +133,8 @@ is_known(const char *name)
 		METRICS_FOLDER,
 		POWERS_FOLDER,
 		"notify",
+		KEEPER_SOCKET,
+		ACCEPTED_FOLDER,
 		CONFIGURATION_SOCKET,
 	};
 
@@ -174,16 +178,78 @@ strangers_look(struct audit_report *r, const char *folder, size_t subjects)
 	closedir(entries);
 }
 
+/* Check the sockets on which daemons reach their supervisor. Those of the
+ * launcher connect before they change users; others need the group. */
+static void
+supervisor_look(struct audit_report *r, const struct audit_suite *suite)
+{
+	struct audit_place place = {
+		.path = audit_text(r->arena, "%s/notify", suite->run_dir),
+		.what = "socket",
+		.kind = S_IFSOCK,
+		.uid = top_uid(suite),
+		.other_uid = top_uid(suite),
+		.gid = declared(suite, 0)->page_gid,
+		.any_group = true,
+		.mode = 0600,
+		.other_mode = 0600,
+		.is_optional = true,
+	};
+	bool is_launched = access(place.path, F_OK) == 0;
+
+	place_look(r, place);
+	place.any_group = false;
+	place.mode = place.other_mode = 0660;
+	place.path = audit_text(r->arena, "%s/" KEEPER_SOCKET, suite->run_dir);
+	place_look(r, place);
+	place.mode = place.other_mode = is_launched ? 0600 : 0660;
+	place.path =
+	    audit_text(r->arena, "%s/" CONFIGURATION_SOCKET, suite->run_dir);
+	place_look(r, place);
+}
+
+/* The copies of the accepted configuration have all tokens and keys. */
+static void
+accepted_look(struct audit_report *r, const struct audit_suite *suite)
+{
+	const char *folder =
+	    audit_text(r->arena, "%s/" ACCEPTED_FOLDER, suite->run_dir);
+	struct audit_place place = {
+		.path = folder,
+		.what = "accepted copy",
+		.kind = S_IFDIR,
+		.uid = top_uid(suite),
+		.other_uid = top_uid(suite),
+		.any_group = true,
+		.mode = 0700,
+		.other_mode = 0700,
+		.is_optional = true,
+	};
+	DIR *entries = opendir(folder);
+	const struct dirent *entry;
+
+	place_look(r, place);
+	if (entries == NULL)
+		return;
+	place.kind = S_IFREG;
+	place.mode = place.other_mode = 0600;
+	while ((entry = readdir(entries)) != NULL) {
+		if (strcmp(entry->d_name, ".") == 0 ||
+		    strcmp(entry->d_name, "..") == 0)
+			continue;
+		place.path =
+		    audit_text(r->arena, "%s/%s", folder, entry->d_name);
+		place_look(r, place);
+	}
+	closedir(entries);
+}
+
 static void
 run_dir_look(struct audit_report *r, const struct audit_suite *suite)
 {
 	const struct audit_declared *catalogd =
 	    declared(suite, DAEMON_catalogd);
 	uint32_t top = top_uid(suite);
-	/* The launcher's daemons connect before they change users. */
-	bool is_launched =
-	    access(audit_text(r->arena, "%s/notify", suite->run_dir), F_OK) ==
-	    0;
 
 	audit_block_add(r, "folder", "run directory", 0);
 	place_look(r, (struct audit_place){ .path = suite->run_dir,
@@ -207,27 +273,8 @@ run_dir_look(struct audit_report *r, const struct audit_suite *suite)
 		.gid = catalogd->page_gid,
 		.mode = 0640,
 		.other_mode = 0640 });
-	place_look(r, (struct audit_place){ .path = audit_text(r->arena,
-						"%s/notify", suite->run_dir),
-			  .what = "socket",
-			  .kind = S_IFSOCK,
-			  .uid = top,
-			  .other_uid = top,
-			  .any_group = true,
-			  .mode = 0600,
-			  .other_mode = 0600,
-			  .is_optional = true });
-	place_look(r, (struct audit_place){
-			  .path = audit_text(r->arena,
-			      "%s/" CONFIGURATION_SOCKET, suite->run_dir),
-			  .what = "socket",
-			  .kind = S_IFSOCK,
-			  .uid = top,
-			  .other_uid = top,
-			  .gid = catalogd->page_gid,
-			  .mode = is_launched ? 0600 : 0660,
-			  .other_mode = is_launched ? 0660 : 0600,
-			  .is_optional = true });
+	supervisor_look(r, suite);
+	accepted_look(r, suite);
 	files_look(r, suite, METRICS_FOLDER, DAEMON_COUNT);
 	files_look(r, suite, POWERS_FOLDER, AUDIT_SUBJECTS);
 	strangers_look(r, suite->run_dir, 0);

@@ -14,6 +14,7 @@
 /* Of 24 lines, one stays for the prompt, and two for "Not all could be seen".
  */
 #define SCREEN_LINES 21
+#define HOLDERS_MAX  2
 #define ROWS_MAX     12
 
 static const char *const marks[] = {
@@ -207,6 +208,29 @@ rows_print(const struct audit_report *r)
 	return (rows > 0 ? rows + 1 : 0);
 }
 
+/* Returns the number of lines printed. */
+static int
+holders_print(const struct audit_report *r)
+{
+	int count = 0;
+
+	for (size_t i = 0; i < r->count && count < HOLDERS_MAX; i++) {
+		const struct audit_block *b = &r->blocks[i];
+
+		if (strcmp(b->kind, "holder") != 0)
+			continue;
+		cell_print(audit_text(r->arena,
+			       "Ports are held by %s (process %d), %s", b->name,
+			       (int)b->pid,
+			       strcmp(block_verdict(b), "ok") == 0
+				   ? "which waits for no input on them"
+				   : "see below"),
+		    SCREEN_COLUMNS, false);
+		count++;
+	}
+	return (count);
+}
+
 /* Print lines of one verdict while there is room. */
 static void
 findings_print(
@@ -245,6 +269,7 @@ audit_print_summary(const struct audit_report *r)
 	cell_print(heading_text(r), SCREEN_COLUMNS, false);
 	/* The heading, an empty line, the counts and the advice take four. */
 	room = (size_t)(SCREEN_LINES - 4 - rows_print(r));
+	room -= (size_t)holders_print(r);
 	shown = count < room ? count : room;
 	putchar('\n');
 	findings_print(r, AUDIT_DIFFERENT, &room);

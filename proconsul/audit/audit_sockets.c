@@ -33,7 +33,6 @@
 #define DIAG_MAX	(1024 * 1024) /* AF_UNIX sockets on one machine */
 #define DIAG_TIMEOUT_S	5
 #define NAMESPACE_BYTES 64
-#define MINOR_BITS	20 /* of a device's number inside the kernel */
 
 /* A descriptor that is a socket. */
 struct wanted {
@@ -140,8 +139,12 @@ inode_read(const char *target, uint64_t *inode)
 static void
 wanted_gather(struct sockets *s)
 {
-	for (size_t i = 0; i < s->suite->count; i++) {
-		struct audit_process *p = &s->suite->processes[i];
+	const struct audit_suite *suite = s->suite;
+
+	for (size_t i = 0; i < suite->count + suite->holder_count; i++) {
+		struct audit_process *p =
+		    i < suite->count ? &suite->processes[i]
+				     : &suite->holders[i - suite->count];
 
 		for (size_t k = 0; k < p->handle_count; k++) {
 			struct wanted w = { .pid = p->pid,
@@ -488,15 +491,6 @@ peers_fill(struct sockets *s)
 
 /* --- Sockets of other containers. --- */
 
-static bool
-is_member(const struct audit_suite *suite, pid_t pid)
-{
-	for (size_t i = 0; i < suite->count; i++)
-		if (suite->processes[i].pid == pid)
-			return (true);
-	return (false);
-}
-
 /* Returns whether a socket only has the same path as one of the suite. That
  * happens if containers share a network namespace. */
 static bool
@@ -504,17 +498,16 @@ is_namesake(const struct audit_suite *suite, const struct audit_socket *socket)
 {
 	struct stat st;
 
-	if (socket->file == 0 || is_member(suite, socket->peer_pid))
+	if (socket->file == 0 || audit_is_member(suite, socket->peer_pid))
 		return (false);
 	/* On overlayfs and btrfs, stat() names another device. */
 	for (size_t i = 0; i < suite->socket_count; i++)
 		if (suite->sockets[i].file == socket->file &&
-		    is_member(suite, suite->sockets[i].holder))
+		    audit_is_member(suite, suite->sockets[i].holder))
 			return (false);
 	return (stat(socket->address, &st) != 0 ||
 		socket->file !=
-		    file_id(major(st.st_dev) << MINOR_BITS | minor(st.st_dev),
-			(uint32_t)st.st_ino));
+		    file_id(AUDIT_DEVICE(st.st_dev), (uint32_t)st.st_ino));
 }
 
 static void
@@ -646,7 +639,8 @@ audit_sockets_look(struct audit_suite *suite)
 
 		if (!namespace_is_new(&s, pid, namespace))
 			continue;
-		internet_read(&s, pid);
+		if (s.wanted_count > 0)
+			internet_read(&s, pid);
 		table_read(&s, pid, "unix", AUDIT_UNIX, false);
 		diag_read(&s, pid, namespace);
 	}

@@ -27,6 +27,15 @@ audit_row(size_t subject)
 				       : &helper_rows[subject - DAEMON_COUNT]);
 }
 
+bool
+audit_is_member(const struct audit_suite *suite, pid_t pid)
+{
+	for (size_t i = 0; i < suite->count; i++)
+		if (suite->processes[i].pid == pid)
+			return (true);
+	return (false);
+}
+
 static size_t
 subject_of(const char *called)
 {
@@ -161,6 +170,23 @@ run_dir_inherit(struct candidates *all, enum helper_id helper)
 	}
 }
 
+/* The runner forks for each script. Those forks are left out, like the scripts,
+ * as long as they have its user. */
+static void
+scripts_drop(struct candidates *all)
+{
+	for (size_t i = 0; i < all->count; i++) {
+		struct audit_candidate *c = &all->list[i];
+		const struct audit_candidate *parent =
+		    candidate_find(all, c->parent);
+
+		if (c->subject == DAEMON_COUNT + HELPER_runner &&
+		    parent != NULL && parent->subject == c->subject &&
+		    parent->uid == c->uid)
+			c->run_dir = "";
+	}
+}
+
 /* The runner is a fork of healthd; the other helpers have their own names. */
 static void
 helpers_find(struct candidates *all)
@@ -179,6 +205,7 @@ helpers_find(struct candidates *all)
 	run_dir_inherit(all, HELPER_prober);
 	run_dir_inherit(all, HELPER_forker);
 	run_dir_inherit(all, HELPER_parser);
+	scripts_drop(all);
 }
 
 /* Anybody can start processes with names like ours, and more of them than we
@@ -395,6 +422,7 @@ audit_suite_look(struct audit_suite *suite)
 		suite->processes[kept++] = p;
 	}
 	suite->count = kept;
+	audit_holders_find(suite);
 	audit_sockets_look(suite);
 }
 

@@ -8,6 +8,7 @@
 
 #include "audit.h"
 #include "common/daemon/configuration.h"
+#include "common/daemon/keeper.h"
 
 #define BY_CONFIG "by the configuration"
 
@@ -244,8 +245,8 @@ edge_word(const struct audit_declared *d, const char *path)
 	return (NULL);
 }
 
-/* Returns whether this is the socket on which the daemon notifies the launcher
- * or service manager. */
+/* Returns whether this is the socket on which the daemon notifies the launcher,
+ * the keeper or the service manager. */
 static bool
 is_notice(const struct audit_process *p, const struct audit_declared *d,
     const struct audit_socket *s)
@@ -257,7 +258,9 @@ is_notice(const struct audit_process *p, const struct audit_declared *d,
 	if (!s->is_datagram)
 		return (false);
 	if (has_prefix(s->peer_path, d->run_dir) &&
-	    strcmp(s->peer_path + strlen(d->run_dir), "/notify") == 0)
+	    (strcmp(s->peer_path + strlen(d->run_dir), "/notify") == 0 ||
+		strcmp(s->peer_path + strlen(d->run_dir), "/" KEEPER_SOCKET) ==
+		    0))
 		return (true);
 	return (strcmp(s->peer_path, "/run/systemd/notify") == 0 ||
 		(s->peer_pid != 0 && s->peer_pid == p->parent));
@@ -269,6 +272,24 @@ is_helpers(const struct audit_declared *d, const struct audit_socket *s)
 {
 	return ((d->row->runs != RUNS_NOTHING || d->subject >= DAEMON_COUNT) &&
 		*s->address == '\0' && *s->peer_path == '\0');
+}
+
+static const char *
+file_name(const char *path)
+{
+	const char *slash = strrchr(path, '/');
+
+	return (slash != NULL ? slash + 1 : path);
+}
+
+/* The receiver of metrics may know the folder by another name, and in a network
+ * namespace of its own it has no path that we see. */
+static bool
+is_sink(const struct audit_declared *d, const struct audit_socket *s)
+{
+	return (d->sink != NULL && s->is_datagram && *s->address == '\0' &&
+		(*s->peer_path == '\0' ||
+		    strcmp(file_name(s->peer_path), file_name(d->sink)) == 0));
 }
 
 static const char *
@@ -288,6 +309,8 @@ unix_word(const struct audit_process *p, const struct audit_declared *d,
 		return (word);
 	if (is_notice(p, d, s))
 		return ("tells that it is up");
+	if (is_sink(d, s))
+		return ("sends metrics");
 	/* A check may connect to Docker, and a script to anything. */
 	if (d->subject >= DAEMON_COUNT && d->row->network == NET_CONNECT &&
 	    *s->peer_path != '\0')

@@ -353,6 +353,11 @@ CHANGE(unix_notice, socket_add(f, (struct audit_socket){
 CHANGE(unix_datagram, socket_add(f, (struct audit_socket){
     .family = AUDIT_UNIX, .is_datagram = true, .address = "",
     .knows_peer = true, .peer_path = "/dev/log" }))
+CHANGE(unix_sink, f->declared.sink = "/var/run/dog/dsd.socket";
+    socket_add(f, (struct audit_socket){ .family = AUDIT_UNIX,
+    .is_datagram = true, .address = "", .knows_peer = true,
+    .peer_path = "/run/dog/dsd.socket" }))
+CHANGE(unix_beside_sink, unix_sink(f); unix_datagram(f))
 CHANGE(unix_unknown, f->sockets[8].knows_peer = false)
 CHANGE(place_mode, f->place.found_mode = S_IFDIR | 0777)
 CHANGE(place_owner, f->place.found_uid = 9)
@@ -443,6 +448,8 @@ static const struct change {
 	{ "unix listens", unix_listens, D, "socket", "unix on /tmp/x" },
 	{ "unix notice", unix_notice, AUDIT_SAME, "", "" },
 	{ "unix datagram", unix_datagram, D, "socket", "unix datagrams to /dev/log" },
+	{ "unix sink", unix_sink, AUDIT_SAME, "", "" },
+	{ "beside the sink", unix_beside_sink, D, "socket", "unix datagrams to /dev/log" },
 	{ "unix unknown", unix_unknown, AUDIT_UNSEEN, "socket", "unix" },
 	{ "place mode", place_mode, D, "folder", "folder 0777 7:8" },
 	{ "place owner", place_owner, D, "folder", "folder 2710 9:8" },

@@ -1,0 +1,157 @@
+/*
+ * Gets the configuration that the daemons run on, as one of them would at its
+ * start: from their reader, which has the copy that was accepted last, or else
+ * from the files that its arguments name; see audit.h.
+ */
+#include <stdlib.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/time.h>
+#include <sys/un.h>
+#include <unistd.h>
+
+#include "audit.h"
+#include "common/codec/secret.h"
+#include "common/config/config_flags.h"
+#include "common/daemon/configuration.h"
+
+#define ARGUMENTS_MAX 4096
+#define ANSWER_S      2
+
+/* Unlike configuration_connect(), this waits for nothing without a limit: any
+ * user can offer a socket in a run directory of their own. */
+static int
+reader_connect(const char *path)
+{
+	const struct timeval limit = { .tv_sec = ANSWER_S };
+	struct sockaddr_un to = { .sun_family = AF_UNIX };
+	int fd;
+
+	if (strlen(path) >= sizeof(to.sun_path) ||
+	    (fd = socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0)) < 0)
+		return (-1);
+	memcpy(to.sun_path, path, strlen(path));
+	if (setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof(limit)) ==
+		0 &&
+	    setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof(limit)) ==
+		0 &&
+	    connect(fd, (struct sockaddr *)&to, sizeof(to)) == 0)
+		return (fd);
+	close(fd);
+	return (-1);
+}
+
+/* Returns NULL if there is no reader, or it has no such copy. */
+static struct config *
+accepted_ask(struct audit_suite *suite, const char *path, int argc, char **argv)
+{
+	struct buf request = { 0 }, answer = { 0 }, ignored = { 0 };
+	struct configuration_state state = { 0 };
+	struct config *config = NULL;
+	int fd = reader_connect(path);
+	enum err err;
+
+	if (fd < 0)
+		return (NULL);
+	configuration_request_put(configuration_id(argc, argv),
+	    CONFIGURATION_ACCEPTED, &(struct config_keys){ 0 }, &request);
+	err = configuration_request(fd, buf_slice(&request), &answer, &ignored);
+	suite->is_reader_silent = err == ERR_IO;
+	if (err == ERR_OK)
+		state = configuration_state_of(buf_slice(&answer));
+	if (state.has_files)
+		config = configuration_state_load(&state, argc, argv, &ignored);
+	close(fd);
+	secret_wipe(&answer);
+	buf_deinit(&request);
+	buf_deinit(&ignored);
+	return (config);
+}
+
+static const char *
+path_absolute(struct arena *arena, const char *path)
+{
+	char *real = realpath(path, NULL);
+	const char *copy =
+	    arena_text(arena, slice_of_text(real != NULL ? real : path));
+
+	free(real);
+	return (copy);
+}
+
+/* Keep the files and folders that the flags name. Returns whether all of them
+ * are absolute. */
+static bool
+paths_keep(struct audit_suite *suite, int argc, char **argv)
+{
+	struct config_flags flags;
+	struct buf ignored = { 0 };
+	bool is_absolute = true;
+
+	if (config_flags_read(argc, argv, suite->arena, &flags, &ignored) ==
+	    ERR_OK)
+		suite->config_path_count = flags.paths.count;
+	buf_deinit(&ignored);
+	suite->config_paths = arena_array(suite->arena,
+	    suite->config_path_count + 1, sizeof(*suite->config_paths));
+	for (size_t i = 0; i < suite->config_path_count; i++) {
+		is_absolute = is_absolute && flags.paths.items[i][0] == '/';
+		suite->config_paths[i] =
+		    path_absolute(suite->arena, flags.paths.items[i]);
+	}
+	return (is_absolute);
+}
+
+static void
+config_choose(struct audit_suite *suite, int argc, char **argv)
+{
+	const char *path = audit_text(
+	    suite->arena, "%s/" CONFIGURATION_SOCKET, suite->run_dir);
+	struct config *accepted = accepted_ask(suite, path, argc, argv);
+	struct buf why = { 0 };
+
+	suite->has_reader = access(path, F_OK) == 0;
+	suite->config = config_load(argc, argv, &why);
+	suite->config_why = arena_text(suite->arena, buf_slice(&why));
+	buf_deinit(&why);
+	if (accepted != NULL) {
+		if (suite->config == NULL)
+			suite->files_why = suite->config_why;
+		config_free(suite->config);
+		suite->config = accepted;
+	}
+	if (suite->config != NULL && suite->has_reader) {
+		suite->config->path_count = 0;
+		suite->config->is_copy = true;
+	}
+}
+
+void
+audit_config_read(struct audit_suite *suite, bool is_there)
+{
+	char **argv =
+	    arena_array(suite->arena, ARGUMENTS_MAX + 1, sizeof(*argv));
+	int argc = audit_arguments_read(
+	    suite->arena, suite->processes[0].pid, argv, ARGUMENTS_MAX);
+	const char *data_dir;
+	bool is_absolute;
+
+	suite->config_why =
+	    "its command line cannot be read, or not to the end";
+	if (argc < 0)
+		return;
+	config_choose(suite, argc, argv);
+	data_dir = suite->config != NULL ? suite->config->data_dir : "";
+	is_absolute = paths_keep(suite, argc, argv) &&
+		      (*data_dir == '\0' || *data_dir == '/');
+	if (is_there || is_absolute) {
+		if (*data_dir != '\0')
+			suite->data_dir = path_absolute(suite->arena, data_dir);
+		return;
+	}
+	audit_suite_deinit(suite);
+	suite->config_path_count = 0;
+	suite->files_why = NULL;
+	suite->config_why = "it has relative paths, and the folder that they "
+			    "start from is hidden";
+}
