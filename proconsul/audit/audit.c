@@ -75,6 +75,9 @@ arguments_compare(struct audit_report *r, const struct audit_suite *suite,
 	else if (strcmp(p->arguments, first) == 0)
 		audit_add(r, AUDIT_SAME, "arguments", "as the others",
 		    "as the others", "");
+	else if (p == suite->token_reader)
+		audit_add(r, AUDIT_NOTE, "arguments", "as the others",
+		    p->arguments, "it has one more file, as for acl.tokens");
 	else
 		audit_add(r, AUDIT_DIFFERENT, "arguments",
 		    audit_text(r->arena, "those of %s",

@@ -275,6 +275,8 @@ struct audit_suite {
 	const char **config_paths; /* absolute */
 	size_t config_path_count;
 	struct audit_declared declared[AUDIT_SUBJECTS];
+	/* catalogd, if there is no reader and it has a file of its own. */
+	const struct audit_process *token_reader;
 	bool has_reader; /* which opens the configuration for the daemons */
 	struct audit_socket *sockets; /* all in RUN, whoever holds them */
 	size_t socket_count;

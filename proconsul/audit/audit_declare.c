@@ -397,6 +397,46 @@ subject_declare(struct audit_suite *suite, size_t subject)
 	paths_declare(suite, d);
 }
 
+/* Returns whether `own` are the `shared` arguments and one more file. */
+static bool
+has_one_more_file(const char *own, const char *shared)
+{
+	static const char flag[] = " -config-file";
+
+	if (own == NULL || shared == NULL ||
+	    strncmp(own, shared, strlen(shared)) != 0)
+		return (false);
+	own += strlen(shared);
+	return (strncmp(own, flag, strlen(flag)) == 0 &&
+		strstr(own + strlen(flag), " -") == NULL);
+}
+
+/* Without a reader, only a file of catalogd's own keeps the tokens from the
+ * other daemons. */
+static void
+token_file_declare(struct audit_suite *suite, bool is_there)
+{
+	for (size_t i = 1; i < suite->count && !suite->has_reader; i++) {
+		struct audit_process *p = &suite->processes[i];
+		struct audit_suite own;
+
+		if (p->subject != DAEMON_catalogd ||
+		    !has_one_more_file(
+			p->arguments, suite->processes[0].arguments))
+			continue;
+		own = *suite;
+		own.processes = p;
+		own.count = 1;
+		own.config = NULL;
+		audit_config_read(&own, is_there);
+		subject_declare(&own, DAEMON_catalogd);
+		suite->declared[DAEMON_catalogd] =
+		    own.declared[DAEMON_catalogd];
+		suite->token_reader = p;
+		audit_suite_deinit(&own);
+	}
+}
+
 void
 audit_suite_declare(struct audit_suite *suite)
 {
@@ -411,6 +451,7 @@ audit_suite_declare(struct audit_suite *suite)
 	audit_config_read(suite, is_away);
 	for (size_t i = 0; i < AUDIT_SUBJECTS; i++)
 		subject_declare(suite, i);
+	token_file_declare(suite, is_away);
 	if (is_away && fchdir(home) != 0)
 		fatal("cannot go back to our own folder: %s", strerror(errno));
 	if (home >= 0)

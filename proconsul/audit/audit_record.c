@@ -158,6 +158,18 @@ calls_beyond(struct arena *arena, const struct powers_record *one,
 	return (text);
 }
 
+/* A call has a line for each of its conditions, and the lines are sorted. */
+static size_t
+names_count(const struct powers_record *record)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < record->call_count; i++)
+		count += i == 0 || strcmp(record->calls[i].name,
+				       record->calls[i - 1].name) != 0;
+	return (count);
+}
+
 /* If the program was replaced since its start, a different list of calls is not
  * reported: another line already asks for a restart. */
 static void
@@ -168,9 +180,9 @@ calls_compare(struct audit_report *r, const struct audit_process *p,
 	const char *more = calls_beyond(r->arena, record, &d->record, "+");
 	const char *less = calls_beyond(r->arena, &d->record, record, "-");
 	const char *declared =
-	    audit_text(r->arena, "%zu calls", d->record.call_count);
+	    audit_text(r->arena, "%zu calls", names_count(&d->record));
 	const char *found =
-	    audit_text(r->arena, "%zu calls%s%s%s", record->call_count,
+	    audit_text(r->arena, "%zu calls%s%s%s", names_count(record),
 		*more != '\0' || *less != '\0' ? ":" : "", more, less);
 
 	if (*more == '\0' && *less == '\0')

@@ -773,6 +773,61 @@ test_parser_of_ca(void)
 	CHECK_EQ(ca_differences(2, 99), 1);
 }
 
+static void
+test_epoll_lists(void)
+{
+	struct slice text = SLICE(
+	    "pos:\t0\nflags:\t02\n"
+	    "tfd:        5 events:       19 data:  5  pos:0 ino:61af sdev:8\n"
+	    "tfd:        6 events:       18 data:  6  pos:0 ino:61b0 sdev:8\n");
+
+	CHECK(audit_parse_polls(text, 8, 0x61af));
+	CHECK(!audit_parse_polls(text, 9, 0x61af));
+	CHECK(!audit_parse_polls(text, 8, 0x61b0)); /* only for errors */
+}
+
+/* Returns the differences of a process that shares dnsd's TCP port, and has a
+ * connection at `port`. */
+static size_t
+holder_differences(pid_t pid, bool is_awaited, int port)
+{
+	struct audit_socket connection = { .family = AUDIT_TCP,
+		.address = "127.0.0.1",
+		.port = port,
+		.remote_port = 40000 };
+	struct audit_handle handles[] = {
+		{ .target = "socket:[7]", .is_awaited = is_awaited },
+		{ .target = "socket:[8]", .socket = &connection },
+	};
+	struct audit_process holder = { .pid = pid,
+		.name = "init",
+		.handles = handles,
+		.handle_count = 2 };
+	struct fixture f;
+	size_t count;
+
+	fixture_init(&f);
+	f.handles[7].target = handles[0].target;
+	handles[0].socket = f.handles[7].socket;
+	f.processes[1] = f.process;
+	f.suite.arena = &f.arena;
+	f.suite.holders = &holder;
+	f.suite.holder_count = 1;
+	audit_compare_holders(&f.report, &f.suite);
+	count = audit_count(&f.report, AUDIT_DIFFERENT);
+	arena_deinit(&f.arena);
+	return (count);
+}
+
+static void
+test_holders(void)
+{
+	CHECK_EQ(holder_differences(1, false, 22), 0);
+	CHECK_EQ(holder_differences(99, false, 22), 1); /* not the parent */
+	CHECK_EQ(holder_differences(1, true, 22), 1);
+	CHECK_EQ(holder_differences(1, false, 8600), 1);
+}
+
 int
 main(void)
 {
@@ -787,5 +842,7 @@ main(void)
 	RUN(test_real_daemons_come_first);
 	RUN(test_unreadable_files);
 	RUN(test_parser_of_ca);
+	RUN(test_epoll_lists);
+	RUN(test_holders);
 	return (tap_done());
 }
