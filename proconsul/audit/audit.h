@@ -382,7 +382,7 @@ struct audit_brief audit_brief_of(
     const struct audit_suite *, const struct audit_process *);
 /* `is_quiet`: print only what differs from the declaration. */
 void audit_print(const struct audit_report *, bool is_quiet);
-/* Print at most 23 lines of 80 columns. */
+/* Print at most 21 lines of 80 columns. */
 void audit_print_summary(const struct audit_report *);
 void audit_print_json(
     const struct audit_report *reports, size_t count, struct buf *out);

@@ -11,8 +11,7 @@
 #define DECLARED_COLUMNS 24
 #define INDENT		 5
 #define SCREEN_COLUMNS	 80
-/* Of 24 lines, one stays for the prompt, and two for "Not all could be seen".
- */
+/* Of 24 lines, one stays for the prompt and two for standard error. */
 #define SCREEN_LINES 21
 #define HOLDERS_MAX  2
 #define ROWS_MAX     12
@@ -240,7 +239,7 @@ findings_print(
 		const struct audit_block *b = &r->blocks[i];
 		bool is_edge = strcmp(b->kind, "edge") == 0;
 
-		for (size_t k = 0; k<b->count && * room> 0; k++) {
+		for (size_t k = 0; k < b->count && *room != 0; k++) {
 			const struct audit_line *line = &b->lines[k];
 
 			if (line->verdict != verdict)

@@ -496,18 +496,26 @@ peers_fill(struct sockets *s)
 static bool
 is_namesake(const struct audit_suite *suite, const struct audit_socket *socket)
 {
-	struct stat st;
+	struct stat st = { 0 };
 
 	if (socket->file == 0 || audit_is_member(suite, socket->peer_pid))
 		return (false);
-	/* On overlayfs and btrfs, stat() names another device. */
-	for (size_t i = 0; i < suite->socket_count; i++)
-		if (suite->sockets[i].file == socket->file &&
-		    audit_is_member(suite, suite->sockets[i].holder))
+	if (stat(socket->address, &st) == 0 &&
+	    socket->file ==
+		file_id(AUDIT_DEVICE(st.st_dev), (uint32_t)st.st_ino))
+		return (false);
+	/* On overlayfs and btrfs, stat() names another device. The sockets of
+	 * the daemons have the right one. */
+	for (size_t i = 0; i < suite->socket_count; i++) {
+		uint64_t own = suite->sockets[i].file;
+
+		if (audit_is_member(suite, suite->sockets[i].holder) &&
+		    (socket->file == own ||
+			socket->file ==
+			    file_id(own >> 32, (uint32_t)st.st_ino)))
 			return (false);
-	return (stat(socket->address, &st) != 0 ||
-		socket->file !=
-		    file_id(AUDIT_DEVICE(st.st_dev), (uint32_t)st.st_ino));
+	}
+	return (true);
 }
 
 static void
