@@ -173,7 +173,7 @@ GOSSIP_CALLS := arena_alloc arena_array arena_copy arena_deinit arena_init \
 	    unpack_map unpack_object unpack_raw _GLOBAL_OFFSET_TABLE_
 # The pure part of the audit: it draws conclusions from what other files read.
 AUDIT_CORE := $(patsubst %,$(BUILD)/obj/proconsul/audit/audit_%.o,parse process \
-	    things record edges ca report)
+	    things record edges ca held report)
 AUDIT_CALLS := __assert_fail __isoc99_sscanf __popcountdi2 __stack_chk_fail \
 	    __vsnprintf_chk arena_alloc arena_array arena_text audit_row \
 	    daemon_name inet_ntop inet_pton memcpy powers_access_text \

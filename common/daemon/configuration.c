@@ -13,6 +13,9 @@
 
 #define ANSWER_S 10 /* shorter than the launcher waits for a silent daemon */
 
+/* `proconsul audit` also asks readers that other users have started. */
+#define ANSWER_BYTES_MAX (1U << 30)
+
 #define ODD_1 0x9e3779b97f4a7c15U
 #define ODD_2 0xd6e8feb86659fd93U
 
@@ -124,7 +127,7 @@ answer_read(int file, struct buf *out)
 		    out->capacity - out->size, (off_t)out->size);
 		if (size > 0)
 			out->size += (size_t)size;
-	} while (size > 0);
+	} while (size > 0 && out->size < ANSWER_BYTES_MAX);
 	close(file);
 }
 

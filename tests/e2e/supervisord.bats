@@ -189,6 +189,10 @@ keeper_works() { # keeper_works FOLDER
 	operate "$folder"
 	keeper_works "$folder"
 	curl -sS --fail -k "https://$(address):8501/v1/status/leader"
+	nsenter -m -t "$(cat "$folder/supervisord.pid")" "$PROCONSUL" audit -summary \
+		-run-dir="$folder/run" | tee "$folder/audit"
+	[ "${PIPESTATUS[0]}" -eq 0 ]
+	grep -q '^Ports are held by keeper .* waits for no input' "$folder/audit"
 	# Each has only its own groups, and none has a capability.
 	[[ "$(identity raftd)" =~ ^61461:61461:[\ 0-9]*61470:0+$ ]]
 	[[ "$(identity healthd)" == "61463:61463: 61470:0000000000000000" ]]
@@ -217,6 +221,7 @@ keeper_works() { # keeper_works FOLDER
 	[[ "$(identity catalogd)" == "$(stat -c %u:%g "$folder"):"*":0000000000000000" ]]
 	"$PROCONSUL" restart -run-dir="$folder/run" httpd catalogd
 	wait_until 20 works
+	not is_root || "$PROCONSUL" audit -quiet -run-dir="$folder/run"
 }
 
 @test "one program a daemon, without a keeper" {
@@ -226,11 +231,16 @@ keeper_works() { # keeper_works FOLDER
 	sed -i -e '/^user=/d; /^environment=/d; s/^startsecs=0/startretries=1000/' \
 		-e '/^\[program:proconsul-keeper/,/^$/s/^autorestart=.*/autorestart=false\nstartsecs=0/' \
 		-e 's/ daemon keeper / setup /' "$folder/daemons.conf"
+	# catalogd has a file of its own, as for tokens.
+	mkdir "$folder/own"
+	echo '{}' >"$folder/own/tokens.json"
+	sed -i "/^command=.*catalogd /s|\$| -config-file=$folder/own/tokens.json|" "$folder/daemons.conf"
 	chmod -R go+rX "$folder"
 	supervisor_start "$folder"
 	wait_until 30 works
 	"$PROCONSUL" restart -run-dir="$folder/run" dnsd
 	wait_until 20 works
+	not is_root || "$PROCONSUL" audit -quiet -run-dir="$folder/run"
 }
 
 # uids PID: users of that process and its children, as COUNT:UID.

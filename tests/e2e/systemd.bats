@@ -189,6 +189,10 @@ listeners() {
 	wait_until 30 is_new httpd "$pid"
 	[ "$(listeners)" = "$before" ]
 	wait_until 30 answers
+	in_machine proconsul audit -summary >"$BATS_TEST_TMPDIR/audit"
+	grep -q '^Ports are held by systemd .* waits for no input' "$BATS_TEST_TMPDIR/audit"
+	# The audit goes by the accepted configuration.
+	configure zone <<<'ports {'
 	in_machine proconsul audit -quiet
 	# A new address on the same port takes the place of the held one.
 	configure zone <<<'addresses { dns = "0.0.0.0" }'
@@ -305,6 +309,7 @@ listeners() {
 	at_machine dig +short +tcp @127.0.0.1 consul.service.consul | grep -qx 127.0.0.1
 	at_machine curl -sS --fail http://127.0.0.1/v1/kv/first?raw | grep -qx 1
 	grep -qx 'CapBnd:	0000000000000000' <(in_machine cat "/proc/$(pid_of dnsd)/status")
+	in_machine proconsul audit -quiet
 	# Connections wait during a restart.
 	ctl --no-block restart proconsul-httpd
 	at_machine curl -sS --fail -m 10 http://127.0.0.1/v1/kv/first?raw | grep -qx 1
@@ -331,6 +336,7 @@ listeners() {
 	at_machine dig +short +time=5 @127.0.0.1 consul.service.consul | grep -qx 127.0.0.1
 	in_machine cat "/proc/$(pid_of dnsd)/status" >"$BATS_TEST_TMPDIR/status"
 	[ "$(grep -cE '^Cap(Eff|Prm|Inh|Amb):	0000000000000000$' "$BATS_TEST_TMPDIR/status")" -eq 4 ]
+	in_machine proconsul audit -quiet
 	in_machine rm /run/systemd/system/proconsul-dnsd.service.d/port.conf
 	ctl daemon-reload
 	configure extra <<<'ports { dns = 8600 }'
@@ -383,7 +389,19 @@ listeners() {
 	grep -qx _runner "$BATS_TEST_TMPDIR/out"
 	grep -q here "$BATS_TEST_TMPDIR/out"
 	grep -qx closed "$BATS_TEST_TMPDIR/out"
-	in_machine rm /etc/proconsul.d/script.hcl
+	# The manual's drop-in that lifts the limits is no difference.
+	drop_in proconsul-healthd.service lifted <<-'EOF'
+		[Service]
+		ProtectProc=default
+		PrivateTmp=no
+		ProtectHome=read-only
+		ReadWritePaths=/opt
+		MemoryDenyWriteExecute=no
+	EOF
+	ctl restart proconsul-healthd
+	in_machine proconsul audit -quiet
+	in_machine rm /etc/proconsul.d/script.hcl /run/systemd/system/proconsul-healthd.service.d/lifted.conf
+	ctl daemon-reload
 	ctl reload proconsul-raftd
 	ctl restart proconsul-healthd
 }
@@ -454,6 +472,7 @@ script_passes() {
 	api PUT /v1/kv/closed -d behind-a-closed-folder
 	in_machine grep -rq behind-a-closed-folder /srv/private/consul/raft
 	ctl reload 'proconsul-*.service'
+	in_machine proconsul audit -quiet
 	in_machine rm /run/systemd/system/proconsul-.service.d/data.conf /etc/proconsul.d/zone.hcl
 	ctl daemon-reload
 	ctl restart proconsul.target
