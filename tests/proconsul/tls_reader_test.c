@@ -19,13 +19,16 @@ says(enum daemon_id id, enum configuration_wish wish, const char *key,
 		.tls_min_version = SLICE("tls12"),
 	};
 	struct buf request = { 0 }, copy = { 0 }, why = { 0 };
+	struct accepted accepted;
 	bool is_said;
 
+	accepted_open(&accepted, NULL, 1, argv);
 	buf_put_u8(&request, (uint8_t)wish);
 	configuration_paths_put(&keys, &request);
-	is_said = tls_reader_answer(id, buf_slice(&request), 1, argv, &copy,
+	is_said = tls_reader_answer(&accepted, id, buf_slice(&request), &copy,
 		      &why) != ERR_OK &&
 		  strstr(buf_text(&why), text) != NULL;
+	accepted_close(&accepted);
 	buf_deinit(&request);
 	buf_deinit(&copy);
 	buf_deinit(&why);
