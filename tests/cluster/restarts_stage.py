@@ -329,7 +329,7 @@ class Stage:
                 last = error
 
         try:
-            wait_for(f"{what}, at {agent.name}", is_answered, 60)
+            wait_for(f"{what}, at {agent.name}", is_answered, 45, 0.1)
         except AssertionError as error:
             raise AssertionError(f"{error}; last answer: {str(last)[:2000]}") from None
         finally:

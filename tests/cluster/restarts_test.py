@@ -70,7 +70,8 @@ PARTS = {
 }
 
 Case = collections.namedtuple("Case", "daemon fault role")
-CASES = [Case(*words) for words in itertools.product(DAEMONS, FAULTS, ROLES)]
+# The daemons take turns, since one that is killed again and again counts as missing.
+CASES = [Case(daemon, fault, role) for role in ROLES for fault in FAULTS for daemon in DAEMONS]
 TURNS = list(itertools.product(ROLES, DAEMONS))
 
 
@@ -80,7 +81,7 @@ def row(cells):
 
 def head(names):
     """Returns the first two rows of a Markdown table."""
-    return [row(names.split(", ")), row("---" for _ in names.split(", "))]
+    return row(names.split(", ")) + "\n" + row("---" for _ in names.split(", "))
 
 
 def pause(samples):
@@ -195,14 +196,14 @@ class Trial:
     def see_it_named(self, case):
         agent = self.hit(case)
 
-        def is_named(checks):
-            return any(
-                check["Status"] == "critical" and case.daemon in check["Name"] + check["Output"]
-                for check in checks
-            )
+        # Without gossipd the node fails like one whose agent has ended.
+        words = "not live" if case.daemon == "gossipd" else case.daemon
 
-        if case.daemon in ("healthd", "catalogd", "raftd"):
-            what = f"a critical check of {agent.name} that names {case.daemon}"
+        def is_named(checks):
+            return any(one["Status"] == "critical" and words in one["Output"] for one in checks)
+
+        if MAY_FAIL[case.daemon, AWAY][1] >= NODE:
+            what = f"a critical check of {agent.name} that says {words!r}"
             self.stage.until(what, self.stage.servers[1], "health/node/" + agent.name, is_named)
         wait_for("status names the daemon", lambda: agent.is_blamed(case.daemon), every=0.25)
 
@@ -313,7 +314,7 @@ class Trial:
             for key in (daemon, role), ("all", "all"):
                 pauses[key].append(1000 * pause(self.samples))
         out(f"{count} restarts, {requests} requests, {failed} failed, {locks} locks lost\n")
-        out("\n".join(head("daemon, role, longest pause, 99th percentile, median")))
+        out(head("daemon, role, longest pause, 99th percentile, median"))
         for key, times in sorted(pauses.items()):
             figures = max(times), sorted(times)[len(times) * 99 // 100], statistics.median(times)
             out(row([*key, *(f"{ms:.0f} ms" for ms in figures)]))
@@ -364,7 +365,7 @@ def main(words=None):
     cases = CASES if options.all or options.restarts else part(options.supervisor, seed)
     if options.names:
         cases = [case for case in CASES if any(words in name(case) for words in options.names)]
-    rows = head("daemon, fault, role, failed there, longest pause, at the other agent, its pause")
+    rows = {}
     with Tap() as tap:
         tap.prefix = options.supervisor + ": "
         for supervisors, own in casts(options.supervisor, cases):
@@ -379,11 +380,13 @@ def main(words=None):
                     continue
                 for case in own:
                     tap.test(name(case), trial.suffer, case)
-                    rows.append(trial.summary(case))
+                    rows[case] = trial.summary(case)
             finally:
                 trial.end(options.logs)
         if options.all or options.names:
-            tap.out("\n".join(rows))
+            order = itertools.product(DAEMONS, FAULTS, ROLES)
+            tap.out(head("daemon, fault, role, failed there, pause, at the other agent, pause"))
+            tap.out("\n".join(rows[case] for case in order if case in rows))
 
 
 if __name__ == "__main__":
