@@ -93,6 +93,7 @@ class Trial:
 
     def __init__(self, supervisors, is_timed):
         self.stage, self.load, self.is_timed = Stage(supervisors), None, is_timed
+        self.is_whole = False
         self.begun, self.marks, self.samples, self.slow = 0, [], [], []
 
     def start(self):
@@ -101,6 +102,7 @@ class Trial:
         self.load = Load((stage.server, stage.client), stage.token, stage.context, stage.admin)
         self.mark("the start")
         self.load.start()
+        self.recover(None)
 
     def end(self, logs):
         if self.load:
@@ -207,11 +209,13 @@ class Trial:
             self.stage.until(what, self.stage.servers[1], "health/node/" + agent.name, is_named)
         wait_for("status names the daemon", lambda: agent.is_blamed(case.daemon), every=0.25)
 
-    def recover(self):
+    def recover(self, _):
+        self.is_whole = False
         self.stage.wait_until_whole()
         for agent in self.stage.server, self.stage.client:
             agent.wait_until_well()
         self.load.wait(self.load.users)
+        self.is_whole = True
         untold = self.load.untold()
         try:
             wait_for("", lambda: not untold())
@@ -253,13 +257,14 @@ class Trial:
             )
         return lines
 
-    def watch(self, case, act):
-        """Call act(case), and return what has gone wrong since the last call."""
+    def watch(self, case, *acts):
+        """Call each act with the case, and return what has gone wrong since the last call."""
         wrong = []
-        try:
-            act(case)
-        except AssertionError as error:
-            wrong.append(str(error))
+        for act in acts:
+            try:
+                act(case)
+            except AssertionError as error:
+                wrong.append(str(error))
         self.samples = self.load.take()
         return wrong + self.describe(self.forbidden(case))
 
@@ -273,15 +278,9 @@ class Trial:
 
     def suffer(self, case):
         acts = {TERM: self.terminate, KILL: self.kill, HANG: self.hang, AWAY: self.stay_away}
-
-        def act(case):
-            try:
-                acts[case.fault](case)
-            finally:
-                self.recover()
-
         self.slow = []
-        wrong = self.watch(case._replace(fault=TERM), self.give_role) + self.watch(case, act)
+        wrong = self.watch(case._replace(fault=TERM), self.give_role)
+        wrong += self.watch(case, acts[case.fault], self.recover)
         self.slow += self.describe(self.delayed(case))
         assert not wrong, "\n".join(wrong)
         assert not self.slow, "too slow: " + "\n".join(self.slow)
@@ -318,7 +317,7 @@ class Trial:
         for key, times in sorted(pauses.items()):
             figures = max(times), sorted(times)[len(times) * 99 // 100], statistics.median(times)
             out(row([*key, *(f"{ms:.0f} ms" for ms in figures)]))
-        wrong += self.watch(case, lambda _: self.recover())
+        wrong += self.watch(case, self.recover)
         assert not wrong, "\n".join(wrong)
 
 
@@ -371,7 +370,7 @@ def main(words=None):
         for supervisors, own in casts(options.supervisor, cases):
             trial = Trial(supervisors, options.timed or options.all)
             try:
-                if not tap.test("a secured cluster starts", trial.start) or not trial.load:
+                if not tap.test("a secured cluster starts", trial.start) or not trial.is_whole:
                     continue
                 if options.restarts:
                     tap.test(
@@ -381,6 +380,9 @@ def main(words=None):
                 for case in own:
                     tap.test(name(case), trial.suffer, case)
                     rows[case] = trial.summary(case)
+                    if not trial.is_whole:
+                        tap.note("The cluster has not recovered, so its other cases are left out.")
+                        break
             finally:
                 trial.end(options.logs)
         if options.all or options.names:
