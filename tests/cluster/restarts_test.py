@@ -149,12 +149,13 @@ class Trial:
 
         def stop(pid):
             os.kill(pid, signal.SIGSTOP)
-            self.see_others_go_on(case)
+            self.see_handover(case)
             while self.is_timed and not agent.is_blamed(case.daemon):
                 if agent.daemon(case.daemon) != pid:
                     self.slow.append("the watchdog came before status named the daemon")
                     break
                 time.sleep(0.25)
+            self.see_others_go_on(case)
 
         self.replace(agent, case.daemon, stop)
 
@@ -165,6 +166,7 @@ class Trial:
             agent.keep_away(case.daemon)
             end = time.monotonic() + GRACE
             try:
+                self.see_handover(case)
                 self.see_others_go_on(case)
                 self.see_it_named(case)
                 time.sleep(max(0, end - time.monotonic()))
@@ -174,14 +176,17 @@ class Trial:
 
         self.replace(agent, case.daemon, keep)
 
-    def see_others_go_on(self, case):
+    def see_handover(self, case):
         stage, agent = self.stage, self.hit(case)
-        is_crippled = case.daemon in ("catalogd", "raftd") and agent is stage.server
-        if is_crippled and case.role == "leader":
+        if case.daemon in ("catalogd", "raftd") and case.role == "leader":
             wait_for("another leader", lambda: stage.leader() not in (None, agent), every=0.01)
             seconds = time.monotonic() - self.begun
             if self.is_timed and case.daemon == "catalogd" and seconds > HANDOVER[case.fault]:
                 self.slow.append(f"another server led after {seconds:.2f} s")
+
+    def see_others_go_on(self, case):
+        stage, agent = self.stage, self.hit(case)
+        is_crippled = case.daemon in ("catalogd", "raftd") and agent is stage.server
         needy = MAY_FAIL[case.daemon, AWAY][1]
         users = [u for u in self.load.users if u.agent is not agent or u.kind not in needy]
         if needy & NODE:
@@ -347,7 +352,7 @@ def arguments(words):
     parser.add_argument("--supervisor", choices=SUPERVISORS, default="launcher")
     parser.add_argument("--all", action="store_true", help="run all cases, and print a table")
     parser.add_argument("--restarts", type=int, help="do so many planned restarts instead")
-    parser.add_argument("--timed", action="store_true", help="bound the time of a handover")
+    parser.add_argument("--timed", action="store_true", help="also bound times, as --all does")
     parser.add_argument("--logs", help="a folder that gets the agents' logs")
     parser.add_argument("names", nargs="*", help="run the cases with one of these in their names")
     return parser.parse_intermixed_args(words)
