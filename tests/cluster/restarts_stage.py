@@ -147,6 +147,8 @@ class Supervisord(Launcher):
 
     def add_users(self):
         """Add the package's users, in the test's own mount namespace."""
+        if "\n_runner:" in Path("/etc/passwd").read_text():
+            return
         etc = self.home / "etc"
         etc.mkdir()
         for name in "passwd", "group":
