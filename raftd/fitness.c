@@ -93,6 +93,12 @@ replay_follow(struct raftd *d)
 	}
 }
 
+static bool
+hangs(const struct checkup *c)
+{
+	return (c->ping != 0 && c->ticks >= HANGS_TICKS);
+}
+
 static const char *
 ailment_of(const struct raftd *d)
 {
@@ -102,7 +108,7 @@ ailment_of(const struct raftd *d)
 		return ("its catalogd is not running");
 	if (edge_is_peer_closing(catalogd(d)))
 		return ("its catalogd is restarting");
-	if (c->ping != 0 && c->ticks >= HANGS_TICKS)
+	if (hangs(c))
 		return ("its catalogd does not answer");
 	if (c->replay != REPLAY_DONE)
 		return ("its catalogd is replaying the log");
@@ -161,4 +167,14 @@ fitness_look(struct raftd *d)
 		return (FITNESS_UNFIT);
 	return (c->ping != 0 && c->ticks >= SLOW_TICKS ? FITNESS_SLOW
 						       : FITNESS_FIT);
+}
+
+bool
+fitness_has_lost_lead(struct raftd *d)
+{
+	struct checkup *c = &d->checkup;
+	bool had_led = c->has_led;
+
+	c->has_led = hangs(c) && d->raft.role == ROLE_LEADER;
+	return (had_led && hangs(c) && !c->has_led);
 }

@@ -122,6 +122,7 @@ struct checkup {
 		REPLAY_DONE,
 	} replay;
 	const char *logged;	/* the ailment that the log has last named */
+	bool has_led;		/* when catalogd began to hang */
 	struct instant well_at; /* the last turn without one */
 	ev_timer timer;
 };
@@ -231,6 +232,8 @@ void fitness_init(struct raftd *);
 void fitness_forget(struct raftd *);
 /* Set d->checkup.ailment, and return what the core should know. */
 enum fitness fitness_look(struct raftd *);
+/* Returns true, once, if catalogd hangs and that has cost us the lead. */
+bool fitness_has_lost_lead(struct raftd *);
 
 /* --- resign.c --- */
 

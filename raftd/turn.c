@@ -256,7 +256,10 @@ use_fitness(struct raftd *d)
 		    d->daemon); /* to tell catalogd of the lease */
 	}
 	if (was_well && d->checkup.ailment != NULL)
-		rpc_server_turn_away(&d->net);
+		rpc_server_turn_away(&d->net, false);
+	/* The others' catalogd answers, so ours is not just busy. */
+	if (fitness_has_lost_lead(d))
+		rpc_server_turn_away(&d->net, true);
 }
 
 static void

@@ -1,6 +1,11 @@
 /* Tells gossipd which daemons are missing; see missing.h. */
 #include "missing.h"
 #include "catalogd/catalogd.h"
+#include "common/log/log.h"
+
+#define GOSSIPD_GRACE_MAX SECONDS(5)
+#define RESIGN_AGAIN_S	  10 /* doubles each time */
+#define DOUBLINGS_MAX	  6
 
 static const enum daemon_id watched[MISSING_WATCHED] = { DAEMON_healthd,
 	DAEMON_raftd };
@@ -15,6 +20,49 @@ see(struct catalogd *c, size_t i, enum sighting sighting)
 }
 
 static void
+gossipd_see(struct catalogd *c, enum sighting sighting)
+{
+	struct duration grace = c->daemon->config->keys.missing_daemon_grace;
+
+	(void)absence_see(&c->leader.missing.gossipd, sighting,
+	    grace.ns < GOSSIPD_GRACE_MAX.ns ? grace : GOSSIPD_GRACE_MAX,
+	    instant_now());
+}
+
+static void
+on_resigned(void *arg, const struct answer *answer)
+{
+	(void)arg;
+	if (answer->err != ERR_OK)
+		log_warn("agent.server", "failed to hand leadership over",
+		    "error=\"%.*s\"", SLICE_ARGS(answer->text));
+}
+
+static void
+resign_consider(struct catalogd *c)
+{
+	struct missing *m = &c->leader.missing;
+	struct instant now = instant_now();
+
+	if (m->gossipd.verdict != PRESENCE_MISSING) {
+		m->resignations = 0;
+		m->resign_at = now;
+		return;
+	}
+	if (!c->leader.is_leading || c->raft.state.peers.count < 2 ||
+	    instant_before(now, m->resign_at))
+		return;
+	log_warn("agent.server",
+	    "gossipd is missing, so another server should lead", "");
+	m->resign_at =
+	    instant_add(now, SECONDS(RESIGN_AGAIN_S << m->resignations));
+	m->resignations += m->resignations < DOUBLINGS_MAX;
+	edge_ask(c->daemon->edges[DAEMON_raftd], METHOD_Raft_Transfer,
+	    &raft_change_request_type, &(struct raft_change_request){ 0 },
+	    SECONDS(RESIGN_AGAIN_S), on_resigned, NULL);
+}
+
+static void
 on_timer(struct ev_loop *loop, ev_timer *w, int events)
 {
 	struct catalogd *c = w->data;
@@ -25,6 +73,9 @@ on_timer(struct ev_loop *loop, ev_timer *w, int events)
 		see(c, i,
 		    edge_is_connected(d->edges[watched[i]]) ? SEEN_UP
 							    : SEEN_GONE);
+	gossipd_see(c,
+	    edge_is_connected(d->edges[DAEMON_gossipd]) ? SEEN_UP : SEEN_GONE);
+	resign_consider(c);
 	w->repeat = duration_seconds(
 	    absence_period(d->config->keys.missing_daemon_grace));
 	ev_timer_again(loop, w);
@@ -56,8 +107,15 @@ missing_init(struct catalogd *c)
 
 	for (size_t i = 0; i < MISSING_WATCHED; i++)
 		absence_init(&m->of[i], instant_now());
+	absence_init(&m->gossipd, instant_now());
 	ev_timer_init(&m->timer, on_timer, 0, 0);
 	m->timer.data = c;
+}
+
+static bool
+is_ending(const struct edge *edge)
+{
+	return (edge_is_peer_closing(edge) && edge_is_connected(edge));
 }
 
 void
@@ -67,12 +125,11 @@ missing_turn(struct catalogd *c)
 
 	if (!ev_is_active(&m->timer))
 		ev_timer_start(c->daemon->loop, &m->timer);
-	for (size_t i = 0; i < MISSING_WATCHED; i++) {
-		const struct edge *edge = c->daemon->edges[watched[i]];
-
-		if (edge_is_peer_closing(edge) && edge_is_connected(edge))
+	for (size_t i = 0; i < MISSING_WATCHED; i++)
+		if (is_ending(c->daemon->edges[watched[i]]))
 			see(c, i, SEEN_ENDING);
-	}
+	if (is_ending(c->daemon->edges[DAEMON_gossipd]))
+		gossipd_see(c, SEEN_ENDING);
 	if (m->is_untold)
 		tell(c);
 }
@@ -83,6 +140,8 @@ missing_on_peer(struct catalogd *c, struct edge *edge, bool is_up)
 	for (size_t i = 0; i < MISSING_WATCHED; i++)
 		if (edge_peer(edge) == watched[i])
 			see(c, i, is_up ? SEEN_UP : SEEN_GONE);
-	if (edge_peer(edge) == DAEMON_gossipd && is_up)
-		c->leader.missing.is_untold = true;
+	if (edge_peer(edge) != DAEMON_gossipd)
+		return;
+	gossipd_see(c, is_up ? SEEN_UP : SEEN_GONE);
+	c->leader.missing.is_untold |= is_up;
 }

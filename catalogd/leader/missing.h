@@ -2,6 +2,10 @@
  * Tells gossipd whether healthd and raftd are missing (absence.h). gossipd
  * passes it on to the leader, which fails the node's serfHealth (reconcile.c).
  *
+ * A leader without gossipd would notice no failure of any node, its own
+ * included, so it hands the lead over. It does so ever more rarely, since the
+ * other servers may lack theirs too.
+ *
  * The notice Serf.Missing has a word for each daemon that we are sure of:
  * "healthd=missing raftd=present".
  *
@@ -22,6 +26,9 @@ struct edge;
 struct missing {
 	struct absence of[MISSING_WATCHED];
 	bool is_untold; /* gossipd lacks the present verdicts */
+	struct absence gossipd;
+	struct instant resign_at; /* the earliest next handover */
+	unsigned resignations;	  /* since gossipd is missing */
 	ev_timer timer;
 };
 

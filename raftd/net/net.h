@@ -178,8 +178,9 @@ void install_stored(struct net *, const struct store_result *);
 
 void rpc_server_begin(struct net *, struct link *, bool is_mux);
 /* This server has become unfit: turn away the open calls that may be repeated.
- * New calls are turned away as they come. */
-void rpc_server_turn_away(struct net *);
+ * With `is_hopeless`, also fail the others, whose outcome is unknown. New calls
+ * are turned away as they come. */
+void rpc_server_turn_away(struct net *, bool is_hopeless);
 /* Tell all callers to use their connections no more; have they all heard it? */
 void rpc_server_go_away(struct net *);
 bool rpc_server_is_heard(const struct net *);

@@ -537,26 +537,30 @@ static const struct link_use plain_use = {
 /* --- All callers. --- */
 
 static void
-call_turn_away(struct server_call *one)
+call_turn_away(struct server_call *one, bool is_hopeless)
 {
-	if (one == NULL || one->ask == 0 || one->is_due)
+	if (one == NULL || one->ask == 0 || (one->is_due && !is_hopeless))
 		return;
+	if (one->is_due)
+		put_error(one, SLICE("catalogd does not answer: it may have "
+				     "done this, or not"));
+	else
+		put_turned_away(one);
 	ask_end(one);
-	put_turned_away(one);
 	if (!one->caller->is_mux)
 		link_pause(one->caller->link, false);
 	feed(one);
 }
 
 static void
-stream_turn_away(void *stream, void *arg)
+stream_turn_away(void *stream, void *is_hopeless)
 {
-	(void)arg;
-	call_turn_away(((struct mux_stream *)stream)->keeper);
+	call_turn_away(
+	    ((struct mux_stream *)stream)->keeper, *(bool *)is_hopeless);
 }
 
 void
-rpc_server_turn_away(struct net *net)
+rpc_server_turn_away(struct net *net, bool is_hopeless)
 {
 	struct caller *caller, *next;
 
@@ -564,10 +568,10 @@ rpc_server_turn_away(struct net *net)
 	     caller = next) {
 		next = LIST_NEXT(caller, entry);
 		if (caller->is_mux)
-			idmap_each(
-			    &caller->mux.mux.streams, stream_turn_away, NULL);
+			idmap_each(&caller->mux.mux.streams, stream_turn_away,
+			    &is_hopeless);
 		else
-			call_turn_away(caller->plain);
+			call_turn_away(caller->plain, is_hopeless);
 		push(caller);
 	}
 }

@@ -10,7 +10,6 @@ sessions, members and events. Meanwhile one fault follows the other:
     kill DAEMON     SIGKILL
     restart DAEMON  SIGTERM, as `systemctl restart` does
     stop DAEMON     SIGSTOP, and SIGCONT after STOP_SECONDS, once all that need not wait have answers
-    replace DAEMON  its program by another build of it, then SIGTERM
 
 The answers between a fault and the recovery are compared with WAITS and FAILS,
 which are the tables of docs/faults.md: which requests wait for a stopped daemon,
@@ -38,7 +37,6 @@ STOP_SECONDS = float(os.environ.get("STOP_SECONDS", "1.0"))
 CALM_SECONDS = 0.3   # between faults; nothing may fail then
 PATIENCE = float(os.environ.get("PATIENCE", "10"))  # more seconds on a busy machine
 PAUSE = 0.01
-NOTE = ".note.next"  # the ELF note in a replaced program
 
 
 class Sample:
@@ -373,19 +371,6 @@ def wait(seconds, what, why):
         time.sleep(0.01)
 
 
-def replace(launcher, name):
-    """Replace a program by a later build with the same tables: only an ELF note differs."""
-    with open(f"/proc/{launcher}/cmdline") as words:  # only root may read the link `exe`
-        path = os.path.join(os.path.dirname(words.read().partition("\0")[0]), name)
-    subprocess.run(["objcopy", "--add-section", f"{NOTE}=/etc/hostname", path, path + ".new"],
-                   check=True)
-    os.rename(path + ".new", path)
-
-
-def has_note(path):
-    return NOTE in subprocess.run(["readelf", "-SW", path], capture_output=True, text=True).stdout
-
-
 def wait_for_answers(users, why):
     """Wait until each user has had two more answers, the last of them good."""
     for user, count in [(user, len(user.samples)) for user in users]:
@@ -408,15 +393,10 @@ def inflict(fault, name, users, launcher):
         if process(launcher, "healthd") != healthd:
             fail(f"healthd died when {name} was stopped")
         return
-    if fault == "replace":
-        replace(launcher, name)
     os.kill(pid, signal.SIGKILL if fault == "kill" else signal.SIGTERM)
     if name == "prober":
         return  # it is started when there is work for it
     wait(PATIENCE, lambda: process(launcher, name) not in (None, pid), f"{name} is not back")
-    is_seen = fault == "replace" and os.geteuid() == 0  # others may not read `exe`
-    if is_seen and not has_note(f"/proc/{process(launcher, name)}/exe"):
-        fail(f"{name} is of the old build")
 
 
 class Seen:

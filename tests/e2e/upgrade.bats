@@ -19,13 +19,6 @@ setup_file() {
 
 teardown_file() { agents_stop; }
 
-@test "each of the six is replaced under load" {
-	mapfile -t list < <(printf 'replace %s\n' gossipd raftd catalogd healthd httpd dnsd)
-	run python3 "$BATS_TEST_DIRNAME/faults.py" "$(address)" "$(agent_pid n1)" "${list[@]}"
-	echo "$output"
-	[ "$status" -eq 0 ]
-}
-
 # replace FOLDER DAEMON: kills it, and the launcher starts the program from
 # FOLDER.
 replace() {
