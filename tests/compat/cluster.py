@@ -396,6 +396,7 @@ def self_shape(answer):
     lines = alike(answer)
     tree = json.loads(lines[-1])
     stats = tree["Stats"]
+    tree["Config"]["Revision"] = ""  # ours has the release
     shown = {
         "keys": sorted(tree), "Config": tree["Config"],
         "Member": tree["Member"], "Meta": tree["Meta"],
