@@ -66,6 +66,7 @@ struct raft_view {
 	struct raft_contact contact;
 	bool is_known;		    /* reported since raftd connected */
 	struct instant leads_since; /* when raftd reported that we lead */
+	struct instant led_until;   /* when we last knew a leader */
 	bool has_caught_up;	    /* we have applied all committed entries */
 	bool has_replayed;	    /* the state is no longer being rebuilt */
 };

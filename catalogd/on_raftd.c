@@ -85,6 +85,8 @@ on_raft_state(struct daemon *d, struct call *call, const void *request)
 	 * state. */
 	if (raft->state.is_sole_voter && !new->is_sole_voter)
 		genpage_trust(c->page, INSTANT_NONE);
+	if (raft->state.leader_address.size > 0)
+		raft->led_until = instant_now();
 	arena_reset(&raft->arena);
 	type_copy(&raft_state_type, new, &raft->arena, &raft->state);
 	raft->is_known = true;

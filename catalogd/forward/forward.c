@@ -15,6 +15,7 @@
 
 #define PAUSE_SHARE    16 /* Consul's jitterFraction */
 #define PAUSE_FIRST_MS 8
+#define INTERREGNUM    SECONDS(1)
 #define NOT_READY      SLICE("Not ready to serve consistent reads")
 
 /* A call that another server answers, or that waits; in the arena of the
@@ -434,12 +435,32 @@ try_as_client(struct forward *f)
 		put(f, address);
 }
 
+/* A restart or a handover leaves us without a leader for a moment. Returns true
+ * if Status.Leader waits for the next one, rather than say that there is none.
+ */
+static bool
+awaits_successor(struct forward *f)
+{
+	const struct raft_view *raft = &f->owner->raft;
+
+	if (f->call->method != METHOD_Status_Leader ||
+	    raft->state.leader_address.size > 0 || raft->led_until.ns == 0)
+		return (false);
+	f->until = instant_add(raft->led_until, INTERREGNUM);
+	if (!instant_before(instant_now(), f->until))
+		return (false);
+	wait_for(f, INTERREGNUM);
+	return (true);
+}
+
 static void
 try_as_server(struct forward *f)
 {
 	const struct raft_view *raft = &f->owner->raft;
 	enum verdict verdict = verdict_of(f);
 
+	if (awaits_successor(f))
+		return;
 	if (verdict == FOR_US) {
 		sole_measure(f);
 		handle_here(f);

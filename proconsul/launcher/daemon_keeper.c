@@ -58,6 +58,7 @@ struct keeper {
 	struct ward wards[DAEMON_COUNT];
 	struct configuration_server configuration;
 	int notify; /* owned */
+	int lock;   /* owned; of the run directory */
 };
 
 /* --- Daemons that start and end. --- */
@@ -265,12 +266,12 @@ sockets_open(struct keeper *k, struct buf *why)
 {
 	const char *run_dir = k->children.run_dir;
 	char path[PLACE_PATH_MAX];
-	int lock = open(run_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
 	enum err err;
 
-	if (lock < 0)
+	k->lock = open(run_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (k->lock < 0)
 		return (place_error(why, "open", run_dir));
-	if (flock(lock, LOCK_EX | LOCK_NB) != 0) {
+	if (flock(k->lock, LOCK_EX | LOCK_NB) != 0) {
 		buf_printf(
 		    why, "%s has a keeper or a launcher already", run_dir);
 		return (ERR_REFUSED);

@@ -567,6 +567,48 @@ test_another_leader(void)
 }
 
 static void
+on_leader_told(void *arg, const struct answer *answer)
+{
+	struct arena arena = { 0 };
+	struct text leader = { 0 };
+
+	(void)arg;
+	CHECK_EQ(
+	    type_decode_all(&text_type, answer->body, &arena, &leader), ERR_OK);
+	set_text(&last_text, leader.value);
+	answers++;
+	arena_deinit(&arena);
+}
+
+static void
+leader_ask(void)
+{
+	edge_ask(as_httpd, METHOD_Status_Leader, &dc_specific_request_type,
+	    &(struct dc_specific_request){ 0 }, SECONDS(30), on_leader_told,
+	    NULL);
+}
+
+static void
+test_status_waits_a_moment_for_the_next_leader(void)
+{
+	begin("-server");
+	tell_follower(LEADER_1);
+	tell_follower("");
+	settle();
+	leader_ask();
+	CHECK(!turn_until(&answers, 1, 50));
+	tell_follower(LEADER_2);
+	CHECK(turn_until(&answers, 1, 3000));
+	CHECK(text_is(&last_text, LEADER_2));
+	tell_follower("");
+	settle();
+	leader_ask();
+	CHECK(turn_until(&answers, 2, 5000));
+	CHECK_EQ(last_text.size, 0);
+	end();
+}
+
+static void
 test_without_a_leader(void)
 {
 	struct instant began;
@@ -785,6 +827,7 @@ main(void)
 	RUN(test_stale_reads_want_a_contact);
 	RUN(test_which_calls_are_sent_again);
 	RUN(test_another_leader);
+	RUN(test_status_waits_a_moment_for_the_next_leader);
 	RUN(test_without_a_leader);
 	RUN(test_a_lease_saves_the_round);
 	RUN(test_a_blocking_read_moves_with_the_leader);

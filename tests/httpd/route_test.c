@@ -88,12 +88,12 @@ test_rows(void)
 	}
 	/* docs/consul/http.md has 115 patterns, and 143 pairs of pattern and
 	 * method. It counts /v1/query/ as 5 (GET, PUT, DELETE, execute,
-	 * explain), our table as 3. /v1/changes, /v1/rollback/, /v1/forget/ and
-	 * four below /v1/internal are our own; two of them have two methods.
-	 * /debug/pprof/ is one more.
+	 * explain), our table as 3. /v1/changes, /v1/rollback/, /v1/forget/,
+	 * /v1/agent/status, transfer-leader and four below /v1/internal are our
+	 * own; two of them have two methods. /debug/pprof/ is one more.
 	 */
-	CHECK_EQ(i, 115 + 7 + 1);
-	CHECK_EQ(pairs, 143 - 2 + 9 + 1);
+	CHECK_EQ(i, 115 + 9 + 1);
+	CHECK_EQ(pairs, 143 - 2 + 11 + 1);
 }
 
 int
