@@ -65,6 +65,8 @@ def without_tokens(f, primary_kind, kind):
     rules = boundaries(primary, secondary, client)
     legacy_token(primary, secondary)
     same(manage(secondary, "GET", "acl/policies"), [])
+    # The primary gives the legacy token its accessor a moment later.
+    soon(lambda: all(t["AccessorID"] for t in manage(primary, "GET", "acl/tokens")), True)
     same(manage(secondary, "GET", "acl/tokens"),
          [t for t in manage(primary, "GET", "acl/tokens") if not t["Local"]])
     same(outcome(client, MASTER, "acl/token", "PUT", {"Local": True}), "Local tokens are disabled")
