@@ -86,6 +86,17 @@ all_are() {
 		grep -cx "$1")" -eq 6 ]
 }
 
+has_no_jobs() {
+	[ -z "$(ctl list-jobs --no-legend --no-pager)" ]
+}
+
+# The target stops first and proconsul-setup last, which makes its folders again.
+stop_all() {
+	ctl stop proconsul.target
+	wait_until 40 has_no_jobs
+	all_are inactive
+}
+
 # is_new NAME PID: another process than PID runs daemon NAME, and is ready.
 is_new() {
 	[ "$(ctl show -p ActiveState --value "proconsul-$1")" = active ] || return 1
@@ -346,8 +357,7 @@ listeners() {
 }
 
 @test "a wrong configuration fails the start, which is retried" {
-	ctl stop proconsul.target
-	wait_until 30 all_are inactive
+	stop_all
 	configure extra <<<'log_level = {'
 	not ctl start proconsul.target
 	says proconsul-setup "Config validation failed: failed to parse /etc/proconsul.d/extra.hcl"
@@ -413,8 +423,7 @@ script_passes() {
 @test "the target stops cleanly, and starts again with its data" {
 	local begun
 	begun=$(now_ms)
-	ctl stop proconsul.target
-	wait_until 30 all_are inactive
+	stop_all
 	echo "# figure: stop of all: $(($(now_ms) - begun)) ms" >&3
 	[ "$(ctl is-system-running)" = running ]
 	[ -z "$(in_machine pgrep -f /usr/libexec/proconsul)" ]
@@ -426,8 +435,7 @@ script_passes() {
 
 @test "the units take over a Consul server's data" {
 	local data=/var/lib/proconsul
-	ctl stop proconsul.target
-	wait_until 20 all_are inactive
+	stop_all
 	in_machine sh -c "mv $data $data.kept && mkdir $data &&
 		tar -C $data --strip-components=1 -xz server && chown -R 12345 $data/*" \
 		<"$BATS_TEST_DIRNAME/../vectors/consul-1.8.7-data.tar.gz"
@@ -435,8 +443,7 @@ script_passes() {
 	wait_until 20 answers
 	[ "$(api GET /v1/kv/late/40?raw)" = 40 ]
 	in_machine proconsul audit -quiet
-	ctl stop proconsul.target
-	wait_until 20 all_are inactive
+	stop_all
 	in_machine sh -c "rm -r $data && mv $data.kept $data"
 	ctl start proconsul.target
 	wait_until 20 answers
@@ -483,6 +490,7 @@ script_passes() {
 	api PUT /v1/agent/leave
 	wait_until 40 all_are inactive
 	wait_until 30 unit_is proconsul.target inactive
+	wait_until 30 has_no_jobs
 	sleep 1
 	all_are inactive
 	[ "$(ctl is-system-running)" = running ]
@@ -513,8 +521,7 @@ unit_is() { # unit_is NAME STATE
 @test "a client leaves when the target is stopped, not when a daemon restarts" {
 	export PROCONSUL_RUN_DIR=$BATS_TEST_TMPDIR
 	chmod 711 "$BATS_RUN_TMPDIR" "$BATS_RUN_TMPDIR/test" "$BATS_TEST_TMPDIR"
-	ctl stop proconsul.target
-	wait_until 30 all_are inactive
+	stop_all
 	in_machine sh -c 'rm -r /var/lib/proconsul/*'
 	nsenter -t "$LEADER" -n "$PROCONSUL" agent -server -bootstrap-expect=1 -node=server \
 		-bind=127.0.0.2 -client=127.0.0.2 -data-dir="$BATS_TEST_TMPDIR/data" \
@@ -536,8 +543,7 @@ unit_is() { # unit_is NAME STATE
 	grep -q 'EventMemberLeave: client' "$BATS_TEST_TMPDIR/log"
 	all_are active
 	wait_until 40 member_is alive
-	ctl stop proconsul.target
-	wait_until 40 all_are inactive
+	stop_all
 	member_is left
 	kill "$server"
 	wait "$server" || :
@@ -572,8 +578,7 @@ packages_make() {
 @test "a package upgrade restarts the daemons one by one, and no write is lost" {
 	local install="dpkg --force-depends --force-confold -i" daemon pid
 	local load=$BATS_TEST_TMPDIR/load
-	ctl stop proconsul.target
-	wait_until 30 all_are inactive
+	stop_all
 	in_machine sh -c 'rm -rf /var/lib/proconsul/* /etc/proconsul.d/*'
 	packages_make
 	in_machine sh -c "$install /tmp/proconsul_1*.deb"
