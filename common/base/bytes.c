@@ -1,5 +1,6 @@
 /* Bytes: slices, buffers and readers; see bytes.h. */
 #include <assert.h>
+#include <endian.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -159,19 +160,24 @@ buf_reset(struct buf *b)
 	b->size = 0;
 }
 
-void
-buf_reserve(struct buf *b, size_t more)
+/* Not inlined, so that the callers stay small for the usual case. */
+static void __attribute__((noinline)) buf_grow(struct buf *b, size_t more)
 {
 	size_t capacity = b->capacity;
 
 	assert(more <= SIZE_MAX / 4 - b->size);
-	if (b->size + more <= capacity)
-		return;
 	if (capacity < BUF_CAPACITY_MIN)
 		capacity = BUF_CAPACITY_MIN;
 	while (capacity < b->size + more)
 		capacity *= 2;
 	buf_set_capacity(b, capacity);
+}
+
+void
+buf_reserve(struct buf *b, size_t more)
+{
+	if (more > b->capacity - b->size)
+		buf_grow(b, more);
 }
 
 void
@@ -230,35 +236,35 @@ buf_put_u8(struct buf *b, uint8_t value)
 void
 buf_put_be16(struct buf *b, uint16_t value)
 {
-	buf_put_u8(b, value >> 8);
-	buf_put_u8(b, value & 0xff);
+	value = htobe16(value);
+	buf_put(b, &value, sizeof(value));
 }
 
 void
 buf_put_be32(struct buf *b, uint32_t value)
 {
-	buf_put_be16(b, value >> 16);
-	buf_put_be16(b, value & 0xffff);
+	value = htobe32(value);
+	buf_put(b, &value, sizeof(value));
 }
 
 void
 buf_put_be64(struct buf *b, uint64_t value)
 {
-	buf_put_be32(b, value >> 32);
-	buf_put_be32(b, value & UINT32_MAX);
+	value = htobe64(value);
+	buf_put(b, &value, sizeof(value));
 }
 
 void
 buf_put_decimal(struct buf *b, uint64_t value)
 {
-	char digits[20];
-	size_t at = sizeof(digits);
+	size_t size = 1;
+	uint8_t *digits;
 
-	do {
-		digits[--at] = (char)('0' + value % 10);
-		value /= 10;
-	} while (value > 0);
-	buf_put(b, digits + at, sizeof(digits) - at);
+	for (uint64_t power = 10; size < 20 && value >= power; power *= 10)
+		size++;
+	digits = buf_extend(b, size);
+	for (; size > 0; value /= 10)
+		digits[--size] = (uint8_t)('0' + value % 10);
 }
 
 void

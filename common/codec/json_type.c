@@ -6,6 +6,7 @@
 
 #include "json.h"
 #include "msgpack.h"
+#include "room.h"
 #include "type_shape.h"
 #include "common/base/xmalloc.h"
 
@@ -241,46 +242,60 @@ put_value(struct buf *b, enum kind kind, const struct type *type,
 		put_container(b, kind, type, flags, at);
 }
 
-/* Append `"NAME":`. This is written directly, because most of JSON consists of
- * keys. */
-static void
-put_key(struct buf *b, const struct field *f)
+/* Append `"NAME":` after a comma or a brace. */
+static inline void
+put_key(struct buf *b, uint8_t before, const struct field *f)
 {
-	uint8_t *out = buf_extend(b, f->name_size + 3U);
+	uint8_t *at = room_begin(b, sizeof(f->name) + 4);
 
-	out[0] = '"';
-	memcpy(out + 1, f->name, f->name_size);
-	out[f->name_size + 1] = '"';
-	out[f->name_size + 2] = ':';
+	*at++ = before;
+	*at++ = '"';
+	/* A copy of a constant size takes no call. */
+	memcpy(at, f->name, sizeof(f->name));
+	at += f->name_size;
+	*at++ = '"';
+	*at++ = ':';
+	room_end(b, at);
+}
+
+static inline bool
+is_printed(const struct slot *slot, const void *value)
+{
+	const struct field *f = slot->field;
+
+	return (slot->is_in_json && ((f->flags & JSON_OMITEMPTY) == 0 ||
+					!kind_is_empty(f->kind, value)));
 }
 
 static void
 put_struct(
     struct buf *b, const struct type *type, unsigned mode, const void *object)
 {
-	const struct shape *shape = type_shape(type);
-	bool is_first = true;
+	const struct shape shape = *type_shape(type);
+	bool is_bare = type->is_bare;
+	uint8_t before = '{';
 
-	if (!type->is_bare)
-		buf_put_u8(b, '{');
-	for (size_t i = 0; i < shape->count; i++) {
-		const struct slot *slot = &shape->wire[shape->declared[i]];
+	for (size_t i = 0; i < shape.count; i++) {
+		const struct slot *slot = &shape.wire[shape.declared[i]];
 		const struct field *f = slot->field;
 		const void *at = (const char *)object + slot->offset;
 
-		if (!slot->is_in_json || ((f->flags & JSON_OMITEMPTY) != 0 &&
-					     kind_is_empty(f->kind, at)))
+		if (!is_printed(slot, at))
 			continue;
-		if (!is_first)
-			buf_put_u8(b, ',');
-		is_first = false;
-		if (!type->is_bare) {
-			put_key(b, f);
-		}
-		put_value(b, f->kind, slot->type, f->flags | mode, at);
+		if (!is_bare)
+			put_key(b, before, f);
+		before = ',';
+		/* Most values are texts. */
+		if (f->kind == KIND_STR)
+			json_put_text(b, *(const struct slice *)at);
+		else
+			put_value(b, f->kind, slot->type, f->flags | mode, at);
 	}
-	if (!type->is_bare)
-		buf_put_u8(b, '}');
+	if (is_bare)
+		return;
+	if (before == '{')
+		buf_put_u8(b, '{');
+	buf_put_u8(b, '}');
 }
 
 void

@@ -7,6 +7,10 @@
 
 #include "common/base/base64.h"
 #include "json_syntax.h"
+#include "room.h"
+
+/* A word with this byte eight times. */
+#define EACH(byte) (UINT64_C(0x0101010101010101) * (byte))
 
 /* Returns the size of the UTF-8 sequence at the start of s, or 0 if it is
  * invalid. */
@@ -98,22 +102,72 @@ is_plain(uint8_t c)
 		c != '>' && c != '&');
 }
 
+/* Returns whether all eight bytes are ASCII that needs no escape. Each term
+ * sets the high bit of a byte that it looks for. A term may set others too, but
+ * only if there is a byte that is not plain. */
+static inline bool
+is_plain_word(uint64_t word)
+{
+	uint64_t control = word - EACH(' ');
+	uint64_t quote_or_and = ((word | EACH(4)) ^ EACH('&')) - EACH(1);
+	uint64_t angle = ((word | EACH(2)) ^ EACH('>')) - EACH(1);
+	uint64_t backslash = (word ^ EACH('\\')) - EACH(1);
+
+	return (((word | control | quote_or_and | angle | backslash) &
+		    EACH(0x80)) == 0);
+}
+
+/* Copy the start of a text that needs no escapes, and return
+ * its size. The last step overlaps the one before, so none reads beyond the
+ * text. */
+static inline size_t
+copy_plain(uint8_t *to, struct slice s)
+{
+	uint32_t first, last;
+	uint64_t word;
+	size_t size = 0;
+
+	while (s.size >= 8 && size < s.size) {
+		size_t at = size + 8 <= s.size ? size : s.size - 8;
+
+		memcpy(&word, s.data + at, 8);
+		if (!is_plain_word(word))
+			break;
+		memcpy(to + at, &word, 8);
+		size = at + 8;
+	}
+	if (s.size >= 4 && s.size < 8) {
+		memcpy(&first, s.data, 4);
+		memcpy(&last, s.data + s.size - 4, 4);
+		memcpy(to, &first, 4);
+		memcpy(to + s.size - 4, &last, 4);
+		if (is_plain_word((uint64_t)first << 32 | last))
+			return (s.size);
+	}
+	for (; size < s.size && is_plain(s.data[size]); size++)
+		to[size] = s.data[size];
+	return (size);
+}
+
 void
 json_put_text(struct buf *b, struct slice s)
 {
-	buf_reserve(b, s.size + 2);
-	buf_put_u8(b, '"');
-	while (s.size > 0) {
-		size_t plain = 0;
+	uint8_t *at = room_begin(b, s.size + 2);
 
-		while (plain < s.size && is_plain(s.data[plain]))
-			plain++;
-		buf_put(b, s.data, plain);
+	*at++ = '"';
+	for (;;) {
+		size_t plain = copy_plain(at, s);
+
+		at += plain;
+		if (plain == s.size)
+			break;
+		room_end(b, at);
 		s = slice_tail(s, plain);
-		if (s.size > 0)
-			s = slice_tail(s, put_rune(b, s));
+		s = slice_tail(s, put_rune(b, s));
+		at = room_begin(b, s.size + 1);
 	}
-	buf_put_u8(b, '"');
+	*at++ = '"';
+	room_end(b, at);
 }
 
 /* The shortest digits that read back as the same number, with the exponent
@@ -161,8 +215,7 @@ static void
 put_new_line(struct buf *b, unsigned blanks)
 {
 	buf_put_u8(b, '\n');
-	for (unsigned i = 0; i < blanks; i++)
-		buf_put_u8(b, ' ');
+	memset(buf_extend(b, blanks), ' ', blanks);
 }
 
 /* Returns the size of the quoted string at the start of s, including the

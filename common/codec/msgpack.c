@@ -1,25 +1,11 @@
 /* msgpack in Consul's dialect; see msgpack.h. */
+#include <endian.h>
 #include <string.h>
 
 #include "common/base/limits.h"
 #include "msgpack.h"
-
-#define FIX_MAP	  0x80
-#define FIX_ARRAY 0x90
-#define FIX_RAW	  0xa0
-#define NIL	  0xc0
-#define FALSE_	  0xc2
-#define TRUE_	  0xc3
-#define BIN8	  0xc4
-#define FLOAT32	  0xca
-#define FLOAT64	  0xcb
-#define UINT8	  0xcc
-#define INT8	  0xd0
-#define STR8	  0xd9
-#define RAW16	  0xda
-#define ARRAY16	  0xdc
-#define MAP16	  0xde
-#define FIX_MINUS 0xe0
+#include "msgpack_leads.h"
+#include "room.h"
 
 void
 pack_nil(struct buf *b)
@@ -34,17 +20,16 @@ pack_bool(struct buf *b, bool value)
 }
 
 /* Append `lead` and the lowest 1 << power bytes of value, big-endian. */
-static void
+static inline void
 put_wide(struct buf *b, uint8_t lead, unsigned power, uint64_t value)
 {
 	size_t size = (size_t)1 << power;
-	uint8_t *out = buf_extend(b, size + 1);
+	uint8_t *at = room_begin(b, 1 + size);
 
-	out[0] = lead;
-	for (size_t i = size; i > 0; i--) {
-		out[i] = value & 0xff;
-		value >>= 8;
-	}
+	value = htobe64(value << (64 - 8 * size));
+	*at++ = lead;
+	memcpy(at, &value, size);
+	room_end(b, at + size);
 }
 
 void
@@ -105,8 +90,16 @@ put_length(
 void
 pack_raw(struct buf *b, struct slice raw)
 {
-	put_length(b, FIX_RAW, 32, RAW16, raw.size);
-	buf_put_slice(b, raw);
+	uint8_t *at;
+
+	if (raw.size > FIX_RAW_BYTES_MAX) {
+		put_length(b, FIX_RAW, FIX_RAW_BYTES_MAX + 1, RAW16, raw.size);
+		buf_put_slice(b, raw);
+		return;
+	}
+	at = room_begin(b, 1 + raw.size);
+	*at++ = FIX_RAW | (uint8_t)raw.size;
+	room_end(b, room_put(at, raw));
 }
 
 void
@@ -127,11 +120,26 @@ pack_map(struct buf *b, size_t count)
 	put_length(b, FIX_MAP, 16, MAP16, count);
 }
 
+/* Like read_bytes(), but inlined. */
+static inline struct slice
+take(struct reader *rd, size_t size)
+{
+	struct slice head = { rd->rest.data, size };
+
+	if (size > rd->rest.size) {
+		reader_fail(rd);
+		return ((struct slice){ 0 });
+	}
+	rd->rest.data += size;
+	rd->rest.size -= size;
+	return (head);
+}
+
 /* Read 1 << power bytes, big-endian. */
-static uint64_t
+static inline uint64_t
 read_wide(struct reader *rd, unsigned power)
 {
-	struct slice s = read_bytes(rd, (size_t)1 << power);
+	struct slice s = take(rd, (size_t)1 << power);
 	uint64_t value = 0;
 
 	for (size_t i = 0; i < s.size; i++)
@@ -173,8 +181,8 @@ unpack_signed(struct reader *rd, unsigned power)
 static struct unpacked
 unpack_sized_raw(struct reader *rd, size_t size)
 {
-	return ((struct unpacked){
-	    .token = TOKEN_RAW, .as.raw = read_bytes(rd, size) });
+	return (
+	    (struct unpacked){ .token = TOKEN_RAW, .as.raw = take(rd, size) });
 }
 
 /* Every element has at least one byte, so a larger count is invalid. */
@@ -261,7 +269,7 @@ unpack(struct reader *rd)
 		return (u);
 	}
 	lead = rd->rest.data[0];
-	rd->rest = slice_tail(rd->rest, 1);
+	take(rd, 1);
 	if (lead < NIL || lead >= FIX_MINUS)
 		u = unpack_fix(rd, lead);
 	else
@@ -281,31 +289,55 @@ unpack_peek(const struct reader *rd)
 	return (unpack(&copy).token);
 }
 
+/* Skip up to `count` tokens that their first byte tells all about, as most do.
+ * Returns how many of `count` are left. */
+static size_t
+skip_short(struct reader *rd, size_t count)
+{
+	struct slice rest = rd->rest;
+
+	for (; count > 0 && rest.size > 0; count--) {
+		uint8_t lead = rest.data[0];
+		size_t size = 1;
+
+		if (lead >= FIX_RAW && lead < NIL)
+			size += lead - FIX_RAW;
+		else if (lead >= FIX_MAP && lead != NIL && lead != FALSE_)
+			break;
+		if (size > rest.size)
+			break;
+		rest.data += size;
+		rest.size -= size;
+	}
+	rd->rest = rest;
+	return (count);
+}
+
+/* Skip `count` objects, which are in `depth` - 1 arrays and maps. */
+static void
+skip_objects(struct reader *rd, size_t count, unsigned depth)
+{
+	while (!rd->has_failed && (count = skip_short(rd, count)) > 0) {
+		struct unpacked u = unpack(rd);
+
+		count--;
+		if (u.token != TOKEN_ARRAY && u.token != TOKEN_MAP)
+			continue;
+		if (depth == TYPE_DEPTH_MAX)
+			reader_fail(rd);
+		else
+			skip_objects(rd,
+			    u.token == TOKEN_MAP ? u.as.count * 2 : u.as.count,
+			    depth + 1);
+	}
+}
+
 struct slice
 unpack_object(struct reader *rd)
 {
-	size_t left[TYPE_DEPTH_MAX]; /* remaining objects at each depth */
 	struct slice start = rd->rest;
-	unsigned depth = 1;
 
-	left[0] = 1;
-	while (depth > 0 && !rd->has_failed) {
-		struct unpacked u;
-
-		if (left[depth - 1]-- == 0) {
-			depth--;
-			continue;
-		}
-		u = unpack(rd);
-		if (u.token != TOKEN_ARRAY && u.token != TOKEN_MAP)
-			continue;
-		if (depth == TYPE_DEPTH_MAX) {
-			reader_fail(rd);
-			break;
-		}
-		left[depth++] =
-		    u.token == TOKEN_MAP ? u.as.count * 2 : u.as.count;
-	}
+	skip_objects(rd, 1, 1);
 	if (rd->has_failed)
 		return ((struct slice){ 0 });
 	return (slice_head(start, start.size - rd->rest.size));
@@ -370,8 +402,14 @@ unpack_float(struct reader *rd)
 struct slice
 unpack_raw(struct reader *rd)
 {
-	struct unpacked u = unpack(rd);
+	uint8_t lead = rd->rest.size > 0 ? rd->rest.data[0] : 0;
+	struct unpacked u;
 
+	if (lead >= FIX_RAW && lead < NIL) { /* as most are */
+		take(rd, 1);
+		return (take(rd, lead - FIX_RAW));
+	}
+	u = unpack(rd);
 	if (u.token == TOKEN_RAW)
 		return (u.as.raw);
 	if (u.token != TOKEN_NIL)

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "msgpack.h"
+#include "msgpack_leads.h"
 #include "type_shape.h"
 
 #define TIME_BYTES   15
@@ -34,15 +35,26 @@ decode_fail(struct decoder *d, enum err err)
 static void *
 decode_alloc(struct decoder *d, size_t count, size_t size)
 {
-	size_t left = 0;
+	size_t left = 0, bytes;
 
 	if (d->arena_bytes_max > d->arena->size)
 		left = d->arena_bytes_max - d->arena->size;
-	if (size > 0 && count > left / size) {
+	if (__builtin_mul_overflow(count, size, &bytes) || bytes > left) {
 		decode_fail(d, ERR_TOO_BIG);
 		return (NULL);
 	}
-	return (arena_array(d->arena, count, size));
+	return (arena_alloc(d->arena, bytes));
+}
+
+/* Read a nil, if that is next. */
+static bool
+decode_nil(struct reader *rd)
+{
+	if (rd->rest.size == 0 || rd->rest.data[0] != NIL)
+		return (false);
+	rd->rest.data++;
+	rd->rest.size--;
+	return (true);
 }
 
 static struct slice
@@ -81,20 +93,14 @@ decode_time(struct decoder *d, struct wire_time *out, bool is_pointer)
 static struct slice
 decode_any(struct decoder *d)
 {
-	struct slice object = unpack_object(d->rd);
-
-	if (unpack_peek(&(struct reader){ .rest = object }) == TOKEN_NIL)
-		return ((struct slice){ 0 });
-	return (object);
+	return (decode_nil(d->rd) ? (struct slice){ 0 } : unpack_object(d->rd));
 }
 
 static void
 decode_pointer(struct decoder *d, const struct type *type, void **out)
 {
-	if (unpack_peek(d->rd) == TOKEN_NIL) {
-		unpack(d->rd);
+	if (decode_nil(d->rd))
 		return;
-	}
 	*out = decode_alloc(d, 1, type->size);
 	if (*out != NULL)
 		decode_type(d, type, *out);
@@ -150,10 +156,12 @@ decode_container(struct decoder *d, enum kind kind, const struct type *type,
     size_t limit, struct any_list *out)
 {
 	bool is_list = kind_rows[kind].form == FORM_LIST;
-	bool is_nil = unpack_peek(d->rd) == TOKEN_NIL;
-	size_t count = is_list ? unpack_array(d->rd) : unpack_map(d->rd);
+	size_t count;
 
-	if (is_nil || d->rd->has_failed)
+	if (decode_nil(d->rd))
+		return (false);
+	count = is_list ? unpack_array(d->rd) : unpack_map(d->rd);
+	if (d->rd->has_failed)
 		return (false);
 	if (count > (limit == 0 ? TYPE_ELEMENTS_MAX : limit)) {
 		decode_fail(d, ERR_TOO_BIG);
@@ -224,32 +232,19 @@ decode_slot(struct decoder *d, const struct slot *slot, void *object)
 	    (char *)object + slot->offset);
 }
 
-static bool
-slot_is(const struct slot *slot, struct slice name)
-{
-	return (slot->field->name_size == name.size &&
-		memcmp(slot->field->name, name.data, name.size) == 0);
-}
-
-/* Find a field by name. Real peers send sorted keys, so the next field is
- * nearly always the one at the cursor. */
 static const struct slot *
-slot_find(const struct shape *shape, struct slice name, size_t *cursor)
+slot_find(const struct shape *shape, struct slice name)
 {
 	size_t low = 0, high = shape->wire_count;
 
 	assert(shape->wire != NULL);
-	if (*cursor < shape->wire_count && slot_is(&shape->wire[*cursor], name))
-		return (&shape->wire[(*cursor)++]);
 	while (low < high) {
 		size_t middle = low + (high - low) / 2;
 		int order =
 		    slice_compare(name, field_name(shape->wire[middle].field));
 
-		if (order == 0) {
-			*cursor = middle + 1;
+		if (order == 0)
 			return (&shape->wire[middle]);
-		}
 		if (order < 0)
 			high = middle;
 		else
@@ -258,37 +253,109 @@ slot_find(const struct shape *shape, struct slice name, size_t *cursor)
 	return (NULL);
 }
 
-/* Read a key, with a fast path for short ones, which are by far the most
- * frequent texts. */
-static struct slice
-decode_key(struct reader *rd)
+/* Like memcmp() == 0, but without a call: names are a few words long. */
+static inline bool
+is_same_name(const uint8_t *a, const char *b, size_t size)
 {
-	struct slice rest = rd->rest;
-	size_t size;
+	if (size >= 8) {
+		for (size_t i = 0; i < size - 8; i += 8)
+			if (memcmp(a + i, b + i, 8) != 0)
+				return (false);
+		return (memcmp(a + size - 8, b + size - 8, 8) == 0);
+	}
+	if (size >= 4)
+		return (memcmp(a, b, 4) == 0 &&
+			memcmp(a + size - 4, b + size - 4, 4) == 0);
+	while (size > 0 && a[size - 1] == (uint8_t)b[size - 1])
+		size--;
+	return (size == 0);
+}
 
-	if (rest.size == 0 || (rest.data[0] & 0xe0) != 0xa0)
-		return (unpack_raw(rd));
-	size = rest.data[0] & 0x1f;
-	if (size >= rest.size)
-		return (unpack_raw(rd));
-	rd->rest = slice(rest.data + 1 + size, rest.size - 1 - size);
-	return (slice(rest.data + 1, size));
+/* Returns whether the field's name comes next, as a short text, and at least
+ * one byte after it. */
+static inline bool
+is_next_key(struct slice rest, const struct field *f)
+{
+	size_t size = f->name_size;
+
+	return (size <= FIX_RAW_BYTES_MAX && rest.size > 1 + size &&
+		rest.data[0] == FIX_RAW + size &&
+		is_same_name(rest.data + 1, f->name, size));
+}
+
+/* Read a value whose first byte tells all about it, as most do. Returns its
+ * size, or 0 for any other value. `rest` is not empty. */
+static inline size_t
+decode_short(struct slice rest, const struct field *f, void *at)
+{
+	uint8_t lead = rest.data[0];
+	size_t size = (size_t)lead - FIX_RAW;
+
+	if (f->kind == KIND_STR) {
+		if (size > FIX_RAW_BYTES_MAX || size >= rest.size ||
+		    (size > f->limit && f->limit != 0))
+			return (0);
+		*(struct slice *)at = (struct slice){ rest.data + 1, size };
+		return (1 + size);
+	}
+	if (lead < FIX_MAP && kind_is_integer(f->kind))
+		*(uint64_t *)at = lead;
+	else if (f->kind == KIND_BOOL && (lead == FALSE_ || lead == TRUE_))
+		*(bool *)at = lead == TRUE_;
+	else if (lead != NIL || kind_rows[f->kind].form == FORM_ONE)
+		return (0);
+	return (1);
+}
+
+/* Read fields as long as they come in the order of the slots up to `end`, which
+ * is that of real peers. Returns the first slot that was not read. */
+static const struct slot *
+decode_in_order(struct decoder *d, const struct slot *slot,
+    const struct slot *end, void *object)
+{
+	struct slice rest = d->rd->rest;
+
+	for (; slot < end && is_next_key(rest, slot->field); slot++) {
+		size_t size = 1 + (size_t)slot->field->name_size;
+
+		rest = (struct slice){ rest.data + size, rest.size - size };
+		size = decode_short(
+		    rest, slot->field, (char *)object + slot->offset);
+		rest = (struct slice){ rest.data + size, rest.size - size };
+		if (size == 0) {
+			d->rd->rest = rest;
+			decode_slot(d, slot, object);
+			rest = d->rd->rest; /* empty after a failure */
+		}
+	}
+	d->rd->rest = rest;
+	return (slot);
 }
 
 static void
 decode_fields(
     struct decoder *d, const struct shape *shape, size_t count, void *object)
 {
-	size_t cursor = 0;
+	const struct slot *next = shape->wire, *slot;
 
-	for (size_t i = 0; i < count && !d->rd->has_failed; i++) {
-		struct slice name = decode_key(d->rd);
-		const struct slot *slot = slot_find(shape, name, &cursor);
+	if (count > 0 && d->depth == TYPE_DEPTH_MAX)
+		next += shape->wire_count; /* let decode_value() refuse */
+	while (count > 0 && !d->rd->has_failed) {
+		size_t left = (size_t)(shape->wire + shape->wire_count - next);
 
-		if (slot == NULL)
+		slot = decode_in_order(
+		    d, next, next + (left < count ? left : count), object);
+		count -= (size_t)(slot - next);
+		next = slot;
+		if (count-- == 0)
+			break;
+		slot = slot_find(shape, unpack_raw(d->rd));
+		if (slot == NULL) {
 			unpack_object(d->rd);
-		else
+		} else {
 			decode_slot(d, slot, object);
+			next = slot + 1;
+		}
 	}
 }
 

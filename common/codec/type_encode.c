@@ -3,7 +3,12 @@
 #include <string.h>
 
 #include "msgpack.h"
+#include "msgpack_leads.h"
+#include "room.h"
 #include "type_shape.h"
+
+/* A key and a value that are both short. */
+#define SHORT_PAIR_BYTES (2 * (1 + FIX_RAW_BYTES_MAX))
 
 static void encode_value(
     struct buf *, enum kind, const struct type *, const void *);
@@ -15,7 +20,7 @@ encode_time(struct buf *b, const struct wire_time *t)
 	static const struct wire_time zero = { .zone_minutes = -1 };
 	const struct wire_time *source = t->is_set ? t : &zero;
 
-	buf_put_u8(b, 0xa0 | 15);
+	buf_put_u8(b, FIX_RAW | 15);
 	buf_put_u8(b, 1);
 	buf_put_be64(b, (uint64_t)source->seconds);
 	buf_put_be32(b, (uint32_t)source->ns);
@@ -148,37 +153,69 @@ encode_value(
 	}
 }
 
-/* Append a key, with a fast path for short ones, which are by far the most
- * frequent texts. */
-static void
-encode_key(struct buf *b, const struct field *f)
+/* Write a value whose first byte tells all about it, as most do. Returns its
+ * end, or NULL for any other value. */
+static inline uint8_t *
+encode_short(uint8_t *at, enum kind kind, const void *value)
 {
-	uint8_t *out;
+	/* Each is only valid for its kinds. */
+	const struct slice *text = value;
+	const uint64_t *number = value;
 
-	if (f->name_size >= 32) {
-		pack_raw(b, field_name(f));
-		return;
+	if (kind == KIND_STR) {
+		if (text->size > FIX_RAW_BYTES_MAX)
+			return (NULL);
+		*at = FIX_RAW | (uint8_t)text->size;
+		return (room_put(at + 1, *text));
 	}
-	out = buf_extend(b, f->name_size + 1U);
-	out[0] = 0xa0 | f->name_size; /* the length fits the lead byte */
-	memcpy(out + 1, f->name, f->name_size);
+	if (kind == KIND_BOOL)
+		*at = *(const bool *)value ? TRUE_ : FALSE_;
+	else if (kind_is_integer(kind) && *number < FIX_MAP)
+		*at = (uint8_t)*number;
+	else if (kind_rows[kind].form != FORM_ONE &&
+		 ((const struct any_list *)value)->items == NULL)
+		*at = NIL;
+	else
+		return (NULL);
+	return (at + 1);
+}
+
+static inline void
+encode_field(struct buf *b, const struct slot *slot, const void *object)
+{
+	const struct field *f = slot->field;
+	const void *value = (const char *)object + slot->offset;
+	uint8_t *at, *end = NULL;
+
+	if (f->name_size > FIX_RAW_BYTES_MAX) {
+		pack_raw(b, field_name(f));
+	} else {
+		at = room_begin(b, SHORT_PAIR_BYTES);
+		*at++ = FIX_RAW | f->name_size;
+		/* A copy of a constant size takes no call. */
+		memcpy(at, f->name, FIX_RAW_BYTES_MAX + 1);
+		at += f->name_size;
+		end = encode_short(at, f->kind, value);
+		room_end(b, end != NULL ? end : at);
+	}
+	if (end == NULL)
+		encode_value(b, f->kind, slot->type, value);
 }
 
 static void
 encode_rows(const struct type *type, const void *object, struct buf *b)
 {
 	const struct shape *shape = type_shape(type);
+	const struct slot *slot = shape->wire, *end = slot + shape->wire_count;
 
-	if (!type->is_bare)
-		pack_map(b, shape->wire_count);
-	for (size_t i = 0; i < shape->wire_count; i++) {
-		const struct slot *slot = &shape->wire[i];
-
-		if (!type->is_bare)
-			encode_key(b, slot->field);
+	if (type->is_bare) {
 		encode_value(b, slot->field->kind, slot->type,
 		    (const char *)object + slot->offset);
+		return;
 	}
+	pack_map(b, shape->wire_count);
+	for (; slot < end; slot++)
+		encode_field(b, slot, object);
 }
 
 static void

@@ -171,14 +171,10 @@ shape_free(struct shape *shape)
 }
 
 const struct shape *
-type_shape(const struct type *type)
+type_shape_make(const struct type *type)
 {
-	struct shape *shape = __atomic_load_n(type->shape, __ATOMIC_ACQUIRE);
-	struct shape *made;
+	struct shape *shape = NULL, *made = shape_new(type);
 
-	if (shape != NULL)
-		return (shape);
-	made = shape_new(type);
 	/* If another thread was faster, use its shape. */
 	if (__atomic_compare_exchange_n(type->shape, &shape, made, false,
 		__ATOMIC_ACQ_REL, __ATOMIC_ACQUIRE))
@@ -200,30 +196,4 @@ type_offset(const struct type *type, enum kind kind, const char *name)
 			return (slot->offset);
 	}
 	return (SIZE_MAX);
-}
-
-bool
-kind_is_empty(enum kind kind, const void *at)
-{
-	if (kind_rows[kind].form != FORM_ONE)
-		return (((const struct any_list *)at)->count == 0);
-	switch (kind) {
-	case KIND_BOOL:
-		return (!*(const bool *)at);
-	case KIND_U64:
-	case KIND_INT:
-	case KIND_DURATION:
-		return (*(const uint64_t *)at == 0);
-	case KIND_FLOAT:
-		return (*(const double *)at == 0);
-	case KIND_TIME_PTR:
-		return (!((const struct wire_time *)at)->is_set);
-	case KIND_PTR:
-		return (*(const void *const *)at == NULL);
-	case KIND_TIME:
-	case KIND_STRUCT:
-		return (false);
-	default: /* strings, and values that stay encoded */
-		return (((const struct slice *)at)->size == 0);
-	}
 }

@@ -37,14 +37,10 @@ struct kind_row {
 
 extern const struct kind_row kind_rows[];
 
-/* Never fails; the result is never freed. */
-const struct shape *type_shape(const struct type *);
+const struct shape *type_shape_make(const struct type *); /* for type_shape() */
 /* Size of one element of a list or map of this kind; for a map, key
  * included. */
 size_t kind_element_size(enum kind, const struct type *);
-/* True for the zero value, which Go's omitempty leaves out; false for any
- * struct. */
-bool kind_is_empty(enum kind, const void *value);
 /* Offset of the value in a map's entry. */
 #define ENTRY_VALUE_OFFSET sizeof(struct slice)
 
@@ -60,10 +56,55 @@ struct any_list {
 	size_t count;
 };
 
+/* Never fails; the result is never freed. */
+static inline const struct shape *
+type_shape(const struct type *type)
+{
+	const struct shape *shape =
+	    __atomic_load_n(type->shape, __ATOMIC_ACQUIRE);
+
+	return (shape != NULL ? shape : type_shape_make(type));
+}
+
+/* Returns whether values of the kind are integers of 64 bits in C. */
+static inline bool
+kind_is_integer(enum kind kind)
+{
+	return (kind == KIND_U64 || kind == KIND_INT || kind == KIND_DURATION);
+}
+
+/* True for the zero value, which Go's omitempty leaves out; false for any
+ * struct. */
+static inline bool
+kind_is_empty(enum kind kind, const void *at)
+{
+	if (kind_rows[kind].form != FORM_ONE)
+		return (((const struct any_list *)at)->count == 0);
+	switch (kind) {
+	case KIND_BOOL:
+		return (!*(const bool *)at);
+	case KIND_U64:
+	case KIND_INT:
+	case KIND_DURATION:
+		return (*(const uint64_t *)at == 0);
+	case KIND_FLOAT:
+		return (*(const double *)at == 0);
+	case KIND_TIME_PTR:
+		return (!((const struct wire_time *)at)->is_set);
+	case KIND_PTR:
+		return (*(const void *const *)at == NULL);
+	case KIND_TIME:
+	case KIND_STRUCT:
+		return (false);
+	default: /* strings, and values that stay encoded */
+		return (((const struct slice *)at)->size == 0);
+	}
+}
+
 static inline struct slice
 field_name(const struct field *f)
 {
-	return (slice(f->name, f->name_size));
+	return ((struct slice){ (const uint8_t *)f->name, f->name_size });
 }
 
 #endif

@@ -88,6 +88,24 @@ test_integers_both_ways(void)
 }
 
 static void
+test_decimals(void)
+{
+	struct buf b = { 0 };
+	const uint64_t values[] = { 0, 9, 10, 99, 100,
+		UINT64_C(9999999999999999999), UINT64_C(10000000000000000000),
+		UINT64_MAX };
+
+	for (size_t i = 0; i < sizeof(values) / sizeof(values[0]); i++) {
+		buf_put_decimal(&b, values[i]);
+		buf_put_u8(&b, ' ');
+	}
+	CHECK(slice_is(buf_slice(&b),
+	    "0 9 10 99 100 9999999999999999999 "
+	    "10000000000000000000 18446744073709551615 "));
+	buf_deinit(&b);
+}
+
+static void
 test_reader_remembers_failure(void)
 {
 	struct reader rd = reader(SLICE("\x01\x02\x03"));
@@ -109,6 +127,7 @@ main(void)
 	RUN(test_slice_find);
 	RUN(test_buf_grows);
 	RUN(test_integers_both_ways);
+	RUN(test_decimals);
 	RUN(test_reader_remembers_failure);
 	return (tap_done());
 }

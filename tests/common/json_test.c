@@ -441,6 +441,36 @@ test_out_texts(void)
 	buf_deinit(&b);
 }
 
+/* Texts are checked a word at a time: no byte may slip through at any place. */
+static void
+check_out_byte(uint8_t byte, size_t place, size_t size)
+{
+	struct buf text = { 0 }, alone = { 0 }, b = { 0 };
+	struct slice out, escape;
+
+	buf_set_capacity(&text, size);
+	memset(buf_extend(&text, size), 'x', size);
+	text.data[place] = byte;
+	json_put_text(&alone, slice(&byte, 1));
+	json_put_text(&b, buf_slice(&text));
+	escape = slice(alone.data + 1, alone.size - 2);
+	out = buf_slice(&b);
+	CHECK_EQ(out.size, size + 1 + escape.size);
+	CHECK(slice_starts_with(slice_tail(out, 1 + place), escape));
+	buf_deinit(&text);
+	buf_deinit(&alone);
+	buf_deinit(&b);
+}
+
+static void
+test_out_every_byte(void)
+{
+	for (size_t size = 1; size <= 25; size++)
+		for (size_t place = 0; place < size; place++)
+			for (unsigned byte = 0; byte <= UINT8_MAX; byte++)
+				check_out_byte((uint8_t)byte, place, size);
+}
+
 static void
 check_float(double value, const char *expected)
 {
@@ -601,6 +631,7 @@ main(void)
 	RUN(test_service_in);
 	RUN(test_config_dialect);
 	RUN(test_out_texts);
+	RUN(test_out_every_byte);
 	RUN(test_out_floats);
 	RUN(test_out_dir_entry);
 	RUN(test_out_times);

@@ -142,6 +142,29 @@ test_limits_of_rows(void)
 	CHECK_EQ(DECODE("\x81\xa4Tags\x94\xa0\xa0\xa0\xa0", &s), ERR_TOO_BIG);
 }
 
+/* Fields that come in their order are read another way than others. */
+static void
+test_fields_in_order(void)
+{
+	struct small s = { .name = SLICE("12345678"), .indexes = { 127, 128 } };
+	struct small again;
+	struct buf b = { 0 };
+
+	type_encode(&small_type, &s, &b);
+	CHECK_EQ(decode((const char *)b.data, b.size, &again), ERR_OK);
+	CHECK(type_equal(&small_type, &s, &again));
+	for (size_t size = 0; size < b.size; size++)
+		CHECK_EQ(
+		    decode((const char *)b.data, size, &again), ERR_INVALID);
+	b.data[0]--; /* the last field is not of the map */
+	CHECK_EQ(decode((const char *)b.data, b.size, &again), ERR_INVALID);
+	s.name = SLICE("123456789");
+	buf_reset(&b);
+	type_encode(&small_type, &s, &b);
+	CHECK_EQ(decode((const char *)b.data, b.size, &again), ERR_TOO_BIG);
+	buf_deinit(&b);
+}
+
 static void
 test_depth(void)
 {
@@ -312,6 +335,7 @@ main(void)
 	RUN(test_nil_and_empty_differ);
 	RUN(test_wrong_kinds);
 	RUN(test_limits_of_rows);
+	RUN(test_fields_in_order);
 	RUN(test_depth);
 	RUN(test_memory_is_bounded);
 	RUN(test_any_is_verbatim);
