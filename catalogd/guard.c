@@ -1,7 +1,6 @@
 /* Replaces libc functions that nanomsg calls (recvmsg, close and others), to
  * check what its peers send; see common/ipc/ipc_guard.h. */
 #include <errno.h>
-#include <nanomsg/pair.h>
 #include <pthread.h>
 #include <stdatomic.h>
 #include <stdint.h>
@@ -14,11 +13,9 @@
 #include "common/base/clock.h"
 #include "common/base/limits.h"
 #include "common/base/wiring.h"
+#include "common/ipc/ipc_direct.h"
 #include "guard.h"
 
-#define GREETING_SIZE 8
-#define HEAD_SIZE     9 /* type, size */
-#define TYPE_NORMAL   1
 /* A guarded process has about thirty descriptors and these connections. */
 #define FDS_MAX 256
 /* If a process blocks an edge for good, catalogd restarts to free it when a
@@ -26,16 +23,6 @@
  * process that blocks the edge do not count, so that it cannot restart us in a
  * loop. */
 #define TAKEN_HOLD SECONDS(10)
-
-/* ThreadSanitizer must see descriptors come and go, or it takes two with the
- * same number for one. */
-#ifdef __SANITIZE_THREAD__
-int __interceptor_accept4(int, struct sockaddr *, socklen_t *, int);
-int __interceptor_close(int);
-#define REAL(name, ...) __interceptor_##name(__VA_ARGS__)
-#else
-#define REAL(name, ...) ((int)syscall(SYS_##name, __VA_ARGS__))
-#endif
 
 struct guard {
 	void (*on_breach)(void *arg, const char *what, pid_t);
@@ -52,13 +39,10 @@ struct guard {
 
 struct connection {
 	struct guard *guard; /* NULL: not guarded */
-	uint64_t body_left;  /* of the message being received */
+	struct transport transport;
 	pid_t pid;
-	uint8_t head_size;
-	bool has_greeted;
 	bool has_settled; /* nanomsg has read past the greeting */
 	bool is_broken;
-	uint8_t head[HEAD_SIZE];
 };
 
 static struct guard guards[DAEMON_COUNT];
@@ -148,61 +132,6 @@ const struct guard_calls edge_guard = {
 
 /* --- Bytes. --- */
 
-static uint64_t
-size_of_head(const uint8_t head[HEAD_SIZE])
-{
-	uint64_t size = 0;
-
-	for (size_t i = 1; i < HEAD_SIZE; i++)
-		size = size << 8 | head[i];
-	return (size);
-}
-
-/* Check a complete greeting or message head; returns its fault, or NULL. */
-static const char *
-head_check(struct connection *c)
-{
-	static const uint8_t greeting[GREETING_SIZE] = { 0, 'S', 'P', 0, 0,
-		NN_PAIR, 0, 0 };
-
-	c->head_size = 0;
-	if (!c->has_greeted) {
-		c->has_greeted = true;
-		return (memcmp(c->head, greeting, sizeof(greeting)) == 0
-			    ? NULL
-			    : "malformed greeting of the transport");
-	}
-	c->body_left = size_of_head(c->head);
-	if (c->head[0] != TYPE_NORMAL)
-		return ("malformed message of the transport");
-	if (c->body_left > IPC_TRANSPORT_BYTES_MAX)
-		return ("message too large for the transport");
-	return (NULL);
-}
-
-/* Parse these bytes as nanomsg will; returns their fault, or NULL. */
-static const char *
-bytes_follow(struct connection *c, const uint8_t *bytes, size_t size)
-{
-	const char *what = NULL;
-
-	while (size > 0 && what == NULL) {
-		uint64_t take = c->body_left < size ? c->body_left : size;
-
-		c->body_left -= take;
-		bytes += take;
-		size -= take;
-		if (size == 0)
-			break;
-		c->head[c->head_size++] = *bytes++;
-		size--;
-		if (c->head_size ==
-		    (c->has_greeted ? HEAD_SIZE : GREETING_SIZE))
-			what = head_check(c);
-	}
-	return (what);
-}
-
 static struct connection *
 connection_find(int fd)
 {
@@ -240,22 +169,25 @@ recvmsg(int fd, struct msghdr *message, int flags)
 	message->msg_controllen = 0;
 	/* Read the greeting alone, so that the next read shows that nanomsg has
 	 * accepted it. */
-	c->has_settled = c->has_greeted;
-	if (!c->has_greeted)
+	c->has_settled = c->transport.has_greeted;
+	if (!c->transport.has_greeted)
 		message->msg_iov[0].iov_len =
-		    (size_t)(GREETING_SIZE - c->head_size);
+		    (size_t)(TRANSPORT_GREETING_SIZE - c->transport.head_size);
 	size = syscall(SYS_recvmsg, fd, message, flags);
-	if (size <= 0)
-		return (size);
-	what =
-	    (message->msg_flags & MSG_CTRUNC)
-		? "descriptors passed"
-		: bytes_follow(c, message->msg_iov[0].iov_base, (size_t)size);
+	if (size < 0)
+		return (transport_fill(&c->transport, fd, message));
+	if (size == 0)
+		return (0);
+	what = (message->msg_flags & MSG_CTRUNC)
+		   ? "descriptors passed"
+		   : transport_follow(&c->transport,
+			 message->msg_iov[0].iov_base, (size_t)size);
 	if (what == NULL)
 		/* nanomsg must not greet a peer that has left already. */
-		return (c->has_greeted && !c->has_settled && is_left(fd)
-			    ? 0
-			    : size);
+		return (
+		    c->transport.has_greeted && !c->has_settled && is_left(fd)
+			? 0
+			: size);
 	c->is_broken = true;
 	c->guard->on_breach(c->guard->arg, what, c->pid);
 	return (0);
@@ -356,8 +288,8 @@ connection_remove(struct connection *c)
 	c->guard = NULL;
 	for (size_t i = 0; i < FDS_MAX; i++)
 		others += connections[i].guard == g;
-	if (c->has_greeted && !c->has_settled && !c->is_broken && others == 0 &&
-	    atomic_load(&g->state) == GUARD_FREE) {
+	if (c->transport.has_greeted && !c->has_settled && !c->is_broken &&
+	    others == 0 && atomic_load(&g->state) == GUARD_FREE) {
 		atomic_store(&g->taken_by, c->pid);
 		atomic_store(&g->state, GUARD_TAKEN);
 	}

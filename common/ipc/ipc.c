@@ -258,9 +258,12 @@ edge_found(struct edge *e, uint64_t epoch)
 static void
 on_readable(struct ev_loop *loop, ev_io *w, int events)
 {
+	struct edge *e = w->data;
+
 	(void)loop;
 	(void)events;
-	edge_read(w->data);
+	direct_listen(&e->direct);
+	edge_read(e);
 }
 
 static void
@@ -376,14 +379,15 @@ socket_open(struct edge *e)
 	option_set(e->socket, NN_RCVBUF, SOCKET_BUFFER);
 	option_set(e->socket, NN_RECONNECT_IVL, RECONNECT_MS);
 	option_set(e->socket, NN_RECONNECT_IVL_MAX, RECONNECT_MAX_MS);
+	direct_init(&e->direct, e->socket, descriptor_of(e->socket, NN_RCVFD),
+	    e->config.is_binder ? NULL : e->path);
 	endpoint_open(e);
 }
 
 static void
 watchers_start(struct edge *e)
 {
-	ev_io_init(&e->readable, on_readable,
-	    descriptor_of(e->socket, NN_RCVFD), EV_READ);
+	ev_io_init(&e->readable, on_readable, e->direct.bell, EV_READ);
 	ev_io_init(&e->writable, on_writable,
 	    descriptor_of(e->socket, NN_SNDFD), EV_READ);
 	ev_timer_init(&e->more, on_more, 0, 0);
@@ -428,6 +432,7 @@ edge_free(struct edge *e)
 	ev_timer_stop(e->config.loop, &e->more);
 	edge_read_end(e);
 	nn_close(e->socket);
+	direct_deinit(&e->direct, e->path);
 	violations_deinit(e);
 	buf_deinit(&e->out);
 	buf_deinit(&e->kept);

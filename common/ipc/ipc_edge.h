@@ -6,6 +6,7 @@
 #include <sys/queue.h>
 
 #include "ipc.h"
+#include "ipc_direct.h"
 #include "ipc_frame.h"
 #include "ipc_guard.h"
 #include "common/base/limits.h"
@@ -45,6 +46,7 @@ struct edge {
 	char path[128];
 	int socket;
 	int endpoint;
+	struct direct direct;
 	uint64_t epoch;
 	uint64_t peer_epoch; /* 0 while it is away */
 	struct peer_methods methods;

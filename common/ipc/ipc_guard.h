@@ -9,7 +9,8 @@
  * precedence over the library's. So catalogd/guard.c defines both, for catalogd
  * alone. On the connections of guarded edges it follows the framing, and if a
  * peer violates that, nanomsg is told that the connection was closed. This
- * costs no copy and only a few instructions per message.
+ * costs no copy and only a few instructions per message. The same recvmsg()
+ * gives nanomsg the fillers of ipc_direct.h.
  *
  * One fault of nanomsg can only be detected, not prevented: if a peer
  * disconnects after its greeting and before its next byte, the socket stays

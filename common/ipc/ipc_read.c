@@ -286,7 +286,7 @@ edge_read_end(struct edge *e)
 static bool
 message_begin(struct edge *e)
 {
-	int size = nn_recv(e->socket, &e->message, NN_MSG, NN_DONTWAIT);
+	int size = direct_receive(&e->direct, &e->message);
 
 	if (size < 0) {
 		e->message = NULL;
@@ -336,11 +336,16 @@ edge_read(struct edge *e)
 	struct instant end =
 	    instant_add(instant_now(), MILLISECONDS(IPC_TURN_MS));
 	unsigned messages = 0;
+	bool has_all = false;
 
 	while (edge_has_room(e)) {
-		if (e->message == NULL &&
-		    (messages++ == RECEIVES_A_TURN || !message_begin(e)))
-			break;
+		if (e->message == NULL) {
+			if (messages++ == RECEIVES_A_TURN)
+				break;
+			has_all = !message_begin(e);
+			if (has_all)
+				break;
+		}
 		if (e->message != NULL)
 			message_read(e);
 		if (edge_judge(e))
@@ -348,7 +353,7 @@ edge_read(struct edge *e)
 		if (!instant_before(instant_now(), end))
 			break;
 	}
-	if (e->message == NULL && !e->is_full) {
+	if (has_all) {
 		ev_io_start(e->config.loop, &e->readable);
 		return;
 	}

@@ -229,6 +229,22 @@ test_request_is_answered_with_stamps(void)
 	end();
 }
 
+/* More messages wait than an edge reads in one turn, and no other follows. */
+static void
+test_messages_of_many_turns_are_all_read(void)
+{
+	begin();
+	ask(METHOD_KVS_Get, "a", PATIENCE_MS);
+	CHECK(turn_until(&client.answers, 1, PATIENCE_MS));
+	for (unsigned i = 0; i < 100; i++) {
+		ask(METHOD_KVS_List, "a", PATIENCE_MS);
+		edge_flush(client.edge);
+	}
+	CHECK(turn_until(&server.kept, 100, PATIENCE_MS));
+	AWAIT(server.edge->direct.is_filled, turn_until(&server.kept, 101, 10));
+	end();
+}
+
 static void
 test_refusal_carries_its_text(void)
 {
@@ -662,6 +678,7 @@ main(void)
 	log_set_level(LOG_LEVEL_NONE);
 	loop = ev_default_loop(EVFLAG_NOENV);
 	RUN(test_request_is_answered_with_stamps);
+	RUN(test_messages_of_many_turns_are_all_read);
 	RUN(test_refusal_carries_its_text);
 	RUN(test_large_answer_comes_in_pieces);
 	RUN(test_small_answer_overtakes_an_offered_one);

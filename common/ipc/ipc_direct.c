@@ -1,0 +1,201 @@
+/* Receiving from nanomsg in the event loop's thread; see ipc_direct.h. */
+#include <errno.h>
+#include <nanomsg/nn.h>
+#include <nanomsg/pair.h>
+#include <stdatomic.h>
+#include <stddef.h>
+#include <string.h>
+#include <sys/epoll.h>
+#include <sys/syscall.h>
+#include <sys/un.h>
+
+#include "common/base/limits.h"
+#include "common/log/log.h"
+#include "ipc_direct.h"
+
+#define TYPE_NORMAL 1
+#define BELL_EVENTS 2 /* a PAIR socket, and its one connection */
+
+/* Set while this thread is in nn_recv(). */
+static __thread struct direct *receiver;
+
+/* The connection to catalogd. */
+static struct {
+	_Atomic(const char *) path; /* lent */
+	atomic_int fd;
+	struct transport transport;
+} connector = { .fd = -1 };
+
+/* --- The edge's side. --- */
+
+/* The bell is edge-triggered, because nanomsg's descriptor stays readable while
+ * a filler waits. The kernel removes a descriptor that is closed. */
+static bool
+bell_add(const struct direct *d, int fd)
+{
+	struct epoll_event event = { .events = EPOLLIN | EPOLLET };
+
+	return (epoll_ctl(d->bell, EPOLL_CTL_ADD, fd, &event) == 0);
+}
+
+void
+direct_init(struct direct *d, int socket, int receive_fd, const char *path)
+{
+	*d = (struct direct){ socket, epoll_create1(EPOLL_CLOEXEC) };
+	if (d->bell < 0 || !bell_add(d, receive_fd))
+		fatal("cannot watch a nanomsg socket: %s", strerror(errno));
+	if (path != NULL)
+		atomic_store(&connector.path, path);
+}
+
+void
+direct_deinit(struct direct *d, const char *path)
+{
+	atomic_compare_exchange_strong(&connector.path, &path, NULL);
+	close(d->bell);
+}
+
+void
+direct_listen(struct direct *d)
+{
+	struct epoll_event events[BELL_EVENTS];
+
+	(void)epoll_wait(d->bell, events, BELL_EVENTS, 0);
+	d->has_rung = true;
+}
+
+int
+direct_receive(struct direct *d, void **message)
+{
+	while (!d->is_filled || d->has_rung) {
+		bool was_filled = d->is_filled;
+		int size;
+
+		d->is_filled = d->has_rung = false;
+		receiver = d;
+		size = nn_recv(d->socket, message, NN_MSG, NN_DONTWAIT);
+		receiver = NULL;
+		/* A filler is lost with its connection, so look at the size. */
+		if (size != 0 || !was_filled)
+			return (size);
+		nn_freemsg(*message);
+	}
+	return (-1);
+}
+
+/* --- The bytes of a connection. --- */
+
+static uint64_t
+size_of_head(const uint8_t head[TRANSPORT_HEAD_SIZE])
+{
+	uint64_t size = 0;
+
+	for (size_t i = 1; i < TRANSPORT_HEAD_SIZE; i++)
+		size = size << 8 | head[i];
+	return (size);
+}
+
+/* Check a complete greeting or message head; returns its fault, or NULL. */
+static const char *
+head_check(struct transport *t)
+{
+	static const uint8_t greeting[TRANSPORT_GREETING_SIZE] = { 0, 'S', 'P',
+		0, 0, NN_PAIR, 0, 0 };
+
+	t->head_size = 0;
+	if (!t->has_greeted) {
+		t->has_greeted = true;
+		return (memcmp(t->head, greeting, sizeof(greeting)) == 0
+			    ? NULL
+			    : "malformed greeting of the transport");
+	}
+	t->body_left = size_of_head(t->head);
+	if (t->head[0] != TYPE_NORMAL)
+		return ("malformed message of the transport");
+	if (t->body_left > IPC_TRANSPORT_BYTES_MAX)
+		return ("message too large for the transport");
+	return (NULL);
+}
+
+const char *
+transport_follow(struct transport *t, const uint8_t *bytes, size_t size)
+{
+	const char *what = NULL;
+
+	while (size > 0 && what == NULL) {
+		uint64_t take = t->body_left < size ? t->body_left : size;
+
+		t->body_left -= take;
+		bytes += take;
+		size -= take;
+		if (size == 0)
+			break;
+		t->head[t->head_size++] = *bytes++;
+		size--;
+		if (t->head_size == (t->has_greeted ? TRANSPORT_HEAD_SIZE
+						    : TRANSPORT_GREETING_SIZE))
+			what = head_check(t);
+	}
+	return (what);
+}
+
+ssize_t
+transport_fill(struct transport *t, int fd, struct msghdr *message)
+{
+	static const uint8_t filler[TRANSPORT_HEAD_SIZE] = { TYPE_NORMAL };
+
+	if (errno != EAGAIN || receiver == NULL || !t->has_greeted ||
+	    t->head_size > 0 || t->body_left > 0 ||
+	    message->msg_iov[0].iov_len < sizeof(filler))
+		return (-1);
+	t->is_watched = t->is_watched || bell_add(receiver, fd);
+	if (!t->is_watched) {
+		errno = EAGAIN;
+		return (-1);
+	}
+	memcpy(message->msg_iov[0].iov_base, filler, sizeof(filler));
+	message->msg_controllen = 0;
+	receiver->is_filled = true;
+	return (sizeof(filler));
+}
+
+/* --- The connection to catalogd. --- */
+
+int
+direct_connect(int fd, const struct sockaddr *to, socklen_t size)
+{
+	const struct sockaddr_un *at = (const void *)to;
+	const char *path = atomic_load(&connector.path);
+
+	if (path != NULL && size == sizeof(*at) && to->sa_family == AF_UNIX &&
+	    strncmp(at->sun_path, path, sizeof(at->sun_path)) == 0) {
+		connector.transport = (struct transport){ 0 };
+		atomic_store(&connector.fd, fd);
+	}
+	return (REAL(connect, fd, to, size));
+}
+
+ssize_t
+direct_recvmsg(int fd, struct msghdr *message, int flags)
+{
+	ssize_t size = syscall(SYS_recvmsg, fd, message, flags);
+
+	if (fd != atomic_load(&connector.fd))
+		return (size);
+	if (size < 0)
+		return (transport_fill(&connector.transport, fd, message));
+	/* After a fault, tell nanomsg that the connection has ended. */
+	if (transport_follow(&connector.transport, message->msg_iov[0].iov_base,
+		(size_t)size) != NULL)
+		return (0);
+	return (size);
+}
+
+int
+direct_close(int fd)
+{
+	int ours = fd;
+
+	atomic_compare_exchange_strong(&connector.fd, &ours, -1);
+	return (REAL(close, fd));
+}
