@@ -84,6 +84,14 @@
 #define AGENT_CACHE_BYTES_MAX	(16 * 1024 * 1024)
 #define AGENT_CACHE_ENTRIES_MAX 4096 /* each may keep a request open */
 
+/* Views (docs/views.md). A read beyond these is forwarded instead. */
+#define VIEW_BYTES_MAX	(16U * 1024 * 1024)
+#define VIEWS_PER_SHELF 2048 /* of the catalog, and of keys */
+#define VIEWS_EMPTY_MAX 256  /* of names that do not exist */
+#define FEED_BYTES_MAX \
+	(512U * 1024 * 1024)  /* of all views that a server feeds */
+#define FEED_CALLS_MAX 200000 /* below IPC_ASKS_MAX */
+
 /* Services, nodes, keys, prefixes and kinds of one stream of changes. */
 #define CHANGES_SELECTORS_MAX 16384
 

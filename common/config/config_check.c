@@ -407,6 +407,21 @@ check_history(struct check *c)
 }
 
 static enum err
+check_views(struct check *c)
+{
+	const struct views_keys *keys = &c->config->keys.views;
+
+	if (keys->idle_time.ns < SECONDS(1).ns)
+		return (config_refuse_text(
+		    c, "views.idle_time must be at least 1s"));
+	if (keys->max_bytes <= 0)
+		return (config_refuse_text(c,
+		    "views.max_bytes must be positive; views.enabled = false "
+		    "turns views off"));
+	return (ERR_OK);
+}
+
+static enum err
 check_grace(struct check *c)
 {
 	if (c->config->keys.missing_daemon_grace.ns < 0)
@@ -500,6 +515,7 @@ config_check(struct config_sources *sources, const struct config *config,
 		config_check_descriptors,
 		config_check_sizes,
 		check_history,
+		check_views,
 		check_grace,
 		config_warn_bootstrap,
 		config_warn_scripts,

@@ -313,6 +313,9 @@
 	X("verify_server_hostname", APPLIED, IN(raftd), "As verify_outgoing, and the certificate must have the name server.DATACENTER.DOMAIN.") \
 	X("version", NOTHING, 0, "Fixed.") \
 	X("version_prerelease", NOTHING, 0, "Fixed.") \
+	X("views.enabled", RESTART, IN(catalogd), "A client agent follows the services, nodes and keys that it is asked for, and answers DNS, stale reads and blocking reads from these views, also while no server can be reached. If false, the agent forwards every read that it cannot answer from its own state. Consul lacks this key.") \
+	X("views.idle_time", RESTART, IN(catalogd), "A view that nobody asks for ends after this time at the earliest, and after twice this time at the latest. None ends while no server can be reached. Consul lacks this key.") \
+	X("views.max_bytes", RESTART, IN(catalogd), "How much memory a client agent uses for views. The least recently used ones end first. Consul lacks this key.") \
 	X("watches", APPLIED, IN(healthd), "Queries whose changes run a command or are sent to a URL; see proconsul-watch(1).")
 
 /* Keys of services and of checks: path, text. */

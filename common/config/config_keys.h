@@ -183,6 +183,11 @@
 	F(DURATION, _, max_age, "max_age", 0, 0) \
 	F(INT, _, max_bytes, "max_bytes", 0, 0)
 
+#define VIEWS_KEYS(F) \
+	F(BOOL, _, enabled, "enabled", 0, 0) \
+	F(DURATION, _, idle_time, "idle_time", 0, 0) \
+	F(INT, _, max_bytes, "max_bytes", 0, 0)
+
 #define HTTP_CONFIG_KEYS(F) \
 	F(STRS, _, allow_write_http_from, "allow_write_http_from", 0, 0) \
 	F(STRS, _, block_endpoints, "block_endpoints", 0, 0) \
@@ -407,6 +412,7 @@
 	F(BOOL, _, verify_server_hostname, "verify_server_hostname", 0, 0) \
 	F(STR, _, version, "version", 0, 0) \
 	F(STR, _, version_prerelease, "version_prerelease", 0, 0) \
+	F(STRUCT, views_keys, views, "views", 0, 0) /* ours */ \
 	F(LIST, any_map_keys, watches, "watches", 0, 0)
 
 /* --- Services and checks: the API's structs under the names of files. --- */
@@ -551,6 +557,7 @@
 	X(dns_config_keys, DNS_CONFIG_KEYS) \
 	X(gossip_keys, GOSSIP_KEYS) \
 	X(history_keys, HISTORY_KEYS) \
+	X(views_keys, VIEWS_KEYS) \
 	X(http_config_keys, HTTP_CONFIG_KEYS) \
 	X(limits_keys, LIMITS_KEYS) \
 	X(performance_keys, PERFORMANCE_KEYS) \

@@ -18,24 +18,46 @@
 #include "common/log/log.h"
 #include "genpage.h"
 
-#define SHARED_BUCKETS (GENPAGE_BUCKETS - 2)
+/* The buckets of the state come first, then those of views, then the lone
+ * ones. */
+#define STATE_BUCKETS 7168U
+#define VIEW_BUCKETS  1000U
 
 struct genpage {
 	_Atomic uint64_t epoch;
 	_Atomic int64_t trusted_until_ns;
 	_Atomic int64_t heard_ns;
 	_Atomic uint64_t generations[GENPAGE_BUCKETS];
+	_Atomic int64_t overdue_ns;
 };
 
 uint32_t
 genpage_bucket(enum gen_kind kind, struct slice key)
 {
 	uint64_t hash = slice_hash(key) + (uint64_t)kind * 0x9e3779b97f4a7c15U;
+	uint32_t mixed =
+	    (uint32_t)((hash ^ hash >> 32) * 0x9e3779b97f4a7c15U >> 40);
 
-	hash ^= hash >> 32;
-	if (kind == GEN_ACL || kind == GEN_PASS)
-		return (SHARED_BUCKETS + (kind == GEN_PASS));
-	return ((uint32_t)(hash * 0x9e3779b97f4a7c15U >> 40) % SHARED_BUCKETS);
+	switch (kind) {
+	case GEN_ACL:
+	case GEN_PASS:
+		return (GENPAGE_BUCKETS - 2 + (kind == GEN_PASS));
+	case GEN_TOLD_ACL:
+	case GEN_WROTE_CATALOG:
+	case GEN_WROTE_KEYS:
+		return (STATE_BUCKETS + VIEW_BUCKETS + (kind - GEN_TOLD_ACL));
+	case GEN_VIEW:
+		return (STATE_BUCKETS + mixed % VIEW_BUCKETS);
+	default:
+		return (mixed % STATE_BUCKETS);
+	}
+}
+
+bool
+genpage_is_of_state(uint32_t bucket)
+{
+	return (bucket < STATE_BUCKETS ||
+		bucket == genpage_bucket(GEN_ACL, SLICE("")));
 }
 
 static struct genpage *
@@ -82,6 +104,7 @@ genpage_raise_all(struct genpage *page)
 
 	genpage_trust(page, INSTANT_NONE);
 	genpage_contact(page, INSTANT_NONE);
+	genpage_expect(page, INSTANT_NONE);
 	while (epoch == 0)
 		if (getrandom(&epoch, sizeof(epoch), 0) < 0)
 			fatal("no randomness: %s", strerror(errno));
@@ -114,6 +137,22 @@ genpage_heard(const struct genpage *page)
 {
 	return ((struct instant){
 	    atomic_load_explicit(&page->heard_ns, memory_order_acquire) });
+}
+
+void
+genpage_expect(struct genpage *page, struct instant overdue)
+{
+	atomic_store_explicit(
+	    &page->overdue_ns, overdue.ns, memory_order_release);
+}
+
+struct duration
+genpage_age(const struct genpage *page, struct instant now)
+{
+	if (now.ns <
+	    atomic_load_explicit(&page->overdue_ns, memory_order_acquire))
+		return (NANOSECONDS(0));
+	return (instant_since(now, genpage_heard(page)));
 }
 
 struct genpage *

@@ -6,7 +6,9 @@
  * A cached answer carries stamps (bucket, generation), and may be used again
  * while every stamped bucket has the same generation, the epoch is the same,
  * and the page is trusted. catalogd raises the counters while it applies an
- * entry, before anyone is told that the write is done.
+ * entry, before anyone is told that the write is done. On an agent that does
+ * not lead, it also raises them when a server tells it of a change
+ * (catalogd/follow/told.h).
  */
 #ifndef COMMON_GENPAGE_H
 #define COMMON_GENPAGE_H
@@ -44,12 +46,20 @@ enum gen_kind {
 	GEN_ENTRIES_TABLE, /* configuration entries */
 	GEN_LEADER,	   /* who leads, or that nobody does */
 	GEN_QUERIES_TABLE, /* prepared queries */
-	/* These two take no key, and share their buckets with nothing. */
+	/* These take no key, and share their buckets with nothing. */
 	GEN_ACL,  /* the rights of any token */
 	GEN_PASS, /* never raised; a stamp of it is a pass (httpd/ask/pass.h) */
+	GEN_TOLD_ACL,	   /* the rights of any token at the servers */
+	GEN_WROTE_CATALOG, /* a write has passed through this agent */
+	GEN_WROTE_KEYS,
+	/* One view of a client agent. It shares buckets only with others. */
+	GEN_VIEW,
 };
 
+/* Agents name buckets to each other, so all builds must compute the same. */
 uint32_t genpage_bucket(enum gen_kind, struct slice key);
+/* Returns whether the bucket counts changes of the replicated state. */
+bool genpage_is_of_state(uint32_t bucket);
 
 /* Writer: create the file (mode 0640) or reuse an existing one, with a new
  * epoch; readers do not trust it yet. fatal() on failure. */
@@ -60,10 +70,13 @@ uint64_t genpage_generation(const struct genpage *, uint32_t bucket);
 /* Until when readers may trust the page; INSTANT_NEVER if this server is the
  * only voter, so that no other server can accept a write. */
 void genpage_trust(struct genpage *, struct instant until);
-/* On a follower: when the leader was last heard. Readers may then use cached
- * answers for requests that allow stale results, and report their age.
- * INSTANT_NONE: they may not. */
+/* On a follower or a client: when the leader was last heard. Readers may then
+ * use cached answers for requests that allow stale results, and report their
+ * age. INSTANT_NONE: they may not. */
 void genpage_contact(struct genpage *, struct instant heard);
+/* On a client: changes are told at once, so until the next pulse is overdue
+ * answers have no age. */
+void genpage_expect(struct genpage *, struct instant overdue);
 
 /* Reader: returns NULL if the page can't be mapped (yet). */
 struct genpage *genpage_open(const char *path);
@@ -71,6 +84,8 @@ uint64_t genpage_epoch(const struct genpage *);
 bool genpage_is_trusted(const struct genpage *, struct instant now);
 /* Returns the time that the writer last passed to genpage_contact(). */
 struct instant genpage_heard(const struct genpage *);
+/* Returns the age to report for a stale answer. */
+struct duration genpage_age(const struct genpage *, struct instant now);
 void genpage_close(struct genpage *);
 
 #endif

@@ -1,14 +1,15 @@
 /*
  * Marks: keys of our own in an encoded request, which say where it is from.
- * They are set only while ACLs are on. Consul ignores them, and drops them when
- * it forwards a request.
+ * All but MARK_VIEW are set only while ACLs are on. Consul ignores them, and
+ * drops them when it forwards a request.
  *
  * If a request has MARK_CLIENT, its refusal ends up at an httpd of ours. Only
  * then does the text go on with MARK_REASON and the missing right, which httpd
  * moves into a header.
  *
  * Trust  marks are for logs and decide nothing: a peer can claim any client.
- *        The exception is MARK_AS_AGENT, which counts only from healthd
+ *        MARK_AS_AGENT counts only from healthd, and MARK_VIEW only changes
+ *        the form of a reply
  * Tests  tests/fuzz/mark_fuzz.c
  */
 #ifndef COMMON_MARK_H
@@ -23,6 +24,7 @@
 #define MARK_REASON "\nACL: "
 /* Asks for the agent token in place of the default token, for a removal. */
 #define MARK_AS_AGENT "AsAgent"
+#define MARK_VIEW     "View" /* an encoded view_wish, by catalogd */
 
 /* Append the request with this key set to a text. A request that is no map is
  * appended as it is. */

@@ -41,6 +41,13 @@ enum metric_kind {
 	X(has_leader,         LEVEL,   "proconsul.has_leader",   "")           \
 	X(is_leader,          LEVEL,   "proconsul.is_leader",    "")           \
 	X(peer_errors,        COUNTER, "proconsul.raft.peer_errors", "peer")   \
+	/* views */                                                            \
+	X(views_kept,         LEVEL,   "proconsul.views.kept",   "")           \
+	X(views_kept_bytes,   LEVEL,   "proconsul.views.kept_bytes", "")       \
+	X(views_current,      LEVEL,   "proconsul.views.current", "")          \
+	X(views_fed,          LEVEL,   "proconsul.views.fed",    "")           \
+	X(views_fed_bytes,    LEVEL,   "proconsul.views.fed_bytes", "")        \
+	X(views_checks,       COUNTER, "proconsul.views.checks", "")           \
 	/* requests */                                                         \
 	X(client_rpc,         COUNTER, "client.rpc",             "")           \
 	X(client_failed,      COUNTER, "client.rpc.failed",      "server")     \

@@ -1,0 +1,82 @@
+/*
+ * The structs by which agents follow views and check cached answers
+ * (docs/views.md). type.h explains the rows.
+ *
+ * A read may carry a wish, as the mark MARK_VIEW. A server that knows the mark
+ * replies with an array of a ticket and a content; any other replies as usual,
+ * with a map. The content is one of these:
+ *
+ *	a map     the whole reply
+ *	an array  deltas (catalogd/core/delta.h), which lead from the reply with
+ *	          the digest of the wish to the one with that of the ticket
+ *	nil       nothing: the digests are equal, or the server is behind
+ */
+#ifndef COMMON_VIEW_TYPES_H
+#define COMMON_VIEW_TYPES_H
+
+#include "rpc_types.h"
+
+#define VIEW_DIGEST_BYTES 16
+#define VIEW_CHECKED_MAX  8192 /* buckets */
+/* Begins the error for a read that a server does not feed. */
+#define VIEW_REFUSED "The view is not fed: "
+
+/* clang-format off */
+
+/*
+ * follows  the agent keeps the reply; otherwise it only wants a ticket
+ * waits    reply when the view has changed, or after MaxQueryTime
+ * digest   of the reply that the agent has; empty if it has none
+ * floor    the reply must show the state after this entry, or a later one
+ */
+#define VIEW_WISH(F) \
+	F(BOOL, _, follows, "Follows", 0, 0) \
+	F(BOOL, _, waits, "Waits", 0, 0) \
+	F(BYTES, _, digest, "Digest", VIEW_DIGEST_BYTES, 0) \
+	F(U64, _, floor, "Floor", 0, 0)
+
+/*
+ * Views.Check asks when these buckets of the generation page have last changed,
+ * and gets a ticket. With a MaxQueryTime it is a pulse: the reply comes after
+ * that time, or when the leader changes.
+ */
+#define VIEW_CHECK(F) \
+	F(INTS, _, buckets, "Buckets", VIEW_CHECKED_MAX, 0) \
+	F(INC, query_options, options, "", 0, 0)
+
+/*
+ * applied     the last entry in the state that the reply shows
+ * history     the identity of the change log; another after a restore
+ * rules       a digest of the server's configuration of ACLs
+ * changes     pairs of a bucket and an entry after which it has not changed
+ * is_lasting  the reply is valid for as long as these buckets do not change
+ * For views:
+ * is_behind   the server has not reached the floor
+ * rights      a digest of the token's rights
+ * expires     the time that the token has left; 0: it does not expire
+ */
+#define VIEW_TICKET(F) \
+	F(U64, _, applied, "Applied", 0, 0) \
+	F(U64, _, history, "History", 0, 0) \
+	F(U64, _, rules, "Rules", 0, 0) \
+	F(INTS, _, changes, "Changes", 2 * VIEW_CHECKED_MAX, 0) \
+	F(BOOL, _, is_lasting, "Lasting", 0, 0) \
+	F(BOOL, _, is_behind, "Behind", 0, 0) \
+	F(BYTES, _, digest, "Digest", VIEW_DIGEST_BYTES, 0) \
+	F(U64, _, rights, "Rights", 0, 0) \
+	F(DURATION, _, expires, "Expires", 0, 0) \
+	F(INC, query_meta, meta, "", 0, 0)
+
+#define VIEW_TYPES(X) \
+	X(view_wish, VIEW_WISH, "ViewWish") \
+	X(view_check, VIEW_CHECK, "ViewCheck") \
+	X(view_ticket, VIEW_TICKET, "ViewTicket")
+
+#define X(name, rows, go_name) \
+	struct name { rows(TYPE_MEMBER) }; \
+	extern const struct type name##_type;
+VIEW_TYPES(X)
+#undef X
+/* clang-format on */
+
+#endif
