@@ -2,18 +2,37 @@
  * Notifies those who depend on the state after an entry was applied: readers of
  * the generation page, blocking requests, and the timers of the leader.
  */
+#include <string.h>
+
 #include "catalogd.h"
 #include "catalogd/connect/auto_encrypt.h"
 #include "catalogd/connect/mesh.h"
 #include "catalogd/core/changelog.h"
 #include "catalogd/core/index.h"
 
+static void
+count(struct catalogd *c, enum gen_kind kind, struct slice key)
+{
+	uint32_t bucket = genpage_bucket(kind, key);
+
+	genpage_raise(c->page, bucket);
+	c->ledger.changed[bucket] = c->applied;
+}
+
+static void
+count_all(struct catalogd *c)
+{
+	genpage_raise_all(c->page);
+	memset(c->ledger.changed, 0, sizeof(c->ledger.changed));
+	c->ledger.base = c->applied;
+}
+
 /* Raise the counter of this key in the generation page, and wake the blocking
  * requests that watch the key. */
 static void
 notify(struct catalogd *c, enum gen_kind kind, struct slice key)
 {
-	genpage_raise(c->page, genpage_bucket(kind, key));
+	count(c, kind, key);
 	watch_fire(c, thing_of(kind, key), key);
 }
 
@@ -113,10 +132,10 @@ notify_key(struct catalogd *c, struct slice key)
 
 	if (at != SIZE_MAX) {
 		top = slice_head(key, at + 1);
-		genpage_raise(c->page, genpage_bucket(GEN_KV_TOP, top));
+		count(c, GEN_KV_TOP, top);
 		watch_fire(c, thing_of(GEN_KV_TOP, top), key);
 	}
-	genpage_raise(c->page, genpage_bucket(GEN_KV_TABLE, SLICE("")));
+	count(c, GEN_KV_TABLE, SLICE(""));
 	watch_fire(c, thing_of(GEN_KV_TABLE, SLICE("")), key);
 }
 
@@ -199,6 +218,7 @@ on_acl(struct catalogd *c, const struct row *old, const struct row *new)
 	enum acl_kind kind = ACL_KIND_OF(row);
 	struct slice noun = slice_of_text(acl_kinds[kind].noun);
 
+	count(c, GEN_ACL, SLICE(""));
 	resolve_forget(c);
 	watch_fire(c, thing_of(GEN_ACL, SLICE("")), SLICE(""));
 	watch_fire(c, thing_of(GEN_ACL, noun), SLICE(""));
@@ -280,7 +300,7 @@ static change_fn *const handlers[TABLE_COUNT] = {
 static void
 on_cut(struct catalogd *c)
 {
-	genpage_raise_all(c->page);
+	count_all(c);
 	role_trust(c); /* the generation page was reset */
 	watch_fire_keys(c);
 	trash_add(&c->trash, &c->state->cut.before);
@@ -335,7 +355,7 @@ apply_changes(struct catalogd *c)
 void
 apply_restored(struct catalogd *c)
 {
-	genpage_raise_all(c->page);
+	count_all(c);
 	resolve_forget(c);
 	watch_end_all(c);
 	auto_encrypt_roots_changed(c);

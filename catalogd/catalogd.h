@@ -21,6 +21,7 @@
  *	scan       runs a read in the event loop, or a large one in a thread
  *	watch      blocking requests
  *	changes/   streams of changes, read from the change log
+ *	follow/    views that servers feed and clients keep, and tickets
  *	route      forwards calls to the daemon that answers them
  *	leader     duties of the leader: members, sessions, tombstones
  *	status/    asks the servers how they are, and says what is wrong
@@ -41,6 +42,10 @@
 #include "catalogd/core/locks.h"
 #include "catalogd/core/snapshot.h"
 #include "catalogd/core/state.h"
+#include "catalogd/follow/askers.h"
+#include "catalogd/follow/feed.h"
+#include "catalogd/follow/source.h"
+#include "catalogd/follow/told.h"
 #include "catalogd/forward/forward.h"
 #include "catalogd/forward/router.h"
 #include "catalogd/forward/servers.h"
@@ -84,6 +89,12 @@ struct catalogd {
 	struct proposals proposals;
 	struct watches watches;
 	struct scan_queue scans[WORKER_COUNT];
+	struct ledger ledger;
+	struct told told;
+	struct feed feed;
+	struct source source;
+	struct kept kept;
+	struct checks checks;
 	struct moments moments;
 	struct retention retention;
 	struct trash trash;

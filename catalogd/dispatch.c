@@ -6,7 +6,8 @@
  *		     members and the Raft state
  *	2 token      give the agent's token to a call that has none
  *	3 forward    if another agent must answer, send the call there; that
- *		     agent takes all the steps itself
+ *		     agent takes all the steps itself. A client answers from a
+ *		     view what a server has judged for the same token
  *	4 resolve    find the identity of the token
  *	5 authorize  apply the rule of the method, or refuse the call
  *	6 handle     run the handler of the method
@@ -260,10 +261,10 @@ step_forward(struct catalogd *c, struct call *call, const void *request)
 {
 	if (call->method == METHOD_Snapshot_Open)
 		snapshot_forward(c, call, request, on_snapshot_ours);
-	else if (forward_is_for_servers(call->method))
-		forward_call(c, call, request); /* may end in on_ours() */
-	else
+	else if (!forward_is_for_servers(call->method))
 		step_resolve(c, call, request, step_handle);
+	else if (!askers_take(c, call, request))
+		forward_call(c, call, request); /* may end in on_ours() */
 }
 
 /* --- 4. Resolve. --- */

@@ -31,6 +31,9 @@ void on_changes_read(struct daemon *, struct call *, const void *);
 void on_intention_check(struct daemon *, struct call *, const void *);
 void on_intention_apply(struct daemon *, struct call *, const void *);
 
+/* --- follow/ticket.c --- */
+void on_views_check(struct daemon *, struct call *, const void *);
+
 /* --- on_catalog.c --- */
 void on_catalog_register(struct daemon *, struct call *, const void *);
 void on_catalog_deregister(struct daemon *, struct call *, const void *);

@@ -53,6 +53,8 @@ catalogd_open(struct daemon *d)
 	autopilot_init(c);
 	coordinates_init(c);
 	scans_init(c);
+	feed_init(c);
+	askers_init(c);
 	survey_open(c);
 }
 
@@ -104,6 +106,8 @@ catalogd_turn(struct daemon *d)
 	lock_waits_turn(c);
 	watch_turn(c);
 	scans_turn(c);
+	feed_turn(c);
+	askers_turn(c);
 	auto_encrypt_turn(c);
 	retention_turn(c);
 	missing_turn(c);

@@ -189,3 +189,14 @@ member_version(const struct serf_member *m)
 
 	return (at == SIZE_MAX ? build : slice_head(build, at));
 }
+
+struct slice
+member_release(const struct serf_member *m)
+{
+	struct slice build = member_tag(m, "build");
+	size_t colon = slice_find(build, ':', 0);
+
+	if (colon == SIZE_MAX || slice_find(build, '+', colon) == SIZE_MAX)
+		return (SLICE(""));
+	return (slice_tail(build, colon + 1));
+}

@@ -106,6 +106,7 @@ static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_ConfigEntry_List] = on_entry_read,
 	[METHOD_ConfigEntry_ListAll] = on_entry_read,
 	[METHOD_Changes_Read] = on_changes_read,
+	[METHOD_Views_Check] = on_views_check,
 	[METHOD_Intention_Apply] = on_intention_apply,
 	[METHOD_Intention_Get] = on_read,
 	[METHOD_Intention_List] = on_read,

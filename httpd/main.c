@@ -9,6 +9,7 @@
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
 #include "httpd.h"
+#include "httpd/ask/confirm.h"
 #include "httpd/api/monitor.h"
 #include "httpd/ask/agent_cache.h"
 #include "httpd/ask/answer.h"
@@ -102,6 +103,7 @@ httpd_turn(struct daemon *d)
 
 	streams_turn(h->streams);
 	conns_turn(h->conns);
+	confirm_turn(h->asking);
 	asking_turn(h->asking);
 }
 

@@ -307,11 +307,9 @@ hide_rows(const struct call *call, void *reply)
 }
 
 bool
-hide_is_needless(
-    const struct call *call, const void *request, const void *reply)
+hide_sees_scope(const struct call *call, const void *request)
 {
 	const struct identity *caller = judge_caller(call);
-	const struct indexed_check_service_nodes *r = reply;
 	struct slice scope;
 
 	if (caller == NULL || !scope_of(call->method, request, &scope))
@@ -319,10 +317,25 @@ hide_is_needless(
 	if (call->method == METHOD_KVS_Get)
 		return (rights_allow_prefix(
 		    caller->rights, RESOURCE_KEY, scope, ACCESS_READ));
-	/* To the rules, a name in another case is another service. */
-	for (size_t i = 0; i < r->nodes.count; i++)
-		if (!slice_equal(r->nodes.items[i].service->service, scope))
-			return (false);
 	return (sees(call, RESOURCE_SERVICE, scope) &&
 		rights_allow_all(caller->rights, RESOURCE_NODE, ACCESS_READ));
+}
+
+bool
+hide_is_needless(
+    const struct call *call, const void *request, const void *reply)
+{
+	const struct service_specific_request *q = request;
+	const struct indexed_check_service_nodes *r = reply;
+
+	if (!hide_sees_scope(call, request))
+		return (false);
+	if (call->method == METHOD_KVS_Get)
+		return (true);
+	/* To the rules, a name in another case is another service. */
+	for (size_t i = 0; i < r->nodes.count; i++)
+		if (!slice_equal(
+			r->nodes.items[i].service->service, q->service_name))
+			return (false);
+	return (true);
 }

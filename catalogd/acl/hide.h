@@ -15,8 +15,10 @@
 
 /* The lists of the reply are changed in place, so no row may lend them. */
 void hide_rows(const struct call *, void *reply);
-/* Returns true if the caller may read the whole scope of the request, and the
- * unfiltered reply has nothing else. That earns a pass (httpd/ask/pass.h). */
+/* Returns true if the caller may read the whole scope of the request. */
+bool hide_sees_scope(const struct call *, const void *request);
+/* The same if the unfiltered reply also has nothing else. That earns a pass
+ * (httpd/ask/pass.h). */
 bool hide_is_needless(
     const struct call *, const void *request, const void *reply);
 /* Answer a write with the encoded reply of the state machine, filtered. */

@@ -19,6 +19,15 @@ judge_caller(const struct call *call)
 	return (t != NULL ? t->caller : NULL);
 }
 
+struct identity *
+judge_hold_caller(const struct call *call)
+{
+	const struct trial *t = call->trial;
+
+	return (
+	    t != NULL && t->caller != NULL ? identity_hold(t->caller) : NULL);
+}
+
 bool
 judge_allows(const struct call *call, enum resource resource, struct slice name,
     enum access access)
@@ -199,6 +208,17 @@ judge_is_authorized(const struct call *call)
 /* --- Answers that last. --- */
 
 bool
+judge_lasts(const struct call *call)
+{
+	const struct trial *t = call->trial;
+
+	return (t == NULL ||
+		(t->caller != NULL && t->caller->is_of_state &&
+		    identity_expiry(t->caller).ns == INSTANT_NEVER.ns &&
+		    t->generation == resolve_generation(t->resolving.owner)));
+}
+
+bool
 judge_stamp(struct call *call, bool with_pass)
 {
 	uint32_t pass = genpage_bucket(GEN_PASS, SLICE(""));
@@ -207,8 +227,7 @@ judge_stamp(struct call *call, bool with_pass)
 	assert(judge_is_authorized(call));
 	if (t == NULL)
 		return (true);
-	if (t->caller == NULL || !t->caller->is_of_state ||
-	    identity_expiry(t->caller).ns != INSTANT_NEVER.ns)
+	if (!judge_lasts(call))
 		return (false);
 	call_stamp(call, genpage_bucket(GEN_ACL, SLICE("")), t->generation);
 	/* With a pass, the anonymous token would read unnoticed by usage.h. */

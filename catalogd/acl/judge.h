@@ -19,8 +19,11 @@
 
 /* --- For reads, whose answers last. --- */
 
+/* Returns whether the caller keeps its rights until an ACL table changes: they
+ * are up to date, and the token is of our state and does not expire. */
+bool judge_lasts(const struct call *);
 /* Tie the answer to the ACL tables. Returns false if it must not be cached,
- * because the token expires or is not of our state. */
+ * because it does not last. */
 bool judge_stamp(struct call *, bool with_pass);
 /* Returns when a waiting call is to be judged again, unless WATCH_RIGHTS fires
  * before. */
@@ -50,6 +53,8 @@ void judge_deny(struct call *);
 void judge_log_denial(struct call *);
 /* Returns the caller; NULL without ACLs, or if the rule is ANYONE. */
 const struct identity *judge_caller(const struct call *);
+/* The same with a reference, which the caller of this releases. */
+struct identity *judge_hold_caller(const struct call *);
 /* Returns whether the call has passed its rule, or ACLs are off. For asserts.
  */
 bool judge_is_authorized(const struct call *);

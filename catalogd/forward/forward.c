@@ -33,6 +33,8 @@ struct forward {
 	unsigned servers_tried;
 	uint32_t pause_ms; /* the bound of the last pause */
 	bool is_listed;
+	bool has_wish; /* its body asks for a ticket */
+	bool was_abandoned;
 	ev_timer timer;
 };
 
@@ -214,7 +216,7 @@ static bool
 says_no_leader(struct slice text)
 {
 	(void)mark_take_reason(&text); /* quotes a name of the caller's */
-	return (memmem(text.data, text.size, "No cluster leader", 17) != NULL);
+	return (peer_says(text, "No cluster leader"));
 }
 
 /* Was the call certainly not handled by any server? */
@@ -287,6 +289,13 @@ put_failed(struct forward *f, struct slice why)
 		wait_for(f, pause_random(f));
 }
 
+static bool
+is_our_check(const struct forward *f)
+{
+	return (f->call->method == METHOD_Views_Check &&
+		edge_peer(f->call->edge) != DAEMON_raftd);
+}
+
 static void
 on_reply(void *arg, const struct answer *answer)
 {
@@ -294,7 +303,11 @@ on_reply(void *arg, const struct answer *answer)
 
 	list_leave(f);
 	f->ask = 0;
-	if (answer->err == ERR_OK)
+	told_write(f->owner, f->call->method);
+	f->owner->servers.news += answer->err == ERR_OK;
+	if (answer->err == ERR_OK && (f->has_wish || is_our_check(f)))
+		told_answer(f->owner, f->call, f->request, answer);
+	else if (answer->err == ERR_OK)
 		arrival_answer(f->owner, f->call, datacenter_of(f), answer);
 	else if (answer->err == ERR_PEER_GONE &&
 		 method_may_repeat(f->call->method))
@@ -310,6 +323,8 @@ put(struct forward *f, struct slice address)
 
 	f->address = arena_copy(&f->call->arena, address);
 	f->put_at = instant_now();
+	if (!f->has_wish)
+		f->has_wish = told_ask(f->owner, f->call, f->request);
 	f->ask = peer_ask_bytes(f->owner, address, f->call->method,
 	    f->call->body, left, on_reply, f);
 	list_enter(f, &f->owner->forwarding.sent);
@@ -551,6 +566,7 @@ forward_resume(struct catalogd *c, struct call *call, const void *request,
 	size_t at = c->forwarding.methods[call->method].options;
 	char *copy = arena_alloc(&call->arena, type->size);
 	struct query_options *options = (void *)(copy + at);
+	struct slice client = mark_get(call->body, MARK_CLIENT);
 	struct buf body = { 0 };
 
 	assert(at != SIZE_MAX);
@@ -559,7 +575,13 @@ forward_resume(struct catalogd *c, struct call *call, const void *request,
 	options->max_query_time = left.ns < 1000000 ? MILLISECONDS(1) : left;
 	type_encode(type, copy, &body);
 	call->body = arena_copy(&call->arena, buf_slice(&body));
+	if (client.size > 0) {
+		buf_reset(&body);
+		mark_put(&body, call->body, MARK_CLIENT, client);
+		call->body = arena_copy(&call->arena, buf_slice(&body));
+	}
 	buf_deinit(&body);
+	f->has_wish = false;
 	f->request = copy;
 	f->why = SLICE("");
 	f->until.ns = 0;
@@ -602,6 +624,27 @@ forward_release(struct catalogd *c)
 		f->is_listed = false;
 		list_leave(f);
 		try(f);
+	}
+}
+
+/* A read may itself be what keeps a server busy, so it moves only once. */
+void
+forward_abandon(struct catalogd *c, struct slice address)
+{
+	struct forward *f, *next;
+
+	for (f = TAILQ_FIRST(&c->forwarding.sent); f != NULL; f = next) {
+		next = TAILQ_NEXT(f, entry);
+		if (!is_read(f) || !method_may_repeat(f->call->method) ||
+		    f->was_abandoned || !slice_equal(f->address, address) ||
+		    servers_count(&c->servers) < 2)
+			continue;
+		edge_cancel(c->daemon->edges[DAEMON_raftd], f->ask);
+		list_leave(f);
+		f->ask = 0;
+		f->was_abandoned = true;
+		f->until = instant_add(instant_now(), hold_timeout(f));
+		wait_for(f, SECONDS(0));
 	}
 }
 

@@ -2,7 +2,8 @@
  * Decides which agent answers a call of a method that catalogd owns, and
  * forwards the call if that is not this agent.
  *
- *	a client agent	  forwards every call to a server: it has no state
+ *	a client agent	  forwards every call that its views do not answer
+ *			  (follow/askers.h)
  *	the leader	  answers. Before a read it must know that no other
  *			  server leads: from its lease (role_is_fresh) or, if
  *			  that is over or the read is consistent, from raftd
@@ -72,5 +73,8 @@ void forward_resume(struct catalogd *, struct call *, const void *request,
 /* The Raft state has changed: try waiting calls again, and send reads that a
  * former leader has not answered to the new one. */
 void forward_release(struct catalogd *);
+/* This server of a client agent has fallen silent: send its reads to another.
+ */
+void forward_abandon(struct catalogd *, struct slice address);
 
 #endif

@@ -68,6 +68,19 @@ peer_failure(const struct answer *answer)
 }
 
 bool
+peer_says(struct slice why, const char *words)
+{
+	return (why.size > 0 &&
+		memmem(why.data, why.size, words, strlen(words)) != NULL);
+}
+
+bool
+peer_lacks_method(struct slice why)
+{
+	return (peer_says(why, "rpc: can't find "));
+}
+
+bool
 peer_was_not_sent(struct slice why)
 {
 	while (slice_starts_with(why, SLICE(MAKING)))
@@ -82,8 +95,7 @@ peer_has_turned_away(struct slice why)
 		why = slice_tail(why, SLICE(MAKING).size);
 	return (slice_starts_with(why, SLICE("server ")) &&
 		slice_ends_with(why, SLICE(TURNED_AWAY_END)) &&
-		memmem(why.data, why.size, TURNED_AWAY_WORDS,
-		    strlen(TURNED_AWAY_WORDS)) != NULL);
+		peer_says(why, TURNED_AWAY_WORDS));
 }
 
 /* A bare "EOF" would also match the syntax errors of filters. */

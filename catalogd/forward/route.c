@@ -82,6 +82,7 @@ on_answer(void *arg, const struct answer *answer)
 		return;
 	}
 	call->on_cancel = NULL;
+	told_write(catalogd_of(route->daemon), call->method);
 	if (answer->err != ERR_OK)
 		call_fail_text(call, answer->text);
 	else if (judge_caller(call) != NULL)

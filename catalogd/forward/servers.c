@@ -79,12 +79,28 @@ server_put(struct catalogd *c, const struct serf_member *m)
 		buf_reset(&old->address);
 		buf_put_slice(&old->address, address);
 	}
+	server_find(s, m->name)->feeds = member_release(m).size > 0;
+	s->news++;
 }
 
 struct slice
 servers_first(const struct servers *s)
 {
 	return (s->count == 0 ? SLICE("") : buf_slice(&s->items[0].address));
+}
+
+bool
+servers_first_feeds(const struct servers *s)
+{
+	return (s->count > 0 && s->items[0].feeds);
+}
+
+void
+servers_unfed(struct servers *s, struct slice address)
+{
+	for (size_t i = 0; i < s->count; i++)
+		if (slice_equal(buf_slice(&s->items[i].address), address))
+			s->items[i].feeds = false;
 }
 
 void

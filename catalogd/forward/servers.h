@@ -23,6 +23,7 @@ struct catalogd;
 struct server {
 	struct buf name;    /* of the member */
 	struct buf address; /* "ip:port" of its RPC */
+	bool feeds;	    /* it may know views */
 };
 
 struct servers {
@@ -33,6 +34,7 @@ struct servers {
 	uint64_t ping;	    /* the id of the open ping, or 0 */
 	double tokens;	    /* for limits.rpc_rate */
 	struct instant filled_at;
+	uint64_t news; /* counts signs of life: joins and replies */
 };
 
 void servers_init(struct catalogd *);
@@ -43,6 +45,10 @@ void servers_member(struct catalogd *, const struct serf_member *);
 struct slice servers_first(const struct servers *);
 /* Does limits.rpc_rate allow another call? Counts this one. */
 bool servers_may_ask(struct catalogd *);
+/* May the first server know views? Those of Consul do not. */
+bool servers_first_feeds(const struct servers *);
+/* The server at this address does not, until its member changes. */
+void servers_unfed(struct servers *, struct slice address);
 /* The server at this address did not answer. */
 void servers_failed(struct servers *, struct slice address);
 

@@ -3,38 +3,27 @@
  *
  * Source  docs/consul/rpc.md 6, docs/consul/semantics.md 2 and 9
  */
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "catalogd/acl/hide.h"
+#include "catalogd/acl/judge.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/handlers.h"
 #include "catalogd/measure.h"
-#include "catalogd/methods.h"
-#include "common/base/xmalloc.h"
 #include "common/metrics/metrics.h"
-#include "filtered.h"
-#include "view.h"
+#include "viewing.h"
 
 #define WAIT_DEFAULT SECONDS(300) /* default_query_time */
 #define WAIT_MAX     SECONDS(600) /* max_query_time */
 #define JITTER	     16		  /* a wait is up to 1/16 longer */
 
 /* A request that is being answered; in the arena of its call. */
-struct reading {
-	struct scan scan;
-	const struct read_row *row;
-	const void *request;
-	const struct query_options *options;
-	struct slice datacenter; /* ours; a copy, which outlasts a reload */
-	struct view view;	 /* of the last read */
+struct query {
+	struct viewing viewing;
 	struct stamp stamps[VIEW_BUCKETS_MAX];
 	size_t stamp_count;
-	bool earns_pass;
-	bool has_instances; /* for the metrics */
+	bool wants_ticket;
 	/* Blocking: */
-	uint64_t min_index; /* only a higher index is an answer */
 	struct instant until;
 	struct watch *watch;  /* owned; NULL once it has fired */
 	struct watch *review; /* owned; of the caller's rights, or NULL */
@@ -63,52 +52,54 @@ read_wait_of(const struct query_options *options)
 static void
 on_judged(struct daemon *d, struct call *call, const void *request)
 {
-	struct reading *r = call->keeper;
+	struct query *q = call->keeper;
 
 	(void)d;
 	(void)request;
 	if (judge_has_changed(call))
-		r->min_index = 0;
-	r->is_scanning = true;
-	scan_start(&r->scan);
+		q->viewing.min_index = 0;
+	q->is_scanning = true;
+	scan_start(&q->viewing.scan);
 }
 
 static void
-watches_free(struct reading *r)
+watches_free(struct query *q)
 {
-	watch_free(r->watch);
-	watch_free(r->review);
-	r->watch = r->review = NULL;
+	watch_free(q->watch);
+	watch_free(q->review);
+	q->watch = q->review = NULL;
 }
 
 /* Read again after a change. A request that needs the leader is forwarded if we
  * no longer lead. */
 static void
-read_again(struct reading *r)
+read_again(struct query *q)
 {
-	struct catalogd *c = r->scan.owner;
-	struct duration left = instant_since(r->until, instant_now());
+	struct catalogd *c = q->viewing.scan.owner;
+	struct duration left = instant_since(q->until, instant_now());
 
-	watches_free(r);
-	r->scan.call->on_cancel = NULL;
-	if (!r->options->allow_stale && !role_is_fresh(c)) {
-		forward_resume(c, r->scan.call, r->request, left);
+	watches_free(q);
+	q->viewing.scan.call->on_cancel = NULL;
+	if (!q->viewing.options->allow_stale && !role_is_fresh(c)) {
+		forward_resume(
+		    c, q->viewing.scan.call, q->viewing.request, left);
 		return;
 	}
-	if (r->is_over || left.ns <= 0)
-		r->min_index = 0;
-	dispatch_again(c->daemon, r->scan.call, r->request, on_judged);
+	if (q->is_over || left.ns <= 0)
+		q->viewing.min_index = 0;
+	dispatch_again(
+	    c->daemon, q->viewing.scan.call, q->viewing.request, on_judged);
 }
 
 static void
 on_wake(void *arg, bool is_over)
 {
-	struct reading *r = arg;
+	struct query *q = arg;
 
-	r->watch = NULL;
-	r->is_over |= is_over;
-	if (!r->is_scanning)
-		read_again(r);
+	q->watch = NULL;
+	q->is_over |= is_over;
+	if (!q->is_scanning)
+		read_again(q);
 }
 
 static watch_fn on_review;
@@ -116,26 +107,26 @@ static watch_fn on_review;
 /* Watch the caller's rights apart from the rows, so that a change to another
  * token costs no scan. */
 static void
-review_start(struct reading *r)
+review_start(struct query *q)
 {
 	const struct thing rights = thing_of(WATCH_RIGHTS, SLICE(""));
 
-	if (judge_caller(r->scan.call) != NULL)
-		r->review = watch_new(r->scan.owner, &rights, 1,
-		    judge_due(r->scan.call), on_review, r);
+	if (judge_caller(q->viewing.scan.call) != NULL)
+		q->review = watch_new(q->viewing.scan.owner, &rights, 1,
+		    judge_due(q->viewing.scan.call), on_review, q);
 }
 
 static void
 on_review(void *arg, bool is_due)
 {
-	struct reading *r = arg;
+	struct query *q = arg;
 
 	(void)is_due;
-	r->review = NULL;
-	if (judge_confirm(r->scan.call))
-		review_start(r);
+	q->review = NULL;
+	if (judge_confirm(q->viewing.scan.call))
+		review_start(q);
 	else
-		read_again(r);
+		read_again(q);
 }
 
 static void
@@ -146,92 +137,68 @@ on_cancel(struct call *call)
 
 /* --- The steps of the scan. --- */
 
-static const void *
-reading_read(struct scan *scan, struct state *state, struct arena *arena)
+/* The call of another agent gets a ticket in place of stamps. */
+static void
+ticket_prepare(struct query *q)
 {
-	struct reading *r = (struct reading *)scan;
-	struct view *v = &r->view;
-	struct query_meta *meta;
+	struct scan *scan = &q->viewing.scan;
+	const struct view *v = &q->viewing.view;
+	struct view_ticket ticket;
+	struct buf front = { 0 };
 
-	*v = (struct view){
-		.state = state,
-		.call = scan->call,
-		.arena = arena,
-		.datacenter = r->datacenter,
-		.reply = arena_alloc(arena, r->row->reply_size),
-	};
-	/* Every reply says whether there is a leader. */
-	view_shows(v, GEN_LEADER, SLICE(""));
-	/* The filter is parsed for each scan, so that a waiting request does
-	 * not keep it: short patterns can take megabytes. */
-	if (filtered_read(scan->call->method, r->options->filter, arena,
-		&v->filter, &v->why) != ERR_OK)
-		scan->refusal =
-		    arena_copy(&scan->call->arena, buf_slice(&v->why));
-	else
-		r->row->look(v, r->request);
-	if (v->refusal != NULL)
-		scan->refusal =
-		    arena_copy(&scan->call->arena, slice_of_text(v->refusal));
-	buf_deinit(&v->why);
-	meta = (void *)((char *)v->reply + r->row->meta);
-	*meta = scan->meta;
-	/* With an index of 0 clients would not block, but spin; see
-	 * blockingQuery in Consul. */
-	meta->index = v->index > 0 ? v->index : 1;
-	if (scan->refusal.size > 0 || state_is_over_budget(state) ||
-	    meta->index <= r->min_index)
-		return (NULL);
-	r->earns_pass = hide_is_needless(scan->call, r->request, v->reply);
-	if (!r->earns_pass)
-		hide_rows(scan->call, v->reply);
-	filtered_apply(scan->call->method, v->filter, v->reply);
-	r->has_instances = measure_has_instances(scan->call->method, v->reply);
-	return (v->reply);
+	ticket_make(scan->owner, v->buckets, v->bucket_count,
+	    &scan->owner->scratch, &ticket);
+	ticket.is_lasting = v->bucket_count > 0 && judge_lasts(scan->call);
+	ticket_put(&ticket, &front);
+	scan->front = arena_copy(&scan->call->arena, buf_slice(&front));
+	buf_deinit(&front);
 }
 
 /* Stamps and the watch date from the moment that the reply shows, so a change
  * that comes while a worker reads is not missed. */
 static void
-reading_mark(struct scan *scan)
+query_mark(struct scan *scan)
 {
-	struct reading *r = (struct reading *)scan;
-	const struct view *v = &r->view;
+	struct query *q = (struct query *)scan;
+	const struct view *v = &q->viewing.view;
 
 	for (size_t i = 0; i < v->bucket_count; i++)
-		r->stamps[i] = (struct stamp){ v->buckets[i],
+		q->stamps[i] = (struct stamp){ v->buckets[i],
 			genpage_generation(scan->owner->page, v->buckets[i]) };
-	r->stamp_count = v->bucket_count;
-	watch_free(r->watch);
-	r->watch = NULL;
-	if (r->min_index > 0 && !r->is_over && !scan_has_answer(scan))
-		r->watch = watch_new(scan->owner, v->things, v->thing_count,
-		    r->until, on_wake, r);
+	q->stamp_count = v->bucket_count;
+	if (q->wants_ticket && (scan->is_deferred || scan_has_answer(scan)))
+		ticket_prepare(q);
+	watch_free(q->watch);
+	q->watch = NULL;
+	if (q->viewing.min_index > 0 && !q->is_over && !scan_has_answer(scan))
+		q->watch = watch_new(scan->owner, v->things, v->thing_count,
+		    q->until, on_wake, q);
 }
 
 static void
-reading_end(struct scan *scan)
+query_end(struct scan *scan)
 {
-	struct reading *r = (struct reading *)scan;
+	struct query *q = (struct query *)scan;
 	struct call *call = scan->call;
 
-	r->is_scanning = false;
+	q->is_scanning = false;
 	if (scan_has_answer(scan)) {
-		watch_free(r->watch);
-		if (r->stamp_count > 0 && !judge_stamp(call, r->earns_pass))
-			r->stamp_count = 0;
-		for (size_t i = 0; i < r->stamp_count; i++)
+		watch_free(q->watch);
+		if (q->stamp_count > 0 &&
+		    !judge_stamp(call, q->viewing.earns_pass))
+			q->stamp_count = 0;
+		for (size_t i = 0; i < q->stamp_count; i++)
 			call_stamp(
-			    call, r->stamps[i].bucket, r->stamps[i].generation);
+			    call, q->stamps[i].bucket, q->stamps[i].generation);
 		if (scan->refusal.size == 0)
-			measure_read(
-			    call->method, r->request, r->has_instances);
+			measure_read(call->method, q->viewing.request,
+			    q->viewing.has_instances);
 		scan_answer(scan);
-	} else if (r->watch == NULL) {
-		read_again(r);
+	} else if (q->watch == NULL) {
+		read_again(q);
 	} else {
 		call->on_cancel = on_cancel;
-		review_start(r);
+		review_start(q);
 	}
 }
 
@@ -240,27 +207,29 @@ reading_end(struct scan *scan)
 void
 on_read(struct daemon *d, struct call *call, const void *request)
 {
-	static const struct scan_steps steps = { reading_read, reading_mark,
-		reading_end };
+	static const struct scan_steps steps = { viewing_read, query_mark,
+		query_end };
 	struct catalogd *c = catalogd_of(d);
-	const struct read_row *row = &c->methods->reads[call->method];
-	struct reading *r = arena_alloc(&call->arena, sizeof(*r));
+	struct view_wish wish;
+	bool has_wish = followed_realm(call->method) != REALM_COUNT &&
+			wish_take(call, &wish);
+	struct query *q;
+	struct viewing *r;
 
-	assert(row->look != NULL);
 	metrics_add(METRIC_rpc_query, 1);
-	r->scan = (struct scan){ .owner = c, .call = call, .steps = &steps };
-	call->keeper = r;
-	r->row = row;
-	r->request = request;
-	r->options = (const void *)((const char *)request + row->options);
-	r->scan.extra_cost = filtered_cost(r->options->filter);
-	r->datacenter =
-	    arena_copy(&call->arena, slice_of_text(d->config->datacenter));
+	if (has_wish && wish.follows) {
+		feed_call(c, call, request, &wish);
+		return;
+	}
+	call->keeper = q = arena_alloc(&call->arena, sizeof(*q));
+	q->wants_ticket = has_wish;
+	r = &q->viewing;
+	viewing_init(r, c, call, request, &steps);
 	r->min_index = r->options->min_query_index;
 	if (r->min_index > 0)
-		r->until = instant_add(instant_now(),
+		q->until = instant_add(instant_now(),
 		    watch_limit(c, r->min_index, read_wait_of(r->options)));
-	r->is_scanning = true;
+	q->is_scanning = true;
 	scan_start(&r->scan);
 }
 

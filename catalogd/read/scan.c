@@ -25,6 +25,13 @@ reply_type(const struct scan *s)
 	return (method_rows[s->call->method].reply);
 }
 
+static void
+encode(struct scan *s)
+{
+	buf_put_slice(&s->encoded, s->front);
+	type_encode(reply_type(s), s->reply, &s->encoded);
+}
+
 /* Read within a budget. Returns false if it was not enough. */
 static bool
 read_within(
@@ -83,12 +90,15 @@ scan_has_answer(const struct scan *s)
 void
 scan_answer(struct scan *s)
 {
-	struct buf encoded = s->encoded;
+	struct buf encoded;
 
 	assert(scan_has_answer(s));
+	if (s->refusal.size == 0 && s->front.size > 0 && !s->is_deferred)
+		encode(s);
+	encoded = s->encoded;
 	if (s->refusal.size > 0)
 		call_fail_text(s->call, s->refusal);
-	else if (s->is_deferred)
+	else if (encoded.size > 0)
 		call_answer_buf(s->call, &encoded, 0);
 	else
 		call_answer(s->call, reply_type(s), s->reply);
@@ -105,7 +115,7 @@ job_run(void *arg)
 
 	if (read_within(s, &q->state, &q->state.arena, &q->budget) &&
 	    s->reply != NULL)
-		type_encode(reply_type(s), s->reply, &s->encoded);
+		encode(s);
 	s->reply = NULL;
 	arena_deinit(&q->state.arena);
 }

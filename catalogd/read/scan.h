@@ -42,7 +42,8 @@ struct scan {
 	/* Set for `read`: whether there is a leader, and the last contact. */
 	struct query_meta meta;
 	struct slice refusal; /* an error, in the call's arena; set by `read` */
-	bool is_deferred;     /* moved to a worker; the state may change */
+	struct slice front; /* bytes to send before the reply; set by `mark` */
+	bool is_deferred;   /* moved to a worker; the state may change */
 	/* private to scan.c */
 	TAILQ_ENTRY(scan) entry;
 	const void *reply;

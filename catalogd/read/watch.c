@@ -49,11 +49,14 @@ watch_init(struct watches *w)
 	metrics_add(METRIC_rpc_blocking, 0);
 }
 
-/* The second watch of a request, that of its rights, is not counted. */
+/* The second watch of a request, that of its rights, is not counted. Nor is a
+ * pulse. */
 static bool
 is_counted(const struct watch *w)
 {
-	return (w->link_count == 0 || w->links[0].thing.kind != WATCH_RIGHTS);
+	return (
+	    w->link_count == 0 || (w->links[0].thing.kind != WATCH_RIGHTS &&
+				      w->links[0].thing.kind != GEN_LEADER));
 }
 
 void
@@ -182,8 +185,14 @@ watch_end_all(struct catalogd *c)
 	fire_all(&c->watches, true);
 	if (!c->raft.has_replayed)
 		return; /* the same state is being rebuilt */
+	watch_unsettle(c, c->applied);
+}
+
+void
+watch_unsettle(struct catalogd *c, uint64_t index)
+{
 	c->watches.unsettled_until = instant_add(instant_now(), UNSETTLED);
-	c->watches.replaced_index = c->applied;
+	c->watches.replaced_index = index;
 }
 
 struct duration

@@ -83,6 +83,8 @@ void watch_fire_all(struct catalogd *);
 /* The same, but all are answered, since the state was replaced. (Consul ends
  * them as well.) */
 void watch_end_all(struct catalogd *);
+/* The state was replaced at this entry; see watch_limit(). */
+void watch_unsettle(struct catalogd *, uint64_t index);
 /* Returns how long a request may wait for a higher index. A caller that was
  * between two requests when the state was replaced brings an index that means
  * nothing any more. So waits are short for some seconds afterwards. */

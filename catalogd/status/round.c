@@ -61,12 +61,9 @@ find_or_add(struct round *r, struct slice id, struct slice address)
 static struct slice
 release_of(const struct serf_member *m)
 {
-	struct slice build = member_tag(m, "build");
-	size_t colon = slice_find(build, ':', 0);
+	struct slice release = member_release(m);
 
-	if (colon != SIZE_MAX && slice_find(build, '+', colon) != SIZE_MAX)
-		return (slice_tail(build, colon + 1));
-	return (member_version(m));
+	return (release.size > 0 ? release : member_version(m));
 }
 
 static void

@@ -21,6 +21,7 @@
 /* The buckets of the state come first, then those of views, then the lone
  * ones. */
 #define STATE_BUCKETS 7168U
+#define ACL_BUCKET    (GENPAGE_BUCKETS - 2)
 #define VIEW_BUCKETS  1000U
 
 struct genpage {
@@ -41,7 +42,7 @@ genpage_bucket(enum gen_kind kind, struct slice key)
 	switch (kind) {
 	case GEN_ACL:
 	case GEN_PASS:
-		return (GENPAGE_BUCKETS - 2 + (kind == GEN_PASS));
+		return (ACL_BUCKET + (kind == GEN_PASS));
 	case GEN_TOLD_ACL:
 	case GEN_WROTE_CATALOG:
 	case GEN_WROTE_KEYS:
@@ -56,8 +57,25 @@ genpage_bucket(enum gen_kind kind, struct slice key)
 bool
 genpage_is_of_state(uint32_t bucket)
 {
-	return (bucket < STATE_BUCKETS ||
-		bucket == genpage_bucket(GEN_ACL, SLICE("")));
+	return (bucket < STATE_BUCKETS || bucket == ACL_BUCKET);
+}
+
+bool
+bucket_set_covers(const struct bucket_set *set, uint32_t bucket)
+{
+	return (!genpage_is_of_state(bucket) ||
+		(set->has[bucket / 8] >> bucket % 8 & 1));
+}
+
+void
+bucket_set_add(struct bucket_set *set, uint32_t bucket)
+{
+	const int64_t item = bucket;
+
+	if (bucket_set_covers(set, bucket))
+		return;
+	set->has[bucket / 8] |= (uint8_t)(1U << bucket % 8);
+	buf_put(&set->list, &item, sizeof(item));
 }
 
 static struct genpage *

@@ -61,6 +61,17 @@ uint32_t genpage_bucket(enum gen_kind, struct slice key);
 /* Returns whether the bucket counts changes of the replicated state. */
 bool genpage_is_of_state(uint32_t bucket);
 
+/* Buckets for a Views.Check. Starts as zeroes; free `list`. */
+struct bucket_set {
+	uint8_t has[GENPAGE_BUCKETS / 8];
+	struct buf list; /* int64_t */
+};
+
+/* Add a bucket, unless it is there or is not of the state. */
+void bucket_set_add(struct bucket_set *, uint32_t bucket);
+/* Returns whether the set has all that bucket_set_add() would add. */
+bool bucket_set_covers(const struct bucket_set *, uint32_t bucket);
+
 /* Writer: create the file (mode 0640) or reuse an existing one, with a new
  * epoch; readers do not trust it yet. fatal() on failure. */
 struct genpage *genpage_create(const char *path);

@@ -110,19 +110,31 @@ cached_is_valid(const struct cached *cached, const struct genpage *page)
 	return (true);
 }
 
-static struct blob *
-find_valid(struct answers *a, struct slice key, const struct genpage *page,
-    uint64_t *index)
+static struct cached *
+cached_find_valid(
+    struct answers *a, struct slice key, const struct genpage *page)
 {
-	struct cached *cached = cached_find(a, key, hash_bytes(a->seed, key));
+	struct cached *cached;
 
-	if (cached == NULL)
+	if (page == NULL ||
+	    (cached = cached_find(a, key, hash_bytes(a->seed, key))) == NULL)
 		return (NULL);
 	if (!cached_is_valid(cached, page)) {
 		cached_drop(a, cached);
 		return (NULL);
 	}
 	cached->was_used = true;
+	return (cached);
+}
+
+static struct blob *
+find_valid(struct answers *a, struct slice key, const struct genpage *page,
+    uint64_t *index)
+{
+	const struct cached *cached = cached_find_valid(a, key, page);
+
+	if (cached == NULL)
+		return (NULL);
 	*index = cached->index;
 	return (cached->blob);
 }
@@ -130,9 +142,40 @@ find_valid(struct answers *a, struct slice key, const struct genpage *page,
 bool
 answers_have(struct answers *a, struct slice key, const struct genpage *page)
 {
-	uint64_t index;
+	return (cached_find_valid(a, key, page) != NULL);
+}
 
-	return (page != NULL && find_valid(a, key, page, &index) != NULL);
+const struct stamp *
+answers_stamps(struct answers *a, struct slice key, const struct genpage *page,
+    size_t *count)
+{
+	const struct cached *cached = cached_find_valid(a, key, page);
+
+	if (cached == NULL)
+		return (NULL);
+	*count = cached->stamp_count;
+	return (cached->stamps);
+}
+
+struct blob *
+answers_find_checked(struct answers *a, struct slice key,
+    const struct genpage *page, const struct bucket_set *asked)
+{
+	const struct cached *cached = cached_find_valid(a, key, page);
+
+	for (size_t i = 0; cached != NULL && i < cached->stamp_count; i++)
+		if (!bucket_set_covers(asked, cached->stamps[i].bucket))
+			return (NULL);
+	return (cached != NULL ? cached->blob : NULL);
+}
+
+void
+answers_drop(struct answers *a, struct slice key)
+{
+	struct cached *cached = cached_find(a, key, hash_bytes(a->seed, key));
+
+	if (cached != NULL)
+		cached_drop(a, cached);
 }
 
 struct blob *
@@ -154,8 +197,9 @@ answers_find_stale(struct answers *a, struct slice key,
 	if (page == NULL)
 		return (NULL);
 	heard = genpage_heard(page);
-	*contact = instant_since(now, heard);
-	if (heard.ns == 0 || (max.ns > 0 && contact->ns > max.ns))
+	*contact = genpage_age(page, now);
+	if (heard.ns == 0 ||
+	    (max.ns > 0 && instant_since(now, heard).ns > max.ns))
 		return (NULL);
 	return (find_valid(a, key, page, index));
 }
@@ -197,10 +241,9 @@ answers_add(struct answers *a, struct slice key, struct blob *blob,
     size_t stamp_count)
 {
 	uint64_t hash = hash_bytes(a->seed, key);
-	struct cached *cached = cached_find(a, key, hash);
+	struct cached *cached;
 
-	if (cached != NULL)
-		cached_drop(a, cached);
+	answers_drop(a, key);
 	if (!may_be_cached(a, key, blob, stamps, stamp_count))
 		return;
 	cached =

@@ -28,8 +28,8 @@ void answers_free(struct answers *);
 struct blob *answers_find(struct answers *, struct slice key,
     const struct genpage *page, struct instant now, uint64_t *index);
 
-/* The same for requests that allow stale answers, on a server that does not
- * lead. *contact is how long ago the leader was heard; answers older than `max`
+/* The same for requests that allow stale answers, on an agent that does not
+ * lead. *contact is the age to report; answers older than `max`
  * (0: no limit) are not returned. */
 struct blob *answers_find_stale(struct answers *, struct slice key,
     const struct genpage *page, struct instant now, struct duration max,
@@ -39,6 +39,14 @@ struct blob *answers_find_stale(struct answers *, struct slice key,
  * not. */
 bool answers_have(
     struct answers *, struct slice key, const struct genpage *page);
+
+/* Returns the stamps of such an answer, lent until the next call, or NULL. */
+const struct stamp *answers_stamps(struct answers *, struct slice key,
+    const struct genpage *page, size_t *count);
+/* Returns such an answer if the leader was asked about all its stamps. */
+struct blob *answers_find_checked(struct answers *, struct slice key,
+    const struct genpage *page, const struct bucket_set *asked);
+void answers_drop(struct answers *, struct slice key);
 
 /* Cache the answer to a request that was sent in `epoch`, with a reference of
  * its own. Answers without stamps, or too large, are not cached. */

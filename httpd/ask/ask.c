@@ -181,6 +181,8 @@ question_free(struct question *q)
 	if (q->is_rendering)
 		return;
 	question_unshare(q);
+	if (q->confirming != NULL)
+		TAILQ_REMOVE(q->confirming, q, link);
 	ev_timer_stop(q->asking->httpd->daemon->loop, &q->again);
 	for (size_t i = 0; i < q->piece_count; i++) {
 		if (q->pieces[i].ask_id != 0)
@@ -481,6 +483,22 @@ question_fail(struct question *q, const struct answer *answer)
 		return;
 	q->err = answer->err;
 	buf_put_slice(&q->error_text, answer->text);
+}
+
+void
+question_give(struct question *q, struct blob *blob)
+{
+	question_unshare(q);
+	blob->references++;
+	q->blob = blob;
+	answer_send(q);
+}
+
+void
+question_refuse(struct question *q, const struct answer *answer)
+{
+	question_fail(q, answer);
+	question_finish(q, answer);
 }
 
 static struct duration

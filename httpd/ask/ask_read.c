@@ -6,6 +6,7 @@
 #include "answer.h"
 #include "ask_read.h"
 #include "common/hash/hash.h"
+#include "confirm.h"
 #include "httpd/conn/conn.h"
 #include "httpd/httpd.h"
 #include "pass.h"
@@ -25,7 +26,7 @@ struct read {
 	struct slice key;
 	struct slice wire; /* the request to send */
 	uint64_t min_index;
-	bool is_consistent; /* neither cached nor shared */
+	bool is_consistent; /* a cached answer must be confirmed */
 	struct staleness staleness;
 };
 
@@ -100,7 +101,7 @@ question_find(struct asking *a, const struct read *read, uint64_t hash)
 {
 	struct question *q = a->buckets[hash % QUESTION_BUCKETS];
 
-	if (read->is_consistent)
+	if (read->is_consistent && read->min_index > 0)
 		return (NULL);
 	while (
 	    q != NULL && (q->hash != hash || q->min_index != read->min_index ||
@@ -123,7 +124,7 @@ question_open(struct asking *a, const struct read *read, uint64_t hash)
 	q->hash = hash;
 	q->min_index = read->min_index;
 	q->staleness = read->staleness;
-	q->may_be_cached = !read->is_consistent;
+	q->may_be_cached = true;
 	question_share(q);
 	return (q);
 }
@@ -138,7 +139,9 @@ read_join(struct asking *a, const struct read *read, struct waiter *w)
 	if (q == NULL) {
 		q = question_open(a, read, hash);
 		waiter_join(w, q);
-		question_ask(q);
+		if (read->min_index > 0 || (read->view.flags & VIEW_STALE) ||
+		    !confirm_begin(q))
+			question_ask(q);
 	} else
 		waiter_join(w, q);
 	return (q);
@@ -157,7 +160,8 @@ on_impatient(struct ev_loop *loop, ev_timer *timer, int events)
 		.view = watch->view,
 		.key = buf_slice(&watch->key),
 		.staleness = watch->staleness,
-		.is_consistent = !watch->may_be_cached };
+		.is_consistent = !watch->may_be_cached ||
+				 (watch->view.flags & VIEW_CONSISTENT) };
 	struct blob *cached;
 	uint64_t index;
 

@@ -2,6 +2,8 @@
  * Reads, which may be answered from a cache, shared, and blocking.
  *
  * Cached    an answer that is still valid is sent at once (answer.h)
+ * Checked   one that may have been outdated at the leader is sent once the
+ *	     leader has confirmed it (confirm.h)
  * Shared    blocking reads of the same data and index wait for one question
  *	     (question.h), however long that takes. Other reads share one only
  *	     within a turn of the loop, before it is sent, so that no answer is

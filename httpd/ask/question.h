@@ -27,7 +27,11 @@ struct staleness {
 	size_t options_at;    /* where the request has its query_options */
 };
 
+TAILQ_HEAD(questions, question);
+
 struct question {
+	struct questions *confirming; /* that has `link`, or NULL; confirm.h */
+	TAILQ_ENTRY(question) link;
 	struct question *next; /* in its bucket, if it is shared */
 	struct asking *asking; /* lent */
 	TAILQ_HEAD(, waiter) waiters;
@@ -69,6 +73,8 @@ struct asking {
 	uint64_t seed;
 	size_t rendering_bytes; /* of the replies that workers have */
 	uint64_t random;	/* state of the jitter */
+	/* Of this turn, or NULL: for default and for consistent reads. */
+	struct confirmation *confirmations[2];
 	struct question *buckets[QUESTION_BUCKETS];
 };
 
@@ -81,6 +87,10 @@ bool question_is_large(const struct question *);
 /* Render the answer, a large one in a worker, then send it to all waiters and
  * free the question. */
 void question_answer(struct question *);
+/* The same with an answer from the cache, and with the error of another call.
+ */
+void question_give(struct question *, struct blob *);
+void question_refuse(struct question *, const struct answer *);
 /* Cache the rendered answer of a read that has stamps. */
 void question_cache(const struct question *);
 void question_ask(struct question *);

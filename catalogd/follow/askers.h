@@ -1,0 +1,33 @@
+/*
+ * Answers the reads of a client agent from its views (kept.h).
+ *
+ *	stale	  at once, unless a server has told of a later change, or a
+ *		  write has passed through this agent
+ *	blocking  waits in the view for a higher index
+ *	default   when the leader has confirmed the view. Small ones that do not
+ *		  block are forwarded instead, which is as quick
+ *
+ * All reads of a turn share one Views.Check. A read that cannot be answered
+ * this way is forwarded, also after it has waited.
+ *
+ * Tests  tests/cluster/views_test.py, tests/cluster/chaos.py
+ */
+#ifndef CATALOGD_ASKERS_H
+#define CATALOGD_ASKERS_H
+
+#include "kept.h"
+
+struct check_round;
+
+struct checks {
+	struct askers waiting; /* for the end of the turn */
+	LIST_HEAD(, check_round) open;
+	struct instant useless_until; /* the leader knows no checks */
+};
+
+void askers_init(struct catalogd *);
+/* Returns false if the call is to be forwarded. */
+bool askers_take(struct catalogd *, struct call *, const void *request);
+void askers_turn(struct catalogd *);
+
+#endif

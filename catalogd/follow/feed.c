@@ -1,0 +1,570 @@
+/* Holds and answers the calls of agents that follow views; see feed.h. */
+#include <assert.h>
+#include <stdlib.h>
+
+#include "catalogd/acl/hide.h"
+#include "catalogd/catalogd.h"
+#include "common/base/xmalloc.h"
+#include "common/codec/msgpack.h"
+#include "common/metrics/metrics.h"
+#include "feed.h"
+
+#define FLOOR_WAIT SECONDS(1)
+#define LINGER_S   10 /* an agent calls again within a round trip */
+/* After a scan in a worker, the next waits for so many times as long. */
+#define REST_TIMES 2
+#define REST_MAX   MILLISECONDS(500)
+/* Calls are judged again in batches, with pauses between them. */
+#define SWEEP_BATCH   1024
+#define SWEEP_PAUSE_S 0.005
+/* Large replies wait while raftd has this much to fetch. */
+#define BULKY_BYTES ((size_t)64 * 1024)
+#define UNSENT_MAX  ((size_t)16 * 1024 * 1024)
+
+/* The open call of one agent for one view; in the arena of the call. */
+struct subscription {
+	TAILQ_ENTRY(subscription) entry;
+	TAILQ_ENTRY(subscription) among_all;
+	struct subscriptions *list; /* that has `entry`, or NULL */
+	struct catalogd *owner;	    /* lent */
+	struct call *call;
+	const void *request;
+	struct shared_view *view; /* lent */
+	struct view_wish wish;
+	uint64_t needed; /* an answer must show this entry */
+	bool is_late;	 /* it has waited for the floor in vain */
+	struct instant until;
+	ev_timer timer;
+};
+
+static void enter(struct subscription *);
+static void place(struct subscription *);
+
+/* --- Shared views. --- */
+
+static void
+view_count(struct shared_view *v, size_t size)
+{
+	struct feed *feed = &v->owner->feed;
+
+	feed->bytes += size - v->size;
+	v->size = size;
+	metrics_add(METRIC_views_fed_bytes, (double)feed->bytes);
+}
+
+static void
+view_set_timer(struct shared_view *v, double seconds)
+{
+	ev_timer_stop(v->owner->daemon->loop, &v->timer);
+	ev_timer_set(&v->timer, seconds, 0);
+	ev_timer_start(v->owner->daemon->loop, &v->timer);
+}
+
+/* Returns a call that needs a scan, or NULL. */
+static struct subscription *
+view_next_runner(const struct shared_view *v)
+{
+	if (v->runner != NULL)
+		return (NULL);
+	if (!TAILQ_EMPTY(&v->pending))
+		return (TAILQ_FIRST(&v->pending));
+	return (shared_has_changed(v) ? TAILQ_FIRST(&v->parked) : NULL);
+}
+
+/* Begin a scan soon, if one is needed. */
+static void
+view_plan(struct shared_view *v)
+{
+	struct duration rest;
+
+	if (v->is_planned || view_next_runner(v) == NULL)
+		return;
+	v->is_planned = true;
+	rest = instant_since(v->rested, instant_now());
+	view_set_timer(v, rest.ns > 0 ? duration_seconds(rest) : 0);
+}
+
+static void
+view_release(struct shared_view *v)
+{
+	if (--v->users == 0 && !v->is_planned)
+		view_set_timer(v, LINGER_S);
+}
+
+static void
+list_leave(struct subscription *s)
+{
+	if (s->list != NULL)
+		TAILQ_REMOVE(s->list, s, entry);
+	s->list = NULL;
+}
+
+static void
+list_enter(struct subscription *s, struct subscriptions *list)
+{
+	list_leave(s);
+	TAILQ_INSERT_TAIL(list, s, entry);
+	s->list = list;
+}
+
+/* Take the call out of the feed. It still counts as a user of its view. */
+static void
+detach(struct subscription *s)
+{
+	struct feed *feed = &s->owner->feed;
+
+	list_leave(s);
+	TAILQ_REMOVE(&feed->all, s, among_all);
+	metrics_add(METRIC_views_fed, (double)--feed->count);
+	ev_timer_stop(s->owner->daemon->loop, &s->timer);
+	s->call->on_cancel = NULL;
+}
+
+static void
+leave(struct subscription *s)
+{
+	detach(s);
+	view_release(s->view);
+}
+
+/* Apply `then` to each call of a list, which it may put there again. */
+static void
+list_each(struct subscriptions *list, void (*then)(struct subscription *))
+{
+	struct subscription *s, *last = TAILQ_LAST(list, subscriptions);
+	bool is_done = last == NULL;
+
+	while (!is_done) {
+		s = TAILQ_FIRST(list);
+		is_done = s == last;
+		list_leave(s);
+		then(s);
+	}
+}
+
+/* End the wait of a call: it gets the present state. */
+static void
+hurry(struct subscription *s)
+{
+	s->wish.waits = false;
+	s->needed = s->owner->applied;
+	place(s);
+}
+
+static void
+on_change(void *arg, bool is_replaced)
+{
+	struct shared_view *v = arg;
+
+	if (is_replaced)
+		list_each(&v->parked, hurry);
+	view_plan(v);
+}
+
+static void
+reenter(struct subscription *s)
+{
+	leave(s);
+	enter(s);
+}
+
+static void
+on_scanned(struct shared_view *v, struct slice refusal)
+{
+	struct subscription *s = v->runner;
+	struct instant now = instant_now();
+	struct duration rest = { REST_TIMES * instant_since(now, v->begun).ns };
+
+	v->runner = NULL;
+	if (v->viewing.scan.is_deferred)
+		v->rested =
+		    instant_add(now, rest.ns < REST_MAX.ns ? rest : REST_MAX);
+	view_count(v, shared_size(v));
+	if (refusal.size == 0 && (v->is_split || v->quiet_count == 0))
+		list_each(&v->parked, v->is_split ? reenter : place);
+	if (refusal.size == 0)
+		list_each(&v->pending, v->is_split ? reenter : place);
+	if (refusal.size > 0)
+		call_fail_text(s->call, refusal);
+	else
+		enter(s);
+	view_plan(v);
+	view_release(v);
+}
+
+static void
+on_view_timer(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	static const struct shared_use use = { on_change, on_scanned };
+	struct shared_view *v = timer->data;
+	struct subscription *s = view_next_runner(v);
+	bool was_planned = v->is_planned;
+
+	(void)loop;
+	(void)events;
+	v->is_planned = false;
+	if (s != NULL) {
+		detach(s);
+		v->runner = s;
+		v->begun = instant_now();
+		shared_scan(v, &use, s->call, s->request);
+	} else if (v->users == 0 && was_planned)
+		view_set_timer(v, LINGER_S);
+	else if (v->users == 0) {
+		tree_remove(&v->owner->feed.views, &v->link);
+		view_count(v, 0);
+		shared_deinit(v);
+		free(v);
+	}
+}
+
+/* Returns the view for these rights, or NULL if there is no room for it. With
+ * `is_open` it is for all who may read its whole scope. */
+static struct shared_view *
+view_get(struct subscription *s, bool is_open)
+{
+	struct catalogd *c = s->owner;
+	struct identity *holder = is_open ? NULL : judge_hold_caller(s->call);
+	uintptr_t rights = holder != NULL ? (uintptr_t)holder->rights : is_open;
+	struct buf *name = &c->feed.name;
+	struct shared_view *v;
+
+	buf_reset(name);
+	buf_put(name, &rights, sizeof(rights));
+	followed_put_name(c, s->call->method, s->request, SLICE(""), name);
+	v = (void *)tree_find(&c->feed.views, buf_slice(name));
+	if (v != NULL || c->feed.bytes > FEED_BYTES_MAX) {
+		identity_release(holder);
+		return (v);
+	}
+	v = xcalloc(1, sizeof(*v));
+	v->owner = c;
+	v->holder = holder;
+	v->is_open = is_open;
+	buf_put_slice(&v->name, buf_slice(name));
+	v->link.key = buf_slice(&v->name);
+	TAILQ_INIT(&v->parked);
+	TAILQ_INIT(&v->pending);
+	ev_timer_init(&v->timer, on_view_timer, 0, 0);
+	v->timer.data = v;
+	tree_put(&c->feed.views, &v->link);
+	view_count(v, shared_size(v));
+	return (v);
+}
+
+/* --- Calls. --- */
+
+/* Returns when the call is to be judged again. */
+static struct instant
+due_of(const struct subscription *s)
+{
+	return (
+	    judge_caller(s->call) != NULL ? judge_due(s->call) : INSTANT_NEVER);
+}
+
+static void
+set_timer(struct subscription *s, struct instant until)
+{
+	struct ev_loop *loop = s->owner->daemon->loop;
+	struct instant due = due_of(s);
+
+	if (instant_before(due, until))
+		until = due;
+	ev_timer_stop(loop, &s->timer);
+	ev_timer_set(&s->timer,
+	    duration_seconds(instant_since(until, instant_now())), 0);
+	ev_timer_start(loop, &s->timer);
+}
+
+static struct instant
+floor_deadline(const struct subscription *s)
+{
+	return (instant_add(s->call->begun, FLOOR_WAIT));
+}
+
+static bool
+is_behind(const struct subscription *s)
+{
+	return (s->owner->applied < s->wish.floor);
+}
+
+/* Put a call on the list of what it waits for. */
+static void
+place(struct subscription *s)
+{
+	struct feed *feed = &s->owner->feed;
+	struct shared_view *v = s->view;
+	size_t age = shared_age_of(v, s->wish.digest);
+	bool is_known = s->wish.waits && age != SIZE_MAX;
+
+	if (is_behind(s)) {
+		list_enter(s, s->is_late ? &feed->ready : &feed->early);
+		if (!s->is_late)
+			set_timer(s, floor_deadline(s));
+		return;
+	}
+	shared_renew(v);
+	if (is_known && age <= v->quiet_count)
+		list_enter(s, &v->parked);
+	else if (v->now.reply.size == 0 || v->ticket.applied < s->wish.floor ||
+		 (!is_known && v->ticket.applied < s->needed))
+		list_enter(s, &v->pending);
+	else if (v->now.reply.size > BULKY_BYTES &&
+		 shared_is_whole(v, s->wish.digest))
+		list_enter(s, &feed->bulky);
+	else
+		list_enter(s, &feed->ready);
+	view_plan(v);
+}
+
+static void
+on_cancel(struct call *call)
+{
+	leave(call->keeper);
+}
+
+static void
+enter(struct subscription *s)
+{
+	struct feed *feed = &s->owner->feed;
+	bool is_open = hide_sees_scope(s->call, s->request);
+
+	s->view = view_get(s, is_open);
+	if (s->view != NULL && s->view->is_split)
+		s->view = view_get(s, false);
+	if (s->view == NULL) {
+		call_fail(s->call,
+		    VIEW_REFUSED "all views of this server exceed %u MiB",
+		    FEED_BYTES_MAX >> 20);
+		return;
+	}
+	s->view->users++;
+	TAILQ_INSERT_TAIL(&feed->all, s, among_all);
+	metrics_add(METRIC_views_fed, (double)++feed->count);
+	s->call->on_cancel = on_cancel;
+	set_timer(s, s->wish.waits ? s->until : INSTANT_NEVER);
+	place(s);
+}
+
+/* --- Rights. --- */
+
+/* Other rights end the wait, as they end a blocking read. */
+static void
+on_judged(struct daemon *d, struct call *call, const void *request)
+{
+	struct subscription *s = call->keeper;
+
+	(void)request;
+	if (judge_has_changed(call)) {
+		s->wish.waits = false;
+		s->needed = catalogd_of(d)->applied;
+	}
+	enter(s);
+}
+
+static void
+judge_again(struct subscription *s)
+{
+	leave(s);
+	dispatch_again(s->owner->daemon, s->call, s->request, on_judged);
+}
+
+/* Returns true if the caller still has its rights. Otherwise the call is taken
+ * back to be judged. */
+static bool
+still_has_rights(struct subscription *s)
+{
+	struct instant due = due_of(s);
+
+	if (instant_before(instant_now(), due) || judge_confirm(s->call))
+		return (true);
+	judge_again(s);
+	return (false);
+}
+
+static void
+on_sweep(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	struct feed *feed = timer->data;
+	struct subscription *s;
+
+	(void)events;
+	for (size_t i = 0; i < SWEEP_BATCH && feed->unswept > 0; i++) {
+		feed->unswept--;
+		if ((s = TAILQ_FIRST(&feed->all)) == NULL)
+			continue;
+		TAILQ_REMOVE(&feed->all, s, among_all);
+		TAILQ_INSERT_TAIL(&feed->all, s, among_all);
+		(void)still_has_rights(s);
+	}
+	if (feed->unswept == 0)
+		ev_timer_stop(loop, timer);
+}
+
+/* --- Time. --- */
+
+static void
+on_timer(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	struct subscription *s = timer->data;
+	struct instant now = instant_now();
+
+	(void)loop;
+	(void)events;
+	if (is_behind(s) && !instant_before(now, floor_deadline(s))) {
+		s->is_late = true;
+		/* No server is further than the leader, so the agent has known
+		 * another state. */
+		if (role_is_fresh(s->owner))
+			s->wish.floor = 0;
+	}
+	if ((s->is_late && !is_behind(s)) || !instant_before(now, s->until)) {
+		s->wish.waits = false;
+		s->needed = s->owner->applied;
+	}
+	judge_again(s);
+}
+
+void
+feed_call(struct catalogd *c, struct call *call, const void *request,
+    const struct view_wish *wish)
+{
+	const struct query_options *options =
+	    followed_options(c, call->method, request);
+	struct subscription *s;
+
+	if (!options->allow_stale) {
+		call_fail(call, VIEW_REFUSED "it must allow stale replies");
+		return;
+	}
+	if (c->feed.count >= FEED_CALLS_MAX) {
+		call_fail(call, VIEW_REFUSED "this server feeds %u already",
+		    FEED_CALLS_MAX);
+		return;
+	}
+	s = arena_alloc(&call->arena, sizeof(*s));
+	*s = (struct subscription){ .owner = c,
+		.call = call,
+		.request = request,
+		.wish = *wish,
+		.needed = c->applied,
+		.until = wish->waits
+			     ? instant_add(call->begun, read_wait_of(options))
+			     : INSTANT_NEVER };
+	ev_timer_init(&s->timer, on_timer, 0, 0);
+	s->timer.data = s;
+	call->keeper = s;
+	enter(s);
+}
+
+/* --- Answers. --- */
+
+static void
+ticket_complete(const struct subscription *s, struct view_ticket *t)
+{
+	const struct identity *caller = judge_caller(s->call);
+	struct instant expiry =
+	    caller != NULL ? identity_expiry(caller) : INSTANT_NEVER;
+
+	t->meta = (struct query_meta){ .index = s->view->now.index };
+	role_meta(s->owner, &t->meta);
+	t->digest = slice(s->view->now.digest, VIEW_DIGEST_BYTES);
+	t->rights = caller != NULL ? caller->digest : 0;
+	if (expiry.ns != INSTANT_NEVER.ns)
+		t->expires = instant_since(expiry, instant_now());
+	if (expiry.ns != INSTANT_NEVER.ns && t->expires.ns <= 0)
+		t->expires = NANOSECONDS(1);
+}
+
+static void
+answer(struct subscription *s)
+{
+	const struct shared_view *v = s->view;
+	struct view_ticket ticket = v->ticket;
+	struct buf reply = { 0 };
+
+	if (!still_has_rights(s))
+		return;
+	if (is_behind(s)) {
+		ticket = (struct view_ticket){ .is_behind = true };
+		role_meta(s->owner, &ticket.meta);
+		ticket_put(&ticket, &reply);
+		pack_nil(&reply);
+	} else if (v->now.reply.size == 0 || ticket.applied < s->wish.floor) {
+		place(s); /* it was late, and we have just caught up */
+		return;
+	} else {
+		ticket_complete(s, &ticket);
+		ticket_put(&ticket, &reply);
+		shared_put_content(v, s->wish.digest, &reply);
+	}
+	leave(s);
+	call_answer_buf(s->call, &reply, 0);
+}
+
+/* Returns the next call to answer, or NULL. */
+static struct subscription *
+ready_next(const struct feed *feed)
+{
+	struct subscription *s = TAILQ_FIRST(&feed->bulky);
+
+	if (!TAILQ_EMPTY(&feed->ready))
+		return (TAILQ_FIRST(&feed->ready));
+	if (s == NULL ||
+	    edge_offered_bytes(s->call->edge) + edge_queue_size(s->call->edge) >
+		UNSENT_MAX)
+		return (NULL);
+	return (s);
+}
+
+static void
+catch_up(struct subscription *s)
+{
+	if (is_behind(s))
+		list_enter(s, &s->owner->feed.early);
+	else
+		reenter(s);
+}
+
+void
+feed_turn(struct catalogd *c)
+{
+	struct feed *feed = &c->feed;
+	struct subscription *s;
+	struct instant end;
+
+	if (feed->count == 0)
+		return;
+	if (feed->generation != resolve_generation(c)) {
+		feed->generation = resolve_generation(c);
+		feed->unswept = feed->count;
+		if (!ev_is_active(&feed->sweep))
+			ev_timer_again(c->daemon->loop, &feed->sweep);
+	}
+	if (feed->applied != c->applied) {
+		feed->applied = c->applied;
+		list_each(&feed->early, catch_up);
+	}
+	end = instant_add(instant_now(), MILLISECONDS(IPC_TURN_MS));
+	while ((s = ready_next(feed)) != NULL) {
+		if (instant_before(end, instant_now())) {
+			daemon_turn_again(c->daemon);
+			return;
+		}
+		answer(s);
+	}
+}
+
+void
+feed_init(struct catalogd *c)
+{
+	struct feed *feed = &c->feed;
+
+	tree_init(&feed->views);
+	TAILQ_INIT(&feed->all);
+	TAILQ_INIT(&feed->early);
+	TAILQ_INIT(&feed->ready);
+	TAILQ_INIT(&feed->bulky);
+	ev_timer_init(&feed->sweep, on_sweep, 0, SWEEP_PAUSE_S);
+	feed->sweep.data = feed;
+}

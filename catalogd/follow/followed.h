@@ -1,0 +1,33 @@
+/* The reads that agents follow and get tickets for, and what names a view. */
+#ifndef CATALOGD_FOLLOWED_H
+#define CATALOGD_FOLLOWED_H
+
+#include "common/ipc/ipc.h"
+
+struct catalogd;
+
+/* The parts of the state that a write may change. */
+enum realm {
+	REALM_CATALOG,
+	REALM_KEYS,
+	REALM_COUNT,
+};
+
+/* Returns the realm that a method reads, or REALM_COUNT if it is not
+ * followed. */
+enum realm followed_realm(enum method);
+/* Returns the options of a request of a followed method. */
+const struct query_options *followed_options(
+    const struct catalogd *, enum method, const void *request);
+/* Returns whether this is a followed method, asked of our datacenter. */
+bool followed_is_ours(
+    const struct catalogd *, enum method, const void *request);
+/* Returns whether the reply is sorted by distance, which changes without waking
+ * anybody. */
+bool followed_is_near(enum method, const void *request);
+/* Append the name of a view: the method in one byte, then the request with only
+ * those options that decide the reply, and this token. */
+void followed_put_name(const struct catalogd *, enum method,
+    const void *request, struct slice token, struct buf *);
+
+#endif

@@ -1,0 +1,71 @@
+/* Reads the state for one call; see viewing.h. */
+#include <assert.h>
+
+#include "catalogd/acl/hide.h"
+#include "catalogd/catalogd.h"
+#include "catalogd/measure.h"
+#include "catalogd/methods.h"
+#include "filtered.h"
+#include "viewing.h"
+
+void
+viewing_init(struct viewing *r, struct catalogd *c, struct call *call,
+    const void *request, const struct scan_steps *steps)
+{
+	const struct read_row *row = &c->methods->reads[call->method];
+
+	assert(row->look != NULL);
+	*r = (struct viewing){
+		.scan = { .owner = c, .call = call, .steps = steps },
+		.row = row,
+		.request = request,
+		.options = (const void *)((const char *)request + row->options),
+		.datacenter = arena_copy(
+		    &call->arena, slice_of_text(c->daemon->config->datacenter)),
+	};
+	r->scan.extra_cost = filtered_cost(r->options->filter);
+}
+
+const void *
+viewing_read(struct scan *scan, struct state *state, struct arena *arena)
+{
+	struct viewing *r = (struct viewing *)scan;
+	struct view *v = &r->view;
+	struct query_meta *meta;
+
+	*v = (struct view){
+		.state = state,
+		.call = scan->call,
+		.arena = arena,
+		.datacenter = r->datacenter,
+		.reply = arena_alloc(arena, r->row->reply_size),
+	};
+	/* Every reply says whether there is a leader. */
+	view_shows(v, GEN_LEADER, SLICE(""));
+	/* The filter is parsed for each scan, so that a waiting request does
+	 * not keep it: short patterns can take megabytes. */
+	if (filtered_read(scan->call->method, r->options->filter, arena,
+		&v->filter, &v->why) != ERR_OK)
+		scan->refusal =
+		    arena_copy(&scan->call->arena, buf_slice(&v->why));
+	else
+		r->row->look(v, r->request);
+	if (v->refusal != NULL)
+		scan->refusal =
+		    arena_copy(&scan->call->arena, slice_of_text(v->refusal));
+	buf_deinit(&v->why);
+	meta = (void *)((char *)v->reply + r->row->meta);
+	*meta = scan->meta;
+	/* With an index of 0 clients would not block, but spin; see
+	 * blockingQuery in Consul. */
+	meta->index = v->index > 0 ? v->index : 1;
+	if (scan->refusal.size > 0 || state_is_over_budget(state) ||
+	    meta->index <= r->min_index)
+		return (NULL);
+	r->earns_pass = hide_is_needless(scan->call, r->request, v->reply);
+	if (!r->earns_pass)
+		hide_rows(scan->call, v->reply);
+	filtered_apply(scan->call->method, v->filter, v->reply);
+	r->has_instances = measure_has_instances(scan->call->method, v->reply);
+	return (v->reply);
+}

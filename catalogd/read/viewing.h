@@ -1,0 +1,28 @@
+/* A viewing: the scan that runs the view of a call, with its rights and filter.
+ */
+#ifndef CATALOGD_VIEWING_H
+#define CATALOGD_VIEWING_H
+
+#include "scan.h"
+#include "view.h"
+
+struct viewing {
+	struct scan scan;
+	const struct read_row *row;
+	const void *request;
+	const struct query_options *options;
+	struct slice datacenter; /* ours; a copy, which outlasts a reload */
+	uint64_t min_index;	 /* only a higher index is an answer */
+	/* Of the last read: */
+	struct view view;
+	bool earns_pass;
+	bool has_instances; /* for the metrics */
+};
+
+void viewing_init(struct viewing *, struct catalogd *, struct call *,
+    const void *request, const struct scan_steps *);
+/* The step `read` of the scan in a viewing: the reply as the caller may see it.
+ */
+const void *viewing_read(struct scan *, struct state *, struct arena *);
+
+#endif
