@@ -31,7 +31,7 @@ void on_changes_read(struct daemon *, struct call *, const void *);
 void on_intention_check(struct daemon *, struct call *, const void *);
 void on_intention_apply(struct daemon *, struct call *, const void *);
 
-/* --- follow/ticket.c --- */
+/* --- follow/ledger.c --- */
 void on_views_check(struct daemon *, struct call *, const void *);
 
 /* --- on_catalog.c --- */

@@ -6,7 +6,7 @@
  * bytes that come after the new ones.
  *
  * Cost   linear in both versions. A delta is never much larger than the new one
- * Tests  tests/catalogd/delta_test.c, tests/fuzz/delta_fuzz.c
+ * Tests  tests/catalogd/delta_test.c, tests/fuzz/view_fuzz.c
  */
 #ifndef CATALOGD_DELTA_H
 #define CATALOGD_DELTA_H

@@ -84,8 +84,8 @@ step_mark(struct scan *scan)
 	struct thing things[WATCH_THINGS_MAX];
 
 	arena_reset(&v->next_arena);
-	ticket_make(v->owner, read->buckets, read->bucket_count, &v->next_arena,
-	    &v->next_ticket);
+	ledger_ticket(v->owner, read->buckets, read->bucket_count,
+	    &v->next_arena, &v->next_ticket);
 	v->brings_news |= v->fired_at != UINT64_MAX;
 	watch_free(v->watch);
 	/* The call that lends a prefix ends before the watch does. */
@@ -196,7 +196,7 @@ shared_renew(struct shared_view *v)
 			return;
 	}
 	arena_reset(&v->arena);
-	ticket_make(c, buckets, count, &v->arena, t);
+	ledger_ticket(c, buckets, count, &v->arena, t);
 }
 
 size_t

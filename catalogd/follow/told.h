@@ -13,7 +13,7 @@
 #define CATALOGD_TOLD_H
 
 #include "followed.h"
-#include "ticket.h"
+#include "ledger.h"
 
 struct told {
 	uint64_t history, rules;

@@ -146,7 +146,7 @@ ticket_prepare(struct query *q)
 	struct view_ticket ticket;
 	struct buf front = { 0 };
 
-	ticket_make(scan->owner, v->buckets, v->bucket_count,
+	ledger_ticket(scan->owner, v->buckets, v->bucket_count,
 	    &scan->owner->scratch, &ticket);
 	ticket.is_lasting = v->bucket_count > 0 && judge_lasts(scan->call);
 	ticket_put(&ticket, &front);

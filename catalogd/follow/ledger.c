@@ -1,0 +1,121 @@
+/* Makes tickets from the ledger, and answers Views.Check; see ledger.h. */
+#include "catalogd/catalogd.h"
+#include "catalogd/core/changelog.h"
+#include "catalogd/handlers.h"
+#include "common/metrics/metrics.h"
+#include "ledger.h"
+
+#define PULSE_MAX SECONDS(60)
+
+/* Servers that differ in these show different rows to the same token. */
+static uint64_t
+rules_of(const struct catalogd *c)
+{
+	const struct acl_keys *acl = &c->daemon->config->keys.acl;
+
+	if (!acl->enabled)
+		return (1);
+	return (2U + (identity_default(c) == RIGHTS_ALLOW) +
+		2U * acl->enable_key_list_policy);
+}
+
+static void
+change_add(const struct catalogd *c, struct view_ticket *t, uint32_t bucket)
+{
+	t->changes.items[t->changes.count++] = bucket;
+	t->changes.items[t->changes.count++] =
+	    (int64_t)ledger_changed(&c->ledger, bucket);
+}
+
+static void
+ticket_begin(const struct catalogd *c, size_t bucket_count, struct arena *arena,
+    struct view_ticket *t)
+{
+	*t = (struct view_ticket){ .applied = c->applied,
+		.history = changelog_identity(c->state),
+		.rules = rules_of(c),
+		.changes.items = arena_array(
+		    arena, 2 * (bucket_count + 1), sizeof(*t->changes.items)) };
+	role_meta(c, &t->meta);
+	change_add(c, t, genpage_bucket(GEN_ACL, SLICE("")));
+}
+
+void
+ledger_ticket(const struct catalogd *c, const uint32_t *buckets, size_t count,
+    struct arena *arena, struct view_ticket *t)
+{
+	ticket_begin(c, count, arena, t);
+	for (size_t i = 0; i < count; i++)
+		change_add(c, t, buckets[i]);
+}
+
+/* --- Views.Check. --- */
+
+/* A check that waits; in the arena of its call. */
+struct pulse {
+	struct catalogd *owner; /* lent */
+	struct call *call;
+	const struct view_check *request;
+	struct watch *watch; /* owned */
+};
+
+static void
+check_answer(struct catalogd *c, struct call *call, const struct view_check *q)
+{
+	struct view_ticket t;
+
+	ticket_begin(c, q->buckets.count, &call->arena, &t);
+	for (size_t i = 0; i < q->buckets.count; i++) {
+		if (!ticket_is_bucket(q->buckets.items[i])) {
+			call_fail(call, "there is no bucket %jd",
+			    (intmax_t)q->buckets.items[i]);
+			return;
+		}
+		change_add(c, &t, (uint32_t)q->buckets.items[i]);
+	}
+	call_answer(call, &view_ticket_type, &t);
+}
+
+static void
+on_pulse(void *arg, bool is_over)
+{
+	struct pulse *p = arg;
+
+	(void)is_over;
+	p->call->on_cancel = NULL;
+	check_answer(p->owner, p->call, p->request);
+}
+
+static void
+on_cancel(struct call *call)
+{
+	struct pulse *p = call->keeper;
+
+	watch_free(p->watch);
+}
+
+void
+on_views_check(struct daemon *d, struct call *call, const void *request)
+{
+	const struct view_check *q = request;
+	struct duration wait = q->options.max_query_time;
+	struct catalogd *c = catalogd_of(d);
+	struct thing leader;
+	struct pulse *p;
+
+	/* After a wait we might no longer lead, so only stale checks wait. */
+	if (wait.ns <= 0 || !q->options.allow_stale) {
+		metrics_add(METRIC_views_checks, 1);
+		check_answer(c, call, q);
+		return;
+	}
+	leader = thing_of(GEN_LEADER, SLICE(""));
+	p = arena_alloc(&call->arena, sizeof(*p));
+	*p = (struct pulse){ .owner = c, .call = call, .request = q };
+	p->watch = watch_new(c, &leader, 1,
+	    instant_add(
+		instant_now(), wait.ns < PULSE_MAX.ns ? wait : PULSE_MAX),
+	    on_pulse, p);
+	call->keeper = p;
+	call->on_cancel = on_cancel;
+}

@@ -1,0 +1,32 @@
+/*
+ * The ledger: for each bucket of the generation page, the last entry that
+ * changed it.
+ *
+ * The counters of the page mean nothing to another agent. The ledger is the
+ * same on all servers, except that one which has loaded a snapshot names the
+ * snapshot's index for all earlier changes.
+ */
+#ifndef CATALOGD_LEDGER_H
+#define CATALOGD_LEDGER_H
+
+#include "common/ipc/genpage.h"
+#include "ticket.h"
+
+struct catalogd;
+
+struct ledger {
+	uint64_t base; /* any bucket may have changed up to this entry */
+	uint64_t changed[GENPAGE_BUCKETS];
+};
+
+static inline uint64_t
+ledger_changed(const struct ledger *l, uint32_t bucket)
+{
+	return (l->changed[bucket] > l->base ? l->changed[bucket] : l->base);
+}
+
+/* Make a ticket for the present state, with these buckets and that of ACLs. */
+void ledger_ticket(const struct catalogd *, const uint32_t *buckets,
+    size_t count, struct arena *, struct view_ticket *);
+
+#endif

@@ -1,0 +1,123 @@
+/* Deltas: exact, small for few changes, and refused if they do not fit. */
+#include <stdlib.h>
+
+#include "catalogd/core/delta.h"
+#include "tests/lib/tap.h"
+
+#define ROWS 2000
+
+/* Returns the size of the delta, after checking what it leads to. */
+static size_t
+round_trip(struct slice old, struct slice new)
+{
+	struct buf delta = { 0 }, made = { 0 };
+	size_t size;
+
+	delta_make(old, new, &delta);
+	CHECK_EQ(delta_apply(old, buf_slice(&delta), new.size, &made), ERR_OK);
+	CHECK(slice_equal(buf_slice(&made), new));
+	size = delta.size;
+	buf_deinit(&delta);
+	buf_deinit(&made);
+	return (size);
+}
+
+/* Rows that differ only in a few digits, as instances do. Version 0 is gone. */
+static void
+rows_put(struct buf *out, const unsigned *versions, int padding)
+{
+	buf_reset(out);
+	for (unsigned i = 0; i < ROWS; i++)
+		if (versions[i] > 0)
+			buf_printf(out,
+			    "Node node%04u Address 10.0.%03u.%03u Service web "
+			    "Tags "
+			    "v1 blue Checks passing %*s ModifyIndex %u",
+			    i, i / 250, i % 250, padding, "", versions[i]);
+}
+
+/* Some sizes of rows are multiples of a block, so every row has the same
+ * alignment. */
+static void
+few_changed_rows_make_a_small_delta(void)
+{
+	struct buf old = { 0 }, new = { 0 };
+	unsigned versions[ROWS], seed = 1;
+
+	for (int padding = 200; padding < 232; padding++) {
+		for (size_t i = 0; i < ROWS; i++)
+			versions[i] = i % 7 == 0 ? 0 : 1;
+		rows_put(&old, versions, padding);
+		versions[rand_r(&seed) % ROWS] = 1000;
+		versions[rand_r(&seed) % ROWS] = 0;
+		versions[rand_r(&seed) % (ROWS / 7) * 7] = 5;
+		rows_put(&new, versions, padding);
+		CHECK(round_trip(buf_slice(&old), buf_slice(&new)) < 1024);
+	}
+	buf_deinit(&old);
+	buf_deinit(&new);
+}
+
+static void
+random_put(struct buf *out, size_t size, int kinds, unsigned *seed)
+{
+	while (size-- > 0)
+		buf_put_u8(out, (uint8_t)(rand_r(seed) % kinds));
+}
+
+static void
+any_edit_is_exact_and_never_much_larger(void)
+{
+	struct buf old = { 0 }, new = { 0 };
+
+	for (unsigned round = 0; round < 2000; round++) {
+		unsigned seed = round;
+		int kinds = 1 << round % 9;
+
+		buf_reset(&old);
+		buf_reset(&new);
+		random_put(&old, (size_t)rand_r(&seed) % 3000, kinds, &seed);
+		for (int edits = rand_r(&seed) % 6; edits > 0; edits--) {
+			size_t at = (size_t)rand_r(&seed) % (old.size + 1);
+			size_t size =
+			    (size_t)rand_r(&seed) % (old.size - at + 1);
+
+			if (size > 0)
+				buf_put(&new, old.data + at, size);
+			random_put(
+			    &new, (size_t)rand_r(&seed) % 50, kinds, &seed);
+		}
+		CHECK(round_trip(buf_slice(&old), buf_slice(&new)) <=
+		      new.size + 12);
+	}
+	buf_deinit(&old);
+	buf_deinit(&new);
+}
+
+static void
+a_delta_that_does_not_fit_is_refused(void)
+{
+	const struct slice keeps_3 = SLICE("\0\0\0\1"
+					   "\0\0\0\2"
+					   "\0\0\0\3"
+					   "x");
+	struct buf out = { 0 };
+
+	CHECK_EQ(delta_apply(SLICE("abcd"), keeps_3, 99, &out), ERR_INVALID);
+	CHECK_EQ(delta_apply(SLICE("abcde"), slice_head(keeps_3, 12), 99, &out),
+	    ERR_INVALID);
+	CHECK_EQ(delta_apply(SLICE("abcde"), keeps_3, 3, &out), ERR_TOO_BIG);
+	CHECK_EQ(out.size, 0);
+	CHECK_EQ(delta_apply(SLICE("abcde"), keeps_3, 4, &out), ERR_OK);
+	CHECK(slice_is(buf_slice(&out), "xcde"));
+	buf_deinit(&out);
+}
+
+int
+main(void)
+{
+	RUN(few_changed_rows_make_a_small_delta);
+	RUN(any_edit_is_exact_and_never_much_larger);
+	RUN(a_delta_that_does_not_fit_is_refused);
+	return (tap_done());
+}

@@ -1,0 +1,127 @@
+/* What tickets do to the generation page of the agent that gets them. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "catalogd/catalogd.h"
+#include "tests/lib/tap.h"
+
+#define BUCKET 17
+
+static struct catalogd c;
+
+static void
+begin(void)
+{
+	char path[] = "/tmp/told_test.XXXXXX";
+
+	genpage_close(c.page);
+	memset(&c, 0, sizeof(c));
+	close(mkstemp(path));
+	c.page = genpage_create(path);
+	unlink(path);
+}
+
+static uint64_t
+generation(enum gen_kind kind)
+{
+	return (genpage_generation(c.page, genpage_bucket(kind, SLICE(""))));
+}
+
+/* Returns whether the ticket has raised BUCKET. */
+static bool
+hear(bool is_leaders, uint64_t history, uint64_t applied, int64_t changed)
+{
+	int64_t changes[] = { BUCKET, changed };
+	struct view_ticket t = { .applied = applied,
+		.history = history,
+		.changes = { changes, 2 } };
+	uint64_t before = genpage_generation(c.page, BUCKET);
+
+	told_hear(&c, &t, is_leaders);
+	return (genpage_generation(c.page, BUCKET) != before);
+}
+
+static void
+a_change_is_raised_once(void)
+{
+	begin();
+	CHECK(hear(false, 1, 10, 5));
+	CHECK(!hear(true, 1, 20, 5));
+	CHECK(hear(true, 1, 30, 25));
+	CHECK(!hear(false, 1, 30, 25));
+	CHECK_EQ(c.told.floor, 30);
+}
+
+static void
+only_the_leader_takes_a_change_back(void)
+{
+	begin();
+	CHECK(hear(true, 1, 30, 25));
+	CHECK(!hear(false, 1, 10, 5));
+	CHECK_EQ(c.told.changed[BUCKET], 25);
+	CHECK(hear(true, 1, 40, 5));
+	CHECK(hear(true, 1, 50, 25));
+}
+
+static void
+another_history_resets_all_unless_a_follower_lags(void)
+{
+	uint64_t before;
+
+	begin();
+	hear(true, 0, 3, 1);
+	hear(true, 1, 30, 25);
+	CHECK_EQ(c.told.resets, 0);
+	before = generation(GEN_TOLD_ACL);
+	hear(false, 2, 40, 40);
+	CHECK_EQ(c.told.resets, 1);
+	CHECK(generation(GEN_TOLD_ACL) != before);
+	hear(false, 1, 30, 25);
+	CHECK_EQ(c.told.history, 2);
+	hear(true, 3, 4, 2);
+	CHECK_EQ(c.told.resets, 2);
+	CHECK_EQ(c.told.floor, 4);
+}
+
+static void
+a_write_ends_the_answers_of_its_realm(void)
+{
+	begin();
+	told_write(&c, METHOD_KVS_Get);
+	told_write(&c, METHOD_Coordinate_Update);
+	CHECK_EQ(generation(GEN_WROTE_KEYS), 0);
+	told_write(&c, METHOD_KVS_Apply);
+	CHECK_EQ(generation(GEN_WROTE_KEYS), 1);
+	CHECK_EQ(generation(GEN_WROTE_CATALOG), 0);
+	told_write(&c, METHOD_Catalog_Deregister);
+	CHECK_EQ(generation(GEN_WROTE_KEYS), 2);
+	CHECK_EQ(generation(GEN_WROTE_CATALOG), 1);
+}
+
+/* Agents of different releases name buckets to each other. If these changed,
+ * the leader would confirm answers that are outdated. */
+static void
+buckets_are_those_of_the_wire(void)
+{
+	static const uint32_t expected[] = { 3450, 5813, 6484, 1214, 2594, 5279,
+		6224, 3812, 2620, 5187, 2042, 4980, 402, 5710, 2460, 7046,
+		8190 };
+
+	_Static_assert(sizeof(expected) / sizeof(*expected) == GEN_ACL + 1,
+	    "one for each kind");
+	for (enum gen_kind kind = 0; kind <= GEN_ACL; kind++)
+		CHECK_EQ(genpage_bucket(kind, SLICE("web")), expected[kind]);
+}
+
+int
+main(void)
+{
+	RUN(a_change_is_raised_once);
+	RUN(only_the_leader_takes_a_change_back);
+	RUN(another_history_resets_all_unless_a_follower_lags);
+	RUN(a_write_ends_the_answers_of_its_realm);
+	RUN(buckets_are_those_of_the_wire);
+	genpage_close(c.page);
+	return (tap_done());
+}

@@ -1,0 +1,52 @@
+/* Any bytes as a reply with a ticket, as a delta, and as two versions. */
+#include <assert.h>
+
+#include "catalogd/core/delta.h"
+#include "catalogd/follow/ticket.h"
+
+#define MADE_MAX 65536
+
+int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
+
+static void
+ticket_check(struct slice reply)
+{
+	struct arena arena = { 0 };
+	struct view_ticket t;
+	struct slice content;
+
+	if (ticket_take(reply, &arena, &t, &content) ||
+	    ticket_decode(reply, &arena, &t)) {
+		assert(t.changes.count % 2 == 0);
+		for (size_t i = 0; i < t.changes.count; i += 2)
+			assert((uint64_t)t.changes.items[i] < GENPAGE_BUCKETS);
+	}
+	arena_deinit(&arena);
+}
+
+static void
+delta_check(struct slice old, struct slice other)
+{
+	struct buf delta = { 0 }, made = { 0 };
+
+	if (delta_apply(old, other, MADE_MAX, &made) != ERR_OK)
+		assert(made.size == 0);
+	assert(made.size <= MADE_MAX);
+	buf_reset(&made);
+	delta_make(old, other, &delta);
+	assert(
+	    delta_apply(old, buf_slice(&delta), other.size, &made) == ERR_OK);
+	assert(slice_equal(buf_slice(&made), other));
+	buf_deinit(&delta);
+	buf_deinit(&made);
+}
+
+int
+LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	struct slice all = slice(data, size);
+
+	ticket_check(all);
+	delta_check(slice_head(all, size / 2), slice_tail(all, size / 2));
+	return (0);
+}
