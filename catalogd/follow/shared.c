@@ -9,7 +9,8 @@
 #include "shared.h"
 
 /* A reply this small is sent whole. */
-#define DELTA_FROM 256
+#define DELTA_FROM  256
+#define DELTA_LASTS SECONDS(60)
 /* An agent copies the reply for each delta, in its event loop. */
 #define COPIED_MAX ((size_t)2 * VIEW_BYTES_MAX)
 
@@ -117,6 +118,7 @@ past_add(struct shared_view *v)
 	memmove(v->past + 1, v->past, v->past_count++ * sizeof(*v->past));
 	memcpy(v->past[0].digest, v->now.digest, VIEW_DIGEST_BYTES);
 	v->past[0].delta = v->next_delta;
+	v->past[0].until = instant_add(instant_now(), DELTA_LASTS);
 	v->next_delta = (struct buf){ 0 };
 	for (size_t i = 0; i < v->past_count; i++) {
 		bytes += v->past[i].delta.size;
@@ -217,7 +219,8 @@ shared_is_whole(const struct shared_view *v, struct slice digest)
 {
 	size_t age = shared_age_of(v, digest);
 
-	if (age == SIZE_MAX)
+	if (age == SIZE_MAX ||
+	    (age > 1 && instant_before(v->past[age - 1].until, instant_now())))
 		return (true);
 	while (age > 0 && v->past[age - 1].delta.size > 0)
 		age--;

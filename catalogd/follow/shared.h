@@ -21,6 +21,7 @@ TAILQ_HEAD(subscriptions, subscription);
 struct past {
 	uint8_t digest[VIEW_DIGEST_BYTES];
 	struct buf delta;
+	struct instant until; /* it holds values that have been overwritten */
 };
 
 struct version {
