@@ -249,6 +249,12 @@ $(HOSTILE): $(call objects,tests/hostile) $(COMMON)
 	@mkdir -p $(@D)
 	$(call say,LD)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_common)
 
+# The benchmark's own programs.
+BENCH := $(BUILD)/tests/bench/caller
+$(BENCH): $(BUILD)/tests/bench/%: $(BUILD)/obj/tests/bench/%.o $(COMMON)
+	@mkdir -p $(@D)
+	$(call say,LD)$(CC) $(LDFLAGS) -o $@ $(filter %.o,$^) $(COMMON) $(LIBS_common)
+
 .PHONY: tests-built
 tests-built: all $(TESTS) $(SIMS) $(NEXT) $(HOSTILE)
 
@@ -310,7 +316,7 @@ fuzz: fuzzers
 	TEST_TIMEOUT=$$(($(or $(FUZZ_TIME),3) + 600)) $(RUN_TESTS) fuzz
 
 .PHONY: bench
-bench: all
+bench: all $(BENCH)
 	@conf/packages bench
 	PATH=$$(tests/lib/tool nginx)/usr/sbin:$$(tests/lib/tool etcd)/usr/bin:$$PATH \
 	    CONSUL_REAL=$(CONSUL_REAL) tests/bench/bench.py $(BENCH_ARGS)

@@ -12,7 +12,8 @@ errors fails its row. Loads come from wrk and dnsperf.
 Rows: start memory put get health filter near query cached dns, acl (acl.py),
 flood (flood.py), leaf (leaf.py), proxy (proxy.py), ui (ui.py), xds (xds.py), wake quiet (wake.py), of HTTPS (https.py):
 https-get https-handshake https-idle, and of clusters
-(cluster.py): c3-start c3-put c3-get c3-kill c3-stop client clients large. The real Consul is CONSUL_REAL,
+(cluster.py): c3-start c3-put c3-get c3-kill c3-stop client clients large. Through client agents
+(via.py): via rollout, each also with -secure and -busy. The real Consul is CONSUL_REAL,
 ours that of PROCONSUL_BUILD, or of build/.
 """
 import argparse
@@ -35,6 +36,7 @@ import https
 import leaf
 import proxy
 import ui
+import via
 import wake
 import xds
 from agents import binary, have, memory_mib
@@ -225,8 +227,8 @@ def main():
     parser.add_argument("--clients", type=int, default=100)
     parser.add_argument("rows", nargs="*")
     options = parser.parse_args()
-    rows = options.rows or [*ALONE, "acl", "flood", "leaf", "proxy", "ui", "xds", *wake.ROWS, *https.ROWS, *cluster.ROWS]
-    unknown = [row for row in rows if row not in [*ALONE, "acl", "flood", "leaf", "proxy", "ui", "xds", *wake.ROWS, *https.ROWS, *cluster.ROWS]]
+    rows = options.rows or [*ALONE, "acl", "flood", "leaf", "proxy", "ui", "xds", *wake.ROWS, *via.ROWS, *https.ROWS, *cluster.ROWS]
+    unknown = [row for row in rows if row not in [*ALONE, "acl", "flood", "leaf", "proxy", "ui", "xds", *wake.ROWS, *via.ROWS, *https.ROWS, *cluster.ROWS]]
     if unknown:
         parser.error("no such row: " + ", ".join(unknown))
     kinds = [kind for kind in ("real", "ours") if have(kind)]
@@ -239,6 +241,7 @@ def main():
         fine &= all([report(*line) for kind in kinds
                      for line in acl.lines(kind, options, sys.modules[__name__])])
     fine &= all([report(*line) for line in wake.lines(rows, kinds, options, sys.modules[__name__])])
+    fine &= all([report(*line) for line in via.lines(rows, kinds, options)])
     if "xds" in rows:
         fine &= all([report(*line) for line in xds.lines(kinds, options)])
     if "leaf" in rows:
