@@ -17,7 +17,7 @@ grown(struct arena *arena, void *items, size_t count, size_t *capacity,
 
 	if (count < *capacity)
 		return (items);
-	*capacity = *capacity == 0 ? 4 : *capacity * 2;
+	*capacity = *capacity == 0 ? 1 : *capacity * 2;
 	more = arena_array(arena, *capacity, size);
 	if (count > 0)
 		memcpy(more, items, count * size);

@@ -184,33 +184,42 @@ srv_record(struct build *b, const struct asking *asking,
 	    });
 }
 
-/* An instance with an IP address; `target` names it for SRV. */
+static struct slice
+hex_name(struct build *b, const struct asking *asking, struct slice address)
+{
+	static const char hex[] = "0123456789abcdef";
+	char digits[32];
+
+	for (size_t i = 0; i < address.size; i++) {
+		digits[2 * i] = hex[address.data[i] >> 4];
+		digits[2 * i + 1] = hex[address.data[i] & 0xf];
+	}
+	return (name_make(
+	    b, slice(digits, 2 * address.size), "addr", asking->datacenter));
+}
+
+/* An instance with an IP address. For SRV, the target is the name of its node,
+ * or else the address in hexadecimal. */
 static void
 ip_records(struct build *b, const struct asking *asking,
-    const struct check_service_node *i, struct slice target,
-    const uint8_t *address, size_t address_size, struct draft_group *out)
+    const struct check_service_node *i, bool is_by_node, struct slice address,
+    struct draft_group *out)
 {
+	struct slice target;
+
 	if (asking->type != DNS_SRV) {
-		address_record(b, asking, asking->owner, address, address_size,
-		    &out->answers);
+		address_record(b, asking, asking->owner, address.data,
+		    address.size, &out->answers);
 		return;
 	}
+	target = is_by_node
+		     ? name_make(b, i->node->node, "node", asking->datacenter)
+		     : hex_name(b, asking, address);
 	if (target.size == 0) /* the node's name is not valid in DNS */
 		return;
 	srv_record(b, asking, i, target, &out->answers);
-	address_record(b, asking, target, address, address_size, &out->extras);
-}
-
-static struct slice
-hex_name(struct build *b, const struct asking *asking, const uint8_t *address,
-    size_t address_size)
-{
-	char digits[33];
-
-	for (size_t i = 0; i < address_size; i++)
-		snprintf(&digits[2 * i], 3, "%02x", address[i]);
-	return (name_make(
-	    b, slice(digits, 2 * address_size), "addr", asking->datacenter));
+	address_record(
+	    b, asking, target, address.data, address.size, &out->extras);
 }
 
 static void
@@ -324,23 +333,21 @@ instance_records(struct build *b, const struct asking *asking,
 	uint8_t service_ip[16], node_ip[16];
 	size_t service_size = instance_address(of_service, service_ip);
 	size_t node_size = instance_address(of_node, node_ip);
-	struct slice name;
 
 	if (of_service.size == 0 && of_node.size == 0)
 		return;
 	if (service_size != 0) {
-		name = hex_name(b, asking, service_ip, service_size);
-		ip_records(b, asking, i, name, service_ip, service_size, out);
+		ip_records(
+		    b, asking, i, false, slice(service_ip, service_size), out);
 	} else if (node_size != 0 &&
 		   (of_service.size == 0 || is_asked(b, asking, of_service))) {
 		/* The node's name does not resolve to a tagged address, so that
 		 * is given as a name in hexadecimal. */
-		name = of_service.size == 0 &&
-			       !slice_equal(of_node, i->node->address)
-			   ? hex_name(b, asking, node_ip, node_size)
-			   : name_make(
-				 b, i->node->node, "node", asking->datacenter);
-		ip_records(b, asking, i, name, node_ip, node_size, out);
+		bool is_by_node = of_service.size != 0 ||
+				  slice_equal(of_node, i->node->address);
+
+		ip_records(
+		    b, asking, i, is_by_node, slice(node_ip, node_size), out);
 	} else {
 		name_records(b, asking, i,
 		    of_service.size != 0 ? of_service : of_node, out);
