@@ -117,10 +117,18 @@ put_header(struct buf *out, const char *name, struct slice value)
 static void
 put_number(struct buf *out, const char *name, uint64_t value)
 {
-	char digits[24];
-	int size = snprintf(digits, sizeof(digits), "%" PRIu64, value);
+	buf_put_text(out, name);
+	buf_put_text(out, ": ");
+	buf_put_decimal(out, value);
+	buf_put_text(out, "\r\n");
+}
 
-	put_header(out, name, slice(digits, (size_t)size));
+static void
+put_signed(struct buf *out, int64_t value)
+{
+	if (value < 0)
+		buf_put_u8(out, '-');
+	buf_put_decimal(out, (uint64_t)imaxabs(value));
 }
 
 static struct slice
@@ -166,7 +174,7 @@ put_meta(struct buf *out, const struct response *r, struct places *places)
 		    r->knows_leader ? SLICE("true") : SLICE("false"));
 		buf_put_text(out, "X-Consul-Lastcontact: ");
 		places->contact_at = out->size;
-		buf_printf(out, "%" PRId64, r->last_contact.ns / 1000000);
+		put_signed(out, r->last_contact.ns / 1000000);
 		places->contact_size = out->size - places->contact_at;
 		buf_put_text(out, "\r\n");
 	}
@@ -202,8 +210,11 @@ static void
 put_head(struct buf *out, const struct response *r, bool is_gzip,
     const struct render_options *options, struct places *places)
 {
-	buf_printf(
-	    out, "HTTP/1.1 %d %s\r\n", r->status, http_status_text(r->status));
+	buf_put_text(out, "HTTP/1.1 ");
+	put_signed(out, r->status);
+	buf_put_u8(out, ' ');
+	buf_put_text(out, http_status_text(r->status));
+	buf_put_text(out, "\r\n");
 	put_sorted(out, r, is_gzip, options, places);
 	buf_put_text(out, "Date: ");
 	places->date_at = out->size;
@@ -212,7 +223,7 @@ put_head(struct buf *out, const struct response *r, bool is_gzip,
 	if (r->is_stream)
 		buf_put_text(out, CHUNKED_HEADER);
 	else if (r->status != 304 && (!r->is_bodiless || r->body.size > 0))
-		buf_printf(out, "Content-Length: %zu\r\n", r->body.size);
+		put_number(out, "Content-Length", r->body.size);
 	if (r->content == CONTENT_TEXT && r->content_type.size == 0 &&
 	    r->body.size > 0)
 		buf_put_text(
@@ -241,6 +252,25 @@ make_gzip(struct response *r, struct gzip *gzip)
 	r->body = small;
 }
 
+/* Returns memory that has the body after `before` free bytes: that of the body
+ * itself, if little of it would be wasted. */
+static void *
+body_take(struct buf *body, size_t before)
+{
+	size_t spare = body->capacity - body->size;
+	uint8_t *memory = body->data;
+
+	if (spare >= before && spare <= body->size / 64) {
+		memmove(memory + before, memory, body->size);
+		buf_init(body);
+		return (memory);
+	}
+	memory = xmalloc(before + body->size);
+	if (body->size > 0)
+		memcpy(memory + before, body->data, body->size);
+	return (memory);
+}
+
 struct blob *
 blob_new(struct response *r, const struct render_options *options)
 {
@@ -257,8 +287,10 @@ blob_new(struct response *r, const struct render_options *options)
 		make_gzip(r, options->gzip);
 	buf_reserve(&head, 512);
 	put_head(&head, r, is_gzip, options, &places);
-	body_size = r->is_bodiless ? 0 : r->body.size;
-	blob = xmalloc(sizeof(*blob) + head.size + body_size);
+	if (r->is_bodiless)
+		buf_reset(&r->body);
+	body_size = r->body.size;
+	blob = body_take(&r->body, sizeof(*blob) + head.size);
 	*blob = (struct blob){ .references = 1,
 		.date_at = places.date_at,
 		.contact_at = places.contact_at,
@@ -266,8 +298,6 @@ blob_new(struct response *r, const struct render_options *options)
 		.head_size = head.size,
 		.size = head.size + body_size };
 	memcpy(blob->data, head.data, head.size);
-	if (body_size > 0)
-		memcpy(blob->data + head.size, r->body.data, body_size);
 	blob_bytes += blob->size;
 	buf_deinit(&head);
 	response_deinit(r);

@@ -71,6 +71,9 @@ struct blob {
 };
 
 #define DATE_BYTES 29
+/* A large body with this much capacity to spare becomes its blob, which saves
+ * the page faults of a copy. */
+#define BLOB_HEAD_ROOM ((size_t)1024)
 /* The last header of a streamed answer. */
 #define CHUNKED_HEADER "Transfer-Encoding: chunked\r\n"
 
