@@ -117,9 +117,8 @@ is_plain_word(uint64_t word)
 		    EACH(0x80)) == 0);
 }
 
-/* Copy the start of a text that needs no escapes, and return
- * its size. The last step overlaps the one before, so none reads beyond the
- * text. */
+/* Copy the start of a text that needs no escapes, and return its size. The
+ * last step overlaps the one before, so none reads beyond the text. */
 static inline size_t
 copy_plain(uint8_t *to, struct slice s)
 {

@@ -93,7 +93,9 @@ decode_time(struct decoder *d, struct wire_time *out, bool is_pointer)
 static struct slice
 decode_any(struct decoder *d)
 {
-	return (decode_nil(d->rd) ? (struct slice){ 0 } : unpack_object(d->rd));
+	if (decode_nil(d->rd))
+		return ((struct slice){ 0 });
+	return (unpack_object(d->rd));
 }
 
 static void

@@ -171,10 +171,14 @@ shape_free(struct shape *shape)
 }
 
 const struct shape *
-type_shape_make(const struct type *type)
+type_shape(const struct type *type)
 {
-	struct shape *shape = NULL, *made = shape_new(type);
+	struct shape *shape = __atomic_load_n(type->shape, __ATOMIC_ACQUIRE);
+	struct shape *made;
 
+	if (shape != NULL)
+		return (shape);
+	made = shape_new(type);
 	/* If another thread was faster, use its shape. */
 	if (__atomic_compare_exchange_n(type->shape, &shape, made, false,
 		__ATOMIC_ACQ_REL, __ATOMIC_ACQUIRE))

@@ -37,7 +37,8 @@ struct kind_row {
 
 extern const struct kind_row kind_rows[];
 
-const struct shape *type_shape_make(const struct type *); /* for type_shape() */
+/* Never fails; the result is never freed. */
+const struct shape *type_shape(const struct type *);
 /* Size of one element of a list or map of this kind; for a map, key
  * included. */
 size_t kind_element_size(enum kind, const struct type *);
@@ -55,16 +56,6 @@ struct any_list {
 	void *items;
 	size_t count;
 };
-
-/* Never fails; the result is never freed. */
-static inline const struct shape *
-type_shape(const struct type *type)
-{
-	const struct shape *shape =
-	    __atomic_load_n(type->shape, __ATOMIC_ACQUIRE);
-
-	return (shape != NULL ? shape : type_shape_make(type));
-}
 
 /* Returns whether values of the kind are integers of 64 bits in C. */
 static inline bool
