@@ -86,7 +86,7 @@ void
 api_catalog_nodes(struct request *r)
 {
 	struct dc_specific_request q = { 0 };
-	struct view view = { .render = render_nodes };
+	struct view view = { .render = render_nodes, .flags = VIEW_LIST };
 
 	if (list_request(r, &q))
 		ask_read(r, METHOD_Catalog_ListNodes, &q, &q.options, &view);
@@ -151,7 +151,8 @@ render_service_nodes(const struct view *view, const void *const *replies,
 static void
 instances_ask(struct request *r, struct service_specific_request *q)
 {
-	struct view view = { .render = render_service_nodes };
+	struct view view = { .render = render_service_nodes,
+		.flags = VIEW_LIST };
 
 	if (!request_service(r, q))
 		return;

@@ -21,7 +21,7 @@ api_health_node(struct request *r)
 {
 	struct node_specific_request q = { .datacenter = request_datacenter(r),
 		.node = r->argument };
-	struct view view = { .render = render_checks };
+	struct view view = { .render = render_checks, .flags = VIEW_LIST };
 
 	if (!request_options(r, &q.options))
 		return;
@@ -36,7 +36,7 @@ api_health_checks(struct request *r)
 {
 	struct service_specific_request q = { .service_name = r->argument,
 		.datacenter = request_datacenter(r) };
-	struct view view = { .render = render_checks };
+	struct view view = { .render = render_checks, .flags = VIEW_LIST };
 
 	request_near(r, &q.source);
 	query_node_meta(&r->query, r->arena, &q.node_meta_filters);
@@ -53,7 +53,7 @@ api_health_state(struct request *r)
 {
 	struct checks_in_state_request q = { .state = r->argument,
 		.datacenter = request_datacenter(r) };
-	struct view view = { .render = render_checks };
+	struct view view = { .render = render_checks, .flags = VIEW_LIST };
 
 	request_near(r, &q.source);
 	query_node_meta(&r->query, r->arena, &q.node_meta_filters);
@@ -99,7 +99,7 @@ passing_take(struct request *r, struct view *view)
 static void
 instances_ask(struct request *r, struct service_specific_request *q)
 {
-	struct view view = { .render = render_instances };
+	struct view view = { .render = render_instances, .flags = VIEW_LIST };
 
 	if (!request_service(r, q))
 		return;

@@ -112,7 +112,9 @@ kv_get(struct request *r, const struct query_options *options)
 	}
 	if (!is_list && !key_is_there(r))
 		return;
-	if (!is_list && query_has(&r->query, "raw"))
+	if (is_list)
+		view.flags |= VIEW_LIST;
+	else if (query_has(&r->query, "raw"))
 		view.flags |= VIEW_RAW;
 	ask_read(r, is_list ? METHOD_KVS_List : METHOD_KVS_Get, &q, &q.options,
 	    &view);

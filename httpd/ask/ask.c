@@ -28,6 +28,8 @@ asking_new(struct httpd *h)
 
 	a->httpd = h;
 	a->datacenter = xstrdup(h->daemon->config->datacenter);
+	listings_init(
+	    &a->listings, slice_of_text(a->datacenter), LISTINGS_BYTES_MAX);
 	a->seed = hash_seed();
 	a->random = hash_seed() | 1;
 	return (a);
@@ -37,6 +39,8 @@ void
 asking_turn(struct asking *a)
 {
 	a->httpd->turn++;
+	if (a->listings.size > 0)
+		listings_expire(&a->listings, instant_now());
 	edge_set_backlog(
 	    httpd_catalogd(a->httpd), a->rendering_bytes + blobs_size());
 }
@@ -387,6 +391,9 @@ render_done(void *arg)
 	struct reply *reply = q->pieces[0].reply;
 
 	q->is_rendering = false;
+	if (q->listing != NULL)
+		listings_put(&q->asking->listings, q->listing, instant_now());
+	q->listing = NULL;
 	q->asking->rendering_bytes -= reply->bytes.size;
 	if (reply->rendering == q)
 		reply->rendering = NULL;
@@ -417,6 +424,9 @@ question_answer(struct question *q)
 	}
 	worker =
 	    reply->bytes.size > IPC_HUGE_BYTES ? WORKER_LONG : WORKER_SHORT;
+	if ((q->view.flags & VIEW_LIST) != 0 && q->key.size > 0)
+		q->listing = listings_take(&q->asking->listings,
+		    buf_slice(&q->key), reply->bytes.size);
 	reply->rendering = q;
 	q->is_rendering = true;
 	q->asking->rendering_bytes += reply->bytes.size;

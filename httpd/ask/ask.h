@@ -32,6 +32,10 @@
 #define VIEW_OLD_IF_NO_LEADER 0x100
 #define VIEW_TRANSLATE	      0x200 /* translate_wan_addrs is set */
 #define VIEW_REMOTE	      0x400 /* and ?dc names another datacenter */
+/* The answer is an array with an element for each row of the reply's list, or
+ * for those that passing_keep() keeps. No element depends on anything but its
+ * row, and no header on the rows; see listing.h. */
+#define VIEW_LIST 0x8000
 
 struct view;
 

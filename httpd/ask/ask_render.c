@@ -152,6 +152,10 @@ render_pieces(struct question *q, struct arena *arena, struct response *out)
 {
 	const void *replies[ASK_PARTS_MAX];
 
+	if (q->listing != NULL &&
+	    listing_render(q->listing, &q->view, q->pieces[0].method,
+		buf_slice(&q->pieces[0].reply->bytes), arena, out))
+		return (true);
 	arena_reset(arena);
 	for (size_t i = 0; i < q->piece_count; i++) {
 		struct piece *piece = &q->pieces[i];

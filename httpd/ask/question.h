@@ -9,6 +9,7 @@
 
 #include "ask.h"
 #include "common/daemon/worker.h"
+#include "listing.h"
 #include "reply.h"
 
 #define QUESTION_BUCKETS 1024U /* of open questions; a power of two */
@@ -65,6 +66,7 @@ struct question {
 	uint64_t index;
 	bool is_rendering; /* a worker uses the question */
 	struct job job;
+	struct listing *listing; /* owned while a worker renders; or NULL */
 };
 
 struct asking {
@@ -75,6 +77,7 @@ struct asking {
 	uint64_t random;	/* state of the jitter */
 	/* Of this turn, or NULL: for default and for consistent reads. */
 	struct confirmation *confirmations[2];
+	struct listings listings;
 	struct question *buckets[QUESTION_BUCKETS];
 };
 
