@@ -282,6 +282,8 @@ raftd_turn(struct daemon *daemon)
 	struct raftd *d = daemon->state;
 	struct store_result result;
 
+	if (links_greet(&d->net.links))
+		daemon_turn_again(daemon);
 	tls_status_turn(d);
 	links_turn(&d->exchanges.links);
 	edge_set_backlog(

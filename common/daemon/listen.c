@@ -18,7 +18,7 @@
 #include "listen.h"
 #include "listen_given.h"
 
-#define BACKLOG		 1024
+#define BACKLOG		 4096
 #define UDP_BUFFER_BYTES (2 * 1024 * 1024) /* memberlist's udpRecvBufSize */
 #define RELEASE_MS	 5000 /* for the holder to close a socket */
 #define LOOK_MS		 5

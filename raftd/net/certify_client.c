@@ -73,7 +73,7 @@ on_certify(struct daemon *daemon, struct call *call, const void *request)
 	e->call = call;
 	call_frame_init(&e->frame);
 	call_put_request(
-	    &link->out, ++d->net.last_seq, wanted->method, wanted->body);
+	    link_out(link), ++d->net.last_seq, wanted->method, wanted->body);
 	call->keeper = link;
 	call->on_cancel = on_cancel;
 }

@@ -70,7 +70,7 @@ static void
 refuse(const struct applicant *a, struct slice why)
 {
 	metrics_add(METRIC_rpc_request_error, 1);
-	call_put_error(&a->link->out, a->head.seq, a->head.method, why);
+	call_put_error(link_out(a->link), a->head.seq, a->head.method, why);
 	finish(a);
 }
 
@@ -109,7 +109,7 @@ on_roots(void *arg, const struct answer *answer)
 		return;
 	type_encode(&signed_response_type, &reply, &body);
 	call_put_reply(
-	    &a->link->out, a->head.seq, a->head.method, buf_slice(&body));
+	    link_out(a->link), a->head.seq, a->head.method, buf_slice(&body));
 	buf_deinit(&body);
 	finish(a);
 }

@@ -94,7 +94,7 @@ dial(void *arg)
 		link_dial_tls(
 		    link, e->tls, arena_text(arena, e->asked->server_name));
 	tls_free(e->tls);
-	buf_put_slice(&link->out, e->asked->request);
+	buf_put_slice(link_out(link), e->asked->request);
 	link_set_timer(link, MILLISECONDS(LOGIN_EXCHANGE_MS));
 }
 

@@ -13,6 +13,7 @@
 #include <unistd.h>
 
 #include "common/base/xmalloc.h"
+#include "common/hash/hash.h"
 
 #define READ_BYTES    (64 * 1024)
 #define READS_A_TURN  8
@@ -26,6 +27,12 @@ struct endpoint {
 	socklen_t size;
 };
 
+/* An IP address from which links come. */
+struct link_host {
+	struct idmap_node node;
+	size_t count;
+};
+
 void
 links_init(struct links *links, struct ev_loop *loop, const char *source)
 {
@@ -33,7 +40,58 @@ links_init(struct links *links, struct ev_loop *loop, const char *source)
 	links->loop = loop;
 	snprintf(links->source, sizeof(links->source), "%s", source);
 	TAILQ_INIT(&links->all);
+	TAILQ_INIT(&links->due);
+	TAILQ_INIT(&links->lobby);
 	SLIST_INIT(&links->dead);
+	links->seed = hash_seed();
+}
+
+/* --- Hosts. --- */
+
+/* Returns "ip:port" without the port. */
+static struct slice
+host_of(const char *address)
+{
+	const char *colon = strrchr(address, ':');
+
+	return (slice(address, colon == NULL ? 0 : (size_t)(colon - address)));
+}
+
+static void
+host_join(struct link *link)
+{
+	struct links *links = link->links;
+	uint64_t id = hash_bytes(links->seed, host_of(link->remote));
+
+	link->host = idmap_get(&links->hosts, id);
+	if (link->host == NULL) {
+		link->host = xcalloc(1, sizeof(*link->host));
+		link->host->node.id = id;
+		idmap_put(&links->hosts, &link->host->node);
+	}
+	link->host->count++;
+	links->incoming++;
+}
+
+static void
+host_leave(struct link *link)
+{
+	if (--link->host->count == 0)
+		free(idmap_take(&link->links->hosts, link->host->node.id));
+	link->host = NULL;
+	link->links->incoming--;
+}
+
+size_t
+link_count_like(const struct link *link)
+{
+	return (link->host->count);
+}
+
+bool
+link_is_from(const struct link *link, const char *address)
+{
+	return (slice_equal(host_of(link->remote), host_of(address)));
 }
 
 /* --- Ending. --- */
@@ -62,7 +120,11 @@ link_close(struct link *link)
 		close(link->fd);
 	link->fd = -1;
 	if (link->is_incoming)
-		links->incoming--;
+		host_leave(link);
+	if (link->is_due)
+		TAILQ_REMOVE(&links->due, link, due);
+	if (link->is_in_lobby)
+		TAILQ_REMOVE(&links->lobby, link, lobby);
 	TAILQ_REMOVE(&links->all, link, entry);
 	SLIST_INSERT_HEAD(&links->dead, link, dead);
 }
@@ -129,6 +191,23 @@ end_dial(struct link *link, int number)
 
 /* --- Bytes. --- */
 
+/* Have links_turn() look at the link. */
+static void
+make_due(struct link *link)
+{
+	if (link->is_due || link->is_closed)
+		return;
+	link->is_due = true;
+	TAILQ_INSERT_TAIL(&link->links->due, link, due);
+}
+
+struct buf *
+link_out(struct link *link)
+{
+	make_due(link);
+	return (&link->out);
+}
+
 static void
 in_over(struct link *link)
 {
@@ -162,6 +241,7 @@ unseal(struct link *link, size_t from)
 	state = tls_receive(
 	    link->tls, buf_slice(&received), &link->in, &link->wire);
 	buf_deinit(&received);
+	make_due(link);
 	if (state == TLS_FAILED)
 		end_tls(link);
 	else if (link->wire.size > LINK_OUT_LOW)
@@ -177,14 +257,11 @@ unseal(struct link *link, size_t from)
 }
 
 static void
-on_readable(struct ev_loop *loop, ev_io *w, int events)
+receive(struct link *link)
 {
-	struct link *link = w->data;
 	size_t before = link->in.size;
 	ssize_t size = 0;
 
-	(void)loop;
-	(void)events;
 	for (unsigned i = 0; i < READS_A_TURN; i++) {
 		size = read(
 		    link->fd, buf_extend(&link->in, READ_BYTES), READ_BYTES);
@@ -214,6 +291,56 @@ on_readable(struct ev_loop *loop, ev_io *w, int events)
 		in_over(link);
 	else if (link->links->in_bytes > LINKS_IN_BYTES_MAX)
 		link_end(link, "too much to keep of what came");
+}
+
+/* Handshakes that have begun go first, so that a crowd ends them in time. */
+static void
+lobby_enter(struct link *link)
+{
+	struct links *links = link->links;
+	double left = ev_timer_remaining(links->loop, &link->timer);
+
+	ev_io_stop(links->loop, &link->readable);
+	ev_timer_stop(links->loop, &link->timer);
+	ev_timer_set(&link->timer, left, 0);
+	link->is_in_lobby = true;
+	if (link->tls != NULL)
+		TAILQ_INSERT_HEAD(&links->lobby, link, lobby);
+	else
+		TAILQ_INSERT_TAIL(&links->lobby, link, lobby);
+}
+
+bool
+links_greet(struct links *links)
+{
+	struct link *link = TAILQ_FIRST(&links->lobby);
+	struct instant end;
+
+	if (link == NULL)
+		return (false);
+	end = instant_add(instant_now(), LINKS_GREET_TIME);
+	do {
+		TAILQ_REMOVE(&links->lobby, link, lobby);
+		link->is_in_lobby = false;
+		ev_io_start(links->loop, &link->readable);
+		ev_timer_start(links->loop, &link->timer);
+		receive(link);
+		link = TAILQ_FIRST(&links->lobby);
+	} while (link != NULL && instant_before(instant_now(), end));
+	return (link != NULL);
+}
+
+static void
+on_readable(struct ev_loop *loop, ev_io *w, int events)
+{
+	struct link *link = w->data;
+
+	(void)loop;
+	(void)events;
+	if (link->is_newcomer)
+		lobby_enter(link);
+	else
+		receive(link);
 }
 
 /* Send as much of `from` after *at as the socket takes, and advance *at.
@@ -433,7 +560,7 @@ link_accepted(struct links *links, int fd, const char *remote,
 	link->is_incoming = true;
 	link->is_reached = true;
 	link->is_connected = true;
-	links->incoming++;
+	host_join(link);
 	ev_io_start(links->loop, &link->readable);
 	return (link);
 }
@@ -557,6 +684,7 @@ link_give(struct link *link, const struct link_use *use, void *keeper)
 {
 	link->use = use;
 	link->keeper = keeper;
+	link->is_newcomer = false;
 	link_set_timer(link, SECONDS(0));
 }
 
@@ -588,6 +716,7 @@ void
 link_finish(struct link *link)
 {
 	link->is_finished = true;
+	make_due(link);
 	if (link->tls != NULL && link->out_at == link->out.size)
 		tls_finish(link->tls, &link->wire);
 	if (link->is_connected && !link->is_closed && link_waiting(link) == 0)
@@ -610,39 +739,16 @@ link_waiting(const struct link *link)
 	return (link->out.size - link->out_at + link->wire.size);
 }
 
-/* Returns the peer's address without the port. */
-static struct slice
-host_of(const struct link *link)
-{
-	const char *colon = strrchr(link->remote, ':');
-
-	return (slice(link->remote, (size_t)(colon - link->remote)));
-}
-
-size_t
-links_count_like(const struct links *links, const struct link *one)
-{
-	struct link *link;
-	size_t count = 0;
-
-	TAILQ_FOREACH(link, &links->all, entry)
-		if (link->is_incoming &&
-		    slice_equal(host_of(link), host_of(one)))
-			count++;
-	return (count);
-}
-
 void
 links_turn(struct links *links)
 {
-	struct link *link = TAILQ_FIRST(&links->all);
+	struct link *link;
 
-	while (link != NULL) {
+	while ((link = TAILQ_FIRST(&links->due)) != NULL) {
+		TAILQ_REMOVE(&links->due, link, due);
+		link->is_due = false;
 		if (can_send(link) && !ev_is_active(&link->writable))
 			flush(link);
-		/* The link's callback may have closed other links as well. */
-		link = link->is_closed ? TAILQ_FIRST(&links->all)
-				       : TAILQ_NEXT(link, entry);
 	}
 	while ((link = SLIST_FIRST(&links->dead)) != NULL) {
 		SLIST_REMOVE_HEAD(&links->dead, dead);

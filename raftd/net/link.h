@@ -1,7 +1,7 @@
 /*
  * A TCP connection to or from another agent. Received bytes are in `in`, bytes
- * put into `out` are sent at the end of the turn, and a callback tells the user
- * when the connection ends.
+ * put into link_out() are sent at the end of the turn, and a callback tells the
+ * user when the connection ends.
  *
  * Ownership  struct links owns them all; a closed link is freed at the end of
  *            the turn, so that a callback may close its own link
@@ -10,6 +10,9 @@
  * Bounds     the user must take bytes from `in`, or stop reading with
  *            link_pause(). If all links together hold more than
  *            LINKS_IN_BYTES_MAX, the one that received last is closed
+ * Time       a turn costs nothing for idle links, and at most LINKS_GREET_TIME
+ *            and one step for the handshakes of newcomers
+ * Tests      tests/raftd/link_test.c
  */
 #ifndef RAFTD_LINK_H
 #define RAFTD_LINK_H
@@ -19,10 +22,12 @@
 
 #include "common/base/bytes.h"
 #include "common/base/clock.h"
+#include "common/base/idmap.h"
 #include "common/base/limits.h"
 #include "common/tls/tls_stream.h"
 
 #define LINK_DIAL_TIMEOUT  SECONDS(10)
+#define LINKS_GREET_TIME   MILLISECONDS(5)
 #define LINKS_IN_BYTES_MAX (512U * 1024 * 1024)
 /* Incomplete calls and waiting replies of all links together; a link that goes
  * beyond is closed. See links_keep(). */
@@ -30,6 +35,7 @@
 #define LINK_OUT_LOW	     (256 * 1024)
 
 struct link;
+struct link_host;
 
 /* Callbacks of a link's user. None is called after link_close(). */
 struct link_use {
@@ -47,12 +53,19 @@ struct link_use {
 
 struct link {
 	TAILQ_ENTRY(link) entry;
+	TAILQ_ENTRY(link) due, lobby;
 	SLIST_ENTRY(link) dead;
 	struct links *links; /* lent */
 	const struct link_use *use;
 	void *keeper; /* the user's own data */
 	int fd;
+	struct link_host *host; /* lent; of an open incoming link */
 	bool is_incoming;
+	/* Set by the user of an accepted link, along with its timer. Until
+	 * link_give(), its bytes are read by links_greet(). */
+	bool is_newcomer;
+	bool is_in_lobby;  /* in links->lobby */
+	bool is_due;	   /* in links->due */
 	bool is_reached;   /* by TCP */
 	bool is_connected; /* and past the handshake of TLS */
 	bool is_closed;
@@ -61,7 +74,8 @@ struct link {
 	bool is_finished; /* we send no more; see link_finish() */
 	bool was_full;	  /* call on_room when there is room */
 	char remote[RAFT_NAME_BYTES_MAX + 1]; /* "ip:port" */
-	struct buf in, out;
+	struct buf in;
+	struct buf out;		/* add to it only through link_out() */
 	size_t out_at;		/* bytes of `out` that have been sent */
 	struct tls_stream *tls; /* owned; NULL: plain */
 	struct buf wire;	/* of TLS: bytes to send before `out` */
@@ -77,6 +91,10 @@ struct links {
 	struct ev_loop *loop;
 	char source[RAFT_NAME_BYTES_MAX + 1]; /* local address; "" any */
 	struct link_list all;
+	struct link_list due;	/* may have new bytes to send */
+	struct link_list lobby; /* newcomers whose bytes have come */
+	struct idmap hosts; /* struct link_host, by a hash of the IP address */
+	uint64_t seed;	    /* of that hash */
 	SLIST_HEAD(dead_links, link) dead;
 	size_t in_bytes;
 	size_t kept_bytes; /* see links_keep() */
@@ -86,8 +104,13 @@ struct links {
 void links_init(struct links *, struct ev_loop *, const char *source);
 /* End a turn: send what was put into `out`, and free closed links. */
 void links_turn(struct links *);
+/* Read from newcomers, for LINKS_GREET_TIME. The timers of those that must wait
+ * stand still. Returns true if some are left for the next turn. */
+bool links_greet(struct links *);
 /* Returns how many incoming links have the same IP address as this one. */
-size_t links_count_like(const struct links *, const struct link *);
+size_t link_count_like(const struct link *);
+/* Is the peer at the IP address of this "ip:port"? */
+bool link_is_from(const struct link *, const char *address);
 
 /* Make a link of an accepted, non-blocking socket. */
 struct link *link_accepted(struct links *, int fd, const char *remote,
@@ -103,6 +126,8 @@ void link_accept_tls(struct link *, const struct tls *, enum tls_port,
  * counts as part of dialling. */
 void link_dial_tls(struct link *, const struct tls *, const char *name);
 void link_close(struct link *);
+/* Returns the buffer for bytes to send; valid for this turn. */
+struct buf *link_out(struct link *);
 /* Give the link to another user, with the bytes in `in`. */
 void link_give(struct link *, const struct link_use *, void *keeper);
 void link_pause(struct link *, bool is_paused);

@@ -64,8 +64,8 @@ net_dial(struct net *net, const char *address, struct slice datacenter,
 		if (config->keys.verify_server_hostname ||
 		    net->daemon->certificates.issued.verify_server_hostname)
 			server_name_put(&name, config, datacenter);
-		buf_put_u8(
-		    &link->out, is_insecure ? FIRST_TLS_INSECURE : FIRST_TLS);
+		buf_put_u8(link_out(link),
+		    is_insecure ? FIRST_TLS_INSECURE : FIRST_TLS);
 		link_dial_tls(link, tls, buf_text(&name));
 		tls_expect(link->tls, is_insecure && !tls->has_authorities
 					  ? TLS_EXPECT_ANYONE
@@ -73,7 +73,7 @@ net_dial(struct net *net, const char *address, struct slice datacenter,
 		buf_deinit(&name);
 	}
 	if (!is_insecure)
-		buf_put_u8(&link->out, (uint8_t)first);
+		buf_put_u8(link_out(link), (uint8_t)first);
 	return (link);
 }
 
@@ -201,7 +201,7 @@ on_hello_without_tls(struct link *link)
 	log_error(LOG_RPC, "failed to read byte",
 	    "conn=from=%s error=\"tls: no certificates configured\"",
 	    link->remote);
-	buf_put_slice(&link->out, SLICE("\x15\x03\x03\x00\x02\x02\x70"));
+	buf_put_slice(link_out(link), SLICE("\x15\x03\x03\x00\x02\x02\x70"));
 	link_finish(link);
 }
 
@@ -270,6 +270,19 @@ print_address(const struct sockaddr_storage *from, char *text, size_t size)
 	}
 }
 
+/* An election must not wait for the clients of a lost server, which all connect
+ * at that moment. */
+static bool
+is_from_server(const struct net *net, const struct link *link)
+{
+	const struct membership *all = &net->raftd->raft.latest;
+
+	for (size_t i = 0; i < all->count; i++)
+		if (link_is_from(link, all->members[i].address.text))
+			return (true);
+	return (false);
+}
+
 /* Returns false if no connection waits. */
 static bool
 accept_one(struct net *net)
@@ -288,7 +301,7 @@ accept_one(struct net *net)
 	metrics_add(METRIC_rpc_accept, 1);
 	link = link_accepted(&net->links, fd, remote, &handshake, net);
 	if (net->links.incoming > PEER_CONNS_MAX ||
-	    links_count_like(&net->links, link) > net->conns_per_address) {
+	    link_count_like(link) > net->conns_per_address) {
 		log_error(LOG_RPC,
 		    "rejecting RPC conn from because "
 		    "rpc_max_conns_per_client exceeded",
@@ -296,6 +309,7 @@ accept_one(struct net *net)
 		link_close(link);
 		return (true);
 	}
+	link->is_newcomer = !is_from_server(net, link);
 	link_set_timer(link, net->handshake_timeout);
 	return (true);
 }

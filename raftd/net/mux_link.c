@@ -24,7 +24,7 @@ mux_link_push(struct mux_link *ml)
 {
 	size_t size;
 
-	buf_put_slice(&ml->link->out, buf_slice(&ml->mux.out));
+	buf_put_slice(link_out(ml->link), buf_slice(&ml->mux.out));
 	buf_deinit(&ml->mux.out);
 	size = link_waiting(ml->link) + mux_bytes(&ml->mux);
 	return (links_keep(ml->link->links, &ml->counted, size) &&

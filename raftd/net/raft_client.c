@@ -263,7 +263,7 @@ lane_ask(struct lane *lane, const struct message *message)
 		link_set_timer(lane->link, REPLY_TIMEOUT);
 	lane->asked[(lane->first + lane->count++) % ASKED_MAX] =
 	    (struct asked){ message->kind, message->term, message->ticket };
-	return (&lane->link->out);
+	return (link_out(lane->link));
 }
 
 /* --- Heartbeats and votes. --- */
@@ -459,7 +459,7 @@ fill(struct follower *follower)
 	while (file->fd >= 0 && file->size < follower->sending.size &&
 	       link_waiting(lane->link) < LANE_OUT_MAX) {
 		if (snapshot_get(file, &follower->sending, PIECE_BYTES,
-			&lane->link->out, &why) == ERR_OK)
+			link_out(lane->link), &why) == ERR_OK)
 			continue;
 		log_error(LOG_RAFT, "failed to send snapshot",
 		    "peer=%s error=\"%s\"", follower->name.text,

@@ -86,7 +86,7 @@ answered(struct request *request)
 	request->is_answered = true;
 	while ((request = STAILQ_FIRST(&conn->open)) != NULL &&
 	       request->is_answered) {
-		buf_put_slice(&conn->link->out, buf_slice(&request->reply));
+		buf_put_slice(link_out(conn->link), buf_slice(&request->reply));
 		request_drop(conn);
 	}
 }
@@ -230,7 +230,7 @@ probe(struct net *net)
 
 	net->probe =
 	    net_dial(net, where.text, SLICE(""), FIRST_CALLS, &probe_use, net);
-	call_put_request(&net->probe->out, ++net->last_seq,
+	call_put_request(link_out(net->probe), ++net->last_seq,
 	    SLICE("Status.RaftStats"), SLICE("\x80"));
 	link_set_timer(net->probe, net->raftd->raft.options.lease_timeout);
 }

@@ -23,7 +23,7 @@
 #define LAST_WORDS MILLISECONDS(100)
 
 /* The memory of a call, without its request. */
-#define CALL_BYTES sizeof(struct server_call)
+#define CALL_BYTES (sizeof(struct server_call) + sizeof(struct call_frame))
 
 /* The number of the ping that follows GoAway. A caller answers it after its
  * last call. */
@@ -44,10 +44,10 @@ struct server_call {
 	struct caller *caller;	   /* lent */
 	struct mux_stream *stream; /* lent; NULL: the connection itself */
 	struct buf in;
-	size_t in_counted; /* see links_keep() */
-	struct call_frame frame;
-	uint64_t ask; /* 0: no call is open */
-	bool is_due;  /* the open call may not be repeated */
+	size_t in_counted;	  /* see links_keep() */
+	struct call_frame *frame; /* owned; only while a call is being read */
+	uint64_t ask;		  /* 0: no call is open */
+	bool is_due;		  /* the open call may not be repeated */
 	uint64_t seq;
 	struct buf method;
 	bool is_ending; /* end it once the last reply is sent */
@@ -75,7 +75,6 @@ server_call_new(struct caller *caller, struct mux_stream *stream)
 
 	one->caller = caller;
 	one->stream = stream;
-	call_frame_init(&one->frame);
 	(void)links_keep(&caller->net->links, &one->in_counted, CALL_BYTES);
 	return (one);
 }
@@ -96,6 +95,7 @@ server_call_free(struct server_call *one)
 	(void)links_keep(&one->caller->net->links, &one->in_counted, 0);
 	buf_deinit(&one->in);
 	buf_deinit(&one->method);
+	free(one->frame);
 	free(one);
 }
 
@@ -133,7 +133,7 @@ put(struct server_call *one, struct slice bytes)
 	if (one->stream != NULL)
 		mux_write(&one->caller->mux.mux, one->stream, bytes);
 	else
-		buf_put_slice(&one->caller->link->out, bytes);
+		buf_put_slice(link_out(one->caller->link), bytes);
 }
 
 /* Takes the body. */
@@ -318,17 +318,18 @@ take_call(struct server_call *one)
 	struct slice in = buf_slice(&one->in);
 	struct call_head head;
 
-	if (call_frame_head(&one->frame, in, &head) != ERR_OK ||
+	if (call_frame_head(one->frame, in, &head) != ERR_OK ||
 	    head.method.size > PEER_METHOD_BYTES_MAX)
 		return (false);
 	one->seq = head.seq;
 	buf_reset(&one->method);
 	buf_put_slice(&one->method, head.method);
-	ask(one, call_frame_body(&one->frame, in));
-	buf_drop_front(&one->in, call_frame_size(&one->frame));
+	ask(one, call_frame_body(one->frame, in));
+	buf_drop_front(&one->in, call_frame_size(one->frame));
 	if (one->in.size == 0)
 		buf_deinit(&one->in);
-	call_frame_init(&one->frame);
+	free(one->frame);
+	one->frame = NULL;
 	return (true);
 }
 
@@ -358,7 +359,13 @@ read_calls(struct server_call *one)
 		if (!links_keep(&one->caller->net->links, &one->in_counted,
 			CALL_BYTES + one->in.size))
 			return (false);
-		state = call_frame_walk(&one->frame, buf_slice(&one->in));
+		if (one->in.size == 0)
+			return (true);
+		if (one->frame == NULL) {
+			one->frame = xmalloc(sizeof(*one->frame));
+			call_frame_init(one->frame);
+		}
+		state = call_frame_walk(one->frame, buf_slice(&one->in));
 		if (state == MSGPACK_BAD ||
 		    one->in.size > one->caller->net->body_max)
 			return (false);

@@ -207,7 +207,7 @@ snapshot_client_begin(
 	remote->link = net_dial(
 	    &t->d->net, text, wanted->datacenter, FIRST_SNAPSHOT, &use, t);
 	link_set_timer(remote->link, SILENCE);
-	buf_put_slice(&remote->link->out, wanted->request);
+	buf_put_slice(link_out(remote->link), wanted->request);
 	if (remote->is_save)
 		link_finish(remote->link);
 	else
@@ -238,7 +238,7 @@ snapshot_client_write(struct transfer *t, struct slice data, bool is_last)
 		transfer_fail(t, "the connection is over");
 		return;
 	}
-	buf_put_slice(&remote->link->out, data);
+	buf_put_slice(link_out(remote->link), data);
 	link_set_timer(remote->link, SILENCE);
 	if (is_last) {
 		remote->is_written = true;

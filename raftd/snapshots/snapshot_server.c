@@ -116,7 +116,7 @@ answer(struct snapshot_conn *conn, struct slice error,
 
 	if (meta != NULL)
 		head.meta = *meta;
-	type_encode(&snapshot_response_type, &head, &conn->link->out);
+	type_encode(&snapshot_response_type, &head, link_out(conn->link));
 }
 
 /* --- Saving: what the transfer gives is sent to the other agent. --- */
@@ -135,7 +135,7 @@ on_read(void *arg, const struct transfer_result *result)
 		conn->is_last = true;
 		return;
 	}
-	buf_put_slice(&conn->link->out, result->data);
+	buf_put_slice(link_out(conn->link), result->data);
 	conn->is_last = result->is_last;
 }
 

@@ -230,6 +230,8 @@ void
 mux_take(struct mux *mux, struct mux_stream *stream, size_t size)
 {
 	buf_drop_front(&stream->in, size);
+	if (stream->in.size == 0)
+		buf_deinit(&stream->in);
 	stream->in_owed = stream->in_window - stream->in_credit;
 	if (stream->in_owed < stream->in_window / 2 || stream->is_in_closed)
 		return;
