@@ -250,13 +250,15 @@ $(HOSTILE): $(call objects,tests/hostile) $(COMMON)
 	$(call say,LD)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_common)
 
 # The benchmark's own programs.
-BENCH := $(BUILD)/tests/bench/caller
+BENCH := $(BUILD)/tests/bench/caller $(BUILD)/tests/bench/crowd
+$(BUILD)/tests/bench/crowd: $(patsubst %,$(BUILD)/obj/%.o,catalogd/core/delta \
+    raftd/net/link raftd/wire/yamux raftd/wire/call_frame raftd/wire/msgpack_end)
 $(BENCH): $(BUILD)/tests/bench/%: $(BUILD)/obj/tests/bench/%.o $(COMMON)
 	@mkdir -p $(@D)
 	$(call say,LD)$(CC) $(LDFLAGS) -o $@ $(filter %.o,$^) $(COMMON) $(LIBS_common)
 
 .PHONY: tests-built
-tests-built: all $(TESTS) $(SIMS) $(NEXT) $(HOSTILE)
+tests-built: all $(TESTS) $(SIMS) $(NEXT) $(HOSTILE) $(BENCH)
 
 .PHONY: quick
 quick: $(TESTS) $(SIMS) all
@@ -265,7 +267,7 @@ quick: $(TESTS) $(SIMS) all
 .PHONY: test
 ifdef T
 T_FILE := $(firstword $(subst :, ,$(T)))
-test: all $(if $(filter %.bats %.py,$(T_FILE)),$(NEXT) $(HOSTILE),$(BUILD)/tests/$(T_FILE)_test)
+test: all $(if $(filter %.bats %.py,$(T_FILE)),$(NEXT) $(HOSTILE) $(BENCH),$(BUILD)/tests/$(T_FILE)_test)
 	$(if $(LIVE),CONSUL_REAL=$(CONSUL_REAL)) \
 	    PROCONSUL_BUILD=$(CURDIR)/$(BUILD) tests/one "$(T)"
 else

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """proconsul beside the real Consul: the same load on both, interleaved.
 
-    tests/bench/bench.py [--rounds 5] [--seconds 2] [--clients 100] [ROW...]
+    tests/bench/bench.py [--rounds 5] [--seconds 2] [--clients 100] [--agents 5000] [ROW...]
 
 Each system has a loopback address of its own and a data directory on disk;
 both stay up, and samples alternate, so that a noisy machine affects both alike. The
@@ -13,7 +13,8 @@ Rows: start memory put get health filter near query cached dns, acl (acl.py),
 flood (flood.py), leaf (leaf.py), proxy (proxy.py), ui (ui.py), xds (xds.py), wake quiet (wake.py), of HTTPS (https.py):
 https-get https-handshake https-idle, and of clusters
 (cluster.py): c3-start c3-put c3-get c3-kill c3-stop client clients large. Through client agents
-(via.py): via rollout, each also with -secure and -busy. The real Consul is CONSUL_REAL,
+(via.py): via rollout, each also with -secure and -busy; crowd crowd-secure (crowd.py).
+The real Consul is CONSUL_REAL,
 ours that of PROCONSUL_BUILD, or of build/.
 """
 import argparse
@@ -31,6 +32,7 @@ import time
 
 import acl
 import cluster
+import crowd
 import flood
 import https
 import leaf
@@ -225,10 +227,11 @@ def main():
     parser.add_argument("--rounds", type=int, default=5)
     parser.add_argument("--seconds", type=int, default=2)
     parser.add_argument("--clients", type=int, default=100)
+    parser.add_argument("--agents", type=int, default=5000)
     parser.add_argument("rows", nargs="*")
     options = parser.parse_args()
-    rows = options.rows or [*ALONE, "acl", "flood", "leaf", "proxy", "ui", "xds", *wake.ROWS, *via.ROWS, *https.ROWS, *cluster.ROWS]
-    unknown = [row for row in rows if row not in [*ALONE, "acl", "flood", "leaf", "proxy", "ui", "xds", *wake.ROWS, *via.ROWS, *https.ROWS, *cluster.ROWS]]
+    rows = options.rows or [*ALONE, "acl", "flood", "leaf", "proxy", "ui", "xds", *wake.ROWS, *via.ROWS, *crowd.ROWS, *https.ROWS, *cluster.ROWS]
+    unknown = [row for row in rows if row not in [*ALONE, "acl", "flood", "leaf", "proxy", "ui", "xds", *wake.ROWS, *via.ROWS, *crowd.ROWS, *https.ROWS, *cluster.ROWS]]
     if unknown:
         parser.error("no such row: " + ", ".join(unknown))
     kinds = [kind for kind in ("real", "ours") if have(kind)]
@@ -242,6 +245,7 @@ def main():
                      for line in acl.lines(kind, options, sys.modules[__name__])])
     fine &= all([report(*line) for line in wake.lines(rows, kinds, options, sys.modules[__name__])])
     fine &= all([report(*line) for line in via.lines(rows, kinds, options)])
+    fine &= all([report(*line) for line in crowd.lines(rows, options)])
     if "xds" in rows:
         fine &= all([report(*line) for line in xds.lines(kinds, options)])
     if "leaf" in rows:

@@ -165,8 +165,8 @@ class Watcher:
     def __init__(self, stage, client):
         self.stage, self.http, self.index = stage, Http(client.address, PATIENCE), 0
 
-    def poll(self):
-        path = self.stage.path(f"/v1/health/service/web?index={self.index}", APPLICATION)
+    def poll(self, query=""):
+        path = self.stage.path(f"/v1/health/service/web?index={self.index}{query}", APPLICATION)
         try:
             answer = self.http.ask("GET", path)
         except Unanswered as error:
@@ -222,7 +222,7 @@ def lines_rollout(kinds, options, is_secure, wanted):
             watchers = [Watcher(stage, client) for client in stage.clients]
             for watcher in watchers:
                 held.callback(watcher.http.close)
-            guarded(rollout, stage, watchers, True)  # warm up
+                watcher.poll("&stale")  # warm up
             for variant in wanted:
                 change = any_instance("web", WATCHED) if variant == "-busy" else None
                 samples[variant][NAMES[kind]] = [

@@ -1,0 +1,446 @@
+/*
+ * Simulated client agents that follow views at a real server, for crowd.py.
+ *
+ *	crowd ADDRESS:PORT AGENTS SERVICES [CA CERTIFICATE KEY TOKEN_PREFIX]
+ *
+ * Each agent has a connection from an address of its own, a pulse, and VIEWS
+ * long polls for Health.ServiceNodes, as catalogd/follow/kept.c sends them. All
+ * follow the service "web0", and some of "web1" and above. A token is the
+ * prefix and the agent's number in 12 digits.
+ *
+ * Commands come in lines, one at a time:
+ *
+ *	connect      all agents dial anew; done when all views are current
+ *	await INDEX  done when all agents have "web0" with a higher index
+ *
+ * When a command is done, a line gives these totals: bytes received, whole
+ * replies, replies with deltas, connections that were lost, and pulses so late
+ * that an agent would have left its server.
+ *
+ * Errors  an error from the server or a wrong reply ends the program. One agent
+ *         of SAMPLED_EVERY applies the deltas, and checks the result's digest
+ * Tests   tests/cluster/crowd_test.py
+ */
+#include <err.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "catalogd/core/delta.h"
+#include "common/base/xmalloc.h"
+#include "common/codec/msgpack.h"
+#include "common/hash/blake2b.h"
+#include "common/ipc/mark.h"
+#include "common/model/view_types.h"
+#include "common/tls/tls.h"
+#include "raftd/net/net.h"
+#include "raftd/wire/call_frame.h"
+
+#define VIEWS	       20
+#define SAMPLED_EVERY  16
+#define AGENTS_PER_NET 250
+#define PULSE_WAIT_MS  2000
+#define PULSE_LATE     SECONDS(2)
+#define REDIAL_MS      1000
+
+/* The view of one service; its stream's keeper. */
+struct view {
+	struct mux_stream *stream; /* lent */
+	size_t service;
+	uint8_t digest[VIEW_DIGEST_BYTES];
+	uint64_t applied, index; /* 0 before the first reply */
+	bool is_current;	 /* on this connection */
+	struct buf reply;	 /* only at sampled agents */
+};
+
+struct agent {
+	struct crowd *crowd; /* lent */
+	size_t number;
+	struct link *link; /* NULL while it waits to dial */
+	struct mux mux;
+	struct mux_stream *pulse; /* lent */
+	struct instant overdue;	  /* the open pulse */
+	struct view views[VIEWS];
+	ev_timer redial;
+};
+
+struct crowd {
+	const char *server, *token_prefix;
+	struct tls *tls; /* owned, or NULL */
+	struct links links;
+	struct agent *agents; /* owned */
+	size_t count;
+	size_t missing;	  /* replies until the command is done */
+	uint64_t awaited; /* the index of `await`; 0 for `connect` */
+	bool is_commanded;
+	size_t bytes, wholes, deltas, lost, late;
+	struct arena arena;	       /* for one reply */
+	struct buf wish, plain, body;  /* for one request */
+	struct buf name, token, frame; /* likewise */
+};
+
+/* --- Calls. --- */
+
+static void
+call(struct agent *a, struct mux_stream *stream, const char *method)
+{
+	struct crowd *c = a->crowd;
+
+	buf_reset(&c->frame);
+	call_put_request(
+	    &c->frame, 1, slice_of_text(method), buf_slice(&c->body));
+	mux_write(&a->mux, stream, buf_slice(&c->frame));
+	buf_reset(&c->body);
+}
+
+static void
+pulse_ask(struct agent *a, uint32_t wait_ms)
+{
+	const struct view_check check = { .options = { .allow_stale = true,
+					      .max_query_time =
+						  MILLISECONDS(wait_ms) } };
+
+	a->overdue = instant_add(
+	    instant_add(instant_now(), PULSE_LATE), MILLISECONDS(wait_ms));
+	type_encode(&view_check_type, &check, &a->crowd->body);
+	call(a, a->pulse, "Views.Check");
+}
+
+static void
+view_ask(struct agent *a, const struct view *v)
+{
+	struct crowd *c = a->crowd;
+	const struct view_wish wish = { .follows = true,
+		.waits = v->is_current,
+		.digest =
+		    slice(v->digest, v->index > 0 ? VIEW_DIGEST_BYTES : 0),
+		.floor = v->applied };
+	struct service_specific_request request = { .datacenter = SLICE("dc1"),
+		.options.allow_stale = true };
+
+	buf_reset(&c->name);
+	buf_printf(&c->name, "web%zu", v->service);
+	request.service_name = buf_slice(&c->name);
+	buf_reset(&c->token);
+	if (c->token_prefix != NULL)
+		buf_printf(&c->token, "%s%012zu", c->token_prefix, a->number);
+	request.options.token = buf_slice(&c->token);
+	buf_reset(&c->wish);
+	type_encode(&view_wish_type, &wish, &c->wish);
+	buf_reset(&c->plain);
+	type_encode(&service_specific_request_type, &request, &c->plain);
+	mark_put(
+	    &c->body, buf_slice(&c->plain), MARK_VIEW, buf_slice(&c->wish));
+	call(a, v->stream, "Health.ServiceNodes");
+}
+
+/* --- Replies. --- */
+
+/* The first reply opens the views. Pulses vary around their real length, or
+ * agents that were started together would stay in step. */
+static void
+on_pulse(struct agent *a)
+{
+	a->crowd->late += instant_before(a->overdue, instant_now());
+	pulse_ask(a, PULSE_WAIT_MS / 2 + arc4random_uniform(PULSE_WAIT_MS));
+	if (a->views[0].stream != NULL)
+		return;
+	for (struct view *v = a->views; v < a->views + VIEWS; v++) {
+		if ((v->stream = mux_open(&a->mux)) == NULL)
+			errx(1, "the server takes no more streams");
+		v->stream->keeper = v;
+		view_ask(a, v);
+	}
+}
+
+static void
+view_apply(struct view *v, struct reader content, struct slice digest)
+{
+	uint8_t found[BLAKE2B_BYTES];
+	size_t deltas = 0;
+
+	if (unpack_peek(&content) == TOKEN_MAP) {
+		buf_reset(&v->reply);
+		buf_put_slice(&v->reply, content.rest);
+	} else
+		deltas = unpack_array(&content);
+	for (; deltas > 0; deltas--) {
+		struct buf next = { 0 };
+
+		if (delta_apply(buf_slice(&v->reply), unpack_raw(&content),
+			VIEW_BYTES_MAX, &next) != ERR_OK)
+			errx(1, "a delta of web%zu does not fit", v->service);
+		buf_deinit(&v->reply);
+		v->reply = next;
+	}
+	blake2b(buf_slice(&v->reply), found);
+	if (memcmp(found, digest.data, digest.size) != 0)
+		errx(1, "web%zu has a wrong digest", v->service);
+	if (memmem(v->reply.data, v->reply.size, "CheckID", 7) == NULL)
+		errx(1, "web%zu has no instances", v->service);
+}
+
+static void
+on_view(struct agent *a, struct view *v, struct slice body)
+{
+	struct crowd *c = a->crowd;
+	struct reader in = reader(body);
+	struct view_ticket t;
+
+	arena_reset(&c->arena);
+	if (unpack_array(&in) != 2 ||
+	    type_decode(&view_ticket_type, &in, &c->arena, &t) != ERR_OK ||
+	    t.digest.size != VIEW_DIGEST_BYTES || t.meta.index < v->index)
+		errx(1, "web%zu has a wrong ticket", v->service);
+	c->wholes += unpack_peek(&in) == TOKEN_MAP;
+	c->deltas += unpack_peek(&in) == TOKEN_ARRAY;
+	if (a->number % SAMPLED_EVERY == 0)
+		view_apply(v, in, t.digest);
+	if (c->awaited == 0)
+		c->missing -= !v->is_current;
+	else if (v == a->views)
+		c->missing -=
+		    v->index <= c->awaited && t.meta.index > c->awaited;
+	memcpy(v->digest, t.digest.data, VIEW_DIGEST_BYTES);
+	v->applied = t.applied;
+	v->index = t.meta.index;
+	v->is_current = true;
+	view_ask(a, v);
+}
+
+static void
+on_data(struct agent *a, struct mux_stream *stream)
+{
+	struct slice in = buf_slice(&stream->in);
+	struct call_frame frame;
+	struct call_head head;
+	enum msgpack_end_state state;
+
+	call_frame_init(&frame);
+	state = call_frame_walk(&frame, in);
+	if (state == MSGPACK_MORE)
+		return;
+	if (state == MSGPACK_BAD ||
+	    call_frame_head(&frame, in, &head) != ERR_OK)
+		errx(1, "a reply is malformed");
+	if (head.error.size > 0)
+		errx(1, "%.*s: %.*s", SLICE_ARGS(head.method),
+		    SLICE_ARGS(head.error));
+	if (stream == a->pulse)
+		on_pulse(a);
+	else
+		on_view(a, stream->keeper, call_frame_body(&frame, in));
+	mux_take(&a->mux, stream, in.size);
+}
+
+/* --- Connections. --- */
+
+static void
+push(struct agent *a)
+{
+	buf_put_slice(link_out(a->link), buf_slice(&a->mux.out));
+	buf_deinit(&a->mux.out);
+}
+
+static void
+on_bytes(struct link *link)
+{
+	struct agent *a = link->keeper;
+	struct reader in = reader(buf_slice(&link->in));
+	struct mux_event event;
+
+	while ((event = mux_next(&a->mux, &in)).news != MUX_NOTHING) {
+		if (event.news != MUX_DATA)
+			errx(1, "the server has ended a stream");
+		on_data(a, event.stream);
+	}
+	a->crowd->bytes += link->in.size - in.rest.size;
+	buf_drop_front(&link->in, link->in.size - in.rest.size);
+	push(a);
+}
+
+static void
+hang_up(struct agent *a)
+{
+	struct crowd *c = a->crowd;
+
+	ev_timer_stop(c->links.loop, &a->redial);
+	if (a->link == NULL)
+		return;
+	link_close(a->link);
+	a->link = NULL;
+	mux_deinit(&a->mux);
+	for (struct view *v = a->views; v < a->views + VIEWS; v++) {
+		c->missing += c->awaited == 0 && v->is_current;
+		v->stream = NULL;
+		v->is_current = false;
+	}
+}
+
+static void
+on_end(struct link *link, const char *why)
+{
+	struct agent *a = link->keeper;
+
+	if (a->crowd->lost++ == 0)
+		warnx("a connection was lost: %s", why);
+	hang_up(a);
+	ev_timer_set(&a->redial, arc4random_uniform(REDIAL_MS) / 1e3, 0);
+	ev_timer_start(a->crowd->links.loop, &a->redial);
+}
+
+static void
+dial(struct agent *a)
+{
+	static const struct link_use use = { .on_bytes = on_bytes,
+		.on_end = on_end };
+	struct crowd *c = a->crowd;
+
+	snprintf(c->links.source, sizeof(c->links.source), "127.60.%zu.%zu",
+	    100 + a->number / AGENTS_PER_NET, 1 + a->number % AGENTS_PER_NET);
+	a->link = link_dial(&c->links, c->server, &use, a);
+	if (c->tls != NULL) {
+		buf_put_u8(link_out(a->link), FIRST_TLS);
+		link_dial_tls(a->link, c->tls, "server.dc1.consul");
+	}
+	buf_put_u8(link_out(a->link), FIRST_MUX);
+	mux_init(&a->mux, true);
+	a->pulse = mux_open(&a->mux);
+	pulse_ask(a, 0);
+	push(a);
+}
+
+static void
+on_redial(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	(void)loop;
+	(void)events;
+	dial(timer->data);
+}
+
+/* --- Commands. --- */
+
+static void
+connect_all(struct crowd *c)
+{
+	for (size_t i = 0; i < c->count; i++) {
+		hang_up(&c->agents[i]);
+		dial(&c->agents[i]);
+	}
+	c->awaited = 0;
+	c->missing = c->count * VIEWS;
+}
+
+static void
+await_all(struct crowd *c, uint64_t index)
+{
+	c->awaited = index;
+	c->missing = 0;
+	for (size_t i = 0; i < c->count; i++)
+		c->missing += c->agents[i].views[0].index <= index;
+}
+
+static void
+on_command(struct ev_loop *loop, ev_io *input, int events)
+{
+	struct crowd *c = input->data;
+	char line[64] = "";
+
+	(void)events;
+	if (read(input->fd, line, sizeof(line) - 1) <= 0)
+		ev_break(loop, EVBREAK_ALL);
+	else if (strcmp(line, "connect\n") == 0)
+		connect_all(c);
+	else if (slice_starts_with(slice_of_text(line), SLICE("await ")))
+		await_all(c, strtoull(line + strlen("await "), NULL, 10));
+	else
+		errx(2, "no such command: %s", line);
+	c->is_commanded = true;
+}
+
+static void
+on_turn(struct ev_loop *loop, ev_prepare *turn, int events)
+{
+	struct crowd *c = turn->data;
+
+	(void)loop;
+	(void)events;
+	links_turn(&c->links);
+	if (!c->is_commanded || c->missing > 0)
+		return;
+	c->is_commanded = false;
+	printf("%zu %zu %zu %zu %zu\n", c->bytes, c->wholes, c->deltas, c->lost,
+	    c->late);
+	fflush(stdout);
+}
+
+/* --- The start. --- */
+
+static struct tls *
+tls_of(char **paths)
+{
+	const struct config_keys keys = { .ca_file = slice_of_text(paths[0]),
+		.cert_file = slice_of_text(paths[1]),
+		.key_file = slice_of_text(paths[2]) };
+	struct buf copy = { 0 }, why = { 0 };
+	struct tls_files files;
+	struct tls *tls;
+
+	if (tls_files_copy(&keys, &copy, &why) != ERR_OK)
+		errx(1, "%s", buf_text(&why));
+	files = tls_files_of(buf_slice(&copy));
+	if ((tls = tls_new(&keys, &files, &why)) == NULL)
+		errx(1, "%s", buf_text(&why));
+	buf_deinit(&copy);
+	buf_deinit(&why);
+	return (tls);
+}
+
+static void
+agents_make(struct crowd *c, size_t services)
+{
+	c->agents = xcalloc(c->count, sizeof(*c->agents));
+	for (size_t i = 0; i < c->count; i++) {
+		struct agent *a = &c->agents[i];
+
+		a->crowd = c;
+		a->number = i;
+		ev_timer_init(&a->redial, on_redial, 0, 0);
+		a->redial.data = a;
+		for (size_t n = 1; n < VIEWS; n++)
+			a->views[n].service = 1 + (i + n) % (services - 1);
+	}
+}
+
+int
+main(int argc, char **argv)
+{
+	static struct crowd c;
+	struct ev_loop *loop = ev_default_loop(0);
+	ev_prepare turn = { .data = &c };
+	ev_io input = { .data = &c };
+	size_t services;
+
+	if (argc != 4 && argc != 8)
+		errx(2, "usage: crowd ADDRESS:PORT AGENTS SERVICES "
+			"[CA CERTIFICATE KEY TOKEN_PREFIX]");
+	c.server = argv[1];
+	c.count = strtoul(argv[2], NULL, 10);
+	services = strtoul(argv[3], NULL, 10);
+	if (c.count == 0 || c.count > PEER_CONNS_MAX || services < VIEWS)
+		errx(2, "it takes 1 to %d agents, and %d services or more",
+		    PEER_CONNS_MAX, VIEWS);
+	if (argc == 8) {
+		c.tls = tls_of(argv + 4);
+		c.token_prefix = argv[7];
+	}
+	links_init(&c.links, loop, "");
+	agents_make(&c, services);
+	ev_prepare_init(&turn, on_turn);
+	ev_prepare_start(loop, &turn);
+	ev_io_init(&input, on_command, STDIN_FILENO, EV_READ);
+	ev_io_start(loop, &input);
+	ev_run(loop, 0);
+	return (0);
+}
