@@ -156,11 +156,13 @@ struct places {
 	size_t date_at;
 	size_t contact_at;
 	size_t contact_size;
+	size_t cache_at;
 };
 
 static void
 put_meta(struct buf *out, const struct response *r, struct places *places)
 {
+	places->cache_at = r->status == 200 ? out->size : 0;
 	put_header(out, "X-Cache", r->cache);
 	put_header(out, "X-Consul-Acl-Reason", r->acl_reason);
 	put_header(out, "X-Consul-Contenthash", r->content_hash);
@@ -295,6 +297,8 @@ blob_new(struct response *r, const struct render_options *options)
 		.date_at = places.date_at,
 		.contact_at = places.contact_at,
 		.contact_size = places.contact_size,
+		.contact = r->last_contact,
+		.cache_at = places.cache_at,
 		.head_size = head.size,
 		.size = head.size + body_size };
 	memcpy(blob->data, head.data, head.size);

@@ -65,6 +65,8 @@ struct blob {
 	size_t date_at;	   /* where its DATE_BYTES go */
 	size_t contact_at; /* digits of X-Consul-Lastcontact; 0: has none */
 	size_t contact_size;
+	struct duration contact; /* what these digits say */
+	size_t cache_at;  /* where X-Cache would go; 0: the status is not 200 */
 	size_t head_size; /* with the empty line */
 	size_t size;
 	uint8_t data[];

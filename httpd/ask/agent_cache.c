@@ -30,6 +30,7 @@ struct entry {
 	struct entry *next;	   /* in its bucket */
 	struct agent_cache *cache; /* lent */
 	bool is_watched;	   /* a blocking request keeps it up to date */
+	bool is_stamped;	   /* it asks only while it has waiters */
 	enum method method;
 	size_t options_at; /* of the query_options in the request */
 	struct buf key;	   /* the method and the request, without index */
@@ -141,6 +142,31 @@ entry_free(struct entry *e)
 	free(e);
 }
 
+/* Drop the reply and the request of a stamped entry that nobody waits for.
+ * Returns whether it is such an entry. */
+static bool
+entry_rest(struct entry *e)
+{
+	if (!e->is_stamped || !TAILQ_EMPTY(&e->waiters))
+		return (false);
+	ev_timer_stop(loop_of(e->cache), &e->pause);
+	if (e->ask_id != 0)
+		edge_cancel(httpd_catalogd(e->cache->httpd), e->ask_id);
+	reply_release(e->reply);
+	e->reply = NULL;
+	e->ask_id = e->index = 0;
+	entry_count(e);
+	return (true);
+}
+
+static void
+entry_use(struct entry *e)
+{
+	e->used = instant_now();
+	TAILQ_REMOVE(&e->cache->queue, e, link);
+	TAILQ_INSERT_HEAD(&e->cache->queue, e, link);
+}
+
 static void
 room_make(struct agent_cache *cache)
 {
@@ -176,6 +202,14 @@ on_pause_over(struct ev_loop *loop, ev_timer *timer, int events)
 	entry_fetch(timer->data);
 }
 
+static bool
+is_of_services(enum method method)
+{
+	return (method == METHOD_Catalog_ListServices ||
+		method == METHOD_Catalog_ServiceNodes ||
+		method == METHOD_Health_ServiceNodes);
+}
+
 static struct entry *
 entry_new(struct agent_cache *cache, struct slice key, uint64_t hash,
     enum method method, size_t options_at)
@@ -183,12 +217,10 @@ entry_new(struct agent_cache *cache, struct slice key, uint64_t hash,
 	struct entry *e = xcalloc(1, sizeof(*e));
 
 	e->cache = cache;
-	e->is_watched = method == METHOD_Catalog_ListServices ||
+	e->is_watched = is_of_services(method) ||
 			method == METHOD_Intention_Match ||
 			method == METHOD_DiscoveryChain_Get ||
-			method == METHOD_Catalog_ServiceNodes ||
-			method == METHOD_ConnectCA_Roots ||
-			method == METHOD_Health_ServiceNodes;
+			method == METHOD_ConnectCA_Roots;
 	e->method = method;
 	e->options_at = options_at;
 	e->hash = hash;
@@ -283,6 +315,7 @@ waiter_free(struct cache_waiter *w)
 	if (w->claim_id != 0)
 		edge_cancel(
 		    httpd_catalogd(w->entry->cache->httpd), w->claim_id);
+	(void)entry_rest(w->entry);
 	buf_deinit(&w->note);
 	secret_wipe(&w->claim);
 	free(w);
@@ -372,13 +405,14 @@ on_failed(struct entry *e, const struct answer *answer)
 	}
 	e->failures++;
 	if (e->reply == NULL) {
+		e->is_stamped = false; /* or entry_rest() would count it */
 		entry_unlink(e);
 		waiters_answer(e, answer->text);
 		entry_free(e);
 		return;
 	}
 	waiters_answer(e, answer->text);
-	if (e->is_watched && !is_asking(e))
+	if (!entry_rest(e) && e->is_watched && !is_asking(e))
 		entry_retry(e);
 }
 
@@ -440,9 +474,10 @@ on_fetched(void *arg, const struct answer *answer)
 	e->fetched = instant_now();
 	e->lost = (struct instant){ 0 };
 	e->failures = 0;
+	e->is_stamped |= answer->stamp_count > 0 && is_of_services(e->method);
 	entry_count(e);
 	waiters_answer(e, SLICE(""));
-	if (e->is_watched && !is_asking(e))
+	if (!entry_rest(e) && e->is_watched && !is_asking(e))
 		entry_refresh(e, old_index, was_repeated);
 	room_make(cache);
 }
@@ -670,6 +705,8 @@ static struct slice
 key_make(struct httpd *h, enum method method, void *request,
     struct query_options *options)
 {
+	const struct query_options asked = *options;
+
 	options->allow_stale = options->use_cache = false;
 	options->max_stale_duration = (struct duration){ 0 };
 	options->min_query_index = 0;
@@ -677,6 +714,7 @@ key_make(struct httpd *h, enum method method, void *request,
 	buf_reset(&h->scratch);
 	buf_put(&h->scratch, &method, sizeof(method));
 	type_encode(method_rows[method].request, request, &h->scratch);
+	*options = asked;
 	return (buf_slice(&h->scratch));
 }
 
@@ -685,6 +723,33 @@ agent_cache_is_wanted(
     const struct request *r, const struct query_options *options)
 {
 	return (options->use_cache && r->httpd->policy.has_cache);
+}
+
+/* A client agent has no views while its servers feed none. */
+static bool
+has_stamps(const struct httpd *h)
+{
+	return (h->daemon->config->is_server ||
+		(h->page != NULL && genpage_heard(h->page).ns != 0));
+}
+
+bool
+agent_cache_is_stamped(struct request *r, enum method method, void *request,
+    struct query_options *options)
+{
+	struct agent_cache *cache = r->httpd->agent_cache;
+	struct slice key;
+	struct entry *e;
+
+	if (!is_of_services(method))
+		return (false);
+	key = key_make(r->httpd, method, request, options);
+	e = entry_find(cache, key, hash_bytes(cache->seed, key));
+	if (e == NULL)
+		return (false);
+	entry_use(e);
+	e->is_stamped &= has_stamps(r->httpd);
+	return (e->is_stamped);
 }
 
 void
@@ -723,9 +788,7 @@ agent_cache_ask_as(struct request *r, struct slice service, enum method method,
 		reply_release(e->reply);
 		e->reply = NULL;
 	}
-	e->used = now;
-	TAILQ_REMOVE(&cache->queue, e, link);
-	TAILQ_INSERT_HEAD(&cache->queue, e, link);
+	entry_use(e);
 	if (r->httpd->daemon->config->keys.acl.enabled)
 		wish.service = service;
 	if (wish.service.size == 0 && is_hit(e, &wish))

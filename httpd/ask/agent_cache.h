@@ -6,6 +6,10 @@
  * blocking request that stays open; others are requested again when a client
  * finds them too old. A hit needs no other daemon.
  *
+ * Stamps   a reply about services that has stamps comes from a view or from
+ *	    the state of this server, which follow changes already. Its entry
+ *	    then holds neither reply nor request, and only tells that later
+ *	    reads are hits, to be answered like stale ones (ask_read.h)
  * Index    a blocking client waits here until the entry has a higher index
  * Errors   while servers cannot be reached, an entry keeps its reply and
  *	    answers show its age; the request is repeated after growing pauses
@@ -31,6 +35,10 @@ void agent_cache_reload(struct agent_cache *, const struct config *);
  * it. */
 bool agent_cache_is_wanted(
     const struct request *, const struct query_options *);
+/* Returns whether the reply to this request has come with stamps, and further
+ * ones are expected to. `options` are those inside `request`. */
+bool agent_cache_is_stamped(struct request *, enum method, void *request,
+    struct query_options *options);
 /* Answer from the cache, or when the entry has been fetched. `options` are
  * those inside `request`. */
 void agent_cache_ask(struct request *, enum method, void *request,

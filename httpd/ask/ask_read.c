@@ -278,14 +278,32 @@ body_hold(struct request *r, enum method method, const void *request)
 	return (request_hold_calls(r, 2 * wire->size));
 }
 
+/* Answer ?cached as a stale read of any age. A read that blocks is a MISS. */
+static void
+ask_stamped(struct request *r, enum method method, void *request,
+    struct query_options *options, const struct view *view)
+{
+	bool is_called_stale = options->allow_stale;
+	bool may_block = options->min_query_index > 0;
+
+	options->allow_stale = true;
+	options->max_stale_duration = (struct duration){ 0 };
+	conn_note_cached(r->conn, true, is_called_stale);
+	ask_read(r, method, request, options, view);
+	if (may_block && conn_is_waiting(r->conn))
+		conn_note_cached(r->conn, false, is_called_stale);
+}
+
 void
 ask_cached(struct request *r, enum method method, void *request,
     struct query_options *options, const struct view *view)
 {
 	if (r->body.size > 0 && !body_hold(r, method, request))
 		return;
-	if (agent_cache_is_wanted(r, options))
-		agent_cache_ask(r, method, request, options, view);
-	else
+	if (!agent_cache_is_wanted(r, options))
 		ask_read(r, method, request, options, view);
+	else if (agent_cache_is_stamped(r, method, request, options))
+		ask_stamped(r, method, request, options, view);
+	else
+		agent_cache_ask(r, method, request, options, view);
 }

@@ -89,6 +89,10 @@ void conn_send(struct conn *, struct blob *);
 /* The same for a stale answer from the cache. `contact` is how long ago the
  * leader was heard. */
 void conn_send_stale(struct conn *, struct blob *, struct duration contact);
+/* The request has ?cached, and will get the answer to a stale read: add
+ * X-Cache, and Age to a hit. As in Consul, its consistency is called "leader"
+ * unless the client has asked for "stale". */
+void conn_note_cached(struct conn *, bool is_hit, bool is_called_stale);
 /* Note the request that is being served, for the log. */
 void conn_log_begin(struct conn *, const struct head *);
 /* Log that the request that is being served has failed. */

@@ -1,6 +1,5 @@
 /* Puts answers into a connection's output, and records them; see conn.h. */
 #include <assert.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "conn_state.h"
@@ -12,6 +11,7 @@
 #define CROWD_COPY_MAX 512
 /* Pipelined requests that a connection may add while httpd ends. */
 #define OVERTIME_MAX 256
+#define CONSISTENCY  "X-Consul-Effective-Consistency: "
 
 void
 conn_begin(struct conn *c, const struct head *head, bool keeps_alive)
@@ -19,6 +19,7 @@ conn_begin(struct conn *c, const struct head *head, bool keeps_alive)
 	c->is_http10 = head->is_http10;
 	c->keeps_alive = keeps_alive;
 	c->has_served = true;
+	c->cached.is_set = false;
 	c->is_followed =
 	    !head->is_chunked && c->offered - head->size > head->content_length;
 	c->may_have_more =
@@ -57,17 +58,51 @@ head_downgrade(struct conn *c, size_t at)
 	c->keeps_alive = false;
 }
 
+void
+conn_note_cached(struct conn *c, bool is_hit, bool is_called_stale)
+{
+	c->cached = (struct cached_note){ true, is_hit, is_called_stale };
+}
+
+/* Append the front of the head, with the headers of ?cached in their places.
+ * Returns how many bytes of the blob that stands for. */
+static size_t
+cached_put(struct conn *c, const struct blob *blob, struct duration age)
+{
+	const struct slice status = SLICE("HTTP/1.1 200 OK\r\n");
+	const struct slice stale = SLICE(CONSISTENCY "stale");
+	struct slice rest =
+	    slice_tail(slice(blob->data, blob->head_size), blob->cache_at);
+
+	buf_put_slice(&c->out, status);
+	if (c->cached.is_hit)
+		buf_printf(&c->out, "Age: %lld\r\n",
+		    (long long)(age.ns / SECONDS(1).ns));
+	buf_put(
+	    &c->out, blob->data + status.size, blob->cache_at - status.size);
+	buf_put_text(&c->out,
+	    c->cached.is_hit ? "X-Cache: HIT\r\n" : "X-Cache: MISS\r\n");
+	if (c->cached.is_called_stale || !slice_starts_with(rest, stale))
+		return (blob->cache_at);
+	buf_put_text(&c->out, CONSISTENCY "leader");
+	return (blob->cache_at + stale.size);
+}
+
 /* Append the answer's head, with the version, date and Connection header of
  * this connection. */
 static void
-head_put(struct conn *c, const struct blob *blob, const char *contact)
+head_put(
+    struct conn *c, const struct blob *blob, const struct duration *contact)
 {
 	struct buf *out = &c->out;
 	size_t at = out->size, rest = 0;
 
+	if (c->cached.is_set && blob->cache_at > 0)
+		rest = cached_put(
+		    c, blob, contact != NULL ? *contact : blob->contact);
 	if (contact != NULL && blob->contact_at > 0) {
-		buf_put(out, blob->data, blob->contact_at);
-		buf_put_text(out, contact);
+		buf_put(out, blob->data + rest, blob->contact_at - rest);
+		buf_printf(out, "%lld", (long long)(contact->ns / 1000000));
 		rest = blob->contact_at + blob->contact_size;
 	}
 	buf_put(out, blob->data + rest, blob->head_size - rest);
@@ -97,7 +132,7 @@ last_choose(struct conn *c)
 }
 
 static void
-blob_put(struct conn *c, struct blob *blob, const char *contact)
+blob_put(struct conn *c, struct blob *blob, const struct duration *contact)
 {
 	size_t body_size = blob->size - blob->head_size;
 	bool is_copied =
@@ -134,10 +169,7 @@ conn_send(struct conn *c, struct blob *blob)
 void
 conn_send_stale(struct conn *c, struct blob *blob, struct duration contact)
 {
-	char ms[24];
-
-	snprintf(ms, sizeof(ms), "%lld", (long long)(contact.ns / 1000000));
-	blob_put(c, blob, ms);
+	blob_put(c, blob, &contact);
 }
 
 void

@@ -69,6 +69,9 @@ struct conn {
 	bool is_waiting;
 	size_t offered;	  /* bytes from its start on, inside conn_serve() */
 	bool is_followed; /* by another request among these */
+	struct cached_note {
+		bool is_set, is_hit, is_called_stale;
+	} cached; /* see conn_note_cached() */
 	/* State of the connection: */
 	unsigned overtime; /* pipelined requests since httpd began to end */
 	bool has_served;   /* a request or a stream has come */
