@@ -18,6 +18,7 @@ struct entry {
 	uint64_t epoch;
 	struct instant until; /* when an entry without stamps expires */
 	uint16_t type;
+	bool is_leaderless;
 	bool was_used; /* since the hand passed */
 	uint32_t stamp_count;
 	size_t name_size;
@@ -157,7 +158,8 @@ page_will_do(
 
 struct dns_answer *
 cache_find(struct cache *c, struct slice name, uint16_t type,
-    const struct genpage *page, struct instant now, struct duration max_stale)
+    const struct genpage *page, struct instant now, struct duration max_stale,
+    struct lag *lag)
 {
 	uint64_t hash = hash_of(c, name, type);
 	struct entry *e = entry_find(c, hash, name, type);
@@ -172,6 +174,9 @@ cache_find(struct cache *c, struct slice name, uint16_t type,
 		return (NULL);
 	}
 	e->was_used = true;
+	*lag = (struct lag){ .is_leaderless = e->is_leaderless };
+	if (e->stamp_count > 0 && !genpage_is_trusted(page, now))
+		lag->age = genpage_age(page, now);
 	return (e->answer);
 }
 
@@ -236,12 +241,13 @@ entry_add(struct cache *c, struct entry *e)
 void
 cache_keep(struct cache *c, struct slice name, uint16_t type,
     struct dns_answer *answer, uint64_t epoch, const struct stamp *stamps,
-    size_t count)
+    size_t count, bool is_leaderless)
 {
 	struct entry *e = entry_new(c, name, type, answer, count);
 
 	assert(count > 0);
 	e->epoch = epoch;
+	e->is_leaderless = is_leaderless;
 	memcpy(e->stamps, stamps, count * sizeof(*stamps));
 	entry_add(c, e);
 }

@@ -15,18 +15,27 @@
 
 struct cache;
 
+/* How far the facts of an answer may lag behind the leader's. */
+struct lag {
+	struct duration age;
+	bool is_leaderless;  /* no server answers, or it knows no leader */
+	bool is_unreachable; /* a fact is missing for that reason */
+};
+
 struct cache *cache_new(size_t bytes_max, uint64_t secret);
 void cache_free(struct cache *);
 void cache_clear(struct cache *);
 /* Returns a valid answer, lent until the next call, or NULL. While the page is
  * not trusted, answers are valid only if the leader was last heard less than
- * max_stale ago. */
+ * max_stale ago. Sets *lag if there is an answer. */
 struct dns_answer *cache_find(struct cache *, struct slice name, uint16_t type,
-    const struct genpage *, struct instant now, struct duration max_stale);
+    const struct genpage *, struct instant now, struct duration max_stale,
+    struct lag *lag);
 /* Add an answer, which the cache then owns. `epoch` is what the page had when
  * the first fact was requested. */
 void cache_keep(struct cache *, struct slice name, uint16_t type,
-    struct dns_answer *, uint64_t epoch, const struct stamp *, size_t count);
+    struct dns_answer *, uint64_t epoch, const struct stamp *, size_t count,
+    bool is_leaderless);
 /* The same for an answer without stamps, which is valid until a fixed time. */
 void cache_keep_until(struct cache *, struct slice name, uint16_t type,
     struct dns_answer *, struct instant until);

@@ -54,6 +54,7 @@ struct dnsd {
 	size_t pending_count;
 	size_t waiter_count;
 	struct lookup_list lookups;
+	struct instant quiet_until;	/* no line about unreachable servers */
 	TAILQ_HEAD(, forward) forwards; /* the oldest comes first */
 	/* Sockets. */
 	struct udp_socket **udp; /* owned; one for each address */
@@ -81,6 +82,9 @@ struct asker {
 	socklen_t address_size;
 	uint8_t control[CONTROL_BYTES_MAX];
 	size_t control_size;
+	/* The catalog could not be asked, so a recursor's NXDOMAIN is passed on
+	 * as SERVFAIL. */
+	bool is_in_doubt;
 };
 
 /* --- serve.c --- */
@@ -93,6 +97,9 @@ size_t serve(
 void serve_init(struct dnsd *);
 /* Set the time of this turn. */
 void serve_begin(struct dnsd *);
+/* Returns a number that changes before a write to the catalog is acknowledged
+ * through this agent. Only questions with the same number share a request. */
+uint64_t serve_writes(const struct dnsd *);
 /* Call this when a fact that a question waits for has arrived. */
 void pending_advance(struct dnsd *, struct pending *);
 /* Send a late reply. For a TCP connection this also ends its tcp_hold(). */
@@ -113,6 +120,8 @@ const struct fact *lookup_fact(const struct lookup *);
  * fact must not be cached. */
 const struct stamp *lookup_stamps(
     const struct lookup *, size_t *count, uint64_t *epoch);
+/* Raise *lag to that of the fact. */
+void lookup_add_lag(const struct lookup *, struct lag *);
 /* Repeat the requests that were lost when catalogd died. */
 void lookups_retry(struct dnsd *);
 

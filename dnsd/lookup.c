@@ -1,7 +1,8 @@
 /*
  * Requests facts from catalogd. Questions that need the same fact at the same
- * time share one request. If catalogd dies before it has answered, the request
- * is repeated as soon as catalogd is back.
+ * time share one request, unless a write has come between them. If catalogd
+ * dies before it has answered, the request is repeated as soon as catalogd is
+ * back.
  */
 #include <assert.h>
 #include <stdlib.h>
@@ -9,7 +10,6 @@
 
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
-#include "common/metrics/metrics.h"
 #include "dnsd.h"
 #include "reply.h"
 
@@ -17,9 +17,8 @@
 #define DEADLINE SECONDS(10)
 /* How long a question waits for a catalogd that has died. */
 #define PATIENCE SECONDS(2)
-/* Facts older than this are counted as stale in the metrics. Consul's
- * staleCounterThreshold. */
-#define STALE_COUNTED SECONDS(5)
+/* Between two lines in the log that say that no server answers. */
+#define QUIET SECONDS(60)
 
 struct lookup {
 	TAILQ_ENTRY(lookup) link; /* in dnsd.lookups */
@@ -29,10 +28,12 @@ struct lookup {
 	struct job job;		  /* decodes a large reply */
 	bool is_decoded;
 	struct fact fact;
-	uint64_t hash; /* of the key's name */
+	uint64_t hash;	 /* of the key's name */
+	uint64_t writes; /* serve_writes() when it began */
 	bool is_open;
-	bool is_lost;	    /* catalogd died before it answered */
-	bool must_be_fresh; /* no stale answer this time */
+	bool is_unreachable; /* it has failed for lack of a server */
+	bool is_lost;	     /* catalogd died before it answered */
+	bool must_be_fresh;  /* no stale answer this time */
 	struct instant patience;
 	ev_timer timer;
 	uint64_t epoch;
@@ -115,24 +116,39 @@ static const struct reply replies[] = {
 	    offsetof(struct fact, query), offsetof(struct fact, query.meta) },
 };
 
+static bool
+says(struct slice text, const char *words)
+{
+	return (memmem(text.data, text.size, words, strlen(words)) != NULL);
+}
+
 /* Does this error mean that the datacenter is unknown? If another server was
  * asked, "rpc error making call: " precedes the text. */
 static bool
 is_no_datacenter(struct slice text)
 {
-	static const char words[] = "No path to datacenter";
-
-	return (memmem(text.data, text.size, words, sizeof(words) - 1) != NULL);
+	return (says(text, "No path to datacenter"));
 }
 
 /* A prepared query that does not exist is a known fact without instances. */
 static bool
 is_no_query(const struct lookup *l, struct slice text)
 {
-	static const char words[] = QUERY_NOT_FOUND;
+	return (l->fact.key.kind == FACT_QUERY && says(text, QUERY_NOT_FOUND));
+}
 
-	return (l->fact.key.kind == FACT_QUERY &&
-		memmem(text.data, text.size, words, sizeof(words) - 1) != NULL);
+static bool
+is_no_server(const struct answer *answer)
+{
+	static const char *const signs[] = { "rpc error getting client",
+		"No known Consul servers", "No cluster leader",
+		"the server does not answer", ": EOF" };
+
+	for (size_t i = 0; i < sizeof(signs) / sizeof(*signs); i++)
+		if (says(answer->text, signs[i]))
+			return (true);
+	return (answer->err == ERR_TIMEOUT ||
+		slice_is(answer->text, err_text(ERR_TIMEOUT)));
 }
 
 static void
@@ -145,6 +161,14 @@ reply_fail(struct lookup *l, const struct answer *answer)
 	if (answer->err == ERR_REFUSED && is_no_query(l, answer->text))
 		return;
 	l->fact.state = FACT_HAS_FAILED;
+	l->is_unreachable = is_no_server(answer);
+	if (l->is_unreachable) {
+		struct instant now = instant_now();
+
+		if (instant_before(now, l->dnsd->quiet_until))
+			return;
+		l->dnsd->quiet_until = instant_add(now, QUIET);
+	}
 	log_error("agent.dns", "rpc error", "error=\"%.*s\"",
 	    SLICE_ARGS(answer->text));
 }
@@ -155,6 +179,21 @@ meta_of(const struct lookup *l)
 	const struct reply *reply = &replies[l->fact.key.kind];
 
 	return ((const void *)((const uint8_t *)&l->fact + reply->meta));
+}
+
+void
+lookup_add_lag(const struct lookup *l, struct lag *lag)
+{
+	const struct query_meta *meta;
+
+	lag->is_unreachable |= l->is_unreachable;
+	/* A prepared query that does not exist has no reply. */
+	if (l->fact.state != FACT_IS_KNOWN || !l->is_decoded)
+		return;
+	meta = meta_of(l);
+	lag->is_leaderless |= !meta->known_leader;
+	if (meta->last_contact.ns > lag->age.ns)
+		lag->age = meta->last_contact;
 }
 
 /* Is the fact older than max_stale, so that the leader has to be asked? */
@@ -186,8 +225,7 @@ reply_use(void *arg)
 		l->fact.state = FACT_HAS_FAILED;
 		log_error("agent.dns", "rpc error", "error=\"%s\"",
 		    "malformed reply");
-	} else if (meta_of(l)->last_contact.ns > STALE_COUNTED.ns)
-		metrics_add(METRIC_dns_stale, 1);
+	}
 	if (is_too_stale(l)) {
 		l->must_be_fresh = true;
 		lookup_ask(l);
@@ -413,6 +451,7 @@ lookup_new(struct dnsd *d, const struct fact_key *key)
 		arena_copy(&l->arena, key->name),
 		arena_copy(&l->arena, key->tag) };
 	l->hash = slice_hash(key->name);
+	l->writes = serve_writes(d);
 	l->is_open = true;
 	l->references = 1;
 	l->patience = instant_add(instant_now(), PATIENCE);
@@ -426,11 +465,12 @@ lookup_new(struct dnsd *d, const struct fact_key *key)
 static struct lookup *
 lookup_find(struct dnsd *d, const struct fact_key *key)
 {
-	uint64_t hash = slice_hash(key->name);
+	uint64_t hash = slice_hash(key->name), writes = serve_writes(d);
 	struct lookup *l;
 
 	TAILQ_FOREACH(l, &d->lookups, link)
-		if (l->hash == hash && fact_key_equal(&l->fact.key, key))
+		if (l->hash == hash && l->writes == writes &&
+		    fact_key_equal(&l->fact.key, key))
 			return (l);
 	return (NULL);
 }

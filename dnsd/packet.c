@@ -13,6 +13,7 @@
 #define OPCODE_NOTIFY 4U
 
 #define OPTION_SUBNET 8U
+#define OPTION_ERROR  15U
 
 uint8_t
 byte_fold(uint8_t byte)
@@ -472,6 +473,23 @@ packet_put_edns(struct packet *p, const struct dns_query *q, bool is_for_subnet)
 	packet_put_be16(p, q->subnet.family);
 	packet_put(p, (uint8_t[]){ source, is_for_subnet ? source : 0 }, 2);
 	packet_put(p, address, size);
+}
+
+void
+packet_put_error(struct packet *p, size_t at, enum dns_error code,
+    struct slice text, size_t limit)
+{
+	size_t data_at = at + 11, bare_end = p->size + 6;
+
+	if (p->is_full || bare_end > limit)
+		return;
+	if (bare_end + text.size > limit)
+		text.size = 0;
+	packet_put_be16(p, OPTION_ERROR);
+	packet_put_be16(p, (uint16_t)(2 + text.size));
+	packet_put_be16(p, code);
+	packet_put(p, text.data, text.size);
+	packet_patch_be16(p, data_at - 2, (uint16_t)(p->size - data_at));
 }
 
 void

@@ -44,6 +44,13 @@ enum dns_rcode {
 	DNS_BADVERS = 16, /* its upper bits are in the OPT record */
 };
 
+/* Extended DNS Errors: RFC 8914 4. */
+enum dns_error {
+	DNS_STALE_ANSWER = 3,
+	DNS_STALE_NXDOMAIN = 19,
+	DNS_NO_AUTHORITY = 22,
+};
+
 /* Bits of the header's second word. */
 #define DNS_QR		 0x8000U
 #define DNS_OPCODE	 0x7800U
@@ -53,6 +60,7 @@ enum dns_rcode {
 #define DNS_RA		 0x0080U
 #define DNS_AD		 0x0020U
 #define DNS_CD		 0x0010U
+#define DNS_RCODE	 0x000fU
 #define DNS_OPCODE_SHIFT 11
 
 #define DNS_CLASS_IN 1U
@@ -143,6 +151,11 @@ void packet_set_counts(
  * subnet. */
 void packet_put_edns(
     struct packet *, const struct dns_query *, bool is_for_subnet);
+/* Add an Extended DNS Error to the OPT record, which begins at `at` and ends
+ * the message. The text, or else all, is left out if the message would have
+ * more than `limit` bytes (RFC 8914 3). */
+void packet_put_error(struct packet *, size_t at, enum dns_error,
+    struct slice text, size_t limit);
 /* Write the whole reply to a message that packet_parse() rejected. */
 void packet_reject(struct packet *, const struct dns_query *, enum dns_rcode);
 /* Write the whole reply to a question of an unknown EDNS version: BADVERS and

@@ -4,6 +4,7 @@
  */
 #include <arpa/inet.h>
 #include <assert.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
@@ -12,6 +13,9 @@
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
 #include "dnsd.h"
+
+/* Older answers count as stale, and say so. Consul's staleCounterThreshold. */
+#define STALE_AGE SECONDS(5)
 
 struct waiter {
 	STAILQ_ENTRY(waiter) link;
@@ -28,12 +32,14 @@ struct pending {
 	TAILQ_ENTRY(pending) link; /* in its bucket */
 	struct question question;
 	uint64_t hash;
+	uint64_t writes;      /* serve_writes() when it began */
 	struct dns_name name; /* in lower case; the cache's key */
 	uint16_t type;
 	struct facts facts;
 	struct lookup *lookups[FACTS_MAX]; /* one reference per fact */
 	size_t open_count;		   /* lookups still open */
 	struct waiter_list waiters;
+	struct lag lag; /* of the facts, once all have come */
 };
 
 static uint64_t
@@ -71,16 +77,54 @@ serve_begin(struct dnsd *d)
 	d->writer.now = (uint32_t)wall_now().seconds;
 }
 
+uint64_t
+serve_writes(const struct dnsd *d)
+{
+	if (d->page == NULL)
+		return (0);
+	return (genpage_generation(
+	    d->page, genpage_bucket(GEN_WROTE_CATALOG, SLICE(""))));
+}
+
+/* Write an answer, which tells a client with EDNS if it is stale or if it has
+ * failed for lack of a server. */
+static size_t
+answer_write_with(struct dnsd *d, struct dns_answer *answer,
+    const struct lag *lag, const struct dns_query *q, bool is_tcp,
+    uint8_t *data)
+{
+	struct writer *w = &d->writer;
+	bool is_failure = answer->rcode == DNS_SERVFAIL;
+	bool is_old = !is_failure && lag->age.ns > STALE_AGE.ns;
+
+	if (is_old)
+		metrics_add(METRIC_dns_stale, 1);
+	if (is_failure && lag->is_unreachable) {
+		w->error.code = DNS_NO_AUTHORITY;
+		strcpy(w->error.text, "no server can answer");
+	} else if (q->has_edns && !is_failure &&
+		   (is_old || lag->is_leaderless)) {
+		w->error.code = answer->rcode == DNS_NXDOMAIN
+				    ? DNS_STALE_NXDOMAIN
+				    : DNS_STALE_ANSWER;
+		snprintf(w->error.text, sizeof(w->error.text), "%lld s old",
+		    (long long)(lag->age.ns / SECONDS(1).ns));
+	}
+	return (answer_write(w, &d->settings, answer, q, is_tcp, data));
+}
+
 /* --- Pending questions. --- */
 
 static struct pending *
 pending_find(
     struct dnsd *d, uint64_t hash, struct slice name, const struct question *q)
 {
+	uint64_t writes = serve_writes(d);
 	struct pending *p;
 
 	TAILQ_FOREACH(p, &d->pendings[hash % PENDING_BUCKETS], link)
 		if (p->hash == hash && p->type == q->type &&
+		    p->writes == writes &&
 		    strcmp(p->question.source, q->source) == 0 &&
 		    slice_equal(slice(p->name.data, p->name.size), name))
 			return (p);
@@ -93,6 +137,7 @@ pending_new(struct dnsd *d, uint64_t hash, struct slice name, uint16_t type)
 	struct pending *p = xcalloc(1, sizeof(*p));
 
 	p->hash = hash;
+	p->writes = serve_writes(d);
 	memcpy(p->name.data, name.data, name.size);
 	p->name.size = name.size;
 	p->type = type;
@@ -124,6 +169,12 @@ pending_wait(struct dnsd *d, struct pending *p, const struct dns_query *q,
 void
 asker_reply(struct dnsd *d, const struct asker *asker, struct slice message)
 {
+	if (asker->is_in_doubt &&
+	    (message.data[3] & DNS_RCODE) == DNS_NXDOMAIN) {
+		memmove(d->message, message.data, message.size);
+		d->message[3] ^= DNS_NXDOMAIN ^ DNS_SERVFAIL;
+		message.data = d->message;
+	}
 	if (asker->conn != NULL) {
 		tcp_reply(d, asker->conn, message);
 		tcp_release(d, asker->conn);
@@ -133,12 +184,14 @@ asker_reply(struct dnsd *d, const struct asker *asker, struct slice message)
 }
 
 static void
-waiter_reply(struct dnsd *d, struct waiter *w, struct dns_answer *answer)
+waiter_reply(struct dnsd *d, struct waiter *w, struct dns_answer *answer,
+    const struct lag *lag)
 {
 	bool is_tcp = w->asker.conn != NULL;
 	size_t size;
 
 	if (answer->is_forwarded && w->message.size > 0) {
+		w->asker.is_in_doubt = lag->is_unreachable;
 		size = forward(d, &w->query, buf_slice(&w->message), &w->asker,
 		    d->message);
 		if (size == 0) { /* forward() holds the connection now */
@@ -147,8 +200,8 @@ waiter_reply(struct dnsd *d, struct waiter *w, struct dns_answer *answer)
 			return;
 		}
 	} else {
-		size = answer_write(&d->writer, &d->settings, answer, &w->query,
-		    is_tcp, d->message);
+		size = answer_write_with(
+		    d, answer, lag, &w->query, is_tcp, d->message);
 	}
 	asker_reply(d, &w->asker, slice(d->message, size));
 }
@@ -161,7 +214,7 @@ waiters_reply(struct dnsd *d, struct pending *p, struct dns_answer *answer)
 	while ((w = STAILQ_FIRST(&p->waiters)) != NULL) {
 		STAILQ_REMOVE_HEAD(&p->waiters, link);
 		d->waiter_count--;
-		waiter_reply(d, w, answer);
+		waiter_reply(d, w, answer, &p->lag);
 		dns_metrics_answered(
 		    &d->metrics, &d->settings, &w->query, w->begun);
 		buf_deinit(&w->message);
@@ -169,8 +222,8 @@ waiters_reply(struct dnsd *d, struct pending *p, struct dns_answer *answer)
 	}
 }
 
-/* dns_config.use_cache: a client agent does not notice when an answer changes,
- * so it may use one until it is as old as cache_max_age. Consul would watch for
+/* dns_config.use_cache: nothing tells when an answer without stamps changes, so
+ * it may be used until it is as old as cache_max_age. Consul would watch for
  * changes meanwhile, and use an old answer only if it cannot get a new one. */
 static bool
 may_age(const struct dnsd *d, const struct pending *p,
@@ -181,12 +234,14 @@ may_age(const struct dnsd *d, const struct pending *p,
 		p->facts.count > 0);
 }
 
-/* Cache the answer if all of its facts have stamps; else free it. */
+/* Cache the answer if all of its facts have stamps, or with use_cache if none
+ * has; else free it. */
 static void
 pending_keep(struct dnsd *d, struct pending *p, struct dns_answer *answer)
 {
 	uint64_t epoch = 0, first_epoch = 0;
 	struct buf all = { 0 };
+	bool has_stamps = false;
 	bool may_keep = !answer->is_random && p->facts.count > 0;
 
 	for (size_t i = 0; i < p->facts.count; i++) {
@@ -194,6 +249,7 @@ pending_keep(struct dnsd *d, struct pending *p, struct dns_answer *answer)
 		const struct stamp *stamps =
 		    lookup_stamps(p->lookups[i], &count, &epoch);
 
+		has_stamps |= count > 0;
 		first_epoch = i == 0 ? epoch : first_epoch;
 		if (count == 0 || epoch == 0 || epoch != first_epoch)
 			may_keep = false;
@@ -203,8 +259,8 @@ pending_keep(struct dnsd *d, struct pending *p, struct dns_answer *answer)
 	if (may_keep)
 		cache_keep(d->cache, slice(p->name.data, p->name.size), p->type,
 		    answer, epoch, (const struct stamp *)all.data,
-		    all.size / sizeof(struct stamp));
-	else if (may_age(d, p, answer))
+		    all.size / sizeof(struct stamp), p->lag.is_leaderless);
+	else if (!has_stamps && may_age(d, p, answer))
 		cache_keep_until(d->cache, slice(p->name.data, p->name.size),
 		    p->type, answer, instant_add(d->now, d->settings.max_age));
 	else
@@ -212,9 +268,34 @@ pending_keep(struct dnsd *d, struct pending *p, struct dns_answer *answer)
 	buf_deinit(&all);
 }
 
+/* Returns whether a client would learn from the answer that the name has no
+ * such record: it has none, or a CNAME that leads nowhere. */
+static bool
+is_hollow(const struct dns_answer *a, uint16_t type)
+{
+	if (a->has_soa_answer || a->is_forwarded)
+		return (false);
+	for (size_t i = 0; i < a->order_count && type != DNS_CNAME; i++) {
+		const struct answer_group *g = &a->groups[a->order[i]];
+
+		if (g->answer_count == 0 ||
+		    a->records[g->first + g->answer_count - 1].type ==
+			DNS_CNAME)
+			return (true);
+	}
+	return (a->order_count == 0);
+}
+
 static void
 pending_end(struct dnsd *d, struct pending *p, struct dns_answer *answer)
 {
+	for (size_t i = 0; i < p->facts.count; i++)
+		lookup_add_lag(p->lookups[i], &p->lag);
+	if (p->lag.is_unreachable && is_hollow(answer, p->type)) {
+		answer->rcode = DNS_SERVFAIL;
+		answer->order_count = 0;
+		answer->is_service = answer->has_soa_authority = false;
+	}
 	TAILQ_REMOVE(&d->pendings[p->hash % PENDING_BUCKETS], p, link);
 	d->pending_count--;
 	waiters_reply(d, p, answer);
@@ -276,13 +357,13 @@ overload(struct dnsd *d, const struct dns_query *q, bool is_tcp, uint8_t *data)
 }
 
 static size_t
-answer_give(struct dnsd *d, struct dns_answer *answer,
+answer_give(struct dnsd *d, struct dns_answer *answer, const struct lag *lag,
     const struct dns_query *q, const struct asker *asker, uint8_t *data)
 {
 	if (answer->is_forwarded && d->settings.has_recursors)
 		return (forward(d, q, q->message, asker, data));
-	return (answer_write(
-	    &d->writer, &d->settings, answer, q, asker->conn != NULL, data));
+	return (
+	    answer_write_with(d, answer, lag, q, asker->conn != NULL, data));
 }
 
 /* Answer a question that is not in the cache. */
@@ -303,7 +384,8 @@ serve_missing(struct dnsd *d, const struct dns_query *q, struct slice name,
 		    (uint32_t)random_below(&d->writer.random, UINT32_MAX);
 		if (answer_build(&d->settings, question, name, &nothing,
 			&d->writer.random, &d->scratch, &answer, &d->needs)) {
-			size = answer_give(d, answer, q, asker, data);
+			size = answer_give(
+			    d, answer, &(struct lag){ 0 }, q, asker, data);
 			answer_free(answer);
 			return (size);
 		}
@@ -353,8 +435,9 @@ serve_query(struct dnsd *d, const struct dns_query *q,
 	struct slice name = slice(q->folded, q->name_size);
 	struct duration max_stale =
 	    d->settings.allow_stale ? d->settings.max_stale : NANOSECONDS(0);
-	struct dns_answer *answer =
-	    cache_find(d->cache, name, q->type, d->page, d->now, max_stale);
+	struct lag lag;
+	struct dns_answer *answer = cache_find(
+	    d->cache, name, q->type, d->page, d->now, max_stale, &lag);
 	struct question question;
 
 	if (answer == NULL) {
@@ -370,12 +453,12 @@ serve_query(struct dnsd *d, const struct dns_query *q,
 			name = slice(
 			    d->settings.domain.data, d->settings.domain.size);
 			answer = cache_find(d->cache, name, q->type, d->page,
-			    d->now, max_stale);
+			    d->now, max_stale, &lag);
 		}
 	}
 	if (answer == NULL)
 		return (serve_missing(d, q, name, &question, asker, data));
-	return (answer_give(d, answer, q, asker, data));
+	return (answer_give(d, answer, &lag, q, asker, data));
 }
 
 size_t

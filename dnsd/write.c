@@ -408,6 +408,19 @@ put_service(struct job *j, uint8_t *data)
 }
 
 static void
+put_edns(struct job *j)
+{
+	struct writer *w = j->w;
+	size_t at = w->packet.size;
+
+	packet_put_edns(&w->packet, j->q,
+	    j->a->is_for_subnet && j->a->rcode == DNS_NOERROR);
+	if (w->error.text[0] != '\0')
+		packet_put_error(&w->packet, at, w->error.code,
+		    slice_of_text(w->error.text), byte_limit(j));
+}
+
+static void
 put_all(struct job *j, uint8_t *data)
 {
 	const struct dns_answer *a = j->a;
@@ -429,8 +442,7 @@ put_all(struct job *j, uint8_t *data)
 	}
 	counts[2] = put_extras(j);
 	if (j->q->has_edns && !a->is_refused) {
-		packet_put_edns(
-		    p, j->q, a->is_for_subnet && a->rcode == DNS_NOERROR);
+		put_edns(j);
 		counts[2]++;
 	}
 	packet_set_counts(p, counts[0], counts[1], counts[2]);
@@ -447,6 +459,7 @@ answer_write(struct writer *w, const struct dns_settings *s,
 	if (a->is_service)
 		trim(&j, data);
 	put_all(&j, data);
+	w->error.text[0] = '\0';
 	if (w->packet.is_full) { /* it does not fit into any message */
 		packet_begin(&w->packet, data, DNS_MESSAGE_BYTES_MAX, true);
 		packet_put_question(&w->packet, q,

@@ -19,6 +19,12 @@
 struct writer {
 	struct random random;
 	uint32_t now; /* the serial of the SOA: seconds of the wall clock */
+	/* An Extended DNS Error for the next message, unless `text` is empty.
+	 */
+	struct {
+		enum dns_error code;
+		char text[48];
+	} error;
 	struct packet packet;
 	/* The groups and records chosen for this message, in order. */
 	uint32_t groups[CHOICE_MAX];

@@ -12,6 +12,7 @@ static char path[] = "/tmp/cache_test.XXXXXX";
 static struct genpage *page;
 static const struct instant now = { 1000 };
 static struct duration stale; /* how old answers may be */
+static struct lag lag;	      /* of the last answer found */
 
 static struct dns_answer *
 answer(void)
@@ -32,14 +33,14 @@ keep(struct cache *c, const char *name, uint32_t bucket)
 	struct stamp stamp = { bucket, genpage_generation(page, bucket) };
 
 	cache_keep(c, slice_of_text(name), DNS_A, answer(), genpage_epoch(page),
-	    &stamp, 1);
+	    &stamp, 1, false);
 }
 
 static bool
 has(struct cache *c, const char *name)
 {
-	return (cache_find(c, slice_of_text(name), DNS_A, page, now, stale) !=
-		NULL);
+	return (cache_find(c, slice_of_text(name), DNS_A, page, now, stale,
+		    &lag) != NULL);
 }
 
 static void
@@ -51,7 +52,8 @@ test_find(void)
 	CHECK(has(c, "web"));
 	CHECK(!has(c, "we"));
 	CHECK(!has(c, "webs"));
-	CHECK(cache_find(c, SLICE("web"), DNS_SRV, page, now, stale) == NULL);
+	CHECK(cache_find(c, SLICE("web"), DNS_SRV, page, now, stale, &lag) ==
+	      NULL);
 	cache_clear(c);
 	CHECK(!has(c, "web"));
 	cache_free(c);
@@ -66,8 +68,8 @@ test_generations(void)
 
 	keep(c, "a", 1);
 	keep(c, "b", 2);
-	cache_keep(
-	    c, SLICE("ab"), DNS_A, answer(), genpage_epoch(page), both, 2);
+	cache_keep(c, SLICE("ab"), DNS_A, answer(), genpage_epoch(page), both,
+	    2, false);
 	genpage_raise(page, 2);
 	CHECK(has(c, "a"));
 	CHECK(!has(c, "b"));
@@ -88,8 +90,8 @@ test_until(void)
 	CHECK(has(c, "a"));
 	genpage_raise_all(page);
 	CHECK(has(c, "a"));
-	CHECK(cache_find(c, SLICE("a"), DNS_A, NULL, now, stale) != NULL);
-	CHECK(cache_find(c, SLICE("a"), DNS_A, page, end, stale) == NULL);
+	CHECK(cache_find(c, SLICE("a"), DNS_A, NULL, now, stale, &lag) != NULL);
+	CHECK(cache_find(c, SLICE("a"), DNS_A, page, end, stale, &lag) == NULL);
 	CHECK(!has(c, "a"));
 	cache_keep_until(c, SLICE("a"), DNS_A, answer(), now);
 	genpage_trust(page, INSTANT_NEVER);
@@ -108,7 +110,7 @@ test_trust_and_epoch(void)
 	CHECK(!has(c, "a"));
 	genpage_trust(page, INSTANT_NEVER);
 	CHECK(has(c, "a"));
-	CHECK(cache_find(c, SLICE("a"), DNS_A, NULL, now, stale) == NULL);
+	CHECK(cache_find(c, SLICE("a"), DNS_A, NULL, now, stale, &lag) == NULL);
 	genpage_raise_all(page);
 	genpage_trust(page, INSTANT_NEVER);
 	CHECK(!has(c, "a"));
@@ -139,6 +141,28 @@ test_stale(void)
 	CHECK(!has(c, "a"));
 	genpage_trust(page, INSTANT_NEVER);
 	genpage_contact(page, INSTANT_NONE);
+	cache_free(c);
+}
+
+static void
+test_lag(void)
+{
+	struct cache *c = cache_new(100000, 42);
+	struct stamp stamp = { 1, genpage_generation(page, 1) };
+
+	cache_keep(c, SLICE("a"), DNS_A, answer(), genpage_epoch(page), &stamp,
+	    1, true);
+	keep(c, "b", 1);
+	genpage_contact(page, instant_add(now, SECONDS(-7)));
+	CHECK(has(c, "b") && lag.age.ns == 0 && !lag.is_leaderless);
+	genpage_trust(page, INSTANT_NONE);
+	stale = SECONDS(60);
+	CHECK(has(c, "a") && lag.age.ns == SECONDS(7).ns && lag.is_leaderless);
+	genpage_expect(page, instant_add(now, SECONDS(1)));
+	CHECK(has(c, "b") && lag.age.ns == 0);
+	stale = SECONDS(0);
+	genpage_raise_all(page);
+	genpage_trust(page, INSTANT_NEVER);
 	cache_free(c);
 }
 
@@ -199,6 +223,7 @@ main(void)
 	RUN(test_until);
 	RUN(test_trust_and_epoch);
 	RUN(test_stale);
+	RUN(test_lag);
 	RUN(test_replacing);
 	RUN(test_bounds);
 	RUN(test_too_large);

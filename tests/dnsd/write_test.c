@@ -284,6 +284,35 @@ test_repeated_instances(void)
 	answer_free(a);
 }
 
+/* An Extended DNS Error takes only the room that the records leave. */
+static void
+test_extended_error(void)
+{
+	static const char option[] = "\0\15\0\17\0\11\0\3"
+				     "7 s old";
+	struct dns_answer *a = addresses(40, 0);
+	size_t plain = written(a, 4096, false).size;
+
+	for (size_t limit = plain - 20; limit < plain + 20; limit++) {
+		struct counts without = written(a, (uint16_t)limit, false), c;
+		size_t room = limit > without.size ? limit - without.size : 0;
+
+		writer.error.code = DNS_STALE_ANSWER;
+		strcpy(writer.error.text, "7 s old");
+		c = written(a, (uint16_t)limit, false);
+		CHECK_EQ(c.answers, without.answers);
+		CHECK_EQ(c.size - without.size, room >= 13  ? 13
+						: room >= 6 ? 6
+							    : 0);
+		CHECK_EQ(data[without.size - 1], c.size - without.size);
+	}
+	CHECK(memcmp(data + plain - 2, option, sizeof(option) - 1) == 0);
+	plain = written(a, 0, false).size;
+	strcpy(writer.error.text, "7 s old");
+	CHECK_EQ(written(a, 0, false).size, plain);
+	answer_free(a);
+}
+
 int
 main(void)
 {
@@ -298,6 +327,7 @@ main(void)
 	RUN(test_too_long_for_a_message);
 	RUN(test_every_instance_is_equally_likely);
 	RUN(test_repeated_instances);
+	RUN(test_extended_error);
 	arena_deinit(&arena);
 	return (tap_done());
 }
