@@ -27,15 +27,19 @@ INSTANCES = 10
 VIEWS = 20
 IDLE_SECONDS = 4  # two pulses
 PATIENCE = 120
-# What a command took: seconds until the last agent was done, CPU seconds until the server was at
-# rest again, and the counts of crowd.c.
-Cost = collections.namedtuple("Cost", "seconds cpu bytes wholes deltas lost late")
+# What a command took: seconds until the last agent was done, CPU seconds of the server and of the
+# simulator until both were at rest again, and the counts of crowd.c.
+Cost = collections.namedtuple("Cost", "seconds cpu own_cpu bytes wholes deltas lost late")
 
 
 class Crowd:
     def __init__(self, stage, process, count):
         self.stage, self.process, self.count = stage, process, count
         self.server, self.totals = Processes(stage.servers), [0] * 5
+        self.pids = [process.pid]
+
+    def cpu_seconds(self):
+        return self.server.cpu_seconds(), wake.cpu_ns(self) / 1e9
 
     def rest(self):
         """Wait until the server has little but pulses to answer."""
@@ -47,17 +51,18 @@ class Crowd:
         raise AssertionError("the server stays busy")
 
     def run(self, command, act=lambda: None):
-        before, begun = self.server.cpu_seconds(), time.monotonic()
+        before, begun = self.cpu_seconds(), time.monotonic()
         self.process.stdin.write(command.encode() + b"\n")
         act()
         is_done = select.select([self.process.stdout], [], [], PATIENCE)[0]
         assert is_done, f"`{command}` is not done within {PATIENCE} s"
         line, seconds = self.process.stdout.readline(), time.monotonic() - begun
-        assert line, self.process.stderr.read().decode().strip()
+        assert line, "the simulated agents have ended"
         old, self.totals = self.totals, [int(word) for word in line.split()]
         self.rest()
         counts = (new - was for new, was in zip(self.totals, old, strict=True))
-        return Cost(seconds, self.server.cpu_seconds() - before, *counts)
+        cpu = (new - was for new, was in zip(self.cpu_seconds(), before, strict=True))
+        return Cost(seconds, *cpu, *counts)
 
     def connect(self):
         return self.run("connect")
@@ -89,7 +94,7 @@ def gathered(count, is_secure, services=SERVICES):
         if is_secure:
             command += [f"{stage.folder}/{name}.pem" for name in ("ca", "client", "client-key")]
             command += [SECRET.partition("%")[0]]
-        pipes = dict.fromkeys(("stdin", "stdout", "stderr"), subprocess.PIPE)
+        pipes = dict.fromkeys(("stdin", "stdout"), subprocess.PIPE)
         with subprocess.Popen(command, bufsize=0, **pipes) as process:
             try:
                 yield Crowd(stage, process, count)
@@ -97,15 +102,9 @@ def gathered(count, is_secure, services=SERVICES):
                 process.kill()
 
 
-def sample_connect(crowd):
-    cost = crowd.connect()
-    each = cost.cpu * 1e6 / crowd.count, cost.bytes / 1024 / crowd.count
-    return cost.seconds * 1e3, *each, cost.lost, cost.late
-
-
-def sample_change(crowd):
-    cost = crowd.change()
-    return cost.seconds * 1e3, cost.cpu * 1e6 / crowd.count, cost.bytes / 1024 / crowd.count
+def sample(crowd, cost):
+    each = cost.cpu * 1e6, cost.own_cpu * 1e6, cost.bytes / 1024
+    return cost.seconds * 1e3, *(one / crowd.count for one in each), cost.lost, cost.late
 
 
 def sample_idle(crowd, kib_before):
@@ -116,7 +115,7 @@ def sample_idle(crowd, kib_before):
     return kib / crowd.count, share * 1e6 / crowd.count, share * 100
 
 
-COST = [("ms to last", 0), ("CPU us each", 0), ("KiB each", 2)]
+COST = [("ms to last", 0), ("CPU us each", 0), ("sim. us each", 0), ("KiB each", 2)]
 CONNECT = [*COST, ("lost conns", 0), ("late pulses", 0)]
 UNITS = {
     "first connect": CONNECT,
@@ -131,10 +130,10 @@ def phases(count, is_secure, rounds):
     with gathered(count, is_secure) as crowd:
         kib = wake.anonymous_kib(crowd.server.pids)
         return [
-            [sample_connect(crowd)],
+            [sample(crowd, crowd.connect())],
             [sample_idle(crowd, kib)],
-            [sample_change(crowd) for _ in range(rounds)],
-            [sample_connect(crowd) for _ in range(rounds)],
+            [sample(crowd, crowd.change()) for _ in range(rounds)],
+            [sample(crowd, crowd.connect()) for _ in range(rounds)],
         ]
 
 
