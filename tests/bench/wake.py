@@ -12,7 +12,6 @@ A `reading` crowd reads at once, and the time of its last read counts.
 """
 import base64
 import contextlib
-import glob
 import json
 import multiprocessing
 import os
@@ -197,8 +196,12 @@ def text_of(path):
 
 
 def cpu_ns(server):
-    return sum(int(text_of(path).split()[0])
-               for pid in server.pids for path in glob.glob(f"/proc/{pid}/task/*/schedstat"))
+    """Reads the clocks of clock_getcpuclockid(3), which also count threads that have ended."""
+    total = 0
+    for pid in server.pids:
+        with contextlib.suppress(OSError):
+            total += time.clock_gettime_ns(~pid << 3 | 2)
+    return total
 
 
 def rest(server):
