@@ -12,19 +12,19 @@ text must be the same. Comparisons with keys that ours refuses are called `refus
 import concurrent.futures
 import json
 import os
-import random
 import re
 import resource
 import shutil
 import subprocess
 import sys
 import tempfile
+import zlib
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
 from alike import BUILD, HERE, PATIENCE, PROGRAMS, Alike  # noqa: E402
 
-SEED = 187
-SAMPLE = 240       # values of keys, and half as many texts
+KEYS_ONE_IN = 128  # of the values of keys is in the sample
+TEXTS_ONE_IN = 4
 OPEN_FILES = 1024  # one check compares with it
 BASE = ('{"bind_addr":"127.0.0.1","data_dir":"data","node_name":"n1",'
         '"disable_update_check":true}')
@@ -167,6 +167,11 @@ def compare(alike, ask, cases, group):
         alike.same(name, answers, group)
 
 
+def sample(cases, one_in):
+    """Chosen by name, so that a new case changes nothing for the others."""
+    return [case for case in cases if zlib.crc32(case[0].encode()) % one_in == 0]
+
+
 def main():
     alike = Alike("config", is_usual=not sys.argv[1:])
     ask = Ask()
@@ -174,9 +179,7 @@ def main():
     resource.setrlimit(resource.RLIMIT_NOFILE, (OPEN_FILES, most))
     keys, texts = list(key_cases()), list(text_cases())
     if sys.argv[1:] != ["full"]:
-        chosen = random.Random(SEED)
-        keys = chosen.sample(keys, SAMPLE)
-        texts = chosen.sample(texts, SAMPLE // 2)
+        keys, texts = sample(keys, KEYS_ONE_IN), sample(texts, TEXTS_ONE_IN)
     try:
         compare(alike, ask, keys, "values of keys")
         compare(alike, ask, texts, "texts")
