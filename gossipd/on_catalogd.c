@@ -244,7 +244,7 @@ on_resolve(struct daemon *d, struct call *call, const void *request)
 {
 	const struct text *host = request;
 
-	resolve_check_files(d);
+	(void)resolve_check_files(d);
 	resolve(
 	    d->loop, arena_text(&call->arena, host->value), on_resolved, call);
 }

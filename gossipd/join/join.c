@@ -182,8 +182,9 @@ text_take(struct joining *j, struct slice text)
 		address_join(j);
 		return;
 	}
-	resolve_check_files(j->pool->daemon);
-	resolve(j->pool->daemon->loop, host, on_resolved, j);
+	/* If we restart, the join stays open, and our successor gets it. */
+	if (resolve_check_files(j->pool->daemon))
+		resolve(j->pool->daemon->loop, host, on_resolved, j);
 }
 
 static void

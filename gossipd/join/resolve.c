@@ -101,16 +101,17 @@ thread_start(struct lookup *q)
 	return (result);
 }
 
-void
+bool
 resolve_check_files(struct daemon *d)
 {
 	if (!names_are_stale())
-		return;
+		return (true);
 	log_info("agent",
 	    "Files of the resolver have been replaced, restarting to read "
 	    "them",
 	    "daemon=gossipd");
 	daemon_drain(d, EXIT_RESTART);
+	return (false);
 }
 
 void

@@ -22,8 +22,8 @@ typedef void resolve_fn(void *arg, const struct resolved *);
 
 /* The sandbox allows reading the resolver's files as they were at our start,
  * but not new files that have replaced them. Lookups then fail, so we restart;
- * the new process retries the joins. */
-void resolve_check_files(struct daemon *);
+ * the new process retries the joins. Returns false if we do. */
+bool resolve_check_files(struct daemon *);
 /* `done` is called once, never before this returns. */
 void resolve(struct ev_loop *, const char *host, resolve_fn *done, void *arg);
 

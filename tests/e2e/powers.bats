@@ -222,15 +222,15 @@ powers_of() { # powers_of WAY DAEMON
 	run ! grep -h 'not allowed' "$PLACE"/*/*.log "$BATS_FILE_TMPDIR/one.log"
 }
 
-# Sends a request, because nanomsg's thread sleeps without one.
+# Sends a request, which wakes nanomsg's thread in healthd.
 breach_is_told() {
-	curl -s -m 2 "http://$(address 4):8500/v1/kv/none?consistent"
+	curl -s -m 2 "http://$(address 4):8500/v1/agent/services"
 	grep -q 'System call not allowed, ending this daemon: syscall=ptrace' \
 		"$BATS_FILE_TMPDIR/breached.log"
 }
 is_back() { # is_back PID: a new process has replaced it
 	local pid
-	pid=$(daemon_pid breached httpd) && [ -n "$pid" ] && [ "$pid" != "$1" ]
+	pid=$(daemon_pid breached healthd) && [ -n "$pid" ] && [ "$pid" != "$1" ]
 }
 
 @test "a forbidden system call in nanomsg's thread, which blocks signals, is logged" {
@@ -239,17 +239,17 @@ is_back() { # is_back PID: a new process has replaced it
 		skip "ASan allows no preloaded library"
 	address=$(address 4)
 	cc -shared -fPIC -D_GNU_SOURCE -o "$PLACE/breach.so" "$BATS_TEST_DIRNAME/breach.c"
-	LD_PRELOAD=$PLACE/breach.so BREACH=httpd agent_launch breached -server \
+	LD_PRELOAD=$PLACE/breach.so BREACH=healthd agent_launch breached -server \
 		-bootstrap-expect=1 -data-dir="$BATS_FILE_TMPDIR/breached" \
 		-bind="$address" -client="$address" -node=breached
-	wait_until 20 daemon_pid breached httpd
-	before=$(daemon_pid breached httpd)
+	wait_until 20 daemon_pid breached healthd
+	before=$(daemon_pid breached healthd)
 	wait_until 20 breach_is_told
 	# It ends the whole process, and no other daemon.
 	wait_until 20 is_back "$before"
-	wait_until 20 grep -q 'Daemon died, restarting: daemon=httpd status="exit status 159"' \
+	wait_until 20 grep -q 'Daemon died, restarting: daemon=healthd status="exit status 159"' \
 		"$BATS_FILE_TMPDIR/breached.log"
-	run ! grep 'Daemon died' <(grep -v daemon=httpd "$BATS_FILE_TMPDIR/breached.log")
+	run ! grep 'Daemon died' <(grep -v daemon=healthd "$BATS_FILE_TMPDIR/breached.log")
 }
 
 gossipd_is_new() { # gossipd_is_new PID
@@ -276,7 +276,7 @@ gossipd_is_new() { # gossipd_is_new PID
 	echo "$address surely-new" >"$PLACE/hosts"
 	nsenter -t $pid -m mount --bind "$PLACE/hosts" /etc/hosts
 	# The request that finds this out is answered by the new gossipd.
-	curl -sS --fail -m 20 -X PUT "$join"
+	curl -sS --fail-with-body -m 20 -X PUT "$join"
 	gossipd_is_new "$before"
 	grep -q 'Files of the resolver have been replaced' "$BATS_FILE_TMPDIR/named.log"
 	run ! grep 'not allowed' "$BATS_FILE_TMPDIR/named.log"
