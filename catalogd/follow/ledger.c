@@ -6,6 +6,8 @@
 #include "ledger.h"
 
 #define PULSE_MAX SECONDS(60)
+/* Pulses end on this grid, so that thousands share a few wake-ups. */
+#define PULSE_GRID MILLISECONDS(100)
 
 /* Servers that differ in these show different rows to the same token. */
 static uint64_t
@@ -100,6 +102,7 @@ on_views_check(struct daemon *d, struct call *call, const void *request)
 	const struct view_check *q = request;
 	struct duration wait = q->options.max_query_time;
 	struct catalogd *c = catalogd_of(d);
+	struct instant until;
 	struct thing leader;
 	struct pulse *p;
 
@@ -112,10 +115,10 @@ on_views_check(struct daemon *d, struct call *call, const void *request)
 	leader = thing_of(GEN_LEADER, SLICE(""));
 	p = arena_alloc(&call->arena, sizeof(*p));
 	*p = (struct pulse){ .owner = c, .call = call, .request = q };
-	p->watch = watch_new(c, &leader, 1,
-	    instant_add(
-		instant_now(), wait.ns < PULSE_MAX.ns ? wait : PULSE_MAX),
-	    on_pulse, p);
+	until = instant_add(
+	    instant_now(), wait.ns < PULSE_MAX.ns ? wait : PULSE_MAX);
+	until.ns -= until.ns % PULSE_GRID.ns;
+	p->watch = watch_new(c, &leader, 1, until, on_pulse, p);
 	call->keeper = p;
 	call->on_cancel = on_cancel;
 }

@@ -14,6 +14,7 @@
 /* Longer than a planned restart of a daemon, and than an election after one. */
 #define GRACE_S		1.0
 #define LEADERLESS_STAY SECONDS(3)
+#define CROWDED_TIMES	3
 #define RETRY_FIRST_MS	16U
 #define RETRY_DOUBLINGS 6U
 
@@ -106,6 +107,7 @@ source_hear(struct catalogd *c, const struct query_meta *meta)
 	if (s->down.is_lasting)
 		log_info(LOG_NAME, "a server answers again", "server=%.*s",
 		    SLICE_ARGS(buf_slice(&s->address)));
+	s->replied = now;
 	s->has_leader = meta->known_leader;
 	s->is_hopeful = false;
 	trouble_set(c, &s->down, false);
@@ -216,6 +218,11 @@ pulse_failed(struct catalogd *c, const struct answer *answer)
 
 	if (peer_lacks_method(why))
 		source_unfed(c);
+	else if (answer->err == ERR_TIMEOUT && c->source.is_open &&
+		 instant_since(instant_now(), c->source.replied).ns <
+		     PULSE_LATE.ns)
+		pulse(
+		    c, SECONDS(0)); /* it is busy, and leaving would add work */
 	else if (answer->err == ERR_TIMEOUT) {
 		source_fail(c, SLICE("the server does not answer"));
 		forward_abandon(c, buf_slice(&c->source.address));
@@ -278,9 +285,13 @@ pulse(struct catalogd *c, struct duration wait)
 	const struct view_check check = { .options = { .allow_stale = true,
 					      .max_query_time = wait } };
 	struct source *s = &c->source;
+	/* If all servers are late, they may be greeting a crowd of agents. */
+	int64_t times = wait.ns > 0 || s->failures < servers_count(&c->servers)
+			    ? 1
+			    : CROWDED_TIMES;
 
 	s->pulse = peer_ask(c, buf_slice(&s->address), METHOD_Views_Check,
-	    &check, NANOSECONDS(wait.ns + PULSE_LATE.ns), on_pulse, c);
+	    &check, NANOSECONDS(wait.ns + times * PULSE_LATE.ns), on_pulse, c);
 }
 
 /* --- Choosing one. --- */

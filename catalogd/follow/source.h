@@ -44,7 +44,7 @@ struct source {
 	unsigned failures; /* in a row */
 	ev_timer retry;
 	uint64_t servers_news;
-	struct instant chosen;
+	struct instant chosen, replied;
 	struct instant heard;	/* the views show the leader's state of then */
 	struct instant overdue; /* the next pulse */
 	size_t outdated;   /* views that the new source has yet to confirm */

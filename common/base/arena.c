@@ -10,7 +10,7 @@
 #include "xmalloc.h"
 
 #define ARENA_ALIGN	16
-#define ARENA_BLOCK_MIN 1008
+#define ARENA_BLOCK_MIN 1520 /* holds a call that waits, with its token */
 #define ARENA_BLOCK_MAX (256 * 1024)
 
 struct arena_block {
