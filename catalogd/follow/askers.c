@@ -127,13 +127,6 @@ put_aged(
 	buf_put_slice(out, in.rest);
 }
 
-static bool
-has_unchecked_writes(const struct catalogd *c, enum realm realm)
-{
-	return (c->told.checked[realm] != c->told.writes[realm] &&
-		!instant_before(instant_now(), c->checks.useless_until));
-}
-
 /* Returns the entry at which a view must hold so as to show all that this agent
  * has shown or written. */
 static uint64_t
@@ -158,7 +151,7 @@ may_be_cached(const struct asker *a)
 		    edge_peer(a->call->edge) == DAEMON_httpd &&
 		    v->ticket.applied >= told_changed(v->owner, &v->ticket));
 	return (source_is_troubled(&v->owner->source) ||
-		(!has_unchecked_writes(v->owner, realm) &&
+		(!told_has_unchecked_writes(v->owner, realm) &&
 		    v->ticket.applied >= entry_needed(v, realm)));
 }
 
@@ -542,7 +535,7 @@ askers_take(struct catalogd *c, struct call *call, const void *request)
 		.needed = entry_needed(v, realm) };
 	a->min_index = a->options->min_query_index;
 	a->needs_check =
-	    !a->options->allow_stale || has_unchecked_writes(c, realm);
+	    !a->options->allow_stale || told_has_unchecked_writes(c, realm);
 	ev_timer_init(&a->timer, on_wait_over, 0, 0);
 	a->timer.data = a;
 	TAILQ_INSERT_TAIL(&v->askers, a, entry);
@@ -560,13 +553,19 @@ askers_turn(struct catalogd *c)
 {
 	source_turn(c);
 	(void)kept_follow_reset(c);
-	if (c->source.is_open && !TAILQ_EMPTY(&c->checks.waiting))
+	if (c->source.is_open &&
+	    (!TAILQ_EMPTY(&c->checks.waiting) ||
+		(c->checks.is_wanted && !source_is_troubled(&c->source))))
 		round_begin(c);
+	c->checks.is_wanted = false;
 }
 
 void
 askers_init(struct catalogd *c)
 {
+	/* The last catalogd may have acknowledged some. */
+	for (enum realm i = 0; i < REALM_COUNT; i++)
+		c->told.writes[i] = 1;
 	TAILQ_INIT(&c->checks.waiting);
 	kept_init(c, on_view);
 	source_init(c, on_source);

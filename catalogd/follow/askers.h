@@ -21,6 +21,7 @@ struct check_round;
 
 struct checks {
 	struct askers waiting; /* for the end of the turn */
+	bool is_wanted;	       /* in this turn, also if nobody waits */
 	LIST_HEAD(, check_round) open;
 	struct instant useless_until; /* the leader knows no checks */
 };

@@ -402,7 +402,7 @@ on_ticket(
 	struct catalogd *c = v->owner;
 
 	if (t->is_behind && t->meta.known_leader) {
-		source_fail(c, SLICE("the server lags"));
+		source_lags(c);
 		return;
 	}
 	if (t->is_behind) {

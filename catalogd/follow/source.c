@@ -25,7 +25,8 @@ static void choose(struct catalogd *);
 bool
 source_is_troubled(const struct source *s)
 {
-	return (s->down.is_lasting || s->leaderless.is_lasting);
+	return ((s->down.is_lasting || s->leaderless.is_lasting) &&
+		!ev_is_active(&s->respite));
 }
 
 /* Nobody would tell us that a token has lost its rights. */
@@ -95,6 +96,19 @@ on_grace(struct ev_loop *loop, ev_timer *timer, int events)
 		s->leaderless.is_lasting = true;
 	publish(c);
 	s->on_event(c, SOURCE_TROUBLE);
+}
+
+static void
+on_respite(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	struct catalogd *c = timer->data;
+
+	(void)loop;
+	(void)events;
+	if (!source_is_troubled(&c->source))
+		return;
+	publish(c);
+	c->source.on_event(c, SOURCE_TROUBLE);
 }
 
 void
@@ -173,8 +187,8 @@ retry(struct catalogd *c, struct slice why)
 	ev_timer_start(c->daemon->loop, &s->retry);
 }
 
-void
-source_fail(struct catalogd *c, struct slice why)
+static void
+give_up(struct catalogd *c, struct slice why)
 {
 	struct slice address = buf_slice(&c->source.address);
 
@@ -182,6 +196,14 @@ source_fail(struct catalogd *c, struct slice why)
 	    "server=%.*s error=\"%.*s\"", SLICE_ARGS(address), SLICE_ARGS(why));
 	servers_failed(&c->servers, address);
 	retry(c, why);
+}
+
+/* It has answered, so the servers are not down. */
+void
+source_lags(struct catalogd *c)
+{
+	give_up(c, SLICE("the server lags"));
+	trouble_set(c, &c->source.down, false);
 }
 
 bool
@@ -193,7 +215,7 @@ source_blame(struct catalogd *c, const struct answer *answer)
 		retry(c, why); /* our raftd restarts */
 	else if (peer_is_broken(why) || peer_was_not_sent(why) ||
 		 peer_has_turned_away(why))
-		source_fail(c, why);
+		give_up(c, why);
 	else
 		return (false);
 	return (true);
@@ -224,10 +246,10 @@ pulse_failed(struct catalogd *c, const struct answer *answer)
 		pulse(
 		    c, SECONDS(0)); /* it is busy, and leaving would add work */
 	else if (answer->err == ERR_TIMEOUT) {
-		source_fail(c, SLICE("the server does not answer"));
+		give_up(c, SLICE("the server does not answer"));
 		forward_abandon(c, buf_slice(&c->source.address));
 	} else if (!source_blame(c, answer))
-		source_fail(c, why);
+		give_up(c, why);
 }
 
 static bool
@@ -258,7 +280,7 @@ on_pulse(void *arg, const struct answer *answer)
 	}
 	arena_reset(&c->scratch);
 	if (!ticket_decode(answer->body, &c->scratch, &ticket)) {
-		source_fail(c, TICKET_MALFORMED);
+		give_up(c, TICKET_MALFORMED);
 		return;
 	}
 	told_hear(c, &ticket, false);
@@ -336,15 +358,36 @@ source_start(struct catalogd *c)
 	choose(c);
 }
 
+/* A write has succeeded, so the trouble is over. The next read must wait for a
+ * source that shows the write. */
+static void
+respite_begin(struct catalogd *c)
+{
+	struct source *s = &c->source;
+
+	ev_timer_set(&s->respite, duration_seconds(PULSE_LATE), 0);
+	ev_timer_start(c->daemon->loop, &s->respite);
+	if (s->is_open &&
+	    !slice_equal(servers_first(&c->servers), buf_slice(&s->address))) {
+		leave(c);
+		choose(c);
+	}
+}
+
 /* A server has joined, or has answered another call: do not wait for the next
  * attempt. */
 void
 source_turn(struct catalogd *c)
 {
 	struct source *s = &c->source;
+	uint64_t writes = c->told.writes[REALM_KEYS];
+	bool has_written = s->writes != writes;
 
+	s->writes = writes;
 	if (s->servers_news == c->servers.news)
 		return;
+	if (has_written && source_is_troubled(s))
+		respite_begin(c);
 	s->servers_news = c->servers.news;
 	s->is_hopeful = s->down.is_lasting;
 	if (!ev_is_active(&s->retry))
@@ -372,5 +415,7 @@ source_init(
 	ev_timer_init(&s->retry, on_retry, 0, 0);
 	ev_timer_init(&s->down.grace, on_grace, 0, 0);
 	ev_timer_init(&s->leaderless.grace, on_grace, 0, 0);
+	ev_timer_init(&s->respite, on_respite, 0, 0);
+	s->respite.data = c;
 	s->retry.data = s->down.grace.data = s->leaderless.grace.data = c;
 }

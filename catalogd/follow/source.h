@@ -43,7 +43,9 @@ struct source {
 	struct buf why;	   /* the last failure */
 	unsigned failures; /* in a row */
 	ev_timer retry;
+	ev_timer respite; /* runs after a write that has succeeded in trouble */
 	uint64_t servers_news;
+	uint64_t writes; /* of `told`, for keys, which count all kinds */
 	struct instant chosen, replied;
 	struct instant heard;	/* the views show the leader's state of then */
 	struct instant overdue; /* the next pulse */
@@ -66,7 +68,7 @@ void source_hear(struct catalogd *, const struct query_meta *);
  * return true. */
 bool source_blame(struct catalogd *, const struct answer *);
 /* Leave a source that lags. */
-void source_fail(struct catalogd *, struct slice why);
+void source_lags(struct catalogd *);
 /* Leave a source that does not know views. */
 void source_unfed(struct catalogd *);
 

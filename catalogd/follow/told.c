@@ -34,11 +34,36 @@ told_reset(struct catalogd *c)
 
 /* GEN_ACL of our own page also ends the TTLs of fetched tokens. */
 static void
-change_note(struct catalogd *c, uint32_t bucket, uint64_t index)
+change_raise(struct catalogd *c, uint32_t bucket)
 {
-	c->told.changed[bucket] = index;
 	genpage_raise(c->page,
 	    bucket == bucket_of(GEN_ACL) ? bucket_of(GEN_TOLD_ACL) : bucket);
+}
+
+/* A ticket that was made before the known change may have been overtaken, so it
+ * ends the stamps, but views must still show that change. */
+static void
+leaders_change_hear(
+    struct catalogd *c, uint32_t bucket, uint64_t index, uint64_t applied)
+{
+	uint64_t *known = &c->told.changed[bucket];
+
+	if (index != *known)
+		change_raise(c, bucket);
+	if (applied >= *known)
+		*known = index;
+}
+
+/* Every ticket of the leader has the bucket of ACLs. Up to there, a follower
+ * differs only if it names its snapshot. */
+static void
+followers_change_hear(struct catalogd *c, uint32_t bucket, uint64_t index)
+{
+	if (index <= c->told.changed[bucket] ||
+	    (bucket == bucket_of(GEN_ACL) && index <= c->told.confirmed))
+		return;
+	c->told.changed[bucket] = index;
+	change_raise(c, bucket);
 }
 
 /* A follower may lag, so only the leader can take a change back, or bring back
@@ -67,9 +92,10 @@ told_hear(struct catalogd *c, const struct view_ticket *t, bool is_leaders)
 		uint32_t bucket = (uint32_t)t->changes.items[i];
 		uint64_t index = (uint64_t)t->changes.items[i + 1];
 
-		if (index > told->changed[bucket] ||
-		    (is_leaders && index < told->changed[bucket]))
-			change_note(c, bucket, index);
+		if (is_leaders)
+			leaders_change_hear(c, bucket, index, t->applied);
+		else
+			followers_change_hear(c, bucket, index);
 	}
 }
 
@@ -137,12 +163,31 @@ told_write(struct catalogd *c, enum method method)
 	}
 }
 
+bool
+told_has_unchecked_writes(const struct catalogd *c, enum realm realm)
+{
+	return (c->told.checked[realm] != c->told.writes[realm] &&
+		!instant_before(instant_now(), c->checks.useless_until));
+}
+
 /* --- Calls that are forwarded. --- */
+
+/* Only the leader is sure to have the last writes, until a check has told their
+ * entry. Only a client that keeps views makes such checks. */
+static uint64_t
+floor_of_stale(struct catalogd *c, enum realm realm)
+{
+	if (!c->source.is_running || !told_has_unchecked_writes(c, realm))
+		return (c->told.floor);
+	c->checks.is_wanted = true;
+	return (UINT64_MAX);
+}
 
 bool
 told_ask(struct catalogd *c, struct call *call, const void *request)
 {
 	enum daemon_id peer = edge_peer(call->edge);
+	struct view_wish wish = { 0 };
 	struct buf body = { 0 };
 
 	if ((peer != DAEMON_httpd && peer != DAEMON_dnsd) ||
@@ -150,7 +195,9 @@ told_ask(struct catalogd *c, struct call *call, const void *request)
 	    !followed_is_ours(c, call->method, request) ||
 	    !servers_first_feeds(&c->servers))
 		return (false);
-	wish_put(&(struct view_wish){ 0 }, call->body, &body);
+	if (followed_options(c, call->method, request)->allow_stale)
+		wish.floor = floor_of_stale(c, followed_realm(call->method));
+	wish_put(&wish, call->body, &body);
 	call->body = arena_copy(&call->arena, buf_slice(&body));
 	buf_deinit(&body);
 	return (true);

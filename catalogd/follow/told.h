@@ -37,6 +37,9 @@ void told_stamp(struct catalogd *, struct call *, const struct view_ticket *);
 /* A call of this method is about to be answered. If it was a write, later reads
  * must show it. */
 void told_write(struct catalogd *, enum method);
+/* Returns whether the entry of a write is unknown, and the leader could tell.
+ */
+bool told_has_unchecked_writes(const struct catalogd *, enum realm);
 
 /* --- For calls that are forwarded. --- */
 

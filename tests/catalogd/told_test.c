@@ -65,6 +65,34 @@ only_the_leader_takes_a_change_back(void)
 }
 
 static void
+an_overtaken_ticket_takes_nothing_back(void)
+{
+	begin();
+	hear(true, 1, 30, 25);
+	CHECK(hear(true, 1, 20, 5));
+	CHECK_EQ(c.told.changed[BUCKET], 25);
+}
+
+/* Each names the index of its own snapshot for all earlier changes. */
+static void
+a_pulse_does_not_quarrel_with_the_leader(void)
+{
+	int64_t changes[] = { genpage_bucket(GEN_ACL, SLICE("")), 5 };
+	struct view_ticket t = { .applied = 30, .changes = { changes, 2 } };
+	uint64_t before;
+
+	begin();
+	told_hear(&c, &t, true);
+	before = generation(GEN_TOLD_ACL);
+	changes[1] = 20;
+	told_hear(&c, &t, false);
+	CHECK_EQ(generation(GEN_TOLD_ACL), before);
+	t.applied = changes[1] = 31;
+	told_hear(&c, &t, false);
+	CHECK(generation(GEN_TOLD_ACL) != before);
+}
+
+static void
 another_history_resets_all_unless_a_follower_lags(void)
 {
 	uint64_t before;
@@ -119,6 +147,8 @@ main(void)
 {
 	RUN(a_change_is_raised_once);
 	RUN(only_the_leader_takes_a_change_back);
+	RUN(an_overtaken_ticket_takes_nothing_back);
+	RUN(a_pulse_does_not_quarrel_with_the_leader);
 	RUN(another_history_resets_all_unless_a_follower_lags);
 	RUN(a_write_ends_the_answers_of_its_realm);
 	RUN(buckets_are_those_of_the_wire);
