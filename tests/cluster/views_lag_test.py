@@ -1,0 +1,193 @@
+#!/usr/bin/env python3
+"""Views that a follower feeds while it gets no entries from the leader."""
+
+import contextlib
+
+import network
+import views
+from acls import manage, soon
+from agents import wait_for
+from federation import Federation, same
+from tap import Tap
+from views import NOERROR, block, feeder, get, index_of, lookup, metric, put, register, value
+
+CLIENT = 4
+
+
+def feed_by_follower(stage, client):
+    """Return the follower that feeds the client. A new catalogd picks a server at random."""
+
+    def attempt():
+        views.restart(client, "catalogd")
+        soon(lambda: sum(metric(server, "views_fed") for server in stage.servers), 0)
+        soon(lambda: value(client, "ready"), "1")
+        server = feeder(stage.servers)
+        return server is not stage.leader() and server
+
+    return wait_for("a follower feeds", attempt, 90)
+
+
+@contextlib.contextmanager
+def lagging(stage, follower):
+    """Calls of the follower still reach the leader, and are answered."""
+    stage.settle()
+    number = stage.servers.index(stage.leader()) + 1
+    rule = f"iif v{number} to {follower.address} ipproto tcp dport 8300 blackhole".split()
+    network.run("ip", "rule", "add", *rule)
+    try:
+        yield
+    finally:
+        network.run("ip", "rule", "del", *rule)
+
+
+def own_write(stage, client, write, read, wanted):
+    follower = feed_by_follower(stage, client)
+    assert read() != wanted
+    with lagging(stage, follower):
+        write()
+        same(read(), wanted)
+
+
+def key(stage, client):
+    """a key that was written through an agent is in its next stale answer"""
+    own_write(stage, client, lambda: put(client, "own", "1"), lambda: value(client, "own"), "1")
+
+
+def transaction(stage, client):
+    """so is a transaction, in a view that is new"""
+    with lagging(stage, feed_by_follower(stage, client)):
+        manage(client, "PUT", "txn", [views.key_set("txn", b"1")])
+        same(value(client, "txn"), "1")
+
+
+def catalog(stage, client):
+    """so is a registration in the catalog, in DNS"""
+    own_write(
+        stage,
+        client,
+        lambda: register(client, "web", "192.0.2.1"),
+        lambda: lookup(client, "web"),
+        (NOERROR, ["192.0.2.1"]),
+    )
+
+
+def local(stage, client):
+    """so is a registration with the agent"""
+    service = {"Name": "local", "Address": "192.0.2.2"}
+    own_write(
+        stage,
+        client,
+        lambda: manage(client, "PUT", "agent/service/register", service),
+        lambda: lookup(client, "local"),
+        (NOERROR, ["192.0.2.2"]),
+    )
+
+
+def session(stage, client):
+    """so is the end of a session that held a key"""
+    held = manage(client, "PUT", "session/create", {"Behavior": "delete", "Checks": []})["ID"]
+    put(client, f"held?acquire={held}", "1")
+    own_write(
+        stage,
+        client,
+        lambda: manage(client, "PUT", "session/destroy/" + held),
+        lambda: value(client, "held"),
+        404,
+    )
+
+
+def revoked(stage, client):
+    """and one that was deleted through it does not"""
+    _, doomed = stage.token("doomed", 'key_prefix "" { policy = "read" }')
+    own_write(
+        stage,
+        client,
+        lambda: manage(client, "DELETE", "acl/token/" + doomed["AccessorID"]),
+        lambda: value(client, "ready", secret=doomed["SecretID"]),
+        403,
+    )
+
+
+def after_default(stage, client):
+    """a stale read does not go back behind a default read"""
+    follower = feed_by_follower(stage, client)
+    same(value(client, "seen"), 404)
+    with lagging(stage, follower):
+        put(stage.leader(), "seen", "1")
+        same(value(client, "seen", ""), "1")
+        same(value(client, "seen"), "1")
+
+
+def after_restart(stage, client):
+    """nor behind a write that the last catalogd has acknowledged"""
+    with lagging(stage, stage.follower()):
+        put(client, "restarted", "1")
+        for _ in range(10):
+            views.restart(client, "catalogd")
+            get(client, "status/leader")
+            same(value(client, "restarted"), "1")
+
+
+def failover(stage, client):
+    """an index does not go back when the only server within reach lags"""
+    source = feed_by_follower(stage, client)
+    leader, net = stage.leader(), stage.f.network
+    behind = next(server for server in stage.servers if server not in (source, leader))
+    put(client, "back", "1")
+    with lagging(stage, behind):
+        put(client, "back", "2")
+        index = index_of(get(client, "kv/back?stale"))
+        waiting = block(stage.pool, client, "kv/back?raw&stale")
+        for server in (source, leader):
+            net.cut(CLIENT, stage.servers.index(server) + 1)
+
+        def has_turned():
+            same(index_of(get(client, "kv/back?stale")), index)
+            return metric(behind, "views_fed") > 0
+
+        wait_for("the client turns to the server that lags", has_turned)
+        same(value(client, "back"), "2")
+        assert not waiting.done()
+    put(leader, "back", "3")
+    same(waiting.result().body, b"3")
+    net.heal()
+
+
+def cut_off(stage, client):
+    """a server that is cut off from the others is left"""
+    stage.wait_for_writes(*stage.servers, client)
+    source = feed_by_follower(stage, client)
+    waiting = block(stage.pool, client, "kv/cut?raw&stale")
+    stage.f.network.isolate(stage.servers.index(source) + 1, (1, 2, 3))
+    put(stage.leader(), "cut", "1")
+    same(waiting.result().body, b"1")
+
+
+CASES = (
+    key,
+    transaction,
+    catalog,
+    local,
+    session,
+    revoked,
+    after_default,
+    after_restart,
+    failover,
+    cut_off,
+)
+
+
+def main():
+    network.private()
+    with Tap() as tap:
+        if not network.is_private():
+            tap.skip("views that a lagging follower feeds", network.can_unshare())
+            return
+        with Federation(network.Routed(CLIENT)) as f:
+            # The follower must not miss its leader before a case has ended.
+            stage = views.Stage(f, multiplier=10)
+            views.run(tap, f, CASES, stage, stage.client("c1"))
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,121 @@
+#!/usr/bin/env python3
+"""Views beside other peers: servers of the real Consul, and callers that send nonsense."""
+
+import socket
+from concurrent.futures import ThreadPoolExecutor
+from functools import partial
+
+import network
+import views
+import wire
+from acls import soon
+from agents import need_real, wait_for
+from federation import Federation, contains, same
+from tap import Tap
+from views import MEASURED, NOERROR, block, lookup, metric, put, register, value
+
+TRUE = b"\xc3"
+HUGE = b"\xcf" + b"\xff" * 8
+
+
+def table(**fields):
+    """Return a map whose values are encoded already."""
+    pairs = (wire.pack(name) + encoded for name, encoded in fields.items())
+    return bytes([0x80 + len(fields)]) + b"".join(pairs)
+
+
+def call(server, method, **fields):
+    """Return the error, or else the first byte of the reply."""
+    request = table(Datacenter=wire.pack("dc1"), **fields)
+    with socket.create_connection((server.address, 8300), 30) as peer:
+        peer.sendall(b"\0" + wire.pack({"ServiceMethod": method}) + request)
+        with peer.makefile("rb") as stream:
+            return wire.unpack(stream)["Error"] or stream.read(1)[0]
+
+
+def malformed(f):
+    """malformed wishes are ignored or refused, and so are malformed checks"""
+    server = f.server("ours", "s", "dc1", **MEASURED)
+    server.wait_for_path("dc1")
+
+    def read(wish, stale=TRUE):
+        return call(server, "KVS.Get", Key=wire.pack("ready"), AllowStale=stale, View=wish)
+
+    def follow(stale=TRUE, **fields):
+        return read(wire.pack(table(Follows=TRUE, **fields)), stale)
+
+    plain, with_ticket = read(wire.pack("")), 0x92
+    same(follow(), with_ticket)
+    for wish in (b"\x01", wire.pack([1]), wire.pack(b"\xc1"), wire.pack(table(Follows=TRUE)[:-1])):
+        same(read(wish), plain)
+    for fields in ({"Digest": wire.pack("x" * 17)}, {"Floor": wire.pack("high")}):
+        same(follow(**fields), plain)
+    for fields in ({"Digest": wire.pack("x")}, {"Digest": wire.pack("x" * 16)}, {"Floor": HUGE}):
+        same(follow(Waits=TRUE, **fields), with_ticket)
+    contains(follow(b"\xc2"), "must allow stale replies")
+    other = call(server, "Session.List", View=wire.pack(table(Follows=TRUE)))
+    same(other, call(server, "Session.List"))
+    for bucket, name in ((b"\xff", "-1"), (b"\xcd\x1c\x00", "7168"), (b"\xcd\xff\xff", "65535")):
+        same(call(server, "Views.Check", Buckets=b"\x91" + bucket), "there is no bucket " + name)
+    for buckets in (wire.pack("all"), b"\xdc\x20\x01" + bytes(0x2001)):
+        assert isinstance(call(server, "Views.Check", Buckets=buckets), str)
+    assert isinstance(call(server, "Views.Check", AllowStale=TRUE, MaxQueryTime=b"\xff"), int)
+    soon(lambda: metric(server, "views_fed"), 0)
+    f.check_no_crash()
+
+
+def reads_work(agent, writer):
+    pool = ThreadPoolExecutor()
+    for number in range(1, 4):
+        text, address = f"{agent.name} {number}", f"192.0.2.{number}"
+        waiting = [block(pool, agent, "kv/key?raw&" + mode) for mode in ("stale", "")]
+        put(writer, "key", text)
+        same([value(agent, "key", mode) for mode in ("", "", "consistent")], [text] * 3)
+        same([one.result().body.decode() for one in waiting], [text] * 2)
+        put(agent, "own", text)
+        register(agent, "web", address)
+        soon(partial(value, agent, "own"), text)
+        soon(partial(lookup, agent, "web"), (NOERROR, [address]))
+
+
+def under_consul(f):
+    """under Consul's server all reads are forwarded"""
+    need_real()
+    server = f.server("real", "s", "dc1")
+    client = f.client("ours", "c", "dc1", **MEASURED)
+    client.wait_for_path("dc1")
+    reads_work(client, server)
+    same(metric(client, "views_kept"), 0)
+
+
+def behind_consul(f):
+    """our follower of a Consul leader feeds views, and default reads stay fresh"""
+    need_real()
+    leader = f.server("real", "s1", "dc1")
+    leader.wait_for_path("dc1")
+    follower = f.server("ours", "s2", "dc1", 0, **MEASURED)
+    client = f.client("ours", "c", "dc1", **MEASURED)
+
+    def is_fed():
+        views.restart(client, "catalogd")
+        client.wait_for_path("dc1")
+        soon(lambda: value(client, "ready"), "1")
+        return metric(client, "views_kept") > 0
+
+    soon(lambda: value(follower, "ready"), "1")
+    wait_for("our server feeds", is_fed, 60)
+    reads_work(client, leader)
+    reads_work(follower, leader)
+
+
+def main():
+    network.private()
+    net = network.Loopback()
+    with Tap() as tap:
+        for number, case in enumerate((malformed, under_consul, behind_consul)):
+            with Federation(net, 1 + 10 * number) as f:
+                views.run(tap, f, [case], f)
+
+
+if __name__ == "__main__":
+    main()
