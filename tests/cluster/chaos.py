@@ -12,6 +12,7 @@ comes and goes, chosen by the seed. Then all faults end, and these must hold:
   every acknowledged write to a key that is written once is there;
   no term had two leaders; all servers have the same state;
   each stream of changes, replayed, gives that state (replay.py);
+  the client's views have shown only that history, in its order (views_model.py);
   a checker that is not ours passes the histories, too (porcupine.py).
 
 The faults away_daemon and restart_daemon hit each of the targets in turn: by default all
@@ -35,6 +36,7 @@ import time
 import network
 import porcupine
 import replay
+import views_model
 from agents import DAEMONS, OURS, Clock, Cluster, wait_for
 from history import check
 from load import Watcher, Worker, differences, leaders_logged_and_seen, read
@@ -240,6 +242,10 @@ class Chaos:
         self.watcher = Watcher(cluster.servers)
         threads = [*self.workers, self.watcher, replay.Writer(addresses, self.options.seed)]
         self.readers = replay.start(addresses) if self.options.kind == "ours" else []
+        self.model = None
+        if self.options.kind == "ours" and cluster.clients:
+            self.model = views_model.Model(cluster, self.options.seed)
+            threads += self.model.threads
         self.begun = time.monotonic()
         for thread in threads:
             thread.start()
@@ -300,6 +306,10 @@ class Chaos:
     def check_streams(self):
         self.say(replay.check(self.readers, self.cluster.servers[0]))
 
+    def check_views(self):
+        if self.model:
+            self.say(self.model.check())
+
     def check_porcupine(self):
         self.say(porcupine.check(self.ops, self.cluster.folder))
 
@@ -351,7 +361,8 @@ def main():
         print(f"no partitions, full disks or clocks: {network.can_unshare()}")
     chaos = Chaos(options, lambda text: print(text, flush=True))
     try:
-        checks = (chaos.check_history, chaos.check_leaders, chaos.check_equal, chaos.check_streams)
+        checks = (chaos.check_history, chaos.check_leaders, chaos.check_equal, chaos.check_streams,
+                  chaos.check_views)
         is_well = passes(chaos.run) and all([passes(one) for one in checks])
         if not is_well:
             print("\n".join(chaos.cluster.tails()))

@@ -28,6 +28,8 @@ def main():
                 tap.test("no term has two leaders", run.check_leaders)
                 tap.test("all servers have the same state", run.check_equal)
                 tap.test("each stream of changes replays to that state", run.check_streams)
+                tap.test("the client's views have shown each state at its index", run.check_views)
+                tap.test("the model of views notices planted faults", run.model.check_planted)
             if tap.bad:
                 tap.note("\n".join(run.cluster.tails(40)))
         finally:

@@ -71,6 +71,8 @@ class Worker(threading.Thread):
         if mode not in self.reads:
             mode = self.reads[-1]
         link = self.rng.choice(self.links)
+        if self.rng.random() < 0.3:
+            mode += "&index=1"  # a client agent answers blocking reads from a view
         op = read(link, key, mode)
         if op:
             op.note = f"{self.name} {link.address} {mode}"
@@ -129,7 +131,7 @@ def read(link, key, mode):
     """An answered get as an Op, with .index for a later cas; or None."""
     op = Op("get", key, invoked=time.monotonic())
     try:
-        answer = link.ask("GET", f"/v1/kv/{key}" + ("" if mode == "default" else "?" + mode))
+        answer = link.ask("GET", f"/v1/kv/{key}" + "?" + mode.removeprefix("default"))
     except Unanswered:
         return None
     op.returned, op.index = time.monotonic(), 0
