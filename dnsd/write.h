@@ -19,8 +19,7 @@
 struct writer {
 	struct random random;
 	uint32_t now; /* the serial of the SOA: seconds of the wall clock */
-	/* An Extended DNS Error for the next message, unless `text` is empty.
-	 */
+	/* The Extended DNS Error of the next message, if it has a text. */
 	struct {
 		enum dns_error code;
 		char text[48];

@@ -75,9 +75,12 @@ cached_put(struct conn *c, const struct blob *blob, struct duration age)
 	    slice_tail(slice(blob->data, blob->head_size), blob->cache_at);
 
 	buf_put_slice(&c->out, status);
-	if (c->cached.is_hit)
-		buf_printf(&c->out, "Age: %lld\r\n",
-		    (long long)(age.ns / SECONDS(1).ns));
+	if (c->cached.is_hit) {
+		buf_put_text(&c->out, "Age: ");
+		buf_put_decimal(&c->out,
+		    age.ns > 0 ? (uint64_t)(age.ns / SECONDS(1).ns) : 0);
+		buf_put_text(&c->out, "\r\n");
+	}
 	buf_put(
 	    &c->out, blob->data + status.size, blob->cache_at - status.size);
 	buf_put_text(&c->out,
