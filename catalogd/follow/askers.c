@@ -168,6 +168,10 @@ answer(struct asker *a)
 		told_stamp(c, a->call, &v->ticket);
 		call_stamp(
 		    a->call, v->bucket, genpage_generation(c->page, v->bucket));
+	} else {
+		/* An outdated stamp keeps it out of caches that go by age. */
+		call_stamp(a->call, v->bucket,
+		    genpage_generation(c->page, v->bucket) - 1);
 	}
 	if (a->options->allow_stale && (age.ns > 0 || !c->source.shows_leader))
 		put_aged(
@@ -546,6 +550,16 @@ askers_take(struct catalogd *c, struct call *call, const void *request)
 		wait_begin(a);
 	step(a);
 	return (true);
+}
+
+bool
+askers_give_up(struct catalogd *c, struct call *call)
+{
+	if (edge_peer(call->edge) == DAEMON_dnsd &&
+	    c->daemon->config->keys.views.enabled &&
+	    servers_first_feeds(&c->servers))
+		source_start(c);
+	return (dns_fail(c, call));
 }
 
 void

@@ -29,6 +29,9 @@ struct checks {
 void askers_init(struct catalogd *);
 /* Returns false if the call is to be forwarded. */
 bool askers_take(struct catalogd *, struct call *, const void *request);
+/* A forwarded call has not reached its server. If it is dnsd's, watch the
+ * servers, and fail it once none answers. Returns true if it was failed. */
+bool askers_give_up(struct catalogd *, struct call *);
 void askers_turn(struct catalogd *);
 
 #endif

@@ -279,7 +279,8 @@ put_failed(struct forward *f, struct slice why)
 		return;
 	}
 	until_set(f, why);
-	if (has_ended(f, why))
+	if (has_ended(f, why) ||
+	    (is_client && is_for_another(why) && askers_give_up(c, f->call)))
 		return;
 	/* Another server may be reachable. */
 	if (is_client && is_for_another(why) &&

@@ -10,6 +10,7 @@
 #define LOG_NAME	 "agent.client"
 #define REBALANCE_S	 120 /* clientRPCMinReuseDuration */
 #define REBALANCE_MORE_S 60  /* plus a random time up to this */
+#define UNFED_LASTS	 SECONDS(30)
 #define PING_DEADLINE	 SECONDS(10)
 
 /* --- The list. --- */
@@ -79,7 +80,9 @@ server_put(struct catalogd *c, const struct serf_member *m)
 		buf_reset(&old->address);
 		buf_put_slice(&old->address, address);
 	}
-	server_find(s, m->name)->feeds = member_release(m).size > 0;
+	old = server_find(s, m->name);
+	old->feeds = member_release(m).size > 0;
+	old->unfed_until = (struct instant){ 0 };
 	s->news++;
 }
 
@@ -92,7 +95,8 @@ servers_first(const struct servers *s)
 bool
 servers_first_feeds(const struct servers *s)
 {
-	return (s->count > 0 && s->items[0].feeds);
+	return (s->count > 0 && s->items[0].feeds &&
+		!instant_before(instant_now(), s->items[0].unfed_until));
 }
 
 void
@@ -100,7 +104,8 @@ servers_unfed(struct servers *s, struct slice address)
 {
 	for (size_t i = 0; i < s->count; i++)
 		if (slice_equal(buf_slice(&s->items[i].address), address))
-			s->items[i].feeds = false;
+			s->items[i].unfed_until =
+			    instant_add(instant_now(), UNFED_LASTS);
 }
 
 void

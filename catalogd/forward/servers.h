@@ -21,9 +21,10 @@
 struct catalogd;
 
 struct server {
-	struct buf name;    /* of the member */
-	struct buf address; /* "ip:port" of its RPC */
-	bool feeds;	    /* it may know views */
+	struct buf name;	    /* of the member */
+	struct buf address;	    /* "ip:port" of its RPC */
+	bool feeds;		    /* it may know views */
+	struct instant unfed_until; /* but has shown that it does not */
 };
 
 struct servers {
@@ -47,7 +48,7 @@ struct slice servers_first(const struct servers *);
 bool servers_may_ask(struct catalogd *);
 /* May the first server know views? Those of Consul do not. */
 bool servers_first_feeds(const struct servers *);
-/* The server at this address does not, until its member changes. */
+/* The server at this address does not. It is tried again after a while. */
 void servers_unfed(struct servers *, struct slice address);
 /* The server at this address did not answer. */
 void servers_failed(struct servers *, struct slice address);
