@@ -2,9 +2,9 @@
 """Makes faults in a cluster under load, and then checks all answers.
 
     chaos.py [--kind ours|real] [--seed N] [--seconds N] [--faults NAME,...]
-             [--targets ROLE:DAEMON,...] [--servers 3] [--clients 1] [--multiplier 1] [--keep]
+             [--targets ROLE:DAEMON,...] [--servers 3] [--clients 2] [--multiplier 1] [--keep]
 
-Three servers and a client in network namespaces of their own; clients read,
+Three servers and two client agents in network namespaces of their own; clients read,
 write and lock keys through all of them (load.py) while one fault after another
 comes and goes, chosen by the seed. Then all faults end, and these must hold:
 
@@ -12,7 +12,7 @@ comes and goes, chosen by the seed. Then all faults end, and these must hold:
   every acknowledged write to a key that is written once is there;
   no term had two leaders; all servers have the same state;
   each stream of changes, replayed, gives that state (replay.py);
-  the client's views have shown only that history, in its order (views_model.py);
+  the first client's views have shown only that history, in its order (views_model.py);
   a checker that is not ours passes the histories, too (porcupine.py).
 
 The faults away_daemon and restart_daemon hit each of the targets in turn: by default all
@@ -39,7 +39,7 @@ import replay
 import views_model
 from agents import DAEMONS, OURS, Clock, Cluster, wait_for
 from history import check
-from load import Watcher, Worker, differences, leaders_logged_and_seen, read
+from load import Spectator, Watcher, Worker, differences, leaders_logged_and_seen, read
 
 ROAMING = 3  # workers that ask any agent; each agent also has a worker of its own
 DISK_MIB = 96
@@ -75,6 +75,8 @@ class Chaos:
             names += ["away_daemon", "restart_daemon"] * 3
         if network.is_private():
             names += ["partition_leader", "partition_server", "partition_one_way"]
+            if self.cluster.clients:
+                names.append("partition_client")
             if self.mount_disk():
                 names.append("disk_full")
             if self.options.kind == "ours" and self.load_clock():
@@ -188,6 +190,9 @@ class Chaos:
     def partition_server(self):
         return self.isolate(self.rng.choice(self.cluster.servers))
 
+    def partition_client(self):
+        return self.isolate(self.rng.choice(self.cluster.clients))
+
     def partition_one_way(self):
         one, other = self.rng.sample(range(1, self.options.servers + 1), 2)
         self.net.cut(one, other)
@@ -232,13 +237,17 @@ class Chaos:
         cluster.wait_for_write()
         wait_for("a node for the locks", lambda: cluster.servers[0].put(
             "/v1/catalog/register", b'{"Node":"locks","Address":"192.0.2.1"}'))
-        addresses = [agent.address for agent in cluster.agents]
+        # A write through an agent ends its cached answers. So further client agents are only
+        # read from, which has the leader confirm theirs.
+        addresses = [agent.address for agent in cluster.servers + cluster.clients[:1]]
         reads = tuple(self.options.reads.split(","))
         # An agent's own worker awaits late answers, and goes on while other agents hang. The
         # roaming ones give up soon, so that an agent that hangs is asked anew.
         plans = [([address], 12) for address in addresses] + [(addresses, 1)] * ROAMING
         self.workers = [Worker(n, asked, self.options.seed, reads, timeout)
                         for n, (asked, timeout) in enumerate(plans)]
+        self.workers += [Spectator(agent.name, [agent.address], self.options.seed, reads, 12)
+                         for agent in cluster.clients[1:]]
         self.watcher = Watcher(cluster.servers)
         threads = [*self.workers, self.watcher, replay.Writer(addresses, self.options.seed)]
         self.readers = replay.start(addresses) if self.options.kind == "ours" else []
@@ -332,7 +341,7 @@ def arguments(words=None):
     parser.add_argument("--targets", type=lambda text: text.split(","), default=TARGETS)
     parser.add_argument("--reads", default="default,consistent")
     parser.add_argument("--servers", type=int, default=3)
-    parser.add_argument("--clients", type=int, default=1)
+    parser.add_argument("--clients", type=int, default=2)
     parser.add_argument("--multiplier", type=int, default=1)
     parser.add_argument("--keep", action="store_true")
     options = parser.parse_args(words)

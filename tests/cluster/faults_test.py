@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs chaos.py as a short test: three servers and a client under faults and load.
+"""Runs chaos.py as a short test: three servers and two clients under faults and load.
 
 FAULT_SECONDS (40) is its length, FAULT_SEED its seed; `make chaos` runs longer.
 """

@@ -23,6 +23,9 @@ class Worker(threading.Thread):
     After a write of unknown outcome it only reads that key, since each such write doubles
     the orders that a checker must try."""
 
+    weights = WEIGHTS
+    blocking_share = 0.3  # of its reads; a client agent answers these from a view
+
     def __init__(self, number, addresses, seed, reads, timeout, pause=0.02):
         super().__init__(daemon=True)
         self.name = f"w{number}"
@@ -42,7 +45,7 @@ class Worker(threading.Thread):
         while self.going:
             if self.session is None:
                 self.session_create()
-            kind = self.rng.choices(KINDS, WEIGHTS)[0]
+            kind = self.rng.choices(KINDS, self.weights)[0]
             epoch = int((time.monotonic() - self.begun) / EPOCH)
             key = f"lin/{epoch}/{self.rng.randrange(KEYS)}"
             if kind in ("get", "consistent"):
@@ -71,8 +74,8 @@ class Worker(threading.Thread):
         if mode not in self.reads:
             mode = self.reads[-1]
         link = self.rng.choice(self.links)
-        if self.rng.random() < 0.3:
-            mode += "&index=1"  # a client agent answers blocking reads from a view
+        if self.rng.random() < self.blocking_share:
+            mode += "&index=1"
         op = read(link, key, mode)
         if op:
             op.note = f"{self.name} {link.address} {mode}"
@@ -125,6 +128,13 @@ class Worker(threading.Thread):
                 self.unsure.add(op.key)
                 self.ops.append(op)
             time.sleep(0.02)
+
+
+class Spectator(Worker):
+    """Only reads, and never through a view."""
+
+    weights = (2, 1) + (0,) * (len(KINDS) - 2)
+    blocking_share = 0
 
 
 def read(link, key, mode):
