@@ -1,6 +1,8 @@
 """What the tests of views share: a secured cluster, and ways to look at a client agent."""
 
 import base64
+import contextlib
+import http.client
 import os
 import re
 import signal
@@ -13,7 +15,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import acls
 from acls import MASTER, manage, with_token
-from agents import OURS, Unanswered, wait_for
+from agents import OURS, Answer, Unanswered, wait_for
 from federation import same
 
 NOERROR, SERVFAIL, NXDOMAIN = 0, 2, 3
@@ -92,9 +94,18 @@ def metric(agent, name):
 def block(pool, agent, path, secret=MASTER):
     """Begin a blocking read at the present index. Returns its future."""
     index = index_of(get(agent, path, secret))
-    future = pool.submit(get, agent, f"{path}&index={index}&wait=5m", secret)
-    time.sleep(0.3)
-    return future
+    link = http.client.HTTPConnection(agent.address, 8500, timeout=120)
+    link.request("GET", "/v1/" + with_token(f"{path}&index={index}&wait=5m", secret))
+    # It has arrived when later calls have been to a server and back.
+    for _ in range(3):
+        get(agent, "status/peers")
+
+    def finish():
+        with contextlib.closing(link):
+            answer = link.getresponse()
+            return Answer(answer.status, answer.headers, answer.read())
+
+    return pool.submit(finish)
 
 
 class Stage:

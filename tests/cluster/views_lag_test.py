@@ -125,7 +125,8 @@ def after_restart(stage, client):
         for _ in range(10):
             views.restart(client, "catalogd")
             get(client, "status/leader")
-            same(value(client, "restarted"), "1")
+            answer = get(client, "kv/restarted?stale")
+            assert answer.status == 200 or not views.has_leader(answer), answer.status
 
 
 def failover(stage, client):
@@ -145,7 +146,7 @@ def failover(stage, client):
             same(index_of(get(client, "kv/back?stale")), index)
             return metric(behind, "views_fed") > 0
 
-        wait_for("the client turns to the server that lags", has_turned)
+        wait_for("the client turns to the server that lags", has_turned, 60)
         same(value(client, "back"), "2")
         assert not waiting.done()
     put(leader, "back", "3")

@@ -66,6 +66,7 @@ def malformed(f):
 
 def reads_work(agent, writer):
     pool = ThreadPoolExecutor()
+    soon(partial(value, agent, "key"), value(writer, "key", ""))
     for number in range(1, 4):
         text, address = f"{agent.name} {number}", f"192.0.2.{number}"
         waiting = [block(pool, agent, "kv/key?raw&" + mode) for mode in ("stale", "")]

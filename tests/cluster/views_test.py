@@ -249,7 +249,7 @@ def unknown_names(stage, client):
     for number in range(700):
         same(lookup(client, f"unknown{number}"), (NXDOMAIN, []))
     kept = metric(client, "views_kept")
-    assert before - 256 <= kept <= before + 256, (before, kept)
+    assert 256 < kept <= before + 256, (before, kept)
     wait_for(
         "the servers feed no more than is kept",
         lambda: sum(metric(server, "views_fed") for server in stage.servers) <= kept,
