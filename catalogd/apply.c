@@ -9,6 +9,7 @@
 #include "catalogd/connect/mesh.h"
 #include "catalogd/core/changelog.h"
 #include "catalogd/core/index.h"
+#include "catalogd/core/service.h"
 
 static void
 count(struct catalogd *c, enum gen_kind kind, struct slice key)
@@ -97,19 +98,31 @@ notify_check(struct catalogd *c, const struct row *row)
 	watch_fire(c, thing_of(WATCH_SERVICE_CHECKS, service), SLICE(""));
 }
 
-/* A check that differs only in its type raises no index, but cached answers
- * show the type. */
+/* Notify the services whose instances show this check. */
 static void
-notify_check_type(struct catalogd *c, const struct check_row *check)
+notify_checked(struct catalogd *c, const struct check_row *check)
 {
 	struct slice prefix = KEY(&c->scratch, check->node);
 	struct row *row;
 
-	if (check->service_id.size > 0)
-		notify(c, GEN_SERVICE, lower(c, check->service_name));
-	else
+	if (check->service_id.size == 0)
 		STATE_EACH(c->state, ORDER_SERVICES, prefix, row)
 			notify(c, GEN_SERVICE, lower(c, SERVICE_OF(row)->name));
+	else if ((row = service_find(c->state, &c->scratch, check->node,
+		      check->service_id)) != NULL)
+		notify(c, GEN_SERVICE, lower(c, SERVICE_OF(row)->name));
+}
+
+/* As in Consul, the index of a service stays if a check only changes its type,
+ * moves to another instance, or is deleted from one that was renamed. But
+ * cached answers and views show the check. */
+static bool
+may_raise_no_index(const struct check_row *old, const struct row *new)
+{
+	if (new == NULL)
+		return (old->service_id.size > 0);
+	return (!slice_equal(old->type, CHECK_OF(new)->type) ||
+		!slice_equal(old->service_id, CHECK_OF(new)->service_id));
 }
 
 static void
@@ -117,9 +130,8 @@ on_check(struct catalogd *c, const struct row *old, const struct row *new)
 {
 	notify_check(c, old);
 	notify_check(c, new);
-	if (old != NULL && new != NULL &&
-	    !slice_equal(CHECK_OF(old)->type, CHECK_OF(new)->type))
-		notify_check_type(c, CHECK_OF(new));
+	if (old != NULL && may_raise_no_index(CHECK_OF(old), new))
+		notify_checked(c, CHECK_OF(old));
 }
 
 /* Notify requests that read this key, or list keys that may include it. For a

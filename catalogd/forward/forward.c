@@ -339,6 +339,20 @@ enum verdict {
 	FOR_US_IF_LEADING, /* raftd must confirm that we lead */
 };
 
+/* Has the agent of a stale read seen or written more than we have applied? A
+ * view waits for its floor instead (follow/feed.h). */
+static bool
+lags_behind_caller(const struct forward *f)
+{
+	const struct catalogd *c = f->owner;
+	struct view_wish wish;
+
+	return (!c->raft.state.is_leader &&
+		c->raft.state.leader_address.size > 0 &&
+		wish_take(f->call, &wish) && !wish.follows &&
+		wish.floor > c->applied);
+}
+
 /* Consul's forward(), for calls to our own datacenter. */
 static enum verdict
 verdict_of(const struct forward *f)
@@ -353,7 +367,8 @@ verdict_of(const struct forward *f)
 		return (FOR_US);
 	if (where == AT_LEADER || !is_read(f))
 		return (role_can_write(c) ? FOR_US : FOR_OTHERS);
-	if (may_be_old && (role_can_read(c) || role_can_read_stale(c)))
+	if (may_be_old && (role_can_read(c) || role_can_read_stale(c)) &&
+	    !lags_behind_caller(f))
 		return (FOR_US);
 	if (!role_can_read(c))
 		return (FOR_OTHERS);

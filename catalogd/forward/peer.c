@@ -77,7 +77,8 @@ peer_says(struct slice why, const char *words)
 bool
 peer_lacks_method(struct slice why)
 {
-	return (peer_says(why, "rpc: can't find "));
+	return (peer_says(why, "rpc: can't find ") ||
+		peer_says(why, "two daemons are of different builds"));
 }
 
 bool

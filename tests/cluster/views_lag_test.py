@@ -3,6 +3,7 @@
 
 import contextlib
 
+import acls
 import network
 import views
 from acls import manage, soon
@@ -96,6 +97,13 @@ def session(stage, client):
     )
 
 
+def token(stage, client):
+    """a token that was made through an agent works in its next stale read"""
+    policy = acls.policy(client, "keys", 'key_prefix "" { policy = "read" }')
+    with lagging(stage, feed_by_follower(stage, client)):
+        same(value(client, "ready", secret=acls.token(client, policy)["SecretID"]), "1")
+
+
 def revoked(stage, client):
     """and one that was deleted through it does not"""
     _, doomed = stage.token("doomed", 'key_prefix "" { policy = "read" }')
@@ -170,6 +178,7 @@ CASES = (
     catalog,
     local,
     session,
+    token,
     revoked,
     after_default,
     after_restart,

@@ -1,6 +1,8 @@
 #!/usr/bin/env python3
 """Views at the client agents of three secured servers, while all are well (docs/views.md)."""
 
+import itertools
+import json
 import re
 import signal
 import subprocess
@@ -8,6 +10,7 @@ import time
 
 import acls
 import network
+import replay
 import views
 from acls import MASTER, manage, soon, with_token
 from agents import Http, wait_for
@@ -109,6 +112,40 @@ def equal_answers(stage, client):
                 for secret in secrets:
                     compare(client, path, secret, mode, with_index)
     assert metric(client, "views_kept") > len(READS) * 3
+
+
+def random_history(stage, client):
+    """views follow each step of a random history, though only stale reads ask for them"""
+    leader, writer = stage.leader(), replay.Writer([], 1)
+    paths = """health/service/svc0? health/service/svc1?passing health/service/svc2?tag=tag0
+        health/checks/svc0? health/node/ext0? health/state/warning? catalog/service/svc1?
+        catalog/node/ext1? catalog/node-services/ext2? catalog/services? catalog/nodes?
+        kv/m/a/1? kv/m/b/?recurse kv/m/c?keys""".split()
+    links = [Http(agent.address, 40) for agent in (client, leader)]
+
+    def is_equal(path):
+        """A max_stale of its own keeps the leader from answering from its cache."""
+        url = "/v1/" + with_token(path + "&stale", MASTER)
+        wanted = links[1].ask("GET", f"{url}&max_stale={time.monotonic_ns()}ns")
+        return links[0].ask("GET", url).body == wanted.body
+
+    node = {"Node": "ext0", "Address": "192.0.2.1"}
+    # No index of a service rises when a check leaves it in these ways.
+    moves = [
+        {"Service": {"ID": "a", "Service": "svc0"}, "Check": {"Name": "moves"}},
+        {"Service": {"ID": "b", "Service": "svc1"}},
+        {"Check": {"Name": "moves", "ServiceID": "b"}},
+        {"Check": {"Name": "moves", "ServiceID": "a"}},
+        {"Service": {"ID": "a", "Service": "svc1"}},
+    ]
+    steps = [("PUT", "catalog/register", node | one) for one in moves]
+    steps.append(("PUT", "catalog/deregister", {"Node": "ext0", "CheckID": "moves"}))
+    for method, target, body in itertools.chain(steps, (writer.request() for _ in range(100))):
+        done = links[1].ask(method, "/v1/" + with_token(target, MASTER), json.dumps(body))
+        if target == "session/create" and done.status == 200:
+            writer.sessions.append(done.json()["ID"])
+        for path in paths:
+            wait_for(f"{path} after {target} {body}", lambda p=path: is_equal(p), every=0.005)
 
 
 def wakes(stage, client):
@@ -313,6 +350,7 @@ def disabled(stage, _):
 
 CASES = (
     equal_answers,
+    random_history,
     wakes,
     differences,
     fresh,
