@@ -75,6 +75,7 @@ check_answer(struct catalogd *c, struct call *call, const struct view_check *q)
 		}
 		change_add(c, &t, (uint32_t)q->buckets.items[i]);
 	}
+	t.leader = c->raft.state.leader_address;
 	call_answer(call, &view_ticket_type, &t);
 }
 

@@ -214,6 +214,7 @@ check_answer(struct catalogd *c, struct call *call,
 		return;
 	}
 	told_hear(c, &t, !request->options.allow_stale);
+	servers_checked(&c->servers, t.leader);
 	call_answer_bytes(call, reply);
 }
 

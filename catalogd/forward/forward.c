@@ -13,10 +13,11 @@
 #include "remote.h"
 #include "servers.h"
 
-#define PAUSE_SHARE    16 /* Consul's jitterFraction */
-#define PAUSE_FIRST_MS 8
-#define INTERREGNUM    SECONDS(1)
-#define NOT_READY      SLICE("Not ready to serve consistent reads")
+#define PAUSE_SHARE	  16 /* Consul's jitterFraction */
+#define PAUSE_FIRST_MS	  8
+#define INTERREGNUM	  SECONDS(1)
+#define SHORTCUT_DEADLINE MILLISECONDS(500)
+#define NOT_READY	  SLICE("Not ready to serve consistent reads")
 
 /* A call that another server answers, or that waits; in the arena of the
  * call. */
@@ -35,6 +36,7 @@ struct forward {
 	bool is_listed;
 	bool has_wish; /* its body asks for a ticket */
 	bool was_abandoned;
+	bool is_shortcut; /* sent to the leader, past our own server */
 	ev_timer timer;
 };
 
@@ -310,8 +312,11 @@ on_reply(void *arg, const struct answer *answer)
 		told_answer(f->owner, f->call, f->request, answer);
 	else if (answer->err == ERR_OK)
 		arrival_answer(f->owner, f->call, datacenter_of(f), answer);
-	else if (answer->err == ERR_PEER_GONE &&
-		 method_may_repeat(f->call->method))
+	else if (f->is_shortcut) {
+		servers_checked(&f->owner->servers, SLICE(""));
+		try(f);
+	} else if (answer->err == ERR_PEER_GONE &&
+		   method_may_repeat(f->call->method))
 		try(f); /* our raftd restarts; the server is not to blame */
 	else
 		put_failed(f, peer_failure(answer));
@@ -326,8 +331,9 @@ put(struct forward *f, struct slice address)
 	f->put_at = instant_now();
 	if (!f->has_wish)
 		f->has_wish = told_ask(f->owner, f->call, f->request);
-	f->ask = peer_ask_bytes(f->owner, address, f->call->method,
-	    f->call->body, left, on_reply, f);
+	f->ask =
+	    peer_ask_bytes(f->owner, address, f->call->method, f->call->body,
+		f->is_shortcut ? SHORTCUT_DEADLINE : left, on_reply, f);
 	list_enter(f, &f->owner->forwarding.sent);
 }
 
@@ -449,8 +455,10 @@ static void
 try_as_client(struct forward *f)
 {
 	struct slice address = servers_first(&f->owner->servers);
+	struct slice shortcut = servers_shortcut(&f->owner->servers);
 	struct slice obstacle = auto_encrypt_obstacle(f->owner);
 
+	f->is_shortcut = is_our_check(f) && shortcut.size > 0;
 	/* Without gossipd's word, we may know no server although there are
 	 * some. */
 	if (address.size == 0 && !f->owner->leader.members.is_complete)
@@ -463,7 +471,7 @@ try_as_client(struct forward *f)
 	} else if (!servers_may_ask(f->owner))
 		call_fail_text(f->call, PEER_RATE_EXCEEDED);
 	else
-		put(f, address);
+		put(f, f->is_shortcut ? shortcut : address);
 }
 
 /* A restart or a handover leaves us without a leader for a moment. Returns true

@@ -11,6 +11,11 @@
 #define REBALANCE_S	 120 /* clientRPCMinReuseDuration */
 #define REBALANCE_MORE_S 60  /* plus a random time up to this */
 #define UNFED_LASTS	 SECONDS(30)
+/* Only an agent that checks often is worth a second connection, to the leader.
+ */
+#define SHORTCUT_CHECKS	 64
+#define SHORTCUT_PAUSE	 SECONDS(1)
+#define SHORTCUT_SHUNNED SECONDS(60) /* after a failure */
 #define PING_DEADLINE	 SECONDS(10)
 
 /* --- The list. --- */
@@ -106,6 +111,32 @@ servers_unfed(struct servers *s, struct slice address)
 		if (slice_equal(buf_slice(&s->items[i].address), address))
 			s->items[i].unfed_until =
 			    instant_add(instant_now(), UNFED_LASTS);
+}
+
+void
+servers_checked(struct servers *s, struct slice leader)
+{
+	struct instant now = instant_now();
+
+	if (leader.size == 0)
+		s->shunned_until = instant_add(now, SHORTCUT_SHUNNED);
+	if (instant_before(now, s->shunned_until) ||
+	    instant_since(now, s->checked_at).ns > SHORTCUT_PAUSE.ns)
+		s->checks = 0;
+	s->checks += s->checks < SHORTCUT_CHECKS;
+	s->checked_at = now;
+	buf_reset(&s->leader);
+	buf_put_slice(&s->leader, leader);
+}
+
+struct slice
+servers_shortcut(const struct servers *s)
+{
+	for (size_t i = 1; s->checks == SHORTCUT_CHECKS && i < s->count; i++)
+		if (slice_equal(
+			buf_slice(&s->items[i].address), buf_slice(&s->leader)))
+			return (buf_slice(&s->leader));
+	return (SLICE(""));
 }
 
 void

@@ -35,6 +35,9 @@ struct servers {
 	uint64_t ping;	    /* the id of the open ping, or 0 */
 	double tokens;	    /* for limits.rpc_rate */
 	struct instant filled_at;
+	struct buf leader; /* its address, as the last check has named it */
+	unsigned checks;   /* in a row, without a long pause */
+	struct instant checked_at, shunned_until;
 	uint64_t news; /* counts signs of life: joins and replies */
 };
 
@@ -50,6 +53,11 @@ bool servers_may_ask(struct catalogd *);
 bool servers_first_feeds(const struct servers *);
 /* The server at this address does not. It is tried again after a while. */
 void servers_unfed(struct servers *, struct slice address);
+/* A Views.Check has named this leader; an empty text if it has failed there. */
+void servers_checked(struct servers *, struct slice leader);
+/* Returns the leader's address if the next check is to go there, which spares
+ * it a follower; else an empty text. */
+struct slice servers_shortcut(const struct servers *);
 /* The server at this address did not answer. */
 void servers_failed(struct servers *, struct slice address);
 

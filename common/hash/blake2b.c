@@ -26,7 +26,7 @@ rotate(uint64_t word, unsigned bits)
 
 /* The function G of section 3.1. Steps 0 to 3 mix the columns of v, steps 4 to
  * 7 its diagonals. */
-static void
+static inline void
 mix(uint64_t v[16], unsigned step, uint64_t x, uint64_t y)
 {
 	unsigned slant = step / 4;
@@ -58,9 +58,12 @@ compress(uint64_t h[8], struct slice block, size_t total, bool is_last)
 	v[12] ^= total;
 	if (is_last)
 		v[14] = ~v[14];
+	/* Unrolled, all indexes are constants, which is three times as fast. */
+#pragma GCC unroll 12
 	for (unsigned round = 0; round < ROUNDS; round++) {
 		uint64_t order = schedule[round % 10];
 
+#pragma GCC unroll 8
 		for (unsigned step = 0; step < 8; step++, order <<= 8)
 			mix(v, step, le64toh(m[order >> 60]),
 			    le64toh(m[order >> 56 & 15]));

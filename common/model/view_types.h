@@ -50,6 +50,7 @@
  * rules       a digest of the server's configuration of ACLs
  * changes     pairs of a bucket and an entry after which it has not changed
  * is_lasting  the reply is valid for as long as these buckets do not change
+ * leader      its address; only for Views.Check
  * For views:
  * is_behind   the server has not reached the floor
  * rights      a digest of the token's rights
@@ -61,6 +62,7 @@
 	F(U64, _, rules, "Rules", 0, 0) \
 	F(INTS, _, changes, "Changes", 2 * VIEW_CHECKED_MAX, 0) \
 	F(BOOL, _, is_lasting, "Lasting", 0, 0) \
+	F(STR, _, leader, "Leader", RAFT_NAME_BYTES_MAX, 0) \
 	F(BOOL, _, is_behind, "Behind", 0, 0) \
 	F(BYTES, _, digest, "Digest", VIEW_DIGEST_BYTES, 0) \
 	F(U64, _, rights, "Rights", 0, 0) \

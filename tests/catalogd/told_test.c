@@ -127,6 +127,28 @@ a_write_ends_the_answers_of_its_realm(void)
 	CHECK_EQ(generation(GEN_WROTE_CATALOG), 1);
 }
 
+static void
+only_frequent_checks_take_the_shortcut(void)
+{
+	struct server two[2] = { 0 };
+	struct servers s = { .items = two, .count = 2 };
+
+	buf_put_text(&two[1].address, "leader");
+	servers_checked(&s, SLICE("leader"));
+	CHECK_EQ(servers_shortcut(&s).size, 0);
+	for (int i = 0; i < 1000; i++)
+		servers_checked(&s, SLICE("leader"));
+	CHECK(slice_is(servers_shortcut(&s), "leader"));
+	servers_checked(&s, SLICE("stranger"));
+	CHECK_EQ(servers_shortcut(&s).size, 0);
+	servers_checked(&s, SLICE(""));
+	for (int i = 0; i < 1000; i++)
+		servers_checked(&s, SLICE("leader"));
+	CHECK_EQ(servers_shortcut(&s).size, 0);
+	buf_deinit(&two[1].address);
+	buf_deinit(&s.leader);
+}
+
 /* Agents of different releases name buckets to each other. If these changed,
  * the leader would confirm answers that are outdated. */
 static void
@@ -151,6 +173,7 @@ main(void)
 	RUN(a_pulse_does_not_quarrel_with_the_leader);
 	RUN(another_history_resets_all_unless_a_follower_lags);
 	RUN(a_write_ends_the_answers_of_its_realm);
+	RUN(only_frequent_checks_take_the_shortcut);
 	RUN(buckets_are_those_of_the_wire);
 	genpage_close(c.page);
 	return (tap_done());

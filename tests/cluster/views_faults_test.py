@@ -68,6 +68,22 @@ def silent(stage, client):
     stage.wait_for_writes(*stage.servers)
 
 
+def shortcut(stage, client):
+    """a client that checks at the leader directly goes on when that falls silent"""
+    put(client, "key", "led")
+    leader = stage.leader()
+    for _ in range(200):
+        same(value(client, "key", ""), "led")
+    leader.pause()
+    try:
+        stage.wait_for_writes(*(s for s in stage.servers if s is not leader))
+        put(stage.leader(), "key", "led anew")
+        same(value(client, "key", ""), "led anew")
+    finally:
+        leader.resume()
+    stage.wait_for_writes(*stage.servers)
+
+
 def restore(stage, client):
     """a restore resets the views and ends blocking reads, whichever agent it comes through"""
     for through in (client, stage.leader()):
@@ -233,7 +249,7 @@ def main():
         }
         runs = {name: pool.submit(*one) for name, one in asides.items() if views.is_wanted(one[0])}
         stage = views.Stage(f, multiplier=2)
-        cases = (restarts, silent, restore, stopped, killed, headless, wiped)
+        cases = (restarts, silent, shortcut, restore, stopped, killed, headless, wiped)
         views.run(tap, f, cases, stage, stage.client("c1"))
         for name, one in runs.items():
             tap.test(name, one.result)
