@@ -150,7 +150,7 @@ $(BUILD)/pages: $(call objects,man) \
     $(filter-out %/command_main.o,$(call cores,proconsul)) $(COMMON)
 	$(call say,LD)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_proconsul) $(LIBS_common)
 
-$(BUILD)/man/proconsul.conf.5: man/proconsul.conf.5 $(BUILD)/pages
+$(BUILD)/man/proconsul.conf.5 $(BUILD)/man/proconsul-today.7: $(BUILD)/man/%: man/% $(BUILD)/pages
 	@mkdir -p $(@D)
 	$(call say,PAGE)$(BUILD)/pages keys <$< >$@.new && mv $@.new $@
 

@@ -47,6 +47,7 @@
 #include "catalogd/follow/source.h"
 #include "catalogd/follow/told.h"
 #include "catalogd/forward/forward.h"
+#include "catalogd/forward/laggards.h"
 #include "catalogd/forward/router.h"
 #include "catalogd/forward/servers.h"
 #include "catalogd/leader/autopilot_run.h"
@@ -103,6 +104,7 @@ struct catalogd {
 	struct resolver resolver;
 	struct usage usage;
 	struct servers servers;
+	struct laggards laggards;
 	struct router router;
 	struct leader leader;
 	struct ca *ca; /* owned; NULL unless this is a server with Connect */

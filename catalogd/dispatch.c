@@ -263,7 +263,8 @@ step_forward(struct catalogd *c, struct call *call, const void *request)
 		snapshot_forward(c, call, request, on_snapshot_ours);
 	else if (!forward_is_for_servers(call->method))
 		step_resolve(c, call, request, step_handle);
-	else if (!askers_take(c, call, request))
+	else if (!laggards_refuse(c, call, request) &&
+		 !askers_take(c, call, request))
 		forward_call(c, call, request); /* may end in on_ours() */
 }
 

@@ -12,6 +12,7 @@ void
 on_member_changed(struct daemon *d, struct call *call, const void *request)
 {
 	(void)call;
+	laggards_member(&catalogd_of(d)->laggards, request, false);
 	servers_member(catalogd_of(d), request);
 	leader_member(catalogd_of(d), request);
 }
@@ -20,6 +21,7 @@ void
 on_wan_changed(struct daemon *d, struct call *call, const void *request)
 {
 	(void)call;
+	laggards_member(&catalogd_of(d)->laggards, request, true);
 	router_member(catalogd_of(d), request);
 	if (acl_mode(catalogd_of(d)) == ACL_MODE_LEGACY)
 		peers_check(catalogd_of(d)); /* ends in legacy_on_leading() */

@@ -287,6 +287,14 @@ keys_main(void)
 			refused_print();
 		else if (strcmp(line + strlen(mark), "metrics\n") == 0)
 			metrics_list_print();
+		else if (strcmp(line + strlen(mark), "today\n") == 0)
+			today_print();
+		else if (strcmp(line + strlen(mark), "built\n") == 0)
+			newer_print(NEWER_BUILT);
+		else if (strcmp(line + strlen(mark), "inert\n") == 0)
+			newer_print(NEWER_INERT);
+		else if (strcmp(line + strlen(mark), "unsupported\n") == 0)
+			newer_print(NEWER_REFUSED);
 	}
 	arena_deinit(&page.arena);
 	return (ferror(stdin) != 0 || fflush(stdout) != 0);

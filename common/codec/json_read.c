@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "json_read.h"
+#include "newer.h"
 #include "msgpack.h"
 #include "common/base/base64.h"
 #include "common/base/xmalloc.h"
@@ -156,6 +157,21 @@ spelling_use(const struct spelling *s, void *object)
 }
 
 static void
+read_unknown(
+    struct json_reader *r, const struct place *at, const struct json *value)
+{
+	const struct newer *row =
+	    newer_find(NEWER_FIELD, at->owner->name, at->name);
+	struct buf why = { 0 };
+
+	if (row == NULL)
+		json_read_unknown(r, at);
+	else if (!newer_accept(row, value, &why))
+		json_read_fail(r, "%s", buf_text(&why));
+	buf_deinit(&why);
+}
+
+static void
 read_object(struct json_reader *r, const struct place *at,
     const struct json *value, void *out)
 {
@@ -175,7 +191,7 @@ read_object(struct json_reader *r, const struct place *at,
 
 		if (slot == NULL) {
 			inner.name = child->key;
-			json_read_unknown(r, &inner);
+			read_unknown(r, &inner, child);
 			continue;
 		}
 		inner.kind = slot->field->kind;

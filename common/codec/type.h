@@ -65,6 +65,9 @@ enum kind {
 #define JSON_DURATION_TEXT 0x04 /* "10s", not nanoseconds */
 #define JSON_EMPTY_LIST	   0x08 /* [] or {} where Go prints null */
 #define WIRE_SKIP	   0x10 /* never in msgpack */
+/* For fields that Consul 1.8.7 lacks; not for STRUCT, INC or TIME. */
+#define WIRE_OMITEMPTY 0x20 /* not in msgpack if it is the zero value */
+#define WIRE_NEWER     0x60 /* the same, and earlier servers must not get it */
 
 #define WIRE_TIME_UNIX INT64_C(62135596800) /* `seconds` at 1970-01-01 */
 
@@ -306,6 +309,10 @@ bool type_equal(const struct type *, const void *a, const void *b);
 /* The offset in the struct of the field with this kind and wire name, also if
  * the field belongs to an included group; SIZE_MAX if there is none. */
 size_t type_offset(const struct type *, enum kind, const char *name);
+
+/* Returns the name of a field with WIRE_NEWER that is set, at any depth, or an
+ * empty text. */
+struct slice type_find_newer(const struct type *, const void *object);
 
 /* A deep copy whose texts and lists are all in the arena. */
 void type_copy(const struct type *, const void *from, struct arena *, void *to);

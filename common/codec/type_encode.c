@@ -202,20 +202,32 @@ encode_field(struct buf *b, const struct slot *slot, const void *object)
 		encode_value(b, f->kind, slot->type, value);
 }
 
+static inline bool
+is_omitted(const struct slot *slot, const void *object)
+{
+	return ((slot->field->flags & WIRE_OMITEMPTY) != 0 &&
+		kind_is_empty(
+		    slot->field->kind, (const char *)object + slot->offset));
+}
+
 static void
 encode_rows(const struct type *type, const void *object, struct buf *b)
 {
 	const struct shape *shape = type_shape(type);
 	const struct slot *slot = shape->wire, *end = slot + shape->wire_count;
+	size_t count = shape->wire_count;
 
 	if (type->is_bare) {
 		encode_value(b, slot->field->kind, slot->type,
 		    (const char *)object + slot->offset);
 		return;
 	}
-	pack_map(b, shape->wire_count);
+	for (size_t i = 0; shape->may_omit && i < shape->wire_count; i++)
+		count -= is_omitted(&slot[i], object);
+	pack_map(b, count);
 	for (; slot < end; slot++)
-		encode_field(b, slot, object);
+		if (!is_omitted(slot, object))
+			encode_field(b, slot, object);
 }
 
 static void

@@ -149,8 +149,11 @@ shape_new(const struct type *type)
 	assert(!type->is_bare || count == 1);
 	shape->wire = xcalloc(count + 1, sizeof(*shape->wire));
 	shape->declared = xcalloc(count + 1, sizeof(*shape->declared));
-	for (size_t i = 0; i < count; i++)
+	for (size_t i = 0; i < count; i++) {
 		shape->wire[i] = declared[i];
+		shape->may_omit |=
+		    (declared[i].field->flags & WIRE_OMITEMPTY) != 0;
+	}
 	qsort(shape->wire, count, sizeof(*shape->wire), slot_compare);
 	while (shape->wire_count < count &&
 	       is_on_wire(&shape->wire[shape->wire_count]))
@@ -200,4 +203,43 @@ type_offset(const struct type *type, enum kind kind, const char *name)
 			return (slot->offset);
 	}
 	return (SIZE_MAX);
+}
+
+static struct slice
+value_find_newer(enum kind kind, const struct type *type, const void *at)
+{
+	const struct kind_row *row = &kind_rows[kind];
+	const struct any_list *list = at;
+	struct slice name = SLICE("");
+
+	if (kind == KIND_PTR)
+		at = *(const void *const *)at;
+	if (row->form == FORM_ONE)
+		return (at != NULL ? type_find_newer(type, at) : name);
+	for (size_t i = 0; i < list->count && name.size == 0; i++)
+		name = value_find_newer(row->element, type,
+		    (const char *)list->items +
+			i * kind_element_size(kind, type) +
+			(row->form == FORM_MAP ? ENTRY_VALUE_OFFSET : 0));
+	return (name);
+}
+
+struct slice
+type_find_newer(const struct type *type, const void *object)
+{
+	const struct shape *shape = type_shape(type);
+	struct slice name = SLICE("");
+
+	for (size_t i = 0; i < shape->count && name.size == 0; i++) {
+		const struct slot *slot = &shape->wire[i];
+		const void *at = (const char *)object + slot->offset;
+
+		if ((slot->field->flags & WIRE_NEWER) == WIRE_NEWER &&
+		    !kind_is_empty(slot->field->kind, at))
+			name = field_name(slot->field);
+		else if (slot->type != NULL)
+			name =
+			    value_find_newer(slot->field->kind, slot->type, at);
+	}
+	return (name);
 }

@@ -20,6 +20,7 @@ struct shape {
 	uint16_t *declared; /* indexes into wire, in order of declaration */
 	size_t count;
 	size_t wire_count; /* without WIRE_SKIP */
+	bool may_omit;	   /* a field has WIRE_OMITEMPTY */
 };
 
 /* Whether a kind is a single value, a list or a map. */

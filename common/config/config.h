@@ -51,6 +51,7 @@ struct config {
 	const char *serf_lan_address; /* where gossip listens */
 	const char *serf_wan_address;
 	const char *version; /* "1.8.7": what we are compatible with */
+	bool is_today;	     /* consul_version is 1.22; ask today() */
 	bool is_server;
 	bool is_dev;
 	bool is_bootstrap;  /* may elect itself: bootstrap, expect 1, or dev */

@@ -563,6 +563,7 @@ roles_build(struct build *b)
 {
 	struct config *c = b->config;
 
+	c->is_today = slice_starts_with(c->keys.consul_version, SLICE("1.22"));
 	c->is_server = c->keys.server;
 	c->has_bootstrap = c->keys.bootstrap;
 	c->bootstrap_expect = c->keys.bootstrap_expect;

@@ -128,6 +128,7 @@
 	X("consul.raft.heartbeat_timeout", NOTHING, 0, "Fixed; see performance.raft_multiplier.") \
 	X("consul.raft.leader_lease_timeout", NOTHING, 0, "Fixed; see performance.raft_multiplier.") \
 	X("consul.server.health_interval", NOTHING, 0, "Fixed.") \
+	X("consul_version", RESTART, ALL, "Whose side the agent takes where today's Consul contradicts 1.8.7: 1.8, the default, or 1.22. See proconsul-today(7). Consul lacks this key.") \
 	X("data_dir", RESTART, ALL, "Directory in which the agent keeps its state. Needed, but for -dev.") \
 	X("datacenter", RESTART, ALL, "Datacenter of this agent, in lower case.") \
 	X("default_query_time", RESTART, IN(httpd), "How long a blocking query waits if it does not say so itself.") \

@@ -308,6 +308,7 @@
 	F(STRUCT, config_entries_keys, config_entries, "config_entries", 0, 0) \
 	F(STRUCT, connect_keys, connect, "connect", 0, 0) \
 	F(STRUCT, consul_keys, consul, "consul", 0, 0) \
+	F(STR, _, consul_version, "consul_version", 0, 0) /* ours */ \
 	F(STR, _, data_dir, "data_dir", 0, 0) \
 	F(STR, _, datacenter, "datacenter", 0, 0) \
 	F(DURATION, _, default_query_time, "default_query_time", 0, 0) \

@@ -11,6 +11,7 @@
 
 #include "common/base/trim.h"
 #include "common/base/xmalloc.h"
+#include "common/codec/newer.h"
 #include "common/log/log.h"
 #include "common/metrics/metrics.h"
 #include "common/metrics/metrics_read.h"
@@ -179,6 +180,17 @@ meeting_start(struct daemon *d, struct watchers *w)
 	ev_timer_start(d->loop, &w->meeting);
 }
 
+static void
+ignored_log(void)
+{
+	const struct newer *row;
+
+	while ((row = newer_next_ignored()) != NULL)
+		log_info("agent", "Accepted without effect",
+		    "name=%s since=%s why=\"%s\"", row->name, row->since,
+		    row->note);
+}
+
 /* The end of a turn: let the daemon act, then send the gathered frames. */
 static void
 on_turn(struct ev_loop *loop, ev_prepare *w, int events)
@@ -190,6 +202,7 @@ on_turn(struct ev_loop *loop, ev_prepare *w, int events)
 	(void)events;
 	if (d->spec->turn != NULL)
 		d->spec->turn(d);
+	ignored_log();
 	if (daemon_is_draining(d))
 		drain_turn(d);
 	for (size_t i = 0; i < DAEMON_COUNT; i++)

@@ -1,0 +1,135 @@
+/* Refuses what some servers could not keep; see laggards.h. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "catalogd/catalogd.h"
+#include "common/base/xmalloc.h"
+#include "laggards.h"
+
+struct laggard {
+	LIST_ENTRY(laggard) entry;
+	struct arena arena; /* of the texts */
+	struct slice name, datacenter;
+	bool is_wan;
+};
+
+/* --- The list. --- */
+
+static bool
+lags(const struct serf_member *m)
+{
+	struct slice release = member_release(m);
+	size_t at = slice_find(release, '+', 0);
+	unsigned number = 0;
+
+	if (!slice_is(member_tag(m, "role"), "consul") ||
+	    m->status == MEMBER_LEFT || m->status == MEMBER_NONE)
+		return (false);
+	while (at != SIZE_MAX && ++at < release.size &&
+	       number < LAGGARDS_BEFORE && release.data[at] >= '0' &&
+	       release.data[at] <= '9')
+		number = number * 10 + (unsigned)(release.data[at] - '0');
+	return (number < LAGGARDS_BEFORE);
+}
+
+void
+laggards_member(struct laggards *all, const struct serf_member *m, bool is_wan)
+{
+	struct laggard *l;
+
+	LIST_FOREACH(l, all, entry)
+		if (l->is_wan == is_wan && slice_equal_fold(l->name, m->name))
+			break;
+	if (l != NULL) {
+		LIST_REMOVE(l, entry);
+		arena_deinit(&l->arena);
+		free(l);
+	}
+	if (!lags(m))
+		return;
+	l = xcalloc(1, sizeof(*l));
+	l->name = arena_copy(&l->arena, m->name);
+	l->datacenter = arena_copy(&l->arena, member_tag(m, "dc"));
+	l->is_wan = is_wan;
+	LIST_INSERT_HEAD(all, l, entry);
+}
+
+/* A server of our datacenter is in both pools. */
+static bool
+is_repeated(const struct laggards *all, const struct laggard *wan)
+{
+	const struct laggard *l;
+
+	LIST_FOREACH(l, all, entry)
+		if (wan->is_wan && !l->is_wan &&
+		    slice_equal(l->datacenter, wan->datacenter))
+			return (true);
+	return (false);
+}
+
+bool
+laggards_name(
+    const struct laggards *all, const struct slice *datacenter, struct buf *out)
+{
+	const struct laggard *l;
+	bool has_any = false;
+
+	LIST_FOREACH(l, all, entry) {
+		if ((datacenter != NULL &&
+			!slice_equal(l->datacenter, *datacenter)) ||
+		    is_repeated(all, l))
+			continue;
+		buf_printf(
+		    out, "%s%.*s", has_any ? ", " : "", SLICE_ARGS(l->name));
+		has_any = true;
+	}
+	return (has_any);
+}
+
+/* --- Calls. --- */
+
+/* Returns the name of a newer thing in a request, or an empty text. */
+static struct slice
+newer_of(const struct call *call, const void *request)
+{
+	return (type_find_newer(method_rows[call->method].request, request));
+}
+
+/* Is what the method writes copied to all datacenters? */
+static bool
+is_replicated(enum method method)
+{
+	struct slice name = slice_of_text(method_rows[method].name);
+
+	return (method_rows[method].kind == METHOD_WRITE &&
+		(slice_starts_with(name, SLICE("ACL.")) ||
+		    slice_starts_with(name, SLICE("ConfigEntry.")) ||
+		    slice_starts_with(name, SLICE("Intention."))));
+}
+
+bool
+laggards_refuse(struct catalogd *c, struct call *call, const void *request)
+{
+	size_t at = c->forwarding.methods[call->method].datacenter;
+	struct slice datacenter = SLICE(""), what;
+	struct buf names = { 0 };
+	bool is_refused;
+
+	if (LIST_EMPTY(&c->laggards) ||
+	    (what = newer_of(call, request)).size == 0)
+		return (false);
+	if (at != SIZE_MAX)
+		memcpy(&datacenter, (const char *)request + at,
+		    sizeof(datacenter));
+	if (datacenter.size == 0)
+		datacenter = slice_of_text(c->daemon->config->datacenter);
+	is_refused = laggards_name(&c->laggards,
+	    is_replicated(call->method) ? NULL : &datacenter, &names);
+	if (is_refused)
+		call_fail(call,
+		    "%.*s needs proconsul 1.8.7+%d or later on all servers; "
+		    "upgrade %s",
+		    SLICE_ARGS(what), LAGGARDS_BEFORE, buf_text(&names));
+	buf_deinit(&names);
+	return (is_refused);
+}

@@ -1,0 +1,35 @@
+/*
+ * Laggards: servers that run Consul, or a release of ours that lacks what came
+ * after Consul 1.8.7.
+ *
+ * A laggard would drop a newer field in silence, or stop at an entry of a newer
+ * kind. So a call that has such a thing is refused while one of the servers
+ * that must keep it lags. Every agent judges this by the gossip tag `build`,
+ * before it forwards the call.
+ *
+ * Tests  tests/catalogd/laggards_test.c
+ */
+#ifndef CATALOGD_LAGGARDS_H
+#define CATALOGD_LAGGARDS_H
+
+#include <sys/queue.h>
+
+#include "common/ipc/ipc.h"
+
+#define LAGGARDS_BEFORE 9 /* the number in "1.8.7+9" */
+
+struct catalogd;
+LIST_HEAD(laggards, laggard);
+
+/* Update the list after a change of any member of a pool. */
+void laggards_member(
+    struct laggards *, const struct serf_member *, bool is_wan);
+/* Append the names of the laggards in this datacenter, or in any if it is NULL.
+ * Returns whether there are some. */
+bool laggards_name(
+    const struct laggards *, const struct slice *datacenter, struct buf *);
+/* Returns true, after failing the call, if a laggard would lose a part of it.
+ */
+bool laggards_refuse(struct catalogd *, struct call *, const void *request);
+
+#endif

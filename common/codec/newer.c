@@ -1,0 +1,111 @@
+/* The table of what is newer than Consul 1.8.7; see newer.h. */
+#include <stdatomic.h>
+#include <string.h>
+
+#include "newer.h"
+
+static const struct newer rows[] = {
+#define ROW_BUT(area, owner, name, since, fate, note, harmless) \
+	{ NEWER_##area, owner, name, since, NEWER_##fate, note, harmless },
+#define ROW(...) ROW_BUT(__VA_ARGS__, NULL)
+#include "newer_rows.h"
+};
+
+#define ROW_COUNT (sizeof(rows) / sizeof(*rows))
+
+/* Workers read bodies too. */
+enum { UNSEEN, IGNORED, TOLD };
+static atomic_uchar states[ROW_COUNT];
+static atomic_uint untold;
+
+const struct newer *
+newer_row(size_t index)
+{
+	return (index < ROW_COUNT ? &rows[index] : NULL);
+}
+
+static bool
+is_spelling(struct slice text, const char *name)
+{
+	for (size_t i = 0;; i++, name++) {
+		while (i < text.size && text.data[i] == '_')
+			i++;
+		name += strspn(name, "_");
+		if (i == text.size || *name == '\0')
+			return (i == text.size && *name == '\0');
+		if (!slice_equal_fold(slice(text.data + i, 1), slice(name, 1)))
+			return (false);
+	}
+}
+
+const struct newer *
+newer_find(enum newer_area area, const char *owner, struct slice name)
+{
+	for (size_t i = 0; i < ROW_COUNT; i++)
+		if (rows[i].area == area && is_spelling(name, rows[i].name) &&
+		    strcmp(rows[i].owner, owner) == 0)
+			return (&rows[i]);
+	return (NULL);
+}
+
+bool
+newer_is_asked(const struct newer *row, const struct json *value)
+{
+	switch (value->kind) {
+	case JSON_NULL:
+		return (false);
+	case JSON_BOOL:
+		return (value->boolean);
+	case JSON_NUMBER:
+		return (!slice_is(value->text, "0"));
+	case JSON_STRING:
+		return (value->text.size > 0 && !slice_is(value->text, "0s") &&
+			(row->harmless == NULL ||
+			    !slice_is(value->text, row->harmless)));
+	default:
+		for (const struct json *v = value->first; v != NULL;
+		     v = v->next)
+			if (newer_is_asked(row, v))
+				return (true);
+		return (false);
+	}
+}
+
+bool
+newer_accept(const struct newer *row, const struct json *value, struct buf *why)
+{
+	unsigned char unseen = UNSEEN;
+
+	if (!newer_is_asked(row, value))
+		return (true);
+	if (row->fate == NEWER_INERT) {
+		if (atomic_compare_exchange_strong(
+			&states[row - rows], &unseen, IGNORED))
+			untold++;
+		return (true);
+	}
+	if (row->fate == NEWER_BUILT)
+		buf_printf(why, "%s (Consul %s) is not supported in this place",
+		    row->name, row->since);
+	else
+		buf_printf(why,
+		    "%s (Consul %s) is not supported by proconsul: it asks for "
+		    "%s",
+		    row->name, row->since, row->note);
+	return (false);
+}
+
+const struct newer *
+newer_next_ignored(void)
+{
+	for (size_t i = 0; untold > 0 && i < ROW_COUNT; i++) {
+		unsigned char ignored = IGNORED;
+
+		if (atomic_compare_exchange_strong(
+			&states[i], &ignored, TOLD)) {
+			untold--;
+			return (&rows[i]);
+		}
+	}
+	return (NULL);
+}
