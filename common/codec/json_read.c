@@ -164,7 +164,10 @@ read_unknown(
 	    newer_find(NEWER_FIELD, at->owner->name, at->name);
 	struct buf why = { 0 };
 
-	if (row == NULL)
+	/* Consul 1.8.7 has its own words for a namespace. */
+	if (row == NULL ||
+	    (r->dialect == JSON_API && strcmp(row->name, "Namespace") == 0 &&
+		newer_is_asked(row, value)))
 		json_read_unknown(r, at);
 	else if (!newer_accept(row, value, &why))
 		json_read_fail(r, "%s", buf_text(&why));
