@@ -21,7 +21,10 @@ longer differ is a failure, unless its area ends in `?`: that is for differences
 do not always show (times, races). Listed comparisons are not recorded, because
 many of their answers are new in each run.
 
-Run by itself, this file tests itself and differences.txt.
+Fields and headers of later versions are in added.txt. Our answers may have them where
+the real one does not (lib/added.py).
+
+Run by itself, this file tests itself and both lists.
 """
 
 import json
@@ -34,6 +37,7 @@ import time
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "lib"))
 sys.path.append(os.path.join(HERE, "../cluster"))
+from added import LIST as ADDED, Added  # noqa: E402
 from record import Record, portable  # noqa: E402
 from tap import Tap  # noqa: E402
 
@@ -115,6 +119,7 @@ class Alike:
         self.mode = mode or mode_of_run()
         self.record = record or Record(PROGRAM)
         self.is_recordable = True
+        self.added = Added()
         self.listed = [d for d in (differences_read() if differences is None
                                    else differences) if d.area == area]
         self.compared = 0
@@ -139,6 +144,15 @@ class Alike:
     def _how_to_record(self):
         return "to record: make test T=compat/%s.py LIVE=1 RECORD=1" % PROGRAM
 
+    def _comparable(self, real, ours):
+        """Returns both answers in the form of a record, ours without what it adds."""
+        real, whole = portable(real), portable(ours, str)
+        return real, portable(whole if whole == real else self.added.without(real, whole))
+
+    def is_added(self, name, field):
+        """Whether a comparison of this field is not recorded because only ours has it."""
+        return self.mode == REPLAY and self.added.has(field) and not self.record.has(name)
+
     def _judge(self, name, fits, answers):
         """Count a comparison; returns what to print if it fails."""
         self.compared += 1
@@ -147,7 +161,7 @@ class Alike:
                 return ["%s is not recorded" % printable(name)[:SHOWN],
                         "  " + self._how_to_record()]
             answers = [self.record.take(name), *answers]
-        real, ours = answers
+        real, ours = self._comparable(*answers)
         if self.mode == RECORD and self.is_recordable and not fits:
             self.record.add(name, real)
         is_same = real == ours
@@ -165,7 +179,7 @@ class Alike:
 
         Consecutive comparisons with the same group are one line of TAP.
         """
-        name, answers = portable(name), portable(list(answers))
+        name, answers = portable(name), list(answers)
         fits = self._fits(name)
         if self.mode == REPLAY and fits:
             self.unjudged += 1
@@ -183,12 +197,13 @@ class Alike:
     def is_settled(self, name, answers):
         """Whether asking again would be in vain: the answers are alike, listed, or not
         recorded. Counts nothing."""
-        name, answers = portable(name), portable(list(answers))
-        if self._fits(name):
+        name, answers = portable(name), list(answers)
+        if self._fits(name) or (self.mode == REPLAY and not self.record.has(name)):
             return True
-        if self.mode != REPLAY:
-            return answers[0] == answers[1]
-        return not self.record.has(name) or self.record.peek(name) == answers[0]
+        if self.mode == REPLAY:
+            answers = [self.record.peek(name), *answers]
+        real, ours = self._comparable(*answers)
+        return real == ours
 
     def soon(self, name, ask, group=None):
         """Compare answers that take a while to become alike; ask() returns them.
@@ -317,15 +332,47 @@ def record_checks(folder):
         os.listdir(folder) == ["test.jsonl.gz"] and run(REPLAY, many)[0] == 0)
 
 
+def added_checks():
+    def is_alike(real, ours):
+        inner = Alike("http", True, [], [].append, LIVE)
+        inner.added = Added(["New", "X-New"])
+        return inner.is_settled("a", (real, ours)) and inner.same("a", (real, ours))
+
+    def raw(tree, head=""):
+        body = json.dumps(tree)
+        return "HTTP/1.1 200 OK\r\n%sContent-Length: %d\r\n\r\n%s" % (head, len(body), body)
+
+    old = [{"A": 1}, {"C": 2, "New": 3}, {"B": {}}, {"A": 4}]
+    new = [{"A": 1, "New": {"x": ["}"]}}, old[1], {"B": {"New": ""}}, {"New": 0, "A": 4}]
+    forms = {"a tree": lambda tree: tree, "a text": json.dumps,
+             "a pretty text": lambda tree: json.dumps(tree, indent=4),
+             "a long text": lambda tree: json.dumps(tree * 99), "a raw answer": raw}
+    for name, form in forms.items():
+        yield "listed fields may be added to " + name, is_alike(form(old), form(new))
+        yield "nothing else may change in " + name, not any(
+            is_alike(form(old), form([new[0], wrong, *new[2:]]))
+            for wrong in ({"C": 2, "New": 4}, {"C": 2}, {"C": 2, "New": 3, "Other": 1}))
+    yield "a listed header may be added", all(is_alike(*pair) for pair in (
+        (["a"], ["a", "x-new"]), (["A: 1", "b"], ["A: 1", "X-New: 2", "b"]),
+        ({}, {"X-NEW": "1"}), (raw(1), raw(1, "X-New: 1\r\n"))))
+    yield "no other header may", not is_alike(["A: 1"], ["A: 1", "X-Newer: 2"])
+    yield "a listed header of both is compared", not is_alike(["X-New: 1"], ["X-New: 2"])
+    yield "a wrong length fails", not is_alike(
+        ["content-length: 7", '{"A":1}'], ["content-length: 16", '{"A":1,"New":1}'])
+
+
 def self_test():
     alike = Alike("http", differences=[], mode=LIVE)
     with tempfile.TemporaryDirectory() as folder:
-        for name, is_true in (*live_checks(), *record_checks(folder)):
+        for name, is_true in (*live_checks(), *record_checks(folder), *added_checks()):
             alike.holds(name, is_true)
     with open(LIST, encoding="utf-8") as lines:
         wrong = [line for line in lines if not re.fullmatch(
             r"\s*|#.*\n|(%s)\??\t[^\t]+\t[^\t]*\S[^\t]*" % "|".join(AREAS), line)]
     alike.holds("each line of differences.txt has area, name and reason", not wrong, *wrong)
+    wrong = [line for line in ADDED.read_text(encoding="utf-8").splitlines()
+             if not re.fullmatch(r"|#.*|[\w-]+\t\d+\.[\d.]+", line)]
+    alike.holds("each line of added.txt has name and version", not wrong, *wrong)
     return alike.done()
 
 

@@ -189,6 +189,8 @@ def compare_self(result, pair):
     rows = [flat(tree["DebugConfig"]) for tree in trees]
     result.same("DebugConfig: its keys", map(list, rows))
     for key in rows[0]:
+        if result.is_added("DebugConfig" + key, key):
+            continue
         values = []
         for server, row in zip(pair, rows):
             text = json.dumps(row.get(key), sort_keys=True)

@@ -33,8 +33,16 @@ def digest(text):
     return hashlib.sha256(text.encode("utf-8", "surrogatepass")).hexdigest()[:16]
 
 
-def portable(value):
-    """Returns the value as JSON has it, without what belongs to this machine or this run."""
+def shortened(text):
+    if len(text) <= TEXT_MAX:
+        return text
+    return f"{text[: TEXT_MAX // 4]}... ({len(text)} characters, {digest(text)})"
+
+
+def portable(value, finish=shortened):
+    """Returns the value as JSON has it, without what belongs to this machine or this run.
+
+    finish() is applied to each text."""
     if isinstance(value, bytes):
         value = value.decode("latin-1")
     if isinstance(value, str):
@@ -44,15 +52,13 @@ def portable(value):
             value = SPAN.sub("127.N.", value)
         if "/compat-" in value:
             value = TEMPORARY.sub("<folder>", value)
-        if len(value) > TEXT_MAX:
-            return f"{value[: TEXT_MAX // 4]}... ({len(value)} characters, {digest(value)})"
-        return value
+        return finish(value)
     if isinstance(value, dict):
-        return {portable(str(key)): portable(item) for key, item in value.items()}
+        return {portable(str(key)): portable(item, finish) for key, item in value.items()}
     if isinstance(value, set):
         return sorted(map(portable, value), key=str)
     if isinstance(value, list | tuple):
-        return [portable(item) for item in value]
+        return [portable(item, finish) for item in value]
     return value
 
 
