@@ -152,17 +152,27 @@ on_pushed(void *arg, const struct answer *answer)
 	free(p);
 }
 
+/* Marks tell catalogd which token stands in if the push has none. */
 static void
-removal_ask(struct pushing *p)
+push_ask(struct pushing *p)
 {
+	const struct push *push = p->push;
+	bool is_gone =
+	    push->kind == PUSH_SERVICE_GONE || push->kind == PUSH_CHECK_GONE;
+	bool is_as_agent = is_gone && push->is_as_agent;
 	struct buf request = { 0 };
 
-	type_encode(
-	    &deregister_request_type, &p->push->deregistration, &request);
-	mark_ask(edge_of(p->healthd), METHOD_Catalog_Deregister,
-	    buf_slice(&request), MARK_AS_AGENT,
-	    p->push->is_as_agent ? "yes" : NULL, CATALOG_DEADLINE, on_pushed,
-	    p);
+	if (is_gone)
+		type_encode(
+		    &deregister_request_type, &push->deregistration, &request);
+	else
+		type_encode(
+		    &register_request_type, &push->registration, &request);
+	mark_ask(edge_of(p->healthd),
+	    is_gone ? METHOD_Catalog_Deregister : METHOD_Catalog_Register,
+	    buf_slice(&request), is_as_agent ? MARK_AS_AGENT : MARK_OF_FILE,
+	    is_as_agent || push->is_of_file ? "yes" : NULL, CATALOG_DEADLINE,
+	    on_pushed, p);
 	buf_deinit(&request);
 }
 
@@ -173,16 +183,9 @@ catalog_push(struct healthd *h)
 
 	while ((push = sync_next(&h->sync, &h->local)) != NULL) {
 		struct pushing *p = xcalloc(1, sizeof(*p));
-		bool is_gone = push->kind == PUSH_SERVICE_GONE ||
-			       push->kind == PUSH_CHECK_GONE;
 
 		p->healthd = h;
 		p->push = push;
-		if (is_gone)
-			removal_ask(p);
-		else
-			edge_ask(edge_of(h), METHOD_Catalog_Register,
-			    &register_request_type, &push->registration,
-			    CATALOG_DEADLINE, on_pushed, p);
+		push_ask(p);
 	}
 }

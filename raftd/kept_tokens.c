@@ -10,7 +10,7 @@
 #include "common/model/raft_file.h"
 #include "raftd.h"
 
-#define FILE_BYTES_MAX ((size_t)32 * TOKEN_BYTES_MAX) /* four, all escaped */
+#define FILE_BYTES_MAX ((size_t)48 * TOKEN_BYTES_MAX) /* six, all escaped */
 #define PATH_BYTES     (FOLDER_HELD_MAX + sizeof("/" RAFT_FILE_TOKENS))
 
 /* A call on its way through the worker; in the arena of the call. */

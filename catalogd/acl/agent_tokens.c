@@ -18,6 +18,8 @@ static const struct {
 	[AGENT_TOKEN_AGENT]        = { "agent",        "acl_agent_token",        AT(agent) },
 	[AGENT_TOKEN_AGENT_MASTER] = { "agent_master", "acl_agent_master_token", AT(agent_master) },
 	[AGENT_TOKEN_REPLICATION]  = { "replication",  "acl_replication_token",  AT(replication) },
+	[AGENT_TOKEN_DNS]          = { "dns",          NULL,                     AT(dns) },
+	[AGENT_TOKEN_REGISTRATION] = { "config_file_service_registration", NULL, AT(registration) },
 };
 /* clang-format on */
 
@@ -33,8 +35,11 @@ agent_token_named(struct slice name)
 {
 	enum agent_token i = 0;
 
-	while (i < AGENT_TOKEN_COUNT && !slice_is(name, kinds[i].name) &&
-	       !slice_is(name, kinds[i].old_name))
+	if (slice_is(name, "agent_recovery"))
+		return (AGENT_TOKEN_AGENT_MASTER);
+	while (
+	    i < AGENT_TOKEN_COUNT && !slice_is(name, kinds[i].name) &&
+	    (kinds[i].old_name == NULL || !slice_is(name, kinds[i].old_name)))
 		i++;
 	return (i);
 }
@@ -56,7 +61,7 @@ agent_token(const struct catalogd *c, enum agent_token which)
 
 	if (c->tokens.of_api[which].is_set)
 		token = buf_slice(&c->tokens.of_api[which].secret);
-	if (token.size == 0 && which == AGENT_TOKEN_AGENT)
+	if (token.size == 0 && which >= AGENT_TOKEN_AGENT)
 		return (agent_token(c, AGENT_TOKEN_DEFAULT));
 	return (token);
 }
@@ -105,6 +110,16 @@ is_agent_work(
 	}
 }
 
+/* Returns whether a call of healthd registers or removes a service or check of
+ * the configuration. */
+static bool
+is_of_file(const struct call *call)
+{
+	return ((call->method == METHOD_Catalog_Register ||
+		    call->method == METHOD_Catalog_Deregister) &&
+		mark_get(call->body, MARK_OF_FILE).size > 0);
+}
+
 struct slice
 agent_tokens_for(
     const struct catalogd *c, const struct call *call, const void *request)
@@ -121,6 +136,10 @@ agent_tokens_for(
 	if ((peer == DAEMON_healthd || peer == DAEMON_gossipd) &&
 	    is_agent_work(config, call, request))
 		return (agent_token(c, AGENT_TOKEN_AGENT));
+	if (peer == DAEMON_healthd && is_of_file(call))
+		return (agent_token(c, AGENT_TOKEN_REGISTRATION));
+	if (peer == DAEMON_dnsd)
+		return (agent_token(c, AGENT_TOKEN_DNS));
 	return (agent_token(c, AGENT_TOKEN_DEFAULT));
 }
 

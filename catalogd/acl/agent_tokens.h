@@ -19,9 +19,12 @@ struct config;
 
 enum agent_token {
 	AGENT_TOKEN_DEFAULT,
-	AGENT_TOKEN_AGENT, /* the default token if it is not set */
 	AGENT_TOKEN_AGENT_MASTER,
 	AGENT_TOKEN_REPLICATION,
+	/* The default token stands in for the rest while they are not set. */
+	AGENT_TOKEN_AGENT,
+	AGENT_TOKEN_DNS,
+	AGENT_TOKEN_REGISTRATION, /* of definitions in files */
 	AGENT_TOKEN_COUNT,
 };
 

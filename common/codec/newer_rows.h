@@ -1,6 +1,6 @@
 /*
- * Everything that Consul has added since 1.8.7, a row each; newer.h explains the
- * columns. Within a part, rows are sorted by owner and name.
+ * Everything that Consul has added since 1.8.7, a row each; newer.h explains
+ * the columns. Within a part, rows are sorted by owner and name.
  */
 /* clang-format off */
 
@@ -109,6 +109,10 @@ ROW_BUT(FIELD, "api.KVTxnOp", "Partition", "1.11", REFUSED, "admin partitions, a
 /* --- Parameters, routes and headers; queries, transactions and the operator. --- */
 
 /* --- ACLs. --- */
+ROW(KEY, "acl.tokens", "agent_recovery", "1.11", BUILT, "")
+ROW(KEY, "acl.tokens", "config_file_service_registration", "1.15", BUILT, "")
+ROW(KEY, "acl.tokens", "dns", "1.17", BUILT, "")
+ROW(KEY, "acl.tokens", "initial_management", "1.11", BUILT, "")
 
 /* --- Intentions and configuration entries. --- */
 

@@ -37,7 +37,11 @@
 	X("acl.token_ttl", RESTART, IN(catalogd), "How long a token is kept by agents that asked for it; 0 means 30s.") \
 	X("acl.tokens.agent", APPLIED, IN(catalogd), "Token for the agent's own requests: its node in the catalog, its coordinate, and remote execution. If it is not set, the default token is used.") \
 	X("acl.tokens.agent_master", APPLIED, IN(catalogd), "Token that this agent accepts for its own API while no server can be reached.") \
+	X("acl.tokens.agent_recovery", APPLIED, IN(catalogd), "Newer name of acl.tokens.agent_master, which it overrides.") \
+	X("acl.tokens.config_file_service_registration", APPLIED, IN(catalogd), "Token for registering the services and checks of configuration files that have none. If it is not set, the default token is used.") \
 	X("acl.tokens.default", APPLIED, IN(catalogd), "Token for DNS questions, and for requests, services, checks and watches that have none.") \
+	X("acl.tokens.dns", APPLIED, IN(catalogd), "Token for DNS questions only. If it is not set, the default token is used.") \
+	X("acl.tokens.initial_management", RESTART, IN(catalogd), "Newer name of acl.tokens.master, which it overrides.") \
 	X("acl.tokens.managed_service_provider", NOTHING, 0, "Enterprise only.") \
 	X("acl.tokens.master", RESTART, IN(catalogd), "Token with all rights, which the first leader creates.") \
 	X("acl.tokens.replication", APPLIED, IN(catalogd), "Token for copying tokens from the primary datacenter.") \

@@ -25,7 +25,11 @@
 #define ACL_TOKENS_KEYS(F) \
 	F(STR, _, agent, "agent", 0, 0) \
 	F(STR, _, agent_master, "agent_master", 0, 0) \
+	F(STR, _, agent_recovery, "agent_recovery", 0, 0) \
+	F(STR, _, registration, "config_file_service_registration", 0, 0) \
 	F(STR, _, default_token, "default", 0, 0) \
+	F(STR, _, dns, "dns", 0, 0) \
+	F(STR, _, initial_management, "initial_management", 0, 0) \
 	F(LIST, acl_provider_keys, managed_service_provider, "managed_service_provider", 0, 0) \
 	F(STR, _, master, "master", 0, 0) \
 	F(STR, _, replication, "replication", 0, 0)

@@ -58,8 +58,6 @@ static const struct {
 static const struct {
 	const char *path, *instead;
 } newer[] = {
-	{ "acl.tokens.agent_recovery", "acl.tokens.agent_master" },
-	{ "acl.tokens.initial_management", "acl.tokens.master" },
 	{ "ports.grpc_tls", "ports.grpc" },
 	{ "tls", "ca_file, cert_file, key_file and verify_outgoing" },
 	{ "ui_config", "ui = true, ui_dir and ui_content_path" },

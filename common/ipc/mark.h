@@ -1,6 +1,6 @@
 /*
  * Marks: keys of our own in an encoded request, which say where it is from.
- * All but MARK_VIEW are set only while ACLs are on. Consul ignores them, and
+ * Those of addresses are set only while ACLs are on. Consul ignores them, and
  * drops them when it forwards a request.
  *
  * If a request has MARK_CLIENT, its refusal ends up at an httpd of ours. Only
@@ -8,8 +8,8 @@
  * moves into a header.
  *
  * Trust  marks are for logs and decide nothing: a peer can claim any client.
- *        MARK_AS_AGENT counts only from healthd, and MARK_VIEW only changes
- *        the form of a reply
+ *        MARK_AS_AGENT and MARK_OF_FILE count only from healthd, and MARK_VIEW
+ *        only changes the form of a reply
  * Tests  tests/fuzz/mark_fuzz.c
  */
 #ifndef COMMON_MARK_H
@@ -24,7 +24,9 @@
 #define MARK_REASON "\nACL: "
 /* Asks for the agent token in place of the default token, for a removal. */
 #define MARK_AS_AGENT "AsAgent"
-#define MARK_VIEW     "View" /* an encoded view_wish, by catalogd */
+/* Asks for the token of definitions in files in place of the default token. */
+#define MARK_OF_FILE "OfFile"
+#define MARK_VIEW    "View" /* an encoded view_wish, by catalogd */
 
 /* Append the request with this key set to a text. A request that is no map is
  * appended as it is. */

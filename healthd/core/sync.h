@@ -76,6 +76,7 @@ struct push {
 	struct register_request registration;
 	struct deregister_request deregistration;
 	bool is_as_agent; /* to be sent with the agent token */
+	bool is_of_file;  /* of a definition in the configuration */
 	void *sender;	  /* for the caller's use */
 };
 

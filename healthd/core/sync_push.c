@@ -99,7 +99,9 @@ rides_with(const struct local_check *c, const struct local_service *s)
 {
 	return (!c->mark.is_deleted && mark_is_open(&c->mark) &&
 		slice_equal(c->check.service_id, s->row.id) &&
-		slice_equal(c->token, s->token));
+		slice_equal(c->token, s->token) &&
+		(c->token.size > 0 ||
+		    (c->source == SOURCE_FILE) == (s->source == SOURCE_FILE)));
 }
 
 static void
@@ -147,6 +149,7 @@ service_push(struct sync *s, struct local *l, struct local_service *service)
 	struct push *p =
 	    push_new(s, kind, service->row.id, &service->mark, service->token);
 
+	p->is_of_file = service->source == SOURCE_FILE;
 	if (kind == PUSH_SERVICE_GONE) {
 		p->deregistration.service_id = p->id;
 		return (p);
@@ -163,6 +166,7 @@ check_push(struct sync *s, struct local *l, struct local_check *c)
 	struct push *p = push_new(s, kind, c->row.id, &c->mark, c->token);
 	const struct local_service *service = service_of(l, c);
 
+	p->is_of_file = c->source == SOURCE_FILE;
 	if (kind == PUSH_CHECK_GONE) {
 		p->deregistration.check_id = p->id;
 		return (p);

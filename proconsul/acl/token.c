@@ -97,9 +97,12 @@ static const char *
 agent_token_name(const char *type)
 {
 	if (strcmp(type, "default") == 0 || strcmp(type, "agent") == 0 ||
-	    strcmp(type, "replication") == 0)
+	    strcmp(type, "replication") == 0 || strcmp(type, "dns") == 0 ||
+	    strcmp(type, "config_file_service_registration") == 0)
 		return (type);
-	return (strcmp(type, "master") == 0 ? "agent_master" : NULL);
+	if (strcmp(type, "master") == 0 || strcmp(type, "recovery") == 0)
+		return ("agent_master");
+	return (NULL);
 }
 
 static int
@@ -218,7 +221,8 @@ ACL_COMMAND(acl_set_agent_token_run, NULL, set_agent_work,
     "acl set-agent-token [options] TYPE TOKEN",
     "Gives the agent a token: its secret, @FILE, or - for standard input. The "
     "type is default (for requests without a token, and DNS), agent (for its "
-    "own work), master (to manage this agent while no server answers) or "
+    "own work), recovery or master (to manage this agent while no server "
+    "answers), dns, config_file_service_registration or "
     "replication. Without acl.enable_token_persistence the token lasts until "
     "the next reload or restart.")
 /* clang-format on */
