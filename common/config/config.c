@@ -13,6 +13,7 @@
 #include "config_flags.h"
 #include "config_refuse.h"
 #include "config_sources.h"
+#include "config_today.h"
 #include "config_tree.h"
 #include "common/base/xmalloc.h"
 
@@ -35,7 +36,7 @@ keys_bind(struct config_sources *s, struct config *config, struct buf *why)
 		return (err);
 	}
 	type_copy(&config_keys_type, keys, &config->arena, &config->keys);
-	return (ERR_OK);
+	return (config_today_choose(s, config, why));
 }
 
 static void
@@ -129,7 +130,6 @@ config_new(void)
 	struct config *config = xcalloc(1, sizeof(*config));
 
 	arena_init(&config->arena);
-	config->version = PROCONSUL_VERSION;
 	return (config);
 }
 

@@ -240,10 +240,13 @@ families_build(
 		    "lan_ipv6", lan },
 		{ "advertise_addr_wan_ipv4", k->advertise_addr_wan_ipv4,
 		    AF_INET, "wan_ipv4", wan },
-		/* 1.8.7 has no key advertise_addr_wan_ipv6, and reads
-		 * advertise_addr_ipv6 for it. */
-		{ "advertise_addr_wan_ipv6", k->advertise_addr_ipv6, AF_INET6,
-		    "wan_ipv6", wan },
+		/* 1.8.7 lacks this key, and reads advertise_addr_ipv6 for it.
+		 */
+		{ "advertise_addr_wan_ipv6",
+		    k->advertise_addr_wan_ipv6.size > 0
+			? k->advertise_addr_wan_ipv6
+			: k->advertise_addr_ipv6,
+		    AF_INET6, "wan_ipv6", wan },
 	};
 	size_t i;
 	enum err err;
@@ -563,7 +566,6 @@ roles_build(struct build *b)
 {
 	struct config *c = b->config;
 
-	c->is_today = slice_starts_with(c->keys.consul_version, SLICE("1.22"));
 	c->is_server = c->keys.server;
 	c->has_bootstrap = c->keys.bootstrap;
 	c->bootstrap_expect = c->keys.bootstrap_expect;

@@ -10,7 +10,7 @@
 #include "config_changes.h"
 #include "config_docs.h"
 
-#define CHANGES_MAX 320 /* more than there are keys */
+#define CHANGES_MAX 400 /* more than there are keys */
 
 static const struct config_doc docs[] = {
 #define X(path, fate, daemons, text) { path, CONFIG_##fate, daemons },
@@ -339,6 +339,8 @@ derived_pin(const struct config *now, struct config *next)
 	PIN_TEXT(advertise_wan_address);
 	PIN_TEXT(serf_lan_address);
 	PIN_TEXT(serf_wan_address);
+	PIN(version);
+	PIN(is_today);
 	PIN(is_server);
 	PIN(is_dev);
 	PIN(is_bootstrap);

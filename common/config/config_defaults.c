@@ -36,6 +36,7 @@ const char config_defaults[] =
     "\"limits\":{\"http_max_conns_per_client\":200,"
     "\"http_request_memory\":67108864,"
     "\"https_handshake_timeout\":\"5s\",\"kv_max_value_size\":524288,"
+    "\"request_limits\":{\"read_rate\":-1,\"write_rate\":-1},"
     "\"rpc_handshake_timeout\":\"5s\",\"rpc_max_burst\":1000,"
     "\"rpc_max_conns_per_client\":100,\"rpc_rate\":-1,"
     "\"script_max_file_size\":1073741824,\"script_max_open_files\":4096,"

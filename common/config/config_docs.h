@@ -66,6 +66,8 @@
 	X("advertise_addr_ipv6", RESTART, ALL, "The same for IPv6, as the tagged address lan_ipv6.") \
 	X("advertise_addr_wan", RESTART, ALL, "Address that agents of other datacenters are told; advertise_addr by default.") \
 	X("advertise_addr_wan_ipv4", RESTART, ALL, "The same for IPv4, as the tagged address wan_ipv4.") \
+	X("advertise_addr_wan_ipv6", RESTART, ALL, "The same for IPv6, as the tagged address wan_ipv6; advertise_addr_ipv6 by default.") \
+	X("advertise_reconnect_timeout", RESTART, IN(gossipd), "How long other agents remember this client after it has failed, in place of their reconnect_timeout. Consul 1.8 ignores it. Not for servers.") \
 	X("ae_interval", NOTHING, 0, "Fixed at 1m.") \
 	X("alt_domain", RESTART, IN(dnsd), "A second domain that DNS answers for.") \
 	X("audit.enabled", NOTHING, 0, "Enterprise only.") \
@@ -96,6 +98,7 @@
 	X("auto_encrypt.dns_san", RESTART, ALL, "More DNS names of such a certificate.") \
 	X("auto_encrypt.ip_san", RESTART, ALL, "More IP addresses of such a certificate.") \
 	X("auto_encrypt.tls", RESTART, ALL, "This client asks the servers for its certificate.") \
+	X("auto_reload_config", RESTART, IN(catalogd), "Reload when a file of the configuration changes; they are read every two seconds. Changed files of TLS are loaded with or without this key.") \
 	X("autopilot.cleanup_dead_servers", RESTART, IN(catalogd), "The leader removes servers that failed. Like all keys of autopilot, only the value that a new cluster begins with.") \
 	X("autopilot.disable_upgrade_migration", NOTHING, 0, "Enterprise only.") \
 	X("autopilot.last_contact_threshold", RESTART, IN(catalogd), "A server that has not heard from the leader for so long is unhealthy.") \
@@ -141,6 +144,7 @@
 	X("disable_host_node_id", RESTART, LAUNCHER, "Make a random node ID; false derives it from the host.") \
 	X("disable_http_unprintable_char_filter", RESTART, IN(httpd), "Accept requests with unprintable characters in their path.") \
 	X("disable_keyring_file", RESTART, IN(gossipd), "Keep gossip keys in memory only.") \
+	X("disable_kv_key_validation", APPLIED, IN(httpd), "With consul_version 1.22, take keys with path escapes or with blanks at an end.") \
 	X("disable_link_local_checks", APPLIED, IN(healthd), "Keep checks, and requests of watches, away from link-local addresses, such as the metadata of a cloud's machines. Consul does not have it.") \
 	X("disable_remote_exec", RESTART, IN(healthd), "Do not run what consul exec asks for.") \
 	X("disable_update_check", NOTHING, 0, "This agent never calls out.") \
@@ -156,6 +160,7 @@
 	X("dns_config.node_ttl", APPLIED, IN(dnsd), "Time to live of answers about nodes.") \
 	X("dns_config.only_passing", APPLIED, IN(dnsd), "Leave out services with a warning.") \
 	X("dns_config.prefer_namespace", NOTHING, 0, "Enterprise only.") \
+	X("dns_config.recursor_strategy", APPLIED, IN(dnsd), "Order in which the recursors are asked: sequential, the default, or random.") \
 	X("dns_config.recursor_timeout", APPLIED, IN(dnsd), "How long a recursor may take.") \
 	X("dns_config.service_ttl", APPLIED, IN(dnsd), "Times to live of answers about services, by name; prefix* stands for many.") \
 	X("dns_config.soa.expire", APPLIED, IN(dnsd), "Seconds of the SOA record.") \
@@ -200,6 +205,9 @@
 	X("limits.http_request_memory", APPLIED, IN(httpd), "Bytes that open requests of HTTP and gRPC may hold; one address gets three quarters. At least 16 MiB. Consul does not have it.") \
 	X("limits.https_handshake_timeout", RESTART, IN(httpd), "How long a client of HTTPS may take for its handshake and the first byte of a request; 0 is no limit.") \
 	X("limits.kv_max_value_size", RESTART, IN(httpd), "Bytes of a value in the key/value store; at most 33554432.") \
+	X("limits.request_limits.mode", APPLIED, IN(catalogd), "What a server does with requests beyond read_rate and write_rate: nothing (disabled, the default), log them (permissive), or refuse them with 429 (enforcing). Raft, the renewal of sessions, views, the lookup of tokens, and the endpoints status and operator are never limited.") \
+	X("limits.request_limits.read_rate", APPLIED, IN(catalogd), "Reads a second that this server answers; negative, the default, is no limit.") \
+	X("limits.request_limits.write_rate", APPLIED, IN(catalogd), "Writes a second that this server takes as the leader; negative, the default, is no limit.") \
 	X("limits.rpc_handshake_timeout", RESTART, IN(raftd), "How long a new connection of another agent may take to send its first byte.") \
 	X("limits.rpc_max_burst", APPLIED, IN(catalogd), "Calls to servers in a burst before rpc_rate applies.") \
 	X("limits.rpc_max_conns_per_client", RESTART, IN(raftd), "Connections of other agents from one address at most.") \
@@ -306,6 +314,9 @@
 	X("tls_prefer_server_cipher_suites", APPLIED, IN(raftd) | IN(httpd), "Choose the cipher suite by the agent's order instead of the client's.") \
 	X("translate_wan_addrs", RESTART, IN(httpd) | IN(dnsd), "Answer with the wan address of nodes in other datacenters.") \
 	X("ui", RESTART, IN(httpd), "Serve the web page.") \
+	X("ui_config.content_path", RESTART, IN(httpd), "Newer name of ui_content_path.") \
+	X("ui_config.dir", RESTART, IN(httpd), "Newer name of ui_dir.") \
+	X("ui_config.enabled", RESTART, IN(httpd), "Newer name of ui.") \
 	X("ui_content_path", RESTART, IN(httpd), "Path of the web page.") \
 	X("ui_dir", RESTART, IN(httpd), "Directory with a web page of one's own.") \
 	X("unix_sockets.group", RESTART, IN(httpd), "Group of unix sockets, by number.") \

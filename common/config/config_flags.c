@@ -17,6 +17,8 @@
 	    "Network (CIDR) whose clients may call endpoints that write. May be given several times; by default all may.") \
 	X(TEXT, "alt-domain", "alt_domain", "value", \
 	    "A second domain that DNS answers for.") \
+	X(BOOL, "auto-reload-config", "auto_reload_config", "", \
+	    "Reload when a configuration file changes.") \
 	X(TEXT, "bind", "bind_addr", "value", \
 	    "Address on which other agents of the cluster reach this one.") \
 	X(BOOL, "bootstrap", "bootstrap", "", \
@@ -97,6 +99,8 @@
 	    "Version of the gossip protocol to speak.") \
 	X(INT,  "raft-protocol", "raft_protocol", "value", \
 	    "Version of the Raft protocol to speak.") \
+	X(BOOL, "read-replica", "non_voting_server", "", \
+	    "(Enterprise-only) Newer name of -non-voting-server.") \
 	X(LIST, "recursor", "recursors", "value", \
 	    "DNS server to ask about names of other domains. May be given several times.") \
 	X(BOOL, "rejoin", "rejoin_after_leave", "", \

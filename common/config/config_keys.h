@@ -168,6 +168,7 @@
 	F(DURATION, _, node_ttl, "node_ttl", 0, 0) \
 	F(BOOL, _, only_passing, "only_passing", 0, 0) \
 	F(BOOL, _, prefer_namespace, "prefer_namespace", 0, 0) \
+	F(STR, _, recursor_strategy, "recursor_strategy", 0, 0) \
 	F(DURATION, _, recursor_timeout, "recursor_timeout", 0, 0) \
 	F(MAP_STR, _, service_ttl, "service_ttl", 0, 0) /* durations */ \
 	F(STRUCT, soa_keys, soa, "soa", 0, 0) \
@@ -198,11 +199,17 @@
 	F(MAP_STR, _, response_headers, "response_headers", 0, 0) \
 	F(BOOL, _, use_cache, "use_cache", 0, 0)
 
+#define REQUEST_LIMITS_KEYS(F) \
+	F(STR, _, mode, "mode", 0, 0) \
+	F(FLOAT, _, read_rate, "read_rate", 0, 0) \
+	F(FLOAT, _, write_rate, "write_rate", 0, 0)
+
 #define LIMITS_KEYS(F) \
 	F(INT, _, http_max_conns_per_client, "http_max_conns_per_client", 0, 0) \
 	F(U64, _, http_request_memory, "http_request_memory", 0, 0) /* ours */ \
 	F(DURATION, _, https_handshake_timeout, "https_handshake_timeout", 0, 0) \
 	F(U64, _, kv_max_value_size, "kv_max_value_size", 0, 0) \
+	F(STRUCT, request_limits_keys, request_limits, "request_limits", 0, 0) \
 	F(DURATION, _, rpc_handshake_timeout, "rpc_handshake_timeout", 0, 0) \
 	F(INT, _, rpc_max_burst, "rpc_max_burst", 0, 0) \
 	F(INT, _, rpc_max_conns_per_client, "rpc_max_conns_per_client", 0, 0) \
@@ -264,6 +271,12 @@
 	F(STR, _, statsd_address, "statsd_address", 0, 0) \
 	F(STR, _, statsite_address, "statsite_address", 0, 0)
 
+/* Today's names of ui, ui_content_path and ui_dir, which code reads. */
+#define UI_CONFIG_KEYS(F) \
+	F(STR, _, content_path, "content_path", 0, 0) \
+	F(STR, _, dir, "dir", 0, 0) \
+	F(BOOL, _, enabled, "enabled", 0, 0)
+
 #define UNIX_SOCKETS_KEYS(F) \
 	F(STR, _, group, "group", 0, 0) \
 	F(STR, _, mode, "mode", 0, 0) \
@@ -289,11 +302,14 @@
 	F(STR, _, advertise_addr_ipv6, "advertise_addr_ipv6", 0, 0) \
 	F(STR, _, advertise_addr_wan, "advertise_addr_wan", 0, 0) \
 	F(STR, _, advertise_addr_wan_ipv4, "advertise_addr_wan_ipv4", 0, 0) \
+	F(STR, _, advertise_addr_wan_ipv6, "advertise_addr_wan_ipv6", 0, 0) \
+	F(DURATION, _, advertise_reconnect_timeout, "advertise_reconnect_timeout", 0, 0) \
 	F(STR, _, ae_interval, "ae_interval", 0, 0) \
 	F(STR, _, alt_domain, "alt_domain", 0, 0) \
 	F(STRUCT, audit_keys, audit, "audit", 0, 0) \
 	F(STRUCT, auto_config_keys, auto_config, "auto_config", 0, 0) \
 	F(STRUCT, auto_encrypt_keys, auto_encrypt, "auto_encrypt", 0, 0) \
+	F(BOOL, _, auto_reload_config, "auto_reload_config", 0, 0) \
 	F(STRUCT, autopilot_keys, autopilot, "autopilot", 0, 0) \
 	F(STR, _, bind_addr, "bind_addr", 0, 0) \
 	F(BOOL, _, bootstrap, "bootstrap", 0, 0) \
@@ -321,6 +337,7 @@
 	F(BOOL, _, disable_host_node_id, "disable_host_node_id", 0, 0) \
 	F(BOOL, _, disable_http_unprintable_char_filter, "disable_http_unprintable_char_filter", 0, 0) \
 	F(BOOL, _, disable_keyring_file, "disable_keyring_file", 0, 0) \
+	F(BOOL, _, disable_kv_key_validation, "disable_kv_key_validation", 0, 0) \
 	F(BOOL, _, disable_link_local_checks, "disable_link_local_checks", 0, 0) /* ours */ \
 	F(BOOL, _, disable_remote_exec, "disable_remote_exec", 0, 0) \
 	F(BOOL, _, disable_update_check, "disable_update_check", 0, 0) \
@@ -407,6 +424,7 @@
 	F(BOOL, _, tls_prefer_server_cipher_suites, "tls_prefer_server_cipher_suites", 0, 0) \
 	F(BOOL, _, translate_wan_addrs, "translate_wan_addrs", 0, 0) \
 	F(BOOL, _, ui, "ui", 0, 0) \
+	F(STRUCT, ui_config_keys, ui_config, "ui_config", 0, 0) \
 	F(STR, _, ui_content_path, "ui_content_path", 0, 0) \
 	F(STR, _, ui_dir, "ui_dir", 0, 0) \
 	F(STRUCT, unix_sockets_keys, unix_sockets, "unix_sockets", 0, 0) \
@@ -564,11 +582,13 @@
 	X(history_keys, HISTORY_KEYS) \
 	X(views_keys, VIEWS_KEYS) \
 	X(http_config_keys, HTTP_CONFIG_KEYS) \
+	X(request_limits_keys, REQUEST_LIMITS_KEYS) \
 	X(limits_keys, LIMITS_KEYS) \
 	X(performance_keys, PERFORMANCE_KEYS) \
 	X(ports_keys, PORTS_KEYS) \
 	X(segment_keys, SEGMENT_KEYS) \
 	X(telemetry_keys, TELEMETRY_KEYS) \
+	X(ui_config_keys, UI_CONFIG_KEYS) \
 	X(unix_sockets_keys, UNIX_SOCKETS_KEYS) \
 	X(config_keys, CONFIG_KEYS)
 /* clang-format on */

@@ -1,7 +1,7 @@
 /*
  * Checks one source of configuration against the table of keys. All type errors
  * are reported together, in mapstructure's words; if there are none, unknown
- * keys are.
+ * keys are. The table of newer.h decides about keys of today's Consul.
  *
  * Source  docs/consul/config.md 1; the cases of tests/common/config_cases.txt
  *         were answered by the real 1.8.7
@@ -12,6 +12,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "common/codec/newer.h"
 #include "common/codec/type_shape.h"
 #include "config_errors.h"
 #include "config_keys.h"
@@ -27,7 +28,8 @@ struct path {
 struct reading {
 	struct arena *arena;
 	struct slice_list mistakes;
-	struct slice_list unknown;
+	struct slice_list unknown; /* and refused */
+	struct slice_list *inert;  /* lent, or NULL */
 };
 
 /* Keys that are read under another name, or not at all (NULL). */
@@ -52,15 +54,6 @@ static const struct {
 	{ &config_check_type_type, "serviceid", NULL },
 	{ &config_check_type_type, "service_id", NULL },
 	{ &config_check_type_type, "token", NULL },
-};
-
-/* Keys that Consul got after 1.8, and how to say the same here. */
-static const struct {
-	const char *path, *instead;
-} newer[] = {
-	{ "ports.grpc_tls", "ports.grpc" },
-	{ "tls", "ca_file, cert_file, key_file and verify_outgoing" },
-	{ "ui_config", "ui = true, ui_dir and ui_content_path" },
 };
 
 #define COUNT_OF(a) (sizeof(a) / sizeof((a)[0]))
@@ -336,22 +329,72 @@ key_is_alias(const struct type *type, struct slice key)
 	return (false);
 }
 
+/* Appends the owner that newer_rows.h has for the keys of a stanza. That of a
+ * service or a check is the same wherever it is defined. */
 static void
-unknown_add(struct reading *r, const struct path *path, struct slice key)
+put_owner(struct buf *out, const struct path *path)
 {
-	static const char before[] = "invalid config key ";
-	struct path at = { path, key, false };
+	if (path == NULL)
+		return;
+	if (path->is_element) {
+		put_owner(out, path->parent);
+	} else if (slice_is(path->name, "check") ||
+		   slice_is(path->name, "checks")) {
+		buf_put_text(out, "check");
+	} else if (slice_is(path->name, "services") ||
+		   slice_is(path->name, "sidecar_service")) {
+		buf_put_text(out, "service");
+	} else {
+		put_owner(out, path->parent);
+		buf_printf(out, "%s%.*s", out->size > 0 ? "." : "",
+		    SLICE_ARGS(path->name));
+	}
+}
+
+/* Notes a key once, and never its value, which may be a secret. */
+static void
+inert_add(struct reading *r, const struct newer *row)
+{
 	struct buf text = { 0 };
 
-	buf_put_text(&text, before);
-	put_path(&text, &at);
-	for (size_t i = 0; i < COUNT_OF(newer); i++) {
-		if (strcmp(buf_text(&text) + strlen(before), newer[i].path) ==
-		    0)
-			buf_printf(&text, ": newer than Consul 1.8, use %s",
-			    newer[i].instead);
+	if (r->inert == NULL)
+		return;
+	buf_printf(&text, "%s%s%s (Consul %s) is accepted without effect: %s",
+	    row->owner, row->owner[0] != '\0' ? "." : "", row->name, row->since,
+	    row->note);
+	for (size_t i = 0; i < r->inert->count; i++) {
+		if (slice_equal(r->inert->items[i], buf_slice(&text))) {
+			buf_deinit(&text);
+			return;
+		}
 	}
-	list_add(r, &r->unknown, &text);
+	list_add(r, r->inert, &text);
+}
+
+static void
+unknown_add(
+    struct reading *r, const struct path *path, const struct json *value)
+{
+	struct path at = { path, value->key, false };
+	struct buf text = { 0 }, owner = { 0 };
+	const struct newer *row;
+
+	put_owner(&owner, path);
+	row = newer_find(NEWER_KEY, buf_text(&owner), value->key);
+	buf_deinit(&owner);
+	if (row == NULL || row->fate == NEWER_BUILT) {
+		buf_put_text(&text, "invalid config key ");
+		put_path(&text, &at);
+	} else if (row->fate == NEWER_REFUSED) {
+		put_path(&text, path);
+		buf_put_text(&text, path != NULL ? "." : "");
+		if (newer_accept(row, value, &text))
+			buf_deinit(&text);
+	} else if (newer_is_asked(row, value)) {
+		inert_add(r, row);
+	}
+	if (text.size > 0)
+		list_add(r, &r->unknown, &text);
 }
 
 /* Reports the keys without a row. `was_taken` has an entry for each child of
@@ -365,7 +408,7 @@ unknown_collect(struct reading *r, const struct path *path,
 
 	for (child = object->first; child != NULL; child = child->next, i++) {
 		if (!was_taken[i] && !key_is_alias(type, child->key))
-			unknown_add(r, path, child->key);
+			unknown_add(r, path, child);
 	}
 }
 
@@ -478,9 +521,10 @@ compare_texts(const void *a, const void *b)
 
 enum err
 config_tree_read(const struct json *tree, const struct type *type,
-    struct arena *arena, struct json **out, struct buf *why)
+    struct arena *arena, struct slice_list *inert, struct json **out,
+    struct buf *why)
 {
-	struct reading r = { .arena = arena };
+	struct reading r = { .arena = arena, .inert = inert };
 	struct config_errors unknown = { 0 };
 	struct json *read;
 	size_t i, n;

@@ -19,6 +19,7 @@
 #include "config_keys.h"
 #include "config_secrets.h"
 #include "config_sources.h"
+#include "config_today.h"
 #include "config_tree.h"
 #include "hcl.h"
 
@@ -127,12 +128,14 @@ source_read(struct config_sources *s, const char *name, enum format format,
 			  : text_parse(text, &s->arena, &raw, &reason);
 	if (err == ERR_OK)
 		err = config_tree_read(
-		    raw, &config_keys_type, &s->arena, out, &reason);
+		    raw, &config_keys_type, &s->arena, &s->inert, out, &reason);
 	if (err != ERR_OK)
 		buf_printf(
 		    why, "failed to parse %s: %s", name, buf_text(&reason));
-	else
+	if (err == ERR_OK) {
 		config_definitions_gather(*out, &s->arena);
+		config_today_rename(*out, &s->arena);
+	}
 	buf_deinit(&reason);
 	return (err);
 }
@@ -262,19 +265,30 @@ copy_put(struct buf *copy, struct slice part)
 	buf_put_slice(copy, part);
 }
 
+/* The last two words are in keys without effect, which a tree lacks. */
+static bool
+may_hold_secrets(const char *text)
+{
+	static const char words[][16] = { "token", "ca_config", "add_headers",
+		"client_secret" };
+
+	for (size_t i = 0; i < sizeof(words) / sizeof(*words); i++)
+		if (strcasestr(text, words[i]) != NULL)
+			return (true);
+	return (false);
+}
+
 /* Appends a file to the copy: its path and text or, if it may hold secrets, an
  * empty path and its tree. */
 static enum err
 copy_add(struct config_sources *s, const char *path, const char *format,
     struct slice text, struct buf *why)
 {
-	const char *words = arena_text(&s->arena, text);
 	struct json *tree;
 	enum err err;
 
 	if (s->copy_for == DAEMON_COUNT ||
-	    (strcasestr(words, "token") == NULL &&
-		strcasestr(words, "ca_config") == NULL)) {
+	    !may_hold_secrets(arena_text(&s->arena, text))) {
 		copy_put(s->copy_to, slice_of_text(path));
 		copy_put(s->copy_to, text);
 		return (ERR_OK);
@@ -481,6 +495,8 @@ config_sources_read(
 		return (err);
 	s->set = trees_merge(s, s->trees, s->tree_count);
 	s->merged = merge(s, s->merged, s->set);
+	for (size_t i = 0; i < s->inert.count; i++)
+		config_sources_warn(s, "%.*s", SLICE_ARGS(s->inert.items[i]));
 	return (ERR_OK);
 }
 

@@ -17,6 +17,7 @@ struct config_sources {
 	struct json *set;    /* all trees merged */
 	struct json *merged; /* `set` merged over the defaults */
 	struct slice_list warnings;
+	struct slice_list inert;  /* warnings of newer keys without effect */
 	struct slice hidden_keys; /* a warning of unread keys, or empty */
 	const struct slice *copy; /* lent; copy of the files; NULL: read them */
 	struct buf *copy_to;	  /* lent; NULL unless files are copied */

@@ -11,12 +11,15 @@
 #define COMMON_CONFIG_TREE_H
 
 #include "common/codec/json.h"
+#include "common/codec/type.h"
 
 /* Reads one source: keys get their canonical names, nulls are dropped, and
  * one-element lists are replaced by the element where a single value is
- * expected. `why` gets the text behind "failed to parse FILE: ". */
+ * expected. `why` gets the text behind "failed to parse FILE: ". Newer keys
+ * without effect are dropped, and each gets a line in *inert, which may be
+ * NULL. */
 MUST_CHECK enum err config_tree_read(const struct json *, const struct type *,
-    struct arena *, struct json **, struct buf *why);
+    struct arena *, struct slice_list *inert, struct json **, struct buf *why);
 
 /* Merges `over` into a copy of `base`: scalars are replaced, lists appended,
  * maps and stanzas merged key by key. Both were read by config_tree_read. */

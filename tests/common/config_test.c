@@ -550,15 +550,6 @@ test_node_id(void)
 	buf_deinit(&why);
 }
 
-static void
-test_newer_keys(void)
-{
-	CHECK(fails_with("-dev -hcl=ui_config{enabled=true}",
-	    "failed to parse flags-0.hcl: 1 error occurred:\n\t* invalid "
-	    "config key ui_config: newer than Consul 1.8, use ui = true, "
-	    "ui_dir and ui_content_path\n\n"));
-}
-
 /* A block of HCL may have as many keys as an object of JSON. */
 static void
 test_many_keys(void)
@@ -662,7 +653,6 @@ main(void)
 	RUN(test_connect);
 	RUN(test_recursors);
 	RUN(test_node_id);
-	RUN(test_newer_keys);
 	RUN(test_many_keys);
 	RUN(test_many_files);
 	RUN(test_cut);

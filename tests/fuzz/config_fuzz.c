@@ -21,8 +21,8 @@ tree_of(struct slice text, struct arena *arena)
 	struct buf reason = { 0 };
 
 	if (json_parse(text, arena, &raw, NULL, why) == ERR_OK &&
-	    config_tree_read(raw, &config_keys_type, arena, &tree, &reason) !=
-		ERR_OK)
+	    config_tree_read(
+		raw, &config_keys_type, arena, NULL, &tree, &reason) != ERR_OK)
 		tree = NULL;
 	if (tree != NULL)
 		config_definitions_gather(tree, arena);

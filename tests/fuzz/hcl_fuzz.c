@@ -40,8 +40,8 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		assert(why[0] != '\0' && strlen(why) < sizeof(why));
 	} else {
 		check(tree);
-		if (config_tree_read(tree, &config_keys_type, &arena, &read,
-			&reason) == ERR_OK)
+		if (config_tree_read(tree, &config_keys_type, &arena, NULL,
+			&read, &reason) == ERR_OK)
 			check(config_tree_merge(
 			    read, read, &config_keys_type, &arena));
 	}
