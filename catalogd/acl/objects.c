@@ -162,6 +162,9 @@ policy_prepare(struct draft *d)
 	const struct acl_policy *policy = &d->new.policy;
 	enum rules_syntax syntax =
 	    policy->syntax == RULES_LEGACY ? RULES_LEGACY : RULES_CURRENT;
+	bool has_new_rules = syntax == RULES_CURRENT &&
+			     (d->old == NULL || !slice_equal(policy->rules,
+						    d->old->policy.rules));
 	struct buf why = { 0 };
 
 	if (!name_is_valid(d) || !id_prepare(d) || !name_is_free(d))
@@ -170,7 +173,9 @@ policy_prepare(struct draft *d)
 		return (ACL_REFUSE(d->call, "Invalid rules version: %lld",
 		    (long long)policy->syntax));
 	if (acl_management_check(policy, &why) != ERR_OK ||
-	    rules_check(policy->rules, syntax, &why) != ERR_OK)
+	    (has_new_rules
+		    ? rules_check_new(policy->rules, &why)
+		    : rules_check(policy->rules, syntax, &why)) != ERR_OK)
 		return (ACL_REFUSE(d->call, "%s", text_keep(d->call, &why)));
 	buf_deinit(&why);
 	return (true);

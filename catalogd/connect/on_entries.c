@@ -42,7 +42,8 @@ rule_entry_write(struct catalogd *c, struct call *call, const void *request)
 
 	if (kind == ENTRY_PROXY_DEFAULTS || kind == ENTRY_INGRESS ||
 	    kind == ENTRY_TERMINATING)
-		return (rule_operator_write(c, call, request));
+		return (
+		    judge_needs(call, RESOURCE_MESH, SLICE(""), ACCESS_WRITE));
 	if (!judge_needs(call, RESOURCE_SERVICE, q->entry.name, ACCESS_WRITE))
 		return (false);
 	related = entry_related(&q->entry, &call->arena);

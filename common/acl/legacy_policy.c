@@ -4,7 +4,7 @@
 #include "common/codec/msgpack.h"
 #include "legacy_policy.h"
 
-#define LISTED_COUNT RESOURCE_INTENTION /* intentions are part of services */
+#define LISTED_COUNT RESOURCE_MESH /* the rest follow operator or services */
 
 static const struct {
 	const char *key;

@@ -208,15 +208,23 @@ find_named(
 	return (node);
 }
 
+static const struct tree *
+tree_of(const struct rights *rights, enum resource resource)
+{
+	assert(resource < RESOURCE_COUNT);
+	if ((resource == RESOURCE_MESH || resource == RESOURCE_PEERING) &&
+	    rights->trees[resource].count == 0)
+		resource = RESOURCE_OPERATOR;
+	return (&rights->trees[resource]);
+}
+
 /* Returns the node that decides, or NULL if the default does. */
 static const struct node *
 find(const struct rights *rights, enum resource resource, struct slice name,
     enum access access)
 {
-	const struct tree *tree;
+	const struct tree *tree = tree_of(rights, resource);
 
-	assert(resource < RESOURCE_COUNT);
-	tree = &rights->trees[resource];
 	if (!resource_has_names(resource))
 		return (tree->root);
 	if (access == ACCESS_WRITE_PREFIX)
@@ -252,7 +260,7 @@ rights_allow_prefix(const struct rights *rights, enum resource resource,
     struct slice prefix, enum access access)
 {
 	const struct node *node =
-	    find_lacking(&rights->trees[resource], resource, prefix, access);
+	    find_lacking(tree_of(rights, resource), resource, prefix, access);
 
 	return (node == NULL ? default_allows(rights, resource)
 			     : suffices(node_grant(node, resource), access));
@@ -262,7 +270,7 @@ bool
 rights_allow_all(
     const struct rights *rights, enum resource resource, enum access access)
 {
-	const struct tree *tree = &rights->trees[resource];
+	const struct tree *tree = tree_of(rights, resource);
 
 	if (tree->count > 0 && !suffices(tree->least, access))
 		return (false);

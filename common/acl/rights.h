@@ -53,7 +53,7 @@ struct rights *rights_of_default(enum rights_default);
 struct rights *rights_hold(struct rights *); /* returns its argument */
 void rights_release(struct rights *);	     /* both accept NULL */
 
-/* The name is ignored for acl, keyring and operator. For intentions, "*" asks
+/* The name is ignored if the resource has none. For intentions, "*" asks
  * to read any or to write all. Rules for nodes, services, sessions and queries
  * grant only to the name as it is written, but restrict it in any case. */
 bool rights_allow(

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "common/codec/newer.h"
 #include "common/config/hcl_node.h"
 #include "rules.h"
 
@@ -26,6 +27,8 @@ static const struct {
 	[RESOURCE_QUERY]     = { "query",   "PreparedQueryRule{Prefix" },
 	[RESOURCE_KEYRING]   = { "keyring" },
 	[RESOURCE_OPERATOR]  = { "operator" },
+	[RESOURCE_MESH]      = { "mesh" },
+	[RESOURCE_PEERING]   = { "peering" },
 	[RESOURCE_INTENTION] = { "intention", "" },
 };
 
@@ -50,6 +53,7 @@ struct reading {
 	struct buf rules; /* of struct rule */
 	char bad_shape[JSON_WHY_MAX];
 	struct buf bad_word; /* the first; counts if all shapes are good */
+	struct buf skipped;  /* why a new policy is refused */
 };
 
 const char *
@@ -274,6 +278,48 @@ kind_read(struct reading *r, const char *suffix, bool is_prefix)
 	return (err);
 }
 
+/* Read the rule for mesh or peering. Returns false if it is malformed, which
+ * must not keep a stored policy from loading. */
+static bool
+newer_read(struct reading *r, enum resource resource)
+{
+	struct rule rule = { .resource = resource, .name = SLICE("") };
+	struct slice word = SLICE("");
+
+	if (text_read(r, r->root, "root", resource_word(resource), &word) !=
+	    ERR_OK)
+		return (false);
+	rule.access = access_of_word(word);
+	if (rule.access != ACCESS_DENY &&
+	    !access_applies(rule.access, resource))
+		return (word.size == 0);
+	buf_put(&r->rules, &rule, sizeof(rule));
+	return (true);
+}
+
+/* Note the first newer rule that has no effect. */
+static void
+newer_all_read(struct reading *r)
+{
+	for (enum resource i = RESOURCE_MESH; i <= RESOURCE_PEERING; i++)
+		if (!newer_read(r, i) && r->skipped.size == 0)
+			buf_printf(&r->skipped,
+			    "Invalid %s policy: write %s = \"read\", \"write\" "
+			    "or \"deny\"",
+			    resource_word(i), resource_word(i));
+	for (const struct hcl_item *i = r->root;
+	     i != NULL && r->skipped.size == 0; i = i->next) {
+		const struct newer *row =
+		    newer_find(NEWER_RULE, "", i->keys[0]);
+
+		if (row != NULL && row->fate == NEWER_REFUSED)
+			(void)newer_accept(row,
+			    &(struct json){
+				.kind = JSON_BOOL, .boolean = true },
+			    &r->skipped);
+	}
+}
+
 static enum err
 all_read(struct reading *r, struct slice text, bool is_legacy)
 {
@@ -289,6 +335,8 @@ all_read(struct reading *r, struct slice text, bool is_legacy)
 		    resource_has_names(r->resource))
 			err = kind_read(r, "_prefix", true);
 	}
+	if (err == ERR_OK && !is_legacy)
+		newer_all_read(r);
 	return (err);
 }
 
@@ -305,9 +353,9 @@ rules_keep(const struct buf *list, struct arena *arena)
 	return (rules);
 }
 
-enum err
-rules_parse(struct slice text, enum rules_syntax syntax, struct arena *arena,
-    struct rules *out, struct buf *why)
+static enum err
+parse(struct slice text, enum rules_syntax syntax, bool is_new,
+    struct arena *arena, struct rules *out, struct buf *why)
 {
 	struct arena tree = { 0 };
 	struct reading r = { .arena = &tree };
@@ -318,13 +366,24 @@ rules_parse(struct slice text, enum rules_syntax syntax, struct arena *arena,
 	} else if (r.bad_word.size > 0) {
 		buf_put_slice(why, buf_slice(&r.bad_word));
 		err = ERR_INVALID;
+	} else if (is_new && r.skipped.size > 0) {
+		buf_put_slice(why, buf_slice(&r.skipped));
+		err = ERR_INVALID;
 	} else {
 		*out = rules_keep(&r.rules, arena);
 	}
+	buf_deinit(&r.skipped);
 	buf_deinit(&r.bad_word);
 	buf_deinit(&r.rules);
 	arena_deinit(&tree);
 	return (err);
+}
+
+enum err
+rules_parse(struct slice text, enum rules_syntax syntax, struct arena *arena,
+    struct rules *out, struct buf *why)
+{
+	return (parse(text, syntax, false, arena, out, why));
 }
 
 enum err
@@ -336,6 +395,34 @@ rules_check(struct slice text, enum rules_syntax syntax, struct buf *why)
 
 	arena_deinit(&arena);
 	return (err);
+}
+
+enum err
+rules_check_new(struct slice text, struct buf *why)
+{
+	struct arena arena = { 0 };
+	struct rules rules;
+	enum err err = parse(text, RULES_CURRENT, true, &arena, &rules, why);
+
+	arena_deinit(&arena);
+	return (err);
+}
+
+const char *
+rules_find_newer(struct slice text)
+{
+	struct arena arena = { 0 };
+	struct buf why = { 0 };
+	const char *word = NULL;
+	struct rules rules;
+
+	if (rules_parse(text, RULES_CURRENT, &arena, &rules, &why) == ERR_OK)
+		for (size_t i = 0; i < rules.count && word == NULL; i++)
+			if (rules.items[i].resource >= RESOURCE_MESH)
+				word = resource_word(rules.items[i].resource);
+	buf_deinit(&why);
+	arena_deinit(&arena);
+	return (word);
 }
 
 void

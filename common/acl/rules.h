@@ -25,6 +25,9 @@ enum resource {
 	RESOURCE_QUERY,
 	RESOURCE_KEYRING,
 	RESOURCE_OPERATOR,
+	RESOURCE_MESH, /* without a rule of their own, these two follow operator
+			*/
+	RESOURCE_PEERING,
 	RESOURCE_INTENTION, /* follows from the rules of services */
 	RESOURCE_COUNT,
 };
@@ -49,7 +52,7 @@ enum rules_syntax {
 struct rule {
 	enum resource resource;
 	bool is_prefix;
-	struct slice name; /* empty for acl, keyring and operator */
+	struct slice name; /* empty if the resource has no names */
 	enum access access;
 	enum access intentions; /* services only */
 };
@@ -61,9 +64,9 @@ struct rules {
 
 const char *resource_word(enum resource);     /* "service" */
 enum resource resource_of_word(struct slice); /* or RESOURCE_COUNT */
-bool resource_has_names(enum resource);	  /* all but acl, keyring, operator */
-const char *access_word(enum access);	  /* "write-prefix"; "" for none */
-enum access access_of_word(struct slice); /* or ACCESS_NONE */
+bool resource_has_names(enum resource);	      /* key has, operator has not */
+const char *access_word(enum access);	      /* "write-prefix"; "" for none */
+enum access access_of_word(struct slice);     /* or ACCESS_NONE */
 /* Returns true if a caller can ask for this access to the resource. */
 bool access_applies(enum access, enum resource);
 /* The same for the words of a request. */
@@ -76,6 +79,12 @@ MUST_CHECK enum err rules_parse(struct slice text, enum rules_syntax,
 /* Like rules_parse(), for callers that need only the verdict. */
 MUST_CHECK enum err rules_check(
     struct slice text, enum rules_syntax, struct buf *why);
+/* Like rules_check() for the current syntax, but also refuses the newer rules
+ * that rules_parse() skips, as it must in policies that are stored. */
+MUST_CHECK enum err rules_check_new(struct slice text, struct buf *why);
+/* Returns the word of a resource in these rules that Consul 1.8.7 ignores, or
+ * NULL. */
+const char *rules_find_newer(struct slice text);
 /* Append a rule as one line of HCL: `key_prefix "a" { policy = "read" }`. */
 void rule_print(struct buf *out, const struct rule *);
 

@@ -157,6 +157,14 @@ ROW(KEY, "acl.tokens", "agent_recovery", "1.11", BUILT, "")
 ROW(KEY, "acl.tokens", "config_file_service_registration", "1.15", BUILT, "")
 ROW(KEY, "acl.tokens", "dns", "1.17", BUILT, "")
 ROW(KEY, "acl.tokens", "initial_management", "1.11", BUILT, "")
+ROW(RULE, "", "identity", "1.17", REFUSED, "workload identities, a preview feature")
+ROW(RULE, "", "identity_prefix", "1.17", REFUSED, "workload identities, a preview feature")
+ROW(RULE, "", "mesh", "1.11", BUILT, "without it, operator decides")
+ROW(RULE, "", "namespace", "1.7", REFUSED, "namespaces, an Enterprise feature")
+ROW(RULE, "", "namespace_prefix", "1.7", REFUSED, "namespaces, an Enterprise feature")
+ROW(RULE, "", "partition", "1.11", REFUSED, "admin partitions, an Enterprise feature")
+ROW(RULE, "", "partition_prefix", "1.11", REFUSED, "admin partitions, an Enterprise feature")
+ROW(RULE, "", "peering", "1.13", BUILT, "without it, operator decides")
 
 /* --- Intentions and configuration entries. --- */
 

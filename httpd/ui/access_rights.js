@@ -9,7 +9,7 @@ const SHOWN_MAX = 200; // rules of one source
 const PRINTED_RULE = /^([a-z]+)(_prefix)? (?:(".*") \{ (.*) \}|(=.*))$/s;
 
 export const NAMED = ["key", "service", "node", "agent", "session", "event", "query"];
-export const NAMELESS = ["operator", "keyring", "acl"];
+export const NAMELESS = ["operator", "mesh", "peering", "keyring", "acl"];
 
 const ACCESS = {
 	read: t("read", "读"),

@@ -42,8 +42,8 @@ name_right(const struct run *run, struct request *request)
 	if (resource == RESOURCE_COUNT)
 		return (say_error(
 		    "Unknown resource \"%s\": use acl, agent, "
-		    "event, intention, key, keyring, node, operator, query, "
-		    "service or session",
+		    "event, intention, key, keyring, mesh, node, operator, "
+		    "peering, query, service or session",
 		    word));
 	has_name = resource_has_names(resource);
 	if (run->argc != (has_name ? 4 : 3))

@@ -123,7 +123,7 @@ void
 rules_warn(struct slice text, struct arena *arena)
 {
 	struct buf refusal = { 0 };
-	enum err err = rules_check(text, RULES_CURRENT, &refusal);
+	enum err err = rules_check_new(text, &refusal);
 	char why[JSON_WHY_MAX];
 	struct hcl_item *items;
 	struct json *tree;

@@ -168,8 +168,9 @@ setup_rules_deny_rest(struct run *run, const char *rules)
 
 	if (rules == NULL || (rights = compile(run, rules)) == NULL)
 		return (NULL);
-	/* No default grants acl, and intentions follow their services. */
-	for (all.resource = RESOURCE_AGENT; all.resource < RESOURCE_INTENTION;
+	/* No default grants acl, and the resources after operator follow
+	 * others. */
+	for (all.resource = RESOURCE_AGENT; all.resource <= RESOURCE_OPERATOR;
 	     all.resource++) {
 		if (rights_explain(rights, all.resource, sample_name(run, &all),
 			ACCESS_READ) == NULL)

@@ -11,7 +11,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 static void
 name_try(const struct rights *sent, const struct rights *got, struct slice name)
 {
-	for (enum resource r = 0; r < RESOURCE_INTENTION; r++)
+	for (enum resource r = 0; r < RESOURCE_MESH; r++)
 		for (enum access a = ACCESS_READ; a <= ACCESS_WRITE; a++)
 			if (access_applies(a, r) &&
 			    rights_allow(got, r, name, a))
