@@ -57,7 +57,7 @@ server_tags_add(
 		tag_add_text(tags, "nonvoter", "1");
 	tag_add_number(tags, "port", c->server_port, arena);
 	tag_add_text(tags, "raft_vsn", "3");
-	if (tls_has_authorities(&c->keys))
+	if (tls_has_authorities(&c->tls[TLS_RPC]))
 		tag_add_text(tags, "use_tls", "1");
 	if (!is_wan && c->serf_wan_port > 0)
 		tag_add_number(tags, "wan_join_port", c->serf_wan_port, arena);

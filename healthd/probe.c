@@ -84,10 +84,10 @@ run_send(const struct healthd *h, struct helper *helper,
 
 	if (keys->enable_agent_tls_for_checks && helper == h->probes &&
 	    (request.check.http.size > 0 || request.check.grpc_use_tls)) {
-		configuration_paths_put(keys, &paths);
+		configuration_paths_put(&config->tls[TLS_RPC], &paths);
 		request.input = buf_slice(&h->daemon->certificates.merged);
 		request.tls_paths = buf_slice(&paths);
-		request.tls_ciphers = keys->tls_cipher_suites;
+		request.tls_ciphers = config->tls[TLS_RPC].tls_cipher_suites;
 		request.tls_name = keys->server_name.size > 0
 				       ? keys->server_name
 				       : slice_of_text(config->node_name);

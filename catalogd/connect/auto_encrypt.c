@@ -50,7 +50,7 @@ untold_tell(struct auto_encrypt *a)
 	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++) {
 		if ((a->untold & FROM_BIT(id)) == 0)
 			continue;
-		if (!tls_is_used_by(&d->config->keys, id) ||
+		if (tls_uses_of(d->config, id) == 0 ||
 		    edge_notify(d->edges[id], METHOD_Edge_Issued,
 			&edge_issued_type, &a->issued) != ERR_FULL)
 			a->untold &= ~FROM_BIT(id);

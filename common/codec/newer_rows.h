@@ -52,6 +52,12 @@ ROW(COMMAND, "agent", "-auto-reload-config", "1.12", BUILT, "")
 ROW(COMMAND, "agent", "-read-replica", "1.9.1", INERT, "only Enterprise has servers without a vote")
 
 /* --- Keys of TLS and gRPC. --- */
+ROW(KEY, "", "tls", "1.12", BUILT, "defaults, grpc, https and internal_rpc; the versions TLSv1_0 to TLSv1_3 and TLS_AUTO; the suites with ChaCha20")
+ROW(KEY, "addresses", "grpc_tls", "1.14", BUILT, "")
+ROW(KEY, "ports", "grpc_tls", "1.14", BUILT, "")
+ROW(KEY, "tls.grpc", "use_auto_cert", "1.13.2", BUILT, "")
+ROW(KEY, "tls.https", "verify_outgoing", "1.12", INERT, "watches do not use HTTPS to reach their agent")
+ROW(COMMAND, "agent", "-grpc-tls-port", "1.14", BUILT, "")
 
 /* --- Services, checks and the catalog. --- */
 ROW(KEY, "check", "disable_redirects", "1.11", BUILT, "")

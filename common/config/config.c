@@ -36,7 +36,10 @@ keys_bind(struct config_sources *s, struct config *config, struct buf *why)
 		return (err);
 	}
 	type_copy(&config_keys_type, keys, &config->arena, &config->keys);
-	return (config_today_choose(s, config, why));
+	err = config_today_choose(s, config, why);
+	if (err == ERR_OK)
+		config_tls_resolve(s, config);
+	return (err);
 }
 
 static void

@@ -19,6 +19,7 @@
 #include "common/model/local_types.h"
 #include "config_address.h"
 #include "config_keys.h"
+#include "config_tls.h"
 
 struct reload_changes {
 	struct reload_change *items;
@@ -62,15 +63,19 @@ struct config {
 	struct config_addresses http_addresses;
 	struct config_addresses https_addresses;
 	struct config_addresses grpc_addresses;
+	struct config_addresses grpc_tls_addresses;
 	struct config_addresses dns_addresses;
 	int http_port; /* -1: off; likewise for all ports */
 	int https_port;
 	int grpc_port;
 	bool is_grpc_optional; /* the port of -dev, which may be taken */
+	int grpc_tls_port;
+	bool is_grpc_tls_optional; /* a default, which may be taken */
 	int dns_port;
 	int serf_lan_port;
 	int serf_wan_port;
 	int server_port;
+	struct config_tls tls[TLS_USE_COUNT];
 	enum log_level log_level;
 	bool log_json;
 	bool leave_on_terminate;
@@ -109,8 +114,8 @@ MUST_CHECK enum err config_copy(
 /* As config_load(), with the files of a copy. The result has no `paths`. */
 MUST_CHECK struct config *config_load_copy(
     int argc, char **argv, struct slice copy, struct buf *why);
-/* As config_load(), but fills in only `keys`, unchecked. It needs neither the
- * machine's addresses nor the data directory. */
+/* As config_load(), but fills in only `keys`, `is_today` and `tls`, unchecked.
+ * It needs neither the machine's addresses nor the data directory. */
 MUST_CHECK struct config *config_load_keys(
     int argc, char **argv, struct buf *why);
 void config_free(struct config *);

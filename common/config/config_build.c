@@ -339,13 +339,15 @@ static void
 clients_build(struct build *b)
 {
 	struct config *c = b->config;
-	struct addresses clients, http, https, grpc, dns;
+	struct addresses clients, http, https, grpc, grpc_tls, dns;
 
 	ips_read(b, "client_addr", c->keys.client_addr, &clients);
 	addresses_read(b, "addresses.dns", c->keys.addresses.dns, &dns);
 	addresses_read(b, "addresses.http", c->keys.addresses.http, &http);
 	addresses_read(b, "addresses.https", c->keys.addresses.https, &https);
 	addresses_read(b, "addresses.grpc", c->keys.addresses.grpc, &grpc);
+	addresses_read(
+	    b, "addresses.grpc_tls", c->keys.addresses.grpc_tls, &grpc_tls);
 	addresses_keep(b, &clients, &c->client_addresses);
 	addresses_keep(b, dns.count > 0 ? &dns : &clients, &c->dns_addresses);
 	addresses_keep(
@@ -354,6 +356,8 @@ clients_build(struct build *b)
 	    b, https.count > 0 ? &https : &clients, &c->https_addresses);
 	addresses_keep(
 	    b, grpc.count > 0 ? &grpc : &clients, &c->grpc_addresses);
+	addresses_keep(b, grpc_tls.count > 0 ? &grpc_tls : &clients,
+	    &c->grpc_tls_addresses);
 }
 
 static void
@@ -415,6 +419,14 @@ port_build(struct build *b, const char *key, int64_t port)
 	return (port <= 0 || port > 65535 ? -1 : (int)port);
 }
 
+static bool
+is_other_port(const struct config *c, int port)
+{
+	return (port == c->dns_port || port == c->http_port ||
+		port == c->https_port || port == c->serf_lan_port ||
+		port == c->serf_wan_port || port == c->server_port);
+}
+
 static void
 ports_build(struct build *b)
 {
@@ -428,15 +440,17 @@ ports_build(struct build *b)
 	c->server_port = port_build(b, "ports.server", p->server);
 	c->https_port = port_build(b, "ports.https", p->https);
 	c->grpc_port = port_build(b, "ports.grpc", p->grpc);
-	/* Two agents with -dev can share a host without -grpc-port. */
+	c->grpc_tls_port = port_build(b, "ports.grpc_tls", p->grpc_tls);
+	/* Two agents can share a host without naming their ports of gRPC. */
 	c->is_grpc_optional = c->is_dev && c->grpc_port == DEV_GRPC_PORT;
-	if (c->is_grpc_optional &&
-	    (c->grpc_port == c->dns_port || c->grpc_port == c->http_port ||
-		c->grpc_port == c->https_port ||
-		c->grpc_port == c->serf_lan_port ||
-		c->grpc_port == c->serf_wan_port ||
-		c->grpc_port == c->server_port))
+	c->is_grpc_tls_optional =
+	    config_tree_find(b->sources->set, "ports.grpc_tls") == NULL;
+	if (c->is_grpc_optional && (is_other_port(c, c->grpc_port) ||
+				       c->grpc_port == c->grpc_tls_port))
 		c->grpc_port = -1;
+	if (c->is_grpc_tls_optional && (is_other_port(c, c->grpc_tls_port) ||
+					   c->grpc_port == c->grpc_tls_port))
+		c->grpc_tls_port = -1;
 }
 
 /* A range that ends before it begins is reported at once, invalid ports later.
@@ -680,17 +694,21 @@ node_meta_build(struct build *b)
 static void
 ciphers_check(struct build *b)
 {
-	struct slice rest = trimmed(b->config->keys.tls_cipher_suites);
-	size_t end;
+	struct config *c = b->config;
+	struct tls_keys *tls = &c->keys.tls;
+	struct slice rest, *const lists[] = { &c->keys.tls_cipher_suites,
+		&tls->defaults.tls_cipher_suites, &tls->grpc.tls_cipher_suites,
+		&tls->https.tls_cipher_suites,
+		&tls->internal_rpc.tls_cipher_suites };
 
-	b->config->keys.tls_cipher_suites = rest;
-	while (config_cipher_next(&rest) != NULL)
-		continue;
-	if (rest.size == 0)
+	for (size_t i = 0; i < sizeof(lists) / sizeof(*lists); i++)
+		*lists[i] = trimmed(*lists[i]);
+	for (enum tls_use use = 0; use < TLS_USE_COUNT; use++)
+		c->tls[use].tls_cipher_suites =
+		    trimmed(c->tls[use].tls_cipher_suites);
+	rest = config_cipher_unknown(c->keys.tls_cipher_suites);
+	if (rest.data == NULL)
 		return;
-	end = slice_find(rest, ',', 0);
-	if (end != SIZE_MAX)
-		rest = slice_head(rest, end);
 	config_errors_add(&b->errors,
 	    "tls_cipher_suites: invalid tls cipher suites: "
 	    "unsupported cipher \"%.*s\"",
@@ -755,6 +773,7 @@ config_build(struct config_sources *sources, struct config *config,
 		b.config->keys.verify_outgoing |=
 		    b.config->keys.verify_server_hostname;
 		ciphers_check(&b);
+		config_tls_check(config, &b.errors);
 		cidrs_check(&b, "allow_write_http_from",
 		    &config->keys.http_config.allow_write_http_from);
 		config_definitions_check(config, &b.errors);

@@ -10,7 +10,7 @@
 #include "config_changes.h"
 #include "config_docs.h"
 
-#define CHANGES_MAX 400 /* more than there are keys */
+#define CHANGES_MAX 512 /* more than there are keys */
 
 static const struct config_doc docs[] = {
 #define X(path, fate, daemons, text) { path, CONFIG_##fate, daemons },
@@ -355,6 +355,8 @@ derived_pin(const struct config *now, struct config *next)
 	PIN(https_port);
 	PIN_ADDRESSES(grpc_addresses);
 	PIN(grpc_port);
+	PIN_ADDRESSES(grpc_tls_addresses);
+	PIN(grpc_tls_port);
 	PIN(dns_port);
 	PIN(serf_lan_port);
 	PIN(serf_wan_port);

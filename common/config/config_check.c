@@ -447,8 +447,7 @@ check_roles(struct check *c)
 		    "auto_config.authorization.enabled cannot be set to true "
 		    "for client agents"));
 	if (c->config->keys.auto_config.enabled &&
-	    !c->config->keys.verify_outgoing &&
-	    !c->config->keys.verify_server_hostname)
+	    !c->config->tls[TLS_RPC].verify_outgoing)
 		return (config_refuse_text(c,
 		    "auto_config.enabled cannot be set without configuring "
 		    "TLS for server communications"));

@@ -104,11 +104,11 @@ config_check_listeners(struct check *c)
 {
 	const struct config *config = c->config;
 	const char *advertised = config->advertise_address;
-	struct listener *list =
-	    xcalloc(config->dns_addresses.count + config->http_addresses.count +
-			config->https_addresses.count +
-			config->grpc_addresses.count + 3,
-		sizeof(*list));
+	struct listener *list = xcalloc(
+	    config->dns_addresses.count + config->http_addresses.count +
+		config->https_addresses.count + config->grpc_addresses.count +
+		config->grpc_tls_addresses.count + 3,
+	    sizeof(*list));
 	size_t count = 0, i, j;
 	enum err err = ERR_OK;
 
@@ -120,6 +120,8 @@ config_check_listeners(struct check *c)
 	    list, count, "HTTPS", &config->https_addresses, config->https_port);
 	count = listeners_add(
 	    list, count, "gRPC", &config->grpc_addresses, config->grpc_port);
+	count = listeners_add(list, count, "gRPC-TLS",
+	    &config->grpc_tls_addresses, config->grpc_tls_port);
 	list[count++] = (struct listener){ "RPC Advertise", advertised,
 		config->server_port };
 	list[count++] = (struct listener){ "Serf Advertise LAN", advertised,

@@ -17,5 +17,8 @@ struct config_cipher {
 /* Take the first name off a list with commas. Returns NULL, and leaves the list
  * as it is, at its end or at an unknown name. */
 const struct config_cipher *config_cipher_next(struct slice *list);
+/* Returns the first unknown name of a list. If there is none, its data is NULL.
+ */
+struct slice config_cipher_unknown(struct slice list);
 
 #endif

@@ -59,6 +59,7 @@
 	X("acl_ttl", RESTART, IN(catalogd), "Old name of acl.token_ttl.") \
 	X("addresses.dns", RESTART, IN(dnsd), "Addresses, separated by blanks, on which DNS is served; client_addr by default.") \
 	X("addresses.grpc", RESTART, IN(httpd), "Addresses on which xDS is served, written as addresses.http.") \
+	X("addresses.grpc_tls", RESTART, IN(httpd), "Addresses of ports.grpc_tls, written as addresses.http.") \
 	X("addresses.http", RESTART, IN(httpd), "Addresses, separated by blanks, on which HTTP is served: IP addresses, or unix:// and the path of a socket; client_addr by default.") \
 	X("addresses.https", RESTART, IN(httpd), "Addresses on which HTTPS is served, written as addresses.http. A Unix socket among them speaks plain HTTP.") \
 	X("advertise_addr", RESTART, ALL, "Address that other agents are told to use for this one; bind_addr by default. May be a template.") \
@@ -236,7 +237,8 @@
 	X("ports.dns", RESTART, IN(dnsd), "Port of DNS; -1 is off, as for the others.") \
 	X("ports.expose_max_port", APPLIED, IN(healthd), "The last port of a proxy to which exposed checks go.") \
 	X("ports.expose_min_port", APPLIED, IN(healthd), "The first port of a proxy to which exposed checks go.") \
-	X("ports.grpc", RESTART, IN(httpd), "Port of xDS for Envoy; 8502 with -dev. With ports.https and a certificate, it speaks TLS.") \
+	X("ports.grpc", RESTART, IN(httpd), "Port of xDS for Envoy; 8502 with -dev. With ports.https and a certificate it speaks TLS, unless consul_version is 1.22.") \
+	X("ports.grpc_tls", RESTART, IN(httpd), "A second port of xDS, which always speaks TLS; by convention 8503. Without a certificate its handshakes fail.") \
 	X("ports.http", RESTART, IN(httpd), "Port of HTTP.") \
 	X("ports.https", RESTART, IN(httpd), "Port of HTTPS, by convention 8501.") \
 	X("ports.proxy_max_port", NOTHING, 0, "Ports of managed proxies, which Consul no longer has.") \
@@ -309,8 +311,42 @@
 	X("telemetry.prometheus_retention_time", RESTART, ALL, "How long metrics for Prometheus are kept; 0 is off.") \
 	X("telemetry.statsd_address", RESTART, ALL, "Where metrics go in statsd's format, by UDP.") \
 	X("telemetry.statsite_address", RESTART, ALL, "Where metrics go in statsite's format, by TCP.") \
+	X("tls.defaults.ca_file", APPLIED, IN(raftd) | IN(httpd) | IN(healthd), "The newer name of ca_file.") \
+	X("tls.defaults.ca_path", APPLIED, IN(raftd) | IN(httpd) | IN(healthd), "The newer name of ca_path.") \
+	X("tls.defaults.cert_file", APPLIED, IN(raftd) | IN(httpd) | IN(healthd), "The newer name of cert_file.") \
+	X("tls.defaults.key_file", APPLIED, IN(raftd) | IN(httpd) | IN(healthd), "The newer name of key_file.") \
+	X("tls.defaults.tls_cipher_suites", APPLIED, IN(raftd) | IN(httpd) | IN(healthd), "The newer name of tls_cipher_suites.") \
+	X("tls.defaults.tls_min_version", APPLIED, IN(raftd) | IN(httpd) | IN(healthd), "The oldest version of TLS: TLSv1_0, TLSv1_1, TLSv1_2, TLSv1_3, or TLS_AUTO for the default.") \
+	X("tls.defaults.verify_incoming", APPLIED, IN(raftd) | IN(httpd), "Callers on all ports of TLS must show a certificate of a trusted authority. Unlike verify_incoming, this includes gRPC.") \
+	X("tls.defaults.verify_outgoing", APPLIED, IN(raftd), "The newer name of verify_outgoing.") \
+	X("tls.defaults.verify_server_hostname", APPLIED, IN(raftd), "The newer name of verify_server_hostname.") \
+	X("tls.grpc.ca_file", APPLIED, IN(httpd), "Overrides tls.defaults.ca_file for gRPC.") \
+	X("tls.grpc.ca_path", APPLIED, IN(httpd), "Overrides tls.defaults.ca_path for gRPC.") \
+	X("tls.grpc.cert_file", APPLIED, IN(httpd), "Overrides tls.defaults.cert_file for gRPC.") \
+	X("tls.grpc.key_file", APPLIED, IN(httpd), "Overrides tls.defaults.key_file for gRPC.") \
+	X("tls.grpc.tls_cipher_suites", APPLIED, IN(httpd), "Overrides tls.defaults.tls_cipher_suites for gRPC.") \
+	X("tls.grpc.tls_min_version", APPLIED, IN(httpd), "Overrides tls.defaults.tls_min_version for gRPC.") \
+	X("tls.grpc.use_auto_cert", APPLIED, IN(httpd), "Without a cert_file, ports.grpc_tls shows the certificate of auto_encrypt.") \
+	X("tls.grpc.verify_incoming", APPLIED, IN(httpd), "Overrides tls.defaults.verify_incoming for gRPC.") \
+	X("tls.https.ca_file", APPLIED, IN(httpd), "Overrides tls.defaults.ca_file for HTTPS.") \
+	X("tls.https.ca_path", APPLIED, IN(httpd), "Overrides tls.defaults.ca_path for HTTPS.") \
+	X("tls.https.cert_file", APPLIED, IN(httpd), "Overrides tls.defaults.cert_file for HTTPS.") \
+	X("tls.https.key_file", APPLIED, IN(httpd), "Overrides tls.defaults.key_file for HTTPS.") \
+	X("tls.https.tls_cipher_suites", APPLIED, IN(httpd), "Overrides tls.defaults.tls_cipher_suites for HTTPS.") \
+	X("tls.https.tls_min_version", APPLIED, IN(httpd), "Overrides tls.defaults.tls_min_version for HTTPS.") \
+	X("tls.https.verify_incoming", APPLIED, IN(httpd), "Overrides tls.defaults.verify_incoming for HTTPS.") \
+	X("tls.https.verify_outgoing", NOTHING, 0, "Watches do not use HTTPS to reach their agent.") \
+	X("tls.internal_rpc.ca_file", APPLIED, IN(raftd) | IN(healthd), "Overrides tls.defaults.ca_file for calls between agents, and for checks.") \
+	X("tls.internal_rpc.ca_path", APPLIED, IN(raftd) | IN(healthd), "Overrides tls.defaults.ca_path for calls between agents, and for checks.") \
+	X("tls.internal_rpc.cert_file", APPLIED, IN(raftd) | IN(healthd), "Overrides tls.defaults.cert_file for calls between agents, and for checks.") \
+	X("tls.internal_rpc.key_file", APPLIED, IN(raftd) | IN(healthd), "Overrides tls.defaults.key_file for calls between agents, and for checks.") \
+	X("tls.internal_rpc.tls_cipher_suites", APPLIED, IN(raftd) | IN(healthd), "Overrides tls.defaults.tls_cipher_suites for calls between agents, and for checks.") \
+	X("tls.internal_rpc.tls_min_version", APPLIED, IN(raftd) | IN(healthd), "Overrides tls.defaults.tls_min_version for calls between agents, and for checks.") \
+	X("tls.internal_rpc.verify_incoming", APPLIED, IN(raftd), "Overrides tls.defaults.verify_incoming for calls between agents.") \
+	X("tls.internal_rpc.verify_outgoing", APPLIED, IN(raftd), "Overrides tls.defaults.verify_outgoing for calls between agents.") \
+	X("tls.internal_rpc.verify_server_hostname", APPLIED, IN(raftd), "Overrides tls.defaults.verify_server_hostname for calls between agents.") \
 	X("tls_cipher_suites", APPLIED, IN(raftd) | IN(httpd) | IN(healthd), "Cipher suites for TLS 1.2 and older, separated by commas, such as TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256.") \
-	X("tls_min_version", APPLIED, IN(raftd) | IN(httpd) | IN(healthd), "The oldest version of TLS: tls10, tls11, tls12 or tls13.") \
+	X("tls_min_version", APPLIED, IN(raftd) | IN(httpd) | IN(healthd), "The oldest version of TLS: tls10, tls11, tls12 or tls13, or a name of tls.defaults.tls_min_version.") \
 	X("tls_prefer_server_cipher_suites", APPLIED, IN(raftd) | IN(httpd), "Choose the cipher suite by the agent's order instead of the client's.") \
 	X("translate_wan_addrs", RESTART, IN(httpd) | IN(dnsd), "Answer with the wan address of nodes in other datacenters.") \
 	X("ui", RESTART, IN(httpd), "Serve the web page.") \

@@ -59,6 +59,8 @@
 	    "Key that gossip is encrypted with.") \
 	X(INT,  "grpc-port", "ports.grpc", "value", \
 	    "Port of xDS for Envoy.") \
+	X(INT,  "grpc-tls-port", "ports.grpc_tls", "value", \
+	    "Port of xDS for Envoy, with TLS.") \
 	X(LIST, "hcl", NULL, "value", \
 	    "A piece of configuration in HCL. May be given several times.") \
 	X(INT,  "http-port", "ports.http", "value", \

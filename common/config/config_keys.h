@@ -52,6 +52,7 @@
 #define ADDRESSES_KEYS(F) \
 	F(STR, _, dns, "dns", 0, 0) \
 	F(STR, _, grpc, "grpc", 0, 0) \
+	F(STR, _, grpc_tls, "grpc_tls", 0, 0) \
 	F(STR, _, http, "http", 0, 0) \
 	F(STR, _, https, "https", 0, 0)
 
@@ -230,6 +231,7 @@
 	F(INT, _, expose_max_port, "expose_max_port", 0, 0) \
 	F(INT, _, expose_min_port, "expose_min_port", 0, 0) \
 	F(INT, _, grpc, "grpc", 0, 0) \
+	F(INT, _, grpc_tls, "grpc_tls", 0, 0) \
 	F(INT, _, http, "http", 0, 0) \
 	F(INT, _, https, "https", 0, 0) \
 	F(INT, _, proxy_max_port, "proxy_max_port", 0, 0) \
@@ -270,6 +272,35 @@
 	F(DURATION, _, prometheus_retention_time, "prometheus_retention_time", 0, 0) \
 	F(STR, _, statsd_address, "statsd_address", 0, 0) \
 	F(STR, _, statsite_address, "statsite_address", 0, 0)
+
+/* Code reads the values in effect from `tls` of struct config. */
+#define TLS_PORT_KEYS(F) \
+	F(STR, _, ca_file, "ca_file", 0, 0) \
+	F(STR, _, ca_path, "ca_path", 0, 0) \
+	F(STR, _, cert_file, "cert_file", 0, 0) \
+	F(STR, _, key_file, "key_file", 0, 0) \
+	F(STR, _, tls_cipher_suites, "tls_cipher_suites", 0, 0) \
+	F(STR, _, tls_min_version, "tls_min_version", 0, 0)
+
+#define TLS_GRPC_KEYS(F) \
+	TLS_PORT_KEYS(F) \
+	F(BOOL, _, use_auto_cert, "use_auto_cert", 0, 0) \
+	F(BOOL, _, verify_incoming, "verify_incoming", 0, 0)
+
+#define TLS_HTTPS_KEYS(F) \
+	TLS_PORT_KEYS(F) \
+	F(BOOL, _, verify_incoming, "verify_incoming", 0, 0) \
+	F(BOOL, _, verify_outgoing, "verify_outgoing", 0, 0)
+
+#define TLS_RPC_KEYS(F) \
+	TLS_HTTPS_KEYS(F) \
+	F(BOOL, _, verify_server_hostname, "verify_server_hostname", 0, 0)
+
+#define TLS_KEYS(F) \
+	F(STRUCT, tls_rpc_keys, defaults, "defaults", 0, 0) \
+	F(STRUCT, tls_grpc_keys, grpc, "grpc", 0, 0) \
+	F(STRUCT, tls_https_keys, https, "https", 0, 0) \
+	F(STRUCT, tls_rpc_keys, internal_rpc, "internal_rpc", 0, 0)
 
 /* Today's names of ui, ui_content_path and ui_dir, which code reads. */
 #define UI_CONFIG_KEYS(F) \
@@ -419,6 +450,7 @@
 	F(STR, _, syslog_facility, "syslog_facility", 0, 0) \
 	F(MAP_STR, _, tagged_addresses, "tagged_addresses", 0, 0) \
 	F(STRUCT, telemetry_keys, telemetry, "telemetry", 0, 0) \
+	F(STRUCT, tls_keys, tls, "tls", 0, 0) \
 	F(STR, _, tls_cipher_suites, "tls_cipher_suites", 0, 0) \
 	F(STR, _, tls_min_version, "tls_min_version", 0, 0) \
 	F(BOOL, _, tls_prefer_server_cipher_suites, "tls_prefer_server_cipher_suites", 0, 0) \
@@ -588,6 +620,10 @@
 	X(ports_keys, PORTS_KEYS) \
 	X(segment_keys, SEGMENT_KEYS) \
 	X(telemetry_keys, TELEMETRY_KEYS) \
+	X(tls_grpc_keys, TLS_GRPC_KEYS) \
+	X(tls_https_keys, TLS_HTTPS_KEYS) \
+	X(tls_rpc_keys, TLS_RPC_KEYS) \
+	X(tls_keys, TLS_KEYS) \
 	X(ui_config_keys, UI_CONFIG_KEYS) \
 	X(unix_sockets_keys, UNIX_SOCKETS_KEYS) \
 	X(config_keys, CONFIG_KEYS)

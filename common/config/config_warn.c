@@ -77,8 +77,8 @@ config_warn_connect(struct check *c)
 {
 	const struct config_keys *k = &c->config->keys;
 
-	if (k->auto_encrypt.allow_tls && !k->verify_incoming &&
-	    !k->verify_incoming_rpc)
+	if (k->auto_encrypt.allow_tls &&
+	    !c->config->tls[TLS_RPC].verify_incoming)
 		config_sources_warn(c->sources,
 		    "if auto_encrypt.allow_tls is turned on, either "
 		    "verify_incoming or verify_incoming_rpc should be enabled. "

@@ -1,6 +1,8 @@
 /* Loads and watches the files of TLS; see certificates.h. */
 #include "certificates.h"
 
+#include <inttypes.h>
+
 #include "common/base/openssl_library.h"
 #include "common/codec/secret.h"
 #include "common/hash/hash.h"
@@ -8,16 +10,18 @@
 #include "configuration.h"
 #include "daemon.h"
 
-#define LOG_TLS	 "agent.tlsutil"
-#define LOOK_S	 2.0
-#define SETTLE_S 0.25
+#define LOG_TLS	  "agent.tlsutil"
+#define LOOK_S	  2.0
+#define SETTLE_S  0.25
+#define DAY_S	  (24 * 60 * 60)
+#define WARN_DAYS 30
 
 /* healthd only passes the files on to its prober, so it spares itself the
  * library if a reader has checked them. */
 static bool
-needs_library(const struct daemon *d, const struct config_keys *keys)
+needs_library(const struct daemon *d, const struct config *config)
 {
-	return (tls_is_used_by(keys, d->id) &&
+	return (tls_uses_of(config, d->id) != 0 &&
 		(d->id != DAEMON_healthd || !d->certificates.has_reader));
 }
 
@@ -37,23 +41,46 @@ restart(struct daemon *d, struct buf *why)
 	return (true);
 }
 
-/* As in Consul, HTTPS prefers the certificate of the files, and calls prefer
- * the issued one. Only checks trust the roots of Connect in those whom they
- * call. */
+/* As in Consul, calls prefer the issued certificate, and the ports of httpd
+ * that of the files. */
+static bool
+takes_issued(const struct config *config, enum tls_use use, bool has_own)
+{
+	if (use == TLS_GRPC && !config->keys.tls.grpc.use_auto_cert &&
+	    !config_grpc_follows_https(config))
+		return (false);
+	return (use == TLS_RPC || !has_own);
+}
+
+/* Returns whether a port has other CAs than the agents have among themselves.
+ * What auto_encrypt brings is not added to these. */
+static bool
+has_own_authorities(const struct config *config, enum tls_use use)
+{
+	const struct config_tls *own = &config->tls[use],
+				*rpc = &config->tls[TLS_RPC];
+
+	return (tls_has_authorities(own) &&
+		(!slice_equal(own->ca_file, rpc->ca_file) ||
+		    !slice_equal(own->ca_path, rpc->ca_path)));
+}
+
+/* Only checks trust the roots of Connect in those whom they call. */
 static void
-merge(const struct daemon *d, const struct edge_issued *issued,
-    struct slice copy, struct buf *merged)
+merge(const struct daemon *d, const struct config *config, enum tls_use use,
+    const struct edge_issued *issued, struct slice copy, struct buf *merged)
 {
 	struct tls_files files = tls_files_of(copy);
 	struct buf authorities = { 0 };
 
 	if (issued->key.size > 0 &&
-	    (d->id != DAEMON_httpd || files.key.size == 0)) {
+	    takes_issued(config, use, files.key.size > 0)) {
 		files.certificate = issued->certificate;
 		files.key = issued->key;
 	}
 	buf_put_slice(&authorities, files.authorities);
-	buf_put_slice(&authorities, issued->authorities);
+	if (!has_own_authorities(config, use))
+		buf_put_slice(&authorities, issued->authorities);
 	if (d->id == DAEMON_healthd)
 		buf_put_slice(&authorities, issued->connect_roots);
 	files.authorities = buf_slice(&authorities);
@@ -62,39 +89,54 @@ merge(const struct daemon *d, const struct edge_issued *issued,
 }
 
 static bool
-rebuild(struct daemon *d, const struct config_keys *keys,
-    const struct edge_issued *issued, struct slice copy, struct buf *why)
+rebuild(struct daemon *d, const struct config *config,
+    const struct edge_issued *issued, struct slice copies, struct buf *why)
 {
+	struct certificates *c = &d->certificates;
+	struct tls *made[TLS_USE_COUNT] = { NULL };
 	struct buf merged = { 0 };
-	struct tls *tls = NULL;
+	struct slice copy = SLICE("");
 
-	merge(d, issued, copy, &merged);
-	if (needs_library(d, keys)) {
-		struct tls_files files = tls_files_of(buf_slice(&merged));
+	for (enum tls_use use = 0; use < TLS_USE_COUNT; use++) {
+		struct tls_files files;
 
-		files.connect_roots = issued->connect_roots;
-		tls = tls_new(keys, &files, why);
-		if (tls == NULL) {
+		if (!(tls_uses_of(config, d->id) & TLS_BIT(use)))
+			continue;
+		if (copies.size >
+		    0) /* else it shares that of the port before */
+			copy = tls_files_next(&copies);
+		secret_wipe(&merged);
+		merge(d, config, use, issued, copy, &merged);
+		if (!needs_library(d, config))
+			continue;
+		files = tls_files_of(buf_slice(&merged));
+		if (!has_own_authorities(config, use))
+			files.connect_roots = issued->connect_roots;
+		made[use] = tls_new(&config->tls[use], &files, why);
+		if (made[use] == NULL) {
+			tls_free(made[TLS_HTTPS]);
 			secret_wipe(&merged);
 			return (false);
 		}
 	}
 	tls_free(d->tls);
-	d->tls = tls;
-	secret_wipe(&d->certificates.merged);
-	d->certificates.merged = merged;
+	d->tls = made[d->id == DAEMON_httpd ? TLS_HTTPS : TLS_RPC];
+	tls_free(c->grpc);
+	c->grpc = made[TLS_GRPC];
+	secret_wipe(&c->merged);
+	c->merged = merged;
 	return (true);
 }
 
 static bool
-apply(struct daemon *d, const struct config_keys *keys, struct slice copy,
+apply(struct daemon *d, const struct config *config, struct slice copy,
     struct buf *why)
 {
 	struct certificates *c = &d->certificates;
 
-	if (needs_library(d, keys) && c->is_started && !openssl.has_ssl)
+	if (needs_library(d, config) && c->is_started && !openssl.has_ssl)
 		return (restart(d, why));
-	if (!rebuild(d, keys, &c->issued, copy, why))
+	if (!rebuild(d, config, &c->issued, copy, why))
 		return (false);
 	secret_wipe(&c->copy);
 	buf_put_slice(&c->copy, copy);
@@ -107,9 +149,9 @@ certificates_issued(struct daemon *d, const struct edge_issued *issued)
 	struct certificates *c = &d->certificates;
 	struct buf why = { 0 };
 
-	if (needs_library(d, &d->config->keys) && !openssl.has_ssl)
+	if (needs_library(d, d->config) && !openssl.has_ssl)
 		return; /* about to restart */
-	if (!rebuild(d, &d->config->keys, issued, buf_slice(&c->copy), &why)) {
+	if (!rebuild(d, d->config, issued, buf_slice(&c->copy), &why)) {
 		log_error(LOG_TLS, "Cannot use the certificate of auto_encrypt",
 		    "daemon=%s error=\"%s\"", daemon_name(d->id),
 		    buf_text(&why));
@@ -145,8 +187,7 @@ reading_use(struct daemon *d, struct buf *copy, struct buf *why)
 	c->seen = hash;
 	look_after(d, c->is_settled ? LOOK_S : SETTLE_S);
 	if (is_due && !slice_equal(buf_slice(copy), buf_slice(&c->copy))) {
-		if (why->size == 0 &&
-		    apply(d, &d->config->keys, buf_slice(copy), why))
+		if (why->size == 0 && apply(d, d->config, buf_slice(copy), why))
 			log_info(LOG_TLS, "Reloaded changed TLS files",
 			    "daemon=%s", daemon_name(d->id));
 		else
@@ -172,11 +213,64 @@ on_answered(struct ev_loop *loop, ev_io *w, int events)
 }
 
 static void
-request_put(const struct daemon *d, const struct config_keys *keys,
+request_put(const struct daemon *d, const struct config *config, unsigned uses,
     enum configuration_wish wish, struct buf *out)
 {
+	struct buf sets = configuration_sets(config, uses);
+
 	configuration_request_put(
-	    configuration_id(d->argc, d->argv), wish, keys, out);
+	    configuration_id(d->argc, d->argv), wish, buf_slice(&sets), out);
+	buf_deinit(&sets);
+}
+
+/* Read this daemon's files without a reader. */
+static enum err
+files_read(const struct daemon *d, const struct config *config,
+    struct buf *copies, struct buf *why)
+{
+	struct buf sets =
+	    configuration_sets(config, tls_uses_of(config, d->id));
+	enum err err = ERR_OK;
+
+	for (struct slice rest = buf_slice(&sets);
+	     err == ERR_OK && rest.size > 0;) {
+		struct config_tls keys = { 0 };
+		struct buf copy = { 0 };
+
+		configuration_paths_next(&rest, &keys);
+		err = tls_files_copy(&keys, &copy, why);
+		tls_files_append(copies, buf_slice(&copy));
+		secret_wipe(&copy);
+	}
+	if (err != ERR_OK)
+		secret_wipe(copies);
+	buf_deinit(&sets);
+	return (err);
+}
+
+/* Warn daily of a certificate that only httpd has. raftd tells of its own. */
+static void
+expiry_warn(struct daemon *d, enum tls_use use, const struct tls *tls)
+{
+	const struct config_tls *keys = &d->config->tls[use];
+	int64_t *told = &d->certificates.days_told[use], left, days;
+
+	if (tls == NULL || !tls_has_pair(keys) ||
+	    slice_equal(keys->cert_file, d->config->tls[TLS_RPC].cert_file))
+		return;
+	left = tls->certificate_end.seconds - (int64_t)ev_now(d->loop);
+	days = left / DAY_S - (left < 0);
+	if (*told == days - WARN_DAYS - 1 || days > WARN_DAYS)
+		return;
+	*told = days - WARN_DAYS - 1; /* never 0, which means none */
+	if (left < 0)
+		log_error(LOG_TLS, "TLS certificate has expired",
+		    "file=\"%.*s\" days_left=%" PRId64,
+		    SLICE_ARGS(keys->cert_file), days);
+	else
+		log_warn(LOG_TLS, "TLS certificate expires soon",
+		    "file=\"%.*s\" days_left=%" PRId64,
+		    SLICE_ARGS(keys->cert_file), days);
 }
 
 static void
@@ -187,16 +281,20 @@ on_look(struct ev_loop *loop, ev_timer *w, int events)
 	struct certificates *c = &d->certificates;
 
 	(void)events;
+	if (d->id == DAEMON_httpd) {
+		expiry_warn(d, TLS_HTTPS, d->tls);
+		expiry_warn(d, TLS_GRPC, c->grpc);
+	}
 	if (!c->has_reader) {
-		if (tls_files_copy(&d->config->keys, &copy, &why) ==
-		    ERR_REFUSED)
+		if (files_read(d, d->config, &copy, &why) == ERR_REFUSED)
 			buf_put_text(&why, "; new files need a restart");
 		reading_use(d, &copy, &why);
 		return;
 	}
 	/* A reload may drop the answer, so the timer does not wait for it. */
 	look_after(d, LOOK_S);
-	request_put(d, &d->config->keys, CONFIGURATION_TLS_WATCH, &request);
+	request_put(d, d->config, tls_uses_of(d->config, d->id),
+	    CONFIGURATION_TLS_WATCH, &request);
 	configuration_watch(d->configuration, buf_slice(&request));
 	buf_deinit(&request);
 	ev_io_start(loop, &c->answered);
@@ -204,39 +302,59 @@ on_look(struct ev_loop *loop, ev_timer *w, int events)
 
 /* --- Start and reload. --- */
 
+/* The versions count only as far as they part the sets, and so shape a copy. */
 static uint64_t
-paths_hash(const struct config_keys *keys)
+paths_hash(const struct daemon *d, const struct config *config)
 {
-	return (hash_bytes(
-	    hash_bytes(hash_bytes(slice_hash(keys->ca_file), keys->ca_path),
-		keys->cert_file),
-	    keys->key_file));
+	struct buf sets =
+	    configuration_sets(config, tls_uses_of(config, d->id));
+	struct config_tls keys;
+	uint64_t hash = 0;
+
+	for (struct slice rest = buf_slice(&sets); rest.size > 0;) {
+		configuration_paths_next(&rest, &keys);
+		hash = hash_bytes(hash_bytes(hash, keys.ca_file), keys.ca_path);
+		hash =
+		    hash_bytes(hash_bytes(hash, keys.cert_file), keys.key_file);
+	}
+	buf_deinit(&sets);
+	return (hash);
+}
+
+static bool
+has_files(const struct config *config, unsigned uses)
+{
+	for (enum tls_use use = 0; use < TLS_USE_COUNT; use++)
+		if ((uses & TLS_BIT(use)) && tls_has_files(&config->tls[use]))
+			return (true);
+	return (false);
 }
 
 static enum err
-fetch(struct daemon *d, const struct config_keys *keys, struct buf *copy,
+fetch(struct daemon *d, const struct config *config, struct buf *copy,
     struct buf *why)
 {
 	const struct certificates *c = &d->certificates;
-	bool is_used = tls_is_used_by(keys, d->id);
+	unsigned own = tls_uses_of(config, d->id),
+		 uses = own != 0 ? own : TLS_ALL;
 	struct buf request = { 0 };
 	enum err err;
 
-	if (!tls_has_files(keys) ||
-	    (!is_used && (!c->has_reader || !c->is_started)))
+	if (!has_files(config, uses) ||
+	    (own == 0 && (!c->has_reader || !c->is_started)))
 		return (ERR_OK);
 	if (c->has_reader) {
-		request_put(d, keys,
-		    is_used ? CONFIGURATION_TLS : CONFIGURATION_TLS_CHECK,
+		request_put(d, config, uses,
+		    own != 0 ? CONFIGURATION_TLS : CONFIGURATION_TLS_CHECK,
 		    &request);
 		err = configuration_request(
 		    d->configuration, buf_slice(&request), copy, why);
 		buf_deinit(&request);
 		return (err);
 	}
-	err = tls_files_copy(keys, copy, why);
+	err = files_read(d, config, copy, why);
 	if (err != ERR_REFUSED || c->copy.size == 0 ||
-	    c->paths != paths_hash(keys))
+	    c->paths != paths_hash(d, config))
 		return (err);
 	/* The files were read as root. Other keys must stay reloadable. */
 	log_warn(LOG_TLS,
@@ -251,7 +369,6 @@ bool
 certificates_load(
     struct daemon *d, const struct config *config, struct buf *why)
 {
-	const struct config_keys *keys = &config->keys;
 	struct certificates *c = &d->certificates;
 	struct buf copy = { 0 }, reason = { 0 };
 	bool is_loaded;
@@ -263,13 +380,13 @@ certificates_load(
 		    &c->answered, on_answered, d->configuration, EV_READ);
 		c->look.data = c->answered.data = d;
 	}
-	is_loaded = fetch(d, keys, &copy, &reason) == ERR_OK &&
-		    tls_keys_check(keys, &reason) == ERR_OK &&
-		    apply(d, keys, buf_slice(&copy), &reason);
+	is_loaded = fetch(d, config, &copy, &reason) == ERR_OK &&
+		    tls_keys_check(config, &reason) == ERR_OK &&
+		    apply(d, config, buf_slice(&copy), &reason);
 	if (is_loaded) {
 		c->is_started = true;
 		c->is_settled = false;
-		c->paths = paths_hash(keys);
+		c->paths = paths_hash(d, config);
 		ev_io_stop(d->loop, &c->answered);
 		ev_timer_stop(d->loop, &c->look);
 		if (c->copy.size > 0)

@@ -18,15 +18,18 @@
 #include "common/model/local_types.h"
 
 struct daemon;
+struct tls;
 
 struct certificates {
-	struct buf copy; /* of the files in use; see tls_files_of() */
+	struct buf copy; /* of the files in use, for each set of paths */
 	uint64_t paths;	 /* hash of their paths */
 	uint64_t seen;	 /* hash of the last reading, or of its error */
 	bool is_settled; /* that reading was applied or reported */
 	struct edge_issued issued;
 	struct arena arena; /* of `issued` */
-	struct buf merged;  /* like `copy`, with what was issued */
+	struct buf merged;  /* for healthd: `copy` with what was issued */
+	struct tls *grpc;   /* owned; in httpd, whose `tls` is for HTTPS */
+	int64_t days_told[TLS_USE_COUNT]; /* of the last warning of expiry */
 	bool is_started;
 	bool has_reader;
 	ev_timer look;

@@ -9,6 +9,7 @@
 #include "common/config/config_changes.h"
 #include "common/config/config_flags.h"
 #include "common/log/log.h"
+#include "common/tls/tls_files.h"
 #include "configuration.h"
 
 #define ANSWER_S 10 /* shorter than the launcher waits for a silent daemon */
@@ -234,7 +235,7 @@ configuration_state_load(
 	X(ca_file) X(ca_path) X(cert_file) X(key_file) X(tls_min_version)
 
 void
-configuration_paths_put(const struct config_keys *keys, struct buf *out)
+configuration_paths_put(const struct config_tls *keys, struct buf *out)
 {
 #define X(key)                                       \
 	buf_put_be32(out, (uint32_t)keys->key.size); \
@@ -243,23 +244,64 @@ configuration_paths_put(const struct config_keys *keys, struct buf *out)
 #undef X
 }
 
-void
-configuration_paths_get(struct slice paths, struct config_keys *keys)
+struct slice
+configuration_paths_next(struct slice *sets, struct config_tls *keys)
 {
-	struct reader in = reader(paths);
+	struct reader in = reader(*sets);
+	struct slice set = *sets;
 
 #define X(key) keys->key = read_bytes(&in, read_be32(&in));
 	PATHS(X)
 #undef X
+	if (!in.has_failed)
+		set = slice_head(set, set.size - in.rest.size);
+	*sets = slice_tail(*sets, set.size);
+	return (set);
+}
+
+bool
+configuration_sets_find(struct slice sets, struct slice copies,
+    struct slice set, struct slice *copy)
+{
+	struct config_tls ignored;
+
+	while (sets.size > 0) {
+		struct slice one = tls_files_next(&copies);
+
+		if (slice_equal(
+			configuration_paths_next(&sets, &ignored), set)) {
+			*copy = one;
+			return (true);
+		}
+	}
+	return (false);
+}
+
+struct buf
+configuration_sets(const struct config *config, unsigned uses)
+{
+	struct buf sets = { 0 }, set = { 0 };
+	struct slice ignored;
+
+	for (enum tls_use use = 0; use < TLS_USE_COUNT; use++) {
+		buf_reset(&set);
+		configuration_paths_put(&config->tls[use], &set);
+		if ((uses & TLS_BIT(use)) &&
+		    !configuration_sets_find(
+			buf_slice(&sets), SLICE(""), buf_slice(&set), &ignored))
+			buf_put_slice(&sets, buf_slice(&set));
+	}
+	buf_deinit(&set);
+	return (sets);
 }
 
 void
 configuration_request_put(uint64_t id, enum configuration_wish wish,
-    const struct config_keys *keys, struct buf *out)
+    struct slice sets, struct buf *out)
 {
 	buf_put(out, &id, sizeof(id));
 	buf_put_u8(out, (uint8_t)wish);
-	configuration_paths_put(keys, out);
+	buf_put_slice(out, sets);
 }
 
 void

@@ -10,8 +10,8 @@
  *           (config_copy) or the reason why there is none
  * State     after the id comes a wish; the copy is a configuration_state.
  *           Readers of earlier releases refuse this
- * TLS       after the id come a wish and the paths of the files; the copy is
- *           that of tls_files_copy()
+ * TLS       after the id come a wish and one or more sets of paths; the copy is
+ *           a tls_files_copy() for each. Earlier releases know only one set
  * Reset     after the id come that wish and an index as a be64; the copy is the
  *           number of reset_file_take(). Only catalogd may ask
  */
@@ -74,12 +74,19 @@ struct configuration_state configuration_state_of(struct slice);
 MUST_CHECK struct config *configuration_state_load(
     const struct configuration_state *, int argc, char **argv, struct buf *why);
 
-/* Append the paths of the TLS files, with tls_min_version, on which it depends
- * whether they are usable; and read them back, lent by the bytes. */
-void configuration_paths_put(const struct config_keys *, struct buf *);
-void configuration_paths_get(struct slice, struct config_keys *);
-void configuration_request_put(uint64_t id, enum configuration_wish,
-    const struct config_keys *, struct buf *);
+/* Append a set of paths of TLS files, with tls_min_version, on which it depends
+ * whether they are usable. */
+void configuration_paths_put(const struct config_tls *, struct buf *);
+/* Take the first set off the front of several, and return its bytes. They lend
+ * the texts of the struct. */
+struct slice configuration_paths_next(struct slice *sets, struct config_tls *);
+/* Returns the sets of the ports with these TLS_BIT(), equal ones once. */
+struct buf configuration_sets(const struct config *, unsigned uses);
+/* Find the copy that belongs to a set. Returns false if `sets` lacks it. */
+bool configuration_sets_find(struct slice sets, struct slice copies,
+    struct slice set, struct slice *copy);
+void configuration_request_put(
+    uint64_t id, enum configuration_wish, struct slice sets, struct buf *);
 /* As configuration_ask(), for any request. */
 MUST_CHECK enum err configuration_request(
     int fd, struct slice request, struct buf *copy, struct buf *why);

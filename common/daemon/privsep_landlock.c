@@ -193,11 +193,12 @@ allow_ui(const struct ruleset *ruleset, struct slice path)
 }
 
 static void
-allow_tls(const struct ruleset *ruleset, const struct config_keys *keys)
+allow_tls(const struct ruleset *ruleset, const struct config *config,
+    enum daemon_id id)
 {
 	struct arena arena = { 0 };
 	const char *folders[TLS_FOLDERS_MAX];
-	size_t count = tls_folders(keys, &arena, folders);
+	size_t count = tls_folders(config, id, &arena, folders);
 
 	for (size_t i = 0; i < count; i++)
 		allow(ruleset, folders[i], POWERS_READ);
@@ -251,9 +252,8 @@ allow_reads(const struct ruleset *ruleset, const struct privsep_scope *scope)
 	if (scope->row->reads & READ_METRICS)
 		allow_below(
 		    ruleset, scope->run_dir, METRICS_FOLDER, POWERS_READ);
-	if ((scope->row->reads & READ_TLS) && !scope->config->is_copy &&
-	    tls_is_used_by(&scope->config->keys, scope->id))
-		allow_tls(ruleset, &scope->config->keys);
+	if ((scope->row->reads & READ_TLS) && !scope->config->is_copy)
+		allow_tls(ruleset, scope->config, scope->id);
 	if (scope->row->reads & READ_UI)
 		allow_ui(ruleset, scope->config->keys.ui_dir);
 	for (size_t i = 0; (scope->row->reads & READ_HOST) && i < host_count;

@@ -184,7 +184,7 @@ authorities_use(struct tls *tls, const struct tls_files *files)
 }
 
 static bool
-files_use(struct tls *tls, const struct config_keys *keys,
+files_use(struct tls *tls, const struct config_tls *keys,
     const struct tls_files *files, struct buf *why)
 {
 	bool has_pair = tls_has_pair(keys) ||
@@ -222,15 +222,13 @@ versions_use(const struct tls *tls, SSL_CTX *context)
 }
 
 static void
-keys_use(struct tls *tls, const struct config_keys *keys)
+keys_use(struct tls *tls, const struct config_tls *keys)
 {
 	struct slice names = keys->tls_cipher_suites;
 	const struct config_cipher *cipher;
 
-	tls->verifies_https =
-	    keys->verify_incoming || keys->verify_incoming_https;
-	tls->verifies_rpc = keys->verify_incoming || keys->verify_incoming_rpc;
-	tls->min_version = tls_min_version(keys);
+	tls->verifies_callers = keys->verify_incoming;
+	tls->min_version = config_tls_version(keys->tls_min_version);
 	while ((cipher = config_cipher_next(&names)) != NULL)
 		buf_printf(&tls->ciphers, "%s:", cipher->openssl_name);
 	if (tls->ciphers.size == 0)
@@ -244,7 +242,7 @@ keys_use(struct tls *tls, const struct config_keys *keys)
 }
 
 struct tls *
-tls_new(const struct config_keys *keys, const struct tls_files *files,
+tls_new(const struct config_tls *keys, const struct tls_files *files,
     struct buf *why)
 {
 	struct tls *tls;

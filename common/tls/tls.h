@@ -21,8 +21,7 @@ struct tls {
 	int min_version;
 	bool has_certificate;
 	bool has_authorities;
-	bool verifies_https; /* clients must show a certificate */
-	bool verifies_rpc;
+	bool verifies_callers;	     /* they must show a certificate */
 	struct wall certificate_end; /* the earliest in its chain */
 	struct wall authorities_end; /* the latest among them */
 };
@@ -30,7 +29,7 @@ struct tls {
 /* Returns NULL and *why, in Consul's words, if the files cannot be used. The
  * first call loads libssl, and so must come before privsep_drop(). */
 MUST_CHECK struct tls *tls_new(
-    const struct config_keys *, const struct tls_files *, struct buf *why);
+    const struct config_tls *, const struct tls_files *, struct buf *why);
 void tls_free(struct tls *);
 /* Apply versions, ciphers, CAs, certificate and key to a context that another
  * library has made. */

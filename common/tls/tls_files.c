@@ -20,57 +20,40 @@
 /* --- Keys. --- */
 
 bool
-tls_has_authorities(const struct config_keys *keys)
+tls_has_authorities(const struct config_tls *keys)
 {
 	return (keys->ca_file.size > 0 || keys->ca_path.size > 0);
 }
 
 bool
-tls_has_pair(const struct config_keys *keys)
+tls_has_pair(const struct config_tls *keys)
 {
 	return (keys->cert_file.size > 0 && keys->key_file.size > 0);
 }
 
 bool
-tls_has_files(const struct config_keys *keys)
+tls_has_files(const struct config_tls *keys)
 {
 	return (tls_has_authorities(keys) || tls_has_pair(keys));
 }
 
-bool
-tls_is_outgoing(const struct config_keys *keys)
+unsigned
+tls_uses_of(const struct config *c, enum daemon_id id)
 {
-	return (keys->verify_outgoing || keys->verify_server_hostname);
-}
+	const struct config_keys *keys = &c->keys;
+	unsigned uses = 0;
 
-bool
-tls_is_used_by(const struct config_keys *keys, enum daemon_id id)
-{
-	switch (id) {
-	case DAEMON_raftd:
-		return (tls_has_files(keys) || keys->auto_encrypt.tls);
-	case DAEMON_httpd:
-		return (keys->ports.https > 0);
-	case DAEMON_healthd:
-		return (keys->enable_agent_tls_for_checks);
-	default:
-		return (false);
-	}
-}
-
-int
-tls_min_version(const struct config_keys *keys)
-{
-	static const char *const names[] = { "tls10", "tls11", "tls12",
-		"tls13" };
-	struct slice name = keys->tls_min_version.size > 0
-				? keys->tls_min_version
-				: SLICE("tls10");
-
-	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
-		if (slice_is(name, names[i]))
-			return (0x0301 + (int)i);
-	return (0);
+	if (id == DAEMON_raftd &&
+	    (tls_has_files(&c->tls[TLS_RPC]) || keys->auto_encrypt.tls))
+		uses |= TLS_BIT(TLS_RPC);
+	if (id == DAEMON_healthd && keys->enable_agent_tls_for_checks)
+		uses |= TLS_BIT(TLS_RPC);
+	if (id == DAEMON_httpd && keys->ports.https > 0)
+		uses |= TLS_BIT(TLS_HTTPS);
+	if (id == DAEMON_httpd &&
+	    (keys->ports.grpc_tls > 0 || config_grpc_follows_https(c)))
+		uses |= TLS_BIT(TLS_GRPC);
+	return (uses);
 }
 
 /* RFC 9113 9.2.2. An empty list stands for the defaults, which have one. */
@@ -83,28 +66,29 @@ has_http2_cipher(struct slice names)
 				       sizeof(wanted) - 1) != NULL);
 }
 
-enum err
-tls_keys_check(const struct config_keys *keys, struct buf *why)
+static enum err
+port_check(const struct config *c, enum tls_use use, struct buf *why)
 {
-	bool is_incoming = keys->verify_incoming || keys->verify_incoming_rpc ||
-			   keys->verify_incoming_https;
+	const struct config_tls *keys = &c->tls[use];
+	bool is_incoming = keys->verify_incoming;
 
-	if (tls_min_version(keys) == 0)
+	if (config_tls_version(keys->tls_min_version) == 0)
 		buf_printf(why,
 		    "TLSMinVersion: value %.*s not supported, please specify "
 		    "one of [tls10, tls11, tls12, tls13]",
 		    SLICE_ARGS(keys->tls_min_version));
-	else if (tls_is_outgoing(keys) && !tls_has_authorities(keys))
+	else if (keys->verify_outgoing && !tls_has_authorities(keys))
 		buf_put_text(
 		    why, "VerifyOutgoing set, and no CA certificate provided!");
 	else if (is_incoming && !tls_has_authorities(keys))
 		buf_put_text(why,
 		    "VerifyIncoming set but no CA certificates were provided");
-	else if (is_incoming && !tls_has_pair(keys) && !keys->auto_encrypt.tls)
+	else if (is_incoming && !tls_has_pair(keys) &&
+		 !c->keys.auto_encrypt.tls)
 		buf_put_text(why, "VerifyIncoming requires either a Cert and "
 				  "Key pair in the configuration file, or "
 				  "auto_encrypt/auto_config be enabled");
-	else if (keys->ports.https > 0 &&
+	else if (use == TLS_HTTPS && c->keys.ports.https > 0 &&
 		 !has_http2_cipher(keys->tls_cipher_suites))
 		buf_put_text(why,
 		    "http2: TLSConfig.CipherSuites is missing an "
@@ -115,6 +99,22 @@ tls_keys_check(const struct config_keys *keys, struct buf *why)
 	else
 		return (ERR_OK);
 	return (ERR_INVALID);
+}
+
+enum err
+tls_keys_check(const struct config *c, struct buf *why)
+{
+	for (enum tls_use use = 0; use < TLS_USE_COUNT; use++) {
+		if (use == TLS_GRPC &&
+		    !(tls_uses_of(c, DAEMON_httpd) & TLS_BIT(use)))
+			continue;
+		if (port_check(c, use, why) == ERR_OK)
+			continue;
+		if (config_is_given(c, "tls"))
+			buf_printf(why, " (%s)", config_tls_stanza(use));
+		return (ERR_INVALID);
+	}
+	return (ERR_OK);
 }
 
 /* --- Files. --- */
@@ -133,27 +133,37 @@ folder_add(
 	free(real);
 }
 
-size_t
-tls_folders(const struct config_keys *keys, struct arena *arena,
-    const char *folders[TLS_FOLDERS_MAX])
+static void
+folders_add(const struct config_tls *keys, struct arena *arena,
+    const char **folders, size_t *count)
 {
 	const struct slice files[] = { keys->ca_file, keys->cert_file,
 		keys->key_file };
-	size_t count = 0;
 
 	if (keys->ca_file.size == 0)
 		folder_add(
-		    arena_text(arena, keys->ca_path), arena, folders, &count);
+		    arena_text(arena, keys->ca_path), arena, folders, count);
 	for (size_t i = 0; i < sizeof(files) / sizeof(*files); i++) {
 		char *path = arena_text(arena, files[i]);
 		char *real = realpath(path, NULL);
 
 		if (real == NULL)
 			continue;
-		folder_add(dirname(path), arena, folders, &count);
-		folder_add(dirname(real), arena, folders, &count);
+		folder_add(dirname(path), arena, folders, count);
+		folder_add(dirname(real), arena, folders, count);
 		free(real);
 	}
+}
+
+size_t
+tls_folders(const struct config *c, enum daemon_id id, struct arena *arena,
+    const char *folders[TLS_FOLDERS_MAX])
+{
+	size_t count = 0;
+
+	for (enum tls_use use = 0; use < TLS_USE_COUNT; use++)
+		if (tls_uses_of(c, id) & TLS_BIT(use))
+			folders_add(&c->tls[use], arena, folders, &count);
 	return (count);
 }
 
@@ -312,8 +322,7 @@ pair_read(const char *path, struct buf *out, struct buf *why)
 }
 
 enum err
-tls_files_copy(
-    const struct config_keys *keys, struct buf *copy, struct buf *why)
+tls_files_copy(const struct config_tls *keys, struct buf *copy, struct buf *why)
 {
 	struct buf certificate = { 0 }, key = { 0 }, authorities = { 0 };
 	struct arena arena = { 0 };
@@ -366,4 +375,29 @@ tls_files_of(struct slice copy)
 	files.authorities = read_bytes(&in, read_be32(&in));
 	files.key = read_bytes(&in, read_be32(&in));
 	return (files);
+}
+
+struct slice
+tls_files_next(struct slice *copies)
+{
+	struct tls_files files = tls_files_of(*copies);
+	size_t size = 3 * sizeof(uint32_t) + files.certificate.size +
+		      files.authorities.size + files.key.size;
+	struct slice copy =
+	    size < copies->size ? slice_head(*copies, size) : *copies;
+
+	*copies = slice_tail(*copies, copy.size);
+	return (copy);
+}
+
+void
+tls_files_append(struct buf *copies, struct slice copy)
+{
+	struct buf all = { 0 };
+
+	buf_reserve(&all, copies->size + copy.size);
+	buf_put_slice(&all, buf_slice(copies));
+	buf_put_slice(&all, copy);
+	secret_wipe(copies);
+	*copies = all;
 }

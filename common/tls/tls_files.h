@@ -8,10 +8,10 @@
 #define COMMON_TLS_FILES_H
 
 #include "common/base/wiring.h"
-#include "common/config/config_keys.h"
+#include "common/config/config.h"
 
 #define TLS_FILES_BYTES_MAX (4U * 1024 * 1024)
-#define TLS_FOLDERS_MAX	    6
+#define TLS_FOLDERS_MAX	    (6 * TLS_USE_COUNT)
 #define TLS_PAIR_FAILED	    "Failed to load cert/key pair: "
 #define TLS_RELOAD_FAILED   "Failed reloading tls configuration: "
 
@@ -23,20 +23,18 @@ struct tls_files {
 	struct slice connect_roots; /* vouch for callers only; in no copy */
 };
 
-bool tls_has_authorities(const struct config_keys *);
-bool tls_has_pair(const struct config_keys *); /* one file alone is none */
-bool tls_has_files(const struct config_keys *);
-bool tls_is_outgoing(const struct config_keys *); /* to port 8300 */
-/* Whether this daemon uses TLS, and so may have the private key. */
-bool tls_is_used_by(const struct config_keys *, enum daemon_id);
-/* Returns tls_min_version as on the wire, or 0 if it is unknown. */
-int tls_min_version(const struct config_keys *);
+bool tls_has_authorities(const struct config_tls *);
+bool tls_has_pair(const struct config_tls *); /* one file alone is none */
+bool tls_has_files(const struct config_tls *);
+/* Returns the TLS_BIT() of each port whose settings this daemon uses, and whose
+ * private key it may therefore have. */
+unsigned tls_uses_of(const struct config *, enum daemon_id);
 /* Refuse keys that ask for a file which is not configured. */
-MUST_CHECK enum err tls_keys_check(const struct config_keys *, struct buf *why);
+MUST_CHECK enum err tls_keys_check(const struct config *, struct buf *why);
 
-/* Find the folders in which the files and the targets of links lie, each once.
- * Returns their number. */
-size_t tls_folders(const struct config_keys *, struct arena *,
+/* Find the folders in which this daemon's files and the targets of links lie,
+ * each once. Returns their number. */
+size_t tls_folders(const struct config *, enum daemon_id, struct arena *,
     const char *folders[TLS_FOLDERS_MAX]);
 /* Append the certificates of a file, or of all files in folders that are
  * separated by colons. What cannot be read is skipped, as Go does for
@@ -51,8 +49,12 @@ MUST_CHECK enum err tls_authorities_read(
  *
  * Errors  ERR_REFUSED: permission denied; ERR_IO: any other reason */
 MUST_CHECK enum err tls_files_copy(
-    const struct config_keys *, struct buf *copy, struct buf *why);
+    const struct config_tls *, struct buf *copy, struct buf *why);
 void tls_files_put(const struct tls_files *, struct buf *copy);
 struct tls_files tls_files_of(struct slice copy);
+/* Take the first of several copies off their front. */
+struct slice tls_files_next(struct slice *copies);
+/* Append a copy to others, and leave no trace of their keys in freed memory. */
+void tls_files_append(struct buf *copies, struct slice copy);
 
 #endif

@@ -333,8 +333,8 @@ tls_accept(
 	if (tls->connect_roots != NULL &&
 	    openssl.X509_STORE_up_ref(tls->connect_roots) == 1)
 		s->connect_roots = tls->connect_roots;
-	if (port == TLS_PORT_NATIVE || (is_https && tls->verifies_https) ||
-	    (port == TLS_PORT_RPC && tls->verifies_rpc))
+	if (port == TLS_PORT_NATIVE ||
+	    (port != TLS_PORT_INSECURE && tls->verifies_callers))
 		openssl.SSL_set_verify(s->ssl,
 		    SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, NULL);
 	openssl.SSL_set_session_id_context(s->ssl, &sessions, 1);

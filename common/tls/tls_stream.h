@@ -20,9 +20,9 @@ struct tls_stream;
 
 /* Decides whether a client must show a certificate. */
 enum tls_port {
-	TLS_PORT_HTTPS,	   /* if verify_incoming(_https); resumes sessions */
-	TLS_PORT_RPC,	   /* if verify_incoming(_rpc) */
-	TLS_PORT_INSECURE, /* never: gRPC, or it comes to ask for one */
+	TLS_PORT_HTTPS,	   /* if verify_incoming; resumes sessions */
+	TLS_PORT_RPC,	   /* if verify_incoming; also gRPC */
+	TLS_PORT_INSECURE, /* never: it comes to ask for one */
 	TLS_PORT_NATIVE	   /* always: port 8300 without a first byte */
 };
 

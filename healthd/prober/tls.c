@@ -183,12 +183,14 @@ agent_tls(struct probe *probe)
 	const struct probe_request *q = &probe->request;
 	const struct tls_files files =
 	    tls_files_of(buf_slice(&probe->tls_files));
-	struct config_keys keys = { .tls_cipher_suites = q->tls_ciphers };
+	struct config_tls keys = { .tls_cipher_suites = q->tls_ciphers };
 	uint64_t hash = hash_bytes(slice_hash(q->tls_ciphers), q->tls_paths) ^
 			slice_hash(buf_slice(&probe->tls_files));
 
 	if (cached == NULL || hash != cached_hash) {
-		configuration_paths_get(q->tls_paths, &keys);
+		struct slice paths = q->tls_paths;
+
+		configuration_paths_next(&paths, &keys);
 		tls_free(cached);
 		cached = tls_new(&keys, &files, &probe->tls_fault);
 		cached_hash = hash;

@@ -34,6 +34,7 @@ enum put {
 	PUT_HTTP_LISTENERS,
 	PUT_HTTPS_LISTENERS,
 	PUT_GRPC_LISTENERS,
+	PUT_GRPC_TLS_LISTENERS,
 	PUT_DNS_LISTENERS,
 	PUT_SERVER_URL, /* a URL of an address and its port */
 	PUT_SERF_LAN_URL,
@@ -136,13 +137,13 @@ static const struct row rows[] = {
 	{ "BindAddr", PUT_CSTR, AT(bind_address) },
 	{ "Bootstrap", PUT_BOOL, AT(has_bootstrap) },
 	{ "BootstrapExpect", PUT_INT, AT(bootstrap_expect) },
-	{ "CAFile", PUT_STR, AT(keys.ca_file) },
-	{ "CAPath", PUT_STR, AT(keys.ca_path) },
+	{ "CAFile", PUT_STR, AT(tls[TLS_RPC].ca_file) },
+	{ "CAPath", PUT_STR, AT(tls[TLS_RPC].ca_path) },
 	{ "Cache", PUT_OPEN },
 	{ "EntryFetchMaxBurst", PUT_INT, AT(keys.cache.entry_fetch_max_burst) },
 	{ "EntryFetchRate", PUT_RATE, AT(keys.cache.entry_fetch_rate) },
 	{ .kind = PUT_CLOSE },
-	{ "CertFile", PUT_STR, AT(keys.cert_file) },
+	{ "CertFile", PUT_STR, AT(tls[TLS_RPC].cert_file) },
 	{ "CheckDeregisterIntervalMin", PUT_FIXED, .text = "\"1m0s\"" },
 	{ "CheckOutputMaxSize", PUT_INT, AT(keys.check_output_max_size) },
 	{ "CheckReapInterval", PUT_FIXED, .text = "\"30s\"" },
@@ -215,6 +216,8 @@ static const struct row rows[] = {
 	{ "ExposeMinPort", PUT_INT, AT(keys.ports.expose_min_port) },
 	{ "GRPCAddrs", PUT_GRPC_LISTENERS, AT(grpc_addresses) },
 	{ "GRPCPort", PUT_PORT, AT(grpc_port) },
+	{ "GRPCTLSAddrs", PUT_GRPC_TLS_LISTENERS, AT(grpc_tls_addresses) },
+	{ "GRPCTLSPort", PUT_PORT, AT(grpc_tls_port) },
 	{ "GossipLANGossipInterval", PUT_DURATION, AT(keys.gossip_lan.gossip_interval) },
 	{ "GossipLANGossipNodes", PUT_INT, AT(keys.gossip_lan.gossip_nodes) },
 	{ "GossipLANProbeInterval", PUT_DURATION, AT(keys.gossip_lan.probe_interval) },
@@ -305,7 +308,7 @@ static const struct row rows[] = {
 	{ "SyncCoordinateIntervalMin", PUT_FIXED, .text = "\"15s\"" },
 	{ "SyncCoordinateRateTarget", PUT_FIXED, .text = "64" },
 	{ "TLSCipherSuites", PUT_CIPHERS },
-	{ "TLSMinVersion", PUT_STR, AT(keys.tls_min_version) },
+	{ "TLSMinVersion", PUT_STR, AT(tls[TLS_RPC].tls_min_version) },
 	{ "TLSPreferServerCipherSuites", PUT_BOOL, AT(keys.tls_prefer_server_cipher_suites) },
 	{ "TaggedAddresses", PUT_MAP, AT(tagged_addresses) },
 	{ "Telemetry", PUT_OPEN },
@@ -344,8 +347,8 @@ static const struct row rows[] = {
 	{ "VerifyIncoming", PUT_BOOL, AT(keys.verify_incoming) },
 	{ "VerifyIncomingHTTPS", PUT_BOOL, AT(keys.verify_incoming_https) },
 	{ "VerifyIncomingRPC", PUT_BOOL, AT(keys.verify_incoming_rpc) },
-	{ "VerifyOutgoing", PUT_BOOL, AT(keys.verify_outgoing) },
-	{ "VerifyServerHostname", PUT_BOOL, AT(keys.verify_server_hostname) },
+	{ "VerifyOutgoing", PUT_BOOL, AT(tls[TLS_RPC].verify_outgoing) },
+	{ "VerifyServerHostname", PUT_BOOL, AT(tls[TLS_RPC].verify_server_hostname) },
 	{ "Version", PUT_CSTR, AT(version) },
 	{ "VersionPrerelease", PUT_FIXED, .text = "\"\"" },
 	{ "Watches", PUT_WATCHES },
@@ -547,6 +550,8 @@ put_network(struct buf *out, const struct row *row, const struct config *c)
 		put_addresses(out, at, tcp, c->https_port);
 	else if (row->kind == PUT_GRPC_LISTENERS)
 		put_addresses(out, at, tcp, c->grpc_port);
+	else if (row->kind == PUT_GRPC_TLS_LISTENERS)
+		put_addresses(out, at, tcp, c->grpc_tls_port);
 	else if (row->kind == PUT_DNS_LISTENERS)
 		put_addresses(out, at, both, c->dns_port);
 	else if (row->kind == PUT_ADDRESSES)
@@ -608,7 +613,7 @@ put_value(struct buf *out, const struct row *row, const struct config *c)
 		buf_put_text(out, *(const bool *)at ? "true" : "false");
 		break;
 	case PUT_CIPHERS:
-		put_ciphers(out, c->keys.tls_cipher_suites);
+		put_ciphers(out, c->tls[TLS_RPC].tls_cipher_suites);
 		break;
 	case PUT_LOCAL_SCRIPTS: /* either key allows scripts of files */
 		buf_put_text(out, c->keys.enable_script_checks ||
@@ -642,6 +647,7 @@ put_value(struct buf *out, const struct row *row, const struct config *c)
 	case PUT_HTTP_LISTENERS:
 	case PUT_HTTPS_LISTENERS:
 	case PUT_GRPC_LISTENERS:
+	case PUT_GRPC_TLS_LISTENERS:
 	case PUT_DNS_LISTENERS:
 	case PUT_SERVER_URL:
 	case PUT_SERF_LAN_URL:

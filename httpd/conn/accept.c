@@ -45,6 +45,7 @@ struct port {
 	int number;
 	bool is_tls;
 	bool is_grpc;
+	const char *if_taken; /* a warning; NULL if the port must open */
 };
 
 static void
@@ -236,7 +237,7 @@ unix_open(struct httpd *h, const char *path, const struct port *port,
 	log_info(LOG_NAME, port->started, "address=%s network=unix", path);
 }
 
-/* Returns whether the port that -dev has chosen can be opened, or warns. */
+/* Returns whether an optional port can be opened, or warns. */
 static bool
 is_free(const char *address, const struct port *port)
 {
@@ -245,8 +246,8 @@ is_free(const char *address, const struct port *port)
 	if (listen_look(address, port->number, port->name, false,
 		port->addresses->has_v4, &why) == ERR_OK)
 		return (true);
-	log_warn(LOG_NAME, "Cannot serve gRPC; choose a port with -grpc-port",
-	    "address=%s port=%d", address, port->number);
+	log_warn(LOG_NAME, port->if_taken, "address=%s port=%d", address,
+	    port->number);
 	buf_deinit(&why);
 	return (false);
 }
@@ -262,8 +263,7 @@ port_open(struct httpd *h, const struct port *port, const struct config *config)
 		if (strncmp(address, UNIX_PREFIX, strlen(UNIX_PREFIX)) == 0)
 			unix_open(
 			    h, address + strlen(UNIX_PREFIX), port, config);
-		else if (!port->is_grpc || !config->is_grpc_optional ||
-			 is_free(address, port))
+		else if (port->if_taken == NULL || is_free(address, port))
 			tcp_open(h, address, port);
 	}
 }
@@ -288,18 +288,29 @@ accept_open(struct httpd *h, const struct config *config)
 		&config->http_addresses, config->http_port, false };
 	const struct port https = { "HTTPS", "Started HTTPS server",
 		&config->https_addresses, config->https_port, true };
-	bool has_certificate =
-	    config->keys.cert_file.size > 0 || config->keys.auto_encrypt.tls;
 	const struct port grpc = { "gRPC", "Started gRPC server",
 		&config->grpc_addresses, config->grpc_port,
-		https.number > 0 && has_certificate, true };
+		config_grpc_is_tls(config), true,
+		config->is_grpc_optional
+		    ? "Cannot serve gRPC; choose a port with -grpc-port"
+		    : NULL };
+	const struct port grpc_tls = { "gRPC-TLS",
+		"Started gRPC server with TLS", &config->grpc_tls_addresses,
+		config->grpc_tls_port, true, true,
+		config->is_grpc_tls_optional
+		    ? "Cannot serve gRPC; choose a port with -grpc-tls-port"
+		    : NULL };
 	struct buf why = { 0 };
 
-	if ((https.number > 0 || grpc.number > 0) &&
+	if ((https.number > 0 || grpc.number > 0 || grpc_tls.number > 0) &&
 	    http2_library_load(&why) != ERR_OK)
-		fatal("ports.%s: %s", https.number > 0 ? "https" : "grpc",
+		fatal("ports.%s: %s",
+		    https.number > 0  ? "https"
+		    : grpc.number > 0 ? "grpc"
+				      : "grpc_tls",
 		    buf_text(&why));
 	port_open(h, &http, config);
 	port_open(h, &https, config);
 	port_open(h, &grpc, config);
+	port_open(h, &grpc_tls, config);
 }

@@ -181,14 +181,16 @@ static void
 on_handshake_io(struct ev_loop *loop, ev_io *w, int events)
 {
 	struct conn *c = w->data;
+	const struct daemon *d = c->conns->httpd->daemon;
 
 	if (events != EV_CUSTOM) {
 		ev_io_stop(loop, w);
 		channel_queue(&c->channel, CHANNEL_HANDSHAKES);
 		return;
 	}
-	switch (channel_handshake(&c->channel, c->conns->httpd->daemon->tls,
-	    c->is_grpc ? TLS_PORT_INSECURE : TLS_PORT_HTTPS)) {
+	switch (channel_handshake(&c->channel,
+	    c->is_grpc ? d->certificates.grpc : d->tls,
+	    c->is_grpc ? TLS_PORT_RPC : TLS_PORT_HTTPS)) {
 	case HANDSHAKE_MORE:
 		break;
 	case HANDSHAKE_HTTP1:

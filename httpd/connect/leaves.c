@@ -501,7 +501,8 @@ leaves_new(struct httpd *h)
 	char ignored[128];
 
 	if (!keys->connect.enabled && !keys->auto_encrypt.tls &&
-	    h->daemon->config->grpc_port <= 0)
+	    h->daemon->config->grpc_port <= 0 &&
+	    h->daemon->config->grpc_tls_port <= 0)
 		return (NULL);
 	if (pki_load(&why) != ERR_OK)
 		fatal("connect.enabled: %s", buf_text(&why));

@@ -94,6 +94,18 @@ has_gossip_key(const struct audit_suite *suite)
 		    F_OK) == 0);
 }
 
+static bool
+has_tls_key(const struct config *c, enum daemon_id id)
+{
+	unsigned uses = tls_uses_of(c, id);
+
+	for (enum tls_use use = 0; use < TLS_USE_COUNT; use++)
+		if ((uses & TLS_BIT(use)) && tls_has_pair(&c->tls[use]))
+			return (true);
+	return (
+	    c->keys.auto_encrypt.tls && (uses != 0 || id == DAEMON_catalogd));
+}
+
 static const char *
 keys_text(const struct audit_suite *suite, size_t subject)
 {
@@ -107,10 +119,7 @@ keys_text(const struct audit_suite *suite, size_t subject)
 		return ("?");
 	if (subject == DAEMON_gossipd && has_gossip_key(suite))
 		text = "gossip";
-	if (user < DAEMON_COUNT &&
-	    (tls_has_pair(&c->keys) || c->keys.auto_encrypt.tls) &&
-	    (tls_is_used_by(&c->keys, user) ||
-		(user == DAEMON_catalogd && c->keys.auto_encrypt.tls)))
+	if (user < DAEMON_COUNT && has_tls_key(c, user))
 		text = word_add(suite->arena, text, "tls");
 #define X(daemon, how)                                      \
 	if (subject == DAEMON_##daemon && config_has_ca(c)) \

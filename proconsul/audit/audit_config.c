@@ -54,7 +54,7 @@ accepted_ask(struct audit_suite *suite, const char *path, int argc, char **argv)
 	if (fd < 0)
 		return (NULL);
 	configuration_request_put(configuration_id(argc, argv),
-	    CONFIGURATION_ACCEPTED, &(struct config_keys){ 0 }, &request);
+	    CONFIGURATION_ACCEPTED, SLICE(""), &request);
 	err = configuration_request(fd, buf_slice(&request), &answer, &ignored);
 	suite->is_reader_silent = err == ERR_IO;
 	if (err == ERR_OK)

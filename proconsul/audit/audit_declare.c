@@ -105,10 +105,10 @@ is_ui(const struct audit_suite *suite, const char *path)
 }
 
 static bool
-is_tls(const struct audit_suite *suite, const char *path)
+is_tls(const struct audit_suite *suite, enum daemon_id id, const char *path)
 {
 	const char *folders[TLS_FOLDERS_MAX];
-	size_t count = tls_folders(&suite->config->keys, suite->arena, folders);
+	size_t count = tls_folders(suite->config, id, suite->arena, folders);
 
 	for (size_t i = 0; i < count; i++)
 		if (strcmp(folders[i], path) == 0)
@@ -159,7 +159,7 @@ read_word(const struct audit_suite *suite, const struct daemon_row *row,
 		return ("reads metrics");
 	if ((row->reads & READ_CONFIG) && is_config(suite, path))
 		return ("reads config");
-	if ((row->reads & READ_TLS) && is_tls(suite, path))
+	if ((row->reads & READ_TLS) && is_tls(suite, row->daemon, path))
 		return ("reads tls");
 	if ((row->reads & READ_UI) && is_ui(suite, path))
 		return ("reads ui");
@@ -278,6 +278,11 @@ listeners_of_config(const struct config *c, struct audit_declared *d)
 	     i++)
 		listener_add(d, AUDIT_TCP, c->grpc_addresses.text[i],
 		    c->grpc_port, "xDS for Envoy");
+	for (i = 0; d->subject == DAEMON_httpd && c->grpc_tls_port > 0 &&
+		    i < c->grpc_tls_addresses.count;
+	     i++)
+		listener_add(d, AUDIT_TCP, c->grpc_tls_addresses.text[i],
+		    c->grpc_tls_port, "xDS for Envoy over TLS");
 	for (i = 0; d->subject == DAEMON_dnsd && c->dns_port > 0 &&
 		    i < c->dns_addresses.count;
 	     i++)
@@ -293,7 +298,8 @@ listeners_declare(const struct audit_suite *suite, struct audit_declared *d)
 
 	if (c != NULL)
 		most += c->http_addresses.count + c->https_addresses.count +
-			c->grpc_addresses.count + 2 * c->dns_addresses.count;
+			c->grpc_addresses.count + c->grpc_tls_addresses.count +
+			2 * c->dns_addresses.count;
 	d->listeners = arena_array(suite->arena, most, sizeof(*d->listeners));
 	d->listener_count = 0;
 	if (d->subject == DAEMON_catalogd) {

@@ -288,26 +288,48 @@ run_dir_look(struct audit_report *r, const struct audit_suite *suite)
 
 /* --- The key of TLS. --- */
 
-static void
-key_look(struct audit_report *r, const struct audit_suite *suite)
+/* Returns the TLS_BIT() of all ports that have the key file of this one. */
+static unsigned
+key_sharers(const struct config *c, enum tls_use use)
 {
-	const struct config_keys *keys = &suite->config->keys;
+	unsigned uses = 0;
+
+	for (enum tls_use other = 0; other < TLS_USE_COUNT; other++)
+		if (slice_equal(c->tls[other].key_file, c->tls[use].key_file))
+			uses |= TLS_BIT(other);
+	return (uses);
+}
+
+/* Report a key under the first port that has it. */
+static void
+key_look(
+    struct audit_report *r, const struct audit_suite *suite, enum tls_use use)
+{
+	const struct config *c = suite->config;
+	const struct config_tls *keys = &c->tls[use];
 	const char *path = arena_text(r->arena, keys->key_file);
+	bool is_issued = use == TLS_RPC && c->keys.auto_encrypt.tls;
+	unsigned uses = key_sharers(c, use);
 	struct buf users = { 0 };
 	struct stat st;
 
-	audit_block_add(r, "key", "tls", 0);
+	if ((uses & (TLS_BIT(use) - 1)) || (!tls_has_pair(keys) && !is_issued))
+		return;
+	if (is_issued) /* catalogd gives it to every daemon that uses TLS */
+		uses = TLS_ALL;
+	audit_block_add(
+	    r, "key", use == TLS_RPC ? "tls" : config_tls_stanza(use), 0);
 	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++)
-		if (tls_is_used_by(keys, id))
+		if (tls_uses_of(c, id) & uses)
 			buf_printf(&users, "%s%s", users.size > 0 ? ", " : "",
 			    daemon_name(id));
-	if (tls_is_used_by(keys, DAEMON_healthd))
+	if (tls_uses_of(c, DAEMON_healthd) & uses)
 		buf_put_text(&users, ", prober");
 	audit_add(r, AUDIT_NOTE, "given to", "those that use TLS",
 	    arena_text(r->arena, buf_slice(&users)),
 	    "according to the configuration");
 	buf_deinit(&users);
-	if (keys->auto_encrypt.tls)
+	if (is_issued)
 		audit_add(r, AUDIT_NOTE, "made by", "catalogd", "catalogd",
 		    "auto_encrypt keeps its key in memory");
 	if (!tls_has_pair(keys))
@@ -481,7 +503,7 @@ audit_places_look(struct audit_report *r, const struct audit_suite *suite)
 		data_dir_look(r, suite);
 	if (suite->config_path_count > 0)
 		config_look(r, suite);
-	if (suite->config != NULL && (tls_has_pair(&suite->config->keys) ||
-					 suite->config->keys.auto_encrypt.tls))
-		key_look(r, suite);
+	for (enum tls_use use = 0; suite->config != NULL && use < TLS_USE_COUNT;
+	     use++)
+		key_look(r, suite, use);
 }

@@ -56,6 +56,9 @@ agent_ports_look(const struct config *c, struct buf *why)
 	if (err == ERR_OK && !c->is_grpc_optional)
 		err = addresses_look(
 		    &c->grpc_addresses, c->grpc_port, TCP, "gRPC", why);
+	if (err == ERR_OK && !c->is_grpc_tls_optional)
+		err = addresses_look(&c->grpc_tls_addresses, c->grpc_tls_port,
+		    TCP, "gRPC-TLS", why);
 	if (err == ERR_OK)
 		err = addresses_look(
 		    &c->dns_addresses, c->dns_port, TCP | UDP, "DNS", why);

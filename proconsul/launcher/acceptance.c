@@ -106,12 +106,12 @@ base_of(const struct accepted *a, struct config *config, struct slice files)
 static enum err
 tls_take(struct accepted *next, const struct config *config, struct buf *why)
 {
-	struct buf paths = { 0 }, copy = { 0 }, reason = { 0 };
-	enum err err = tls_reader_copy(&config->keys, &copy, &reason);
+	struct buf paths = configuration_sets(config, TLS_ALL);
+	struct buf copy = { 0 }, reason = { 0 };
+	enum err err = tls_reader_copy(config, &copy, &reason);
 
 	if (err != ERR_OK)
 		buf_printf(why, TLS_RELOAD_FAILED "%s", buf_text(&reason));
-	configuration_paths_put(&config->keys, &paths);
 	next->tls_paths = arena_copy(&next->arena, buf_slice(&paths));
 	next->tls = arena_copy(&next->arena, buf_slice(&copy));
 	buf_deinit(&paths);

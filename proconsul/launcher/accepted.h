@@ -20,8 +20,8 @@ struct accepted {
 	struct slice files;	/* config_copy() for DAEMON_COUNT */
 	struct slice base;	/* the same; see struct configuration_state */
 	struct slice refusal;	/* why the last reload failed, or empty */
-	struct slice tls_paths; /* configuration_paths_put() */
-	struct slice tls;	/* tls_files_copy() of these paths */
+	struct slice tls_paths; /* configuration_sets() of all ports */
+	struct slice tls;	/* a tls_files_copy() for each set */
 	int argc;		/* flags of the agent */
 	char **argv;		/* lent */
 	struct arena arena;	/* of the slices */

@@ -622,7 +622,7 @@ configuration_read(int argc, char **argv)
 	arena_deinit(&arena);
 	if (err == ERR_OK)
 		config = config_load(argc, argv, &why);
-	if (config != NULL && tls_reader_check(&config->keys, &why) != ERR_OK) {
+	if (config != NULL && tls_reader_check(config, &why) != ERR_OK) {
 		config_free(config);
 		config = NULL;
 	}

@@ -7,7 +7,6 @@
 #include <string.h>
 
 #include "agent_banner.h"
-#include "common/tls/tls_files.h"
 #include "common/config/config_check.h"
 
 static const char *
@@ -24,8 +23,11 @@ print_clients(const struct config *c)
 	printf("%18s: [", "Client Addr");
 	for (i = 0; i < c->client_addresses.count; i++)
 		printf("%s%s", i > 0 ? " " : "", c->client_addresses.text[i]);
-	printf("] (HTTP: %d, HTTPS: %d, gRPC: %d, DNS: %d)\n", c->http_port,
-	    c->https_port, c->grpc_port, c->dns_port);
+	printf("] (HTTP: %d, HTTPS: %d, gRPC: %d, ", c->http_port,
+	    c->https_port, c->grpc_port);
+	if (c->grpc_tls_port > 0)
+		printf("gRPC-TLS: %d, ", c->grpc_tls_port);
+	printf("DNS: %d)\n", c->dns_port);
 }
 
 void
@@ -45,7 +47,8 @@ agent_banner_print(const struct config *c)
 	printf("%18s: Gossip: %s, TLS-Outgoing: %s, TLS-Incoming: %s, "
 	       "Auto-Encrypt-TLS: %s\n",
 	    "Encrypt", truth(c->keys.encrypt.size > 0 || config_has_keyring(c)),
-	    truth(tls_is_outgoing(&c->keys)), truth(c->keys.verify_incoming),
+	    truth(c->tls[TLS_RPC].verify_outgoing),
+	    truth(c->keys.verify_incoming),
 	    truth(c->keys.auto_encrypt.tls || c->keys.auto_encrypt.allow_tls));
 	printf("\n==> Log data will now stream in as it occurs:\n\n");
 	fflush(stdout);

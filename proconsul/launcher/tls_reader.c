@@ -11,15 +11,16 @@
 #include "common/tls/tls.h"
 #include "tls_reader.h"
 
-#define PARSE_S 5
-#define USABLE	'+'
+#define PARSE_S	     5
+#define USABLE	     '+'
+#define VERDICTS_MAX (2 * TLS_USE_COUNT) /* before and after a reload */
 
-/* The paths of all requests for files that were granted, each after its size. A
+/* All sets of paths whose files were granted, each after its size. A
  * daemon goes on watching its files until it has taken a reload. */
 static struct buf granted[DAEMON_COUNT];
 
 static void __attribute__((noreturn))
-parse(const struct config_keys *keys, struct slice copy, int out)
+parse(const struct config_tls *keys, struct slice copy, int out)
 {
 	const struct tls_files files = tls_files_of(copy);
 	struct buf why = { 0 };
@@ -33,7 +34,7 @@ parse(const struct config_keys *keys, struct slice copy, int out)
 /* Returns false if the child gave no verdict. */
 static bool
 parse_in_child(
-    const struct config_keys *keys, struct slice copy, struct buf *verdict)
+    const struct config_tls *keys, struct slice copy, struct buf *verdict)
 {
 	char text[1024];
 	ssize_t size;
@@ -54,51 +55,80 @@ parse_in_child(
 	return (verdict->size > 0);
 }
 
+/* Judge a copy, or recall the verdict on an equal one. */
 static enum err
-copy_checked(const struct config_keys *keys, struct buf *copy, struct buf *why)
+judge(const struct config_tls *keys, uint64_t hash, struct slice copy,
+    struct buf *why)
 {
-	static struct buf verdict; /* on the files with the hash `judged` */
-	static uint64_t judged;
-	struct buf paths = { 0 };
-	enum err err = tls_files_copy(keys, copy, why);
-	uint64_t hash;
+	static struct buf verdicts[VERDICTS_MAX];
+	static uint64_t judged[VERDICTS_MAX];
+	static size_t oldest;
+	size_t i = 0;
 
-	if (err != ERR_OK)
-		return (err);
-	configuration_paths_put(keys, &paths);
-	hash = hash_bytes(slice_hash(buf_slice(&paths)), buf_slice(copy));
-	buf_deinit(&paths);
-	if (hash != judged)
-		buf_reset(&verdict);
-	judged = hash;
-	if (verdict.size == 0 &&
-	    !parse_in_child(keys, buf_slice(copy), &verdict)) {
+	while (i < VERDICTS_MAX && judged[i] != hash)
+		i++;
+	if (i == VERDICTS_MAX) {
+		i = oldest++ % VERDICTS_MAX;
+		judged[i] = hash;
+		buf_reset(&verdicts[i]);
+	}
+	if (verdicts[i].size == 0 &&
+	    !parse_in_child(keys, copy, &verdicts[i])) {
 		buf_put_text(
 		    why, "the process that checks the TLS files has failed");
 		return (ERR_IO);
 	}
-	if (verdict.data[0] == USABLE)
+	if (verdicts[i].data[0] == USABLE)
 		return (ERR_OK);
-	buf_put_slice(why, buf_slice(&verdict));
+	buf_put_slice(why, buf_slice(&verdicts[i]));
 	return (ERR_INVALID);
 }
 
-enum err
-tls_reader_copy(
-    const struct config_keys *keys, struct buf *copy, struct buf *why)
+/* Append a checked copy for each set: the one in `kept` if that is given and
+ * has it, else one of the files as they are now. */
+static enum err
+copies_make(const struct accepted *kept, struct slice sets, struct buf *copies,
+    struct buf *why)
 {
 	enum err err = ERR_OK;
 
-	if (tls_has_files(keys))
-		err = copy_checked(keys, copy, why);
-	return (err == ERR_OK ? tls_keys_check(keys, why) : err);
+	while (err == ERR_OK && sets.size > 0) {
+		struct config_tls keys = { 0 };
+		struct slice set = configuration_paths_next(&sets, &keys), copy;
+		struct buf fresh = { 0 };
+
+		if (kept == NULL || !tls_has_files(&keys) ||
+		    !configuration_sets_find(
+			kept->tls_paths, kept->tls, set, &copy)) {
+			err = tls_files_copy(&keys, &fresh, why);
+			copy = buf_slice(&fresh);
+		}
+		if (fresh.size > 0 && tls_has_files(&keys))
+			err = judge(&keys, hash_bytes(slice_hash(set), copy),
+			    copy, why);
+		tls_files_append(copies, copy);
+		secret_wipe(&fresh);
+	}
+	if (err != ERR_OK)
+		secret_wipe(copies);
+	return (err);
 }
 
 enum err
-tls_reader_check(const struct config_keys *keys, struct buf *why)
+tls_reader_copy(const struct config *config, struct buf *copy, struct buf *why)
+{
+	struct buf sets = configuration_sets(config, TLS_ALL);
+	enum err err = copies_make(NULL, buf_slice(&sets), copy, why);
+
+	buf_deinit(&sets);
+	return (err == ERR_OK ? tls_keys_check(config, why) : err);
+}
+
+enum err
+tls_reader_check(const struct config *config, struct buf *why)
 {
 	struct buf copy = { 0 };
-	enum err err = tls_reader_copy(keys, &copy, why);
+	enum err err = tls_reader_copy(config, &copy, why);
 
 	secret_wipe(&copy);
 	return (err);
@@ -115,41 +145,47 @@ was_granted(enum daemon_id id, struct slice paths)
 	return (false);
 }
 
-/* ports.https needs a restart, so httpd may have it from the base. */
-static bool
-is_used_by(
-    const struct accepted *a, const struct config_keys *keys, enum daemon_id id)
+/* Ports need a restart, so httpd may have them from the base. */
+static unsigned
+uses_of(
+    const struct accepted *a, const struct config *config, enum daemon_id id)
 {
+	unsigned uses = tls_uses_of(config, id);
 	struct buf ignored = { 0 };
 	struct config *base;
-	bool is_used;
 
-	if (tls_is_used_by(keys, id))
-		return (true);
+	if (id != DAEMON_httpd)
+		return (uses);
 	base = accepted_keys(a, a->base, &ignored);
-	is_used = id == DAEMON_httpd && base != NULL &&
-		  tls_is_used_by(&base->keys, id);
+	if (base != NULL)
+		uses |= tls_uses_of(base, id);
 	config_free(base);
 	buf_deinit(&ignored);
-	return (is_used);
+	return (uses);
+}
+
+static bool
+has_set(const struct config *config, unsigned uses, struct slice set)
+{
+	struct buf sets = configuration_sets(config, uses);
+	struct slice ignored;
+	bool is_found =
+	    configuration_sets_find(buf_slice(&sets), SLICE(""), set, &ignored);
+
+	buf_deinit(&sets);
+	return (is_found);
 }
 
 /* Whether the configuration has these paths and, if the daemon wants the files
  * and not just a verdict, a use for them in this daemon. */
 static bool
 is_configured(const struct accepted *a, enum daemon_id id, bool wants_files,
-    struct slice paths, const struct config_keys *keys, struct buf *why)
+    struct slice paths, const struct config *config, struct buf *why)
 {
-	struct buf own = { 0 };
-	bool is_same;
-
-	configuration_paths_put(keys, &own);
-	is_same = slice_equal(buf_slice(&own), paths);
-	buf_deinit(&own);
-	if (!is_same)
+	if (!has_set(config, TLS_ALL, paths))
 		buf_put_text(
 		    why, "the reader's configuration names other TLS files");
-	else if (wants_files && !is_used_by(a, keys, id))
+	else if (wants_files && !has_set(config, uses_of(a, config, id), paths))
 		buf_printf(why,
 		    "the reader's configuration gives no TLS key to %s",
 		    id < DAEMON_COUNT ? daemon_name(id) : "this user");
@@ -168,8 +204,8 @@ grant(const struct accepted *a, enum daemon_id id, bool wants_files,
 	if (id < DAEMON_COUNT && was_granted(id, paths))
 		return (true);
 	config = accepted_keys(a, a->files, why);
-	is_allowed = config != NULL && is_configured(a, id, wants_files, paths,
-					   &config->keys, why);
+	is_allowed = config != NULL &&
+		     is_configured(a, id, wants_files, paths, config, why);
 	config_free(config);
 	if (is_allowed && wants_files && id < DAEMON_COUNT) {
 		buf_put_be32(&granted[id], (uint32_t)paths.size);
@@ -180,20 +216,33 @@ grant(const struct accepted *a, enum daemon_id id, bool wants_files,
 
 /* A daemon applies files when two readings agree, and so do we. */
 static void
-renewal_keep(struct accepted *a, enum daemon_id id, struct slice copy)
+renewal_keep(struct accepted *a, enum daemon_id id, struct slice sets,
+    struct slice copies)
 {
 	static uint64_t seen[DAEMON_COUNT + 1];
-	uint64_t hash = slice_hash(copy);
-	struct buf why = { 0 };
+	struct slice kept_sets = a->tls_paths, kept = a->tls;
+	struct buf all = { 0 }, why = { 0 };
+	uint64_t before = seen[id];
+	struct config_tls keys;
 
-	if (hash == seen[id] && !slice_equal(copy, a->tls)) {
-		a->tls = copy;
+	seen[id] = slice_hash(copies);
+	if (seen[id] != before)
+		return;
+	while (kept_sets.size > 0) {
+		struct slice copy = tls_files_next(&kept);
+
+		configuration_sets_find(sets, copies,
+		    configuration_paths_next(&kept_sets, &keys), &copy);
+		tls_files_append(&all, copy);
+	}
+	if (!slice_equal(buf_slice(&all), a->tls)) {
+		a->tls = arena_copy(&a->arena, buf_slice(&all));
 		if (accepted_save(a, &why) != ERR_OK)
 			log_error("agent.tlsutil",
 			    "Cannot keep the changed TLS files for restarts",
 			    "error=\"%s\"", buf_text(&why));
 	}
-	seen[id] = hash;
+	secret_wipe(&all);
 	buf_deinit(&why);
 }
 
@@ -202,20 +251,23 @@ tls_reader_answer(struct accepted *a, enum daemon_id id, struct slice request,
     struct buf *copy, struct buf *why)
 {
 	uint8_t wish = request.data[0];
-	struct slice paths = slice_tail(request, 1);
-	bool is_kept = a->has_files && slice_equal(paths, a->tls_paths);
-	struct config_keys keys = { 0 };
-	enum err err = ERR_OK;
+	struct slice sets = slice_tail(request, 1), rest = sets;
+	bool is_watch = wish == CONFIGURATION_TLS_WATCH;
+	struct config_tls keys;
+	enum err err;
 
-	if (!grant(a, id, wish != CONFIGURATION_TLS_CHECK, paths, why))
+	for (size_t i = 0; i < TLS_USE_COUNT && (i == 0 || rest.size > 0); i++)
+		if (!grant(a, id, wish != CONFIGURATION_TLS_CHECK,
+			configuration_paths_next(&rest, &keys), why))
+			return (ERR_REFUSED);
+	if (rest.size > 0) {
+		buf_put_text(why, "the request names too many TLS files");
 		return (ERR_REFUSED);
-	configuration_paths_get(paths, &keys);
-	if (is_kept && wish != CONFIGURATION_TLS_WATCH)
-		buf_put_slice(copy, a->tls);
-	else
-		err = copy_checked(&keys, copy, why);
-	if (err == ERR_OK && is_kept && wish == CONFIGURATION_TLS_WATCH)
-		renewal_keep(a, id, buf_slice(copy));
+	}
+	err =
+	    copies_make(a->has_files && !is_watch ? a : NULL, sets, copy, why);
+	if (err == ERR_OK && a->has_files && is_watch)
+		renewal_keep(a, id, sets, buf_slice(copy));
 	if (wish == CONFIGURATION_TLS_CHECK)
 		secret_wipe(copy);
 	return (err);

@@ -13,11 +13,10 @@
 #include "common/tls/tls_files.h"
 
 /* Check the keys and files of TLS as the daemons will. */
-MUST_CHECK enum err tls_reader_check(
-    const struct config_keys *, struct buf *why);
-/* The same, and append a copy of the files if there are any. */
+MUST_CHECK enum err tls_reader_check(const struct config *, struct buf *why);
+/* The same, and append a copy of the files for each of configuration_sets(). */
 MUST_CHECK enum err tls_reader_copy(
-    const struct config_keys *, struct buf *copy, struct buf *why);
+    const struct config *, struct buf *copy, struct buf *why);
 /* Answer a request with the paths of TLS files. These must be the ones that the
  * accepted configuration gives to this daemon, or has given to it earlier. A
  * daemon that watches them gets them as they are now, and what it will apply

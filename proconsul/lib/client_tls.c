@@ -33,7 +33,7 @@ trust_system(SSL_CTX *context)
 struct tls *
 client_tls_new(const struct tls_files *files, struct buf *why)
 {
-	struct config_keys keys = { .tls_min_version = SLICE("tls12") };
+	struct config_tls keys = { .tls_min_version = SLICE("tls12") };
 	struct tls *tls;
 
 	if (!openssl_load_ssl(why))

@@ -99,7 +99,7 @@ port_close(struct relay *r, uint64_t id)
 static void
 keys_use(struct relay *r, struct slice key)
 {
-	struct config_keys settings = {
+	struct config_tls settings = {
 		.ca_file = SLICE("roots"),
 		.cert_file = SLICE("leaf"),
 		.key_file = SLICE("leaf"),

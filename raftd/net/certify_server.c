@@ -101,7 +101,7 @@ on_roots(void *arg, const struct answer *answer)
 		.authorities = { &files.authorities,
 		    files.authorities.size > 0 },
 		.verify_server_hostname =
-		    d->config->keys.verify_server_hostname,
+		    d->config->tls[TLS_RPC].verify_server_hostname,
 	};
 	struct buf body = { 0 };
 

@@ -103,7 +103,7 @@ static void
 trust(void *arg)
 {
 	struct exchange *e = arg;
-	struct config_keys keys = { .tls_min_version = SLICE("tls12") };
+	struct config_tls keys = { .tls_min_version = SLICE("tls12") };
 	struct tls_files files = { .authorities = e->asked->authorities };
 	struct buf why = { 0 };
 

@@ -49,8 +49,8 @@ net_dial(struct net *net, const char *address, struct slice datacenter,
 {
 	const struct config *config = net->daemon->config;
 	const struct tls *tls = net->daemon->tls;
-	bool is_tls =
-	    tls_is_outgoing(&config->keys) || config->keys.auto_encrypt.tls;
+	bool is_tls = config->tls[TLS_RPC].verify_outgoing ||
+		      config->keys.auto_encrypt.tls;
 	bool is_insecure = first == FIRST_TLS_INSECURE;
 	/* In the last turn before a restart for libssl, dialling must fail. */
 	struct link *link = link_dial(
@@ -61,7 +61,7 @@ net_dial(struct net *net, const char *address, struct slice datacenter,
 
 		if (datacenter.size == 0)
 			datacenter = slice_of_text(config->datacenter);
-		if (config->keys.verify_server_hostname ||
+		if (config->tls[TLS_RPC].verify_server_hostname ||
 		    net->daemon->certificates.issued.verify_server_hostname)
 			server_name_put(&name, config, datacenter);
 		buf_put_u8(link_out(link),
@@ -98,8 +98,8 @@ raft_begin(struct net *net, struct link *link)
 	if (link->tls != NULL && tls_is_of_connect(link->tls))
 		refuse(link,
 		    "Raft connection attempted with a certificate of Connect");
-	else if (tls != NULL && tls->verifies_rpc &&
-		 config->keys.verify_server_hostname &&
+	else if (tls != NULL && tls->verifies_callers &&
+		 config->tls[TLS_RPC].verify_server_hostname &&
 		 !tls_peer_has_name(link->tls, buf_text(&name))) {
 		log_warn(LOG_RPC,
 		    "Raft connection attempted without a server's certificate",
@@ -237,7 +237,7 @@ on_first_byte(struct link *link)
 		link_accept_tls(link, tls, TLS_PORT_INSECURE, NULL);
 	} else if (wants_tls)
 		link_accept_tls(link, tls, TLS_PORT_RPC, NULL);
-	else if (is_plain && tls != NULL && tls->verifies_rpc)
+	else if (is_plain && tls != NULL && tls->verifies_callers)
 		refuse(link,
 		    "Non-TLS connection attempted with VerifyIncoming set");
 	else

@@ -1,7 +1,7 @@
 /*
  * Tells operators about TLS: which ports stay plain, and when certificates
- * expire. raftd does it for the whole agent, because it alone has the files
- * whenever any are configured.
+ * expire. raftd does it for the whole agent, but for certificates that only
+ * httpd has (common/daemon/certificates.c).
  */
 #include <inttypes.h>
 
@@ -40,27 +40,33 @@ plain_warn(const char *port, const char *remedy)
 void
 tls_status_start(const struct config *config)
 {
-	const struct config_keys *keys = &config->keys;
+	const struct config_tls *keys = &config->tls[TLS_RPC];
+	bool is_issued = config->keys.auto_encrypt.tls;
+	bool has_half = false, has_files = false;
 
-	if ((keys->cert_file.size > 0) != (keys->key_file.size > 0))
+	for (const struct config_tls *t = config->tls;
+	     t < config->tls + TLS_USE_COUNT; t++) {
+		has_half |= (t->cert_file.size > 0) != (t->key_file.size > 0);
+		has_files |= tls_has_files(t);
+	}
+	if (has_half)
 		log_warn(LOG_TLS,
 		    "The agent has no certificate: cert_file and key_file must "
 		    "both be set",
 		    "");
-	if (keys->auto_encrypt.tls && !tls_has_authorities(keys))
+	if (is_issued && !tls_has_authorities(keys))
 		log_warn(LOG_TLS,
 		    "auto_encrypt believes the first server that answers: set "
 		    "ca_file",
 		    "");
-	if (!tls_has_files(keys))
+	if (!has_files)
 		return;
-	if (!tls_is_outgoing(keys) && !keys->auto_encrypt.tls)
+	if (!keys->verify_outgoing && !is_issued)
 		plain_warn("calls to servers", "verify_outgoing = true");
-	if (config->is_server && !keys->verify_incoming &&
-	    !keys->verify_incoming_rpc)
+	if (config->is_server && !keys->verify_incoming)
 		plain_warn("plain callers on ports.server",
 		    "verify_incoming_rpc = true");
-	else if (config->is_server && keys->acl.enabled &&
+	else if (config->is_server && config->keys.acl.enabled &&
 		 !keys->verify_server_hostname)
 		log_warn(LOG_TLS,
 		    "Every certificate of the CA is let into Raft, past the "
@@ -69,6 +75,10 @@ tls_status_start(const struct config *config)
 	if (config->http_port > 0 && !is_local(&config->http_addresses))
 		plain_warn("HTTP from other machines",
 		    "ports.http = -1, or addresses.http = 127.0.0.1");
+	if (config->grpc_port > 0 && !config_grpc_is_tls(config) &&
+	    !is_local(&config->grpc_addresses))
+		plain_warn("gRPC from other machines",
+		    "ports.grpc_tls in place of ports.grpc");
 }
 
 /* --- Expiry. --- */
@@ -128,12 +138,13 @@ expiry_follow(struct expiry *told, enum metric_id metric, struct slice file,
 void
 tls_status_turn(struct raftd *d)
 {
-	const struct config_keys *keys = &d->daemon->config->keys;
+	const struct config_tls *keys = &d->daemon->config->tls[TLS_RPC];
 	const struct tls *tls = d->daemon->tls;
 	int64_t now = (int64_t)ev_now(d->daemon->loop);
 
 	expiry_follow(&d->certificate, METRIC_tls_days,
-	    keys->auto_encrypt.tls ? SLICE("") : keys->cert_file,
+	    d->daemon->config->keys.auto_encrypt.tls ? SLICE("")
+						     : keys->cert_file,
 	    tls != NULL && tls->has_certificate ? &tls->certificate_end : NULL,
 	    now);
 	expiry_follow(&d->authorities, METRIC_tls_ca_days,

@@ -380,7 +380,7 @@ on_turn(struct ev_loop *loop, ev_prepare *turn, int events)
 static struct tls *
 tls_of(char **paths)
 {
-	const struct config_keys keys = { .ca_file = slice_of_text(paths[0]),
+	const struct config_tls keys = { .ca_file = slice_of_text(paths[0]),
 		.cert_file = slice_of_text(paths[1]),
 		.key_file = slice_of_text(paths[2]) };
 	struct buf copy = { 0 }, why = { 0 };

@@ -21,7 +21,7 @@ feed(struct tls_stream *stream, struct slice bytes, struct buf *wire)
 }
 
 static void
-use(const struct config_keys *keys, struct slice bytes)
+use(const struct config_tls *keys, struct slice bytes)
 {
 	static const char *const protocols[] = { "h2", NULL };
 	const struct slice pair = tls_has_pair(keys) ? bytes : SLICE("");
@@ -43,7 +43,7 @@ use(const struct config_keys *keys, struct slice bytes)
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-	struct config_keys keys = { 0 };
+	struct config_tls keys = { 0 };
 
 	use(&keys, slice(data, size));
 	keys.ca_file = keys.cert_file = keys.key_file = SLICE("file");

@@ -13,7 +13,7 @@ says(enum daemon_id id, enum configuration_wish wish, const char *key,
 {
 	char flag[] = "-hcl=cert_file=\"/none/a\" key_file=\"/none/b\"";
 	char *argv[] = { flag, NULL };
-	const struct config_keys keys = {
+	const struct config_tls keys = {
 		.cert_file = SLICE("/none/a"),
 		.key_file = slice_of_text(key),
 		.tls_min_version = SLICE("tls12"),
