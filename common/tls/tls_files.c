@@ -13,6 +13,7 @@
 #include "common/codec/pem.h"
 #include "common/codec/secret.h"
 #include "common/codec/x509.h"
+#include "common/config/config.h"
 #include "tls_files.h"
 
 #define FOLDER_DEPTH_MAX 8

@@ -7,8 +7,10 @@
 #ifndef COMMON_TLS_FILES_H
 #define COMMON_TLS_FILES_H
 
+#include "common/base/arena.h"
+#include "common/base/err.h"
 #include "common/base/wiring.h"
-#include "common/config/config.h"
+#include "common/config/config_tls.h"
 
 #define TLS_FILES_BYTES_MAX (4U * 1024 * 1024)
 #define TLS_FOLDERS_MAX	    (6 * TLS_USE_COUNT)
