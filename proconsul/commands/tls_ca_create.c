@@ -3,7 +3,7 @@
 
 struct tls_ca_options {
 	struct validity validity;
-	const char *domain;
+	const char *domain, *common_name, *cluster_id;
 	bool is_constrained;
 	struct flag_list permitted;
 };
@@ -14,6 +14,12 @@ static const struct flag flags[] = {
 	{ "additional-name-constraint", FLAG_LIST, AT(permitted), "value",
 	    "One more DNS name that -name-constraint permits, with all names "
 	    "below it. May be repeated.", NULL, false },
+	{ "cluster-id", FLAG_TEXT, AT(cluster_id), "string",
+	    "Give the authority the name spiffe://ID.DOMAIN, as a root of "
+	    "Connect has it.", NULL, false },
+	{ "common-name", FLAG_TEXT, AT(common_name), "string",
+	    "Name of the authority; by default Consul Agent CA with its serial "
+	    "number.", NULL, false },
 	{ "days", FLAG_INT, AT(validity.days), "int",
 	    "Days until the authority expires; five years by default.", "1825",
 	    false },
@@ -34,18 +40,22 @@ tls_ca_work(struct run *run, const void *options)
 	struct pair_paths paths =
 	    pair_paths_of(run, run_printf(run, "%s-agent-ca", o->domain));
 	const char *taken = pair_taken(paths);
-	struct flag_list permitted = { 0 };
+	struct charter c = { o->validity };
 	struct pem_pair pair;
 
 	if (taken != NULL)
 		return (say_error("%s already exists.", taken));
 	if (o->is_constrained) {
-		permitted = o->permitted;
-		flag_list_add(&permitted, o->domain, &run->arena);
-		flag_list_add(&permitted, "localhost", &run->arena);
+		c.permitted = o->permitted;
+		flag_list_add(&c.permitted, o->domain, &run->arena);
+		flag_list_add(&c.permitted, "localhost", &run->arena);
 	}
-	if (issue_authority(o->validity, permitted, &run->arena, &pair,
-		&run->why) != ERR_OK)
+	if (*o->common_name != '\0')
+		c.common_name = o->common_name;
+	if (*o->cluster_id != '\0')
+		c.trust_domain =
+		    run_printf(run, "%s.%s", o->cluster_id, o->domain);
+	if (issue_authority(&c, &run->arena, &pair, &run->why) != ERR_OK)
 		return (say_error("%s", buf_text(&run->why)));
 	return (pair_save(run, paths, &pair));
 }
@@ -63,7 +73,9 @@ int
 tls_ca_create_run(int argc, char **argv)
 {
 	struct tls_ca_options options = { .validity.days = ISSUE_AUTHORITY_DAYS,
-		.domain = "consul" };
+		.domain = "consul",
+		.common_name = "",
+		.cluster_id = "" };
 
 	return (command_main(&spec, argc, argv, &options));
 }

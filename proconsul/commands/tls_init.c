@@ -150,7 +150,7 @@ plan_authority(struct init *init)
 		    "%s is missing, but its folder has been used "
 		    "before. Give the same -domain as then, or another -dir.",
 		    paths.certificate));
-	if (issue_authority(init->options->authority, (struct flag_list){ 0 },
+	if (issue_authority(&(struct charter){ init->options->authority },
 		&run->arena, &init->authority, &run->why) != ERR_OK)
 		return (run_fail(run, "Error making the CA"));
 	new_files_add(

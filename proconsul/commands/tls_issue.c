@@ -13,6 +13,7 @@
 #include "common/tls/tls_verify.h"
 #include "tls_agents.h"
 
+#define COMMON_NAME_MAX	  64 /* RFC 5280, A.1 */
 #define SERIAL_BITS	  128
 #define VALIDITY_DAYS_MAX 100000
 
@@ -257,11 +258,44 @@ constraints_add(X509 *made, struct flag_list permitted)
 
 /* --- Authorities. --- */
 
-enum err
-issue_authority(struct validity validity, struct flag_list permitted,
-    struct arena *arena, struct pem_pair *pem, struct buf *why)
+static enum err
+charter_check(const struct charter *c, struct buf *why)
 {
-	enum err err = terms_check(validity, permitted, why);
+	static const char of_domains[] =
+	    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789.-_";
+	const char *name = c->common_name != NULL ? c->common_name : "";
+
+	for (size_t i = 0; name[i] != '\0'; i++)
+		if (i == COMMON_NAME_MAX || name[i] < ' ' || name[i] > '~')
+			return (refuse("-common-name takes at most 64 "
+				       "printable characters of ASCII",
+			    why));
+	if (c->trust_domain != NULL &&
+	    c->trust_domain[strspn(c->trust_domain, of_domains)] != '\0') {
+		buf_put_quoted(why, slice_of_text(c->trust_domain));
+		return (refuse(" is not a trust domain", why));
+	}
+	return (terms_check(c->validity, c->permitted, why));
+}
+
+static void
+identity_add(X509 *made, const char *trust_domain, struct arena *arena)
+{
+	void *all = openssl.OPENSSL_sk_new_null();
+
+	name_push(all, GEN_URI,
+	    arena_text(
+		arena, arena_printf(arena, "spiffe://%s", trust_domain)));
+	must(openssl.X509_add1_ext_i2d(made, NID_subject_alt_name, all, 0, 0) ==
+	     1);
+	openssl.GENERAL_NAMES_free(all);
+}
+
+enum err
+issue_authority(const struct charter *c, struct arena *arena,
+    struct pem_pair *pem, struct buf *why)
+{
+	enum err err = charter_check(c, why);
 	struct key_pair pair;
 	BIGNUM *serial;
 	char *digits;
@@ -269,7 +303,7 @@ issue_authority(struct validity validity, struct flag_list permitted,
 
 	if (err != ERR_OK)
 		return (err);
-	pair = pair_begin(validity);
+	pair = pair_begin(c->validity);
 	made = pair.certificate;
 	serial = openssl.ASN1_INTEGER_to_BN(
 	    openssl.X509_get_serialNumber(made), NULL);
@@ -277,15 +311,20 @@ issue_authority(struct validity validity, struct flag_list permitted,
 	digits = openssl.BN_bn2dec(serial);
 	must(digits != NULL);
 	/* Consul also puts the name and address of its makers here. */
-	subject_set(made, arena_printf(arena, "Consul Agent CA %s", digits));
+	subject_set(
+	    made, c->common_name != NULL
+		      ? slice_of_text(c->common_name)
+		      : arena_printf(arena, "Consul Agent CA %s", digits));
 	openssl.CRYPTO_free(digits, __FILE__, __LINE__);
 	openssl.BN_free(serial);
 	extension_add(made, NID_key_usage,
 	    "critical,digitalSignature,keyCertSign,cRLSign");
 	extension_add(made, NID_basic_constraints, "critical,CA:TRUE");
 	issuer_set(&pair, made);
-	if (permitted.count > 0)
-		constraints_add(made, permitted);
+	if (c->permitted.count > 0)
+		constraints_add(made, c->permitted);
+	if (c->trust_domain != NULL)
+		identity_add(made, c->trust_domain, arena);
 	must(openssl.X509_sign(made, pair.key, NULL) > 0);
 	pair_print(&pair, arena, pem);
 	pair_deinit(&pair);

@@ -39,12 +39,19 @@ struct order {
 	struct validity validity;
 };
 
+/* An authority to make. If `permitted` has names, it can sign only for them and
+ * for the names below them. */
+struct charter {
+	struct validity validity;
+	struct flag_list permitted;
+	const char *common_name;  /* NULL: Consul's, with the serial number */
+	const char *trust_domain; /* of its SPIFFE ID; NULL for none */
+};
+
 const char *holder_name(enum holder); /* "server" */
 
-/* If `permitted` has names, the authority can sign only for them and for the
- * names below them. */
-MUST_CHECK enum err issue_authority(struct validity, struct flag_list permitted,
-    struct arena *, struct pem_pair *, struct buf *why);
+MUST_CHECK enum err issue_authority(
+    const struct charter *, struct arena *, struct pem_pair *, struct buf *why);
 /* The result is verified: what no peer would accept is an error. */
 MUST_CHECK enum err issue_certificate(const struct pem_pair *authority,
     const struct order *, struct arena *, struct pem_pair *, struct buf *why);

@@ -18,6 +18,7 @@ struct envoy_options {
 	const char *deregister_after;
 	struct flag_list binds;
 	const char *grpc_addr, *admin_bind, *access_log, *program, *version;
+	const char *grpc_ca_file, *grpc_ca_path;
 	bool is_mesh_gateway, registers, exposes_servers;
 	bool prints, skips_config;
 };
@@ -57,7 +58,13 @@ static const struct flag flags[] = {
 	    "Where the agent serves xDS: host:port, http://host:port, "
 	    "https://host:port or unix:///path. Environment: "
 	    "CONSUL_GRPC_ADDR. The default is localhost with the agent's "
-	    "ports.grpc, or else 8502." },
+	    "ports.grpc or ports.grpc_tls, or else 8502." },
+	{ "grpc-ca-file", FLAG_TEXT, AT(grpc_ca_file), "string",
+	    "Speak TLS to the agent's xDS, and trust the CAs of this file. "
+	    "Environment: CONSUL_GRPC_CACERT." },
+	{ "grpc-ca-path", FLAG_TEXT, AT(grpc_ca_path), "string",
+	    "The same with a folder of such files. Environment: "
+	    "CONSUL_GRPC_CAPATH." },
 	{ "admin-bind", FLAG_TEXT, AT(admin_bind), "string",
 	    "HOST:PORT of Envoy's admin server. Anybody who reaches it can "
 	    "read the token and stop Envoy.", "\"" ADMIN_BIND "\"" },
@@ -179,16 +186,22 @@ address_resolve(
 	return (true);
 }
 
-/* A failure is only reported: a proxy's token need not have agent:read. */
+/* Prefer ports.grpc_tls if Envoy is to speak TLS, or if there is no other port.
+ * A failure is only reported: a proxy's token need not have agent:read. */
 static long
-grpc_port_ask(struct run *run)
+grpc_port_ask(struct run *run, struct bootstrap *b)
 {
 	const struct json *self = doc_get(run, "/v1/agent/self");
-	long port = strtol(
-	    doc_text(run, json_get(self, "DebugConfig"), "GRPCPort"), NULL, 10);
+	const struct json *config = json_get(self, "DebugConfig");
+	long port = strtol(doc_text(run, config, "GRPCPort"), NULL, 10);
+	long tls_port = strtol(doc_text(run, config, "GRPCTLSPort"), NULL, 10);
 
 	if (self == NULL)
 		run_fail(run, "==> Error connecting to Consul agent");
+	if (tls_port > 0 && (b->uses_tls || port <= 0)) {
+		b->uses_tls = true;
+		return (tls_port);
+	}
 	if (port > 0)
 		return (port);
 	printf("    Defaulting to grpc port = %d\n", GRPC_PORT);
@@ -208,7 +221,7 @@ static bool
 grpc_choose(struct run *run, const char *text, struct bootstrap *b)
 {
 	if (*text == '\0')
-		text = run_printf(run, "localhost:%ld", grpc_port_ask(run));
+		text = run_printf(run, "localhost:%ld", grpc_port_ask(run, b));
 	if (scheme_take(&text, "unix://")) {
 		b->agent_socket = text;
 		return (
@@ -232,6 +245,32 @@ authorities_take(struct run *run, struct slice pem, struct bootstrap *b)
 	return (true);
 }
 
+static bool
+has_grpc_ca(const struct envoy_options *o)
+{
+	return (*o->grpc_ca_file != '\0' || *o->grpc_ca_path != '\0');
+}
+
+/* Without CAs for gRPC, Envoy trusts those for HTTPS. */
+static bool
+authorities_choose(
+    struct run *run, const struct envoy_options *o, struct bootstrap *b)
+{
+	struct buf pem = { 0 };
+	bool is_taken;
+
+	if (!has_grpc_ca(o))
+		return (authorities_take(run,
+		    buf_slice(&client_target_of(run->client)->authorities), b));
+	buf_reset(&run->why);
+	is_taken = client_authorities_read(
+		       *o->grpc_ca_file != '\0' ? o->grpc_ca_file : NULL,
+		       o->grpc_ca_path, &pem, &run->why) == ERR_OK &&
+		   authorities_take(run, buf_slice(&pem), b);
+	buf_deinit(&pem);
+	return (is_taken);
+}
+
 static const char *
 bootstrap_make(
     struct run *run, const struct envoy_options *o, struct gateway *g)
@@ -245,14 +284,14 @@ bootstrap_make(
 		    *o->access_log != '\0' ? o->access_log : ACCESS_LOG,
 		.agent.host = "",
 		.agent_socket = "",
-		.uses_tls = target->is_https,
+		.uses_tls = target->is_https || has_grpc_ca(o),
 		.ready.host = "",
 	};
 
 	if (!proxy_choose(run, o, g, &b) ||
 	    !grpc_choose(run, o->grpc_addr, &b) ||
 	    !address_resolve(run, "admin bind", o->admin_bind, &b.admin) ||
-	    !authorities_take(run, buf_slice(&target->authorities), &b))
+	    !authorities_choose(run, o, &b))
 		return (NULL);
 	if (o->skips_config ? !settings_read(run, NULL, &b.settings)
 			    : !registration_read(run, &b))
@@ -313,6 +352,8 @@ connect_envoy_run(int argc, char **argv)
 		.proxy_id = variable("CONNECT_PROXY_ID"),
 		.sidecar_for = variable("CONNECT_SIDECAR_FOR"),
 		.grpc_addr = variable("CONSUL_GRPC_ADDR"),
+		.grpc_ca_file = variable("CONSUL_GRPC_CACERT"),
+		.grpc_ca_path = variable("CONSUL_GRPC_CAPATH"),
 		.gateway = "",
 		.service = "",
 		.deregister_after = "6h",

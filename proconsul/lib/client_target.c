@@ -162,20 +162,36 @@ has_certificate(struct slice text)
 }
 
 static enum err
-ca_file_read(struct client_target *t, const char *path, struct buf *why)
+ca_file_read(const char *path, struct buf *out, struct buf *why)
 {
 	struct buf reason = { 0 };
-	enum err err = user_file_read(path, &t->authorities, &reason);
+	enum err err = user_file_read(path, out, &reason);
 
 	if (err == ERR_OK &&
-	    (t->authorities.size == 0 ||
-		!has_certificate(buf_slice(&t->authorities)))) {
+	    (out->size == 0 || !has_certificate(buf_slice(out)))) {
 		buf_printf(&reason, "Couldn't parse PEM in: %s", path);
 		err = ERR_INVALID;
 	}
 	if (err != ERR_OK)
 		buf_printf(why, "Error loading CA File: %s", buf_text(&reason));
 	buf_deinit(&reason);
+	return (err);
+}
+
+enum err
+client_authorities_read(
+    const char *file, const char *folder, struct buf *out, struct buf *why)
+{
+	enum err err;
+
+	if (file != NULL)
+		return (ca_file_read(file, out, why));
+	if (folder == NULL)
+		return (ERR_OK);
+	err = tls_authorities_read(folder, out, why);
+	/* An empty folder means nobody, not the system's CAs. */
+	if (out->size == 0)
+		buf_put_u8(out, '\n');
 	return (err);
 }
 
@@ -251,19 +267,11 @@ client_target_init(
 		err = token_load(t, file, why);
 	if (err == ERR_OK)
 		err = certificate_check(t, why);
-	file = choose(o->ca_file, "CONSUL_CACERT", NULL);
-	if (err == ERR_OK && file != NULL) {
-		err = ca_file_read(t, file, why);
-	} else if (err == ERR_OK) {
-		file = choose(o->ca_path, "CONSUL_CAPATH", NULL);
-		if (file != NULL) {
-			err = tls_authorities_read(file, &t->authorities, why);
-			/* An empty folder means nobody, not the system's CAs.
-			 */
-			if (t->authorities.size == 0)
-				buf_put_u8(&t->authorities, '\n');
-		}
-	}
+	if (err == ERR_OK)
+		err = client_authorities_read(
+		    choose(o->ca_file, "CONSUL_CACERT", NULL),
+		    choose(o->ca_path, "CONSUL_CAPATH", NULL), &t->authorities,
+		    why);
 	if (err == ERR_OK && (t->is_https || t->client_cert != NULL))
 		err = client_target_need_tls(t, why);
 	if (err != ERR_OK)

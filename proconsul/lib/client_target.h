@@ -35,6 +35,11 @@ const struct client_target *client_target_of(const struct client *);
 MUST_CHECK enum err client_target_need_tls(
     struct client_target *, struct buf *why);
 
+/* Read the CAs of a file, or else of a folder, into an empty buffer. Either may
+ * be NULL. */
+MUST_CHECK enum err client_authorities_read(
+    const char *file, const char *folder, struct buf *, struct buf *why);
+
 struct slice host_without_port(const char *host);
 /* Refuse a host name that no resolver would accept. *why gets Go's text, such
  * as `dial tcp: lookup x: no such host`. */
