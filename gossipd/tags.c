@@ -91,8 +91,10 @@ tags_of_config(const struct config *c, bool is_wan,
 		tag_add_text(&tags, "acls", told->are_acls_ready ? "1" : "2");
 	else
 		tag_add_text(&tags, "acls", "0");
+	/* Agents choose their calls by this, so consul_version must not count.
+	 */
 	tag_add(&tags, "build",
-	    arena_printf(arena, "%s:%s", c->version, release_text()));
+	    arena_printf(arena, PROCONSUL_VERSION ":%s", release_text()));
 	tag_add_text(&tags, "dc", c->datacenter);
 	tag_add_text(&tags, "id", c->node_id);
 	if (told->log_id[0] != '\0')
