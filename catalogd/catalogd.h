@@ -31,6 +31,7 @@
 
 #include <sys/queue.h>
 
+#include "auto_reload.h"
 #include "catalogd/acl/agent_tokens.h"
 #include "catalogd/acl/replication.h"
 #include "catalogd/acl/resolve.h"
@@ -48,6 +49,7 @@
 #include "catalogd/follow/told.h"
 #include "catalogd/forward/forward.h"
 #include "catalogd/forward/laggards.h"
+#include "catalogd/forward/limiter.h"
 #include "catalogd/forward/router.h"
 #include "catalogd/forward/servers.h"
 #include "catalogd/leader/autopilot_run.h"
@@ -98,6 +100,7 @@ struct catalogd {
 	struct checks checks;
 	struct moments moments;
 	struct retention retention;
+	struct auto_reload auto_reload;
 	struct trash trash;
 	struct dispatch dispatch;
 	struct forwarding forwarding;
@@ -105,6 +108,7 @@ struct catalogd {
 	struct usage usage;
 	struct servers servers;
 	struct laggards laggards;
+	struct limiters limiters;
 	struct router router;
 	struct leader leader;
 	struct ca *ca; /* owned; NULL unless this is a server with Connect */

@@ -238,14 +238,17 @@ step_token(struct catalogd *c, struct call *call, const void *request)
 /* --- 3. Forward. --- */
 
 /* forward.c has found that this server answers for its datacenter. The primary
- * datacenter may still own what the call is about. */
+ * datacenter may still own what the call is about. The rate is limited before a
+ * token costs anything. */
 static void
 on_ours(struct daemon *d, struct call *call, const void *request)
 {
 	struct catalogd *c = catalogd_of(d);
 
 	assert(d->config->is_server);
-	if (!divert_call(c, call, request))
+	if (!limiters_refuse(&c->limiters,
+		&d->config->keys.limits.request_limits, call, request) &&
+	    !divert_call(c, call, request))
 		step_resolve(c, call, request, step_handle_if_still_ours);
 }
 

@@ -61,7 +61,10 @@ catalogd_open(struct daemon *d)
 static void
 catalogd_start(struct daemon *d)
 {
-	dispatch_start(d->state);
+	struct catalogd *c = d->state;
+
+	dispatch_start(c);
+	auto_reload_start(&c->auto_reload, d);
 }
 
 static void

@@ -17,6 +17,7 @@
 #include "common/model/local_types.h"
 
 #define SERVERS_NONE SLICE("No known Consul servers")
+#include "limiter.h"
 
 struct catalogd;
 
@@ -33,8 +34,7 @@ struct servers {
 	ev_timer rebalance; /* runs on client agents only */
 	size_t pinged;	    /* servers that failed in this rebalancing */
 	uint64_t ping;	    /* the id of the open ping, or 0 */
-	double tokens;	    /* for limits.rpc_rate */
-	struct instant filled_at;
+	struct allowance allowance; /* for limits.rpc_rate */
 	struct buf leader; /* its address, as the last check has named it */
 	unsigned checks;   /* in a row, without a long pause */
 	struct instant checked_at, shunned_until;

@@ -431,6 +431,33 @@ check_grace(struct check *c)
 }
 
 static enum err
+check_newer_keys(struct check *c)
+{
+	const struct config_keys *k = &c->config->keys;
+	struct slice mode = k->limits.request_limits.mode;
+	struct slice strategy = k->dns_config.recursor_strategy;
+
+	if (mode.size > 0 && !slice_is(mode, "disabled") &&
+	    !slice_is(mode, "permissive") && !slice_is(mode, "enforcing"))
+		return (config_refuse_text(c,
+		    "limits.request_limits.mode must be disabled, permissive "
+		    "or enforcing"));
+	if (strategy.size > 0 && !slice_is(strategy, "sequential") &&
+	    !slice_is(strategy, "random"))
+		return (config_refuse_text(c,
+		    "dns_config.recursor_strategy must be sequential or "
+		    "random"));
+	if (k->advertise_reconnect_timeout.ns < 0)
+		return (config_refuse_text(
+		    c, "advertise_reconnect_timeout cannot be negative"));
+	if (k->advertise_reconnect_timeout.ns > 0 && k->server)
+		return (config_refuse_text(c,
+		    "advertise_reconnect_timeout can only be used on a "
+		    "client"));
+	return (ERR_OK);
+}
+
+static enum err
 check_roles(struct check *c)
 {
 	const struct auto_encrypt_keys *e = &c->config->keys.auto_encrypt;
@@ -516,6 +543,7 @@ config_check(struct config_sources *sources, const struct config *config,
 		check_history,
 		check_views,
 		check_grace,
+		check_newer_keys,
 		config_warn_bootstrap,
 		config_warn_scripts,
 		config_warn_filters,

@@ -99,7 +99,7 @@
 	X("auto_encrypt.dns_san", RESTART, ALL, "More DNS names of such a certificate.") \
 	X("auto_encrypt.ip_san", RESTART, ALL, "More IP addresses of such a certificate.") \
 	X("auto_encrypt.tls", RESTART, ALL, "This client asks the servers for its certificate.") \
-	X("auto_reload_config", RESTART, IN(catalogd), "Reload when a file of the configuration changes; they are read every two seconds. Changed files of TLS are loaded with or without this key.") \
+	X("auto_reload_config", RESTART, IN(catalogd), "Reload when a file of the configuration changes; they are read every two seconds. Files that change a verify_ key of TLS, ca_file, ca_path or acl.default_policy wait for a reload by hand. Needs the launcher, the keeper or the reader. Changed files of TLS are loaded with or without this key.") \
 	X("autopilot.cleanup_dead_servers", RESTART, IN(catalogd), "The leader removes servers that failed. Like all keys of autopilot, only the value that a new cluster begins with.") \
 	X("autopilot.disable_upgrade_migration", NOTHING, 0, "Enterprise only.") \
 	X("autopilot.last_contact_threshold", RESTART, IN(catalogd), "A server that has not heard from the leader for so long is unhealthy.") \
@@ -124,7 +124,7 @@
 	X("checks", APPLIED, IN(healthd), "Checks of the node, or of a service named by service_id; see CHECKS.") \
 	X("client_addr", RESTART, IN(httpd) | IN(dnsd), "Addresses, separated by blanks, on which clients are served: HTTP and DNS. May be a template. :: serves IPv4 as well, unless IPv4 addresses are listed, too.") \
 	X("config_entries.bootstrap", APPLIED, IN(catalogd), "Configuration entries that the leader of the primary datacenter writes in this order, unless they exist; see proconsul-entries(5).") \
-	X("connect.ca_config", RESTART, IN(catalogd), "First settings of the certificate authority: cluster_id, leaf_cert_ttl, intermediate_cert_ttl, rotation_period, private_key, root_cert, private_key_type, private_key_bits, csr_max_per_second, csr_max_concurrent. Once the authority exists, only connect ca set-config changes them.") \
+	X("connect.ca_config", RESTART, IN(catalogd), "First settings of the certificate authority: cluster_id, leaf_cert_ttl, intermediate_cert_ttl, root_cert_ttl, rotation_period, private_key, root_cert, private_key_type, private_key_bits, csr_max_per_second, csr_max_concurrent. Once the authority exists, only connect ca set-config changes them.") \
 	X("connect.ca_provider", RESTART, IN(catalogd), "Provider of the certificate authority: consul. With Connect on, a server refuses vault and aws-pca.") \
 	X("connect.enable_mesh_gateway_wan_federation", NOTHING, 0, "Join datacenters through mesh gateways. Not built yet: true is refused.") \
 	X("connect.enabled", RESTART, ALL, "Run the certificate authority of Connect, the service mesh. Each server needs this key, and each client that hands out leaf certificates; -dev sets it.") \
@@ -161,7 +161,7 @@
 	X("dns_config.node_ttl", APPLIED, IN(dnsd), "Time to live of answers about nodes.") \
 	X("dns_config.only_passing", APPLIED, IN(dnsd), "Leave out services with a warning.") \
 	X("dns_config.prefer_namespace", NOTHING, 0, "Enterprise only.") \
-	X("dns_config.recursor_strategy", APPLIED, IN(dnsd), "Order in which the recursors are asked: sequential, the default, or random.") \
+	X("dns_config.recursor_strategy", APPLIED, IN(dnsd), "Order in which the recursors are asked: sequential, the default, or random, which begins at any of them.") \
 	X("dns_config.recursor_timeout", APPLIED, IN(dnsd), "How long a recursor may take.") \
 	X("dns_config.service_ttl", APPLIED, IN(dnsd), "Times to live of answers about services, by name; prefix* stands for many.") \
 	X("dns_config.soa.expire", APPLIED, IN(dnsd), "Seconds of the SOA record.") \
@@ -206,9 +206,9 @@
 	X("limits.http_request_memory", APPLIED, IN(httpd), "Bytes that open requests of HTTP and gRPC may hold; one address gets three quarters. At least 16 MiB. Consul does not have it.") \
 	X("limits.https_handshake_timeout", RESTART, IN(httpd), "How long a client of HTTPS may take for its handshake and the first byte of a request; 0 is no limit.") \
 	X("limits.kv_max_value_size", RESTART, IN(httpd), "Bytes of a value in the key/value store; at most 33554432.") \
-	X("limits.request_limits.mode", APPLIED, IN(catalogd), "What a server does with requests beyond read_rate and write_rate: nothing (disabled, the default), log them (permissive), or refuse them with 429 (enforcing). Raft, the renewal of sessions, views, the lookup of tokens, and the endpoints status and operator are never limited.") \
-	X("limits.request_limits.read_rate", APPLIED, IN(catalogd), "Reads a second that this server answers; negative, the default, is no limit.") \
-	X("limits.request_limits.write_rate", APPLIED, IN(catalogd), "Writes a second that this server takes as the leader; negative, the default, is no limit.") \
+	X("limits.request_limits.mode", APPLIED, IN(catalogd), "What a server does with requests beyond read_rate and write_rate: nothing (disabled, the default), log them (permissive), or refuse them with 429 (enforcing). Raft, the renewal of sessions, views, the lookup of tokens, the signing of certificates, coordinates, and the endpoints status and operator are never limited.") \
+	X("limits.request_limits.read_rate", APPLIED, IN(catalogd), "Reads a second that this server answers; negative is no limit. A burst may use those of ten seconds. Answers from the caches of httpd and dnsd are not counted.") \
+	X("limits.request_limits.write_rate", APPLIED, IN(catalogd), "Writes a second that this server takes as the leader; negative is no limit. A burst may use those of ten seconds.") \
 	X("limits.rpc_handshake_timeout", RESTART, IN(raftd), "How long a new connection of another agent may take to send its first byte.") \
 	X("limits.rpc_max_burst", APPLIED, IN(catalogd), "Calls to servers in a burst before rpc_rate applies.") \
 	X("limits.rpc_max_conns_per_client", RESTART, IN(raftd), "Connections of other agents from one address at most.") \

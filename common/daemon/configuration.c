@@ -307,7 +307,11 @@ configuration_request_put(uint64_t id, enum configuration_wish wish,
 void
 configuration_watch(int fd, struct slice request)
 {
-	(void)send(fd, request.data, request.size, MSG_DONTWAIT | MSG_NOSIGNAL);
+	struct iovec part = { (void *)(uintptr_t)request.data, request.size };
+	struct msghdr message = { .msg_iov = &part, .msg_iovlen = 1 };
+
+	/* catalogd may not call send(). */
+	(void)sendmsg(fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL);
 }
 
 bool

@@ -12,8 +12,10 @@
  *           Readers of earlier releases refuse this
  * TLS       after the id come a wish and one or more sets of paths; the copy is
  *           a tls_files_copy() for each. Earlier releases know only one set
- * Reset     after the id come that wish and an index as a be64; the copy is the
- *           number of reset_file_take(). Only catalogd may ask
+ * Files     after the id comes that wish; the copy is an enum
+ * configuration_files as a byte, and a digest of the files as a be64 Reset
+ * after the id come that wish and an index as a be64; the copy is the number of
+ * reset_file_take(). Only catalogd may ask
  */
 #ifndef COMMON_CONFIGURATION_H
 #define COMMON_CONFIGURATION_H
@@ -42,6 +44,13 @@ enum configuration_wish {
 	CONFIGURATION_RESET,
 	CONFIGURATION_ACCEPTED, /* the state as it is */
 	CONFIGURATION_RELOAD,	/* the state after the files were read anew */
+	CONFIGURATION_FILES_WATCH, /* answered like CONFIGURATION_TLS_WATCH */
+};
+
+enum configuration_files {
+	FILES_ACCEPTED, /* at the last reload */
+	FILES_CHANGED,
+	FILES_GUARDED, /* changed in a key that decides who is let in */
 };
 
 /*
@@ -90,7 +99,7 @@ void configuration_request_put(
 /* As configuration_ask(), for any request. */
 MUST_CHECK enum err configuration_request(
     int fd, struct slice request, struct buf *copy, struct buf *why);
-/* Send a CONFIGURATION_TLS_WATCH, unless that would block. */
+/* Send the request of a watch, unless that would block. */
 void configuration_watch(int fd, struct slice request);
 /* Returns false if its answer has not come; otherwise fills *copy or *why. */
 MUST_CHECK bool configuration_watched(

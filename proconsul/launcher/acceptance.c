@@ -1,5 +1,6 @@
 /* Accepts or refuses the files of the configuration; see acceptance.h. */
 #include <stdlib.h>
+#include <string.h>
 #include <sys/mman.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -146,6 +147,31 @@ take(struct accepted *a, struct config *config, struct slice files,
 	return (accepted_save(a, why));
 }
 
+/* Log the warnings that a reload adds. Those of the first files were shown at
+ * the start. */
+static void
+warnings_log(const struct accepted *before, const struct config *config)
+{
+	struct buf ignored = { 0 };
+	struct config *old;
+
+	if (!before->has_files || config->warning_count == 0)
+		return;
+	old = config_load_copy(
+	    before->argc, before->argv, before->files, &ignored);
+	for (size_t i = 0; i < config->warning_count; i++) {
+		bool is_new = true;
+
+		for (size_t j = 0; old != NULL && j < old->warning_count; j++)
+			is_new &=
+			    strcmp(old->warnings[j], config->warnings[i]) != 0;
+		if (is_new)
+			log_warn("agent", config->warnings[i], "");
+	}
+	config_free(old);
+	buf_deinit(&ignored);
+}
+
 struct config *
 acceptance_try(struct accepted *a)
 {
@@ -160,6 +186,8 @@ acceptance_try(struct accepted *a)
 	    take(a, config, arena_copy(&a->arena, buf_slice(&copy)), &why) ==
 		ERR_OK) {
 		a->has_files = true;
+		if (!slice_equal(before.files, a->files))
+			warnings_log(&before, config);
 	} else {
 		config_free(config);
 		config = NULL;

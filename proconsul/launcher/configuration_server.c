@@ -11,10 +11,12 @@
 
 #include "acceptance.h"
 #include "common/codec/secret.h"
+#include "common/config/config_changes.h"
 #include "common/config/config_copy.h"
 #include "common/daemon/configuration.h"
 #include "common/daemon/privsep.h"
 #include "common/daemon/reset_file.h"
+#include "common/hash/hash.h"
 #include "configuration_server.h"
 #include "place_parts.h"
 #include "tls_reader.h"
@@ -138,13 +140,64 @@ state_answer(struct accepted *a, enum daemon_id daemon, bool is_reload,
 	return (err);
 }
 
+/* A file that is half written or away for a moment must not let anybody in. */
+static bool
+is_guarded(const struct accepted *a, struct slice files)
+{
+	static const char parts[][16] = { "verify_", "ca_file", "ca_path",
+		"default_policy" };
+	struct buf why = { 0 };
+	struct config *now = config_copy_keys(a->argc, a->argv, a->files, &why);
+	struct config *next = config_copy_keys(a->argc, a->argv, files, &why);
+	bool is_found = false;
+
+	if (now != NULL && next != NULL)
+		config_changes(now, next);
+	for (size_t i = 0; next != NULL && i < next->changes.count; i++) {
+		const char *key =
+		    arena_text(&next->arena, next->changes.items[i].key);
+
+		for (size_t j = 0; j < sizeof(parts) / sizeof(*parts); j++)
+			is_found |=
+			    strstr(key, parts[j]) != NULL &&
+			    config_doc_find(key)->fate == CONFIG_APPLIED;
+	}
+	config_free(now);
+	config_free(next);
+	buf_deinit(&why);
+	return (is_found);
+}
+
+/* The digest has a secret seed, because the files hold the tokens of other
+ * daemons. Files that cannot be read have the digest of the reason. */
+static void
+files_answer(const struct accepted *a, struct buf *out)
+{
+	static uint64_t seed;
+	struct buf files = { 0 }, why = { 0 };
+	bool is_read =
+	    config_copy(DAEMON_COUNT, a->argc, a->argv, &files, &why) == ERR_OK;
+	enum configuration_files verdict = FILES_CHANGED;
+
+	if (seed == 0)
+		seed = hash_seed();
+	if (is_read && slice_equal(buf_slice(&files), a->files))
+		verdict = a->refusal.size == 0 ? FILES_ACCEPTED : FILES_CHANGED;
+	else if (is_read && is_guarded(a, buf_slice(&files)))
+		verdict = FILES_GUARDED;
+	buf_put_u8(out, (uint8_t)verdict);
+	buf_put_be64(out, hash_bytes(seed, buf_slice(is_read ? &files : &why)));
+	secret_wipe(&files);
+	buf_deinit(&why);
+}
+
 static enum err
 wish_answer(const char *run_dir, enum daemon_id daemon, struct slice request,
     int argc, char **argv, struct buf *copy, struct buf *why)
 {
 	uint8_t wish = request.data[0];
 	struct accepted a;
-	enum err err;
+	enum err err = ERR_OK;
 
 	/* If no daemon runs, the one that asks begins a start of the agent. */
 	if (wish == CONFIGURATION_ACCEPTED)
@@ -153,6 +206,8 @@ wish_answer(const char *run_dir, enum daemon_id daemon, struct slice request,
 	if (wish == CONFIGURATION_ACCEPTED || wish == CONFIGURATION_RELOAD)
 		err = state_answer(
 		    &a, daemon, wish == CONFIGURATION_RELOAD, copy, why);
+	else if (wish == CONFIGURATION_FILES_WATCH)
+		files_answer(&a, copy);
 	else if (wish == CONFIGURATION_RESET)
 		err = reset_answer(&a, daemon, request, copy, why);
 	else
@@ -198,7 +253,9 @@ prepare(int fd, enum daemon_id daemon, struct slice request, int argc,
 		    argv, copy, why);
 	if (err != ERR_OK)
 		secret_wipe(copy);
-	if (request.size > 0 && request.data[0] == CONFIGURATION_TLS_WATCH)
+	if (request.size > 0 &&
+	    (request.data[0] == CONFIGURATION_TLS_WATCH ||
+		request.data[0] == CONFIGURATION_FILES_WATCH))
 		return (err == ERR_OK ? CONFIGURATION_WATCH_COPY
 				      : CONFIGURATION_WATCH_REFUSED);
 	return (err == ERR_OK ? CONFIGURATION_COPY : CONFIGURATION_REFUSED);

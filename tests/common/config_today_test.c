@@ -58,6 +58,14 @@ a_refused_key_is_named(void)
 {
 	CHECK(is_refused("partition = \"a\"",
 	    "partition (Consul 1.11) is not supported by proconsul"));
+	CHECK(
+	    is_refused("services = [{ name = \"a\", connect { sidecar_service "
+		       "{ checks = [{ os_service = \"x\" }] } } }]",
+		"services[0].connect.sidecar_service.checks[0].os_service "
+		"(Consul 1.14) is not supported"));
+	CHECK(is_refused(
+	    "service { proxy { upstreams { destination_peer = \"p\" } } }",
+	    "it asks for cluster peering"));
 	CHECK(!is_refused("partition = \"default\"", ""));
 	CHECK(is_refused("ui_config { enable = true }",
 	    "invalid config key ui_config.enable"));
@@ -132,6 +140,12 @@ bad_values_are_refused(void)
 	CHECK(is_refused("consul_version = \"1.220\"", "must be"));
 	CHECK(is_refused("consul_version = \"1.22.\"", "must be"));
 	CHECK(is_refused("consul_version = \"1.22.x\"", "must be"));
+	CHECK(is_refused("limits { request_limits { mode = \"on\" } }",
+	    "mode must be disabled"));
+	CHECK(is_refused("dns_config { recursor_strategy = \"x\" }",
+	    "must be sequential or random"));
+	CHECK(is_refused("server = true advertise_reconnect_timeout = \"1h\"",
+	    "only be used on a client"));
 	CHECK(is_refused("advertise_addr_wan_ipv6 = \"127.0.0.1\"",
 	    "advertise_addr_wan_ipv6 must be an ipv6 address"));
 }
