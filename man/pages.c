@@ -313,6 +313,19 @@ list_main(void)
 	return (fflush(stdout) != 0);
 }
 
+/* Print the paths of the keys that Consul 1.8.7 lacks. */
+static int
+newer_main(void)
+{
+	const struct newer *row;
+
+	for (size_t i = 0; (row = newer_row(i)) != NULL; i++)
+		if (row->area == NEWER_KEY)
+			printf("%s%s%s\n", row->owner,
+			    row->owner[0] != '\0' ? "." : "", row->name);
+	return (fflush(stdout) != 0);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -322,8 +335,10 @@ main(int argc, char **argv)
 		return (commands_main());
 	if (argc == 2 && strcmp(argv[1], "list") == 0)
 		return (list_main());
+	if (argc == 2 && strcmp(argv[1], "newer") == 0)
+		return (newer_main());
 	fputs("usage: pages keys | commands <page >page\n"
-	      "       pages list\n",
+	      "       pages list | newer\n",
 	    stderr);
 	return (1);
 }

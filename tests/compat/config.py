@@ -4,9 +4,10 @@
     tests/compat/config.py          a sample, the same each time
     tests/compat/config.py full     every key with every value, and all cases
 
-Every key of the table (build/pages list) gets values of each type, in JSON and
-in HCL; then follow the texts of tests/common/{config,hcl}_cases.txt. Verdict and
-text must be the same. Comparisons with keys that ours refuses are called `refused ...`.
+Every key of the table (build/pages list) that is not newer than 1.8.7 (build/pages
+newer) gets values of each type, in JSON and in HCL; then follow the texts of
+tests/common/{config,hcl}_cases.txt. Verdict and text must be the same. Comparisons with
+keys that ours refuses are called `refused ...`.
 """
 
 import concurrent.futures
@@ -72,10 +73,21 @@ def nested(path, value):
     return {first[:-2]: [inner]}
 
 
-def key_cases():
-    rows = subprocess.run([os.path.join(BUILD, "pages"), "list"], check=True,
+def pages(what):
+    rows = subprocess.run([os.path.join(BUILD, "pages"), what], check=True,
                           capture_output=True, text=True).stdout
-    for path in (row.split("\t")[0] for row in rows.splitlines()):
+    return [row.split("\t")[0] for row in rows.splitlines()]
+
+
+def old_keys():
+    """The table of newer keys has `service.x` for `services[].x`."""
+    newer = tuple(path + "." for path in pages("newer"))
+    return [path for path in pages("list")
+            if not (path.replace("s[].", ".", 1) + ".").startswith(newer)]
+
+
+def key_cases():
+    for path in old_keys():
         for value in VALUES:
             tree = nested(path, value)
             yield ("%s = %s" % (path, json.dumps(value)), "json",
