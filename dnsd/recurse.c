@@ -22,7 +22,8 @@ struct recursion {
 	struct recurse_goal goal;
 	recursed_fn *done;
 	void *arg;
-	size_t next; /* recursor to ask after this one */
+	size_t first; /* the recursors are asked in turn from this one on */
+	size_t next;  /* how many were asked */
 	uint16_t id;
 	int fd; /* -1: none */
 	ev_io watcher;
@@ -141,7 +142,7 @@ ask_next(struct recursion *r)
 	struct duration patience = r->dnsd->settings.recursor_timeout;
 
 	while (r->next < all->names.count) {
-		size_t i = r->next++;
+		size_t i = (r->first + r->next++) % all->names.count;
 
 		socket_close(r);
 		if (!socket_open(r, &all->addresses[i]))
@@ -282,6 +283,9 @@ recurse(struct dnsd *d, const struct recurse_goal *goal, recursed_fn *done,
 	r->arg = arg;
 	r->fd = -1;
 	r->id = random_id();
+	if (slice_is(
+		d->daemon->config->keys.dns_config.recursor_strategy, "random"))
+		r->first = random_id();
 	buf_put_be16(&r->out, (uint16_t)message.size);
 	buf_put_slice(&r->out, message);
 	reply_set_id(r->out.data + PREFIX_BYTES, r->id);

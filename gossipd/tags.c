@@ -36,6 +36,17 @@ tag_add_number(
 	tag_add(tags, key, arena_printf(arena, "%lld", (long long)value));
 }
 
+static void
+tag_add_duration(struct tags *tags, const char *key, struct duration value,
+    struct arena *arena)
+{
+	struct buf text = { 0 };
+
+	duration_print(value, &text);
+	tag_add(tags, key, arena_copy(arena, buf_slice(&text)));
+	buf_deinit(&text);
+}
+
 static int
 pair_compare(const void *a, const void *b)
 {
@@ -100,6 +111,9 @@ tags_of_config(const struct config *c, bool is_wan,
 	if (told->log_id[0] != '\0')
 		tag_add_text(&tags, "log_id", told->log_id);
 	missing_add(&tags, told, arena);
+	if (c->keys.advertise_reconnect_timeout.ns > 0)
+		tag_add_duration(
+		    &tags, "rc_tm", c->keys.advertise_reconnect_timeout, arena);
 	tag_add_text(&tags, "role", c->is_server ? "consul" : "node");
 	tag_add_text(&tags, "segment", "");
 	tag_add_text(&tags, "vsn", "2");

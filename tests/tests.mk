@@ -167,7 +167,7 @@ XDS_CALLS := __assert_fail __ctype_b_loc __stack_chk_fail spiffe_uri \
 # gossipd's core also computes and sorts.
 GOSSIP_CALLS := arena_alloc arena_array arena_copy arena_deinit arena_init \
 	    arena_printf arena_reset buf_deinit buf_init buf_put_slice \
-	    buf_reset buf_slice duration_seconds \
+	    buf_reset buf_slice duration_parse duration_seconds \
 	    hash_keyed log2 pattern_search qsort read_u8 reader slice slice_compare slice_equal slice_is \
 	    slice_of_text slice_starts_with strchr unpack_array \
 	    unpack_map unpack_object unpack_raw _GLOBAL_OFFSET_TABLE_

@@ -212,7 +212,8 @@ root_sign(struct ca_task *t)
 		.serial = ch->cert.serial,
 	};
 
-	ch->provider.root_cert = ca_issue(t, key, &root, &root, ROOT_LIFE);
+	ch->provider.root_cert = ca_issue(t, key, &root, &root,
+	    ch->settings.root_ttl.ns > 0 ? ch->settings.root_ttl : ROOT_LIFE);
 	pki_key_free(key);
 }
 

@@ -26,6 +26,7 @@ ROW(KEY, "", "server_rejoin_age_max", "1.15.3", INERT, "a server starts however 
 ROW(KEY, "", "ui_config", "1.9", BUILT, "enabled, dir and content_path")
 ROW(KEY, "", "use_streaming_backend", "1.9", INERT, "clients follow servers through views")
 ROW(KEY, "", "xds", "1.14", INERT, "each proxy asks its own agent")
+ROW(KEY, "connect.ca_config", "root_cert_ttl", "1.11", BUILT, "for roots that are made from now on")
 ROW(KEY, "dns_config", "recursor_strategy", "1.11", BUILT, "")
 ROW(KEY, "http_config", "idle_timeout", "1.22.4", INERT, "tunes Go's HTTP server; httpd has its own limits")
 ROW(KEY, "http_config", "max_header_bytes", "1.9.2", INERT, "tunes Go's HTTP server; httpd has its own limits")

@@ -51,7 +51,7 @@ struct config {
 	const char *advertise_wan_address;
 	const char *serf_lan_address; /* where gossip listens */
 	const char *serf_wan_address;
-	const char *version; /* "1.8.7": what we are compatible with */
+	const char *version; /* of Consul, as HTTP announces it */
 	bool is_today;	     /* consul_version is 1.22; ask today() */
 	bool is_server;
 	bool is_dev;

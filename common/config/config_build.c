@@ -661,6 +661,7 @@ connect_build(struct config_keys *k)
 		{ "private_key_bits", "PrivateKeyBits" },
 		{ "private_key_type", "PrivateKeyType" },
 		{ "root_cert", "RootCert" },
+		{ "root_cert_ttl", "RootCertTTL" },
 		{ "rotation_period", "RotationPeriod" },
 	};
 

@@ -135,6 +135,10 @@ lives_check(const struct ca_settings *s, struct buf *why)
 				  "equal than 3 * LeafCertTTL (>=");
 		duration_print(NANOSECONDS(3 * s->leaf_ttl.ns), why);
 		buf_put_text(why, ").");
+	} else if (s->root_ttl.ns != 0 &&
+		   s->root_ttl.ns < s->intermediate_ttl.ns) {
+		buf_put_text(
+		    why, "RootCertTTL must be at least IntermediateCertTTL");
 	}
 }
 
@@ -176,6 +180,7 @@ ca_settings_read(
 	s.key_bits = (int64_t)number_of(&r, "PrivateKeyBits", 256);
 	s.key_type = text_of(&r, "PrivateKeyType", SLICE("ec"));
 	s.root_cert = text_of(&r, "RootCert", SLICE(""));
+	s.root_ttl = duration_of(&r, "RootCertTTL", HOURS(0));
 	duration_of(&r, "RotationPeriod", HOURS(0)); /* unused in Consul too */
 	allows_any_ttl = flag_of(&r, "SkipValidate");
 

@@ -12,6 +12,7 @@
 struct ca_settings {
 	struct duration leaf_ttl;
 	struct duration intermediate_ttl;
+	struct duration root_ttl; /* of new roots; 0 means the default */
 	struct slice private_key; /* PEM, or empty */
 	struct slice root_cert;	  /* likewise */
 	struct slice key_type;	  /* "ec" or "rsa" */

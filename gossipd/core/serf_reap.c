@@ -35,6 +35,21 @@ serf_erase(struct step *s, struct member *member)
 	swim_release(g, member);
 }
 
+/* A client may name its own time, by advertise_reconnect_timeout. */
+static struct duration
+reconnect_timeout_of(const struct gossip_timing *t, const struct member *member)
+{
+	struct duration own;
+	struct slice text;
+	char why[128];
+
+	if (gossip_meta_tag(buf_slice(&member->meta), "rc_tm", &text) &&
+	    duration_parse(text, &own, why, sizeof(why)) == ERR_OK &&
+	    own.ns > 0)
+		return (own);
+	return (t->reconnect_timeout);
+}
+
 static bool
 is_over(const struct step *s, const struct member *member)
 {
@@ -44,7 +59,7 @@ is_over(const struct step *s, const struct member *member)
 	if (member == s->g->self)
 		return (false);
 	return ((member->status == MEMBER_FAILED &&
-		    gone_ns > t->reconnect_timeout.ns) ||
+		    gone_ns > reconnect_timeout_of(t, member).ns) ||
 		(member->status == MEMBER_LEFT &&
 		    gone_ns > t->tombstone_timeout.ns));
 }

@@ -1,6 +1,13 @@
 /* `version`: the Consul version and protocol this program speaks. */
+#include <stdlib.h>
+
 #include "common/base/release.h"
+#include "common/config/config_today.h"
+#include "common/config/today.h"
 #include "proconsul/lib/command.h"
+
+/* This command reads no configuration, so it has consul_version from here. */
+#define VARIABLE "PROCONSUL_CONSUL_VERSION"
 
 struct version_options {
 	const char *format;
@@ -18,24 +25,31 @@ static int
 version_work(struct run *run, const void *options)
 {
 	const struct version_options *o = options;
+	const char *chosen = getenv(VARIABLE), *version;
+	bool is_today = false;
 
 	(void)run;
+	if (chosen != NULL &&
+	    !config_today_parse(slice_of_text(chosen), &is_today))
+		return (say_error(
+		    VARIABLE " must be 1.8 or 1.22, not \"%s\"", chosen));
+	version = is_today ? TODAY_VERSION : PROCONSUL_VERSION;
 	if (strcmp(o->format, "pretty") == 0) {
 		printf(
-		    "Consul v" PROCONSUL_VERSION "\n"
+		    "Consul v%s\n"
 		    "Protocol 2 spoken by default, understands 2 to 3 (agent "
 		    "will automatically use protocol >2 when speaking to "
 		    "compatible agents)\n"
 		    "proconsul %s\n",
-		    release_text());
+		    version, release_text());
 	} else if (strcmp(o->format, "json") == 0) {
 		printf(
-		    "{\n   \"Version\": \"" PROCONSUL_VERSION "\",\n"
+		    "{\n   \"Version\": \"%s\",\n"
 		    "   \"Release\": \"%s\",\n"
 		    "   \"Revision\": \"\",\n   \"Prerelease\": \"\",\n"
 		    "   \"RPC\": {\n      \"Default\": 2,\n      \"Min\": 2,\n"
 		    "      \"Max\": 3\n   }\n}\n",
-		    release_text());
+		    version, release_text());
 	} else {
 		return (say_error("Unknown format: %s", o->format));
 	}

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "agent_log.h"
+#include "common/config/today.h"
 #include "common/base/utf8.h"
 #include "common/log/log.h"
 
@@ -159,12 +160,14 @@ agent_log_tap(struct agent_log *l, enum log_level level)
 /* --- Opening. --- */
 
 static enum err
-file_open(struct agent_log *l, const struct config_keys *keys, struct buf *why)
+file_open(struct agent_log *l, const struct config *config, struct buf *why)
 {
+	const struct config_keys *keys = &config->keys;
 	struct buf reason = { 0 };
 	enum err err;
 
 	log_file_init(&l->file, keys->log_file);
+	l->file.keeps_name = today(config, TODAY_log_name);
 	if (keys->log_rotate_duration.ns != 0)
 		l->file.age_max = keys->log_rotate_duration;
 	l->file.bytes_max = keys->log_rotate_bytes;
@@ -230,7 +233,7 @@ agent_log_open(
 	if (keys->enable_syslog)
 		err = syslog_open(l, keys, why);
 	if (err == ERR_OK && keys->log_file.size > 0)
-		err = file_open(l, keys, why);
+		err = file_open(l, config, why);
 	if (err == ERR_OK && (l->has_file || l->has_syslog))
 		err = pipe_open(l, why);
 	if (err != ERR_OK)

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "proconsul/lib/files.h"
@@ -53,6 +54,8 @@ log_file_init(struct log_file *f, struct slice path)
 	buf_put_u8(&stem, '-');
 	*f = (struct log_file){
 		.folder = text_copy(slice_head(path, path.size - name.size)),
+		.name = text_copy(
+		    name.size == 0 ? SLICE(DEFAULT_NAME DEFAULT_ENDING) : name),
 		.stem = text_copy(buf_slice(&stem)),
 		.ending = text_copy(dot == name.size ? SLICE(DEFAULT_ENDING)
 						     : slice_tail(name, dot)),
@@ -68,6 +71,7 @@ log_file_deinit(struct log_file *f)
 	if (f->fd >= 0)
 		close(f->fd);
 	free(f->folder);
+	free(f->name);
 	free(f->stem);
 	free(f->ending);
 	*f = (struct log_file){ .fd = -1 };
@@ -140,30 +144,47 @@ old_remove(const struct log_file *f, const char *current)
 
 /* --- Opening. --- */
 
+static enum err
+failure_put(const char *verb, const char *path, struct buf *why)
+{
+	int error = errno;
+
+	buf_printf(why, "%s %s: ", verb, path);
+	errno_put(why, error);
+	return (ERR_IO);
+}
+
 enum err
 log_file_open(struct log_file *f, struct buf *why)
 {
 	struct wall now = wall_now();
-	char path[PATH_SIZE];
+	char timed[PATH_SIZE], named[PATH_SIZE];
+	const char *path = f->keeps_name ? named : timed;
+	struct stat st;
 	int fd, used;
 
-	used = snprintf(path, sizeof(path), "%s%s%" PRId64 "%s", f->folder,
+	used = snprintf(timed, sizeof(timed), "%s%s%" PRId64 "%s", f->folder,
 	    f->stem, now.seconds * 1000000000 + now.ns, f->ending);
 	if (used < 0 || used >= PATH_SIZE) {
-		buf_printf(why, "open %s: file name too long", path);
+		buf_printf(why, "open %s: file name too long", timed);
 		return (ERR_TOO_BIG);
 	}
-	fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC, FILE_MODE);
-	if (fd < 0) {
-		buf_printf(why, "open %s: ", path);
-		errno_put(why, errno);
-		return (ERR_IO);
-	}
+	snprintf(named, sizeof(named), "%s%s", f->folder, f->name);
+	/* Another program may have moved the file away. A device stays where it
+	 * is. */
+	if (f->keeps_name && f->fd >= 0 && lstat(named, &st) == 0 &&
+	    S_ISREG(st.st_mode) && rename(named, timed) != 0)
+		return (failure_put("rename", named, why));
+	/* The launcher may be root, in a folder that others can write. */
+	fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW | O_CLOEXEC,
+	    FILE_MODE);
+	if (fd < 0)
+		return (failure_put("open", path, why));
 	if (f->fd >= 0)
 		close(f->fd);
 	f->fd = fd;
 	f->opened = instant_now();
-	f->written = 0;
+	f->written = fstat(fd, &st) == 0 ? st.st_size : 0;
 	if (f->files_max != 0)
 		old_remove(f, path + strlen(f->folder));
 	return (ERR_OK);

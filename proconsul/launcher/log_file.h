@@ -1,6 +1,8 @@
 /*
  * The agent's log in files: NAME-<unix ns>EXT, a new one at each start and
- * each time that the last is old or large enough.
+ * each time that the last is old or large enough. With `keeps_name` the current
+ * file is NAME.EXT, which a start continues; it gets the time when it is
+ * finished.
  *
  * Limits  log_rotate_max_files: how many finished files are kept; 0: all,
  *         -1: none
@@ -13,8 +15,10 @@
 
 struct log_file {
 	char *folder; /* owned; "" or with a slash at its end */
+	char *name;   /* owned; "consul.log" */
 	char *stem;   /* owned; "consul-" */
 	char *ending; /* owned; ".log" */
+	bool keeps_name;
 	struct duration age_max;
 	int64_t bytes_max; /* 0: any size */
 	int64_t files_max;

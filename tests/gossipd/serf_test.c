@@ -236,6 +236,26 @@ test_force_leave(void)
 	member_end(&t);
 }
 
+static void
+test_own_reconnect_timeout(void)
+{
+	struct message b = make_alive("b", 3, 1);
+	struct member_test t;
+
+	b.as.alive.meta = SLICE("\xff\x81\xa5rc_tm\xa2"
+				"1m");
+	begin_with_a(&t);
+	member_hears(&t, 3, b);
+	member_hears(&t, 3, make_accusation(MESSAGE_DEAD, "a", 1, "b"));
+	member_hears(&t, 2, make_accusation(MESSAGE_DEAD, "b", 1, "a"));
+	(void)member_runs(&t, SECONDS(50), MESSAGE_COUNT, NULL);
+	CHECK_EQ(gossip_member_count(t.g), 3);
+	(void)member_runs(&t, SECONDS(50), MESSAGE_COUNT, NULL);
+	CHECK_EQ(gossip_member_count(t.g), 2);
+	CHECK_EQ(member_sees(&t, "a").status, MEMBER_FAILED);
+	member_end(&t);
+}
+
 /* If a member is pruned while it leaves, it is forgotten only after the others
  * had time to hear of the leave. */
 static void
@@ -327,6 +347,7 @@ main(void)
 	RUN(test_leave);
 	RUN(test_leave_alone);
 	RUN(test_force_leave);
+	RUN(test_own_reconnect_timeout);
 	RUN(test_prune_waits);
 	RUN(test_reaping);
 	RUN(test_reconnect);

@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "proconsul/launcher/log_file.h"
@@ -114,6 +115,32 @@ test_starts(void)
 	buf_deinit(&why);
 }
 
+/* A start continues the file with the given name. */
+static void
+test_kept_name(void)
+{
+	char folder[] = "/tmp/log_test_XXXXXX", path[64];
+	struct buf why = { 0 };
+	struct log_file f;
+	struct stat st;
+
+	CHECK(mkdtemp(folder) != NULL);
+	snprintf(path, sizeof(path), "%s/x.log", folder);
+	for (int i = 0; i < 8; i++) {
+		log_file_init(&f, slice_of_text(path));
+		f.keeps_name = true;
+		f.bytes_max = 4;
+		f.files_max = 2;
+		CHECK_EQ(log_file_open(&f, &why), ERR_OK);
+		CHECK_EQ(log_file_write(&f, SLICE("a\n"), &why), ERR_OK);
+		log_file_deinit(&f);
+		CHECK(stat(path, &st) == 0 && st.st_size == 2 + i % 2 * 2);
+	}
+	CHECK_EQ(count_files(folder, true), 3);
+	rmdir(folder);
+	buf_deinit(&why);
+}
+
 static void
 test_age(void)
 {
@@ -186,6 +213,7 @@ main(void)
 	RUN(test_names);
 	RUN(test_turns);
 	RUN(test_starts);
+	RUN(test_kept_name);
 	RUN(test_age);
 	RUN(test_no_folder);
 	RUN(test_syslog);
