@@ -38,6 +38,8 @@ static const enum metric_id config_entries[ENTRY_KIND_COUNT] = {
 	[ENTRY_RESOLVER] = METRIC_fsm_resolver,
 	[ENTRY_INGRESS] = METRIC_fsm_ingress,
 	[ENTRY_TERMINATING] = METRIC_fsm_terminating,
+	[ENTRY_INTENTIONS] = METRIC_fsm_intentions,
+	[ENTRY_MESH] = METRIC_fsm_mesh,
 };
 
 void

@@ -155,6 +155,7 @@
 	X("/v1/connect/intentions",         GET_POST, api_intentions,  ROUTE_META_ON_ERROR | ROUTE_TAKES_NS, BODY_ANY)  \
 	X("/v1/connect/intentions/match",   GET, api_intention_match,  ROUTE_TAKES_NS, BODY_ANY)  \
 	X("/v1/connect/intentions/check",   GET, api_intention_check,  ROUTE_TAKES_NS, BODY_ANY)  \
+	X("/v1/connect/intentions/exact",   GET_PUT_DELETE, api_intention_exact, ROUTE_TAKES_NS, BODY_ANY)  \
 	X("/v1/connect/intentions/",        GET_PUT_DELETE, api_intention, ROUTE_TAKES_NS, BODY_ANY)  \
 	X("/v1/discovery-chain/",           GET_POST, api_discovery_chain, ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/config",                     PUT, api_config_write,                  0, BODY_ANY)  \

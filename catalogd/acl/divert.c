@@ -125,19 +125,27 @@ place_of(const struct catalogd *c, enum method method, const void *request,
 /* With Connect off, a secondary datacenter has intentions of its own, and no
  * copies of configuration entries (connect/replication.h). */
 static bool
-is_primary_connect_call(const struct catalogd *c, enum method method)
+is_primary_connect_call(
+    const struct catalogd *c, enum method method, const void *request)
 {
+	bool is_enabled = c->daemon->config->keys.connect.enabled;
+	const struct config_entry_request *write = request;
+	const struct config_entry_query *read = request;
+
 	switch (method) {
 	case METHOD_Intention_Apply:
-		return (c->daemon->config->keys.connect.enabled);
+		return (is_enabled);
 	case METHOD_ConfigEntry_Get:
 	case METHOD_ConfigEntry_List:
+		return (!is_enabled &&
+			entry_kind_of(read->kind) != ENTRY_INTENTIONS);
 	case METHOD_ConfigEntry_ListAll:
 	case METHOD_ConfigEntry_ResolveServiceConfig:
-		return (!c->daemon->config->keys.connect.enabled);
+		return (!is_enabled);
 	case METHOD_ConfigEntry_Apply:
 	case METHOD_ConfigEntry_Delete:
-		return (true);
+		return (is_enabled ||
+			entry_kind_of(write->entry.kind) != ENTRY_INTENTIONS);
 	default:
 		return (false);
 	}
@@ -195,7 +203,8 @@ divert_call(struct catalogd *c, struct call *call, const void *request)
 	enum place place = HERE;
 	const char *why = ACL_DISABLED;
 
-	if (is_primary_connect_call(c, call->method) && !place_is_primary(c)) {
+	if (is_primary_connect_call(c, call->method, request) &&
+	    !place_is_primary(c)) {
 		primary_ask(c, call);
 		return (true);
 	}

@@ -21,7 +21,9 @@ hide_sees_both(const struct call *call, struct slice node, struct slice service)
 bool
 hide_sees_entry(const struct call *call, const struct config_entry *entry)
 {
-	return (entry_kind_of(entry->kind) == ENTRY_PROXY_DEFAULTS ||
+	if (entry_kind_of(entry->kind) == ENTRY_INTENTIONS)
+		return (sees(call, RESOURCE_INTENTION, entry->name));
+	return (entry_kind_is_public(entry->kind) ||
 		sees(call, RESOURCE_SERVICE, entry->name));
 }
 

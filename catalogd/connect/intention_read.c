@@ -10,7 +10,7 @@
 #include "catalogd/acl/rule.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/index.h"
-#include "catalogd/core/intentions.h"
+#include "catalogd/core/intention_entries.h"
 #include "catalogd/handlers.h"
 #include "catalogd/read/view.h"
 
@@ -114,6 +114,52 @@ view_intentions(struct view *v, const void *request)
 	name_watch(v, SLICE(""));
 }
 
+/* --- As entries. --- */
+
+/* The table ignores case and rules do not, so each spelling counts. */
+static bool
+is_visible(const struct view *v, struct intention_group group)
+{
+	struct config_entry e = { .kind = entry_kind_name(ENTRY_INTENTIONS) };
+
+	for (size_t i = 0; i < group.count; i++) {
+		e.name = group.items[i]->destination_name;
+		if (!hide_sees_entry(v->call, &e))
+			return (false);
+	}
+	return (group.count > 0);
+}
+
+void
+view_intention_entries(struct view *v, const void *request)
+{
+	const struct config_entry_query *q = request;
+	struct indexed_config_entries *r = v->reply;
+	bool is_one = v->call->method == METHOD_ConfigEntry_Get;
+	struct slice prefix = is_one
+				  ? KEY(v->arena, INTENTION_NAMESPACE, q->name)
+				  : KEY(v->arena, INTENTION_NAMESPACE);
+	struct slice last = SLICE("");
+	const struct row *row;
+	size_t room = 0;
+
+	STATE_EACH(v->state, ORDER_INTENTIONS_TO, prefix, row) {
+		struct intention_group group;
+
+		if (slice_equal_fold(last, INTENTION_OF(row)->destination_name))
+			continue;
+		last = INTENTION_OF(row)->destination_name;
+		group = intention_group_find(v->state, v->arena, last);
+		if (!is_visible(v, group))
+			continue;
+		r->entries.items = view_grow(v, r->entries.items,
+		    r->entries.count, &room, sizeof(*r->entries.items));
+		r->entries.items[r->entries.count++] =
+		    intention_group_entry(v->state, v->arena, group);
+	}
+	name_watch(v, is_one ? q->name : SLICE(""));
+}
+
 /* --- Match. --- */
 
 /* Consul asks for no right if a name is empty, and so shows the intentions with
@@ -187,9 +233,12 @@ is_allowed(const struct catalogd *c, struct arena *arena,
     const struct intention_check *check)
 {
 	const struct intention *it = intention_deciding(c->state, arena, check);
+	struct slice policy = c->daemon->config->keys.default_intention_policy;
 
 	if (it != NULL)
 		return (intention_allows(it));
+	if (policy.size > 0)
+		return (slice_is(policy, "allow"));
 	return (!c->daemon->config->keys.acl.enabled ||
 		identity_default(c) == RIGHTS_ALLOW);
 }

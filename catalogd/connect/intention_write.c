@@ -6,12 +6,28 @@
  */
 #include "catalogd/acl/rule.h"
 #include "catalogd/catalogd.h"
+#include "catalogd/core/index.h"
 #include "catalogd/core/intentions.h"
 #include "catalogd/handlers.h"
 #include "common/base/uuid.h"
 #include "common/config/config_errors.h"
-#include "common/hash/blake2b.h"
 #include "common/model/entry.h"
+
+/* Returns the intention that a request would replace or delete, or NULL. */
+static const struct intention *
+stored_find(const struct state *s, const struct intention_request *q,
+    struct arena *arena)
+{
+	struct intention_end from, to;
+
+	if (q->intention == NULL || slice_is(q->op, "create"))
+		return (NULL);
+	if (!intention_op_is_exact(q->op))
+		return (intention_find(s, q->intention->id, NULL));
+	from = INTENTION_END_OF(q->intention, source);
+	to = INTENTION_END_OF(q->intention, destination);
+	return (intention_between(s, arena, from, to));
+}
 
 /* --- Rights. --- */
 
@@ -29,10 +45,8 @@ bool
 rule_intention_write(struct catalogd *c, struct call *call, const void *request)
 {
 	const struct intention_request *q = request;
-	const struct intention *old = NULL;
+	const struct intention *old = stored_find(c->state, q, &call->arena);
 
-	if (q->intention != NULL && !slice_is(q->op, "create"))
-		old = intention_find(c->state, q->intention->id, NULL);
 	return ((slice_is(q->op, "delete") || may_write(call, q->intention)) &&
 		(old == NULL || judge_needs_stored(call, RESOURCE_INTENTION,
 				    old->destination_name, ACCESS_WRITE)));
@@ -62,6 +76,7 @@ static enum err
 validate(const struct intention *it, struct arena *arena, struct buf *why)
 {
 	struct slice_list of_meta = entry_meta_mistakes(&it->meta, arena);
+	struct slice of_action = entry_permissions_mistake(it, arena);
 	struct config_errors errors = { 0 };
 	enum err err;
 
@@ -79,9 +94,8 @@ validate(const struct intention *it, struct arena *arena, struct buf *why)
 	for (size_t i = 0; i < of_meta.count; i++)
 		config_errors_add(
 		    &errors, "%.*s", SLICE_ARGS(of_meta.items[i]));
-	if (!intention_allows(it) && !slice_is(it->action, "deny"))
-		config_errors_add(
-		    &errors, "Action must be set to 'allow' or 'deny'");
+	if (of_action.size > 0)
+		config_errors_add(&errors, "%.*s", SLICE_ARGS(of_action));
 	if (!slice_is(it->source_type, "consul"))
 		config_errors_add(
 		    &errors, "SourceType must be set to 'consul'");
@@ -91,30 +105,6 @@ validate(const struct intention *it, struct arena *arena, struct buf *why)
 }
 
 /* --- Completing. --- */
-
-/* Consul's secondary datacenters notice a change by this hash. */
-static struct slice
-hash_of(const struct intention *it, struct arena *arena)
-{
-	const struct slice texts[] = { it->id, it->description, it->source_ns,
-		it->source_name, it->destination_ns, it->destination_name,
-		it->source_type, it->action, it->default_addr };
-	struct row *row = row_of_intention(it);
-	const struct pair_list *sorted = &INTENTION_OF(row)->meta;
-	uint8_t *hash = arena_alloc(arena, BLAKE2B_BYTES);
-	struct buf all = { 0 };
-
-	for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++)
-		buf_put_slice(&all, texts[i]);
-	for (size_t i = 0; i < sorted->count; i++) {
-		buf_put_slice(&all, sorted->items[i].key);
-		buf_put_slice(&all, sorted->items[i].value);
-	}
-	blake2b(buf_slice(&all), hash);
-	buf_deinit(&all);
-	row_drop(row);
-	return (slice(hash, BLAKE2B_BYTES));
-}
 
 /* For an update, the state machine puts back the time of creation. */
 static void
@@ -130,7 +120,7 @@ complete(struct intention *it, struct arena *arena)
 		it->source_type = SLICE("consul");
 	it->created_at = it->updated_at = wire_time_of(wall_now());
 	it->precedence = intention_precedence(it);
-	it->hash = hash_of(it, arena);
+	it->hash = intention_hash(it, arena);
 }
 
 static void
@@ -151,25 +141,34 @@ existence_check(
 }
 
 static enum err
-prepare(const struct state *s, struct slice op, struct intention *it,
-    struct arena *arena, struct buf *why)
+id_check(
+    const struct state *s, struct slice op, struct slice id, struct buf *why)
 {
 	if (slice_is(op, "delete"))
-		existence_check(s, "delete", it->id, why);
+		existence_check(s, "delete", id, why);
 	else if (slice_is(op, "update"))
-		existence_check(s, "modify", it->id, why);
+		existence_check(s, "modify", id, why);
 	else if (!slice_is(op, "create"))
 		buf_printf(
 		    why, "Invalid Intention operation: %.*s", SLICE_ARGS(op));
-	else if (it->id.size > 0)
+	else if (id.size > 0)
 		buf_put_text(
 		    why, "ID must be empty when creating a new intention");
-	if (why->size > 0)
-		return (ERR_INVALID);
-	if (slice_is(op, "delete"))
-		return (ERR_OK);
-	complete(it, arena);
-	return (validate(it, arena, why));
+	return (why->size > 0 ? ERR_INVALID : ERR_OK);
+}
+
+/* Give an intention that is named by its ends an ID, and return the operation
+ * for the log. Concurrent writes of a new one derive the same ID. */
+static struct slice
+exact_resolve(const struct state *s, struct slice op,
+    const struct intention *old, struct intention *it, struct arena *arena)
+{
+	it->id = old != NULL ? old->id
+			     : intention_derive_id(
+				   it, index_of(s, INDEX_INTENTIONS), arena);
+	if (old != NULL && it->meta.count == 0)
+		it->meta = old->meta;
+	return (slice_is(op, "upsert") ? SLICE("update") : SLICE("delete"));
 }
 
 void
@@ -177,16 +176,34 @@ on_intention_apply(struct daemon *d, struct call *call, const void *request)
 {
 	const struct intention_request *q = request;
 	struct catalogd *c = catalogd_of(d);
+	const struct intention *old = stored_find(c->state, q, &call->arena);
 	struct intention it = { 0 };
-	const struct intention_request entry = {
+	struct intention_request entry = {
 		.datacenter = q->datacenter, .op = q->op, .intention = &it
 	};
 	struct buf why = { 0 };
+	enum err err = ERR_OK;
 
 	if (q->intention != NULL)
 		it = *q->intention;
+	it.origin = NULL;
+	if (old != NULL &&
+	    slice_equal_fold(old->destination_ns, it.destination_ns.size > 0
+						      ? it.destination_ns
+						      : INTENTION_NAMESPACE) &&
+	    slice_equal_fold(old->destination_name, it.destination_name))
+		it.origin = old->origin;
 	call_measure(call, METRIC_intention_apply);
-	if (prepare(c->state, q->op, &it, &call->arena, &why) == ERR_OK)
+	if (intention_op_is_exact(q->op))
+		entry.op =
+		    exact_resolve(c->state, q->op, old, &it, &call->arena);
+	else
+		err = id_check(c->state, q->op, it.id, &why);
+	if (err == ERR_OK && !slice_is(entry.op, "delete")) {
+		complete(&it, &call->arena);
+		err = validate(&it, &call->arena, &why);
+	}
+	if (err == ERR_OK)
 		propose_call(
 		    c, call, FSM_INTENTION, &intention_request_type, &entry);
 	else

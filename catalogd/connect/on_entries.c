@@ -12,6 +12,7 @@
 #include "catalogd/core/entries.h"
 #include "catalogd/core/entries_plan.h"
 #include "catalogd/core/index.h"
+#include "catalogd/core/intention_entries.h"
 #include "catalogd/handlers.h"
 #include "catalogd/read/view.h"
 #include "common/config/config_entries.h"
@@ -28,8 +29,26 @@ rule_entry_read(struct catalogd *c, struct call *call, const void *request)
 	enum entry_kind kind = entry_kind_of(q->kind);
 
 	(void)c;
-	return (kind == ENTRY_KIND_COUNT || kind == ENTRY_PROXY_DEFAULTS ||
-		judge_needs(call, RESOURCE_SERVICE, q->name, ACCESS_READ));
+	return (kind == ENTRY_KIND_COUNT || entry_kind_is_public(q->kind) ||
+		judge_needs(call,
+		    kind == ENTRY_INTENTIONS ? RESOURCE_INTENTION
+					     : RESOURCE_SERVICE,
+		    q->name, ACCESS_READ));
+}
+
+static bool
+may_write_intentions(struct catalogd *c, struct call *call, struct slice name)
+{
+	struct intention_group old;
+
+	if (!judge_needs(call, RESOURCE_INTENTION, name, ACCESS_WRITE))
+		return (false);
+	old = intention_group_find(c->state, &call->arena, name);
+	for (size_t i = 0; i < old.count; i++)
+		if (!judge_needs_stored(call, RESOURCE_INTENTION,
+			old.items[i]->destination_name, ACCESS_WRITE))
+			return (false);
+	return (true);
 }
 
 bool
@@ -40,8 +59,10 @@ rule_entry_write(struct catalogd *c, struct call *call, const void *request)
 	const struct config_entry *old;
 	struct slice_list related;
 
-	if (kind == ENTRY_PROXY_DEFAULTS || kind == ENTRY_INGRESS ||
-	    kind == ENTRY_TERMINATING)
+	if (kind == ENTRY_INTENTIONS)
+		return (may_write_intentions(c, call, q->entry.name));
+	if (kind == ENTRY_PROXY_DEFAULTS || kind == ENTRY_MESH ||
+	    kind == ENTRY_INGRESS || kind == ENTRY_TERMINATING)
 		return (
 		    judge_needs(call, RESOURCE_MESH, SLICE(""), ACCESS_WRITE));
 	if (!judge_needs(call, RESOURCE_SERVICE, q->entry.name, ACCESS_WRITE))
@@ -92,6 +113,28 @@ view_prefix(struct view *v, struct slice prefix)
 	v->index = index_of(v->state, INDEX_ENTRIES);
 }
 
+/* The fields of a filter depend on the kind, so filtered.c cannot read it. */
+static void
+view_filter(struct view *v, const struct config_entry_query *q)
+{
+	const struct type *face =
+	    entry_face(&(struct config_entry){ .kind = q->kind });
+	struct indexed_config_entries *r = v->reply;
+	const struct filter *filter;
+	size_t kept = 0;
+
+	if (filter_read(q->options.filter, face, v->arena, &filter, &v->why) !=
+	    ERR_OK) {
+		v->refusal = arena_text(v->arena, buf_slice(&v->why));
+		return;
+	}
+	for (size_t i = 0; i < r->entries.count; i++)
+		if (filter_holds(filter, &r->entries.items[i]))
+			r->entries.items[kept++] = r->entries.items[i];
+	r->entries.count = kept;
+}
+
+/* A kind that we refuse has no entries. */
 void
 view_entries(struct view *v, const void *request)
 {
@@ -100,16 +143,24 @@ view_entries(struct view *v, const void *request)
 	struct slice prefix = v->call->method == METHOD_ConfigEntry_Get
 				  ? KEY(v->arena, q->kind, q->name)
 				  : KEY(v->arena, q->kind);
+	enum entry_kind kind = entry_kind_of(q->kind);
 
-	if (entry_kind_of(q->kind) == ENTRY_KIND_COUNT) {
-		buf_printf(&v->why, ENTRY_BAD_KIND, SLICE_ARGS(q->kind));
+	if (kind == ENTRY_KIND_COUNT && !entry_kind_is_refused(q->kind)) {
+		entry_kind_explain(q->kind, &v->why);
 		v->refusal = arena_text(v->arena, buf_slice(&v->why));
 		return;
 	}
 	reply->kind = q->kind;
-	view_prefix(v, prefix);
-	view_shows(v, GEN_ENTRIES_TABLE, SLICE(""));
-	view_watches(v, GEN_ENTRIES_TABLE, prefix);
+	if (kind == ENTRY_INTENTIONS) {
+		view_intention_entries(v, q);
+	} else {
+		view_prefix(v, prefix);
+		view_shows(v, GEN_ENTRIES_TABLE, SLICE(""));
+		view_watches(v, GEN_ENTRIES_TABLE, prefix);
+	}
+	if (v->call->method == METHOD_ConfigEntry_List &&
+	    kind != ENTRY_KIND_COUNT)
+		view_filter(v, q);
 }
 
 void
@@ -121,6 +172,17 @@ view_all_entries(struct view *v, const void *request)
 }
 
 /* --- Writing. --- */
+
+/* The state machine has no clock. */
+static void
+sources_date(struct config_entry *e)
+{
+	struct wire_time now = wire_time_of(wall_now());
+
+	for (size_t i = 0; i < e->sources.count; i++)
+		e->sources.items[i].created_at =
+		    e->sources.items[i].updated_at = now;
+}
 
 void
 on_entry_write(struct daemon *d, struct call *call, const void *request)
@@ -138,8 +200,9 @@ on_entry_write(struct daemon *d, struct call *call, const void *request)
 	call_measure(
 	    call, is_delete ? METRIC_entry_delete : METRIC_entry_apply);
 	if (is_delete)
-		r.op = SLICE("delete");
+		r.op = slice_is(q->op, "delete-cas") ? q->op : SLICE("delete");
 	entry_normalize(&r.entry, &call->arena);
+	sources_date(&r.entry);
 	if (is_delete || entry_check(&r.entry, &call->arena, &why) == ERR_OK)
 		propose_call(
 		    c, call, FSM_CONFIG_ENTRY, &config_entry_request_type, &r);
@@ -159,6 +222,28 @@ on_bootstrapped(struct catalogd *c, struct slice entry, const struct buf *why)
 		    SLICE_ARGS(*why));
 }
 
+/* Returns false, and logs why, if a server could not keep the entry. */
+static bool
+all_can_keep(
+    struct catalogd *c, const struct config_entry *e, struct arena *arena)
+{
+	struct buf why = { 0 };
+	bool has_laggards;
+
+	buf_printf(&why,
+	    "needs proconsul 1.8.7+%d or later on all servers; upgrade ",
+	    LAGGARDS_BEFORE);
+	has_laggards = entry_kind_is_newer(e->kind) &&
+		       laggards_name(&c->laggards, NULL, &why);
+	if (has_laggards)
+		on_bootstrapped(c,
+		    arena_printf(arena, "%.*s/%.*s", SLICE_ARGS(e->kind),
+			SLICE_ARGS(e->name)),
+		    &why);
+	buf_deinit(&why);
+	return (!has_laggards);
+}
+
 /* Returns the entries of the configuration that the state lacks. */
 static struct config_entry *
 missing_find(struct catalogd *c, struct arena *arena, size_t *count)
@@ -174,8 +259,8 @@ missing_find(struct catalogd *c, struct arena *arena, size_t *count)
 
 		if (config_entries_read(config, i, arena, &e, &why) != ERR_OK)
 			on_bootstrapped(c, arena_printf(arena, "%zu", i), &why);
-		else if (entries_find(c->state, arena, entry_kind_of(e.kind),
-			     e.name) == NULL)
+		else if (entries_version(c->state, arena, &e) == 0 &&
+			 all_can_keep(c, &e, arena))
 			all[(*count)++] = e;
 		buf_deinit(&why);
 	}
@@ -198,6 +283,7 @@ leader_bootstrap_entries(struct catalogd *c)
 		entries_plan_order(c->state, missing, count, &arena);
 	for (size_t i = 0; i < count; i++) {
 		r.entry = missing[i];
+		sources_date(&r.entry);
 		propose(c, FSM_CONFIG_ENTRY, &config_entry_request_type, &r,
 		    on_bootstrapped,
 		    arena_printf(&arena, "%.*s/%.*s", SLICE_ARGS(r.entry.kind),

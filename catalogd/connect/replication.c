@@ -256,8 +256,7 @@ entries_compare(struct replica *r, const struct state *s, void *reply)
 	}
 }
 
-/* Drop the writes of hidden entries, and log the deletions that remain.
- * Everybody may read proxy-defaults. */
+/* Drop the writes of hidden entries, and log the deletions that remain. */
 static void
 entries_sift(struct replica *r, struct entries_round *round)
 {
@@ -271,7 +270,7 @@ entries_sift(struct replica *r, struct entries_round *round)
 	for (size_t i = 0; i < count; i++) {
 		struct entry_write w = plan->writes[i];
 
-		if (entry_kind_of(w.entry->kind) != ENTRY_PROXY_DEFAULTS &&
+		if (!entry_kind_is_public(w.entry->kind) &&
 		    sight_is_hidden(&round->sight, w.entry->name)) {
 			round->sight.kept_count += w.is_deletion;
 			continue;

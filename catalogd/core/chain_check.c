@@ -118,6 +118,8 @@ change_fits(struct trial *t)
 {
 	const struct entry_change *c = t->change;
 
+	if (c->kind == ENTRY_MESH)
+		return (true);
 	if (c->kind == ENTRY_INGRESS)
 		return (name_is_free(t, ENTRY_TERMINATING) &&
 			(c->entry == NULL || ingress_fits(t, c->entry)));

@@ -6,6 +6,7 @@
 #include "chain.h"
 #include "entries.h"
 #include "index.h"
+#include "intention_entries.h"
 
 const struct config_entry *
 entries_find(const struct state *s, struct arena *arena, enum entry_kind kind,
@@ -46,6 +47,8 @@ entries_put(struct state *s, const struct config_entry *entry)
 	if (entry->name.size == 0)
 		return (state_refuse(s, "failed inserting config entry: "
 					"object missing primary index"));
+	if (entry_kind_of(entry->kind) == ENTRY_INTENTIONS)
+		return (intention_entry_load(s, entry));
 	state_put(s, row_of_entry(entry));
 	indexes_raise(s, entry);
 	return (ERR_OK);
@@ -79,24 +82,53 @@ drop(struct state *s, struct row *old, const struct config_entry *given)
 	return (ERR_OK);
 }
 
+uint64_t
+entries_version(
+    const struct state *s, struct arena *arena, const struct config_entry *e)
+{
+	enum entry_kind kind = entry_kind_of(e->kind);
+	const struct config_entry *old = entries_find(s, arena, kind, e->name);
+	struct intention_group group;
+
+	if (kind != ENTRY_INTENTIONS)
+		return (old == NULL ? 0 : old->indexes.modify_index);
+	group = intention_group_find(s, arena, e->name);
+	if (group.count == 0)
+		return (0);
+	return (intention_group_entry(s, arena, group).indexes.modify_index);
+}
+
+static enum err
+entry_set(struct state *s, struct config_entry given, bool is_deletion)
+{
+	struct row *old = state_find(
+	    s, ORDER_ENTRIES, KEY(&s->arena, given.kind, given.name));
+
+	if (entry_kind_of(given.kind) == ENTRY_INTENTIONS) {
+		if (is_deletion)
+			given.sources.count = 0;
+		return (intention_entry_write(s, &given));
+	}
+	if (is_deletion)
+		return (old == NULL ? ERR_OK : drop(s, old, &given));
+	return (upsert(s, old, &given));
+}
+
 enum err
 entries_apply(
     struct state *s, const struct config_entry_request *r, bool *is_done)
 {
-	const struct config_entry *given = &r->entry;
-	struct row *old = state_find(
-	    s, ORDER_ENTRIES, KEY(&s->arena, given->kind, given->name));
+	uint64_t expected = r->entry.indexes.modify_index;
+	bool is_deletion = slice_starts_with(r->op, SLICE("delete"));
 
 	*is_done = true;
-	if (slice_is(r->op, "delete"))
-		return (old == NULL ? ERR_OK : drop(s, old, given));
-	if (slice_is(r->op, "upsert-cas"))
+	if (slice_is(r->op, "upsert-cas") || slice_is(r->op, "delete-cas"))
 		*is_done =
-		    given->indexes.modify_index ==
-		    (old == NULL ? 0 : ENTRY_OF(old)->indexes.modify_index);
-	else if (!slice_is(r->op, "upsert"))
+		    expected == entries_version(s, &s->arena, &r->entry) &&
+		    (expected != 0 || !is_deletion);
+	else if (!slice_is(r->op, "upsert") && !slice_is(r->op, "delete"))
 		return (
 		    state_refuse(s, "invalid config entry operation type: %.*s",
 			SLICE_ARGS(r->op)));
-	return (*is_done ? upsert(s, old, given) : ERR_OK);
+	return (*is_done ? entry_set(s, r->entry, is_deletion) : ERR_OK);
 }

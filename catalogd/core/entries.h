@@ -11,6 +11,10 @@
 /* Returns the entry, lent by the state, or NULL. */
 const struct config_entry *entries_find(
     const struct state *, struct arena *, enum entry_kind, struct slice name);
+/* Returns the ModifyIndex of the entry with this one's kind and name, also for
+ * service-intentions; 0 if there is none. */
+uint64_t entries_version(
+    const struct state *, struct arena *, const struct config_entry *);
 /* Returns the prefix of all entries of a kind in ORDER_ENTRIES. */
 struct slice entries_prefix(struct arena *, enum entry_kind);
 bool entries_is_gateway(const struct config_entry *);

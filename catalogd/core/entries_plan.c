@@ -84,9 +84,11 @@ items_pair(struct planner *p, const struct state *ours,
 
 	state_init(&listed);
 	for (size_t i = 0; i < their_count; i++) {
-		if (state_find(&listed, ORDER_ENTRIES,
+		/* Intentions are replicated by their own list. */
+		if (entry_kind_of(theirs[i].kind) == ENTRY_INTENTIONS ||
+		    state_find(&listed, ORDER_ENTRIES,
 			KEY(&listed.arena, theirs[i].kind, theirs[i].name)) !=
-		    NULL)
+			NULL)
 			continue;
 		state_put(&listed, row_of_entry(&theirs[i]));
 		item_add(p, counterpart(p, ours, &theirs[i]), &theirs[i]);

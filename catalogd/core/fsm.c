@@ -318,14 +318,15 @@ static enum err
 apply_config_entry(struct apply *a, const void *request)
 {
 	const struct config_entry_request *r = request;
-	struct empty empty;
-	bool is_done;
+	bool is_done, is_deletion = slice_starts_with(r->op, SLICE("delete"));
 	enum err err = entries_apply(a->state, r, &is_done);
+	const struct entry_deletion deletion = { is_done && slice_is(r->op,
+								"delete-cas") };
 
-	a->result->op = slice_is(r->op, "delete") ? r->op : SLICE("upsert");
+	a->result->op = is_deletion ? SLICE("delete") : SLICE("upsert");
 	a->result->entry_kind = entry_kind_of(r->entry.kind);
-	if (slice_is(r->op, "delete"))
-		reply_set(a, &empty_type, &empty);
+	if (is_deletion)
+		reply_set(a, &entry_deletion_type, &deletion);
 	else
 		reply_boolean(a, is_done);
 	return (err);

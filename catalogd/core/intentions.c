@@ -18,21 +18,6 @@ intention_widen(struct intention_end *end)
 	return (true);
 }
 
-static int64_t
-exact_parts(struct intention_end end)
-{
-	if (slice_equal(end.namespace, WILDCARD))
-		return (0);
-	return (slice_equal(end.name, WILDCARD) ? 1 : 2);
-}
-
-int64_t
-intention_precedence(const struct intention *it)
-{
-	return (3 * exact_parts(INTENTION_END_OF(it, destination)) +
-		exact_parts(INTENTION_END_OF(it, source)) + 1);
-}
-
 /* --- Finding. --- */
 
 static struct row *
@@ -59,8 +44,8 @@ intention_find(const struct state *s, struct slice id, struct buf *why)
 	return (row != NULL ? INTENTION_OF(row) : NULL);
 }
 
-static const struct intention *
-find_between(const struct state *s, struct arena *arena,
+const struct intention *
+intention_between(const struct state *s, struct arena *arena,
     struct intention_end from, struct intention_end to)
 {
 	const struct row *row = state_find(s, ORDER_INTENTIONS_FROM,
@@ -82,7 +67,7 @@ intention_deciding(const struct state *s, struct arena *arena,
 
 		do {
 			const struct intention *it =
-			    find_between(s, arena, from, to);
+			    intention_between(s, arena, from, to);
 
 			if (it != NULL && intention_covers(it, source))
 				return (it);
@@ -96,7 +81,7 @@ intention_deciding(const struct state *s, struct arena *arena,
 enum err
 intention_load(struct state *s, const struct intention *it)
 {
-	const struct intention *other = find_between(s, &s->arena,
+	const struct intention *other = intention_between(s, &s->arena,
 	    INTENTION_END_OF(it, source), INTENTION_END_OF(it, destination));
 
 	if (it->id.size == 0)

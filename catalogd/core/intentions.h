@@ -10,7 +10,7 @@
 #ifndef CATALOGD_INTENTIONS_H
 #define CATALOGD_INTENTIONS_H
 
-#include "common/model/intention_types.h"
+#include "common/model/intention.h"
 #include "state.h"
 
 #define INDEX_INTENTIONS SLICE("connect-intentions")
@@ -19,6 +19,9 @@
  * gets Consul's text; it may be NULL. */
 const struct intention *intention_find(
     const struct state *, struct slice id, struct buf *why);
+/* Returns the intention with exactly these ends, in any case, or NULL. */
+const struct intention *intention_between(const struct state *, struct arena *,
+    struct intention_end source, struct intention_end destination);
 /* Returns the intention that decides about a connection, or NULL. */
 const struct intention *intention_deciding(
     const struct state *, struct arena *, const struct intention_check *);
@@ -26,7 +29,6 @@ const struct intention *intention_deciding(
 /* Replace the last exact part of *end by a wildcard. Returns false if it has
  * none. This leads through all that cover a service, by falling precedence. */
 bool intention_widen(struct intention_end *end);
-int64_t intention_precedence(const struct intention *);
 
 /* Run the operation "create", "update" or "delete". The first two are the same
  * here, and an intention that is deleted need not exist. */

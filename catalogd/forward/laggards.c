@@ -88,10 +88,46 @@ laggards_name(
 
 /* --- Calls. --- */
 
+/* Returns the newer kind or operation in a call about entries or intentions. */
+static struct slice
+newer_of_connect(enum method method, const void *request)
+{
+	const struct config_entry_request *write = request;
+	const struct config_entry_query *read = request;
+	const struct intention_request *intent = request;
+
+	switch (method) {
+	case METHOD_ConfigEntry_Apply:
+	case METHOD_ConfigEntry_Delete:
+		if (slice_is(write->op, "delete-cas"))
+			return (SLICE("deleting an entry with cas"));
+		return (entry_kind_is_newer(write->entry.kind)
+			    ? write->entry.kind
+			    : SLICE(""));
+	case METHOD_ConfigEntry_Get:
+	case METHOD_ConfigEntry_List:
+		if (method == METHOD_ConfigEntry_List &&
+		    read->options.filter.size > 0)
+			return (SLICE("filtering entries"));
+		return (
+		    entry_kind_is_newer(read->kind) ? read->kind : SLICE(""));
+	case METHOD_Intention_Apply:
+		return (intention_op_is_exact(intent->op)
+			    ? SLICE("writing to intentions/exact")
+			    : SLICE(""));
+	default:
+		return (SLICE(""));
+	}
+}
+
 /* Returns the name of a newer thing in a request, or an empty text. */
 static struct slice
 newer_of(const struct call *call, const void *request)
 {
+	struct slice name = newer_of_connect(call->method, request);
+
+	if (name.size > 0)
+		return (name);
 	return (type_find_newer(method_rows[call->method].request, request));
 }
 

@@ -97,6 +97,7 @@ view_fn view_acl_legacy_list;
 /* --- connect/intention_read.c --- */
 view_fn view_intention;
 view_fn view_intentions;
+view_fn view_intention_entries;
 view_fn view_intention_matches;
 
 /* --- connect/on_entries.c --- */

@@ -482,6 +482,19 @@ check_roles(struct check *c)
 }
 
 static enum err
+check_intention_policy(struct check *c)
+{
+	struct slice word = c->config->keys.default_intention_policy;
+
+	if (word.size == 0 || slice_is(word, "allow") || slice_is(word, "deny"))
+		return (ERR_OK);
+	buf_printf(c->why,
+	    "default_intention_policy must be allow or deny, not \"%.*s\"",
+	    SLICE_ARGS(word));
+	return (ERR_INVALID);
+}
+
+static enum err
 check_mesh(struct check *c)
 {
 	static const char *const providers[] = { "", "consul", "vault",
@@ -535,6 +548,7 @@ config_check(struct config_sources *sources, const struct config *config,
 		check_encrypt,
 		config_check_listeners,
 		check_mesh,
+		check_intention_policy,
 		config_check_ca,
 		check_services,
 		config_check_entries,

@@ -139,6 +139,7 @@
 	X("consul_version", RESTART, ALL, "Whose side the agent takes where today's Consul contradicts 1.8.7: 1.8, the default, or 1.22. See proconsul-today(7). Consul lacks this key.") \
 	X("data_dir", RESTART, ALL, "Directory in which the agent keeps its state. Needed, but for -dev.") \
 	X("datacenter", RESTART, ALL, "Datacenter of this agent, in lower case.") \
+	X("default_intention_policy", RESTART, IN(catalogd) | IN(httpd), "The fate of a connection that no intention covers: allow or deny. If it is not set, acl.default_policy decides. Set it on all agents.") \
 	X("default_query_time", RESTART, IN(httpd), "How long a blocking query waits if it does not say so itself.") \
 	X("disable_anonymous_signature", NOTHING, 0, "This agent never calls out.") \
 	X("disable_coordinates", RESTART, IN(gossipd) | IN(httpd), "Do not measure the network distance to other nodes.") \

@@ -362,6 +362,7 @@
 	F(STR, _, consul_version, "consul_version", 0, 0) /* ours */ \
 	F(STR, _, data_dir, "data_dir", 0, 0) \
 	F(STR, _, datacenter, "datacenter", 0, 0) \
+	F(STR, _, default_intention_policy, "default_intention_policy", 0, 0) \
 	F(DURATION, _, default_query_time, "default_query_time", 0, 0) \
 	F(BOOL, _, disable_anonymous_signature, "disable_anonymous_signature", 0, 0) \
 	F(BOOL, _, disable_coordinates, "disable_coordinates", 0, 0) \

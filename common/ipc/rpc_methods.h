@@ -75,7 +75,7 @@
 	X(Txn,     Apply,            catalogd, txn_request,              txn_response,                WRITE,  TOKEN,         FROM(httpd) | PEER) \
 	X(Txn,     Read,             catalogd, txn_read_request,         txn_read_response,           READ,   TOKEN,         FROM(httpd) | PEER) \
 	X(ConfigEntry, Apply,        catalogd, config_entry_request,     boolean,                     WRITE,  ENTRY_WRITE,   FROM(httpd) | PEER) \
-	X(ConfigEntry, Delete,       catalogd, config_entry_request,     empty,                       WRITE,  ENTRY_WRITE,   FROM(httpd) | PEER) \
+	X(ConfigEntry, Delete,       catalogd, config_entry_request,     entry_deletion,              WRITE,  ENTRY_WRITE,   FROM(httpd) | PEER) \
 	X(ConfigEntry, Get,          catalogd, config_entry_query,       config_entry_found,          READ,   ENTRY_READ,    FROM(httpd) | PEER) \
 	X(ConfigEntry, List,         catalogd, config_entry_query,       indexed_config_entries,      READ,   FILTERED,      FROM(httpd) | PEER) \
 	X(ConfigEntry, ListAll,      catalogd, dc_specific_request,      all_config_entries,          READ,   FILTERED,      FROM(httpd) | PEER) \

@@ -26,6 +26,7 @@ static const struct hidden {
 	{ "Intention", "CreatedAt" },
 	{ "Intention", "UpdatedAt" },
 	{ "Intention", "Hash" },
+	{ "Intention", "Origin" },
 	{ "NodeService", "LocallyRegisteredAsSidecar" },
 	{ "ServiceConnect", "SidecarService" },
 	{ "ConnectProxyConfig", "Config" },

@@ -141,6 +141,8 @@ enum metric_kind {
 	X(fsm_resolver,       SAMPLE,  "fsm.config_entry.service-resolver", "op") \
 	X(fsm_ingress,        SAMPLE,  "fsm.config_entry.ingress-gateway", "op") \
 	X(fsm_terminating,    SAMPLE,  "fsm.config_entry.terminating-gateway", "op") \
+	X(fsm_intentions,     SAMPLE,  "fsm.config_entry.service-intentions", "op") \
+	X(fsm_mesh,           SAMPLE,  "fsm.config_entry.mesh", "op") \
 	X(fsm_query,          SAMPLE,  "fsm.prepared-query",     "op")         \
 	X(fsm_coordinate,     SAMPLE,  "fsm.coordinate.batch-update", "")      \
 	X(fsm_autopilot,      SAMPLE,  "fsm.autopilot",          "")           \

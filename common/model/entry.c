@@ -26,6 +26,13 @@ upper(struct arena *arena, struct slice text)
 }
 
 static void
+methods_normalize(struct slice_list methods, struct arena *arena)
+{
+	for (size_t i = 0; i < methods.count; i++)
+		methods.items[i] = upper(arena, methods.items[i]);
+}
+
+static void
 route_normalize(const struct service_route *route, struct arena *arena)
 {
 	struct service_route_destination *to = route->destination;
@@ -33,8 +40,7 @@ route_normalize(const struct service_route *route, struct arena *arena)
 
 	if (route->match != NULL && route->match->http != NULL)
 		methods = route->match->http->methods;
-	for (size_t i = 0; i < methods.count; i++)
-		methods.items[i] = upper(arena, methods.items[i]);
+	methods_normalize(methods, arena);
 	if (to == NULL)
 		return;
 	/* Consul, too, sets the namespace only if the route has methods. */
@@ -46,6 +52,15 @@ route_normalize(const struct service_route *route, struct arena *arena)
 		to->retry_on_status_codes.items[i] &= UINT32_MAX;
 }
 
+static void
+source_normalize(const struct source_intention *source, struct arena *arena)
+{
+	for (size_t i = 0; i < source->permissions.count; i++)
+		if (source->permissions.items[i].http != NULL)
+			methods_normalize(
+			    source->permissions.items[i].http->methods, arena);
+}
+
 void
 entry_normalize(struct config_entry *e, struct arena *arena)
 {
@@ -54,6 +69,8 @@ entry_normalize(struct config_entry *e, struct arena *arena)
 	e->protocol = arena_lower(arena, e->protocol);
 	for (size_t i = 0; i < e->routes.count; i++)
 		route_normalize(&e->routes.items[i], arena);
+	for (size_t i = 0; i < e->sources.count; i++)
+		source_normalize(&e->sources.items[i], arena);
 	for (size_t i = 0; i < e->splits.count; i++) {
 		double *weight = &e->splits.items[i].weight;
 

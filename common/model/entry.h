@@ -12,7 +12,10 @@
 #include "common/codec/json.h"
 #include "entry_types.h"
 
-#define ENTRY_BAD_KIND "invalid config entry kind: %.*s"
+/* Returns whether a later Consul has this kind, and we refuse it. */
+bool entry_kind_is_refused(struct slice);
+/* Append why there is no such kind. */
+void entry_kind_explain(struct slice, struct buf *why);
 
 /* Read a tree of JSON or HCL, which lends the texts. */
 MUST_CHECK enum err entry_from_json(const struct json *, struct arena *,
@@ -31,6 +34,9 @@ MUST_CHECK enum err entry_check(
     const struct config_entry *, struct arena *, struct buf *why);
 /* Returns all mistakes in the Meta of an entry or of an intention. */
 struct slice_list entry_meta_mistakes(const struct pair_list *, struct arena *);
+/* Returns the first mistake in the Permissions of an intention, or nothing. */
+struct slice entry_permissions_mistake(
+    const struct intention *, struct arena *);
 /* Returns the services to which a router, splitter, resolver or ingress gateway
  * sends traffic by name, sorted and each once. */
 struct slice_list entry_related(const struct config_entry *, struct arena *);

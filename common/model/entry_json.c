@@ -13,6 +13,7 @@
 #include <stdlib.h>
 
 #include "common/codec/json_read.h"
+#include "common/codec/newer.h"
 #include "entry.h"
 #include "entry_words.h"
 
@@ -273,6 +274,25 @@ adapt(struct json_reader *r, const struct place *at, const struct json *given)
 
 /* --- Entries. --- */
 
+bool
+entry_kind_is_refused(struct slice kind)
+{
+	const struct newer *row = newer_find(NEWER_KIND, "", kind);
+
+	return (row != NULL && row->fate == NEWER_REFUSED);
+}
+
+void
+entry_kind_explain(struct slice kind, struct buf *why)
+{
+	const struct json name = { .kind = JSON_STRING, .text = kind };
+
+	if (!entry_kind_is_refused(kind) ||
+	    newer_accept(newer_find(NEWER_KIND, "", kind), &name, why))
+		buf_printf(
+		    why, "invalid config entry kind: %.*s", SLICE_ARGS(kind));
+}
+
 static enum err
 kind_read(const struct json *tree, struct slice *kind, struct buf *why)
 {
@@ -286,7 +306,7 @@ kind_read(const struct json *tree, struct slice *kind, struct buf *why)
 	} else if (v->kind != JSON_STRING) {
 		buf_put_text(why, "Kind value in payload is not a string");
 	} else if (entry_kind_of(v->text) == ENTRY_KIND_COUNT) {
-		buf_printf(why, ENTRY_BAD_KIND, SLICE_ARGS(v->text));
+		entry_kind_explain(v->text, why);
 	} else {
 		*kind = v->text;
 		return (ERR_OK);
@@ -335,6 +355,8 @@ entry_from_json(const struct json *tree, struct arena *arena,
 	root.type = entry_face(e);
 	json_read_value(&r, &root, tree, e);
 	e->kind = kind; /* whatever a second spelling of the key said */
+	if (entry_kind_of(kind) == ENTRY_MESH)
+		e->name = kind;
 	return (mistakes_tell(&r, why));
 }
 

@@ -75,6 +75,22 @@ entry_kind_name(enum entry_kind kind)
 	return (slice_of_text(kinds[kind].name));
 }
 
+bool
+entry_kind_is_newer(struct slice name)
+{
+	enum entry_kind kind = entry_kind_of(name);
+
+	return (kind == ENTRY_INTENTIONS || kind == ENTRY_MESH);
+}
+
+bool
+entry_kind_is_public(struct slice name)
+{
+	enum entry_kind kind = entry_kind_of(name);
+
+	return (kind == ENTRY_PROXY_DEFAULTS || kind == ENTRY_MESH);
+}
+
 const struct type *
 entry_face(const struct config_entry *e)
 {
@@ -118,7 +134,9 @@ entry_read(struct slice kind_name, struct reader *rd, struct arena *arena,
 	if (kind == ENTRY_KIND_COUNT ||
 	    type_decode(wire_face(kind), rd, arena, e) != ERR_OK)
 		return (false);
-	e->kind = kind_name; /* a request to delete has none inside */
+	e->kind = kind_name;	/* a request to delete has none inside */
+	if (kind == ENTRY_MESH) /* Consul stores no name */
+		e->name = kind_name;
 	for (size_t i = 0; i < e->splits.count; i++)
 		e->splits.items[i].weight =
 		    entry_weight((float)e->splits.items[i].weight);

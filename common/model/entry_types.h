@@ -1,8 +1,8 @@
 /*
  * The structs of configuration entries; type.h explains the rows.
  *
- * One struct holds an entry of any of the seven kinds. Each kind has a face: a
- * type with the fields that travel and are shown. The other members are zero.
+ * One struct holds an entry of any kind. Each kind has a face: a type
+ * with the fields that travel and are shown. The other members are zero.
  *
  * Limits  none on names, because Consul has none and a follower must take
  *         whatever its leader wrote
@@ -97,6 +97,28 @@
 	F(STR, _, key_file, "KeyFile", 0, JSON_OMITEMPTY) \
 	F(STR, _, sni, "SNI", 0, JSON_OMITEMPTY)
 
+/* The leader sets the times. Only snapshots of a later Consul have an ID, a
+ * peer or a JWT. */
+#define SOURCE_INTENTION(F) \
+	F(STR, _, name, "Name", 0, 0) \
+	F(STR, _, namespace, "Namespace", 0, JSON_OMITEMPTY) \
+	F(STR, _, action, "Action", 0, JSON_OMITEMPTY) \
+	F(LIST, intention_permission, permissions, "Permissions", 0, JSON_OMITEMPTY) \
+	F(INT, _, precedence, "Precedence", 0, 0) \
+	F(STR, _, type, "Type", 0, 0) \
+	F(STR, _, description, "Description", 0, JSON_OMITEMPTY) \
+	F(MAP_STR, _, meta, "LegacyMeta", 0, JSON_OMITEMPTY) \
+	F(STR, _, id, "LegacyID", 0, JSON_SKIP) \
+	F(TIME_PTR, _, created_at, "LegacyCreateTime", 0, JSON_SKIP) \
+	F(TIME_PTR, _, updated_at, "LegacyUpdateTime", 0, JSON_SKIP) \
+	F(STR, _, peer, "Peer", 0, JSON_SKIP)
+
+#define JWT_REQUIREMENT(F) \
+	F(ANY, _, providers, "Providers", 0, 0)
+
+#define TRANSPARENT_MESH(F) \
+	F(BOOL, _, mesh_destinations_only, "MeshDestinationsOnly", 0, 0)
+
 /* --- Entries: groups of rows, and the kinds that consist of them. --- */
 
 #define OF_ALL_FIRST(F) \
@@ -123,6 +145,12 @@
 	F(LIST, ingress_listener, listeners, "Listeners", 0, 0)
 #define OF_TERMINATING(F) \
 	F(LIST, linked_service, services, "Services", 0, 0)
+#define OF_INTENTIONS(F) \
+	F(LIST, source_intention, sources, "Sources", 0, 0) \
+	F(PTR, jwt_requirement, jwt, "JWT", 0, JSON_SKIP)
+#define OF_MESH(F) \
+	F(STRUCT, transparent_mesh, transparent_proxy, "TransparentProxy", 0, 0) \
+	F(BOOL, _, allows_permissive, "AllowEnablingPermissiveMutualTLS", 0, JSON_OMITEMPTY)
 
 #define SERVICE_DEFAULTS(F)    OF_ALL_FIRST(F) OF_SERVICE(F) OF_ALL_LAST(F)
 #define PROXY_DEFAULTS(F)      OF_ALL_FIRST(F) OF_PROXY(F) OF_DEFAULTS(F) OF_ALL_LAST(F)
@@ -130,6 +158,8 @@
 #define SERVICE_SPLITTER(F)    OF_ALL_FIRST(F) OF_SPLITTER(F) OF_ALL_LAST(F)
 #define INGRESS_GATEWAY(F)     OF_ALL_FIRST(F) OF_INGRESS(F) OF_ALL_LAST(F)
 #define TERMINATING_GATEWAY(F) OF_ALL_FIRST(F) OF_TERMINATING(F) OF_ALL_LAST(F)
+#define SERVICE_INTENTIONS(F)  OF_ALL_FIRST(F) OF_INTENTIONS(F) OF_ALL_LAST(F)
+#define MESH_ENTRY(F)          OF_ALL_FIRST(F) OF_MESH(F) OF_ALL_LAST(F)
 #define SERVICE_RESOLVER(F) \
 	F(DURATION, _, connect_timeout, "ConnectTimeout", 0, JSON_OMITEMPTY | JSON_DURATION_TEXT) \
 	OF_ALL_FIRST(F) \
@@ -141,7 +171,8 @@
 
 #define CONFIG_ENTRY(F) \
 	SERVICE_RESOLVER(F) OF_SERVICE(F) OF_PROXY(F) OF_ROUTER(F) \
-	OF_SPLITTER(F) OF_INGRESS(F) OF_TERMINATING(F)
+	OF_SPLITTER(F) OF_INGRESS(F) OF_TERMINATING(F) OF_INTENTIONS(F) \
+	OF_MESH(F)
 
 /* --- Requests and replies; entry_types.c has their forms on the wire. --- */
 
@@ -151,6 +182,10 @@
 	F(STR, _, datacenter, "Datacenter", 0, 0) \
 	F(STRUCT, config_entry, entry, "Entry", 0, 0) \
 	F(INC, write_request, write, "", 0, 0)
+
+/* The reply of Delete. Only the operation "delete-cas" sets it. */
+#define ENTRY_DELETION(F) \
+	F(BOOL, _, is_deleted, "Deleted", 0, WIRE_OMITEMPTY)
 
 /* The reply of List; config_entry_found_type (Get, at most one entry) and
  * all_config_entries_type (ListAll) fill the same struct. */
@@ -174,6 +209,10 @@
 	X(ingress_service, INGRESS_SERVICE, "IngressService") \
 	X(ingress_listener, INGRESS_LISTENER, "IngressListener") \
 	X(linked_service, LINKED_SERVICE, "LinkedService") \
+	X(source_intention, SOURCE_INTENTION, "SourceIntention") \
+	X(jwt_requirement, JWT_REQUIREMENT, "IntentionJWTRequirement") \
+	X(transparent_mesh, TRANSPARENT_MESH, "TransparentProxyMeshConfig") \
+	X(entry_deletion, ENTRY_DELETION, "ConfigEntryDeleteResponse") \
 	X(config_entry, CONFIG_ENTRY, "ConfigEntry")
 
 #define ENTRY_KINDS(X) \
@@ -183,7 +222,9 @@
 	X(SPLITTER,         "service-splitter",    service_splitter,    SERVICE_SPLITTER) \
 	X(RESOLVER,         "service-resolver",    service_resolver,    SERVICE_RESOLVER) \
 	X(INGRESS,          "ingress-gateway",     ingress_gateway,     INGRESS_GATEWAY) \
-	X(TERMINATING,      "terminating-gateway", terminating_gateway, TERMINATING_GATEWAY)
+	X(TERMINATING,      "terminating-gateway", terminating_gateway, TERMINATING_GATEWAY) \
+	X(INTENTIONS,       "service-intentions",  service_intentions,  SERVICE_INTENTIONS) \
+	X(MESH,             "mesh",                mesh,                MESH_ENTRY)
 
 enum entry_kind {
 #define X(id, text, face, rows) ENTRY_##id,
@@ -218,6 +259,10 @@ struct service_resolver_failover_entry {
 /* Returns ENTRY_KIND_COUNT if no kind has this name. */
 enum entry_kind entry_kind_of(struct slice);
 struct slice entry_kind_name(enum entry_kind);
+/* Returns whether Consul 1.8.7 lacks the kind with this name, which we have. */
+bool entry_kind_is_newer(struct slice);
+/* Returns whether everybody may read the entries of the kind with this name. */
+bool entry_kind_is_public(struct slice);
 /* Returns the type with the fields of this entry's kind, as for JSON. */
 const struct type *entry_face(const struct config_entry *);
 /* Returns the double that prints as Go prints this float32: 33.33 rather than

@@ -6,6 +6,12 @@ INTENTION_TYPES(TYPE_DEFINE)
 /* clang-format on */
 
 bool
+intention_op_is_exact(struct slice op)
+{
+	return (slice_is(op, "upsert") || slice_is(op, "delete-exact"));
+}
+
+bool
 intention_allows(const struct intention *it)
 {
 	return (slice_is(it->action, "allow"));

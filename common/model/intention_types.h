@@ -78,6 +78,9 @@ INTENTION_TYPES(X)
 #define INTENTION_END_OF(object, side) \
 	((struct intention_end){ (object)->side##_ns, (object)->side##_name })
 
+/* Returns whether an operation names its intention by the ends, not by ID. The
+ * leader turns "upsert" and "delete-exact" into operations of Consul 1.8.7. */
+bool intention_op_is_exact(struct slice op);
 bool intention_allows(const struct intention *);
 /* Returns whether the intention applies to connections from this source. As in
  * Consul, case matters here, although it does not for destinations. */

@@ -381,6 +381,35 @@
 	F(U64, _, term, "Term", 0, 0) \
 	F(INC, rpc_header, header, "", 0, 0)
 
+#define PERMISSION_HEADER(F) \
+	F(STR, _, name, "Name", 0, 0) \
+	F(BOOL, _, present, "Present", 0, JSON_OMITEMPTY) \
+	F(STR, _, exact, "Exact", 0, JSON_OMITEMPTY) \
+	F(STR, _, prefix, "Prefix", 0, JSON_OMITEMPTY) \
+	F(STR, _, suffix, "Suffix", 0, JSON_OMITEMPTY) \
+	F(STR, _, contains, "Contains", 0, JSON_OMITEMPTY) \
+	F(STR, _, regex, "Regex", 0, JSON_OMITEMPTY) \
+	F(BOOL, _, invert, "Invert", 0, JSON_OMITEMPTY) \
+	F(BOOL, _, ignore_case, "IgnoreCase", 0, JSON_OMITEMPTY)
+
+#define PERMISSION_HTTP(F) \
+	F(STR, _, path_exact, "PathExact", 0, JSON_OMITEMPTY) \
+	F(STR, _, path_prefix, "PathPrefix", 0, JSON_OMITEMPTY) \
+	F(STR, _, path_regex, "PathRegex", 0, JSON_OMITEMPTY) \
+	F(LIST, permission_header, header, "Header", 0, JSON_OMITEMPTY) \
+	F(STRS, _, methods, "Methods", 0, JSON_OMITEMPTY)
+
+#define INTENTION_PERMISSION(F) \
+	F(STR, _, action, "Action", 0, 0) \
+	F(PTR, permission_http, http, "HTTP", 0, JSON_OMITEMPTY)
+
+/* The service-intentions entry that wrote an intention. */
+#define INTENTION_ORIGIN(F) \
+	F(MAP_STR, _, meta, "Meta", 0, WIRE_OMITEMPTY) \
+	F(U64, _, position, "Position", 0, 0) \
+	F(U64, _, source_count, "SourceCount", 0, 0)
+
+/* With Permissions the Action is empty, which all versions take for "deny". */
 #define INTENTION(F) \
 	F(STR, _, id, "ID", NAME_BYTES_MAX, 0) \
 	F(STR, _, description, "Description", 0, 0) \
@@ -390,6 +419,8 @@
 	F(STR, _, destination_name, "DestinationName", NAME_BYTES_MAX, 0) \
 	F(STR, _, source_type, "SourceType", NAME_BYTES_MAX, 0) \
 	F(STR, _, action, "Action", NAME_BYTES_MAX, 0) \
+	F(LIST, intention_permission, permissions, "Permissions", 0, JSON_OMITEMPTY | WIRE_NEWER) \
+	F(PTR, intention_origin, origin, "Origin", 0, JSON_SKIP | WIRE_OMITEMPTY) \
 	F(STR, _, default_addr, "DefaultAddr", 0, 0) \
 	F(INT, _, default_port, "DefaultPort", 0, 0) \
 	F(MAP_STR, _, meta, "Meta", PAIRS_MAX, 0) \
@@ -916,6 +947,10 @@
 	X(indexed_sessions, INDEXED_SESSIONS, "IndexedSessions") \
 	X(install_snapshot_request, INSTALL_SNAPSHOT_REQUEST, "InstallSnapshotRequest") \
 	X(install_snapshot_response, INSTALL_SNAPSHOT_RESPONSE, "InstallSnapshotResponse") \
+	X(permission_header, PERMISSION_HEADER, "IntentionHTTPHeaderPermission") \
+	X(permission_http, PERMISSION_HTTP, "IntentionHTTPPermission") \
+	X(intention_permission, INTENTION_PERMISSION, "IntentionPermission") \
+	X(intention_origin, INTENTION_ORIGIN, "IntentionOrigin") \
 	X(intention, INTENTION, "Intention") \
 	X(intention_request, INTENTION_REQUEST, "IntentionRequest") \
 	X(kvs_request, KVS_REQUEST, "KVSRequest") \

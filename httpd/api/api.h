@@ -96,6 +96,7 @@ route_fn api_acl_anonymous;
 
 route_fn api_intentions;
 route_fn api_intention;
+route_fn api_intention_exact;
 route_fn api_intention_match;
 route_fn api_intention_check;
 route_fn api_connect_authorize;

@@ -90,29 +90,42 @@ write_of(const struct request *r, struct slice op)
 	});
 }
 
+/* The note is the operation. */
 static void
 render_deleted(const struct view *view, const void *const *replies,
     struct arena *arena, struct response *out)
 {
-	(void)view;
+	const struct entry_deletion *reply = replies[0];
+
 	(void)arena;
 	out->content = CONTENT_JSON;
-	json_from_type(&empty_type, replies[0], &out->body);
+	if (slice_is(view->note, "delete"))
+		buf_put_text(&out->body, "{}");
+	else
+		buf_put_text(&out->body, reply->is_deleted ? "true" : "false");
 }
 
 static void
 entry_delete(struct request *r)
 {
-	struct config_entry_request q = write_of(r, SLICE("delete"));
-	const struct view view = { .render = render_deleted };
+	bool is_cas = query_get(&r->query, "cas").size > 0;
+	struct config_entry_request q =
+	    write_of(r, is_cas ? SLICE("delete-cas") : SLICE("delete"));
+	const struct view view = { .render = render_deleted, .note = q.op };
+	struct buf why = { 0 };
 
-	if (!path_split(r->argument, &q.entry.kind, &q.entry.name))
+	if (!path_split(r->argument, &q.entry.kind, &q.entry.name)) {
 		request_text(
 		    r, 404, "Must provide both a kind and name to delete");
-	else if (entry_kind_of(q.entry.kind) == ENTRY_KIND_COUNT)
-		request_text(r, 400, ENTRY_BAD_KIND, SLICE_ARGS(q.entry.kind));
-	else if (request_refuse_namespace(r))
+	} else if (entry_kind_of(q.entry.kind) == ENTRY_KIND_COUNT) {
+		entry_kind_explain(q.entry.kind, &why);
+		request_text(r, 400, "%s", buf_text(&why));
+	} else if (request_refuse_namespace(r) &&
+		   (!is_cas || request_number(
+				   r, "cas", &q.entry.indexes.modify_index))) {
 		ask(r, METHOD_ConfigEntry_Delete, &q, &view);
+	}
+	buf_deinit(&why);
 }
 
 /* Returns false if it has answered 400. */

@@ -207,6 +207,102 @@ match_read(
 	return (true);
 }
 
+/* Read the parameters `source` and `destination`. */
+static bool
+ends_read(
+    struct request *r, struct intention_end *from, struct intention_end *to)
+{
+	return (parameter_read(r, "source", &from->name) &&
+		parameter_read(r, "destination", &to->name) &&
+		name_split(r, "source", &from->namespace, &from->name) &&
+		name_split(r, "destination", &to->namespace, &to->name));
+}
+
+/* --- Intentions that are named by their ends. --- */
+
+static bool
+is_end(struct intention_end end, struct reader *note)
+{
+	bool is_same = slice_equal_fold(end.namespace, unpack_raw(note));
+
+	return (slice_equal_fold(end.name, unpack_raw(note)) && is_same);
+}
+
+/* The reply has all that apply to the destination, and the note has the ends.
+ */
+static void
+render_exact(const struct view *view, const void *const *replies,
+    struct arena *arena, struct response *out)
+{
+	const struct intention_matches *reply = replies[0];
+	size_t count =
+	    reply->matches.count > 0 ? reply->matches.items[0].count : 0;
+
+	(void)arena;
+	render_meta(view, &reply->meta, out);
+	for (size_t i = 0; i < count; i++) {
+		const struct intention *it = &reply->matches.items[0].items[i];
+		struct reader note = reader(view->note);
+
+		if (is_end(INTENTION_END_OF(it, source), &note) &&
+		    is_end(INTENTION_END_OF(it, destination), &note)) {
+			json_from_type(&intention_type, it, &out->body);
+			return;
+		}
+	}
+	out->status = 404;
+	out->content = CONTENT_TEXT;
+	buf_put_text(&out->body, INTENTION_NOT_FOUND);
+}
+
+static void
+exact_read(
+    struct request *r, struct intention_end from, struct intention_end to)
+{
+	struct intention_match match = { SLICE("destination"), { &to, 1 } };
+	struct intention_query q = { .datacenter = request_datacenter(r),
+		.match = &match };
+	struct view view = { .render = render_exact };
+	struct buf note = { 0 };
+
+	if (!request_options(r, &q.options))
+		return;
+	pack_raw(&note, from.namespace);
+	pack_raw(&note, from.name);
+	pack_raw(&note, to.namespace);
+	pack_raw(&note, to.name);
+	view.note = buf_slice(&note);
+	ask_read(r, METHOD_Intention_Match, &q, &q.options, &view);
+	buf_deinit(&note);
+}
+
+void
+api_intention_exact(struct request *r)
+{
+	bool is_put = r->head->method == HTTP_PUT;
+	struct intention_end from, to;
+	struct intention it = { 0 };
+	char why[JSON_WHY_MAX];
+
+	if (!ends_read(r, &from, &to))
+		return;
+	if (!is_put && r->head->method != HTTP_DELETE) {
+		exact_read(r, from, to);
+	} else if (is_put && !body_read(r, &it, why)) {
+		request_text(
+		    r, 400, "Bad request: Request decode failed: %s", why);
+	} else {
+		it.source_ns =
+		    from.namespace.size > 0 ? from.namespace : SLICE("default");
+		it.source_name = from.name;
+		it.destination_ns =
+		    to.namespace.size > 0 ? to.namespace : SLICE("default");
+		it.destination_name = to.name;
+		apply(r, is_put ? SLICE("upsert") : SLICE("delete-exact"), &it,
+		    render_true);
+	}
+}
+
 /* --- Match and check. --- */
 
 /* The note has the names as they were typed. */
@@ -271,16 +367,17 @@ api_intention_check(struct request *r)
 	struct intention_query q = { .datacenter = request_datacenter(r),
 		.check = &check };
 	const struct view view = { .render = render_verdict };
+	struct intention_end from, to;
 
 	if (query_has(&r->query, "source-type"))
 		check.source_type = query_get(&r->query, "source-type");
-	if (request_options(r, &q.options) &&
-	    parameter_read(r, "source", &check.source_name) &&
-	    parameter_read(r, "destination", &check.destination_name) &&
-	    name_split(r, "source", &check.source_ns, &check.source_name) &&
-	    name_split(r, "destination", &check.destination_ns,
-		&check.destination_name))
-		ask(r, METHOD_Intention_Check, &q, &view);
+	if (!request_options(r, &q.options) || !ends_read(r, &from, &to))
+		return;
+	check.source_ns = from.namespace;
+	check.source_name = from.name;
+	check.destination_ns = to.namespace;
+	check.destination_name = to.name;
+	ask(r, METHOD_Intention_Check, &q, &view);
 }
 
 /* --- Authorize. --- */
@@ -323,8 +420,7 @@ authorize(
 	struct view view = { .render = render_authorization };
 	struct buf note = { 0 };
 
-	buf_put_u8(
-	    &note, verdict_fallback(&r->httpd->daemon->config->keys.acl));
+	buf_put_u8(&note, verdict_fallback(&r->httpd->daemon->config->keys));
 	pack_raw(&note, source->namespace);
 	pack_raw(&note, source->name);
 	view.note = buf_slice(&note);

@@ -6,8 +6,14 @@
 #include "verdict.h"
 
 enum fallback
-verdict_fallback(const struct acl_keys *acl)
+verdict_fallback(const struct config_keys *keys)
 {
+	const struct acl_keys *acl = &keys->acl;
+
+	if (keys->default_intention_policy.size > 0)
+		return (slice_is(keys->default_intention_policy, "allow")
+			    ? POLICY_ALLOW
+			    : POLICY_DENY);
 	if (!acl->enabled)
 		return (NO_ACLS);
 	return (
@@ -60,9 +66,13 @@ verdict_reach(const struct intention_matches *reply,
 		    arena, "Matched intention: %.*s", SLICE_ARGS(text));
 		return (ERR_OK);
 	}
-	out->is_allowed = fallback != ACLS_DENY;
-	out->reason = fallback == NO_ACLS
-			  ? SLICE("ACLs disabled, access is allowed by default")
-			  : SLICE("Default behavior configured by ACLs");
+	out->is_allowed = fallback != ACLS_DENY && fallback != POLICY_DENY;
+	if (fallback == NO_ACLS)
+		out->reason =
+		    SLICE("ACLs disabled, access is allowed by default");
+	else if (fallback == ACLS_ALLOW || fallback == ACLS_DENY)
+		out->reason = SLICE("Default behavior configured by ACLs");
+	else
+		out->reason = SLICE("Default intention policy");
 	return (ERR_OK);
 }

@@ -11,14 +11,14 @@
 #include "common/model/spiffe.h"
 
 /* The fate of a connection that no intention covers. */
-enum fallback { NO_ACLS, ACLS_ALLOW, ACLS_DENY };
+enum fallback { NO_ACLS, ACLS_ALLOW, ACLS_DENY, POLICY_ALLOW, POLICY_DENY };
 
 struct verdict {
 	bool is_allowed;
 	struct slice reason;
 };
 
-enum fallback verdict_fallback(const struct acl_keys *);
+enum fallback verdict_fallback(const struct config_keys *);
 /* Read the service from a certificate's URI. Returns NULL, or what the URI is
  * not, for Consul's errors: "Connect" or "Service". The proxy has verified the
  * certificate, so its trust domain and datacenter do not count. */

@@ -56,7 +56,7 @@ static void
 check_decide(struct check *c, const struct reply *reply)
 {
 	enum fallback fallback =
-	    verdict_fallback(&c->httpd->daemon->config->keys.acl);
+	    verdict_fallback(&c->httpd->daemon->config->keys);
 	struct intention_matches matches;
 	struct verdict v;
 

@@ -100,6 +100,11 @@ ask(struct run *run, const struct mesh_options *o, const char *method)
 		request_init_name(&request, &run->arena, method,
 		    run_printf(run, "%.*s/", SLICE_ARGS(request.path)),
 		    slice_of_text(o->name));
+	if (*o->filter != '\0')
+		request_param(&request, "filter", o->filter);
+	if (o->is_cas)
+		request_param(&request, "cas",
+		    run_printf(run, "%" PRIu64, o->modify_index));
 	return (run_get(run, &request));
 }
 
@@ -127,7 +132,7 @@ read_work(struct run *run, const void *options)
 	if (!prepare(run, o, true))
 		return (1);
 	if (entry_kind_of(slice_of_text(o->kind)) == ENTRY_KIND_COUNT)
-		buf_printf(&run->why, "invalid config entry kind: %s", o->kind);
+		entry_kind_explain(slice_of_text(o->kind), &run->why);
 	else
 		entry = ask(run, o, "GET");
 	if (entry == NULL)
@@ -155,17 +160,51 @@ list_work(struct run *run, const void *options)
 	return (0);
 }
 
+/* Take the kind and the name from -filename. Returns false after an error. */
+static bool
+names_take(struct run *run, struct mesh_options *o)
+{
+	struct config_entry entry = { 0 };
+	const char *text;
+
+	if (*o->kind != '\0' || *o->name != '\0') {
+		say_error("Cannot specify -filename with -kind or -name");
+	} else if ((text = run_read_text(run, o->file)) == NULL) {
+		run_fail(run, "Failed to load data: Failed to read file");
+	} else if (entry_parse(run, text, &entry) == NULL) {
+		run_fail(run, UNDECODABLE);
+	} else {
+		o->kind = arena_text(&run->arena, entry.kind);
+		o->name = arena_text(&run->arena, entry.name);
+		return (true);
+	}
+	return (false);
+}
+
 static int
 delete_work(struct run *run, const void *options)
 {
-	const struct mesh_options *o = options;
+	struct mesh_options o = *(const struct mesh_options *)options;
+	const struct json *answer;
 
-	if (!prepare(run, o, true))
+	if (o.is_cas && o.modify_index == 0)
+		return (say_error(
+		    "Must specify a -modify-index greater than 0 with -cas"));
+	if (!o.is_cas && o.modify_index != 0)
+		return (say_error("Cannot specify -modify-index without -cas"));
+	if ((*o.file != '\0' && !names_take(run, &o)) ||
+	    !prepare(run, &o, true))
 		return (1);
-	if (ask(run, o, "DELETE") == NULL)
-		return (run_fail(run, "Error deleting config entry %s/%s",
-		    o->kind, o->name));
-	printf("Config entry deleted: %s/%s\n", o->kind, o->name);
+	if ((answer = ask(run, &o, "DELETE")) == NULL)
+		return (run_fail(
+		    run, "Error deleting config entry %s/%s", o.kind, o.name));
+	if (o.is_cas && answer->kind != JSON_BOOL)
+		say_error("Warning: the agent is too old for -cas, and has "
+			  "ignored it");
+	else if (o.is_cas && !answer->boolean)
+		return (say_error(
+		    "Config entry not deleted: %s/%s", o.kind, o.name));
+	printf("Config entry deleted: %s/%s\n", o.kind, o.name);
 	return (0);
 }
 
@@ -191,11 +230,21 @@ MESH_COMMAND(config_read_run,
 
 MESH_COMMAND(config_list_run, "config list [options] -kind <config kind>",
     "Lists the names of the configuration entries of one kind.",
-    MESH_FLAGS(KIND_FLAGS), list_work, NO_AGENT)
+    MESH_FLAGS(KIND_FLAGS,
+	MESH_FLAG(TEXT, "filter", filter, "string",
+	    "List only the entries that match this expression.")),
+    list_work, NO_AGENT)
 
 MESH_COMMAND(config_delete_run,
     "config delete [options] -kind <config kind> -name <config name>",
     "Deletes a configuration entry, unless another one depends on it. One "
     "that does not exist counts as deleted.",
-    MESH_FLAGS(KIND_FLAGS, NAME_FLAG), delete_work, NO_AGENT)
+    MESH_FLAGS(KIND_FLAGS, NAME_FLAG,
+	MESH_FLAG(BOOL, "cas", is_cas, "",
+	    "Delete only if the entry still has -modify-index."),
+	MESH_FLAG(TEXT, "filename", file, "string",
+	    "File with the entry, in place of -kind and -name."),
+	MESH_FLAG(UINT, "modify-index", modify_index, "uint",
+	    "ModifyIndex that -cas compares.")),
+    delete_work, NO_AGENT)
 /* clang-format on */

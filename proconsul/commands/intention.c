@@ -37,11 +37,23 @@ side_of(struct run *run, const struct json *doc, const char *side)
 	return (run_printf(run, "%s/%s", space, name));
 }
 
+/* Returns "allow", "deny", or the number of permissions. */
+static const char *
+action_of(struct run *run, const struct json *doc)
+{
+	const struct json *permissions = json_get(doc, "Permissions");
+
+	if (permissions == NULL || permissions->count == 0)
+		return (doc_text(run, doc, "Action"));
+	return (run_printf(run, "%zu permission%s", (size_t)permissions->count,
+	    permissions->count > 1 ? "s" : ""));
+}
+
 static const char *
 line_of(struct run *run, const struct json *doc)
 {
 	return (run_printf(run, "%s => %s (%s)", side_of(run, doc, "Source"),
-	    side_of(run, doc, "Destination"), doc_text(run, doc, "Action")));
+	    side_of(run, doc, "Destination"), action_of(run, doc)));
 }
 
 static const char *
@@ -151,7 +163,8 @@ files_read(struct run *run, struct json *all)
 {
 	static const char *const fields[] = { "ID", "Description", "SourceNS",
 		"SourceName", "DestinationNS", "DestinationName", "SourceType",
-		"Action", "DefaultAddr", "DefaultPort", "Meta", NULL };
+		"Action", "Permissions", "DefaultAddr", "DefaultPort", "Meta",
+		NULL };
 
 	for (int i = 0; i < run->argc; i++) {
 		const char *text = run_read_text(run, run->argv[i]);
@@ -251,7 +264,7 @@ get_work(struct run *run, const void *options)
 	table_init(&table, &run->arena, 2);
 	row_add(&table, "Source:", side_of(run, doc, "Source"));
 	row_add(&table, "Destination:", side_of(run, doc, "Destination"));
-	row_add(&table, "Action:", doc_text(run, doc, "Action"));
+	row_add(&table, "Action:", action_of(run, doc));
 	row_add(&table, "ID:", doc_text(run, doc, "ID"));
 	if (!doc_is(doc, "Description", ""))
 		row_add(
@@ -262,6 +275,39 @@ get_work(struct run *run, const void *options)
 		    say_text(&run->arena, pair->text));
 	row_add(&table,
 	    "Created At:", time_shown(run, doc_text(run, doc, "CreatedAt")));
+	table_print(&table, 2, stdout);
+	return (0);
+}
+
+static int
+list_work(struct run *run, const void *options)
+{
+	static const char *const heads[] = { "ID", "Source", "Action",
+		"Destination", "Precedence" };
+	const size_t width = sizeof(heads) / sizeof(*heads);
+	const struct mesh_options *o = options;
+	const struct json *all;
+	struct table table;
+
+	if (!run_connect(run, &o->client))
+		return (1);
+	if ((all = doc_get(run, INTENTIONS)) == NULL)
+		return (
+		    run_fail(run, "Failed to retrieve the intentions list"));
+	if (doc_first(all) == NULL) {
+		say_error("There are no intentions.");
+		return (EXIT_TROUBLE);
+	}
+	table_init(&table, &run->arena, width);
+	for (size_t i = 0; i < width; i++)
+		table_add_text(&table, heads[i]);
+	DOC_FOREACH(doc, all) {
+		table_add_text(&table, doc_text(run, doc, "ID"));
+		table_add_text(&table, side_of(run, doc, "Source"));
+		table_add_text(&table, action_of(run, doc));
+		table_add_text(&table, side_of(run, doc, "Destination"));
+		table_add_text(&table, doc_text(run, doc, "Precedence"));
+	}
 	table_print(&table, 2, stdout);
 	return (0);
 }
@@ -341,6 +387,11 @@ MESH_COMMAND(intention_delete_run, "intention delete [options] SRC DST",
 MESH_COMMAND(intention_get_run, "intention get [options] SRC DST",
     "Prints the intention of two services, or the one whose ID is given.",
     MESH_FLAGS(), get_work)
+
+MESH_COMMAND(intention_list_run, "intention list [options]",
+    "Lists all intentions, the strongest first. Exits with 2 if there are "
+    "none.",
+    MESH_FLAGS(), list_work)
 
 MESH_COMMAND(intention_match_run, "intention match [options] SRC|DST",
     "Lists the intentions that apply to a service, the strongest first.",

@@ -11,7 +11,7 @@
 
 struct mesh_options {
 	struct client_options client;
-	const char *kind, *name, *file;
+	const char *kind, *name, *file, *filter;
 	bool is_cas;
 	uint64_t modify_index;
 	bool allows, denies, has_files, replaces, by_source, by_destination;
@@ -32,8 +32,8 @@ struct mesh_options {
 	function(int argc, char **argv)                                        \
 	{                                                                      \
 		struct mesh_options options = { .kind = "", .name = "",        \
-		    .file = "", .gateway = "", .service = "",                  \
-		    .protocol = "tcp" };                                       \
+		    .file = "", .filter = "", .gateway = "",                   \
+		    .service = "", .protocol = "tcp" };                        \
                                                                                \
 		return (command_main(&function##_spec, argc, argv, &options)); \
 	}

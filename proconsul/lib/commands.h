@@ -137,6 +137,8 @@
 	    "Deletes an intention")                                            \
 	X("intention get",             intention_get_run,                      \
 	    "Prints an intention")                                             \
+	X("intention list",            intention_list_run,                     \
+	    "Lists all intentions")                                            \
 	X("intention match",           intention_match_run,                    \
 	    "Lists the intentions that apply to a service")                    \
 	X("join",                      join_run,                               \

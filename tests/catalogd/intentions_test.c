@@ -1,6 +1,7 @@
 /* Intentions: entries that no endpoint makes, and transactions. */
 #include "fixture.h"
 
+#include "catalogd/core/entries.h"
 #include "catalogd/core/intentions.h"
 
 #define ID1 "11111111-2222-3333-4444-555555555551"
@@ -80,10 +81,44 @@ test_transaction_is_atomic(void)
 	world_deinit(&w);
 }
 
+static void
+test_entry_of_a_later_snapshot(void)
+{
+	struct source_intention sources[] = {
+		{ .name = T("web"), .action = T("deny"), .id = T(ID1) },
+		{ .name = T("web"), .action = T("allow"), .peer = T("far") },
+		{ .name = T("*"), .action = T("allow") },
+	};
+	struct config_entry e = { .kind = T("service-intentions"),
+		.name = T("db"),
+		.sources = { sources, 3 },
+		.indexes = { 5, 7 } };
+	struct intention_check check = { T("default"), T("web"), T("default"),
+		T("db"), T("consul") };
+	const struct intention *it;
+	struct world w;
+
+	world_init(&w);
+	CHECK_EQ(entries_put(&w.s, &e), ERR_OK);
+	CHECK_EQ(state_count(&w.s, TABLE_ENTRIES), 0);
+	CHECK_EQ(state_count(&w.s, TABLE_INTENTIONS), 2);
+	it = intention_deciding(&w.s, &w.arena, &check);
+	CHECK(slice_is(it->id, ID1) && !intention_allows(it));
+	check.source_name = T("api");
+	it = intention_deciding(&w.s, &w.arena, &check);
+	CHECK(intention_allows(it));
+	CHECK_EQ(it->precedence, 8);
+	CHECK_EQ(it->indexes.modify_index, 7);
+	e.jwt = &(struct jwt_requirement){ 0 };
+	CHECK_EQ(entries_put(&w.s, &e), ERR_REFUSED);
+	world_deinit(&w);
+}
+
 int
 main(void)
 {
 	RUN(test_malformed_entries);
 	RUN(test_transaction_is_atomic);
+	RUN(test_entry_of_a_later_snapshot);
 	return (tap_done());
 }

@@ -23,7 +23,8 @@ from http_api import (HERE, PORT, UUID, Pair, Server, alike, is_whole,
 ROUTES = os.path.join(HERE, "../../httpd/route.c")
 
 # Routes that Consul does not have.
-OWN = {"/v1/internal/ui/servers", "/v1/agent/status", "/v1/operator/raft/transfer-leader",
+OWN = {"/v1/connect/intentions/exact",
+       "/v1/internal/ui/servers", "/v1/agent/status", "/v1/operator/raft/transfer-leader",
        "/v1/changes", "/v1/rollback/", "/v1/forget/", "/v1/internal/acl/explain",
        "/v1/internal/acl/rights", "/v1/internal/acl/anonymous"}
 

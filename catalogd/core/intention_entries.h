@@ -1,0 +1,38 @@
+/*
+ * Entries of the kind service-intentions. None is stored: such an entry is a
+ * view of the intentions of one destination, and writing it replaces them.
+ *
+ * ModifyIndex  must rise also when one intention is deleted, which leaves no
+ *              trace in the others. So it is the highest of the intentions only
+ *              while they are those that the entry was written with, and else
+ *              the index of their table
+ * Ownership    results are in the arena, and lent until the state changes
+ * Tests        tests/catalogd/intentions_test.c
+ */
+#ifndef CATALOGD_INTENTION_ENTRIES_H
+#define CATALOGD_INTENTION_ENTRIES_H
+
+#include "intentions.h"
+
+struct intention_group {
+	const struct intention **items;
+	size_t count;
+};
+
+/* Returns the intentions whose destination has this name, in any case. */
+struct intention_group intention_group_find(
+    const struct state *, struct arena *, struct slice destination);
+/* Returns the entry of a group that is not empty. */
+struct config_entry intention_group_entry(
+    const struct state *, struct arena *, struct intention_group);
+
+/* Replace the intentions of the entry's destination by its sources, if it has
+ * any. An intention that stays keeps its ID and its Meta. */
+MUST_CHECK enum err intention_entry_write(
+    struct state *, const struct config_entry *);
+/* Store the intentions of an entry in a snapshot of a later Consul. Sources of
+ * peers are left out. ERR_REFUSED if the entry requires a JWT. */
+MUST_CHECK enum err intention_entry_load(
+    struct state *, const struct config_entry *);
+
+#endif

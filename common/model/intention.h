@@ -1,0 +1,27 @@
+/*
+ * What follows from the fields of an intention, and the intentions that a
+ * service-intentions entry stands for. All functions are pure.
+ *
+ * Ownership  results are in the arena, or lent by the arguments
+ * Tests      tests/catalogd/intentions_test.c
+ */
+#ifndef COMMON_INTENTION_H
+#define COMMON_INTENTION_H
+
+#include "entry_types.h"
+#include "intention_types.h"
+
+#define INTENTION_NAMESPACE SLICE("default")
+
+int64_t intention_precedence(const struct intention *);
+/* Returns the hash by which Consul's secondary datacenters notice a change. */
+struct slice intention_hash(const struct intention *, struct arena *);
+/* Returns the ID for a new intention between these ends at this index. */
+struct slice intention_derive_id(
+    const struct intention *, uint64_t index, struct arena *);
+/* Returns the intention of one of an entry's sources, with the entry's indexes.
+ * Its ID is the source's LegacyID, or else derived. */
+struct intention intention_of_source(
+    const struct config_entry *, size_t at, struct arena *);
+
+#endif

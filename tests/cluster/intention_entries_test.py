@@ -1,0 +1,243 @@
+#!/usr/bin/env python3
+"""Intentions as entries and by their ends, and what else entries have gained since 1.8.7."""
+
+import subprocess
+from concurrent.futures import ThreadPoolExecutor
+from urllib.parse import quote
+
+from acls import DENIED, MASTER, REAL, expect, manage, outcome, policy, settings, soon, tell, token
+from agents import binary
+from federation import same
+from intentions_test import ALL, AUTHORIZE, CONNECT, QUICK, WEB_TO_DB, intend
+
+KIND = "service-intentions"
+DB = f"config/{KIND}/db"
+EXACT = ALL + "/exact?destination=db&source="
+PERMISSIONS = [{"Action": "allow", "HTTP": {"PathPrefix": "/v1", "Methods": ["GET"]}}]
+IN_HCL = """kind = "service-intentions"
+name = "db"
+sources {
+  name = "web"
+  permissions {
+    action = "allow"
+    http {
+      path_prefix = "/v1"
+      methods = ["get"]
+    }
+  }
+}
+"""
+
+
+def allow(name):
+    return {"Name": name, "Action": "allow"}
+
+
+def entry(*sources, **fields):
+    return {"Kind": KIND, "Name": "db", "Sources": list(sources), **fields}
+
+
+def sources(agent):
+    return [one["Name"] for one in manage(agent, "GET", DB)["Sources"]]
+
+
+def is_allowed(agent, source):
+    return manage(agent, "GET", f"{ALL}/check?destination=db&source={source}")["Allowed"]
+
+
+def refused(agent, words, body, path="config", method="PUT"):
+    got = outcome(agent, MASTER, path, method, body)
+    assert words in got, (words, got)
+
+
+def cli(agent, *words, text=""):
+    done = subprocess.run(
+        [binary("ours"), *words[:2], f"-http-addr={agent.address}:8500", *words[2:]],
+        input=text,
+        capture_output=True,
+        text=True,
+        timeout=60,
+        check=False,
+    )
+    return done.returncode, done.stdout + done.stderr
+
+
+def two_views(server):
+    same(manage(server, "DELETE", DB), {})
+    web = intend(server, "web", "deny", Meta={"a": "b"})
+    intend(server, "gone")
+    same(sources(server), ["gone", "web"])
+    same(manage(server, "PUT", "config?cas=0", entry(allow("x"))), False)
+    written = entry(allow("*"), allow("web"), allow("api"), Meta={"k": "v"})
+    same(manage(server, "PUT", "config", written), True)
+    same(sources(server), ["web", "api", "*"])
+    stored = manage(server, "GET", EXACT + "web")
+    same((stored["ID"], stored["Action"], stored["Meta"]), (web, "allow", {"a": "b"}))
+
+    before = manage(server, "GET", DB)
+    same(manage(server, "DELETE", EXACT + "api"), True)
+    same(manage(server, "DELETE", EXACT + "api"), True)
+    same(server.ask("GET", "/v1/" + EXACT + "api").status, 404)
+    same(manage(server, "PUT", f"config?cas={before['ModifyIndex']}", before), False)
+    same(manage(server, "PUT", EXACT + "web", {"Action": "deny"}), True)
+    same(manage(server, "GET", f"{ALL}/{web}")["Action"], "deny")
+    now = manage(server, "GET", DB)
+    same(now["Meta"], {"k": "v"})
+    same(manage(server, "PUT", f"config?cas={now['ModifyIndex']}", now), True)
+
+    index = manage(server, "GET", DB)["ModifyIndex"]
+    with ThreadPoolExecutor(8) as pool:
+        waiting = pool.submit(manage, server, "GET", f"{DB}?index={index}")
+        writes = [
+            pool.submit(manage, server, "PUT", EXACT + "new", {"Action": "allow"}) for _ in range(6)
+        ]
+        same({one.result() for one in writes}, {True})
+        same(len(waiting.result()["Sources"]), 3)
+    same(manage(server, "DELETE", f"{DB}?cas={index}"), False)
+    index = manage(server, "GET", DB)["ModifyIndex"]
+    same(manage(server, "DELETE", f"{DB}?cas={index}"), True)
+    same(manage(server, "GET", ALL), [])
+
+
+def mistakes(server):
+    def http(**match):
+        return entry({"Name": "web", "Permissions": [{"Action": "deny", "HTTP": match}]})
+
+    for words, body in (
+        ("At least one source", entry()),
+        ('Sources[1] defines "WEB" more than once', entry(allow("web"), allow("WEB"))),
+        ("Sources[0].Action must be set", entry({"Name": "web"})),
+        ("partial values", entry(allow("w*"))),
+        ("Action must be omitted", entry({**allow("web"), "Permissions": PERMISSIONS})),
+        ("wildcarded destinations", {**http(PathExact="/"), "Name": "*"}),
+        ("HTTP should not be empty", http()),
+        ("doesn't start with '/'", http(PathPrefix="v1")),
+        ("invalid method", http(Methods=["FETCH"])),
+        ("should only contain one of", http(Header=[{"Name": "a"}])),
+        ("Peer (Consul 1.13)", entry({**allow("web"), "Peer": "far"})),
+        ("JWT (Consul 1.16)", entry(allow("web"), JWT={"Providers": [{"Name": "p"}]})),
+        ("api-gateway (Consul 1.15)", {"Kind": "api-gateway", "Name": "door"}),
+        ("TLS (Consul 1.12)", {"Kind": "mesh", "TLS": {"Incoming": {"TLSMinVersion": "TLSv1_3"}}}),
+    ):
+        refused(server, words, body)
+    refused(
+        server, "Permissions[0].HTTP should", {"Permissions": [{"Action": "deny"}]}, EXACT + "a"
+    )
+    same(manage(server, "GET", ALL), [])
+    same(manage(server, "GET", "config/api-gateway"), [])
+
+
+def other_kinds(server):
+    service = {"Name": "site", "TLS": {}, "RequestHeaders": {}, "Partition": "default"}
+    door = {"Kind": "ingress-gateway", "Name": "door", "TLS": {"SDS": {}}}
+    same(manage(server, "PUT", "config", {**door, "Listeners": [{"Services": [service]}]}), True)
+    service["RequestHeaders"] = {"Add": {"a": "b"}}
+    refused(server, "RequestHeaders (Consul", {**door, "Listeners": [{"Services": [service]}]})
+    mesh = {"Kind": "mesh", "TransparentProxy": {"MeshDestinationsOnly": True}, "Meta": {"a": "b"}}
+    manage(server, "PUT", "config", mesh)
+    stored = manage(server, "GET", "config/mesh/mesh")
+    same(stored, {**stored, **mesh})
+    for value, wanted in (("b", [stored]), ("c", [])):
+        same(manage(server, "GET", "config/mesh?filter=" + quote("Meta.a == " + value)), wanted)
+    refused(server, "is not valid", None, "config/mesh?filter=Protocol==tcp", "GET")
+    same(manage(server, "DELETE", "config/mesh/mesh?cas=1"), False)
+    same(manage(server, "DELETE", f"config/mesh/mesh?cas={stored['ModifyIndex']}"), True)
+
+
+def commands(server):
+    same(cli(server, "intention", "list"), (2, "There are no intentions.\n"))
+    same(cli(server, "config", "write", "-", text=IN_HCL)[0], 0)
+    same(manage(server, "GET", EXACT + "web")["Permissions"], PERMISSIONS)
+    same(cli(server, "intention", "list")[1].split()[6:], ["web", "1", "permission", "db", "9"])
+    for name, wanted in (("db", "db\n"), ("web", "")):
+        same(cli(server, "config", "list", "-kind", KIND, "-filter", "Name==" + name), (0, wanted))
+    delete = ("config", "delete", "-filename=-")
+    same(cli(server, *delete, "-cas", "-modify-index=1", text=IN_HCL)[0], 1)
+    same(cli(server, *delete, text=IN_HCL), (0, f"Config entry deleted: {KIND}/db\n"))
+    same(manage(server, "GET", ALL), [])
+
+
+def alone(f):
+    server = f.server("ours", "a1", "dc1", default_intention_policy="deny", **QUICK)
+    server.wait_for_path("dc1")
+    same(is_allowed(server, "web"), False)
+    same(server.call("POST", AUTHORIZE, WEB_TO_DB)["Reason"], "Default intention policy")
+    for part in (two_views, mistakes, other_kinds, commands):
+        part(server)
+
+
+def rights(f):
+    def secret(name, rules):
+        return token(server, policy(server, name, rules))["SecretID"]
+
+    server = f.server("ours", "a1", "dc1", **settings(), **QUICK)
+    expect("ok", server, MASTER, "acl/tokens")
+    owner = secret("owner", 'service "db" { policy = "write" }')
+    keeper = secret("keeper", 'service "db" { policy = "read" intentions = "write" }')
+    other = secret("other", 'service "DB" { policy = "write" intentions = "write" }')
+    writes = (
+        ("config", "PUT", entry(allow("web"), allow("api"))),
+        (EXACT + "web", "PUT", {"Action": "deny"}),
+        (EXACT + "web", "DELETE"),
+        (DB, "DELETE"),
+    )
+    for write in writes:
+        same([outcome(server, one, *write) for one in (owner, keeper)], [DENIED, "ok"])
+    intend(server, "web")
+    for path in (DB, EXACT + "web"):
+        same([outcome(server, one, path) for one in (other, owner)], [DENIED, "ok"])
+    for path in (DB, EXACT + "web"):
+        same(outcome(server, other, path.replace("db", "DB"), "DELETE"), DENIED)
+    same(server.call("GET", f"config/{KIND}?token={other}"), [])
+    same(outcome(server, keeper, "config", "PUT", {"Kind": "mesh"}), DENIED)
+    manage(server, "PUT", "config", {"Kind": "mesh"})
+    same(outcome(server, "anonymous", "config/mesh/mesh"), "ok")
+
+
+def replicated(f):
+    def content(agent):
+        found = manage(agent, "GET", "config/" + KIND) + manage(agent, "GET", "config/mesh")
+        found += manage(agent, "GET", ALL)
+        return [{**one, "CreateIndex": 0, "ModifyIndex": 0} for one in found]
+
+    first = entry({"Name": "web", "Permissions": PERMISSIONS}, allow("*"), Meta={"a": "b"})
+    bootstrap = {"bootstrap": [first, {"Kind": "mesh"}]}
+    primary = f.server("ours", "a1", "dc1", config_entries=bootstrap, **CONNECT, **QUICK)
+    secondary = f.server("ours", "b1", "dc2", wan=primary, **CONNECT, **QUICK)
+    secondary.wait_for_path("dc1")
+    secondary.wait_for_path("dc2")
+    soon(lambda: len(content(primary)), 4)
+    before, saved = content(primary), manage(primary, "GET", "snapshot")
+    soon(lambda: content(secondary), before)
+    same([is_allowed(secondary, name) for name in ("web", "api")], [False, True])
+    same(secondary.call("POST", AUTHORIZE, WEB_TO_DB)["Authorized"], False)
+    manage(secondary, "PUT", "config", entry(allow("api")))
+    same(sources(primary), ["api"])
+    soon(lambda: content(secondary), content(primary))
+    manage(primary, "PUT", "snapshot", saved)
+    same(content(primary), before)
+
+
+def beside_consul(f, kind):
+    server = f.server("ours", "a1", "dc1", **CONNECT, **QUICK)
+    client = f.client(kind, "c1", "dc1", **CONNECT)
+    client.wait_for_path("dc1")
+    manage(server, "PUT", "config", entry({"Name": "web", "Permissions": PERMISSIONS}))
+    same(client.call("POST", AUTHORIZE, WEB_TO_DB)["Authorized"], False)
+    f.server(kind, "b1", "dc2", wan=server, **CONNECT, **QUICK)
+    soon(lambda: "upgrade b1.dc2" in outcome(server, MASTER, DB + "?cas=1", "DELETE"), True)
+    for body in (entry(allow("web")), {"Kind": "mesh"}):
+        refused(server, "upgrade b1.dc2", body)
+    refused(server, "upgrade b1.dc2", {"Action": "allow"}, EXACT + "web")
+    same(sources(server), ["web"])
+
+
+STORIES = {
+    "entries and intentions are one store; newer fields and kinds; the commands": (alone,),
+    "entries of intentions need the rights of intentions": (rights,),
+    "they are bootstrapped, replicated and restored with their Permissions": (replicated,),
+    "a real client denies for Permissions, and a real server stops writes": (beside_consul, REAL),
+}
+
+if __name__ == "__main__":
+    tell(STORIES)
