@@ -170,15 +170,21 @@ is_guarded(const struct accepted *a, struct slice files)
 
 /* The digest has a secret seed, because the files hold the tokens of other
  * daemons. Files that cannot be read have the digest of the reason. */
-static void
-files_answer(const struct accepted *a, struct buf *out)
+static enum err
+files_answer(const struct accepted *a, struct buf *out, struct buf *why)
 {
 	static uint64_t seed;
-	struct buf files = { 0 }, why = { 0 };
-	bool is_read =
-	    config_copy(DAEMON_COUNT, a->argc, a->argv, &files, &why) == ERR_OK;
+	struct buf files = { 0 }, reason = { 0 };
 	enum configuration_files verdict = FILES_CHANGED;
+	bool is_read;
 
+	if (!a->has_files) {
+		buf_put_text(why, "the reader keeps no accepted configuration: "
+				  "see proconsul-setup(8)");
+		return (ERR_REFUSED);
+	}
+	is_read = config_copy(DAEMON_COUNT, a->argc, a->argv, &files,
+		      &reason) == ERR_OK;
 	if (seed == 0)
 		seed = hash_seed();
 	if (is_read && slice_equal(buf_slice(&files), a->files))
@@ -186,9 +192,11 @@ files_answer(const struct accepted *a, struct buf *out)
 	else if (is_read && is_guarded(a, buf_slice(&files)))
 		verdict = FILES_GUARDED;
 	buf_put_u8(out, (uint8_t)verdict);
-	buf_put_be64(out, hash_bytes(seed, buf_slice(is_read ? &files : &why)));
+	buf_put_be64(
+	    out, hash_bytes(seed, buf_slice(is_read ? &files : &reason)));
 	secret_wipe(&files);
-	buf_deinit(&why);
+	buf_deinit(&reason);
+	return (ERR_OK);
 }
 
 static enum err
@@ -197,7 +205,7 @@ wish_answer(const char *run_dir, enum daemon_id daemon, struct slice request,
 {
 	uint8_t wish = request.data[0];
 	struct accepted a;
-	enum err err = ERR_OK;
+	enum err err;
 
 	/* If no daemon runs, the one that asks begins a start of the agent. */
 	if (wish == CONFIGURATION_ACCEPTED)
@@ -207,7 +215,7 @@ wish_answer(const char *run_dir, enum daemon_id daemon, struct slice request,
 		err = state_answer(
 		    &a, daemon, wish == CONFIGURATION_RELOAD, copy, why);
 	else if (wish == CONFIGURATION_FILES_WATCH)
-		files_answer(&a, copy);
+		err = files_answer(&a, copy, why);
 	else if (wish == CONFIGURATION_RESET)
 		err = reset_answer(&a, daemon, request, copy, why);
 	else
