@@ -50,7 +50,7 @@ ROW(KEY, "ui_config", "metrics_provider_files", "1.9", INERT, "the web page draw
 ROW(KEY, "ui_config", "metrics_provider_options_json", "1.9", INERT, "the web page draws no graphs of services")
 ROW(KEY, "ui_config", "metrics_proxy", "1.9", INERT, "the web page draws no graphs of services")
 ROW(COMMAND, "agent", "-auto-reload-config", "1.12", BUILT, "")
-ROW(COMMAND, "agent", "-read-replica", "1.9.1", INERT, "only Enterprise has servers without a vote")
+ROW(COMMAND, "agent", "-read-replica", "1.9.1", BUILT, "another name of -non-voting-server")
 
 /* --- Keys of TLS and gRPC. --- */
 ROW(KEY, "", "tls", "1.12", BUILT, "defaults, grpc, https and internal_rpc; the versions TLSv1_0 to TLSv1_3 and TLS_AUTO; the suites with ChaCha20")

@@ -1,5 +1,7 @@
 /* Keys of today's Consul, and consul_version. */
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "common/config/config.h"
 #include "common/config/config_changes.h"
@@ -51,6 +53,23 @@ an_inert_key_is_told_once_without_its_value(void)
 	CHECK_EQ(c->warning_count, 3);
 	CHECK_EQ(warnings_with(c, "hush"), 0);
 	config_free(c);
+}
+
+static void
+no_daemon_gets_the_secret_of_an_inert_key(void)
+{
+	static const char text[] = "cloud { client_secret = \"hush\" }";
+	char flag[] = "-config-file=/tmp/config_today_XXXXXX.hcl";
+	char *path = strchr(flag, '/'), *argv[] = { flag };
+	int file = mkstemps(path, 4);
+	struct buf copy = { 0 };
+
+	CHECK(write(file, text, strlen(text)) == (ssize_t)strlen(text));
+	close(file);
+	CHECK_EQ(config_copy(DAEMON_httpd, 1, argv, &copy, &why), ERR_OK);
+	CHECK(copy.size > 0 && memmem(copy.data, copy.size, "hush", 4) == NULL);
+	unlink(path);
+	buf_deinit(&copy);
 }
 
 static void
@@ -154,6 +173,7 @@ int
 main(void)
 {
 	RUN(an_inert_key_is_told_once_without_its_value);
+	RUN(no_daemon_gets_the_secret_of_an_inert_key);
 	RUN(a_refused_key_is_named);
 	RUN(the_later_name_of_a_key_wins);
 	RUN(consul_version_chooses_defaults);
