@@ -12,10 +12,10 @@
  *           Readers of earlier releases refuse this
  * TLS       after the id come a wish and one or more sets of paths; the copy is
  *           a tls_files_copy() for each. Earlier releases know only one set
- * Files     after the id comes that wish; the copy is an enum
- * configuration_files as a byte, and a digest of the files as a be64 Reset
- * after the id come that wish and an index as a be64; the copy is the number of
- * reset_file_take(). Only catalogd may ask
+ * Files     after the id comes that wish; the copy is a byte of enum
+ *           configuration_files, and a digest of the files as a be64
+ * Reset     after the id come that wish and an index as a be64; the copy is the
+ *           number of reset_file_take(). Only catalogd may ask
  */
 #ifndef COMMON_CONFIGURATION_H
 #define COMMON_CONFIGURATION_H
