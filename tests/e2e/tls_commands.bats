@@ -111,3 +111,13 @@ names_of() {
 @test "the shell completes the commands" {
 	[ "$(COMP_LINE='proconsul tls ' "$PROCONSUL" | xargs)" = "ca cert check init" ]
 }
+
+@test "ca create takes a name and a cluster's ID" {
+	refused "at most 64" ca create -common-name="$(printf '%065d' 0)"
+	refused "is not a trust domain" ca create -cluster-id=a/b
+	tls ca create -common-name="Our CA" -cluster-id=1234
+	sed /-----/d consul-agent-ca.pem | base64 -d >der
+	grep -aq "Our CA" der
+	grep -aq "spiffe://1234.consul" der
+	tls cert create -server
+}

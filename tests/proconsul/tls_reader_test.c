@@ -57,10 +57,47 @@ test_only_configured_paths(void)
 	    "other TLS files"));
 }
 
+/* Whether httpd gets, or would get, the files of these ports. */
+static bool
+httpd_gets(unsigned uses)
+{
+	char flag[] = "-hcl=ports{https=1} cert_file=\"/none/a\" "
+		      "key_file=\"/none/b\" tls{https{key_file=\"/none/c\"}}";
+	char *argv[] = { flag, NULL };
+	struct buf request = { 0 }, copy = { 0 }, why = { 0 };
+	struct config *config = config_load_keys(1, argv, &why);
+	struct buf sets = configuration_sets(config, uses);
+	struct accepted accepted;
+	bool is_tried;
+
+	accepted_open(&accepted, NULL, 1, argv);
+	buf_put_u8(&request, CONFIGURATION_TLS);
+	buf_put_slice(&request, buf_slice(&sets));
+	is_tried = tls_reader_answer(&accepted, DAEMON_httpd,
+		       buf_slice(&request), &copy, &why) != ERR_OK &&
+		   strstr(buf_text(&why), TRIED) != NULL;
+	accepted_close(&accepted);
+	config_free(config);
+	buf_deinit(&sets);
+	buf_deinit(&request);
+	buf_deinit(&copy);
+	buf_deinit(&why);
+	return (is_tried);
+}
+
+static void
+test_only_own_ports(void)
+{
+	CHECK(httpd_gets(TLS_BIT(TLS_HTTPS)));
+	CHECK(!httpd_gets(TLS_BIT(TLS_RPC)));
+	CHECK(!httpd_gets(TLS_ALL));
+}
+
 int
 main(void)
 {
 	RUN(test_only_users_get_files);
 	RUN(test_only_configured_paths);
+	RUN(test_only_own_ports);
 	return (tap_done());
 }
