@@ -1,6 +1,7 @@
 /* The flags of `connect envoy`, and what it asks the agent; see envoy.h. */
 #include <strings.h>
 
+#include "common/config/today.h"
 #include "envoy.h"
 #include "proconsul/commands/mesh.h"
 #include "proconsul/lib/client_target.h"
@@ -186,10 +187,16 @@ address_resolve(
 	return (true);
 }
 
+static bool
+has_grpc_ca(const struct envoy_options *o)
+{
+	return (*o->grpc_ca_file != '\0' || *o->grpc_ca_path != '\0');
+}
+
 /* Prefer ports.grpc_tls if Envoy is to speak TLS, or if there is no other port.
  * A failure is only reported: a proxy's token need not have agent:read. */
 static long
-grpc_port_ask(struct run *run, struct bootstrap *b)
+grpc_port_ask(struct run *run, bool has_ca, struct bootstrap *b)
 {
 	const struct json *self = doc_get(run, "/v1/agent/self");
 	const struct json *config = json_get(self, "DebugConfig");
@@ -202,6 +209,11 @@ grpc_port_ask(struct run *run, struct bootstrap *b)
 		b->uses_tls = true;
 		return (tls_port);
 	}
+	/* An agent that acts as today's Consul keeps ports.grpc plain. */
+	if (!has_ca && port > 0 &&
+	    strcmp(doc_text(run, json_get(self, "Config"), "Version"),
+		TODAY_VERSION) == 0)
+		b->uses_tls = false;
 	if (port > 0)
 		return (port);
 	printf("    Defaulting to grpc port = %d\n", GRPC_PORT);
@@ -218,10 +230,13 @@ scheme_take(const char **text, const char *scheme)
 }
 
 static bool
-grpc_choose(struct run *run, const char *text, struct bootstrap *b)
+grpc_choose(struct run *run, const struct envoy_options *o, struct bootstrap *b)
 {
+	const char *text = o->grpc_addr;
+
 	if (*text == '\0')
-		text = run_printf(run, "localhost:%ld", grpc_port_ask(run, b));
+		text = run_printf(run, "localhost:%ld",
+		    grpc_port_ask(run, has_grpc_ca(o), b));
 	if (scheme_take(&text, "unix://")) {
 		b->agent_socket = text;
 		return (
@@ -243,12 +258,6 @@ authorities_take(struct run *run, struct slice pem, struct bootstrap *b)
 		    run, "Error loading from CAPath: no CAs found"));
 	b->authorities = arena_text(&run->arena, pem);
 	return (true);
-}
-
-static bool
-has_grpc_ca(const struct envoy_options *o)
-{
-	return (*o->grpc_ca_file != '\0' || *o->grpc_ca_path != '\0');
 }
 
 /* Without CAs for gRPC, Envoy trusts those for HTTPS. */
@@ -288,8 +297,7 @@ bootstrap_make(
 		.ready.host = "",
 	};
 
-	if (!proxy_choose(run, o, g, &b) ||
-	    !grpc_choose(run, o->grpc_addr, &b) ||
+	if (!proxy_choose(run, o, g, &b) || !grpc_choose(run, o, &b) ||
 	    !address_resolve(run, "admin bind", o->admin_bind, &b.admin) ||
 	    !authorities_choose(run, o, &b))
 		return (NULL);

@@ -17,6 +17,7 @@ from tap import Tap
 
 RPC, HTTPS, GRPC_TLS = 8300, 8501, 8503
 STANZAS = {RPC: "internal_rpc", HTTPS: "https", GRPC_TLS: "grpc"}
+BOOTSTRAP = ["connect", "envoy", "-bootstrap", "-no-central-config", "-proxy-id=p"]
 PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 
 
@@ -132,12 +133,21 @@ class World:
 
     def envoy(self):
         authority = self.files(GRPC_TLS)["ca_file"]
-        words = ["connect", "envoy", "-bootstrap", "-no-central-config", "-proxy-id=p"]
-        words += [f"-http-addr={self.server.address}:8500", "-admin-bind=127.0.0.1:19000"]
-        text = self.run(*words, "-grpc-ca-file=" + authority)
+        address = f"-http-addr={self.server.address}:8500"
+        text = self.run(*BOOTSTRAP, address, "-grpc-ca-file=" + authority)
         cluster = json.dumps(json.loads(text)["static_resources"]["clusters"][0])
         assert f'"port_value": {GRPC_TLS}' in cluster, cluster
         assert json.dumps(pathlib.Path(authority).read_text()) in cluster, cluster
+
+    def plain_grpc(self):
+        settings = {"consul_version": "1.22", "ports": {"https": HTTPS, "grpc": 8502}}
+        agent = self.start("t", {**settings, **self.files(HTTPS)}, "-grpc-tls-port=-1")
+        with socket.create_connection((agent.address, 8502), 30) as plain:
+            plain.sendall(PREFACE)
+            assert plain.makefile("rb").read(4)[3:] == b"\4"  # a frame of settings
+        words = [f"-http-addr=https://{agent.address}:{HTTPS}", "-tls-server-name=localhost"]
+        text = self.run(*BOOTSTRAP, *words, "-ca-file=" + self.files(HTTPS)["ca_file"])
+        assert "tls_context" not in json.loads(text)["static_resources"]["clusters"][0]
 
     def auto_certificate(self):
         tls = {"defaults": {"ca_file": self.files(RPC)["ca_file"]}}
@@ -162,6 +172,7 @@ def main():
             tap.test("a reload applies the keys of each port", world.reloads)
             tap.test("renewed files are taken, and kept for a restart", world.renewal)
             tap.test("connect envoy finds the port and takes its CA", world.envoy)
+            tap.test("with consul_version 1.22, ports.grpc stays plain", world.plain_grpc)
             tap.test("gRPC has no certificate until use_auto_cert", world.auto_certificate)
         finally:
             for agent in world.agents:
