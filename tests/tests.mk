@@ -86,6 +86,7 @@ CATALOGD_TYPES := autopilot_config_type autopilot_set_config_request_type \
 	    deregister_request_type federation_state_request_type \
 	    config_entry_type config_entry_request_type kind_rows \
 	    vivaldi_coord_type user_event_entry_type intention_type \
+	    entry_deletion_type \
 	    dir_entry_type empty_type health_check_definition_type \
 	    index_entry_type kvs_request_type node_type \
 	    prepared_query_request_type prepared_query_type \
@@ -109,6 +110,7 @@ CATALOGD_CALLS := __assert_fail __ctype_b_loc __ctype_tolower_loc __memcpy_chk \
 	    instant_since memcpy memmove memset __memmove_chk \
 	    pack_array pack_int pack_map pack_nil pack_raw pack_text pack_uint \
 	    qsort read_bytes intention_covers intention_describe \
+	    intention_hash intention_of_source intention_precedence \
 	    read_u8 reader reader_fail slice slice_compare \
 	    slice_equal slice_equal_fold slice_is slice_starts_with \
 	    slice_tail type_copy type_decode type_decode_all type_encode \

@@ -12,6 +12,7 @@
 #include "catalogd/core/entries.h"
 #include "catalogd/core/entries_plan.h"
 #include "catalogd/core/intentions.h"
+#include "common/log/log.h"
 #include "common/metrics/metrics.h"
 #include "sight.h"
 
@@ -256,6 +257,24 @@ entries_compare(struct replica *r, const struct state *s, void *reply)
 	}
 }
 
+/* Returns false, and logs why, if a server here would stop at the entry. */
+static bool
+all_can_keep(struct catalogd *c, const struct config_entry *e)
+{
+	struct slice here = slice_of_text(c->daemon->config->datacenter);
+	struct buf names = { 0 };
+	bool has_laggards = entry_kind_is_newer(e->kind) &&
+			    laggards_name(&c->laggards, &here, &names);
+
+	if (has_laggards)
+		log_warn("agent.server.replication.config_entry",
+		    "an entry is not copied until servers are upgraded",
+		    "kind=%.*s servers=\"%s\"", SLICE_ARGS(e->kind),
+		    buf_text(&names));
+	buf_deinit(&names);
+	return (!has_laggards);
+}
+
 /* Drop the writes of hidden entries, and log the deletions that remain. */
 static void
 entries_sift(struct replica *r, struct entries_round *round)
@@ -270,6 +289,8 @@ entries_sift(struct replica *r, struct entries_round *round)
 	for (size_t i = 0; i < count; i++) {
 		struct entry_write w = plan->writes[i];
 
+		if (!all_can_keep(r->owner, w.entry))
+			continue;
 		if (!entry_kind_is_public(w.entry->kind) &&
 		    sight_is_hidden(&round->sight, w.entry->name)) {
 			round->sight.kept_count += w.is_deletion;

@@ -14,7 +14,9 @@ function side(name) {
 	return name === "*" ? t("all services", "所有服务") : link(name, "services", name);
 }
 
-function verdict({ Action }) {
+function verdict({ Action, Permissions }) {
+	if (Permissions)
+		return status("critical", t("Denied (HTTP permissions)", "拒绝（HTTP 权限）"));
 	return status(Action === "allow" ? "passing" : "critical", ACTIONS[Action]);
 }
 
@@ -40,17 +42,17 @@ function remove({ ID, SourceName, DestinationName }) {
 function commandOf(old, { SourceName, DestinationName, Action, Description }) {
 	const isSame = old.SourceName === SourceName && old.DestinationName === DestinationName;
 
-	return !Description && (isSame || !old.ID) && cli("intention create", "-" + Action, isSame && "-replace",
+	return Boolean(Action) && !Description && (isSame || !old.ID) && cli("intention create", "-" + Action, isSame && "-replace",
 		Object.entries(old.Meta ?? {}).map((pair) => "-meta=" + pair.join("=")),
 		SourceName.startsWith("-") && "--", SourceName, DestinationName);
 }
 
 function edit(old = {}) {
-	const { ID, SourceNS, DestinationNS, Meta } = old;
+	const { ID, SourceNS, DestinationNS, Meta, Permissions } = old;
 	const box = action({
 		title: ID ? t("Edit intention", "编辑意图") : t("New intention", "新建意图"),
 		content: [sideFields(old, t("A service, or * for all", "服务名，或用 * 表示全部")),
-			field(ACTION, select({ name: "Action" }, Object.entries(ACTIONS), old.Action)),
+			!Permissions && field(ACTION, select({ name: "Action" }, Object.entries(ACTIONS), old.Action)),
 			field(t("Description", "描述"), h("input", { name: "Description", value: old.Description })),
 			ID && h("div", button(t("Delete…", "删除…"), () => {
 				box.close();
@@ -58,7 +60,7 @@ function edit(old = {}) {
 			}, "danger"))],
 		verb: t("Save", "保存"),
 		request: (values) => ({ method: ID ? "PUT" : "POST", path: ID ? `${PATH}/${ID}` : PATH,
-			body: { SourceType: "consul", SourceNS, DestinationNS, Meta, ...values } }),
+			body: { SourceType: "consul", SourceNS, DestinationNS, Meta, Permissions, ...values } }),
 		command: (values) => commandOf(old, values),
 		done: t("Intention saved.", "意图已保存。"),
 	});

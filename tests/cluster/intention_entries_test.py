@@ -232,11 +232,26 @@ def beside_consul(f, kind):
     same(sources(server), ["web"])
 
 
+def late_datacenter(f, kind):
+    primary = f.server("ours", "a1", "dc1", **CONNECT, **QUICK)
+    leader = f.server("ours", "b1", "dc2", **CONNECT, **QUICK)
+    primary.wait_for_path("dc1")
+    leader.wait_for_path("dc2")
+    for body in ({"Kind": "mesh"}, {"Kind": "service-defaults", "Name": "db"}):
+        manage(primary, "PUT", "config", body)
+    old = f.server(kind, "b2", "dc2", expect=0, **CONNECT, **QUICK)
+    old.wait_for_path("dc2")
+    manage(leader, "PUT", f"agent/join/{primary.address}?wan=1")
+    leader.wait_for_log("an entry is not copied until servers are upgraded")
+    expect("ok", old, MASTER, "config/service-defaults/db?stale")
+
+
 STORIES = {
     "entries and intentions are one store; newer fields and kinds; the commands": (alone,),
     "entries of intentions need the rights of intentions": (rights,),
     "they are bootstrapped, replicated and restored with their Permissions": (replicated,),
     "a real client denies for Permissions, and a real server stops writes": (beside_consul, REAL),
+    "a datacenter with a real server does not copy the mesh entry": (late_datacenter, REAL),
 }
 
 if __name__ == "__main__":
