@@ -136,6 +136,7 @@ static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_Agent_Status] = on_agent_status,
 	[METHOD_Agent_Host] = on_status_ping, /* only the rule matters */
 	[METHOD_Agent_MayServe] = on_status_ping,
+	[METHOD_Agent_Templates] = on_status_ping,
 	[METHOD_Agent_Profile] = on_status_ping,
 	[METHOD_Agent_Monitor] = on_agent_monitor,
 	[METHOD_Agent_SetToken] = on_set_token,

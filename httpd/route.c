@@ -132,6 +132,9 @@
 	X("/v1/acl/auth-method/",           GET_PUT_DELETE, api_acl_object,         ROUTE_ACL | ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/acl/rules/translate",        POST, api_acl_translate,      ROUTE_ACL, BODY_ANY) \
 	X("/v1/acl/rules/translate/",       GET, api_acl_translate_token, ROUTE_ACL | ROUTE_META_ON_ERROR, BODY_ANY) \
+	X("/v1/acl/templated-policies",     GET, api_acl_templates,      ROUTE_ACL, BODY_ANY) \
+	X("/v1/acl/templated-policy/name/", GET, api_acl_template,       ROUTE_ACL, BODY_ANY) \
+	X("/v1/acl/templated-policy/preview/", POST, api_acl_template_preview, ROUTE_ACL, BODY_ANY) \
 	X("/v1/acl/tokens",                 GET, api_acl_list,           ROUTE_ACL | ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/acl/token",                  PUT, api_acl_create,         ROUTE_ACL, BODY_ANY) \
 	X("/v1/acl/token/self",             GET, api_acl_self,           ROUTE_ACL | ROUTE_META_ON_ERROR, BODY_ANY) \

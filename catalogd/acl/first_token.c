@@ -81,15 +81,18 @@ on_acl_bootstrap(struct daemon *d, struct call *call, const void *request)
 {
 	struct catalogd *c = catalogd_of(d);
 	uint64_t last = index_of(c->state, INDEX_ACL_BOOTSTRAP);
+	struct slice secret =
+	    ((const struct acl_bootstrap_request *)request)->secret;
 	struct acl_bootstrap_entry entry = { 0 };
 
-	(void)request;
 	if (last != 0 && may_look(c, &call->arena))
 		entry.reset_index = reset_index_take(d, last);
 	if (entry.reset_index == last) {
-		entry.token =
-		    acl_token_manager(&call->arena, uuid_new(&call->arena),
-			"Bootstrap Token (Global Management)");
+		if (!acl_token_id_prepare(
+			c->state, call, "BootstrapSecret", &secret))
+			return;
+		entry.token = acl_token_manager(&call->arena, secret,
+		    "Bootstrap Token (Global Management)");
 		propose_call(c, call, FSM_ACL_BOOTSTRAP,
 		    &acl_bootstrap_entry_type, &entry);
 	} else if (entry.reset_index == 0) {

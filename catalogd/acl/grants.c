@@ -1,13 +1,11 @@
 /* The links and identities of a token or role that is written; see objects.h.
  */
-#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "catalogd/core/tree.h"
+#include "common/acl/templates.h"
 #include "objects.h"
-
-#define IDENTITY_CHARACTERS_MAX 256
 
 /* --- Links. --- */
 
@@ -48,6 +46,25 @@ is_first(struct tree *seen, struct slice id, struct arena *arena)
 	return (true);
 }
 
+/* Returns the id of a link's target, or an empty text. acl_propose() makes the
+ * read-only policy if that is missing. */
+static struct slice
+link_target(
+    const struct state *s, enum acl_kind kind, const struct acl_link *link)
+{
+	const void *target = link->id.size > 0
+				 ? acl_find(s, kind, link->id)
+				 : acl_find_named(s, kind, link->name);
+
+	if (target != NULL)
+		return (*acl_id_of(kind, target));
+	if (kind == ACL_POLICIES &&
+	    (link->id.size > 0 ? slice_is(link->id, ACL_READ_ONLY_ID)
+			       : slice_is(link->name, ACL_READ_ONLY_NAME)))
+		return (SLICE(ACL_READ_ONLY_ID));
+	return (SLICE(""));
+}
+
 static bool
 links_prepare(const struct state *s, struct call *call, enum acl_kind holder,
     enum acl_kind kind, struct acl_links *links)
@@ -62,36 +79,19 @@ links_prepare(const struct state *s, struct call *call, enum acl_kind holder,
 		    &call->arena, given.count, sizeof(*given.items));
 	for (size_t i = 0; i < given.count; i++) {
 		const struct acl_link *link = &given.items[i];
-		const void *target = link->id.size > 0
-					 ? acl_find(s, kind, link->id)
-					 : acl_find_named(s, kind, link->name);
+		struct slice id = link_target(s, kind, link);
 
-		if (target == NULL) {
+		if (id.size == 0) {
 			link_refuse(call, holder, kind, link);
 			return (false);
 		}
-		if (is_first(&seen, *acl_id_of(kind, target), &call->arena))
-			links->items[links->count++].id =
-			    *acl_id_of(kind, target);
+		if (is_first(&seen, id, &call->arena))
+			links->items[links->count++].id = id;
 	}
 	return (true);
 }
 
 /* --- Identities. --- */
-
-bool
-acl_is_identity_name(struct slice name)
-{
-	for (size_t i = 0; i < name.size; i++) {
-		uint8_t c = name.data[i];
-		bool is_inside = i > 0 && i + 1 < name.size;
-
-		if (!islower(c) && !isdigit(c) &&
-		    !(is_inside && (c == '-' || c == '_')))
-			return (false);
-	}
-	return (name.size > 0 && name.size <= IDENTITY_CHARACTERS_MAX);
-}
 
 static bool
 service_is_valid(struct call *call, const struct acl_service_identity *service,
@@ -217,6 +217,56 @@ nodes_merge(struct arena *arena, struct acl_grants *g)
 	g->node_identities.count = kept;
 }
 
+/* --- Templated policies. --- */
+
+static bool
+templated_is_valid(
+    struct call *call, const struct acl_templated *t, bool is_local)
+{
+	struct buf why = { 0 };
+	bool is_valid = templated_check(t, &why);
+
+	if (!is_valid)
+		call_fail_text(call, buf_slice(&why));
+	buf_deinit(&why);
+	if (is_valid && is_local && t->datacenters.count > 0)
+		return (ACL_REFUSE(call,
+		    "Templated policy %.*s cannot specify a list of "
+		    "datacenters on a local token",
+		    SLICE_ARGS(t->name)));
+	return (is_valid);
+}
+
+/* Keep the order, and drop exact repetitions. */
+static bool
+templated_prepare(struct call *call, struct acl_grants *g, bool is_local)
+{
+	const struct acl_templated *given = g->templated.items;
+	size_t count = g->templated.count;
+	struct tree seen;
+
+	tree_init(&seen);
+	g->templated.items = arena_array(&call->arena, count, sizeof(*given));
+	g->templated.count = 0;
+	for (size_t i = 0; i < count; i++) {
+		struct acl_templated t = given[i];
+		struct buf key = { 0 };
+
+		if (!templated_is_valid(call, &t, is_local))
+			return (false);
+		if (templated_variable(&t).size == 0)
+			t.variables = NULL;
+		type_encode(&acl_templated_type, &t, &key);
+		if (is_first(&seen, arena_copy(&call->arena, buf_slice(&key)),
+			&call->arena))
+			g->templated.items[g->templated.count++] = t;
+		buf_deinit(&key);
+	}
+	return (true);
+}
+
+/* --- All lists. --- */
+
 bool
 acl_grants_prepare(
     const struct state *s, struct call *call, enum acl_kind kind, void *object)
@@ -236,6 +286,8 @@ acl_grants_prepare(
 	for (size_t i = 0; i < g.node_identities.count; i++)
 		if (!node_is_valid(call, &g.node_identities.items[i], holder))
 			return (false);
+	if (g.templated.count > 0 && !templated_prepare(call, &g, is_local))
+		return (false);
 	if (g.service_identities.count > 1)
 		services_merge(&call->arena, &g);
 	if (g.node_identities.count > 1)

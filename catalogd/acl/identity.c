@@ -4,6 +4,7 @@
 
 #include "catalogd/catalogd.h"
 #include "catalogd/core/acl.h"
+#include "common/acl/templates.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/msgpack.h"
 #include "common/hash/hash.h"
@@ -19,8 +20,9 @@ struct sources {
 	bool names_datacenters;
 	const struct state *state;
 	uint64_t edit_index;
-	struct buf items; /* struct rights_source */
-	struct buf key;	  /* all that decides the rights */
+	struct buf items;   /* struct rights_source */
+	struct buf key;	    /* all that decides the rights */
+	struct arena arena; /* of the texts of templated policies */
 };
 
 static void
@@ -28,7 +30,11 @@ source_add(struct sources *s, enum rights_origin origin, struct slice name,
     struct slice text)
 {
 	const struct rights_source source = {
-		.origin = origin, .name = name, .role = s->role, .text = text
+		.origin = origin,
+		.name = name,
+		.role = s->role,
+		.text = text,
+		.is_management = slice_is(text, acl_management_rules),
 	};
 
 	buf_put(&s->items, &source, sizeof(source));
@@ -97,6 +103,17 @@ nodes_add(
 			    SLICE(""));
 }
 
+/* A template that we lack, as from a snapshot of Consul, has no rules. */
+static void
+templated_add(
+    struct sources *s, const struct acl_templated *items, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		if (counts_here(s, &items[i].datacenters))
+			source_add(s, RIGHTS_TEMPLATED, items[i].name,
+			    templated_rules(&items[i], &s->arena));
+}
+
 static void
 role_add(struct sources *s, struct slice id)
 {
@@ -111,6 +128,7 @@ role_add(struct sources *s, struct slice id)
 	services_add(
 	    s, r->service_identities.items, r->service_identities.count);
 	nodes_add(s, r->node_identities.items, r->node_identities.count);
+	templated_add(s, r->templated.items, r->templated.count);
 }
 
 static void
@@ -129,6 +147,7 @@ token_add(struct sources *s, const struct acl_token *t)
 	services_add(
 	    s, t->service_identities.items, t->service_identities.count);
 	nodes_add(s, t->node_identities.items, t->node_identities.count);
+	templated_add(s, t->templated.items, t->templated.count);
 	for (size_t i = 0; i < t->roles.count; i++)
 		role_add(s, t->roles.items[i].id);
 	pack_uint(&s->key, s->otherwise);
@@ -222,6 +241,7 @@ identity_new(struct catalogd *c, const struct acl_token *token,
 	}
 	buf_deinit(&s.items);
 	buf_deinit(&s.key);
+	arena_deinit(&s.arena);
 	return (identity);
 }
 

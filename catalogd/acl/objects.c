@@ -10,12 +10,23 @@
 #include "catalogd/measure.h"
 #include "common/acl/rules.h"
 #include "common/base/uuid.h"
+#include "common/config/today.h"
 #include "common/model/fsm_kinds.h"
 #include "objects.h"
 #include "place.h"
 
 #define NAME_CHARACTERS_MAX 128
 #define ROLE_CHARACTERS_MAX 256
+#define BUILTIN_PREFIX	    "builtin/"
+
+/* clang-format off */
+#define READS(resource) "\n" resource "_prefix \"\" {\n\tpolicy = \"read\"\n"
+static const char read_only_rules[] =
+	"\nacl = \"read\"" READS("agent") "}" READS("event") "}" READS("key") "}"
+	"\nkeyring = \"read\"" READS("node") "}"
+	"\noperator = \"read\"" READS("query") "}"
+	READS("service") "\tintentions = \"read\"\n}" READS("session") "}";
+/* clang-format on */
 
 enum acl_kind
 acl_kind_of(enum method method)
@@ -78,9 +89,13 @@ acl_id_is_valid(
 bool
 acl_is_name(enum acl_kind kind, struct slice name)
 {
+	size_t slash =
+	    kind == ACL_POLICIES ? slice_find(name, '/', 0) : SIZE_MAX;
+
+	/* The name of a policy may have one slash, but not first. */
 	for (size_t i = 0; i < name.size; i++)
 		if (!isalnum(name.data[i]) && name.data[i] != '-' &&
-		    name.data[i] != '_')
+		    name.data[i] != '_' && (i != slash || i == 0))
 			return (false);
 	return (name.size > 0 &&
 		name.size <= (kind == ACL_ROLES ? ROLE_CHARACTERS_MAX
@@ -156,6 +171,29 @@ member_keep(
 
 /* --- One function for each kind. --- */
 
+/* Only the leader protects the read-only policy. If the log refused a change,
+ * servers that don't know this policy would end up with another state. */
+static bool
+builtin_is_kept(struct draft *d)
+{
+	const struct acl_policy *new = &d->new.policy;
+
+	if (!slice_is(new->id, ACL_READ_ONLY_ID))
+		return (
+		    !slice_starts_with(arena_lower(&d->call->arena, new->name),
+			SLICE(BUILTIN_PREFIX)) ||
+		    ACL_REFUSE(d->call,
+			"Invalid Policy: names that begin "
+			"with " BUILTIN_PREFIX " are reserved"));
+	if (new->datacenters.count == 0 && new->syntax == RULES_CURRENT &&
+	    slice_equal(new->rules, d->old->policy.rules))
+		return (true);
+	return (ACL_REFUSE(d->call,
+	    "Changing the %s the " ACL_READ_ONLY_NAME
+	    " policy is not permitted",
+	    new->datacenters.count > 0 ? "Datacenters of" : "Rules for"));
+}
+
 static bool
 policy_prepare(struct draft *d)
 {
@@ -167,7 +205,8 @@ policy_prepare(struct draft *d)
 						    d->old->policy.rules));
 	struct buf why = { 0 };
 
-	if (!name_is_valid(d) || !id_prepare(d) || !name_is_free(d))
+	if (!name_is_valid(d) || !id_prepare(d) || !name_is_free(d) ||
+	    !builtin_is_kept(d))
 		return (false);
 	if (policy->syntax != syntax)
 		return (ACL_REFUSE(d->call, "Invalid rules version: %lld",
@@ -229,12 +268,20 @@ locality_is_valid(struct draft *d, struct slice locality)
 	return (true);
 }
 
+struct duration
+acl_ttl_max(const struct catalogd *c)
+{
+	return (today(c->daemon->config, TODAY_token_life)
+		    ? NANOSECONDS(INT64_MAX)
+		    : SECONDS(24 * 3600));
+}
+
 static bool
 method_prepare(struct draft *d)
 {
 	struct acl_auth_method *method = &d->new.auth_method;
 	struct duration ttl = method->max_token_ttl;
-	bool is_long = ttl.ns > ACL_TTL_MAX.ns;
+	bool is_long = ttl.ns > acl_ttl_max(d->c).ns;
 
 	if (!name_is_valid(d))
 		return (false);
@@ -249,12 +296,34 @@ method_prepare(struct draft *d)
 		return (
 		    ACL_REFUSE(d->call, "MaxTokenTTL %s cannot be %s than %s",
 			acl_duration(d->call, ttl), is_long ? "more" : "less",
-			acl_duration(
-			    d->call, is_long ? ACL_TTL_MAX : ACL_TTL_MIN)));
+			acl_duration(d->call,
+			    is_long ? acl_ttl_max(d->c) : ACL_TTL_MIN)));
 	return (locality_is_valid(d, method->token_locality));
 }
 
 /* --- Setting. --- */
+
+void
+acl_read_only_create(struct catalogd *c)
+{
+	uint8_t type = acl_kinds[ACL_POLICIES].set_entry;
+	struct acl_policy policy = {
+		.id = SLICE(ACL_READ_ONLY_ID),
+		.name = SLICE(ACL_READ_ONLY_NAME),
+		.description = SLICE("Builtin Policy that grants unlimited "
+				     "read-only access to all components"),
+		.rules = slice_of_text(read_only_rules),
+	};
+	const struct acl_batch batch = { .objects = { &policy, 1 } };
+	struct arena arena = { 0 };
+
+	if (!place_is_primary(c) ||
+	    acl_find(c->state, ACL_POLICIES, policy.id) != NULL)
+		return;
+	acl_hash(ACL_POLICIES, &policy, &arena);
+	propose(c, type, fsm_kind_of(type).entry, &batch, NULL, SLICE(""));
+	arena_deinit(&arena);
+}
 
 void
 acl_propose(struct catalogd *c, struct call *call, enum acl_kind kind,
@@ -272,6 +341,9 @@ acl_propose(struct catalogd *c, struct call *call, enum acl_kind kind,
 		.prohibit_unprivileged = call->method == METHOD_ACL_Login,
 	};
 
+	if (acl_links_have(
+		acl_grants_of(kind, object).policies, SLICE(ACL_READ_ONLY_ID)))
+		acl_read_only_create(c);
 	memcpy(&copy, object, acl_kinds[kind].type->size);
 	acl_hash(kind, &copy, &call->arena);
 	measure_acl_write(call);
@@ -336,6 +408,10 @@ on_acl_delete(struct daemon *d, struct call *call, const void *request)
 	if (acl_is_builtin(kind, r->id))
 		call_fail(call, "Delete operation not permitted on the builtin "
 				"global-management policy");
+	else if (kind == ACL_POLICIES && slice_is(r->id, ACL_READ_ONLY_ID))
+		call_fail(call,
+		    "Delete operation not permitted on the " ACL_READ_ONLY_NAME
+		    " policy");
 	else if (acl_id_is_valid(call, kind, r->id, ""))
 		acl_delete(catalogd_of(d), call, kind, r->id);
 }

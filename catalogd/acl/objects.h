@@ -17,7 +17,6 @@
 #include "common/ipc/ipc.h"
 
 #define ACL_TTL_MIN	SECONDS(60)
-#define ACL_TTL_MAX	SECONDS(24 * 3600)
 #define ACL_NAME_ADVICE "Only alphanumeric characters, '-' and '_' are allowed"
 
 /* Fail the call. The value is false. */
@@ -33,6 +32,11 @@ void acl_propose(
 /* Delete an object, and answer with the reply type of the call's method. */
 void acl_delete(
     struct catalogd *, struct call *, enum acl_kind, struct slice id);
+/* Propose the policy builtin/global-read-only, unless it exists or this is a
+ * secondary datacenter. */
+void acl_read_only_create(struct catalogd *);
+/* Returns the longest life that a token may have. */
+struct duration acl_ttl_max(const struct catalogd *);
 /* May a policy, role or auth method have this name? */
 bool acl_is_name(enum acl_kind, struct slice);
 /* Returns the kind that a method of acl_methods is for. */
@@ -46,6 +50,9 @@ const char *acl_duration(struct call *, struct duration);
 
 /* --- tokens.c --- */
 
+/* Check an accessor or secret that the caller chose, or make one. */
+bool acl_token_id_prepare(
+    const struct state *, struct call *, const char *name, struct slice *id);
 /* Complete a new token, propose it, and answer with it. Its lists are only
  * read. */
 void acl_token_create(
@@ -56,8 +63,6 @@ struct acl_token acl_token_manager(
 
 /* --- grants.c --- */
 
-/* May a service or node identity have this name? */
-bool acl_is_identity_name(struct slice);
 /* Check the lists of a token or role, and replace them by ones without
  * duplicates and with links by id. */
 bool acl_grants_prepare(

@@ -36,9 +36,8 @@ token_propose(struct catalogd *c, struct call *call, struct acl_token *token)
 
 /* --- Creating. --- */
 
-/* Check an accessor or secret that the caller chose, or make one. */
-static bool
-id_prepare(const struct state *s, struct call *call, const char *name,
+bool
+acl_token_id_prepare(const struct state *s, struct call *call, const char *name,
     struct slice *id)
 {
 	if (id->size == 0)
@@ -71,9 +70,9 @@ time_since(struct wire_time later, struct wire_time earlier)
 }
 
 static bool
-life_is_valid(struct call *call, struct duration life)
+life_is_valid(const struct catalogd *c, struct call *call, struct duration life)
 {
-	bool is_long = life.ns > ACL_TTL_MAX.ns;
+	bool is_long = life.ns > acl_ttl_max(c).ns;
 
 	if (life.ns < 0)
 		return (ACL_REFUSE(
@@ -83,22 +82,24 @@ life_is_valid(struct call *call, struct duration life)
 		    "ExpirationTime cannot be %s than %s in the future (was "
 		    "%s)",
 		    is_long ? "more" : "less",
-		    acl_duration(call, is_long ? ACL_TTL_MAX : ACL_TTL_MIN),
+		    acl_duration(call, is_long ? acl_ttl_max(c) : ACL_TTL_MIN),
 		    acl_duration(call, life)));
 	return (true);
 }
 
 /* Check when the token ends, and turn a TTL into a time. */
 static bool
-expiry_prepare(struct call *call, struct acl_token *token)
+expiry_prepare(
+    const struct catalogd *c, struct call *call, struct acl_token *token)
 {
 	struct wire_time *end = &token->expiration_time;
 	struct duration ttl = token->expiration_ttl;
+	int64_t ns;
 
 	if (ttl.ns == 0)
-		return (
-		    !acl_token_expires(token) ||
-		    life_is_valid(call, time_since(*end, token->create_time)));
+		return (!acl_token_expires(token) ||
+			life_is_valid(
+			    c, call, time_since(*end, token->create_time)));
 	if (ttl.ns < 0)
 		return (
 		    ACL_REFUSE(call, "Token Expiration TTL '%s' should be > 0",
@@ -106,11 +107,12 @@ expiry_prepare(struct call *call, struct acl_token *token)
 	if (acl_token_expires(token))
 		return (ACL_REFUSE(call, "Token Expiration TTL and Expiration "
 					 "Time cannot both be set"));
-	if (!life_is_valid(call, ttl))
+	if (!life_is_valid(c, call, ttl))
 		return (false);
 	*end = token->create_time;
-	end->seconds += (end->ns + ttl.ns) / SECONDS(1).ns;
-	end->ns = (int32_t)((end->ns + ttl.ns) % SECONDS(1).ns);
+	ns = end->ns + ttl.ns % SECONDS(1).ns;
+	end->seconds += ttl.ns / SECONDS(1).ns + ns / SECONDS(1).ns;
+	end->ns = (int32_t)(ns % SECONDS(1).ns);
 	token->expiration_ttl = SECONDS(0);
 	return (true);
 }
@@ -123,13 +125,14 @@ acl_token_create(
 
 	token.indexes = (struct raft_index){ 0 };
 	token.create_time = wire_time_of(wall_now());
-	if (!id_prepare(c->state, call, "AccessorID", &token.accessor_id) ||
-	    !id_prepare(c->state, call, "SecretID", &token.secret_id))
+	if (!acl_token_id_prepare(
+		c->state, call, "AccessorID", &token.accessor_id) ||
+	    !acl_token_id_prepare(c->state, call, "SecretID", &token.secret_id))
 		return;
 	if (token.auth_method.size > 0 && call->method != METHOD_ACL_Login)
 		call_fail(
 		    call, "AuthMethod field is disallowed outside of Login");
-	else if (expiry_prepare(call, &token))
+	else if (expiry_prepare(c, call, &token))
 		token_propose(c, call, &token);
 }
 

@@ -4,6 +4,7 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/core/index.h"
 #include "common/base/uuid.h"
+#include "common/config/today.h"
 #include "common/log/log.h"
 #include "common/model/fsm_kinds.h"
 #include "objects.h"
@@ -182,6 +183,8 @@ round_run(struct catalogd *c)
 		u->has_builtins = true;
 		log_info(LOG_NAME, "initializing acls", "");
 		management_write(c, &arena);
+		if (today(c->daemon->config, TODAY_read_only_policy))
+			acl_read_only_create(c);
 		master_write(c, &arena);
 		anonymous_write(c, &arena);
 	}

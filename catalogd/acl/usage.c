@@ -64,6 +64,9 @@ usage_note(struct catalogd *c, const struct call *call, enum resource resource,
 	if (peer == DAEMON_gossipd ||
 	    call->method == METHOD_Agent_AnonymousUsage)
 		return;
+	/* Servers of any version understand a rule for operator. */
+	if (resource == RESOURCE_MESH)
+		rule.resource = RESOURCE_OPERATOR;
 	if (access == ACCESS_WRITE_PREFIX) {
 		rule.access = ACCESS_WRITE;
 		rule.is_prefix = true;

@@ -6,6 +6,7 @@
  * Tests   tests/compat/acl_objects.py
  */
 #include "catalogd/read/view.h"
+#include "expand.h"
 #include "judge.h"
 #include "objects.h"
 
@@ -109,6 +110,8 @@ view_acl_token(struct view *v, const void *request)
 	object_show(v, ACL_TOKENS, token);
 	if (token != NULL && is_by_accessor)
 		secret_guard(v, found->object);
+	if (token != NULL && q->is_expanded)
+		found->expansion = expand_token(v->state, token, v->arena);
 	found->source_datacenter = v->datacenter;
 }
 

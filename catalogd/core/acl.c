@@ -122,7 +122,8 @@ acl_name_of(enum acl_kind kind, const void *object)
 #define GRANTS_SET(to, from)                                                \
 	(LIST_SET((to)->policies, (from)->policies),                        \
 	    LIST_SET((to)->service_identities, (from)->service_identities), \
-	    LIST_SET((to)->node_identities, (from)->node_identities))
+	    LIST_SET((to)->node_identities, (from)->node_identities),       \
+	    LIST_SET((to)->templated, (from)->templated))
 
 struct acl_grants
 acl_grants_of(enum acl_kind kind, const void *object)
@@ -167,7 +168,7 @@ acl_token_has_grants(const struct acl_token *t)
 {
 	return (t->policies.count > 0 || t->roles.count > 0 ||
 		t->service_identities.count > 0 ||
-		t->node_identities.count > 0);
+		t->node_identities.count > 0 || t->templated.count > 0);
 }
 
 bool
@@ -262,6 +263,14 @@ grants_put(struct buf *to, const struct acl_grants *g)
 	for (size_t i = 0; i < g->node_identities.count; i++) {
 		buf_put_slice(to, g->node_identities.items[i].node_name);
 		buf_put_slice(to, g->node_identities.items[i].datacenter);
+	}
+	for (size_t i = 0; i < g->templated.count; i++) {
+		const struct acl_templated *t = &g->templated.items[i];
+
+		buf_put_slice(to, t->name);
+		if (t->variables != NULL)
+			buf_put_slice(to, t->variables->name);
+		texts_put(to, t->datacenters);
 	}
 }
 

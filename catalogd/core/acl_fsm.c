@@ -85,7 +85,8 @@ grants_check(struct state *s, enum acl_kind kind, const void *object,
     const struct acl_batch *flags)
 {
 	struct acl_grants g = acl_grants_of(kind, object);
-	size_t count = g.service_identities.count + g.node_identities.count;
+	size_t count = g.service_identities.count + g.node_identities.count +
+		       g.templated.count;
 
 	if (links_name(s, ACL_POLICIES, g.policies, flags, &count) != ERR_OK ||
 	    links_name(s, ACL_ROLES, g.roles, flags, &count) != ERR_OK)

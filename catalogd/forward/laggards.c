@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "catalogd/catalogd.h"
+#include "common/acl/rules.h"
 #include "common/base/xmalloc.h"
 #include "laggards.h"
 
@@ -120,12 +121,35 @@ newer_of_connect(enum method method, const void *request)
 	}
 }
 
+/* Returns a rule that a laggard would ignore, or a type of binding. */
+static struct slice
+newer_of_acl(struct call *call, const void *request)
+{
+	const struct acl_write *w = request;
+	const char *word;
+
+	if (call->method == METHOD_ACL_BindingRuleSet) {
+		struct slice type = w->object.binding_rule.bind_type;
+
+		if (slice_is(type, "policy") ||
+		    slice_is(type, "templated-policy"))
+			return (arena_printf(
+			    &call->arena, "BindType %.*s", SLICE_ARGS(type)));
+	}
+	if (call->method == METHOD_ACL_PolicySet &&
+	    (word = rules_find_newer(w->object.policy.rules)) != NULL)
+		return (arena_printf(&call->arena, "The rule %s", word));
+	return (SLICE(""));
+}
+
 /* Returns the name of a newer thing in a request, or an empty text. */
 static struct slice
-newer_of(const struct call *call, const void *request)
+newer_of(struct call *call, const void *request)
 {
 	struct slice name = newer_of_connect(call->method, request);
 
+	if (name.size == 0)
+		name = newer_of_acl(call, request);
 	if (name.size > 0)
 		return (name);
 	return (type_find_newer(method_rows[call->method].request, request));

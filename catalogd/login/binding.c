@@ -4,6 +4,7 @@
 #include "binding.h"
 #include "catalogd/acl/objects.h"
 #include "catalogd/core/hil.h"
+#include "common/acl/templates.h"
 #include "common/match/filter.h"
 #include "refuse.h"
 
@@ -88,14 +89,24 @@ scope_of(const struct auth_config *config, const struct claims *claims,
 	return ((struct hil_scope){ all });
 }
 
-/* On failure *out is the reason. */
+static bool
+is_templated(const struct acl_binding_rule *rule)
+{
+	return (slice_is(rule->bind_type, "templated-policy"));
+}
+
+/* Compute the BindName or, for a templated policy, the variable. On failure
+ * *out is the reason. */
 static bool
 name_compute(const struct acl_binding_rule *rule, const struct hil_scope *scope,
     struct arena *arena, struct slice *out)
 {
 	struct buf why = { 0 };
+	struct slice text = !is_templated(rule)	      ? rule->bind_name
+			    : rule->bind_vars != NULL ? rule->bind_vars->name
+						      : SLICE("");
 	struct hil_node *root;
-	bool is_ok = hil_parse(rule->bind_name, arena, &root, &why) == ERR_OK &&
+	bool is_ok = hil_parse(text, arena, &root, &why) == ERR_OK &&
 		     hil_eval(root, scope, arena, out, &why) == ERR_OK;
 
 	*out = arena_copy(arena, is_ok ? *out : buf_slice(&why));
@@ -104,8 +115,20 @@ name_compute(const struct acl_binding_rule *rule, const struct hil_scope *scope,
 }
 
 static bool
+template_suits(
+    const struct acl_binding_rule *rule, struct slice name, struct buf *why)
+{
+	struct acl_variables variables = { name };
+
+	return (templated_check(
+	    &(struct acl_templated){ rule->bind_name, &variables }, why));
+}
+
+static bool
 name_is_valid(const struct acl_binding_rule *rule, struct slice name)
 {
+	if (slice_is(rule->bind_type, "policy"))
+		return (acl_is_name(ACL_POLICIES, name));
 	if (slice_is(rule->bind_type, "role"))
 		return (acl_is_name(ACL_ROLES, name));
 	return (acl_is_identity_name(name));
@@ -131,15 +154,22 @@ binding_check(const struct acl_binding_rule *rule,
 	if (rule->bind_name.size == 0)
 		return (REFUSE(why, INVALID "no BindName is set"));
 	if (!slice_is(type, "service") && !slice_is(type, "node") &&
-	    !slice_is(type, "role"))
+	    !slice_is(type, "role") && !slice_is(type, "policy") &&
+	    !is_templated(rule))
 		return (REFUSE(why, INVALID "unknown BindType \"%.*s\"",
 		    SLICE_ARGS(type)));
+	if (rule->bind_vars != NULL && rule->bind_vars->name.size > 0 &&
+	    !is_templated(rule))
+		return (REFUSE(why,
+		    INVALID "BindVars needs the BindType templated-policy"));
 	scope = scope_of(&config, &(struct claims){ 0 }, arena);
 	for (size_t i = 0; i < scope.variables.count; i++)
 		scope.variables.items[i].value = SLICE("fake");
 	if (!name_compute(rule, &scope, arena, &text))
 		return (REFUSE(
 		    why, INVALID "invalid BindName: %.*s", SLICE_ARGS(text)));
+	if (is_templated(rule))
+		return (template_suits(rule, text, why));
 	return (name_is_valid(rule, text) ||
 		REFUSE(why, INVALID "invalid BindName"));
 }
@@ -152,6 +182,8 @@ name_bind(const struct acl_binding_rule *rule, const struct hil_scope *scope,
 		return (REFUSE(why,
 		    "cannot compute \"%.*s\" bind name for bind target: %.*s",
 		    SLICE_ARGS(rule->bind_type), SLICE_ARGS(*out)));
+	if (is_templated(rule))
+		return (template_suits(rule, *out, why));
 	if (name_is_valid(rule, *out))
 		return (true);
 	buf_printf(why,
@@ -171,6 +203,10 @@ links_reserve(
 
 	ACL_EACH(state, ACL_BINDING_RULES, row)
 		count++;
+	t->policies.items =
+	    arena_array(arena, count, sizeof(*t->policies.items));
+	t->templated.items =
+	    arena_array(arena, count, sizeof(*t->templated.items));
 	t->roles.items = arena_array(arena, count, sizeof(*t->roles.items));
 	t->service_identities.items =
 	    arena_array(arena, count, sizeof(*t->service_identities.items));
@@ -179,10 +215,24 @@ links_reserve(
 }
 
 static void
+templated_add(struct acl_token *t, struct slice template, struct slice name,
+    struct arena *arena)
+{
+	struct acl_variables *variables =
+	    arena_alloc(arena, sizeof(*variables));
+
+	variables->name = name;
+	t->templated.items[t->templated.count++] =
+	    (struct acl_templated){ arena_copy(arena, template), variables };
+}
+
+static void
 link_add(struct acl_token *t, const struct state *state,
     struct slice datacenter, struct slice type, struct slice name)
 {
 	const struct acl_role *role = acl_find_named(state, ACL_ROLES, name);
+	const struct acl_policy *policy =
+	    acl_find_named(state, ACL_POLICIES, name);
 
 	if (slice_is(type, "service"))
 		t->service_identities.items[t->service_identities.count++] =
@@ -192,6 +242,11 @@ link_add(struct acl_token *t, const struct state *state,
 		    (struct acl_node_identity){ name, datacenter };
 	else if (slice_is(type, "role") && role != NULL)
 		t->roles.items[t->roles.count++].id = role->id;
+	else if (slice_is(type, "policy") && policy != NULL)
+		t->policies.items[t->policies.count++].id = policy->id;
+	else if (slice_is(type, "policy") && slice_is(name, ACL_READ_ONLY_NAME))
+		t->policies.items[t->policies.count++].id =
+		    SLICE(ACL_READ_ONLY_ID);
 }
 
 bool
@@ -213,8 +268,11 @@ binding_apply(const struct state *state, struct slice datacenter,
 			continue;
 		if (!name_bind(rule, &scope, arena, &name, why))
 			return (false);
-		link_add(token, state, datacenter, rule->bind_type, name);
+		if (is_templated(rule))
+			templated_add(token, rule->bind_name, name, arena);
+		else
+			link_add(
+			    token, state, datacenter, rule->bind_type, name);
 	}
-	return (token->roles.count > 0 || token->service_identities.count > 0 ||
-		token->node_identities.count > 0 || REFUSE(why, ACL_DENIED));
+	return (acl_token_has_grants(token) || REFUSE(why, ACL_DENIED));
 }

@@ -295,6 +295,7 @@ rights_source_print(struct buf *out, const struct rights_source *source)
 		[RIGHTS_SERVICE_IDENTITY] = "service identity",
 		[RIGHTS_NODE_IDENTITY] = "node identity",
 		[RIGHTS_LISTED] = "rules",
+		[RIGHTS_TEMPLATED] = "templated policy",
 	};
 
 	buf_put_text(out, words[source->origin]);
@@ -348,6 +349,7 @@ source_read(struct rights_source *source, struct arena *arena, struct buf *why)
 {
 	switch (source->origin) {
 	case RIGHTS_POLICY:
+	case RIGHTS_TEMPLATED:
 		return (rules_parse(
 		    source->text, RULES_CURRENT, arena, &source->rules, why));
 	case RIGHTS_LEGACY:
@@ -361,6 +363,35 @@ source_read(struct rights_source *source, struct arena *arena, struct buf *why)
 		break;
 	}
 	return (ERR_OK);
+}
+
+static bool
+is_ruled(
+    const struct rights_source *sources, size_t count, enum resource resource)
+{
+	for (size_t i = 0; i < count; i++)
+		for (size_t at = 0; at < sources[i].rules.count; at++)
+			if (sources[i].rules.items[at].resource == resource)
+				return (true);
+	return (false);
+}
+
+/* The text of global-management is fixed by Consul 1.8.7, so it gets mesh and
+ * peering through operator. Another policy's rule must not take these away. */
+static void
+management_complete(struct rights_source *management,
+    const struct rights_source *sources, size_t count, struct arena *arena)
+{
+	struct rules *rules = &management->rules;
+	struct rule *more = arena_array(arena, rules->count + 2, sizeof(*more));
+
+	for (size_t i = 0; i < rules->count; i++)
+		more[i] = rules->items[i];
+	rules->items = more;
+	for (enum resource r = RESOURCE_MESH; r <= RESOURCE_PEERING; r++)
+		if (is_ruled(sources, count, r))
+			more[rules->count++] =
+			    (struct rule){ r, false, SLICE(""), ACCESS_WRITE };
 }
 
 /* Order by resource and name, a prefix before the exact name. */
@@ -558,6 +589,10 @@ rights_new(const struct rights_source *sources, size_t count,
 		rights->sources[i] = sources[i];
 		err = source_read(&rights->sources[i], &arena, why);
 	}
+	for (size_t i = 0; i < count && err == ERR_OK; i++)
+		if (sources[i].is_management)
+			management_complete(&rights->sources[i],
+			    rights->sources, count, &arena);
 	if (err == ERR_OK) {
 		trees_build(rights, rules_gather(rights, count));
 		trees_fold(rights);

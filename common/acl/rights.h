@@ -29,6 +29,7 @@ enum rights_origin {
 	RIGHTS_SERVICE_IDENTITY, /* of the service `name` */
 	RIGHTS_NODE_IDENTITY,	 /* of the node `name` */
 	RIGHTS_LISTED,		 /* `rules`, which need no parsing */
+	RIGHTS_TEMPLATED,	 /* `text`, made from the template `name` */
 };
 
 struct rights_source {
@@ -37,6 +38,9 @@ struct rights_source {
 	struct slice role; /* name of the role that links to it, or empty */
 	struct slice text;
 	struct rules rules;
+	/* The text is global-management's, which also writes mesh and peering
+	 * if another source has rules for these. */
+	bool is_management;
 };
 
 /* A rule and where it is from. */

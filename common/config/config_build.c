@@ -628,10 +628,6 @@ acl_build(struct build *b)
 	INHERIT(
 	    "tokens.replication", tokens.replication, acl_replication_token);
 #undef INHERIT
-	if (k->acl.tokens.agent_recovery.size > 0)
-		k->acl.tokens.agent_master = k->acl.tokens.agent_recovery;
-	if (k->acl.tokens.initial_management.size > 0)
-		k->acl.tokens.master = k->acl.tokens.initial_management;
 	k->acl.enabled = bool_or(b, "acl.enabled", k->acl_datacenter.size > 0);
 	if (k->acl_replication_token.size > 0)
 		k->acl.enable_token_replication =

@@ -13,8 +13,10 @@ void
 config_today_rename(struct json *tree, struct arena *arena)
 {
 	static const struct {
-		char newer[24], old[16];
+		char newer[32], old[24];
 	} names[] = {
+		{ "acl.tokens.agent_recovery", "acl.tokens.agent_master" },
+		{ "acl.tokens.initial_management", "acl.tokens.master" },
 		{ "ui_config.content_path", "ui_content_path" },
 		{ "ui_config.dir", "ui_dir" },
 		{ "ui_config.enabled", "ui" },

@@ -9,6 +9,8 @@
 #include "config.h"
 
 #define TODAY_VERSION "1.22.0"
+/* Stands for consul_version in commands that ask no agent for it. */
+#define TODAY_VARIABLE "PROCONSUL_CONSUL_VERSION"
 
 /* clang-format off */
 #define TODAY(X) \
@@ -23,6 +25,8 @@
 	X(grpc_tls_port,    "the default of ports.grpc_tls on a server", "off", "8503") \
 	X(join_retries,     "-join, start_join and their forms for the WAN fail", "the agent ends", "they are tried again") \
 	X(unknown_policy,   "reading and deleting an unknown policy or role", "403 or 200", "404") \
+	X(read_only_policy, "the policy builtin/global-read-only", "made when a token or role first names it", "always there") \
+	X(listed_secrets,   "acl token list", "prints no secrets", "prints them if " TODAY_VARIABLE " is set to that version") \
 	X(refusal_text,     "the body of a refusal", "Permission denied", "goes on with the token and the missing right") \
 	X(txn_size,         "the default of limits.txn_max_ops", "64", "128") \
 	X(token_life,       "the longest life of a token", "24 hours", "no limit") \

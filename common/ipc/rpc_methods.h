@@ -125,7 +125,7 @@
 	X(PreparedQuery, Explain,       catalogd, prepared_query_execute_request,        prepared_query_explain_response, READ,   QUERY_EXPLAIN, FROM(httpd) | PEER) \
 	X(PreparedQuery, Execute,       catalogd, prepared_query_execute_request,        prepared_query_execute_response, READ,   FILTERED,      FROM(httpd) | DNS | PEER) \
 	X(PreparedQuery, ExecuteRemote, catalogd, prepared_query_execute_remote_request, prepared_query_execute_response, READ,   FILTERED,      PEER) \
-	X(ACL,     BootstrapTokens,   catalogd, dc_specific_request,     acl_token,                  WRITE,  ANYONE,        FROM(httpd) | PEER) \
+	X(ACL,     BootstrapTokens,   catalogd, acl_bootstrap_request,   acl_token,                  WRITE,  ANYONE,        FROM(httpd) | PEER) \
 	X(ACL,     TokenRead,         catalogd, acl_token_get,           acl_token_found,            READ,   ACL_READ,      FROM(httpd) | PEER) \
 	X(ACL,     TokenList,         catalogd, acl_token_list,          acl_token_stubs,            READ,   ACL_READ,      FROM(httpd) | PEER) \
 	X(ACL,     TokenBatchRead,    catalogd, acl_tokens_get,          acl_tokens_found,           READ,   TOKEN,         PEER) \
@@ -210,6 +210,7 @@
 	X(Peer,    Forward,          raftd,    peer_forward,             peer_reply,                  LOCAL,  ANYONE,        ROUTED) \
 	X(Peer,    Certify,          raftd,    peer_forward,             peer_reply,                  LOCAL,  ANYONE,        ROUTED) \
 	X(Agent,   Authorize,        catalogd, acl_authorize_request,    acl_authorize_response,      AGAIN,  TOKEN,         FROM(httpd)) \
+	X(Agent,   Templates,        catalogd, agent_caller,             empty,                       AGAIN,  ACL_READ,      FROM(httpd)) \
 	X(Agent,   OwnRights,        catalogd, acl_rights_request,       acl_rights,                  AGAIN,  TOKEN,         FROM(httpd)) \
 	X(Agent,   MayServe,         catalogd, service_claim,            empty,                       AGAIN,  SERVE,         FROM(httpd)) \
 	X(Agent,   AnonymousUsage,   catalogd, datacenters_request,      acl_usage,                   AGAIN,  AGENT_READ,    FROM(httpd)) \

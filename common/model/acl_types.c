@@ -1,7 +1,10 @@
 /* Tables of the structs of access control; see acl_types.h. */
 #include <assert.h>
+#include <ctype.h>
 
 #include "acl_types.h"
+
+#define IDENTITY_CHARACTERS_MAX 256
 
 /* clang-format off */
 ACL_MAP_TYPES(TYPE_DEFINE)
@@ -37,6 +40,20 @@ struct raft_index *
 acl_indexes_of(enum acl_kind kind, const void *object)
 {
 	return ((void *)((uintptr_t)object + acl_kinds[kind].indexes));
+}
+
+bool
+acl_is_identity_name(struct slice name)
+{
+	for (size_t i = 0; i < name.size; i++) {
+		uint8_t c = name.data[i];
+		bool is_inside = i > 0 && i + 1 < name.size;
+
+		if (!islower(c) && !isdigit(c) &&
+		    !(is_inside && (c == '-' || c == '_')))
+			return (false);
+	}
+	return (name.size > 0 && name.size <= IDENTITY_CHARACTERS_MAX);
 }
 
 bool

@@ -15,6 +15,8 @@
 
 #define ACL_RESERVED_PREFIX  "00000000-0000-0000-0000-0000000000"
 #define ACL_MANAGEMENT_ID    ACL_RESERVED_PREFIX "01" /* the built-in policy */
+#define ACL_READ_ONLY_ID     ACL_RESERVED_PREFIX "02" /* the second one */
+#define ACL_READ_ONLY_NAME   "builtin/global-read-only"
 #define ACL_ANONYMOUS_ID     ACL_RESERVED_PREFIX "02"
 #define ACL_ANONYMOUS_SECRET "anonymous"
 #define ACL_HIDDEN	     "<hidden>" /* in place of a secret */
@@ -41,9 +43,25 @@
 	F(STR, _, node_name, "NodeName", NAME_BYTES_MAX, 0) \
 	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0)
 
+#define ACL_VARIABLES(F) F(STR, _, name, "Name", NAME_BYTES_MAX, 0)
+
+/* A templated policy; common/acl/templates.h has the templates. */
+#define ACL_TEMPLATED(F) \
+	F(STR, _, name, "TemplateName", NAME_BYTES_MAX, 0) \
+	F(PTR, acl_variables, variables, "TemplateVariables", 0, JSON_OMITEMPTY) \
+	F(STRS, _, datacenters, "Datacenters", 0, JSON_OMITEMPTY)
+
+/* The schema is empty if the template has no variable. */
+#define ACL_TEMPLATE(F) \
+	F(STR, _, name, "TemplateName", NAME_BYTES_MAX, 0) \
+	F(STR, _, schema, "Schema", 0, 0) \
+	F(STR, _, rules, "Template", 0, 0) \
+	F(STR, _, description, "Description", 0, 0)
+
 #define ACL_ROWS_IDENTITIES(F) \
 	F(LIST, acl_service_identity, service_identities, "ServiceIdentities", 0, JSON_OMITEMPTY) \
-	F(LIST, acl_node_identity, node_identities, "NodeIdentities", 0, JSON_OMITEMPTY)
+	F(LIST, acl_node_identity, node_identities, "NodeIdentities", 0, JSON_OMITEMPTY) \
+	F(LIST, acl_templated, templated, "TemplatedPolicies", 0, JSON_OMITEMPTY | WIRE_NEWER)
 
 #define ACL_ROWS_VERSION(F) \
 	F(BYTES, _, hash, "Hash", 0, 0) \
@@ -89,6 +107,7 @@
 	F(STR, _, selector, "Selector", 0, 0) \
 	F(STR, _, bind_type, "BindType", NAME_BYTES_MAX, 0) \
 	F(STR, _, bind_name, "BindName", NAME_BYTES_MAX, 0) \
+	F(PTR, acl_variables, bind_vars, "BindVars", 0, JSON_OMITEMPTY | WIRE_NEWER) \
 	F(INC, raft_index, indexes, "", 0, 0)
 
 #define ACL_ROWS_AUTH_METHOD(F) \
@@ -116,6 +135,7 @@
 
 #define ACL_TOKEN_STUB(F) \
 	F(STR, _, accessor_id, "AccessorID", NAME_BYTES_MAX, 0) \
+	F(STR, _, secret_id, "SecretID", NAME_BYTES_MAX, JSON_OMITEMPTY | WIRE_OMITEMPTY) \
 	F(STR, _, description, "Description", 0, 0) \
 	F(LIST, acl_link, policies, "Policies", 0, JSON_OMITEMPTY) \
 	F(LIST, acl_link, roles, "Roles", 0, JSON_OMITEMPTY) \
@@ -134,7 +154,9 @@
 	ACL_ROWS_VERSION(F)
 
 #define ACL_AUTH_METHOD_STUB(F) \
+	F(DURATION, _, max_token_ttl, "MaxTokenTTL", 0, JSON_OMITEMPTY | JSON_DURATION_TEXT | WIRE_OMITEMPTY) \
 	ACL_ROWS_AUTH_METHOD(F) \
+	F(STR, _, token_locality, "TokenLocality", NAME_BYTES_MAX, JSON_OMITEMPTY | WIRE_OMITEMPTY) \
 	F(INC, raft_index, indexes, "", 0, 0)
 
 /* --- Rows that many messages have. --- */
@@ -155,7 +177,8 @@
 
 /* --- Faces of struct acl_query. --- */
 
-#define ACL_TOKEN_GET(F)         ACL_ROWS_QUERY(F) ACL_ROW_TEXT(F, id, "TokenID") ACL_ROW_TEXT(F, id_type, "TokenIDType")
+#define ACL_TOKEN_GET(F)         ACL_ROWS_QUERY(F) ACL_ROW_TEXT(F, id, "TokenID") ACL_ROW_TEXT(F, id_type, "TokenIDType") \
+                                 F(BOOL, _, is_expanded, "Expanded", 0, WIRE_NEWER)
 #define ACL_POLICY_GET(F)        ACL_ROWS_QUERY(F) ACL_ROW_TEXT(F, id, "PolicyID") ACL_ROW_TEXT(F, name, "PolicyName")
 #define ACL_ROLE_GET(F)          ACL_ROWS_QUERY(F) ACL_ROW_TEXT(F, id, "RoleID") ACL_ROW_TEXT(F, name, "RoleName")
 #define ACL_BINDING_RULE_GET(F)  ACL_ROWS_QUERY(F) ACL_ROW_TEXT(F, id, "BindingRuleID")
@@ -173,7 +196,8 @@
 /* --- Faces of struct acl_found. --- */
 
 #define ACL_TOKEN_FOUND(F)         ACL_ROW_META(F) ACL_ROW_ONE(F, acl_token, "Token") ACL_ROW_FLAG(F, redacted, "Redacted") \
-                                   ACL_ROW_TEXT(F, source_datacenter, "SourceDatacenter")
+                                   ACL_ROW_TEXT(F, source_datacenter, "SourceDatacenter") \
+                                   F(PTR, acl_expansion, expansion, "Expansion", 0, WIRE_OMITEMPTY)
 #define ACL_POLICY_FOUND(F)        ACL_ROW_META(F) ACL_ROW_ONE(F, acl_policy, "Policy")
 #define ACL_ROLE_FOUND(F)          ACL_ROW_META(F) ACL_ROW_ONE(F, acl_role, "Role")
 #define ACL_BINDING_RULE_FOUND(F)  ACL_ROW_META(F) ACL_ROW_ONE(F, acl_binding_rule, "BindingRule")
@@ -227,6 +251,14 @@
 #define ACL_LEGACY_BOOTSTRAP(F) \
 	F(BOOL, _, allow_bootstrap, "AllowBootstrap", 0, 0) \
 	F(INC, raft_index, indexes, "", 0, 0)
+
+#define ACL_BOOTSTRAP_BODY(F) F(STR, _, secret, "BootstrapSecret", NAME_BYTES_MAX, WIRE_NEWER)
+
+#define ACL_BOOTSTRAP_REQUEST(F) DC_SPECIFIC_REQUEST(F) ACL_BOOTSTRAP_BODY(F)
+
+#define ACL_EXPANSION(F) \
+	F(LIST, acl_policy, policies, "ExpandedPolicies", 0, JSON_EMPTY_LIST) \
+	F(LIST, acl_role, roles, "ExpandedRoles", 0, JSON_EMPTY_LIST)
 
 #define ACL_BOOTSTRAP_ENTRY(F) \
 	F(U64, _, reset_index, "ResetIndex", 0, 0) \
@@ -323,6 +355,9 @@
 	X(acl_link, ACL_LINK, "ACLTokenPolicyLink") \
 	X(acl_service_identity, ACL_SERVICE_IDENTITY, "ACLServiceIdentity") \
 	X(acl_node_identity, ACL_NODE_IDENTITY, "ACLNodeIdentity") \
+	X(acl_variables, ACL_VARIABLES, "ACLTemplatedPolicyVariables") \
+	X(acl_templated, ACL_TEMPLATED, "ACLTemplatedPolicy") \
+	X(acl_template, ACL_TEMPLATE, "ACLTemplatedPolicyResponse") \
 	X(acl_token, ACL_TOKEN, "ACLToken") \
 	X(acl_policy, ACL_POLICY, "ACLPolicy") \
 	X(acl_role, ACL_ROLE, "ACLRole") \
@@ -331,6 +366,9 @@
 	X(acl_legacy, ACL_LEGACY, "ACL") \
 	X(acl_legacy_request, ACL_LEGACY_REQUEST, "ACLRequest") \
 	X(acl_legacy_bootstrap, ACL_LEGACY_BOOTSTRAP, "ACLBootstrap") \
+	X(acl_bootstrap_body, ACL_BOOTSTRAP_BODY, "BootstrapRequest") \
+	X(acl_bootstrap_request, ACL_BOOTSTRAP_REQUEST, "ACLInitialTokenBootstrapRequest") \
+	X(acl_expansion, ACL_EXPANSION, "ExpandedTokenInfo") \
 	X(acl_bootstrap_entry, ACL_BOOTSTRAP_ENTRY, "ACLTokenBootstrapRequest") \
 	X(acl_translate_request, ACL_TRANSLATE_REQUEST, "ACLTranslateRequest") \
 	X(acl_get_policy_request, ACL_GET_POLICY_REQUEST, "ACLPolicyResolveLegacyRequest") \
@@ -455,13 +493,15 @@ struct acl_query {
 	struct slice auth_method;
 	bool include_local;
 	bool include_global;
+	bool is_expanded; /* a token comes with its policies and roles */
 };
 
 /* The reply to a read. */
 struct acl_found {
 	struct query_meta meta;
-	void *object;		    /* NULL if it does not exist */
-	struct acl_objects objects; /* of a list or batch */
+	void *object;			 /* NULL if it does not exist */
+	struct acl_objects objects;	 /* of a list or batch */
+	struct acl_expansion *expansion; /* or NULL */
 	struct slice source_datacenter;
 	bool redacted; /* secrets are ACL_HIDDEN */
 	bool removed;  /* tokens are left out for lack of rights */
@@ -505,6 +545,8 @@ void *acl_object_at(enum acl_kind, struct acl_objects, size_t index);
 struct slice *acl_id_of(enum acl_kind, const void *object);
 struct raft_index *acl_indexes_of(enum acl_kind, const void *object);
 
+/* May a service or node identity have this name? */
+bool acl_is_identity_name(struct slice);
 bool acl_token_is_expired(const struct acl_token *, struct wall now);
 
 #endif

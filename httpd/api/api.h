@@ -121,6 +121,9 @@ route_fn api_acl_named;
 route_fn api_acl_object;
 route_fn api_acl_replication;
 route_fn api_acl_self;
+route_fn api_acl_template;
+route_fn api_acl_template_preview;
+route_fn api_acl_templates;
 route_fn api_acl_translate;
 route_fn api_acl_translate_token;
 

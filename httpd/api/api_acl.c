@@ -6,7 +6,10 @@
 #include <string.h>
 
 #include "api.h"
+#include "common/acl/templates.h"
+#include "common/config/today.h"
 #include "httpd/ask/ask_read.h"
+#include "httpd/httpd.h"
 #include "render.h"
 
 #define SUFFIX_CLONE SLICE("/clone")
@@ -45,6 +48,14 @@ view_for(enum acl_kind kind, render_fn *render)
 	    .render = render, .note = slice_of_text(words[kind].stem) });
 }
 
+/* Returns whether an unknown object of this kind gives 404 with a text. */
+static bool
+is_missed_as_today(const struct request *r, enum acl_kind kind)
+{
+	return ((kind == ACL_POLICIES || kind == ACL_ROLES) &&
+		today(r->httpd->daemon->config, TODAY_unknown_policy));
+}
+
 /* --- Reading. --- */
 
 static void
@@ -65,6 +76,105 @@ render_found(const struct view *view, const void *const *replies,
 }
 
 static void
+render_found_today(const struct view *view, const void *const *replies,
+    struct arena *arena, struct response *out)
+{
+	const struct acl_found *found = replies[0];
+
+	if (found->object != NULL) {
+		render_found(view, replies, arena, out);
+		return;
+	}
+	render_meta(view, &found->meta, out);
+	response_text(out, 404, "Requested %s does not exist: " ACL_NOT_FOUND,
+	    acl_kinds[kind_of(view->note)].noun);
+}
+
+/* Append the members of an object to those before. */
+static void
+members_put(const struct type *type, const void *object, struct buf *out)
+{
+	size_t brace = out->size;
+
+	json_from_type(type, object, out);
+	out->data[brace] = ',';
+}
+
+/* The note begins the answer. */
+static void
+render_expanded(const struct view *view, const void *const *replies,
+    struct arena *arena, struct response *out)
+{
+	const struct acl_found *found = replies[0];
+
+	(void)arena;
+	render_meta(view, &found->meta, out);
+	if (found->object == NULL) {
+		response_text(out, 403, ACL_NOT_FOUND);
+	} else if (found->expansion == NULL) {
+		response_text(out, 500,
+		    "The server that has this token does not know ?expanded");
+	} else {
+		buf_put_slice(&out->body, view->note);
+		members_put(&acl_expansion_type, found->expansion, &out->body);
+		out->body.size--;
+		members_put(&acl_token_type, found->object, &out->body);
+	}
+}
+
+static struct view
+view_expanded(struct request *r)
+{
+	const struct config *config = r->httpd->daemon->config;
+	struct view view = { .render = render_expanded };
+	struct buf head = { 0 };
+
+	buf_put_text(&head, "{\"AgentACLDefaultPolicy\":");
+	json_put_text(&head, config->keys.acl.default_policy);
+	buf_put_text(&head, ",\"AgentACLDownPolicy\":");
+	json_put_text(&head, config->keys.acl.down_policy);
+	buf_put_text(&head, ",\"ResolvedByAgent\":");
+	json_put_text(&head, slice_of_text(config->node_name));
+	view.note = arena_copy(r->arena, buf_slice(&head));
+	buf_deinit(&head);
+	return (view);
+}
+
+static bool
+is_of_service(const struct acl_token *t, struct slice name)
+{
+	for (size_t i = 0; i < t->service_identities.count; i++)
+		if (slice_equal_fold(
+			t->service_identities.items[i].service_name, name))
+			return (true);
+	for (size_t i = 0; i < t->templated.count; i++)
+		if (slice_is(t->templated.items[i].name, TEMPLATE_SERVICE) &&
+		    slice_equal_fold(
+			templated_variable(&t->templated.items[i]), name))
+			return (true);
+	return (false);
+}
+
+/* The note is the name of a service. Older servers would ignore such a filter,
+ * so it is applied here. */
+static void
+render_of_service(const struct view *view, const void *const *replies,
+    struct arena *arena, struct response *out)
+{
+	const struct acl_found *found = replies[0];
+	const struct acl_token *all = found->objects.items;
+	struct acl_token *kept =
+	    arena_array(arena, found->objects.count + 1, sizeof(*kept));
+	size_t count = 0;
+
+	for (size_t i = 0; i < found->objects.count; i++)
+		if (is_of_service(&all[i], view->note))
+			kept[count++] = all[i];
+	render_meta(view, &found->meta, out);
+	render_list(&acl_token_stub_type, kept, count, &out->body);
+}
+
+static void
 render_listed(const struct view *view, const void *const *replies,
     struct arena *arena, struct response *out)
 {
@@ -76,14 +186,40 @@ render_listed(const struct view *view, const void *const *replies,
 	    found->objects.count, &out->body);
 }
 
+static struct view
+view_of_query(struct request *r, const struct acl_query *q, bool is_list)
+{
+	struct slice service = query_get(&r->query, "servicename");
+	enum acl_kind kind = kind_of(r->path);
+
+	if (is_list && kind == ACL_TOKENS && service.size > 0)
+		return ((struct view){
+		    .render = render_of_service, .note = service });
+	if (is_list)
+		return (view_for(kind, render_listed));
+	if (q->is_expanded)
+		return (view_expanded(r));
+	return (view_for(kind,
+	    is_missed_as_today(r, kind) ? render_found_today : render_found));
+}
+
+static bool
+wants_expansion(const struct request *r)
+{
+	return (kind_of(r->path) == ACL_TOKENS &&
+		query_has(&r->query, "expanded") &&
+		!slice_is(query_get(&r->query, "expanded"), "false"));
+}
+
 static void
 query_ask(struct request *r, struct acl_query *q, bool is_list)
 {
 	enum acl_kind kind = kind_of(r->path);
 	const struct acl_methods *methods = &acl_methods[kind];
-	struct view view =
-	    view_for(kind, is_list ? render_listed : render_found);
+	struct view view;
 
+	q->is_expanded = !is_list && wants_expansion(r);
+	view = view_of_query(r, q, is_list);
 	q->datacenter = request_datacenter(r);
 	if (request_options(r, &q->options))
 		ask_read(r, is_list ? methods->list : methods->read, q,
@@ -102,7 +238,14 @@ api_acl_list(struct request *r)
 		.include_global = true,
 	};
 
-	query_ask(r, &q, true);
+	if (kind_of(r->path) == ACL_TOKENS &&
+	    query_get(&r->query, "servicename").size > 0 &&
+	    q.policy.size + q.role.size + q.auth_method.size > 0)
+		request_text(r, 400,
+		    "Bad request: can only filter by one of "
+		    "policy, role, serviceName, or methodName at a time");
+	else
+		query_ask(r, &q, true);
 }
 
 void
@@ -135,6 +278,20 @@ render_written(const struct view *view, const void *const *replies,
 	out->content = CONTENT_JSON;
 	json_from_type(
 	    acl_kinds[kind_of(view->note)].type, replies[0], &out->body);
+}
+
+/* The reply is the name of the deleted object. */
+static void
+render_deleted_today(const struct view *view, const void *const *replies,
+    struct arena *arena, struct response *out)
+{
+	const struct text *name = replies[0];
+
+	if (name->value.size > 0)
+		render_true(view, replies, arena, out);
+	else
+		response_text(out, 404, "Cannot find %s to delete",
+		    acl_kinds[kind_of(view->note)].noun);
 }
 
 static void
@@ -262,7 +419,9 @@ api_acl_object(struct request *r)
 	else if (r->head->method == HTTP_GET)
 		query_ask(r, &q, false);
 	else if (request_refuse_namespace(r))
-		write_ask(r, acl_methods[kind].delete, &w, render_true);
+		write_ask(r, acl_methods[kind].delete, &w,
+		    is_missed_as_today(r, kind) ? render_deleted_today
+						: render_true);
 }
 
 /* --- Login and logout. --- */
@@ -298,24 +457,27 @@ render_bootstrap(const struct view *view, const void *const *replies,
     struct arena *arena, struct response *out)
 {
 	const struct acl_token *token = replies[0];
-	size_t brace;
 
 	(void)view;
 	(void)arena;
 	out->content = CONTENT_JSON;
 	buf_put_text(&out->body, "{\"ID\":");
 	json_put_text(&out->body, token->secret_id);
-	brace = out->body.size;
-	json_from_type(&acl_token_type, token, &out->body);
-	out->body.data[brace] = ',';
+	members_put(&acl_token_type, token, &out->body);
 }
 
 void
 api_acl_bootstrap(struct request *r)
 {
-	struct dc_specific_request q = { .datacenter =
-					     request_agent_datacenter(r) };
+	struct acl_bootstrap_request q = { .datacenter =
+					       request_agent_datacenter(r) };
 	struct view view = { .render = render_bootstrap };
+	struct acl_bootstrap_body body = { 0 };
 
+	if ((r->body.size > 0 || r->body_error != NULL) &&
+	    !request_decode(r, JSON_API, &acl_bootstrap_body_type, &body,
+		"Bad request: Request decode failed: "))
+		return;
+	q.secret = body.secret;
 	ask(r, METHOD_ACL_BootstrapTokens, &q, &view);
 }

@@ -5,6 +5,7 @@
  */
 #include <string.h>
 
+#include "common/config/today.h"
 #include "common/ipc/mark.h"
 #include "common/ipc/status.h"
 #include "httpd/httpd.h"
@@ -103,6 +104,35 @@ render_intention_error(struct slice text, struct response *out)
 		response_text_slice(out, 500, text);
 }
 
+/* Go on after "Permission denied" as today's Consul does. The reason reads
+ * `token ACCESSOR lacks key:write on "a"`. */
+static void
+refusal_complete(struct response *out)
+{
+	struct slice words[4], rest = out->acl_reason;
+
+	if (!slice_ends_with(buf_slice(&out->body), SLICE(ACL_DENIED)))
+		return;
+	for (size_t i = 0; i < sizeof(words) / sizeof(*words); i++) {
+		size_t blank;
+
+		if (rest.size == 0)
+			return;
+		rest = slice_tail(rest, i > 0); /* the blank */
+		blank = slice_find(rest, ' ', 0);
+		words[i] =
+		    slice_head(rest, blank == SIZE_MAX ? rest.size : blank);
+		rest = slice_tail(rest, words[i].size);
+	}
+	if (slice_is(words[1], ACL_ANONYMOUS_ID))
+		buf_put_text(&out->body, ": anonymous token");
+	else
+		buf_printf(&out->body, ": token with AccessorID '%.*s'",
+		    SLICE_ARGS(words[1]));
+	buf_printf(&out->body, " lacks permission '%.*s'%.*s",
+	    SLICE_ARGS(words[3]), SLICE_ARGS(rest));
+}
+
 static void
 render_error(const struct question *q, struct response *out)
 {
@@ -134,6 +164,9 @@ render_error(const struct question *q, struct response *out)
 		render_intention_error(text, out);
 	else
 		response_text_slice(out, status, text);
+	if (out->acl_reason.size > 0 &&
+	    today(q->asking->httpd->daemon->config, TODAY_refusal_text))
+		refusal_complete(out);
 	/* As Consul: no body if limits.rpc_rate is exceeded, or a profile is
 	 * denied. */
 	if ((status == 429 && q->err == ERR_REFUSED) ||

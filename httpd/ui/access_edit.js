@@ -74,6 +74,7 @@ function identitiesPart(old) {
 				({ ServiceName, Datacenters: where?.split(",") })),
 			NodeIdentities: pairs(nodes).map(([NodeName, Datacenter = datacenters.shown]) =>
 				({ NodeName, Datacenter })),
+			TemplatedPolicies: old.TemplatedPolicies,
 		}),
 	};
 }
@@ -152,8 +153,8 @@ function commandOf(kind, old, body) {
 }
 
 /* Returns the part of a policy, role or token that decides its rights. */
-export function draftOf({ Rules, Policies, Roles, ServiceIdentities, NodeIdentities }) {
-	return { Rules, Policies, Roles, ServiceIdentities, NodeIdentities };
+export function draftOf({ Rules, Policies, Roles, ServiceIdentities, NodeIdentities, TemplatedPolicies }) {
+	return { Rules, Policies, Roles, ServiceIdentities, NodeIdentities, TemplatedPolicies };
 }
 
 /* Returns `content`, and check(body), which has the server judge what is typed. */

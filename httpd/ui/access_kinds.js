@@ -48,6 +48,16 @@ export function nodesOf(object) {
 	return (object.NodeIdentities ?? []).map(({ NodeName, Datacenter }) => `${NodeName}:${Datacenter}`);
 }
 
+/**
+ * Returns the templated policies of a token or role, like builtin/service:web.
+ * @param {{ TemplatedPolicies?: { TemplateName: string, TemplateVariables?: { Name: string } }[] }} object
+ * @returns {string[]}
+ */
+function templatesOf(object) {
+	return (object.TemplatedPolicies ?? []).map(({ TemplateName, TemplateVariables }) =>
+		TemplateVariables ? `${TemplateName}:${TemplateVariables.Name}` : TemplateName);
+}
+
 /* Returns a few words for each source of an object's rights. */
 export function grantsOf(object) {
 	return [
@@ -55,6 +65,7 @@ export function grantsOf(object) {
 		(object.Policies ?? []).map(nameOf),
 		servicesOf(object).map((name) => t("service ", "服务 ") + name),
 		nodesOf(object).map((name) => t("node ", "节点 ") + name),
+		templatesOf(object),
 		object.Legacy ? t("legacy rules", "旧版规则") : [],
 	].flat();
 }
@@ -73,6 +84,7 @@ export function describe(kind, object, ...more) {
 		[POLICY.title, linksTo(POLICY, object.Policies)],
 		[t("Service identities", "服务身份"), servicesOf(object).join(" ")],
 		[t("Node identities", "节点身份"), nodesOf(object).join(" ")],
+		[t("Templated policies", "模板策略"), templatesOf(object).join(" ")],
 		[t("Valid in", "适用范围"), kind !== ROLE && scopeOf(object)],
 		[t("Auth method", "认证方式"), object.AuthMethod],
 		[t("Created", "创建于"), Date.parse(object.CreateTime) > 0 && ago(object.CreateTime)],

@@ -74,6 +74,16 @@ fill(struct run *run, const struct acl_options *o, struct json *method,
 	return (0);
 }
 
+/* The list has the fields of Consul 1.8.7's. */
+static void
+arrange(struct run *run, struct json *method, bool is_listed)
+{
+	if (!is_listed)
+		return;
+	doc_set(run, method, "MaxTokenTTL", NULL);
+	doc_set(run, method, "TokenLocality", NULL);
+}
+
 /* clang-format off */
 static const struct object_kind kind = {
 	.noun = "auth method",
@@ -98,6 +108,7 @@ static const struct object_kind kind = {
 	.heading = "Name",
 	.label_width = 15,
 	.ends_tight = true,
+	.arrange = arrange,
 	.fill = fill,
 };
 

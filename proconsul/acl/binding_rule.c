@@ -14,6 +14,10 @@ fill(struct run *run, const struct acl_options *o, struct json *rule,
 	doc_set_text(run, rule, "BindType", option_given(o->bind_type));
 	doc_set_text(run, rule, "BindName", option_given(o->bind_name));
 	doc_set_text(run, rule, "Selector", o->selector);
+	if (!doc_is(rule, "BindType", "templated-policy"))
+		doc_set(run, rule, "BindVars", NULL);
+	if (templated_variables(run, o->variables, rule, "BindVars") != 0)
+		return (1);
 	if (doc_is(rule, "AuthMethod", ""))
 		return (option_missing_usage(run, "method"));
 	if (doc_is(rule, "BindType", ""))
@@ -53,8 +57,11 @@ static const struct object_kind kind = {
     TEXT_FLAG("selector", selector, "A filter over the verified claims that "  \
 	"picks the logins to which the rule applies; all by default."),        \
     TEXT_FLAG("bind-type", bind_type,                                          \
-	"What the token gets: service, the default, node or role."),           \
-    TEXT_FLAG("bind-name", bind_name, "Name of that service, node or role. "   \
+	"What the token gets: service, the default, node, role, policy or "    \
+	"templated-policy."),                                                  \
+    LIST_FLAG("bind-vars", variables,                                          \
+	"The template's variable: name=VALUE, which may contain claims."),     \
+    TEXT_FLAG("bind-name", bind_name, "Name of what it gets. "                 \
 	"It may contain claims, like ${serviceaccount.name}.")
 
 OBJECT_COMMAND(acl_binding_rule_create_run, &kind, object_create,

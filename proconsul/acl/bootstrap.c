@@ -15,10 +15,12 @@
 #define INDEX_MARK "(reset index: "
 
 static const struct json *
-bootstrap(struct run *run)
+bootstrap(struct run *run, const char *secret)
 {
 	buf_reset(&run->why);
-	return (doc_ask(run, "PUT", "/v1/acl/bootstrap", "", NULL));
+	return (doc_ask(run, "PUT", "/v1/acl/bootstrap", "",
+	    secret == NULL ? NULL
+			   : doc_of_pair(run, "BootstrapSecret", secret)));
 }
 
 static int
@@ -32,9 +34,30 @@ report(struct run *run, const struct acl_options *o, const struct json *token)
 static int
 bootstrap_work(struct run *run, const void *options)
 {
+	const char *file = run->argc > 0 ? run->argv[0] : NULL, *secret = NULL;
+	const struct json *token;
+
+	if (run->argc > 1)
+		return (say_error(
+		    "Too many arguments (expected 0 or 1, got %d)", run->argc));
+	if (file != NULL) {
+		secret = option_read_token(
+		    run, strcmp(file, "-") == 0 ? file
+						: run_printf(run, "@%s", file));
+		if (secret == NULL)
+			return (run_fail(run, "Error reading the secret"));
+		if (*secret == '\0')
+			return (say_error("There is no secret in %s", file));
+	}
 	if (!object_connect(run, options))
 		return (1);
-	return (report(run, options, bootstrap(run)));
+	token = bootstrap(run, secret);
+	if (report(run, options, token) != 0)
+		return (1);
+	if (secret != NULL && !doc_is(token, "SecretID", secret))
+		return (say_error("This agent has ignored the given secret: "
+				  "keep the one above"));
+	return (0);
 }
 
 /* Returns the reset index that the last refusal names, or NULL. */
@@ -81,7 +104,7 @@ recover(struct run *run, const struct acl_options *o, const char *index)
 		run_fail(run, "Error writing the reset file");
 		return (point_to_leader(run));
 	}
-	token = bootstrap(run);
+	token = bootstrap(run, NULL);
 	unlink(path);
 	if (token != NULL || (later = reset_index(run)) == NULL)
 		return (report(run, o, token));
@@ -102,7 +125,7 @@ recover_work(struct run *run, const void *options)
 
 	if (run_check_count(run, 0) != 0 || !object_connect(run, options))
 		return (1);
-	if ((token = bootstrap(run)) != NULL ||
+	if ((token = bootstrap(run, NULL)) != NULL ||
 	    (index = reset_index(run)) == NULL)
 		return (report(run, options, token));
 	return (recover(run, options, index));
@@ -110,9 +133,10 @@ recover_work(struct run *run, const void *options)
 
 /* clang-format off */
 ACL_COMMAND(acl_bootstrap_run, &token_kind, bootstrap_work,
-    "acl bootstrap [options]",
+    "acl bootstrap [options] [FILE]",
     "Creates the first token, which may do everything. This needs no token, "
-    "and works once.",
+    "and works once. Its secret is random, or the UUID in the file, where - is "
+    "standard input.",
     FORMAT_FLAG)
 
 ACL_COMMAND(acl_recover_run, &token_kind, recover_work,

@@ -75,16 +75,16 @@ id_of_name(struct run *run, const struct object_kind *kind, const char *name)
 const char *
 object_choose(struct run *run, const struct acl_options *o, const char *unnamed)
 {
-	const char *id;
+	const char *id = option_given(o->accessor) ? o->accessor : o->id;
 
-	if (!option_given(o->id) && !option_given(o->name)) {
+	if (!option_given(id) && !option_given(o->name)) {
 		say_error("%s", unnamed);
 		return (NULL);
 	}
 	if (!object_connect(run, o))
 		return (NULL);
-	id = option_given(o->id) ? object_complete_id(run, o->kind, o->id)
-				 : id_of_name(run, o->kind, o->name);
+	id = option_given(id) ? object_complete_id(run, o->kind, id)
+			      : id_of_name(run, o->kind, o->name);
 	if (id == NULL)
 		run_fail(run, "Error determining %s ID", o->kind->noun);
 	return (id);

@@ -48,7 +48,8 @@ struct line {
 	{ "Policies", "Policies", FORM_LINKS, IF_SET },                        \
 	{ "Roles", "Roles", FORM_LINKS, IF_SET },                              \
 	{ "ServiceIdentities", "Service Identities", FORM_LINKS, IF_SET },     \
-	{ "NodeIdentities", "Node Identities", FORM_LINKS, IF_SET }
+	{ "NodeIdentities", "Node Identities", FORM_LINKS, IF_SET },           \
+	{ "TemplatedPolicies", "Templated Policies", FORM_LINKS, IF_SET }
 /* clang-format on */
 
 struct object_kind {
@@ -93,6 +94,7 @@ const char *object_complete_id(
 MUST_CHECK const struct json *object_put(struct run *,
     const struct object_kind *, const char *id, const struct json *);
 
+bool object_wants_json(const struct acl_options *);
 /* Print as -format and -meta say. Both return 0. */
 int object_print(struct run *, const struct acl_options *, const struct json *);
 int object_print_list(
@@ -101,5 +103,11 @@ int object_print_list(
 /* Add the policies, roles and identities of the flags to a token or role. */
 int object_link(struct run *, const struct acl_options *, struct json *);
 bool object_has_links(const struct json *);
+
+/* Add or replace the templated policies of the flags. */
+int templated_link(struct run *, const struct acl_options *, struct json *);
+/* Set `key` to the variables of flags like name:VALUE, if there are any. */
+int templated_variables(
+    struct run *, struct flag_list, struct json *, const char *key);
 
 #endif

@@ -55,8 +55,8 @@ link_node(struct run *run, struct json *object, const char *text)
 	return (0);
 }
 
-int
-object_link(struct run *run, const struct acl_options *o, struct json *object)
+static int
+link_all(struct run *run, const struct link_flags *o, struct json *object)
 {
 	/* A service that is named again loses its former datacenters. */
 	for (size_t i = 0; i < o->services.count; i++) {
@@ -78,6 +78,15 @@ object_link(struct run *run, const struct acl_options *o, struct json *object)
 		return (1);
 	return (link_objects(
 	    run, object, "Roles", &role_kind, o->role_names, o->role_ids));
+}
+
+int
+object_link(struct run *run, const struct acl_options *o, struct json *object)
+{
+	if (link_all(run, &o->links, object) != 0 ||
+	    link_all(run, &o->appended, object) != 0)
+		return (1);
+	return (templated_link(run, o, object));
 }
 
 bool

@@ -51,6 +51,19 @@ print_link(struct run *run, const struct json *link, int indent)
 	if (json_get(link, "ID") != NULL) {
 		printf("%s - %s", doc_text(run, link, "ID"),
 		    doc_text(run, link, "Name"));
+		if (json_get(link, "Rules") != NULL)
+			printf("\n%s", doc_text(run, link, "Rules"));
+	} else if (json_get(link, "TemplateName") != NULL) {
+		const struct json *variables =
+		    json_get(link, "TemplateVariables");
+
+		fputs(doc_text(run, link, "TemplateName"), stdout);
+		if (variables != NULL)
+			printf("\n%*sName: %s", indent + INDENT, "",
+			    doc_text(run, variables, "Name"));
+		printf("\n%*sDatacenters: ", indent + INDENT, "");
+		print_words(datacenters);
+		fputs(doc_first(datacenters) == NULL ? "all" : "", stdout);
 	} else if (json_get(link, "NodeName") != NULL) {
 		printf("%s (Datacenter: %s)", doc_text(run, link, "NodeName"),
 		    doc_text(run, link, "Datacenter"));
@@ -123,8 +136,8 @@ print_lines(struct run *run, const struct acl_options *o,
 	}
 }
 
-static bool
-wants_json(const struct acl_options *o)
+bool
+object_wants_json(const struct acl_options *o)
 {
 	return (o->format != NULL && strcmp(o->format, "json") == 0);
 }
@@ -145,7 +158,7 @@ object_print(
 
 	if (o->kind->arrange != NULL)
 		o->kind->arrange(run, object, false);
-	if (wants_json(o))
+	if (object_wants_json(o))
 		return (print_json(object));
 	print_lines(run, o, object, false);
 	if (!o->kind->ends_tight)
@@ -163,7 +176,7 @@ object_print_list(
 		if (o->kind->arrange != NULL)
 			o->kind->arrange(run, item, true);
 	}
-	if (wants_json(o))
+	if (object_wants_json(o))
 		return (print_json(list));
 	DOC_FOREACH(item, list) {
 		print_lines(run, o, item, true);

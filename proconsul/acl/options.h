@@ -4,6 +4,17 @@
 
 #include "proconsul/lib/command.h"
 
+/* A templated policy by its name, and a file with more. */
+struct templated_flags {
+	const char *name, *file;
+};
+
+/* Flags that link a token or role. */
+struct link_flags {
+	struct flag_list policy_ids, policy_names, role_ids, role_names;
+	struct flag_list services, nodes;
+};
+
 /* Texts are NULL if their flag was not given. */
 struct acl_options {
 	struct client_options client;
@@ -18,10 +29,12 @@ struct acl_options {
 	bool is_accessor, is_secret;
 	/* Tokens and roles. */
 	const char *secret;
-	struct flag_list policy_ids, policy_names, role_ids, role_names;
-	struct flag_list services, nodes;
+	const char *accessor; /* -accessor-id, the newer name of -id */
+	struct link_flags links, appended;
+	struct templated_flags added, replacing;
+	struct flag_list variables;
 	bool keeps_policies, keeps_roles, keeps_services, keeps_nodes;
-	bool is_local, is_self, upgrades;
+	bool is_local, is_self, is_expanded, upgrades;
 	/* Auth methods, binding rules and login. */
 	const char *type, *display_name, *locality, *config;
 	const char *host, *ca_cert, *jwt;
@@ -52,13 +65,24 @@ struct acl_options {
 #define NO_MERGE_FLAG                                                          \
 	BOOL_FLAG("no-merge", replaces, "Clear all that is not given.")
 #define LINK_FLAGS                                                             \
-	LIST_FLAG("policy-id", policy_ids, "Link the policy with this ID."),   \
-	LIST_FLAG("policy-name", policy_names,                                 \
+	LIST_FLAG("policy-id", links.policy_ids,                               \
+	    "Link the policy with this ID."),                                  \
+	LIST_FLAG("policy-name", links.policy_names,                           \
 	    "Link the policy with this name."),                                \
-	LIST_FLAG("service-identity", services,                                \
+	LIST_FLAG("service-identity", links.services,                          \
 	    "Grant what a service needs: NAME, or NAME:DC1,DC2."),             \
-	LIST_FLAG("node-identity", nodes,                                      \
+	LIST_FLAG("node-identity", links.nodes,                                \
 	    "Grant what the agent of a node needs: NAME:DC.")
+#define VARIABLE_FLAG                                                          \
+	LIST_FLAG("var", variables, "The template's variable: name:VALUE.")
+#define TEMPLATED_FLAGS(prefix, member, verb)                                  \
+	TEXT_FLAG(prefix "templated-policy", member.name,                      \
+	    verb " the template with this name."),                             \
+	TEXT_FLAG(prefix "templated-policy-file", member.file,                 \
+	    verb " the templated policies of this file.")
+#define TEMPLATED_CREATE_FLAGS TEMPLATED_FLAGS("", added, "Use"), VARIABLE_FLAG
+#define TEMPLATED_UPDATE_FLAGS TEMPLATED_FLAGS("append-", added, "Add"),       \
+	TEMPLATED_FLAGS("replace-", replacing, "Have only"), VARIABLE_FLAG
 
 /* Define a function of commands.h. The command's own flags come last. */
 #define ACL_COMMAND(function, object_kind, work, usage, about, ...)            \

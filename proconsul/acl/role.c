@@ -67,7 +67,7 @@ OBJECT_COMMAND(acl_role_create_run, &role_kind, object_create,
     "acl role create [options]",
     "Creates a role: a named set of policies and identities. Needs -name and "
     "at least one link.",
-    ROLE_FLAGS)
+    ROLE_FLAGS, TEMPLATED_CREATE_FLAGS)
 
 OBJECT_COMMAND(acl_role_read_run, &role_kind, read_work,
     "acl role read [options]",
@@ -78,7 +78,7 @@ OBJECT_COMMAND(acl_role_update_run, &role_kind, object_update,
     "acl role update [options]",
     "Changes the role given by -id or -name. With both, renames it. Links are "
     "added to those it has.",
-    ID_FLAG("role"), ROLE_FLAGS, NO_MERGE_FLAG)
+    ID_FLAG("role"), ROLE_FLAGS, TEMPLATED_UPDATE_FLAGS, NO_MERGE_FLAG)
 
 OBJECT_COMMAND(acl_role_delete_run, &role_kind, object_delete,
     "acl role delete [options]",

@@ -1,4 +1,8 @@
 /* `acl token` and `acl set-agent-token`. */
+#include <stdlib.h>
+
+#include "common/config/config_today.h"
+#include "common/config/today.h"
 #include "object.h"
 #include "proconsul/lib/url.h"
 
@@ -20,6 +24,36 @@ fill_new(struct run *run, const struct acl_options *o, struct json *token)
 	return (0);
 }
 
+static size_t
+link_count(const struct link_flags *f)
+{
+	return (f->policy_ids.count + f->policy_names.count +
+		f->role_ids.count + f->role_names.count + f->services.count +
+		f->nodes.count);
+}
+
+/* Consul 1.8.7 empties each list that no flag keeps, and today's only those
+ * that a flag fills. A flag that 1.8.7 lacks shows which is expected. */
+static void
+links_clear(struct run *run, const struct acl_options *o, struct json *token)
+{
+	const struct link_flags *f = &o->links;
+	bool is_old = o->accessor == NULL && link_count(&o->appended) == 0 &&
+		      o->added.name == NULL && o->added.file == NULL &&
+		      o->replacing.name == NULL && o->replacing.file == NULL;
+
+	if (!o->keeps_policies &&
+	    (is_old || f->policy_ids.count + f->policy_names.count > 0))
+		doc_set(run, token, "Policies", NULL);
+	if (!o->keeps_roles &&
+	    (is_old || f->role_ids.count + f->role_names.count > 0))
+		doc_set(run, token, "Roles", NULL);
+	if (!o->keeps_services && (is_old || f->services.count > 0))
+		doc_set(run, token, "ServiceIdentities", NULL);
+	if (!o->keeps_nodes && (is_old || f->nodes.count > 0))
+		doc_set(run, token, "NodeIdentities", NULL);
+}
+
 static int
 fill(struct run *run, const struct acl_options *o, struct json *token,
     bool is_new)
@@ -32,15 +66,20 @@ fill(struct run *run, const struct acl_options *o, struct json *token,
 		    "Can't use -upgrade-legacy on a non-legacy token"));
 	if (o->upgrades)
 		doc_set(run, token, "Rules", NULL);
-	if (!o->keeps_policies)
-		doc_set(run, token, "Policies", NULL);
-	if (!o->keeps_roles)
-		doc_set(run, token, "Roles", NULL);
-	if (!o->keeps_services)
-		doc_set(run, token, "ServiceIdentities", NULL);
-	if (!o->keeps_nodes)
-		doc_set(run, token, "NodeIdentities", NULL);
+	links_clear(run, o, token);
 	return (object_link(run, o, token));
+}
+
+/* Scripts for Consul 1.8.7 may write the list to a log. */
+static bool
+lists_secrets(void)
+{
+	const char *version = getenv(TODAY_VARIABLE);
+	bool is_today = false;
+
+	return (version != NULL &&
+		config_today_parse(slice_of_text(version), &is_today) &&
+		is_today);
 }
 
 static void
@@ -48,13 +87,38 @@ arrange(struct run *run, struct json *token, bool is_listed)
 {
 	static const char *const order[] = { "AccessorID", "SecretID",
 		"Description", "Policies", "Roles", "ServiceIdentities",
-		"NodeIdentities", "Local", "AuthMethod", "ExpirationTime",
-		"CreateTime", "Hash", "Rules", "Legacy", NULL };
+		"NodeIdentities", "TemplatedPolicies", "Local", "AuthMethod",
+		"ExpirationTime", "CreateTime", "Hash", "Rules", "Legacy",
+		NULL };
 
 	doc_set(run, token, "ID", NULL); /* bootstrap repeats the secret here */
+	if (is_listed && !lists_secrets())
+		doc_set(run, token, "SecretID", NULL);
 	if (is_listed && json_get(token, "Legacy") == NULL)
 		doc_set(run, token, "Legacy", doc_new(run, JSON_BOOL));
 	doc_move_last(run, token, order);
+}
+
+static int
+expanded_work(struct run *run, const struct acl_options *o)
+{
+	const char *id =
+	    o->is_self ? "self" : object_choose(run, o, token_kind.unnamed);
+	const struct json *token;
+	struct request request;
+	struct buf path = { 0 };
+
+	if (id == NULL || (o->is_self && !object_connect(run, o)))
+		return (1);
+	buf_put_text(&path, token_kind.path);
+	url_put_name(&path, slice_of_text(id));
+	request_init(&request, &run->arena, "GET", run_keep(run, &path));
+	request_param(&request, "expanded", "true");
+	if ((token = run_get(run, &request)) == NULL)
+		return (run_fail(run, "Error reading token \"%s\"", id));
+	if (json_get(token, "ExpandedPolicies") == NULL)
+		return (say_error("This agent does not know -expanded"));
+	return (object_print(run, o, token));
 }
 
 static int
@@ -63,6 +127,8 @@ read_work(struct run *run, const void *options)
 	const struct acl_options *o = options;
 	const struct json *token;
 
+	if (o->is_expanded)
+		return (expanded_work(run, o));
 	if (!o->is_self)
 		return (object_read(run, o));
 	if (!object_connect(run, o))
@@ -146,7 +212,7 @@ const struct object_kind token_kind = {
 	    "Cannot update a token without specifying the -id parameter",
 	.lines = (const struct line[]){
 		{ "AccessorID", "AccessorID" },
-		{ "SecretID", "SecretID", FORM_TEXT, IF_ALONE },
+		{ "SecretID", "SecretID", FORM_TEXT, IF_SET },
 		{ "Description", "Description" },
 		{ "Local", "Local" },
 		{ "AuthMethod", "Auth Method", FORM_TEXT, IF_SET },
@@ -157,6 +223,9 @@ const struct object_kind token_kind = {
 		INDEX_LINES,
 		LINK_LINES,
 		{ "Rules", "Rules", FORM_RULES, IF_SET },
+		{ "ExpandedPolicies", "All Policies", FORM_LINKS, IF_SET },
+		{ "AgentACLDefaultPolicy", "Default Policy", FORM_TEXT, IF_SET },
+		{ "AgentACLDownPolicy", "Down Policy", FORM_TEXT, IF_SET },
 		{ NULL },
 	},
 	.label_width = 18,
@@ -165,21 +234,23 @@ const struct object_kind token_kind = {
 };
 
 #define ACCESSOR_FLAG TEXT_FLAG("id", id,                                      \
-    "Accessor of the token, a unique prefix of it, or the word anonymous.")
+    "Accessor of the token, a unique prefix of it, or the word anonymous."),   \
+    TEXT_FLAG("accessor-id", accessor, "The newer name of -id.")
 #define TOKEN_FLAGS DESCRIPTION_FLAG, LINK_FLAGS, PRINT_FLAGS,                 \
-    LIST_FLAG("role-id", role_ids, "Link the role with this ID."),             \
-    LIST_FLAG("role-name", role_names, "Link the role with this name.")
+    LIST_FLAG("role-id", links.role_ids, "Link the role with this ID."),       \
+    LIST_FLAG("role-name", links.role_names, "Link the role with this name.")
 
 OBJECT_COMMAND(acl_token_create_run, &token_kind, object_create,
     "acl token create [options]",
     "Creates a token with at least one policy, role or identity, and prints "
     "it with its secret.",
-    TOKEN_FLAGS,
+    TOKEN_FLAGS, TEMPLATED_CREATE_FLAGS,
     TEXT_FLAG("accessor", id, "A UUID to use instead of a random accessor."),
     TEXT_FLAG("secret", secret, "A UUID to use instead of a random secret."),
     BOOL_FLAG("local", is_local, "Valid in this datacenter only."),
     ACL_FLAG(DURATION, "expires-ttl", ttl, "duration",
-	"Lifetime of the token, from 1m to 24h; unlimited by default."))
+	"Lifetime of the token: at least 1m and, unless the servers set "
+	"consul_version, at most 24h. Unlimited by default."))
 
 OBJECT_COMMAND(acl_token_clone_run, &token_kind, clone_work,
     "acl token clone [options]",
@@ -191,13 +262,24 @@ OBJECT_COMMAND(acl_token_read_run, &token_kind, read_work,
     "Prints the token given by -id. Its secret is shown only to those who may "
     "write ACLs.",
     ACCESSOR_FLAG, PRINT_FLAGS,
+    BOOL_FLAG("expanded", is_expanded, "Print the rules of all its policies."),
     BOOL_FLAG("self", is_self, "Print your own token, which needs no right."))
 
 OBJECT_COMMAND(acl_token_update_run, &token_kind, object_update,
     "acl token update [options]",
     "Changes the token given by -id. It loses all its links, except those "
-    "that are given again or kept by a -merge flag.",
-    ACCESSOR_FLAG, TOKEN_FLAGS,
+    "that are given again or kept by a -merge flag, and its templated "
+    "policies. With -accessor-id or an -append or -replace flag, it keeps each "
+    "kind of link that is not given.",
+    ACCESSOR_FLAG, TOKEN_FLAGS, TEMPLATED_UPDATE_FLAGS,
+    LIST_FLAG("append-policy-id", appended.policy_ids, "Add this policy."),
+    LIST_FLAG("append-policy-name", appended.policy_names, "Add this policy."),
+    LIST_FLAG("append-role-id", appended.role_ids, "Add this role."),
+    LIST_FLAG("append-role-name", appended.role_names, "Add this role."),
+    LIST_FLAG("append-service-identity", appended.services,
+	"Add this service identity."),
+    LIST_FLAG("append-node-identity", appended.nodes,
+	"Add this node identity."),
     BOOL_FLAG("merge-policies", keeps_policies, "Keep its policies."),
     BOOL_FLAG("merge-roles", keeps_roles, "Keep its roles."),
     BOOL_FLAG("merge-service-identities", keeps_services,
@@ -214,7 +296,7 @@ OBJECT_COMMAND(acl_token_delete_run, &token_kind, object_delete,
 
 OBJECT_COMMAND(acl_token_list_run, &token_kind, object_list,
     "acl token list [options]",
-    "Lists all tokens, without their secrets.",
+    "Lists all tokens, without their secrets unless " TODAY_VARIABLE " is 1.22.",
     PRINT_FLAGS)
 
 ACL_COMMAND(acl_set_agent_token_run, NULL, set_agent_work,

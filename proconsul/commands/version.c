@@ -7,7 +7,6 @@
 #include "proconsul/lib/command.h"
 
 /* This command reads no configuration, so it has consul_version from here. */
-#define VARIABLE "PROCONSUL_CONSUL_VERSION"
 
 struct version_options {
 	const char *format;
@@ -25,14 +24,14 @@ static int
 version_work(struct run *run, const void *options)
 {
 	const struct version_options *o = options;
-	const char *chosen = getenv(VARIABLE), *version;
+	const char *chosen = getenv(TODAY_VARIABLE), *version;
 	bool is_today = false;
 
 	(void)run;
 	if (chosen != NULL &&
 	    !config_today_parse(slice_of_text(chosen), &is_today))
 		return (say_error(
-		    VARIABLE " must be 1.8 or 1.22, not \"%s\"", chosen));
+		    TODAY_VARIABLE " must be 1.8 or 1.22, not \"%s\"", chosen));
 	version = is_today ? TODAY_VERSION : PROCONSUL_VERSION;
 	if (strcmp(o->format, "pretty") == 0) {
 		printf(

@@ -67,6 +67,12 @@
 	    "Gives the agent one of its tokens")                               \
 	X("acl setup",                 acl_setup_run,                          \
 	    "Takes a running cluster to ACLs, step by step")                   \
+	X("acl templated-policy list", acl_templated_list_run,                 \
+	    "Lists the templates of policies")                                 \
+	X("acl templated-policy preview", acl_templated_preview_run,           \
+	    "Prints the policy that a template stands for")                    \
+	X("acl templated-policy read", acl_templated_read_run,                 \
+	    "Prints a template")                                               \
 	X("acl token clone",           acl_token_clone_run,                    \
 	    "Copies a token")                                                  \
 	X("acl token create",          acl_token_create_run,                   \
@@ -244,6 +250,8 @@
 	    "  A policy is a named set of rules.")                             \
 	X("acl role",      "Manages roles",                                    \
 	    "  A role is a named set of policies and identities.")             \
+	X("acl templated-policy", "Shows the templates of policies",           \
+	    "  A template is a built-in policy that may take a name.")         \
 	X("acl token",     "Manages tokens",                                   \
 	    "  A token's accessor names it; its secret gives its rights.")     \
 	X("catalog",       "Reads the catalog of nodes and services",          \

@@ -194,7 +194,7 @@ def ignored_rules(w):
     deny = '"pin" { policy = "deny" }'
     for rules, warning in (
             (f"key {deny}\nkey-prefix {deny}", 'line 2: "key-prefix" "pin" has no effect'),
-            (f'namespace_prefix "" {{ key {deny} }}', "unknown kind of rule"),
+            (f'group_prefix "" {{ key {deny} }}', "unknown kind of rule"),
             ('{"key_prefx": {"pin": {"policy": "deny"}}}', '"key_prefx" "pin" has no effect'),
             ('{"acl": "read"} {"operator": "deny"}', "the JSON has a mistake"),
             (f"# all\rkey {deny}\r", "CR alone"),

@@ -26,6 +26,7 @@ MANAGEMENT, ANONYMOUS, RESERVED = ("00000000-0000-0000-0000-00000000000%d" % i
                                    for i in (1, 2, 3))
 KINDS = ("token", "policy", "role", "binding-rule", "auth-method")
 LISTS = ("tokens", "policies", "roles", "binding-rules", "auth-methods", "list")
+ADDED_TO_LISTS = re.compile(r'"(SecretID|MaxTokenTTL|TokenLocality)": "[^"]*", ')
 SOON = time.strftime("%FT%TZ", time.gmtime(time.time() + 3600))
 RULES = 'key "a" { policy = "read" }'
 CONFIG = {"ClaimMappings": {"a": "a"}, "JWTValidationPubKeys": ["""\
@@ -83,8 +84,8 @@ class WithACLs(Agent):
                                           token)
         text = text.decode()
         if text.startswith("["):
-            return status, headers, sorted(self.plain(json.dumps(row))
-                                           for row in json.loads(text))
+            return status, headers, sorted((self.plain(json.dumps(row)) for row in json.loads(text)),
+                                           key=lambda row: ADDED_TO_LISTS.sub("", row))
         if text.startswith("{") and method == "PUT":
             made = json.loads(text)
             name = made.get("Name") or made.get("Description")
@@ -249,8 +250,9 @@ def snapshots(alike, pair):
     for agent, (snapshot, lists) in zip(pair, reversed(saved)):
         agent.send("PUT", "snapshot", snapshot)
         for path, before in zip(LISTS, lists):
+            after = agent.send("GET", "acl/" + path)
             alike.same(f"acl objects: {path} restored by {agent.name}",
-                       [before, agent.send("GET", "acl/" + path)], "snapshots")
+                       [after, before] if agent.name == "real" else [before, after], "snapshots")
 
 
 def main():

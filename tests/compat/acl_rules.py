@@ -19,7 +19,7 @@ NUMBERS = itertools.count()
 
 VALID = r'''
 acl = "" keyring = "WRITE" operator = "write" OPERATOR = "read"
-foo "x" {} mesh = 1 key a { policy = "READ" sentinel { code = 1 } x = [] }
+foo "x" {} bar = 1 key a { policy = "READ" sentinel { code = 1 } x = [] }
 key { policy = "read" }
 key = { a = { policy = "list" } b { policy = "write" } }
 KEY_PREFIX "\x61" { POLICY = "deny" policy = "write" }

@@ -30,6 +30,7 @@ COMMANDS = ["login", "logout", "acl bootstrap", "acl set-agent-token", "acl tran
     "acl %s %s" % (kind, verb)
     for kind in ("policy", "role", "token", "auth-method", "binding-rule")
     for verb in ("create", "read", "update", "delete", "list")]
+NEWER_FLAG = re.compile(r" +-(accessor-id|append-|bind-vars|expanded|(replace-)?templated-|var=)")
 Script = collections.namedtuple("Script", "name flags commands files_make prepare")
 
 
@@ -122,7 +123,8 @@ def compare_worlds(alike, pool, results):
 
 
 def flags_of(program, command):
-    return usage_head(run(program, command.split() + ["-h"], ".")[1]).split("\n")[1:]
+    flags = usage_head(run(program, command.split() + ["-h"], ".")[1]).split("\n")[1:]
+    return [flag for flag in flags if not NEWER_FLAG.match(flag)]
 
 
 def compare(script):

@@ -26,7 +26,9 @@ ROUTES = os.path.join(HERE, "../../httpd/route.c")
 OWN = {"/v1/connect/intentions/exact",
        "/v1/internal/ui/servers", "/v1/agent/status", "/v1/operator/raft/transfer-leader",
        "/v1/changes", "/v1/rollback/", "/v1/forget/", "/v1/internal/acl/explain",
-       "/v1/internal/acl/rights", "/v1/internal/acl/anonymous"}
+       "/v1/internal/acl/rights", "/v1/internal/acl/anonymous",
+       "/v1/acl/templated-policies", "/v1/acl/templated-policy/name/",
+       "/v1/acl/templated-policy/preview/"}
 
 # Answers that depend on the machine or the time: only status and headers count.
 BODY_VARIES = {"/v1/agent/self", "/v1/agent/host", "/v1/agent/metrics",
