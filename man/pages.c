@@ -313,16 +313,16 @@ list_main(void)
 	return (fflush(stdout) != 0);
 }
 
-/* Print the paths of the keys that Consul 1.8.7 lacks. */
+/* Print the keys or the flags that Consul 1.8.7 lacks, each after its owner. */
 static int
-newer_main(void)
+newer_main(enum newer_area area, const char *between)
 {
 	const struct newer *row;
 
 	for (size_t i = 0; (row = newer_row(i)) != NULL; i++)
-		if (row->area == NEWER_KEY)
+		if (row->area == area)
 			printf("%s%s%s\n", row->owner,
-			    row->owner[0] != '\0' ? "." : "", row->name);
+			    row->owner[0] != '\0' ? between : "", row->name);
 	return (fflush(stdout) != 0);
 }
 
@@ -336,9 +336,11 @@ main(int argc, char **argv)
 	if (argc == 2 && strcmp(argv[1], "list") == 0)
 		return (list_main());
 	if (argc == 2 && strcmp(argv[1], "newer") == 0)
-		return (newer_main());
+		return (newer_main(NEWER_KEY, "."));
+	if (argc == 2 && strcmp(argv[1], "flags") == 0)
+		return (newer_main(NEWER_COMMAND, "\t"));
 	fputs("usage: pages keys | commands <page >page\n"
-	      "       pages list | newer\n",
+	      "       pages list | newer | flags\n",
 	    stderr);
 	return (1);
 }

@@ -17,6 +17,7 @@ their first line and their flags are compared. Prints TAP.
 import argparse
 import concurrent.futures
 import contextlib
+import functools
 import json
 import os
 import re
@@ -28,7 +29,7 @@ import time
 import urllib.error
 import urllib.request
 
-from alike import HAS_REAL, OURS, PATIENCE, PROGRAMS, REAL, Alike
+from alike import BUILD, HAS_REAL, OURS, PATIENCE, PROGRAMS, REAL, Alike
 from pair import SPAN, Agent
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)),
@@ -76,15 +77,27 @@ def normal(text, address=None):
     return text
 
 
-def usage_head(text):
-    """The first line and the flags of a usage, which may begin anywhere in the text."""
+@functools.cache
+def newer_flags():
+    """Pairs of a command and a flag that 1.8.7 lacks, from the table of what is newer."""
+    rows = subprocess.run([os.path.join(BUILD, "pages"), "flags"], check=True,
+                          capture_output=True, text=True).stdout
+    return [row.split("\t") for row in rows.splitlines() if "\t" in row]
+
+
+def usage_head(text, words=()):
+    """The first line and the flags of a usage, which may begin anywhere in the text.
+
+    The newer flags of the command in `words` are left out."""
     start = re.search(r"^Usage:", text, re.MULTILINE)
     if not start:
         return text
     usage = text[start.start():].split("\n")
+    newer = {flag for command, flag in newer_flags()
+             if " %s " % command in " %s " % " ".join(words)}
+    flags = [re.fullmatch("  (-[a-z0-9_-]+)(=<[^>]*>| \\S+)?", line) for line in usage]
     return text[:start.start()] + "\n".join(
-        [usage[0]] + [line for line in usage
-                      if re.fullmatch("  -[a-z0-9_-]+(=<[^>]*>| \\S+)?", line)])
+        [usage[0]] + [flag[0] for flag in flags if flag and flag[1] not in newer])
 
 
 def run(program, words, folder, environment=None, text=None):
@@ -145,7 +158,7 @@ class World:
         `key` is applied to both outputs first.
         """
         status, out, err = self.run(*words, text=text, **environment)
-        texts = [usage_head(normal(part, self.address))
+        texts = [usage_head(normal(part, self.address), words)
                  for part in (out, err)]
         if key:
             texts = [key(part) for part in texts]
@@ -233,8 +246,8 @@ def run_alone(program, folder, rows):
         if group == "completion":  # Go has them in any order
             out = "\n".join(sorted(out.split("\n")))
         results.append((group, name_of(words, environment, text), (
-            status, usage_head(normal(out.replace(folder, "<folder>"))),
-            usage_head(normal(err.replace(folder, "<folder>"))))))
+            status, usage_head(normal(out.replace(folder, "<folder>")), words),
+            usage_head(normal(err.replace(folder, "<folder>")), words))))
     return results
 
 
