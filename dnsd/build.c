@@ -258,9 +258,17 @@ static void
 build_query(struct build *b, const struct question *q, struct asking *asking,
     struct draft *d)
 {
-	const struct fact *f = fact_find(
-	    b, FACT_QUERY, q->datacenter, q->name, slice_of_text(q->source));
+	struct slice source = slice_of_text(q->source), tcp = SLICE("._tcp");
+	const struct fact *f =
+	    fact_find(b, FACT_QUERY, q->datacenter, q->name, source);
 
+	/* RFC 2782's _NAME._tcp, unless a query answers to that whole name. */
+	if (f != NULL && f->state == FACT_IS_KNOWN &&
+	    f->query.nodes.count == 0 && q->name.size > tcp.size + 1 &&
+	    q->name.data[0] == '_' && slice_ends_with(q->name, tcp))
+		f = fact_find(b, FACT_QUERY, q->datacenter,
+		    slice(q->name.data + 1, q->name.size - tcp.size - 1),
+		    source);
 	d->is_for_subnet = d->is_ordered = true;
 	if (!fact_is_usable(f, d))
 		return;

@@ -253,28 +253,58 @@ route_service(
 	q->tag = text_join(q, used, l, 0, count - 1);
 }
 
+static bool
+is_place_word(struct slice label)
+{
+	return (slice_is(label, "dc") || slice_is(label, "ns") ||
+		slice_is(label, "ap"));
+}
+
+/* Read the labels from `first` on: a datacenter, or pairs such as "dc2.dc" and
+ * "default.ns". Returns false if they name no place that can exist here. */
+static bool
+place_read(const struct dns_settings *s, const struct labels *l, size_t first,
+    size_t *used, struct question *q)
+{
+	size_t datacenter = l->count - first == 1 ? first : SIZE_MAX;
+
+	if (datacenter == SIZE_MAX && (l->count - first) % 2 != 0)
+		return (false);
+	for (size_t i = first; i + 1 < l->count; i += 2) {
+		struct slice word = label_at(l, i + 1);
+
+		if (slice_is(word, "dc") && datacenter == SIZE_MAX)
+			datacenter = i;
+		else if (!is_place_word(word) || slice_is(word, "dc") ||
+			 !slice_is(label_at(l, i), "default"))
+			return (false);
+	}
+	q->datacenter = datacenter == SIZE_MAX
+			    ? s->datacenter
+			    : text_join(q, used, l, datacenter, datacenter + 1);
+	return (true);
+}
+
 /* "consul", "service.consul", "dc2.consul" and "service.dc2.consul" only have
  * names below them. The same holds with "_tcp" in place of "service" (RFC
- * 2782). */
+ * 2782), and for "dc.consul" and "ns.dc2.dc.consul". */
 static void
 route_parent(
     const struct dns_settings *s, const struct labels *l, struct question *q)
 {
 	size_t used = 0, first = 0;
 
-	if (l->count > 0 && (keyword_find(label_at(l, 0)) != NULL ||
-				is_underscored(label_at(l, 0))))
+	if (l->count > 0 &&
+	    (keyword_find(label_at(l, 0)) != NULL ||
+		is_underscored(label_at(l, 0)) ||
+		(l->count % 2 != 0 && is_place_word(label_at(l, 0)))))
 		first = 1;
-	if (l->count > first + 1)
-		return;
 	/* "_web._tcp" is a service, not "_web" in the datacenter "_tcp". */
 	if (l->count == 2 && is_underscored(label_at(l, 0)) &&
 	    is_underscored(label_at(l, 1)))
 		return;
-	q->kind = QUESTION_PARENT;
-	q->datacenter = s->datacenter;
-	if (l->count > first)
-		q->datacenter = text_join(q, &used, l, first, l->count);
+	if (place_read(s, l, first, &used, q))
+		q->kind = QUESTION_PARENT;
 }
 
 static void
@@ -296,12 +326,8 @@ route_zone(
 		route_address(s, prefix, &labels, count, q);
 		return;
 	}
-	if (labels.count - suffix > 1)
+	if (!place_read(s, &labels, suffix, &used, q))
 		return;
-	q->datacenter = s->datacenter;
-	if (labels.count > suffix)
-		q->datacenter =
-		    text_join(q, &used, &labels, suffix, labels.count);
 	q->kind = kind;
 	if (kind == QUESTION_SERVICE)
 		route_service(&labels, count, &used, q);
