@@ -15,6 +15,10 @@ CC	 := gcc
 # release.
 VERSION	 := 1.8.7
 RELEASE	 := $(shell sed -n '1s/.*(\(.*\)).*/\1/p' conf/debian/changelog)
+RELEASED  = $(shell sed -n '/^ -- /{s/.*>//p;q}' conf/debian/changelog | \
+	    date -u -f - +%FT%TZ)
+RELEASE_FLAGS = -DPROCONSUL_RELEASE='"$(RELEASE)"' \
+	    -DPROCONSUL_RELEASED='"$(RELEASED)"'
 BUILD	 ?= build
 PREFIX	 ?= /usr/local
 DESTDIR	 ?=
@@ -109,7 +113,7 @@ PAGES	 := $(patsubst man/%,$(BUILD)/man/%,$(sort $(wildcard man/*.[0-9])))
 all: $(addprefix $(BUILD)/,$(PROGRAMS) healthd-prober proconsul-relay) $(PAGES)
 
 $(BUILD)/obj/common/base/release.o: conf/debian/changelog
-%/obj/common/base/release.o: ALL_CFLAGS += -DPROCONSUL_RELEASE='"$(RELEASE)"'
+%/obj/common/base/release.o: ALL_CFLAGS += $(RELEASE_FLAGS)
 $(BUILD)/obj/%.o: %.c
 	@mkdir -p $(@D)
 	$(call say,CC)$(CC) $(ALL_CFLAGS) -c -o $@ $<

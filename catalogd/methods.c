@@ -122,6 +122,7 @@ static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_Operator_AutopilotGetConfiguration] = on_autopilot_get,
 	[METHOD_Operator_AutopilotSetConfiguration] = on_autopilot_set,
 	[METHOD_Operator_ServerHealth] = on_server_health,
+	[METHOD_Operator_Usage] = on_read,
 	[METHOD_Internal_KeyringOperation] = on_keyring,
 	[METHOD_ConnectCA_Roots] = on_ca_roots,
 	[METHOD_ConnectCA_ConfigurationGet] = on_ca_config_get,
@@ -216,6 +217,7 @@ static rule_fn *const rules[METHOD_COUNT] = {
 	X(Health,  ServiceNodes,    view_check_service_nodes, service_specific_request, indexed_check_service_nodes) \
 	X(Internal, NodeInfo,       view_node_info,           node_specific_request,    indexed_node_dump)           \
 	X(Internal, NodeDump,       view_node_dump,           dc_specific_request,      indexed_node_dump)           \
+	X(Operator, Usage,          view_usage,               dc_specific_request,      indexed_usage)               \
 	X(Internal, ServiceDump,    view_service_dump,        service_summary_request,  service_summaries)           \
 	X(Internal, GatewayServiceDump, view_gateway_dump,    service_specific_request, indexed_service_dump)        \
 	X(KVS,     Get,             view_kv_get,              key_request,              indexed_dir_entries)         \

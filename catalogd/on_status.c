@@ -54,6 +54,27 @@ server_name(struct catalogd *c, struct raft_server *server)
 	    slice_equal(server->address, c->raft.state.leader_address);
 }
 
+/* The leader knows the ends of the logs from autopilot's last round. A lone
+ * server has no rounds. */
+static void
+last_indexes_add(struct catalogd *c, struct arena *arena,
+    struct raft_configuration_response *reply)
+{
+	struct operator_health_reply health;
+
+	autopilot_reply(&c->autopilot.servers, arena, &health);
+	for (size_t i = 0; i < reply->servers.count; i++) {
+		struct raft_server *server = &reply->servers.items[i];
+
+		for (size_t j = 0; j < health.servers.count; j++)
+			if (slice_equal(health.servers.items[j].id, server->id))
+				server->last_index =
+				    health.servers.items[j].last_index;
+	}
+	if (reply->servers.count == 1)
+		reply->servers.items->last_index = c->applied;
+}
+
 static void
 on_configuration(void *arg, const struct answer *answer)
 {
@@ -72,6 +93,8 @@ on_configuration(void *arg, const struct answer *answer)
 	}
 	for (size_t i = 0; i < reply.servers.count; i++)
 		server_name(naming->owner, &reply.servers.items[i]);
+	if (naming->owner->raft.state.is_leader)
+		last_indexes_add(naming->owner, &call->arena, &reply);
 	call_answer(call, &raft_configuration_response_type, &reply);
 }
 

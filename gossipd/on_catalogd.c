@@ -144,7 +144,7 @@ on_force_leave(struct daemon *d, struct call *call, const void *request)
 	struct slice wan_name = arena_printf(&call->arena, "%.*s.%s",
 	    SLICE_ARGS(q->node), d->config->datacenter);
 
-	if (gossip_member_find(g->lan->core, q->node, &member)) {
+	if (!q->is_wan && gossip_member_find(g->lan->core, q->node, &member)) {
 		if (g->wan != NULL &&
 		    gossip_member_find(g->wan->core, wan_name, &member)) {
 			struct gossip_event event = { .kind =

@@ -72,6 +72,11 @@ headers_make(struct policy *p, const struct config *config)
 		buf_put_text(&out, "\r\n");
 	}
 	p->ui_headers = arena_copy(&p->arena, buf_slice(&out));
+	buf_printf(&out, "X-Consul-Default-Acl-Policy: %s\r\n",
+	    config->keys.acl.enabled &&
+		    !slice_is(config->keys.acl.default_policy, "allow")
+		? "deny"
+		: "allow");
 	if (config->keys.translate_wan_addrs)
 		buf_put_text(&out, "X-Consul-Translate-Addresses: true\r\n");
 	p->api_headers = arena_copy(&p->arena, buf_slice(&out));
@@ -119,6 +124,25 @@ writers_make(struct policy *p, const struct config *config)
 			    SLICE_ARGS(given->items[i]));
 }
 
+static void
+newer_params_make(struct policy *p)
+{
+	const struct newer *row;
+	struct buf all = { 0 };
+
+	for (size_t i = 0; (row = newer_row(i)) != NULL; i++)
+		if (row->area == NEWER_PARAM && row->fate != NEWER_BUILT) {
+			struct newer_param param = { slice_of_text(row->name),
+				row };
+
+			buf_put(&all, &param, sizeof(param));
+		}
+	p->newer_param_count = all.size / sizeof(*p->newer_params);
+	p->newer_params = arena_alloc(&p->arena, all.size);
+	memcpy(p->newer_params, all.data, all.size);
+	buf_deinit(&all);
+}
+
 void
 policy_init(struct policy *p, const struct config *config)
 {
@@ -145,6 +169,7 @@ policy_init(struct policy *p, const struct config *config)
 	p->blocked = texts_copy(&p->arena, &keys->http_config.block_endpoints);
 	headers_make(p, config);
 	writers_make(p, config);
+	newer_params_make(p);
 }
 
 void

@@ -8,10 +8,17 @@
 #define HTTPD_POLICY_H
 
 #include "common/base/arena.h"
+#include "common/codec/newer.h"
 #include "common/config/config.h"
 
 struct head;
 struct network; /* addresses that may write */
+
+/* A parameter of today's Consul that is not built. */
+struct newer_param {
+	struct slice name;
+	const struct newer *row;
+};
 
 struct policy {
 	struct arena arena;		   /* of all texts below */
@@ -29,7 +36,9 @@ struct policy {
 	struct slice ui_path;	   /* "/ui/" */
 	struct slice_list blocked; /* prefixes of paths */
 	struct network *writers;
-	size_t writer_count; /* 0: everybody may write */
+	size_t writer_count;		  /* 0: everybody may write */
+	struct newer_param *newer_params; /* in the arena */
+	size_t newer_param_count;
 	bool refuses_unprintable;
 	bool has_cache; /* ?cached is allowed */
 };

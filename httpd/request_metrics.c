@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "common/base/xmalloc.h"
+#include "common/config/today.h"
 #include "httpd.h"
 #include "httpd/conn/conn.h"
 #include "request.h"
@@ -74,6 +75,20 @@ name_make(struct buf *out, struct slice method, const char *pattern)
 		buf_put_u8(out, '_');
 }
 
+/* Returns api.http for a route: its path is "v1_kv__" for "/v1/kv/". */
+static struct metric *
+labelled_find(const struct request *r)
+{
+	struct slice labels[2] = { r->head->method_text };
+	char *path = arena_text(r->arena, slice_of_text(r->route->pattern + 1));
+	const char *end = path[strlen(path) - 1] == '/' ? "_" : "";
+
+	for (char *at = path; (at = strchr(at, '/')) != NULL;)
+		*at = '_';
+	labels[1] = arena_printf(r->arena, "%s%s", path, end);
+	return (metrics_fixed(METRIC_api_http, labels));
+}
+
 static struct metric *
 metric_find(struct request_metrics *f, const struct request *r)
 {
@@ -84,6 +99,10 @@ metric_find(struct request_metrics *f, const struct request *r)
 
 	if (method < COMMON_METHODS && f->timed[index][method] != NULL)
 		return (f->timed[index][method]);
+	if (today(r->httpd->daemon->config, TODAY_http_metrics))
+		return (method < COMMON_METHODS
+			    ? f->timed[index][method] = labelled_find(r)
+			    : NULL);
 	if (r->head->method_text.size > METHOD_BYTES)
 		return (NULL);
 	name_make(&name, r->head->method_text, r->route->pattern);

@@ -60,6 +60,7 @@ response_meta(struct response *r, const struct query_meta *meta)
 	r->index = meta->index != 0 ? meta->index : 1;
 	r->last_contact = meta->last_contact;
 	r->knows_leader = meta->known_leader;
+	r->is_filtered = meta->is_filtered;
 }
 
 const char *
@@ -180,7 +181,12 @@ put_meta(struct buf *out, const struct response *r, struct places *places)
 		places->contact_size = out->size - places->contact_at;
 		buf_put_text(out, "\r\n");
 	}
+	if (r->has_meta)
+		buf_put_text(out, "X-Consul-Query-Backend: blocking-query\r\n");
 	put_header(out, "X-Consul-Reason", r->reason);
+	if (r->is_filtered)
+		buf_put_text(
+		    out, "X-Consul-Results-Filtered-By-Acls: true\r\n");
 }
 
 /* Headers up to Date, sorted by name as Go's map is when it is written. */

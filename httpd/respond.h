@@ -31,6 +31,7 @@ struct response {
 	bool has_meta;	   /* X-Consul-Index, -Knownleader, -Lastcontact */
 	bool has_contact;  /* the same without X-Consul-Index */
 	bool has_index;	   /* X-Consul-Index alone */
+	bool is_filtered;  /* X-Consul-Results-Filtered-By-Acls */
 	bool is_bodiless;  /* head only: HEAD, or a stream that follows */
 	bool is_stream;	   /* chunks follow; no Content-Length */
 	bool is_unchanged; /* the client has this already: see ask_again() */

@@ -57,6 +57,7 @@
 	X("/v1/health/ingress/",            GET, api_health_ingress,  ROUTE_META_ON_ERROR, BODY_ANY) \
 	/* section 7: agent */                                                                    \
 	X("/v1/agent/self",                 GET, api_agent_self,       ROUTE_TAKES_NS, BODY_ANY)  \
+	X("/v1/agent/version",              GET, api_agent_version,    ROUTE_TAKES_NS, BODY_ANY)  \
 	X("/v1/agent/status",               GET, api_agent_status,                  0, BODY_ANY)  \
 	X("/v1/agent/host",                 GET, api_agent_host,       ROUTE_TAKES_NS, BODY_ANY)  \
 	X("/debug/pprof/",                  GET, api_profile,          ROUTE_TAKES_NS, BODY_ANY)  \
@@ -104,6 +105,11 @@
 	X("/v1/operator/keyring",           GET_POST_PUT_DELETE, api_operator_keyring, ROUTE_TAKES_NS, BODY_ANY) \
 	X("/v1/operator/autopilot/configuration", GET_PUT, api_operator_autopilot_configuration, ROUTE_TAKES_NS, BODY_ANY) \
 	X("/v1/operator/autopilot/health",  GET, api_operator_autopilot_health,       ROUTE_TAKES_NS, BODY_ANY)  \
+	X("/v1/operator/autopilot/state",   GET, api_operator_autopilot_state, ROUTE_TAKES_NS, BODY_ANY) \
+	X("/v1/operator/usage",             GET, api_operator_usage, ROUTE_META_ON_ERROR, BODY_ANY) \
+	X("/v1/peerings",                   GET, api_peering_list,                  0, BODY_ANY)  \
+	X("/v1/exported-services",          GET, api_peering_list,                  0, BODY_ANY)  \
+	X("/v1/imported-services",          GET, api_peering_list,                  0, BODY_ANY)  \
 	X("/v1/snapshot",                   GET_PUT, api_snapshot,     ROUTE_TAKES_NS, BODY_FLOW) \
 	/* section 14: ACL */                                                                     \
 	X("/v1/acl/bootstrap",              PUT, api_acl_bootstrap,      ROUTE_ACL, BODY_ANY) \

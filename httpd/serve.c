@@ -6,6 +6,7 @@
 #include "common/base/limits.h"
 #include "common/tls/tls_stream.h"
 #include "request.h"
+#include "request_newer.h"
 #include "serve.h"
 #include "ui.h"
 #include "httpd/core/uri.h"
@@ -107,7 +108,7 @@ route_take(struct request *r)
 		redirect(r, clean);
 		return (false);
 	}
-	if (r->route == NULL)
+	if (r->route == NULL && request_newer_check_path(r))
 		page_serve(r);
 	return (r->route != NULL);
 }
@@ -301,7 +302,7 @@ admit(struct request *r, const struct intake *intake)
 		return (false);
 	if (!intake->is_in_body)
 		request_metrics_begin(r);
-	if (!query_take(r) || !policy_check(r) ||
+	if (!query_take(r) || !policy_check(r) || !request_newer_take(r) ||
 	    !size_check(r, r->head->content_length) || !argument_check(r))
 		return (false);
 	token_take(r);

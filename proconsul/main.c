@@ -12,6 +12,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/codec/newer.h"
 #include "proconsul/lib/commands.h"
 
 #define EXIT_NO_COMMAND 127
@@ -134,6 +135,29 @@ early_flags_refuse(const struct command *c, char **no_arguments)
 	return (1);
 }
 
+/* Returns true after saying that the words begin with a command of today's
+ * Consul that is not built. */
+static bool
+newer_refuse(int argc, char **argv)
+{
+	struct buf name = { 0 }, why = { 0 };
+	bool is_refused = false;
+
+	for (int i = 0; i < argc && !is_refused; i++) {
+		const struct newer *row;
+
+		buf_printf(&name, "%s%s", i > 0 ? " " : "", argv[i]);
+		row = newer_find(NEWER_COMMAND, "", buf_slice(&name));
+		is_refused = row != NULL && row->fate == NEWER_REFUSED &&
+			     !newer_accept_text(row, SLICE(""), &why);
+	}
+	if (is_refused)
+		fprintf(stderr, "consul %s\n", buf_text(&why));
+	buf_deinit(&name);
+	buf_deinit(&why);
+	return (is_refused);
+}
+
 int
 main(int argc, char **argv)
 {
@@ -155,6 +179,8 @@ main(int argc, char **argv)
 	}
 	if (w.installs || w.uninstalls)
 		return (complete_install(w.installs, w.uninstalls, argv[0]));
+	if (w.first != 0 && newer_refuse(argc - w.first, argv + w.first))
+		return (1);
 	if (w.first != 0)
 		c = command_find(argc - w.first, argv + w.first, &used);
 	if (c == NULL) {

@@ -222,7 +222,7 @@ FUZZ_gossip_fuzz := $(addprefix gossipd/wire/,codec.c codec_stream.c fields.c \
 FUZZ_member_fuzz := $(wildcard gossipd/core/*.c) $(FUZZ_gossip_fuzz)
 FUZZ_FLAGS := -std=gnu11 -D_GNU_SOURCE -g1 -O1 -Werror=switch -I. -MMD -MP \
     -fno-sanitize-recover=all -DPROCONSUL_VERSION='"$(VERSION)"'
-%/obj/common/base/release.o: FUZZ_FLAGS += -DPROCONSUL_RELEASE='"$(RELEASE)"'
+%/obj/common/base/release.o: FUZZ_FLAGS += $(RELEASE_FLAGS)
 fuzz_objects = $(patsubst %.c,$(BUILD)/fuzz/obj/%.o,$(1))
 $(BUILD)/fuzz/obj/%.o: %.c
 	@mkdir -p $(@D)

@@ -12,6 +12,15 @@ sees(const struct call *call, enum resource resource, struct slice name)
 }
 
 bool
+hide_is_told(const struct call *call)
+{
+	const struct identity *caller = judge_caller(call);
+
+	return (
+	    caller != NULL && !slice_is(caller->accessor, ACL_ANONYMOUS_ID));
+}
+
+bool
 hide_sees_both(const struct call *call, struct slice node, struct slice service)
 {
 	return (sees(call, RESOURCE_NODE, node) &&
@@ -32,20 +41,20 @@ hide_sees_entry(const struct call *call, const struct config_entry *entry)
 static void
 nodes(const struct call *call, struct indexed_nodes *r)
 {
-	KEEP(r->nodes, sees(call, RESOURCE_NODE, it->node));
+	HIDE(r->meta, r->nodes, sees(call, RESOURCE_NODE, it->node));
 }
 
 static void
 services(const struct call *call, struct indexed_services *r)
 {
-	KEEP(r->services, sees(call, RESOURCE_SERVICE, it->key));
+	HIDE(r->meta, r->services, sees(call, RESOURCE_SERVICE, it->key));
 }
 
 static void
 service_nodes(const struct call *call, struct indexed_service_nodes *r)
 {
-	KEEP(
-	    r->service_nodes, hide_sees_both(call, it->node, it->service_name));
+	HIDE(r->meta, r->service_nodes,
+	    hide_sees_both(call, it->node, it->service_name));
 }
 
 /* Consul compares the rules with the id of a service here, by mistake. */
@@ -54,10 +63,11 @@ node_services(const struct call *call, struct indexed_node_services *r)
 {
 	struct node_services *of = r->node_services;
 
-	if (of == NULL || !sees(call, RESOURCE_NODE, of->node->node))
+	if (of == NULL || !sees(call, RESOURCE_NODE, of->node->node)) {
+		r->meta.is_filtered = of != NULL;
 		r->node_services = NULL;
-	else
-		KEEP(of->services,
+	} else
+		HIDE(r->meta, of->services,
 		    sees(call, RESOURCE_SERVICE, it->value.service));
 }
 
@@ -66,35 +76,38 @@ node_service_list(const struct call *call, struct indexed_node_service_list *r)
 {
 	struct node_service_list *of = &r->node_services;
 
-	if (of->node == NULL || !sees(call, RESOURCE_NODE, of->node->node))
+	if (of->node == NULL || !sees(call, RESOURCE_NODE, of->node->node)) {
+		r->meta.is_filtered = of->node != NULL;
 		*of = (struct node_service_list){ 0 };
-	else
-		KEEP(of->services, sees(call, RESOURCE_SERVICE, it->service));
+	} else
+		HIDE(r->meta, of->services,
+		    sees(call, RESOURCE_SERVICE, it->service));
 }
 
 static void
 checks(const struct call *call, struct indexed_health_checks *r)
 {
-	KEEP(
-	    r->health_checks, hide_sees_both(call, it->node, it->service_name));
+	HIDE(r->meta, r->health_checks,
+	    hide_sees_both(call, it->node, it->service_name));
 }
 
 static void
 instances(const struct call *call, struct indexed_check_service_nodes *r)
 {
-	KEEP(r->nodes,
+	HIDE(r->meta, r->nodes,
 	    hide_sees_both(call, it->node->node, it->service->service));
 }
 
 static void
 node_dump(const struct call *call, struct indexed_node_dump *r)
 {
-	KEEP(r->dump, sees(call, RESOURCE_NODE, it->node));
+	HIDE(r->meta, r->dump, sees(call, RESOURCE_NODE, it->node));
 	for (size_t at = 0; at < r->dump.count; at++) {
 		struct node_info *of = &r->dump.items[at];
 
-		KEEP(of->services, sees(call, RESOURCE_SERVICE, it->service));
-		KEEP(of->checks,
+		HIDE(r->meta, of->services,
+		    sees(call, RESOURCE_SERVICE, it->service));
+		HIDE(r->meta, of->checks,
 		    hide_sees_both(call, of->node, it->service_name));
 	}
 }
@@ -102,7 +115,7 @@ node_dump(const struct call *call, struct indexed_node_dump *r)
 static void
 coordinates(const struct call *call, struct indexed_coordinates *r)
 {
-	KEEP(r->coordinates, sees(call, RESOURCE_NODE, it->node));
+	HIDE(r->meta, r->coordinates, sees(call, RESOURCE_NODE, it->node));
 }
 
 /* --- Gateways. --- */
@@ -110,13 +123,14 @@ coordinates(const struct call *call, struct indexed_coordinates *r)
 static void
 service_list(const struct call *call, struct indexed_service_list *r)
 {
-	KEEP(r->services, sees(call, RESOURCE_SERVICE, it->name));
+	HIDE(r->meta, r->services, sees(call, RESOURCE_SERVICE, it->name));
 }
 
 static void
 links(const struct call *call, struct indexed_gateway_services *r)
 {
-	KEEP(r->services, sees(call, RESOURCE_SERVICE, it->service.name));
+	HIDE(r->meta, r->services,
+	    sees(call, RESOURCE_SERVICE, it->service.name));
 	if (r->services.count == 0)
 		r->services.items = TYPE_EMPTY;
 }
@@ -132,8 +146,9 @@ sees_instance(const struct call *call, const struct check_service_node *of)
 static void
 linked_instances(const struct call *call, struct indexed_service_dump *r)
 {
-	KEEP(r->dump, sees(call, RESOURCE_SERVICE, it->link.service.name));
-	KEEP(r->dump,
+	HIDE(r->meta, r->dump,
+	    sees(call, RESOURCE_SERVICE, it->link.service.name));
+	HIDE(r->meta, r->dump,
 	    it->instance.node == NULL || sees_instance(call, &it->instance));
 }
 
@@ -141,7 +156,8 @@ static void
 mesh_gateways(const struct call *call, struct indexed_mesh_gateways *r)
 {
 	for (size_t at = 0; at < r->datacenters.count; at++)
-		KEEP(r->datacenters.items[at].value, sees_instance(call, it));
+		HIDE(r->meta, r->datacenters.items[at].value,
+		    sees_instance(call, it));
 	KEEP(r->datacenters, it->value.count > 0);
 }
 
@@ -150,7 +166,7 @@ mesh_gateways(const struct call *call, struct indexed_mesh_gateways *r)
 static void
 entries(const struct call *call, struct indexed_dir_entries *r)
 {
-	KEEP(r->entries, sees(call, RESOURCE_KEY, it->key));
+	HIDE(r->meta, r->entries, sees(call, RESOURCE_KEY, it->key));
 	if (r->entries.count == 0)
 		r->entries.items = NULL;
 }
@@ -158,7 +174,7 @@ entries(const struct call *call, struct indexed_dir_entries *r)
 static void
 sessions(const struct call *call, struct indexed_sessions *r)
 {
-	KEEP(r->sessions, sees(call, RESOURCE_SESSION, it->node));
+	HIDE(r->meta, r->sessions, sees(call, RESOURCE_SESSION, it->node));
 }
 
 static bool
@@ -178,7 +194,7 @@ sees_result(const struct call *call, const struct txn_result *r)
 static void
 results(const struct call *call, struct txn_read_response *r)
 {
-	KEEP(r->results, sees_result(call, it));
+	HIDE(r->meta, r->results, sees_result(call, it));
 }
 
 /* Only the reply of a transaction has rows. */
@@ -212,7 +228,7 @@ hide_sees_intention(const struct call *call, const struct intention *it)
 static void
 intentions(const struct call *call, struct indexed_intentions *r)
 {
-	KEEP(r->intentions, hide_sees_intention(call, it));
+	HIDE(r->meta, r->intentions, hide_sees_intention(call, it));
 }
 
 /* --- Prepared queries. --- */
@@ -251,7 +267,7 @@ hide_sees_query(const struct call *call, struct prepared_query *query)
 static void
 queries(const struct call *call, struct indexed_prepared_queries *r)
 {
-	KEEP(r->queries, hide_sees_query(call, it));
+	HIDE(r->meta, r->queries, hide_sees_query(call, it));
 }
 
 static void
@@ -263,7 +279,7 @@ explained(const struct call *call, struct prepared_query_explain_response *r)
 static void
 executed(const struct call *call, struct prepared_query_execute_response *r)
 {
-	KEEP(r->nodes,
+	HIDE(r->meta, r->nodes,
 	    hide_sees_both(call, it->node->node, it->service->service));
 }
 
@@ -299,10 +315,13 @@ hide_rows(const struct call *call, void *reply)
 	assert(judge_is_authorized(call));
 	if (call->trial == NULL)
 		return;
-#define X(name, filter)                             \
-	if (type == &name##_type) {                 \
-		filter(call, (struct name *)reply); \
-		return;                             \
+#define X(name, filter)                                    \
+	if (type == &name##_type) {                        \
+		struct name *r = reply;                    \
+                                                           \
+		filter(call, r);                           \
+		r->meta.is_filtered &= hide_is_told(call); \
+		return;                                    \
 	}
 	FILTERS(X)
 #undef X

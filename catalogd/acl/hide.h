@@ -15,6 +15,9 @@
 
 /* The lists of the reply are changed in place, so no row may lend them. */
 void hide_rows(const struct call *, void *reply);
+/* Returns whether a reply may say that rows were hidden (is_filtered). The
+ * anonymous token is not told. */
+bool hide_is_told(const struct call *);
 /* Returns true if the caller may read the whole scope of the request. */
 bool hide_sees_scope(const struct call *, const void *request);
 /* The same if the unfiltered reply also has nothing else. That earns a pass
@@ -50,6 +53,15 @@ bool hide_covers_query(const struct prepared_query *);
 				(list).items[kept++] = *it;             \
 		}                                                       \
 		(list).count = kept;                                    \
+	} while (0)
+
+/* The same, and set is_filtered in `told` if an item is removed. */
+#define HIDE(told, list, condition)                          \
+	do {                                                 \
+		size_t before = (list).count;                \
+                                                             \
+		KEEP(list, condition);                       \
+		(told).is_filtered |= (list).count < before; \
 	} while (0)
 
 #endif

@@ -154,7 +154,9 @@ services_judge(struct call *call, const struct agent_services_request *q,
 		   !judge_needs(call, RESOURCE_SERVICE, name, ACCESS_READ)) {
 		return (false);
 	}
-	KEEP(reply->services, may_read(call, RESOURCE_SERVICE, it->service));
+	HIDE(*reply, reply->services,
+	    may_read(call, RESOURCE_SERVICE, it->service));
+	reply->is_filtered &= hide_is_told(call);
 	if (name.size == 0 || reply->services.count == 0)
 		reply->checks.count = 0;
 	return (true);
@@ -178,13 +180,18 @@ routed_judge(
 		return (needs_judge(call, request, reply, node));
 	if (call->method == METHOD_Agent_ServicesAfter)
 		return (services_judge(call, request, reply));
-	if (call->method == METHOD_Agent_Checks)
-		KEEP(checks->checks, may_read_check(call, it));
-	else if (call->method == METHOD_Serf_Events)
-		KEEP(events->events, may_read(call, RESOURCE_EVENT, it->name));
-	else if (call->method == METHOD_Serf_Members)
-		KEEP(members->members, may_read(call, RESOURCE_NODE, it->name));
-	else if (call->method == METHOD_Serf_Self)
+	if (call->method == METHOD_Agent_Checks) {
+		HIDE(*checks, checks->checks, may_read_check(call, it));
+		checks->is_filtered &= hide_is_told(call);
+	} else if (call->method == METHOD_Serf_Events) {
+		HIDE(*events, events->events,
+		    may_read(call, RESOURCE_EVENT, it->name));
+		events->is_filtered &= hide_is_told(call);
+	} else if (call->method == METHOD_Serf_Members) {
+		HIDE(*members, members->members,
+		    may_read(call, RESOURCE_NODE, it->name));
+		members->is_filtered &= hide_is_told(call);
+	} else if (call->method == METHOD_Serf_Self)
 		KEEP(members->members, slice_equal(it->name, node));
 	else if (call->method == METHOD_Serf_Coordinates)
 		KEEP(coordinates->value, slice_equal(it->node, node));

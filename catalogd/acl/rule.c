@@ -247,7 +247,8 @@ key_operation(struct catalogd *c, struct call *call, const struct txn_kv_op *op)
 {
 	struct slice key = op->dir_ent.key;
 
-	if (slice_is(op->verb, "get") || slice_is(op->verb, "get-tree")) {
+	if (slice_is(op->verb, "get") || slice_is(op->verb, "get-tree") ||
+	    slice_is(op->verb, "get-or-empty")) {
 		usage_note_rows(c, call, key);
 		return (true);
 	}

@@ -104,8 +104,10 @@ view_prefix(struct view *v, struct slice prefix)
 	struct row *row;
 
 	STATE_EACH(v->state, ORDER_ENTRIES, prefix, row) {
-		if (!hide_sees_entry(v->call, ENTRY_OF(row)))
+		if (!hide_sees_entry(v->call, ENTRY_OF(row))) {
+			v->has_hidden = true;
 			continue;
+		}
 		r->entries.items = view_grow(v, r->entries.items,
 		    r->entries.count, &room, sizeof(*r->entries.items));
 		r->entries.items[r->entries.count++] = *ENTRY_OF(row);

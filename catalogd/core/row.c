@@ -324,6 +324,21 @@ pack_query_name(struct packer *p, struct slice name)
 }
 
 static void
+pack_failover(struct packer *p, struct query_datacenter_options *o)
+{
+	pack_texts(p, &o->datacenters);
+	o->targets.items = pack_items(
+	    p, o->targets.items, o->targets.count, sizeof(*o->targets.items));
+	for (size_t i = 0; i < o->targets.count; i++) {
+		struct query_failover_target target = o->targets.items[i];
+
+		pack_slice(p, &target.datacenter);
+		if (p->base != NULL)
+			o->targets.items[i] = target;
+	}
+}
+
+static void
 pack_query(struct packer *p, void *row)
 {
 	struct prepared_query *q = &((struct query_row *)row)->query;
@@ -339,7 +354,7 @@ pack_query(struct packer *p, void *row)
 	pack_slice(p, &q->template.type);
 	pack_slice(p, &q->template.regexp);
 	pack_slice(p, &q->service.service);
-	pack_texts(p, &q->service.failover.datacenters);
+	pack_failover(p, &q->service.failover);
 	pack_texts(p, &q->service.ignore_check_ids);
 	pack_slice(p, &q->service.near);
 	pack_texts(p, &q->service.tags);

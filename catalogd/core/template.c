@@ -70,6 +70,21 @@ blanks_add_pairs(struct template *t, struct pair_list *list, const char *path)
 	list->items = copy;
 }
 
+static void
+blanks_add_targets(struct template *t, struct query_datacenter_options *o)
+{
+	struct query_failover_target *copy =
+	    arena_array(t->arena, o->targets.count + 1, sizeof(*copy));
+
+	for (size_t i = 0; i < o->targets.count; i++) {
+		copy[i] = o->targets.items[i];
+		blank_add(t, &copy[i].datacenter,
+		    arena_printf(
+			t->arena, ".Failover.Targets[%zu].Datacenter", i));
+	}
+	o->targets.items = copy;
+}
+
 /* Copies the lists of `service`, since rendering changes their texts. */
 static void
 blanks_of(struct template *t, struct service_query *service)
@@ -77,6 +92,7 @@ blanks_of(struct template *t, struct service_query *service)
 	blank_add(t, &service->service, SLICE(".Service"));
 	blanks_add_texts(
 	    t, &service->failover.datacenters, ".Failover.Datacenters");
+	blanks_add_targets(t, &service->failover);
 	blanks_add_texts(t, &service->ignore_check_ids, ".IgnoreCheckIDs");
 	blank_add(t, &service->near, SLICE(".Near"));
 	blanks_add_texts(t, &service->tags, ".Tags");

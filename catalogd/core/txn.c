@@ -180,6 +180,16 @@ on_kv_get(struct txn *t, struct dir_entry *entry)
 }
 
 static enum err
+on_kv_get_or_empty(struct txn *t, struct dir_entry *entry)
+{
+	const struct dir_entry empty = { .key = entry->key };
+	struct row *row = kv_find(t->state, entry->key);
+
+	result_kv(t, row != NULL ? KV_OF(row) : &empty, true);
+	return (ERR_OK);
+}
+
+static enum err
 on_kv_get_tree(struct txn *t, struct dir_entry *entry)
 {
 	struct row *row;
@@ -269,6 +279,7 @@ kv_run(struct txn *t, const struct txn_kv_op *op)
 		{ "lock", on_kv_lock },
 		{ "unlock", on_kv_unlock },
 		{ "get", on_kv_get },
+		{ "get-or-empty", on_kv_get_or_empty },
 		{ "get-tree", on_kv_get_tree },
 		{ "check-session", on_kv_check_session },
 		{ "check-index", on_kv_check_index },

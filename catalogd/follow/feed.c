@@ -231,6 +231,8 @@ view_get(struct subscription *s, bool is_open)
 
 	buf_reset(name);
 	buf_put(name, &rights, sizeof(rights));
+	/* Another token may have the rights of the anonymous one. */
+	buf_put_u8(name, !is_open && hide_is_told(s->call));
 	followed_put_name(c, s->call->method, s->request, SLICE(""), name);
 	v = (void *)tree_find(&c->feed.views, buf_slice(name));
 	if (v != NULL || c->feed.bytes > FEED_BYTES_MAX) {

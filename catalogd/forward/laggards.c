@@ -142,6 +142,37 @@ newer_of_acl(struct call *call, const void *request)
 	return (SLICE(""));
 }
 
+static bool
+has_get_or_empty(const struct txn_op *ops, size_t count)
+{
+	for (size_t i = 0; i < count; i++)
+		if (ops[i].kv != NULL &&
+		    slice_is(ops[i].kv->verb, "get-or-empty"))
+			return (true);
+	return (false);
+}
+
+/* Returns the name of a method, verb or filter that earlier servers lack. */
+static struct slice
+newer_of_reads(enum method method, const void *request)
+{
+	const struct dc_specific_request *list = request;
+	const struct txn_read_request *read = request;
+	const struct txn_request *write = request;
+
+	if (method == METHOD_Operator_Usage)
+		return (SLICE("operator/usage"));
+	if (method == METHOD_Catalog_ListServices &&
+	    list->options.filter.size > 0)
+		return (SLICE("a filter of catalog/services"));
+	if ((method == METHOD_Txn_Read &&
+		has_get_or_empty(read->ops.items, read->ops.count)) ||
+	    (method == METHOD_Txn_Apply &&
+		has_get_or_empty(write->ops.items, write->ops.count)))
+		return (SLICE("get-or-empty"));
+	return (SLICE(""));
+}
+
 /* Returns the name of a newer thing in a request, or an empty text. */
 static struct slice
 newer_of(struct call *call, const void *request)
@@ -150,6 +181,8 @@ newer_of(struct call *call, const void *request)
 
 	if (name.size == 0)
 		name = newer_of_acl(call, request);
+	if (name.size == 0)
+		name = newer_of_reads(call->method, request);
 	if (name.size > 0)
 		return (name);
 	return (type_find_newer(method_rows[call->method].request, request));

@@ -43,6 +43,14 @@ indexed_node_service_list_rows(void *reply)
 		    : (void *)&r->node_services.services);
 }
 
+/* view_services() applies the filter, before it sums instances up. */
+static struct any_list *
+indexed_services_rows(void *reply)
+{
+	(void)reply;
+	return (NULL);
+}
+
 struct filtered_row {
 	rows_fn *rows;
 	const struct type *type; /* type of a row */
@@ -52,6 +60,7 @@ struct filtered_row {
 /* clang-format off */
 #define FILTERED(X)                                                            \
 	X(Catalog, ListNodes,       indexed_nodes,               node,               LIST) \
+	X(Catalog, ListServices,    indexed_services,            service_node,       LIST) \
 	X(Catalog, ServiceNodes,    indexed_service_nodes,       service_node,       LIST) \
 	X(Catalog, NodeServices,    indexed_node_services,       node_service,       MAP)  \
 	X(Catalog, NodeServiceList, indexed_node_service_list,   node_service,       LIST) \

@@ -104,20 +104,35 @@ on_sorted(void *arg, struct slice_list all)
 	try_next(f);
 }
 
+/* Turn Targets into Datacenters, which servers of all releases know. */
+static void
+targets_convert(struct query_datacenter_options *o, struct arena *arena)
+{
+	if (o->targets.count == 0)
+		return;
+	o->datacenters.count = o->targets.count;
+	o->datacenters.items =
+	    arena_array(arena, o->targets.count, sizeof(struct slice));
+	for (size_t i = 0; i < o->targets.count; i++)
+		o->datacenters.items[i] = o->targets.items[i].datacenter;
+	o->targets.count = 0;
+}
+
 void
 query_failover(struct catalogd *c, struct call *call,
     const struct prepared_query_execute_request *request,
     const struct prepared_query *query,
     const struct prepared_query_execute_response *reply)
 {
-	const struct query_datacenter_options *o = &query->service.failover;
 	struct failover *f = arena_alloc(&call->arena, sizeof(*f));
+	struct query_datacenter_options *o = &f->query.service.failover;
 
 	*f = (struct failover){ .owner = c, .call = call, .request = request };
 	/* The state may change before the answers arrive. */
 	type_copy(&prepared_query_type, query, &call->arena, &f->query);
 	type_copy(&prepared_query_execute_response_type, reply, &call->arena,
 	    &f->reply);
+	targets_convert(o, &call->arena);
 	if (o->nearest_n <= 0 && o->datacenters.count == 0)
 		finish(f);
 	else

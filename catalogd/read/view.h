@@ -31,6 +31,7 @@ struct view {
 	const struct filter *filter; /* lent, or NULL; for views that sum up */
 	void *reply;		     /* of the type of the method, zeroed */
 	uint64_t index;
+	bool has_hidden;     /* it has left out rows for lack of rights */
 	const char *refusal; /* an error; then ignore the rest */
 	struct buf why;	     /* buffer for `refusal` */
 	struct thing things[WATCH_THINGS_MAX];
@@ -115,6 +116,7 @@ view_fn view_kv_history;
 view_fn view_nodes;
 view_fn view_services;
 view_fn view_service_list;
+view_fn view_usage;
 view_fn view_service_nodes;
 view_fn view_node_services;
 view_fn view_node_service_list;

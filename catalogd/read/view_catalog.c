@@ -2,6 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/acl/hide.h"
 #include "catalogd/connect/mesh.h"
 #include "catalogd/core/index.h"
 #include "catalogd/core/node.h"
@@ -101,6 +102,25 @@ names_reply(struct view *v, struct service_names *names)
 	reply->services.count = names->count;
 }
 
+/* A filter must not tell anything about a node that the caller cannot read. */
+static bool
+instance_matches(struct view *v, const struct service_row *service)
+{
+	struct service_node instance = { 0 };
+	struct row *node;
+
+	if (v->filter == NULL)
+		return (true);
+	if (!hide_sees_both(v->call, service->node, service->name)) {
+		v->has_hidden = true;
+		return (false);
+	}
+	if ((node = node_find(v->state, v->arena, service->node)) == NULL)
+		return (false);
+	service_to_service_node(service, NODE_OF(node), v->arena, &instance);
+	return (filter_holds(v->filter, &instance));
+}
+
 void
 view_services(struct view *v, const void *request)
 {
@@ -110,11 +130,12 @@ view_services(struct view *v, const void *request)
 
 	STATE_EACH(v->state, ORDER_SERVICES_BY_NAME, SLICE(""), row)
 		if (node_matches(
-			v, SERVICE_OF(row)->node, &q->node_meta_filters))
+			v, SERVICE_OF(row)->node, &q->node_meta_filters) &&
+		    instance_matches(v, SERVICE_OF(row)))
 			name_add(v, &names, SERVICE_OF(row));
 	names_reply(v, &names);
 	view_depends(v, GEN_SERVICES_TABLE, SLICE(""));
-	if (q->node_meta_filters.count > 0) {
+	if (q->node_meta_filters.count > 0 || v->filter != NULL) {
 		v->index = index_of_catalog(v->state, false);
 		view_depends(v, GEN_NODES_TABLE, SLICE(""));
 	} else {
@@ -139,6 +160,61 @@ view_service_list(struct view *v, const void *request)
 	reply->services.count = names.count;
 	v->index = index_of(v->state, INDEX_SERVICES);
 	view_depends(v, GEN_SERVICES_TABLE, SLICE(""));
+}
+
+/* --- Counts for the operator. --- */
+
+/* Count an instance under its kind. Those outside of the mesh, and those that
+ * are part of it by themselves, are billable. */
+static void
+usage_add(
+    struct view *v, struct service_usage *u, const struct service_row *row)
+{
+	struct node_service service = { 0 };
+	struct slice kind = row->kind;
+
+	u->instances++;
+	u->billable += kind.size == 0 && !slice_is(row->name, "consul");
+	if (kind.size == 0 && row->connect.size > 0) {
+		service_to_node_service(row, v->arena, &service);
+		if (service.connect.native)
+			kind = SLICE("connect-native");
+	}
+	for (size_t i = 0; i < u->in_mesh.count; i++)
+		u->in_mesh.items[i].value +=
+		    slice_equal(u->in_mesh.items[i].key, kind);
+}
+
+void
+view_usage(struct view *v, const void *request)
+{
+	static const char *const kinds[] = { "connect-native", "connect-proxy",
+		"ingress-gateway", "mesh-gateway", "terminating-gateway" };
+	struct indexed_usage *reply = v->reply;
+	struct service_names names = { 0 };
+	struct service_usage *u;
+	struct row *row;
+
+	(void)request;
+	reply->datacenters.items =
+	    arena_alloc(v->arena, sizeof(*reply->datacenters.items));
+	reply->datacenters.count = 1;
+	reply->datacenters.items->key = v->datacenter;
+	u = &reply->datacenters.items->value;
+	u->in_mesh.count = sizeof(kinds) / sizeof(*kinds);
+	u->in_mesh.items =
+	    arena_array(v->arena, u->in_mesh.count, sizeof(*u->in_mesh.items));
+	for (size_t i = 0; i < u->in_mesh.count; i++)
+		u->in_mesh.items[i].key = slice_of_text(kinds[i]);
+	STATE_EACH(v->state, ORDER_SERVICES_BY_NAME, SLICE(""), row) {
+		name_find(v, &names, SERVICE_OF(row)->name);
+		usage_add(v, u, SERVICE_OF(row));
+	}
+	u->services = (int64_t)names.count;
+	u->nodes = (int64_t)state_count(v->state, TABLE_NODES);
+	v->index = index_of_catalog(v->state, false);
+	view_depends(v, GEN_SERVICES_TABLE, SLICE(""));
+	view_depends(v, GEN_NODES_TABLE, SLICE(""));
 }
 
 /* --- Instances of one service. --- */

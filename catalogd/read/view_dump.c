@@ -153,8 +153,10 @@ instance_use(struct dump *d)
 	if (!judge_allows(
 		v->call, RESOURCE_NODE, d->instance.node->node, ACCESS_READ) ||
 	    !judge_allows(v->call, RESOURCE_SERVICE,
-		d->instance.service->service, ACCESS_READ))
+		d->instance.service->service, ACCESS_READ)) {
+		v->has_hidden = true;
 		return;
+	}
 	if (!d->request->summarize) {
 		reply->nodes.items = view_grow(v, reply->nodes.items,
 		    reply->nodes.count, &d->reply_room, sizeof(d->instance));

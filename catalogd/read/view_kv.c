@@ -130,8 +130,10 @@ view_kv_keys(struct view *v, const void *request)
 		if (entry->indexes.modify_index > last)
 			last = entry->indexes.modify_index;
 		if (!judge_allows(
-			v->call, RESOURCE_KEY, entry->key, ACCESS_READ))
+			v->call, RESOURCE_KEY, entry->key, ACCESS_READ)) {
+			v->has_hidden = true;
 			continue;
+		}
 		if (is_repeated(&reply->keys, key,
 			key.size < entry->key.size ||
 			    (q->seperator.size > 0 &&

@@ -56,6 +56,7 @@ viewing_read(struct scan *scan, struct state *state, struct arena *arena)
 	buf_deinit(&v->why);
 	meta = (void *)((char *)v->reply + r->row->meta);
 	*meta = scan->meta;
+	meta->is_filtered = v->has_hidden && hide_is_told(scan->call);
 	/* With an index of 0 clients would not block, but spin; see
 	 * blockingQuery in Consul. */
 	meta->index = v->index > 0 ? v->index : 1;

@@ -25,6 +25,7 @@ struct survey {
 	ev_signal wanted;
 	ev_timer leaderless;
 	struct buf logged; /* the last cause of "no leader" */
+	size_t counts[3];  /* see state_measure() */
 	bool is_measured;
 	bool has_leader;
 	bool is_leader;
@@ -282,6 +283,28 @@ on_agent_metrics(struct daemon *d, struct call *call, const void *request)
 	scrape_ask(s);
 }
 
+static void
+state_measure(struct catalogd *c)
+{
+	static const struct {
+		enum table table;
+		enum metric_id metric;
+	} counted[] = { { TABLE_NODES, METRIC_state_nodes },
+		{ TABLE_SERVICES, METRIC_state_instances },
+		{ TABLE_KV, METRIC_state_keys } };
+	struct slice datacenter = slice_of_text(c->daemon->config->datacenter);
+
+	for (size_t i = 0; i < sizeof(counted) / sizeof(*counted); i++) {
+		size_t count = state_count(c->state, counted[i].table);
+
+		if (c->survey->is_measured && c->survey->counts[i] == count)
+			continue;
+		c->survey->counts[i] = count;
+		metrics_add_labelled(
+		    counted[i].metric, &datacenter, (double)count);
+	}
+}
+
 void
 survey_turn(struct catalogd *c)
 {
@@ -290,6 +313,8 @@ survey_turn(struct catalogd *c)
 	bool has_leader =
 	    c->raft.is_known && c->raft.state.leader_address.size > 0;
 
+	if (c->daemon->config->is_server)
+		state_measure(c);
 	if (v->is_measured && v->has_leader == has_leader &&
 	    v->is_leader == is_leader)
 		return;
@@ -300,6 +325,7 @@ survey_turn(struct catalogd *c)
 	if (!c->daemon->config->is_server)
 		return;
 	metrics_add(METRIC_has_leader, has_leader);
+	metrics_add(METRIC_server_is_leader, is_leader);
 	buf_reset(&v->logged);
 	if (has_leader)
 		ev_timer_stop(c->daemon->loop, &v->leaderless);

@@ -74,6 +74,11 @@ query_is_valid(struct call *call, const struct prepared_query *q)
 		call_fail(call,
 		    INVALID_QUERY "Bad NearestN '%jd', must be >= 0",
 		    (intmax_t)q->service.failover.nearest_n);
+	else if (q->service.failover.targets.count > 0 &&
+		 (q->service.failover.nearest_n > 0 ||
+		     q->service.failover.datacenters.count > 0))
+		call_fail(call, INVALID_QUERY
+		    "Targets cannot be combined with NearestN or Datacenters");
 	else
 		return (meta_is_valid(call, &q->service.node_meta) &&
 			ttl_is_valid(call, q->dns.ttl));

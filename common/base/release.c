@@ -6,3 +6,9 @@ release_text(void)
 {
 	return (PROCONSUL_RELEASE);
 }
+
+const char *
+release_date(void)
+{
+	return (PROCONSUL_RELEASED);
+}

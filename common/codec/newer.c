@@ -95,6 +95,18 @@ newer_accept(const struct newer *row, const struct json *value, struct buf *why)
 	return (false);
 }
 
+bool
+newer_accept_text(const struct newer *row, struct slice text, struct buf *why)
+{
+	const struct json value = {
+		.kind = row->harmless != NULL ? JSON_STRING : JSON_BOOL,
+		.boolean = true,
+		.text = text,
+	};
+
+	return (newer_accept(row, &value, why));
+}
+
 const struct newer *
 newer_next_ignored(void)
 {

@@ -57,6 +57,9 @@ bool newer_is_asked(const struct newer *, const struct json *value);
  * appending why. */
 bool newer_accept(
     const struct newer *, const struct json *value, struct buf *why);
+/* The same for a parameter, header or flag. Without a harmless text it is a
+ * switch, which asks by being there. */
+bool newer_accept_text(const struct newer *, struct slice, struct buf *why);
 /* Returns each inert row that was asked for, once, for the log; else NULL. */
 const struct newer *newer_next_ignored(void);
 

@@ -32,8 +32,9 @@
 	X(token_life,       "the longest life of a token", "24 hours", "no limit") \
 	X(log_name,         "the current log_file", "has a time in its name", "has the given name") \
 	X(columns,          "members, operator raft list-peers and version", "as they were", "have more columns and lines") \
+	X(keys_recurse,     "kv get -keys -recurse", "stops at the separator", "lists all keys") \
 	X(http_metrics,     "the metrics http.METHOD.path", "present", "absent; api.http has labels") \
-	X(key_validation,   "writing a key with path escapes, or blanks at an end", "taken", "refused, unless disable_kv_key_validation is set")
+	X(key_validation,   "writing a key with \"..\" as a part, or blanks at an end", "taken", "refused, unless disable_kv_key_validation is set")
 /* clang-format on */
 
 enum today {

@@ -105,6 +105,7 @@
 	X(Operator, AutopilotGetConfiguration, catalogd, dc_specific_request,        autopilot_config,            READ,   OPERATOR_READ, FROM(httpd) | PEER) \
 	X(Operator, AutopilotSetConfiguration, catalogd, autopilot_set_config_request, boolean,                     WRITE,  OPERATOR_WRITE, FROM(httpd) | PEER) \
 	X(Operator, ServerHealth,   catalogd, dc_specific_request,        leader_report,               READ,   OPERATOR_READ, FROM(httpd) | PEER) \
+	X(Operator, Usage,          catalogd, dc_specific_request,        indexed_usage,               READ,   OPERATOR_READ, FROM(httpd) | PEER) \
 	X(Internal, KeyringOperation, catalogd, keyring_request,            keyring_responses,           LOCAL,  KEYRING,       FROM(httpd) | PEER) \
 	X(ConnectCA, Roots,            catalogd, dc_specific_request,    indexed_ca_roots,            READ,   ANYONE,        FROM(httpd) | PEER) \
 	X(ConnectCA, ConfigurationGet, catalogd, dc_specific_request,    ca_configuration,            READ,   OPERATOR_WRITE, FROM(httpd) | PEER) \

@@ -40,6 +40,10 @@ enum metric_kind {
 	/* the cluster, as this agent sees it */                               \
 	X(has_leader,         LEVEL,   "proconsul.has_leader",   "")           \
 	X(is_leader,          LEVEL,   "proconsul.is_leader",    "")           \
+	X(server_is_leader,   LEVEL,   "server.isLeader",        "")           \
+	X(state_nodes,        LEVEL,   "state.nodes",            "datacenter") \
+	X(state_instances,    LEVEL,   "state.service_instances", "datacenter") \
+	X(state_keys,         LEVEL,   "state.kv_entries",       "datacenter") \
 	X(peer_errors,        COUNTER, "proconsul.raft.peer_errors", "peer")   \
 	/* views */                                                            \
 	X(views_kept,         LEVEL,   "proconsul.views.kept",   "")           \
@@ -49,6 +53,7 @@ enum metric_kind {
 	X(views_fed_bytes,    LEVEL,   "proconsul.views.fed_bytes", "")        \
 	X(views_checks,       COUNTER, "proconsul.views.checks", "")           \
 	/* requests */                                                         \
+	X(api_http,           SAMPLE,  "api.http",               "method path")\
 	X(client_rpc,         COUNTER, "client.rpc",             "")           \
 	X(client_failed,      COUNTER, "client.rpc.failed",      "server")     \
 	X(rpc_query,          COUNTER, "rpc.query",              "")           \

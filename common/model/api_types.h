@@ -102,7 +102,8 @@
 	F(STR, _, address, "Address", 0, 0) \
 	F(BOOL, _, is_leader, "Leader", 0, 0) \
 	F(STR, _, protocol_version, "ProtocolVersion", 0, 0) \
-	F(BOOL, _, is_voter, "Voter", 0, 0)
+	F(BOOL, _, is_voter, "Voter", 0, 0) \
+	F(U64, _, last_index, "LastIndex", 0, 0)
 
 #define API_RAFT_CONFIGURATION(F) \
 	F(LIST, api_raft_server, servers, "Servers", 0, 0)

@@ -90,7 +90,8 @@
 #define AGENT_SERVICES(F) \
 	F(LIST, agent_service, services, "Services", 0, 0) \
 	F(LIST, health_check, checks, "Checks", 0, 0) \
-	F(U64, _, generation, "Generation", 0, 0)
+	F(U64, _, generation, "Generation", 0, 0) \
+	FILTERED_BY_ACLS(F)
 
 /* Wait until the generation differs from this one; 0: answer at once. */
 #define AGENT_AFTER(F) \
@@ -108,7 +109,8 @@
 	AGENT_AFTER(F)
 
 #define AGENT_CHECKS(F) \
-	F(LIST, health_check, checks, "Checks", 0, 0)
+	F(LIST, health_check, checks, "Checks", 0, 0) \
+	FILTERED_BY_ACLS(F)
 
 /* Body of /v1/agent/check/register (docs/consul/http.md 7.2). */
 #define CHECK_DEFINITION(F) \
@@ -196,7 +198,8 @@
 	F(U64, _, delegate_cur, "DelegateCur", 0, 0)
 
 #define SERF_MEMBERS(F) \
-	F(LIST, serf_member, members, "Members", 0, 0)
+	F(LIST, serf_member, members, "Members", 0, 0) \
+	FILTERED_BY_ACLS(F)
 
 #define SERF_MEMBERS_REQUEST(F) \
 	F(BOOL, _, is_wan, "WAN", 0, 0) \
@@ -215,6 +218,7 @@
 #define SERF_FORCE_LEAVE_REQUEST(F) \
 	F(STR, _, node, "Node", NAME_BYTES_MAX, 0) /* "node.dc" in the WAN pool */ \
 	F(BOOL, _, is_prune, "Prune", 0, 0) \
+	F(BOOL, _, is_wan, "WAN", 0, WIRE_OMITEMPTY) /* there only */ \
 	AGENT_CALLER(F)
 
 /* Send an event to the LAN pool. The name is Serf's ("consul:event:deploy",
@@ -238,7 +242,8 @@
 
 #define USER_EVENTS(F) \
 	F(LIST, user_event_entry, events, "Events", 0, 0) /* oldest first */ \
-	F(U64, _, generation, "Generation", 0, 0) /* as in AGENT_SERVICES */
+	F(U64, _, generation, "Generation", 0, 0) /* as in AGENT_SERVICES */ \
+	FILTERED_BY_ACLS(F)
 
 #define SERF_EVENTS_REQUEST(F) \
 	F(STR, _, name, "Name", NAME_BYTES_MAX, 0) /* empty: all */ \

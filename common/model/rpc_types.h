@@ -34,11 +34,16 @@
 	F(DURATION, _, stale_if_error, "StaleIfError", 0, 0) \
 	F(STR, _, filter, "Filter", 0, 0)
 
+/* Rows were left out for lack of rights; see catalogd/acl/hide.h. */
+#define FILTERED_BY_ACLS(F) \
+	F(BOOL, _, is_filtered, "ResultsFilteredByACLs", 0, WIRE_OMITEMPTY | JSON_SKIP)
+
 #define QUERY_META(F) \
 	F(U64, _, index, "Index", 0, 0) \
 	F(DURATION, _, last_contact, "LastContact", 0, 0) \
 	F(BOOL, _, known_leader, "KnownLeader", 0, 0) \
-	F(STR, _, consistency_level, "ConsistencyLevel", 0, 0)
+	F(STR, _, consistency_level, "ConsistencyLevel", 0, 0) \
+	FILTERED_BY_ACLS(F)
 
 #define WRITE_REQUEST(F) \
 	F(STR, _, token, "Token", TOKEN_BYTES_MAX, 0)
@@ -356,6 +361,17 @@
 	F(LIST, service_node, service_nodes, "ServiceNodes", 0, 0) \
 	F(INC, query_meta, meta, "", 0, 0)
 
+#define SERVICE_USAGE(F) \
+	F(INT, _, services, "Services", 0, 0) \
+	F(INT, _, instances, "ServiceInstances", 0, 0) \
+	F(MAP_INT, _, in_mesh, "ConnectServiceInstances", 0, 0) \
+	F(INT, _, billable, "BillableServiceInstances", 0, 0) \
+	F(INT, _, nodes, "Nodes", 0, 0)
+
+#define INDEXED_USAGE(F) \
+	F(MAP, service_usage, datacenters, "Usage", 0, 0) \
+	F(INC, query_meta, meta, "", 0, 0)
+
 #define INDEXED_SERVICES(F) \
 	F(MAP_STRS, _, services, "Services", 0, 0) \
 	F(INC, query_meta, meta, "", 0, 0)
@@ -550,9 +566,13 @@
 	F(STR, _, regexp, "Regexp", 0, 0) \
 	F(BOOL, _, remove_empty_tags, "RemoveEmptyTags", 0, 0)
 
+#define QUERY_FAILOVER_TARGET(F) \
+	F(STR, _, datacenter, "Datacenter", NAME_BYTES_MAX, 0)
+
 #define QUERY_DATACENTER_OPTIONS(F) \
 	F(INT, _, nearest_n, "NearestN", 0, 0) \
-	F(STRS, _, datacenters, "Datacenters", 0, 0)
+	F(STRS, _, datacenters, "Datacenters", 0, 0) \
+	F(LIST, query_failover_target, targets, "Targets", 0, WIRE_NEWER | JSON_OMITEMPTY)
 
 #define SERVICE_QUERY(F) \
 	F(STR, _, service, "Service", NAME_BYTES_MAX, 0) \
@@ -633,7 +653,8 @@
 	F(STR, _, address, "Address", NAME_BYTES_MAX, 0) \
 	F(BOOL, _, leader, "Leader", 0, 0) \
 	F(STR, _, protocol_version, "ProtocolVersion", NAME_BYTES_MAX, 0) \
-	F(BOOL, _, voter, "Voter", 0, 0)
+	F(BOOL, _, voter, "Voter", 0, 0) \
+	F(U64, _, last_index, "LastIndex", 0, WIRE_OMITEMPTY)
 
 #define RAFT_SERVER_ENTRY(F) \
 	F(INT, _, suffrage, "Suffrage", 0, 0) \
@@ -943,6 +964,8 @@
 	X(indexed_prepared_queries, INDEXED_PREPARED_QUERIES, "IndexedPreparedQueries") \
 	X(indexed_service_list, INDEXED_SERVICE_LIST, "IndexedServiceList") \
 	X(indexed_service_nodes, INDEXED_SERVICE_NODES, "IndexedServiceNodes") \
+	X(service_usage, SERVICE_USAGE, "ServiceUsage") \
+	X(indexed_usage, INDEXED_USAGE, "Usage") \
 	X(indexed_services, INDEXED_SERVICES, "IndexedServices") \
 	X(indexed_sessions, INDEXED_SESSIONS, "IndexedSessions") \
 	X(install_snapshot_request, INSTALL_SNAPSHOT_REQUEST, "InstallSnapshotRequest") \
@@ -970,6 +993,7 @@
 	X(operator_health_reply, OPERATOR_HEALTH_REPLY, "OperatorHealthReply") \
 	X(query_dns_options, QUERY_DNS_OPTIONS, "QueryDNSOptions") \
 	X(query_template_options, QUERY_TEMPLATE_OPTIONS, "QueryTemplateOptions") \
+	X(query_failover_target, QUERY_FAILOVER_TARGET, "QueryFailoverTarget") \
 	X(query_datacenter_options, QUERY_DATACENTER_OPTIONS, "QueryDatacenterOptions") \
 	X(service_query, SERVICE_QUERY, "ServiceQuery") \
 	X(prepared_query, PREPARED_QUERY, "PreparedQuery") \
@@ -1052,6 +1076,7 @@ RPC_BARE_TYPES(X)
 		struct name value; \
 	};
 X(service_address)
+X(service_usage)
 X(node_service)
 #undef X
 

@@ -11,6 +11,9 @@
 #include "httpd/request.h"
 
 route_fn api_kv;
+/* Returns false if it has answered 400, because today's Consul would not write
+ * this key. */
+MUST_CHECK bool api_kv_check_key(struct request *, struct slice key);
 route_fn api_rollback;
 route_fn api_forget;
 route_fn api_txn;
@@ -50,11 +53,13 @@ route_fn api_ui_services;
 
 route_fn api_federation_state;
 route_fn api_federation_states;
+route_fn api_peering_list;
 route_fn api_mesh_gateways;
 route_fn api_gateway_services;
 route_fn api_gateway_summaries;
 
 route_fn api_agent_self;
+route_fn api_agent_version;
 route_fn api_agent_status;
 route_fn api_agent_host;
 route_fn api_profile;
@@ -134,6 +139,8 @@ route_fn api_operator_raft_peer;
 route_fn api_operator_raft_transfer;
 route_fn api_operator_autopilot_configuration;
 route_fn api_operator_autopilot_health;
+route_fn api_operator_autopilot_state;
+route_fn api_operator_usage;
 route_fn api_ui_servers;
 route_fn api_operator_keyring;
 

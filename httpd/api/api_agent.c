@@ -34,6 +34,7 @@ api_agent_force_leave(struct request *r)
 {
 	struct serf_force_leave_request q = { .node = r->argument,
 		.is_prune = query_has(&r->query, "prune"),
+		.is_wan = query_has(&r->query, "wan"),
 		.token = r->token };
 	struct view view = { .render = render_empty };
 
@@ -96,12 +97,19 @@ render_members(const struct view *view, const void *const *replies,
     struct arena *arena, struct response *out)
 {
 	const struct serf_members *reply = replies[0];
+	struct serf_member *members = reply->members.items;
+	const struct filter *filter;
+	size_t count = 0;
 
-	(void)view;
-	(void)arena;
+	if (!render_filter_read(
+		view, filter_read, &serf_member_type, arena, &filter, out))
+		return;
+	for (size_t i = 0; i < reply->members.count; i++)
+		if (filter_holds(filter, &members[i]))
+			members[count++] = members[i];
 	out->content = CONTENT_JSON;
-	render_list(&serf_member_type, reply->members.items,
-	    reply->members.count, &out->body);
+	out->is_filtered = reply->is_filtered;
+	render_list(&serf_member_type, members, count, &out->body);
 }
 
 void
@@ -113,7 +121,8 @@ api_agent_members(struct request *r)
 	};
 	struct slice segment = query_get(&r->query, "segment");
 	bool is_server = r->httpd->daemon->config->is_server;
-	struct view view = { .render = render_members };
+	struct view view = { .render = render_members,
+		.note = query_get(&r->query, "filter") };
 	bool is_any = segment.size == 0 || slice_is(segment, "_all");
 
 	if (!is_any && q.is_wan)
@@ -287,12 +296,30 @@ put_config(struct buf *out, const struct config *config)
 {
 	buf_put_text(out, "{\"Config\":{");
 	put_named(out, "Datacenter", slice_of_text(config->datacenter));
+	put_named(out, "PrimaryDatacenter",
+	    slice_of_text(config->primary_datacenter));
 	put_named(out, "NodeName", slice_of_text(config->node_name));
 	put_named(out, "NodeID", slice_of_text(config->node_id));
 	put_named(out, "Revision", slice_of_text(release_text()));
 	buf_printf(out, ",\"Server\":%s", config->is_server ? "true" : "false");
 	put_named(out, "Version", slice_of_text(config->version));
+	put_named(out, "BuildDate", slice_of_text(release_date()));
 	buf_put_u8(out, '}');
+}
+
+void
+api_agent_version(struct request *r)
+{
+	struct response out = { .status = 200, .content = CONTENT_JSON };
+
+	buf_put_u8(&out.body, '{');
+	put_named(&out.body, "SHA", slice_of_text(release_text()));
+	put_named(&out.body, "BuildDate", slice_of_text(release_date()));
+	put_named(&out.body, "HumanVersion",
+	    slice_of_text(r->httpd->daemon->config->version));
+	put_named(&out.body, "FIPS", SLICE(""));
+	buf_put_u8(&out.body, '}');
+	request_answer(r, &out);
 }
 
 static int

@@ -9,25 +9,6 @@ static const struct view quiet = { .render = render_empty };
 
 /* --- Lists. --- */
 
-typedef enum err filter_read_fn(struct slice, const struct type *,
-    struct arena *, const struct filter **, struct buf *);
-
-/* Parse the filter in the view's note. Returns false if it is invalid; *out is
- * the error then. */
-static bool
-filter_of(const struct view *view, filter_read_fn *read,
-    const struct type *type, struct arena *arena, const struct filter **filter,
-    struct response *out)
-{
-	struct buf why = { 0 };
-	bool is_read = read(view->note, type, arena, filter, &why) == ERR_OK;
-
-	if (!is_read)
-		response_text_slice(out, 500, buf_slice(&why));
-	buf_deinit(&why);
-	return (is_read);
-}
-
 static int
 service_compare(const void *a, const void *b)
 {
@@ -46,10 +27,11 @@ render_services(const struct view *view, const void *const *replies,
 	const struct filter *filter;
 	const char *separator = "";
 
-	if (!filter_of(
+	if (!render_filter_read(
 		view, filter_read, &agent_service_type, arena, &filter, out))
 		return;
 	out->content = CONTENT_JSON;
+	out->is_filtered = reply->is_filtered;
 	qsort(sorted, reply->services.count, sizeof(*sorted), service_compare);
 	buf_put_u8(&out->body, '{');
 	for (size_t i = 0; i < reply->services.count; i++) {
@@ -98,9 +80,11 @@ render_checks(const struct view *view, const void *const *replies,
 	 * without checks any selector is valid. */
 	if (reply->checks.count > 0)
 		type = &health_check_type;
-	if (!filter_of(view, filter_read_late, type, arena, &filter, out))
+	if (!render_filter_read(
+		view, filter_read_late, type, arena, &filter, out))
 		return;
 	out->content = CONTENT_JSON;
+	out->is_filtered = reply->is_filtered;
 	qsort(sorted, reply->checks.count, sizeof(*sorted), check_compare);
 	buf_put_u8(&out->body, '{');
 	for (size_t i = 0; i < reply->checks.count; i++) {

@@ -126,6 +126,7 @@ render_events(const struct view *view, const void *const *replies,
 	out->content = CONTENT_JSON;
 	out->index = index_of(reply);
 	out->has_index = true;
+	out->is_filtered = reply->is_filtered;
 	out->is_unchanged = out->index == known;
 	render_list(&user_event_entry_type, reply->events.items,
 	    reply->events.count, &out->body);

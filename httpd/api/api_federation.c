@@ -87,3 +87,29 @@ api_mesh_gateways(struct request *r)
 {
 	list_ask(r, METHOD_FederationState_ListMeshGateways, render_gateways);
 }
+
+/* --- Cluster peering, which is not built. --- */
+
+static void
+render_no_peers(const struct view *view, const void *const *replies,
+    struct arena *arena, struct response *out)
+{
+	const struct indexed_prepared_queries *reply = replies[0];
+
+	(void)arena;
+	render_meta(view, &reply->meta, out);
+	out->is_filtered = false;
+	buf_put_text(&out->body, "[]");
+}
+
+/* These lists are always empty. A table that seldom changes lends its index, so
+ * that clients which watch them block. */
+void
+api_peering_list(struct request *r)
+{
+	struct dc_specific_request q = { .datacenter = request_datacenter(r) };
+	struct view view = { .render = render_no_peers };
+
+	if (request_options(r, &q.options))
+		ask_read(r, METHOD_PreparedQuery_List, &q, &q.options, &view);
+}

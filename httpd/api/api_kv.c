@@ -1,8 +1,13 @@
 /* /v1/kv/: docs/consul/http.md 2. The past of keys, /v1/rollback/ and
  * /v1/forget/: docs/history.md. */
+#include <ctype.h>
+#include <string.h>
+
 #include "api.h"
 #include "common/base/limits.h"
+#include "common/config/today.h"
 #include "httpd/ask/ask_read.h"
+#include "httpd/core/uri.h"
 #include "httpd/httpd.h"
 #include "render.h"
 
@@ -122,6 +127,38 @@ kv_get(struct request *r, const struct query_options *options)
 
 /* --- Writing. --- */
 
+/* Returns whether a part of the key is "..", also with escaped characters. */
+static bool
+key_climbs(struct slice key, struct arena *arena)
+{
+	struct slice decoded, whole;
+
+	if (uri_query_decode(key, arena, &decoded))
+		key = decoded;
+	whole = arena_printf(arena, "/%.*s/", SLICE_ARGS(key));
+	return (memmem(whole.data, whole.size, "/../", 4) != NULL);
+}
+
+bool
+api_kv_check_key(struct request *r, struct slice key)
+{
+	const struct config *config = r->httpd->daemon->config;
+	const char *fault;
+
+	if (!today(config, TODAY_key_validation) ||
+	    config->keys.disable_kv_key_validation || key.size == 0)
+		return (true);
+	if (isspace(key.data[0]) || isspace(key.data[key.size - 1]))
+		fault = "begins or ends with a blank";
+	else if (key_climbs(key, r->arena))
+		fault = "has \"..\" as a part";
+	else
+		return (true);
+	request_text(r, 400,
+	    "Invalid key name: it %s; see disable_kv_key_validation", fault);
+	return (false);
+}
+
 static void
 kv_put(struct request *r)
 {
@@ -134,7 +171,8 @@ kv_put(struct request *r)
 
 	entry->key = r->argument;
 	entry->value = r->body;
-	if (!key_is_there(r) || flags_conflict(r, exclusive))
+	if (!key_is_there(r) || !api_kv_check_key(r, entry->key) ||
+	    flags_conflict(r, exclusive))
 		return;
 	if (query_has(&r->query, "flags") &&
 	    !request_number(r, "flags", &entry->flags))

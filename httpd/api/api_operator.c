@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "api.h"
+#include "httpd/ask/ask_read.h"
 #include "httpd/httpd.h"
 #include "render.h"
 
@@ -293,6 +294,97 @@ api_operator_autopilot_health(struct request *r)
 	operator_ask(r, METHOD_Operator_ServerHealth, render_server_health);
 }
 
+/* --- The same, as autopilot's state. --- */
+
+/* clang-format off */
+#define STATE_SERVER(F) \
+	F(STR, _, id, "ID", 0, 0) \
+	F(STR, _, name, "Name", 0, 0) \
+	F(STR, _, address, "Address", 0, 0) \
+	F(STR, _, node_status, "NodeStatus", 0, 0) \
+	F(STR, _, version, "Version", 0, 0) \
+	F(DURATION, _, last_contact, "LastContact", 0, JSON_DURATION_TEXT) \
+	F(U64, _, last_term, "LastTerm", 0, 0) \
+	F(U64, _, last_index, "LastIndex", 0, 0) \
+	F(BOOL, _, healthy, "Healthy", 0, 0) \
+	F(TIME, _, stable_since, "StableSince", 0, 0) \
+	F(BOOL, _, is_read_replica, "ReadReplica", 0, 0) \
+	F(STR, _, status, "Status", 0, 0) \
+	F(MAP_STR, _, meta, "Meta", 0, JSON_EMPTY_LIST) \
+	F(STR, _, node_type, "NodeType", 0, 0)
+/* clang-format on */
+
+struct state_server {
+	STATE_SERVER(TYPE_MEMBER)
+};
+
+/* clang-format off */
+TYPE_DEFINE(state_server, STATE_SERVER, "AutopilotServer")
+/* clang-format on */
+
+static void
+put_state_server(struct buf *out, const struct server_health *server)
+{
+	const char *suffrage = server->voter ? "voter" : "non-voter";
+	struct state_server shown = { .id = server->id,
+		.name = server->name,
+		.address = server->address,
+		.node_status = serf_status(server->serf_status),
+		.version = server->version,
+		.last_contact = server->last_contact,
+		.last_term = server->last_term,
+		.last_index = server->last_index,
+		.healthy = server->healthy,
+		.stable_since = time_round(server->stable_since),
+		.status = slice_of_text(server->leader ? "leader" : suffrage),
+		.node_type = SLICE("voter") };
+
+	json_put_text(out, server->id);
+	buf_put_u8(out, ':');
+	json_from_type(&state_server_type, &shown, out);
+}
+
+static void
+render_state(const struct view *view, const void *const *replies,
+    struct arena *arena, struct response *out)
+{
+	const struct leader_report *reply = replies[0];
+	const struct operator_health_reply *health = &reply->health;
+	struct texts voters = { .value.items = arena_array(arena,
+				    health->servers.count + 1,
+				    sizeof(struct slice)) };
+	struct slice leader = SLICE("");
+	const void *list = &voters;
+
+	buf_printf(&out->body,
+	    "{\"Healthy\":%s,\"FailureTolerance\":%lld,"
+	    "\"OptimisticFailureTolerance\":0,\"Servers\":{",
+	    health->healthy ? "true" : "false",
+	    (long long)health->failure_tolerance);
+	for (size_t i = 0; i < health->servers.count; i++) {
+		const struct server_health *server = &health->servers.items[i];
+
+		if (i > 0)
+			buf_put_u8(&out->body, ',');
+		put_state_server(&out->body, server);
+		if (server->leader)
+			leader = server->id;
+		if (server->voter)
+			voters.value.items[voters.value.count++] = server->id;
+	}
+	buf_put_text(&out->body, "},\"Leader\":");
+	json_put_text(&out->body, leader);
+	buf_put_text(&out->body, ",\"Voters\":");
+	render_texts(view, &list, arena, out);
+	buf_put_u8(&out->body, '}');
+}
+
+void
+api_operator_autopilot_state(struct request *r)
+{
+	operator_ask(r, METHOD_Operator_ServerHealth, render_state);
+}
+
 /* For the web page: bad health is no error, and the leader tells its age. */
 static void
 render_ui_servers(const struct view *view, const void *const *replies,
@@ -314,4 +406,27 @@ void
 api_ui_servers(struct request *r)
 {
 	operator_ask(r, METHOD_Operator_ServerHealth, render_ui_servers);
+}
+
+/* --- Usage. --- */
+
+static void
+render_usage(const struct view *view, const void *const *replies,
+    struct arena *arena, struct response *out)
+{
+	const struct indexed_usage *reply = replies[0];
+
+	(void)arena;
+	render_meta_consistency(view, &reply->meta, out);
+	json_from_type(&indexed_usage_type, reply, &out->body);
+}
+
+void
+api_operator_usage(struct request *r)
+{
+	struct dc_specific_request q = { .datacenter = request_datacenter(r) };
+	struct view view = { .render = render_usage };
+
+	if (request_options(r, &q.options))
+		ask_read(r, METHOD_Operator_Usage, &q, &q.options, &view);
 }

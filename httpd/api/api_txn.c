@@ -69,7 +69,7 @@ is_kv_write(struct slice verb)
 	return (false);
 }
 
-/* Returns NULL if the value is too large; the request has been refused then. */
+/* Returns NULL if it has refused the request, for its key or its value. */
 static struct txn_kv_op *
 kv_convert(struct request *r, const struct api_kv_op *in)
 {
@@ -82,6 +82,10 @@ kv_convert(struct request *r, const struct api_kv_op *in)
 		    (unsigned long long)r->httpd->policy.kv_value_max);
 		return (NULL);
 	}
+	if ((slice_is(in->verb, "set") || slice_is(in->verb, "cas") ||
+		slice_is(in->verb, "lock")) &&
+	    !api_kv_check_key(r, in->key))
+		return (NULL);
 	out->verb = in->verb;
 	out->dir_ent.key = in->key;
 	out->dir_ent.value = in->value;

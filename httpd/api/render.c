@@ -35,6 +35,20 @@ render_meta_consistency(const struct view *view, const struct query_meta *meta,
 							 : "leader";
 }
 
+bool
+render_filter_read(const struct view *view, filter_read_fn *read,
+    const struct type *type, struct arena *arena, const struct filter **filter,
+    struct response *out)
+{
+	struct buf why = { 0 };
+	bool is_read = read(view->note, type, arena, filter, &why) == ERR_OK;
+
+	if (!is_read)
+		response_text_slice(out, 500, buf_slice(&why));
+	buf_deinit(&why);
+	return (is_read);
+}
+
 void
 render_not_found(struct response *out)
 {

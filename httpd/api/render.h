@@ -7,6 +7,7 @@
 #define HTTPD_RENDER_H
 
 #include "common/codec/json.h"
+#include "common/match/filter.h"
 #include "httpd/ask/ask.h"
 
 /* [a,b,c]; "[]" when there are none. */
@@ -18,6 +19,15 @@ void render_meta(
     const struct view *, const struct query_meta *, struct response *);
 void render_meta_consistency(
     const struct view *, const struct query_meta *, struct response *);
+
+typedef enum err filter_read_fn(struct slice, const struct type *,
+    struct arena *, const struct filter **, struct buf *);
+
+/* Parse the filter in the view's note. Returns false if it is invalid; the
+ * response is the error then. */
+bool render_filter_read(const struct view *, filter_read_fn *,
+    const struct type *, struct arena *, const struct filter **,
+    struct response *);
 
 /* Three renderers: 200 without a body; a constant `true`; the reply's value. */
 render_fn render_empty;

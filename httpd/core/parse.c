@@ -303,6 +303,7 @@ static const struct known {
 	KNOWN("Transfer-Encoding", transfer_encoding),
 	KNOWN("If-Modified-Since", if_modified_since),
 	KNOWN("X-Consul-Namespace", consul_namespace),
+	KNOWN("X-Consul-Partition", consul_partition),
 	KNOWN("X-Forwarded-For", forwarded_for),
 	KNOWN("If-None-Match", if_none_match),
 	KNOWN("Origin", origin),

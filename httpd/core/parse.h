@@ -57,6 +57,7 @@ struct head {
 	struct slice last_event_id;
 	struct slice consul_token;
 	struct slice consul_namespace;
+	struct slice consul_partition;
 	struct slice forwarded_for;
 };
 

@@ -4,6 +4,7 @@
 struct force_leave_options {
 	struct client_options client;
 	bool prunes;
+	bool is_wan;
 };
 
 /* clang-format off */
@@ -11,6 +12,9 @@ static const struct flag flags[] = {
 	CLIENT_FLAGS(force_leave_options),
 	{ "prune", FLAG_BOOL, offsetof(struct force_leave_options, prunes), "",
 	    "Drop the member from the list at once.", NULL, false },
+	{ "wan", FLAG_BOOL, offsetof(struct force_leave_options, is_wan), "",
+	    "Look for the member in the WAN pool only, as NODE.DATACENTER.",
+	    NULL, false },
 	FLAGS_END,
 };
 /* clang-format on */
@@ -34,6 +38,8 @@ force_leave_work(struct run *run, const void *options)
 	    "/v1/agent/force-leave/", slice_of_text(run->argv[0]));
 	if (o->prunes)
 		request_param(&request, "prune", "1");
+	if (o->is_wan)
+		request_param(&request, "wan", "1");
 	if (client_ask_ok(run->client, &request, &response, &run->why) !=
 	    ERR_OK)
 		return (run_fail(run, "Error force leaving"));

@@ -10,6 +10,7 @@
 struct kv_import_options {
 	struct client_options client;
 	const char *index;
+	const char *prefix;
 };
 
 /* clang-format off */
@@ -20,18 +21,35 @@ static const struct flag flags[] = {
 	{ "index", FLAG_TEXT, offsetof(struct kv_import_options, index), "uint",
 	    "Take DATA as a prefix, and write its keys as they were at this "
 	    "index.", NULL, false },
+	{ "prefix", FLAG_TEXT, offsetof(struct kv_import_options, prefix),
+	    "string", "Write the keys into this folder.", NULL, false },
 	FLAGS_END,
 };
 /* clang-format on */
 
-static int
-pair_write(struct run *run, const struct api_kv_pair *pair)
+/* Returns the key below the folder, with one slash between them. */
+static struct slice
+key_join(struct run *run, const char *prefix, struct slice key)
 {
-	const char *key = say_text(&run->arena, pair->key);
+	struct slice folder = slice_of_text(kv_key_strip(prefix));
+
+	while (slice_ends_with(folder, SLICE("/")))
+		folder.size--;
+	if (folder.size == 0)
+		return (key);
+	return (arena_printf(&run->arena, "%.*s%s%.*s", SLICE_ARGS(folder),
+	    slice_starts_with(key, SLICE("/")) ? "" : "/", SLICE_ARGS(key)));
+}
+
+static int
+pair_write(struct run *run, const char *prefix, const struct api_kv_pair *pair)
+{
+	struct slice whole = key_join(run, prefix, pair->key);
+	const char *key = say_text(&run->arena, whole);
 	struct request request;
 	bool is_written;
 
-	request_init_key(&request, &run->arena, "PUT", pair->key);
+	request_init_key(&request, &run->arena, "PUT", whole);
 	if (pair->flags != 0)
 		request_param_uint(&request, "flags", pair->flags);
 	request.body = pair->value;
@@ -44,7 +62,7 @@ pair_write(struct run *run, const struct api_kv_pair *pair)
 }
 
 static int
-entry_write(struct run *run, const struct kv_entry *entry)
+entry_write(struct run *run, const char *prefix, const struct kv_entry *entry)
 {
 	struct api_kv_pair pair = { .key = entry->key, .flags = entry->flags };
 	struct buf value = { 0 };
@@ -52,7 +70,7 @@ entry_write(struct run *run, const struct kv_entry *entry)
 
 	if (kv_base64_decode(entry->value, &value, &run->why) == ERR_OK) {
 		pair.value = buf_slice(&value);
-		status = pair_write(run, &pair);
+		status = pair_write(run, prefix, &pair);
 	} else
 		status =
 		    run_fail(run, "Error base 64 decoding value for key %s",
@@ -79,7 +97,7 @@ print_mistake(const char *why)
 }
 
 static int
-entries_write(struct run *run, struct slice text)
+entries_write(struct run *run, const char *prefix, struct slice text)
 {
 	struct kv_entries entries = { 0 };
 	char why[JSON_WHY_MAX];
@@ -104,7 +122,7 @@ entries_write(struct run *run, struct slice text)
 		return (1);
 	}
 	for (i = 0; i < entries.list.count; i++) {
-		if (entry_write(run, &entries.list.items[i]) != 0)
+		if (entry_write(run, prefix, &entries.list.items[i]) != 0)
 			return (1);
 	}
 	return (0);
@@ -123,7 +141,7 @@ past_write(struct run *run, const struct kv_import_options *o)
 		return (say_error("Error! No key had the prefix %s at index %s",
 		    run->argv[0], o->index));
 	for (size_t i = 0; i < pairs.list.count; i++)
-		if (pair_write(run, &pairs.list.items[i]) != 0)
+		if (pair_write(run, o->prefix, &pairs.list.items[i]) != 0)
 			return (1);
 	return (0);
 }
@@ -148,7 +166,7 @@ kv_import_work(struct run *run, const void *options)
 	if (argument_read(run->argv[0], &text, &run->why) != ERR_OK)
 		say_error("Error! %s", buf_text(&run->why));
 	else if (run_connect(run, &o->client))
-		status = entries_write(run, buf_slice(&text));
+		status = entries_write(run, o->prefix, buf_slice(&text));
 	buf_deinit(&text);
 	return (status);
 }
@@ -165,7 +183,7 @@ static const struct command_spec spec = {
 int
 kv_import_run(int argc, char **argv)
 {
-	struct kv_import_options options = { 0 };
+	struct kv_import_options options = { .prefix = "" };
 
 	return (command_main(&spec, argc, argv, &options));
 }

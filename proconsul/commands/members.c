@@ -13,6 +13,7 @@ struct members_options {
 	struct client_options client;
 	bool is_detailed;
 	bool is_wan;
+	const char *filter;
 	const char *segment;
 	const char *status;
 };
@@ -23,6 +24,9 @@ static const struct flag flags[] = {
 	{ "detailed", FLAG_BOOL, offsetof(struct members_options, is_detailed),
 	    "", "Show every tag of each member instead of the usual columns.",
 	    NULL, false },
+	{ "filter", FLAG_TEXT, offsetof(struct members_options, filter),
+	    "string", "Show members that match this filter expression.", NULL,
+	    false },
 	{ "segment", FLAG_TEXT, offsetof(struct members_options, segment),
 	    "string", "Network segment to show (Consul Enterprise).",
 	    "\"_all\"", false },
@@ -116,15 +120,19 @@ static void
 print_standard(struct run *run, const struct members_options *o,
     const struct api_members *members)
 {
+	bool has_partition = command_today(TODAY_columns);
 	const struct api_member *m;
 	struct table t;
 	size_t i;
 
-	table_init(&t, &run->arena, 8);
-	for (i = 0; i < 8; i++)
+	table_init(&t, &run->arena, 8 + has_partition);
+	for (i = 0; i < 7; i++)
 		table_add_text(
 		    &t, (const char *const[]){ "Node", "Address", "Status",
-			    "Type", "Build", "Protocol", "DC", "Segment" }[i]);
+			    "Type", "Build", "Protocol", "DC" }[i]);
+	if (has_partition)
+		table_add_text(&t, "Partition");
+	table_add_text(&t, "Segment");
 	for (i = 0; i < members->list.count; i++) {
 		m = &members->list.items[i];
 		table_add(&t, m->name);
@@ -137,6 +145,8 @@ print_standard(struct run *run, const struct members_options *o,
 		table_add(&t, build_of(m));
 		table_add(&t, tag_of(m, "vsn"));
 		table_add(&t, tag_of(m, "dc"));
+		if (has_partition)
+			table_add_text(&t, "default");
 		table_add(&t, segment_of(m, o));
 	}
 	table_print(&t, 2, stdout);
@@ -228,6 +238,8 @@ members_show(struct run *run, const struct members_options *o)
 		return (1);
 	request_init(&request, &run->arena, "GET", "/v1/agent/members");
 	request_param(&request, "segment", o->segment);
+	if (o->filter != NULL)
+		request_param(&request, "filter", o->filter);
 	if (o->is_wan)
 		request_param(&request, "wan", "1");
 	if (run_get_type(run, &request, &api_members_type, &members,

@@ -47,20 +47,44 @@ static const struct flag transfer_flags[] = {
 };
 /* clang-format on */
 
+/* An index of 0 is unknown: only a leader of ours tells them. */
+static void
+add_progress(struct table *t, const struct api_raft_configuration *peers,
+    const struct api_raft_server *s)
+{
+	uint64_t lead = 0, lag;
+
+	for (size_t i = 0; i < peers->servers.count; i++)
+		if (peers->servers.items[i].is_leader)
+			lead = peers->servers.items[i].last_index;
+	lag = lead > s->last_index ? lead - s->last_index : 0;
+	table_add(t, arena_printf(t->arena, "%" PRIu64, s->last_index));
+	if (s->is_leader || lead == 0)
+		table_add_text(t, "-");
+	else
+		table_add(t, arena_printf(t->arena, "%" PRIu64 " commit%s", lag,
+				 lag == 1 ? "" : "s"));
+}
+
 static void
 print_peers(struct run *run, const struct api_raft_configuration *peers)
 {
+	bool has_progress = command_today(TODAY_columns);
 	const struct api_raft_server *s;
 	struct table t;
 	size_t i;
 
-	table_init(&t, &run->arena, 6);
+	table_init(&t, &run->arena, has_progress ? 8 : 6);
 	table_add_text(&t, "Node");
 	table_add_text(&t, "ID");
 	table_add_text(&t, "Address");
 	table_add_text(&t, "State");
 	table_add_text(&t, "Voter");
 	table_add_text(&t, "RaftProtocol");
+	if (has_progress) {
+		table_add_text(&t, "Commit Index");
+		table_add_text(&t, "Trails Leader By");
+	}
 	for (i = 0; i < peers->servers.count; i++) {
 		s = &peers->servers.items[i];
 		table_add(&t, s->node);
@@ -69,6 +93,8 @@ print_peers(struct run *run, const struct api_raft_configuration *peers)
 		table_add_text(&t, s->is_leader ? "leader" : "follower");
 		table_add_text(&t, s->is_voter ? "true" : "false");
 		table_add(&t, s->protocol_version);
+		if (has_progress)
+			add_progress(&t, peers, s);
 	}
 	table_print(&t, 2, stdout);
 }

@@ -6,8 +6,6 @@
 #include "common/config/today.h"
 #include "proconsul/lib/command.h"
 
-/* This command reads no configuration, so it has consul_version from here. */
-
 struct version_options {
 	const char *format;
 };
@@ -34,21 +32,25 @@ version_work(struct run *run, const void *options)
 		    TODAY_VARIABLE " must be 1.8 or 1.22, not \"%s\"", chosen));
 	version = is_today ? TODAY_VERSION : PROCONSUL_VERSION;
 	if (strcmp(o->format, "pretty") == 0) {
+		printf("Consul v%s\n", version);
+		if (command_today(TODAY_columns))
+			printf("Build Date %s\n", release_date());
 		printf(
-		    "Consul v%s\n"
 		    "Protocol 2 spoken by default, understands 2 to 3 (agent "
 		    "will automatically use protocol >2 when speaking to "
 		    "compatible agents)\n"
 		    "proconsul %s\n",
-		    version, release_text());
+		    release_text());
 	} else if (strcmp(o->format, "json") == 0) {
-		printf(
-		    "{\n   \"Version\": \"%s\",\n"
-		    "   \"Release\": \"%s\",\n"
-		    "   \"Revision\": \"\",\n   \"Prerelease\": \"\",\n"
-		    "   \"RPC\": {\n      \"Default\": 2,\n      \"Min\": 2,\n"
-		    "      \"Max\": 3\n   }\n}\n",
+		printf("{\n   \"Version\": \"%s\",\n"
+		       "   \"Release\": \"%s\",\n"
+		       "   \"Revision\": \"\",\n   \"Prerelease\": \"\",\n",
 		    version, release_text());
+		if (command_today(TODAY_columns))
+			printf("   \"BuildDate\": \"%s\",\n", release_date());
+		printf(
+		    "   \"RPC\": {\n      \"Default\": 2,\n      \"Min\": 2,\n"
+		    "      \"Max\": 3\n   }\n}\n");
 	} else {
 		return (say_error("Unknown format: %s", o->format));
 	}

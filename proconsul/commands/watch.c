@@ -20,6 +20,10 @@
 static const struct flag flags[] = {
 	CLIENT_FLAGS(watch_options),
 	SERVER_FLAGS(watch_options),
+	{ "filter", FLAG_TEXT,
+	    offsetof(struct watch_options, values[WATCH_FILTER]), "string",
+	    "Filter expression; for types services, nodes, service and checks.",
+	    NULL, false },
 	{ "key", FLAG_TEXT, offsetof(struct watch_options, values[WATCH_KEY]),
 	    "string", "Key to watch; for types key and changes.", NULL, false },
 	{ "name", FLAG_TEXT, offsetof(struct watch_options, values[WATCH_NAME]),
@@ -104,6 +108,9 @@ watch_ask(struct watch *w, struct response *response)
 	    w->type, w->options, &w->arena, &request, &w->run->why);
 	if (err != ERR_OK)
 		return (err);
+	if (*w->options->values[WATCH_FILTER] != '\0')
+		request_param(
+		    &request, "filter", w->options->values[WATCH_FILTER]);
 	if (w->options->client.is_stale)
 		request_param(&request, "stale", "");
 	if (w->index != 0)

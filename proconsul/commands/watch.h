@@ -10,6 +10,7 @@
 
 /* Parameters that only some types have, by the names of their flags. */
 enum watch_value {
+	WATCH_FILTER,
 	WATCH_KEY,
 	WATCH_NAME,
 	WATCH_PASSINGONLY,

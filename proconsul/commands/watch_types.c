@@ -14,15 +14,16 @@ static const struct watch_type types[] = {
 	    NULL, &api_kv_pairs_type, true, true },
 	{ "keyprefix", TAKES(PREFIX), "Must specify a single prefix to watch",
 	    WATCH_PREFIX, NULL, &api_kv_pairs_type, false, true },
-	{ "services", 0, NULL, -1, "/v1/catalog/services",
+	{ "services", TAKES(FILTER), NULL, -1, "/v1/catalog/services",
 	    &api_service_tags_type, false, false },
-	{ "nodes", 0, NULL, -1, "/v1/catalog/nodes", &api_nodes_type, false,
-	    false },
-	{ "service", TAKES(SERVICE) | TAKES(TAG) | TAKES(PASSINGONLY),
+	{ "nodes", TAKES(FILTER), NULL, -1, "/v1/catalog/nodes",
+	    &api_nodes_type, false, false },
+	{ "service",
+	    TAKES(SERVICE) | TAKES(TAG) | TAKES(PASSINGONLY) | TAKES(FILTER),
 	    "Must specify a single service to watch", WATCH_SERVICE,
 	    "/v1/health/service/", &api_service_entries_type, false, false },
-	{ "checks", TAKES(SERVICE) | TAKES(STATE), NULL, -1, NULL,
-	    &api_checks_type, false, false },
+	{ "checks", TAKES(SERVICE) | TAKES(STATE) | TAKES(FILTER), NULL, -1,
+	    NULL, &api_checks_type, false, false },
 	{ "event", TAKES(NAME), NULL, -1, "/v1/event/list",
 	    &api_user_events_type, false, false, true },
 	{ "changes", TAKES(KEY) | TAKES(PREFIX) | TAKES(SERVICE), NULL, -1,
@@ -30,7 +31,7 @@ static const struct watch_type types[] = {
 };
 
 static const char *const value_names[WATCH_VALUE_COUNT] = {
-	"key", "name", "passingonly", "prefix", "service", "state", "tag",
+	"filter", "key", "name", "passingonly", "prefix", "service", "state", "tag",
 };
 
 /* Types that Consul's agent knows, but its command line does not. */

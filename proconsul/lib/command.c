@@ -1,8 +1,11 @@
 /* Functions for all commands: flags, usage, requests and errors; see command.h.
  */
 #include <stdarg.h>
+#include <stdlib.h>
 
 #include "command.h"
+#include "common/codec/newer.h"
+#include "common/config/config_today.h"
 #include "common/log/log.h"
 #include "files.h"
 
@@ -29,13 +32,31 @@ run_deinit(struct run *run)
 bool
 run_connect(struct run *run, const struct client_options *options)
 {
-	run->client = client_new(options, &run->why);
+	const char *partition = getenv("CONSUL_PARTITION");
+
+	if (partition == NULL ||
+	    newer_accept_text(
+		newer_find(NEWER_COMMAND, "", SLICE("CONSUL_PARTITION")),
+		slice_of_text(partition), &run->why))
+		run->client = client_new(options, &run->why);
 	if (run->client == NULL)
 		run_fail(run, "%s",
 		    run->spec->connect_error != NULL
 			? run->spec->connect_error
 			: "Error connecting to Consul agent");
 	return (run->client != NULL);
+}
+
+bool
+command_today(enum today row)
+{
+	const char *chosen = getenv(TODAY_VARIABLE);
+	bool is_today = false;
+
+	(void)row;
+	return (chosen != NULL &&
+		config_today_parse(slice_of_text(chosen), &is_today) &&
+		is_today);
 }
 
 int
@@ -204,6 +225,52 @@ flag_given(const struct flag *flags, const char *arg, bool *has_value)
 			return (flags);
 	}
 	return (NULL);
+}
+
+/* Returns the row of a flag of today's Consul that is refused, or NULL. */
+static const struct newer *
+newer_flag_find(const struct command_spec *spec, const char *arg)
+{
+	const struct newer *row;
+	struct slice name;
+
+	if (*arg != '-')
+		return (NULL);
+	arg += arg[1] == '-';
+	name = slice(arg, strcspn(arg, "="));
+	for (size_t i = 0; (row = newer_row(i)) != NULL; i++)
+		if (row->area == NEWER_COMMAND && row->fate == NEWER_REFUSED &&
+		    slice_is(name, row->name) &&
+		    strncmp(spec->usage, row->owner, strlen(row->owner)) == 0)
+			return (row);
+	return (NULL);
+}
+
+bool
+run_take_newer_flags(struct run *run, int *argc, char **argv)
+{
+	const struct flag *flags = run->spec->flags;
+	const struct newer *row;
+	int at = 0;
+
+	while (
+	    flags != NULL &&
+	    (at += command_own_flags(flags, *argc - at, argv + at)) < *argc &&
+	    (row = newer_flag_find(run->spec, argv[at])) != NULL) {
+		const char *equals = strchr(argv[at], '=');
+		int count = equals == NULL && at + 1 < *argc ? 2 : 1;
+
+		if (!newer_accept_text(row,
+			slice_of_text(
+			    equals != NULL ? equals + 1 : argv[at + count - 1]),
+			&run->why))
+			return (false);
+		*argc -= count;
+		memmove(argv + at, argv + at + count,
+		    (size_t)(*argc - at) * sizeof(*argv));
+		argv[*argc] = NULL;
+	}
+	return (true);
 }
 
 int

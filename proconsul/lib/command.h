@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "client_options.h"
+#include "common/config/today.h"
 #include "commands.h"
 #include "common/codec/json.h"
 #include "say.h"
@@ -76,5 +77,11 @@ MUST_CHECK enum err run_get_type(struct run *, const struct request *,
 /* Parse JSON text into a struct. On failure run->why is set. */
 MUST_CHECK enum err run_parse_type(
     struct run *, struct slice text, const struct type *, void *out);
+
+/* Returns whether commands take today's side of a row (TODAY_VARIABLE). */
+bool command_today(enum today);
+/* Judge the flags of today's Consul that the command lacks, and remove those
+ * that ask for nothing. Returns false, with run->why, if one is refused. */
+MUST_CHECK bool run_take_newer_flags(struct run *, int *argc, char **argv);
 
 #endif

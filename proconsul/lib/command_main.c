@@ -9,7 +9,6 @@ command_main(
 	static const struct flag no_flags[] = { FLAGS_END };
 	const struct flag *flags = spec->flags != NULL ? spec->flags : no_flags;
 	struct run run = { .spec = spec };
-	enum err err;
 	int status = spec->flag_status != 0 ? spec->flag_status : 1;
 
 	if (argc == 1 && strcmp(argv[0], "-h") == 0) {
@@ -17,8 +16,10 @@ command_main(
 		return (0);
 	}
 	arena_init(&run.arena);
-	err = flags_parse(flags, &argc, &argv, &run.arena, options, &run.why);
-	if (err != ERR_OK) {
+	if (!run_take_newer_flags(&run, &argc, argv)) {
+		say_error("%s", buf_text(&run.why));
+	} else if (flags_parse(flags, &argc, &argv, &run.arena, options,
+		       &run.why) != ERR_OK) {
 		say_error("%s", buf_text(&run.why));
 		flags_usage(stderr, flags);
 	} else {

@@ -189,12 +189,16 @@
 	    "Prints autopilot's settings")                                     \
 	X("operator autopilot set-config", operator_autopilot_set_run,         \
 	    "Changes autopilot's settings")                                    \
+	X("operator autopilot state",  operator_state_run,                     \
+	    "Prints the health of the servers")                                \
 	X("operator raft list-peers",  operator_raft_list_run,                 \
 	    "Lists the servers in the Raft configuration")                     \
 	X("operator raft remove-peer", operator_raft_remove_run,               \
 	    "Removes a server from the Raft configuration")                    \
 	X("operator raft transfer-leader", operator_raft_transfer_run,         \
 	    "Lets another server lead")                                        \
+	X("operator usage instances",  operator_usage_run,                     \
+	    "Counts nodes, services and their instances")                      \
 	X("reload",                    reload_run,                             \
 	    "Makes the agent read its configuration again")                    \
 	X("restart",                   restart_run,                            \
@@ -274,6 +278,8 @@
 	    "  How the leader looks after its servers.")                       \
 	X("operator raft", "Shows and changes the Raft configuration",         \
 	    "  The servers that take part in consensus.")                      \
+	X("operator usage", "Counts what the catalog holds",                   \
+	    "  The size of the catalog.")                                      \
 	X("services",      "Registers services with the agent",                \
 	    "  The services of the local agent; for those of all, see "        \
 	    "`catalog`.")                                                \

@@ -64,6 +64,9 @@ TRAFFIC = [
     ("PUT", "/v1/session/create", '{"TTL":"20s"}'),
 ]
 
+# Metrics of later versions, which tests/cluster/today_http_test.py looks at.
+NEWER = re.compile(r"_(server_isLeader|state_(nodes|service_instances|kv_entries))$")
+
 # Metrics whose counts must be equal.
 COUNTED = re.compile(
     r"consul_(http_|client_api_|kvs_|txn_|fsm_(kvs|txn|prepared)|"
@@ -113,7 +116,7 @@ def take_apart(text):
             if kinds[family] == "counter" or name.endswith("_count"):
                 counts[family, pairs] = float(value)
     return {name: (kind, labels[name]) for name, kind in kinds.items()
-            if re.match("consul_(?!proconsul_)", name)}, counts
+            if re.match("consul_(?!proconsul_)", name) and not NEWER.search(name)}, counts
 
 
 def shape(value):

@@ -39,6 +39,7 @@ test_read(void)
 	    "X-Consul-Effective-Consistency: leader\r\n"
 	    "X-Consul-Index: 9\r\nX-Consul-Knownleader: true\r\n"
 	    "X-Consul-Lastcontact: 0\r\n"
+	    "X-Consul-Query-Backend: blocking-query\r\n"
 	    "Date: Sun, 22 Nov 2026 18:37:55 GMT\r\n"
 	    "Content-Length: 2\r\n\r\n[]");
 }
@@ -69,6 +70,7 @@ test_not_found(void)
 	    "HTTP/1.1 404 Not Found\r\nVary: Accept-Encoding\r\n"
 	    "X-Consul-Index: 1\r\nX-Consul-Knownleader: false\r\n"
 	    "X-Consul-Lastcontact: 0\r\n"
+	    "X-Consul-Query-Backend: blocking-query\r\n"
 	    "Date: Sun, 22 Nov 2026 18:37:55 GMT\r\n"
 	    "Content-Length: 0\r\n\r\n");
 }
