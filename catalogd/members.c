@@ -190,6 +190,42 @@ member_version(const struct serf_member *m)
 	return (at == SIZE_MAX ? build : slice_head(build, at));
 }
 
+/* Returns 119 for "1.19.2" and for "v1.19.0-dev". */
+static unsigned
+version_number(struct slice version)
+{
+	unsigned parts[2] = { 0 };
+	size_t part = 0;
+
+	for (size_t i = 0; i < version.size && part < 2; i++) {
+		unsigned digit = (unsigned)version.data[i] - '0';
+
+		if (version.data[i] == '.')
+			part++;
+		else if (digit <= 9 && parts[part] < 10)
+			parts[part] = parts[part] * 10 + digit;
+	}
+	return (parts[0] * 100 + parts[1]);
+}
+
+const char *
+member_unmet_need(const struct serf_member *m)
+{
+	unsigned version = version_number(member_version(m));
+
+	if (m->status != MEMBER_ALIVE)
+		return (NULL);
+	if (version >= 109 && slice_is(member_tag(m, "role"), "consul"))
+		return ("its log entries cannot be applied here");
+	if (version >= 119)
+		return ("it leaves filtering by health to the servers, and so "
+			"hands out failing instances");
+	if (version >= 110)
+		return ("its blocking reads of health need streaming, unless "
+			"use_streaming_backend is false");
+	return (NULL);
+}
+
 struct slice
 member_release(const struct serf_member *m)
 {

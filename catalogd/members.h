@@ -53,5 +53,8 @@ struct slice member_version(const struct serf_member *);
 /* Returns "1.8.7+7" from the build "1.8.7:1.8.7+7". Consul and our first
  * releases have none. */
 struct slice member_release(const struct serf_member *);
+/* Returns what the member's version of Consul needs of servers, and ours lack;
+ * or NULL. */
+const char *member_unmet_need(const struct serf_member *);
 
 #endif

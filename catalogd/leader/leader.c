@@ -49,13 +49,30 @@ on_reconcile(struct ev_loop *loop, ev_timer *w, int events)
 	reconcile(w->data);
 }
 
+/* Servers log a member's need once each time that it comes alive. */
+static void
+need_log(struct catalogd *c, const struct serf_member *m)
+{
+	const char *need = member_unmet_need(m);
+	const struct member *old;
+
+	if (need == NULL || !c->daemon->config->is_server)
+		return;
+	old = members_find(&c->leader.members, m->name);
+	if (old == NULL || member_unmet_need(&old->serf) != need)
+		log_warn(LOG_NAME, "member needs a later Consul as its server",
+		    "member=%.*s version=%.*s cause=\"%s\"",
+		    SLICE_ARGS(m->name), SLICE_ARGS(member_version(m)), need);
+}
+
 void
 leader_member(struct catalogd *c, const struct serf_member *serf)
 {
-	struct members *all = &c->leader.members;
-	struct member *m = members_put(all, serf);
 	const char *datacenter = c->daemon->config->datacenter;
+	struct member *m;
 
+	need_log(c, serf);
+	m = members_put(&c->leader.members, serf);
 	if (member_is_server(&m->serf, datacenter)) {
 		legacy_on_member(c, &m->serf);
 		peers_address(c, &m->serf);

@@ -79,6 +79,32 @@ nodes_judge(struct catalogd *c, const struct call *call, struct agent_status *s,
 			count - NODES_MAX));
 }
 
+/* Add the nodes whose version of Consul needs what our servers lack. */
+static void
+versions_judge(struct catalogd *c, const struct call *call,
+    struct agent_status *s, struct arena *arena)
+{
+	size_t count = 0;
+	struct member *m;
+
+	TAILQ_FOREACH(m, &c->leader.members.list, entry) {
+		const char *need = member_unmet_need(&m->serf);
+
+		if (need != NULL &&
+		    may_read(call, RESOURCE_NODE, m->serf.name) &&
+		    count++ < NODES_MAX)
+			status_add_fault(s, arena, FAULT_TOO_NEW, m->serf.name,
+			    slice_of_text(need),
+			    SLICE("Run proconsul there in its place."));
+	}
+	if (count > NODES_MAX)
+		status_add_unknown(s, arena,
+		    arena_printf(arena,
+			"%zu more nodes run a later Consul; proconsul members "
+			"shows them",
+			count - NODES_MAX));
+}
+
 /* Returns the servers as /v1/status/peers gives them to anybody: by address,
  * unless the caller may read the node. */
 static struct status_cluster
@@ -108,6 +134,7 @@ status_of(struct catalogd *c, const struct call *call,
 	struct status_cluster hidden;
 
 	nodes_judge(c, call, &s, arena);
+	versions_judge(c, call, &s, arena);
 	if (all == NULL) {
 		status_add_unknown(&s, arena,
 		    SLICE("The servers were not asked: raftd does not answer"));

@@ -22,6 +22,7 @@
 	X(LAGS,        "server-lags",        " lags")                          \
 	X(TOLERANCE,   "no-tolerance",       "No further server may fail")     \
 	X(ELSEWHERE,   "node-lacks-daemon",  " lacks a daemon")                \
+	X(TOO_NEW,     "node-too-new",       " runs a later Consul")           \
 	X(REFUSED,     "reload-refused",     "The last reload was refused")    \
 	X(RELEASES,    "releases-differ",    "The daemons are of different releases")
 /* clang-format on */

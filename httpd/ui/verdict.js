@@ -22,6 +22,7 @@ const NODE_FAULTS = {
 	"server-unreachable": ["warning", t("cannot be reached", "无法访问")],
 	"server-impaired": ["warning", t("is impaired", "功能受损")],
 	"node-lacks-daemon": ["warning", t("lacks a daemon", "缺少守护进程")],
+	"node-too-new": ["warning", t("runs a later Consul", "运行着更新版本的 Consul")],
 };
 
 /* Returns the agent's certificates, the first to expire first. */
