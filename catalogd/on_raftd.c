@@ -421,6 +421,10 @@ on_raft_try_snapshot(struct daemon *d, struct call *call, const void *request)
 	else
 		err = snapshot_load_piece(
 		    &c->trial, piece->data, piece->is_last, &why);
+	if (err == ERR_OK && piece->is_last &&
+	    laggards_refuse_restore(
+		c, c->trial.state, piece->is_converted, &why))
+		err = ERR_REFUSED;
 	if (err == ERR_OK) {
 		call_answer(call, &empty_type, &(struct empty){});
 	} else {

@@ -200,12 +200,12 @@ FUZZ_probe_text_fuzz := healthd/core/probe_text.c
 FUZZ_tls_agents_fuzz := proconsul/commands/tls_agents.c
 FUZZ_membership_fuzz := raftd/wire/codec.c raftd/core/membership.c
 FUZZ_bolt_fuzz := $(addprefix raftd/,takeover/bolt.c takeover/consul_files.c \
-    wire/msgpack_end.c store/snapshot.c) $(FUZZ_membership_fuzz)
+    store/snapshot.c) $(FUZZ_membership_fuzz)
 FUZZ_x509_fuzz := catalogd/connect/ca_fields.c
 FUZZ_view_fuzz := catalogd/core/delta.c catalogd/follow/ticket.c
 FUZZ_yamux_fuzz := raftd/wire/yamux.c
-FUZZ_calls_fuzz := raftd/wire/call_frame.c raftd/wire/msgpack_end.c
-FUZZ_raft_wire_fuzz := $(addprefix raftd/,wire/raft_wire.c wire/msgpack_end.c wire/codec.c \
+FUZZ_calls_fuzz := raftd/wire/call_frame.c
+FUZZ_raft_wire_fuzz := $(addprefix raftd/,wire/raft_wire.c wire/codec.c \
     core/membership.c core/effects.c)
 FUZZ_http_fuzz := $(wildcard httpd/core/*.c)
 FUZZ_http2_fuzz := $(wildcard httpd/conn/http2*.c) $(FUZZ_http_fuzz)
@@ -254,7 +254,7 @@ $(HOSTILE): $(call objects,tests/hostile) $(COMMON)
 # The benchmark's own programs.
 BENCH := $(BUILD)/tests/bench/caller $(BUILD)/tests/bench/crowd
 $(BUILD)/tests/bench/crowd: $(patsubst %,$(BUILD)/obj/%.o,catalogd/core/delta \
-    raftd/net/link raftd/wire/yamux raftd/wire/call_frame raftd/wire/msgpack_end)
+    raftd/net/link raftd/wire/yamux raftd/wire/call_frame)
 $(BENCH): $(BUILD)/tests/bench/%: $(BUILD)/obj/tests/bench/%.o $(COMMON)
 	@mkdir -p $(@D)
 	$(call say,LD)$(CC) $(LDFLAGS) -o $@ $(filter %.o,$^) $(COMMON) $(LIBS_common)

@@ -3,9 +3,14 @@
 #include <string.h>
 
 #include "catalogd/catalogd.h"
+#include "catalogd/core/check.h"
+#include "catalogd/core/service.h"
 #include "common/acl/rules.h"
 #include "common/base/xmalloc.h"
 #include "laggards.h"
+
+#define NEEDS_UPGRADE \
+	"%.*s needs proconsul 1.8.7+%d or later on all servers; upgrade %s"
 
 struct laggard {
 	LIST_ENTRY(laggard) entry;
@@ -121,6 +126,12 @@ newer_of_connect(enum method method, const void *request)
 	}
 }
 
+static bool
+is_newer_binding(struct slice type)
+{
+	return (slice_is(type, "policy") || slice_is(type, "templated-policy"));
+}
+
 /* Returns a rule that a laggard would ignore, or a type of binding. */
 static struct slice
 newer_of_acl(struct call *call, const void *request)
@@ -131,8 +142,7 @@ newer_of_acl(struct call *call, const void *request)
 	if (call->method == METHOD_ACL_BindingRuleSet) {
 		struct slice type = w->object.binding_rule.bind_type;
 
-		if (slice_is(type, "policy") ||
-		    slice_is(type, "templated-policy"))
+		if (is_newer_binding(type))
 			return (arena_printf(
 			    &call->arena, "BindType %.*s", SLICE_ARGS(type)));
 	}
@@ -219,10 +229,109 @@ laggards_refuse(struct catalogd *c, struct call *call, const void *request)
 	is_refused = laggards_name(&c->laggards,
 	    is_replicated(call->method) ? NULL : &datacenter, &names);
 	if (is_refused)
-		call_fail(call,
-		    "%.*s needs proconsul 1.8.7+%d or later on all servers; "
-		    "upgrade %s",
-		    SLICE_ARGS(what), LAGGARDS_BEFORE, buf_text(&names));
+		call_fail(call, NEEDS_UPGRADE, SLICE_ARGS(what),
+		    LAGGARDS_BEFORE, buf_text(&names));
 	buf_deinit(&names);
 	return (is_refused);
+}
+
+/* --- States. --- */
+
+/* Leaders write the built-in policies by themselves, also among laggards. */
+static struct slice
+loss_of_policy(const struct acl_policy *policy)
+{
+	const char *word = NULL;
+
+	if (!slice_starts_with(policy->id, SLICE(ACL_RESERVED_PREFIX)))
+		word = rules_find_newer(policy->rules);
+	return (slice_of_text(word == NULL ? "" : word));
+}
+
+static struct slice
+loss_of_row(struct row *row, struct arena *arena)
+{
+	struct node_service service;
+	struct health_check check;
+
+	switch (row->table) {
+	case TABLE_SERVICES:
+		service_to_node_service(SERVICE_OF(row), arena, &service);
+		return (type_find_newer(&node_service_type, &service));
+	case TABLE_CHECKS:
+		check_to_health_check(CHECK_OF(row), arena, &check);
+		return (type_find_newer(&health_check_type, &check));
+	case TABLE_ACL_POLICIES:
+		return (loss_of_policy(&ACL_OF(row)->policy));
+	case TABLE_ACL_BINDING_RULES:
+		if (is_newer_binding(ACL_OF(row)->binding_rule.bind_type))
+			return (SLICE("a newer BindType"));
+		return (type_find_newer(&acl_binding_rule_type, ACL_OF(row)));
+	case TABLE_INTENTIONS:
+		return (type_find_newer(&intention_type, INTENTION_OF(row)));
+	case TABLE_QUERIES:
+		return (type_find_newer(&prepared_query_type, QUERY_OF(row)));
+	case TABLE_ENTRIES:
+		if (entry_kind_is_newer(ENTRY_OF(row)->kind))
+			return (ENTRY_OF(row)->kind);
+		return (type_find_newer(&config_entry_type, ENTRY_OF(row)));
+	default:
+		return (type_find_newer(
+		    acl_kinds[ACL_KIND_OF(row)].type, ACL_OF(row)));
+	}
+}
+
+/* Returns the name of something that a laggard would lose, or an empty text. */
+static struct slice
+loss_of_state(const struct state *s)
+{
+	static const enum order orders[] = { ORDER_TOKENS, ORDER_POLICIES,
+		ORDER_ROLES, ORDER_BINDING_RULES, ORDER_AUTH_METHODS,
+		ORDER_ENTRIES, ORDER_INTENTIONS, ORDER_QUERIES, ORDER_SERVICES,
+		ORDER_CHECKS };
+	struct slice loss = SLICE("");
+	struct arena arena = { 0 };
+	struct row *row;
+
+	for (size_t i = 0; i < sizeof(orders) / sizeof(*orders); i++)
+		STATE_EACH(s, orders[i], SLICE(""), row) {
+			if (loss.size > 0)
+				break;
+			arena_reset(&arena);
+			loss = loss_of_row(row, &arena);
+		}
+	arena_deinit(&arena);
+	return (loss);
+}
+
+bool
+laggards_refuse_restore(struct catalogd *c, const struct state *s,
+    bool is_converted, struct buf *why)
+{
+	struct slice datacenter = slice_of_text(c->daemon->config->datacenter);
+	struct slice what = SLICE("");
+	struct buf names = { 0 };
+
+	if (laggards_name(&c->laggards, &datacenter, &names))
+		what = is_converted ? SLICE("a snapshot of a later Consul")
+				    : loss_of_state(s);
+	if (what.size > 0)
+		buf_printf(why, NEEDS_UPGRADE, SLICE_ARGS(what),
+		    LAGGARDS_BEFORE, buf_text(&names));
+	buf_deinit(&names);
+	return (what.size > 0);
+}
+
+bool
+laggards_refuse_server(
+    struct catalogd *c, const struct serf_member *m, struct buf *why)
+{
+	struct slice what = lags(m) ? loss_of_state(c->state) : SLICE("");
+
+	if (what.size > 0)
+		buf_printf(why,
+		    "the state holds %.*s, which needs proconsul 1.8.7+%d or "
+		    "later; upgrade %.*s",
+		    SLICE_ARGS(what), LAGGARDS_BEFORE, SLICE_ARGS(m->name));
+	return (what.size > 0);
 }

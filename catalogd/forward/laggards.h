@@ -5,9 +5,9 @@
  * A laggard would drop a newer field in silence, or stop at an entry of a newer
  * kind. So a call that has such a thing is refused while one of the servers
  * that must keep it lags. Every agent judges this by the gossip tag `build`,
- * before it forwards the call.
+ * before it forwards the call. The leader judges restores and new servers.
  *
- * Tests  tests/catalogd/laggards_test.c
+ * Tests  tests/catalogd/laggards_test.c, tests/cluster/later_snapshot_test.py
  */
 #ifndef CATALOGD_LAGGARDS_H
 #define CATALOGD_LAGGARDS_H
@@ -19,6 +19,7 @@
 #define LAGGARDS_BEFORE 9 /* the number in "1.8.7+9" */
 
 struct catalogd;
+struct state;
 LIST_HEAD(laggards, laggard);
 
 /* Update the list after a change of any member of a pool. */
@@ -31,5 +32,14 @@ bool laggards_name(
 /* Returns true, after failing the call, if a laggard would lose a part of it.
  */
 bool laggards_refuse(struct catalogd *, struct call *, const void *request);
+
+/* Returns true, after appending why, if a laggard of our datacenter stands in
+ * the way of restoring this state. `is_converted`: it is a later Consul's. */
+bool laggards_refuse_restore(struct catalogd *, const struct state *,
+    bool is_converted, struct buf *why);
+/* Returns true, after appending why, if this server lags, and would lose a part
+ * of our state. */
+bool laggards_refuse_server(
+    struct catalogd *, const struct serf_member *, struct buf *why);
 
 #endif

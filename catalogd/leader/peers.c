@@ -256,6 +256,21 @@ has_our_log_id(const struct work *work)
 		slice_equal(member_tag(&m->serf, "log_id"), ours));
 }
 
+/* Returns true, and ends the work, if a newcomer could not keep our state. */
+static bool
+doubt_as_laggard(struct work *work)
+{
+	const struct member *m = member_of(work);
+	struct buf why = { 0 };
+	bool is_refused =
+	    m != NULL && laggards_refuse_server(work->owner, &m->serf, &why);
+
+	if (is_refused)
+		doubt(work, buf_slice(&why));
+	buf_deinit(&why);
+	return (is_refused);
+}
+
 /* Begin a change. Servers of Consul and of earlier releases have no log ID, so
  * a newcomer without ours must be empty, or have mostly our voters as its
  * peers, and no other leader. */
@@ -269,6 +284,8 @@ change(struct catalogd *c, const struct quorum_step *step)
 	work->id = arena_copy(&work->arena, step->id);
 	work->address = arena_copy(&work->arena, step->address);
 	work->reason = step->reason;
+	if (step->is_newcomer && doubt_as_laggard(work))
+		return;
 	if (step->is_newcomer && !has_our_log_id(work))
 		newcomer_ask(work, METHOD_Status_Peers, on_peers);
 	else

@@ -217,7 +217,7 @@
 	X(Agent,   AnonymousUsage,   catalogd, datacenters_request,      acl_usage,                   AGAIN,  AGENT_READ,    FROM(httpd)) \
 	X(Snapshot, Open,            catalogd, snapshot_request,         snapshot_opened,             LOCAL,  ACL_WRITE,     FROM(httpd) | FROM(raftd)) \
 	X(Snapshot, Read,            raftd,    snapshot_handle,          snapshot_bytes,              LOCAL,  ANYONE,        FROM(httpd)) \
-	X(Snapshot, Write,           raftd,    snapshot_write,           empty,                       LOCAL,  ANYONE,        FROM(httpd)) \
+	X(Snapshot, Write,           raftd,    snapshot_write,           snapshot_bytes,              LOCAL,  ANYONE,        FROM(httpd)) \
 	X(Snapshot, Close,           raftd,    snapshot_handle,          empty,                       LOCAL,  ANYONE,        FROM(httpd)) \
 	X(Raft,    OpenSnapshot,     raftd,    raft_snapshot_open,       snapshot_opened,             LOCAL,  ANYONE,        ROUTED) \
 	X(Raft,    TrySnapshot,      catalogd, snapshot_piece,           empty,                       LOCAL,  ANYONE,        FROM(raftd)) \

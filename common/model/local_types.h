@@ -316,7 +316,9 @@
 	F(BYTES, _, data, "Data", 0, 0) \
 	F(BOOL, _, is_last, "IsLast", 0, 0) \
 	/* No data follows: it is the snapshot of the last Raft.TrySnapshot. */ \
-	F(BOOL, _, was_tried, "WasTried", 0, 0)
+	F(BOOL, _, was_tried, "WasTried", 0, 0) \
+	/* In Raft.TrySnapshot: it was converted from a later Consul's. */ \
+	F(BOOL, _, is_converted, "IsConverted", 0, WIRE_OMITEMPTY)
 
 /* From raftd: times of CLOCK_MONOTONIC in ns. LastContact, on a follower: when
  * the leader was last heard. LeaseUntil, on a leader that is ready: until when
@@ -436,7 +438,8 @@
 	F(BOOL, _, is_last, "IsLast", 0, 0)
 
 /* The next bytes of an archive to restore. Wait for the answer before sending
- * more; the last bytes are answered when the state is restored. */
+ * more; the last bytes are answered when the state is restored, with the lines
+ * that say what was left out. */
 #define SNAPSHOT_WRITE(F) \
 	F(U64, _, handle, "Handle", 0, 0) \
 	F(BYTES, _, data, "Data", 0, 0) \

@@ -816,6 +816,7 @@
 
 #define SNAPSHOT_RESPONSE(F) \
 	F(STR, _, error, "Error", 0, 0) \
+	F(STR, _, left_out, "LeftOut", 0, WIRE_OMITEMPTY) /* ours: lines for the user of a restore */ \
 	F(INC, query_meta, meta, "", 0, 0)
 
 #define TIMEOUT_NOW_REQUEST(F) \

@@ -166,17 +166,32 @@ save_begin(struct transfer *transfer, const struct query_meta *meta)
 
 static void write_on(struct transfer *);
 
+/* The body says what the restore has left out. */
+static void
+restore_finish(struct transfer *transfer, struct slice reply)
+{
+	struct response out = { .status = 200 };
+	struct arena *arena = &transfer->httpd->arena;
+	struct snapshot_bytes lines;
+
+	arena_reset(arena);
+	if (type_decode_all(&snapshot_bytes_type, reply, arena, &lines) ==
+		ERR_OK &&
+	    lines.data.size > 0)
+		response_text_slice(&out, 200, lines.data);
+	finish(transfer, &out);
+}
+
 static void
 on_written(void *arg, const struct answer *answer)
 {
 	struct transfer *transfer = arg;
-	struct response out = { .status = 200 };
 
 	transfer->ask = 0;
 	if (answer->err != ERR_OK)
 		fail(transfer, answer->text);
 	else if (transfer->is_last)
-		finish(transfer, &out);
+		restore_finish(transfer, answer->body);
 	else
 		write_on(transfer);
 }

@@ -34,6 +34,8 @@ restore(struct run *run, const struct client_options *o, FILE *file,
 	    ERR_OK)
 		return (run_fail(run, "Error restoring snapshot"));
 	puts("Restored snapshot");
+	if (response.body.size > 0) /* what was left out */
+		printf("%.*s", SLICE_ARGS(response.body));
 	return (0);
 }
 
@@ -63,7 +65,8 @@ static const struct command_spec spec = {
 	.about = "Replaces all that the servers hold by what `snapshot "
 		 "save` has saved. Meant for disasters, and best done on "
 		 "servers that have just been set up. If the leader fails "
-		 "meanwhile, do it again.",
+		 "meanwhile, do it again. Of a snapshot of a later Consul it "
+		 "lists what it leaves out.",
 	.flags = flags,
 	.work = snapshot_restore_work,
 };

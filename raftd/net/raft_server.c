@@ -14,10 +14,10 @@
 
 #include "common/base/advice.h"
 #include "common/base/xmalloc.h"
+#include "common/codec/msgpack_end.h"
 #include "common/log/log.h"
 #include "raftd/raftd.h"
 #include "raftd/wire/call_frame.h"
-#include "raftd/wire/msgpack_end.h"
 #include "raftd/wire/raft_wire.h"
 
 #define PROBE_REPLY_BYTES_MAX 4096

@@ -11,9 +11,9 @@
 #include <assert.h>
 #include <string.h>
 
+#include "common/codec/msgpack_end.h"
 #include "common/log/log.h"
 #include "raftd/raftd.h"
-#include "raftd/wire/msgpack_end.h"
 
 #define HEAD_BYTES_MAX (64 * 1024)
 #define SILENCE	       SECONDS(600) /* enough for a large restore */
@@ -71,7 +71,7 @@ use_head(struct transfer *t, const struct snapshot_response *head,
 	}
 	hang_up(t);
 	if (t->done != NULL && remote->is_written)
-		transfer_piece(t, slice(NULL, 0), true);
+		transfer_piece(t, head->left_out, true);
 	else
 		transfer_fail(t, "the server has not read all of it");
 }

@@ -7,7 +7,7 @@
 #ifndef RAFTD_SNAPSHOT_HISTORY_H
 #define RAFTD_SNAPSHOT_HISTORY_H
 
-#include "raftd/wire/msgpack_end.h"
+#include "common/codec/msgpack_end.h"
 
 /* Starts zeroed. */
 struct history_search {

@@ -1,11 +1,11 @@
 /*
  * Restores a user's archive into this server, which must be the leader.
  *
- * The archive is unpacked into a file while it arrives. When it is complete and
- * its checksums are right, catalogd checks that it can load the state. Only
- * then does the core give the snapshot an index. One transaction on disk makes
- * it the newest snapshot and deletes the log, so a crash leaves either the old
- * state or the new one.
+ * The archive is unpacked and converted (convert.h) into a file while it
+ * arrives. When it is complete and its checksums are right, catalogd checks
+ * that it can load the state. Only then does the core give the snapshot an
+ * index. One transaction on disk makes it the newest snapshot and deletes the
+ * log, so a crash leaves either the old state or the new one.
  *
  * Source  docs/consul/raft.md 7; Consul's snapshot.Restore, hashicorp/raft's
  *         Restore
@@ -48,9 +48,21 @@ fail(struct transfer *t, const char *prefix, const char *text)
 static bool
 on_state(void *arg, struct slice bytes, struct buf *why)
 {
-	struct transfer *t = arg;
+	struct restoring *r = &((struct transfer *)arg)->as.restoring;
+	struct buf converted = { 0 };
+	struct record record;
+	enum err err = ERR_OK;
 
-	return (snapshot_put(&t->as.restoring.file, bytes, why) == ERR_OK);
+	/* A refusal waits for the checksums, which may explain it. */
+	if (r->convert.refusal.size > 0)
+		return (true);
+	records_put(&r->records, bytes);
+	while (records_next(&r->records, &record))
+		convert_record(&r->convert, &record, &converted);
+	if (converted.size > 0)
+		err = snapshot_put(&r->file, buf_slice(&converted), why);
+	buf_deinit(&converted);
+	return (err == ERR_OK);
 }
 
 static enum err
@@ -120,6 +132,8 @@ snapshot_restore_deinit(struct transfer *t)
 	if (restoring->tried > 0 && restoring->noop_index == 0)
 		trial_discard(d);
 	buf_deinit(&restoring->packed);
+	records_deinit(&restoring->records);
+	convert_deinit(&restoring->convert);
 	snapshot_abandon(&d->snapshots, &restoring->file);
 	archive_reader_free(restoring->reader);
 	if (d->transfers.restore == t)
@@ -132,20 +146,22 @@ snapshot_restore_deinit(struct transfer *t)
 static bool
 check_meta(struct transfer *t, const struct archive_meta *meta)
 {
+	uint64_t size = archive_reader_state_size(t->as.restoring.reader);
 	struct buf text = { 0 };
 	bool is_right;
 
 	if (meta->version < 0 || meta->version > STATE_VERSION_MAX)
 		buf_printf(&text, "unsupported snapshot version %" PRId64,
 		    meta->version);
-	else if (meta->size < 0 ||
-		 (uint64_t)meta->size != t->as.restoring.file.size)
+	else if (meta->size < 0 || (uint64_t)meta->size != size)
 		buf_printf(&text,
 		    "failed to write snapshot, size didn't match (%" PRIu64
 		    " != %" PRId64 ")",
-		    t->as.restoring.file.size, meta->size);
+		    size, meta->size);
 	else if (meta->index > UINT64_MAX / 4)
 		buf_put_text(&text, "its index is too high");
+	else if (size == 0)
+		buf_put_text(&text, "the state is empty");
 	is_right = text.size == 0;
 	if (!is_right)
 		fail(t, RAFT_ERROR, buf_text(&text));
@@ -193,7 +209,8 @@ try_piece(struct transfer *t)
 {
 	struct raftd *d = t->d;
 	struct restoring *restoring = &t->as.restoring;
-	struct snapshot_piece piece = { .offset = restoring->tried };
+	struct snapshot_piece piece = { .offset = restoring->tried,
+		.is_converted = restoring->convert.is_later };
 	struct buf bytes = { 0 }, why = { 0 };
 
 	if (restoring->tried > 0 && restoring->tried == restoring->file.size) {
@@ -227,10 +244,11 @@ end(struct transfer *t)
 		fail(t, "", buf_text(&why));
 	else if (check_meta(t, &meta)) {
 		restoring->index = meta.index;
-		if (restoring->file.size > 0)
+		if (convert_end(&restoring->convert, &restoring->records,
+			&why) == ERR_OK)
 			try_piece(t);
 		else
-			fail(t, RAFT_ERROR, "the state is empty");
+			fail(t, RAFT_ERROR, buf_text(&why));
 	}
 	buf_deinit(&why);
 }
@@ -252,12 +270,12 @@ static void
 unpack_some(struct transfer *t)
 {
 	struct restoring *r = &t->as.restoring;
-	uint64_t enough = r->file.size + STATE_BYTES;
+	uint64_t enough = archive_reader_state_size(r->reader) + STATE_BYTES;
 	struct buf why = { 0 };
 	enum err err = ERR_OK;
 
 	while (err == ERR_OK && r->packed_at < r->packed.size &&
-	       r->file.size < enough) {
+	       archive_reader_state_size(r->reader) < enough) {
 		struct slice step =
 		    slice_tail(buf_slice(&r->packed), r->packed_at);
 
@@ -280,6 +298,21 @@ unpack_some(struct transfer *t)
 
 /* --- Writing to disk. --- */
 
+static void
+omissions_log(const struct omissions *all)
+{
+	struct buf lines = { 0 };
+	size_t end;
+
+	omissions_print(all, "left out ", &lines);
+	for (size_t at = 0; at < lines.size; at = end + 1) {
+		end = slice_find(buf_slice(&lines), '\n', at);
+		lines.data[end] = '\0';
+		log_warn(LOG_SNAPSHOT, (const char *)lines.data + at, "");
+	}
+	buf_deinit(&lines);
+}
+
 void
 snapshot_restore_keep(struct raftd *d, const struct install *wanted)
 {
@@ -294,6 +327,7 @@ snapshot_restore_keep(struct raftd *d, const struct install *wanted)
 		.crc = file->crc,
 	};
 
+	omissions_log(&d->transfers.restore->as.restoring.convert.omissions);
 	snapshot_take_stop(d, "a snapshot is restored");
 	snprintf(snapshot.name, sizeof(snapshot.name),
 	    "%" PRIu64 "-%" PRIu64 "-%" PRId64, wanted->term, wanted->index,
@@ -338,12 +372,16 @@ static void
 on_applied(void *arg, const struct answer *answer)
 {
 	struct transfer *t = arg;
+	struct buf lines = { 0 };
 
 	t->as.restoring.ask = 0;
+	omissions_print(
+	    &t->as.restoring.convert.omissions, "Left out ", &lines);
 	if (answer->err == ERR_OK)
-		transfer_piece(t, slice(NULL, 0), true);
+		transfer_piece(t, buf_slice(&lines), true);
 	else
 		fail(t, "", "catalogd has not confirmed the restored state");
+	buf_deinit(&lines);
 }
 
 /* Another agent may get our answer before catalogd has read what we have sent

@@ -13,10 +13,10 @@
 #include <stdlib.h>
 
 #include "common/base/xmalloc.h"
+#include "common/codec/msgpack_end.h"
 #include "common/ipc/mark.h"
 #include "common/log/log.h"
 #include "raftd/raftd.h"
-#include "raftd/wire/msgpack_end.h"
 
 #define REQUEST_BYTES_MAX (64 * 1024)
 #define OPEN_DEADLINE	  SECONDS(660)
@@ -161,13 +161,16 @@ static void
 on_written(void *arg, const struct transfer_result *result)
 {
 	struct snapshot_conn *conn = arg;
+	const struct snapshot_response head = {
+		.error = slice_of_text(result->why == NULL ? "" : result->why),
+		.left_out = result->data,
+	};
 
 	conn->is_busy = false;
 	conn->net->has_snapshot_work = true;
 	if (result->why == NULL && !result->is_last)
 		return;
-	answer(
-	    conn, slice_of_text(result->why == NULL ? "" : result->why), NULL);
+	type_encode(&snapshot_response_type, &head, link_out(conn->link));
 	leave(conn);
 }
 

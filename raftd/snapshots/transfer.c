@@ -286,7 +286,7 @@ on_cancel(struct call *call)
 }
 
 static void
-on_read_done(void *arg, const struct transfer_result *result)
+on_done(void *arg, const struct transfer_result *result)
 {
 	struct call *call = arg;
 	const struct snapshot_bytes reply = {
@@ -301,18 +301,6 @@ on_read_done(void *arg, const struct transfer_result *result)
 		call_answer(call, &snapshot_bytes_type, &reply);
 }
 
-static void
-on_write_done(void *arg, const struct transfer_result *result)
-{
-	struct call *call = arg;
-
-	call->on_cancel = NULL;
-	if (result->why != NULL)
-		call_fail(call, "%s", result->why);
-	else
-		call_answer(call, &empty_type, &(struct empty){});
-}
-
 void
 on_snapshot_read(struct daemon *daemon, struct call *call, const void *request)
 {
@@ -323,7 +311,7 @@ on_snapshot_read(struct daemon *daemon, struct call *call, const void *request)
 		return;
 	call->keeper = t;
 	call->on_cancel = on_cancel;
-	transfer_read(t, on_read_done, call);
+	transfer_read(t, on_done, call);
 }
 
 void
@@ -336,7 +324,7 @@ on_snapshot_write(struct daemon *daemon, struct call *call, const void *request)
 		return;
 	call->keeper = t;
 	call->on_cancel = on_cancel;
-	transfer_write(t, wanted->data, wanted->is_last, on_write_done, call);
+	transfer_write(t, wanted->data, wanted->is_last, on_done, call);
 }
 
 void

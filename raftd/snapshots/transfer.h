@@ -23,6 +23,7 @@
 #include <ev.h>
 
 #include "common/archive/archive.h"
+#include "common/archive/convert.h"
 #include "common/base/idmap.h"
 #include "raftd/net/link.h"
 #include "raftd/store/snapshot.h"
@@ -41,8 +42,10 @@ struct install;
 /* The result of a read or a write. After an error or the last piece the
  * transfer has been freed. */
 struct transfer_result {
-	const char *why;   /* the error, or NULL */
-	struct slice data; /* what was read; may be empty before the end */
+	const char *why; /* the error, or NULL */
+	/* What was read, which may be empty before the end. After the last
+	 * write, the lines that say what the restore has left out. */
+	struct slice data;
 	bool is_last;
 };
 
@@ -71,8 +74,10 @@ struct saving {
 
 struct restoring {
 	struct archive_reader *reader; /* owned */
-	struct snapshot_file file;
-	struct buf packed; /* of the write that is being unpacked */
+	struct records records;
+	struct convert convert;
+	struct snapshot_file file; /* of the converted state */
+	struct buf packed;	   /* of the write that is being unpacked */
 	size_t packed_at;
 	bool is_unpacking;
 	bool is_last;	     /* no write follows */

@@ -11,16 +11,15 @@
 #include <unistd.h>
 
 #include "common/archive/archive.h"
+#include "common/archive/records.h"
 #include "common/codec/json.h"
 #include "common/model/fsm_kinds.h"
 #include "common/model/rpc_types.h"
 #include "raftd/store/snapshot.h"
 #include "raftd/wire/codec.h"
-#include "raftd/wire/msgpack_end.h"
 
-#define PIECE_BYTES	 (256 * 1024)
-#define RECORD_BYTES_MAX (256 * 1024 * 1024)
-#define NUMBER_MAX	 (UINT64_MAX / 4) /* of indexes and terms */
+#define PIECE_BYTES (256 * 1024)
+#define NUMBER_MAX  (UINT64_MAX / 4) /* of indexes and terms */
 
 /* Entries that a snapshot covers are not read, whatever their type. */
 #define SNAPSHOT_ADVICE                                                   \
@@ -112,13 +111,6 @@ consul_meta_read(int fd, struct snapshot *out, struct buf *why)
 
 /* --- state.bin. --- */
 
-struct records {
-	struct buf pending; /* begins with a record, or with the header */
-	struct msgpack_end end;
-	bool has_header;
-	struct arena arena;
-};
-
 static enum err
 record_check(struct slice record, struct arena *arena, struct buf *why)
 {
@@ -136,31 +128,20 @@ record_check(struct slice record, struct arena *arena, struct buf *why)
 	return (kind.is_record_taken ? ERR_CORRUPT : ERR_UNAVAILABLE);
 }
 
-/* Check and drop the records that are complete. */
+/* Check the records that a piece completes. */
 static enum err
-records_check(struct records *r, struct buf *why)
+records_check(
+    struct records *r, struct slice piece, struct arena *arena, struct buf *why)
 {
-	struct slice rest = buf_slice(&r->pending);
+	struct record record;
 	enum err err = ERR_OK;
 
-	while (err == ERR_OK && rest.size > 0) {
-		size_t size = r->has_header ? 1 : 0; /* the type */
-		enum msgpack_end_state state =
-		    msgpack_end_walk(&r->end, slice_tail(rest, size));
-
-		if (state == MSGPACK_BAD || rest.size > RECORD_BYTES_MAX)
-			return (corrupt(why, "state.bin is cut or damaged"));
-		if (state == MSGPACK_MORE)
-			break;
-		size += r->end.at;
-		if (r->has_header)
-			err = record_check(
-			    slice_head(rest, size), &r->arena, why);
-		r->has_header = true;
-		rest = slice_tail(rest, size);
-		msgpack_end_init(&r->end);
-	}
-	buf_drop_front(&r->pending, r->pending.size - rest.size);
+	records_put(r, piece);
+	while (err == ERR_OK && records_next(r, &record))
+		if (!record.is_header)
+			err = record_check(record.bytes, arena, why);
+	if (r->is_damaged)
+		return (corrupt(why, "state.bin is cut or damaged"));
 	return (err);
 }
 
@@ -169,29 +150,27 @@ consul_state_read(int fd, const struct snapshot *snapshot,
     consul_piece_fn *visit, void *arg, struct buf *why)
 {
 	struct records r = { 0 };
+	struct arena arena = { 0 };
+	struct buf piece = { 0 };
 	uint64_t size = 0, crc = 0;
-	struct slice piece;
 	enum err err;
 
-	arena_init(&r.arena);
-	msgpack_end_init(&r.end);
 	do {
-		size_t kept = r.pending.size;
-
-		err = piece_read(fd, size, PIECE_BYTES, &r.pending, why);
-		piece = slice_tail(buf_slice(&r.pending), kept);
+		buf_reset(&piece);
+		err = piece_read(fd, size, PIECE_BYTES, &piece, why);
 		size += piece.size;
-		crc = crc64(crc, piece);
+		crc = crc64(crc, buf_slice(&piece));
 		if (err == ERR_OK && visit != NULL)
-			err = visit(arg, piece, why);
+			err = visit(arg, buf_slice(&piece), why);
 		if (err == ERR_OK)
-			err = records_check(&r, why);
+			err = records_check(&r, buf_slice(&piece), &arena, why);
 	} while (err == ERR_OK && piece.size > 0);
 	if (err == ERR_OK && (size != snapshot->size || crc != snapshot->crc ||
-				 r.pending.size > 0 || !r.has_header))
+				 !records_are_whole(&r)))
 		err = corrupt(why, "state.bin is cut or damaged");
-	arena_deinit(&r.arena);
-	buf_deinit(&r.pending);
+	arena_deinit(&arena);
+	buf_deinit(&piece);
+	records_deinit(&r);
 	return (err);
 }
 

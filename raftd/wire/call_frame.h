@@ -12,7 +12,7 @@
 
 #include "common/base/bytes.h"
 #include "common/base/err.h"
-#include "msgpack_end.h"
+#include "common/codec/msgpack_end.h"
 
 #define CALL_HEAD_BYTES_MAX (64 * 1024) /* an error's text may be long */
 

@@ -8,7 +8,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
-#include "raftd/wire/msgpack_end.h"
+#include "common/codec/msgpack_end.h"
 #include "raftd/wire/raft_wire.h"
 
 static struct arena arena;

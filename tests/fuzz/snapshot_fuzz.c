@@ -1,10 +1,11 @@
 /*
  * Any bytes as state.bin, in two pieces: they are refused, or give a state that
- * can be written.
+ * can be written. The same holds for what a restore converts them to.
  */
 #include <assert.h>
 
 #include "catalogd/core/snapshot.h"
+#include "common/archive/convert.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 
@@ -22,10 +23,10 @@ write_out(const struct state *s)
 	buf_deinit(&bytes);
 }
 
-int
-LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+static void
+load_in(struct slice all)
 {
-	struct slice all = slice(data, size);
+	size_t size = all.size;
 	struct buf why = { 0 };
 	struct snapshot_load load;
 	struct state s;
@@ -44,5 +45,41 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	snapshot_load_deinit(&load);
 	state_deinit(&s);
 	buf_deinit(&why);
+}
+
+static bool
+convert(struct slice all, struct buf *out)
+{
+	const struct slice pieces[] = { slice_head(all, all.size / 2),
+		slice_tail(all, all.size / 2) };
+	struct records records = { 0 };
+	struct convert c = { 0 };
+	struct buf why = { 0 };
+	struct record record;
+	enum err err;
+
+	for (size_t i = 0; i < 2; i++) {
+		records_put(&records, pieces[i]);
+		while (records_next(&records, &record))
+			convert_record(&c, &record, out);
+	}
+	err = convert_end(&c, &records, &why);
+	assert((err == ERR_OK) == (why.size == 0));
+	omissions_print(&c.omissions, "", &why);
+	convert_deinit(&c);
+	records_deinit(&records);
+	buf_deinit(&why);
+	return (err == ERR_OK);
+}
+
+int
+LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
+{
+	struct buf converted = { 0 };
+
+	load_in(slice(data, size));
+	if (convert(slice(data, size), &converted))
+		load_in(buf_slice(&converted));
+	buf_deinit(&converted);
 	return (0);
 }

@@ -340,13 +340,12 @@ archive_make(const struct state *state, struct buf *out)
 {
 	struct archive_meta meta = { .version = 1,
 		.index = state->index,
-		.size = sizeof(*state) + PADDING_SIZE };
+		.size = RAW_HEAD_SIZE + sizeof(*state) + PADDING_SIZE };
 	struct archive_writer *writer;
 	struct buf bytes = { 0 };
 
 	CHECK_EQ(digest_load(&bytes), ERR_OK);
-	buf_put(&bytes, state, sizeof(*state));
-	memset(buf_extend(&bytes, PADDING_SIZE), 'p', PADDING_SIZE);
+	state_put(state, &bytes);
 	writer = archive_writer_new(&meta, 0);
 	archive_writer_put(writer, buf_slice(&bytes), out);
 	archive_writer_end(writer, out);

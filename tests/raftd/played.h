@@ -177,7 +177,19 @@ on_piece_taken(void *arg, const struct answer *answer)
 	CHECK(answer->err != ERR_REFUSED);
 }
 
-/* Send a snapshot in pieces: the state, and padding. */
+/* A snapshot is only a header: one raw with the state and the padding. */
+#define RAW_HEAD_SIZE 5
+
+static void
+state_put(const struct state *state, struct buf *out)
+{
+	buf_put_u8(out, 0xdb);
+	buf_put_be32(out, sizeof(*state) + PADDING_SIZE);
+	buf_put(out, state, sizeof(*state));
+	memset(buf_extend(out, PADDING_SIZE), 'p', PADDING_SIZE);
+}
+
+/* Send a snapshot in pieces. */
 static void
 on_wanted(struct daemon *daemon, struct call *call, const void *request)
 {
@@ -188,8 +200,7 @@ on_wanted(struct daemon *daemon, struct call *call, const void *request)
 	(void)call;
 	(void)request;
 	s->snapshots++;
-	buf_put(&whole, &s->state, sizeof(s->state));
-	memset(buf_extend(&whole, PADDING_SIZE), 'p', PADDING_SIZE);
+	state_put(&s->state, &whole);
 	while (at < whole.size) {
 		size_t size =
 		    whole.size - at < 100000 ? whole.size - at : 100000;
@@ -217,7 +228,8 @@ on_restore(struct daemon *daemon, struct call *call, const void *request)
 
 	(void)call;
 	if (piece->was_tried) {
-		memcpy(&s->state, s->tried.data, sizeof(s->state));
+		memcpy(
+		    &s->state, s->tried.data + RAW_HEAD_SIZE, sizeof(s->state));
 		s->state.index = piece->index;
 		s->restores++;
 		buf_deinit(&s->tried);
@@ -230,8 +242,9 @@ on_restore(struct daemon *daemon, struct call *call, const void *request)
 	buf_put_slice(&s->restored, piece->data);
 	if (!piece->is_last)
 		return;
-	CHECK_EQ(s->restored.size, sizeof(s->state) + PADDING_SIZE);
-	memcpy(&s->state, s->restored.data, sizeof(s->state));
+	CHECK_EQ(
+	    s->restored.size, RAW_HEAD_SIZE + sizeof(s->state) + PADDING_SIZE);
+	memcpy(&s->state, s->restored.data + RAW_HEAD_SIZE, sizeof(s->state));
 	CHECK(s->state.index <= piece->index); /* a user's is older */
 	s->state.index = piece->index;
 	s->restores++;

@@ -6,8 +6,8 @@
  * walking over the object. The walk resumes where it stopped, so an object that
  * arrives in many pieces costs no more than one that arrives at once.
  */
-#ifndef RAFTD_MSGPACK_END_H
-#define RAFTD_MSGPACK_END_H
+#ifndef COMMON_MSGPACK_END_H
+#define COMMON_MSGPACK_END_H
 
 #include "common/base/bytes.h"
 #include "common/base/limits.h"

@@ -1,0 +1,383 @@
+/* Converts the records of a later Consul; see convert.h. */
+#include <string.h>
+
+#include "common/acl/rules.h"
+#include "common/codec/msgpack.h"
+#include "common/codec/newer.h"
+#include "common/model/acl_types.h"
+#include "common/model/ca_types.h"
+#include "common/model/entry_types.h"
+#include "common/model/fsm_kinds.h"
+#include "common/model/intention.h"
+#include "convert.h"
+
+#define CORRUPT	       "the snapshot is corrupt"
+#define LIFTS	       ", which proconsul lacks; without it a denial would be lifted"
+#define LOCAL_PEER     SLICE("peer.~:")
+#define TYPE_INTENTION 12
+#define TYPE_RESOURCE  42
+
+/* clang-format off */
+static const struct {
+	const char *name;
+	const char *label;    /* the field that names a record, and is no secret */
+	const char *left_out; /* for the list; only types after 1.8.7 have it */
+} types[] = {
+	[0]  = { "Register", "Node" },
+	[2]  = { "KVS", "Key" },
+	[3]  = { "Session", "Name" },
+	[4]  = { "ACL" },
+	[5]  = { "Tombstone", "Key" },
+	[6]  = { "CoordinateBatchUpdate" },
+	[7]  = { "PreparedQuery", "Name" },
+	[9]  = { "Autopilot" },
+	[11] = { "ACLBootstrap" },
+	[12] = { "Intention", "ID" },
+	[13] = { "ConnectCA", "Name" },
+	[14] = { "ConnectCAProviderState" },
+	[15] = { "ConnectCAConfig" },
+	[16] = { "Index" },
+	[17] = { "ACLToken", "AccessorID" },
+	[19] = { "ACLPolicy", "Name" },
+	[22] = { "ConfigEntry" },
+	[23] = { "ACLRole", "Name" },
+	[25] = { "ACLBindingRule", "ID" },
+	[27] = { "ACLAuthMethod", "Name" },
+	[29] = { "ChunkingState" },
+	[30] = { "FederationState" },
+	[31] = { "SystemMetadata",     NULL,       "Consul's notes about its servers" },
+	[32] = { "ServiceVirtualIP",   NULL,       "virtual addresses of services" },
+	[33] = { "FreeVirtualIP",      NULL,       "unused virtual addresses" },
+	[34] = { "KindServiceName",    NULL,       "names of services by kind" },
+	[35] = { "Peering",            "Name",     "peerings" },
+	[38] = { "PeeringTrustBundle", "PeerName", "certificates of peers" },
+	[40] = { "PeeringSecret",      NULL,       "secrets of peerings" },
+	[42] = { "Resource",           NULL,       "resources of previews" },
+};
+/* clang-format on */
+
+#define TYPE_COUNT (sizeof(types) / sizeof(*types))
+
+const char *
+convert_type_name(uint8_t type)
+{
+	return (type < TYPE_COUNT ? types[type].name : NULL);
+}
+
+void
+convert_deinit(struct convert *c)
+{
+	omissions_deinit(&c->omissions);
+	buf_deinit(&c->refusal);
+	buf_deinit(&c->later_refusal);
+	arena_deinit(&c->arena);
+}
+
+/* --- Parts that all types use. --- */
+
+static const char *
+quote(struct convert *c, struct slice text)
+{
+	return (omission_quote(&c->arena, text));
+}
+
+static void
+leave_out(struct convert *c, struct slice what, struct slice name)
+{
+	c->is_later = true;
+	omissions_add(&c->omissions, what, name);
+}
+
+/* Keep the first cause only. */
+static void
+refuse(struct buf *refusal, struct slice cause)
+{
+	if (refusal->size == 0)
+		buf_put_slice(refusal, cause);
+}
+
+/* Returns NULL, and refuses the snapshot, if the body is no such struct. */
+static void *
+decode(struct convert *c, const struct type *type, struct slice body)
+{
+	void *object = arena_alloc(&c->arena, type->size);
+
+	if (type_decode_all(type, body, &c->arena, object) == ERR_OK)
+		return (object);
+	refuse(&c->refusal, SLICE(CORRUPT));
+	return (NULL);
+}
+
+static void
+encode(
+    uint8_t first, const struct type *type, const void *object, struct buf *out)
+{
+	buf_put_u8(out, first);
+	type_encode(type, object, out);
+}
+
+/* Returns whether the encoded struct has fields that get lost. */
+static bool
+fields_judge(struct convert *c, const struct type *type, struct slice encoded,
+    struct slice noun, struct slice name)
+{
+	struct slice guard = SLICE("");
+	bool has_any =
+	    omissions_add_fields(&c->omissions, type, encoded, name, &guard);
+
+	if (guard.size > 0)
+		refuse(&c->refusal,
+		    arena_printf(&c->arena, "%.*s %s has the field %s" LIFTS,
+			SLICE_ARGS(noun), quote(c, name), quote(c, guard)));
+	return (has_any);
+}
+
+/* --- Indexes. --- */
+
+/* Returns whether an index of this name would mislead, or is never read. One
+ * that is missing becomes the index of the snapshot. */
+static bool
+is_index_dropped(const struct convert *c, struct slice name, bool is_local)
+{
+	if (is_local)
+		return (slice_starts_with(name, SLICE("node.")) ||
+			slice_is(name, "node_last_extinction"));
+	if (slice_is(name, "connect-intentions"))
+		return (c->has_intention_entries);
+	/* An upgraded cluster still has the old names, with old values. They
+	 * sort after the new ones. */
+	return (
+	    slice_starts_with(name, SLICE("peer.")) ||
+	    (c->has_peer_indexes && slice_starts_with(name, SLICE("service"))));
+}
+
+/* Our own index records carry the change log in further fields. */
+static void
+index_convert(struct convert *c, const struct record *r, struct buf *out)
+{
+	struct slice name = record_text(r->body, "Key");
+	bool is_local = slice_starts_with(name, LOCAL_PEER);
+	struct index_entry *entry;
+
+	if (is_local) {
+		c->is_later = c->has_peer_indexes = true;
+		name = slice_tail(name, LOCAL_PEER.size);
+	}
+	if (is_index_dropped(c, name, is_local))
+		return;
+	if (!is_local) {
+		buf_put_slice(out, r->bytes);
+	} else if ((entry = decode(c, &index_entry_type, r->body)) != NULL) {
+		entry->key = name;
+		encode(r->type, &index_entry_type, entry, out);
+	}
+}
+
+/* --- Policies and the CA. --- */
+
+/* The built-in policies name every resource, and deny none. */
+static void
+policy_judge(struct convert *c, const struct acl_policy *policy)
+{
+	struct buf why = { 0 };
+
+	if (policy->syntax == RULES_CURRENT &&
+	    !slice_starts_with(policy->id, SLICE(ACL_RESERVED_PREFIX)) &&
+	    rules_check_new(policy->rules, &why) != ERR_OK)
+		refuse(&c->later_refusal,
+		    arena_printf(&c->arena, "ACL policy %s: %s",
+			quote(c, policy->name), buf_text(&why)));
+	buf_deinit(&why);
+}
+
+static void
+ca_judge(struct convert *c, const struct ca_configuration *config)
+{
+	if (config->provider.size > 0 && !slice_is(config->provider, "consul"))
+		refuse(&c->later_refusal,
+		    arena_printf(&c->arena,
+			"the CA has the provider %s, and proconsul has only "
+			"\"consul\"",
+			quote(c, config->provider)));
+}
+
+/* --- Configuration entries. --- */
+
+/* Returns whether a source is in other clusters, and so left out. */
+static bool
+source_is_foreign(struct convert *c, const struct config_entry *e,
+    const struct source_intention *source, struct slice encoded)
+{
+	bool is_peer = source->peer.size > 0;
+	const char *place = is_peer ? "a peer" : "a sameness group";
+
+	if (!is_peer && record_text(encoded, "SamenessGroup").size == 0)
+		return (false);
+	if (!slice_is(source->action, "allow"))
+		refuse(&c->refusal,
+		    arena_printf(&c->arena,
+			"the intention from %s to %s names %s" LIFTS,
+			quote(c, source->name), quote(c, e->name), place));
+	leave_out(c, arena_printf(&c->arena, "intentions that allow %s", place),
+	    e->name);
+	return (true);
+}
+
+static void
+intentions_convert(struct convert *c, struct config_entry *e,
+    struct slice encoded, struct buf *out)
+{
+	struct reader sources = reader(record_field(encoded, "Sources"));
+	size_t count = 0;
+
+	c->is_later = c->has_intention_entries = true;
+	if (e->jwt != NULL)
+		refuse(&c->refusal,
+		    arena_printf(&c->arena,
+			"service-intentions %s has the field \"JWT\"" LIFTS,
+			quote(c, e->name)));
+	if (unpack_array(&sources) != e->sources.count && e->sources.count > 0)
+		refuse(&c->refusal, SLICE(CORRUPT));
+	for (size_t i = 0; i < e->sources.count; i++)
+		if (!source_is_foreign(
+			c, e, &e->sources.items[i], unpack_object(&sources)))
+			e->sources.items[count++] = e->sources.items[i];
+	e->sources.count = count;
+	/* Each intention repeats the entry's name and Meta. */
+	for (size_t i = 0; i < count && c->refusal.size == 0; i++) {
+		struct intention it = intention_of_source(e, i, &c->arena);
+
+		encode(TYPE_INTENTION, &intention_type, &it, out);
+		if (out->size > RECORD_BYTES_MAX)
+			refuse(&c->refusal,
+			    arena_printf(&c->arena,
+				"service-intentions %s is too large",
+				quote(c, e->name)));
+	}
+}
+
+static void
+entry_convert(struct convert *c, const struct record *r, struct buf *out)
+{
+	struct reader body = reader(r->body), box = reader(unpack_raw(&body));
+	struct slice kind = unpack_raw(&box);
+	struct slice encoded = record_field(box.rest, "Entry");
+	struct config_entry_request *request;
+	struct config_entry *e;
+	bool has_lost;
+
+	if (kind.size > 0 && entry_kind_of(kind) == ENTRY_KIND_COUNT) {
+		struct slice what = arena_printf(
+		    &c->arena, "entries of the kind %s", quote(c, kind));
+
+		if (newer_find(NEWER_KIND, "", kind) != NULL)
+			leave_out(c, what, record_text(encoded, "Name"));
+		else /* nobody knows what they deny */
+			refuse(&c->refusal,
+			    arena_printf(&c->arena, "%.*s are unknown",
+				SLICE_ARGS(what)));
+		return;
+	}
+	if ((request = decode(c, &config_entry_request_type, r->body)) == NULL)
+		return;
+	e = &request->entry;
+	has_lost = fields_judge(c, entry_face(e), encoded, kind, e->name);
+	if (entry_kind_of(kind) == ENTRY_INTENTIONS)
+		intentions_convert(c, e, encoded, out);
+	else if (has_lost)
+		encode(r->type, &config_entry_request_type, request, out);
+	else
+		buf_put_slice(out, r->bytes);
+}
+
+/* --- Records. --- */
+
+static void
+plain_convert(struct convert *c, const struct record *r, struct slice name,
+    struct buf *out)
+{
+	struct fsm_kind kind = fsm_kind_of(r->type);
+	const void *object = decode(c, kind.record, r->body);
+
+	if (object == NULL)
+		return;
+	if (kind.record == &register_request_type &&
+	    record_text(r->body, "PeerName").size > 0) {
+		leave_out(c, SLICE("nodes, services and checks of peers"),
+		    record_text(r->body, "PeerName"));
+		return;
+	}
+	if (kind.record == &acl_policy_type)
+		policy_judge(c, object);
+	if (kind.record == &ca_configuration_type)
+		ca_judge(c, object);
+	/* A later release must not find what was reported as left out. */
+	if (fields_judge(
+		c, kind.record, r->body, slice_of_text(kind.name), name))
+		encode(r->type, kind.record, object, out);
+	else
+		buf_put_slice(out, r->bytes);
+}
+
+/* A resource is in Protocol Buffers, with the name of its type as text. */
+static bool
+is_permission(const struct record *r)
+{
+	const struct slice kind = SLICE("TrafficPermissions");
+
+	return (r->type == TYPE_RESOURCE && memmem(r->body.data, r->body.size,
+						kind.data, kind.size) != NULL);
+}
+
+static void
+known_convert(struct convert *c, const struct record *r, struct buf *out)
+{
+	const struct type *type = fsm_kind_of(r->type).record;
+	const char *left_out = types[r->type].left_out;
+	struct slice name = SLICE("");
+
+	if (types[r->type].label != NULL)
+		name = record_text(r->body, types[r->type].label);
+	if (is_permission(r))
+		refuse(&c->refusal,
+		    SLICE("a resource has the type TrafficPermissions" LIFTS));
+	else if (left_out != NULL)
+		leave_out(c, slice_of_text(left_out), name);
+	else if (type == NULL)
+		buf_put_slice(out, r->bytes);
+	else if (type == &index_entry_type)
+		index_convert(c, r, out);
+	else if (type == &config_entry_request_type)
+		entry_convert(c, r, out);
+	else
+		plain_convert(c, r, name, out);
+}
+
+void
+convert_record(struct convert *c, const struct record *r, struct buf *out)
+{
+	if (c->refusal.size > 0)
+		return;
+	arena_reset(&c->arena);
+	if (r->is_header)
+		buf_put_slice(out, r->bytes);
+	else if (convert_type_name(r->type) != NULL)
+		known_convert(c, r, out);
+	else /* nobody knows what it denies */
+		buf_printf(&c->refusal, "Unrecognized msg type: %u", r->type);
+}
+
+enum err
+convert_end(
+    const struct convert *c, const struct records *records, struct buf *why)
+{
+	if (c->refusal.size > 0)
+		buf_put_slice(why, buf_slice(&c->refusal));
+	else if (!records_are_whole(records))
+		buf_put_text(why, CORRUPT);
+	else if (c->is_later && c->later_refusal.size > 0)
+		buf_put_slice(why, buf_slice(&c->later_refusal));
+	else
+		return (ERR_OK);
+	return (ERR_REFUSED);
+}

@@ -1,0 +1,45 @@
+/*
+ * Turns the state.bin of a later Consul into ours, record by record.
+ *
+ * The leader converts a user's snapshot before anything is stored. So servers
+ * load only what they all understand, and a secret that we have no use for
+ * never reaches a disk. Records that need no change pass byte for byte, as do
+ * all of Consul 1.8.7 and our own.
+ *
+ * What we lack is left out and listed. A snapshot is refused if that would
+ * allow something that it denies.
+ *
+ * Source  docs/cluster.md, "Move from a current Consul"
+ * Tests   tests/cluster/later_snapshot_test.py, tests/fuzz/snapshot_fuzz.c
+ */
+#ifndef COMMON_CONVERT_H
+#define COMMON_CONVERT_H
+
+#include "omissions.h"
+#include "records.h"
+
+/* Starts zeroed. */
+struct convert {
+	struct omissions omissions;
+	bool is_later; /* than Consul 1.8.7, as far as the records have shown */
+	bool has_peer_indexes;
+	bool has_intention_entries;
+	struct buf refusal; /* the first */
+	/* The first refusal that counts only if is_later. Consul 1.8.7 ignores
+	 * newer rules too, and its snapshots restore whatever their CA is. */
+	struct buf later_refusal;
+	struct arena arena; /* of one record */
+};
+
+void convert_deinit(struct convert *);
+/* Append what becomes of a record; nothing after a refusal. */
+void convert_record(struct convert *, const struct record *, struct buf *out);
+/* Judge the snapshot after its last record. ERR_REFUSED, and `why` gets the
+ * cause. */
+MUST_CHECK enum err convert_end(
+    const struct convert *, const struct records *, struct buf *why);
+
+/* Returns the name that Consul's `snapshot inspect` has for a type, or NULL. */
+const char *convert_type_name(uint8_t type);
+
+#endif
