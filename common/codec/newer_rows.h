@@ -395,6 +395,12 @@ ROW(DNS, "", "NAME.virtual", "1.11", REFUSED, "virtual addresses")
 ROW(DNS, "", "_NAME._tcp.query", "1.15", BUILT, "")
 
 /* --- Snapshots. --- */
+ROW(COMMAND, "", "snapshot decode", "1.19", REFUSED, "all records of a snapshot as JSON")
+ROW(COMMAND, "snapshot inspect", "-format", "1.10", BUILT, "")
+ROW(COMMAND, "snapshot inspect", "-kvdepth", "1.10", BUILT, "")
+ROW(COMMAND, "snapshot inspect", "-kvdetails", "1.10", BUILT, "")
+ROW(COMMAND, "snapshot inspect", "-kvfilter", "1.10", BUILT, "")
+ROW(COMMAND, "snapshot save", "-append-filename", "1.16.2", BUILT, "all facts are those of the agent that is asked")
 
 /* --- Other commands. --- */
 ROW_BUT(COMMAND, "", "-namespace", "1.7", REFUSED, "namespaces, an Enterprise feature", "default")

@@ -9,8 +9,9 @@
 #define READ_BYTES (64 * 1024)
 
 enum err
-snapshot_verify(FILE *file, const char *name, struct archive_reader **reader,
-    struct archive_meta *meta, struct buf *why)
+snapshot_verify(FILE *file, const char *name, archive_state_fn *on_state,
+    void *arg, struct archive_reader **reader, struct archive_meta *meta,
+    struct buf *why)
 {
 	static uint8_t bytes[READ_BYTES];
 	enum err err;
@@ -19,7 +20,7 @@ snapshot_verify(FILE *file, const char *name, struct archive_reader **reader,
 	*reader = NULL;
 	if ((err = digest_load(why)) != ERR_OK)
 		return (err);
-	*reader = archive_reader_new(NULL, NULL);
+	*reader = archive_reader_new(on_state, arg);
 	while (
 	    err == ERR_OK && (size = fread(bytes, 1, sizeof(bytes), file)) > 0)
 		err = archive_reader_put(*reader, slice(bytes, size), why);

@@ -8,8 +8,9 @@
 
 /* Read a whole archive and check its sums. The reader lends the texts of *meta;
  * the caller frees it, after an error too. *why has Consul's words and the
- * file's `name`. */
+ * file's `name`. The function, which may be NULL, gets the state. */
 MUST_CHECK enum err snapshot_verify(FILE *, const char *name,
-    struct archive_reader **, struct archive_meta *, struct buf *why);
+    archive_state_fn *, void *arg, struct archive_reader **,
+    struct archive_meta *, struct buf *why);
 
 #endif

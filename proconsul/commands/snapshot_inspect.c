@@ -1,49 +1,393 @@
-/* `snapshot inspect`: verifies a snapshot file, and prints its metadata. */
+/*
+ * `snapshot inspect`: verifies a snapshot file, and prints its metadata, what
+ * takes its room, and what a restore would leave out.
+ *
+ * The first five lines are those of Consul 1.8.7. The tables are indented as in
+ * later versions, so `^Index` still finds one line.
+ */
 #include <errno.h>
+#include <search.h>
+#include <strings.h>
 
+#include "common/archive/convert.h"
 #include "proconsul/lib/command.h"
 #include "proconsul/lib/files.h"
+#include "proconsul/lib/table.h"
 #include "snapshot_file.h"
 
-static int
-inspect(struct run *run, FILE *file)
-{
-	struct archive_reader *reader;
-	struct archive_meta meta;
-	int status = 0;
+#define BARE_NAME  "state.bin"
+#define READ_BYTES (64 * 1024)
+#define TYPE_KVS   2
 
-	if (snapshot_verify(file, run->argv[0], &reader, &meta, &run->why) !=
-	    ERR_OK)
-		status = run_fail(run, "Error verifying snapshot");
-	else
-		printf("ID           %.*s\n"
-		       "Size         %" PRId64 "\n"
-		       "Index        %" PRIu64 "\n"
-		       "Term         %" PRIu64 "\n"
-		       "Version      %" PRId64 "\n\n",
-		    SLICE_ARGS(meta.id), meta.size, meta.index, meta.term,
-		    meta.version);
+struct snapshot_inspect_options {
+	bool wants_keys;
+	int64_t depth;
+	const char *prefix;
+	const char *format;
+};
+
+/* clang-format off */
+static const struct flag flags[] = {
+	{ "format", FLAG_TEXT, offsetof(struct snapshot_inspect_options, format),
+	    "string", "The form of the output: pretty or json.", "\"pretty\"",
+	    false },
+	{ "kvdepth", FLAG_INT, offsetof(struct snapshot_inspect_options, depth),
+	    "int", "With -kvdetails, how many parts of a key name its group.",
+	    "2", false },
+	{ "kvdetails", FLAG_BOOL,
+	    offsetof(struct snapshot_inspect_options, wants_keys), "",
+	    "Also print the count and size of each group of keys.", NULL, false },
+	{ "kvfilter", FLAG_TEXT, offsetof(struct snapshot_inspect_options, prefix),
+	    "string", "With -kvdetails, count only the keys with this prefix.",
+	    NULL, false },
+	FLAGS_END,
+};
+/* clang-format on */
+
+/* The records of one type, or the keys of one group. */
+struct share {
+	struct slice name;
+	uint64_t count;
+	uint64_t size;
+};
+
+struct shares {
+	void *tree;	 /* owned; of tsearch(), by name */
+	struct buf list; /* of pointers into the arena */
+	uint64_t size;
+};
+
+struct inspection {
+	struct run *run;			  /* lent */
+	const struct snapshot_inspect_options *o; /* lent */
+	struct archive_meta meta;
+	struct records records;
+	struct convert convert;
+	struct shares types, keys;
+	uint64_t size; /* of the state so far */
+};
+
+/* --- Counting. --- */
+
+static int
+name_compare(const void *a, const void *b)
+{
+	const struct share *x = a, *y = b;
+
+	return (slice_compare(x->name, y->name));
+}
+
+static void
+shares_add(
+    struct shares *all, struct arena *arena, struct slice name, size_t size)
+{
+	struct share wanted = { .name = name }, *share;
+	struct share **found = tfind(&wanted, &all->tree, name_compare);
+
+	if (found != NULL) {
+		share = *found;
+	} else {
+		share = arena_alloc(arena, sizeof(*share));
+		share->name = arena_copy(arena, name);
+		tsearch(share, &all->tree, name_compare);
+		buf_put(&all->list, &share, sizeof(struct share *));
+	}
+	share->count++;
+	share->size += size;
+	all->size += size;
+}
+
+static int
+size_compare(const void *a, const void *b)
+{
+	const struct share *x = *(struct share *const *)a;
+	const struct share *y = *(struct share *const *)b;
+
+	if (x->size != y->size)
+		return (x->size > y->size ? -1 : 1);
+	return (name_compare(x, y));
+}
+
+/* Returns the shares, the largest first. */
+static struct share **
+shares_sorted(struct shares *all, size_t *count)
+{
+	struct share **items = (struct share **)(void *)all->list.data;
+
+	*count = all->list.size / sizeof(struct share *);
+	if (*count > 0)
+		qsort(items, *count, sizeof(struct share *), size_compare);
+	return (items);
+}
+
+static void
+shares_deinit(struct shares *all)
+{
+	size_t count;
+	struct share **items = shares_sorted(all, &count);
+
+	while (count > 0)
+		tdelete(items[--count], &all->tree, name_compare);
+	buf_deinit(&all->list);
+}
+
+static struct slice
+group_of(struct slice key, int64_t depth)
+{
+	for (size_t i = 0; i < key.size; i++)
+		if (key.data[i] == '/' && --depth == 0)
+			return (slice_head(key, i));
+	return (key);
+}
+
+static void
+record_count(struct inspection *in, const struct record *r)
+{
+	struct arena *arena = &in->run->arena;
+	const char *name = convert_type_name(r->type);
+	char unknown[sizeof("Unknown(255)")];
+	struct slice key;
+
+	if (name == NULL) {
+		snprintf(unknown, sizeof(unknown), "Unknown(%u)", r->type);
+		name = unknown;
+	}
+	shares_add(&in->types, arena, slice_of_text(name), r->bytes.size);
+	if (r->type != TYPE_KVS || !in->o->wants_keys)
+		return;
+	key = record_text(r->body, "Key");
+	if (slice_starts_with(key, slice_of_text(in->o->prefix)))
+		shares_add(&in->keys, arena, group_of(key, in->o->depth),
+		    r->bytes.size);
+}
+
+static bool
+on_state(void *arg, struct slice bytes, struct buf *why)
+{
+	struct inspection *in = arg;
+	struct buf converted = { 0 };
+	struct record record;
+
+	(void)why;
+	in->size += bytes.size;
+	records_put(&in->records, bytes);
+	while (records_next(&in->records, &record)) {
+		convert_record(&in->convert, &record, &converted);
+		if (!record.is_header)
+			record_count(in, &record);
+	}
+	buf_deinit(&converted);
+	return (true);
+}
+
+/* --- Printing. --- */
+
+static struct slice
+size_text(struct arena *arena, uint64_t size)
+{
+	static const char *const units[] = { "B", "KB", "MB", "GB" };
+	double value = (double)size;
+	struct slice number;
+	size_t unit = 0;
+
+	for (; value >= 1024 && unit < 3; unit++)
+		value /= 1024;
+	number = arena_printf(arena, "%.1f", value);
+	if (slice_ends_with(number, SLICE(".0")))
+		number.size -= 2;
+	return (arena_printf(arena, "%.*s%s", SLICE_ARGS(number), units[unit]));
+}
+
+static void
+row_add(
+    struct table *t, struct slice name, struct slice count, struct slice size)
+{
+	table_add(t, arena_printf(t->arena, " %.*s", SLICE_ARGS(name)));
+	table_add(t, count);
+	table_add(t, size);
+}
+
+static void
+shares_print(struct shares *all, struct arena *arena, struct slice title)
+{
+	const struct slice rule = SLICE("----");
+	size_t count;
+	struct share **items = shares_sorted(all, &count);
+	struct table t;
+
+	table_init(&t, arena, 3);
+	row_add(&t, title, SLICE("Count"), SLICE("Size"));
+	row_add(&t, rule, rule, rule);
+	for (size_t i = 0; i < count; i++)
+		row_add(&t, items[i]->name,
+		    arena_printf(arena, "%" PRIu64, items[i]->count),
+		    size_text(arena, items[i]->size));
+	row_add(&t, rule, rule, rule);
+	row_add(&t, SLICE("Total"), SLICE(""), size_text(arena, all->size));
+	table_print(&t, 6, stdout);
+}
+
+static void
+pretty_print(struct inspection *in)
+{
+	const struct archive_meta *meta = &in->meta;
+
+	printf("ID           %.*s\n"
+	       "Size         %" PRId64 "\n"
+	       "Index        %" PRIu64 "\n"
+	       "Term         %" PRIu64 "\n"
+	       "Version      %" PRId64 "\n\n",
+	    SLICE_ARGS(meta->id), meta->size, meta->index, meta->term,
+	    meta->version);
+	shares_print(&in->types, &in->run->arena, SLICE("Type"));
+	if (!in->o->wants_keys)
+		return;
+	putchar('\n');
+	shares_print(&in->keys, &in->run->arena, SLICE("Key Name"));
+}
+
+static void
+shares_put_json(struct shares *all, struct buf *out)
+{
+	size_t count;
+	struct share **items = shares_sorted(all, &count);
+
+	buf_put_u8(out, '[');
+	for (size_t i = 0; i < count; i++) {
+		buf_printf(out, "%s{\"Name\":", i > 0 ? "," : "");
+		json_put_text(out, items[i]->name);
+		buf_printf(out, ",\"Sum\":%" PRIu64 ",\"Count\":%" PRIu64 "}",
+		    items[i]->size, items[i]->count);
+	}
+	buf_put_u8(out, ']');
+}
+
+static void
+json_print(struct inspection *in)
+{
+	const struct archive_meta *meta = &in->meta;
+	struct buf text = { 0 }, pretty = { 0 };
+
+	buf_put_text(&text, "{\"Meta\":{\"ID\":");
+	json_put_text(&text, meta->id);
+	buf_printf(&text,
+	    ",\"Size\":%" PRId64 ",\"Index\":%" PRIu64 ",\"Term\":%" PRIu64
+	    ",\"Version\":%" PRId64 "},\"Stats\":",
+	    meta->size, meta->index, meta->term, meta->version);
+	shares_put_json(&in->types, &text);
+	buf_put_text(&text, ",\"StatsKV\":");
+	shares_put_json(&in->keys, &text);
+	buf_printf(&text,
+	    ",\"TotalSize\":%" PRIu64 ",\"TotalSizeKV\":%" PRIu64 "}",
+	    in->types.size, in->keys.size);
+	json_pretty(buf_slice(&text), 3, &pretty);
+	puts(buf_text(&pretty));
+	buf_deinit(&text);
+	buf_deinit(&pretty);
+}
+
+static void
+verdict_print(const struct inspection *in, FILE *to)
+{
+	struct buf text = { 0 };
+
+	if (convert_end(&in->convert, &in->records, &text) != ERR_OK) {
+		fprintf(
+		    to, "\nA restore would be refused: %s\n", buf_text(&text));
+	} else if (in->convert.omissions.count > 0) {
+		omissions_print(&in->convert.omissions, " ", &text);
+		fprintf(
+		    to, "\nA restore would leave out:\n%s", buf_text(&text));
+	}
+	buf_deinit(&text);
+}
+
+/* --- Reading. --- */
+
+/* Read a state.bin of Consul's data directory, and the meta.json beside it. */
+static enum err
+bare_read(struct inspection *in, FILE *file, const char *path)
+{
+	static uint8_t bytes[READ_BYTES];
+	struct run *run = in->run;
+	const char *meta_path = run_printf(run, "%.*smeta.json",
+	    (int)(strlen(path) - strlen(BARE_NAME)), path);
+	const char *text = run_read_text(run, meta_path);
+	size_t size;
+
+	if (text == NULL || run_parse_type(run, slice_of_text(text),
+				&archive_meta_type, &in->meta) != ERR_OK) {
+		run_explain(run, "%s needs its meta.json", BARE_NAME);
+		return (ERR_INVALID);
+	}
+	while ((size = fread(bytes, 1, sizeof(bytes), file)) > 0)
+		on_state(in, slice(bytes, size), NULL);
+	if (ferror(file))
+		errno_put(&run->why, errno);
+	else if (in->size != (uint64_t)in->meta.size)
+		buf_printf(&run->why, "%s has another size than meta.json says",
+		    BARE_NAME);
+	return (run->why.size == 0 ? ERR_OK : ERR_INVALID);
+}
+
+/* An archive may have that name too; it begins as gzip does. */
+static bool
+is_bare(FILE *file, const char *path)
+{
+	const char *slash = strrchr(path, '/');
+
+	return (strcmp(slash == NULL ? path : slash + 1, BARE_NAME) == 0 &&
+		ungetc(getc(file), file) != 0x1f);
+}
+
+static int
+inspect(struct run *run, const struct snapshot_inspect_options *o, FILE *file)
+{
+	struct inspection in = { .run = run, .o = o };
+	struct archive_reader *reader = NULL;
+	const char *path = run->argv[0];
+	bool is_json = strcasecmp(o->format, "json") == 0;
+	enum err err = is_bare(file, path)
+			   ? bare_read(&in, file, path)
+			   : snapshot_verify(file, path, on_state, &in, &reader,
+				 &in.meta, &run->why);
+
+	if (err == ERR_OK) {
+		(is_json ? json_print : pretty_print)(&in);
+		verdict_print(&in, is_json ? stderr : stdout);
+	}
 	archive_reader_free(reader);
-	return (status);
+	shares_deinit(&in.types);
+	shares_deinit(&in.keys);
+	convert_deinit(&in.convert);
+	records_deinit(&in.records);
+	return (err == ERR_OK ? 0 : run_fail(run, "Error verifying snapshot"));
 }
 
 static int
 snapshot_inspect_work(struct run *run, const void *options)
 {
+	const struct snapshot_inspect_options *o = options;
 	FILE *file;
 	int status;
 
-	(void)options;
 	if (run->argc == 0)
 		return (say_error("Missing FILE argument"));
 	if ((status = run_check_count(run, 1)) != 0)
 		return (status);
+	if (strcasecmp(o->format, "pretty") != 0 &&
+	    strcasecmp(o->format, "json") != 0)
+		return (say_error("-format must be pretty or json"));
+	if (o->depth < 1)
+		return (say_error("-kvdepth must be at least 1"));
+	if (!o->wants_keys && (o->depth != 2 || o->prefix[0] != '\0'))
+		return (say_error("-kvdepth and -kvfilter need -kvdetails"));
 	if ((file = fopen(run->argv[0], "re")) == NULL) {
 		buf_printf(&run->why, "open %s: ", run->argv[0]);
 		errno_put(&run->why, errno);
 		return (run_fail(run, "Error opening snapshot file"));
 	}
-	status = inspect(run, file);
+	status = inspect(run, o, file);
 	fclose(file);
 	return (status);
 }
@@ -51,12 +395,18 @@ snapshot_inspect_work(struct run *run, const void *options)
 static const struct command_spec spec = {
 	.usage = "snapshot inspect [options] FILE",
 	.about = "Checks that a snapshot file is complete, and shows its "
-		 "ID, size, index and term. Needs no agent.",
+		 "ID, size, index and term, the count and size of each type of "
+		 "record, and what a restore would leave out. Needs no agent.",
+	.flags = flags,
 	.work = snapshot_inspect_work,
 };
 
 int
 snapshot_inspect_run(int argc, char **argv)
 {
-	return (command_main(&spec, argc, argv, NULL));
+	struct snapshot_inspect_options options = {
+		.depth = 2, .prefix = "", .format = "pretty"
+	};
+
+	return (command_main(&spec, argc, argv, &options));
 }

@@ -17,12 +17,18 @@
 
 struct snapshot_save_options {
 	struct client_options client;
+	const char *facts;
 };
 
 /* clang-format off */
 static const struct flag flags[] = {
 	CLIENT_FLAGS(snapshot_save_options),
 	SERVER_FLAGS(snapshot_save_options),
+	{ "append-filename", FLAG_TEXT,
+	    offsetof(struct snapshot_save_options, facts), "string",
+	    "Facts about the agent to put before the extension of the file, "
+	    "with commas between them: version, dc, node, and status (leader "
+	    "or follower).", NULL, false },
 	FLAGS_END,
 };
 /* clang-format on */
@@ -108,8 +114,8 @@ verify(struct run *run, struct saving *saving)
 	enum err err;
 
 	rewind(saving->file);
-	err = snapshot_verify(
-	    saving->file, buf_text(&saving->name), &reader, &meta, &run->why);
+	err = snapshot_verify(saving->file, buf_text(&saving->name), NULL, NULL,
+	    &reader, &meta, &run->why);
 	archive_reader_free(reader);
 	return (
 	    err == ERR_OK ? 0 : run_fail(run, "Error verifying snapshot file"));
@@ -152,10 +158,70 @@ save(struct run *run, const struct client_options *o, const char *path)
 	return (status);
 }
 
+/* Returns a text in an object of /v1/agent/self, or an empty one. */
+static struct slice
+text_in(const struct json *parent, const char *object, const char *key)
+{
+	const struct json *at =
+	    parent == NULL ? NULL : json_get(parent, object);
+
+	at = at == NULL ? NULL : json_get(at, key);
+	return (at == NULL ? SLICE("") : at->text);
+}
+
+/* Returns an empty text for an unknown word. */
+static struct slice
+fact_of(const struct json *self, struct slice word)
+{
+	struct slice leads =
+	    text_in(json_get(self, "Stats"), "consul", "leader");
+
+	if (slice_is(word, "version"))
+		return (text_in(self, "Config", "Version"));
+	if (slice_is(word, "dc"))
+		return (text_in(self, "Config", "Datacenter"));
+	if (slice_is(word, "node"))
+		return (text_in(self, "Config", "NodeName"));
+	if (!slice_is(word, "status"))
+		return (SLICE(""));
+	return (slice_is(leads, "true") ? SLICE("leader") : SLICE("follower"));
+}
+
+/* Returns the path with the facts in it. On failure NULL, and run->why is set.
+ */
+static const char *
+path_with_facts(struct run *run, const char *path, const char *facts)
+{
+	const char *dot = strrchr(path, '.'), *stem;
+	const struct json *self;
+	struct request request;
+
+	request_init(&request, &run->arena, "GET", "/v1/agent/self");
+	if ((self = run_get(run, &request)) == NULL)
+		return (NULL);
+	if (dot == NULL || strchr(dot, '/') != NULL)
+		dot = path + strlen(path);
+	stem = run_printf(run, "%.*s", (int)(dot - path), path);
+	do {
+		struct slice word = slice(facts, strcspn(facts, ","));
+		struct slice fact = fact_of(self, word);
+
+		if (fact.size == 0 || slice_find(fact, '/', 0) != SIZE_MAX) {
+			run_explain(run, "\"%.*s\" gives no part of a name",
+			    SLICE_ARGS(word));
+			return (NULL);
+		}
+		stem = run_printf(run, "%s-%.*s", stem, SLICE_ARGS(fact));
+		facts += word.size;
+	} while (*facts++ != '\0');
+	return (run_printf(run, "%s%s", stem, dot));
+}
+
 static int
 snapshot_save_work(struct run *run, const void *options)
 {
 	const struct snapshot_save_options *o = options;
+	const char *path;
 	int status;
 
 	if (run->argc == 0)
@@ -164,7 +230,11 @@ snapshot_save_work(struct run *run, const void *options)
 		return (status);
 	if (!run_connect(run, &o->client))
 		return (1);
-	return (save(run, &o->client, run->argv[0]));
+	path = run->argv[0];
+	if (o->facts != NULL && o->facts[0] != '\0' &&
+	    (path = path_with_facts(run, path, o->facts)) == NULL)
+		return (run_fail(run, "Error with -append-filename"));
+	return (save(run, &o->client, path));
 }
 
 static const struct command_spec spec = {

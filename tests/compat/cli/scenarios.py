@@ -567,7 +567,8 @@ def snapshot(world):
                       text)
     world.same("snapshot", "save", "saved", key=numbers)
     world.same("snapshot", "save", "-stale", "saved", key=numbers)
-    world.same("snapshot", "inspect", "saved", key=numbers)
+    world.same("snapshot", "inspect", "saved",
+               key=lambda text: numbers(text.partition(" Type ")[0]))
     world.same("snapshot", "save", "nodir/saved")
     world.same("snapshot", "restore", "snapshot.bad")
     world.same("snapshot", "restore", "empty")

@@ -1,0 +1,207 @@
+#!/usr/bin/env python3
+"""Snapshots and members of a Consul after 1.8.7."""
+
+import json
+import socket
+import subprocess
+from pathlib import Path
+
+import later_snapshot as later
+from acls import soon, tell
+from agents import binary, wait_for
+from federation import contains, same
+from later_snapshot import archive, entry, intentions, pack, policy, record
+
+LEFT_OUT = [
+    "virtual addresses of services: 1",
+    "unused virtual addresses: 1",
+    'the field "Ports" of NodeService (Consul 1.22): 1, "old"',
+    'nodes, services and checks of peers: 2, the first is "east"',
+    'the field "MaxInboundConnections" of service_defaults (Consul 1.13): 1, "web"',
+    'entries of the kind "api-gateway": 1, "edge"',
+    'intentions that allow a peer: 1, "db"',
+    "Consul's notes about its servers: 2",
+    'peerings: 1, "east"',
+]
+JWT = {"Providers": [{"Name": "okta"}]}
+NOTE = record(31, Key="intention-format", Value="config-entry")
+VAULT = record(15, Provider="vault")
+IDENTITY = policy("p", 'identity "a" { policy = "deny" }')
+REFUSED = {
+    '"db" has the field "JWT"': intentions("db", {"Name": "a", "Action": "allow"}, JWT=JWT),
+    '"l7" has the field "JWT"': intentions("l7", {"Name": "a", "Permissions": [{"JWT": JWT}]}),
+    'from "a" to "db" names a peer': intentions("db", {"Name": "a", "Action": "deny", "Peer": "e"}),
+    "names a sameness group": intentions(
+        "db", {"Name": "a", "Action": "deny", "SamenessGroup": "g"}
+    ),
+    '"global" has the field "EnvoyExtensions"': entry(
+        "proxy-defaults", Name="global", EnvoyExtensions=[{"Name": "builtin/ext-authz"}]
+    ),
+    '"in" has the field "TLS"': entry(
+        "ingress-gateway", Name="in", Listeners=[{"Port": 1, "TLS": {"Enabled": True}}]
+    ),
+    '"k" has the field "Namespace"': record(2, Key="k", Namespace="team"),
+    'ACL policy "p": identity': IDENTITY,
+    'the provider "vault"': VAULT,
+    'the kind "firewall" are unknown': entry("firewall", Name="f"),
+    "TrafficPermissions": b"\x2a" + pack(b"\x1a\x12TrafficPermissions"),
+    "Unrecognized msg type: 64": record(64),
+}
+
+
+def save(f, some):
+    path = Path(f.folder, "later.snap")
+    path.write_bytes(archive(some))
+    return str(path)
+
+
+def inspect(*words):
+    command = [binary("ours"), "snapshot", "inspect", *words]
+    return subprocess.run(command, capture_output=True, text=True, check=False)
+
+
+def stored_intentions(agent):
+    rows = agent.get("/v1/connect/intentions?stale") or []
+    return {(r["SourceName"], r["DestinationName"]): r for r in rows}
+
+
+def check_state(agent):
+    same(agent.call("GET", "kv/app/db/a")[0]["Session"], later.SESSION_ID)
+    same([s["Node"] for s in agent.call("GET", "catalog/service/web")], ["old"])
+    same(agent.ask("GET", "/v1/catalog/service/web").headers["X-Consul-Index"], "700")
+    same(agent.ask("GET", "/v1/connect/intentions").headers["X-Consul-Index"], "900")
+    same(agent.call("GET", "config/service-defaults/web")["Protocol"], "http")
+    same(agent.call("GET", "config/proxy-defaults/global")["Config"], {"a": "b"})
+    assert agent.call("GET", "config/mesh/mesh")["TransparentProxy"]["MeshDestinationsOnly"]
+    same(stored_intentions(agent)["web", "db"]["ID"], later.LEGACY_ID)
+    for pair, is_allowed in (("web db", True), ("other db", False), ("edge web", False)):
+        query = "connect/intentions/check?source={}&destination={}".format(*pair.split())
+        same(agent.call("GET", query)["Allowed"], is_allowed)
+
+
+def restores(f):
+    servers = [f.server("ours", n, "dc1", expect=2, connect={"enabled": True}) for n in "ab"]
+    for server in servers:
+        server.wait_for_path("dc1")
+    leads = wait_for("a leader", lambda: servers[0].get("/v1/status/leader"))
+    leader, follower = sorted(servers, key=lambda s: leads != s.address + ":8300")
+    done = follower.cli("snapshot", "restore", save(f, later.records()))
+    wanted = ["Restored snapshot"] + ["Left out " + line for line in LEFT_OUT]
+    same(done.stdout.splitlines() or done.stderr, wanted)
+    for line in LEFT_OUT:
+        leader.wait_for_log("left out " + line)
+    check_state(leader)
+    same(len(stored_intentions(leader)), 3)
+    soon(lambda: stored_intentions(follower), stored_intentions(leader))
+    saved = leader.call("GET", "snapshot")
+    follower.kill()
+    files = [p for p in Path(follower.data, "raft").glob("**/*") if p.is_file()]
+    stored = b"".join(p.read_bytes() for p in files)
+    assert later.TOKEN.encode() in stored
+    assert later.SECRET.encode() not in stored
+    assert later.SECRET not in leader.logged()
+    alone = f.server("ours", "c", "dc2", connect={"enabled": True})
+    alone.wait_for_path("dc2")
+    same(alone.call("PUT", "snapshot", saved), b"")
+    check_state(alone)
+
+
+def refuses(f):
+    server = f.server("ours", "a", "dc1")
+    server.wait_for_path("dc1")
+    for cause, one in REFUSED.items():
+        contains(server.error("PUT", "snapshot", archive([one, NOTE])), cause)
+    same(server.call("GET", "kv/ready?raw"), b"1")
+    # Consul 1.8.7 writes such snapshots too.
+    same(server.call("PUT", "snapshot", archive([IDENTITY, VAULT])), b"")
+
+
+def names_the_file(f):
+    server = f.server("ours", "a", "dc1")
+    server.wait_for_path("dc1")
+    path = f.folder + "/b.snap"
+    server.cli("snapshot", "save", "-append-filename=version,dc,node,status", path)
+    same([p.name for p in Path(f.folder).glob("b*")], ["b-1.8.7-dc1-a-leader.snap"])
+    contains(server.cli("snapshot", "save", "-append-filename=dc,day", path).stderr, '"day"')
+
+
+def inspects(f):
+    path = save(f, later.records())
+    lines = inspect(path).stdout.splitlines()
+    same(lines[2], "Index        900")
+    same(next(line.split()[1] for line in lines if line.startswith(" KVS ")), "3")
+    same(lines[-len(LEFT_OUT) :], [" " + line for line in LEFT_OUT])
+    for flags, groups in (
+        ([], {"app/db": 2, "top": 1}),
+        (["-kvdepth=1"], {"app": 2, "top": 1}),
+        (["-kvdepth=3", "-kvfilter=app/"], {"app/db/a": 1, "app/db/b": 1}),
+    ):
+        facts = json.loads(inspect("-format=json", "-kvdetails", *flags, path).stdout)
+        same({row["Name"]: row["Count"] for row in facts["StatsKV"]}, groups)
+        same(facts["TotalSize"], len(b"".join(later.records())))
+    contains(inspect("-kvfilter=a", path).stderr, "need -kvdetails")
+    bare = Path(f.folder, "state.bin")
+    bare.write_bytes(later.state(later.records()))
+    contains(inspect(bare).stderr, "state.bin needs its meta.json")
+    bare.with_name("meta.json").write_bytes(later.meta(bare.read_bytes()))
+    same(inspect(bare).stdout.splitlines(), lines)
+    contains(inspect(save(f, [VAULT, NOTE])).stdout, "A restore would be refused: the CA")
+    for real in (Path(__file__).parents[1] / "vectors").glob("**/*.snap"):
+        done = inspect(real)
+        assert done.returncode == 0 and "A restore" not in done.stdout, done
+
+
+def announce(f, server, number, name, role, build):
+    """Tell the server by gossip of a member that does not exist."""
+    tags = {"role": role, "build": build, "dc": "dc1", "port": "8300", "vsn": "2"}
+    tags["id"] = f"00000000-0000-4000-8000-{number:012}"
+    alive = {
+        "Addr": socket.inet_aton(f.network.address(f.first + number)),
+        "Incarnation": 1,
+        "Meta": b"\xff" + pack(tags),
+        "Node": name,
+        "Port": 8301,
+        "Vsn": bytes([1, 5, 2, 2, 5, 4]),
+    }
+
+    def is_known():
+        with socket.socket(type=socket.SOCK_DGRAM) as udp:
+            udp.sendto(b"\x04" + pack(alive), (server.address, 8301))
+        return server.get("/v1/catalog/node/" + name)
+
+    wait_for(f"{name} is a member", is_known)
+
+
+def among_others(f):
+    server = f.server("ours", "a", "dc1", gossip_lan={"probe_interval": "1h"})
+    server.wait_for_path("dc1")
+    for number, build in enumerate(("1.9.17:ab", "1.10.0:ab", "1.19.2:ab"), 1):
+        announce(f, server, number, "v" + build.split(".")[1], "node", build)
+    rows = server.call("GET", "agent/status")["Faults"]
+    faults = {row["Subject"]: row["Cause"] for row in rows if row["Kind"] == "node-too-new"}
+    same(sorted(faults), ["v10", "v19"])
+    contains(faults["v10"], "need streaming")
+    contains(faults["v19"], "hands out failing instances")
+    server.wait_for_log("member=v19 version=1.19.2")
+
+    plain = server.call("GET", "snapshot")
+    server.call("PUT", "config", {"Kind": "mesh"})
+    newer = server.call("GET", "snapshot")
+    announce(f, server, 4, "lagging", "consul", "1.8.7:ab")
+    server.wait_for_log("the state holds mesh, which needs proconsul 1.8.7+9")
+    needs = " needs proconsul 1.8.7+9 or later on all servers; upgrade lagging"
+    contains(server.error("PUT", "snapshot", newer), "mesh" + needs)
+    contains(server.error("PUT", "snapshot", archive([NOTE])), "a later Consul" + needs)
+    server.call("PUT", "snapshot", plain)
+
+
+if __name__ == "__main__":
+    tell(
+        {
+            "a restore converts for all servers, and lists what it leaves out": (restores,),
+            "a restore that would lift a denial is refused": (refuses,),
+            "save puts facts into the name of the file": (names_the_file,),
+            "inspect counts, and says what a restore would do": (inspects,),
+            "later members are named, and a laggard gets no newer state": (among_others,),
+        }
+    )
