@@ -141,7 +141,7 @@ $(foreach p,$(PROGRAMS),$(eval $(call program,$(p))))
 
 # healthd's helper, the only one that links libcurl (healthd/runner.h says why).
 $(BUILD)/healthd-prober: $(call objects,healthd/prober) \
-    $(patsubst %,$(BUILD)/obj/healthd/%.o,health_types core/link_local core/probe_text core/proxy result core/tail) $(COMMON)
+    $(patsubst %,$(BUILD)/obj/healthd/%.o,health_types core/check core/link_local core/probe_text core/proxy result core/tail) $(COMMON)
 	$(call say,LD)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_prober) $(LIBS_common)
 
 # The confined half of `connect proxy` (proconsul/proxy/proxy.h).

@@ -13,6 +13,7 @@
 
 #include "common/base/xmalloc.h"
 #include "common/config/config_proxies.h"
+#include "common/config/today.h"
 #include "common/ipc/status.h"
 #include "common/daemon/configure.h"
 #include "common/log/log.h"
@@ -102,9 +103,11 @@ services_answer(struct healthd *h, struct call *call,
 			.tags = n->tags,
 			.meta = n->meta,
 			.port = n->port,
+			.newer = n->newer,
 			.address = n->address,
 			.weights = *n->weights,
 			.enable_tag_override = n->enable_tag_override,
+			.datacenter = h->local.config.datacenter,
 		};
 		out->tagged_addresses.items = n->tagged_addresses.items;
 		out->tagged_addresses.count = n->tagged_addresses.count;
@@ -285,6 +288,20 @@ on_register_service(struct daemon *d, struct call *call, const void *request)
 	buf_deinit(&fault);
 }
 
+/* `what` is "check" or "service". */
+static void
+unknown_refuse(struct call *call, const char *what, struct slice id)
+{
+	struct buf why = { 0 };
+
+	buf_printf(&why, "Unknown %s ID ", what);
+	buf_put_quoted(&why, id);
+	buf_printf(&why, ". Ensure that the %s ID is passed, not the %s name.",
+	    what, what);
+	call_fail_status(call, STATUS_NOT_FOUND, buf_slice(&why));
+	buf_deinit(&why);
+}
+
 static void
 on_deregister_service(struct daemon *d, struct call *call, const void *request)
 {
@@ -292,6 +309,11 @@ on_deregister_service(struct daemon *d, struct call *call, const void *request)
 	struct healthd *h = healthd_of(d);
 	struct buf why = { 0 };
 
+	if (today(d->config, TODAY_unknown_removal) &&
+	    local_service_find(&h->local, q->id) == NULL) {
+		unknown_refuse(call, "service", q->id);
+		return;
+	}
 	if (!grant_has_service(GRANT(call, &h->local, q), q->id))
 		return;
 	if (q->id.size == 0)
@@ -332,6 +354,13 @@ on_register_check(struct daemon *d, struct call *call, const void *request)
 		call_fail_status(call, STATUS_BAD_REQUEST, buf_slice(&why));
 	else if (!grant_has_new_check(GRANT(call, &h->local, q), &r.check))
 		return;
+	else if (today(d->config, TODAY_unknown_service) &&
+		 def->service_id.size > 0 &&
+		 local_service_find(&h->local, def->service_id) == NULL)
+		call_fail_status(call, STATUS_NOT_FOUND,
+		    arena_printf(&call->arena,
+			"ServiceID \"%.*s\" does not exist",
+			SLICE_ARGS(def->service_id)));
 	else if (local_prepare_check(&h->local, &r, &arrivals, &why) != ERR_OK)
 		call_fail_text(call, buf_slice(&why));
 	else if (arrivals_save(h, &arrivals, &why) != ERR_OK)
@@ -348,6 +377,11 @@ on_deregister_check(struct daemon *d, struct call *call, const void *request)
 	struct healthd *h = healthd_of(d);
 	struct buf why = { 0 };
 
+	if (today(d->config, TODAY_unknown_removal) &&
+	    local_check_find(&h->local, q->id) == NULL) {
+		unknown_refuse(call, "check", q->id);
+		return;
+	}
 	if (!grant_has_check(GRANT(call, &h->local, q), q->id))
 		return;
 	if (q->id.size == 0)
@@ -371,6 +405,11 @@ on_update_check(struct daemon *d, struct call *call, const void *request)
 	struct buf why = { 0 };
 	enum check_status status;
 
+	if (today(d->config, TODAY_unknown_ttl) &&
+	    local_check_find(&h->local, q->check_id) == NULL) {
+		unknown_refuse(call, "check", q->check_id);
+		return;
+	}
 	if (!grant_has_check(GRANT(call, &h->local, q), q->check_id))
 		return;
 	if (!check_status_parse(q->status, &status)) {

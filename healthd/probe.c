@@ -83,7 +83,7 @@ run_send(const struct healthd *h, struct helper *helper,
 	enum err err;
 
 	if (keys->enable_agent_tls_for_checks && helper == h->probes &&
-	    (request.check.http.size > 0 || request.check.grpc_use_tls)) {
+	    check_may_use_tls(&request.check)) {
 		configuration_paths_put(&config->tls[TLS_RPC], &paths);
 		request.input = buf_slice(&h->daemon->certificates.merged);
 		request.tls_paths = buf_slice(&paths);

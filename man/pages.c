@@ -64,6 +64,7 @@ kind_name(enum kind kind)
 {
 	switch (kind) {
 	case KIND_BOOL:
+	case KIND_ANY: /* one whose absence counts */
 		return ("boolean");
 	case KIND_U64:
 	case KIND_INT:

@@ -81,7 +81,8 @@ PURE_CALLS := memcpy memmove memset memcmp strcmp strlen __memcpy_chk __memmove_
 	    __assert_fail __stack_chk_fail __popcountdi2 free xmalloc xcalloc xrealloc \
 	    xreallocarray instant_add instant_since instant_before
 # catalogd's core calls only functions on structs, bytes and memory.
-CATALOGD_TYPES := autopilot_config_type autopilot_set_config_request_type \
+CATALOGD_TYPES := service_newer_type \
+	    autopilot_config_type autopilot_set_config_request_type \
 	    boolean_type connect_proxy_config_type coordinates_type \
 	    deregister_request_type federation_state_request_type \
 	    config_entry_type config_entry_request_type kind_rows \
@@ -128,14 +129,14 @@ HEALTHD_CALLS := __assert_fail __ctype_b_loc __ctype_tolower_loc \
 	    buf_put_text buf_put_u8 buf_reset buf_slice buf_text \
 	    duration_print free inet_pton instant_add instant_before log_write \
 	    memcmp memcpy memmove memset secret_put_url slice slice_compare \
-	    host_port_split meta_check slice_ends_with \
+	    host_port_split meta_check ports_main slice_ends_with \
 	    slice_equal slice_equal_fold slice_find slice_head slice_is \
 	    arena_reset pack_map pack_raw reader unpack unpack_bool unpack_float \
 	    unpack_map unpack_object unpack_peek unpack_raw \
 	    slice_of_text slice_starts_with slice_tail strchr strerror strlen \
 	    type_copy type_encode type_equal xcalloc xreallocarray
 HEALTHD_TYPES := check_type_type health_check_type node_service_type \
-	    node_type service_definition_type defaults_type
+	    node_type service_definition_type defaults_type service_newer_type
 # httpd's pure files: those that parse input from the network.
 HTTPD_CALLS := __assert_fail __stack_chk_fail arena_alloc arena_array \
 	    arena_printf arena_text buf_put buf_put_text buf_put_u8 \

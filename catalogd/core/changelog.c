@@ -305,7 +305,8 @@ track_of_check(struct state *s, const struct row *old, const struct row *new)
 
 	muted.output = CHECK_OF(old)->output;
 	if (!check_same(s, &muted, CHECK_OF(old)) ||
-	    !slice_equal(muted.type, CHECK_OF(old)->type))
+	    !slice_equal(muted.type, CHECK_OF(old)->type) ||
+	    !slice_equal(check_schedule(&muted), check_schedule(CHECK_OF(old))))
 		return (TRACK_CATALOG);
 	if (slice_equal(muted.output, CHECK_OF(new)->output))
 		return (NO_TRACK);

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "check.h"
+#include "common/codec/msgpack.h"
 #include "index.h"
 #include "node.h"
 #include "service.h"
@@ -22,18 +23,46 @@ check_find(const struct state *s, struct arena *arena, struct slice node,
 /* --- Conversion from and to Consul's struct. --- */
 
 static struct slice
-definition_encode(struct state *s, const struct health_check_definition *d)
+definition_encode(struct state *s, const struct health_check *c)
 {
 	static const struct health_check_definition none;
 	struct buf bytes = { 0 };
 	struct slice copy;
 
-	if (type_equal(&health_check_definition_type, d, &none))
+	if (c->interval.size > 0 || c->timeout.size > 0 ||
+	    c->exposed_port != 0) {
+		pack_array(&bytes, 3);
+		pack_raw(&bytes, c->interval);
+		pack_raw(&bytes, c->timeout);
+		pack_int(&bytes, c->exposed_port);
+	}
+	if (!type_equal(&health_check_definition_type, &c->definition, &none))
+		type_encode(
+		    &health_check_definition_type, &c->definition, &bytes);
+	if (bytes.size == 0)
 		return (slice(NULL, 0));
-	type_encode(&health_check_definition_type, d, &bytes);
 	copy = arena_copy(&s->arena, buf_slice(&bytes));
 	buf_deinit(&bytes);
 	return (copy);
+}
+
+struct slice
+check_schedule(const struct check_row *check)
+{
+	struct reader rd = reader(check->definition);
+
+	if (check->definition.size == 0 || unpack_peek(&rd) != TOKEN_ARRAY)
+		return (SLICE(""));
+	return (unpack_object(&rd));
+}
+
+static struct slice
+definition_of(const struct check_row *check)
+{
+	size_t size = check_schedule(check).size;
+
+	return (
+	    size > 0 ? slice_tail(check->definition, size) : check->definition);
 }
 
 void
@@ -51,7 +80,7 @@ check_from_health_check(
 		.service_name = from->service_name,
 		.service_tags = from->service_tags,
 		.type = from->type,
-		.definition = definition_encode(s, &from->definition),
+		.definition = definition_encode(s, from),
 		.indexes = from->indexes,
 	};
 }
@@ -60,6 +89,10 @@ void
 check_to_health_check(
     const struct check_row *from, struct arena *arena, struct health_check *to)
 {
+	struct slice schedule = check_schedule(from);
+	struct slice definition = definition_of(from);
+	struct reader rd = reader(schedule);
+
 	*to = (struct health_check){
 		.node = from->node,
 		.check_id = from->id,
@@ -74,9 +107,14 @@ check_to_health_check(
 		.indexes = from->indexes,
 	};
 	/* definition_encode() wrote these bytes, so decoding does not fail. */
-	if (from->definition.size > 0 &&
-	    type_decode_all(&health_check_definition_type, from->definition,
-		arena, &to->definition) != ERR_OK)
+	if (schedule.size > 0 && unpack_array(&rd) > 0) {
+		to->interval = unpack_raw(&rd);
+		to->timeout = unpack_raw(&rd);
+		to->exposed_port = unpack_int(&rd);
+	}
+	if (definition.size > 0 &&
+	    type_decode_all(&health_check_definition_type, definition, arena,
+		&to->definition) != ERR_OK)
 		memset(&to->definition, 0, sizeof(to->definition));
 }
 
@@ -111,7 +149,7 @@ check_same(
 		slice_equal(a->service_id, of_row->service_id) &&
 		slice_equal(a->service_name, of_row->service_name) &&
 		texts_same(&a->service_tags, &of_row->service_tags) &&
-		definition_same(s, a->definition, of_row->definition));
+		definition_same(s, definition_of(a), definition_of(of_row)));
 }
 
 /* Copy the name and tags of its service into the check. */

@@ -21,7 +21,10 @@ void check_delete(struct state *, struct row *);
 bool check_delete_cas(
     struct state *, struct slice node, struct slice id, uint64_t index);
 
-/* Consul's HealthCheck.IsSame, which does not compare the type. */
+/* Returns Interval, Timeout and ExposedPort as encoded, or an empty text. */
+struct slice check_schedule(const struct check_row *);
+/* Consul's HealthCheck.IsSame, which compares neither the type nor the
+ * schedule. So servers that drop the schedule arrive at the same indexes. */
 bool check_same(
     struct state *, const struct check_row *, const struct check_row *of_row);
 

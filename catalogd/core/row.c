@@ -152,6 +152,7 @@ pack_service(struct packer *p, void *row)
 	pack_slice(p, &s->address);
 	pack_slice(p, &s->proxy);
 	pack_slice(p, &s->connect);
+	pack_slice(p, &s->newer);
 	pack_texts(p, &s->tags);
 	pack_pairs(p, &s->meta);
 	pack_addresses(p, s);

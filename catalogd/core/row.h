@@ -79,9 +79,10 @@ struct service_row {
 	size_t address_count;
 	struct slice proxy;   /* encoded connect_proxy_config, or empty */
 	struct slice connect; /* encoded service_connect, or empty */
+	struct slice newer;   /* encoded service_newer, or empty */
 	int64_t port;
-	int64_t weight_passing;
-	int64_t weight_warning;
+	uint16_t weight_passing;
+	uint16_t weight_warning;
 	bool has_tag_override;
 	struct raft_index indexes;
 };
@@ -98,7 +99,9 @@ struct check_row {
 	struct slice service_name;
 	struct slice_list service_tags;
 	struct slice type;
-	struct slice definition; /* encoded, or empty */
+	/* The array [Interval, Timeout, ExposedPort], then the map Definition;
+	 * each is encoded only if it is not empty. */
+	struct slice definition;
 	struct raft_index indexes;
 };
 

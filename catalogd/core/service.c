@@ -72,6 +72,7 @@ service_from_node_service(struct state *s, struct slice node,
 {
 	static const struct connect_proxy_config no_proxy;
 	static const struct service_connect no_connect;
+	static const struct service_newer no_newer;
 	struct weights weights = { .passing = 1, .warning = 1 };
 
 	if (from->weights != NULL && weights_are_valid(from->weights))
@@ -90,9 +91,11 @@ service_from_node_service(struct state *s, struct slice node,
 		    s, &connect_proxy_config_type, &from->proxy, &no_proxy),
 		.connect = part_encode(
 		    s, &service_connect_type, &from->connect, &no_connect),
+		.newer = part_encode(
+		    s, &service_newer_type, &from->newer, &no_newer),
 		.port = from->port,
-		.weight_passing = weights.passing,
-		.weight_warning = weights.warning,
+		.weight_passing = (uint16_t)weights.passing,
+		.weight_warning = (uint16_t)weights.warning,
 		.has_tag_override = from->enable_tag_override,
 		.indexes = from->indexes,
 	};
@@ -132,12 +135,16 @@ service_to_node_service(const struct service_row *from, struct arena *arena,
 	to->tagged_addresses.count = from->address_count;
 	part_decode(&connect_proxy_config_type, from->proxy, arena, &to->proxy);
 	part_decode(&service_connect_type, from->connect, arena, &to->connect);
+	part_decode(&service_newer_type, from->newer, arena, &to->newer);
 }
 
 void
 service_to_service_node(const struct service_row *from, const struct node *node,
     struct arena *arena, struct service_node *to)
 {
+	struct service_newer newer;
+
+	part_decode(&service_newer_type, from->newer, arena, &newer);
 	*to = (struct service_node){
 		.id = node->id,
 		.node = from->node,
@@ -152,6 +159,8 @@ service_to_service_node(const struct service_row *from, const struct node *node,
 		.service_tags = from->tags,
 		.service_meta = from->meta,
 		.service_port = from->port,
+		.newer = { { newer.ports.items, newer.ports.count },
+		    newer.socket_path, newer.locality },
 		.service_weights = { .passing = from->weight_passing,
 		    .warning = from->weight_warning },
 		.service_enable_tag_override = from->has_tag_override,
@@ -228,7 +237,7 @@ service_same(struct state *s, const struct service_row *a,
 	    slice_equal(a->name, of_row->name) &&
 	    slice_equal(a->kind, of_row->kind) &&
 	    slice_equal(a->address, of_row->address) &&
-	    a->port == of_row->port &&
+	    a->port == of_row->port && slice_equal(a->newer, of_row->newer) &&
 	    a->weight_passing == of_row->weight_passing &&
 	    a->weight_warning == of_row->weight_warning &&
 	    a->has_tag_override == of_row->has_tag_override &&

@@ -92,6 +92,17 @@ laggards_name(
 	return (has_any);
 }
 
+bool
+laggards_are_here(const struct catalogd *c)
+{
+	const struct laggard *l;
+
+	LIST_FOREACH(l, &c->laggards, entry)
+		if (slice_is(l->datacenter, c->daemon->config->datacenter))
+			return (true);
+	return (false);
+}
+
 /* --- Calls. --- */
 
 /* Returns the newer kind or operation in a call about entries or intentions. */
@@ -195,6 +206,11 @@ newer_of(struct call *call, const void *request)
 		name = newer_of_reads(call->method, request);
 	if (name.size > 0)
 		return (name);
+	/* An agent's own services are never refused: the leader drops what is
+	 * newer. The agent that took a user's request has judged that. */
+	if (call->method == METHOD_Catalog_Register &&
+	    edge_peer(call->edge) != DAEMON_httpd)
+		return (SLICE(""));
 	return (type_find_newer(method_rows[call->method].request, request));
 }
 

@@ -29,6 +29,8 @@ void laggards_member(
  * Returns whether there are some. */
 bool laggards_name(
     const struct laggards *, const struct slice *datacenter, struct buf *);
+/* Returns whether a server of our datacenter lags. */
+bool laggards_are_here(const struct catalogd *);
 /* Returns true, after failing the call, if a laggard would lose a part of it.
  */
 bool laggards_refuse(struct catalogd *, struct call *, const void *request);

@@ -11,6 +11,7 @@
 #include "catalogd/handlers.h"
 #include "catalogd/read/distance.h"
 #include "common/config/config_proxies.h"
+#include "common/model/ports.h"
 #include "on_writes.h"
 
 /* Returns what is wrong with the id, or NULL, as ParseUUID of
@@ -61,10 +62,14 @@ text_is_any(struct slice text)
 }
 
 enum err
-service_prepare(struct node_service *service, struct buf *why)
+service_prepare(
+    const struct catalogd *c, struct node_service *service, struct buf *why)
 {
+	service->port = ports_main(service->port, &service->newer);
 	if (config_proxy_check(service, why) != ERR_OK)
 		return (ERR_INVALID);
+	if (laggards_are_here(c))
+		service->newer = (struct service_newer){ 0 };
 	if (service->id.size == 0)
 		service->id = service->service;
 	if (service->id.size > 0 && service->service.size == 0)
@@ -99,6 +104,10 @@ type_of(const struct health_check_definition *d)
 		return (SLICE("ttl"));
 	if (d->tcp.size > 0 && has_interval)
 		return (SLICE("tcp"));
+	if (d->udp.size > 0 && has_interval)
+		return (SLICE("udp"));
+	if (d->h2ping.size > 0 && has_interval)
+		return (SLICE("h2ping"));
 	if (d->alias_node.size > 0 || d->alias_service.size > 0)
 		return (SLICE("alias"));
 	if (d->script_args.count == 0)
@@ -109,15 +118,24 @@ type_of(const struct health_check_definition *d)
 }
 
 void
-check_prepare(struct health_check *check)
+check_prepare(const struct catalogd *c, struct health_check *check)
 {
+	struct health_check_definition *d = &check->definition;
+
 	if (check->check_id.size == 0)
 		check->check_id = check->name;
+	if (!laggards_are_here(c))
+		return;
+	check->interval = check->timeout = SLICE("");
+	check->exposed_port = 0;
+	d->tls_server_name = d->udp = d->h2ping = d->os_service = SLICE("");
+	d->tcp_use_tls = d->h2ping_use_tls = false;
 }
 
 /* Append the single check of the older request form to the list. */
 static void
-checks_prepare(struct arena *arena, struct register_request *r)
+checks_prepare(
+    const struct catalogd *c, struct arena *arena, struct register_request *r)
 {
 	struct health_check *checks =
 	    arena_array(arena, r->checks.count + 1, sizeof(*checks));
@@ -130,7 +148,7 @@ checks_prepare(struct arena *arena, struct register_request *r)
 	for (size_t i = 0; i < count; i++) {
 		if (checks[i].node.size == 0)
 			checks[i].node = r->node;
-		check_prepare(&checks[i]);
+		check_prepare(c, &checks[i]);
 		if (checks[i].type.size == 0)
 			checks[i].type = type_of(&checks[i].definition);
 	}
@@ -141,15 +159,15 @@ checks_prepare(struct arena *arena, struct register_request *r)
 }
 
 static enum err
-register_service(
-    struct arena *arena, struct register_request *r, struct buf *why)
+register_service(const struct catalogd *c, struct arena *arena,
+    struct register_request *r, struct buf *why)
 {
 	struct node_service *service = arena_alloc(arena, sizeof(*service));
 	struct buf fault = { 0 };
 
 	*service = *r->service;
 	r->service = service;
-	if (service_prepare(service, why) != ERR_OK)
+	if (service_prepare(c, service, why) != ERR_OK)
 		return (ERR_INVALID);
 	if (service_has_name(service, &fault) != ERR_OK)
 		buf_printf(
@@ -159,8 +177,8 @@ register_service(
 }
 
 static enum err
-register_prepare(
-    struct arena *arena, struct register_request *r, struct buf *why)
+register_prepare(const struct catalogd *c, struct arena *arena,
+    struct register_request *r, struct buf *why)
 {
 	if (node_check(r->node, r->id, why) != ERR_OK)
 		return (ERR_INVALID);
@@ -169,9 +187,9 @@ register_prepare(
 		    why, "Must provide address if SkipNodeUpdate is not set");
 		return (ERR_INVALID);
 	}
-	if (r->service != NULL && register_service(arena, r, why) != ERR_OK)
+	if (r->service != NULL && register_service(c, arena, r, why) != ERR_OK)
 		return (ERR_INVALID);
-	checks_prepare(arena, r);
+	checks_prepare(c, arena, r);
 	return (ERR_OK);
 }
 
@@ -184,7 +202,7 @@ on_catalog_register(struct daemon *d, struct call *call, const void *request)
 
 	call_measure(call, METRIC_catalog_register);
 	r.datacenter = slice_of_text(d->config->datacenter);
-	if (register_prepare(&call->arena, &r, &why) != ERR_OK)
+	if (register_prepare(c, &call->arena, &r, &why) != ERR_OK)
 		call_fail_text(call, buf_slice(&why));
 	else
 		propose_call(c, call, FSM_REGISTER, &register_request_type, &r);

@@ -54,9 +54,10 @@ kv_precheck(struct catalogd *c, struct call *call, const struct txn_kv_op *op,
 }
 
 static enum err
-service_precheck(struct txn_service_op *op, struct buf *why)
+service_precheck(
+    const struct catalogd *c, struct txn_service_op *op, struct buf *why)
 {
-	enum err err = service_prepare(&op->service, why);
+	enum err err = service_prepare(c, &op->service, why);
 
 	if (err == ERR_OK &&
 	    (slice_is(op->verb, "set") || slice_is(op->verb, "cas")))
@@ -88,9 +89,9 @@ op_precheck(struct catalogd *c, struct call *call, struct txn_op *op, size_t i,
 	else if (op->node != NULL && !slice_is(op->node->verb, "get"))
 		err = node_check(op->node->node.node, op->node->node.id, &why);
 	else if (op->service != NULL && !slice_is(op->service->verb, "get"))
-		err = service_precheck(op->service, &why);
+		err = service_precheck(c, op->service, &why);
 	else if (op->check != NULL && !slice_is(op->check->verb, "get"))
-		check_prepare(&op->check->check);
+		check_prepare(c, &op->check->check);
 	if (err != ERR_OK)
 		error_add(call, errors, i, &why);
 	buf_deinit(&why);

@@ -23,13 +23,15 @@ MUST_CHECK enum err kvs_check(struct catalogd *, struct slice op,
     const struct dir_entry *, struct buf *why);
 MUST_CHECK enum err node_check(
     struct slice name, struct slice id, struct buf *why);
-/* Uses the name as the id if there is none. */
-MUST_CHECK enum err service_prepare(struct node_service *, struct buf *why);
+/* Uses the name as the id if there is none, and drops the fields that a laggard
+ * would drop. */
+MUST_CHECK enum err service_prepare(
+    const struct catalogd *, struct node_service *, struct buf *why);
 /* Refuses a service without a name, which would stay in the list of services
  * forever. */
 MUST_CHECK enum err service_has_name(
     const struct node_service *, struct buf *why);
-/* Uses the name as the id if there is none. */
-void check_prepare(struct health_check *);
+/* The same as service_prepare(), for a check. */
+void check_prepare(const struct catalogd *, struct health_check *);
 
 #endif

@@ -12,6 +12,8 @@
 #include "common/base/bytes.h"
 #include "common/base/err.h"
 
+#define PACKED_FALSE "\xc2"
+
 void pack_nil(struct buf *);
 void pack_bool(struct buf *, bool);
 void pack_uint(struct buf *, uint64_t);

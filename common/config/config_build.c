@@ -15,6 +15,7 @@
 #include "config_errors.h"
 #include "config_template.h"
 #include "config_tree.h"
+#include "today.h"
 
 #define DEV_GRPC_PORT 8502 /* as in config_dev_defaults */
 
@@ -672,20 +673,25 @@ connect_build(struct config_keys *k)
 	}
 }
 
-/* Adds the node's network segment, which is always the default one: "". */
+/* Adds the node's network segment, which is always the default one: "", and
+ * today's version. */
 static void
 node_meta_build(struct build *b)
 {
 	static const char segment[] = "consul-network-segment";
 	const struct pair_list *from = &b->config->keys.node_meta;
 	struct pair *items =
-	    arena_array(&b->config->arena, from->count + 1, sizeof(*items));
+	    arena_array(&b->config->arena, from->count + 2, sizeof(*items));
 
 	if (from->count > 0)
 		memcpy(items, from->items, from->count * sizeof(*items));
 	items[from->count].key = slice_of_text(segment);
 	items[from->count].value = slice_of_text("");
 	b->config->node_meta = (struct pair_list){ items, from->count + 1 };
+	if (today(b->config, TODAY_node_version))
+		items[b->config->node_meta.count++] =
+		    (struct pair){ SLICE("consul-version"),
+			    SLICE(TODAY_VERSION) };
 }
 
 static void

@@ -381,9 +381,12 @@
 	X("enable_tag_override", "Others may change the tags in the catalog.") \
 	X("id", "Unique on this agent; the name by default.") \
 	X("kind", "Empty, or connect-proxy and the like.") \
+	X("locality.region", "Where the service runs; only stored and shown.") \
+	X("locality.zone", "Where the service runs; only stored and shown.") \
 	X("meta", "Up to 64 keys and values.") \
 	X("name", "Name of the service. Needed.") \
 	X("port", "Port of the service.") \
+	X("ports", "Ports by name: name, port and default. Exactly one is the default, which becomes the port of the service.") \
 	X("proxy.config", "Settings for the proxy itself, of any form.") \
 	X("proxy.destination_service_id", "ID of the service instance that the proxy is for.") \
 	X("proxy.destination_service_name", "Name of the service that the proxy is for.") \
@@ -393,6 +396,7 @@
 	X("proxy.local_service_port", "Where the proxy reaches the service.") \
 	X("proxy.mesh_gateway.mode", "Which gateways the proxy uses.") \
 	X("proxy.upstreams", "Services that the proxy reaches: config, datacenter, destination_name, destination_namespace, destination_type, local_bind_address, local_bind_port, mesh_gateway.") \
+	X("socket_path", "Unix socket of the service; only stored and shown.") \
 	X("tagged_addresses", "More addresses by name: address and port.") \
 	X("tags", "Tags of the service.") \
 	X("token", "Token to register the service with.") \
@@ -408,8 +412,11 @@
 	X("disable_redirects", "Do not follow redirects: they are critical. Consul has it since 1.9.17.") \
 	X("docker_container_id", "Container in which args is run.") \
 	X("failures_before_critical", "Failures in a row that make the check critical.") \
+	X("failures_before_warning", "Failures in a row that make the check warning; by default, and at most, failures_before_critical.") \
 	X("grpc", "Address, and /service, of a gRPC health service.") \
 	X("grpc_use_tls", "Use TLS for it.") \
+	X("h2ping", "Host and port to send an HTTP/2 ping to.") \
+	X("h2ping_use_tls", "Use TLS for it; true by default.") \
 	X("header", "Headers of the HTTP request: lists of texts.") \
 	X("http", "URL to ask: 2xx is passing, 429 warning, others critical.") \
 	X("id", "Unique on this agent; the name by default.") \
@@ -423,10 +430,13 @@
 	X("status", "Status to begin with: passing, warning or critical.") \
 	X("success_before_passing", "Successes in a row that make the check passing.") \
 	X("tcp", "Host and port to connect to.") \
+	X("tcp_use_tls", "The connection must complete a TLS handshake.") \
 	X("timeout", "How long a run may take.") \
-	X("tls_skip_verify", "Do not verify the certificate of https.") \
+	X("tls_server_name", "Name to send in TLS, which the certificate must have; the host by default.") \
+	X("tls_skip_verify", "Do not verify the server's certificate.") \
 	X("token", "Token to register the check with.") \
-	X("ttl", "The check becomes critical if its status is not updated through the API within this time.")
+	X("ttl", "The check becomes critical if its status is not updated through the API within this time.") \
+	X("udp", "Host and port to send a datagram to.")
 /* clang-format on */
 
 #endif

@@ -483,8 +483,11 @@
 	F(BOOL, _, disable_redirects, "disable_redirects", 0, 0) /* of newer Consul */ \
 	F(STR, _, docker_container_id, "docker_container_id", 0, 0) \
 	F(INT, _, failures_before_critical, "failures_before_critical", 0, 0) \
+	F(INT, _, failures_before_warning, "failures_before_warning", 0, 0) \
 	F(STR, _, grpc, "grpc", 0, 0) \
 	F(BOOL, _, grpc_use_tls, "grpc_use_tls", 0, 0) \
+	F(STR, _, h2ping, "h2ping", NAME_BYTES_MAX, 0) \
+	F(ANY, _, h2ping_use_tls, "h2ping_use_tls", 0, 0) \
 	F(MAP_STRS, _, header, "header", 0, 0) \
 	F(STR, _, http, "http", 0, 0) \
 	F(DURATION, _, interval, "interval", 0, 0) \
@@ -496,9 +499,12 @@
 	F(STR, _, status, "status", 0, 0) \
 	F(INT, _, success_before_passing, "success_before_passing", 0, 0) \
 	F(STR, _, tcp, "tcp", 0, 0) \
+	F(BOOL, _, tcp_use_tls, "tcp_use_tls", 0, 0) \
 	F(DURATION, _, timeout, "timeout", 0, 0) \
+	F(STR, _, tls_server_name, "tls_server_name", NAME_BYTES_MAX, 0) \
 	F(BOOL, _, tls_skip_verify, "tls_skip_verify", 0, 0) \
-	F(DURATION, _, ttl, "ttl", 0, 0)
+	F(DURATION, _, ttl, "ttl", 0, 0) \
+	F(STR, _, udp, "udp", NAME_BYTES_MAX, 0)
 
 /* Fills a struct check_definition. */
 #define CONFIG_CHECK(F) \
@@ -516,6 +522,15 @@
 #define CONFIG_SERVICE_ADDRESS(F) \
 	F(STR, _, address, "address", 0, 0) \
 	F(INT, _, port, "port", 0, 0)
+
+#define CONFIG_SERVICE_PORT(F) \
+	F(BOOL, _, is_default, "default", 0, 0) \
+	F(STR, _, name, "name", NAME_BYTES_MAX, 0) \
+	F(INT, _, port, "port", 0, 0)
+
+#define CONFIG_LOCALITY(F) \
+	F(STR, _, region, "region", NAME_BYTES_MAX, 0) \
+	F(STR, _, zone, "zone", NAME_BYTES_MAX, 0)
 
 #define CONFIG_WEIGHTS(F) \
 	F(INT, _, passing, "passing", 0, 0) \
@@ -566,10 +581,13 @@
 	F(BOOL, _, enable_tag_override, "enable_tag_override", 0, 0) \
 	F(STR, _, id, "id", 0, 0) \
 	F(STR, _, kind, "kind", 0, 0) \
+	F(PTR, config_locality, newer.locality, "locality", 0, 0) \
 	F(MAP_STR, _, meta, "meta", 0, 0) \
 	F(STR, _, name, "name", 0, 0) \
 	F(INT, _, port, "port", 0, 0) \
+	F(LIST, config_service_port, newer.ports, "ports", PAIRS_MAX, 0) \
 	F(PTR, config_proxy, proxy, "proxy", 0, 0) \
+	F(STR, _, newer.socket_path, "socket_path", NAME_BYTES_MAX, 0) \
 	F(MAP, config_service_address, tagged_addresses, "tagged_addresses", 0, 0) \
 	F(STRS, _, tags, "tags", 0, 0) \
 	F(STR, _, token, "token", 0, 0) \
@@ -580,6 +598,8 @@
 	X(config_check, check_definition, CONFIG_CHECK) \
 	X(config_check_type, check_type, CONFIG_CHECK_TYPE) \
 	X(config_service_address, service_address, CONFIG_SERVICE_ADDRESS) \
+	X(config_service_port, service_port, CONFIG_SERVICE_PORT) \
+	X(config_locality, locality, CONFIG_LOCALITY) \
 	X(config_weights, weights, CONFIG_WEIGHTS) \
 	X(config_service_connect, service_connect, CONFIG_SERVICE_CONNECT) \
 	X(config_mesh_gateway, mesh_gateway_config, CONFIG_MESH_GATEWAY) \

@@ -1,6 +1,7 @@
 /* Checks definitions of proxies, gateways and sidecars; see
  * config_proxies.h. */
 #include "config_errors.h"
+#include "common/model/ports.h"
 #include "config_proxies.h"
 
 #define PORT_MAX 65535
@@ -221,8 +222,11 @@ enum err
 config_proxy_check(const struct node_service *s, struct buf *why)
 {
 	struct config_errors errors = { 0 };
+	const char *fault = ports_fault(s);
 	enum err err;
 
+	if (fault != NULL)
+		config_errors_add(&errors, "%s", fault);
 	if (s->connect.sidecar_service != NULL)
 		sidecar_check(s->connect.sidecar_service, &errors);
 	if (slice_is(s->kind, "connect-proxy"))
@@ -238,7 +242,9 @@ enum err
 config_proxy_check_definition(
     const struct service_definition *d, struct buf *why)
 {
-	struct node_service s = { .kind = d->kind, .port = d->port };
+	struct node_service s = { .kind = d->kind,
+		.port = ports_main(d->port, &d->newer),
+		.newer = d->newer };
 
 	if (d->proxy != NULL)
 		s.proxy = *d->proxy;

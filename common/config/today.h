@@ -19,6 +19,7 @@
 	X(unknown_ttl,      "a TTL update of an unknown check", "500", "404") \
 	X(unknown_removal,  "deregistering an unknown check or service at an agent", "200 without ACLs", "404") \
 	X(unknown_service,  "registering a check for an unknown service", "500", "404") \
+	X(node_version,     "the node meta consul-version", "absent", TODAY_VERSION) \
 	X(connect,          "the default of connect.enabled", "false", "true") \
 	X(central_config,   "the default of enable_central_service_config", "false", "true") \
 	X(plain_grpc,       "ports.grpc while HTTPS is on", "TLS", "plain") \

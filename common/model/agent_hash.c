@@ -65,7 +65,10 @@ of_struct(const struct type *type, const char *object)
 	for (size_t i = 0; i < shape->count; i++) {
 		const struct slot *s = &shape->wire[i];
 
-		if (s->is_in_json)
+		/* A newer field changes the hash only if it is set. */
+		if (s->is_in_json &&
+		    ((s->field->flags & WIRE_OMITEMPTY) == 0 ||
+			!kind_is_empty(s->field->kind, object + s->offset)))
 			hash ^= go_hash_field(field_name(s->field),
 			    of_value(
 				s->field->kind, s->type, object + s->offset));
@@ -125,7 +128,7 @@ agent_service_hash(const struct agent_service *service, struct arena *arena)
 	struct agent_service content = *service;
 	struct service_connect connect = { 0 };
 
-	content.content_hash = (struct slice){ 0 };
+	content.content_hash = content.datacenter = (struct slice){ 0 };
 	/* A sidecar is a service of its own. */
 	if (service->connect != NULL) {
 		connect.native = service->connect->native;

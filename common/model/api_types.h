@@ -39,6 +39,7 @@
 	F(STRS, _, tags, "Tags", 0, 0) \
 	F(MAP_STR, _, meta, "Meta", 0, 0) \
 	F(INT, _, port, "Port", 0, 0) \
+	F(INC, service_newer, newer, "", 0, 0) \
 	F(STR, _, address, "Address", 0, 0) \
 	F(MAP, service_address, tagged_addresses, "TaggedAddresses", 0, JSON_OMITEMPTY) \
 	F(STRUCT, weights, weights, "Weights", 0, 0) \
@@ -58,7 +59,10 @@
 	F(STR, _, method, "Method", 0, 0) \
 	F(STR, _, body, "Body", 0, 0) \
 	F(BOOL, _, tls_skip_verify, "TLSSkipVerify", 0, 0) \
-	F(STR, _, tcp, "TCP", 0, 0)
+	F(STR, _, tcp, "TCP", 0, 0) \
+	F(STR, _, tls_server_name, "TLSServerName", 0, JSON_OMITEMPTY) \
+	F(BOOL, _, tcp_use_tls, "TCPUseTLS", 0, JSON_OMITEMPTY) \
+	F(STR, _, udp, "UDP", 0, JSON_OMITEMPTY)
 
 #define API_CHECK(F) \
 	F(STR, _, node, "Node", 0, 0) \

@@ -8,6 +8,7 @@
 #include <assert.h>
 
 #include "common/codec/json.h"
+#include "common/codec/msgpack.h"
 #include "common/codec/secret.h"
 #include "common/codec/type_shape.h"
 #include "local_types.h"
@@ -41,6 +42,11 @@ put_one(struct buf *b, struct slice name, enum kind kind,
 		break;
 	case KIND_INT:
 		buf_printf(b, "%lld", (long long)*(const int64_t *)at);
+		break;
+	case KIND_ANY: /* H2PingUseTLS */
+		buf_put_text(b,
+		    slice_is(*(const struct slice *)at, PACKED_FALSE) ? "false"
+								      : "true");
 		break;
 	case KIND_DURATION:
 		buf_put_u8(b, '"');
@@ -158,9 +164,10 @@ put_struct(struct buf *b, const struct type *type, const void *object)
 		const void *at = (const char *)object + slot->offset;
 		struct slice name = field_name(slot->field);
 
-		/* Consul 1.8.7 does not have this field, but newer versions do:
-		 * show it only if it is set. */
-		if (slice_is(name, "DisableRedirects") && !*(const bool *)at)
+		/* Show a field that Consul 1.8.7 lacks only if it is set. */
+		if (((slot->field->flags & WIRE_OMITEMPTY) != 0 ||
+			slice_is(name, "DisableRedirects")) &&
+		    kind_is_empty(slot->field->kind, at))
 			continue;
 		buf_put_text(b, gap);
 		gap = ",";

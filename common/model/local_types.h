@@ -76,6 +76,7 @@
 	F(STRS, _, tags, "Tags", 0, JSON_EMPTY_LIST) \
 	F(MAP_STR, _, meta, "Meta", 0, JSON_EMPTY_LIST) \
 	F(INT, _, port, "Port", 0, 0) \
+	F(INC, service_newer, newer, "", 0, 0) \
 	F(STR, _, address, "Address", 0, 0) \
 	F(MAP, service_address, tagged_addresses, "TaggedAddresses", 0, JSON_OMITEMPTY) \
 	F(STRUCT, weights, weights, "Weights", 0, 0) \
@@ -84,7 +85,8 @@
 	F(U64, _, modify_index, "ModifyIndex", 0, JSON_OMITEMPTY) \
 	F(STR, _, content_hash, "ContentHash", 0, JSON_OMITEMPTY) \
 	F(PTR, connect_proxy_config, proxy, "Proxy", 0, JSON_OMITEMPTY) \
-	F(PTR, service_connect, connect, "Connect", 0, JSON_OMITEMPTY)
+	F(PTR, service_connect, connect, "Connect", 0, JSON_OMITEMPTY) \
+	F(STR, _, datacenter, "Datacenter", 0, JSON_OMITEMPTY | WIRE_OMITEMPTY)
 
 /* Generation: a number that changes whenever the services do; never 0. */
 #define AGENT_SERVICES(F) \
@@ -139,6 +141,7 @@
 	F(DURATION, _, ttl, "TTL", 0, 0) \
 	F(INT, _, success_before_passing, "SuccessBeforePassing", 0, 0) \
 	F(INT, _, failures_before_critical, "FailuresBeforeCritical", 0, 0) \
+	CHECK_NEWER_PART(F) \
 	F(DURATION, _, deregister_critical_service_after, "DeregisterCriticalServiceAfter", 0, 0) \
 	F(INT, _, output_max_size, "OutputMaxSize", 0, 0)
 

@@ -126,6 +126,16 @@
 	F(PTR, node_service, service, "Service", 0, 0) \
 	F(LIST, health_check, checks, "Checks", 0, JSON_EMPTY_LIST)
 
+/* Fields that a check's definition got after Consul 1.8.7. H2PingUseTLS is a
+ * boolean that is true unless it is given. */
+#define CHECK_NEWER_PART(F) \
+	F(STR, _, tls_server_name, "TLSServerName", NAME_BYTES_MAX, JSON_OMITEMPTY | WIRE_NEWER) \
+	F(BOOL, _, tcp_use_tls, "TCPUseTLS", 0, JSON_OMITEMPTY | WIRE_NEWER) \
+	F(STR, _, udp, "UDP", NAME_BYTES_MAX, JSON_OMITEMPTY | WIRE_NEWER) \
+	F(STR, _, h2ping, "H2PING", NAME_BYTES_MAX, JSON_OMITEMPTY | WIRE_NEWER) \
+	F(ANY, _, h2ping_use_tls, "H2PingUseTLS", 0, JSON_OMITEMPTY | WIRE_NEWER) \
+	F(INT, _, failures_before_warning, "FailuresBeforeWarning", 0, JSON_OMITEMPTY | WIRE_NEWER)
+
 /* ServiceID: the API accepts and ignores it. */
 #define CHECK_TYPE(F) \
 	F(STR, _, service_id, "ServiceID", NAME_BYTES_MAX, WIRE_SKIP | JSON_OMITEMPTY) \
@@ -152,6 +162,7 @@
 	F(DURATION, _, ttl, "TTL", 0, 0) \
 	F(INT, _, success_before_passing, "SuccessBeforePassing", 0, 0) \
 	F(INT, _, failures_before_critical, "FailuresBeforeCritical", 0, 0) \
+	CHECK_NEWER_PART(F) \
 	F(STR, _, proxy_http, "ProxyHTTP", 0, 0) \
 	F(STR, _, proxy_grpc, "ProxyGRPC", 0, 0) \
 	F(DURATION, _, deregister_critical_service_after, "DeregisterCriticalServiceAfter", 0, 0) \
@@ -286,7 +297,13 @@
 	F(BOOL, _, grpc_use_tls, "GRPCUseTLS", 0, JSON_OMITEMPTY) \
 	F(STR, _, alias_node, "AliasNode", NAME_BYTES_MAX, JSON_OMITEMPTY) \
 	F(STR, _, alias_service, "AliasService", NAME_BYTES_MAX, JSON_OMITEMPTY) \
-	F(DURATION, _, ttl, "TTL", 0, JSON_OMITEMPTY)
+	F(DURATION, _, ttl, "TTL", 0, JSON_OMITEMPTY) \
+	F(STR, _, tls_server_name, "TLSServerName", 0, JSON_OMITEMPTY | WIRE_OMITEMPTY) \
+	F(STR, _, udp, "UDP", 0, JSON_OMITEMPTY | WIRE_OMITEMPTY) \
+	F(STR, _, h2ping, "H2PING", 0, JSON_OMITEMPTY | WIRE_OMITEMPTY) \
+	F(STR, _, os_service, "OSService", 0, JSON_OMITEMPTY | WIRE_OMITEMPTY) \
+	F(BOOL, _, tcp_use_tls, "TCPUseTLS", 0, JSON_OMITEMPTY | WIRE_OMITEMPTY) \
+	F(BOOL, _, h2ping_use_tls, "H2PingUseTLS", 0, JSON_OMITEMPTY | WIRE_OMITEMPTY)
 
 /* tags_flags: JSON flags of the tags, for how an empty list looks. */
 #define HEALTH_CHECK_ROWS(F, tags_flags) \
@@ -300,6 +317,9 @@
 	F(STR, _, service_name, "ServiceName", NAME_BYTES_MAX, 0) \
 	F(STRS, _, service_tags, "ServiceTags", TAGS_MAX, tags_flags) \
 	F(STR, _, type, "Type", NAME_BYTES_MAX, 0) \
+	F(STR, _, interval, "Interval", NAME_BYTES_MAX, WIRE_OMITEMPTY) \
+	F(STR, _, timeout, "Timeout", NAME_BYTES_MAX, WIRE_OMITEMPTY) \
+	F(INT, _, exposed_port, "ExposedPort", 0, WIRE_OMITEMPTY) \
 	F(STRUCT, health_check_definition, definition, "Definition", 0, 0) \
 	F(INC, raft_index, indexes, "", 0, 0)
 
@@ -521,6 +541,24 @@
 	F(STR, _, address, "Address", NAME_BYTES_MAX, 0) \
 	F(INT, _, port, "Port", 0, 0)
 
+#define SERVICE_PORT(F) \
+	F(STR, _, name, "Name", NAME_BYTES_MAX, 0) \
+	F(INT, _, port, "Port", 0, 0) \
+	F(BOOL, _, is_default, "Default", 0, 0)
+
+#define LOCALITY(F) \
+	F(STR, _, region, "Region", NAME_BYTES_MAX, JSON_OMITEMPTY) \
+	F(STR, _, zone, "Zone", NAME_BYTES_MAX, JSON_OMITEMPTY)
+
+/* Fields that a service got after Consul 1.8.7, with a prefix of their names. */
+#define SERVICE_NEWER_ROWS(F, prefix) \
+	F(LIST, service_port, ports, prefix "Ports", PAIRS_MAX, JSON_OMITEMPTY | WIRE_NEWER) \
+	F(STR, _, socket_path, prefix "SocketPath", NAME_BYTES_MAX, JSON_OMITEMPTY | WIRE_NEWER) \
+	F(PTR, locality, locality, prefix "Locality", 0, JSON_OMITEMPTY | WIRE_NEWER)
+
+#define SERVICE_NEWER(F) SERVICE_NEWER_ROWS(F, "")
+#define SERVICE_NODE_NEWER(F) SERVICE_NEWER_ROWS(F, "Service")
+
 #define SERVICE_CONNECT(F) \
 	F(BOOL, _, native, "Native", 0, JSON_OMITEMPTY) \
 	F(PTR, service_definition, sidecar_service, "SidecarService", 0, JSON_OMITEMPTY)
@@ -535,6 +573,7 @@
 	F(MAP, service_address, tagged_addresses, "TaggedAddresses", PAIRS_MAX, JSON_OMITEMPTY) \
 	F(MAP_STR, _, meta, "Meta", PAIRS_MAX, 0) \
 	F(INT, _, port, "Port", 0, 0) \
+	F(INC, service_newer, newer, "", 0, 0) \
 	F(PTR, weights, weights, "Weights", 0, 0) \
 	F(BOOL, _, enable_tag_override, "EnableTagOverride", 0, 0) \
 	F(STRUCT, connect_proxy_config, proxy, "Proxy", 0, 0) \
@@ -721,6 +760,7 @@
 	F(MAP, service_address, tagged_addresses, "TaggedAddresses", PAIRS_MAX, 0) \
 	F(MAP_STR, _, meta, "Meta", PAIRS_MAX, 0) \
 	F(INT, _, port, "Port", 0, 0) \
+	F(INC, service_newer, newer, "", 0, 0) \
 	F(STRUCT, check_type, check, "Check", 0, 0) \
 	F(LIST, check_type, checks, "Checks", 0, 0) \
 	F(PTR, weights, weights, "Weights", 0, 0) \
@@ -756,6 +796,7 @@
 	F(STRUCT, weights, service_weights, "ServiceWeights", 0, 0) \
 	F(MAP_STR, _, service_meta, "ServiceMeta", PAIRS_MAX, JSON_EMPTY_LIST) \
 	F(INT, _, service_port, "ServicePort", 0, 0) \
+	F(INC, service_node_newer, newer, "", 0, 0) \
 	F(BOOL, _, service_enable_tag_override, "ServiceEnableTagOverride", 0, 0) \
 	F(STRUCT, connect_proxy_config, service_proxy, "ServiceProxy", 0, 0) \
 	F(STRUCT, service_connect, service_connect, "ServiceConnect", 0, 0) \
@@ -987,6 +1028,10 @@
 	X(node, NODE, "Node") \
 	X(node_info, NODE_INFO, "NodeInfo") \
 	X(service_address, SERVICE_ADDRESS, "ServiceAddress") \
+	X(service_port, SERVICE_PORT, "ServicePort") \
+	X(locality, LOCALITY, "Locality") \
+	X(service_newer, SERVICE_NEWER, "ServiceNewer") \
+	X(service_node_newer, SERVICE_NODE_NEWER, "ServiceNodeNewer") \
 	X(service_connect, SERVICE_CONNECT, "ServiceConnect") \
 	X(node_service, NODE_SERVICE, "NodeService") \
 	X(node_services, NODE_SERVICES, "NodeServices") \

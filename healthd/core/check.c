@@ -2,6 +2,7 @@
 #include <assert.h>
 
 #include "check.h"
+#include "common/codec/msgpack.h"
 
 static const char *const kind_texts[] = {
 #define X(kind, text) [CHECK_##kind] = text,
@@ -24,8 +25,8 @@ check_kind_text(enum check_kind kind)
 bool
 check_is_probe(enum check_kind kind)
 {
-	return (kind == CHECK_HTTP || kind == CHECK_TCP || kind == CHECK_GRPC ||
-		kind == CHECK_DOCKER || kind == CHECK_SCRIPT);
+	return (kind != CHECK_MAINTENANCE && kind != CHECK_TTL &&
+		kind != CHECK_ALIAS);
 }
 
 const char *
@@ -68,13 +69,43 @@ check_kind_of(const struct check_type *t)
 		return (CHECK_HTTP);
 	if (t->tcp.size > 0)
 		return (CHECK_TCP);
+	if (t->udp.size > 0)
+		return (CHECK_UDP);
 	if (t->grpc.size > 0)
 		return (CHECK_GRPC);
+	if (t->h2ping.size > 0)
+		return (CHECK_H2PING);
 	if (is_script(t) && t->docker_container_id.size > 0)
 		return (CHECK_DOCKER);
 	if (is_script(t))
 		return (CHECK_SCRIPT);
 	return (CHECK_ALIAS);
+}
+
+bool
+check_may_use_tls(const struct check_type *t)
+{
+	switch (check_kind_of(t)) {
+	case CHECK_HTTP:
+		return (true);
+	case CHECK_TCP:
+		return (t->tcp_use_tls);
+	case CHECK_GRPC:
+		return (t->grpc_use_tls);
+	case CHECK_H2PING:
+		return (!slice_is(t->h2ping_use_tls, PACKED_FALSE));
+	default:
+		return (false);
+	}
+}
+
+static bool
+is_boolean(struct slice encoded)
+{
+	struct reader rd = reader(encoded);
+
+	return (encoded.size == 0 || unpack_peek(&rd) == TOKEN_BOOL ||
+		unpack_peek(&rd) == TOKEN_NIL);
 }
 
 bool
@@ -91,7 +122,8 @@ const char *
 check_validate(const struct check_type *t)
 {
 	bool is_timed = is_script(t) || t->http.size > 0 || t->tcp.size > 0 ||
-			t->grpc.size > 0;
+			t->grpc.size > 0 || t->udp.size > 0 ||
+			t->h2ping.size > 0;
 
 	if (t->interval.ns > 0 && t->ttl.ns > 0)
 		return ("Interval and TTL cannot both be specified");
@@ -105,6 +137,12 @@ check_validate(const struct check_type *t)
 		return ("TTL must be > 0 for TTL checks");
 	if (t->output_max_size < 0)
 		return ("MaxOutputMaxSize must be positive");
+	if (t->failures_before_warning > 0 &&
+	    t->failures_before_warning > t->failures_before_critical)
+		return ("FailuresBeforeWarning can't be higher than "
+			"FailuresBeforeCritical");
+	if (!is_boolean(t->h2ping_use_tls))
+		return ("H2PingUseTLS must be true or false");
 	return (NULL);
 }
 
@@ -162,6 +200,13 @@ check_counts_add(struct check_counts *c, enum check_status status)
 	c->successes++;
 	c->failures = 0;
 	return (c->successes >= c->success_threshold);
+}
+
+bool
+check_counts_warn(const struct check_counts *c, const struct check_type *t)
+{
+	return (t->failures_before_warning > 0 &&
+		c->failures >= t->failures_before_warning);
 }
 
 void

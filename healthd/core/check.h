@@ -15,7 +15,7 @@
 #define CHECK_DEREGISTER_MIN SECONDS(60)
 #define CHECK_REAP_INTERVAL  SECONDS(30)
 #define CHECK_ALIAS_REFRESH  SECONDS(60)
-#define CHECK_TIMEOUT	     SECONDS(10) /* http, tcp, grpc */
+#define CHECK_TIMEOUT	     SECONDS(10) /* all but scripts */
 #define CHECK_SCRIPT_TIMEOUT SECONDS(30)
 
 /* The upper limit for all configured sizes, so that an output fits into a
@@ -30,7 +30,9 @@
 	X(TTL,         "ttl")                                                  \
 	X(HTTP,        "http")                                                 \
 	X(TCP,         "tcp")                                                  \
+	X(UDP,         "udp")                                                  \
 	X(GRPC,        "grpc")                                                 \
+	X(H2PING,      "h2ping")                                               \
 	X(DOCKER,      "docker")                                               \
 	X(SCRIPT,      "script")                                               \
 	X(ALIAS,       "alias")
@@ -54,6 +56,9 @@ const char *check_kind_text(enum check_kind);
 bool check_is_probe(enum check_kind);
 const char *check_status_text(enum check_status);
 bool check_status_parse(struct slice, enum check_status *);
+
+/* Whether the check speaks TLS, or may come to by a redirect. */
+bool check_may_use_tls(const struct check_type *);
 
 /* Whether all fields are zero, which means that there is no check. */
 bool check_is_empty(const struct check_type *);
@@ -82,6 +87,8 @@ void check_counts_init(struct check_counts *, const struct check_type *);
 /* Count a result. Returns whether the check takes its status. A warning counts
  * as a success. */
 bool check_counts_add(struct check_counts *, enum check_status);
+/* Whether the failures so far reach failures_before_warning. */
+bool check_counts_warn(const struct check_counts *, const struct check_type *);
 
 /* Append the first `max` bytes of a TTL check's output, with a remark if it was
  * longer. */

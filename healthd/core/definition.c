@@ -12,6 +12,7 @@
 #include "common/base/limits.h"
 #include "common/log/log.h"
 #include "common/model/meta.h"
+#include "common/model/ports.h"
 #include "definition.h"
 
 #define LOG_NAME	    "agent"
@@ -270,7 +271,8 @@ definition_to_service(const struct service_definition *d, struct arena *arena,
 		.service = d->name,
 		.tags = d->tags,
 		.address = d->address,
-		.port = d->port,
+		.port = ports_main(d->port, &d->newer),
+		.newer = d->newer,
 		.meta = d->meta,
 		.enable_tag_override = d->enable_tag_override,
 		.weights = d->weights != NULL ? d->weights : weights,
@@ -344,6 +346,12 @@ definition_to_check_type(
 		.ttl = d->ttl,
 		.success_before_passing = d->success_before_passing,
 		.failures_before_critical = d->failures_before_critical,
+		.failures_before_warning = d->failures_before_warning,
+		.tls_server_name = d->tls_server_name,
+		.tcp_use_tls = d->tcp_use_tls,
+		.udp = d->udp,
+		.h2ping = d->h2ping,
+		.h2ping_use_tls = d->h2ping_use_tls,
 		.deregister_critical_service_after =
 		    d->deregister_critical_service_after,
 		.output_max_size = d->output_max_size,

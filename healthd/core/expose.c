@@ -32,21 +32,29 @@ static bool
 port_is_taken(const struct local *l, int64_t port)
 {
 	for (size_t i = 0; i < l->checks.count; i++)
-		if (((struct local_check *)l->checks.rows[i])->exposed_port ==
-		    port)
+		if (((struct local_check *)l->checks.rows[i])
+			->check.exposed_port == port)
 			return (true);
 	return (false);
 }
 
+static void
+port_set(struct local *l, struct local_check *c, int64_t port)
+{
+	c->check.exposed_port = port;
+	if (!c->mark.is_deleted)
+		local_changed(l, &c->mark);
+}
+
 /* *next is the lowest port that may be free. */
 static void
-port_give(const struct local *l, struct local_check *c, int64_t *next)
+port_give(struct local *l, struct local_check *c, int64_t *next)
 {
 	while (*next > 0 && port_is_taken(l, *next))
 		++*next;
 	if (*next > 0 && *next <= l->config.expose_port_max &&
 	    *next <= UINT16_MAX)
-		c->exposed_port = (uint16_t)*next;
+		port_set(l, c, *next);
 	else
 		log_warn("agent", "error exposing check",
 		    "check=%.*s error=\"no port is left between "
@@ -60,7 +68,7 @@ ports_give(struct local *l, struct slice service_id, int64_t *next)
 	for (size_t i = 0; i < l->checks.count; i++) {
 		struct local_check *c = (void *)l->checks.rows[i];
 
-		if (c->exposed_port == 0 &&
+		if (c->check.exposed_port == 0 &&
 		    slice_equal(c->check.service_id, service_id) &&
 		    proxy_of(l, c) != NULL)
 			port_give(l, c, next);
@@ -78,8 +86,8 @@ expose_refresh(struct local *l)
 	for (size_t i = 0; i < l->checks.count; i++) {
 		struct local_check *c = (void *)l->checks.rows[i];
 
-		if (c->exposed_port != 0 && proxy_of(l, c) == NULL)
-			c->exposed_port = 0;
+		if (c->check.exposed_port != 0 && proxy_of(l, c) == NULL)
+			port_set(l, c, 0);
 	}
 	for (size_t i = 0; i < l->services.count; i++) {
 		const struct local_service *s = (void *)l->services.rows[i];
@@ -114,7 +122,7 @@ expose_route(
 	struct slice old, host;
 	size_t at;
 
-	if (c->exposed_port == 0 || (proxy = proxy_of(l, c)) == NULL)
+	if (c->check.exposed_port == 0 || (proxy = proxy_of(l, c)) == NULL)
 		return (type);
 	old = authority_of(c);
 	if (old.size == 0) /* the prober says what is wrong */
@@ -124,7 +132,7 @@ expose_route(
 	buf_put_slice(text, slice_head(*target, at));
 	buf_printf(text,
 	    slice_find(host, ':', 0) == SIZE_MAX ? "%.*s:%d" : "[%.*s]:%d",
-	    SLICE_ARGS(host), c->exposed_port);
+	    SLICE_ARGS(host), (int)c->check.exposed_port);
 	buf_put_slice(text, slice_tail(*target, at + old.size));
 	*target = buf_slice(text);
 	return (type);
@@ -185,13 +193,13 @@ expose_paths(const struct local *l, const struct connect_proxy_config *proxy,
 	for (size_t i = 0; i < l->checks.count; i++) {
 		const struct local_check *c = (void *)l->checks.rows[i];
 
-		if (c->exposed_port == 0 || c->mark.is_deleted ||
+		if (c->check.exposed_port == 0 || c->mark.is_deleted ||
 		    authority_of(c).size == 0 ||
 		    !slice_equal(
 			c->check.service_id, proxy->destination_service_id))
 			continue;
 		paths[copy->expose.paths.count++] = (struct expose_path){
-			.listener_port = c->exposed_port,
+			.listener_port = c->check.exposed_port,
 			.path = path_of(c),
 			.local_path_port = port_of(c),
 			.protocol = c->kind == CHECK_GRPC ? SLICE("http2")

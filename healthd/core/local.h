@@ -59,6 +59,7 @@ struct local_service {
 	bool is_sidecar; /* of a sidecar_service block: goes with its service */
 	bool is_listed;	 /* during a reload: it is in the files */
 	bool is_followed; /* its defaults are being watched */
+	uint64_t offered; /* the round of sync.h in which it was pushed, or 0 */
 	struct mark mark;
 };
 
@@ -82,8 +83,7 @@ struct local_check {
 	/* healthd alone was restarted, and the check has not run since, so the
 	 * catalog's status is the latest. */
 	bool is_unproven;
-	bool was_lost;	       /* the last run's helper died */
-	uint16_t exposed_port; /* of its proxy (expose.h), or 0 */
+	bool was_lost; /* the last run's helper died */
 	struct mark mark;
 };
 

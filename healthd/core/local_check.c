@@ -84,6 +84,21 @@ tags_copy(
 		to->items[i] = arena_copy(arena, from->items[i]);
 }
 
+/* Returns an empty text for 0. */
+static struct slice
+duration_text(struct duration d, struct arena *arena)
+{
+	struct buf text = { 0 };
+	struct slice copy;
+
+	if (d.ns == 0)
+		return (SLICE(""));
+	duration_print(d, &text);
+	copy = arena_copy(arena, buf_slice(&text));
+	buf_deinit(&text);
+	return (copy);
+}
+
 /* Fill in the fields that depend on the agent and on the service. */
 static void
 check_fill(const struct local *l, struct local_check *c,
@@ -91,6 +106,9 @@ check_fill(const struct local *l, struct local_check *c,
 {
 	c->check.node = arena_copy(&c->arena, l->config.node);
 	c->check.type = slice_of_text(check_kind_text(c->kind));
+	c->check.interval = duration_text(c->type.interval, &c->arena);
+	c->check.timeout = duration_text(c->type.timeout, &c->arena);
+	c->check.exposed_port = 0;
 	if (s != NULL) {
 		c->check.service_name =
 		    arena_copy(&c->arena, s->service.service);
@@ -228,7 +246,7 @@ local_check_insert(struct local *l, struct local_check *c, bool keeps_schedule,
 	    c->source == SOURCE_FILE)
 		local_effect(l, EFFECT_DROP_CHECK, old->row.id, 0);
 	if (old != NULL) {
-		c->exposed_port = old->exposed_port;
+		c->check.exposed_port = old->check.exposed_port;
 		local_check_forget(l, old);
 	}
 	table_insert(&l->checks, &c->row);
@@ -269,7 +287,7 @@ local_deregister_check(struct local *l, struct slice id)
 		local_effect(l, EFFECT_DROP_STATE, c->row.id, 0);
 	c->mark.is_deleted = true;
 	local_changed(l, &c->mark);
-	l->has_stale_exposures |= c->exposed_port != 0;
+	l->has_stale_exposures |= c->check.exposed_port != 0;
 	l->has_stale_aliases = true;
 }
 

@@ -184,6 +184,8 @@ local_run_ended(struct local *l, struct slice check_id, uint64_t run,
 		count_log(c, status, counts);
 		if (counts)
 			local_set_status(l, c, status, output, now);
+		else if (check_counts_warn(&c->counts, &c->type))
+			local_set_status(l, c, CHECK_WARNING, output, now);
 	}
 	/* A script that timed out may still be there. It must not run again
 	 * before it has exited (RUN_GONE). */

@@ -3,6 +3,7 @@
  *
  * Tests  tests/healthd/sidecar_test.c
  */
+#include "common/model/ports.h"
 #include "definition.h"
 #include "sidecar.h"
 
@@ -90,7 +91,8 @@ proxy_fill(const struct service_definition *parent, struct slice parent_id,
 	if (proxy->local_service_address.size == 0)
 		proxy->local_service_address = SLICE("127.0.0.1");
 	if (proxy->local_service_port == 0)
-		proxy->local_service_port = parent->port;
+		proxy->local_service_port =
+		    ports_main(parent->port, &parent->newer);
 	sidecar->proxy = proxy;
 }
 
@@ -127,6 +129,11 @@ sidecar_build(const struct local *l, struct ports *ports,
 	struct slice id = parent->id.size > 0 ? parent->id : parent->name;
 	struct arena *arena = ports->arena;
 
+	if (parent->connect->sidecar_service->newer.ports.count > 0) {
+		buf_put_text(
+		    why, "Invalid SidecarService: a sidecar cannot have Ports");
+		return (ERR_REFUSED);
+	}
 	*out = *parent->connect->sidecar_service;
 	out->connect = NULL;
 	out->id = arena_printf(arena, "%.*s" SUFFIX, SLICE_ARGS(id));
@@ -143,6 +150,8 @@ sidecar_build(const struct local *l, struct ports *ports,
 		out->tags = parent->tags;
 	if (out->meta.items == NULL)
 		out->meta = parent->meta;
+	if (out->newer.locality == NULL)
+		out->newer.locality = parent->newer.locality;
 	if (out->port < 1)
 		out->port = port_choose(l, ports, out->id);
 	if (out->port < 1)

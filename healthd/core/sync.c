@@ -15,6 +15,7 @@ sync_init(struct sync *s, const struct sync_node *node)
 		.node = *node,
 		.timer = { .kind = AGENDA_SYNC },
 		.scale = 1,
+		.round = 1,
 	};
 }
 
@@ -108,6 +109,11 @@ check_is_same(const struct local_check *c, struct health_check theirs)
 
 	ours.indexes = theirs.indexes = (struct raft_index){ 0 };
 	ours.type = theirs.type = (struct slice){ 0 };
+	if (theirs.interval.size == 0 && theirs.timeout.size == 0 &&
+	    theirs.exposed_port == 0) {
+		ours.interval = ours.timeout = theirs.interval;
+		ours.exposed_port = 0;
+	}
 	if (agenda_has(&c->output_timer))
 		ours.output = theirs.output = (struct slice){ 0 };
 	return (type_equal(&health_check_type, &ours, &theirs));
@@ -172,8 +178,11 @@ tags_take(
 }
 
 static void
-service_compare(struct local *l, const struct node_service *theirs)
+service_compare(
+    const struct sync *sync, struct local *l, const struct node_service *theirs)
 {
+	static const struct service_newer none;
+	struct node_service ours;
 	struct local_service *s =
 	    (struct local_service *)table_find(&l->services, theirs->id);
 
@@ -191,7 +200,11 @@ service_compare(struct local *l, const struct node_service *theirs)
 	if (s->mark.is_deleted)
 		return;
 	tags_take(l, s, theirs);
-	s->mark.is_in_sync = service_is_same(s->service, *theirs);
+	ours = s->service;
+	if (s->offered == sync->round &&
+	    type_equal(&service_newer_type, &theirs->newer, &none))
+		ours.newer = none;
+	s->mark.is_in_sync = service_is_same(ours, *theirs);
 }
 
 /* After a restart of healthd alone, take over the catalog's status until the
@@ -289,7 +302,7 @@ sync_compare(struct sync *s, struct local *l,
 	s->has_node_failed = false;
 	marks_clear(l);
 	for (size_t i = 0; i < services->services.count; i++)
-		service_compare(l, &services->services.items[i]);
+		service_compare(s, l, &services->services.items[i]);
 	for (size_t i = 0; i < checks->health_checks.count; i++)
 		check_compare(l, &checks->health_checks.items[i], now);
 	if (is_all_synced(s, l))
@@ -319,6 +332,7 @@ sync_cut_off(struct sync *s)
 void
 sync_resume(struct sync *s)
 {
+	s->round++;
 	s->is_cut_off = false;
 }
 

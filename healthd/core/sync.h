@@ -10,6 +10,9 @@
  * Errors  a push that fails is logged, and waits for the next comparison. A
  *         push that ACLs refuse counts as done until then, but a removal is
  *         first repeated with the agent token
+ * Mixed   while a server lags (catalogd/forward/laggards.h), the catalog drops
+ *         newer fields. If only these are missing, a check counts as in sync,
+ *         and a service is pushed once more after each join of a server
  * Source  docs/consul/semantics.md 8, docs/consul/rpc.md 7; Consul
  *         agent/local/state.go, agent/ae/ae.go
  */
@@ -53,6 +56,7 @@ struct sync {
 	bool is_cut_off;  /* no leader takes pushes, so no call waits */
 	size_t pushes;	  /* not answered yet */
 	uint64_t scanned; /* no change up to this one is left to push */
+	uint64_t round;	  /* from 1; rises whenever a server joins */
 };
 
 enum push_kind {

@@ -259,13 +259,16 @@ service_gone(struct local *l, struct local_service *s)
 }
 
 static void
-service_end(struct local *l, const struct push *p, bool is_synced)
+service_end(const struct sync *sync, struct local *l, const struct push *p,
+    bool is_synced)
 {
 	struct local_service *s =
 	    (struct local_service *)table_find(&l->services, p->id);
 
 	if (s != NULL)
 		mark_end(&s->mark, p->change, is_synced);
+	if (s != NULL && s->mark.is_in_sync)
+		s->offered = sync->round;
 	if (s != NULL && s->mark.is_deleted && s->mark.is_in_sync)
 		service_gone(l, s);
 }
@@ -290,7 +293,7 @@ push_end(struct sync *s, struct local *l, const struct push *p, bool is_synced)
 		s->is_node_in_sync = is_synced;
 		s->has_node_failed = !is_synced;
 	} else if (p->kind == PUSH_SERVICE || p->kind == PUSH_SERVICE_GONE)
-		service_end(l, p, is_synced);
+		service_end(s, l, p, is_synced);
 	else
 		check_end(l, p->id, p->change, is_synced);
 	for (size_t i = 0; i < p->check_count; i++)

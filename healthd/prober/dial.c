@@ -39,29 +39,46 @@ proxy_put(const struct probe *probe, struct buf *out)
 		buf_put_text(out, "proxyconnect tcp: ");
 }
 
+static const char *
+network_of(const struct probe *probe)
+{
+	return (probe->kind == &udp_kind ? "udp" : "tcp");
+}
+
+/* Returns "HOST:PORT" of a check that has no URL. */
+static struct slice
+address_of(const struct probe *probe)
+{
+	const struct check_type *check = &probe->request.check;
+	size_t slash = slice_find(check->grpc, '/', 0);
+
+	if (probe->kind == &tcp_kind)
+		return (check->tcp);
+	if (probe->kind == &udp_kind)
+		return (check->udp);
+	if (probe->kind == &h2ping_kind)
+		return (check->h2ping);
+	return (
+	    slash == SIZE_MAX ? check->grpc : slice_head(check->grpc, slash));
+}
+
 static void
 lookup_text(const struct probe *probe, struct buf *out)
 {
 	const struct check_type *check = &probe->request.check;
-	struct slice host, port, address;
+	struct slice host, port;
 	struct buf ignored = { 0 };
 	char server[80];
-	size_t slash;
 
 	if (probe->proxy.size > 0)
 		host = probe_url_host(buf_slice(&probe->proxy));
 	else if (check->http.size > 0)
 		host = probe_url_host(buf_slice(&probe->url));
-	else {
-		address = check->tcp.size > 0 ? check->tcp : check->grpc;
-		slash = slice_find(address, '/', 0);
-		if (slash != SIZE_MAX && check->tcp.size == 0)
-			address = slice_head(address, slash);
-		if (!probe_split(address, &host, &port, &ignored))
-			host = address;
-	}
+	else if (!probe_split(address_of(probe), &host, &port, &ignored))
+		host = address_of(probe);
 	proxy_put(probe, out);
-	buf_printf(out, "dial tcp: lookup %.*s", SLICE_ARGS(host));
+	buf_printf(
+	    out, "dial %s: lookup %.*s", network_of(probe), SLICE_ARGS(host));
 	if (name_server(server, sizeof(server)))
 		buf_printf(out, " on %s", server);
 	buf_put_text(out, ": no such host");
@@ -75,7 +92,7 @@ connect_text(const struct probe *probe, struct buf *out)
 
 	curl_easy_getinfo(probe->easy, CURLINFO_OS_ERRNO, &error);
 	proxy_put(probe, out);
-	buf_put_text(out, "dial tcp ");
+	buf_printf(out, "dial %s ", network_of(probe));
 	if (probe->refused.size > 0) {
 		buf_put_slice(out, buf_slice(&probe->refused));
 		buf_put_text(out, ": link-local addresses are refused by "
@@ -93,11 +110,14 @@ connect_text(const struct probe *probe, struct buf *out)
 static void
 tls_text(const struct probe *probe, struct buf *out)
 {
-	if (strstr(probe->error, "wrong version number") != NULL)
+	if (strstr(probe->error, "wrong version number") == NULL)
+		buf_put_text(out, probe->error);
+	else if (probe->kind == &http_kind || probe->kind == &docker_kind)
 		buf_put_text(
 		    out, "http: server gave HTTP response to HTTPS client");
 	else
-		buf_put_text(out, probe->error);
+		buf_put_text(out,
+		    "tls: first record does not look like a TLS handshake");
 }
 
 static void
@@ -168,7 +188,7 @@ dial_fault(const struct probe *probe, CURLcode code, struct buf *out)
 		if (!dial_was_cut(probe))
 			return (false);
 		proxy_put(probe, out);
-		buf_put_text(out, "dial tcp ");
+		buf_printf(out, "dial %s ", network_of(probe));
 		buf_put_slice(out, buf_slice(&probe->dialled));
 		buf_put_text(out, ": i/o timeout");
 		break;

@@ -284,11 +284,7 @@ failed(struct probe *probe, CURLcode code)
 		 code != CURLE_COULDNT_CONNECT && !is_tls)
 		rpc_fail(probe, "Unavailable", SLICE("connection closed"));
 	else {
-		if (strstr(probe->error, "wrong version number") != NULL)
-			buf_put_text(&fault, "tls: first record does not look "
-					     "like a TLS handshake");
-		else
-			(void)dial_fault(probe, code, &fault);
+		(void)dial_fault(probe, code, &fault);
 		connection_fail(probe,
 		    is_tls ? "authentication handshake failed: "
 			   : "Error while dialing ",

@@ -40,9 +40,14 @@ handle_free(struct probe *probe)
 {
 	if (probe->easy == NULL)
 		return;
+	ev_io_stop(probe->prober->loop, &probe->readable);
+	ev_timer_stop(probe->prober->loop, &probe->late);
 	curl_multi_remove_handle(probe->prober->multi, probe->easy);
 	curl_easy_cleanup(probe->easy);
 	probe->easy = NULL;
+	if (probe->share != NULL)
+		curl_share_cleanup(probe->share);
+	probe->share = NULL;
 	curl_slist_free_all(probe->headers);
 	probe->headers = NULL;
 }
@@ -133,6 +138,9 @@ on_socket_open(void *arg, curlsocktype purpose, struct curl_sockaddr *address)
 		address_put(address, &probe->refused);
 		return (CURL_SOCKET_BAD);
 	}
+	/* libcurl resolves the name and connects, as it would for TCP. */
+	if (probe->kind == &udp_kind)
+		return (socket(address->family, SOCK_DGRAM | SOCK_CLOEXEC, 0));
 	return (socket(address->family, address->socktype | SOCK_CLOEXEC,
 	    address->protocol));
 }
@@ -175,6 +183,56 @@ probe_go(struct probe *probe)
 		fatal("libcurl does not take a handle");
 }
 
+/* In the common cache, another transfer would take a connection that has
+ * something to read for a dead one, and close it. */
+void
+probe_hold(struct probe *probe)
+{
+	probe->share = curl_share_init();
+	if (probe->share == NULL ||
+	    curl_share_setopt(probe->share, CURLSHOPT_SHARE,
+		CURL_LOCK_DATA_CONNECT) != CURLSHE_OK)
+		fatal("libcurl has no cache for us");
+	curl_easy_setopt(probe->easy, CURLOPT_SHARE, probe->share);
+	curl_easy_setopt(probe->easy, CURLOPT_FORBID_REUSE, 0L);
+}
+
+static void
+on_readable(struct ev_loop *loop, ev_io *w, int events)
+{
+	struct probe *probe = w->data;
+
+	(void)loop;
+	(void)events;
+	probe->kind->ready(probe, false);
+}
+
+static void
+on_late(struct ev_loop *loop, ev_timer *w, int events)
+{
+	struct probe *probe = w->data;
+
+	(void)loop;
+	(void)events;
+	probe->kind->ready(probe, true);
+}
+
+void
+probe_listen(struct probe *probe)
+{
+	int64_t left = instant_since(probe->deadline, instant_now()).ns;
+	curl_socket_t fd = CURL_SOCKET_BAD;
+
+	curl_easy_getinfo(probe->easy, CURLINFO_ACTIVESOCKET, &fd);
+	ev_io_init(&probe->readable, on_readable, fd, EV_READ);
+	ev_timer_init(
+	    &probe->late, on_late, (double)left / (double)SECONDS(1).ns, 0);
+	probe->readable.data = probe->late.data = probe;
+	if (fd != CURL_SOCKET_BAD)
+		ev_io_start(probe->prober->loop, &probe->readable);
+	ev_timer_start(probe->prober->loop, &probe->late);
+}
+
 void
 probe_header_add(struct probe *probe, const char *line)
 {
@@ -212,11 +270,20 @@ probe_new(struct prober *p, uint64_t run)
 static const struct probe_kind *
 kind_of(const struct check_type *check)
 {
-	if (check->http.size > 0)
+	switch (check_kind_of(check)) {
+	case CHECK_HTTP:
 		return (&http_kind);
-	if (check->tcp.size > 0)
+	case CHECK_TCP:
 		return (&tcp_kind);
-	return (check->grpc.size > 0 ? &grpc_kind : &docker_kind);
+	case CHECK_UDP:
+		return (&udp_kind);
+	case CHECK_GRPC:
+		return (&grpc_kind);
+	case CHECK_H2PING:
+		return (&h2ping_kind);
+	default:
+		return (&docker_kind);
+	}
 }
 
 static void

@@ -1,6 +1,6 @@
 /*
- * healthd's prober: the program that runs HTTP, TCP, gRPC and Docker checks,
- * and HTTP handlers of watches.
+ * healthd's prober: the program that runs all checks that use the network or
+ * Docker, and HTTP handlers of watches.
  *
  * The runner (healthd/runner.h) starts it when there is something to probe, and
  * it exits after IDLE_S without work. It can use the network, and read the
@@ -32,10 +32,14 @@ struct probe_kind {
 	void (*begin)(struct probe *);
 	/* The request is over: end the probe, or start the next request. */
 	void (*over)(struct probe *, CURLcode);
+	/* After probe_listen(): there is something to read, or time is up. */
+	void (*ready)(struct probe *, bool is_late);
 };
 
 extern const struct probe_kind http_kind;
 extern const struct probe_kind tcp_kind;
+extern const struct probe_kind udp_kind;
+extern const struct probe_kind h2ping_kind;
 extern const struct probe_kind grpc_kind;
 extern const struct probe_kind docker_kind;
 
@@ -56,6 +60,12 @@ struct probe {
 	struct buf dialled;   /* "127.0.0.1:80": the first address tried */
 	struct buf refused;   /* a link-local address that was refused */
 	struct buf tls_fault; /* Go's text, if a callback of TLS knows it */
+	/* For UDP and HTTP/2 pings, which talk after libcurl has connected. */
+	CURLSH *share; /* owned; holds the connection */
+	ev_io readable;
+	ev_timer late;
+	bool is_ipv6;	   /* the host has no address of IPv4 */
+	bool has_settings; /* the server's are acknowledged */
 	/* For HTTP. */
 	struct tail body;
 	struct buf status_line; /* of the last answer: "200 OK" */
@@ -68,7 +78,7 @@ struct probe {
 	unsigned redirects;
 	bool drops_body, drops_host, drops_secrets; /* set by redirects */
 	bool has_all; /* the answer is complete, though libcurl waits */
-	/* For gRPC and Docker. */
+	/* For gRPC, Docker and HTTP/2 pings. */
 	struct buf answer;
 	struct buf grpc_status, grpc_message, content_type;
 	/* For Docker. */
@@ -81,9 +91,20 @@ struct probe {
 void probe_handle_new(struct probe *);
 void probe_go(struct probe *);
 void probe_header_add(struct probe *, const char *line); /* copied */
+/* Before probe_go(): keep the connection when the request is over. */
+void probe_hold(struct probe *);
+/* Call the kind's ready() for that connection, until the probe ends. */
+void probe_listen(struct probe *);
 /* Send the result to healthd, and free the probe. */
 void probe_end(
     struct probe *, enum run_end, enum check_status, struct slice output);
+
+/* tcp.c: create a handle that only connects to "HOST:PORT", with TLS if the
+ * check has it. Returns false if the address is bad, and the probe has ended.
+ */
+bool tcp_prepare(struct probe *, struct slice address);
+/* End a probe that could not connect. */
+void tcp_fail(struct probe *, CURLcode);
 
 /* http.c: send the request to `url`; end the probe with a fault. */
 void http_send(struct probe *);

@@ -4,6 +4,7 @@
  *
  * Source  Go 1.14, crypto/tls and crypto/x509, loadSystemRoots
  */
+#include <arpa/inet.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <stdlib.h>
@@ -153,6 +154,9 @@ chain_verify(struct probe *probe, X509_STORE_CTX *chain, const char *host)
 			.allows_weak =
 			    X509_VERIFY_PARAM_get_auth_level(
 				X509_STORE_CTX_get0_param(chain)) == 0 };
+	if (host != NULL && probe->request.check.tls_server_name.size > 0)
+		demand.name =
+		    probe_text_of(probe, probe->request.check.tls_server_name);
 	return (tls_verify(chain, &demand, NULL, &probe->tls_fault));
 }
 
@@ -233,6 +237,29 @@ on_step(const SSL *ssl, int step, int alert)
 		    &probe->tls_fault);
 }
 
+/* The name of a check is for its server, not for a proxy. Addresses are never
+ * sent (RFC 6066 3). */
+static void
+on_server_step(const SSL *ssl, int step, int alert)
+{
+	struct probe *probe = SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl));
+	union {
+		const SSL *given;
+		SSL *writable;
+	} own = { ssl };
+	struct in_addr ip;
+	char *name;
+
+	on_step(ssl, step, alert);
+	if (step != SSL_CB_HANDSHAKE_START ||
+	    probe->request.check.tls_server_name.size == 0)
+		return;
+	name = probe_text_of(probe, probe->request.check.tls_server_name);
+	if (strchr(name, ':') != NULL || inet_pton(AF_INET, name, &ip) == 1)
+		name = NULL;
+	SSL_set_tlsext_host_name(own.writable, name);
+}
+
 /* OpenSSL 3 allows TLS 1.0 and 1.1, and SHA-1 in certificates, at security
  * level 0 only, and expects secure renegotiation, which old servers lack. */
 static CURLcode
@@ -250,7 +277,10 @@ on_context(CURL *easy, void *context, void *arg)
 	SSL_CTX_set_cert_verify_callback(
 	    tls, is_proxy ? on_proxy_chain : on_server_chain, probe);
 	SSL_CTX_set_app_data(tls, probe);
-	SSL_CTX_set_info_callback(tls, on_step);
+	SSL_CTX_set_info_callback(tls, is_proxy ? on_step : on_server_step);
+	if (probe->kind == &h2ping_kind &&
+	    SSL_CTX_set_alpn_protos(tls, (const uint8_t *)"\2h2", 3) != 0)
+		return (CURLE_SSL_CONNECT_ERROR);
 	if (SSL_CTX_set_min_proto_version(tls, TLS1_VERSION) != 1)
 		return (CURLE_SSL_CONNECT_ERROR);
 	if (!certificates_use(

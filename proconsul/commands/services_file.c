@@ -36,6 +36,12 @@
 	F(STR, _, api.alias_service, "AliasService", 0, JSON_OMITEMPTY) \
 	F(INT, _, api.success_before_passing, "SuccessBeforePassing", 0, JSON_OMITEMPTY) \
 	F(INT, _, api.failures_before_critical, "FailuresBeforeCritical", 0, JSON_OMITEMPTY) \
+	F(INT, _, api.failures_before_warning, "FailuresBeforeWarning", 0, JSON_OMITEMPTY) \
+	F(STR, _, api.tls_server_name, "TLSServerName", 0, JSON_OMITEMPTY) \
+	F(BOOL, _, api.tcp_use_tls, "TCPUseTLS", 0, JSON_OMITEMPTY) \
+	F(STR, _, api.udp, "UDP", 0, JSON_OMITEMPTY) \
+	F(STR, _, api.h2ping, "H2PING", 0, JSON_OMITEMPTY) \
+	F(ANY, _, api.h2ping_use_tls, "H2PingUseTLS", 0, JSON_OMITEMPTY) \
 	F(DURATION, _, api.deregister_critical_service_after, "DeregisterCriticalServiceAfter", 0, JSON_OMITEMPTY | JSON_DURATION_TEXT)
 
 #define REGISTERED_SERVICE(F) \
@@ -44,6 +50,7 @@
 	F(STR, _, api.name, "Name", 0, JSON_OMITEMPTY) \
 	F(STRS, _, api.tags, "Tags", 0, JSON_OMITEMPTY) \
 	F(INT, _, api.port, "Port", 0, JSON_OMITEMPTY) \
+	F(INC, service_newer, api.newer, "", 0, 0) \
 	F(STR, _, api.address, "Address", 0, JSON_OMITEMPTY) \
 	F(MAP, service_address, api.tagged_addresses, "TaggedAddresses", 0, JSON_OMITEMPTY) \
 	F(BOOL, _, api.enable_tag_override, "EnableTagOverride", 0, JSON_OMITEMPTY) \

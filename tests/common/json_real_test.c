@@ -89,6 +89,21 @@ from_hex(const char *hex)
 	return (slice(bytes, size));
 }
 
+/* Remove the empty fields that checks have gained since. */
+static void
+added_remove(struct buf *text)
+{
+	static const char added[] =
+	    "\"Interval\":\"\",\"Timeout\":\"\",\"ExposedPort\":0,";
+	size_t size = sizeof(added) - 1;
+	uint8_t *at;
+
+	while ((at = memmem(text->data, text->size, added, size)) != NULL) {
+		text->size -= size;
+		memmove(at, at + size, text->size - (size_t)(at - text->data));
+	}
+}
+
 /* Columns: method, member of the reply, `nulls` or `marked` (how nil lists
  * print), reply in hex, JSON. */
 static void
@@ -112,6 +127,7 @@ check_answer(char **columns)
 		json_from_type_nulls(type, reply, &text);
 	else
 		json_from_type(type, reply, &text);
+	added_remove(&text);
 	real = parse(slice_of_text(columns[4]));
 	ours = parse(buf_slice(&text));
 	if (ours != NULL && strcmp(columns[1], "-") != 0) {

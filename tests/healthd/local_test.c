@@ -181,6 +181,28 @@ test_thresholds_hold_the_status(void)
 }
 
 static void
+test_failures_before_warning(void)
+{
+	static const char *const statuses[] = { "passing", "warning",
+		"critical" };
+	struct check_type t = { .udp = SLICE("h:1"),
+		.interval = SECONDS(1),
+		.failures_before_warning = 2,
+		.failures_before_critical = 3 };
+
+	begin();
+	CHECK_EQ(register_check("c", "", t), ERR_OK);
+	pass(SECONDS(1));
+	end_run("c", CHECK_PASSING, "a");
+	for (size_t i = 0; i < 3; i++) {
+		pass(SECONDS(1));
+		end_run("c", CHECK_CRITICAL, "b");
+		CHECK(status_is("c", statuses[i]));
+	}
+	end();
+}
+
+static void
 test_a_timed_out_script_waits_for_its_end(void)
 {
 	struct slice args[] = { SLICE("sleep") };
@@ -638,6 +660,7 @@ main(void)
 	RUN(test_schedule);
 	RUN(test_stale_results_are_ignored);
 	RUN(test_thresholds_hold_the_status);
+	RUN(test_failures_before_warning);
 	RUN(test_a_timed_out_script_waits_for_its_end);
 	RUN(test_the_first_status_stays);
 	RUN(test_ttl);

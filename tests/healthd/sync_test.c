@@ -495,6 +495,39 @@ test_random_parts_grow_with_the_cluster(void)
 	end();
 }
 
+static void
+test_fields_that_the_catalog_drops(void)
+{
+	struct service_definition d = {
+		.name = SLICE("web"),
+		.newer.socket_path = SLICE("/run/web"),
+		.check = { .tcp = SLICE("a:1"), .interval = SECONDS(5) },
+	};
+	struct service_registration r = { .definition = &d };
+	struct buf why = { 0 };
+
+	begin();
+	CHECK_EQ(local_register_service(&local, &r, now, &why), ERR_OK);
+	catalog_services[0] = local_service_find(&local, d.name)->service;
+	catalog_services[0].newer.socket_path = SLICE("");
+	catalog_checks[0] =
+	    local_check_find(&local, SLICE("service:web"))->check;
+	catalog_checks[0].interval = SLICE("");
+	catalog_service_count = catalog_check_count = 1;
+	for (int joins = 0; joins < 2; joins++) {
+		compare();
+		CHECK_EQ(push_all(), 1);
+		compare();
+		CHECK_EQ(push_all(), 0);
+		sync_resume(&sync_state);
+	}
+	catalog_services[0].newer = d.newer;
+	catalog_checks[0].interval = SLICE("6s");
+	compare();
+	CHECK_EQ(push_all(), 1);
+	end();
+}
+
 int
 main(void)
 {
@@ -505,6 +538,7 @@ main(void)
 	RUN(test_a_change_during_its_push);
 	RUN(test_rows_of_the_catalog_alone_are_deregistered);
 	RUN(test_equal_rows_are_not_pushed);
+	RUN(test_fields_that_the_catalog_drops);
 	RUN(test_tags_that_may_be_overridden);
 	RUN(test_failed_pushes_wait);
 	RUN(test_refused_by_acls_counts_as_done);
