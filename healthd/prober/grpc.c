@@ -6,7 +6,6 @@
  *         1.8.7; grpc/grpc doc/PROTOCOL-HTTP2.md and doc/health-checking.md
  */
 #include <stdlib.h>
-#include <string.h>
 
 #include "common/base/hex.h"
 #include "common/log/log.h"

@@ -10,7 +10,7 @@ import tempfile
 import threading
 from contextlib import contextmanager, suppress
 
-from agents import OURS, Cluster, need_real, wait_for
+from agents import OURS, Agent, Cluster, need_real, wait_for
 from https_client import PREFACE, certificates, frame
 from network import Loopback
 from tap import Tap
@@ -255,6 +255,21 @@ def consul_as_a_server():
         )
 
 
+def consul_as_a_follower():
+    need_real()
+    with running("ours") as cluster:
+        ours = cluster.servers[0]
+        flags = ["-server", "-config-file=" + cluster.config, "-retry-join=" + ours.address]
+        real = Agent("real", "s2", NETWORK.address(2), cluster.folder, flags)
+        cluster.servers.append(real)
+        real.start()
+        wait_for("s2", lambda: real.get("/v1/health/node/s2?stale"))
+        entry = web_register(ours)
+        assert "SocketPath" not in entry["Service"], entry
+        assert not any(check["Interval"] for check in entry["Checks"]), entry
+        assert ours.get("/v1/agent/service/web")["SocketPath"] == NEWER["SocketPath"]
+
+
 def main():
     with Tap() as tap, tempfile.TemporaryDirectory() as folder:
         certificates(folder)
@@ -271,6 +286,7 @@ def main():
         with running("ours", settings={"consul_version": "1.22"}) as cluster:
             tap.test("with consul_version they are not found", unknown_ids, *cluster.servers, True)
         tap.test("under Consul an agent's own service is not refused", consul_as_a_server)
+        tap.test("a leader drops what a follower would drop", consul_as_a_follower)
 
 
 if __name__ == "__main__":
