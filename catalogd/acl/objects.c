@@ -178,7 +178,7 @@ builtin_is_kept(struct draft *d)
 {
 	const struct acl_policy *new = &d->new.policy;
 
-	if (!slice_is(new->id, ACL_READ_ONLY_ID))
+	if (d->old == NULL || !slice_is(new->id, ACL_READ_ONLY_ID))
 		return (
 		    !slice_starts_with(arena_lower(&d->call->arena, new->name),
 			SLICE(BUILTIN_PREFIX)) ||
