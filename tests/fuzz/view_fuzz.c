@@ -3,6 +3,7 @@
 
 #include "catalogd/core/delta.h"
 #include "catalogd/follow/ticket.h"
+#include "common/ipc/genpage.h"
 
 #define MADE_MAX 65536
 
