@@ -66,6 +66,7 @@ def service(name, **fields):
 def records():
     allow, deny = {"Action": "allow", "Peer": ""}, {"Action": "deny", "Peer": ""}
     permission = {"Action": "allow", "HTTP": {"PathPrefix": "/v1"}, "JWT": None}
+    templated = {"TemplateName": "builtin/service", "TemplateVariables": {"Name": "web"}}
     return [
         record(32, Service={"ServiceName": {"Name": "web"}, "Peer": ""}, IP=b"\0\0\0\1"),
         record(33, IP=b"\0\0\0\2", IsCounter=True),
@@ -75,7 +76,7 @@ def records():
         register("far", "east"),
         register("far", "east", Service=service("web")),
         record(3, ID=SESSION_ID, Node="old", Behavior="release", **INDEXES),
-        record(17, AccessorID=POLICY_ID, SecretID=TOKEN, Policies=[{"ID": MANAGEMENT_ID}]),
+        record(17, AccessorID=POLICY_ID, SecretID=TOKEN, TemplatedPolicies=[templated]),
         policy("global-management", 'identity_prefix "" { policy = "write" }', MANAGEMENT_ID),
         record(2, Key="app/db/a", Value="1", Session=SESSION_ID, LockIndex=1, **INDEXES),
         record(2, Key="app/db/b", Value="2", **INDEXES),
