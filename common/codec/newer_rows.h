@@ -170,7 +170,6 @@ ROW(FIELD, "Upstream", "DestinationPeer", "1.13", REFUSED, "cluster peering")
 ROW(FIELD, "Upstream", "DestinationPort", "2.0", REFUSED, "a service with several ports")
 ROW(FIELD, "Upstream", "LocalBindSocketMode", "1.10", REFUSED, "a proxy on a Unix socket")
 ROW(FIELD, "Upstream", "LocalBindSocketPath", "1.10", REFUSED, "a proxy on a Unix socket")
-ROW_BUT(FIELD, "api.KVTxnOp", "Partition", "1.11", REFUSED, "admin partitions, an Enterprise feature", "default")
 
 /* --- Parameters, routes and headers; queries, transactions and the operator. --- */
 ROW_BUT(FIELD, "CoordinateUpdateRequest", "Partition", "1.11", REFUSED, "admin partitions, an Enterprise feature", "default")

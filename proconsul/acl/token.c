@@ -1,7 +1,6 @@
 /* `acl token` and `acl set-agent-token`. */
 #include <stdlib.h>
 
-#include "common/config/config_today.h"
 #include "common/config/today.h"
 #include "object.h"
 #include "proconsul/lib/url.h"
@@ -70,18 +69,6 @@ fill(struct run *run, const struct acl_options *o, struct json *token,
 	return (object_link(run, o, token));
 }
 
-/* Scripts for Consul 1.8.7 may write the list to a log. */
-static bool
-lists_secrets(void)
-{
-	const char *version = getenv(TODAY_VARIABLE);
-	bool is_today = false;
-
-	return (version != NULL &&
-		config_today_parse(slice_of_text(version), &is_today) &&
-		is_today);
-}
-
 static void
 arrange(struct run *run, struct json *token, bool is_listed)
 {
@@ -92,7 +79,7 @@ arrange(struct run *run, struct json *token, bool is_listed)
 		NULL };
 
 	doc_set(run, token, "ID", NULL); /* bootstrap repeats the secret here */
-	if (is_listed && !lists_secrets())
+	if (is_listed && !command_today(TODAY_listed_secrets))
 		doc_set(run, token, "SecretID", NULL);
 	if (is_listed && json_get(token, "Legacy") == NULL)
 		doc_set(run, token, "Legacy", doc_new(run, JSON_BOOL));

@@ -198,6 +198,9 @@ def contradictions():
         assert old in run(*words.split()), words
         assert new in run(*words.split(), PROCONSUL_CONSUL_VERSION="1.22"), words
     assert "Build Date" in run("version", PROCONSUL_CONSUL_VERSION="1.22")
+    assert "consul-version" not in ok("GET", "agent/self")["Meta"]
+    path = "catalog/nodes?node-meta=consul-version:1.22.0"
+    wait_for("the version of the client", lambda: ok("GET", path), 60)
     for key in ("a%20", "%20a", "a/%252e%252e/b"):
         assert ok("PUT", "kv/" + key, "1")
         refused(400, "disable_kv_key_validation", "PUT", "kv/" + key, "1", at=CLIENT)
