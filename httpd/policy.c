@@ -139,7 +139,8 @@ newer_params_make(struct policy *p)
 		}
 	p->newer_param_count = all.size / sizeof(*p->newer_params);
 	p->newer_params = arena_alloc(&p->arena, all.size);
-	memcpy(p->newer_params, all.data, all.size);
+	if (all.size > 0)
+		memcpy(p->newer_params, all.data, all.size);
 	buf_deinit(&all);
 }
 

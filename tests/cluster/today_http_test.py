@@ -90,6 +90,8 @@ def parameters():
 def routes():
     refused(501, "cluster peering", "POST", "peering/token", {})
     refused(501, "partitions", "GET", "partitions")
+    assert ok("GET", "session/info/" + "1" * 36) == []
+    assert ask("GET", "coordinate/node/none").headers["X-Consul-Index"]
     assert ask("GET", "partitionsx").status == 404
     for path in ("peerings", "exported-services", "imported-services"):
         assert ok("GET", path) == []
@@ -214,6 +216,26 @@ def contradictions():
     assert b"consul_server_isLeader 1" in old and b'consul_state_nodes{datacenter="dc1"} 4' in old
 
 
+def two_datacenters():
+    flags = ["-datacenter=dc2", "-retry-join-wan=" + SERVER.address]
+    other = Cluster("ours", Loopback(), servers=1, flags=flags)
+    try:
+        other.start()
+        other.wait_for_write()
+        wait_for("dc2", lambda: ask("PUT", "kv/far?datacenter=dc2", "1").status == 200, 60)
+        assert ok("GET", "kv/far", at=other.servers[0]) and ask("GET", "kv/far").status == 404
+        far = {"Node": "n9", "Address": "10.0.0.9", "Service": {"Service": "far"}}
+        ok("PUT", "catalog/register", far, at=other.servers[0])
+        query = query_of("away", Targets=[{"Datacenter": "dc9"}, {"Datacenter": "dc2"}])
+        query["Service"]["Service"] = "far"
+        ok("POST", "query", query)
+        assert ok("GET", "query/away/execute")["Datacenter"] == "dc2"
+        assert "Total: 5\n" in run("operator", "usage", "instances", "-all-datacenters")
+    finally:
+        other.end()
+    run("force-leave", "-wan", "s1.dc2")
+
+
 def old_servers():
     need_real()
     mixed = Cluster("real", Loopback(), servers=1, clients=1, client_kind="ours")
@@ -264,6 +286,7 @@ with Tap() as TAP:
         TAP.test("targets of queries, and newer DNS names", queries)
         TAP.test("newer commands and flags work or are refused by name", commands)
         TAP.test("consul_version chooses columns, keys and metrics", contradictions)
+        TAP.test("parameters, targets and commands reach another datacenter", two_datacenters)
         if TAP.bad:
             TAP.note("\n".join(CLUSTER.tails()))
     finally:
