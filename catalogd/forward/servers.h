@@ -15,9 +15,9 @@
 #include <ev.h>
 
 #include "common/model/local_types.h"
+#include "limiter.h"
 
 #define SERVERS_NONE SLICE("No known Consul servers")
-#include "limiter.h"
 
 struct catalogd;
 

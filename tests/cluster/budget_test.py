@@ -169,7 +169,8 @@ def lists_of_entries():
     shapes = (("service-router", "", "Routes", ""), ("service-router", match, "Header", "}}}]"),
               ("service-router", match, "QueryParam", "}}}]"), ("service-splitter", "", "Splits", ""),
               ("ingress-gateway", "", "Listeners", ""), ("ingress-gateway", '"Listeners":[{', "Services", "}]"),
-              ("terminating-gateway", "", "Services", ""))
+              ("terminating-gateway", "", "Services", ""), ("service-intentions", "", "Sources", ""),
+              ("service-intentions", '"Sources":[{', "Permissions", "}]"))
     assert {shape[2] for shape in shapes} == lists_in("entry") - {"Entries"}  # which only replies have
     for kind, before, name, after in shapes:
         status, text = fill("PUT", "/v1/config", f'{{"Kind":"{kind}","Name":"a",{before}"{name}":[', 260_000,
