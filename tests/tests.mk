@@ -17,7 +17,8 @@ RUN_TESTS  = tests/run --build $(BUILD) $(if $(STRICT),--strict)
 CONSUL_REAL ?= $(shell tests/lib/tool consul)/usr/bin/consul
 # Fetched before the tests start, since these have no network.
 TOOLS	  := haproxy patroni postgresql prometheus python3-consul python3-consul2 \
-	    serf supervisor ruff npm:consul go porcupine
+	    serf supervisor ruff npm:consul go porcupine \
+	    consul-api opentofu py-consul spring traefik
 # A make that uses all cores, unless it was given -j.
 BUILD_ALL  = $(MAKE) --no-print-directory $(if $(filter -j%,$(MAKEFLAGS)),,-j$(CORES))
 
@@ -291,12 +292,16 @@ check: check-all
 endif
 check-all:
 	@conf/packages build check check-all
-	@tests/lib/tool $(TOOLS) >/dev/null
-	@+$(BUILD_ALL) tests-built
+	@+$(BUILD_ALL) tools tests-built
 	@+$(BUILD_ALL) fuzzers
 	@+$(BUILD_ALL) SANITIZE=1 tests-built
 	@+$(BUILD_ALL) SANITIZE=thread threads-built
 	$(RUN_TESTS) all
+
+# A target, so that the fetching runs beside the compiler.
+.PHONY: tools
+tools:
+	@tests/lib/tool $(TOOLS) >/dev/null
 
 # The programs, and the unit tests that tests/plan.txt marks.
 .PHONY: threads-built

@@ -1,0 +1,45 @@
+#!/usr/bin/env python3
+"""Runs the cases of api/, which use today's Go client and its harness."""
+
+import functools
+import os
+import subprocess
+
+from setups import HERE, OPEN, OURS, PATIENCE, ROOT_TOKEN, SECURED, SECURED_TODAY, judge, tool
+
+BUILD = OURS.parent / "today"
+
+
+def run(*command, **options):
+    done = subprocess.run(command, cwd=HERE / "api", capture_output=True, text=True, **options)
+    assert done.returncode == 0, done.stdout + done.stderr
+    return done.stdout
+
+
+@functools.cache
+def program():
+    """Compiles without a network, and without optimising, which would take longer than the run."""
+    variables = {"GOCACHE": BUILD / "cache", "GOMODCACHE": MODULES, "GOPROXY": "off"}
+    flags = ["-buildvcs=false", "-vet=off", "-gcflags=all=-N -l -dwarf=false", "-ldflags=-s"]
+    environment = os.environ | variables | {"CGO_ENABLED": "0"}
+    run("go", "test", "-c", *flags, "-o", BUILD / "api", env=environment)
+    changes = run("gofmt", "-d", ".")
+    assert not changes, changes
+    return BUILD / "api"
+
+
+def cases(tap, setup):
+    (setup.folder / "consul").symlink_to(OURS)
+    environment = setup.environment(ROOT_TOKEN if setup.is_secured else "")
+    environment["PATH"] = f"{setup.folder}:{environment['PATH']}"
+    environment["TEST_VERSION"] = "1.22.0" if setup.is_today else "1.8.7"
+    environment["TEST_PATIENCE"] = f"{PATIENCE}s"
+    for name in run(program(), "-test.list=.").split():
+        if setup.is_secured or not name.startswith("TestACL"):
+            one = functools.partial(run, env=environment, timeout=3 * PATIENCE)
+            tap.test(name, one, program(), f"-test.run=^{name}$")
+
+
+if __name__ == "__main__":
+    MODULES = tool("consul-api")
+    judge(cases, [OPEN, SECURED, SECURED_TODAY])
