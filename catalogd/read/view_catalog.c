@@ -188,8 +188,9 @@ usage_add(
 void
 view_usage(struct view *v, const void *request)
 {
-	static const char *const kinds[] = { "connect-native", "connect-proxy",
-		"ingress-gateway", "mesh-gateway", "terminating-gateway" };
+	static const char *const kinds[] = { "api-gateway", "connect-native",
+		"connect-proxy", "ingress-gateway", "mesh-gateway",
+		"terminating-gateway" };
 	struct indexed_usage *reply = v->reply;
 	struct service_names names = { 0 };
 	struct service_usage *u;

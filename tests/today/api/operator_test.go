@@ -62,6 +62,7 @@ func TestAutopilotNamesTheLeader(t *testing.T) {
 
 func TestUsageCountsNodes(t *testing.T) {
 	before := first(client.Operator().Usage(nil)).Usage["dc1"]
+	require.Contains(t, before.ConnectServiceInstances, string(api.ServiceKindAPIGateway))
 	register("counted", "counted", api.HealthPassing)
 	require.Equal(t, before.Nodes+1, first(client.Operator().Usage(nil)).Usage["dc1"].Nodes)
 }
