@@ -45,7 +45,7 @@ mix(uint64_t v[16], unsigned step, uint64_t x, uint64_t y)
 }
 
 /* The function F of section 3.2. `total` counts the bytes up to the end of this
- * block. */
+ * block. Unrolled, its indexes are constants, and it is three times as fast. */
 static void
 compress(uint64_t h[8], struct slice block, size_t total, bool is_last)
 {
@@ -58,7 +58,6 @@ compress(uint64_t h[8], struct slice block, size_t total, bool is_last)
 	v[12] ^= total;
 	if (is_last)
 		v[14] = ~v[14];
-	/* Unrolled, all indexes are constants, which is three times as fast. */
 #pragma GCC unroll 12
 	for (unsigned round = 0; round < ROUNDS; round++) {
 		uint64_t order = schedule[round % 10];
