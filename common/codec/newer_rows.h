@@ -2,6 +2,7 @@
  * Everything that Consul has added since 1.8.7, a row each; newer.h explains
  * the columns. Within a part, rows are sorted by owner and name.
  */
+#ifdef ROW /* defined by newer.c */
 /* clang-format off */
 
 /* --- Keys of the agent. --- */
@@ -422,3 +423,4 @@ ROW(COMMAND, "members", "-filter", "1.16", BUILT, "")
 ROW(COMMAND, "watch", "-filter", "1.16", BUILT, "")
 
 /* clang-format on */
+#endif

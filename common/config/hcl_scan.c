@@ -27,7 +27,8 @@ hcl_token_name(enum hcl_token_kind kind)
 void
 hcl_scan_init(struct hcl_scan *s, struct slice source)
 {
-	*s = (struct hcl_scan){ .source = source };
+	*s =
+	    (struct hcl_scan){ .source = source.size > 0 ? source : SLICE("") };
 	s->now.line = 1;
 }
 

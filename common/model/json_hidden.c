@@ -76,7 +76,7 @@ entry_next(const struct any_list *map, size_t size, const struct slice *last)
 {
 	const struct slice *next = NULL;
 
-	for (size_t i = 0; i < map->count; i++) {
+	for (size_t i = 0; map->items != NULL && i < map->count; i++) {
 		const struct slice *key =
 		    (const void *)((const char *)map->items + i * size);
 

@@ -10,7 +10,7 @@ import uuid
 
 from acls import (DENIED, LEGACY, MASTER, NOT_FOUND, REAL, expect, links, manage, outcome, policy,
                   settings, soon, tags, tell, token)
-from federation import contains, same
+from federation import contains, same, without
 
 OWN = "agent/metrics"  # judged by the agent that is asked
 AGENTS = 'agent_prefix "" { policy = "read" }'
@@ -58,7 +58,7 @@ def mixed(f, first, second):
     leader.kill()
     for agent in f.agents[1:]:
         expect("ok", agent, MASTER, "kv/k", "PUT")
-    same(manage(heirs[0], "GET", "acl/tokens"), tokens)
+    same(without(manage(heirs[0], "GET", "acl/tokens"), "SecretID"), without(tokens, "SecretID"))
     rights_follow(f.agents[1:], "after")
 
 

@@ -5,7 +5,7 @@ The same story is told with either kind as the primary.
 """
 from acls import (DENIED, LEGACY, MASTER, NOT_FOUND, REAL, expect, links, manage, outcome, policy,
                   settings, soon, tags, tell, token)
-from federation import contains, same
+from federation import contains, same, without
 
 WRITE = ("kv/k", "PUT")
 OWN = ("agent/metrics",)
@@ -67,8 +67,8 @@ def without_tokens(f, primary_kind, kind):
     same(manage(secondary, "GET", "acl/policies"), [])
     # The primary gives the legacy token its accessor a moment later.
     soon(lambda: all(t["AccessorID"] for t in manage(primary, "GET", "acl/tokens")), True)
-    same(manage(secondary, "GET", "acl/tokens"),
-         [t for t in manage(primary, "GET", "acl/tokens") if not t["Local"]])
+    same(without(manage(secondary, "GET", "acl/tokens"), "SecretID"),
+         [t for t in without(manage(primary, "GET", "acl/tokens"), "SecretID") if not t["Local"]])
     same(outcome(client, MASTER, "acl/token", "PUT", {"Local": True}), "Local tokens are disabled")
     same(outcome(client, "", "acl/bootstrap", "PUT"), "ACL support disabled")
     contains(outcome(client, MASTER, "acl/auth-methods"), "Token replication is required")

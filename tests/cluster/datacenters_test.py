@@ -6,6 +6,8 @@ The same expectations hold for every pair of asker and datacenter, so the pair o
 real ones shows that they are Consul's.
 """
 import base64
+import json
+import re
 import shutil
 import socket
 import time
@@ -39,11 +41,16 @@ def keys(asker, far):
 
 
 def reads(asker, far):
+    def get(agent, path):
+        """Without the fields that Consul 1.8.7 lacks."""
+        added = r', "(LastIndex|ExposedPort)": \d+|, "(Interval|Timeout)": ""'
+        return re.sub(added, "", json.dumps(agent.call("GET", path), sort_keys=True))
+
     for path in ("status/leader", "operator/raft/configuration", "query",
                  "operator/autopilot/configuration", "catalog/services", "catalog/service/consul",
                  "health/service/consul", "health/state/any", "health/node/" + far.name,
                  "coordinate/nodes", "session/list", "internal/ui/node/" + far.name):
-        wait_for(path, lambda p=path: asker.call("GET", f"{p}?dc={far.dc}") == far.call("GET", p))
+        wait_for(path, lambda p=path: get(asker, f"{p}?dc={far.dc}") == get(far, p))
     # Each server lists the peers in the order in which it found them.
     same(set(asker.call("GET", "status/peers?dc=" + far.dc)), set(far.call("GET", "status/peers")))
     cached = "/v1/health/service/web?cached&dc=" + far.dc

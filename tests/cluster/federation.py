@@ -13,6 +13,11 @@ UNREACHABLE = "Remote DC has no server currently reachable"
 MAKING = "rpc error making call: "
 
 
+def without(rows, name):
+    """Drops a field that Consul 1.8.7 lacks from each object of a list."""
+    return [{key: value for key, value in row.items() if key != name} for row in rows]
+
+
 def same(got, wanted):
     assert got == wanted, f"got {got!r}, wanted {wanted!r}"
 

@@ -15,7 +15,6 @@ from later_snapshot import archive, entry, intentions, pack, policy, record
 LEFT_OUT = [
     "virtual addresses of services: 1",
     "unused virtual addresses: 1",
-    'the field "Ports" of NodeService (Consul 1.22): 1, "old"',
     'nodes, services and checks of peers: 2, the first is "east"',
     'the field "MaxInboundConnections" of service_defaults (Consul 1.13): 1, "web"',
     'entries of the kind "api-gateway": 1, "edge"',

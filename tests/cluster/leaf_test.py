@@ -56,7 +56,8 @@ def verify(cert):
 
 def shape(answer):
     """All of an answer that is the same for any certificate."""
-    headers = set(answer.headers) - {"Content-Length", "Transfer-Encoding"}
+    headers = set(answer.headers) - {"Content-Length", "Transfer-Encoding",
+                                     "X-Consul-Default-Acl-Policy", "X-Consul-Query-Backend"}
     if answer.status != 200:
         return answer.status, headers, answer.body.replace(b"rpc error making call: ", b"")
     cert = answer.json()

@@ -89,13 +89,11 @@ from_hex(const char *hex)
 	return (slice(bytes, size));
 }
 
-/* Remove the empty fields that checks have gained since. */
+/* Remove empty fields that later versions have added. */
 static void
-added_remove(struct buf *text)
+added_remove(struct buf *text, const char *added)
 {
-	static const char added[] =
-	    "\"Interval\":\"\",\"Timeout\":\"\",\"ExposedPort\":0,";
-	size_t size = sizeof(added) - 1;
+	size_t size = strlen(added);
 	uint8_t *at;
 
 	while ((at = memmem(text->data, text->size, added, size)) != NULL) {
@@ -127,7 +125,10 @@ check_answer(char **columns)
 		json_from_type_nulls(type, reply, &text);
 	else
 		json_from_type(type, reply, &text);
-	added_remove(&text);
+	added_remove(
+	    &text, "\"Interval\":\"\",\"Timeout\":\"\",\"ExposedPort\":0,");
+	if (m == METHOD_Operator_RaftGetConfiguration)
+		added_remove(&text, ",\"LastIndex\":0");
 	real = parse(slice_of_text(columns[4]));
 	ours = parse(buf_slice(&text));
 	if (ours != NULL && strcmp(columns[1], "-") != 0) {

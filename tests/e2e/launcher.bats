@@ -78,7 +78,7 @@ nothing_is_left() {
 	run "$PROCONSUL" agent -h
 	[ "$status" -eq 0 ]
 	[ "${lines[0]}" = "Usage: consul agent [options]" ]
-	[ "$(grep -c '^  -' <<<"$output")" -eq 65 ]
+	[ "$(grep -c '^  -' <<<"$output")" -eq 68 ]
 	# Each is also in the manual page.
 	for flag in $(grep -o '^  -[a-z_-]*' <<<"$output"); do
 		grep -q "^\.It Fl ${flag#-}\( \|$\)" \

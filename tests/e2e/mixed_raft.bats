@@ -81,10 +81,16 @@ voters_are() {
 }
 
 # same_everywhere PATH
+# Consul 1.8.7 lacks these fields of checks.
+as_consul() {
+	local text
+	text=$(at "$@") && echo "${text//'"Interval":"","Timeout":"","ExposedPort":0,'/}"
+}
+
 same_everywhere() {
 	local first
-	first=$(at 1 "$1") && [ "$(at 2 "$1")" = "$first" ] &&
-		[ "$(at 3 "$1")" = "$first" ]
+	first=$(as_consul 1 "$1") && [ "$(as_consul 2 "$1")" = "$first" ] &&
+		[ "$(as_consul 3 "$1")" = "$first" ]
 }
 
 log_has() {

@@ -32,7 +32,8 @@ test_nothing_said(void)
 	CHECK(!policy_blocks(&p, SLICE("/v1/agent/self")));
 	CHECK(policy_lets_write(&p, SLICE("\x7f\0\0\1")));
 	CHECK(policy_lets_write(&p, (struct slice){ 0 }));
-	CHECK_EQ(p.api_headers.size, 0);
+	CHECK(
+	    slice_is(p.api_headers, "X-Consul-Default-Acl-Policy: allow\r\n"));
 	CHECK_EQ(p.txn_max, 1000); /* the larger of the two */
 	CHECK(p.refuses_unprintable);
 	policy_deinit(&p);
@@ -87,7 +88,8 @@ test_headers(void)
 	policy_init(&p, &config);
 	CHECK(slice_is(p.ui_headers, "A-C: 1\r\nX-B: 2\r\n"));
 	CHECK(slice_is(p.api_headers,
-	    "A-C: 1\r\nX-B: 2\r\nX-Consul-Translate-Addresses: true\r\n"));
+	    "A-C: 1\r\nX-B: 2\r\nX-Consul-Default-Acl-Policy: allow\r\n"
+	    "X-Consul-Translate-Addresses: true\r\n"));
 	policy_deinit(&p);
 }
 

@@ -91,9 +91,10 @@ test_rows(void)
 	 * explain), our table as 3. /v1/changes, /v1/rollback/, /v1/forget/,
 	 * /v1/agent/status, transfer-leader and four below /v1/internal are our
 	 * own; two of them have two methods. /debug/pprof/ is one more.
+	 * Later versions of Consul have added ten, with twelve methods.
 	 */
-	CHECK_EQ(i, 115 + 9 + 1);
-	CHECK_EQ(pairs, 143 - 2 + 11 + 1);
+	CHECK_EQ(i, 115 + 9 + 1 + 10);
+	CHECK_EQ(pairs, 143 - 2 + 11 + 1 + 12);
 }
 
 int
