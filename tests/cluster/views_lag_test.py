@@ -18,10 +18,14 @@ CLIENT = 4
 def feed_by_follower(stage, client):
     """Return the follower that feeds the client. A new catalogd picks a server at random."""
 
+    def has_view():
+        # A read that comes before catalogd knows a server is forwarded, and makes no view.
+        return value(client, "ready") == "1" and metric(client, "views_kept") > 0
+
     def attempt():
         views.restart(client, "catalogd")
         soon(lambda: sum(metric(server, "views_fed") for server in stage.servers), 0)
-        soon(lambda: value(client, "ready"), "1")
+        wait_for("the client keeps a view", has_view)
         server = feeder(stage.servers)
         return server is not stage.leader() and server
 
