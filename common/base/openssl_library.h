@@ -12,6 +12,7 @@
 #define COMMON_OPENSSL_LIBRARY_H
 
 #include <openssl/err.h>
+#include <openssl/pkcs12.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
@@ -74,6 +75,7 @@
 	X(EVP_aes_128_gcm) \
 	X(EVP_aes_192_gcm) \
 	X(EVP_aes_256_gcm) \
+	X(EVP_sha1) \
 	X(EVP_sha256) \
 	X(GENERAL_NAMES_free) \
 	X(GENERAL_SUBTREE_new) \
@@ -88,6 +90,9 @@
 	X(OPENSSL_sk_value) \
 	X(PEM_write_bio_PrivateKey_traditional) \
 	X(PEM_write_bio_X509) \
+	X(PKCS12_create) \
+	X(PKCS12_free) \
+	X(PKCS12_set_mac) \
 	X(SHA256) \
 	X(SHA512) \
 	X(X509V3_EXT_nconf_nid) \
@@ -155,6 +160,7 @@
 	X(d2i_PUBKEY) \
 	X(d2i_PublicKey) \
 	X(d2i_X509) \
+	X(i2d_PKCS12_bio) \
 	X(i2d_PUBKEY) \
 	X(i2d_PrivateKey) \
 	X(i2d_X509_NAME)

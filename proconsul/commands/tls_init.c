@@ -163,17 +163,47 @@ plan_authority(struct init *init)
 }
 
 static int
-plan_pair(struct init *init, const struct order *order, struct pair_paths paths)
+plan_pair(struct init *init, const struct order *order, struct pair_paths paths,
+    struct pem_pair *pair)
 {
 	struct run *run = init->run;
-	struct pem_pair pair;
 
-	if (issue_certificate(&init->authority, order, &run->arena, &pair,
+	if (issue_certificate(&init->authority, order, &run->arena, pair,
 		&run->why) != ERR_OK)
 		return (run_fail(run, "Error signing %s with %s",
 		    paths.certificate, init->authority_paths.certificate));
-	pair_add(&init->files, paths, &pair);
+	pair_add(&init->files, paths, pair);
 	return (0);
+}
+
+/* `made` is the command line's pair if this run makes it, or else NULL. */
+static int
+plan_browser(struct init *init, const struct pem_pair *made)
+{
+	struct pair_paths paths = init->cli_paths;
+	struct run *run = init->run;
+	const char *path = run_printf(run, "%s/cli.p12", init->options->folder);
+	struct pem_pair found;
+
+	if (path_is_taken(path)) {
+		if (made != NULL)
+			buf_printf(&init->news,
+			    "==> Kept %s with the old certificate; move it "
+			    "away, and run `tls init` without agents\n",
+			    path);
+		return (0);
+	}
+	/* The key may be kept elsewhere. */
+	if (made == NULL &&
+	    (!path_is_taken(paths.certificate) || !path_is_taken(paths.key)))
+		return (0);
+	if (made == NULL && pair_read(run, paths, &found) != 0)
+		return (1);
+	buf_printf(&init->news,
+	    "==> Saved %s (the same for a browser; password: %s)\n", path,
+	    ISSUE_PKCS12_PASSWORD);
+	return (pair_add_pkcs12(
+	    run, &init->files, path, made != NULL ? made : &found));
 }
 
 static int
@@ -181,6 +211,7 @@ plan_cli(struct init *init, const char *root)
 {
 	const struct tls_init_options *o = init->options;
 	struct order order = o->common;
+	struct pem_pair pair;
 
 	if (!path_is_taken(run_printf(init->run, "%s/cli.env", o->folder)))
 		plan_file(init, o->folder, "cli.env",
@@ -191,11 +222,13 @@ plan_cli(struct init *init, const char *root)
 			"export CONSUL_CLIENT_KEY=\"%s/cli-key.pem\"\n",
 			root, order.domain, root, root));
 	if (pair_taken(init->cli_paths) != NULL)
-		return (0);
+		return (plan_browser(init, NULL));
 	order.holder = HOLDER_CLI;
 	buf_printf(&init->news, "==> Saved %s and %s (command line)\n",
 	    init->cli_paths.certificate, init->cli_paths.key);
-	return (plan_pair(init, &order, init->cli_paths));
+	if (plan_pair(init, &order, init->cli_paths, &pair) != 0)
+		return (1);
+	return (plan_browser(init, &pair));
 }
 
 /* `home` is where the files of `folder` will be when the agent reads them. */
@@ -238,6 +271,7 @@ plan_agent(struct init *init, const struct named_agent *agent)
 	const char *certs = run_printf(run, "%s/certs", folder);
 	const char *home =
 	    quotable_path(run, *o->config_dir != '\0' ? o->config_dir : folder);
+	struct pem_pair pair;
 
 	if (home == NULL)
 		return (1);
@@ -254,7 +288,7 @@ plan_agent(struct init *init, const struct named_agent *agent)
 	buf_printf(&init->news, "==> Saved %s/ (%s)\n", folder,
 	    holder_name(agent->order.holder));
 	return (plan_pair(init, &agent->order,
-	    pair_paths_of(run, run_printf(run, "%s/agent", certs))));
+	    pair_paths_of(run, run_printf(run, "%s/agent", certs)), &pair));
 }
 
 static void
@@ -321,15 +355,15 @@ tls_init_work(struct run *run, const void *options)
 	    agents_read(&init, HOLDER_SERVER, o->servers) != 0 ||
 	    agents_read(&init, HOLDER_CLIENT, o->clients) != 0)
 		return (1);
-	if (init.agents == NULL)
-		return (say_error(
-		    "Please name agents, as in -server=s1,s2,s3 -client=c1"));
 	init.authority_paths = pair_paths_of(run,
 	    run_printf(run, "%s/%s-agent-ca", o->folder, o->common.domain));
 	init.cli_paths =
 	    pair_paths_of(run, run_printf(run, "%s/cli", o->folder));
+	if (init.agents == NULL && pair_taken(init.authority_paths) == NULL)
+		return (say_error(
+		    "Please name agents, as in -server=s1,s2,s3 -client=c1"));
 	status = plan_and_write(&init);
-	if (status == 0)
+	if (status == 0 && init.agents != NULL)
 		print_next_step(o, init.agents);
 	buf_deinit(&init.news);
 	return (status);
@@ -338,8 +372,9 @@ tls_init_work(struct run *run, const void *options)
 static const struct command_spec spec = {
 	.usage = "tls init [options]",
 	.about = "Makes all that a cluster needs for TLS: an authority, a "
-		 "certificate for the command line, and for each agent named "
-		 "a folder with its certificate, key and configuration. Run "
+		 "certificate for the command line and a browser, and for each "
+		 "agent named a folder with its certificate, key and "
+		 "configuration. Run "
 		 "it again to add agents. Nothing is overwritten, and after "
 		 "an error nothing is left behind.",
 	.flags = flags,

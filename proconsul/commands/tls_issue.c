@@ -465,3 +465,38 @@ issue_certificate(const struct pem_pair *authority_pem,
 	pair_deinit(&authority);
 	return (err);
 }
+
+/* --- PKCS#12. --- */
+
+enum err
+issue_pkcs12(const struct pem_pair *pem, struct arena *arena,
+    struct slice *packed, struct buf *why)
+{
+	/* Older key stores of macOS and Windows know neither AES nor SHA-2. */
+	const int cipher = NID_pbe_WithSHA1And3_Key_TripleDES_CBC;
+	struct key_pair pair = { 0 };
+	PKCS12 *bag;
+	BIO *out;
+	enum err err;
+
+	if (!openssl_load_ssl(why))
+		return (ERR_UNAVAILABLE);
+	err = pair_parse(pem, &pair, why);
+	if (err == ERR_OK &&
+	    openssl.X509_check_private_key(pair.certificate, pair.key) != 1)
+		err = refuse("the key is not that of the certificate", why);
+	if (err == ERR_OK) {
+		bag = openssl.PKCS12_create(ISSUE_PKCS12_PASSWORD, "proconsul",
+		    pair.key, pair.certificate, NULL, cipher, cipher, 0, -1, 0);
+		out = openssl.BIO_new(openssl.BIO_s_mem());
+		must(bag != NULL && out != NULL);
+		must(openssl.PKCS12_set_mac(bag, ISSUE_PKCS12_PASSWORD, -1,
+		    NULL, 0, PKCS12_DEFAULT_ITER, openssl.EVP_sha1()));
+		must(openssl.i2d_PKCS12_bio(out, bag));
+		*packed = drain(out, arena);
+		openssl.BIO_free(out);
+		openssl.PKCS12_free(bag);
+	}
+	pair_deinit(&pair);
+	return (err);
+}

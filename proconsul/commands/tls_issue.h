@@ -14,6 +14,8 @@
 
 #define ISSUE_AUTHORITY_DAYS   1825
 #define ISSUE_CERTIFICATE_DAYS 365
+/* Some key stores refuse a file without a password. Only its mode guards it. */
+#define ISSUE_PKCS12_PASSWORD "proconsul"
 
 enum holder { HOLDER_SERVER, HOLDER_CLIENT, HOLDER_CLI };
 
@@ -55,5 +57,8 @@ MUST_CHECK enum err issue_authority(
 /* The result is verified: what no peer would accept is an error. */
 MUST_CHECK enum err issue_certificate(const struct pem_pair *authority,
     const struct order *, struct arena *, struct pem_pair *, struct buf *why);
+/* Pack a certificate and its key as PKCS#12, which browsers import. */
+MUST_CHECK enum err issue_pkcs12(
+    const struct pem_pair *, struct arena *, struct slice *, struct buf *why);
 
 #endif

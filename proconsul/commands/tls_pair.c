@@ -61,3 +61,24 @@ pair_read_authority(
 		return (run_fail(run, "Error reading CA key"));
 	return (0);
 }
+
+int
+pair_read(struct run *run, struct pair_paths paths, struct pem_pair *pair)
+{
+	if (read_whole(run, paths.certificate, &pair->certificate) != ERR_OK ||
+	    read_whole(run, paths.key, &pair->key) != ERR_OK)
+		return (run_fail(run, "Error reading certificate"));
+	return (0);
+}
+
+int
+pair_add_pkcs12(struct run *run, struct new_files *files, const char *path,
+    const struct pem_pair *pair)
+{
+	struct slice packed;
+
+	if (issue_pkcs12(pair, &run->arena, &packed, &run->why) != ERR_OK)
+		return (run_fail(run, "Error making %s", path));
+	new_files_add(files, NEW_SECRET, path, packed);
+	return (0);
+}

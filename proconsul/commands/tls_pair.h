@@ -20,5 +20,9 @@ void pair_add(struct new_files *, struct pair_paths, const struct pem_pair *);
 /* These print their errors, and return the exit status. */
 int pair_save(struct run *, struct pair_paths, const struct pem_pair *);
 int pair_read_authority(struct run *, struct pair_paths, struct pem_pair *);
+int pair_read(struct run *, struct pair_paths, struct pem_pair *);
+/* Add the pair as one file for a browser, with ISSUE_PKCS12_PASSWORD. */
+int pair_add_pkcs12(struct run *, struct new_files *, const char *path,
+    const struct pem_pair *);
 
 #endif

@@ -53,6 +53,28 @@ names_of() {
 	[ "$(openssl verify -x509_strict -CAfile tls/dc1/c3/certs/agent-ca.pem tls/cli.pem tls/*/*/certs/agent.pem | grep -c OK)" -eq 7 ]
 }
 
+# is_packed: tls/cli.p12 holds the command line's certificate and key.
+is_packed() {
+	openssl pkcs12 -in tls/cli.p12 -passin pass:proconsul -nodes -out ../unpacked
+	cmp <(openssl x509 -in ../unpacked) tls/cli.pem
+	cmp <(openssl pkey -in ../unpacked) <(openssl pkey -in tls/cli-key.pem)
+}
+
+@test "init: the command line's certificate is packed for a browser" {
+	umask 0
+	[[ $(tls init -server=s1) == *"tls/cli.p12 (the same for a browser; password: proconsul)"* ]]
+	[ "$(stat -c %a tls/cli.p12)" = 600 ]
+	is_packed
+	rm tls/cli.pem tls/cli-key.pem
+	[[ $(tls init) == *"Kept tls/cli.p12 with the old certificate"* ]]
+	rm tls/cli.p12
+	tls init
+	is_packed
+	rm tls/cli.p12
+	cp tls/consul-agent-ca-key.pem tls/cli-key.pem
+	refused "Error making tls/cli.p12: the key is not that of the certificate" init
+}
+
 @test "init: bad input is named, and leaves nothing" {
 	refused "Please name agents" init
 	refused 'Unexpected argument "s2"' init -server s1 s2
