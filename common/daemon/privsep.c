@@ -17,8 +17,9 @@
 
 /* The number of the runner's user, for PRIVSEP_UID_BASE. The numbers before it
  * belong to the daemons and to the group of the pages. */
-#define HELPER_NUMBER (DAEMON_COUNT + 1)
-#define RELAY_NUMBER  (DAEMON_COUNT + 2)
+#define HELPER_NUMBER  (DAEMON_COUNT + 1)
+#define RELAY_NUMBER   (DAEMON_COUNT + 2)
+#define SIDECAR_NUMBER (DAEMON_COUNT + 3)
 
 /* linux/prctl.h of Debian 12 lacks PR_SET_MDWE. */
 #ifndef PR_SET_MDWE
@@ -258,6 +259,13 @@ privsep_confine_relay(void)
 	privsep_limits_set(PRIVSEP_RELAY, false);
 	privsep_limits_set(PRIVSEP_RELAY, true);
 	privsep_seccomp(PRIVSEP_RELAY, false);
+}
+
+void
+privsep_drop_sidecar(void)
+{
+	privsep_become(privsep_ids_of("_sidecar", SIDECAR_NUMBER), false);
+	process_narrow();
 }
 
 /*

@@ -59,6 +59,9 @@ void privsep_confine_parser(void);
 /* For the relay of `connect proxy`: become a user of its own. Its filter has no
  * call that takes a path or an address, so it needs no Landlock. */
 void privsep_confine_relay(void);
+/* For `daemon sidecar`: become the user of sidecars, without capabilities, and
+ * closed to the other processes of that user. */
+void privsep_drop_sidecar(void);
 /* For `raftd -check`: become this daemon's user, and keep only the system calls
  * for memory and for the descriptors that are open. */
 void privsep_confine_reader(enum daemon_id);

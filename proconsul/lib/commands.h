@@ -127,6 +127,8 @@
 	    "Reads the configuration for a daemon of systemd")                 \
 	X("daemon reload",             daemon_reload_run,                      \
 	    "Makes single daemons read their configuration again")             \
+	X("daemon sidecar",            daemon_sidecar_run,                     \
+	    "Runs the proxy of a service, with the token of its file")         \
 	X("event",                     event_run,                              \
 	    "Fires an event")                                                  \
 	X("exec",                      exec_run,                               \

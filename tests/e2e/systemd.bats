@@ -278,6 +278,54 @@ listeners() {
 	wait_until 30 answers
 }
 
+# The upstream of `web` leads through both sidecars to the agent's own API.
+mesh_answers() {
+	at_machine curl -sS --fail -m 5 http://127.0.0.1:9191/v1/status/leader
+}
+
+@test "sidecars wait, take the token of their service, and can read no other" {
+	local name pid secret=5ec2e700-0000-4000-8000-000000000001
+	configure acl <<<'acl { enabled = true, default_policy = "deny", tokens { master = "m", agent = "m" } }'
+	ctl start proconsul-sidecar@web-1 proconsul-sidecar@api
+	wait_until 30 says proconsul-sidecar@web-1 "no service with the ID web-1 has a sidecar"
+	pid=$(pid_of sidecar@web-1)
+	ctl restart proconsul.target
+	wait_until 30 api GET '/v1/acl/tokens?token=m'
+	api PUT '/v1/acl/token?token=m' -d '{"SecretID": "'$secret'", "ServiceIdentities": [{"ServiceName": "web"}]}'
+	api POST '/v1/connect/intentions?token=m' -d '{"SourceName": "web", "DestinationName": "api", "Action": "allow"}'
+	configure mesh <<-EOF
+		services {
+		  name = "web", id = "web-1", token = "$secret"
+		  connect { sidecar_service { proxy { upstreams = [{ destination_name = "api", local_bind_port = 9191 }] } } }
+		}
+		services {
+		  name = "api", port = 8500, token = "of no use"
+		  connect { sidecar_service { token = "m", check { ttl = "1h", status = "passing" } } }
+		}
+	EOF
+	ctl reload 'proconsul-*.service'
+	wait_until 60 mesh_answers
+	# The proxy and its relay are all that is left of the unit.
+	[ "$(in_machine pgrep -cu _sidecar)" -eq 4 ]
+	for name in $(in_machine pgrep -u _sidecar); do
+		[ "$(in_machine grep -cE '^Cap(Eff|Prm|Inh|Amb):	0+$' "/proc/$name/status")" -eq 4 ]
+		[ "$(in_machine stat -c %U "/proc/$name/environ")" = root ]
+		not in_machine grep -q "$secret" "/proc/$name/cmdline" "/proc/$name/environ"
+	done
+	[[ "$(in_machine id _sidecar)" != *_proconsul* ]]
+	# A wrong file that was never accepted keeps no sidecar from restarting.
+	configure typo <<<'service {'
+	ctl restart proconsul-sidecar@api
+	in_machine proconsul restart httpd
+	wait_until 60 mesh_answers
+	[ "$(pid_of sidecar@web-1)" = "$pid" ]
+	in_machine proconsul audit -quiet
+	ctl stop 'proconsul-sidecar@*'
+	in_machine rm /etc/proconsul.d/{acl,mesh,typo}.hcl
+	ctl restart proconsul.target
+	wait_until 30 answers
+}
+
 @test "daemons that are killed or hang are restarted" {
 	local daemon begun
 	declare -A pids

@@ -1,0 +1,210 @@
+/*
+ * `daemon sidecar`: runs `connect proxy` for a service of the agent's files,
+ * with the token that these give to it.
+ *
+ * The files hold other secrets too. So a child reads them and passes on only
+ * the proxy's flags, while this process gives up its privileges at once. The
+ * flags stay in memory: the token is on no command line and in no environment.
+ *
+ * Tests  tests/e2e/systemd.bats
+ */
+#include <errno.h>
+#include <poll.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "accepted.h"
+#include "common/base/file.h"
+#include "common/daemon/privsep.h"
+#include "common/log/log.h"
+#include "proconsul/lib/command.h"
+
+#define LOOK_MS		1000
+#define FLAGS_BYTES_MAX 65536
+
+struct sidecar_options {
+	const char *run_dir, *service_id;
+	int agent_argc; /* flags of `agent`, behind our own */
+	char **agent_argv;
+};
+
+/* clang-format off */
+#define AT(member) offsetof(struct sidecar_options, member)
+static const struct flag flags[] = {
+	{ "for", FLAG_TEXT, AT(service_id), "string",
+	    "ID of the service, or its name if it has no ID.", NULL, false },
+	{ "run-dir", FLAG_TEXT, AT(run_dir), "string",
+	    "Run directory of the daemons. With it, the configuration that "
+	    "they accepted last counts, and not the files.", NULL, false },
+	FLAGS_END,
+};
+/* clang-format on */
+
+/* --- The child. Each flag that it writes ends in a NUL. --- */
+
+/* Write the ID and token of the service's proxy. Returns false if none is
+ * defined. */
+static bool
+proxy_put(const struct config *config, const char *id, struct buf *out)
+{
+	for (size_t i = 0; i < config->service_count; i++) {
+		const struct service_definition *s = &config->services[i];
+		const struct service_definition *sidecar =
+		    s->connect != NULL ? s->connect->sidecar_service : NULL;
+		struct slice own = s->id.size > 0 ? s->id : s->name;
+
+		if (sidecar != NULL && slice_is(own, id))
+			buf_printf(out, "-proxy-id=%s-sidecar-proxy", id);
+		else if (s->proxy != NULL &&
+			 slice_is(s->proxy->destination_service_id, id))
+			buf_printf(out, "-proxy-id=%.*s", SLICE_ARGS(own));
+		else
+			continue;
+		if (sidecar != NULL && sidecar->token.size > 0)
+			s = sidecar;
+		buf_printf(out, "%c-token=%.*s%c", 0, SLICE_ARGS(s->token), 0);
+		return (true);
+	}
+	return (false);
+}
+
+/* Write an address of plain HTTP. A port is preferred to a Unix socket, which
+ * the proxy's user may be unable to open. Returns false if there is none. */
+static bool
+address_put(const struct config *config, struct buf *out)
+{
+	const struct config_addresses *all = &config->http_addresses;
+	const char *path = NULL;
+
+	for (size_t i = 0; i < all->count; i++) {
+		const char *host = all->text[i];
+
+		if (strncmp(host, "unix://", strlen("unix://")) == 0) {
+			path = host;
+		} else if (config->http_port > 0) {
+			/* A connection to "any address" goes to loopback. */
+			buf_printf(out,
+			    strchr(host, ':') != NULL ? "-http-addr=[%s]:%d%c"
+						      : "-http-addr=%s:%d%c",
+			    host, config->http_port, 0);
+			return (true);
+		}
+	}
+	if (path != NULL)
+		buf_printf(out, "-http-addr=%s%c", path, 0);
+	return (path != NULL);
+}
+
+static bool
+look(const struct sidecar_options *o, struct buf *out, struct buf *why)
+{
+	struct config *config;
+	struct accepted a;
+
+	accepted_open(&a, o->run_dir, o->agent_argc, o->agent_argv);
+	config = a.has_files ? config_load_copy(a.argc, a.argv, a.files, why)
+			     : config_load(a.argc, a.argv, why);
+	accepted_close(&a);
+	if (config == NULL)
+		return (false);
+	if (!proxy_put(config, o->service_id, out))
+		buf_printf(why,
+		    "no service with the ID %s has a sidecar; add "
+		    "`connect { sidecar_service {} }` to its file, and reload",
+		    o->service_id);
+	else if (getenv("CONSUL_HTTP_ADDR") == NULL &&
+		 !address_put(config, out))
+		buf_put_text(why, "the agent serves no plain HTTP; set "
+				  "CONSUL_HTTP_ADDR and the variables of TLS");
+	config_free(config);
+	return (why->size == 0);
+}
+
+/* Write the flags to `fd` as soon as the configuration has them. */
+static _Noreturn void
+child_run(const struct sidecar_options *o, int fd)
+{
+	struct buf out = { 0 }, why = { 0 }, logged = { 0 };
+	struct pollfd parent = { .fd = fd };
+
+	while (!look(o, &out, &why)) {
+		if (!slice_equal(buf_slice(&why), buf_slice(&logged)))
+			log_warn("proxy", "waiting for the configuration",
+			    "reason=%s", buf_text(&why));
+		buf_reset(&logged);
+		buf_put_slice(&logged, buf_slice(&why));
+		buf_reset(&why);
+		buf_reset(&out);
+		if (poll(&parent, 1, LOOK_MS) > 0) /* the parent has ended */
+			_exit(1);
+	}
+	_exit(write(fd, out.data, out.size) == (ssize_t)out.size ? 0 : 1);
+}
+
+/* --- The parent. --- */
+
+static int
+proxy_run(struct buf *words)
+{
+	char *text = (char *)words->data;
+	char *argv[4] = { NULL };
+	int argc = 0;
+
+	for (size_t at = 0; argc < 3 && at < words->size;
+	     at += strlen(text + at) + 1)
+		argv[argc++] = text + at;
+	return (connect_proxy_run(argc, argv));
+}
+
+static int
+sidecar_work(struct run *run, const void *options)
+{
+	const struct sidecar_options *o = options;
+	struct buf words = { 0 };
+	int ends[2], status;
+	bool has_words;
+	pid_t child;
+
+	(void)run;
+	if (*o->service_id == '\0')
+		return (say_error("Must specify -for"));
+	if (pipe(ends) != 0 || (child = fork()) < 0)
+		return (
+		    say_error("Cannot start a reader: %s", strerror(errno)));
+	if (child == 0) {
+		close(ends[0]);
+		child_run(o, ends[1]);
+	}
+	close(ends[1]);
+	privsep_drop_sidecar();
+	has_words = file_read_open(ends[0], FLAGS_BYTES_MAX, &words);
+	close(ends[0]);
+	if (waitpid(child, &status, 0) == child && status == 0 && has_words)
+		status = proxy_run(&words);
+	else
+		status = say_error("The reader of the configuration failed");
+	buf_deinit(&words);
+	return (status);
+}
+
+static const struct command_spec spec = {
+	.usage = "daemon sidecar [options] [AGENT_OPTION...]",
+	.about = "Runs the built-in proxy for a service that the agent's files "
+		 "define with a sidecar, with the token and the agent's "
+		 "address that they name. Waits for the definition and for the "
+		 "agent. The proxy keeps no capability; started as root, it "
+		 "becomes the user _sidecar.",
+	.flags = flags,
+	.work = sidecar_work,
+};
+
+int
+daemon_sidecar_run(int argc, char **argv)
+{
+	struct sidecar_options options = { .service_id = "" };
+	int own = command_own_flags(flags, argc, argv);
+
+	options.agent_argc = argc - own;
+	options.agent_argv = argv + own;
+	return (command_main(&spec, own, argv, &options));
+}
