@@ -1,12 +1,28 @@
 /* Counts and measures gossipd's metrics; see gossip_metrics.h. */
 #include "common/metrics/metrics.h"
 #include "gossip_metrics.h"
+#include "gossipd/wire/codec.h"
 
 #define QUEUES_EVERY SECONDS(30) /* serf.go, checkQueueDepth */
+
+/* Measure the size of a message if it is Serf's. These are rare, so encoding
+ * them once more costs little. */
+static void
+serf_measure(enum metric_id id, const struct message *m)
+{
+	struct buf bytes = { 0 };
+
+	if (m->kind < MESSAGE_LEAVE_INTENT)
+		return;
+	codec_put(m, &bytes);
+	metrics_add(id, (double)(bytes.size - 1)); /* less memberlist's type */
+	buf_deinit(&bytes);
+}
 
 void
 gossip_metrics_heard(struct gossip_metrics *f, const struct message *m)
 {
+	serf_measure(METRIC_serf_received, m);
 	switch (m->kind) {
 	case MESSAGE_ALIVE:
 		metrics_add(METRIC_msg_alive, 1);
@@ -66,6 +82,7 @@ gossip_metrics_effects(
     struct gossip_metrics *f, const struct gossip_effects *fx)
 {
 	for (size_t i = 0; i < fx->messages.count; i++) {
+		serf_measure(METRIC_serf_sent, &fx->messages.items[i]);
 		if (fx->messages.items[i].kind != MESSAGE_PING)
 			continue;
 		f->ping = fx->messages.items[i].as.ping.sequence;

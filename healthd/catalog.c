@@ -9,6 +9,7 @@
 #include "common/base/xmalloc.h"
 #include "common/ipc/mark.h"
 #include "common/log/log.h"
+#include "common/metrics/metrics.h"
 #include "healthd.h"
 
 /* catalogd holds a request for 7 s while there is no leader. */
@@ -144,11 +145,23 @@ catalog_compare(struct healthd *h)
 static void
 on_pushed(void *arg, const struct answer *answer)
 {
+	static const enum metric_id blocked[] = {
+		[PUSH_NODE] = METRIC_blocked_node,
+		[PUSH_SERVICE] = METRIC_blocked_service,
+		[PUSH_CHECK] = METRIC_blocked_check,
+		[PUSH_SERVICE_GONE] = METRIC_blocked_service_gone,
+		[PUSH_CHECK_GONE] = METRIC_blocked_check_gone,
+	};
 	struct pushing *p = arg;
 	struct healthd *h = p->healthd;
+	enum push_kind kind = p->push->kind;
+	enum push_result result = sync_pushed(&h->sync, &h->local, p->push,
+	    answer->err == ERR_OK, answer->text, instant_now());
 
-	sync_pushed(&h->sync, &h->local, p->push, answer->err == ERR_OK,
-	    answer->text, instant_now());
+	if (result == PUSH_IS_BLOCKED)
+		metrics_add(blocked[kind], 1);
+	else if (result == PUSH_HAS_FAILED)
+		metrics_add(METRIC_sync_failures, 1);
 	free(p);
 }
 

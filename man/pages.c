@@ -226,39 +226,43 @@ refused_print(void)
 	}
 }
 
-/* Print all metrics of one kind that have fixed names. */
 static void
-metrics_print(enum metric_kind kind, const char *what)
+metric_print(enum metric_kind kind, const char *name, const char *labels,
+    const char *help)
 {
-	static const struct {
-		enum metric_kind kind;
-		const char *name;
-		const char *labels;
-	} rows[] = {
-#define X(id, kind, name, labels) { METRIC_##kind, name, labels },
-		METRICS(X)
-#undef X
+	static const char *const kinds[] = {
+		[METRIC_GAUGE] = "gauge of the last value",
+		[METRIC_LEVEL] = "gauge",
+		[METRIC_COUNTER] = "counter",
+		[METRIC_SAMPLE] = "sample",
 	};
 
-	printf(".It %s\n", what);
-	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
-		if (rows[i].kind != kind)
-			continue;
-		printf(".Ic %s", rows[i].name);
-		if (rows[i].labels[0] != '\0')
-			printf(" Pq %s", rows[i].labels);
-		puts(" ;");
-	}
+	printf(".It Ic %s Pq %s%s%s\n%s\n", name, kinds[kind],
+	    labels[0] != '\0' ? " by " : "", labels, help);
 }
 
 static void
 metrics_list_print(void)
 {
-	puts(".Bl -tag -width Ds");
-	metrics_print(METRIC_COUNTER, "Counters");
-	metrics_print(METRIC_SAMPLE, "Samples, in milliseconds");
-	metrics_print(METRIC_LEVEL, "Gauges that are always there");
-	metrics_print(METRIC_GAUGE, "Gauges of what was measured last");
+	static const struct {
+		enum metric_kind kind;
+		const char *name;
+		const char *labels;
+		const char *help;
+	} rows[] = {
+#define WHOLE(id, kind, name, labels, help) \
+	{ METRIC_##kind, name, labels, help },
+#define FAMILY(kind, begin, rest, labels, help) \
+	{ METRIC_##kind, begin rest, labels, help },
+		METRICS(WHOLE) METRIC_FAMILIES(FAMILY)
+#undef WHOLE
+#undef FAMILY
+	};
+
+	puts(".Bl -tag -width Ds -compact");
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
+		metric_print(
+		    rows[i].kind, rows[i].name, rows[i].labels, rows[i].help);
 	puts(".El");
 }
 

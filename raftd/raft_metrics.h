@@ -38,6 +38,7 @@ struct raft_metrics {
 	uint64_t last;
 	struct peer_error *errors;  /* owned */
 	struct instant reported_at; /* report.c */
+	int64_t expiry_at; /* tls_status.c; seconds of the wall clock */
 };
 
 /* The last `count` entries of the log are proposals of this turn. */

@@ -3,6 +3,7 @@
 
 #include "catalogd/acl/judge.h"
 #include "catalogd/catalogd.h"
+#include "catalogd/core/ca.h"
 #include "catalogd/forward/peer.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
@@ -24,8 +25,9 @@ struct survey {
 	size_t waiting_count;
 	ev_signal wanted;
 	ev_timer leaderless;
-	struct buf logged; /* the last cause of "no leader" */
-	size_t counts[3];  /* see state_measure() */
+	struct buf logged;	  /* the last cause of "no leader" */
+	size_t counts[3];	  /* see state_measure() */
+	int64_t root_measured_at; /* seconds of the wall clock */
 	bool is_measured;
 	bool has_leader;
 	bool is_leader;
@@ -332,6 +334,25 @@ state_measure(struct catalogd *c)
 	}
 }
 
+/* Measure in at most one turn a second. */
+static void
+root_measure(struct catalogd *c)
+{
+	int64_t now = (int64_t)ev_now(c->daemon->loop);
+	const struct ca_root *root;
+
+	if (c->survey->root_measured_at == now)
+		return;
+	c->survey->root_measured_at = now;
+	root = ca_active_root(c->state);
+	if (root == NULL || !root->not_after.is_set)
+		metrics_end(METRIC_root_expiry);
+	else
+		metrics_add(
+		    METRIC_root_expiry, (double)root->not_after.seconds -
+					    (double)(WIRE_TIME_UNIX + now));
+}
+
 void
 survey_turn(struct catalogd *c)
 {
@@ -340,8 +361,10 @@ survey_turn(struct catalogd *c)
 	bool has_leader =
 	    c->raft.is_known && c->raft.state.leader_address.size > 0;
 
-	if (c->daemon->config->is_server)
+	if (c->daemon->config->is_server) {
 		state_measure(c);
+		root_measure(c);
+	}
 	if (v->is_measured && v->has_leader == has_leader &&
 	    v->is_leader == is_leader)
 		return;

@@ -5,7 +5,8 @@
  *	SIGURG        in our metrics page, for `proconsul status` on this
  *		      machine, which then needs neither httpd nor a token
  *	the log       why there is no leader, whenever the cause changes
- *	metrics       whether there is a leader, and whether we are it
+ *	metrics       whether there is a leader, and whether we are it; the size
+ *		      of the state, and when the root of Connect expires
  *
  * Time   the servers are asked (round.h) only on demand, and by a server as
  *        long as it has no leader

@@ -417,6 +417,8 @@ metrics_page_open(struct daemon *d)
 	snprintf(path, sizeof(path), "%s/%s", folder, daemon_name(d->id));
 	metrics_open(path, privsep_page_gid());
 	metrics_keep_values(metrics_has_sinks(d->config));
+	metrics_measure_use(
+	    d->config->keys.telemetry.prometheus_retention_time.ns > 0);
 	metrics_turn(ev_now(d->loop));
 }
 

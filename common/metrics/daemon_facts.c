@@ -75,6 +75,7 @@ facts_take(int fd, const struct page_facts *facts, struct daemon_facts *out)
 		out->age = NANOSECONDS(now.ns - facts->started_ns);
 	out->started = facts->started_s;
 	out->memory = facts->memory;
+	out->use = facts->use;
 	(void)PAGE_READ(fd, pid, &out->pid);
 	(void)PAGE_READ(fd, refused_why, &out->refused);
 	text_clean(out->refused, sizeof(out->refused));

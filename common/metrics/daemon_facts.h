@@ -10,6 +10,7 @@
 
 #include "common/base/clock.h"
 #include "metrics_read.h"
+#include "process_use.h"
 
 #define DAEMON_RELEASE_MAX 64
 #define DAEMON_HANGS_AFTER SECONDS(5) /* without metrics_pulse() */
@@ -32,6 +33,7 @@ struct daemon_facts {
 	char release[DAEMON_RELEASE_MAX]; /* "" if the page has no facts */
 	char refused[METRICS_WHY_MAX];	  /* error of the last reload, or "" */
 	uint32_t reports;		  /* changes with each report */
+	struct process_use use;
 };
 
 /* A missing daemon keeps release and restarts of its last process. */

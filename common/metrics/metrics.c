@@ -31,6 +31,7 @@ static struct {
 	double now;
 	double interval_end;
 	bool keeps_values;
+	bool measures_use;
 	uint64_t values_at;
 	int stat_fd;	 /* /proc/self/stat */
 	size_t reuse_at; /* row where the next search for a free one begins */
@@ -43,7 +44,7 @@ static const struct {
 	const char *name;
 	const char *labels;
 } table[METRIC_COUNT] = {
-#define X(id, kind, name, labels) \
+#define X(id, kind, name, labels, help) \
 	[METRIC_##id] = { METRIC_##kind, name, labels },
 	METRICS(X)
 #undef X
@@ -398,30 +399,18 @@ metrics_named_for(enum metric_kind kind, struct slice name, const char *label,
 
 /* --- The turn. --- */
 
-/* Measures our threads and memory by fields 20 and 24 of /proc/self/stat.
- * Source: proc(5). */
 static void
 process_measure(void)
 {
-	char text[512], *at;
-	long threads = 0, pages = 0;
-	ssize_t size = -1;
+	struct process_stat now;
 
-	if (state.stat_fd >= 0)
-		size = pread(state.stat_fd, text, sizeof(text) - 1, 0);
-	if (size <= 0)
+	if (!process_stat_read(state.stat_fd, &now))
 		return;
-	text[size] = '\0';
-	at = strrchr(text, ')'); /* after the name */
-	if (at == NULL ||
-	    sscanf(at + 1,
-		" %*c %*d %*d %*d %*d %*d %*u %*u %*u %*u %*u %*u %*u %*d %*d "
-		"%*d %*d %ld %*d %*u %*u %ld",
-		&threads, &pages) != 2)
-		return;
-	state.page->facts.memory = (uint64_t)(pages * sysconf(_SC_PAGESIZE));
-	metrics_add(METRIC_runtime_threads, (double)threads);
-	metrics_add(METRIC_runtime_sys, (double)state.page->facts.memory);
+	state.page->facts.memory = now.resident_bytes;
+	metrics_add(METRIC_runtime_threads, (double)now.threads);
+	metrics_add(METRIC_runtime_sys, (double)now.resident_bytes);
+	if (state.measures_use)
+		state.page->facts.use = process_use_of(&now);
 }
 
 static void
@@ -487,6 +476,12 @@ void
 metrics_keep_values(bool keeps)
 {
 	state.keeps_values = keeps;
+}
+
+void
+metrics_measure_use(bool measures)
+{
+	state.measures_use = measures;
 }
 
 /* --- The page. --- */

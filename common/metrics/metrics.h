@@ -44,6 +44,8 @@ void metrics_report(struct slice);
 /* Should the page also hold the latest single values, for statsd and the
  * like? */
 void metrics_keep_values(bool);
+/* Should each interval also measure a struct process_use, for Prometheus? */
+void metrics_measure_use(bool);
 /* Call this at the beginning of each turn of the loop; `now` is in seconds of
  * the wall clock. */
 void metrics_turn(double now);

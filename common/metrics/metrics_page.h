@@ -49,7 +49,8 @@ struct page_facts {
 	_Atomic uint32_t report_sequence; /* odd while the report is written */
 	uint32_t report_size;
 	char release[DAEMON_RELEASE_MAX];
-	uint8_t spare[336];
+	struct process_use use;
+	uint8_t spare[296];
 };
 
 struct metrics_page {

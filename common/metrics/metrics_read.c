@@ -358,19 +358,51 @@ metrics_gather_page(struct metrics_set *set, const struct metrics_page *page,
 			row_add(set, naming, &row, row.last);
 }
 
+/* --- Metrics that are made of a daemon's facts. --- */
+
+static const struct {
+	enum metric_kind kind;
+	const char *name;
+} table[METRIC_COUNT] = {
+#define X(id, kind, name, labels, help) { METRIC_##kind, name },
+	METRICS(X)
+#undef X
+};
+
+struct fact {
+	enum metric_id id;
+	double value;
+};
+
+static void
+fact_add(struct metrics_set *set, const struct metrics_naming *naming,
+    enum daemon_id id, const char *release, struct fact fact)
+{
+	struct metric_row row = {
+		.kind = (uint8_t)table[fact.id].kind,
+		.count = 1,
+		.last = (float)fact.value,
+		.sum = fact.value,
+		.updated = INFINITY, /* outlasts any retention time */
+	};
+	int size = snprintf(row.labels, sizeof(row.labels), "daemon%c%s%c", 0,
+	    daemon_name(id), 0);
+
+	if (fact.id == METRIC_daemon_release)
+		size += snprintf(row.labels + size,
+		    sizeof(row.labels) - (size_t)size, "release%c%s%c", 0,
+		    release, 0);
+	row.labels_size = (uint16_t)size;
+	row.name_size = (uint16_t)snprintf(
+	    row.name, sizeof(row.name), "%s", table[fact.id].name);
+	row_add(set, naming, &row, fact.value);
+}
+
 static void
 facts_gather(struct metrics_set *set, const struct metrics_naming *naming,
     enum daemon_id id, const struct daemon_facts *facts)
 {
-	static const char *const names[METRIC_COUNT] = {
-#define X(id, kind, name, labels) name,
-		METRICS(X)
-#undef X
-	};
-	const struct {
-		enum metric_id id;
-		double value;
-	} levels[] = {
+	const struct fact all[] = {
 		{ METRIC_daemon_up, facts->state == DAEMON_IS_RUNNING },
 		{ METRIC_daemon_restarts, (double)facts->restarts },
 		{ METRIC_daemon_start, (double)facts->started },
@@ -379,29 +411,55 @@ facts_gather(struct metrics_set *set, const struct metrics_naming *naming,
 		{ METRIC_daemon_release, facts->state != DAEMON_IS_MISSING },
 	};
 
-	for (size_t i = 0; i < sizeof(levels) / sizeof(*levels); i++) {
-		struct metric_row row = { .kind = METRIC_LEVEL,
-			.count = 1,
-			.last = (float)levels[i].value };
-		int size = snprintf(row.labels, sizeof(row.labels),
-		    "daemon%c%s%c", 0, daemon_name(id), 0);
+	for (size_t i = 0; i < sizeof(all) / sizeof(*all); i++)
+		fact_add(set, naming, id, facts->release, all[i]);
+}
 
-		if (levels[i].id == METRIC_daemon_release)
-			size += snprintf(row.labels + size,
-			    sizeof(row.labels) - (size_t)size, "release%c%s%c",
-			    0, facts->release, 0);
-		row.labels_size = (uint16_t)size;
-		row.name_size = (uint16_t)snprintf(
-		    row.name, sizeof(row.name), "%s", names[levels[i].id]);
-		row_add(set, naming, &row, levels[i].value);
+/* As in Consul, neither the prefix nor the filters apply to these. */
+static void
+process_gather(struct metrics_set *set, enum daemon_id id,
+    const struct daemon_facts *facts)
+{
+	static const struct metrics_naming bare = { .lets_by_default = true };
+	const struct fact all[] = {
+		{ METRIC_process_cpu, (double)facts->use.cpu_ms / 1000 },
+		{ METRIC_process_files, (double)facts->use.files },
+		{ METRIC_process_files_max, (double)facts->use.files_max },
+		{ METRIC_process_resident, (double)facts->memory },
+		{ METRIC_process_virtual, (double)facts->use.virtual_bytes },
+		{ METRIC_process_virtual_max, (double)facts->use.virtual_max },
+		{ METRIC_process_start, (double)facts->started },
+	};
+
+	for (size_t i = 0; i < sizeof(all) / sizeof(*all); i++)
+		fact_add(set, &bare, id, facts->release, all[i]);
+}
+
+/* A catalogd that hangs, or whose raftd hangs, keeps what it last knew. */
+static void
+leader_forget(struct metrics_set *set)
+{
+	for (size_t i = 0; i < set->count; i++) {
+		struct metric_row *row = set->items[i].row;
+		struct slice name = slice(row->name, row->name_size);
+
+		if (!slice_is(name, table[METRIC_has_leader].name) &&
+		    !slice_is(name, table[METRIC_is_leader].name) &&
+		    !slice_is(name, table[METRIC_server_is_leader].name))
+			continue;
+		row->last = 0;
+		set->items[i].level = 0;
 	}
 }
+
+/* --- The sum. --- */
 
 void
 metrics_gather(struct metrics_set *set, const char *run_dir,
     const struct metrics_naming *naming)
 {
 	const struct metrics_page *page;
+	bool is_cut_off = false;
 	char path[256];
 
 	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++) {
@@ -409,6 +467,11 @@ metrics_gather(struct metrics_set *set, const char *run_dir,
 
 		if (facts.state != DAEMON_IS_UNKNOWN)
 			facts_gather(set, naming, id, &facts);
+		if (naming->has_processes && facts.use.files_max > 0)
+			process_gather(set, id, &facts);
+		if (id == DAEMON_raftd || id == DAEMON_catalogd)
+			is_cut_off |= facts.state == DAEMON_IS_MISSING ||
+				      facts.state == DAEMON_IS_HANGING;
 		if (facts.state == DAEMON_IS_MISSING)
 			continue;
 		snprintf(path, sizeof(path), "%s/" METRICS_FOLDER "/%s",
@@ -418,6 +481,8 @@ metrics_gather(struct metrics_set *set, const char *run_dir,
 			metrics_gather_page(set, page, naming);
 		metrics_page_unmap(page);
 	}
+	if (is_cut_off)
+		leader_forget(set);
 	metrics_set_finish(set);
 }
 

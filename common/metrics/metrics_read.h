@@ -99,6 +99,7 @@ struct metrics_naming {
 	bool is_doubled;
 	bool lets_by_default;
 	struct slice_list rules; /* prefix_filter: "+a", "-b" */
+	bool has_processes; /* show process_*, which only Prometheus gets */
 };
 
 /* Are metrics sent to statsd, statsite or dogstatsd? */
@@ -129,7 +130,8 @@ struct metrics_set {
 };
 
 /* Add the metrics of all daemons of a run folder, and those that are made of
- * their facts (daemon_facts.h). A missing daemon has only the latter. */
+ * their facts (daemon_facts.h). A missing daemon has only the latter. While
+ * raftd or catalogd does not run, the agent neither has nor is a leader. */
 void metrics_gather(
     struct metrics_set *, const char *run_dir, const struct metrics_naming *);
 void metrics_gather_page(struct metrics_set *, const struct metrics_page *,

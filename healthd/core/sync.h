@@ -84,6 +84,12 @@ struct push {
 	void *sender;	  /* for the caller's use */
 };
 
+enum push_result {
+	PUSH_IS_FINE,	 /* done, or repeated with the agent token */
+	PUSH_IS_BLOCKED, /* by ACLs */
+	PUSH_HAS_FAILED,
+};
+
 void sync_init(struct sync *, const struct sync_node *);
 /* Set the node's data. If they have changed, they are pushed. */
 void sync_node_set(struct sync *, const struct sync_node *);
@@ -111,8 +117,8 @@ void sync_compare_failed(
 /* Returns the next request, or NULL. The caller sends it, and passes it to
  * sync_pushed(), which frees it. */
 struct push *sync_next(struct sync *, struct local *);
-void sync_pushed(struct sync *, struct local *, struct push *, bool is_ok,
-    struct slice text, struct instant now);
+enum push_result sync_pushed(struct sync *, struct local *, struct push *,
+    bool is_ok, struct slice text, struct instant now);
 
 /* There is no leader, or it doesn't answer. This lasts until a push succeeds,
  * or a comparison finds no difference. */

@@ -359,7 +359,7 @@ removal_repeat(struct local *l, const struct push *p)
 	return (true);
 }
 
-void
+enum push_result
 sync_pushed(struct sync *s, struct local *l, struct push *p, bool is_ok,
     struct slice text, struct instant now)
 {
@@ -394,6 +394,9 @@ sync_pushed(struct sync *s, struct local *l, struct push *p, bool is_ok,
 	s->scanned = 0;
 	arena_deinit(&p->arena);
 	free(p);
+	if (!is_synced)
+		return (PUSH_HAS_FAILED);
+	return (is_blocked && !is_repeated ? PUSH_IS_BLOCKED : PUSH_IS_FINE);
 }
 
 static bool

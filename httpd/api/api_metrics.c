@@ -90,6 +90,7 @@ render_metrics(const struct view *view, const void *const *replies,
 	}
 	out->content = CONTENT_JSON;
 	metrics_naming_init(&naming, d->config);
+	naming.has_processes = is_prometheus;
 	metrics_gather(&set, d->run_dir, &naming);
 	if (is_prometheus) {
 		out->content_type =

@@ -125,6 +125,30 @@ put_metric(struct buf *out, const struct line *line, double now)
 	put_line(out, line, "_count", NULL, (double)row->count);
 }
 
+static const char *
+help_of(const struct metric_row *row)
+{
+	static const struct {
+		bool is_whole;
+		const char *name;
+		const char *help;
+	} rows[] = {
+#define WHOLE(id, kind, name, labels, help)	{ true, name, help },
+#define FAMILY(kind, begin, rest, labels, help) { false, begin, help },
+		METRICS(WHOLE) METRIC_FAMILIES(FAMILY)
+#undef WHOLE
+#undef FAMILY
+	};
+	struct slice name = slice(row->name, row->name_size);
+
+	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++)
+		if (rows[i].is_whole
+			? slice_is(name, rows[i].name)
+			: slice_starts_with(name, slice_of_text(rows[i].name)))
+			return (rows[i].help);
+	return ("A metric of a daemon of another release.");
+}
+
 static void
 put_head(struct buf *out, const struct line *line)
 {
@@ -135,8 +159,8 @@ put_head(struct buf *out, const struct line *line)
 		[METRIC_SAMPLE] = "summary",
 	};
 
-	buf_printf(out, "# HELP %.*s %.*s\n# TYPE %.*s %s\n",
-	    SLICE_ARGS(line->name), SLICE_ARGS(line->name),
+	buf_printf(out, "# HELP %.*s %s\n# TYPE %.*s %s\n",
+	    SLICE_ARGS(line->name), help_of(line->item->row),
 	    SLICE_ARGS(line->name), types[line->item->row->kind]);
 }
 

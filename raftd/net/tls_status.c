@@ -135,6 +135,24 @@ expiry_follow(struct expiry *told, enum metric_id metric, struct slice file,
 	buf_deinit(&fields);
 }
 
+/* Measure in at most one turn a second. A certificate of auto_encrypt is always
+ * near its end, and would set off alerts. */
+static void
+expiry_measure(struct raftd *d, int64_t now)
+{
+	const struct tls *tls = d->daemon->tls;
+
+	if (d->metrics.expiry_at == now)
+		return;
+	d->metrics.expiry_at = now;
+	if (tls == NULL || !tls->has_certificate ||
+	    d->daemon->config->keys.auto_encrypt.tls)
+		metrics_end(METRIC_tls_expiry);
+	else
+		metrics_add(METRIC_tls_expiry,
+		    (double)(tls->certificate_end.seconds - now));
+}
+
 void
 tls_status_turn(struct raftd *d)
 {
@@ -142,6 +160,7 @@ tls_status_turn(struct raftd *d)
 	const struct tls *tls = d->daemon->tls;
 	int64_t now = (int64_t)ev_now(d->daemon->loop);
 
+	expiry_measure(d, now);
 	expiry_follow(&d->certificate, METRIC_tls_days,
 	    d->daemon->config->keys.auto_encrypt.tls ? SLICE("")
 						     : keys->cert_file,

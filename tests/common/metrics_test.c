@@ -1,9 +1,11 @@
 /* Metrics pages: adding, reading, names, filters and the dump. */
+#include <fcntl.h>
 #include <math.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "common/metrics/metrics.h"
@@ -395,6 +397,27 @@ test_links_and_fifos_are_refused(void)
 	CHECK(unlink(other) == 0);
 }
 
+static void
+test_use_of_the_process(void)
+{
+	const struct process_use *use;
+	uint64_t before = process_files_probe();
+	int fd = fcntl(STDOUT_FILENO, F_DUPFD, 60);
+
+	begin();
+	use = &metrics_own_page()->facts.use;
+	CHECK_EQ(use->files_max, 0);
+	metrics_measure_use(true);
+	metrics_turn(NOW + METRICS_INTERVAL_S);
+	metrics_measure_use(false);
+	CHECK_EQ(process_files_probe(), before + 1);
+	CHECK(use->files >= before + 1);
+	CHECK_EQ(use->files_max, sysconf(_SC_OPEN_MAX));
+	CHECK(use->virtual_bytes > sizeof(struct metrics_page));
+	CHECK(use->cpu_ms <= (uint64_t)clock() * 1000 / CLOCKS_PER_SEC + 10);
+	close(fd);
+}
+
 int
 main(void)
 {
@@ -418,6 +441,7 @@ main(void)
 	RUN(test_no_torn_row);
 	RUN(test_malformed_page);
 	RUN(test_links_and_fifos_are_refused);
+	RUN(test_use_of_the_process);
 	unlink(path);
 	rmdir(folder);
 	return (tap_done());

@@ -65,7 +65,7 @@ TRAFFIC = [
 ]
 
 # Metrics of later versions, which tests/cluster/today_http_test.py looks at.
-NEWER = re.compile(r"_(server_isLeader|state_(nodes|service_instances|kv_entries))$")
+NEWER = re.compile(r"_(server_isLeader|ca_expiry|state_(nodes|service_instances|kv_entries))$")
 
 # Metrics whose counts must be equal.
 COUNTED = re.compile(

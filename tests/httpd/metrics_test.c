@@ -99,17 +99,22 @@ test_prometheus(void)
 	gather(&set);
 	metrics_prometheus(&set, NOW + 1, 60, &text);
 	check_text(&text,
-	    "# HELP consul_autopilot_healthy consul_autopilot_healthy\n"
+	    "# HELP consul_autopilot_healthy 1 if all servers are healthy, "
+	    "else 0; "
+	    "only the leader has it.\n"
 	    "# TYPE consul_autopilot_healthy gauge\n"
 	    "consul_autopilot_healthy 1\n"
-	    "# HELP consul_fsm_kvs consul_fsm_kvs\n"
+	    "# HELP consul_fsm_kvs Milliseconds to apply a change of keys to "
+	    "the "
+	    "state.\n"
 	    "# TYPE consul_fsm_kvs summary\n"
 	    "consul_fsm_kvs{op=\"set\",quantile=\"0.5\"} 1\n"
 	    "consul_fsm_kvs{op=\"set\",quantile=\"0.9\"} 1\n"
 	    "consul_fsm_kvs{op=\"set\",quantile=\"0.99\"} 1\n"
 	    "consul_fsm_kvs_sum{op=\"set\"} 1\n"
 	    "consul_fsm_kvs_count{op=\"set\"} 1\n"
-	    "# HELP consul_health_service_query consul_health_service_query\n"
+	    "# HELP consul_health_service_query Reads of a service's instances "
+	    "with their health.\n"
 	    "# TYPE consul_health_service_query counter\n"
 	    "consul_health_service_query{service=\"a\"} 1\n"
 	    "consul_health_service_query{service=\"a\\\"\\\\\\nb\"} 1\n");
@@ -118,10 +123,11 @@ test_prometheus(void)
 	CHECK(strstr(buf_text(&text), "quantile=\"0.99\"} NaN\n") != NULL);
 	buf_reset(&text);
 	metrics_prometheus(&set, NOW + 61, 60, &text);
-	check_text(&text,
-	    "# HELP consul_autopilot_healthy consul_autopilot_healthy\n"
-	    "# TYPE consul_autopilot_healthy gauge\n"
-	    "consul_autopilot_healthy 1\n");
+	check_text(&text, "# HELP consul_autopilot_healthy 1 if all servers "
+			  "are healthy, else 0; "
+			  "only the leader has it.\n"
+			  "# TYPE consul_autopilot_healthy gauge\n"
+			  "consul_autopilot_healthy 1\n");
 	metrics_set_deinit(&set);
 }
 
@@ -139,6 +145,24 @@ test_names(void)
 	metrics_prometheus(&set, NOW, 60, &text);
 	CHECK(strstr(buf_text(&text), "\nconsul_http_B_R__W__v1_a_b 1\n") !=
 	      NULL);
+	buf_deinit(&text);
+	metrics_set_deinit(&set);
+}
+
+static void
+test_help_of_names_made_at_run_time(void)
+{
+	struct metrics_set set;
+	struct buf text = { 0 };
+
+	begin();
+	metric_add(
+	    metrics_named(METRIC_COUNTER, SLICE("client.api.success.x")), 1);
+	metric_add(metrics_named(METRIC_COUNTER, SLICE("of.tomorrow")), 1);
+	gather(&set);
+	metrics_prometheus(&set, NOW, 60, &text);
+	CHECK(strstr(buf_text(&text), "catalog that succeeded.\n") != NULL);
+	CHECK(strstr(buf_text(&text), "another release.\n") != NULL);
 	buf_deinit(&text);
 	metrics_set_deinit(&set);
 }
@@ -182,6 +206,7 @@ main(void)
 	RUN(test_json);
 	RUN(test_prometheus);
 	RUN(test_names);
+	RUN(test_help_of_names_made_at_run_time);
 	RUN(test_numbers);
 	unlink(path);
 	rmdir(folder);
