@@ -277,9 +277,9 @@ on_kept(struct catalogd *c, const struct row *old, const struct row *new)
 	notify(c, GEN_FEDERATION, SLICE(""));
 }
 
-/* Requests for prepared queries watch the index of their table. Reads of
- * autopilot's configuration are never cached and never block. User events show
- * only in the change log. */
+/* Requests for prepared queries watch the index of their table, and those for
+ * withdrawals that of checks. Reads of autopilot's configuration are never
+ * cached and never block. User events show only in the change log. */
 static void
 on_unwatched(struct catalogd *c, const struct row *old, const struct row *new)
 {
@@ -302,6 +302,7 @@ static change_fn *const handlers[TABLE_COUNT] = {
 	[TABLE_QUERIES] = on_unwatched,
 	[TABLE_AUTOPILOT] = on_unwatched,
 	[TABLE_EVENTS] = on_unwatched,
+	[TABLE_WITHDRAWALS] = on_unwatched,
 	[TABLE_ACL_TOKENS... TABLE_ACL_AUTH_METHODS] = on_acl,
 	[TABLE_INDEXES] = on_index,
 	[TABLE_KEPT] = on_kept,

@@ -21,6 +21,8 @@ static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_Catalog_NodeServices] = on_read,
 	[METHOD_Catalog_NodeServiceList] = on_read,
 	[METHOD_Catalog_GatewayServices] = on_read,
+	[METHOD_Catalog_Withdraw] = on_withdraw,
+	[METHOD_Catalog_Withdrawals] = on_read,
 	[METHOD_Health_ChecksInState] = on_read,
 	[METHOD_Health_NodeChecks] = on_read,
 	[METHOD_Health_ServiceChecks] = on_read,
@@ -211,6 +213,7 @@ static rule_fn *const rules[METHOD_COUNT] = {
 	X(Catalog, NodeServices,    view_node_services,       node_specific_request,    indexed_node_services)       \
 	X(Catalog, NodeServiceList, view_node_service_list,   node_specific_request,    indexed_node_service_list)   \
 	X(Catalog, GatewayServices, view_gateway_services,    service_specific_request, indexed_gateway_services)    \
+	X(Catalog, Withdrawals,     view_withdrawals,         dc_specific_request,      indexed_withdrawals)         \
 	X(Health,  ChecksInState,   view_checks_in_state,     checks_in_state_request,  indexed_health_checks)       \
 	X(Health,  NodeChecks,      view_node_checks,         node_specific_request,    indexed_health_checks)       \
 	X(Health,  ServiceChecks,   view_service_checks,      service_specific_request, indexed_health_checks)       \

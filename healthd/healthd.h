@@ -32,6 +32,18 @@ struct central {
 	uint64_t service_changes; /* when the followers were last updated */
 };
 
+/* The catalog's checks that keep instances of this node out of traffic. */
+struct withdrawn {
+	struct arena arena; /* of the checks */
+	struct health_check *checks;
+	size_t count;
+	struct instant until; /* when they are no longer followed */
+	struct instant retry; /* no query begins before */
+	bool is_asking;
+	bool is_awaited; /* callers wait for the answer to this query */
+	bool has_failed; /* the last query */
+};
+
 struct errand;
 struct remote_alias;
 struct waiter;
@@ -44,6 +56,7 @@ struct healthd {
 	struct persist persist;
 	struct resume resume;
 	struct central central;
+	struct withdrawn withdrawn;
 	struct runner_ends ends;
 	struct helper *scripts; /* owned; the runner */
 	struct helper *probes;	/* owned; the prober */
@@ -78,6 +91,10 @@ void alias_remote_watch(struct healthd *); /* after checks have changed */
 
 /* --- central.c: the defaults of proxies. --- */
 void central_follow(struct healthd *); /* after services have changed */
+
+/* --- withdrawn.c: instances that are out of traffic. --- */
+/* Keep h->withdrawn up to date for a while. This may set is_awaited. */
+void withdrawn_use(struct healthd *);
 
 /* --- on_catalogd.c: requests from catalogd. --- */
 extern call_fn *const healthd_handlers[METHOD_COUNT];

@@ -54,13 +54,15 @@ is_asked_for(
 		(q->name.size == 0 || slice_equal(q->name, name)));
 }
 
-/* Returns the checks of the node, and of the services that are asked for. */
+/* Returns the checks of the node, and of the services that are asked for. Only
+ * the health of services has those of withdrawals too. */
 static struct health_check *
-checks_list(const struct local *l, const struct agent_services_request *q,
+checks_list(const struct healthd *h, const struct agent_services_request *q,
     struct arena *arena, size_t *count)
 {
-	struct health_check *checks =
-	    arena_array(arena, l->checks.count, sizeof(*checks));
+	const struct local *l = &h->local;
+	struct health_check *checks = arena_array(
+	    arena, l->checks.count + h->withdrawn.count, sizeof(*checks));
 
 	*count = 0;
 	for (size_t i = 0; i < l->checks.count; i++) {
@@ -73,6 +75,12 @@ checks_list(const struct local *l, const struct agent_services_request *q,
 		    (s == NULL ||
 			is_asked_for(q, s->row.id, s->service.service)))
 			checks[(*count)++] = c->check;
+	}
+	for (size_t i = 0; q->has_checks && i < h->withdrawn.count; i++) {
+		const struct health_check *c = &h->withdrawn.checks[i];
+
+		if (is_asked_for(q, c->service_id, c->service_name))
+			checks[(*count)++] = *c;
 	}
 	return (checks);
 }
@@ -120,8 +128,8 @@ services_answer(struct healthd *h, struct call *call,
 			out->connect = &n->connect;
 	}
 	if (q->has_checks)
-		reply.checks.items = checks_list(
-		    &h->local, q, &call->arena, &reply.checks.count);
+		reply.checks.items =
+		    checks_list(h, q, &call->arena, &reply.checks.count);
 	call_answer(call, &agent_services_type, &reply);
 }
 
@@ -149,6 +157,13 @@ on_wait_cancelled(struct call *call)
 	service_waiter_free(call->keeper);
 }
 
+static bool
+must_wait(const struct healthd *h, const struct agent_services_request *q)
+{
+	return (q->generation == services_generation(h) ||
+		(q->has_checks && h->withdrawn.is_awaited));
+}
+
 static void
 on_services_after(struct daemon *d, struct call *call, const void *request)
 {
@@ -156,7 +171,9 @@ on_services_after(struct daemon *d, struct call *call, const void *request)
 	struct healthd *h = healthd_of(d);
 	struct service_waiter *p;
 
-	if (q->generation != services_generation(h)) {
+	if (q->has_checks)
+		withdrawn_use(h);
+	if (!must_wait(h, q)) {
 		services_answer(h, call, q);
 		return;
 	}
@@ -170,7 +187,6 @@ on_services_after(struct daemon *d, struct call *call, const void *request)
 void
 service_waiters_answer(struct healthd *h)
 {
-	uint64_t generation = services_generation(h);
 	struct service_waiter *p, *next;
 
 	for (p = h->service_waiters; p != NULL; p = next) {
@@ -178,7 +194,7 @@ service_waiters_answer(struct healthd *h)
 		struct call *call = p->call;
 
 		next = p->next;
-		if (q->generation == generation)
+		if (must_wait(h, q))
 			continue;
 		call->on_cancel = NULL;
 		service_waiter_free(p);
@@ -193,8 +209,8 @@ on_checks(struct daemon *d, struct call *call, const void *request)
 	struct agent_checks reply = { 0 };
 
 	(void)request;
-	reply.checks.items = checks_list(
-	    &h->local, &everything, &call->arena, &reply.checks.count);
+	reply.checks.items =
+	    checks_list(h, &everything, &call->arena, &reply.checks.count);
 	call_answer(call, &agent_checks_type, &reply);
 }
 

@@ -334,6 +334,21 @@ request_service(struct request *r, struct service_specific_request *q)
 }
 
 bool
+request_enable(struct request *r, bool *is_enabled)
+{
+	struct slice enable = query_get(&r->query, "enable");
+
+	if (!query_has(&r->query, "enable"))
+		request_text(r, 400, "Missing value for enable");
+	else if (!query_bool(enable, is_enabled))
+		request_text(r, 400, "Invalid value for enable: \"%.*s\"",
+		    SLICE_ARGS(enable));
+	else
+		return (request_refuse_namespace(r));
+	return (false);
+}
+
+bool
 request_number(struct request *r, const char *name, uint64_t *out)
 {
 	struct slice value = query_get(&r->query, name);

@@ -78,6 +78,8 @@ MUST_CHECK bool request_refuse_namespace(struct request *);
  * near, node metadata and options. Returns false if it has answered 400. */
 MUST_CHECK bool request_service(
     struct request *, struct service_specific_request *);
+/* Read ?enable, and refuse namespaces. Returns false if it has answered 400. */
+MUST_CHECK bool request_enable(struct request *, bool *);
 /* Read a number of the query. Returns false if it has answered 500. */
 MUST_CHECK bool request_number(struct request *, const char *name, uint64_t *);
 /* Returns the JSON body, or NULL if it has answered as request_decode() does.

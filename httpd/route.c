@@ -37,6 +37,8 @@
 	X("/v1/session/list",               GET, api_session_list,    ROUTE_META_ON_ERROR, BODY_ANY) \
 	/* our own: httpd(8) */                                                                   \
 	X("/v1/changes",                    GET, api_changes,       ROUTE_MANY_PARAMS, BODY_ANY)  \
+	X("/v1/catalog/maintenance",        GET, api_withdrawals,     ROUTE_META_ON_ERROR, BODY_ANY) \
+	X("/v1/catalog/maintenance/",       PUT, api_withdraw,                      0, BODY_ANY)  \
 	/* section 5: catalog */                                                                  \
 	X("/v1/catalog/register",           PUT, api_catalog_register,              0, BODY_ANY)  \
 	X("/v1/catalog/deregister",         PUT, api_catalog_deregister,            0, BODY_ANY)  \

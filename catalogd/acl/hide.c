@@ -118,6 +118,18 @@ coordinates(const struct call *call, struct indexed_coordinates *r)
 	HIDE(r->meta, r->coordinates, sees(call, RESOURCE_NODE, it->node));
 }
 
+static void
+withdrawals(const struct call *call, struct indexed_withdrawals *r)
+{
+	HIDE(r->meta, r->withdrawals,
+	    hide_sees_both(
+		call, it->withdrawal.node, it->withdrawal.service_name));
+	if (sees(call, RESOURCE_ACL, SLICE("")))
+		return;
+	for (size_t i = 0; i < r->withdrawals.count; i++)
+		r->withdrawals.items[i].withdrawal.description = SLICE("");
+}
+
 /* --- Gateways. --- */
 
 static void
@@ -293,6 +305,7 @@ executed(const struct call *call, struct prepared_query_execute_response *r)
 	X(indexed_health_checks,           checks) \
 	X(indexed_check_service_nodes,     instances) \
 	X(indexed_node_dump,               node_dump) \
+	X(indexed_withdrawals,             withdrawals) \
 	X(indexed_service_list,            service_list) \
 	X(indexed_gateway_services,        links) \
 	X(indexed_service_dump,            linked_instances) \

@@ -51,6 +51,7 @@ typedef bool rule_fn(struct catalogd *, struct call *, const void *request);
 	X(QUERY_WRITE,      rule_query_write) \
 	X(REGISTER,         rule_register) \
 	X(DEREGISTER,       rule_deregister) \
+	X(WITHDRAW,         rule_withdraw) \
 	X(GATEWAY_READ,     rule_gateway_read) \
 	X(COORD_READ,       rule_coordinate_read) \
 	X(COORD_WRITE,      rule_coordinate_write)

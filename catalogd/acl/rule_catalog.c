@@ -9,6 +9,7 @@
 #include "catalogd/core/check.h"
 #include "catalogd/core/node.h"
 #include "catalogd/core/service.h"
+#include "catalogd/core/withdrawal.h"
 #include "rule.h"
 
 /* A rule grants one spelling, and the catalog ignores case. So the stored name
@@ -146,7 +147,8 @@ rule_deregister(struct catalogd *c, struct call *call, const void *request)
 	const struct deregister_request *q = request;
 	const struct row *row;
 
-	if (needs_node(c, call, q->node, ACCESS_WRITE))
+	if (withdrawal_ignores(c->state, &call->arena, q) ||
+	    needs_node(c, call, q->node, ACCESS_WRITE))
 		return (true);
 	if (q->service_id.size > 0) {
 		row = service_find(
@@ -164,6 +166,15 @@ rule_deregister(struct catalogd *c, struct call *call, const void *request)
 		    call, "Unknown check '%.*s'", SLICE_ARGS(q->check_id));
 	}
 	return (false);
+}
+
+/* The handler refuses a request that is about no service. */
+bool
+rule_withdraw(struct catalogd *c, struct call *call, const void *request)
+{
+	struct slice name = withdrawal_subject(c->state, &call->arena, request);
+
+	return (name.size == 0 || needs_stored_service(call, name));
 }
 
 /* --- Transactions. Reads need nothing here, as their rows are filtered. --- */

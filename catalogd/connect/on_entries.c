@@ -234,9 +234,9 @@ all_can_keep(
 
 	buf_printf(&why,
 	    "needs proconsul 1.8.7+%d or later on all servers; upgrade ",
-	    LAGGARDS_BEFORE);
+	    RELEASE_NEWER);
 	has_laggards = entry_kind_is_newer(e->kind) &&
-		       laggards_name(&c->laggards, NULL, &why);
+		       laggards_name(&c->laggards, RELEASE_NEWER, NULL, &why);
 	if (has_laggards)
 		on_bootstrapped(c,
 		    arena_printf(arena, "%.*s/%.*s", SLICE_ARGS(e->kind),

@@ -263,8 +263,9 @@ all_can_keep(struct catalogd *c, const struct config_entry *e)
 {
 	struct slice here = slice_of_text(c->daemon->config->datacenter);
 	struct buf names = { 0 };
-	bool has_laggards = entry_kind_is_newer(e->kind) &&
-			    laggards_name(&c->laggards, &here, &names);
+	bool has_laggards =
+	    entry_kind_is_newer(e->kind) &&
+	    laggards_name(&c->laggards, RELEASE_NEWER, &here, &names);
 
 	if (has_laggards)
 		log_warn("agent.server.replication.config_entry",

@@ -23,6 +23,7 @@
 #include "service.h"
 #include "session.h"
 #include "txn.h"
+#include "withdrawal.h"
 
 struct apply {
 	struct state *state;
@@ -95,6 +96,9 @@ register_check(struct state *s, const struct register_request *r,
 		return (state_refuse(s,
 		    "check node \"%.*s\" does not match node \"%.*s\"",
 		    SLICE_ARGS(check->node), SLICE_ARGS(r->node)));
+	if (!s->is_loading &&
+	    withdrawal_guard(s, check->node, check->check_id) != ERR_OK)
+		return (ERR_REFUSED);
 	if (check_set(s, check) != ERR_OK) {
 		buf_printf(
 		    &s->why, " on node \"%.*s\"", SLICE_ARGS(check->node));
@@ -143,7 +147,8 @@ apply_deregister(struct apply *a, const void *request)
 			service_delete(s, row);
 	} else if (r->check_id.size > 0) {
 		row = check_find(s, &s->arena, r->node, r->check_id);
-		if (row != NULL)
+		if (row != NULL &&
+		    !withdrawal_holds(s, &s->arena, r->node, r->check_id))
 			check_delete(s, row);
 	} else {
 		node_delete(s, r->node);
@@ -360,6 +365,13 @@ apply_forget(struct apply *a, const void *request)
 	return (ERR_OK);
 }
 
+static enum err
+apply_withdrawal(struct apply *a, const void *request)
+{
+	reply_set(a, &empty_type, &(struct empty){});
+	return (withdrawal_apply(a->state, request));
+}
+
 /* --- All types. --- */
 
 /* Those of access control are in acl_fsm.c. */
@@ -379,6 +391,7 @@ static apply_fn *const appliers[] = {
 	[FSM_FEDERATION] = apply_federation,
 	[FSM_EVENT] = apply_event,
 	[FSM_FORGET] = apply_forget,
+	[FSM_WITHDRAWAL] = apply_withdrawal,
 };
 
 void
@@ -413,7 +426,9 @@ entry_apply(struct apply *a, uint8_t first, struct slice body)
 		err = acl_fsm_apply(s, type, request, a->result);
 	else
 		err = appliers[type](a, request);
-	if (err != ERR_OK) {
+	if (err == ERR_OK) {
+		withdrawals_follow(s);
+	} else {
 		assert(err == ERR_REFUSED);
 		assert(s->why.size > 0);
 		state_undo(s);

@@ -34,8 +34,9 @@ enum fsm_type {
 	FSM_CONFIG_ENTRY = 22,
 	FSM_CHUNKING = 29, /* only in snapshots */
 	FSM_FEDERATION = 30,
-	FSM_EVENT = 100,  /* ours, so always with FSM_IGNORE_UNKNOWN */
-	FSM_FORGET = 101, /* likewise */
+	FSM_EVENT = 100,      /* ours, so always with FSM_IGNORE_UNKNOWN */
+	FSM_FORGET = 101,     /* likewise */
+	FSM_WITHDRAWAL = 102, /* likewise, but not in snapshots */
 };
 
 #define FSM_IGNORE_UNKNOWN 0x80 /* unknown types are ignored */

@@ -43,6 +43,7 @@ union any_row {
 	struct acl_row acl;
 	struct ca_row ca;
 	struct entry_row entry;
+	struct withdrawal_row withdrawal;
 	struct event_row event;
 	struct index_row index;
 	struct kept_row kept;
@@ -470,6 +471,26 @@ row_of_ca(uint8_t type, const void *object, struct slice key)
 	struct ca_row row = { .type = type };
 
 	memcpy(&row.object, object, fsm_kind_of(type).record->size);
+	return (row_new(&layout, &row));
+}
+
+static void
+pack_withdrawal(struct packer *p, void *row)
+{
+	struct withdrawal *w = &((struct withdrawal_row *)row)->withdrawal;
+	struct slice *keys = ((struct row *)row)->keys;
+
+	pack_struct(p, &withdrawal_type, w);
+	PACK_KEY(p, &keys[0], w->node, w->service_id, w->service_name);
+}
+
+struct row *
+row_of_withdrawal(const struct withdrawal *withdrawal)
+{
+	static const struct layout layout = { TABLE_WITHDRAWALS,
+		sizeof(struct withdrawal_row), 1, pack_withdrawal };
+	struct withdrawal_row row = { .withdrawal = *withdrawal };
+
 	return (row_new(&layout, &row));
 }
 

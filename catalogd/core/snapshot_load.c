@@ -121,6 +121,13 @@ load_query(struct snapshot_load *load, const void *record)
 }
 
 static enum err
+load_withdrawal(struct snapshot_load *load, const void *record)
+{
+	state_put(load->state, row_of_withdrawal(record));
+	return (ERR_OK);
+}
+
+static enum err
 load_index(struct snapshot_load *load, const void *record)
 {
 	const struct index_entry *entry = record;
@@ -141,6 +148,7 @@ static load_fn *const loaders[] = {
 	[FSM_QUERY] = load_query,
 	[FSM_INDEX] = load_index,
 	[FSM_CONFIG_ENTRY] = load_entry,
+	[FSM_WITHDRAWAL] = load_withdrawal,
 };
 
 /* Records of features that we do not have. They are kept and written to our own

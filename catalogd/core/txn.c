@@ -9,6 +9,7 @@
 #include "service.h"
 #include "session.h"
 #include "txn.h"
+#include "withdrawal.h"
 #include "common/base/xmalloc.h"
 
 struct txn {
@@ -563,6 +564,10 @@ check_run(struct txn *t, const struct txn_check_op *op)
 		{ "delete-cas", on_check_delete_cas },
 	};
 
+	if (!slice_is(op->verb, "get") &&
+	    withdrawal_guard(t->state, op->check.node, op->check.check_id) !=
+		ERR_OK)
+		return (ERR_REFUSED);
 	for (size_t i = 0; i < sizeof(verbs) / sizeof(*verbs); i++)
 		if (slice_is(op->verb, verbs[i].verb))
 			return (verbs[i].run(t, &op->check));

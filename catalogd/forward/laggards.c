@@ -16,13 +16,22 @@ struct laggard {
 	LIST_ENTRY(laggard) entry;
 	struct arena arena; /* of the texts */
 	struct slice name, datacenter;
+	unsigned release; /* 0 for Consul */
 	bool is_wan;
+};
+
+/* A thing that earlier servers cannot keep. */
+struct need {
+	struct slice what; /* empty if there is none */
+	enum release release;
 };
 
 /* --- The list. --- */
 
-static bool
-lags(const struct serf_member *m)
+/* Returns the number of a server's release, or RELEASE_LAST for a member that
+ * cannot lag. */
+static unsigned
+release_of(const struct serf_member *m)
 {
 	struct slice release = member_release(m);
 	size_t at = slice_find(release, '+', 0);
@@ -30,12 +39,11 @@ lags(const struct serf_member *m)
 
 	if (!slice_is(member_tag(m, "role"), "consul") ||
 	    m->status == MEMBER_LEFT || m->status == MEMBER_NONE)
-		return (false);
-	while (at != SIZE_MAX && ++at < release.size &&
-	       number < LAGGARDS_BEFORE && release.data[at] >= '0' &&
-	       release.data[at] <= '9')
+		return (RELEASE_LAST);
+	while (at != SIZE_MAX && ++at < release.size && number < RELEASE_LAST &&
+	       release.data[at] >= '0' && release.data[at] <= '9')
 		number = number * 10 + (unsigned)(release.data[at] - '0');
-	return (number < LAGGARDS_BEFORE);
+	return (number);
 }
 
 void
@@ -51,11 +59,12 @@ laggards_member(struct laggards *all, const struct serf_member *m, bool is_wan)
 		arena_deinit(&l->arena);
 		free(l);
 	}
-	if (!lags(m))
+	if (release_of(m) >= RELEASE_LAST)
 		return;
 	l = xcalloc(1, sizeof(*l));
 	l->name = arena_copy(&l->arena, m->name);
 	l->datacenter = arena_copy(&l->arena, member_tag(m, "dc"));
+	l->release = release_of(m);
 	l->is_wan = is_wan;
 	LIST_INSERT_HEAD(all, l, entry);
 }
@@ -74,14 +83,15 @@ is_repeated(const struct laggards *all, const struct laggard *wan)
 }
 
 bool
-laggards_name(
-    const struct laggards *all, const struct slice *datacenter, struct buf *out)
+laggards_name(const struct laggards *all, enum release needed,
+    const struct slice *datacenter, struct buf *out)
 {
 	const struct laggard *l;
 	bool has_any = false;
 
 	LIST_FOREACH(l, all, entry) {
-		if ((datacenter != NULL &&
+		if (l->release >= needed ||
+		    (datacenter != NULL &&
 			!slice_equal(l->datacenter, *datacenter)) ||
 		    is_repeated(all, l))
 			continue;
@@ -92,15 +102,24 @@ laggards_name(
 	return (has_any);
 }
 
-bool
-laggards_are_here(const struct catalogd *c)
+/* Returns the earliest release among the servers of our datacenter. */
+static unsigned
+earliest_here(const struct catalogd *c)
 {
+	unsigned earliest = RELEASE_LAST;
 	const struct laggard *l;
 
 	LIST_FOREACH(l, &c->laggards, entry)
-		if (slice_is(l->datacenter, c->daemon->config->datacenter))
-			return (true);
-	return (false);
+		if (l->release < earliest &&
+		    slice_is(l->datacenter, c->daemon->config->datacenter))
+			earliest = l->release;
+	return (earliest);
+}
+
+bool
+laggards_are_here(const struct catalogd *c)
+{
+	return (earliest_here(c) < RELEASE_NEWER);
 }
 
 /* --- Calls. --- */
@@ -214,6 +233,19 @@ newer_of(struct call *call, const void *request)
 	return (type_find_newer(method_rows[call->method].request, request));
 }
 
+/* Lifting a withdrawal stores nothing, and is the way to an earlier release. */
+static struct need
+need_of_call(struct call *call, const void *request)
+{
+	const struct withdraw_request *q = request;
+
+	if (call->method == METHOD_Catalog_Withdraw && q->is_enabled)
+		return (
+		    (struct need){ SLICE("taking an instance out of traffic"),
+			RELEASE_WITHDRAWALS });
+	return ((struct need){ newer_of(call, request), RELEASE_NEWER });
+}
+
 /* Is what the method writes copied to all datacenters? */
 static bool
 is_replicated(enum method method)
@@ -230,23 +262,24 @@ bool
 laggards_refuse(struct catalogd *c, struct call *call, const void *request)
 {
 	size_t at = c->forwarding.methods[call->method].datacenter;
-	struct slice datacenter = SLICE(""), what;
+	struct slice datacenter = SLICE("");
 	struct buf names = { 0 };
+	struct need need;
 	bool is_refused;
 
 	if (LIST_EMPTY(&c->laggards) ||
-	    (what = newer_of(call, request)).size == 0)
+	    (need = need_of_call(call, request)).what.size == 0)
 		return (false);
 	if (at != SIZE_MAX)
 		memcpy(&datacenter, (const char *)request + at,
 		    sizeof(datacenter));
 	if (datacenter.size == 0)
 		datacenter = slice_of_text(c->daemon->config->datacenter);
-	is_refused = laggards_name(&c->laggards,
+	is_refused = laggards_name(&c->laggards, need.release,
 	    is_replicated(call->method) ? NULL : &datacenter, &names);
 	if (is_refused)
-		call_fail(call, NEEDS_UPGRADE, SLICE_ARGS(what),
-		    LAGGARDS_BEFORE, buf_text(&names));
+		call_fail(call, NEEDS_UPGRADE, SLICE_ARGS(need.what),
+		    need.release, buf_text(&names));
 	buf_deinit(&names);
 	return (is_refused);
 }
@@ -297,7 +330,7 @@ loss_of_row(struct row *row, struct arena *arena)
 	}
 }
 
-/* Returns the name of something that a laggard would lose, or an empty text. */
+/* Returns the name of something that needs RELEASE_NEWER, or an empty text. */
 static struct slice
 loss_of_state(const struct state *s)
 {
@@ -320,34 +353,51 @@ loss_of_state(const struct state *s)
 	return (loss);
 }
 
+/* Returns something in the state that a server of this release would lose. */
+static struct need
+need_of_state(const struct state *s, unsigned release)
+{
+	if (release < RELEASE_WITHDRAWALS &&
+	    state_count(s, TABLE_WITHDRAWALS) > 0)
+		return (
+		    (struct need){ SLICE("an instance that is out of traffic"),
+			RELEASE_WITHDRAWALS });
+	return ((struct need){
+	    release < RELEASE_NEWER ? loss_of_state(s) : SLICE(""),
+	    RELEASE_NEWER });
+}
+
 bool
 laggards_refuse_restore(struct catalogd *c, const struct state *s,
     bool is_converted, struct buf *why)
 {
 	struct slice datacenter = slice_of_text(c->daemon->config->datacenter);
-	struct slice what = SLICE("");
+	unsigned earliest = earliest_here(c);
+	struct need need = { SLICE("a snapshot of a later Consul"),
+		RELEASE_NEWER };
 	struct buf names = { 0 };
 
-	if (laggards_name(&c->laggards, &datacenter, &names))
-		what = is_converted ? SLICE("a snapshot of a later Consul")
-				    : loss_of_state(s);
-	if (what.size > 0)
-		buf_printf(why, NEEDS_UPGRADE, SLICE_ARGS(what),
-		    LAGGARDS_BEFORE, buf_text(&names));
+	if (!is_converted || earliest >= RELEASE_NEWER)
+		need = need_of_state(s, earliest);
+	if (need.what.size == 0)
+		return (false);
+	laggards_name(&c->laggards, need.release, &datacenter, &names);
+	buf_printf(why, NEEDS_UPGRADE, SLICE_ARGS(need.what), need.release,
+	    buf_text(&names));
 	buf_deinit(&names);
-	return (what.size > 0);
+	return (true);
 }
 
 bool
 laggards_refuse_server(
     struct catalogd *c, const struct serf_member *m, struct buf *why)
 {
-	struct slice what = lags(m) ? loss_of_state(c->state) : SLICE("");
+	struct need need = need_of_state(c->state, release_of(m));
 
-	if (what.size > 0)
+	if (need.what.size > 0)
 		buf_printf(why,
 		    "the state holds %.*s, which needs proconsul 1.8.7+%d or "
 		    "later; upgrade %.*s",
-		    SLICE_ARGS(what), LAGGARDS_BEFORE, SLICE_ARGS(m->name));
-	return (what.size > 0);
+		    SLICE_ARGS(need.what), need.release, SLICE_ARGS(m->name));
+	return (need.what.size > 0);
 }

@@ -1,6 +1,6 @@
 /*
- * Laggards: servers that run Consul, or a release of ours that lacks what came
- * after Consul 1.8.7.
+ * Laggards: servers that run Consul, or a release of ours that is earlier than
+ * the one that a thing needs.
  *
  * A laggard would drop a newer field in silence, or stop at an entry of a newer
  * kind. So a call that has such a thing is refused while one of the servers
@@ -16,7 +16,12 @@
 
 #include "common/ipc/ipc.h"
 
-#define LAGGARDS_BEFORE 9 /* the number in "1.8.7+9" */
+/* The releases that things need, by the number in "1.8.7+9". */
+enum release {
+	RELEASE_NEWER = 9, /* what Consul has added since 1.8.7 */
+	RELEASE_WITHDRAWALS = 10,
+	RELEASE_LAST = RELEASE_WITHDRAWALS
+};
 
 struct catalogd;
 struct state;
@@ -25,11 +30,11 @@ LIST_HEAD(laggards, laggard);
 /* Update the list after a change of any member of a pool. */
 void laggards_member(
     struct laggards *, const struct serf_member *, bool is_wan);
-/* Append the names of the laggards in this datacenter, or in any if it is NULL.
- * Returns whether there are some. */
-bool laggards_name(
-    const struct laggards *, const struct slice *datacenter, struct buf *);
-/* Returns whether a server of our datacenter lags. */
+/* Append the names of the servers before a release in this datacenter, or in
+ * any if it is NULL. Returns whether there are some. */
+bool laggards_name(const struct laggards *, enum release,
+    const struct slice *datacenter, struct buf *);
+/* Returns whether a server of our datacenter is before RELEASE_NEWER. */
 bool laggards_are_here(const struct catalogd *);
 /* Returns true, after failing the call, if a laggard would lose a part of it.
  */

@@ -9,11 +9,13 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/connect/ca.h"
 #include "catalogd/core/session.h"
+#include "catalogd/core/withdrawal.h"
 #include "common/log/log.h"
 #include "common/metrics/metrics.h"
 
 #define LOG_NAME    "agent.server"
 #define RECONCILE_S 60.0
+#define ABSENCE_S   (INT64_C(7) * 24 * 3600) /* until a withdrawal expires */
 
 /* --- Members. --- */
 
@@ -31,6 +33,23 @@ leader_member_name(struct catalogd *c, struct slice id)
 	return (name);
 }
 
+/* Let the withdrawals of instances that stay away expire. */
+static void
+withdrawals_sweep(struct catalogd *c)
+{
+	struct withdrawal_entry entry = { .op = SLICE("sweep") };
+	struct withdrawal *w = &entry.withdrawal;
+	struct arena arena = { 0 };
+
+	w->time = w->expires =
+	    wire_time_of((struct wall){ .seconds = wall_now().seconds });
+	w->expires.seconds += ABSENCE_S;
+	if (withdrawals_need_sweep(c->state, &arena, w->time))
+		propose(c, FSM_WITHDRAWAL | FSM_IGNORE_UNKNOWN,
+		    &withdrawal_entry_type, &entry, NULL, SLICE(""));
+	arena_deinit(&arena);
+}
+
 static void
 reconcile(struct catalogd *c)
 {
@@ -38,6 +57,7 @@ reconcile(struct catalogd *c)
 
 	peers_check(c);
 	reconcile_all(c);
+	withdrawals_sweep(c);
 	metrics_add_since(METRIC_leader_reconcile, begun);
 }
 

@@ -6,6 +6,7 @@
 #include "catalogd/core/index.h"
 #include "catalogd/core/node.h"
 #include "catalogd/core/service.h"
+#include "catalogd/core/withdrawal.h"
 #include "view.h"
 
 #define STATE_ANY SLICE("any")
@@ -107,6 +108,29 @@ view_service_checks(struct view *v, const void *request)
 		view_shows(v, GEN_SERVICES_TABLE, SLICE(""));
 	}
 	checks_sort(v, &q->source);
+}
+
+void
+view_withdrawals(struct view *v, const void *request)
+{
+	struct indexed_withdrawals *reply = v->reply;
+	size_t room = 0;
+	struct row *row;
+
+	(void)request;
+	STATE_EACH(v->state, ORDER_WITHDRAWALS, SLICE(""), row) {
+		struct listed_withdrawal *to;
+
+		reply->withdrawals.items =
+		    view_grow(v, reply->withdrawals.items,
+			reply->withdrawals.count, &room, sizeof(*to));
+		to = &reply->withdrawals.items[reply->withdrawals.count++];
+		to->withdrawal = *WITHDRAWAL_OF(row);
+		to->is_registered = withdrawal_instance(v->state, v->arena,
+					&to->withdrawal) != NULL;
+	}
+	v->index = index_of(v->state, INDEX_CHECKS);
+	view_depends(v, GEN_CHECKS_TABLE, SLICE(""));
 }
 
 /* --- Services with node and checks. --- */

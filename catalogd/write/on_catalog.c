@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "catalogd/catalogd.h"
+#include "catalogd/core/withdrawal.h"
 #include "catalogd/handlers.h"
 #include "catalogd/read/distance.h"
 #include "common/config/config_proxies.h"
@@ -218,6 +219,8 @@ on_catalog_deregister(struct daemon *d, struct call *call, const void *request)
 	call_measure(call, METRIC_catalog_deregister);
 	if (q->node.size == 0)
 		call_fail(call, "Must provide node");
+	else if (withdrawal_ignores(c->state, &call->arena, q))
+		call_answer(call, &empty_type, &(struct empty){});
 	else
 		propose_call(
 		    c, call, FSM_DEREGISTER, &deregister_request_type, q);

@@ -1,7 +1,8 @@
 /*
  * Marks: keys of our own in an encoded request, which say where it is from.
- * Those of addresses are set only while ACLs are on. Consul ignores them, and
- * drops them when it forwards a request.
+ * Those of addresses are set only while ACLs are on, but a withdrawal always
+ * has its client. Consul ignores them, and drops them when it forwards a
+ * request.
  *
  * If a request has MARK_CLIENT, its refusal ends up at an httpd of ours. Only
  * then does the text go on with MARK_REASON and the missing right, which httpd

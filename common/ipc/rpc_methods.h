@@ -34,6 +34,7 @@
 #include "common/model/local_types.h"
 #include "common/model/rpc_types.h"
 #include "common/model/view_types.h"
+#include "common/model/withdrawal_types.h"
 
 /* clang-format off */
 #define ASK	(FROM(httpd) | FROM(healthd))
@@ -54,6 +55,8 @@
 	X(Catalog, NodeServiceList,  catalogd, node_specific_request,    indexed_node_service_list,   READ,   FILTERED,      ASK | PEER) \
 	X(Catalog, ServiceList,      catalogd, dc_specific_request,      indexed_service_list,        READ,   FILTERED,      FROM(httpd) | PEER) \
 	X(Catalog, GatewayServices,  catalogd, service_specific_request, indexed_gateway_services,    READ,   GATEWAY_READ,  FROM(httpd) | PEER) \
+	X(Catalog, Withdraw,         catalogd, withdraw_request,         empty,                       WRITE,  WITHDRAW,      FROM(httpd) | PEER) \
+	X(Catalog, Withdrawals,      catalogd, dc_specific_request,      indexed_withdrawals,         READ,   FILTERED,      FROM(httpd) | PEER) \
 	X(Health,  ChecksInState,    catalogd, checks_in_state_request,  indexed_health_checks,       READ,   FILTERED,      ASK | PEER) \
 	X(Health,  NodeChecks,       catalogd, node_specific_request,    indexed_health_checks,       READ,   FILTERED,      ASK | PEER) \
 	X(Health,  ServiceChecks,    catalogd, service_specific_request, indexed_health_checks,       READ,   FILTERED,      ASK | PEER) \

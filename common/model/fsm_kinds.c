@@ -5,10 +5,12 @@
 #include "entry_types.h"
 #include "history_types.h"
 #include "local_types.h"
+#include "withdrawal_types.h"
 
 #define MAY_BE_IGNORED 0x80 /* a bit in the type of an entry */
 #define USER_EVENT     (MAY_BE_IGNORED | 100) /* ours, far above Consul's */
 #define FORGETTING     (MAY_BE_IGNORED | 101)
+#define WITHDRAWING    102 /* as an entry, with MAY_BE_IGNORED */
 
 /* clang-format off */
 static const struct fsm_kind kinds[] = {
@@ -60,6 +62,13 @@ fsm_kind_of(uint8_t first)
 	else if (first == FORGETTING)
 		kind = (struct fsm_kind){ .name = "forgetting of keys",
 			.entry = &key_range_type };
+	else if (first == (MAY_BE_IGNORED | WITHDRAWING))
+		kind = (struct fsm_kind){ .name = "withdrawal",
+			.entry = &withdrawal_entry_type };
+	else if (first == WITHDRAWING)
+		kind = (struct fsm_kind){ .name = "withdrawal",
+			.record = &withdrawal_type,
+			.is_record_taken = true };
 	kind.is_entry_taken = kind.entry != NULL;
 	if ((first & MAY_BE_IGNORED) != 0) {
 		kind.is_entry_taken = true;

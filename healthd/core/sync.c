@@ -3,6 +3,7 @@
 #include <assert.h>
 
 #include "common/log/log.h"
+#include "common/model/withdrawal_types.h"
 #include "sync_parts.h"
 
 #define LOG_NAME      "agent"
@@ -227,7 +228,8 @@ check_compare(
 	struct local_check *c =
 	    (struct local_check *)table_find(&l->checks, theirs->check_id);
 
-	if (c == NULL && slice_is(theirs->check_id, LEADER_CHECK_ID)) {
+	if (c == NULL && (slice_is(theirs->check_id, LEADER_CHECK_ID) ||
+			     withdrawal_is_check(theirs->check_id))) {
 		log_debug(LOG_NAME,
 		    "Skipping remote check since it is managed automatically",
 		    "check=%.*s", SLICE_ARGS(theirs->check_id));

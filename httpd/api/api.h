@@ -39,6 +39,8 @@ route_fn api_catalog_service;
 route_fn api_catalog_connect;
 route_fn api_catalog_node;
 route_fn api_catalog_node_services;
+route_fn api_withdraw;
+route_fn api_withdrawals;
 
 route_fn api_health_node;
 route_fn api_health_checks;

@@ -39,7 +39,9 @@ static int
 health_of(const struct health_check *check)
 {
 	if (slice_is(check->check_id, "_node_maintenance") ||
-	    slice_starts_with(check->check_id, SLICE("_service_maintenance:")))
+	    slice_starts_with(
+		check->check_id, SLICE("_service_maintenance:")) ||
+	    withdrawal_is_check(check->check_id))
 		return (HEALTH_MAINTENANCE);
 	if (slice_is(check->status, "critical"))
 		return (HEALTH_CRITICAL);

@@ -233,18 +233,9 @@ api_agent_check_update(struct request *r)
 static bool
 maintenance_take(struct request *r, struct agent_maintenance *q)
 {
-	struct slice enable = query_get(&r->query, "enable");
-
 	q->token = r->token;
 	q->reason = query_get(&r->query, "reason");
-	if (!query_has(&r->query, "enable"))
-		request_text(r, 400, "Missing value for enable");
-	else if (!query_bool(enable, &q->is_enabled))
-		request_text(r, 400, "Invalid value for enable: \"%.*s\"",
-		    SLICE_ARGS(enable));
-	else
-		return (request_refuse_namespace(r));
-	return (false);
+	return (request_enable(r, &q->is_enabled));
 }
 
 void

@@ -39,7 +39,13 @@ api_catalog_deregister(struct request *r)
 		q.datacenter = request_agent_datacenter(r);
 	if (r->token.size > 0)
 		q.write.token = r->token;
-	ask(r, METHOD_Catalog_Deregister, &q, &view);
+	if (q.service_id.size == 0 && withdrawal_is_check(q.check_id))
+		request_text(r, 400,
+		    "This check keeps an instance out of traffic, and changes "
+		    "only "
+		    "through /v1/catalog/maintenance");
+	else
+		ask(r, METHOD_Catalog_Deregister, &q, &view);
 }
 
 /* --- Lists. --- */

@@ -524,7 +524,8 @@ uint64_t
 ask_for(struct httpd *h, const struct conn *conn, enum method method,
     struct slice request, struct duration deadline, answer_fn *done, void *arg)
 {
-	bool is_marked = h->daemon->config->keys.acl.enabled && conn != NULL;
+	bool is_marked = conn != NULL && (h->daemon->config->keys.acl.enabled ||
+					     method == METHOD_Catalog_Withdraw);
 	struct slice peer = is_marked ? conn_address(conn) : SLICE("");
 	char client[INET6_ADDRSTRLEN] = "@"; /* on a Unix socket */
 

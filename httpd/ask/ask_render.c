@@ -93,6 +93,28 @@ render_forget_error(struct slice text, struct response *out)
 		    out, ask_says(text, HISTORY_KEPT) ? 502 : 500, text);
 }
 
+static bool
+is_of_withdrawals(const struct question *q)
+{
+	return (q->pieces[0].method == METHOD_Catalog_Withdraw ||
+		q->pieces[0].method == METHOD_Catalog_Withdrawals);
+}
+
+static void
+render_withdrawal_error(struct slice text, struct response *out)
+{
+	if (ask_says(text, WITHDRAWAL_UNKNOWN))
+		response_text_slice(out, 404, text);
+	else if (ask_says(text, WITHDRAWAL_OF_SIDECAR))
+		response_text_slice(out, 409, text);
+	else if (ask_says(text, "can't find method"))
+		response_text(out, 501,
+		    "Instances cannot be taken out of traffic: a server runs "
+		    "Consul or an older proconsul");
+	else
+		response_text_slice(out, 500, text);
+}
+
 static void
 render_intention_error(struct slice text, struct response *out)
 {
@@ -160,6 +182,8 @@ render_error(const struct question *q, struct response *out)
 		render_history_error(text, out);
 	else if (status == 500 && q->pieces[0].method == METHOD_KVS_Forget)
 		render_forget_error(text, out);
+	else if (status == 500 && is_of_withdrawals(q))
+		render_withdrawal_error(text, out);
 	else if (status == 500 && q->pieces[0].method == METHOD_Intention_Get)
 		render_intention_error(text, out);
 	else

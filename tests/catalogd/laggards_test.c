@@ -21,16 +21,23 @@ report(const char *name, const char *role, const char *dc, const char *build,
 }
 
 static bool
-are(const char *datacenter, const char *names)
+are_before(enum release release, const char *datacenter, const char *names)
 {
 	struct slice dc = T(datacenter);
 	struct buf out = { 0 };
-	bool has_any = laggards_name(&all, dc.size > 0 ? &dc : NULL, &out);
+	bool has_any =
+	    laggards_name(&all, release, dc.size > 0 ? &dc : NULL, &out);
 	bool is_right =
 	    slice_is(buf_slice(&out), names) && has_any == (out.size > 0);
 
 	buf_deinit(&out);
 	return (is_right);
+}
+
+static bool
+are(const char *datacenter, const char *names)
+{
+	return (are_before(RELEASE_NEWER, datacenter, names));
 }
 
 static void
@@ -51,6 +58,10 @@ a_server_lags_until_it_is_upgraded_or_has_left(void)
 	report("b", "consul", "dc1", "1.8.7:1.8.7+8", MEMBER_LEFT);
 	report("c.dc2", "consul", "dc2", "1.8.7:", MEMBER_NONE);
 	CHECK(are("", ""));
+	CHECK(are_before(RELEASE_WITHDRAWALS, "dc1", "a"));
+	report("a", "consul", "dc1", "1.8.7:1.8.7+101", MEMBER_ALIVE);
+	report("a.dc1", "consul", "dc1", "1.8.7:1.8.7+101", MEMBER_ALIVE);
+	CHECK(are_before(RELEASE_WITHDRAWALS, "", ""));
 }
 
 int

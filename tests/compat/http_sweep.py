@@ -28,6 +28,7 @@ OWN = {"/v1/connect/intentions/exact",
        "/v1/agent/version", "/v1/operator/autopilot/state", "/v1/operator/usage",
        "/v1/peerings", "/v1/exported-services", "/v1/imported-services",
        "/v1/changes", "/v1/rollback/", "/v1/forget/", "/v1/internal/acl/explain",
+       "/v1/catalog/maintenance", "/v1/catalog/maintenance/",
        "/v1/internal/acl/rights", "/v1/internal/acl/anonymous",
        "/v1/acl/templated-policies", "/v1/acl/templated-policy/name/",
        "/v1/acl/templated-policy/preview/"}

@@ -1,0 +1,59 @@
+/*
+ * Withdrawals: marks that keep instances out of traffic.
+ *
+ * A withdrawal is a row of its own, so it outlasts its instance and the node.
+ * While the instance is registered, it and its sidecars have a critical check
+ * that only this file writes. Readers of health need to know nothing more.
+ *
+ * The key is node, ID and service name. So a token for one service cannot
+ * prepare a withdrawal for another that later takes the same ID.
+ *
+ * Mixed   while there is no withdrawal, all entries act as in Consul
+ * Source  docs/maintenance.md
+ * Tests   tests/catalogd/withdrawal_test.c
+ */
+#ifndef CATALOGD_WITHDRAWAL_H
+#define CATALOGD_WITHDRAWAL_H
+
+#include "state.h"
+
+/* Returns the instance of a withdrawal, or NULL if it is not registered. */
+struct row *withdrawal_instance(
+    const struct state *, struct arena *, const struct withdrawal *);
+/* Returns the withdrawal that keeps an instance out: its own or, if it is a
+ * sidecar, that of its destination. NULL if there is none. */
+const struct withdrawal *withdrawal_covering(
+    const struct state *, struct arena *, const struct service_row *);
+/* Returns the name of the service that a request is about, or an empty text if
+ * there is neither an instance nor a withdrawal to lift. */
+struct slice withdrawal_subject(
+    const struct state *, struct arena *, const struct withdraw_request *);
+/* Returns whether a withdrawal holds the check with this ID. */
+bool withdrawal_holds(
+    const struct state *, struct arena *, struct slice node, struct slice id);
+/* Returns whether a deregistration is of such a check, held or absent, and so
+ * changes nothing. Agents of Consul and of earlier releases send it at each
+ * full sync. It needs no right and no entry, so that nobody logs a refusal. */
+bool withdrawal_ignores(
+    const struct state *, struct arena *, const struct deregister_request *);
+/* Refuse a write to a check that a withdrawal holds. */
+MUST_CHECK enum err withdrawal_guard(
+    struct state *, struct slice node, struct slice id);
+
+/*
+ * Apply an entry. Op is one of
+ *
+ * set    store the withdrawal, whose instance must be registered
+ * lift   remove the one with this key
+ * sweep  give Expires to each whose instance is missing, and remove those that
+ *        have expired by Time
+ */
+MUST_CHECK enum err withdrawal_apply(
+    struct state *, const struct withdrawal_entry *);
+/* Returns whether a sweep at this time would change something. */
+bool withdrawals_need_sweep(
+    const struct state *, struct arena *, struct wire_time now);
+/* At the end of any entry, write the checks of the instances that it wrote. */
+void withdrawals_follow(struct state *);
+
+#endif

@@ -1,0 +1,92 @@
+/*
+ * Catalog.Withdraw: takes an instance out of traffic, or puts it back.
+ *
+ * Source  docs/maintenance.md
+ * Tests   tests/cluster/withdrawal_test.py
+ */
+#include "catalogd/acl/audit.h"
+#include "catalogd/acl/judge.h"
+#include "catalogd/catalogd.h"
+#include "catalogd/core/service.h"
+#include "catalogd/core/withdrawal.h"
+#include "catalogd/handlers.h"
+
+/* The leader words the output, so that servers of any release store the same.
+ * It lacks the token's description, since all readers of the service see it. */
+static void
+author_put(struct call *call, struct withdrawal *w)
+{
+	const struct identity *caller = judge_caller(call);
+	struct wall now = { .seconds = wall_now().seconds };
+	struct buf text = { 0 };
+
+	w->time = wire_time_of(now);
+	w->address = audit_origin(call);
+	buf_printf(&text, "%.*s was taken out of traffic at ",
+	    SLICE_ARGS(w->service_id));
+	wall_print(now, 0, &text);
+	if (caller != NULL) {
+		w->accessor = caller->accessor;
+		w->description = caller->token.description;
+		buf_printf(&text, " by token %.*s", SLICE_ARGS(w->accessor));
+	}
+	buf_printf(&text, " from %.*s through agent %.*s",
+	    SLICE_ARGS(w->address), SLICE_ARGS(w->agent));
+	w->output = arena_copy(&call->arena, buf_slice(&text));
+	buf_deinit(&text);
+}
+
+/* Returns true, after failing the call, if the instance is a sidecar that only
+ * the withdrawal of its destination keeps out. */
+static bool
+sidecar_refuse(
+    struct catalogd *c, struct call *call, const struct withdrawal *wanted)
+{
+	struct row *row = withdrawal_instance(c->state, &call->arena, wanted);
+	const struct withdrawal *w;
+
+	if (row == NULL)
+		return (false);
+	w = withdrawal_covering(c->state, &call->arena, SERVICE_OF(row));
+	if (w == NULL || slice_equal_fold(w->service_id, wanted->service_id))
+		return (false);
+	call_fail(call,
+	    "\"%.*s\" " WITHDRAWAL_OF_SIDECAR " \"%.*s\": put that back",
+	    SLICE_ARGS(wanted->service_id), SLICE_ARGS(w->service_id));
+	return (true);
+}
+
+void
+on_withdraw(struct daemon *d, struct call *call, const void *request)
+{
+	struct catalogd *c = catalogd_of(d);
+	const struct withdraw_request *q = request;
+	struct withdrawal_entry entry = {
+		.op = q->is_enabled ? SLICE("set") : SLICE("lift"),
+		.withdrawal = { .node = q->node,
+		    .service_id = q->service_id,
+		    .service_name =
+			withdrawal_subject(c->state, &call->arena, q),
+		    .reason = q->reason,
+		    .agent = q->agent },
+	};
+	struct withdrawal *w = &entry.withdrawal;
+	struct row *row = withdrawal_instance(c->state, &call->arena, w);
+
+	if (w->service_name.size == 0) {
+		call_fail(call, WITHDRAWAL_UNKNOWN " \"%.*s\" on node \"%.*s\"",
+		    SLICE_ARGS(q->service_id), SLICE_ARGS(q->node));
+		return;
+	}
+	/* Rules of ACLs need the spelling that the catalog has. */
+	if (row != NULL) {
+		w->node = SERVICE_OF(row)->node;
+		w->service_id = SERVICE_OF(row)->id;
+	}
+	if (q->is_enabled)
+		author_put(call, w);
+	else if (sidecar_refuse(c, call, w))
+		return;
+	propose_call(c, call, FSM_WITHDRAWAL | FSM_IGNORE_UNKNOWN,
+	    &withdrawal_entry_type, &entry);
+}

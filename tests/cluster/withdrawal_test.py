@@ -1,0 +1,174 @@
+#!/usr/bin/env python3
+"""Instances that are taken out of traffic: docs/maintenance.md."""
+
+import json
+from pathlib import Path
+
+import acls
+from acls import MASTER, REAL, manage, soon, tell, with_token
+from agents import wait_for
+from federation import contains, same
+from later_snapshot_test import announce
+
+OUT = "catalog/maintenance/c1/web-1?enable=true&reason=leaks"
+WEB = {
+    "name": "web",
+    "id": "web-1",
+    "port": 80,
+    "token": MASTER,
+    "connect": {"sidecar_service": {"check": {"ttl": "1h", "status": "passing"}}},
+}
+EXTERNAL = {"Node": "far/1", "Address": "127.0.9.1", "Service": {"Service": "db", "ID": "a/b"}}
+NEEDS = " needs proconsul 1.8.7+10 or later"
+
+
+def read(agent, path, secret=MASTER):
+    return agent.get("/v1/" + with_token(path, secret))
+
+
+def counts(agent, query="?passing"):
+    """Returns how many instances of web there are, and how many in the mesh."""
+    lists = [read(agent, f"health/{kind}/web{query}") for kind in ("service", "connect")]
+    return [None if rows is None else len(rows) for rows in lists]
+
+
+def is_out(agent):
+    soon(lambda: counts(agent, "?"), [1, 1])
+    same(counts(agent), [0, 0])
+
+
+def answer(agent, method, path, body=None, secret=MASTER):
+    got = agent.ask_once_up(method, "/v1/" + with_token(path, secret), body and json.dumps(body))
+    return f"{got.status} {got.body.decode()}"
+
+
+def polled(agent):
+    return answer(agent, "GET", "agent/health/service/id/web-1?format=text")
+
+
+def maint(agent, *words, secret=MASTER, status=0):
+    done = agent.cli("maint", "-token=" + secret, *words)
+    assert done.returncode == status, done
+    return done.stderr if status else done.stdout
+
+
+def token(server, name, access):
+    rules = f'service "web" {{ policy = "{access}" }} node_prefix "" {{ policy = "read" }}'
+    return acls.token(server, acls.policy(server, name, rules), Description=name)
+
+
+def secured(f):
+    settings = {**acls.settings({"default": MASTER}), "connect": {"enabled": True}}
+    server = f.server("ours", "s1", "dc1", **settings)
+    wait_for("ACLs", lambda: read(server, "acl/policies"), 60)
+    owner = f.client("ours", "c1", "dc1", services=[WEB], log_level="debug", **settings)
+    soon(lambda: counts(owner), [1, 1])
+    manage(server, "POST", "query", {"Name": "q", "Service": {"Service": "web"}})
+    writer, reader = token(server, "on-call", "write"), token(server, "viewer", "read")
+    same(polled(owner), "200 passing")
+    same(owner.dig("+short", "web.service.consul"), owner.address)
+
+    contains(answer(owner, "PUT", OUT, secret=reader["SecretID"]), "403 ")
+    words = "-enable", "-node=c1", "-service=web-1", "-reason=leaks"
+    contains(maint(server, *words, secret=writer["SecretID"]), "is out of traffic")
+    is_out(owner)
+    same(read(owner, "query/q/execute")["Nodes"], [])
+    soon(lambda: owner.dig("+short", "web.service.consul", "web.connect.consul"), "")
+    soon(lambda: polled(owner), "503 maintenance")
+    (check,) = read(owner, "health/checks/web", reader["SecretID"])
+    same([check["CheckID"], check["Type"]], ["_service_drain:web-1", "maintenance"])
+    same(check["Notes"], "leaks")
+    contains(check["Output"], f"by token {writer['AccessorID']} from 127.")
+    contains(maint(owner), f'{writer["AccessorID"]} "on-call" from')
+    listed = maint(owner, "-node=c1", secret=reader["SecretID"])
+    contains(listed, f"{writer['AccessorID']} from")
+    stranger = acls.token(server)["SecretID"]
+    same(read(owner, "catalog/maintenance", stranger), [])
+    contains(answer(owner, "PUT", OUT.replace("true", "false"), secret=stranger), "403 ")
+    sidecar = "-disable", "-node=c1", "-service=web-1-sidecar-proxy"
+    contains(maint(owner, *sidecar, status=1), "409")
+    removal = {"Node": "c1", "CheckID": check["CheckID"]}
+    contains(answer(owner, "PUT", "catalog/deregister", removal), "400 ")
+
+    manage(owner, "PUT", "agent/token/agent", {"Token": MASTER})  # begins a full sync
+    owner.wait_for_log("managed automatically: check=_service_drain:web-1")
+    owner.stop()
+    soon(lambda: counts(server, "?"), [0, 0])
+    contains(maint(server), "not registered")
+    saved = manage(server, "GET", "snapshot")
+    server.kill()
+    server.start()
+    wait_for("an expiry", lambda: "Expires" in str(read(server, "catalog/maintenance")), 60)
+    contains(maint(server, "-disable", *words[1:3], secret=writer["SecretID"]), "back in traffic")
+    same(maint(server), "")
+    manage(server, "PUT", "snapshot", saved)
+    owner.start()
+    is_out(owner)
+    soon(lambda: polled(owner), "503 maintenance")
+    maint(owner, "-disable", *words[1:3])
+    soon(lambda: counts(owner), [1, 1])
+    soon(lambda: polled(owner), "200 passing")
+
+
+def external(f):
+    server = f.server("ours", "s1", "dc1", gossip_lan={"probe_interval": "1h"})
+    other = f.server("ours", "s2", "dc2", wan=server)
+    other.wait_for_path("dc1")
+    server.call("PUT", "catalog/register", EXTERNAL)
+    instance = "-datacenter=dc1", "-node=far/1", "-service=a/b"
+    maint(other, "-enable", *instance)
+    same(server.call("GET", "health/service/db?passing"), [])
+    listed = maint(other, "-datacenter=dc1")
+    contains(listed, "By:     from 127.")
+    contains(listed, "through agent s2")
+    for path, error in {
+        "s1?enable=1": "400 Missing node or service ID",
+        "s1/?enable=1": "400 Missing node or service ID",
+        "s1/x": "400 Missing value for enable",
+        "s1/x?enable=1&reason=%1B": "400 The reason must be one line",
+        "s1/x?enable=1&reason=" + "x" * 1025: "400 The reason must be one line",
+        "s1/x?enable=1": '404 Unknown service ID "x" on node "s1"',
+        "s1/x?enable=0": "404 Unknown service ID",
+    }.items():
+        contains(answer(server, "PUT", "catalog/maintenance/" + path), error)
+    contains(maint(server, "-enable", "-node=s1", status=1), "-node requires -service")
+    contains(maint(server, "-enable", "-datacenter=dc1", status=1), "requires -node")
+
+    saved = Path(f.folder, "saved")
+    saved.write_bytes(server.call("GET", "snapshot"))
+    contains(server.cli("snapshot", "inspect", saved).stdout, "Withdrawal")
+    announce(f, server, 4, "lagging", "consul", "1.8.7:1.8.7+9")
+    server.wait_for_log("the state holds an instance that is out of traffic, which" + NEEDS)
+    refusal = NEEDS + " on all servers; upgrade lagging"
+    contains(maint(other, "-enable", *instance, status=1), refusal)
+    contains(server.error("PUT", "snapshot", saved.read_bytes()), refusal)
+    server.call("PUT", "config", {"Kind": "mesh"})  # needs only 1.8.7+9
+    maint(other, "-disable", *instance)
+    same(len(server.call("GET", "health/service/db?passing")), 1)
+
+
+def owned_by(f, kind):
+    settings = {**acls.settings(), "connect": {"enabled": True}}
+    server = f.server("ours", "s1", "dc1", **settings)
+    wait_for("ACLs", lambda: read(server, "acl/policies"), 60)
+    owner = f.client(kind, "c1", "dc1", services=[WEB], **settings)
+    soon(lambda: counts(server), [1, 1])
+    manage(server, "PUT", OUT)
+    owner.kill()
+    known = len(owner.logged())
+    owner.start()
+    wait_for("a sync", lambda: "check=_service_drain:web-1\n" in owner.logged()[known:], 90)
+    is_out(server)
+    for line in (owner.logged() + server.logged()).splitlines():
+        assert "_service_drain" not in line or "[INFO]" in line, line
+        assert "Catalog.Deregister" not in line, line
+
+
+if __name__ == "__main__":
+    tell(
+        {
+            "a mark shows its author, and outlasts restarts and a restore": (secured,),
+            "an external instance in another datacenter; bad input; laggards": (external,),
+            "an owner that runs Consul cannot remove the check": (owned_by, REAL),
+        }
+    )
