@@ -72,6 +72,8 @@ def main():
     alike = Alike("http")
     found = clients()
     with Pair("clients") as pair:
+        for agent in pair:
+            agent.place()
         for name, client in found.items():
             alike.only_live(name, compare, alike, pair, name, client)
     return alike.done()
