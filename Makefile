@@ -103,6 +103,8 @@ FUZZERS	 := $(patsubst tests/fuzz/%.c,$(BUILD)/fuzz/%,$(sort \
 	    $(wildcard tests/fuzz/*_fuzz.c)))
 
 .SECONDARY: # keep objects
+# Searching these for each file takes most of the time of an idle make.
+MAKEFLAGS += --no-builtin-rules
 # `make V=1` shows whole command lines.
 say	 = $(if $(V),,@printf '%-4s %s\n' '$(1)' '$@';)
 

@@ -31,6 +31,13 @@
 #define FAULT_MS    800
 #define WORK_MS	    400
 
+/* The sanitizers triple the time, and a large pool runs no other code. */
+#ifdef __SANITIZE_ADDRESS__
+#define MEMBERS 60
+#else
+#define MEMBERS 200
+#endif
+
 static uint64_t running_seed;
 
 /* --- Time. --- */
@@ -628,7 +635,7 @@ on_abort(int signal)
 int
 main(int argc, char **argv)
 {
-	uint64_t seed = 1, seeds = 10, members = 200;
+	uint64_t seed = 1, seeds = 10, members = MEMBERS;
 	int option;
 
 	while ((option = getopt(argc, argv, "s:n:m:")) != -1) {
