@@ -90,7 +90,7 @@ enum metric_kind {
 	    "Removals of this agent's services that ACLs have refused.") \
 	X(blocked_check_gone, COUNTER, "acl.blocked.check.deregistration", "", \
 	    "Removals of this agent's checks that ACLs have refused.") \
-	X(sync_failures,      COUNTER, "proconsul.sync.failures", "", \
+	X(sync_failures,      COUNTER, "proconsul.sync.failures_total", "", \
 	    "Registrations and removals that failed for another reason than ACLs.") \
 	/* views */                                                            \
 	X(views_kept,         LEVEL,   "proconsul.views.kept", "", \

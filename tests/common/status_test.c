@@ -194,6 +194,43 @@ test_brief_errors(void)
 		    pairs[i][1]));
 }
 
+static double
+level_of(const char *name)
+{
+	static const struct metrics_naming naming = { .lets_by_default = true };
+	struct metrics_set set = { 0 };
+	double level = -1;
+
+	metrics_gather(&set, run_dir, &naming);
+	for (size_t i = 0; i < set.count; i++)
+		if (slice_is(set.items[i].name, name))
+			level = set.items[i].level;
+	metrics_set_deinit(&set);
+	return (level);
+}
+
+static void
+test_no_leader_while_raftd_hangs(void)
+{
+	const int64_t soon = instant_add(instant_now(), SECONDS(600)).ns;
+	const int64_t long_ago = instant_now().ns - 2 * DAEMON_HANGS_AFTER.ns;
+	const size_t pulse = offsetof(struct metrics_page, facts.pulse_ns);
+	char catalogd[64], raftd[64];
+
+	snprintf(raftd, sizeof(raftd), "%s/" METRICS_FOLDER "/raftd", run_dir);
+	snprintf(catalogd, sizeof(catalogd), "%s/" METRICS_FOLDER "/catalogd",
+	    run_dir);
+	metrics_open(catalogd, getgid());
+	metrics_add(METRIC_is_leader, 1);
+	metrics_open(path, getgid());
+	CHECK(link(path, raftd) == 0);
+	page_write(pulse, &soon, 8);
+	CHECK(level_of("proconsul.is_leader") == 1);
+	page_write(pulse, &long_ago, 8);
+	CHECK(level_of("proconsul.is_leader") == 0);
+	CHECK(unlink(raftd) == 0 && unlink(catalogd) == 0);
+}
+
 int
 main(void)
 {
@@ -212,6 +249,7 @@ main(void)
 	RUN(test_lag_costs_the_tolerance);
 	RUN(test_causes_of_no_leader);
 	RUN(test_brief_errors);
+	RUN(test_no_leader_while_raftd_hangs);
 	arena_deinit(&arena);
 	unlink(path);
 	rmdir(folder);
