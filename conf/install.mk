@@ -90,9 +90,11 @@ install-conf:
 
 install-docs:
 	install -d -m 755 $(docdir)/examples/supervisord $(completedir) \
-	    $(docdir)/docs/consul $(docdir)/docs/pictures
+	    $(docdir)/docs/consul $(docdir)/docs/pictures \
+	    $(docdir)/examples/prometheus
 	install -m 644 LICENSE NOTICE $(docdir)
 	install -m 644 docs/pictures/*.png $(docdir)/docs/pictures
+	install -m 644 conf/prometheus/* $(docdir)/examples/prometheus
 	for page in $(GUIDES); do \
 		$(relink) $$page >$(docdir)/$$page || exit 1; \
 	done
