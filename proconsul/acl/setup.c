@@ -70,7 +70,8 @@ load_primary(struct setup *s, const char *primary)
 	const struct json *policies;
 
 	options.datacenter = primary;
-	client_free(run->client);
+	s->home = run->client;
+	run->client = NULL;
 	if (!run_connect(run, &options))
 		return (1);
 	if (client_set_token(run->client, secret, &run->why) != ERR_OK ||
@@ -79,6 +80,16 @@ load_primary(struct setup *s, const char *primary)
 		return (run_fail(run, "Error reading tokens and policies"));
 	s->policies = doc_copy(run, policies, JSON_ARRAY);
 	return (0);
+}
+
+static bool
+is_in_force(const struct setup *s)
+{
+	const struct json *token =
+	    doc_find(s->tokens, "AccessorID", token_kind.builtin_id);
+
+	return (
+	    doc_find(json_get(token, "Policies"), "Name", DENY_POLICY) != NULL);
 }
 
 static int
@@ -99,7 +110,10 @@ survey(struct setup *s)
 	s->datacenter = doc_text(run, settings, "Datacenter");
 	s->denies = doc_is(settings, "ACLDefaultPolicy", "deny");
 	s->is_federated = datacenters->count > 1;
-	return (load_primary(s, doc_text(run, settings, "PrimaryDatacenter")));
+	if (load_primary(s, doc_text(run, settings, "PrimaryDatacenter")) != 0)
+		return (1);
+	s->is_closed = s->denies || is_in_force(s);
+	return (0);
 }
 
 static bool
@@ -123,7 +137,7 @@ lacks_token(const struct setup_agent *agent)
 static bool
 lacks_usage(const struct setup_agent *agent)
 {
-	return (agent->is_visited && !agent->knows_usage);
+	return (agent->is_heard && !agent->knows_usage);
 }
 
 static bool
@@ -136,6 +150,12 @@ static bool
 is_unvisited(const struct setup_agent *agent)
 {
 	return (!agent->is_visited);
+}
+
+static bool
+is_unheard(const struct setup_agent *agent)
+{
+	return (!agent->is_heard);
 }
 
 /* Print the agents that pass a test. Returns false if there are none. */
@@ -171,14 +191,14 @@ stop(const char *text)
 	return (EXIT_WAITING);
 }
 
-static bool
-is_in_force(const struct setup *s)
+/* Say how agents that are out of reach get their tokens. */
+static void
+tell_files(void)
 {
-	const struct json *token =
-	    doc_find(s->tokens, "AccessorID", token_kind.builtin_id);
-
-	return (
-	    doc_find(json_get(token, "Policies"), "Name", DENY_POLICY) != NULL);
+	tell("If their API is not open to this machine, give each the file "
+	     "with its token, and then come back here within an hour:");
+	puts("       ssh NODE proconsul acl setup -agent-token-file=- "
+	     "<agent-NODE.token");
 }
 
 /* Link the anonymous token to both policies, or to neither. The first one is
@@ -301,7 +321,7 @@ step_anonymous(struct setup *s)
 	const char *rules;
 	char *rest;
 
-	if (s->denies || is_in_force(s))
+	if (s->is_closed)
 		return (
 		    tell("Left as it is, since all else is denied already."));
 	setup_want(&s->wanted, RESOURCE_NODE, NULL, ACCESS_READ);
@@ -326,12 +346,11 @@ has_doubts(const struct setup *s)
 	bool has_any = false;
 
 	if (name_agents(s, "No token yet", lacks_token)) {
-		tell("If their API is not open to this machine, "
-		     "run `acl setup -node=NAME` on each, with the "
-		     "management token.");
+		tell_files();
 		has_any = true;
-	} else if (name_agents(s, "Not asked", is_unvisited)) {
+	} else if (name_agents(s, "Not asked", is_unheard)) {
 		tell("What was used there since their last visit is missing.");
+		tell_files();
 		has_any = true;
 	}
 	if (name_agents(s, "No full record of what was used", lacks_usage)) {
@@ -346,13 +365,25 @@ has_doubts(const struct setup *s)
 	return (has_any);
 }
 
+/* Delete the reports, which only the step deny needs. */
+static int
+reports_delete(struct setup *s)
+{
+	for (struct setup_agent *a = s->agents; a != NULL; a = a->next) {
+		if (a->has_token && setup_report_write(s, a, NULL) != 0)
+			return (1);
+	}
+	return (0);
+}
+
 static int
 step_deny(struct setup *s)
 {
 	const char *rules;
 
 	if (s->denies)
-		return (tell("Not needed: default_policy denies."));
+		return (reports_delete(s) ||
+			tell("Not needed: default_policy denies."));
 	if (!is_in_force(s)) {
 		if (s->options->stays_open)
 			return (stop("Not done, because of -no-deny."));
@@ -367,8 +398,8 @@ step_deny(struct setup *s)
 		return (1);
 	if (!is_in_force(s) && set_in_force(s, true) != 0)
 		return (1);
-	return (tell(
-	    "All else now needs a token. To go back: acl setup -undo=deny"));
+	return (reports_delete(s) || tell("All else now needs a token. To go "
+					  "back: acl setup -undo=deny"));
 }
 
 static int
@@ -379,18 +410,24 @@ step_default(struct setup *s)
 		     "Give every agent a new configuration file with this "
 		     "line, and reload it. Agents of Consul need a restart.");
 		puts("       acl { default_policy = \"deny\" }");
+		tell("Then take the last step: acl setup -finish");
 		return (EXIT_WAITING);
 	}
-	if (name_agents(s, "No token yet", lacks_token))
+	if (name_agents(s, "No token yet", lacks_token)) {
+		tell_files();
 		return (EXIT_WAITING);
-	if (name_agents(s, "Not asked", is_unvisited) || s->is_federated)
+	}
+	if (!s->options->finishes &&
+	    (name_agents(s, "Not asked", is_unvisited) || s->is_federated))
 		return (
 		    tell("The agents that were asked deny by default. Once all "
-			 "do, " DENY_POLICY " can go: acl setup -undo=deny"));
+			 "do, take the last step: acl setup -finish"));
 	/* It would override wide rules that the anonymous token gets later. */
 	if (setup_policy_delete(s, DENY_POLICY) != 0)
 		return (1);
-	return (tell("All agents deny by default."));
+	return (tell(s->options->finishes ? "Finished: the policy " DENY_POLICY
+					    " is gone."
+					  : "All agents deny by default."));
 }
 
 static int
@@ -497,6 +534,24 @@ use_saved_token(struct run *run, const char *path)
 }
 
 static int
+go_here(struct setup *s)
+{
+	const struct setup_options *o = s->options;
+	const char *path = o->agent_token_file, *secret;
+
+	if (o->undo != NULL || o->nodes.count > 0 || o->stays_open ||
+	    o->forces || o->finishes)
+		return (say_error("-agent-token-file takes no other step"));
+	secret = option_read_token(s->run,
+	    strcmp(path, "-") == 0 ? path : run_printf(s->run, "@%s", path));
+	if (secret == NULL)
+		return (run_fail(s->run, "Error loading %s", path));
+	if (*secret == '\0')
+		return (say_error("-agent-token-file: %s is empty", path));
+	return (setup_agent_install_here(s, secret));
+}
+
+static int
 setup_work(struct run *run, const void *options)
 {
 	const struct setup_options *o = options;
@@ -504,12 +559,20 @@ setup_work(struct run *run, const void *options)
 	int status;
 
 	setlinebuf(stdout);
-	if (run_check_count(run, 0) != 0 || !run_connect(run, &o->client) ||
-	    use_saved_token(run, o->sink_file) != 0)
+	if (run_check_count(run, 0) != 0)
 		return (1);
-	status = o->undo != NULL ? go_back(&s) : go_forward(&s);
+	if (o->finishes && (o->undo != NULL || o->stays_open))
+		return (say_error("-finish excludes -undo and -no-deny"));
+	if (o->agent_token_file != NULL)
+		status = go_here(&s);
+	else if (!run_connect(run, &o->client) ||
+		 use_saved_token(run, o->sink_file) != 0)
+		status = 1;
+	else
+		status = o->undo != NULL ? go_back(&s) : go_forward(&s);
 	if (status == EXIT_WAITING)
 		puts("Not finished. It is safe to run this command again.");
+	client_free(s.home);
 	buf_deinit(&s.wanted);
 	return (status);
 }
@@ -525,6 +588,13 @@ static const struct flag flags[] = {
 	{ "node", FLAG_LIST, AT(nodes), "name",
 	    "Visit only this agent. NAME@ADDRESS also says where its API is. "
 	    "May be repeated." },
+	{ "agent-token-file", FLAG_TEXT, AT(agent_token_file), "file",
+	    "Give the agent of -http-addr the token that a run elsewhere has "
+	    "written for it, and report to the next run. Needs no other token. "
+	    "\"-\" is standard input." },
+	{ "finish", FLAG_BOOL, AT(finishes), NULL,
+	    "Take the last step even if some agents cannot be asked whether "
+	    "their default_policy is deny." },
 	{ "no-deny", FLAG_BOOL, AT(stays_open), NULL,
 	    "Stop before anything is denied." },
 	{ "force", FLAG_BOOL, AT(forces), NULL,

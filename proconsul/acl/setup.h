@@ -1,9 +1,13 @@
 /*
  * `acl setup` takes a running cluster to ACLs: setup.c has the steps,
- * setup_agent.c visits one agent, and setup_policy.c writes the policies.
+ * setup_agent.c visits one agent, setup_policy.c writes the policies, and
+ * setup_report.c keeps what a visit has learnt.
  *
- * State    none of its own. A step is done if its policies and tokens exist,
- *          so the command can be repeated, also on another machine
+ * State    only in the cluster, so the command can be repeated, also on another
+ *          machine. A step is done if its policies and tokens exist
+ * Reports  an agent that is out of reach gets its token as a file. Its report
+ *          is REPORT_WAITING until a run there has installed the token, and
+ *          then has the Time and the Usage of that visit
  * Secrets  the management token goes only to the agent of -http-addr. Each
  *          other agent sees nothing but its own token
  * Errors   functions that return int print the error and return an exit status
@@ -15,12 +19,15 @@
 #include "common/acl/rules.h"
 #include "object.h"
 
+#define REPORT_WAITING "Waiting" /* a field, with the text "true" */
+
 struct setup_options {
 	struct client_options client;
 	struct flag_list nodes;
 	const char *sink_file;
+	const char *agent_token_file;
 	const char *undo;
-	bool stays_open, forces;
+	bool stays_open, forces, finishes;
 };
 
 /* A member of this datacenter that has not left. */
@@ -28,34 +35,47 @@ struct setup_agent {
 	struct setup_agent *next;
 	const char *name;
 	const char *ip;
-	const char *address; /* of its API, if -node gives one */
+	const char *address;	   /* of its API, if -node gives one */
+	const char *policy;	   /* name */
+	const struct json *report; /* NULL if it has none */
 	bool has_acls;
 	bool is_skipped; /* by -node */
 	bool has_token;
 	/* The rest is known after a visit. */
 	bool is_visited;
 	bool denies;	  /* its default_policy */
+	bool is_heard;	  /* visited, or its report is recent */
 	bool knows_usage; /* all that was used there without a token */
 };
 
 struct setup {
-	struct run *run; /* lent; after the survey it asks the primary */
+	struct run *run;     /* lent; after the survey it asks the primary */
+	struct client *home; /* owned; asks this datacenter */
 	const struct setup_options *options;
 	struct setup_agent *agents;
 	const char *node, *datacenter; /* of the agent of -http-addr */
 	bool denies;		       /* its default_policy */
 	bool is_federated;
+	bool is_closed; /* `denies`, or the step deny is done */
 	const struct json *services, *checks, *tokens;
 	struct json *policies;
 	struct buf wanted; /* struct rule, for the anonymous token */
 };
 
 /* Give the agent its token, and add what was used there to `wanted`. An agent
- * that is out of reach is reported, and is no error. */
+ * that is out of reach is named, and is no error. */
 int setup_agent_install(struct setup *, struct setup_agent *);
+/* Give the agent of -http-addr the token from a file, and write its report. */
+int setup_agent_install_here(struct setup *, const char *secret);
 /* Take the token away from the agent, then delete it. */
 int setup_agent_remove(struct setup *, struct setup_agent *);
 struct setup_agent *setup_agent_find(const struct setup *, const char *name);
+
+const char *setup_report_key(struct run *, const char *policy);
+int setup_report_read(struct setup *, struct setup_agent *);
+/* A report of NULL deletes the one that was read. */
+int setup_report_write(
+    struct setup *, struct setup_agent *, const struct json *);
 
 /* Append a struct rule to a list. A name of NULL stands for all names. */
 void setup_want(struct buf *list, enum resource, const char *name, enum access);

@@ -14,7 +14,7 @@ import urllib.parse
 import urllib.request
 
 import network
-from agents import OURS, Agent, Cluster, need_real, wait_for
+from agents import OURS, Agent, Cluster, Http, need_real, wait_for
 from tap import Tap
 
 ODD_KEYS = ["/v1/kv/" + urllib.parse.quote(key) for key in (
@@ -63,6 +63,9 @@ class Setup:
 
     def objects(self):
         return [self.cli("acl", kind, "list", "-meta", self.manager) for kind in ("token", "policy")]
+
+    def reports(self):
+        return self.cli("kv", "get", "-keys", self.manager, "_acl-setup/").split()
 
     def restart_c1(self, **keys):
         self.c1.stop()
@@ -126,10 +129,26 @@ class Setup:
         self.application_works()
         self.says("No token yet: c2\n", "setup")
         self.says("c2: no token", "setup", f"-node=c2@{self.c1.address}:8500")
-        self.says("c2: installed", "setup", "-node=c2", at=self.hidden)
-        self.says("Not asked: c2\n", "setup")
-        self.says("-no-deny", "setup", "-no-deny", *self.all)
         self.all_is_allowed()
+
+    def hands_out_a_token_for_an_agent_on_loopback(self):
+        here = "setup", "-token-sink-file=none", "-agent-token-file=agent-c2.token"
+        assert Http(self.hidden).ask("PUT", "/v1/kv/only-on-c2/x").status == 200
+        self.says("Wrote its token to agent-c2.token", "setup")
+        assert os.stat(self.cluster.folder + "/agent-c2.token").st_mode & 0o777 == 0o600
+        self.says("No token yet: c2\n", "setup")
+        self.says('cannot take the token "Agent c2 of dc1', *here, status=1)
+        self.says("not the token that acl setup has made for c2", "setup",
+                  "-agent-token-file=management.token", status=1, at=self.hidden)
+        self.says("c2 has its token", *here, status=0, at=self.hidden)
+        assert '"only-on-c2/"' in self.says("c2: has its token, and has reported", "setup", "-no-deny")
+        self.all_is_allowed()
+
+    def takes_no_old_report(self):
+        key, = [key for key in self.reports() if "-c2-" in key]
+        for report in "junk", '{"Time": "1"}':
+            self.cli("kv", "put", self.manager, key, report)
+            self.says("Not asked: c2\n", "setup")
 
     def keeps_the_management_token_from_other_agents(self):
         seen = []
@@ -147,7 +166,9 @@ class Setup:
             assert "X-Consul-Token" in str(seen) and file.read().strip() not in str(seen)
 
     def denies_only_what_was_not_used(self):
-        self.says("All else now needs a token", "setup", *self.all)
+        self.says("c2: has token", "setup", "-no-deny", "-node=c2", at=self.hidden)
+        self.says("All else now needs a token", "setup")
+        assert not self.reports()
         self.application_works()
         self.strangers_are_refused()
         assert "c1.Example: hello" in self.cli("exec", self.manager, "echo hello")
@@ -158,7 +179,11 @@ class Setup:
         assert self.objects() == before
 
     def ends_when_all_deny_by_default(self):
+        self.says('Still "allow" on', "setup", "-finish")
         self.set_default("deny")
+        self.says("acl setup -finish", "setup", status=0)
+        assert "setup-deny" in str(self.objects())
+        self.says("Finished", "setup", "-finish", status=0)
         self.says("All agents deny by default", "setup", *self.all, status=0)
         assert "setup-deny" not in str(self.objects())
         self.application_works()
@@ -189,6 +214,7 @@ class Setup:
                 ("key NAME ACCESS", "explain self key read"),
                 ('access "list"', "explain self node n list"), ("one line", "explain a\nb"),
                 ("-undo takes", "setup -undo=enable"), ('named "x"', "setup -node=x"),
+                ("excludes", "setup -finish -undo=deny"), ("no such file", "setup -agent-token-file=x"),
                 ("NUL byte", "policy create -name=x -rules=@nul.hcl"),
                 ("No such policy ID", f"token create {self.manager} -policy-id=")):
             self.says(text, *line.split(" "), status=1)
@@ -232,6 +258,7 @@ def main():
             for step in (
                     s.waits_for_agents_without_acls, s.installs_no_token_that_would_be_lost,
                     s.denies_nothing_while_an_agent_is_out_of_reach,
+                    s.hands_out_a_token_for_an_agent_on_loopback, s.takes_no_old_report,
                     s.keeps_the_management_token_from_other_agents,
                     s.denies_only_what_was_not_used, s.changes_nothing_when_run_again,
                     s.ends_when_all_deny_by_default, s.tls_check_reads_the_settings_with_a_token,
