@@ -29,6 +29,8 @@ struct checkup {
 	struct findings findings[PORT_RPC + 1];
 	struct json *self; /* in the run's arena; NULL if it was not served */
 	unsigned problem_count;
+	bool has_ca;	/* the user has named one */
+	bool misses_ca; /* so a certificate was not verified */
 };
 
 /* clang-format off */
@@ -258,9 +260,15 @@ static void
 report_certificate(
     struct checkup *c, const struct port_probe *probe, const struct findings *f)
 {
+	bool misses_ca = !c->has_ca && f->distrust != NULL &&
+			 strstr(f->distrust, "unknown authority") != NULL;
+
 	line(c, true, "names", "%s", f->names);
 	line(c, true, "signed by", "%s", f->issuer);
-	if (f->distrust != NULL)
+	c->misses_ca |= misses_ca;
+	if (misses_ca)
+		line(c, true, "verified", "not checked: you gave no CA");
+	else if (f->distrust != NULL)
 		line(c, false, "verified", "no: %s", f->distrust);
 	else if (probe->name != NULL)
 		line(c, true, "verified", "yes, as %s", probe->name);
@@ -383,6 +391,9 @@ report(struct checkup *c)
 		return (run_fail(c->run, "No port of %s could be reached",
 		    c->probes[PORT_HTTP].host));
 	report_self(c);
+	if (c->misses_ca)
+		puts("Certificates were not verified: name the cluster's CA "
+		     "with -ca-file or CONSUL_CACERT.");
 	if (c->problem_count == 0) {
 		puts("\nNo problems found.");
 		return (0);
@@ -411,6 +422,7 @@ tls_check_work(struct run *run, const void *options)
 		return (say_error("-timeout must be positive"));
 	if (client_target_init(&target, &o->client, &run->why) != ERR_OK)
 		return (run_fail(run, "Error connecting to Consul agent"));
+	c.has_ca = target.authorities.size > 0;
 	signal(
 	    SIGPIPE, SIG_IGN); /* ports that refuse us close while we write */
 	if (client_target_need_tls(&target, &run->why) != ERR_OK)

@@ -307,7 +307,7 @@ print_next_step(
 		    first->node, o->config_dir);
 	printf("If the cluster already runs without TLS, take three rounds "
 	       "over all agents:\n"
-	       "    1. certs/ and " STEP_1 ", then restart\n"
+	       "    1. certs/ and " STEP_1 ", then reload and restart httpd\n"
 	       "    2. " STEP_2 ", then reload\n"
 	       "    3. " STEP_3 ", then reload\n"
 	       "To see the result:\n"

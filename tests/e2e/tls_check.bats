@@ -32,6 +32,10 @@ both_start() {
 	wait_until 20 "$PROCONSUL" kv put -http-addr="$(address 2):8500" k v
 }
 
+run_dir() {
+	tr '\0' '\n' <"/proc/$(daemon_pid "$1" gossipd)/cmdline" | sed -n 3p
+}
+
 round() {
 	cp tls/dc1/s1/tls-"$1"-*.hcl s1.d
 	cp tls/dc1/c1/tls-"$1"-*.hcl c1.d
@@ -60,10 +64,15 @@ says() {
 }
 
 @test "three rounds lead to no problems" {
+	local name
 	cp -r tls/dc1/s1/{certs,tls-1-*} s1.d
 	cp -r tls/dc1/c1/{certs,tls-1-*} c1.d
-	agents_stop
-	both_start
+	for name in 1:s1 2:c1; do
+		"$PROCONSUL" reload -http-addr="$(address "${name%:*}"):8500"
+		"$PROCONSUL" restart -timeout=60s -run-dir="$(run_dir "${name#*:}")" httpd
+	done
+	wait_until 30 "$PROCONSUL" kv put -http-addr="https://$(address 2):8501" k v
+	not grep -q EventMemberLeave s1.log
 	check 2
 	says "! plain is served too"
 	says "! callers need no certificate"
@@ -94,6 +103,10 @@ says() {
 	says "yours is refused"
 	CONSUL_CLIENT_CERT='' CONSUL_CLIENT_KEY='' check 0
 	says "you gave none"
+	# On an agent's machine the command line may have no files at all.
+	CONSUL_CACERT='' CONSUL_CLIENT_CERT='' CONSUL_CLIENT_KEY='' check 0 -http-addr="$(address):8500"
+	says "verified not checked: you gave no CA"
+	says "Certificates were not verified: name the cluster's CA"
 }
 
 @test "a renewed certificate, and a CA that ends before it" {
