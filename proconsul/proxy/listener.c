@@ -16,6 +16,10 @@
 #include "proxy.h"
 
 #define ASKS_MAX 16384 /* for each listener */
+/* Consul's words come first. They alone would suggest a failing check. */
+#define NO_INSTANCE                                                         \
+	"no healthy instances found: none is in the catalog, passing, and " \
+	"visible to this token; see `proconsul why`"
 
 struct ask {
 	STAILQ_ENTRY(ask) entry;
@@ -106,7 +110,7 @@ answer_upstream(
 		name = doc_text(run, service, "Service");
 	if (*name == '\0') {
 		buf_put_text(&run->why, instance == NULL
-					    ? "no healthy instances found"
+					    ? NO_INSTANCE
 					    : "not a valid connect service");
 		answer(p, l, -1, SLICE(""));
 		return;

@@ -125,7 +125,7 @@ def upstreams():
     mesh.send("POST", "query", {"Name": "near", "Service": {"Service": "db"}})
     mesh.wait(QUERY)
     assert not mesh.reaches(NOBODY)
-    web.expect("no healthy instances found")
+    web.expect("no healthy instances found: none is in the catalog")
     register("db2", PUBLIC)
     wait_for("the impostor", lambda: mesh.agent.get("/v1/health/connect/db2"))
     assert not mesh.reaches(IMPOSTOR)
