@@ -6,6 +6,7 @@
  *
  * Source  docs/consul/cli.md 1
  */
+#include <errno.h>
 #include <signal.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -20,9 +21,10 @@
 static void
 print_usage(FILE *to)
 {
-	fputs("Usage: consul [--version] [--help] <command> [<args>]\n\n"
-	      "Available commands are:\n",
-	    to);
+	fprintf(to,
+	    "Usage: %s [--version] [--help] <command> [<args>]\n\n"
+	    "Available commands are:\n",
+	    program_invocation_short_name);
 	print_commands_below(to, "");
 	fputc('\n', to);
 }
@@ -46,14 +48,13 @@ static int
 later_run(const struct command *c, bool wants_help)
 {
 	if (wants_help) {
-		printf("Usage: consul %s\n\n  %s. Not available in this "
+		printf("Usage: %s %s\n\n  %s. Not available in this "
 		       "version of proconsul.\n",
-		    c->name, c->synopsis);
+		    program_invocation_short_name, c->name, c->synopsis);
 		return (0);
 	}
-	fprintf(stderr,
-	    "consul %s is not available in this version of proconsul\n",
-	    c->name);
+	fprintf(stderr, "%s %s is not available in this version of proconsul\n",
+	    program_invocation_short_name, c->name);
 	return (1);
 }
 
@@ -152,7 +153,8 @@ newer_refuse(int argc, char **argv)
 			     !newer_accept_text(row, SLICE(""), &why);
 	}
 	if (is_refused)
-		fprintf(stderr, "consul %s\n", buf_text(&why));
+		fprintf(stderr, "%s %s\n", program_invocation_short_name,
+		    buf_text(&why));
 	buf_deinit(&name);
 	buf_deinit(&why);
 	return (is_refused);

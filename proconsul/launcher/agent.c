@@ -677,9 +677,10 @@ agent_run(int argc, char **argv)
 	enum daemon_id id;
 
 	if (argc == 1 && strcmp(argv[0], "-h") == 0) {
-		printf("Usage: consul agent [options]\n\n"
+		printf("Usage: %s agent [options]\n\n"
 		       "  Runs an agent, the part of Consul that every node "
-		       "has, until it\n  is interrupted.\n");
+		       "has, until it\n  is interrupted.\n",
+		    program_invocation_short_name);
 		flags_help(stdout, config_flag_table);
 		return (0);
 	}

@@ -1,5 +1,6 @@
 /* Functions for all commands: flags, usage, requests and errors; see command.h.
  */
+#include <errno.h>
 #include <stdarg.h>
 #include <stdlib.h>
 
@@ -15,7 +16,8 @@
 void
 command_usage(FILE *to, const struct command_spec *spec)
 {
-	fprintf(to, "Usage: consul %s\n\n", spec->usage);
+	fprintf(
+	    to, "Usage: %s %s\n\n", program_invocation_short_name, spec->usage);
 	print_wrapped(to, spec->about, ABOUT_INDENT, ABOUT_COLUMNS);
 	if (spec->flags != NULL)
 		flags_help(to, spec->flags);

@@ -2,6 +2,7 @@
  * The table of commands, made from commands.h, and how commands are found in
  * it.
  */
+#include <errno.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
@@ -75,9 +76,10 @@ print_group_usage(FILE *to, const struct command *group)
 	bool is_operator = strncmp(group->name, "operator", 8) == 0;
 
 	fprintf(to,
-	    "Usage: consul %s <subcommand> [options]%s\n\n"
+	    "Usage: %s %s <subcommand> [options]%s\n\n"
 	    "%s\n\nSubcommands:\n",
-	    group->name, is_operator ? "" : " [args]", group->about);
+	    program_invocation_short_name, group->name,
+	    is_operator ? "" : " [args]", group->about);
 	print_commands_below(to, group->name);
 }
 

@@ -92,7 +92,7 @@ def usage_head(text, words=()):
     start = re.search(r"^Usage:", text, re.MULTILINE)
     if not start:
         return text
-    usage = text[start.start():].split("\n")
+    usage = text[start.start():].replace("Usage: proconsul ", "Usage: consul ", 1).split("\n")
     newer = {flag for command, flag in newer_flags()
              if " %s " % command in " %s " % " ".join(words)}
     flags = [re.fullmatch("  (-[a-z0-9_-]+)(=<[^>]*>| \\S+)?", line) for line in usage]

@@ -548,7 +548,7 @@ commands_below() {
 @test "commands that are not built yet are refused by name" {
 	run cli debug
 	[ "$status" -eq 1 ]
-	[ "$output" = "consul debug is not available in this version of proconsul" ]
+	[ "$output" = "proconsul debug is not available in this version of proconsul" ]
 	run cli join 127.0.0.2
 	[ "$status" -eq 1 ]
 	[[ $output == "Error joining address '127.0.0.2': Unexpected response code: "*$'\nFailed to join any nodes.' ]]

@@ -77,7 +77,7 @@ nothing_is_left() {
 @test "the usage lists every flag" {
 	run "$PROCONSUL" agent -h
 	[ "$status" -eq 0 ]
-	[ "${lines[0]}" = "Usage: consul agent [options]" ]
+	[ "${lines[0]}" = "Usage: proconsul agent [options]" ]
 	[ "$(grep -c '^  -' <<<"$output")" -eq 68 ]
 	# Each is also in the manual page.
 	for flag in $(grep -o '^  -[a-z_-]*' <<<"$output"); do

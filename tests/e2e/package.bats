@@ -136,6 +136,16 @@ guides_check() {
 	[ -x "$root/usr/libexec/proconsul/raftd" ]
 }
 
+@test "usage texts name the program as it was called" {
+	local name words
+	for name in proconsul consul; do
+		for words in "" kv "kv get" agent; do
+			# shellcheck disable=SC2086 # a list of words
+			[[ "$(exec -a "/usr/bin/$name" "$PROCONSUL" $words -h)" == "Usage: $name $words"* ]]
+		done
+	done
+}
+
 @test "an install without DESTDIR prints the next steps" {
 	local said
 	said=$(PREFIX=/usr/local SYSCONFDIR=/etc "$TREE/conf/after-install")
