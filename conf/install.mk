@@ -91,7 +91,7 @@ install-conf:
 install-docs:
 	install -d -m 755 $(docdir)/examples/supervisord $(completedir) \
 	    $(docdir)/docs/consul $(docdir)/docs/pictures \
-	    $(docdir)/examples/prometheus
+	    $(docdir)/examples/prometheus $(docdir)/examples/resolvers
 	install -m 644 LICENSE NOTICE $(docdir)
 	install -m 644 docs/pictures/*.png $(docdir)/docs/pictures
 	install -m 644 conf/prometheus/* $(docdir)/examples/prometheus
@@ -100,7 +100,7 @@ install-docs:
 	done
 	gzip -9n <conf/debian/changelog >$(docdir)/changelog.gz
 	cd $(docdir) && chmod 644 $(GUIDES) changelog.gz
-	for file in conf/supervisord/*.conf; do \
+	for file in conf/resolvers/*.conf conf/supervisord/*.conf; do \
 		$(call put,644,$$file,$(docdir)/examples/$${file#conf/}) || exit 1; \
 	done
 	echo 'complete -C $(PREFIX)/bin/proconsul proconsul' >$(completedir)/proconsul

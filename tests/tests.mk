@@ -16,7 +16,8 @@ RUN_TESTS  = tests/run --build $(BUILD) $(if $(STRICT),--strict)
 # The real Consul, fetched when a recipe first names it.
 CONSUL_REAL ?= $(shell tests/lib/tool consul)/usr/bin/consul
 # Fetched before the tests start, since these have no network.
-TOOLS	  := haproxy patroni postgresql prometheus python3-consul python3-consul2 \
+TOOLS	  := dnsmasq systemd-resolved \
+	    haproxy patroni postgresql prometheus python3-consul python3-consul2 \
 	    serf supervisor ruff npm:consul go porcupine \
 	    consul-api opentofu py-consul spring traefik
 # A make that uses all cores, unless it was given -j.
