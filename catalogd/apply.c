@@ -10,6 +10,7 @@
 #include "catalogd/core/changelog.h"
 #include "catalogd/core/index.h"
 #include "catalogd/core/service.h"
+#include "catalogd/status/backup.h"
 
 static void
 count(struct catalogd *c, enum gen_kind kind, struct slice key)
@@ -266,6 +267,8 @@ on_index(struct catalogd *c, const struct row *old, const struct row *new)
 	for (size_t i = 0; i < sizeof(tables) / sizeof(*tables); i++)
 		if (slice_is(name, tables[i].name))
 			notify(c, tables[i].kind, SLICE(""));
+	if (slice_equal(name, INDEX_BACKUP_TIME))
+		backup_measure(c->state);
 }
 
 /* Federation states are the only kept records that anybody reads. */
@@ -373,4 +376,5 @@ apply_restored(struct catalogd *c)
 	watch_end_all(c);
 	auto_encrypt_roots_changed(c);
 	leader_restored(c);
+	backup_measure(c->state);
 }

@@ -1,9 +1,11 @@
 /*
- * The leader, the Raft peers, and the statistics for `consul info`.
+ * The leader, the Raft peers, the last backup, and the statistics for
+ * `consul info`.
  *
  * Source  docs/consul/http.md 11 and 12, docs/consul/cli.md (info)
  */
 #include "catalogd.h"
+#include "catalogd/status/backup.h"
 #include "handlers.h"
 
 /* Every server answers this from its own view, not only the leader. */
@@ -35,6 +37,31 @@ on_status_ping(struct daemon *d, struct call *call, const void *request)
 	(void)d;
 	(void)request;
 	call_answer(call, &empty_type, &reply);
+}
+
+/* --- The last good backup. --- */
+
+void
+on_status_backup(struct daemon *d, struct call *call, const void *request)
+{
+	const struct status_backup reply = backup_last(catalogd_of(d)->state);
+
+	(void)request;
+	call_answer(call, &status_backup_type, &reply);
+}
+
+void
+on_backup_done(struct daemon *d, struct call *call, const void *request)
+{
+	const struct backup_done *q = request;
+	const struct backup_done entry = {
+		.time = (uint64_t)wall_now().seconds,
+		.has_overdue = q->has_overdue,
+		.overdue = q->overdue,
+	};
+
+	propose_call(catalogd_of(d), call, FSM_BACKUP | FSM_IGNORE_UNKNOWN,
+	    &backup_done_type, &entry);
 }
 
 /* --- The Raft configuration, with the node names of the servers. --- */

@@ -20,7 +20,7 @@ libdir	    := $(DESTDIR)$(PREFIX)/lib
 confdir	    := $(DESTDIR)$(SYSCONFDIR)/proconsul.d
 defaultdir  := $(DESTDIR)$(SYSCONFDIR)/default
 
-UNITS	    := $(sort $(wildcard $(addprefix systemd/*.,service socket target)))
+UNITS	    := $(sort $(wildcard $(addprefix systemd/*.,service socket target timer)))
 SYSUSERS    := $(wildcard systemd/sysusers.d/*.conf)
 TMPFILES    := $(wildcard systemd/tmpfiles.d/*.conf)
 GUIDES	    := README.md CONTRIBUTING.md SECURITY.md \

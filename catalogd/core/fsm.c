@@ -11,6 +11,7 @@
 #include "changelog_keys.h"
 #include "check.h"
 #include "common/model/fsm_kinds.h"
+#include "common/model/status_types.h"
 #include "coordinate.h"
 #include "entries.h"
 #include "federation.h"
@@ -372,6 +373,18 @@ apply_withdrawal(struct apply *a, const void *request)
 	return (withdrawal_apply(a->state, request));
 }
 
+static enum err
+apply_backup(struct apply *a, const void *request)
+{
+	const struct backup_done *r = request;
+
+	reply_set(a, &empty_type, &(struct empty){});
+	index_load(a->state, INDEX_BACKUP_TIME, r->time);
+	if (r->has_overdue)
+		index_load(a->state, INDEX_BACKUP_OVERDUE, r->overdue);
+	return (ERR_OK);
+}
+
 /* --- All types. --- */
 
 /* Those of access control are in acl_fsm.c. */
@@ -392,6 +405,7 @@ static apply_fn *const appliers[] = {
 	[FSM_EVENT] = apply_event,
 	[FSM_FORGET] = apply_forget,
 	[FSM_WITHDRAWAL] = apply_withdrawal,
+	[FSM_BACKUP] = apply_backup,
 };
 
 void

@@ -22,12 +22,16 @@
 #define INDEX_FEDERATION  SLICE("federation-states")
 /* The index at which any service last lost its final instance. */
 #define INDEX_EXTINCTION SLICE("service_last_extinction")
+/* Our own, in seconds (struct status_backup). They lie in this table because
+ * Consul and all our releases load and save its rows whatever their names. */
+#define INDEX_BACKUP_TIME    SLICE("proconsul-backup-time")
+#define INDEX_BACKUP_OVERDUE SLICE("proconsul-backup-overdue")
 
 /* Set an index to that of the entry being applied. */
 void index_raise(struct state *, struct slice name);
 void index_raise_service(struct state *, struct slice name, struct slice kind);
 void index_drop_service(struct state *, struct slice name);
-/* Set an index to its value in a snapshot. */
+/* Set an index to any value, such as that in a snapshot. */
 void index_load(struct state *, struct slice name, uint64_t value);
 
 /* Returns 0 if the index was never set. */

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "backup.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/forward/peer.h"
 #include "common/base/xmalloc.h"
@@ -28,6 +29,8 @@ struct round {
 	size_t count;
 	struct asked *self; /* NULL on a client */
 	size_t left;	    /* answers that are missing */
+	bool has_sought_backup;
+	struct status_backup *backup; /* in the arena; NULL: not known */
 };
 
 /* --- Who is asked. --- */
@@ -209,6 +212,7 @@ cluster_of(struct round *r)
 	    arena_array(&r->arena, r->count + 1, sizeof(*rows));
 	struct status_cluster all = {
 		.servers = rows,
+		.backup = r->backup,
 		.expected = expected_of(r),
 		.trailing_max =
 		    autopilot_config_now(r->owner).max_trailing_logs,
@@ -322,6 +326,44 @@ laggards_ask(struct round *r, const struct status_cluster *all)
 }
 
 static void
+backup_keep(struct round *r, struct status_backup backup)
+{
+	r->backup = arena_alloc(&r->arena, sizeof(*r->backup));
+	*r->backup = backup;
+}
+
+static void
+on_backup(void *arg, const struct answer *answer)
+{
+	struct round *r = arg;
+	struct status_backup backup;
+
+	if (answer->err == ERR_OK &&
+	    type_decode_all(&status_backup_type, answer->body, &r->arena,
+		&backup) == ERR_OK)
+		backup_keep(r, backup);
+	r->left--;
+	go_on(r);
+}
+
+/* A server knows the last backup. A client asks the leader, unless that runs
+ * Consul, which would log an error. */
+static void
+backup_seek(struct round *r)
+{
+	const struct asked *leader = leader_of(r);
+
+	r->has_sought_backup = true;
+	if (r->self != NULL) {
+		backup_keep(r, backup_last(r->owner->state));
+	} else if (leader != NULL && leader->report.self != NULL) {
+		r->left++;
+		peer_ask(r->owner, leader->row.address, METHOD_Status_Backup,
+		    &(struct empty){}, ASK_DEADLINE, on_backup, r);
+	}
+}
+
+static void
 go_on(struct round *r)
 {
 	struct status_cluster all;
@@ -331,6 +373,8 @@ go_on(struct round *r)
 			ask(r, one);
 	if (r->left > 0)
 		return;
+	if (!r->has_sought_backup)
+		backup_seek(r);
 	all = cluster_of(r);
 	laggards_ask(r, &all);
 	if (r->left > 0)

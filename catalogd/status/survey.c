@@ -143,6 +143,7 @@ status_of(struct catalogd *c, const struct call *call,
 	} else if (may_read(call, RESOURCE_OPERATOR, SLICE(""))) {
 		status_judge_leader(&s, arena, all);
 		status_judge_servers(&s, arena, all);
+		status_judge_backup(&s, arena, all);
 	} else {
 		hidden = names_hide(all, call, arena);
 		status_judge_leader(&s, arena, &hidden);

@@ -11,6 +11,7 @@
 #include "common/codec/msgpack_end.h"
 
 #define RECORD_BYTES_MAX (256 * 1024 * 1024)
+#define RECORD_KEY	 2 /* the type of a key with its value */
 
 /* The slices are lent until the next piece is put. */
 struct record {

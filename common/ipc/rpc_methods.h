@@ -94,6 +94,7 @@
 	X(Status,  Leader,           catalogd, dc_specific_request,      text,                        READ,   ANYONE,        ASK | PEER) \
 	X(Status,  Peers,            catalogd, dc_specific_request,      texts,                       READ,   ANYONE,        FROM(httpd) | PEER) \
 	X(Status,  Ping,             catalogd, empty,                    empty,                       READ,   ANYONE,        PEER) \
+	X(Status,  Backup,           catalogd, empty,                    status_backup,               LOCAL,  ANYONE,        PEER) \
 	X(Status,  RaftStats,        raftd,    empty,                    raft_report,                 LOCAL,  ANYONE,        PEER)   \
 	X(Internal, NodeInfo,        catalogd, node_specific_request,    indexed_node_dump,           READ,   FILTERED,      FROM(httpd) | PEER) \
 	X(Internal, NodeDump,        catalogd, dc_specific_request,      indexed_node_dump,           READ,   FILTERED,      FROM(httpd) | PEER) \
@@ -107,6 +108,7 @@
 	X(Operator, RaftTransferLeader, catalogd, raft_remove_peer_request,  empty,                       WRITE,  OPERATOR_WRITE, FROM(httpd) | PEER) \
 	X(Operator, AutopilotGetConfiguration, catalogd, dc_specific_request,        autopilot_config,            READ,   OPERATOR_READ, FROM(httpd) | PEER) \
 	X(Operator, AutopilotSetConfiguration, catalogd, autopilot_set_config_request, boolean,                     WRITE,  OPERATOR_WRITE, FROM(httpd) | PEER) \
+	X(Operator, BackupDone,     catalogd, backup_done,                empty,                       WRITE,  ACL_WRITE,     FROM(httpd) | PEER) \
 	X(Operator, ServerHealth,   catalogd, dc_specific_request,        leader_report,               READ,   OPERATOR_READ, FROM(httpd) | PEER) \
 	X(Operator, Usage,          catalogd, dc_specific_request,        indexed_usage,               READ,   OPERATOR_READ, FROM(httpd) | PEER) \
 	X(Internal, KeyringOperation, catalogd, keyring_request,            keyring_responses,           LOCAL,  KEYRING,       FROM(httpd) | PEER) \

@@ -77,6 +77,8 @@ enum metric_kind {
 	    "Instances of services in this server's catalog.") \
 	X(state_keys,         LEVEL,   "state.kv_entries", "datacenter", \
 	    "Keys in this server's store.") \
+	X(backup_time,        LEVEL,   "proconsul.backup.last_success_seconds", "", \
+	    "Time of the last good backup, in seconds since 1970; on servers, once there is one.") \
 	X(peer_errors,        COUNTER, "proconsul.raft.peer_errors", "peer", \
 	    "Failed requests of Raft to another server, by its address.") \
 	/* this agent's services and checks, on their way to the catalog */    \

@@ -5,12 +5,14 @@
 #include "entry_types.h"
 #include "history_types.h"
 #include "local_types.h"
+#include "status_types.h"
 #include "withdrawal_types.h"
 
 #define MAY_BE_IGNORED 0x80 /* a bit in the type of an entry */
 #define USER_EVENT     (MAY_BE_IGNORED | 100) /* ours, far above Consul's */
 #define FORGETTING     (MAY_BE_IGNORED | 101)
 #define WITHDRAWING    102 /* as an entry, with MAY_BE_IGNORED */
+#define BACKUP	       (MAY_BE_IGNORED | 103)
 
 /* clang-format off */
 static const struct fsm_kind kinds[] = {
@@ -69,6 +71,9 @@ fsm_kind_of(uint8_t first)
 		kind = (struct fsm_kind){ .name = "withdrawal",
 			.record = &withdrawal_type,
 			.is_record_taken = true };
+	else if (first == BACKUP)
+		kind = (struct fsm_kind){ .name = "note of a backup",
+			.entry = &backup_done_type };
 	kind.is_entry_taken = kind.entry != NULL;
 	if ((first & MAY_BE_IGNORED) != 0) {
 		kind.is_entry_taken = true;

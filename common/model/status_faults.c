@@ -295,3 +295,18 @@ status_judge_servers(struct agent_status *s, struct arena *arena,
 		    SLICE("Restart no server until another is mended or "
 			  "added."));
 }
+
+/* --- The backup. --- */
+
+void
+status_judge_backup(struct agent_status *s, struct arena *arena,
+    const struct status_cluster *all)
+{
+	const struct status_backup *b = all->backup;
+
+	s->backup = all->backup;
+	if (b != NULL && b->overdue > 0 && b->age > b->overdue)
+		status_add_fault(s, arena, FAULT_BACKUP, SLICE(""), SLICE(""),
+		    SLICE("Read the log of proconsul snapshot backup. With "
+			  "systemd: journalctl -u proconsul-backup"));
+}

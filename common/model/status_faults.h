@@ -23,6 +23,7 @@
 	X(TOLERANCE,   "no-tolerance",       "No further server may fail")     \
 	X(ELSEWHERE,   "node-lacks-daemon",  " lacks a daemon")                \
 	X(TOO_NEW,     "node-too-new",       " runs a later Consul")           \
+	X(BACKUP,      "backup-overdue",     "The backup is overdue")          \
 	X(REFUSED,     "reload-refused",     "The last reload was refused")    \
 	X(RELEASES,    "releases-differ",    "The daemons are of different releases")
 /* clang-format on */
@@ -40,6 +41,7 @@ struct status_cluster {
 	const struct status_server *leader; /* as this agent knows; or NULL */
 	uint64_t expected;		    /* bootstrap_expect */
 	uint64_t trailing_max;		    /* entries */
+	struct status_backup *backup;	    /* lent; NULL: not known */
 };
 
 /* Insert a fault after those that are as grave. */
@@ -55,6 +57,9 @@ void status_judge_leader(
 /* Set status->servers and add their faults. Without a leader they have none of
  * their own, since they are part of its cause. */
 void status_judge_servers(
+    struct agent_status *, struct arena *, const struct status_cluster *);
+/* Set status->backup, and add the fault if it is overdue. */
+void status_judge_backup(
     struct agent_status *, struct arena *, const struct status_cluster *);
 bool status_server_lags(
     const struct status_cluster *, const struct status_server *);

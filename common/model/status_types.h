@@ -48,6 +48,21 @@
 	F(STR, _, text, "Text", 0, 0) \
 	F(STR, _, advice, "Advice", 0, 0)
 
+/* The last good backup, as a server has it. Time is 0 if there was none, and
+ * counts from 1970. Overdue is the age from which that is a fault; 0: never. */
+#define STATUS_BACKUP(F) \
+	F(U64, _, time, "TimeSeconds", 0, 0) \
+	F(U64, _, age, "AgeSeconds", 0, 0) \
+	F(U64, _, overdue, "OverdueSeconds", 0, 0)
+
+/* Operator.BackupDone, and its entry in the log. The leader sets Time. */
+#define BACKUP_DONE(F) \
+	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
+	F(U64, _, time, "Time", 0, 0) \
+	F(BOOL, _, has_overdue, "HasOverdue", 0, 0) \
+	F(U64, _, overdue, "Overdue", 0, 0) \
+	F(INC, write_request, write, "", 0, 0)
+
 /* Unknown says what could not be found out, and why. */
 #define AGENT_STATUS(F) \
 	F(STR, _, node, "Node", 0, 0) \
@@ -56,6 +71,7 @@
 	F(STR, _, leader, "Leader", 0, 0) \
 	F(LIST, status_daemon, daemons, "Daemons", 0, JSON_EMPTY_LIST) \
 	F(LIST, status_server, servers, "Servers", 0, JSON_EMPTY_LIST) \
+	F(PTR, status_backup, backup, "Backup", 0, JSON_OMITEMPTY) \
 	F(LIST, status_fault, faults, "Faults", 0, JSON_EMPTY_LIST) \
 	F(STRS, _, unknown, "Unknown", 0, JSON_EMPTY_LIST)
 
@@ -64,6 +80,8 @@
 	X(status_server, STATUS_SERVER, "StatusServer") \
 	X(raft_report, RAFT_REPORT, "ServerStats") \
 	X(status_fault, STATUS_FAULT, "StatusFault") \
+	X(status_backup, STATUS_BACKUP, "StatusBackup") \
+	X(backup_done, BACKUP_DONE, "BackupDone") \
 	X(agent_status, AGENT_STATUS, "AgentStatus")
 
 /* clang-format on */

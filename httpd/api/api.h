@@ -139,6 +139,7 @@ route_fn api_status_peers;
 route_fn api_operator_raft_configuration;
 route_fn api_operator_raft_peer;
 route_fn api_operator_raft_transfer;
+route_fn api_operator_backup;
 route_fn api_operator_autopilot_configuration;
 route_fn api_operator_autopilot_health;
 route_fn api_operator_autopilot_state;

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "api.h"
+#include "common/model/status_types.h"
 #include "httpd/ask/ask_read.h"
 #include "httpd/httpd.h"
 #include "render.h"
@@ -91,6 +92,30 @@ api_operator_raft_transfer(struct request *r)
 	struct view view = { .render = render_transfer };
 
 	ask(r, METHOD_Operator_RaftTransferLeader, &q, &view);
+}
+
+/* --- The note of a good backup. --- */
+
+void
+api_operator_backup(struct request *r)
+{
+	struct backup_done q = {
+		.datacenter = request_datacenter(r),
+		.write.token = r->token,
+		.has_overdue = query_has(&r->query, "overdue"),
+	};
+	struct view view = { .render = render_empty };
+	struct duration overdue = { 0 };
+	char why[128] = "it is negative";
+
+	if (q.has_overdue && (duration_parse(query_get(&r->query, "overdue"),
+				  &overdue, why, sizeof(why)) != ERR_OK ||
+				 overdue.ns < 0)) {
+		request_text(r, 400, "Invalid overdue: %s", why);
+		return;
+	}
+	q.overdue = ((uint64_t)overdue.ns + SECONDS(1).ns - 1) / SECONDS(1).ns;
+	ask(r, METHOD_Operator_BackupDone, &q, &view);
 }
 
 /* --- Autopilot's configuration. --- */

@@ -15,6 +15,7 @@ const AGENT_FAULTS = {
 	"daemon-hangs": ["critical", t("hangs", "无响应")],
 	"daemon-starts": ["warning", t("is still starting", "仍在启动")],
 	"no-leader": ["critical", t("No leader", "没有领导者")],
+	"backup-overdue": ["warning", t("The backup is overdue", "备份已逾期")],
 	"reload-refused": ["warning", t("The last reload was refused", "上次重新加载被拒绝")],
 	"releases-differ": ["warning", t("The daemons are of different releases", "守护进程的版本不一致")],
 };

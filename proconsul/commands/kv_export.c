@@ -1,13 +1,16 @@
 /* `kv export`: keys and values below a prefix, as JSON for `kv import`. */
+#include "common/archive/records.h"
 #include "common/base/base64.h"
 #include "common/model/api_types.h"
 #include "kv.h"
 #include "kv_past.h"
 #include "proconsul/lib/command.h"
+#include "snapshot_file.h"
 
 struct kv_export_options {
 	struct client_options client;
 	const char *index;
+	const char *snapshot;
 };
 
 /* clang-format off */
@@ -17,32 +20,135 @@ static const struct flag flags[] = {
 	NAMESPACE_FLAG(kv_export_options),
 	{ "index", FLAG_TEXT, offsetof(struct kv_export_options, index), "uint",
 	    "Print the keys as they were at this index.", NULL, false },
+	{ "snapshot", FLAG_TEXT, offsetof(struct kv_export_options, snapshot),
+	    "file", "Print the keys of this snapshot. Needs no agent.", NULL,
+	    false },
 	FLAGS_END,
 };
 /* clang-format on */
 
+/* `count`: how many pairs were printed before. */
+static void
+print_pair(const struct api_kv_pair *pair, size_t count)
+{
+	struct buf text = { 0 };
+
+	buf_put_text(&text, count > 0 ? ",\n\t{\n" : "[\n\t{\n");
+	buf_put_text(&text, "\t\t\"key\": ");
+	json_put_text(&text, pair->key);
+	buf_printf(&text, ",\n\t\t\"flags\": %" PRIu64, pair->flags);
+	buf_put_text(&text, ",\n\t\t\"value\": \"");
+	base64_encode(pair->value, &text);
+	buf_put_text(&text, "\"\n\t}");
+	fputs(buf_text(&text), stdout);
+	buf_deinit(&text);
+}
+
+static void
+print_end(size_t count)
+{
+	puts(count > 0 ? "\n]" : "[]");
+}
+
 static void
 print_pairs(const struct api_kv_pairs *pairs)
 {
-	const struct api_kv_pair *pair;
-	struct buf text = { 0 };
-	size_t i;
-
-	buf_put_text(&text, "[");
-	for (i = 0; i < pairs->list.count; i++) {
-		pair = &pairs->list.items[i];
-		buf_put_text(&text, i > 0 ? ",\n\t{\n" : "\n\t{\n");
-		buf_put_text(&text, "\t\t\"key\": ");
-		json_put_text(&text, pair->key);
-		buf_printf(&text, ",\n\t\t\"flags\": %" PRIu64, pair->flags);
-		buf_put_text(&text, ",\n\t\t\"value\": \"");
-		base64_encode(pair->value, &text);
-		buf_put_text(&text, "\"\n\t}");
-	}
-	buf_put_text(&text, pairs->list.count > 0 ? "\n]" : "]");
-	puts(buf_text(&text));
-	buf_deinit(&text);
+	for (size_t i = 0; i < pairs->list.count; i++)
+		print_pair(&pairs->list.items[i], i);
+	print_end(pairs->list.count);
 }
+
+/* --- From a snapshot, one record at a time. --- */
+
+struct pass {
+	struct slice prefix;
+	bool prints;
+	size_t count; /* of printed pairs */
+	struct records records;
+	struct arena arena; /* of one record */
+};
+
+static bool
+record_take(struct pass *p, struct slice body, struct buf *why)
+{
+	struct slice space = record_text(body, "Namespace");
+	struct dir_entry entry;
+
+	arena_reset(&p->arena);
+	if (type_decode_all(&dir_entry_type, body, &p->arena, &entry) !=
+	    ERR_OK) {
+		buf_put_text(why, "the record of a key is damaged");
+		return (false);
+	}
+	if (!slice_starts_with(entry.key, p->prefix))
+		return (true);
+	if (space.size > 0 && !slice_is(space, "default")) {
+		buf_put_text(why, "a key is in a namespace");
+		return (false);
+	}
+	if (p->prints)
+		print_pair(&(struct api_kv_pair){ .key = entry.key,
+			       .flags = entry.flags,
+			       .value = entry.value },
+		    p->count++);
+	return (true);
+}
+
+static bool
+on_state(void *arg, struct slice bytes, struct buf *why)
+{
+	struct pass *p = arg;
+	struct record record;
+
+	records_put(&p->records, bytes);
+	while (records_next(&p->records, &record))
+		if (!record.is_header && record.type == RECORD_KEY &&
+		    !record_take(p, record.body, why))
+			return (false);
+	return (true);
+}
+
+/* Read the whole file. On failure run->why is set. */
+static bool
+pass_run(struct run *run, FILE *file, const char *path, struct pass p)
+{
+	struct archive_reader *reader;
+	struct archive_meta meta;
+	bool is_good;
+
+	if (fseek(file, 0, SEEK_SET) != 0)
+		return (run_explain(
+		    run, "%s is read twice, so it must be a file", path));
+	is_good = snapshot_verify(file, path, on_state, &p, &reader, &meta,
+		      &run->why) == ERR_OK;
+	if (is_good && !records_are_whole(&p.records))
+		is_good = run_explain(run, "a record is damaged or cut");
+	if (is_good && p.prints)
+		print_end(p.count);
+	archive_reader_free(reader);
+	records_deinit(&p.records);
+	arena_deinit(&p.arena);
+	return (is_good);
+}
+
+/* The sums come last in an archive, so a first pass only verifies. */
+static int
+snapshot_export(struct run *run, const char *path, const char *prefix)
+{
+	struct pass p = { .prefix = slice_of_text(prefix) };
+	FILE *file = snapshot_open(run, path);
+	bool is_good;
+
+	if (file == NULL)
+		return (1);
+	is_good = pass_run(run, file, path, p);
+	p.prints = true;
+	is_good = is_good && pass_run(run, file, path, p);
+	fclose(file);
+	return (is_good ? 0 : run_fail(run, "Error verifying snapshot"));
+}
+
+/* --- The command. --- */
 
 static int
 kv_export_work(struct run *run, const void *options)
@@ -54,9 +160,15 @@ kv_export_work(struct run *run, const void *options)
 	const char *prefix;
 	enum err err;
 
-	if (run_check_count(run, 1) != 0 || !run_connect(run, &o->client))
+	if (run_check_count(run, 1) != 0)
 		return (1);
 	prefix = run->argc == 1 ? kv_key_strip(run->argv[0]) : "";
+	if (o->snapshot != NULL && o->index != NULL)
+		return (say_error("Give either -index or -snapshot"));
+	if (o->snapshot != NULL)
+		return (snapshot_export(run, o->snapshot, prefix));
+	if (!run_connect(run, &o->client))
+		return (1);
 	if (o->index != NULL) {
 		if (!past_tree(run, &o->client, prefix, o->index, &pairs))
 			return (1);

@@ -1,12 +1,36 @@
-/* Verifies snapshot archives; see snapshot_file.h. */
+/*
+ * Saves and verifies snapshot archives; see snapshot_file.h.
+ *
+ * A snapshot is written under another name, synced, read again and verified,
+ * and only then renamed: an older snapshot is never replaced by an incomplete
+ * one. It holds tokens, so only its owner may read it. (Consul leaves that to
+ * the umask.)
+ */
 #include "snapshot_file.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <unistd.h>
 
+#include "common/base/folder.h"
 #include "common/hash/digest.h"
+#include "proconsul/lib/command.h"
 #include "proconsul/lib/files.h"
 
 #define READ_BYTES (64 * 1024)
+
+FILE *
+snapshot_open(struct run *run, const char *path)
+{
+	FILE *file = fopen(path, "re");
+
+	if (file == NULL) {
+		buf_printf(&run->why, "open %s: ", path);
+		errno_put(&run->why, errno);
+		run_fail(run, "Error opening snapshot file");
+	}
+	return (file);
+}
 
 enum err
 snapshot_verify(FILE *file, const char *name, archive_state_fn *on_state,
@@ -33,4 +57,132 @@ snapshot_verify(FILE *file, const char *name, archive_state_fn *on_state,
 	if (err == ERR_OK)
 		err = archive_reader_end(*reader, meta, why);
 	return (err);
+}
+
+/* --- Saving. --- */
+
+/* The temporary file, which is not verified yet. */
+struct saving {
+	struct buf name;
+	FILE *file; /* NULL: not begun, or failed */
+	struct buf why;
+};
+
+static void
+save_fail(struct saving *saving, const char *what)
+{
+	buf_printf(&saving->why, "%s %s: ", what, buf_text(&saving->name));
+	errno_put(&saving->why, errno);
+}
+
+static void
+save_begin(struct saving *saving, const char *path)
+{
+	char name[4096];
+	int fd;
+
+	if (snprintf(name, sizeof(name), "%s.unverified.tmpXXXXXX", path) >=
+	    (int)sizeof(name)) {
+		errno = ENAMETOOLONG;
+		fd = -1;
+	} else
+		fd = mkostemp(name, O_CLOEXEC); /* 0600 */
+	buf_put_text(&saving->name, name);
+	if (fd < 0)
+		save_fail(saving, "open");
+	else
+		saving->file = fdopen(fd, "w+");
+}
+
+static void
+on_data(void *arg, struct slice bytes)
+{
+	struct saving *saving = arg;
+
+	if (saving->why.size == 0 &&
+	    fwrite(bytes.data, 1, bytes.size, saving->file) != bytes.size)
+		save_fail(saving, "write");
+}
+
+/* Write the answer into the file. Prints an error and returns 1 if that
+ * fails. */
+static int
+download(struct run *run, bool is_stale, struct saving *saving,
+    struct response *response)
+{
+	struct request request;
+	struct call *call;
+
+	request_init(&request, &run->arena, "GET", "/v1/snapshot");
+	if (is_stale)
+		request_param(&request, "stale", "");
+	call = client_start(run->client, &request, on_data, saving);
+	while (!call_is_done(call))
+		client_wait(run->client, -1, 1000);
+	if (call_finish(call, &run->arena, response, &run->why) != ERR_OK)
+		return (run_fail(run, "Error saving snapshot"));
+	if (response->status != 200) {
+		response_why(response, &run->why);
+		return (run_fail(run, "Error saving snapshot"));
+	}
+	if (saving->why.size == 0 &&
+	    (fflush(saving->file) != 0 || fsync(fileno(saving->file)) != 0))
+		save_fail(saving, "write");
+	if (saving->why.size == 0)
+		return (0);
+	buf_put_slice(&run->why, buf_slice(&saving->why));
+	return (run_fail(run, "Error writing unverified snapshot file"));
+}
+
+static int
+verify(struct run *run, struct saving *saving)
+{
+	struct archive_reader *reader;
+	struct archive_meta meta;
+	enum err err;
+
+	/* Read what the disk has, not what the kernel has cached. */
+	(void)posix_fadvise(fileno(saving->file), 0, 0, POSIX_FADV_DONTNEED);
+	rewind(saving->file);
+	err = snapshot_verify(saving->file, buf_text(&saving->name), NULL, NULL,
+	    &reader, &meta, &run->why);
+	archive_reader_free(reader);
+	return (
+	    err == ERR_OK ? 0 : run_fail(run, "Error verifying snapshot file"));
+}
+
+static int
+put_in_place(struct run *run, struct saving *saving, const char *path)
+{
+	const char *from = buf_text(&saving->name);
+
+	if (rename(from, path) == 0 && folder_sync_above(path))
+		return (0);
+	buf_printf(&run->why, "rename %s %s: ", from, path);
+	errno_put(&run->why, errno);
+	return (run_fail(run, "Error renaming \"%s\" to \"%s\"", from, path));
+}
+
+int
+snapshot_save(struct run *run, bool is_stale, const char *path, uint64_t *index)
+{
+	struct saving saving = { 0 };
+	struct response response;
+	int status;
+
+	save_begin(&saving, path);
+	status = download(run, is_stale, &saving, &response);
+	if (status == 0)
+		status = verify(run, &saving);
+	if (status == 0)
+		status = put_in_place(run, &saving, path);
+	if (status == 0)
+		*index = response.index;
+	else if (saving.file != NULL)
+		(void)unlink(buf_text(&saving.name));
+	if (saving.file != NULL)
+		fclose(saving.file);
+	buf_deinit(&saving.name);
+	buf_deinit(&saving.why);
+	return (status);
 }

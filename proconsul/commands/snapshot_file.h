@@ -6,11 +6,21 @@
 
 #include "common/archive/archive.h"
 
+struct run;
+
 /* Read a whole archive and check its sums. The reader lends the texts of *meta;
  * the caller frees it, after an error too. *why has Consul's words and the
  * file's `name`. The function, which may be NULL, gets the state. */
 MUST_CHECK enum err snapshot_verify(FILE *file, const char *name,
     archive_state_fn *on_state, void *arg, struct archive_reader **reader,
     struct archive_meta *meta, struct buf *why);
+
+/* Returns NULL after printing why the file cannot be read. */
+FILE *snapshot_open(struct run *, const char *path);
+/* Fetch a snapshot through run->client, sync it, verify it, and then give it
+ * the name `path`. Until then its name is `path` and a suffix. Returns 0, or 1
+ * after printing why. */
+int snapshot_save(
+    struct run *, bool is_stale, const char *path, uint64_t *index);
 
 #endif

@@ -17,7 +17,6 @@
 
 #define BARE_NAME  "state.bin"
 #define READ_BYTES (64 * 1024)
-#define TYPE_KVS   2
 
 struct snapshot_inspect_options {
 	bool wants_keys;
@@ -153,7 +152,7 @@ record_count(struct inspection *in, const struct record *r)
 		name = unknown;
 	}
 	shares_add(&in->types, arena, slice_of_text(name), r->bytes.size);
-	if (r->type != TYPE_KVS || !in->o->wants_keys)
+	if (r->type != RECORD_KEY || !in->o->wants_keys)
 		return;
 	key = record_text(r->body, "Key");
 	if (slice_starts_with(key, slice_of_text(in->o->prefix)))
@@ -382,11 +381,8 @@ snapshot_inspect_work(struct run *run, const void *options)
 		return (say_error("-kvdepth must be at least 1"));
 	if (!o->wants_keys && (o->depth != 2 || o->prefix[0] != '\0'))
 		return (say_error("-kvdepth and -kvfilter need -kvdetails"));
-	if ((file = fopen(run->argv[0], "re")) == NULL) {
-		buf_printf(&run->why, "open %s: ", run->argv[0]);
-		errno_put(&run->why, errno);
-		return (run_fail(run, "Error opening snapshot file"));
-	}
+	if ((file = snapshot_open(run, run->argv[0])) == NULL)
+		return (1);
 	status = inspect(run, o, file);
 	fclose(file);
 	return (status);

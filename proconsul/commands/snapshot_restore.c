@@ -1,8 +1,7 @@
 /* `snapshot restore`: replaces the servers' state by that of a file. */
-#include <errno.h>
-
+#include "common/model/acl_types.h"
 #include "proconsul/lib/command.h"
-#include "proconsul/lib/files.h"
+#include "snapshot_file.h"
 
 struct snapshot_restore_options {
 	struct client_options client;
@@ -15,6 +14,18 @@ static const struct flag flags[] = {
 	FLAGS_END,
 };
 /* clang-format on */
+
+static int
+restore_fail(struct run *run)
+{
+	if (strstr(buf_text(&run->why), ACL_NOT_FOUND) != NULL)
+		buf_put_text(&run->why,
+		    "\nThe servers do not know this token: those in a snapshot "
+		    "count only after its restore.\nOn new servers, first make "
+		    "it their management token: proconsul acl bootstrap "
+		    "TOKEN_FILE");
+	return (run_fail(run, "Error restoring snapshot"));
+}
 
 static int
 restore(struct run *run, const struct client_options *o, FILE *file,
@@ -32,7 +43,7 @@ restore(struct run *run, const struct client_options *o, FILE *file,
 	request.body_name = name;
 	if (client_ask_ok(run->client, &request, &response, &run->why) !=
 	    ERR_OK)
-		return (run_fail(run, "Error restoring snapshot"));
+		return (restore_fail(run));
 	puts("Restored snapshot");
 	if (response.body.size > 0) /* what was left out */
 		printf("%.*s", SLICE_ARGS(response.body));
@@ -50,11 +61,8 @@ snapshot_restore_work(struct run *run, const void *options)
 		return (say_error("Missing FILE argument"));
 	if ((status = run_check_count(run, 1)) != 0)
 		return (status);
-	if ((file = fopen(run->argv[0], "re")) == NULL) {
-		buf_printf(&run->why, "open %s: ", run->argv[0]);
-		errno_put(&run->why, errno);
-		return (run_fail(run, "Error opening snapshot file"));
-	}
+	if ((file = snapshot_open(run, run->argv[0])) == NULL)
+		return (1);
 	status = restore(run, &o->client, file, run->argv[0]);
 	fclose(file);
 	return (status);

@@ -112,6 +112,11 @@ status_print(struct arena *arena, const struct agent_status *s)
 	if (s->leader.size > 0)
 		printf("The leader is %.*s\n",
 		    SLICE_ARGS(status_safe(arena, s->leader)));
+	if (s->backup != NULL && s->backup->time > 0)
+		printf("The last good backup is %.*s old\n",
+		    SLICE_ARGS(age_text(arena, s->backup->age)));
+	else if (s->backup != NULL)
+		puts("No backup is recorded");
 	if (s->daemons.count > 0)
 		daemons_print(arena, s);
 	if (s->servers.count > 0)

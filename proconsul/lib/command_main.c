@@ -28,7 +28,7 @@ command_main(
 		status = spec->work(&run, options);
 	}
 	run_deinit(&run);
-	if (fflush(stdout) != 0 && status == 0)
+	if ((fflush(stdout) != 0 || ferror(stdout)) && status == 0)
 		status = say_error("write error on standard output");
 	return (status);
 }

@@ -213,6 +213,8 @@
 	    "Registers services with the agent")                               \
 	X("setup",                     setup_run,                              \
 	    "Makes the directories for daemons that start as units")           \
+	X("snapshot backup",           snapshot_backup_run,                    \
+	    "Saves a snapshot into a folder, and prunes old ones")             \
 	X("snapshot inspect",          snapshot_inspect_run,                   \
 	    "Checks and describes a snapshot file")                            \
 	X("snapshot restore",          snapshot_restore_run,                   \

@@ -65,7 +65,7 @@ guides_check() {
 	for page in "$TREE"/man/*.[0-9]; do
 		[ -f "$root/usr/share/man/man${page##*.}/${page##*/}" ]
 	done
-	for unit in "$TREE"/systemd/*.{service,socket,target}; do
+	for unit in "$TREE"/systemd/*.{service,socket,target,timer}; do
 		cmp "$unit" "$root/usr/lib/systemd/system/${unit##*/}"
 	done
 	while read -r page; do

@@ -326,6 +326,31 @@ mesh_answers() {
 	wait_until 30 answers
 }
 
+@test "the timer backs up where the token's file is, which only root may read" {
+	local folder=/var/lib/proconsul-backup/ secret=6261636b-7570-4000-8000-000000000000
+	not ctl is-active proconsul-backup.timer
+	configure acl <<<"acl { enabled = true, tokens { master = \"$secret\" } }"
+	in_machine sh -c 'umask 077 && cat >/etc/proconsul.d/backup.token' <<<"$secret"
+	ctl restart proconsul.target
+	ctl is-active proconsul-backup.timer
+	wait_until 30 api GET "/v1/acl/tokens?token=$secret"
+	drop_in proconsul-backup.timer soon <<<$'[Timer]\nOnActiveSec=0\nRandomizedDelaySec=0\nAccuracySec=1ms'
+	ctl restart proconsul-backup.timer
+	wait_until 30 says proconsul-backup "Saved and verified"
+	wait_until 30 has_no_jobs
+	in_machine sh -c 'echo PROCONSUL_BACKUP_FLAGS=-retain=1 >>/etc/default/proconsul'
+	ctl start proconsul-backup
+	[ "$(in_machine find "$folder" \( -type d -o -name '*.snap' \) -printf '%m ')" = "700 600 " ]
+	[ "$(in_machine find "$folder" -user root)" = "" ]
+	api GET /v1/agent/status | grep -q '"OverdueSeconds":10800'
+	in_machine proconsul audit -quiet
+	in_machine rm /etc/proconsul.d/{acl.hcl,backup.token}
+	in_machine sed -i /^PROCONSUL_BACKUP_FLAGS/d /etc/default/proconsul
+	ctl restart proconsul.target
+	not ctl is-active proconsul-backup.timer
+	wait_until 30 answers
+}
+
 @test "daemons that are killed or hang are restarted" {
 	local daemon begun
 	declare -A pids

@@ -92,10 +92,11 @@ test_rows(void)
 	 * /v1/agent/status, transfer-leader and four below /v1/internal are our
 	 * own; two of them have two methods. /debug/pprof/ is one more.
 	 * /v1/catalog/maintenance is ours too, with and without a slash.
+	 * So is /v1/operator/backup.
 	 * Later versions of Consul have added ten, with twelve methods.
 	 */
-	CHECK_EQ(i, 115 + 9 + 1 + 2 + 10);
-	CHECK_EQ(pairs, 143 - 2 + 11 + 1 + 2 + 12);
+	CHECK_EQ(i, 115 + 9 + 1 + 2 + 1 + 10);
+	CHECK_EQ(pairs, 143 - 2 + 11 + 1 + 2 + 1 + 12);
 }
 
 int

@@ -1,0 +1,19 @@
+/*
+ * The last good backup. `snapshot backup` tells the leader, which writes a log
+ * entry that Consul and earlier releases skip.
+ *
+ * Time   only the clocks of servers count
+ * Tests  tests/cluster/backup_test.py
+ */
+#ifndef CATALOGD_STATUS_BACKUP_H
+#define CATALOGD_STATUS_BACKUP_H
+
+#include "common/model/status_types.h"
+
+struct state;
+
+struct status_backup backup_last(const struct state *);
+/* Update the metric, which is absent until there is a backup. */
+void backup_measure(const struct state *);
+
+#endif

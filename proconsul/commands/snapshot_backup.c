@@ -1,0 +1,318 @@
+/*
+ * `snapshot backup`: saves a snapshot into a folder, prunes older ones, and
+ * tells the servers.
+ *
+ * A backup gets its name only when it is verified, and nothing is pruned
+ * before. Backups are ordered by their Raft index, since a clock may jump.
+ *
+ * Tests  tests/cluster/backup_test.py
+ */
+#include <dirent.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <time.h>
+#include <unistd.h>
+
+#include "common/base/folder.h"
+#include "proconsul/lib/command.h"
+#include "proconsul/lib/files.h"
+#include "snapshot_file.h"
+
+#define NAME_FORMAT    "proconsul-%s-%" PRIu64 ".snap"
+#define TIME_EXAMPLE   "20060102T150405Z"
+#define LOCK_NAME      ".proconsul-lock"
+#define NEW_NAME       ".proconsul-new" /* and its temporary files */
+#define SAVE_TIMEOUT   SECONDS(3600)
+#define RECORD_TIMEOUT SECONDS(60)
+#define RETRY_PAUSE    SECONDS(60)
+
+struct snapshot_backup_options {
+	struct client_options client;
+	int64_t retain;
+	struct duration interval;
+	struct duration overdue;
+	bool has_overdue;
+};
+
+/* clang-format off */
+static const struct flag flags[] = {
+	CLIENT_FLAGS(snapshot_backup_options),
+	{ "interval", FLAG_DURATION,
+	    offsetof(struct snapshot_backup_options, interval), "duration",
+	    "Keep running, and pause this long after each backup; after a "
+	    "failure for a minute at most.", NULL, false },
+	{ "overdue", FLAG_DURATION,
+	    offsetof(struct snapshot_backup_options, overdue), "duration",
+	    "Let `status` report a fault if no backup follows within this "
+	    "time; with 0, never. The servers keep the last value given.",
+	    NULL, false, offsetof(struct snapshot_backup_options, has_overdue) },
+	{ "retain", FLAG_INT, offsetof(struct snapshot_backup_options, retain),
+	    "int", "How many backups to keep; 0 keeps all.", "30", false },
+	FLAGS_END,
+};
+/* clang-format on */
+
+struct backup {
+	const char *name;
+	uint64_t index;
+};
+
+/* Print the error of a system call on a path. Returns 1. */
+static int
+path_fail(struct run *run, const char *call, const char *path)
+{
+	int error = errno;
+
+	buf_printf(&run->why, "%s %s: ", call, path);
+	errno_put(&run->why, error);
+	return (run_fail(run, "Error in the folder of backups"));
+}
+
+/* --- The folder. --- */
+
+/* Returns a descriptor that holds the lock, or -1 after printing why not. */
+static int
+folder_lock(struct run *run, const char *folder)
+{
+	const char *path = run_printf(run, "%s/" LOCK_NAME, folder);
+	int fd;
+
+	if (mkdir(folder, 0700) == 0 ? !folder_sync_above(folder)
+				     : errno != EEXIST) {
+		path_fail(run, "mkdir", folder);
+		return (-1);
+	}
+	fd = open(path, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+	if (fd < 0) {
+		path_fail(run, "open", path);
+		return (-1);
+	}
+	if (flock(fd, LOCK_EX | LOCK_NB) == 0)
+		return (fd);
+	if (errno == EWOULDBLOCK)
+		say_error("Another backup is being written to %s", folder);
+	else
+		path_fail(run, "flock", path);
+	close(fd);
+	return (-1);
+}
+
+/* Returns whether we would give a backup exactly this name. */
+static bool
+name_parse(struct run *run, const char *name, uint64_t *index)
+{
+	char time[sizeof(TIME_EXAMPLE)];
+	int at = 0;
+
+	if (sscanf(name, "proconsul-%16[0-9TZ]-%n", time, &at) != 1 ||
+	    at == 0 || strlen(time) != strlen(TIME_EXAMPLE))
+		return (false);
+	*index = strtoull(name + at, NULL, 10);
+	return (strcmp(name, run_printf(run, NAME_FORMAT, time, *index)) == 0);
+}
+
+/* Append a struct backup for each backup, and remove what a killed run has
+ * left. */
+static int
+folder_survey(struct run *run, const char *folder, struct buf *list)
+{
+	DIR *dir = opendir(folder);
+	struct dirent *entry;
+	struct backup one;
+	struct stat st;
+
+	if (dir == NULL)
+		return (path_fail(run, "open", folder));
+	while ((entry = readdir(dir)) != NULL) {
+		one.name = run_printf(run, "%s", entry->d_name);
+		if (fstatat(dirfd(dir), one.name, &st, AT_SYMLINK_NOFOLLOW) !=
+			0 ||
+		    !S_ISREG(st.st_mode))
+			continue;
+		if (strncmp(one.name, NEW_NAME, strlen(NEW_NAME)) == 0)
+			(void)unlinkat(dirfd(dir), one.name, 0);
+		else if (name_parse(run, one.name, &one.index))
+			buf_put(list, &one, sizeof(one));
+	}
+	closedir(dir);
+	return (0);
+}
+
+/* The newest comes first. */
+static int
+backup_compare(const void *a, const void *b)
+{
+	const struct backup *x = a, *y = b;
+
+	if (x->index != y->index)
+		return (x->index > y->index ? -1 : 1);
+	return (strcmp(y->name, x->name));
+}
+
+/* Remove the older backups but `retain` - 1. One with a higher index than the
+ * new one stays: the servers have lost their state, and it may be the cure. */
+static int
+prune(struct run *run, const char *folder, struct buf *older,
+    const struct backup *new, int64_t retain)
+{
+	struct backup *all = (struct backup *)(void *)older->data;
+	size_t count = older->size / sizeof(*all), ahead = 0;
+	int64_t kept = 1;
+	int status = 0;
+
+	if (count > 0)
+		qsort(all, count, sizeof(*all), backup_compare);
+	for (size_t i = 0; i < count; i++) {
+		const char *path =
+		    run_printf(run, "%s/%s", folder, all[i].name);
+
+		if (all[i].index > new->index)
+			ahead++;
+		else if (strcmp(all[i].name, new->name) == 0 || kept++ < retain)
+			continue;
+		else if (unlink(path) == 0)
+			printf("Pruned %s\n", path);
+		else if (errno != ENOENT)
+			status = path_fail(run, "remove", path);
+	}
+	if (ahead > 0)
+		say_error("Warning: the servers are behind %zu of the backups "
+			  "in %s, which are kept",
+		    ahead, folder);
+	return (status);
+}
+
+/* --- One backup. --- */
+
+static int
+save(struct run *run, const char *folder, struct backup *new)
+{
+	const char *from = run_printf(run, "%s/" NEW_NAME, folder), *to;
+	time_t now = (time_t)wall_now().seconds;
+	char time[sizeof(TIME_EXAMPLE)];
+	struct tm tm;
+
+	if (gmtime_r(&now, &tm) == NULL ||
+	    strftime(time, sizeof(time), "%Y%m%dT%H%M%SZ", &tm) == 0)
+		return (say_error("The clock is out of range"));
+	client_set_timeout(run->client, SAVE_TIMEOUT);
+	if (snapshot_save(run, false, from, &new->index) != 0)
+		return (1);
+	new->name = run_printf(run, NAME_FORMAT, time, new->index);
+	to = run_printf(run, "%s/%s", folder, new->name);
+	if (rename(from, to) != 0 || !folder_sync_above(to))
+		return (path_fail(run, "rename", from));
+	printf("Saved and verified %s\n", to);
+	return (0);
+}
+
+/* It is no failure if the agent or the leader lacks this request. */
+static int
+record(struct run *run, const struct snapshot_backup_options *o)
+{
+	struct response response = { 0 };
+	struct buf overdue = { 0 };
+	struct request request;
+
+	request_init(&request, &run->arena, "PUT", "/v1/operator/backup");
+	request.may_repeat = true;
+	if (o->has_overdue) {
+		duration_print(o->overdue, &overdue);
+		request_param(&request, "overdue", run_keep(run, &overdue));
+	}
+	client_set_timeout(run->client, RECORD_TIMEOUT);
+	if (client_ask_ok(run->client, &request, &response, &run->why) ==
+	    ERR_OK)
+		return (0);
+	if (response.status != 404 &&
+	    strstr(buf_text(&run->why), "can't find method") == NULL)
+		return (run_fail(run, "Error recording the backup"));
+	say_error("Warning: the backup is not recorded, since the agent or the "
+		  "leader runs Consul or an earlier release");
+	return (0);
+}
+
+static int
+backup_make(struct run *run, const struct snapshot_backup_options *o,
+    const char *folder)
+{
+	struct backup new = { .name = "" };
+	struct buf older = { 0 };
+	int lock, status;
+
+	if (!run_connect(run, &o->client) ||
+	    (lock = folder_lock(run, folder)) < 0)
+		return (1);
+	status = folder_survey(run, folder, &older);
+	if (status == 0)
+		status = save(run, folder, &new);
+	if (status == 0) {
+		if (o->retain > 0)
+			status = prune(run, folder, &older, &new, o->retain);
+		status |= record(run, o);
+	}
+	buf_deinit(&older);
+	close(lock);
+	return (status);
+}
+
+/* --- The command. --- */
+
+static void
+pause_for(struct duration span)
+{
+	struct timespec left = { .tv_sec = (time_t)(span.ns / SECONDS(1).ns),
+		.tv_nsec = (long)(span.ns % SECONDS(1).ns) };
+
+	while (nanosleep(&left, &left) != 0 && errno == EINTR)
+		continue;
+}
+
+static int
+snapshot_backup_work(struct run *run, const void *options)
+{
+	const struct snapshot_backup_options *o = options;
+
+	if (run->argc == 0 || *run->argv[0] == '\0')
+		return (say_error("Missing DIR argument"));
+	if (run_check_count(run, 1) != 0)
+		return (1);
+	if (o->retain < 0 || o->interval.ns < 0 || o->overdue.ns < 0)
+		return (say_error(
+		    "-retain, -interval and -overdue must not be negative"));
+	if (o->overdue.ns > 0 && o->overdue.ns <= o->interval.ns)
+		return (say_error("-overdue must be longer than -interval"));
+	/* Each round has its own memory, and reads the token's file anew. */
+	for (;;) {
+		struct run round = { .spec = run->spec };
+		int status = backup_make(&round, o, run->argv[0]);
+
+		run_deinit(&round);
+		if (o->interval.ns == 0)
+			return (status);
+		fflush(stdout);
+		pause_for(status != 0 && o->interval.ns > RETRY_PAUSE.ns
+			      ? RETRY_PAUSE
+			      : o->interval);
+	}
+}
+
+static const struct command_spec spec = {
+	.usage = "snapshot backup [options] DIR",
+	.about = "Saves a snapshot into a folder and verifies it. Then removes "
+		 "the oldest backups there, and tells the servers, so that "
+		 "`status` shows the age of the last good one. The token needs "
+		 "acl:write, and the files hold all secrets of the cluster.",
+	.flags = flags,
+	.work = snapshot_backup_work,
+};
+
+int
+snapshot_backup_run(int argc, char **argv)
+{
+	struct snapshot_backup_options options = { .retain = 30 };
+
+	return (command_main(&spec, argc, argv, &options));
+}
