@@ -109,7 +109,7 @@ CATALOGD_CALLS := __assert_fail __ctype_b_loc __ctype_tolower_loc __memcpy_chk \
 	    arena_copy arena_deinit arena_init arena_reset buf_deinit buf_extend \
 	    buf_drop_front buf_init buf_printf buf_put_slice buf_put_text \
 	    buf_put_u8 buf_reset buf_slice free instant_add instant_before \
-	    meta_check slice_find slice_head \
+	    meta_check slice_find slice_head uuid_is_valid \
 	    instant_since memcpy memmove memset __memmove_chk \
 	    pack_array pack_int pack_map pack_nil pack_raw pack_text pack_uint \
 	    qsort read_bytes intention_covers intention_describe \

@@ -17,6 +17,7 @@
 #include "common/daemon/reset_file.h"
 #include "common/log/log.h"
 #include "objects.h"
+#include "place.h"
 
 #define LOG_NAME  "agent.server.acl"
 #define LOOKS_MAX 20 /* in a second */
@@ -85,6 +86,10 @@ on_acl_bootstrap(struct daemon *d, struct call *call, const void *request)
 	    ((const struct acl_bootstrap_request *)request)->secret;
 	struct acl_bootstrap_entry entry = { 0 };
 
+	if (place_awaits_initial(c)) {
+		call_fail(call, ACL_BOOTSTRAP_IS_OVER);
+		return;
+	}
 	if (last != 0 && may_look(c, &call->arena))
 		entry.reset_index = reset_index_take(d, last);
 	if (entry.reset_index == last) {
@@ -120,7 +125,8 @@ on_acl_legacy_bootstrap(
 	};
 
 	(void)request;
-	if (index_of(c->state, INDEX_ACL_BOOTSTRAP) != 0)
+	if (index_of(c->state, INDEX_ACL_BOOTSTRAP) != 0 ||
+	    place_awaits_initial(c))
 		call_fail(call, ACL_BOOTSTRAP_IS_OVER);
 	else
 		propose_call(

@@ -1,5 +1,6 @@
 /* Tells what this datacenter owns; see place.h. */
 #include "catalogd/catalogd.h"
+#include "catalogd/core/index.h"
 #include "catalogd/core/acl.h"
 #include "place.h"
 
@@ -33,4 +34,12 @@ place_has_tokens(const struct catalogd *c)
 	    config->keys.acl.enable_token_replication &&
 	    place_has_policies(c) &&
 	    acl_find(c->state, ACL_TOKENS, SLICE(ACL_ANONYMOUS_ID)) != NULL);
+}
+
+bool
+place_awaits_initial(const struct catalogd *c)
+{
+	return (c->daemon->config->keys.acl.tokens.initial.count > 0 &&
+		place_is_primary(c) &&
+		index_of(c->state, INDEX_ACL_BOOTSTRAP) == 0);
 }

@@ -22,5 +22,7 @@ bool place_is_primary(const struct catalogd *);
 bool place_has_policies(const struct catalogd *);
 /* Does our state decide which tokens exist? */
 bool place_has_tokens(const struct catalogd *);
+/* Has the leader yet to create the tokens of acl.tokens.initial? */
+bool place_awaits_initial(const struct catalogd *);
 
 #endif

@@ -113,6 +113,22 @@ resolve_here(struct catalogd *c, struct slice secret, struct buf *why)
 	return (NULL);
 }
 
+/* Returns whether the leader is about to create this token. A client that is
+ * told "not found" would remember that for token_ttl. */
+static bool
+is_awaited(const struct catalogd *c, struct slice secret)
+{
+	const struct acl_tokens_keys *keys =
+	    &c->daemon->config->keys.acl.tokens;
+
+	if (!c->daemon->config->is_server || !place_awaits_initial(c))
+		return (false);
+	for (size_t i = 0; i < keys->initial.count; i++)
+		if (secret_equal(secret, keys->initial.items[i].secret_id))
+			return (true);
+	return (false);
+}
+
 void
 resolve(struct resolving *r)
 {
@@ -130,6 +146,10 @@ resolve(struct resolving *r)
 	if (r->owner->daemon->config->is_server &&
 	    !r->owner->raft.has_replayed) {
 		LIST_INSERT_HEAD(&r->owner->resolver.early, r, entry);
+		return;
+	}
+	if (is_awaited(r->owner, r->secret)) {
+		LIST_INSERT_HEAD(&r->owner->resolver.initial, r, entry);
 		return;
 	}
 	if (!place_has_tokens(r->owner)) {
@@ -154,6 +174,11 @@ resolve_turn(struct catalogd *c)
 
 	while (c->raft.has_replayed &&
 	       (r = LIST_FIRST(&c->resolver.early)) != NULL) {
+		LIST_REMOVE(r, entry);
+		resolve(r);
+	}
+	while ((r = LIST_FIRST(&c->resolver.initial)) != NULL &&
+	       !place_awaits_initial(c)) {
 		LIST_REMOVE(r, entry);
 		resolve(r);
 	}

@@ -21,7 +21,8 @@ struct resolver {
 	struct idmap identities; /* by the address of their token */
 	struct idmap shared;	 /* compiled rights, by their sources */
 	uint64_t seed;
-	LIST_HEAD(, resolving) early; /* wait for the state to be rebuilt */
+	LIST_HEAD(, resolving) early;	/* wait for the state to be rebuilt */
+	LIST_HEAD(, resolving) initial; /* wait for acl.tokens.initial */
 };
 
 /* A request for an identity; in memory of the code that asks. */

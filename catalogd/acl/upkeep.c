@@ -3,6 +3,7 @@
 
 #include "catalogd/catalogd.h"
 #include "catalogd/core/index.h"
+#include "common/acl/rules.h"
 #include "common/base/uuid.h"
 #include "common/config/today.h"
 #include "common/log/log.h"
@@ -109,6 +110,91 @@ anonymous_write(struct catalogd *c, struct arena *arena)
 		    "Created ACL anonymous token from configuration");
 }
 
+/* --- acl.tokens.initial. --- */
+
+static bool
+initial_is_missing(const struct catalogd *c, const struct acl_initial_keys *one)
+{
+	struct buf why = { 0 };
+	bool is_valid;
+
+	if (acl_find_secret(c->state, one->secret_id) != NULL)
+		return (false);
+	is_valid = rules_check_new(one->rules, &why) == ERR_OK;
+	if (!is_valid)
+		log_error(LOG_NAME,
+		    "initial ACL token has invalid rules, and is left out",
+		    "policy=%.*s error=\"%s\"", SLICE_ARGS(one->policy),
+		    buf_text(&why));
+	buf_deinit(&why);
+	return (is_valid);
+}
+
+/* An earlier leader may have written the policy, which then keeps its ID. */
+static void
+initial_prepare(const struct catalogd *c, struct arena *arena,
+    const struct acl_initial_keys *one, struct acl_policy *policy,
+    struct acl_token *token)
+{
+	const struct acl_policy *old =
+	    acl_find_named(c->state, ACL_POLICIES, one->policy);
+
+	*policy = (struct acl_policy){
+		.id = old != NULL ? old->id : uuid_new(arena),
+		.name = one->policy,
+		.description = SLICE("Initial policy"),
+		.rules = one->rules,
+	};
+	*token = (struct acl_token){
+		.accessor_id = one->accessor_id,
+		.secret_id = one->secret_id,
+		.description = one->policy,
+		.policies = { arena_alloc(arena, sizeof(struct acl_link)), 1 },
+		.create_time = wire_time_of(wall_now()),
+	};
+	token->policies.items->id = policy->id;
+	acl_hash(ACL_POLICIES, policy, arena);
+	acl_hash(ACL_TOKENS, token, arena);
+}
+
+/* Write some of the missing tokens. The management token follows in a round
+ * that finds all the others in the state, and its entry ends the bootstrap. So
+ * the next leader completes the work, and nobody can delete a token before. */
+static void
+initial_write(struct catalogd *c, struct arena *arena)
+{
+	const struct acl_tokens_keys *keys =
+	    &c->daemon->config->keys.acl.tokens;
+	const struct acl_initial_keys *all = keys->initial.items;
+	struct acl_policy *policies =
+	    arena_array(arena, BATCH_MAX, sizeof(*policies));
+	struct acl_token *tokens =
+	    arena_array(arena, BATCH_MAX, sizeof(*tokens));
+	struct acl_bootstrap_entry last = { 0 };
+	size_t count = 0;
+
+	for (size_t i = 1; i < keys->initial.count && count < BATCH_MAX; i++) {
+		if (!initial_is_missing(c, &all[i]))
+			continue;
+		initial_prepare(
+		    c, arena, &all[i], &policies[count], &tokens[count]);
+		count++;
+	}
+	if (count > 0) {
+		entry_write(c, acl_kinds[ACL_POLICIES].set_entry,
+		    &(struct acl_batch){ .objects = { policies, count } },
+		    NULL);
+		entry_write(c, acl_kinds[ACL_TOKENS].set_entry,
+		    &(struct acl_batch){ .objects = { tokens, count } }, NULL);
+		return;
+	}
+	last.token = acl_token_manager(
+	    arena, all->secret_id, "Initial Management Token");
+	last.token.accessor_id = all->accessor_id;
+	entry_write(c, FSM_ACL_BOOTSTRAP, &last,
+	    "Bootstrapped initial ACL tokens from configuration");
+}
+
 /* --- Tokens. --- */
 
 static void
@@ -179,7 +265,10 @@ round_run(struct catalogd *c)
 	expired_delete(c, true);
 	if (!place_is_primary(c))
 		return;
-	if (!u->has_builtins) {
+	if (place_awaits_initial(c)) {
+		management_write(c, &arena);
+		initial_write(c, &arena);
+	} else if (!u->has_builtins) {
 		u->has_builtins = true;
 		log_info(LOG_NAME, "initializing acls", "");
 		management_write(c, &arena);

@@ -1,10 +1,10 @@
 /*
  * The leader's upkeep of the ACL tables. It deletes expired tokens, and in the
- * primary datacenter it writes the built-in policy, the master token and the
- * anonymous token, and gives legacy tokens an accessor.
+ * primary datacenter it writes the built-in policy, the initial tokens, the
+ * master token and the anonymous token, and gives legacy tokens an accessor.
  *
  * Source  docs/consul/acl.md 2, 3.2 and 3.5
- * Tests   tests/cluster/acl_store_test.py
+ * Tests   tests/cluster/acl_store_test.py, tests/cluster/init_test.py
  */
 #ifndef CATALOGD_ACL_UPKEEP_H
 #define CATALOGD_ACL_UPKEEP_H

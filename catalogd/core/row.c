@@ -698,21 +698,6 @@ uuid_is_overlong(struct slice text)
 }
 
 bool
-uuid_is_valid(struct slice text)
-{
-	if (text.size != 36)
-		return (false);
-	for (size_t i = 0; i < text.size; i++) {
-		bool is_hyphen = i == 8 || i == 13 || i == 18 || i == 23;
-
-		if (is_hyphen ? text.data[i] != '-'
-			      : hex_digit(text.data[i]) < 0)
-			return (false);
-	}
-	return (true);
-}
-
-bool
 texts_same(const struct slice_list *a, const struct slice_list *b)
 {
 	if (a->count != b->count || (a->items == NULL) != (b->items == NULL))

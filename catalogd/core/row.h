@@ -314,7 +314,6 @@ MUST_CHECK enum err uuid_parse(
 /* Returns true for 34 or 36 digits in 36 characters. No row can have such an
  * id, but as in go-memdb, looking for one is no error. */
 bool uuid_is_overlong(struct slice);
-bool uuid_is_valid(struct slice); /* strictly: 8-4-4-4-12 digits */
 
 /* Compare as Go's reflect.DeepEqual: nil and empty lists differ. */
 bool texts_same(const struct slice_list *, const struct slice_list *);

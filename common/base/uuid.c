@@ -1,4 +1,5 @@
 /* UUIDs; see uuid.h. */
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 
@@ -23,4 +24,18 @@ uuid_new(struct arena *arena)
 	arc4random_buf(uuid, sizeof(uuid));
 	uuid_print(uuid, text);
 	return (slice(text, UUID_TEXT_SIZE));
+}
+
+bool
+uuid_is_valid(struct slice text)
+{
+	if (text.size != UUID_TEXT_SIZE)
+		return (false);
+	for (size_t i = 0; i < text.size; i++) {
+		bool is_hyphen = i == 8 || i == 13 || i == 18 || i == 23;
+
+		if (is_hyphen ? text.data[i] != '-' : !isxdigit(text.data[i]))
+			return (false);
+	}
+	return (true);
 }

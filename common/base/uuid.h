@@ -16,5 +16,6 @@ void uuid_print(const uint8_t uuid[UUID_SIZE], char out[UUID_TEXT_SIZE + 1]);
 /* Returns a random UUID. Like those of hashicorp/go-uuid, it has no bits for
  * the version. */
 struct slice uuid_new(struct arena *);
+bool uuid_is_valid(struct slice); /* strictly: 8-4-4-4-12 digits */
 
 #endif

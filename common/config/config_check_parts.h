@@ -20,6 +20,7 @@ enum err config_check_ca(struct check *);
 enum err config_check_dns(struct check *);
 enum err config_check_entries(struct check *);
 enum err config_check_gossip_networks(struct check *);
+enum err config_check_initial_tokens(struct check *);
 enum err config_check_listeners(struct check *);
 enum err config_check_descriptors(struct check *);
 enum err config_check_sizes(struct check *);

@@ -41,6 +41,7 @@
 	X("acl.tokens.config_file_service_registration", APPLIED, IN(catalogd), "Token for registering the services and checks of configuration files that have none. If it is not set, the default token is used.") \
 	X("acl.tokens.default", APPLIED, IN(catalogd), "Token for DNS questions, and for requests, services, checks and watches that have none.") \
 	X("acl.tokens.dns", APPLIED, IN(catalogd), "Token for DNS questions only. If it is not set, the default token is used.") \
+	X("acl.tokens.initial", APPLIED, IN(catalogd), "Tokens that the leader creates once, when it bootstraps the ACLs of a new cluster; a token that is deleted later stays deleted. Each has accessor_id, secret_id, and the name (policy) and rules of a policy of its own. The first has the policy global-management and no rules. Give all servers the same list, as proconsul init does. Consul lacks this key.") \
 	X("acl.tokens.initial_management", RESTART, IN(catalogd), "Newer name of acl.tokens.master, which it overrides.") \
 	X("acl.tokens.managed_service_provider", NOTHING, 0, "Enterprise only.") \
 	X("acl.tokens.master", RESTART, IN(catalogd), "Token with all rights, which the first leader creates.") \

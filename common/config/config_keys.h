@@ -18,6 +18,12 @@
 
 /* clang-format off */
 
+#define ACL_INITIAL_KEYS(F) \
+	F(STR, _, accessor_id, "accessor_id", 0, 0) \
+	F(STR, _, policy, "policy", 0, 0) \
+	F(STR, _, rules, "rules", 0, 0) \
+	F(STR, _, secret_id, "secret_id", 0, 0)
+
 #define ACL_PROVIDER_KEYS(F) \
 	F(STR, _, accessor_id, "accessor_id", 0, 0) \
 	F(STR, _, secret_id, "secret_id", 0, 0)
@@ -29,6 +35,7 @@
 	F(STR, _, registration, "config_file_service_registration", 0, 0) \
 	F(STR, _, default_token, "default", 0, 0) \
 	F(STR, _, dns, "dns", 0, 0) \
+	F(LIST, acl_initial_keys, initial, "initial", 0, 0) /* ours */ \
 	F(STR, _, initial_management, "initial_management", 0, 0) \
 	F(LIST, acl_provider_keys, managed_service_provider, "managed_service_provider", 0, 0) \
 	F(STR, _, master, "master", 0, 0) \
@@ -611,6 +618,7 @@
 
 /* stanzas; those inside others come first */
 #define CONFIG_STANZA_TYPES(X) \
+	X(acl_initial_keys, ACL_INITIAL_KEYS) \
 	X(acl_provider_keys, ACL_PROVIDER_KEYS) \
 	X(acl_tokens_keys, ACL_TOKENS_KEYS) \
 	X(acl_keys, ACL_KEYS) \

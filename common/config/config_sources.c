@@ -243,6 +243,10 @@ text_merge(struct config_sources *s, const char *path, const char *format,
 	struct json *tree;
 	enum err err;
 
+	/* The unit for backups reads this file. */
+	if (is_in == FORMAT_NONE &&
+	    slice_ends_with(slice_of_text(path), SLICE("/backup.token")))
+		return (ERR_OK);
 	if (is_in == FORMAT_NONE) {
 		config_sources_warn(s,
 		    "skipping file %s, extension must be .hcl or .json, or "

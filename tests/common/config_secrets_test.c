@@ -66,6 +66,23 @@ test_only_catalogd_gets_the_key_of_the_ca(void)
 }
 
 static void
+test_only_catalogd_gets_initial_tokens(void)
+{
+	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++) {
+		struct config *c = load_as(id,
+		    "acl { tokens { initial = [{\n"
+		    "policy = \"global-management\"\n"
+		    "accessor_id = \"acce5500-0000-4000-8000-000000000000\"\n"
+		    "secret_id = \"5ec2e700-0000-4000-8000-000000000000\"\n"
+		    "}] } }");
+
+		CHECK(c != NULL);
+		CHECK(copy_has("5ec2e700") == (id == DAEMON_catalogd));
+		config_free(c);
+	}
+}
+
+static void
 test_a_tree_says_what_its_file_does(void)
 {
 	struct config *file = load_as(DAEMON_COUNT, HEALTH);
@@ -108,6 +125,7 @@ main(void)
 {
 	RUN(test_each_daemon_gets_its_own);
 	RUN(test_only_catalogd_gets_the_key_of_the_ca);
+	RUN(test_only_catalogd_gets_initial_tokens);
 	RUN(test_a_tree_says_what_its_file_does);
 	RUN(test_old_spellings);
 	RUN(test_new_spellings_win);
