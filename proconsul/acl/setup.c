@@ -324,8 +324,7 @@ step_anonymous(struct setup *s)
 	if (s->is_closed)
 		return (
 		    tell("Left as it is, since all else is denied already."));
-	setup_want(&s->wanted, RESOURCE_NODE, NULL, ACCESS_READ);
-	setup_want(&s->wanted, RESOURCE_SERVICE, NULL, ACCESS_READ);
+	setup_want_dns(&s->wanted);
 	want_registered(s);
 	rules = setup_rules_extend(
 	    s->run, setup_policy_read(s, ANONYMOUS_POLICY), &s->wanted);

@@ -79,6 +79,9 @@ int setup_report_write(
 
 /* Append a struct rule to a list. A name of NULL stands for all names. */
 void setup_want(struct buf *list, enum resource, const char *name, enum access);
+/* Append what an agent needs for its own node, and what DNS needs. */
+void setup_want_agent(struct buf *list, const char *node);
+void setup_want_dns(struct buf *list);
 /* Returns the rules of a policy, "" if it does not exist, or NULL after
  * printing an error. */
 const char *setup_policy_read(struct setup *, const char *name);

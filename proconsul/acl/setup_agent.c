@@ -136,9 +136,8 @@ grant(struct visit *v)
 	struct buf wanted = { 0 };
 	const char *rules, *rest;
 
-	setup_want(&wanted, RESOURCE_NODE, v->agent->name, ACCESS_WRITE);
+	setup_want_agent(&wanted, v->agent->name);
 	setup_want(&wanted, RESOURCE_AGENT, v->agent->name, ACCESS_WRITE);
-	setup_want(&wanted, RESOURCE_SERVICE, NULL, ACCESS_READ);
 	if (doc_is(v->settings, "DisableRemoteExec", "false"))
 		buf_put(&wanted, &exec, sizeof(exec));
 	if (v->is_by_file)

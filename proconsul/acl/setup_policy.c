@@ -17,6 +17,20 @@ setup_want(struct buf *list, enum resource resource, const char *name,
 	buf_put(list, &rule, sizeof(rule));
 }
 
+void
+setup_want_agent(struct buf *list, const char *node)
+{
+	setup_want(list, RESOURCE_NODE, node, ACCESS_WRITE);
+	setup_want(list, RESOURCE_SERVICE, NULL, ACCESS_READ);
+}
+
+void
+setup_want_dns(struct buf *list)
+{
+	setup_want(list, RESOURCE_NODE, NULL, ACCESS_READ);
+	setup_want(list, RESOURCE_SERVICE, NULL, ACCESS_READ);
+}
+
 /* Returns "" if there is no such policy. */
 static const char *
 id_of(const struct setup *s, const char *name)

@@ -6,14 +6,8 @@
  * running cluster takes TLS on without a failed call (docs/consul/tls.md 7).
  * Everything is made in memory first, so a mistake leaves nothing on disk.
  */
-#include <errno.h>
-#include <unistd.h>
-
 #include "tls_agents.h"
 #include "tls_pair.h"
-
-/* A machine whose clock is a little behind must accept what is made now. */
-#define BACKDATE SECONDS(3600)
 
 #define STEP_1 "tls-1-certificates.hcl"
 #define STEP_2 "tls-2-outgoing.hcl"
@@ -67,26 +61,6 @@ static const struct flag flags[] = {
 	FLAGS_END,
 };
 /* clang-format on */
-
-/* Returns the path from the root, or NULL after printing why there is none that
- * can stand in double quotes, in HCL and in a shell alike. */
-static const char *
-quotable_path(struct run *run, const char *path)
-{
-	char here[4096];
-
-	if (*path != '/') {
-		if (getcwd(here, sizeof(here)) == NULL) {
-			say_error("No current folder: %s", strerror(errno));
-			return (NULL);
-		}
-		path = run_printf(run, "%s/%s", here, path);
-	}
-	if (strpbrk(path, "\"\\$`\r\n") == NULL)
-		return (path);
-	say_error("The path %s has a line break or one of \"\\$`", path);
-	return (NULL);
-}
 
 static int
 options_check(const struct run *run, const struct tls_init_options *o)
@@ -387,8 +361,8 @@ tls_init_run(int argc, char **argv)
 	struct tls_init_options options = {
 		.common.datacenter = "dc1",
 		.common.domain = "consul",
-		.common.validity = { ISSUE_CERTIFICATE_DAYS, BACKDATE },
-		.authority = { ISSUE_AUTHORITY_DAYS, BACKDATE },
+		.common.validity = { ISSUE_CERTIFICATE_DAYS, ISSUE_BACKDATE },
+		.authority = { ISSUE_AUTHORITY_DAYS, ISSUE_BACKDATE },
 		.folder = "tls",
 		.config_dir = "/etc/proconsul.d",
 	};

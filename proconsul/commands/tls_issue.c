@@ -466,6 +466,28 @@ issue_certificate(const struct pem_pair *authority_pem,
 	return (err);
 }
 
+enum err
+issue_check(struct slice authority, const struct pem_pair *pem, struct buf *why)
+{
+	struct key_pair pair = { 0 };
+	X509 *issuer = NULL;
+	enum err err;
+
+	if (!openssl_load_ssl(why))
+		return (ERR_UNAVAILABLE);
+	if (!tls_pem_certificate(&authority, &issuer) || issuer == NULL)
+		return (refuse("the certificate of the CA is malformed", why));
+	err = pair_parse(pem, &pair, why);
+	if (err == ERR_OK &&
+	    openssl.X509_check_private_key(pair.certificate, pair.key) != 1)
+		err = refuse("the key is not that of the certificate", why);
+	if (err == ERR_OK)
+		err = verify(pair.certificate, issuer, why);
+	openssl.X509_free(issuer);
+	pair_deinit(&pair);
+	return (err);
+}
+
 /* --- PKCS#12. --- */
 
 enum err

@@ -14,6 +14,8 @@
 
 #define ISSUE_AUTHORITY_DAYS   1825
 #define ISSUE_CERTIFICATE_DAYS 365
+/* A machine whose clock is a little behind must accept what is made now. */
+#define ISSUE_BACKDATE SECONDS(3600)
 /* Some key stores refuse a file without a password. Only its mode guards it. */
 #define ISSUE_PKCS12_PASSWORD "proconsul"
 
@@ -57,6 +59,9 @@ MUST_CHECK enum err issue_authority(
 /* The result is verified: what no peer would accept is an error. */
 MUST_CHECK enum err issue_certificate(const struct pem_pair *authority,
     const struct order *, struct arena *, struct pem_pair *, struct buf *why);
+/* Check that a certificate is valid, of this authority, and that of its key. */
+MUST_CHECK enum err issue_check(
+    struct slice authority, const struct pem_pair *, struct buf *why);
 /* Pack a certificate and its key as PKCS#12, which browsers import. */
 MUST_CHECK enum err issue_pkcs12(
     const struct pem_pair *, struct arena *, struct slice *, struct buf *why);

@@ -1,6 +1,9 @@
 /* Reads and writes a certificate and its key; see tls_pair.h. */
 #include "tls_pair.h"
 
+#include <errno.h>
+#include <unistd.h>
+
 #include "proconsul/lib/files.h"
 
 struct pair_paths
@@ -81,4 +84,22 @@ pair_add_pkcs12(struct run *run, struct new_files *files, const char *path,
 		return (run_fail(run, "Error making %s", path));
 	new_files_add(files, NEW_SECRET, path, packed);
 	return (0);
+}
+
+const char *
+quotable_path(struct run *run, const char *path)
+{
+	char here[4096];
+
+	if (*path != '/') {
+		if (getcwd(here, sizeof(here)) == NULL) {
+			say_error("No current folder: %s", strerror(errno));
+			return (NULL);
+		}
+		path = run_printf(run, "%s/%s", here, path);
+	}
+	if (strpbrk(path, "\"\\$`\r\n") == NULL)
+		return (path);
+	say_error("The path %s has a line break or one of \"\\$`", path);
+	return (NULL);
 }

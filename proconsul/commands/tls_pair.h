@@ -25,4 +25,8 @@ int pair_read(struct run *, struct pair_paths, struct pem_pair *);
 int pair_add_pkcs12(struct run *, struct new_files *, const char *path,
     const struct pem_pair *);
 
+/* Returns the path from the root, or NULL after printing why there is none that
+ * can stand in double quotes, in HCL and in a shell alike. */
+const char *quotable_path(struct run *, const char *path);
+
 #endif

@@ -137,6 +137,8 @@
 	    "Marks a failed member as left")                                   \
 	X("info",                      info_run,                               \
 	    "Prints statistics of the agent")                                  \
+	X("init",                      init_run,                               \
+	    "Writes the files for each machine of a secured cluster")          \
 	X("intention check",           intention_check_run,                    \
 	    "Says whether one service may connect to another")                 \
 	X("intention create",          intention_create_run,                   \

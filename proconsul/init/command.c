@@ -1,0 +1,276 @@
+/* `init`: its flags, the order of its work, and the next steps; see init.h. */
+#include <errno.h>
+#include <fcntl.h>
+#include <strings.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "init.h"
+#include "proconsul/lib/files.h"
+
+/* The last three are NULL unless they are given. */
+struct init_options {
+	struct flag_list servers, clients;
+	const char *folder;
+	int64_t days;
+	const char *datacenter, *domain, *config_dir;
+};
+
+/* clang-format off */
+#define AT(member) offsetof(struct init_options, member)
+static const struct flag flags[] = {
+	{ "client", FLAG_LIST, AT(clients), "machines",
+	    "Machines with a client agent, written as for -server.", NULL, false },
+	{ "config-dir", FLAG_TEXT, AT(config_dir), "path",
+	    "Where the files will be on the machines; /etc/proconsul.d by "
+	    "default. Later runs remember it.", NULL, false },
+	{ "days", FLAG_INT, AT(days), "int",
+	    "Days until new certificates expire; one year by default.", "365",
+	    false },
+	{ "dc", FLAG_TEXT, AT(datacenter), "string",
+	    "Name of the datacenter; dc1 by default. Later runs remember it.",
+	    NULL, false },
+	{ "dir", FLAG_TEXT, AT(folder), "path",
+	    "Folder to write to; cluster by default.", "\"cluster\"", false },
+	{ "domain", FLAG_TEXT, AT(domain), "string",
+	    "Domain of the cluster; consul by default. Later runs remember it.",
+	    NULL, false },
+	{ "server", FLAG_LIST, AT(servers), "machines",
+	    "Servers, separated by commas: NAME@ADDRESS, and then @HOST for "
+	    "each further name or IP address by which HTTPS clients reach it. "
+	    "May be repeated.", NULL, false },
+	FLAGS_END,
+};
+/* clang-format on */
+
+/* --- The record, and what the flags add to it. --- */
+
+static int
+setting_keep(const char *flag, const char *given, const char *recorded)
+{
+	if (given == NULL || strcmp(given, recorded) == 0)
+		return (0);
+	return (say_error("This cluster has -%s=%s, which cannot change. For "
+			  "another cluster, give another -dir.",
+	    flag, recorded));
+}
+
+static int
+record_get(struct init *init, const struct init_options *o)
+{
+	const char *record = init_path(init, INIT_RECORD), *fault;
+
+	if (path_is_taken(record))
+		return (
+		    record_read(init) ||
+		    setting_keep(
+			"dc", o->datacenter, init->common.datacenter) ||
+		    setting_keep("domain", o->domain, init->common.domain) ||
+		    setting_keep(
+			"config-dir", o->config_dir, init->config_dir));
+	if (path_is_taken(init_path(init, INIT_MANAGEMENT)))
+		return (
+		    say_error("%s is missing, but its folder has been used "
+			      "before. Restore it, or give another -dir for "
+			      "a new cluster.",
+			record));
+	init->is_first = true;
+	init->common.datacenter = o->datacenter != NULL ? o->datacenter : "dc1";
+	init->common.domain = o->domain != NULL ? o->domain : "consul";
+	init->config_dir =
+	    o->config_dir != NULL ? o->config_dir : "/etc/proconsul.d";
+	if ((fault = record_settings_fault(init)) != NULL)
+		return (say_error("Invalid flag: %s", fault));
+	record_begin(init);
+	return (0);
+}
+
+/* A machine that is known may be named again, also without its @HOSTs. On
+ * failure run->why is set. */
+static bool
+machine_take(struct init *init, struct machine *m)
+{
+	const struct machine *known = machines_find(init, m->name);
+	const char *folder = init_path(init, m->name);
+	bool has_hosts = m->order.addresses.count + m->order.names.count > 1;
+
+	if (known != NULL && known->order.holder == m->order.holder &&
+	    strcmp(known->address, m->address) == 0 &&
+	    (!has_hosts || strcasecmp(known->text, m->text) == 0))
+		return (true);
+	if (known != NULL)
+		return (run_explain(init->run,
+		    "\"%s\" is known as the %s %s. To change a machine, first "
+		    "remove it as proconsul-init(1) says.",
+		    m->name, holder_name(known->order.holder), known->text));
+	if (path_is_taken(folder))
+		return (run_explain(init->run,
+		    "%s exists, but the record has no such machine. Move it "
+		    "away.",
+		    folder));
+	m->token = init_token_new(init->run);
+	m->is_added = true;
+	m->is_new = !init->is_first;
+	return (machines_append(init, m));
+}
+
+static int
+machines_take(struct init *init, const struct init_options *o)
+{
+	const struct flag_list lists[] = {
+		[HOLDER_SERVER] = o->servers, [HOLDER_CLIENT] = o->clients
+	};
+	struct named_agent *agents = NULL;
+	struct order order = init->common;
+	struct run *run = init->run;
+
+	for (order.holder = 0; order.holder <= HOLDER_CLIENT; order.holder++)
+		for (size_t i = 0; i < lists[order.holder].count; i++)
+			if (named_agents_parse(lists[order.holder].items[i],
+				&order, &run->arena, &agents,
+				&run->why) != ERR_OK)
+				return (run_fail(run, "Invalid -%s",
+				    holder_name(order.holder)));
+	for (const struct named_agent *a = agents; a != NULL; a = a->next) {
+		struct machine *m = machine_of(init, a);
+
+		if (m == NULL || !machine_take(init, m))
+			return (run_fail(
+			    run, "Invalid -%s", holder_name(a->order.holder)));
+	}
+	if (machines_count_servers(init) == 0)
+		return (say_error(
+		    "Please name the servers, as in -server=s1@10.0.0.1,"
+		    "s2@10.0.0.2,s3@10.0.0.3"));
+	return (0);
+}
+
+/* --- The report. --- */
+
+static void
+report_changes(const struct init *init)
+{
+	size_t count = machines_count_servers(init);
+	bool has_new_server = false;
+
+	if (init->is_first)
+		printf("==> Saved %s/ (keep it safe; no machine needs it)\n",
+		    init_path(init, INIT_ADMIN));
+	for (const struct machine *m = init->machines; m != NULL; m = m->next) {
+		if (m->is_saved)
+			printf("==> Saved %s/ (%s)\n", init_path(init, m->name),
+			    holder_name(m->order.holder));
+		else if (m->is_updated)
+			printf("==> Updated %s/ (if it runs, it needs no new "
+			       "copy)\n",
+			    init_path(init, m->name));
+		has_new_server |= m->is_added && machine_is_server(m);
+	}
+	if (has_new_server && count % 2 == 0) {
+		fflush(stdout);
+		say_error("Warning: %zu servers survive no more failures than "
+			  "%zu. Run three or five.",
+		    count, count - 1);
+	}
+}
+
+static void
+report_steps(const struct init *init)
+{
+	const struct machine *first = init->machines;
+	const struct machine *server = machines_first_server(init);
+	const char *folder = init->folder;
+
+	while (first != NULL && !first->is_saved && !first->has_new_token)
+		first = first->next;
+	if (first != NULL)
+		printf(
+		    "\nInstall proconsul on each new machine, and then:\n"
+		    "    scp -r %s/%s/* root@%s:%s\n"
+		    "    ssh root@%s systemctl enable --now proconsul.target\n",
+		    folder, first->name, machine_host(init->run, first),
+		    init->config_dir, first->address);
+	printf("\nThe command line:\n"
+	       "    . %s/" INIT_ADMIN "/env && proconsul status\n"
+	       "The page is at https://%s:" INIT_HTTPS_PORT
+	       "/ui/. In the browser,\n"
+	       "    trust        %s/" INIT_CA ".pem\n"
+	       "    import       %s/" INIT_CLI ".p12 (password: %s)\n"
+	       "    log in with  %s/" INIT_MANAGEMENT "\n",
+	    folder, machine_host(init->run, server), folder, folder,
+	    ISSUE_PKCS12_PASSWORD, folder);
+}
+
+/* --- The command. --- */
+
+static int
+work_locked(struct init *init, const struct init_options *o)
+{
+	int status;
+
+	if (record_get(init, o) || machines_take(init, o) ||
+	    folders_plan_authority(init) || record_plan(init) ||
+	    folders_plan(init) || outputs_write(init))
+		return (1);
+	report_changes(init);
+	if ((status = cluster_add_tokens(init)) == 0)
+		report_steps(init);
+	return (status);
+}
+
+static int
+init_work(struct run *run, const void *options)
+{
+	const struct init_options *o = options;
+	struct init init = { .run = run,
+		.folder = o->folder,
+		.common.validity = { o->days, ISSUE_BACKDATE } };
+	bool is_made;
+	int fd, status;
+
+	if (run->argc > 0)
+		return (
+		    say_error("Unexpected argument \"%s\": name machines as in "
+			      "-server=s1@10.0.0.1 -client=c1@10.0.0.4",
+			run->argv[0]));
+	if (o->days < 1)
+		return (say_error("-days must be at least 1"));
+	if (*o->folder == '\0')
+		return (say_error("-dir must not be empty"));
+	is_made = mkdir(o->folder, 0700) == 0;
+	if ((!is_made && errno != EEXIST) ||
+	    (fd = open(o->folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC)) < 0) {
+		errno_put(&run->why, errno);
+		return (run_fail(run, "Error opening %s", o->folder));
+	}
+	/* Of two runs at once, one would lose the other's machines. */
+	if (flock(fd, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK)
+		status = say_error("Another init is at work in %s", o->folder);
+	else if ((status = work_locked(&init, o)) != 0 && is_made)
+		(void)rmdir(o->folder);
+	close(fd);
+	return (status);
+}
+
+static const struct command_spec spec = {
+	.usage = "init [options]",
+	.about =
+	    "Writes a folder for each machine of a cluster with a gossip "
+	    "key, TLS, ACLs that deny, and Connect. Copy it to the machine, "
+	    "and start the agent. Run it again to add machines, or to "
+	    "complete missing files: no secret changes.",
+	.flags = flags,
+	.work = init_work,
+};
+
+int
+init_run(int argc, char **argv)
+{
+	struct init_options options = {
+		.folder = "cluster",
+		.days = ISSUE_CERTIFICATE_DAYS,
+	};
+
+	return (command_main(&spec, argc, argv, &options));
+}

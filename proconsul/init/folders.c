@@ -1,0 +1,332 @@
+/* What the files of `init` hold; see init.h. */
+#include "init.h"
+#include "proconsul/acl/setup.h"
+
+/* Agents read files by name, so these override the package's proconsul.hcl,
+ * which stays as it is and so raises no question at an upgrade. */
+#define FILE_MACHINE "proconsul.machine.hcl"
+#define FILE_PEERS   "proconsul.peers.hcl"
+#define FILE_TOKENS  "proconsul.tokens.hcl"
+
+#define PROMETHEUS INIT_ADMIN "/prometheus/"
+#define REPLACED \
+	"# Written by proconsul init, which replaces it. Do not edit.\n"
+
+static int
+text_add(struct init *init, enum output_kind kind, const char *name,
+    struct buf *text)
+{
+	return (output_add(
+	    init, kind, name, slice_of_text(run_keep(init->run, text))));
+}
+
+static int
+secret_add(struct init *init, const char *name, enum init_use use)
+{
+	return (output_add(init, OUTPUT_FIXED, name,
+	    arena_printf(&init->run->arena, "%s\n", init->tokens[use].secret)));
+}
+
+/* --- Certificates. A pair's key is written first, and they are named below
+ * DIR. --- */
+
+static struct pair_paths
+paths_of(const struct init *init, struct pair_paths names)
+{
+	return ((struct pair_paths){
+	    init_path(init, names.certificate), init_path(init, names.key) });
+}
+
+static int
+pair_plan(
+    struct init *init, struct pair_paths names, const struct pem_pair *pair)
+{
+	return (output_add(init, OUTPUT_CHANGING, names.key, pair->key) ||
+		output_add(init, OUTPUT_CHANGING, names.certificate,
+		    pair->certificate));
+}
+
+int
+folders_plan_authority(struct init *init)
+{
+	struct run *run = init->run;
+	struct pair_paths names = pair_paths_of(run, INIT_CA);
+	struct pair_paths paths = paths_of(init, names);
+	struct charter charter = { { ISSUE_AUTHORITY_DAYS, ISSUE_BACKDATE } };
+	const char *text;
+
+	if (init->is_first && pair_taken(paths) == NULL) {
+		if (issue_authority(&charter, &run->arena, &init->authority,
+			&run->why) != ERR_OK)
+			return (run_fail(run, "Error making the CA"));
+		return (pair_plan(init, names, &init->authority));
+	}
+	if (!path_is_taken(paths.certificate) && init->is_first)
+		return (
+		    say_error("%s has no ca.pem beside it. Add that, or move "
+			      "the key away for a new CA.",
+			paths.key));
+	if (!path_is_taken(paths.certificate))
+		return (say_error("%s is missing. Each machine has a copy, as "
+				  "certs/agent-ca.pem.",
+		    paths.certificate));
+	if ((text = run_read_text(run, paths.certificate)) == NULL)
+		return (run_fail(run, "Error reading CA"));
+	if (strstr(text, "PRIVATE KEY-----") != NULL)
+		return (
+		    say_error("%s holds a private key, which agents must not "
+			      "get. Leave only certificates in it.",
+			paths.certificate));
+	init->authority.certificate = slice_of_text(text);
+	return (0);
+}
+
+/* Check a pair that exists, or else make a new one. */
+static int
+pair_provide(struct init *init, const struct order *order,
+    struct pair_paths names, struct pem_pair *pair)
+{
+	struct run *run = init->run;
+	struct pair_paths paths = paths_of(init, names);
+	struct pair_paths ca = pair_paths_of(run, init_path(init, INIT_CA));
+
+	if (path_is_taken(paths.certificate) && path_is_taken(paths.key)) {
+		if (pair_read(run, paths, pair) != 0)
+			return (1);
+		if (issue_check(init->authority.certificate, pair, &run->why) ==
+		    ERR_OK)
+			return (0);
+		run_fail(run, "Error checking %s with %s", paths.certificate,
+		    ca.certificate);
+		return (
+		    say_error("For a new certificate, move the former away, "
+			      "and run init again."));
+	}
+	if (init->authority.key.size == 0 &&
+	    pair_read_authority(run, ca, &init->authority) != 0)
+		return (1);
+	if (issue_certificate(&init->authority, order, &run->arena, pair,
+		&run->why) != ERR_OK)
+		return (run_fail(run, "Error signing %s with %s",
+		    paths.certificate, ca.certificate));
+	return (pair_plan(init, names, pair));
+}
+
+/* --- The folder of a machine. --- */
+
+static int
+identity_plan(struct init *init, const struct machine *m)
+{
+	const char *home = init->config_dir;
+	bool is_server = machine_is_server(m);
+	struct buf text = { 0 };
+
+	buf_printf(&text,
+	    "# Written by proconsul init; see proconsul-init(1). Put your own "
+	    "settings into\n# other files. Of a key that is given twice, the "
+	    "later file's counts.\n"
+	    "node_name  = \"%s\"\nserver     = %s\ndatacenter = \"%s\"\n"
+	    "domain     = \"%s\"\ndata_dir   = \"/var/lib/proconsul\"\n"
+	    "bind_addr  = \"%s\"\nencrypt    = \"%s\"\n\n",
+	    m->name, is_server ? "true" : "false", init->common.datacenter,
+	    init->common.domain, m->address, init->gossip_key);
+	buf_printf(&text,
+	    "# Other machines get HTTPS only, and need a certificate.\n"
+	    "addresses { http = \"127.0.0.1\", https = \"%s\" }\n"
+	    "ports { https = " INIT_HTTPS_PORT " }\n"
+	    "ca_file   = \"%s/certs/agent-ca.pem\"\n"
+	    "cert_file = \"%s/certs/agent.pem\"\n"
+	    "key_file  = \"%s/certs/agent-key.pem\"\n"
+	    "verify_incoming        = true\n"
+	    "verify_outgoing        = true\n"
+	    "verify_server_hostname = true\n\n",
+	    m->address, home, home, home);
+	buf_printf(&text,
+	    "acl {\n  enabled        = true\n  default_policy = \"deny\"\n"
+	    "  tokens {\n    agent = \"%s\"\n    dns   = \"%s\"\n  }\n}\n\n"
+	    "connect { enabled = true }\n"
+	    "telemetry { prometheus_retention_time = \"24h\", "
+	    "disable_hostname = true }\n%s",
+	    m->token.secret, init->tokens[INIT_USE_DNS].secret,
+	    is_server ? "ui = true\n" : "");
+	return (text_add(init, OUTPUT_FIXED,
+	    run_printf(init->run, "%s/" FILE_MACHINE, m->name), &text));
+}
+
+/* A server that joins itself would stop trying the others. */
+static int
+peers_plan(struct init *init, const struct machine *m)
+{
+	struct buf text = { 0 };
+
+	buf_printf(&text, REPLACED "bootstrap_expect = %zu\nretry_join = [\n",
+	    machine_is_server(m) ? machines_count_servers(init) : 0);
+	for (const struct machine *s = init->machines; s != NULL; s = s->next)
+		if (machine_is_server(s) && s != m)
+			buf_printf(&text, "  \"%s:8301\", # %s\n",
+			    machine_host(init->run, s), s->name);
+	buf_put_text(&text, "]\n");
+	return (text_add(init, OUTPUT_CHANGING,
+	    run_printf(init->run, "%s/" FILE_PEERS, m->name), &text));
+}
+
+static void
+initial_put(struct buf *text, const char *policy, struct init_token token,
+    const char *rules)
+{
+	buf_printf(text,
+	    "  {\n    policy      = \"%s\"\n    accessor_id = \"%s\"\n"
+	    "    secret_id   = \"%s\"\n",
+	    policy, token.accessor, token.secret);
+	if (*rules != '\0')
+		buf_printf(text, "    rules       = <<END\n%sEND\n", rules);
+	buf_put_text(text, "  },\n");
+}
+
+/* Returns the servers' file of all tokens, or NULL after printing an error. */
+static const char *
+initial_text(const struct init *init)
+{
+	const struct init_token *tokens = init->tokens;
+	struct buf text = { 0 }, wanted = { 0 };
+	struct run *run = init->run;
+	const char *rules;
+
+	setup_want_dns(&wanted);
+	rules = setup_rules_extend(run, "", &wanted);
+	buf_deinit(&wanted);
+	if (rules == NULL)
+		return (NULL);
+	buf_put_text(&text,
+	    REPLACED "# The first leader of an empty cluster creates these "
+		     "tokens, once.\nacl { tokens { initial = [\n");
+	initial_put(
+	    &text, "global-management", tokens[INIT_USE_MANAGEMENT], "");
+	initial_put(&text, "dns", tokens[INIT_USE_DNS], rules);
+	initial_put(
+	    &text, "backup", tokens[INIT_USE_BACKUP], "acl = \"write\"\n");
+	initial_put(&text, "prometheus", tokens[INIT_USE_PROMETHEUS],
+	    "agent_prefix \"\" { policy = \"read\" }\n");
+	for (const struct machine *m = init->machines; m != NULL; m = m->next) {
+		if ((rules = machine_rules(run, m)) == NULL) {
+			buf_deinit(&text);
+			return (NULL);
+		}
+		initial_put(&text, machine_policy(run, m), m->token, rules);
+	}
+	buf_put_text(&text, "] } }\n");
+	return (run_keep(run, &text));
+}
+
+static int
+machine_plan(struct init *init, struct machine *m, const char *initial)
+{
+	const struct output *before = init->last_output;
+	struct run *run = init->run;
+	/* An agent warns of other files among those of its configuration. */
+	const char *stem = run_printf(run, "%s/certs/agent", m->name);
+	struct pem_pair pair;
+
+	if (pair_provide(init, &m->order, pair_paths_of(run, stem), &pair) ||
+	    output_add(init, OUTPUT_FIXED, run_printf(run, "%s-ca.pem", stem),
+		init->authority.certificate) ||
+	    identity_plan(init, m))
+		return (1);
+	m->is_saved = init->last_output != before;
+	if (peers_plan(init, m))
+		return (1);
+	if (machine_is_server(m) &&
+	    (output_add(init, OUTPUT_CHANGING,
+		 run_printf(run, "%s/" FILE_TOKENS, m->name),
+		 slice_of_text(initial)) ||
+		secret_add(init, run_printf(run, "%s/backup.token", m->name),
+		    INIT_USE_BACKUP)))
+		return (1);
+	m->is_updated = init->last_output != before;
+	return (0);
+}
+
+/* --- The operator's folder. --- */
+
+/* Unlike a token file, CONSUL_HTTP_TOKEN gives way to -token. */
+static int
+env_plan(struct init *init)
+{
+	const char *root = quotable_path(init->run, init->folder);
+	const struct machine *m = machines_first_server(init);
+
+	if (root == NULL)
+		return (1);
+	return (output_add(init, OUTPUT_CHANGING, INIT_ADMIN "/env",
+	    arena_printf(&init->run->arena,
+		REPLACED
+		"export CONSUL_HTTP_ADDR=\"https://%s:" INIT_HTTPS_PORT "\"\n"
+		"export CONSUL_CACERT=\"%s/" INIT_CA ".pem\"\n"
+		"export CONSUL_CLIENT_CERT=\"%s/" INIT_CLI ".pem\"\n"
+		"export CONSUL_CLIENT_KEY=\"%s/" INIT_CLI "-key.pem\"\n"
+		"export CONSUL_HTTP_TOKEN=\"$(cat \"%s/" INIT_MANAGEMENT
+		"\")\"\n"
+		"unset CONSUL_HTTP_TOKEN_FILE\n",
+		machine_host(init->run, m), root, root, root, root)));
+}
+
+static int
+cli_plan(struct init *init, const struct order *order)
+{
+	const struct output *before = init->last_output;
+	struct run *run = init->run;
+	struct pem_pair pair;
+	struct slice packed;
+
+	if (pair_provide(init, order, pair_paths_of(run, INIT_CLI), &pair) != 0)
+		return (1);
+	if (init->last_output == before &&
+	    path_is_taken(init_path(init, INIT_CLI ".p12")))
+		return (0);
+	if (issue_pkcs12(&pair, &run->arena, &packed, &run->why) != ERR_OK)
+		return (run_fail(run, "Error making the file for browsers"));
+	return (output_add(init, OUTPUT_CHANGING, INIT_CLI ".p12", packed));
+}
+
+static int
+prometheus_plan(struct init *init, const struct order *order)
+{
+	const struct pair_paths names = { PROMETHEUS "cert.pem",
+		PROMETHEUS "key.pem" };
+	struct buf text = { 0 };
+	struct pem_pair pair;
+
+	if (pair_provide(init, order, names, &pair) ||
+	    secret_add(init, PROMETHEUS "token", INIT_USE_PROMETHEUS) ||
+	    output_add(init, OUTPUT_FIXED, PROMETHEUS "ca.pem",
+		init->authority.certificate))
+		return (1);
+	buf_put_text(&text, "[\n");
+	for (const struct machine *m = init->machines; m != NULL; m = m->next)
+		buf_printf(&text,
+		    "  {\"targets\": [\"%s:" INIT_HTTPS_PORT "\"], \"labels\": "
+		    "{\"instance\": \"%s\", \"dc\": \"%s\"}}%s\n",
+		    machine_host(init->run, m), m->name,
+		    init->common.datacenter, m->next != NULL ? "," : "");
+	buf_put_text(&text, "]\n");
+	return (
+	    text_add(init, OUTPUT_CHANGING, PROMETHEUS "targets.json", &text));
+}
+
+int
+folders_plan(struct init *init)
+{
+	const char *initial = initial_text(init);
+	struct order cli = init->common;
+
+	cli.holder = HOLDER_CLI;
+	if (initial == NULL ||
+	    secret_add(init, INIT_MANAGEMENT, INIT_USE_MANAGEMENT) ||
+	    env_plan(init) || cli_plan(init, &cli) ||
+	    prometheus_plan(init, &cli))
+		return (1);
+	for (struct machine *m = init->machines; m != NULL; m = m->next)
+		if (machine_plan(init, m, initial) != 0)
+			return (1);
+	return (0);
+}

@@ -1,0 +1,136 @@
+/*
+ * `init` writes a folder for each machine of a secured cluster. Consul has no
+ * such command.
+ *
+ *	command.c   flags, the order of the work, the next steps
+ *	record.c    DIR/admin/record: settings, machines and tokens
+ *	machines.c  checks of the machines
+ *	folders.c   what each file holds
+ *	output.c    comparing files with the disk, and writing them
+ *	cluster.c   the tokens of added machines, through the running cluster
+ *
+ * State   all files but certificates follow from the record, which is written
+ *         before them. So a run completes what the last one left undone
+ * Order   nothing is written until all is checked and made in memory
+ * Memory  everything lives in the run's arena
+ * Errors  functions that return int print the error and return an exit status
+ * Tests   tests/cluster/init_test.py, tests/cluster/init_systemd_test.py
+ */
+#ifndef PROCONSUL_INIT_H
+#define PROCONSUL_INIT_H
+
+#include "proconsul/commands/tls_agents.h"
+#include "proconsul/commands/tls_pair.h"
+
+/* The folder of the operator, and its files that several parts name. */
+#define INIT_ADMIN	"admin"
+#define INIT_RECORD	INIT_ADMIN "/record"
+#define INIT_MANAGEMENT INIT_ADMIN "/management.token"
+#define INIT_CA		INIT_ADMIN "/ca"
+#define INIT_CLI	INIT_ADMIN "/cli"
+
+#define INIT_HTTPS_PORT "8501"
+#define INIT_NEEDS_YOU	2 /* exit status */
+
+struct init_token {
+	const char *accessor, *secret;
+};
+
+/* The tokens that belong to no machine. */
+enum init_use {
+	INIT_USE_MANAGEMENT,
+	INIT_USE_DNS,
+	INIT_USE_BACKUP,
+	INIT_USE_PROMETHEUS,
+	INIT_USE_COUNT
+};
+
+struct machine {
+	struct machine *next;
+	const char *name;
+	const char *address; /* as inet_ntop() prints it */
+	const char *text;    /* NAME@ADDRESS[@HOST]... */
+	struct order order;  /* of its certificate, with its role */
+	struct init_token token;
+	bool is_new;	    /* the running cluster may lack its token */
+	bool is_added;	    /* by this run */
+	bool is_saved;	    /* this run writes its identity or certificate */
+	bool has_new_token; /* this run creates it in the cluster */
+	bool is_updated;    /* this run writes any of its files */
+};
+
+struct init {
+	struct run *run; /* lent */
+	const char *folder;
+	/* The record. */
+	struct order common; /* datacenter, domain */
+	const char *config_dir;
+	const char *gossip_key;
+	struct init_token tokens[INIT_USE_COUNT];
+	struct machine *machines;
+	/* This run. */
+	bool is_first;		   /* there was no record */
+	struct pem_pair authority; /* the key is read when it is needed */
+	struct output *outputs, *last_output;
+};
+
+/* --- record.c --- */
+
+const char *init_use_name(enum init_use); /* "dns" */
+struct init_token init_token_new(struct run *);
+/* Returns what is wrong with the datacenter, domain or config_dir, or NULL. */
+const char *record_settings_fault(const struct init *);
+/* Make the secrets of a new cluster. */
+void record_begin(struct init *);
+int record_read(struct init *);
+/* Add the record to the outputs, if it differs from the file. */
+int record_plan(struct init *);
+
+/* --- machines.c --- */
+
+/* Returns the machine of "NAME@ADDRESS[@HOST]...", or NULL with run->why. */
+struct machine *machine_of(struct init *, const struct named_agent *);
+/* Append a machine, unless it clashes with one; then run->why says how. */
+MUST_CHECK bool machines_append(struct init *, struct machine *);
+struct machine *machines_find(const struct init *, const char *name);
+const struct machine *machines_first_server(const struct init *);
+size_t machines_count_servers(const struct init *);
+bool machine_is_server(const struct machine *);
+/* Returns the address as it stands before a colon: IPv6 in brackets. */
+const char *machine_host(struct run *, const struct machine *);
+/* Return the name and rules of the policy of its token. The rules are NULL
+ * after an error was printed. */
+const char *machine_policy(struct run *, const struct machine *);
+const char *machine_rules(struct run *, const struct machine *);
+
+/* --- folders.c --- */
+
+/* Read the CA, or add a new one to the outputs. */
+int folders_plan_authority(struct init *);
+/* Add all other files that are missing or outdated. */
+int folders_plan(struct init *);
+
+/* --- output.c --- */
+
+/* What happens to a file that exists with other content. */
+enum output_kind {
+	OUTPUT_FIXED,	 /* it is an error */
+	OUTPUT_CHANGING, /* it is replaced */
+};
+
+/* Returns the path of a name below DIR. */
+const char *init_path(const struct init *, const char *name);
+/* Note a file below DIR for outputs_write(), unless it has this content. */
+int output_add(
+    struct init *, enum output_kind, const char *name, struct slice content);
+/* Write the noted files in order, each in one step, and forget them. Files and
+ * folders are for their owner alone. */
+int outputs_write(struct init *);
+
+/* --- cluster.c --- */
+
+/* Create the tokens of new machines, and note that in the record. Returns
+ * INIT_NEEDS_YOU if the cluster does not answer. */
+int cluster_add_tokens(struct init *);
+
+#endif

@@ -1,0 +1,97 @@
+/* Compares the files of `init` with the disk, and writes them; see init.h. */
+#include <errno.h>
+#include <sys/stat.h>
+
+#include "common/base/file.h"
+#include "init.h"
+#include "proconsul/lib/files.h"
+
+struct output {
+	struct output *next;
+	const char *path;
+	struct slice content;
+};
+
+const char *
+init_path(const struct init *init, const char *name)
+{
+	return (run_printf(init->run, "%s/%s", init->folder, name));
+}
+
+static int
+compare(struct run *run, const char *path, struct slice content, bool *is_same)
+{
+	struct buf found = { 0 };
+	enum err err = user_file_read(path, &found, &run->why);
+
+	*is_same = slice_equal(buf_slice(&found), content);
+	buf_deinit(&found);
+	return (err == ERR_OK ? 0 : run_fail(run, "Nothing was changed"));
+}
+
+int
+output_add(struct init *init, enum output_kind kind, const char *name,
+    struct slice content)
+{
+	const char *path = init_path(init, name);
+	struct output *output;
+	bool is_same;
+
+	if (path_is_taken(path)) {
+		if (compare(init->run, path, content, &is_same) != 0)
+			return (1);
+		if (is_same)
+			return (0);
+		if (kind == OUTPUT_FIXED)
+			return (say_error(
+			    "%s does not agree with %s: one of them was edited "
+			    "or damaged. If the record is right, move the file "
+			    "away, and run init again.",
+			    path, init_path(init, INIT_RECORD)));
+	}
+	output = arena_alloc(&init->run->arena, sizeof(*output));
+	*output = (struct output){ NULL, path, content };
+	if (init->last_output != NULL)
+		init->last_output->next = output;
+	else
+		init->outputs = output;
+	init->last_output = output;
+	return (0);
+}
+
+static bool
+output_write(const struct init *init, const struct output *output)
+{
+	/* The next run replaces a draft that a kill has left. */
+	struct file_update update = { AT_FDCWD, output->path, DRAFT_FRESH,
+		0600 };
+	char *path = run_printf(init->run, "%s", output->path);
+	char *slash = path + strlen(init->folder);
+
+	while ((slash = strchr(slash + 1, '/')) != NULL) {
+		*slash = '\0';
+		if (mkdir(path, 0700) != 0 && errno != EEXIST)
+			return (false);
+		*slash = '/';
+	}
+	if (file_replace(&update, output->content))
+		return (true);
+	file_discard(&update);
+	return (false);
+}
+
+int
+outputs_write(struct init *init)
+{
+	for (const struct output *o = init->outputs; o != NULL; o = o->next) {
+		if (output_write(init, o))
+			continue;
+		errno_put(&init->run->why, errno);
+		run_fail(init->run, "Error writing %s", o->path);
+		return (say_error("Copy nothing yet. Mend the cause, and run "
+				  "the same command "
+				  "again: it completes the folders."));
+	}
+	init->outputs = init->last_output = NULL;
+	return (0);
+}

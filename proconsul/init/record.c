@@ -1,0 +1,238 @@
+/*
+ * Reads and writes the record of `init`; see init.h. Operators edit it, so it
+ * has a line for each thing, and is checked like arguments:
+ *
+ *	datacenter|domain|config-dir|gossip-key VALUE
+ *	management|dns|backup|prometheus ACCESSOR SECRET
+ *	server|client NAME@ADDRESS[@HOST]... ACCESSOR SECRET [new]
+ *	end
+ */
+#include "common/base/base64.h"
+#include "common/base/uuid.h"
+#include "init.h"
+
+#define GOSSIP_KEY_BYTES 32
+#define BLANKS		 " \t\r"
+
+const char *
+init_use_name(enum init_use use)
+{
+	static const char *const names[INIT_USE_COUNT] = { "management", "dns",
+		"backup", "prometheus" };
+
+	return (names[use]);
+}
+
+struct init_token
+init_token_new(struct run *run)
+{
+	return ((struct init_token){
+	    arena_text(&run->arena, uuid_new(&run->arena)),
+	    arena_text(&run->arena, uuid_new(&run->arena)),
+	});
+}
+
+void
+record_begin(struct init *init)
+{
+	uint8_t key[GOSSIP_KEY_BYTES];
+	struct buf text = { 0 };
+
+	arc4random_buf(key, sizeof(key));
+	base64_encode(slice(key, sizeof(key)), &text);
+	init->gossip_key = run_keep(init->run, &text);
+	for (enum init_use use = 0; use < INIT_USE_COUNT; use++)
+		init->tokens[use] = init_token_new(init->run);
+}
+
+const char *
+record_settings_fault(const struct init *init)
+{
+	const char *datacenter = init->common.datacenter;
+	const char *path = init->config_dir;
+
+	if (!is_host_name(datacenter) ||
+	    strpbrk(datacenter, ".ABCDEFGHIJKLMNOPQRSTUVWXYZ") != NULL)
+		return ("the datacenter may have only [a-z0-9-_]");
+	if (!is_host_name(init->common.domain))
+		return (
+		    "the domain must be a DNS name without a dot at its end");
+	if (*path != '/' || strpbrk(path, "\"\\$`\n" BLANKS) != NULL)
+		return ("config-dir must be an absolute path without blanks or "
+			"any of \"\\$`");
+	return (NULL);
+}
+
+/* --- Reading. The functions that return bool set run->why. --- */
+
+struct lines {
+	struct init *init;
+	char *rest;  /* of the file */
+	char *words; /* the rest of the line */
+	unsigned number;
+};
+
+/* Returns "" at the end of the line. */
+static const char *
+word_next(struct lines *l)
+{
+	const char *word = strtok_r(NULL, BLANKS, &l->words);
+
+	return (word != NULL ? word : "");
+}
+
+/* Returns the first word of the next line that is neither empty nor a comment,
+ * or "" at the end of the file. */
+static const char *
+line_next(struct lines *l)
+{
+	while (l->rest != NULL) {
+		const char *word =
+		    strtok_r(strsep(&l->rest, "\n"), BLANKS, &l->words);
+
+		l->number++;
+		if (word != NULL && *word != '#')
+			return (word);
+	}
+	return ("");
+}
+
+static bool
+line_begin(struct lines *l, const char *first)
+{
+	return (strcmp(line_next(l), first) == 0 ||
+		run_explain(l->init->run, "expected \"%s\"", first));
+}
+
+static bool
+line_end(struct lines *l)
+{
+	return (*word_next(l) == '\0' ||
+		run_explain(l->init->run, "too many words"));
+}
+
+static bool
+setting_read(struct lines *l, const char *name, const char **value)
+{
+	if (!line_begin(l, name))
+		return (false);
+	*value = word_next(l);
+	return (line_end(l));
+}
+
+static bool
+settings_read(struct lines *l)
+{
+	struct init *init = l->init;
+	struct buf key = { 0 };
+	const char *fault;
+
+	if (!setting_read(l, "datacenter", &init->common.datacenter) ||
+	    !setting_read(l, "domain", &init->common.domain) ||
+	    !setting_read(l, "config-dir", &init->config_dir) ||
+	    !setting_read(l, "gossip-key", &init->gossip_key))
+		return (false);
+	fault = record_settings_fault(init);
+	if (base64_decode(slice_of_text(init->gossip_key), &key) != ERR_OK ||
+	    key.size != GOSSIP_KEY_BYTES)
+		fault = "the gossip key must be 32 bytes in base64";
+	buf_deinit(&key);
+	return (fault == NULL || run_explain(init->run, "%s", fault));
+}
+
+static bool
+token_read(struct lines *l, struct init_token *token)
+{
+	token->accessor = word_next(l);
+	token->secret = word_next(l);
+	return ((uuid_is_valid(slice_of_text(token->accessor)) &&
+		    uuid_is_valid(slice_of_text(token->secret))) ||
+		run_explain(l->init->run, "expected an accessor and a secret"));
+}
+
+static bool
+machine_read(struct lines *l, const char *role)
+{
+	struct order common = l->init->common;
+	struct run *run = l->init->run;
+	struct named_agent *agent = NULL;
+	struct machine *m;
+	const char *mark;
+
+	common.holder =
+	    strcmp(role, "server") == 0 ? HOLDER_SERVER : HOLDER_CLIENT;
+	if (strcmp(role, holder_name(common.holder)) != 0)
+		return (run_explain(
+		    run, "expected \"server\", \"client\" or \"end\""));
+	if (named_agents_parse(word_next(l), &common, &run->arena, &agent,
+		&run->why) != ERR_OK ||
+	    (m = machine_of(l->init, agent)) == NULL ||
+	    !token_read(l, &m->token))
+		return (false);
+	mark = word_next(l);
+	m->is_new = strcmp(mark, "new") == 0;
+	if (agent->next != NULL || (*mark != '\0' && !m->is_new))
+		return (run_explain(run, "too many words"));
+	return (line_end(l) && machines_append(l->init, m));
+}
+
+static bool
+lines_read(struct lines *l)
+{
+	const char *word;
+
+	if (!settings_read(l))
+		return (false);
+	for (enum init_use use = 0; use < INIT_USE_COUNT; use++)
+		if (!line_begin(l, init_use_name(use)) ||
+		    !token_read(l, &l->init->tokens[use]) || !line_end(l))
+			return (false);
+	while (strcmp(word = line_next(l), "end") != 0)
+		if (!machine_read(l, word))
+			return (false);
+	return (*line_next(l) == '\0' ||
+		run_explain(l->init->run, "nothing may follow \"end\""));
+}
+
+int
+record_read(struct init *init)
+{
+	const char *path = init_path(init, INIT_RECORD);
+	const char *text = run_read_text(init->run, path);
+	struct lines lines = { .init = init };
+
+	if (text == NULL)
+		return (run_fail(init->run, "Error reading the record"));
+	lines.rest = run_printf(init->run, "%s", text);
+	if (lines_read(&lines))
+		return (0);
+	return (
+	    run_fail(init->run, "%s is damaged; mend it or restore it. Line %u",
+		path, lines.number));
+}
+
+/* --- Writing. --- */
+
+int
+record_plan(struct init *init)
+{
+	struct buf text = { 0 };
+
+	buf_printf(&text,
+	    "# The machines and secrets of this cluster; see "
+	    "proconsul-init(1).\n"
+	    "datacenter %s\ndomain %s\nconfig-dir %s\ngossip-key %s\n\n"
+	    "# Each token has an accessor, and then a secret.\n",
+	    init->common.datacenter, init->common.domain, init->config_dir,
+	    init->gossip_key);
+	for (enum init_use use = 0; use < INIT_USE_COUNT; use++)
+		buf_printf(&text, "%s %s %s\n", init_use_name(use),
+		    init->tokens[use].accessor, init->tokens[use].secret);
+	for (const struct machine *m = init->machines; m != NULL; m = m->next)
+		buf_printf(&text, "%s %s %s %s%s\n",
+		    holder_name(m->order.holder), m->text, m->token.accessor,
+		    m->token.secret, m->is_new ? " new" : "");
+	buf_put_text(&text, "end\n");
+	return (output_add(init, OUTPUT_CHANGING, INIT_RECORD,
+	    slice_of_text(run_keep(init->run, &text))));
+}

@@ -1,0 +1,424 @@
+#!/usr/bin/env python3
+"""`proconsul init`: its folders, a cluster that runs on them, and acl.tokens.initial."""
+
+import fcntl
+import http.client
+import json
+import os
+import re
+import resource
+import shutil
+import signal
+import ssl
+import subprocess
+import tempfile
+import uuid
+from pathlib import Path
+
+import network
+from agents import OURS, ROOT, Agent, wait_for
+from tap import Tap
+
+PROGRAM = os.path.abspath(OURS)
+FOUR = ("-server=s1@10.0.0.1,s2@10.0.0.2,s3@10.0.0.3", "-client=c1@10.0.0.4")
+READS_SERVICES = 'service_prefix "" { policy = "read" }\n'
+
+
+def run(*words, status=0, **options):
+    words = [str(word) for word in words]
+    done = subprocess.run(words, capture_output=True, text=True, timeout=90, **options)
+    assert done.returncode == status, f"{words}: {done.returncode}: {done.stdout}{done.stderr}"
+    return done.stdout + done.stderr
+
+
+class Folder:
+    """The -dir of some runs."""
+
+    def __init__(self, parent):
+        self.path = Path(tempfile.mkdtemp(dir=parent), "cluster")
+
+    def init(self, *flags, **options):
+        return run(PROGRAM, "init", f"-dir={self.path}", *flags, **options)
+
+    def refuses(self, text, *flags):
+        before = self.files()
+        said = self.init(*flags, status=1)
+        assert text in said, f"{flags}: {said}"
+        assert self.files() == before, f"{flags} has changed files"
+
+    def files(self):
+        paths = (path for path in self.path.rglob("*") if path.is_file())
+        return {str(path.relative_to(self.path)): path.read_bytes() for path in paths}
+
+    def tokens(self):
+        """Accessor and secret, by use or by the machine's name."""
+        pattern = r"(?m)^(?:server |client )?([\w.]+)(?:@\S+)? (\S{36}) (\S{36})"
+        found = re.findall(pattern, (self.path / "admin/record").read_text())
+        return {name: (accessor, secret) for name, accessor, secret in found}
+
+
+# --- Folders. ---
+
+
+def secrets_stay_apart(parent):
+    folder = Folder(parent)
+    said = folder.init(*FOUR, umask=0)
+    assert "scp -r" in said and "/admin/env" in said and "https://10.0.0.1:8501/ui/" in said, said
+    files, tokens = folder.files(), folder.tokens()
+    for path in folder.path, *folder.path.rglob("*"):
+        assert path.stat().st_mode & 0o077 == 0, f"others may use {path}"
+    assert "skipping" not in run(PROGRAM, "validate", folder.path / "s1")
+    client = b"".join(text for name, text in files.items() if name.startswith("c1/"))
+    assert {name for name, (_, secret) in tokens.items() if secret.encode() in client} == {
+        "c1",
+        "dns",
+    }
+    assert not any(secret in said for _, secret in tokens.values())
+    keys = [text for text in files.values() if b"PRIVATE KEY" in text]
+    assert len(keys) == len(set(keys)) == 7, "a key is in two places"
+    assert client.count(b"BEGIN EC PRIVATE KEY") == 1
+    targets = json.loads(files["admin/prometheus/targets.json"])
+    assert targets[3] == {"targets": ["10.0.0.4:8501"], "labels": {"instance": "c1", "dc": "dc1"}}
+
+
+def wrong_arguments(parent):
+    folder = Folder(parent)
+    for text, *flags in (
+        ("Please name the servers",),
+        ("Please name the servers", "-client=c1@10.0.0.4"),
+        ("needs a name and an IP address", "-server=s1"),
+        ("needs a name and an IP address", "-server=10.0.0.1"),
+        ("needs a name and an IP address", "-server=s1@example.com"),
+        ("is not an IP address", "-server=s1@10.0.0.256"),
+        ("needs a unicast address", "-server=s1@0.0.0.0"),
+        ("needs a unicast address", "-server=s1@fe80::1"),
+        ("is named twice", "-server=s1@10.0.0.1", "-client=S1@10.0.0.2"),
+        ("have the same address", "-server=s1@fd00::1", "-client=c1@FD00:0::1"),
+        ("IPv4 or IPv6 for all", "-server=s1@10.0.0.1", "-client=c1@fd00::1"),
+        ("loopback", "-server=s1@127.0.0.1", "-client=c1@10.0.0.4"),
+        ("is not a name", "-server=..@10.0.0.1"),
+        ("is not a name", '-server=a"b@10.0.0.1'),
+        ("operator's folder", "-server=admin@10.0.0.1"),
+        ("another datacenter", "-server=dc2/s1@10.0.0.1"),
+        ("the datacenter may have only", "-dc=a.b", *FOUR),
+        ("must be an absolute path", "-config-dir=etc", *FOUR),
+        ("-days", "-days=0", *FOUR),
+        ("Unexpected argument", "s1"),
+    ):
+        folder.refuses(text, *flags)
+        assert not folder.path.exists()
+    assert "Warning: 2 servers" in folder.init("-server=s1@fd00::1,s.2@fd00::2", "-dc=east")
+    run(PROGRAM, "validate", folder.path / "s.2")
+    folder.refuses("is known as the server s1@fd00::1", "-server=s1@fd00::9")
+    folder.refuses("is known as the server s1@fd00::1", "-client=s1@fd00::1")
+    folder.refuses("have the same address", "-client=c1@fd00::2")
+    folder.refuses("has -dc=east", "-dc=west")
+    (folder.path / "c1").mkdir()
+    folder.refuses("the record has no such machine", "-client=c1@fd00::4")
+    lock = os.open(folder.path, os.O_RDONLY)
+    fcntl.flock(lock, fcntl.LOCK_EX)
+    folder.refuses("Another init")
+    os.close(lock)
+
+
+def missing_and_damaged(parent):
+    folder = Folder(parent)
+    folder.init("-server=s1@10.0.0.1")
+    files = folder.files()
+    assert "==>" not in folder.init("-server=s1@10.0.0.1") and folder.files() == files
+    for name, text in files.items():
+        path, is_list = folder.path / name, re.search(r"env|json|peers|tokens\.hcl", name)
+        if name.endswith(("ca-key.pem", ".p12")):
+            continue
+        path.write_bytes(text[: len(text) // 2])
+        if is_list:
+            folder.init()
+            assert path.read_bytes() == text
+        else:
+            folder.refuses(str(path.parent))
+        path.write_bytes(text)
+    for name in "admin/record", "admin/ca.pem":
+        (folder.path / name).unlink()
+        folder.refuses(name + " is missing", "-server=s1@10.0.0.1")
+        (folder.path / name).write_bytes(files[name])
+    shutil.rmtree(folder.path / "s1")
+    (folder.path / "admin/ca-key.pem").unlink()
+    folder.refuses("Error reading CA key")
+    (folder.path / "admin/ca-key.pem").write_bytes(files["admin/ca-key.pem"])
+    folder.init()
+    changed = {name for name, text in folder.files().items() if text != files[name]}
+    assert changed == {"s1/certs/agent.pem", "s1/certs/agent-key.pem"}, changed
+
+
+def interrupted(parent):
+    """A limit on the size of files acts as a full disk or, by its signal, as a kill."""
+
+    def limit(size, how):
+        signal.signal(signal.SIGXFSZ, how)
+        resource.setrlimit(resource.RLIMIT_CORE, (0, 0))
+        resource.setrlimit(resource.RLIMIT_FSIZE, (size, size))
+
+    whole = Folder(parent)
+    whole.init(*FOUR)
+    sizes = {name: len(text) for name, text in whole.files().items()}
+    for name in "admin/ca-key.pem", "admin/record", "s1/proconsul.tokens.hcl":
+        for how, status in (signal.SIG_DFL, -signal.SIGXFSZ), (signal.SIG_IGN, 1):
+            folder, size = Folder(parent), sizes[name] - 20
+            said = folder.init(*FOUR, status=status, preexec_fn=lambda s=size, h=how: limit(s, h))
+            assert status != 1 or "run the same command again" in said, said
+            kept = {n: text for n, text in folder.files().items() if not n.endswith(".new")}
+            folder.init(*FOUR)
+            files = folder.files()
+            assert files.keys() == sizes.keys(), files.keys() ^ sizes.keys()
+            assert kept.items() <= files.items(), "a file has changed"
+
+
+def wrong_lists(parent):
+    def token(policy, **keys):
+        ids = {"accessor_id": str(uuid.uuid4()), "secret_id": str(uuid.uuid4())}
+        return {"policy": policy, **ids, **keys}
+
+    first, path = token("global-management"), Path(parent, "initial.json")
+    for text, tokens in (
+        ("[0]: the first token must", [token("a")]),
+        ("[1]: policy must be a name", [first, token("a b")]),
+        ("[1]: accessor_id and secret_id must", [first, token("a", secret_id="x")]),
+        ("[1]: an earlier token", [first, token("a", accessor_id=first["secret_id"])]),
+        ("[2]: an earlier token", [first, token("a"), token("A")]),
+    ):
+        path.write_text(json.dumps({"data_dir": parent, "acl": {"tokens": {"initial": tokens}}}))
+        said = run(PROGRAM, "validate", path, status=1)
+        assert "acl.tokens.initial" + text in said and first["secret_id"] not in said, said
+
+
+# --- A cluster. ---
+
+
+class Machine(Agent):
+    """Runs on the package's file and a copy of its folder. Only paths, and the addresses that
+    machines of one host cannot share, are given as flags."""
+
+    def __init__(self, name, address, parent, folder):
+        super().__init__("ours", name, address, parent, ())
+        self.etc = Path(parent, name + ".d")
+        shutil.copytree(folder.path / name, self.etc)
+        shutil.copy(Path(ROOT, "conf/proconsul.hcl"), self.etc)
+
+    def command(self):
+        settings = f"""
+            ca_file = "{self.etc}/certs/agent-ca.pem", cert_file = "{self.etc}/certs/agent.pem"
+            key_file = "{self.etc}/certs/agent-key.pem", retry_interval = "1s"
+            addresses {{ http = "{self.address}", dns = "{self.address}" }}
+            performance {{ raft_multiplier = 2 }}"""
+        flags = f"-config-dir={self.etc}", "-data-dir=" + self.data, "-hcl=" + settings
+        return [PROGRAM, "agent", *flags]
+
+
+class Story:
+    def __init__(self, parent):
+        self.parent, self.folder, self.net = parent, Folder(parent), network.Loopback()
+        self.numbers = {"s1": 1, "s2": 2, "s3": 3, "c1": 4, "c2": 5, "s4": 6}
+        self.machines = {}
+
+    def named(self, *names):
+        return ",".join(f"{name}@{self.net.address(self.numbers[name])}" for name in names)
+
+    def start(self, name):
+        address = self.net.address(self.numbers[name])
+        self.machines[name] = Machine(name, address, self.parent, self.folder)
+        self.machines[name].start()
+
+    def secret(self, name):
+        return self.folder.tokens()[name][1]
+
+    def ask(self, method, path, body=None, token="management", at="s1"):
+        """Returns the status and the body, or (0, b"") without an answer."""
+        files = self.folder.path / "admin/prometheus"
+        context = ssl.create_default_context(cafile=files / "ca.pem")
+        context.load_cert_chain(files / "cert.pem", files / "key.pem")
+        to = http.client.HTTPSConnection(self.machines[at].address, 8501, context=context)
+        to.timeout = 40
+        try:
+            to.request(method, "/v1/" + path, body, {"X-Consul-Token": self.secret(token)})
+            answer = to.getresponse()
+            return answer.status, answer.read()
+        except (OSError, http.client.HTTPException):
+            return 0, b""
+        finally:
+            to.close()
+
+    def must(self, *request, **options):
+        """Repeat a request until it succeeds, since the leader may change at any time."""
+        last = []
+
+        def succeeds():
+            last[:] = self.ask(*request, **options)
+            return last[0] == 200
+
+        try:
+            wait_for("", succeeds, 60, 0.2)
+        except AssertionError:
+            raise AssertionError(f"{request[:2]}: {last}") from None
+        return last[1]
+
+    def get(self, path, **options):
+        return json.loads(self.must("GET", path, **options))
+
+    def accessors(self):
+        return {token["AccessorID"] for token in self.get("acl/tokens?consistent")}
+
+    def has_synced(self, name):
+        """Only the agent itself, with its token, registers its addresses."""
+        return any(n["Node"] == name and n["TaggedAddresses"] for n in self.get("catalog/nodes"))
+
+    def init_until_done(self, *flags):
+        words = [PROGRAM, "init", f"-dir={self.folder.path}", *flags]
+        wait_for("init", lambda: subprocess.run(words, capture_output=True).returncode == 0, 60, 1)
+
+    def adds_before_the_start(self):
+        self.folder.init("-server=" + self.named("s1", "s2", "s3"))
+        said = self.folder.init("-client=" + self.named("c1"), status=2)
+        assert "tokens of c1:" in said and "copy their folders" in said, said
+        assert f"proconsul init -dir={self.folder.path}" in said, said
+
+    def starts(self):
+        for name in "c1", "s1", "s2", "s3":
+            self.start(name)
+        wait_for("the client's node", lambda: self.has_synced("c1"), 90, 0.3)
+        wait_for("a root of Connect", lambda: self.get("connect/ca/roots")["Roots"], 60, 0.3)
+        wait_for("four members", lambda: len(self.get("agent/members")) == 4, 60, 0.3)
+        script = '. "$0/admin/env" && "$1" members && "$1" info'
+        said = run("sh", "-ec", script, self.folder.path, PROGRAM)
+        assert re.search(r"(?m)^c1 .* client ", said) and "encrypted = false" not in said, said
+        assert self.get("agent/self", at="c1")["DebugConfig"]["ACLDefaultPolicy"] == "deny"
+
+    def has_least_rights(self):
+        wanted = {
+            "dns": 'node_prefix "" { policy = "read" }\n' + READS_SERVICES,
+            "backup": 'acl = "write"\n',
+            "prometheus": 'agent_prefix "" { policy = "read" }\n',
+            **{n: f'node "{n}" {{ policy = "write" }}\n' + READS_SERVICES for n in self.machines},
+        }
+        for name, rules in wanted.items():
+            token = self.get("acl/token/self", token=name)
+            (link,) = token["Policies"]
+            assert not {"Roles", "ServiceIdentities", "NodeIdentities"} & token.keys()
+            assert self.get("acl/policy/" + link["ID"])["Rules"] == rules, name
+        assert len(self.get("acl/policies")) == len(wanted) + 1
+
+    def tokens_suffice(self):
+        client = self.machines["c1"]
+        dig = ["dig", "+short", "-p8600", "@" + client.address, "c1.node.consul"]
+        wait_for("DNS", lambda: client.address in subprocess.getoutput(" ".join(dig)), 60, 0.3)
+        self.must("GET", "snapshot", token="backup")
+        self.must("GET", "agent/metrics?format=prometheus", token="prometheus", at="c1")
+        wait_for("a refusal", lambda: client.ask("PUT", "/v1/kv/x", b"1").status == 403)
+        wait_for("no bootstrap", lambda: client.ask("PUT", "/v1/acl/bootstrap").status == 403)
+
+    def tells_no_secret(self):
+        server = self.machines["s1"]
+        told = self.must("GET", "agent/self").decode() + Path(server.log).read_text()
+        assert not any(secret in told for _, secret in self.folder.tokens().values())
+
+    def keeps_deletions(self):
+        """c1 is still marked as new, so init must notice that the leader had made its token."""
+        self.gone = {self.folder.tokens()[name][0] for name in ("c1", "prometheus")}
+        for accessor in self.gone:
+            self.must("DELETE", "acl/token/" + accessor)
+        self.machines.pop("c1").kill()
+        self.init_until_done()
+        self.must("PUT", "snapshot", self.must("GET", "snapshot"))
+        leader = self.get("status/leader")
+
+        def has_moved():
+            self.ask("POST", "operator/raft/transfer-leader")
+            return self.get("status/leader") not in ("", leader)
+
+        wait_for("another leader", has_moved, 60, 1)
+        self.must("PUT", "kv/later", b"1")
+        assert not self.gone & self.accessors()
+
+    def grows(self):
+        before, tokens = self.folder.files(), self.folder.tokens()
+        self.init_until_done("-client=" + self.named("c2"), "-server=" + self.named("s4"))
+        files = self.folder.files()
+        for name, text in before.items():
+            assert files[name] == text or re.search(r"record|json|peers|tokens\.hcl", name), name
+        assert tokens.items() <= self.folder.tokens().items()
+        assert b"bootstrap_expect = 4" in files["s1/proconsul.peers.hcl"]
+        assert b"# s4" in files["c1/proconsul.peers.hcl"]
+        assert not self.gone & self.accessors()
+        for name in "c2", "s4":
+            self.start(name)
+        wait_for("the client's node", lambda: self.has_synced("c2"), 90, 0.3)
+        self.must("GET", "acl/token/self", token="s4", at="s4")
+        raft = "operator/raft/configuration"
+        wait_for("s4 in Raft", lambda: len(self.get(raft)["Servers"]) == 4, 60, 0.3)
+
+    def end(self, tap):
+        for machine in self.machines.values():
+            machine.kill()
+            if tap.bad:
+                tap.note("\n".join(Path(machine.log).read_text().splitlines()[-15:]))
+
+
+def many_tokens(parent):
+    """More tokens than one entry holds, and one with bad rules."""
+    ids = [(str(uuid.uuid4()), str(uuid.uuid4())) for _ in range(300)]
+    tokens = [
+        {"policy": f"p{n}", "accessor_id": accessor, "secret_id": secret, "rules": 'acl = "read"'}
+        for n, (accessor, secret) in enumerate(ids)
+    ]
+    tokens[0].update(policy="global-management", rules="")
+    tokens[1].update(rules='acl = "all"')
+    path = Path(parent, "many.json")
+    path.write_text(json.dumps({"acl": {"enabled": True, "tokens": {"initial": tokens}}}))
+    address = network.Loopback().address(9)
+    agent = Agent("ours", "one", address, parent, ["-dev", f"-config-file={path}"])
+    agent.start()
+    try:
+        found = wait_for("tokens", lambda: agent.get("/v1/acl/tokens?token=" + ids[0][1]), 60)
+        assert {a for a, _ in ids} - {token["AccessorID"] for token in found} == {ids[1][0]}
+        wait_for("the error", lambda: "left out: policy=p1 " in Path(agent.log).read_text())
+    finally:
+        agent.kill()
+
+
+def main():
+    network.private()
+    with Tap() as tap, tempfile.TemporaryDirectory(prefix="init-") as parent:
+        os.chmod(parent, 0o755)
+        for name, test in (
+            (
+                "a client gets no secret but its own, and no machine the CA's key",
+                secrets_stay_apart,
+            ),
+            ("wrong arguments are named, and change nothing", wrong_arguments),
+            ("missing files are written again, and damaged ones named", missing_and_damaged),
+            ("the same command completes a run that was cut short", interrupted),
+            ("a wrong acl.tokens.initial is refused", wrong_lists),
+            ("all initial tokens exist before the management token works", many_tokens),
+        ):
+            tap.test(name, test, parent)
+        story = Story(parent)
+        try:
+            for name, step in (
+                (
+                    "without a cluster, adding a machine says what to do",
+                    story.adds_before_the_start,
+                ),
+                ("the folders make a cluster, beside the package's file", story.starts),
+                ("each token has only its rules", story.has_least_rights),
+                ("they suffice, and without one nothing is allowed", story.tokens_suffice),
+                ("neither agent/self nor the log has a secret", story.tells_no_secret),
+                ("init, a restore and a new leader revive no deleted token", story.keeps_deletions),
+                ("a client and a server are added, and no secret changes", story.grows),
+            ):
+                if not tap.test(name, step):
+                    break
+        finally:
+            story.end(tap)
+
+
+if __name__ == "__main__":
+    main()
