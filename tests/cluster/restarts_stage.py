@@ -183,15 +183,18 @@ class Systemd(Supervisord):
 
     first = None  # the pid of its process 1
 
-    def prepare(self):
+    def boot(self, **variables):
         if not network.is_private():
             raise Skip(network.can_unshare())
         self.home.mkdir()
         self.groups = self.add_cgroups()
-        self.environment = {"MACHINE_BUILD": os.path.relpath(BUILD, ROOT)}
+        self.environment = {"MACHINE_BUILD": os.path.relpath(BUILD, ROOT), **variables}
         self.launch()
         self.first = wait_for("the machine's process 1", self.find_first, 120, 0.2)
         wait_for("the machine's boot", self.has_booted, 60, 0.2)
+
+    def prepare(self):
+        self.boot()
         self.root, self.config = Path(f"/proc/{self.first}/root"), Path("/etc/proconsul.d")
         self.programs, self.data = self.root / "usr/libexec/proconsul", "/var/lib/proconsul"
         self.run_dir = "/run/proconsul"
@@ -208,7 +211,7 @@ class Systemd(Supervisord):
         own = dict(line.split(":")[1:3] for line in Path("/proc/self/cgroup").read_text().split())
         mounts = {"systemd": "name=systemd", "unified": "", "": ""}
         return [
-            Path(f"/sys/fs/cgroup/{mount}{own[name]}", self.home.parent.name)
+            Path(f"/sys/fs/cgroup/{mount}{own[name]}", f"{self.home.parent.name}-{self.name}")
             for mount, name in mounts.items()
             if Path("/sys/fs/cgroup", mount, "cgroup.procs").exists()
         ]

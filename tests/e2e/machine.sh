@@ -3,7 +3,8 @@
 # `machine.sh FOLDER`. The container shares this machine's /usr through an
 # overlay, into which the suite is installed. Everything else is its own: /etc,
 # /var, processes, network, users. It lives in a mount namespace and in memory,
-# and is gone with its last process.
+# and is gone with its last process. MACHINE_NETWORK may have another flag of
+# systemd-nspawn for its network.
 set -euo pipefail
 folder=$1
 if [ -z "${MACHINE_INSIDE:-}" ]; then
@@ -55,5 +56,5 @@ make -s install PREFIX=/usr DESTDIR="$root" ${MACHINE_BUILD:+BUILD="$MACHINE_BUI
 # would wait for ever.
 export SYSTEMD_NSPAWN_UNIFIED_HIERARCHY=1
 exec setsid script -qec "systemd-nspawn -q -D $root -M machine --register=no \
-	--keep-unit --private-network \
+	--keep-unit ${MACHINE_NETWORK:---private-network} \
 	--system-call-filter=\"landlock_create_ruleset landlock_add_rule landlock_restrict_self\" -b" "$folder/console" </dev/null

@@ -1,0 +1,132 @@
+#!/usr/bin/env python3
+"""Runs the first part of docs/cluster.md against four machines with systemd.
+
+The machines are those of e2e/machine.sh, each with a network of its own and the suite freshly
+installed. `ssh` and `scp` are scripts that enter them."""
+
+import os
+import re
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+
+import network
+from agents import ROOT, crashes_tell, wait_for
+from restarts_stage import BUILD, Systemd, run
+from tap import Tap
+
+NAMES = ("s1", "s2", "s3", "app1")
+INSTALLS = len(NAMES) + 1  # the operator's machine has one too
+SSH = """#!/bin/sh
+pid=$(cat "$MACHINES/${1#root@}.pid") && shift
+exec nsenter -t "$pid" -m -u -i -n -p -C env -i PATH=/usr/sbin:/usr/bin sh -c "$*"
+"""
+SCP = """#!/bin/bash
+IFS=@: read -r _ host path <<<"${!#}"
+exec cp "${@:1:$#-1}" "/proc/$(cat "$MACHINES/$host.pid")/root$path"
+"""
+
+
+class Network(network.Routed):
+    def address(self, number):
+        return f"10.0.0.{number}"
+
+
+def blocks():
+    """The commands for the cluster, for the services, and to see the result."""
+    part = Path(ROOT, "docs/cluster.md").read_text().split("\n## ")[1]
+    return re.findall(r"(?s)```sh\n(.*?)```", part)
+
+
+def is_short():
+    text = re.sub(r"(?s)ssh [^\n]*<<END\n.*?\nEND\n", "", "".join(blocks()[:2]))
+    lines = [line for line in text.splitlines() if line and not re.match("for|done|until", line)]
+    count = INSTALLS + sum(len(NAMES) if line.startswith(" ") else 1 for line in lines)
+    assert count <= 20, f"{count} commands"
+
+
+class Walk:
+    def __init__(self, folder):
+        self.folder, self.machines, self.service = Path(folder), [], None
+        path = f"{folder}:{BUILD}:{os.environ['PATH']}"
+        self.variables = {**os.environ, "PATH": path, "MACHINES": folder}
+        for name, text in ("ssh", SSH), ("scp", SCP):
+            (self.folder / name).write_text(text)
+            (self.folder / name).chmod(0o755)
+
+    def boot(self):
+        net = Network(len(NAMES))
+        for number, name in enumerate(NAMES, 1):
+            machine = Systemd(name, net.address(number), str(self.folder))
+            self.machines.append(machine)
+            namespace = f"/proc/{net.holders[number].pid}/ns/net"
+            machine.boot(MACHINE_NETWORK="--network-namespace-path=" + namespace)
+            (self.folder / f"{name}.pid").write_text(str(machine.first))
+        (self.folder / "index.html").write_text("hello from files\n")
+        self.service = subprocess.Popen(
+            [*net.prefix(len(NAMES)), sys.executable, "-m", "http.server", "-b127.0.0.1", "8080"],
+            cwd=self.folder,
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.DEVNULL,
+        )
+
+    def shell(self, script, check=True):
+        done = subprocess.run(
+            ["timeout", "240", "sh", "-ec", script],
+            cwd=self.folder,
+            env=self.variables,
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            text=True,
+        )
+        assert not (check and done.returncode), done.stdout[-3000:] + done.stderr[-3000:]
+        return done
+
+    def follow(self):
+        cluster, services, result = blocks()
+        self.shell(cluster + services)
+        wanted = "hello from files\n10.0.0.4\n"
+        wait_for(repr(wanted), lambda: self.shell(result).stdout == wanted, 60, 1)
+
+    def is_sound(self):
+        status = ". cluster/admin/env; proconsul operator raft list-peers"
+        wait_for("3 voters", lambda: self.shell(status, False).stdout.count(" true ") == 3, 60, 1)
+        self.shell(". cluster/admin/env; proconsul tls check")
+        for machine in self.machines:
+            journal = run(*machine.inside(), "journalctl", "-o", "cat").stdout
+            assert "Scheduled restart job" not in journal, f"a unit of {machine.name} has failed"
+            assert "skipping file" not in journal, f"{machine.name} warns of a file"
+
+    def end(self, tap):
+        if self.service:
+            self.service.kill()
+            self.service.wait()
+        for machine in self.machines:
+            machine.kill()
+            if tap.bad and not crashes_tell(machine.log):
+                tap.note("\n".join(Path(machine.log).read_text().splitlines()[-40:]))
+
+
+def main():
+    network.private()
+    with Tap() as tap, tempfile.TemporaryDirectory(prefix="init-") as folder:
+        tap.test("the page takes at most 20 commands", is_short)
+        if not network.is_private():
+            tap.skip("docs/cluster.md", network.can_unshare())
+            return
+        walk = Walk(folder)
+        try:
+            for name, step in (
+                ("four machines boot", walk.boot),
+                ("the page ends in a call through both sidecars, and a DNS answer", walk.follow),
+                ("all servers vote, TLS has no problem, and no unit has failed", walk.is_sound),
+            ):
+                if not tap.test(name, step):
+                    break
+        finally:
+            walk.end(tap)
+
+
+if __name__ == "__main__":
+    main()
