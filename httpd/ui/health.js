@@ -8,7 +8,7 @@ import { STATES, ago, card, empty, filter, link, select, status, table, tags } f
 const PRECEDENCE = ["maintenance", "critical", "warning", "passing"];
 
 export function checkState(check) {
-	if (/^_(node_maintenance$|service_maintenance:)/.test(check.CheckID))
+	if (/^_(node_maintenance$|service_(maintenance|drain):)/.test(check.CheckID))
 		return "maintenance";
 	return PRECEDENCE.includes(check.Status) ? check.Status : "critical";
 }

@@ -1,13 +1,14 @@
 /*
  * Maintenance and removal of instances and nodes. The agent of a node has the
- * last word on both, and the page reaches only the agent that serves it.
+ * last word on both, and the page reaches only the agent that serves it. But
+ * the servers can take any instance out of traffic.
  */
-import { action, dialog, equivalents, quote } from "./action.js";
+import { action, cli, dialog, equivalents, quote } from "./action.js";
 import { ask, remote } from "./api.js";
 import { h } from "./dom.js";
 import { datacenters, go, href } from "./place.js";
 import { t } from "./text.js";
-import { button, copyable, field, notice } from "./widgets.js";
+import { ago, button, copyable, facts, field, notice } from "./widgets.js";
 
 /* A button whose dialog needs an answer of the agent first. */
 export function askingButton(text, open, look) {
@@ -97,6 +98,48 @@ function maintenanceButton(checks, node, id) {
 		askingButton(verb, () => maintain(verb, enable, node, id));
 }
 
+/* --- Out of traffic, and back. --- */
+
+function trafficAction(verb, node, id, enable, content, done) {
+	action({ title: verb + t(": ", "：") + id, verb, content, done,
+		request: ({ reason }) => ({ method: "PUT",
+			path: `catalog/maintenance/${encodeURIComponent(node)}/${encodeURIComponent(id)}?` +
+				new URLSearchParams({ enable, ...reason && { reason } }) }),
+		command: ({ reason }) => cli("maint", enable ? "-enable" : "-disable", "-node=" + node,
+			"-service=" + id, Boolean(reason) && "-reason=" + reason) });
+}
+
+function takeOut(verb, { Node, Service }) {
+	trafficAction(verb, Node.Node, Service.ID, true, [
+		h("p", t("DNS, queries and the mesh leave this instance out until somebody puts it back, " +
+			"also after a restart. It keeps running, and keeps its locks.",
+		"在恢复流量之前，DNS、查询和服务网格都不会使用此实例，重启后依然如此。实例继续运行，并保留其持有的锁。")),
+		field(t("Reason", "原因"), h("input", { name: "reason", autocomplete: "off" })),
+	], t("The instance is out of traffic.", "实例已摘除流量。"));
+}
+
+/* A sidecar has the check of its service's mark, unless it has a mark of its own. */
+async function putBack(verb, { Node, Service }, check) {
+	const mark = (await ask("catalog/maintenance"))
+		.find((other) => other.Node === check.Node && other.Output === check.Output);
+
+	trafficAction(verb, Node.Node, mark?.ServiceID ?? Service.ID, false, [mark && facts([
+		[t("Reason", "原因"), mark.Reason],
+		[t("Taken out", "摘除时间"), ago(mark.Time)],
+		[t("Token", "令牌"), mark.Accessor && [mark.Description, " ", h("code", mark.Accessor)]],
+		[t("From", "来源"), t(`${mark.Address}, through ${mark.Agent}`, `${mark.Address}，经由 ${mark.Agent}`)],
+	]), h("p", t("The other checks decide again whether it gets traffic.", "是否接收流量将重新由其余健康检查决定。"))],
+	t("The instance is back in traffic.", "实例已恢复流量。"));
+}
+
+function trafficButton(instance) {
+	const check = instance.Checks.find(({ CheckID }) => CheckID === "_service_drain:" + instance.Service.ID);
+	const verb = check ? t("Put back into traffic", "恢复流量") : t("Take out of traffic", "摘除流量");
+
+	return check ? askingButton(verb, () => putBack(verb, instance, check)) :
+		button(verb, () => takeOut(verb, instance));
+}
+
 /* --- Removal. --- */
 
 const NO_AGENT = t("This node has no agent, so nothing comes back unless a program registers it again.",
@@ -150,6 +193,7 @@ function remove(node) {
 /* The leader registers the instances of "consul", and no agent knows them. */
 export function instanceButtons(instance) {
 	return instance.Service.ID !== "consul" && [
+		trafficButton(instance),
 		maintenanceButton(instance.Checks, instance.Node, instance.Service.ID),
 		askingButton(t("Deregister", "注销"), () => deregister(instance), "danger"),
 	];

@@ -94,6 +94,23 @@ def external(page):
     assert page.api("GET", "catalog/node/" + WORD) is None
 
 
+def traffic(page):
+    register(page, MARKUP, "pay", 1)
+    page.open(f"dc1/services/pay/instances/{WORD}/pay-1")
+    page.click("Take out of traffic")
+    page.fill("Reason", MARKUP)
+    page.see("proconsul maint -enable", "-service=pay-1", within="dialog")
+    confirm(page, "Take out of traffic")
+    page.see("maintenance", MARKUP, "by token", within=".checks")
+    assert page.api("GET", "health/service/pay?passing") == []
+    page.click("Put back into traffic")
+    page.see(MARKUP, "Master Token", "through s1", within="dialog")
+    confirm(page, "Put back into traffic")
+    page.gone(MARKUP, within=".checks")
+    assert len(page.api("GET", "health/service/pay?passing")) == 1
+    page.api("PUT", "catalog/deregister", {"Node": MARKUP})
+
+
 def maintenance(page):
     for agent in page.servers[:2]:
         acls.manage(agent, "PUT", "agent/service/register", {"Name": "till", "ID": "till 1?"})
@@ -192,6 +209,7 @@ def failed_node(page):
 CASES = {
     "lists are searched, filtered and live": lists,
     "an external instance with markup is shown and removed": external,
+    "an instance is taken out of traffic and put back": traffic,
     "maintenance and deregistration, on this agent and another": maintenance,
     "a released key keeps its value and flags": locks,
     "a token with few rights": little_rights,
