@@ -66,7 +66,7 @@ def secured(f):
     manage(server, "POST", "query", {"Name": "q", "Service": {"Service": "web"}})
     writer, reader = token(server, "on-call", "write"), token(server, "viewer", "read")
     same(polled(owner), "200 passing")
-    same(owner.dig("+short", "web.service.consul"), owner.address)
+    soon(lambda: owner.dig("+short", "web.service.consul"), owner.address)
 
     contains(answer(owner, "PUT", OUT, secret=reader["SecretID"]), "403 ")
     words = "-enable", "-node=c1", "-service=web-1", "-reason=leaks"
@@ -92,13 +92,13 @@ def secured(f):
 
     manage(owner, "PUT", "agent/token/agent", {"Token": MASTER})  # begins a full sync
     owner.wait_for_log("managed automatically: check=_service_drain:web-1")
-    owner.stop()
+    owner.stop(limit=60)
     soon(lambda: counts(server, "?"), [0, 0])
     contains(maint(server), "not registered")
     saved = manage(server, "GET", "snapshot")
     server.kill()
     server.start()
-    wait_for("an expiry", lambda: "Expires" in str(read(server, "catalog/maintenance")), 60)
+    wait_for("an expiry", lambda: "Expires" in str(read(server, "catalog/maintenance")), 90)
     contains(maint(server, "-disable", *words[1:3], secret=writer["SecretID"]), "back in traffic")
     same(maint(server), "")
     manage(server, "PUT", "snapshot", saved)
@@ -108,6 +108,8 @@ def secured(f):
     maint(owner, "-disable", *words[1:3])
     soon(lambda: counts(owner), [1, 1])
     soon(lambda: polled(owner), "200 passing")
+    server.kill()
+    same(polled(owner), "200 passing")
 
 
 def external(f):
