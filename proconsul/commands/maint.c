@@ -11,7 +11,7 @@ struct maint_options {
 	struct client_options client;
 	bool enables;
 	bool disables;
-	const char *node;
+	const char *node; /* NULL if not given */
 	const char *reason;
 	const char *service;
 };
@@ -94,7 +94,7 @@ print_withdrawal(const struct json *w)
 	buf_deinit(&by);
 }
 
-/* List the instances that are out of traffic, on one node unless it is empty.
+/* List the instances that are out of traffic, on one node unless it is NULL.
  * Agents and servers that lack the feature have none. */
 static int
 withdrawals_show(struct run *run, const char *node)
@@ -113,7 +113,7 @@ withdrawals_show(struct run *run, const char *node)
 		return (run_fail(
 		    run, "Error listing instances that are out of traffic"));
 	for (const struct json *w = all->first; w != NULL; w = w->next)
-		if (*node == '\0' ||
+		if (node == NULL ||
 		    slice_equal_fold(text_of(w, "Node"), slice_of_text(node)))
 			print_withdrawal(w);
 	return (0);
@@ -137,7 +137,7 @@ maint_show(struct run *run)
 	for (check = checks->first; check != NULL; check = check->next)
 		print_check(check, node);
 	/* The agent's own state needs no server, so this is only a warning. */
-	(void)withdrawals_show(run, "");
+	(void)withdrawals_show(run, NULL);
 	return (0);
 }
 
@@ -209,14 +209,16 @@ maint_work(struct run *run, const void *options)
 	if (!sets && *o->service != '\0')
 		return (
 		    say_error("Service requires either -enable or -disable"));
-	if (sets && *o->node != '\0' && *o->service == '\0')
+	if (o->node != NULL && *o->node == '\0')
+		return (say_error("-node must not be empty"));
+	if (sets && o->node != NULL && *o->service == '\0')
 		return (say_error("-node requires -service; only its own agent "
 				  "can put a whole node into maintenance"));
-	if (sets && *o->node == '\0' && o->client.datacenter != NULL)
+	if (sets && o->node == NULL && o->client.datacenter != NULL)
 		return (say_error("-datacenter requires -node"));
 	if (!run_connect(run, &o->client))
 		return (1);
-	if (*o->node != '\0' || o->client.datacenter != NULL)
+	if (o->node != NULL || o->client.datacenter != NULL)
 		return (sets ? withdrawal_set(run, o)
 			     : withdrawals_show(run, o->node));
 	return (sets ? maint_set(run, o) : maint_show(run));
@@ -237,9 +239,7 @@ static const struct command_spec spec = {
 int
 maint_run(int argc, char **argv)
 {
-	struct maint_options options = {
-		.node = "", .reason = "", .service = ""
-	};
+	struct maint_options options = { .reason = "", .service = "" };
 
 	return (command_main(&spec, argc, argv, &options));
 }

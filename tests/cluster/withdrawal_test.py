@@ -133,6 +133,7 @@ def external(f):
         "s1/x?enable=0": "404 Unknown service ID",
     }.items():
         contains(answer(server, "PUT", "catalog/maintenance/" + path), error)
+    contains(maint(server, "-enable", "-node=", status=1), "must not be empty")
     contains(maint(server, "-enable", "-node=s1", status=1), "-node requires -service")
     contains(maint(server, "-enable", "-datacenter=dc1", status=1), "requires -node")
 
