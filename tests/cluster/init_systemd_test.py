@@ -98,6 +98,13 @@ class Walk:
             assert "Scheduled restart job" not in journal, f"a unit of {machine.name} has failed"
             assert "skipping file" not in journal, f"{machine.name} warns of a file"
 
+    def backs_up(self):
+        self.shell("ssh root@s2 systemctl is-active proconsul-backup.timer")
+        assert self.shell(
+            "ssh root@app1 systemctl is-active proconsul-backup.timer", False
+        ).returncode
+        self.shell("ssh root@s2 systemctl start proconsul-backup.service")
+
     def end(self, tap):
         if self.service:
             self.service.kill()
@@ -121,6 +128,7 @@ def main():
                 ("four machines boot", walk.boot),
                 ("the page ends in a call through both sidecars, and a DNS answer", walk.follow),
                 ("all servers vote, TLS has no problem, and no unit has failed", walk.is_sound),
+                ("servers make backups with their token", walk.backs_up),
             ):
                 if not tap.test(name, step):
                     break
