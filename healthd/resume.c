@@ -164,7 +164,7 @@ progress_take(
 	if (c == NULL || !slice_is(p->kind, check_kind_text(c->kind)) ||
 	    !check_status_parse(p->status, &status))
 		return;
-	local_set_status(l, c, status, p->output, now);
+	local_restore_status(l, c, status, p->output, now);
 	c->is_unproven = false;
 	c->critical_since.ns = p->critical_since;
 	c->counts.successes = p->successes;

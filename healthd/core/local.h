@@ -84,6 +84,7 @@ struct local_check {
 	 * catalog's status is the latest. */
 	bool is_unproven;
 	bool was_lost; /* the last run's helper died */
+	bool has_had_output; /* of its own, since this process has known it */
 	struct mark mark;
 };
 
@@ -215,6 +216,10 @@ void local_restore_ttl(struct local *, struct slice id, enum check_status,
 /* Set status and output, and mark the check to be pushed to the catalog. */
 void local_set_status(struct local *, struct local_check *, enum check_status,
     struct slice output, struct instant now);
+/* The same for a result from before a restart. The next output still counts as
+ * the first. */
+void local_restore_status(struct local *, struct local_check *,
+    enum check_status, struct slice output, struct instant now);
 /* The ID of the check that shows maintenance mode, of the node if the service
  * is NULL. */
 struct slice local_maintenance_id(const struct local_service *, struct arena *);

@@ -236,10 +236,12 @@ local_check_insert(struct local *l, struct local_check *c, bool keeps_schedule,
 {
 	struct local_check *old =
 	    (struct local_check *)table_find(&l->checks, c->row.id);
-	bool keeps = keeps_schedule && old != NULL && !old->mark.is_deleted &&
-		     is_same_work(old, c);
+	bool is_same =
+	    old != NULL && !old->mark.is_deleted && is_same_work(old, c);
+	bool keeps = keeps_schedule && is_same;
 
 	local_changed(l, &c->mark);
+	c->has_had_output = is_same && old->has_had_output;
 	if (keeps)
 		schedule_move(l, old, c);
 	if (old != NULL && old->source != SOURCE_FILE &&
@@ -318,9 +320,12 @@ void
 local_set_status(struct local *l, struct local_check *c,
     enum check_status status, struct slice output, struct instant now)
 {
+	bool is_first = !c->has_had_output;
+
 	assert(!c->mark.is_deleted);
 	if (l->config.discards_output)
 		output = (struct slice){ 0 };
+	c->has_had_output |= output.size > 0;
 	if (status != CHECK_CRITICAL)
 		c->critical_since = INSTANT_NEVER;
 	else if (c->critical_since.ns == INSTANT_NEVER.ns)
@@ -329,10 +334,22 @@ local_set_status(struct local *l, struct local_check *c,
 		return;
 	l->has_stale_aliases = true;
 	output_set(c, output);
-	if (output_defer(l, c, status, now))
+	/* Consul defers the first output too. A check begins as critical, so
+	 * one that fails from the start shows no cause there for minutes. */
+	if (!is_first && output_defer(l, c, status, now))
 		return;
 	status_set(c, status);
 	local_changed(l, &c->mark);
+}
+
+void
+local_restore_status(struct local *l, struct local_check *c,
+    enum check_status status, struct slice output, struct instant now)
+{
+	bool has_had_output = c->has_had_output;
+
+	local_set_status(l, c, status, output, now);
+	c->has_had_output = has_had_output;
 }
 
 void

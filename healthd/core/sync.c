@@ -217,7 +217,7 @@ status_take(struct local *l, struct local_check *c,
 	enum check_status status;
 
 	if (c->is_unproven && check_status_parse(theirs->status, &status))
-		local_set_status(l, c, status, theirs->output, now);
+		local_restore_status(l, c, status, theirs->output, now);
 	c->is_unproven = false;
 }
 

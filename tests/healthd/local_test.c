@@ -504,6 +504,14 @@ test_output_alone_is_pushed_late(void)
 	local.config.update_interval = SECONDS(300);
 	CHECK_EQ(register_check("c", "", t), ERR_OK);
 	c = local_check_find(&local, SLICE("c"));
+	/* The first output does not wait, even after a restored one. */
+	local_restore_status(&local, c, CHECK_CRITICAL, SLICE("old"), now);
+	c->mark.is_in_sync = true;
+	local_set_status(&local, c, CHECK_CRITICAL, SLICE("first"), now);
+	CHECK(!c->mark.is_in_sync);
+	/* The same check, registered again, has had its first. */
+	CHECK_EQ(register_check("c", "", t), ERR_OK);
+	c = local_check_find(&local, SLICE("c"));
 	c->mark.is_in_sync = true;
 	CHECK_EQ(local_update_ttl(&local, SLICE("c"), CHECK_CRITICAL,
 		     SLICE("new"), now, &why),
