@@ -344,7 +344,7 @@ nameserver_group(struct build *b, const struct asking *asking,
 {
 	const struct dns_settings *s = b->settings;
 	struct slice name =
-	    name_make(b, folded(b, node->node), "node", s->datacenter);
+	    name_make(b, folded(b, node->node), "node", s->zone.datacenter);
 	struct asking inner = *asking;
 	struct draft_group *g;
 
@@ -354,7 +354,8 @@ nameserver_group(struct build *b, const struct asking *asking,
 	inner.owner = name;
 	g = draft_add(d);
 	rr_add(b->arena, &g->answers,
-	    (struct rr){ .owner = slice(s->domain.data, s->domain.size),
+	    (struct rr){
+		.owner = slice(s->zone.domain.data, s->zone.domain.size),
 		.type = DNS_NS,
 		.ttl = s->node_ttl,
 		.target = name });
@@ -368,7 +369,7 @@ build_zone(struct build *b, const struct question *q, struct asking *asking,
     struct draft *d)
 {
 	const struct fact *f = fact_find(b, FACT_SERVICE,
-	    b->settings->datacenter, SLICE(SERVERS_SERVICE), SLICE(""));
+	    b->settings->zone.datacenter, SLICE(SERVERS_SERVICE), SLICE(""));
 
 	d->has_soa_answer = d->is_authority = q->kind == QUESTION_SOA;
 	d->group_limit = NAMESERVERS_MAX;
@@ -399,7 +400,7 @@ build_parent(struct build *b, const struct question *q, struct draft *d)
 	const struct fact *f;
 
 	d->has_soa_authority = true;
-	if (slice_equal(q->datacenter, b->settings->datacenter))
+	if (slice_equal(q->datacenter, b->settings->zone.datacenter))
 		return;
 	f = fact_find(
 	    b, FACT_SERVICE, q->datacenter, SLICE(SERVERS_SERVICE), SLICE(""));
@@ -418,7 +419,7 @@ node_with(struct build *b, const struct fact *f, const struct question *q)
 		if (instance_address(n->address, address) == q->address_size &&
 		    memcmp(address, q->address, q->address_size) == 0)
 			return (name_make(
-			    b, n->node, "node", b->settings->datacenter));
+			    b, n->node, "node", b->settings->zone.datacenter));
 	}
 	return (slice(NULL, 0));
 }
@@ -432,7 +433,7 @@ service_with(struct build *b, const struct fact *f, struct slice text)
 
 		if (slice_equal(s->service_address, text))
 			return (name_make(b, s->service_name, "service",
-			    b->settings->datacenter));
+			    b->settings->zone.datacenter));
 	}
 	return (slice(NULL, 0));
 }
@@ -441,7 +442,7 @@ static struct slice
 reverse_find(struct build *b, const struct question *q, struct draft *d)
 {
 	char text[INET6_ADDRSTRLEN] = "";
-	struct slice dc = b->settings->datacenter, name = { NULL, 0 };
+	struct slice dc = b->settings->zone.datacenter, name = { NULL, 0 };
 	const struct fact *f;
 
 	if (q->address_size == 0)
@@ -585,7 +586,7 @@ resolve_inside(struct build *b, const struct asking *asking, struct slice name,
 
 	assert(asking->level >= 0 && asking->level < LEVELS_MAX);
 	draft_init(&d, b->arena);
-	question_route(b->settings, asking->asked, DNS_ANY, q);
+	question_route(&b->settings->zone, asking->asked, DNS_ANY, q);
 	inner.datacenter = q->datacenter;
 	inner.owner = name;
 	build_any(b, q, &inner, &d);

@@ -9,7 +9,6 @@
 
 #include "answer.h"
 #include "common/model/rpc_types.h"
-#include "question.h"
 #include "random.h"
 #include "settings.h"
 

@@ -26,8 +26,10 @@ dns_metrics_answered(struct dns_metrics *f, const struct dns_settings *settings,
 	static const char arpa[] = "\4arpa"; /* with the root's empty label */
 	struct metric *m = NULL;
 
-	if (is_below(q, settings->domain.data, settings->domain.size) ||
-	    is_below(q, settings->alt_domain.data, settings->alt_domain.size))
+	if (is_below(
+		q, settings->zone.domain.data, settings->zone.domain.size) ||
+	    is_below(q, settings->zone.alt_domain.data,
+		settings->zone.alt_domain.size))
 		m = f->domain;
 	else if (is_below(q, arpa, sizeof(arpa)))
 		m = f->pointer;

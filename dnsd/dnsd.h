@@ -6,7 +6,7 @@
  *	lookup.c	   requests facts from catalogd
  *	forward.c	   forwards questions outside our zone to recursors
  *	recurse, recursors sending questions to recursors, and their list
- *	cache, write, build, question, packet, reply, ...   without I/O
+ *	cache, write, build, packet, reply, ...   without I/O
  */
 #ifndef DNSD_DNSD_H
 #define DNSD_DNSD_H

@@ -1,10 +1,8 @@
 /* Records of an instance or a node; see instance.h. */
-#include <arpa/inet.h>
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "common/model/tagged.h"
 #include "instance.h"
 
 #define SRV_PRIORITY 1
@@ -12,27 +10,6 @@
 #define RECURSE_RECORDS_MAX 5
 
 #define TXT_STRING_BYTES_MAX 255
-
-size_t
-instance_address(struct slice text, uint8_t *out)
-{
-	static const uint8_t mapped[12] = { [10] = 0xff, [11] = 0xff };
-	char copy[INET6_ADDRSTRLEN + 1];
-
-	if (text.size == 0 || text.size >= sizeof(copy))
-		return (0);
-	memcpy(copy, text.data, text.size);
-	copy[text.size] = '\0';
-	if (inet_pton(AF_INET, copy, out) == 1)
-		return (4);
-	if (inet_pton(AF_INET6, copy, out) != 1)
-		return (0);
-	/* Go's IP.To4 */
-	if (memcmp(out, mapped, sizeof(mapped)) != 0)
-		return (16);
-	memmove(out, out + 12, 4);
-	return (4);
-}
 
 struct slice
 name_make(struct build *b, struct slice first, const char *middle,
@@ -49,86 +26,16 @@ name_make(struct build *b, struct slice first, const char *middle,
 	return (arena_copy(b->arena, slice(name, size)));
 }
 
-/* --- Health and weight. --- */
-
-bool
-instance_is_healthy(const struct check_service_node *i, bool only_passing)
+static struct dns_reader
+reader_of(const struct build *b, const struct asking *asking)
 {
-	for (size_t j = 0; j < i->checks.count; j++) {
-		struct slice status = i->checks.items[j].status;
-
-		if (slice_is(status, "critical") ||
-		    (only_passing && !slice_is(status, "passing")))
-			return (false);
-	}
-	return (true);
-}
-
-/* Consul dns.go, findWeight, and AggregatedStatus: with an unknown status the
- * weight is 1. Only prepared queries return critical instances. */
-static uint16_t
-weight_of(const struct check_service_node *i)
-{
-	const struct weights *w = i->service->weights;
-	int64_t passing = w == NULL ? 1 : w->passing;
-	int64_t warning = w == NULL ? 1 : w->warning;
-	bool has_warning = false, has_critical = false;
-
-	for (size_t j = 0; j < i->checks.count; j++) {
-		const struct health_check *c = &i->checks.items[j];
-
-		if (c->service_name.size != 0 &&
-		    !slice_equal(c->service_name, i->service->service))
-			continue;
-		if (slice_is(c->status, "warning"))
-			has_warning = true;
-		else if (slice_is(c->status, "critical"))
-			has_critical = true;
-		else if (!slice_is(c->status, "passing"))
-			return (1);
-	}
-	if (has_critical)
-		return (0);
-	return ((uint16_t)(has_warning ? warning : passing));
-}
-
-/* --- Which address (Consul agent/translate_addr.go). --- */
-
-/* Instances in other datacenters are given with their WAN address, if
- * translate_wan_addrs is set. */
-static unsigned
-wanted_of(const struct build *b, struct slice datacenter, uint16_t type)
-{
-	bool is_wan = b->settings->translates_wan_addresses &&
-		      !slice_equal(datacenter, b->settings->datacenter);
-
-	return ((type != DNS_AAAA ? TAGGED_IPV4 : 0) |
-		(type != DNS_A ? TAGGED_IPV6 : 0) | (is_wan ? TAGGED_WAN : 0));
-}
-
-static struct slice
-node_address(const struct build *b, const struct node *n, uint16_t type)
-{
-	return (tagged_node(n->address, &n->tagged_addresses,
-	    wanted_of(b, n->datacenter, type)));
-}
-
-static struct slice
-service_address(const struct build *b, const struct asking *asking,
-    const struct node_service *s)
-{
-	unsigned wanted = wanted_of(b, asking->datacenter, asking->type);
-
-	return (tagged_service(s, wanted).address);
-}
-
-static uint16_t
-service_port(const struct build *b, const struct asking *asking,
-    const struct node_service *s)
-{
-	unsigned wanted = wanted_of(b, asking->datacenter, asking->type);
-
-	return ((uint16_t)tagged_service(s, wanted).port);
+	return ((struct dns_reader){
+	    .type = asking->type,
+	    .asked = asking->asked,
+	    .datacenter = asking->datacenter,
+	    .home = b->settings->zone.datacenter,
+	    .translates_wan_addresses = b->settings->translates_wan_addresses,
+	});
 }
 
 /* --- Records. --- */
@@ -169,8 +76,9 @@ srv_record(struct build *b, const struct asking *asking,
     const struct check_service_node *i, struct slice target,
     struct rr_list *out)
 {
-	uint16_t weight = weight_of(i);
-	uint16_t port = service_port(b, asking, i->service);
+	struct dns_reader reader = reader_of(b, asking);
+	uint16_t weight = instance_weight(i);
+	uint16_t port = instance_port(&reader, i->service);
 	uint8_t data[] = { 0, SRV_PRIORITY, (uint8_t)(weight >> 8),
 		(uint8_t)weight, (uint8_t)(port >> 8), (uint8_t)port };
 
@@ -245,8 +153,9 @@ follow(struct build *b, const struct asking *asking, struct slice name,
 {
 	const struct dns_settings *s = b->settings;
 	uint8_t folded[DNS_NAME_BYTES_MAX];
-	struct slice domain = slice(s->domain.data, s->domain.size);
-	struct slice alt = slice(s->alt_domain.data, s->alt_domain.size);
+	struct slice domain = slice(s->zone.domain.data, s->zone.domain.size);
+	struct slice alt =
+	    slice(s->zone.alt_domain.data, s->zone.alt_domain.size);
 	struct asking inner = *asking;
 	size_t prefix;
 
@@ -314,51 +223,26 @@ name_records(struct build *b, const struct asking *asking,
 	}
 }
 
-static bool
-is_asked(struct build *b, const struct asking *asking, struct slice text)
-{
-	struct slice name = name_from_address(b, text);
-
-	/* Consul compares case, too; here the case of a question does not
-	 * change its answer. */
-	return (slice_equal_fold(name, asking->asked));
-}
-
 void
 instance_records(struct build *b, const struct asking *asking,
     const struct check_service_node *i, struct draft_group *out)
 {
-	struct slice of_service = service_address(b, asking, i->service);
-	struct slice of_node = node_address(b, i->node, asking->type);
-	uint8_t service_ip[16], node_ip[16];
-	size_t service_size = instance_address(of_service, service_ip);
-	size_t node_size = instance_address(of_node, node_ip);
+	struct dns_reader reader = reader_of(b, asking);
+	struct dns_target to = instance_target(&reader, i);
 
-	if (of_service.size == 0 && of_node.size == 0)
-		return;
-	if (service_size != 0) {
+	if (to.ip_size != 0)
 		ip_records(
-		    b, asking, i, false, slice(service_ip, service_size), out);
-	} else if (node_size != 0 &&
-		   (of_service.size == 0 || is_asked(b, asking, of_service))) {
-		/* The node's name does not resolve to a tagged address, so that
-		 * is given as a name in hexadecimal. */
-		bool is_by_node = of_service.size != 0 ||
-				  slice_equal(of_node, i->node->address);
-
-		ip_records(
-		    b, asking, i, is_by_node, slice(node_ip, node_size), out);
-	} else {
-		name_records(b, asking, i,
-		    of_service.size != 0 ? of_service : of_node, out);
-	}
+		    b, asking, i, to.is_by_node, slice(to.ip, to.ip_size), out);
+	else if (to.text.size != 0)
+		name_records(b, asking, i, to.text, out);
 }
 
 void
 node_records(struct build *b, const struct asking *asking, const struct node *n,
     struct rr_list *out)
 {
-	struct slice text = node_address(b, n, asking->type), target;
+	struct dns_reader reader = reader_of(b, asking);
+	struct slice text = instance_node_address(&reader, n), target;
 	uint8_t address[16];
 	size_t size = instance_address(text, address);
 

@@ -8,6 +8,7 @@
 #define DNSD_INSTANCE_H
 
 #include "build.h"
+#include "common/model/dns_instance.h"
 
 /* The maximum length of a chain of CNAMEs within our zone. */
 #define LEVELS_MAX 3
@@ -39,9 +40,6 @@ struct asking {
 	bool is_survey; /* names outside our zone are not looked up */
 };
 
-/* Do the checks of an instance allow it into an answer? */
-bool instance_is_healthy(const struct check_service_node *, bool only_passing);
-
 /* Add the answers and extras of one instance: none if its address is of another
  * family than asked for, or is neither an IP address nor a valid name. */
 void instance_records(struct build *, const struct asking *,
@@ -57,9 +55,6 @@ void node_meta_records(struct build *, const struct node *, struct slice owner,
 /* Add an address record if it fits the type asked for. Returns false if not. */
 bool address_record(struct build *, const struct asking *, struct slice owner,
     const uint8_t *address, size_t address_size, struct rr_list *);
-/* Parse an IP address as Go's net.ParseIP does. Returns its size, 4 or 16, or 0
- * if the text is none. */
-size_t instance_address(struct slice text, uint8_t *out);
 /* Join the parts with dots and convert the name to wire form, in the arena.
  * Returns size 0 if the name is not valid. */
 struct slice name_make(struct build *, struct slice first, const char *middle,

@@ -15,12 +15,6 @@
 #define OPTION_SUBNET 8U
 #define OPTION_ERROR  15U
 
-uint8_t
-byte_fold(uint8_t byte)
-{
-	return (byte >= 'A' && byte <= 'Z' ? byte + ('a' - 'A') : byte);
-}
-
 /* --- Parsing. --- */
 
 bool
@@ -522,48 +516,4 @@ packet_refuse_version(struct packet *p, const struct dns_query *q)
 	packet_put_be16(p, DNS_UDP_IN_BYTES);
 	packet_put(p, extended, sizeof(extended));
 	packet_put_be16(p, 0);
-}
-
-/* --- Names. --- */
-
-bool
-name_from_text(struct slice text, uint8_t *out, size_t *size_out)
-{
-	size_t size = 0, from = 0;
-
-	if (text.size > 0 && text.data[text.size - 1] == '.')
-		text.size--;
-	while (from < text.size) {
-		size_t dot = slice_find(text, '.', from);
-		size_t length = (dot == SIZE_MAX ? text.size : dot) - from;
-
-		if (length == 0 || length > DNS_LABEL_BYTES_MAX ||
-		    size + 1 + length + 1 > DNS_NAME_BYTES_MAX)
-			return (false);
-		out[size++] = (uint8_t)length;
-		memcpy(&out[size], &text.data[from], length);
-		size += length;
-		from += length + 1;
-		if (dot == text.size - 1) /* the name ended in two dots */
-			return (false);
-	}
-	out[size++] = 0;
-	*size_out = size;
-	return (true);
-}
-
-bool
-name_ends_with(struct slice name, struct slice suffix, size_t *prefix)
-{
-	size_t at = 0;
-
-	if (suffix.size > name.size)
-		return (false);
-	while (at < name.size - suffix.size)
-		at += 1U + name.data[at];
-	if (at != name.size - suffix.size ||
-	    memcmp(&name.data[at], suffix.data, suffix.size) != 0)
-		return (false);
-	*prefix = at;
-	return (true);
 }

@@ -10,29 +10,11 @@
 #ifndef DNSD_PACKET_H
 #define DNSD_PACKET_H
 
-#include "common/base/bytes.h"
+#include "common/model/dns_name.h"
 
 #define DNS_HEADER_BYTES      12U
-#define DNS_NAME_BYTES_MAX    255U
-#define DNS_LABEL_BYTES_MAX   63U
-#define DNS_LABELS_MAX	      128U
 #define DNS_MESSAGE_BYTES_MAX 65535U
 #define DNS_UDP_BYTES	      512U /* without EDNS0 */
-
-enum dns_type {
-	DNS_A = 1,
-	DNS_NS = 2,
-	DNS_CNAME = 5,
-	DNS_SOA = 6,
-	DNS_PTR = 12,
-	DNS_TXT = 16,
-	DNS_AAAA = 28,
-	DNS_SRV = 33,
-	DNS_DNAME = 39,
-	DNS_OPT = 41,
-	DNS_AXFR = 252,
-	DNS_ANY = 255,
-};
 
 enum dns_rcode {
 	DNS_NOERROR = 0,
@@ -168,13 +150,5 @@ void packet_refuse_version(struct packet *, const struct dns_query *);
  * it, and never past the end. `out` has DNS_NAME_BYTES_MAX bytes. */
 MUST_CHECK bool name_read(
     struct slice message, size_t *at, uint8_t *out, uint8_t *size);
-/* Convert a name like "web.service.consul." to wire form. `\` is no escape, and
- * an empty name is the root. False if a label or the whole is too long, or a
- * label is empty. `out` has DNS_NAME_BYTES_MAX bytes. */
-MUST_CHECK bool name_from_text(struct slice text, uint8_t *out, size_t *size);
-/* Is `name` equal to `suffix`, or does it end in its labels? Both are in lower
- * case. *prefix is the size of the part before. */
-bool name_ends_with(struct slice name, struct slice suffix, size_t *prefix);
-uint8_t byte_fold(uint8_t); /* ASCII to lower case */
 
 #endif

@@ -441,7 +441,7 @@ serve_query(struct dnsd *d, const struct dns_query *q,
 	struct question question;
 
 	if (answer == NULL) {
-		question_route(&d->settings, name, q->type, &question);
+		question_route(&d->settings.zone, name, q->type, &question);
 		if (question.kind == QUESTION_QUERY)
 			question_source(&question, q, asker);
 		if (question.kind == QUESTION_REFUSED &&
@@ -450,8 +450,8 @@ serve_query(struct dnsd *d, const struct dns_query *q,
 		/* All names in the zone share one SOA and one NS answer. */
 		if (question.kind == QUESTION_SOA ||
 		    question.kind == QUESTION_NS) {
-			name = slice(
-			    d->settings.domain.data, d->settings.domain.size);
+			name = slice(d->settings.zone.domain.data,
+			    d->settings.zone.domain.size);
 			answer = cache_find(d->cache, name, q->type, d->page,
 			    d->now, max_stale, &lag);
 		}

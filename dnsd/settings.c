@@ -25,18 +25,6 @@ natural(int64_t value)
 	return (value > UINT32_MAX ? UINT32_MAX : (uint32_t)value);
 }
 
-/* An invalid domain would leave the zone empty, but config.c refuses it. */
-static void
-zone_init(struct dns_name *zone, const char *text)
-{
-	zone->size = 0;
-	if (text[0] == '\0' ||
-	    !name_from_text(slice_of_text(text), zone->data, &zone->size))
-		return;
-	for (size_t i = 0; i < zone->size; i++)
-		zone->data[i] = byte_fold(zone->data[i]);
-}
-
 static void
 domain_text_init(struct dns_settings *s, const char *domain)
 {
@@ -104,11 +92,13 @@ void
 settings_init(struct dns_settings *s, const struct config *c)
 {
 	memset(s, 0, sizeof(*s));
-	zone_init(&s->domain, c->domain);
-	zone_init(&s->alt_domain, c->alt_domain);
+	/* An invalid domain would stay empty, but config.c refuses it. */
+	s->zone.domain = name_folded(slice_of_text(c->domain));
+	s->zone.alt_domain = name_folded(slice_of_text(c->alt_domain));
 	domain_text_init(s, c->domain);
 	s->translates_wan_addresses = c->keys.translate_wan_addrs;
-	s->datacenter = arena_copy(&s->arena, slice_of_text(c->datacenter));
+	s->zone.datacenter =
+	    arena_copy(&s->arena, slice_of_text(c->datacenter));
 	settings_reload(s, c);
 }
 

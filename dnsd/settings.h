@@ -9,14 +9,10 @@
 
 #include "common/base/arena.h"
 #include "common/base/clock.h"
+#include "common/model/dns_question.h"
 #include "packet.h"
 
 struct config;
-
-struct dns_name {
-	size_t size; /* 0 if there is none */
-	uint8_t data[DNS_NAME_BYTES_MAX];
-};
 
 struct service_ttl {
 	struct slice name; /* without the "*" of a prefix */
@@ -27,11 +23,9 @@ struct service_ttl {
 struct dns_settings {
 	struct arena arena;	/* for texts that are never reloaded */
 	struct arena ttl_arena; /* for service_ttls */
-	struct dns_name domain; /* in lower case */
-	struct dns_name alt_domain;
+	struct dns_zone zone;
 	struct slice domain_text; /* "consul." */
-	struct slice datacenter;
-	uint32_t node_ttl; /* in seconds, like the members below */
+	uint32_t node_ttl;	  /* in seconds, like the members below */
 	struct service_ttl *service_ttls;
 	size_t service_ttl_count;
 	uint32_t soa_refresh;

@@ -198,7 +198,7 @@ purity: $(foreach d,raftd gossipd catalogd healthd httpd httpd/xds,$(call core_o
 
 # Fuzz targets and the code that they fuzz are compiled by clang.
 FUZZ_dns_fuzz := $(addprefix dnsd/,answer.c build.c instance.c packet.c reply.c \
-    question.c settings.c write.c)
+    settings.c write.c)
 FUZZ_probe_text_fuzz := healthd/core/probe_text.c
 FUZZ_tls_agents_fuzz := proconsul/commands/tls_agents.c
 FUZZ_membership_fuzz := raftd/wire/codec.c raftd/core/membership.c

@@ -20,10 +20,10 @@ static void
 settings_set(void)
 {
 	memset(&settings, 0, sizeof(settings));
-	CHECK(name_from_text(
-	    SLICE("consul"), settings.domain.data, &settings.domain.size));
+	CHECK(name_from_text(SLICE("consul"), settings.zone.domain.data,
+	    &settings.zone.domain.size));
 	settings.domain_text = SLICE("consul.");
-	settings.datacenter = SLICE("dc1");
+	settings.zone.datacenter = SLICE("dc1");
 	settings.udp_answer_limit = 3;
 	facts = (struct facts){ 0 };
 	memset(fact_list, 0, sizeof(fact_list));
@@ -41,7 +41,7 @@ answer_to(const char *text, uint16_t type)
 	size_t size;
 
 	CHECK(name_from_text(slice_of_text(text), name, &size));
-	question_route(&settings, slice(name, size), type, q);
+	question_route(&settings.zone, slice(name, size), type, q);
 	if (!answer_build(&settings, q, slice(name, size), &facts, &seeded,
 		&arena, &answer, &needs))
 		return (NULL);

@@ -235,7 +235,7 @@ reply_to(struct slice message, bool is_tcp)
 		break;
 	}
 	name = slice(q.folded, q.name_size);
-	question_route(&book.settings, name, q.type, &question);
+	question_route(&book.settings.zone, name, q.type, &question);
 	while (!answer_build(&book.settings, &question, name, &facts,
 	    &book.writer.random, &book.scratch, &answer, &needs))
 		for (size_t i = 0; i < needs.count; i++)

@@ -316,8 +316,8 @@ test_extended_error(void)
 int
 main(void)
 {
-	settings.domain.size = 8;
-	memcpy(settings.domain.data, "\6consul", 8);
+	settings.zone.domain.size = 8;
+	memcpy(settings.zone.domain.data, "\6consul", 8);
 	RUN(test_counts_of_addresses);
 	RUN(test_a_record_limit);
 	RUN(test_none_over_udp);

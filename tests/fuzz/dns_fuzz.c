@@ -32,12 +32,12 @@ static void
 settings_choose(uint8_t choice)
 {
 	memset(&settings, 0, sizeof(settings));
-	assert(name_from_text(
-	    SLICE("consul"), settings.domain.data, &settings.domain.size));
-	assert(name_from_text(SLICE("alt.consul"), settings.alt_domain.data,
-	    &settings.alt_domain.size));
+	assert(name_from_text(SLICE("consul"), settings.zone.domain.data,
+	    &settings.zone.domain.size));
+	assert(name_from_text(SLICE("alt.consul"),
+	    settings.zone.alt_domain.data, &settings.zone.alt_domain.size));
 	settings.domain_text = SLICE("consul.");
-	settings.datacenter = SLICE("dc1");
+	settings.zone.datacenter = SLICE("dc1");
 	settings.has_node_meta_txt = true;
 	settings.has_recursors = choice & CHOICE_RECURSE;
 	settings.enable_truncate = choice & CHOICE_TRUNCATE;
@@ -205,7 +205,7 @@ reply_to(const struct dns_query *q, bool is_tcp)
 	struct needs needs;
 	size_t size;
 
-	question_route(&settings, name, q->type, &question);
+	question_route(&settings.zone, name, q->type, &question);
 	while (!answer_build(&settings, &question, name, &facts, &writer.random,
 	    &arena, &answer, &needs)) {
 		assert(needs.count > 0);

@@ -4,16 +4,22 @@
  *
  * Source  docs/consul/dns.md 1; RFC 2782 for _service._tag
  */
-#ifndef DNSD_QUESTION_H
-#define DNSD_QUESTION_H
+#ifndef COMMON_DNS_QUESTION_H
+#define COMMON_DNS_QUESTION_H
 
 #include <netinet/in.h>
 
-#include "packet.h"
-#include "settings.h"
+#include "dns_name.h"
 
 /* A label's bytes may need four characters each ("\255"). */
 #define QUESTION_TEXT_MAX 1024
+
+/* The names that an agent answers for. */
+struct dns_zone {
+	struct dns_name domain; /* in lower case */
+	struct dns_name alt_domain;
+	struct slice datacenter; /* lent */
+};
 
 enum question_kind {
 	QUESTION_REFUSED, /* outside our zone */
@@ -51,8 +57,8 @@ struct question {
 };
 
 /* `name` is in lower case. */
-void question_route(const struct dns_settings *, struct slice name,
-    uint16_t type, struct question *);
+void question_route(const struct dns_zone *, struct slice name, uint16_t type,
+    struct question *);
 void question_copy(struct question *to, const struct question *from);
 
 #endif

@@ -1,10 +1,10 @@
-/* Splits the names of questions into their parts; see question.h. */
+/* Splits the names of questions into their parts; see dns_question.h. */
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "common/base/hex.h"
-#include "question.h"
+#include "dns_question.h"
 
 struct labels {
 	const uint8_t *name;
@@ -151,7 +151,7 @@ route_reverse(struct slice name, struct question *q)
 /* The owner of the answer is under `domain`, even if the question was under
  * `alt_domain`. */
 static void
-route_address(const struct dns_settings *s, struct slice prefix,
+route_address(const struct dns_zone *zone, struct slice prefix,
     const struct labels *l, size_t count, struct question *q)
 {
 	struct slice digits;
@@ -168,13 +168,14 @@ route_address(const struct dns_settings *s, struct slice prefix,
 		return;
 	}
 	if (!hex_decode(digits, q->address) ||
-	    prefix.size + s->domain.size > DNS_NAME_BYTES_MAX)
+	    prefix.size + zone->domain.size > DNS_NAME_BYTES_MAX)
 		return;
 	q->kind = QUESTION_ADDRESS;
 	q->address_size = digits.size / 2;
 	memcpy(q->owner.data, prefix.data, prefix.size);
-	memcpy(&q->owner.data[prefix.size], s->domain.data, s->domain.size);
-	q->owner.size = prefix.size + s->domain.size;
+	memcpy(
+	    &q->owner.data[prefix.size], zone->domain.data, zone->domain.size);
+	q->owner.size = prefix.size + zone->domain.size;
 }
 
 /* --- Under our zone. --- */
@@ -263,7 +264,7 @@ is_place_word(struct slice label)
 /* Read the labels from `first` on: a datacenter, or pairs such as "dc2.dc" and
  * "default.ns". Returns false if they name no place that can exist here. */
 static bool
-place_read(const struct dns_settings *s, const struct labels *l, size_t first,
+place_read(const struct dns_zone *zone, const struct labels *l, size_t first,
     size_t *used, struct question *q)
 {
 	size_t datacenter = l->count - first == 1 ? first : SIZE_MAX;
@@ -280,7 +281,7 @@ place_read(const struct dns_settings *s, const struct labels *l, size_t first,
 			return (false);
 	}
 	q->datacenter = datacenter == SIZE_MAX
-			    ? s->datacenter
+			    ? zone->datacenter
 			    : text_join(q, used, l, datacenter, datacenter + 1);
 	return (true);
 }
@@ -290,7 +291,7 @@ place_read(const struct dns_settings *s, const struct labels *l, size_t first,
  * 2782), and for "dc.consul" and "ns.dc2.dc.consul". */
 static void
 route_parent(
-    const struct dns_settings *s, const struct labels *l, struct question *q)
+    const struct dns_zone *zone, const struct labels *l, struct question *q)
 {
 	size_t used = 0, first = 0;
 
@@ -303,13 +304,12 @@ route_parent(
 	if (l->count == 2 && is_underscored(label_at(l, 0)) &&
 	    is_underscored(label_at(l, 1)))
 		return;
-	if (place_read(s, l, first, &used, q))
+	if (place_read(zone, l, first, &used, q))
 		q->kind = QUESTION_PARENT;
 }
 
 static void
-route_zone(
-    const struct dns_settings *s, struct slice prefix, struct question *q)
+route_zone(const struct dns_zone *zone, struct slice prefix, struct question *q)
 {
 	struct labels labels;
 	size_t count, suffix, used = 0;
@@ -319,14 +319,14 @@ route_zone(
 	kind = keyword_split(&labels, q->type, &count, &suffix);
 	q->kind = QUESTION_INVALID;
 	if (count == 0) {
-		route_parent(s, &labels, q);
+		route_parent(zone, &labels, q);
 		return;
 	}
 	if (kind == QUESTION_ADDRESS) { /* its datacenter is ignored */
-		route_address(s, prefix, &labels, count, q);
+		route_address(zone, prefix, &labels, count, q);
 		return;
 	}
-	if (!place_read(s, &labels, suffix, &used, q))
+	if (!place_read(zone, &labels, suffix, &used, q))
 		return;
 	q->kind = kind;
 	if (kind == QUESTION_SERVICE)
@@ -339,9 +339,9 @@ route_zone(
 
 /* The zone that the name is in: of two, the longer suffix. */
 static bool
-zone_find(const struct dns_settings *s, struct slice name, size_t *prefix)
+zone_find(const struct dns_zone *zone, struct slice name, size_t *prefix)
 {
-	const struct dns_name *zones[] = { &s->domain, &s->alt_domain };
+	const struct dns_name *zones[] = { &zone->domain, &zone->alt_domain };
 	bool is_found = false;
 
 	for (size_t i = 0; i < 2; i++) {
@@ -359,7 +359,7 @@ zone_find(const struct dns_settings *s, struct slice name, size_t *prefix)
 }
 
 void
-question_route(const struct dns_settings *s, struct slice name, uint16_t type,
+question_route(const struct dns_zone *zone, struct slice name, uint16_t type,
     struct question *q)
 {
 	static const uint8_t arpa[] = "\4arpa";
@@ -369,7 +369,7 @@ question_route(const struct dns_settings *s, struct slice name, uint16_t type,
 	q->name = q->tag = q->datacenter = SLICE("");
 	q->address_size = 0;
 	q->source[0] = '\0';
-	if (zone_find(s, name, &prefix)) {
+	if (zone_find(zone, name, &prefix)) {
 		if (type == DNS_SOA)
 			q->kind = QUESTION_SOA;
 		else if (type == DNS_NS)
@@ -377,7 +377,7 @@ question_route(const struct dns_settings *s, struct slice name, uint16_t type,
 		else if (type == DNS_AXFR)
 			q->kind = QUESTION_TRANSFER;
 		else
-			route_zone(s, slice_head(name, prefix), q);
+			route_zone(zone, slice_head(name, prefix), q);
 	} else if (name_ends_with(name, slice(arpa, sizeof(arpa)), &prefix)) {
 		route_reverse(name, q);
 	} else {

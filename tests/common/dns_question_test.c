@@ -2,9 +2,9 @@
 #include <string.h>
 
 #include "tests/lib/tap.h"
-#include "dnsd/question.h"
+#include "common/model/dns_question.h"
 
-static struct dns_settings settings;
+static struct dns_zone settings;
 
 static void
 zone(struct dns_name *n, const char *text)
