@@ -7,6 +7,7 @@
 #define LOG_NAME	"agent"
 #define LOOK_S		2.0
 #define SETTLE_S	0.5
+#define PATIENCE_S	2.0
 #define RELOAD_DEADLINE SECONDS(30)
 
 static void
@@ -57,6 +58,26 @@ reading_use(struct auto_reload *r, struct slice reading)
 }
 
 static void
+looks_end(struct auto_reload *r, bool has_changed)
+{
+	struct files_look *look;
+
+	ev_timer_stop(r->daemon->loop, &r->patience);
+	while ((look = LIST_FIRST(&r->looks)) != NULL) {
+		LIST_REMOVE(look, entry);
+		look->done(look, has_changed);
+	}
+}
+
+static void
+on_patience(struct ev_loop *loop, ev_timer *w, int events)
+{
+	(void)loop;
+	(void)events;
+	looks_end(w->data, false);
+}
+
+static void
 on_answered(struct ev_loop *loop, ev_io *w, int events)
 {
 	struct buf reading = { 0 }, why = { 0 };
@@ -66,15 +87,31 @@ on_answered(struct ev_loop *loop, ev_io *w, int events)
 	ev_io_stop(loop, w);
 	if (!configuration_watched(w->fd, &reading, &why))
 		return;
-	if (why.size == 0) {
+	looks_end(r, reading.size > 0 && reading.data[0] != FILES_ACCEPTED);
+	if (r->is_due && why.size == 0) {
 		reading_use(r, buf_slice(&reading));
-	} else {
+	} else if (r->is_due) {
 		log_error(LOG_NAME, "auto_reload_config has stopped",
 		    "error=\"%s\"", buf_text(&why));
 		ev_timer_stop(loop, &r->look);
 	}
+	r->is_due = false;
 	buf_deinit(&reading);
 	buf_deinit(&why);
+}
+
+static void
+reader_ask(struct auto_reload *r)
+{
+	const struct daemon *d = r->daemon;
+	uint64_t id = configuration_id(d->argc, d->argv);
+	struct buf request = { 0 };
+
+	buf_put(&request, &id, sizeof(id));
+	buf_put_u8(&request, CONFIGURATION_FILES_WATCH);
+	configuration_watch(d->configuration, buf_slice(&request));
+	buf_deinit(&request);
+	ev_io_start(d->loop, &r->answered);
 }
 
 /* A reload may drop the answer, so the timer does not wait for it. */
@@ -82,34 +119,61 @@ static void
 on_look(struct ev_loop *loop, ev_timer *w, int events)
 {
 	struct auto_reload *r = w->data;
-	const struct daemon *d = r->daemon;
-	uint64_t id = configuration_id(d->argc, d->argv);
-	struct buf request = { 0 };
 
+	(void)loop;
 	(void)events;
 	look_after(r, LOOK_S);
-	buf_put(&request, &id, sizeof(id));
-	buf_put_u8(&request, CONFIGURATION_FILES_WATCH);
-	configuration_watch(d->configuration, buf_slice(&request));
-	buf_deinit(&request);
-	ev_io_start(loop, &r->answered);
+	r->is_due = true;
+	reader_ask(r);
+}
+
+void
+auto_reload_look(struct auto_reload *r, struct files_look *look)
+{
+	struct buf late = { 0 }, why = { 0 };
+
+	if (r->daemon->configuration < 0) {
+		look->done(look, false);
+		return;
+	}
+	LIST_INSERT_HEAD(&r->looks, look, entry);
+	if (ev_is_active(&r->patience))
+		return;
+	/* An answer that nobody has waited for is too old. */
+	if (configuration_watched(r->daemon->configuration, &late, &why)) {
+		buf_deinit(&late);
+		buf_deinit(&why);
+	}
+	ev_timer_set(&r->patience, PATIENCE_S, 0);
+	ev_timer_start(r->daemon->loop, &r->patience);
+	reader_ask(r);
+}
+
+void
+auto_reload_cancel(struct files_look *look)
+{
+	LIST_REMOVE(look, entry);
 }
 
 void
 auto_reload_start(struct auto_reload *r, struct daemon *d)
 {
+	r->daemon = d;
+	ev_init(&r->look, on_look);
+	ev_init(&r->patience, on_patience);
+	r->look.data = r->patience.data = r;
+	if (d->configuration >= 0) {
+		ev_io_init(
+		    &r->answered, on_answered, d->configuration, EV_READ);
+		r->answered.data = r;
+	}
 	if (!d->config->keys.auto_reload_config)
 		return;
-	if (d->configuration < 0) {
+	if (d->configuration >= 0)
+		look_after(r, LOOK_S);
+	else
 		log_error(LOG_NAME,
 		    "auto_reload_config is refused: catalogd has no reader of "
 		    "the configuration, see proconsul-daemon(8)",
 		    "");
-		return;
-	}
-	r->daemon = d;
-	ev_init(&r->look, on_look);
-	ev_io_init(&r->answered, on_answered, d->configuration, EV_READ);
-	r->look.data = r->answered.data = r;
-	look_after(r, LOOK_S);
 }

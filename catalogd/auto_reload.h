@@ -8,22 +8,41 @@
  * again until they change. As in Consul, a change of whom TLS lets in waits for
  * the operator.
  *
+ * `proconsul why` asks the same way whether the files await a reload, also
+ * without auto_reload_config.
+ *
  * Tests  tests/cluster/today_keys_test.py
  */
 #ifndef CATALOGD_AUTO_RELOAD_H
 #define CATALOGD_AUTO_RELOAD_H
 
+#include <sys/queue.h>
+
 #include "common/daemon/daemon.h"
+
+/* A request for a reading; in memory of the code that asks. */
+struct files_look {
+	/* `has_changed` is false too if the reader does not tell. */
+	void (*done)(struct files_look *, bool has_changed);
+	LIST_ENTRY(files_look) entry;
+};
 
 struct auto_reload {
 	struct daemon *daemon; /* lent */
 	uint64_t seen;	       /* digest of the last reading */
 	uint64_t tried;	       /* digest of the last reload, or 0 */
 	uint64_t ask;	       /* the open reload, or 0 */
+	bool is_due;	       /* the next reading may cause a reload */
 	ev_timer look;
 	ev_io answered;
+	LIST_HEAD(, files_look) looks;
+	ev_timer patience; /* of the looks */
 };
 
 void auto_reload_start(struct auto_reload *, struct daemon *);
+/* Find out whether the files differ from those that were accepted last. `done`
+ * is called once, perhaps before this returns, unless the look is cancelled. */
+void auto_reload_look(struct auto_reload *, struct files_look *);
+void auto_reload_cancel(struct files_look *);
 
 #endif

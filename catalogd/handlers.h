@@ -144,4 +144,8 @@ void on_own_rights(struct daemon *, struct call *, const void *);
 void on_token_rights(struct daemon *, struct call *, const void *);
 void on_anonymous_usage(struct daemon *, struct call *, const void *);
 
+/* --- status/why.c --- */
+void on_why_agent(struct daemon *, struct call *, const void *);
+void on_why_rights(struct daemon *, struct call *, const void *);
+
 #endif

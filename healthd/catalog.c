@@ -165,7 +165,8 @@ on_pushed(void *arg, const struct answer *answer)
 	free(p);
 }
 
-/* Marks tell catalogd which token stands in if the push has none. */
+/* Marks tell catalogd which token stands in if the push has none, and ask for
+ * the reason of a refusal. */
 static void
 push_ask(struct pushing *p)
 {
@@ -173,7 +174,7 @@ push_ask(struct pushing *p)
 	bool is_gone =
 	    push->kind == PUSH_SERVICE_GONE || push->kind == PUSH_CHECK_GONE;
 	bool is_as_agent = is_gone && push->is_as_agent;
-	struct buf request = { 0 };
+	struct buf request = { 0 }, marked = { 0 };
 
 	if (is_gone)
 		type_encode(
@@ -181,12 +182,16 @@ push_ask(struct pushing *p)
 	else
 		type_encode(
 		    &register_request_type, &push->registration, &request);
+	if (p->healthd->daemon->config->keys.acl.enabled)
+		mark_put(&marked, buf_slice(&request), MARK_WHY, SLICE("yes"));
 	mark_ask(edge_of(p->healthd),
 	    is_gone ? METHOD_Catalog_Deregister : METHOD_Catalog_Register,
-	    buf_slice(&request), is_as_agent ? MARK_AS_AGENT : MARK_OF_FILE,
+	    buf_slice(marked.size > 0 ? &marked : &request),
+	    is_as_agent ? MARK_AS_AGENT : MARK_OF_FILE,
 	    is_as_agent || push->is_of_file ? "yes" : NULL, CATALOG_DEADLINE,
 	    on_pushed, p);
 	buf_deinit(&request);
+	buf_deinit(&marked);
 }
 
 void

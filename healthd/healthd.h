@@ -101,6 +101,9 @@ extern call_fn *const healthd_handlers[METHOD_COUNT];
 /* Answer the calls that wait for a change of services, if there was one. */
 void service_waiters_answer(struct healthd *);
 
+/* --- unsynced.c: what has not reached the catalog. --- */
+call_fn on_why_sync;
+
 /* --- waiting.c: API writes that wait for the catalog. --- */
 void waiters_init(struct healthd *);
 /* Answer the call once the catalog has all changes made so far, or can't be

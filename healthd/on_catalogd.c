@@ -604,6 +604,7 @@ call_fn *const healthd_handlers[METHOD_COUNT] = {
 	[METHOD_Agent_RegisterCheck] = on_register_check,
 	[METHOD_Agent_DeregisterCheck] = on_deregister_check,
 	[METHOD_Agent_UpdateCheck] = on_update_check,
+	[METHOD_Agent_WhySync] = on_why_sync,
 	[METHOD_Agent_Reload] = on_reload,
 	[METHOD_Agent_RemoteExec] = on_remote_exec,
 	[METHOD_Agent_EventHeard] = on_event_heard,

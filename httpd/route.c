@@ -161,6 +161,9 @@
 	X("/v1/internal/federation-states", GET, api_federation_states, ROUTE_META_ON_ERROR | ROUTE_TAKES_NS, BODY_ANY) \
 	X("/v1/internal/federation-states/mesh-gateways", GET, api_mesh_gateways,   ROUTE_META_ON_ERROR | ROUTE_TAKES_NS, BODY_ANY) \
 	X("/v1/internal/federation-state/", GET, api_federation_state, ROUTE_META_ON_ERROR | ROUTE_TAKES_NS, BODY_ANY) \
+	X("/v1/internal/why/agent",         GET, api_why_agent,                     0, BODY_ANY)  \
+	X("/v1/internal/why/rights",        POST, api_why_rights,           ROUTE_ACL, BODY_ANY)  \
+	X("/v1/internal/why/sync",          GET, api_why_sync,                      0, BODY_ANY)  \
 	/* section 16: connect, config entries */                                                 \
 	X("/v1/connect/ca/roots",           GET, api_ca_roots, ROUTE_META_ON_ERROR | ROUTE_TAKES_NS, BODY_ANY) \
 	X("/v1/connect/ca/configuration",   GET_PUT, api_ca_configuration, ROUTE_TAKES_NS, BODY_ANY)  \

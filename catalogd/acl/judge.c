@@ -136,7 +136,8 @@ judge_deny(struct call *call)
 	judge_log_denial(call);
 	buf_put_slice(&text, t->words.size > 0 ? t->words : SLICE(ACL_DENIED));
 	if (t->missing.access != ACCESS_NONE &&
-	    mark_get(call->body, MARK_CLIENT).size > 0) {
+	    (mark_get(call->body, MARK_CLIENT).size > 0 ||
+		mark_get(call->body, MARK_WHY).size > 0)) {
 		buf_put_text(&text, MARK_REASON);
 		audit_put_reason(&text, call, &t->missing);
 	}

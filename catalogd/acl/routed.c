@@ -3,6 +3,7 @@
 
 #include "catalogd/catalogd.h"
 #include "catalogd/connect/envoy_json.h"
+#include "common/model/why_types.h"
 #include "hide.h"
 #include "routed.h"
 #include "rule.h"
@@ -162,6 +163,38 @@ services_judge(struct call *call, const struct agent_services_request *q,
 	return (true);
 }
 
+/* Errors of servers may name other nodes and services. */
+static struct slice
+error_without_names(struct slice error)
+{
+	static const char *const kinds[] = { ACL_DENIED, ACL_NOT_FOUND,
+		"No cluster leader", "No known Consul servers" };
+
+	if (error.size == 0)
+		return (error);
+	for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++)
+		if (memmem(error.data, error.size, kinds[i],
+			strlen(kinds[i])) != NULL)
+			return (slice_of_text(kinds[i]));
+	return (SLICE(ACL_HIDDEN));
+}
+
+/* The reason of a refusal names a token, as the agent's log does. */
+static void
+unsynced_judge(const struct call *call, struct slice node, struct why_sync *r)
+{
+	bool sees_tokens = may_read(call, RESOURCE_AGENT, node) ||
+			   may_read(call, RESOURCE_ACL, SLICE(""));
+
+	KEEP(r->unsynced, may_read(call, RESOURCE_SERVICE, it->service));
+	for (size_t i = 0; i < r->unsynced.count && !sees_tokens; i++) {
+		struct why_unsynced *row = &r->unsynced.items[i];
+
+		row->reason = SLICE("");
+		row->error = error_without_names(row->error);
+	}
+}
+
 bool
 routed_judge(
     const struct daemon *d, struct call *call, const void *request, void *reply)
@@ -195,5 +228,7 @@ routed_judge(
 		KEEP(members->members, slice_equal(it->name, node));
 	else if (call->method == METHOD_Serf_Coordinates)
 		KEEP(coordinates->value, slice_equal(it->node, node));
+	else if (call->method == METHOD_Agent_WhySync)
+		unsynced_judge(call, node, reply);
 	return (true);
 }

@@ -4,9 +4,9 @@
  * has its client. Consul ignores them, and drops them when it forwards a
  * request.
  *
- * If a request has MARK_CLIENT, its refusal ends up at an httpd of ours. Only
- * then does the text go on with MARK_REASON and the missing right, which httpd
- * moves into a header.
+ * If a request has MARK_CLIENT, its refusal ends up at an httpd of ours, and
+ * with MARK_WHY at a healthd. Only then does the text go on with MARK_REASON
+ * and the missing right, which httpd moves into a header.
  *
  * Trust  marks are for logs and decide nothing: a peer can claim any client.
  *        MARK_AS_AGENT and MARK_OF_FILE count only from healthd, and MARK_VIEW
@@ -22,6 +22,7 @@
 	"FromClient"		/* the address of the HTTP client, by httpd \
 				 */
 #define MARK_AGENT  "FromAgent" /* that of the last agent, by raftd */
+#define MARK_WHY    "WhyRefused"
 #define MARK_REASON "\nACL: "
 /* Asks for the agent token in place of the default token, for a removal. */
 #define MARK_AS_AGENT "AsAgent"

@@ -28,6 +28,7 @@ local_deinit(struct local *l)
 		    l, (struct local_service *)l->services.rows[0]);
 	local_effects_clear(l);
 	free(l->effects);
+	buf_deinit(&l->failure.text);
 	table_deinit(&l->services);
 	table_deinit(&l->checks);
 	agenda_deinit(&l->agenda);
@@ -113,6 +114,7 @@ local_service_free(struct local_service *s)
 {
 	if (s->merge != NULL)
 		arena_deinit(&s->merge->arena);
+	buf_deinit(&s->mark.failure.text);
 	arena_deinit(&s->arena);
 	free(s);
 }
@@ -129,6 +131,7 @@ local_check_free(struct local_check *c)
 {
 	buf_deinit(&c->output);
 	buf_deinit(&c->last_note);
+	buf_deinit(&c->mark.failure.text);
 	arena_deinit(&c->arena);
 	free(c);
 }

@@ -37,6 +37,12 @@ enum source {
 	SOURCE_AGENT, /* maintenance mode; saved */
 };
 
+/* Why requests to the catalog fail. The text is empty while none does. */
+struct failure {
+	struct buf text;      /* of the last one */
+	struct instant since; /* of the first one */
+};
+
 /* The state of a row's copy in the catalog. */
 struct mark {
 	bool is_in_sync;  /* the catalog has the same */
@@ -45,6 +51,7 @@ struct mark {
 	uint64_t change;  /* number of the last change, never 0 */
 	uint64_t pushing; /* change that is being pushed, or 0 */
 	uint64_t refused; /* removal that needs the agent token, or 0 */
+	struct failure failure; /* also of a push that ACLs have refused */
 };
 
 struct local_service {
@@ -83,7 +90,7 @@ struct local_check {
 	/* healthd alone was restarted, and the check has not run since, so the
 	 * catalog's status is the latest. */
 	bool is_unproven;
-	bool was_lost; /* the last run's helper died */
+	bool was_lost;	     /* the last run's helper died */
 	bool has_had_output; /* of its own, since this process has known it */
 	struct mark mark;
 };
@@ -128,7 +135,8 @@ struct local {
 	uint64_t changes;	  /* counts every change of a row */
 	uint64_t service_changes; /* counts changes of services */
 	uint64_t runs;
-	uint64_t random; /* state of the generator */
+	uint64_t random;	/* state of the generator */
+	struct failure failure; /* of comparisons and pushes of the node */
 	bool has_stale_aliases;
 	bool has_stale_exposures;
 };

@@ -93,6 +93,24 @@ sync_begin(struct sync *s)
 	return (true);
 }
 
+void
+failure_set(struct failure *f, struct slice text, struct instant now)
+{
+	if (f->text.size == 0)
+		f->since = now;
+	buf_deinit(&f->text);
+	if (text.size > 0)
+		buf_put_slice(&f->text, text);
+}
+
+static void
+mark_compared(struct mark *m, bool is_same)
+{
+	m->is_in_sync = is_same;
+	if (is_same)
+		buf_deinit(&m->failure.text);
+}
+
 /* --- Equality. Indexes and types are ignored: the catalog sets them. --- */
 
 static bool
@@ -205,7 +223,7 @@ service_compare(
 	if (s->offered == sync->round &&
 	    type_equal(&service_newer_type, &theirs->newer, &none))
 		ours.newer = none;
-	s->mark.is_in_sync = service_is_same(ours, *theirs);
+	mark_compared(&s->mark, service_is_same(ours, *theirs));
 }
 
 /* After a restart of healthd alone, take over the catalog's status until the
@@ -239,7 +257,7 @@ check_compare(
 		local_check_shadow(l, theirs->check_id, theirs->service_id);
 	else if (!c->mark.is_deleted) {
 		status_take(l, c, theirs, now);
-		c->mark.is_in_sync = check_is_same(c, *theirs);
+		mark_compared(&c->mark, check_is_same(c, *theirs));
 	}
 }
 
@@ -302,6 +320,8 @@ sync_compare(struct sync *s, struct local *l,
 	s->has_compared = true;
 	s->is_node_in_sync = node_is_same(&s->node, services->node);
 	s->has_node_failed = false;
+	if (s->is_node_in_sync)
+		failure_set(&l->failure, SLICE(""), now);
 	marks_clear(l);
 	for (size_t i = 0; i < services->services.count; i++)
 		service_compare(s, l, &services->services.items[i]);
@@ -345,6 +365,7 @@ sync_compare_failed(
 	s->is_comparing = false;
 	log_error(SYNC_LOG_NAME, "failed to sync remote state",
 	    "error=\"%.*s\"", SLICE_ARGS(text));
+	failure_set(&l->failure, text, now);
 	sync_cut_off(s);
 	retry_set(s, l, text, now);
 }

@@ -301,6 +301,34 @@ push_end(struct sync *s, struct local *l, const struct push *p, bool is_synced)
 }
 
 static void
+check_failure_set(
+    struct local *l, struct slice id, struct slice text, struct instant now)
+{
+	struct local_check *c = local_check_find(l, id);
+
+	if (c != NULL)
+		failure_set(&c->mark.failure, text, now);
+}
+
+/* Keep the outcome of a registration with its rows. A node that is refused by
+ * ACLs holds nothing back. */
+static void
+failures_set(struct local *l, const struct push *p, struct slice text,
+    bool is_synced, struct instant now)
+{
+	struct local_service *s = local_service_find(l, p->id);
+
+	if (is_synced || p->kind == PUSH_NODE)
+		failure_set(&l->failure, is_synced ? SLICE("") : text, now);
+	if (p->kind == PUSH_SERVICE && s != NULL)
+		failure_set(&s->mark.failure, text, now);
+	if (p->kind == PUSH_CHECK)
+		check_failure_set(l, p->id, text, now);
+	for (size_t i = 0; i < p->check_count; i++)
+		check_failure_set(l, p->check_ids[i], text, now);
+}
+
+static void
 push_log(const struct push *p, const char *message, bool is_warning)
 {
 	const char *field = push_texts[p->kind].field;
@@ -389,6 +417,7 @@ sync_pushed(struct sync *s, struct local *l, struct push *p, bool is_ok,
 		s->was_node_blocked = true;
 		sync_hasten(s, l, instant_add(now, RENAME_WAIT));
 	}
+	failures_set(l, p, is_ok ? SLICE("") : text, is_synced, now);
 	if (!is_repeated)
 		push_end(s, l, p, is_synced);
 	s->scanned = 0;

@@ -152,4 +152,9 @@ route_fn api_coordinate_nodes;
 route_fn api_coordinate_node;
 route_fn api_coordinate_update;
 
+/* api_why.c */
+route_fn api_why_agent;
+route_fn api_why_rights;
+route_fn api_why_sync;
+
 #endif

@@ -31,6 +31,7 @@ OWN = {"/v1/connect/intentions/exact",
        "/v1/changes", "/v1/rollback/", "/v1/forget/", "/v1/internal/acl/explain",
        "/v1/catalog/maintenance", "/v1/catalog/maintenance/",
        "/v1/internal/acl/rights", "/v1/internal/acl/anonymous",
+       "/v1/internal/why/agent", "/v1/internal/why/rights", "/v1/internal/why/sync",
        "/v1/acl/templated-policies", "/v1/acl/templated-policy/name/",
        "/v1/acl/templated-policy/preview/"}
 

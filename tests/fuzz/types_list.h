@@ -9,13 +9,14 @@
 #include "common/model/view_types.h"
 #include "common/model/local_types.h"
 #include "common/model/status_types.h"
+#include "common/model/why_types.h"
 #include "common/model/withdrawal_types.h"
 
 static const struct type *const types_list[] = {
 #define X(name, rows, go_name) &name##_type,
 	RPC_MAP_TYPES(X) CA_TYPES(X) RPC_BARE_TYPES(X) LOCAL_TYPES(X)
 	    CHANGE_TYPES(X) ACL_TYPES(X) CHAIN_TYPES(X) STATUS_TYPES(X)
-		VIEW_TYPES(X) WITHDRAWAL_TYPES(X)
+		VIEW_TYPES(X) WHY_TYPES(X) WITHDRAWAL_TYPES(X)
 #undef X
 };
 

@@ -1,0 +1,224 @@
+/*
+ * Facts for `proconsul why`: how this agent serves DNS, and what the token that
+ * DNS uses may read. why_types.h says who is told what.
+ *
+ * Tests  tests/cluster/why_test.py
+ */
+#include <stdlib.h>
+
+#include "catalogd/acl/fetch.h"
+#include "catalogd/acl/judge.h"
+#include "catalogd/catalogd.h"
+#include "catalogd/core/acl.h"
+#include "catalogd/handlers.h"
+#include "common/base/xmalloc.h"
+#include "common/model/why_types.h"
+
+static bool
+sees(const struct call *call, enum resource resource, struct slice name)
+{
+	return (judge_allows(call, resource, name, ACCESS_READ));
+}
+
+/* --- The agent. --- */
+
+/* A call that waits for the reader of the files; in its arena. */
+struct looking {
+	struct files_look look; /* must be first */
+	struct call *call;
+	struct why_agent reply;
+};
+
+static void
+on_looked(struct files_look *look, bool has_changed)
+{
+	struct looking *l = (struct looking *)look;
+
+	l->call->on_cancel = NULL;
+	l->reply.has_changed_files = has_changed;
+	call_answer(l->call, &why_agent_type, &l->reply);
+}
+
+static void
+on_look_cancel(struct call *call)
+{
+	auto_reload_cancel(call->keeper);
+}
+
+/* The texts are copied, since a reload may come before the answer. */
+static struct why_agent
+agent_of(const struct config *config, struct call *call)
+{
+	struct slice node = slice_of_text(config->node_name);
+	bool sees_agent = sees(call, RESOURCE_AGENT, node);
+	struct arena *arena = &call->arena;
+
+	if (!sees_agent && !sees(call, RESOURCE_NODE, node))
+		node = SLICE("");
+	return ((struct why_agent){
+	    .node = arena_copy(arena, node),
+	    .datacenter = arena_copy(arena, slice_of_text(config->datacenter)),
+	    .domain = arena_copy(arena, slice_of_text(config->domain)),
+	    .alt_domain = arena_copy(arena, slice_of_text(config->alt_domain)),
+	    .has_port = config->dns_port > 0,
+	    .only_passing = config->keys.dns_config.only_passing,
+	    .allow_stale = config->keys.dns_config.allow_stale,
+	    .translates_wan_addresses = config->keys.translate_wan_addrs,
+	    .has_acls = config->keys.acl.enabled,
+	    .sees_agent = sees_agent,
+	});
+}
+
+void
+on_why_agent(struct daemon *d, struct call *call, const void *request)
+{
+	struct looking *l = arena_alloc(&call->arena, sizeof(*l));
+
+	(void)request;
+	*l = (struct looking){ .look.done = on_looked,
+		.call = call,
+		.reply = agent_of(d->config, call) };
+	if (!l->reply.sees_agent) {
+		on_looked(&l->look, false);
+		return;
+	}
+	call->keeper = &l->look;
+	call->on_cancel = on_look_cancel;
+	auto_reload_look(&catalogd_of(d)->auto_reload, &l->look);
+}
+
+/* --- The token of DNS. --- */
+
+/* Outlives its call if that is cancelled. */
+struct finding {
+	struct resolving resolving; /* must be first */
+	struct call *call;	    /* NULL once it is cancelled */
+	const struct why_names *asked;
+	const char *setting;
+	struct arena arena; /* of the secret */
+};
+
+static void
+names_sort_out(struct call *call, const struct identity *dns,
+    enum resource resource, const struct slice_list *asked,
+    struct slice_list *hidden, struct slice_list *denied)
+{
+	hidden->items =
+	    arena_array(&call->arena, asked->count + 1, sizeof(struct slice));
+	denied->items =
+	    arena_array(&call->arena, asked->count + 1, sizeof(struct slice));
+	for (size_t i = 0; i < asked->count; i++) {
+		struct slice name = asked->items[i];
+
+		if (!sees(call, resource, name))
+			hidden->items[hidden->count++] = name;
+		else if (dns != NULL && !rights_allow(dns->rights, resource,
+					    name, ACCESS_READ))
+			denied->items[denied->count++] = name;
+	}
+}
+
+/* `dns` is NULL if the token is unknown. */
+static void
+rights_answer(const struct finding *f, const struct identity *dns)
+{
+	struct call *call = f->call;
+	const struct rights *own = judge_caller(call)->rights;
+	struct why_rights reply = {
+		.sees_all_services =
+		    rights_allow_all(own, RESOURCE_SERVICE, ACCESS_READ),
+		.sees_all_nodes =
+		    rights_allow_all(own, RESOURCE_NODE, ACCESS_READ),
+		.is_unknown = dns == NULL,
+		.is_local = dns != NULL && dns->token.local,
+		.names_datacenters = dns != NULL && dns->names_datacenters,
+	};
+
+	names_sort_out(call, dns, RESOURCE_SERVICE, &f->asked->services,
+	    &reply.hidden.services, &reply.denied.services);
+	names_sort_out(call, dns, RESOURCE_NODE, &f->asked->nodes,
+	    &reply.hidden.nodes, &reply.denied.nodes);
+	if (sees(call, RESOURCE_ACL, SLICE(""))) {
+		reply.accessor_id = dns != NULL ? dns->accessor : SLICE("");
+		reply.setting = slice_of_text(f->setting);
+	}
+	call_answer(call, &why_rights_type, &reply);
+}
+
+/* The error is not passed on, as it may name the token's policies. */
+static void
+on_resolved(struct resolving *r, struct identity *dns, struct slice error)
+{
+	struct finding *f = (struct finding *)r;
+
+	if (f->call != NULL) {
+		f->call->on_cancel = NULL;
+		if (dns != NULL &&
+		    acl_token_is_expired(&dns->token, wall_now()))
+			rights_answer(f, NULL);
+		else if (dns != NULL ||
+			 slice_ends_with(error, RESOLVE_NOT_FOUND))
+			rights_answer(f, dns);
+		else
+			call_fail(
+			    f->call, "the token of DNS cannot be resolved");
+	}
+	arena_wipe(&f->arena);
+	free(f);
+}
+
+static void
+on_fetched(void *arg, const struct fetched *fetched)
+{
+	on_resolved(arg, fetched->identity, fetched->error);
+}
+
+static void
+on_rights_cancel(struct call *call)
+{
+	struct finding *f = call->keeper;
+
+	f->call = NULL;
+}
+
+static const char *
+setting_of(const struct catalogd *c)
+{
+	struct slice secret = agent_token(c, AGENT_TOKEN_DNS);
+
+	if (secret.size == 0)
+		return ("");
+	if (slice_equal(secret, agent_token(c, AGENT_TOKEN_DEFAULT)))
+		return (agent_token_name(AGENT_TOKEN_DEFAULT));
+	return (agent_token_name(AGENT_TOKEN_DNS));
+}
+
+void
+on_why_rights(struct daemon *d, struct call *call, const void *request)
+{
+	const struct why_rights_request *q = request;
+	struct catalogd *c = catalogd_of(d);
+	struct slice secret = agent_token(c, AGENT_TOKEN_DNS);
+	struct finding *f;
+
+	if (!d->config->keys.acl.enabled) {
+		call_fail(call, ACL_DISABLED);
+		return;
+	}
+	f = xcalloc(1, sizeof(*f));
+	f->resolving.owner = c;
+	f->resolving.secret = arena_copy(
+	    &f->arena, secret.size > 0 ? secret : SLICE(ACL_ANONYMOUS_SECRET));
+	f->resolving.done = on_resolved;
+	f->call = call;
+	f->asked = &q->names;
+	f->setting = setting_of(c);
+	call->keeper = f;
+	call->on_cancel = on_rights_cancel;
+	/* Servers judge the reads of a client's DNS, so a changed policy counts
+	 * there before it does in the client's cache. */
+	if (d->config->is_server)
+		resolve(&f->resolving);
+	else
+		fetch_start(c, f->resolving.secret, on_fetched, f);
+}

@@ -1,0 +1,76 @@
+/* /v1/internal/why/: facts for `proconsul why` (common/model/why_types.h). */
+#include "api.h"
+#include "common/metrics/status_pages.h"
+#include "common/model/why_types.h"
+#include "httpd/httpd.h"
+#include "render.h"
+
+/* The view's note is the run directory. Anybody can find out whether dnsd
+ * answers. */
+static void
+render_agent(const struct view *view, const void *const *replies,
+    struct arena *arena, struct response *out)
+{
+	struct why_agent agent = *(const struct why_agent *)replies[0];
+	struct agent_status status = { 0 };
+
+	status_add_daemons(&status, arena, arena_text(arena, view->note));
+	for (size_t i = 0; i < status.daemons.count; i++) {
+		const struct status_daemon *d = &status.daemons.items[i];
+
+		if (slice_is(d->name, "dnsd"))
+			agent.dnsd = d->state;
+		if (agent.sees_agent && slice_is(d->name, "healthd"))
+			agent.healthd = d->state;
+		if (agent.sees_agent && d->refused.size > 0)
+			agent.refused = d->refused;
+	}
+	out->content = CONTENT_JSON;
+	json_from_type(&why_agent_type, &agent, &out->body);
+}
+
+void
+api_why_agent(struct request *r)
+{
+	ask(r, METHOD_Agent_WhyAgent, &(struct agent_caller){ r->token },
+	    &(struct view){ .render = render_agent,
+		.note = slice_of_text(r->httpd->daemon->run_dir) });
+}
+
+static void
+render_rights(const struct view *view, const void *const *replies,
+    struct arena *arena, struct response *out)
+{
+	(void)view;
+	(void)arena;
+	out->content = CONTENT_JSON;
+	json_from_type(&why_rights_type, replies[0], &out->body);
+}
+
+void
+api_why_rights(struct request *r)
+{
+	struct why_rights_request q = { .token = r->token };
+
+	if (request_decode(r, JSON_API, &why_names_type, &q.names,
+		"Request decode failed: "))
+		ask(r, METHOD_Agent_WhyRights, &q,
+		    &(struct view){ .render = render_rights });
+}
+
+static void
+render_sync(const struct view *view, const void *const *replies,
+    struct arena *arena, struct response *out)
+{
+	(void)view;
+	(void)arena;
+	out->content = CONTENT_JSON;
+	json_from_type(&why_sync_type, replies[0], &out->body);
+}
+
+void
+api_why_sync(struct request *r)
+{
+	ask(r, METHOD_Agent_WhySync, &(struct agent_caller){ r->token },
+	    &(struct view){ .render = render_sync });
+}
