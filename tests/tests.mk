@@ -185,8 +185,15 @@ AUDIT_CALLS := __assert_fail __isoc99_sscanf __popcountdi2 __stack_chk_fail \
 	    slice_find slice_head slice_of_text slice_starts_with slice_tail \
 	    strchr strcmp strlen strncmp strrchr strsep strtoul \
 	    strtoull
+WHY_CALLS := __stack_chk_fail arena_array arena_copy arena_lower arena_printf \
+	    buf_deinit buf_slice byte_fold instance_address \
+	    instance_is_failed_by instance_node_address instance_target \
+	    instance_weight memcpy memmem memset name_folded question_route slice \
+	    slice_compare slice_ends_with slice_equal slice_equal_fold slice_find \
+	    slice_head slice_is slice_of_text slice_starts_with slice_tail \
+	    slices_sort_unique strlen wall_print _GLOBAL_OFFSET_TABLE_
 .PHONY: purity
-purity: $(foreach d,raftd gossipd catalogd healthd httpd httpd/xds,$(call core_objects,$(d))) \
+purity: $(foreach d,raftd gossipd catalogd healthd httpd httpd/xds proconsul/why,$(call core_objects,$(d))) \
     $(AUDIT_CORE)
 	tests/lint/purity "$(PURE_CALLS)" $(call core_objects,raftd)
 	tests/lint/purity "$(PURE_CALLS) $(GOSSIP_CALLS)" $(call core_objects,gossipd)
@@ -194,6 +201,7 @@ purity: $(foreach d,raftd gossipd catalogd healthd httpd httpd/xds,$(call core_o
 	tests/lint/purity "$(HEALTHD_CALLS) $(HEALTHD_TYPES)" $(call core_objects,healthd)
 	tests/lint/purity "$(HTTPD_CALLS)" $(call core_objects,httpd)
 	tests/lint/purity "$(XDS_CALLS)" $(call core_objects,httpd/xds)
+	tests/lint/purity "$(WHY_CALLS)" $(call core_objects,proconsul/why)
 	tests/lint/purity "$(AUDIT_CALLS)" $(AUDIT_CORE)
 
 # Fuzz targets and the code that they fuzz are compiled by clang.

@@ -241,6 +241,9 @@ on_header(char *data, size_t one, size_t size, void *arg)
 	}
 	buf_put_slice(
 	    &call->reason, header_value(line, SLICE("X-Consul-ACL-Reason:")));
+	call->is_filtered |= slice_is(
+	    header_value(line, SLICE("X-Consul-Results-Filtered-By-ACLs:")),
+	    "true");
 	return (size);
 }
 
@@ -430,6 +433,7 @@ call_pause(struct call *call)
 	buf_reset(&call->body);
 	buf_reset(&call->reason);
 	call->index = 0;
+	call->is_filtered = false;
 	call->repeats_left--;
 	call->repeat_at =
 	    instant_add(instant_now(), MILLISECONDS(REPEAT_PAUSE_MS));
@@ -568,6 +572,7 @@ call_finish(struct call *call, struct arena *arena, struct response *response,
 	} else {
 		response->status = call_status(call);
 		response->index = call->index;
+		response->is_filtered = call->is_filtered;
 		response->body = arena_copy(arena, buf_slice(&call->body));
 		response->reason = arena_copy(arena, buf_slice(&call->reason));
 	}

@@ -59,6 +59,7 @@ struct response {
 	uint64_t index; /* X-Consul-Index, 0 where there is none */
 	struct slice body;
 	struct slice reason; /* of a refusal by ACLs, if the agent gives one */
+	bool is_filtered;    /* the agent says that ACLs have left rows out */
 };
 
 /* Bytes of a body as they come, for streams; lent for the call. */

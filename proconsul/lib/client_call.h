@@ -31,6 +31,7 @@ struct call {
 	const char *body_name;
 	struct buf body;
 	struct buf reason;
+	bool is_filtered;
 	struct buf name; /* `Get "http://host/path"`, for errors */
 	struct buf why;	 /* error from before the request was sent */
 	struct sockaddr_storage peer; /* the address tried last */

@@ -238,7 +238,9 @@
 	X("version",                   version_run,                            \
 	    "Prints the version")                                              \
 	X("watch",                     watch_run,                              \
-	    "Shows data, or runs a program at each change")
+	    "Shows data, or runs a program at each change")                    \
+	X("why",                       why_run,                                \
+	    "Says why a service or name is not found in DNS")
 
 /* Consul's commands, and all below them, that are not built yet: known, and
  * refused by name. */

@@ -1,0 +1,179 @@
+/*
+ * Gets the facts that only the agent has; see why.h. Consul and earlier
+ * releases lack /v1/internal/why/, and tell a part of them elsewhere.
+ */
+#include "proconsul/lib/doc.h"
+#include "why.h"
+
+#define NO_ROUTE "code: 404"
+
+static void
+note(struct run *run, struct facts *f, const char *text)
+{
+	names_add(&f->unknown, &run->arena, slice_of_text(text));
+}
+
+/* --- Settings. --- */
+
+static struct slice
+text_of(struct run *run, const struct json *object, const char *key)
+{
+	return (slice_of_text(doc_text(run, object, key)));
+}
+
+static bool
+agent_of_self(struct run *run, struct facts *f)
+{
+	const struct json *self, *c;
+	struct request request;
+
+	request_init(&request, &run->arena, "GET", "/v1/agent/self");
+	if ((self = run_get(run, &request)) == NULL)
+		return (false);
+	if ((c = json_get(self, "DebugConfig")) == NULL)
+		return (run_explain(run, "it tells no configuration"));
+	f->agent = (struct why_agent){
+		.node = text_of(run, c, "NodeName"),
+		.datacenter = text_of(run, c, "Datacenter"),
+		.domain = text_of(run, c, "DNSDomain"),
+		.alt_domain = text_of(run, c, "DNSAltDomain"),
+		.has_port = doc_first(json_get(c, "DNSAddrs")) != NULL,
+		.only_passing = doc_is(c, "DNSOnlyPassing", "true"),
+		.allow_stale = doc_is(c, "DNSAllowStale", "true"),
+		.translates_wan_addresses =
+		    doc_is(c, "TranslateWANAddrs", "true"),
+		.has_acls = doc_is(c, "ACLsEnabled", "true"),
+	};
+	return (true);
+}
+
+bool
+why_get_agent(struct run *run, struct facts *f)
+{
+	struct response response;
+	struct request request;
+
+	request_init(&request, &run->arena, "GET", "/v1/internal/why/agent");
+	if (run_get_type(
+		run, &request, &why_agent_type, &f->agent, &response) == ERR_OK)
+		return (true);
+	if (!why_says(run, NO_ROUTE))
+		return (false);
+	buf_reset(&run->why);
+	return (agent_of_self(run, f) ||
+		run_explain(run, "this agent tells its DNS settings only with "
+				 "agent:read"));
+}
+
+/* --- Rights. --- */
+
+static void
+names_sort(struct slice_list *names)
+{
+	if (names->count > 0)
+		slices_sort_unique(names->items, &names->count);
+}
+
+static struct why_names
+names_of(struct arena *arena, const struct facts *f)
+{
+	struct why_names names = { 0 };
+
+	if (f->service.size > 0)
+		names_add(&names.services, arena, f->service);
+	if (f->question.kind == QUESTION_NODE)
+		names_add(&names.nodes, arena, f->question.name);
+	for (size_t i = 0; i < f->row_count; i++) {
+		names_add(&names.nodes, arena, f->rows[i].node->node);
+		if (f->rows[i].service != NULL)
+			names_add(&names.services, arena,
+			    f->rows[i].service->service);
+	}
+	names_sort(&names.services);
+	names_sort(&names.nodes);
+	return (names);
+}
+
+/* The answer keeps the order of the names. */
+static void
+rights_get(struct run *run, struct facts *f)
+{
+	struct why_names names = names_of(&run->arena, f);
+	struct response response;
+	struct request request;
+	struct buf body = { 0 };
+
+	json_from_type(&why_names_type, &names, &body);
+	request_init(&request, &run->arena, "POST", "/v1/internal/why/rights");
+	request.body = buf_slice(&body);
+	f->has_rights = run_get_type(run, &request, &why_rights_type,
+			    &f->rights, &response) == ERR_OK;
+	buf_deinit(&body);
+	if (!f->has_rights && why_says(run, NO_ROUTE))
+		note(run, f,
+		    "This agent does not tell what its token of DNS may read. "
+		    "It "
+		    "needs service:read and node:read.");
+	else if (!f->has_rights)
+		why_note(
+		    run, f, "The rights of the token of DNS are not known");
+	buf_reset(&run->why);
+}
+
+/* --- Services that are not synced. --- */
+
+/* Any service of such an agent may be missing from the catalog. */
+static bool
+sync_of_services(struct run *run, struct facts *f)
+{
+	const struct json *all = doc_get(run, "/v1/agent/services");
+	struct why_unsynced *rows;
+
+	if (all == NULL)
+		return (false);
+	rows = arena_array(&run->arena, all->count + 1, sizeof(*rows));
+	f->sync.unsynced.items = rows;
+	DOC_FOREACH(s, all) {
+		const struct json *proxy = json_get(s, "Proxy");
+
+		rows[f->sync.unsynced.count++] = (struct why_unsynced){
+			.service_id = text_of(run, s, "ID"),
+			.service = text_of(run, s, "Service"),
+			.destination =
+			    proxy == NULL
+				? SLICE("")
+				: text_of(run, proxy, "DestinationServiceName"),
+		};
+	}
+	return (true);
+}
+
+static void
+sync_get(struct run *run, struct facts *f)
+{
+	struct response response;
+	struct request request;
+
+	if (slice_is(f->agent.healthd, "missing") ||
+	    slice_is(f->agent.healthd, "hangs"))
+		return;
+	request_init(&request, &run->arena, "GET", "/v1/internal/why/sync");
+	if (run_get_type(run, &request, &why_sync_type, &f->sync, &response) ==
+	    ERR_OK)
+		return;
+	if (why_says(run, NO_ROUTE)) {
+		buf_reset(&run->why);
+		if (f->lookup != LOOKUP_DONE || sync_of_services(run, f))
+			return;
+	}
+	why_note(run, f, "The services of this agent are not known");
+}
+
+void
+why_get_local(struct run *run, struct facts *f)
+{
+	if (f->lookup == LOOKUP_DONE && f->agent.has_acls)
+		rights_get(run, f);
+	if (f->service.size > 0)
+		sync_get(run, f);
+}

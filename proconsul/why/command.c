@@ -1,0 +1,123 @@
+/* `why`: whether DNS finds a name, and what keeps it or its instances out. */
+#include <strings.h>
+
+#include "why.h"
+
+#define EXIT_NOT_FOUND 1
+#define EXIT_UNKNOWN   2
+
+struct why_options {
+	struct client_options client;
+	const char *format;
+	const char *type;
+};
+
+/* clang-format off */
+static const struct flag flags[] = {
+	CLIENT_FLAGS(why_options),
+	{ "format", FLAG_TEXT, offsetof(struct why_options, format),
+	    "string", "How to print it: pretty or json.", "\"pretty\"", false },
+	{ "type", FLAG_TEXT, offsetof(struct why_options, type),
+	    "string", "Type of the question: A, AAAA, SRV or ANY. The default "
+	    "is SRV for names like _web._tcp.consul, else ANY.", NULL, false },
+	FLAGS_END,
+};
+/* clang-format on */
+
+/* Returns 0 for an unknown type. */
+static uint16_t
+type_named(const char *name)
+{
+	static const struct {
+		const char *name;
+		uint16_t type;
+	} types[] = { { "A", DNS_A }, { "AAAA", DNS_AAAA }, { "SRV", DNS_SRV },
+		{ "ANY", DNS_ANY } };
+
+	for (size_t i = 0; i < sizeof(types) / sizeof(*types); i++)
+		if (strcasecmp(name, types[i].name) == 0)
+			return (types[i].type);
+	return (0);
+}
+
+/* The past and other names are asked for only if there is something to
+ * explain. */
+static struct report
+report_get(struct run *run, struct facts *f, uint16_t type)
+{
+	struct report r;
+
+	client_set_timeout(run->client, WHY_PATIENCE);
+	if (!why_get_agent(run, f)) {
+		why_note(run, f, "The agent has not told how it serves DNS");
+		return ((struct report){ .name = f->argument,
+		    .verdict = SLICE(VERDICT_UNKNOWN),
+		    .unknown = f->unknown });
+	}
+	facts_set_name(f, &run->arena, type);
+	why_get_rows(run, f);
+	why_get_local(run, f);
+	f->now = wall_now();
+	r = report_of(f, &run->arena);
+	if (r.findings.count == 0 && slice_is(r.verdict, VERDICT_FOUND))
+		return (r);
+	if (r.given == 0)
+		why_get_others(run, f);
+	why_get_past(run, f);
+	return (report_of(f, &run->arena));
+}
+
+/* Returns false after printing what is wrong. */
+static bool
+arguments_check(const struct run *run, const struct why_options *o)
+{
+	if (strcmp(o->format, "json") != 0 && strcmp(o->format, "pretty") != 0)
+		say_error("Unknown format: %s", o->format);
+	else if (o->type != NULL && type_named(o->type) == 0)
+		say_error("Unknown type %s: use A, AAAA, SRV or ANY", o->type);
+	else if (run->argc == 0 || *run->argv[0] == '\0')
+		say_error("Missing NAME argument");
+	else
+		return (run_check_count(run, 1) == 0);
+	return (false);
+}
+
+static int
+why_work(struct run *run, const void *options)
+{
+	const struct why_options *o = options;
+	struct facts facts = { 0 };
+	struct report r;
+
+	if (!arguments_check(run, o) || !run_connect(run, &o->client))
+		return (EXIT_UNKNOWN);
+	facts.argument = slice_of_text(run->argv[0]);
+	r = report_get(run, &facts, o->type != NULL ? type_named(o->type) : 0);
+	if (strcmp(o->format, "json") == 0)
+		why_print_json(&r);
+	else
+		why_print(&run->arena, &r);
+	if (slice_is(r.verdict, VERDICT_UNKNOWN))
+		return (EXIT_UNKNOWN);
+	return (slice_is(r.verdict, VERDICT_FOUND) ? 0 : EXIT_NOT_FOUND);
+}
+
+static const struct command_spec spec = {
+	.usage = "why [options] NAME",
+	.about = "Says whether the agent's DNS finds a name, and for each "
+		 "instance what keeps it out, since when, and what to do. NAME "
+		 "is a service, or a DNS name such as v2.web.service.consul. "
+		 "Exits with 0 if it is found, 1 if it is not, and 2 if it "
+		 "cannot tell.",
+	.flags = flags,
+	.work = why_work,
+	.flag_status = EXIT_UNKNOWN,
+};
+
+int
+why_run(int argc, char **argv)
+{
+	struct why_options options = { .format = "pretty" };
+
+	return (command_main(&spec, argc, argv, &options));
+}

@@ -1,0 +1,172 @@
+/*
+ * Judges the agent that is asked: its daemons, its files, and what it has not
+ * brought into the catalog; see judge.h.
+ *
+ * Tests  tests/proconsul/why_test.c, tests/cluster/why_test.py
+ */
+#include <string.h>
+
+#include "judge.h"
+
+static bool
+is_away(struct slice state)
+{
+	return (slice_is(state, "missing") || slice_is(state, "hangs"));
+}
+
+void
+judge_agent(struct judge *j)
+{
+	const struct why_agent *a = &j->facts->agent;
+	const struct slice advice = SLICE("Start it; see proconsul status.");
+
+	if (!a->has_port)
+		finding_block(j, CAUSE_DNS_OFF,
+		    SLICE("This agent serves no DNS"),
+		    SLICE("Set ports.dns, and restart the agent."));
+	else if (is_away(a->dnsd))
+		finding_block(j, CAUSE_DNSD_MISSING,
+		    SLICE("The dnsd of this agent does not answer"), advice);
+	if (is_away(a->healthd))
+		finding_add(j, CAUSE_DAEMON_MISSING,
+		    SLICE("The healthd of this agent does not answer, so its "
+			  "services and checks do not reach the catalog"),
+		    advice)
+		    ->keeps_out = false;
+}
+
+/* --- Services that have not reached the catalog. --- */
+
+static bool
+is_asked_for(const struct facts *f, const struct why_unsynced *u)
+{
+	if (f->service.size == 0 || f->question.kind == QUESTION_INGRESS ||
+	    !slice_equal(f->question.datacenter, f->agent.datacenter))
+		return (false);
+	return (slice_equal_fold(
+	    f->service, facts_are_of_mesh(f) ? u->destination : u->service));
+}
+
+static bool
+is_in_catalog(const struct facts *f, const struct why_unsynced *u)
+{
+	for (size_t i = 0; i < f->row_count; i++)
+		if (slice_equal_fold(f->rows[i].node->node, f->agent.node) &&
+		    slice_equal_fold(f->rows[i].service->id, u->service_id))
+			return (true);
+	return (false);
+}
+
+static bool
+says(struct slice text, const char *words)
+{
+	return (text.size > 0 &&
+		memmem(text.data, text.size, words, strlen(words)) != NULL);
+}
+
+static struct slice
+time_before(const struct judge *j, uint64_t seconds)
+{
+	struct wall then = { j->facts->now.seconds - (int64_t)seconds, 0 };
+	struct buf text = { 0 };
+	struct slice copy;
+
+	wall_print(then, 0, &text);
+	copy = arena_copy(j->arena, buf_slice(&text));
+	buf_deinit(&text);
+	return (copy);
+}
+
+static void
+unsynced_add(struct judge *j, const struct why_unsynced *u, bool is_there)
+{
+	bool is_refused = says(u->error, "Permission denied") ||
+			  says(u->error, "ACL not found");
+	const char *what = u->check_id.size > 0 ? "one of its checks"
+			   : is_there		? "its last change"
+						: "it";
+	struct finding *finding = finding_add(j,
+	    is_refused ? CAUSE_SYNC_REFUSED : CAUSE_SYNC_PENDING,
+	    SAY(j, "%.*s is registered with this agent, but %s %s",
+		SLICE_ARGS(u->service_id), what,
+		is_refused ? "is refused by the servers"
+			   : "has not reached the catalog"),
+	    is_refused
+		? SAY(j,
+		      "Register it with a token that has service:write on "
+		      "\"%.*s\". In a file, that is the key token.",
+		      SLICE_ARGS(u->service))
+		: SLICE("The agent keeps trying. See its log, and proconsul "
+			"status."));
+
+	finding->keeps_out = !is_there;
+	finding->node = j->facts->agent.node;
+	finding->service_id = u->service_id;
+	finding->check_id = u->check_id;
+	finding->output = u->reason.size > 0 ? u->reason : u->error;
+	if (u->error.size > 0)
+		finding->since = time_before(j, u->age);
+}
+
+/* A row without an error is on its way, or is of an agent that tells no more
+ * than its services. It is no news if the catalog has the instance. */
+void
+judge_sync(struct judge *j)
+{
+	const struct facts *f = j->facts;
+
+	for (size_t i = 0; i < f->sync.unsynced.count; i++) {
+		const struct why_unsynced *u = &f->sync.unsynced.items[i];
+		bool is_there;
+
+		if (!is_asked_for(f, u))
+			continue;
+		is_there = u->check_id.size > 0 || is_in_catalog(f, u);
+		if (!is_there || u->error.size > 0)
+			unsynced_add(j, u, is_there);
+	}
+}
+
+/* --- Files that are not applied. --- */
+
+/* Returns whether a definition in the agent's files could change the answer. */
+static bool
+may_files_matter(const struct facts *f)
+{
+	if (f->service.size == 0 ||
+	    !slice_equal(f->question.datacenter, f->agent.datacenter))
+		return (false);
+	for (size_t i = 0; i < f->row_count; i++)
+		if (slice_equal_fold(f->rows[i].node->node, f->agent.node))
+			return (true);
+	return (f->row_count == 0);
+}
+
+/* The agent knows that its files differ, but not what is in them. */
+void
+judge_files(struct judge *j)
+{
+	const struct why_agent *a = &j->facts->agent;
+	struct finding *finding = NULL;
+
+	if (!may_files_matter(j->facts))
+		return;
+	if (a->refused.size > 0)
+		finding = finding_add(j, CAUSE_RELOAD_REFUSED,
+		    SLICE("This agent has refused its last reload, so new "
+			  "definitions in its files are not applied"),
+		    SLICE("Correct the files, and run proconsul reload."));
+	else if (a->has_changed_files)
+		finding = finding_add(j, CAUSE_RELOAD_MISSING,
+		    SLICE("The files of this agent have changed, and are not "
+			  "applied yet"),
+		    SLICE("Run proconsul reload."));
+	else if (!a->sees_agent && j->facts->row_count == 0)
+		finding_add_unknown(j,
+		    SLICE("Whether the files of this agent await a reload is "
+			  "told only by proconsul, with agent:read."));
+	if (finding != NULL) {
+		finding->keeps_out = false;
+		finding->output = a->refused;
+	}
+}

@@ -1,0 +1,98 @@
+/*
+ * The facts that `proconsul why` judges. They are what the caller may read.
+ *
+ * Memory  everything is in one arena
+ */
+#ifndef WHY_FACTS_H
+#define WHY_FACTS_H
+
+#include "common/base/arena.h"
+#include "common/model/dns_question.h"
+#include "common/model/why_types.h"
+
+enum lookup {
+	LOOKUP_NONE, /* the name asks for nothing in the catalog */
+	LOOKUP_DONE,
+	LOOKUP_FAILED,
+	LOOKUP_NO_DATACENTER,
+	LOOKUP_NO_QUERY,
+};
+
+/* The last time that something came to be as it is; see facts_key(). */
+struct moment {
+	struct slice key;
+	struct slice time; /* RFC 3339 */
+};
+
+/* A node, or an instance, that was removed from the catalog. */
+struct removal {
+	struct slice node;
+	struct slice service_id;
+	struct slice time;
+};
+
+struct facts {
+	struct wall now;
+	struct why_agent agent;
+
+	struct slice argument; /* as it was typed */
+	struct slice name;     /* the DNS name that it stands for */
+	struct dns_name wire;  /* of size 0 if DNS cannot carry the name */
+	struct question question;
+
+	/* The rows have any health and any tags. Those of a node have no
+	 * service. */
+	enum lookup lookup;
+	struct slice service; /* of the question, or of its prepared query */
+	struct check_service_node *rows;
+	size_t row_count;
+	bool is_filtered; /* the agent says that ACLs have left rows out */
+
+	const struct prepared_query *query; /* NULL if it may not be read */
+	struct slice_list chosen; /* sorted keys of the rows that it returns */
+	struct slice failover;	  /* their datacenter, if it is another */
+
+	bool has_rights;
+	struct why_rights rights; /* its lists are sorted */
+	struct why_sync sync;
+
+	/* Gathered only if there is something to explain. */
+	struct slice_list known; /* services, nodes or queries, as asked for */
+	struct slice_list datacenters;
+	struct slice_list elsewhere; /* other datacenters with the service */
+	struct moment *moments;	     /* sorted by key, each key once */
+	size_t moment_count;
+	struct removal removal; /* the last one; no time if there is none */
+
+	struct slice_list unknown; /* what could not be found out, and why */
+};
+
+/* Set name, wire and question from the argument and the agent. A type of 0
+ * stands for SRV with the names of RFC 2782, else for ANY. */
+void facts_set_name(struct facts *, struct arena *, uint16_t type);
+/* Returns the name in wire form, and what it asks this agent for. */
+struct dns_name facts_route(
+    const struct facts *, struct slice name, uint16_t type, struct question *);
+bool facts_are_of_mesh(const struct facts *);
+
+/* Returns the key of an instance, or of one aspect of it: "tags", "address", or
+ * the status of the check with this ID. */
+struct slice facts_key(struct arena *, struct slice node,
+    struct slice service_id, struct slice aspect, struct slice check_id);
+struct slice facts_key_of(struct arena *, const struct check_service_node *,
+    struct slice aspect, struct slice check_id);
+/* Returns the time of a key, or an empty text. */
+struct slice facts_time_of(const struct facts *, struct slice key);
+
+/* Returns the array with room for one more item. It was made by this function,
+ * or is empty. */
+void *array_grow(struct arena *, void *items, size_t count, size_t item_size);
+void names_add(struct slice_list *, struct arena *, struct slice);
+/* The list is sorted. */
+bool names_have(const struct slice_list *, struct slice);
+/* Returns the few names that differ least from `name`, the nearest first.
+ * Neither `name` itself nor names far from it are among them (near.c). */
+struct slice_list names_near(
+    const struct slice_list *, struct slice name, struct arena *);
+
+#endif

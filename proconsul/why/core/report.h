@@ -1,0 +1,100 @@
+/*
+ * Judges the facts about a name: is it found, and what keeps it or its
+ * instances out of DNS? Pure. The rules are dnsd's (dns_question.h,
+ * dns_instance.h).
+ *
+ * Memory  a report is in the arena, or lent by the facts
+ */
+#ifndef WHY_REPORT_H
+#define WHY_REPORT_H
+
+#include "facts.h"
+
+/* clang-format off */
+
+/* Findings come in this order. Programs know them by these words, which
+ * proconsul-why(1) lists. The last column says whether a cause has a beginning.
+ */
+#define CAUSES(X)                                                              \
+	X(DNS_OFF,             "dns-off",             false)                   \
+	X(DNSD_MISSING,        "dnsd-missing",        true)                    \
+	X(NAME_UNFIT,          "name-unfit",          false)                   \
+	X(WRONG_DOMAIN,        "wrong-domain",        false)                   \
+	X(WRONG_FORM,          "wrong-form",          false)                   \
+	X(WRONG_TYPE,          "wrong-type",          false)                   \
+	X(NO_DATACENTER,       "no-datacenter",       false)                   \
+	X(NO_QUERY,            "no-query",            false)                   \
+	X(SYNC_REFUSED,        "sync-refused",        true)                    \
+	X(SYNC_PENDING,        "sync-pending",        true)                    \
+	X(OTHER_DATACENTER,    "other-datacenter",    false)                   \
+	X(DEREGISTERED,        "deregistered",        true)                    \
+	X(NOT_REGISTERED,      "not-registered",      false)                   \
+	X(NO_PROXY,            "no-proxy",            false)                   \
+	X(NO_GATEWAY,          "no-gateway",          false)                   \
+	X(RELOAD_REFUSED,      "reload-refused",      true)                    \
+	X(RELOAD_MISSING,      "reload-missing",      true)                    \
+	X(TOKEN_UNKNOWN,       "dns-token-unknown",   true)                    \
+	X(TOKEN_LOCAL,         "dns-token-local",     false)                   \
+	X(TOKEN_SERVICE,       "dns-token-service",   true)                    \
+	X(TOKEN_NODE,          "dns-token-node",      true)                    \
+	X(NODE_FAILED,         "node-failed",         true)                    \
+	X(DAEMON_MISSING,      "daemon-missing",      true)                    \
+	X(NODE_MAINTENANCE,    "node-maintenance",    true)                    \
+	X(SERVICE_MAINTENANCE, "service-maintenance", true)                    \
+	X(OUT_OF_TRAFFIC,      "out-of-traffic",      true)                    \
+	X(CHECK_CRITICAL,      "check-critical",      true)                    \
+	X(CHECK_WARNING,       "check-warning",       true)                    \
+	X(TAG,                 "tag",                 true)                    \
+	X(QUERY_EXCLUDES,      "query-excludes",      true)                    \
+	X(QUERY_FAILOVER,      "query-failover",      false)                   \
+	X(ADDRESS_UNFIT,       "address-unfit",       true)                    \
+	X(ADDRESS_FAMILY,      "address-family",      true)                    \
+	X(ADDRESS_IS_NAME,     "address-is-name",     true)                    \
+	X(WEIGHT_ZERO,         "weight-zero",         false)
+
+/* A finding without KeepsOut is a remark. Since is empty if it is not known. */
+#define FINDING(F) \
+	F(STR, _, cause, "Cause", 0, 0) \
+	F(BOOL, _, keeps_out, "KeepsOut", 0, 0) \
+	F(STR, _, node, "Node", 0, 0) \
+	F(STR, _, service_id, "ServiceID", 0, 0) \
+	F(STR, _, check_id, "CheckID", 0, 0) \
+	F(STR, _, text, "Text", 0, 0) \
+	F(STR, _, since, "Since", 0, 0) \
+	F(STR, _, output, "Output", 0, 0) \
+	F(STR, _, advice, "Advice", 0, 0)
+
+#define REPORT(F) \
+	F(STR, _, name, "Name", 0, 0) \
+	F(STR, _, verdict, "Verdict", 0, 0) \
+	F(U64, _, instances, "Instances", 0, 0) /* in the catalog */ \
+	F(U64, _, given, "InDNS", 0, 0) \
+	F(LIST, finding, findings, "Findings", 0, JSON_EMPTY_LIST) \
+	F(STRS, _, near, "Near", 0, JSON_EMPTY_LIST) \
+	F(STRS, _, unknown, "Unknown", 0, JSON_EMPTY_LIST)
+
+/* clang-format on */
+
+#define VERDICT_FOUND	  "found"
+#define VERDICT_NOT_FOUND "not-found"
+#define VERDICT_UNKNOWN	  "unknown"
+
+enum cause {
+#define X(id, word, has_beginning) CAUSE_##id,
+	CAUSES(X)
+#undef X
+	    CAUSE_COUNT
+};
+
+struct finding {
+	FINDING(TYPE_MEMBER)
+};
+
+struct report {
+	REPORT(TYPE_MEMBER)
+};
+
+struct report report_of(const struct facts *, struct arena *);
+bool finding_has_beginning(const struct finding *);
+
+#endif

@@ -1,0 +1,394 @@
+/*
+ * Judges each instance or node: its checks, its tags and its address; see
+ * judge.h. All that keeps a row out is told, not only the first cause.
+ *
+ * Tests  tests/proconsul/why_test.c, tests/cluster/why_test.py
+ */
+#include "common/model/dns_instance.h"
+#include "common/model/withdrawal_types.h"
+#include "judge.h"
+
+static struct slice
+time_of(const struct judge *j, const struct check_service_node *row,
+    struct slice aspect, struct slice check_id)
+{
+	return (facts_time_of(
+	    j->facts, facts_key_of(j->arena, row, aspect, check_id)));
+}
+
+/* --- Checks. --- */
+
+static struct slice
+critical_advice(const struct health_check *c)
+{
+	if (slice_is(c->type, "ttl"))
+		return (SLICE("The application must report to its agent within "
+			      "the check's TTL."));
+	if (c->output.size == 0)
+		return (SLICE("A check is critical until it has run and "
+			      "passed. Its agent logs each failure."));
+	return (SLICE("Mend what the check reports. The instance is back as "
+		      "soon as it passes."));
+}
+
+static struct slice
+withdrawal_advice(const struct judge *j, const struct check_service_node *row)
+{
+	return (SAY(j,
+	    "Put it back: proconsul maint -disable -node=%.*s -service=%.*s%s",
+	    SLICE_ARGS(row->node->node), SLICE_ARGS(row->service->id),
+	    slice_is(row->service->kind, "connect-proxy")
+		? ". If a sidecar is out with its service, name that."
+		: ""));
+}
+
+/* Returns NULL if the check stands for no state of the node or instance. */
+static struct finding *
+state_add(struct judge *j, const struct check_service_node *row,
+    const struct health_check *c)
+{
+	struct slice node = row->node->node, id = row->service->id;
+
+	if (slice_is(c->check_id, "serfHealth") &&
+	    slice_starts_with(c->output, SLICE("Agent runs without ")))
+		return (finding_add_row(j, CAUSE_DAEMON_MISSING, row,
+		    SLICE("the agent of the node lacks a daemon"),
+		    SLICE("Run proconsul status on the node.")));
+	if (slice_is(c->check_id, "serfHealth"))
+		return (finding_add_row(j, CAUSE_NODE_FAILED, row,
+		    SLICE("the node has failed"),
+		    SLICE("Start its agent, or mend the network to its gossip "
+			  "port.")));
+	if (slice_is(c->check_id, "_node_maintenance"))
+		return (finding_add_row(j, CAUSE_NODE_MAINTENANCE, row,
+		    SLICE("the node is in maintenance"),
+		    SAY(j, "End it on %.*s: proconsul maint -disable",
+			SLICE_ARGS(node))));
+	if (slice_starts_with(c->check_id, SLICE("_service_maintenance:")))
+		return (finding_add_row(j, CAUSE_SERVICE_MAINTENANCE, row,
+		    SLICE("it is in maintenance"),
+		    SAY(j,
+			"End it on %.*s: proconsul maint -disable "
+			"-service=%.*s",
+			SLICE_ARGS(node), SLICE_ARGS(id))));
+	if (withdrawal_is_check(c->check_id))
+		return (finding_add_row(j, CAUSE_OUT_OF_TRAFFIC, row,
+		    SLICE("it is taken out of traffic"),
+		    withdrawal_advice(j, row)));
+	return (NULL);
+}
+
+static struct finding *
+check_add(struct judge *j, const struct check_service_node *row,
+    const struct health_check *c, bool keeps_out)
+{
+	struct slice text = SAY(j, "%s \"%.*s\" is %.*s",
+	    c->service_id.size > 0 ? "check" : "the node's check",
+	    SLICE_ARGS(c->check_id), SLICE_ARGS(c->status));
+
+	if (slice_is(c->status, "critical"))
+		return (finding_add_row(
+		    j, CAUSE_CHECK_CRITICAL, row, text, critical_advice(c)));
+	return (finding_add_row(j, CAUSE_CHECK_WARNING, row, text,
+	    !keeps_out ? SLICE("The instance stays in DNS with this status.")
+	    : j->facts->question.kind == QUESTION_QUERY
+		? SLICE("Mend what the check reports, or unset OnlyPassing in "
+			"the query.")
+		: SLICE("Mend what the check reports, or unset "
+			"dns_config.only_passing.")));
+}
+
+static bool
+is_among(const struct slice_list *list, struct slice text,
+    bool (*equal)(struct slice, struct slice))
+{
+	for (size_t i = 0; i < list->count; i++)
+		if (equal(list->items[i], text))
+			return (true);
+	return (false);
+}
+
+/* Returns false if a check keeps the row out. The reason of a maintenance is in
+ * the notes of its check. */
+static bool
+checks_judge(struct judge *j, const struct check_service_node *row,
+    const struct service_query *wanted)
+{
+	bool is_in = true;
+
+	for (size_t i = 0; i < row->checks.count; i++) {
+		const struct health_check *c = &row->checks.items[i];
+		bool fails =
+		    instance_is_failed_by(c->status, wanted->only_passing);
+		struct finding *finding;
+
+		if (slice_is(c->status, "passing") ||
+		    is_among(
+			&wanted->ignore_check_ids, c->check_id, slice_equal))
+			continue;
+		finding = fails ? state_add(j, row, c) : NULL;
+		if (finding != NULL && c->notes.size > 0) {
+			finding->output =
+			    SAY(j, "%.*s%s%.*s", SLICE_ARGS(c->notes),
+				c->output.size > 0 ? "; " : "",
+				SLICE_ARGS(c->output));
+		} else {
+			if (finding == NULL)
+				finding = check_add(j, row, c, fails);
+			finding->output = c->output;
+		}
+		finding->keeps_out = fails;
+		finding->check_id = c->check_id;
+		finding->since = time_of(j, row, c->status, c->check_id);
+		is_in &= !fails;
+	}
+	return (is_in);
+}
+
+/* --- Tags. --- */
+
+/* Only a prepared query can exclude a tag, with a "!" before it. */
+static bool
+tags_judge(struct judge *j, const struct check_service_node *row,
+    const struct slice_list *wanted)
+{
+	for (size_t i = 0; i < wanted->count; i++) {
+		struct slice tag = wanted->items[i];
+		bool is_unwanted = j->facts->question.kind == QUESTION_QUERY &&
+				   slice_starts_with(tag, SLICE("!"));
+
+		if (is_unwanted)
+			tag = slice_tail(tag, 1);
+		if (is_among(&row->service->tags, tag, slice_equal_fold) !=
+		    is_unwanted)
+			continue;
+		finding_add_row(j, CAUSE_TAG, row,
+		    SAY(j, "it %s the tag \"%.*s\"",
+			is_unwanted ? "has" : "lacks", SLICE_ARGS(tag)),
+		    SLICE(
+			"Ask for other tags, or change those of the instance."))
+		    ->since = time_of(j, row, SLICE("tags"), SLICE(""));
+		return (false);
+	}
+	return (true);
+}
+
+static void
+tags_suggest(struct judge *j)
+{
+	const struct facts *f = j->facts;
+	struct slice_list all = { 0 };
+
+	for (size_t i = 0; i < f->row_count; i++)
+		for (size_t k = 0; k < f->rows[i].service->tags.count; k++)
+			names_add(
+			    &all, j->arena, f->rows[i].service->tags.items[k]);
+	if (all.count > 0)
+		slices_sort_unique(all.items, &all.count);
+	j->report.near = names_near(&all, f->question.tag, j->arena);
+}
+
+/* --- What the name selects. --- */
+
+/* The servers have run the query, so its definition only explains the result.
+ */
+static bool
+query_judge(struct judge *j, const struct check_service_node *row)
+{
+	const struct facts *f = j->facts;
+	bool is_in = true;
+
+	if (names_have(
+		&f->chosen, facts_key_of(j->arena, row, SLICE(""), SLICE(""))))
+		return (true);
+	if (f->query != NULL) {
+		is_in = checks_judge(j, row, &f->query->service);
+		is_in &= tags_judge(j, row, &f->query->service.tags);
+	} else {
+		is_in = checks_judge(j, row, &(struct service_query){ 0 });
+	}
+	if (is_in)
+		finding_add_row(j, CAUSE_QUERY_EXCLUDES, row,
+		    SLICE("the query does not return it"),
+		    SLICE(
+			"Compare the instance with the query's tags, metadata "
+			"and token: GET /v1/query/NAME/explain"));
+	return (false);
+}
+
+static bool
+selection_judge(struct judge *j, const struct check_service_node *row)
+{
+	const struct facts *f = j->facts;
+	struct slice tag = f->question.tag;
+	const struct service_query wanted = {
+		.only_passing = f->agent.only_passing,
+		.tags = { &tag, tag.size > 0 },
+	};
+	bool is_in;
+
+	if (f->question.kind == QUESTION_QUERY)
+		return (query_judge(j, row));
+	if (row->service == NULL)
+		return (true);
+	is_in = checks_judge(j, row, &wanted);
+	return (tags_judge(j, row, &wanted.tags) && is_in);
+}
+
+/* --- Addresses. --- */
+
+static struct dns_target
+target_of(const struct judge *j, const struct check_service_node *row)
+{
+	const struct facts *f = j->facts;
+	const struct dns_reader reader = {
+		.type = f->question.type,
+		.asked = slice(f->wire.data, f->wire.size),
+		.datacenter =
+		    f->failover.size > 0 ? f->failover : f->question.datacenter,
+		.home = f->agent.datacenter,
+		.translates_wan_addresses = f->agent.translates_wan_addresses,
+	};
+	struct dns_target to = { 0 };
+
+	if (row->service != NULL)
+		return (instance_target(&reader, row));
+	to.text = instance_node_address(&reader, row->node);
+	to.ip_size = instance_address(to.text, to.ip);
+	if (to.ip_size == 0)
+		to.text = row->node->address;
+	return (to);
+}
+
+/* The change log does not tell a service's readers of its node's address. */
+static struct finding *
+address_add(struct judge *j, enum cause cause,
+    const struct check_service_node *row, struct slice text,
+    struct slice advice)
+{
+	struct finding *finding = finding_add_row(j, cause, row, text, advice);
+
+	if (row->service != NULL && row->service->address.size > 0)
+		finding->since = time_of(j, row, SLICE("address"), SLICE(""));
+	return (finding);
+}
+
+static bool
+has_srv_target(const struct judge *j, const struct check_service_node *row)
+{
+	const struct facts *f = j->facts;
+
+	return (name_folded(
+		    SAY(j, "%.*s.node.%.*s.%.*s", SLICE_ARGS(row->node->node),
+			SLICE_ARGS(f->question.datacenter),
+			SLICE_ARGS(f->agent.domain)))
+		    .size > 0);
+}
+
+/* Returns false if the address makes no record. */
+static bool
+address_judge(struct judge *j, const struct check_service_node *row,
+    const struct dns_target *to)
+{
+	uint16_t type = j->facts->question.type;
+	bool is_ipv4 = to->ip_size == 4;
+
+	if (to->ip_size == 0 && name_folded(to->text).size == 0)
+		address_add(j, CAUSE_ADDRESS_UNFIT, row,
+		    SAY(j, "\"%.*s\" is neither an IP address nor a name",
+			SLICE_ARGS(to->text)),
+		    SLICE("Register it with an IP address."));
+	else if (to->ip_size != 0 && type == (is_ipv4 ? DNS_AAAA : DNS_A))
+		address_add(j, CAUSE_ADDRESS_FAMILY, row,
+		    SAY(j, "its address %.*s is of IPv%d", SLICE_ARGS(to->text),
+			is_ipv4 ? 4 : 6),
+		    SAY(j, "Ask for %s, or give it the tagged address %s.",
+			is_ipv4 ? "A" : "AAAA",
+			is_ipv4 ? "lan_ipv6" : "lan_ipv4"));
+	else if (type == DNS_SRV && to->is_by_node && !has_srv_target(j, row))
+		finding_add_row(j, CAUSE_NAME_UNFIT, row,
+		    SLICE("DNS cannot carry the node's name as the target of "
+			  "SRV"),
+		    SLICE("Rename the node, or give the instance an address."));
+	else
+		return (true);
+	return (false);
+}
+
+/* A CNAME cannot stand beside addresses, so names are given only if no instance
+ * has an IP address. */
+static void
+names_judge(struct judge *j, const size_t *rows, size_t count)
+{
+	bool has_ips = j->report.given > 0;
+
+	for (size_t i = 0; i < count; i++) {
+		const struct check_service_node *row = &j->facts->rows[rows[i]];
+
+		address_add(j, CAUSE_ADDRESS_IS_NAME, row,
+		    SAY(j, "\"%.*s\" is no IP address",
+			SLICE_ARGS(target_of(j, row).text)),
+		    has_ips ? SLICE("Beside instances with IP addresses, only "
+				    "SRV gives it. Register it with one.")
+			    : SLICE("DNS gives one such name as a CNAME, which "
+				    "the client or the agent's recursors must "
+				    "resolve."))
+		    ->keeps_out = has_ips;
+	}
+	j->report.given += has_ips ? 0 : count;
+}
+
+/* --- All rows. --- */
+
+static void
+weight_judge(struct judge *j, const struct check_service_node *row)
+{
+	if (row->service != NULL && instance_weight(row) == 0)
+		finding_add_row(j, CAUSE_WEIGHT_ZERO, row,
+		    SLICE("its weight is 0"),
+		    SLICE(
+			"Clients that follow the weights of SRV pass it over. "
+			"See the weights in its definition."))
+		    ->keeps_out = false;
+}
+
+void
+judge_rows(struct judge *j)
+{
+	const struct facts *f = j->facts;
+	const struct question *q = &f->question;
+	size_t *named = arena_array(j->arena, f->row_count + 1, sizeof(*named));
+	size_t named_count = 0;
+
+	for (size_t i = 0; i < f->row_count; i++) {
+		const struct check_service_node *row = &f->rows[i];
+		struct dns_target to = target_of(j, row);
+		bool is_in = judge_token_row(j, row);
+
+		if (q->kind == QUESTION_REVERSE) {
+			j->report.given += is_in;
+			continue;
+		}
+		is_in &= selection_judge(j, row);
+		if (!address_judge(j, row, &to) || !is_in)
+			continue;
+		weight_judge(j, row);
+		if (to.ip_size == 0 && q->type != DNS_SRV)
+			named[named_count++] = i;
+		else
+			j->report.given++;
+	}
+	names_judge(j, named, named_count);
+	if (j->report.given == 0 && q->tag.size > 0)
+		tags_suggest(j);
+	if (f->failover.size > 0 && j->report.given > 0)
+		finding_add(j, CAUSE_QUERY_FAILOVER,
+		    SAY(j, "The query has failed over to %.*s",
+			SLICE_ARGS(f->failover)),
+		    SLICE("It returns once an instance here is fit again."))
+		    ->keeps_out = false;
+	if (q->kind == QUESTION_NODE && q->type == DNS_SRV)
+		finding_block(j, CAUSE_WRONG_TYPE,
+		    SLICE("A node has no SRV records"),
+		    SLICE("Ask for A or AAAA."));
+}

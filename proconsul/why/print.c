@@ -1,0 +1,108 @@
+/* Prints a report; see why.h. */
+#include "proconsul/commands/status.h"
+#include "why.h"
+
+#define SHOWN_MAX	 5 /* findings of one cause */
+#define OUTPUT_SHOWN_MAX 240
+
+/* clang-format off */
+TYPE_DEFINE(finding, FINDING, "Finding")
+TYPE_DEFINE(report, REPORT, "Report")
+/* clang-format on */
+
+void
+why_print_json(const struct report *r)
+{
+	struct buf compact = { 0 }, pretty = { 0 };
+
+	json_from_type(&report_type, r, &compact);
+	json_pretty(buf_slice(&compact), 4, &pretty);
+	puts(buf_text(&pretty));
+	buf_deinit(&compact);
+	buf_deinit(&pretty);
+}
+
+static void
+head_print(struct arena *arena, const struct report *r)
+{
+	struct slice name = status_safe(arena, r->name);
+
+	if (slice_is(r->verdict, VERDICT_UNKNOWN))
+		printf("Cannot tell whether %.*s is found", SLICE_ARGS(name));
+	else
+		printf("%.*s is %s", SLICE_ARGS(name),
+		    slice_is(r->verdict, VERDICT_FOUND) ? "found"
+							: "not found");
+	if (r->instances > 0)
+		printf(": %" PRIu64 " of %" PRIu64 " in the catalog %s",
+		    r->given, r->instances,
+		    slice_is(r->verdict, VERDICT_UNKNOWN) ? "may be in DNS"
+		    : r->given == 1			  ? "is in DNS"
+							  : "are in DNS");
+	puts(".");
+}
+
+static void
+finding_print(struct arena *arena, const struct finding *f)
+{
+	struct slice output = f->output;
+	bool is_cut = output.size > OUTPUT_SHOWN_MAX;
+
+	printf("%c %.*s", f->keeps_out ? '!' : '-',
+	    SLICE_ARGS(status_safe(arena, f->text)));
+	if (f->since.size > 0)
+		printf(
+		    ", since %.*s", SLICE_ARGS(status_safe(arena, f->since)));
+	else if (finding_has_beginning(f))
+		printf("; since when is not known");
+	putchar('\n');
+	if (is_cut)
+		output = slice_head(output, OUTPUT_SHOWN_MAX);
+	if (output.size > 0)
+		printf("  | %.*s%s\n", SLICE_ARGS(status_safe(arena, output)),
+		    is_cut ? "..." : "");
+}
+
+/* Print the first findings of one cause. An advice follows the last of those
+ * that share it. */
+static void
+cause_print(struct arena *arena, const struct finding *all, size_t count)
+{
+	size_t shown = count < SHOWN_MAX ? count : SHOWN_MAX;
+
+	putchar('\n');
+	for (size_t i = 0; i < shown; i++) {
+		finding_print(arena, &all[i]);
+		if (i + 1 == shown ||
+		    !slice_equal(all[i].advice, all[i + 1].advice))
+			printf("  %.*s\n",
+			    SLICE_ARGS(status_safe(arena, all[i].advice)));
+	}
+	if (shown < count)
+		printf("  And %zu more of this kind; -format=json has all.\n",
+		    count - shown);
+}
+
+void
+why_print(struct arena *arena, const struct report *r)
+{
+	const struct finding *all = r->findings.items;
+
+	head_print(arena, r);
+	for (size_t first = 0, end = 1; end <= r->findings.count; end++) {
+		if (end < r->findings.count &&
+		    slice_equal(all[end].cause, all[first].cause))
+			continue;
+		cause_print(arena, &all[first], end - first);
+		first = end;
+	}
+	for (size_t i = 0; i < r->near.count; i++)
+		printf("%s%.*s%s", i == 0 ? "\nDid you mean " : " or ",
+		    SLICE_ARGS(status_safe(arena, r->near.items[i])),
+		    i + 1 == r->near.count ? "?\n" : "");
+	for (size_t i = 0; i < r->unknown.count; i++)
+		printf("%s? %.*s\n", i == 0 ? "\n" : "",
+		    SLICE_ARGS(status_safe(arena, r->unknown.items[i])));
+	if (r->findings.count == 0 && r->unknown.count == 0)
+		puts("All is well.");
+}

@@ -1,0 +1,48 @@
+/*
+ * `why`: agent.c, catalog.c and past.c get the facts over HTTP, core/ judges
+ * them, and print.c shows the report.
+ *
+ * Errors  what cannot be found out is added to the facts' `unknown`
+ */
+#ifndef PROCONSUL_WHY_H
+#define PROCONSUL_WHY_H
+
+#include "proconsul/lib/command.h"
+#include "proconsul/why/core/report.h"
+
+#define WHY_PATIENCE SECONDS(10) /* a server without a leader takes 7 s */
+
+/* --- ask.c --- */
+
+/* Begin a GET in the datacenter of the question, as stale as DNS reads. */
+void why_request(struct run *, const struct facts *, struct request *,
+    const char *path, struct slice name);
+/* Move run->why to the facts' `unknown`, after the text and a colon. */
+void why_note(struct run *, struct facts *, const char *text);
+/* Returns whether run->why has these words. */
+bool why_says(struct run *, const char *words);
+
+/* --- agent.c --- */
+
+/* Get the agent's settings. On failure returns false, and run->why is set. */
+MUST_CHECK bool why_get_agent(struct run *, struct facts *);
+/* Get the rights of DNS on the rows, and the agent's unsynced services. */
+void why_get_local(struct run *, struct facts *);
+
+/* --- catalog.c --- */
+
+void why_get_rows(struct run *, struct facts *);
+/* Get the names that may have been meant. */
+void why_get_others(struct run *, struct facts *);
+
+/* --- past.c --- */
+
+/* Get moments and removal from the change log. */
+void why_get_past(struct run *, struct facts *);
+
+/* --- print.c --- */
+
+void why_print(struct arena *, const struct report *);
+void why_print_json(const struct report *);
+
+#endif

@@ -1,0 +1,158 @@
+/* `why` judges facts that are hard to bring about in a cluster. */
+#include "proconsul/why/core/report.h"
+#include "tests/lib/tap.h"
+
+static struct arena arena;
+static struct facts facts;
+static struct node node;
+static struct node_service service;
+static struct check_service_node row;
+
+/* An agent without ACLs, and one healthy instance of web on its node. */
+static void
+begin(const char *name, uint16_t type)
+{
+	arena_reset(&arena);
+	node =
+	    (struct node){ .node = SLICE("n1"), .address = SLICE("127.0.0.1") };
+	service =
+	    (struct node_service){ .id = SLICE("w1"), .service = SLICE("web") };
+	row = (struct check_service_node){ .node = &node, .service = &service };
+	facts = (struct facts){
+		.now = { 100 },
+		.agent = { .node = SLICE("n1"),
+		    .datacenter = SLICE("dc1"),
+		    .domain = SLICE("consul."),
+		    .has_port = true,
+		    .sees_agent = true },
+		.argument = slice_of_text(name),
+		.lookup = LOOKUP_DONE,
+		.service = SLICE("web"),
+		.rows = &row,
+		.row_count = 1,
+	};
+	facts_set_name(&facts, &arena, type);
+}
+
+static void
+acls_add(void)
+{
+	facts.agent.has_acls = facts.has_rights = true;
+	facts.rights.sees_all_nodes = facts.rights.sees_all_services = true;
+}
+
+/* `cause` is that of the only finding, or NULL if there is none. */
+static bool
+tells(const char *verdict, const char *cause)
+{
+	struct report r = report_of(&facts, &arena);
+
+	return (slice_is(r.verdict, verdict) &&
+		r.findings.count == (cause != NULL) &&
+		(cause == NULL || slice_is(r.findings.items[0].cause, cause)));
+}
+
+static void
+test_an_agent_without_dns(void)
+{
+	begin("web", 0);
+	CHECK(tells(VERDICT_FOUND, NULL));
+	facts.agent.has_port = false;
+	CHECK(tells(VERDICT_NOT_FOUND, "dns-off"));
+}
+
+static void
+test_a_service_that_waits_for_the_servers(void)
+{
+	struct why_unsynced u = { .service_id = SLICE("w1"),
+		.service = SLICE("Web") };
+
+	begin("web", 0);
+	facts.sync = (struct why_sync){ { &u, 1 } };
+	CHECK(tells(VERDICT_FOUND, NULL));
+	u.error = SLICE("No cluster leader");
+	u.age = 40;
+	CHECK(tells(VERDICT_FOUND, "sync-pending"));
+	facts.row_count = 0;
+	CHECK(tells(VERDICT_NOT_FOUND, "sync-pending"));
+	CHECK(slice_is(report_of(&facts, &arena).findings.items[0].since,
+	    "1970-01-01T00:01:00Z"));
+	facts.lookup = LOOKUP_FAILED;
+	CHECK(tells(VERDICT_UNKNOWN, "sync-pending"));
+}
+
+static void
+test_rights_that_are_not_known(void)
+{
+	begin("web", 0);
+	facts.agent.has_acls = true;
+	CHECK(tells(VERDICT_UNKNOWN, NULL));
+	acls_add();
+	facts.rights.names_datacenters = true;
+	CHECK(tells(VERDICT_FOUND, NULL));
+	facts.question.datacenter = SLICE("dc2");
+	CHECK(tells(VERDICT_UNKNOWN, NULL));
+}
+
+static void
+test_rights_go_by_the_spelling_of_an_instance(void)
+{
+	struct slice denied = SLICE("web");
+
+	begin("web", 0);
+	acls_add();
+	facts.rights.denied.services = (struct slice_list){ &denied, 1 };
+	CHECK(tells(VERDICT_NOT_FOUND, "dns-token-service"));
+	service.service = SLICE("Web");
+	CHECK(tells(VERDICT_FOUND, NULL));
+}
+
+static void
+test_hidden_nodes_may_have_instances(void)
+{
+	begin("web", 0);
+	acls_add();
+	facts.row_count = 0;
+	CHECK(tells(VERDICT_NOT_FOUND, "not-registered"));
+	facts.rights.sees_all_nodes = false;
+	CHECK(tells(VERDICT_UNKNOWN, NULL));
+}
+
+static void
+test_srv_needs_the_name_of_the_node(void)
+{
+	begin("_web._tcp.consul", 0);
+	node.node = SLICE("n..1");
+	CHECK(tells(VERDICT_NOT_FOUND, "name-unfit"));
+	service.address = SLICE("127.0.0.2");
+	CHECK(tells(VERDICT_FOUND, NULL));
+}
+
+static void
+test_near_names(void)
+{
+	struct slice all[] = { SLICE("billing-api"), SLICE("biling"),
+		SLICE("Billing"), SLICE("db"), SLICE("iblilng"),
+		SLICE("shipping"), SLICE("old-billing") };
+	const struct slice_list list = { all, sizeof(all) / sizeof(*all) };
+	struct slice_list near = names_near(&list, SLICE("billing"), &arena);
+
+	CHECK(near.count == 3 && slice_is(near.items[0], "biling") &&
+	      slice_is(near.items[1], "iblilng") &&
+	      slice_is(near.items[2], "billing-api"));
+	CHECK_EQ(names_near(&list, SLICE("mq"), &arena).count, 0);
+}
+
+int
+main(void)
+{
+	RUN(test_an_agent_without_dns);
+	RUN(test_a_service_that_waits_for_the_servers);
+	RUN(test_rights_that_are_not_known);
+	RUN(test_rights_go_by_the_spelling_of_an_instance);
+	RUN(test_hidden_nodes_may_have_instances);
+	RUN(test_srv_needs_the_name_of_the_node);
+	RUN(test_near_names);
+	arena_deinit(&arena);
+	return (tap_done());
+}
