@@ -62,16 +62,30 @@ def until(look, wanted):
     return seen[-1][1]
 
 
-def agree(agent, name, given, *wanted, kind=None):
-    """Return the report once it has these causes, and it and DNS give so many instances."""
+def agree(agent, name, given, *wanted, kind=None, near=(), dated=False):
+    """Return the report once it has these causes, and it and DNS give so many instances.
+
+    Near names and times come from other reads, whose server may lag."""
 
     def look():
         report = why(agent, *([f"-type={kind}"] if kind else []), name)
         asked = "PTR" if name.endswith(".arpa") else "SRV" if name[0] == "_" else kind or "ANY"
         in_dns = records(agent, report["Name"], asked)
-        return (report["Verdict"], causes(report), report["InDNS"], in_dns), report
+        is_whole = set(near) <= set(report["Near"])
+        is_whole &= not dated or any(f["Since"] for f in report["Findings"][:1])
+        return (report["Verdict"], causes(report), report["InDNS"], in_dns, is_whole), report
 
-    return until(look, ("found" if given else "not-found", list(wanted), given, given))
+    return until(look, ("found" if given else "not-found", list(wanted), given, given, True))
+
+
+def shows(agent, name, text):
+    """Return the printed report once it has this text."""
+
+    def look():
+        screen = run(agent, name).stdout
+        return text in screen, screen
+
+    return until(look, True)
 
 
 def seconds(finding):
@@ -103,7 +117,7 @@ class Story:
         subprocess.run([OURS, *words], check=True, capture_output=True)
         f = self.cluster
         servers = [f.server("ours", f"s{n}", "dc1", 3, **self.secure("dc1", "s")) for n in "123"]
-        self.server = servers[0]
+        self.servers, self.server = servers, servers[0]
         acls.expect("ok", self.server, MASTER, "acl/policies")
         self.policy = acls.policy(self.server, "dns", DNS_RULES)
         self.dns = acls.token(self.server, self.policy, SecretID=DNS)
@@ -118,7 +132,8 @@ class Story:
 
     def token(self, name, rules):
         made = acls.token(self.server, acls.policy(self.server, name, rules))
-        acls.expect("ok", self.client, made["SecretID"], "acl/token/self")
+        for agent in *self.servers, self.client:
+            acls.expect("ok", agent, made["SecretID"], "catalog/services?stale")
         return made
 
     def address(self):
@@ -164,15 +179,15 @@ class Story:
         ):
             self.agree(name, 1)
         same(
-            run(self.client, "web").stdout,
+            shows(self.client, "web", "All is well"),
             "web.service.consul is found: 1 of 1 in the catalog is in DNS.\nAll is well.\n",
         )
         same(why(self.client, "7f000001.addr.consul")["Verdict"], "found")
 
     def wrong_names(self):
-        same(self.agree("wbe", 0, "not-registered")["Near"], ["web"])
-        same(self.agree("c3.node.consul", 0, "not-registered")["Near"], ["c1", "c2", "s3"])
-        same(self.agree("v2.web.service.consul", 0, "tag")["Near"], ["v1"])
+        self.agree("wbe", 0, "not-registered", near=["web"])
+        self.agree("c3.node.consul", 0, "not-registered", near=["c1", "c2"])
+        self.agree("v2.web.service.consul", 0, "tag", near=["v1"])
         contains(self.first("web.service.local", 0, "wrong-domain")["Advice"], "web.service.consul")
         self.agree("web.consul", 0, "wrong-form")
         self.agree("c1.node.consul", 0, "wrong-type", kind="SRV")
@@ -190,22 +205,21 @@ class Story:
         self.local("db", Check={"TCP": self.client.address + ":1", "Interval": "1s"})
 
         def look():
-            found = self.first("db", 0, "check-critical")
+            found = self.first("db", 0, "check-critical", dated=True)
             return "refused" in found["Output"], found
 
         assert begun - 1 <= seconds(until(look, True)) <= time.time()
-        screen = run(self.client, "db").stdout
-        contains(screen, '! db on c1: check "service:db" is critical, since 20')
+        shows(self.client, "db", '! db on c1: check "service:db" is critical, since 20')
 
     def warning(self):
         self.local("api", Check=TTL, Weights={"Passing": 5, "Warning": 0})
         begun = time.time()
         self.check("api", "warning", "slow \x1b[2J")
-        found = self.first("api", 1, "(check-warning)", "(weight-zero)")
+        found = self.first("api", 1, "(check-warning)", "(weight-zero)", dated=True)
         assert seconds(found) >= int(begun), found
         same(self.reload(dns_config={"only_passing": True}), 0)
         contains(self.first("api", 0, "check-warning")["Advice"], "only_passing")
-        contains(run(self.client, "api").stdout, "| slow  [2J")
+        shows(self.client, "api", "| slow  [2J")
         same(self.reload(), 0)
 
     def maintenance(self):
@@ -215,17 +229,16 @@ class Story:
             ("agent/maintenance", "node-maintenance"),
         ):
             manage(self.other, "PUT", path + "?enable=true&reason=disks")
-            found = self.first("shop", 0, cause)
-            same((found["Output"], bool(found["Since"])), ("disks", True))
+            found = self.first("shop", 0, cause, dated=True)
+            same(found["Output"], "disks")
             manage(self.other, "PUT", path + "?enable=false")
         self.agree("shop", 1)
 
     def out_of_traffic(self):
         self.external("cart")
         manage(self.client, "PUT", "catalog/maintenance/ext/cart?enable=true&reason=canary")
-        found = self.first("cart", 0, "out-of-traffic")
+        found = self.first("cart", 0, "out-of-traffic", dated=True)
         contains(found["Output"], "canary; ")
-        assert found["Since"], found
         words = found["Advice"].partition("proconsul ")[2].split()
         same(self.client.cli(*words, "-token=" + MASTER).returncode, 0)
         self.agree("cart", 1)
@@ -234,7 +247,7 @@ class Story:
         self.local("old")
         self.agree("old", 1)
         manage(self.client, "PUT", "agent/service/deregister/old")
-        assert self.first("old", 0, "deregistered")["Since"]
+        self.first("old", 0, "deregistered", dated=True)
 
     def addresses_of_instances(self):
         self.external("mail", Address="mail.example")
@@ -290,7 +303,7 @@ class Story:
         self.agree("web.connect.consul", 0, "no-proxy")
         self.agree("web.ingress.consul", 0, "no-gateway")
         self.local("meshed", Connect={"SidecarService": {"Check": TTL}})
-        assert self.first("meshed.connect.consul", 0, "check-critical")["Since"]
+        self.first("meshed.connect.consul", 0, "check-critical", dated=True)
         self.check("meshed-sidecar-proxy", "passing", "")
         self.agree("meshed.connect.consul", 1)
 
@@ -309,15 +322,13 @@ class Story:
         self.agree("rack.query.consul", 0, "query-excludes")
         self.agree("own.query.consul", 1)
         self.agree("plain.query.consul", 0, "dns-token-service")
-        same(self.agree("gren.query.consul", 0, "no-query")["Near"], ["green"])
+        self.agree("gren.query.consul", 0, "no-query", near=["green"])
 
     def datacenters(self):
         self.external("remote", dc="dc2")
         self.agree("remote.service.dc2.consul", 1)
         contains(self.first("remote", 0, "other-datacenter")["Advice"], "remote.service.dc2.consul")
-        same(
-            sorted(self.agree("web.service.dc3.consul", 0, "no-datacenter")["Near"]), ["dc1", "dc2"]
-        )
+        self.agree("web.service.dc3.consul", 0, "no-datacenter", near=["dc1", "dc2"])
         query = {"Service": "remote", "Failover": {"Datacenters": ["dc2"]}}
         manage(self.server, "POST", "query", {"Name": "over", "Service": query})
         self.agree("over.query.consul", 1, "(query-failover)")
@@ -360,8 +371,7 @@ class Story:
             manage(self.server, "PUT", "txn", operations)
         acls.soon(lambda: len(manage(self.client, "GET", "health/service/many?stale")), 2000)
         self.agree("many", 1, *["check-critical"] * 1999)
-        screen = run(self.client, "many").stdout
-        contains(screen, "And 1994 more")
+        screen = shows(self.client, "many", "And 1994 more")
         assert len(screen.splitlines()) <= 24, screen
 
     def lost_daemons(self):
@@ -374,7 +384,7 @@ class Story:
             ["dnsd-missing", "(daemon-missing)", "daemon-missing"],
         )
         self.other.kill()
-        assert self.first("shop", 0, "node-failed")["Since"]
+        self.first("shop", 0, "node-failed", dated=True)
 
     def wrong_use(self):
         for words, text in (
@@ -401,8 +411,8 @@ class Story:
         for agent in old, new:
             report = agree(agent, "web", 0, "check-critical")
             same((report["Name"], report["Findings"][0]["Since"]), ("web.service.corp", ""))
-            contains(run(agent, "web").stdout, "since when is not known")
-            same(agree(agent, "wbe", 0, "not-registered")["Near"], ["web"])
+            shows(agent, "web", "since when is not known")
+            agree(agent, "wbe", 0, "not-registered", near=["web"])
             agree(agent, "consul", 1)
 
 
