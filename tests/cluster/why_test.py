@@ -197,7 +197,8 @@ class Story:
         self.external("my app")
         self.agree("my app", 0, "name-unfit")
         self.agree("my.app.service.consul", 0, "name-unfit")
-        same(causes(why(self.client, "x" * 64)), ["name-unfit"])
+        for name in "x" * 64, "a b", ".":
+            same(causes(why(self.client, name)), ["name-unfit"])
 
     def failing_check(self):
         """The output must not wait for check_update_interval, which is five minutes."""

@@ -83,15 +83,27 @@ unfit_service(const struct judge *j)
 	return (SLICE(""));
 }
 
+/* Returns whether the argument can be no question at all. */
+static bool
+is_unfit(const struct judge *j)
+{
+	const struct facts *f = j->facts;
+
+	return (
+	    f->wire.size <= 1 || (slice_find(f->argument, '.', 0) == SIZE_MAX &&
+				     !is_carried(j, f->argument)));
+}
+
 static void
 form_judge(struct judge *j)
 {
 	const struct facts *f = j->facts;
 
-	if (f->wire.size == 0)
+	if (is_unfit(j))
 		finding_block(j, CAUSE_NAME_UNFIT,
 		    SLICE("DNS cannot carry this name"),
-		    SLICE("A label has 1 to 63 bytes, and a name up to 253."));
+		    SLICE("Use 1 to 63 letters, digits and dashes between "
+			  "dots, and up to 253 in all."));
 	else if (f->question.kind == QUESTION_REFUSED)
 		finding_block(j, CAUSE_WRONG_DOMAIN,
 		    SAY(j, "The name is not in this agent's domain, %.*s%s%.*s",
@@ -219,7 +231,7 @@ judge_name(struct judge *j)
 			"its name",
 			SLICE_ARGS(unfit)),
 		    SLICE("Name it with up to 63 letters, digits and dashes."));
-	} else if (f->lookup == LOOKUP_NONE) {
+	} else if (f->lookup == LOOKUP_NONE || is_unfit(j)) {
 		form_judge(j);
 	} else if (f->lookup == LOOKUP_NO_DATACENTER) {
 		finding_block(j, CAUSE_NO_DATACENTER,
