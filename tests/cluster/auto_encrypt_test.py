@@ -158,6 +158,13 @@ class World:
         assert "its calls  use TLS" in report and "  until" in report, report
         contains(self.clients[1].logged(), "believes the first server")
 
+    def expiry(self):
+        def has(agent, name):
+            return any(g["Name"].endswith(name) for g in agent.call("GET", "agent/metrics")["Gauges"])
+        wait_for("the server's expiry", lambda: has(self.ours, "agent.tls.cert.expiry"))
+        wait_for("the client's days", lambda: has(self.clients[0], "tls.cert.days_left"))
+        assert not has(self.clients[0], "agent.tls.cert.expiry")
+
     def token(self):
         client = self.tokenless
         client.wait_for_log("Permission denied")
@@ -267,6 +274,7 @@ def run(tap, kind):
         world = World(f, kind)
         tap.test("with ACLs a client waits for its token, and says so", world.token)
         tap.test("clients get the same names from either server", world.start)
+        tap.test("a certificate that renews itself has no expiry to alert on", world.expiry)
         tap.test("checks show the certificate, and a server's HTTPS accepts it", world.check)
         tap.test("a caller without a certificate can only ask for an agent's", world.strangers)
         tap.test("a certificate of Connect may call, but not speak Raft", world.raft)
