@@ -152,8 +152,7 @@ $(BUILD)/proconsul-relay: $(call objects,proconsul/relay) \
 	$(call say,LD)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_common)
 
 # A build tool that generates the lists in manual pages from the tables.
-$(BUILD)/pages: $(call objects,man) \
-    $(filter-out %/command_main.o,$(call cores,proconsul)) $(COMMON)
+$(BUILD)/pages: $(call objects,man) $(call cores,proconsul) $(COMMON)
 	$(call say,LD)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_proconsul) $(LIBS_common)
 
 $(BUILD)/man/proconsul.conf.5 $(BUILD)/man/proconsul-today.7: $(BUILD)/man/%: man/% $(BUILD)/pages

@@ -15,7 +15,11 @@ bindir	    := $(DESTDIR)$(PREFIX)/bin
 libexecdir  := $(DESTDIR)$(PREFIX)/libexec/proconsul
 mandir	    := $(DESTDIR)$(PREFIX)/share/man
 docdir	    := $(DESTDIR)$(PREFIX)/share/doc/proconsul
-completedir := $(DESTDIR)$(PREFIX)/share/bash-completion/completions
+bashdir	    := $(DESTDIR)$(PREFIX)/share/bash-completion/completions
+fishdir	    := $(DESTDIR)$(PREFIX)/share/fish/vendor_completions.d
+# Debian's zsh looks into another folder for packages than for local programs.
+zshdir	    := $(DESTDIR)$(PREFIX)/share/zsh/$(if \
+	       $(filter /usr,$(PREFIX)),vendor-completions,site-functions)
 libdir	    := $(DESTDIR)$(PREFIX)/lib
 confdir	    := $(DESTDIR)$(SYSCONFDIR)/proconsul.d
 defaultdir  := $(DESTDIR)$(SYSCONFDIR)/default
@@ -40,6 +44,13 @@ fill	    := sed -e 's|/usr/libexec/proconsul|$(PREFIX)/libexec/proconsul|g' \
 put	    = install -m $(1) /dev/null $(3) && $(fill) $(2) >$(3)
 # The same, where there is none yet: what an operator wrote stays.
 put_new	    = [ -e $(3) ] || { $(call put,$(1),$(2),$(3)); }
+# $(call completions,NAME): the files that complete the command of this name.
+completions = $(bashdir)/$(1) $(zshdir)/_$(1) $(fishdir)/$(1).fish
+put_completions = install -d -m 755 $(bashdir) $(zshdir) $(fishdir) && \
+	set -- $(call completions,$(1)) && for shell in bash zsh fish; do \
+		sed -e 's|/usr/bin/|@/|; s|proconsul|$(1)|g; s|@/|$(PREFIX)/bin/|' \
+		    conf/completion/$$shell >$$1 && chmod 644 $$1 && shift || exit 1; \
+	done
 
 .PHONY: install install-programs install-pages install-units install-conf \
 	install-docs install-name uninstall
@@ -89,7 +100,7 @@ install-conf:
 	$(call put_new,644,conf/proconsul.default,$(defaultdir)/proconsul)
 
 install-docs:
-	install -d -m 755 $(docdir)/examples/supervisord $(completedir) \
+	install -d -m 755 $(docdir)/examples/supervisord \
 	    $(docdir)/docs/consul $(docdir)/docs/pictures \
 	    $(docdir)/examples/prometheus $(docdir)/examples/resolvers
 	install -m 644 LICENSE NOTICE $(docdir)
@@ -103,21 +114,19 @@ install-docs:
 	for file in conf/resolvers/*.conf conf/supervisord/*.conf; do \
 		$(call put,644,$$file,$(docdir)/examples/$${file#conf/}) || exit 1; \
 	done
-	echo 'complete -C $(PREFIX)/bin/proconsul proconsul' >$(completedir)/proconsul
-	chmod 644 $(completedir)/proconsul
+	$(call put_completions,proconsul)
 
 # The name that scripts expect: the program, its page and its completion.
 install-name:
-	install -d -m 755 $(bindir) $(mandir)/man1 $(completedir)
+	install -d -m 755 $(bindir) $(mandir)/man1
 	ln -sf proconsul $(bindir)/consul
 	ln -sf proconsul.1 $(mandir)/man1/consul.1
-	echo 'complete -C $(PREFIX)/bin/consul consul' >$(completedir)/consul
-	chmod 644 $(completedir)/consul
+	$(call put_completions,consul)
 
 # All but the configuration. A `consul` that is not ours stays.
 uninstall:
 	@echo "First, where it runs: systemctl disable --now proconsul.target"
-	rm -f $(bindir)/proconsul $(completedir)/proconsul
+	rm -f $(bindir)/proconsul $(call completions,proconsul)
 	rm -f $(mandir)/man1/proconsul.1 $(mandir)/man1/proconsul-*.1
 	rm -f $(addprefix $(mandir)/man,$(foreach p,$(notdir $(filter-out \
 	    %.1,$(PAGES))),$(lastword $(subst ., ,$(p)))/$(p)))
@@ -125,7 +134,7 @@ uninstall:
 	rm -f $(libdir)/sysusers.d/proconsul.conf $(libdir)/tmpfiles.d/proconsul.conf
 	rm -rf $(libexecdir) $(docdir)
 	if [ "`readlink $(bindir)/consul`" = proconsul ]; then \
-		rm -f $(bindir)/consul $(mandir)/man1/consul.1 $(completedir)/consul; \
+		rm -f $(bindir)/consul $(mandir)/man1/consul.1 $(call completions,consul); \
 	fi
 	@echo "Kept: $(confdir), $(defaultdir)/proconsul and the data."
 

@@ -11,36 +11,18 @@
  *	.\" @common NAME	the flags that it shares with others
  *	.\" @list		all commands
  *	.\" @later		those that are not built yet
- *
- * Each command's function is called as from the command line, but the
- * command_main() of this program only takes the table, and does not run the
- * command.
  */
 #include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "common/config/config_flags.h"
 #include "pages.h"
 #include "proconsul/lib/command.h"
 
 #define WORDS_MAX      4
 #define LINE_BYTES_MAX 4096
 #define SPEC_BYTES_MAX 512
-
-static const struct command_spec *spec_taken;
-
-int
-command_main(
-    const struct command_spec *spec, int argc, char **argv, void *options)
-{
-	(void)argc;
-	(void)argv;
-	(void)options;
-	spec_taken = spec;
-	return (0);
-}
 
 static void __attribute__((noreturn))
 mistake(const char *what, const char *name)
@@ -49,49 +31,23 @@ mistake(const char *what, const char *name)
 	exit(1);
 }
 
-/* The launcher reads its flags by itself. */
-static const struct command_spec agent_spec = {
-	.usage = "agent [options]",
-	.about = "Runs an agent, the part of Consul that every node has, "
-		 "until it is interrupted.",
-	.flags = config_flag_table,
-};
-
 static const struct command_spec *
 spec_of(const char *name)
 {
 	char text[SPEC_BYTES_MAX], *words[WORDS_MAX], *rest = text;
+	const struct command_spec *spec;
 	const struct command *c;
 	int count = 0, used = 0;
 
-	if (strcmp(name, "agent") == 0)
-		return (&agent_spec);
 	snprintf(text, sizeof(text), "%s", name);
 	while (count < WORDS_MAX && rest != NULL)
 		words[count++] = strsep(&rest, " ");
 	c = command_find(count, words, &used);
 	if (c == NULL || c->run == NULL || used != count)
 		mistake("no such command", name);
-	spec_taken = NULL;
-	c->run(0, words + count);
-	if (spec_taken == NULL)
+	if ((spec = command_spec_of(c)) == NULL)
 		mistake("has no table", name);
-	return (spec_taken);
-}
-
-/* The flag with the alphabetically next name. */
-static const struct flag *
-flag_next(const struct flag *table, const struct flag *previous)
-{
-	const struct flag *f, *best = NULL;
-
-	for (f = table; f != NULL && f->name != NULL; f++) {
-		if (previous != NULL && strcmp(f->name, previous->name) <= 0)
-			continue;
-		if (best == NULL || strcmp(f->name, best->name) < 0)
-			best = f;
-	}
-	return (best);
+	return (spec);
 }
 
 static void
@@ -130,7 +86,7 @@ synopsis_print(const char *name)
 	const struct flag *f = NULL;
 
 	printf(".Nm proconsul %s\n", name);
-	while ((f = flag_next(spec->flags, f)) != NULL) {
+	while ((f = flag_after(spec->flags, f)) != NULL) {
 		if (f->is_common)
 			continue;
 		fputs(".Op ", stdout);
@@ -164,7 +120,7 @@ flags_print(const struct flag *table, bool is_common)
 	const struct flag *f = NULL;
 	bool has_begun = false;
 
-	while ((f = flag_next(table, f)) != NULL) {
+	while ((f = flag_after(table, f)) != NULL) {
 		if (f->is_common != is_common)
 			continue;
 		if (!has_begun)

@@ -337,14 +337,12 @@ flags_parse(const struct flag *table, int *argc, char ***argv,
 	return (err);
 }
 
-/* Returns the next flag in alphabetical order. Tables need not be sorted, so
- * shared rows can stay together. */
-static const struct flag *
+const struct flag *
 flag_after(const struct flag *table, const struct flag *previous)
 {
 	const struct flag *f, *best = NULL;
 
-	for (f = table; f->name != NULL; f++) {
+	for (f = table; f != NULL && f->name != NULL; f++) {
 		if (previous != NULL && strcmp(f->name, previous->name) <= 0)
 			continue;
 		if (best == NULL || strcmp(f->name, best->name) < 0)

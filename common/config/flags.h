@@ -61,6 +61,11 @@ MUST_CHECK enum err flag_parse_bool(const char *, bool *); /* ParseBool */
 /* Go's strconv.Atoi; *why gets `strconv.Atoi: parsing "x": invalid syntax`. */
 MUST_CHECK enum err flag_parse_int(const char *, int64_t *, struct buf *why);
 
+/* Returns the flag after `previous` in alphabetical order, for NULL the first.
+ * Tables need not be sorted, so shared rows can stay together. */
+const struct flag *flag_after(
+    const struct flag *table, const struct flag *previous);
+
 void flag_list_add(struct flag_list *, const char *text, struct arena *);
 void flag_put_quoted(struct buf *, const char *); /* Go's %q */
 /* Appends Go's text `invalid value "x" for flag -n: parse error`. */

@@ -6,12 +6,72 @@
 
 #include "command.h"
 #include "common/codec/newer.h"
+#include "common/config/config_flags.h"
 #include "common/config/config_today.h"
 #include "common/log/log.h"
 #include "files.h"
 
 #define ABOUT_INDENT  2
 #define ABOUT_COLUMNS 78
+
+/* While this is set, command_main() only stores its spec there. */
+static const struct command_spec **spec_wanted;
+
+int
+command_main(
+    const struct command_spec *spec, int argc, char **argv, void *options)
+{
+	static const struct flag no_flags[] = { FLAGS_END };
+	const struct flag *flags = spec->flags != NULL ? spec->flags : no_flags;
+	struct run run = { .spec = spec };
+	int status = spec->flag_status != 0 ? spec->flag_status : 1;
+
+	if (spec_wanted != NULL) {
+		*spec_wanted = spec;
+		return (0);
+	}
+	if (argc == 1 && strcmp(argv[0], "-h") == 0) {
+		command_usage(stdout, spec);
+		return (0);
+	}
+	arena_init(&run.arena);
+	if (!run_take_newer_flags(&run, &argc, argv)) {
+		say_error("%s", buf_text(&run.why));
+	} else if (flags_parse(flags, &argc, &argv, &run.arena, options,
+		       &run.why) != ERR_OK) {
+		say_error("%s", buf_text(&run.why));
+		flags_usage(stderr, flags);
+	} else {
+		run.argc = argc;
+		run.argv = argv;
+		status = spec->work(&run, options);
+	}
+	run_deinit(&run);
+	if ((fflush(stdout) != 0 || ferror(stdout)) && status == 0)
+		status = say_error("write error on standard output");
+	return (status);
+}
+
+const struct command_spec *
+command_spec_of(const struct command *c)
+{
+	/* The launcher reads its flags by itself. */
+	static const struct command_spec agent = {
+		.usage = "agent [options]",
+		.about = "Runs an agent, the part of Consul that every node "
+			 "has, until it is interrupted.",
+		.flags = config_flag_table,
+	};
+	const struct command_spec *spec = NULL;
+	char *none = NULL;
+
+	if (c->run == NULL || c->run == agent_run)
+		return (c->run == NULL ? NULL : &agent);
+	spec_wanted = &spec;
+	c->run(0, &none);
+	spec_wanted = NULL;
+	return (spec);
+}
 
 void
 command_usage(FILE *to, const struct command_spec *spec)

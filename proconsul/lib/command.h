@@ -42,6 +42,9 @@ struct command_spec {
 /* `options` holds the defaults, and is filled from the flags. */
 int command_main(
     const struct command_spec *, int argc, char **argv, void *options);
+/* Returns the spec of a command without running it, or NULL for a group. So a
+ * command's function must do nothing before command_main(). */
+const struct command_spec *command_spec_of(const struct command *);
 /* Counts the arguments at the front that are flags of this table (or -h) and
  * their values. For commands that also take flags of `agent`, which follow
  * their own. */

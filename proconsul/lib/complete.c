@@ -2,8 +2,8 @@
  * Completion for shells. A shell runs us with the line so far in COMP_LINE and
  * takes the words we print; complete_install.c sets that up.
  *
- * Names of commands are completed, and the flags that stand before them; as in
- * Consul, the flags of commands are not.
+ * Names of commands are completed, and their flags, which Consul does not
+ * offer.
  *
  * Source  bash(1), Programmable Completion; posener/complete, as observed
  */
@@ -11,10 +11,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "commands.h"
+#include "command.h"
 
 #define LINE_BYTES_MAX 4096
-#define NAME_BYTES_MAX 64
 
 /* The words of the line after the program's name. The last word, which may be
  * empty, is held separately: it is the one to complete. */
@@ -64,9 +63,6 @@ line_split(struct line *line)
 			line->words[line->count++] = word;
 	}
 	line->last = is_open ? line->words[--line->count] : "";
-	/* The text after "-flag=" is completed as a word of its own. */
-	if (strrchr(line->last, '=') != NULL)
-		line->last = strrchr(line->last, '=') + 1;
 }
 
 /* The command or group below `parent` that `word` names. */
@@ -88,11 +84,26 @@ print_if_fits(FILE *to, const char *word, const char *start)
 		fprintf(to, "%s\n", word);
 }
 
+/* Print with as many dashes as were typed. */
+static void
+flags_print(FILE *to, const struct command *c, const char *start)
+{
+	const struct command_spec *spec = command_spec_of(c);
+	const char *dashes = start[1] == '-' ? "--" : "-";
+	const struct flag *f = NULL;
+	char word[NAME_BYTES_MAX];
+
+	while (spec != NULL && (f = flag_after(spec->flags, f)) != NULL) {
+		snprintf(word, sizeof(word), "%s%s", dashes, f->name);
+		print_if_fits(to, word, start);
+	}
+}
+
 bool
 complete_line(FILE *to)
 {
 	static struct line line; /* static, because it is large */
-	const struct command *c = NULL, *below;
+	const struct command *c = NULL, *below, *found = NULL;
 	const char *parent = "";
 	size_t n;
 	int i;
@@ -103,14 +114,20 @@ complete_line(FILE *to)
 	/* Words that are no command are skipped: there may be flags between
 	 * names. The first word is our own name. */
 	for (i = 1; i < line.count; i++) {
-		if ((below = command_below(parent, line.words[i])) != NULL)
+		if (strcmp(line.words[i], "--") == 0)
+			return (true);
+		if ((below = command_below(parent, line.words[i])) != NULL) {
+			found = below;
 			parent = below->name;
+		}
 	}
 	if (line.count == 0)
 		return (true); /* our own name is not for us to complete */
 	while ((c = command_after(parent, c != NULL ? c->name : NULL)) != NULL)
 		print_if_fits(
 		    to, command_name_below(c->name, parent), line.last);
+	if (found != NULL && *line.last == '-')
+		flags_print(to, found, line.last);
 	for (n = 0; *parent == '\0' && *line.last == '-' &&
 		    n < sizeof(first_flags) / sizeof(first_flags[0]);
 	     n++)

@@ -485,7 +485,7 @@ commands_below() {
 	done
 }
 
-@test "every command and flag is in a manual page" {
+@test "every command and flag is in a manual page, and is completed" {
 	local command flag page count=0
 	while read -r command; do
 		page=$(grep -lx -- "\.Nm proconsul $command" "$BUILD"/man/*.[18]) ||
@@ -496,6 +496,9 @@ commands_below() {
 				"$BUILD/man/proconsul.1" ||
 				{ echo "no page for $command $flag"; return 1; }
 		done
+		# shellcheck disable=SC2086
+		diff <("$PROCONSUL" $command -h | grep -oP '^  \K-[a-z0-9_-]+(?==<|$)' | sort) \
+			<(names_below "$command -" | sort)
 		count=$((count + 1))
 	done < <(commands_below "")
 	[ "$count" -ge 35 ]

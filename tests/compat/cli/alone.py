@@ -528,14 +528,14 @@ STDIN = (
     ("services register -", "{"), ("services deregister -", "{"),
 )
 
-# Completion: lines that a shell puts into COMP_LINE.
+# Completion: lines that a shell puts into COMP_LINE. Consul offers no flags of commands.
 LINES = (
     "consul", "consul ", "consul k", "consul kv", "consul kv ",
-    "consul kv g", "consul kv get ", "consul kv get -", "consul kv get -b",
+    "consul kv g", "consul kv get ",
     "consul kv get -datacenter ", "consul kv get x", "consul kv zz ",
     "consul -", "consul -a", "consul -h", "consul --", "consul zz ",
     "consul operator ", "consul operator raft ", "consul operator raft l",
-    "consul catalog nodes -", "consul members -status ", "consul me",
+    "consul members -status ", "consul me",
     "consul c", "consul -version ", "consul snapshot s", "consul  k",
     "consul operator autopilot ", "consul validate ", "consul zz",
     "consul leave ", "consul f", "consul version -format ")
