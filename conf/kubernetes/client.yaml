@@ -50,7 +50,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: consul
-          image: proconsul:1.8.7
+          image: proconsul:1.8.7-10
           args: ["agent", "-node=$(NODE_NAME)", "-advertise=$(POD_IP)"]
           env:
             - name: NODE_NAME
@@ -60,7 +60,7 @@ spec:
             - name: GOSSIP_KEY
               valueFrom: {secretKeyRef: {name: consul-gossip-key, key: gossip-key}}
             - name: CONSUL_LOCAL_CONFIG
-              value: '{"encrypt": "$(GOSSIP_KEY)"}'
+              value: '{"encrypt":"$(GOSSIP_KEY)"}'
           ports:
             - {name: http, containerPort: 8500, hostPort: 8500}
             - {name: serflan-tcp, containerPort: 8301}

@@ -48,7 +48,7 @@ spec:
                 matchLabels: {app: consul, component: server}
       containers:
         - name: consul
-          image: proconsul:1.8.7
+          image: proconsul:1.8.7-10
           args: ["agent", "-advertise=$(POD_IP)"]
           env:
             - name: POD_IP
@@ -58,7 +58,7 @@ spec:
             # This way the key is on no command line; the entrypoint also
             # removes it from the environment.
             - name: CONSUL_LOCAL_CONFIG
-              value: '{"encrypt": "$(GOSSIP_KEY)"}'
+              value: '{"encrypt":"$(GOSSIP_KEY)"}'
           ports:
             - {name: http, containerPort: 8500}
             - {name: server, containerPort: 8300}

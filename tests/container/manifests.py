@@ -6,20 +6,19 @@
                                       makes its volumes below FOLDER, prints the
                                       options of tests/container/run, `--`, and
                                       the arguments of the entrypoint
-    manifests.py alike KIND/NAME FILE FILE...
-                                      prints how the object in the first file
-                                      differs from that in the others, but for labels
-    manifests.py schema SCHEMA VALUES prints keys that only one of them has
     manifests.py probe KIND/NAME readiness|liveness IP FILE...
                                       runs a probe as the kubelet would
 
-There is no API server here. The rules find mistakes that otherwise show only in a
+kubernetes_test.py uses the same for the chart. The rules find mistakes that show only in a
 running cluster: names that do not match, unknown ports, missing volumes, quantities
 that do not parse, and pods with more privileges than they need.
 """
+import base64
 import json
 import os
 import re
+import socket
+import ssl
 import sys
 import urllib.request
 
@@ -36,6 +35,8 @@ API_VERSIONS = {
     "StatefulSet": "apps/v1",
     "DaemonSet": "apps/v1",
     "PodDisruptionBudget": "policy/v1",
+    "ClusterRole": "rbac.authorization.k8s.io/v1",
+    "ClusterRoleBinding": "rbac.authorization.k8s.io/v1",
 }
 NAME = re.compile(r"[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?")
 PORT_NAME = re.compile(r"(?=.*[a-z])[a-z0-9]([-a-z0-9]{0,13}[a-z0-9])?")
@@ -109,7 +110,7 @@ def check_names(m):
         if key in seen:
             m.wrong(o, "is there twice")
         seen.add(key)
-        if not NAME.fullmatch(meta["name"]):
+        if not all(map(NAME.fullmatch, meta["name"].split(":"))):
             m.wrong(o, "its name is no DNS label")
         if API_VERSIONS.get(o["kind"]) != o["apiVersion"]:
             m.wrong(o, "apiVersion %s" % o["apiVersion"])
@@ -283,13 +284,21 @@ def check(m):
 # --- Running one pod. ---
 
 
-def config_map_put(folder, data):
-    """Write a ConfigMap's files as the kubelet does, each a link through a link."""
+def data_of(m, kind, name):
+    data = m.find(kind, name)["data"]
+    return data if kind == "ConfigMap" else \
+        {key: base64.b64decode(text).decode() for key, text in data.items()}
+
+
+def files_put(folder, data, mode, group):
+    """Write a ConfigMap's or Secret's files as the kubelet does, behind two links."""
     version = os.path.join(folder, "..2026_01_01")
     os.makedirs(version, exist_ok=True)
     for name, text in data.items():
         with open(os.path.join(version, name), "w") as file:
             file.write(text)
+            os.fchown(file.fileno(), 0, group)
+            os.fchmod(file.fileno(), mode)
     for link, to in [("..data", "..2026_01_01")] + \
             [(name, "..data/" + name) for name in data]:
         path = os.path.join(folder, link)
@@ -307,7 +316,7 @@ def environment_of(m, c, facts):
             value = facts[source["fieldRef"]["fieldPath"]]
         else:
             ref = source["secretKeyRef"]
-            value = facts[ref["name"] + "/" + ref["key"]]
+            value = data_of(m, "Secret", ref["name"])[ref["key"]]
         values[variable["name"]] = value
     return values
 
@@ -322,29 +331,38 @@ def volume_put(m, pod, name, folder):
     volumes = {v["name"]: v for v in pod.get("volumes", [])}
     path = os.path.join(folder, name)
     os.makedirs(path, exist_ok=True)
-    if "configMap" in volumes.get(name, {}):
-        config = m.find("ConfigMap", volumes[name]["configMap"]["name"])
-        config_map_put(path, config["data"])
-        return path
-    os.chown(path, 0, pod["securityContext"]["fsGroup"])
+    group = pod["securityContext"].get("fsGroup", 0)
+    for field, kind, key in (("configMap", "ConfigMap", "name"),
+                             ("secret", "Secret", "secretName")):
+        source = volumes.get(name, {}).get(field)
+        if source:
+            data = data_of(m, kind, source[key])
+            if "items" in source:
+                data = {i["path"]: data[i["key"]] for i in source["items"]}
+            files_put(path, data, source.get("defaultMode", 0o644), group)
+            return path
+    os.chown(path, 0, group)
     os.chmod(path, 0o2775)
     return path
 
 
 def pod_arguments(m, workload, ordinal, ip, folder):
     kind, name = workload.split("/")
-    o = m.find(kind, name)
-    pod = o["spec"]["template"]["spec"]
-    c = pod["containers"][0]
-    hostname = "%s-%s" % (name, ordinal)
+    key = base64.b64encode(os.environ["GOSSIP_KEY"].encode())
+    m.objects.append({"kind": "Secret", "data": {"gossip-key": key},
+                      "metadata": {"name": "consul-gossip-key"}})
     facts = {
         "status.podIP": ip,
-        "status.hostIP": ip,
         "spec.nodeName": "node-%s" % ordinal,
-        "metadata.name": hostname,
-        "metadata.namespace": "default",
-        "consul-gossip-key/gossip-key": os.environ.get("GOSSIP_KEY", ""),
+        "metadata.name": "%s-%s" % (name, ordinal),
     }
+    return container_of(m, template_of(m.find(kind, name))["spec"], facts, folder)
+
+
+def container_of(m, pod, facts, folder):
+    """Returns the options of tests/container/run, and the entrypoint's arguments."""
+    c = pod["containers"][0]
+    hostname = facts["metadata.name"]
     values = environment_of(m, c, facts)
     user = pod["securityContext"]
     out = ["--hostname", hostname, "--caps", "none", "--no-new-privs",
@@ -352,7 +370,7 @@ def pod_arguments(m, workload, ordinal, ip, folder):
            "%d:%d" % (user["runAsUser"], user["runAsGroup"])]
     for key, value in values.items():
         out += ["--env", "%s=%s" % (key, value)]
-    for mount in c["volumeMounts"]:
+    for mount in c.get("volumeMounts", []):
         path = volume_put(m, pod, mount["name"], folder)
         mode = ":ro" if mount.get("readOnly") else ""
         out += ["--mount", "%s:%s%s" % (path, mount["mountPath"], mode)]
@@ -362,20 +380,27 @@ def pod_arguments(m, workload, ordinal, ip, folder):
 # --- Probes. ---
 
 
-def probe(m, workload, which, ip):
-    kind, name = workload.split("/")
-    c = m.find(kind, name)["spec"]["template"]["spec"]["containers"][0]
-    probe_row = c[which + "Probe"]
+def probe(pod, which, ip):
+    """Returns why a probe fails, in a list of one or none."""
+    c = pod["containers"][0]
+    row = c[which + "Probe"]
     ports = {p["name"]: p["containerPort"] for p in c["ports"]}
-    get = probe_row["httpGet"]
-    url = "http://%s:%d%s" % (ip, ports[get["port"]], get["path"])
+    seconds = row.get("timeoutSeconds", 1)
     try:
-        with urllib.request.urlopen(
-                url, timeout=probe_row.get("timeoutSeconds", 1)):
-            return 0
+        if "tcpSocket" in row:
+            port = ports[row["tcpSocket"]["port"]]
+            socket.create_connection((ip, port), seconds).close()
+            return []
+        get = row["httpGet"]
+        url = "%s://%s:%d%s" % (get.get("scheme", "HTTP").lower(), ip,
+                                ports[get["port"]], get["path"])
+        urllib.request.build_opener(
+            urllib.request.ProxyHandler({}),
+            urllib.request.HTTPSHandler(context=ssl._create_unverified_context()),
+        ).open(url, timeout=seconds).close()
+        return []
     except OSError as error:
-        print(error)
-        return 1
+        return [str(error)]
 
 
 # --- Charts. ---
@@ -411,11 +436,11 @@ def schema_gaps(schema, values, path=""):
     rows = schema.get("properties")
     if rows is None or not isinstance(values, dict):
         return
-    # All charts of a release share `global`, so its schema names refused keys.
-    if path == ".global":
-        rows = {k: v for k, v in rows.items()
-                if v.get("$ref") != "#/definitions/notHere"}
-    elif schema.get("additionalProperties") is not False:
+    # The schema also names what only Consul's chart has.
+    rows = {k: v for k, v in rows.items()
+            if not re.search(r"/(on|off\w*|inert)$", v.get("$ref", ""))}
+    # All charts of a release share `global`.
+    if path != ".global" and schema.get("additionalProperties") is not False:
         yield path + ": takes anything"
     for key in set(rows) ^ set(values):
         yield "%s.%s: is in one only" % (path, key)
@@ -429,12 +454,6 @@ def tell(lines):
 
 
 def main(argv):
-    if argv[1] == "alike":
-        return tell(alike(argv[2], argv[3], argv[4:]))
-    if argv[1] == "schema":
-        with open(argv[2]) as schema, open(argv[3]) as values:
-            return tell(list(schema_gaps(json.load(schema),
-                                         yaml.load(values, LOADER))))
     if argv[1] == "check":
         return tell(check(Manifests(argv[2:])))
     if argv[1] == "pod":
@@ -442,7 +461,9 @@ def main(argv):
         options, args = pod_arguments(m, argv[2], argv[3], argv[4], argv[5])
         print("\n".join(options + ["--"] + args))
         return 0
-    return probe(Manifests(argv[5:]), argv[2], argv[3], argv[4])
+    workload = Manifests(argv[5:]).find(*argv[2].split("/"))
+    return tell(probe(template_of(workload)["spec"], argv[3], argv[4]))
 
 
-sys.exit(main(sys.argv))
+if __name__ == "__main__":
+    sys.exit(main(sys.argv))

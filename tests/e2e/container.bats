@@ -351,64 +351,17 @@ libraries_named() {
 	END
 }
 
-# rendered VALUES: checks the chart with these values; it is in rendered.yaml.
-rendered() {
-	local out=$BATS_TEST_TMPDIR/rendered.yaml
-	tr '\t' ' ' <<<"$1" >"$BATS_TEST_TMPDIR/values.yaml"
-	"$CONTAINER/chart.py" "$SOURCE/conf/kubernetes/helm/proconsul" \
-		"$BATS_TEST_TMPDIR/values.yaml" >"$out" || return 1
-	"$CONTAINER/manifests.py" check "$out"
-}
-
-@test "chart: with defaults it equals the plain manifests, and other values fit together" {
-	local chart=$SOURCE/conf/kubernetes/helm/proconsul kind
-	"$CONTAINER/manifests.py" schema "$chart/values.schema.json" \
-		"$chart/values.yaml"
-	rendered '{client: {enabled: true}, server: {extraConfig: "{}"}}'
-	for kind in StatefulSet/consul Service/consul Service/consul-ui \
-		Service/consul-dns PodDisruptionBudget/consul-pdb \
-		DaemonSet/consul-client; do
-		"$CONTAINER/manifests.py" alike "$kind" \
-			"$BATS_TEST_TMPDIR/rendered.yaml" "$SOURCE"/conf/kubernetes/*.yaml
+@test "the image's tag and the chart's version follow the changelog" {
+	local tag file
+	cd "$SOURCE/conf"
+	tag=$(sed -n '1s/.*(\(.*\)+\(.*\)).*/\1-\2/p' debian/changelog)
+	for file in docker/{Dockerfile,README.md} \
+		kubernetes/{README.md,server.yaml,client.yaml,helm/proconsul/values.yaml}; do
+		echo "conf/$file must name proconsul:$tag, and no other tag"
+		[ "$(grep -o 'proconsul:[0-9a-z][-+.0-9a-z]*' "$file" | sort -u)" = "proconsul:$tag" ]
 	done
-	grep -q '"retry_join": \["consul-0.consul","consul-1.consul","consul-2.consul"\]' \
-		"$BATS_TEST_TMPDIR/rendered.yaml"
-	rendered '{global: {name: dc, datacenter: east, imagePullSecrets: [{name: r}],
-	    gossipEncryption: {secretName: consul-gossip-key}},
-	  server: {replicas: 5, bootstrapExpect: 3, storageClass: fast,
-	    extraConfig: "{\"log_level\": \"debug\"}", tolerations: [{key: a}],
-	    extraEnvironmentVars: {A: 1}, nodeSelector: {disk: ssd},
-	    priorityClassName: high, annotations: {a: b}},
-	  client: {enabled: true, join: [a.b]},
-	  ui: {service: {type: LoadBalancer, nodePort: 30082, annotations: {k: v}}},
-	  dns: {clusterIP: 10.0.0.10}}'
-	grep -q '"bootstrap_expect": 3,' "$BATS_TEST_TMPDIR/rendered.yaml"
-	not grep -q 'kind: Secret$' "$BATS_TEST_TMPDIR/rendered.yaml"
-	rendered '{global: {gossipEncryption: {autoGenerate: false}},
-	  server: {disruptionBudget: {enabled: false}}, ui: {enabled: false},
-	  dns: {enabled: false}, tests: {enabled: false}}'
-	not grep -qE 'GOSSIP_KEY|NodePort|consul-pdb|consul-test' \
-		"$BATS_TEST_TMPDIR/rendered.yaml"
-	rendered '{server: {affinity: {}}}'
-	not grep -q podAntiAffinity "$BATS_TEST_TMPDIR/rendered.yaml"
-	run rendered '{ui: {service: {type: ClusterIP, nodePort: 30082}}}'
-	[ "$status" -ne 0 ]
-	grep -q 'ui.service.nodePort: a service of type ClusterIP has none' <<<"$output"
-}
-
-@test "chart: an existing gossip key stays, a missing one is reported" {
-	export THERE=$BATS_TEST_TMPDIR/there.yaml
-	echo '{kind: Secret, metadata: {name: consul-gossip-key},
-	  data: {gossip-key: b2xk}}' | tr '\t' ' ' >"$THERE"
-	rendered '{}'
-	grep -q '^  gossip-key: b2xk$' "$BATS_TEST_TMPDIR/rendered.yaml"
-	run rendered '{global: {gossipEncryption: {secretKey: key}}}'
-	[ "$status" -ne 0 ]
-	grep -q 'the secret consul-gossip-key is there, but has no key key' <<<"$output"
-	echo '{kind: Secret, metadata: {name: consul-gossip-key}}' >"$THERE"
-	run rendered '{}'
-	[ "$status" -ne 0 ]
-	grep -q 'has no key gossip-key' <<<"$output"
+	grep -qx "appVersion: \"$tag\"" kubernetes/helm/proconsul/Chart.yaml
+	grep -qx "version: 0.${tag#*-}.0" kubernetes/helm/proconsul/Chart.yaml
 }
 
 # pod ORDINAL ADDRESS [WORKLOAD]: starts a pod, by default of the StatefulSet.

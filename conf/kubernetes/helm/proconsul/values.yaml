@@ -1,10 +1,11 @@
 # All values with their defaults. Names are those of Consul's own chart if it
-# has them; values.schema.json refuses unknown ones.
+# has them. values.schema.json refuses unknown ones, and takes features that
+# only Consul's chart has if they are off.
 
 global:
   # Prefix of all names: pods are NAME-0, NAME-1, ... By default the release's.
   name: ""
-  image: proconsul:1.8.7
+  image: proconsul:1.8.7-10
   imagePullPolicy: IfNotPresent
   imagePullSecrets: []
   datacenter: dc1
@@ -21,6 +22,53 @@ global:
     #   kubectl create secret generic mine --from-literal=gossip-key="$(consul keygen)"
     secretName: ""
     secretKey: gossip-key
+  tls:
+    # TLS between agents, and HTTPS at port 8501. The chart makes a CA and keeps
+    # it in the secrets NAME-ca-cert and NAME-ca-key. No pod gets its key.
+    enabled: false
+    # Each client gets a certificate of its own from the servers, for its pod's
+    # and its node's address. If false, all share the secret NAME-client-cert.
+    enableAutoEncrypt: false
+    # Further names and addresses for the servers' certificate.
+    serverAdditionalDNSSANs: []
+    serverAdditionalIPSANs: []
+    # If false, servers accept TLS, but agents neither demand it nor call by it.
+    verify: true
+    # Close the plain port 8500.
+    httpsOnly: true
+    # A CA of your own. Its key is needed only if the chart has to sign.
+    caCert:
+      secretName: null
+      secretKey: null  # tls.crt
+    caKey:
+      secretName: null
+      secretKey: null  # tls.key
+  acls:
+    # Deny by default, and create the tokens that README.md lists.
+    manageSystemACLs: false
+    # An existing secret with the management token, a UUID without a newline.
+    # By default the chart makes NAME-bootstrap-acl-token.
+    bootstrapToken:
+      secretName: null
+      secretKey: null  # token
+    # Not in Consul's chart. If false, the tokens' secrets are yours to make.
+    autoGenerate: true
+    # Not in Consul's chart. The account NAME-auth-method for the auth method of
+    # type kubernetes. Making its ClusterRole takes rights on the whole cluster.
+    createAuthMethodRole: true
+  metrics:
+    # With both, agents serve /v1/agent/metrics in the format of Prometheus, and
+    # their pods have the annotations prometheus.io/*.
+    enabled: false
+    enableAgentMetrics: false
+    # Longer than the time between two scrapes.
+    agentMetricsRetentionTime: 1m
+    # Keep the pod's name out of the names of gauges.
+    disableAgentHostName: false
+    # Prefixes of metrics to keep and to drop; the longer one wins.
+    prefixFilter:
+      allowList: []
+      blockList: []
 
 server:
   # Three or five; one is for trying out.
@@ -39,6 +87,16 @@ server:
   # Further configuration, as JSON; it wins over the chart's.
   extraConfig: "{}"
   extraEnvironmentVars: {}
+  # Secrets and config maps, mounted at /consul/userconfig/NAME:
+  #   - type: secret     # or configMap
+  #     name: mine
+  #     load: true       # read its *.json and *.hcl as configuration
+  #     items: [{key: a, path: a.json}]   # only these keys; by default all
+  extraVolumes: []
+  # An existing secret with tls.crt and tls.key, valid for
+  # server.DATACENTER.DOMAIN and signed by global.tls.caCert.
+  serverCert:
+    secretName: null
   # No two servers on one node, if null; {} lets them be anywhere.
   affinity: null
   tolerations: []
@@ -72,10 +130,12 @@ client:
     limits: {memory: 256Mi}
   extraConfig: "{}"
   extraEnvironmentVars: {}
+  # As server.extraVolumes.
+  extraVolumes: []
   # Addresses to join instead of this release's servers.
   join: []
-  # Port of each node for the HTTP API, open to all who reach the node; null:
-  # none.
+  # Port of each node for HTTP; HTTPS takes the next one. Without ACLs they are
+  # open to all who reach the node. null: none.
   hostPort: 8500
   tolerations: []
   nodeSelector: {}
@@ -86,14 +146,17 @@ ui:
   enabled: true
   service:
     enabled: true
-    # NodePort, ClusterIP or LoadBalancer. NodePort opens the whole HTTP API, to
-    # read and to WRITE, to anybody who reaches a node's address, without a token;
+    # NodePort, ClusterIP or LoadBalancer. Without ACLs, NodePort opens the whole
+    # HTTP API, to read and to WRITE, to anybody who reaches a node's address;
     # so does LoadBalancer at its own. ClusterIP keeps it inside the cluster
     # (reach it by kubectl port-forward), where a NetworkPolicy can restrict it.
     type: NodePort
     port: 8500
     # One of the cluster's choice if null; ClusterIP has none.
     nodePort: null
+    # The same for HTTPS.
+    httpsPort: 8501
+    httpsNodePort: null
     annotations: {}
 
 # A service to which the cluster's own DNS can forward `.consul`.

@@ -42,20 +42,71 @@ component: client
 {{- end -}}
 {{- end -}}
 
-{{/* Variables that servers and clients have in common. The key of gossip gets
-to the agent in a file that the entrypoint writes: on no command line. */}}
-{{- define "proconsul.environment" -}}
-- name: POD_IP
-  valueFrom: {fieldRef: {fieldPath: status.podIP}}
-{{- if include "proconsul.gossipSecret" . }}
-- name: GOSSIP_KEY
-  valueFrom:
-    secretKeyRef:
-      name: {{ include "proconsul.gossipSecret" . }}
-      key: {{ .Values.global.gossipEncryption.secretKey }}
-- name: CONSUL_LOCAL_CONFIG
-  value: '{"encrypt": "$(GOSSIP_KEY)"}'
-{{- end }}
+{{/* Each of these is "true" or empty. The parentheses allow for the values of
+an earlier release, which `helm upgrade --reuse-values` takes as defaults. */}}
+{{- define "proconsul.hasTLS" -}}
+{{- if (.Values.global.tls).enabled }}true{{ end -}}
+{{- end -}}
+
+{{- define "proconsul.hasHTTP" -}}
+{{- if not (and (.Values.global.tls).enabled (.Values.global.tls).httpsOnly) }}true{{ end -}}
+{{- end -}}
+
+{{- define "proconsul.hasAutoEncrypt" -}}
+{{- if and (.Values.global.tls).enabled (.Values.global.tls).enableAutoEncrypt }}true{{ end -}}
+{{- end -}}
+
+{{- define "proconsul.hasACLs" -}}
+{{- if (.Values.global.acls).manageSystemACLs }}true{{ end -}}
+{{- end -}}
+
+{{- define "proconsul.hasMetrics" -}}
+{{- if and (.Values.global.metrics).enabled (.Values.global.metrics).enableAgentMetrics }}true{{ end -}}
+{{- end -}}
+
+{{/* The name of the port that probes and scrapes ask. */}}
+{{- define "proconsul.scheme" -}}
+{{- if include "proconsul.hasTLS" . }}https{{ else }}http{{ end -}}
+{{- end -}}
+
+{{/* The end of the name that agents expect in certificates: DATACENTER.DOMAIN. */}}
+{{- define "proconsul.zone" -}}
+{{- .Values.global.datacenter }}.{{ .Values.global.domain | trimSuffix "." -}}
+{{- end -}}
+
+{{/* The secret and key of a token. Takes the top and the token's name. */}}
+{{- define "proconsul.tokenRef" -}}
+{{- $top := first . -}}
+{{- $given := dict -}}
+{{- if eq (last .) "bootstrap" -}}
+{{- $given = $top.Values.global.acls.bootstrapToken | default dict -}}
+{{- end -}}
+name: {{ $given.secretName | default (printf "%s-%s-acl-token" (include "proconsul.fullname" $top) (last .)) | quote }}
+key: {{ $given.secretKey | default "token" | quote }}
+{{- end -}}
+
+{{/* The volume with the CA's certificate, without any other key of its secret. */}}
+{{- define "proconsul.caVolume" -}}
+{{- $given := .Values.global.tls.caCert | default dict -}}
+- name: ca
+  secret:
+    secretName: {{ $given.secretName | default (printf "%s-ca-cert" (include "proconsul.fullname" .)) | quote }}
+    items: [{key: {{ $given.secretKey | default "tls.crt" | quote }}, path: tls.crt}]
+{{- end -}}
+
+{{/* The metadata of a secret that outlives the release, as the servers' volumes
+do. Takes the top and the secret's name. */}}
+{{- define "proconsul.keptSecret" -}}
+apiVersion: v1
+kind: Secret
+type: Opaque
+metadata:
+  name: {{ last . }}
+  labels:
+    {{- include "proconsul.labels" (first .) | nindent 4 }}
+    component: server
+  annotations:
+    helm.sh/resource-policy: keep
 {{- end -}}
 
 {{- define "proconsul.image" -}}

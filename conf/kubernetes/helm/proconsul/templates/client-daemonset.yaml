@@ -14,11 +14,13 @@ data:
       "client_addr": "0.0.0.0",
       "leave_on_terminate": true
     }
+  {{- include "proconsul.files" (list . "client") | trim | nindent 2 }}
   zz-extra.json: |
     {{- .Values.client.extraConfig | nindent 4 }}
 {{- end -}}
 {{- if .Values.client.enabled }}
 {{- $name := include "proconsul.fullname" . }}
+{{- $agent := list . "client" }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -46,7 +48,7 @@ spec:
       annotations:
         # A changed configuration is a new version of the pods.
         checksum/config: {{ include "proconsul.clientConfig" . | sha256sum }}
-        {{- with .Values.client.annotations }}
+        {{- with merge (dict) (.Values.client.annotations | default dict) (include "proconsul.scrape" . | fromYaml) }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
@@ -80,33 +82,46 @@ spec:
       containers:
         - name: consul
           {{- include "proconsul.image" . | nindent 10 }}
-          args: ["agent", "-node=$(NODE_NAME)", "-advertise=$(POD_IP)"]
+          args:
+            - agent
+            - -node=$(NODE_NAME)
+            - -advertise=$(POD_IP)
+            {{- include "proconsul.loads" $agent | trim | nindent 12 }}
           env:
             - name: NODE_NAME
               valueFrom: {fieldRef: {fieldPath: spec.nodeName}}
-            {{- include "proconsul.environment" . | nindent 12 }}
+            {{- include "proconsul.environment" $agent | nindent 12 }}
             {{- range $key, $value := .Values.client.extraEnvironmentVars }}
             - name: {{ $key }}
               value: {{ $value | quote }}
             {{- end }}
           ports:
+            {{- if include "proconsul.hasHTTP" . }}
             - name: http
               containerPort: 8500
               {{- with .Values.client.hostPort }}
               hostPort: {{ . }}
               {{- end }}
+            {{- end }}
+            {{- if include "proconsul.hasTLS" . }}
+            - name: https
+              containerPort: 8501
+              {{- with .Values.client.hostPort }}
+              hostPort: {{ add1 . }}
+              {{- end }}
+            {{- end }}
             - {name: serflan-tcp, containerPort: 8301}
             - {name: serflan-udp, containerPort: 8301, protocol: UDP}
             - {name: dns-tcp, containerPort: 8600}
             - {name: dns-udp, containerPort: 8600, protocol: UDP}
           # Ready: it has reached a server.
           readinessProbe:
-            httpGet: {path: /v1/status/leader, port: http}
+            httpGet: {path: /v1/status/leader, {{ include "proconsul.probePort" . }}}
             periodSeconds: 10
             timeoutSeconds: 5
           # Alive: HTTP accepts. A restart would not help if the servers are away.
           livenessProbe:
-            tcpSocket: {port: http}
+            tcpSocket: {port: {{ include "proconsul.scheme" . }}}
             initialDelaySeconds: 30
             periodSeconds: 10
             failureThreshold: 12
@@ -122,6 +137,7 @@ spec:
             - {name: data, mountPath: /consul/data}
             - {name: config, mountPath: /consul/config, readOnly: true}
             - {name: run, mountPath: /run}
+            {{- include "proconsul.mounts" $agent | trim | nindent 12 }}
       volumes:
         # A client gets its data from the servers, so it may go with the pod.
         - name: data
@@ -131,4 +147,5 @@ spec:
             name: {{ $name }}-client-config
         - name: run
           emptyDir: {medium: Memory, sizeLimit: 16Mi}
+        {{- include "proconsul.volumes" $agent | trim | nindent 8 }}
 {{- end }}

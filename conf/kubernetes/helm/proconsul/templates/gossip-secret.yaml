@@ -4,16 +4,7 @@ makes another key each time: see autoGenerate in values.yaml. */ -}}
 {{- if and $gossip.autoGenerate (not $gossip.secretName) }}
 {{- $name := include "proconsul.gossipSecret" . }}
 {{- $old := lookup "v1" "Secret" .Release.Namespace $name }}
-apiVersion: v1
-kind: Secret
-metadata:
-  name: {{ $name }}
-  labels:
-    {{- include "proconsul.labels" . | nindent 4 }}
-    component: server
-  annotations:
-    helm.sh/resource-policy: keep
-type: Opaque
+{{ include "proconsul.keptSecret" (list . $name) }}
 data:
   {{- if $old }}
   {{- $lacks := printf "the secret %s is there, but has no key %s: set global.gossipEncryption.secretKey, or delete the secret" $name $gossip.secretKey }}

@@ -19,5 +19,6 @@ data:
       "leave_on_terminate": false,
       "ui": {{ .Values.ui.enabled }}
     }
+  {{- include "proconsul.files" (list . "server") | trim | nindent 2 }}
   zz-extra.json: |
     {{- .Values.server.extraConfig | nindent 4 }}

@@ -1,4 +1,5 @@
 {{- $name := include "proconsul.fullname" . }}
+{{- $agent := list . "server" }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -23,7 +24,7 @@ spec:
       annotations:
         # A changed configuration is a new version of the pods.
         checksum/config: {{ include (print $.Template.BasePath "/server-config.yaml") . | sha256sum }}
-        {{- with .Values.server.annotations }}
+        {{- with merge (dict) (.Values.server.annotations | default dict) (include "proconsul.scrape" . | fromYaml) }}
         {{- toYaml . | nindent 8 }}
         {{- end }}
     spec:
@@ -64,15 +65,23 @@ spec:
       containers:
         - name: consul
           {{- include "proconsul.image" . | nindent 10 }}
-          args: ["agent", "-advertise=$(POD_IP)"]
+          args:
+            - agent
+            - -advertise=$(POD_IP)
+            {{- include "proconsul.loads" $agent | trim | nindent 12 }}
           env:
-            {{- include "proconsul.environment" . | nindent 12 }}
+            {{- include "proconsul.environment" $agent | nindent 12 }}
             {{- range $key, $value := .Values.server.extraEnvironmentVars }}
             - name: {{ $key }}
               value: {{ $value | quote }}
             {{- end }}
           ports:
+            {{- if include "proconsul.hasHTTP" . }}
             - {name: http, containerPort: 8500}
+            {{- end }}
+            {{- if include "proconsul.hasTLS" . }}
+            - {name: https, containerPort: 8501}
+            {{- end }}
             - {name: server, containerPort: 8300}
             - {name: serflan-tcp, containerPort: 8301}
             - {name: serflan-udp, containerPort: 8301, protocol: UDP}
@@ -82,14 +91,14 @@ spec:
             - {name: dns-udp, containerPort: 8600, protocol: UDP}
           # Ready: there is a leader, and it answers.
           readinessProbe:
-            httpGet: {path: /v1/health/service/consul, port: http}
+            httpGet: {path: /v1/health/service/consul, {{ include "proconsul.probePort" . }}}
             periodSeconds: 5
             timeoutSeconds: 5
             failureThreshold: 3
           # Alive: HTTP answers from this server alone. Patient, because a
           # restart does not help a slow server; daemons are restarted anyway.
           livenessProbe:
-            httpGet: {path: /v1/status/leader, port: http}
+            httpGet: {path: /v1/status/leader, {{ include "proconsul.probePort" . }}}
             initialDelaySeconds: 30
             periodSeconds: 10
             timeoutSeconds: 5
@@ -104,6 +113,7 @@ spec:
             - {name: data, mountPath: /consul/data}
             - {name: config, mountPath: /consul/config, readOnly: true}
             - {name: run, mountPath: /run}
+            {{- include "proconsul.mounts" $agent | trim | nindent 12 }}
       volumes:
         - name: config
           configMap:
@@ -111,6 +121,7 @@ spec:
         # Sockets and pages of one run.
         - name: run
           emptyDir: {medium: Memory, sizeLimit: 16Mi}
+        {{- include "proconsul.volumes" $agent | trim | nindent 8 }}
   volumeClaimTemplates:
     - metadata:
         name: data

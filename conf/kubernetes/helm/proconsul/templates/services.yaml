@@ -14,7 +14,12 @@ spec:
   selector:
     {{- include "proconsul.serverSelector" . | nindent 4 }}
   ports:
+    {{- if include "proconsul.hasHTTP" . }}
     - {name: http, port: 8500, targetPort: http}
+    {{- end }}
+    {{- if include "proconsul.hasTLS" . }}
+    - {name: https, port: 8501, targetPort: https}
+    {{- end }}
     - {name: server, port: 8300, targetPort: server}
     - {name: serflan-tcp, port: 8301, targetPort: serflan-tcp}
     - {name: serflan-udp, port: 8301, targetPort: serflan-udp, protocol: UDP}
@@ -23,8 +28,13 @@ spec:
     - {name: dns-tcp, port: 8600, targetPort: dns-tcp}
     - {name: dns-udp, port: 8600, targetPort: dns-udp, protocol: UDP}
 {{- if and .Values.ui.enabled .Values.ui.service.enabled }}
-{{- if and .Values.ui.service.nodePort (eq .Values.ui.service.type "ClusterIP") }}
-{{- fail "ui.service.nodePort: a service of type ClusterIP has none: leave it out, or set ui.service.type" }}
+{{- range list "nodePort" "httpsNodePort" }}
+{{- if and (get $.Values.ui.service .) (eq $.Values.ui.service.type "ClusterIP") }}
+{{- fail (printf "ui.service.%s: a service of type ClusterIP has none: leave it out, or set ui.service.type" .) }}
+{{- end }}
+{{- end }}
+{{- if and .Values.ui.service.nodePort (not (include "proconsul.hasHTTP" .)) }}
+{{- fail "ui.service.nodePort is for plain HTTP, which global.tls.httpsOnly closes: set ui.service.httpsNodePort instead" }}
 {{- end }}
 ---
 apiVersion: v1
@@ -43,12 +53,22 @@ spec:
   selector:
     {{- include "proconsul.serverSelector" . | nindent 4 }}
   ports:
+    {{- if include "proconsul.hasHTTP" . }}
     - name: http
       port: {{ .Values.ui.service.port }}
       targetPort: http
       {{- with .Values.ui.service.nodePort }}
       nodePort: {{ . }}
       {{- end }}
+    {{- end }}
+    {{- if include "proconsul.hasTLS" . }}
+    - name: https
+      port: {{ .Values.ui.service.httpsPort }}
+      targetPort: https
+      {{- with .Values.ui.service.httpsNodePort }}
+      nodePort: {{ . }}
+      {{- end }}
+    {{- end }}
 {{- end }}
 {{- if .Values.dns.enabled }}
 ---

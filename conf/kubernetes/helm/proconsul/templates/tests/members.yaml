@@ -15,6 +15,10 @@ spec:
   restartPolicy: Never
   automountServiceAccountToken: false
   enableServiceLinks: false
+  {{- with .Values.global.imagePullSecrets }}
+  imagePullSecrets:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
   securityContext:
     runAsNonRoot: true
     runAsUser: 100
@@ -27,11 +31,32 @@ spec:
         - sh
         - -ec
         - |
-          alive=$(consul members -http-addr={{ $name }}:8500 | grep -c 'alive *server')
+          alive=$(consul members | grep -c 'alive *server') || true
           echo "$alive of {{ .Values.server.replicas }} servers are alive"
           [ "$alive" -eq {{ .Values.server.replicas }} ]
+      env:
+        {{- if include "proconsul.hasTLS" . }}
+        - {name: CONSUL_HTTP_ADDR, value: "https://{{ $name }}:8501"}
+        - {name: CONSUL_CACERT, value: /consul/tls/ca/tls.crt}
+        - {name: CONSUL_TLS_SERVER_NAME, value: server.{{ include "proconsul.zone" . }}}
+        {{- else }}
+        - {name: CONSUL_HTTP_ADDR, value: "{{ $name }}:8500"}
+        {{- end }}
+        {{- if include "proconsul.hasACLs" . }}
+        # The token of DNS may read nodes, and write nothing.
+        - name: CONSUL_HTTP_TOKEN
+          valueFrom:
+            secretKeyRef:
+              {{- include "proconsul.tokenRef" (list . "dns") | nindent 14 }}
+        {{- end }}
       securityContext:
         allowPrivilegeEscalation: false
         readOnlyRootFilesystem: true
         capabilities: {drop: [ALL]}
+  {{- if include "proconsul.hasTLS" . }}
+      volumeMounts:
+        - {name: ca, mountPath: /consul/tls/ca, readOnly: true}
+  volumes:
+    {{- include "proconsul.caVolume" . | nindent 4 }}
+  {{- end }}
 {{- end }}
