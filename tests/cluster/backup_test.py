@@ -87,12 +87,21 @@ class Test:
         return rows and rows[0]["Value"]
 
     def status(self):
-        return self.server.get("/v1/agent/status")
+        return wait_for("the status", lambda: self.server.get("/v1/agent/status"))
+
+    def status_says(self, pattern):
+        words = [OURS, "status", "-http-addr", os.environ["CONSUL_HTTP_ADDR"]]
+        wait_for(
+            pattern,
+            lambda: re.search(pattern, subprocess.run(words, capture_output=True).stdout.decode()),
+            every=0.3,
+        )
 
     def keeps_some(self):
         self.cluster.wait_for_write()
         same(self.metric(), [])
-        contains(cli("status", "-http-addr", os.environ["CONSUL_HTTP_ADDR"]).stdout, "No backup")
+        self.status_says("No backup is recorded(?s:.*)All is well")
+        cli("snapshot", "save", self.top / "without.snap")
         keys = cli("kv", "export").stdout
         for _ in range(3):
             last = cli("snapshot", "backup", "-retain=2", self.folder, umask=0).stdout.split()[3]
@@ -112,16 +121,19 @@ class Test:
         self.cluster.wait_for_write()
         same(self.status()["Backup"]["TimeSeconds"], when)
         assert self.metric()
+        cli("snapshot", "restore", self.top / "without.snap")
+        self.cluster.wait_for_write()
+        same(self.metric(), [])
         cli("snapshot", "restore", self.top / "with.snap")
+        self.cluster.wait_for_write()
         assert self.metric()
 
     def overdue(self):
         cli("snapshot", "backup", "-overdue=1s", self.folder)
         cli("snapshot", "backup", self.folder)
-        wait_for("the fault", lambda: self.status()["Faults"], every=0.3)
-        said = cli("status", "-http-addr", os.environ["CONSUL_HTTP_ADDR"], status=1).stdout
-        assert re.search(r"last good backup is \w+ old(?s:.*)! The backup is overdue", said), said
+        self.status_says(r"last good backup is \w+ old(?s:.*)! The backup is overdue")
         cli("snapshot", "backup", "-overdue=0", self.folder)
+        self.status_says(r"last good backup is [1-9]\w+ old(?s:.*)All is well")
         same(self.status()["Backup"]["OverdueSeconds"], 0)
         for value in ("soon", "-1s", ""):
             same(self.server.ask("PUT", "/v1/operator/backup?overdue=" + value).status, 400)
