@@ -244,7 +244,7 @@ node_records(struct build *b, const struct asking *asking, const struct node *n,
 	struct dns_reader reader = reader_of(b, asking);
 	struct slice text = instance_node_address(&reader, n), target;
 	uint8_t address[16];
-	size_t size = instance_address(text, address);
+	size_t size = instance_parse_ip(text, address);
 
 	if (size != 0) {
 		address_record(b, asking, asking->owner, address, size, out);

@@ -187,7 +187,7 @@ AUDIT_CALLS := __assert_fail __isoc99_sscanf __popcountdi2 __stack_chk_fail \
 	    strchr strcmp strlen strncmp strrchr strsep strtoul \
 	    strtoull
 WHY_CALLS := __stack_chk_fail arena_array arena_copy arena_lower arena_printf \
-	    buf_deinit buf_slice byte_fold instance_address \
+	    buf_deinit buf_slice byte_fold instance_parse_ip \
 	    instance_is_failed_by instance_node_address instance_target \
 	    instance_weight memcpy memmem memset name_folded question_route slice \
 	    slice_compare slice_ends_with slice_equal slice_equal_fold slice_find \

@@ -55,7 +55,7 @@ instance_weight(const struct check_service_node *i)
 /* --- Which address. --- */
 
 size_t
-instance_address(struct slice text, uint8_t *out)
+instance_parse_ip(struct slice text, uint8_t *out)
 {
 	static const uint8_t mapped[12] = { [10] = 0xff, [11] = 0xff };
 	char copy[INET6_ADDRSTRLEN + 1];
@@ -121,11 +121,11 @@ instance_target(const struct dns_reader *r, const struct check_service_node *i)
 	struct slice of_node = instance_node_address(r, i->node);
 	struct dns_target to = { of_service.size != 0 ? of_service : of_node };
 
-	to.ip_size = instance_address(of_service, to.ip);
+	to.ip_size = instance_parse_ip(of_service, to.ip);
 	if (to.ip_size != 0 ||
 	    (of_service.size != 0 && !is_asked(r, of_service)))
 		return (to);
-	to.ip_size = instance_address(of_node, to.ip);
+	to.ip_size = instance_parse_ip(of_node, to.ip);
 	if (to.ip_size == 0)
 		return (to);
 	to.text = of_node;

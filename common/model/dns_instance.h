@@ -35,7 +35,7 @@ uint16_t instance_weight(const struct check_service_node *);
 
 /* Parse an IP address as Go's net.ParseIP does. Returns its size, 4 or 16, or 0
  * if the text is none. */
-size_t instance_address(struct slice text, uint8_t *out);
+size_t instance_parse_ip(struct slice text, uint8_t *out);
 struct slice instance_node_address(
     const struct dns_reader *, const struct node *);
 uint16_t instance_port(const struct dns_reader *, const struct node_service *);

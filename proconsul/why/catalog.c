@@ -90,7 +90,7 @@ is_address(const struct question *q, struct slice text)
 {
 	uint8_t ip[16];
 
-	return (instance_address(text, ip) == q->address_size &&
+	return (instance_parse_ip(text, ip) == q->address_size &&
 		memcmp(ip, q->address, q->address_size) == 0);
 }
 

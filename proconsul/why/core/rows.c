@@ -254,7 +254,7 @@ target_of(const struct judge *j, const struct check_service_node *row)
 	if (row->service != NULL)
 		return (instance_target(&reader, row));
 	to.text = instance_node_address(&reader, row->node);
-	to.ip_size = instance_address(to.text, to.ip);
+	to.ip_size = instance_parse_ip(to.text, to.ip);
 	if (to.ip_size == 0)
 		to.text = row->node->address;
 	return (to);
