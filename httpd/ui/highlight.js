@@ -27,6 +27,24 @@ const TOKENS = {
 		string: /(?<![^\s[{,])(?:"(?:[^"\\\n]|\\.)*"|'(?:[^'\n]|'')*')/,
 		literal: /(?<=[-:,] |\[)(?:(?:true|false|null|~|-?\d+(?:\.\d+)?)(?= *(?:[,\]}#]|$))|[&*!]\S+)/,
 	}),
+	toml: tokens({
+		comment: /#.*/,
+		name: /^[ \t]*\[\[?[\w. "'-]+\]\]?(?=[ \t]*(?:#|$))|(?<![\w.-])[\w.-]+(?=[ \t]*=)/,
+		string: /"""[^]*?"""|'''[^]*?'''|"(?:[^"\\\n]|\\.)*"?|'[^'\n]*'?/,
+		literal: /(?<![\w.-])(?:true|false|[-+]?(?:inf|nan|\d[\w.:+-]*))\b/,
+	}),
+	xml: tokens({
+		comment: /<!--[^]*?-->/,
+		heredoc: /<!\[CDATA\[[^]*?\]\]>/,
+		name: /<[/?!]?[^\s<>/?]+|[/?]?>/,
+		string: /(?<==)(?:"[^"<]*"|'[^'<]*')/,
+		literal: /&#?\w+;/,
+	}),
+	properties: tokens({
+		comment: /(?<!\\\n)^[ \t]*[#!].*/,
+		name: /(?<!\\\n)^[ \t]*(?:[^\s:=\\]|\\.)+/,
+		literal: /\$\{[^{}\n]*\}|\\u[\da-fA-F]{4}/,
+	}),
 };
 
 /* Returns the text as a list of strings and elements. */

@@ -9,15 +9,16 @@ import { editor } from "./editor.js";
 import { changesOf, commandOf, entriesRead, folderHref, itemTabs, keyHeading, keyHref, parentOf, perform,
 	requestOf } from "./kv.js";
 import { download, itemButtons } from "./kv_actions.js";
-import { entryDifference, historyShow } from "./kv_history.js";
+import { entryDifference, historyShow, lastVersionRead } from "./kv_history.js";
 import { bytesOf, flagsOf, hexForm, isSame, sizeOf, textForm } from "./kv_value.js";
 import { follow } from "./live.js";
 import { datacenters, go } from "./place.js";
 import { check, guess } from "./syntax.js";
 import { t } from "./text.js";
-import { announce, button, card, facts, field, link, notice, select } from "./widgets.js";
+import { ago, announce, button, card, facts, field, link, notice, select } from "./widgets.js";
 
-const FORMATS = [["text", t("Text", "文本")], ["json", "JSON"], ["yaml", "YAML"], ["hcl", "HCL"], ["hex", t("Hex", "十六进制")]];
+const FORMATS = [["text", t("Text", "文本")], ["json", "JSON"], ["yaml", "YAML"], ["hcl", "HCL"], ["toml", "TOML"],
+	["xml", "XML"], ["properties", "Properties"], ["hex", t("Hex", "十六进制")]];
 const FILE_MIB_MAX = 8;
 const CHECK_MS = 300; // after the last keystroke
 
@@ -174,9 +175,17 @@ class Edit {
 			this.reset();
 		else
 			this.conflictDraw();
+		this.aboutDraw();
+	}
+
+	/* A write has a time if it is this version of the history. */
+	aboutDraw(version) {
+		const { stored } = this;
+		const moment = (index) => index === version?.Index && version.Time ?
+			[ago(version.Time), h("span.quiet", t(" · index ", " · 索引 "), index)] : t("index ", "索引 ") + index;
+
 		patch(this.about, stored && facts([[t("Size", "大小"), sizeOf(stored.Value)],
-			[t("Created", "创建于"), t("index ", "索引 ") + stored.CreateIndex],
-			[t("Changed", "修改于"), t("index ", "索引 ") + stored.ModifyIndex]]));
+			[t("Created", "创建于"), moment(stored.CreateIndex)], [t("Changed", "修改于"), moment(stored.ModifyIndex)]]));
 	}
 
 	conflictDraw() {
@@ -228,7 +237,7 @@ class Edit {
 	saveAsk() {
 		const write = { Verb: "cas", Key: this.name.value ?? this.key, Value: this.value(),
 			Flags: flagsOf(this.flags.value.trim()), Index: this.base?.ModifyIndex ?? 0 };
-		const mistake = this.syntaxCheck();
+		const mistake = this.syntaxCheck(), format = this.format.selectedOptions[0].text;
 
 		if (this.name && [this.key, ""].includes(write.Key))
 			throw new Error(t("The key needs a name.", "请输入键名。"));
@@ -237,8 +246,8 @@ class Edit {
 		action({
 			title: t("Save ", "保存 ") + write.Key, isDangerous: Boolean(mistake),
 			verb: mistake ? t("Save anyway", "仍然保存") : t("Save", "保存"),
-			content: [mistake && notice("critical", t(`Not valid ${this.shownAs.toUpperCase()} in line ${mistake.line}: `,
-				`第 ${mistake.line} 行不是有效的 ${this.shownAs.toUpperCase()}：`), mistake.message),
+			content: [mistake && notice("critical", t(`Not valid ${format} in line ${mistake.line}: `,
+				`第 ${mistake.line} 行不是有效的 ${format}：`), mistake.message),
 			this.base?.Session && notice("warning", t("A session holds this key, and will keep its lock.", "此键被会话持有，保存后锁保持不变。")),
 			entryDifference(this.base, write)],
 			request: () => requestOf(write),
@@ -282,6 +291,7 @@ function editShow(main, signal, key) {
 		edit.element.hidden = false;
 		edit.onStored(stored);
 		patch(edit.lock, stored?.Session && await lockCard(stored.Session, signal));
+		edit.aboutDraw(stored && await lastVersionRead(key, signal));
 	});
 }
 

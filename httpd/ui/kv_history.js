@@ -31,6 +31,16 @@ async function pastRead(item, index, signal) {
 	return [new Map(entries.map((entry) => [entry.Key, entry])), response.headers.get("X-Consul-Index")];
 }
 
+/* Returns undefined if the history is off, or cannot tell of this key. */
+export async function lastVersionRead(key, signal) {
+	try {
+		return (await get(readPath({ key }, "history", "limit=1"), signal))?.Versions?.[0];
+	} catch (error) {
+		if (!error.status)
+			throw error;
+	}
+}
+
 /* The rollback is refused if anything is written after the state that the dialog shows. */
 async function rollbackAsk(item, to) {
 	const [past, seen] = await pastRead(item, to), [present] = await pastRead(item, seen);

@@ -2,18 +2,24 @@
 import { Mistake, Scanner } from "./scanner.js";
 import { checkHcl } from "./syntax_hcl.js";
 import { checkJson } from "./syntax_json.js";
+import { checkProperties } from "./syntax_properties.js";
+import { checkToml } from "./syntax_toml.js";
+import { checkXml } from "./syntax_xml.js";
 import { checkYaml } from "./syntax_yaml.js";
 import { t } from "./text.js";
 
-export const LANGUAGES = ["text", "json", "yaml", "hcl"];
+export const LANGUAGES = ["text", "json", "yaml", "hcl", "toml", "xml", "properties"];
 
-const CHECKS = { json: checkJson, yaml: checkYaml, hcl: checkHcl };
+const CHECKS = { json: checkJson, yaml: checkYaml, hcl: checkHcl, toml: checkToml, xml: checkXml, properties: checkProperties };
 
 const ENDINGS = [
 	["json", /\.json$/i],
 	["yaml", /\.ya?ml$/i],
 	["hcl", /\.(hcl|tf|tfvars|nomad)$/i],
-	["text", /\.(txt|md|ini|toml|env|properties|sh|xml|pem|c?tm?pl)$/i],
+	["toml", /\.toml$/i],
+	["xml", /\.xml$/i],
+	["properties", /\.properties$/i],
+	["text", /\.(txt|md|ini|env|sh|pem|c?tm?pl)$/i],
 ];
 
 /*
@@ -45,8 +51,8 @@ export function check(language, text) {
 
 /*
  * Returns one of LANGUAGES, by the ending of the name or else by the text.
- * Many formats resemble YAML and HCL, so a text with only a hint of these must
- * also pass their check.
+ * Many formats resemble each other, so a text with only a hint of one must
+ * also pass its check.
  */
 export function guess(name, text) {
 	const ending = ENDINGS.find(([, pattern]) => pattern.test(name));
@@ -64,5 +70,11 @@ export function guess(name, text) {
 		return "hcl";
 	if (/^(---|-|[\p{L}\w.-]+:)\s/mu.test(head) && !check("yaml", text))
 		return "yaml";
+	if (head.startsWith("<?xml") || head[0] === "<" && !check("xml", text))
+		return "xml";
+	if (/^\[/m.test(head) && /^[\w.-]+ *= *["']/m.test(head) && !check("toml", text))
+		return "toml";
+	if (/^[\w-]+(\.[\w-]+)+ *=/.test(head) && !check("properties", text))
+		return "properties";
 	return "text";
 }

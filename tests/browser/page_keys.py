@@ -284,6 +284,20 @@ def history(page):
     assert stored(page, "past/") == {"a": b"one", "b": b"kept"}
 
 
+def details(page):
+    page.open("dc1/kv/dated.toml/edit")
+    for value in b"a = 1", b"a = b":
+        put(page, {"dated.toml": value})
+        shows(page, value.decode())
+    [version] = page.api("GET", "kv/dated.toml?history&limit=1")["Versions"]
+    page.until("only the change has a time", lambda: page.run(
+        "return [...document.querySelectorAll('.facts time')].map(e => Date.parse(e.dateTime) - Date.parse(arguments[0]))",
+        version["Time"]) == [0])
+    assert page.value("Format") == "toml"
+    page.see("text needs quotes")
+    page.api("DELETE", "kv/dated.toml")
+
+
 def erased_history(page):
     for value in (b"retired", b"present"):
         put(page, {"vault/seal": value, "leak/k": value})
@@ -337,6 +351,7 @@ CASES = {
     "the commands that are shown do the same": commands,
     "export, import, and values as files": files,
     "history and rollback": history,
+    "the details tell the time of the last change": details,
     "the history of excluded and forgotten keys": erased_history,
     "the holder of a lock": lock,
     "a token that may do little": few_rights,
