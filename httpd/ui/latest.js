@@ -8,7 +8,9 @@ import { language, number, t } from "./text.js";
 import { button, empty, status } from "./widgets.js";
 
 const SHOWN = 10;
+const SOURCE_LINES_MAX = 3;
 const PAST = 50; // more, since some share a line or may not be read
+const BUSY_PAST = 2000; // to see behind a busy writer
 
 /* The title of each kind, and a function that returns the name and the address of a thing. */
 const KINDS = {
@@ -46,34 +48,58 @@ function clock(time) {
 			date.toLocaleDateString(language, { month: "short", day: "numeric" }));
 }
 
-function line({ change, others }) {
+function line({ change, others, before, times }) {
 	const [title, describe] = KINDS[change.Kind];
 	const [name, address] = describe(change, change.New ?? change.Old);
+	const more = others + before;
 
 	return h("li", { "data-key": change.Index + name }, clock(change.Time), h("span.kind", title),
 		h("span.name", { title: name }, h("a", { href: address }, name)),
-		others > 0 && h("span.tag", t(`and ${number(others)} more`, `及另外 ${number(others)} 个`)),
+		times > 1 && h("span.tag", t(`${number(times)} times`, `${number(times)} 次`)),
+		more > 0 && h("span.tag", t(`and ${number(more)} more`, `及另外 ${number(more)} 个`)),
 		h("span.outcome", outcome(change)));
 }
 
-/* Like changes of one write share a line. */
+/* The stream names no writer, so a top folder, a service or else a kind stands for one. */
+function sourceOf({ Kind, Key, Service }) {
+	return Kind + " " + (Key?.slice(0, Key.indexOf("/") + 1) ?? Service ?? "");
+}
+
+/*
+ * Like changes of one write share a line, and so do all changes of one thing.
+ * The last line that a source may have also counts its earlier changes.
+ */
 function note(lines, change) {
 	const likeness = [change.Index, change.Kind, change.Action, !change.Old, change.New?.Status].join();
+	const thing = JSON.stringify([change.Kind, change.Key, change.Node, change.ServiceID, change.CheckID,
+		change.Kind === "event" ? change.Name : change.ID]);
+	const source = sourceOf(change);
 
-	if (lines[0]?.likeness === likeness)
+	if (lines[0]?.likeness === likeness) {
 		lines[0].others++;
-	else if (KINDS[change.Kind] && lines.unshift({ change, likeness, others: 0 }) > SHOWN)
-		lines.pop();
+		return;
+	}
+	const at = lines.findIndex((other) => other.thing === thing);
+	const [earlier] = at < 0 ? [] : lines.splice(at, 1);
+
+	lines.unshift({ change, likeness, thing, source, others: 0, before: earlier?.before ?? 0, times: (earlier?.times ?? 0) + 1 });
+	const [last, surplus] = lines.filter((other) => other.source === source).slice(SOURCE_LINES_MAX - 1);
+
+	if (surplus) {
+		last.before += surplus.before + surplus.others + surplus.times;
+		lines.splice(lines.indexOf(surplus), 1);
+	}
+	lines.splice(SHOWN);
 }
 
 /* Returns the card, and passes all changes on to onChanges(). */
 export function latest(signal, onChanges) {
 	const top = h("div.heading"), body = h("div");
-	let lines = [], isPaused = false;
+	let lines = [], isPaused = false, isReady = false;
 
 	/* A link stays where it is while the pointer is on it. */
 	const draw = loader(signal, async () => {
-		if (!isPaused && !body.querySelector("a:hover"))
+		if (isReady && !isPaused && !body.querySelector("a:hover"))
 			patch(body, lines.length > 0 ? h("ol.latest", { onpointerout: () => setTimeout(draw) }, lines.map(line)) :
 				empty(t("Changes of keys, services and checks appear here as they happen, if the servers run proconsul.",
 					"若服务器运行 proconsul，键、服务和检查的变更会实时显示在这里。")));
@@ -84,17 +110,33 @@ export function latest(signal, onChanges) {
 			topDraw();
 			draw();
 		}, "small"));
-	const query = () => {
-		lines = [];
-		return "past=" + PAST;
-	};
+
+	/* If the past that was asked for has folded into few lines, ask once for more. */
+	function begin(past) {
+		const own = new AbortController();
+		let told;
+		const query = () => {
+			[lines, told, isReady] = [[], 0, false];
+			return "past=" + past;
+		};
+
+		stream(AbortSignal.any([signal, own.signal]), query, (changes) => {
+			told += changes.length;
+			for (const change of changes.filter(({ Kind }) => KINDS[Kind]))
+				note(lines, change);
+			draw();
+			onChanges(changes);
+		}, () => {
+			isReady = past === BUSY_PAST || lines.length === SHOWN || told < PAST / 2;
+			draw();
+			if (!isReady) {
+				own.abort();
+				begin(BUSY_PAST);
+			}
+		});
+	}
 
 	topDraw();
-	stream(signal, query, (changes) => {
-		for (const change of changes)
-			note(lines, change);
-		draw();
-		onChanges(changes);
-	}, draw);
+	begin(PAST);
 	return h("section.card", top, body);
 }

@@ -67,6 +67,19 @@ def changes(page):
     page.api("DELETE", "kv/ov/?recurse")
 
 
+def busy(page):
+    page.api("PUT", "kv/ov-quiet", "1")
+    for n in range(60):
+        page.api("PUT", f"kv/ov-busy/{n}", "1")
+    page.open()
+    page.see("ov-quiet", "and 57 more", within=".latest")
+    for n in range(12):
+        page.api("PUT", "kv/ov-counter", str(n))
+    page.see("12 times", "ov-quiet", within=".latest")
+    same([page.text(".latest").count(name) for name in ("ov-counter", "ov-busy/")], [1, 3])
+    page.api("DELETE", "kv/ov-?recurse")
+
+
 def little(page):
     secret = page.token('key_prefix "ov/open" { policy = "read" }')
     acls.expect("ok", page.agent, secret, "acl/token/self")
@@ -147,6 +160,7 @@ CASES = {
     "tells the leader, its election and the servers": figures,
     "failing checks come and go, with their age": checks,
     "tells past and new changes, and pauses": changes,
+    "a busy writer leaves room for other changes": busy,
     "a token that may do little is told what it lacks": little,
     "a server dies, and then the majority": outage,
     "a daemon hangs": hanging,
