@@ -155,6 +155,7 @@
 	/* section 15: internal */                                                                \
 	X("/v1/internal/ui/nodes",          GET, api_ui_nodes,    ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/internal/ui/node/",          GET, api_ui_node,     ROUTE_META_ON_ERROR, BODY_ANY) \
+	X("/v1/internal/ui/privileges",     GET, api_ui_privileges, 0, BODY_ANY) \
 	X("/v1/internal/ui/servers",        GET, api_ui_servers,  0, BODY_ANY) \
 	X("/v1/internal/ui/services",       GET, api_ui_services, ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/internal/ui/gateway-services-nodes/", GET, api_gateway_summaries, ROUTE_META_ON_ERROR, BODY_ANY) \

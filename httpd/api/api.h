@@ -51,6 +51,7 @@ route_fn api_health_state;
 
 route_fn api_ui_nodes;
 route_fn api_ui_node;
+route_fn api_ui_privileges;
 route_fn api_ui_services;
 
 route_fn api_federation_state;

@@ -623,6 +623,9 @@ view_of(const struct request *r, const struct view *view)
 		full.flags |= VIEW_PRETTY;
 	if (r->head->accepts_gzip)
 		full.flags |= VIEW_GZIP;
+	if (r->head->method == HTTP_GET &&
+	    slice_is(query_get(&r->query, "missing"), "null"))
+		full.flags |= VIEW_NULL_IF_MISSING;
 	if (r->route->flags & ROUTE_META_ON_ERROR)
 		full.flags |= VIEW_META_ON_ERROR;
 	if (r->httpd->daemon->config->keys.translate_wan_addrs) {

@@ -36,6 +36,9 @@
  * for those that passing_keep() keeps. No element depends on anything but its
  * row, and no header on the rows; see listing.h. */
 #define VIEW_LIST 0x8000
+/* ?missing=null: answer 200 and null for 404, which browsers log as an error.
+ */
+#define VIEW_NULL_IF_MISSING 0x10000
 
 struct view;
 

@@ -272,6 +272,11 @@ question_render(struct question *q, struct arena *arena, struct gzip *gzip)
 		response_deinit(&out);
 		return;
 	}
+	if (out.status == 404 && (q->view.flags & VIEW_NULL_IF_MISSING)) {
+		out.status = 200;
+		buf_reset(&out.body);
+		response_json_text(&out, "null");
+	}
 	out.is_api = true;
 	if (q->err == ERR_OK) {
 		out.cache = q->cache;

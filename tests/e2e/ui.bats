@@ -104,3 +104,12 @@ answers() { # answers STATUS METHOD HEADER...
 	done
 	answers 200 PUT 'Origin: http://proxy.test' 'X-Forwarded-For: 127.0.0.9'
 }
+
+@test "missing=null turns a 404 into null, for that request alone" {
+	for path in kv/none 'kv/none/?keys' internal/ui/node/none; do
+		[[ $path == *\?* ]] || path+='?'
+		[ "$(http_status GET "/v1/$path")" = 404 ]
+		[ "$(http_status GET "/v1/$path&missing=null")" = 200 ]
+		[ "$(http_status GET "/v1/$path")" = 404 ]
+	done
+}
