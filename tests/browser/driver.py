@@ -18,6 +18,10 @@ import tempfile
 FLAGS = ["--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-sync",
          "--disable-background-networking", "--disable-component-update", "--disable-dev-shm-usage",
          "--no-proxy-server", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.*"]
+# Tests load a hundred pages. These spare each load a new process, and the browser its own pages.
+FLAGS += ["--disable-site-isolation-trials", "--disable-software-rasterizer",
+          "--disable-features=BackForwardCache,RenderDocument,ProactivelySwapBrowsingInstance,"
+          "SpareRendererForSitePerProcess,WebUIOmniboxPopup,WebUIOmniboxAimPopup,PreloadTopChromeWebUI"]
 
 
 class Browser:
