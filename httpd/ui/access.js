@@ -4,13 +4,14 @@ import {
 	ANONYMOUS, describe, grantsOf, idOf, linksTo, MANAGEMENT, nameOf, pathOf, POLICY, ROLE, scopeOf, TOKEN,
 } from "./access_kinds.js";
 import { rights } from "./access_rights.js";
-import { ask, get, setToken, token } from "./api.js";
+import { ask, get, token } from "./api.js";
 import { h, patch } from "./dom.js";
 import { list } from "./list.js";
 import { loader, poll, watch } from "./live.js";
-import { datacenters, go, href, parameter } from "./place.js";
+import { atHome, become, hasAcls, loginCard } from "./login.js";
+import { datacenters, href, parameter } from "./place.js";
 import { number, t } from "./text.js";
-import { ago, button, card, copyable, empty, field, heading, link, notice, search, tabs, tags } from "./widgets.js";
+import { ago, button, card, copyable, empty, heading, link, notice, search, tabs, tags } from "./widgets.js";
 
 const KINDS = [TOKEN, POLICY, ROLE];
 const TITLE = t("Access", "访问控制");
@@ -28,36 +29,7 @@ function find(path, signal) {
 		error.message.includes("ACL not found") ? null : Promise.reject(error));
 }
 
-/* --- The login. It is judged in the agent's datacenter, whichever is shown. --- */
-
-function atHome(path) {
-	return `${path}?dc=${encodeURIComponent(datacenters.home)}`;
-}
-
-function become(secret) {
-	setToken(secret);
-	go();
-}
-
-function loginCard() {
-	const input = h("input", { type: "password", required: true, autocomplete: "off", pattern: "[ -~]+" });
-	const fault = h("div", { role: "alert" });
-	const onsubmit = (event) => {
-		const secret = input.value.trim();
-
-		event.preventDefault();
-		ask(atHome("internal/acl/rights"), { secret }).then(() => become(secret), (error) =>
-			patch(fault, notice("critical", error.message, error.status === 403 && t(
-				"\nThe secret is unknown or has expired. An accessor does not work here.",
-				"\n密钥不存在或已过期。此处不能使用访问标识。"))));
-	};
-
-	return card(token() ? t("Use another token", "更换令牌") : t("Log in with a token", "使用令牌登录"),
-		h("form.stack", { onsubmit },
-			field(t("Secret", "密钥"), input, t("It is kept until you close this tab.", "关闭此标签页后即被清除。")),
-			fault, h("div.row", h("button.primary", t("Log in", "登录")))),
-		!token() && h("p.quiet", t("The first token comes from ", "第一个令牌来自 "), h("code", "proconsul acl setup")));
-}
+/* --- The token of the login. --- */
 
 function ownShow({ main, signal }, refusal) {
 	const about = h("div"), panel = rights(), { home } = datacenters;
@@ -174,6 +146,10 @@ export default function show(view) {
 	const endpoint = "internal/acl/authorize";
 
 	loader(signal, async () => {
+		if (!await hasAcls()) {
+			offShow(view);
+			return;
+		}
 		const answer = await ask(kind ? endpoint : atHome(endpoint), { method: "POST", body, signal })
 			.catch((error) => error.status < 500 ? error : Promise.reject(error));
 

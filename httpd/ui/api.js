@@ -30,6 +30,12 @@ export function encode(body) {
 		JSON.stringify(body) : body;
 }
 
+/* Returns an error's text without the notes of the agents that have forwarded it. */
+export function plainError(text) {
+	return text.replace(/rpc error getting client: (failed to get conn: )?/g, t("No connection to a server: ", "无法连接服务器："))
+		.replace(/rpc error( making call)?: (code = (\w+) desc = )?/g, (_, __, ___, code) => code ? code + ": " : "");
+}
+
 /*
  * Returns the response, or throws an error with the agent's words, `status`
  * and `body`. `accept` lists the statuses besides 200 that are no error.
@@ -44,10 +50,11 @@ export async function send(path, { method, body, signal, accept = [], secret = t
 	});
 	const { status } = response;
 
+	cluster.denies ||= response.headers.get("X-Consul-Default-Acl-Policy") === "deny";
 	if (response.ok || accept.includes(status))
 		return response;
 	const text = await response.text();
-	const words = [text.trim() || `HTTP ${status}`, response.headers.get("X-Consul-Acl-Reason")];
+	const words = [plainError(text.trim()) || `HTTP ${status}`, response.headers.get("X-Consul-Acl-Reason")];
 
 	throw Object.assign(new Error(words.filter(Boolean).join(": ")), { status, body: text });
 }
@@ -60,22 +67,24 @@ export async function ask(path, options) {
 	return text && response.status !== 404 ? (options?.parse ?? JSON.parse)(text) : null;
 }
 
-/* Whether the servers had a leader at the last read. */
-export const cluster = { hasLeader: true };
+/* Whether the servers had a leader at the last read, and whether the agent's ACLs deny by default. */
+export const cluster = { hasLeader: true, denies: false };
 
 /* Returns null for a 404. Without a leader, returns what any server knows. */
 export async function get(path, signal, parse) {
 	const options = { signal, parse, accept: [404] };
+	/* Browsers log a 404 as an error. Behind a balancer, an older agent may still send one. */
+	const quiet = path + (path.includes("?") ? "&" : "?") + "missing=null";
 
 	if (!cluster.hasLeader)
 		cluster.hasLeader = Boolean(await ask("status/leader", options));
 	try {
 		if (cluster.hasLeader)
-			return await ask(path, options);
+			return await ask(quiet, options);
 	} catch (error) {
 		if (!error.message.includes("No cluster leader"))
 			throw error;
 		cluster.hasLeader = false;
 	}
-	return ask(path + (path.includes("?") ? "&stale" : "?stale"), options);
+	return ask(quiet + "&stale", options);
 }

@@ -8,6 +8,7 @@
 import { ask, cluster, token } from "./api.js";
 import { h, patch } from "./dom.js";
 import { loader, poll } from "./live.js";
+import { hasAcls, loginShow, needsLogin } from "./login.js";
 import { datacenters, go, href, root } from "./place.js";
 import { language, t } from "./text.js";
 import { button, empty, heading, notice, select } from "./widgets.js";
@@ -25,6 +26,7 @@ const SECTIONS = new Map([
 	["queries", [t("Queries", "查询"), (path) => path[0] ? "query" : "queries"]],
 	["events", [t("Events", "事件"), () => "events"]],
 	["acls", [t("Access", "访问控制"), () => "access"]],
+	["daemons", [t("Daemons", "守护进程"), () => "daemons"]],
 ]);
 
 /* Addresses such as /ui/#service/web, which bookmarks may hold. */
@@ -34,7 +36,7 @@ const FRAGMENTS = new Map(Object.entries({
 }));
 
 let shown = new AbortController();
-let defaultPolicy; // "allow" or "deny"; "" without ACLs
+let offersLogin = false;
 
 /* --- The bar. --- */
 
@@ -63,23 +65,14 @@ function barDraw(section) {
 		}, [...new Set([...datacenters.all, datacenters.shown])].map((name) => [name]), datacenters.shown),
 		h("nav", { "aria-label": t("Sections", "栏目") }, [...SECTIONS].map(([name, [title]]) =>
 			h("a", { href: href(name), "aria-current": name === section && "page" }, title))),
-		h("div.row", (token() || defaultPolicy) &&
-			h("a.tag", { href: href("acls") }, token() ? t("Logged in", "已登录") : t("Log in", "登录")),
+		h("div.row", (token() || offersLogin) &&
+			h(token() ? "a.tag" : "a.tag.offer", { href: href("acls") }, token() ? t("Logged in", "已登录") : t("Log in", "登录")),
 			h("button.small", { lang: t("zh", "en"), onclick: languageSwitch }, t("中文", "English")),
 			button(isDark ? t("Light", "浅色") : t("Dark", "深色"), themeSwitch, "small")));
-	patch(document.getElementById("login-hint"), !token() && defaultPolicy === "deny" && section !== "acls" &&
+	/* Lists leave out what a token may not read without an error, so the frame has to say it. */
+	patch(document.getElementById("login-hint"), !token() && cluster.denies && section !== "acls" &&
 		h("p", t("You see only what anybody may read. ", "当前仅显示任何人都可读取的内容。"),
 			h("a", { href: href("acls") }, t("Log in to see more.", "登录以查看更多。"))));
-}
-
-/* Lists leave out what a token may not read without an error, so the frame has to say it. */
-async function loginOffer(section, signal) {
-	const path = "internal/acl/rights?dc=" + encodeURIComponent(datacenters.home);
-
-	defaultPolicy = await ask(path).then((rights) => rights.DefaultPolicy,
-		(error) => error.status === 401 ? "" : undefined);
-	if (!signal.aborted)
-		barDraw(section);
 }
 
 /* --- Views. --- */
@@ -99,13 +92,24 @@ function pathRead() {
 	return pathRead();
 }
 
+async function loginOffer(section, signal) {
+	offersLogin = await hasAcls().catch(() => false);
+	if (!signal.aborted)
+		barDraw(section);
+}
+
 async function viewFill(main, signal) {
 	const [section, ...path] = pathRead();
 	const name = SECTIONS.get(section)?.[1](path);
+	const login = section !== "acls" && needsLogin()
+		.then((isNeeded) => isNeeded && !signal.aborted && mainRenew(loginShow));
 
 	barDraw(section);
-	if (!token() && defaultPolicy !== "")
+	/* A token is seldom refused, so its view does not wait for the answer. */
+	if (!token()) {
 		loginOffer(section, signal);
+		await login;
+	}
 	if (!name) {
 		main.append(heading(t("Not found", "未找到")),
 			empty(t("No view has this address.", "此地址没有对应的页面。")));
@@ -117,7 +121,8 @@ async function viewFill(main, signal) {
 		await view.default({ main, signal, path, query: new URLSearchParams(location.search) });
 }
 
-function show() {
+/* End the view that is shown, and let fill() begin another. */
+function mainRenew(fill) {
 	const main = h("main", { tabindex: -1 });
 
 	shown.abort();
@@ -126,7 +131,11 @@ function show() {
 		box.close();
 	document.querySelector("main").replaceWith(main);
 	main.focus({ preventScroll: true });
-	viewFill(main, shown.signal).catch((error) => main.append(notice("critical", error.message)));
+	fill(main, shown.signal);
+}
+
+function show() {
+	mainRenew((main, signal) => viewFill(main, signal).catch((error) => main.append(notice("critical", error.message))));
 }
 
 /* --- Mouse and keyboard. --- */

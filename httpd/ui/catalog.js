@@ -35,7 +35,8 @@ async function failingRead(signal) {
 async function serviceRead(Name, signal) {
 	const rows = (await get("catalog/service/" + Name, signal)).filter((row) => row.ServiceName === Name);
 
-	return { Name, Nodes: rows.map((row) => row.Node),
+	return { Name, Nodes: rows.map((row) => row.Node), Kind: rows.at(-1)?.ServiceKind,
+		ProxyFor: [...new Set(rows.map((row) => row.ServiceProxy?.DestinationServiceName).filter(Boolean))],
 		Tags: [...new Set(rows.flatMap((row) => row.ServiceTags ?? []))].sort() };
 }
 
@@ -51,8 +52,8 @@ async function servicesUpdate(services, names, signal) {
 }
 
 /*
- * Call show(services, failing checks) now and after each change. A service is
- * { Name, Tags, Nodes }, where Nodes has a name for each instance.
+ * Call show(services, failing checks, changes or null) now and after each change. A
+ * service is { Name, Kind, ProxyFor, Tags, Nodes }, where Nodes has a name for each instance.
  */
 export function catalogFollow(signal, show) {
 	let services, failing, changes = null; // null if unknown
@@ -72,7 +73,7 @@ export function catalogFollow(signal, show) {
 			changes = null;
 			throw error;
 		}
-		show(services, failing);
+		show(services, failing, taken);
 	});
 	const note = (more) => {
 		changes = more && changes?.concat(more);

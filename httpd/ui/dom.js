@@ -3,6 +3,8 @@
  * that users have written can turn into markup.
  */
 
+const SVG_NAMES = new Set(["svg", "g", "path"]);
+
 const handlers = new WeakMap(); // element -> { onclick: function, ... }
 
 function nodesOf(children) {
@@ -18,7 +20,9 @@ function nodesOf(children) {
  */
 export function h(selector, ...children) {
 	const [name, ...classes] = selector.split(".");
-	const node = document.createElement(name), own = {};
+	const node = SVG_NAMES.has(name) ? document.createElementNS("http://www.w3.org/2000/svg", name) :
+		document.createElement(name);
+	const own = {};
 	const attributes = children[0]?.constructor === Object ? children.shift() : {};
 
 	for (const [key, value] of Object.entries(attributes)) {

@@ -1,4 +1,5 @@
 /* The states of instances and nodes, and how the views of both show them. */
+import { plainError } from "./api.js";
 import { h, patch } from "./dom.js";
 import { parameter } from "./place.js";
 import { number, t } from "./text.js";
@@ -20,6 +21,17 @@ export function stateOf(checks) {
 	return PRECEDENCE.find((state) => states.includes(state)) ?? "passing";
 }
 
+/* Returns the checks of an instance and of its sidecars. */
+export function allChecks({ Checks, Sidecars }) {
+	return Checks.concat(Sidecars?.flatMap((sidecar) => sidecar.Checks.filter((check) => check.ServiceID)) ?? []);
+}
+
+/* Shows the sidecars of an instance, each as a link in its state. */
+export function sidecarStates({ Node, Sidecars }) {
+	return Sidecars?.map(({ Service, Checks }) => status(stateOf(Checks),
+		link(h("span.word", STATES[stateOf(Checks)]), "services", Service.Service, "instances", Node.Node, Service.ID)));
+}
+
 /* Shows how often each state occurs: "1 critical  9 passing". */
 export function tally(states) {
 	return Object.entries(STATES).map(([state, word]) => {
@@ -37,7 +49,7 @@ export function cause(checks, ages) {
 		return null;
 	const check = checks.find((other) => checkState(other) === state);
 	const lead = ages ? ages.since(check) && ago(ages.since(check)) : check.ServiceID;
-	const text = check.Output || check.Notes || check.Name;
+	const text = plainError(state === "maintenance" && check.Notes || check.Output || check.Notes || check.Name);
 
 	return h("span", { title: `${check.Name}: ${text}` },
 		lead && h("span.quiet", lead, " · "), text);
@@ -48,7 +60,7 @@ export function checksCard(title, checks, ages) {
 		status(checkState(check)),
 		[check.Name || check.CheckID, h("br"), h("small", check.CheckID)],
 		ages.since(check) ? ago(ages.since(check)) : h("span.quiet", t("not on record", "无记录")),
-		[check.Output && h("pre", { tabindex: 0 }, check.Output), check.Notes && h("p", check.Notes)],
+		[check.Output && h("pre", { tabindex: 0 }, plainError(check.Output)), check.Notes && h("p", check.Notes)],
 	];
 
 	return card(title, checks.length === 0 ?
@@ -71,7 +83,7 @@ export function stateColumn(state) {
 		cell: (row) => status(state(row), h("span.word", STATES[state(row)])) };
 }
 
-/* Returns the columns for rows of /v1/health/service, with `second` after the ID. */
+/* Returns the columns for rows of /v1/health/service, with `second` after the ID. Only a list.meshed shows sidecars. */
 export function instanceColumns(second, ages) {
 	return [
 		{ title: t("Instance", "实例"), cell: ({ Node, Service }) =>
@@ -79,9 +91,10 @@ export function instanceColumns(second, ages) {
 		second,
 		{ title: t("Address", "地址"), width: "15%", isMinor: true,
 			cell: ({ Node, Service }) => h("code", endpoint(Service, Node)) },
-		{ title: t("Tags", "标签"), width: "15%", isMinor: true, cell: (row) => tags(row.Service.Tags) },
-		stateColumn((row) => stateOf(row.Checks)),
-		{ title: t("Cause", "原因"), width: "32%", isMinor: true, cell: (row) => cause(row.Checks, ages) },
+		{ title: t("Tags", "标签"), width: "var(--tags-width)", isMinor: true, cell: (row) => tags(row.Service.Tags) },
+		stateColumn((row) => stateOf(allChecks(row))),
+		{ title: t("Sidecar", "边车"), width: "var(--state-width)", look: "sidecars", cell: sidecarStates },
+		{ title: t("Cause", "原因"), width: "var(--cause-width)", isMinor: true, cell: (row) => cause(allChecks(row), ages) },
 	];
 }
 

@@ -1,6 +1,6 @@
 /* Intentions: which services may connect to which, the strongest first. */
 import { action, cli } from "./action.js";
-import { get } from "./api.js";
+import { ask, get } from "./api.js";
 import { h, patch } from "./dom.js";
 import { meshShow } from "./mesh.js";
 import { t } from "./text.js";
@@ -66,6 +66,41 @@ function edit(old = {}) {
 	});
 }
 
+/*
+ * Returns the intentions that apply to a "source" or a "destination", the strongest first, or null
+ * if the token may not read them. A name with a slash is in no intention, and cannot be asked for.
+ */
+export async function matchesRead(by, name, signal) {
+	if (name.includes("/"))
+		return null;
+	return get(`${PATH}/match?${new URLSearchParams({ by, name })}`, signal).then(
+		(matches) => Object.values(matches)[0] ?? [], (error) => error.status === 403 ? null : Promise.reject(error));
+}
+
+/* Returns the one of these matches that decides a connection. As for the servers, case matters only in the source. */
+export function deciding(matches, source, destination) {
+	return matches.find(({ SourceNS, SourceName, DestinationName }) => ["*", "default"].includes(SourceNS) &&
+		["*", source].includes(SourceName) && ["*", destination.toLowerCase()].includes(DestinationName.toLowerCase()));
+}
+
+export function ruleText({ SourceName, DestinationName }) {
+	return `${SourceName} → ${DestinationName}`;
+}
+
+async function reasonRead(source, destination) {
+	const [from, to] = [source, destination].map((name) => name.replace(/^default\//, ""));
+	const matches = from.includes("/") ? null : await matchesRead("destination", to);
+	const intention = matches && deciding(matches, from, to);
+
+	if (!matches)
+		return t("The intentions of this destination cannot be read.", "无法读取此目标的意图。");
+	if (!intention)
+		return t("No intention matches, so the default decides.", "没有匹配的意图，由默认策略决定。");
+	return [t("Decided by the intention ", "依据意图 "), button(ruleText(intention), () => edit(intention), "link"),
+		intention.Permissions && t(", which has HTTP permissions. Proxies judge only whole connections",
+			"，它带有 HTTP 权限，而代理只能判定整个连接"), t(".", "。")];
+}
+
 /* Ask the servers. The answer stays above the list until an intention changes. */
 function check(result) {
 	action({
@@ -75,17 +110,18 @@ function check(result) {
 		request: ({ SourceName: source, DestinationName: destination }) =>
 			({ path: `${PATH}/check?${new URLSearchParams({ source, destination })}` }),
 		command: (values) => cli("intention check", values.SourceName, values.DestinationName),
-		then: ({ Allowed }, { SourceName, DestinationName }) => patch(result,
-			notice(Allowed ? "passing" : "critical", `${SourceName} → ${DestinationName}: `,
-				Allowed ? t("allowed", "允许") : t("denied", "拒绝"))),
+		run: async ({ path }, values) => [await ask(path), await reasonRead(values.SourceName, values.DestinationName)],
+		then: ([{ Allowed }, reason], values) => patch(result, notice(Allowed ? "passing" : "critical",
+			h("strong", ruleText(values), ": ", Allowed ? t("allowed", "允许") : t("denied", "拒绝")), "\n", reason)),
 	});
 }
 
-/* Returns a card of the intentions that apply to a service, or false. */
-export async function intentionsCard(name, signal) {
-	const applies = (other) => other === "*" || other.toLowerCase() === name.toLowerCase();
-	const rows = (await get(PATH, signal))
-		.filter((row) => applies(row.SourceName) || applies(row.DestinationName));
+/* Returns a card of the intentions that apply to a service, or false. Of those from all services, its upstreams' count. */
+export function intentionsCard({ inbound, outbound, upstreams }) {
+	const called = new Set(upstreams.map(({ name }) => name));
+	const rows = [...new Map([...inbound ?? [], ...(outbound ?? [])
+		.filter((row) => row.SourceName !== "*" || called.has(row.DestinationName))].map((row) => [row.ID, row])).values()]
+		.sort((a, b) => b.Precedence - a.Precedence);
 
 	return rows.length > 0 && card(link(t("Intentions", "意图"), "intentions"), table([SOURCE, DESTINATION, ACTION],
 		rows.map((row) => [side(row.SourceName), side(row.DestinationName), verdict(row)])));

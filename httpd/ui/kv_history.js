@@ -25,8 +25,8 @@ export function entryDifference(old, fresh) {
 
 /* Returns the entries by name as they were at an index, and the present index. */
 async function pastRead(item, index, signal) {
-	const response = await send(readPath(item, "at=" + index), { signal, accept: [404] });
-	const entries = response.ok ? parse(await response.text()) : [];
+	const response = await send(readPath(item, "at=" + index, "missing=null"), { signal, accept: [404] });
+	const entries = response.ok && parse(await response.text()) || [];
 
 	return [new Map(entries.map((entry) => [entry.Key, entry])), response.headers.get("X-Consul-Index")];
 }

@@ -8,14 +8,14 @@ const SPARE_ROWS = 12;
 /*
  * Returns an element whose show(rows) sets its rows.
  *
- * columns  [{ title, cell(row), width: "30%", isMinor }]; a cell is one line,
- *          and narrow screens leave out the minor ones
+ * columns  [{ title, cell(row), width: "30%", isMinor, look }]; a cell is one
+ *          line, narrow screens leave out the minor ones, and `look` is a class
  * key      returns what identifies a row
  * empty    returns what is said if there are no rows
  */
 export function list({ label, columns, key, empty, signal }) {
 	const body = h("tbody"), note = h("p.empty", t("Loading…", "加载中…"));
-	const classOf = (column) => column.isMinor && "minor";
+	const classOf = (column) => column.isMinor ? "minor" : column.look;
 	const grid = h("table", { "aria-label": label },
 		h("thead", h("tr", { "aria-rowindex": 1 }, columns.map((column) => {
 			const title = h("th", { scope: "col", class: classOf(column) }, column.title);

@@ -4,13 +4,14 @@ import { get } from "./api.js";
 import { grouped } from "./catalog.js";
 import { h, patch } from "./dom.js";
 import { checkState, checksCard, instanceColumns, pairs, tally } from "./health.js";
+import { folded } from "./instances.js";
 import { list } from "./list.js";
 import { follow, poll } from "./live.js";
 import { membersRead } from "./nodes.js";
 import { locksFollow, sessionsCard } from "./sessions.js";
 import { t } from "./text.js";
 import { gossipCheck, nodeButtons } from "./upkeep.js";
-import { card, empty, facts, heading, link, tags } from "./widgets.js";
+import { card, empty, facts, heading, hostPort, link, tags } from "./widgets.js";
 
 const GOSSIP_MS = 30000; // no stream tells of coordinates and versions
 
@@ -47,9 +48,9 @@ function factsCard(node, member) {
 
 	return card(null, facts([
 		[t("All checks", "全部检查"), node.Checks.length > 0 && h("div.total", tally(node.Checks.map(checkState)))],
-		[t("Address", "地址"), h("code", node.Address)],
+		[t("Address", "地址"), hostPort(node.Address)],
 		...Object.entries(node.TaggedAddresses ?? {}).filter(([, address]) => address !== node.Address)
-			.map(([name, address]) => [name, h("code", address)]),
+			.map(([name, address]) => [name, hostPort(address)]),
 		[t("Agent", "代理"), gossipCheck(node.Checks) ? role : t("none (an external node)", "无（外部节点）")],
 		[t("Version", "版本"), member?.version ?? server?.Meta?.version],
 		["ID", node.ID && h("code", node.ID)],
@@ -74,6 +75,8 @@ export default function ({ main, signal, path: [name] }) {
 	function draw() {
 		const checks = grouped(node?.Checks ?? [], (check) => check.ServiceID);
 		const own = checks.get("") ?? [];
+		const rows = folded(node?.Services.map((service) =>
+			({ Node: node, Service: service, Checks: own.concat(checks.get(service.ID) ?? []) })) ?? []);
 
 		patch(top, heading(name, { above: [link(t("Nodes", "节点"), "nodes")], actions: node && nodeButtons(node) }),
 			node === null && empty(t("This node is not in the catalog, or the token may not read it.",
@@ -81,8 +84,8 @@ export default function ({ main, signal, path: [name] }) {
 			node && [h("div.columns", factsCard(node, members.get(node.Node)), tripsCard(node.Node, coordinates)),
 				checksCard(t("Checks of the node", "节点的健康检查"), own, ages)]);
 		instances.hidden = !node;
-		instances.show(node?.Services.map((service) =>
-			({ Node: node, Service: service, Checks: own.concat(checks.get(service.ID) ?? []) })) ?? []);
+		instances.classList.toggle("meshed", rows.some((row) => row.Sidecars?.length > 0));
+		instances.show(rows);
 		patch(bottom, node && sessionsCard(sessions, locks));
 	}
 

@@ -3,9 +3,10 @@ import { get, remote } from "./api.js";
 import { catalogFollow, grouped, nodeKey } from "./catalog.js";
 import { h, patch } from "./dom.js";
 import { NO_MATCH, cause, filtered, pairs, stateColumn, stateFilter, stateOf, tally } from "./health.js";
+import { rate } from "./instances.js";
 import { list } from "./list.js";
 import { follow } from "./live.js";
-import { count, number, t } from "./text.js";
+import { count, t } from "./text.js";
 import { heading, link, search, tags } from "./widgets.js";
 
 /* The tag is "1.8.7:1.8.7+7"; Consul has a commit in place of the release. */
@@ -28,16 +29,10 @@ const COLUMNS = [
 		[link(row.Node, "nodes", row.Node), " ", row.isServer && tags([t("server", "服务器")])] },
 	{ title: t("Address", "地址"), width: "14%", isMinor: true, cell: (row) => h("code", row.Address) },
 	{ title: t("Version", "版本"), width: "9%", isMinor: true, cell: (row) => row.version },
-	{ title: t("Instances", "实例"), width: "9%", isMinor: true, cell: (row) => number(row.instances) },
 	stateColumn((row) => row.state),
-	{ title: t("Cause", "原因"), width: "32%", isMinor: true, cell: (row) => cause(row.checks) },
+	{ title: t("Cause", "原因"), width: "18%", isMinor: true, cell: (row) => cause(row.checks) },
+	{ title: t("Instances", "实例"), width: "var(--tally-width)", cell: (row) => tally(row.instances) },
 ];
-
-/* An instance in maintenance says nothing about its node, and must not hide a fault there. */
-function relevant(checks = []) {
-	return [...grouped(checks, (check) => check.ServiceID)].sort(([a], [b]) => a < b ? -1 : 1)
-		.flatMap(([id, own]) => id && stateOf(own) === "maintenance" ? [] : own);
-}
 
 export default function ({ main, signal }) {
 	let nodes, members, instances, failing;
@@ -51,10 +46,10 @@ export default function ({ main, signal }) {
 		if (!nodes || !failing)
 			return;
 		const rows = filtered(nodes.map((node) => {
-			const checks = relevant(failing.get(nodeKey(node)));
+			const checks = failing.get(nodeKey(node)) ?? [];
 
 			return { ...node, ...members.get(node.Node), checks, state: stateOf(checks),
-				instances: instances.get(node.Node)?.length ?? 0 };
+				instances: instances.get(nodeKey(node))?.map(({ state }) => state) ?? [] };
 		}), {
 			search: (row) => [row.Node, row.Address, row.version, pairs(row.Meta)],
 			state: (row) => [row.state],
@@ -71,8 +66,9 @@ export default function ({ main, signal }) {
 		draw();
 	});
 	catalogFollow(signal, (services, checks) => {
-		instances = grouped(services.flatMap((service) => service.Nodes), String);
-		failing = grouped(checks, nodeKey);
+		instances = grouped(rate(services, checks)
+			.flatMap(({ Nodes, states }) => Nodes.map((Node, i) => ({ Node, state: states[i] }))), nodeKey);
+		failing = grouped(checks.filter((check) => !check.ServiceID), nodeKey);
 		draw();
 	});
 }

@@ -1,12 +1,17 @@
 /* The first view: is everything well, and if not, what has changed? */
 import { remote } from "./api.js";
+import { daemonsCard } from "./daemons.js";
 import { h, patch } from "./dom.js";
 import { latest } from "./latest.js";
 import { datacenters, root } from "./place.js";
 import { count, number, t } from "./text.js";
 import { certificates, verdict } from "./verdict.js";
 import { RATES_KEPT, vitals } from "./vitals.js";
-import { ago, card, empty, heading, link, notice, status, table } from "./widgets.js";
+import { ago, card, empty, heading, lacking, link, notice, status, table } from "./widgets.js";
+
+function lacksRight(error) {
+	return error.message.startsWith("Permission denied");
+}
 
 /* --- Figures. --- */
 
@@ -17,7 +22,7 @@ function tile(title, value, remark, chart) {
 function leaderTile({ leader, servers }) {
 	const name = leader && servers?.Servers.find((server) => server.Leader)?.Name;
 
-	return tile(t("Leader", "领导者"), leader === "" ? t("none", "无") : name ?? leader,
+	return tile(t("Leader", "领导者"), leader === "" ? t("none", "无") : name ?? (leader && h("span.address", leader)),
 		name && servers.elected > 0 && [t("elected ", "当选于 "), ago(servers.elected)]);
 }
 
@@ -83,7 +88,7 @@ function serverRow(server, newest) {
 		status("critical", t("failed", "故障")) : status("warning", t("unhealthy", "异常"));
 
 	return [
-		[link(server.Name, "nodes", server.Name), h("div", h("small", server.Address))],
+		[link(server.Name, "nodes", server.Name), h("div", h("small.address", server.Address))],
 		server.Healthy ? status("passing", server.Leader ? h("strong", t("leader", "领导者")) : role) : fault,
 		follows && count(newest - server.LastIndex, "entry", "条", "entries"),
 		follows && (server.LastContact.startsWith("-") ? t("never", "从未") :
@@ -96,7 +101,7 @@ function leaderlessRow({ Name, Address, Role, Term, Index, Error: error }) {
 	const role = { leader: t("leader", "领导者"), follower: t("follower", "跟随者"), candidate: t("candidate", "候选者") }[Role];
 
 	return [
-		[link(Name, "nodes", Name), h("div", h("small", Address))],
+		[link(Name, "nodes", Name), h("div", h("small.address", Address))],
 		[role ? status("warning", role) : status("critical", t("unknown", "未知")), error && h("div", h("small", error))],
 		role && number(Term),
 		role && number(Index),
@@ -113,7 +118,8 @@ function serversCard({ servers, leader, errors, status: own }) {
 		return card(title, empty(t("Without a leader, only an agent of this datacenter can ask the servers, for a token with operator:read.",
 			"没有领导者时，只有本数据中心的代理才能查询服务器，且令牌须有 operator:read 权限。")));
 	if (!servers)
-		return card(title, errors.servers && notice("info", errors.servers.message));
+		return card(title, errors.servers && (lacksRight(errors.servers) ?
+			lacking(t("Their state", "服务器状态"), "operator:read") : notice("info", errors.servers.message)));
 	const newest = Math.max(...servers.Servers.map((server) => server.LastIndex));
 	const spare = servers.FailureTolerance;
 
@@ -133,53 +139,34 @@ function datacentersCard(v) {
 			h("a", { href: `${root}${encodeURIComponent(name)}/overview` }, name)))));
 }
 
-/* --- The daemons of the agent that serves the page. --- */
-
-const DAEMON_STATES = {
-	running: ["passing", t("running", "运行中")],
-	starting: ["warning", t("starting", "启动中")],
-	hangs: ["critical", t("hangs", "无响应")],
-	missing: ["critical", t("missing", "未运行")],
-	unknown: ["", t("unknown", "未知")],
-};
-
-function daemonRow({ Name, State, Release, PID, AgeSeconds, Restarts, MemoryBytes }) {
-	return [h("strong", Name), status(...DAEMON_STATES[State] ?? DAEMON_STATES.unknown), Release,
-		PID > 0 && ago(Date.now() - 1000 * AgeSeconds), Release && number(Restarts),
-		MemoryBytes > 0 && (MemoryBytes / 2 ** 20).toFixed(1) + " MiB"];
-}
-
-function daemonsCard({ status: own }) {
-	return own && card(t(`Daemons of ${own.Node}`, `${own.Node} 的守护进程`),
-		table([t("Name", "名称"), t("State", "状态"), t("Release", "版本"), t("Started", "启动时间"),
-			t("Restarts", "重启次数"), t("Memory", "内存")], own.Daemons.map(daemonRow)));
-}
-
 /* Say why figures are missing. The frame shows all errors but refusals. */
 function gaps({ errors }) {
 	const refusals = Object.entries(errors)
 		.filter(([part, error]) => part !== "servers" && error.status === 403)
-		.map(([, error]) => error.message);
+		.map(([, error]) => error);
 
 	return [
-		[...new Set(refusals)].map((text) => notice("info", text)),
+		refusals.some(lacksRight) && lacking(t("Rates, certificates and daemons", "速率、证书和守护进程"), "agent:read"),
+		[...new Set(refusals.filter((error) => !lacksRight(error)).map((error) => error.message))]
+			.map((text) => notice("info", text)),
 		remote() && h("p.quiet", t(`For members, rates, certificates and daemons, open the page of an agent in ${remote()}.`,
 			`成员、速率、证书和守护进程请在 ${remote()} 中代理的页面上查看。`)),
 	];
 }
 
 export default function overview({ main, signal }) {
-	const top = h("div.stack.overview"), side = h("div.stack.overview"), foot = h("div.stack.daemons");
+	const top = h("div.stack.overview"), side = h("div.stack.overview"), foot = h("div.stack");
 	const v = vitals(signal, draw);
 
 	function draw() {
 		if (signal.aborted)
 			return;
 		patch(top, verdict(v, draw),
-			h("dl.tiles", leaderTile(v), !remote() && [membersTile(v), rateTiles(v), certificateTile(v)]),
+			h("dl.tiles", leaderTile(v), !remote() && [membersTile(v),
+				v.errors.rates?.status !== 403 && rateTiles(v), v.errors.agent?.status !== 403 && certificateTile(v)]),
 			gaps(v));
 		patch(side, serversCard(v), datacentersCard(v));
-		patch(foot, daemonsCard(v));
+		patch(foot, v.status && daemonsCard(v.status));
 	}
 
 	main.append(h("div.unseen", heading(t("Overview", "概览"))), top,

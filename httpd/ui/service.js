@@ -1,40 +1,58 @@
 /* A service with its instances, or one of them: NAME/instances/NODE/ID. */
 import { checkAges } from "./ages.js";
 import { get } from "./api.js";
+import { catalogFollow } from "./catalog.js";
 import { h, patch } from "./dom.js";
-import { NO_MATCH, checksCard, endpoint, filtered, instanceColumns, pairs, stateFilter, stateOf, tally,
-	valueFilter } from "./health.js";
+import { NO_MATCH, allChecks, checksCard, endpoint, filtered, instanceColumns, pairs, sidecarStates, stateFilter,
+	stateOf, tally, valueFilter } from "./health.js";
+import { SIDECAR, rate, withSidecars } from "./instances.js";
 import { intentionsCard } from "./intentions.js";
 import { list } from "./list.js";
-import { follow } from "./live.js";
+import { follow, loader } from "./live.js";
+import { callersRead, meshRead, peerOf } from "./neighbours.js";
+import { routingCard } from "./routing.js";
 import { count, t } from "./text.js";
+import { topologyCard } from "./topology.js";
 import { instanceButtons } from "./upkeep.js";
-import { STATES, card, empty, facts, heading, link, search, status, table, tags } from "./widgets.js";
+import { STATES, card, empty, facts, heading, hostPort, link, search, status, table, tags } from "./widgets.js";
 
-/* Call show() with the instances now and after each change, and with its users if asked. */
-function instancesFollow(name, signal, show, wantsUsers) {
-	const word = encodeURIComponent(name);
+/* Returns the instances with their sidecars, and all that serve the name in the mesh. */
+async function instancesRead(name, signal) {
+	const [instances, proxies] = await Promise.all(["service", "connect"]
+		.map(async (kind) => await get(`health/${kind}/${encodeURIComponent(name)}`, signal) ?? []));
 
-	follow(signal, `service=${word}&output&kind=service&kind=check&kind=node&kind=query&kind=intention`, async () => {
-		const [instances, ...users] = await Promise.all([get("health/service/" + word, signal),
-			wantsUsers && get("query", signal), wantsUsers && intentionsCard(name, signal)]);
+	return [withSidecars(instances, proxies), proxies];
+}
 
-		show(instances ?? [], ...users);
-	});
+function destinationLink({ Proxy }) {
+	return Proxy?.DestinationServiceName && link(Proxy.DestinationServiceName, "services", Proxy.DestinationServiceName);
 }
 
 /* --- One instance. --- */
 
-function instanceFacts({ Node, Service, Checks }) {
+function upstreamLine(upstream) {
+	const { name, isQuery, datacenter } = peerOf(upstream);
+
+	return h("p", hostPort(endpoint({ Address: upstream.LocalBindAddress, Port: upstream.LocalBindPort },
+		{ Address: "127.0.0.1" })), " → ", isQuery || datacenter ? name : link(name, "services", name), " ",
+	tags([isQuery && t("prepared query", "预设查询"), datacenter].filter(Boolean)));
+}
+
+function instanceFacts(instance) {
+	const { Node, Service, Sidecars = [] } = instance;
+
 	return card(null, h("div.columns", facts([
-		[t("State", "状态"), status(stateOf(Checks))],
+		[t("State", "状态"), status(stateOf(allChecks(instance)))],
+		[t("Sidecar", "边车"), sidecarStates(instance)],
+		[t("Sidecar of", "所属服务"), destinationLink(Service)],
 		[t("Node", "节点"), link(Node.Node, "nodes", Node.Node)],
-		[t("Address", "地址"), h("code", endpoint(Service, Node))],
+		[t("Address", "地址"), hostPort(endpoint(Service, Node))],
 		...Object.entries(Service.TaggedAddresses ?? {})
 			.filter(([, address]) => endpoint(address, Node) !== endpoint(Service, Node))
-			.map(([name, address]) => [name, h("code", endpoint(address, Node))]),
+			.map(([name, address]) => [name, hostPort(endpoint(address, Node))]),
 	]), facts([
 		[t("Kind", "类型"), Service.Kind],
+		[t("Upstreams", "上游"), [instance, ...Sidecars].flatMap((row) => row.Service.Proxy?.Upstreams ?? []).map(upstreamLine)],
 		[t("Tags", "标签"), tags(Service.Tags)],
 		[t("Metadata", "元数据"), tags(pairs(Service.Meta))],
 		[t("Weights", "权重"), Service.Weights &&
@@ -52,14 +70,16 @@ function instanceView(main, signal, name, node, id) {
 
 		patch(main, heading(id, { actions: found && instanceButtons(found),
 			above: [link(t("Services", "服务"), "services"), link(name, "services", name)] }),
-		found ? [instanceFacts(found), checksCard(t("Checks", "健康检查"), found.Checks, ages)] : instances && empty(t(
+		found ? [instanceFacts(found), checksCard(t("Checks", "健康检查"), found.Checks, ages),
+			found.Sidecars?.map(({ Service, Checks }) => checksCard(t(`Checks of ${Service.ID}`, `${Service.ID} 的健康检查`),
+				Checks.filter((check) => check.ServiceID), ages))] : instances && empty(t(
 			"This instance is not registered, or the token may not read it.",
 			"此实例未注册，或令牌无权读取。")));
 	}
 
 	draw();
-	instancesFollow(name, signal, (fresh) => {
-		instances = fresh;
+	follow(signal, `node=${encodeURIComponent(node)}&output`, async () => {
+		[instances] = await instancesRead(name, signal);
 		draw();
 	});
 }
@@ -76,44 +96,76 @@ function queriesCard(name, queries) {
 		])));
 }
 
-function serviceView(main, signal, name) {
-	let instances = null;
+/*
+ * Returns an object that is kept up to date, and calls draw() when it changes. One stream
+ * tells of the service, and that of the whole catalog of its neighbours and other sidecars.
+ */
+function serviceFollow(name, signal, draw) {
+	const s = { name }, usual = [["service", name], ["service", name + "-sidecar-proxy"]];
+	const kinds = ["service", "check", "node", "query", "intention", "config"].map((kind) => ["kind", kind]);
+	const own = follow(signal, new URLSearchParams([...usual, ...kinds]) + "&output", async () => {
+		[s.instances, s.proxies] = await instancesRead(name, signal);
+		draw();
+		[s.queries, s.mesh] = await Promise.all([get("query", signal), meshRead(name, s.proxies, signal)]);
+		draw();
+	});
+	const callers = loader(signal, async () => {
+		s.callers = await callersRead(name, signal);
+		draw();
+	});
 
-	const ages = checkAges({ service: name }, signal, draw);
-	const total = h("p.total"), users = h("div.stack");
+	s.ages = checkAges(usual, signal, draw);
+	catalogFollow(signal, (services, failing, changes) => {
+		const sidecars = changes?.flatMap(({ Old, New }) => [Old, New]).filter((thing) => thing?.Kind === SIDECAR);
+
+		s.health = new Map(rate(services, failing).map(({ Name, states }) => [Name, states]));
+		if (!sidecars || sidecars.length > 0)
+			callers();
+		if (!changes || sidecars.some(({ Proxy }) => Proxy?.DestinationServiceName === name) ||
+		    changes.some((change) => s.proxies?.some(({ Service }) => Service.Service === change.Service)))
+			own();
+		draw();
+	});
+	return s;
+}
+
+function serviceView(main, signal, name) {
+	const s = serviceFollow(name, signal, draw);
+	const total = h("p.total"), drawing = h("div.stack"), users = h("div.columns");
 	const grid = list({ label: t("Instances", "实例"), signal,
 		columns: instanceColumns({ title: t("Node", "节点"),
-			cell: ({ Node }) => link(Node.Node, "nodes", Node.Node) }, ages),
+			cell: ({ Node }) => link(Node.Node, "nodes", Node.Node) }, s.ages),
 		key: (row) => JSON.stringify([row.Node.Node, row.Service.ID]),
-		empty: () => instances.length > 0 ? NO_MATCH : t(
+		empty: () => s.instances.length > 0 ? NO_MATCH : t(
 			"This service has no instances, or the token may not read them.",
 			"此服务没有实例，或令牌无权读取。"),
 	});
 
 	function draw() {
-		if (!instances)
+		if (!s.instances || signal.aborted)
 			return;
-		const rows = filtered(instances, {
+		const rows = filtered(s.instances, {
 			search: ({ Node, Service }) => [Service.ID, Node.Node, endpoint(Service, Node), Service.Tags,
 				pairs(Service.Meta)],
-			state: (row) => [stateOf(row.Checks)],
+			state: (row) => [stateOf(allChecks(row))],
 			tag: (row) => row.Service.Tags,
 		});
+		const destination = s.instances.length > 0 && destinationLink(s.instances[0].Service);
+		const hasSidecars = s.instances.some((row) => row.Sidecars?.length > 0);
 
 		patch(total, h("span", count(rows.length, "instance", "个实例")),
-			tally(rows.map((row) => stateOf(row.Checks))));
+			tally(rows.map((row) => stateOf(allChecks(row)))),
+			destination && h("span", t("Upstreams and callers are shown with its service, ", "上游和调用方见所属服务 "), destination));
+		patch(drawing, s.mesh && s.callers && s.health && topologyCard({ ...s, hasSidecars }, draw));
+		grid.classList.toggle("meshed", hasSidecars);
 		grid.show(rows);
+		patch(users, s.mesh && [routingCard(name, s.mesh.entries), intentionsCard(s.mesh)], queriesCard(name, s.queries ?? []));
 	}
 
-	main.append(heading(name, { above: [link(t("Services", "服务"), "services")] }), total,
+	main.append(heading(name, { above: [link(t("Services", "服务"), "services")] }), total, drawing,
 		h("div.row.filters", search(t("Search instances", "搜索实例"), draw), stateFilter(draw),
-			valueFilter("tag", () => (instances ?? []).flatMap((row) => row.Service.Tags ?? []), draw)),
+			valueFilter("tag", () => (s.instances ?? []).flatMap((row) => row.Service.Tags ?? []), draw)),
 		grid, users);
-	instancesFollow(name, signal, (fresh, queries, intentions) => {
-		instances = fresh;
-		draw();
-		patch(users, intentions, queriesCard(name, queries ?? []));
-	}, true);
 }
 
 export default function ({ main, signal, path: [name, , node, id] }) {

@@ -1,7 +1,8 @@
 /* The list of services. */
-import { catalogFollow, grouped, nodeKey } from "./catalog.js";
+import { catalogFollow } from "./catalog.js";
 import { h, patch } from "./dom.js";
 import { NO_MATCH, filtered, stateFilter, stateOf, tally, valueFilter } from "./health.js";
+import { rate } from "./instances.js";
 import { list } from "./list.js";
 import { parameter } from "./place.js";
 import { count, t } from "./text.js";
@@ -9,30 +10,20 @@ import { heading, link, search, tags } from "./widgets.js";
 
 const NODES_NAMED = 3;
 
-/* Returns the services with `states`, one for each instance. */
-function rate(services, failing) {
-	const ofService = grouped(failing.filter((check) => check.ServiceID), (check) => check.ServiceName);
-	const ofNode = grouped(failing.filter((check) => !check.ServiceID), nodeKey);
-
-	return services.map((service) => {
-		const own = grouped(ofService.get(service.Name) ?? [], nodeKey);
-
-		/* Each mention of a node takes the checks of one failing instance there. */
-		for (const [node, checks] of own)
-			own.set(node, [...grouped(checks, (check) => check.ServiceID).values()]);
-		return { ...service, states: service.Nodes.map((Node) => {
-			const key = nodeKey({ Node });
-
-			return own.has(key) || ofNode.has(key) ?
-				stateOf([...own.get(key)?.pop() ?? [], ...ofNode.get(key) ?? []]) : "passing";
-		}) };
-	});
-}
-
 /* If a node is chosen, only its instances count. */
 function narrowed(services, node) {
 	return !node ? services : services.map((service) =>
 		({ ...service, states: service.states.filter((_, i) => service.Nodes[i] === node) }));
+}
+
+/* Sidecars have no line of their own, and count in the states of their instances. */
+function nameCell({ Name, sidecars, failing }) {
+	const fails = failing.some((checks) => stateOf(checks) === "critical" &&
+		checks.some((check) => check.Status === "critical" && sidecars.includes(check.ServiceName)));
+
+	return [link(Name, "services", Name), " ", sidecars.length > 0 &&
+		h("span.tag", { title: sidecars.join(", "), "data-state": fails && "critical" },
+			fails ? t("sidecar fails", "边车故障") : t("sidecar", "边车"))];
 }
 
 function nodesCell({ Nodes }) {
@@ -48,7 +39,7 @@ export default function ({ main, signal }) {
 	const total = h("p.total");
 	const table = list({ label: t("Services", "服务"), signal, key: (row) => row.Name,
 		columns: [
-			{ title: t("Service", "服务"), cell: (row) => link(row.Name, "services", row.Name) },
+			{ title: t("Service", "服务"), cell: nameCell },
 			{ title: t("Instances", "实例"), width: "40%", cell: (row) => tally(row.states) },
 			{ title: t("Tags", "标签"), width: "20%", isMinor: true, cell: (row) => tags(row.Tags) },
 			{ title: t("Nodes", "节点"), width: "15%", isMinor: true, cell: nodesCell },
@@ -62,7 +53,7 @@ export default function ({ main, signal }) {
 		if (!services)
 			return;
 		const rows = filtered(narrowed(services, parameter("node")), {
-			search: (row) => [row.Name, row.Tags, row.Nodes],
+			search: (row) => [row.Name, row.sidecars, row.Tags, row.Nodes],
 			state: (row) => row.states, tag: (row) => row.Tags, node: (row) => row.Nodes,
 		});
 		const states = rows.flatMap((row) => row.states);

@@ -1,13 +1,15 @@
 /* The top of the overview: all that is wrong, the worst first, or that nothing is. */
+import { plainError } from "./api.js";
 import { h } from "./dom.js";
+import { HAS_FAILED, WEIGHTS, checkCause, nodeFaults, serviceFaults } from "./faults.js";
 import { checkState } from "./health.js";
 import { parameter, setParameter } from "./place.js";
 import { count, number, t } from "./text.js";
-import { ago, button, link, status } from "./widgets.js";
+import { ago, button, status } from "./widgets.js";
 
 const SHOWN = 6;
+const CAUSES_SHOWN = 3;
 const WARN_DAYS = 30; // as in the agent's log
-const ORDER = ["critical", "warning", "maintenance"];
 
 /* The faults of /v1/agent/status that nothing else here shows: state and words, by kind. */
 const AGENT_FAULTS = {
@@ -37,7 +39,7 @@ export function certificates(agent) {
 		.sort((a, b) => a.days - b.days);
 }
 
-/* --- Faults, each as { state, subject, what, detail, advice, since }. --- */
+/* --- Faults of the cluster, each as { state, weight, subject, what, detail, advice }. --- */
 
 /* Autopilot soon removes a dead server, and then calls the others healthy. */
 function shortage({ servers, members = [] }) {
@@ -52,60 +54,71 @@ function shortage({ servers, members = [] }) {
 	};
 }
 
-function statusFault({ Kind, Subject, Cause, Advice }) {
-	const [state, words] = AGENT_FAULTS[Kind] ?? NODE_FAULTS[Kind];
-	const subject = Kind in NODE_FAULTS ? link(Subject, "nodes", Subject) : Subject;
+function agentFault({ Kind, Subject, Cause, Advice }) {
+	const [state, words] = AGENT_FAULTS[Kind];
 
-	return { state, subject: subject || words, what: subject && words, detail: Cause, advice: Advice };
+	return { state, weight: Kind === "no-leader" ? WEIGHTS.leaderless : WEIGHTS[state],
+		subject: Subject || words, what: Subject && words, detail: Cause, advice: Advice };
 }
 
 function clusterFaults(v) {
 	const faults = v.status?.Faults ?? [];
-	const told = new Set(v.checks?.filter((check) => check.CheckID === "serfHealth").map((check) => check.Node));
-	const isUntold = (name) => !told.has(name) && told.add(name);
 
 	return [
-		faults.filter(({ Kind }) => Kind in AGENT_FAULTS).map(statusFault),
+		faults.filter(({ Kind }) => Kind in AGENT_FAULTS).map(agentFault),
 		v.leader === "" && !faults.some(({ Kind }) => Kind === "no-leader") &&
-			{ state: "critical", subject: t("No leader", "没有领导者"), detail: t(
+			{ state: "critical", weight: WEIGHTS.leaderless, subject: t("No leader", "没有领导者"), detail: t(
 				"Nothing can be written until a majority of the servers reach each other.",
 				"多数服务器恢复互通之前无法写入。") },
-		v.members?.filter((member) => member.status === "failed" && isUntold(member.name))
-			.map(({ name }) => ({ state: "critical", subject: link(name, "nodes", name),
-				what: t("has failed", "已故障") })),
-		faults.filter(({ Kind, Subject }) => Kind in NODE_FAULTS && isUntold(Subject)).map(statusFault),
-		v.servers?.Servers.filter((server) => !server.Healthy && isUntold(server.Name))
-			.map(({ Name, StableSince }) => ({ state: "warning", subject: link(Name, "nodes", Name),
-				what: t("lags or does not answer the leader", "落后或未响应领导者"), since: StableSince })),
 		shortage(v),
 		v.datacenters?.filter(({ fault }) => fault).map(({ name, fault }) =>
 			({ state: "critical", subject: t("Datacenter ", "数据中心 ") + name, detail: fault })),
 		certificates(v.agent).filter(({ state }) => state).map(({ state, title, days }) => ({
 			state, subject: title, what: days < 0 ? t("has expired", "已过期") :
 				t("expires in ", "有效期还剩 ") + count(days, "day", "天") })),
-	].flat().filter(Boolean);
+	].flat().filter(Boolean).map(({ detail, advice, ...fault }) =>
+		({ weight: WEIGHTS[fault.state], ...fault, causes: [{ detail, advice }] }));
 }
 
-function checkFault(check, ages) {
-	const node = link(check.Node, "nodes", check.Node);
-
-	return {
-		key: check.Node + "/" + check.CheckID,
-		state: checkState(check),
-		subject: check.ServiceName ? [
-			link(check.ServiceName, "services", check.ServiceName, "instances", check.Node, check.ServiceID),
-			h("span.quiet", t(" on ", " 位于 ")), node] : node,
-		what: check.CheckID === "serfHealth" ? t("has failed", "已故障") : h("span.tag", check.Name),
-		detail: check.Output || check.Notes,
-		since: ages.since(check),
-	};
+/* Returns what others than its checks say about a node; see faults.js. */
+function nodeFindings({ members = [], status: own, servers }) {
+	return [
+		...members.filter((member) => member.status === "failed")
+			.map(({ name }) => ({ Node: name, state: "critical", what: HAS_FAILED, cause: {} })),
+		...(own?.Faults ?? []).filter(({ Kind }) => Kind in NODE_FAULTS).map(({ Kind, Subject, Cause, Advice }) =>
+			({ Node: Subject, state: NODE_FAULTS[Kind][0], what: NODE_FAULTS[Kind][1], cause: { detail: Cause, advice: Advice } })),
+		...(servers?.Servers ?? []).filter((server) => !server.Healthy).map(({ Name, StableSince }) => ({ Node: Name,
+			state: "warning", what: t("lags or does not answer the leader", "落后或未响应领导者"), cause: { since: StableSince } })),
+	];
 }
 
-function faultRow({ key, state, subject, what, detail, advice, since }) {
-	return h("li", { "data-key": key }, status(state),
-		h("div", h("strong", subject), " ", what, detail && h("div.detail", detail),
+/* --- Rows. --- */
+
+function causeRow({ key, lead, detail, advice, since }) {
+	return (lead || detail || advice || since) && h("div.cause", { "data-key": key },
+		h("div", lead && h("span.lead", lead), " ", detail && h("span.detail", plainError(detail)),
 			advice && h("div.quiet", { lang: "en" }, advice)),
 		since && ago(since));
+}
+
+function faultRow({ key, state, subject, what, remark, causes, more }) {
+	const rest = causes.length - CAUSES_SHOWN;
+
+	return h("li", { "data-key": key }, status(state),
+		h("div", h("div.row", h("h3", h("strong", subject), " ", what), remark && h("span.total.quiet", remark)),
+			causes.slice(0, CAUSES_SHOWN).map(causeRow),
+			rest > 0 && h("a.more", { href: more }, t(`and ${number(rest)} more`, `及另外 ${number(rest)} 个`))));
+}
+
+/* What is out of traffic on purpose stands apart, and is not counted. */
+function restingRows(checks, services, ages) {
+	const isResting = (check) => checkState(check) === "maintenance";
+	const resting = [...checks.filter((check) => !check.ServiceID && isResting(check)), ...services
+		.flatMap(({ failing }) => failing.flatMap((some) => some.find((check) => check.ServiceID && isResting(check)) ?? []))];
+
+	return resting.length > 0 && h("details",
+		h("summary", t("Out of traffic on purpose: ", "主动停止流量："), number(resting.length)),
+		resting.map((check) => causeRow(checkCause(check, ages))));
 }
 
 /* Returns the state and the words for a cluster in which no fault was found. */
@@ -114,7 +127,7 @@ function calm(v) {
 
 	if (errors.some((error) => error.status !== 403))
 		return ["warning", t("The state of the cluster is unknown", "集群状态未知")];
-	if (["checks", "leader", "servers"].some((name) => !v[name] && !v.errors[name]))
+	if (["health", "leader", "servers"].some((name) => !v[name] && !v.errors[name]))
 		return ["", t("Asking the cluster…", "正在查询集群…")];
 	if (errors.length > 0)
 		return ["info", t("No fault in what you may read", "在您有权读取的范围内没有故障")];
@@ -124,11 +137,10 @@ function calm(v) {
 }
 
 export function verdict(v, draw) {
-	const checks = [...v.checks ?? []].sort((a, b) => Boolean(a.ServiceID) - Boolean(b.ServiceID));
-	const all = [...clusterFaults(v), ...checks.map((check) => checkFault(check, v.ages))]
-		.sort((a, b) => ORDER.indexOf(a.state) - ORDER.indexOf(b.state));
-	const total = all.filter((fault) => fault.state !== "maintenance").length;
-	const [state, title, remark] = total > 0 ? [all[0].state, count(total, "fault", "个故障")] : calm(v);
+	const { checks = [], services = [] } = v.health ?? {};
+	const all = [...clusterFaults(v), ...nodeFaults(checks, nodeFindings(v), services, v.ages),
+		...services.flatMap((service) => serviceFaults(service, v.ages))].sort((a, b) => b.weight - a.weight);
+	const [state, title, remark] = all.length > 0 ? [all[0].state, count(all.length, "fault", "个故障")] : calm(v);
 	const showsAll = parameter("faults") === "all";
 	const toggle = () => {
 		setParameter("faults", showsAll ? "" : "all");
@@ -139,5 +151,6 @@ export function verdict(v, draw) {
 		h("div.row", h("h2", { "aria-live": "polite" }, title), remark && h("span.quiet", remark),
 			all.length > SHOWN && button(showsAll ? t("Show fewer", "收起") :
 				t("Show all ", "显示全部 ") + number(all.length), toggle, "small")),
-		all.length > 0 && h("ul", (showsAll ? all : all.slice(0, SHOWN)).map(faultRow)));
+		all.length > 0 && h("ul", (showsAll ? all : all.slice(0, SHOWN)).map(faultRow)),
+		restingRows(checks, services, v.ages));
 }

@@ -4,6 +4,7 @@
  */
 import { checkAges } from "./ages.js";
 import { ask, cluster, get, remote } from "./api.js";
+import { rate } from "./instances.js";
 import { poll } from "./live.js";
 import { datacenters } from "./place.js";
 import { t } from "./text.js";
@@ -38,15 +39,34 @@ async function membersRead(signal) {
 /* Returns the `earlier` rates and those of the last interval. */
 async function ratesRead(signal, earlier = []) {
 	const { Timestamp: time, Samples } = await ask("agent/metrics", { signal });
-	const rate = (pattern) => Samples.filter((sample) => pattern.test(sample.Name))
+	const perSecond = (pattern) => Samples.filter((sample) => pattern.test(sample.Name))
 		.reduce((sum, sample) => sum + sample.Count, 0) / INTERVAL_S;
 
 	return [...earlier.filter((rates) => rates.time !== time), {
 		time,
-		reads: rate(READS),
-		writes: rate(/\bhttp\.(PUT|POST|DELETE)\./),
-		commits: rate(/\braft\.fsm\.apply$/),
+		reads: perSecond(READS),
+		writes: perSecond(/\bhttp\.(PUT|POST|DELETE)\./),
+		commits: perSecond(/\braft\.fsm\.apply$/),
 	}].slice(-RATES_KEPT);
+}
+
+/*
+ * Returns the failing checks, and the services that give them weight. The list of services
+ * is read only if a check fails, and kept in `known` until a service changes.
+ */
+async function healthRead(signal, known) {
+	const checks = await get("health/state/any?filter=" + encodeURIComponent(FAILING), signal);
+	const nodes = new Map(known.services.map(({ Name, Nodes }) => [Name, Nodes]));
+	const isListed = ({ ServiceName, Node }) => !ServiceName || nodes.get(ServiceName)?.includes(Node);
+
+	if (checks.length > 0 && (Date.now() - known.time > 1000 * SELDOM_S || !checks.every(isListed))) {
+		known.time = Date.now();
+		known.services = await get("internal/ui/services", signal).catch((error) => {
+			known.time = 0;
+			throw error;
+		});
+	}
+	return { checks, services: checks.length > 0 ? rate(known.services, checks) : [] };
 }
 
 /* One at a time, since a datacenter that hangs holds one of the browser's few connections. */
@@ -82,8 +102,8 @@ export function vitals(signal, draw) {
 			draw();
 		}
 	});
-	const checks = part("checks", SELDOM_S,
-		() => get("health/state/any?filter=" + encodeURIComponent(FAILING), signal));
+	const known = { services: [], time: 0 };
+	const health = part("health", SELDOM_S, () => healthRead(signal, known));
 	const ofMembers = [part("servers", INTERVAL_S, serversRead)];
 	const membersAgain = () => ofMembers.forEach((run) => run());
 	let settling;
@@ -104,8 +124,12 @@ export function vitals(signal, draw) {
 		part("agent", SELDOM_S, () => ask("agent/self", { signal }));
 	}
 	part("datacenters", SELDOM_S, datacentersRead);
-	v.ages = checkAges({ filter: FAILING }, signal, checks);
+	v.ages = checkAges({ filter: FAILING }, signal, health);
 	v.onChanges = (changes) => {
+		if (changes.some((change) => change.Kind === "service")) {
+			known.time = 0;
+			health();
+		}
 		if (!changes.some((change) => change.CheckID === "serfHealth"))
 			return;
 		membersAgain();

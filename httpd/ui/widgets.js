@@ -63,6 +63,17 @@ export function notice(state, ...children) {
 	return h("div.notice", { "data-state": state }, children);
 }
 
+/* Say which right a part of a view needs. */
+export function lacking(part, right) {
+	return h("p.quiet", part, t(": only for a token with ", "：仅对具有以下权限的令牌显示 "), h("code.address", right),
+		t(". ", "。"), link(t("Log in with one", "登录"), "acls"));
+}
+
+/* An address of the network, which stays on one line. */
+export function hostPort(text) {
+	return h("code.address", text);
+}
+
 /* facts([[name, value], ...]) leaves out the empty values. */
 export function facts(pairs) {
 	return h("dl.facts", pairs

@@ -70,7 +70,9 @@ class Page:
 
     def token(self, rules):
         """The secret of a new token with these rules."""
-        return acls.token(self.agent, acls.policy(self.agent, "p-" + os.urandom(4).hex(), rules))["SecretID"]
+        secret = acls.token(self.agent, acls.policy(self.agent, "p-" + os.urandom(4).hex(), rules))["SecretID"]
+        acls.expect("ok", self.agent, secret, "acl/token/self")
+        return secret
 
     def origin(self):
         return f"http://{self.agent.address}:8500"
@@ -82,6 +84,10 @@ class Page:
 
     def open(self, path=""):
         self.browser.open(f"{self.origin()}/ui/{path}")
+
+    def go(self, path):
+        """Show another view as a link does, which costs far less than open()."""
+        self.run("history.pushState(null, '', '/ui/' + arguments[0]); dispatchEvent(new Event('popstate'))", path)
 
     def address(self):
         """The path and query below /ui/."""
@@ -163,17 +169,21 @@ class Page:
         with open(path, "wb") as file:
             file.write(base64.b64decode(self.browser.call("GET", "/screenshot")))
 
+    def errors(self):
+        """New errors of the console."""
+        return [line for line in self.browser.call("POST", "/se/log", {"type": "browser"}) if line["level"] == "SEVERE"]
+
     def complaints(self):
         """New errors of the console, among them violations of the CSP. The API may refuse and fail."""
-        return [line["message"] for line in self.browser.call("POST", "/se/log", {"type": "browser"})
-                if line["level"] == "SEVERE" and (line["source"] != "network" or "/ui/" in line["message"]
-                                                  and "/v1/" not in line["message"])]
+        return [line["message"] for line in self.errors()
+                if line["source"] != "network" or "/ui/" in line["message"] and "/v1/" not in line["message"]]
 
     def check(self):
         """No script has failed, and no text has become markup. Runs after every case."""
         complaints = self.complaints()
         assert not complaints, "\n".join(complaints)
         assert not self.texts(".injected"), "text became markup"
+        assert "rpc error" not in self.text(), "an error is shown raw"
 
     def accessible(self):
         """axe finds nothing serious, and the page is no wider than the window."""

@@ -7,6 +7,14 @@ from agents import OURS
 from page import ESCAPE, MARKUP
 
 RULE = 'key_prefix "till/" { policy = "write" }'
+# Each view of an agent that holds next to nothing, and what it says once it has read that.
+VIEWS = {
+    "overview": "elected", "services": "web", "services/web": "127.0.9.1", "services/none": "no instances",
+    "services/web/instances/far/web": "No checks", "nodes": "far", "nodes/open": "Serf Health",
+    "nodes/none": "not in the catalog", "kv": "No keys", "kv/none/edit": "does not exist", "intentions": "No intentions",
+    "intentions/entries": "No entries", "queries": "No queries", "queries/00000000-0000-0000-0000-000000000001": "no such query",
+    "events": "No events", "acls/tokens": "is off", "daemons": "MiB",
+}
 
 
 def shown_id(page):
@@ -36,12 +44,14 @@ def login(page):
     secret = page.token(RULE)
     page.login("")
     page.open("dc1/services")
-    page.click("Log in to see more")
+    page.see("dc1 needs a token")
     page.fill("Secret", "wrong")
     page.click("Log in", selector="button")
-    page.see("ACL not found")
+    page.see("The secret is unknown")
     page.fill("Secret", secret)
     page.click("Log in", selector="button")
+    page.see("No services to show")
+    page.click("Logged in")
     page.see("You are logged in", '"till/"')
     page.fill("May it", "write")
     page.see("Denied")
@@ -59,6 +69,24 @@ def login(page):
     page.login("revoked")
     page.open("dc1/acls/tokens")
     page.see("The token is refused", "Log out")
+    page.click("Overview")
+    page.see("Your token is unknown", "Secret")
+
+
+def anonymous(page):
+    path = "acl/token/00000000-0000-0000-0000-000000000002"
+    rules = acls.policy(page.agent, "for-anybody", 'node_prefix "" { policy = "read" }')
+    page.api("PUT", path, {"Policies": acls.links(rules)})
+    try:
+        acls.soon(lambda: len(page.agent.get("/v1/internal/acl/rights")["Sources"]), 1)
+        page.login("")
+        page.open("dc1/nodes")
+        page.see("s3", within=".list")
+        page.click("Log in to see more")
+        page.see("What anybody may do")
+    finally:
+        page.api("PUT", path, {})
+        page.api("DELETE", "acl/policy/" + rules["ID"])
 
 
 def policies(page):
@@ -172,16 +200,24 @@ def reader(page):
 def without_acls(page):
     page.agent = page.cluster.server("ours", "open", "open", ui=True)
     page.until("the agent leads", lambda: page.agent.get("/v1/status/leader"))
-    page.open("dc1/acls")
+    page.until("it has judged itself", lambda: page.agent.call("GET", "internal/ui/servers")["Healthy"])
+    page.agent.call("PUT", "catalog/register", {"Node": "far", "Address": "127.0.9.1", "Service": {"Service": "web"}})
+    page.open("open/acls")
     page.see("Access control is off", "proconsul acl setup")
+    assert not page.errors()
     page.accessible()
+    for path, text in VIEWS.items():
+        page.go("open/" + path)
+        page.see(text, within="main")
+        assert not (errors := page.errors()), f"{path}: {errors}"
     page.agent.stop()
 
 
 CASES = {
     "a token that may do little logs in, learns its rights and logs out": login,
+    "the anonymous token keeps the page if it has a right": anonymous,
     "a policy is checked while it is typed, made, changed and deleted": policies,
     "roles and tokens are made, changed and deleted; a secret is shown once": roles_and_tokens,
     "a reader gets live lists and no actions": reader,
-    "without ACLs the page says how to turn them on": without_acls,
+    "without ACLs the page says how to turn them on, and no view logs an error": without_acls,
 }

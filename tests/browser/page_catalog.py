@@ -57,9 +57,9 @@ def lists(page):
     page.fill("Node", "ext-b")
     page.see("3 services, 4 instances", "4 maintenance", within=".total")
 
-    page.open("dc1/nodes?search=ext-&state=critical")
+    page.open("dc1/nodes?search=ext-&state=warning")
     rows(page, "ext-a")
-    page.see("shop-cart-2 · refused")
+    page.see("disk", "1 critical", within=".list")
     page.accessible()
     for node in "ext-a", "ext-b":
         page.api("PUT", "catalog/deregister", {"Node": node})

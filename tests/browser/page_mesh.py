@@ -25,8 +25,8 @@ def intentions(page):
     page.fill("Source", "m-web")
     page.fill("Destination", "m-db")
     page.click("Check")
-    page.see("m-web → m-db: allowed")
-    page.click("Edit", near="m-web")
+    page.see("m-web → m-db: allowed", "Decided by the intention m-web → m-db")
+    page.click("m-web → m-db")
     page.fill("Action", "deny")
     page.click("Save")
     page.see("deny", within="main tbody")
@@ -64,6 +64,9 @@ def entries(page):
 
 
 def few_rights(page):
+    """A follower forwards the write, and adds its note to the error, which page.check() must not find."""
+    leader = page.api("GET", "status/leader")
+    page.agent = next(server for server in page.servers if server.address + ":8300" != leader)
     page.login(page.token('service "m-open" { policy = "read" }'))
     made = [page.api("POST", "connect/intentions", {"SourceName": "m-a", "DestinationName": name, "Action": "deny"})
             for name in ("m-secret", "m-open")]

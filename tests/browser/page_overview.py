@@ -4,7 +4,6 @@ import signal
 import subprocess
 import time
 
-import acls
 from federation import same
 from page import MARKUP
 
@@ -28,25 +27,23 @@ def figures(page):
     leader = next(s for s in page.servers if s.address + ":8300" == page.api("GET", "status/leader"))
     page.see(leader.name + "\nelected", "in the datacenter", "through s1", "TLS is not set up", within=".tiles")
     page.see("s1", "s2", "s3", "follower", within="table")
-    page.see("Daemons of s1", "catalogd", "running", "MiB", within=".daemons")
+    page.see("catalogd", "running", within=".daemons")
 
 
 def checks(page):
     page.open("dc1/overview?faults=all")
     register(page, "critical")
-    page.see("ov-web on ov-node disk" + MARKUP, within=".verdict")
+    page.see("ov-web is down", "ov-web on ov-node disk" + MARKUP, within=".verdict")
     begun = since(page)
-    register(page, "critical", "another output", ["disk", *"abcdefg"])
+    register(page, "critical", "another output", ["disk", *"tuvwxyz"])
     page.open("dc1/overview?faults=all")
     page.see("another output")
     same(since(page), begun)
-    register(page, "warning")
+    register(page, "warning", checks=["disk", *"tuvwxyz"])
     page.until("a new status has a new age", lambda: since(page) > begun)
-    page.click("Show fewer")
-    same((page.address(), len(page.texts(".verdict li"))), ("dc1/overview", 6))
+    page.see("and 5 more", within=".verdict")
     page.width(360)
     page.accessible()
-    page.click("Show all")
     page.api("PUT", "catalog/deregister", {"Node": "ov-node"})
     page.gone("ov-web", within=".verdict")
 
@@ -82,10 +79,13 @@ def busy(page):
 
 def little(page):
     secret = page.token('key_prefix "ov/open" { policy = "read" }')
-    acls.expect("ok", page.agent, secret, "acl/token/self")
     page.login(secret)
     page.open()
-    page.see("No fault in what you may read", "Permission denied", "operator")
+    page.see("No fault in what you may read", "a token with operator:read", "a token with agent:read")
+    assert "Permission denied" not in page.text()
+    page.width(360)
+    same(page.run("const range = new Range(); range.selectNodeContents(arguments[0]); return range.getClientRects().length",
+                  page.find(".tiles .address")), 1)
     for key in "ov/secret", "ov/open":
         page.api("PUT", "kv/" + key, "1")
     page.see("ov/open")

@@ -1,0 +1,182 @@
+/*
+ * Draws a service between its callers and its upstreams. The boxes are lists of links and
+ * say everything in words; the wires between them are SVG, and hidden from screen readers.
+ */
+import { h } from "./dom.js";
+import { tally } from "./health.js";
+import { isDown } from "./instances.js";
+import { deciding, ruleText } from "./intentions.js";
+import { peerKey } from "./neighbours.js";
+import { href, parameter, root, setParameter } from "./place.js";
+import { routingKinds } from "./routing.js";
+import { number, t } from "./text.js";
+import { button, status, tags } from "./widgets.js";
+
+/**
+ * @typedef {import("./neighbours.js").Peer} Peer
+ * @typedef {import("./neighbours.js").Mesh} Mesh
+ * @typedef {Peer & { verdict: string, words: string, rule?: string, states?: string[], rank: number }} Edge
+ *   `verdict` is "allowed", "denied" or "unknown"
+ */
+
+const SHOWN = 5; // on each side
+const ROW_PX = 64, GAP_PX = 8, WIRES_PX = 88, COMB_PX = 36; // as in topology.css
+
+/**
+ * @param {import("./neighbours.js").Intention[] | null} intentions
+ * @param {string} source
+ * @param {string} destination
+ * @param {boolean | undefined} allowsByDefault
+ */
+function judge(intentions, source, destination, allowsByDefault) {
+	const intention = intentions && deciding(intentions, source, destination);
+
+	if (intention?.Permissions)
+		return { verdict: "denied", words: t("denied by permissions", "因 HTTP 权限而拒绝"), rule: ruleText(intention) };
+	if (intention)
+		return intention.Action === "allow" ? { verdict: "allowed", words: t("allowed", "允许"), rule: ruleText(intention) } :
+			{ verdict: "denied", words: t("denied", "拒绝"), rule: ruleText(intention) };
+	if (!intentions || allowsByDefault === undefined)
+		return { verdict: "unknown", words: t("intention unknown", "意图未知") };
+	return allowsByDefault ? { verdict: "allowed", words: t("allowed by default", "默认允许") } :
+		{ verdict: "denied", words: t("denied by default", "默认拒绝") };
+}
+
+/**
+ * Returns the edges of one side, those that need attention first.
+ * @param {Peer[]} peers
+ * @param {(name: string) => ReturnType<typeof judge>} judgeOne
+ * @param {Map<string, string[]>} health
+ * @returns {Edge[]}
+ */
+function edgesOf(peers, judgeOne, health) {
+	return peers.map((peer) => {
+		const states = peer.isQuery || peer.datacenter ? undefined : health.get(peer.name);
+		const judged = peer.isQuery ? { verdict: "unknown", words: t("prepared query", "预设查询") } : judgeOne(peer.name);
+		const sickness = !states ? 0 : isDown(states) ? 3 : Number(states.includes("critical"));
+
+		return { ...peer, ...judged, states, rank: sickness + (judged.verdict === "denied" ? 2 : 0) };
+	}).sort((a, b) => b.rank - a.rank || a.name.localeCompare(b.name));
+}
+
+/** @param {string[] | undefined} states */
+function healthOf(states) {
+	if (!states?.length)
+		return h("span.quiet", t("no instances", "无实例"));
+	return isDown(states) ? status("critical", t("down", "不可用")) : tally(states);
+}
+
+/**
+ * @param {Edge} edge
+ * @param {string[]} routing
+ */
+function box(edge, routing) {
+	const { name, isQuery, datacenter, states } = edge;
+	const address = isQuery ? href("queries") + "?search=" + encodeURIComponent(name) :
+		datacenter ? root + [datacenter, "services", name].map(encodeURIComponent).join("/") : href("services", name);
+
+	return h("li.peer", { "data-key": peerKey(edge) },
+		h("div", h("a", { href: address, title: name }, name), " ", h("span.health", datacenter ?
+			h("span.quiet", t(`in ${datacenter}`, `位于 ${datacenter}`)) :
+			!isQuery && (states || routing.length === 0) && healthOf(states))),
+		h("div", h("span", { title: edge.rule }, h("span", { "data-verdict": edge.verdict }, edge.words),
+			edge.rule && h("span.quiet", " · ", edge.rule)), " ", h("span.health", tags(routing))));
+}
+
+/**
+ * Returns a wire that ends at x, y in an arrow, or in a bar if it is denied.
+ * @param {Edge} edge
+ * @param {string} path
+ * @param {number} x
+ * @param {number} y
+ */
+function wire({ verdict }, path, x, y) {
+	return h("g", { "data-verdict": verdict }, h("path.wire", { d: path }),
+		h("path", { d: verdict === "denied" ? `M${x - 1} ${y - 5}v10` : `M${x - 5} ${y - 4}l5 4l-5 4` }));
+}
+
+/**
+ * Returns curves between the boxes and the service, whose middle is at `hub`.
+ * @param {Edge[]} edges
+ * @param {number} top of the first box
+ * @param {number} hub
+ * @param {boolean} isInbound
+ */
+function curves(edges, top, hub, isInbound) {
+	const spread = Math.min(14, ROW_PX / edges.length), end = WIRES_PX - 3;
+
+	return h("svg.curves", { "aria-hidden": "true", width: WIRES_PX, height: top + edges.length * ROW_PX },
+		edges.map((edge, i) => {
+			const far = top + (i + 0.5) * ROW_PX - GAP_PX / 2, near = hub + (i - (edges.length - 1) / 2) * spread;
+			const [from, to] = isInbound ? [far, near] : [near, far];
+
+			return wire(edge, `M0 ${from}C${end / 2} ${from} ${end / 2 - 8} ${to} ${end - 8} ${to}H${end}`, end, to);
+		}));
+}
+
+/**
+ * Returns the wires for a narrow screen: a trunk beside the boxes, which runs from top to bottom.
+ * @param {Edge[]} edges
+ * @param {boolean} isInbound
+ */
+function comb(edges, isInbound) {
+	const height = edges.length * ROW_PX, middle = (ROW_PX - GAP_PX) / 2, x = isInbound ? COMB_PX - 10 : 10;
+
+	return h("svg.comb", { "aria-hidden": "true", width: COMB_PX, height },
+		h("path", { d: isInbound ? `M${x} ${middle}V${height + 6}m-4 -5l4 5l4 -5` : `M${x} -36V${height - ROW_PX + middle}` }),
+		edges.map((edge, i) => {
+			const y = i * ROW_PX + middle, end = (isInbound ? x : COMB_PX) - 3;
+
+			return wire(edge, `M${isInbound ? 0 : x} ${y}H${end}`, end, y);
+		}));
+}
+
+/**
+ * @param {Edge[]} all
+ * @param {Edge[]} edges those that are shown
+ * @param {number} hub
+ * @param {Mesh} mesh
+ * @param {boolean} isInbound
+ */
+function side(all, edges, hub, mesh, isInbound) {
+	const title = isInbound ? t("Callers", "调用方") : t("Upstreams", "上游");
+	const top = Math.max(0, hub + GAP_PX / 2 - Math.max(1, edges.length) * ROW_PX / 2);
+	const element = h(isInbound ? "div.side.callers" : "div.side.upstreams",
+		h("h3", title, edges.length < all.length &&
+			t(` (${edges.length} of ${number(all.length)})`, `（${edges.length}/${number(all.length)}）`)),
+		edges.length === 0 ? h("p.quiet", t("none", "无")) : [
+			h("ul", { "aria-label": title }, edges.map((edge) =>
+				box(edge, isInbound || edge.isQuery ? [] : routingKinds(edge.name, mesh.entries)))),
+			curves(edges, top, hub, isInbound), comb(edges, isInbound)]);
+
+	element.style.setProperty("--top", top + "px");
+	return element;
+}
+
+/**
+ * Returns the card, or false for a service that has no part in the mesh.
+ * @param {{ name: string, mesh: Mesh, callers: Peer[], health: Map<string, string[]>, hasSidecars: boolean }} service
+ * @param {() => void} redraw
+ */
+export function topologyCard({ name, mesh, callers, health, hasSidecars }, redraw) {
+	const sides = [
+		edgesOf([...callers, ...mesh.gateways], (peer) => judge(mesh.inbound, peer, name, mesh.allowsByDefault), health),
+		edgesOf(mesh.upstreams, (peer) => judge(mesh.outbound, name, peer, mesh.allowsByDefault), health)];
+	const most = Math.max(...sides.map(({ length }) => length)), showsAll = parameter("mesh") === "all";
+
+	if (most === 0 && !hasSidecars)
+		return false;
+	const hub = (Math.max(1.5, Math.min(most, SHOWN)) * ROW_PX - GAP_PX) / 2;
+	const [left, right] = sides.map((all, i) => side(all, showsAll ? all : all.slice(0, SHOWN), hub, mesh, i === 0));
+	const middle = h("div.hub", h("strong", { title: name }, name), h("div", healthOf(health.get(name))),
+		h("div", tags(routingKinds(name, mesh.entries))));
+	const toggle = () => {
+		setParameter("mesh", showsAll ? "" : "all");
+		redraw();
+	};
+
+	middle.style.setProperty("--hub", hub + "px");
+	return h("section.card", h("div.heading", h("h2", t("In the mesh", "网格拓扑")),
+		most > SHOWN && button(showsAll ? t("Show fewer", "收起") : t("Show all", "显示全部"), toggle, "small")),
+	h("div.topology", left, middle, right));
+}

@@ -1,0 +1,177 @@
+"""How health adds up: faults by service and node, sidecars, and the drawing of the mesh."""
+
+import contextlib
+
+from federation import contains, same
+from page import ENTER, MARKUP, TAB
+
+
+def check(node, name, status, service=""):
+    fields = {"Node": node, "CheckID": name, "Name": name, "ServiceID": service, "Status": status}
+    return {"Check": {"Verb": "set", "Check": {**fields, "Output": f"{name} is {status}"}}}
+
+
+def instance(node, name, status="passing", **fields):
+    """Returns the operations that register an instance with a check."""
+    own = fields.setdefault("ID", f"{name}@{node}")
+    service = {"Service": name, "Port": 80, **fields}
+    return [
+        {"Service": {"Verb": "set", "Node": node, "Service": service}},
+        check(node, own, status, own),
+    ]
+
+
+def sidecar(node, name, status="passing", upstreams=(), **fields):
+    proxy = {
+        "DestinationServiceName": name,
+        "DestinationServiceID": f"{name}@{node}",
+        "Upstreams": [
+            {"DestinationName": other, "LocalBindPort": 9000 + n}
+            for n, other in enumerate(upstreams)
+        ],
+    }
+    fields = {"ID": f"{name}@{node}-sidecar-proxy", "Kind": "connect-proxy", **fields}
+    return instance(
+        node, fields.pop("Service", name + "-sidecar-proxy"), status, Proxy=proxy, **fields
+    )
+
+
+def write(page, *groups):
+    operations = [operation for group in groups for operation in group]
+    for at in range(0, len(operations), 64):
+        page.api("PUT", "txn", operations[at : at + 64])
+
+
+@contextlib.contextmanager
+def nodes(page, *names):
+    for name in names:
+        page.api("PUT", "catalog/register", {"Node": name, "Address": "127.0.9.1"})
+    try:
+        yield
+    finally:
+        for name in names:
+            page.api("PUT", "catalog/deregister", {"Node": name})
+
+
+@contextlib.contextmanager
+def entries(page, *all_entries):
+    for entry in all_entries:
+        page.api("PUT", "config", entry)
+    try:
+        yield
+    finally:
+        for entry in reversed(all_entries):
+            page.api("DELETE", f"config/{entry['Kind']}/{entry['Name']}")
+
+
+def shows(page, selector, *wanted):
+    """Wait until the elements have these texts, whatever their white space."""
+
+    def test():
+        same([" ".join(text.split()) for text in page.texts(selector)], list(wanted))
+        return True
+
+    page.until(selector, test)
+
+
+def drain(page, node, name):
+    page.api("PUT", f"catalog/maintenance/{node}/{name}@{node}?enable=true")
+
+
+def faults(page):
+    """The token sees no server, which a busy machine may make lag."""
+    page.login(
+        page.token('node_prefix "h" { policy = "read" } service_prefix "" { policy = "read" }')
+    )
+    with nodes(page, "h1", "h2", "h3"):
+        write(
+            page,
+            *(instance(node, "billing", "critical") for node in ("h1", "h2")),
+            *(instance(node, name) for node in ("h1", "h2", "h3") for name in ("api", "rest")),
+            instance("h1", "api", "critical"),
+            *(instance("h1", f"ailing{n}", "warning") for n in range(4)),
+            instance("h1", "mail"),
+            sidecar("h1", "mail", "critical"),
+            sidecar("h1", "rest"),
+            [check("h3", "disk", "critical"), check("h3", "fan", "warning")],
+        )
+        drain(page, "h1", "rest")
+        page.open("dc1/overview")
+        first = "billing is down", "mail is down in the mesh", "h3 fails a check", "api is degraded"
+        shows(page, ".verdict h3", *first, "ailing0 has a warning", "ailing1 has a warning")
+        page.see("8 faults", "billing@h2 is critical", "takes out 2 instances", "on purpose: 1")
+        page.click("Show all 8")
+        page.see("ailing3")
+        drain(page, "h2", "rest")
+        page.see("9 faults", "rest is down")
+        page.click("Nodes")
+        shows(page, ".list td:nth-child(4)", "passing", "passing", "critical")
+
+
+def intention(destination, **actions):
+    sources = [{"Name": name, **action} for name, action in actions.items()]
+    return {"Kind": "service-intentions", "Name": destination, "Sources": sources}
+
+
+def mesh(page):
+    allow, deny = {"Action": "allow"}, {"Action": "deny"}
+    permissions = {"Permissions": [{"Action": "allow", "HTTP": {"PathPrefix": "/"}}]}
+    splits = [{"Weight": 90}, {"Weight": 10, "Service": "next"}]
+    callers = [f"job{n:02}" for n in range(40)]
+    with (
+        nodes(page, "h1", "h2"),
+        entries(
+            page,
+            {"Kind": "proxy-defaults", "Name": "global", "Config": {"protocol": "http"}},
+            {"Kind": "service-splitter", "Name": "orders", "Splits": splits},
+            intention("orders", job39=deny, **{"*": allow}),
+            intention("db", orders=allow),
+            intention("pay", orders=permissions),
+        ),
+    ):
+        write(
+            page,
+            *(instance(node, "orders") for node in ("h1", "h2")),
+            sidecar("h1", "orders", "critical", ["db", "pay", MARKUP]),
+            sidecar("h2", "orders", ID="own-id", Service="own-name"),
+            *(instance("h1", name) for name in ("db", "pay")),
+            *(sidecar("h2", name, upstreams=["orders"]) for name in callers),
+        )
+        page.open("dc1/services?search=orders")
+        shows(page, ".list td:nth-child(-n+2)", "orders sidecar fails", "1 critical 1 passing")
+        page.click("orders")
+        shows(page, "td.sidecars", "critical", "passing")
+        shows(page, ".total", "2 instances 1 critical 1 passing")
+        shows(
+            page,
+            ".upstreams li",
+            f"{MARKUP} no instances denied by default",
+            "pay 1 passing denied by permissions · orders → pay",
+            "db 1 passing allowed · orders → db",
+        )
+        page.see("Callers (5 of 40)", "splitter of orders", "10% → next")
+        contains(page.texts(".callers li")[0], "denied · job39 → orders")
+        contains(page.texts(".callers li")[1], "allowed · * → orders")
+        same(len(page.texts(".curves .wire")), 8)
+        assert not page.run("return performance.getEntries().some(e => e.name.includes('job'))")
+
+        write(page, instance("h1", "db", "critical"))
+        page.see("down", within=".upstreams li:first-child")
+        write(page, [check("h2", "own-id", "warning", "own-id")])
+        shows(page, "td.sidecars", "critical", "warning")
+        write(page, sidecar("h1", "late", upstreams=["orders"]))
+        page.see("Callers (5 of 41)")
+        page.width(360)
+        page.accessible()
+        page.click("Show all")
+        page.see("late", within=".callers")
+        page.press(TAB, ENTER)
+        page.see("job39", within="h1")
+        page.go("dc1/services/orders/instances/h1/orders@h1")
+        page.see("127.0.0.1:9000 → db", "Checks of orders@h1-sidecar-proxy")
+
+
+CASES = {
+    "faults are grouped and weighed, and spare the nodes": faults,
+    "a service shows its sidecars, callers, upstreams and routing": mesh,
+}
