@@ -29,6 +29,9 @@ const SECTIONS = new Map([
 	["daemons", [t("Daemons", "守护进程"), () => "daemons"]],
 ]);
 
+/* These have a use without any right: a query runs by its name. */
+const OPEN_SECTIONS = new Set(["acls", "queries"]);
+
 /* Addresses such as /ui/#service/web, which bookmarks may hold. */
 const FRAGMENTS = new Map(Object.entries({
 	services: "services", service: "services", nodes: "nodes", node: "nodes",
@@ -101,7 +104,7 @@ async function loginOffer(section, signal) {
 async function viewFill(main, signal) {
 	const [section, ...path] = pathRead();
 	const name = SECTIONS.get(section)?.[1](path);
-	const login = section !== "acls" && needsLogin()
+	const login = !OPEN_SECTIONS.has(section) && needsLogin()
 		.then((isNeeded) => isNeeded && !signal.aborted && mainRenew(loginShow));
 
 	barDraw(section);
