@@ -13,7 +13,7 @@ setup_file() {
 	local run=$BATS_FILE_TMPDIR
 	use supervisor
 	mkdir "$run/programs"
-	cp "$BUILD"/{proconsul,gossipd,raftd,catalogd,healthd,healthd-prober,httpd,dnsd} \
+	cp "$BUILD"/{proconsul,gossipd,raftd,catalogd,healthd,healthd-prober,httpd,dnsd,proconsul-relay} \
 		"$conf/proconsul-ended" "$run/programs"
 	chmod 755 "$run/programs"
 }
@@ -43,11 +43,11 @@ write_conf() {
 }
 
 # The shipped programs with this test's folders and address.
-write_daemons() { # write_daemons FOLDER
+write_daemons() { # write_daemons FOLDER [MORE PROGRAM-FILES]
 	sed -e "s|/usr/libexec/proconsul|$BATS_FILE_TMPDIR/programs|" \
 		-e "s|/usr/bin|$BATS_FILE_TMPDIR/programs|" \
 		-e "s|/run/proconsul|$1/run|; s|/etc/proconsul.d|$1/conf|" \
-		"$conf/proconsul-daemons.conf" >"$1/daemons.conf"
+		"$conf/proconsul-daemons.conf" "${@:2}" >"$1/daemons.conf"
 	mkdir "$1/conf"
 	cat >"$1/conf/proconsul.json" <<-END
 		{"data_dir": "$1/data", "bind_addr": "$(address)", "client_addr": "$(address)",
@@ -131,6 +131,8 @@ operate() { # operate FOLDER
 # listener: the inode of the socket of HTTP.
 listener() { ss -Hlnte src "$(address):8500" | grep -o 'ino:[0-9]*'; }
 
+sidecar_listens() { ss -Hlnt src "$(address):21000" | grep -q .; }
+
 is_new() { [ "$(pid_of "$1")" -gt 0 ] && [ "$(pid_of "$1")" != "$2" ]; } # is_new DAEMON PID
 
 keeper_said() { cat "$1"/proconsul-keeper-stdout-* | grep -q "$2"; } # keeper_said FOLDER TEXT
@@ -175,7 +177,13 @@ keeper_works() { # keeper_works FOLDER
 	done
 	sed -i '/^_proconsul:/d' "$folder/group"
 	echo '_proconsul:x:61470:_gossipd,_raftd,_catalogd,_healthd,_httpd,_dnsd' >>"$folder/group"
-	write_daemons "$folder"
+	write_daemons "$folder" "$conf/sidecar.conf"
+	cat >"$folder/conf/web.hcl" <<-END
+		service {
+		  name = "web"
+		  connect { sidecar_service { address = "$(address)" } }
+		}
+	END
 	: >"$folder/before"
 	# The configuration and the key of TLS are root's alone.
 	"$BATS_TEST_DIRNAME/../lib/certificates" "$folder/conf/pem"
@@ -196,6 +204,10 @@ keeper_works() { # keeper_works FOLDER
 	# Each has only its own groups, and none has a capability.
 	[[ "$(identity raftd)" =~ ^61461:61461:[\ 0-9]*61470:0+$ ]]
 	[[ "$(identity healthd)" == "61463:61463: 61470:0000000000000000" ]]
+	# The sidecar has waited for the agent, and is root no longer.
+	wait_until 30 sidecar_listens
+	[ "$(grep -cE '^(Uid:(	[1-9][0-9]*){4}|Groups:\s*|CapPrm:	0+)$' \
+		"/proc/$(control pid sidecar-web)/status")" -eq 3 ]
 	# After `leave` all daemons end with status 64 and are not restarted.
 	cli leave
 	wait_until 30 all_stopped
