@@ -155,9 +155,12 @@ on_pushed(void *arg, const struct answer *answer)
 	struct pushing *p = arg;
 	struct healthd *h = p->healthd;
 	enum push_kind kind = p->push->kind;
-	enum push_result result = sync_pushed(&h->sync, &h->local, p->push,
-	    answer->err == ERR_OK, answer->text, instant_now());
+	struct slice error = answer->text;
+	enum push_result result;
 
+	p->push->reason = mark_take_reason(&error);
+	result = sync_pushed(&h->sync, &h->local, p->push,
+	    answer->err == ERR_OK, answer->text, instant_now());
 	if (result == PUSH_IS_BLOCKED)
 		metrics_add(blocked[kind], 1);
 	else if (result == PUSH_HAS_FAILED)

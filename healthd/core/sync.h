@@ -82,6 +82,9 @@ struct push {
 	bool is_as_agent; /* to be sent with the agent token */
 	bool is_of_file;  /* of a definition in the configuration */
 	void *sender;	  /* for the caller's use */
+	/* Lent for sync_pushed(): the accessor and right of a refusal, if
+	 * known. */
+	struct slice reason;
 };
 
 enum push_result {

@@ -329,18 +329,25 @@ failures_set(struct local *l, const struct push *p, struct slice text,
 }
 
 static void
-push_log(const struct push *p, const char *message, bool is_warning)
+push_log(const struct push *p, const char *message)
 {
-	const char *field = push_texts[p->kind].field;
-
-	if (p->kind == PUSH_NODE && !is_warning)
+	if (p->kind == PUSH_NODE)
 		log_info(LOG_NAME, message, "");
-	else if (is_warning)
-		log_warn(
-		    LOG_NAME, message, "%s=%.*s", field, SLICE_ARGS(p->id));
 	else
-		log_info(
-		    LOG_NAME, message, "%s=%.*s", field, SLICE_ARGS(p->id));
+		log_info(LOG_NAME, message, "%s=%.*s",
+		    push_texts[p->kind].field, SLICE_ARGS(p->id));
+}
+
+/* Servers of Consul give no reason, and there is none for an unknown token. */
+static void
+blocked_log(const struct push *p, struct slice error)
+{
+	struct buf quoted = { 0 };
+
+	buf_put_quoted(&quoted, p->reason.size > 0 ? p->reason : error);
+	log_warn(LOG_NAME, push_texts[p->kind].blocked, "%s=%.*s reason=%s",
+	    push_texts[p->kind].field, SLICE_ARGS(p->id), buf_text(&quoted));
+	buf_deinit(&quoted);
 }
 
 /* Returns the mark of a removal, or NULL if the agent token must not be used
@@ -403,11 +410,11 @@ sync_pushed(struct sync *s, struct local *l, struct push *p, bool is_ok,
 	assert(s->pushes > 0);
 	s->pushes--;
 	if (is_repeated)
-		push_log(p, "Deregistering with the agent token", false);
+		push_log(p, "Deregistering with the agent token");
 	else if (is_blocked)
-		push_log(p, push_texts[p->kind].blocked, true);
+		blocked_log(p, text);
 	else if (is_synced)
-		push_log(p, push_texts[p->kind].done, false);
+		push_log(p, push_texts[p->kind].done);
 	else
 		sync_retry(s, l, text, now);
 	if (is_synced)

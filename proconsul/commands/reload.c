@@ -1,7 +1,13 @@
 /* `reload`: the agent reads its configuration again. */
+#include <poll.h>
+
 #include "common/codec/json.h"
 #include "common/config/config_changes.h"
-#include "proconsul/lib/command.h"
+#include "proconsul/lib/doc.h"
+
+#define SYNC_POLL_MS 100
+#define SYNC_RETRY   SECONDS(1) /* for a service that has failed before */
+#define SYNC_WAIT    SECONDS(5) /* for one that has not been tried yet */
 
 struct reload_options {
 	struct client_options client;
@@ -13,8 +19,8 @@ static const struct flag flags[] = {
 };
 
 /* Print whether each changed configuration key is in use now. Consul's own
- * agent sends no list. */
-static void
+ * agent sends no list. Returns true if services have changed. */
+static bool
 changes_print(struct run *run, struct slice body)
 {
 	struct reload_change change;
@@ -25,7 +31,7 @@ changes_print(struct run *run, struct slice body)
 
 	if (json_parse(body, &run->arena, &list, NULL, why) != ERR_OK ||
 	    list->kind != JSON_ARRAY)
-		return;
+		return (false);
 	for (each = list->first; each != NULL; each = each->next) {
 		change = (struct reload_change){ 0 };
 		if (json_to_type(each, JSON_API_LAX, &reload_change_type,
@@ -36,6 +42,47 @@ changes_print(struct run *run, struct slice body)
 		printf("Reloaded: %s\n", buf_text(&line));
 	}
 	buf_deinit(&line);
+	return (doc_find(list, "Key", "services") != NULL);
+}
+
+/* Returns what the agent could not bring into the catalog. An agent that does
+ * not tell gives NULL. */
+static const struct json *
+unsynced_await(struct run *run)
+{
+	struct instant begun = instant_now();
+
+	client_set_timeout(run->client, SYNC_WAIT);
+	for (;;) {
+		const struct json *rows =
+		    json_get(doc_get(run, "/v1/internal/why/sync"), "Unsynced");
+		bool is_pending = doc_find(rows, "Error", "") != NULL;
+		struct instant end =
+		    instant_add(begun, is_pending ? SYNC_WAIT : SYNC_RETRY);
+
+		if (doc_first(rows) == NULL ||
+		    instant_before(end, instant_now()))
+			return (rows);
+		poll(NULL, 0, SYNC_POLL_MS);
+	}
+}
+
+/* "applied" says only that the agent has the services. */
+static void
+unsynced_print(struct run *run)
+{
+	fflush(stdout);
+	DOC_FOREACH(row, unsynced_await(run)) {
+		const char *cause = doc_text(run, row, "Reason");
+
+		if (*cause == '\0')
+			cause = doc_text(run, row, "Error");
+		if (*cause != '\0' && doc_is(row, "CheckID", ""))
+			say_error("Warning: the catalog has not taken the "
+				  "service %s: %s",
+			    run_quote(run, doc_text(run, row, "ServiceID")),
+			    cause);
+	}
 }
 
 static int
@@ -54,7 +101,8 @@ reload_work(struct run *run, const void *options)
 	if (err != ERR_OK)
 		return (run_fail(run, "Error reloading"));
 	puts("Configuration reload triggered");
-	changes_print(run, response.body);
+	if (changes_print(run, response.body))
+		unsynced_print(run);
 	return (0);
 }
 

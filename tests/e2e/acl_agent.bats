@@ -206,6 +206,19 @@ monitor_hears() {
 	wait_until 10 grep watched "$seen"
 }
 
+@test "a service that ACLs block is named with token and right, by reload and in the log" {
+	local accessor
+	accessor=$(as "$READER" GET /v1/acl/token/self | jq -er .AccessorID)
+	configure '' "service { name = \"web\", id = \"late\", token = \"$READER\" }"
+	reload 2>&1 | tee "$BATS_TEST_TMPDIR/said"
+	grep -F "not taken the service \"late\": token $accessor lacks service:write on \"web\"" "$BATS_TEST_TMPDIR/said"
+	wait_until 10 grep -F "registration blocked by ACLs: service=late reason=\"token $accessor lacks service:write" "$LOG"
+	configure '' "service { name = \"web\", id = \"late\", token = \"$WEB\" }"
+	reload 2>&1 | tee "$BATS_TEST_TMPDIR/said"
+	not grep Warning "$BATS_TEST_TMPDIR/said"
+	wait_until 10 shows /v1/catalog/service/web 'any(.ServiceID == "late")'
+}
+
 @test "a reload applies default_policy, unless it is misspelt" {
 	configure 'default_policy = "allow"'
 	reload
