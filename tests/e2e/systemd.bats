@@ -698,7 +698,10 @@ packages_make() {
 		[ "$(pid_of "$daemon")" = "${before[$daemon]}" ]
 	done
 	# After a purge nothing runs, and only the users are left.
+	ctl enable --now proconsul-sidecar@web
 	in_machine dpkg --force-depends -P proconsul
+	unit_is proconsul-sidecar@web inactive
+	[ -z "$(in_machine find /etc/systemd -name '*sidecar*')" ]
 	all_are inactive
 	[ -z "$(in_machine sh -c 'ls -d /var/lib/proconsul /etc/proconsul.d /run/proconsul 2>/dev/null')" ]
 	in_machine getent passwd _raftd
