@@ -1,8 +1,9 @@
-/* Access: the login, and the lists and pages of tokens, policies and roles. */
+/* Access: the login, and the lists and pages of tokens, policies, roles and auth methods. */
 import { clone, draftOf, edit, remove } from "./access_edit.js";
 import {
-	ANONYMOUS, describe, grantsOf, idOf, linksTo, MANAGEMENT, nameOf, pathOf, POLICY, ROLE, scopeOf, TOKEN,
+	ANONYMOUS, describe, grantsOf, idOf, linksTo, MANAGEMENT, METHOD, nameOf, pathOf, POLICY, ROLE, scopeOf, TOKEN,
 } from "./access_kinds.js";
+import { methodShow, methodsList } from "./access_methods.js";
 import { rights } from "./access_rights.js";
 import { ask, get, token } from "./api.js";
 import { h, patch } from "./dom.js";
@@ -13,7 +14,7 @@ import { datacenters, href, parameter } from "./place.js";
 import { number, t } from "./text.js";
 import { ago, button, card, copyable, empty, heading, link, notice, search, tabs, tags } from "./widgets.js";
 
-const KINDS = [TOKEN, POLICY, ROLE];
+const KINDS = [TOKEN, POLICY, ROLE, METHOD];
 const TITLE = t("Access", "访问控制");
 const REFRESH_MS = 5000; // rights come from three tables, and no stream tells of them
 const USERS_MAX = 20;
@@ -161,8 +162,12 @@ export default function show(view) {
 			ownShow(view);
 		else if (!answer[0].Allow)
 			main.append(...top(kind), card(null, empty(
-				t(`To see ${kind.many}, `, `要查看${kind.noun}，请`), link(t("log in", "登录"), "acls"),
+				t(`To see ${kind.title.toLowerCase()}, `, `要查看${kind.noun}，请`), link(t("log in", "登录"), "acls"),
 				t(" with a token that has ", "，所用令牌需具有 "), h("code", 'acl = "read"'))));
+		else if (kind === METHOD && path[1])
+			methodShow(view);
+		else if (kind === METHOD)
+			main.append(...top(kind), ...methodsList(signal));
 		else if (path[1] && path[1] !== "create")
 			objectShow(view, kind, answer[1].Allow);
 		else

@@ -2,7 +2,7 @@
 import { h } from "./dom.js";
 import { href } from "./place.js";
 import { t } from "./text.js";
-import { ago, facts } from "./widgets.js";
+import { ago, facts, link } from "./widgets.js";
 
 export const MANAGEMENT = "00000000-0000-0000-0000-000000000001";
 export const ANONYMOUS = "00000000-0000-0000-0000-000000000002";
@@ -19,6 +19,11 @@ export const POLICY = {
 export const ROLE = {
 	one: "role", many: "roles", noun: t("role", "角色"), title: t("Roles", "角色"),
 	purpose: t("A role gives the same policies to many tokens.", "角色把同一组策略授予多个令牌。"),
+};
+export const METHOD = {
+	many: "auth-methods", noun: t("auth method", "认证方式"), title: t("Auth methods", "认证方式"),
+	purpose: t("An auth method trades a JWT or a Kubernetes service account for a token.",
+		"认证方式用于以 JWT 或 Kubernetes 服务账号换取令牌。"),
 };
 
 export function idOf(object) {
@@ -86,7 +91,7 @@ export function describe(kind, object, ...more) {
 		[t("Node identities", "节点身份"), nodesOf(object).join(" ")],
 		[t("Templated policies", "模板策略"), templatesOf(object).join(" ")],
 		[t("Valid in", "适用范围"), kind !== ROLE && scopeOf(object)],
-		[t("Auth method", "认证方式"), object.AuthMethod],
+		[t("Auth method", "认证方式"), object.AuthMethod && link(object.AuthMethod, "acls", METHOD.many, object.AuthMethod)],
 		[t("Created", "创建于"), Date.parse(object.CreateTime) > 0 && ago(object.CreateTime)],
 		[t("Expires", "过期"), object.ExpirationTime && ago(object.ExpirationTime)],
 		...more,

@@ -181,6 +181,30 @@ def roles_and_tokens(page):
     assert "staff" not in [role["Name"] for role in page.api("GET", "acl/roles")]
 
 
+def auth_methods(page):
+    ca = subprocess.run(["openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", "/CN=k", "-keyout",
+                         page.cluster.folder + "/k.key"], check=True, capture_output=True, text=True).stdout
+    page.open("dc1/acls/auth-methods")
+    page.see("There are none yet")
+    page.api("PUT", "acl/auth-method", {"Name": "pods", "Type": "kubernetes", "Description": MARKUP, "Config": {
+        "host": "https://me:hush@127.0.9.1:6443/?key=hush", "CACert": ca,
+        "ServiceAccountJWT": "eyJhbGciOiJSUzI1NiJ9.e30.hush"}})
+    page.click("pods")
+    page.see("every login is refused", "127.0.9.1:6443", "ServiceAccountJWT")
+    assert "hush" not in page.run("return document.body.outerHTML")
+    page.api("PUT", "acl/binding-rule", {"AuthMethod": "pods", "BindType": "service", "Description": MARKUP,
+                                         "BindName": "${serviceaccount.name}", "Selector": "serviceaccount.namespace==shop"})
+    page.click("Auth methods")
+    page.until("the rule is counted", lambda: page.texts(".list td") == ["pods", "kubernetes", MARKUP, "1"])
+    page.click("pods")
+    page.see("serviceaccount.namespace==shop", "service ${serviceaccount.name}", within="table")
+    page.width(360)
+    page.accessible()
+    page.api("DELETE", "acl/auth-method/pods")
+    page.go("dc1/acls/auth-methods/pods")
+    page.see("no such auth method")
+
+
 def reader(page):
     page.login(page.token('acl = "read"'))
     page.width(360)
@@ -218,6 +242,7 @@ CASES = {
     "the anonymous token keeps the page if it has a right": anonymous,
     "a policy is checked while it is typed, made, changed and deleted": policies,
     "roles and tokens are made, changed and deleted; a secret is shown once": roles_and_tokens,
+    "auth methods show their rules and no secret": auth_methods,
     "a reader gets live lists and no actions": reader,
     "without ACLs the page says how to turn them on, and no view logs an error": without_acls,
 }
