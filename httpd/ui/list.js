@@ -47,18 +47,21 @@ export function list({ label, columns, key, empty, signal }) {
 			gap("below", rows.length - from - size));
 	}
 
-	/* Rows that come or go above the screen do not move those on it. */
+	/* The screen stays with its rows: it moves by the median shift of its first three. */
 	element.show = (fresh) => {
-		const before = firstVisible();
-		const anchor = before in rows && key(rows[before]);
-		const after = anchor === false ? -1 : fresh.findIndex((row) => key(row) === anchor);
-		const top = scrollY + (after - before) * ROW_PX;
+		const first = firstVisible();
+		const shifts = (first < 0 ? [] : rows.slice(first, first + 3).map(key)).flatMap((anchor, i) => {
+			const now = fresh.findIndex((row) => key(row) === anchor);
+
+			return now < 0 ? [] : now - first - i;
+		}).sort((a, b) => a - b);
+		const shift = shifts[Math.floor(shifts.length / 2)] ?? 0, top = scrollY + shift * ROW_PX;
 
 		rows = fresh;
 		grid.setAttribute("aria-rowcount", rows.length + 1);
 		patch(note, rows.length === 0 && empty());
 		draw();
-		if (after >= 0 && after !== before)
+		if (shift !== 0)
 			scrollTo({ top });
 	};
 	addEventListener("scroll", () => draw(body.children), { signal });

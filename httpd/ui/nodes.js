@@ -1,13 +1,15 @@
 /* The list of nodes. */
-import { get, remote } from "./api.js";
+import { ask, get, remote } from "./api.js";
 import { catalogFollow, grouped, nodeKey } from "./catalog.js";
 import { h, patch } from "./dom.js";
-import { NO_MATCH, cause, filtered, pairs, stateColumn, stateFilter, stateOf, tally } from "./health.js";
+import { NO_MATCH, cause, endpoint, filtered, pairs, stateColumn, stateFilter, stateOf, tally } from "./health.js";
 import { rate } from "./instances.js";
 import { list } from "./list.js";
-import { follow } from "./live.js";
+import { follow, poll } from "./live.js";
 import { count, t } from "./text.js";
 import { heading, link, search, tags } from "./widgets.js";
+
+const LEADER_MS = 5000; // no stream tells of elections
 
 /* The tag is "1.8.7:1.8.7+7"; Consul has a commit in place of the release. */
 function release(build = "") {
@@ -16,17 +18,23 @@ function release(build = "") {
 	return revision?.includes("+") ? revision : version || undefined;
 }
 
-/* Returns { version, isServer } by node. An agent gossips only with the nodes of its datacenter. */
+/*
+ * Returns { version, isServer, raftAddress } by node. An agent gossips only with
+ * the nodes of its datacenter; of another one, the catalog tells the servers.
+ */
 export async function membersRead(signal) {
-	const members = remote() ? [] : await get("agent/members", signal);
-
-	return new Map(members?.map(({ Name, Tags }) =>
-		[Name, { version: release(Tags.build), isServer: Tags.role === "consul" }]));
+	if (remote())
+		return new Map((await get("catalog/service/consul", signal))?.map((row) => [row.Node, { isServer: true,
+			raftAddress: endpoint({ Address: row.TaggedAddresses?.lan, Port: row.ServicePort }, row) }]));
+	return new Map((await get("agent/members", signal))?.map(({ Name, Addr, Tags }) =>
+		[Name, { version: release(Tags.build), isServer: Tags.role === "consul",
+			raftAddress: endpoint({ Address: Addr, Port: Tags.port }) }]));
 }
 
 const COLUMNS = [
 	{ title: t("Node", "节点"), cell: (row) =>
-		[link(row.Node, "nodes", row.Node), " ", row.isServer && tags([t("server", "服务器")])] },
+		[link(row.Node, "nodes", row.Node), " ", row.isLeader ?
+			h("span.tag", { "data-state": "info" }, t("leader", "领导者")) : row.isServer && tags([t("server", "服务器")])] },
 	{ title: t("Address", "地址"), width: "14%", isMinor: true, cell: (row) => h("code", row.Address) },
 	{ title: t("Version", "版本"), width: "9%", isMinor: true, cell: (row) => row.version },
 	stateColumn((row) => row.state),
@@ -35,7 +43,7 @@ const COLUMNS = [
 ];
 
 export default function ({ main, signal }) {
-	let nodes, members, instances, failing;
+	let nodes, members, instances, failing, leader = "";
 
 	const total = h("p.total");
 	const table = list({ label: t("Nodes", "节点"), signal, columns: COLUMNS, key: (row) => row.Node,
@@ -49,6 +57,7 @@ export default function ({ main, signal }) {
 			const checks = failing.get(nodeKey(node)) ?? [];
 
 			return { ...node, ...members.get(node.Node), checks, state: stateOf(checks),
+				isLeader: members.get(node.Node)?.raftAddress === leader,
 				instances: instances.get(nodeKey(node))?.map(({ state }) => state) ?? [] };
 		}), {
 			search: (row) => [row.Node, row.Address, row.version, pairs(row.Meta)],
@@ -64,6 +73,13 @@ export default function ({ main, signal }) {
 	follow(signal, "kind=node", async () => {
 		[nodes, members] = await Promise.all([get("catalog/nodes", signal), membersRead(signal)]);
 		draw();
+	});
+	poll(signal, LEADER_MS, async () => {
+		const before = leader;
+
+		leader = await ask("status/leader", { signal });
+		if (leader !== before)
+			draw();
 	});
 	catalogFollow(signal, (services, checks) => {
 		instances = grouped(rate(services, checks)

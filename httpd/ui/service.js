@@ -1,6 +1,6 @@
 /* A service with its instances, or one of them: NAME/instances/NODE/ID. */
 import { checkAges } from "./ages.js";
-import { get } from "./api.js";
+import { ask, get, remote } from "./api.js";
 import { catalogFollow } from "./catalog.js";
 import { h, patch } from "./dom.js";
 import { NO_MATCH, allChecks, checksCard, endpoint, filtered, instanceColumns, pairs, sidecarStates, stateFilter,
@@ -86,6 +86,23 @@ function instanceView(main, signal, name, node, id) {
 
 /* --- All instances. --- */
 
+let domain; // the agent's, once it has told it
+
+/* Returns an element with the name under which DNS finds a service. It stays empty if there is none. */
+function dnsName(name, signal) {
+	const element = h("p.quiet.dns");
+
+	if (/^[\w-]{1,63}$/.test(name))
+		loader(signal, async () => {
+			domain ??= await ask("agent/self", { signal }).then((self) => self.DebugConfig.DNSDomain.replace(/\.$/, ""),
+				(error) => error.status === 403 ? undefined : Promise.reject(error));
+			patch(element, t("DNS name ", "DNS 名称 "),
+				h("code", [name, "service", remote(), domain ?? "consul"].filter(Boolean).join(".")),
+				!domain && t(", unless the agent has another domain", "（若代理未设置其他域名）"));
+		})();
+	return element;
+}
+
 function queriesCard(name, queries) {
 	const users = queries.filter(({ Service }) => Service.Service.toLowerCase() === name.toLowerCase());
 
@@ -162,7 +179,8 @@ function serviceView(main, signal, name) {
 		patch(users, s.mesh && [routingCard(name, s.mesh.entries), intentionsCard(s.mesh)], queriesCard(name, s.queries ?? []));
 	}
 
-	main.append(heading(name, { above: [link(t("Services", "服务"), "services")] }), total, drawing,
+	main.append(heading(name, { above: [link(t("Services", "服务"), "services")] }),
+		h("div.row.summary", total, dnsName(name, signal)), drawing,
 		h("div.row.filters", search(t("Search instances", "搜索实例"), draw), stateFilter(draw),
 			valueFilter("tag", () => (s.instances ?? []).flatMap((row) => row.Service.Tags ?? []), draw)),
 		grid, users);

@@ -2,13 +2,28 @@
 import { catalogFollow } from "./catalog.js";
 import { h, patch } from "./dom.js";
 import { NO_MATCH, filtered, stateFilter, stateOf, tally, valueFilter } from "./health.js";
-import { rate } from "./instances.js";
+import { isDown, rate } from "./instances.js";
 import { list } from "./list.js";
 import { parameter } from "./place.js";
 import { count, t } from "./text.js";
-import { heading, link, search, tags } from "./widgets.js";
+import { filter, heading, link, search, tags } from "./widgets.js";
 
 const NODES_NAMED = 3;
+const URGENCY = ["critical", "warning", "maintenance", "passing"];
+
+/* The title of each order, and the rank of a service in it. Equals stay in the order of their names. */
+const ORDERS = new Map([
+	["", [t("Failing first", "故障优先"), ({ states }) => isDown(states) && states.includes("critical") ? -1 :
+		URGENCY.findIndex((state) => states.includes(state))]],
+	["name", [t("By name", "按名称"), () => 0]],
+	["instances", [t("Most instances", "实例最多优先"), ({ states }) => -states.length]],
+]);
+
+function sorted(services) {
+	const [, rank] = ORDERS.get(parameter("sort")) ?? ORDERS.get("");
+
+	return services.map((service) => [rank(service), service]).sort(([a], [b]) => a - b).map(([, service]) => service);
+}
 
 /* If a node is chosen, only its instances count. */
 function narrowed(services, node) {
@@ -60,13 +75,14 @@ export default function ({ main, signal }) {
 
 		patch(total, h("span", count(rows.length, "service", "个服务"), t(", ", "，"),
 			count(states.length, "instance", "个实例")), tally(states));
-		table.show(rows);
+		table.show(sorted(rows));
 	}
 
 	main.append(heading(t("Services", "服务")), total,
 		h("div.row.filters", search(t("Search services", "搜索服务"), draw), stateFilter(draw),
 			valueFilter("tag", () => (services ?? []).flatMap((row) => row.Tags ?? []), draw),
-			valueFilter("node", () => (services ?? []).flatMap((row) => row.Nodes), draw)),
+			valueFilter("node", () => (services ?? []).flatMap((row) => row.Nodes), draw),
+			filter("sort", t("Order", "排序"), [...ORDERS].map(([name, [title]]) => [name, title]), draw)),
 		table);
 	catalogFollow(signal, (fresh, failing) => {
 		services = rate(fresh, failing);

@@ -45,9 +45,9 @@ def lists(page):
     register(page, "ext-b", "shop-mail", 1)
     rows(page, "shop-cart", "shop-mail", "shop-pay")
     register(page, "ext-b", "shop-a/b", 1)
-    rows(page, "shop-a/b", "shop-cart", "shop-mail", "shop-pay")
+    rows(page, "shop-cart", "shop-a/b", "shop-mail", "shop-pay")
     register(page, "ext-b", "shop-mail", 1, Service="shop-pay")
-    rows(page, "shop-a/b", "shop-cart", "shop-pay")
+    rows(page, "shop-cart", "shop-a/b", "shop-pay")
     page.api("PUT", "catalog/register", {"Node": "ext-a", "Address": "127.0.9.1",
                                          "Check": {"Name": "disk", "Status": "warning"}})
     page.see("1 critical", "1 warning", "3 passing", within=".total")
@@ -64,6 +64,47 @@ def lists(page):
     for node in "ext-a", "ext-b":
         page.api("PUT", "catalog/deregister", {"Node": node})
     page.see("Nothing matches")
+
+
+def order(page):
+    for name, states in {"a": ["passing"], "b": ["warning", "passing", "passing"], "c": ["critical", "passing"],
+                         "d": ["critical"]}.items():
+        for number, state in enumerate(states):
+            register(page, "ext-d", "rank-" + name, number, state)
+    page.open("dc1/services?search=rank-")
+    for title, names in ("Failing first", "dcba"), ("By name", "abcd"), ("Most instances", "bcad"):
+        page.fill("Order", title)
+        rows(page, *("rank-" + name for name in names))
+    assert "sort=instances" in page.address()
+    page.api("PUT", "catalog/deregister", {"Node": "ext-d"})
+
+    assert page.run("""return import('/ui/list.js').then(({list}) => {
+        const shown = list({columns: [{title: 'n', cell: String}], key: String}), rows = [...Array(99).keys()];
+        document.querySelector('main').replaceChildren(shown);
+        shown.show(rows);
+        scrollBy(0, shown.querySelector('tbody').getBoundingClientRect().top + 50.5 * 40);
+        const before = scrollY;
+        shown.show([-1, 50, ...rows.filter(n => n !== 50)]);
+        return scrollY - before})""") == 40, "the screen has not stayed with its rows"
+
+
+def leader_and_domain(page):
+    page.open("dc1/nodes")
+    page.until("the leader is marked", lambda: [cell.split()[0] for cell in page.texts(".list td") if "leader" in cell] ==
+               [s.name for s in page.servers if s.address + ":8300" == page.api("GET", "status/leader")] != [])
+    far = page.cluster.server("ours", "dns-far", "dns-far")
+    page.agent = page.cluster.server("ours", "dns-near", "dns-near", wan=far, ui=True, domain="example.")
+    try:
+        page.agent.wait_for_path("dns-far")
+        page.open("dns-near/services/consul")
+        page.see("consul.service.example")
+        page.go("dns-far/services/consul")
+        page.see("consul.service.dns-far.example")
+        page.go("dns-far/nodes")
+        page.see("leader", within=".list")
+    finally:
+        page.agent.kill()
+        far.kill()
 
 
 def external(page):
@@ -174,6 +215,8 @@ def little_rights(page):
     page.login(page.token('service "open" { policy = "read" } node_prefix "" { policy = "read" }'))
     page.open("dc1/services?node=ext-c")
     rows(page, "open")
+    page.click("open")
+    page.see("open.service.consul, unless")
     page.click("Nodes")
     page.click("ext-c")
     rows(page, "open-1")
@@ -208,6 +251,8 @@ def failed_node(page):
 
 CASES = {
     "lists are searched, filtered and live": lists,
+    "services are sorted, the failing ones first": order,
+    "the leader is marked and DNS names are shown, also of another datacenter": leader_and_domain,
     "an external instance with markup is shown and removed": external,
     "an instance is taken out of traffic and put back": traffic,
     "maintenance and deregistration, on this agent and another": maintenance,
