@@ -20,7 +20,8 @@ TOOLS	  := dnsmasq systemd-resolved \
 	    haproxy patroni postgresql prometheus python3-consul python3-consul2 \
 	    serf supervisor ruff npm:consul go porcupine \
 	    consul-api opentofu py-consul spring traefik \
-	    etcd helm kubectl kubernetes
+	    etcd helm kubectl kubernetes \
+	    envoy-oldest envoy-newest xds-protos
 # A make that uses all cores, unless it was given -j.
 BUILD_ALL  = $(MAKE) --no-print-directory $(if $(filter -j%,$(MAKEFLAGS)),,-j$(CORES))
 

@@ -214,7 +214,7 @@ on_next(struct ev_loop *loop, ev_timer *timer, int events)
 /* The texts are copied, because a reload frees the configuration. */
 struct builder *
 builder_new(struct httpd *h, struct slice proxy_id, struct slice token,
-    bool has_safe_regex, built_fn *built, void *arg)
+    enum xds_api api, bool has_safe_regex, built_fn *built, void *arg)
 {
 	const struct config *config = h->daemon->config;
 	struct builder *b = xcalloc(1, sizeof(*b));
@@ -226,6 +226,7 @@ builder_new(struct httpd *h, struct slice proxy_id, struct slice token,
 	b->input = (struct build_input){
 		.proxy_id = arena_copy(arena, proxy_id),
 		.token = arena_copy(arena, token),
+		.api = api,
 		.has_safe_regex = has_safe_regex,
 		.datacenter =
 		    arena_copy(arena, slice_of_text(config->datacenter)),

@@ -1,8 +1,9 @@
 /*
- * StreamAggregatedResources: the stream that carries one Envoy's configuration.
+ * The stream that carries one Envoy's configuration.
  *
- * As in Consul, each response has all resources of its type, whichever names
- * Envoy has asked for. A client that reads slowly skips versions.
+ * Version 3 sends what has changed (core/delta.h). In version 2, as in Consul,
+ * each response has all resources of its type, whichever names Envoy has asked
+ * for. A client that reads slowly skips versions.
  *
  * Source  "xDS REST and gRPC protocol" in the documentation of Envoy
  */
@@ -10,12 +11,13 @@
 
 #include "builder.h"
 #include "common/base/xmalloc.h"
+#include "common/hash/hash.h"
 #include "common/metrics/metrics.h"
 #include "grpc.h"
 #include "httpd/ask/ask.h"
-#include "httpd/xds/core/messages.h"
+#include "httpd/xds/core/delta.h"
 
-/* One type of resource. */
+/* One type of resource, in version 2. */
 struct subscription {
 	struct buf resources; /* the newest */
 	uint64_t names_hash;
@@ -31,8 +33,10 @@ struct stream {
 	struct slice token, proxy_id;
 	struct builder *builder; /* owned; NULL before the first request */
 	uint64_t version;	 /* 0 before the first build */
-	uint64_t nonce;
-	struct subscription types[XDS_RESOURCE_COUNT];
+	enum xds_api api;
+	uint64_t nonce; /* this and `types` serve version 2 */
+	struct subscription types[XDS_V2_RESOURCE_COUNT];
+	struct delta delta;
 };
 
 /* --- Builds. --- */
@@ -58,17 +62,12 @@ stream_fail(const struct stream *s, const struct build_result *result)
  * likewise with its routes. So all types are sent, unless only endpoints have
  * changed. */
 static void
-on_built(void *arg, struct build_result *result)
+subscriptions_renew(struct stream *s, struct build_result *result)
 {
-	struct stream *s = arg;
 	bool is_new = s->version == 0, is_all_due = is_new;
 	enum xds_resource r;
 
-	if (result->outcome > BUILD_PARTIAL) {
-		stream_fail(s, result);
-		return;
-	}
-	for (r = 0; r < XDS_RESOURCE_COUNT; r++) {
+	for (r = 0; r < XDS_V2_RESOURCE_COUNT; r++) {
 		struct buf old = s->types[r].resources;
 
 		if (slice_equal(
@@ -81,10 +80,39 @@ on_built(void *arg, struct build_result *result)
 	}
 	if (!is_new)
 		return;
-	for (r = 0; r < XDS_RESOURCE_COUNT; r++)
+	for (r = 0; r < XDS_V2_RESOURCE_COUNT; r++)
 		s->types[r].is_due |= is_all_due || s->types[r].is_rejected;
 	s->version++;
 	grpc_wake(s->call);
+}
+
+static void
+on_built(void *arg, struct build_result *result)
+{
+	struct stream *s = arg;
+
+	if (result->outcome > BUILD_PARTIAL) {
+		stream_fail(s, result);
+	} else if (s->api == XDS_V2) {
+		subscriptions_renew(s, result);
+	} else {
+		delta_update(&s->delta, result->resources);
+		s->version++;
+		grpc_wake(s->call);
+	}
+}
+
+static void
+deltas_send(struct stream *s)
+{
+	struct buf out = { 0 };
+
+	while (delta_next(&s->delta, &out)) {
+		grpc_send(s->call, buf_slice(&out));
+		buf_reset(&out);
+		metrics_add(METRIC_xds_responses, 1);
+	}
+	buf_deinit(&out);
 }
 
 /* A response removes the clusters and listeners that it lacks. For the other
@@ -108,6 +136,15 @@ response_send(struct stream *s, enum xds_resource r)
 
 /* --- Requests. --- */
 
+static void
+rejection_log(const struct stream *s, const struct discovery_request *q)
+{
+	log_warn(XDS_LOG_NAME, "Envoy has rejected its configuration",
+	    "proxy=%.*s type=%.*s error=\"%.*s\"", SLICE_ARGS(s->proxy_id),
+	    SLICE_ARGS(q->type_url), SLICE_ARGS(q->error));
+	metrics_add(METRIC_xds_rejections, 1);
+}
+
 /* A request with the same names as before only acknowledges or rejects. */
 static void
 subscription_update(const struct stream *s, struct subscription *type,
@@ -119,10 +156,7 @@ subscription_update(const struct stream *s, struct subscription *type,
 	if (!q->is_rejection || type->is_rejected || s->version == 0)
 		return;
 	type->is_rejected = true;
-	log_warn(XDS_LOG_NAME, "Envoy has rejected its configuration",
-	    "proxy=%.*s type=%.*s error=\"%.*s\"", SLICE_ARGS(s->proxy_id),
-	    SLICE_ARGS(q->type_url), SLICE_ARGS(q->error));
-	metrics_add(METRIC_xds_rejections, 1);
+	rejection_log(s, q);
 }
 
 static void
@@ -135,16 +169,25 @@ stream_begin(struct stream *s, const struct discovery_request *q)
 		return;
 	}
 	s->proxy_id = arena_copy(&s->arena, q->proxy_id);
-	s->builder = builder_new(
-	    s->httpd, s->proxy_id, s->token, q->has_safe_regex, on_built, s);
+	s->builder = builder_new(s->httpd, s->proxy_id, s->token, s->api,
+	    q->has_safe_regex, on_built, s);
 }
 
 static void
 request_take(struct stream *s, struct slice message)
 {
 	struct discovery_request q;
+	enum err err = s->api == XDS_V2 ? discovery_request_read(message, &q)
+					: delta_request(&s->delta, message, &q);
 
-	if (discovery_request_read(message, &q) != ERR_OK) {
+	if (err == ERR_TOO_BIG) {
+		grpc_end(s->call, GRPC_RESOURCE_EXHAUSTED,
+		    "the names of resources need more than %d MiB "
+		    "(XDS_NAMES_BYTES_MAX)",
+		    XDS_NAMES_BYTES_MAX >> 20);
+		return;
+	}
+	if (err != ERR_OK) {
 		grpc_end(s->call, GRPC_INTERNAL, "malformed DiscoveryRequest");
 		return;
 	}
@@ -153,12 +196,23 @@ request_take(struct stream *s, struct slice message)
 		    "type URL is required for ADS");
 	else if (s->builder == NULL)
 		stream_begin(s, &q);
-	for (enum xds_resource r = 0; r < XDS_RESOURCE_COUNT; r++)
-		if (slice_equal(q.type_url, xds_type_url(r)))
+	if (s->api == XDS_V3 && q.is_rejection && s->version > 0)
+		rejection_log(s, &q);
+	for (enum xds_resource r = 0; r < XDS_V2_RESOURCE_COUNT; r++)
+		if (s->api == XDS_V2 &&
+		    slice_equal(q.type_url, xds_type_url(XDS_V2, r)))
 			subscription_update(s, &s->types[r], &q);
 }
 
 /* --- The stream. --- */
+
+/* The first build judges the token. Until then, further requests of version 3
+ * stay where they count against the budget, since their names would be kept. */
+static bool
+takes_requests(const struct stream *s)
+{
+	return (s->api == XDS_V2 || s->builder == NULL || s->version > 0);
+}
 
 static void
 stream_run(void *state)
@@ -166,13 +220,14 @@ stream_run(void *state)
 	struct stream *s = state;
 	struct slice message;
 
-	while (grpc_receive(s->call, &message))
+	while (takes_requests(s) && grpc_receive(s->call, &message))
 		request_take(s, message);
 	if (grpc_is_half_closed(s->call))
 		grpc_end(s->call, GRPC_OK, "");
 	if (s->version == 0 || grpc_is_congested(s->call))
 		return;
-	for (enum xds_resource r = 0; r < XDS_RESOURCE_COUNT; r++)
+	deltas_send(s);
+	for (enum xds_resource r = 0; r < XDS_V2_RESOURCE_COUNT; r++)
 		if (s->types[r].is_requested && s->types[r].is_due)
 			response_send(s, r);
 }
@@ -185,11 +240,21 @@ stream_open(struct httpd *h, struct grpc_call *call, struct slice token)
 	s->httpd = h;
 	s->call = call;
 	s->token = arena_copy(&s->arena, token);
+	delta_init(&s->delta, hash_seed());
 	if (++h->xds.streams > XDS_STREAMS_MAX)
 		grpc_end(call, GRPC_RESOURCE_EXHAUSTED,
 		    "an agent serves at most %d streams (XDS_STREAMS_MAX)",
 		    XDS_STREAMS_MAX);
 	metrics_add(METRIC_xds_streams, (double)h->xds.streams);
+	return (s);
+}
+
+static void *
+delta_open(struct httpd *h, struct grpc_call *call, struct slice token)
+{
+	struct stream *s = stream_open(h, call, token);
+
+	s->api = XDS_V3;
 	return (s);
 }
 
@@ -200,11 +265,14 @@ stream_close(void *state)
 
 	metrics_add(METRIC_xds_streams, (double)--s->httpd->xds.streams);
 	builder_free(s->builder);
-	for (enum xds_resource r = 0; r < XDS_RESOURCE_COUNT; r++)
+	for (enum xds_resource r = 0; r < XDS_V2_RESOURCE_COUNT; r++)
 		buf_deinit(&s->types[r].resources);
+	delta_deinit(&s->delta);
 	arena_wipe(&s->arena);
 	free(s);
 }
 
 const struct grpc_method discovery_method = { stream_open, stream_run,
+	stream_close };
+const struct grpc_method delta_method = { delta_open, stream_run,
 	stream_close };

@@ -18,6 +18,10 @@ static const struct {
 	{ "/envoy.service.discovery.v2.AggregatedDiscoveryService/"
 	  "StreamAggregatedResources",
 	    &discovery_method },
+	{ "/envoy.service.discovery.v3.AggregatedDiscoveryService/"
+	  "DeltaAggregatedResources",
+	    &delta_method },
+	{ "/envoy.service.auth.v3.Authorization/Check", &check_method },
 	{ "/envoy.service.auth.v2.Authorization/Check", &check_method },
 	{ "/envoy.service.auth.v2alpha.Authorization/Check", &check_method },
 };
@@ -168,8 +172,8 @@ method_open(struct grpc_call *c)
 			c->method = methods[i].method;
 	if (c->method == NULL)
 		grpc_end(c, GRPC_UNIMPLEMENTED,
-		    "unknown method %.*s: this agent serves version 2 of xDS, "
-		    "without deltas",
+		    "unknown method %.*s: this agent serves version 3 of xDS "
+		    "with deltas (DELTA_GRPC), and version 2 without",
 		    SLICE_ARGS(head.path));
 	else if (head.consul_token.size > TOKEN_BYTES_MAX)
 		grpc_end(c, GRPC_UNAUTHENTICATED,
@@ -284,7 +288,7 @@ grpc_hurry(void *call)
 {
 	struct grpc_call *c = call;
 
-	if (c->method == &discovery_method)
+	if (c->method == &discovery_method || c->method == &delta_method)
 		grpc_end(c, GRPC_UNAVAILABLE, "the agent restarts or stops");
 }
 

@@ -35,7 +35,7 @@ struct grpc_method {
 	void (*close)(void *state);
 };
 
-extern const struct grpc_method discovery_method, check_method;
+extern const struct grpc_method discovery_method, delta_method, check_method;
 
 /* For http2_callbacks. grpc_wake() also serves to have `run` called. */
 struct grpc_call *grpc_open(

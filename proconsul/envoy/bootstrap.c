@@ -31,6 +31,38 @@ static const char dynamic_format[] = JSON({
 	}}
 });
 
+static const char agent_v3_format[] = JSON({
+	"name": "%s", "connect_timeout": "1s", "type": "STATIC" %s,
+	"typed_extension_protocol_options": {
+		"envoy.extensions.upstreams.http.v3.HttpProtocolOptions": {
+			"@type": "type.googleapis.com/envoy.extensions.upstreams.http.v3.HttpProtocolOptions",
+			"explicit_http_config": {"http2_protocol_options": {}}
+		}
+	},
+	"load_assignment": {"cluster_name": "local_agent", "endpoints": [
+		{"lb_endpoints": [{"endpoint": {"address": %s}}]}
+	]}
+});
+
+static const char tls_v3_format[] = JSON({"name": "tls", "typed_config": {
+	"@type": "type.googleapis.com/envoy.extensions.transport_sockets.tls.v3.UpstreamTlsContext",
+	"common_tls_context": {
+		"validation_context": {"trusted_ca": {"inline_string": "%s"}}
+	}
+}});
+
+static const char dynamic_v3_format[] = JSON({
+	"lds_config": {"ads": {}, "resource_api_version": "V3"},
+	"cds_config": {"ads": {}, "resource_api_version": "V3"},
+	"ads_config": {
+		"api_type": "DELTA_GRPC", "transport_api_version": "V3",
+		"grpc_services": {
+			"initial_metadata": [{"key": "x-consul-token", "value": "%s"}],
+			"envoy_grpc": {"cluster_name": "%s"}
+		}
+	}
+});
+
 static const char runtime_format[] = JSON({"layers": [{
 	"name": "static_layer",
 	"static_layer": {
@@ -66,10 +98,12 @@ static_resources(struct run *run, const struct bootstrap *b)
 	if (*b->agent_socket != '\0')
 		address = text_of_pipe(run, b->agent_socket);
 	if (b->uses_tls)
-		tls = run_printf(
-		    run, tls_format, text_escape(run, b->authorities));
-	agent = run_printf(run, agent_format, AGENT_CLUSTER,
-	    member(run, "tls_context", tls), address);
+		tls = run_printf(run, b->is_v3 ? tls_v3_format : tls_format,
+		    text_escape(run, b->authorities));
+	agent = run_printf(run, b->is_v3 ? agent_v3_format : agent_format,
+	    AGENT_CLUSTER,
+	    member(run, b->is_v3 ? "transport_socket" : "tls_context", tls),
+	    address);
 	return (run_printf(run, "{\"clusters\":[%s]%s}",
 	    text_join(run, agent, b->clusters),
 	    member(run, "listeners", enclose(run, "[]", b->listeners))));
@@ -79,7 +113,7 @@ static_resources(struct run *run, const struct bootstrap *b)
 static const char *
 layered_runtime(struct run *run, const struct bootstrap *b)
 {
-	if (strcmp(b->envoy_version, "1.10.0") == 0)
+	if (b->is_v3 || strcmp(b->envoy_version, "1.10.0") == 0)
 		return ("");
 	return (run_printf(run, runtime_format, "api.v2.Cluster.tls_context",
 	    "config.trace.v2.ZipkinConfig.HTTP_JSON_V1",
@@ -99,7 +133,9 @@ usual_form(struct run *run, const struct bootstrap *b)
 		{ "stats_flush_interval", enclose(run, "\"\"", interval) },
 		{ "tracing", b->settings.tracing },
 		{ "dynamic_resources",
-		    run_printf(run, dynamic_format, token, AGENT_CLUSTER) },
+		    run_printf(run,
+			b->is_v3 ? dynamic_v3_format : dynamic_format, token,
+			AGENT_CLUSTER) },
 		{ "layered_runtime", layered_runtime(run, b) },
 	};
 	struct buf out = { 0 };

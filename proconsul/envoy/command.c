@@ -288,6 +288,7 @@ bootstrap_make(
 	struct bootstrap b = {
 		.name_space = target->name_space,
 		.envoy_version = o->version,
+		.is_v3 = strverscmp(o->version, "1.15") >= 0,
 		.token = target->token,
 		.access_log =
 		    *o->access_log != '\0' ? o->access_log : ACCESS_LOG,

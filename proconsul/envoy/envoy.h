@@ -46,6 +46,7 @@ struct settings {
 
 struct bootstrap {
 	const char *proxy_id, *cluster, *name_space, *envoy_version, *token;
+	bool is_v3; /* of Envoy's API */
 	const char *access_log;
 	struct host_port admin, agent;
 	const char *agent_socket; /* a path, instead of `agent` */

@@ -20,6 +20,7 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 
 import envoy_api
+import envoy_schema
 from agents import NO_REAL, ROOT, Agent, have, need_real, wait_for
 from envoy import CHECK, DOMAIN, ROUTES, SCHEMA, TYPES, Envoy, call, connect, peers, put, take_identities, uri
 from network import Loopback
@@ -157,7 +158,7 @@ def identities():
 def published():
     need_real()
     with open(SCHEMA) as file:
-        assert file.read().split(" */\n")[1] == envoy_api.rows()
+        assert file.read().split(" */\n")[1] == envoy_schema.rows()
     for kind, data in RESULTS["ours", "ours"][1]:
         parsed = envoy_api.message("envoy.api.v2." + kind).FromString(data)
         parsed.DiscardUnknownFields()

@@ -7,12 +7,14 @@
 #include <string.h>
 
 #include "common/codec/protobuf.h"
+#include "common/hash/blake2b.h"
 #include "encode.h"
 #include "parts.h"
 
 #define WARNINGS_BYTES_MAX 4096
 
 enum { RESPONSE_RESOURCES = 2, ANY_TYPE_URL = 1, ANY_VALUE = 2 };
+enum { RESOURCE_VERSION = 1, RESOURCE_CONTENT, RESOURCE_NAME };
 
 TYPE_DEFINE(leaf_query, LEAF_QUERY, "ConnectCALeafRequest")
 
@@ -23,15 +25,19 @@ const struct fact_row fact_rows[FACT_KIND_COUNT] = {
 #undef X
 };
 
-static const struct {
+/* clang-format off */
+static const struct resource_row {
 	enum envoy_type type;
 	const char *url;
-} resource_rows[XDS_RESOURCE_COUNT] = {
-#define X(name, type) \
-	{ ENVOY_##type, "type.googleapis.com/envoy.api.v2." #type },
-	RESOURCES(X)
+} resource_rows[][XDS_RESOURCE_COUNT] = {
+#define V2(type) { ENVOY_##type, ENVOY_TYPE_URL "envoy.api.v2." #type }
+	[XDS_V2] = { V2(Cluster), V2(ClusterLoadAssignment),
+	    V2(RouteConfiguration), V2(Listener) },
+#define X(name, type, url) { ENVOY_v3_##type, ENVOY_TYPE_URL "envoy." url },
+	[XDS_V3] = { RESOURCES(X) },
 #undef X
 };
+/* clang-format on */
 
 static const struct {
 	const char *name;
@@ -44,9 +50,9 @@ static const struct {
 };
 
 struct slice
-xds_type_url(enum xds_resource resource)
+xds_type_url(enum xds_api api, enum xds_resource resource)
 {
-	return (slice_of_text(resource_rows[resource].url));
+	return (slice_of_text(resource_rows[api][resource].url));
 }
 
 static int
@@ -225,8 +231,10 @@ build_need_leaf(
 	const struct issued_cert *leaf = build_need(
 	    b, FACT_LEAF, service, &(struct leaf_query){ service, dns_names });
 
-	if (leaf != NULL)
-		b->leaf = *leaf;
+	if (leaf == NULL)
+		return;
+	b->leaf = *leaf;
+	secrets_emit(b, leaf);
 }
 
 /* --- Resources. --- */
@@ -239,8 +247,8 @@ resource_encode(struct build *b, enum xds_resource resource,
 	struct buf why = { 0 };
 
 	buf_reset(&b->scratch);
-	if (encode(resource_rows[resource].type, t, &b->scratch, &why) ==
-	    ERR_OK)
+	if (encode(resource_rows[b->input->api][resource].type, t, &b->scratch,
+		&why) == ERR_OK)
 		return (true);
 	build_refuse(b, FORMAT(b, "%s: %s", origin, buf_text(&why)));
 	buf_deinit(&why);
@@ -255,7 +263,8 @@ build_emit(struct build *b, enum xds_resource resource, const struct tree *t)
 	struct pair emitted = { 0 };
 
 	if (build_may_grow(b) && b->result->outcome <= BUILD_PARTIAL &&
-	    resource_encode(b, resource, t, resource_rows[resource].url)) {
+	    resource_encode(
+		b, resource, t, resource_rows[b->input->api][resource].url)) {
 		if (name != NULL)
 			emitted.key = name->text;
 		emitted.value = arena_copy(&b->arena, buf_slice(&b->scratch));
@@ -283,6 +292,48 @@ build_custom(struct build *b, enum xds_resource resource,
 	return (resource_encode(b, resource, t, key) ? t : NULL);
 }
 
+static void
+any_put(struct buf *out, unsigned number, struct slice url, struct slice value)
+{
+	size_t start = protobuf_open(out, number);
+
+	protobuf_put_bytes(out, ANY_TYPE_URL, url);
+	protobuf_put_bytes(out, ANY_VALUE, value);
+	protobuf_close(out, start);
+}
+
+/* The version is a hash, so it stays the same when httpd restarts. */
+static void
+versioned_put(struct buf *out, struct slice url, const struct pair *resource)
+{
+	size_t start = protobuf_open(out, RESPONSE_RESOURCES);
+	size_t version = protobuf_open(out, RESOURCE_VERSION);
+	uint8_t hash[BLAKE2B_BYTES];
+
+	blake2b(resource->value, hash);
+	for (size_t i = 0; i < XDS_VERSION_BYTES; i++)
+		buf_put_u8(out, "0123456789abcdef"[hash[i] & 15]);
+	protobuf_close(out, version);
+	any_put(out, RESOURCE_CONTENT, url, resource->value);
+	protobuf_put_text(out, RESOURCE_NAME, resource->key);
+	protobuf_close(out, start);
+}
+
+struct pair
+resource_name_and_version(struct slice resource)
+{
+	struct reader rd = reader(resource);
+	struct protobuf_field field;
+	struct pair is = { 0 };
+
+	while (protobuf_next(&rd, &field))
+		if (field.number == RESOURCE_NAME)
+			is.key = field.bytes;
+		else if (field.number == RESOURCE_VERSION)
+			is.value = field.bytes;
+	return (is);
+}
+
 /* Two upstreams may lead to one cluster. Consul sends it twice, but the
  * protocol allows a name only once in a response. */
 static void
@@ -294,15 +345,15 @@ resources_finish(struct build *b, enum xds_resource resource)
 
 	MAP_SORT(all);
 	EACH(it, all) {
-		size_t start;
+		struct slice url = xds_type_url(b->input->api, resource);
 
-		if (it > all.items && it->key.size > 0 &&
+		if (it > all.items && (it->key.size > 0 || is_v3(b)) &&
 		    slice_equal(it->key, it[-1].key))
 			continue;
-		start = protobuf_open(out, RESPONSE_RESOURCES);
-		protobuf_put_bytes(out, ANY_TYPE_URL, xds_type_url(resource));
-		protobuf_put_bytes(out, ANY_VALUE, it->value);
-		protobuf_close(out, start);
+		if (is_v3(b))
+			versioned_put(out, url, it);
+		else
+			any_put(out, RESPONSE_RESOURCES, url, it->value);
 	}
 	buf_deinit(&b->emitted[resource]);
 }

@@ -20,12 +20,16 @@
 
 /* clang-format off */
 
-/* In the order of sending: each refers only to those before it. */
+/* Name, and type in version 3. Version 2 has the first four, and sends them in
+ * this order. FILTERS are configurations of filters that can change while a
+ * listener stays as it is. */
 #define RESOURCES(X)                                                           \
-	X(CLUSTERS,  Cluster)                                                  \
-	X(ENDPOINTS, ClusterLoadAssignment)                                    \
-	X(ROUTES,    RouteConfiguration)                                       \
-	X(LISTENERS, Listener)
+	X(CLUSTERS,  cluster_Cluster,                "config.cluster.v3.Cluster") \
+	X(ENDPOINTS, endpoint_ClusterLoadAssignment, "config.endpoint.v3.ClusterLoadAssignment") \
+	X(ROUTES,    route_RouteConfiguration,       "config.route.v3.RouteConfiguration") \
+	X(LISTENERS, listener_Listener,              "config.listener.v3.Listener") \
+	X(SECRETS,   tls_Secret,                     "extensions.transport_sockets.tls.v3.Secret") \
+	X(FILTERS,   core_TypedExtensionConfig,      "config.core.v3.TypedExtensionConfig")
 
 /* Kind, its name in errors, method, request, reply. */
 #define FACTS(X)                                                               \
@@ -58,6 +62,11 @@ enum fact_kind { FACTS(X) FACT_KIND_COUNT };
 #undef X
 /* clang-format on */
 
+#define XDS_V2_RESOURCE_COUNT (XDS_LISTENERS + 1)
+#define XDS_VERSION_BYTES     32 /* of a resource: a hash in hexadecimal */
+
+enum xds_api { XDS_V2, XDS_V3 };
+
 extern const struct fact_row {
 	const char *name;
 	const struct type *request, *reply;
@@ -81,6 +90,7 @@ struct build_input {
 	struct slice datacenter;
 	struct slice domains[2]; /* of DNS; the second may be empty */
 	struct slice agent_address;
+	enum xds_api api;
 	struct build_fact *facts; /* the build sorts them */
 	size_t fact_count;
 };
@@ -100,13 +110,15 @@ struct build_result {
 	struct slice error;
 	struct buf warnings;	   /* each ends with a NUL */
 	struct slice_list missing; /* keys */
-	/* The field `resources` of a DiscoveryResponse, sorted by name. */
+	/* The field `resources` of a response, sorted by name. */
 	struct buf resources[XDS_RESOURCE_COUNT];
 };
 
 /* Append a fact's key: its kind in one byte, and its encoded request. */
 void fact_key_put(enum fact_kind, const void *request, struct buf *);
-struct slice xds_type_url(enum xds_resource);
+struct slice xds_type_url(enum xds_api, enum xds_resource);
+/* Read one of the resources that a build has made for version 3. */
+struct pair resource_name_and_version(struct slice resource);
 
 void build_run(const struct build_input *, struct build_result *);
 void build_result_deinit(struct build_result *);

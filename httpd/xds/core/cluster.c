@@ -5,9 +5,11 @@
  */
 #include <sys/param.h>
 
+#include "encode.h"
 #include "parts.h"
 
-#define WEIGHT_MAX 128 /* Envoy's */
+#define WEIGHT_MAX   128 /* Envoy's */
+#define HTTP_OPTIONS "envoy.extensions.upstreams.http.v3.HttpProtocolOptions"
 
 /* --- Instances. --- */
 
@@ -139,23 +141,20 @@ cluster_new(struct build *b, struct slice name, struct duration connect_timeout)
 }
 
 void
-cluster_put_discovery(struct tree *cluster)
+cluster_put_discovery(struct build *b, struct tree *cluster)
 {
 	tree_word(cluster, "type", "EDS");
-	tree_at(cluster, "eds_cluster_config.eds_config.ads");
+	source_put_agent(b, tree_at(cluster, "eds_cluster_config.eds_config"));
 }
 
-struct tree *
-tls_put(struct build *b, struct tree *t, const struct issued_cert *leaf)
+void
+cluster_put_http2(struct build *b, struct tree *t)
 {
-	struct tree *context = tree_clear(t, "tls_context");
-	struct tree *common = tree_at(context, "common_tls_context");
-	struct tree *pair = tree_at(common, "tls_certificates[]");
-
-	tree_at(common, "tls_params");
-	tree_text(pair, "certificate_chain.inline_string", leaf->cert_pem);
-	tree_text(pair, "private_key.inline_string", leaf->private_key_pem);
-	tree_text(
-	    common, "validation_context.trusted_ca.inline_string", b->roots);
-	return (context);
+	if (is_v3(b)) {
+		t = tree_member(tree_at(t, "typed_extension_protocol_options"),
+		    SLICE(HTTP_OPTIONS));
+		tree_word(t, "@type", ENVOY_TYPE_URL HTTP_OPTIONS);
+		t = tree_at(t, "explicit_http_config");
+	}
+	tree_at(t, "http2_protocol_options");
 }

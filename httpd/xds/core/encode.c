@@ -11,8 +11,9 @@
 #include "common/codec/protobuf.h"
 #include "encode.h"
 
-#define FIELDS_MAX 48 /* of one message */
-#define TYPE_KEY   "@type"
+#define FIELDS_MAX   64 /* of one message */
+#define TYPE_KEY     "@type"
+#define TYPED_STRUCT ENVOY_TYPE_URL "xds.type.v3.TypedStruct"
 
 /* ONEOF + n: the field excludes the others with the same n. */
 enum form { ONE, LIST, MAP, ONEOF };
@@ -45,6 +46,7 @@ enum {
 	VALUE_LIST
 };
 enum { ENTRY_KEY = 1, ENTRY_VALUE };
+enum { ANY_URL = 1, ANY_VALUE }; /* also those of a TypedStruct */
 
 /* Both tables have no pointers, so they cost no memory until they are read. */
 static const struct row {
@@ -69,7 +71,7 @@ static const struct row {
 };
 
 static const struct {
-	char name[134];
+	char name[137];
 	uint16_t type;
 } messages[] = {
 #define MESSAGE(id, name) { name, ENVOY_##id },
@@ -80,6 +82,7 @@ static const struct {
 
 struct encoder {
 	struct buf *out;
+	bool is_v3;
 	const char *fault;
 	struct slice path; /* to the fault; grows as the functions return */
 };
@@ -207,36 +210,63 @@ json_put(struct encoder *e, const struct tree *t)
 }
 
 static bool
-children_put(struct encoder *e, const struct tree *t)
+child_put(struct encoder *e, const struct tree *t, const struct tree *child)
 {
-	for (const struct tree *c = t->first; c != NULL; c = c->next) {
-		size_t start = protobuf_open(e->out, 1), value = 0;
+	size_t start = protobuf_open(e->out, 1), value = 0;
 
-		if (t->kind == JSON_OBJECT) {
-			protobuf_put_text(e->out, ENTRY_KEY, c->key);
-			value = protobuf_open(e->out, ENTRY_VALUE);
-		}
-		if (!json_put(e, c))
-			return (false);
-		if (t->kind == JSON_OBJECT)
-			protobuf_close(e->out, value);
-		protobuf_close(e->out, start);
+	if (t->kind == JSON_OBJECT) {
+		protobuf_put_text(e->out, ENTRY_KEY, child->key);
+		value = protobuf_open(e->out, ENTRY_VALUE);
 	}
+	if (!json_put(e, child))
+		return (false);
+	if (t->kind == JSON_OBJECT)
+		protobuf_close(e->out, value);
+	protobuf_close(e->out, start);
 	return (true);
 }
 
-/* Returns ENVOY__ if the URL names no message of the schema. */
+static bool
+children_put(struct encoder *e, const struct tree *t)
+{
+	for (const struct tree *c = t->first; c != NULL; c = c->next)
+		if (!child_put(e, t, c))
+			return (false);
+	return (true);
+}
+
+/* Returns ENVOY__ if the URL names no message of this version. */
 static enum envoy_type
-type_find(struct slice url)
+type_find(const struct encoder *e, struct slice url)
 {
 	size_t slash;
 
 	while ((slash = slice_find(url, '/', 0)) != SIZE_MAX)
 		url = slice_tail(url, slash + 1);
 	for (size_t i = 0; i < sizeof(messages) / sizeof(*messages); i++)
-		if (slice_is(url, messages[i].name))
+		if ((messages[i].type > ENVOY_v3) == e->is_v3 &&
+		    slice_is(url, messages[i].name))
 			return (messages[i].type);
 	return (ENVOY__);
+}
+
+/* Send a message that the schema lacks as JSON. Envoy converts and checks it.
+ */
+static bool
+foreign_put(struct encoder *e, const struct tree *t, const struct tree *url)
+{
+	size_t outer, inner;
+
+	protobuf_put_text(e->out, ANY_URL, SLICE(TYPED_STRUCT));
+	outer = protobuf_open(e->out, ANY_VALUE);
+	protobuf_put_text(e->out, ANY_URL, url->text);
+	inner = protobuf_open(e->out, ANY_VALUE);
+	for (const struct tree *c = t->first; c != NULL; c = c->next)
+		if (c != url && !child_put(e, t, c))
+			return (false);
+	protobuf_close(e->out, inner);
+	protobuf_close(e->out, outer);
+	return (true);
 }
 
 static bool
@@ -248,12 +278,15 @@ any_put(struct encoder *e, const struct tree *t)
 
 	if (url == NULL)
 		return (fail(e, "must be an object with a " TYPE_KEY));
-	if ((type = type_find(url->text)) == ENVOY__)
+	type = type_find(e, url->text);
+	if (type == ENVOY__ && e->is_v3)
+		return (foreign_put(e, t, url));
+	if (type == ENVOY__)
 		return (fail_in(
 		    e, url, "unknown type; a \"config\" takes any JSON"));
-	protobuf_put_text(e->out, 1, url->text);
+	protobuf_put_text(e->out, ANY_URL, url->text);
 	before = e->out->size;
-	start = protobuf_open(e->out, 2);
+	start = protobuf_open(e->out, ANY_VALUE);
 	if (!message_put(e, type, t))
 		return (false);
 	protobuf_close(e->out, start);
@@ -402,7 +435,7 @@ members_sort(struct encoder *e, enum envoy_type type, const struct tree *t,
 			members[i] = c;
 		else if (!slice_is(c->key, TYPE_KEY))
 			return (fail_in(e, c, "unknown field"));
-		else if (type_find(c->text) != type)
+		else if (type_find(e, c->text) != type)
 			return (fail_in(e, c, "is the wrong type here"));
 	}
 	return (true);
@@ -436,7 +469,9 @@ enum err
 encode(enum envoy_type type, const struct tree *t, struct buf *out,
     struct buf *why)
 {
-	struct encoder e = { .out = out, .path = SLICE("") };
+	struct encoder e = {
+		.out = out, .is_v3 = type > ENVOY_v3, .path = SLICE("")
+	};
 
 	if (message_put(&e, type, t))
 		return (ERR_OK);

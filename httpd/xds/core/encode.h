@@ -9,6 +9,8 @@
 
 #include "tree.h"
 
+#define ENVOY_TYPE_URL "type.googleapis.com/" /* and a full name */
+
 /* A type is the number of its line in the schema. */
 enum envoy_type {
 	ENVOY__, /* none */

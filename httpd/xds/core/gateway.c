@@ -97,31 +97,6 @@ hostname_put(struct build *b, struct tree *t, const struct exit *e,
 	endpoints_put(b, tree_at(t, "load_assignment"), named, NULL);
 }
 
-/* Let the gateway speak TLS to the service, with files on its own host. */
-static void
-files_put(
-    struct build *b, struct tree *cluster, const struct gateway_service *link)
-{
-	struct tree *t = tree_at(cluster, "tls_context.common_tls_context");
-
-	tree_text(cluster, "tls_context.sni", link->sni);
-	tree_at(t, "tls_params");
-	tree_text(t, "validation_context.trusted_ca.filename", link->ca_file);
-	if (link->sni.size > 0)
-		tree_text(t, "validation_context.verify_subject_alt_name[]",
-		    link->sni);
-	else
-		build_warn(b, FORMAT(b,
-				  "%.*s has a CAFile but no SNI, so any "
-				  "certificate of that CA is accepted",
-				  SLICE_ARGS(link->service.name)));
-	if (link->cert_file.size == 0 || link->key_file.size == 0)
-		return;
-	t = tree_at(t, "tls_certificates[]");
-	tree_text(t, "certificate_chain.filename", link->cert_file);
-	tree_text(t, "private_key.filename", link->key_file);
-}
-
 static void
 exit_emit(struct build *b, const struct exit *e)
 {
@@ -140,11 +115,11 @@ exit_emit(struct build *b, const struct exit *e)
 	t = cluster_new(b, e->sni, timeout);
 	tree_at(t, "outlier_detection");
 	if (named.count == 0)
-		cluster_put_discovery(t);
+		cluster_put_discovery(b, t);
 	else
 		hostname_put(b, t, e, named);
 	if (e->link != NULL && e->link->ca_file.size > 0)
-		files_put(b, t, e->link);
+		tls_put_files(b, t, e->link);
 	build_emit(b, XDS_CLUSTERS, t);
 }
 
@@ -239,7 +214,7 @@ static void
 by_sni_put(struct build *b, struct tree *chain, const char *stat_prefix,
     struct slice listener)
 {
-	tree_word(chain, "filters[].name", "envoy.filters.network.sni_cluster");
+	extension_put(b, tree_at(chain, "filters[]"), EXTENSION_SNI_CLUSTER);
 	forward_put(b, chain,
 	    &(struct forward){ .stat_prefix = stat_prefix, .name = listener });
 }
@@ -280,7 +255,8 @@ listener_emit(struct build *b, struct slice name, struct service_address at,
 	const struct exit *exits = (const void *)g->matched.data;
 	struct tree *t = listener_new(b, name, at);
 
-	tree_word(t, "listener_filters[].name", "envoy.listener.tls_inspector");
+	extension_put(
+	    b, tree_at(t, "listener_filters[]"), EXTENSION_TLS_INSPECTOR);
 	for (size_t i = 0; i < g->matched.size / sizeof(*exits); i++) {
 		struct tree *chain = tree_at(t, "filter_chains[]");
 
@@ -359,8 +335,10 @@ link_emit(
 	e.leaf =
 	    build_want(b, FACT_LEAF, e.name, &(struct leaf_query){ e.name });
 	build_keep_intentions(b, e.name);
-	if (e.leaf != NULL)
-		service_emit(b, g, e);
+	if (e.leaf == NULL)
+		return;
+	secrets_emit(b, e.leaf);
+	service_emit(b, g, e);
 }
 
 void

@@ -134,8 +134,7 @@ listeners_emit(struct build *b, struct slice name, struct service_address at,
 		else
 			destination_put_forward(b, chain, &e->first);
 		if (in->entry->tls.enabled)
-			tree_bool(tls_put(b, chain, &b->leaf),
-			    "require_client_certificate", false);
+			tls_put_server(b, chain, &b->leaf, false);
 		build_emit(b, XDS_LISTENERS, t);
 	}
 }

@@ -1,6 +1,5 @@
 /*
- * Parts of listeners. The config of a filter travels as untyped JSON, in which
- * Consul leaves out values that are the default.
+ * Parts of listeners.
  *
  * Tests  tests/cluster/xds_compare_test.py, tests/fuzz/xds_fuzz.c
  */
@@ -33,14 +32,6 @@ listener_new(struct build *b, struct slice name, struct service_address at)
 }
 
 /* --- Filters. --- */
-
-/* Name a filter, and return its config. */
-static struct tree *
-filter_begin(struct tree *filter, const char *name)
-{
-	tree_word(filter, "name", name);
-	return (tree_at(filter, "config"));
-}
 
 /* In statsd's lines, a colon would end the name. */
 static void
@@ -82,17 +73,17 @@ http_put(struct build *b, struct tree *config, const struct forward *f)
 		single_route_put(tree_at(config, "route_config"), f);
 	else {
 		tree_text(config, "rds.route_config_name", f->name);
-		tree_at(config, "rds.config_source.ads");
+		source_put_agent(b, tree_at(config, "rds.config_source"));
 	}
 	if (is_grpc)
-		filter_begin(tree_at(config, "http_filters[]"),
-		    "envoy.grpc_http1_bridge");
-	tree_word(config, "http_filters[].name", "envoy.router");
+		extension_begin(b, tree_at(config, "http_filters[]"),
+		    EXTENSION_GRPC_BRIDGE);
+	extension_put(b, tree_at(config, "http_filters[]"), EXTENSION_ROUTER);
 	if (protocol_is_http2(f->protocol))
 		tree_at(config, "http2_protocol_options");
 	/* 0 %: only requests that ask for it are traced. */
 	tree_at(config, "tracing.random_sampling");
-	if (!f->is_inbound)
+	if (!f->is_inbound && !is_v3(b))
 		tree_word(config, "tracing.operation_name", "EGRESS");
 }
 
@@ -102,11 +93,10 @@ forward_put(struct build *b, struct tree *chain, const struct forward *f)
 	struct tree *filter = tree_at(chain, "filters[]"), *config;
 
 	if (protocol_is_http(f->protocol)) {
-		http_put(b,
-		    filter_begin(filter, "envoy.http_connection_manager"), f);
+		http_put(b, extension_begin(b, filter, EXTENSION_HTTP), f);
 		return;
 	}
-	config = filter_begin(filter, "envoy.tcp_proxy");
+	config = extension_begin(b, filter, EXTENSION_TCP);
 	stat_prefix_put(b, config, f, "tcp");
 	tree_text(config, "cluster", f->cluster);
 }
@@ -116,7 +106,7 @@ void
 guard_put(struct build *b, struct tree *chain, const struct issued_cert *leaf)
 {
 	struct tree *config =
-	    filter_begin(tree_prepend(chain, "filters"), "envoy.ext_authz");
+	    extension_begin(b, tree_prepend(chain, "filters"), EXTENSION_AUTHZ);
 	struct tree *header =
 	    tree_at(config, "grpc_service.initial_metadata[]");
 
@@ -126,7 +116,9 @@ guard_put(struct build *b, struct tree *chain, const struct issued_cert *leaf)
 	tree_word(header, "key", "x-consul-token");
 	if (b->input->token.size > 0)
 		tree_text(header, "value", b->input->token);
-	tree_bool(tls_put(b, chain, leaf), "require_client_certificate", true);
+	if (is_v3(b))
+		tree_word(config, "transport_api_version", "V3");
+	tls_put_server(b, chain, leaf, true);
 }
 
 /* --- The addresses of a gateway. --- */

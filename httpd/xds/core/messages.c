@@ -24,9 +24,8 @@ enum {
 };
 /* clang-format on */
 
-/* Returns the last field with this number; its number is 0 if there is none. */
-static struct protobuf_field
-field_of(struct slice message, unsigned number, enum err *err)
+struct protobuf_field
+message_field(struct slice message, unsigned number, enum err *err)
 {
 	struct protobuf_field field, found = { 0 };
 	struct reader rd = reader(message);
@@ -62,20 +61,30 @@ static bool
 has_safe_regex(struct slice node, enum err *err)
 {
 	static const uint64_t first[3] = { 1, 11, 2 };
-	struct slice build = field_of(node, NODE_BUILD, err).bytes;
-	struct slice numbers = field_of(build, BUILD_VERSION, err).bytes;
+	struct slice build = message_field(node, NODE_BUILD, err).bytes;
+	struct slice numbers = message_field(build, BUILD_VERSION, err).bytes;
 	uint64_t version[3] = { 0 };
 
 	if (build.size == 0)
 		version_parse(
-		    field_of(node, NODE_BUILD_TEXT, err).bytes, version);
-	else if (slice_is(field_of(node, NODE_AGENT, err).bytes, "envoy"))
+		    message_field(node, NODE_BUILD_TEXT, err).bytes, version);
+	else if (slice_is(message_field(node, NODE_AGENT, err).bytes, "envoy"))
 		for (unsigned i = 0; i < 3; i++)
-			version[i] = field_of(numbers, i + 1, err).varint;
+			version[i] = message_field(numbers, i + 1, err).varint;
 	for (unsigned i = 0; i < 3; i++)
 		if (version[i] != first[i])
 			return (version[i] > first[i]);
 	return (true);
+}
+
+void
+discovery_request_complete(struct discovery_request *q, struct slice node,
+    struct slice status, enum err *err)
+{
+	q->proxy_id = message_field(node, NODE_ID, err).bytes;
+	q->has_safe_regex = has_safe_regex(node, err);
+	q->is_rejection = status.size > 0;
+	q->error = message_field(status, STATUS_MESSAGE, err).bytes;
 }
 
 enum err
@@ -97,10 +106,7 @@ discovery_request_read(struct slice message, struct discovery_request *out)
 		else if (field.number == REQUEST_ERROR)
 			status = field.bytes;
 	}
-	out->proxy_id = field_of(node, NODE_ID, &err).bytes;
-	out->has_safe_regex = has_safe_regex(node, &err);
-	out->is_rejection = status.size > 0;
-	out->error = field_of(status, STATUS_MESSAGE, &err).bytes;
+	discovery_request_complete(out, node, status, &err);
 	return (rd.has_failed ? ERR_INVALID : err);
 }
 
@@ -108,22 +114,30 @@ enum err
 check_request_read(struct slice message, struct check_request *out)
 {
 	enum err err = ERR_OK;
-	struct slice all = field_of(message, CHECK_ATTRIBUTES, &err).bytes;
-	struct protobuf_field from = field_of(all, ATTRIBUTES_SOURCE, &err);
-	struct protobuf_field to = field_of(all, ATTRIBUTES_DESTINATION, &err);
+	struct slice all = message_field(message, CHECK_ATTRIBUTES, &err).bytes;
+	struct protobuf_field from =
+	    message_field(all, ATTRIBUTES_SOURCE, &err);
+	struct protobuf_field to =
+	    message_field(all, ATTRIBUTES_DESTINATION, &err);
 
 	out->has_peers = from.number != 0 && to.number != 0;
-	out->source = field_of(from.bytes, PEER_PRINCIPAL, &err).bytes;
-	out->destination = field_of(to.bytes, PEER_PRINCIPAL, &err).bytes;
+	out->source = message_field(from.bytes, PEER_PRINCIPAL, &err).bytes;
+	out->destination = message_field(to.bytes, PEER_PRINCIPAL, &err).bytes;
 	return (err);
 }
 
-static void
-counter_put(struct buf *out, unsigned number, uint64_t count)
+void
+message_counter_print(uint64_t count, struct buf *out)
+{
+	buf_printf(out, "%08" PRIx64, count);
+}
+
+void
+message_counter_put(struct buf *out, unsigned number, uint64_t count)
 {
 	size_t start = protobuf_open(out, number);
 
-	buf_printf(out, "%08" PRIx64, count);
+	message_counter_print(count, out);
 	protobuf_close(out, start);
 }
 
@@ -131,10 +145,10 @@ void
 discovery_response_put(enum xds_resource resource, struct slice resources,
     uint64_t version, uint64_t nonce, struct buf *out)
 {
-	counter_put(out, RESPONSE_VERSION, version);
+	message_counter_put(out, RESPONSE_VERSION, version);
 	buf_put_slice(out, resources);
-	protobuf_put_bytes(out, RESPONSE_TYPE, xds_type_url(resource));
-	counter_put(out, RESPONSE_NONCE, nonce);
+	protobuf_put_bytes(out, RESPONSE_TYPE, xds_type_url(XDS_V2, resource));
+	message_counter_put(out, RESPONSE_NONCE, nonce);
 }
 
 void

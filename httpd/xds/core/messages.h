@@ -8,6 +8,7 @@
 #define HTTPD_XDS_MESSAGES_H
 
 #include "build.h"
+#include "common/codec/protobuf.h"
 
 struct discovery_request {
 	struct slice type_url;
@@ -23,6 +24,16 @@ struct check_request {
 	bool has_peers;
 	struct slice source, destination;
 };
+
+/* Returns the last field with this number; its number is 0 if there is none.
+ * Sets *err if the message is malformed. */
+struct protobuf_field message_field(struct slice, unsigned number, enum err *);
+/* Print a version or nonce, or append it as a field. */
+void message_counter_print(uint64_t, struct buf *);
+void message_counter_put(struct buf *, unsigned number, uint64_t);
+/* Fill in what Envoy's node and the status of a rejection say. */
+void discovery_request_complete(struct discovery_request *, struct slice node,
+    struct slice status, enum err *);
 
 MUST_CHECK enum err discovery_request_read(
     struct slice, struct discovery_request *);

@@ -18,7 +18,8 @@ struct build {
 	const struct agent_service *service;	/* the proxy or gateway */
 	const struct json *settings;		/* its Proxy.Config */
 	struct slice trust_domain;
-	struct slice roots;	 /* as PEM */
+	struct slice roots; /* as PEM */
+	bool has_roots_secret;
 	struct issued_cert leaf; /* of a sidecar or an ingress gateway */
 };
 
@@ -32,6 +33,12 @@ struct build {
 #define MAP_SORT(map) keys_sort((map).items, (map).count, sizeof(*(map).items))
 #define MAP_FIND(map, key) \
 	keys_find((map).items, (map).count, sizeof(*(map).items), key)
+
+static inline bool
+is_v3(const struct build *b)
+{
+	return (b->input->api == XDS_V3);
+}
 
 static inline struct slice
 text_or(struct slice text, struct slice fallback)
@@ -109,9 +116,52 @@ void endpoints_emit(struct build *, struct slice cluster, struct instances);
 struct tree *cluster_new(
     struct build *, struct slice name, struct duration connect_timeout);
 /* Let a cluster get its endpoints from the agent. */
-void cluster_put_discovery(struct tree *);
-/* Replace the tls_context of a cluster or filter chain, and return it. */
-struct tree *tls_put(struct build *, struct tree *, const struct issued_cert *);
+void cluster_put_discovery(struct build *, struct tree *);
+/* Let a cluster speak HTTP/2. */
+void cluster_put_http2(struct build *, struct tree *);
+
+/* --- tls.c --- */
+
+/* In version 3, emit a leaf and the roots as resources of their own. So new
+ * ones change no cluster and drain no listener. */
+void secrets_emit(struct build *, const struct issued_cert *);
+/* Replace the TLS of a filter chain. */
+void tls_put_server(struct build *, struct tree *chain,
+    const struct issued_cert *, bool needs_certificate);
+/* Replace the TLS of a cluster. It accepts only peers with one of these URIs.
+ */
+void tls_put_client(struct build *, struct tree *cluster, struct slice sni,
+    struct slice_list uris);
+/* Let a gateway speak TLS to a service, with files on its own host. */
+void tls_put_files(
+    struct build *, struct tree *cluster, const struct gateway_service *);
+
+/* --- extensions.c --- */
+
+/* clang-format off */
+/* Name in version 2, name in version 3, type of the configuration there. */
+#define EXTENSIONS(X)                                                          \
+	X(AUTHZ,         "ext_authz",                   "filters.network.ext_authz",               "filters.network.ext_authz.v3.ExtAuthz") \
+	X(GRPC_BRIDGE,   "grpc_http1_bridge",           "filters.http.grpc_http1_bridge",          "filters.http.grpc_http1_bridge.v3.Config") \
+	X(HTTP,          "http_connection_manager",     "filters.network.http_connection_manager", "filters.network.http_connection_manager.v3.HttpConnectionManager") \
+	X(ROUTER,        "router",                      "filters.http.router",                     "filters.http.router.v3.Router") \
+	X(SNI_CLUSTER,   "filters.network.sni_cluster", "filters.network.sni_cluster",             "filters.network.sni_cluster.v3.SniCluster") \
+	X(TCP,           "tcp_proxy",                   "filters.network.tcp_proxy",               "filters.network.tcp_proxy.v3.TcpProxy") \
+	X(TLS_CLIENT,    "",                            "transport_sockets.tls",                   "transport_sockets.tls.v3.UpstreamTlsContext") \
+	X(TLS_INSPECTOR, "listener.tls_inspector",      "filters.listener.tls_inspector",          "filters.listener.tls_inspector.v3.TlsInspector") \
+	X(TLS_SERVER,    "",                            "transport_sockets.tls",                   "transport_sockets.tls.v3.DownstreamTlsContext")
+
+#define X(id, ...) EXTENSION_##id,
+enum extension { EXTENSIONS(X) };
+#undef X
+/* clang-format on */
+
+/* Name a filter or another extension, and return its configuration. */
+struct tree *extension_begin(struct build *, struct tree *, enum extension);
+/* The same for one that needs no settings. */
+void extension_put(struct build *, struct tree *, enum extension);
+/* Let a ConfigSource point to the agent. */
+void source_put_agent(struct build *, struct tree *);
 
 /* --- listener.c --- */
 

@@ -13,9 +13,10 @@ static void
 regex_put(const struct build *b, struct tree *t, const char *safe,
     const char *old, struct slice regex)
 {
-	if (b->input->has_safe_regex) {
+	if (is_v3(b) || b->input->has_safe_regex) {
 		t = tree_at(t, safe);
-		tree_at(t, "google_re2");
+		if (!is_v3(b))
+			tree_at(t, "google_re2");
 		tree_text(t, "regex", regex);
 	} else
 		tree_text(t, old, regex);
@@ -25,18 +26,27 @@ static void
 header_put(
     const struct build *b, struct tree *match, const struct route_header *h)
 {
+	static const struct {
+		const char *exact, *regex, *prefix, *suffix;
+	} by_api[] = {
+		{ "exact_match", "safe_regex_match", "prefix_match",
+		    "suffix_match" },
+		{ "string_match.exact", "string_match.safe_regex",
+		    "string_match.prefix", "string_match.suffix" },
+	};
+	__auto_type field = &by_api[b->input->api];
 	struct tree *t = tree_at(match, "headers[]");
 
 	tree_text(t, "name", h->name);
 	tree_bool(t, "invert_match", h->invert);
 	if (h->exact.size > 0)
-		tree_text(t, "exact_match", h->exact);
+		tree_text(t, field->exact, h->exact);
 	else if (h->regex.size > 0)
-		regex_put(b, t, "safe_regex_match", "regex_match", h->regex);
+		regex_put(b, t, field->regex, "regex_match", h->regex);
 	else if (h->prefix.size > 0)
-		tree_text(t, "prefix_match", h->prefix);
+		tree_text(t, field->prefix, h->prefix);
 	else if (h->suffix.size > 0)
-		tree_text(t, "suffix_match", h->suffix);
+		tree_text(t, field->suffix, h->suffix);
 	else
 		tree_bool(t, "present_match", true);
 }
@@ -61,7 +71,7 @@ parameter_put(const struct build *b, struct tree *match,
     const struct route_query_param *p)
 {
 	struct tree *t = tree_at(match, "query_parameters[]");
-	bool is_old = !b->input->has_safe_regex;
+	bool is_old = !is_v3(b) && !b->input->has_safe_regex;
 
 	tree_text(t, "name", p->name);
 	if (p->exact.size > 0)
@@ -97,7 +107,7 @@ match_put(struct build *b, struct tree *t, const struct service_route_match *m)
 
 /* --- Actions. --- */
 
-/* The API demands that the weights add up to total_weight. Consul cuts off
+/* Version 2 demands that the weights add up to total_weight. Consul cuts off
  * their fractions and always says 10000, which fails for a weight like 8.19. */
 static void
 splits_put(struct build *b, struct tree *t, const struct chain *c,
@@ -115,7 +125,8 @@ splits_put(struct build *b, struct tree *t, const struct chain *c,
 		tree_number(split, "weight", weight);
 		total += weight;
 	}
-	tree_number(t, "total_weight", total);
+	if (!is_v3(b))
+		tree_number(t, "total_weight", total);
 }
 
 static void

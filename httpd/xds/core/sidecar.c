@@ -34,7 +34,7 @@ local_cluster(
 	    tree_at(t, "load_assignment.endpoints[].lb_endpoints[].endpoint"),
 	    (struct service_address){ host, port });
 	if (protocol_is_http2(protocol))
-		tree_at(t, "http2_protocol_options");
+		cluster_put_http2(b, t);
 	return (t);
 }
 
@@ -66,7 +66,7 @@ public_listener_emit(struct build *b, struct slice protocol)
 /* --- Exposed paths, which pass without TLS. --- */
 
 static void
-source_put(struct tree *chain, struct slice address, int bits)
+range_put(struct tree *chain, struct slice address, int bits)
 {
 	struct tree *t =
 	    tree_at(chain, "filter_chain_match.source_prefix_ranges[]");
@@ -81,9 +81,9 @@ sources_put(const struct build *b, struct tree *chain)
 {
 	struct slice agent = b->input->agent_address;
 
-	source_put(chain, SLICE("127.0.0.1"), 8);
-	source_put(chain, SLICE("::1"), 128);
-	source_put(
+	range_put(chain, SLICE("127.0.0.1"), 8);
+	range_put(chain, SLICE("::1"), 128);
+	range_put(
 	    chain, agent, slice_find(agent, ':', 0) == SIZE_MAX ? 32 : 128);
 }
 

@@ -74,14 +74,20 @@ tree_find(const struct tree *t, struct slice field)
 }
 
 struct tree *
+tree_member(struct tree *t, struct slice key)
+{
+	struct tree *member = tree_find(t, key);
+
+	return (member != NULL ? member : append(t, key, tree_new(t->arena)));
+}
+
+struct tree *
 tree_at(struct tree *t, const char *path)
 {
 	while (*path != '\0') {
 		struct slice field = slice(path, strcspn(path, ".["));
-		struct tree *member = tree_find(t, field);
 
-		t = member != NULL ? member
-				   : append(t, field, tree_new(t->arena));
+		t = tree_member(t, field);
 		path += field.size;
 		t->kind = *path == '[' ? JSON_ARRAY : JSON_OBJECT;
 		if (t->kind == JSON_ARRAY) {

@@ -30,6 +30,9 @@ struct tree *tree_find(const struct tree *, struct slice field);
 /* Returns the object at this path. tree_clear() also empties it. */
 struct tree *tree_at(struct tree *, const char *path);
 struct tree *tree_clear(struct tree *, const char *path);
+/* Returns the member with this key, which may have dots; it is made if need be.
+ */
+struct tree *tree_member(struct tree *, struct slice key);
 /* Returns a new first element of the list at this path. */
 struct tree *tree_prepend(struct tree *, const char *path);
 

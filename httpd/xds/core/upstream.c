@@ -44,19 +44,6 @@ identities_add(struct build *b, struct buf *identities, struct slice datacenter,
 	}
 }
 
-/* Envoy 1.11 and 1.12 lack match_subject_alt_names, the newer field. */
-static void
-identities_put(struct tree *tls, struct buf *identities)
-{
-	struct slice_list all = { (void *)identities->data,
-		identities->size / sizeof(struct slice) };
-	struct tree *t = tree_at(tls, "common_tls_context.validation_context");
-
-	slices_sort_unique(all.items, &all.count);
-	EACH(it, all)
-		tree_text(t, "verify_subject_alt_name[]", *it);
-}
-
 /* --- Clusters. --- */
 
 /* Returns the user's own cluster or listener, or NULL. */
@@ -121,7 +108,7 @@ cluster_make(struct build *b, const struct destination *d, struct slice name,
 	struct tree *t = cluster_new(b, name, timeout);
 	struct slice protocol = d->protocol;
 
-	cluster_put_discovery(t);
+	cluster_put_discovery(b, t);
 	limits_put(
 	    b, tree_at(t, "circuit_breakers"), setting(d->settings, "limits"));
 	outliers_put(b, tree_at(t, "outlier_detection"),
@@ -133,7 +120,7 @@ cluster_make(struct build *b, const struct destination *d, struct slice name,
 		tree_at(t, "common_lb_config.healthy_panic_threshold");
 	}
 	if (protocol_is_http2(protocol))
-		tree_at(t, "http2_protocol_options");
+		cluster_put_http2(b, t);
 	return (t);
 }
 
@@ -143,16 +130,17 @@ static struct slice
 cluster_emit(struct build *b, const struct destination *d, struct slice name,
     struct slice sni, struct buf *identities, struct duration timeout)
 {
-	struct tree *t = custom_of(b, d, XDS_CLUSTERS), *tls;
+	struct tree *t = custom_of(b, d, XDS_CLUSTERS);
+	struct slice_list uris = { (void *)identities->data,
+		identities->size / sizeof(struct slice) };
 	const struct tree *named;
 
 	if (t == NULL)
 		t = cluster_make(b, d, name, timeout);
 	else if ((named = tree_find(t, SLICE("name"))) != NULL)
 		name = named->text;
-	tls = tls_put(b, t, &b->leaf);
-	tree_text(tls, "sni", sni);
-	identities_put(tls, identities);
+	slices_sort_unique(uris.items, &uris.count);
+	tls_put_client(b, t, sni, uris);
 	buf_deinit(identities);
 	build_emit(b, XDS_CLUSTERS, t);
 	return (name);
@@ -273,8 +261,16 @@ destination_emit(struct build *b, const struct destination *d)
 
 /* --- Listeners. --- */
 
-/* As in Consul, the protocol of a default chain counts for a listener only if
- * central configuration has copied it into the upstream's settings. */
+/* In version 2, as in Consul, a default chain has no routes, and its protocol
+ * counts only if central configuration has copied it into the upstream's
+ * settings. In version 3 a new router or splitter leaves the listener as it
+ * is, so it also applies to open connections. */
+static bool
+has_routes(const struct build *b, const struct chain *c)
+{
+	return (c != NULL && (is_v3(b) || !chain_is_default(c)));
+}
+
 void
 destination_put_forward(
     struct build *b, struct tree *chain, const struct destination *d)
@@ -282,11 +278,10 @@ destination_put_forward(
 	struct forward f = { d->protocol, "upstream_", d->id,
 		d->query_cluster };
 	const struct chain *c = d->chain;
-	bool has_routes = c != NULL && !chain_is_default(c);
 
-	if (has_routes)
+	if (has_routes(b, c))
 		f.protocol = text_or(f.protocol, c->protocol);
-	if (c != NULL && !(has_routes && protocol_is_http(f.protocol))) {
+	if (c != NULL && !(has_routes(b, c) && protocol_is_http(f.protocol))) {
 		const struct chain_resolver *r =
 		    chain_node(c, c->start_node)->resolver;
 
@@ -351,7 +346,7 @@ service_emit(struct build *b, const struct upstream *u, struct destination *d)
 	if ((d->chain = chain_need(b, &request)) == NULL)
 		return;
 	destination_emit(b, d);
-	if (chain_is_default(d->chain))
+	if (!has_routes(b, d->chain))
 		return;
 	t = route_table_new(b, d->id);
 	tree_word(

@@ -1,0 +1,47 @@
+/*
+ * The incremental protocol of xDS: knows which resources an Envoy has, and
+ * sends only those that differ from the last build.
+ *
+ * Order   a resource is sent before any that refers to it. Listeners and routes
+ *         wait until Envoy has acknowledged the clusters, which it does when
+ *         they can take traffic. A cluster is removed last
+ * Limits  XDS_NAMES_BYTES_MAX for the names that one Envoy asks for
+ * Source  "Incremental xDS" in the documentation of Envoy
+ * Tests   tests/httpd/delta_test.c
+ */
+#ifndef HTTPD_XDS_DELTA_H
+#define HTTPD_XDS_DELTA_H
+
+#include "common/base/idmap.h"
+#include "messages.h"
+
+struct delta_type {
+	struct buf resources; /* of the last build */
+	struct idmap held;    /* what Envoy has or has asked for, by name */
+	uint64_t awaited;     /* the nonce that is not acknowledged, or 0 */
+	bool is_requested;
+	bool is_answered; /* at least once */
+	bool is_due;	  /* Envoy may lack something */
+	bool has_surplus; /* Envoy has something that is to be removed */
+	bool is_rejected; /* since the last build that changed anything */
+};
+
+struct delta {
+	struct delta_type types[XDS_RESOURCE_COUNT];
+	uint64_t seed; /* for the hashes of names */
+	uint64_t nonce;
+	size_t bytes; /* of all that is held */
+};
+
+void delta_init(struct delta *, uint64_t seed);
+void delta_deinit(struct delta *);
+/* Take a DeltaDiscoveryRequest. Returns ERR_INVALID if it is malformed, and
+ * ERR_TOO_BIG beyond the limit. Types that we lack are ignored. */
+MUST_CHECK enum err delta_request(
+    struct delta *, struct slice message, struct discovery_request *);
+/* Take over the resources of a build, and leave others in their place. */
+void delta_update(struct delta *, struct buf resources[XDS_RESOURCE_COUNT]);
+/* Append the next DeltaDiscoveryResponse. Returns false if none is due. */
+bool delta_next(struct delta *, struct buf *out);
+
+#endif

@@ -1,0 +1,46 @@
+/*
+ * Extensions of Envoy. In version 2 their configuration travels as untyped
+ * JSON, in which Consul leaves out values that are the default.
+ *
+ * Tests  tests/cluster/xds_compare_test.py, tests/envoy/traffic_test.py
+ */
+#include "encode.h"
+#include "parts.h"
+
+static const struct {
+	const char *names[2]; /* by enum xds_api */
+	const char *url;
+} rows[] = {
+#define X(id, v2, v3, type)             \
+	{ { "envoy." v2, "envoy." v3 }, \
+		ENVOY_TYPE_URL "envoy.extensions." type },
+	EXTENSIONS(X)
+#undef X
+};
+
+struct tree *
+extension_begin(struct build *b, struct tree *t, enum extension which)
+{
+	tree_word(t, "name", rows[which].names[b->input->api]);
+	if (!is_v3(b))
+		return (tree_at(t, "config"));
+	tree_word(t, "typed_config.@type", rows[which].url);
+	return (tree_at(t, "typed_config"));
+}
+
+void
+extension_put(struct build *b, struct tree *t, enum extension which)
+{
+	if (is_v3(b))
+		extension_begin(b, t, which);
+	else
+		tree_word(t, "name", rows[which].names[XDS_V2]);
+}
+
+void
+source_put_agent(struct build *b, struct tree *t)
+{
+	tree_at(t, "ads");
+	if (is_v3(b))
+		tree_word(t, "resource_api_version", "V3");
+}

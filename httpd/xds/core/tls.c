@@ -1,0 +1,145 @@
+/*
+ * TLS of clusters and filter chains.
+ *
+ * Tests  tests/cluster/xds_compare_test.py, tests/envoy/traffic_test.py
+ */
+#include "parts.h"
+
+#define ROOTS_SECRET SLICE("roots")
+
+/* --- Certificates. --- */
+
+static void
+pair_put(struct tree *t, const struct issued_cert *leaf)
+{
+	tree_text(t, "certificate_chain.inline_string", leaf->cert_pem);
+	tree_text(t, "private_key.inline_string", leaf->private_key_pem);
+}
+
+static struct slice
+leaf_secret(struct build *b, const struct issued_cert *leaf)
+{
+	return (FORMAT(b, "leaf:%.*s", SLICE_ARGS(leaf->service)));
+}
+
+void
+secrets_emit(struct build *b, const struct issued_cert *leaf)
+{
+	struct tree *t;
+
+	if (!is_v3(b))
+		return;
+	t = tree_new(&b->trees);
+	tree_text(t, "name", leaf_secret(b, leaf));
+	pair_put(tree_at(t, "tls_certificate"), leaf);
+	build_emit(b, XDS_SECRETS, t);
+	if (b->has_roots_secret)
+		return;
+	b->has_roots_secret = true;
+	t = tree_new(&b->trees);
+	tree_text(t, "name", ROOTS_SECRET);
+	tree_text(t, "validation_context.trusted_ca.inline_string", b->roots);
+	build_emit(b, XDS_SECRETS, t);
+}
+
+static void
+secret_refer(struct build *b, struct tree *t, struct slice name)
+{
+	tree_text(t, "name", name);
+	source_put_agent(b, tree_at(t, "sds_config"));
+}
+
+/* Show this leaf, and trust the roots. Returns the validation context. */
+static struct tree *
+mesh_put(struct build *b, struct tree *context, const struct issued_cert *leaf)
+{
+	struct tree *t = tree_at(context, "common_tls_context");
+
+	tree_at(t, "tls_params");
+	if (!is_v3(b)) {
+		pair_put(tree_at(t, "tls_certificates[]"), leaf);
+		t = tree_at(t, "validation_context");
+		tree_text(t, "trusted_ca.inline_string", b->roots);
+		return (t);
+	}
+	secret_refer(b, tree_at(t, "tls_certificate_sds_secret_configs[]"),
+	    leaf_secret(b, leaf));
+	t = tree_at(t, "combined_validation_context");
+	secret_refer(b, tree_at(t, "validation_context_sds_secret_config"),
+	    ROOTS_SECRET);
+	return (tree_at(t, "default_validation_context"));
+}
+
+/* Envoy 1.11 and 1.12 lack match_subject_alt_names, the newer field of version
+ * 2. That version compares a name with those of all kinds. */
+static void
+name_accept(struct build *b, struct tree *validation, const char *kind,
+    struct slice name)
+{
+	struct tree *t;
+
+	if (!is_v3(b)) {
+		tree_text(validation, "verify_subject_alt_name[]", name);
+		return;
+	}
+	t = tree_at(validation, "match_typed_subject_alt_names[]");
+	tree_word(t, "san_type", kind);
+	tree_text(t, "matcher.exact", name);
+}
+
+/* --- Contexts. --- */
+
+static struct tree *
+context_begin(struct build *b, struct tree *t, enum extension which)
+{
+	if (!is_v3(b))
+		return (tree_clear(t, "tls_context"));
+	return (extension_begin(b, tree_clear(t, "transport_socket"), which));
+}
+
+void
+tls_put_server(struct build *b, struct tree *chain,
+    const struct issued_cert *leaf, bool needs_certificate)
+{
+	struct tree *t = context_begin(b, chain, EXTENSION_TLS_SERVER);
+
+	mesh_put(b, t, leaf);
+	tree_bool(t, "require_client_certificate", needs_certificate);
+}
+
+void
+tls_put_client(struct build *b, struct tree *cluster, struct slice sni,
+    struct slice_list uris)
+{
+	struct tree *t = context_begin(b, cluster, EXTENSION_TLS_CLIENT);
+	struct tree *validation = mesh_put(b, t, &b->leaf);
+
+	tree_text(t, "sni", sni);
+	EACH(it, uris)
+		name_accept(b, validation, "URI", *it);
+}
+
+void
+tls_put_files(
+    struct build *b, struct tree *cluster, const struct gateway_service *link)
+{
+	struct tree *context = context_begin(b, cluster, EXTENSION_TLS_CLIENT);
+	struct tree *t = tree_at(context, "common_tls_context");
+
+	tree_text(context, "sni", link->sni);
+	tree_at(t, "tls_params");
+	tree_text(t, "validation_context.trusted_ca.filename", link->ca_file);
+	if (link->sni.size > 0)
+		name_accept(
+		    b, tree_at(t, "validation_context"), "DNS", link->sni);
+	else
+		build_warn(b, FORMAT(b,
+				  "%.*s has a CAFile but no SNI, so any "
+				  "certificate of that CA is accepted",
+				  SLICE_ARGS(link->service.name)));
+	if (link->cert_file.size == 0 || link->key_file.size == 0)
+		return;
+	t = tree_at(t, "tls_certificates[]");
+	tree_text(t, "certificate_chain.filename", link->cert_file);
+	tree_text(t, "private_key.filename", link->key_file);
+}
