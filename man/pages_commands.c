@@ -10,7 +10,6 @@
  *	.\" @command NAME	a section: what it does, and its own flags
  *	.\" @common NAME	the flags that it shares with others
  *	.\" @list		all commands
- *	.\" @later		those that are not built yet
  */
 #include <ctype.h>
 #include <stdio.h>
@@ -159,23 +158,6 @@ list_print(void)
 }
 
 static void
-later_print(void)
-{
-	static const char *const names[] = {
-#define X(name, synopsis) name,
-		COMMANDS_LATER(X)
-#undef X
-	};
-	size_t i, count = sizeof(names) / sizeof(names[0]);
-
-	for (i = 0; i < count; i++)
-		printf(".Ic %s%s\n", names[i],
-		    i + 2 == count   ? "\nand"
-		    : i + 1 == count ? ""
-				     : " ,");
-}
-
-static void
 mark_print(char *mark)
 {
 	char *name = strchr(mark, ' ');
@@ -185,8 +167,6 @@ mark_print(char *mark)
 		*name++ = '\0';
 	if (strcmp(mark, "list") == 0)
 		list_print();
-	else if (strcmp(mark, "later") == 0)
-		later_print();
 	else if (name != NULL && strcmp(mark, "synopsis") == 0)
 		synopsis_print(name);
 	else if (name != NULL && strcmp(mark, "command") == 0)

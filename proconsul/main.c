@@ -43,21 +43,6 @@ is_version_flag(const char *arg)
 		strcmp(arg, "--version") == 0);
 }
 
-/* A command of Consul that proconsul does not have yet. */
-static int
-later_run(const struct command *c, bool wants_help)
-{
-	if (wants_help) {
-		printf("Usage: %s %s\n\n  %s. Not available in this "
-		       "version of proconsul.\n",
-		    program_invocation_short_name, c->name, c->synopsis);
-		return (0);
-	}
-	fprintf(stderr, "%s %s is not available in this version of proconsul\n",
-	    program_invocation_short_name, c->name);
-	return (1);
-}
-
 static int
 help_run(const struct command *c)
 {
@@ -74,8 +59,6 @@ help_run(const struct command *c)
 static int
 command_run(const struct command *c, int argc, char **argv, bool wants_help)
 {
-	if (c->run == NULL && c->about == NULL)
-		return (later_run(c, wants_help));
 	if (c->run == NULL) {
 		print_group_usage(wants_help ? stdout : stderr, c);
 		return (wants_help ? 0 : 1);

@@ -79,14 +79,22 @@ put_meta(struct archive_writer *w, const struct archive_meta *meta)
 	buf_deinit(&json);
 }
 
-struct archive_writer *
-archive_writer_new(const struct archive_meta *meta, int64_t seconds)
+static struct archive_writer *
+writer_new(void)
 {
 	struct archive_writer *w = xcalloc(1, sizeof(*w));
 
 	if (deflateInit2(&w->zlib, Z_BEST_SPEED, Z_DEFLATED, GZIP_WINDOW, 8,
 		Z_DEFAULT_STRATEGY) != Z_OK)
 		fatal("zlib fails");
+	return (w);
+}
+
+struct archive_writer *
+archive_writer_new(const struct archive_meta *meta, int64_t seconds)
+{
+	struct archive_writer *w = writer_new();
+
 	w->seconds = seconds;
 	w->left = (uint64_t)meta->size;
 	w->padding = tar_padding(w->left);
@@ -133,4 +141,28 @@ archive_writer_end(struct archive_writer *w, struct buf *out)
 	 * usually adds. */
 	put_zeros(&w->pending, 2 * TAR_BLOCK_BYTES);
 	squeeze(w, buf_slice(&w->pending), Z_FINISH, out);
+}
+
+void
+archive_pack(const char *folder, struct pair_list files, int64_t seconds,
+    struct buf *out)
+{
+	struct archive_writer *w = writer_new();
+	struct buf path = { 0 };
+
+	for (size_t i = 0; i < files.count; i++) {
+		struct slice content = files.items[i].value;
+
+		buf_reset(&path);
+		buf_printf(
+		    &path, "%s/%.*s", folder, SLICE_ARGS(files.items[i].key));
+		tar_put_header(
+		    &w->pending, buf_text(&path), content.size, seconds);
+		buf_put_slice(&w->pending, content);
+		put_zeros(&w->pending, tar_padding(content.size));
+	}
+	put_zeros(&w->pending, 2 * TAR_BLOCK_BYTES);
+	squeeze(w, buf_slice(&w->pending), Z_FINISH, out);
+	buf_deinit(&path);
+	archive_writer_free(w);
 }

@@ -36,6 +36,11 @@ void archive_writer_put(struct archive_writer *, struct slice, struct buf *out);
 /* Finish the archive after the whole state has been put. */
 void archive_writer_end(struct archive_writer *, struct buf *out);
 
+/* Append a gzipped tar of any files, given by name and content, in `folder`.
+ * Each path must be shorter than 100 bytes. */
+void archive_pack(
+    const char *folder, struct pair_list files, int64_t seconds, struct buf *);
+
 /* --- Reading. --- */
 
 struct archive_reader;

@@ -19,7 +19,6 @@
 
 #define STATUS_WRONG   1
 #define STATUS_UNKNOWN 2
-#define UNITS_RUN_DIR  "/run/proconsul"
 #define ANSWER_MS      10000 /* a token may take 7 s to fail, a round 4 s */
 #define LOOK_MS	       5
 
@@ -50,11 +49,8 @@ has_pages(struct run *run, const char *run_dir)
 	    access(run_printf(run, "%s/" METRICS_FOLDER, run_dir), X_OK) == 0);
 }
 
-/* Returns the run directory of the only agent that runs here, outside
- * containers and in $PROCONSUL_RUN_DIR if that is set; or NULL. The directory
- * of the units is also found if none of its daemons runs. */
-static const char *
-run_dir_find(struct run *run)
+const char *
+status_run_dir_find(struct run *run)
 {
 	struct audit_suite *suites =
 	    arena_array(&run->arena, AUDIT_SUITES_MAX, sizeof(*suites));
@@ -232,12 +228,11 @@ status_there(struct run *run, const char *run_dir)
 	return (s);
 }
 
-/* Returns false after printing why nothing can be told. */
-static bool
-status_find(
-    struct run *run, const struct status_options *o, struct agent_status *out)
+bool
+status_find(struct run *run, const struct client_options *client,
+    const char *run_dir, struct agent_status *out)
 {
-	const char *run_dir = o->run_dir;
+	bool is_named = run_dir != NULL;
 
 	if (run_dir != NULL && !has_pages(run, run_dir)) {
 		say_error(
@@ -245,12 +240,12 @@ status_find(
 		    run_dir);
 		return (false);
 	}
-	if (run_dir == NULL && o->client.http_addr == NULL)
-		run_dir = run_dir_find(run);
-	if (o->run_dir != NULL ||
+	if (run_dir == NULL && client->http_addr == NULL)
+		run_dir = status_run_dir_find(run);
+	if (is_named ||
 	    (run_dir != NULL && is_ours(run_dir) && is_address_local()))
 		*out = status_here(run, run_dir);
-	else if (run_connect(run, &o->client))
+	else if (run_connect(run, client))
 		*out = status_there(run, run_dir);
 	else
 		return (false);
@@ -284,7 +279,8 @@ status_work(struct run *run, const void *options)
 		say_error("Give either -run-dir or -http-addr");
 		return (STATUS_UNKNOWN);
 	}
-	if (run_check_count(run, 0) != 0 || !status_find(run, o, &s))
+	if (run_check_count(run, 0) != 0 ||
+	    !status_find(run, &o->client, o->run_dir, &s))
 		return (STATUS_UNKNOWN);
 	if (is_json)
 		json_print(&s);

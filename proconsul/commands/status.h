@@ -7,8 +7,19 @@
 
 #include "common/model/status_types.h"
 
+#define UNITS_RUN_DIR "/run/proconsul"
+
+struct client_options;
 struct run;
 
+/* Returns the run directory of the only agent that runs here, outside
+ * containers and in $PROCONSUL_RUN_DIR if that is set; or NULL. The directory
+ * of the units is also found if none of its daemons runs. */
+const char *status_run_dir_find(struct run *);
+/* Get the status from `run_dir`, or if that is NULL from wherever it can be
+ * had. Returns false after printing why nothing can be told. */
+bool status_find(struct run *, const struct client_options *,
+    const char *run_dir, struct agent_status *);
 /* Returns a text of another agent without control characters; "-" if empty. */
 struct slice status_safe(struct arena *, struct slice);
 void status_print(struct arena *, const struct agent_status *);

@@ -18,10 +18,7 @@ static const struct command commands[] = {
 #define X(name, synopsis, about) { name, synopsis, NULL, about },
 	    COMMAND_GROUPS(X)
 #undef X
-#define X(name, synopsis) { name, synopsis, NULL, NULL },
-		COMMANDS_LATER(X)
-#undef X
-		    { NULL, NULL, NULL, NULL },
+		{ NULL, NULL, NULL, NULL },
 };
 
 const char *

@@ -129,6 +129,8 @@
 	    "Makes single daemons read their configuration again")             \
 	X("daemon sidecar",            daemon_sidecar_run,                     \
 	    "Runs the proxy of a service, with the token of its file")         \
+	X("debug",                     debug_run,                              \
+	    "Records an archive for debugging")                                \
 	X("event",                     event_run,                              \
 	    "Fires an event")                                                  \
 	X("exec",                      exec_run,                               \
@@ -242,12 +244,6 @@
 	X("why",                       why_run,                                \
 	    "Says why a service or name is not found in DNS")
 
-/* Consul's commands, and all below them, that are not built yet: known, and
- * refused by name. */
-/*	name                  synopsis */
-#define COMMANDS_LATER(X)                                                      \
-	X("debug",         "Records an archive for debugging")
-
 /* Groups: first words of commands that are no commands themselves, like `kv` in
  * `kv get`. */
 /*	name              what it is about, then text of its own usage */
@@ -301,7 +297,7 @@
 	    "  Certificates for servers, clients and the command line.")
 /* clang-format on */
 
-/* `run` is NULL for groups and for commands that are not built yet. */
+/* `run` is NULL for groups. */
 struct command {
 	const char *name; /* words separated by one blank */
 	const char *synopsis;

@@ -105,6 +105,12 @@ class Walk:
         ).returncode
         self.shell("ssh root@s2 systemctl start proconsul-backup.service")
 
+    def asks_for_help(self):
+        script = "cd /tmp && proconsul debug -duration=1s -output=help && tar -xzOf help.tar.gz"
+        said = self.shell(f"ssh root@app1 '{script} help/journal.log help/config.json'").stdout
+        assert re.search(r"gossipd\[\d+\]: .*EventMemberJoin: s1", said), said[-3000:]
+        assert '"encrypt": "[hidden]"' in said, said[-3000:]
+
     def end(self, tap):
         if self.service:
             self.service.kill()
@@ -129,6 +135,7 @@ def main():
                 ("the page ends in a call through both sidecars, and a DNS answer", walk.follow),
                 ("all servers vote, TLS has no problem, and no unit has failed", walk.is_sound),
                 ("servers make backups with their token", walk.backs_up),
+                ("debug takes the journal and the units' configuration", walk.asks_for_help),
             ):
                 if not tap.test(name, step):
                     break

@@ -548,10 +548,7 @@ commands_below() {
 	[ "$(COMP_LINE="proconsul kv g" "$PROCONSUL")" = get ]
 }
 
-@test "commands that are not built yet are refused by name" {
-	run cli debug
-	[ "$status" -eq 1 ]
-	[ "$output" = "proconsul debug is not available in this version of proconsul" ]
+@test "a failed join and an unknown command have their exit statuses" {
 	run cli join 127.0.0.2
 	[ "$status" -eq 1 ]
 	[[ $output == "Error joining address '127.0.0.2': Unexpected response code: "*$'\nFailed to join any nodes.' ]]

@@ -74,7 +74,7 @@ guides_check() {
 	done < <(find "$root/usr/share/man" -name '*.1')
 	for name in $("$PROCONSUL" -h 2>&1 | sed -nE 's/^    ([a-z-]+)  .*/\1/p'); do
 		case $name in
-		daemon | debug) continue ;;
+		daemon) continue ;;
 		esac
 		[ -e "$root/usr/share/man/man1/proconsul-$name.1" ] ||
 			[ -e "$root/usr/share/man/man8/proconsul-$name.8" ] || {
