@@ -68,6 +68,7 @@ enum kind {
 /* For fields that Consul 1.8.7 lacks; not for STRUCT, INC or TIME. */
 #define WIRE_OMITEMPTY 0x20 /* not in msgpack if it is the zero value */
 #define WIRE_NEWER     0x60 /* the same, and earlier servers must not get it */
+#define WIRE_ENVOY     0xe0 /* WIRE_NEWER, for settings of Envoy since 1.8.7+11 */
 
 #define WIRE_TIME_UNIX INT64_C(62135596800) /* `seconds` at 1970-01-01 */
 
