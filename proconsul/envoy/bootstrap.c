@@ -9,10 +9,20 @@
 
 /* clang-format off */
 static const char head_format[] = JSON(
-	"admin": {"access_log_path": "%s", "address": %s},
+	"admin": {%s, "address": %s},
 	"node": {"cluster": "%s", "id": "%s",
 		 "metadata": {"namespace": "%s", "envoy_version": "%s"}}
 );
+
+static const char log_format[] = JSON("access_log_path": "%s");
+
+static const char log_v3_format[] = JSON("access_log": [{
+	"name": "envoy.access_loggers.file",
+	"typed_config": {
+		"@type": "type.googleapis.com/envoy.extensions.access_loggers.file.v3.FileAccessLog",
+		"path": "%s"
+	}
+}]);
 
 static const char agent_format[] = JSON({
 	"name": "%s", "connect_timeout": "1s", "type": "STATIC" %s,
@@ -141,7 +151,9 @@ usual_form(struct run *run, const struct bootstrap *b)
 	struct buf out = { 0 };
 
 	buf_put_u8(&out, '{');
-	buf_printf(&out, head_format, text_escape(run, b->access_log),
+	buf_printf(&out, head_format,
+	    run_printf(run, b->is_v3 ? log_v3_format : log_format,
+		text_escape(run, b->access_log)),
 	    text_of_socket(run, b->admin), text_escape(run, b->cluster),
 	    text_escape(run, b->proxy_id),
 	    *b->name_space != '\0' ? text_escape(run, b->name_space)
