@@ -229,14 +229,14 @@ static bool
 all_can_keep(
     struct catalogd *c, const struct config_entry *e, struct arena *arena)
 {
+	enum release needed = laggards_release_of_entry(e);
 	struct buf why = { 0 };
 	bool has_laggards;
 
 	buf_printf(&why,
 	    "needs proconsul 1.8.7+%d or later on all servers; upgrade ",
-	    RELEASE_NEWER);
-	has_laggards = entry_kind_is_newer(e->kind) &&
-		       laggards_name(&c->laggards, RELEASE_NEWER, NULL, &why);
+	    needed);
+	has_laggards = laggards_name(&c->laggards, needed, NULL, &why);
 	if (has_laggards)
 		on_bootstrapped(c,
 		    arena_printf(arena, "%.*s/%.*s", SLICE_ARGS(e->kind),

@@ -257,21 +257,20 @@ entries_compare(struct replica *r, const struct state *s, void *reply)
 	}
 }
 
-/* Returns false, and logs why, if a server here would stop at the entry. */
+/* Returns false, and logs why, if a server here could not keep the entry. */
 static bool
 all_can_keep(struct catalogd *c, const struct config_entry *e)
 {
 	struct slice here = slice_of_text(c->daemon->config->datacenter);
 	struct buf names = { 0 };
-	bool has_laggards =
-	    entry_kind_is_newer(e->kind) &&
-	    laggards_name(&c->laggards, RELEASE_NEWER, &here, &names);
+	bool has_laggards = laggards_name(
+	    &c->laggards, laggards_release_of_entry(e), &here, &names);
 
 	if (has_laggards)
 		log_warn("agent.server.replication.config_entry",
 		    "an entry is not copied until servers are upgraded",
-		    "kind=%.*s servers=\"%s\"", SLICE_ARGS(e->kind),
-		    buf_text(&names));
+		    "kind=%.*s name=%.*s servers=\"%s\"", SLICE_ARGS(e->kind),
+		    SLICE_ARGS(e->name), buf_text(&names));
 	buf_deinit(&names);
 	return (!has_laggards);
 }

@@ -117,9 +117,17 @@ earliest_here(const struct catalogd *c)
 }
 
 bool
-laggards_are_here(const struct catalogd *c)
+laggards_are_here(const struct catalogd *c, enum release needed)
 {
-	return (earliest_here(c) < RELEASE_NEWER);
+	return (earliest_here(c) < needed);
+}
+
+enum release
+laggards_release_of_entry(const struct config_entry *e)
+{
+	if (type_find_newer(&config_entry_type, e, WIRE_ENVOY).size > 0)
+		return (RELEASE_ENVOY);
+	return (entry_kind_is_newer(e->kind) ? RELEASE_NEWER : RELEASE_ANY);
 }
 
 /* --- Calls. --- */
@@ -213,6 +221,18 @@ newer_of_reads(enum method method, const void *request)
 	return (SLICE(""));
 }
 
+/* An agent's own services are never refused: the leader drops what is newer.
+ * The agent that took a user's request has judged that. */
+static struct slice
+newer_of_fields(struct call *call, const void *request, unsigned flag)
+{
+	if (call->method == METHOD_Catalog_Register &&
+	    edge_peer(call->edge) != DAEMON_httpd)
+		return (SLICE(""));
+	return (
+	    type_find_newer(method_rows[call->method].request, request, flag));
+}
+
 /* Returns the name of a newer thing in a request, or an empty text. */
 static struct slice
 newer_of(struct call *call, const void *request)
@@ -223,14 +243,9 @@ newer_of(struct call *call, const void *request)
 		name = newer_of_acl(call, request);
 	if (name.size == 0)
 		name = newer_of_reads(call->method, request);
-	if (name.size > 0)
-		return (name);
-	/* An agent's own services are never refused: the leader drops what is
-	 * newer. The agent that took a user's request has judged that. */
-	if (call->method == METHOD_Catalog_Register &&
-	    edge_peer(call->edge) != DAEMON_httpd)
-		return (SLICE(""));
-	return (type_find_newer(method_rows[call->method].request, request));
+	if (name.size == 0)
+		name = newer_of_fields(call, request, WIRE_NEWER);
+	return (name);
 }
 
 /* Lifting a withdrawal stores nothing, and is the way to an earlier release. */
@@ -238,7 +253,10 @@ static struct need
 need_of_call(struct call *call, const void *request)
 {
 	const struct withdraw_request *q = request;
+	struct slice field = newer_of_fields(call, request, WIRE_ENVOY);
 
+	if (field.size > 0)
+		return ((struct need){ field, RELEASE_ENVOY });
 	if (call->method == METHOD_Catalog_Withdraw && q->is_enabled)
 		return (
 		    (struct need){ SLICE("taking an instance out of traffic"),
@@ -297,8 +315,23 @@ loss_of_policy(const struct acl_policy *policy)
 	return (slice_of_text(word == NULL ? "" : word));
 }
 
+/* Returns a rule, type of binding or kind that needs RELEASE_NEWER. */
 static struct slice
-loss_of_row(struct row *row, struct arena *arena)
+loss_of_words(struct row *row)
+{
+	if (row->table == TABLE_ACL_POLICIES)
+		return (loss_of_policy(&ACL_OF(row)->policy));
+	if (row->table == TABLE_ACL_BINDING_RULES &&
+	    is_newer_binding(ACL_OF(row)->binding_rule.bind_type))
+		return (SLICE("a newer BindType"));
+	if (row->table == TABLE_ENTRIES &&
+	    entry_kind_is_newer(ENTRY_OF(row)->kind))
+		return (ENTRY_OF(row)->kind);
+	return (SLICE(""));
+}
+
+static struct slice
+loss_of_fields(struct row *row, unsigned flag, struct arena *arena)
 {
 	struct node_service service;
 	struct health_check check;
@@ -306,33 +339,29 @@ loss_of_row(struct row *row, struct arena *arena)
 	switch (row->table) {
 	case TABLE_SERVICES:
 		service_to_node_service(SERVICE_OF(row), arena, &service);
-		return (type_find_newer(&node_service_type, &service));
+		return (type_find_newer(&node_service_type, &service, flag));
 	case TABLE_CHECKS:
 		check_to_health_check(CHECK_OF(row), arena, &check);
-		return (type_find_newer(&health_check_type, &check));
-	case TABLE_ACL_POLICIES:
-		return (loss_of_policy(&ACL_OF(row)->policy));
-	case TABLE_ACL_BINDING_RULES:
-		if (is_newer_binding(ACL_OF(row)->binding_rule.bind_type))
-			return (SLICE("a newer BindType"));
-		return (type_find_newer(&acl_binding_rule_type, ACL_OF(row)));
+		return (type_find_newer(&health_check_type, &check, flag));
 	case TABLE_INTENTIONS:
-		return (type_find_newer(&intention_type, INTENTION_OF(row)));
+		return (
+		    type_find_newer(&intention_type, INTENTION_OF(row), flag));
 	case TABLE_QUERIES:
-		return (type_find_newer(&prepared_query_type, QUERY_OF(row)));
+		return (
+		    type_find_newer(&prepared_query_type, QUERY_OF(row), flag));
 	case TABLE_ENTRIES:
-		if (entry_kind_is_newer(ENTRY_OF(row)->kind))
-			return (ENTRY_OF(row)->kind);
-		return (type_find_newer(&config_entry_type, ENTRY_OF(row)));
+		return (
+		    type_find_newer(&config_entry_type, ENTRY_OF(row), flag));
 	default:
 		return (type_find_newer(
-		    acl_kinds[ACL_KIND_OF(row)].type, ACL_OF(row)));
+		    acl_kinds[ACL_KIND_OF(row)].type, ACL_OF(row), flag));
 	}
 }
 
-/* Returns the name of something that needs RELEASE_NEWER, or an empty text. */
+/* Returns the name of something that needs the release of WIRE_NEWER or of
+ * WIRE_ENVOY, or an empty text. */
 static struct slice
-loss_of_state(const struct state *s)
+loss_of_state(const struct state *s, unsigned flag)
 {
 	static const enum order orders[] = { ORDER_TOKENS, ORDER_POLICIES,
 		ORDER_ROLES, ORDER_BINDING_RULES, ORDER_AUTH_METHODS,
@@ -347,7 +376,10 @@ loss_of_state(const struct state *s)
 			if (loss.size > 0)
 				break;
 			arena_reset(&arena);
-			loss = loss_of_row(row, &arena);
+			if (flag == WIRE_NEWER)
+				loss = loss_of_words(row);
+			if (loss.size == 0)
+				loss = loss_of_fields(row, flag, &arena);
 		}
 	arena_deinit(&arena);
 	return (loss);
@@ -357,13 +389,18 @@ loss_of_state(const struct state *s)
 static struct need
 need_of_state(const struct state *s, unsigned release)
 {
+	struct slice field =
+	    release < RELEASE_ENVOY ? loss_of_state(s, WIRE_ENVOY) : SLICE("");
+
+	if (field.size > 0)
+		return ((struct need){ field, RELEASE_ENVOY });
 	if (release < RELEASE_WITHDRAWALS &&
 	    state_count(s, TABLE_WITHDRAWALS) > 0)
 		return (
 		    (struct need){ SLICE("an instance that is out of traffic"),
 			RELEASE_WITHDRAWALS });
 	return ((struct need){
-	    release < RELEASE_NEWER ? loss_of_state(s) : SLICE(""),
+	    release < RELEASE_NEWER ? loss_of_state(s, WIRE_NEWER) : SLICE(""),
 	    RELEASE_NEWER });
 }
 

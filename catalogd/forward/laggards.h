@@ -18,12 +18,15 @@
 
 /* The releases that things need, by the number in "1.8.7+9". */
 enum release {
+	RELEASE_ANY = 0,   /* also Consul */
 	RELEASE_NEWER = 9, /* what Consul has added since 1.8.7 */
 	RELEASE_WITHDRAWALS = 10,
-	RELEASE_LAST = RELEASE_WITHDRAWALS
+	RELEASE_ENVOY = 11, /* fields with WIRE_ENVOY */
+	RELEASE_LAST = RELEASE_ENVOY
 };
 
 struct catalogd;
+struct config_entry;
 struct state;
 LIST_HEAD(laggards, laggard);
 
@@ -34,8 +37,10 @@ void laggards_member(
  * any if it is NULL. Returns whether there are some. */
 bool laggards_name(const struct laggards *, enum release,
     const struct slice *datacenter, struct buf *);
-/* Returns whether a server of our datacenter is before RELEASE_NEWER. */
-bool laggards_are_here(const struct catalogd *);
+/* Returns whether a server of our datacenter is before this release. */
+bool laggards_are_here(const struct catalogd *, enum release);
+/* Returns the first release that can keep this entry. */
+enum release laggards_release_of_entry(const struct config_entry *);
 /* Returns true, after failing the call, if a laggard would lose a part of it.
  */
 bool laggards_refuse(struct catalogd *, struct call *, const void *request);

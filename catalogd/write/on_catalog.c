@@ -69,7 +69,7 @@ service_prepare(
 	service->port = ports_main(service->port, &service->newer);
 	if (config_proxy_check(service, why) != ERR_OK)
 		return (ERR_INVALID);
-	if (laggards_are_here(c))
+	if (laggards_are_here(c, RELEASE_NEWER))
 		service->newer = (struct service_newer){ 0 };
 	if (service->id.size == 0)
 		service->id = service->service;
@@ -125,7 +125,7 @@ check_prepare(const struct catalogd *c, struct health_check *check)
 
 	if (check->check_id.size == 0)
 		check->check_id = check->name;
-	if (!laggards_are_here(c))
+	if (!laggards_are_here(c, RELEASE_NEWER))
 		return;
 	check->interval = check->timeout = SLICE("");
 	check->exposed_port = 0;

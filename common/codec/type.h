@@ -311,9 +311,10 @@ bool type_equal(const struct type *, const void *a, const void *b);
  * the field belongs to an included group; SIZE_MAX if there is none. */
 size_t type_offset(const struct type *, enum kind, const char *name);
 
-/* Returns the name of a field with WIRE_NEWER that is set, at any depth, or an
- * empty text. */
-struct slice type_find_newer(const struct type *, const void *object);
+/* Returns the name of a field with this flag that is set, at any depth, or an
+ * empty text. WIRE_NEWER also finds WIRE_ENVOY. An empty struct is not set. */
+struct slice type_find_newer(
+    const struct type *, const void *object, unsigned flag);
 
 /* A deep copy whose texts and lists are all in the arena. */
 void type_copy(const struct type *, const void *from, struct arena *, void *to);

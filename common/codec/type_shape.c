@@ -205,8 +205,30 @@ type_offset(const struct type *type, enum kind kind, const char *name)
 	return (SIZE_MAX);
 }
 
+/* A pointer to a bare 0 is set: it tells 0 from a default. */
+static bool
+slot_is_set(const struct slot *slot, const void *object)
+{
+	const void *at = (const char *)object + slot->offset;
+	enum kind kind = slot->field->kind;
+	const struct shape *shape;
+
+	if (kind_is_empty(kind, at))
+		return (false);
+	if ((kind != KIND_PTR && kind != KIND_STRUCT) || slot->type->is_bare)
+		return (true);
+	if (kind == KIND_PTR)
+		at = *(const void *const *)at;
+	shape = type_shape(slot->type);
+	for (size_t i = 0; i < shape->count; i++)
+		if (slot_is_set(&shape->wire[i], at))
+			return (true);
+	return (false);
+}
+
 static struct slice
-value_find_newer(enum kind kind, const struct type *type, const void *at)
+value_find_newer(
+    enum kind kind, const struct type *type, const void *at, unsigned flag)
 {
 	const struct kind_row *row = &kind_rows[kind];
 	const struct any_list *list = at;
@@ -215,17 +237,18 @@ value_find_newer(enum kind kind, const struct type *type, const void *at)
 	if (kind == KIND_PTR)
 		at = *(const void *const *)at;
 	if (row->form == FORM_ONE)
-		return (at != NULL ? type_find_newer(type, at) : name);
+		return (at != NULL ? type_find_newer(type, at, flag) : name);
 	for (size_t i = 0; i < list->count && name.size == 0; i++)
 		name = value_find_newer(row->element, type,
 		    (const char *)list->items +
 			i * kind_element_size(kind, type) +
-			(row->form == FORM_MAP ? ENTRY_VALUE_OFFSET : 0));
+			(row->form == FORM_MAP ? ENTRY_VALUE_OFFSET : 0),
+		    flag);
 	return (name);
 }
 
 struct slice
-type_find_newer(const struct type *type, const void *object)
+type_find_newer(const struct type *type, const void *object, unsigned flag)
 {
 	const struct shape *shape = type_shape(type);
 	struct slice name = SLICE("");
@@ -234,12 +257,12 @@ type_find_newer(const struct type *type, const void *object)
 		const struct slot *slot = &shape->wire[i];
 		const void *at = (const char *)object + slot->offset;
 
-		if ((slot->field->flags & WIRE_NEWER) == WIRE_NEWER &&
-		    !kind_is_empty(slot->field->kind, at))
+		if ((slot->field->flags & flag) == flag &&
+		    slot_is_set(slot, object))
 			name = field_name(slot->field);
 		else if (slot->type != NULL)
-			name =
-			    value_find_newer(slot->field->kind, slot->type, at);
+			name = value_find_newer(
+			    slot->field->kind, slot->type, at, flag);
 	}
 	return (name);
 }

@@ -59,6 +59,8 @@ a_server_lags_until_it_is_upgraded_or_has_left(void)
 	report("c.dc2", "consul", "dc2", "1.8.7:", MEMBER_NONE);
 	CHECK(are("", ""));
 	CHECK(are_before(RELEASE_WITHDRAWALS, "dc1", "a"));
+	CHECK(are_before(RELEASE_ENVOY, "dc1", "a, new"));
+	CHECK(are_before(RELEASE_ANY, "", ""));
 	report("a", "consul", "dc1", "1.8.7:1.8.7+101", MEMBER_ALIVE);
 	report("a.dc1", "consul", "dc1", "1.8.7:1.8.7+101", MEMBER_ALIVE);
 	CHECK(are_before(RELEASE_WITHDRAWALS, "", ""));

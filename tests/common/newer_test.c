@@ -8,10 +8,13 @@
 /* clang-format off */
 #define INNER(F) F(STR, _, old, "Old", 0, 0) F(INT, _, young, "Young", 0, WIRE_NEWER)
 #define OUTER(F) F(LIST, inner, all, "All", 0, 0) F(STR, _, shown, "Shown", 0, WIRE_OMITEMPTY)
+#define LATEST(F) F(PTR, inner, part, "Part", 0, WIRE_ENVOY)
 struct inner { INNER(TYPE_MEMBER) };
 struct outer { OUTER(TYPE_MEMBER) };
+struct latest { LATEST(TYPE_MEMBER) };
 TYPE_DEFINE(inner, INNER, "Inner")
 TYPE_DEFINE(outer, OUTER, "Outer")
+TYPE_DEFINE(latest, LATEST, "Latest")
 /* clang-format on */
 
 static void
@@ -84,9 +87,11 @@ an_empty_newer_field_does_not_travel(void)
 					"Old"
 					"\xa0"));
 	all.shown = SLICE("x");
-	CHECK_EQ(type_find_newer(&outer_type, &all).size, 0);
+	CHECK_EQ(type_find_newer(&outer_type, &all, WIRE_NEWER).size, 0);
 	one.young = 7;
-	CHECK(slice_is(type_find_newer(&outer_type, &all), "Young"));
+	CHECK(
+	    slice_is(type_find_newer(&outer_type, &all, WIRE_NEWER), "Young"));
+	CHECK_EQ(type_find_newer(&outer_type, &all, WIRE_ENVOY).size, 0);
 	buf_reset(&out);
 	type_encode(&outer_type, &all, &out);
 	CHECK_EQ(type_decode_all(&outer_type, buf_slice(&out), &arena, &back),
@@ -96,6 +101,20 @@ an_empty_newer_field_does_not_travel(void)
 	arena_deinit(&arena);
 }
 
+static void
+an_empty_struct_needs_no_release(void)
+{
+	struct inner one = { 0 };
+	const struct latest all = { &one };
+
+	CHECK_EQ(type_find_newer(&latest_type, &all, WIRE_NEWER).size, 0);
+	one.old = SLICE("x");
+	CHECK(
+	    slice_is(type_find_newer(&latest_type, &all, WIRE_NEWER), "Part"));
+	CHECK(
+	    slice_is(type_find_newer(&latest_type, &all, WIRE_ENVOY), "Part"));
+}
+
 int
 main(void)
 {
@@ -103,5 +122,6 @@ main(void)
 	RUN(a_field_that_asks_for_nothing_is_accepted);
 	RUN(an_inert_row_is_told_once);
 	RUN(an_empty_newer_field_does_not_travel);
+	RUN(an_empty_struct_needs_no_release);
 	return (tap_done());
 }
