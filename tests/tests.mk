@@ -169,6 +169,8 @@ XDS_CALLS := __assert_fail __ctype_b_loc __stack_chk_fail spiffe_uri \
 	    service_summary_request_type slice slice_compare slice_ends_with \
 	    slice_equal slice_equal_fold slice_find slice_is slice_of_text \
 	    slice_starts_with slice_tail slices_sort_unique strcspn strtod \
+	    blake2b free idmap_any idmap_deinit idmap_each idmap_get idmap_init \
+	    idmap_put idmap_take secret_wipe xcalloc \
 	    texts_copy texts_type type_decode_all type_encode type_offset
 
 # gossipd's core also computes and sorts.

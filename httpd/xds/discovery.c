@@ -96,7 +96,7 @@ on_built(void *arg, struct build_result *result)
 	} else if (s->api == XDS_V2) {
 		subscriptions_renew(s, result);
 	} else {
-		delta_update(&s->delta, result->resources);
+		delta_update(&s->delta, result);
 		s->version++;
 		grpc_wake(s->call);
 	}
@@ -173,55 +173,66 @@ stream_begin(struct stream *s, const struct discovery_request *q)
 	    q->has_safe_regex, on_built, s);
 }
 
-static void
-request_take(struct stream *s, struct slice message)
+/* Ends the stream if the request is of no use; the first begins the builds.
+ * Returns whether it could be read. */
+static bool
+request_admit(struct stream *s, enum err err, const struct discovery_request *q)
 {
-	struct discovery_request q;
-	enum err err = s->api == XDS_V2 ? discovery_request_read(message, &q)
-					: delta_request(&s->delta, message, &q);
-
-	if (err == ERR_TOO_BIG) {
+	if (err == ERR_TOO_BIG)
 		grpc_end(s->call, GRPC_RESOURCE_EXHAUSTED,
 		    "the names of resources need more than %d MiB "
 		    "(XDS_NAMES_BYTES_MAX)",
 		    XDS_NAMES_BYTES_MAX >> 20);
-		return;
-	}
-	if (err != ERR_OK) {
+	else if (err != ERR_OK)
 		grpc_end(s->call, GRPC_INTERNAL, "malformed DiscoveryRequest");
-		return;
-	}
-	if (q.type_url.size == 0)
+	else if (q->type_url.size == 0)
 		grpc_end(s->call, GRPC_INVALID_ARGUMENT,
 		    "type URL is required for ADS");
 	else if (s->builder == NULL)
-		stream_begin(s, &q);
-	if (s->api == XDS_V3 && q.is_rejection && s->version > 0)
-		rejection_log(s, &q);
-	for (enum xds_resource r = 0; r < XDS_V2_RESOURCE_COUNT; r++)
-		if (s->api == XDS_V2 &&
-		    slice_equal(q.type_url, xds_type_url(XDS_V2, r)))
-			subscription_update(s, &s->types[r], &q);
+		stream_begin(s, q);
+	return (err == ERR_OK);
+}
+
+static void
+subscriptions_receive(struct stream *s)
+{
+	struct discovery_request q;
+	struct slice message;
+
+	while (grpc_receive(s->call, &message) &&
+	       request_admit(s, discovery_request_read(message, &q), &q))
+		for (enum xds_resource r = 0; r < XDS_V2_RESOURCE_COUNT; r++)
+			if (slice_equal(q.type_url, xds_type_url(XDS_V2, r)))
+				subscription_update(s, &s->types[r], &q);
+}
+
+/* The first build judges the token. Until then the requests stay where they
+ * count against the budget, since their names would be kept. */
+static void
+deltas_receive(struct stream *s)
+{
+	struct discovery_request q;
+	struct slice message;
+
+	if (s->builder == NULL && grpc_peek(s->call, &message))
+		request_admit(s, delta_request_read(message, &q), &q);
+	while (s->version > 0 && grpc_receive(s->call, &message) &&
+	       request_admit(s, delta_request(&s->delta, message, &q), &q))
+		if (q.is_rejection)
+			rejection_log(s, &q);
 }
 
 /* --- The stream. --- */
-
-/* The first build judges the token. Until then, further requests of version 3
- * stay where they count against the budget, since their names would be kept. */
-static bool
-takes_requests(const struct stream *s)
-{
-	return (s->api == XDS_V2 || s->builder == NULL || s->version > 0);
-}
 
 static void
 stream_run(void *state)
 {
 	struct stream *s = state;
-	struct slice message;
 
-	while (takes_requests(s) && grpc_receive(s->call, &message))
-		request_take(s, message);
+	if (s->api == XDS_V2)
+		subscriptions_receive(s);
+	else
+		deltas_receive(s);
 	if (grpc_is_half_closed(s->call))
 		grpc_end(s->call, GRPC_OK, "");
 	if (s->version == 0 || grpc_is_congested(s->call))

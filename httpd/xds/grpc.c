@@ -127,7 +127,7 @@ in_drop(struct grpc_call *c, size_t size)
 }
 
 bool
-grpc_receive(struct grpc_call *c, struct slice *message)
+grpc_peek(struct grpc_call *c, struct slice *message)
 {
 	struct reader rd = reader(slice_tail(buf_slice(&c->in), c->in_taken));
 	bool is_compressed = read_u8(&rd) != 0;
@@ -142,8 +142,16 @@ grpc_receive(struct grpc_call *c, struct slice *message)
 		    GRPC_MESSAGE_BYTES_MAX);
 	if (rd.has_failed || c->trailers.size > 0)
 		return (false);
-	c->in_taken += PREFIX_BYTES + size;
 	ev_timer_stop(c->httpd->daemon->loop, &c->silence);
+	return (true);
+}
+
+bool
+grpc_receive(struct grpc_call *c, struct slice *message)
+{
+	if (!grpc_peek(c, message))
+		return (false);
+	c->in_taken += PREFIX_BYTES + message->size;
 	return (true);
 }
 

@@ -48,6 +48,8 @@ void grpc_hurry(void *call);
 
 /* Take the next request, which is lent until `run` returns. */
 bool grpc_receive(struct grpc_call *, struct slice *message);
+/* The same, but the request stays the next, and counts against the budget. */
+bool grpc_peek(struct grpc_call *, struct slice *message);
 /* Returns whether the client has sent its last byte. */
 bool grpc_is_half_closed(const struct grpc_call *);
 /* Returns whether responses wait for a client that is slow to read. */

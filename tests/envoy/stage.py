@@ -168,7 +168,7 @@ class Stage(views.Stage):
     def settings(self, role, **acl):
         return {
             **super().settings(role, **acl),
-            "connect": {"enabled": True},
+            "connect": {"enabled": True, "test_ca_leaf_root_change_spread": "500ms"},
             "enable_central_service_config": True,
             "ports": {"grpc_tls": 8503},
         }

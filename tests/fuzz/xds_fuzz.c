@@ -2,14 +2,15 @@
  * Envoy's requests, resources that a user has written, and builds from any
  * facts. What is written must be well-formed.
  *
- * Input  a request; or a resource as JSON; or a list in JSON with one reply for
- *        each kind of fact
+ * Input  a request; or requests of version 3, as the fields of one message; or
+ *        a resource as JSON; or a list in JSON with one reply for each kind of
+ *        fact
  */
 #include <assert.h>
 
 #include "common/codec/protobuf.h"
+#include "httpd/xds/core/delta.h"
 #include "httpd/xds/core/encode.h"
-#include "httpd/xds/core/messages.h"
 
 #define FACTS_MAX 64
 
@@ -61,15 +62,56 @@ fact_make(struct slice key, const struct json *list, struct arena *arena)
 	return (fact);
 }
 
+/* Without a new request or build, responses come to an end. */
 static void
-builds_try(const struct json *list, bool has_safe_regex, struct arena *arena)
+responses_check(struct delta *d)
+{
+	struct buf out = { 0 };
+
+	for (unsigned count = 0; delta_next(d, &out); count++) {
+		assert(count < 2 * XDS_RESOURCE_COUNT);
+		form_check(&out);
+		buf_reset(&out);
+	}
+	buf_deinit(&out);
+}
+
+static void
+requests_try(struct slice all)
+{
+	struct discovery_request q;
+	struct reader rd = reader(all);
+	struct protobuf_field field;
+	struct delta d;
+
+	delta_init(&d, 1);
+	delta_update(&d, &(struct build_result){ 0 });
+	while (protobuf_next(&rd, &field) &&
+	       delta_request(&d, field.bytes, &q) == ERR_OK)
+		responses_check(&d);
+	delta_deinit(&d);
+	assert(d.bytes == 0);
+}
+
+static void
+builds_try(const struct json *list, enum xds_api api, bool has_safe_regex,
+    struct arena *arena)
 {
 	struct build_fact facts[FACTS_MAX];
-	struct build_input in = { SLICE("p"), SLICE("t"), has_safe_regex,
-		SLICE("dc1"), { SLICE("consul.") }, SLICE("::1"), facts };
+	struct build_input in = { .proxy_id = SLICE("p"),
+		.token = SLICE("t"),
+		.has_safe_regex = has_safe_regex,
+		.datacenter = SLICE("dc1"),
+		.domains = { SLICE("consul.") },
+		.agent_address = SLICE("::1"),
+		.api = api,
+		.facts = facts };
 	struct build_result result;
+	struct delta d;
 	size_t before;
 
+	delta_init(&d, 1);
+	d.types[XDS_CLUSTERS].is_requested = true;
 	do {
 		before = in.fact_count;
 		build_run(&in, &result);
@@ -81,8 +123,13 @@ builds_try(const struct json *list, bool has_safe_regex, struct arena *arena)
 		     i < result.missing.count && in.fact_count < FACTS_MAX; i++)
 			facts[in.fact_count++] =
 			    fact_make(result.missing.items[i], list, arena);
+		if (api == XDS_V3 && result.outcome <= BUILD_PARTIAL) {
+			delta_update(&d, &result);
+			responses_check(&d);
+		}
 		build_result_deinit(&result);
 	} while (in.fact_count > before);
+	delta_deinit(&d);
 }
 
 int
@@ -99,10 +146,16 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		    discovery.proxy_id.size + discovery.type_url.size <= size);
 	if (check_request_read(slice(data, size), &check) == ERR_OK)
 		assert(check.source.size + check.destination.size <= size);
+	requests_try(slice(data, size));
 	if (json_parse_all(slice(data, size), &arena, &json, why) == ERR_OK) {
 		resource_try(ENVOY_Cluster, tree_of_json(&arena, json));
 		resource_try(ENVOY_Listener, tree_of_json(&arena, json));
-		builds_try(json, size % 2 == 0, &arena);
+		resource_try(
+		    ENVOY_v3_cluster_Cluster, tree_of_json(&arena, json));
+		resource_try(
+		    ENVOY_v3_listener_Listener, tree_of_json(&arena, json));
+		builds_try(json, XDS_V2, size % 2 == 0, &arena);
+		builds_try(json, XDS_V3, true, &arena);
 	}
 	arena_deinit(&arena);
 	return (0);

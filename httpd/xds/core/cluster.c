@@ -140,11 +140,16 @@ cluster_new(struct build *b, struct slice name, struct duration connect_timeout)
 	return (t);
 }
 
+/* By default Envoy holds a change of health back for a second if it follows
+ * another one. */
 void
 cluster_put_discovery(struct build *b, struct tree *cluster)
 {
 	tree_word(cluster, "type", "EDS");
 	source_put_agent(b, tree_at(cluster, "eds_cluster_config.eds_config"));
+	if (is_v3(b))
+		tree_duration(cluster, "common_lb_config.update_merge_window",
+		    SECONDS(0));
 }
 
 void

@@ -110,6 +110,7 @@ version_take(struct delta *d, enum xds_resource r, struct slice entry)
 	struct held *h =
 	    is_wildcard(r) ? held_get(d, r, name) : held_find(d, r, name);
 
+	d->is_resumed |= r == XDS_CLUSTERS;
 	if (h != NULL && version.size == sizeof(h->version))
 		memcpy(h->version, version.data, version.size);
 }
@@ -144,6 +145,14 @@ names_take(
 	return (true);
 }
 
+/* Envoy asks for clusters first, unless one of them is warming. That one waits
+ * for endpoints that were lost with the last stream, so all are sent again. */
+static bool
+trusts_versions(const struct delta *d, enum xds_resource r)
+{
+	return (r != XDS_ENDPOINTS || d->types[XDS_CLUSTERS].is_requested);
+}
+
 static enum err
 type_take(struct delta *d, enum xds_resource r, struct slice message,
     struct slice nonce)
@@ -162,59 +171,67 @@ type_take(struct delta *d, enum xds_resource r, struct slice message,
 	    !(names_take(d, r, message, REQUEST_UNSUBSCRIBE) &&
 		names_take(d, r, message, REQUEST_SUBSCRIBE)))
 		return (ERR_TOO_BIG);
-	if (is_first && !names_take(d, r, message, REQUEST_VERSIONS))
+	if (is_first && trusts_versions(d, r) &&
+	    !names_take(d, r, message, REQUEST_VERSIONS))
 		return (ERR_TOO_BIG);
 	return (ERR_OK);
+}
+
+enum err
+delta_request_read(struct slice message, struct discovery_request *out)
+{
+	enum err err = ERR_OK;
+	struct slice node = message_field(message, REQUEST_NODE, &err).bytes;
+	struct slice status = message_field(message, REQUEST_ERROR, &err).bytes;
+
+	*out = (struct discovery_request){
+		.type_url = message_field(message, REQUEST_TYPE, &err).bytes
+	};
+	discovery_request_complete(out, node, status, &err);
+	return (err);
 }
 
 enum err
 delta_request(
     struct delta *d, struct slice message, struct discovery_request *out)
 {
-	enum err err = ERR_OK;
+	enum err err = delta_request_read(message, out);
 	struct slice nonce = message_field(message, REQUEST_NONCE, &err).bytes;
 
-	*out = (struct discovery_request){
-		.type_url = message_field(message, REQUEST_TYPE, &err).bytes
-	};
-	discovery_request_complete(out,
-	    message_field(message, REQUEST_NODE, &err).bytes,
-	    message_field(message, REQUEST_ERROR, &err).bytes, &err);
-	for (enum xds_resource r = 0; r < XDS_RESOURCE_COUNT; r++)
-		if (err == ERR_OK &&
-		    slice_equal(out->type_url, xds_type_url(XDS_V3, r))) {
-			d->types[r].is_rejected |= out->is_rejection;
-			err = type_take(d, r, message, nonce);
-		}
+	for (enum xds_resource r = 0; r < XDS_RESOURCE_COUNT; r++) {
+		struct delta_type *type = &d->types[r];
+
+		if (err != ERR_OK ||
+		    !slice_equal(out->type_url, xds_type_url(XDS_V3, r)))
+			continue;
+		out->is_rejection &= type->awaited != 0 && !type->is_rejected;
+		type->is_rejected |= out->is_rejection;
+		return (type_take(d, r, message, nonce));
+	}
+	out->is_rejection = false;
 	return (err);
 }
 
 /* --- Builds. --- */
 
-/* Envoy may have dropped good resources together with a bad one, or the cause
- * may lie in another type. So a change sends a rejected type again, whole. */
+/* The cause of a rejection may lie in another type, but not in endpoints. */
 void
-delta_update(struct delta *d, struct buf resources[XDS_RESOURCE_COUNT])
+delta_update(struct delta *d, struct build_result *result)
 {
-	bool is_new = false;
-
+	d->was_whole |= result->outcome == BUILD_WHOLE;
 	for (enum xds_resource r = 0; r < XDS_RESOURCE_COUNT; r++) {
 		struct buf old = d->types[r].resources;
 
-		if (slice_equal(buf_slice(&old), buf_slice(&resources[r])))
+		if (slice_equal(
+			buf_slice(&old), buf_slice(&result->resources[r])))
 			continue;
-		d->types[r].resources = resources[r];
-		resources[r] = old;
+		d->types[r].resources = result->resources[r];
+		result->resources[r] = old;
 		d->types[r].is_due = true;
-		is_new |= r != XDS_ENDPOINTS || d->types[r].is_rejected;
+		for (enum xds_resource any = 0; any < XDS_RESOURCE_COUNT; any++)
+			d->types[any].is_outdated |=
+			    any == r || r != XDS_ENDPOINTS;
 	}
-	for (enum xds_resource r = 0; is_new && r < XDS_RESOURCE_COUNT; r++)
-		if (d->types[r].is_rejected) {
-			idmap_each(
-			    &d->types[r].held, held_forget_version, NULL);
-			d->types[r].is_rejected = false;
-			d->types[r].is_due = true;
-		}
 }
 
 /* --- Responses. --- */
@@ -287,22 +304,52 @@ held_remove(void *node, void *arg)
 	held_free(removal->delta, removal->resource, h);
 }
 
+/* Envoy always asks for clusters and listeners. On a new stream it asks for all
+ * types before it acknowledges any. */
 static bool
 is_settled(const struct delta *d, enum xds_resource r)
 {
 	const struct delta_type *type = &d->types[r];
 
-	return (!type->is_requested || (!type->is_due && type->awaited == 0));
+	if (!type->is_requested)
+		return (!is_wildcard(r));
+	return (!type->is_due && type->awaited == 0);
 }
 
-/* After a rejection, Envoy goes on with routes that need the old clusters. */
 static bool
-may_remove(const struct delta *d, enum xds_resource r)
+may_send(const struct delta *d, enum xds_resource r)
 {
-	return (r != XDS_CLUSTERS ||
-		(is_settled(d, XDS_LISTENERS) && is_settled(d, XDS_ROUTES) &&
-		    !d->types[XDS_LISTENERS].is_rejected &&
-		    !d->types[XDS_ROUTES].is_rejected));
+	if (r == XDS_SECRETS || r == XDS_FILTERS)
+		return (true);
+	if (d->is_resumed && !d->was_whole)
+		return (false);
+	return (r == XDS_CLUSTERS || r == XDS_ENDPOINTS ||
+		is_settled(d, XDS_CLUSTERS));
+}
+
+/* An old listener serves until the new one has its routes, secrets and filters.
+ * After a rejection it goes on, and needs the old clusters. */
+static bool
+may_remove(const struct delta *d, enum xds_resource what)
+{
+	for (enum xds_resource r = 0; r < XDS_RESOURCE_COUNT; r++)
+		if (what == XDS_CLUSTERS && r != XDS_CLUSTERS &&
+		    r != XDS_ENDPOINTS &&
+		    (!is_settled(d, r) || d->types[r].is_rejected))
+			return (false);
+	return (true);
+}
+
+/* Envoy may have dropped good resources together with a bad one. So a change
+ * sends a rejected type again, whole. */
+static void
+rejection_retry(struct delta_type *type)
+{
+	if (!type->is_rejected || !type->is_outdated || type->awaited != 0)
+		return;
+	idmap_each(&type->held, held_forget_version, NULL);
+	type->is_rejected = false;
+	type->is_due = true;
 }
 
 /* Envoy starts only when it has had a list of clusters and one of listeners,
@@ -313,9 +360,9 @@ response_put(struct delta *d, enum xds_resource r, struct buf *out)
 	struct delta_type *type = &d->types[r];
 	size_t before = out->size;
 
-	if (!type->is_requested || ((r == XDS_LISTENERS || r == XDS_ROUTES) &&
-				       !is_settled(d, XDS_CLUSTERS)))
+	if (!type->is_requested || !may_send(d, r))
 		return (false);
+	rejection_retry(type);
 	if (type->is_due)
 		changes_put(d, r, out);
 	if (type->has_surplus && may_remove(d, r)) {
@@ -326,6 +373,7 @@ response_put(struct delta *d, enum xds_resource r, struct buf *out)
 	if (out->size == before && (type->is_answered || !is_wildcard(r)))
 		return (false);
 	type->is_answered = true;
+	type->is_outdated &= type->awaited != 0;
 	type->awaited = ++d->nonce;
 	protobuf_put_bytes(out, RESPONSE_TYPE, xds_type_url(XDS_V3, r));
 	message_counter_put(out, RESPONSE_NONCE, type->awaited);

@@ -5,6 +5,8 @@
  * Order   a resource is sent before any that refers to it. Listeners and routes
  *         wait until Envoy has acknowledged the clusters, which it does when
  *         they can take traffic. A cluster is removed last
+ * Resume  an Envoy that brings clusters from an earlier stream gets only
+ *         secrets and filters until a build is whole
  * Limits  XDS_NAMES_BYTES_MAX for the names that one Envoy asks for
  * Source  "Incremental xDS" in the documentation of Envoy
  * Tests   tests/httpd/delta_test.c
@@ -23,25 +25,32 @@ struct delta_type {
 	bool is_answered; /* at least once */
 	bool is_due;	  /* Envoy may lack something */
 	bool has_surplus; /* Envoy has something that is to be removed */
-	bool is_rejected; /* since the last build that changed anything */
+	bool is_rejected; /* since all was last sent */
+	bool is_outdated; /* by a build, since no response was awaited */
 };
 
 struct delta {
 	struct delta_type types[XDS_RESOURCE_COUNT];
 	uint64_t seed; /* for the hashes of names */
 	uint64_t nonce;
-	size_t bytes; /* of all that is held */
+	size_t bytes;	 /* of all that is held */
+	bool is_resumed; /* Envoy has clusters from an earlier stream */
+	bool was_whole;	 /* any build so far */
 };
 
 void delta_init(struct delta *, uint64_t seed);
 void delta_deinit(struct delta *);
-/* Take a DeltaDiscoveryRequest. Returns ERR_INVALID if it is malformed, and
- * ERR_TOO_BIG beyond the limit. Types that we lack are ignored. */
+/* Read a DeltaDiscoveryRequest. Returns ERR_INVALID if it is malformed. */
+MUST_CHECK enum err delta_request_read(
+    struct slice message, struct discovery_request *);
+/* Read it and act on it. Returns ERR_TOO_BIG beyond the limit. Types that we
+ * lack are ignored, and so is a rejection that says nothing new. */
 MUST_CHECK enum err delta_request(
     struct delta *, struct slice message, struct discovery_request *);
 /* Take over the resources of a build, and leave others in their place. */
-void delta_update(struct delta *, struct buf resources[XDS_RESOURCE_COUNT]);
-/* Append the next DeltaDiscoveryResponse. Returns false if none is due. */
+void delta_update(struct delta *, struct build_result *);
+/* Append the next DeltaDiscoveryResponse, after the first update. Returns false
+ * if none is due. */
 bool delta_next(struct delta *, struct buf *out);
 
 #endif

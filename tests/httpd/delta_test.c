@@ -1,0 +1,525 @@
+/*
+ * Incremental xDS: httpd/xds/core/delta.c, against a model of Envoy.
+ *
+ * A resource is a letter and a generation. Each cluster needs the endpoints of
+ * its name, each listener the routes of its name, and routes name one cluster.
+ */
+#include "httpd/xds/core/delta.h"
+#include "tests/lib/tap.h"
+
+#define NAMES	  4
+#define QUEUE_MAX 256
+#define TYPES	  XDS_V2_RESOURCE_COUNT
+#define BAD	  '!'
+
+/* clang-format off */
+enum {
+	REQUEST_TYPE = 2, REQUEST_SUBSCRIBE, REQUEST_UNSUBSCRIBE,
+	    REQUEST_VERSIONS, REQUEST_NONCE, REQUEST_ERROR,
+	RESPONSE_RESOURCE = 2, RESPONSE_TYPE = 4, RESPONSE_NONCE, RESPONSE_REMOVED,
+	RESOURCE_VERSION = 1, RESOURCE_NAME = 3,
+};
+/* clang-format on */
+
+/* The content of each resource, or 0. That of routes is their cluster. */
+struct config {
+	char of[TYPES][NAMES];
+};
+
+struct queue {
+	struct buf items[QUEUE_MAX];
+	size_t first, end;
+};
+
+static struct delta delta;
+static struct config built, envoy;
+static struct queue requests, responses;
+static struct queue held_back; /* acknowledgements of clusters that warm */
+static char warming[NAMES];
+static bool lacks_cluster_request;
+static unsigned rejections;
+static struct buf seen; /* "C+a-b E+a ": the responses so far */
+
+static struct buf *
+queue_push(struct queue *q)
+{
+	CHECK(q->end - q->first < QUEUE_MAX);
+	return (&q->items[q->end++ % QUEUE_MAX]);
+}
+
+static bool
+queue_pop(struct queue *q, struct buf *out)
+{
+	if (q->first == q->end)
+		return (false);
+	*out = q->items[q->first % QUEUE_MAX];
+	q->items[q->first++ % QUEUE_MAX] = (struct buf){ 0 };
+	return (true);
+}
+
+static void
+queue_clear(struct queue *q)
+{
+	struct buf message;
+
+	while (queue_pop(q, &message))
+		buf_deinit(&message);
+}
+
+static struct slice
+name_of(int i)
+{
+	return (slice(&"abcd"[i], 1));
+}
+
+static void
+version_put(struct buf *out, unsigned number, char content)
+{
+	char version[XDS_VERSION_BYTES];
+
+	memset(version, content, sizeof(version));
+	protobuf_put_bytes(out, number, slice(version, sizeof(version)));
+}
+
+/* --- The agent. --- */
+
+static void
+agent_send(void)
+{
+	struct buf out = { 0 };
+
+	while (delta_next(&delta, &out)) {
+		*queue_push(&responses) = out;
+		out = (struct buf){ 0 };
+	}
+}
+
+/* Each text has a character for each name; a space stands for none. */
+static struct config
+config_of(const char *clusters, const char *endpoints, const char *routes)
+{
+	struct config c = { 0 };
+
+	for (int i = 0; i < NAMES; i++) {
+		c.of[XDS_CLUSTERS][i] = clusters[i] == ' ' ? 0 : clusters[i];
+		c.of[XDS_ENDPOINTS][i] = endpoints[i] == ' ' ? 0 : endpoints[i];
+		c.of[XDS_ROUTES][i] = routes[i] == ' ' ? 0 : routes[i];
+		c.of[XDS_LISTENERS][i] = routes[i] == ' ' ? 0 : '1';
+	}
+	return (c);
+}
+
+static void
+agent_build(struct config c, enum build_outcome outcome)
+{
+	struct build_result result = { .outcome = outcome };
+
+	built = c;
+	for (int r = 0; r < TYPES; r++)
+		for (int i = 0; i < NAMES; i++) {
+			struct buf *out = &result.resources[r];
+			size_t start;
+
+			if (c.of[r][i] == 0)
+				continue;
+			start = protobuf_open(out, RESPONSE_RESOURCE);
+			version_put(out, RESOURCE_VERSION, c.of[r][i]);
+			protobuf_put_bytes(out, RESOURCE_NAME, name_of(i));
+			protobuf_close(out, start);
+		}
+	delta_update(&delta, &result);
+	build_result_deinit(&result);
+	agent_send();
+}
+
+static bool
+agent_step(void)
+{
+	struct discovery_request q;
+	struct buf message;
+
+	if (!queue_pop(&requests, &message))
+		return (false);
+	CHECK_EQ(delta_request(&delta, buf_slice(&message), &q), ERR_OK);
+	rejections += q.is_rejection;
+	buf_deinit(&message);
+	agent_send();
+	return (true);
+}
+
+/* --- Envoy. --- */
+
+static struct buf *
+request_begin(struct queue *q, enum xds_resource r)
+{
+	struct buf *out = queue_push(q);
+
+	protobuf_put_bytes(out, REQUEST_TYPE, xds_type_url(XDS_V3, r));
+	return (out);
+}
+
+static bool
+is_warming(void)
+{
+	return (memcmp(warming, (char[NAMES]){ 0 }, NAMES) != 0);
+}
+
+static bool
+wants(enum xds_resource r, int i)
+{
+	if (r == XDS_ROUTES)
+		return (envoy.of[XDS_LISTENERS][i] != 0);
+	return (envoy.of[XDS_CLUSTERS][i] != 0 || warming[i] != 0);
+}
+
+static void
+first_request_put(enum xds_resource r)
+{
+	struct buf *out = request_begin(&requests, r);
+
+	for (int i = 0; i < NAMES; i++) {
+		char content = envoy.of[r][i];
+		size_t start;
+
+		if ((r == XDS_ENDPOINTS || r == XDS_ROUTES) && wants(r, i))
+			protobuf_put_bytes(out, REQUEST_SUBSCRIBE, name_of(i));
+		if (content == 0)
+			continue;
+		start = protobuf_open(out, REQUEST_VERSIONS);
+		protobuf_put_bytes(out, 1, name_of(i));
+		version_put(out, 2, content);
+		protobuf_close(out, start);
+	}
+}
+
+/* Envoy says nothing about clusters while one is warming. */
+static void
+envoy_connect(void)
+{
+	delta_deinit(&delta);
+	delta_init(&delta, 1);
+	queue_clear(&requests);
+	queue_clear(&responses);
+	queue_clear(&held_back);
+	buf_reset(&seen);
+	if (!(lacks_cluster_request = is_warming()))
+		first_request_put(XDS_CLUSTERS);
+	first_request_put(XDS_ENDPOINTS);
+	first_request_put(XDS_LISTENERS);
+	first_request_put(XDS_ROUTES);
+}
+
+static void
+envoy_apply(enum xds_resource r, int i, char content)
+{
+	enum xds_resource child =
+	    r == XDS_CLUSTERS ? XDS_ENDPOINTS : XDS_ROUTES;
+	bool wanted = wants(child, i);
+
+	if (r == XDS_ENDPOINTS || r == XDS_ROUTES) {
+		envoy.of[r][i] = wants(r, i) ? content : 0;
+		if (r == XDS_ENDPOINTS && warming[i] != 0) {
+			envoy.of[XDS_CLUSTERS][i] = warming[i];
+			warming[i] = 0;
+		}
+		return;
+	}
+	if (r == XDS_CLUSTERS)
+		warming[i] = content == envoy.of[r][i] ? 0 : content;
+	if (r == XDS_LISTENERS || content == 0)
+		envoy.of[r][i] = content;
+	if (wanted == wants(child, i))
+		return;
+	envoy.of[child][i] = 0;
+	protobuf_put_bytes(request_begin(&requests, child),
+	    wanted ? REQUEST_UNSUBSCRIBE : REQUEST_SUBSCRIBE, name_of(i));
+}
+
+/* One bad resource makes Envoy drop the whole response. */
+static bool
+resources_take(enum xds_resource r, struct slice message)
+{
+	bool is_good = memmem(message.data, message.size, "!!!!", 4) == NULL;
+	struct reader rd = reader(message);
+	struct protobuf_field field;
+
+	buf_put_u8(&seen, "CERL"[r]);
+	while (protobuf_next(&rd, &field)) {
+		struct pair is = { field.bytes, slice("", 1) };
+
+		if (field.number == RESPONSE_RESOURCE)
+			is = resource_name_and_version(field.bytes);
+		else if (field.number != RESPONSE_REMOVED)
+			continue;
+		buf_printf(&seen, "%c%c", is.value.data[0] ? '+' : '-',
+		    is.key.data[0]);
+		if (is_good)
+			envoy_apply(
+			    r, is.key.data[0] - 'a', (char)is.value.data[0]);
+	}
+	buf_put_u8(&seen, ' ');
+	return (is_good);
+}
+
+static void
+routes_check(void)
+{
+	for (int i = 0; i < NAMES; i++) {
+		char cluster = envoy.of[XDS_ROUTES][i];
+
+		CHECK(
+		    cluster == 0 || envoy.of[XDS_CLUSTERS][cluster - 'a'] != 0);
+	}
+}
+
+static bool
+envoy_step(void)
+{
+	enum xds_resource r = 0;
+	struct buf message, *reply;
+	enum err err = ERR_OK;
+	struct slice all;
+	bool is_good;
+
+	if (!queue_pop(&responses, &message))
+		return (false);
+	all = buf_slice(&message);
+	while (!slice_equal(message_field(all, RESPONSE_TYPE, &err).bytes,
+	    xds_type_url(XDS_V3, r)))
+		r++;
+	is_good = resources_take(r, all);
+	reply = request_begin(r == XDS_CLUSTERS ? &held_back : &requests, r);
+	protobuf_put_bytes(reply, REQUEST_NONCE,
+	    message_field(all, RESPONSE_NONCE, &err).bytes);
+	if (!is_good)
+		protobuf_put_bytes(reply, REQUEST_ERROR, SLICE("\x12\x02no"));
+	buf_deinit(&message);
+	while (!is_warming() && queue_pop(&held_back, &message))
+		*queue_push(&requests) = message;
+	if (!is_warming() && lacks_cluster_request)
+		first_request_put(XDS_CLUSTERS);
+	lacks_cluster_request &= is_warming();
+	routes_check();
+	return (true);
+}
+
+/* --- Cases. --- */
+
+static void
+settle(void)
+{
+	unsigned steps = 0;
+
+	while ((agent_step() || envoy_step()) && ++steps < 1000)
+		continue;
+	CHECK(steps < 1000);
+}
+
+static bool
+sends(const char *wanted)
+{
+	bool is_same;
+
+	settle();
+	is_same = slice_is(buf_slice(&seen), wanted);
+	if (!is_same)
+		printf("# sent \"%.*s\"\n", SLICE_ARGS(buf_slice(&seen)));
+	buf_reset(&seen);
+	return (is_same);
+}
+
+static void
+change(const char *clusters, const char *endpoints, const char *routes)
+{
+	agent_build(config_of(clusters, endpoints, routes), BUILD_WHOLE);
+}
+
+static bool
+has_converged(void)
+{
+	settle();
+	return (memcmp(&envoy, &built, sizeof(built)) == 0 && !is_warming());
+}
+
+static void
+begin(void)
+{
+	envoy = (struct config){ 0 };
+	memset(warming, 0, sizeof(warming));
+	rejections = 0;
+	envoy_connect();
+	change("11  ", "11  ", "ab  ");
+	CHECK(sends("C+a+b E+a E+b L+a+b R+a R+b "));
+}
+
+static void
+test_only_changes_are_sent(void)
+{
+	begin();
+	change("11  ", "11  ", "ab  ");
+	CHECK(sends(""));
+	change("11  ", "12  ", "ab  ");
+	CHECK(sends("E+b "));
+	change("21  ", "12  ", "ab  ");
+	CHECK(sends("C+a E+a "));
+}
+
+static void
+test_clusters_come_first_and_go_last(void)
+{
+	begin();
+	change("1 1 ", "1 1 ", "ac  ");
+	CHECK(sends("C+c E+c R+b C-b "));
+	change("1   ", "1   ", "a   ");
+	CHECK(sends("L-b C-c "));
+	change("1 1 ", "1 1 ", "ac  ");
+	CHECK(sends("C+c E+c L+b R+b "));
+}
+
+static void
+test_routes_wait_for_a_cluster_without_endpoints(void)
+{
+	begin();
+	change("1 1 ", "1   ", "ac  ");
+	CHECK(sends("C+c "));
+	change("1 1 ", "2   ", "ac  ");
+	CHECK(sends("E+a "));
+	change("1 1 ", "2 1 ", "ac  ");
+	CHECK(sends("E+c R+b C-b "));
+}
+
+static void
+test_a_rejection_keeps_clusters_until_a_change(void)
+{
+	begin();
+	change("1 1 ", "1 1 ", "!c  ");
+	CHECK(sends("C+c E+c R+a+b "));
+	change("1 1 ", "2 1 ", "!c  ");
+	CHECK(sends("E+a "));
+	CHECK_EQ(rejections, 1);
+	change("1 1 ", "2 1 ", "ac  ");
+	CHECK(sends("R+a+b C-b "));
+}
+
+static void
+test_a_rejection_that_arrives_after_the_repair(void)
+{
+	begin();
+	change("11  ", "11  ", "!a  ");
+	change("11  ", "11  ", "aa  ");
+	CHECK(has_converged());
+}
+
+static void
+test_a_new_stream_brings_only_changes(void)
+{
+	begin();
+	envoy_connect();
+	change("11  ", "11  ", "ab  ");
+	CHECK(sends("C L "));
+	envoy_connect();
+	change("1   ", "2   ", "aa  ");
+	CHECK(sends("C E+a R+b L C-b "));
+}
+
+static void
+test_a_partial_build_takes_nothing_from_a_resumed_envoy(void)
+{
+	begin();
+	envoy_connect();
+	agent_build(config_of("1   ", "2   ", "a   "), BUILD_PARTIAL);
+	CHECK(sends(""));
+	change("11  ", "11  ", "ab  ");
+	CHECK(sends("C L "));
+}
+
+static void
+test_requests_that_are_of_no_use(void)
+{
+	struct discovery_request q;
+	struct buf many = { 0 };
+
+	begin();
+	CHECK_EQ(delta_request(&delta, SLICE("\xff"), &q), ERR_INVALID);
+	CHECK_EQ(delta_request(&delta, SLICE("\x12\x01x"), &q), ERR_OK);
+	protobuf_put_bytes(request_begin(&requests, XDS_ROUTES), REQUEST_ERROR,
+	    SLICE("\x08\x01"));
+	CHECK(sends(""));
+	CHECK_EQ(rejections, 0);
+	protobuf_put_bytes(
+	    &many, REQUEST_TYPE, xds_type_url(XDS_V3, XDS_ROUTES));
+	for (size_t i = 0; i < XDS_NAMES_BYTES_MAX / 32; i++)
+		protobuf_put_bytes(
+		    &many, REQUEST_SUBSCRIBE, slice(&i, sizeof(i)));
+	CHECK_EQ(delta_request(&delta, buf_slice(&many), &q), ERR_TOO_BIG);
+	CHECK(delta.bytes < XDS_NAMES_BYTES_MAX + 1024);
+	buf_deinit(&many);
+}
+
+static struct config
+config_draw(unsigned *seed, bool may_be_bad)
+{
+	char clusters[NAMES], endpoints[NAMES], routes[NAMES];
+
+	for (int i = 0; i < NAMES; i++) {
+		clusters[i] = " 112"[rand_r(seed) % 4];
+		endpoints[i] =
+		    clusters[i] == ' ' ? ' ' : "12"[rand_r(seed) % 2];
+	}
+	for (int i = 0; i < NAMES; i++) {
+		int to = rand_r(seed) % NAMES;
+
+		routes[i] = clusters[to] == ' ' ? ' ' : "abcd"[to];
+		if (may_be_bad && rand_r(seed) % 16 == 0)
+			routes[i] = BAD;
+	}
+	return (config_of(clusters, endpoints, routes));
+}
+
+/* Builds, messages and new streams come in any order. The model has no
+ * timeouts, so a build with all endpoints ends the warming of clusters. */
+static void
+test_any_order_keeps_routes_whole_and_converges(void)
+{
+	for (unsigned first = 0; first < 300 && tap_is_ok; first++) {
+		unsigned seed = first;
+
+		begin();
+		for (int step = 0; step < 300; step++) {
+			int dice = rand_r(&seed) % 40;
+
+			if (dice == 0) {
+				envoy_connect();
+				agent_build(built, BUILD_WHOLE);
+			} else if (dice < 4)
+				agent_build(
+				    config_draw(&seed, true), BUILD_WHOLE);
+			else if (dice < 22)
+				agent_step();
+			else
+				envoy_step();
+		}
+		change("3333", "3333", "abcd");
+		CHECK(has_converged());
+		agent_build(config_draw(&seed, false), BUILD_WHOLE);
+		CHECK(has_converged());
+		if (!tap_is_ok)
+			printf("# seed %u\n", first);
+	}
+}
+
+int
+main(void)
+{
+	delta_init(&delta, 1);
+	RUN(test_only_changes_are_sent);
+	RUN(test_clusters_come_first_and_go_last);
+	RUN(test_routes_wait_for_a_cluster_without_endpoints);
+	RUN(test_a_rejection_keeps_clusters_until_a_change);
+	RUN(test_a_rejection_that_arrives_after_the_repair);
+	RUN(test_a_new_stream_brings_only_changes);
+	RUN(test_a_partial_build_takes_nothing_from_a_resumed_envoy);
+	RUN(test_requests_that_are_of_no_use);
+	RUN(test_any_order_keeps_routes_whole_and_converges);
+	return (tap_done());
+}
