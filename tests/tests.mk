@@ -85,7 +85,7 @@ PURE_CALLS := memcpy memmove memset memcmp strcmp strlen __memcpy_chk __memmove_
 	    __assert_fail __stack_chk_fail __popcountdi2 free xmalloc xcalloc xrealloc \
 	    xreallocarray instant_add instant_since instant_before
 # catalogd's core calls only functions on structs, bytes and memory.
-CATALOGD_TYPES := service_newer_type \
+CATALOGD_TYPES := service_newer_type access_logs_or_null \
 	    autopilot_config_type autopilot_set_config_request_type \
 	    boolean_type connect_proxy_config_type coordinates_type \
 	    deregister_request_type federation_state_request_type \

@@ -33,19 +33,24 @@ is_empty(struct slice value)
 }
 
 static bool
+key_judge(struct call *call, struct slice key)
+{
+	if (judge_needs(call, RESOURCE_OPERATOR, SLICE(""), ACCESS_WRITE))
+		return (true);
+	judge_words(call, ACL_DENIED ": Missing operator:write for %.*s",
+	    SLICE_ARGS(key));
+	return (false);
+}
+
+static bool
 config_judge(struct call *call, const struct pair_list *config)
 {
 	for (size_t i = 0; i < config->count; i++) {
 		const struct pair *it = &config->items[i];
 
-		if (!is_guarded(it->key) || is_empty(it->value) ||
-		    judge_needs(
-			call, RESOURCE_OPERATOR, SLICE(""), ACCESS_WRITE))
-			continue;
-		judge_words(call,
-		    ACL_DENIED ": Missing operator:write for %.*s",
-		    SLICE_ARGS(it->key));
-		return (false);
+		if (is_guarded(it->key) && !is_empty(it->value) &&
+		    !key_judge(call, it->key))
+			return (false);
 	}
 	return (true);
 }
@@ -53,6 +58,9 @@ config_judge(struct call *call, const struct pair_list *config)
 static bool
 proxy_judge(struct call *call, const struct connect_proxy_config *proxy)
 {
+	if (proxy->access_logs != NULL && proxy->access_logs->path.size > 0 &&
+	    !key_judge(call, SLICE("AccessLogs.Path")))
+		return (false);
 	for (size_t i = 0; i < proxy->upstreams.count; i++)
 		if (!config_judge(call, &proxy->upstreams.items[i].config))
 			return (false);

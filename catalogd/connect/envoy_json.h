@@ -1,7 +1,7 @@
 /*
  * Guards the settings envoy_*_json. They replace parts of Envoy's
  * configuration, and so reach files and ports on its host. Consul 1.8.7 lets
- * any service's token set them.
+ * any service's token set them. The path of an access log is guarded too.
  *
  * Envoy is configured from the agent's own registrations, never from their
  * copies in the catalog. Writes to the catalog therefore need no such guard,

@@ -63,6 +63,71 @@ view_chain(struct view *v, const void *request)
 
 /* --- The defaults of proxies. --- */
 
+/* The fields of service-defaults, as keys in the Config of a proxy or an
+ * upstream. So the keys of a registration take their place one by one. */
+/* clang-format off */
+#define BREAKER_KEYS(F) \
+	F(PTR, given_number, connections, "max_connections", 0, WIRE_OMITEMPTY) \
+	F(PTR, given_number, pending_requests, "max_pending_requests", 0, WIRE_OMITEMPTY) \
+	F(PTR, given_number, concurrent_requests, "max_concurrent_requests", 0, WIRE_OMITEMPTY)
+#define PASSIVE_KEYS(F) \
+	F(DURATION, _, interval, "interval", 0, WIRE_OMITEMPTY) \
+	F(INT, _, max_failures, "max_failures", 0, WIRE_OMITEMPTY) \
+	F(PTR, given_number, enforcing_5xx, "enforcing_consecutive_5xx", 0, WIRE_OMITEMPTY) \
+	F(PTR, given_number, enforcing_gateway, "enforcing_consecutive_gateway_failure", 0, WIRE_OMITEMPTY) \
+	F(PTR, given_number, consecutive_5xx, "consecutive_5xx", 0, WIRE_OMITEMPTY) \
+	F(PTR, given_number, consecutive_gateway, "consecutive_gateway_failure", 0, WIRE_OMITEMPTY) \
+	F(PTR, given_number, max_ejection_percent, "max_ejection_percent", 0, WIRE_OMITEMPTY) \
+	F(PTR, given_duration, base_ejection_time, "base_ejection_time", 0, WIRE_OMITEMPTY)
+#define UPSTREAM_KEYS(F) \
+	F(STR, _, protocol, "protocol", 0, WIRE_OMITEMPTY) \
+	F(INT, _, connect_timeout_ms, "connect_timeout_ms", 0, WIRE_OMITEMPTY) \
+	F(PTR, breaker_keys, limits, "limits", 0, WIRE_OMITEMPTY) \
+	F(PTR, passive_keys, passive_check, "passive_health_check", 0, WIRE_OMITEMPTY) \
+	F(STR, _, balance, "balance_outbound_connections", 0, WIRE_OMITEMPTY)
+#define PROXY_KEYS(F) \
+	F(INT, _, max_inbound_connections, "max_inbound_connections", 0, WIRE_OMITEMPTY) \
+	F(INT, _, local_connect_timeout_ms, "local_connect_timeout_ms", 0, WIRE_OMITEMPTY) \
+	F(INT, _, local_request_timeout_ms, "local_request_timeout_ms", 0, WIRE_OMITEMPTY) \
+	F(STR, _, balance_inbound, "balance_inbound_connections", 0, WIRE_OMITEMPTY) \
+	F(INT, _, max_request_headers_kb, "max_request_headers_kb", 0, WIRE_OMITEMPTY)
+TYPE_DEFINE_FACE(breaker_keys, BREAKER_KEYS, upstream_limits)
+TYPE_DEFINE_FACE(passive_keys, PASSIVE_KEYS, passive_check)
+TYPE_DEFINE_FACE(upstream_keys, UPSTREAM_KEYS, upstream_config)
+TYPE_DEFINE_FACE(proxy_keys, PROXY_KEYS, config_entry)
+/* clang-format on */
+
+/* Add the fields that are set to a Config, or replace its keys with them. */
+static void
+keys_take(struct view *v, struct pair_list *config, const struct type *keys,
+    const void *object)
+{
+	struct pair_list old = *config;
+	struct buf encoded = { 0 };
+	struct reader rd;
+	size_t count;
+
+	type_encode(keys, object, &encoded);
+	rd = reader(arena_copy(v->arena, buf_slice(&encoded)));
+	buf_deinit(&encoded);
+	if ((count = unpack_map(&rd)) == 0)
+		return;
+	config->items =
+	    arena_array(v->arena, old.count + count, sizeof(struct pair));
+	for (size_t i = 0; i < old.count; i++)
+		config->items[i] = old.items[i];
+	while (count-- > 0) {
+		struct slice key = unpack_raw(&rd);
+		size_t at = 0;
+
+		while (at < config->count &&
+		       !slice_equal_fold(config->items[at].key, key))
+			at++;
+		config->count += at == config->count;
+		config->items[at] = (struct pair){ key, unpack_object(&rd) };
+	}
+}
+
 bool
 rule_defaults_read(struct catalogd *c, struct call *call, const void *request)
 {
@@ -105,6 +170,7 @@ global_take(struct view *v, struct defaults *d)
 		return (protocol);
 	d->mesh_gateway = e->mesh_gateway;
 	d->expose = e->expose;
+	d->access_logs = e->access_logs;
 	for (size_t i = 0; i < e->config.count; i++)
 		if (slice_equal(e->config.items[i].key, PROTOCOL))
 			protocol = e->config.items[i].value;
@@ -113,7 +179,8 @@ global_take(struct view *v, struct defaults *d)
 	return (protocol);
 }
 
-static void
+/* Returns the settings for the service's upstreams, or NULL. */
+static const struct upstream_configs *
 service_take(struct view *v, struct defaults *d, struct slice name,
     struct slice fallback)
 {
@@ -124,24 +191,43 @@ service_take(struct view *v, struct defaults *d, struct slice name,
 	if (protocol.value.size > 0)
 		d->config.items[d->config.count++] = protocol;
 	if (e == NULL)
-		return;
+		return (NULL);
+	keys_take(v, &d->config, &proxy_keys_type, e);
 	d->expose.checks |= e->expose.checks;
 	if (e->expose.paths.count > 0)
 		d->expose.paths = e->expose.paths;
 	if (e->mesh_gateway.mode.size > 0)
 		d->mesh_gateway = e->mesh_gateway;
+	return (e->upstreams);
+}
+
+static void
+upstream_config_take(struct view *v, struct upstream_defaults *u,
+    const struct upstream_config *config)
+{
+	keys_take(v, &u->config, &upstream_keys_type, config);
+	if (config->mesh_gateway.mode.size > 0)
+		u->gateway_mode = config->mesh_gateway.mode;
 }
 
 static void
 upstream_take(struct view *v, struct defaults *d, struct slice name,
-    struct slice fallback)
+    struct slice fallback, const struct upstream_configs *all)
 {
 	struct pair *protocol = arena_alloc(v->arena, sizeof(*protocol));
+	struct upstream_defaults u = { { name }, { protocol, 0 } };
 
 	*protocol = (struct pair){ PROTOCOL, protocol_of(v, name, fallback) };
-	if (protocol->value.size > 0)
-		d->upstreams.items[d->upstreams.count++] =
-		    (struct upstream_defaults){ { name }, { protocol, 1 } };
+	u.config.count = protocol->value.size > 0;
+	if (all != NULL && all->defaults != NULL)
+		upstream_config_take(v, &u, all->defaults);
+	for (size_t i = 0; all != NULL && i < all->overrides.count; i++) {
+		state_spend(v->state, 1);
+		if (slice_equal_fold(all->overrides.items[i].name, name))
+			upstream_config_take(v, &u, &all->overrides.items[i]);
+	}
+	if (u.config.count > 0 || u.gateway_mode.size > 0)
+		d->upstreams.items[d->upstreams.count++] = u;
 }
 
 /* Turn the list of upstreams into the map that old agents read. */
@@ -153,10 +239,14 @@ upstreams_to_map(struct defaults_response *reply, struct arena *arena)
 
 	pack_map(&map, d->upstreams.count);
 	for (size_t i = 0; i < d->upstreams.count; i++) {
-		pack_raw(&map, d->upstreams.items[i].upstream.id);
-		pack_map(&map, 1);
-		pack_raw(&map, PROTOCOL);
-		buf_put_slice(&map, d->upstreams.items[i].config.items->value);
+		const struct upstream_defaults *u = &d->upstreams.items[i];
+
+		pack_raw(&map, u->upstream.id);
+		pack_map(&map, u->config.count);
+		for (size_t at = 0; at < u->config.count; at++) {
+			pack_raw(&map, u->config.items[at].key);
+			buf_put_slice(&map, u->config.items[at].value);
+		}
 	}
 	reply->old_upstreams = arena_copy(arena, buf_slice(&map));
 	d->upstreams.count = 0;
@@ -170,19 +260,20 @@ view_defaults(struct view *v, const void *request)
 	struct defaults_response *reply = v->reply;
 	struct defaults *d = &reply->defaults;
 	struct slice protocol = global_take(v, d);
+	const struct upstream_configs *configs;
 	bool is_old = q->upstreams.count == 0;
 	size_t count = is_old ? q->old_upstreams.count : q->upstreams.count;
 
 	v->index = index_of(v->state, INDEX_ENTRIES);
 	view_depends(v, GEN_ENTRIES_TABLE, SLICE(""));
-	service_take(v, d, q->name, protocol);
+	configs = service_take(v, d, q->name, protocol);
 	d->upstreams.items =
 	    arena_array(v->arena, count, sizeof(*d->upstreams.items));
 	for (size_t i = 0; i < count && !state_is_over_budget(v->state); i++)
 		upstream_take(v, d,
 		    is_old ? q->old_upstreams.items[i]
 			   : q->upstreams.items[i].id,
-		    protocol);
+		    protocol, configs);
 	if (is_old && d->upstreams.count > 0)
 		upstreams_to_map(reply, v->arena);
 }

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "check.h"
+#include "common/model/access_logs.h"
 #include "common/model/meta.h"
 #include "index.h"
 #include "node.h"
@@ -74,7 +75,9 @@ service_from_node_service(struct state *s, struct slice node,
 	static const struct service_connect no_connect;
 	static const struct service_newer no_newer;
 	struct weights weights = { .passing = 1, .warning = 1 };
+	struct connect_proxy_config proxy = from->proxy;
 
+	proxy.access_logs = access_logs_or_null(proxy.access_logs);
 	if (from->weights != NULL && weights_are_valid(from->weights))
 		weights = *from->weights;
 	*to = (struct service_row){
@@ -88,7 +91,7 @@ service_from_node_service(struct state *s, struct slice node,
 		.addresses = from->tagged_addresses.items,
 		.address_count = from->tagged_addresses.count,
 		.proxy = part_encode(
-		    s, &connect_proxy_config_type, &from->proxy, &no_proxy),
+		    s, &connect_proxy_config_type, &proxy, &no_proxy),
 		.connect = part_encode(
 		    s, &service_connect_type, &from->connect, &no_connect),
 		.newer = part_encode(

@@ -71,6 +71,8 @@ service_prepare(
 		return (ERR_INVALID);
 	if (laggards_are_here(c, RELEASE_NEWER))
 		service->newer = (struct service_newer){ 0 };
+	if (laggards_are_here(c, RELEASE_ENVOY))
+		service->proxy.access_logs = NULL;
 	if (service->id.size == 0)
 		service->id = service->service;
 	if (service->id.size > 0 && service->service.size == 0)

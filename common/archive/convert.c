@@ -257,6 +257,25 @@ intentions_convert(struct convert *c, struct config_entry *e,
 	}
 }
 
+/* Returns whether some overrides were for services of peers. Without the peer
+ * they would apply to ours. */
+static bool
+overrides_convert(struct convert *c, struct config_entry *e)
+{
+	struct upstream_configs *all = e->upstreams;
+	size_t count = all->overrides.count;
+
+	all->overrides.count = 0;
+	for (size_t i = 0; i < count; i++)
+		if (all->overrides.items[i].peer.size > 0)
+			leave_out(c, SLICE("settings for upstreams of peers"),
+			    e->name);
+		else
+			all->overrides.items[all->overrides.count++] =
+			    all->overrides.items[i];
+	return (all->overrides.count < count);
+}
+
 static void
 entry_convert(struct convert *c, const struct record *r, struct buf *out)
 {
@@ -283,6 +302,8 @@ entry_convert(struct convert *c, const struct record *r, struct buf *out)
 		return;
 	e = &request->entry;
 	has_lost = fields_judge(c, entry_face(e), encoded, kind, e->name);
+	if (e->upstreams != NULL && overrides_convert(c, e))
+		has_lost = true;
 	if (entry_kind_of(kind) == ENTRY_INTENTIONS)
 		intentions_convert(c, e, encoded, out);
 	else if (has_lost)

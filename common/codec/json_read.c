@@ -47,6 +47,10 @@ static const struct alias {
 	{ "local_bind_port",		       "LocalBindPort" },
 	{ "local_path_port",		       "LocalPathPort" },
 	{ "listener_port",		       "ListenerPort" },
+	{ "access_logs",		       "AccessLogs" },
+	{ "disable_listener_logs",	       "DisableListenerLogs" },
+	{ "json_format",		       "JSONFormat" },
+	{ "text_format",		       "TextFormat" },
 	/* In files: docs/consul/config.md 1. */
 	{ "serviceid",			       "service_id" },
 	{ "scriptargs",			       "args" },
@@ -363,15 +367,6 @@ read_map(struct json_reader *r, const struct place *at,
 }
 
 static void
-read_pointer(struct json_reader *r, const struct place *at,
-    const struct json *value, void **out)
-{
-	if (*out == NULL)
-		*out = arena_alloc(r->arena, at->type->size);
-	read_object(r, at, value, *out);
-}
-
-static void
 read_text(struct json_reader *r, const struct place *at,
     const struct json *value, struct slice *out)
 {
@@ -463,6 +458,15 @@ read_struct(struct json_reader *r, const struct place *at,
 	inner.type = bare->type;
 	inner.limit = bare->field->limit;
 	json_read_value(r, &inner, value, out);
+}
+
+static void
+read_pointer(struct json_reader *r, const struct place *at,
+    const struct json *value, void **out)
+{
+	if (*out == NULL)
+		*out = arena_alloc(r->arena, at->type->size);
+	read_struct(r, at, value, *out);
 }
 
 static void

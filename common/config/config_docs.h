@@ -388,6 +388,12 @@
 	X("name", "Name of the service. Needed.") \
 	X("port", "Port of the service.") \
 	X("ports", "Ports by name: name, port and default. Exactly one is the default, which becomes the port of the service.") \
+	X("proxy.access_logs.disable_listener_logs", "Do not log connections that a listener of Envoy has no use for.") \
+	X("proxy.access_logs.enabled", "Let Envoy log each request or connection.") \
+	X("proxy.access_logs.json_format", "A JSON object with Envoy's command operators, for each line.") \
+	X("proxy.access_logs.path", "The file on Envoy's host, for the type file.") \
+	X("proxy.access_logs.text_format", "A text with Envoy's command operators, instead of JSON.") \
+	X("proxy.access_logs.type", "stdout, which is the default, stderr or file.") \
 	X("proxy.config", "Settings for the proxy itself, of any form.") \
 	X("proxy.destination_service_id", "ID of the service instance that the proxy is for.") \
 	X("proxy.destination_service_name", "Name of the service that the proxy is for.") \

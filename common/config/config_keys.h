@@ -570,7 +570,16 @@
 	F(BOOL, _, checks, "checks", 0, 0) \
 	F(LIST, config_expose_path, paths, "paths", 0, 0)
 
+#define CONFIG_ACCESS_LOGS(F) \
+	F(BOOL, _, skips_listeners, "disable_listener_logs", 0, 0) \
+	F(BOOL, _, is_enabled, "enabled", 0, 0) \
+	F(STR, _, json_format, "json_format", 0, 0) \
+	F(STR, _, path, "path", 0, 0) \
+	F(STR, _, text_format, "text_format", 0, 0) \
+	F(STR, _, type, "type", 0, 0)
+
 #define CONFIG_PROXY(F) \
+	F(PTR, config_access_logs, access_logs, "access_logs", 0, 0) \
 	F(MAP_ANY, _, config, "config", 0, 0) \
 	F(STR, _, destination_service_id, "destination_service_id", 0, 0) \
 	F(STR, _, destination_service_name, "destination_service_name", 0, 0) \
@@ -613,6 +622,7 @@
 	X(config_upstream, upstream, CONFIG_UPSTREAM) \
 	X(config_expose_path, expose_path, CONFIG_EXPOSE_PATH) \
 	X(config_expose, expose_config, CONFIG_EXPOSE) \
+	X(config_access_logs, access_logs, CONFIG_ACCESS_LOGS) \
 	X(config_proxy, connect_proxy_config, CONFIG_PROXY) \
 	X(config_service, service_definition, CONFIG_SERVICE)
 

@@ -1,15 +1,27 @@
 /* Checks definitions of proxies, gateways and sidecars; see
  * config_proxies.h. */
 #include "config_errors.h"
+#include "common/model/access_logs.h"
 #include "common/model/ports.h"
 #include "config_proxies.h"
 
 #define PORT_MAX 65535
 
 static void
+logs_check(const struct connect_proxy_config *p, struct config_errors *errors)
+{
+	const char *mistake = access_logs_mistake(p->access_logs);
+
+	if (mistake != NULL)
+		config_errors_add(errors, "Proxy.%s", mistake);
+}
+
+static void
 sidecar_check(
     const struct service_definition *sidecar, struct config_errors *errors)
 {
+	if (sidecar->proxy != NULL)
+		logs_check(sidecar->proxy, errors);
 	if (sidecar->id.size > 0)
 		config_errors_add(errors,
 		    "A SidecarService cannot specify an ID as this is managed "
@@ -227,6 +239,7 @@ config_proxy_check(const struct node_service *s, struct buf *why)
 
 	if (fault != NULL)
 		config_errors_add(&errors, "%s", fault);
+	logs_check(&s->proxy, &errors);
 	if (s->connect.sidecar_service != NULL)
 		sidecar_check(s->connect.sidecar_service, &errors);
 	if (slice_is(s->kind, "connect-proxy"))

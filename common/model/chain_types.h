@@ -87,13 +87,15 @@
 
 #define UPSTREAM_DEFAULTS(F) \
 	F(STRUCT, upstream_id, upstream, "Upstream", 0, 0) \
-	F(MAP_ANY, _, config, "Config", 0, 0)
+	F(MAP_ANY, _, config, "Config", 0, 0) \
+	F(STR, _, gateway_mode, "MeshGatewayMode", 0, JSON_OMITEMPTY | WIRE_ENVOY)
 
 #define DEFAULTS(F) \
 	F(MAP_ANY, _, config, "ProxyConfig", 0, 0) \
 	F(LIST, upstream_defaults, upstreams, "UpstreamIDConfigs", 0, 0) \
 	F(STRUCT, mesh_gateway_config, mesh_gateway, "MeshGateway", 0, 0) \
-	F(STRUCT, expose_config, expose, "Expose", 0, 0)
+	F(STRUCT, expose_config, expose, "Expose", 0, 0) \
+	F(PTR, access_logs, access_logs, "AccessLogs", 0, JSON_OMITEMPTY | WIRE_ENVOY)
 
 #define DEFAULTS_RESPONSE(F) \
 	F(INC, defaults, defaults, "", 0, 0) \

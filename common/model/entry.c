@@ -1,6 +1,7 @@
 /* Normalizing configuration entries, and what they refer to; see entry.h. */
 #include <ctype.h>
 
+#include "access_logs.h"
 #include "entry.h"
 
 #define HUNDREDTHS_MAX 1e11F /* so that the sum of any list fits */
@@ -61,12 +62,28 @@ source_normalize(const struct source_intention *source, struct arena *arena)
 			    source->permissions.items[i].http->methods, arena);
 }
 
+static void
+upstreams_normalize(const struct upstream_configs *all, struct arena *arena)
+{
+	struct upstream_config *u = all->defaults;
+
+	if (u != NULL)
+		u->protocol = arena_lower(arena, u->protocol);
+	for (size_t i = 0; i < all->overrides.count; i++) {
+		u = &all->overrides.items[i];
+		u->protocol = arena_lower(arena, u->protocol);
+	}
+}
+
 void
 entry_normalize(struct config_entry *e, struct arena *arena)
 {
 	if (entry_kind_of(e->kind) == ENTRY_PROXY_DEFAULTS)
 		e->name = ENTRY_GLOBAL;
 	e->protocol = arena_lower(arena, e->protocol);
+	e->access_logs = access_logs_or_null(e->access_logs);
+	if (e->upstreams != NULL)
+		upstreams_normalize(e->upstreams, arena);
 	for (size_t i = 0; i < e->routes.count; i++)
 		route_normalize(&e->routes.items[i], arena);
 	for (size_t i = 0; i < e->sources.count; i++)

@@ -9,6 +9,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "access_logs.h"
 #include "entry.h"
 #include "entry_words.h"
 
@@ -97,6 +98,138 @@ static int
 given(struct slice text)
 {
 	return (text.size > 0);
+}
+
+static bool
+is_protocol(struct slice word)
+{
+	return (slice_is(word, "tcp") || slice_is(word, "http") ||
+		slice_is(word, "http2") || slice_is(word, "grpc"));
+}
+
+/* --- service-defaults and proxy-defaults --- */
+
+/* `at` is the path to the field, with its last dot. */
+static void
+range_check(struct checker *c, const char *at, const char *field,
+    int64_t number, int64_t most)
+{
+	REQUIRE(c, number >= 0 && number <= most,
+	    "%s%s must be from 0 to %" PRId64, at, field, most);
+}
+
+static int64_t
+number_of(const struct given_number *number)
+{
+	return (number != NULL ? number->value : 0);
+}
+
+static void
+balance_check(
+    struct checker *c, const char *at, const char *field, struct slice word)
+{
+	REQUIRE(c, !given(word) || slice_is(word, "exact_balance"),
+	    "%s%s must be empty or 'exact_balance'", at, field);
+}
+
+static void
+limits_check(struct checker *c, const char *at, const struct upstream_limits *l)
+{
+	range_check(c, at, "Limits.MaxConnections", number_of(l->connections),
+	    UINT32_MAX);
+	range_check(c, at, "Limits.MaxPendingRequests",
+	    number_of(l->pending_requests), UINT32_MAX);
+	range_check(c, at, "Limits.MaxConcurrentRequests",
+	    number_of(l->concurrent_requests), UINT32_MAX);
+}
+
+static void
+passive_check(struct checker *c, const char *at, const struct passive_check *p)
+{
+	at = arena_text(
+	    c->arena, arena_printf(c->arena, "%sPassiveHealthCheck.", at));
+	REQUIRE(c, p->interval.ns >= 0, "%sInterval cannot be negative", at);
+	REQUIRE(c,
+	    p->base_ejection_time == NULL ||
+		p->base_ejection_time->value.ns >= 0,
+	    "%sBaseEjectionTime cannot be negative", at);
+	range_check(c, at, "MaxFailures", p->max_failures, UINT32_MAX);
+	range_check(
+	    c, at, "Consecutive5xx", number_of(p->consecutive_5xx), UINT32_MAX);
+	range_check(c, at, "ConsecutiveGatewayFailure",
+	    number_of(p->consecutive_gateway), UINT32_MAX);
+	range_check(
+	    c, at, "EnforcingConsecutive5xx", number_of(p->enforcing_5xx), 100);
+	range_check(c, at, "EnforcingConsecutiveGatewayFailure",
+	    number_of(p->enforcing_gateway), 100);
+	range_check(c, at, "MaxEjectionPercent",
+	    number_of(p->max_ejection_percent), 100);
+}
+
+static void
+upstream_check(
+    struct checker *c, const char *at, const struct upstream_config *u)
+{
+	struct slice mode = u->mesh_gateway.mode;
+
+	REQUIRE(c, !given(u->peer), "%sPeer must be omitted", at);
+	REQUIRE(c, !given(u->protocol) || is_protocol(u->protocol),
+	    "%sProtocol must be 'tcp', 'http', 'http2', or 'grpc'", at);
+	REQUIRE(c,
+	    !given(mode) || slice_is(mode, "none") || slice_is(mode, "local") ||
+		slice_is(mode, "remote"),
+	    "%sMeshGateway.Mode must be 'none', 'local', or 'remote'", at);
+	range_check(
+	    c, at, "ConnectTimeoutMs", u->connect_timeout_ms, UINT32_MAX);
+	balance_check(c, at, "BalanceOutboundConnections", u->balance);
+	if (u->limits != NULL)
+		limits_check(c, at, u->limits);
+	if (u->passive_check != NULL)
+		passive_check(c, at, u->passive_check);
+}
+
+static void
+upstreams_check(struct checker *c, const struct upstream_configs *all)
+{
+	for (size_t i = 0; i < all->overrides.count; i++) {
+		const struct upstream_config *u = &all->overrides.items[i];
+		const char *at = arena_text(
+		    c->arena, arena_printf(c->arena,
+				  "UpstreamConfig.Overrides[%zu].", i));
+
+		REQUIRE(c, given(u->name) && !slice_is(u->name, "*"),
+		    "%sName must be the name of a service", at);
+		upstream_check(c, at, u);
+	}
+	if (all->defaults == NULL)
+		return;
+	REQUIRE(c, !given(all->defaults->name),
+	    "UpstreamConfig.Defaults.Name must be empty");
+	upstream_check(c, "UpstreamConfig.Defaults.", all->defaults);
+}
+
+static void
+service_check(struct checker *c, const struct config_entry *e)
+{
+	range_check(c, "", "MaxInboundConnections", e->max_inbound_connections,
+	    UINT32_MAX);
+	range_check(c, "", "LocalConnectTimeoutMs", e->local_connect_timeout_ms,
+	    UINT32_MAX);
+	range_check(c, "", "LocalRequestTimeoutMs", e->local_request_timeout_ms,
+	    UINT32_MAX);
+	range_check(c, "", "MaxRequestHeadersKB", e->max_request_headers_kb,
+	    HEADERS_KB_MAX);
+	balance_check(c, "", "BalanceInboundConnections", e->balance_inbound);
+	if (e->upstreams != NULL)
+		upstreams_check(c, e->upstreams);
+}
+
+static void
+proxy_check(struct checker *c, const struct config_entry *e)
+{
+	const char *mistake = access_logs_mistake(e->access_logs);
+
+	REQUIRE(c, mistake == NULL, "%s", mistake);
 }
 
 /* --- service-router --- */
@@ -380,9 +513,7 @@ listener_check(struct checker *c, const struct ingress_listener *l)
 	bool is_http = slice_is(l->protocol, "http");
 	size_t repeat = first_host_repeat(c, l), host = 0;
 
-	REQUIRE(c,
-	    is_tcp || is_http || slice_is(l->protocol, "http2") ||
-		slice_is(l->protocol, "grpc"),
+	REQUIRE(c, is_protocol(l->protocol),
 	    "protocol must be 'tcp', 'http', 'http2', or 'grpc'. '%.*s' is an "
 	    "unsupported protocol",
 	    SLICE_ARGS(l->protocol));
@@ -677,6 +808,8 @@ entry_check(const struct config_entry *e, struct arena *arena, struct buf *why)
 {
 	static void (*const checks[ENTRY_KIND_COUNT])(
 	    struct checker *, const struct config_entry *) = {
+		[ENTRY_SERVICE_DEFAULTS] = service_check,
+		[ENTRY_PROXY_DEFAULTS] = proxy_check,
 		[ENTRY_ROUTER] = router_check,
 		[ENTRY_SPLITTER] = splitter_check,
 		[ENTRY_RESOLVER] = resolver_check,

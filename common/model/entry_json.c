@@ -195,7 +195,7 @@ is_snake_of(struct slice key, struct slice name)
 
 	for (size_t i = 0; i < name.size; i++) {
 		bool begins_word =
-		    i > 0 && isupper(c[i]) &&
+		    i > 0 && (isupper(c[i]) || isdigit(c[i])) &&
 		    (islower(c[i - 1]) ||
 			(i + 1 < name.size && islower(c[i + 1])));
 

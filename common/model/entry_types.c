@@ -23,6 +23,8 @@
 #define ENTRY_BYTES_MIN 16 /* bounds the memory that a count can claim */
 
 /* clang-format off */
+TYPE_DEFINE_BARE(given_number, GIVEN_NUMBER, "int")
+TYPE_DEFINE_BARE(given_duration, GIVEN_DURATION, "time.Duration")
 ENTRY_TYPES(TYPE_DEFINE)
 
 #define X(id, text, face, rows) TYPE_DEFINE_FACE(face, rows, config_entry)

@@ -119,6 +119,40 @@
 #define TRANSPARENT_MESH(F) \
 	F(BOOL, _, mesh_destinations_only, "MeshDestinationsOnly", 0, 0)
 
+/* Pointers to these tell 0 from a value that is not given. */
+#define GIVEN_NUMBER(F)   F(INT, _, value, "", 0, 0)
+#define GIVEN_DURATION(F) F(DURATION, _, value, "", 0, 0)
+
+#define UPSTREAM_LIMITS(F) \
+	F(PTR, given_number, connections, "MaxConnections", 0, 0) \
+	F(PTR, given_number, pending_requests, "MaxPendingRequests", 0, 0) \
+	F(PTR, given_number, concurrent_requests, "MaxConcurrentRequests", 0, 0)
+
+#define PASSIVE_CHECK(F) \
+	F(DURATION, _, interval, "Interval", 0, JSON_OMITEMPTY) \
+	F(INT, _, max_failures, "MaxFailures", 0, 0) \
+	F(PTR, given_number, enforcing_5xx, "EnforcingConsecutive5xx", 0, JSON_OMITEMPTY) \
+	F(PTR, given_number, enforcing_gateway, "EnforcingConsecutiveGatewayFailure", 0, JSON_OMITEMPTY) \
+	F(PTR, given_number, consecutive_5xx, "Consecutive5xx", 0, JSON_OMITEMPTY) \
+	F(PTR, given_number, consecutive_gateway, "ConsecutiveGatewayFailure", 0, JSON_OMITEMPTY) \
+	F(PTR, given_number, max_ejection_percent, "MaxEjectionPercent", 0, JSON_OMITEMPTY) \
+	F(PTR, given_duration, base_ejection_time, "BaseEjectionTime", 0, JSON_OMITEMPTY)
+
+/* Only snapshots of a later Consul have a peer. */
+#define UPSTREAM_CONFIG(F) \
+	F(STR, _, name, "Name", 0, JSON_OMITEMPTY) \
+	F(STR, _, protocol, "Protocol", 0, JSON_OMITEMPTY) \
+	F(INT, _, connect_timeout_ms, "ConnectTimeoutMs", 0, JSON_OMITEMPTY) \
+	F(PTR, upstream_limits, limits, "Limits", 0, JSON_OMITEMPTY) \
+	F(PTR, passive_check, passive_check, "PassiveHealthCheck", 0, JSON_OMITEMPTY) \
+	F(STRUCT, mesh_gateway_config, mesh_gateway, "MeshGateway", 0, 0) \
+	F(STR, _, balance, "BalanceOutboundConnections", 0, JSON_OMITEMPTY) \
+	F(STR, _, peer, "Peer", 0, JSON_SKIP | WIRE_OMITEMPTY)
+
+#define UPSTREAM_CONFIGS(F) \
+	F(LIST, upstream_config, overrides, "Overrides", 0, JSON_OMITEMPTY) \
+	F(PTR, upstream_config, defaults, "Defaults", 0, JSON_OMITEMPTY)
+
 /* --- Entries: groups of rows, and the kinds that consist of them. --- */
 
 #define OF_ALL_FIRST(F) \
@@ -133,9 +167,16 @@
 #define OF_SERVICE(F) \
 	F(STR, _, protocol, "Protocol", 0, 0) \
 	OF_DEFAULTS(F) \
-	F(STR, _, external_sni, "ExternalSNI", 0, JSON_OMITEMPTY)
+	F(STR, _, external_sni, "ExternalSNI", 0, JSON_OMITEMPTY) \
+	F(PTR, upstream_configs, upstreams, "UpstreamConfig", 0, JSON_OMITEMPTY | WIRE_ENVOY) \
+	F(INT, _, max_inbound_connections, "MaxInboundConnections", 0, JSON_OMITEMPTY | WIRE_ENVOY) \
+	F(INT, _, local_connect_timeout_ms, "LocalConnectTimeoutMs", 0, JSON_OMITEMPTY | WIRE_ENVOY) \
+	F(INT, _, local_request_timeout_ms, "LocalRequestTimeoutMs", 0, JSON_OMITEMPTY | WIRE_ENVOY) \
+	F(STR, _, balance_inbound, "BalanceInboundConnections", 0, JSON_OMITEMPTY | WIRE_ENVOY) \
+	F(INT, _, max_request_headers_kb, "MaxRequestHeadersKB", 0, JSON_OMITEMPTY | WIRE_ENVOY)
 #define OF_PROXY(F) \
-	F(MAP_ANY, _, config, "Config", 0, 0)
+	F(MAP_ANY, _, config, "Config", 0, 0) \
+	F(PTR, access_logs, access_logs, "AccessLogs", 0, JSON_OMITEMPTY | WIRE_ENVOY)
 #define OF_ROUTER(F) \
 	F(LIST, service_route, routes, "Routes", 0, 0)
 #define OF_SPLITTER(F) \
@@ -212,6 +253,10 @@
 	X(source_intention, SOURCE_INTENTION, "SourceIntention") \
 	X(jwt_requirement, JWT_REQUIREMENT, "IntentionJWTRequirement") \
 	X(transparent_mesh, TRANSPARENT_MESH, "TransparentProxyMeshConfig") \
+	X(upstream_limits, UPSTREAM_LIMITS, "UpstreamLimits") \
+	X(passive_check, PASSIVE_CHECK, "PassiveHealthCheck") \
+	X(upstream_config, UPSTREAM_CONFIG, "UpstreamConfig") \
+	X(upstream_configs, UPSTREAM_CONFIGS, "UpstreamConfiguration") \
 	X(entry_deletion, ENTRY_DELETION, "ConfigEntryDeleteResponse") \
 	X(config_entry, CONFIG_ENTRY, "ConfigEntry")
 
@@ -236,6 +281,8 @@ enum entry_kind {
 #define X(name, rows, go_name) \
 	struct name { rows(TYPE_MEMBER) }; \
 	extern const struct type name##_type;
+X(given_number, GIVEN_NUMBER, _)
+X(given_duration, GIVEN_DURATION, _)
 ENTRY_TYPES(X)
 X(config_entry_request, CONFIG_ENTRY_REQUEST, _)
 X(indexed_config_entries, INDEXED_CONFIG_ENTRIES, _)
@@ -253,6 +300,8 @@ struct service_resolver_failover_entry {
 	struct slice key;
 	struct service_resolver_failover value;
 };
+
+#define HEADERS_KB_MAX 8192 /* Envoy's limit for MaxRequestHeadersKB */
 
 #define ENTRY_GLOBAL SLICE("global") /* the name of proxy-defaults */
 

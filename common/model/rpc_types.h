@@ -194,6 +194,14 @@
 	F(BOOL, _, checks, "Checks", 0, JSON_OMITEMPTY) \
 	F(LIST, expose_path, paths, "Paths", 0, JSON_OMITEMPTY)
 
+#define ACCESS_LOGS(F) \
+	F(BOOL, _, is_enabled, "Enabled", 0, JSON_OMITEMPTY) \
+	F(BOOL, _, skips_listeners, "DisableListenerLogs", 0, JSON_OMITEMPTY) \
+	F(STR, _, type, "Type", 0, JSON_OMITEMPTY) \
+	F(STR, _, path, "Path", 0, JSON_OMITEMPTY) \
+	F(STR, _, json_format, "JSONFormat", 0, JSON_OMITEMPTY) \
+	F(STR, _, text_format, "TextFormat", 0, JSON_OMITEMPTY)
+
 #define CONNECT_PROXY_CONFIG(F) \
 	F(STR, _, destination_service_name, "DestinationServiceName", NAME_BYTES_MAX, JSON_OMITEMPTY) \
 	F(STR, _, destination_service_id, "DestinationServiceID", NAME_BYTES_MAX, JSON_OMITEMPTY) \
@@ -202,7 +210,8 @@
 	F(MAP_ANY, _, config, "Config", 0, JSON_OMITEMPTY) \
 	F(LIST, upstream, upstreams, "Upstreams", 0, JSON_OMITEMPTY) \
 	F(STRUCT, mesh_gateway_config, mesh_gateway, "MeshGateway", 0, JSON_OMITEMPTY) \
-	F(STRUCT, expose_config, expose, "Expose", 0, JSON_OMITEMPTY)
+	F(STRUCT, expose_config, expose, "Expose", 0, JSON_OMITEMPTY) \
+	F(PTR, access_logs, access_logs, "AccessLogs", 0, JSON_OMITEMPTY | WIRE_ENVOY)
 
 #define COORDINATE(F) \
 	F(STR, _, node, "Node", NAME_BYTES_MAX, 0) \
@@ -976,6 +985,7 @@
 	X(mesh_gateway_config, MESH_GATEWAY_CONFIG, "MeshGatewayConfig") \
 	X(config_entry_query, CONFIG_ENTRY_QUERY, "ConfigEntryQuery") \
 	X(expose_config, EXPOSE_CONFIG, "ExposeConfig") \
+	X(access_logs, ACCESS_LOGS, "AccessLogsConfig") \
 	X(connect_proxy_config, CONNECT_PROXY_CONFIG, "ConnectProxyConfig") \
 	X(coordinate, COORDINATE, "Coordinate") \
 	X(coordinate_update_request, COORDINATE_UPDATE_REQUEST, "CoordinateUpdateRequest") \

@@ -6,6 +6,7 @@
 #include <assert.h>
 
 #include "common/codec/msgpack.h"
+#include "common/model/access_logs.h"
 #include "defaults.h"
 
 /* --- Free-form configuration. --- */
@@ -116,23 +117,26 @@ is_service(const struct upstream *u)
 }
 
 static struct upstream
-upstream_merge(
-    struct merge *m, struct upstream u, struct mesh_gateway_config of_proxy)
+upstream_merge(struct merge *m, struct upstream u)
 {
 	if (!is_service(&u))
 		return (u);
 	if (u.mesh_gateway.mode.size == 0)
-		u.mesh_gateway = of_proxy;
+		u.mesh_gateway = m->own.mesh_gateway;
 	/* Consul's servers list outdated values too, before the current one. */
 	for (size_t i = m->defaults.upstreams.count; i-- > 0;) {
 		const struct upstream_defaults *d =
 		    &m->defaults.upstreams.items[i];
 
-		if (slice_equal(d->upstream.id, u.destination_name)) {
-			u.config = config_merge(u.config, d->config, &m->arena);
-			break;
-		}
+		if (!slice_equal(d->upstream.id, u.destination_name))
+			continue;
+		u.config = config_merge(u.config, d->config, &m->arena);
+		if (u.mesh_gateway.mode.size == 0)
+			u.mesh_gateway.mode = d->gateway_mode;
+		break;
 	}
+	if (u.mesh_gateway.mode.size == 0)
+		u.mesh_gateway = m->defaults.mesh_gateway;
 	return (u);
 }
 
@@ -144,6 +148,8 @@ proxy_merge(struct merge *m)
 	p.config = config_merge(p.config, m->defaults.config, &m->arena);
 	if (p.mesh_gateway.mode.size == 0)
 		p.mesh_gateway = m->defaults.mesh_gateway;
+	if (p.access_logs == NULL)
+		p.access_logs = access_logs_or_null(m->defaults.access_logs);
 	p.expose.checks |= m->defaults.expose.checks;
 	if (p.expose.paths.count == 0)
 		p.expose.paths = m->defaults.expose.paths;
@@ -151,8 +157,8 @@ proxy_merge(struct merge *m)
 		p.upstreams.items = arena_array(
 		    &m->arena, p.upstreams.count, sizeof(struct upstream));
 	for (size_t i = 0; i < p.upstreams.count; i++)
-		p.upstreams.items[i] = upstream_merge(
-		    m, m->own.upstreams.items[i], p.mesh_gateway);
+		p.upstreams.items[i] =
+		    upstream_merge(m, m->own.upstreams.items[i]);
 	return (p);
 }
 

@@ -11,6 +11,7 @@
 #include "check.h"
 #include "common/base/limits.h"
 #include "common/log/log.h"
+#include "common/model/access_logs.h"
 #include "common/model/meta.h"
 #include "common/model/ports.h"
 #include "definition.h"
@@ -245,6 +246,7 @@ proxy_fill(const struct connect_proxy_config *from, struct arena *arena,
 	size_t count = from->upstreams.count;
 
 	*to = *from;
+	to->access_logs = access_logs_or_null(from->access_logs);
 	if (count == 0)
 		return;
 	to->upstreams.items =

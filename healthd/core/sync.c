@@ -223,6 +223,8 @@ service_compare(
 	if (s->offered == sync->round &&
 	    type_equal(&service_newer_type, &theirs->newer, &none))
 		ours.newer = none;
+	if (s->offered == sync->round && theirs->proxy.access_logs == NULL)
+		ours.proxy.access_logs = NULL;
 	mark_compared(&s->mark, service_is_same(ours, *theirs));
 }
 

@@ -81,7 +81,7 @@ def records():
         record(2, Key="app/db/a", Value="1", Session=SESSION_ID, LockIndex=1, **INDEXES),
         record(2, Key="app/db/b", Value="2", **INDEXES),
         record(2, Key="top", Value="3", **INDEXES),
-        entry("service-defaults", Name="web", Protocol="http", MaxInboundConnections=9),
+        entry("service-defaults", Name="web", Protocol="http", Mode="transparent"),
         entry("proxy-defaults", Name="global", Config={"a": "b"}, MutualTLSMode="strict"),
         entry("mesh", TransparentProxy={"MeshDestinationsOnly": True}, TLS=None),
         entry("api-gateway", Name="edge"),

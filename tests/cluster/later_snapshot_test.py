@@ -16,7 +16,7 @@ LEFT_OUT = [
     "virtual addresses of services: 1",
     "unused virtual addresses: 1",
     'nodes, services and checks of peers: 2, the first is "east"',
-    'the field "MaxInboundConnections" of service_defaults (Consul 1.13): 1, "web"',
+    'the field "Mode" of service_defaults (Consul 1.10): 1, "web"',
     'entries of the kind "api-gateway": 1, "edge"',
     'intentions that allow a peer: 1, "db"',
     "Consul's notes about its servers: 2",

@@ -528,6 +528,32 @@ test_fields_that_the_catalog_drops(void)
 	end();
 }
 
+static void
+test_access_logs_that_the_catalog_drops(void)
+{
+	struct access_logs logs = { .is_enabled = true };
+	struct connect_proxy_config proxy = { .access_logs = &logs };
+	struct service_definition d = { .kind = SLICE("ingress-gateway"),
+		.name = SLICE("in"),
+		.proxy = &proxy };
+	struct service_registration r = { .definition = &d };
+	struct buf why = { 0 };
+
+	begin();
+	CHECK_EQ(local_register_service(&local, &r, now, &why), ERR_OK);
+	catalog_services[0] = local_service_find(&local, d.name)->service;
+	catalog_services[0].proxy.access_logs = NULL;
+	catalog_service_count = 1;
+	for (int joins = 0; joins < 2; joins++) {
+		compare();
+		CHECK_EQ(push_all(), 1);
+		compare();
+		CHECK_EQ(push_all(), 0);
+		sync_resume(&sync_state);
+	}
+	end();
+}
+
 int
 main(void)
 {
@@ -539,6 +565,7 @@ main(void)
 	RUN(test_rows_of_the_catalog_alone_are_deregistered);
 	RUN(test_equal_rows_are_not_pushed);
 	RUN(test_fields_that_the_catalog_drops);
+	RUN(test_access_logs_that_the_catalog_drops);
 	RUN(test_tags_that_may_be_overridden);
 	RUN(test_failed_pushes_wait);
 	RUN(test_refused_by_acls_counts_as_done);

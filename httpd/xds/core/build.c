@@ -399,6 +399,7 @@ proxy_build(struct build *b)
 		    !slice_is(b->service->kind, kinds[i].name))
 			continue;
 		b->settings = settings_read(b, &b->service->proxy->config);
+		settings_warn(b);
 		roots_need(b);
 		kinds[i].build(b);
 		return;

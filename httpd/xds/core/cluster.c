@@ -163,3 +163,86 @@ cluster_put_http2(struct build *b, struct tree *t)
 	}
 	tree_at(t, "http2_protocol_options");
 }
+
+/* --- Limits, and the ejection of instances that fail. --- */
+
+static void
+limits_put(struct build *b, struct tree *breakers, const struct json *limits)
+{
+	static const struct {
+		const char *setting, *field;
+	} rows[] = {
+		{ "max_connections", "max_connections" },
+		{ "max_pending_requests", "max_pending_requests" },
+		{ "max_concurrent_requests", "max_requests" },
+	};
+	struct tree *t = NULL;
+
+	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+		int64_t most =
+		    setting_number(b, setting(limits, rows[i].setting), -1);
+
+		if (most < 0)
+			continue;
+		if (t == NULL)
+			t = tree_at(breakers, "thresholds[]");
+		tree_number(t, rows[i].field, most);
+	}
+}
+
+static void
+outliers_put(struct build *b, struct tree *t, const struct json *check)
+{
+	struct duration interval =
+	    setting_duration(b, setting(check, "interval"));
+	int64_t failures = setting_number(b, setting(check, "max_failures"), 0);
+
+	if (interval.ns != 0)
+		tree_duration(t, "interval", interval);
+	if (failures != 0)
+		tree_number(t, "consecutive_5xx", failures);
+}
+
+static void
+outliers_put_newer(struct build *b, struct tree *t, const struct json *check)
+{
+	static const struct {
+		const char *name; /* of the setting, and of Envoy's field */
+		int64_t most;
+	} rows[] = {
+		{ "consecutive_5xx", UINT32_MAX },
+		{ "consecutive_gateway_failure", UINT32_MAX },
+		{ "enforcing_consecutive_5xx", 100 },
+		{ "enforcing_consecutive_gateway_failure", 100 },
+		{ "max_ejection_percent", 100 },
+	};
+	const struct json *share = setting(check, "max_ejection_percent");
+	struct duration time = setting_duration(
+	    b, setting_newer(b, setting(check, "base_ejection_time")));
+
+	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
+		int64_t number = setting_newer_number(
+		    b, setting(check, rows[i].name), rows[i].most);
+
+		if (number >= 0)
+			tree_number(t, rows[i].name, number);
+	}
+	if (time.ns > 0)
+		tree_duration(t, "base_ejection_time", time);
+	/* Consul's manual promises this. Otherwise Envoy, with its default of
+	 * 10 %, ejects none of fewer than ten instances. */
+	if (is_v3(b) && check != NULL &&
+	    setting_newer_number(b, share, 100) != 0)
+		tree_bool(t, "always_eject_one_host", true);
+}
+
+void
+cluster_put_limits(struct build *b, struct tree *t, const struct json *settings)
+{
+	const struct json *check = setting(settings, "passive_health_check");
+
+	limits_put(
+	    b, tree_at(t, "circuit_breakers"), setting(settings, "limits"));
+	outliers_put(b, tree_at(t, "outlier_detection"), check);
+	outliers_put_newer(b, tree_at(t, "outlier_detection"), check);
+}

@@ -28,7 +28,21 @@ listener_new(struct build *b, struct slice name, struct service_address at)
 	    FORMAT(b, "%.*s:%.*s:%lld", SLICE_ARGS(name),
 		SLICE_ARGS(at.address), (long long)at.port));
 	address_put(t, at);
+	logs_put_unmatched(b, t);
 	return (t);
+}
+
+void
+listener_put_balance(struct build *b, struct tree *t, const struct json *j)
+{
+	struct slice word = setting_word(b, setting_newer(b, j));
+
+	if (slice_is(word, "exact_balance"))
+		tree_at(t, "connection_balance_config.exact_balance");
+	else if (word.size > 0)
+		build_warn(
+		    b, FORMAT(b, "%.*s is ignored: it must be exact_balance",
+			   SLICE_ARGS(j->key)));
 }
 
 /* --- Filters. --- */
@@ -47,7 +61,7 @@ stat_prefix_put(struct build *b, struct tree *config, const struct forward *f,
 	    FORMAT(b, "%s%s_%s", f->stat_prefix, name, protocol));
 }
 
-static void
+struct tree *
 single_route_put(struct tree *routes, const struct forward *f)
 {
 	struct tree *host = tree_at(routes, "virtual_hosts[]");
@@ -61,18 +75,25 @@ single_route_put(struct tree *routes, const struct forward *f)
 	else
 		tree_word(route, "match.prefix", "/");
 	tree_text(route, "route.cluster", f->cluster);
+	return (route);
 }
 
 static void
 http_put(struct build *b, struct tree *config, const struct forward *f)
 {
 	bool is_grpc = slice_is(f->protocol, "grpc");
+	int64_t headers_kb = setting_newer_number(
+	    b, setting(b->settings, "max_request_headers_kb"), HEADERS_KB_MAX);
 
 	stat_prefix_put(b, config, f, is_grpc ? "grpc" : "http");
+	logs_put(b, config);
+	if (headers_kb > 0)
+		tree_number(config, "max_request_headers_kb", headers_kb);
 	if (f->cluster.size > 0)
 		single_route_put(tree_at(config, "route_config"), f);
 	else {
-		tree_text(config, "rds.route_config_name", f->name);
+		tree_text(config, "rds.route_config_name",
+		    text_or(f->routes, f->name));
 		source_put_agent(b, tree_at(config, "rds.config_source"));
 	}
 	if (is_grpc)
@@ -98,6 +119,7 @@ forward_put(struct build *b, struct tree *chain, const struct forward *f)
 	}
 	config = extension_begin(b, filter, EXTENSION_TCP);
 	stat_prefix_put(b, config, f, "tcp");
+	logs_put(b, config);
 	tree_text(config, "cluster", f->cluster);
 }
 

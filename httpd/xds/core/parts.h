@@ -89,6 +89,13 @@ bool setting_flag(struct build *, const struct json *);
 struct duration setting_ms(
     struct build *, const struct json *, int64_t fallback);
 struct duration setting_duration(struct build *, const struct json *);
+/* Returns -1 if the key is missing, or the proxy has version 2. That gets a
+ * warning. */
+int64_t setting_newer_number(struct build *, const struct json *, int64_t most);
+/* Returns the setting, or NULL after a warning if the proxy has version 2. */
+const struct json *setting_newer(struct build *, const struct json *);
+/* Warn of the proxy's settings that no Envoy gets from us. */
+void settings_warn(struct build *);
 
 /* --- cluster.c --- */
 
@@ -119,6 +126,8 @@ struct tree *cluster_new(
 void cluster_put_discovery(struct build *, struct tree *);
 /* Let a cluster speak HTTP/2. */
 void cluster_put_http2(struct build *, struct tree *);
+/* Apply `limits` and `passive_health_check` of an upstream's settings. */
+void cluster_put_limits(struct build *, struct tree *, const struct json *);
 
 /* --- tls.c --- */
 
@@ -142,10 +151,13 @@ void tls_put_files(
 /* Name in version 2, name in version 3, type of the configuration there. */
 #define EXTENSIONS(X)                                                          \
 	X(AUTHZ,         "ext_authz",                   "filters.network.ext_authz",               "filters.network.ext_authz.v3.ExtAuthz") \
+	X(FILE_LOG,      "",                            "access_loggers.file",                     "access_loggers.file.v3.FileAccessLog") \
 	X(GRPC_BRIDGE,   "grpc_http1_bridge",           "filters.http.grpc_http1_bridge",          "filters.http.grpc_http1_bridge.v3.Config") \
 	X(HTTP,          "http_connection_manager",     "filters.network.http_connection_manager", "filters.network.http_connection_manager.v3.HttpConnectionManager") \
 	X(ROUTER,        "router",                      "filters.http.router",                     "filters.http.router.v3.Router") \
 	X(SNI_CLUSTER,   "filters.network.sni_cluster", "filters.network.sni_cluster",             "filters.network.sni_cluster.v3.SniCluster") \
+	X(STDERR_LOG,    "",                            "access_loggers.stderr",                   "access_loggers.stream.v3.StderrAccessLog") \
+	X(STDOUT_LOG,    "",                            "access_loggers.stdout",                   "access_loggers.stream.v3.StdoutAccessLog") \
 	X(TCP,           "tcp_proxy",                   "filters.network.tcp_proxy",               "filters.network.tcp_proxy.v3.TcpProxy") \
 	X(TLS_CLIENT,    "",                            "transport_sockets.tls",                   "transport_sockets.tls.v3.UpstreamTlsContext") \
 	X(TLS_INSPECTOR, "listener.tls_inspector",      "filters.listener.tls_inspector",          "filters.listener.tls_inspector.v3.TlsInspector") \
@@ -163,6 +175,13 @@ void extension_put(struct build *, struct tree *, enum extension);
 /* Let a ConfigSource point to the agent. */
 void source_put_agent(struct build *, struct tree *);
 
+/* --- logs.c: both do nothing unless access logs are on. --- */
+
+/* Let the configuration of a filter log each request or connection. */
+void logs_put(struct build *, struct tree *config);
+/* Let a listener log the connections that match none of its chains. */
+void logs_put_unmatched(struct build *, struct tree *listener);
+
 /* --- listener.c --- */
 
 /* The last filter of a chain, which passes traffic on. */
@@ -174,12 +193,18 @@ struct forward {
 	    cluster;	   /* if empty, HTTP takes the routes called `name` */
 	struct slice path; /* the only one that passes, or empty */
 	bool is_inbound;
+	struct slice routes; /* their name, if it is not `name` */
 };
 
 bool protocol_is_http(struct slice);
 bool protocol_is_http2(struct slice);
 struct tree *listener_new(
     struct build *, struct slice name, struct service_address);
+/* Let a listener spread its connections evenly over Envoy's threads, if this
+ * setting asks for it. */
+void listener_put_balance(struct build *, struct tree *, const struct json *);
+/* Fill a table with one route to the cluster, and return that route. */
+struct tree *single_route_put(struct tree *routes, const struct forward *);
 void forward_put(struct build *, struct tree *chain, const struct forward *);
 /* Let a filter chain take only clients that have a certificate and are allowed
  * by the intentions. */

@@ -133,3 +133,56 @@ setting_duration(struct build *b, const struct json *j)
 	ignore(b, j, "a duration, such as 10s");
 	return (SECONDS(0));
 }
+
+/* --- Settings that Consul 1.8.7 lacks. --- */
+
+const struct json *
+setting_newer(struct build *b, const struct json *j)
+{
+	if (j == NULL || is_v3(b))
+		return (j);
+	build_warn(b, FORMAT(b, "%.*s is ignored: it needs xDS version 3",
+			  SLICE_ARGS(j->key)));
+	return (NULL);
+}
+
+int64_t
+setting_newer_number(struct build *b, const struct json *j, int64_t most)
+{
+	int64_t number = -1;
+
+	if (setting_newer(b, j) != NULL &&
+	    !number_read(b, j, (double)most, &number))
+		build_warn(b,
+		    FORMAT(b,
+			"%.*s is ignored: it must be a number from 0 to %lld",
+			SLICE_ARGS(j->key), (long long)most));
+	return (number);
+}
+
+/* A Config may hold any key for other programs, so only Consul's are named. */
+void
+settings_warn(struct build *b)
+{
+	static const char *const keys[] = {
+		"envoy_gateway_remote_tcp_enable_keepalive",
+		"envoy_gateway_remote_tcp_keepalive_interval",
+		"envoy_gateway_remote_tcp_keepalive_probes",
+		"envoy_gateway_remote_tcp_keepalive_time",
+		"envoy_hcp_metrics_bind_socket_dir",
+		"envoy_listener_tracing_json",
+		"envoy_telemetry_collector_bind_socket_dir",
+		"xds_fetch_timeout_ms",
+	};
+	const struct access_logs *logs = b->service->proxy->access_logs;
+
+	for (size_t i = 0; i < sizeof(keys) / sizeof(*keys); i++)
+		if (setting(b->settings, keys[i]) != NULL)
+			build_warn(b,
+			    FORMAT(b,
+				"%s is ignored: proconsul does not support it",
+				keys[i]));
+	if (logs != NULL && logs->is_enabled && !is_v3(b))
+		build_warn(
+		    b, SLICE("AccessLogs is ignored: it needs xDS version 3"));
+}

@@ -7,7 +7,8 @@
 
 #include "parts.h"
 
-#define LOCAL_APP SLICE("local_app")
+#define LOCAL_APP    SLICE("local_app")
+#define LOCAL_ROUTES SLICE("?local_app") /* unlike the ID of an upstream */
 
 static struct slice
 bind_address(struct build *b)
@@ -27,7 +28,12 @@ local_cluster(
 	    b->service->proxy->local_service_address, SLICE("127.0.0.1"));
 	struct tree *t =
 	    cluster_new(b, name, setting_ms(b, timeout, CONNECT_TIMEOUT_MS));
+	int64_t most = setting_newer_number(
+	    b, setting(b->settings, "max_inbound_connections"), UINT32_MAX);
 
+	if (most > 0)
+		tree_number(
+		    t, "circuit_breakers.thresholds[].max_connections", most);
 	tree_word(t, "type", "STATIC");
 	tree_text(t, "load_assignment.cluster_name", name);
 	address_put(
@@ -38,22 +44,57 @@ local_cluster(
 	return (t);
 }
 
+/* A timeout of 0 is none. */
+static void
+timeout_put(
+    struct build *b, struct tree *route, const char *path, const char *key)
+{
+	int64_t ms =
+	    setting_newer_number(b, setting(b->settings, key), UINT32_MAX);
+
+	if (ms >= 0)
+		tree_duration(route, path, MILLISECONDS(ms));
+}
+
+/* In version 3 the route is a resource of its own, so a new timeout also
+ * applies to open connections. */
+static void
+local_route_emit(struct build *b, struct forward *f)
+{
+	struct tree *t = tree_new(&b->trees);
+	struct tree *route = single_route_put(t, f);
+
+	timeout_put(b, route, "route.timeout", "local_request_timeout_ms");
+	timeout_put(b, route, "route.idle_timeout", "local_idle_timeout_ms");
+	if (!is_v3(b))
+		return;
+	f->cluster = SLICE("");
+	f->routes = LOCAL_ROUTES;
+	tree_text(t, "name", f->routes);
+	build_emit(b, XDS_ROUTES, t);
+}
+
 /* A listener that the user has written is guarded too. */
 static void
 public_listener_emit(struct build *b, struct slice protocol)
 {
-	const struct forward f = { protocol, "", SLICE("public_listener"),
-		LOCAL_APP, .is_inbound = true };
-	struct tree *t = build_custom(
-	    b, XDS_LISTENERS, b->settings, "envoy_public_listener_json");
+	struct forward f = { protocol, "", SLICE("public_listener"), LOCAL_APP,
+		.is_inbound = true };
 	struct service_address at = { bind_address(b),
 		setting_number(b, setting(b->settings, "bind_port"), 0) };
 	const struct tree *chains;
+	struct tree *t;
 
+	if (protocol_is_http(protocol))
+		local_route_emit(b, &f);
+	t = build_custom(
+	    b, XDS_LISTENERS, b->settings, "envoy_public_listener_json");
 	if (at.port == 0)
 		at.port = b->service->port;
 	if (t == NULL) {
 		t = listener_new(b, f.name, at);
+		listener_put_balance(
+		    b, t, setting(b->settings, "balance_inbound_connections"));
 		forward_put(b, tree_at(t, "filter_chains[]"), &f);
 	}
 	if ((chains = tree_find(t, SLICE("filter_chains"))) != NULL)

@@ -64,43 +64,6 @@ custom_of(
 	return (NULL);
 }
 
-static void
-limits_put(struct build *b, struct tree *breakers, const struct json *limits)
-{
-	static const struct {
-		const char *setting, *field;
-	} rows[] = {
-		{ "max_connections", "max_connections" },
-		{ "max_pending_requests", "max_pending_requests" },
-		{ "max_concurrent_requests", "max_requests" },
-	};
-	struct tree *t = NULL;
-
-	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++) {
-		int64_t most =
-		    setting_number(b, setting(limits, rows[i].setting), -1);
-
-		if (most < 0)
-			continue;
-		if (t == NULL)
-			t = tree_at(breakers, "thresholds[]");
-		tree_number(t, rows[i].field, most);
-	}
-}
-
-static void
-outliers_put(struct build *b, struct tree *t, const struct json *check)
-{
-	struct duration interval =
-	    setting_duration(b, setting(check, "interval"));
-	int64_t failures = setting_number(b, setting(check, "max_failures"), 0);
-
-	if (interval.ns != 0)
-		tree_duration(t, "interval", interval);
-	if (failures != 0)
-		tree_number(t, "consecutive_5xx", failures);
-}
-
 static struct tree *
 cluster_make(struct build *b, const struct destination *d, struct slice name,
     struct duration timeout)
@@ -109,10 +72,7 @@ cluster_make(struct build *b, const struct destination *d, struct slice name,
 	struct slice protocol = d->protocol;
 
 	cluster_put_discovery(b, t);
-	limits_put(
-	    b, tree_at(t, "circuit_breakers"), setting(d->settings, "limits"));
-	outliers_put(b, tree_at(t, "outlier_detection"),
-	    setting(d->settings, "passive_health_check"));
+	cluster_put_limits(b, t, d->settings);
 	if (d->chain != NULL) {
 		protocol = text_or(protocol, d->chain->protocol);
 		tree_text(t, "alt_stat_name", name);
@@ -389,6 +349,8 @@ upstream_emit(struct build *b, const struct upstream *u)
 		return;
 	if ((t = custom_of(b, &d, XDS_LISTENERS)) == NULL) {
 		t = listener_new(b, d.id, at);
+		listener_put_balance(
+		    b, t, setting(d.settings, "balance_outbound_connections"));
 		destination_put_forward(b, tree_at(t, "filter_chains[]"), &d);
 	}
 	build_emit(b, XDS_LISTENERS, t);

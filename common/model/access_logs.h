@@ -1,0 +1,17 @@
+/*
+ * Envoy's access logs, as proxy-defaults or a registration sets them.
+ *
+ * Tests  tests/cluster/envoy_settings_test.py
+ */
+#ifndef COMMON_ACCESS_LOGS_H
+#define COMMON_ACCESS_LOGS_H
+
+#include "rpc_types.h"
+
+/* Returns the first mistake in the settings, which may be NULL; or NULL. */
+const char *access_logs_mistake(const struct access_logs *);
+/* Returns NULL for settings with nothing set, which a later Consul has in every
+ * service. */
+struct access_logs *access_logs_or_null(struct access_logs *);
+
+#endif
