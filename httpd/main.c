@@ -18,6 +18,7 @@
 #include "httpd/conn/accept.h"
 #include "httpd/conn/conn.h"
 #include "httpd/connect/leaves.h"
+#include "httpd/xds/facts.h"
 #include "request_metrics.h"
 #include "route.h"
 #include "serve.h"
@@ -81,8 +82,8 @@ httpd_start(struct daemon *d)
 	(void)d;
 }
 
-/* Only the limits of connections and memory and the rates of the cache can be
- * reloaded: docs/consul/semantics.md 13. */
+/* Only the limits of connections and memory, the rates of the cache and the
+ * default of intentions can be reloaded: docs/consul/semantics.md 13. */
 static void
 httpd_reload(struct daemon *d, const struct config *old)
 {
@@ -94,6 +95,7 @@ httpd_reload(struct daemon *d, const struct config *old)
 	budget_set(&h->budget, d->config->keys.limits.http_request_memory,
 	    h->policy.txn_max);
 	agent_cache_reload(h->agent_cache, d->config);
+	facts_reload(h);
 }
 
 static void

@@ -24,7 +24,7 @@
 
 #define CONFIG_DOCS(X) \
 	X("acl.audit_log", APPLIED, IN(catalogd), "Log a line of JSON for each call that is denied or changes something. Consul lacks this key.") \
-	X("acl.default_policy", APPLIED, IN(catalogd), "What a token may do where no rule covers it: allow or deny.") \
+	X("acl.default_policy", APPLIED, IN(catalogd) | IN(httpd), "What a token may do where no rule covers it: allow or deny.") \
 	X("acl.disabled_ttl", NOTHING, 0, "Fixed at 120s.") \
 	X("acl.down_policy", RESTART, IN(catalogd), "What applies while no server that knows the tokens can be reached: extend-cache, async-cache, allow or deny.") \
 	X("acl.enable_key_list_policy", RESTART, IN(catalogd), "Listing of keys needs the right to list.") \
@@ -49,7 +49,7 @@
 	X("acl_agent_master_token", APPLIED, IN(catalogd), "Old name of acl.tokens.agent_master.") \
 	X("acl_agent_token", APPLIED, IN(catalogd), "Old name of acl.tokens.agent.") \
 	X("acl_datacenter", RESTART, ALL, "Old name of primary_datacenter; also means acl.enabled.") \
-	X("acl_default_policy", APPLIED, IN(catalogd), "Old name of acl.default_policy.") \
+	X("acl_default_policy", APPLIED, IN(catalogd) | IN(httpd), "Old name of acl.default_policy.") \
 	X("acl_disabled_ttl", NOTHING, 0, "Old name of acl.disabled_ttl.") \
 	X("acl_down_policy", RESTART, IN(catalogd), "Old name of acl.down_policy.") \
 	X("acl_enable_key_list_policy", RESTART, IN(catalogd), "Old name of acl.enable_key_list_policy.") \
@@ -140,7 +140,7 @@
 	X("consul_version", RESTART, ALL, "Whose side the agent takes where today's Consul contradicts 1.8.7: 1.8, the default, or 1.22. See proconsul-today(7). Consul lacks this key.") \
 	X("data_dir", RESTART, ALL, "Directory in which the agent keeps its state. Needed, but for -dev.") \
 	X("datacenter", RESTART, ALL, "Datacenter of this agent, in lower case.") \
-	X("default_intention_policy", RESTART, IN(catalogd) | IN(httpd), "The fate of a connection that no intention covers: allow or deny. If it is not set, acl.default_policy decides. Set it on all agents.") \
+	X("default_intention_policy", APPLIED, IN(catalogd) | IN(httpd), "The fate of a connection that no intention covers: allow or deny. If it is not set, acl.default_policy decides. Set it on all agents.") \
 	X("default_query_time", RESTART, IN(httpd), "How long a blocking query waits if it does not say so itself.") \
 	X("disable_anonymous_signature", NOTHING, 0, "This agent never calls out.") \
 	X("disable_coordinates", RESTART, IN(gossipd) | IN(httpd), "Do not measure the network distance to other nodes.") \

@@ -8,6 +8,7 @@
 #include <ctype.h>
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "access_logs.h"
 #include "entry.h"
@@ -759,6 +760,40 @@ intentions_check(struct checker *c, const struct config_entry *e)
 	    COPIES_MIB_MAX);
 }
 
+/* --- The mesh. --- */
+
+/* The words are separated by ", ". */
+static void
+action_check(
+    struct checker *c, const char *field, struct slice word, const char *words)
+{
+	const char *at = words;
+
+	while (given(word) && *at != '\0' &&
+	       !slice_equal(word, slice(at, strcspn(at, ",")))) {
+		at += strcspn(at, ",");
+		at += strspn(at, ", ");
+	}
+	REQUIRE(c, *at != '\0',
+	    "HTTP.Incoming.RequestNormalization.%s must be one of %s", field,
+	    words);
+}
+
+static void
+mesh_check(struct checker *c, const struct config_entry *e)
+{
+	const struct request_normalization *n;
+
+	if (e->http == NULL || e->http->incoming == NULL ||
+	    (n = e->http->incoming->normalization) == NULL)
+		return;
+	action_check(c, "PathWithEscapedSlashesAction", n->escaped_slashes,
+	    "IMPLEMENTATION_SPECIFIC_DEFAULT, KEEP_UNCHANGED, REJECT_REQUEST, "
+	    "UNESCAPE_AND_REDIRECT, UNESCAPE_AND_FORWARD");
+	action_check(c, "HeadersWithUnderscoresAction", n->underscores,
+	    "ALLOW, REJECT_REQUEST, DROP_HEADER");
+}
+
 /* --- All kinds. --- */
 
 static enum err
@@ -816,6 +851,7 @@ entry_check(const struct config_entry *e, struct arena *arena, struct buf *why)
 		[ENTRY_INGRESS] = ingress_check,
 		[ENTRY_TERMINATING] = terminating_check,
 		[ENTRY_INTENTIONS] = intentions_check,
+		[ENTRY_MESH] = mesh_check,
 	};
 	struct checker c = { .entry = e, .arena = arena };
 	struct slice_list of_meta = entry_meta_mistakes(&e->meta, arena);

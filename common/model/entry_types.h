@@ -153,6 +153,19 @@
 	F(LIST, upstream_config, overrides, "Overrides", 0, JSON_OMITEMPTY) \
 	F(PTR, upstream_config, defaults, "Defaults", 0, JSON_OMITEMPTY)
 
+#define REQUEST_NORMALIZATION(F) \
+	F(BOOL, _, keeps_paths, "InsecureDisablePathNormalization", 0, JSON_OMITEMPTY) \
+	F(BOOL, _, merges_slashes, "MergeSlashes", 0, JSON_OMITEMPTY) \
+	F(STR, _, escaped_slashes, "PathWithEscapedSlashesAction", 0, JSON_OMITEMPTY) \
+	F(STR, _, underscores, "HeadersWithUnderscoresAction", 0, JSON_OMITEMPTY)
+
+#define MESH_INCOMING(F) \
+	F(PTR, request_normalization, normalization, "RequestNormalization", 0, JSON_OMITEMPTY)
+
+#define MESH_HTTP(F) \
+	F(BOOL, _, hides_client_cert, "SanitizeXForwardedClientCert", 0, 0) \
+	F(PTR, mesh_incoming, incoming, "Incoming", 0, JSON_OMITEMPTY)
+
 /* --- Entries: groups of rows, and the kinds that consist of them. --- */
 
 #define OF_ALL_FIRST(F) \
@@ -191,7 +204,8 @@
 	F(PTR, jwt_requirement, jwt, "JWT", 0, JSON_SKIP)
 #define OF_MESH(F) \
 	F(STRUCT, transparent_mesh, transparent_proxy, "TransparentProxy", 0, 0) \
-	F(BOOL, _, allows_permissive, "AllowEnablingPermissiveMutualTLS", 0, JSON_OMITEMPTY)
+	F(BOOL, _, allows_permissive, "AllowEnablingPermissiveMutualTLS", 0, JSON_OMITEMPTY) \
+	F(PTR, mesh_http, http, "HTTP", 0, JSON_OMITEMPTY | WIRE_ENVOY)
 
 #define SERVICE_DEFAULTS(F)    OF_ALL_FIRST(F) OF_SERVICE(F) OF_ALL_LAST(F)
 #define PROXY_DEFAULTS(F)      OF_ALL_FIRST(F) OF_PROXY(F) OF_DEFAULTS(F) OF_ALL_LAST(F)
@@ -257,6 +271,9 @@
 	X(passive_check, PASSIVE_CHECK, "PassiveHealthCheck") \
 	X(upstream_config, UPSTREAM_CONFIG, "UpstreamConfig") \
 	X(upstream_configs, UPSTREAM_CONFIGS, "UpstreamConfiguration") \
+	X(request_normalization, REQUEST_NORMALIZATION, "RequestNormalizationMeshConfig") \
+	X(mesh_incoming, MESH_INCOMING, "MeshDirectionalHTTPConfig") \
+	X(mesh_http, MESH_HTTP, "MeshHTTPConfig") \
 	X(entry_deletion, ENTRY_DELETION, "ConfigEntryDeleteResponse") \
 	X(config_entry, CONFIG_ENTRY, "ConfigEntry")
 

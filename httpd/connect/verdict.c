@@ -20,6 +20,12 @@ verdict_fallback(const struct config_keys *keys)
 	    slice_is(acl->default_policy, "allow") ? ACLS_ALLOW : ACLS_DENY);
 }
 
+bool
+fallback_allows(enum fallback fallback)
+{
+	return (fallback != ACLS_DENY && fallback != POLICY_DENY);
+}
+
 const char *
 verdict_read_uri(
     struct slice uri, struct arena *arena, struct intention_end *out)
@@ -66,7 +72,7 @@ verdict_reach(const struct intention_matches *reply,
 		    arena, "Matched intention: %.*s", SLICE_ARGS(text));
 		return (ERR_OK);
 	}
-	out->is_allowed = fallback != ACLS_DENY && fallback != POLICY_DENY;
+	out->is_allowed = fallback_allows(fallback);
 	if (fallback == NO_ACLS)
 		out->reason =
 		    SLICE("ACLs disabled, access is allowed by default");

@@ -19,6 +19,7 @@ struct verdict {
 };
 
 enum fallback verdict_fallback(const struct config_keys *);
+bool fallback_allows(enum fallback);
 /* Read the service from a certificate's URI. Returns NULL, or what the URI is
  * not, for Consul's errors: "Connect" or "Service". The proxy has verified the
  * certificate, so its trust domain and datacenter do not count. */

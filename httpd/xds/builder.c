@@ -6,6 +6,7 @@
 #include "common/base/xmalloc.h"
 #include "common/daemon/worker.h"
 #include "facts.h"
+#include "httpd/connect/verdict.h"
 
 /* How long a partial result is held back. The first may go to an Envoy that
  * has had a whole one from an earlier stream. */
@@ -203,6 +204,8 @@ on_next(struct ev_loop *loop, ev_timer *timer, int events)
 
 	(void)loop;
 	(void)events;
+	b->input.allows_by_default =
+	    fallback_allows(verdict_fallback(&b->httpd->daemon->config->keys));
 	b->is_stale = false;
 	b->is_building = true;
 	b->job = (struct job){ .run = build, .done = on_built, .arg = b };

@@ -1,6 +1,7 @@
 /*
- * Authorization/Check: Envoy asks whether a connection that has come in is
- * allowed. Its stream follows the intentions already, so no server is asked.
+ * Authorization/Check: an Envoy of version 2 asks whether a connection that has
+ * come in is allowed. Its stream follows the intentions already, so no server
+ * is asked.
  */
 #include <stdlib.h>
 

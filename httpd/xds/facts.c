@@ -336,3 +336,19 @@ fact_leave(struct follower *follower)
 	f->httpd->xds.idle_facts++;
 	httpd_timer_set(f->httpd, &f->idle, IDLE);
 }
+
+static void
+intentions_notify(const void *node, VISIT visit, int depth)
+{
+	const struct fact *f = *(struct fact *const *)node;
+
+	(void)depth;
+	if (f->kind == FACT_INTENTIONS && (visit == postorder || visit == leaf))
+		followers_notify(f);
+}
+
+void
+facts_reload(struct httpd *h)
+{
+	twalk(h->xds.facts, intentions_notify);
+}

@@ -29,6 +29,9 @@ struct follower {
 
 void fact_follow(struct httpd *, struct slice key, struct follower *);
 void fact_leave(struct follower *);
+/* Notify the followers of intentions, because their default may have changed.
+ */
+void facts_reload(struct httpd *);
 
 struct slice fact_key(const struct fact *); /* lent while it is followed */
 /* Both are lent until the next change. At first the reply is NULL and the error

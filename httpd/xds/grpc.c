@@ -21,7 +21,6 @@ static const struct {
 	{ "/envoy.service.discovery.v3.AggregatedDiscoveryService/"
 	  "DeltaAggregatedResources",
 	    &delta_method },
-	{ "/envoy.service.auth.v3.Authorization/Check", &check_method },
 	{ "/envoy.service.auth.v2.Authorization/Check", &check_method },
 	{ "/envoy.service.auth.v2alpha.Authorization/Check", &check_method },
 };

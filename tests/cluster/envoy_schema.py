@@ -44,7 +44,6 @@ ROOTS = {
         HTTP + "grpc_http1_bridge.v3.Config",
         HTTP + "rbac.v3.RBAC",
         HTTP + "router.v3.Router",
-        NETWORK + "ext_authz.v3.ExtAuthz",
         NETWORK + "http_connection_manager.v3.HttpConnectionManager",
         NETWORK + "rbac.v3.RBAC",
         NETWORK + "sni_cluster.v3.SniCluster",

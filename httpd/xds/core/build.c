@@ -215,13 +215,9 @@ build_want(
 }
 
 void
-build_keep_intentions(struct build *b, struct slice service)
+build_keep(struct build *b, enum fact_kind kind, void *request)
 {
-	struct intention_end end = { SLICE("default"), service };
-	struct intention_match match = { SLICE("destination"), { &end, 1 } };
-
-	fact_use(
-	    b, FACT_INTENTIONS, &(struct intention_query){ .match = &match });
+	fact_use(b, kind, request);
 }
 
 void

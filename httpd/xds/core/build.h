@@ -93,6 +93,7 @@ struct build_input {
 	enum xds_api api;
 	struct build_fact *facts; /* the build sorts them */
 	size_t fact_count;
+	bool allows_by_default; /* a source that no intention covers */
 };
 
 /* From the best to the worst. */

@@ -37,6 +37,12 @@ extension_put(struct build *b, struct tree *t, enum extension which)
 		tree_word(t, "name", rows[which].names[XDS_V2]);
 }
 
+struct slice
+extension_url(enum extension which)
+{
+	return (slice_of_text(rows[which].url));
+}
+
 void
 source_put_agent(struct build *b, struct tree *t)
 {

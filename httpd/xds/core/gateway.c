@@ -334,8 +334,7 @@ link_emit(
 
 	e.leaf =
 	    build_want(b, FACT_LEAF, e.name, &(struct leaf_query){ e.name });
-	build_keep_intentions(b, e.name);
-	if (e.leaf == NULL)
+	if (!intentions_emit(b, e.name, false) || e.leaf == NULL)
 		return;
 	secrets_emit(b, e.leaf);
 	service_emit(b, g, e);

@@ -4,6 +4,7 @@
  * Tests  tests/cluster/xds_compare_test.py, tests/fuzz/xds_fuzz.c
  */
 #include "parts.h"
+#include "rbac.h"
 
 #define BINDS_MAX 256 /* addresses of one gateway */
 
@@ -123,12 +124,179 @@ forward_put(struct build *b, struct tree *chain, const struct forward *f)
 	tree_text(config, "cluster", f->cluster);
 }
 
-/* The cluster local_agent comes from the bootstrap of `connect envoy`. */
-void
-guard_put(struct build *b, struct tree *chain, const struct issued_cert *leaf)
+/* --- Intentions. --- */
+
+static struct slice
+rules_name(struct build *b, enum extension filter, struct slice service)
 {
-	struct tree *config =
-	    extension_begin(b, tree_prepend(chain, "filters"), EXTENSION_AUTHZ);
+	return (FORMAT(b, "intentions:%s:%.*s",
+	    filter == EXTENSION_RBAC_HTTP ? "http" : "tcp",
+	    SLICE_ARGS(service)));
+}
+
+static void
+rules_emit(struct build *b, enum extension filter, struct slice service,
+    struct rbac rbac)
+{
+	struct tree *t = tree_new(&b->trees);
+	struct tree *config = extension_begin(b, t, filter);
+
+	tree_text(t, "name", rules_name(b, filter, service));
+	rbac.is_http = filter == EXTENSION_RBAC_HTTP;
+	if (!rbac.is_http)
+		tree_word(config, "stat_prefix", "connect_authz");
+	rbac_put(&rbac, tree_at(config, "rules"));
+	if (rbac.unreadable != NULL)
+		build_warn(
+		    b, FORMAT(b,
+			   "%.*s => %.*s denies all requests: its "
+			   "Permissions have an invalid pattern or header",
+			   SLICE_ARGS(rbac.unreadable->source_name),
+			   SLICE_ARGS(service)));
+	build_emit(b, XDS_FILTERS, t);
+}
+
+/* Version 2 asks the agent about each connection, which then needs no server.
+ * Version 3 asks only for the rules that its listeners name. */
+bool
+intentions_emit(struct build *b, struct slice service, bool is_needed)
+{
+	struct intention_end end = { SLICE("default"), service };
+	struct intention_match match = { SLICE("destination"), { &end, 1 } };
+	struct intention_query request = { .match = &match };
+	const struct intention_matches *reply;
+	struct rbac rbac = { .trust_domain = b->trust_domain,
+		.allows_by_default = b->input->allows_by_default };
+
+	if (!is_v3(b)) {
+		build_keep(b, FACT_INTENTIONS, &request);
+		return (true);
+	}
+	reply = is_needed ? build_need(b, FACT_INTENTIONS, service, &request)
+			  : build_want(b, FACT_INTENTIONS, service, &request);
+	if (reply == NULL)
+		return (false);
+	if (reply->matches.count != 1) {
+		build_refuse(b, SLICE("malformed intentions"));
+		return (false);
+	}
+	rbac.intentions = reply->matches.items[0].items;
+	rbac.count = reply->matches.items[0].count;
+	rules_emit(b, EXTENSION_RBAC_TCP, service, rbac);
+	rules_emit(b, EXTENSION_RBAC_HTTP, service, rbac);
+	return (true);
+}
+
+/* The filter has no default configuration, so without rules nothing passes. */
+static void
+rules_refer(struct build *b, struct tree *t, enum extension filter,
+    struct slice service)
+{
+	tree_text(t, "name", rules_name(b, filter, service));
+	t = tree_at(t, "config_discovery");
+	source_put_agent(b, tree_at(t, "config_source"));
+	tree_text(t, "type_urls[]", extension_url(filter));
+}
+
+/* Returns NULL if the mesh entry cannot be read. */
+static const struct mesh_http *
+mesh_http_want(struct build *b)
+{
+	static const struct mesh_http none;
+	struct config_entry_query request = { .kind =
+						  entry_kind_name(ENTRY_MESH) };
+	const struct indexed_config_entries *reply =
+	    build_want(b, FACT_ENTRIES, request.kind, &request);
+
+	if (reply == NULL)
+		return (NULL);
+	EACH(it, reply->entries)
+		if (it->http != NULL)
+			return (it->http);
+	return (&none);
+}
+
+static void
+normalization_put(struct tree *manager, const struct mesh_http *mesh)
+{
+	static const struct request_normalization usual;
+	const struct request_normalization *n = &usual;
+
+	if (mesh != NULL && mesh->incoming != NULL &&
+	    mesh->incoming->normalization != NULL)
+		n = mesh->incoming->normalization;
+	if (!n->keeps_paths)
+		tree_bool(manager, "normalize_path", true);
+	if (n->merges_slashes)
+		tree_bool(manager, "merge_slashes", true);
+	if (n->escaped_slashes.size > 0)
+		tree_text(manager, "path_with_escaped_slashes_action",
+		    n->escaped_slashes);
+	if (n->underscores.size > 0)
+		tree_text(manager,
+		    "common_http_protocol_options."
+		    "headers_with_underscores_action",
+		    n->underscores);
+}
+
+/* Tell the service who calls. Consul keeps what the client has claimed, too. */
+static void
+caller_put(struct tree *manager)
+{
+	static const char *const parts[] = { "subject", "cert", "chain", "dns",
+		"uri" };
+
+	if (tree_find(manager, SLICE("forward_client_cert_details")) != NULL)
+		return;
+	tree_word(manager, "forward_client_cert_details", "SANITIZE_SET");
+	for (size_t i = 0; i < sizeof(parts) / sizeof(*parts); i++)
+		tree_bool(tree_at(manager, "set_current_client_cert_details"),
+		    parts[i], true);
+}
+
+/* An upgrade with filters of its own passes none of the others. */
+static void
+requests_guard(struct build *b, struct tree *manager, struct slice service)
+{
+	const struct tree *upgrades =
+	    tree_find(manager, SLICE("upgrade_configs"));
+	const struct mesh_http *mesh = mesh_http_want(b);
+
+	rules_refer(b, tree_prepend(manager, "http_filters"),
+	    EXTENSION_RBAC_HTTP, service);
+	for (struct tree *u = upgrades != NULL ? upgrades->first : NULL;
+	     u != NULL; u = u->next) {
+		const struct tree *own = tree_find(u, SLICE("filters"));
+
+		if (own != NULL && own->first != NULL)
+			rules_refer(b, tree_prepend(u, "filters"),
+			    EXTENSION_RBAC_HTTP, service);
+	}
+	normalization_put(manager, mesh);
+	if (mesh != NULL && !mesh->hides_client_cert)
+		caller_put(manager);
+}
+
+/* Returns the configuration of the chain's last filter, if that is for HTTP. */
+static struct tree *
+manager_find(const struct tree *chain)
+{
+	struct tree *t = tree_find(chain, SLICE("filters"));
+	const struct tree *url;
+
+	if (t == NULL || t->last == NULL ||
+	    (t = tree_find(t->last, SLICE("typed_config"))) == NULL ||
+	    (url = tree_find(t, SLICE("@type"))) == NULL)
+		return (NULL);
+	return (
+	    slice_equal(url->text, extension_url(EXTENSION_HTTP)) ? t : NULL);
+}
+
+/* The cluster local_agent comes from the bootstrap of `connect envoy`. */
+static void
+authz_put(struct build *b, struct tree *filter)
+{
+	struct tree *config = extension_begin(b, filter, EXTENSION_AUTHZ);
 	struct tree *header =
 	    tree_at(config, "grpc_service.initial_metadata[]");
 
@@ -138,8 +306,20 @@ guard_put(struct build *b, struct tree *chain, const struct issued_cert *leaf)
 	tree_word(header, "key", "x-consul-token");
 	if (b->input->token.size > 0)
 		tree_text(header, "value", b->input->token);
-	if (is_v3(b))
-		tree_word(config, "transport_api_version", "V3");
+}
+
+void
+guard_put(struct build *b, struct tree *chain, const struct issued_cert *leaf)
+{
+	struct tree *manager = manager_find(chain);
+
+	if (!is_v3(b))
+		authz_put(b, tree_prepend(chain, "filters"));
+	else if (manager != NULL)
+		requests_guard(b, manager, leaf->service);
+	else
+		rules_refer(b, tree_prepend(chain, "filters"),
+		    EXTENSION_RBAC_TCP, leaf->service);
 	tls_put_server(b, chain, leaf, true);
 }
 

@@ -59,9 +59,8 @@ void *build_need(
     struct build *, enum fact_kind, struct slice subject, void *request);
 void *build_want(
     struct build *, enum fact_kind, struct slice subject, void *request);
-/* Follow the intentions of a service, so that its connections can be authorized
- * without a server. */
-void build_keep_intentions(struct build *, struct slice service);
+/* Follow a fact without waiting for it, so that others find it at hand. */
+void build_keep(struct build *, enum fact_kind, void *request);
 /* Fill in b->leaf. */
 void build_need_leaf(
     struct build *, struct slice service, struct slice_list dns_names);
@@ -150,10 +149,12 @@ void tls_put_files(
 /* clang-format off */
 /* Name in version 2, name in version 3, type of the configuration there. */
 #define EXTENSIONS(X)                                                          \
-	X(AUTHZ,         "ext_authz",                   "filters.network.ext_authz",               "filters.network.ext_authz.v3.ExtAuthz") \
+	X(AUTHZ,         "ext_authz",                   "",                                        "") \
 	X(FILE_LOG,      "",                            "access_loggers.file",                     "access_loggers.file.v3.FileAccessLog") \
 	X(GRPC_BRIDGE,   "grpc_http1_bridge",           "filters.http.grpc_http1_bridge",          "filters.http.grpc_http1_bridge.v3.Config") \
 	X(HTTP,          "http_connection_manager",     "filters.network.http_connection_manager", "filters.network.http_connection_manager.v3.HttpConnectionManager") \
+	X(RBAC_HTTP,     "",                            "filters.http.rbac",                       "filters.http.rbac.v3.RBAC") \
+	X(RBAC_TCP,      "",                            "filters.network.rbac",                    "filters.network.rbac.v3.RBAC") \
 	X(ROUTER,        "router",                      "filters.http.router",                     "filters.http.router.v3.Router") \
 	X(SNI_CLUSTER,   "filters.network.sni_cluster", "filters.network.sni_cluster",             "filters.network.sni_cluster.v3.SniCluster") \
 	X(STDERR_LOG,    "",                            "access_loggers.stderr",                   "access_loggers.stream.v3.StderrAccessLog") \
@@ -172,6 +173,7 @@ enum extension { EXTENSIONS(X) };
 struct tree *extension_begin(struct build *, struct tree *, enum extension);
 /* The same for one that needs no settings. */
 void extension_put(struct build *, struct tree *, enum extension);
+struct slice extension_url(enum extension); /* of its configuration */
 /* Let a ConfigSource point to the agent. */
 void source_put_agent(struct build *, struct tree *);
 
@@ -206,8 +208,12 @@ void listener_put_balance(struct build *, struct tree *, const struct json *);
 /* Fill a table with one route to the cluster, and return that route. */
 struct tree *single_route_put(struct tree *routes, const struct forward *);
 void forward_put(struct build *, struct tree *chain, const struct forward *);
+/* Emit the rules for guard_put(). Returns false if the intentions have not come
+ * or have failed; if they are needed, nothing is sent then. */
+bool intentions_emit(struct build *, struct slice service, bool is_needed);
 /* Let a filter chain take only clients that have a certificate and are allowed
- * by the intentions. */
+ * by the intentions of the leaf's service. The chain must have its filters: if
+ * it ends in HTTP, each request is judged. */
 void guard_put(struct build *, struct tree *chain, const struct issued_cert *);
 /* Call `emit` for each address on which a gateway listens. */
 typedef void bind_fn(

@@ -101,6 +101,10 @@ public_listener_emit(struct build *b, struct slice protocol)
 		for (struct tree *c = chains->first;
 		     c != NULL && build_may_grow(b); c = c->next)
 			guard_put(b, c, &b->leaf);
+	if (is_v3(b) &&
+	    (chains = tree_find(t, SLICE("default_filter_chain"))) != NULL &&
+	    chains->kind == JSON_OBJECT)
+		guard_put(b, tree_at(t, "default_filter_chain"), &b->leaf);
 	build_emit(b, XDS_LISTENERS, t);
 }
 
@@ -187,7 +191,7 @@ sidecar_build(struct build *b)
 	build_emit(b, XDS_CLUSTERS, t);
 	build_need_leaf(
 	    b, p->destination_service_name, (struct slice_list){ 0 });
-	build_keep_intentions(b, p->destination_service_name);
+	intentions_emit(b, p->destination_service_name, true);
 	public_listener_emit(b, protocol);
 	EACH(it, p->upstreams)
 		upstream_emit(b, it);
