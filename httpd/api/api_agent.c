@@ -374,10 +374,12 @@ render_self(const struct view *view, const void *const *replies,
 	    slice_of_text(config->node_name));
 	put_stats(&out->body, stats, sizeof(stats) / sizeof(stats[0]), arena);
 	put_meta(&out->body, &config->node_meta, arena);
+	/* Nomad runs the first of these. */
 	if (config->grpc_port > 0 || config->grpc_tls_port > 0)
 		buf_put_text(&out->body,
 		    ",\"xDS\":{\"SupportedProxies\":{\"envoy\":"
-		    "[\"1.14.5\",\"1.13.6\",\"1.12.7\",\"1.11.2\"]}}");
+		    "[\"1.40.2\",\"1.36.2\","
+		    "\"1.14.5\",\"1.13.6\",\"1.12.7\",\"1.11.2\"]}}");
 	buf_put_u8(&out->body, '}');
 }
 

@@ -9,158 +9,57 @@
 
 /* clang-format off */
 static const char head_format[] = JSON(
-	"admin": {%s, "address": %s},
-	"node": {"cluster": "%s", "id": "%s",
-		 "metadata": {"namespace": "%s", "envoy_version": "%s"}}
+	"admin": $1,
+	"node": {"cluster": "$2", "id": "$3",
+		 "metadata": {"namespace": "$4", "envoy_version": "$5"}}
 );
-
-static const char log_format[] = JSON("access_log_path": "%s");
-
-static const char log_v3_format[] = JSON("access_log": [{
-	"name": "envoy.access_loggers.file",
-	"typed_config": {
-		"@type": "type.googleapis.com/envoy.extensions.access_loggers.file.v3.FileAccessLog",
-		"path": "%s"
-	}
-}]);
-
-static const char agent_format[] = JSON({
-	"name": "%s", "connect_timeout": "1s", "type": "STATIC" %s,
-	"http2_protocol_options": {}, "hosts": [%s]
-});
-
-static const char tls_format[] = JSON({"common_tls_context": {
-	"validation_context": {"trusted_ca": {"inline_string": "%s"}}
-}});
-
-static const char dynamic_format[] = JSON({
-	"lds_config": {"ads": {}}, "cds_config": {"ads": {}},
-	"ads_config": {"api_type": "GRPC", "grpc_services": {
-		"initial_metadata": [{"key": "x-consul-token", "value": "%s"}],
-		"envoy_grpc": {"cluster_name": "%s"}
-	}}
-});
-
-static const char agent_v3_format[] = JSON({
-	"name": "%s", "connect_timeout": "1s", "type": "STATIC" %s,
-	"typed_extension_protocol_options": {
-		"envoy.extensions.upstreams.http.v3.HttpProtocolOptions": {
-			"@type": "type.googleapis.com/envoy.extensions.upstreams.http.v3.HttpProtocolOptions",
-			"explicit_http_config": {"http2_protocol_options": {}}
-		}
-	},
-	"load_assignment": {"cluster_name": "local_agent", "endpoints": [
-		{"lb_endpoints": [{"endpoint": {"address": %s}}]}
-	]}
-});
-
-static const char tls_v3_format[] = JSON({"name": "tls", "typed_config": {
-	"@type": "type.googleapis.com/envoy.extensions.transport_sockets.tls.v3.UpstreamTlsContext",
-	"common_tls_context": {
-		"validation_context": {"trusted_ca": {"inline_string": "%s"}}
-	}
-}});
-
-static const char dynamic_v3_format[] = JSON({
-	"lds_config": {"ads": {}, "resource_api_version": "V3"},
-	"cds_config": {"ads": {}, "resource_api_version": "V3"},
-	"ads_config": {
-		"api_type": "DELTA_GRPC", "transport_api_version": "V3",
-		"grpc_services": {
-			"initial_metadata": [{"key": "x-consul-token", "value": "%s"}],
-			"envoy_grpc": {"cluster_name": "%s"}
-		}
-	}
-});
-
-static const char runtime_format[] = JSON({"layers": [{
-	"name": "static_layer",
-	"static_layer": {
-		"envoy.deprecated_features:envoy.%s": true,
-		"envoy.deprecated_features:envoy.%s": true,
-		"envoy.deprecated_features:envoy.%s": true
-	}
-}]});
 /* clang-format on */
-
-/* Returns a further member of an object, or "" if the value is empty. */
-static const char *
-member(struct run *run, const char *key, const char *value)
-{
-	return (
-	    *value == '\0' ? "" : run_printf(run, ",\"%s\":%s", key, value));
-}
-
-/* Returns the text between two marks, such as "[]", or "" if it is empty. */
-static const char *
-enclose(struct run *run, const char *marks, const char *text)
-{
-	return (*text == '\0'
-		    ? ""
-		    : run_printf(run, "%c%s%c", marks[0], text, marks[1]));
-}
 
 static const char *
 static_resources(struct run *run, const struct bootstrap *b)
 {
-	const char *address = text_of_socket(run, b->agent), *tls = "", *agent;
+	const char *address = *b->agent_socket != '\0'
+				  ? text_of_pipe(run, b->agent_socket)
+				  : text_of_socket(run, b->agent);
+	const char *agent = FILL(run, b->formats->agent, AGENT_CLUSTER, address,
+	    tls_of_agent(run, b));
 
-	if (*b->agent_socket != '\0')
-		address = text_of_pipe(run, b->agent_socket);
-	if (b->uses_tls)
-		tls = run_printf(run, b->is_v3 ? tls_v3_format : tls_format,
-		    text_escape(run, b->authorities));
-	agent = run_printf(run, b->is_v3 ? agent_v3_format : agent_format,
-	    AGENT_CLUSTER,
-	    member(run, b->is_v3 ? "transport_socket" : "tls_context", tls),
-	    address);
 	return (run_printf(run, "{\"clusters\":[%s]%s}",
 	    text_join(run, agent, b->clusters),
-	    member(run, "listeners", enclose(run, "[]", b->listeners))));
-}
-
-/* Allows the fields that newer Envoys call deprecated. 1.10.0 has no layers. */
-static const char *
-layered_runtime(struct run *run, const struct bootstrap *b)
-{
-	if (b->is_v3 || strcmp(b->envoy_version, "1.10.0") == 0)
-		return ("");
-	return (run_printf(run, runtime_format, "api.v2.Cluster.tls_context",
-	    "config.trace.v2.ZipkinConfig.HTTP_JSON_V1",
-	    "config.filter.network.http_connection_manager.v2."
-	    "HttpConnectionManager.Tracing.operation_name"));
+	    text_member(
+		run, "listeners", text_enclose(run, "[]", b->listeners))));
 }
 
 static const char *
 usual_form(struct run *run, const struct bootstrap *b)
 {
+	const struct formats *f = b->formats;
 	const char *interval = text_escape(run, b->settings.flush_interval);
-	const char *token = text_escape(run, b->token);
+	const char *admin = FILL(run, f->admin, text_escape(run, b->access_log),
+	    text_of_socket(run, b->admin));
+	bool has_layers = strcmp(b->envoy_version, "1.10.0") != 0;
 	const char *const members[][2] = {
 		{ "static_resources", static_resources(run, b) },
-		{ "stats_sinks", enclose(run, "[]", b->sinks) },
+		{ "stats_sinks", text_enclose(run, "[]", b->sinks) },
 		{ "stats_config", b->stats_config },
-		{ "stats_flush_interval", enclose(run, "\"\"", interval) },
+		{ "stats_flush_interval", text_enclose(run, "\"\"", interval) },
 		{ "tracing", b->settings.tracing },
-		{ "dynamic_resources",
-		    run_printf(run,
-			b->is_v3 ? dynamic_v3_format : dynamic_format, token,
-			AGENT_CLUSTER) },
-		{ "layered_runtime", layered_runtime(run, b) },
+		{ "dynamic_resources", FILL(run, f->dynamic, AGENT_CLUSTER,
+					   text_escape(run, b->token)) },
+		{ f->tuning_key, has_layers ? f->tuning : "" },
 	};
 	struct buf out = { 0 };
 
 	buf_put_u8(&out, '{');
-	buf_printf(&out, head_format,
-	    run_printf(run, b->is_v3 ? log_v3_format : log_format,
-		text_escape(run, b->access_log)),
-	    text_of_socket(run, b->admin), text_escape(run, b->cluster),
-	    text_escape(run, b->proxy_id),
-	    *b->name_space != '\0' ? text_escape(run, b->name_space)
-				   : "default",
-	    text_escape(run, b->envoy_version));
+	buf_put_text(
+	    &out, FILL(run, head_format, admin, text_escape(run, b->cluster),
+		      text_escape(run, b->proxy_id),
+		      *b->name_space != '\0' ? text_escape(run, b->name_space)
+					     : "default",
+		      text_escape(run, b->envoy_version)));
 	for (size_t i = 0; i < sizeof(members) / sizeof(members[0]); i++)
-		buf_put_text(&out, member(run, members[i][0], members[i][1]));
+		buf_put_text(
+		    &out, text_member(run, members[i][0], members[i][1]));
 	buf_put_text(&out, "}\n");
 	return (run_keep(run, &out));
 }
@@ -192,6 +91,9 @@ static const char *
 template_form(struct run *run, const struct bootstrap *b)
 {
 	const struct settings *s = &b->settings;
+	const struct prometheus *p = &b->prometheus;
+	const char *backend =
+	    p->backend_port > 0 ? run_printf(run, "%d", p->backend_port) : "";
 	const char *port = *b->agent_socket != '\0'
 			       ? ""
 			       : run_printf(run, "%d", b->agent.port);
@@ -208,20 +110,32 @@ template_form(struct run *run, const struct bootstrap *b)
 		grpc[2],
 		grpc[3],
 		{ "GRPC", record("envoy.GRPC", grpc) },
+		{ "AdminAccessLogConfig", raw("") },
 		{ "AdminAccessLogPath", escaped(run, b->access_log) },
 		{ "AdminBindAddress", escaped(run, b->admin.host) },
 		{ "AdminBindPort", raw(run_printf(run, "%d", b->admin.port)) },
 		{ "AgentCAPEM", escaped(run, b->authorities) },
+		{ "Datacenter", escaped(run, b->datacenter) },
 		{ "EnvoyVersion", escaped(run, b->envoy_version) },
 		{ "LocalAgentClusterName", raw(AGENT_CLUSTER) },
 		{ "Namespace", escaped(run, b->name_space) },
+		{ "NodeName", escaped(run, b->node_name) },
+		{ "Partition", raw("") },
+		{ "PrometheusBackendPort", raw(backend) },
+		{ "PrometheusCAFile", escaped(run, p->ca_file) },
+		{ "PrometheusCAPath", escaped(run, p->ca_path) },
+		{ "PrometheusCertFile", escaped(run, p->files.certificate) },
+		{ "PrometheusKeyFile", escaped(run, p->files.key) },
+		{ "PrometheusScrapePath", escaped(run, p->path) },
 		{ "ProxyCluster", escaped(run, b->cluster) },
 		{ "ProxyID", escaped(run, b->proxy_id) },
+		{ "ProxySourceService", escaped(run, b->cluster) },
 		{ "StaticClustersJSON", raw(b->clusters) },
 		{ "StaticListenersJSON", raw(b->listeners) },
+		{ "StaticSecretsJSON", raw("") },
 		{ "StatsConfigJSON", raw(b->stats_config) },
 		{ "StatsFlushInterval", escaped(run, s->flush_interval) },
-		{ "StatsSinksJSON", raw(enclose(run, "[]", b->sinks)) },
+		{ "StatsSinksJSON", raw(text_enclose(run, "[]", b->sinks)) },
 		{ "Token", escaped(run, b->token) },
 		{ "TracingConfigJSON", raw(s->tracing) },
 		{ 0 },

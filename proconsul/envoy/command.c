@@ -7,10 +7,10 @@
 #include "proconsul/lib/client_target.h"
 #include "proconsul/lib/files.h"
 
-#define GRPC_PORT     8502
-#define ENVOY_VERSION "1.14.5"
-#define ADMIN_BIND    "localhost:19000"
-#define ACCESS_LOG    "/dev/null"
+#define GRPC_PORT   8502
+#define SCRAPE_PATH "/metrics"
+#define ADMIN_BIND  "localhost:19000"
+#define ACCESS_LOG  "/dev/null"
 
 struct envoy_options {
 	struct client_options client;
@@ -20,8 +20,12 @@ struct envoy_options {
 	struct flag_list binds;
 	const char *grpc_addr, *admin_bind, *access_log, *program, *version;
 	const char *grpc_ca_file, *grpc_ca_path;
+	struct key_files grpc_files;
+	const char *ready_address, *backend_port;
+	int64_t ready_port;
+	struct prometheus prometheus;
 	bool is_mesh_gateway, registers, exposes_servers;
-	bool prints, skips_config;
+	bool prints, skips_config, takes_any_envoy, explains;
 };
 
 #define AT(member) offsetof(struct envoy_options, member)
@@ -66,6 +70,11 @@ static const struct flag flags[] = {
 	{ "grpc-ca-path", FLAG_TEXT, AT(grpc_ca_path), "string",
 	    "The same with a folder of such files. Environment: "
 	    "CONSUL_GRPC_CAPATH." },
+	{ "grpc-cert-file", FLAG_TEXT, AT(grpc_files.certificate), "string",
+	    "Certificate that Envoy shows to an xDS port with "
+	    "verify_incoming." },
+	{ "grpc-key-file", FLAG_TEXT, AT(grpc_files.key), "string",
+	    "Private key of -grpc-cert-file." },
 	{ "admin-bind", FLAG_TEXT, AT(admin_bind), "string",
 	    "HOST:PORT of Envoy's admin server. Anybody who reaches it can "
 	    "read the token and stop Envoy.", "\"" ADMIN_BIND "\"" },
@@ -75,7 +84,30 @@ static const struct flag flags[] = {
 	{ "envoy-binary", FLAG_TEXT, AT(program), "string",
 	    "Path of Envoy; by default, envoy is looked for in PATH." },
 	{ "envoy-version", FLAG_TEXT, AT(version), "string",
-	    "Version of that Envoy.", "\"" ENVOY_VERSION "\"" },
+	    "Version of that Envoy; by default, the program is asked." },
+	{ "ignore-envoy-compatibility", FLAG_BOOL, AT(takes_any_envoy), NULL,
+	    "Do not refuse Envoy 1.17 to 1.27." },
+	{ "envoy-ready-bind-address", FLAG_TEXT, AT(ready_address), "string",
+	    "IP address for -envoy-ready-bind-port; 127.0.0.1 by default." },
+	{ "envoy-ready-bind-port", FLAG_INT, AT(ready_port), "int",
+	    "Offer Envoy's /ready at this port." },
+	{ "prometheus-scrape-path", FLAG_TEXT, AT(prometheus.path), "string",
+	    "Path of the metrics at envoy_prometheus_bind_addr.",
+	    "\"" SCRAPE_PATH "\"" },
+	{ "prometheus-backend-port", FLAG_TEXT, AT(backend_port), "string",
+	    "Take those metrics from /stats/prometheus at this port of "
+	    "127.0.0.1, and not from Envoy." },
+	{ "prometheus-cert-file", FLAG_TEXT, AT(prometheus.files.certificate),
+	    "string", "Serve those metrics by TLS, with this certificate." },
+	{ "prometheus-key-file", FLAG_TEXT, AT(prometheus.files.key), "string",
+	    "Private key of -prometheus-cert-file." },
+	{ "prometheus-ca-file", FLAG_TEXT, AT(prometheus.ca_file), "string",
+	    "If a scraper shows a certificate, it must be of these CAs." },
+	{ "prometheus-ca-path", FLAG_TEXT, AT(prometheus.ca_path), "string",
+	    "The same with a folder of such files." },
+	{ "enable-config-gen-logging", FLAG_BOOL, AT(explains), NULL,
+	    "Say on standard error which Envoy, proxy and xDS port were "
+	    "chosen." },
 	{ "bootstrap", FLAG_BOOL, AT(prints), NULL,
 	    "Print the bootstrap, token included, and do not run Envoy." },
 	{ "no-central-config", FLAG_BOOL, AT(skips_config), NULL,
@@ -170,6 +202,18 @@ registration_read(struct run *run, struct bootstrap *b)
 	return (settings_read(run, json_get(proxy, "Config"), &b->settings));
 }
 
+/* A proxy's token need not have agent:read; then both names stay empty. */
+static void
+node_ask(struct run *run, struct bootstrap *b)
+{
+	const struct json *config =
+	    json_get(doc_get(run, "/v1/agent/self"), "Config");
+
+	b->node_name = doc_text(run, config, "NodeName");
+	b->datacenter = doc_text(run, config, "Datacenter");
+	buf_reset(&run->why);
+}
+
 /* --- Addresses. --- */
 
 /* Envoy takes only IP addresses here, so names are resolved now. */
@@ -229,35 +273,79 @@ scheme_take(const char **text, const char *scheme)
 	return (true);
 }
 
+/* Set the names of which the agent's certificate must have one. `host` is as
+ * the user wrote it, and NULL for a Unix socket. */
+static void
+names_choose(struct run *run, const char *host, struct bootstrap *b)
+{
+	const struct client_target *target = client_target_of(run->client);
+	struct flag_list *names = &b->agent_names;
+
+	if (!target->verifies)
+		return;
+	if (target->tls_server_name != NULL) {
+		flag_list_add(names, target->tls_server_name, &run->arena);
+		return;
+	}
+	if (host != NULL && *host != '\0')
+		flag_list_add(names, host, &run->arena);
+	if (host == NULL || strncmp(b->agent.host, "127.", 4) == 0 ||
+	    strcmp(b->agent.host, "::1") == 0) {
+		flag_list_add(names, "localhost", &run->arena);
+		flag_list_add(names, "127.0.0.1", &run->arena);
+	}
+}
+
 static bool
 grpc_choose(struct run *run, const struct envoy_options *o, struct bootstrap *b)
 {
-	const char *text = o->grpc_addr;
+	const char *text = o->grpc_addr, *host, *port;
 
 	if (*text == '\0')
 		text = run_printf(run, "localhost:%ld",
 		    grpc_port_ask(run, has_grpc_ca(o), b));
 	if (scheme_take(&text, "unix://")) {
 		b->agent_socket = text;
+		names_choose(run, NULL, b);
 		return (
 		    *text != '\0' ||
 		    run_explain(run, "The gRPC address unix:// has no path"));
 	}
 	if (!scheme_take(&text, "http://") && scheme_take(&text, "https://"))
 		b->uses_tls = true;
-	return (address_resolve(run, "agent", text, &b->agent));
+	if (!address_resolve(run, "agent", text, &b->agent) ||
+	    !host_split(run, text, &host, &port))
+		return (false);
+	names_choose(run, host, b);
+	return (true);
 }
 
-/* --- The whole. --- */
+/* --- Certificates. --- */
 
 static bool
-authorities_take(struct run *run, struct slice pem, struct bootstrap *b)
+authorities_take(struct run *run, struct slice pem, const char **out)
 {
 	if (pem.size > 0 && slice_trim(pem).size == 0)
 		return (run_explain(
 		    run, "Error loading from CAPath: no CAs found"));
-	b->authorities = arena_text(&run->arena, pem);
+	*out = arena_text(&run->arena, pem);
 	return (true);
+}
+
+static bool
+authorities_read(
+    struct run *run, const char *file, const char *folder, const char **out)
+{
+	struct buf pem = { 0 };
+	bool is_taken;
+
+	buf_reset(&run->why);
+	is_taken =
+	    client_authorities_read(*file != '\0' ? file : NULL,
+		*folder != '\0' ? folder : NULL, &pem, &run->why) == ERR_OK &&
+	    authorities_take(run, buf_slice(&pem), out);
+	buf_deinit(&pem);
+	return (is_taken);
 }
 
 /* Without CAs for gRPC, Envoy trusts those for HTTPS. */
@@ -265,47 +353,138 @@ static bool
 authorities_choose(
     struct run *run, const struct envoy_options *o, struct bootstrap *b)
 {
-	struct buf pem = { 0 };
-	bool is_taken;
+	const struct client_target *target = client_target_of(run->client);
 
-	if (!has_grpc_ca(o))
-		return (authorities_take(run,
-		    buf_slice(&client_target_of(run->client)->authorities), b));
-	buf_reset(&run->why);
-	is_taken = client_authorities_read(
-		       *o->grpc_ca_file != '\0' ? o->grpc_ca_file : NULL,
-		       o->grpc_ca_path, &pem, &run->why) == ERR_OK &&
-		   authorities_take(run, buf_slice(&pem), b);
-	buf_deinit(&pem);
-	return (is_taken);
+	if (has_grpc_ca(o)
+		? !authorities_read(
+		      run, o->grpc_ca_file, o->grpc_ca_path, &b->authorities)
+		: !authorities_take(
+		      run, buf_slice(&target->authorities), &b->authorities))
+		return (false);
+	/* Envoy has no CAs of its own, and would give the token to anybody. */
+	if (is_v3(b) && b->uses_tls && target->verifies &&
+	    *b->authorities == '\0')
+		return (run_explain(run,
+		    "Envoy is to speak TLS to the agent, "
+		    "but has no CA: give -grpc-ca-file or -ca-file"));
+	return (true);
+}
+
+static bool
+pair_check(struct run *run, const char *prefix, const struct key_files *files)
+{
+	return (
+	    (*files->certificate == '\0') == (*files->key == '\0') ||
+	    run_explain(run, "-%s-cert-file and -%s-key-file need each other",
+		prefix, prefix));
+}
+
+/* --- The flags that only version 3 has. --- */
+
+static bool
+prometheus_choose(
+    struct run *run, const struct envoy_options *o, struct prometheus *p)
+{
+	*p = o->prometheus;
+	if (*p->path == '\0')
+		p->path = SCRAPE_PATH;
+	if (*p->path != '/')
+		return (run_explain(
+		    run, "-prometheus-scrape-path must begin with a slash"));
+	if (*o->backend_port != '\0' &&
+	    !host_port_parse(run, o->backend_port, &p->backend_port))
+		return (run_explain(run, "Invalid -prometheus-backend-port"));
+	if (!pair_check(run, "prometheus", &p->files) ||
+	    !authorities_read(run, p->ca_file, p->ca_path, &p->authorities))
+		return (false);
+	return (
+	    *p->authorities == '\0' || *p->files.key != '\0' ||
+	    run_explain(run, "CAs for Prometheus need -prometheus-cert-file"));
+}
+
+static bool
+probe_choose(
+    struct run *run, const struct envoy_options *o, struct host_port *at)
+{
+	if (o->ready_port == 0 && *o->ready_address == '\0')
+		return (true);
+	if (o->ready_port < 1 || o->ready_port > UINT16_MAX)
+		return (run_explain(
+		    run, "-envoy-ready-bind-port must be from 1 to 65535"));
+	at->host = *o->ready_address != '\0' ? o->ready_address : "127.0.0.1";
+	at->port = (int)o->ready_port;
+	return (host_resolve(run, &at->host) ||
+		run_explain(run, "Invalid -envoy-ready-bind-address"));
+}
+
+static bool
+newer_choose(
+    struct run *run, const struct envoy_options *o, struct bootstrap *b)
+{
+	const struct prometheus *p = &b->prometheus;
+
+	b->own_files = o->grpc_files;
+	if (!pair_check(run, "grpc", &b->own_files) ||
+	    !probe_choose(run, o, &b->probe) ||
+	    !prometheus_choose(run, o, &b->prometheus))
+		return (false);
+	if (is_v3(b) || (*b->own_files.key == '\0' && b->probe.port == 0 &&
+			    *p->files.key == '\0' && p->backend_port == 0 &&
+			    strcmp(p->path, SCRAPE_PATH) == 0))
+		return (true);
+	return (run_explain(run,
+	    "-grpc-cert-file, -envoy-ready-bind-* and -prometheus-* "
+	    "need an Envoy that speaks version 3 of xDS"));
+}
+
+/* --- The whole. --- */
+
+static void
+choices_say(struct run *run, const struct bootstrap *b)
+{
+	say_error(
+	    "Envoy %s gets version %d of xDS as the proxy %s, from %s %s TLS",
+	    b->envoy_version, is_v3(b) ? 3 : 2, run_quote(run, b->proxy_id),
+	    *b->agent_socket != '\0' ? b->agent_socket
+				     : run_printf(run, "port %d of %s",
+					   b->agent.port, b->agent.host),
+	    b->uses_tls ? "with" : "without");
 }
 
 static const char *
-bootstrap_make(
-    struct run *run, const struct envoy_options *o, struct gateway *g)
+bootstrap_make(struct run *run, const struct envoy_options *o,
+    struct gateway *g, struct bootstrap *b)
 {
 	const struct client_target *target = client_target_of(run->client);
-	struct bootstrap b = {
+
+	*b = (struct bootstrap){
 		.name_space = target->name_space,
-		.envoy_version = o->version,
-		.is_v3 = strverscmp(o->version, "1.15") >= 0,
+		.node_name = "",
+		.datacenter = "",
 		.token = target->token,
 		.access_log =
 		    *o->access_log != '\0' ? o->access_log : ACCESS_LOG,
 		.agent.host = "",
 		.agent_socket = "",
-		.uses_tls = target->is_https || has_grpc_ca(o),
+		.uses_tls = target->is_https || has_grpc_ca(o) ||
+			    *o->grpc_files.key != '\0',
 		.ready.host = "",
 	};
-
-	if (!proxy_choose(run, o, g, &b) || !grpc_choose(run, o, &b) ||
-	    !address_resolve(run, "admin bind", o->admin_bind, &b.admin) ||
-	    !authorities_choose(run, o, &b))
+	if (!version_choose(
+		run, o->version, o->program, o->takes_any_envoy, b) ||
+	    !newer_choose(run, o, b) || !proxy_choose(run, o, g, b) ||
+	    !grpc_choose(run, o, b) ||
+	    !address_resolve(run, "admin bind", o->admin_bind, &b->admin) ||
+	    !authorities_choose(run, o, b))
 		return (NULL);
-	if (o->skips_config ? !settings_read(run, NULL, &b.settings)
-			    : !registration_read(run, &b))
+	if (o->explains)
+		choices_say(run, b);
+	if (o->skips_config ? !settings_read(run, NULL, &b->settings)
+			    : !registration_read(run, b))
 		return (NULL);
-	return (bootstrap_render(run, &b));
+	if (*b->settings.template_text != '\0')
+		node_ask(run, b);
+	return (bootstrap_render(run, b));
 }
 
 static int
@@ -315,6 +494,7 @@ envoy_work(struct run *run, const void *options)
 	struct gateway g = { .kind = "",
 		.service = "",
 		.deregister_after = o->deregister_after };
+	struct bootstrap b;
 	const char *bootstrap;
 
 	if (!gateway_read_addresses(
@@ -325,13 +505,13 @@ envoy_work(struct run *run, const void *options)
 	}
 	if (!run_connect(run, &o->client))
 		return (1);
-	bootstrap = bootstrap_make(run, o, &g);
+	bootstrap = bootstrap_make(run, o, &g, &b);
 	if (bootstrap != NULL && o->prints)
 		return (fputs(bootstrap, stdout) != EOF
 			    ? 0
 			    : say_error("write error on standard output"));
 	if (bootstrap != NULL)
-		envoy_exec(run, o->program, bootstrap);
+		envoy_exec(run, o->program, !is_v3(&b), bootstrap);
 	return (run_fail(run, "==> %s", run_keep(run, &run->why)));
 }
 
@@ -369,7 +549,14 @@ connect_envoy_run(int argc, char **argv)
 		.admin_bind = ADMIN_BIND,
 		.access_log = ACCESS_LOG,
 		.program = "",
-		.version = ENVOY_VERSION,
+		.version = "",
+		.grpc_files = { "", "" },
+		.ready_address = "",
+		.backend_port = "",
+		.prometheus = { .path = SCRAPE_PATH,
+		    .files = { "", "" },
+		    .ca_file = "",
+		    .ca_path = "" },
 	};
 
 	return (command_main(&spec, argc, argv, &options));

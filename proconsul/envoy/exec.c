@@ -117,8 +117,8 @@ pipe_make(struct run *run)
 
 /* --- Envoy. --- */
 
-static const char *
-program_find(struct run *run)
+const char *
+envoy_find(struct run *run)
 {
 	const char *list = getenv("PATH");
 	char *rest =
@@ -134,8 +134,6 @@ program_find(struct run *run)
 		    access(path, X_OK) == 0)
 			return (path);
 	}
-	run_explain(run, "Couldn't find envoy binary: exec: \"envoy\": "
-			 "executable file not found in $PATH");
 	return (NULL);
 }
 
@@ -151,7 +149,8 @@ has_option(const struct run *run, const char *name)
 }
 
 static char **
-arguments_make(struct run *run, const char *program, const char *path)
+arguments_make(
+    struct run *run, const char *program, bool is_v2, const char *path)
 {
 	char **argv = arena_array(&run->arena,
 	    OWN_ARGUMENTS_MAX + (size_t)run->argc + 1, sizeof(*argv));
@@ -167,7 +166,7 @@ arguments_make(struct run *run, const char *program, const char *path)
 	    !has_option(run, "--drain-time-s") &&
 	    !has_option(run, "--parent-shutdown-time-s"))
 		*next++ = run_printf(run, "--disable-hot-restart");
-	if (!has_option(run, "--max-obj-name-len")) {
+	if (is_v2 && !has_option(run, "--max-obj-name-len")) {
 		*next++ = run_printf(run, "--max-obj-name-len");
 		*next++ = run_printf(run, "256");
 	}
@@ -176,13 +175,19 @@ arguments_make(struct run *run, const char *program, const char *path)
 }
 
 void
-envoy_exec(struct run *run, const char *program, const char *bootstrap)
+envoy_exec(
+    struct run *run, const char *program, bool is_v2, const char *bootstrap)
 {
 	const char *path;
 
 	if (*program == '\0')
-		program = program_find(run);
-	path = program != NULL ? pipe_make(run) : NULL;
+		program = envoy_find(run);
+	if (program == NULL) {
+		run_explain(run, "Couldn't find envoy binary: exec: \"envoy\": "
+				 "executable file not found in $PATH");
+		return;
+	}
+	path = pipe_make(run);
 	if (path == NULL)
 		return;
 	client_free(run->client); /* Envoy must not inherit its sockets */
@@ -190,7 +195,7 @@ envoy_exec(struct run *run, const char *program, const char *bootstrap)
 	fflush(stdout);
 	if (writer_start(run, path, bootstrap)) {
 		signal(SIGPIPE, SIG_DFL);
-		execv(program, arguments_make(run, program, path));
+		execv(program, arguments_make(run, program, is_v2, path));
 		errno_explain(run, "Failed to exec", "envoy");
 	}
 	pipe_discard(path);

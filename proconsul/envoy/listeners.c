@@ -4,80 +4,86 @@
  */
 #include "envoy.h"
 
-struct admin_path {
+#define ADMIN_CLUSTER "self_admin"
+#define LOOPBACK      "127.0.0.1"
+
+struct offer {
 	const char *name;
 	const char *match; /* "path" or "prefix" */
 	const char *outside, *inside;
+	const char *tls;  /* NULL for none */
+	int backend_port; /* instead of the admin port, unless 0 */
 };
 
 /* clang-format off */
-static const struct admin_path prometheus =
-	{ "envoy_prometheus_metrics", "path", "/metrics", "/stats/prometheus" };
-static const struct admin_path stats =
-	{ "envoy_metrics", "prefix", "/stats", "/stats" };
-static const struct admin_path ready =
-	{ "envoy_ready", "path", "/ready", "/ready" };
-
-static const char cluster_format[] = JSON({
-	"name": "self_admin", "connect_timeout": "5s", "type": "STATIC",
-	"http_protocol_options": {}, "hosts": [%s]
-});
+static const struct offer stats =
+	{ "envoy_metrics", "prefix", "/stats", "/stats", NULL, 0 };
+static const struct offer ready =
+	{ "envoy_ready", "path", "/ready", "/ready", NULL, 0 };
+static const struct offer probe =
+	{ "envoy_probe", "path", "/ready", "/ready", NULL, 0 };
 
 static const char routes_format[] = JSON({
 	"name": "self_admin_route",
 	"virtual_hosts": [{"name": "self_admin", "domains": ["*"], "routes": [
-		{"match": {"%s": "%s"},
-		 "route": {"cluster": "self_admin", "prefix_rewrite": "%s"}},
+		{"match": {"$1": "$2"},
+		 "route": {"cluster": "$3", "prefix_rewrite": "$4"}},
 		{"match": {"prefix": "/"}, "direct_response": {"status": 404}}
 	]}]
-});
-
-static const char listener_format[] = JSON({
-	"name": "%s_listener", "address": %s,
-	"filter_chains": [{"filters": [{
-		"name": "envoy.http_connection_manager",
-		"config": {
-			"stat_prefix": "%s", "codec_type": "HTTP1",
-			"route_config": %s,
-			"http_filters": [{"name": "envoy.router"}]
-		}
-	}]}]
 });
 /* clang-format on */
 
 /* Envoy refuses two clusters of one name, and users may bring their own. */
 static bool
-cluster_add_once(struct run *run, struct bootstrap *b)
+cluster_add_once(
+    struct run *run, struct bootstrap *b, const char *name, struct host_port at)
 {
-	struct host_port admin = { "127.0.0.1", b->admin.port };
 	const struct json *clusters =
 	    run_parse(run, arena_printf(&run->arena, "[%s]", b->clusters));
 
 	if (clusters == NULL)
 		return (run_explain(run, "failed to parse static clusters"));
-	if (doc_find(clusters, "name", "self_admin") == NULL)
+	if (doc_find(clusters, "name", name) == NULL)
 		b->clusters = text_join(run, b->clusters,
-		    run_printf(
-			run, cluster_format, text_of_socket(run, admin)));
+		    FILL(run, b->formats->cluster, name,
+			text_of_socket(run, at)));
 	return (true);
 }
 
-static bool
-listener_add(struct run *run, struct bootstrap *b,
-    const struct admin_path *path, struct host_port at)
+/* Returns the address at which Envoy reaches its own admin port. */
+static struct host_port
+admin_address(const struct bootstrap *b)
 {
-	const char *routes = run_printf(
-	    run, routes_format, path->match, path->outside, path->inside);
-	const char *listener = run_printf(run, listener_format, path->name,
-	    text_of_socket(run, at), path->name, routes);
+	struct host_port at = b->admin;
+
+	if (!is_v3(b) || strcmp(at.host, "0.0.0.0") == 0)
+		at.host = LOOPBACK;
+	else if (strcmp(at.host, "::") == 0)
+		at.host = "::1";
+	return (at);
+}
+
+static bool
+listener_add(struct run *run, struct bootstrap *b, const struct offer *offer,
+    struct host_port at)
+{
+	struct host_port backend = { LOOPBACK, offer->backend_port };
+	const char *cluster =
+	    backend.port != 0 ? "prometheus_backend" : ADMIN_CLUSTER;
+	const char *routes = FILL(run, routes_format, offer->match,
+	    text_escape(run, offer->outside), cluster, offer->inside);
+	const char *listener = FILL(run, b->formats->listener, offer->name,
+	    text_of_socket(run, at), routes,
+	    offer->tls != NULL ? offer->tls : "");
 
 	b->listeners = text_join(run, b->listeners, listener);
-	return (cluster_add_once(run, b));
+	return (cluster_add_once(
+	    run, b, cluster, backend.port != 0 ? backend : admin_address(b)));
 }
 
 static bool
 listener_add_if_set(struct run *run, struct bootstrap *b,
-    const struct admin_path *path, const char *address)
+    const struct offer *offer, const char *address)
 {
 	struct host_port at;
 	const char *port;
@@ -87,19 +93,28 @@ listener_add_if_set(struct run *run, struct bootstrap *b,
 	if (!host_split(run, address, &at.host, &port) ||
 	    !host_port_parse(run, port, &at.port))
 		return (
-		    run_explain(run, "invalid %s bind address", path->name));
-	return (listener_add(run, b, path, at));
+		    run_explain(run, "invalid %s bind address", offer->name));
+	return (listener_add(run, b, offer, at));
 }
 
 bool
 listeners_make(struct run *run, struct bootstrap *b)
 {
 	const struct settings *s = &b->settings;
+	const struct prometheus *p = &b->prometheus;
+	const struct offer prometheus = { "envoy_prometheus_metrics", "path",
+		p->path, "/stats/prometheus", tls_of_prometheus(run, p),
+		p->backend_port };
+	bool needs_probe = b->probe.port != 0 &&
+			   (b->probe.port != b->ready.port ||
+			       strcmp(b->probe.host, b->ready.host) != 0);
 
 	b->clusters = s->clusters;
 	b->listeners = s->listeners;
 	return (
 	    listener_add_if_set(run, b, &prometheus, s->prometheus_address) &&
 	    listener_add_if_set(run, b, &stats, s->stats_address) &&
-	    (*b->ready.host == '\0' || listener_add(run, b, &ready, b->ready)));
+	    (*b->ready.host == '\0' ||
+		listener_add(run, b, &ready, b->ready)) &&
+	    (!needs_probe || listener_add(run, b, &probe, b->probe)));
 }

@@ -67,8 +67,8 @@ udp_parse(struct run *run, const char *authority, struct host_port *at)
 }
 
 static bool
-sink_add(
-    struct run *run, const char *name, const char *text, const char **sinks)
+sink_add(struct run *run, const char *name, const char *format,
+    const char *text, const char **sinks)
 {
 	struct sink_url url;
 	struct host_port at = { "", 0 };
@@ -93,9 +93,7 @@ sink_add(
 		return (run_explain(run,
 		    "unsupported address protocol %s for %s sink",
 		    run_quote(run, url.scheme), name));
-	*sinks = text_join(run, *sinks,
-	    run_printf(run, "{\"name\":\"%s\",\"config\":{\"address\":%s}}",
-		name, address));
+	*sinks = text_join(run, *sinks, FILL(run, format, address));
 	return (true);
 }
 
@@ -169,6 +167,18 @@ lower_case(struct run *run, struct slice text)
 	return (run_keep(run, &out));
 }
 
+/* Put the tags by which today's dashboards find both ends of a request. */
+static void
+ends_put(struct run *run, struct buf *out, const struct bootstrap *b)
+{
+	for (size_t i = 0; i < sizeof(name_tags) / sizeof(name_tags[0]); i++)
+		name_tag_put(run, out,
+		    run_printf(run, "destination.%s", name_tags[i].name),
+		    name_tags[i].pattern);
+	fixed_tag_put(run, out, "consul.source.service", b->cluster);
+	fixed_tag_put(run, out, "consul.source.namespace", "default");
+}
+
 static const char *
 stats_config_make(struct run *run, const struct bootstrap *b)
 {
@@ -178,6 +188,8 @@ stats_config_make(struct run *run, const struct bootstrap *b)
 	for (size_t i = 0; i < sizeof(name_tags) / sizeof(name_tags[0]); i++)
 		name_tag_put(
 		    run, &tags, name_tags[i].name, name_tags[i].pattern);
+	if (is_v3(b))
+		ends_put(run, &tags, b);
 	for (size_t i = 0; i < b->settings.tags.count; i++) {
 		const char *tag = b->settings.tags.items[i];
 		size_t size = strcspn(tag, "=");
@@ -200,8 +212,10 @@ stats_make(struct run *run, struct bootstrap *b)
 	const struct settings *s = &b->settings;
 	const char *sinks = "";
 
-	if (!sink_add(run, "envoy.statsd", s->statsd_url, &sinks) ||
-	    !sink_add(run, "envoy.dog_statsd", s->dogstatsd_url, &sinks))
+	if (!sink_add(run, "envoy.statsd", b->formats->statsd, s->statsd_url,
+		&sinks) ||
+	    !sink_add(run, "envoy.dog_statsd", b->formats->dogstatsd,
+		s->dogstatsd_url, &sinks))
 		return (false);
 	b->sinks = text_join(run, sinks, s->sinks);
 	b->stats_config = *s->stats_config != '\0' ? s->stats_config

@@ -1,4 +1,6 @@
 /* Pieces of JSON as texts; see envoy.h. */
+#include <assert.h>
+
 #include "common/codec/json_syntax.h"
 #include "envoy.h"
 
@@ -33,6 +35,42 @@ text_join(struct run *run, const char *first, const char *second)
 	if (*first == '\0' || *second == '\0')
 		return (*first == '\0' ? second : first);
 	return (run_printf(run, "%s,%s", first, second));
+}
+
+const char *
+text_fill(struct run *run, const char *format, const char *const *texts)
+{
+	struct buf out = { 0 };
+	size_t count = 0;
+
+	while (texts[count] != NULL)
+		count++;
+	for (const char *at = format; *at != '\0'; at++) {
+		if (*at == '$') {
+			size_t index = (size_t)(*++at - '1');
+
+			assert(index < count);
+			buf_put_text(&out, texts[index]);
+		} else {
+			buf_put(&out, at, 1);
+		}
+	}
+	return (run_keep(run, &out));
+}
+
+const char *
+text_member(struct run *run, const char *key, const char *value)
+{
+	return (
+	    *value == '\0' ? "" : run_printf(run, ",\"%s\":%s", key, value));
+}
+
+const char *
+text_enclose(struct run *run, const char *marks, const char *text)
+{
+	return (*text == '\0'
+		    ? ""
+		    : run_printf(run, "%c%s%c", marks[0], text, marks[1]));
 }
 
 const char *

@@ -147,7 +147,7 @@ class World:
             assert plain.makefile("rb").read(4)[3:] == b"\4"  # a frame of settings
         words = [f"-http-addr=https://{agent.address}:{HTTPS}", "-tls-server-name=localhost"]
         text = self.run(*BOOTSTRAP, *words, "-ca-file=" + self.files(HTTPS)["ca_file"])
-        assert "tls_context" not in json.loads(text)["static_resources"]["clusters"][0]
+        assert "transport_socket" not in json.loads(text)["static_resources"]["clusters"][0]
 
     def auto_certificate(self):
         tls = {"defaults": {"ca_file": self.files(RPC)["ca_file"]}}

@@ -102,7 +102,7 @@ class World:
         for number, request in enumerate(CHECKS):
             answers = [call(self.channel, request, method=CHECK.replace("v2", v)) for v in ("v2", "v2alpha")]
             yield f"check {number}", re.sub(r"ID: [-\w]+", "", repr(answers))
-        yield "self", json.dumps(self.agent.get("/v1/agent/self")["xDS"])
+        yield "self", re.sub(r'"1\.[34]\d\.\d+", ', "", json.dumps(self.agent.get("/v1/agent/self")["xDS"]))  # version 2 only
 
     def play(self):
         for agent in self.agents:

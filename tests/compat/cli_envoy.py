@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """`connect envoy` beside the real Consul's, in the three worlds of cli_acl.py.
 
-Bootstraps are compared byte for byte. A script stands in for Envoy. Prints TAP.
+Bootstraps of version 2 are compared byte for byte. A script stands in for Envoy. Prints TAP.
 """
 
 import concurrent.futures
@@ -20,6 +20,7 @@ from record import hide
 
 ALONE = "-proxy-id=p -no-central-config "
 ENVOY = """#!/bin/sh
+[ "$1" = --version ] && exec echo "envoy  version: 0123abcd/1.13.6/Clean/RELEASE/BoringSSL"
 printf '%s\\n' "$0" "$@"
 stat -c '%F %a' "$2"
 ls -l /proc/$$/fd 2>&1 | grep -c socket:
@@ -91,6 +92,8 @@ EXECUTIONS = [
 def envoy(world, line):
     """Run the command. Words like NAME=value are environment variables."""
     words = shlex.split(line)
+    if not line.startswith("pipe-bootstrap") and "bin" not in re.split("[=:/]", line):
+        words.insert(0, "-envoy-version=1.14.5")  # with no Envoy at hand, ours is for version 3
     variables = [word for word in words if re.match("[A-Z_]+=", word)]
     return world.run("connect", "envoy", *(word for word in words if word not in variables),
                      **dict(word.split("=", 1) for word in variables))

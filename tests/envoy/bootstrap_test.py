@@ -1,0 +1,224 @@
+#!/usr/bin/env python3
+"""`connect envoy` becomes real Envoys, with all that a bootstrap can hold."""
+
+import json
+import os
+import shutil
+import socket
+import ssl
+import subprocess
+import urllib.request
+from pathlib import Path
+from types import SimpleNamespace
+
+from stage import (
+    NEWEST,
+    NOBODY,
+    OLDEST,
+    PORTS,
+    Backend,
+    Envoy,
+    Instance,
+    answers,
+    fetch,
+    main,
+    program,
+)
+
+# isort: split
+from acls import MASTER, manage, soon
+from agents import OURS, wait_for
+
+ALONE = ["-bootstrap", "-proxy-id=p", "-no-central-config", "-grpc-addr=127.0.0.1:1"]
+
+
+class Executed(Envoy):
+    """`connect envoy` itself runs as nobody, and becomes Envoy."""
+
+    def __init__(self, stage, world, instance, which, *flags):
+        self.name, self.admin = instance.id, next(PORTS)
+        self.log = world.folder / f"{self.name}.log"
+        agent = instance.agent
+        words = [
+            *(world.folder / "proconsul", "connect", "envoy", "-sidecar-for=" + instance.id),
+            *(f"-envoy-binary={program(which)}", f"-admin-bind=127.0.0.1:{self.admin}"),
+            *(f"-http-addr={agent.address}:8500", f"-token={instance.secret}", *flags),
+            *("--", "--concurrency", "1", "--log-level", "warning"),
+        ]
+        with self.log.open("w") as log:
+            env = {"PATH": os.environ["PATH"], "TMPDIR": str(world.folder)}
+            self.process = subprocess.Popen([*NOBODY, *words], stdout=log, stderr=log, env=env)
+        stage.envoys.append(self)
+
+
+def prepare(stage):
+    folder = Path(stage.f.folder, "nobody")
+    folder.mkdir()
+    folder.chmod(0o1777)
+    shutil.copy(OURS, folder / "proconsul")
+    world = SimpleNamespace(folder=folder)
+    for key in "ca_file", "cert_file", "key_file":
+        setattr(world, key, shutil.copyfile(stage.agent.settings[key], folder / key))
+        (folder / key).chmod(0o644)
+    settings = {
+        **stage.settings("c"),
+        "ports": {"grpc": 8502, "grpc_tls": 8503},
+        "addresses": {"grpc": f"unix://{folder}/xds"},
+        "unix_sockets": {"mode": "0666"},
+        "tls": {"grpc": {"verify_incoming": True, "tls_min_version": "TLSv1_3"}},
+    }
+    world.strict = stage.f.client("ours", "c2", "dc1", **settings)
+    stage.wait_for_writes(world.strict)
+    return world
+
+
+def connect_envoy(*flags, path="/nonexistent"):
+    words = [OURS, "connect", "envoy", *flags]
+    return subprocess.run(words, env={"PATH": path}, capture_output=True, text=True, check=False)
+
+
+def api_of(*flags, **options):
+    done = connect_envoy(*ALONE, *flags, **options)
+    assert done.returncode == 0, done.stderr
+    made = json.loads(done.stdout)
+    kind = made["dynamic_resources"]["ads_config"]["api_type"]
+    return made["node"]["metadata"]["envoy_version"], kind
+
+
+def versions(stage, world):
+    """the bootstrap fits the Envoy at hand, or else the first of agent/self"""
+    listed = manage(stage.agent, "GET", "agent/self")["xDS"]["SupportedProxies"]["envoy"]
+    assert listed[:3] == ["1.40.2", "1.36.2", "1.14.5"], listed
+    assert api_of() == (listed[0], "DELTA_GRPC")
+    for said, flags, wanted in (
+        ("x/1.13.6/Clean", [], ("1.14.5", "GRPC")),
+        ("x/1.16.5/Clean", [], ("1.14.5", "GRPC")),
+        ("x/1.28.0-dev/Clean", [], ("1.28.0-dev", "DELTA_GRPC")),
+        ("x/1.27.7/Clean", ["-ignore-envoy-compatibility"], ("1.27.7", "DELTA_GRPC")),
+        ("x/1.36.2/Clean", ["-envoy-version=1.12.7"], ("1.12.7", "GRPC")),
+        ("unknown", [], (listed[0], "DELTA_GRPC")),
+    ):
+        (world.folder / "envoy").write_text(f"#!/bin/sh\necho; echo envoy  version: {said}\n")
+        (world.folder / "envoy").chmod(0o755)
+        got = api_of(*flags, path=str(world.folder))
+        assert got == wanted, (said, got)
+
+
+def refusals(_, world):
+    """wrong flags are refused by name"""
+    for flags, error in (
+        ("-envoy-version=1.17.0", "Envoy 1.17.0 is not supported"),
+        ("-envoy-version=1.27.7", "needs Envoy 1.28"),
+        ("-envoy-version=latest", '"latest"'),
+        ("-grpc-addr=https://127.0.0.1:1", "has no CA"),
+        ("-grpc-key-file=k", "-grpc-cert-file and -grpc-key-file need each other"),
+        ("-prometheus-cert-file=c", "-prometheus-key-file need each other"),
+        (f"-prometheus-ca-file={world.ca_file}", "need -prometheus-cert-file"),
+        ("-prometheus-backend-port=x", "Invalid -prometheus-backend-port"),
+        ("-prometheus-scrape-path=x", "must begin with a slash"),
+        ("-envoy-ready-bind-address=127.0.0.1", "-envoy-ready-bind-port must be"),
+        ("-envoy-ready-bind-port=1 -envoy-version=1.14.5", "speaks version 3"),
+    ):
+        done = connect_envoy(*ALONE, *flags.split())
+        assert (done.returncode, done.stdout) == (1, "") and error in done.stderr, done
+
+
+def template(stage, _):
+    """a template has the variables of today's Consul"""
+    text = '["{{.NodeName}} {{.Datacenter}} {{.ProxySourceService}} {{.PrometheusScrapePath}}"]'
+    Instance(stage, "own", proxy={"Config": {"envoy_bootstrap_json_tpl": text}})
+    address = f"-http-addr={stage.agent.address}:8500"
+    flags = ["-bootstrap", "-sidecar-for=own", address, "-enable-config-gen-logging"]
+    done = connect_envoy(*flags, "-token=" + MASTER, f"-ca-file={stage.agent.settings['ca_file']}")
+    assert json.loads(done.stdout) == ["c1 dc1 own /metrics"], done
+    assert "version 3" in done.stderr and "port 8503" in done.stderr, done
+
+
+def wait_for_metric(sink, *parts):
+    def has_come():
+        while True:
+            try:
+                line = sink.recv(65536, socket.MSG_DONTWAIT).decode()
+            except BlockingIOError:
+                return False
+            if all(part in line for part in parts):
+                return True
+
+    wait_for(f"a metric with {parts}", has_come, 60, 0.02)
+
+
+def start_with_everything(stage, world, name, which, *flags):
+    """Returns the port of the Prometheus listener, after checking the rest."""
+    prometheus, stats, ready = next(PORTS), next(PORTS), next(PORTS)
+    statsd, dog = (socket.socket(socket.AF_INET, socket.SOCK_DGRAM) for _ in range(2))
+    with statsd, dog:
+        for sink in statsd, dog:
+            sink.bind(("127.0.0.1", 0))
+        config = {
+            "envoy_statsd_url": f"udp://127.0.0.1:{statsd.getsockname()[1]}",
+            "envoy_dogstatsd_url": f"udp://127.0.0.1:{dog.getsockname()[1]}",
+            "envoy_stats_flush_interval": "0.5s",
+            "envoy_stats_tags": ["team=blue"],
+            "envoy_prometheus_bind_addr": f"127.0.0.1:{prometheus}",
+            "envoy_stats_bind_addr": f"127.0.0.1:{stats}",
+            "envoy_extra_static_clusters_json": '{"name": "extra"}',
+        }
+        instance = Instance(stage, name, ["db"], world.strict, {"Config": config})
+        envoy = Executed(stage, world, instance, which, f"-envoy-ready-bind-port={ready}", *flags)
+        envoy.wait_until_ready()
+        answers(ready, (200, "LIVE\n"), "/ready")
+        wait_for_metric(statsd, "envoy.")
+        wait_for_metric(dog, "team:blue", "consul.source.service:" + name)
+    assert "cluster.extra." in fetch(stats, "/stats?filter=extra")[1]
+    assert fetch(stats, "/config_dump")[0] == fetch(ready, "/stats")[0] == 404
+    assert envoy.log.read_text() == "", envoy.log.read_text()
+    return prometheus
+
+
+def oldest(stage, world):
+    """the oldest Envoy starts without a warning, by a Unix socket; metrics by TLS"""
+    flags = [f"-prometheus-{key}-file={world.folder}/{key}_file" for key in ("ca", "cert", "key")]
+    flags.append(f"-grpc-addr=unix://{world.folder}/xds")
+    port = start_with_everything(stage, world, "old", OLDEST, *flags)
+    context = ssl.create_default_context(cafile=world.ca_file)
+    context.verify_flags &= ~ssl.VERIFY_X509_STRICT
+    opener = urllib.request.build_opener(
+        urllib.request.ProxyHandler({}), urllib.request.HTTPSHandler(context=context)
+    )
+
+    def has_tags():
+        with opener.open(f"https://127.0.0.1:{port}/metrics", timeout=60) as answer:
+            text = answer.read().decode()
+        return 'consul_destination_service="db"' in text and 'consul_service="db"' in text
+
+    soon(has_tags, True)
+
+
+def strict_flags(world):
+    flags = [f"-grpc-{key}-file={world.folder}/{key}_file" for key in ("ca", "cert", "key")]
+    return [*flags, f"-grpc-addr={world.strict.address}:8503"]
+
+
+def newest(stage, world):
+    """so does the newest, by TLS 1.3 with its own certificate; metrics of another port"""
+    backend = Backend("merged")
+    flags = [f"-prometheus-backend-port={backend.port}", "-prometheus-scrape-path=/m"]
+    port = start_with_everything(stage, world, "new", NEWEST, *flags, *strict_flags(world))
+    assert fetch(port, "/m") == (200, "merged") and backend.last[1] == "/stats/prometheus"
+    assert fetch(port, "/metrics")[0] == 404
+
+
+def wrong_name(stage, world):
+    """Envoy does not talk to an agent with another name"""
+    instance = Instance(stage, "wary", agent=world.strict)
+    flags = [*strict_flags(world), "-tls-server-name=server.dc1.consul"]
+    envoy = Executed(stage, world, instance, NEWEST, *flags)
+    try:
+        soon(lambda: any(envoy.stats("local_agent.ssl.fail_verify_san").values()), True)
+        assert fetch(envoy.admin, "/ready")[0] == 503
+    finally:
+        envoy.stop()
+
+
+if __name__ == "__main__":
+    main((versions, refusals, template, oldest, newest, wrong_name), prepare)
