@@ -85,7 +85,7 @@ PURE_CALLS := memcpy memmove memset memcmp strcmp strlen __memcpy_chk __memmove_
 	    __assert_fail __stack_chk_fail __popcountdi2 free xmalloc xcalloc xrealloc \
 	    xreallocarray instant_add instant_since instant_before
 # catalogd's core calls only functions on structs, bytes and memory.
-CATALOGD_TYPES := service_newer_type access_logs_or_null \
+CATALOGD_TYPES := service_newer_type \
 	    autopilot_config_type autopilot_set_config_request_type \
 	    boolean_type connect_proxy_config_type coordinates_type \
 	    deregister_request_type federation_state_request_type \
@@ -111,7 +111,7 @@ CATALOGD_CALLS := __assert_fail __ctype_b_loc __ctype_tolower_loc __memcpy_chk \
 	    arena_copy arena_deinit arena_init arena_reset buf_deinit buf_extend \
 	    buf_drop_front buf_init buf_printf buf_put_slice buf_put_text \
 	    buf_put_u8 buf_reset buf_slice free instant_add instant_before \
-	    meta_check slice_find slice_head uuid_is_valid \
+	    access_logs_or_null meta_check slice_find slice_head uuid_is_valid \
 	    instant_since memcpy memmove memset __memmove_chk \
 	    pack_array pack_int pack_map pack_nil pack_raw pack_text pack_uint \
 	    qsort read_bytes intention_covers intention_describe \
@@ -133,7 +133,7 @@ HEALTHD_CALLS := __assert_fail __ctype_b_loc __ctype_tolower_loc \
 	    buf_put_text buf_put_u8 buf_reset buf_slice buf_text \
 	    duration_print free inet_pton instant_add instant_before log_write \
 	    memcmp memcpy memmove memset secret_put_url slice slice_compare \
-	    host_port_split meta_check ports_main slice_ends_with \
+	    access_logs_or_null host_port_split meta_check ports_main slice_ends_with \
 	    slice_equal slice_equal_fold slice_find slice_head slice_is \
 	    arena_reset pack_map pack_raw reader unpack unpack_bool unpack_float \
 	    unpack_map unpack_object unpack_peek unpack_raw \

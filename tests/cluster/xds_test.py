@@ -131,6 +131,12 @@ def valid_for_envoy():
     assert [one["weight"]["value"] for one in split["clusters"]] == [819, 9181], split
     assert names(envoy) == ["a", "b", "local_app"]
     logged("connect_timeout_ms is ignored")
+    newer = sidecar(Config={"max_inbound_connections": 1}, AccessLogs={"Enabled": True})
+    envoy = start("newer", newer).wait()
+    assert "circuit_breakers" not in str(envoy.resources(CLUSTERS))
+    assert "access_log" not in str(envoy.resources(LISTENERS))
+    for name in "max_inbound_connections", "AccessLogs":
+        logged(name + " is ignored: it needs xDS version 3")
 
 
 def exposed():

@@ -3,6 +3,7 @@
 
 import json
 import re
+import socket
 import threading
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import contextmanager
@@ -59,7 +60,7 @@ def prepare(stage):
     stage.entry("service-defaults", "api", Protocol="http")
     stage.allow("*", "*")
     mesh = SimpleNamespace(
-        web=Instance(stage, "web", ["db", "api"]).start(OLDEST),
+        web=Instance(stage, "web", ["db", "api", "mute"]).start(OLDEST),
         db=Instance(stage, "db", Port=slow.port).start(OLDEST),
         api=Instance(stage, "api", Port=slow.port).start(NEWEST),
         slow=slow,
@@ -95,12 +96,24 @@ def limit(stage, mesh):
     """a request over the limit of an upstream gets 503"""
     upstreams(
         stage,
-        Defaults={"Limits": {"MaxConcurrentRequests": 50}, "ConnectTimeoutMs": 44000},
+        Defaults={"Limits": {"MaxConcurrentRequests": 50}},
         Overrides=[{"Name": "api", "Limits": {"MaxConcurrentRequests": 1, "MaxConnections": 77}}],
     )
     applied(mesh.web, CLUSTERS, '"max_connections": 77')
-    applied(mesh.web, CLUSTERS, '"connect_timeout": "44s"')
     assert second_request(mesh, "api") == 503
+
+
+def connect_timeout(stage, mesh):
+    """a connection to a silent instance ends with ConnectTimeoutMs"""
+    upstreams(stage, Overrides=[{"Name": "mute", "ConnectTimeoutMs": 50}])
+    applied(mesh.web, CLUSTERS, '"connect_timeout": "0.050s"')
+
+    def has_timed_out():
+        assert fetch(mesh.web.to["mute"])[0] == 0
+        return any(mesh.web.envoy.stats("mute.*upstream_cx_connect_timeout").values())
+
+    with socket.create_server(("127.0.0.1", Instance(stage, "mute").public)):
+        wait_for("a connection times out", has_timed_out)
 
 
 def inbound(stage, mesh):
@@ -191,6 +204,16 @@ def access_logs(stage, mesh):
     logged(mesh.db.envoy, mesh.db.envoy.log, mesh.web.to["db"], '{"a.b":"local_app"}')
 
 
+def unmatched(stage, mesh):
+    """a mesh gateway logs a connection for which it has no cluster"""
+    port, own = next(PORTS), {"Enabled": True, "TextFormat": "from %DOWNSTREAM_LOCAL_ADDRESS%"}
+    stage.entry("proxy-defaults", "global", AccessLogs=own)
+    gateway = {"Kind": "mesh-gateway", "Name": "gate", "Address": "127.0.0.1", "Port": port}
+    manage(stage.agent, "PUT", "agent/service/register", gateway)
+    envoy = Envoy(stage, stage.agent, "gate", OLDEST, stage.identity("gate"), "-proxy-id=gate")
+    logged(envoy, envoy.log, port, f"from 127.0.0.1:{port}")
+
+
 def warnings(stage, mesh):
     """a key that is not built, or is out of range, is named in the log"""
     config = {"xds_fetch_timeout_ms": 1, "max_request_headers_kb": 9000}
@@ -201,4 +224,5 @@ def warnings(stage, mesh):
 
 
 if __name__ == "__main__":
-    main((limit, inbound, ejection, timeouts, listeners, access_logs, warnings), prepare)
+    cases = limit, connect_timeout, inbound, ejection, timeouts, listeners
+    main((*cases, access_logs, unmatched, warnings), prepare)
