@@ -46,7 +46,8 @@ usual_form(struct run *run, const struct bootstrap *b)
 		{ "tracing", b->settings.tracing },
 		{ "dynamic_resources", FILL(run, f->dynamic, AGENT_CLUSTER,
 					   text_escape(run, b->token)) },
-		{ f->tuning_key, has_layers ? f->tuning : "" },
+		{ "overload_manager", f->overload },
+		{ "layered_runtime", has_layers ? f->runtime : "" },
 	};
 	struct buf out = { 0 };
 

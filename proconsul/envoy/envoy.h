@@ -28,13 +28,13 @@
 
 /* What differs between the versions of Envoy's API, as formats for FILL(). */
 struct formats {
-	const char *admin;		 /* path of the log, address */
-	const char *agent;		 /* name, address, TLS */
-	const char *dynamic;		 /* name of `agent`, token */
-	const char *tuning_key, *tuning; /* a fixed member of the bootstrap */
-	const char *cluster;		 /* name, address */
-	const char *listener;		 /* name, address, routes, TLS */
-	const char *statsd, *dogstatsd;	 /* address */
+	const char *admin;		/* path of the log, address */
+	const char *agent;		/* name, address, TLS */
+	const char *dynamic;		/* name of `agent`, token */
+	const char *overload, *runtime; /* fixed members, or empty */
+	const char *cluster;		/* name, address */
+	const char *listener;		/* name, address, routes, TLS */
+	const char *statsd, *dogstatsd; /* address */
 };
 
 extern const struct formats formats_v2, formats_v3;

@@ -19,8 +19,8 @@ const struct formats formats_v2 = {
 		}}
 	}),
 	/* Allows the fields that Envoy 1.13 and later call deprecated. */
-	.tuning_key = "layered_runtime",
-	.tuning = JSON({"layers": [{"name": "static_layer", "static_layer": {
+	.overload = "",
+	.runtime = JSON({"layers": [{"name": "static_layer", "static_layer": {
 		"envoy.deprecated_features:envoy.api.v2.Cluster.tls_context": true,
 		"envoy.deprecated_features:envoy.config.trace.v2.ZipkinConfig.HTTP_JSON_V1": true,
 		"envoy.deprecated_features:envoy.config.filter.network.http_connection_manager.v2.HttpConnectionManager.Tracing.operation_name": true
@@ -81,8 +81,12 @@ const struct formats formats_v3 = {
 		}
 	}),
 	/* Envoy warns if connections have no limit. This one is out of reach. */
-	.tuning_key = "overload_manager",
-	.tuning = JSON({"resource_monitors": [{
+	/* By default, Envoy rejects all rules for one pattern of 100 steps. */
+	.runtime = JSON({"layers": [
+		{"name": "static_layer", "static_layer": {"re2.max_program_size.error_level": 1048576}},
+		{"name": "admin_layer", "admin_layer": {}}
+	]}),
+	.overload = JSON({"resource_monitors": [{
 		"name": "envoy.resource_monitors.global_downstream_max_connections",
 		"typed_config": {
 			"@type": "type.googleapis.com/envoy.extensions.resource_monitors.downstream_connections.v3.DownstreamConnectionsConfig",

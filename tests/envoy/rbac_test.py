@@ -293,6 +293,12 @@ def mistakes(stage, mesh):
     stage.agent.wait_for_log("web => api denies all requests")
 
 
+def long_pattern(stage, mesh):
+    """a long pattern is no reason to reject the rules"""
+    intend(stage, mesh, source("web", [rule("allow", PathRegex="/[a-z]{200}")]))
+    expect(mesh, 200, "/" + "a" * 200)
+
+
 def open_connection(stage, mesh):
     """a denial applies to open HTTP connections, and changes no listener"""
     intend(stage, mesh, source("web", "allow"))
@@ -405,5 +411,5 @@ def alone(stage, mesh):
 
 if __name__ == "__main__":
     BY_SOURCE = closed, names, compared, strangers
-    BY_REQUEST = lone_denial, first_match, paths, headers, mistakes
+    BY_REQUEST = lone_denial, first_match, paths, headers, mistakes, long_pattern
     main((*BY_SOURCE, *BY_REQUEST, open_connection, default, gateway, mesh_entry, alone), prepare)
