@@ -282,12 +282,12 @@ def headers(stage, mesh):
 
 def mistakes(stage, mesh):
     """a permission that Envoy would reject denies its source, and holds up no other"""
-    for http in (
+    for match in (
         {"PathRegex": "("},
         {"Header": [{"Name": "a", "Regex": "["}]},
         {"Header": [{"Name": "a\n", "Present": True}]},
     ):
-        rules = [rule("deny", **http), rule("allow", PathPrefix="/")]
+        rules = [rule("deny", **match), rule("allow", PathPrefix="/")]
         intend(stage, mesh, source("web", rules))
         expect(mesh, 403, "/")
     stage.agent.wait_for_log("web => api denies all requests")
@@ -396,14 +396,18 @@ def alone(stage, mesh):
     def verdicts():
         return [passing(mesh, instance) for instance in (mesh.new, mesh.db)]
 
+    def streams():
+        return sum(mesh.new.envoy.stats("cluster.local_agent.upstream_rq_total").values())
+
     stage.entry("service-intentions", "db", Sources=[source("web", "allow")])
     intend(stage, mesh, source("web", "allow"))
     soon(verdicts, [{"web"}] * 2)
     for server in stage.servers:
         server.kill()
     same(verdicts(), [{"web"}] * 2)
+    before = streams()
     views.restart(stage.agent, "httpd", signal.SIGKILL)
-    wait_for("Envoys are back", lambda: views.metric(stage.agent, "xds_streams") >= 4, 60)
+    wait_for("Envoy is back", lambda: streams() > before, 60)
     same(verdicts(), [{"web"}] * 2)
     stage.agent.kill()
     same(verdicts(), [{"web"}] * 2)
