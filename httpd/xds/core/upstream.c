@@ -3,6 +3,8 @@
  *
  * Tests  tests/cluster/xds_compare_test.py, tests/fuzz/xds_fuzz.c
  */
+#include <stdlib.h>
+
 #include "common/model/spiffe.h"
 #include "parts.h"
 
@@ -259,6 +261,21 @@ destination_put_forward(
 
 /* --- The upstreams of a sidecar. --- */
 
+static int
+instance_compare(const void *left, const void *right)
+{
+	const struct check_service_node *a = left, *b = right;
+	int order;
+
+	if (a->node == NULL || a->service == NULL || b->node == NULL ||
+	    b->service == NULL)
+		return (0);
+	order = slice_compare(a->node->node, b->node->node);
+	return (
+	    order != 0 ? order : slice_compare(a->service->id, b->service->id));
+}
+
+/* The servers shuffle each result, which would look like a change. */
 static void
 query_emit(struct build *b, const struct upstream *u, struct destination *d)
 {
@@ -270,6 +287,9 @@ query_emit(struct build *b, const struct upstream *u, struct destination *d)
 	struct buf identities = { 0 };
 	struct slice name;
 
+	if (is_v3(b) && reply != NULL && reply->nodes.count > 1)
+		qsort(reply->nodes.items, reply->nodes.count,
+		    sizeof(*reply->nodes.items), instance_compare);
 	/* Only the reply tells the service. Until then an empty name, which no
 	 * certificate has, keeps Envoy from accepting all. */
 	if (reply == NULL)
