@@ -187,6 +187,9 @@ def bad_requests():
                                    (put(4, URL + CLUSTERS), ADS, "node.id"), (b"", ADS.replace("v2", "v3"), "version 2"),
                                    (b"", ADS.replace("Stream", "Delta"), "UNIMPLEMENTED")):
         assert words in call(CHANNEL, request, method=method), words
+    deltas = ADS.replace("v2", "v3").replace("Stream", "Delta")
+    for request, words in ((b"\xff", "malformed"), (put(1, put(1, "x")), "type URL is required"), (put(2, "x"), "node.id")):
+        assert words in call(CHANNEL, request, method=deltas), words
     with socket.create_connection((CLIENT.address, 8502), 10) as raw:
         raw.sendall(b"GET /v1/agent/self HTTP/1.1\r\nHost: x\r\n\r\n")
         assert b"Config" not in raw.makefile("rb").read()
