@@ -31,6 +31,7 @@ struct fact {
 	struct buf error;    /* if there is no reply */
 	uint64_t index;	     /* to block on; 0: do not block */
 	uint64_t ask_id;
+	struct instant asked_at;
 	struct leaf_waiter waiter;
 	ev_timer again; /* asks again */
 	ev_timer idle;	/* runs while nobody follows */
@@ -143,7 +144,9 @@ on_answer(void *arg, const struct answer *answer)
 	if (f->kind == FACT_QUERY || f->kind == FACT_DATACENTERS)
 		httpd_timer_set(f->httpd, &f->again, POLL);
 	else if (index == f->index) /* a server might not block at all */
-		httpd_timer_set(f->httpd, &f->again, PAUSE);
+		httpd_timer_set(f->httpd, &f->again,
+		    instant_since(
+			instant_add(f->asked_at, PAUSE), instant_now()));
 	else {
 		f->index = index;
 		fact_ask(f);
@@ -209,6 +212,7 @@ catalogd_ask(struct fact *f, void *request)
 	request_block(f, request, wait);
 	buf_reset(&h->scratch);
 	type_encode(fact_rows[f->kind].request, request, &h->scratch);
+	f->asked_at = instant_now();
 	f->ask_id = mark_ask(httpd_catalogd(h), methods[f->kind],
 	    buf_slice(&h->scratch), MARK_CLIENT,
 	    h->daemon->config->keys.acl.enabled ? "xDS" : NULL,

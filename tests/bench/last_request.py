@@ -61,7 +61,8 @@ def last_request(_, mesh):
                     last, others = time.monotonic(), 0
                 time.sleep(0.001)
             times.append(1000 * (last - begun.result()))
-    print(f"# figure: median {statistics.median(times):.0f} ms, longest {max(times):.0f} ms")
+    tenths = statistics.quantiles(times, n=10)
+    print(f"# figure: {tenths[4]:.0f} ms, 9 of 10 in {tenths[8]:.0f}, all in {max(times):.0f}")
 
 
 def memory(stage, _):
