@@ -30,6 +30,16 @@ from acls import MASTER, manage, soon
 from agents import OURS, wait_for
 
 ALONE = ["-bootstrap", "-proxy-id=p", "-no-central-config", "-grpc-addr=127.0.0.1:1"]
+TRACING = (
+    "type.googleapis.com/envoy.extensions.filters.network.http_connection_manager.v3."
+    "HttpConnectionManager.Tracing"
+)
+ZIPKIN = {
+    "@type": "type.googleapis.com/envoy.config.trace.v3.ZipkinConfig",
+    "collector_cluster": "zipkin",
+    "collector_endpoint": "/spans",
+    "collector_endpoint_version": "HTTP_JSON",
+}
 
 
 class Executed(Envoy):
@@ -208,6 +218,24 @@ def newest(stage, world):
     assert fetch(port, "/metrics")[0] == 404
 
 
+def tracing(stage, world):
+    """envoy_listener_tracing_json sends spans to a cluster of the bootstrap"""
+    collector = Backend("")
+    address = {"socket_address": {"address": "127.0.0.1", "port_value": collector.port}}
+    endpoints = [{"lb_endpoints": [{"endpoint": {"address": address}}]}]
+    cluster = {"name": "zipkin", "load_assignment": {"cluster_name": "z", "endpoints": endpoints}}
+    own = {"@type": TRACING, "provider": {"name": "zipkin", "typed_config": ZIPKIN}}
+    config = {
+        "envoy_extra_static_clusters_json": json.dumps(cluster),
+        "envoy_listener_tracing_json": json.dumps(own),
+    }
+    upstream = {"DestinationName": "db", "Config": {"protocol": "http"}}
+    instance = Instance(stage, "traced", [upstream], world.strict, {"Config": config})
+    Executed(stage, world, instance, NEWEST, *strict_flags(world)).wait_until_ready()
+    wait_for("a span", lambda: fetch(instance.to["db"]) and collector.last, 60, 0.05)
+    assert collector.last[:2] == ("POST", "/spans"), collector.last
+
+
 def wrong_name(stage, world):
     """Envoy does not talk to an agent with another name"""
     instance = Instance(stage, "wary", agent=world.strict)
@@ -221,4 +249,4 @@ def wrong_name(stage, world):
 
 
 if __name__ == "__main__":
-    main((versions, refusals, template, oldest, newest, wrong_name), prepare)
+    main((versions, refusals, template, oldest, newest, tracing, wrong_name), prepare)

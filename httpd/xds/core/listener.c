@@ -6,7 +6,8 @@
 #include "parts.h"
 #include "rbac.h"
 
-#define BINDS_MAX 256 /* addresses of one gateway */
+#define TRACING_KEY "envoy_listener_tracing_json"
+#define BINDS_MAX   256 /* addresses of one gateway */
 
 bool
 protocol_is_http2(struct slice protocol)
@@ -79,6 +80,31 @@ single_route_put(struct tree *routes, const struct forward *f)
 	return (route);
 }
 
+/* The user's JSON may have a @type, as in Consul, which is left out. */
+static void
+tracing_put(struct build *b, struct tree *t)
+{
+	struct slice text = setting_text(
+	    b, setting_newer(b, setting(b->settings, TRACING_KEY)));
+	char why[JSON_WHY_MAX];
+	struct json *json;
+
+	if (text.size == 0) {
+		/* 0 %: only requests that ask for it are traced. */
+		tree_at(t, "random_sampling");
+		return;
+	}
+	if (json_parse_all(text, &b->trees, &json, why) != ERR_OK) {
+		build_refuse(b, FORMAT(b, TRACING_KEY ": %s", why));
+		return;
+	}
+	if (json->kind != JSON_OBJECT)
+		build_refuse(b, SLICE(TRACING_KEY ": must be an object"));
+	for (const struct json *j = json->first; j != NULL; j = j->next)
+		if (!slice_is(j->key, "@type"))
+			tree_append_json(t, j);
+}
+
 static void
 http_put(struct build *b, struct tree *config, const struct forward *f)
 {
@@ -103,8 +129,7 @@ http_put(struct build *b, struct tree *config, const struct forward *f)
 	extension_put(b, tree_at(config, "http_filters[]"), EXTENSION_ROUTER);
 	if (protocol_is_http2(f->protocol))
 		tree_at(config, "http2_protocol_options");
-	/* 0 %: only requests that ask for it are traced. */
-	tree_at(config, "tracing.random_sampling");
+	tracing_put(b, tree_at(config, "tracing"));
 	if (!f->is_inbound && !is_v3(b))
 		tree_word(config, "tracing.operation_name", "EGRESS");
 }

@@ -170,7 +170,6 @@ settings_warn(struct build *b)
 		"envoy_gateway_remote_tcp_keepalive_probes",
 		"envoy_gateway_remote_tcp_keepalive_time",
 		"envoy_hcp_metrics_bind_socket_dir",
-		"envoy_listener_tracing_json",
 		"envoy_telemetry_collector_bind_socket_dir",
 		"xds_fetch_timeout_ms",
 	};

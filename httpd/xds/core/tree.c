@@ -39,8 +39,14 @@ tree_of_json(struct arena *arena, const struct json *json)
 	if (json->kind == JSON_BOOL)
 		tree_bool(t, "", json->boolean);
 	for (const struct json *j = json->first; j != NULL; j = j->next)
-		append(t, j->key, tree_of_json(arena, j));
+		tree_append_json(t, j);
 	return (t);
+}
+
+void
+tree_append_json(struct tree *t, const struct json *j)
+{
+	append(t, j->key, tree_of_json(t->arena, j));
 }
 
 bool

@@ -22,6 +22,8 @@ struct tree {
 
 struct tree *tree_new(struct arena *); /* an empty object */
 struct tree *tree_of_json(struct arena *, const struct json *);
+/* Add a member or an element of some JSON, under the same key. */
+void tree_append_json(struct tree *, const struct json *);
 /* Returns whether the key is the name of this field, or its camel case. */
 bool tree_key_is(struct slice key, struct slice field);
 /* Returns the member for this field, or NULL. */
