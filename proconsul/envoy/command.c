@@ -96,7 +96,7 @@ static const struct flag flags[] = {
 	    "\"" SCRAPE_PATH "\"" },
 	{ "prometheus-backend-port", FLAG_TEXT, AT(backend_port), "string",
 	    "Take those metrics from /stats/prometheus at this port of "
-	    "127.0.0.1, and not from Envoy." },
+	    "127.0.0.1." },
 	{ "prometheus-cert-file", FLAG_TEXT, AT(prometheus.files.certificate),
 	    "string", "Serve those metrics by TLS, with this certificate." },
 	{ "prometheus-key-file", FLAG_TEXT, AT(prometheus.files.key), "string",

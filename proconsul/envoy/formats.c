@@ -18,8 +18,8 @@ const struct formats formats_v2 = {
 			"envoy_grpc": {"cluster_name": "$1"}
 		}}
 	}),
-	/* Allows the fields that Envoy 1.13 and later call deprecated. */
 	.overload = "",
+	/* Allows the fields that Envoy 1.13 and later call deprecated. */
 	.runtime = JSON({"layers": [{"name": "static_layer", "static_layer": {
 		"envoy.deprecated_features:envoy.api.v2.Cluster.tls_context": true,
 		"envoy.deprecated_features:envoy.config.trace.v2.ZipkinConfig.HTTP_JSON_V1": true,
@@ -80,12 +80,12 @@ const struct formats formats_v3 = {
 			}]
 		}
 	}),
-	/* Envoy warns if connections have no limit. This one is out of reach. */
 	/* By default, Envoy rejects all rules for one pattern of 100 steps. */
 	.runtime = JSON({"layers": [
 		{"name": "static_layer", "static_layer": {"re2.max_program_size.error_level": 1048576}},
 		{"name": "admin_layer", "admin_layer": {}}
 	]}),
+	/* Envoy warns if connections have no limit. This one is out of reach. */
 	.overload = JSON({"resource_monitors": [{
 		"name": "envoy.resource_monitors.global_downstream_max_connections",
 		"typed_config": {
