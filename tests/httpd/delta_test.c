@@ -423,6 +423,18 @@ test_a_new_stream_brings_only_changes(void)
 }
 
 static void
+test_a_new_stream_ends_the_warming_of_a_cluster(void)
+{
+	begin();
+	change("21  ", "11  ", "ab  ");
+	envoy_step();
+	CHECK(is_warming());
+	envoy_connect();
+	change("21  ", "11  ", "ab  ");
+	CHECK(sends("E+a+b C L "));
+}
+
+static void
 test_a_partial_build_takes_nothing_from_a_resumed_envoy(void)
 {
 	begin();
@@ -518,6 +530,7 @@ main(void)
 	RUN(test_a_rejection_keeps_clusters_until_a_change);
 	RUN(test_a_rejection_that_arrives_after_the_repair);
 	RUN(test_a_new_stream_brings_only_changes);
+	RUN(test_a_new_stream_ends_the_warming_of_a_cluster);
 	RUN(test_a_partial_build_takes_nothing_from_a_resumed_envoy);
 	RUN(test_requests_that_are_of_no_use);
 	RUN(test_any_order_keeps_routes_whole_and_converges);
