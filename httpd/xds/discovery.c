@@ -17,6 +17,9 @@
 #include "httpd/ask/ask.h"
 #include "httpd/xds/core/delta.h"
 
+#define REASON_HEAD_BYTES 200
+#define REASON_TAIL_BYTES 500
+
 /* One type of resource, in version 2. */
 struct subscription {
 	struct buf resources; /* the newest */
@@ -136,12 +139,21 @@ response_send(struct stream *s, enum xds_resource r)
 
 /* --- Requests. --- */
 
+/* Envoy may quote a whole resource before its reason, so a long text loses its
+ * middle. */
 static void
 rejection_log(const struct stream *s, const struct discovery_request *q)
 {
+	struct slice head = q->error, tail = SLICE("");
+
+	if (head.size > REASON_HEAD_BYTES + REASON_TAIL_BYTES) {
+		tail = slice_tail(head, head.size - REASON_TAIL_BYTES);
+		head = slice_head(head, REASON_HEAD_BYTES);
+	}
 	log_warn(XDS_LOG_NAME, "Envoy has rejected its configuration",
-	    "proxy=%.*s type=%.*s error=\"%.*s\"", SLICE_ARGS(s->proxy_id),
-	    SLICE_ARGS(q->type_url), SLICE_ARGS(q->error));
+	    "proxy=%.*s type=%.*s error=\"%.*s%s%.*s\"",
+	    SLICE_ARGS(s->proxy_id), SLICE_ARGS(q->type_url), SLICE_ARGS(head),
+	    tail.size > 0 ? " ... " : "", SLICE_ARGS(tail));
 	metrics_add(METRIC_xds_rejections, 1);
 }
 

@@ -411,6 +411,23 @@ test_a_rejection_that_arrives_after_the_repair(void)
 }
 
 static void
+test_a_wrong_listener_holds_back_no_other_and_no_removal(void)
+{
+	struct config c = config_of("11  ", "11  ", "a ab");
+
+	begin();
+	c.of[XDS_LISTENERS][2] = BAD;
+	agent_build(c, BUILD_WHOLE);
+	CHECK(sends("L+c+d-b L-b L+a L+c L+d R+d "));
+	CHECK_EQ(envoy.of[XDS_LISTENERS][1], 0);
+	change("11  ", "11  ", "a ab");
+	CHECK(has_converged());
+	buf_reset(&seen);
+	change("11  ", "11  ", "aaa ");
+	CHECK(sends("L+b-d R+b "));
+}
+
+static void
 test_a_new_stream_brings_only_changes(void)
 {
 	begin();
@@ -529,6 +546,7 @@ main(void)
 	RUN(test_routes_wait_for_a_cluster_without_endpoints);
 	RUN(test_a_rejection_keeps_clusters_until_a_change);
 	RUN(test_a_rejection_that_arrives_after_the_repair);
+	RUN(test_a_wrong_listener_holds_back_no_other_and_no_removal);
 	RUN(test_a_new_stream_brings_only_changes);
 	RUN(test_a_new_stream_ends_the_warming_of_a_cluster);
 	RUN(test_a_partial_build_takes_nothing_from_a_resumed_envoy);

@@ -93,6 +93,7 @@ delta_deinit(struct delta *d)
 		while (d->types[r].held.count > 0)
 			held_free(d, r, idmap_any(&d->types[r].held));
 		idmap_deinit(&d->types[r].held);
+		buf_deinit(&d->types[r].removals);
 		secret_wipe(&d->types[r].resources);
 	}
 }
@@ -255,13 +256,14 @@ endpoints_repeat(struct delta *d, struct slice cluster)
 	d->types[XDS_ENDPOINTS].is_due = true;
 }
 
+/* The type stays due if more than `most` resources have changed. */
 static void
-changes_put(struct delta *d, enum xds_resource r, struct buf *out)
+changes_put(struct delta *d, enum xds_resource r, size_t most, struct buf *out)
 {
 	struct delta_type *type = &d->types[r];
 	struct reader rd = reader(buf_slice(&type->resources));
 	struct protobuf_field field;
-	size_t built = 0;
+	size_t built = 0, changed = 0;
 
 	if (is_wildcard(r))
 		idmap_each(&type->held, held_unmark, NULL);
@@ -274,14 +276,16 @@ changes_put(struct delta *d, enum xds_resource r, struct buf *out)
 			continue;
 		built += !h->is_built;
 		h->is_built = true;
-		if (slice_equal(is.value, slice(h->version, XDS_VERSION_BYTES)))
+		if (slice_equal(
+			is.value, slice(h->version, XDS_VERSION_BYTES)) ||
+		    ++changed > most)
 			continue;
 		memcpy(h->version, is.value.data, XDS_VERSION_BYTES);
 		protobuf_put_bytes(out, field.number, field.bytes);
 		if (r == XDS_CLUSTERS)
 			endpoints_repeat(d, is.key);
 	}
-	type->is_due = false;
+	type->is_due = changed > most;
 	type->has_surplus = is_wildcard(r) && type->held.count > built;
 }
 
@@ -340,14 +344,30 @@ may_remove(const struct delta *d, enum xds_resource what)
 	return (true);
 }
 
-/* Envoy may have dropped good resources together with a bad one. So a change
- * sends a rejected type again, whole. */
+/* Envoy may have dropped good resources and removals together with a bad one.
+ * So a rejected type is sent again, whole: at once if it can be taken apart,
+ * and after each change. */
 static void
-rejection_retry(struct delta_type *type)
+rejection_retry(struct delta *d, enum xds_resource r)
 {
-	if (!type->is_rejected || !type->is_outdated || type->awaited != 0)
+	struct delta_type *type = &d->types[r];
+	struct reader rd = reader(buf_slice(&type->removals));
+	struct protobuf_field field;
+
+	if (type->awaited != 0)
 		return;
+	if (!type->is_rejected) {
+		buf_reset(&type->removals);
+		type->is_careful &= type->is_due;
+		return;
+	}
+	if (!type->is_outdated && (type->is_careful || !is_wildcard(r)))
+		return;
+	while (protobuf_next(&rd, &field))
+		held_get(d, r, field.bytes);
+	buf_reset(&type->removals);
 	idmap_each(&type->held, held_forget_version, NULL);
+	type->is_careful = is_wildcard(r);
 	type->is_rejected = false;
 	type->is_due = true;
 }
@@ -362,14 +382,20 @@ response_put(struct delta *d, enum xds_resource r, struct buf *out)
 
 	if (!type->is_requested || !may_send(d, r))
 		return (false);
-	rejection_retry(type);
+	rejection_retry(d, r);
 	if (type->is_due)
-		changes_put(d, r, out);
+		changes_put(d, r, type->is_careful ? 0 : SIZE_MAX, out);
 	if (type->has_surplus && may_remove(d, r)) {
+		size_t start = out->size;
+
 		idmap_each(
 		    &type->held, held_remove, &(struct removal){ d, r, out });
+		buf_put_slice(
+		    &type->removals, slice_tail(buf_slice(out), start));
 		type->has_surplus = false;
 	}
+	if (type->is_due && out->size == before)
+		changes_put(d, r, 1, out);
 	if (out->size == before && (type->is_answered || !is_wildcard(r)))
 		return (false);
 	type->is_answered = true;

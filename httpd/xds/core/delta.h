@@ -7,6 +7,8 @@
  *         they can take traffic. A cluster is removed last
  * Resume  an Envoy that brings clusters from an earlier stream gets only
  *         secrets and filters until a build is whole
+ * Faults  after a rejection, clusters and listeners are sent singly, so that a
+ *         user's wrong one holds back no other
  * Limits  XDS_NAMES_BYTES_MAX for the names that one Envoy asks for
  * Source  "Incremental xDS" in the documentation of Envoy
  * Tests   tests/httpd/delta_test.c
@@ -20,12 +22,14 @@
 struct delta_type {
 	struct buf resources; /* of the last build */
 	struct idmap held;    /* what Envoy has or has asked for, by name */
+	struct buf removals;  /* in responses that Envoy has not accepted */
 	uint64_t awaited;     /* the nonce that is not acknowledged, or 0 */
 	bool is_requested;
 	bool is_answered; /* at least once */
 	bool is_due;	  /* Envoy may lack something */
 	bool has_surplus; /* Envoy has something that is to be removed */
 	bool is_rejected; /* since all was last sent */
+	bool is_careful;  /* a response has one resource, or only removals */
 	bool is_outdated; /* by a build, since no response was awaited */
 };
 
