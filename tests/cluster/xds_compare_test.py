@@ -5,7 +5,8 @@ Resources must have the same bytes, apart from keys, certificates, the agent's a
 orders that are random in Consul. Their digests are recorded from Consul (--record), so that the
 test also runs without it.
 
-Only our clusters name their peers. That field is taken out, and tested on its own.
+Only our clusters name their peers. That field is taken out, and tested on its own. So is the last
+filter chain of a terminating gateway, which must have no filters here.
 """
 import difflib
 import functools
@@ -79,6 +80,9 @@ class World:
             for one in found["Cluster"] if "common_tls_context" in one.get("tls_context", {})}
         for listener in found["Listener"]:
             listener["filter_chains"][:-1] = sorted(listener["filter_chains"][:-1], key=lambda c: str(c.get("filter_chain_match")))
+            if proxy.startswith("terminating"):
+                last = listener["filter_chains"].pop()
+                assert self.agent.kind == "real" or last == {}, last
         text = json.dumps([self.envoys[name].end, found], indent=1).replace(f'"{self.agent.address}"', "AGENT")
         text = re.sub(r"-----BEGIN CERTIFICATE-----.*?-----END CERTIFICATE-----", lambda m: names_in(m[0]), text)
         return re.sub(r"(?<=KEY-----)[^-]*(?=-----END)", "", text)

@@ -3,7 +3,8 @@
  * that its SNI names. A mesh gateway leaves it encrypted; a terminating gateway
  * ends TLS with the service's certificate.
  *
- * Tests  tests/cluster/xds_compare_test.py, tests/fuzz/xds_fuzz.c
+ * Tests  tests/cluster/xds_compare_test.py, tests/envoy/gateways_test.py,
+ *        tests/fuzz/xds_fuzz.c
  */
 #include <arpa/inet.h>
 
@@ -19,6 +20,7 @@ struct exit {
 	bool may_use_dns;
 	const struct gateway_service *link; /* of a terminating gateway */
 	const struct issued_cert *leaf;	    /* likewise */
+	struct slice protocol;		    /* likewise, in version 3 */
 };
 
 struct resolver_entry {
@@ -28,8 +30,8 @@ struct resolver_entry {
 
 struct gateway {
 	TYPE_MEMBER_LIST(resolver_entry, resolvers) /* sorted */
-	struct buf matched;	 /* struct exit: those with a filter chain */
-	const char *stat_prefix; /* of connections that match none */
+	struct buf matched; /* struct exit: those with a filter chain */
+	bool is_terminating;
 };
 
 /* --- Clusters. --- */
@@ -91,7 +93,8 @@ hostname_put(struct build *b, struct tree *t, const struct exit *e,
 	named.count = 1;
 	tree_word(t, "type",
 	    slice_is(type, "strict_dns") ? "STRICT_DNS" : "LOGICAL_DNS");
-	tree_duration(t, "dns_refresh_rate", SECONDS(10));
+	if (!is_v3(b)) /* deprecated there; the default is 5 s */
+		tree_duration(t, "dns_refresh_rate", SECONDS(10));
 	tree_word(t, "dns_lookup_family", "V4_ONLY");
 	tree_text(t, "load_assignment.cluster_name", e->sni);
 	endpoints_put(b, tree_at(t, "load_assignment"), named, NULL);
@@ -114,6 +117,10 @@ exit_emit(struct build *b, const struct exit *e)
 		endpoints_emit(b, e->sni, e->instances);
 	t = cluster_new(b, e->sni, timeout);
 	tree_at(t, "outlier_detection");
+	if (is_v3(b)) /* 0 %: unhealthy instances never get traffic */
+		tree_at(t, "common_lb_config.healthy_panic_threshold");
+	if (protocol_is_http2(e->protocol))
+		cluster_put_http2(b, t);
 	if (named.count == 0)
 		cluster_put_discovery(b, t);
 	else
@@ -168,11 +175,29 @@ subset_of(struct build *b, struct exit e,
 	return (e);
 }
 
+/* The route has no timeout, because the caller's proxy has one. */
 static void
-service_exit_emit(struct build *b, struct gateway *g, const struct exit *e)
+route_emit(struct build *b, struct slice cluster)
 {
+	struct tree *t = route_table_new(b, cluster);
+	struct tree *route = single_route_put(
+	    t, &(struct forward){ .name = cluster, .cluster = cluster });
+
+	tree_duration(route, "route.timeout", SECONDS(0));
+	build_emit(b, XDS_ROUTES, t);
+}
+
+/* Today's Envoy turns an SNI into lower case before it looks for the cluster.
+ */
+static void
+service_exit_emit(struct build *b, struct gateway *g, struct exit *e)
+{
+	if (is_v3(b))
+		e->sni = arena_lower(&b->arena, e->sni);
 	exit_emit(b, e);
-	if (e->leaf != NULL)
+	if (protocol_is_http(e->protocol))
+		route_emit(b, e->sni);
+	if (g->is_terminating)
 		buf_put(&g->matched, e, sizeof(*e));
 }
 
@@ -219,15 +244,26 @@ by_sni_put(struct build *b, struct tree *chain, const char *stat_prefix,
 	    &(struct forward){ .stat_prefix = stat_prefix, .name = listener });
 }
 
+/* HTTP has a chain of its own kind, so that the guard sees each request. */
 static void
 service_chain_put(struct build *b, struct tree *chain, const struct exit *e,
     struct slice listener)
 {
-	struct slice prefix =
-	    FORMAT(b, "terminating_gateway_default_%.*s_", SLICE_ARGS(e->name));
+	const char *prefix =
+	    arena_text(&b->arena, FORMAT(b, "terminating_gateway_default_%.*s_",
+				      SLICE_ARGS(e->name)));
+	struct forward f = { e->protocol, prefix, listener,
+		.is_inbound = true };
 
 	tree_text(chain, "filter_chain_match.server_names[]", e->sni);
-	by_sni_put(b, chain, arena_text(&b->arena, prefix), listener);
+	if (protocol_is_http(e->protocol))
+		f.routes = e->sni;
+	else
+		f.cluster = e->sni;
+	if (is_v3(b))
+		forward_put(b, chain, &f);
+	else
+		by_sni_put(b, chain, prefix, listener);
 	guard_put(b, chain, e->leaf);
 }
 
@@ -247,25 +283,42 @@ datacenter_chain_put(struct build *b, struct tree *chain, const struct exit *e,
 	forward_put(b, chain, &f);
 }
 
+/* The match keeps callers from naming a cluster of the bootstrap. */
+static void
+local_chain_put(struct build *b, struct tree *chain, struct slice listener)
+{
+	if (is_v3(b))
+		tree_text(chain, "filter_chain_match.server_names[]",
+		    FORMAT(b, "*.%.*s.internal.%.*s",
+			SLICE_ARGS(b->input->datacenter),
+			SLICE_ARGS(b->trust_domain)));
+	by_sni_put(b, chain, "mesh_gateway_local_", listener);
+}
+
+/* A terminating gateway's last chain has no filters, so it closes connections.
+ * In Consul it leads to the cluster that the SNI names, without a guard, and a
+ * cluster comes before its guarded chain. Envoy needs at least one chain. */
 static void
 listener_emit(struct build *b, struct slice name, struct service_address at,
     const void *arg)
 {
 	const struct gateway *g = arg;
 	const struct exit *exits = (const void *)g->matched.data;
-	struct tree *t = listener_new(b, name, at);
+	struct tree *t = listener_new(b, name, at), *last;
 
 	extension_put(
 	    b, tree_at(t, "listener_filters[]"), EXTENSION_TLS_INSPECTOR);
 	for (size_t i = 0; i < g->matched.size / sizeof(*exits); i++) {
 		struct tree *chain = tree_at(t, "filter_chains[]");
 
-		if (exits[i].leaf != NULL)
+		if (g->is_terminating)
 			service_chain_put(b, chain, &exits[i], name);
 		else
 			datacenter_chain_put(b, chain, &exits[i], name);
 	}
-	by_sni_put(b, tree_at(t, "filter_chains[]"), g->stat_prefix, name);
+	last = tree_at(t, "filter_chains[]");
+	if (!g->is_terminating)
+		local_chain_put(b, last, name);
 	build_emit(b, XDS_LISTENERS, t);
 }
 
@@ -304,7 +357,7 @@ mesh_gateway_build(struct build *b)
 	    b, FACT_DATACENTERS, name, &(struct datacenters_request){ 0 });
 	const struct indexed_service_list *list = build_need(
 	    b, FACT_SERVICES, name, &(struct dc_specific_request){ 0 });
-	struct gateway g = { .stat_prefix = "mesh_gateway_local_" };
+	struct gateway g = { 0 };
 
 	EACH(it, b->service->meta)
 		if (slice_is(it->key, "consul-wan-federation") &&
@@ -322,8 +375,22 @@ mesh_gateway_build(struct build *b)
 	gateway_finish(b, &g);
 }
 
-/* Without a certificate, a service has no guarded filter chain. Consul still
- * sends its cluster, which the last chain would then open to anybody. */
+/* Returns false if the protocol is not known yet. */
+static bool
+protocol_read(struct build *b, struct exit *e)
+{
+	struct chain_request request = { .name = e->name,
+		.evaluate_in = b->input->datacenter,
+		.namespace = SLICE("default") };
+	const struct chain_response *reply =
+	    build_want(b, FACT_CHAIN, e->name, &request);
+
+	if (reply != NULL)
+		e->protocol = reply->chain.protocol;
+	return (reply != NULL);
+}
+
+/* A service without a certificate is left out, and the others go on. */
 static void
 link_emit(
     struct build *b, struct gateway *g, const struct gateway_service *link)
@@ -331,10 +398,12 @@ link_emit(
 	struct exit e = {
 		.name = link->service.name, .link = link, .may_use_dns = true
 	};
+	bool has_protocol = !is_v3(b) || protocol_read(b, &e);
 
 	e.leaf =
 	    build_want(b, FACT_LEAF, e.name, &(struct leaf_query){ e.name });
-	if (!intentions_emit(b, e.name, false) || e.leaf == NULL)
+	if (!intentions_emit(b, e.name, false) || !has_protocol ||
+	    e.leaf == NULL)
 		return;
 	secrets_emit(b, e.leaf);
 	service_emit(b, g, e);
@@ -347,7 +416,7 @@ terminating_gateway_build(struct build *b)
 							b->service->service };
 	const struct indexed_gateway_services *links =
 	    build_need(b, FACT_LINKS, request.service_name, &request);
-	struct gateway g = { .stat_prefix = "terminating_gateway_" };
+	struct gateway g = { .is_terminating = true };
 
 	resolvers_need(b, &g);
 	if (links != NULL)

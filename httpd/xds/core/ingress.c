@@ -1,7 +1,8 @@
 /*
  * An ingress gateway: ports on which outsiders reach services of the mesh.
  *
- * Tests  tests/cluster/xds_compare_test.py, tests/fuzz/xds_fuzz.c
+ * Tests  tests/cluster/xds_compare_test.py, tests/envoy/gateways_test.py,
+ *        tests/fuzz/xds_fuzz.c
  */
 #include "parts.h"
 
@@ -31,6 +32,9 @@ dns_names_of(struct build *b, const struct ingress *in)
 	for (size_t i = 0; i < 2 && b->input->domains[i].size > 0; i++) {
 		struct slice domain = b->input->domains[i];
 
+		/* OpenSSL matches no name with a dot at its end. */
+		if (is_v3(b) && slice_ends_with(domain, SLICE(".")))
+			domain.size--;
 		names.items[names.count++] =
 		    FORMAT(b, "*.ingress.%.*s", SLICE_ARGS(domain));
 		names.items[names.count++] = FORMAT(b, "*.ingress.%.*s.%.*s",
@@ -113,6 +117,20 @@ entrance_add(struct build *b, struct ingress *in,
 	build_emit(b, XDS_ROUTES, t);
 }
 
+/* Clients of gRPC hang up unless the handshake agrees on HTTP/2. */
+static void
+tls_put(struct build *b, struct tree *chain, struct slice protocol)
+{
+	struct tree *t;
+
+	tls_put_server(b, chain, &b->leaf, false);
+	if (!is_v3(b) || !protocol_is_http2(protocol))
+		return;
+	t = tree_at(chain, "transport_socket.typed_config.common_tls_context");
+	tree_word(t, "alpn_protocols[]", "h2");
+	tree_word(t, "alpn_protocols[]", "http/1.1");
+}
+
 static void
 listeners_emit(struct build *b, struct slice name, struct service_address at,
     const void *arg)
@@ -134,7 +152,7 @@ listeners_emit(struct build *b, struct slice name, struct service_address at,
 		else
 			destination_put_forward(b, chain, &e->first);
 		if (in->entry->tls.enabled)
-			tls_put_server(b, chain, &b->leaf, false);
+			tls_put(b, chain, f.protocol);
 		build_emit(b, XDS_LISTENERS, t);
 	}
 }

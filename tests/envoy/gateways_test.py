@@ -1,0 +1,370 @@
+#!/usr/bin/env python3
+"""Requests through ingress, terminating and mesh gateways, each with both Envoys."""
+
+import contextlib
+import http.client
+import json
+import socket
+import ssl
+import subprocess
+import threading
+from pathlib import Path
+from types import SimpleNamespace
+
+from stage import NEWEST, OLDEST, PORTS, Backend, Envoy, Instance, answers, fetch, main
+
+# isort: split
+import acls
+import views
+from acls import MASTER, manage, soon
+from agents import OURS, wait_for
+from federation import same
+
+HOSTS = {OLDEST: "127.0.1.1", NEWEST: "127.0.1.2"}
+TCP, HTTP, SECURE = next(PORTS), next(PORTS), next(PORTS)
+OUTSIDE = ("plain", "named", "secure", "Rest", "late")
+
+
+class SecureBackend:
+    """Speaks TLS as secure.test, with a certificate that is its own CA."""
+
+    def __init__(self, folder):
+        self.ca, key = Path(folder, "secure.pem"), Path(folder, "secure.key")
+        words = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=s"
+        files = ("-addext", "subjectAltName=DNS:secure.test", "-out", self.ca, "-keyout", key)
+        subprocess.run([*words.split(), *files], check=True, capture_output=True)
+        self.ca.chmod(0o644)
+        self.context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        self.context.load_cert_chain(self.ca, key)
+        self.port = next(PORTS)
+        self.socket = socket.create_server(("127.0.0.1", self.port))
+        threading.Thread(target=self.serve, daemon=True).start()
+
+    def serve(self):
+        while True:
+            link = self.socket.accept()[0]
+            with contextlib.suppress(OSError), self.context.wrap_socket(link, True) as link:
+                link.recv(4096)
+                link.sendall(b"HTTP/1.1 200 OK\r\nContent-Length: 6\r\n\r\nsecure")
+                link.recv(4096)
+
+
+def gateway(stage, kind, which, agent=None, linked=()):
+    """Register and start a gateway, whose name is its kind."""
+    agent, own, port = agent or stage.agent, f"{kind}-{which}", next(PORTS)
+    service = {"Kind": kind + "-gateway", "Name": kind, "ID": own, "Port": port}
+    # A caller's filter for a subset applies to the gateway too.
+    service.update(Address=HOSTS[which], Tags=["v1", "v2"])
+    manage(agent, "PUT", "agent/service/register", service)
+    identities = [{"ServiceName": name.lower()} for name in (kind, *linked)]
+    policies = [acls.policy(stage.agent, own, 'service "Rest" { policy = "write" }')]
+    secret = acls.token(stage.agent, *policies * bool(linked), ServiceIdentities=identities)
+    wait_for_token(stage, agent, secret["SecretID"])
+    envoy = Envoy(stage, agent, own, which, secret["SecretID"], "-proxy-id=" + own)
+    envoy.host, envoy.port = HOSTS[which], port
+    return envoy
+
+
+def wait_for_token(stage, agent, secret):
+    stage.settle()
+    soon(lambda: views.get(agent, "acl/token/self", secret).status, 200)
+
+
+def second_datacenter(stage):
+    words = ["tls", "init", "-dir=" + stage.certificates, "-server=dc2/s"]
+    subprocess.run([OURS, *words], check=True, capture_output=True)
+    settings = stage.settings("s", enable_token_replication=True)
+    settings = json.loads(json.dumps(settings).replace("/dc1/", "/dc2/"))
+    settings["acl"]["tokens"]["replication"] = MASTER
+    return stage.f.server("ours", "far", "dc2", wan=stage.servers[0], **settings)
+
+
+def link(stage, mesh, *names, sni="secure.test"):
+    secure = {"Name": "secure", "CAFile": str(mesh.secure.ca), "SNI": sni}
+    services = [secure, *({"Name": name} for name in ("plain", "named", "Rest", *names))]
+    stage.entry("terminating-gateway", "terminating", Services=services)
+
+
+def open_ports(stage, tcp="plain", services=({"Name": "api", "Hosts": ["api.test"]},), **fields):
+    listeners = [
+        {"Port": TCP, "Protocol": "tcp", "Services": [{"Name": tcp}]},
+        {"Port": HTTP, "Protocol": "http", "Services": services},
+        *fields.pop("more", ()),
+    ]
+    stage.entry("ingress-gateway", "ingress", Listeners=listeners, **fields)
+
+
+def prepare(stage):
+    far = second_datacenter(stage)
+    mesh = SimpleNamespace(far=far, secure=SecureBackend(stage.f.folder), backends={})
+    for name in "api", "Rest":
+        stage.entry("service-defaults", name, Protocol="http")
+    for name, address in ("plain", "127.0.0.1"), ("named", "localhost"), ("late", "127.0.0.1"):
+        mesh.backends[name] = Backend(name)
+        views.register(stage.agent, name, address, Port=mesh.backends[name].port)
+    for tag in "v1", "v2":
+        views.register(stage.agent, "Rest", "127.0.0.1", tag, Port=Backend(tag).port, Tags=[tag])
+    views.register(stage.agent, "secure", "127.0.0.1", Port=mesh.secure.port)
+    link(stage, mesh)
+    open_ports(stage)
+    mesh.web = Instance(stage, "web", ["plain", "Rest", "api"]).start(OLDEST)
+    mesh.api = Instance(stage, "api").start(NEWEST)
+    mesh.exits = [gateway(stage, "terminating", which, linked=OUTSIDE) for which in HOSTS]
+    mesh.entrances = [gateway(stage, "ingress", which) for which in HOSTS]
+    for envoy in stage.envoys:
+        envoy.wait_until_ready()
+    leaf = manage(stage.agent, "GET", "agent/connect/ca/leaf/web")
+    pair = Path(stage.f.folder, "web.pem")
+    pair.write_text(leaf["CertPEM"] + leaf["PrivateKeyPEM"])
+    mesh.roots = manage(stage.agent, "GET", "agent/connect/ca/roots")
+    mesh.as_web = ssl.create_default_context(cadata=mesh.roots["Roots"][0]["RootCert"])
+    mesh.as_web.check_hostname = False
+    mesh.as_web.load_cert_chain(pair)
+    return mesh
+
+
+def connect(context, host, port, sni):
+    link = http.client.HTTPConnection(host, port, timeout=20)
+    link.connect()
+    link.auto_open = False
+    if context:
+        link.sock = context.wrap_socket(link.sock, server_hostname=sni)
+    return link
+
+
+def ask(link, path="/", **headers):
+    link.request("GET", path, headers=headers)
+    answer = link.getresponse()
+    return answer.status, answer.read().decode()
+
+
+def fetch_by_tls(context, host, port, sni, path="/", **headers):
+    """Returns status and body, or 0 if the connection is closed."""
+    try:
+        with contextlib.closing(connect(context, host, port, sni)) as link:
+            return ask(link, path, **headers)
+    except (OSError, http.client.HTTPException):
+        return 0
+
+
+def sni_of(mesh, name):
+    return f"{name}.default.dc1.internal.{mesh.roots['TrustDomain']}"
+
+
+def exits_answer(mesh, name, wanted, path="/"):
+    """Wait until each terminating gateway answers web like this."""
+    for e in mesh.exits:
+        sni = sni_of(mesh, name)
+        soon(lambda e=e, sni=sni: fetch_by_tls(mesh.as_web, e.host, e.port, sni, path), wanted)
+
+
+def total(envoy, pattern):
+    return sum(envoy.stats(pattern).values())
+
+
+def terminating(stage, mesh):
+    """a terminating gateway passes what intentions allow, also to a hostname"""
+    for name in "plain", "named":
+        exits_answer(mesh, name, 0)
+        same(mesh.backends[name].last, None)
+        stage.allow("web", name)
+        exits_answer(mesh, name, (200, name))
+    answers(mesh.web.to["plain"], (200, "plain"))
+    stage.allow("web", "named", "deny")
+    exits_answer(mesh, "named", 0)
+
+
+def origination(stage, mesh):
+    """it speaks TLS to a service, and verifies the name"""
+    stage.allow("web", "secure")
+    exits_answer(mesh, "secure", (200, "secure"))
+    link(stage, mesh, sni="other.test")
+    exits_answer(mesh, "secure", 0)
+    for envoy in mesh.exits:
+        assert total(envoy, "cluster.secure.*ssl.fail_verify_san") > 0
+    link(stage, mesh)
+
+
+def subsets(stage, mesh):
+    """it serves the subsets of an HTTP service, also if the name has capitals"""
+    stage.allow("web", "Rest")
+    both = {tag: {"Filter": f"{tag} in Service.Tags"} for tag in ("v1", "v2")}
+    stage.entry("service-resolver", "Rest", Subsets=both, DefaultSubset="v2")
+    for tag in both:
+        exits_answer(mesh, tag + ".Rest", (200, tag))
+    soon(lambda: {fetch(mesh.web.to["Rest"]) for _ in range(6)}, {(200, "v2")})
+
+
+def permissions(stage, mesh):
+    """it judges each request to an HTTP service by Permissions"""
+    open_only = [{"Action": "allow", "HTTP": {"PathPrefix": "/open/"}}]
+    stage.entry("service-intentions", "Rest", Sources=[{"Name": "web", "Permissions": open_only}])
+    for name in "Rest", "v2.Rest":
+        for path in "/closed", "/open/../closed":
+            exits_answer(mesh, name, (403, "RBAC: access denied"), path)
+        exits_answer(mesh, name, (200, "v2"), "/open/door")
+
+
+def unguarded(stage, mesh):
+    """no byte reaches a cluster whose guarded chain has not come, or has gone"""
+    done, tries = threading.Event(), []
+
+    def knock():
+        while not done.wait(0.005):
+            for e in mesh.exits:
+                tries.append(fetch_by_tls(mesh.as_web, e.host, e.port, sni_of(mesh, "late")))
+
+    with socket.create_server(("127.0.0.1", next(PORTS)), backlog=4096) as trap:
+        views.register(stage.agent, "late", "127.0.0.1", Port=trap.getsockname()[1])
+        knocking = stage.pool.submit(knock)
+        try:
+            for names in ["late"], []:
+                link(stage, mesh, *names)
+                for e in mesh.exits:
+                    soon(lambda e=e: "late.default" in fetch(e.admin, "/clusters")[1], bool(names))
+                    soon(lambda e=e: total(e, "total_listeners_warming"), 0)
+        finally:
+            done.set()
+        knocking.result()
+        trap.setblocking(False)
+        # Envoy connects while the guard still waits for the caller's first bytes.
+        with contextlib.suppress(BlockingIOError):
+            while True:
+                with trap.accept()[0] as one:
+                    same(one.recv(1), b"")
+    same(set(tries), {0})
+    # The cluster of the agent stands for one that never has a chain.
+    for e in mesh.exits:
+        before = total(e, "cluster.local_agent.upstream_cx_total")
+        same(fetch_by_tls(mesh.as_web, e.host, e.port, "local_agent"), 0)
+        same(total(e, "cluster.local_agent.upstream_cx_total"), before)
+
+
+def entrances_answer(port, wanted, name="any.test"):
+    for host in HOSTS.values():
+        answers(port, wanted, host=host, headers={"Host": name})
+
+
+def ingress(stage, mesh):
+    """an ingress gateway passes TCP, and HTTP for its hosts"""
+    for host in HOSTS.values():
+        same(fetch(TCP, host=host)[0], 0)
+    for name in "plain", "api", "named":
+        stage.allow("ingress", name)
+    entrances_answer(TCP, (200, "plain"))
+    for name in "api.test", f"api.test:{HTTP}":
+        entrances_answer(HTTP, (200, "api"), name)
+    entrances_answer(HTTP, (404, ""), "other.test")
+
+
+def undisturbed(stage, mesh):
+    """a wildcard, a new link and an intention drain nothing"""
+    everything = [*mesh.entrances, *mesh.exits]
+    for envoy in everything:
+        soon(lambda e=envoy: total(e, "total_listeners_warming"), 0)
+    held = [connect(None, host, TCP, None) for host in HOSTS.values()]
+    held += [connect(mesh.as_web, e.host, e.port, sni_of(mesh, "plain")) for e in mesh.exits]
+    modified = [total(e, "listener_modified") for e in mesh.entrances]
+    views.register(stage.agent, "late", "127.0.0.1", Port=mesh.backends["late"].port)
+    open_ports(stage, services=[{"Name": "*"}])
+    link(stage, mesh, "late")
+    stage.allow("web", "late")
+    exits_answer(mesh, "late", (200, "late"))
+    for name in "api.ingress.consul", f"api.ingress.dc1.consul:{HTTP}":
+        entrances_answer(HTTP, (200, "api"), name)
+    same([total(e, "listener_modified") for e in mesh.entrances], modified)
+    for e in mesh.exits:
+        same(total(e, "listener_in_place_updated"), total(e, "listener_modified"))
+    for one in held:
+        with contextlib.closing(one):
+            same(ask(one), (200, "plain"))
+
+
+def replaced(stage, mesh):
+    """a port goes over to another service"""
+    open_ports(stage, tcp="named")
+    entrances_answer(TCP, (200, "named"))
+
+
+def ingress_tls(stage, mesh):
+    """with TLS, it has a certificate for its hosts, and offers HTTP/2 for gRPC"""
+    stage.entry("service-defaults", "calls", Protocol="grpc")
+    calls = {"Port": SECURE, "Protocol": "grpc", "Services": [{"Name": "calls"}]}
+    open_ports(stage, TLS={"Enabled": True}, more=[calls])
+    context = ssl.create_default_context(cadata=mesh.roots["Roots"][0]["RootCert"])
+    context.set_alpn_protocols(["h2", "http/1.1"])
+    for host in HOSTS.values():
+        soon(lambda h=host: fetch_by_tls(context, h, TCP, "plain.ingress.consul"), (200, "plain"))
+        soon(
+            lambda h=host: fetch_by_tls(context, h, HTTP, "api.test", Host="api.test"), (200, "api")
+        )
+        same(fetch_by_tls(context, host, HTTP, "other.test"), 0)
+        same(fetch(HTTP, host=host, headers={"Host": "api.test"})[0], 0)
+
+        def agreed(host=host):
+            with contextlib.suppress(OSError):
+                return connect(context, host, SECURE, "api.test").sock.selected_alpn_protocol()
+
+        soon(agreed, "h2")
+
+
+def cross(mesh, mode, **fields):
+    """Give web's upstream api this mode. Returns each mesh gateway's count of connections."""
+    upstream = mesh.web.definition["Connect"]["SidecarService"]["Proxy"]["Upstreams"][-1]
+    upstream.update(MeshGateway={"Mode": mode}, **fields)
+    mesh.web.register()
+    return crossings(mesh)
+
+
+def crossings(mesh):
+    return [total(e, "tcp.mesh_gateway.*downstream_cx_total") for e in mesh.borders]
+
+
+def datacenters(stage, mesh):
+    """mesh gateways lead to another datacenter: its own in the mode remote, both in local"""
+    stage.wait_for_writes(mesh.far)
+    wait_for_token(stage, mesh.far, stage.identity("api"))
+    soon(lambda: views.get(mesh.far, "agent/connect/ca/leaf/api").status, 200)
+    soon(lambda: views.get(mesh.far, "config/service-defaults/api").status, 200)
+    Instance(stage, "api", agent=mesh.far, ID="far").start(OLDEST)
+    mesh.borders = [gateway(stage, "mesh", OLDEST), gateway(stage, "mesh", NEWEST, mesh.far)]
+    for envoy in stage.envoys[-3:]:
+        envoy.wait_until_ready()
+    stage.allow("web", "api")
+    cross(mesh, "remote", Datacenter="dc2")
+    answers(mesh.web.to["api"], (200, "far"))
+    near, far = cross(mesh, "local")
+    assert near == 0 and far > 0, (near, far)
+
+    def passes_both():
+        has_begun = crossings(mesh)[0] > 0
+        return fetch(mesh.web.to["api"]) == (200, "far") and has_begun and crossings(mesh)[1] > far
+
+    wait_for("a request through both", passes_both)
+
+
+def bootstrap_closed(stage, mesh):
+    """they lead to no cluster of the bootstrap"""
+    for e in mesh.borders:
+        before = total(e, "cluster.local_agent.upstream_cx_total")
+        same(fetch_by_tls(mesh.as_web, e.host, e.port, "local_agent"), 0)
+        same(total(e, "cluster.local_agent.upstream_cx_total"), before)
+
+
+def failover(stage, mesh):
+    """a failover goes through them, and comes back"""
+    stage.entry("service-resolver", "api", Failover={"*": {"Datacenters": ["dc2"]}})
+    cross(mesh, "local", Datacenter="")
+    answers(mesh.web.to["api"], (200, "api"))
+    before = crossings(mesh)
+    mesh.api.set_health("fail")
+    answers(mesh.web.to["api"], (200, "far"))
+    assert all(now > then for now, then in zip(crossings(mesh), before, strict=True))
+    mesh.api.set_health("pass")
+    answers(mesh.web.to["api"], (200, "api"))
+
+
+if __name__ == "__main__":
+    exits = (terminating, origination, subsets, permissions, unguarded)
+    entrances = (ingress, undisturbed, replaced, ingress_tls)
+    main((*exits, *entrances, datacenters, bootstrap_closed, failover), prepare)
