@@ -269,12 +269,56 @@ build_emit(struct build *b, enum xds_resource resource, const struct tree *t)
 	arena_reset(&b->trees);
 }
 
+static bool
+names_type_of_v2(const struct tree *t)
+{
+	struct slice url = slice_is(t->key, "@type") ? t->text : SLICE("");
+
+	for (const struct tree *c = t->first; c != NULL; c = c->next)
+		if (names_type_of_v2(c))
+			return (true);
+	return ((slice_starts_with(url, SLICE(ENVOY_TYPE_URL "envoy.api.")) ||
+		    slice_starts_with(
+			url, SLICE(ENVOY_TYPE_URL "envoy.config."))) &&
+		memmem(url.data, url.size, ".v2", strlen(".v2")) != NULL);
+}
+
+static bool
+fits(struct build *b, enum xds_api api, enum xds_resource resource,
+    const struct tree *t)
+{
+	struct buf why = { 0 };
+	enum err err;
+
+	buf_reset(&b->scratch);
+	err = encode(resource_rows[api][resource].type, t, &b->scratch, &why);
+	buf_deinit(&why);
+	return (err == ERR_OK);
+}
+
+/* Returns why version 3 cannot take a user's resource, or NULL. Deltas replace
+ * and remove a resource by its name. */
+static const char *
+custom_fault(struct build *b, enum xds_resource resource, const struct tree *t)
+{
+	const struct tree *name = tree_find(t, SLICE("name"));
+
+	if (names_type_of_v2(t) ||
+	    (!fits(b, XDS_V3, resource, t) && fits(b, XDS_V2, resource, t)))
+		return ("is written for version 2 of Envoy's API, but this "
+			"Envoy speaks version 3");
+	if (name == NULL || name->text.size == 0)
+		return ("must be an object with a name");
+	return (NULL);
+}
+
 struct tree *
 build_custom(struct build *b, enum xds_resource resource,
     const struct json *settings, const char *key)
 {
 	struct slice text = setting_text(b, setting(settings, key));
 	char why[JSON_WHY_MAX];
+	const char *fault;
 	struct json *json;
 	struct tree *t;
 
@@ -285,6 +329,12 @@ build_custom(struct build *b, enum xds_resource resource,
 		return (NULL);
 	}
 	t = tree_of_json(&b->trees, json);
+	if (is_v3(b) && (fault = custom_fault(b, resource, t)) != NULL) {
+		build_refuse(b, FORMAT(b, "%s: %s", key, fault));
+		return (NULL);
+	}
+	if (is_v3(b))
+		extensions_complete(b, t);
 	return (resource_encode(b, resource, t, key) ? t : NULL);
 }
 

@@ -44,6 +44,20 @@ extension_url(enum extension which)
 }
 
 void
+extensions_complete(struct build *b, struct tree *t)
+{
+	const struct tree *only = t->first == t->last ? t->first : NULL;
+
+	for (struct tree *c = t->first; c != NULL; c = c->next)
+		extensions_complete(b, c);
+	if (only == NULL || !slice_is(only->key, "name"))
+		return;
+	for (size_t i = 0; i < sizeof(rows) / sizeof(*rows); i++)
+		if (slice_is(only->text, rows[i].names[XDS_V3]))
+			extension_begin(b, t, i);
+}
+
+void
 source_put_agent(struct build *b, struct tree *t)
 {
 	tree_at(t, "ads");

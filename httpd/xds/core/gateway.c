@@ -3,8 +3,7 @@
  * that its SNI names. A mesh gateway leaves it encrypted; a terminating gateway
  * ends TLS with the service's certificate.
  *
- * Tests  tests/cluster/xds_compare_test.py, tests/envoy/gateways_test.py,
- *        tests/fuzz/xds_fuzz.c
+ * Tests  tests/cluster/xds_compare_test.py, tests/envoy/gateways_test.py
  */
 #include <arpa/inet.h>
 

@@ -1,8 +1,7 @@
 /*
  * An ingress gateway: ports on which outsiders reach services of the mesh.
  *
- * Tests  tests/cluster/xds_compare_test.py, tests/envoy/gateways_test.py,
- *        tests/fuzz/xds_fuzz.c
+ * Tests  tests/cluster/xds_compare_test.py, tests/envoy/gateways_test.py
  */
 #include "parts.h"
 

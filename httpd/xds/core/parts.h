@@ -72,7 +72,7 @@ bool build_may_grow(struct build *);
 /* Add a resource to the result, and free all trees. */
 void build_emit(struct build *, enum xds_resource, const struct tree *);
 /* Returns the resource that a user has written as JSON in this setting. NULL if
- * there is none, or if it is refused. */
+ * there is none, or if it is refused. In version 3 it has a name. */
 struct tree *build_custom(struct build *, enum xds_resource,
     const struct json *settings, const char *key);
 
@@ -174,6 +174,9 @@ struct tree *extension_begin(struct build *, struct tree *, enum extension);
 /* The same for one that needs no settings. */
 void extension_put(struct build *, struct tree *, enum extension);
 struct slice extension_url(enum extension); /* of its configuration */
+/* Add the type to each of these extensions that a user has only named, as
+ * Consul's manual does. Envoy finds an extension only by its type. */
+void extensions_complete(struct build *, struct tree *);
 /* Let a ConfigSource point to the agent. */
 void source_put_agent(struct build *, struct tree *);
 
@@ -246,7 +249,7 @@ struct destination {
 	struct slice protocol;	     /* may be empty */
 	const struct json *settings; /* may be NULL */
 	const struct chain *chain;   /* NULL for a query */
-	struct slice query_cluster;
+	struct slice query_cluster;  /* or the user's own, in version 3 */
 };
 
 /* Emit the clusters and endpoints of a destination's chain. */

@@ -143,6 +143,24 @@ letters_and_digits(struct build *b, struct slice text)
 	return (kept);
 }
 
+/* Returns the name of the cluster for an exposed port. In version 2, as in
+ * Consul, all paths of a port share the cluster and its version of HTTP. */
+static struct slice
+exposed_cluster_emit(struct build *b, int64_t port, struct slice protocol)
+{
+	struct slice own = setting_word(b, setting(b->settings, "protocol"));
+	bool differs =
+	    is_v3(b) && protocol_is_http2(protocol) != protocol_is_http2(own);
+	struct slice name = FORMAT(b, "exposed_cluster_%lld", (long long)port);
+
+	if (!differs && port == b->service->proxy->local_service_port)
+		return (LOCAL_APP);
+	if (is_v3(b) && protocol_is_http2(protocol))
+		name = FORMAT(b, "%.*s_http2", SLICE_ARGS(name));
+	build_emit(b, XDS_CLUSTERS, local_cluster(b, name, protocol, port));
+	return (name);
+}
+
 static void
 path_emit(struct build *b, const struct expose_path *p)
 {
@@ -152,7 +170,6 @@ path_emit(struct build *b, const struct expose_path *p)
 		.stat_prefix = "",
 		.name = FORMAT(b, "exposed_path_filter_%s_%lld", label,
 		    (long long)p->listener_port),
-		.cluster = LOCAL_APP,
 		.path = p->path,
 		.is_inbound = true,
 	};
@@ -160,13 +177,7 @@ path_emit(struct build *b, const struct expose_path *p)
 
 	/* Consul takes "HTTP" for TCP, and so exposes the whole port. */
 	f.protocol = arena_lower(&b->arena, f.protocol);
-	if (p->local_path_port != b->service->proxy->local_service_port) {
-		f.cluster = FORMAT(
-		    b, "exposed_cluster_%lld", (long long)p->local_path_port);
-		build_emit(b, XDS_CLUSTERS,
-		    local_cluster(
-			b, f.cluster, f.protocol, p->local_path_port));
-	}
+	f.cluster = exposed_cluster_emit(b, p->local_path_port, f.protocol);
 	t = listener_new(b, FORMAT(b, "exposed_path_%s", label),
 	    (struct service_address){ bind_address(b), p->listener_port });
 	chain = tree_at(t, "filter_chains[]");

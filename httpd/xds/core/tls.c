@@ -107,16 +107,32 @@ tls_put_server(struct build *b, struct tree *chain,
 	tree_bool(t, "require_client_certificate", needs_certificate);
 }
 
-void
-tls_put_client(struct build *b, struct tree *cluster, struct slice sni,
+static void
+client_put(struct build *b, struct tree *owner, struct slice sni,
     struct slice_list uris)
 {
-	struct tree *t = context_begin(b, cluster, EXTENSION_TLS_CLIENT);
+	struct tree *t = context_begin(b, owner, EXTENSION_TLS_CLIENT);
 	struct tree *validation = mesh_put(b, t, &b->leaf);
 
 	tree_text(t, "sni", sni);
 	EACH(it, uris)
 		name_accept(b, validation, "URI", *it);
+}
+
+/* A user's cluster may have other sockets for some of its endpoints. */
+void
+tls_put_client(struct build *b, struct tree *cluster, struct slice sni,
+    struct slice_list uris)
+{
+	const struct tree *matches =
+	    tree_find(cluster, SLICE("transport_socket_matches"));
+
+	client_put(b, cluster, sni, uris);
+	if (matches == NULL || !is_v3(b))
+		return;
+	for (struct tree *m = matches->first; m != NULL && build_may_grow(b);
+	     m = m->next)
+		client_put(b, m, sni, uris);
 }
 
 void

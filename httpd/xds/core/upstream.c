@@ -349,6 +349,20 @@ id_of(struct build *b, const struct upstream *u, bool is_query)
 	return (id);
 }
 
+/* Let our listener lead to the user's own cluster, whatever its name. */
+static void
+custom_cluster_follow(struct build *b, struct destination *d)
+{
+	const struct tree *t = custom_of(b, d, XDS_CLUSTERS);
+
+	if (t == NULL)
+		return;
+	if (d->chain != NULL)
+		d->protocol = text_or(d->protocol, d->chain->protocol);
+	d->chain = NULL;
+	d->query_cluster = tree_find(t, SLICE("name"))->text;
+}
+
 void
 upstream_emit(struct build *b, const struct upstream *u)
 {
@@ -367,6 +381,8 @@ upstream_emit(struct build *b, const struct upstream *u)
 		service_emit(b, u, &d);
 	if (!is_query && d.chain == NULL)
 		return;
+	if (is_v3(b))
+		custom_cluster_follow(b, &d);
 	if ((t = custom_of(b, &d, XDS_LISTENERS)) == NULL) {
 		t = listener_new(b, d.id, at);
 		listener_put_balance(
