@@ -171,7 +171,7 @@ XDS_CALLS := __assert_fail __ctype_b_loc __stack_chk_fail spiffe_uri \
 	    slice_starts_with slice_tail slices_sort_unique strcspn strtod \
 	    blake2b free idmap_any idmap_deinit idmap_each idmap_get idmap_init \
 	    idmap_put idmap_take secret_wipe xcalloc \
-	    intention_allows intention_covers memchr pattern_check slice_head \
+	    intention_allows intention_covers pattern_check slice_head \
 	    strlen texts_copy texts_type type_decode_all type_encode type_offset
 
 # gossipd's core also computes and sorts.

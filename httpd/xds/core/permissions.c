@@ -80,6 +80,12 @@ allowed_path_put(struct tree *t, const struct permission_http *m)
 	path_regex(RBAC_NOT(RBAC_ALL(t)), SLICE(LEAVING));
 }
 
+static bool
+is_plain(uint8_t c)
+{
+	return (isalnum(c) || slice_find(SLICE("/-._~"), c, 0) != SIZE_MAX);
+}
+
 /* Envoy decodes only what RFC 3986 calls unreserved. If the denied path has
  * another character, match all escapes behind the part before it. */
 static void
@@ -88,8 +94,7 @@ escapes_put(struct tree *any, struct slice path)
 	size_t plain = 0;
 	struct tree *t;
 
-	while (plain < path.size && (isalnum(path.data[plain]) ||
-					memchr("/-._~", path.data[plain], 5)))
+	while (plain < path.size && is_plain(path.data[plain]))
 		plain++;
 	if (plain == 0 || plain == path.size)
 		return;
