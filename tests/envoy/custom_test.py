@@ -169,28 +169,23 @@ def local_cluster(stage, mesh):
         answers(caller.port, (200, one.id))
 
 
+def counts(one, name):
+    """Send requests to the upstream until this counter rises."""
+    wait_for(name, lambda: fetch(one.port) and any(one.envoy.stats(name).values()))
+
+
 def upstream_cluster(stage, mesh):
     """a user's cluster may have any name, and verifies its peer whichever sockets it lists"""
     for one, other in mesh.pairs:
-        configure_upstream(one, envoy_cluster_json=discovered("mine"))
-        wait_for(
-            "a request to the cluster",
-            lambda one=one, other=other: (
-                fetch(one.port) == (200, other.id)
-                and any(one.envoy.stats("cluster.mine.upstream_cx_total").values())
-            ),
-        )
+        for protocol in "tcp", "http":
+            configure_upstream(one, envoy_cluster_json=discovered(protocol), protocol=protocol)
+            counts(one, f"cluster.{protocol}.ssl.handshake")
+            answers(one.port, (200, other.id))
         matches = [{"name": "all", "match": {}, "transport_socket": PLAIN}]
         for name, peer in ("wrong", one), ("right", other):
             own = cluster(name, **endpoint(name, peer.public), transport_socket_matches=matches)
             configure_upstream(one, envoy_cluster_json=own)
-            wanted = f"cluster.{name}.ssl." + ("fail_verify_san" if peer is one else "handshake")
-            wait_for(
-                wanted,
-                lambda one=one, wanted=wanted: (
-                    fetch(one.port) and any(one.envoy.stats(wanted).values())
-                ),
-            )
+            counts(one, f"cluster.{name}.ssl." + ("handshake", "fail_verify_san")[peer is one])
         answers(one.port, (200, other.id))
 
 
