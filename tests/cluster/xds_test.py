@@ -68,7 +68,7 @@ def bootstrap():
     token = token_for("app")["SecretID"]
     write("agent/service/register?", {"Name": "app", "Port": 80, "Connect": {"SidecarService": {}}})
     config = json.loads(subprocess.check_output([
-        OURS, "connect", "envoy", "-sidecar-for=app", "-bootstrap", "-token=" + token,
+        OURS, "connect", "envoy", "-sidecar-for=app", "-bootstrap", "-token=" + token, "-envoy-version=1.14.5",
         f"-http-addr={CLIENT.address}:8500", f"-grpc-addr={CLIENT.address}:8502"]))
     at = config["static_resources"]["clusters"][0]["hosts"][0]["socket_address"]
     header = config["dynamic_resources"]["ads_config"]["grpc_services"]["initial_metadata"][0]
