@@ -107,6 +107,21 @@ step(struct compiler *c, size_t size)
 	return (!c->has_failed);
 }
 
+/* Like step(), for a part of an entry that the chain repeats. */
+static bool
+step_over(struct compiler *c, const struct type *type, const void *object)
+{
+	struct buf encoded = { 0 };
+	size_t size;
+
+	if (object == NULL || c->has_failed)
+		return (!c->has_failed);
+	type_encode(type, object, &encoded);
+	size = encoded.size;
+	buf_deinit(&encoded);
+	return (step(c, size));
+}
+
 static bool
 may_descend(struct compiler *c, unsigned depth)
 {
@@ -344,12 +359,16 @@ resolver_fill(
 
 	r->target = v->target.id;
 	r->is_default = e->subsets.count == 0 && e->redirect == NULL &&
-			e->failover.count == 0 && e->connect_timeout.ns == 0;
+			e->failover.count == 0 && e->connect_timeout.ns == 0 &&
+			e->request_timeout.ns == 0 && e->balancer == NULL;
+	r->request_timeout = e->request_timeout;
 	r->connect_timeout =
 	    e->connect_timeout.ns > 0 ? e->connect_timeout : CONNECT_TIMEOUT;
 	if (wanted.ns > 0 && wanted.ns != r->connect_timeout.ns)
 		r->connect_timeout = c->used.connect_timeout = wanted;
 	v->node.resolver = r;
+	v->node.balancer = e->balancer;
+	step_over(c, &balancer_type, e->balancer);
 	target_fill(c, &v->target, e);
 }
 
@@ -471,13 +490,15 @@ splitter_compile(struct compiler *c, struct reference to, unsigned depth)
 	v->node.splits.items = splits;
 	v->node.splits.count = e->splits.count;
 	for (size_t i = 0; i < e->splits.count && may_descend(c, depth); i++) {
-		const struct service_split *s = &e->splits.items[i];
+		struct service_split *s = &e->splits.items[i];
 		struct reference next = {
 			.service = either(s->service, to.service),
 			.subset = s->service_subset,
 		};
 
 		splits[i].weight = (float)s->weight;
+		if (s->headers.request != NULL || s->headers.response != NULL)
+			splits[i].definition = s;
 		if (slice_equal(next.service, to.service))
 			splits[i].next_node = resolver_compile(c, next);
 		else
@@ -547,6 +568,81 @@ share_of(float outer, float inner)
 	return ((float)entry_hundredths(outer * inner / 100) / 100);
 }
 
+static struct pair_list
+pairs_merge(struct compiler *c, struct pair_list outer, struct pair_list inner)
+{
+	struct pair_list all = { arena_array(
+	    c->arena, outer.count + inner.count, sizeof(*all.items)) };
+
+	for (size_t i = 0; i < outer.count && step(c, inner.count); i++) {
+		size_t k = 0;
+
+		while (k < inner.count && !slice_equal_fold(outer.items[i].key,
+					      inner.items[k].key))
+			k++;
+		if (k == inner.count)
+			all.items[all.count++] = outer.items[i];
+	}
+	for (size_t k = 0; k < inner.count; k++)
+		all.items[all.count++] = inner.items[k];
+	return (all);
+}
+
+/* If both add a header, or both set it, the inner value counts. */
+static struct header_changes *
+changes_merge(struct compiler *c, struct header_changes *outer,
+    struct header_changes *inner)
+{
+	struct header_changes *both;
+	struct slice_list *names;
+
+	if (outer == NULL || inner == NULL)
+		return (outer != NULL ? outer : inner);
+	both = arena_alloc(c->arena, sizeof(*both));
+	both->add = pairs_merge(c, outer->add, inner->add);
+	both->set = pairs_merge(c, outer->set, inner->set);
+	names = &both->remove;
+	names->items = arena_array(c->arena,
+	    outer->remove.count + inner->remove.count, sizeof(*names->items));
+	for (size_t i = 0; i < outer->remove.count; i++)
+		names->items[names->count++] = outer->remove.items[i];
+	for (size_t i = 0; i < inner->remove.count; i++)
+		names->items[names->count++] = inner->remove.items[i];
+	return (both);
+}
+
+/* Returns the definition of an inner split, with the headers of both. */
+static struct service_split *
+definitions_merge(struct compiler *c, struct service_split *outer,
+    struct service_split *inner)
+{
+	struct service_split *both;
+
+	if (outer == NULL || inner == NULL)
+		return (outer != NULL ? outer : inner);
+	both = arena_alloc(c->arena, sizeof(*both));
+	*both = *inner;
+	both->headers.request =
+	    changes_merge(c, outer->headers.request, inner->headers.request);
+	both->headers.response =
+	    changes_merge(c, outer->headers.response, inner->headers.response);
+	return (both);
+}
+
+/* A route has one list of what it hashes: that of its first split with any. */
+static void
+splits_adopt_balancer(struct compiler *c, struct chain_node *n)
+{
+	for (size_t i = 0; i < n->splits.count && n->balancer == NULL; i++) {
+		struct balancer *lb =
+		    vertex_find(c, n->splits.items[i].next_node)->node.balancer;
+
+		if (lb != NULL && lb->hashes.count > 0)
+			n->balancer = lb;
+	}
+	step_over(c, &balancer_type, n->balancer);
+}
+
 /* Replace the splits that lead to splitters, which must be flat already. */
 static void
 splits_inline(struct compiler *c, struct chain_node *n)
@@ -570,7 +666,10 @@ splits_inline(struct compiler *c, struct chain_node *n)
 		for (size_t k = 0; k < next->splits.count; k++) {
 			struct chain_split s = next->splits.items[k];
 
-			if (!step(c, s.next_node.size))
+			s.definition = definitions_merge(
+			    c, outer->definition, s.definition);
+			if (!step(c, s.next_node.size) ||
+			    !step_over(c, &service_split_type, s.definition))
 				return;
 			s.weight =
 			    share_of((float)outer->weight, (float)s.weight);
@@ -580,6 +679,7 @@ splits_inline(struct compiler *c, struct chain_node *n)
 	assert(count <= room);
 	n->splits.items = flat;
 	n->splits.count = count;
+	splits_adopt_balancer(c, n);
 }
 
 /* Of several circles Consul names the last, so the loops go backwards. */

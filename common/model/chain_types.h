@@ -28,7 +28,9 @@
 	F(PTR, service_route, definition, "Definition", 0, JSON_OMITEMPTY) \
 	F(STR, _, next_node, "NextNode", 0, 0)
 
+/* Only a split that changes headers has a definition. */
 #define CHAIN_SPLIT(F) \
+	F(PTR, service_split, definition, "Definition", 0, JSON_OMITEMPTY | WIRE_ENVOY) \
 	F(FLOAT, _, weight, "Weight", 0, JSON_OMITEMPTY) \
 	F(STR, _, next_node, "NextNode", 0, 0)
 
@@ -37,6 +39,7 @@
 
 #define CHAIN_RESOLVER(F) \
 	F(DURATION, _, connect_timeout, "ConnectTimeout", 0, JSON_DURATION_TEXT) \
+	F(DURATION, _, request_timeout, "RequestTimeout", 0, JSON_OMITEMPTY | JSON_DURATION_TEXT | WIRE_ENVOY) \
 	F(BOOL, _, is_default, "Default", 0, JSON_OMITEMPTY) \
 	F(STR, _, target, "Target", 0, 0) \
 	F(PTR, chain_failover, failover, "Failover", 0, JSON_OMITEMPTY)
@@ -46,7 +49,8 @@
 	F(STR, _, name, "Name", 0, 0) \
 	F(LIST, chain_route, routes, "Routes", 0, JSON_OMITEMPTY) \
 	F(LIST, chain_split, splits, "Splits", 0, JSON_OMITEMPTY) \
-	F(PTR, chain_resolver, resolver, "Resolver", 0, JSON_OMITEMPTY)
+	F(PTR, chain_resolver, resolver, "Resolver", 0, JSON_OMITEMPTY) \
+	F(PTR, balancer, balancer, "LoadBalancer", 0, JSON_OMITEMPTY | WIRE_ENVOY)
 
 #define CHAIN_TARGET(F) \
 	F(STR, _, id, "ID", 0, 0) \

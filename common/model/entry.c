@@ -33,6 +33,29 @@ methods_normalize(struct slice_list methods, struct arena *arena)
 		methods.items[i] = upper(arena, methods.items[i]);
 }
 
+/* Clients send empty blocks, which earlier servers must not be asked to store.
+ */
+static void
+headers_normalize(struct both_headers *both)
+{
+	static const struct header_changes none;
+
+	if (both->request != NULL &&
+	    type_equal(&header_changes_type, both->request, &none))
+		both->request = NULL;
+	if (both->response != NULL &&
+	    type_equal(&header_changes_type, both->response, &none))
+		both->response = NULL;
+}
+
+static bool
+balancer_is_empty(const struct balancer *lb)
+{
+	return (lb->policy.size == 0 && lb->hashes.count == 0 &&
+		(lb->ring == NULL || (lb->ring->least | lb->ring->most) == 0) &&
+		(lb->least_request == NULL || lb->least_request->choices == 0));
+}
+
 static void
 route_normalize(const struct service_route *route, struct arena *arena)
 {
@@ -44,6 +67,7 @@ route_normalize(const struct service_route *route, struct arena *arena)
 	methods_normalize(methods, arena);
 	if (to == NULL)
 		return;
+	headers_normalize(&to->headers);
 	/* Consul, too, sets the namespace only if the route has methods. */
 	if (methods.count > 0 && to->namespace.size == 0)
 		to->namespace = SLICE("default");
@@ -84,6 +108,8 @@ entry_normalize(struct config_entry *e, struct arena *arena)
 	e->access_logs = access_logs_or_null(e->access_logs);
 	if (e->upstreams != NULL)
 		upstreams_normalize(e->upstreams, arena);
+	if (e->balancer != NULL && balancer_is_empty(e->balancer))
+		e->balancer = NULL;
 	for (size_t i = 0; i < e->routes.count; i++)
 		route_normalize(&e->routes.items[i], arena);
 	for (size_t i = 0; i < e->sources.count; i++)
@@ -92,12 +118,16 @@ entry_normalize(struct config_entry *e, struct arena *arena)
 		double *weight = &e->splits.items[i].weight;
 
 		*weight = entry_weight((float)entry_hundredths(*weight) / 100);
+		headers_normalize(&e->splits.items[i].headers);
 	}
 	for (size_t i = 0; i < e->listeners.count; i++) {
-		struct slice *protocol = &e->listeners.items[i].protocol;
+		struct ingress_listener *l = &e->listeners.items[i];
 
-		*protocol = protocol->size == 0 ? SLICE("tcp")
-						: arena_lower(arena, *protocol);
+		l->protocol = l->protocol.size == 0
+				  ? SLICE("tcp")
+				  : arena_lower(arena, l->protocol);
+		for (size_t at = 0; at < l->services.count; at++)
+			headers_normalize(&l->services.items[at].headers);
 	}
 }
 

@@ -12,6 +12,7 @@
 
 #include "access_logs.h"
 #include "entry.h"
+#include "entry_traffic.h"
 #include "entry_words.h"
 
 #define ENTRY_KIB_MAX  512 /* encoded; servers check entries in their loop */
@@ -235,6 +236,20 @@ proxy_check(struct checker *c, const struct config_entry *e)
 
 /* --- service-router --- */
 
+/* The headers belong to the element `at` of this list. */
+static void
+headers_check(struct checker *c, const char *list, size_t at,
+    const struct both_headers *h)
+{
+	struct slice request = header_changes_mistake(h->request, c->arena);
+	struct slice response = header_changes_mistake(h->response, c->arena);
+
+	REQUIRE(c, !given(request), "%s[%zu] RequestHeaders.%.*s", list, at,
+	    SLICE_ARGS(request));
+	REQUIRE(c, !given(response), "%s[%zu] ResponseHeaders.%.*s", list, at,
+	    SLICE_ARGS(response));
+}
+
 static void
 path_check(
     struct checker *c, size_t route, const char *field, struct slice path)
@@ -293,6 +308,8 @@ router_check(struct checker *c, const struct config_entry *e)
 {
 	for (size_t i = 0; i < e->routes.count; i++) {
 		const struct service_route *r = &e->routes.items[i];
+		struct slice retries =
+		    retries_mistake(r->destination, c->arena);
 		bool has_path = false;
 
 		if (r->match != NULL && r->match->http != NULL) {
@@ -306,6 +323,10 @@ router_check(struct checker *c, const struct config_entry *e)
 		    "Route[%zu] cannot make use of PrefixRewrite without "
 		    "configuring either PathExact or PathPrefix",
 		    i);
+		REQUIRE(c, !given(retries), "Route[%zu] %.*s", i,
+		    SLICE_ARGS(retries));
+		if (r->destination != NULL)
+			headers_check(c, "Route", i, &r->destination->headers);
 	}
 }
 
@@ -327,6 +348,7 @@ splitter_check(struct checker *c, const struct config_entry *e)
 		    QUOTED(c, is_own ? SLICE("") : s->service),
 		    QUOTED(c, s->service_subset), QUOTED(c, s->namespace));
 		sum += entry_hundredths(s->weight);
+		headers_check(c, "Splits", i, &s->headers);
 	}
 	repeat = first_repeat(c, keys, e->splits.count);
 	for (size_t i = 0; i < e->splits.count; i++) {
@@ -412,6 +434,7 @@ failover_check(struct checker *c, struct slice from,
 static void
 resolver_check(struct checker *c, const struct config_entry *e)
 {
+	struct slice balancer = balancer_mistake(e->balancer, c->arena);
 	struct buf timeout = { 0 };
 
 	c->subsets.items = keys_new(c, e->subsets.count);
@@ -444,6 +467,7 @@ resolver_check(struct checker *c, const struct config_entry *e)
 	REQUIRE(c, e->connect_timeout.ns >= 0,
 	    "Bad ConnectTimeout '%s', must be >= 0", buf_text(&timeout));
 	buf_deinit(&timeout);
+	REQUIRE(c, !given(balancer), "LoadBalancer.%.*s", SLICE_ARGS(balancer));
 }
 
 /* --- ingress-gateway --- */
@@ -537,6 +561,11 @@ listener_check(struct checker *c, const struct ingress_listener *l)
 		    c, l, given(s->name), "Service name cannot be blank");
 		listener_require(c, l, !is_wildcard || s->hosts.count == 0,
 		    "Associating hosts to a wildcard service is not supported");
+		listener_require(c, l,
+		    !is_tcp || (s->headers.request == NULL &&
+				   s->headers.response == NULL),
+		    "Changing headers is not supported for the tcp protocol");
+		headers_check(c, "Services", i, &s->headers);
 		for (size_t at = 0; at < s->hosts.count; at++, host++) {
 			listener_require(c, l, host != repeat,
 			    "Hosts must be unique within a specific listener");

@@ -36,6 +36,7 @@
 	F(STR, _, path_exact, "PathExact", 0, JSON_OMITEMPTY) \
 	F(STR, _, path_prefix, "PathPrefix", 0, JSON_OMITEMPTY) \
 	F(STR, _, path_regex, "PathRegex", 0, JSON_OMITEMPTY) \
+	F(BOOL, _, ignores_case, "CaseInsensitive", 0, JSON_OMITEMPTY | WIRE_ENVOY) \
 	F(LIST, route_header, header, "Header", 0, JSON_OMITEMPTY) \
 	F(LIST, route_query_param, query_param, "QueryParam", 0, JSON_OMITEMPTY) \
 	F(STRS, _, methods, "Methods", 0, JSON_OMITEMPTY)
@@ -48,13 +49,25 @@
 	F(STR, _, service_subset, "ServiceSubset", 0, JSON_OMITEMPTY) \
 	F(STR, _, namespace, "Namespace", 0, JSON_OMITEMPTY)
 
+#define HEADER_CHANGES(F) \
+	F(MAP_STR, _, add, "Add", 0, JSON_OMITEMPTY) \
+	F(MAP_STR, _, set, "Set", 0, JSON_OMITEMPTY) \
+	F(STRS, _, remove, "Remove", 0, JSON_OMITEMPTY)
+
+#define BOTH_HEADERS(F) \
+	F(PTR, header_changes, request, "RequestHeaders", 0, JSON_OMITEMPTY | WIRE_ENVOY) \
+	F(PTR, header_changes, response, "ResponseHeaders", 0, JSON_OMITEMPTY | WIRE_ENVOY)
+
 #define SERVICE_ROUTE_DESTINATION(F) \
 	F(DURATION, _, request_timeout, "RequestTimeout", 0, JSON_OMITEMPTY | JSON_DURATION_TEXT) \
+	F(DURATION, _, idle_timeout, "IdleTimeout", 0, JSON_OMITEMPTY | JSON_DURATION_TEXT | WIRE_ENVOY) \
 	ENTRY_TARGET(F) \
 	F(STR, _, prefix_rewrite, "PrefixRewrite", 0, JSON_OMITEMPTY) \
 	F(INT, _, num_retries, "NumRetries", 0, JSON_OMITEMPTY) \
 	F(BOOL, _, retry_on_connect_failure, "RetryOnConnectFailure", 0, JSON_OMITEMPTY) \
-	F(INTS, _, retry_on_status_codes, "RetryOnStatusCodes", 0, JSON_OMITEMPTY)
+	F(INTS, _, retry_on_status_codes, "RetryOnStatusCodes", 0, JSON_OMITEMPTY) \
+	F(STRS, _, retry_on, "RetryOn", 0, JSON_OMITEMPTY | WIRE_ENVOY) \
+	F(INC, both_headers, headers, "", 0, 0)
 
 #define SERVICE_ROUTE(F) \
 	F(PTR, service_route_match, match, "Match", 0, JSON_OMITEMPTY) \
@@ -63,7 +76,8 @@
 /* Weight is a float32 in Consul; see entry_weight(). */
 #define SERVICE_SPLIT(F) \
 	F(FLOAT, _, weight, "Weight", 0, 0) \
-	ENTRY_TARGET(F)
+	ENTRY_TARGET(F) \
+	F(INC, both_headers, headers, "", 0, 0)
 
 #define SERVICE_RESOLVER_SUBSET(F) \
 	F(STR, _, filter, "Filter", 0, JSON_OMITEMPTY) \
@@ -77,12 +91,38 @@
 	ENTRY_TARGET(F) \
 	F(STRS, _, datacenters, "Datacenters", 0, JSON_OMITEMPTY)
 
+#define RING_CONFIG(F) \
+	F(INT, _, least, "MinimumRingSize", 0, JSON_OMITEMPTY) \
+	F(INT, _, most, "MaximumRingSize", 0, JSON_OMITEMPTY)
+
+#define LEAST_REQUEST_CONFIG(F) \
+	F(INT, _, choices, "ChoiceCount", 0, JSON_OMITEMPTY)
+
+#define COOKIE_CONFIG(F) \
+	F(BOOL, _, is_session, "Session", 0, JSON_OMITEMPTY) \
+	F(DURATION, _, ttl, "TTL", 0, JSON_OMITEMPTY) \
+	F(STR, _, path, "Path", 0, JSON_OMITEMPTY)
+
+#define HASH_POLICY(F) \
+	F(STR, _, field, "Field", 0, JSON_OMITEMPTY) \
+	F(STR, _, value, "FieldValue", 0, JSON_OMITEMPTY) \
+	F(PTR, cookie_config, cookie, "CookieConfig", 0, JSON_OMITEMPTY) \
+	F(BOOL, _, is_source_ip, "SourceIP", 0, JSON_OMITEMPTY) \
+	F(BOOL, _, is_terminal, "Terminal", 0, JSON_OMITEMPTY)
+
+#define BALANCER(F) \
+	F(STR, _, policy, "Policy", 0, JSON_OMITEMPTY) \
+	F(PTR, ring_config, ring, "RingHashConfig", 0, JSON_OMITEMPTY) \
+	F(PTR, least_request_config, least_request, "LeastRequestConfig", 0, JSON_OMITEMPTY) \
+	F(LIST, hash_policy, hashes, "HashPolicies", 0, JSON_OMITEMPTY)
+
 #define GATEWAY_TLS_CONFIG(F) \
 	F(BOOL, _, enabled, "Enabled", 0, 0)
 
 #define INGRESS_SERVICE(F) \
 	F(STR, _, name, "Name", 0, 0) \
 	F(STRS, _, hosts, "Hosts", 0, 0) \
+	F(INC, both_headers, headers, "", 0, 0) \
 	F(MAP_STR, _, meta, "Meta", 0, JSON_OMITEMPTY)
 
 #define INGRESS_LISTENER(F) \
@@ -217,11 +257,13 @@
 #define MESH_ENTRY(F)          OF_ALL_FIRST(F) OF_MESH(F) OF_ALL_LAST(F)
 #define SERVICE_RESOLVER(F) \
 	F(DURATION, _, connect_timeout, "ConnectTimeout", 0, JSON_OMITEMPTY | JSON_DURATION_TEXT) \
+	F(DURATION, _, request_timeout, "RequestTimeout", 0, JSON_OMITEMPTY | JSON_DURATION_TEXT | WIRE_ENVOY) \
 	OF_ALL_FIRST(F) \
 	F(STR, _, default_subset, "DefaultSubset", 0, JSON_OMITEMPTY) \
 	F(MAP, service_resolver_subset, subsets, "Subsets", 0, JSON_OMITEMPTY) \
 	F(PTR, service_resolver_redirect, redirect, "Redirect", 0, JSON_OMITEMPTY) \
 	F(MAP, service_resolver_failover, failover, "Failover", 0, JSON_OMITEMPTY) \
+	F(PTR, balancer, balancer, "LoadBalancer", 0, JSON_OMITEMPTY | WIRE_ENVOY) \
 	OF_ALL_LAST(F)
 
 #define CONFIG_ENTRY(F) \
@@ -254,12 +296,19 @@
 	X(route_query_param, ROUTE_QUERY_PARAM, "ServiceRouteHTTPMatchQueryParam") \
 	X(service_route_http_match, SERVICE_ROUTE_HTTP_MATCH, "ServiceRouteHTTPMatch") \
 	X(service_route_match, SERVICE_ROUTE_MATCH, "ServiceRouteMatch") \
+	X(header_changes, HEADER_CHANGES, "HTTPHeaderModifiers") \
+	X(both_headers, BOTH_HEADERS, "BothHeaders") \
 	X(service_route_destination, SERVICE_ROUTE_DESTINATION, "ServiceRouteDestination") \
 	X(service_route, SERVICE_ROUTE, "ServiceRoute") \
 	X(service_split, SERVICE_SPLIT, "ServiceSplit") \
 	X(service_resolver_subset, SERVICE_RESOLVER_SUBSET, "ServiceResolverSubset") \
 	X(service_resolver_redirect, SERVICE_RESOLVER_REDIRECT, "ServiceResolverRedirect") \
 	X(service_resolver_failover, SERVICE_RESOLVER_FAILOVER, "ServiceResolverFailover") \
+	X(ring_config, RING_CONFIG, "RingHashConfig") \
+	X(least_request_config, LEAST_REQUEST_CONFIG, "LeastRequestConfig") \
+	X(cookie_config, COOKIE_CONFIG, "CookieConfig") \
+	X(hash_policy, HASH_POLICY, "HashPolicy") \
+	X(balancer, BALANCER, "LoadBalancer") \
 	X(gateway_tls_config, GATEWAY_TLS_CONFIG, "GatewayTLSConfig") \
 	X(ingress_service, INGRESS_SERVICE, "IngressService") \
 	X(ingress_listener, INGRESS_LISTENER, "IngressListener") \

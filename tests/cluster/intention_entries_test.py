@@ -131,8 +131,8 @@ def other_kinds(server):
     service = {"Name": "site", "TLS": {}, "RequestHeaders": {}, "Partition": "default"}
     door = {"Kind": "ingress-gateway", "Name": "door", "TLS": {"SDS": {}}}
     same(manage(server, "PUT", "config", {**door, "Listeners": [{"Services": [service]}]}), True)
-    service["RequestHeaders"] = {"Add": {"a": "b"}}
-    refused(server, "RequestHeaders (Consul", {**door, "Listeners": [{"Services": [service]}]})
+    service["TLS"] = {"SDS": {"ClusterName": "a"}}
+    refused(server, "TLS (Consul", {**door, "Listeners": [{"Services": [service]}]})
     mesh = {"Kind": "mesh", "TransparentProxy": {"MeshDestinationsOnly": True}, "Meta": {"a": "b"}}
     manage(server, "PUT", "config", mesh)
     stored = manage(server, "GET", "config/mesh/mesh")

@@ -60,6 +60,12 @@ chain_need(struct build *b, struct chain_request *request)
 	is_sound = chain_node(&reply->chain, reply->chain.start_node) != NULL;
 	EACH(it, reply->chain.nodes)
 		is_sound &= node_is_sound(&reply->chain, &it->value);
+	if (!is_v3(b) &&
+	    type_find_newer(&chain_type, &reply->chain, WIRE_ENVOY).size > 0)
+		build_warn(b, FORMAT(b,
+				  "the entries for %.*s have settings that "
+				  "need version 3 of Envoy's API",
+				  SLICE_ARGS(request->name)));
 	if (is_sound)
 		return (&reply->chain);
 	build_refuse(b, FORMAT(b, "the discovery chain of %.*s is malformed",

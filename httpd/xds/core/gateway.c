@@ -16,6 +16,7 @@ struct exit {
 	struct slice name; /* of the service or datacenter */
 	struct instances instances;
 	struct duration timeout;
+	const struct balancer *balancer;
 	bool may_use_dns;
 	const struct gateway_service *link; /* of a terminating gateway */
 	const struct issued_cert *leaf;	    /* likewise */
@@ -120,6 +121,7 @@ exit_emit(struct build *b, const struct exit *e)
 		tree_at(t, "common_lb_config.healthy_panic_threshold");
 	if (protocol_is_http2(e->protocol))
 		cluster_put_http2(b, t);
+	balancer_put(b, t, e->balancer);
 	if (named.count == 0)
 		cluster_put_discovery(b, t);
 	else
@@ -220,6 +222,7 @@ service_emit(struct build *b, struct gateway *g, struct exit e)
 	    SLICE_ARGS(b->input->datacenter), SLICE_ARGS(b->trust_domain));
 	e.instances = INSTANCES(reply->nodes);
 	e.timeout = resolver->connect_timeout;
+	e.balancer = resolver->balancer;
 	unnamed = e;
 	EACH(it, resolver->subsets) {
 		if (!build_may_grow(b))

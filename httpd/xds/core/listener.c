@@ -147,6 +147,7 @@ forward_put(struct build *b, struct tree *chain, const struct forward *f)
 	stat_prefix_put(b, config, f, "tcp");
 	logs_put(b, config);
 	tree_text(config, "cluster", f->cluster);
+	balancer_put_source(b, config, f->balancer);
 }
 
 /* --- Intentions. --- */

@@ -46,6 +46,13 @@ text_or(struct slice text, struct slice fallback)
 	return (text.size > 0 ? text : fallback);
 }
 
+/* Envoy rejects the longest durations, so they end at about 68 years. */
+static inline struct duration
+duration_for_envoy(struct duration d)
+{
+	return (d.ns < SECONDS(INT32_MAX).ns ? d : SECONDS(INT32_MAX));
+}
+
 /* --- build.c --- */
 
 /* For arrays of structs that begin with a struct slice. */
@@ -128,6 +135,16 @@ void cluster_put_http2(struct build *, struct tree *);
 /* Apply `limits` and `passive_health_check` of an upstream's settings. */
 void cluster_put_limits(struct build *, struct tree *, const struct json *);
 
+/* --- balancer.c: NULL and wrong balancers put nothing, nor does version 2. */
+
+void balancer_put(
+    struct build *, struct tree *cluster, const struct balancer *);
+/* Say what is hashed: in the action of a route, and in a TCP proxy. */
+void balancer_put_hashes(
+    struct build *, struct tree *, const struct balancer *);
+void balancer_put_source(
+    struct build *, struct tree *, const struct balancer *);
+
 /* --- tls.c --- */
 
 /* In version 3, emit a leaf and the roots as resources of their own. So new
@@ -199,6 +216,7 @@ struct forward {
 	struct slice path; /* the only one that passes, or empty */
 	bool is_inbound;
 	struct slice routes; /* their name, if it is not `name` */
+	const struct balancer *balancer; /* of `cluster`, or NULL */
 };
 
 bool protocol_is_http(struct slice);
@@ -236,6 +254,9 @@ struct slice chain_cluster(
 
 /* --- routes.c --- */
 
+/* Let a virtual host, a route or a split change headers. */
+void header_changes_put(
+    struct build *, struct tree *, const struct both_headers *);
 struct tree *route_table_new(struct build *, struct slice name);
 /* Append a virtual host without domains, and return it. */
 struct tree *route_table_put_host(

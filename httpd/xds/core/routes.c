@@ -1,10 +1,19 @@
 /*
  * Makes Envoy's routes from the routers and splitters of a discovery chain.
  *
- * Tests  tests/cluster/xds_compare_test.py, tests/fuzz/xds_fuzz.c
+ * Tests  tests/envoy/routes_test.py, tests/cluster/xds_compare_test.py,
+ *        tests/fuzz/xds_fuzz.c
  */
+#include <sys/param.h>
+
+#include "common/match/pattern.h"
 #include "common/model/entry.h"
+#include "common/model/entry_traffic.h"
 #include "parts.h"
+
+#define PARAMETER_BYTES_MAX 1024	/* of a name; Envoy's limit */
+#define TIMEOUT		    SECONDS(15) /* Envoy's default */
+#define WEIGHT_MAX	    10000	/* in hundredths */
 
 /* --- Matches. --- */
 
@@ -51,19 +60,17 @@ header_put(
 		tree_bool(t, "present_match", true);
 }
 
-static void
-methods_put(struct build *b, struct tree *match, struct slice_list methods)
+/* Returns a regular expression. */
+static struct slice
+methods_join(struct build *b, struct slice_list methods)
 {
-	struct route_header header = { .name = SLICE(":method") };
-
 	buf_reset(&b->scratch);
 	EACH(it, methods) {
 		if (it > methods.items)
 			buf_put_u8(&b->scratch, '|');
 		buf_put_slice(&b->scratch, *it);
 	}
-	header.regex = arena_copy(&b->arena, buf_slice(&b->scratch));
-	header_put(b, match, &header);
+	return (arena_copy(&b->arena, buf_slice(&b->scratch)));
 }
 
 static void
@@ -85,24 +92,75 @@ parameter_put(const struct build *b, struct tree *match,
 }
 
 static void
-match_put(struct build *b, struct tree *t, const struct service_route_match *m)
+match_put(struct build *b, struct tree *t,
+    const struct service_route_http_match *http)
 {
-	static const struct service_route_http_match any;
-	const struct service_route_http_match *http =
-	    m != NULL && m->http != NULL ? m->http : &any;
+	struct slice regex = http->path_regex;
 
+	/* Envoy applies case_sensitive to all but a regular expression. */
+	if (is_v3(b) && http->ignores_case) {
+		tree_bool(t, "case_sensitive", false);
+		regex = FORMAT(b, "(?i)%.*s", SLICE_ARGS(regex));
+	}
 	if (http->path_exact.size > 0)
 		tree_text(t, "path", http->path_exact);
 	else if (http->path_regex.size > 0)
-		regex_put(b, t, "safe_regex", "regex", http->path_regex);
+		regex_put(b, t, "safe_regex", "regex", regex);
 	else
 		tree_text(t, "prefix", text_or(http->path_prefix, SLICE("/")));
 	EACH(it, http->header)
 		header_put(b, t, it);
 	if (http->methods.count > 0)
-		methods_put(b, t, http->methods);
+		header_put(b, t,
+		    &(struct route_header){ .name = SLICE(":method"),
+			.regex = methods_join(b, http->methods) });
 	EACH(it, http->query_param)
 		parameter_put(b, t, it);
+}
+
+/* --- Changes of headers. --- */
+
+static void
+additions_put(struct tree *t, const char *list, struct pair_list headers,
+    const char *action)
+{
+	EACH(it, headers) {
+		struct tree *option = tree_at(t, list);
+
+		tree_text(option, "header.key", it->key);
+		tree_text(option, "header.value", it->value);
+		tree_word(option, "append_action", action);
+		tree_bool(option, "keep_empty_value", it->value.size == 0);
+	}
+}
+
+static void
+changes_put(struct build *b, struct tree *t, const struct header_changes *h,
+    const char *additions, const char *removals)
+{
+	struct slice mistake = header_changes_mistake(h, &b->arena);
+
+	if (mistake.size > 0)
+		build_warn(b, FORMAT(b, "changes of headers are ignored: %.*s",
+				  SLICE_ARGS(mistake)));
+	if (h == NULL || mistake.size > 0 || !build_may_grow(b))
+		return;
+	additions_put(t, additions, h->set, "OVERWRITE_IF_EXISTS_OR_ADD");
+	additions_put(t, additions, h->add, "APPEND_IF_EXISTS_OR_ADD");
+	EACH(it, h->remove)
+		tree_text(t, removals, *it);
+}
+
+void
+header_changes_put(
+    struct build *b, struct tree *t, const struct both_headers *both)
+{
+	if (!is_v3(b))
+		return;
+	changes_put(b, t, both->request, "request_headers_to_add[]",
+	    "request_headers_to_remove[]");
+	changes_put(b, t, both->response, "response_headers_to_add[]",
+	    "response_headers_to_remove[]");
 }
 
 /* --- Actions. --- */
@@ -119,6 +177,16 @@ splits_put(struct build *b, struct tree *t, const struct chain *c,
 		struct tree *split = tree_at(t, "clusters[]");
 		int64_t weight = entry_hundredths(it->weight);
 
+		/* Consul takes negative weights. Envoy needs a sum above 0. */
+		if (is_v3(b)) {
+			bool is_last =
+			    it == &node->splits.items[node->splits.count - 1];
+
+			weight =
+			    MAX(is_last && total == 0, MIN(weight, WEIGHT_MAX));
+		}
+		if (it->definition != NULL)
+			header_changes_put(b, split, &it->definition->headers);
 		tree_text(split, "name",
 		    chain_cluster(
 			b, c, chain_node(c, it->next_node)->resolver));
@@ -129,43 +197,139 @@ splits_put(struct build *b, struct tree *t, const struct chain *c,
 		tree_number(t, "total_weight", total);
 }
 
+/* In version 3, a negative timeout stands for none. */
 static void
-options_put(struct tree *t, const struct service_route_destination *d)
+timeout_put(
+    struct build *b, struct tree *t, const char *field, struct duration d)
 {
-	static const char *const conditions[2][2] = {
-		{ NULL, "retriable-status-codes" },
-		{ "connect-failure", "connect-failure,retriable-status-codes" },
-	};
-	const char *condition = conditions[d->retry_on_connect_failure]
-					  [d->retry_on_status_codes.count > 0];
+	if (d.ns > 0)
+		tree_duration(t, field, is_v3(b) ? duration_for_envoy(d) : d);
+	else if (d.ns < 0 && is_v3(b))
+		tree_duration(t, field, SECONDS(0));
+}
 
-	tree_text(t, "prefix_rewrite", d->prefix_rewrite);
-	if (d->request_timeout.ns > 0)
-		tree_duration(t, "timeout", d->request_timeout);
+/* A route has one timeout, so its splits share the longest. */
+static struct duration
+timeout_of(const struct chain *c, const struct chain_node *node)
+{
+	struct duration longest = { 0 };
+
+	if (node->resolver != NULL)
+		return (node->resolver->request_timeout);
+	EACH(it, node->splits) {
+		struct duration d =
+		    chain_node(c, it->next_node)->resolver->request_timeout;
+
+		if (d.ns < 0)
+			return (d);
+		longest.ns = MAX(longest.ns, d.ns > 0 ? d.ns : TIMEOUT.ns);
+	}
+	return (longest);
+}
+
+static void
+retries_put(
+    struct build *b, struct tree *t, const struct service_route_destination *d)
+{
+	struct buf *words = &b->scratch; /* each with a comma before it */
+
+	buf_reset(words);
+	if (d->retry_on_connect_failure)
+		buf_put_text(words, ",connect-failure");
+	if (d->retry_on_status_codes.count > 0)
+		buf_put_text(words, ",retriable-status-codes");
+	if (is_v3(b))
+		EACH(it, d->retry_on)
+			buf_printf(words, ",%.*s", SLICE_ARGS(*it));
 	if (d->num_retries > 0)
 		tree_number(t, "retry_policy.num_retries", d->num_retries);
-	if (condition != NULL)
-		tree_word(t, "retry_policy.retry_on", condition);
+	if (words->size > 0)
+		tree_text(t, "retry_policy.retry_on",
+		    arena_copy(&b->arena, slice_tail(buf_slice(words), 1)));
 	EACH(code, d->retry_on_status_codes)
 		tree_number(t, "retry_policy.retriable_status_codes[]", *code);
+}
+
+static void
+action_put(struct build *b, struct tree *t, const struct chain *c,
+    const struct chain_node *next, const struct service_route_destination *d)
+{
+	struct duration timeout = d->request_timeout;
+
+	if (next->resolver != NULL)
+		tree_text(t, "cluster", chain_cluster(b, c, next->resolver));
+	else
+		splits_put(b, tree_at(t, "weighted_clusters"), c, next);
+	tree_text(t, "prefix_rewrite", d->prefix_rewrite);
+	if (is_v3(b) && timeout.ns == 0)
+		timeout = timeout_of(c, next);
+	timeout_put(b, t, "timeout", timeout);
+	if (is_v3(b))
+		timeout_put(b, t, "idle_timeout", d->idle_timeout);
+	retries_put(b, t, d);
+	balancer_put_hashes(b, t, next->balancer);
+}
+
+/* --- Routes. --- */
+
+static bool
+has_line_break(struct slice text)
+{
+	return (slice_find(text, '\n', 0) != SIZE_MAX ||
+		slice_find(text, '\r', 0) != SIZE_MAX ||
+		slice_find(text, '\0', 0) != SIZE_MAX);
+}
+
+/* Consul 1.8.7 stores routes for which Envoy would reject the whole table.
+ * Returns false for those, after appending why. */
+static bool
+route_is_sound(struct build *b, const struct service_route_http_match *m,
+    const struct service_route_destination *d, struct buf *why)
+{
+	bool has_bad_text = has_line_break(d->prefix_rewrite);
+	bool is_sound =
+	    pattern_check(m->path_regex, why) == ERR_OK &&
+	    pattern_check(methods_join(b, m->methods), why) == ERR_OK;
+
+	EACH(it, m->header) {
+		is_sound = is_sound && pattern_check(it->regex, why) == ERR_OK;
+		has_bad_text |= it->name.size == 0 || has_line_break(it->name);
+	}
+	EACH(it, m->query_param) {
+		is_sound = is_sound && pattern_check(it->regex, why) == ERR_OK;
+		has_bad_text |=
+		    it->name.size == 0 || it->name.size > PARAMETER_BYTES_MAX;
+	}
+	if (is_sound && has_bad_text)
+		buf_put_text(why, "a Name or the PrefixRewrite is invalid");
+	return (is_sound && !has_bad_text);
 }
 
 static void
 route_put(struct build *b, struct tree *host, const struct chain *c,
     const struct chain_route *route)
 {
-	const struct chain_node *next = chain_node(c, route->next_node);
-	struct tree *t = tree_at(host, "routes[]");
+	static const struct service_route_http_match any;
+	static const struct service_route_destination plain;
+	const struct service_route *r = route->definition;
+	const struct service_route_http_match *m =
+	    r->match != NULL && r->match->http != NULL ? r->match->http : &any;
+	const struct service_route_destination *d =
+	    r->destination != NULL ? r->destination : &plain;
+	struct buf why = { 0 };
+	struct tree *t;
 
-	match_put(b, tree_at(t, "match"), route->definition->match);
-	if (next->resolver != NULL)
-		tree_text(
-		    t, "route.cluster", chain_cluster(b, c, next->resolver));
-	else
-		splits_put(b, tree_at(t, "route.weighted_clusters"), c, next);
-	if (route->definition->destination != NULL)
-		options_put(
-		    tree_at(t, "route"), route->definition->destination);
+	if (is_v3(b) && !route_is_sound(b, m, d, &why)) {
+		build_warn(b, FORMAT(b, "a route of %.*s is left out: %s",
+				  SLICE_ARGS(c->service_name), buf_text(&why)));
+		buf_deinit(&why);
+		return;
+	}
+	t = tree_at(host, "routes[]");
+	match_put(b, tree_at(t, "match"), m);
+	action_put(
+	    b, tree_at(t, "route"), c, chain_node(c, route->next_node), d);
+	header_changes_put(b, t, &d->headers);
 }
 
 /* With validate_clusters, Envoy keeps its old routes rather than take one that

@@ -5,6 +5,7 @@
  */
 #include <stdlib.h>
 
+#include "common/match/filter.h"
 #include "common/model/spiffe.h"
 #include "parts.h"
 
@@ -90,16 +91,18 @@ cluster_make(struct build *b, const struct destination *d, struct slice name,
  * identities. */
 static struct slice
 cluster_emit(struct build *b, const struct destination *d, struct slice name,
-    struct slice sni, struct buf *identities, struct duration timeout)
+    struct slice sni, struct buf *identities, struct duration timeout,
+    const struct balancer *balancer)
 {
 	struct tree *t = custom_of(b, d, XDS_CLUSTERS);
 	struct slice_list uris = { (void *)identities->data,
 		identities->size / sizeof(struct slice) };
 	const struct tree *named;
 
-	if (t == NULL)
+	if (t == NULL) {
 		t = cluster_make(b, d, name, timeout);
-	else if ((named = tree_find(t, SLICE("name"))) != NULL)
+		balancer_put(b, t, balancer);
+	} else if ((named = tree_find(t, SLICE("name"))) != NULL)
 		name = named->text;
 	slices_sort_unique(uris.items, &uris.count);
 	tls_put_client(b, t, sni, uris);
@@ -124,6 +127,29 @@ struct choices {
 	size_t count;
 };
 
+/* Without its endpoints, Envoy would hold back all other clusters for a while.
+ * So in version 3 a wrong filter empties its subset. */
+static const struct indexed_check_service_nodes *
+target_want(struct build *b, const struct chain_target *target,
+    struct service_specific_request *request)
+{
+	static const struct indexed_check_service_nodes none;
+	const struct indexed_check_service_nodes *reply = &none;
+	const struct filter *filter;
+	struct buf why = { 0 };
+
+	if (!is_v3(b) || target->subset.filter.size == 0 ||
+	    filter_read(target->subset.filter, &check_service_node_type,
+		&b->arena, &filter, &why) == ERR_OK)
+		reply = build_want(b, FACT_INSTANCES, target->id, request);
+	else
+		build_warn(b, FORMAT(b, "subset %.*s of %.*s is empty: %s",
+				  SLICE_ARGS(target->service_subset),
+				  SLICE_ARGS(target->service), buf_text(&why)));
+	buf_deinit(&why);
+	return (reply);
+}
+
 static struct choice
 choice_read(struct build *b, const struct chain_target *target)
 {
@@ -132,7 +158,7 @@ choice_read(struct build *b, const struct chain_target *target)
 		.service_name = target->service,
 		.options.filter = target->subset.filter };
 	const struct indexed_check_service_nodes *reply =
-	    build_want(b, FACT_INSTANCES, target->id, &request);
+	    target_want(b, target, &request);
 	bool is_local = slice_is(target->mesh_gateway.mode, "local");
 	struct choice c = { .target = target, .is_known = reply != NULL };
 
@@ -215,7 +241,8 @@ destination_emit(struct build *b, const struct destination *d)
 			identities_add(b, &identities, it->target->datacenter,
 			    it->target->service, it->instances);
 		name = cluster_emit(b, d, chain_cluster(b, d->chain, r),
-		    all.items[0].target->sni, &identities, r->connect_timeout);
+		    all.items[0].target->sni, &identities, r->connect_timeout,
+		    node->value.balancer);
 		if (all.items[0].is_known)
 			choices_emit(b, name, all);
 	}
@@ -244,11 +271,11 @@ destination_put_forward(
 	if (has_routes(b, c))
 		f.protocol = text_or(f.protocol, c->protocol);
 	if (c != NULL && !(has_routes(b, c) && protocol_is_http(f.protocol))) {
-		const struct chain_resolver *r =
-		    chain_node(c, c->start_node)->resolver;
+		const struct chain_node *start = chain_node(c, c->start_node);
 
-		if (r != NULL)
-			f.cluster = chain_cluster(b, c, r);
+		f.balancer = start->balancer;
+		if (start->resolver != NULL)
+			f.cluster = chain_cluster(b, c, start->resolver);
 		else
 			build_refuse(
 			    b, FORMAT(b,
@@ -303,7 +330,8 @@ query_emit(struct build *b, const struct upstream *u, struct destination *d)
 	name =
 	    cluster_emit(b, d, d->query_cluster, d->query_cluster, &identities,
 		setting_ms(b, setting(d->settings, "connect_timeout_ms"),
-		    CONNECT_TIMEOUT_MS));
+		    CONNECT_TIMEOUT_MS),
+		NULL);
 	if (reply != NULL)
 		endpoints_emit(b, name, INSTANCES(reply->nodes));
 }
