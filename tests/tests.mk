@@ -157,7 +157,7 @@ XDS_CALLS := __assert_fail __ctype_b_loc __stack_chk_fail spiffe_uri \
 	    config_entry_query_type datacenters_request_type \
 	    dc_specific_request_type duration_parse entry_hundredths \
 	    balancer_mistake header_changes_mistake pattern_check chain_type \
-	    type_find_newer \
+	    type_find_newer ingress_service_type upstream_keys_type \
 	    entry_kind_name filter_holds filter_read hash_bytes \
 	    indexed_ca_roots_type indexed_check_service_nodes_type \
 	    indexed_config_entries_type indexed_gateway_services_type \

@@ -133,6 +133,9 @@ CHAIN_TYPES(X)
 X(defaults_response, DEFAULTS_RESPONSE, _)
 #undef X
 
+/* A struct upstream_config, as the keys of an upstream's Config. */
+extern const struct type upstream_keys_type;
+
 struct chain_node_entry {
 	struct slice key;
 	struct chain_node value;

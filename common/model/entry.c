@@ -56,6 +56,18 @@ balancer_is_empty(const struct balancer *lb)
 		(lb->least_request == NULL || lb->least_request->choices == 0));
 }
 
+/* Drop an empty passive check. Returns whether any limit is left. */
+static bool
+limits_normalize(struct ingress_limits *l)
+{
+	if (type_find_newer(&ingress_limits_type,
+		&(struct ingress_limits){ .passive_check = l->passive_check },
+		WIRE_ENVOY)
+		.size == 0)
+		l->passive_check = NULL;
+	return (type_find_newer(&ingress_limits_type, l, WIRE_ENVOY).size > 0);
+}
+
 static void
 route_normalize(const struct service_route *route, struct arena *arena)
 {
@@ -110,6 +122,8 @@ entry_normalize(struct config_entry *e, struct arena *arena)
 		upstreams_normalize(e->upstreams, arena);
 	if (e->balancer != NULL && balancer_is_empty(e->balancer))
 		e->balancer = NULL;
+	if (e->defaults != NULL && !limits_normalize(e->defaults))
+		e->defaults = NULL;
 	for (size_t i = 0; i < e->routes.count; i++)
 		route_normalize(&e->routes.items[i], arena);
 	for (size_t i = 0; i < e->sources.count; i++)
@@ -126,8 +140,10 @@ entry_normalize(struct config_entry *e, struct arena *arena)
 		l->protocol = l->protocol.size == 0
 				  ? SLICE("tcp")
 				  : arena_lower(arena, l->protocol);
-		for (size_t at = 0; at < l->services.count; at++)
+		for (size_t at = 0; at < l->services.count; at++) {
 			headers_normalize(&l->services.items[at].headers);
+			limits_normalize(&l->services.items[at].limits);
+		}
 	}
 }
 

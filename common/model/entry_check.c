@@ -532,6 +532,19 @@ listener_require(struct checker *c, const struct ingress_listener *l,
 }
 
 static void
+ingress_limits_check(
+    struct checker *c, const char *at, const struct ingress_limits *l)
+{
+	range_check(c, at, "MaxConnections", l->connections, UINT32_MAX);
+	range_check(
+	    c, at, "MaxPendingRequests", l->pending_requests, UINT32_MAX);
+	range_check(
+	    c, at, "MaxConcurrentRequests", l->concurrent_requests, UINT32_MAX);
+	if (l->passive_check != NULL)
+		passive_check(c, at, l->passive_check);
+}
+
+static void
 listener_check(struct checker *c, const struct ingress_listener *l)
 {
 	bool is_tcp = slice_is(l->protocol, "tcp");
@@ -566,6 +579,7 @@ listener_check(struct checker *c, const struct ingress_listener *l)
 				   s->headers.response == NULL),
 		    "Changing headers is not supported for the tcp protocol");
 		headers_check(c, "Services", i, &s->headers);
+		ingress_limits_check(c, "Services.", &s->limits);
 		for (size_t at = 0; at < s->hosts.count; at++, host++) {
 			listener_require(c, l, host != repeat,
 			    "Hosts must be unique within a specific listener");
@@ -589,6 +603,8 @@ ingress_check(struct checker *c, const struct config_entry *e)
 		    "port %" PRId64 " declared on two listeners", all[i].port);
 		listener_check(c, &all[i]);
 	}
+	if (e->defaults != NULL)
+		ingress_limits_check(c, "Defaults.", e->defaults);
 }
 
 /* --- terminating-gateway --- */

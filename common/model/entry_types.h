@@ -119,10 +119,17 @@
 #define GATEWAY_TLS_CONFIG(F) \
 	F(BOOL, _, enabled, "Enabled", 0, 0)
 
+#define INGRESS_LIMITS(F) \
+	F(INT, _, connections, "MaxConnections", 0, JSON_OMITEMPTY | WIRE_ENVOY) \
+	F(INT, _, pending_requests, "MaxPendingRequests", 0, JSON_OMITEMPTY | WIRE_ENVOY) \
+	F(INT, _, concurrent_requests, "MaxConcurrentRequests", 0, JSON_OMITEMPTY | WIRE_ENVOY) \
+	F(PTR, passive_check, passive_check, "PassiveHealthCheck", 0, JSON_OMITEMPTY | WIRE_ENVOY)
+
 #define INGRESS_SERVICE(F) \
 	F(STR, _, name, "Name", 0, 0) \
 	F(STRS, _, hosts, "Hosts", 0, 0) \
 	F(INC, both_headers, headers, "", 0, 0) \
+	F(INC, ingress_limits, limits, "", 0, 0) \
 	F(MAP_STR, _, meta, "Meta", 0, JSON_OMITEMPTY)
 
 #define INGRESS_LISTENER(F) \
@@ -236,7 +243,8 @@
 	F(LIST, service_split, splits, "Splits", 0, 0)
 #define OF_INGRESS(F) \
 	F(STRUCT, gateway_tls_config, tls, "TLS", 0, 0) \
-	F(LIST, ingress_listener, listeners, "Listeners", 0, 0)
+	F(LIST, ingress_listener, listeners, "Listeners", 0, 0) \
+	F(PTR, ingress_limits, defaults, "Defaults", 0, JSON_OMITEMPTY | WIRE_ENVOY)
 #define OF_TERMINATING(F) \
 	F(LIST, linked_service, services, "Services", 0, 0)
 #define OF_INTENTIONS(F) \
@@ -310,6 +318,7 @@
 	X(hash_policy, HASH_POLICY, "HashPolicy") \
 	X(balancer, BALANCER, "LoadBalancer") \
 	X(gateway_tls_config, GATEWAY_TLS_CONFIG, "GatewayTLSConfig") \
+	X(ingress_limits, INGRESS_LIMITS, "IngressServiceConfig") \
 	X(ingress_service, INGRESS_SERVICE, "IngressService") \
 	X(ingress_listener, INGRESS_LISTENER, "IngressListener") \
 	X(linked_service, LINKED_SERVICE, "LinkedService") \

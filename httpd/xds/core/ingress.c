@@ -99,6 +99,8 @@ entrance_add(struct build *b, struct ingress *in,
 	EACH(link, in->links->services) {
 		if (!destination_read(b, &e, link, &d))
 			continue;
+		d.settings = ingress_service_settings(
+		    b, in->entry, ingress_service_find(listener, d.id));
 		destination_emit(b, &d);
 		if (e.first.chain == NULL)
 			e.first = d;
@@ -109,10 +111,16 @@ entrance_add(struct build *b, struct ingress *in,
 	if (!protocol_is_http(listener->protocol))
 		return;
 	t = route_table_new(b, routes_name(b, &e));
-	EACH(link, in->links->services)
-		if (destination_read(b, &e, link, &d))
-			domains_put(
-			    b, route_table_put_host(b, t, d.id, d.chain), link);
+	EACH(link, in->links->services) {
+		struct tree *host;
+
+		if (!destination_read(b, &e, link, &d))
+			continue;
+		host = route_table_put_host(b, t, d.id, d.chain);
+		domains_put(b, host, link);
+		header_changes_put(
+		    b, host, &ingress_service_find(listener, d.id)->headers);
+	}
 	build_emit(b, XDS_ROUTES, t);
 }
 

@@ -215,7 +215,7 @@ struct forward {
 	    cluster;	   /* if empty, HTTP takes the routes called `name` */
 	struct slice path; /* the only one that passes, or empty */
 	bool is_inbound;
-	struct slice routes; /* their name, if it is not `name` */
+	struct slice routes;		 /* their name, if it is not `name` */
 	const struct balancer *balancer; /* of `cluster`, or NULL */
 };
 
@@ -278,6 +278,16 @@ void destination_emit(struct build *, const struct destination *);
 void destination_put_forward(
     struct build *, struct tree *chain, const struct destination *);
 void upstream_emit(struct build *, const struct upstream *);
+
+/* --- ingress_service.c --- */
+
+/* Returns the service of this name, else the wildcard, else an empty one. */
+const struct ingress_service *ingress_service_find(
+    const struct ingress_listener *, struct slice name);
+/* Returns its limits and passive check, or the entry's defaults, as the
+ * settings of an upstream. */
+const struct json *ingress_service_settings(struct build *,
+    const struct config_entry *, const struct ingress_service *);
 
 /* --- sidecar.c, gateway.c, ingress.c: one function for each kind. --- */
 

@@ -1,0 +1,66 @@
+/*
+ * What an ingress-gateway entry says about one of its services.
+ *
+ * Tests  tests/envoy/routes_test.py, tests/fuzz/xds_fuzz.c
+ */
+#include "parts.h"
+
+const struct ingress_service *
+ingress_service_find(const struct ingress_listener *l, struct slice name)
+{
+	static const struct ingress_service none;
+	const struct ingress_service *wildcard = &none;
+
+	EACH(it, l->services) {
+		if (slice_equal_fold(it->name, name))
+			return (it);
+		if (slice_is(it->name, "*"))
+			wildcard = it;
+	}
+	return (wildcard);
+}
+
+/* In an ingress gateway, a limit of 0 is not given. */
+static struct given_number *
+limit_of(struct build *b, int64_t own, int64_t usual)
+{
+	struct given_number *limit = arena_alloc(&b->arena, sizeof(*limit));
+
+	limit->value = own > 0 ? own : usual;
+	return (limit->value > 0 ? limit : NULL);
+}
+
+const struct json *
+ingress_service_settings(struct build *b, const struct config_entry *entry,
+    const struct ingress_service *s)
+{
+	static const struct ingress_limits none;
+	const struct ingress_limits *own = &s->limits;
+	const struct ingress_limits *usual =
+	    entry->defaults != NULL ? entry->defaults : &none;
+	struct upstream_limits limits = {
+		limit_of(b, own->connections, usual->connections),
+		limit_of(b, own->pending_requests, usual->pending_requests),
+		limit_of(
+		    b, own->concurrent_requests, usual->concurrent_requests),
+	};
+	const struct upstream_config config = { .limits = &limits,
+		.passive_check = own->passive_check != NULL
+				     ? own->passive_check
+				     : usual->passive_check };
+	struct pair all = { SLICE("all") };
+
+	if (!is_v3(b)) {
+		if (entry->defaults != NULL ||
+		    type_find_newer(&ingress_service_type, s, WIRE_ENVOY).size >
+			0)
+			build_warn(b, SLICE("limits and changes of headers "
+					    "need version 3 of Envoy's API"));
+		return (NULL);
+	}
+	buf_reset(&b->scratch);
+	type_encode(&upstream_keys_type, &config, &b->scratch);
+	all.value = arena_copy(&b->arena, buf_slice(&b->scratch));
+	return (
+	    setting(settings_read(b, &(struct pair_list){ &all, 1 }), "all"));
+}
