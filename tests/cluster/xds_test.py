@@ -139,6 +139,18 @@ def valid_for_envoy():
         logged(name + " is ignored: it needs xDS version 3")
 
 
+def nothing_newer():
+    write(*entry("service-defaults", "new", Protocol="http"))
+    write(*entry("service-resolver", "new", RequestTimeout="1s", LoadBalancer={"Policy": "random"}))
+    write(*entry("service-router", "new", Routes=[{"Destination": {
+        "IdleTimeout": "1s", "RetryOn": ["5xx"], "RequestHeaders": {"Remove": ["a"]}}}]))
+    envoy = start("older", sidecar(upstream("new"))).wait()
+    for route in envoy.resources(ROUTES)[0]["virtual_hosts"][0]["routes"]:
+        assert (sorted(route), list(route["route"])) == (["match", "route"], ["cluster"]), route
+    assert "lb_policy" not in str(envoy.resources(CLUSTERS))
+    logged("the entries for new have settings that need version 3")
+
+
 def exposed():
     write("agent/service/register?", {"Name": "checked"})
     envoy = start("exposing", sidecar(DestinationServiceID="checked", Expose={"Checks": True})).wait()
@@ -318,6 +330,7 @@ with Tap() as TAP:
                 ("a stream waits for its registration, and is judged when that changes", early),
                 ("a response is sent when Envoy needs one, and not otherwise", updates),
                 ("weights add up, names are unique, a wrong setting is named", valid_for_envoy),
+                ("version 2 gets no newer settings of routes, and the log says so", nothing_newer),
                 ("an exposed check opens one path, until it is removed", exposed),
                 ("gateways follow their entries, and have no cluster without a guard", gateways),
                 ("a fault in a user's JSON is named", bad_settings),
