@@ -12,28 +12,13 @@
 
 #include "access_logs.h"
 #include "entry.h"
+#include "entry_check_parts.h"
 #include "entry_traffic.h"
 #include "entry_words.h"
 
-#define ENTRY_KIB_MAX  512 /* encoded; servers check entries in their loop */
-#define LABEL_MAX      63  /* bytes of a DNS label, as which a subset is used */
-#define HOST_MAX       255
-#define COPIES_MIB_MAX 8 /* of an entry's Meta in all its intentions */
-
-struct checker {
-	const struct config_entry *entry;
-	struct arena *arena;
-	struct slice_list subsets; /* the names, sorted */
-	struct slice mistake;	   /* the first one */
-};
-
-/* Report a mistake unless the condition holds. The text is printf's. */
-#define REQUIRE(c, condition, ...)                                            \
-	do {                                                                  \
-		if ((c)->mistake.size == 0 && !(condition))                   \
-			(c)->mistake = arena_printf((c)->arena, __VA_ARGS__); \
-	} while (0)
-#define QUOTED(c, text) entry_quote((c)->arena, text)
+#define ENTRY_KIB_MAX 512 /* encoded; servers check entries in their loop */
+#define LABEL_MAX     63  /* bytes of a DNS label, as which a subset is used */
+#define HOST_MAX      255
 
 const char *
 entry_quote(struct arena *arena, struct slice text)
@@ -59,12 +44,6 @@ entry_refuse(const struct slice *mistakes, size_t count, struct buf *why)
 	return (ERR_INVALID);
 }
 
-static struct slice *
-keys_new(struct checker *c, size_t count)
-{
-	return (arena_array(c->arena, count, sizeof(struct slice)));
-}
-
 static int
 key_compare(const void *a, const void *b)
 {
@@ -73,10 +52,8 @@ key_compare(const void *a, const void *b)
 	return (slice_compare(*left, *right));
 }
 
-/* Returns the position of the first key that an earlier one equals, or
- * `count`. */
-static size_t
-first_repeat(struct checker *c, const struct slice *keys, size_t count)
+size_t
+checker_first_repeat(struct checker *c, const struct slice *keys, size_t count)
 {
 	bool *is_seen = arena_array(c->arena, count, sizeof(*is_seen));
 	struct slice *set = keys_new(c, count);
@@ -94,12 +71,6 @@ first_repeat(struct checker *c, const struct slice *keys, size_t count)
 		is_seen[found - set] = true;
 	}
 	return (count);
-}
-
-static int
-given(struct slice text)
-{
-	return (text.size > 0);
 }
 
 static bool
@@ -263,7 +234,8 @@ static void
 match_check(
     struct checker *c, size_t route, const struct service_route_http_match *m)
 {
-	size_t repeat = first_repeat(c, m->methods.items, m->methods.count);
+	size_t repeat =
+	    checker_first_repeat(c, m->methods.items, m->methods.count);
 	int ways =
 	    given(m->path_exact) + given(m->path_prefix) + given(m->path_regex);
 
@@ -350,7 +322,7 @@ splitter_check(struct checker *c, const struct config_entry *e)
 		sum += entry_hundredths(s->weight);
 		headers_check(c, "Splits", i, &s->headers);
 	}
-	repeat = first_repeat(c, keys, e->splits.count);
+	repeat = checker_first_repeat(c, keys, e->splits.count);
 	for (size_t i = 0; i < e->splits.count; i++) {
 		const struct service_split *s = &e->splits.items[i];
 
@@ -507,7 +479,7 @@ host_check(struct checker *c, struct slice host)
 	    QUOTED(c, host));
 }
 
-/* Like first_repeat(), for the hosts of all services of a listener. */
+/* Like checker_first_repeat(), for the hosts of all services of a listener. */
 static size_t
 first_host_repeat(struct checker *c, const struct ingress_listener *l)
 {
@@ -520,7 +492,7 @@ first_host_repeat(struct checker *c, const struct ingress_listener *l)
 	for (size_t i = 0; i < l->services.count; i++)
 		for (size_t at = 0; at < l->services.items[i].hosts.count; at++)
 			hosts[count++] = l->services.items[i].hosts.items[at];
-	return (first_repeat(c, hosts, count));
+	return (checker_first_repeat(c, hosts, count));
 }
 
 static void
@@ -597,7 +569,7 @@ ingress_check(struct checker *c, const struct config_entry *e)
 
 	for (size_t i = 0; i < e->listeners.count; i++)
 		ports[i] = slice(&all[i].port, sizeof(all[i].port));
-	repeat = first_repeat(c, ports, e->listeners.count);
+	repeat = checker_first_repeat(c, ports, e->listeners.count);
 	for (size_t i = 0; i < e->listeners.count; i++) {
 		REQUIRE(c, i != repeat,
 		    "port %" PRId64 " declared on two listeners", all[i].port);
@@ -617,7 +589,7 @@ terminating_check(struct checker *c, const struct config_entry *e)
 
 	for (size_t i = 0; i < e->services.count; i++)
 		names[i] = e->services.items[i].name;
-	repeat = first_repeat(c, names, e->services.count);
+	repeat = checker_first_repeat(c, names, e->services.count);
 	for (size_t i = 0; i < e->services.count; i++) {
 		const struct linked_service *s = &e->services.items[i];
 		int halves = given(s->cert_file) + given(s->key_file);
@@ -632,177 +604,6 @@ terminating_check(struct checker *c, const struct config_entry *e)
 		    "specified for TLS origination",
 		    QUOTED(c, s->name));
 	}
-}
-
-/* --- service-intentions --- */
-
-static bool
-is_action(struct slice word)
-{
-	return (slice_is(word, "allow") || slice_is(word, "deny"));
-}
-
-static bool
-is_method(struct slice word)
-{
-	static const char *const methods[] = { "CONNECT", "DELETE", "GET",
-		"HEAD", "OPTIONS", "PATCH", "POST", "PUT", "TRACE" };
-
-	for (size_t i = 0; i < sizeof(methods) / sizeof(*methods); i++)
-		if (slice_is(word, methods[i]))
-			return (true);
-	return (false);
-}
-
-static void
-permitted_header_check(
-    struct checker *c, size_t at, size_t i, const struct permission_header *h)
-{
-	int ways = h->present + given(h->exact) + given(h->prefix) +
-		   given(h->suffix) + given(h->contains) + given(h->regex);
-
-	REQUIRE(c, given(h->name),
-	    "Permissions[%zu].HTTP.Header[%zu] missing required Name field", at,
-	    i);
-	REQUIRE(c, ways == 1,
-	    "Permissions[%zu].HTTP.Header[%zu] should only contain one of "
-	    "Present, Exact, Prefix, Suffix, Contains, or Regex",
-	    at, i);
-	REQUIRE(c, !h->ignore_case || !(h->present || given(h->regex)),
-	    "Permissions[%zu].HTTP.Header[%zu] cannot have IgnoreCase with "
-	    "Present or Regex",
-	    at, i);
-}
-
-static void
-permitted_check(struct checker *c, size_t at, const struct permission_http *m)
-{
-	size_t repeat = first_repeat(c, m->methods.items, m->methods.count);
-	struct slice path =
-	    given(m->path_exact) ? m->path_exact : m->path_prefix;
-	int ways =
-	    given(m->path_exact) + given(m->path_prefix) + given(m->path_regex);
-
-	REQUIRE(c, ways <= 1,
-	    "Permissions[%zu].HTTP should only contain at most one of "
-	    "PathExact, PathPrefix, or PathRegex",
-	    at);
-	REQUIRE(c, !given(path) || path.data[0] == '/',
-	    "Permissions[%zu].HTTP.%s doesn't start with '/': %s", at,
-	    given(m->path_exact) ? "PathExact" : "PathPrefix", QUOTED(c, path));
-	REQUIRE(c, ways > 0 || m->header.count > 0 || m->methods.count > 0,
-	    "Permissions[%zu].HTTP should not be empty", at);
-	for (size_t i = 0; i < m->header.count; i++)
-		permitted_header_check(c, at, i, &m->header.items[i]);
-	for (size_t i = 0; i < m->methods.count; i++)
-		REQUIRE(c, is_method(m->methods.items[i]),
-		    "Permissions[%zu].HTTP.Methods contains an invalid method "
-		    "%s",
-		    at, QUOTED(c, m->methods.items[i]));
-	REQUIRE(c, repeat == m->methods.count,
-	    "Permissions[%zu].HTTP.Methods contains %s more than once", at,
-	    QUOTED(c, m->methods.items[repeat]));
-}
-
-struct slice
-entry_permissions_mistake(const struct intention *it, struct arena *arena)
-{
-	static const struct permission_http none;
-	struct checker c = { .arena = arena };
-
-	if (it->permissions.count == 0) {
-		REQUIRE(&c, is_action(it->action),
-		    "Action must be set to 'allow' or 'deny'");
-		return (c.mistake);
-	}
-	REQUIRE(&c, !given(it->action),
-	    "Action must be omitted if Permissions are specified");
-	REQUIRE(&c, !slice_is(it->destination_name, "*"),
-	    "Permissions cannot be specified on intentions with wildcarded "
-	    "destinations");
-	for (size_t i = 0; i < it->permissions.count; i++) {
-		const struct intention_permission *p =
-		    &it->permissions.items[i];
-
-		REQUIRE(&c, is_action(p->action),
-		    "Permissions[%zu].Action must be set to 'allow' or 'deny'",
-		    i);
-		permitted_check(&c, i, p->http != NULL ? p->http : &none);
-	}
-	return (c.mistake);
-}
-
-static bool
-is_whole(struct slice name)
-{
-	return (name.size == 1 || slice_find(name, '*', 0) == SIZE_MAX);
-}
-
-static void
-source_check(struct checker *c, size_t at, const struct source_intention *s)
-{
-	const struct intention it = { .destination_name = c->entry->name,
-		.action = s->action,
-		.permissions = { s->permissions.items, s->permissions.count } };
-	struct slice mistake = entry_permissions_mistake(&it, c->arena);
-	struct slice_list of_meta = entry_meta_mistakes(&s->meta, c->arena);
-
-	REQUIRE(c, given(s->name), "Sources[%zu].Name is required", at);
-	REQUIRE(c, s->name.size <= NAME_BYTES_MAX,
-	    "Sources[%zu].Name is longer than %d bytes", at,
-	    (int)NAME_BYTES_MAX);
-	REQUIRE(c, is_whole(s->name),
-	    "Sources[%zu].Name: wildcard character '*' cannot be used with "
-	    "partial values",
-	    at);
-	REQUIRE(c,
-	    !given(s->namespace) || slice_is(s->namespace, "default") ||
-		(slice_is(s->namespace, "*") && slice_is(s->name, "*")),
-	    "Sources[%zu].Namespace: namespaces are a consul enterprise "
-	    "feature",
-	    at);
-	REQUIRE(c, !given(s->peer) && !given(s->id),
-	    "Sources[%zu]: Peer and LegacyID must be omitted", at);
-	REQUIRE(c, !given(s->type) || slice_is(s->type, "consul"),
-	    "Sources[%zu].Type must be set to 'consul'", at);
-	REQUIRE(c, s->description.size <= META_VALUE_BYTES_MAX,
-	    "Sources[%zu].Description exceeds maximum length %d", at,
-	    META_VALUE_BYTES_MAX);
-	REQUIRE(c, of_meta.count == 0, "Sources[%zu].Legacy%.*s", at,
-	    SLICE_ARGS(of_meta.items[0]));
-	REQUIRE(
-	    c, !given(mistake), "Sources[%zu].%.*s", at, SLICE_ARGS(mistake));
-}
-
-static void
-intentions_check(struct checker *c, const struct config_entry *e)
-{
-	struct slice *keys = keys_new(c, e->sources.count);
-	size_t repeat, meta_size = 0;
-
-	REQUIRE(c, is_whole(e->name),
-	    "Name: wildcard character '*' cannot be used with partial values");
-	REQUIRE(c, e->jwt == NULL, "JWT must be omitted");
-	REQUIRE(c, e->sources.count > 0, "At least one source is required");
-	for (size_t i = 0; i < e->sources.count; i++) {
-		const struct source_intention *s = &e->sources.items[i];
-
-		source_check(c, i, s);
-		keys[i] = slice_is(s->namespace, "*")
-			      ? SLICE("*/*")
-			      : arena_lower(c->arena, s->name);
-	}
-	repeat = first_repeat(c, keys, e->sources.count);
-	REQUIRE(c, repeat == e->sources.count,
-	    "Sources[%zu] defines %s more than once", repeat,
-	    QUOTED(c, e->sources.items[repeat].name));
-	for (size_t i = 0; i < e->meta.count; i++)
-		meta_size += sizeof(struct pair) + e->meta.items[i].key.size +
-			     e->meta.items[i].value.size;
-	REQUIRE(c, meta_size * e->sources.count >> 20 < COPIES_MIB_MAX,
-	    "Meta is too large: each source stores a copy, and the limit for "
-	    "all is %d MiB",
-	    COPIES_MIB_MAX);
 }
 
 /* --- The mesh. --- */
@@ -895,7 +696,7 @@ entry_check(const struct config_entry *e, struct arena *arena, struct buf *why)
 		[ENTRY_RESOLVER] = resolver_check,
 		[ENTRY_INGRESS] = ingress_check,
 		[ENTRY_TERMINATING] = terminating_check,
-		[ENTRY_INTENTIONS] = intentions_check,
+		[ENTRY_INTENTIONS] = checker_intentions,
 		[ENTRY_MESH] = mesh_check,
 	};
 	struct checker c = { .entry = e, .arena = arena };

@@ -1,0 +1,41 @@
+/* What entry_check.c and entry_check_intentions.c share. */
+#ifndef COMMON_ENTRY_CHECK_PARTS_H
+#define COMMON_ENTRY_CHECK_PARTS_H
+
+#include "entry_types.h"
+#include "entry_words.h"
+
+struct checker {
+	const struct config_entry *entry;
+	struct arena *arena;
+	struct slice_list subsets; /* the names, sorted */
+	struct slice mistake;	   /* the first one */
+};
+
+/* Report a mistake unless the condition holds. The text is printf's. */
+#define REQUIRE(c, condition, ...)                                            \
+	do {                                                                  \
+		if ((c)->mistake.size == 0 && !(condition))                   \
+			(c)->mistake = arena_printf((c)->arena, __VA_ARGS__); \
+	} while (0)
+#define QUOTED(c, text) entry_quote((c)->arena, text)
+
+static inline int
+given(struct slice text)
+{
+	return (text.size > 0);
+}
+
+static inline struct slice *
+keys_new(struct checker *c, size_t count)
+{
+	return (arena_array(c->arena, count, sizeof(struct slice)));
+}
+
+/* Returns the position of the first key that an earlier one equals, or
+ * `count`. */
+size_t checker_first_repeat(
+    struct checker *, const struct slice *keys, size_t count);
+void checker_intentions(struct checker *, const struct config_entry *);
+
+#endif
