@@ -51,6 +51,10 @@ check_is() {
 	[ "$(check_field "$1" Status)" = "$2" ]
 }
 
+output_is() {
+	[ "$(check_field "$1" Output)" = "$2" ]
+}
+
 # catalog_is ID STATUS: the check's status in the catalog.
 catalog_is() {
 	[ "$(http GET /v1/health/node/n1 | jq -r --arg id "$1" '.[] | select(.CheckID == $id).Status')" = "$2" ]
@@ -75,7 +79,8 @@ reload() {
 	[ "$(check_field service:web Output)" = "HTTP GET http://$(address 9):8080/code/200: 200 OK Output: body of /code/200" ]
 	server_stop
 	wait_until 15 catalog_is service:web critical
-	[ "$(check_field service:web Output)" = "Get \"http://$(address 9):8080/code/200\": dial tcp $(address 9):8080: connect: connection refused" ]
+	# A run that was under way has ended with another error.
+	wait_until 15 output_is service:web "Get \"http://$(address 9):8080/code/200\": dial tcp $(address 9):8080: connect: connection refused"
 	server_start 8080
 	wait_until 15 catalog_is service:web passing
 	http PUT /v1/agent/service/deregister/web
