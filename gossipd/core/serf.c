@@ -199,6 +199,16 @@ is_false_leave(const struct gossip *g, const struct member *member,
 		intent->ltime >= member->status_ltime);
 }
 
+/* Each push/pull raises the Lamport time of a member that has left
+ * (merge_left), so the sender of a prune may be behind us. Serf then keeps the
+ * member. */
+static bool
+is_late_prune(const struct member *member, const struct intent *intent)
+{
+	return (intent->is_prune && member->status == MEMBER_LEFT &&
+		member->prune_at.ns == INSTANT_NEVER.ns);
+}
+
 bool
 serf_on_intent(
     struct step *s, enum message_kind kind, const struct intent *intent)
@@ -214,6 +224,10 @@ serf_on_intent(
 	if (is_false_leave(g, member, kind, intent)) {
 		serf_announce_join(s);
 		return (false);
+	}
+	if (member != g->self && is_late_prune(member, intent)) {
+		prune(s, member);
+		return (true);
 	}
 	if (intent->ltime <= member->status_ltime)
 		return (false);

@@ -106,11 +106,11 @@ class Cluster:
             server["Voter"] for server in raft["Servers"]) == 3
 
     def is_pruned(self):
-        """Whether no server knows n4. The real Consul may learn of it again from another
-        member, and is then asked again."""
+        """Whether no server knows n4. Gossip may miss a server, and the real Consul ignores
+        a prune that is behind its Lamport time. Such a server is asked itself."""
         knowing = [agent for agent in self.agents[:HOSTS - 1]
                    if len(agent.json("/v1/agent/members")) == HOSTS]
-        for agent in knowing if self.name == "real" else ():
+        for agent in knowing:
             agent.put("/v1/agent/force-leave/n4?prune", timeout=PATIENCE)
         return not knowing
 

@@ -278,6 +278,24 @@ test_prune_waits(void)
 }
 
 static void
+test_prune_with_an_old_time(void)
+{
+	struct member_test t;
+	struct message leave = make_intent(MESSAGE_LEAVE_INTENT, "a", 5);
+
+	begin_with_a(&t);
+	member_hears(&t, 2, leave);
+	leave.as.intent.is_prune = true;
+	member_hears(&t, 2, leave);
+	member_hears(&t, 2, make_accusation(MESSAGE_DEAD, "a", 1, "a"));
+	(void)member_runs(&t, SECONDS(20), MESSAGE_COUNT, NULL);
+	CHECK_EQ(member_sees(&t, "a").status, MEMBER_LEFT);
+	member_hears(&t, 2, leave);
+	CHECK_EQ(member_sees(&t, "a").status, MEMBER_NONE);
+	member_end(&t);
+}
+
+static void
 test_reaping(void)
 {
 	struct member_test t;
@@ -349,6 +367,7 @@ main(void)
 	RUN(test_force_leave);
 	RUN(test_own_reconnect_timeout);
 	RUN(test_prune_waits);
+	RUN(test_prune_with_an_old_time);
 	RUN(test_reaping);
 	RUN(test_reconnect);
 	return (tap_done());
