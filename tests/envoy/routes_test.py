@@ -128,7 +128,7 @@ def prepare(stage):
     stage.entry("proxy-defaults", "global", Config={"protocol": "http"})
     stage.entry("service-resolver", "raw", Redirect={"Service": "api"})
     stage.allow("*", "*")
-    upstreams = ["api", {"DestinationName": "raw", "Config": {"protocol": "tcp"}}]
+    upstreams = ["api", "old", {"DestinationName": "raw", "Config": {"protocol": "tcp"}}]
     mesh = SimpleNamespace(api=[], web=[])
     for name, which in (("v1", OLDEST), ("v2", NEWEST)):
         api = Instance(stage, "api", ID=name, Port=echo(name), Meta={"version": name})
@@ -353,7 +353,7 @@ def hashes(stage, mesh):
 
     resolver(stage, LoadBalancer=hashed("ring_hash", {"SourceIP": True}))
     everywhere(
-        [port for web in mesh.web for port in web.to.values()],
+        [*mesh.ports, *(web.to["raw"] for web in mesh.web)],
         lambda port: sticks(lambda key: get(port, source=f"127.0.0.{key}")),
     )
 
@@ -407,6 +407,17 @@ def ingress(stage, mesh):
             RELEASE.set()
     failed = get(port, "/flaky/500/door", host).name
     everywhere([port], lambda port: set(names(port, 10, "/", host)), {"v1", "v2"} - {failed})
+
+
+def terminating(stage, mesh):
+    """a terminating gateway hashes too"""
+    for name in "v1", "v2":
+        old = {"Name": "old", "ID": "old-" + name, "Address": "127.0.0.1", "Port": echo(name)}
+        manage(stage.agent, "PUT", "agent/service/register", old)
+    stage.entry("service-resolver", "old", LoadBalancer=hashed("maglev", USER))
+    stage.entry("terminating-gateway", "exit", Services=[{"Name": "old"}])
+    gateway(stage, "terminating", "exit", OLDEST).wait_until_ready()
+    everywhere([web.to["old"] for web in mesh.web], by_header)
 
 
 def refusals(stage, mesh):
@@ -473,4 +484,4 @@ def chain(stage, mesh):
 
 if __name__ == "__main__":
     cases = subsets, matches, retries, headers, timeouts, splits, harmless, policies, hashes
-    main((*cases, ingress, refusals, chain), prepare)
+    main((*cases, ingress, terminating, refusals, chain), prepare)

@@ -178,13 +178,14 @@ subset_of(struct build *b, struct exit e,
 
 /* The route has no timeout, because the caller's proxy has one. */
 static void
-route_emit(struct build *b, struct slice cluster)
+route_emit(struct build *b, struct slice cluster, const struct balancer *lb)
 {
 	struct tree *t = route_table_new(b, cluster);
 	struct tree *route = single_route_put(
 	    t, &(struct forward){ .name = cluster, .cluster = cluster });
 
 	tree_duration(route, "route.timeout", SECONDS(0));
+	balancer_put_hashes(b, tree_at(route, "route"), lb);
 	build_emit(b, XDS_ROUTES, t);
 }
 
@@ -197,7 +198,7 @@ service_exit_emit(struct build *b, struct gateway *g, struct exit *e)
 		e->sni = arena_lower(&b->arena, e->sni);
 	exit_emit(b, e);
 	if (protocol_is_http(e->protocol))
-		route_emit(b, e->sni);
+		route_emit(b, e->sni, e->balancer);
 	if (g->is_terminating)
 		buf_put(&g->matched, e, sizeof(*e));
 }
@@ -254,8 +255,8 @@ service_chain_put(struct build *b, struct tree *chain, const struct exit *e,
 	const char *prefix =
 	    arena_text(&b->arena, FORMAT(b, "terminating_gateway_default_%.*s_",
 				      SLICE_ARGS(e->name)));
-	struct forward f = { e->protocol, prefix, listener,
-		.is_inbound = true };
+	struct forward f = { e->protocol, prefix, listener, .is_inbound = true,
+		.balancer = e->balancer };
 
 	tree_text(chain, "filter_chain_match.server_names[]", e->sni);
 	if (protocol_is_http(e->protocol))
