@@ -53,7 +53,7 @@ duration_for_envoy(struct duration d)
 	return (d.ns < SECONDS(INT32_MAX).ns ? d : SECONDS(INT32_MAX));
 }
 
-/* --- build.c --- */
+/* --- needs.c --- */
 
 /* For arrays of structs that begin with a struct slice. */
 void keys_sort(void *items, size_t count, size_t size);
@@ -68,20 +68,24 @@ void *build_want(
     struct build *, enum fact_kind, struct slice subject, void *request);
 /* Follow a fact without waiting for it, so that others find it at hand. */
 void build_keep(struct build *, enum fact_kind, void *request);
-/* Fill in b->leaf. */
-void build_need_leaf(
-    struct build *, struct slice service, struct slice_list dns_names);
+/* Only the worst outcome counts, with its first reason. */
+void build_worsen(struct build *, enum build_outcome, struct slice why);
 void build_warn(struct build *, struct slice text);
 void build_refuse(struct build *, struct slice why);
 /* Returns false if the build has failed, or fails now for its size. Loops that
  * multiply their input ask this. */
 bool build_may_grow(struct build *);
+
+/* --- resources.c --- */
+
 /* Add a resource to the result, and free all trees. */
 void build_emit(struct build *, enum xds_resource, const struct tree *);
 /* Returns the resource that a user has written as JSON in this setting. NULL if
  * there is none, or if it is refused. In version 3 it has a name. */
 struct tree *build_custom(struct build *, enum xds_resource,
     const struct json *settings, const char *key);
+/* Put what was emitted into the result. */
+void resources_finish(struct build *, enum xds_resource);
 
 /* --- settings.c: a wrong setting gets a warning, and counts as missing. --- */
 
@@ -147,6 +151,9 @@ void balancer_put_source(
 
 /* --- tls.c --- */
 
+/* Fill in b->leaf. */
+void build_need_leaf(
+    struct build *, struct slice service, struct slice_list dns_names);
 /* In version 3, emit a leaf and the roots as resources of their own. So new
  * ones change no cluster and drain no listener. */
 void secrets_emit(struct build *, const struct issued_cert *);

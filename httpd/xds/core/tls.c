@@ -42,6 +42,19 @@ secrets_emit(struct build *b, const struct issued_cert *leaf)
 	build_emit(b, XDS_SECRETS, t);
 }
 
+void
+build_need_leaf(
+    struct build *b, struct slice service, struct slice_list dns_names)
+{
+	const struct issued_cert *leaf = build_need(
+	    b, FACT_LEAF, service, &(struct leaf_query){ service, dns_names });
+
+	if (leaf == NULL)
+		return;
+	b->leaf = *leaf;
+	secrets_emit(b, leaf);
+}
+
 static void
 secret_refer(struct build *b, struct tree *t, struct slice name)
 {

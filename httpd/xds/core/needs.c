@@ -1,0 +1,185 @@
+/*
+ * What a build needs and lacks: its facts, warnings and outcome.
+ *
+ * Tests  tests/cluster/xds_compare_test.py, tests/fuzz/xds_fuzz.c
+ */
+#include <stdlib.h>
+#include <string.h>
+
+#include "parts.h"
+
+#define WARNINGS_BYTES_MAX 4096
+
+TYPE_DEFINE(leaf_query, LEAF_QUERY, "ConnectCALeafRequest")
+
+const struct fact_row fact_rows[FACT_KIND_COUNT] = {
+#define X(kind, name, method, request, reply) \
+	{ name, &request##_type, &reply##_type },
+	FACTS(X)
+#undef X
+};
+
+static int
+key_compare(const void *a, const void *b)
+{
+	return (
+	    slice_compare(*(const struct slice *)a, *(const struct slice *)b));
+}
+
+void
+keys_sort(void *items, size_t count, size_t size)
+{
+	if (count > 1)
+		qsort(items, count, size, key_compare);
+}
+
+void *
+keys_find(void *items, size_t count, size_t size, struct slice key)
+{
+	return (
+	    count > 0 ? bsearch(&key, items, count, size, key_compare) : NULL);
+}
+
+/* --- The outcome. --- */
+
+void
+build_worsen(struct build *b, enum build_outcome outcome, struct slice why)
+{
+	if (outcome <= b->result->outcome)
+		return;
+	b->result->outcome = outcome;
+	b->result->error = arena_copy(&b->result->arena, why);
+}
+
+void
+build_refuse(struct build *b, struct slice why)
+{
+	build_worsen(b, BUILD_INVALID, why);
+}
+
+bool
+build_may_grow(struct build *b)
+{
+	if (b->result->outcome >= BUILD_UNAVAILABLE)
+		return (false);
+	if (b->arena.size + b->trees.size + b->result->arena.size <=
+	    XDS_BUILD_BYTES_MAX)
+		return (true);
+	build_refuse(b, FORMAT(b,
+			    "the configuration needs more than %d MiB "
+			    "(XDS_BUILD_BYTES_MAX)",
+			    XDS_BUILD_BYTES_MAX >> 20));
+	return (false);
+}
+
+void
+build_warn(struct build *b, struct slice text)
+{
+	struct buf *all = &b->result->warnings;
+
+	if (all->size > WARNINGS_BYTES_MAX ||
+	    (all->size > 0 &&
+		memmem(all->data, all->size, text.data, text.size) != NULL))
+		return;
+	buf_put_slice(all, text);
+	buf_put_u8(all, '\0');
+}
+
+/* --- Facts. --- */
+
+void
+fact_key_put(enum fact_kind kind, const void *request, struct buf *out)
+{
+	buf_put_u8(out, kind);
+	type_encode(fact_rows[kind].request, request, out);
+}
+
+/* Set a text of a request, if its type has that field and it is empty. */
+static void
+request_fill(
+    enum fact_kind kind, char *request, const char *name, struct slice text)
+{
+	size_t at = type_offset(fact_rows[kind].request, KIND_STR, name);
+
+	if (at != SIZE_MAX) {
+		struct slice *field = (void *)(request + at);
+
+		*field = text_or(*field, text);
+	}
+}
+
+/* Note that the fact is used, or missing. Returns NULL if it is missing. */
+static struct build_fact *
+fact_use(struct build *b, enum fact_kind kind, void *request)
+{
+	const struct build_input *in = b->input;
+	struct build_fact *fact;
+	struct slice key;
+
+	request_fill(kind, request, "Token", in->token);
+	request_fill(kind, request, "Datacenter", in->datacenter);
+	buf_reset(&b->scratch);
+	fact_key_put(kind, request, &b->scratch);
+	key = buf_slice(&b->scratch);
+	fact = keys_find(in->facts, in->fact_count, sizeof(*fact), key);
+	if (fact != NULL) {
+		fact->is_used = true;
+		return (fact);
+	}
+	key = arena_copy(&b->result->arena, key);
+	buf_put(&b->missing, &key, sizeof(key));
+	return (NULL);
+}
+
+static void *
+fact_read(struct build *b, enum fact_kind kind, struct slice subject,
+    void *request, bool is_needed)
+{
+	const struct fact_row *row = &fact_rows[kind];
+	struct build_fact *fact =
+	    build_may_grow(b) ? fact_use(b, kind, request) : NULL;
+	struct slice why;
+
+	if (fact == NULL || fact->reply.size + fact->error.size == 0) {
+		build_worsen(
+		    b, is_needed ? BUILD_BLOCKED : BUILD_PARTIAL, SLICE(""));
+		return (NULL);
+	}
+	if (fact->decoded == NULL) {
+		void *reply = arena_alloc(&b->arena, row->reply->size);
+
+		if (type_decode_all(
+			row->reply, fact->reply, &b->arena, reply) == ERR_OK)
+			fact->decoded = reply;
+	}
+	if (fact->decoded != NULL)
+		return (fact->decoded);
+	why = text_or(fact->error, SLICE("malformed reply"));
+	why = FORMAT(b, "cannot get %s for %.*s: %.*s", row->name,
+	    SLICE_ARGS(subject), SLICE_ARGS(why));
+	if (is_needed)
+		build_worsen(b, BUILD_UNAVAILABLE, why);
+	else
+		build_warn(b, why);
+	return (NULL);
+}
+
+void *
+build_need(
+    struct build *b, enum fact_kind kind, struct slice subject, void *request)
+{
+	return (fact_read(b, kind, subject, request, true));
+}
+
+void *
+build_want(
+    struct build *b, enum fact_kind kind, struct slice subject, void *request)
+{
+	return (fact_read(b, kind, subject, request, false));
+}
+
+void
+build_keep(struct build *b, enum fact_kind kind, void *request)
+{
+	fact_use(b, kind, request);
+}

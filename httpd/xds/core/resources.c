@@ -1,0 +1,203 @@
+/*
+ * Encodes and gathers the resources of a build, also those that users write.
+ *
+ * Tests  tests/cluster/xds_compare_test.py, tests/fuzz/xds_fuzz.c
+ */
+#include <string.h>
+
+#include "common/codec/protobuf.h"
+#include "common/hash/blake2b.h"
+#include "encode.h"
+#include "parts.h"
+
+enum { RESPONSE_RESOURCES = 2, ANY_TYPE_URL = 1, ANY_VALUE = 2 };
+enum { RESOURCE_VERSION = 1, RESOURCE_CONTENT, RESOURCE_NAME };
+
+/* clang-format off */
+static const struct resource_row {
+	enum envoy_type type;
+	const char *url;
+} resource_rows[][XDS_RESOURCE_COUNT] = {
+#define V2(type) { ENVOY_##type, ENVOY_TYPE_URL "envoy.api.v2." #type }
+	[XDS_V2] = { V2(Cluster), V2(ClusterLoadAssignment),
+	    V2(RouteConfiguration), V2(Listener) },
+#define X(name, type, url) { ENVOY_v3_##type, ENVOY_TYPE_URL "envoy." url },
+	[XDS_V3] = { RESOURCES(X) },
+#undef X
+};
+/* clang-format on */
+
+struct slice
+xds_type_url(enum xds_api api, enum xds_resource resource)
+{
+	return (slice_of_text(resource_rows[api][resource].url));
+}
+
+/* Encode a resource into b->scratch, or refuse it. */
+static bool
+resource_encode(struct build *b, enum xds_resource resource,
+    const struct tree *t, const char *origin)
+{
+	struct buf why = { 0 };
+
+	buf_reset(&b->scratch);
+	if (encode(resource_rows[b->input->api][resource].type, t, &b->scratch,
+		&why) == ERR_OK)
+		return (true);
+	build_refuse(b, FORMAT(b, "%s: %s", origin, buf_text(&why)));
+	buf_deinit(&why);
+	return (false);
+}
+
+void
+build_emit(struct build *b, enum xds_resource resource, const struct tree *t)
+{
+	const struct tree *name = tree_find(t,
+	    resource == XDS_ENDPOINTS ? SLICE("cluster_name") : SLICE("name"));
+	struct pair emitted = { 0 };
+
+	if (build_may_grow(b) && b->result->outcome <= BUILD_PARTIAL &&
+	    resource_encode(
+		b, resource, t, resource_rows[b->input->api][resource].url)) {
+		if (name != NULL)
+			emitted.key = name->text;
+		emitted.value = arena_copy(&b->arena, buf_slice(&b->scratch));
+		buf_put(&b->emitted[resource], &emitted, sizeof(emitted));
+	}
+	arena_reset(&b->trees);
+}
+
+static bool
+names_type_of_v2(const struct tree *t)
+{
+	struct slice url = slice_is(t->key, "@type") ? t->text : SLICE("");
+
+	for (const struct tree *c = t->first; c != NULL; c = c->next)
+		if (names_type_of_v2(c))
+			return (true);
+	return ((slice_starts_with(url, SLICE(ENVOY_TYPE_URL "envoy.api.")) ||
+		    slice_starts_with(
+			url, SLICE(ENVOY_TYPE_URL "envoy.config."))) &&
+		memmem(url.data, url.size, ".v2", strlen(".v2")) != NULL);
+}
+
+static bool
+fits(struct build *b, enum xds_api api, enum xds_resource resource,
+    const struct tree *t)
+{
+	struct buf why = { 0 };
+	enum err err;
+
+	buf_reset(&b->scratch);
+	err = encode(resource_rows[api][resource].type, t, &b->scratch, &why);
+	buf_deinit(&why);
+	return (err == ERR_OK);
+}
+
+/* Returns why version 3 cannot take a user's resource, or NULL. Deltas replace
+ * and remove a resource by its name. */
+static const char *
+custom_fault(struct build *b, enum xds_resource resource, const struct tree *t)
+{
+	const struct tree *name = tree_find(t, SLICE("name"));
+
+	if (names_type_of_v2(t) ||
+	    (!fits(b, XDS_V3, resource, t) && fits(b, XDS_V2, resource, t)))
+		return ("is written for version 2 of Envoy's API, but this "
+			"Envoy speaks version 3");
+	if (name == NULL || name->text.size == 0)
+		return ("must be an object with a name");
+	return (NULL);
+}
+
+struct tree *
+build_custom(struct build *b, enum xds_resource resource,
+    const struct json *settings, const char *key)
+{
+	struct slice text = setting_text(b, setting(settings, key));
+	char why[JSON_WHY_MAX];
+	const char *fault;
+	struct json *json;
+	struct tree *t;
+
+	if (text.size == 0 || !build_may_grow(b))
+		return (NULL);
+	if (json_parse_all(text, &b->arena, &json, why) != ERR_OK) {
+		build_refuse(b, FORMAT(b, "%s: %s", key, why));
+		return (NULL);
+	}
+	t = tree_of_json(&b->trees, json);
+	if (is_v3(b) && (fault = custom_fault(b, resource, t)) != NULL) {
+		build_refuse(b, FORMAT(b, "%s: %s", key, fault));
+		return (NULL);
+	}
+	if (is_v3(b))
+		extensions_complete(b, t);
+	return (resource_encode(b, resource, t, key) ? t : NULL);
+}
+
+static void
+any_put(struct buf *out, unsigned number, struct slice url, struct slice value)
+{
+	size_t start = protobuf_open(out, number);
+
+	protobuf_put_bytes(out, ANY_TYPE_URL, url);
+	protobuf_put_bytes(out, ANY_VALUE, value);
+	protobuf_close(out, start);
+}
+
+/* The version is a hash, so it stays the same when httpd restarts. */
+static void
+versioned_put(struct buf *out, struct slice url, const struct pair *resource)
+{
+	size_t start = protobuf_open(out, RESPONSE_RESOURCES);
+	size_t version = protobuf_open(out, RESOURCE_VERSION);
+	uint8_t hash[BLAKE2B_BYTES];
+
+	blake2b(resource->value, hash);
+	for (size_t i = 0; i < XDS_VERSION_BYTES; i++)
+		buf_put_u8(out, "0123456789abcdef"[hash[i] & 15]);
+	protobuf_close(out, version);
+	any_put(out, RESOURCE_CONTENT, url, resource->value);
+	protobuf_put_text(out, RESOURCE_NAME, resource->key);
+	protobuf_close(out, start);
+}
+
+struct pair
+resource_name_and_version(struct slice resource)
+{
+	struct reader rd = reader(resource);
+	struct protobuf_field field;
+	struct pair is = { 0 };
+
+	while (protobuf_next(&rd, &field))
+		if (field.number == RESOURCE_NAME)
+			is.key = field.bytes;
+		else if (field.number == RESOURCE_VERSION)
+			is.value = field.bytes;
+	return (is);
+}
+
+/* Two upstreams may lead to one cluster. Consul sends it twice, but the
+ * protocol allows a name only once in a response. */
+void
+resources_finish(struct build *b, enum xds_resource resource)
+{
+	struct buf *out = &b->result->resources[resource];
+	struct pair_list all = { (void *)b->emitted[resource].data,
+		b->emitted[resource].size / sizeof(struct pair) };
+
+	MAP_SORT(all);
+	EACH(it, all) {
+		struct slice url = xds_type_url(b->input->api, resource);
+
+		if (it > all.items && (it->key.size > 0 || is_v3(b)) &&
+		    slice_equal(it->key, it[-1].key))
+			continue;
+		if (is_v3(b))
+			versioned_put(out, url, it);
+		else
+			any_put(out, RESPONSE_RESOURCES, url, it->value);
+	}
+	buf_deinit(&b->emitted[resource]);
+}
