@@ -223,6 +223,7 @@ record_load(struct snapshot_load *load, uint8_t type, struct reader *from)
 		return (ERR_OK);
 	}
 	assert(type < sizeof(loaders) / sizeof(*loaders));
+	assert(loaders[type] != NULL);
 	return (loaders[type](load, record));
 }
 
