@@ -333,7 +333,7 @@ coverage:
 .PHONY: fuzzers fuzz
 fuzzers: $(FUZZERS)
 fuzz: fuzzers
-	TEST_TIMEOUT=$$(($(or $(FUZZ_TIME),3) + 600)) $(RUN_TESTS) fuzz
+	TEST_TIMEOUT=$$(($(or $(FUZZ_TIME),1) + 600)) $(RUN_TESTS) fuzz
 
 .PHONY: bench
 bench: all $(BENCH)

@@ -53,13 +53,21 @@ def next_of(waiting, running):
     if job is None or not running:
         return job
     jobs = [job, *running]
-    is_full = sum(map(slots_of, jobs)) > SLOTS or any("alone" in one.marks for one in jobs)
-    return None if is_full else job
+    if any({"alone", "timed"} <= one.marks for one in jobs):
+        return None
+    jobs = [one for one in jobs if "idle" not in one.marks]
+    is_crowded = len(jobs) > 1 and any("alone" in one.marks for one in jobs)
+    return None if is_crowded or sum(map(slots_of, jobs)) > SLOTS else job
 
 
 def rank(job):
-    """Long jobs start first, so that none is left running at the end."""
-    return ("alone" in job.marks, not job.marks & {"idle", "long"}, "busy" in job.marks)
+    """Long jobs start first, so that none is left running at the end. Before them come those
+    that leave a processor to the idle ones."""
+    if "idle" in job.marks:
+        return (0,)
+    if "alone" in job.marks:
+        return (3 if "timed" in job.marks else 1,)
+    return (2, "long" not in job.marks, "busy" in job.marks)
 
 
 def run_all(jobs, logs):
