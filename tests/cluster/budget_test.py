@@ -170,7 +170,9 @@ def lists_of_entries():
               ("service-router", match, "QueryParam", "}}}]"), ("service-splitter", "", "Splits", ""),
               ("ingress-gateway", "", "Listeners", ""), ("ingress-gateway", '"Listeners":[{', "Services", "}]"),
               ("terminating-gateway", "", "Services", ""), ("service-intentions", "", "Sources", ""),
-              ("service-intentions", '"Sources":[{', "Permissions", "}]"))
+              ("service-intentions", '"Sources":[{', "Permissions", "}]"),
+              ("service-resolver", '"LoadBalancer":{', "HashPolicies", "}"),
+              ("service-defaults", '"UpstreamConfig":{', "Overrides", "}"))
     assert {shape[2] for shape in shapes} == lists_in("entry") - {"Entries"}  # which only replies have
     for kind, before, name, after in shapes:
         status, text = fill("PUT", "/v1/config", f'{{"Kind":"{kind}","Name":"a",{before}"{name}":[', 260_000,
