@@ -82,11 +82,18 @@ class Page:
         self.browser.open(self.origin() + "/robots.txt")
         self.run("sessionStorage.clear(); if (arguments[0]) sessionStorage.token = arguments[0]", secret)
 
+    def park(self):
+        """Move the pointer away from where the last click left it: the page holds still under it."""
+        move = {"type": "pointerMove", "x": 0, "y": 0, "duration": 0}
+        self.browser.call("POST", "/actions", {"actions": [{"type": "pointer", "id": "mouse", "actions": [move]}]})
+
     def open(self, path=""):
+        self.park()
         self.browser.open(f"{self.origin()}/ui/{path}")
 
     def go(self, path):
         """Show another view as a link does, which costs far less than open()."""
+        self.park()
         self.run("history.pushState(null, '', '/ui/' + arguments[0]); dispatchEvent(new Event('popstate'))", path)
 
     def address(self):
