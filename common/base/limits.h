@@ -76,8 +76,7 @@
 #define GRPC_IDLE_CONNS_MAX  1024
 /* The Envoys of one agent, and the memory for building one configuration. */
 #define XDS_STREAMS_MAX	    4096
-#define XDS_NAMES_BYTES_MAX (16 * 1024 * 1024) /* of resources, for a stream \
-						*/
+#define XDS_NAMES_BYTES_MAX (16 * 1024 * 1024) /* of a stream */
 #define XDS_BUILD_BYTES_MAX (512 * 1024 * 1024)
 #define UI_FILE_BYTES_MAX   (16 * 1024 * 1024) /* of ui_dir; Consul: any */
 /* A full cache refuses no request. Consul has only the agent cache, which it
