@@ -5,6 +5,7 @@ import http.client
 import itertools
 import json
 import os
+import re
 import subprocess
 import threading
 from concurrent.futures import ThreadPoolExecutor
@@ -13,7 +14,7 @@ from urllib.request import urlopen
 import acls
 from acls import MASTER, expect, manage, outcome, soon, with_token
 from agents import ROOT, wait_for
-from federation import contains, same
+from federation import contains, same, without
 
 
 def settings(f, certificate):
@@ -92,8 +93,22 @@ def log_ids(agent):
 
 
 def lasting(client):
-    return [manage(client, "GET", path) for path in
-            ("connect/ca/roots", "connect/intentions", "agent/services", "kv/past?history")]
+    """Datacenter is a field that later releases add."""
+    services = without(manage(client, "GET", "agent/services").values(), "Datacenter")
+    return [services, *(manage(client, "GET", path) for path in
+                        ("connect/ca/roots", "connect/intentions", "kv/past?history"))]
+
+
+def back_and_forth_with_secrets(servers, client, acknowledged):
+    """Releases before 1.8.7+5 kept the history of vault/, and cannot forget it."""
+    same(seals(servers), [["present", "retired"]] * 3)
+    for server in servers:
+        server.wait_for_log("forget` erases them: prefix=vault/")
+    replace(servers[0], "earlier", acknowledged)
+    forget_beside_earlier(servers)
+    replace(servers[0], "ours", acknowledged)
+    manage(client, "PUT", "forget/vault/?recurse")
+    same(seals(servers), [["present"]] * 3)
 
 
 def upgrade(f):
@@ -112,6 +127,7 @@ def upgrade(f):
     for value in "retired", "present":
         manage(client, "PUT", "kv/vault/seal", value)
     before, index = lasting(client), manage(client, "GET", "kv/vault/seal")[0]["ModifyIndex"]
+    keeps_secrets = re.search(r"1\.8\.7\+[34]\b", client.cli("version").stdout)
     acknowledged, told, stop = [], set(), threading.Event()
     with ThreadPoolExecutor() as pool:
         reader = pool.submit(follow, clients, index, told, stop)
@@ -122,14 +138,11 @@ def upgrade(f):
             wait_for("a log ID", lambda: None not in log_ids(client))
             (log_id,) = log_ids(client)
             same(lasting(client), before)
-            same(seals(servers), [["present", "retired"]] * 3)
-            for server in servers:
-                server.wait_for_log("forget` erases them: prefix=vault/")
-            replace(servers[0], "earlier", acknowledged)
-            forget_beside_earlier(servers)
-            replace(servers[0], "ours", acknowledged)
-            manage(client, "PUT", "forget/vault/?recurse")
-            same(seals(servers), [["present"]] * 3)
+            if keeps_secrets:
+                back_and_forth_with_secrets(servers, client, acknowledged)
+            else:
+                for kind in "earlier", "ours":
+                    replace(servers[0], kind, acknowledged)
         finally:
             stop.set()
         for one in (*writers, reader):
