@@ -28,3 +28,7 @@ upgrade_from() {
 @test "a cluster of 14.0.0 is upgraded under writes" {
 	upgrade_from f31f343f
 }
+
+@test "a cluster of 15.0.0 is upgraded under writes" {
+	upgrade_from 677c5270
+}
