@@ -123,7 +123,8 @@ class Plan:
         environment, idle = {"PROCONSUL_BUILD": self.build}, frozenset({"idle"})
         for part in ("lint", "planted"):
             yield Job(part, f"{part}/all", [f"tests/{part}/all"], environment, idle)
-        yield Job("soak", "lint/all", ["tests/lint/all", "tidy"], {"TIDY_NODES": SOAK_NODES}, idle)
+        deep = {"TIDY_NODES": SOAK_NODES, "WITH_HEADERS": "1"}
+        yield Job("soak", "lint/all", ["tests/lint/all", "tidy", "cppcheck_"], deep, idle)
 
 
 def real_consul():
