@@ -189,6 +189,8 @@ class Agent:
         self.log = os.path.join(folder, name + ".log")
         self.flags, self.prefix, self.environment = list(flags), list(prefix), environment
         self.process, self.paused = None, []
+        if kind == "ours" and "COMPAT_LATER" in os.environ:  # see compat/later.py
+            self.flags.append('-hcl=consul_version="1.22"')
 
     @property
     def host(self):

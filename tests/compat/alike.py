@@ -24,6 +24,9 @@ many of their answers are new in each run.
 Fields and headers of later versions are in added.txt. Our answers may have them where
 the real one does not (lib/added.py).
 
+later.py runs the same programs with consul_version = "1.22" against Consul 1.14.3. Both
+lists and the record are then those of later/.
+
 Run by itself, this file tests itself and both lists.
 """
 
@@ -37,11 +40,11 @@ import time
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "lib"))
 sys.path.append(os.path.join(HERE, "../cluster"))
-from added import LIST as ADDED, Added  # noqa: E402
-from record import Record, portable  # noqa: E402
+from added import Added  # noqa: E402
+from record import HOME, IS_LATER, Record, as_trees, portable  # noqa: E402
 from tap import Tap  # noqa: E402
 
-LIST = os.path.join(HERE, "differences.txt")
+LIST = os.path.join(HOME, "differences.txt")
 AREAS = ("http", "dns", "cli", "config")
 BUILD = os.path.abspath(os.environ.get("PROCONSUL_BUILD", os.path.join(HERE, "../../build")))
 REAL = os.environ.get("CONSUL_REAL", "")
@@ -142,10 +145,14 @@ class Alike:
         return [d for d in self.listed if d.pattern.fullmatch(name)]
 
     def _how_to_record(self):
+        if IS_LATER:
+            return "to record: LIVE=1 RECORD=1 tests/compat/later.py %s" % PROGRAM
         return "to record: make test T=compat/%s.py LIVE=1 RECORD=1" % PROGRAM
 
     def _comparable(self, real, ours):
         """Returns both answers in the form of a record, ours without what it adds."""
+        if IS_LATER:
+            real, ours = as_trees(portable(real, str)), as_trees(portable(ours, str))
         real, whole = portable(real), portable(ours, str)
         return real, portable(whole if whole == real else self.added.without(real, whole))
 
@@ -361,16 +368,26 @@ def added_checks():
         ["content-length: 7", '{"A":1}'], ["content-length: 16", '{"A":1,"New":1}'])
 
 
+def tree_checks():
+    yield "JSON in a text becomes a tree", as_trees(
+        [200, '{"B":N,"A":[1]}\n', "[x"]) == [200, {"A": [1], "B": "N"}, "[x"]
+    yield "a tree tells null from an empty list", as_trees("null") != as_trees("[]")
+
+
 def self_test():
     alike = Alike("http", differences=[], mode=LIVE)
     with tempfile.TemporaryDirectory() as folder:
-        for name, is_true in (*live_checks(), *record_checks(folder), *added_checks()):
+        for name, is_true in (*live_checks(), *record_checks(folder), *added_checks(),
+                              *tree_checks()):
             alike.holds(name, is_true)
-    with open(LIST, encoding="utf-8") as lines:
-        wrong = [line for line in lines if not re.fullmatch(
-            r"\s*|#.*\n|(%s)\??\t[^\t]+\t[^\t]*\S[^\t]*" % "|".join(AREAS), line)]
+    def lines(name):
+        return [line for folder in (HOME, HOME / "later")
+                for line in (folder / name).read_text(encoding="utf-8").splitlines()]
+
+    wrong = [line for line in lines("differences.txt") if not re.fullmatch(
+        r"\s*|#.*|(%s)\??\t[^\t]+\t[^\t]*\S[^\t]*" % "|".join(AREAS), line)]
     alike.holds("each line of differences.txt has area, name and reason", not wrong, *wrong)
-    wrong = [line for line in ADDED.read_text(encoding="utf-8").splitlines()
+    wrong = [line for line in lines("added.txt")
              if not re.fullmatch(r"|#.*|[\w-]+\t\d+\.[\d.]+", line)]
     alike.holds("each line of added.txt has name and version", not wrong, *wrong)
     return alike.done()

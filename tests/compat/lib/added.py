@@ -6,12 +6,11 @@ a header line. The rest of a text stays as it is, so that layout and order are c
 """
 
 import itertools
-import pathlib
 import re
 
-from record import shortened
+from record import HOME, shortened
 
-LIST = pathlib.Path(__file__).resolve().parent.parent / "added.txt"
+LIST = HOME / "added.txt"
 TOKEN = re.compile(r'"(?:[^"\\]|\\.)*"|[^\s"{}\[\],]+|\S')
 SHORTENED = re.compile(r"\.\.\. \(\d+ characters, [0-9a-f]{16}\)$")
 LENGTH = re.compile(r"(?i)(content-length: )(\d+)")

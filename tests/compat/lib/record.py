@@ -6,21 +6,26 @@ compressed; `zless` reads it.
 """
 
 import collections
+import contextlib
 import gzip
 import hashlib
 import json
+import os
 import pathlib
 import re
 import tempfile
 
-FOLDER = pathlib.Path(__file__).resolve().parent.parent / "recorded"
+IS_LATER = "COMPAT_LATER" in os.environ  # set by later.py
+HOME = pathlib.Path(__file__).resolve().parent.parent / ("later" if IS_LATER else "")
+FOLDER = HOME / "recorded"
 PLAIN_BYTES_MAX = 64 * 1024  # a larger file is compressed
 TEXT_MAX = 4000  # a longer text is kept as its beginning and a hash
 
 # Addresses that pair.py reserves, and temporary folders whose names begin with "compat-".
 SPAN = re.compile(r"\b127\.(2[4-9]|[3-9]\d)\.(?=\d)")
 TEMPORARY = re.compile(re.escape(tempfile.gettempdir()) + r"/compat-[\w.-]+")
-HIDDEN = {}
+HIDDEN = dict.fromkeys(("1.14.3", "1.22.0"), "<version>") if IS_LATER else {}
+MASKED_NUMBER = re.compile(r'(?<=":) ?N\b')
 
 
 def hide(text, word):
@@ -59,6 +64,20 @@ def portable(value, finish=shortened):
         return sorted(map(portable, value), key=str)
     if isinstance(value, list | tuple):
         return [portable(item, finish) for item in value]
+    return value
+
+
+def as_trees(value):
+    """Returns the value with each text that is a JSON object or list decoded.
+
+    The order of members changes from one Consul to the next, and no program depends on it."""
+    if isinstance(value, dict):
+        return {key: as_trees(item) for key, item in value.items()}
+    if isinstance(value, list):
+        return [as_trees(item) for item in value]
+    if isinstance(value, str) and value.startswith(("{", "[")):
+        with contextlib.suppress(ValueError, RecursionError):
+            return json.loads(MASKED_NUMBER.sub('"N"', value))
     return value
 
 

@@ -1,0 +1,73 @@
+#!/usr/bin/env python3
+"""Runs programs of this folder with consul_version = "1.22", against Consul 1.14.3.
+
+    later.py [NAME...]                    compares with the answers in later/recorded/
+    LIVE=1 later.py [NAME...]             compares with the program, as `make check-release` does
+    LIVE=1 RECORD=1 later.py [NAME...]    also records its answers
+
+A NAME is that of a program here or in later/, without ".py". Deliberate differences are in
+later/differences.txt, and the fields of Consul after 1.14.3 in later/added.txt; alike.py
+explains both. Bodies are compared as JSON, so the order of members does not count.
+"""
+
+import os
+import subprocess
+import sys
+from pathlib import Path
+
+HERE = Path(__file__).resolve().parent
+sys.path.append(str(HERE / "../cluster"))
+
+from tap import Tap
+
+RECORDED = [
+    # HTTP
+    # DNS and the command line
+]
+# These take too long for `make check`.
+ONLY_LIVE = [
+    # HTTP
+    # DNS and the command line
+]
+
+
+def real_consul():
+    """Returns the path of Consul 1.14.3, which is built unless CONSUL_LATER names one."""
+    if named := os.environ.get("CONSUL_LATER"):
+        return named
+    folder = subprocess.check_output([HERE / "../lib/tool", "consul-1.14"], text=True)
+    return folder.strip() + "/consul"
+
+
+def run(name, real):
+    """Run one program. It fails with all that it prints, except the cases that pass."""
+    path = HERE / f"later/{name}.py"
+    environment = os.environ | {
+        "COMPAT_LATER": "1",
+        "CONSUL_REAL": real,
+        "PROCONSUL_CONSUL_VERSION": "1.22",
+        "PYTHONPATH": f"{HERE}:{HERE}/lib",
+        "RECORD": os.environ.get("RECORD", "") if name in RECORDED else "",
+    }
+    done = subprocess.run(
+        [sys.executable, path if path.exists() else HERE / path.name],
+        env=environment,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        encoding="utf-8",
+        errors="replace",
+    )
+    told = [line for line in done.stdout.splitlines() if not line.startswith(("ok ", "1.."))]
+    assert done.returncode == 0, "\n".join(told)
+    print(*told, sep="\n", flush=True)
+
+
+def main(names, is_live):
+    real = real_consul() if is_live else ""
+    with Tap() as tap:
+        for name in names or RECORDED + ONLY_LIVE * is_live:
+            tap.test(f"{name} answers as Consul 1.14.3 does", run, name, real)
+
+
+if __name__ == "__main__":
+    main(sys.argv[1:], os.environ.get("LIVE") == "1")
