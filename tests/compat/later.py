@@ -15,11 +15,11 @@ import subprocess
 import sys
 from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
-sys.path.append(str(HERE / "../cluster"))
+sys.path.append(str(Path(__file__).resolve().parents[1] / "cluster"))
 
 from tap import Tap
 
+HERE = Path(__file__).resolve().parent
 RECORDED = [
     # HTTP
     # DNS and the command line
