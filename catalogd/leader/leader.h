@@ -46,6 +46,7 @@ struct leader {
 	struct members members; /* also on followers and clients */
 	struct missing missing; /* likewise */
 	ev_timer reconcile;
+	ev_timer grace; /* runs while nodes of a restored snapshot may join */
 	struct peers peers;
 	int session_timer_count;
 	struct tree session_timers;			  /* by UUID */
@@ -77,6 +78,9 @@ struct slice leader_member_name(struct catalogd *, struct slice id);
 /* --- reconcile.c --- */
 void reconcile_member(struct catalogd *, const struct serf_member *);
 void reconcile_all(struct catalogd *);
+/* Start or stop to watch the grace after a restore, as role and state demand.
+ */
+void reconcile_grace_reset(struct catalogd *);
 
 /* --- peers.c --- */
 /* On the leader, add and remove servers in Raft until they match the gossip

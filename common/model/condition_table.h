@@ -51,6 +51,10 @@
 	    "A certificate of the agent, the last of its CAs, or the root of Connect has expired. New connections fail.", \
 	    "Restart nothing before it is renewed: see proconsul-tls(1), and for Connect proconsul-ca(7).") \
 	\
+	X(CA_FAILS, "ca-cannot-sign", CRITICAL, "CaCannotSign", " cannot sign certificates of Connect", \
+	    "The leader of the primary datacenter has an active root, but lacks its key or its provider. Sidecars and auto_encrypt get no certificates.", \
+	    "Correct primary_datacenter if it has changed. Otherwise give the CA a new key with ForceWithoutCrossSigning: see proconsul-ca(7).") \
+	\
 	X(LOG_INCOMPLETE, "log-incomplete", DEGRADED, "LogIncomplete", " waits for its log", \
 	    "A server has lost entries of its log. It neither votes nor stands until a leader has filled the log.", \
 	    "Start the other servers. If no majority of them has its log, see peers.json in raftd(8).") \
@@ -101,6 +105,10 @@
 	X(PROXY_REJECTS, "proxy-rejects", DEGRADED, "ProxyRejects", " has an Envoy that lacks a part of its configuration", \
 	    "An Envoy of this agent has rejected a resource, or the agent cannot build its configuration. Only this agent shows it.", \
 	    "Correct the entry, intention or registration behind it. Until then Envoy uses an older or a reduced form of that part: see httpd(8).") \
+	\
+	X(NODES_AWAITED, "nodes-awaited", WARNING, "NodesAwaited", " waits for the nodes of a restored snapshot", \
+	    "A snapshot of another cluster has nodes that have not joined. They keep their health and their locks for 15 minutes, and are then removed.", \
+	    "Let their agents join these servers. Remove a node that is gone with PUT /v1/catalog/deregister.") \
 	\
 	X(QUOTA_NEAR, "quota-near", WARNING, "QuotaNear", " is near its quota", \
 	    "The state has reached 80 percent of its quota, limits.state_max_bytes.", \
