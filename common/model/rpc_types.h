@@ -225,8 +225,12 @@
 	F(STR, _, segment, "Segment", NAME_BYTES_MAX, 0) \
 	F(INC, write_request, write, "", 0, 0)
 
+/* Secondary datacenters give Kinds to ConfigEntry.ListAll, and those of a later
+ * Consul give Legacy to Intention.List. */
 #define DC_SPECIFIC_REQUEST(F) \
 	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
+	F(STRS, _, kinds, "Kinds", 0, JSON_SKIP | WIRE_OMITEMPTY) \
+	F(BOOL, _, is_legacy, "Legacy", 0, JSON_SKIP | WIRE_OMITEMPTY) \
 	F(MAP_STR, _, node_meta_filters, "NodeMetaFilters", PAIRS_MAX, 0) \
 	F(STRUCT, query_source, source, "Source", 0, 0) \
 	F(INC, query_options, options, "", 0, 0)
@@ -457,7 +461,8 @@
 	F(U64, _, position, "Position", 0, 0) \
 	F(U64, _, source_count, "SourceCount", 0, 0)
 
-/* With Permissions the Action is empty, which all versions take for "deny". */
+/* With Permissions the Action is empty, which all versions take for "deny".
+ * Only replies of a later Consul have a peer. */
 #define INTENTION(F) \
 	F(STR, _, id, "ID", NAME_BYTES_MAX, 0) \
 	F(STR, _, description, "Description", 0, 0) \
@@ -469,6 +474,7 @@
 	F(STR, _, action, "Action", NAME_BYTES_MAX, 0) \
 	F(LIST, intention_permission, permissions, "Permissions", 0, JSON_OMITEMPTY | WIRE_NEWER) \
 	F(PTR, intention_origin, origin, "Origin", 0, JSON_SKIP | WIRE_OMITEMPTY) \
+	F(STR, _, source_peer, "SourcePeer", 0, JSON_SKIP | WIRE_OMITEMPTY) \
 	F(STR, _, default_addr, "DefaultAddr", 0, 0) \
 	F(INT, _, default_port, "DefaultPort", 0, 0) \
 	F(MAP_STR, _, meta, "Meta", PAIRS_MAX, 0) \

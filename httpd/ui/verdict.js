@@ -39,6 +39,7 @@ const CHINESE = {
 	"disk-slow": "的磁盘缓慢",
 	"certificate-expires": "的证书即将过期",
 	"proxy-omits": "为 Envoy 略去了部分配置",
+	"replication-omits": "无法复制全部内容",
 	"backup-fails": "上的备份失败",
 	"proxy-central-off": "未应用集中配置",
 	"address-unbound": "通告了未监听的地址",
