@@ -110,6 +110,7 @@ struct catalogd {
 	struct resolver resolver;
 	struct usage usage;
 	struct servers servers;
+	struct move *move; /* owned */
 	struct laggards laggards;
 	struct limiters limiters;
 	struct router router;

@@ -454,6 +454,7 @@
 	F(MAP_ANY, _, snapshot_agent, "snapshot_agent", 0, 0) \
 	F(STRS, _, start_join, "start_join", 0, 0) \
 	F(STRS, _, start_join_wan, "start_join_wan", 0, 0) \
+	F(BOOL, _, successor, "successor", 0, 0) /* ours */ \
 	F(STR, _, sync_coordinate_interval_min, "sync_coordinate_interval_min", 0, 0) \
 	F(FLOAT, _, sync_coordinate_rate_target, "sync_coordinate_rate_target", 0, 0) \
 	F(STR, _, syslog_facility, "syslog_facility", 0, 0) \

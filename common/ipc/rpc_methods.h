@@ -241,6 +241,7 @@
 	X(Serf,    ACLsReady,        gossipd,  empty,                    empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
 	X(Serf,    LogID,            gossipd,  text,                     empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
 	X(Serf,    Missing,          gossipd,  text,                     empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
+	X(Serf,    Move,             gossipd,  text,                     empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
 	X(Raft,    Follow,           raftd,    raft_follow,              empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
 	X(Raft,    Bootstrap,        raftd,    raft_bootstrap,           empty,                       NOTICE, ANYONE,        FROM(catalogd)) \
 	X(Raft,    Address,          raftd,    raft_address,             empty,                       NOTICE, ANYONE,        FROM(catalogd)) \

@@ -99,6 +99,9 @@
 	X(REFUSED, "reload-refused", DEGRADED, "ReloadRefused", "The last reload was refused", \
 	    "The agent's configuration files are faulty, so it may not start again.", \
 	    "The agent runs with its earlier configuration. Correct the files, then: proconsul reload") \
+	X(MOVE_HOLDS, "move-holds-writes", DEGRADED, "MoveHoldsWrites", " holds writes for a move", \
+	    "proconsul migrate has paused the writes of this client agent. Reads and renewals go on.", \
+	    "Wait: the pause ends by itself. To end it at once, destroy the session that is named.") \
 	X(RELEASES, "releases-differ", DEGRADED, "ReleasesDiffer", "The daemons are of different releases", \
 	    "An upgrade has replaced only some of the agent's daemons.", \
 	    "Finish the upgrade: proconsul restart") \
@@ -137,6 +140,9 @@
 	X(CENTRAL_OFF, "proxy-central-off", WARNING, "CentralConfigOff", " leaves central settings out", \
 	    "Configuration entries have a setting for a sidecar or gateway of this agent, which has enable_central_service_config off. Only this agent shows it.", \
 	    "Set enable_central_service_config = true and restart the agent, or put the setting into the registration.") \
+	X(MOVE_OPEN, "move-unfinished", WARNING, "MoveUnfinished", " is in a move to other servers", \
+	    "The pool has servers with successor = true. This client agent is not ready to move, or the servers that it has left still run.", \
+	    "Go on with the steps in proconsul-migrate(1).") \
 	X(NOT_LISTENING, "address-unbound", WARNING, "AddressUnbound", " advertises an address on which it does not listen", \
 	    "Other agents are told an address of this machine on which nothing listened when the agent started.", \
 	    "Make advertise_addr and advertise_addr_wan agree with bind_addr, and restart the agent.") \
