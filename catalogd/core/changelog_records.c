@@ -154,7 +154,7 @@ row_of(
 		return (row_of_service(&service, SLICE("")));
 	case TABLE_CHECKS:
 		check_from_health_check(s, &o->check, &check);
-		return (row_of_check(&check));
+		return (row_of_check(&check, SLICE("")));
 	case TABLE_EVENTS:
 		return (row_of_event(&o->event));
 	case TABLE_SESSIONS:

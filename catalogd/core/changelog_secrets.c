@@ -34,7 +34,7 @@ check_redact(struct state *s, const struct row *row)
 		check.definition.header.items[i].value =
 		    (struct slice_list){ &hidden, 1 };
 	check_from_health_check(s, &check, &bare);
-	return (row_of_check(&bare));
+	return (row_of_check(&bare, SLICE("")));
 }
 
 static struct row *

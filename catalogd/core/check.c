@@ -206,6 +206,9 @@ check_set(struct state *s, const struct health_check *given)
 {
 	struct row *old =
 	    check_find(s, &s->arena, given->node, given->check_id);
+	struct slice session = slice_equal(given->type, CHECK_OF_SESSION)
+				   ? given->definition.session_name
+				   : SLICE("");
 	const struct service_row *service;
 	struct check_row new;
 	bool is_changed;
@@ -228,7 +231,7 @@ check_set(struct state *s, const struct health_check *given)
 	indexes_set(s, &new, old, is_changed);
 	assert(new.id.size > 0);
 	assert(new.status.size > 0);
-	state_put(s, row_of_check(&new));
+	state_put(s, row_of_check(&new, session));
 	index_raise(s, INDEX_CHECKS);
 	return (ERR_OK);
 }

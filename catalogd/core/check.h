@@ -8,6 +8,16 @@
 
 #include "state.h"
 
+/* A check of this Type that has a SessionName follows the sessions of that name
+ * on its node (session.h). Only such checks are in ORDER_CHECKS_BY_SESSION. */
+#define CHECK_OF_SESSION SLICE("session")
+
+static inline bool
+check_follows_session(const struct row *row)
+{
+	return (row->key_count > 3);
+}
+
 struct row *check_find(
     const struct state *, struct arena *, struct slice node, struct slice id);
 

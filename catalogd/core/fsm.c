@@ -442,6 +442,7 @@ entry_apply(struct apply *a, uint8_t first, struct slice body)
 		err = appliers[type](a, request);
 	if (err == ERR_OK) {
 		withdrawals_follow(s);
+		sessions_update_checks(s);
 	} else {
 		assert(err == ERR_REFUSED);
 		assert(s->why.size > 0);

@@ -194,13 +194,15 @@ pack_check(struct packer *p, void *row)
 	PACK_KEY(p, &c->row.keys[0], c->node, c->id);
 	PACK_KEY(p, &c->row.keys[1], c->node, c->service_id, c->id);
 	PACK_KEY(p, &c->row.keys[2], c->service_name, c->node, c->id);
+	if (c->row.key_count > 3)
+		PACK_KEY(p, &c->row.keys[3], c->node, *p->keys, c->id);
 }
 
 struct row *
-row_of_check(const struct check_row *check)
+row_of_check(const struct check_row *check, struct slice session)
 {
-	static const struct layout layout = { TABLE_CHECKS,
-		sizeof(struct check_row), 3, pack_check };
+	const struct layout layout = { TABLE_CHECKS, sizeof(struct check_row),
+		session.size > 0 ? 4 : 3, pack_check, &session };
 
 	return (row_new(&layout, check));
 }

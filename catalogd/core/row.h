@@ -249,7 +249,8 @@ struct row *row_of_node(const struct node *);
  */
 struct row *row_of_service(
     const struct service_row *, struct slice destination);
-struct row *row_of_check(const struct check_row *);
+/* `session` is the name of the sessions that the check follows, or empty. */
+struct row *row_of_check(const struct check_row *, struct slice session);
 struct row *row_of_kv(const struct dir_entry *);
 struct row *row_of_tombstone(struct slice key, uint64_t index);
 struct row *row_of_session(const struct session *);

@@ -31,7 +31,9 @@ check_validate(struct state *s, struct slice node, struct slice id)
 	if (row == NULL)
 		return (state_refuse(
 		    s, "Missing check '%.*s' registration", SLICE_ARGS(id)));
-	if (slice_equal(CHECK_OF(row)->status, CRITICAL))
+	/* A check that follows sessions is critical until one exists. */
+	if (slice_equal(CHECK_OF(row)->status, CRITICAL) &&
+	    !check_follows_session(row))
 		return (state_refuse(
 		    s, "Check '%.*s' is in critical state", SLICE_ARGS(id)));
 	return (ERR_OK);
@@ -156,5 +158,44 @@ sessions_destroy_of_check(
 		if (is_bound_to(SESSION_OF(row), check_id))
 			session_destroy(s, row);
 		row = next;
+	}
+}
+
+/* --- Checks that follow sessions. --- */
+
+static void
+checks_update(struct state *s, const struct session *session, bool is_alive)
+{
+	struct slice prefix = KEY(&s->arena, session->node, session->name);
+	struct row *row = state_first(s, ORDER_CHECKS_BY_SESSION, prefix);
+	struct health_check check;
+	enum err err;
+
+	while (row != NULL) {
+		check_to_health_check(CHECK_OF(row), &s->arena, &check);
+		row = state_next(s, ORDER_CHECKS_BY_SESSION, prefix, row);
+		/* Keys ignore case, but the names of sessions do not. */
+		if (!slice_equal(check.definition.session_name, session->name))
+			continue;
+		check.status = is_alive ? PASSING : CRITICAL;
+		check.output = arena_printf(&s->arena, "Session %.*s %s",
+		    SLICE_ARGS(session->id),
+		    is_alive ? "is in force" : "has ended");
+		err = check_set(s, &check);
+		assert(err == ERR_OK); /* its node and service exist */
+	}
+}
+
+/* A check that turns critical may end further sessions. The journal then grows
+ * under this loop, so that a chain of any length needs no recursion. */
+void
+sessions_update_checks(struct state *s)
+{
+	for (size_t i = 0; i < s->change_count; i++) {
+		const struct row *new = s->changes[i].new;
+		const struct row *row = new != NULL ? new : s->changes[i].old;
+
+		if (row->table == TABLE_SESSIONS)
+			checks_update(s, SESSION_OF(row), new != NULL);
 	}
 }

@@ -41,6 +41,7 @@ enum order {
 	ORDER_CHECKS,		  /* node, id */
 	ORDER_CHECKS_BY_SERVICE,  /* node, service id or "", id */
 	ORDER_CHECKS_BY_NAME,	  /* service name or "", node, id */
+	ORDER_CHECKS_BY_SESSION,  /* node, SessionName, id; see check.h */
 	ORDER_KV,		  /* bytes of the key */
 	ORDER_KV_BY_SESSION,	  /* session, key; only locked keys */
 	ORDER_TOMBSTONES,	  /* bytes of the key */

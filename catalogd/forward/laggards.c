@@ -52,7 +52,8 @@ laggards_release_name(enum release release)
 		[RELEASE_WITHDRAWALS] = "1.8.7+10",
 		[RELEASE_ENVOY] = "1.8.7+11",
 		[RELEASE_COMPARE] = "13.0.0",
-		[RELEASE_MESH] = "15.0.0" };
+		[RELEASE_MESH] = "15.0.0",
+		[RELEASE_SESSION] = "16.0.0" };
 
 	return (names[release]);
 }
@@ -248,6 +249,7 @@ static const struct feature {
 	find_fn *find;
 	const char *words;  /* for users; the finder's word follows */
 } features[] = {
+	{ RELEASE_SESSION, FIELDS(WIRE_SESSION) },
 	{ RELEASE_MESH, FIELDS(WIRE_MESH) },
 	{ RELEASE_ENVOY, FIELDS(WIRE_ENVOY) },
 	{ RELEASE_WITHDRAWALS, CALL(Catalog_Withdraw, withdraw_request, is_enabled), if_true, "taking an instance out of traffic" },
@@ -308,21 +310,22 @@ is_replicated(enum method method)
 }
 
 /* An agent's own services are never refused: the leader drops what is newer.
- * The agent that took a user's request has judged that. */
+ * The agent that took a user's request has judged that. No agent's own check
+ * has SessionName, so every agent on the way judges that field. */
 bool
 laggards_refuse_request(const struct laggards *all, enum method method,
     const void *request, bool is_of_user, struct slice datacenter,
     struct buf *why)
 {
 	struct buf names = { 0 };
+	bool is_own = method == METHOD_Catalog_Register && !is_of_user;
 	bool is_refused = false;
 
-	if (method == METHOD_Catalog_Register && !is_of_user)
-		return (false);
 	for (const struct feature *f = features; f->since > 0 && !is_refused;
 	     f++) {
 		buf_reset(&names);
 		is_refused =
+		    (!is_own || f->flag == WIRE_SESSION) &&
 		    (f->flag != 0 || f->method == method) &&
 		    laggards_name(all, f->since,
 			is_replicated(method) ? NULL : &datacenter, &names) &&

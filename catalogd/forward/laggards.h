@@ -25,7 +25,8 @@ enum release {
 	RELEASE_ENVOY = 11,   /* fields with WIRE_ENVOY */
 	RELEASE_COMPARE = 13, /* Status.Compare */
 	RELEASE_MESH = 15,    /* fields with WIRE_MESH */
-	RELEASE_LAST = RELEASE_MESH
+	RELEASE_SESSION = 16, /* fields with WIRE_SESSION */
+	RELEASE_LAST = RELEASE_SESSION
 };
 
 struct catalogd;

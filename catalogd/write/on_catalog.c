@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "catalogd/catalogd.h"
+#include "catalogd/core/check.h"
 #include "catalogd/core/withdrawal.h"
 #include "catalogd/handlers.h"
 #include "catalogd/read/distance.h"
@@ -128,6 +129,8 @@ check_prepare(const struct catalogd *c, struct health_check *check)
 
 	if (check->check_id.size == 0)
 		check->check_id = check->name;
+	if (check->type.size == 0 && d->session_name.size > 0)
+		check->type = CHECK_OF_SESSION;
 	if (!laggards_are_here(c, RELEASE_NEWER))
 		return;
 	check->interval = check->timeout = SLICE("");

@@ -27,6 +27,7 @@ static const struct alias {
 	{ "disable_redirects",		       "DisableRedirects" },
 	{ "docker_container_id",	       "DockerContainerID" },
 	{ "force_without_cross_signing",       "ForceWithoutCrossSigning" },
+	{ "grpc_use_tls",		       "GRPCUseTLS" },
 	{ "h2ping_use_tls",		       "H2PingUseTLS" },
 	{ "socket_path",		       "SocketPath" },
 	{ "tcp_use_tls",		       "TCPUseTLS" },

@@ -70,6 +70,7 @@ enum kind {
 #define WIRE_NEWER     0x60 /* the same, and earlier servers must not get it */
 #define WIRE_ENVOY     0xe0 /* WIRE_NEWER, for settings of Envoy since 1.8.7+11 */
 #define WIRE_MESH      0x1e0 /* the same, since 15.0.0 */
+#define WIRE_SESSION   0x9e0 /* the same, since 16.0.0 */
 #define WIRE_AUTO      0x200 /* earlier servers may lose the text TLS_AUTO */
 /* A refused field (newer.h) that is kept while it asks for nothing, so that it
  * is read back. Earlier servers may lose it. */

@@ -482,51 +482,18 @@
 
 /* --- Services and checks: the API's structs under the names of files. --- */
 
-/* Keys that a check has in a file, on its own and inside a service. */
-#define CONFIG_CHECK_PART(F) \
-	F(STR, _, alias_node, "alias_node", 0, 0) \
-	F(STR, _, alias_service, "alias_service", 0, 0) \
-	F(STRS, _, script_args, "args", 0, 0) \
-	F(STR, _, body, "body", 0, 0) \
-	F(DURATION, _, deregister_critical_service_after, "deregister_critical_service_after", 0, 0) \
-	F(BOOL, _, disable_redirects, "disable_redirects", 0, 0) /* of newer Consul */ \
-	F(STR, _, docker_container_id, "docker_container_id", 0, 0) \
-	F(INT, _, failures_before_critical, "failures_before_critical", 0, 0) \
-	F(INT, _, failures_before_warning, "failures_before_warning", 0, 0) \
-	F(STR, _, grpc, "grpc", 0, 0) \
-	F(BOOL, _, grpc_use_tls, "grpc_use_tls", 0, 0) \
-	F(STR, _, h2ping, "h2ping", NAME_BYTES_MAX, 0) \
-	F(ANY, _, h2ping_use_tls, "h2ping_use_tls", 0, 0) \
-	F(MAP_STRS, _, header, "header", 0, 0) \
-	F(STR, _, http, "http", 0, 0) \
-	F(DURATION, _, interval, "interval", 0, 0) \
-	F(STR, _, method, "method", 0, 0) \
-	F(STR, _, name, "name", 0, 0) \
-	F(STR, _, notes, "notes", 0, 0) \
-	F(INT, _, output_max_size, "output_max_size", 0, 0) \
-	F(STR, _, shell, "shell", 0, 0) \
-	F(STR, _, status, "status", 0, 0) \
-	F(INT, _, success_before_passing, "success_before_passing", 0, 0) \
-	F(STR, _, tcp, "tcp", 0, 0) \
-	F(BOOL, _, tcp_use_tls, "tcp_use_tls", 0, 0) \
-	F(DURATION, _, timeout, "timeout", 0, 0) \
-	F(STR, _, tls_server_name, "tls_server_name", NAME_BYTES_MAX, 0) \
-	F(BOOL, _, tls_skip_verify, "tls_skip_verify", 0, 0) \
-	F(DURATION, _, ttl, "ttl", 0, 0) \
-	F(STR, _, udp, "udp", NAME_BYTES_MAX, 0)
-
 /* Fills a struct check_definition. */
 #define CONFIG_CHECK(F) \
 	F(STR, _, id, "id", 0, 0) \
 	F(STR, _, service_id, "service_id", 0, 0) \
 	F(STR, _, token, "token", 0, 0) \
-	CONFIG_CHECK_PART(F)
+	CHECK_FIELDS(CHECK_FILE_ROW, F, )
 
 /* Fills a struct check_type. A check inside of a service has no key for its
  * service or token. */
 #define CONFIG_CHECK_TYPE(F) \
 	F(STR, _, check_id, "id", 0, 0) \
-	CONFIG_CHECK_PART(F)
+	CHECK_FIELDS(CHECK_FILE_ROW, F, )
 
 #define CONFIG_SERVICE_ADDRESS(F) \
 	F(STR, _, address, "address", 0, 0) \

@@ -62,7 +62,11 @@
 	F(STR, _, tcp, "TCP", 0, 0) \
 	F(STR, _, tls_server_name, "TLSServerName", 0, JSON_OMITEMPTY) \
 	F(BOOL, _, tcp_use_tls, "TCPUseTLS", 0, JSON_OMITEMPTY) \
-	F(STR, _, udp, "UDP", 0, JSON_OMITEMPTY)
+	F(STR, _, udp, "UDP", 0, JSON_OMITEMPTY) \
+	F(STR, _, grpc, "GRPC", 0, JSON_OMITEMPTY) \
+	F(STR, _, os_service, "OSService", 0, JSON_OMITEMPTY) \
+	F(BOOL, _, grpc_use_tls, "GRPCUseTLS", 0, JSON_OMITEMPTY) \
+	F(STR, _, session_name, "SessionName", 0, JSON_OMITEMPTY)
 
 #define API_CHECK(F) \
 	F(STR, _, node, "Node", 0, 0) \

@@ -117,33 +117,9 @@
 /* Body of /v1/agent/check/register (docs/consul/http.md 7.2). */
 #define CHECK_DEFINITION(F) \
 	F(STR, _, id, "ID", 0, 0) \
-	F(STR, _, name, "Name", 0, 0) \
-	F(STR, _, notes, "Notes", 0, 0) \
 	F(STR, _, service_id, "ServiceID", 0, 0) \
 	F(STR, _, token, "Token", TOKEN_BYTES_MAX, 0) \
-	F(STR, _, status, "Status", 0, 0) \
-	F(STRS, _, script_args, "ScriptArgs", 0, 0) \
-	F(STR, _, http, "HTTP", 0, 0) \
-	F(MAP_STRS, _, header, "Header", 0, 0) \
-	F(STR, _, method, "Method", 0, 0) \
-	F(STR, _, body, "Body", 0, 0) \
-	F(BOOL, _, disable_redirects, "DisableRedirects", 0, 0) /* of newer Consul */ \
-	F(STR, _, tcp, "TCP", 0, 0) \
-	F(DURATION, _, interval, "Interval", 0, 0) \
-	F(STR, _, docker_container_id, "DockerContainerID", 0, 0) \
-	F(STR, _, shell, "Shell", 0, 0) \
-	F(STR, _, grpc, "GRPC", 0, 0) \
-	F(BOOL, _, grpc_use_tls, "GRPCUseTLS", 0, 0) \
-	F(BOOL, _, tls_skip_verify, "TLSSkipVerify", 0, 0) \
-	F(STR, _, alias_node, "AliasNode", 0, 0) \
-	F(STR, _, alias_service, "AliasService", 0, 0) \
-	F(DURATION, _, timeout, "Timeout", 0, 0) \
-	F(DURATION, _, ttl, "TTL", 0, 0) \
-	F(INT, _, success_before_passing, "SuccessBeforePassing", 0, 0) \
-	F(INT, _, failures_before_critical, "FailuresBeforeCritical", 0, 0) \
-	CHECK_NEWER_PART(F) \
-	F(DURATION, _, deregister_critical_service_after, "DeregisterCriticalServiceAfter", 0, 0) \
-	F(INT, _, output_max_size, "OutputMaxSize", 0, 0)
+	CHECK_FIELDS(CHECK_BODY_ROW, F, )
 
 #define AGENT_REGISTER_SERVICE(F) \
 	F(STRUCT, service_definition, service, "Service", 0, 0) \

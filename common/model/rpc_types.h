@@ -12,6 +12,7 @@
 #ifndef COMMON_RPC_TYPES_H
 #define COMMON_RPC_TYPES_H
 
+#include "check_fields.h"
 #include "common/base/limits.h"
 #include "common/codec/type.h"
 
@@ -126,47 +127,13 @@
 	F(PTR, node_service, service, "Service", 0, 0) \
 	F(LIST, health_check, checks, "Checks", 0, JSON_EMPTY_LIST)
 
-/* Fields that a check's definition got after Consul 1.8.7. H2PingUseTLS is a
- * boolean that is true unless it is given. */
-#define CHECK_NEWER_PART(F) \
-	F(STR, _, tls_server_name, "TLSServerName", NAME_BYTES_MAX, JSON_OMITEMPTY | WIRE_NEWER) \
-	F(BOOL, _, tcp_use_tls, "TCPUseTLS", 0, JSON_OMITEMPTY | WIRE_NEWER) \
-	F(STR, _, udp, "UDP", NAME_BYTES_MAX, JSON_OMITEMPTY | WIRE_NEWER) \
-	F(STR, _, h2ping, "H2PING", NAME_BYTES_MAX, JSON_OMITEMPTY | WIRE_NEWER) \
-	F(ANY, _, h2ping_use_tls, "H2PingUseTLS", 0, JSON_OMITEMPTY | WIRE_NEWER) \
-	F(INT, _, failures_before_warning, "FailuresBeforeWarning", 0, JSON_OMITEMPTY | WIRE_NEWER)
-
 /* ServiceID: the API accepts and ignores it. */
 #define CHECK_TYPE(F) \
 	F(STR, _, service_id, "ServiceID", NAME_BYTES_MAX, WIRE_SKIP | JSON_OMITEMPTY) \
 	F(STR, _, check_id, "CheckID", NAME_BYTES_MAX, 0) \
-	F(STR, _, name, "Name", NAME_BYTES_MAX, 0) \
-	F(STR, _, status, "Status", NAME_BYTES_MAX, 0) \
-	F(STR, _, notes, "Notes", 0, 0) \
-	F(STRS, _, script_args, "ScriptArgs", 0, 0) \
-	F(STR, _, http, "HTTP", 0, 0) \
-	F(MAP_STRS, _, header, "Header", 0, 0) \
-	F(STR, _, method, "Method", NAME_BYTES_MAX, 0) \
-	F(STR, _, body, "Body", 0, 0) \
-	F(BOOL, _, disable_redirects, "DisableRedirects", 0, JSON_OMITEMPTY) /* of newer Consul */ \
-	F(STR, _, tcp, "TCP", 0, 0) \
-	F(DURATION, _, interval, "Interval", 0, 0) \
-	F(STR, _, alias_node, "AliasNode", NAME_BYTES_MAX, 0) \
-	F(STR, _, alias_service, "AliasService", NAME_BYTES_MAX, 0) \
-	F(STR, _, docker_container_id, "DockerContainerID", NAME_BYTES_MAX, 0) \
-	F(STR, _, shell, "Shell", NAME_BYTES_MAX, 0) \
-	F(STR, _, grpc, "GRPC", 0, 0) \
-	F(BOOL, _, grpc_use_tls, "GRPCUseTLS", 0, 0) \
-	F(BOOL, _, tls_skip_verify, "TLSSkipVerify", 0, 0) \
-	F(DURATION, _, timeout, "Timeout", 0, 0) \
-	F(DURATION, _, ttl, "TTL", 0, 0) \
-	F(INT, _, success_before_passing, "SuccessBeforePassing", 0, 0) \
-	F(INT, _, failures_before_critical, "FailuresBeforeCritical", 0, 0) \
-	CHECK_NEWER_PART(F) \
-	F(STR, _, proxy_http, "ProxyHTTP", 0, 0) \
-	F(STR, _, proxy_grpc, "ProxyGRPC", 0, 0) \
-	F(DURATION, _, deregister_critical_service_after, "DeregisterCriticalServiceAfter", 0, 0) \
-	F(INT, _, output_max_size, "OutputMaxSize", 0, 0)
+	CHECK_FIELDS(CHECK_TYPE_ROW, F, \
+	    F(STR, _, proxy_http, "ProxyHTTP", 0, 0) \
+	    F(STR, _, proxy_grpc, "ProxyGRPC", 0, 0))
 
 #define QUERY_SOURCE(F) \
 	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
@@ -316,7 +283,8 @@
 	F(STR, _, h2ping, "H2PING", 0, JSON_OMITEMPTY | WIRE_OMITEMPTY) \
 	F(STR, _, os_service, "OSService", 0, JSON_OMITEMPTY | WIRE_OMITEMPTY) \
 	F(BOOL, _, tcp_use_tls, "TCPUseTLS", 0, JSON_OMITEMPTY | WIRE_OMITEMPTY) \
-	F(BOOL, _, h2ping_use_tls, "H2PingUseTLS", 0, JSON_OMITEMPTY | WIRE_OMITEMPTY)
+	F(BOOL, _, h2ping_use_tls, "H2PingUseTLS", 0, JSON_OMITEMPTY | WIRE_OMITEMPTY) \
+	F(STR, _, session_name, "SessionName", 0, JSON_OMITEMPTY | WIRE_SESSION)
 
 /* tags_flags: JSON flags of the tags, for how an empty list looks. */
 #define HEALTH_CHECK_ROWS(F, tags_flags) \

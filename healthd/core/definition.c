@@ -320,44 +320,14 @@ definition_addresses_validate(const struct node_service *s, struct buf *why)
 	return (true);
 }
 
+#define COPY(from, kind, member, ...) .member = (from)->member,
+
 void
 definition_to_check_type(
     const struct check_definition *d, struct check_type *out)
 {
-	*out = (struct check_type){
-		.check_id = d->id,
-		.name = d->name,
-		.status = d->status,
-		.notes = d->notes,
-		.script_args = d->script_args,
-		.http = d->http,
-		.header = d->header,
-		.method = d->method,
-		.body = d->body,
-		.disable_redirects = d->disable_redirects,
-		.tcp = d->tcp,
-		.interval = d->interval,
-		.alias_node = d->alias_node,
-		.alias_service = d->alias_service,
-		.docker_container_id = d->docker_container_id,
-		.shell = d->shell,
-		.grpc = d->grpc,
-		.grpc_use_tls = d->grpc_use_tls,
-		.tls_skip_verify = d->tls_skip_verify,
-		.timeout = d->timeout,
-		.ttl = d->ttl,
-		.success_before_passing = d->success_before_passing,
-		.failures_before_critical = d->failures_before_critical,
-		.failures_before_warning = d->failures_before_warning,
-		.tls_server_name = d->tls_server_name,
-		.tcp_use_tls = d->tcp_use_tls,
-		.udp = d->udp,
-		.h2ping = d->h2ping,
-		.h2ping_use_tls = d->h2ping_use_tls,
-		.deregister_critical_service_after =
-		    d->deregister_critical_service_after,
-		.output_max_size = d->output_max_size,
-	};
+	*out =
+	    (struct check_type){ .check_id = d->id, CHECK_FIELDS(COPY, d, ) };
 }
 
 static bool

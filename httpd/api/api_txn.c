@@ -127,7 +127,9 @@ op_convert(struct request *r, const struct api_txn_op *in, struct txn_op *out,
 		out->service = service_convert(r, in->service);
 	} else if (in->check != NULL) {
 		*writes += !slice_is(in->check->verb, "get");
-		in->check->check.type = (struct slice){ 0 }; /* ignored */
+		/* Consul 1.8.7 ignores Type; SessionName depends on it. */
+		if (in->check->check.definition.session_name.size == 0)
+			in->check->check.type = (struct slice){ 0 };
 		out->check = in->check;
 	}
 	return (true);

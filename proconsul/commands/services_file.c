@@ -9,7 +9,8 @@
 /*
  * The JSON of a registration as the client library sends it. These rows
  * describe the structs of rpc_types.h again, so that members which are not set
- * are left out. `Args` are sent too, which Consul's own command forgets.
+ * are left out. `Args` and `OutputMaxSize` are sent too, which Consul's own
+ * command forgets.
  */
 /* clang-format off */
 #define REGISTERED_CHECK(F) \
@@ -42,7 +43,13 @@
 	F(STR, _, api.udp, "UDP", 0, JSON_OMITEMPTY) \
 	F(STR, _, api.h2ping, "H2PING", 0, JSON_OMITEMPTY) \
 	F(ANY, _, api.h2ping_use_tls, "H2PingUseTLS", 0, JSON_OMITEMPTY) \
-	F(DURATION, _, api.deregister_critical_service_after, "DeregisterCriticalServiceAfter", 0, JSON_OMITEMPTY | JSON_DURATION_TEXT)
+	F(DURATION, _, api.deregister_critical_service_after, "DeregisterCriticalServiceAfter", 0, JSON_OMITEMPTY | JSON_DURATION_TEXT) \
+	F(INT, _, api.output_max_size, "OutputMaxSize", 0, JSON_OMITEMPTY)
+
+#define ONE(...) 1,
+_Static_assert(sizeof((char[]){ REGISTERED_CHECK(ONE) }) ==
+    sizeof((char[]){ ONE(check_id) CHECK_FIELDS(ONE, _, ) }),
+    "each row of check_fields.h needs one in REGISTERED_CHECK");
 
 #define REGISTERED_SERVICE(F) \
 	F(STR, _, api.kind, "Kind", 0, JSON_OMITEMPTY) \
