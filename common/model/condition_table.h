@@ -92,7 +92,7 @@
 	    "Run proconsul status there.") \
 	X(TOO_NEW, "node-too-new", DEGRADED, "NodeTooNew", " runs a later Consul", \
 	    "An agent runs a version of Consul that needs what these servers lack.", \
-	    "Run proconsul there in its place.") \
+	    "Run proconsul in place of such a client. Such a server shares no cluster with ours: stop the kind that joined last, and move by snapshot.") \
 	X(BACKUP, "backup-overdue", DEGRADED, "BackupOverdue", "The backup is overdue", \
 	    "The last good backup is older than its -overdue allows.", \
 	    "Read the log of proconsul snapshot backup. With systemd: journalctl -u proconsul-backup") \

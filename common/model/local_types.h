@@ -339,7 +339,8 @@
  * AddVoter or AddNonvoter. */
 #define RAFT_ADDRESS(F) \
 	F(STR, _, id, "ID", RAFT_NAME_BYTES_MAX, 0) \
-	F(STR, _, address, "Address", RAFT_NAME_BYTES_MAX, 0) /* "" when it has left */
+	F(STR, _, address, "Address", RAFT_NAME_BYTES_MAX, 0) /* "" when it has left */ \
+	F(BOOL, _, is_later, "Later", 0, WIRE_OMITEMPTY) /* it runs Consul 1.9 or later */
 
 /* --- Calls to other agents' port 8300. --- */
 

@@ -53,7 +53,9 @@
 	F(U64, _, create_index, "CreateIndex", 0, 0) \
 	F(U64, _, modify_index, "ModifyIndex", 0, 0)
 
+/* Only the Raft library of a later Consul names the sender here. */
 #define RPC_HEADER(F) \
+	F(BYTES, _, sender, "ID", 0, WIRE_OMITEMPTY) \
 	F(INT, _, protocol_version, "ProtocolVersion", 0, 0)
 
 /* Headers that are sent before each call and each answer on port 8300

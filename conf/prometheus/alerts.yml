@@ -207,7 +207,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: An agent runs a version of Consul that needs what these servers lack."
-          description: "proconsul status there names the cause. Run proconsul there in its place."
+          description: "proconsul status there names the cause. Run proconsul in place of such a client. Such a server shares no cluster with ours: stop the kind that joined last, and move by snapshot."
 
       - alert: ProconsulBackupOverdue
         expr: consul_proconsul_condition{kind="backup-overdue"} > 0
