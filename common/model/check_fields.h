@@ -5,7 +5,7 @@
  *
  * Row    F, kind, member, name in the API, key in files, limit, flags (type.h)
  * Order  that of the JSON in stored files; new rows go to the end
- * Tests  tests/healthd/check_fields_test.c
+ * Tests  tests/proconsul/check_fields_test.c
  */
 #ifndef COMMON_CHECK_FIELDS_H
 #define COMMON_CHECK_FIELDS_H
