@@ -162,9 +162,10 @@ HEALTHD_CALLS := __assert_fail __ctype_b_loc __ctype_tolower_loc \
 	    unpack_map unpack_object unpack_peek unpack_raw \
 	    slice_of_text slice_starts_with slice_tail strchr strerror strlen \
 	    type_copy type_encode type_equal xcalloc xreallocarray \
-	    error_kind error_is_leaderless
+	    error_kind error_is_leaderless type_decode_all
 HEALTHD_TYPES := check_type_type health_check_type node_service_type \
-	    node_type service_definition_type defaults_type service_newer_type
+	    node_type service_definition_type defaults_type service_newer_type \
+	    mesh_gateway_config_type
 # httpd's pure files: those that parse input from the network, and the rounds.
 HTTPD_CALLS := __assert_fail __stack_chk_fail arena_alloc arena_array \
 	    arena_printf arena_text buf_put buf_put_text buf_put_u8 \
@@ -182,10 +183,10 @@ XDS_CALLS := __assert_fail __ctype_b_loc __stack_chk_fail spiffe_uri error_kind 
 	    dc_specific_request_type duration_parse entry_hundredths \
 	    balancer_mistake header_changes_mistake access_logs_mistake chain_type \
 	    permissions_mistake route_methods_join route_mistake text_is_line \
-	    type_find_newer ingress_service_type upstream_keys_type \
+	    type_find ingress_service_type upstream_keys_type \
 	    type_is_set ingress_limits_type passive_check_type entry_tls_cipher \
 	    entry_tls_incoming entry_tls_is_version entry_tls_of_listener \
-	    entry_tls_outgoing \
+	    entry_tls_outgoing newer_is_spelling type_find_lost \
 	    entry_kind_name filter_holds filter_read hash_bytes \
 	    indexed_ca_roots_type indexed_check_service_nodes_type \
 	    indexed_config_entries_type indexed_gateway_services_type \

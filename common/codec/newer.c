@@ -24,8 +24,8 @@ newer_row(size_t index)
 	return (index < ROW_COUNT ? &rows[index] : NULL);
 }
 
-static bool
-is_spelling(struct slice text, const char *name)
+bool
+newer_is_spelling(struct slice text, const char *name)
 {
 	for (size_t i = 0;; i++, name++) {
 		while (i < text.size && text.data[i] == '_')
@@ -42,7 +42,8 @@ const struct newer *
 newer_find(enum newer_area area, const char *owner, struct slice name)
 {
 	for (size_t i = 0; i < ROW_COUNT; i++)
-		if (rows[i].area == area && is_spelling(name, rows[i].name) &&
+		if (rows[i].area == area &&
+		    newer_is_spelling(name, rows[i].name) &&
 		    strcmp(rows[i].owner, owner) == 0)
 			return (&rows[i]);
 	return (NULL);

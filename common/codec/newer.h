@@ -50,6 +50,8 @@ const struct newer *newer_row(size_t index);
 /* Returns the row of a name, or NULL. Case and underscores do not count. */
 const struct newer *newer_find(
     enum newer_area, const char *owner, struct slice name);
+/* Returns whether the two differ at most in case and underscores. */
+bool newer_is_spelling(struct slice, const char *name);
 /* Returns whether a value asks for anything. Null, false, 0, "", "0s" and the
  * harmless text do not, nor do lists and objects of these. */
 bool newer_is_asked(const struct newer *, const struct json *value);

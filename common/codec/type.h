@@ -73,7 +73,7 @@ enum kind {
 #define WIRE_SESSION   0x9e0 /* the same, since 16.0.0 */
 #define WIRE_AUTO      0x200 /* earlier servers may lose the text TLS_AUTO */
 /* A refused field (newer.h) that is kept while it asks for nothing, so that it
- * is read back. Earlier servers may lose it. */
+ * is read back. Earlier servers may lose it. A peer is always kept. */
 #define WIRE_BLANK (0x400 | WIRE_OMITEMPTY | JSON_OMITEMPTY)
 
 #define WIRE_TIME_UNIX INT64_C(62135596800) /* `seconds` at 1970-01-01 */
@@ -309,6 +309,9 @@ MUST_CHECK enum err type_decode(
 /* Like type_decode(), but `from` must hold exactly one object. */
 MUST_CHECK enum err type_decode_all(
     const struct type *, struct slice from, struct arena *, void *object);
+/* Returns the name of a setting that decoding would drop, or an empty text.
+ * type_decode() must have accepted the bytes. */
+struct slice type_find_lost(const struct type *, struct slice from);
 
 /* NULL and empty lists are equal; the order of map entries does not matter. */
 bool type_equal(const struct type *, const void *a, const void *b);
@@ -321,9 +324,11 @@ size_t type_offset(const struct type *, enum kind, const char *name);
  * is not set, nor is an object that is NULL. */
 bool type_is_set(const struct type *, const void *object);
 /* Returns the name of a field with this flag that is set, at any depth, or an
- * empty text. Each flag also finds those of later releases. */
-struct slice type_find_newer(
-    const struct type *, const void *object, unsigned flag);
+ * empty text. Each flag also finds those of later releases. With a version of
+ * Consul, only fields that came after it count (newer.h). */
+struct slice type_find(const struct type *, const void *object, unsigned flag,
+    const char *version);
+#define type_find_newer(type, object, flag) type_find(type, object, flag, NULL)
 
 /* A deep copy whose texts and lists are all in the arena. */
 void type_copy(const struct type *, const void *from, struct arena *, void *to);

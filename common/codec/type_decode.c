@@ -14,7 +14,8 @@ struct decoder {
 	struct arena *arena;
 	size_t arena_bytes_max;
 	unsigned depth;
-	enum err err; /* the reason, once rd has failed */
+	enum err err;	    /* the reason, once rd has failed */
+	struct slice *lost; /* gets a dropped setting's name; or NULL */
 };
 
 static void decode_value(
@@ -227,9 +228,45 @@ decode_value(struct decoder *d, enum kind kind, const struct type *type,
 	d->depth--;
 }
 
+/* Returns whether the next object has any value but zeros and "default". */
 static bool
-is_harmless(const struct field *f, struct slice text)
+is_asked(struct reader *rd)
 {
+	struct unpacked u = unpack(rd);
+
+	if (u.token == TOKEN_RAW)
+		return (u.as.raw.size > 0 && !slice_is(u.as.raw, "default"));
+	if (u.token != TOKEN_MAP && u.token != TOKEN_ARRAY)
+		return (u.token == TOKEN_BOOL
+			    ? u.as.boolean
+			    : u.token != TOKEN_NIL && u.as.natural > 0);
+	for (size_t i = 0; i < u.as.count; i++) {
+		if (u.token == TOKEN_MAP)
+			unpack_object(rd);
+		if (is_asked(rd))
+			return (true);
+	}
+	return (false);
+}
+
+/* Skip the value of an unknown key. Consul sets the listed ones by itself. */
+static void
+decode_unknown(struct decoder *d, struct slice key)
+{
+	struct reader value = reader(unpack_object(d->rd));
+
+	if (d->lost != NULL && is_asked(&value) && !slice_is(key, "Backend") &&
+	    !slice_is(key, "Hash") && !slice_is(key, "Locality") &&
+	    !slice_is(key, "TemplateID"))
+		*d->lost = key;
+}
+
+/* Without its peer, a name would be that of a local service. */
+static bool
+is_kept(const struct field *f, struct slice text)
+{
+	if (text.size == 0 || slice_ends_with(field_name(f), SLICE("Peer")))
+		return (true);
 	if (!slice_ends_with(field_name(f), SLICE("Mode")))
 		return (slice_is(text, "default"));
 	return (slice_is(text, "direct") || slice_is(text, "strict") ||
@@ -245,8 +282,11 @@ decode_slot(struct decoder *d, const struct slot *slot, void *object)
 
 	decode_value(d, f->kind, slot->type, f->limit, at);
 	if (f->kind == KIND_STR && field_is_blank(f) &&
-	    !is_harmless(f, *(struct slice *)at))
+	    !is_kept(f, *(struct slice *)at)) {
 		*(struct slice *)at = (struct slice){ 0 };
+		if (d->lost != NULL)
+			*d->lost = field_name(f);
+	}
 }
 
 static const struct slot *
@@ -354,6 +394,7 @@ decode_fields(
     struct decoder *d, const struct shape *shape, size_t count, void *object)
 {
 	const struct slot *next = shape->wire, *slot;
+	struct slice key;
 
 	if (count > 0 && d->depth == TYPE_DEPTH_MAX)
 		next += shape->wire_count; /* let decode_value() refuse */
@@ -366,9 +407,9 @@ decode_fields(
 		next = slot;
 		if (count-- == 0)
 			break;
-		slot = slot_find(shape, unpack_raw(d->rd));
-		if (slot == NULL) {
-			unpack_object(d->rd);
+		key = unpack_raw(d->rd);
+		if ((slot = slot_find(shape, key)) == NULL) {
+			decode_unknown(d, key);
 		} else {
 			decode_slot(d, slot, object);
 			next = slot + 1;
@@ -461,4 +502,17 @@ type_decode_all(const struct type *type, struct slice from, struct arena *arena,
 	if (err == ERR_OK && !reader_done(&rd))
 		return (ERR_INVALID);
 	return (err);
+}
+
+struct slice
+type_find_lost(const struct type *type, struct slice from)
+{
+	struct slice lost = SLICE("");
+	struct reader rd = reader(from);
+	struct arena arena = { 0 };
+	struct decoder d = { &rd, &arena, SIZE_MAX, .lost = &lost };
+
+	decode_type(&d, type, arena_alloc(&arena, type->size));
+	arena_deinit(&arena);
+	return (lost);
 }

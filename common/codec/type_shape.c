@@ -1,7 +1,9 @@
 /* Computes the shape of a type from its rows; see type_shape.h. */
 #include <assert.h>
 #include <stdlib.h>
+#include <string.h>
 
+#include "newer.h"
 #include "type_shape.h"
 #include "common/base/xmalloc.h"
 
@@ -233,8 +235,8 @@ type_is_set(const struct type *type, const void *object)
 }
 
 static struct slice
-value_find_newer(
-    enum kind kind, const struct type *type, const void *at, unsigned flag)
+value_find(enum kind kind, const struct type *type, const void *at,
+    unsigned flag, const char *version)
 {
 	const struct kind_row *row = &kind_rows[kind];
 	const struct any_list *list = at;
@@ -243,18 +245,19 @@ value_find_newer(
 	if (kind == KIND_PTR)
 		at = *(const void *const *)at;
 	if (row->form == FORM_ONE)
-		return (at != NULL ? type_find_newer(type, at, flag) : name);
+		return (at != NULL ? type_find(type, at, flag, version) : name);
 	for (size_t i = 0; i < list->count && name.size == 0; i++)
-		name = value_find_newer(row->element, type,
+		name = value_find(row->element, type,
 		    (const char *)list->items +
 			i * kind_element_size(kind, type) +
 			(row->form == FORM_MAP ? ENTRY_VALUE_OFFSET : 0),
-		    flag);
+		    flag, version);
 	return (name);
 }
 
 struct slice
-type_find_newer(const struct type *type, const void *object, unsigned flag)
+type_find(const struct type *type, const void *object, unsigned flag,
+    const char *version)
 {
 	const struct shape *shape = type_shape(type);
 	struct slice name = SLICE("");
@@ -262,13 +265,20 @@ type_find_newer(const struct type *type, const void *object, unsigned flag)
 	for (size_t i = 0; i < shape->count && name.size == 0; i++) {
 		const struct slot *slot = &shape->wire[i];
 		const void *at = (const char *)object + slot->offset;
+		const struct newer *row =
+		    version == NULL ? NULL
+				    : newer_find(NEWER_FIELD, type->name,
+					  field_name(slot->field));
 
 		if ((slot->field->flags & flag) == flag &&
-		    slot_is_set(slot, object))
+		    slot_is_set(slot, object) &&
+		    (version == NULL ||
+			(row != NULL && row->fate == NEWER_BUILT &&
+			    strverscmp(row->since, version) > 0)))
 			name = field_name(slot->field);
 		else if (slot->type != NULL)
-			name = value_find_newer(
-			    slot->field->kind, slot->type, at, flag);
+			name = value_find(
+			    slot->field->kind, slot->type, at, flag, version);
 	}
 	return (name);
 }

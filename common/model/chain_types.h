@@ -64,6 +64,7 @@
 	F(STRUCT, mesh_gateway_config, mesh_gateway, "MeshGateway", 0, 0) \
 	F(STRUCT, service_resolver_subset, subset, "Subset", 0, 0) \
 	F(DURATION, _, connect_timeout, "ConnectTimeout", 0, JSON_OMITEMPTY | JSON_DURATION_TEXT | WIRE_OMITEMPTY) \
+	F(STR, _, peer, "Peer", 0, WIRE_BLANK) \
 	F(BOOL, _, is_external, "External", 0, JSON_OMITEMPTY) \
 	F(STR, _, sni, "SNI", 0, 0) \
 	F(STR, _, name, "Name", 0, 0)

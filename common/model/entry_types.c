@@ -154,10 +154,19 @@ entries_read(struct reader *rd, size_t count, const struct slice *kind,
 		return (false);
 	r->entries.items = arena_array(arena, count, sizeof(*r->entries.items));
 	r->entries.count = count;
-	for (size_t i = 0; i < count; i++)
-		if (!entry_read(kind != NULL ? *kind : unpack_raw(rd), rd,
-			arena, &r->entries.items[i]))
+	for (size_t i = 0; i < count; i++) {
+		struct slice its = kind != NULL ? *kind : unpack_raw(rd);
+		struct slice wire = rd->rest, lost;
+
+		if (!entry_read(its, rd, arena, &r->entries.items[i]))
 			return (false);
+		wire.size -= rd->rest.size;
+		lost = type_find_lost(wire_face(entry_kind_of(its)), wire);
+		if (lost.size > 0 && r->lost.size == 0)
+			r->lost = arena_printf(arena, "%.*s in %.*s/%.*s",
+			    SLICE_ARGS(lost), SLICE_ARGS(its),
+			    SLICE_ARGS(r->entries.items[i].name));
+	}
 	return (true);
 }
 

@@ -99,14 +99,14 @@
 	ENTRY_TARGET(F) BLANK_PARTITION(F) \
 	F(STR, _, datacenter, "Datacenter", 0, JSON_OMITEMPTY)
 
-/* Only snapshots of a later Consul have a peer. */
+/* Only a later Consul has a peer. */
 #define FAILOVER_TARGET(F) \
 	F(STR, _, service, "Service", 0, JSON_OMITEMPTY) \
 	F(STR, _, service_subset, "ServiceSubset", 0, JSON_OMITEMPTY) \
 	BLANK_PARTITION(F) \
 	F(STR, _, namespace, "Namespace", 0, WIRE_BLANK) \
 	F(STR, _, datacenter, "Datacenter", 0, JSON_OMITEMPTY) \
-	F(STR, _, peer, "Peer", 0, JSON_SKIP | WIRE_OMITEMPTY)
+	F(STR, _, peer, "Peer", 0, WIRE_BLANK)
 
 #define SERVICE_RESOLVER_FAILOVER(F) \
 	ENTRY_TARGET(F) \
@@ -193,7 +193,7 @@
 	F(STR, _, id, "LegacyID", 0, JSON_SKIP) \
 	F(TIME_PTR, _, created_at, "LegacyCreateTime", 0, JSON_SKIP) \
 	F(TIME_PTR, _, updated_at, "LegacyUpdateTime", 0, JSON_SKIP) \
-	F(STR, _, peer, "Peer", 0, JSON_SKIP)
+	F(STR, _, peer, "Peer", 0, WIRE_BLANK)
 
 #define JWT_REQUIREMENT(F) \
 	F(ANY, _, providers, "Providers", 0, 0)
@@ -221,7 +221,7 @@
 	F(PTR, given_number, max_ejection_percent, "MaxEjectionPercent", 0, JSON_OMITEMPTY) \
 	F(PTR, given_duration, base_ejection_time, "BaseEjectionTime", 0, JSON_OMITEMPTY)
 
-/* Only snapshots of a later Consul have a peer. */
+/* Only a later Consul has a peer. */
 #define UPSTREAM_CONFIG(F) \
 	F(STR, _, name, "Name", 0, JSON_OMITEMPTY) \
 	F(STR, _, namespace, "Namespace", 0, WIRE_BLANK) \
@@ -232,7 +232,7 @@
 	F(PTR, passive_check, passive_check, "PassiveHealthCheck", 0, JSON_OMITEMPTY) \
 	F(STRUCT, mesh_gateway_config, mesh_gateway, "MeshGateway", 0, 0) \
 	F(STR, _, balance, "BalanceOutboundConnections", 0, JSON_OMITEMPTY) \
-	F(STR, _, peer, "Peer", 0, JSON_SKIP | WIRE_OMITEMPTY)
+	F(STR, _, peer, "Peer", 0, WIRE_BLANK)
 
 #define UPSTREAM_CONFIGS(F) \
 	F(LIST, upstream_config, overrides, "Overrides", 0, JSON_OMITEMPTY) \
@@ -298,7 +298,7 @@
 	F(LIST, linked_service, services, "Services", 0, 0)
 #define OF_INTENTIONS(F) \
 	F(LIST, source_intention, sources, "Sources", 0, 0) \
-	F(PTR, jwt_requirement, jwt, "JWT", 0, JSON_SKIP)
+	F(PTR, jwt_requirement, jwt, "JWT", 0, WIRE_BLANK)
 #define OF_MESH(F) \
 	F(STRUCT, transparent_mesh, transparent_proxy, "TransparentProxy", 0, 0) \
 	F(BOOL, _, allows_permissive, "AllowEnablingPermissiveMutualTLS", 0, JSON_OMITEMPTY) \
@@ -345,10 +345,12 @@
 	F(BOOL, _, is_deleted, "Deleted", 0, WIRE_OMITEMPTY)
 
 /* The reply of List; config_entry_found_type (Get, at most one entry) and
- * all_config_entries_type (ListAll) fill the same struct. */
+ * all_config_entries_type (ListAll) fill the same struct. Decoding sets `lost`
+ * if it drops a setting: "Mode in service-defaults/web". */
 #define INDEXED_CONFIG_ENTRIES(F) \
 	F(STR, _, kind, "Kind", 0, 0) \
 	F(LIST, config_entry, entries, "Entries", 0, 0) \
+	F(STR, _, lost, "Lost", 0, WIRE_SKIP | JSON_SKIP) \
 	F(INC, query_meta, meta, "", 0, 0)
 
 #define ENTRY_TYPES(X) \

@@ -26,7 +26,8 @@ part_covers(struct slice pattern, struct slice part)
 bool
 intention_covers(const struct intention *it, struct intention_end source)
 {
-	return (part_covers(it->source_ns, source.namespace) &&
+	return (it->source_peer.size == 0 &&
+		part_covers(it->source_ns, source.namespace) &&
 		part_covers(it->source_name, source.name));
 }
 

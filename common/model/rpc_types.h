@@ -444,7 +444,7 @@
 	F(STR, _, action, "Action", NAME_BYTES_MAX, 0) \
 	F(LIST, intention_permission, permissions, "Permissions", 0, JSON_OMITEMPTY | WIRE_NEWER) \
 	F(PTR, intention_origin, origin, "Origin", 0, JSON_SKIP | WIRE_OMITEMPTY) \
-	F(STR, _, source_peer, "SourcePeer", 0, JSON_SKIP | WIRE_OMITEMPTY) \
+	F(STR, _, source_peer, "SourcePeer", 0, WIRE_BLANK) \
 	F(STR, _, default_addr, "DefaultAddr", 0, 0) \
 	F(INT, _, default_port, "DefaultPort", 0, 0) \
 	F(MAP_STR, _, meta, "Meta", PAIRS_MAX, 0) \

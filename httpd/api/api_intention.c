@@ -240,7 +240,8 @@ render_exact(const struct view *view, const void *const *replies,
 		const struct intention *it = &reply->matches.items[0].items[i];
 		struct reader note = reader(view->note);
 
-		if (is_end(INTENTION_END_OF(it, source), &note) &&
+		if (it->source_peer.size == 0 &&
+		    is_end(INTENTION_END_OF(it, source), &note) &&
 		    is_end(INTENTION_END_OF(it, destination), &note)) {
 			json_from_type(&intention_type, it, &out->body);
 			return;

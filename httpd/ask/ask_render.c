@@ -161,6 +161,27 @@ render_error(const struct question *q, struct response *out)
 		response_meta(out, &unknown);
 }
 
+/* Returns a setting that the answer would lack, so that a program would erase
+ * it by writing the object back. Replies of a later Consul begin with Backend.
+ */
+static struct slice
+lost_find(enum method method, struct slice bytes, const void *reply)
+{
+	/* clang-format off */
+	switch (method) {
+	case METHOD_ConfigEntry_Get: case METHOD_ConfigEntry_List: case METHOD_ConfigEntry_ListAll:
+		return (((const struct indexed_config_entries *)reply)->lost);
+	case METHOD_ACL_TokenRead: case METHOD_ACL_RoleRead: case METHOD_ACL_RoleList: case METHOD_ACL_AuthMethodRead:
+	case METHOD_Catalog_ServiceNodes: case METHOD_Catalog_NodeServices: case METHOD_Catalog_NodeServiceList:
+	case METHOD_Intention_Get: case METHOD_Intention_List: case METHOD_Intention_Match: case METHOD_PreparedQuery_Get:
+		return (memmem(bytes.data, bytes.size < 96 ? bytes.size : 96, "\247Backend", 8) == NULL ?
+		    SLICE("") : type_find_lost(method_rows[method].reply, bytes));
+	default:
+		return (SLICE(""));
+	}
+	/* clang-format on */
+}
+
 static bool
 render_pieces(struct question *q, struct arena *arena, struct response *out)
 {
@@ -174,11 +195,18 @@ render_pieces(struct question *q, struct arena *arena, struct response *out)
 	for (size_t i = 0; i < q->piece_count; i++) {
 		struct piece *piece = &q->pieces[i];
 		const struct type *type = method_rows[piece->method].reply;
+		struct slice bytes = buf_slice(&piece->reply->bytes), lost;
 		void *reply = arena_alloc(arena, type->size);
 
-		if (type_decode_all(type, buf_slice(&piece->reply->bytes),
-			arena, reply) != ERR_OK)
+		if (type_decode_all(type, bytes, arena, reply) != ERR_OK)
 			return (false);
+		if ((lost = lost_find(piece->method, bytes, reply)).size > 0) {
+			response_text(out, 501,
+			    "%.*s is not supported by proconsul: ask an agent "
+			    "of Consul",
+			    SLICE_ARGS(lost));
+			return (true);
+		}
 		if (q->view.flags & VIEW_TRANSLATE)
 			translate_reply(&q->view,
 			    slice_of_text(q->asking->datacenter), piece->method,

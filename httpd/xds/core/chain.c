@@ -60,6 +60,8 @@ chain_need(struct build *b, struct chain_request *request)
 	is_sound = chain_node(&reply->chain, reply->chain.start_node) != NULL;
 	EACH(it, reply->chain.nodes)
 		is_sound &= node_is_sound(&reply->chain, &it->value);
+	EACH(it, reply->chain.targets)
+		is_sound &= it->value.peer.size == 0;
 	if (!is_v3(b) &&
 	    type_find_newer(&chain_type, &reply->chain, WIRE_ENVOY).size > 0)
 		build_warn(b, FORMAT(b,
@@ -68,8 +70,10 @@ chain_need(struct build *b, struct chain_request *request)
 				  SLICE_ARGS(request->name)));
 	if (is_sound)
 		return (&reply->chain);
-	build_refuse(b, FORMAT(b, "the discovery chain of %.*s is malformed",
-			    SLICE_ARGS(request->name)));
+	build_refuse(b,
+	    FORMAT(b,
+		"the discovery chain of %.*s is malformed, or leads to a peer",
+		SLICE_ARGS(request->name)));
 	return (NULL);
 }
 

@@ -170,7 +170,7 @@ fact_read(struct build *b, enum fact_kind kind, struct slice subject,
 	const struct fact_row *row = &fact_rows[kind];
 	struct build_fact *fact =
 	    build_may_grow(b) ? fact_use(b, kind, request) : NULL;
-	struct slice why;
+	struct slice why = SLICE("");
 
 	if (fact == NULL || fact->reply.size + fact->error.size == 0) {
 		build_worsen(
@@ -183,6 +183,15 @@ fact_read(struct build *b, enum fact_kind kind, struct slice subject,
 		if (type_decode_all(
 			row->reply, fact->reply, &b->arena, reply) == ERR_OK)
 			fact->decoded = reply;
+		if (fact->decoded != NULL && kind == FACT_ENTRIES)
+			why = ((struct indexed_config_entries *)reply)->lost;
+		else if (fact->decoded != NULL && kind == FACT_INTENTIONS)
+			why = type_find_lost(row->reply, fact->reply);
+		/* Without one of its conditions, an intention allows more. */
+		if (why.size > 0)
+			(kind == FACT_ENTRIES ? build_warn : build_refuse)(
+			    b, FORMAT(b, "%.*s is not supported",
+				   SLICE_ARGS(why)));
 	}
 	if (fact->decoded != NULL)
 		return (fact->decoded);
