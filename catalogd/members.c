@@ -208,6 +208,12 @@ version_number(struct slice version)
 	return (parts[0] * 100 + parts[1]);
 }
 
+bool
+member_is_later(const struct serf_member *m)
+{
+	return (version_number(member_version(m)) >= 109);
+}
+
 const char *
 member_unmet_need(const struct serf_member *m)
 {

@@ -15,7 +15,7 @@ acl_mode_of(const struct serf_member *m)
 {
 	struct slice tag = member_tag(m, "acls");
 
-	if (slice_is(tag, "1"))
+	if (slice_is(tag, "1") || (tag.size == 0 && member_is_later(m)))
 		return (ACL_MODE_ON);
 	return (slice_is(tag, "2") ? ACL_MODE_LEGACY : ACL_MODE_OFF);
 }

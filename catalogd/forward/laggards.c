@@ -15,7 +15,8 @@ struct laggard {
 	LIST_ENTRY(laggard) entry;
 	struct arena arena; /* of the texts */
 	struct slice name, datacenter;
-	unsigned release; /* 0 for Consul */
+	unsigned release;  /* 0 for Consul 1.8 */
+	const char *later; /* the version of Consul from 1.9 on; or NULL */
 	bool is_wan;
 };
 
@@ -76,7 +77,9 @@ laggards_member(struct laggards *all, const struct serf_member *m, bool is_wan)
 	l = xcalloc(1, sizeof(*l));
 	l->name = arena_copy(&l->arena, m->name);
 	l->datacenter = arena_copy(&l->arena, member_tag(m, "dc"));
-	l->release = laggards_release_of(m);
+	l->release = member_is_later(m) ? RELEASE_LAST : laggards_release_of(m);
+	if (member_is_later(m))
+		l->later = arena_text(&l->arena, member_version(m));
 	l->is_wan = is_wan;
 	LIST_INSERT_HEAD(all, l, entry);
 }
@@ -248,29 +251,31 @@ static const struct feature {
 	size_t offset;	    /* of the member that `find` gets */
 	find_fn *find;
 	const char *words;  /* for users; the finder's word follows */
+	const char *consul; /* the first version that takes the call; or NULL */
 } features[] = {
 	{ RELEASE_SESSION, FIELDS(WIRE_SESSION) },
 	{ RELEASE_MESH, FIELDS(WIRE_MESH) },
 	{ RELEASE_ENVOY, FIELDS(WIRE_ENVOY) },
 	{ RELEASE_WITHDRAWALS, CALL(Catalog_Withdraw, withdraw_request, is_enabled), if_true, "taking an instance out of traffic" },
 	{ RELEASE_WITHDRAWALS, ROW(WITHDRAWALS, withdrawal_row, row), always, "an instance that is out of traffic" },
-	{ RELEASE_NEWER, CALL(ConfigEntry_Apply, config_entry_request, op), if_delete_cas, "deleting an entry with cas" },
-	{ RELEASE_NEWER, CALL(ConfigEntry_Delete, config_entry_request, op), if_delete_cas, "deleting an entry with cas" },
-	{ RELEASE_NEWER, CALL(ConfigEntry_List, config_entry_query, options.filter), if_given, "filtering entries" },
-	{ RELEASE_NEWER, CALL(ConfigEntry_Apply, config_entry_request, entry.kind), newer_kind, "" },
-	{ RELEASE_NEWER, CALL(ConfigEntry_Delete, config_entry_request, entry.kind), newer_kind, "" },
-	{ RELEASE_NEWER, CALL(ConfigEntry_Get, config_entry_query, kind), newer_kind, "" },
-	{ RELEASE_NEWER, CALL(ConfigEntry_List, config_entry_query, kind), newer_kind, "" },
+	{ RELEASE_NEWER, CALL(ConfigEntry_Apply, config_entry_request, op), if_delete_cas, "deleting an entry with cas", "1.11" },
+	{ RELEASE_NEWER, CALL(ConfigEntry_Delete, config_entry_request, op), if_delete_cas, "deleting an entry with cas", "1.11" },
+	{ RELEASE_NEWER, CALL(ConfigEntry_List, config_entry_query, options.filter), if_given, "filtering entries", "1.16" },
+	{ RELEASE_NEWER, CALL(ConfigEntry_Apply, config_entry_request, entry.kind), newer_kind, "", "1.9" },
+	{ RELEASE_NEWER, CALL(ConfigEntry_Delete, config_entry_request, entry.kind), newer_kind, "", "1.9" },
+	{ RELEASE_NEWER, CALL(ConfigEntry_Get, config_entry_query, kind), newer_kind, "", "1.9" },
+	{ RELEASE_NEWER, CALL(ConfigEntry_List, config_entry_query, kind), newer_kind, "", "1.9" },
 	{ RELEASE_NEWER, ROW(ENTRIES, entry_row, entry.kind), newer_kind, "" },
-	{ RELEASE_NEWER, CALL(Intention_Apply, intention_request, op), if_exact, "writing to intentions/exact" },
-	{ RELEASE_NEWER, CALL(ACL_BindingRuleSet, acl_write, object.binding_rule.bind_type), newer_binding, "BindType " },
+	{ RELEASE_NEWER, CALL(Intention_Apply, intention_request, op), if_exact, "writing to intentions/exact", "1.9" },
+	{ RELEASE_NEWER, CALL(ACL_BindingRuleSet, acl_write, object.binding_rule.bind_type), newer_binding, "BindType ", "1.17" },
 	{ RELEASE_NEWER, ROW(BINDING_RULES, acl_row, object.binding_rule.bind_type), newer_binding, "BindType " },
-	{ RELEASE_NEWER, CALL(ACL_PolicySet, acl_write, object.policy.rules), newer_rule, "The rule " },
+	{ RELEASE_NEWER, CALL(ACL_PolicySet, acl_write, object.policy.rules), newer_rule, "The rule ", "1.13" },
 	{ RELEASE_NEWER, ROW(POLICIES, acl_row, object.policy), stored_rule, "" },
-	{ RELEASE_NEWER, CALL(Operator_Usage, dc_specific_request, options), always, "operator/usage" },
-	{ RELEASE_NEWER, CALL(Catalog_ListServices, dc_specific_request, options.filter), if_given, "a filter of catalog/services" },
-	{ RELEASE_NEWER, CALL(Txn_Read, txn_read_request, ops), newer_verb, "" },
-	{ RELEASE_NEWER, CALL(Txn_Apply, txn_request, ops), newer_verb, "" },
+	{ RELEASE_NEWER, CALL(ACL_BootstrapTokens, acl_bootstrap_request, secret), if_given, "BootstrapSecret", "1.15" },
+	{ RELEASE_NEWER, CALL(Operator_Usage, dc_specific_request, options), always, "operator/usage", "1.15" },
+	{ RELEASE_NEWER, CALL(Catalog_ListServices, dc_specific_request, options.filter), if_given, "a filter of catalog/services", "1.14" },
+	{ RELEASE_NEWER, CALL(Txn_Read, txn_read_request, ops), newer_verb, "", "1.14" },
+	{ RELEASE_NEWER, CALL(Txn_Apply, txn_request, ops), newer_verb, "", "1.14" },
 	{ RELEASE_NEWER, FIELDS(WIRE_NEWER) },
 	{ RELEASE_ANY, FIELDS(0) } /* the end */
 };
@@ -309,6 +314,27 @@ is_replicated(enum method method)
 		    slice_starts_with(name, SLICE("Intention."))));
 }
 
+bool
+laggards_later_lacks(const char *version, enum method method,
+    const void *request, struct buf *what)
+{
+	const struct type *type = method_rows[method].request;
+	const struct config_entry_request *q = request;
+	struct slice field = SLICE("");
+
+	for (const struct feature *f = features; f->since > 0; f++)
+		if (f->method == method &&
+		    (f->consul == NULL || strverscmp(f->consul, version) > 0) &&
+		    is_used(f, type, request, what))
+			return (true);
+	if (method == METHOD_ConfigEntry_Apply)
+		field = type_find(entry_face(&q->entry), &q->entry, 0, version);
+	else if (type_find_newer(type, request, WIRE_NEWER).size > 0)
+		field = type_find(type, request, 0, version);
+	buf_put_slice(what, field);
+	return (field.size > 0);
+}
+
 /* An agent's own services are never refused: the leader drops what is newer.
  * The agent that took a user's request has judged that. No agent's own check
  * has SessionName, so every agent on the way judges that field. */
@@ -320,7 +346,17 @@ laggards_refuse_request(const struct laggards *all, enum method method,
 	struct buf names = { 0 };
 	bool is_own = method == METHOD_Catalog_Register && !is_of_user;
 	bool is_refused = false;
+	const struct laggard *l;
 
+	LIST_FOREACH(l, all, entry)
+		if (l->later != NULL && !is_own &&
+		    (is_replicated(method) ||
+			slice_equal(l->datacenter, datacenter)) &&
+		    laggards_later_lacks(l->later, method, request, why)) {
+			buf_printf(why, " is not in Consul %s, which %.*s runs",
+			    l->later, SLICE_ARGS(l->name));
+			return (true);
+		}
 	for (const struct feature *f = features; f->since > 0 && !is_refused;
 	     f++) {
 		buf_reset(&names);

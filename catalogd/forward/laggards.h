@@ -5,7 +5,8 @@
  * A laggard would drop a newer field in silence, or stop at an entry of a newer
  * kind. So a call that has such a thing is refused while one of the servers
  * that must keep it lags. Every agent judges this by the gossip tag `build`,
- * before it forwards the call. The leader judges restores and new servers.
+ * before it forwards the call. The leader judges restores and new servers. A
+ * Consul from 1.9 on lags only for calls that use what its version lacks.
  *
  * Tests  tests/catalogd/laggards_test.c, tests/cluster/later_snapshot_test.py
  */
@@ -50,6 +51,9 @@ bool laggards_name(const struct laggards *, enum release,
 bool laggards_are_here(const struct catalogd *, enum release);
 /* Returns the first release that can keep this entry. */
 enum release laggards_release_of_entry(const struct config_entry *);
+/* Returns true, after appending what, if this Consul lacks a request's part. */
+bool laggards_later_lacks(
+    const char *version, enum method, const void *request, struct buf *what);
 /* Returns true, after appending why, if a laggard would lose a part of a
  * request for this datacenter. `is_of_user`: httpd has sent it. */
 bool laggards_refuse_request(const struct laggards *, enum method,
