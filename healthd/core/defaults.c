@@ -127,12 +127,22 @@ upstream_merge(struct merge *m, struct upstream u)
 	for (size_t i = m->defaults.upstreams.count; i-- > 0;) {
 		const struct upstream_defaults *d =
 		    &m->defaults.upstreams.items[i];
+		struct mesh_gateway_config gateway = { d->gateway_mode };
 
 		if (!slice_equal(d->upstream.id, u.destination_name))
 			continue;
-		u.config = config_merge(u.config, d->config, &m->arena);
+		/* A later Consul sends the mode among the settings. */
+		for (size_t k = 0; k < d->config.count; k++) {
+			struct pair p = d->config.items[k];
+
+			if (!slice_is(p.key, "mesh_gateway") ||
+			    type_decode_all(&mesh_gateway_config_type, p.value,
+				&m->arena, &gateway) != ERR_OK)
+				u.config = config_merge(u.config,
+				    (struct pair_list){ &p, 1 }, &m->arena);
+		}
 		if (u.mesh_gateway.mode.size == 0)
-			u.mesh_gateway.mode = d->gateway_mode;
+			u.mesh_gateway = gateway;
 		break;
 	}
 	if (u.mesh_gateway.mode.size == 0)

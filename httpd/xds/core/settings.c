@@ -7,6 +7,7 @@
  */
 #include <stdlib.h>
 
+#include "common/codec/newer.h"
 #include "parts.h"
 
 const struct json *
@@ -35,6 +36,9 @@ settings_read(struct build *b, const struct pair_list *config)
 const struct json *
 setting(const struct json *settings, const char *key)
 {
+	/* Inside a block, a later Consul spells keys as MaxConnections. */
+	bool is_block = settings != NULL && settings->key.size > 0;
+
 	if (settings != NULL && settings->kind == JSON_ARRAY &&
 	    settings->count == 1)
 		settings = settings->first;
@@ -42,7 +46,8 @@ setting(const struct json *settings, const char *key)
 		return (NULL);
 	for (const struct json *j = settings->first; j != NULL; j = j->next)
 		if (j->kind != JSON_NULL &&
-		    slice_equal_fold(j->key, slice_of_text(key)))
+		    (is_block ? newer_is_spelling(j->key, key)
+			      : slice_equal_fold(j->key, slice_of_text(key))))
 			return (j);
 	return (NULL);
 }
