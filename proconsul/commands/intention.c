@@ -31,7 +31,10 @@ side_of(struct run *run, const struct json *doc, const char *side)
 {
 	const char *space = doc_text(run, doc, run_printf(run, "%sNS", side));
 	const char *name = doc_text(run, doc, run_printf(run, "%sName", side));
+	const char *peer = doc_text(run, doc, run_printf(run, "%sPeer", side));
 
+	if (*peer != '\0')
+		return (run_printf(run, "peer:%s/%s", peer, name));
 	if (*space == '\0' || strcmp(space, "default") == 0)
 		return (name);
 	return (run_printf(run, "%s/%s", space, name));
@@ -95,16 +98,37 @@ of_arguments(struct run *run)
 	return (NULL);
 }
 
-/* Connect. Returns the ID that the arguments mean, or NULL after an error. */
-static const char *
-id_find(struct run *run, const struct mesh_options *o)
+/* Like doc_ask(), for a stored intention. A later Consul gives those of entries
+ * no ID, so they are named by their ends. */
+static const struct json *
+stored_ask(struct run *run, const char *method, const struct json *stored,
+    const struct json *body)
+{
+	const char *id = doc_text(run, stored, "ID");
+	struct request request;
+
+	if (*id != '\0' || doc_is(stored, "SourceName", ""))
+		return (doc_ask(run, method, INTENTIONS "/", id, body));
+	request_init(&request, &run->arena, method, INTENTIONS "/exact");
+	request_param(&request, "source", side_of(run, stored, "Source"));
+	request_param(
+	    &request, "destination", side_of(run, stored, "Destination"));
+	if (body != NULL)
+		request.body = doc_encode(run, body);
+	return (run_get(run, &request));
+}
+
+/* Connect. Returns the intention that the arguments mean, or only its ID; NULL
+ * after an error. */
+static const struct json *
+named_find(struct run *run, const struct mesh_options *o)
 {
 	const struct json *doc, *stored;
 
 	if (!run_connect(run, &o->client))
 		return (NULL);
 	if (run->argc == 1)
-		return (run->argv[0]);
+		return (doc_of_pair(run, "ID", run->argv[0]));
 	if (run->argc != 2) {
 		say_error("Error: command requires exactly 1 or 2 arguments");
 		return (NULL);
@@ -117,7 +141,7 @@ id_find(struct run *run, const struct mesh_options *o)
 		say_error(
 		    "Error: Intention with %s not found.", sides_of(run, doc));
 	else
-		return (doc_text(run, stored, "ID"));
+		return (stored);
 	return (NULL);
 }
 
@@ -127,11 +151,9 @@ bool
 intention_store(
     struct run *run, const struct json *doc, const struct json *stored)
 {
-	const char *id = doc_text(run, stored, "ID");
-
-	if (*id == '\0')
+	if (stored->kind == JSON_NULL)
 		return (doc_ask(run, "POST", INTENTIONS, "", doc) != NULL);
-	return (doc_ask(run, "PUT", INTENTIONS "/", id, doc) != NULL);
+	return (stored_ask(run, "PUT", stored, doc) != NULL);
 }
 
 static int
@@ -210,11 +232,11 @@ create_work(struct run *run, const void *options)
 static int
 delete_work(struct run *run, const void *options)
 {
-	const char *id = id_find(run, options);
+	const struct json *named = named_find(run, options);
 
-	if (id == NULL)
+	if (named == NULL)
 		return (1);
-	if (doc_ask(run, "DELETE", INTENTIONS "/", id, NULL) == NULL)
+	if (stored_ask(run, "DELETE", named, NULL) == NULL)
 		return (run_fail(run, "Error reading the intention"));
 	puts("Intention deleted.");
 	return (0);
@@ -251,17 +273,17 @@ row_add(struct table *table, const char *name, const char *value)
 static int
 get_work(struct run *run, const void *options)
 {
-	const char *id = id_find(run, options);
+	const struct json *named = named_find(run, options);
 	const struct json *doc;
 	struct table table;
 
-	if (id == NULL)
+	if (named == NULL)
 		return (1);
-	if ((doc = doc_ask(run, "GET", INTENTIONS "/", id, NULL)) == NULL)
+	if ((doc = stored_ask(run, "GET", named, NULL)) == NULL)
 		return (run_fail(run, "Error reading the intention"));
 	if (doc->kind == JSON_NULL)
-		return (say_error(
-		    "Error: Intention %s not found.", run_quote(run, id)));
+		return (say_error("Error: Intention %s not found.",
+		    run_quote(run, doc_text(run, named, "ID"))));
 	table_init(&table, &run->arena, 2);
 	row_add(&table, "Source:", side_of(run, doc, "Source"));
 	row_add(&table, "Destination:", side_of(run, doc, "Destination"));
