@@ -16,7 +16,8 @@
 	F(STR, _, protocol, "OverrideProtocol", NAME_BYTES_MAX, 0) \
 	F(DURATION, _, connect_timeout, "OverrideConnectTimeout", 0, 0)
 
-/* With a partition, the reply has the names and fields of today's Consul. */
+/* With a partition, even an empty one, the reply has the names and fields of
+ * today's Consul. Its agents crash on those of 1.8.7. */
 #define CHAIN_REQUEST(F) \
 	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
 	F(STR, _, name, "Name", NAME_BYTES_MAX, 0) \
@@ -30,7 +31,7 @@
 	F(PTR, service_route, definition, "Definition", 0, JSON_OMITEMPTY) \
 	F(STR, _, next_node, "NextNode", 0, 0)
 
-/* Only a split that changes headers has a definition. */
+/* Without a partition, only a split that changes headers has a definition. */
 #define CHAIN_SPLIT(F) \
 	F(PTR, service_split, definition, "Definition", 0, JSON_OMITEMPTY | WIRE_ENVOY) \
 	F(FLOAT, _, weight, "Weight", 0, JSON_OMITEMPTY) \
@@ -88,12 +89,14 @@
 #define UPSTREAM_ID(F) \
 	F(STR, _, id, "ID", NAME_BYTES_MAX, 0)
 
-/* Agents before Consul 1.7 send Upstreams, and read UpstreamConfigs. */
+/* Agents before Consul 1.7 send Upstreams, and read UpstreamConfigs. Those of
+ * a later Consul send the MeshGateway of their proxy. */
 #define DEFAULTS_REQUEST(F) \
 	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
 	F(STR, _, name, "Name", NAME_BYTES_MAX, 0) \
 	F(STRS, _, old_upstreams, "Upstreams", 0, 0) \
 	F(LIST, upstream_id, upstreams, "UpstreamIDs", 0, 0) \
+	F(PTR, mesh_gateway_config, mesh_gateway, "MeshGateway", 0, WIRE_OMITEMPTY) \
 	F(INC, query_options, options, "", 0, 0)
 
 #define UPSTREAM_DEFAULTS(F) \

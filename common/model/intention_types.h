@@ -14,10 +14,12 @@
 
 /* clang-format off */
 
-/* A source or a destination. Either part may be the wildcard "*". */
+/* A source or a destination. Either part may be the wildcard "*". Only a later
+ * Consul names a partition, which may be empty. */
 #define INTENTION_END(F) \
 	F(STR, _, namespace, "Namespace", NAME_BYTES_MAX, 0) \
-	F(STR, _, name, "Name", NAME_BYTES_MAX, 0)
+	F(STR, _, name, "Name", NAME_BYTES_MAX, 0) \
+	F(STR, _, partition, "Partition", NAME_BYTES_MAX, JSON_SKIP | WIRE_OMITEMPTY)
 
 #define INTENTION_MATCH(F) \
 	F(STR, _, by, "Type", NAME_BYTES_MAX, 0) \
