@@ -199,6 +199,7 @@ on_idle(struct ca_task *t)
 	ca->is_changing = ca->has_changed = false;
 	ca->upkeep_pace.failures = 0;
 	failures_follow(PART_SIGNER, 0, SLICE(""));
+	condition_clear(FAULT_CA_FAILS);
 	change_next(t->owner);
 }
 
@@ -216,9 +217,10 @@ upkeep_without_signer(struct ca_task *t)
 {
 	struct catalogd *c = t->owner;
 
-	if (place_is_primary(c) && ca_active_root(c->state) != NULL)
+	if (place_is_primary(c) && ca_active_root(c->state) != NULL) {
+		condition_raise(FAULT_CA_FAILS, "%s", buf_text(&t->why));
 		ca_task_end(t);
-	else if (place_is_primary(c) || c->ca->primary.root != NULL)
+	} else if (place_is_primary(c) || c->ca->primary.root != NULL)
 		ca_change_start(t);
 	else
 		idle(t, UPKEEP_S);
@@ -236,6 +238,10 @@ upkeep(struct ca_task *t)
 		config_create(t);
 	} else if (ca_signer_load(t, &s) != ERR_OK) {
 		upkeep_without_signer(t);
+	} else if (s.is_misfiled) { /* all versions find it under our ID */
+		r.op = CA_SET_PROVIDER;
+		r.provider_state = &s.provider;
+		ca_task_write(t, &r, ca_task_end);
 	} else if (intermediate_is_outdated(t, &s)) {
 		ca_change_start(t);
 	} else if (unused_provider_find(t, &s, &r) ||
@@ -388,6 +394,7 @@ ca_reset(struct catalogd *c)
 	if (c->ca == NULL)
 		return;
 	c->ca->reign++;
+	condition_clear(FAULT_CA_FAILS);
 	failures_follow(PART_ROOTS, 0, SLICE(""));
 	failures_follow(PART_SIGNER, 0, SLICE(""));
 	p = &c->ca->primary;

@@ -62,12 +62,39 @@ ca_config_read(const struct ca_configuration *config,
 	return (ERR_INVALID);
 }
 
-static enum err
-key_is_missing(struct ca_task *t)
+/* Returns whether a provider has the key with which this root signs. */
+static bool
+provider_fits(struct ca_task *t, const struct ca_provider_state *p,
+    const struct ca_root *root)
 {
-	buf_put_text(&t->why, "this datacenter has no key for its active CA "
-			      "root: has primary_datacenter changed?");
-	return (ERR_NOT_FOUND);
+	bool is_primary = place_is_primary(t->owner), is_read;
+	struct x509 cert;
+
+	is_read = x509_read(is_primary ? p->root_cert : p->intermediate_cert,
+		      &t->arena, &cert, &t->why) == ERR_OK;
+	buf_reset(&t->why);
+	if (is_read && is_primary)
+		return (p->intermediate_cert.size == 0 &&
+			slice_equal(ca_root_id(&cert, &t->arena), root->id));
+	return (is_read && slice_equal(x509_hex(cert.key_id, &t->arena),
+			       root->signing_key_id));
+}
+
+/* Later versions of Consul derive the ID from more settings, so their provider
+ * is found by its certificate. A secondary also signs while its intermediate
+ * and its root disagree, which they do during each renewal. */
+static const struct ca_provider_state *
+provider_find(struct ca_task *t, struct slice id, const struct ca_root *root)
+{
+	const struct ca_provider_state *own = ca_provider(t->owner->state, id);
+	struct row *row;
+
+	if (own != NULL && provider_fits(t, own, root))
+		return (own);
+	CA_EACH(t->owner->state, FSM_CA_PROVIDER, row)
+		if (provider_fits(t, &CA_OF(row)->object.provider, root))
+			return (&CA_OF(row)->object.provider);
+	return (place_is_primary(t->owner) ? NULL : own);
 }
 
 enum err
@@ -79,6 +106,7 @@ ca_signer_load(struct ca_task *t, struct ca_signer *s)
 	const struct ca_provider_state *provider;
 	struct ca_configuration config;
 	struct arena *arena = &t->arena;
+	struct slice id;
 
 	if (root == NULL || ca_config(state) == NULL) {
 		buf_put_text(&t->why, CA_NOT_READY);
@@ -87,22 +115,21 @@ ca_signer_load(struct ca_task *t, struct ca_signer *s)
 	type_copy(&ca_configuration_type, ca_config(state), arena, &config);
 	if (ca_config_read(&config, &s->settings, &t->why) != ERR_OK)
 		return (ERR_INVALID);
-	provider =
-	    ca_provider(state, ca_provider_id(&s->settings, is_primary, arena));
-	if (provider == NULL)
-		return (key_is_missing(t));
+	id = ca_provider_id(&s->settings, is_primary, arena);
+	if ((provider = provider_find(t, id, root)) == NULL) {
+		buf_put_text(
+		    &t->why, "this datacenter has no key for its active CA "
+			     "root: has primary_datacenter changed?");
+		return (ERR_NOT_FOUND);
+	}
 	type_copy(&ca_provider_state_type, provider, arena, &s->provider);
+	s->is_misfiled = !slice_equal(provider->id, id);
+	s->provider.id = id;
 	type_copy(&ca_root_type, root, arena, &s->root);
 	s->trust_domain = ca_trust_domain(config.cluster_id, arena);
-	if (!is_primary)
-		return (x509_read(
-		    s->provider.intermediate_cert, arena, &s->cert, &t->why));
-	if (x509_read(s->provider.root_cert, arena, &s->cert, &t->why) !=
-	    ERR_OK)
-		return (ERR_INVALID);
-	if (!slice_equal(ca_root_id(&s->cert, arena), root->id))
-		return (key_is_missing(t));
-	return (ERR_OK);
+	return (x509_read(
+	    is_primary ? s->provider.root_cert : s->provider.intermediate_cert,
+	    arena, &s->cert, &t->why));
 }
 
 struct ca_root *

@@ -85,6 +85,7 @@ struct ca_signer {
 	struct ca_root root; /* the active one */
 	struct x509 cert;    /* of the provider's key */
 	struct slice trust_domain;
+	bool is_misfiled; /* the state has the provider under another ID */
 };
 
 /* --- ca_task.c --- */
