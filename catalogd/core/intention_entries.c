@@ -57,6 +57,8 @@ source_of(const struct intention *it)
 	static const struct intention_origin none;
 	const struct intention_origin *origin =
 	    it->origin != NULL ? it->origin : &none;
+	const struct intention *legacy =
+	    origin->has_legacy_id ? it : &(struct intention){ 0 };
 	bool is_usual = slice_equal(it->source_ns, INTENTION_NAMESPACE);
 
 	return ((struct source_intention){
@@ -69,6 +71,9 @@ source_of(const struct intention *it)
 	    .type = it->source_type,
 	    .description = it->description,
 	    .meta = it->meta,
+	    .id = legacy->id,
+	    .created_at = legacy->created_at,
+	    .updated_at = legacy->updated_at,
 	});
 }
 

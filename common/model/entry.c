@@ -53,8 +53,10 @@ route_normalize(const struct service_route *route, struct arena *arena)
 }
 
 static void
-source_normalize(const struct source_intention *source, struct arena *arena)
+source_normalize(struct source_intention *source, struct arena *arena)
 {
+	source->id = SLICE(""); /* so that what was read can be written */
+	source->created_at = source->updated_at = (struct wire_time){ 0 };
 	for (size_t i = 0; i < source->permissions.count; i++)
 		if (source->permissions.items[i].http != NULL)
 			methods_normalize(

@@ -134,8 +134,7 @@ source_check(struct checker *c, size_t at, const struct source_intention *s)
 	    "Sources[%zu].Namespace: namespaces are a consul enterprise "
 	    "feature",
 	    at);
-	REQUIRE(c, !given(s->peer) && !given(s->id),
-	    "Sources[%zu]: Peer and LegacyID must be omitted", at);
+	REQUIRE(c, !given(s->peer), "Sources[%zu]: Peer must be omitted", at);
 	REQUIRE(c, !given(s->type) || slice_is(s->type, "consul"),
 	    "Sources[%zu].Type must be set to 'consul'", at);
 	REQUIRE(c, s->description.size <= META_VALUE_BYTES_MAX,

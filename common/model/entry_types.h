@@ -190,9 +190,9 @@
 	F(STR, _, type, "Type", 0, 0) \
 	F(STR, _, description, "Description", 0, JSON_OMITEMPTY) \
 	F(MAP_STR, _, meta, "LegacyMeta", 0, JSON_OMITEMPTY) \
-	F(STR, _, id, "LegacyID", 0, JSON_SKIP) \
-	F(TIME_PTR, _, created_at, "LegacyCreateTime", 0, JSON_SKIP) \
-	F(TIME_PTR, _, updated_at, "LegacyUpdateTime", 0, JSON_SKIP) \
+	F(STR, _, id, "LegacyID", 0, JSON_OMITEMPTY) \
+	F(TIME_PTR, _, created_at, "LegacyCreateTime", 0, JSON_OMITEMPTY) \
+	F(TIME_PTR, _, updated_at, "LegacyUpdateTime", 0, JSON_OMITEMPTY) \
 	F(STR, _, peer, "Peer", 0, WIRE_BLANK)
 
 #define JWT_REQUIREMENT(F) \

@@ -103,6 +103,7 @@ intention_of_source(
 		.entry_partition = e->partition,
 		.partition = from->partition,
 		.namespace = from->namespace,
+		.has_legacy_id = from->id.size > 0,
 		.position = at,
 		.source_count = e->sources.count };
 	if (it.id.size == 0)

@@ -428,6 +428,7 @@
 	F(STR, _, entry_partition, "EntryPartition", 0, WIRE_OMITEMPTY) \
 	F(STR, _, partition, "Partition", 0, WIRE_OMITEMPTY) \
 	F(STR, _, namespace, "Namespace", 0, WIRE_OMITEMPTY) \
+	F(BOOL, _, has_legacy_id, "HasLegacyID", 0, WIRE_OMITEMPTY) \
 	F(U64, _, position, "Position", 0, 0) \
 	F(U64, _, source_count, "SourceCount", 0, 0)
 

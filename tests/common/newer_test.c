@@ -81,9 +81,6 @@ static const struct {
 	{ NEWER_HEADER, "", "X-Consul-KV-Warning" },
 	{ NEWER_FIELD, "ACLReplicationStatus", "LastErrorMessage" },
 	{ NEWER_FIELD, "ACLTemplatedPolicy", "TemplateID" },
-	{ NEWER_FIELD, "SourceIntention", "LegacyCreateTime" },
-	{ NEWER_FIELD, "SourceIntention", "LegacyID" },
-	{ NEWER_FIELD, "SourceIntention", "LegacyUpdateTime" },
 };
 
 static void
