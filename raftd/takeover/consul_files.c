@@ -26,6 +26,12 @@
 	"; to go on without it, start Consul, run `consul snapshot save " \
 	"-stale FILE` on this server, and stop Consul again"
 
+/* Types from 31 on are those of later versions; from 64 on, of Enterprise. */
+#define IS_LATER(type) ((type) >= 31 && (type) < 64)
+#define LATER_ADVICE                                                      \
+	"; Consul 1.9 or later has written this: start it again, save a " \
+	"snapshot, and restore that into servers with empty data directories"
+
 static enum err
 corrupt(struct buf *why, const char *fault)
 {
@@ -122,9 +128,10 @@ record_check(struct slice record, struct arena *arena, struct buf *why)
 		err = body_check(kind.record, slice_tail(record, 1), arena);
 	if (err == ERR_OK)
 		return (ERR_OK);
-	buf_printf(why, "state.bin has a record of type %u (%s) that is %s",
+	buf_printf(why, "state.bin has a record of type %u (%s) that is %s%s",
 	    record.data[0], kind.name,
-	    kind.is_record_taken ? err_text(err) : "not supported");
+	    kind.is_record_taken ? err_text(err) : "not supported",
+	    IS_LATER(record.data[0]) ? LATER_ADVICE : "");
 	return (kind.is_record_taken ? ERR_CORRUPT : ERR_UNAVAILABLE);
 }
 
@@ -235,8 +242,10 @@ command_check(const struct raft_log *log, struct arena *arena, struct buf *why)
 	if (!kind.is_entry_taken) {
 		buf_printf(why,
 		    "entry %" PRIu64 " has type %u (%s), which is not "
-		    "supported" SNAPSHOT_ADVICE,
-		    log->index, log->data.data[0], kind.name);
+		    "supported%s",
+		    log->index, log->data.data[0], kind.name,
+		    IS_LATER(log->data.data[0]) ? LATER_ADVICE
+						: SNAPSHOT_ADVICE);
 		return (ERR_UNAVAILABLE);
 	}
 	err = body_check(kind.entry, slice_tail(log->data, 1), arena);
