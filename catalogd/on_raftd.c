@@ -436,6 +436,7 @@ on_raft_try_snapshot(struct daemon *d, struct call *call, const void *request)
 		c, c->trial.state, piece->is_converted, &why))
 		err = ERR_REFUSED;
 	if (err == ERR_OK) {
+		c->leader.is_moving_in = piece->is_converted;
 		call_answer(call, &empty_type, &(struct empty){});
 	} else {
 		load_end(c, &c->trial);

@@ -184,6 +184,7 @@ leader_gained(struct catalogd *c)
 	tombstones_start(c);
 	ev_timer_again(c->daemon->loop, &c->leader.reconcile);
 	reconcile(c);
+	reconcile_grace_reset(c);
 }
 
 static void
@@ -197,6 +198,7 @@ leader_lost(struct catalogd *c)
 	ca_reset(c);
 	sessions_stop(c);
 	tombstones_stop(c);
+	reconcile_grace_reset(c);
 }
 
 void
@@ -257,4 +259,5 @@ leader_restored(struct catalogd *c)
 	ca_reset(c);
 	tombstones_hint(c, c->applied);
 	leader_acls_reset(c);
+	reconcile_grace_reset(c);
 }

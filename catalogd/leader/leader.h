@@ -46,6 +46,7 @@ struct leader {
 	struct members members; /* also on followers and clients */
 	struct missing missing; /* likewise */
 	ev_timer reconcile;
+	bool is_moving_in; /* a snapshot of a later Consul is being restored */
 	ev_timer grace; /* runs while nodes of a restored snapshot may join */
 	struct peers peers;
 	int session_timer_count;
@@ -78,8 +79,7 @@ struct slice leader_member_name(struct catalogd *, struct slice id);
 /* --- reconcile.c --- */
 void reconcile_member(struct catalogd *, const struct serf_member *);
 void reconcile_all(struct catalogd *);
-/* Start or stop to watch the grace after a restore, as role and state demand.
- */
+/* Start or stop watching the grace after a restore. */
 void reconcile_grace_reset(struct catalogd *);
 
 /* --- peers.c --- */

@@ -10,9 +10,12 @@
 
 #include "catalogd/catalogd.h"
 #include "catalogd/core/check.h"
+#include "catalogd/core/index.h"
 #include "catalogd/core/node.h"
 #include "catalogd/core/service.h"
+#include "common/archive/convert.h"
 #include "common/log/log.h"
+#include "common/metrics/condition.h"
 #include "common/metrics/metrics.h"
 
 #define LOG_NAME	"agent.server"
@@ -20,6 +23,8 @@
 #define OUTPUT_ALIVE	SLICE("Agent alive and reachable")
 #define OUTPUT_FAILED	SLICE("Agent not live or unreachable")
 #define SERVICE_CONSUL	SLICE("consul")
+#define GRACE_S		UINT64_C(900) /* after a restore, for nodes to join */
+#define GRACE_LOOK_S	5.0
 
 static void
 on_write(struct catalogd *c, struct slice arg, const struct buf *why)
@@ -29,6 +34,16 @@ on_write(struct catalogd *c, struct slice arg, const struct buf *why)
 		log_error(LOG_NAME, "failed to reconcile member",
 		    "member=%.*s error=\"%.*s\"", SLICE_ARGS(arg),
 		    SLICE_ARGS(buf_slice(why)));
+}
+
+/* Returns the seconds for which restored nodes may still join, or 0. */
+static uint64_t
+grace_left(const struct catalogd *c)
+{
+	uint64_t left = index_of(c->state, INDEX_RESTORE_TIME) + GRACE_S -
+			(uint64_t)wall_now().seconds;
+
+	return (left <= 2 * GRACE_S ? left : 0); /* clocks may differ */
 }
 
 /* --- Live members. --- */
@@ -179,7 +194,7 @@ is_outdated(
 
 	return (node->id.size > 0 && id.size > 0 &&
 		!slice_equal_fold(node->id, id) &&
-		members_settled(&c->leader.members) &&
+		(members_settled(&c->leader.members) || grace_left(c) > 0) &&
 		!has_live_member(c, node->id));
 }
 
@@ -292,6 +307,22 @@ reconcile_member(struct catalogd *c, const struct serf_member *m)
 	metrics_add_since(METRIC_leader_member, begun);
 }
 
+/* Returns whether a node was alive in a restored snapshot, and may still join.
+ * The servers of that cluster are replaced, so only their locks are awaited. */
+static bool
+is_awaited(struct catalogd *c, struct slice name)
+{
+	struct arena *arena = &c->scratch;
+	struct row *check = check_find(c->state, arena, name, SERF_CHECK_ID);
+
+	return (check != NULL && grace_left(c) > 0 &&
+		slice_equal(CHECK_OF(check)->status, PASSING) &&
+		members_find(&c->leader.members, name) == NULL &&
+		(service_find(c->state, arena, name, SERVICE_CONSUL) == NULL ||
+		    state_first(c->state, ORDER_SESSIONS_BY_NODE,
+			KEY(arena, name)) != NULL));
+}
+
 /* Deregister nodes that have a serfHealth check, but are no longer members. */
 static void
 reconcile_reaped(struct catalogd *c)
@@ -303,7 +334,7 @@ reconcile_reaped(struct catalogd *c)
 		struct slice name = NODE_OF(row)->node;
 
 		if (members_find(&c->leader.members, name) == NULL &&
-		    has_serf_check(c, name))
+		    has_serf_check(c, name) && !is_awaited(c, name))
 			node_deregister(c, name, "reaped");
 	}
 }
@@ -315,6 +346,47 @@ reconcile_all(struct catalogd *c)
 
 	TAILQ_FOREACH(m, &c->leader.members.list, entry)
 		reconcile_member(c, &m->serf);
-	if (members_settled(&c->leader.members))
+	if (members_settled(&c->leader.members) || c->leader.is_moving_in)
 		reconcile_reaped(c);
+}
+
+/* Show the awaited nodes in `status`, until there are none. */
+static void
+on_grace(struct ev_loop *loop, ev_timer *w, int events)
+{
+	struct catalogd *c = w->data;
+	struct slice first = SLICE("");
+	size_t count = 0;
+	struct row *row;
+
+	(void)events;
+	arena_reset(&c->scratch);
+	STATE_EACH(c->state, ORDER_NODES, SLICE(""), row)
+		if (is_awaited(c, NODE_OF(row)->node) && count++ == 0)
+			first = NODE_OF(row)->node;
+	if (count > 0) {
+		condition_raise(FAULT_NODES_AWAITED,
+		    "%zu not joined, such as %.*s; removal in %ju min", count,
+		    SLICE_ARGS(first), (uintmax_t)(grace_left(c) + 59) / 60);
+		return;
+	}
+	condition_clear(FAULT_NODES_AWAITED);
+	ev_timer_stop(loop, w);
+}
+
+void
+reconcile_grace_reset(struct catalogd *c)
+{
+	ev_timer *timer = &c->leader.grace;
+
+	ev_timer_stop(c->daemon->loop, timer);
+	condition_clear(FAULT_NODES_AWAITED);
+	if (c->leader.is_leading && c->leader.is_moving_in)
+		reconcile_all(c); /* take the old servers' places at once */
+	c->leader.is_moving_in = false;
+	if (!c->leader.is_leading || grace_left(c) == 0)
+		return;
+	ev_timer_init(timer, on_grace, 0, GRACE_LOOK_S);
+	timer->data = c;
+	ev_timer_start(c->daemon->loop, timer);
 }

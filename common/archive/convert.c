@@ -11,11 +11,10 @@
 #include "common/model/intention.h"
 #include "convert.h"
 
-#define CORRUPT	       "the snapshot is corrupt"
-#define LIFTS	       ", which proconsul lacks; without it a denial would be lifted"
-#define LOCAL_PEER     SLICE("peer.~:")
-#define TYPE_INTENTION 12
-#define TYPE_RESOURCE  42
+#define CORRUPT	      "the snapshot is corrupt"
+#define LIFTS	      ", which proconsul lacks; without it a denial would be lifted"
+#define LOCAL_PEER    SLICE("peer.~:")
+#define TYPE_RESOURCE 42
 
 /* clang-format off */
 static const struct {
@@ -69,6 +68,7 @@ void
 convert_deinit(struct convert *c)
 {
 	omissions_deinit(&c->omissions);
+	buf_deinit(&c->ca_root);
 	buf_deinit(&c->refusal);
 	buf_deinit(&c->later_refusal);
 	arena_deinit(&c->arena);
@@ -248,7 +248,7 @@ intentions_convert(struct convert *c, struct config_entry *e,
 	for (size_t i = 0; i < count && c->refusal.size == 0; i++) {
 		struct intention it = intention_of_source(e, i, &c->arena);
 
-		encode(TYPE_INTENTION, &intention_type, &it, out);
+		encode(RECORD_INTENTION, &intention_type, &it, out);
 		if (out->size > RECORD_BYTES_MAX)
 			refuse(&c->refusal,
 			    arena_printf(&c->arena,
@@ -340,6 +340,8 @@ plain_convert(struct convert *c, const struct record *r, struct slice name,
 {
 	struct fsm_kind kind = fsm_kind_of(r->type);
 	const void *object = decode(c, kind.record, r->body);
+	const struct ca_root *root = object;
+	const struct ca_provider_state *key = object;
 
 	if (object == NULL)
 		return;
@@ -353,6 +355,12 @@ plain_convert(struct convert *c, const struct record *r, struct slice name,
 		policy_judge(c, object);
 	if (kind.record == &ca_configuration_type)
 		ca_judge(c, object);
+	if (kind.record == &ca_root_type && root->active)
+		buf_put_slice(&c->ca_root, root->root_cert);
+	/* Roots come first. Consul adds a newline to a root that lacks one. */
+	if (kind.record == &ca_provider_state_type && key->root_cert.size > 0)
+		c->has_ca_key |=
+		    slice_starts_with(buf_slice(&c->ca_root), key->root_cert);
 	/* A later release must not find what was reported as left out. */
 	if (fields_judge(
 		c, kind.record, r->body, slice_of_text(kind.name), name))
@@ -422,4 +430,23 @@ convert_end(
 	else
 		return (ERR_OK);
 	return (ERR_REFUSED);
+}
+
+void
+convert_warn(const struct convert *c, const bool *has_connect, struct buf *out)
+{
+	bool has_ca = c->ca_root.size > 0, is_transparent = false;
+
+	for (size_t i = 0; i < c->omissions.count && has_connect == NULL; i++)
+		is_transparent |= slice_starts_with(
+		    c->omissions.items[i].what, SLICE("the field \"Mode\""));
+	if (has_ca && c->is_later && (has_connect == NULL || !*has_connect))
+		buf_put_text(out, "Warning: Connect is off on servers without "
+				  "connect.enabled or consul_version\n");
+	if (has_ca && !c->has_ca_key)
+		buf_put_text(out, "Warning: the CA cannot sign: its key is "
+				  "missing, or kept by Vault or AWS\n");
+	if (is_transparent)
+		buf_put_text(out, "Warning: transparent proxies reach only the "
+				  "upstreams that they list\n");
 }

@@ -18,12 +18,18 @@
 #include "omissions.h"
 #include "records.h"
 
+/* The row among the indexes that says when a snapshot of another cluster was
+ * restored, in Unix seconds. Consul and all our releases keep such rows. */
+#define INDEX_RESTORE_TIME SLICE("proconsul-restore-time")
+
 /* Starts zeroed. */
 struct convert {
 	struct omissions omissions;
 	bool is_later; /* than Consul 1.8.7, as far as the records have shown */
 	bool has_peer_indexes;
 	bool has_intention_entries;
+	struct buf ca_root; /* the active one, as PEM */
+	bool has_ca_key;    /* for that root, or for its intermediate */
 	struct buf refusal; /* the first */
 	/* The first refusal that counts only if is_later. Consul 1.8.7 ignores
 	 * newer rules too, and its snapshots restore whatever their CA is. */
@@ -38,6 +44,10 @@ void convert_record(struct convert *, const struct record *, struct buf *out);
  * cause. */
 MUST_CHECK enum err convert_end(
     const struct convert *, const struct records *, struct buf *why);
+/* Append a line for each thing that a restore keeps, but that does not work.
+ * `has_connect` is NULL before a restore, while the servers are unknown. */
+void convert_warn(
+    const struct convert *, const bool *has_connect, struct buf *);
 
 /* Returns the name that Consul's `snapshot inspect` has for a type, or NULL. */
 const char *convert_type_name(uint8_t type);

@@ -10,8 +10,11 @@
 
 #include "common/codec/msgpack_end.h"
 
-#define RECORD_BYTES_MAX (256 * 1024 * 1024)
-#define RECORD_KEY	 2 /* the type of a key with its value */
+#define RECORD_BYTES_MAX  (256 * 1024 * 1024)
+#define RECORD_KEY	  2 /* the type of a key with its value */
+#define RECORD_INTENTION  12
+#define RECORD_INDEX	  16
+#define RECORD_WITHDRAWAL 102
 
 /* The slices are lent until the next piece is put. */
 struct record {

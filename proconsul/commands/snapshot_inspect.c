@@ -63,7 +63,8 @@ struct inspection {
 	struct records records;
 	struct convert convert;
 	struct shares types, keys;
-	uint64_t size; /* of the state so far */
+	struct buf removals; /* commands for what a later Consul cannot take */
+	uint64_t size;	     /* of the state so far */
 };
 
 /* --- Counting. --- */
@@ -160,6 +161,29 @@ record_count(struct inspection *in, const struct record *r)
 		    r->bytes.size);
 }
 
+static const char *
+word_of(struct run *run, const struct record *r, const char *field)
+{
+	return (run_word(
+	    run, arena_text(&run->arena, record_text(r->body, field))));
+}
+
+/* A denial replaces Permissions, so that nobody is let in meanwhile. */
+static void
+removal_note(struct buf *out, struct run *run, const struct record *r)
+{
+	if (r->type == RECORD_INTENTION &&
+	    record_field(r->body, "Permissions").size > 0)
+		buf_printf(out,
+		    " proconsul intention create -replace -deny %s %s\n",
+		    word_of(run, r, "SourceName"),
+		    word_of(run, r, "DestinationName"));
+	if (r->type == RECORD_WITHDRAWAL)
+		buf_printf(out,
+		    " proconsul maint -disable -node=%s -service=%s\n",
+		    word_of(run, r, "Node"), word_of(run, r, "ServiceID"));
+}
+
 static bool
 on_state(void *arg, struct slice bytes, struct buf *why)
 {
@@ -174,6 +198,7 @@ on_state(void *arg, struct slice bytes, struct buf *why)
 		convert_record(&in->convert, &record, &converted);
 		if (!record.is_header)
 			record_count(in, &record);
+		removal_note(&in->removals, in->run, &record);
 	}
 	buf_deinit(&converted);
 	return (true);
@@ -286,18 +311,24 @@ json_print(struct inspection *in)
 }
 
 static void
-verdict_print(const struct inspection *in, FILE *to)
+verdict_print(struct inspection *in, FILE *to)
 {
 	struct buf text = { 0 };
 
 	if (convert_end(&in->convert, &in->records, &text) != ERR_OK) {
 		fprintf(
 		    to, "\nA restore would be refused: %s\n", buf_text(&text));
-	} else if (in->convert.omissions.count > 0) {
+	} else {
+		convert_warn(&in->convert, NULL, &text);
+		if (in->convert.omissions.count > 0)
+			buf_put_text(&text, "\nA restore would leave out:\n");
 		omissions_print(&in->convert.omissions, " ", &text);
-		fprintf(
-		    to, "\nA restore would leave out:\n%s", buf_text(&text));
+		fputs(buf_text(&text), to);
 	}
+	if (in->removals.size > 0)
+		fprintf(to,
+		    "\nFor Consul 1.9 or later, run this and save again:\n%s",
+		    buf_text(&in->removals));
 	buf_deinit(&text);
 }
 
@@ -356,6 +387,7 @@ inspect(struct run *run, const struct snapshot_inspect_options *o, FILE *file)
 		verdict_print(&in, is_json ? stderr : stdout);
 	}
 	archive_reader_free(reader);
+	buf_deinit(&in.removals);
 	shares_deinit(&in.types);
 	shares_deinit(&in.keys);
 	convert_deinit(&in.convert);
@@ -392,7 +424,7 @@ static const struct command_spec spec = {
 	.usage = "snapshot inspect [options] FILE",
 	.about = "Checks that a snapshot file is complete, and shows its "
 		 "ID, size, index and term, the count and size of each type of "
-		 "record, and what a restore would leave out. Needs no agent.",
+		 "record, and what a restore would lose. Needs no agent.",
 	.flags = flags,
 	.work = snapshot_inspect_work,
 };

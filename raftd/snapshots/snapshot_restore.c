@@ -233,6 +233,30 @@ try_piece(struct transfer *t)
 	buf_deinit(&why);
 }
 
+/* The nodes of another cluster have yet to join ours, so the leader must know
+ * when they were restored (catalogd/leader/reconcile.c). */
+static enum err
+time_note(struct transfer *t, const struct archive_meta *meta, struct buf *why)
+{
+	struct index_entry row = { INDEX_RESTORE_TIME,
+		(uint64_t)wall_now().seconds };
+	const struct membership *ours = &t->d->raft.latest;
+	struct restoring *r = &t->as.restoring;
+	struct buf record = { 0 };
+	enum err err;
+
+	for (size_t i = 0; i < meta->configuration.servers.count; i++)
+		for (size_t k = 0; k < ours->count && !r->convert.is_later; k++)
+			if (slice_is(meta->configuration.servers.items[i].id,
+				ours->members[k].id.text))
+				return (ERR_OK);
+	buf_put_u8(&record, RECORD_INDEX);
+	type_encode(&index_entry_type, &row, &record);
+	err = snapshot_put(&r->file, buf_slice(&record), why);
+	buf_deinit(&record);
+	return (err);
+}
+
 static void
 end(struct transfer *t)
 {
@@ -245,7 +269,8 @@ end(struct transfer *t)
 	else if (check_meta(t, &meta)) {
 		restoring->index = meta.index;
 		if (convert_end(&restoring->convert, &restoring->records,
-			&why) == ERR_OK)
+			&why) == ERR_OK &&
+		    time_note(t, &meta, &why) == ERR_OK)
 			try_piece(t);
 		else
 			fail(t, RAFT_ERROR, buf_text(&why));
@@ -372,11 +397,14 @@ static void
 on_applied(void *arg, const struct answer *answer)
 {
 	struct transfer *t = arg;
+	const struct convert *c = &t->as.restoring.convert;
+	const bool has_connect = config_has_ca(t->d->daemon->config);
 	struct buf lines = { 0 };
 
 	t->as.restoring.ask = 0;
-	omissions_print(
-	    &t->as.restoring.convert.omissions, "Left out ", &lines);
+	omissions_print(&c->omissions, "Left out ", &lines);
+	if (c->is_later)
+		convert_warn(c, &has_connect, &lines);
 	if (answer->err == ERR_OK)
 		transfer_piece(t, buf_slice(&lines), true);
 	else
