@@ -99,6 +99,8 @@
 	    "Lists the services of a datacenter")                              \
 	X("changes",                   changes_run,                            \
 	    "Prints changes as they happen, or runs a command for each")       \
+	X("compare",                   compare_run,                            \
+	    "Names the differences between two clusters")                      \
 	X("config delete",             config_delete_run,                      \
 	    "Deletes a configuration entry")                                   \
 	X("config list",               config_list_run,                        \

@@ -1,0 +1,402 @@
+/*
+ * `compare`: names the differences between two clusters. It compares the JSON
+ * of the HTTP API, not our structs, so it also sees what a later Consul adds.
+ *
+ * Memory  the answers about one kind of object, from both clusters
+ * Tests   tests/e2e/compare.bats, tests/release/compare_test.py
+ */
+#include "common/base/idmap.h"
+#include "common/codec/newer.h"
+#include "common/hash/hash.h"
+#include "kv_past.h"
+#include "proconsul/lib/doc.h"
+
+#define TROUBLE	   2  /* the exit status, as that of diff(1) */
+#define UUID_REST  28 /* characters after the first group */
+#define MANAGEMENT "00000000-0000-0000-0000-000000000001"
+#define READ_ONLY  "00000000-0000-0000-0000-000000000002"
+
+struct compare_options {
+	struct client_options client, other;
+};
+
+/* clang-format off */
+static const struct object_kind {
+	const char *name;
+	const char *list;    /* NULL: the kinds of configuration entries */
+	const char *detail;  /* is read with the first `id` of each row, or NULL */
+	const char *member;  /* of the answer, which has the objects, or NULL */
+	const char *id[4];   /* the fields that name an object */
+	const char *ignored; /* fields, besides the indexes and Hash */
+} kinds[] = {
+	{ "key",          "kv/",                NULL,               NULL,       { "Key" }, "" },
+	{ "session",      "session/list",       NULL,               NULL,       { "ID" }, "" },
+	{ "node",         "catalog/nodes",      NULL,               NULL,       { "Node" }, "" },
+	{ "service",      "catalog/nodes",      "catalog/node/",    "Services", { "Node", "ID" }, "" },
+	{ "check",        "health/state/any",   NULL,               NULL,       { "Node", "CheckID" }, "" },
+	{ "query",        "query",              NULL,               NULL,       { "Name", "ID" }, "" },
+	{ "policy",       "acl/policies",       "acl/policy/",      NULL,       { "ID", "Name" }, "" },
+	{ "role",         "acl/roles",          NULL,               NULL,       { "ID", "Name" }, "" },
+	{ "token",        "acl/tokens",         "acl/token/",       NULL,       { "AccessorID" }, "" },
+	{ "auth-method",  "acl/auth-methods",   "acl/auth-method/", NULL,       { "Name" }, "" },
+	{ "binding-rule", "acl/binding-rules",  NULL,               NULL,       { "ID" }, "" },
+	{ "entry",        NULL,                 "config/",          NULL,       { "Kind", "Name" }, " Name Sources " },
+	{ "intention",    "connect/intentions", NULL,               NULL,       { "SourcePeer", "SourceName", "DestinationName" }, " CreatedAt UpdatedAt " },
+	{ "ca-root",      "connect/ca/roots",   NULL,               "Roots",    { "ID" }, "" },
+	{ "peering",      "peerings",           NULL,               NULL,       { "Name" }, "" },
+};
+
+/* The kinds of entries of 1.8.7. The later ones are in newer_rows.h. */
+static const char *const entry_kinds[] = { "ingress-gateway", "proxy-defaults", "service-defaults",
+	"service-resolver", "service-router", "service-splitter", "terminating-gateway", NULL };
+/* Errors which say that a cluster has no objects of a kind. */
+static const char *const lacks[] = { "ACL support disabled", "Connect must be enabled",
+	"peering must be enabled", "invalid config entry kind", NULL };
+/* Users choose the keys in these fields, so an empty value is not an absent one. */
+static const char maps[] = " Add Config Header Meta NodeMeta ServiceMeta Set Subsets ";
+
+#define OTHER_FLAG(name, member) { "other-" name, FLAG_TEXT, offsetof(struct compare_options, other.member), \
+	"value", "Like -" name ", for the other cluster.", NULL, false }
+static const struct flag flags[] = {
+	CLIENT_FLAGS(compare_options),
+	OTHER_FLAG("ca-file", ca_file), OTHER_FLAG("ca-path", ca_path),
+	OTHER_FLAG("client-cert", client_cert), OTHER_FLAG("client-key", client_key),
+	OTHER_FLAG("tls-server-name", tls_server_name),
+	OTHER_FLAG("token", token), OTHER_FLAG("token-file", token_file),
+	FLAGS_END,
+};
+/* clang-format on */
+
+struct object {
+	struct idmap_node node; /* by the hash of the name */
+	struct slice name;
+	const struct json *sides[2]; /* NULL where a cluster lacks it */
+	struct object *next;
+};
+
+struct comparison {
+	struct run *run; /* lent */
+	uint64_t seed;
+	int side;		       /* the cluster that is being read */
+	struct client *clients[2];     /* owned */
+	const struct json *servers[2]; /* instances of the service "consul" */
+	const struct object_kind *kind;
+	struct arena *arena; /* lent; for the answers and the objects */
+	struct idmap objects;
+	struct object *first, **last; /* in the order of the answers */
+};
+
+static bool
+is_among(const char *words, struct slice word)
+{
+	for (const char *at = words; (at = strchr(at, ' ')) != NULL; at++)
+		if (slice_equal(slice(at + 1, strcspn(at + 1, " ")), word))
+			return (word.size > 0);
+	return (false);
+}
+
+/* Returns the answer, which is null if the cluster has no such objects. On
+ * failure returns NULL, and run->why is set. */
+static const struct json *
+ask(struct comparison *c, const char *path, const char *name)
+{
+	bool is_kv = strcmp(path, "kv/") == 0, is_lacking;
+	char why[JSON_WHY_MAX] = "ACLs have hidden a part of the answer";
+	struct request request;
+	struct response r;
+	struct json *json;
+
+	request_init_name(&request, c->arena, "GET",
+	    run_printf(c->run, "/v1/%s", path), slice_of_text(name));
+	request_param(&request, "consistent", "");
+	if (is_kv)
+		request_param(&request, "recurse", "");
+	if (client_ask(c->clients[c->side], &request, &r, &c->run->why) !=
+	    ERR_OK)
+		return (NULL);
+	is_lacking = r.status == 404 &&
+		     (is_kv ? r.index > 0 : strcmp(path, "peerings") == 0);
+	for (size_t i = 0; r.status != 200 && lacks[i] != NULL; i++)
+		is_lacking |=
+		    strstr(arena_text(c->arena, r.body), lacks[i]) != NULL;
+	if (r.status != 200 && !is_lacking)
+		response_why(&r, &c->run->why);
+	else if (r.is_filtered ||
+		 json_parse_all(is_lacking ? SLICE("null") : r.body, c->arena,
+		     &json, why) != ERR_OK)
+		buf_put_text(&c->run->why, why);
+	else
+		return (json);
+	return (NULL);
+}
+
+/* Consul 1.8.7 does not say when ACLs hide something, and a further policy may
+ * deny what global-management allows. So no other token will do. */
+static bool
+side_open(struct comparison *c, const struct client_options *options)
+{
+	const struct json *token, *members, *policies;
+
+	if ((c->clients[c->side] = client_new(options, &c->run->why)) == NULL)
+		return (false);
+	client_set_timeout(c->clients[c->side], SECONDS(300));
+	if ((token = ask(c, "acl/token/self", "")) == NULL ||
+	    (members = ask(c, "agent/members", "")) == NULL ||
+	    (c->servers[c->side] = ask(c, "catalog/service/consul", "")) ==
+		NULL)
+		return (false);
+	policies = json_get(token, "Policies");
+	if (token->kind != JSON_NULL &&
+	    (!doc_is(doc_first(policies), "ID", MANAGEMENT) ||
+		policies->count > 1 || !doc_is(token, "Rules", "") ||
+		doc_first(json_get(token, "Roles")) != NULL))
+		return (run_explain(
+		    c->run, "the token must have the policy global-management, "
+			    "and no other policy or role"));
+	DOC_FOREACH(member, token->kind == JSON_NULL ? members : NULL)
+		if (doc_is(json_get(member, "Tags"), "acls", "1") &&
+		    doc_is(member, "Status", "1"))
+			return (run_explain(
+			    c->run, "it has ACLs, but this agent has none"));
+	return (c->servers[c->side]->count > 0 ||
+		run_explain(c->run, "its catalog has no server"));
+}
+
+/* Returns whether an object differs between any two clusters or versions. The
+ * sources of an entry are compared as intentions, which 1.8.7 has too. */
+static bool
+is_ignored(struct comparison *c, const char *node, const struct json *json)
+{
+	if (strcmp(c->kind->name, "node") == 0 ||
+	    doc_is(json, "CheckID", "serfHealth") ||
+	    doc_is(json, "Service", "consul"))
+		return (doc_find(c->servers[0], "Node", node) != NULL ||
+			doc_find(c->servers[1], "Node", node) != NULL);
+	if (strcmp(c->kind->name, "policy") == 0)
+		return (doc_is(json, "ID", MANAGEMENT) ||
+			doc_is(json, "ID", READ_ONLY));
+	return (c->kind->list == NULL &&
+		doc_is(json, "Kind", "service-intentions") &&
+		doc_first(json_get(json, "Meta")) == NULL);
+}
+
+/* `head` has the first part of the name. It is the object, or its node. */
+static void
+object_add(
+    struct comparison *c, const struct json *head, const struct json *json)
+{
+	const char *const *id = c->kind->id;
+	struct slice name = slice_of_text("");
+	struct object *o;
+	uint64_t hash;
+
+	if (is_ignored(c, doc_text(c->run, head, "Node"), json))
+		return;
+	/* Consul's only entry of the kind "mesh" has no name. */
+	for (size_t i = 0; id[i] != NULL &&
+			   !(c->kind->list == NULL && slice_is(name, "mesh"));
+	     i++)
+		name = arena_printf(c->arena, "%.*s%s%s", SLICE_ARGS(name),
+		    name.size > 0 ? " " : "",
+		    doc_text(c->run, i == 0 ? head : json, id[i]));
+	/* The whole ID of a query lets anybody execute it. */
+	if (strcmp(c->kind->name, "query") == 0 && name.size > UUID_REST)
+		name.size -= UUID_REST;
+	hash = hash_bytes(c->seed, name);
+	while ((o = idmap_get(&c->objects, hash)) != NULL &&
+	       o->sides[c->side] != NULL)
+		hash++; /* names may repeat, as keys that are not UTF-8 do */
+	if (o == NULL) {
+		o = *c->last = arena_alloc(c->arena, sizeof(*o));
+		*o = (struct object){ .node.id = hash, .name = name };
+		c->last = &o->next;
+		idmap_put(&c->objects, &o->node);
+	}
+	o->sides[c->side] = json;
+}
+
+static bool
+objects_read(struct comparison *c, const char *path, const char *name)
+{
+	const struct json *answer = ask(c, path, name),
+			  *node = json_get(answer, "Node");
+
+	if (c->kind->member != NULL)
+		DOC_FOREACH(json, json_get(answer, c->kind->member))
+			object_add(c, node != NULL ? node : json, json);
+	else if (answer != NULL && answer->kind == JSON_OBJECT)
+		object_add(c, answer, answer);
+	else
+		DOC_FOREACH(json, answer)
+			object_add(c, json, json);
+	return (answer != NULL);
+}
+
+static bool
+kind_read(struct comparison *c)
+{
+	const struct object_kind *k = c->kind;
+	const struct json *list;
+	const struct newer *row;
+	bool is_ok = true;
+
+	if (k->detail == NULL)
+		return (objects_read(c, k->list, ""));
+	if (k->list != NULL) {
+		is_ok = (list = ask(c, k->list, "")) != NULL;
+		DOC_FOREACH(item, list)
+			is_ok = is_ok && objects_read(c, k->detail,
+					     doc_text(c->run, item, k->id[0]));
+		return (is_ok);
+	}
+	for (size_t i = 0; is_ok && entry_kinds[i] != NULL; i++)
+		is_ok = objects_read(c, k->detail, entry_kinds[i]);
+	for (size_t i = 0; is_ok && (row = newer_row(i)) != NULL; i++)
+		is_ok = row->area != NEWER_KIND ||
+			objects_read(c, k->detail, row->name);
+	return (is_ok);
+}
+
+/* Returns a hash that ignores the order of fields. Unless `is_exact`, it is 0
+ * for the empty values, which one version prints and another omits. */
+static uint64_t
+value_hash(uint64_t seed, const struct json *json, bool is_exact)
+{
+	uint64_t sum = 0, one;
+
+	if (json == NULL)
+		return (0);
+	DOC_FOREACH(child, json) {
+		one = value_hash(
+		    seed, child, is_exact || is_among(maps, json->key));
+		if (json->kind == JSON_ARRAY)
+			sum = hash_bytes(seed + sum, slice(&one, sizeof(one)));
+		else if (one != 0)
+			sum += hash_bytes(one, child->key);
+	}
+	if (!is_exact && sum == 0 && !json->boolean &&
+	    slice_is(json->text, json->kind == JSON_NUMBER ? "0" : ""))
+		return (0);
+	return (hash_bytes(
+	    seed + sum + 2 * (uint64_t)json->kind + json->boolean, json->text));
+}
+
+/* Print a line if the object differs, and return whether it does. */
+static bool
+object_compare(struct comparison *c, const struct object *o)
+{
+	const struct json *a = o->sides[0], *b = o->sides[1];
+	/* Consul shows an intention that was written as an entry without an
+	 * ID, and with the Meta of the entry, which is compared there. */
+	bool is_entry = strcmp(c->kind->name, "intention") == 0 &&
+			(doc_is(a, "ID", "") || doc_is(b, "ID", ""));
+	const char *how = a == NULL   ? "only in the other"
+			  : b == NULL ? "only in the first"
+				      : NULL;
+
+	for (int side = 0; side < 2 && a != NULL && b != NULL; side++)
+		DOC_FOREACH(field, o->sides[side]) {
+			const char *key = arena_text(c->arena, field->key);
+			const struct json *twin =
+			    json_get(o->sides[!side], key);
+
+			if ((side == 0 || twin == NULL) &&
+			    !is_among(
+				" CreateIndex ModifyIndex Hash ", field->key) &&
+			    !is_among(
+				is_entry ? " ID Meta " : "", field->key) &&
+			    !is_among(c->kind->ignored, field->key) &&
+			    value_hash(c->seed, field, false) !=
+				value_hash(c->seed, twin, false))
+				how = run_printf(c->run, "%s%s %s",
+				    how == NULL ? "differs in" : how,
+				    how == NULL ? "" : ",", key);
+		}
+	if (how != NULL)
+		printf("%s %s: %s\n", c->kind->name,
+		    past_printable(c->run, o->name), how);
+	return (how != NULL);
+}
+
+/* Compare c->kind, and append its line of counts. Returns the exit status. */
+static int
+kind_compare(struct comparison *c, struct buf *table)
+{
+	size_t counts[3] = { 0 };
+
+	c->first = NULL;
+	c->last = &c->first;
+	for (c->side = 0; c->side < 2; c->side++)
+		if (!kind_read(c))
+			return (TROUBLE);
+	for (const struct object *o = c->first; o != NULL; o = o->next) {
+		counts[0] += o->sides[0] != NULL;
+		counts[1] += o->sides[1] != NULL;
+		counts[2] += object_compare(c, o);
+	}
+	buf_printf(table, "%-12s %8zu %8zu %8zu\n", c->kind->name, counts[0],
+	    counts[1], counts[2]);
+	return (counts[2] > 0);
+}
+
+static int
+compare_work(struct run *run, const void *options)
+{
+	struct compare_options o = *(const struct compare_options *)options;
+	struct comparison c = {
+		.run = run, .seed = hash_seed(), .arena = &run->arena
+	};
+	struct arena answers = { 0 };
+	struct buf table = { 0 };
+	int status = 0;
+
+	if (run->argc != 1 || *(o.other.http_addr = run->argv[0]) == '\0')
+		return (TROUBLE * say_error("Expected one argument: the "
+					    "address of the other cluster"));
+	if (!side_open(&c, &o.client) || (c.side = 1, !side_open(&c, &o.other)))
+		status = TROUBLE;
+	c.arena = &answers;
+	for (size_t i = 0;
+	     status < TROUBLE && i < sizeof(kinds) / sizeof(*kinds); i++) {
+		c.kind = &kinds[i];
+		idmap_init(&c.objects);
+		status |= kind_compare(&c, &table);
+		idmap_deinit(&c.objects);
+		arena_deinit(&answers);
+	}
+	if (status >= TROUBLE)
+		run_fail(run, "Error reading %s in the %s cluster",
+		    c.kind != NULL ? run_printf(run, "each %s", c.kind->name)
+				   : "the token and the servers",
+		    c.side == 0 ? "first" : "other");
+	else
+		printf("%sKind            First    Other   Differ\n%s\nThe "
+		       "clusters %s.\n",
+		    status == 0 ? "" : "\n", buf_text(&table),
+		    status == 0 ? "are the same" : "differ");
+	if (fflush(stdout) != 0 || ferror(stdout))
+		status = TROUBLE * say_error("write error on standard output");
+	client_free(c.clients[0]);
+	client_free(c.clients[1]);
+	buf_deinit(&table);
+	return (status > TROUBLE ? TROUBLE : status);
+}
+
+static const struct command_spec spec = {
+	.usage = "compare [options] OTHER_ADDRESS",
+	.about =
+	    "Names each difference between the data of the agent's cluster and "
+	    "that of another. Exits with 0 if there is none, 1 if there is "
+	    "one, and 2 if something could not be read.",
+	.flags = flags,
+	.work = compare_work,
+	.flag_status = TROUBLE,
+};
+
+int
+compare_run(int argc, char **argv)
+{
+	struct compare_options options = { 0 };
+
+	return (command_main(&spec, argc, argv, &options));
+}
