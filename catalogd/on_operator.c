@@ -8,6 +8,7 @@
 #include "catalogd/core/coordinate.h"
 #include "catalogd/forward/peer.h"
 #include "catalogd/leader/autopilot_run.h"
+#include "common/config/today.h"
 #include "common/log/log.h"
 #include "common/model/errors.h"
 #include "handlers.h"
@@ -188,6 +189,11 @@ on_transfer_leader(struct daemon *d, struct call *call, const void *request)
 	const struct raft_remove_peer_request *q = request;
 	struct succession *s = arena_alloc(&call->arena, sizeof(*s));
 
+	if (today(d->config, TODAY_own_transfer) &&
+	    slice_is(q->id, d->config->node_id)) {
+		call_fail(call, "cannot transfer leadership to itself");
+		return;
+	}
 	*s = (struct succession){ catalogd_of(d), call, { .id = q->id } };
 	edge_ask(d->edges[DAEMON_raftd], METHOD_Raft_Configuration, &empty_type,
 	    &(struct empty){}, ASK_DEADLINE, on_servers, s);

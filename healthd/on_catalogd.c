@@ -478,6 +478,10 @@ on_service_maintenance(struct daemon *d, struct call *call, const void *request)
 	    local_service_find(&h->local, q->service_id);
 	struct buf why = { 0 };
 
+	if (s == NULL && today(d->config, TODAY_unknown_removal)) {
+		unknown_refuse(call, "service", q->service_id);
+		return;
+	}
 	if (!grant_has_service(GRANT(call, &h->local, q), q->service_id))
 		return;
 	if (s == NULL) {

@@ -9,6 +9,7 @@
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
 #include "httpd.h"
+#include "today.h"
 #include "httpd/ask/confirm.h"
 #include "httpd/api/monitor.h"
 #include "httpd/ask/agent_cache.h"
@@ -54,6 +55,7 @@ httpd_open(struct daemon *d)
 
 	h->daemon = d;
 	policy_init(&h->policy, d->config);
+	today_show_blanks(d->config);
 	budget_set(&h->budget, d->config->keys.limits.http_request_memory,
 	    h->policy.txn_max);
 	files_raise();

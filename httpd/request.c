@@ -11,6 +11,7 @@
 #include "httpd.h"
 #include "httpd/conn/conn.h"
 #include "request.h"
+#include "today.h"
 
 /* Estimates for the budget. A waiting request has structs of its own, copies of
  * its target in a key, a call and a queue, and a watch for each parameter. */
@@ -55,6 +56,7 @@ request_answer(struct request *r, struct response *out)
 		refusal_make(
 		    r, r->arena->refused_size, h->budget.decoded_max, out);
 	out->is_api = r->route != NULL;
+	today_reword(h->daemon->config, out);
 	if (out->body.size > 0 && (out->status >= 500 || out->status == 405))
 		conn_log_error(r->conn, buf_slice(&out->body));
 	out->is_bodiless |= r->head->method == HTTP_HEAD;

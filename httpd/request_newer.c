@@ -1,6 +1,9 @@
 /* Newer paths, parameters and headers; see request_newer.h. */
-#include "request_newer.h"
+#include <string.h>
+
+#include "common/config/today.h"
 #include "httpd.h"
+#include "request_newer.h"
 
 /* Returns false if it has refused the request. */
 static bool
@@ -71,6 +74,10 @@ request_newer_check_path(struct request *r)
 		struct slice name;
 
 		if (row->area != NEWER_ROUTE || row->fate != NEWER_REFUSED)
+			continue;
+		/* The free edition does not know these paths. */
+		if (today(r->httpd->daemon->config, TODAY_unknown_path) &&
+		    strstr(row->note, "Enterprise") != NULL)
 			continue;
 		name = slice_of_text(row->name);
 		if (slice_equal(r->path, name) ||

@@ -4,6 +4,7 @@
 #include "request_metrics.h"
 #include "httpd.h"
 #include "common/base/limits.h"
+#include "common/config/today.h"
 #include "common/tls/tls_stream.h"
 #include "request.h"
 #include "request_newer.h"
@@ -38,6 +39,19 @@ redirect(struct request *r, struct slice path)
 	buf_deinit(&location);
 }
 
+static void
+path_refuse(struct request *r)
+{
+	if (!today(r->httpd->daemon->config, TODAY_unknown_path))
+		request_empty(r, 404);
+	else
+		request_text(r, 404, "Invalid URL path: %s\n",
+		    slice_starts_with(r->path, SLICE("/v1/"))
+			? "not a recognized HTTP API endpoint"
+			: "if attempting to use the HTTP API, ensure the path "
+			  "starts with '/v1/'");
+}
+
 /* Answer a path that is no /v1 endpoint. */
 static void
 page_serve(struct request *r)
@@ -60,7 +74,7 @@ page_serve(struct request *r)
 		buf_put_text(&out.body, "Consul Agent");
 		request_answer(r, &out);
 	} else if (h->ui == NULL || !ui_serve(r))
-		request_empty(r, 404);
+		path_refuse(r);
 }
 
 static bool

@@ -5,6 +5,7 @@
 
 #include "audit.h"
 #include "catalogd/catalogd.h"
+#include "common/config/today.h"
 #include "common/ipc/mark.h"
 #include "judge.h"
 #include "trial.h"
@@ -117,7 +118,7 @@ judge_words(struct call *call, const char *format, ...)
 	t->words = arena_copy(&call->arena, slice_of_text(text));
 }
 
-void
+static void
 judge_log_denial(struct call *call)
 {
 	struct trial *t = call->trial;
@@ -125,6 +126,21 @@ judge_log_denial(struct call *call)
 	assert(t != NULL); /* without ACLs nothing is refused */
 	t->is_denied = true;
 	audit_denied(t->resolving.owner, call, &t->missing);
+}
+
+void
+judge_deny_part(struct call *call, struct buf *why)
+{
+	const struct trial *t = call->trial;
+	struct buf reason = { 0 };
+
+	judge_log_denial(call);
+	buf_put_text(why, ACL_DENIED);
+	if (t->missing.access != ACCESS_NONE &&
+	    today(t->resolving.owner->daemon->config, TODAY_refusal_text))
+		audit_put_reason(&reason, call, &t->missing);
+	mark_put_lack(why, buf_slice(&reason));
+	buf_deinit(&reason);
 }
 
 void

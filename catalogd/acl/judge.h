@@ -47,10 +47,10 @@ bool judge_needs_stored(
     struct call *, enum resource, struct slice name, enum access);
 /* Set the text of a refusal, if it is not "Permission denied". */
 void judge_words(struct call *, const char *format, ...) PRINTF_LIKE(2, 3);
+/* Log the refusal of one operation of a transaction, and append its text. */
+void judge_deny_part(struct call *, struct buf *why);
 /* Refuse the call, and log the right that judge_needs() missed last. */
 void judge_deny(struct call *);
-/* Only log it, for a refusal that is part of a reply. */
-void judge_log_denial(struct call *);
 /* Returns the caller; NULL without ACLs, or if the rule is ANYONE. */
 const struct identity *judge_caller(const struct call *);
 /* The same with a reference, which the caller of this releases. */

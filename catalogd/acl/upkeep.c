@@ -87,7 +87,10 @@ master_write(struct catalogd *c, struct arena *arena)
 	if (!uuid_is_valid(secret))
 		log_warn(LOG_NAME,
 		    "Configuring a non-UUID master token is deprecated", "");
-	entry.token = acl_token_manager(arena, secret, "Master Token");
+	entry.token = acl_token_manager(arena, secret,
+	    today(c->daemon->config, TODAY_first_token)
+		? "Initial Management Token"
+		: "Master Token");
 	if (index_of(c->state, INDEX_ACL_BOOTSTRAP) == 0)
 		entry_write(c, FSM_ACL_BOOTSTRAP, &entry,
 		    "Bootstrapped ACL master token from configuration");

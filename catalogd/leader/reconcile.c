@@ -14,6 +14,7 @@
 #include "catalogd/core/node.h"
 #include "catalogd/core/service.h"
 #include "common/archive/convert.h"
+#include "common/config/today.h"
 #include "common/log/log.h"
 #include "common/metrics/condition.h"
 #include "common/metrics/metrics.h"
@@ -55,7 +56,8 @@ meta_pair(const char *key, struct slice value)
 }
 
 static struct node_service *
-server_service(struct arena *arena, const struct serf_member *m)
+server_service(const struct config *config, struct arena *arena,
+    const struct serf_member *m)
 {
 	struct node_service *s = arena_alloc(arena, sizeof(*s));
 	struct pair *meta = arena_array(arena, 6, sizeof(*meta));
@@ -73,6 +75,8 @@ server_service(struct arena *arena, const struct serf_member *m)
 	meta[4] = meta_pair("serf_protocol_min",
 	    arena_printf(arena, "%ju", (uintmax_t)m->protocol_min));
 	meta[5] = meta_pair("version", member_version(m));
+	if (today(config, TODAY_version) && member_release(m).size > 0)
+		meta[5].value = SLICE(TODAY_VERSION);
 	s->id = s->service = SERVICE_CONSUL;
 	s->port = member_port(m);
 	s->weights = weights;
@@ -215,7 +219,7 @@ member_alive(struct catalogd *c, const struct serf_member *m)
 	bool is_replaced = node != NULL && is_outdated(c, node, m);
 
 	if (slice_is(member_tag(m, "role"), "consul"))
-		r.service = server_service(arena, m);
+		r.service = server_service(c->daemon->config, arena, m);
 	if (node != NULL && !is_replaced &&
 	    slice_equal(node->address, m->addr) &&
 	    has_service(c, m, r.service) && has_check(c, r.check))

@@ -43,7 +43,8 @@ struct view {
 	struct slice datacenter;     /* lent; ours */
 	const struct filter *filter; /* lent, or NULL; for views that sum up */
 	struct view_range range;
-	void *reply; /* of the type of the method, zeroed */
+	bool index_rises; /* also when the subject is deleted */
+	void *reply;	  /* of the type of the method, zeroed */
 	uint64_t index;
 	bool has_hidden;     /* it has left out rows for lack of rights */
 	const char *refusal; /* an error; then ignore the rest */

@@ -340,7 +340,7 @@ node_meant(struct view *v, struct slice name)
 	return (NODE_OF(row));
 }
 
-/* For an unknown node the index stays 0. */
+/* For an unknown node the index stays 0, unless it must rise. */
 static const struct node *
 node_of(struct view *v, const struct node_specific_request *q)
 {
@@ -351,7 +351,7 @@ node_of(struct view *v, const struct node_specific_request *q)
 		return (NULL);
 	}
 	node = node_meant(v, q->node);
-	if (node == NULL)
+	if (node == NULL && !v->index_rises)
 		return (NULL);
 	v->index = index_of_catalog(v->state, false);
 	view_shows(v, GEN_SERVICES_TABLE, SLICE(""));

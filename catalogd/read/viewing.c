@@ -5,6 +5,7 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/measure.h"
 #include "catalogd/methods.h"
+#include "common/config/today.h"
 #include "filtered.h"
 #include "viewing.h"
 
@@ -22,6 +23,7 @@ viewing_init(struct viewing *r, struct catalogd *c, struct call *call,
 		.options = (const void *)((const char *)request + row->options),
 		.datacenter = arena_copy(
 		    &call->arena, slice_of_text(c->daemon->config->datacenter)),
+		.index_rises = today(c->daemon->config, TODAY_gone_index),
 	};
 	r->scan.extra_cost = filtered_cost(r->options->filter);
 }
@@ -42,6 +44,7 @@ viewing_read_range(struct viewing *r, struct state *state, struct arena *arena,
 		.datacenter = r->datacenter,
 		.filter = filter,
 		.range = *range,
+		.index_rises = r->index_rises,
 		.reply = arena_alloc(arena, r->row->reply_size),
 	};
 	/* Every reply says whether there is a leader. */

@@ -13,6 +13,7 @@ struct viewing {
 	const struct query_options *options;
 	struct slice datacenter; /* ours; a copy, which outlasts a reload */
 	uint64_t min_index;	 /* only a higher index is an answer */
+	bool index_rises;	 /* see struct view */
 	/* Of the last read: */
 	struct view view;
 	bool earns_pass;

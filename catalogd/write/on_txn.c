@@ -75,8 +75,7 @@ op_precheck(struct catalogd *c, struct call *call, struct txn_op *op, size_t i,
 	enum err err = ERR_OK;
 
 	if (!rule_operation(c, call, op)) {
-		judge_log_denial(call);
-		buf_put_text(&why, ACL_DENIED);
+		judge_deny_part(call, &why);
 		err = ERR_REFUSED;
 	} else if (op->intention != NULL) {
 		/* These are for replication. Consul takes them from any caller,

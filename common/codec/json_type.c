@@ -279,14 +279,16 @@ put_struct(
 		const struct slot *slot = &shape.wire[shape.declared[i]];
 		const struct field *f = slot->field;
 		const void *at = (const char *)object + slot->offset;
+		bool has_value = is_printed(slot, at);
 
-		if (!is_printed(slot, at))
+		if (!has_value && slot->blank == NULL)
 			continue;
 		if (!is_bare)
 			put_key(b, before, f);
 		before = ',';
-		/* Most values are texts. */
-		if (f->kind == KIND_STR)
+		if (!has_value)
+			buf_put_text(b, slot->blank);
+		else if (f->kind == KIND_STR) /* most values are texts */
 			json_put_text(b, *(const struct slice *)at);
 		else
 			put_value(b, f->kind, slot->type, f->flags | mode, at);
@@ -295,7 +297,23 @@ put_struct(
 		return;
 	if (before == '{')
 		buf_put_u8(b, '{');
+	if (shape.blanks.size > 0)
+		buf_put_slice(
+		    b, slice_tail(buf_slice(&shape.blanks), before == '{'));
 	buf_put_u8(b, '}');
+}
+
+void
+json_show_blank(const struct type *type, const char *name, const char *json)
+{
+	const struct shape *shape = type_shape(type);
+
+	for (size_t i = 0; i < shape->count; i++)
+		if (slice_is(field_name(shape->wire[i].field), name)) {
+			shape->wire[i].blank = json;
+			return;
+		}
+	buf_printf(&(*type->shape)->blanks, ",\"%s\":%s", name, json);
 }
 
 void

@@ -180,6 +180,7 @@ ROW_BUT(FIELD, "QueryFailoverTarget", "Partition", "1.16", REFUSED, "admin parti
 ROW(FIELD, "QueryFailoverTarget", "Peer", "1.13", REFUSED, "cluster peering")
 ROW_BUT(FIELD, "ServiceQuery", "Namespace", "1.7", REFUSED, "namespaces, an Enterprise feature", "default")
 ROW_BUT(FIELD, "ServiceQuery", "Partition", "1.16", REFUSED, "admin partitions, an Enterprise feature", "default")
+ROW(FIELD, "ServiceQuery", "Peer", "1.13", REFUSED, "cluster peering")
 ROW(FIELD, "ServiceQuery", "SamenessGroup", "1.16", REFUSED, "sameness groups, an Enterprise feature")
 ROW_BUT(FIELD, "api.KVTxnOp", "Partition", "1.11", REFUSED, "admin partitions, an Enterprise feature", "default")
 ROW(FIELD, "api.KVTxnOp", "get-or-empty", "1.14", BUILT, "a Verb")

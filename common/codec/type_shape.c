@@ -105,9 +105,9 @@ rows_flatten(
 			rows_flatten(
 			    of, offset + f->offset, flags | f->flags, out);
 		else
-			out->wire[out->count++] =
-			    (struct slot){ f, of, offset + f->offset,
-				    ((flags | f->flags) & JSON_SKIP) == 0 };
+			out->wire[out->count++] = (struct slot){ f, of,
+				offset + f->offset,
+				((flags | f->flags) & JSON_SKIP) == 0, NULL };
 	}
 }
 

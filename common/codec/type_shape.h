@@ -13,6 +13,8 @@ struct slot {
 	const struct type *type; /* the inner struct type, or NULL */
 	size_t offset;		 /* from the start of the outermost struct */
 	bool is_in_json; /* neither its row nor its group has JSON_SKIP */
+	const char
+	    *blank; /* or NULL; its JSON if JSON_OMITEMPTY would omit it */
 };
 
 struct shape {
@@ -21,6 +23,7 @@ struct shape {
 	size_t count;
 	size_t wire_count; /* without WIRE_SKIP */
 	bool may_omit;	   /* a field has WIRE_OMITEMPTY */
+	struct buf blanks; /* `,"NAME":JSON` for members that have no row */
 };
 
 /* Whether a kind is a single value, a list or a map. */
@@ -45,6 +48,10 @@ const struct shape *type_shape(const struct type *);
 size_t kind_element_size(enum kind, const struct type *);
 /* Offset of the value in a map's entry. */
 #define ENTRY_VALUE_OFFSET sizeof(struct slice)
+
+/* From now on, let json_from_type() print this member as `json` where it would
+ * be absent. The type needs no row for it. Not while other threads print. */
+void json_show_blank(const struct type *, const char *name, const char *json);
 
 /* Size of a field's value in C. */
 size_t slot_size(const struct slot *);

@@ -17,7 +17,7 @@
 	/* id, case, 1.8.7, today */ \
 	X(version,          "the version in the HTTP API and the command line", "1.8.7", TODAY_VERSION) \
 	X(unknown_ttl,      "a TTL update of an unknown check", "500", "404") \
-	X(unknown_removal,  "deregistering an unknown check or service at an agent", "200 without ACLs", "404") \
+	X(unknown_removal,  "deregistering an unknown check or service at an agent, and its maintenance", "200 or 404 without ACLs, 500 with them", "404") \
 	X(unknown_service,  "registering a check for an unknown service", "500", "404") \
 	X(node_version,     "the node meta consul-version", "absent", TODAY_VERSION) \
 	X(connect,          "the default of connect.enabled", "false", "true") \
@@ -29,7 +29,16 @@
 	X(unknown_policy,   "reading and deleting an unknown policy or role", "403 or 200", "404") \
 	X(read_only_policy, "the policy builtin/global-read-only", "made when a token or role first names it", "always there") \
 	X(listed_secrets,   "acl token list", "prints no secrets", "prints them if " TODAY_VARIABLE " is set to that version") \
-	X(refusal_text,     "the body of a refusal", "Permission denied", "goes on with the token and the missing right") \
+	X(refusal_text,     "a refusal of an operation in a transaction, by the server's choice", "Permission denied", "goes on with the token and the missing right") \
+	X(error_texts,      "the body of an error", "as it was", "has no \"Bad request: \"; a refusal names the token and the missing right, and is 403 for the keyring too") \
+	X(blank_members,    "PeerName, Proxy.Mode, ServiceSocketPath and the like, and the list of an unknown gateway", "absent, or null", "present and empty") \
+	X(zero_durations,   "the unset Interval and Timeout of an agent's check", "empty", "0s") \
+	X(odd_session,      "reading, destroying and renewing a session by an ID that is no UUID", "500", "as for an unknown session") \
+	X(unknown_path,     "an unknown path, and one of Enterprise", "404 without a body, and 501", "404, Invalid URL path") \
+	X(no_prometheus,    "Prometheus' format while it is off", "415", "200 and empty, with X-Consul-Reason") \
+	X(gone_index,       "the index of an unknown node or an empty prefix, by the server's choice", "may fall, so that a blocking read misses the deletion", "rises") \
+	X(own_transfer,     "transfer-leader to the leader, by its choice", "succeeds", "is an error") \
+	X(first_token,      "the description of a new initial_management token", "Master Token", "Initial Management Token") \
 	X(txn_size,         "the default of limits.txn_max_ops", "64", "128") \
 	X(token_life,       "the longest life of a token", "24 hours", "no limit") \
 	X(chain_names,      "the names in a discovery chain", "web.default.dc1", "web.default.default.dc1, and the chain has Partition and Default") \

@@ -3,6 +3,7 @@
 
 #include "common/codec/box.h"
 #include "common/codec/msgpack.h"
+#include "common/model/acl_types.h"
 #include "mark.h"
 
 /* Read one entry of a map. Returns its bytes, or none if it has this key. */
@@ -84,4 +85,30 @@ mark_take_reason(struct slice *error)
 		return (SLICE(""));
 	error->size -= line.size;
 	return (slice_tail(line, strlen(MARK_REASON)));
+}
+
+/* A reason reads `token ACCESSOR lacks key:write on "a"`. */
+void
+mark_put_lack(struct buf *out, struct slice reason)
+{
+	struct slice words[4], rest = reason;
+
+	for (size_t i = 0; i < sizeof(words) / sizeof(*words); i++) {
+		size_t blank;
+
+		if (rest.size == 0)
+			return;
+		rest = slice_tail(rest, i > 0); /* the blank */
+		blank = slice_find(rest, ' ', 0);
+		words[i] =
+		    slice_head(rest, blank == SIZE_MAX ? rest.size : blank);
+		rest = slice_tail(rest, words[i].size);
+	}
+	if (slice_is(words[1], ACL_ANONYMOUS_ID))
+		buf_put_text(out, ": anonymous token");
+	else
+		buf_printf(out, ": token with AccessorID '%.*s'",
+		    SLICE_ARGS(words[1]));
+	buf_printf(out, " lacks permission '%.*s'%.*s", SLICE_ARGS(words[3]),
+	    SLICE_ARGS(rest));
 }

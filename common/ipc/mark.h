@@ -42,5 +42,8 @@ struct slice mark_get(struct slice request, const char *key);
 /* Cut the reason off an error text and return it. It is empty, or one line that
  * is safe in a header. */
 struct slice mark_take_reason(struct slice *error);
+/* Append a reason, unless it is empty, in the words with which today's Consul
+ * goes on after "Permission denied". */
+void mark_put_lack(struct buf *, struct slice reason);
 
 #endif

@@ -90,17 +90,17 @@ tags_copy(
 		to->items[i] = arena_copy(arena, from->items[i]);
 }
 
-/* Returns an empty text for 0. */
+/* Returns an empty text for 0, unless that is shown. */
 static struct slice
-duration_text(struct duration d, struct arena *arena)
+duration_text(const struct local *l, struct local_check *c, struct duration d)
 {
 	struct buf text = { 0 };
 	struct slice copy;
 
-	if (d.ns == 0)
+	if (d.ns == 0 && (!l->config.shows_zeros || check_is_empty(&c->type)))
 		return (SLICE(""));
 	duration_print(d, &text);
-	copy = arena_copy(arena, buf_slice(&text));
+	copy = arena_copy(&c->arena, buf_slice(&text));
 	buf_deinit(&text);
 	return (copy);
 }
@@ -112,8 +112,8 @@ check_fill(const struct local *l, struct local_check *c,
 {
 	c->check.node = arena_copy(&c->arena, l->config.node);
 	c->check.type = slice_of_text(check_kind_text(c->kind));
-	c->check.interval = duration_text(c->type.interval, &c->arena);
-	c->check.timeout = duration_text(c->type.timeout, &c->arena);
+	c->check.interval = duration_text(l, c, c->type.interval);
+	c->check.timeout = duration_text(l, c, c->type.timeout);
 	c->check.exposed_port = 0;
 	if (s != NULL) {
 		c->check.service_name =

@@ -1,5 +1,6 @@
 /* The services of a gateway: docs/consul/connect.md 10. */
 #include "api.h"
+#include "common/config/today.h"
 #include "common/model/summary.h"
 #include "httpd/ask/ask_read.h"
 #include "httpd/httpd.h"
@@ -21,6 +22,7 @@ gateway_ask(struct request *r, enum method method, const struct view *view)
 		ask_read(r, method, &q, &q.options, view);
 }
 
+/* The view's note is the JSON of a gateway without services. */
 static void
 render_links(const struct view *view, const void *const *replies,
     struct arena *arena, struct response *out)
@@ -30,7 +32,7 @@ render_links(const struct view *view, const void *const *replies,
 	(void)arena;
 	render_meta_consistency(view, &reply->meta, out);
 	if (reply->services.items == NULL)
-		buf_put_text(&out->body, "null");
+		buf_put_slice(&out->body, view->note);
 	else
 		render_list(&gateway_service_type, reply->services.items,
 		    reply->services.count, &out->body);
@@ -39,8 +41,10 @@ render_links(const struct view *view, const void *const *replies,
 void
 api_gateway_services(struct request *r)
 {
-	struct view view = { .render = render_links };
+	struct view view = { .render = render_links, .note = SLICE("null") };
 
+	if (today(r->httpd->daemon->config, TODAY_blank_members))
+		view.note = SLICE("[]");
 	gateway_ask(r, METHOD_Catalog_GatewayServices, &view);
 }
 

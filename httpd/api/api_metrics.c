@@ -11,6 +11,7 @@
 #include <time.h>
 
 #include "api.h"
+#include "common/config/today.h"
 #include "common/metrics/daemon_facts.h"
 #include "common/metrics/metrics_read.h"
 #include "httpd/ask/ask.h"
@@ -83,9 +84,13 @@ render_metrics(const struct view *view, const void *const *replies,
 	memcpy(&d, view->note.data, sizeof(d));
 	retention = d->config->keys.telemetry.prometheus_retention_time;
 	if (is_prometheus && retention.ns <= 0) {
-		response_text(out, 415,
-		    "Prometheus is not enabled since its retention time is "
-		    "not positive");
+		struct slice why = SLICE("Prometheus is not enabled since its "
+					 "retention time is not positive");
+
+		if (today(d->config, TODAY_no_prometheus))
+			out->reason = why;
+		else
+			response_text_slice(out, 415, why);
 		return;
 	}
 	out->content = CONTENT_JSON;

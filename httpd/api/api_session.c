@@ -1,5 +1,7 @@
 /* /v1/session/: docs/consul/http.md 4. */
 #include "api.h"
+#include "common/base/uuid.h"
+#include "common/config/today.h"
 #include "httpd/ask/ask_read.h"
 #include "httpd/httpd.h"
 #include "render.h"
@@ -81,6 +83,17 @@ api_session_create(struct request *r)
 	ask(r, METHOD_Session_Apply, &q, &view);
 }
 
+/* Returns the ID in the path. Servers refuse one that is no UUID, and today's
+ * Consul takes it for an unknown one. */
+static struct slice
+id_of(const struct request *r)
+{
+	if (!uuid_is_valid(r->argument) &&
+	    today(r->httpd->daemon->config, TODAY_odd_session))
+		return (SLICE("00000000-0000-0000-0000-000000000000"));
+	return (r->argument);
+}
+
 void
 api_session_destroy(struct request *r)
 {
@@ -91,7 +104,7 @@ api_session_destroy(struct request *r)
 
 	if (!request_refuse_namespace(r))
 		return;
-	q.session.id = r->argument;
+	q.session.id = id_of(r);
 	if (r->argument.size == 0)
 		request_text(r, 400, "Missing session");
 	else
@@ -138,7 +151,7 @@ api_session_renew(struct request *r)
 	if (!request_options(r, &q.options))
 		return;
 	q.options.min_query_index = 0;
-	q.session_id = r->argument;
+	q.session_id = id_of(r);
 	if (r->argument.size == 0)
 		request_text(r, 400, "Missing session");
 	else
@@ -154,7 +167,7 @@ api_session_info(struct request *r)
 
 	if (!request_options(r, &q.options))
 		return;
-	q.session_id = r->argument;
+	q.session_id = id_of(r);
 	if (r->argument.size == 0)
 		request_text(r, 400, "Missing session");
 	else

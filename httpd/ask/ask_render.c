@@ -5,11 +5,11 @@
  */
 #include <string.h>
 
-#include "common/config/today.h"
 #include "common/ipc/mark.h"
 #include "common/ipc/status.h"
 #include "common/model/errors.h"
 #include "httpd/httpd.h"
+#include "httpd/today.h"
 #include "question.h"
 #include "translate.h"
 
@@ -80,35 +80,6 @@ ask_status(enum err err, struct slice text)
 	return (error_answer(err, error_kind(text), ANY_METHOD).status);
 }
 
-/* Go on after "Permission denied" as today's Consul does. The reason reads
- * `token ACCESSOR lacks key:write on "a"`. */
-static void
-refusal_complete(struct response *out)
-{
-	struct slice words[4], rest = out->acl_reason;
-
-	if (!slice_ends_with(buf_slice(&out->body), SLICE(ACL_DENIED)))
-		return;
-	for (size_t i = 0; i < sizeof(words) / sizeof(*words); i++) {
-		size_t blank;
-
-		if (rest.size == 0)
-			return;
-		rest = slice_tail(rest, i > 0); /* the blank */
-		blank = slice_find(rest, ' ', 0);
-		words[i] =
-		    slice_head(rest, blank == SIZE_MAX ? rest.size : blank);
-		rest = slice_tail(rest, words[i].size);
-	}
-	if (slice_is(words[1], ACL_ANONYMOUS_ID))
-		buf_put_text(&out->body, ": anonymous token");
-	else
-		buf_printf(&out->body, ": token with AccessorID '%.*s'",
-		    SLICE_ARGS(words[1]));
-	buf_printf(&out->body, " lacks permission '%.*s'%.*s",
-	    SLICE_ARGS(words[3]), SLICE_ARGS(rest));
-}
-
 static void
 render_error(const struct question *q, struct response *out)
 {
@@ -144,9 +115,6 @@ render_error(const struct question *q, struct response *out)
 	else
 		response_text(
 		    out, status, "%s%.*s", answer.body, SLICE_ARGS(text));
-	if (out->acl_reason.size > 0 &&
-	    today(q->asking->httpd->daemon->config, TODAY_refusal_text))
-		refusal_complete(out);
 	/* As Consul: no body if limits.rpc_rate is exceeded, or a profile is
 	 * denied. */
 	if ((status == 429 && q->err == ERR_REFUSED) ||
@@ -268,5 +236,6 @@ question_render(struct question *q, struct arena *arena, struct gzip *gzip)
 		out.age = q->age;
 	}
 	q->index = out.index;
+	today_reword(h->daemon->config, &out);
 	q->blob = blob_new(&out, &options);
 }

@@ -1,0 +1,18 @@
+/*
+ * Gives answers the members and words of today's Consul (consul_version).
+ *
+ * Tests  tests/compat/later.py
+ */
+#ifndef HTTPD_TODAY_H
+#define HTTPD_TODAY_H
+
+#include "common/config/today.h"
+#include "respond.h"
+
+/* Have this process print the members that today's Consul shows even if they
+ * are empty. Call it before workers start. */
+void today_show_blanks(const struct config *);
+/* Reword the text of an error, and complete that of a refusal. */
+void today_reword(const struct config *, struct response *);
+
+#endif
