@@ -47,7 +47,6 @@
 	X(keys_recurse,     "kv get -keys -recurse", "stops at the separator", "lists all keys") \
 	X(cas_absent,       "kv put -cas without -modify-index", "is refused", "creates the key if it is absent") \
 	X(watch_start,      "watch, to see that the agent runs", "reads agent/self, which needs agent:read", "reads status/leader") \
-	X(rtt_case,         "the names of nodes in rtt", "must have their case", "may have any") \
 	X(alt_domain,       "the names in DNS answers to questions under alt_domain", "are under domain", "stay under alt_domain") \
 	X(addr_types,       "a DNS question under addr for another type than the address has", "has the address as its answer, except in the other family", "has it as an additional record") \
 	X(http_metrics,     "the metrics http.METHOD.path", "present", "absent; api.http has labels") \
