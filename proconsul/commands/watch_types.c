@@ -52,7 +52,7 @@ is_given(const struct watch_options *o, enum watch_value value)
 }
 
 static enum err
-type_find(const char *name, const struct watch_type **out, struct buf *why)
+type_named(const char *name, const struct watch_type **out, struct buf *why)
 {
 	size_t i;
 
@@ -107,7 +107,7 @@ watch_check(const struct watch_options *o, const struct watch_type **out,
 		    passing);
 		return (ERR_INVALID);
 	}
-	if (type_find(o->type, &type, why) != ERR_OK)
+	if (type_named(o->type, &type, why) != ERR_OK)
 		return (ERR_INVALID);
 	if (type->needs >= 0 && !is_given(o, type->needs)) {
 		buf_put_text(why, type->missing);

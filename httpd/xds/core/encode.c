@@ -237,7 +237,7 @@ children_put(struct encoder *e, const struct tree *t)
 
 /* Returns ENVOY__ if the URL names no message of this version. */
 static enum envoy_type
-type_find(const struct encoder *e, struct slice url)
+type_of_url(const struct encoder *e, struct slice url)
 {
 	size_t slash;
 
@@ -278,7 +278,7 @@ any_put(struct encoder *e, const struct tree *t)
 
 	if (url == NULL)
 		return (fail(e, "must be an object with a " TYPE_KEY));
-	type = type_find(e, url->text);
+	type = type_of_url(e, url->text);
 	if (type == ENVOY__ && e->is_v3)
 		return (foreign_put(e, t, url));
 	if (type == ENVOY__)
@@ -435,7 +435,7 @@ members_sort(struct encoder *e, enum envoy_type type, const struct tree *t,
 			members[i] = c;
 		else if (!slice_is(c->key, TYPE_KEY))
 			return (fail_in(e, c, "unknown field"));
-		else if (type_find(e, c->text) != type)
+		else if (type_of_url(e, c->text) != type)
 			return (fail_in(e, c, "is the wrong type here"));
 	}
 	return (true);
