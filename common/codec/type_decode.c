@@ -257,7 +257,7 @@ decode_unknown(struct decoder *d, struct slice key)
 
 	if (d->lost != NULL && is_asked(&value) && !slice_is(key, "Backend") &&
 	    !slice_is(key, "Hash") && !slice_is(key, "Locality") &&
-	    !slice_is(key, "TemplateID"))
+	    !slice_is(key, "TemplateID") && !slice_is(key, "DataOrigin"))
 		*d->lost = key;
 }
 
