@@ -3,7 +3,7 @@
  * of the HTTP API, not our structs, so it also sees what a later Consul adds.
  *
  * Memory  the answers about one kind of object, from both clusters
- * Tests   tests/e2e/compare.bats, tests/release/compare_test.py
+ * Tests   tests/cluster/compare_clusters_test.py
  */
 #include "common/base/idmap.h"
 #include "common/codec/newer.h"
@@ -15,6 +15,8 @@
 #define UUID_REST  28 /* characters after the first group */
 #define MANAGEMENT "00000000-0000-0000-0000-000000000001"
 #define READ_ONLY  "00000000-0000-0000-0000-000000000002"
+#define KINDS_END  (kinds + sizeof(kinds) / sizeof(*kinds))
+#define HEADING	   "Kind            First    Other   Differ\n"
 
 struct compare_options {
 	struct client_options client, other;
@@ -135,31 +137,34 @@ ask(struct comparison *c, const char *path, const char *name)
 static bool
 side_open(struct comparison *c, const struct client_options *options)
 {
-	const struct json *token, *members, *policies;
+	const struct json *token, *list;
 
 	if ((c->clients[c->side] = client_new(options, &c->run->why)) == NULL)
 		return (false);
 	client_set_timeout(c->clients[c->side], SECONDS(300));
-	if ((token = ask(c, "acl/token/self", "")) == NULL ||
-	    (members = ask(c, "agent/members", "")) == NULL ||
-	    (c->servers[c->side] = ask(c, "catalog/service/consul", "")) ==
-		NULL)
+	if ((token = ask(c, "acl/token/self", "")) == NULL)
 		return (false);
-	policies = json_get(token, "Policies");
+	list = json_get(token, "Policies");
 	if (token->kind != JSON_NULL &&
-	    (!doc_is(doc_first(policies), "ID", MANAGEMENT) ||
-		policies->count > 1 || !doc_is(token, "Rules", "") ||
+	    (!doc_is(doc_first(list), "ID", MANAGEMENT) || list->count > 1 ||
+		!doc_is(token, "Rules", "") ||
 		doc_first(json_get(token, "Roles")) != NULL))
-		return (run_explain(
-		    c->run, "the token must have the policy global-management, "
-			    "and no other policy or role"));
-	DOC_FOREACH(member, token->kind == JSON_NULL ? members : NULL)
+		return (run_explain(c->run, "the token must have the policy "
+					    "global-management, and no other"));
+	if ((list = ask(c, "agent/members", "")) == NULL)
+		return (false);
+	DOC_FOREACH(member, token->kind == JSON_NULL ? list : NULL)
 		if (doc_is(json_get(member, "Tags"), "acls", "1") &&
 		    doc_is(member, "Status", "1"))
-			return (run_explain(
-			    c->run, "it has ACLs, but this agent has none"));
-	return (c->servers[c->side]->count > 0 ||
-		run_explain(c->run, "its catalog has no server"));
+			return (run_explain(c->run, "this agent lacks ACLs"));
+	list = c->servers[c->side] = ask(c, "catalog/service/consul", "");
+	return (doc_first(list) != NULL || run_explain(c->run, "no servers"));
+}
+
+static bool
+is_kind(const struct comparison *c, const char *name)
+{
+	return (strcmp(c->kind->name, name) == 0);
 }
 
 /* Returns whether an object differs between any two clusters or versions. The
@@ -167,16 +172,14 @@ side_open(struct comparison *c, const struct client_options *options)
 static bool
 is_ignored(struct comparison *c, const char *node, const struct json *json)
 {
-	if (strcmp(c->kind->name, "node") == 0 ||
-	    doc_is(json, "CheckID", "serfHealth") ||
+	if (is_kind(c, "node") || doc_is(json, "CheckID", "serfHealth") ||
 	    doc_is(json, "Service", "consul"))
 		return (doc_find(c->servers[0], "Node", node) != NULL ||
 			doc_find(c->servers[1], "Node", node) != NULL);
-	if (strcmp(c->kind->name, "policy") == 0)
+	if (is_kind(c, "policy"))
 		return (doc_is(json, "ID", MANAGEMENT) ||
 			doc_is(json, "ID", READ_ONLY));
-	return (c->kind->list == NULL &&
-		doc_is(json, "Kind", "service-intentions") &&
+	return (doc_is(json, "Kind", "service-intentions") &&
 		doc_first(json_get(json, "Meta")) == NULL);
 }
 
@@ -192,15 +195,14 @@ object_add(
 
 	if (is_ignored(c, doc_text(c->run, head, "Node"), json))
 		return;
-	/* Consul's only entry of the kind "mesh" has no name. */
-	for (size_t i = 0; id[i] != NULL &&
-			   !(c->kind->list == NULL && slice_is(name, "mesh"));
-	     i++)
+	for (size_t i = 0; id[i] != NULL; i++)
 		name = arena_printf(c->arena, "%.*s%s%s", SLICE_ARGS(name),
 		    name.size > 0 ? " " : "",
 		    doc_text(c->run, i == 0 ? head : json, id[i]));
+	if (doc_is(json, "Kind", "mesh")) /* Consul gives it no name */
+		name = SLICE("mesh");
 	/* The whole ID of a query lets anybody execute it. */
-	if (strcmp(c->kind->name, "query") == 0 && name.size > UUID_REST)
+	if (is_kind(c, "query") && name.size > UUID_REST)
 		name.size -= UUID_REST;
 	hash = hash_bytes(c->seed, name);
 	while ((o = idmap_get(&c->objects, hash)) != NULL &&
@@ -218,8 +220,8 @@ object_add(
 static bool
 objects_read(struct comparison *c, const char *path, const char *name)
 {
-	const struct json *answer = ask(c, path, name),
-			  *node = json_get(answer, "Node");
+	const struct json *answer = ask(c, path, name);
+	const struct json *node = json_get(answer, "Node");
 
 	if (c->kind->member != NULL)
 		DOC_FOREACH(json, json_get(answer, c->kind->member))
@@ -281,97 +283,96 @@ value_hash(uint64_t seed, const struct json *json, bool is_exact)
 	    seed + sum + 2 * (uint64_t)json->kind + json->boolean, json->text));
 }
 
-/* Print a line if the object differs, and return whether it does. */
 static bool
-object_compare(struct comparison *c, const struct object *o)
+field_differs(struct comparison *c, struct object *o, const char *key)
 {
-	const struct json *a = o->sides[0], *b = o->sides[1];
+	struct slice name = slice_of_text(key);
+
 	/* Consul shows an intention that was written as an entry without an
 	 * ID, and with the Meta of the entry, which is compared there. */
-	bool is_entry = strcmp(c->kind->name, "intention") == 0 &&
-			(doc_is(a, "ID", "") || doc_is(b, "ID", ""));
-	const char *how = a == NULL   ? "only in the other"
-			  : b == NULL ? "only in the first"
-				      : NULL;
+	if (is_kind(c, "intention") && is_among(" ID Meta ", name) &&
+	    (doc_is(o->sides[0], "ID", "") || doc_is(o->sides[1], "ID", "")))
+		return (false);
+	return (!is_among(" CreateIndex ModifyIndex Hash ", name) &&
+		!is_among(c->kind->ignored, name) &&
+		value_hash(c->seed, json_get(o->sides[0], key), false) !=
+		    value_hash(c->seed, json_get(o->sides[1], key), false));
+}
 
-	for (int side = 0; side < 2 && a != NULL && b != NULL; side++)
-		DOC_FOREACH(field, o->sides[side]) {
-			const char *key = arena_text(c->arena, field->key);
-			const struct json *twin =
-			    json_get(o->sides[!side], key);
+/* Print a line if the object differs, and return whether it does. */
+static bool
+object_compare(struct comparison *c, struct object *o)
+{
+	const char *how =
+	    o->sides[0] == NULL ? ": only in the other" : ": only in the first";
+	struct buf fields = { 0 };
 
-			if ((side == 0 || twin == NULL) &&
-			    !is_among(
-				" CreateIndex ModifyIndex Hash ", field->key) &&
-			    !is_among(
-				is_entry ? " ID Meta " : "", field->key) &&
-			    !is_among(c->kind->ignored, field->key) &&
-			    value_hash(c->seed, field, false) !=
-				value_hash(c->seed, twin, false))
-				how = run_printf(c->run, "%s%s %s",
-				    how == NULL ? "differs in" : how,
-				    how == NULL ? "" : ",", key);
-		}
-	if (how != NULL)
-		printf("%s %s: %s\n", c->kind->name,
-		    past_printable(c->run, o->name), how);
-	return (how != NULL);
+	if (o->sides[0] != NULL && o->sides[1] != NULL) {
+		for (int i = 0; i < 2; i++)
+			DOC_FOREACH(field, o->sides[i]) {
+				char *key = arena_text(c->arena, field->key);
+
+				if ((i == 0 || !json_get(o->sides[0], key)) &&
+				    field_differs(c, o, key))
+					buf_printf(&fields, ", %s", key);
+			}
+		if (fields.size == 0)
+			return (false);
+		how = run_printf(
+		    c->run, ": differs in%s", run_keep(c->run, &fields) + 1);
+	}
+	printf(
+	    "%s %s%s\n", c->kind->name, past_printable(c->run, o->name), how);
+	return (true);
 }
 
 /* Compare c->kind, and append its line of counts. Returns the exit status. */
 static int
 kind_compare(struct comparison *c, struct buf *table)
 {
-	size_t counts[3] = { 0 };
+	size_t first = 0, other = 0, differ = 0;
 
 	c->first = NULL;
 	c->last = &c->first;
 	for (c->side = 0; c->side < 2; c->side++)
 		if (!kind_read(c))
 			return (TROUBLE);
-	for (const struct object *o = c->first; o != NULL; o = o->next) {
-		counts[0] += o->sides[0] != NULL;
-		counts[1] += o->sides[1] != NULL;
-		counts[2] += object_compare(c, o);
+	for (struct object *o = c->first; o != NULL; o = o->next) {
+		first += o->sides[0] != NULL;
+		other += o->sides[1] != NULL;
+		differ += object_compare(c, o);
 	}
-	buf_printf(table, "%-12s %8zu %8zu %8zu\n", c->kind->name, counts[0],
-	    counts[1], counts[2]);
-	return (counts[2] > 0);
+	buf_printf(table, "%-12s %8zu %8zu %8zu\n", c->kind->name, first, other,
+	    differ);
+	return (differ > 0);
 }
 
 static int
 compare_work(struct run *run, const void *options)
 {
 	struct compare_options o = *(const struct compare_options *)options;
-	struct comparison c = {
-		.run = run, .seed = hash_seed(), .arena = &run->arena
-	};
+	struct comparison c = { run, hash_seed(), .arena = &run->arena };
 	struct arena answers = { 0 };
 	struct buf table = { 0 };
 	int status = 0;
 
 	if (run->argc != 1 || *(o.other.http_addr = run->argv[0]) == '\0')
-		return (TROUBLE * say_error("Expected one argument: the "
-					    "address of the other cluster"));
+		return (TROUBLE * say_error("Expected the other address"));
 	if (!side_open(&c, &o.client) || (c.side = 1, !side_open(&c, &o.other)))
 		status = TROUBLE;
 	c.arena = &answers;
-	for (size_t i = 0;
-	     status < TROUBLE && i < sizeof(kinds) / sizeof(*kinds); i++) {
-		c.kind = &kinds[i];
+	for (c.kind = kinds; status < TROUBLE && c.kind < KINDS_END; c.kind++) {
 		idmap_init(&c.objects);
-		status |= kind_compare(&c, &table);
+		if ((status |= kind_compare(&c, &table)) >= TROUBLE)
+			run_explain(run, "kind %s", c.kind->name);
 		idmap_deinit(&c.objects);
 		arena_deinit(&answers);
 	}
 	if (status >= TROUBLE)
-		run_fail(run, "Error reading %s in the %s cluster",
-		    c.kind != NULL ? run_printf(run, "each %s", c.kind->name)
-				   : "the token and the servers",
+		run_fail(run, "Error reading the %s cluster",
 		    c.side == 0 ? "first" : "other");
 	else
-		printf("%sKind            First    Other   Differ\n%s\nThe "
-		       "clusters %s.\n",
+		printf("%s" HEADING "%s\nThe clusters %s.\n",
 		    status == 0 ? "" : "\n", buf_text(&table),
 		    status == 0 ? "are the same" : "differ");
 	if (fflush(stdout) != 0 || ferror(stdout))
@@ -385,9 +386,8 @@ compare_work(struct run *run, const void *options)
 static const struct command_spec spec = {
 	.usage = "compare [options] OTHER_ADDRESS",
 	.about =
-	    "Names each difference between the data of the agent's cluster and "
-	    "that of another. Exits with 0 if there is none, 1 if there is "
-	    "one, and 2 if something could not be read.",
+	    "Names each difference between the data of two clusters. Exits as "
+	    "diff does: 0 if there is none, 1 if any, 2 on errors.",
 	.flags = flags,
 	.work = compare_work,
 	.flag_status = TROUBLE,
