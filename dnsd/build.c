@@ -416,8 +416,7 @@ nameserver_group(struct build *b, const struct asking *asking,
 	inner.owner = name;
 	g = draft_add(d);
 	rr_add(b->arena, &g->answers,
-	    (struct rr){
-		.owner = slice(s->zone.domain.data, s->zone.domain.size),
+	    (struct rr){ .owner = b->domain,
 		.type = DNS_NS,
 		.ttl = s->node_ttl,
 		.target = name });
@@ -554,17 +553,20 @@ build_address(struct build *b, const struct question *q, struct asking *asking,
     struct draft *d)
 {
 	struct slice owner = slice(q->owner.data, q->owner.size);
+	bool is_extra = b->settings->has_extra_addr && q->type != DNS_ANY &&
+			q->type != (q->address_size == 4 ? DNS_A : DNS_AAAA);
 
-	/* Consul gives the address for every type, even that of the other
-	 * family. */
-	if (q->type == (q->address_size == 4 ? DNS_AAAA : DNS_A)) {
+	/* Consul 1.8.7 answers every type so, even that of the other family. */
+	if (!is_extra && q->type == (q->address_size == 4 ? DNS_AAAA : DNS_A)) {
 		d->has_soa_authority = true;
 		return;
 	}
+	if (b->settings->zone.keeps_alt_domain)
+		owner = asking->asked;
 	asking->type = DNS_ANY;
 	asking->ttl = b->settings->node_ttl;
 	address_record(b, asking, owner, q->address, q->address_size,
-	    &draft_add(d)->answers);
+	    is_extra ? &draft_add(d)->extras : &draft_add(d)->answers);
 }
 
 static void
@@ -671,6 +673,7 @@ answer_build(const struct dns_settings *s, const struct question *q,
 		.facts = facts,
 		.random = random,
 		.arena = arena,
+		.domain = question_domain(&s->zone, asked),
 		.needs = needs };
 	struct asking asking = { .type = q->type,
 		.datacenter = q->datacenter,

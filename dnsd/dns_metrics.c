@@ -1,6 +1,4 @@
 /* Metrics of DNS questions; see dns_metrics.h. */
-#include <string.h>
-
 #include "dns_metrics.h"
 
 void
@@ -12,26 +10,18 @@ dns_metrics_init(struct dns_metrics *f, const struct config *config)
 	f->pointer = metrics_fixed(METRIC_dns_ptr, &node);
 }
 
-static bool
-is_below(const struct dns_query *q, const void *zone, size_t size)
-{
-	return (size > 1 && q->name_size >= size &&
-		memcmp(q->folded + q->name_size - size, zone, size) == 0);
-}
-
 void
 dns_metrics_answered(struct dns_metrics *f, const struct dns_settings *settings,
     const struct dns_query *q, struct instant begun)
 {
 	static const char arpa[] = "\4arpa"; /* with the root's empty label */
+	struct slice name = slice(q->folded, q->name_size);
 	struct metric *m = NULL;
+	size_t prefix;
 
-	if (is_below(
-		q, settings->zone.domain.data, settings->zone.domain.size) ||
-	    is_below(q, settings->zone.alt_domain.data,
-		settings->zone.alt_domain.size))
+	if (zone_find(&settings->zone, name, &prefix))
 		m = f->domain;
-	else if (is_below(q, arpa, sizeof(arpa)))
+	else if (name_ends_with(name, slice(arpa, sizeof(arpa)), &prefix))
 		m = f->pointer;
 	if (m == NULL)
 		return;

@@ -15,15 +15,16 @@ struct slice
 name_make(struct build *b, struct slice first, const char *middle,
     struct slice datacenter)
 {
-	struct slice text = arena_printf(b->arena, "%.*s.%s.%.*s.%.*s",
-	    SLICE_ARGS(first), middle, SLICE_ARGS(datacenter),
-	    SLICE_ARGS(b->settings->domain_text));
+	struct slice text = arena_printf(b->arena, "%.*s.%s.%.*s.",
+	    SLICE_ARGS(first), middle, SLICE_ARGS(datacenter));
 	uint8_t name[DNS_NAME_BYTES_MAX];
 	size_t size;
 
-	if (!name_from_text(text, name, &size))
+	if (!name_from_text(text, name, &size) ||
+	    size - 1 + b->domain.size > sizeof(name))
 		return (slice(NULL, 0));
-	return (arena_copy(b->arena, slice(name, size)));
+	memcpy(&name[size - 1], b->domain.data, b->domain.size);
+	return (arena_copy(b->arena, slice(name, size - 1 + b->domain.size)));
 }
 
 static struct dns_reader
@@ -188,11 +189,7 @@ static void
 follow(struct build *b, const struct asking *asking, struct slice name,
     struct rr_list *out)
 {
-	const struct dns_settings *s = b->settings;
 	uint8_t folded[DNS_NAME_BYTES_MAX];
-	struct slice domain = slice(s->zone.domain.data, s->zone.domain.size);
-	struct slice alt =
-	    slice(s->zone.alt_domain.data, s->zone.alt_domain.size);
 	struct asking inner = *asking;
 	size_t prefix;
 
@@ -202,9 +199,7 @@ follow(struct build *b, const struct asking *asking, struct slice name,
 		return;
 	for (size_t i = 0; i < name.size; i++)
 		folded[i] = byte_fold(name.data[i]);
-	if (!name_ends_with(slice(folded, name.size), domain, &prefix) &&
-	    (alt.size == 0 ||
-		!name_ends_with(slice(folded, name.size), alt, &prefix))) {
+	if (!zone_find(&b->settings->zone, slice(folded, name.size), &prefix)) {
 		follow_outside(b, &inner, name, out);
 		return;
 	}

@@ -22,7 +22,8 @@ struct build {
 	const struct facts *facts;
 	struct random *random;
 	struct arena *arena;
-	bool is_random; /* something was chosen at random */
+	struct slice domain; /* of the names that the answer makes */
+	bool is_random;	     /* something was chosen at random */
 	size_t follow_count;
 	struct needs *needs; /* facts that are missing */
 };

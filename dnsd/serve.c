@@ -462,8 +462,7 @@ serve_query(struct dnsd *d, const struct dns_query *q,
 		/* All names in the zone share one SOA and one NS answer. */
 		if (question.kind == QUESTION_SOA ||
 		    question.kind == QUESTION_NS) {
-			name = slice(d->settings.zone.domain.data,
-			    d->settings.zone.domain.size);
+			name = question_domain(&d->settings.zone, name);
 			answer = cache_find(d->cache, name, q->type, d->page,
 			    d->now, max_stale, &lag);
 		}

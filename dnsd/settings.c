@@ -1,7 +1,7 @@
 /* Settings from the configuration; see settings.h. */
 #include <string.h>
 
-#include "common/config/config.h"
+#include "common/config/today.h"
 #include "settings.h"
 
 /* The default of Consul's DNS library. */
@@ -23,16 +23,6 @@ natural(int64_t value)
 	if (value < 0)
 		return (0);
 	return (value > UINT32_MAX ? UINT32_MAX : (uint32_t)value);
-}
-
-static void
-domain_text_init(struct dns_settings *s, const char *domain)
-{
-	char *text = arena_text(&s->arena, slice_of_text(domain));
-
-	for (size_t i = 0; text[i] != '\0'; i++)
-		text[i] = (char)byte_fold((uint8_t)text[i]);
-	s->domain_text = slice_of_text(text);
 }
 
 /* Consul dns.go, GetDNSConfig: a service name that ends in a star is a
@@ -95,7 +85,8 @@ settings_init(struct dns_settings *s, const struct config *c)
 	/* An invalid domain would stay empty, but config.c refuses it. */
 	s->zone.domain = name_folded(slice_of_text(c->domain));
 	s->zone.alt_domain = name_folded(slice_of_text(c->alt_domain));
-	domain_text_init(s, c->domain);
+	s->zone.keeps_alt_domain = today(c, TODAY_alt_domain);
+	s->has_extra_addr = today(c, TODAY_addr_types);
 	s->translates_wan_addresses = c->keys.translate_wan_addrs;
 	s->zone.datacenter =
 	    arena_copy(&s->arena, slice_of_text(c->datacenter));

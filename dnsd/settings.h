@@ -24,8 +24,7 @@ struct dns_settings {
 	struct arena arena;	/* for texts that are never reloaded */
 	struct arena ttl_arena; /* for service_ttls */
 	struct dns_zone zone;
-	struct slice domain_text; /* "consul." */
-	uint32_t node_ttl;	  /* in seconds, like the members below */
+	uint32_t node_ttl; /* in seconds, like the members below */
 	struct service_ttl *service_ttls;
 	size_t service_ttl_count;
 	uint32_t soa_refresh;
@@ -38,6 +37,7 @@ struct dns_settings {
 	bool has_node_meta_txt;
 	bool allow_stale;
 	bool has_recursors;
+	bool has_extra_addr;		  /* TODAY_addr_types */
 	bool translates_wan_addresses;	  /* of other datacenters */
 	struct duration recursor_timeout; /* per recursor */
 	struct duration max_stale;

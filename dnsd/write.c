@@ -349,7 +349,8 @@ put_soa(struct job *j)
 {
 	static const uint8_t host[] = "\2ns", mailbox[] = "\12hostmaster";
 	const struct dns_settings *s = j->s;
-	struct slice domain = slice(s->zone.domain.data, s->zone.domain.size);
+	struct slice domain =
+	    question_domain(&s->zone, slice(j->q->folded, j->q->name_size));
 	struct packet *p = &j->w->packet;
 	uint8_t name[DNS_NAME_BYTES_MAX + sizeof(mailbox)];
 	struct buf out = { .data = name, .capacity = sizeof(name) };

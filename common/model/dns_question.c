@@ -337,8 +337,7 @@ route_zone(const struct dns_zone *zone, struct slice prefix, struct question *q)
 		q->name = text_join(q, &used, &labels, 0, count);
 }
 
-/* The zone that the name is in: of two, the longer suffix. */
-static bool
+bool
 zone_find(const struct dns_zone *zone, struct slice name, size_t *prefix)
 {
 	const struct dns_name *zones[] = { &zone->domain, &zone->alt_domain };
@@ -356,6 +355,16 @@ zone_find(const struct dns_zone *zone, struct slice name, size_t *prefix)
 		is_found = true;
 	}
 	return (is_found);
+}
+
+struct slice
+question_domain(const struct dns_zone *zone, struct slice name)
+{
+	size_t prefix = 0;
+
+	if (zone->keeps_alt_domain && zone_find(zone, name, &prefix))
+		return (slice_tail(name, prefix));
+	return (slice(zone->domain.data, zone->domain.size));
 }
 
 void

@@ -19,6 +19,7 @@ struct dns_zone {
 	struct dns_name domain; /* in lower case */
 	struct dns_name alt_domain;
 	struct slice datacenter; /* lent */
+	bool keeps_alt_domain;	 /* in the names of an answer */
 };
 
 enum question_kind {
@@ -59,6 +60,11 @@ struct question {
 /* `name` is in lower case. */
 void question_route(const struct dns_zone *, struct slice name, uint16_t type,
     struct question *);
+/* Returns whether a name in lower case is in the zone. *prefix is the size of
+ * the part before the longer domain that fits. */
+bool zone_find(const struct dns_zone *, struct slice name, size_t *prefix);
+/* Returns the domain for the names in the answer to a name in lower case. */
+struct slice question_domain(const struct dns_zone *, struct slice name);
 void question_copy(struct question *to, const struct question *from);
 
 #endif

@@ -117,7 +117,7 @@ print_keys(struct run *run, const struct kv_get_options *o, const char *key)
 	    &request, &run->arena, "GET", slice_of_text(kv_key_strip(key)));
 	request_param(&request, "keys", "");
 	if (*o->separator != '\0' &&
-	    !(o->is_recursive && command_today(TODAY_keys_recurse)))
+	    !(o->is_recursive && run_today(run, TODAY_keys_recurse)))
 		request_param(&request, "separator", o->separator);
 	if (o->client.is_stale)
 		request_param(&request, "stale", "");

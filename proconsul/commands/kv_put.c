@@ -106,8 +106,10 @@ data_write(
 			    ? run_fail(run, "Error! Did not write to %s", key)
 			    : run_fail(run, "Error! Failed writing data"));
 	if (!is_written && o->is_cas)
-		return (
-		    say_error("Error! Did not write to %s: CAS failed", key));
+		return (say_error("Error! Did not write to %s: CAS %s", key,
+		    o->modify_index > 0
+			? "failed"
+			: "performed with index=0 and key already exists."));
 	if (!is_written && o->acquires)
 		return (say_error("Error! Did not acquire lock"));
 	if (!is_written && o->releases)
@@ -134,12 +136,13 @@ kv_put_work(struct run *run, const void *options)
 	} else if ((o->acquires || o->releases) && *o->session == '\0') {
 		status = say_error("Error! Missing -session (required with "
 				   "-acquire and -release)");
-	} else if (o->is_cas && o->modify_index == 0) {
+	} else if (!run_connect(run, &o->client)) {
+		status = 1;
+	} else if (o->is_cas && o->modify_index == 0 &&
+		   !run_today(run, TODAY_cas_absent)) {
 		status = say_error("Must specify -modify-index with -cas!");
 	} else {
-		status = run_connect(run, &o->client)
-			     ? data_write(run, o, &data)
-			     : 1;
+		status = data_write(run, o, &data);
 	}
 	buf_deinit(&data);
 	return (status);

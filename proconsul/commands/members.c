@@ -119,9 +119,8 @@ member_compare(const void *a, const void *b, void *options)
 
 static void
 print_standard(struct run *run, const struct members_options *o,
-    const struct api_members *members)
+    const struct api_members *members, bool has_partition)
 {
-	bool has_partition = command_today(TODAY_columns);
 	const struct api_member *m;
 	struct table t;
 	size_t i;
@@ -264,10 +263,12 @@ members_show(struct run *run, const struct members_options *o)
 	/* A copy for qsort_r, whose argument is not const. */
 	struct members_options order = *o;
 	struct api_members members = { 0 };
+	bool has_partition;
 	enum err err;
 
 	if (!run_connect(run, &o->client))
 		return (1);
+	has_partition = !o->is_detailed && run_today(run, TODAY_columns);
 	err = members_get(run, o, &members);
 	if (err == ERR_OK && members.list.count == 0 && token_borrow(run))
 		err = members_get(run, o, &members);
@@ -286,7 +287,7 @@ members_show(struct run *run, const struct members_options *o)
 	if (o->is_detailed)
 		print_detailed(run, o, &members);
 	else
-		print_standard(run, o, &members);
+		print_standard(run, o, &members, has_partition);
 	return (0);
 }
 

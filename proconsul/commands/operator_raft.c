@@ -69,7 +69,7 @@ add_progress(struct table *t, const struct api_raft_configuration *peers,
 static void
 print_peers(struct run *run, const struct api_raft_configuration *peers)
 {
-	bool has_progress = command_today(TODAY_columns);
+	bool has_progress = run_today(run, TODAY_columns);
 	const struct api_raft_server *s;
 	struct table t;
 	size_t i;

@@ -302,7 +302,9 @@ watch_work(struct run *run, const void *options)
 	/* Consul prints the reason alone here. */
 	if ((run->client = client_new(&o->client, &run->why)) == NULL)
 		return (say_error("%s", buf_text(&run->why)));
-	request_init(&self, &run->arena, "GET", "/v1/agent/self");
+	request_init(&self, &run->arena, "GET",
+	    run_today(run, TODAY_watch_start) ? "/v1/status/leader"
+					      : "/v1/agent/self");
 	if (run_get(run, &self) == NULL)
 		return (run_fail(run, "Error querying Consul agent"));
 	setvbuf(stdout, NULL, _IOLBF, 0); /* children print there too */

@@ -124,6 +124,20 @@ command_today(enum today row)
 		is_today);
 }
 
+bool
+run_today(struct run *run, enum today row)
+{
+	const struct json *version;
+	struct request request;
+
+	if (getenv(TODAY_VARIABLE) != NULL)
+		return (command_today(row));
+	request_init(&request, &run->arena, "GET", "/v1/agent/version");
+	version = json_get(run_get(run, &request), "HumanVersion");
+	buf_reset(&run->why); /* Consul before 1.16 lacks the route */
+	return (version != NULL && slice_is(version->text, TODAY_VERSION));
+}
+
 int
 run_fail(struct run *run, const char *format, ...)
 {

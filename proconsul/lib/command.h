@@ -86,6 +86,8 @@ MUST_CHECK enum err run_parse_type(
 
 /* Returns whether commands take today's side of a row (TODAY_VARIABLE). */
 bool command_today(enum today);
+/* The same, but without that variable the agent's consul_version decides. */
+bool run_today(struct run *, enum today);
 /* Judge the flags of today's Consul that the command lacks, and remove those
  * that ask for nothing. Returns false, with run->why, if one is refused. */
 MUST_CHECK bool run_take_newer_flags(struct run *, int *argc, char **argv);

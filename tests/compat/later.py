@@ -23,11 +23,15 @@ HERE = Path(__file__).resolve().parent
 RECORDED = [
     # HTTP
     # DNS and the command line
+    "cli_short",
+    "dns_short",
 ]
 # These take too long for `make check`.
 ONLY_LIVE = [
     # HTTP
     # DNS and the command line
+    "cli_all",
+    "dns",
 ]
 
 

@@ -22,7 +22,6 @@ settings_set(void)
 	memset(&settings, 0, sizeof(settings));
 	CHECK(name_from_text(SLICE("consul"), settings.zone.domain.data,
 	    &settings.zone.domain.size));
-	settings.domain_text = SLICE("consul.");
 	settings.zone.datacenter = SLICE("dc1");
 	settings.udp_answer_limit = 3;
 	facts = (struct facts){ 0 };

@@ -36,7 +36,6 @@ settings_choose(uint8_t choice)
 	    &settings.zone.domain.size));
 	assert(name_from_text(SLICE("alt.consul"),
 	    settings.zone.alt_domain.data, &settings.zone.alt_domain.size));
-	settings.domain_text = SLICE("consul.");
 	settings.zone.datacenter = SLICE("dc1");
 	settings.has_node_meta_txt = true;
 	settings.has_recursors = choice & CHOICE_RECURSE;
