@@ -214,6 +214,31 @@ member_is_later(const struct serf_member *m)
 	return (version_number(member_version(m)) >= 109);
 }
 
+bool
+member_is_later_server(const struct serf_member *m)
+{
+	return (m->status == MEMBER_ALIVE &&
+		slice_is(member_tag(m, "role"), "consul") &&
+		member_is_later(m));
+}
+
+bool
+members_are_later(const struct members *all)
+{
+	const struct member *m;
+	int lead = 0;
+
+	TAILQ_FOREACH(m, &all->list, entry)
+		if (member_is_later_server(&m->serf))
+			lead++;
+		else if (m->serf.status == MEMBER_ALIVE &&
+			 slice_is(member_tag(&m->serf, "role"), "consul") &&
+			 (member_release(&m->serf).size == 0 ||
+			     member_tag(&m->serf, "log_id").size > 0))
+			lead--;
+	return (lead > 0);
+}
+
 const char *
 member_unmet_need(const struct serf_member *m)
 {
@@ -221,11 +246,16 @@ member_unmet_need(const struct serf_member *m)
 
 	if (m->status != MEMBER_ALIVE)
 		return (NULL);
-	if (version >= 109 && slice_is(member_tag(m, "role"), "consul"))
-		return ("its log entries cannot be applied here");
+	if (member_is_later_server(m))
+		return ("its log entries cannot be applied here, so it is kept "
+			"out of our Raft");
 	if (version >= 119)
 		return ("it leaves filtering by health to the servers, and so "
 			"hands out failing instances");
+	if (version >= 113)
+		return ("its mesh gateways get no configuration, and its "
+			"blocking reads of health need streaming, unless "
+			"use_streaming_backend is false");
 	if (version >= 110)
 		return ("its blocking reads of health need streaming, unless "
 			"use_streaming_backend is false");

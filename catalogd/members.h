@@ -54,6 +54,11 @@ bool member_is_later(const struct serf_member *); /* Consul 1.9 or later */
 /* Returns "12.0.0" from the build "1.8.7:1.8.7+12.0.0", and "1.8.7+7" from
  * "1.8.7:1.8.7+7". Consul and our first releases have none. */
 struct slice member_release(const struct serf_member *);
+/* Is the member a live server of a later Consul? We cannot apply its log. */
+bool member_is_later_server(const struct serf_member *);
+/* Is the cluster one of a later Consul? Its servers and ours never share a log,
+ * so if the pool has both, the majority counts. Ours need a log for that. */
+bool members_are_later(const struct members *);
 /* Returns what the member's version of Consul needs of servers, and ours lack;
  * or NULL. */
 const char *member_unmet_need(const struct serf_member *);

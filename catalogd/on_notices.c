@@ -13,8 +13,8 @@ on_member_changed(struct daemon *d, struct call *call, const void *request)
 {
 	(void)call;
 	laggards_member(&catalogd_of(d)->laggards, request, false);
-	servers_member(catalogd_of(d), request);
 	leader_member(catalogd_of(d), request);
+	servers_member(catalogd_of(d), request);
 }
 
 void

@@ -158,6 +158,9 @@ fitness_look(struct raftd *d)
 	if (c->ailment == NULL)
 		c->well_at = instant_now();
 	c->ailment = is_watched ? ailment_of(d) : NULL;
+	if (d->raft.latest.count == 0 &&
+	    instant_before(instant_now(), d->net.later_until))
+		c->ailment = "it has joined the servers of a later Consul";
 	if (d->ending.is_turning_away)
 		c->ailment = "its raftd is restarting";
 	ailment_log(c);

@@ -297,11 +297,9 @@ on_bootstrap(struct daemon *daemon, struct call *call, const void *request)
 static void
 on_address(struct daemon *daemon, struct call *call, const void *request)
 {
-	const struct raft_address *where = request;
-
 	(void)call;
 	if (self(daemon)->store != NULL)
-		net_moved(&self(daemon)->net, where->id, where->address);
+		net_moved(&self(daemon)->net, request);
 }
 
 static void

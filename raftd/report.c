@@ -81,6 +81,10 @@ report_put(const struct raftd *d, struct buf *out)
 		.raised = &raised,
 	};
 
+	/* Autopilot knows only these three values, so a lasting ailment counts
+	 * as no contact. A leader must say 0, or others elect in its lease. */
+	if (d->checkup.logged != NULL && raft->role != ROLE_LEADER)
+		report.stats.last_contact = SLICE("never");
 	relay_gather(&arena, &raised);
 	report.servers.items =
 	    arena_array(&arena, raft->latest.count + 1, sizeof(self));

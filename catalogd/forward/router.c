@@ -264,6 +264,7 @@ router_member(struct catalogd *c, const struct serf_member *m)
 		mark_up(s);
 	}
 	s->is_alive = m->status == MEMBER_ALIVE;
+	s->is_later = member_is_later(m);
 	s->acl_mode = acl_mode_of(m);
 	s->is_reported = true;
 	address_review(&c->router, address);
@@ -334,6 +335,21 @@ router_others(const struct catalogd *c, struct arena *arena)
 	return (names);
 }
 
+/* Are the servers of a later Consul a minority in this one's datacenter? The
+ * others then keep them out of their Raft. */
+static bool
+is_outnumbered(const struct wan_server *s)
+{
+	const struct wan_server *other;
+	int lead = 0;
+
+	TAILQ_FOREACH(other, &s->owner->router.servers, entry)
+		if (other->is_alive &&
+		    slice_equal(other->datacenter, s->datacenter))
+			lead += other->is_later ? 1 : -1;
+	return (lead < 0);
+}
+
 struct wan_server *
 router_pick(struct catalogd *c, struct slice datacenter, struct slice *why)
 {
@@ -344,7 +360,7 @@ router_pick(struct catalogd *c, struct slice datacenter, struct slice *why)
 		if (s->is_replaced || !slice_equal(s->datacenter, datacenter))
 			continue;
 		is_known = true;
-		if (!s->is_down &&
+		if (!s->is_down && !(s->is_later && is_outnumbered(s)) &&
 		    (best == NULL || (s->is_alive && !best->is_alive)))
 			best = s;
 	}

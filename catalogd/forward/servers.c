@@ -237,17 +237,34 @@ healthd_notify(struct catalogd *c)
 		    &empty_type, &(struct empty){});
 }
 
+/* Consul 1.8 may share a log with either kind of server. */
+static void
+server_update(struct catalogd *c, const struct serf_member *m)
+{
+	bool is_stray = c->servers.are_later ? member_release(m).size > 0
+					     : member_is_later(m);
+
+	if ((m->status == MEMBER_ALIVE || m->status == MEMBER_LEAVING) &&
+	    member_is_server(m, c->daemon->config->datacenter) && !is_stray)
+		server_put(c, m);
+	else
+		server_remove(&c->servers, m->name);
+}
+
 void
 servers_member(struct catalogd *c, const struct serf_member *m)
 {
 	struct servers *s = &c->servers;
+	const struct member *other;
 	size_t before = s->count;
 
-	if ((m->status == MEMBER_ALIVE || m->status == MEMBER_LEAVING) &&
-	    member_is_server(m, c->daemon->config->datacenter))
-		server_put(c, m);
-	else
-		server_remove(s, m->name);
+	if (slice_is(member_tag(m, "role"), "consul") &&
+	    s->are_later != members_are_later(&c->leader.members)) {
+		s->are_later = !s->are_later;
+		TAILQ_FOREACH(other, &c->leader.members.list, entry)
+			server_update(c, &other->serf);
+	}
+	server_update(c, m);
 	if (s->count > before)
 		healthd_notify(c);
 	if (before == 0 && s->count > 0)

@@ -31,6 +31,7 @@ struct server {
 struct servers {
 	struct server *items; /* in the order of use */
 	size_t count;
+	bool are_later; /* members_are_later(); the other kind is left out */
 	ev_timer rebalance; /* runs on client agents only */
 	size_t pinged;	    /* servers that failed in this rebalancing */
 	uint64_t ping;	    /* the id of the open ping, or 0 */
@@ -42,7 +43,7 @@ struct servers {
 };
 
 void servers_init(struct catalogd *);
-/* Update the list after a change of any member. */
+/* Update the list after a change of any member, once that is stored. */
 void servers_member(struct catalogd *, const struct serf_member *);
 /* The address of the first server, or an empty text. Lent until the list
  * changes. */

@@ -100,11 +100,27 @@ is_alive(struct catalogd *c, const struct candidate *one)
 		slice_equal(member_tag(&m->serf, "id"), one->id));
 }
 
+/* Is this a live server, whose id is usable in a Raft configuration? */
 static bool
-are_alive(struct catalogd *c)
+is_candidate(const struct catalogd *c, const struct serf_member *m)
+{
+	size_t size = member_tag(m, "id").size;
+
+	return (member_is_server(m, c->daemon->config->datacenter) &&
+		m->status == MEMBER_ALIVE && size > 0 &&
+		size <= RAFT_NAME_BYTES_MAX);
+}
+
+/* Are all candidates still alive, and has no later Consul joined meanwhile? */
+static bool
+is_unchanged(struct catalogd *c)
 {
 	const struct bootstrap *b = &c->bootstrap;
+	const struct member *m;
 
+	TAILQ_FOREACH(m, &c->leader.members.list, entry)
+		if (is_candidate(c, &m->serf) && member_is_later(&m->serf))
+			return (false);
 	for (size_t i = 0; i < b->count; i++)
 		if (!is_alive(c, &b->candidates[i]))
 			return (false);
@@ -120,7 +136,7 @@ answered(struct catalogd *c)
 		return;
 	if (has_data(c))
 		over(c);
-	else if (are_alive(c))
+	else if (is_unchanged(c))
 		attempt(c);
 	else
 		bootstrap_check(c); /* retry without the servers that died */
@@ -210,13 +226,21 @@ ask_all(struct catalogd *c)
 
 /* --- Finding the servers. --- */
 
-/* Returns false if this member makes a bootstrap impossible. The messages are
- * Consul's. */
+/* Returns false if this member makes a bootstrap impossible. A server of a
+ * later Consul may have a cluster already, beside which we would begin a second
+ * one. The other messages are Consul's. */
 static bool
 may_expect(struct catalogd *c, const struct serf_member *m)
 {
 	char expect[24];
 
+	if (member_is_later(m)) {
+		log_error(LOG_NAME,
+		    "Member runs a later Consul. Expect disabled until it is "
+		    "stopped.",
+		    "member=%.*s", SLICE_ARGS(m->name));
+		return (false);
+	}
 	snprintf(expect, sizeof(expect), "%" PRId64,
 	    c->daemon->config->bootstrap_expect);
 	if (member_tag(m, "expect").size > 0 &&
@@ -234,15 +258,6 @@ may_expect(struct catalogd *c, const struct serf_member *m)
 		return (false);
 	}
 	return (true);
-}
-
-/* Is the member's id usable in a Raft configuration? */
-static bool
-has_name(const struct serf_member *m)
-{
-	size_t size = member_tag(m, "id").size;
-
-	return (size > 0 && size <= RAFT_NAME_BYTES_MAX);
 }
 
 static void
@@ -275,9 +290,7 @@ gather(struct catalogd *c, struct bootstrap *b)
 	b->candidates =
 	    arena_array(&b->arena, RAFT_SERVERS_MAX, sizeof(*b->candidates));
 	TAILQ_FOREACH(m, &c->leader.members.list, entry) {
-		if (!member_is_server(
-			&m->serf, c->daemon->config->datacenter) ||
-		    !has_name(&m->serf) || m->serf.status != MEMBER_ALIVE)
+		if (!is_candidate(c, &m->serf))
 			continue;
 		if (!may_expect(c, &m->serf))
 			return (SIZE_MAX);

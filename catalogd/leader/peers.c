@@ -28,7 +28,8 @@ peers_address(struct catalogd *c, const struct serf_member *m)
 {
 	struct edge *raftd = c->daemon->edges[DAEMON_raftd];
 	bool is_gone = m->status == MEMBER_LEFT || m->status == MEMBER_NONE;
-	struct raft_address notice = { .id = member_tag(m, "id") };
+	struct raft_address notice = { .id = member_tag(m, "id"),
+		.is_later = member_is_later_server(m) };
 
 	if (!edge_is_up(raftd) || notice.id.size == 0 ||
 	    notice.id.size > RAFT_NAME_BYTES_MAX)
@@ -324,7 +325,9 @@ is_kept_out(const struct catalogd *c, const struct serf_member *m)
 	return (true);
 }
 
-/* The servers among the members. The list is in the scratch arena. */
+/* Returns the servers among the members, in the scratch arena. One of a later
+ * Consul counts as having left: it could never lead, so as a voter it would
+ * only feign tolerance of failures. */
 static struct quorum_members
 servers_of(struct catalogd *c)
 {
@@ -336,21 +339,23 @@ servers_of(struct catalogd *c)
 
 	TAILQ_FOREACH(m, &c->leader.members.list, entry) {
 		const struct serf_member *serf = &m->serf;
+		bool is_later = member_is_later_server(serf);
 
 		if (all.count == RAFT_SERVERS_MAX ||
 		    member_tag(serf, "id").size > RAFT_NAME_BYTES_MAX ||
 		    !member_is_server(serf, c->daemon->config->datacenter))
 			continue;
-		if (m->is_doubted || is_kept_out(c, serf))
+		if (!is_later && (m->is_doubted || is_kept_out(c, serf)))
 			continue;
 		items[all.count++] = (struct quorum_member){
 			.name = serf->name,
 			.id = member_tag(serf, "id"),
 			.address = member_address(serf, arena),
-			.is_alive = serf->status == MEMBER_ALIVE,
+			.is_alive = serf->status == MEMBER_ALIVE && !is_later,
 			.has_left = serf->status == MEMBER_LEFT ||
-				    serf->status == MEMBER_NONE,
+				    serf->status == MEMBER_NONE || is_later,
 			.is_bootstrap =
+			    !member_is_later(serf) &&
 			    slice_is(member_tag(serf, "bootstrap"), "1"),
 		};
 	}

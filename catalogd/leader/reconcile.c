@@ -218,7 +218,7 @@ member_alive(struct catalogd *c, const struct serf_member *m)
 	};
 	bool is_replaced = node != NULL && is_outdated(c, node, m);
 
-	if (slice_is(member_tag(m, "role"), "consul"))
+	if (slice_is(member_tag(m, "role"), "consul") && !member_is_later(m))
 		r.service = server_service(c->daemon->config, arena, m);
 	if (node != NULL && !is_replaced &&
 	    slice_equal(node->address, m->addr) &&

@@ -102,6 +102,11 @@ versions_judge(struct catalogd *c, const struct call *call,
 	TAILQ_FOREACH(m, &c->leader.members.list, entry) {
 		const char *need = member_unmet_need(&m->serf);
 
+		/* Under a later Consul, only a server of ours is out of place.
+		 */
+		if (c->servers.are_later &&
+		    !(s->is_server && member_is_later_server(&m->serf)))
+			continue;
 		if (need != NULL &&
 		    may_read(call, RESOURCE_NODE, m->serf.name) &&
 		    count++ < NODES_MAX)

@@ -140,9 +140,10 @@ name_of(struct slice from)
 }
 
 void
-net_moved(struct net *net, struct slice id, struct slice address)
+net_moved(struct net *net, const struct raft_address *where)
 {
-	struct moved now = { name_of(id), name_of(address) };
+	struct moved now = { name_of(where->id), name_of(where->address),
+		where->is_later };
 	struct moved *known = find_moved(net, &now.id);
 
 	if (known != NULL && !raft_name_is_set(&now.address))
@@ -153,6 +154,18 @@ net_moved(struct net *net, struct slice id, struct slice address)
 		 net->moved_count < RAFT_SERVERS_MAX)
 		net->moved[net->moved_count++] = now;
 	net->is_renewing = true;
+}
+
+/* A request may arrive before gossip has reported its sender, so the header
+ * counts too. It does not suffice: that of Consul 1.9 is the old one. */
+bool
+net_is_later(const struct net *net, const struct message *request)
+{
+	for (size_t i = 0; !request->knows_log_ids && i < net->moved_count; i++)
+		if (net->moved[i].is_later &&
+		    raft_name_is(&net->moved[i].address, &request->peer))
+			return (true);
+	return (request->is_later);
 }
 
 struct raft_name

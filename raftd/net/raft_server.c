@@ -23,6 +23,8 @@
 #define PROBE_REPLY_BYTES_MAX 4096
 #define OPEN_MAX	      128   /* hashicorp/raft's pipeline */
 #define PROBE_AGAIN_S	      0.001 /* a restarted raftd listens in 15 ms */
+/* A leader of Consul tries again at least every ten seconds. */
+#define LATER_LEADS SECONDS(25)
 
 /* A request that was not answered yet. */
 struct request {
@@ -366,18 +368,32 @@ refuse(struct leader_conn *conn, const char *why)
 	answered(request);
 }
 
-static void
-refuse_foreign(struct leader_conn *conn)
+/* Returns true, after refusing the request, if its sender has another log. */
+static bool
+refuse_foreign(struct leader_conn *conn, const struct message *request)
 {
+	struct net *net = conn->net;
 	struct buf why = { 0 };
 
-	advice_put_other_log(&why, conn->net->daemon->config->data_dir);
+	if (net_is_later(net, request)) {
+		buf_put_text(&why,
+		    "proconsul cannot apply the log of Consul 1.9 or later, so "
+		    "their servers share no cluster: stop the kind that joined "
+		    "last, and move by snapshot");
+		if (request->kind == MESSAGE_APPEND)
+			net->later_until =
+			    instant_add(instant_now(), LATER_LEADS);
+	} else if (raft_is_foreign(&net->raftd->raft, request))
+		advice_put_other_log(&why, net->daemon->config->data_dir);
+	else
+		return (false);
 	if (!conn->was_refused)
 		log_error(LOG_RAFT, "refusing a server of another cluster",
 		    "from=%s error=\"%s\"", conn->link->remote, buf_text(&why));
 	conn->was_refused = true;
 	refuse(conn, buf_text(&why));
 	buf_deinit(&why);
+	return (true);
 }
 
 static bool
@@ -395,11 +411,8 @@ use_request(struct leader_conn *conn, uint8_t type, struct slice map)
 	if (err == ERR_UNAVAILABLE)
 		refuse(conn,
 		    "operation not supported with current protocol version");
-	if (err == ERR_OK &&
-	    raft_is_foreign(&conn->net->raftd->raft, &message)) {
-		refuse_foreign(conn);
+	if (err == ERR_OK && refuse_foreign(conn, &message))
 		err = ERR_UNAVAILABLE;
-	}
 	if (err == ERR_OK && (type == WIRE_APPEND || type == WIRE_INSTALL))
 		conn->leader = message.peer;
 	if (err == ERR_OK && type == WIRE_INSTALL) {

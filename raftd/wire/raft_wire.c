@@ -272,8 +272,11 @@ get_own_pairs(struct slice map, struct message *message)
 
 /* hashicorp/raft, checkRPCHeader. */
 static enum err
-check_version(int64_t version)
+get_header(const struct rpc_header *header, struct message *message)
 {
+	int64_t version = header->protocol_version;
+
+	message->is_later = header->sender.size > 0;
 	return (version > WIRE_VERSION || version < WIRE_VERSION - 1
 		    ? ERR_UNAVAILABLE
 		    : ERR_OK);
@@ -316,7 +319,7 @@ get_append(struct slice map, struct arena *arena, struct message *message)
 	    type_decode_all(&append_entries_request_type, map, arena, &wire);
 
 	if (err == ERR_OK)
-		err = check_version(wire.header.protocol_version);
+		err = get_header(&wire.header, message);
 	if (err == ERR_OK)
 		err = get_name(wire.leader, &message->peer);
 	if (err == ERR_OK && wire.prev_log_entry > INDEX_MAX)
@@ -345,7 +348,7 @@ get_vote(struct slice map, struct arena *arena, struct message *message)
 	    type_decode_all(&request_vote_request_type, map, arena, &wire);
 
 	if (err == ERR_OK)
-		err = check_version(wire.header.protocol_version);
+		err = get_header(&wire.header, message);
 	if (err == ERR_OK)
 		err = get_name(wire.candidate, &message->peer);
 	if (err != ERR_OK)
@@ -368,7 +371,7 @@ get_install(struct slice map, struct arena *arena, struct message *message,
 	    type_decode_all(&install_snapshot_request_type, map, arena, &wire);
 
 	if (err == ERR_OK)
-		err = check_version(wire.header.protocol_version);
+		err = get_header(&wire.header, message);
 	if (err == ERR_OK)
 		err = get_name(wire.leader, &message->peer);
 	if (err == ERR_OK &&
@@ -399,8 +402,7 @@ get_timeout_now(struct slice map, struct arena *arena, struct message *message)
 	    type_decode_all(&timeout_now_request_type, map, arena, &wire);
 
 	message->kind = MESSAGE_TIMEOUT_NOW;
-	return (
-	    err != ERR_OK ? err : check_version(wire.header.protocol_version));
+	return (err != ERR_OK ? err : get_header(&wire.header, message));
 }
 
 enum err
