@@ -177,6 +177,23 @@ rule_intention_match(struct catalogd *c, struct call *call, const void *request)
 	return (true);
 }
 
+/* Consul before 1.20 skips Contains and IgnoreCase, and so would let in
+ * requests that the intention denies. Its proxies deny this source instead. */
+static void
+narrow_for_consul(struct intention *it)
+{
+	for (size_t i = 0; i < it->permissions.count; i++) {
+		const struct permission_http *h = it->permissions.items[i].http;
+
+		for (size_t k = 0; h != NULL && k < h->header.count; k++)
+			if (h->header.items[k].contains.size > 0 ||
+			    h->header.items[k].ignore_case) {
+				it->action = SLICE("deny");
+				it->permissions.count = 0;
+			}
+	}
+}
+
 static void
 matches_find(
     struct view *v, const struct intention_match *match, enum order order)
@@ -194,6 +211,9 @@ matches_find(
 			found_add(v, &found, order,
 			    KEY(v->arena, end.namespace, end.name));
 		while (intention_widen(&end));
+		for (size_t k = 0; k < found.count; k++)
+			if (end.partition.data != NULL)
+				narrow_for_consul(&found.items[k]);
 		reply->matches.items[i].items = found_sort(&found);
 		reply->matches.items[i].count = found.count;
 	}

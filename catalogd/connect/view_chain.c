@@ -74,6 +74,9 @@ view_chain(struct view *v, const void *request)
 	F(STR, _, balance_inbound, "balance_inbound_connections", 0, WIRE_OMITEMPTY) \
 	F(INT, _, max_request_headers_kb, "max_request_headers_kb", 0, WIRE_OMITEMPTY)
 TYPE_DEFINE_FACE(proxy_keys, PROXY_KEYS, config_entry)
+#define GATEWAY_KEYS(F) \
+	F(STRUCT, mesh_gateway_config, mesh_gateway, "mesh_gateway", 0, 0)
+TYPE_DEFINE_FACE(gateway_keys, GATEWAY_KEYS, defaults)
 /* clang-format on */
 
 /* Add the fields that are set to a Config, or replace its keys with them. */
@@ -189,22 +192,32 @@ upstream_config_take(struct view *v, struct upstream_defaults *u,
 		u->gateway_mode = config->mesh_gateway.mode;
 }
 
+/* A later Consul gives the mode of mesh gateways that its proxy has as `own`,
+ * and expects the mode of each upstream among the keys. */
 static void
 upstream_take(struct view *v, struct defaults *d, struct slice name,
-    struct slice fallback, const struct upstream_configs *all)
+    struct slice fallback, const struct upstream_configs *all,
+    const struct mesh_gateway_config *own)
 {
 	struct pair *protocol = arena_alloc(v->arena, sizeof(*protocol));
 	struct upstream_defaults u = { { name }, { protocol, 0 } };
+	struct defaults chosen = { .mesh_gateway = d->mesh_gateway };
 
 	*protocol = (struct pair){ PROTOCOL, protocol_of(v, name, fallback) };
 	u.config.count = protocol->value.size > 0;
 	if (all != NULL && all->defaults != NULL)
 		upstream_config_take(v, &u, all->defaults);
+	if (own != NULL && own->mode.size > 0)
+		u.gateway_mode = own->mode;
 	for (size_t i = 0; all != NULL && i < all->overrides.count; i++) {
 		state_spend(v->state, 1);
 		if (slice_equal_fold(all->overrides.items[i].name, name))
 			upstream_config_take(v, &u, &all->overrides.items[i]);
 	}
+	if (u.gateway_mode.size > 0)
+		chosen.mesh_gateway.mode = u.gateway_mode;
+	if (own != NULL && chosen.mesh_gateway.mode.size > 0)
+		keys_take(v, &u.config, &gateway_keys_type, &chosen);
 	if (u.config.count > 0 || u.gateway_mode.size > 0)
 		d->upstreams.items[d->upstreams.count++] = u;
 }
@@ -252,7 +265,7 @@ view_defaults(struct view *v, const void *request)
 		upstream_take(v, d,
 		    is_old ? q->old_upstreams.items[i]
 			   : q->upstreams.items[i].id,
-		    protocol, configs);
+		    protocol, configs, q->mesh_gateway);
 	if (is_old && d->upstreams.count > 0)
 		upstreams_to_map(reply, v->arena);
 }

@@ -560,7 +560,8 @@ splitter_compile(struct compiler *c, struct reference to, unsigned depth)
 		};
 
 		splits[i].weight = (float)s->weight;
-		if (type_is_set(&both_headers_type, &s->headers))
+		if (c->chain.partition.size > 0 ||
+		    type_is_set(&both_headers_type, &s->headers))
 			splits[i].definition = s;
 		if (slice_equal(next.service, to.service))
 			splits[i].next_node = resolver_compile(c, next);
@@ -840,7 +841,7 @@ chain_compile(const struct chain_source *source, const struct chain_request *q,
 		.chain.service_name = q->name,
 		.chain.namespace = NAMESPACE,
 		.chain.partition =
-		    q->partition.size > 0 ? NAMESPACE : SLICE(""),
+		    q->partition.data != NULL ? NAMESPACE : SLICE(""),
 		.chain.datacenter = either(q->evaluate_in, source->datacenter),
 	};
 
