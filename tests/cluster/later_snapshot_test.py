@@ -151,22 +151,27 @@ def inspects(f):
         assert done.returncode == 0 and "A restore" not in done.stdout, done
 
 
-def announce(f, server, number, name, role, build):
-    """Tell the server by gossip of a member that does not exist."""
+def gossip(f, agent, number, name, role, build, node_id=None):
+    """Send news of a member that does not exist, or of the new life of the one with this ID."""
     tags = {"role": role, "build": build, "dc": "dc1", "port": "8300", "vsn": "2"}
-    tags["id"] = f"00000000-0000-4000-8000-{number:012}"
+    tags["id"] = node_id or f"00000000-0000-4000-8000-{number:012}"
     alive = {
         "Addr": ipaddress.ip_address(f.network.address(f.first + number)).packed,
-        "Incarnation": 1,
+        "Incarnation": 1000 if node_id else 1,
         "Meta": b"\xff" + pack(tags),
         "Node": name,
         "Port": 8301,
         "Vsn": bytes([1, 5, 2, 2, 5, 4]),
     }
+    with udp_socket(agent.address) as udp:
+        udp.sendto(b"\x04" + pack(alive), (agent.address, 8301))
+
+
+def announce(f, server, number, name, role, build):
+    """Tell the server by gossip of a member that does not exist."""
 
     def is_known():
-        with udp_socket(server.address) as udp:
-            udp.sendto(b"\x04" + pack(alive), (server.address, 8301))
+        gossip(f, server, number, name, role, build)
         return server.get("/v1/catalog/node/" + name)
 
     wait_for(f"{name} is a member", is_known)

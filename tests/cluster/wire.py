@@ -1,5 +1,6 @@
 """Calls a server on port 8300, as another agent does."""
 import socket
+import struct
 
 
 def pack(value):
@@ -17,15 +18,19 @@ def pack(value):
 
 
 def unpack(stream):
-    """Read nil, a boolean, a text, a natural number, or a list or small map of these."""
+    """Read nil, a boolean, a text, a number that is not negative, or a list or map of these."""
     def number(size):
         return int.from_bytes(stream.read(size), "big")
 
     first = stream.read(1)[0]
     if first < 0x80:
         return first
-    if first < 0x90:
-        return {unpack(stream): unpack(stream) for _ in range(first & 15)}
+    if first < 0x90 or first == 0xde:
+        count = number(2) if first == 0xde else first & 15
+        return {unpack(stream): unpack(stream) for _ in range(count)}
+    if first in (0xca, 0xcb):
+        form = ">f" if first == 0xca else ">d"
+        return struct.unpack(form, stream.read(struct.calcsize(form)))[0]
     if first < 0xa0 or first == 0xdc:
         return [unpack(stream) for _ in range(number(2) if first == 0xdc else first & 15)]
     if first in (0xc2, 0xc3):

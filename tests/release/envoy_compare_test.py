@@ -44,17 +44,18 @@ QUIET, LIMIT = 3, 60  # seconds
 class World:
     """A server in each datacenter. The proxies are on a client in the first."""
 
-    def __init__(self, kind, addresses, folder):
+    def __init__(self, kind, addresses, folder, client=None):
         first, second, third = addresses
         os.chmod(folder, 0o755)
-        own = {"consul_version": "1.22"} if kind == "ours" else {}
+        own = {"consul_version": "1.22"} if (client or kind) == "ours" else {}
         Path(folder, "settings.json").write_text(json.dumps({**SETTINGS, **own}))
         flags = [f"-config-file={folder}/settings.json", "-log-level=warn"]
         far = ["-datacenter=dc2", "-retry-join-wan=" + first, "-retry-interval-wan=100ms"]
+        join = ["-retry-join=" + first, "-retry-interval=1s"]
         self.agents = [
             Agent(kind, "s1", first, folder, ["-dev", *flags]),
             Agent(kind, "s2", second, folder, ["-dev", *flags, *far]),
-            Agent(kind, "a", third, folder, [*flags, "-retry-join=" + first, "-retry-interval=1s"]),
+            Agent(client or kind, "a", third, folder, [*flags, *join]),
         ]
         self.agent, self.streams, self.services = self.agents[2], {}, set()
         self.channel = connect(self.agent.host + ":8502")

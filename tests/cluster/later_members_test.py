@@ -1,0 +1,175 @@
+#!/usr/bin/env python3
+"""Servers and client agents of a later Consul, played by what 1.14.3 sends.
+
+tests/release/later_mixed_test.py has the same stories with the program itself.
+"""
+
+import io
+import json
+import socket
+from pathlib import Path
+
+import wire
+from acls import soon, tell
+from agents import wait_for
+from federation import contains, same
+from later_snapshot import pack
+from later_snapshot_test import gossip
+
+REFUSAL = "proconsul cannot apply the log of Consul 1.9 or later"
+APPEND, VOTE, TIMEOUT_NOW = 0, 1, 3
+QUIET = {"gossip_lan": {"probe_interval": "1h"}, "autopilot": {"server_stabilization_time": "1h"}}
+
+
+def raft(server, kind, sender, is_later, **fields):
+    """Returns the error of a Raft request. Only a later Consul has ID and Addr in its header."""
+    request = {"ProtocolVersion": 3, "Term": 9, "Leader": sender, "Candidate": sender, **fields}
+    if is_later:
+        request.update(ID="other", Addr=sender)
+    with socket.create_connection((server.address, 8300), 30) as peer:
+        peer.sendall(bytes([1, kind]) + pack(request))
+        with peer.makefile("rb") as stream:
+            return wire.unpack(stream)
+
+
+def address_of(f, number):
+    host = f.network.address(f.first + number)
+    return f"[{host}]:8300" if ":" in host else host + ":8300"
+
+
+def empty_server(f, name="a", expect=0):
+    server = f.server("ours", name, "dc1", expect, **QUIET)
+    same(server.call("GET", "status/peers"), [])
+    return server
+
+
+def causes(agent, kind):
+    rows = agent.call("GET", "agent/status")["Faults"]
+    return {row["Subject"]: row["Cause"] for row in rows if row["Kind"] == kind}
+
+
+def announce_server(f, agent, number, name, build, node_id=None):
+    def is_known():
+        gossip(f, agent, number, name, "consul", build, node_id)
+        members = agent.get("/v1/agent/members") or []
+        return any(m["Name"] == name and m["Tags"]["build"] == build for m in members)
+
+    wait_for(f"{name} is a member", is_known)
+
+
+def refused(f):
+    server, first, second = empty_server(f), address_of(f, 1), address_of(f, 2)
+    for kind in VOTE, TIMEOUT_NOW, APPEND:
+        contains(raft(server, kind, first, True), REFUSAL)
+    same(server.call("GET", "agent/self")["Stats"]["raft"]["term"], "0")
+    contains(wire.call(server, "Status.Ping"), "it has joined the servers of a later Consul")
+    same(raft(server, VOTE, first, False), "")
+    announce_server(f, server, 2, "nine", "1.9.17:ab")
+    wait_for("a refusal by the tags", lambda: REFUSAL in raft(server, VOTE, second, False))
+    contains(causes(server, "node-too-new")["nine"], "kept out of our Raft")
+
+
+def no_bootstrap(f):
+    first = empty_server(f, "a", 2)
+    announce_server(f, first, 5, "later", "1.14.3:ab")
+    for server in first, empty_server(f, "b", 2):
+        server.wait_for_log("Member runs a later Consul. Expect disabled")
+        assert "attempting bootstrap" not in server.logged()
+
+
+def removed(f):
+    """A member of Raft comes back as a later Consul."""
+    leader = f.server("ours", "a", "dc1", **QUIET)
+    other, client = f.server("ours", "b", "dc1", 0, **QUIET), f.client("ours", "c", "dc1", **QUIET)
+
+    def seen():
+        peers = leader.get("/v1/operator/raft/configuration") or {"Servers": []}
+        known = client.call("GET", "agent/self")["Stats"]["consul"]["known_servers"]
+        return [peer["Node"] for peer in peers["Servers"]], known
+
+    soon(seen, (["a", "b"], "2"))
+    other.kill()
+    node_id = Path(other.data, "node-id").read_text().strip()
+    for agent in leader, client:
+        announce_server(f, agent, 1, "b", "1.14.3:ab", node_id)
+    soon(seen, (["a"], "1"))
+
+
+def cannot_apply(f):
+    server, leader = empty_server(f), address_of(f, 1)
+    voters = pack({"Servers": [{"Suffrage": 0, "ID": "other", "Address": leader}]})
+
+    def contact_after(index, kind, data):
+        entries = [{"Index": index, "Term": 9, "Type": kind, "Data": data}]
+        before = {"PrevLogEntry": index - 1, "PrevLogTerm": 9 if index > 1 else 0}
+        same(
+            raft(server, APPEND, leader, False, Entries=entries, LeaderCommitIndex=index, **before),
+            "",
+        )
+        return wire.call(server, "Status.RaftStats")["LastContact"]
+
+    wait_for("a contact", lambda: contact_after(1, 5, voters) != "never")
+    wait_for("no contact", lambda: contact_after(2, 0, b"\x1f\x80") == "never", every=0.2)
+    server.wait_for_log("of type 31, cannot be applied by this version")
+
+
+def for_proxies(f):
+    server = f.server("ours", "a", "dc1", connect={"enabled": True})
+    wait_for("a CA", lambda: server.get("/v1/discovery-chain/db"), 60)
+
+    def write(kind, name, **fields):
+        assert server.call("PUT", "config", json.dumps({"Kind": kind, "Name": name, **fields}))
+
+    def chain(**request):
+        found = wire.call(server, "DiscoveryChain.Get", Name="db", **request)["Chain"]
+        (split,) = found["Nodes"][found["StartNode"]]["Splits"]
+        return list(found["Targets"]), "Definition" in split
+
+    write("proxy-defaults", "global", Config={"protocol": "http"}, MeshGateway={"Mode": "local"})
+    write("service-splitter", "db", Splits=[{"Weight": 100}])
+    same(chain(), (["db.default.dc1"], False))
+    for partition in "", "default":
+        same(chain(EvaluateInPartition=partition), (["db.default.default.dc1"], True))
+
+    def modes(**request):
+        names = [{"ID": "db"}, {"ID": "far"}]
+        boxed = wire.call(
+            server, "ConfigEntry.ResolveServiceConfig", Name="web", UpstreamIDs=names, **request
+        )
+        reply = wire.unpack(io.BytesIO(boxed.encode("latin-1")))
+        return [one["Config"].get("mesh_gateway") for one in reply["UpstreamIDConfigs"]]
+
+    far = {"Name": "far", "MeshGateway": {"Mode": "remote"}}
+    write("service-defaults", "web", UpstreamConfig={"Overrides": [far]})
+    same(modes(), [None, None])
+    same(modes(MeshGateway={"Mode": ""}), [{"Mode": "local"}, {"Mode": "remote"}])
+    same(modes(MeshGateway={"Mode": "none"}), [{"Mode": "none"}, {"Mode": "remote"}])
+
+    def actions(**end):
+        match = {"Type": "destination", "Entries": [{"Namespace": "default", "Name": "db", **end}]}
+        (found,) = wire.call(server, "Intention.Match", Match=match)["Matches"]
+        return [(one["Action"], len(one.get("Permissions") or ())) for one in found]
+
+    headers = {"a": {"Exact": "x"}, "b": {"Contains": "x"}, "c": {"Exact": "x", "IgnoreCase": True}}
+    sources = [
+        {
+            "Name": name,
+            "Permissions": [{"Action": "allow", "HTTP": {"Header": [{"Name": "h", **h}]}}],
+        }
+        for name, h in headers.items()
+    ]
+    write("service-intentions", "db", Sources=sources)
+    same(actions(Partition=""), [("", 1), ("deny", 0), ("deny", 0)])
+    same(actions(), [("", 1)] * 3)
+
+
+if __name__ == "__main__":
+    tell(
+        {
+            "a later server gets no vote, and cannot lead": (refused,),
+            "no cluster begins beside a later server": (no_bootstrap,),
+            "a later server is taken out of Raft, and gets no calls": (removed,),
+            "a server that cannot apply its log does not look healthy": (cannot_apply,),
+            "a later client gets chains, modes and intentions as it needs them": (for_proxies,),
+        }
+    )

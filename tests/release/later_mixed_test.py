@@ -1,0 +1,245 @@
+#!/usr/bin/python3
+"""Clusters that mix our agents with the servers or client agents of Consul 1.14.3.
+
+Arguments select cases by a part of their name.
+"""
+
+import contextlib
+import json
+import os
+import re
+import subprocess
+import sys
+import tempfile
+from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "cluster"))
+
+import acls
+import envoy_schema
+import network
+import views
+from acls import MASTER, manage, soon, with_token
+from agents import OURS, ROOT, wait_for
+from envoy import DOMAIN, connect
+from envoy_compare_test import World, differences
+from federation import Federation, contains, same
+from later_mesh import PHASES
+from tap import Tap
+from xds_delta import Stream
+from xds_effect import effect
+
+REFUSAL = "proconsul cannot apply the log of Consul 1.9 or later"
+COMMON = {
+    "connect": {"enabled": True, "ca_config": {"cluster_id": DOMAIN[:36]}},
+    "autopilot": {"server_stabilization_time": "1s"},
+}
+
+
+class Mixed(views.Stage):
+    """Starts open or secured agents of both programs."""
+
+    def __init__(self, f, is_secured):
+        self.f, self.multiplier, self.is_secured = f, 5, is_secured
+        self.certificates = os.path.join(f.folder, "certificates")
+        words = ["tls", "init", "-dir=" + self.certificates, "-client=dc1/c", "-server=dc1/s"]
+        subprocess.run([OURS, *words], check=True, capture_output=True)
+
+    def common(self, role):
+        return {**(self.settings(role) if self.is_secured else {}), **COMMON}
+
+    def server(self, kind, name, expect, **settings):
+        return self.f.server(kind, name, "dc1", expect, **{**self.common("s"), **settings})
+
+    def client(self, kind, name, **settings):
+        settings = {**self.common("c"), **settings}
+        if self.is_secured:
+            settings["acl"]["tokens"]["default"] = MASTER  # for DNS and xDS
+        agent = self.f.client(kind, name, "dc1", **settings)
+        self.wait_for_writes(agent)
+        return agent
+
+
+def faults(agent):
+    rows = agent.call("GET", with_token("agent/status", views.AGENT_MASTER))["Faults"]
+    return {(row["Kind"], row["Subject"]): row for row in rows}
+
+
+def peers(agent):
+    rows = manage(agent, "GET", "operator/raft/configuration?stale")["Servers"]
+    return {row["Node"]: row["Voter"] for row in rows}
+
+
+def known_servers(agent):
+    return int(manage(agent, "GET", "agent/self")["Stats"]["consul"]["known_servers"])
+
+
+def basics(stage, agent):
+    views.put(agent, "a", "1")
+    same(views.value(agent, "a", "consistent"), "1")
+    session = manage(agent, "PUT", "session/create", {"Checks": [], "NodeChecks": []})["ID"]
+    same(manage(agent, "PUT", "kv/lock?acquire=" + session), True)
+    with ThreadPoolExecutor(1) as pool:
+        waiting = views.block(pool, agent, "health/service/plain?passing")
+        manage(agent, "PUT", "agent/service/register", {"Name": "plain", "Address": "192.0.2.7"})
+        same(waiting.result().status, 200)
+    soon(lambda: views.lookup(agent, "plain"), (views.NOERROR, ["192.0.2.7"]))
+    acls.expect("ok", agent, MASTER, "agent/connect/ca/leaf/web")
+    if stage.is_secured:
+        contains(acls.outcome(agent, "anonymous", "kv/a", "PUT"), acls.DENIED)
+
+
+def its_client(stage):
+    """its client works under our server, and lets in nothing that is denied"""
+    server = stage.server("ours", "s1", 1)
+    ports = {"grpc": 8502, "grpc_tls": 8503 if stage.is_secured else -1}
+    client = stage.client("later", "c1", use_streaming_backend=False, ports=ports)
+    basics(stage, client)
+
+    def entry(kind, name, agent=client, **fields):
+        manage(agent, "PUT", "config", {"Kind": kind, "Name": name, **fields})
+
+    def allowed():
+        assert stream.end is None, stream.end
+        found = re.findall(r'"(\w+ GET \S*)": "allow"', json.dumps(effect(stream.held)))
+        return sorted(found)
+
+    upstreams = [{"DestinationName": "x", "LocalBindPort": 9191}]
+    sidecar = {"SidecarService": {"Proxy": {"Upstreams": upstreams}}}
+    manage(client, "PUT", "agent/service/register", {"Name": "db", "Connect": sidecar})
+    with connect(client.host + ":8502") as channel:
+        stream = Stream(channel, "db-sidecar-proxy")
+        entry("proxy-defaults", "global", Config={"protocol": "http"})
+        entry("service-resolver", "y", Failover={"*": {"Service": "z"}})
+        entry("service-splitter", "x", Splits=[{"Weight": 9}, {"Weight": 91, "Service": "y"}])
+        post = {"Action": "allow", "HTTP": {"PathExact": "/post"}}
+        role = {"Action": "allow", "HTTP": {"Header": [{"Name": "x-role", "Contains": "staff"}]}}
+        rest = {"Action": "deny", "HTTP": {"PathPrefix": "/"}}
+        sources = [{"Name": "web", "Permissions": [post, rest]}, {"Name": "*", "Action": "deny"}]
+        entry("service-intentions", "db", Sources=sources)
+        soon(allowed, ["web GET /post"])
+        soon(lambda: "weighted_clusters" in json.dumps(effect(stream.held)), True)
+        sources[0]["Permissions"].insert(0, role)
+        entry("service-intentions", "db", agent=server, Sources=sources)
+        soon(allowed, [])
+    contains(faults(server)["node-too-new", "c1"]["Cause"], "mesh gateways get no configuration")
+
+
+def ours_joins(stage):
+    """our server among its servers has no vote, is unhealthy, and says why"""
+    leader = stage.server("later", "s1", 1)
+    client = stage.client("ours", "c1")
+    same(faults(client), {})
+    ours = stage.server("ours", "s2", 0)
+    ours.wait_for_log(REFUSAL)
+    leader.wait_for_log(REFUSAL)
+
+    def health():
+        answer = views.get(leader, "operator/autopilot/health")
+        return answer.status, {s["Name"]: s["Healthy"] for s in answer.json()["Servers"]}
+
+    soon(health, (429, {"s1": True, "s2": False}))
+    basics(stage, client)
+    same((peers(leader), known_servers(client)), ({"s1": True, "s2": False}, 1))
+    found = faults(ours)
+    contains(found["no-leader", ""]["Cause"], "it has joined the servers of a later Consul")
+    contains(found["node-too-new", "s1"]["Advice"], "stop the kind that joined last")
+    assert "Daemon died" not in ours.logged()
+
+
+def theirs_joins(stage):
+    """its server among ours is kept out of Raft, also if it leads a cluster of its own"""
+    ours = [stage.server("ours", name, 2) for name in ("s1", "s2")]
+    client = stage.client("ours", "c1")
+    theirs = stage.server("later", "s3", 0)
+    wait_for("the fault", lambda: ("node-too-new", "s3") in faults(client), 60)
+    views.put(client, "before", "1")
+    theirs.kill()
+    theirs.settings["bootstrap_expect"] = 1
+    theirs.start()
+    wait_for("a refusal", lambda: any(REFUSAL in server.logged() for server in ours), 90)
+    basics(stage, client)
+    same((peers(client), known_servers(client)), ({"s1": True, "s2": True}, 2))
+    for server in ours:
+        same(views.value(server, "before"), "1")
+        assert "Daemon died" not in server.logged()
+    same([row["Node"] for row in manage(client, "GET", "catalog/service/consul")], ["s1", "s2"])
+
+
+def begin_together(stage):
+    """its server gets no votes if it bootstraps with ours, which begin once it has gone"""
+    ours = [stage.server("ours", name, 3) for name in ("s1", "s2")]
+    theirs = stage.server("later", "s3", 3)
+    for server in ours:
+        wait_for("a refusal", lambda s=server: REFUSAL in s.logged(), 90)
+        contains(server.logged(), "Member runs a later Consul. Expect disabled")
+    assert "entering leader state" not in theirs.logged()
+    theirs.kill()
+    stage.wait_for_writes(stage.server("ours", "s4", 3))
+    soon(lambda: peers(ours[0]), {"s1": True, "s2": True, "s4": True})
+
+
+def run(case, first, is_secured):
+    with Federation(network.Loopback(), first) as f:
+        try:
+            case(Mixed(f, is_secured))
+            f.check_no_crash()
+        except AssertionError as error:
+            tails = [f"{a.name}: {x}" for a in f.agents for x in a.logged().splitlines()[-8:]]
+            raise RuntimeError("\n".join(tails)) from error
+
+
+# Its mesh gateways wait for the trust bundles of peers. For the wildcard of an ingress gateway,
+# see envoy_differences.txt.
+INTENDED = re.compile(r"^mesh[\w-]*/.* -> null$|^ingress-all/|^chain of ")
+
+
+def same_envoys():
+    """its client configures Envoy under our servers as under its own"""
+    net = network.Loopback()
+    with contextlib.ExitStack() as stack:
+        worlds = []
+        for number, kind in (101, "later"), (111, "ours"):
+            folder = stack.enter_context(tempfile.TemporaryDirectory())
+            addresses = map(net.address, range(number, number + 3))
+            worlds.append(World(kind, addresses, folder, client="later"))
+            stack.callback(worlds[-1].close)
+
+        def unlisted():
+            if not all(world.is_quiet() for world in worlds):
+                return ["the streams are not quiet"]
+            found = differences([], *(world.seen() for world in worlds))
+            return [line[:300] for line in found if not INTENDED.search(line)]
+
+        for writes, proxies in PHASES:
+            # Our servers refuse the TLS of the mesh while a proxy is on an agent of Consul.
+            plain = [(p, {**b, "TLS": None} if b.get("Kind") == "mesh" else b) for p, b in writes]
+            for world in worlds:
+                world.play(plain, proxies)
+            soon(unlisted, [], 90)
+
+
+def main(tap):
+    if not os.environ.get("CONSUL_LATER"):
+        tool = subprocess.check_output([f"{ROOT}/tests/lib/tool", "consul-1.14"], text=True).strip()
+        if tool.startswith("needs "):
+            tap.skip("mixed clusters with Consul 1.14.3", tool)
+            return
+        os.environ["CONSUL_LATER"] = tool + "/consul"
+    envoy_schema.package()  # while there is a network
+    network.private()
+    if network.is_private():
+        network.run("ip", "link", "set", "lo", "up")
+    cases = {same_envoys.__doc__: (same_envoys,)}
+    for word in "open", "secured":
+        for case in its_client, ours_joins, theirs_joins, begin_together:
+            cases[f"{word}: {case.__doc__}"] = run, case, 10 * len(cases), word == "secured"
+    for name, case in cases.items():
+        if " ".join(sys.argv[1:]) in name:
+            tap.test(name, *case)
+
+
+if __name__ == "__main__":
+    with Tap() as TAP:
+        main(TAP)
