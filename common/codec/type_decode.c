@@ -237,9 +237,8 @@ is_asked(struct reader *rd)
 	if (u.token == TOKEN_RAW)
 		return (u.as.raw.size > 0 && !slice_is(u.as.raw, "default"));
 	if (u.token != TOKEN_MAP && u.token != TOKEN_ARRAY)
-		return (u.token == TOKEN_BOOL
-			    ? u.as.boolean
-			    : u.token != TOKEN_NIL && u.as.natural > 0);
+		return (u.token != TOKEN_NIL &&
+			(u.token == TOKEN_BOOL ? u.as.boolean : u.as.natural));
 	for (size_t i = 0; i < u.as.count; i++) {
 		if (u.token == TOKEN_MAP)
 			unpack_object(rd);

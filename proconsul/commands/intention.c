@@ -118,8 +118,7 @@ stored_ask(struct run *run, const char *method, const struct json *stored,
 	return (run_get(run, &request));
 }
 
-/* Connect. Returns the intention that the arguments mean, or only its ID; NULL
- * after an error. */
+/* Connect. Returns the named intention, or only its ID; NULL after an error. */
 static const struct json *
 named_find(struct run *run, const struct mesh_options *o)
 {

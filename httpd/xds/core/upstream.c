@@ -166,8 +166,10 @@ choice_read(struct build *b, const struct chain_target *target)
 	if (reply != NULL)
 		c.instances = INSTANCES(reply->nodes);
 	c.instances.is_only_passing = target->subset.only_passing;
+	/* A later Consul gives a mode also to targets in our datacenter. */
 	c.has_gateways =
-	    is_local || slice_is(target->mesh_gateway.mode, "remote");
+	    !slice_equal(target->datacenter, b->input->datacenter) &&
+	    (is_local || slice_is(target->mesh_gateway.mode, "remote"));
 	if (c.has_gateways)
 		c.is_known &= instances_of_gateways(b,
 		    is_local ? b->input->datacenter : target->datacenter,
