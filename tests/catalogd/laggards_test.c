@@ -1,4 +1,5 @@
 /* Which servers lag, by their gossip tags, and what is refused for them. */
+#include "catalogd/acl/mode.h"
 #include "catalogd/forward/laggards.h"
 #include "common/model/member_status.h"
 #include "tests/lib/tap.h"
@@ -139,11 +140,66 @@ a_request_needs_the_release_of_its_row(void)
 	    &all, METHOD_Catalog_Register, &socket, false, T("dc1"), &why));
 }
 
+#define LACKS " is not in Consul 1.14.3, which later runs"
+
+static void
+a_later_consul_lags_only_in_what_it_lacks(void)
+{
+	struct given_number five = { 5 };
+	struct passive_check check = { .enforcing_5xx = &five };
+	struct upstream_config config = { .passive_check = &check };
+	struct upstream_configs configs = { .defaults = &config };
+	const struct config_entry_request entry = {
+		.entry = { .kind = T("service-defaults"),
+		    .upstreams = &configs }
+	};
+	const struct config_entry_request mesh = { .entry.kind = T("mesh") };
+	const struct config_entry_query list = { .options.filter = T("a") };
+	const struct dc_specific_request services = { .options = list.options };
+	const struct withdraw_request out = { .is_enabled = true };
+	const struct acl_bootstrap_request first = { .secret = T("s") };
+
+	report("a", "consul", "dc1", "1.8.7:", MEMBER_LEFT);
+	report("c.dc2", "consul", "dc2", "1.8.7:", MEMBER_LEFT);
+	report("later", "consul", "dc1", "1.14.3:bd257019", MEMBER_ALIVE);
+	CHECK(gets(METHOD_ConfigEntry_Apply, &mesh, ""));
+	CHECK(gets(METHOD_ConfigEntry_Apply, &entry, ""));
+	check.max_ejection_percent = &five;
+	CHECK(
+	    gets(METHOD_ConfigEntry_Apply, &entry, "MaxEjectionPercent" LACKS));
+	CHECK(gets(METHOD_Catalog_ListServices, &services, ""));
+	CHECK(gets(METHOD_ConfigEntry_List, &list, "filtering entries" LACKS));
+	CHECK(
+	    gets(METHOD_ACL_BootstrapTokens, &first, "BootstrapSecret" LACKS));
+	CHECK(gets(METHOD_Catalog_Withdraw, &out,
+	    "taking an instance out of traffic" LACKS));
+	report("later", "consul", "dc1", "1.22.0:", MEMBER_ALIVE);
+	CHECK(gets(METHOD_ConfigEntry_Apply, &entry, ""));
+	CHECK(gets(METHOD_ConfigEntry_List, &list, ""));
+	report("later", "consul", "dc1", "1.22.0:", MEMBER_LEFT);
+}
+
+static void
+a_later_consul_without_the_tag_may_have_acls(void)
+{
+	struct pair tags[] = { { T("build"), T("1.8.7:") },
+		{ T("acls"), T("0") } };
+	struct serf_member m = { .tags = { tags, 1 } };
+
+	CHECK_EQ(acl_mode_of(&m), ACL_MODE_OFF);
+	tags[0].value = T("1.15.0:");
+	CHECK_EQ(acl_mode_of(&m), ACL_MODE_ON);
+	m.tags.count = 2;
+	CHECK_EQ(acl_mode_of(&m), ACL_MODE_OFF);
+}
+
 int
 main(void)
 {
 	RUN(a_server_lags_until_it_is_upgraded_or_has_left);
 	RUN(only_replicated_writes_wait_for_other_datacenters);
 	RUN(a_request_needs_the_release_of_its_row);
+	RUN(a_later_consul_lags_only_in_what_it_lacks);
+	RUN(a_later_consul_without_the_tag_may_have_acls);
 	return (tap_done());
 }
