@@ -56,7 +56,6 @@ static void
 source_normalize(struct source_intention *source, struct arena *arena)
 {
 	source->id = SLICE(""); /* so that what was read can be written */
-	source->created_at = source->updated_at = (struct wire_time){ 0 };
 	for (size_t i = 0; i < source->permissions.count; i++)
 		if (source->permissions.items[i].http != NULL)
 			methods_normalize(

@@ -259,8 +259,8 @@ adapt(struct json_reader *r, const struct place *at, const struct json *given)
 {
 	const struct json *v = unwrapped(given);
 
-	if (at->kind == KIND_U64)
-		return (NULL); /* CreateIndex and ModifyIndex are ignored */
+	if (at->kind == KIND_U64 || at->kind == KIND_TIME_PTR)
+		return (NULL); /* indexes and times are ignored */
 	if (at->is_blank &&
 	    (slice_is(v->text, "0s") ||
 		v->kind != (at->type != NULL ? JSON_OBJECT : JSON_STRING)))
