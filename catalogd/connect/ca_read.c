@@ -80,9 +80,8 @@ provider_fits(struct ca_task *t, const struct ca_provider_state *p,
 			       root->signing_key_id));
 }
 
-/* Later versions of Consul derive the ID from more settings, so their provider
- * is found by its certificate. A secondary also signs while its intermediate
- * and its root disagree, which they do during each renewal. */
+/* A later Consul derives the ID from more settings. During a renewal, a
+ * secondary's own provider signs although it does not fit the root yet. */
 static const struct ca_provider_state *
 provider_find(struct ca_task *t, struct slice id, const struct ca_root *root)
 {
@@ -117,9 +116,9 @@ ca_signer_load(struct ca_task *t, struct ca_signer *s)
 		return (ERR_INVALID);
 	id = ca_provider_id(&s->settings, is_primary, arena);
 	if ((provider = provider_find(t, id, root)) == NULL) {
-		buf_put_text(
-		    &t->why, "this datacenter has no key for its active CA "
-			     "root: has primary_datacenter changed?");
+		buf_put_text(&t->why,
+		    "this datacenter has no key for its active CA "
+		    "root: has primary_datacenter changed?");
 		return (ERR_NOT_FOUND);
 	}
 	type_copy(&ca_provider_state_type, provider, arena, &s->provider);

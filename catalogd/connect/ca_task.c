@@ -109,8 +109,14 @@ void
 ca_task_write(struct ca_task *t, const struct ca_request *r, ca_step *next)
 {
 	t->next = next;
-	propose(t->owner, FSM_CA, &ca_request_type, r, on_written,
-	    slice(&t, sizeof(struct ca_task *)));
+	/* The entry could follow the restore, and overwrite its key. */
+	if (t->owner->trial.state != NULL &&
+	    !t->owner->trial.state->is_loading &&
+	    !slice_equal(r->op, CA_NEXT_SERIAL))
+		ca_task_fail(t, "a snapshot is being restored");
+	else
+		propose(t->owner, FSM_CA, &ca_request_type, r, on_written,
+		    slice(&t, sizeof(struct ca_task *)));
 }
 
 void
