@@ -25,7 +25,6 @@
 #define OUTPUT_FAILED	SLICE("Agent not live or unreachable")
 #define SERVICE_CONSUL	SLICE("consul")
 #define GRACE_S		UINT64_C(900) /* after a restore, for nodes to join */
-#define GRACE_LOOK_S	5.0
 
 static void
 on_write(struct catalogd *c, struct slice arg, const struct buf *why)
@@ -350,8 +349,11 @@ reconcile_all(struct catalogd *c)
 
 	TAILQ_FOREACH(m, &c->leader.members.list, entry)
 		reconcile_member(c, &m->serf);
-	if (members_settled(&c->leader.members) || c->leader.is_moving_in)
+	/* A restore renews the leadership, so the old servers go at once. */
+	if (members_settled(&c->leader.members) ||
+	    (c->leader.is_moving_in && grace_left(c) > 0))
 		reconcile_reaped(c);
+	c->leader.is_moving_in = false;
 }
 
 /* Show the awaited nodes in `status`, until there are none. */
@@ -385,12 +387,9 @@ reconcile_grace_reset(struct catalogd *c)
 
 	ev_timer_stop(c->daemon->loop, timer);
 	condition_clear(FAULT_NODES_AWAITED);
-	if (c->leader.is_leading && c->leader.is_moving_in)
-		reconcile_all(c); /* take the old servers' places at once */
-	c->leader.is_moving_in = false;
 	if (!c->leader.is_leading || grace_left(c) == 0)
 		return;
-	ev_timer_init(timer, on_grace, 0, GRACE_LOOK_S);
+	ev_timer_init(timer, on_grace, 0, 5.0);
 	timer->data = c;
 	ev_timer_start(c->daemon->loop, timer);
 }

@@ -18,8 +18,7 @@
 #include "omissions.h"
 #include "records.h"
 
-/* The row among the indexes that says when a snapshot of another cluster was
- * restored, in Unix seconds. Consul and all our releases keep such rows. */
+/* This index has the Unix time at which another cluster's state came in. */
 #define INDEX_RESTORE_TIME SLICE("proconsul-restore-time")
 
 /* Starts zeroed. */

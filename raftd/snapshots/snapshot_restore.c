@@ -233,8 +233,7 @@ try_piece(struct transfer *t)
 	buf_deinit(&why);
 }
 
-/* The nodes of another cluster have yet to join ours, so the leader must know
- * when they were restored (catalogd/leader/reconcile.c). */
+/* Begin the grace for the nodes of another cluster to join ours. */
 static enum err
 time_note(struct transfer *t, const struct archive_meta *meta, struct buf *why)
 {

@@ -26,8 +26,7 @@
 	"; to go on without it, start Consul, run `consul snapshot save " \
 	"-stale FILE` on this server, and stop Consul again"
 
-/* Types from 31 on are those of later versions; from 64 on, of Enterprise. */
-#define IS_LATER(type) ((type) >= 31 && (type) < 64)
+#define IS_LATER(type) ((type) >= 31 && (type) < 64) /* 64 is Enterprise's */
 #define LATER_ADVICE                                                      \
 	"; Consul 1.9 or later has written this: start it again, save a " \
 	"snapshot, and restore that into servers with empty data directories"

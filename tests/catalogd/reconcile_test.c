@@ -1,7 +1,9 @@
 /* Members of the gossip pool in the catalog: catalogd/leader/reconcile.c. */
 #include "agent.h"
 #include "catalogd/core/check.h"
+#include "catalogd/core/index.h"
 #include "catalogd/core/node.h"
+#include "common/archive/convert.h"
 #include "tests/lib/await.h"
 
 #define OLD_ID	 "11111111-2222-3333-4444-555555555555"
@@ -221,6 +223,33 @@ test_a_reaped_member_is_deregistered(void)
 	agent_deinit(&a);
 }
 
+/* Returns whether n1 outlives a look at all nodes, so long after a restore. */
+static bool
+is_kept_after(struct agent *a, int64_t seconds)
+{
+	index_load(a->c.state, INDEX_RESTORE_TIME,
+	    (uint64_t)(wall_now().seconds - seconds));
+	reconcile_all(&a->c);
+	AWAIT(a->c.proposals.open.count == 0, agent_run(a, 5));
+	return (node_now(a) != NULL);
+}
+
+static void
+test_a_restored_node_has_a_quarter_of_an_hour(void)
+{
+	struct agent a;
+
+	agent_init(&a, handlers);
+	restored(&a);
+	settle(&a);
+	CHECK(is_kept_after(&a, -60));
+	CHECK(is_kept_after(&a, 600));
+	CHECK(!is_kept_after(&a, 901));
+	restored(&a);
+	CHECK(!is_kept_after(&a, -3600));
+	agent_deinit(&a);
+}
+
 int
 main(void)
 {
@@ -232,5 +261,6 @@ main(void)
 	RUN(test_the_check_names_missing_daemons);
 	RUN(test_a_leader_knows_that_it_has_raftd_and_catalogd);
 	RUN(test_a_reaped_member_is_deregistered);
+	RUN(test_a_restored_node_has_a_quarter_of_an_hour);
 	return (tap_done());
 }

@@ -217,6 +217,7 @@ test_records_that_would_stop_catalogd(void)
 	CHECK_EQ(read_state(buf_slice(&many)), ERR_OK);
 	buf_put_text(&many, "\x1f\x80");
 	CHECK(says(read_state(buf_slice(&many)), "record of type 31"));
+	CHECK(says(read_state(SLICE("\x80\x20\x80")), "Consul 1.9 or later"));
 	buf_deinit(&many);
 }
 
