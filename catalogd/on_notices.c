@@ -22,6 +22,7 @@ on_wan_changed(struct daemon *d, struct call *call, const void *request)
 {
 	(void)call;
 	laggards_member(&catalogd_of(d)->laggards, request, true);
+	laggards_review(catalogd_of(d));
 	router_member(catalogd_of(d), request);
 	if (acl_mode(catalogd_of(d)) == ACL_MODE_LEGACY)
 		peers_check(catalogd_of(d)); /* ends in legacy_on_leading() */

@@ -108,6 +108,8 @@ tags_of_config(const struct config *c, bool is_wan,
 	    arena_printf(arena, PROCONSUL_VERSION ":" PROCONSUL_VERSION "+%s",
 		release_text()));
 	tag_add_text(&tags, "dc", c->datacenter);
+	if (told->has_ft_si)
+		tag_add_text(&tags, "ft_si", "1");
 	tag_add_text(&tags, "id", c->node_id);
 	if (told->log_id[0] != '\0')
 		tag_add_text(&tags, "log_id", told->log_id);

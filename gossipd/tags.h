@@ -12,6 +12,7 @@
 /* The tags that change while the agent runs. */
 struct told_tags {
 	bool are_acls_ready; /* the agent has left their legacy mode */
+	bool has_ft_si;	     /* intentions are served as entries */
 	char log_id[17];     /* of a server's Raft log; "": none */
 	bool is_missing[DAEMON_COUNT]; /* missing.h */
 };

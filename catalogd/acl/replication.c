@@ -1,6 +1,4 @@
 /* Copies ACL objects from the primary datacenter; see replication.h. */
-#include <stdlib.h>
-
 #include "agent_tokens.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/acl.h"
@@ -237,13 +235,6 @@ changed_find(struct round *r, const struct state *s, struct acl_objects list)
 	return (kept);
 }
 
-static int
-id_compare(const void *a, const void *b)
-{
-	return (
-	    slice_compare(*(const struct slice *)a, *(const struct slice *)b));
-}
-
 static void
 gone_find(struct round *r, const struct state *s, struct slice_list kept)
 {
@@ -258,8 +249,7 @@ gone_find(struct round *r, const struct state *s, struct slice_list kept)
 		const struct slice *id = acl_id_of(r->kind, ACL_OF(row));
 
 		if (id->size == 0 || is_local(r->kind, ACL_OF(row)) ||
-		    bsearch(id, kept.items, kept.count, sizeof(*id),
-			id_compare) != NULL)
+		    replica_lists(kept, *id))
 			continue;
 		r->gone.items[r->gone.count++] = arena_copy(arena, *id);
 		r->gone_names.items[r->gone_names.count++] = arena_copy(arena,

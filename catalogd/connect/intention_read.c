@@ -101,14 +101,17 @@ view_intention(struct view *v, const void *request)
 	name_watch(v, it->destination_name);
 }
 
+/* A new secondary of a later Consul turns to entries if Legacy gives nothing.
+ */
 void
 view_intentions(struct view *v, const void *request)
 {
+	const struct dc_specific_request *q = request;
 	struct indexed_intentions *reply = v->reply;
 	struct found found = { .items = TYPE_EMPTY };
 
-	(void)request;
-	found_add(v, &found, ORDER_INTENTIONS, SLICE(""));
+	if (!q->is_legacy)
+		found_add(v, &found, ORDER_INTENTIONS, SLICE(""));
 	reply->intentions.items = found_sort(&found);
 	reply->intentions.count = found.count;
 	name_watch(v, SLICE(""));
@@ -130,22 +133,46 @@ is_visible(const struct view *v, struct intention_group group)
 	return (group.count > 0);
 }
 
+/* Prepare an entry for a secondary datacenter of a later Consul. That copies it
+ * only if ModifyIndex has risen, of which a deletion gives us no trace. */
+static void
+entry_export(
+    struct view *v, struct intention_group group, struct config_entry *e)
+{
+	e->indexes.modify_index = v->index;
+	for (size_t i = 0; i < group.count; i++) {
+		struct source_intention *source = &e->sources.items[i];
+
+		if (!intention_is_portable(v->state, v->arena, group.items[i]))
+			INTENTION_CLOSE(source);
+		if (group.items[i]->origin == NULL)
+			source->id = group.items[i]->id;
+	}
+}
+
 void
 view_intention_entries(struct view *v, const void *request)
 {
 	const struct config_entry_query *q = request;
 	struct indexed_config_entries *r = v->reply;
 	bool is_one = v->call->method == METHOD_ConfigEntry_Get;
+	bool is_export = v->call->method == METHOD_ConfigEntry_ListAll;
 	struct slice prefix = is_one
 				  ? KEY(v->arena, INTENTION_NAMESPACE, q->name)
-				  : KEY(v->arena, INTENTION_NAMESPACE);
+			      : is_export ? SLICE("")
+					  : KEY(v->arena, INTENTION_NAMESPACE);
 	struct slice last = SLICE("");
 	const struct row *row;
 	size_t room = 0;
 
+	name_watch(v, is_one ? q->name : SLICE(""));
+	view_raise(v, is_export ? index_of(v->state, INDEX_ENTRIES) : 0);
 	STATE_EACH(v->state, ORDER_INTENTIONS_TO, prefix, row) {
 		struct intention_group group;
+		struct config_entry *e;
 
+		if (is_export && INTENTION_HAS_NAMESPACE(INTENTION_OF(row)))
+			v->refusal = "an intention names a namespace";
 		if (slice_equal_fold(last, INTENTION_OF(row)->destination_name))
 			continue;
 		last = INTENTION_OF(row)->destination_name;
@@ -154,10 +181,11 @@ view_intention_entries(struct view *v, const void *request)
 			continue;
 		r->entries.items = view_grow(v, r->entries.items,
 		    r->entries.count, &room, sizeof(*r->entries.items));
-		r->entries.items[r->entries.count++] =
-		    intention_group_entry(v->state, v->arena, group);
+		e = &r->entries.items[r->entries.count++];
+		*e = intention_group_entry(v->state, v->arena, group);
+		if (is_export)
+			entry_export(v, group, e);
 	}
-	name_watch(v, is_one ? q->name : SLICE(""));
 }
 
 /* --- Match. --- */

@@ -15,6 +15,16 @@
 #include "common/model/entry.h"
 #include "common/model/entry_traffic.h"
 
+/* A later Consul deletes by the ends with "delete" and no ID. */
+static bool
+is_exact(const struct intention_request *q)
+{
+	return (intention_op_is_exact(q->op) ||
+		(slice_is(q->op, "delete") && q->intention != NULL &&
+		    q->intention->id.size == 0 &&
+		    q->intention->destination_name.size > 0));
+}
+
 /* Returns the intention that a request would replace or delete, or NULL. */
 static const struct intention *
 stored_find(const struct state *s, const struct intention_request *q,
@@ -24,10 +34,12 @@ stored_find(const struct state *s, const struct intention_request *q,
 
 	if (q->intention == NULL || slice_is(q->op, "create"))
 		return (NULL);
-	if (!intention_op_is_exact(q->op))
+	if (!is_exact(q))
 		return (intention_find(s, q->intention->id, NULL));
 	from = INTENTION_END_OF(q->intention, source);
 	to = INTENTION_END_OF(q->intention, destination);
+	if (from.namespace.size == 0 && to.namespace.size == 0)
+		from.namespace = to.namespace = INTENTION_NAMESPACE;
 	return (intention_between(s, arena, from, to));
 }
 
@@ -49,7 +61,8 @@ rule_intention_write(struct catalogd *c, struct call *call, const void *request)
 	const struct intention_request *q = request;
 	const struct intention *old = stored_find(c->state, q, &call->arena);
 
-	return ((slice_is(q->op, "delete") || may_write(call, q->intention)) &&
+	return (((slice_is(q->op, "delete") && !is_exact(q)) ||
+		    may_write(call, q->intention)) &&
 		(old == NULL || judge_needs_stored(call, RESOURCE_INTENTION,
 				    old->destination_name, ACCESS_WRITE)));
 }
@@ -111,6 +124,8 @@ validate(const struct intention *it, struct arena *arena, struct buf *why)
 		of_action = permissions_mistake(it, true, arena);
 	if (of_action.size > 0)
 		config_errors_add(&errors, "%.*s", SLICE_ARGS(of_action));
+	if (it->source_peer.size > 0)
+		config_errors_add(&errors, "SourcePeer must be omitted");
 	if (!slice_is(it->source_type, "consul"))
 		config_errors_add(
 		    &errors, "SourceType must be set to 'consul'");
@@ -204,7 +219,7 @@ on_intention_apply(struct daemon *d, struct call *call, const void *request)
 		it = *q->intention;
 	it.origin = NULL;
 	call_measure(call, METRIC_intention_apply);
-	if (intention_op_is_exact(q->op))
+	if (is_exact(q))
 		entry.op =
 		    exact_resolve(c->state, q->op, old, &it, &call->arena);
 	else

@@ -15,6 +15,8 @@
 #include "catalogd/core/intention_entries.h"
 #include "catalogd/handlers.h"
 #include "catalogd/read/view.h"
+#include "common/archive/convert.h"
+#include "common/codec/box.h"
 #include "common/config/config_entries.h"
 #include "common/log/log.h"
 #include "common/model/entry.h"
@@ -100,7 +102,7 @@ static void
 view_prefix(struct view *v, struct slice prefix)
 {
 	struct indexed_config_entries *r = v->reply;
-	size_t room = 0;
+	size_t room = r->entries.count;
 	struct row *row;
 
 	STATE_EACH(v->state, ORDER_ENTRIES, prefix, row) {
@@ -112,7 +114,7 @@ view_prefix(struct view *v, struct slice prefix)
 		    r->entries.count, &room, sizeof(*r->entries.items));
 		r->entries.items[r->entries.count++] = *ENTRY_OF(row);
 	}
-	v->index = index_of(v->state, INDEX_ENTRIES);
+	view_raise(v, index_of(v->state, INDEX_ENTRIES));
 }
 
 /* The fields of a filter depend on the kind, so filtered.c cannot read it. */
@@ -165,10 +167,19 @@ view_entries(struct view *v, const void *request)
 		view_filter(v, q);
 }
 
+/* A secondary of a later Consul deletes the intentions that this reply lacks.
+ */
 void
 view_all_entries(struct view *v, const void *request)
 {
-	(void)request;
+	const struct dc_specific_request *q = request;
+	bool has_intentions = false;
+
+	for (size_t i = 0; i < q->kinds.count; i++)
+		has_intentions |=
+		    entry_kind_of(q->kinds.items[i]) == ENTRY_INTENTIONS;
+	if (has_intentions)
+		view_intention_entries(v, &(struct config_entry_query){ 0 });
 	view_prefix(v, SLICE(""));
 	view_depends(v, GEN_ENTRIES_TABLE, SLICE(""));
 }
@@ -184,6 +195,21 @@ sources_date(struct config_entry *e)
 	for (size_t i = 0; i < e->sources.count; i++)
 		e->sources.items[i].created_at =
 		    e->sources.items[i].updated_at = now;
+}
+
+/* httpd refuses the fields that we lack, but a later Consul passes them on. */
+static bool
+fields_refuse(
+    const struct call *call, const struct config_entry *e, struct buf *why)
+{
+	struct convert c = { 0 };
+
+	if (convert_entry(&c, &(struct config_entry){ .kind = e->kind },
+		record_field(box_open(call->body).rest, "Entry")))
+		buf_printf(why, "proconsul lacks %.*s",
+		    SLICE_ARGS(c.omissions.items[0].what));
+	convert_deinit(&c);
+	return (why->size > 0);
 }
 
 void
@@ -210,7 +236,8 @@ on_entry_write(struct daemon *d, struct call *call, const void *request)
 	sources_date(&r.entry);
 	change.name = r.entry.name;
 	if (is_delete ||
-	    (entry_check(&r.entry, &call->arena, &why) == ERR_OK &&
+	    (!fields_refuse(call, &r.entry, &why) &&
+		entry_check(&r.entry, &call->arena, &why) == ERR_OK &&
 		!laggards_refuse_tls(c, &r.entry, &call->arena, &why))) {
 		idle = intention_without_http(c->state, &call->arena, &change);
 		if (idle.size > 0)

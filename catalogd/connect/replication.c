@@ -11,8 +11,11 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/core/entries.h"
 #include "catalogd/core/entries_plan.h"
-#include "catalogd/core/intentions.h"
+#include "catalogd/core/intention_entries.h"
+#include "common/archive/convert.h"
+#include "common/codec/msgpack.h"
 #include "common/log/log.h"
+#include "common/metrics/condition.h"
 #include "common/metrics/metrics.h"
 #include "sight.h"
 
@@ -37,31 +40,20 @@ struct entries_round {
 	bool is_sifted;
 };
 
+/* Without Kinds, a later Consul lists only the entries that 1.8 has. */
 static void
 list_ask(
     struct replica *r, enum method method, const struct query_options *options)
 {
-	const struct dc_specific_request q = {
-		.datacenter = place_primary(r->owner), .options = *options
-	};
+	struct slice kinds[ENTRY_KIND_COUNT];
+	struct dc_specific_request q = { .datacenter = place_primary(r->owner),
+		.kinds.items = kinds,
+		.options = *options };
 
+	for (enum entry_kind kind = 0; kind < ENTRY_KIND_COUNT; kind++)
+		if (kind != ENTRY_INTENTIONS)
+			kinds[q.kinds.count++] = entry_kind_name(kind);
 	replica_list(r, method, &q);
-}
-
-static struct round *
-round_new(
-    struct replica *r, uint64_t index, size_t their_count, size_t our_count)
-{
-	struct round *round = arena_alloc(&r->arena, sizeof(*round));
-
-	round->todo = arena_array(
-	    &r->arena, their_count + our_count, sizeof(*round->todo));
-	round->kept = arena_array(&r->arena, their_count, sizeof(*round->kept));
-	r->round = round;
-	sight_init(r, "intention", 2 * our_count);
-	r->list_index = index;
-	r->list_count = their_count;
-	return (round);
 }
 
 static int
@@ -108,6 +100,54 @@ intentions_list(struct replica *r, const struct query_options *options)
 	list_ask(r, METHOD_Intention_List, options);
 }
 
+/* A later Consul lists the sources of its entries without an ID, and with the
+ * entry's Meta. Our copy keeps its ID, so that it is never briefly away. */
+static void
+source_adopt(struct intention *it, const struct state *s, struct arena *arena)
+{
+	const struct intention *ours = intention_between(s, arena,
+	    INTENTION_END_OF(it, source), INTENTION_END_OF(it, destination));
+
+	it->id = ours != NULL
+		     ? arena_copy(arena, ours->id)
+		     : intention_derive_id(it, it->indexes.modify_index, arena);
+	it->origin = arena_alloc(arena, sizeof(*it->origin));
+	it->origin->meta = it->meta;
+	it->meta.count = 0;
+	it->hash = intention_hash(it, arena);
+}
+
+/* Sources in other clusters are left out, since they would pass for ours. An
+ * intention with a condition that we cannot verify denies. */
+static void
+intentions_convert(
+    struct replica *r, const struct state *s, struct indexed_intentions *list)
+{
+	struct reader all =
+	    reader(record_field(buf_slice(&r->list), "Intentions"));
+	struct intention *it = list->intentions.items;
+	struct sight *sight = r->round;
+	size_t left = list->intentions.count;
+
+	(void)unpack_array(&all);
+	for (list->intentions.count = 0; left > 0; left--, it++) {
+		struct slice lost =
+		    type_find_lost(&intention_type, unpack_object(&all));
+
+		if (it->source_peer.size > 0)
+			lost = SLICE("SourcePeer");
+		if (lost.size > 0) {
+			sight->omitted = arena_printf(&r->arena, "%.*s of %.*s",
+			    SLICE_ARGS(lost), SLICE_ARGS(it->destination_name));
+			INTENTION_CLOSE(it);
+		}
+		if (it->id.size == 0)
+			source_adopt(it, s, &r->arena);
+		if (!slice_starts_with(lost, SLICE("Source")))
+			list->intentions.items[list->intentions.count++] = *it;
+	}
+}
+
 static bool
 has_same_ends(const struct intention *a, const struct intention *b)
 {
@@ -123,9 +163,18 @@ static void
 intentions_compare(struct replica *r, const struct state *s, void *reply)
 {
 	struct indexed_intentions *list = reply;
-	struct round *round = round_new(r, list->meta.index,
-	    list->intentions.count, state_count(s, TABLE_INTENTIONS));
+	struct round *round = arena_alloc(&r->arena, sizeof(*round));
+	size_t count = list->intentions.count;
+	size_t our_count = state_count(s, TABLE_INTENTIONS);
 
+	round->todo =
+	    arena_array(&r->arena, count + our_count, sizeof(*round->todo));
+	round->kept = arena_array(&r->arena, count, sizeof(*round->kept));
+	r->round = round;
+	sight_init(r, "intention", 2 * our_count);
+	r->list_index = list->meta.index;
+	r->list_count = count;
+	intentions_convert(r, s, list);
 	/* Backwards, so that no wildcard is written before its exceptions. */
 	for (size_t left = list->intentions.count; left > 0; left--) {
 		struct intention *theirs = &list->intentions.items[left - 1];
@@ -191,8 +240,9 @@ intentions_sift(struct replica *r, struct round *round)
 		struct slice from = op.object->source_name;
 		struct slice to = op.object->destination_name;
 
-		if (op.is_deletion && sight_is_hidden(&round->sight, from) &&
-		    sight_is_hidden(&round->sight, to)) {
+		if (op.is_deletion &&
+		    replica_lists(round->sight.hidden, from) &&
+		    replica_lists(round->sight.hidden, to)) {
 			round->sight.kept_count++;
 			continue;
 		}
@@ -231,17 +281,49 @@ entries_list(struct replica *r, const struct query_options *options)
 	list_ask(r, METHOD_ConfigEntry_ListAll, options);
 }
 
+/* Remove what we lack, as a restore does. If that would lift a denial, our copy
+ * of the entry stays as it is. */
+static void
+entries_convert(struct replica *r, const struct state *s,
+    struct indexed_config_entries *list)
+{
+	struct reader reply = reader(buf_slice(&r->list));
+	struct reader box = reader(unpack_raw(&reply));
+	struct config_entry *e = list->entries.items;
+	struct sight *sight = r->round;
+	struct convert c = { 0 };
+	const struct omission *lost = c.omissions.items;
+
+	list->entries.count = 0;
+	for (size_t left = unpack_uint(&box); left > 0; left--, e++) {
+		const struct config_entry *ours = entries_find(
+		    s, &r->arena, entry_kind_of(unpack_raw(&box)), e->name);
+
+		buf_reset(&c.refusal);
+		convert_entry(&c, e, unpack_object(&box));
+		if (c.refusal.size > 0 && ours != NULL)
+			type_copy(&config_entry_type, ours, &r->arena, e);
+		if (c.refusal.size == 0 || ours != NULL)
+			list->entries.items[list->entries.count++] = *e;
+	}
+	if (c.omissions.count > 0)
+		sight->omitted = arena_printf(&r->arena, "%.*s %.*s",
+		    SLICE_ARGS(lost->what), SLICE_ARGS(lost->first));
+	convert_deinit(&c);
+}
+
 static void
 entries_compare(struct replica *r, const struct state *s, void *reply)
 {
-	const struct indexed_config_entries *list = reply;
+	struct indexed_config_entries *list = reply;
 	struct entries_round *round = arena_alloc(&r->arena, sizeof(*round));
 	struct slice_list *names = &round->sight.names;
 	struct entries_plan *plan = &round->plan;
 
+	r->round = round;
+	entries_convert(r, s, list);
 	*plan = entries_plan(
 	    s, list->entries.items, list->entries.count, &r->arena);
-	r->round = round;
 	r->list_index = list->meta.index;
 	r->list_count = list->entries.count;
 	sight_init(r, "service", plan->count);
@@ -289,10 +371,12 @@ entries_sift(struct replica *r, struct entries_round *round)
 	for (size_t i = 0; i < count; i++) {
 		struct entry_write w = plan->writes[i];
 
-		if (!all_can_keep(r->owner, w.entry))
+		if (!all_can_keep(r->owner, w.entry)) {
+			round->sight.omitted = SLICE("what needs an upgrade");
 			continue;
+		}
 		if (!entry_kind_is_public(w.entry->kind) &&
-		    sight_is_hidden(&round->sight, w.entry->name)) {
+		    replica_lists(round->sight.hidden, w.entry->name)) {
 			round->sight.kept_count += w.is_deletion;
 			continue;
 		}
@@ -368,6 +452,7 @@ connect_replication_reset(struct catalogd *c)
 	replica_free(all->intentions);
 	replica_free(all->entries);
 	all->intentions = all->entries = NULL;
+	condition_clear(FAULT_REPLICATION_OMITS);
 	if (!c->leader.is_leading || place_is_primary(c) ||
 	    !c->daemon->config->keys.connect.enabled)
 		return;

@@ -1,9 +1,9 @@
 /* Asks which services the replication token may not read; see sight.h. */
-#include <stdlib.h>
 #include <sys/param.h>
 
 #include "catalogd/acl/place.h"
 #include "catalogd/catalogd.h"
+#include "common/metrics/condition.h"
 #include "common/model/errors.h"
 #include "sight.h"
 
@@ -80,28 +80,17 @@ sight_settle(struct replica *r)
 	return (false);
 }
 
-static int
-name_compare(const void *left, const void *right)
-{
-	const struct slice *a = left, *b = right;
-
-	return (slice_compare(*a, *b));
-}
-
-bool
-sight_is_hidden(const struct sight *s, struct slice name)
-{
-	return (s->hidden.count > 0 &&
-		bsearch(&name, s->hidden.items, s->hidden.count, sizeof(name),
-		    name_compare) != NULL);
-}
-
 void
 sight_finish(struct replica *r)
 {
 	const struct sight *s = r->round;
 	struct slice why = SLICE("no replication token is set");
 
+	if (s->omitted.size == 0)
+		condition_clear_part(FAULT_REPLICATION_OMITS, r->kind->plural);
+	else
+		condition_raise_part(FAULT_REPLICATION_OMITS, r->kind->plural,
+		    "%.*s", SLICE_ARGS(s->omitted));
 	if (s->kept_count == 0) {
 		replica_succeed(r);
 		return;

@@ -18,6 +18,7 @@ struct sight {
 	struct slice_list names;  /* still to be asked about */
 	struct slice_list hidden; /* sorted */
 	size_t kept_count;	  /* copies that the round has spared */
+	struct slice omitted;	  /* a part that it has not copied */
 };
 
 /* Make room for so many names, which the caller appends and sorts. */
@@ -25,7 +26,6 @@ void sight_init(struct replica *, const char *resource, size_t room);
 /* Returns true if all is known. Otherwise asks the primary, after which the
  * replica takes another step, or fails. */
 bool sight_settle(struct replica *);
-bool sight_is_hidden(const struct sight *, struct slice name);
 /* End the round; with an error that names the cause if it has spared copies. */
 void sight_finish(struct replica *);
 

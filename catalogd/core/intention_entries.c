@@ -176,6 +176,15 @@ intention_has_http(
 	return (chain_is_http(chain_protocol_of(s, NULL, arena, service)));
 }
 
+bool
+intention_is_portable(
+    const struct state *s, struct arena *arena, const struct intention *it)
+{
+	return (it->permissions.count == 0 ||
+		(intention_has_http(s, arena, it->destination_name) &&
+		    type_find(&intention_type, it, 0, "1.14").size == 0));
+}
+
 struct slice
 intention_without_http(
     const struct state *s, struct arena *arena, const struct entry_change *c)

@@ -42,6 +42,9 @@ MUST_CHECK enum err intention_entry_load(
 /* Returns whether its defaults give a service such a protocol. */
 bool intention_has_http(
     const struct state *, struct arena *, struct slice service);
+/* Returns false if Consul 1.14 would refuse the Permissions or skip a part. */
+bool intention_is_portable(
+    const struct state *, struct arena *, const struct intention *);
 /* Returns the first service that a change would leave with Permissions but
  * without such a protocol, or nothing. */
 struct slice intention_without_http(

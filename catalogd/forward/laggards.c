@@ -2,11 +2,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catalogd/acl/place.h"
 #include "catalogd/catalogd.h"
+#include "catalogd/core/intention_entries.h"
 #include "catalogd/core/object.h"
 #include "catalogd/core/txn.h"
 #include "common/acl/rules.h"
 #include "common/base/xmalloc.h"
+#include "common/ipc/mark.h"
+#include "common/metrics/condition.h"
 #include "laggards.h"
 
 #define NEEDS_UPGRADE " needs proconsul %s or later on all servers; upgrade %s"
@@ -374,6 +378,17 @@ laggards_refuse_request(const struct laggards *all, enum method method,
 	return (is_refused);
 }
 
+/* Returns the version of some server of a later Consul, or NULL. */
+static const char *
+later_find(const struct laggards *all)
+{
+	const struct laggard *l = LIST_FIRST(all);
+
+	while (l != NULL && l->later == NULL)
+		l = LIST_NEXT(l, entry);
+	return (l != NULL ? l->later : NULL);
+}
+
 bool
 laggards_refuse(struct catalogd *c, struct call *call, const void *request)
 {
@@ -388,6 +403,14 @@ laggards_refuse(struct catalogd *c, struct call *call, const void *request)
 		    sizeof(datacenter));
 	if (datacenter.size == 0)
 		datacenter = slice_of_text(c->daemon->config->datacenter);
+	/* A later Consul has "delete" without an ID for this. */
+	if (call->method == METHOD_Intention_Apply &&
+	    later_find(&c->laggards) != NULL &&
+	    slice_is(mark_get(call->body, "Op"), "delete-exact")) {
+		mark_put(&why, call->body, "Op", SLICE("delete"));
+		call->body = arena_copy(&call->arena, buf_slice(&why));
+		buf_deinit(&why);
+	}
 	if (!laggards_refuse_request(&c->laggards, call->method, request,
 		edge_peer(call->edge) == DAEMON_httpd, datacenter, &why))
 		return (false);
@@ -515,4 +538,35 @@ laggards_refuse_server(
 		    SLICE_ARGS(m->name));
 	buf_deinit(&what);
 	return (need != RELEASE_ANY);
+}
+
+void
+laggards_review(struct catalogd *c)
+{
+	const char *version = c->leader.is_leading && place_is_primary(c)
+				  ? later_find(&c->laggards)
+				  : NULL;
+	struct buf what = { 0 };
+	const struct row *row;
+
+	STATE_EACH(c->state, ORDER_INTENTIONS, SLICE(""), row)
+		if (version == NULL || what.size > 0)
+			break;
+		else if (INTENTION_HAS_NAMESPACE(INTENTION_OF(row)))
+			buf_put_text(&what, "namespaces, and gets no entries");
+		else if (!intention_is_portable(
+			     c->state, &c->scratch, INTENTION_OF(row)))
+			buf_put_text(&what, "such Permissions, and denies");
+	STATE_EACH(c->state, ORDER_ENTRIES, SLICE(""), row)
+		if (version != NULL && what.size == 0)
+			laggards_later_lacks(version, METHOD_ConfigEntry_Apply,
+			    &(struct config_entry_request){
+				.entry = *ENTRY_OF(row) },
+			    &what);
+	if (what.size > 0)
+		condition_raise_part(FAULT_REPLICATION_OMITS, "#later",
+		    "Consul %s lacks %s", version, buf_text(&what));
+	else
+		condition_clear_part(FAULT_REPLICATION_OMITS, "#later");
+	buf_deinit(&what);
 }

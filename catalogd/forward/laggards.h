@@ -74,5 +74,7 @@ bool laggards_refuse_restore(struct catalogd *, const struct state *,
  * of our state. */
 bool laggards_refuse_server(
     struct catalogd *, const struct serf_member *, struct buf *why);
+/* Let the primary's leader report what a later Consul cannot copy from it. */
+void laggards_review(struct catalogd *);
 
 #endif

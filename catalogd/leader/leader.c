@@ -62,6 +62,7 @@ reconcile(struct catalogd *c)
 	peers_check(c);
 	reconcile_all(c);
 	withdrawals_sweep(c);
+	laggards_review(c);
 	metrics_add_since(METRIC_leader_reconcile, begun);
 }
 

@@ -157,6 +157,20 @@ replica_log_deletions(const struct replica *r, struct slice_list names)
 	buf_deinit(&fields);
 }
 
+static int
+name_compare(const void *a, const void *b)
+{
+	return (
+	    slice_compare(*(const struct slice *)a, *(const struct slice *)b));
+}
+
+bool
+replica_lists(struct slice_list names, struct slice name)
+{
+	return (names.count > 0 && bsearch(&name, names.items, names.count,
+				       sizeof(name), name_compare) != NULL);
+}
+
 void
 replica_write(struct replica *r, enum fsm_type type, const void *entry)
 {

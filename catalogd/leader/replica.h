@@ -79,6 +79,8 @@ void replica_write(struct replica *, enum fsm_type, const void *entry);
 /* Log the objects that this round deletes. In the first round they may be this
  * datacenter's own, so that gets a warning. */
 void replica_log_deletions(const struct replica *, struct slice_list names);
+/* Returns whether a sorted list has this name. */
+bool replica_lists(struct slice_list, struct slice name);
 /* End the round. An action is "retrieve remote" or "update local". */
 void replica_fail(struct replica *, const char *action, struct slice why);
 void replica_succeed(struct replica *);

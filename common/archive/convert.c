@@ -293,6 +293,20 @@ targets_convert(
 	return (f->targets.count < count);
 }
 
+bool
+convert_entry(struct convert *c, struct config_entry *e, struct slice encoded)
+{
+	bool has_lost =
+	    fields_judge(c, entry_face(e), encoded, e->kind, e->name);
+
+	if (e->upstreams != NULL && overrides_convert(c, e))
+		has_lost = true;
+	for (size_t i = 0; i < e->failover.count; i++)
+		if (targets_convert(c, e->name, &e->failover.items[i].value))
+			has_lost = true;
+	return (has_lost);
+}
+
 static void
 entry_convert(struct convert *c, const struct record *r, struct buf *out)
 {
@@ -318,12 +332,7 @@ entry_convert(struct convert *c, const struct record *r, struct buf *out)
 	if ((request = decode(c, &config_entry_request_type, r->body)) == NULL)
 		return;
 	e = &request->entry;
-	has_lost = fields_judge(c, entry_face(e), encoded, kind, e->name);
-	if (e->upstreams != NULL && overrides_convert(c, e))
-		has_lost = true;
-	for (size_t i = 0; i < e->failover.count; i++)
-		if (targets_convert(c, e->name, &e->failover.items[i].value))
-			has_lost = true;
+	has_lost = convert_entry(c, e, encoded);
 	if (entry_kind_of(kind) == ENTRY_INTENTIONS)
 		intentions_convert(c, e, encoded, out);
 	else if (has_lost)

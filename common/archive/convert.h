@@ -15,6 +15,7 @@
 #ifndef COMMON_CONVERT_H
 #define COMMON_CONVERT_H
 
+#include "common/model/entry_types.h"
 #include "omissions.h"
 #include "records.h"
 
@@ -39,6 +40,9 @@ struct convert {
 void convert_deinit(struct convert *);
 /* Append what becomes of a record; nothing after a refusal. */
 void convert_record(struct convert *, const struct record *, struct buf *out);
+/* List and remove what we lack of an entry. Returns whether there is any. */
+bool convert_entry(
+    struct convert *, struct config_entry *, struct slice encoded);
 /* Judge the snapshot after its last record. ERR_REFUSED, and `why` gets the
  * cause. */
 MUST_CHECK enum err convert_end(

@@ -133,7 +133,7 @@
 	    "Correct the entry or registration that is named.") \
 	X(REPLICATION_OMITS, "replication-omits", WARNING, "ReplicationOmits", " cannot replicate everything", \
 	    "An entry or intention has something that the servers of a secondary datacenter lack. It is left out there, and such an intention denies.", \
-	    "Change the entry or intention that the leader's log names, or run the same release in all datacenters.") \
+	    "Change that entry or intention, or run the same release in all datacenters.") \
 	X(BACKUP_FAILS, "backup-fails", WARNING, "BackupFails", " has seen a backup fail", \
 	    "A run of proconsul snapshot backup through this agent has failed, and none has succeeded since.", \
 	    "Read the log of proconsul snapshot backup. With systemd: journalctl -u proconsul-backup") \

@@ -12,6 +12,12 @@
 #include "intention_types.h"
 
 #define INTENTION_NAMESPACE SLICE("default")
+#define INTENTION_HAS_NAMESPACE(it)               \
+	(!slice_is((it)->source_ns, "default") || \
+	    !slice_equal_fold((it)->destination_ns, INTENTION_NAMESPACE))
+/* Let an intention, or a source of an entry, deny all connections. */
+#define INTENTION_CLOSE(it) \
+	((it)->action = SLICE("deny"), (it)->permissions.count = 0)
 
 int64_t intention_precedence(const struct intention *);
 /* Returns the hash by which Consul's secondary datacenters notice a change. */

@@ -137,6 +137,14 @@ groups:
           summary: "{{ $labels.instance }} reports: A certificate of the agent, the last of its CAs, or the root of Connect has expired. New connections fail."
           description: "proconsul status there names the cause. Restart nothing before it is renewed: see proconsul-tls(1), and for Connect proconsul-ca(7)."
 
+      - alert: ProconsulCaCannotSign
+        expr: consul_proconsul_condition{kind="ca-cannot-sign"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} reports: The leader of the primary datacenter has an active root, but lacks its key or its provider. Sidecars and auto_encrypt get no certificates."
+          description: "proconsul status there names the cause. Correct primary_datacenter if it has changed. Otherwise give the CA a new key with ForceWithoutCrossSigning: see proconsul-ca(7)."
+
       - alert: ProconsulLogIncomplete
         expr: consul_proconsul_condition{kind="log-incomplete"} > 0
         for: 5m
@@ -217,6 +225,14 @@ groups:
           summary: "{{ $labels.instance }} reports: The last good backup is older than its -overdue allows."
           description: "proconsul status there names the cause. Read the log of proconsul snapshot backup. With systemd: journalctl -u proconsul-backup"
 
+      - alert: ProconsulMoveHoldsWrites
+        expr: consul_proconsul_condition{kind="move-holds-writes"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: proconsul migrate has paused the writes of this client agent. Reads and renewals go on."
+          description: "proconsul status there names the cause. Wait: the pause ends by itself. To end it at once, destroy the session that is named."
+
       - alert: ProconsulReleasesDiffer
         expr: consul_proconsul_condition{kind="releases-differ"} > 0
         for: 5m
@@ -232,6 +248,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reports: An Envoy of this agent has rejected a resource, or the agent cannot build its configuration. Only this agent shows it."
           description: "proconsul status there names the cause. Correct the entry, intention or registration behind it. Until then Envoy uses an older or a reduced form of that part: see httpd(8)."
+
+      - alert: ProconsulNodesAwaited
+        expr: consul_proconsul_condition{kind="nodes-awaited"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: A snapshot of another cluster has nodes that have not joined. They keep their health and their locks for 15 minutes, and are then removed."
+          description: "proconsul status there names the cause. Let their agents join these servers. Remove a node that is gone with PUT /v1/catalog/deregister."
 
       - alert: ProconsulQuotaNear
         expr: consul_proconsul_condition{kind="quota-near"} > 0
@@ -265,6 +289,14 @@ groups:
           summary: "{{ $labels.instance }} reports: An Envoy of this agent does not get an instance, a route or a setting, because it could not use it. Only this agent shows it."
           description: "proconsul status there names the cause. Correct the entry or registration that is named."
 
+      - alert: ProconsulReplicationOmits
+        expr: consul_proconsul_condition{kind="replication-omits"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: An entry or intention has something that the servers of a secondary datacenter lack. It is left out there, and such an intention denies."
+          description: "proconsul status there names the cause. Change that entry or intention, or run the same release in all datacenters."
+
       - alert: ProconsulBackupFails
         expr: consul_proconsul_condition{kind="backup-fails"} > 0
         for: 5m
@@ -280,6 +312,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reports: Configuration entries have a setting for a sidecar or gateway of this agent, which has enable_central_service_config off. Only this agent shows it."
           description: "proconsul status there names the cause. Set enable_central_service_config = true and restart the agent, or put the setting into the registration."
+
+      - alert: ProconsulMoveUnfinished
+        expr: consul_proconsul_condition{kind="move-unfinished"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: The pool has servers with successor = true. This client agent is not ready to move, or the servers that it has left still run."
+          description: "proconsul status there names the cause. Go on with the steps in proconsul-migrate(1)."
 
       - alert: ProconsulAddressUnbound
         expr: consul_proconsul_condition{kind="address-unbound"} > 0

@@ -45,10 +45,10 @@ def unpack(stream):
     return None
 
 
-def call(server, method, **request):
-    """Returns the reply, or the text of the error."""
+def call(server, method, box=None, **request):
+    """Returns the reply, or the text of the error. Entries are written in a box of bytes."""
     with socket.create_connection((server.address, 8300), 30) as peer:
         peer.sendall(b"\0" + pack({"ServiceMethod": method}) +
-                     pack({"Datacenter": server.dc, **request}))
+                     pack(box or {"Datacenter": server.dc, **request}))
         with peer.makefile("rb") as stream:
             return unpack(stream)["Error"] or unpack(stream)
