@@ -18,7 +18,6 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "envoy"))
 import stage as envoys  # isort: skip (it finds the modules of tests/cluster)
 import acls
 import network
-import views
 import wire
 from acls import MASTER, manage, outcome, soon
 from agents import OURS, ROOT, wait_for
