@@ -198,7 +198,9 @@ struct_search(struct search *s, const struct type *type, struct slice encoded)
 		while (
 		    slot < end && !slice_equal(field_name(slot->field), field))
 			slot++;
-		if (slot == end || field_is_blank(slot->field))
+		if (slot == end || /* convert.c judges a Peer and a JWT */
+		    (field_is_blank(slot->field) && !slice_is(field, "Peer") &&
+			!slice_is(field, "JWT")))
 			unknown_add(s, type, field, value);
 		else if (slot->type != NULL)
 			value_search(s, slot->field->kind, slot->type, value);
