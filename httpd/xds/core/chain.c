@@ -70,10 +70,9 @@ chain_need(struct build *b, struct chain_request *request)
 				  SLICE_ARGS(request->name)));
 	if (is_sound)
 		return (&reply->chain);
-	build_refuse(b,
-	    FORMAT(b,
-		"the discovery chain of %.*s is malformed, or leads to a peer",
-		SLICE_ARGS(request->name)));
+	build_refuse(
+	    b, FORMAT(b, "the chain of %.*s is malformed or has a peer",
+		   SLICE_ARGS(request->name)));
 	return (NULL);
 }
 

@@ -190,8 +190,7 @@ fact_read(struct build *b, enum fact_kind kind, struct slice subject,
 		/* Without one of its conditions, an intention allows more. */
 		if (why.size > 0)
 			(kind == FACT_ENTRIES ? build_warn : build_refuse)(
-			    b, FORMAT(b, "%.*s is not supported",
-				   SLICE_ARGS(why)));
+			    b, FORMAT(b, "unsupported: %.*s", SLICE_ARGS(why)));
 	}
 	if (fact->decoded != NULL)
 		return (fact->decoded);
