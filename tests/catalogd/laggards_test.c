@@ -193,6 +193,27 @@ a_later_consul_without_the_tag_may_have_acls(void)
 	CHECK_EQ(acl_mode_of(&m), ACL_MODE_OFF);
 }
 
+/* The leader cannot drop this field, as it does others of an agent's own. */
+static void
+session_name_is_refused_from_any_caller(void)
+{
+	struct health_check check = { .definition.session_name = T("esm") };
+	const struct register_request r = { .check = &check };
+	struct buf why = { 0 };
+
+	report("a", "consul", "dc1", "1.8.7:1.8.7+15.0.0", MEMBER_ALIVE);
+	report("new", "consul", "dc1", "1.8.7:1.8.7+16.0.0", MEMBER_ALIVE);
+	CHECK(laggards_refuse_request(
+	    &all, METHOD_Catalog_Register, &r, false, T("dc1"), &why));
+	CHECK(slice_is(buf_slice(&why), "SessionName needs proconsul 16.0.0 or "
+					"later on all servers; upgrade a"));
+	report("a", "consul", "dc1", "1.8.7:1.8.7+16.0.0", MEMBER_ALIVE);
+	CHECK(gets(METHOD_Catalog_Register, &r, ""));
+	report("later", "consul", "dc1", "1.14.3:bd257019", MEMBER_ALIVE);
+	CHECK(gets(METHOD_Catalog_Register, &r, "SessionName" LACKS));
+	buf_deinit(&why);
+}
+
 int
 main(void)
 {
@@ -201,5 +222,6 @@ main(void)
 	RUN(a_request_needs_the_release_of_its_row);
 	RUN(a_later_consul_lags_only_in_what_it_lacks);
 	RUN(a_later_consul_without_the_tag_may_have_acls);
+	RUN(session_name_is_refused_from_any_caller);
 	return (tap_done());
 }

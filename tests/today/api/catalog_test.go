@@ -14,6 +14,28 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
+// These are the calls by which consul-esm stays healthy without an agent.
+func TestCatalogCheckFollowsTheSessionOfALock(t *testing.T) {
+	must(client.Catalog().Register(&api.CatalogRegistration{
+		Node: "monitor:node", Address: "monitor", Service: &api.AgentService{Service: "monitor"},
+		Checks: api.HealthChecks{{
+			CheckID: "alive", Name: "alive", Status: api.HealthCritical, Type: "session",
+			Definition: api.HealthCheckDefinition{SessionName: "monitor:health"},
+		}},
+	}, nil))
+	isHealthy := func() bool {
+		return len(first(client.Health().Service("monitor", "", true, consistent))) == 1
+	}
+	require.False(t, isHealthy())
+	lock := must(client.LockOpts(&api.LockOptions{Key: "monitor/health", SessionOpts: &api.SessionEntry{
+		Node: "monitor:node", Name: "monitor:health", TTL: "600s", NodeChecks: []string{"alive"},
+	}}))
+	must(lock.Lock(nil))
+	require.True(t, isHealthy())
+	require.NoError(t, lock.Unlock())
+	eventually(t, "the check is critical", func() bool { return !isHealthy() })
+}
+
 func TestCatalogCheckKeepsItsDefinition(t *testing.T) {
 	register("probed", "mail", api.HealthPassing)
 	wanted := api.HealthCheckDefinition{TCP: "127.0.0.9:25", TCPUseTLS: true, TLSServerName: "mail"}
