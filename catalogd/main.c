@@ -15,6 +15,7 @@
 #include "catalogd/connect/ca.h"
 #include "catalogd/connect/ca_parser.h"
 #include "catalogd/follow/client.h"
+#include "catalogd/forward/move.h"
 #include "catalogd/status/survey.h"
 #include "catalogd/write/quota.h"
 #include "common/base/xmalloc.h"
@@ -50,6 +51,7 @@ catalogd_open(struct daemon *d)
 	idmap_init(&c->usage.seen);
 	agent_tokens_init(c);
 	servers_init(c);
+	move_open(c);
 	auto_encrypt_open(c);
 	router_init(c);
 	token_cache_init(&c->token_cache);
@@ -134,6 +136,7 @@ catalogd_turn(struct daemon *d)
 	watch_turn(c);
 	scans_turn(c);
 	feed_turn(c);
+	move_turn(c);
 	follower_turn(c);
 	auto_encrypt_turn(c);
 	compare_turn(c);

@@ -3,6 +3,7 @@
  */
 #include "catalogd.h"
 #include "catalogd/connect/auto_encrypt.h"
+#include "catalogd/forward/move.h"
 #include "common/base/utf8.h"
 #include "common/daemon/configure.h"
 #include "common/log/log.h"
@@ -12,9 +13,7 @@ void
 on_member_changed(struct daemon *d, struct call *call, const void *request)
 {
 	(void)call;
-	laggards_member(&catalogd_of(d)->laggards, request, false);
-	leader_member(catalogd_of(d), request);
-	servers_member(catalogd_of(d), request);
+	move_member(catalogd_of(d), request);
 }
 
 void

@@ -3,6 +3,7 @@
 
 #include "common/log/log.h"
 #include "common/model/errors.h"
+#include "common/model/move_key.h"
 #include "coord_send.h"
 #include "view.h"
 
@@ -71,7 +72,7 @@ servers_understand(const struct pool *pool)
 	gossip_members(pool->core, &arena, &members, &count);
 	for (size_t i = 0; i < count; i++) {
 		if (!gossip_meta_tag(members[i].meta, "role", &role) ||
-		    !slice_is(role, "consul"))
+		    (!slice_is(role, "consul") && !slice_is(role, MOVE_ROLE)))
 			continue;
 		servers++;
 		willing += understands(&members[i]);

@@ -89,7 +89,7 @@ on_join(struct daemon *d, struct call *call, const void *request)
 	const struct serf_join_request *q = request;
 	struct pool *pool = pool_of(d, q->is_wan);
 
-	if (pool == NULL) {
+	if (pool == NULL || (q->is_wan && d->config->keys.successor)) {
 		call_fail(call, d->config->is_server
 				    ? "WAN Federation is disabled"
 				    : "Must be a server to join WAN cluster");
@@ -280,6 +280,18 @@ on_log_id(struct daemon *d, struct call *call, const void *request)
 }
 
 static void
+on_move(struct daemon *d, struct call *call, const void *request)
+{
+	const struct text *tag = request;
+	struct pool *lan = pool_of(d, false);
+
+	snprintf(lan->told.move, sizeof(lan->told.move), "%s",
+	    arena_text(&call->arena, tag->value));
+	pool_announce(lan);
+	(void)pool_hurry(lan); /* writes wait for this tag */
+}
+
+static void
 on_missing(struct daemon *d, struct call *call, const void *request)
 {
 	const struct text *words = request;
@@ -293,6 +305,7 @@ call_fn *const catalogd_handlers[METHOD_COUNT] = {
 	[METHOD_Serf_ACLsReady] = on_acls_ready,
 	[METHOD_Serf_LogID] = on_log_id,
 	[METHOD_Serf_Missing] = on_missing,
+	[METHOD_Serf_Move] = on_move,
 	[METHOD_Serf_Members] = on_members,
 	[METHOD_Serf_Self] = on_members,
 	[METHOD_Serf_Stats] = on_stats,

@@ -10,6 +10,7 @@
 #include "common/base/xmalloc.h"
 #include "common/codec/json.h"
 #include "common/log/log.h"
+#include "common/model/move_key.h"
 #include "gossipd/join/conflict.h"
 #include "gossipd/join/flood.h"
 #include "gossipd/join/leave.h"
@@ -543,9 +544,9 @@ pool_knows_server(const struct pool *pool)
 		    slice_is(dc, pool->daemon->config->datacenter))
 			continue;
 		(void)gossip_meta_tag(members[i].meta, "role", &role);
-		is_known = !members[i].is_self &&
-			   members[i].status == MEMBER_ALIVE &&
-			   slice_is(role, "consul");
+		is_known =
+		    !members[i].is_self && members[i].status == MEMBER_ALIVE &&
+		    (slice_is(role, "consul") || slice_is(role, MOVE_ROLE));
 	}
 	arena_deinit(&arena);
 	return (is_known);

@@ -3,6 +3,7 @@
 
 #include "common/base/release.h"
 #include "common/codec/msgpack.h"
+#include "common/model/move_key.h"
 #include "common/tls/tls_files.h"
 #include "gossipd/core/message.h"
 #include "gossipd/core/meta.h"
@@ -97,6 +98,7 @@ tags_of_config(const struct config *c, bool is_wan,
 	struct tags tags = {
 		.items = arena_array(arena, OWN_TAGS_MAX, sizeof(struct pair)),
 	};
+	bool is_apart = c->keys.successor && !is_wan;
 
 	if (c->keys.acl.enabled)
 		tag_add_text(&tags, "acls", told->are_acls_ready ? "1" : "2");
@@ -112,12 +114,18 @@ tags_of_config(const struct config *c, bool is_wan,
 		tag_add_text(&tags, "ft_si", "1");
 	tag_add_text(&tags, "id", c->node_id);
 	if (told->log_id[0] != '\0')
-		tag_add_text(&tags, "log_id", told->log_id);
+		tag_add_text(
+		    &tags, is_apart ? MOVE_ID_TAG : "log_id", told->log_id);
+	if (told->move[0] != '\0')
+		tag_add_text(&tags, MOVE_TAG, told->move);
 	missing_add(&tags, told, arena);
 	if (c->keys.advertise_reconnect_timeout.ns > 0)
 		tag_add_duration(
 		    &tags, "rc_tm", c->keys.advertise_reconnect_timeout, arena);
-	tag_add_text(&tags, "role", c->is_server ? "consul" : "node");
+	tag_add_text(&tags, "role",
+	    is_apart	   ? MOVE_ROLE
+	    : c->is_server ? "consul"
+			   : "node");
 	tag_add_text(&tags, "segment", "");
 	tag_add_text(&tags, "vsn", "2");
 	tag_add_text(&tags, "vsn_max", "3");

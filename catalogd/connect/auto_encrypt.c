@@ -6,6 +6,7 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/core/ca.h"
 #include "catalogd/forward/peer.h"
+#include "catalogd/forward/sides.h"
 #include "common/base/entropy.h"
 #include "common/base/xmalloc.h"
 #include "common/ipc/longpoll.h"
@@ -332,10 +333,13 @@ ask(void *arg)
 	const struct catalogd *c = a->owner;
 	struct duration left = instant_since(a->renew_at, instant_now());
 
-	if (!c->tokens.is_loaded || servers_count(&c->servers) == 0)
-		return;
 	arena_wipe(&a->attempt);
 	a->server = arena_copy(&a->attempt, servers_first(&c->servers));
+	/* Without a certificate we could not learn that we have moved. */
+	if (a->server.size == 0 && a->obstacle.size > 0)
+		a->server = sides_server(c->move, 1, &a->attempt);
+	if (!c->tokens.is_loaded || a->server.size == 0)
+		return;
 	if (left.ns > 0)
 		roots_watch(a, left);
 	else

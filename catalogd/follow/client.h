@@ -15,6 +15,8 @@ struct catalogd;
 
 void follower_open(struct catalogd *);
 void follower_turn(struct catalogd *);
+/* The client has moved to other servers, which must feed its views now. */
+void follower_leave(struct catalogd *);
 /* Answer a call from a view, at once or after a wait. Returns false if the call
  * is to be forwarded. */
 bool follower_take(struct catalogd *, struct call *, const void *request);

@@ -84,6 +84,13 @@ on_timer(struct ev_loop *loop, ev_timer *timer, int events)
 	upstream_tell(timer->data, UPSTREAM_TIMER);
 }
 
+void
+follower_leave(struct catalogd *c)
+{
+	if (c->follower->core.upstream.pulse != 0)
+		tell_failure(c->follower, UPSTREAM_LINK_LOST, SERVERS_NONE);
+}
+
 /* Every kind of write counts among those of keys. */
 void
 follower_turn(struct catalogd *c)

@@ -15,6 +15,7 @@
 #include "peer.h"
 #include "remote.h"
 #include "servers.h"
+#include "sides.h"
 
 #define PAUSE_SHARE	  16 /* Consul's jitterFraction */
 #define PAUSE_FIRST_MS	  8
@@ -479,6 +480,8 @@ try_as_client(struct forward *f)
 	struct slice shortcut = servers_shortcut(&f->owner->servers);
 	struct slice obstacle = auto_encrypt_obstacle(f->owner);
 
+	if (obstacle.size == 0)
+		obstacle = sides_obstacle(f->owner->move, f->call, &f->until);
 	f->is_shortcut = is_our_check(f) && shortcut.size > 0;
 	/* Without gossipd's word, we may know no server although there are
 	 * some. */
@@ -633,13 +636,45 @@ forward_resume(struct catalogd *c, struct call *call, const void *request,
 	try(f);
 }
 
+bool
+forward_has_writes(const struct catalogd *c)
+{
+	const struct forward *f;
+
+	TAILQ_FOREACH(f, &c->forwarding.sent, entry)
+		if (!is_read(f))
+			return (true);
+	return (false);
+}
+
+/* Blocking reads wait at the new servers for the rest of their time. */
+void
+forward_moved(struct catalogd *c)
+{
+	struct forward *f = TAILQ_FIRST(&c->forwarding.sent), *next;
+	struct instant now = instant_now();
+
+	for (; f != NULL && instant_before(f->put_at, now); f = next) {
+		const struct query_options *o = options_of(f);
+
+		next = TAILQ_NEXT(f, entry);
+		if (o == NULL || o->min_query_index == 0)
+			continue;
+		on_cancel(f->call);
+		f->ask = 0;
+		forward_resume(c, f->call, f->request,
+		    NANOSECONDS(f->put_at.ns + o->max_query_time.ns - now.ns));
+	}
+}
+
 /* Was this read sent to a server that no longer leads? */
 static bool
 is_at_former_leader(const struct forward *f)
 {
 	const struct raft_view *raft = &f->owner->raft;
 
-	return (is_read(f) && raft->is_known && f->address.size > 0 &&
+	return (f->owner->daemon->config->is_server && is_read(f) &&
+		raft->is_known && f->address.size > 0 &&
 		raft->state.leader_address.size > 0 &&
 		!slice_equal(f->address, raft->state.leader_address));
 }
@@ -651,8 +686,6 @@ forward_release(struct catalogd *c)
 	struct edge *raftd = c->daemon->edges[DAEMON_raftd];
 	struct forward *f, *next;
 
-	if (!c->daemon->config->is_server)
-		return;
 	for (f = TAILQ_FIRST(&c->forwarding.sent); f != NULL; f = next) {
 		next = TAILQ_NEXT(f, entry);
 		if (!is_at_former_leader(f))

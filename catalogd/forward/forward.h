@@ -73,6 +73,10 @@ void forward_resume(struct catalogd *, struct call *, const void *request,
 /* The Raft state has changed: try waiting calls again, and send reads that a
  * former leader has not answered to the new one. */
 void forward_release(struct catalogd *);
+/* Does a write that was sent to a server still lack its answer? */
+bool forward_has_writes(const struct catalogd *);
+/* A client has moved to other servers: send its blocking reads there. */
+void forward_moved(struct catalogd *);
 /* This server of a client agent has fallen silent: send its reads to another.
  */
 void forward_abandon(struct catalogd *, struct slice address);

@@ -431,6 +431,19 @@ check_grace(struct check *c)
 }
 
 static enum err
+check_successor(struct check *c)
+{
+	const struct config_keys *k = &c->config->keys;
+
+	if (k->successor &&
+	    (!c->config->is_server ||
+		k->retry_join_wan.count + k->start_join_wan.count > 0))
+		return (config_refuse_text(c,
+		    "successor is for servers that join no other datacenter"));
+	return (ERR_OK);
+}
+
+static enum err
 check_newer_keys(struct check *c)
 {
 	const struct config_keys *k = &c->config->keys;
@@ -558,6 +571,7 @@ config_check(struct config_sources *sources, const struct config *config,
 		check_history,
 		check_views,
 		check_grace,
+		check_successor,
 		check_newer_keys,
 		config_warn_bootstrap,
 		config_warn_scripts,

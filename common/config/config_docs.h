@@ -288,7 +288,7 @@
 	X("snapshot_agent", NOTHING, 0, "Enterprise only.") \
 	X("start_join", RESTART, IN(gossipd), "Agents to join at start; if none answers the agent ends. May be templates.") \
 	X("start_join_wan", RESTART, IN(gossipd), "Servers of other datacenters to join at the start; the agent ends if none answers.") \
-	X("successor", RESTART, IN(gossipd), "This server shares the gossip pool of other servers, but not their Raft log, and serves no client agent until proconsul migrate moves them. See proconsul-migrate(1). Consul does not have it.") \
+	X("successor", RESTART, IN(catalogd) | IN(gossipd), "This server shares the gossip pool of other servers, but not their Raft log, and serves no client agent until proconsul migrate moves them. See proconsul-migrate(1). Consul does not have it.") \
 	X("sync_coordinate_interval_min", NOTHING, 0, "Fixed at 15s.") \
 	X("sync_coordinate_rate_target", NOTHING, 0, "Fixed at 64.") \
 	X("syslog_facility", RESTART, LAUNCHER, "Facility of syslog.") \

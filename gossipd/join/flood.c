@@ -4,6 +4,7 @@
 
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
+#include "common/model/move_key.h"
 #include "gossipd/address.h"
 #include "gossipd/gossipd.h"
 #include "join.h"
@@ -22,11 +23,15 @@ tag(const struct gossip_member *m, const char *name)
 	return (value);
 }
 
+/* Successors have a WAN pool of their own. */
 static bool
-is_other_server(const struct daemon *d, const struct gossip_member *m)
+is_other_server(const struct pool *pool, const struct gossip_member *m)
 {
+	const struct daemon *d = pool->daemon;
+	bool is_apart = d->config->keys.successor && !pool->is_wan;
+
 	return (!m->is_self && m->status == MEMBER_ALIVE &&
-		slice_is(tag(m, "role"), "consul") &&
+		slice_is(tag(m, "role"), is_apart ? MOVE_ROLE : "consul") &&
 		slice_is(tag(m, "dc"), d->config->datacenter));
 }
 
@@ -43,7 +48,7 @@ servers_visit(const struct pool *pool, server_fn *visit)
 
 	gossip_members(pool->core, &arena, &members, &count);
 	for (size_t i = 0; i < count; i++)
-		if (is_other_server(pool->daemon, &members[i]))
+		if (is_other_server(pool, &members[i]))
 			visit(pool->daemon->state, &members[i], &arena);
 	arena_deinit(&arena);
 }
@@ -136,7 +141,7 @@ flood_change(struct pool *pool, const struct gossip_member *m)
 	struct daemon *d = pool->daemon;
 	struct gossipd *g = d->state;
 
-	if (g->wan == NULL || !is_other_server(d, m))
+	if (g->wan == NULL || !is_other_server(pool, m))
 		return;
 	if (pool->is_wan) {
 		ev_timer_again(d->loop, &g->flood.strangers);

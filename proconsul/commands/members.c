@@ -3,6 +3,7 @@
 
 #include "common/match/pattern.h"
 #include "common/model/api_types.h"
+#include "common/model/move_key.h"
 #include "proconsul/lib/command.h"
 #include "proconsul/lib/table.h"
 #include "units.h"
@@ -68,7 +69,8 @@ tag_of(const struct api_member *m, const char *name)
 static bool
 is_server(const struct api_member *m)
 {
-	return (slice_is(tag_of(m, "role"), "consul"));
+	return (slice_is(tag_of(m, "role"), "consul") ||
+		slice_is(tag_of(m, "role"), MOVE_ROLE));
 }
 
 /* Returns the segment to show: "<all>" for servers if all segments are listed,

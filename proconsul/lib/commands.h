@@ -191,6 +191,8 @@
 	    "Controls maintenance of the node or a service")                   \
 	X("members",                   members_run,                            \
 	    "Lists the members of the cluster")                                \
+	X("migrate",                   migrate_run,                            \
+	    "Moves client agents and state to other servers")                  \
 	X("monitor",                   monitor_run,                            \
 	    "Prints the agent's log as it goes on")                            \
 	X("operator autopilot get-config", operator_autopilot_get_run,         \
