@@ -69,6 +69,10 @@ objects_write(struct round *r)
 		struct acl_policy *policy = r->batch.items;
 		struct acl_role *role = r->batch.items;
 
+		/* The state refuses the built-in rules of another Consul. */
+		if (r->kind == ACL_POLICIES &&
+		    acl_is_builtin(r->kind, policy->id))
+			policy->rules = slice_of_text(acl_management_rules);
 		if (r->kind == ACL_POLICIES)
 			name_yield(r, policy->id, &policy->name);
 		else if (r->kind == ACL_ROLES)

@@ -50,11 +50,13 @@ builtin_write(struct catalogd *c, struct arena *arena, enum acl_kind kind,
 {
 	const struct acl_batch batch = { .objects = { object, 1 } };
 
-	acl_hash(kind, object, arena);
+	if (kind == ACL_TOKENS || ((struct acl_policy *)object)->hash.size == 0)
+		acl_hash(kind, object, arena);
 	entry_write(c, acl_kinds[kind].set_entry, &batch, news);
 }
 
-/* A snapshot of another version of Consul has other rules in this policy. */
+/* A snapshot of another Consul has other rules in this policy. Its hash stays,
+ * or that Consul's secondaries would fetch ours, refuse them, and stop. */
 static void
 management_write(struct catalogd *c, struct arena *arena)
 {

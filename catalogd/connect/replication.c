@@ -1,6 +1,5 @@
 /*
- * Copies intentions and configuration entries from the primary datacenter; see
- * replication.h.
+ * Copies intentions and entries from the primary datacenter; see replication.h.
  *
  * Their lists hold whole objects, so these are compared by content. That also
  * mends our copies after either datacenter has restored a snapshot.
@@ -281,8 +280,7 @@ entries_list(struct replica *r, const struct query_options *options)
 	list_ask(r, METHOD_ConfigEntry_ListAll, options);
 }
 
-/* Remove what we lack, as a restore does. If that would lift a denial, our copy
- * of the entry stays as it is. */
+/* Remove what we lack. If that would lift a denial, our copy stays as it is. */
 static void
 entries_convert(struct replica *r, const struct state *s,
     struct indexed_config_entries *list)

@@ -294,16 +294,14 @@ targets_convert(
 }
 
 bool
-convert_entry(struct convert *c, struct config_entry *e, struct slice encoded)
+convert_entry(struct convert *c, struct config_entry *e, struct slice wire)
 {
-	bool has_lost =
-	    fields_judge(c, entry_face(e), encoded, e->kind, e->name);
+	bool has_lost = fields_judge(c, entry_face(e), wire, e->kind, e->name);
 
-	if (e->upstreams != NULL && overrides_convert(c, e))
-		has_lost = true;
+	has_lost |= e->upstreams != NULL && overrides_convert(c, e);
 	for (size_t i = 0; i < e->failover.count; i++)
-		if (targets_convert(c, e->name, &e->failover.items[i].value))
-			has_lost = true;
+		has_lost |=
+		    targets_convert(c, e->name, &e->failover.items[i].value);
 	return (has_lost);
 }
 

@@ -41,8 +41,7 @@ void convert_deinit(struct convert *);
 /* Append what becomes of a record; nothing after a refusal. */
 void convert_record(struct convert *, const struct record *, struct buf *out);
 /* List and remove what we lack of an entry. Returns whether there is any. */
-bool convert_entry(
-    struct convert *, struct config_entry *, struct slice encoded);
+bool convert_entry(struct convert *, struct config_entry *, struct slice wire);
 /* Judge the snapshot after its last record. ERR_REFUSED, and `why` gets the
  * cause. */
 MUST_CHECK enum err convert_end(

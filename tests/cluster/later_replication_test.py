@@ -10,8 +10,9 @@ import socket
 import struct
 import threading
 
+import later_snapshot
 import wire
-from acls import manage, soon, tell
+from acls import MASTER, expect, manage, settings, soon, tell
 from federation import contains, same
 from later_entries import (
     HTTP,
@@ -145,9 +146,22 @@ def its_secondary(f):
         contains(wire.call(server, "ConfigEntry.Apply", box), 'proconsul lacks the field "Peer"')
 
 
+def moved_policy(f):
+    """Its secondary fetches a policy whose hash changes, and refuses our built-in rules."""
+    server = f.server("ours", "a1", "dc1", **settings())
+    built_in = {"ID": later_snapshot.MANAGEMENT_ID, "Name": "global-management", "Hash": b"abc"}
+    policy = later_snapshot.record(19, Rules='mesh = "write"', **built_in, **later_snapshot.INDEXES)
+    path = "acl/policy/" + built_in["ID"]
+    expect("ok", server, MASTER, path)
+    manage(server, "PUT", "snapshot", later_snapshot.archive([policy]))
+    expect("ok", server, MASTER, path)
+    same(manage(server, "GET", path)["Hash"], "YWJj")
+
+
 tell(
     {
         "the lists of its primary are copied": (its_primary,),
         "its secondary gets intentions, and may write them": (its_secondary,),
+        "its built-in policy keeps its hash after a move": (moved_policy,),
     }
 )

@@ -141,6 +141,10 @@ def rights(primary, secondary):
     policy = acls.policy(
         secondary, "mesh", 'mesh = "write" peering = "read" key "k" {policy="write"}'
     )
+    if primary.kind == "later":
+        path = "acl/policy/00000000-0000-0000-0000-000000000001"
+        manage(primary, "PUT", path, manage(primary, "GET", path) | {"Description": "all"})
+        soon(lambda: manage(secondary, "GET", path)["Description"], "all")
     identities = {"NodeIdentities": [{"NodeName": "n", "Datacenter": "dc2"}]}
     role = manage(secondary, "PUT", "acl/role", {"Name": "r", "Policies": acls.links(policy)})
     token = acls.token(secondary, Roles=acls.links(role), ExpirationTTL="1h", **identities)
