@@ -18,7 +18,8 @@ import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 
-sys.path[:0] = [str(Path(__file__).resolve().parents[1] / name) for name in ("cluster", "envoy")]
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "cluster"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "envoy"))
 
 import acls
 import network
@@ -35,6 +36,24 @@ START, CLIENTS, CLIENT_BACK, REHEARSE, MOVE, BACK, FINISH = re.findall(r"(?s)```
 HOSTS = {"o1": 1, "o2": 2, "o3": 3, "n1": 11, "n2": 12, "n3": 13, "app1": 21, "app2": 22}
 OLD_KEY = "cg8StVXbQJ0gPvMd9o7yrg=="
 CONTROL, UPSTREAM = 19000, 19001
+NODE = {"Node": "outside", "Address": "192.0.2.9"}
+DIRECT = (
+    ("PUT", "kv/deep/down/direct", "1"),
+    ("DELETE", "kv/deep/down/direct", None),
+    ("PUT", "catalog/register", NODE),
+    ("PUT", "catalog/register", {**NODE, "Service": {"Service": "far"}}),
+    ("PUT", "catalog/register", {**NODE, "Service": {"Service": "far", "Port": 1}}),
+    ("PUT", "catalog/register", {**NODE, "Check": {"Name": "up"}}),
+    ("PUT", "catalog/deregister", {"Node": "outside", "ServiceID": "far"}),
+    ("PUT", "session/create", {"Node": "app1"}),
+    ("POST", "query", {"Service": {"Service": "db"}}),
+    ("PUT", "config", {"Kind": "service-resolver", "Name": "far"}),
+    ("DELETE", "config/service-resolver/far", None),
+    ("PUT", "connect/intentions/exact?source=a&destination=b", {"Action": "deny"}),
+    ("PUT", "acl/token", {}),
+    ("PUT", "acl/policy", {"Name": "direct"}),
+    ("PUT", "acl/role", {"Name": "direct"}),
+)
 TOOLS = {
     "ssh": """export MACHINE=${1#root@}; shift
         exec sh -ec "$(echo "$*" | sed -E "s,/(etc|opt|var)/,$PWD/$MACHINE&,g")" """,
@@ -251,6 +270,18 @@ class Site:
             self.check(self.old)
         self.shell("until proconsul migrate -rehearse $new; do sleep 1; done")
 
+    def direct_writes(self):
+        """each kind of write straight to an old server makes the copy fail"""
+        for method, path, body in DIRECT:
+
+            def write(request=(method, path, body)):
+                manage(self.old, *request)
+
+            with relay(self.new, b"PUT /v1/snapshot", write) as target:
+                said = self.shell("proconsul migrate http://" + target, (1,))
+            assert "The copy lacks a write" in said, (method, path, said)
+        self.check(self.old)
+
     def death(self):
         """the pause ends by itself after kill -9 of the tool and of a gossipd"""
         with relay(self.new, b"PUT /v1/snapshot", lambda: tool.kill() or True) as target:
@@ -287,7 +318,7 @@ class Site:
 
     def finish(self):
         """the new servers become ordinary, and an old one cannot come back"""
-        self.tap.note(self.shell(FINISH + "proconsul keyring -list"))
+        self.shell(FINISH)
         self.check(self.new)
         self.old.log += ".again"
         self.old.run("later")
@@ -329,7 +360,7 @@ def main(tap):
     network.run("ip", "address", "add", "10.0.0.1/24", "dev", "lo")
     with tempfile.TemporaryDirectory(prefix="migrate-") as folder:
         s = Site(folder, tap)
-        before = s.begin, s.clients, s.laggard, s.give_up, s.death
+        before = s.begin, s.clients, s.laggard, s.give_up, s.direct_writes, s.death
         try:
             for case in (*before, s.move, s.back, s.move, s.restart, s.finish):
                 if not tap.test(case.__doc__, case):
