@@ -191,7 +191,7 @@ static void
 cannot_apply(const struct raft_committed *entry, enum err err)
 {
 	fatal("entry %ju of the log, of type %u, cannot be applied by this "
-	      "version: %s",
+	      "version: %s. If a later Consul or release leads, run that here",
 	    (uintmax_t)entry->index,
 	    entry->data.size > 0 ? entry->data.data[0] : 0, err_text(err));
 }

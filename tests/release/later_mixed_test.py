@@ -55,7 +55,7 @@ class Mixed(views.Stage):
     def client(self, kind, name, **settings):
         settings = {**self.common("c"), **settings}
         if self.is_secured:
-            settings["acl"]["tokens"]["default"] = MASTER  # for DNS and xDS
+            settings["acl"]["tokens"]["default"] = MASTER  # for DNS
         agent = self.f.client(kind, name, "dc1", **settings)
         self.wait_for_writes(agent)
         return agent
@@ -109,7 +109,7 @@ def its_client(stage):
     sidecar = {"SidecarService": {"Proxy": {"Upstreams": upstreams}}}
     manage(client, "PUT", "agent/service/register", {"Name": "db", "Connect": sidecar})
     with connect(client.host + ":8502") as channel:
-        stream = Stream(channel, "db-sidecar-proxy")
+        stream = Stream(channel, "db-sidecar-proxy", MASTER)
         entry("proxy-defaults", "global", Config={"protocol": "http"})
         entry("service-resolver", "y", Failover={"*": {"Service": "z"}})
         entry("service-splitter", "x", Splits=[{"Weight": 9}, {"Weight": 91, "Service": "y"}])

@@ -70,14 +70,15 @@ def references(value):
 class Stream:
     """Acknowledges each response. `held` has the resources by type and name."""
 
-    def __init__(self, channel, proxy):
+    def __init__(self, channel, proxy, token=""):
         self.requests, self.held, self.asked, self.end = queue.Queue(), {}, set(), None
         self.heard = time.monotonic()
         version = {"version": {"major_number": 1, "minor_number": 36, "patch": 2}}
         node = {"id": proxy, "user_agent_name": "envoy", "user_agent_build_version": version}
         self.send(CLUSTERS, node=node)
         self.send(LISTENERS)
-        self.call = channel.stream_stream(DELTA)(iter(self.requests.get, None))
+        metadata = [("x-consul-token", token)] if token else None
+        self.call = channel.stream_stream(DELTA)(iter(self.requests.get, None), metadata=metadata)
         threading.Thread(target=self.read, daemon=True).start()
 
     def send(self, kind, **fields):
