@@ -191,7 +191,8 @@ static void
 cannot_apply(const struct raft_committed *entry, enum err err)
 {
 	fatal("entry %ju of the log, of type %u, cannot be applied by this "
-	      "version: %s. If a later Consul or release leads, run that here",
+	      "version: %s. Upgrade this server, or see raftd(8) if a later "
+	      "Consul has written the entry",
 	    (uintmax_t)entry->index,
 	    entry->data.size > 0 ? entry->data.data[0] : 0, err_text(err));
 }

@@ -23,7 +23,7 @@ import views
 from acls import MASTER, manage, soon, with_token
 from agents import OURS, ROOT, wait_for
 from envoy import DOMAIN, connect
-from envoy_compare_test import World, differences
+from envoy_compare_test import INTENDED, World, differences
 from federation import Federation, contains, same
 from later_mesh import PHASES
 from tap import Tap
@@ -190,9 +190,12 @@ def run(case, first, is_secured):
             raise RuntimeError("\n".join(tails)) from error
 
 
-# Its mesh gateways wait for the trust bundles of peers. For the wildcard of an ingress gateway,
-# see envoy_differences.txt.
-INTENDED = re.compile(r"^mesh[\w-]*/.* -> null$|^ingress-all/|^chain of ")
+# Its mesh gateways wait for the trust bundles of peers. The other differences are those of
+# envoy_differences.txt that come from the servers.
+EXPECTED = [
+    re.compile(r"^mesh[\w-]*/.* -> null$|^chain of "),
+    *(line for line in INTENDED if line.pattern.startswith(("^near/", "^ingress-all/"))),
+]
 
 
 def same_envoys():
@@ -210,7 +213,7 @@ def same_envoys():
             if not all(world.is_quiet() for world in worlds):
                 return ["the streams are not quiet"]
             found = differences([], *(world.seen() for world in worlds))
-            return [line[:300] for line in found if not INTENDED.search(line)]
+            return [line[:300] for line in found if not any(p.search(line) for p in EXPECTED)]
 
         for writes, proxies in PHASES:
             # Our servers refuse the TLS of the mesh while a proxy is on an agent of Consul.
