@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Gives Consul 1.14.3 and our agents the same mesh (later_mesh.py), in two datacenters.
 
+A third cluster has our client under its servers, and is compared in the same way.
 Compares the discovery chains, and what each proxy gets by version 3 of xDS (xds_effect.py).
 envoy_differences.txt lists what may differ, and why. Any other difference fails, and so does a
 line there that matches none.
@@ -47,8 +48,7 @@ class World:
     def __init__(self, kind, addresses, folder, client=None):
         first, second, third = addresses
         os.chmod(folder, 0o755)
-        own = {"consul_version": "1.22"} if (client or kind) == "ours" else {}
-        Path(folder, "settings.json").write_text(json.dumps({**SETTINGS, **own}))
+        Path(folder, "settings.json").write_text(json.dumps(SETTINGS))
         flags = [f"-config-file={folder}/settings.json", "-log-level=warn"]
         far = ["-datacenter=dc2", "-retry-join-wan=" + first, "-retry-interval-wan=100ms"]
         join = ["-retry-join=" + first, "-retry-interval=1s"]
@@ -60,6 +60,8 @@ class World:
         self.agent, self.streams, self.services = self.agents[2], {}, set()
         self.channel = connect(self.agent.host + ":8502")
         for agent in self.agents:
+            if agent.kind == self.agent.kind == "ours":
+                agent.flags.append('-hcl=consul_version="1.22"')
             agent.start()
 
     def close(self):
@@ -121,8 +123,8 @@ def phase(worlds, unused, writes, proxies):
     end = time.monotonic() + LIMIT
     while True:
         wait_for("quiet streams", lambda: all(world.is_quiet() for world in worlds), 2 * LIMIT)
-        theirs, ours = (world.seen() for world in worlds)
-        found = list(differences([], theirs, ours))
+        theirs, *others = (world.seen() for world in worlds)
+        found = [line for ours in others for line in differences([], theirs, ours)]
         unlisted = [line for line in found if not any(p.search(line) for p in INTENDED)]
         if not unlisted or time.monotonic() > end:
             break
@@ -130,7 +132,7 @@ def phase(worlds, unused, writes, proxies):
     unused -= {p for p in unused if any(map(p.search, found))}
     assert not unlisted, "\n".join(line[:1000] for line in unlisted)
     for name in proxies:
-        assert ours[name]["listeners"], name
+        assert all(ours[name]["listeners"] for ours in others), name
 
 
 def all_occur(unused):
@@ -151,9 +153,10 @@ def main(tap):
     net, unused = network.Loopback(), set(INTENDED)
     with contextlib.ExitStack() as stack:
         worlds = []
-        for number, kind in (11, "later"), (21, "ours"):
+        for number, kind, client in (11, "later", None), (21, "ours", None), (31, "later", "ours"):
             folder = stack.enter_context(tempfile.TemporaryDirectory())
-            worlds.append(World(kind, map(net.address, range(number, number + 3)), folder))
+            addresses = map(net.address, range(number, number + 3))
+            worlds.append(World(kind, addresses, folder, client))
             stack.callback(worlds[-1].close)
         for number, one in enumerate(PHASES, 1):
             tap.test(f"phase {number} differs only as listed", phase, worlds, unused, *one)

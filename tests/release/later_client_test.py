@@ -199,6 +199,13 @@ def traffic(stage):
     envoys.answers(port, denied, "/open")
     envoys.no_complaints(stage)
     assert "incomplete configuration" not in stage.agent.logged()
+
+    stage.write("service-resolver", "api", Redirect={"Service": "web", "Peer": "east"})
+    stage.agent.wait_for_log("the chain of api is malformed or has a peer")
+    manage(stage.agent, "DELETE", "config/service-resolver/api")
+    manage(stage.server, "PUT", "config", {**mesh, "Peering": {"PeerThroughMeshGateways": True}})
+    stage.agent.wait_for_log("unsupported: PeerThroughMeshGateways in mesh/mesh")
+    manage(stage.agent, "DELETE", "config/mesh/mesh")
     for envoy in stage.envoys:
         envoy.stop()
 
