@@ -124,7 +124,7 @@ CATALOGD_TYPES := service_newer_type \
 CATALOGD_CALLS := __assert_fail __ctype_b_loc __ctype_tolower_loc __memcpy_chk \
 	    __snprintf_chk __stack_chk_fail __vasprintf_chk abort arena_alloc \
 	    arena_array arena_printf buf_put buf_put_quoted memchr \
-	    pattern_check pattern_groups strcasecmp strchr strpbrk strtod \
+	    pattern_check pattern_groups type_find strcasecmp strchr strpbrk strtod \
 	    strtol type_empty acl_id_of acl_indexes_of acl_object_at blake2b \
 	    buf_put_be32 buf_put_be64 explicit_bzero __explicit_bzero_chk \
 	    arena_lower box_close box_open entry_kind_name entry_kind_of \
