@@ -360,6 +360,8 @@ on_register_check(struct daemon *d, struct call *call, const void *request)
 			.notes = def->notes,
 			.status = def->status,
 			.service_id = def->service_id,
+			.interval = SLICE("0s"),
+			.timeout = SLICE("0s"),
 		},
 	};
 	struct arrivals arrivals;

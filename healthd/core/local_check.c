@@ -90,19 +90,18 @@ tags_copy(
 		to->items[i] = arena_copy(arena, from->items[i]);
 }
 
-/* Returns an empty text for 0, unless that is shown. */
-static struct slice
-duration_text(const struct local *l, struct local_check *c, struct duration d)
+/* Set the text of a duration. That of 0 is empty, unless it came as "0s". */
+static void
+duration_show(const struct local *l, struct local_check *c, struct duration d,
+    struct slice *shown)
 {
 	struct buf text = { 0 };
-	struct slice copy;
 
-	if (d.ns == 0 && (!l->config.shows_zeros || check_is_empty(&c->type)))
-		return (SLICE(""));
-	duration_print(d, &text);
-	copy = arena_copy(&c->arena, buf_slice(&text));
+	if (d.ns != 0 || (l->config.shows_zeros && slice_is(*shown, "0s")))
+		duration_print(d, &text);
+	*shown =
+	    text.size > 0 ? arena_copy(&c->arena, buf_slice(&text)) : SLICE("");
 	buf_deinit(&text);
-	return (copy);
 }
 
 /* Fill in the fields that depend on the agent and on the service. */
@@ -112,8 +111,8 @@ check_fill(const struct local *l, struct local_check *c,
 {
 	c->check.node = arena_copy(&c->arena, l->config.node);
 	c->check.type = slice_of_text(check_kind_text(c->kind));
-	c->check.interval = duration_text(l, c, c->type.interval);
-	c->check.timeout = duration_text(l, c, c->type.timeout);
+	duration_show(l, c, c->type.interval, &c->check.interval);
+	duration_show(l, c, c->type.timeout, &c->check.timeout);
 	c->check.exposed_port = 0;
 	if (s != NULL) {
 		c->check.service_name =

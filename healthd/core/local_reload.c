@@ -215,6 +215,8 @@ check_apply(
 			.notes = d->notes,
 			.status = d->status,
 			.service_id = d->service_id,
+			.interval = SLICE("0s"),
+			.timeout = SLICE("0s"),
 		},
 	};
 

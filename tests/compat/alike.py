@@ -21,6 +21,10 @@ longer differ is a failure, unless its area ends in `?`: that is for differences
 do not always show (times, races). Listed comparisons are not recorded, because
 many of their answers are new in each run.
 
+A name that begins with ~ is a mask, for what differs in many answers: a regular expression
+that is removed from each value of both, written as `Member.Member=value`. later.py fails if
+no comparison needs a mask.
+
 Fields and headers of later versions are in added.txt. Our answers may have them where
 the real one does not (lib/added.py).
 
@@ -70,6 +74,7 @@ class Difference:
         self.name = name
         self.pattern = re.compile(".*".join(
             re.escape(part) for part in name.split("*")), re.DOTALL)
+        self.mask = re.compile(name[1:], re.DOTALL) if name.startswith("~") else None
         self.hits = 0
         self.misses = 0
 
@@ -81,6 +86,28 @@ def differences_read(path=LIST):
     with open(path, encoding="utf-8") as lines:
         return [Difference(line.rstrip("\n")) for line in lines
                 if line.strip() and not line.startswith("#")]
+
+
+def leaves(value, path=""):
+    """Yields `Member.Member=value` for each value of an answer. Lists add nothing to a path."""
+    if value and isinstance(value, dict):
+        for key in sorted(value):
+            yield from leaves(value[key], "%s.%s" % (path, key))
+    elif value and isinstance(value, list):
+        for item in value:
+            yield from leaves(item, path)
+    else:
+        yield "%s=%s" % (path[1:], json.dumps(value, ensure_ascii=False))
+
+
+def masked(masks, real, ours):
+    """Returns the leaves of both answers without what the masks cover."""
+    sides = [list(leaves(real)), list(leaves(ours))]
+    for one in masks:
+        found = [[part[0] for leaf in side for part in one.mask.finditer(leaf)] for side in sides]
+        one.hits += found[0] != found[1]
+        sides = [[rest for leaf in side if (rest := one.mask.sub("", leaf))] for side in sides]
+    return sides
 
 
 def printable(text):
@@ -125,6 +152,7 @@ class Alike:
         self.added = Added()
         self.listed = [d for d in (differences_read() if differences is None
                                    else differences) if d.area == area]
+        self.masks = [d for d in self.listed if d.mask]
         self.compared = 0
         self.alike = 0
         self.on_purpose = 0
@@ -156,6 +184,9 @@ class Alike:
         real, whole = portable(real), portable(ours, str)
         return real, portable(whole if whole == real else self.added.without(real, whole))
 
+    def _masked(self, real, ours):
+        return masked(self.masks, real, ours) if self.masks and real != ours else (real, ours)
+
     def is_added(self, name, field):
         """Whether a comparison of this field is not recorded because only ours has it."""
         return self.mode == REPLAY and self.added.has(field) and not self.record.has(name)
@@ -171,6 +202,7 @@ class Alike:
         real, ours = self._comparable(*answers)
         if self.mode == RECORD and self.is_recordable and not fits:
             self.record.add(name, real)
+        real, ours = self._masked(real, ours)
         is_same = real == ours
         self.alike += is_same
         self.on_purpose += bool(fits) and not is_same
@@ -209,7 +241,7 @@ class Alike:
             return True
         if self.mode == REPLAY:
             answers = [self.record.peek(name), *answers]
-        real, ours = self._comparable(*answers)
+        real, ours = self._masked(*self._comparable(*answers))
         return real == ours
 
     def soon(self, name, ask, group=None):
@@ -258,6 +290,8 @@ class Alike:
             if one.is_stale():
                 self._line(False, "differences.txt: %s" % one.name,
                            ["is listed, and differs no more"])
+            if one.mask and one.hits:
+                self.tap.note("needs " + one.name)
         if self.unjudged:
             self._skip("comparisons that differences.txt lists")
         if self.is_usual and self.mode == RECORD:
@@ -374,11 +408,25 @@ def tree_checks():
     yield "a tree tells null from an empty list", as_trees("null") != as_trees("[]")
 
 
+def mask_checks():
+    def is_alike(real, ours):
+        inner = Alike("http", True, [Difference("http\t~^A\\.New=0$|old: \twhy")], said.append, LIVE)
+        return inner.same("a", (real, ours)) and inner.done() == 0
+
+    said = []
+    yield "a mask removes values and parts of texts", is_alike(
+        [{"A": {"B": 1}}, "old: x"], [{"A": {"B": 1, "New": 0}}, "x"])
+    yield "a mask that was needed is told", any(line.startswith("# needs ~") for line in said)
+    yield "a mask hides nothing else", not any(
+        is_alike({"A": {"B": []}}, {"A": wrong})
+        for wrong in ({"B": None}, {"B": [], "New": 1}, {"C": []}, {"New": 0}))
+
+
 def self_test():
     alike = Alike("http", differences=[], mode=LIVE)
     with tempfile.TemporaryDirectory() as folder:
         for name, is_true in (*live_checks(), *record_checks(folder), *added_checks(),
-                              *tree_checks()):
+                              *tree_checks(), *mask_checks()):
             alike.holds(name, is_true)
     def lines(name):
         return [line for folder in (HOME, HOME / "later")

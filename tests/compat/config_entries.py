@@ -13,13 +13,16 @@ import urllib.request
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "lib"))
 from alike import PATIENCE, Alike           # noqa: E402
 from pair import PORT, Agent, Pair, plain   # noqa: E402
+from record import IS_LATER                 # noqa: E402
 
+# Consul 1.14.3 does not start with a filter that it cannot parse.
 BOOTSTRAP = """-hcl=config_entries { bootstrap = [
   { kind = "proxy-defaults" name = "global" config { protocol = "http" a { b { c = 1 } } } },
   { kind = "service-resolver" name = "first" connect_timeout = "3s"
-    subsets "v1" { only_passing = true } subsets "v2" { filter = "x" } },
+    subsets "v1" { only_passing = true } subsets "v2" { filter = "%s" } },
   { kind = "service-router" name = "first" routes = [
-    { match { http { path_prefix = "/a" } } destination { service_subset = "v1" } } ] } ] }"""
+    { match { http { path_prefix = "/a" } } destination { service_subset = "v1" } } ] } ] }""" % (
+    "Service.Port == 1" if IS_LATER else "x")
 
 
 def route(http=None, **destination):
@@ -213,7 +216,8 @@ def main():
                 alike.same("entries: " + sides[0][0], [answer for _, answer in sides],
                            part.__name__.replace("_", " "))
         only_ours(alike, pair.ours)
-        alike.only_live("snapshots of each other", snapshots, alike, *pair)
+        if not IS_LATER:
+            alike.only_live("snapshots of each other", snapshots, alike, *pair)
     return alike.done()
 
 

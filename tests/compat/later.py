@@ -11,6 +11,7 @@ explains both. Bodies are compared as JSON, so the order of members does not cou
 """
 
 import os
+import re
 import subprocess
 import sys
 from pathlib import Path
@@ -20,8 +21,10 @@ sys.path.append(str(Path(__file__).resolve().parents[1] / "cluster"))
 from tap import Tap
 
 HERE = Path(__file__).resolve().parent
+NEEDS = "# needs "
 RECORDED = [
     # HTTP
+    *("today", "http_api", "acl_objects", "config_entries", "intentions"),
     # DNS and the command line
     "cli_short",
     "dns_short",
@@ -29,6 +32,7 @@ RECORDED = [
 # These take too long for `make check`.
 ONLY_LIVE = [
     # HTTP
+    *("catalog", "filter", "query", "txn"),
     # DNS and the command line
     "cli_all",
     "dns",
@@ -43,8 +47,9 @@ def real_consul():
     return folder.strip() + "/consul"
 
 
-def run(name, real):
-    """Run one program. It fails with all that it prints, except the cases that pass."""
+def run(name, real, needed):
+    """Run one program, and add the masks that it needs to a set. It fails with all that it
+    prints, except the cases that pass."""
     path = HERE / f"later/{name}.py"
     environment = os.environ | {
         "COMPAT_LATER": "1",
@@ -61,16 +66,27 @@ def run(name, real):
         encoding="utf-8",
         errors="replace",
     )
-    told = [line for line in done.stdout.splitlines() if not line.startswith(("ok ", "1.."))]
+    lines = done.stdout.splitlines()
+    needed.update(line.removeprefix(NEEDS) for line in lines if line.startswith(NEEDS))
+    told = [line for line in lines if not line.startswith(("ok ", "1..", NEEDS))]
     assert done.returncode == 0, "\n".join(told)
     print(*told, sep="\n", flush=True)
 
 
+def masks_check(needed):
+    lines = (HERE / "later/differences.txt").read_text(encoding="utf-8").splitlines()
+    masks = {line.split("\t")[1] for line in lines if re.match(r"\w+\t~", line)}
+    assert masks <= needed, "listed, and needed no more:\n" + "\n".join(sorted(masks - needed))
+
+
 def main(names, is_live):
     real = real_consul() if is_live else ""
+    needed = set()
     with Tap() as tap:
         for name in names or RECORDED + ONLY_LIVE * is_live:
-            tap.test(f"{name} answers as Consul 1.14.3 does", run, name, real)
+            tap.test(f"{name} answers as Consul 1.14.3 does", run, name, real, needed)
+        if is_live and not names:
+            tap.test("each mask of differences.txt is needed", masks_check, needed)
 
 
 if __name__ == "__main__":

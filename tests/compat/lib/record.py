@@ -25,7 +25,7 @@ TEXT_MAX = 4000  # a longer text is kept as its beginning and a hash
 SPAN = re.compile(r"\b127\.(2[4-9]|[3-9]\d)\.(?=\d)")
 TEMPORARY = re.compile(re.escape(tempfile.gettempdir()) + r"/compat-[\w.-]+")
 HIDDEN = dict.fromkeys(("1.14.3", "1.22.0"), "<version>") if IS_LATER else {}
-MASKED_NUMBER = re.compile(r'(?<=":) ?N\b')
+MASKED_NUMBER = re.compile(r'(?<=":) ?(N\b|<index>)')
 
 
 def hide(text, word):
