@@ -64,7 +64,7 @@ request_newer_take(struct request *r)
 		partition));
 }
 
-/* The names of rows match as the patterns of routes do. */
+/* Rows match as routes do. The free edition knows no path of Enterprise. */
 bool
 request_newer_check_path(struct request *r)
 {
@@ -75,7 +75,6 @@ request_newer_check_path(struct request *r)
 
 		if (row->area != NEWER_ROUTE || row->fate != NEWER_REFUSED)
 			continue;
-		/* The free edition does not know these paths. */
 		if (today(r->httpd->daemon->config, TODAY_unknown_path) &&
 		    strstr(row->note, "Enterprise") != NULL)
 			continue;

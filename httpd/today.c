@@ -8,8 +8,7 @@
 #include "common/model/errors.h"
 #include "today.h"
 
-/* Each of these is accepted in a request too (newer_rows.h), so that a program
- * can write back what it has read. */
+/* Requests may have these too (newer_rows.h): programs write back answers. */
 /* clang-format off */
 static const struct {
 	const struct type *type;
@@ -47,10 +46,10 @@ static const struct {
 void
 today_show_blanks(const struct config *config)
 {
-	if (!today(config, TODAY_blank_members))
-		return;
 	for (size_t i = 0; i < sizeof(blanks) / sizeof(*blanks); i++)
-		json_show_blank(blanks[i].type, blanks[i].name, blanks[i].json);
+		if (today(config, TODAY_blank_members))
+			json_show_blank(
+			    blanks[i].type, blanks[i].name, blanks[i].json);
 }
 
 void
@@ -61,9 +60,9 @@ today_reword(const struct config *config, struct response *out)
 		return;
 	for (size_t i = 0; i < sizeof(words) / sizeof(*words); i++) {
 		struct slice text = buf_slice(&out->body);
-		size_t size = strlen(words[i].was), before;
-		const uint8_t *at =
-		    memmem(text.data, text.size, words[i].was, size);
+		const char *was = words[i].was;
+		size_t size = strlen(was), before;
+		const uint8_t *at = memmem(text.data, text.size, was, size);
 		struct buf made = { 0 };
 
 		/* Without a reason the words are quoted from the request. */

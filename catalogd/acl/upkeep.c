@@ -83,6 +83,7 @@ master_write(struct catalogd *c, struct arena *arena)
 {
 	struct slice secret = c->daemon->config->keys.acl.tokens.master;
 	struct acl_bootstrap_entry entry = { 0 };
+	bool is_today = today(c->daemon->config, TODAY_first_token);
 
 	if (secret.size == 0 || acl_find_secret(c->state, secret) != NULL)
 		return;
@@ -90,9 +91,7 @@ master_write(struct catalogd *c, struct arena *arena)
 		log_warn(LOG_NAME,
 		    "Configuring a non-UUID master token is deprecated", "");
 	entry.token = acl_token_manager(arena, secret,
-	    today(c->daemon->config, TODAY_first_token)
-		? "Initial Management Token"
-		: "Master Token");
+	    is_today ? "Initial Management Token" : "Master Token");
 	if (index_of(c->state, INDEX_ACL_BOOTSTRAP) == 0)
 		entry_write(c, FSM_ACL_BOOTSTRAP, &entry,
 		    "Bootstrapped ACL master token from configuration");

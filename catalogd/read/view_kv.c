@@ -54,8 +54,7 @@ prefix_depends(struct view *v, struct slice prefix, bool is_empty)
 	/* An empty list shows the index of the table. */
 	if (is_empty)
 		view_shows(v, GEN_KV_TABLE, SLICE(""));
-	/* In Consul an older tombstone below the prefix hides the deletion of
-	 * a tree above it. */
+	/* An older tombstone would hide the deletion of a tree above it. */
 	if (is_empty && v->index_rises)
 		view_raise(v, index_of_kv(v->state));
 }

@@ -22,7 +22,6 @@ gateway_ask(struct request *r, enum method method, const struct view *view)
 		ask_read(r, method, &q, &q.options, view);
 }
 
-/* The view's note is the JSON of a gateway without services. */
 static void
 render_links(const struct view *view, const void *const *replies,
     struct arena *arena, struct response *out)
@@ -32,7 +31,7 @@ render_links(const struct view *view, const void *const *replies,
 	(void)arena;
 	render_meta_consistency(view, &reply->meta, out);
 	if (reply->services.items == NULL)
-		buf_put_slice(&out->body, view->note);
+		buf_put_slice(&out->body, view->note); /* null or [] */
 	else
 		render_list(&gateway_service_type, reply->services.items,
 		    reply->services.count, &out->body);

@@ -8,6 +8,7 @@
 
 #include "api.h"
 #include "common/codec/msgpack.h"
+#include "common/config/today.h"
 #include "httpd/ask/agent_cache.h"
 #include "httpd/ask/ask_read.h"
 #include "httpd/connect/verdict.h"
@@ -296,6 +297,8 @@ api_intention_exact(struct request *r)
 
 /* --- Match and check. --- */
 
+#define VIEW_INDEXED VIEW_RAW /* Consul 1.8.7 sends no index headers here */
+
 /* The note has the names as they were typed. */
 static void
 render_matches(const struct view *view, const void *const *replies,
@@ -305,6 +308,8 @@ render_matches(const struct view *view, const void *const *replies,
 	struct reader names = reader(view->note);
 
 	(void)arena;
+	if (view->flags & VIEW_INDEXED)
+		render_meta_consistency(view, &reply->meta, out);
 	out->content = CONTENT_JSON;
 	buf_put_u8(&out->body, '{');
 	for (size_t i = 0; i < reply->matches.count; i++) {
@@ -336,6 +341,8 @@ api_intention_match(struct request *r)
 		return;
 	for (size_t i = 0; i < names.count; i++)
 		pack_raw(&note, names.items[i]);
+	if (today(r->httpd->daemon->config, TODAY_blank_members))
+		view.flags |= VIEW_INDEXED;
 	view.note = buf_slice(&note);
 	ask_read(r, METHOD_Intention_Match, &q, &q.options, &view);
 	buf_deinit(&note);

@@ -83,8 +83,7 @@ api_session_create(struct request *r)
 	ask(r, METHOD_Session_Apply, &q, &view);
 }
 
-/* Returns the ID in the path. Servers refuse one that is no UUID, and today's
- * Consul takes it for an unknown one. */
+/* Returns the ID in the path. Today's Consul takes a non-UUID as unknown. */
 static struct slice
 id_of(const struct request *r)
 {

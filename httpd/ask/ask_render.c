@@ -115,6 +115,7 @@ render_error(const struct question *q, struct response *out)
 	else
 		response_text(
 		    out, status, "%s%.*s", answer.body, SLICE_ARGS(text));
+	today_reword(q->asking->httpd->daemon->config, out);
 	/* As Consul: no body if limits.rpc_rate is exceeded, or a profile is
 	 * denied. */
 	if ((status == 429 && q->err == ERR_REFUSED) ||
@@ -236,6 +237,5 @@ question_render(struct question *q, struct arena *arena, struct gzip *gzip)
 		out.age = q->age;
 	}
 	q->index = out.index;
-	today_reword(h->daemon->config, &out);
 	q->blob = blob_new(&out, &options);
 }

@@ -46,7 +46,7 @@ BAD = [b"", b"null", b"{}", b"{", intention(action=1), intention(SourceType=1),
 if IS_LATER:  # Consul 1.14.3 has no namespaces, crashes on null, and takes WEB beside web
     BAD.remove(b"null")
     BAD.remove(intention("WEB", "db"))
-    IDLE += [GOOD.pop(), intention("WEB", "db")]
+    IDLE.append(GOOD.pop())
     ENDS = [end for end in ENDS if "/" not in end]
 
 

@@ -115,7 +115,11 @@ def others():
     yield "PUT", "config", {"Kind": "mesh", "TransparentProxy": {"MeshDestinationsOnly": True}}
     yield from (("GET", "config/mesh/mesh"), ("DELETE", "config/mesh/mesh?cas=1"))
     yield "PUT", "config", {"Kind": "service-defaults", "Name": "split", "Protocol": "http"}
-    yield "PUT", "config", {"Kind": "service-splitter", "Name": "split", "Splits": [{"Weight": 100}]}
+    yield (
+        "PUT",
+        "config",
+        {"Kind": "service-splitter", "Name": "split", "Splits": [{"Weight": 100}]},
+    )
     yield "GET", "discovery-chain/split"
     yield "GET", "catalog/services?filter=ServiceName==consul"
 
