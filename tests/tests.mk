@@ -140,7 +140,7 @@ CATALOGD_CALLS := __assert_fail __ctype_b_loc __ctype_tolower_loc __memcpy_chk \
 	    qsort read_bytes intention_covers intention_describe \
 	    intention_hash intention_of_source intention_precedence \
 	    read_u8 reader reader_fail slice slice_compare \
-	    slice_equal slice_equal_fold slice_is slice_starts_with \
+	    type_find slice_equal slice_equal_fold slice_is slice_starts_with \
 	    slice_tail type_copy type_decode type_decode_all type_encode \
 	    type_equal unpack unpack_array unpack_map unpack_object unpack_peek \
 	    arena_lower buf_text entry_hundredths entry_related slice_head unpack_bool \

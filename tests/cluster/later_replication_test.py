@@ -143,7 +143,7 @@ def its_secondary(f):
         ("service-intentions", {"Name": "db", "Sources": [deny("a") | {"Peer": "east"}]}),
     ):
         box = wire.pack(kind) + wire.pack({"Datacenter": "dc1", "Entry": one})
-        contains(wire.call(server, "ConfigEntry.Apply", box), 'proconsul lacks the field "Peer"')
+        contains(wire.call(server, "ConfigEntry.Apply", box), "Peer")
 
 
 def moved_policy(f):

@@ -37,7 +37,7 @@ LEFT_OUT = [
     (
         "both",
         "it listens at an agent's address, which is on another machine",
-        "acl_setup front_restart mesh_state proxy resume xds",
+        "acl_setup front_restart later_replication mesh_state proxy resume xds",
     ),
     ("ipv6 both", "the benchmark's callers know only IPv4", "crowd"),
     ("ipv6", "its recorded answers are those of an agent with IPv4", "xds_compare"),

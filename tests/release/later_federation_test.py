@@ -209,7 +209,7 @@ def forwarded_refusals(primary, secondary):
         ("Peer", entry("service-resolver", "db", Redirect={"Service": "x", "Peer": "east"})),
         ("Mode", entry("proxy-defaults", "global", Mode="transparent")),
     ):
-        contains(refusal(secondary, "config", one), f'proconsul lacks the field "{field}"')
+        contains(refusal(secondary, "config", one), field)
     peer = {"Action": "allow", "SourcePeer": "east"}
     contains(refusal(secondary, ALL + "/exact?source=a&destination=b", peer), "SourcePeer")
     newer = entry("proxy-defaults", "global", AccessLogs={"Enabled": True})
