@@ -35,6 +35,7 @@ ONLY_LIVE = [
     *("catalog", "filter", "query", "txn"),
     # DNS and the command line
     "cli_all",
+    "cli_scripts",
     "dns",
 ]
 

@@ -10,7 +10,7 @@ SERVICES = ("db", "twice", "six", "toaddr", "toalt", "extsvc")
 NAMES = (
     *(f"{service}.service" for service in SERVICES),
     *("_db._tcp.service", "nope.service", "db.service.dc9", "db.connect", "nope.query"),
-    *("d2.node", "n6.node", "nope.node", "x.y"),
+    *("d2.node", "n6.node", "nope.node", "x.y", "ns"),
     *("0a020001.addr", "0a020001.addr.dc1", "fd000000000000000000000000000007.addr"),
 )
 
