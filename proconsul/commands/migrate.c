@@ -117,7 +117,7 @@ key_write(struct move *m, struct client *at, const char *query, char *value)
 
 	if (!slice_starts_with(
 		ask(m, at, "PUT", path, slice_of_text(value)), SLICE("true")))
-		stop(m, "Not moved: the pause is over, or another has begun");
+		stop(m, "The pause is over, or is not ours: run this again");
 }
 
 /* Wait until the tags of all clients begin with this stage and word. Clients

@@ -46,7 +46,7 @@ DIRECT = (
     ("PUT", "catalog/register", {**NODE, "Check": {"Name": "up"}}),
     ("PUT", "catalog/deregister", {"Node": "outside", "ServiceID": "far"}),
     ("PUT", "session/create", {"Node": "app1"}),
-    ("POST", "query", {"Service": {"Service": "db"}}),
+    ("POST", "query", {"Name": "direct", "Service": {"Service": "db"}}),
     ("PUT", "config", {"Kind": "service-resolver", "Name": "far"}),
     ("DELETE", "config/service-resolver/far", None),
     ("PUT", "connect/intentions/exact?source=a&destination=b", {"Action": "deny"}),
@@ -186,7 +186,7 @@ class Site:
         entry = {"Kind": "service-intentions", "Name": "db", "Sources": sources}
         manage(self.app1, "PUT", "config", entry)
         acls.soon(lambda: stage.fetch(UPSTREAM, paths[-1]), (200, "db"), 120)
-        same(stage.fetch(UPSTREAM, "/denied")[0], 403)
+        acls.soon(lambda: stage.fetch(UPSTREAM, "/denied")[0], 403)
 
     def resolve(self, *agents):
         found = [views.lookup(agent, "db") for agent in agents]
@@ -320,9 +320,9 @@ class Site:
         """the new servers become ordinary, and an old one cannot come back"""
         self.shell(FINISH)
         self.check(self.new)
-        self.old.log += ".again"
+        known = len(self.new.logged())
         self.old.run("later")
-        wait_for("o1 fails to join", lambda: "No installed keys" in self.old.logged(), 90)
+        wait_for("n1 refuses o1", lambda: "No installed keys" in self.new.logged()[known:], 90)
         members = manage(self.app1, "GET", "agent/members")
         found = {m["Name"]: m["Tags"]["role"] for m in members if m["Status"] == 1}
         same(found, {n: "consul" if n[0] == "n" else "node" for n in list(HOSTS)[3:]})
