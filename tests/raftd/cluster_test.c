@@ -335,11 +335,15 @@ restore_open(void)
 	return (opened.handle);
 }
 
+/* The archive is of this cluster, so raftd adds nothing to its state. */
 static void
 archive_make(const struct state *state, struct buf *out)
 {
+	struct raft_server_entry first = { .id = slice_of_text(id_of(0)),
+		.address = SLICE("192.0.2.1:8300") };
 	struct archive_meta meta = { .version = 1,
 		.index = state->index,
+		.configuration.servers = { &first, 1 },
 		.size = RAW_HEAD_SIZE + sizeof(*state) + PADDING_SIZE };
 	struct archive_writer *writer;
 	struct buf bytes = { 0 };
