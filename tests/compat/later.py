@@ -32,7 +32,7 @@ RECORDED = [
 # These take too long for `make check`.
 ONLY_LIVE = [
     # HTTP
-    *("catalog", "filter", "query", "txn"),
+    *("filter", "query", "txn"),
     # DNS and the command line
     "cli_all",
     "cli_scripts",
