@@ -42,8 +42,8 @@ struct move {
 	struct response last;
 };
 
-/* Returns the body. A failure ends the command, but not a 404, and not the
- * answer that ACLs or Connect are off. */
+/* Returns the body. A failure ends the command, but not a 404, a failed join,
+ * or the answer that ACLs or Connect are off. */
 static struct slice ask(struct move *, struct client *, const char *method,
     const char *path, struct slice body);
 
@@ -75,6 +75,7 @@ ask(struct move *m, struct client *at, const char *method, const char *path,
 	if (client_ask(at, &q, &m->last, why) != ERR_OK)
 		stop(m, "Error in the move");
 	if (m->last.status == 200 || m->last.status == 404 ||
+	    strstr(path, "agent/join/") == path ||
 	    error_kind(m->last.body) == ERROR_ACLS_DISABLED ||
 	    slice_ends_with(m->last.body, SLICE("to use this endpoint")))
 		return (m->last.body);
@@ -120,8 +121,54 @@ key_write(struct move *m, struct client *at, const char *query, char *value)
 		stop(m, "The pause is over, or is not ours: run this again");
 }
 
-/* Wait until the tags of all clients begin with this stage and word. Clients
+/* Gossip may miss a member, so let the source ask this one for its tags. */
+static void
+client_ask_tags(struct move *m, const struct json *member)
+{
+	const char *ip = doc_text(m->run, member, "Addr");
+
+	ask(m, m->from, "PUT",
+	    run_printf(m->run,
+		strchr(ip, ':') ? "agent/join/%%5B%s%%5D:%s"
+				: "agent/join/%s:%s",
+		ip, doc_text(m->run, member, "Port")),
+	    SLICE(""));
+}
+
+/* Name the clients in run->why whose tag does not begin with `wanted`. Those
  * that have left (3) come back only by a restart, and then read the key. */
+static void
+clients_check(struct move *m, const char *wanted, bool may_ask)
+{
+	struct run *run = m->run;
+	const struct json *late = NULL;
+	struct buf names = { 0 };
+
+	DOC_FOREACH(one, get(m, m->from, "agent/members")) {
+		const struct json *tags = json_get(one, "Tags");
+		const char *tag = doc_text(run, tags, MOVE_TAG);
+		const char *name = doc_text(run, one, "Name");
+
+		if (!doc_is(tags, "role", "node") || doc_is(one, "Status", "3"))
+			continue;
+		snprintf(m->node, sizeof(m->node), "%s", name);
+		if (!doc_is(one, "Status", "1"))
+			buf_printf(&names, "\n  %s has failed", name);
+		else if (*tag == '\0')
+			buf_printf(&names,
+			    "\n  %s runs Consul, or an earlier release", name);
+		else if (strstr(tag, wanted) != tag) {
+			buf_printf(&names,
+			    "\n  %s is not ready: see its status", name);
+			late = one;
+		}
+	}
+	if (late != NULL && may_ask)
+		client_ask_tags(m, late);
+	run->why = names;
+}
+
+/* Wait until the tags of all clients begin with this stage and word. */
 static void
 clients_await(struct move *m, long count, const char *word)
 {
@@ -130,35 +177,18 @@ clients_await(struct move *m, long count, const char *word)
 	const char *wanted = run_printf(run, "%s/%ld %s", m->id, count, word);
 	const struct arena lasting = run->arena;
 
-	do {
-		struct buf names = { 0 };
-
+	for (unsigned round = 1;; round++) {
 		buf_deinit(&run->why);
 		arena_init(&run->arena);
-		DOC_FOREACH(one, get(m, m->from, "agent/members")) {
-			const struct json *tags = json_get(one, "Tags");
-			const char *tag = doc_text(run, tags, MOVE_TAG);
-
-			if (!doc_is(tags, "role", "node") ||
-			    doc_is(one, "Status", "3"))
-				continue;
-			snprintf(m->node, sizeof(m->node), "%s",
-			    doc_text(run, one, "Name"));
-			if (!doc_is(one, "Status", "1") ||
-			    strstr(tag, wanted) != tag)
-				buf_printf(&names, "\n  %s %s", m->node,
-				    !doc_is(one, "Status", "1") ? "has failed"
-				    : *tag == '\0'
-					? "runs Consul, or an earlier release"
-					: "is not ready: see its status");
-		}
+		clients_check(m, wanted, round % 8 == 0);
 		arena_deinit(&run->arena);
 		run->arena = lasting;
-		run->why = names;
-	} while (run->why.size > 0 && instant_before(instant_now(), until) &&
-		 usleep(25000) == 0);
-	if (run->why.size > 0)
-		stop(m, "Error waiting for the client agents");
+		if (run->why.size == 0)
+			return;
+		if (instant_before(until, instant_now()))
+			stop(m, "Error waiting for the client agents");
+		usleep(25000);
+	}
 }
 
 /* Stop if the source has changed one of these tables after `index`. */
