@@ -131,8 +131,8 @@ render_error(const struct question *q, struct response *out)
 }
 
 /* Returns a setting that the answer would lack, so that a program would erase
- * it by writing the object back. Replies of a later Consul begin with Backend.
- */
+ * it by writing the object back. The instances of a service are always shown,
+ * since discovery needs them. Replies of a later Consul begin with Backend. */
 static struct slice
 lost_find(enum method method, struct slice bytes, const void *reply)
 {
@@ -141,7 +141,7 @@ lost_find(enum method method, struct slice bytes, const void *reply)
 	case METHOD_ConfigEntry_Get: case METHOD_ConfigEntry_List: case METHOD_ConfigEntry_ListAll:
 		return (((const struct indexed_config_entries *)reply)->lost);
 	case METHOD_ACL_TokenRead: case METHOD_ACL_RoleRead: case METHOD_ACL_RoleList: case METHOD_ACL_AuthMethodRead:
-	case METHOD_Catalog_ServiceNodes: case METHOD_Catalog_NodeServices: case METHOD_Catalog_NodeServiceList:
+	case METHOD_Catalog_NodeServices: case METHOD_Catalog_NodeServiceList:
 	case METHOD_Intention_Get: case METHOD_Intention_List: case METHOD_Intention_Match: case METHOD_PreparedQuery_Get:
 		return (memmem(bytes.data, bytes.size < 96 ? bytes.size : 96, "\247Backend", 8) == NULL ?
 		    SLICE("") : type_find_lost(method_rows[method].reply, bytes));

@@ -285,9 +285,9 @@ def nothing_dropped(stage):
     service = {"Kind": "connect-proxy", "Service": "far-proxy", "Port": 2, "Proxy": proxy}
     body = {"Node": "far", "Address": "127.0.0.9", "Service": service}
     manage(stage.server, "PUT", "catalog/register", body)
-    for path in "catalog/node/far", "catalog/node-services/far", "catalog/service/far-proxy":
+    for path in "catalog/node/far", "catalog/node-services/far":
         contains(stage.ask(path), "DestinationPeer" + UNSUPPORTED)
-    for path in "health/service/far-proxy", "catalog/node/c1", "catalog/service/web-sidecar-proxy":
+    for path in "health/service/far-proxy", "catalog/node/c1", "catalog/service/far-proxy":
         same(stage.ask(path), "ok")
     if stage.is_secured:
         policy = acls.policy(stage.agent, "newer", 'mesh = "write" peering = "read"')
