@@ -24,7 +24,8 @@ static uint64_t last_index;
 static size_t printed; /* rows that the renderer has seen */
 static struct arena arena;
 static struct gzip *gzip;
-static struct httpd httpd;
+static struct config config;
+static struct httpd httpd = { .daemon = &(struct daemon){ .config = &config } };
 static char datacenter[] = "dc1";
 static struct asking asking = { .httpd = &httpd, .datacenter = datacenter };
 
