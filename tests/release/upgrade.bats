@@ -32,3 +32,7 @@ upgrade_from() {
 @test "a cluster of 15.0.0 is upgraded under writes" {
 	upgrade_from 677c5270
 }
+
+@test "a cluster of 16.0.0 is upgraded under writes" {
+	upgrade_from 0dad8278
+}
