@@ -49,7 +49,7 @@
 	\
 	X(CERT_ENDED, "certificate-expired", CRITICAL, "CertificateExpired", " has an expired certificate", \
 	    "A certificate of the agent, the last of its CAs, or the root of Connect has expired. New connections fail.", \
-	    "Restart nothing before it is renewed: see proconsul-tls(1), and for Connect proconsul-ca(7).") \
+	    "Restart nothing before it is renewed: run proconsul init -renew, and copy each certs/. Without init, see proconsul-tls(1), and for Connect proconsul-ca(7).") \
 	\
 	X(CA_FAILS, "ca-cannot-sign", CRITICAL, "CaCannotSign", " cannot sign certificates of Connect", \
 	    "The leader of the primary datacenter has an active root, but lacks its key or its provider. Sidecars and auto_encrypt get no certificates.", \
@@ -127,7 +127,7 @@
 	\
 	X(CERT_ENDS, "certificate-expires", WARNING, "CertificateExpires", " has a certificate that expires soon", \
 	    "A certificate of the agent, the last of its CAs, or the root of Connect expires within 30 days. Certificates that renew themselves do not count.", \
-	    "Renew it: see proconsul-tls(1), and for Connect proconsul-ca(7).") \
+	    "Renew it: run proconsul init -renew, and copy each certs/. Without init, see proconsul-tls(1), and for Connect proconsul-ca(7).") \
 	X(PROXY_OMITS, "proxy-omits", WARNING, "ProxyOmits", " leaves something out for an Envoy", \
 	    "An Envoy of this agent does not get an instance, a route or a setting, because it could not use it. Only this agent shows it.", \
 	    "Correct the entry or registration that is named.") \

@@ -135,7 +135,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} reports: A certificate of the agent, the last of its CAs, or the root of Connect has expired. New connections fail."
-          description: "proconsul status there names the cause. Restart nothing before it is renewed: see proconsul-tls(1), and for Connect proconsul-ca(7)."
+          description: "proconsul status there names the cause. Restart nothing before it is renewed: run proconsul init -renew, and copy each certs/. Without init, see proconsul-tls(1), and for Connect proconsul-ca(7)."
 
       - alert: ProconsulCaCannotSign
         expr: consul_proconsul_condition{kind="ca-cannot-sign"} > 0
