@@ -124,10 +124,12 @@
 	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
 	F(INC, write_request, write, "", 0, 0)
 
+/* Floor is that of the service, if it may keep this instance; see floor.h. */
 #define CHECK_SERVICE_NODE(F) \
 	F(PTR, node, node, "Node", 0, 0) \
 	F(PTR, node_service, service, "Service", 0, 0) \
-	F(LIST, health_check, checks, "Checks", 0, JSON_EMPTY_LIST)
+	F(LIST, health_check, checks, "Checks", 0, JSON_EMPTY_LIST) \
+	F(U64, _, floor, "Floor", 0, WIRE_OMITEMPTY | JSON_OMITEMPTY)
 
 /* ServiceID: the API accepts and ignores it. */
 #define CHECK_TYPE(F) \
