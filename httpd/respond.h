@@ -36,6 +36,7 @@ struct response {
 	bool is_stream;	   /* chunks follow; no Content-Length */
 	bool is_unchanged; /* the client has this already: see ask_again() */
 	uint64_t index;
+	uint64_t floor; /* X-Consul-Floor, unless it is 0 */
 	struct duration last_contact;
 	bool knows_leader;
 	const char *consistency;   /* or NULL */

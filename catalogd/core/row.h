@@ -117,6 +117,7 @@ struct check_row {
 	 * each is encoded only if it is not empty. */
 	struct slice definition;
 	struct raft_index indexes;
+	bool has_passed; /* it has not always been critical */
 };
 
 struct kv_row {

@@ -3,6 +3,7 @@
  *
  *	leader.c      gains and loses leadership
  *	reconcile.c   registers the members of the gossip pool in the catalog
+ *	floors.c      reports the services whose floor holds
  *	peers.c       adds and removes servers in Raft, as quorum.h decides
  *	sessions.c    ends sessions that were not renewed in time
  *	tombstones.c  removes old tombstones of deleted keys
@@ -40,6 +41,13 @@ struct peers {
 	ev_timer retry; /* asks doubted servers again */
 };
 
+/* Finds the services whose floor holds. */
+struct floor_watch {
+	ev_timer pause;
+	uint64_t index; /* of the catalog at the last count, or 0 */
+	bool is_counting;
+};
+
 struct leader {
 	bool is_leading;
 	bool is_announced;	/* the event for all agents was sent */
@@ -54,6 +62,7 @@ struct leader {
 	struct tombstone_step steps[TOMBSTONE_STEPS_MAX]; /* oldest first */
 	size_t step_count;
 	ev_timer reap;
+	struct floor_watch floors;
 	struct acl_upkeep acl;
 };
 
@@ -81,6 +90,12 @@ void reconcile_member(struct catalogd *, const struct serf_member *);
 void reconcile_all(struct catalogd *);
 /* Start or stop watching the grace after a restore. */
 void reconcile_grace_reset(struct catalogd *);
+
+/* --- floors.c --- */
+/* Bring the condition and the metric up to date, within about a second. */
+void floors_follow(struct catalogd *);
+/* The same after our role or the whole state has changed. */
+void floors_reset(struct catalogd *);
 
 /* --- peers.c --- */
 /* On the leader, add and remove servers in Raft until they match the gossip

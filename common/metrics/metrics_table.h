@@ -83,6 +83,8 @@ enum metric_kind {
 	    "Bytes of this server's state, as its quota counts them.") \
 	X(state_quota,        LEVEL,   "proconsul.state.quota_bytes", "", \
 	    "Bytes of this server's quota, and on the leader of the least one; absent without a quota.") \
+	X(floors_holding,     LEVEL,   "proconsul.floor.holding", "", \
+	    "Services whose floor holds, so that their failing instances get traffic; counted by the leader.") \
 	X(quota_refusals,     COUNTER, "proconsul.state.refused_writes_total", "", \
 	    "Writes that this server has refused as the leader, because of the quota.") \
 	X(backup_time,        LEVEL,   "proconsul.backup.last_success_seconds", "", \

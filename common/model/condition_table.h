@@ -113,6 +113,10 @@
 	    "A snapshot of another cluster has nodes that have not joined. They keep their health and their locks for 15 minutes, and are then removed.", \
 	    "Let their agents join these servers. Remove a node that is gone with PUT /v1/catalog/deregister.") \
 	\
+	X(FLOOR_HOLDS, "floor-holds", WARNING, "FloorHolds", " hands out failing instances", \
+	    "The healthy share of a service is below the floor that proconsul protect has set, so its failing instances get traffic too.", \
+	    "Find out why the checks fail: proconsul why SERVICE") \
+	\
 	X(QUOTA_NEAR, "quota-near", WARNING, "QuotaNear", " is near its quota", \
 	    "The state has reached 80 percent of its quota, limits.state_max_bytes.", \
 	    "Delete data, or raise limits.state_max_bytes on the server that is named, and reload it.") \

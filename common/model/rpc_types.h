@@ -290,7 +290,8 @@
 	F(BOOL, _, h2ping_use_tls, "H2PingUseTLS", 0, JSON_OMITEMPTY | WIRE_OMITEMPTY) \
 	F(STR, _, session_name, "SessionName", 0, JSON_OMITEMPTY | WIRE_SESSION)
 
-/* tags_flags: JSON flags of the tags, for how an empty list looks. */
+/* tags_flags: JSON flags of the tags, for how an empty list looks. HasPassed is
+ * only in snapshots, and only in critical checks. */
 #define HEALTH_CHECK_ROWS(F, tags_flags) \
 	F(STR, _, node, "Node", NAME_BYTES_MAX, 0) \
 	F(STR, _, check_id, "CheckID", NAME_BYTES_MAX, 0) \
@@ -306,7 +307,8 @@
 	F(STR, _, timeout, "Timeout", NAME_BYTES_MAX, WIRE_OMITEMPTY) \
 	F(INT, _, exposed_port, "ExposedPort", 0, WIRE_OMITEMPTY) \
 	F(STRUCT, health_check_definition, definition, "Definition", 0, 0) \
-	F(INC, raft_index, indexes, "", 0, 0)
+	F(INC, raft_index, indexes, "", 0, 0) \
+	F(BOOL, _, has_passed, "HasPassed", 0, WIRE_OMITEMPTY | JSON_SKIP)
 
 #define HEALTH_CHECK(F) HEALTH_CHECK_ROWS(F, JSON_EMPTY_LIST)
 
@@ -641,12 +643,14 @@
 	F(STRUCT, prepared_query, query, "Query", 0, 0) \
 	F(INC, query_options, options, "", 0, 0)
 
+/* Floor is set while that of the service holds. */
 #define PREPARED_QUERY_EXECUTE_RESPONSE(F) \
 	F(STR, _, service, "Service", NAME_BYTES_MAX, 0) \
 	F(LIST, check_service_node, nodes, "Nodes", 0, 0) \
 	F(STRUCT, query_dns_options, dns, "DNS", 0, 0) \
 	F(STR, _, datacenter, "Datacenter", DATACENTER_BYTES_MAX, 0) \
 	F(INT, _, failovers, "Failovers", 0, 0) \
+	F(U64, _, floor, "Floor", 0, WIRE_OMITEMPTY | JSON_OMITEMPTY) \
 	F(INC, query_meta, meta, "", 0, 0)
 
 #define PREPARED_QUERY_EXPLAIN_RESPONSE(F) \
