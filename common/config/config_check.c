@@ -9,12 +9,14 @@
 #include "common/base/base64.h"
 #include "common/codec/json.h"
 #include "common/model/meta.h"
+#include "common/model/restart.h"
 #include "config_check.h"
 #include "config_check_parts.h"
 #include "config_definitions.h"
 #include "config_tree.h"
 
 #define NODE_NAME_BYTES_MAX 63
+#define DAMPING_MAX	    SECONDS(24 * 3600)
 
 enum err
 config_refuse_text(struct check *c, const char *text)
@@ -424,9 +426,18 @@ check_views(struct check *c)
 static enum err
 check_grace(struct check *c)
 {
-	if (c->config->keys.missing_daemon_grace.ns < 0)
+	const struct config_keys *k = &c->config->keys;
+
+	if (k->missing_daemon_grace.ns < 0)
 		return (config_refuse_text(
 		    c, "missing_daemon_grace cannot be negative"));
+	if (k->restart_grace.ns < 0 ||
+	    k->restart_grace.ns > RESTART_GRACE_MAX.ns)
+		return (config_refuse_text(
+		    c, "restart_grace must be between 0s and 1h"));
+	if (k->check_damping.ns < 0 || k->check_damping.ns > DAMPING_MAX.ns)
+		return (config_refuse_text(
+		    c, "check_damping must be between 0s and 24h"));
 	return (ERR_OK);
 }
 

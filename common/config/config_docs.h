@@ -118,6 +118,7 @@
 	X("cache.entry_fetch_rate", APPLIED, IN(httpd), "How often per second an entry of the agent's cache may be fetched; no limit by default.") \
 	X("cert_file", APPLIED, IN(raftd) | IN(httpd) | IN(healthd), "PEM file with the agent's certificate, followed by those of intermediate authorities. Needs key_file.") \
 	X("check", APPLIED, IN(healthd), "One check, as in checks.") \
+	X("check_damping", APPLIED, IN(healthd), "The longest time for which a flapping check is held critical, up to 24h; 0 turns damping off. See healthd(8). Consul does not have it.") \
 	X("check_deregister_interval_min", NOTHING, 0, "Fixed at 1m.") \
 	X("check_output_max_size", RESTART, IN(healthd), "Bytes of a check's output that are kept.") \
 	X("check_reap_interval", NOTHING, 0, "Fixed at 30s.") \
@@ -263,6 +264,7 @@
 	X("reconnect_timeout_wan", RESTART, IN(gossipd), "A failed server is forgotten by the gossip between datacenters after this.") \
 	X("recursors", APPLIED, IN(dnsd), "DNS servers to ask, in order, about names outside of the domain.") \
 	X("rejoin_after_leave", RESTART, IN(gossipd), "Join the cluster again after a leave and a restart.") \
+	X("restart_grace", RESTART, LAUNCHER, "Take SIGTERM for a restart: the node keeps its services and locks for this long, up to 1h; 0 turns that off. See proconsul-agent(8). Consul does not have it.") \
 	X("retry_interval", RESTART, IN(gossipd), "Time between tries of retry_join.") \
 	X("retry_interval_wan", RESTART, IN(gossipd), "Time between tries of retry_join_wan.") \
 	X("retry_join", RESTART, IN(gossipd), "Agents to join at start, tried until one answers. May be templates. Cloud auto-join (provider=...) is not built yet: refused.") \

@@ -358,6 +358,7 @@
 	F(STRUCT, cache_keys, cache, "cache", 0, 0) \
 	F(STR, _, cert_file, "cert_file", 0, 0) \
 	F(STRUCT, config_check, check, "check", 0, 0) \
+	F(DURATION, _, check_damping, "check_damping", 0, 0) /* ours */ \
 	F(STR, _, check_deregister_interval_min, "check_deregister_interval_min", 0, 0) \
 	F(INT, _, check_output_max_size, "check_output_max_size", 0, 0) \
 	F(STR, _, check_reap_interval, "check_reap_interval", 0, 0) \
@@ -429,6 +430,7 @@
 	F(DURATION, _, reconnect_timeout_wan, "reconnect_timeout_wan", 0, 0) \
 	F(STRS, _, recursors, "recursors", 0, 0) \
 	F(BOOL, _, rejoin_after_leave, "rejoin_after_leave", 0, 0) \
+	F(DURATION, _, restart_grace, "restart_grace", 0, 0) /* ours */ \
 	F(DURATION, _, retry_interval, "retry_interval", 0, 0) \
 	F(DURATION, _, retry_interval_wan, "retry_interval_wan", 0, 0) \
 	F(STRS, _, retry_join, "retry_join", 0, 0) \
