@@ -206,6 +206,7 @@ put_sorted(struct buf *out, const struct response *r, bool is_gzip,
 	put_header(out, "Content-Type", content_type(r));
 	put_header(out, "Last-Modified", r->last_modified);
 	put_header(out, "Location", r->location);
+	put_header(out, "Retry-After", r->retry_after);
 	if (r->is_api)
 		buf_put_text(out, "Vary: Accept-Encoding\r\n");
 	put_meta(out, r, places);

@@ -43,6 +43,7 @@ struct response {
 	struct slice allow;	   /* empty: none; likewise below */
 	struct slice content_type; /* overrides `content` */
 	struct slice location;
+	struct slice retry_after;
 	struct slice acl_reason;   /* X-Consul-Acl-Reason */
 	struct slice reason;	   /* X-Consul-Reason */
 	struct slice content_hash; /* X-Consul-Contenthash */

@@ -1,18 +1,21 @@
 /*
- * Limits rates of calls: limits.request_limits on a server, and limits.rpc_rate
- * on a client.
+ * Limits rates of calls: limits.request_limits and the stored limits of tokens
+ * and nodes on a server, and limits.rpc_rate on a client.
  *
  * A server counts the calls that it answers itself, not those that it forwards.
- * Calls that the cluster needs to stay alive, or an operator to mend it, are
- * never counted.
+ * Only the limit of a node counts at the first server, since no other has the
+ * agent as its peer. Calls that the cluster needs to stay alive, or an operator
+ * to mend it, are never counted.
  *
- * Tests  tests/cluster/today_keys_test.py
+ * Tests  tests/cluster/today_keys_test.py, tests/cluster/limit_test.py
  */
 #ifndef CATALOGD_LIMITER_H
 #define CATALOGD_LIMITER_H
 
 #include "common/config/config.h"
 #include "common/ipc/ipc.h"
+
+struct catalogd;
 
 /* Go's rate.Limiter: a token bucket, full at the start. */
 struct allowance {
@@ -28,6 +31,10 @@ struct limiter {
 
 struct limiters {
 	struct limiter reads, writes;
+	struct arena arena; /* of `stored` */
+	struct stored_limit *stored;
+	size_t stored_count;
+	ev_timer review; /* runs while there are stored limits */
 };
 
 /* Takes a token, or returns false. A negative rate is no limit. */
@@ -35,5 +42,16 @@ bool allowance_take(struct allowance *, double rate, double burst);
 /* Counts a call. Returns true if it was refused. */
 bool limiters_refuse(struct limiters *, const struct request_limits_keys *,
     struct call *, const void *request);
+
+/* Read the stored limits from the state, after they have changed. */
+void limiters_load(struct catalogd *);
+/* Each counts a call against a stored limit: that of the agent which has sent
+ * it, or that of a token. Returns true if the call will be refused. */
+bool limiters_refuse_node(
+    struct catalogd *, struct call *, const void *request);
+bool limiters_refuse_token(struct catalogd *, struct call *,
+    const void *request, struct slice accessor);
+/* Returns whether the reads of this token are limited. */
+bool limiters_count_reads(const struct catalogd *, struct slice accessor);
 
 #endif

@@ -87,6 +87,8 @@ enum metric_kind {
 	    "Services whose floor holds, so that their failing instances get traffic; counted by the leader.") \
 	X(quota_refusals,     COUNTER, "proconsul.state.refused_writes_total", "", \
 	    "Writes that this server has refused as the leader, because of the quota.") \
+	X(limit_refusals,     COUNTER, "proconsul.limit.refused_calls_total", "kind", \
+	    "Calls that this server has refused because of the limit of a token or of a node.") \
 	X(backup_time,        LEVEL,   "proconsul.backup.last_success_seconds", "", \
 	    "Time of the last good backup, in seconds since 1970; on servers, once there is one.") \
 	X(peer_errors,        COUNTER, "proconsul.raft.peer_errors", "peer", \

@@ -121,6 +121,10 @@
 	    "The state has reached 80 percent of its quota, limits.state_max_bytes.", \
 	    "Delete data, or raise limits.state_max_bytes on the server that is named, and reload it.") \
 	\
+	X(LIMIT_REFUSES, "limit-refuses", WARNING, "LimitRefuses", " refuses calls because of a limit", \
+	    "A token or an agent has exceeded a rate of proconsul limit within the last 10 seconds.", \
+	    "Slow that caller down. To raise or remove the limit, see proconsul-limit(1).") \
+	\
 	X(DISK_FULL, "disk-full", WARNING, "DiskFull", " has a disk that is nearly full", \
 	    "The disk of a server's data directory has little room left.", \
 	    "Make room on that disk.") \

@@ -115,3 +115,16 @@ error_is_leaderless(struct slice text)
 
 	return (kind == ERROR_NO_LEADER || kind == ERROR_TURNED_AWAY);
 }
+
+struct slice
+error_retry_after(struct slice text)
+{
+	size_t at = text.size;
+
+	while (at > 0 && text.data[at - 1] >= '0' && text.data[at - 1] <= '9')
+		at--;
+	if (error_kind(text) != ERROR_RATE_EXCEEDED ||
+	    !slice_ends_with(slice_head(text, at), SLICE(RETRY_AFTER)))
+		return (SLICE(""));
+	return (slice_tail(text, at));
+}

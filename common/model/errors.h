@@ -17,6 +17,9 @@
 
 #define QUOTA_EXCEEDED "State quota exceeded"
 
+/* Stands before the seconds with which the refusal by a stored limit ends. */
+#define RETRY_AFTER "; seconds to wait: "
+
 /* The error with which a server turns a call of another agent away, unread. Its
  * end makes Consul's agents try another server. */
 #define TURNED_AWAY_FORMAT "server %s" TURNED_AWAY_WORDS "%s" TURNED_AWAY_END
@@ -69,5 +72,8 @@ enum error_kind error_kind(struct slice);
 bool error_is_denial(struct slice);
 /* Returns whether there is no leader, or a server has turned the call away. */
 bool error_is_leaderless(struct slice);
+/* Returns the digits for Retry-After if a stored limit has refused the call, or
+ * else an empty text. */
+struct slice error_retry_after(struct slice);
 
 #endif

@@ -90,6 +90,7 @@ render_error(const struct question *q, struct response *out)
 	int status;
 
 	out->acl_reason = mark_take_reason(&text);
+	out->retry_after = error_retry_after(text);
 	kind = error_kind(text);
 	/* As in Consul, a missing query is 500 if the agent's cache has asked.
 	 */
@@ -118,7 +119,8 @@ render_error(const struct question *q, struct response *out)
 	today_reword(q->asking->httpd->daemon->config, out);
 	/* As Consul: no body if limits.rpc_rate is exceeded, or a profile is
 	 * denied. */
-	if ((status == 429 && q->err == ERR_REFUSED) ||
+	if ((status == 429 && q->err == ERR_REFUSED &&
+		out->retry_after.size == 0) ||
 	    (status == 403 && q->pieces[0].method == METHOD_Agent_Profile)) {
 		buf_reset(&out->body);
 		out->content = CONTENT_NONE;

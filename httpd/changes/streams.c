@@ -5,6 +5,7 @@
 #include "common/base/xmalloc.h"
 #include "common/ipc/mark.h"
 #include "common/metrics/metrics.h"
+#include "common/model/errors.h"
 #include "feed.h"
 #include "httpd/conn/conn.h"
 #include "httpd/httpd.h"
@@ -120,6 +121,7 @@ stream_refuse(struct stream *s, int status, struct slice why)
 
 	options.extra_headers = s->all->httpd->policy.api_headers;
 	out.acl_reason = mark_take_reason(&why);
+	out.retry_after = error_retry_after(why);
 	response_text_slice(&out, status, why);
 	blob = blob_new(&out, &options);
 	conn_log_error(conn, why);
