@@ -27,6 +27,7 @@
  *	leader     duties of the leader: members, sessions, tombstones
  *	compare    compares the state and the clock with other servers'
  *	status/    asks the servers how they are, and says what is wrong
+ *	meter      counts the load of each token, agent and subject
  */
 #ifndef CATALOGD_CATALOGD_H
 #define CATALOGD_CATALOGD_H
@@ -52,6 +53,7 @@
 #include "catalogd/forward/laggards.h"
 #include "catalogd/forward/limiter.h"
 #include "catalogd/forward/router.h"
+#include "catalogd/forward/sender.h"
 #include "catalogd/forward/servers.h"
 #include "catalogd/leader/autopilot_run.h"
 #include "catalogd/leader/bootstrap.h"
@@ -113,6 +115,8 @@ struct catalogd {
 	struct move *move; /* owned */
 	struct laggards laggards;
 	struct limiters limiters;
+	struct senders senders;
+	struct meter *meter; /* owned; NULL on a client */
 	struct router router;
 	struct leader leader;
 	struct ca *ca; /* owned; NULL unless this is a server with Connect */

@@ -150,6 +150,10 @@ void on_own_rights(struct daemon *, struct call *, const void *);
 void on_token_rights(struct daemon *, struct call *, const void *);
 void on_anonymous_usage(struct daemon *, struct call *, const void *);
 
+/* --- status/meter.c and status/top.c --- */
+void on_status_load(struct daemon *, struct call *, const void *);
+void on_agent_load(struct daemon *, struct call *, const void *);
+
 /* --- status/why.c --- */
 void on_why_agent(struct daemon *, struct call *, const void *);
 void on_why_rights(struct daemon *, struct call *, const void *);

@@ -343,15 +343,17 @@ static void
 put(struct forward *f, struct slice address)
 {
 	struct duration left = instant_since(f->call->deadline, instant_now());
+	struct buf marked = { 0 };
 
 	f->address = arena_copy(&f->call->arena, address);
 	f->put_at = instant_now();
 	if (!f->has_wish)
 		f->has_wish =
 		    forwarded_mark(f->owner, f->call, f->request, &f->read);
-	f->ask =
-	    peer_ask_bytes(f->owner, address, f->call->method, f->call->body,
-		f->is_shortcut ? SHORTCUT_DEADLINE : left, on_reply, f);
+	f->ask = peer_ask_bytes(f->owner, address, f->call->method,
+	    sender_mark(f->owner, f->call, &marked),
+	    f->is_shortcut ? SHORTCUT_DEADLINE : left, on_reply, f);
+	buf_deinit(&marked);
 	list_enter(f, &f->owner->forwarding.sent);
 }
 

@@ -88,6 +88,7 @@ limiters_refuse(struct limiters *all, const struct request_limits_keys *keys,
 		return (false);
 	excess_log(l, call, is_enforced);
 	/* Agents of all versions answer these words with 429. */
+	call->is_throttled = is_enforced;
 	if (is_enforced)
 		call_fail_text(call, PEER_RATE_EXCEEDED);
 	return (is_enforced);

@@ -54,6 +54,15 @@ struct daemon;
  * ends when the handler returns, and must not be answered. */
 typedef void call_fn(struct daemon *, struct call *, const void *request);
 
+/* What a call has cost a server so far (catalogd/status/meter.h). */
+struct call_cost {
+	struct meter *meter; /* lent; NULL if the call is not counted */
+	const void *request;
+	void (*on_free)(struct call *); /* the one that the meter replaced */
+	struct duration work;
+	bool is_forwarded; /* another server counts the call */
+};
+
 struct call {
 	struct idmap_node node; /* node.id: the caller's; 0 for a notice */
 	struct edge *edge;	/* lent */
@@ -77,6 +86,11 @@ struct call {
 	void *forward; /* for the use of edge_config.intercept */
 	void *trial;   /* likewise */
 	void (*on_free)(struct call *); /* runs however the call ends */
+	size_t answer_size;		/* for on_free; 0 without an answer */
+	/* Only catalogd sets these three. */
+	struct slice agent; /* the sender, once it was sought */
+	bool is_throttled;  /* a limit of rates has refused the call */
+	struct call_cost cost;
 	/* private to ipc.c */
 	struct buf stamps;
 	size_t held;	/* what the call adds to the edge's held_bytes */

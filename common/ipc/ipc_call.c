@@ -102,9 +102,10 @@ call_answer(struct call *call, const struct type *type, const void *reply)
 	}
 	if (!call->is_orphan) {
 		struct buf *out = &call->edge->out;
-		size_t begun = answer_begin(call);
+		size_t begun = answer_begin(call), start = out->size;
 
 		type_encode(type, reply, out);
+		call->answer_size = out->size - start;
 		frame_end(
 		    out, begun, FRAME_ANSWER, 0, call->method, call->node.id);
 	}
@@ -124,6 +125,7 @@ call_answer_bytes(struct call *call, struct slice reply)
 		size_t begun = answer_begin(call);
 
 		buf_put_slice(out, reply);
+		call->answer_size = reply.size;
 		frame_end(
 		    out, begun, FRAME_ANSWER, 0, call->method, call->node.id);
 	}
@@ -137,6 +139,7 @@ call_offer(struct call *call, struct buf *reply, size_t from)
 	size_t begun = answer_begin(call), size = reply->size - from;
 
 	buf_put(out, &size, sizeof(size));
+	call->answer_size = size;
 	frame_end(out, begun, FRAME_OFFER, 0, call->method, call->node.id);
 	offers_add(call->edge, call->node.id, reply, from);
 	call_end(call);

@@ -1,16 +1,16 @@
 /*
  * Marks: keys of our own in an encoded request, which say where it is from.
- * Those of addresses are set only while ACLs are on, but a withdrawal always
- * has its client. Consul ignores them, and drops them when it forwards a
- * request.
+ * The client's is set only while ACLs are on, but a withdrawal always has it.
+ * Consul ignores marks, and drops them when it forwards a request.
  *
  * If a request has MARK_CLIENT, its refusal ends up at an httpd of ours, and
  * with MARK_WHY at a healthd. Only then does the text go on with MARK_REASON
  * and the missing right, which httpd moves into a header.
  *
- * Trust  marks are for logs and decide nothing: a peer can claim any client.
- *        MARK_AS_AGENT and MARK_OF_FILE count only from healthd, and MARK_VIEW
- *        and MARK_BASE only change the form of a reply
+ * Trust  a peer can claim any client, so that mark is only for logs. raftd
+ *        replaces any MARK_AGENT. MARK_FIRST counts only from a server,
+ *        MARK_AS_AGENT and MARK_OF_FILE only from healthd, and MARK_VIEW and
+ *        MARK_BASE only change the form of a reply
  * Tests  tests/fuzz/mark_fuzz.c
  */
 #ifndef COMMON_MARK_H
@@ -20,6 +20,7 @@
 
 #define MARK_CLIENT "FromClient" /* the HTTP client's address, by httpd */
 #define MARK_AGENT  "FromAgent"	 /* that of the last agent, by raftd */
+#define MARK_FIRST  "FirstAgent" /* that of the first agent, by a follower */
 #define MARK_WHY    "WhyRefused"
 #define MARK_REASON "\nACL: "
 /* Asks for the agent token in place of the default token, for a removal. */

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 
 #include "common/model/compare_types.h"
+#include "common/model/load_types.h"
 #include "common/model/status_types.h"
 #include "common/model/why_types.h"
 #include "rpc_methods.h"

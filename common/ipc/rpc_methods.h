@@ -97,6 +97,7 @@
 	X(Status,  Quota,            catalogd, empty,                    status_quota,                LOCAL,  ANYONE,        PEER) \
 	X(Status,  Backup,           catalogd, empty,                    status_backup,               LOCAL,  ANYONE,        PEER) \
 	X(Status,  Services,         catalogd, agent_caller,             status_services,             LOCAL,  TOKEN,         PEER) \
+	X(Status,  Load,             catalogd, agent_caller,             load_report,                 LOCAL,  OPERATOR_READ, PEER) \
 	X(Status,  Compare,          catalogd, compare_request,          compare_reply,               LOCAL,  ANYONE,        PEER) \
 	X(Status,  RaftStats,        raftd,    empty,                    raft_report,                 LOCAL,  ANYONE,        PEER)   \
 	X(Internal, NodeInfo,        catalogd, node_specific_request,    indexed_node_dump,           READ,   FILTERED,      FROM(httpd) | PEER) \
@@ -174,6 +175,7 @@
 	\
 	X(Agent,   Stats,            catalogd, agent_caller,             stats,                       LOCAL,  AGENT_READ,    FROM(httpd)) \
 	X(Agent,   Status,           catalogd, agent_caller,             agent_status,                AGAIN,  AGENT_READ,    FROM(httpd)) \
+	X(Agent,   Load,             catalogd, agent_caller,             load_report,                 AGAIN,  OPERATOR_READ, FROM(httpd)) \
 	X(Agent,   BackupTried,      catalogd, backup_tried,             empty,                       AGAIN,  ACL_WRITE,     FROM(httpd)) \
 	X(Agent,   Metrics,          catalogd, agent_caller,             empty,                       AGAIN,  AGENT_READ,    FROM(httpd)) \
 	X(Agent,   Monitor,          catalogd, agent_caller,             empty,                       AGAIN,  AGENT_READ,    FROM(httpd)) \

@@ -320,8 +320,7 @@ ask(struct server_call *one, struct slice body)
 	one->is_due = !method_may_repeat(method);
 	one->caller->net->calls_due += one->is_due;
 	one->ask = mark_ask(catalogd(one), method, body, MARK_AGENT,
-	    net_origin(one->caller->net, one->caller->link), CALL_DEADLINE,
-	    on_answer, one);
+	    one->caller->link->remote, CALL_DEADLINE, on_answer, one);
 }
 
 /* --- Reading. --- */

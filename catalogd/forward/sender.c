@@ -1,0 +1,98 @@
+/* Finds the token and the agent behind a call; see sender.h. */
+#include <string.h>
+
+#include "catalogd/acl/judge.h"
+#include "catalogd/catalogd.h"
+#include "catalogd/core/acl.h"
+#include "catalogd/methods.h"
+#include "common/base/host_port.h"
+#include "common/ipc/mark.h"
+#include "sender.h"
+
+#define SERVERS_VALID SECONDS(1)
+
+static void
+servers_renew(struct catalogd *c)
+{
+	struct senders *s = &c->senders;
+	struct member *m;
+
+	arena_reset(&s->arena);
+	s->count = 0;
+	TAILQ_FOREACH(m, &c->leader.members.list, entry)
+		if (s->count < RAFT_SERVERS_MAX &&
+		    m->serf.status != MEMBER_LEFT &&
+		    member_is_server(&m->serf, c->daemon->config->datacenter))
+			s->servers[s->count++] =
+			    arena_copy(&s->arena, m->serf.addr);
+}
+
+static bool
+is_server(struct catalogd *c, struct slice address, struct instant now)
+{
+	struct senders *s = &c->senders;
+
+	if (!instant_before(now, s->valid_until)) {
+		servers_renew(c);
+		s->valid_until = instant_add(now, SERVERS_VALID);
+	}
+	for (size_t i = 0; i < s->count; i++)
+		if (slice_equal(s->servers[i], address))
+			return (true);
+	return (false);
+}
+
+static struct slice
+agent_find(struct catalogd *c, const struct call *call)
+{
+	struct host_and_port peer;
+	struct slice first = SLICE("");
+
+	if (edge_peer(call->edge) != DAEMON_raftd)
+		return (slice_of_text(c->daemon->config->advertise_address));
+	/* A raftd of an earlier release marks calls only if ACLs are on. */
+	if (!host_port_split(mark_get(call->body, MARK_AGENT), &peer))
+		return (SLICE(""));
+	if (is_server(c, peer.host, call->begun))
+		first = mark_get(call->body, MARK_FIRST);
+	return (first.size > 0 ? first : peer.host);
+}
+
+struct slice
+sender_agent(struct catalogd *c, struct call *call)
+{
+	if (call->agent.size == 0)
+		call->agent = agent_find(c, call);
+	return (call->agent);
+}
+
+struct slice
+sender_accessor(
+    struct catalogd *c, const struct call *call, const void *request)
+{
+	const struct identity *caller = judge_caller(call);
+	size_t at = c->dispatch.token_at[call->method];
+	const struct acl_token *token;
+	struct slice secret;
+
+	if (caller != NULL)
+		return (caller->accessor);
+	if (call->trial == NULL || at == SIZE_MAX)
+		return (SLICE(""));
+	memcpy(&secret, (const char *)request + at, sizeof(secret));
+	if (secret.size == 0)
+		return (c->methods->rules[call->method] != NULL
+			    ? SLICE(ACL_ANONYMOUS_ID)
+			    : SLICE(""));
+	token = acl_find_secret(c->state, secret);
+	return (token != NULL ? token->accessor_id : SENDER_UNKNOWN);
+}
+
+struct slice
+sender_mark(struct catalogd *c, struct call *call, struct buf *storage)
+{
+	if (edge_peer(call->edge) != DAEMON_raftd)
+		return (call->body);
+	mark_put(storage, call->body, MARK_FIRST, sender_agent(c, call));
+	return (buf_slice(storage));
+}

@@ -1,0 +1,56 @@
+/*
+ * Structs of `proconsul top` and /v1/operator/top: the load that callers have
+ * put on the servers in the last minute. type.h explains the rows.
+ */
+#ifndef COMMON_LOAD_TYPES_H
+#define COMMON_LOAD_TYPES_H
+
+#include "common/codec/type.h"
+
+/* clang-format off */
+
+/* The load of one token, agent or subject. Name is an accessor, an IP address,
+ * or the name of Kind (key, service, node) that Method was asked for.
+ * Description is the token's, or the agent's node name. A Hidden row sums the
+ * names that the reader may not see. Refused is a part of Calls. */
+#define LOAD_ROW(F) \
+	F(STR, _, name, "Name", 0, 0) \
+	F(STR, _, description, "Description", 0, JSON_OMITEMPTY) \
+	F(STR, _, method, "Method", 0, JSON_OMITEMPTY) \
+	F(STR, _, kind, "Kind", 0, JSON_OMITEMPTY) \
+	F(BOOL, _, is_hidden, "Hidden", 0, JSON_OMITEMPTY) \
+	F(U64, _, calls, "Calls", 0, 0) \
+	F(U64, _, refused, "Refused", 0, 0) \
+	F(U64, _, micros, "TimeMicros", 0, 0) \
+	F(U64, _, bytes, "Bytes", 0, 0)
+
+/* A server that was asked. If it has an Error, its load is not in the sums. */
+#define LOAD_SERVER(F) \
+	F(STR, _, name, "Name", 0, 0) \
+	F(STR, _, error, "Error", 0, 0)
+
+/* Status.Load has the load of one server, unsorted and without Servers.
+ * Agent.Load has the sums, with the most time first. */
+#define LOAD_REPORT(F) \
+	F(LIST, load_server, servers, "Servers", 0, JSON_EMPTY_LIST) \
+	F(STRUCT, load_row, total, "Total", 0, 0) \
+	F(LIST, load_row, tokens, "Tokens", 0, JSON_EMPTY_LIST) \
+	F(LIST, load_row, agents, "Agents", 0, JSON_EMPTY_LIST) \
+	F(LIST, load_row, subjects, "Subjects", 0, JSON_EMPTY_LIST)
+
+#define LOAD_TYPES(X) \
+	X(load_row, LOAD_ROW, "LoadRow") \
+	X(load_server, LOAD_SERVER, "LoadServer") \
+	X(load_report, LOAD_REPORT, "LoadReport")
+
+/* clang-format on */
+
+#define X(name, rows, go_name)    \
+	struct name {             \
+		rows(TYPE_MEMBER) \
+	};                        \
+	extern const struct type name##_type;
+LOAD_TYPES(X)
+#undef X
+
+#endif
