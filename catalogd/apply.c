@@ -274,6 +274,15 @@ on_index(struct catalogd *c, const struct row *old, const struct row *new)
 		backup_measure(c->state);
 }
 
+static void
+on_safeguard(struct catalogd *c, const struct row *old, const struct row *new)
+{
+	(void)old;
+	(void)new;
+	watch_fire(
+	    c, thing_of(WATCH_TABLE + TABLE_SAFEGUARDS, SLICE("")), SLICE(""));
+}
+
 /* Federation states are the only kept records that anybody reads. */
 static void
 on_kept(struct catalogd *c, const struct row *old, const struct row *new)
@@ -309,6 +318,7 @@ static change_fn *const handlers[TABLE_COUNT] = {
 	[TABLE_AUTOPILOT] = on_unwatched,
 	[TABLE_EVENTS] = on_unwatched,
 	[TABLE_WITHDRAWALS] = on_unwatched,
+	[TABLE_SAFEGUARDS] = on_safeguard,
 	[TABLE_ACL_TOKENS... TABLE_ACL_AUTH_METHODS] = on_acl,
 	[TABLE_INDEXES] = on_index,
 	[TABLE_KEPT] = on_kept,

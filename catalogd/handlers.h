@@ -57,6 +57,9 @@ void on_federation_apply(struct daemon *, struct call *, const void *);
 void on_forget(struct daemon *, struct call *, const void *);
 void on_forgotten(struct daemon *, struct call *, const void *);
 
+/* --- on_safeguard.c --- */
+void on_safeguard_apply(struct daemon *, struct call *, const void *);
+
 /* --- on_withdraw.c --- */
 void on_withdraw(struct daemon *, struct call *, const void *);
 

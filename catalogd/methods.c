@@ -23,6 +23,8 @@ static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_Catalog_GatewayServices] = on_read,
 	[METHOD_Catalog_Withdraw] = on_withdraw,
 	[METHOD_Catalog_Withdrawals] = on_read,
+	[METHOD_Catalog_FloorApply] = on_safeguard_apply,
+	[METHOD_Catalog_FloorList] = on_read,
 	[METHOD_Health_ChecksInState] = on_read,
 	[METHOD_Health_NodeChecks] = on_read,
 	[METHOD_Health_ServiceChecks] = on_read,
@@ -127,6 +129,8 @@ static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_Operator_AutopilotGetConfiguration] = on_autopilot_get,
 	[METHOD_Operator_AutopilotSetConfiguration] = on_autopilot_set,
 	[METHOD_Operator_BackupDone] = on_backup_done,
+	[METHOD_Operator_LimitApply] = on_safeguard_apply,
+	[METHOD_Operator_LimitList] = on_read,
 	[METHOD_Operator_ServerHealth] = on_server_health,
 	[METHOD_Operator_Usage] = on_read,
 	[METHOD_Internal_KeyringOperation] = on_keyring,
@@ -224,6 +228,8 @@ static rule_fn *const rules[METHOD_COUNT] = {
 	X(Catalog, NodeServiceList, view_node_service_list,   node_specific_request,    indexed_node_service_list)   \
 	X(Catalog, GatewayServices, view_gateway_services,    service_specific_request, indexed_gateway_services)    \
 	X(Catalog, Withdrawals,     view_withdrawals,         dc_specific_request,      indexed_withdrawals)         \
+	X(Catalog, FloorList,       view_safeguards,          dc_specific_request,      indexed_safeguards)          \
+	X(Operator, LimitList,      view_safeguards,          dc_specific_request,      indexed_safeguards)          \
 	X(Health,  ChecksInState,   view_checks_in_state,     checks_in_state_request,  indexed_health_checks)       \
 	X(Health,  NodeChecks,      view_node_checks,         node_specific_request,    indexed_health_checks)       \
 	X(Health,  ServiceChecks,   view_service_checks,      service_specific_request, indexed_health_checks)       \

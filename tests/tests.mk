@@ -120,7 +120,7 @@ CATALOGD_TYPES := service_newer_type \
 	    register_request_type service_connect_type session_request_type \
 	    session_type text_type tombstone_request_type txn_request_type \
 	    txn_response_type acl_kinds acl_legacy_type acl_token_type \
-	    health_check_type node_service_type withdrawal_type
+	    health_check_type node_service_type withdrawal_type safeguard_type
 CATALOGD_CALLS := __assert_fail __ctype_b_loc __ctype_tolower_loc __memcpy_chk \
 	    __snprintf_chk __stack_chk_fail __vasprintf_chk abort arena_alloc \
 	    arena_array arena_printf buf_put buf_put_quoted memchr \

@@ -25,7 +25,7 @@ struct slice audit_origin(const struct call *);
 bool audit_is_wanted(const struct catalogd *, const struct call *);
 void audit_allowed(const struct call *, const struct right *);
 void audit_attempted(const struct call *); /* a write that needs no right */
-/* Name the ACL object that a call writes or deletes, if lines are wanted. */
+/* Name the object that a call writes or deletes, if lines are wanted. */
 void audit_object(
     const struct catalogd *, const struct call *, struct slice id);
 void audit_denied(

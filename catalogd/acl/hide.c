@@ -130,6 +130,13 @@ withdrawals(const struct call *call, struct indexed_withdrawals *r)
 		r->withdrawals.items[i].withdrawal.description = SLICE("");
 }
 
+static void
+safeguards(const struct call *call, struct indexed_safeguards *r)
+{
+	HIDE(r->meta, r->safeguards,
+	    !safeguard_is_floor(it) || sees(call, RESOURCE_SERVICE, it->name));
+}
+
 /* --- Gateways. --- */
 
 static void
@@ -306,6 +313,7 @@ executed(const struct call *call, struct prepared_query_execute_response *r)
 	X(indexed_check_service_nodes,     instances) \
 	X(indexed_node_dump,               node_dump) \
 	X(indexed_withdrawals,             withdrawals) \
+	X(indexed_safeguards,              safeguards) \
 	X(indexed_service_list,            service_list) \
 	X(indexed_gateway_services,        links) \
 	X(indexed_service_dump,            linked_instances) \

@@ -53,6 +53,7 @@ typedef bool rule_fn(struct catalogd *, struct call *, const void *request);
 	X(REGISTER,         rule_register) \
 	X(DEREGISTER,       rule_deregister) \
 	X(WITHDRAW,         rule_withdraw) \
+	X(FLOOR_WRITE,      rule_floor_write) \
 	X(GATEWAY_READ,     rule_gateway_read) \
 	X(COORD_READ,       rule_coordinate_read) \
 	X(COORD_WRITE,      rule_coordinate_write)

@@ -8,6 +8,7 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/core/check.h"
 #include "catalogd/core/node.h"
+#include "catalogd/core/safeguard.h"
 #include "catalogd/core/service.h"
 #include "catalogd/core/withdrawal.h"
 #include "rule.h"
@@ -175,6 +176,26 @@ rule_withdraw(struct catalogd *c, struct call *call, const void *request)
 	struct slice name = withdrawal_subject(c->state, &call->arena, request);
 
 	return (name.size == 0 || needs_stored_service(call, name));
+}
+
+/* A floor ignores case, so the stored spellings of the name count too. */
+bool
+rule_floor_write(struct catalogd *c, struct call *call, const void *request)
+{
+	const struct safeguard_request *q = request;
+	struct slice name = q->safeguard.name, prefix = KEY(&call->arena, name);
+	const struct safeguard *old =
+	    safeguard_find(c->state, &call->arena, SAFEGUARD_SERVICE, name);
+	struct row *row;
+
+	if (!judge_needs(call, RESOURCE_SERVICE, name, ACCESS_WRITE))
+		return (false);
+	STATE_EACH(c->state, ORDER_SERVICES_BY_NAME, prefix, row)
+		if (!slice_equal(SERVICE_OF(row)->name, name) &&
+		    !needs_stored_service(call, SERVICE_OF(row)->name))
+			return (false);
+	return (old == NULL || slice_equal(old->name, name) ||
+		needs_stored_service(call, old->name));
 }
 
 /* --- Transactions. Reads need nothing here, as their rows are filtered. --- */

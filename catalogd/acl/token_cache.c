@@ -211,3 +211,15 @@ token_cache_init(struct token_cache *cache)
 	TAILQ_INIT(&cache->failed.list);
 	TAILQ_INIT(&cache->fetching.list);
 }
+
+const struct acl_token *
+token_cache_find(const struct token_cache *cache, struct slice accessor)
+{
+	const struct cached_token *t;
+
+	TAILQ_FOREACH(t, &cache->found.list, entry)
+		if (t->identity != NULL &&
+		    slice_equal_fold(t->identity->token.accessor_id, accessor))
+			return (&t->identity->token);
+	return (NULL);
+}

@@ -18,6 +18,7 @@
 
 #include "catalogd/core/tree.h"
 
+struct acl_token;
 struct catalogd;
 struct resolving;
 
@@ -34,5 +35,8 @@ struct token_cache {
 void token_cache_init(struct token_cache *);
 /* As resolve(), for tokens that our state does not have. */
 void token_cache_resolve(struct resolving *);
+/* Returns the fetched token with this accessor, without its secret; or NULL. */
+const struct acl_token *token_cache_find(
+    const struct token_cache *, struct slice accessor);
 
 #endif

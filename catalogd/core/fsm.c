@@ -21,6 +21,7 @@
 #include "kv.h"
 #include "node.h"
 #include "queries.h"
+#include "safeguard.h"
 #include "service.h"
 #include "session.h"
 #include "txn.h"
@@ -385,6 +386,13 @@ apply_backup(struct apply *a, const void *request)
 	return (ERR_OK);
 }
 
+static enum err
+apply_safeguard(struct apply *a, const void *request)
+{
+	reply_set(a, &empty_type, &(struct empty){});
+	return (safeguard_apply(a->state, request));
+}
+
 /* --- All types. --- */
 
 /* Those of access control are in acl_fsm.c. */
@@ -406,6 +414,7 @@ static apply_fn *const appliers[] = {
 	[FSM_FORGET] = apply_forget,
 	[FSM_WITHDRAWAL] = apply_withdrawal,
 	[FSM_BACKUP] = apply_backup,
+	[FSM_SAFEGUARD] = apply_safeguard,
 };
 
 void

@@ -38,6 +38,7 @@ enum fsm_type {
 	FSM_FORGET = 101,     /* likewise */
 	FSM_WITHDRAWAL = 102, /* likewise, but not in snapshots */
 	FSM_BACKUP = 103,     /* always with FSM_IGNORE_UNKNOWN */
+	FSM_SAFEGUARD = 104,  /* likewise, but not in snapshots */
 };
 
 #define FSM_IGNORE_UNKNOWN 0x80 /* unknown types are ignored */

@@ -146,6 +146,10 @@ worth_of(const struct row *old, const struct row *new)
 		return (check_worth(old, CHECK_OF(new)));
 	case TABLE_WITHDRAWALS:
 		return (WORTH_URGENT);
+	case TABLE_SAFEGUARDS: /* a limit may have to stop who fills the state
+				*/
+		return (safeguard_is_floor(SAFEGUARD_OF(new)) ? WORTH_URGENT
+							      : WORTH_FREE);
 	case TABLE_KV:
 		return (old != NULL && KV_OF(old)->session.size > 0 &&
 				KV_OF(new)->session.size == 0

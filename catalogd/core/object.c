@@ -43,6 +43,8 @@ object_of_row(const struct row *row, struct arena *arena)
 	case TABLE_WITHDRAWALS:
 		return (
 		    (struct object){ &withdrawal_type, WITHDRAWAL_OF(row) });
+	case TABLE_SAFEGUARDS:
+		return ((struct object){ &safeguard_type, SAFEGUARD_OF(row) });
 	default:
 		assert(row_is_acl(row));
 		return ((struct object){

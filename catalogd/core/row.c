@@ -44,6 +44,7 @@ union any_row {
 	struct ca_row ca;
 	struct entry_row entry;
 	struct withdrawal_row withdrawal;
+	struct safeguard_row safeguard;
 	struct event_row event;
 	struct index_row index;
 	struct kept_row kept;
@@ -494,6 +495,25 @@ row_of_withdrawal(const struct withdrawal *withdrawal)
 	static const struct layout layout = { TABLE_WITHDRAWALS,
 		sizeof(struct withdrawal_row), 1, pack_withdrawal };
 	struct withdrawal_row row = { .withdrawal = *withdrawal };
+
+	return (row_new(&layout, &row));
+}
+
+static void
+pack_safeguard(struct packer *p, void *row)
+{
+	struct safeguard *g = &((struct safeguard_row *)row)->safeguard;
+
+	pack_struct(p, &safeguard_type, g);
+	PACK_KEY(p, &((struct row *)row)->keys[0], g->kind, g->name);
+}
+
+struct row *
+row_of_safeguard(const struct safeguard *safeguard)
+{
+	static const struct layout layout = { TABLE_SAFEGUARDS,
+		sizeof(struct safeguard_row), 1, pack_safeguard };
+	struct safeguard_row row = { .safeguard = *safeguard };
 
 	return (row_new(&layout, &row));
 }

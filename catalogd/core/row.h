@@ -23,6 +23,7 @@
 #include "common/model/ca_types.h"
 #include "common/model/entry_types.h"
 #include "common/model/local_types.h"
+#include "common/model/safeguard_types.h"
 #include "common/model/withdrawal_types.h"
 
 enum table {
@@ -45,6 +46,7 @@ enum table {
 	TABLE_EVENTS,  /* user events; only in the journal and the change log */
 	TABLE_ENTRIES, /* configuration entries */
 	TABLE_WITHDRAWALS,
+	TABLE_SAFEGUARDS, /* limits and floors */
 	TABLE_INDEXES,
 	TABLE_KEPT,
 	TABLE_COUNT,
@@ -189,6 +191,11 @@ struct withdrawal_row {
 	struct withdrawal withdrawal;
 };
 
+struct safeguard_row {
+	struct row row;
+	struct safeguard safeguard;
+};
+
 struct event_row {
 	struct row row;
 	struct user_event_entry event;
@@ -264,6 +271,7 @@ struct row *row_of_acl(
     enum acl_kind, const void *object, const struct slice keys[ROW_KEYS_MAX]);
 struct row *row_of_entry(const struct config_entry *);
 struct row *row_of_withdrawal(const struct withdrawal *);
+struct row *row_of_safeguard(const struct safeguard *);
 struct row *row_of_event(const struct user_event_entry *);
 struct row *row_of_index(struct slice name, uint64_t value);
 struct row *row_of_kept(uint64_t number, struct slice record);
@@ -307,6 +315,7 @@ row_is_acl(const struct row *row)
 #define CHANGE_OF(r)	       ROW_AS(change_row, r, CHANGES)
 #define KEPT_OF(r)	       ROW_AS(kept_row, r, KEPT)
 #define WITHDRAWAL_OF(r)       (&ROW_AS(withdrawal_row, r, WITHDRAWALS)->withdrawal)
+#define SAFEGUARD_OF(r)	       (&ROW_AS(safeguard_row, r, SAFEGUARDS)->safeguard)
 
 /* A key of several names: each in lower case and followed by a NUL. So the key
  * of the first names is a prefix of the longer keys, and finds them all. */

@@ -18,8 +18,8 @@ static const enum order sequence[] = { ORDER_NODES, ORDER_SERVICES,
 	ORDER_CHECKS, ORDER_COORDINATES, ORDER_SESSIONS, ORDER_TOKENS,
 	ORDER_POLICIES, ORDER_ROLES, ORDER_BINDING_RULES, ORDER_AUTH_METHODS,
 	ORDER_KV, ORDER_TOMBSTONES, ORDER_QUERIES, ORDER_AUTOPILOT, ORDER_CA,
-	ORDER_INTENTIONS, ORDER_ENTRIES, ORDER_WITHDRAWALS, ORDER_KEPT,
-	ORDER_INDEXES };
+	ORDER_INTENTIONS, ORDER_ENTRIES, ORDER_WITHDRAWALS, ORDER_SAFEGUARDS,
+	ORDER_KEPT, ORDER_INDEXES };
 #define STAGES	    (sizeof(sequence) / sizeof(*sequence))
 #define NODE_STAGES 3
 
@@ -218,6 +218,13 @@ write_withdrawal(struct snapshot *snap, struct row *row, struct buf *out)
 }
 
 static void
+write_safeguard(struct snapshot *snap, struct row *row, struct buf *out)
+{
+	(void)snap;
+	record_write(FSM_SAFEGUARD, &safeguard_type, SAFEGUARD_OF(row), out);
+}
+
+static void
 write_autopilot(struct snapshot *snap, struct row *row, struct buf *out)
 {
 	(void)snap;
@@ -275,6 +282,7 @@ static write_fn *const writers[TABLE_COUNT] = {
 	[TABLE_QUERIES] = write_query,
 	[TABLE_ENTRIES] = write_entry,
 	[TABLE_WITHDRAWALS] = write_withdrawal,
+	[TABLE_SAFEGUARDS] = write_safeguard,
 	[TABLE_AUTOPILOT] = write_autopilot,
 	[TABLE_ACL_TOKENS... TABLE_ACL_AUTH_METHODS] = write_acl,
 	[TABLE_INDEXES] = write_index,

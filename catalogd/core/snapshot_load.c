@@ -128,6 +128,13 @@ load_withdrawal(struct snapshot_load *load, const void *record)
 }
 
 static enum err
+load_safeguard(struct snapshot_load *load, const void *record)
+{
+	state_put(load->state, row_of_safeguard(record));
+	return (ERR_OK);
+}
+
+static enum err
 load_index(struct snapshot_load *load, const void *record)
 {
 	const struct index_entry *entry = record;
@@ -149,6 +156,7 @@ static load_fn *const loaders[] = {
 	[FSM_INDEX] = load_index,
 	[FSM_CONFIG_ENTRY] = load_entry,
 	[FSM_WITHDRAWAL] = load_withdrawal,
+	[FSM_SAFEGUARD] = load_safeguard,
 };
 
 /* Records of features that we do not have. They are kept and written to our own

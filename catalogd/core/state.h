@@ -58,6 +58,7 @@ enum order {
 	ORDER_QUERIES_BY_SESSION, /* session, id; only those that are bound */
 	ORDER_ENTRIES,		  /* kind, name */
 	ORDER_WITHDRAWALS,	  /* node, service id, service name */
+	ORDER_SAFEGUARDS,	  /* kind, name */
 	ORDER_AUTOPILOT,	  /* a constant, as there is only one row */
 	ORDER_TOKENS,		  /* bytes of the secret */
 	ORDER_TOKENS_BY_ID,	  /* accessor; before it has one: "", digest */

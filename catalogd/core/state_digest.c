@@ -11,10 +11,12 @@
 
 #define PART_BYTES (STATE_DIGEST_BYTES / STATE_DIGEST_PARTS)
 
+/* The last part has two tables, so that digests keep their size, and can be
+ * compared with those of earlier releases. */
 static const struct {
 	enum order order;
 	const char *name;
-} parts[STATE_DIGEST_PARTS] = {
+} parts[STATE_DIGEST_PARTS + 1] = {
 	{ ORDER_TOKENS, "tokens" },
 	{ ORDER_POLICIES, "policies" },
 	{ ORDER_ROLES, "roles" },
@@ -30,7 +32,8 @@ static const struct {
 	{ ORDER_INTENTIONS, "intentions" },
 	{ ORDER_ENTRIES, "configuration entries" },
 	{ ORDER_WITHDRAWALS, "instances out of traffic" },
-	{ ORDER_AUTOPILOT, "autopilot's configuration" },
+	{ ORDER_AUTOPILOT, "autopilot's configuration, limits or floors" },
+	{ ORDER_SAFEGUARDS, NULL },
 };
 
 /* --- Hashes of values. That of anything empty is 0. --- */
@@ -230,7 +233,7 @@ digester_step(struct digester *d)
 	uint8_t hash[BLAKE2B_BYTES];
 	const struct row *row;
 
-	assert(d->part < STATE_DIGEST_PARTS);
+	assert(d->part <= STATE_DIGEST_PARTS);
 	row =
 	    state_step(&d->state, parts[d->part].order, SLICE(""), &d->cursor);
 	if (row != NULL) {
@@ -238,12 +241,15 @@ digester_step(struct digester *d)
 		d->sum += hash_row(row, &d->state.arena);
 		return (true);
 	}
+	d->cursor.depth = 0;
+	if (++d->part == STATE_DIGEST_PARTS)
+		return (true);
 	buf_put_be64(&d->sums, d->sum);
 	blake2b(buf_slice(&d->sums), hash);
-	memcpy(d->parts + d->part * PART_BYTES, hash, PART_BYTES);
+	memcpy(d->parts + (d->sums.size / sizeof(d->sum) - 1) * PART_BYTES,
+	    hash, PART_BYTES);
 	d->sum = 0;
-	d->cursor.depth = 0;
-	return (++d->part < STATE_DIGEST_PARTS);
+	return (d->part < STATE_DIGEST_PARTS);
 }
 
 /* --- The verdict. --- */

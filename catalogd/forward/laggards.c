@@ -58,7 +58,8 @@ laggards_release_name(enum release release)
 		[RELEASE_ENVOY] = "1.8.7+11",
 		[RELEASE_COMPARE] = "13.0.0",
 		[RELEASE_MESH] = "15.0.0",
-		[RELEASE_SESSION] = "16.0.0" };
+		[RELEASE_SESSION] = "16.0.0",
+		[RELEASE_SAFEGUARDS] = "17.0.0" };
 
 	return (names[release]);
 }
@@ -246,7 +247,8 @@ newer_verb(const void *member)
 #define FIELDS(flag) flag, METHOD_COUNT, ORDER_COUNT, 0, NULL, ""
 
 /* Later releases come first, so that a refusal names the highest need. Lifting
- * a withdrawal has no row: it is the way back to an earlier release. */
+ * a withdrawal or a safeguard has no row: it is the way back to an earlier
+ * release. */
 static const struct feature {
 	enum release since;
 	unsigned flag;	    /* of fields in any request or row; or 0 */
@@ -257,6 +259,9 @@ static const struct feature {
 	const char *words;  /* for users; the finder's word follows */
 	const char *consul; /* the first version that takes the call; or NULL */
 } features[] = {
+	{ RELEASE_SAFEGUARDS, CALL(Operator_LimitApply, safeguard_request, is_set), if_true, "a limit" },
+	{ RELEASE_SAFEGUARDS, CALL(Catalog_FloorApply, safeguard_request, is_set), if_true, "a floor" },
+	{ RELEASE_SAFEGUARDS, ROW(SAFEGUARDS, safeguard_row, row), always, "a limit or floor" },
 	{ RELEASE_SESSION, FIELDS(WIRE_SESSION) },
 	{ RELEASE_MESH, FIELDS(WIRE_MESH) },
 	{ RELEASE_ENVOY, FIELDS(WIRE_ENVOY) },

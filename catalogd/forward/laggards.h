@@ -27,7 +27,8 @@ enum release {
 	RELEASE_COMPARE = 13, /* Status.Compare */
 	RELEASE_MESH = 15,    /* fields with WIRE_MESH */
 	RELEASE_SESSION = 16, /* fields with WIRE_SESSION */
-	RELEASE_LAST = RELEASE_SESSION
+	RELEASE_SAFEGUARDS = 17,
+	RELEASE_LAST = RELEASE_SAFEGUARDS
 };
 
 struct catalogd;

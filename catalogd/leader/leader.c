@@ -9,6 +9,7 @@
 #include "catalogd/catalogd.h"
 #include "catalogd/compare.h"
 #include "catalogd/connect/ca.h"
+#include "catalogd/core/safeguard.h"
 #include "catalogd/core/session.h"
 #include "catalogd/core/withdrawal.h"
 #include "common/log/log.h"
@@ -52,6 +53,30 @@ withdrawals_sweep(struct catalogd *c)
 		propose(c, FSM_WITHDRAWAL | FSM_IGNORE_UNKNOWN,
 		    &withdrawal_entry_type, &entry, NULL, SLICE(""));
 	arena_deinit(&arena);
+}
+
+/* Remove the limits that have expired. */
+static void
+on_limits(struct ev_loop *loop, ev_timer *w, int events)
+{
+	struct safeguard_entry entry = { .op = SLICE("expire") };
+	struct catalogd *c = w->data;
+	struct wall now;
+	struct row *row;
+
+	(void)events;
+	if (!c->leader.is_leading || !safeguards_have_limits(c->state)) {
+		ev_timer_stop(loop, w);
+		return;
+	}
+	if (!compare_trusts_clock(c, &now))
+		return;
+	STATE_EACH(c->state, ORDER_SAFEGUARDS, SLICE(""), row) {
+		entry.safeguard = *SAFEGUARD_OF(row);
+		if (safeguard_is_expired(&entry.safeguard, now))
+			propose(c, FSM_SAFEGUARD | FSM_IGNORE_UNKNOWN,
+			    &safeguard_entry_type, &entry, NULL, SLICE(""));
+	}
 }
 
 static void
@@ -183,6 +208,7 @@ leader_gained(struct catalogd *c)
 	ca_reset(c);
 	sessions_start(c);
 	tombstones_start(c);
+	ev_timer_start(c->daemon->loop, &c->leader.limits);
 	ev_timer_again(c->daemon->loop, &c->leader.reconcile);
 	reconcile(c);
 	reconcile_grace_reset(c);
@@ -224,6 +250,8 @@ leader_init(struct catalogd *c)
 	tree_init(&l->session_timers);
 	ev_timer_init(&l->reconcile, on_reconcile, RECONCILE_S, RECONCILE_S);
 	l->reconcile.data = c;
+	ev_timer_init(&l->limits, on_limits, 1, 1);
+	l->limits.data = c;
 }
 
 /* --- Applied entries. --- */
@@ -247,6 +275,8 @@ leader_changes(struct catalogd *c)
 			session_timer_clear(c, SESSION_OF(old));
 		else if ((old != NULL ? old : new)->table == TABLE_ACL_TOKENS)
 			acl_leader_wake(c);
+		else if (new != NULL &&new->table == TABLE_SAFEGUARDS)
+			ev_timer_start(c->daemon->loop, &c->leader.limits);
 	}
 }
 
@@ -259,6 +289,7 @@ leader_restored(struct catalogd *c)
 	sessions_start(c);
 	ca_reset(c);
 	tombstones_hint(c, c->applied);
+	ev_timer_start(c->daemon->loop, &c->leader.limits);
 	leader_acls_reset(c);
 	reconcile_grace_reset(c);
 }

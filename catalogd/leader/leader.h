@@ -62,6 +62,7 @@ struct leader {
 	struct tombstone_step steps[TOMBSTONE_STEPS_MAX]; /* oldest first */
 	size_t step_count;
 	ev_timer reap;
+	ev_timer limits; /* runs while there are limits that will expire */
 	struct floor_watch floors;
 	struct acl_upkeep acl;
 };

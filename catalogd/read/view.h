@@ -141,6 +141,7 @@ view_fn view_nodes;
 view_fn view_services;
 view_fn view_service_list;
 view_fn view_usage;
+view_fn view_safeguards;
 view_fn view_service_nodes;
 view_fn view_node_services;
 view_fn view_node_service_list;

@@ -6,6 +6,7 @@
 #include "catalogd/connect/mesh.h"
 #include "catalogd/core/index.h"
 #include "catalogd/core/node.h"
+#include "catalogd/core/safeguard.h"
 #include "catalogd/core/service.h"
 #include "view.h"
 
@@ -419,4 +420,26 @@ view_node_service_list(struct view *v, const void *request)
 		service_to_node_service(SERVICE_OF(row), v->arena,
 		    &list->services.items[list->services.count++]);
 	}
+}
+
+/* Lists the floors or the limits, by the method. */
+void
+view_safeguards(struct view *v, const void *request)
+{
+	bool wants_floors = v->call->method == METHOD_Catalog_FloorList;
+	struct indexed_safeguards *reply = v->reply;
+	size_t room = 0;
+	struct row *row;
+
+	(void)request;
+	STATE_EACH(v->state, ORDER_SAFEGUARDS, SLICE(""), row) {
+		if (safeguard_is_floor(SAFEGUARD_OF(row)) != wants_floors)
+			continue;
+		reply->safeguards.items = view_grow(v, reply->safeguards.items,
+		    reply->safeguards.count, &room, sizeof(struct safeguard));
+		reply->safeguards.items[reply->safeguards.count++] =
+		    *SAFEGUARD_OF(row);
+	}
+	v->index = index_of(v->state, INDEX_SAFEGUARDS);
+	view_watches(v, WATCH_TABLE + TABLE_SAFEGUARDS, SLICE(""));
 }

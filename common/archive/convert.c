@@ -53,6 +53,7 @@ static const struct {
 	[40] = { "PeeringSecret",      NULL,       "secrets of peerings" },
 	[42] = { "Resource",           NULL,       "resources of previews" },
 	[102] = { "Withdrawal", "ServiceID" }, /* ours */
+	[104] = { "Safeguard", "Name" },
 };
 /* clang-format on */
 

@@ -15,6 +15,7 @@
 #define RECORD_INTENTION  12
 #define RECORD_INDEX	  16
 #define RECORD_WITHDRAWAL 102
+#define RECORD_SAFEGUARD  104
 
 /* The slices are lent until the next piece is put. */
 struct record {

@@ -33,6 +33,7 @@
 #include "common/model/intention_types.h"
 #include "common/model/local_types.h"
 #include "common/model/rpc_types.h"
+#include "common/model/safeguard_types.h"
 #include "common/model/view_types.h"
 #include "common/model/withdrawal_types.h"
 
@@ -57,6 +58,8 @@
 	X(Catalog, GatewayServices,  catalogd, service_specific_request, indexed_gateway_services,    READ,   GATEWAY_READ,  FROM(httpd) | PEER) \
 	X(Catalog, Withdraw,         catalogd, withdraw_request,         empty,                       WRITE,  WITHDRAW,      FROM(httpd) | PEER) \
 	X(Catalog, Withdrawals,      catalogd, dc_specific_request,      indexed_withdrawals,         READ,   FILTERED,      FROM(httpd) | PEER) \
+	X(Catalog, FloorApply,       catalogd, safeguard_request,        safeguard,                   WRITE,  FLOOR_WRITE,   FROM(httpd) | PEER) \
+	X(Catalog, FloorList,        catalogd, dc_specific_request,      indexed_safeguards,          READ,   FILTERED,      FROM(httpd) | PEER) \
 	X(Health,  ChecksInState,    catalogd, checks_in_state_request,  indexed_health_checks,       READ,   FILTERED,      ASK | PEER) \
 	X(Health,  NodeChecks,       catalogd, node_specific_request,    indexed_health_checks,       READ,   FILTERED,      ASK | PEER) \
 	X(Health,  ServiceChecks,    catalogd, service_specific_request, indexed_health_checks,       READ,   FILTERED,      ASK | PEER) \
@@ -113,6 +116,8 @@
 	X(Operator, AutopilotGetConfiguration, catalogd, dc_specific_request,        autopilot_config,            READ,   OPERATOR_READ, FROM(httpd) | PEER) \
 	X(Operator, AutopilotSetConfiguration, catalogd, autopilot_set_config_request, boolean,                     WRITE,  OPERATOR_WRITE, FROM(httpd) | PEER) \
 	X(Operator, BackupDone,     catalogd, backup_done,                empty,                       WRITE,  ACL_WRITE,     FROM(httpd) | PEER) \
+	X(Operator, LimitApply,     catalogd, safeguard_request,          safeguard,                   WRITE,  OPERATOR_WRITE, FROM(httpd) | PEER) \
+	X(Operator, LimitList,      catalogd, dc_specific_request,        indexed_safeguards,          READ,   OPERATOR_READ, FROM(httpd) | PEER) \
 	X(Operator, ServerHealth,   catalogd, dc_specific_request,        leader_report,               READ,   OPERATOR_READ, FROM(httpd) | PEER) \
 	X(Operator, Usage,          catalogd, dc_specific_request,        indexed_usage,               READ,   OPERATOR_READ, FROM(httpd) | PEER) \
 	X(Internal, KeyringOperation, catalogd, keyring_request,            keyring_responses,           LOCAL,  KEYRING,       FROM(httpd) | PEER) \

@@ -6,6 +6,7 @@
 #include "errors.h"
 #include "history_types.h"
 #include "intention_types.h"
+#include "safeguard_types.h"
 #include "view_types.h"
 #include "withdrawal_types.h"
 
@@ -62,6 +63,9 @@ static const struct error_row {
 	{ ERROR_HISTORY_AHEAD,    HISTORY_AHEAD },
 	{ ERROR_HISTORY_KEPT,     HISTORY_KEPT },
 	{ ERROR_OF_SIDECAR,       "\"", WITHDRAWAL_OF_SIDECAR, ": put that back" },
+	{ ERROR_BAD_SAFEGUARD,    SAFEGUARD_BAD_LIMIT },
+	{ ERROR_BAD_SAFEGUARD,    SAFEGUARD_BAD_FLOOR },
+	{ ERROR_NO_SUBJECT,       SAFEGUARD_UNKNOWN },
 };
 /* clang-format on */
 

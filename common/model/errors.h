@@ -63,6 +63,8 @@ enum error_kind {
 	ERROR_HISTORY_AHEAD,
 	ERROR_HISTORY_KEPT,
 	ERROR_OF_SIDECAR,
+	ERROR_BAD_SAFEGUARD,
+	ERROR_NO_SUBJECT, /* of a limit or floor */
 };
 
 /* Returns the text without the prefixes of forwarding. */

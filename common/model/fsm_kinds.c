@@ -5,6 +5,7 @@
 #include "entry_types.h"
 #include "history_types.h"
 #include "local_types.h"
+#include "safeguard_types.h"
 #include "status_types.h"
 #include "withdrawal_types.h"
 
@@ -13,6 +14,7 @@
 #define FORGETTING     (MAY_BE_IGNORED | 101)
 #define WITHDRAWING    102 /* as an entry, with MAY_BE_IGNORED */
 #define BACKUP	       (MAY_BE_IGNORED | 103)
+#define SAFEGUARDING   104 /* as an entry, with MAY_BE_IGNORED */
 
 /* clang-format off */
 static const struct fsm_kind kinds[] = {
@@ -74,6 +76,13 @@ fsm_kind_of(uint8_t first)
 	else if (first == BACKUP)
 		kind = (struct fsm_kind){ .name = "note of a backup",
 			.entry = &backup_done_type };
+	else if (first == (MAY_BE_IGNORED | SAFEGUARDING))
+		kind = (struct fsm_kind){ .name = "limit or floor",
+			.entry = &safeguard_entry_type };
+	else if (first == SAFEGUARDING)
+		kind = (struct fsm_kind){ .name = "limit or floor",
+			.record = &safeguard_type,
+			.is_record_taken = true };
 	kind.is_entry_taken = kind.entry != NULL;
 	if ((first & MAY_BE_IGNORED) != 0) {
 		kind.is_entry_taken = true;

@@ -1,0 +1,193 @@
+/*
+ * Operator.LimitApply and Catalog.FloorApply: set or remove a limit or a floor.
+ *
+ * Secrets  no error or log line repeats the name in a limit until it is known
+ *          as that of a token or an agent, as it may be a secret by mistake
+ * Tests    tests/cluster/safeguard_test.py
+ */
+#include <arpa/inet.h>
+
+#include "catalogd/acl/audit.h"
+#include "catalogd/acl/judge.h"
+#include "catalogd/acl/place.h"
+#include "catalogd/catalogd.h"
+#include "catalogd/core/acl.h"
+#include "catalogd/core/safeguard.h"
+#include "catalogd/handlers.h"
+
+#define LIMITS_MAX   256
+#define FLOORS_MAX   4096
+#define RATE_MAX     1e9
+#define LIFETIME_MAX SECONDS(720 * 3600)
+#define NO_TOKEN     SAFEGUARD_UNKNOWN "token: "
+
+/* The functions that return a text return NULL, or else the call's error. */
+
+static const char *
+token_find(struct catalogd *c, const struct call *call, struct slice *name)
+{
+	const struct acl_token *token = acl_find(c->state, ACL_TOKENS, *name);
+
+	if (judge_caller(call) == NULL)
+		return (NO_TOKEN "ACLs are off; limit an agent instead");
+	if (token == NULL)
+		token = token_cache_find(&c->token_cache, *name);
+	if (token != NULL) {
+		*name = token->accessor_id;
+		return (NULL);
+	}
+	if (slice_is(*name, ACL_ANONYMOUS_ID))
+		return (NULL);
+	if (!place_has_tokens(c))
+		return (NO_TOKEN "this datacenter keeps no tokens, and its "
+				 "leader has seen no call with that accessor");
+	return (NO_TOKEN "give the AccessorID of a token, not its secret");
+}
+
+/* Returns an IP address as peers' addresses are printed, or an empty text. */
+static struct slice
+address_of(struct slice name, struct arena *arena)
+{
+	int family = slice_find(name, ':', 0) != SIZE_MAX ? AF_INET6 : AF_INET;
+	char text[INET6_ADDRSTRLEN];
+	struct in6_addr bytes;
+
+	if (inet_pton(family, arena_text(arena, name), &bytes) != 1)
+		return (SLICE(""));
+	return (arena_printf(
+	    arena, "%s", inet_ntop(family, &bytes, text, sizeof(text))));
+}
+
+/* Replace the name by that of the token or agent, as it is spelt there. An
+ * agent behind NAT is named by the address that its calls come from. */
+static const char *
+caller_find(struct catalogd *c, struct call *call, struct safeguard *g)
+{
+	const struct member *m;
+
+	if (slice_equal(g->kind, SAFEGUARD_TOKEN))
+		return (token_find(c, call, &g->name));
+	m = members_find(&c->leader.members, g->name);
+	g->name = m != NULL ? m->serf.name : address_of(g->name, &call->arena);
+	if (g->name.size == 0)
+		return (SAFEGUARD_UNKNOWN
+		    "agent: no member of this datacenter has that name");
+	return (NULL);
+}
+
+/* NaN fails every comparison. */
+static bool
+is_rate(double rate)
+{
+	return ((rate >= 0 && rate <= RATE_MAX) ||
+		(rate >= SAFEGUARD_NO_RATE && rate <= SAFEGUARD_NO_RATE));
+}
+
+static const char *
+limit_make(struct catalogd *c, struct call *call,
+    const struct safeguard_request *q, struct safeguard *g)
+{
+	struct wall end = wall_now();
+
+	g->read_rate = q->safeguard.read_rate;
+	g->write_rate = q->safeguard.write_rate;
+	if (!is_rate(g->read_rate) || !is_rate(g->write_rate))
+		return (SAFEGUARD_BAD_LIMIT "a rate must be from 0 to 1e9");
+	if (g->read_rate < 0 && g->write_rate < 0)
+		return (
+		    SAFEGUARD_BAD_LIMIT "it needs a rate of reads or writes");
+	if (q->lifetime.ns < SECONDS(1).ns || q->lifetime.ns > LIFETIME_MAX.ns)
+		return (SAFEGUARD_BAD_LIMIT "it must last from 1s to 720h");
+	/* Round up, so that a limit never lasts less than was asked for. */
+	end.seconds += (end.ns + q->lifetime.ns) / SECONDS(1).ns + 1;
+	end.ns = 0;
+	g->expires = wire_time_of(end);
+	return (caller_find(c, call, g));
+}
+
+static const char *
+floor_make(const struct safeguard_request *q, struct safeguard *g)
+{
+	g->percent = q->safeguard.percent;
+	if (g->percent < 1 || g->percent > 100)
+		return (SAFEGUARD_BAD_FLOOR "it must be from 1 to 100 percent");
+	/* The name is printed on the terminals of others. */
+	for (size_t i = 0; i < g->name.size; i++)
+		if (g->name.data[i] < ' ' || g->name.data[i] == 0x7f)
+			return (SAFEGUARD_BAD_FLOOR
+			    "the service's name has a control character");
+	return (NULL);
+}
+
+static const char *
+room_check(const struct state *s, struct arena *arena, bool is_floor)
+{
+	struct slice prefix = KEY(arena, SAFEGUARD_SERVICE);
+	size_t floors = 0;
+	struct row *row;
+
+	STATE_EACH(s, ORDER_SAFEGUARDS, prefix, row)
+		floors++;
+	if (is_floor && floors >= FLOORS_MAX)
+		return (
+		    SAFEGUARD_BAD_FLOOR "there are 4096 already; remove one");
+	if (!is_floor &&
+	    state_count(s, TABLE_SAFEGUARDS) - floors >= LIMITS_MAX)
+		return (
+		    SAFEGUARD_BAD_LIMIT "there are 256 already; remove one");
+	return (NULL);
+}
+
+/* Complete a safeguard that has its kind and name, and check the request. */
+static const char *
+request_check(struct catalogd *c, struct call *call,
+    const struct safeguard_request *q, struct safeguard *g)
+{
+	bool is_floor = call->method == METHOD_Catalog_FloorApply;
+	const struct safeguard *old =
+	    safeguard_find(c->state, &call->arena, g->kind, g->name);
+	const char *error;
+
+	if (is_floor && (!safeguard_is_floor(g) || g->name.size == 0))
+		return (SAFEGUARD_BAD_FLOOR "it must name a service");
+	if (!is_floor &&
+	    (g->name.size == 0 || (!slice_equal(g->kind, SAFEGUARD_TOKEN) &&
+				      !slice_equal(g->kind, SAFEGUARD_NODE))))
+		return (SAFEGUARD_BAD_LIMIT "it must name a token or a node");
+	if (!q->is_set && old == NULL)
+		return (is_floor ? SAFEGUARD_UNKNOWN "floor"
+				 : SAFEGUARD_UNKNOWN
+			    "limit; it may have expired");
+	if (!q->is_set)
+		return (NULL);
+	error = is_floor ? floor_make(q, g) : limit_make(c, call, q, g);
+	if (error == NULL && old == NULL)
+		error = room_check(c->state, &call->arena, is_floor);
+	return (error);
+}
+
+void
+on_safeguard_apply(struct daemon *d, struct call *call, const void *request)
+{
+	struct catalogd *c = catalogd_of(d);
+	const struct safeguard_request *q = request;
+	struct safeguard_entry entry = {
+		.op = q->is_set ? SLICE("set") : SLICE("delete"),
+		.safeguard = { q->safeguard.kind, q->safeguard.name },
+	};
+	struct safeguard *g = &entry.safeguard;
+	const char *error;
+
+	if (slice_equal(g->kind, SAFEGUARD_TOKEN) &&
+	    slice_is(g->name, ACL_ANONYMOUS_SECRET))
+		g->name = SLICE(ACL_ANONYMOUS_ID);
+	if ((error = request_check(c, call, q, g)) != NULL) {
+		call_fail(call, "%s", error);
+		return;
+	}
+	audit_object(c, call,
+	    arena_printf(&call->arena, "%.*s %.*s/%.*s", SLICE_ARGS(entry.op),
+		SLICE_ARGS(g->kind), SLICE_ARGS(g->name)));
+	propose_call_with(c, call, FSM_SAFEGUARD | FSM_IGNORE_UNKNOWN,
+	    &safeguard_entry_type, &entry, g);
+}
