@@ -25,6 +25,11 @@
 	X("/v1/changes",                    GET, api_changes,       ROUTE_MANY_PARAMS, BODY_ANY)  \
 	X("/v1/catalog/maintenance",        GET, api_withdrawals,     ROUTE_META_ON_ERROR, BODY_ANY) \
 	X("/v1/catalog/maintenance/",       PUT, api_withdraw,                      0, BODY_ANY)  \
+	X("/v1/catalog/floors",             GET, api_floors,          ROUTE_META_ON_ERROR, BODY_ANY) \
+	X("/v1/catalog/floors/",            PUT_DELETE, api_floor,                  0, BODY_ANY)  \
+	X("/v1/operator/limits",            GET, api_limits,          ROUTE_META_ON_ERROR, BODY_ANY) \
+	X("/v1/operator/limits/token/",     PUT_DELETE, api_limit_token,            0, BODY_ANY)  \
+	X("/v1/operator/limits/node/",      PUT_DELETE, api_limit_node,             0, BODY_ANY)  \
 	/* section 5: catalog */                                                                  \
 	X("/v1/catalog/register",           PUT, api_catalog_register,              0, BODY_ANY)  \
 	X("/v1/catalog/deregister",         PUT, api_catalog_deregister,            0, BODY_ANY)  \

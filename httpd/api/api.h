@@ -42,6 +42,12 @@ route_fn api_catalog_node_services;
 route_fn api_withdraw;
 route_fn api_withdrawals;
 
+route_fn api_limits;
+route_fn api_limit_token;
+route_fn api_limit_node;
+route_fn api_floors;
+route_fn api_floor;
+
 route_fn api_health_node;
 route_fn api_health_checks;
 route_fn api_health_service;

@@ -23,6 +23,7 @@
 	"Instances cannot be taken out of traffic: a server runs Consul or " \
 	"an "                                                                \
 	"older proconsul"
+#define NO_SAFEGUARDS "Limits and floors need proconsul 17.0.0 on the servers"
 
 /* The answers to errors; all others get 500 and their text. The body is `body`,
  * followed by the text unless `hides_text` is set. */
@@ -57,6 +58,13 @@ static const struct error_answer {
 	{ ERROR_NO_METHOD,        METHOD_Catalog_Withdrawals,   501, true,  NO_WITHDRAWALS },
 	{ ERROR_NO_SERVICE,       METHOD_Catalog_Withdraw,      404, false, "" },
 	{ ERROR_OF_SIDECAR,       METHOD_Catalog_Withdraw,      409, false, "" },
+	{ ERROR_NO_METHOD,        METHOD_Operator_LimitApply,   501, true,  NO_SAFEGUARDS },
+	{ ERROR_NO_METHOD,        METHOD_Operator_LimitList,    501, true,  NO_SAFEGUARDS },
+	{ ERROR_NO_METHOD,        METHOD_Catalog_FloorApply,    501, true,  NO_SAFEGUARDS },
+	{ ERROR_NO_METHOD,        METHOD_Catalog_FloorList,     501, true,  NO_SAFEGUARDS },
+	{ ERROR_NO_SUBJECT,       METHOD_Operator_LimitApply,   404, false, "" },
+	{ ERROR_NO_SUBJECT,       METHOD_Catalog_FloorApply,    404, false, "" },
+	{ ERROR_BAD_SAFEGUARD,    ANY_METHOD,                   400, false, "" },
 };
 /* clang-format on */
 

@@ -30,6 +30,7 @@ static const struct object_kind {
 	const char *member;  /* of the answer, which has the objects, or NULL */
 	const char *id[4];   /* the fields that name an object */
 	const char *ignored; /* fields, besides the indexes and Hash */
+	bool is_ours;        /* Consul and earlier releases lack the route */
 } kinds[] = {
 	{ "key",          "kv/",                NULL,               NULL,       { "Key" }, "" },
 	{ "session",      "session/list",       NULL,               NULL,       { "ID" }, "" },
@@ -46,6 +47,8 @@ static const struct object_kind {
 	{ "intention",    "connect/intentions", NULL,               NULL,       { "SourcePeer", "SourceName", "DestinationName" }, " CreatedAt UpdatedAt " },
 	{ "ca-root",      "connect/ca/roots",   NULL,               "Roots",    { "ID" }, "" },
 	{ "peering",      "peerings",           NULL,               NULL,       { "Name" }, "" },
+	{ "limit",        "operator/limits",    NULL,               NULL,       { "Kind", "Name" }, "", true },
+	{ "floor",        "catalog/floors",     NULL,               NULL,       { "Name" }, "", true },
 };
 
 /* The kinds of entries of 1.8.7. The later ones are in newer_rows.h. */
@@ -118,6 +121,8 @@ ask(struct comparison *c, const char *path, const char *name)
 		return (NULL);
 	is_lacking = r.status == 404 &&
 		     (is_kv ? r.index > 0 : strcmp(path, "peerings") == 0);
+	if (c->kind != NULL && c->kind->is_ours)
+		is_lacking = r.status == 404 || r.status == 501;
 	for (size_t i = 0; r.status != 200 && lacks[i] != NULL; i++)
 		is_lacking |=
 		    strstr(arena_text(c->arena, r.body), lacks[i]) != NULL;
@@ -342,8 +347,9 @@ kind_compare(struct comparison *c, struct buf *table)
 		other += o->sides[1] != NULL;
 		differ += object_compare(c, o);
 	}
-	buf_printf(table, "%-12s %8zu %8zu %8zu\n", c->kind->name, first, other,
-	    differ);
+	if (!c->kind->is_ours || first + other > 0)
+		buf_printf(table, "%-12s %8zu %8zu %8zu\n", c->kind->name,
+		    first, other, differ);
 	return (differ > 0);
 }
 

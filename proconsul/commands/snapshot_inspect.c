@@ -182,6 +182,15 @@ removal_note(struct buf *out, struct run *run, const struct record *r)
 		buf_printf(out,
 		    " proconsul maint -disable -node=%s -service=%s\n",
 		    word_of(run, r, "Node"), word_of(run, r, "ServiceID"));
+	if (r->type == RECORD_SAFEGUARD) {
+		struct slice kind = record_text(r->body, "Kind");
+
+		buf_printf(out, " proconsul %s=%s -remove\n",
+		    slice_is(kind, "service") ? "protect -service"
+		    : slice_is(kind, "node")  ? "limit -node"
+					      : "limit -accessor",
+		    word_of(run, r, "Name"));
+	}
 }
 
 static bool

@@ -181,6 +181,8 @@
 	    "Puts keys back as they were")                                     \
 	X("leave",                     leave_run,                              \
 	    "Makes the agent leave its cluster and end")                       \
+	X("limit",                     limit_run,                              \
+	    "Limits the calls of one token or agent")                          \
 	X("lock",                      lock_run,                               \
 	    "Runs a program while a lock is held")                             \
 	X("login",                     login_run,                              \
@@ -209,6 +211,8 @@
 	    "Lets another server lead")                                        \
 	X("operator usage instances",  operator_usage_run,                     \
 	    "Counts nodes, services and their instances")                      \
+	X("protect",                   protect_run,                            \
+	    "Keeps failing checks from emptying a service")                    \
 	X("reload",                    reload_run,                             \
 	    "Makes the agent read its configuration again")                    \
 	X("restart",                   restart_run,                            \

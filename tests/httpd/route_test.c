@@ -93,10 +93,11 @@ test_rows(void)
 	 * our own; two of them have two methods. /debug/pprof/ is one more.
 	 * /v1/catalog/maintenance is ours too, with and without a slash.
 	 * So are /v1/operator/backup and /v1/agent/backup.
+	 * Limits and floors have five of ours, with eight methods.
 	 * Later versions of Consul have added ten, with twelve methods.
 	 */
-	CHECK_EQ(i, 115 + 14 + 1 + 2 + 2 + 10);
-	CHECK_EQ(pairs, 143 - 2 + 16 + 1 + 2 + 2 + 12);
+	CHECK_EQ(i, 115 + 14 + 1 + 2 + 2 + 10 + 5);
+	CHECK_EQ(pairs, 143 - 2 + 16 + 1 + 2 + 2 + 12 + 8);
 }
 
 int

@@ -1,0 +1,278 @@
+/*
+ * `limit` and `protect`: list, set and remove limits and floors.
+ *
+ * Tests  tests/cluster/safeguard_test.py
+ */
+#include "proconsul/lib/doc.h"
+#include "proconsul/lib/table.h"
+
+#define LIMITS "/v1/operator/limits"
+#define FLOORS "/v1/catalog/floors"
+
+/* Texts are NULL if their flags were not given. */
+struct limit_options {
+	struct client_options client;
+	const char *accessor, *node;
+	const char *read, *write, *lifetime;
+	bool removes;
+};
+
+struct protect_options {
+	struct client_options client;
+	const char *service, *floor;
+	bool removes;
+};
+
+/* clang-format off */
+static const struct flag limit_flags[] = {
+	CLIENT_FLAGS(limit_options),
+	SERVER_FLAGS(limit_options),
+	{ "accessor", FLAG_TEXT, offsetof(struct limit_options, accessor),
+	    "string", "AccessorID of the token to limit, or anonymous.", NULL,
+	    false },
+	{ "for", FLAG_TEXT, offsetof(struct limit_options, lifetime),
+	    "duration", "How long the limit lasts, from 1s to 720h. The "
+	    "default is 1h.", NULL, false },
+	{ "node", FLAG_TEXT, offsetof(struct limit_options, node), "string",
+	    "Name of the agent to limit, or the IP address that its calls come "
+	    "from.", NULL, false },
+	{ "read", FLAG_TEXT, offsetof(struct limit_options, read), "rate",
+	    "Reads a second; 0 stops all. Not limited by default.", NULL, false },
+	{ "remove", FLAG_BOOL, offsetof(struct limit_options, removes), "",
+	    "Remove the limit.", NULL, false },
+	{ "write", FLAG_TEXT, offsetof(struct limit_options, write), "rate",
+	    "Writes a second; 0 stops all. Not limited by default.", NULL, false },
+	FLAGS_END,
+};
+
+static const struct flag protect_flags[] = {
+	CLIENT_FLAGS(protect_options),
+	SERVER_FLAGS(protect_options),
+	{ "floor", FLAG_TEXT, offsetof(struct protect_options, floor), "percent",
+	    "Share of healthy instances, from 1 to 100, below which the failing "
+	    "ones are handed out too.", NULL, false },
+	{ "remove", FLAG_BOOL, offsetof(struct protect_options, removes), "",
+	    "Remove the floor.", NULL, false },
+	{ "service", FLAG_TEXT, offsetof(struct protect_options, service),
+	    "string", "Name of the service.", NULL, false },
+	FLAGS_END,
+};
+/* clang-format on */
+
+/* Returns the answer. On failure returns NULL, and run->why is set. */
+static const struct json *
+ask(struct run *run, const struct request *request)
+{
+	struct response r = { 0 };
+
+	if (client_ask_ok(run->client, request, &r, &run->why) == ERR_OK)
+		return (run_parse(run, r.body));
+	if (r.status == 404 && error_kind(r.body) != ERROR_NO_SUBJECT) {
+		buf_reset(&run->why);
+		buf_put_text(
+		    &run->why, "the agent needs proconsul 17.0.0 or later");
+	}
+	return (NULL);
+}
+
+/* Print a list as a table. `columns` has pairs of heading and field. */
+static int
+list_print(
+    struct run *run, const char *path, const char *const *columns, size_t count)
+{
+	const char *noun = strrchr(path, '/') + 1;
+	const struct json *all;
+	struct request request;
+	struct table t;
+
+	request_init(&request, &run->arena, "GET", path);
+	if ((all = ask(run, &request)) == NULL)
+		return (run_fail(run, "Error listing the %s", noun));
+	if (doc_first(all) == NULL) {
+		fprintf(stderr, "No %s\n", noun);
+		return (0);
+	}
+	table_init(&t, &run->arena, count);
+	for (size_t i = 0; i < count; i++)
+		table_add_text(&t, columns[2 * i]);
+	DOC_FOREACH(row, all)
+		for (size_t i = 0; i < count; i++) {
+			const char *field = columns[2 * i + 1];
+			bool is_absent = strstr(field, "Rate") != NULL &&
+					 doc_is(row, field, "-1");
+
+			table_add_text(
+			    &t, is_absent ? "-" : doc_text(run, row, field));
+		}
+	table_print(&t, 2, stdout);
+	return (0);
+}
+
+/* --- limit --- */
+
+/* The error of a connection quotes the URL, where the name may be a secret that
+ * was given by mistake. */
+static void
+name_hide(struct run *run, const struct request *request)
+{
+	const char *path = arena_text(&run->arena, request->path);
+	char *why = run_keep(run, &run->why), *at = strstr(why, path);
+
+	if (at == NULL)
+		buf_put_text(&run->why, why);
+	else
+		buf_printf(&run->why, "%.*s" LIMITS "/<hidden>%s",
+		    (int)(at - why), why, at + strlen(path));
+}
+
+static int
+limit_change(struct run *run, const struct limit_options *o, const char *name)
+{
+	const char *kind = o->node != NULL ? "node" : "token";
+	const struct json *limit;
+	struct request request;
+
+	request_init_name(&request, &run->arena, o->removes ? "DELETE" : "PUT",
+	    run_printf(run, LIMITS "/%s/", kind), slice_of_text(name));
+	if (o->read != NULL)
+		request_param(&request, "read", o->read);
+	if (o->write != NULL)
+		request_param(&request, "write", o->write);
+	if (o->lifetime != NULL)
+		request_param(&request, "for", o->lifetime);
+	if ((limit = ask(run, &request)) == NULL) {
+		name_hide(run, &request);
+		return (run_fail(run, "Error %s the limit",
+		    o->removes ? "removing" : "setting"));
+	}
+	if (o->removes)
+		printf("Removed the limit of %s %s\n", kind, name);
+	else
+		printf("Limited %s %s until %s\n", kind,
+		    doc_text(run, limit, "Name"),
+		    doc_text(run, limit, "Expires"));
+	return (0);
+}
+
+static int
+limit_work(struct run *run, const void *options)
+{
+	static const char *const columns[] = { "Kind", "Kind", "Name", "Name",
+		"Reads/s", "ReadRate", "Writes/s", "WriteRate", "Expires",
+		"Expires" };
+	const struct limit_options *o = options;
+	const char *name = o->node != NULL ? o->node : o->accessor;
+	bool has_rate = o->read != NULL || o->write != NULL;
+	bool has_value = has_rate || o->lifetime != NULL;
+
+	if (run_check_count(run, 0) != 0)
+		return (1);
+	if (o->node != NULL && o->accessor != NULL)
+		return (say_error("Give only one of -accessor and -node"));
+	if (name != NULL ? *name == '\0' : has_value || o->removes)
+		return (say_error("Name the caller by -accessor or -node; "
+				  "-token is your own token"));
+	if (o->removes && has_value)
+		return (say_error("-remove takes no -read, -write or -for"));
+	if (name != NULL && !o->removes && !has_rate)
+		return (say_error("Give -read or -write, or else -remove"));
+	if (!run_connect(run, &o->client))
+		return (1);
+	if (name == NULL)
+		return (list_print(run, LIMITS, columns, 5));
+	return (limit_change(run, o, name));
+}
+
+int
+limit_run(int argc, char **argv)
+{
+	static const struct command_spec spec = {
+		.usage = "limit [options]",
+		.about = "Limits the calls that one token or agent makes to "
+			 "the servers, for a time. Without -accessor and "
+			 "-node, lists the limits.",
+		.flags = limit_flags,
+		.work = limit_work,
+	};
+	struct limit_options options = { 0 };
+
+	return (command_main(&spec, argc, argv, &options));
+}
+
+/* --- protect --- */
+
+/* A floor may come before its service, but more often the name is mistyped. */
+static void
+absence_warn(struct run *run, const char *service)
+{
+	const struct json *all = doc_get(run, "/v1/catalog/services");
+	struct slice name = slice_of_text(service);
+
+	DOC_FOREACH(one, all)
+		if (slice_equal_fold(one->key, name))
+			return;
+	if (all != NULL)
+		fprintf(stderr, "Warning: the catalog has no service %s\n",
+		    run_quote(run, service));
+}
+
+static int
+floor_change(struct run *run, const struct protect_options *o)
+{
+	struct request request;
+
+	request_init_name(&request, &run->arena, o->removes ? "DELETE" : "PUT",
+	    FLOORS "/", slice_of_text(o->service));
+	if (!o->removes)
+		request_param(&request, "percent", o->floor);
+	if (ask(run, &request) == NULL)
+		return (run_fail(run, "Error %s the floor",
+		    o->removes ? "removing" : "setting"));
+	if (o->removes) {
+		printf("Removed the floor of %s\n", o->service);
+		return (0);
+	}
+	printf("The floor of %s is %s percent\n", o->service, o->floor);
+	absence_warn(run, o->service);
+	return (0);
+}
+
+static int
+protect_work(struct run *run, const void *options)
+{
+	static const char *const columns[] = { "Service", "Name", "Floor",
+		"Percent" };
+	const struct protect_options *o = options;
+	bool has_floor = o->floor != NULL;
+
+	if (run_check_count(run, 0) != 0)
+		return (1);
+	if (o->service != NULL ? *o->service == '\0' : has_floor || o->removes)
+		return (say_error("Name the service by -service"));
+	if (o->service != NULL && has_floor == o->removes)
+		return (say_error("Give either -floor or -remove"));
+	if (!run_connect(run, &o->client))
+		return (1);
+	if (o->service == NULL)
+		return (list_print(run, FLOORS, columns, 2));
+	return (floor_change(run, o));
+}
+
+int
+protect_run(int argc, char **argv)
+{
+	static const struct command_spec spec = {
+		.usage = "protect [options]",
+		.about =
+		    "Gives a service a floor: while a smaller share of its "
+		    "instances is healthy, the failing ones are handed "
+		    "out too. Never protect a name whose checks select "
+		    "one instance, such as a database's primary. Without "
+		    "-service, lists the floors.",
+		.flags = protect_flags,
+		.work = protect_work,
+	};
+	struct protect_options options = { 0 };
+
+	return (command_main(&spec, argc, argv, &options));
+}
