@@ -274,11 +274,18 @@ on_index(struct catalogd *c, const struct row *old, const struct row *new)
 		backup_measure(c->state);
 }
 
+/* Cached answers would let a caller go on reading beyond a new limit. */
 static void
 on_safeguard(struct catalogd *c, const struct row *old, const struct row *new)
 {
-	(void)old;
-	(void)new;
+	const struct safeguard *g = SAFEGUARD_OF(new != NULL ? new : old);
+
+	if (!safeguard_is_floor(g))
+		limiters_load(c);
+	if (!safeguard_is_floor(g) && new != NULL && g->read_rate >= 0) {
+		count_all(c);
+		role_trust(c); /* the generation page was reset */
+	}
 	watch_fire(
 	    c, thing_of(WATCH_TABLE + TABLE_SAFEGUARDS, SLICE("")), SLICE(""));
 }
@@ -388,6 +395,7 @@ apply_restored(struct catalogd *c)
 	count_all(c);
 	segments_invalidate_all(&c->feed.by_service);
 	resolve_forget(c);
+	limiters_load(c);
 	watch_end_all(c);
 	auto_encrypt_roots_changed(c);
 	leader_restored(c);

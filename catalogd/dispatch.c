@@ -247,7 +247,8 @@ on_ours(struct daemon *d, struct call *call, const void *request)
 	struct catalogd *c = catalogd_of(d);
 
 	assert(d->config->is_server);
-	if (!limiters_refuse(&c->limiters,
+	if (!limiters_refuse_stored(c, call, request, SAFEGUARD_NODE) &&
+	    !limiters_refuse(&c->limiters,
 		&d->config->keys.limits.request_limits, call, request) &&
 	    !divert_call(c, call, request))
 		step_resolve(c, call, request, step_handle_if_still_ours);
@@ -349,12 +350,18 @@ step_authorize(struct resolving *r, struct identity *caller, struct slice error)
 	struct catalogd *c = r->owner;
 	struct call *call = t->call;
 	rule_fn *rule = rule_of(c, call->method, t->request);
+	/* A call that is judged again has been counted already. */
+	bool must_count =
+	    t->caller == NULL && forward_is_for_servers(call->method);
 
 	assert(rule != NULL);
 	assert(!t->is_authorized);
 	call->on_cancel = NULL;
 	if (caller != NULL)
 		judge_set_caller(t, caller);
+	if (must_count &&
+	    limiters_refuse_stored(c, call, t->request, SAFEGUARD_TOKEN))
+		return;
 	if (caller == NULL ||
 	    acl_token_is_expired(&caller->token, wall_now())) {
 		t->words = caller == NULL ? error : RESOLVE_NOT_FOUND;

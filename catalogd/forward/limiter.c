@@ -1,14 +1,48 @@
 /* Limits rates of calls; see limiter.h. */
+#include <arpa/inet.h>
 #include <inttypes.h>
+#include <math.h>
+#include <stdio.h>
 #include <string.h>
 
+#include "catalogd/acl/judge.h"
+#include "catalogd/catalogd.h"
+#include "catalogd/core/kv.h"
+#include "catalogd/core/safeguard.h"
 #include "catalogd/follow/ticket.h"
+#include "common/ipc/mark.h"
 #include "common/log/log.h"
+#include "common/metrics/condition.h"
+#include "common/metrics/metrics.h"
+#include "common/model/errors.h"
 #include "limiter.h"
 #include "peer.h"
+#include "sender.h"
 
 #define BURST_S	  10 /* a burst may use the calls of so many seconds */
 #define LOG_PAUSE SECONDS(10)
+/* A refusal comes so late that a caller that retries at once adds little load.
+ */
+#define REFUSAL_PAUSE_S 0.1
+#define WARNING_LASTS	SECONDS(10)
+#define WARNINGS_MAX	8
+#define REVIEW_S	0.5
+
+/* A limit of the state, and what this server has counted against it. */
+struct stored_limit {
+	struct safeguard row;
+	char key[INET6_ADDRSTRLEN]; /* the accessor, or the node's address */
+	struct allowance reads, writes;
+	struct instant warns_until;
+};
+
+/* A refusal that waits; in the arena of its call. */
+struct refusal {
+	struct ev_loop *loop; /* lent */
+	struct call *call;
+	struct slice text;
+	ev_timer pause;
+};
 
 bool
 allowance_take(struct allowance *a, double rate, double burst)
@@ -87,9 +121,236 @@ limiters_refuse(struct limiters *all, const struct request_limits_keys *keys,
 	    allowance_take(&l->allowance, rate, burst))
 		return (false);
 	excess_log(l, call, is_enforced);
-	/* Agents of all versions answer these words with 429. */
 	call->is_throttled = is_enforced;
+	/* Agents of all versions answer these words with 429. */
 	if (is_enforced)
 		call_fail_text(call, PEER_RATE_EXCEEDED);
 	return (is_enforced);
+}
+
+/* --- Stored limits. --- */
+
+/* The name in the limit of a node is that of a member, or an address. */
+static void
+key_set(struct catalogd *c, struct stored_limit *l)
+{
+	const struct member *m = NULL;
+
+	if (slice_equal(l->row.kind, SAFEGUARD_NODE))
+		m = members_find(&c->leader.members, l->row.name);
+	snprintf(l->key, sizeof(l->key), "%.*s",
+	    SLICE_ARGS((m != NULL ? m->serf.addr : l->row.name)));
+}
+
+/* Follow the addresses of nodes, and warn of the limits that refuse calls. */
+static void
+on_review(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	struct catalogd *c = timer->data;
+	struct slice causes[WARNINGS_MAX];
+	struct arena arena = { 0 };
+	size_t count = 0;
+
+	(void)events;
+	for (size_t i = 0; i < c->limiters.stored_count; i++) {
+		struct stored_limit *l = &c->limiters.stored[i];
+
+		key_set(c, l);
+		if (instant_before(instant_now(), l->warns_until) &&
+		    count < WARNINGS_MAX)
+			causes[count++] = arena_printf(&arena, "%.*s %.*s",
+			    SLICE_ARGS(l->row.kind), SLICE_ARGS(l->row.name));
+	}
+	condition_set(FAULT_LIMIT_REFUSES, causes, count);
+	arena_deinit(&arena);
+	if (c->limiters.stored_count == 0)
+		ev_timer_stop(loop, timer);
+}
+
+void
+limiters_load(struct catalogd *c)
+{
+	struct limiters *all = &c->limiters;
+	struct row *row;
+
+	arena_reset(&all->arena);
+	all->stored = arena_array(&all->arena,
+	    state_count(c->state, TABLE_SAFEGUARDS), sizeof(*all->stored));
+	all->stored_count = 0;
+	STATE_EACH(c->state, ORDER_SAFEGUARDS, SLICE(""), row) {
+		struct stored_limit *l = &all->stored[all->stored_count];
+
+		if (safeguard_is_floor(SAFEGUARD_OF(row)))
+			continue;
+		type_copy(
+		    &safeguard_type, SAFEGUARD_OF(row), &all->arena, &l->row);
+		key_set(c, l);
+		all->stored_count++;
+	}
+	ev_timer_stop(c->daemon->loop, &all->review);
+	ev_timer_init(&all->review, on_review, REVIEW_S, REVIEW_S);
+	all->review.data = c;
+	ev_timer_start(c->daemon->loop, &all->review);
+}
+
+/* Returns whether a call is one by which an agent keeps its node, services and
+ * checks in the catalog. Users of the HTTP API can make the same calls. */
+static bool
+is_sync(struct catalogd *c, const struct call *call, const void *request)
+{
+	size_t at =
+	    type_offset(method_rows[call->method].request, KIND_STR, "Node");
+	struct slice node;
+
+	if (edge_peer(call->edge) == DAEMON_httpd ||
+	    mark_get(call->body, MARK_CLIENT).size > 0)
+		return (false);
+	memcpy(&node, (const char *)request + at, sizeof(node));
+	return (members_find(&c->leader.members, node) != NULL);
+}
+
+/* Returns whether a call passes all stored limits, which must neither cost a
+ * caller its locks nor take an agent's services out. */
+static bool
+is_spared(struct catalogd *c, struct call *call, const void *request)
+{
+	const struct session_request *session = request;
+	const struct kvs_request *write = request;
+	const struct key_request *read = request;
+	const struct row *key;
+	struct view_wish wish;
+
+	switch (call->method) {
+	case METHOD_KVS_Apply:
+		return (slice_is(write->op, "unlock"));
+	case METHOD_Session_Apply:
+		return (slice_is(session->op, "destroy"));
+	case METHOD_KVS_Get:
+		/* Go's client watches its lock so, and gives it up at a 429. */
+		if (read->options.require_consistent &&
+		    (key = kv_find(c->state, read->key)) != NULL &&
+		    KV_OF(key)->session.size > 0)
+			return (true);
+		break;
+	case METHOD_ConfigEntry_ResolveServiceConfig:
+		return (true);
+	case METHOD_Catalog_Register:
+	case METHOD_Catalog_Deregister:
+	case METHOD_Catalog_NodeServiceList:
+	case METHOD_Health_NodeChecks:
+		if (is_sync(c, call, request))
+			return (true);
+		break;
+	default:
+		break;
+	}
+	/* A new view costs as much as the read that has caused it. */
+	if (wish_take(call, &wish) && wish.follows)
+		return (wish.digest.size > 0);
+	return (is_vital(call, request));
+}
+
+static void
+on_refusal_due(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	struct refusal *r = timer->data;
+
+	(void)loop;
+	(void)events;
+	r->call->on_cancel = NULL;
+	call_fail_text(r->call, r->text);
+}
+
+static void
+on_refusal_cancel(struct call *call)
+{
+	struct refusal *r = call->keeper;
+
+	ev_timer_stop(r->loop, &r->pause);
+}
+
+/* Returns the refusal by a limit that allows the next call in `wait` seconds.
+ * Agents of all versions answer its first words with 429. */
+static struct slice
+refusal_text(
+    struct call *call, const struct safeguard *row, double rate, double wait)
+{
+	struct wall end = { .seconds = row->expires.seconds - WIRE_TIME_UNIX };
+	double left = (double)(end.seconds - wall_now().seconds);
+	struct buf date = { 0 };
+	struct slice text;
+
+	wall_print(end, 0, &date);
+	text = arena_printf(&call->arena,
+	    "%.*s: %.*s %.*s is limited to %g %s a second until %s" RETRY_AFTER
+	    "%.0f",
+	    SLICE_ARGS(PEER_RATE_EXCEEDED), SLICE_ARGS(row->kind),
+	    SLICE_ARGS(row->name), rate,
+	    method_rows[call->method].kind == METHOD_WRITE ? "writes" : "reads",
+	    buf_text(&date), fmax(1, ceil(fmin(wait, left))));
+	buf_deinit(&date);
+	return (text);
+}
+
+/* Returns the limit that holds for the token or the node of a call, or NULL. */
+static struct stored_limit *
+stored_find(struct catalogd *c, struct call *call, struct slice kind)
+{
+	const struct identity *caller = judge_caller(call);
+	struct slice key = caller != NULL ? caller->accessor : SLICE("");
+
+	if (c->limiters.stored_count > 0 && slice_equal(kind, SAFEGUARD_NODE))
+		key = sender_agent(c, call);
+	for (size_t i = 0; i < c->limiters.stored_count; i++) {
+		struct stored_limit *l = &c->limiters.stored[i];
+
+		if (slice_is(key, l->key) && slice_equal(l->row.kind, kind) &&
+		    !safeguard_is_expired(&l->row, wall_now()))
+			return (l);
+	}
+	return (NULL);
+}
+
+/* A burst may use the calls of one second, so that a new limit acts at once. */
+bool
+limiters_refuse_stored(struct catalogd *c, struct call *call,
+    const void *request, struct slice kind)
+{
+	bool is_write = method_rows[call->method].kind == METHOD_WRITE;
+	struct stored_limit *l = stored_find(c, call, kind);
+	struct allowance *a;
+	struct refusal *r;
+	double rate;
+
+	if (l == NULL || is_spared(c, call, request))
+		return (false);
+	a = is_write ? &l->writes : &l->reads;
+	rate = is_write ? l->row.write_rate : l->row.read_rate;
+	if (allowance_take(a, rate, rate > 0 ? fmax(rate, 1) : 0))
+		return (false);
+	metrics_add_for(METRIC_limit_refusals, kind);
+	l->warns_until = instant_add(instant_now(), WARNING_LASTS);
+	call->is_throttled = true;
+	call->keeper = r = arena_alloc(&call->arena, sizeof(*r));
+	call->on_cancel = on_refusal_cancel;
+	*r = (struct refusal){ c->daemon->loop, call,
+		.text = refusal_text(call, &l->row, rate,
+		    rate > 0 ? (1 - a->tokens) / rate : INFINITY) };
+	ev_timer_init(&r->pause, on_refusal_due, REFUSAL_PAUSE_S, 0);
+	r->pause.data = r;
+	ev_timer_start(r->loop, &r->pause);
+	return (true);
+}
+
+/* DNS answers are small, and a name must not fail for want of its cache. */
+bool
+limiters_bar_cache(struct catalogd *c, struct call *call)
+{
+	const struct stored_limit *token =
+	    stored_find(c, call, SAFEGUARD_TOKEN);
+	const struct stored_limit *node = stored_find(c, call, SAFEGUARD_NODE);
+
+	return (edge_peer(call->edge) != DAEMON_dnsd &&
+		((token != NULL && token->row.read_rate >= 0) ||
+		    (node != NULL && node->row.read_rate >= 0)));
 }

@@ -3,9 +3,8 @@
  * and nodes on a server, and limits.rpc_rate on a client.
  *
  * A server counts the calls that it answers itself, not those that it forwards.
- * Only the limit of a node counts at the first server, since no other has the
- * agent as its peer. Calls that the cluster needs to stay alive, or an operator
- * to mend it, are never counted.
+ * Calls that the cluster needs to stay alive, or an operator to mend it, are
+ * never counted. proconsul-limit(1) has the rules of stored limits.
  *
  * Tests  tests/cluster/today_keys_test.py, tests/cluster/limit_test.py
  */
@@ -45,13 +44,12 @@ bool limiters_refuse(struct limiters *, const struct request_limits_keys *,
 
 /* Read the stored limits from the state, after they have changed. */
 void limiters_load(struct catalogd *);
-/* Each counts a call against a stored limit: that of the agent which has sent
- * it, or that of a token. Returns true if the call will be refused. */
-bool limiters_refuse_node(
-    struct catalogd *, struct call *, const void *request);
-bool limiters_refuse_token(struct catalogd *, struct call *,
-    const void *request, struct slice accessor);
-/* Returns whether the reads of this token are limited. */
-bool limiters_count_reads(const struct catalogd *, struct slice accessor);
+/* Counts a call against the stored limit of its resolved token or of its node,
+ * as `kind` says. Returns true if the call will be refused. */
+bool limiters_refuse_stored(
+    struct catalogd *, struct call *, const void *request, struct slice kind);
+/* Returns whether the answer to a read must stay out of httpd's cache, where
+ * the next such read would escape its limit. */
+bool limiters_bar_cache(struct catalogd *, struct call *);
 
 #endif

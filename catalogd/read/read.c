@@ -150,7 +150,8 @@ ticket_prepare(struct query *q)
 
 	ledger_ticket(scan->owner, v->buckets, v->bucket_count,
 	    &scan->owner->scratch, &ticket);
-	ticket.is_lasting = v->bucket_count > 0 && judge_lasts(scan->call);
+	ticket.is_lasting = v->bucket_count > 0 && judge_lasts(scan->call) &&
+			    !limiters_bar_cache(scan->owner, scan->call);
 	ticket_put(&ticket, &front);
 	scan->front = arena_copy(&scan->call->arena, buf_slice(&front));
 	buf_deinit(&front);
@@ -187,7 +188,8 @@ query_end(struct scan *scan)
 	if (scan_has_answer(scan)) {
 		watch_free(q->watch);
 		if (q->stamp_count > 0 &&
-		    !judge_stamp(call, q->viewing.earns_pass))
+		    (limiters_bar_cache(scan->owner, call) ||
+			!judge_stamp(call, q->viewing.earns_pass)))
 			q->stamp_count = 0;
 		for (size_t i = 0; i < q->stamp_count; i++)
 			call_stamp(
