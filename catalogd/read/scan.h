@@ -59,6 +59,7 @@ struct scan_queue {
 	struct scan *running; /* or NULL */
 	struct state state;   /* the copy that it reads */
 	size_t budget;
+	struct duration work; /* that the job took */
 	struct job job;
 };
 

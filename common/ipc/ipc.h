@@ -58,7 +58,6 @@ typedef void call_fn(struct daemon *, struct call *, const void *request);
 struct call_cost {
 	struct meter *meter; /* lent; NULL if the call is not counted */
 	const void *request;
-	void (*on_free)(struct call *); /* the one that the meter replaced */
 	struct duration work;
 	bool is_forwarded; /* another server counts the call */
 };
