@@ -274,13 +274,25 @@ on_index(struct catalogd *c, const struct row *old, const struct row *new)
 		backup_measure(c->state);
 }
 
+/* A floor shows in each instance of its service. Answers about the mesh are
+ * cached under the counter of all services. */
+static void
+notify_floor(struct catalogd *c, const struct safeguard *g)
+{
+	notify(c, GEN_SERVICE, lower(c, g->name));
+	count(c, GEN_SERVICES_TABLE, SLICE(""));
+	segments_invalidate_all(&c->feed.by_service);
+}
+
 /* Cached answers would let a caller go on reading beyond a new limit. */
 static void
 on_safeguard(struct catalogd *c, const struct row *old, const struct row *new)
 {
 	const struct safeguard *g = SAFEGUARD_OF(new != NULL ? new : old);
 
-	if (!safeguard_is_floor(g))
+	if (safeguard_is_floor(g))
+		notify_floor(c, g);
+	else
 		limiters_load(c);
 	if (!safeguard_is_floor(g) && new != NULL && g->read_rate >= 0) {
 		count_all(c);

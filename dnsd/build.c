@@ -4,6 +4,7 @@
 #include <ctype.h>
 #include <string.h>
 
+#include "common/model/floor.h"
 #include "instance.h"
 
 #define NAMESERVERS_MAX 3
@@ -112,7 +113,8 @@ has_tags_below(
 		    &f->instances.nodes.items[i];
 
 		if (at->service == NULL ||
-		    !instance_is_healthy(at, b->settings->only_passing))
+		    (at->floor == 0 && /* a floor may keep it under its tag */
+			!instance_is_healthy(at, b->settings->only_passing)))
 			continue;
 		for (size_t j = 0; j < at->service->tags.count; j++)
 			if (is_below(at->service->tags.items[j], q->tag))
@@ -251,20 +253,21 @@ instance_group(struct build *b, const struct asking *asking,
 		address_group(b, asking, instance, seen, d);
 }
 
-/* Add the healthy ones of `instances`; all of them if catalogd has already
- * chosen the healthy ones (`is_vetted`). */
+/* Add the healthy ones of `instances`, and those that a floor keeps; all of
+ * them if catalogd has already chosen (`is_vetted`). */
 static void
 service_groups(struct build *b, struct asking *asking,
     const struct check_service_node *instances, size_t count, bool is_vetted,
     struct draft *d)
 {
 	struct table seen = { .arena = b->arena };
+	struct floor floor = { .is_only_passing = b->settings->only_passing };
 	bool is_survey = asking->is_survey;
 
+	floor_judge(&floor, instances, count);
 	asking->is_survey |= asking->type != DNS_SRV;
 	for (size_t i = 0; i < count; i++)
-		if (is_vetted || instance_is_healthy(
-				     &instances[i], b->settings->only_passing))
+		if (is_vetted || floor_admits(&floor, &instances[i]))
 			instance_group(b, asking, &instances[i], &seen, d);
 	asking->is_survey = is_survey;
 	if (asking->type != DNS_SRV)

@@ -170,6 +170,8 @@ put_meta(struct buf *out, const struct response *r, struct places *places)
 	if (r->consistency != NULL)
 		put_header(out, "X-Consul-Effective-Consistency",
 		    slice_of_text(r->consistency));
+	if (r->floor > 0)
+		put_number(out, "X-Consul-Floor", r->floor);
 	if (r->has_meta || r->has_index)
 		put_number(out, "X-Consul-Index", r->index);
 	if (r->has_meta || r->has_contact) {

@@ -187,7 +187,7 @@ XDS_CALLS := __assert_fail __ctype_b_loc __stack_chk_fail spiffe_uri error_kind 
 	    type_is_set ingress_limits_type passive_check_type entry_tls_cipher \
 	    entry_tls_incoming entry_tls_is_version entry_tls_of_listener \
 	    entry_tls_outgoing newer_is_spelling type_find_lost \
-	    entry_kind_name filter_holds filter_read hash_bytes \
+	    entry_kind_name filter_holds filter_read floor_admits floor_judge hash_bytes \
 	    indexed_ca_roots_type indexed_check_service_nodes_type \
 	    indexed_config_entries_type indexed_gateway_services_type \
 	    indexed_service_list_type inet_ntop inet_pton intention_matches_type \
@@ -224,7 +224,7 @@ AUDIT_CALLS := advice_word __assert_fail __isoc99_sscanf __popcountdi2 __stack_c
 	    strchr strcmp strlen strncmp strrchr strsep strtoul \
 	    strtoull
 WHY_CALLS := __ctype_b_loc __stack_chk_fail advice_word arena_array arena_copy arena_lower arena_printf \
-	    buf_deinit buf_slice byte_fold error_is_denial instance_parse_ip \
+	    buf_deinit buf_slice byte_fold error_is_denial floor_judge floor_keeps instance_parse_ip \
 	    instance_is_failed_by instance_node_address instance_target \
 	    instance_weight memcpy memmem memset name_folded question_route slice \
 	    slice_compare slice_ends_with slice_equal slice_equal_fold slice_find \

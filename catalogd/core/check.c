@@ -199,6 +199,22 @@ indexes_set(struct state *s, struct check_row *check, const struct row *old,
 		check->indexes.modify_index = s->index;
 }
 
+/* A floor keeps only instances whose checks have all passed once. Snapshots of
+ * Consul and of earlier releases do not tell, so a check that is critical in
+ * one has to pass again. Only reads depend on this, and no entry of the log, so
+ * servers that have loaded different snapshots do not diverge. */
+static bool
+has_passed(const struct state *s, const struct health_check *given,
+    const struct check_row *new, const struct row *old)
+{
+	if (!slice_equal(new->status, CRITICAL))
+		return (true);
+	if (s->is_loading)
+		return (given->has_passed);
+	return (old != NULL && CHECK_OF(old)->has_passed &&
+		slice_equal(CHECK_OF(old)->service_id, new->service_id));
+}
+
 /* Consul's ensureCheckTxn: an unchanged check is stored again, which raises the
  * index of the table of checks, but no other. */
 enum err
@@ -229,6 +245,7 @@ check_set(struct state *s, const struct health_check *given)
 	if (slice_equal(new.status, CRITICAL))
 		sessions_destroy_of_check(s, new.node, new.id);
 	indexes_set(s, &new, old, is_changed);
+	new.has_passed = has_passed(s, given, &new, old);
 	assert(new.id.size > 0);
 	assert(new.status.size > 0);
 	state_put(s, row_of_check(&new, session));

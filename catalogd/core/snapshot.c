@@ -146,6 +146,8 @@ write_check(struct snapshot *snap, struct row *row, struct buf *out)
 	assert(
 	    slice_equal_fold(CHECK_OF(row)->node, NODE_OF(snap->node)->node));
 	check_to_health_check(CHECK_OF(row), &snap->arena, &check);
+	check.has_passed =
+	    CHECK_OF(row)->has_passed && slice_is(check.status, "critical");
 	r.check = &check;
 	record_write(FSM_REGISTER, &register_request_type, &r, out);
 }

@@ -209,6 +209,7 @@ leader_gained(struct catalogd *c)
 	sessions_start(c);
 	tombstones_start(c);
 	ev_timer_start(c->daemon->loop, &c->leader.limits);
+	floors_reset(c);
 	ev_timer_again(c->daemon->loop, &c->leader.reconcile);
 	reconcile(c);
 	reconcile_grace_reset(c);
@@ -225,6 +226,7 @@ leader_lost(struct catalogd *c)
 	ca_reset(c);
 	sessions_stop(c);
 	tombstones_stop(c);
+	floors_reset(c);
 	reconcile_grace_reset(c);
 }
 
@@ -278,6 +280,7 @@ leader_changes(struct catalogd *c)
 		else if (new != NULL &&new->table == TABLE_SAFEGUARDS)
 			ev_timer_start(c->daemon->loop, &c->leader.limits);
 	}
+	floors_follow(c);
 }
 
 void
@@ -290,6 +293,7 @@ leader_restored(struct catalogd *c)
 	ca_reset(c);
 	tombstones_hint(c, c->applied);
 	ev_timer_start(c->daemon->loop, &c->leader.limits);
+	floors_reset(c);
 	leader_acls_reset(c);
 	reconcile_grace_reset(c);
 }

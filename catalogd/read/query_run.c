@@ -4,6 +4,7 @@
 #include "query_run.h"
 #include "catalogd/core/rtt.h"
 #include "catalogd/core/service.h"
+#include "common/model/floor.h"
 #include "view.h"
 
 /* Consul moves the node that `near` names to the front, but only if it is among
@@ -43,23 +44,6 @@ texts_have(const struct slice_list *list, struct slice text)
 }
 
 static bool
-is_healthy(
-    const struct check_service_node *row, const struct service_query *wanted)
-{
-	for (size_t i = 0; i < row->checks.count; i++) {
-		const struct health_check *check = &row->checks.items[i];
-
-		if (texts_have(&wanted->ignore_check_ids, check->check_id))
-			continue;
-		if (slice_is(check->status, "critical") ||
-		    (wanted->only_passing &&
-			!slice_is(check->status, "passing")))
-			return (false);
-	}
-	return (true);
-}
-
-static bool
 tags_fit(const struct slice_list *have, const struct slice_list *wanted)
 {
 	for (size_t i = 0; i < wanted->count; i++) {
@@ -78,10 +62,25 @@ tags_fit(const struct slice_list *have, const struct slice_list *wanted)
 static bool
 fits(const struct check_service_node *row, const struct service_query *wanted)
 {
-	return (is_healthy(row, wanted) &&
-		meta_matches(&row->node->meta, &wanted->node_meta) &&
+	return (meta_matches(&row->node->meta, &wanted->node_meta) &&
 		meta_matches(&row->service->meta, &wanted->service_meta) &&
 		tags_fit(&row->service->tags, &wanted->tags));
+}
+
+static void
+healthy_keep(const struct service_query *wanted,
+    struct prepared_query_execute_response *reply)
+{
+	struct floor floor = { wanted->only_passing, wanted->ignore_check_ids };
+	struct check_service_node *rows = reply->nodes.items;
+	size_t kept = 0;
+
+	floor_judge(&floor, rows, reply->nodes.count);
+	for (size_t i = 0; i < reply->nodes.count; i++)
+		if (floor_admits(&floor, &rows[i]))
+			rows[kept++] = rows[i];
+	reply->nodes.count = kept;
+	reply->floor = floor.percent;
 }
 
 void
@@ -104,6 +103,7 @@ query_run(const struct state *s, const struct prepared_query *query,
 		reply->nodes.items[kept++] = row;
 	}
 	reply->nodes.count = kept;
+	healthy_keep(&query->service, reply);
 	reply->service = query->service.service;
 	reply->dns = query->dns;
 	reply->datacenter = datacenter;

@@ -5,6 +5,7 @@
 #include "catalogd/core/check.h"
 #include "catalogd/core/index.h"
 #include "catalogd/core/node.h"
+#include "catalogd/core/safeguard.h"
 #include "catalogd/core/service.h"
 #include "catalogd/core/withdrawal.h"
 #include "view.h"
@@ -133,6 +134,68 @@ view_withdrawals(struct view *v, const void *request)
 	view_depends(v, GEN_CHECKS_TABLE, SLICE(""));
 }
 
+/* --- The floor; see common/model/floor.h. --- */
+
+/* Returns whether each check of an instance, or with an empty ID of its node,
+ * has passed once. Those that show maintenance or a withdrawal never have. */
+static bool
+has_passed(struct view *v, struct slice node, struct slice id)
+{
+	struct slice prefix = KEY(v->arena, node, id);
+	struct row *row;
+
+	STATE_EACH(v->state, ORDER_CHECKS_BY_SERVICE, prefix, row)
+		if (!CHECK_OF(row)->has_passed)
+			return (false);
+	return (true);
+}
+
+/* The alias check of a sidecar does not tell whether its instance fails or is
+ * in maintenance. A proxy that names no instance belongs to the one whose port
+ * it feeds. */
+static bool
+destination_has_passed(
+    struct view *v, struct slice node, const struct connect_proxy_config *proxy)
+{
+	struct slice name = proxy->destination_service_name;
+	struct slice prefix = KEY(v->arena, name, node);
+	struct row *row;
+
+	view_raise(
+	    v, index_of_service(v->state, name,
+		   service_name_is_there(v->state, v->arena, name), true));
+	if (proxy->destination_service_id.size > 0)
+		return (has_passed(v, node, proxy->destination_service_id));
+	STATE_EACH(v->state, ORDER_SERVICES_BY_NAME, prefix, row)
+		if (SERVICE_OF(row)->port == proxy->local_service_port)
+			return (has_passed(v, node, SERVICE_OF(row)->id));
+	return (true);
+}
+
+/* Write the floor into the rows that it may keep. Sidecars have that of their
+ * service, and so only in the mesh. Gateways that stand in for it have none. */
+static void
+floor_mark(struct view *v, const struct service_specific_request *q)
+{
+	struct indexed_check_service_nodes *reply = v->reply;
+	unsigned floor = safeguard_floor(v->state, v->arena, q->service_name);
+
+	for (size_t i = 0; floor > 0 && i < reply->nodes.count; i++) {
+		struct check_service_node *row = &reply->nodes.items[i];
+		const struct node_service *s = row->service;
+		struct slice node = row->node->node;
+		bool is_covered =
+		    slice_is(s->kind, "connect-proxy")
+			? q->connect &&
+			      destination_has_passed(v, node, &s->proxy)
+			: slice_equal_fold(s->service, q->service_name);
+
+		if (is_covered && has_passed(v, node, SLICE("")) &&
+		    has_passed(v, node, s->id))
+			row->floor = floor;
+	}
+}
+
 /* --- Services with node and checks. --- */
 
 static void
@@ -211,6 +274,7 @@ view_check_service_nodes(struct view *v, const void *request)
 		instances_in_mesh(v, q);
 	else
 		view_instances(v, q, true, instance_add);
+	floor_mark(v, q);
 	view_near(v, &q->source, reply->nodes.items, reply->nodes.count,
 	    sizeof(*reply->nodes.items), node_of_instance);
 }

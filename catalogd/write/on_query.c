@@ -231,6 +231,8 @@ execution_read(struct scan *scan, struct state *state, struct arena *arena)
 	query_run(
 	    state, &e->query, e->must_connect, e->datacenter, arena, &e->reply);
 	hide_rows(scan->call, &e->reply);
+	if (e->reply.nodes.count == 0) /* the caller may not know of it */
+		e->reply.floor = 0;
 	shuffle(&e->reply);
 	if (e->request != NULL)
 		query_sort(state,

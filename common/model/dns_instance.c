@@ -25,7 +25,8 @@ instance_is_healthy(const struct check_service_node *i, bool only_passing)
 }
 
 /* Consul dns.go, findWeight, and AggregatedStatus: with an unknown status the
- * weight is 1. Only prepared queries return critical instances. */
+ * weight is 1. Only prepared queries and a floor return critical instances.
+ * Those of a floor keep their weight, as clients pass over a weight of 0. */
 uint16_t
 instance_weight(const struct check_service_node *i)
 {
@@ -47,7 +48,7 @@ instance_weight(const struct check_service_node *i)
 		else if (!slice_is(c->status, "passing"))
 			return (1);
 	}
-	if (has_critical)
+	if (has_critical && i->floor == 0)
 		return (0);
 	return ((uint16_t)(has_warning ? warning : passing));
 }

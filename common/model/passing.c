@@ -1,22 +1,16 @@
 /* Selects instances whose checks pass; see passing.h. */
 #include "passing.h"
-
-static bool
-is_passing(const struct check_service_node *row)
-{
-	for (size_t i = 0; i < row->checks.count; i++)
-		if (!slice_is(row->checks.items[i].status, "passing"))
-			return (false);
-	return (true);
-}
+#include "floor.h"
 
 size_t
 passing_keep(struct check_service_node *rows, size_t count)
 {
+	struct floor floor = { .is_only_passing = true };
 	size_t i = 0;
 
+	floor_judge(&floor, rows, count);
 	while (i < count) {
-		if (is_passing(&rows[i]))
+		if (floor_admits(&floor, &rows[i]))
 			i++;
 		else
 			rows[i] = rows[--count];

@@ -1,5 +1,5 @@
 /* Keeps only the instances of a service whose checks all pass, for ?passing and
- * -passingonly. */
+ * -passingonly; and those that the service's floor keeps. */
 #ifndef COMMON_PASSING_H
 #define COMMON_PASSING_H
 

@@ -1,5 +1,6 @@
 /* /v1/health/: docs/consul/http.md 6. */
 #include "api.h"
+#include "common/model/floor.h"
 #include "common/model/passing.h"
 #include "httpd/ask/ask_read.h"
 #include "render.h"
@@ -75,8 +76,13 @@ render_instances(const struct view *view, const void *const *replies,
 
 	(void)arena;
 	render_meta_consistency(view, &reply->meta, out);
-	if ((view->flags & VIEW_PASSING) != 0)
+	if ((view->flags & VIEW_PASSING) != 0) {
+		struct floor floor = { .is_only_passing = true };
+
+		floor_judge(&floor, rows, count);
+		out->floor = floor.percent;
 		count = passing_keep(rows, count);
+	}
 	render_list(&check_service_node_type, rows, count, &out->body);
 }
 

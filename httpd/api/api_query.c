@@ -132,6 +132,7 @@ render_executed(const struct view *view, const void *const *replies,
 	(void)arena;
 	render_meta_consistency(view, &reply.meta, out);
 	reply.meta.consistency_level = slice_of_text(consistency_of(view));
+	out->floor = reply.floor;
 	if (reply.nodes.items == NULL)
 		reply.nodes.items = TYPE_EMPTY;
 	json_from_type_nulls(

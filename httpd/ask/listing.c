@@ -18,6 +18,7 @@
 struct printed {
 	struct slice wire; /* lent by the reply of the listing */
 	size_t json_size;  /* 0: the renderer leaves the row out */
+	bool needs_others; /* it fails, and a floor may keep it */
 	uint8_t json[];
 };
 
@@ -210,10 +211,12 @@ row_print(struct printer *p, struct reader *rd)
 		return (NULL);
 	wire.size -= rd->rest.size;
 	buf_reset(json);
+	p->scratch.floor = 0;
 	render_one(p, arena_alloc(p->arena, p->type->size), row, &p->scratch);
 	assert(json->size >= 2); /* the brackets, which are dropped */
 	printed = xmalloc(sizeof(*printed) + json->size - 2);
-	*printed = (struct printed){ wire, json->size - 2 };
+	*printed =
+	    (struct printed){ wire, json->size - 2, p->scratch.floor > 0 };
 	memcpy(printed->json, json->data + 1, json->size - 2);
 	return (printed);
 }
@@ -260,6 +263,17 @@ rows_update(struct listing *l, struct printer *p, struct reader *rd)
 		    sizeof(struct printed *) + sizeof(*row) + row->json_size;
 	}
 	rows_deinit(&old);
+}
+
+/* Whether a floor keeps a row depends on all rows, so they are rendered whole.
+ */
+static bool
+rows_are_independent(const struct rows *rows)
+{
+	for (size_t i = 0; i < rows->count; i++)
+		if (rows->items[i]->needs_others)
+			return (false);
+	return (true);
 }
 
 /* The last row takes the place of one that is left out, as in passing_keep().
@@ -331,6 +345,7 @@ listing_render(struct listing *l, const struct view *view, enum method method,
 	rows_update(l, &p, &rd);
 	response_deinit(&p.scratch);
 	if (rd.has_failed || l->rows.count == 0 ||
+	    !rows_are_independent(&l->rows) ||
 	    !head_render(&p, before, rd.rest, out))
 		return (false);
 	rows_join(&l->rows, &out->body);

@@ -43,8 +43,9 @@ struct reply *listings_reply(const struct listings *, struct slice key);
 void listings_expire(struct listings *, struct instant now);
 
 /* Fill in *out as the view's renderer does from the whole reply, whose view has
- * VIEW_LIST. Returns false, with *out untouched, if the reply is malformed or
- * has no list. Resets the arena. */
+ * VIEW_LIST. Returns false, with *out untouched, if the reply is malformed, has
+ * no list, or has a failing instance that a floor may keep. Resets the arena.
+ */
 bool listing_render(struct listing *, const struct view *, enum method,
     struct slice reply, struct arena *, struct response *out);
 

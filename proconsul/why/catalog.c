@@ -202,6 +202,7 @@ query_get(struct run *run, struct facts *f)
 	else
 		why_note(run, f, "The definition of the query is not known");
 	f->service = result.service;
+	f->query_floor = result.floor;
 	if (!slice_equal(result.datacenter, f->question.datacenter))
 		f->failover = result.datacenter;
 	if (f->service.size > 0 && !instances_get(run, f))

@@ -7,6 +7,7 @@
 #include <sys/param.h>
 
 #include "encode.h"
+#include "common/model/floor.h"
 #include "parts.h"
 
 #define WEIGHT_MAX   128 /* Envoy's */
@@ -51,22 +52,34 @@ instance_weight(const struct check_service_node *it)
 	return (it->service->weights->passing);
 }
 
-static bool
-instance_is_healthy(const struct check_service_node *it, bool is_only_passing)
+static struct floor
+floor_of(struct instances all)
 {
-	EACH(check, it->checks)
-		if (is_only_passing ? !slice_is(check->status, "passing")
-				    : slice_is(check->status, "critical"))
-			return (false);
-	return (instance_weight(it) > 0);
+	struct floor floor = { .is_only_passing = all.is_only_passing };
+
+	floor_judge(&floor, all.items, all.count);
+	return (floor);
+}
+
+/* Envoy is told that an instance which the floor keeps is healthy. */
+static bool
+instance_is_healthy(
+    const struct check_service_node *it, const struct floor *floor)
+{
+	return (floor_admits(floor, it) && instance_weight(it) > 0);
 }
 
 const struct check_service_node *
 instances_find_healthy(struct instances all)
 {
-	EACH(it, all)
-		if (instance_is_healthy(it, all.is_only_passing))
-			return (it);
+	const struct floor floors[] = { { all.is_only_passing },
+		floor_of(all) };
+
+	/* Prefer an instance that is healthy without the floor. */
+	for (size_t i = 0; i < 2; i++)
+		EACH(it, all)
+			if (instance_is_healthy(it, &floors[i]))
+				return (it);
 	return (NULL);
 }
 
@@ -124,6 +137,7 @@ endpoints_put(struct build *b, struct tree *assignment, struct instances all,
     const struct instances *behind)
 {
 	struct tree *group = tree_at(assignment, "endpoints[]");
+	struct floor floor = floor_of(all);
 	bool is_healthy =
 	    behind != NULL && instances_find_healthy(*behind) != NULL;
 
@@ -139,8 +153,7 @@ endpoints_put(struct build *b, struct tree *assignment, struct instances all,
 			continue;
 		t = tree_at(group, "lb_endpoints[]");
 		if (behind == NULL)
-			is_healthy =
-			    instance_is_healthy(it, all.is_only_passing);
+			is_healthy = instance_is_healthy(it, &floor);
 		address_put(tree_at(t, "endpoint"), at);
 		tree_word(
 		    t, "health_status", is_healthy ? "HEALTHY" : "UNHEALTHY");

@@ -65,6 +65,7 @@ struct facts {
 	const struct prepared_query *query; /* NULL if it may not be read */
 	struct slice_list chosen; /* sorted keys of the rows that it returns */
 	struct slice failover;	  /* their datacenter, if it is another */
+	uint64_t query_floor;	  /* in percent, if it holds for the query */
 
 	bool has_rights;
 	struct why_rights rights; /* its lists are sorted */

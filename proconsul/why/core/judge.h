@@ -2,6 +2,7 @@
 #ifndef WHY_JUDGE_H
 #define WHY_JUDGE_H
 
+#include "common/model/floor.h"
 #include "report.h"
 
 #define SAY(j, ...) arena_printf((j)->arena, __VA_ARGS__)
@@ -16,6 +17,7 @@ struct judge {
 	} findings[CAUSE_COUNT];
 	/* The names that DNS may not read; none if that is not known. */
 	struct why_names denied;
+	struct floor floor;   /* as dnsd judges it; not for a query */
 	bool is_blocked;      /* DNS gives nothing, whatever the instances */
 	bool is_unsure;	      /* DNS may give fewer instances than it seems */
 	bool is_partial;      /* ACLs may have hidden rows from the caller */

@@ -123,7 +123,7 @@ static bool
 checks_judge(struct judge *j, const struct check_service_node *row,
     const struct service_query *wanted)
 {
-	bool is_in = true;
+	bool is_kept = floor_keeps(&j->floor, row), is_in = true;
 
 	for (size_t i = 0; i < row->checks.count; i++) {
 		const struct health_check *c = &row->checks.items[i];
@@ -146,10 +146,10 @@ checks_judge(struct judge *j, const struct check_service_node *row,
 				finding = check_add(j, row, c, fails);
 			finding->output = c->output;
 		}
-		finding->keeps_out = fails;
+		finding->keeps_out = fails && !is_kept;
 		finding->check_id = c->check_id;
 		finding->since = time_of(j, row, c->status, c->check_id);
-		is_in &= !fails;
+		is_in &= !finding->keeps_out;
 	}
 	return (is_in);
 }
@@ -195,6 +195,53 @@ tags_suggest(struct judge *j)
 	if (all.count > 0)
 		slices_sort_unique(all.items, &all.count);
 	j->report.near = names_near(&all, f->question.tag, j->arena);
+}
+
+/* --- The floor. --- */
+
+/* dnsd judges the rows that have the tag, and that its token may read. */
+static void
+floor_find(struct judge *j)
+{
+	const struct facts *f = j->facts;
+	struct check_service_node *rows =
+	    arena_array(j->arena, f->row_count + 1, sizeof(*rows));
+	size_t count = 0;
+
+	for (size_t i = 0; i < f->row_count; i++) {
+		const struct check_service_node *row = &f->rows[i];
+
+		if (row->floor > 0 &&
+		    !names_have(&j->denied.nodes, row->node->node) &&
+		    !names_have(&j->denied.services, row->service->service) &&
+		    (f->question.tag.size == 0 ||
+			is_among(&row->service->tags, f->question.tag,
+			    slice_equal_fold)))
+			rows[count++] = *row;
+	}
+	j->floor.is_only_passing = f->agent.only_passing;
+	floor_judge(&j->floor, rows, count);
+}
+
+static void
+floor_tell(struct judge *j)
+{
+	uint64_t percent = j->facts->query_floor;
+
+	if (j->facts->question.kind != QUESTION_QUERY) {
+		floor_find(j);
+		percent = j->floor.percent;
+	}
+	if (percent > 0)
+		finding_add(j, CAUSE_FLOOR_HOLDS,
+		    SAY(j,
+			"The floor holds: less than %ju %% of the instances "
+			"are "
+			"healthy, so DNS also gives failing ones",
+			(uintmax_t)percent),
+		    SLICE("Mend their checks. The floor keeps no instance that "
+			  "is in maintenance or has never passed."))
+		    ->keeps_out = false;
 }
 
 /* --- What the name selects. --- */
@@ -388,6 +435,7 @@ judge_rows(struct judge *j)
 	size_t *named = arena_array(j->arena, f->row_count + 1, sizeof(*named));
 	size_t named_count = 0;
 
+	floor_tell(j);
 	for (size_t i = 0; i < f->row_count; i++) {
 		const struct check_service_node *row = &f->rows[i];
 		struct dns_target to = facts_target_of(f, row);

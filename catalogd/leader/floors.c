@@ -1,0 +1,142 @@
+/*
+ * Reports the services whose floor holds, by a condition and a metric. Readers
+ * do not depend on this: each judges the floor itself (common/model/floor.h).
+ * The leader counts in a worker, a second after the catalog has changed.
+ *
+ * Tests  tests/cluster/floor_test.py
+ */
+#include <stdlib.h>
+
+#include "catalogd/catalogd.h"
+#include "catalogd/core/index.h"
+#include "catalogd/core/safeguard.h"
+#include "catalogd/read/view.h"
+#include "common/base/xmalloc.h"
+#include "common/metrics/condition.h"
+#include "common/metrics/metrics.h"
+#include "common/model/floor.h"
+
+#define PAUSE_S	  1.0
+#define NAMES_MAX 4 /* in the cause of the condition */
+
+struct census {
+	struct catalogd *owner; /* lent */
+	struct state state;	/* the copy that the job reads */
+	struct job job;
+	size_t holding;
+	struct buf cause;
+};
+
+/* Returns whether the floor holds for all instances, or all in the mesh. */
+static bool
+service_count(struct census *n, struct slice name, bool is_in_mesh)
+{
+	const struct service_specific_request request = { .service_name = name,
+		.connect = is_in_mesh };
+	struct indexed_check_service_nodes found = { 0 };
+	struct arena arena = { 0 };
+	struct view v = {
+		.state = &n->state, .arena = &arena, .reply = &found
+	};
+	struct floor floor = { 0 };
+
+	view_check_service_nodes(&v, &request);
+	floor_judge(&floor, found.nodes.items, found.nodes.count);
+	arena_deinit(&arena);
+	if (floor.percent > 0 && n->holding++ < NAMES_MAX)
+		buf_printf(&n->cause,
+		    "%s%.*s%s has %zu of %zu healthy, below its floor of %ju "
+		    "%%",
+		    n->holding > 1 ? "; " : "", SLICE_ARGS(name),
+		    is_in_mesh ? " in the mesh" : "", floor.healthy,
+		    floor.counted, (uintmax_t)floor.percent);
+	return (floor.percent > 0);
+}
+
+static void
+census_run(void *arg)
+{
+	struct census *n = arg;
+	struct slice prefix = KEY(&n->state.arena, SAFEGUARD_SERVICE);
+	struct row *row;
+
+	STATE_EACH(&n->state, ORDER_SAFEGUARDS, prefix, row)
+		if (!service_count(n, SAFEGUARD_OF(row)->name, false))
+			(void)service_count(n, SAFEGUARD_OF(row)->name, true);
+	if (n->holding > NAMES_MAX)
+		buf_printf(&n->cause, "; and %zu more", n->holding - NAMES_MAX);
+}
+
+static void
+report(size_t holding, const char *cause)
+{
+	if (holding == 0 && !condition_is_raised(FAULT_FLOOR_HOLDS))
+		return;
+	metrics_add(METRIC_floors_holding, (double)holding);
+	if (holding > 0)
+		condition_raise(FAULT_FLOOR_HOLDS, "%s", cause);
+	else
+		condition_clear(FAULT_FLOOR_HOLDS);
+}
+
+static void
+census_done(void *arg)
+{
+	struct census *n = arg;
+	struct catalogd *c = n->owner;
+
+	if (c->leader.is_leading)
+		report(n->holding, buf_text(&n->cause));
+	trash_add_rows(&c->trash, &n->state);
+	state_deinit(&n->state);
+	buf_deinit(&n->cause);
+	free(n);
+	c->leader.floors.is_counting = false;
+	floors_follow(c);
+}
+
+/* Both indexes only rise, so their sum changes if either does. */
+static uint64_t
+index_now(const struct state *s)
+{
+	return (index_of_catalog(s, true) + index_of(s, INDEX_SAFEGUARDS));
+}
+
+static void
+on_pause(struct ev_loop *loop, ev_timer *w, int events)
+{
+	struct catalogd *c = w->data;
+	struct census *n = xcalloc(1, sizeof(*n));
+
+	(void)loop;
+	(void)events;
+	c->leader.floors.index = index_now(c->state);
+	n->owner = c;
+	n->job =
+	    (struct job){ .run = census_run, .done = census_done, .arg = n };
+	state_init_copy(&n->state, c->state);
+	worker_add(c->daemon->workers[WORKER_LONG], &n->job);
+}
+
+void
+floors_follow(struct catalogd *c)
+{
+	struct floor_watch *f = &c->leader.floors;
+
+	if (!c->leader.is_leading ||
+	    state_count(c->state, TABLE_SAFEGUARDS) == 0) {
+		report(0, "");
+	} else if (!f->is_counting && f->index != index_now(c->state)) {
+		f->is_counting = true;
+		ev_timer_init(&f->pause, on_pause, PAUSE_S, 0);
+		f->pause.data = c;
+		ev_timer_start(c->daemon->loop, &f->pause);
+	}
+}
+
+void
+floors_reset(struct catalogd *c)
+{
+	c->leader.floors.index = 0;
+	floors_follow(c);
+}
