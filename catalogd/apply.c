@@ -9,6 +9,7 @@
 #include "catalogd/connect/mesh.h"
 #include "catalogd/core/changelog.h"
 #include "catalogd/core/index.h"
+#include "catalogd/core/safeguard.h"
 #include "catalogd/core/service.h"
 #include "catalogd/status/backup.h"
 #include "common/ipc/ledger_page.h"
@@ -298,8 +299,7 @@ on_safeguard(struct catalogd *c, const struct row *old, const struct row *new)
 		count_all(c);
 		role_trust(c); /* the generation page was reset */
 	}
-	watch_fire(
-	    c, thing_of(WATCH_TABLE + TABLE_SAFEGUARDS, SLICE("")), SLICE(""));
+	notify(c, GEN_ENTRIES_TABLE, INDEX_SAFEGUARDS);
 }
 
 /* Federation states are the only kept records that anybody reads. */

@@ -10,6 +10,7 @@
 
 #include "state.h"
 
+/* The name is also the key of the table's counter in the generation page. */
 #define INDEX_SAFEGUARDS SLICE("proconsul-safeguards")
 
 /* Returns NULL if there is none. The arena is for the key. */

@@ -441,5 +441,5 @@ view_safeguards(struct view *v, const void *request)
 		    *SAFEGUARD_OF(row);
 	}
 	v->index = index_of(v->state, INDEX_SAFEGUARDS);
-	view_watches(v, WATCH_TABLE + TABLE_SAFEGUARDS, SLICE(""));
+	view_depends(v, GEN_ENTRIES_TABLE, INDEX_SAFEGUARDS);
 }

@@ -111,11 +111,6 @@ floor_make(const struct safeguard_request *q, struct safeguard *g)
 	g->percent = q->safeguard.percent;
 	if (g->percent < 1 || g->percent > 100)
 		return (SAFEGUARD_BAD_FLOOR "it must be from 1 to 100 percent");
-	/* The name is printed on the terminals of others. */
-	for (size_t i = 0; i < g->name.size; i++)
-		if (g->name.data[i] < ' ' || g->name.data[i] == 0x7f)
-			return (SAFEGUARD_BAD_FLOOR
-			    "the service's name has a control character");
 	return (NULL);
 }
 

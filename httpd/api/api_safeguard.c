@@ -42,6 +42,7 @@ render_one(const struct view *view, const void *const *replies,
 {
 	(void)view;
 	(void)arena;
+	out->content = CONTENT_JSON;
 	safeguard_put(&out->body, replies[0]);
 }
 

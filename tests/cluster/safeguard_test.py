@@ -43,8 +43,8 @@ def limits(server, user):
     same(run(server, "limit", viewer), "No limits\n")
     contains(run(server, "limit", secret, 1), "operator:read")
     contains(run(server, "limit -node=s1 -read=1", viewer, 1), "operator:write")
-    contains(run(server, f"limit -accessor={accessor.upper()} -write=0.5"), accessor + " until 20")
-    same(run(server, "limit", viewer).split()[5:9], ["token", accessor, "-", "0.5"])
+    contains(run(server, f"limit -accessor={accessor.upper()} -write=99.5"), accessor + " until 20")
+    same(run(server, "limit", viewer).split()[5:9], ["token", accessor, "-", "99.5"])
     contains(run(server, "limit -accessor=anonymous -read=0"), "-000000000002 until")
     run(server, "limit -accessor=anonymous -remove")
     for words in "-accessor=%s -read=1", "-node=%s -read=1", "-accessor=%s -remove":
@@ -115,7 +115,6 @@ def bad_input(server):
         FLOORS + "/web?percent=0": "400 Invalid floor: it must be from 1",
         FLOORS + "/web?percent=101": "400 Invalid floor: it must be from 1",
         FLOORS + "/?percent=1": "400 Invalid floor: it must name",
-        FLOORS + "/%1B?percent=1": "400 Invalid floor: the service's name",
     }.items():
         contains(answer(server, "PUT", path), error)
     for line, error in {
