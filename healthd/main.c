@@ -43,6 +43,7 @@ local_config_from(const struct config *c, struct local_config *out)
 		.datacenter = slice_of_text(c->datacenter),
 		.output_max = (size_t)keys->check_output_max_size,
 		.update_interval = keys->check_update_interval,
+		.hold_max = keys->check_damping,
 		.sidecar_port_min = keys->ports.sidecar_min_port,
 		.sidecar_port_max = keys->ports.sidecar_max_port,
 		.expose_port_min = keys->ports.expose_min_port,
@@ -138,8 +139,10 @@ turn(struct daemon *d)
 {
 	struct healthd *h = healthd_of(d);
 	struct instant now = instant_now();
+	struct wall wall = wall_now();
 
 	/* 1. Decide: handle everything that is due. */
+	h->local.wall_lead.ns = SECONDS(wall.seconds).ns + wall.ns - now.ns;
 	tokens_follow(h, now);
 	if (local_due(&h->local, now))
 		catalog_compare(h);

@@ -216,10 +216,15 @@ static struct file
 state_file(
     const struct persist *p, const struct local_check *c, struct duration left)
 {
+	/* A hold does not outlast a crash, so the file has the true result. */
+	bool is_held = agenda_has(&c->hold.timer);
 	struct saved_state saved = {
 		.check_id = c->row.id,
-		.output = c->check.output,
-		.status = c->check.status,
+		.output =
+		    is_held ? buf_slice(&c->hold.output) : c->check.output,
+		.status = is_held
+			      ? slice_of_text(check_status_text(c->hold.status))
+			      : c->check.status,
 		.expires = wall_now().seconds + left.ns / SECONDS(1).ns,
 		.is_of_registration = !c->ttl.has_heartbeat,
 	};

@@ -162,7 +162,7 @@ HEALTHD_CALLS := __assert_fail __ctype_b_loc __ctype_tolower_loc \
 	    unpack_map unpack_object unpack_peek unpack_raw \
 	    slice_of_text slice_starts_with slice_tail strchr strerror strlen \
 	    type_copy type_encode type_equal xcalloc xreallocarray \
-	    error_kind error_is_leaderless type_decode_all
+	    error_kind error_is_leaderless type_decode_all wall_print
 HEALTHD_TYPES := check_type_type health_check_type node_service_type \
 	    node_type service_definition_type defaults_type service_newer_type \
 	    mesh_gateway_config_type

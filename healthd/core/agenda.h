@@ -14,6 +14,7 @@
 enum agenda_kind {
 	AGENDA_RUN,    /* run a check, or let its TTL expire */
 	AGENDA_OUTPUT, /* push a check's new output */
+	AGENDA_HOLD,   /* end the hold of a flapping check */
 	AGENDA_REAP,   /* deregister services that are critical for too long */
 	AGENDA_SYNC,   /* compare with the catalog */
 };

@@ -155,6 +155,7 @@ local_check_free(struct local_check *c)
 {
 	buf_deinit(&c->output);
 	buf_deinit(&c->last_note);
+	buf_deinit(&c->hold.output);
 	buf_deinit(&c->mark.failure.text);
 	arena_deinit(&c->arena);
 	free(c);
@@ -196,6 +197,7 @@ local_check_forget(struct local *l, struct local_check *c)
 	table_remove(&l->pending_checks, &c->row);
 	agenda_clear(&l->agenda, &c->timer);
 	agenda_clear(&l->agenda, &c->output_timer);
+	agenda_clear(&l->agenda, &c->hold.timer);
 	local_run_cancel(l, c);
 	local_check_free(c);
 }

@@ -21,6 +21,7 @@
 #include "common/base/arena.h"
 #include "common/base/err.h"
 #include "common/model/local_types.h"
+#include "damping.h"
 #include "table.h"
 
 /* Managed by the leader, so the agent never removes them from the catalog
@@ -82,6 +83,14 @@ struct ttl_memory {
 	struct instant held_due;
 };
 
+/* While a check is held, it shows as critical and its results wait here. */
+struct hold {
+	struct damping damping;
+	struct agenda_entry timer; /* is set while the check is held */
+	enum check_status status;  /* of the latest result */
+	struct buf output;	   /* owned; of that result */
+};
+
 struct local_check {
 	struct row row;	       /* must be first */
 	struct row in_service; /* the same ID, in the group of its service */
@@ -95,6 +104,7 @@ struct local_check {
 	struct buf output;    /* check.output points to it */
 	struct buf last_note; /* of a TTL check; shown when it expires */
 	struct ttl_memory ttl;
+	struct hold hold;
 	struct check_counts counts;
 	struct duration deregister_after; /* 0: never */
 	struct instant critical_since;	  /* INSTANT_NEVER if it is not */
@@ -115,6 +125,7 @@ struct local_config {
 	size_t output_max;
 	/* Delay before new output is pushed, if the status is the same. */
 	struct duration update_interval;
+	struct duration hold_max; /* of a flapping check; 0: no damping */
 	int64_t sidecar_port_min, sidecar_port_max; /* below 1: none */
 	int64_t expose_port_min, expose_port_max;
 	bool has_remote_scripts;
@@ -156,9 +167,10 @@ struct local {
 	uint64_t changes;	  /* counts every change of a row */
 	uint64_t service_changes; /* counts changes of services */
 	uint64_t runs;
-	uint64_t suspect_run;	/* under way in the second prober, or 0 */
-	uint64_t random;	/* state of the generator */
-	struct failure failure; /* of comparisons and pushes of the node */
+	struct duration wall_lead; /* of the wall clock over `now`, for texts */
+	uint64_t suspect_run;	   /* under way in the second prober, or 0 */
+	uint64_t random;	   /* state of the generator */
+	struct failure failure;	   /* of comparisons and pushes of the node */
 	bool has_stale_aliases;
 	bool has_stale_exposures;
 	bool has_exposed; /* a proxy has asked for that, at any time */
@@ -255,11 +267,15 @@ void local_restore_ttl(struct local *, struct slice id, enum check_status,
  * change nothing. */
 bool local_hold_ttl(struct local *, struct slice id, enum check_status,
     struct duration left, struct instant now);
-/* Set status and output, and mark the check to be pushed to the catalog. */
+/* Set status and output, and mark the check to be pushed to the catalog. If the
+ * check is held, they take effect when the hold ends. */
 void local_set_status(struct local *, struct local_check *, enum check_status,
     struct slice output, struct instant now);
-/* The same for a result from before a restart. The next output still counts as
- * the first. */
+/* Keep a result until the end of the hold in `damping`. */
+void local_withhold(struct local *, struct local_check *, enum check_status,
+    struct slice output);
+/* Like local_set_status(), for a result from before a restart. The next output
+ * still counts as the first. */
 void local_restore_status(struct local *, struct local_check *,
     enum check_status, struct slice output, struct instant now);
 /* The ID of the check that shows maintenance mode, of the node if the service

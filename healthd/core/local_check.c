@@ -162,6 +162,8 @@ local_check_new(const struct local *l, const struct check_registration *r,
 	c->timer = (struct agenda_entry){ .kind = AGENDA_RUN, .owner = c };
 	c->output_timer =
 	    (struct agenda_entry){ .kind = AGENDA_OUTPUT, .owner = c };
+	c->hold.timer =
+	    (struct agenda_entry){ .kind = AGENDA_HOLD, .owner = c };
 	check_counts_init(&c->counts, &c->type);
 	status_begin(c, r->check.status);
 	output_set(c, r->check.output);
@@ -239,6 +241,15 @@ schedule_move(struct local *l, struct local_check *from, struct local_check *to)
 	from->run = 0;
 }
 
+/* A new registration does not end a hold, or forgive the falls. */
+static void
+hold_move(struct local *l, const struct hold *from, struct local_check *to)
+{
+	to->hold.damping = from->damping;
+	if (agenda_has(&from->timer))
+		local_withhold(l, to, from->status, buf_slice(&from->output));
+}
+
 void
 local_check_insert(struct local *l, struct local_check *c, bool keeps_schedule,
     struct instant now)
@@ -252,6 +263,8 @@ local_check_insert(struct local *l, struct local_check *c, bool keeps_schedule,
 	c->has_had_output = is_same && old->has_had_output;
 	if (keeps)
 		schedule_move(l, old, c);
+	if (old != NULL && !old->mark.is_deleted && old->kind == c->kind)
+		hold_move(l, &old->hold, c);
 	if (old != NULL && old->source != SOURCE_FILE &&
 	    c->source == SOURCE_FILE)
 		local_effect(l, EFFECT_DROP_CHECK, old->row.id, 0);
@@ -288,6 +301,7 @@ local_deregister_check(struct local *l, struct slice id)
 		return;
 	agenda_clear(&l->agenda, &c->timer);
 	agenda_clear(&l->agenda, &c->output_timer);
+	agenda_clear(&l->agenda, &c->hold.timer);
 	local_run_cancel(l, c);
 	if (c->source != SOURCE_FILE)
 		local_effect(l, EFFECT_DROP_CHECK, c->row.id, 0);
@@ -317,19 +331,87 @@ output_defer(struct local *l, struct local_check *c, enum check_status status,
 }
 
 void
+local_withhold(struct local *l, struct local_check *c, enum check_status status,
+    struct slice output)
+{
+	struct buf copy = { 0 };
+
+	buf_put_slice(&copy, output); /* output may point into the old text */
+	buf_deinit(&c->hold.output);
+	c->hold.output = copy;
+	c->hold.status = status;
+	agenda_set(&l->agenda, &c->hold.timer, c->hold.damping.until);
+}
+
+/* The output tells of the hold, so that `why` knows of it at every agent. */
+static void
+hold_show(struct local *l, struct local_check *c)
+{
+	struct slice cause = buf_slice(&c->hold.output);
+	int64_t until_ns = c->hold.damping.until.ns + l->wall_lead.ns;
+	struct buf text = { 0 };
+
+	log_warn(LOG_NAME, "Check is flapping, and is held critical",
+	    "check=%.*s", SLICE_ARGS(c->row.id));
+	buf_put_text(&text, "Held critical until ");
+	wall_print((struct wall){ until_ns / SECONDS(1).ns + 1, 0 }, 0, &text);
+	buf_put_text(&text, ", because the check is flapping");
+	if (cause.size > 0)
+		buf_put_text(&text, ". It failed with: ");
+	buf_put_slice(&text, cause);
+	output_set(c, buf_slice(&text));
+	status_set(c, CHECK_CRITICAL);
+	local_check_changed(l, c);
+	l->has_stale_aliases = true;
+	buf_deinit(&text);
+}
+
+/* Count a change of status, and begin or end a hold. Returns true if the check
+ * is held. An alias is not, because it shows checks that are damped already. */
+static bool
+damp(struct local *l, struct local_check *c, enum check_status status,
+    struct slice output, struct instant now)
+{
+	struct damping *d = &c->hold.damping;
+	bool was_held = agenda_has(&c->hold.timer);
+
+	if (c->kind == CHECK_ALIAS)
+		return (false);
+	if (status == CHECK_CRITICAL && !shows(c, CHECK_CRITICAL))
+		damping_fall(d, l->config.hold_max, now);
+	if (damping_holds(d, l->config.hold_max, now)) {
+		local_withhold(l, c, status, output);
+		if (!was_held)
+			hold_show(l, c);
+		return (true);
+	}
+	/* The output that replaces the text of a hold is pushed at once. */
+	if (d->until.ns != 0)
+		c->has_had_output = false;
+	d->until = (struct instant){ 0 };
+	agenda_clear(&l->agenda, &c->hold.timer);
+	if (status != CHECK_CRITICAL && shows(c, CHECK_CRITICAL))
+		damping_rise(d, now);
+	return (false);
+}
+
+void
 local_set_status(struct local *l, struct local_check *c,
     enum check_status status, struct slice output, struct instant now)
 {
-	bool is_first = !c->has_had_output;
+	bool is_first;
 
 	assert(!c->mark.is_deleted);
 	if (l->config.discards_output)
 		output = (struct slice){ 0 };
-	c->has_had_output |= output.size > 0;
 	if (status != CHECK_CRITICAL)
 		c->critical_since = INSTANT_NEVER;
 	else if (c->critical_since.ns == INSTANT_NEVER.ns)
 		c->critical_since = now;
+	if (damp(l, c, status, output, now))
+		return;
+	is_first = !c->has_had_output;
+	c->has_had_output |= output.size > 0;
 	if (shows(c, status) && slice_equal(c->check.output, output))
 		return;
 	l->has_stale_aliases = true;

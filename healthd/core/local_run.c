@@ -94,6 +94,12 @@ check_due(struct local *l, struct local_check *c, struct instant now)
 		run_start(l, c, now);
 }
 
+static void
+hold_end(struct local *l, struct local_check *c, struct instant now)
+{
+	local_set_status(l, c, c->hold.status, buf_slice(&c->hold.output), now);
+}
+
 bool
 local_due(struct local *l, struct instant now)
 {
@@ -107,6 +113,9 @@ local_due(struct local *l, struct instant now)
 			break;
 		case AGENDA_OUTPUT:
 			local_check_changed(l, e->owner);
+			break;
+		case AGENDA_HOLD:
+			hold_end(l, e->owner, now);
 			break;
 		case AGENDA_REAP:
 			reap(l, now);

@@ -94,7 +94,20 @@ check_add(struct judge *j, const struct check_service_node *row,
 	struct slice text = SAY(j, "%s \"%.*s\" is %.*s",
 	    c->service_id.size > 0 ? "check" : "the node's check",
 	    SLICE_ARGS(c->check_id), SLICE_ARGS(c->status));
+	struct slice held = SLICE("Held critical until ");
+	size_t comma = slice_find(c->output, ',', 0);
 
+	/* healthd writes "Held critical until TIME, because ...". */
+	if (slice_is(c->status, "critical") &&
+	    slice_starts_with(c->output, held) && comma != SIZE_MAX)
+		return (finding_add_row(j, CAUSE_CHECK_CRITICAL, row,
+		    SAY(j, "%.*s: it is flapping, and is held until %.*s",
+			SLICE_ARGS(text),
+			SLICE_ARGS(slice_tail(
+			    slice_head(c->output, comma), held.size))),
+		    SLICE("Mend what makes the check change so often. To end "
+			  "the hold, set check_damping to 0s at its agent, and "
+			  "reload.")));
 	if (slice_is(c->status, "critical"))
 		return (finding_add_row(
 		    j, CAUSE_CHECK_CRITICAL, row, text, critical_advice(c)));
