@@ -4,7 +4,9 @@
 #include <string.h>
 
 #include "common/base/file.h"
+#include "common/daemon/signals.h"
 #include "common/log/log.h"
+#include "common/model/restart.h"
 #include "gossipd.h"
 
 #define FILE_BYTES_MAX (1U << 20)
@@ -17,6 +19,7 @@
 /* How long the end waits. The successor repeats only a join. */
 #define JOIN_WAIT    MILLISECONDS(250)
 #define KEYRING_WAIT SECONDS(5)
+#define RESTART_WAIT SECONDS(3) /* for the servers to hear of a restart */
 
 /* clang-format off */
 #define RESUME_FILE(F) \
@@ -100,6 +103,48 @@ file_load(struct gossipd *g)
 	buf_deinit(&bytes);
 }
 
+/* --- The restart of the whole agent. --- */
+
+static void
+on_server_told(void *arg, bool is_ok, struct slice why)
+{
+	(void)arg;
+	if (!is_ok)
+		log_warn("agent", "Failed to tell a server of the restart",
+		    "error=\"%.*s\"", SLICE_ARGS(why));
+}
+
+/* Gossip may reach only members that end too, so the tag also goes to each
+ * server directly, by a join. */
+static void
+on_restart_signal(struct ev_loop *loop, ev_signal *w, int events)
+{
+	struct pool *lan = ((struct gossipd *)w->data)->lan;
+	struct gossip_member *members;
+	struct arena arena = { 0 };
+	size_t count;
+
+	(void)loop;
+	(void)events;
+	if (lan->is_leaving || lan->is_silent)
+		return;
+	lan->told.is_restarting = true;
+	pool_announce(lan);
+	gossip_members(lan->core, &arena, &members, &count);
+	for (size_t i = 0; i < count; i++) {
+		struct gossip_event event = { .kind = GOSSIP_JOIN };
+		struct slice role;
+
+		(void)gossip_meta_tag(members[i].meta, "role", &role);
+		event.as.join.to = members[i].address;
+		if (!members[i].is_self && members[i].status == MEMBER_ALIVE &&
+		    slice_is(role, "consul"))
+			pool_command(lan, &event,
+			    &(struct pool_command){ .done = on_server_told });
+	}
+	arena_deinit(&arena);
+}
+
 /* --- The start. --- */
 
 static void
@@ -117,6 +162,9 @@ resume_open(struct daemon *d, const char *folder)
 
 	if (folder[0] != '\0')
 		snprintf(r->path, sizeof(r->path), "%s/resume", folder);
+	ev_signal_init(&r->restart, on_restart_signal, RESTART_SIGNAL);
+	r->restart.data = d->state;
+	signal_start(d->loop, &r->restart);
 }
 
 void
@@ -171,14 +219,15 @@ static bool
 is_awaited(const struct pool *pool)
 {
 	const struct pool_command *c;
-	struct duration waited;
+	struct duration waited, limit;
 
 	if (pool == NULL)
 		return (false);
+	limit = pool->told.is_restarting ? RESTART_WAIT : JOIN_WAIT;
 	waited = daemon_drained_for(pool->daemon);
 	/* Only queries have replies. They stay open after the last one. */
 	LIST_FOREACH(c, &pool->commands, link)
-		if (c->reply == NULL && waited.ns < JOIN_WAIT.ns)
+		if (c->reply == NULL && waited.ns < limit.ns)
 			return (true);
 	return (pool->keyring_calls > 0 && waited.ns < KEYRING_WAIT.ns);
 }

@@ -21,7 +21,8 @@ struct resume {
 	char path[POOL_PATH_MAX]; /* "": there is no file */
 	struct gate gate;
 	struct instant begun;
-	ev_timer pace; /* wakes the loop while the gate is closed */
+	ev_timer pace;	   /* wakes the loop while the gate is closed */
+	ev_signal restart; /* common/model/restart.h */
 };
 
 /* Read the file in `folder`, after the pools are opened. */

@@ -4,6 +4,7 @@
 #include "common/base/release.h"
 #include "common/codec/msgpack.h"
 #include "common/model/move_key.h"
+#include "common/model/restart.h"
 #include "common/tls/tls_files.h"
 #include "gossipd/core/message.h"
 #include "gossipd/core/meta.h"
@@ -122,6 +123,9 @@ tags_of_config(const struct config *c, bool is_wan,
 	if (c->keys.advertise_reconnect_timeout.ns > 0)
 		tag_add_duration(
 		    &tags, "rc_tm", c->keys.advertise_reconnect_timeout, arena);
+	if (told->is_restarting)
+		tag_add_duration(&tags, RESTART_TAG,
+		    restart_grace(c->keys.restart_grace), arena);
 	tag_add_text(&tags, "role",
 	    is_apart	   ? MOVE_ROLE
 	    : c->is_server ? "consul"

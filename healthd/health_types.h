@@ -49,10 +49,18 @@
 	F(INT, _, due, "Due", 0, 0) /* the next run, or the end of the TTL */ \
 	F(INT, _, critical_since, "CriticalSince", 0, 0) \
 	F(INT, _, successes, "Successes", 0, 0) \
-	F(INT, _, failures, "Failures", 0, 0)
+	F(INT, _, failures, "Failures", 0, 0) \
+	F(INT, _, falls, "Falls", 0, 0) /* these three as in struct damping */ \
+	F(INT, _, risen, "Risen", 0, 0) \
+	F(INT, _, held_until, "HeldUntil", 0, 0) \
+	F(STR, _, held_status, "HeldStatus", 0, 0) /* empty without a hold */ \
+	F(BYTES, _, held_output, "HeldOutput", 0, 0)
 
 #define SAVED_PROGRESS(F) \
-	F(LIST, check_progress, checks, "Checks", 0, 0)
+	F(LIST, check_progress, checks, "Checks", 0, 0) \
+	/* These two are 0 unless the whole agent restarts. */ \
+	F(INT, _, restart_begun, "RestartBegun", 0, 0) \
+	F(INT, _, restart_limit, "RestartLimit", 0, 0) /* seconds of the wall clock */
 
 /* To a helper: start a run, or cancel it. */
 #define PROBE_CHECK   0

@@ -4,7 +4,9 @@
 #include <unistd.h>
 
 #include "common/base/file.h"
+#include "common/daemon/signals.h"
 #include "common/log/log.h"
+#include "common/model/restart.h"
 #include "health_types.h"
 #include "healthd.h"
 
@@ -15,6 +17,20 @@
 #define CATALOG_WAIT MILLISECONDS(500)
 
 /* --- The end. --- */
+
+static void
+on_restart_signal(struct ev_loop *loop, ev_signal *w, int events)
+{
+	struct healthd *h = w->data;
+	struct duration grace =
+	    restart_grace(h->daemon->config->keys.restart_grace);
+
+	(void)loop;
+	(void)events;
+	h->resume.restart_begun = instant_now();
+	h->resume.restart_limit = wall_now();
+	h->resume.restart_limit.seconds += grace.ns / SECONDS(1).ns + 1;
+}
 
 enum drain_state
 resume_drain(struct daemon *d)
@@ -43,13 +59,24 @@ progress_of(const struct local_check *c, struct instant now)
 	    .critical_since = c->critical_since.ns,
 	    .successes = c->counts.successes,
 	    .failures = c->counts.failures,
+	    .falls = c->hold.damping.falls,
+	    .risen = c->hold.damping.risen.ns,
+	    .held_until = c->hold.damping.until.ns,
+	    .held_status = slice_of_text(agenda_has(&c->hold.timer)
+					     ? check_status_text(c->hold.status)
+					     : ""),
+	    .held_output = buf_slice(&c->hold.output),
 	});
 }
 
 static void
-checks_put(const struct local *l, struct buf *out)
+checks_put(const struct healthd *h, struct buf *out)
 {
-	struct saved_progress all = { 0 };
+	const struct local *l = &h->local;
+	struct saved_progress all = {
+		.restart_begun = h->resume.restart_begun.ns,
+		.restart_limit = h->resume.restart_limit.seconds,
+	};
 	struct arena arena = { 0 };
 	struct instant now = instant_now();
 
@@ -80,7 +107,7 @@ resume_save(struct daemon *d)
 	if (h->persist.states < 0 || !daemon_is_draining(d) ||
 	    !h->resume.gate.is_open || h->local.checks.count == 0)
 		return;
-	checks_put(&h->local, &bytes);
+	checks_put(h, &bytes);
 	if (!file_replace(&update, buf_slice(&bytes))) {
 		file_discard(&update);
 		log_warn("agent", "Failed to write checks/state/" FILE_NAME,
@@ -91,6 +118,22 @@ resume_save(struct daemon *d)
 
 /* --- The start. --- */
 
+/* Returns whether the file is of a restart of the whole agent whose grace still
+ * lasts. A monotonic clock that went back shows a reboot. */
+static bool
+is_agent_restart(const struct resume *r)
+{
+	struct saved_progress all;
+	struct arena arena = { 0 };
+	bool is_so = type_decode_all(&saved_progress_type, buf_slice(&r->saved),
+			 &arena, &all) == ERR_OK &&
+		     all.restart_begun <= instant_now().ns &&
+		     wall_now().seconds < all.restart_limit;
+
+	arena_deinit(&arena);
+	return (is_so);
+}
+
 void
 resume_open(struct healthd *h)
 {
@@ -98,6 +141,9 @@ resume_open(struct healthd *h)
 				       : openat(h->persist.states, FILE_NAME,
 					     O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
 
+	ev_signal_init(&h->resume.restart, on_restart_signal, RESTART_SIGNAL);
+	h->resume.restart.data = h;
+	signal_start(h->daemon->loop, &h->resume.restart);
 	if (fd < 0) {
 		if (!h->local.has_held_ttls)
 			gate_open(&h->resume.gate, h->daemon);
@@ -106,6 +152,8 @@ resume_open(struct healthd *h)
 	if (!file_read_open(fd, FILE_BYTES_MAX, &h->resume.saved))
 		buf_deinit(&h->resume.saved);
 	close(fd);
+	if (is_agent_restart(&h->resume))
+		resume_take(h);
 }
 
 static void
@@ -155,10 +203,13 @@ schedule_take(struct local *l, struct local_check *c, struct instant due,
 		    instant_before(due, latest) ? due : latest);
 }
 
+/* While the whole agent was away, no heartbeat could arrive. So a TTL that was
+ * running then begins anew. */
 static void
-progress_take(
-    struct local *l, const struct check_progress *p, struct instant now)
+progress_take(struct local *l, const struct check_progress *p,
+    bool was_agent_away, struct instant now)
 {
+	struct instant due = { p->due };
 	struct local_check *c = local_check_find(l, p->check_id);
 	enum check_status status;
 
@@ -172,7 +223,14 @@ progress_take(
 	c->counts.failures = p->failures;
 	buf_reset(&c->last_note);
 	buf_put_slice(&c->last_note, p->note);
-	schedule_take(l, c, (struct instant){ p->due }, now);
+	c->hold.damping =
+	    (struct damping){ p->falls, { p->risen }, { p->held_until } };
+	if (check_status_parse(p->held_status, &status))
+		local_withhold(l, c, status, p->held_output);
+	if (was_agent_away && c->kind == CHECK_TTL &&
+	    due.ns != INSTANT_NEVER.ns)
+		due = instant_add(now, c->type.ttl);
+	schedule_take(l, c, due, now);
 }
 
 void
@@ -186,7 +244,8 @@ resume_take(struct healthd *h)
 	if (type_decode_all(&saved_progress_type, buf_slice(&h->resume.saved),
 		&arena, &all) == ERR_OK)
 		for (size_t i = 0; i < all.checks.count; i++)
-			progress_take(&h->local, &all.checks.items[i], now);
+			progress_take(&h->local, &all.checks.items[i],
+			    all.restart_limit != 0, now);
 	arena_deinit(&arena);
 	local_settle(&h->local, now);
 	resume_end(h);

@@ -4,7 +4,8 @@
  * At the end, each check's status, output, counters and next time go into the
  * file checks/state/resume. The successor goes on from there if catalogd says
  * that healthd alone was restarted; calls wait until that is known. After a
- * start of the whole agent, checks begin anew, as in Consul.
+ * start of the whole agent, checks begin anew, as in Consul, unless it follows
+ * RESTART_SIGNAL within the grace (common/model/restart.h).
  *
  * After a crash there is no such file. TTL checks then go on from their state
  * files, and the other checks from the catalog.
@@ -23,6 +24,10 @@ struct healthd;
 struct resume {
 	struct buf saved; /* the file, until the gate opens */
 	struct gate gate;
+	ev_signal restart;
+	/* When that signal came, and when its grace ends; else zero. */
+	struct instant restart_begun;
+	struct wall restart_limit;
 };
 
 /* Read the file, after the checks are loaded. */

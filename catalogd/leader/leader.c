@@ -249,6 +249,7 @@ leader_init(struct catalogd *c)
 	members_init(&l->members);
 	missing_init(c);
 	peers_init(c);
+	reconcile_init(c);
 	tree_init(&l->session_timers);
 	ev_timer_init(&l->reconcile, on_reconcile, RECONCILE_S, RECONCILE_S);
 	l->reconcile.data = c;

@@ -56,6 +56,7 @@ struct leader {
 	ev_timer reconcile;
 	bool is_moving_in; /* a snapshot of a later Consul is being restored */
 	ev_timer grace; /* runs while nodes of a restored snapshot may join */
+	ev_timer restarts; /* runs while agents that restart are awaited */
 	struct peers peers;
 	int session_timer_count;
 	struct tree session_timers;			  /* by UUID */
@@ -89,6 +90,7 @@ struct slice leader_member_name(struct catalogd *, struct slice id);
 /* --- reconcile.c --- */
 void reconcile_member(struct catalogd *, const struct serf_member *);
 void reconcile_all(struct catalogd *);
+void reconcile_init(struct catalogd *);
 /* Start or stop watching the grace after a restore. */
 void reconcile_grace_reset(struct catalogd *);
 

@@ -2,6 +2,7 @@
  * Registers the members of the gossip pool in the catalog: each has a node with
  * the check serfHealth, and each server also has the service `consul`. The
  * check is critical if the member has failed, or says that a daemon is missing.
+ * It stays passing while an agent that restarts is awaited.
  *
  * Source  docs/consul/semantics.md 6; Consul's leader.go, handleAliveMember and
  *         others
@@ -18,11 +19,13 @@
 #include "common/log/log.h"
 #include "common/metrics/condition.h"
 #include "common/metrics/metrics.h"
+#include "common/model/restart.h"
 
 #define LOG_NAME	"agent.server"
 #define SERF_CHECK_NAME SLICE("Serf Health Status")
 #define OUTPUT_ALIVE	SLICE("Agent alive and reachable")
 #define OUTPUT_FAILED	SLICE("Agent not live or unreachable")
+#define OUTPUT_RESTARTS "Agent restarts, and is awaited until "
 #define SERVICE_CONSUL	SLICE("consul")
 #define GRACE_S		UINT64_C(900) /* after a restore, for nodes to join */
 
@@ -44,6 +47,52 @@ grace_left(const struct catalogd *c)
 			(uint64_t)wall_now().seconds;
 
 	return (left <= 2 * GRACE_S ? left : 0); /* clocks may differ */
+}
+
+/* --- Agents that restart; see common/model/restart.h. --- */
+
+/* The end of the grace is in the output of serfHealth, where the next leader
+ * finds it, even if that one has never heard of the member. */
+static struct slice
+restart_output(struct arena *arena, struct duration grace)
+{
+	struct wall end = wall_now();
+	struct buf text = { 0 };
+	struct slice copy;
+
+	end.seconds += (grace.ns + SECONDS(1).ns - 1) / SECONDS(1).ns;
+	buf_put_text(&text, OUTPUT_RESTARTS);
+	wall_print(end, 0, &text);
+	copy = arena_copy(arena, buf_slice(&text));
+	buf_deinit(&text);
+	return (copy);
+}
+
+enum restart { RESTART_NONE, RESTART_AWAITED, RESTART_OVERDUE };
+
+/* Times of RFC 3339 sort as texts. An end that is too far ahead was written
+ * under a wrong clock. */
+static enum restart
+restart_of(struct catalogd *c, struct slice name)
+{
+	struct arena *arena = &c->scratch;
+	struct row *row = check_find(c->state, arena, name, SERF_CHECK_ID);
+	struct slice output = row == NULL ? SLICE("") : CHECK_OF(row)->output;
+	struct duration far = { 2 * RESTART_GRACE_MAX.ns };
+
+	if (!slice_starts_with(output, SLICE(OUTPUT_RESTARTS)))
+		return (RESTART_NONE);
+	if (slice_compare(output, restart_output(arena, SECONDS(0))) < 0 ||
+	    slice_compare(output, restart_output(arena, far)) > 0)
+		return (RESTART_OVERDUE);
+	return (RESTART_AWAITED);
+}
+
+static void
+restarts_watch(struct catalogd *c)
+{
+	if (!ev_is_active(&c->leader.restarts))
+		ev_timer_again(c->daemon->loop, &c->leader.restarts);
 }
 
 /* --- Live members. --- */
@@ -96,7 +145,8 @@ has_service(struct catalogd *c, const struct serf_member *m,
 	    row != NULL && pairs_same(&service->meta, &SERVICE_OF(row)->meta));
 }
 
-/* The output of a critical check counts, because it names the cause. */
+/* The output of a critical check counts, because it names the cause. So does
+ * that of a restart, which must not outlast the restart. */
 static bool
 has_check(struct catalogd *c, const struct health_check *check)
 {
@@ -105,7 +155,8 @@ has_check(struct catalogd *c, const struct health_check *check)
 
 	return (row != NULL &&
 		slice_equal(CHECK_OF(row)->status, check->status) &&
-		(slice_equal(check->status, PASSING) ||
+		((slice_equal(check->status, PASSING) &&
+		     restart_of(c, check->node) == RESTART_NONE) ||
 		    slice_equal(CHECK_OF(row)->output, check->output)));
 }
 
@@ -155,9 +206,10 @@ live_check(
 		SLICE_ARGS(missing))));
 }
 
-/* Write a critical serfHealth for the node with the name of this member. */
+/* Write serfHealth for the node with the name of this member. */
 static void
-critical_propose(struct catalogd *c, const struct serf_member *m)
+check_propose(struct catalogd *c, const struct serf_member *m,
+    struct slice status, struct slice output, propose_fn *done)
 {
 	struct register_request r = {
 		.datacenter = slice_of_text(c->daemon->config->datacenter),
@@ -165,10 +217,10 @@ critical_propose(struct catalogd *c, const struct serf_member *m)
 		.id = member_tag(m, "id"),
 		.address = m->addr,
 		.skip_node_update = true, /* keep the address and metadata */
-		.check = serf_check(&c->scratch, m, CRITICAL, OUTPUT_FAILED),
+		.check = serf_check(&c->scratch, m, status, output),
 	};
 
-	propose(c, FSM_REGISTER, &register_request_type, &r, on_write, m->name);
+	propose(c, FSM_REGISTER, &register_request_type, &r, done, m->name);
 }
 
 static bool
@@ -197,7 +249,8 @@ is_outdated(
 
 	return (node->id.size > 0 && id.size > 0 &&
 		!slice_equal_fold(node->id, id) &&
-		(members_settled(&c->leader.members) || grace_left(c) > 0) &&
+		(members_settled(&c->leader.members) || grace_left(c) > 0 ||
+		    restart_of(c, m->name) != RESTART_NONE) &&
 		!has_live_member(c, node->id));
 }
 
@@ -238,7 +291,7 @@ member_alive(struct catalogd *c, const struct serf_member *m)
 		    "member=%.*s old_id=%.*s id=%.*s", SLICE_ARGS(m->name),
 		    SLICE_ARGS(node->id), SLICE_ARGS(r.id));
 		/* Only the name of an unhealthy node may get another id. */
-		critical_propose(c, m);
+		check_propose(c, m, CRITICAL, OUTPUT_FAILED, on_write);
 	} else if (node != NULL) {
 		r.tagged_addresses = node->tagged_addresses;
 		r.node_meta = node->meta;
@@ -263,7 +316,7 @@ member_failed(struct catalogd *c, const struct serf_member *m)
 		return;
 	log_info(LOG_NAME, "member failed, marking health critical",
 	    "member=%.*s", SLICE_ARGS(m->name));
-	critical_propose(c, m);
+	check_propose(c, m, CRITICAL, OUTPUT_FAILED, on_write);
 }
 
 /* --- Members that have left: the node is deregistered. --- */
@@ -293,12 +346,86 @@ has_serf_check(struct catalogd *c, struct slice name)
 	return (check_find(c->state, &c->scratch, name, SERF_CHECK_ID) != NULL);
 }
 
+/* --- Members with the tag of a restart. --- */
+
+/* The agent may have returned while the entry was under way. */
+static void
+on_restart_write(struct catalogd *c, struct slice name, const struct buf *why)
+{
+	struct member *m = members_find(&c->leader.members, name);
+
+	on_write(c, name, why);
+	restarts_watch(c);
+	if (why == NULL && c->leader.is_leading && m != NULL &&
+	    m->serf.status == MEMBER_ALIVE &&
+	    member_tag(&m->serf, RESTART_TAG).size == 0)
+		member_alive(c, &m->serf);
+}
+
+/* Begin the grace, unless the node is unhealthy already, or is another's. */
+static bool
+restart_begin(
+    struct catalogd *c, const struct serf_member *m, struct duration grace)
+{
+	struct arena *arena = &c->scratch;
+	struct row *node = node_find(c->state, arena, m->name);
+
+	if (!has_check(c, serf_check(arena, m, PASSING, OUTPUT_ALIVE)) ||
+	    !slice_equal_fold(NODE_OF(node)->id, member_tag(m, "id")))
+		return (false);
+	log_info(LOG_NAME, "member restarts, keeping its services and locks",
+	    "member=%.*s grace=%.*s", SLICE_ARGS(m->name),
+	    SLICE_ARGS(member_tag(m, RESTART_TAG)));
+	check_propose(
+	    c, m, PASSING, restart_output(arena, grace), on_restart_write);
+	return (true);
+}
+
+static void
+on_forced(void *arg, const struct answer *answer)
+{
+	(void)arg;
+	(void)answer; /* the node is deregistered either way */
+}
+
+/* Returns false if the member is to be treated like any other. So is an overdue
+ * server: it fails, and autopilot decides whether Raft can do without it. */
+static bool
+member_restarts(struct catalogd *c, const struct serf_member *m)
+{
+	const struct serf_force_leave_request request = { .node = m->name };
+	struct slice tag = member_tag(m, RESTART_TAG);
+	struct duration grace;
+	enum restart restart;
+	char why[128];
+
+	if (tag.size == 0 ||
+	    (m->status != MEMBER_ALIVE && m->status != MEMBER_FAILED) ||
+	    duration_parse(tag, &grace, why, sizeof(why)) != ERR_OK ||
+	    grace.ns <= 0 || grace.ns > RESTART_GRACE_MAX.ns)
+		return (false);
+	restart = restart_of(c, m->name);
+	if (restart == RESTART_NONE)
+		return (restart_begin(c, m, grace));
+	if (restart == RESTART_AWAITED || m->status == MEMBER_ALIVE)
+		return (true);
+	if (slice_is(member_tag(m, "role"), "consul"))
+		return (false);
+	node_deregister(c, m->name, "overdue");
+	edge_ask(c->daemon->edges[DAEMON_gossipd], METHOD_Serf_ForceLeave,
+	    &serf_force_leave_request_type, &request, SECONDS(10), on_forced,
+	    c);
+	return (true);
+}
+
 void
 reconcile_member(struct catalogd *c, const struct serf_member *m)
 {
 	struct instant begun = instant_now();
 
 	arena_reset(&c->scratch);
+	if (member_restarts(c, m))
+		return;
 	if (m->status == MEMBER_ALIVE)
 		member_alive(c, m);
 	else if (m->status == MEMBER_FAILED)
@@ -337,7 +464,8 @@ reconcile_reaped(struct catalogd *c)
 		struct slice name = NODE_OF(row)->node;
 
 		if (members_find(&c->leader.members, name) == NULL &&
-		    has_serf_check(c, name) && !is_awaited(c, name))
+		    has_serf_check(c, name) && !is_awaited(c, name) &&
+		    restart_of(c, name) != RESTART_AWAITED)
 			node_deregister(c, name, "reaped");
 	}
 }
@@ -354,6 +482,43 @@ reconcile_all(struct catalogd *c)
 	    (c->leader.is_moving_in && grace_left(c) > 0))
 		reconcile_reaped(c);
 	c->leader.is_moving_in = false;
+	restarts_watch(c);
+}
+
+/* End the restarts that are overdue, and stop once no node is awaited. */
+static void
+on_restarts(struct ev_loop *loop, ev_timer *w, int events)
+{
+	struct catalogd *c = w->data;
+	bool has_any = false;
+	struct row *row;
+
+	(void)events;
+	STATE_EACH(c->state, ORDER_NODES, SLICE(""), row) {
+		struct slice name = NODE_OF(row)->node;
+		enum restart restart;
+		struct member *m;
+
+		arena_reset(&c->scratch);
+		restart =
+		    c->leader.is_leading ? restart_of(c, name) : RESTART_NONE;
+		has_any |= restart != RESTART_NONE;
+		if (restart != RESTART_OVERDUE)
+			continue;
+		if ((m = members_find(&c->leader.members, name)) != NULL)
+			reconcile_member(c, &m->serf);
+		else if (members_settled(&c->leader.members))
+			node_deregister(c, name, "overdue");
+	}
+	if (!has_any)
+		ev_timer_stop(loop, w);
+}
+
+void
+reconcile_init(struct catalogd *c)
+{
+	ev_timer_init(&c->leader.restarts, on_restarts, 0, 1.0);
+	c->leader.restarts.data = c;
 }
 
 /* Show the awaited nodes in `status`, until there are none. */

@@ -33,6 +33,7 @@
 #include "common/daemon/privsep.h"
 #include "common/log/log.h"
 #include "common/metrics/metrics_read.h"
+#include "common/model/restart.h"
 #include "configuration_server.h"
 #include "place.h"
 #include "programs.h"
@@ -71,6 +72,7 @@ struct agent {
 	struct instant trim_at;	 /* when to release startup memory; trim.h */
 	bool leaves_on_terminate;
 	bool leaves_on_interrupt;
+	bool restarts_on_terminate;
 	bool is_server;
 	bool was_signalled;
 	struct buf listeners; /* owned; what agent_end() logs as stopped */
@@ -145,6 +147,22 @@ leave_begin(struct agent *a)
 	leave_ask(a);
 }
 
+/* End without leaving, and have the cluster await our return. */
+static void
+restart_begin(struct agent *a)
+{
+	static const enum daemon_id ids[] = { DAEMON_gossipd, DAEMON_healthd };
+
+	log_info(LOG_NAME, "Ending for a restart; services and locks stay", "");
+	for (size_t i = 0; i < sizeof(ids) / sizeof(*ids); i++) {
+		const struct child *child = &a->children.items[ids[i]];
+
+		if (child->pid > 0 && child->is_ready)
+			kill(child->pid, RESTART_SIGNAL);
+	}
+	stop_begin(a, 0);
+}
+
 /* The daemons get SIGHUP after a refusal too, so that they show it. */
 static void
 reload(struct agent *a)
@@ -190,7 +208,9 @@ on_end_signal(struct agent *a, int signal)
 {
 	bool leaves =
 	    signal == SIGINT ? a->leaves_on_interrupt : a->leaves_on_terminate;
-	const char *name = signal == SIGINT ? "interrupt" : "terminated";
+	const char *name = signal == SIGINT    ? "interrupt"
+			   : signal == SIGTERM ? "terminated"
+					       : "restart";
 	bool is_first = !a->was_signalled;
 
 	a->was_signalled = true;
@@ -210,6 +230,11 @@ on_end_signal(struct agent *a, int signal)
 		return;
 	}
 	log_info(LOG_NAME, "Caught", "signal=%s", name);
+	if (signal == RESTART_SIGNAL ||
+	    (signal == SIGTERM && a->restarts_on_terminate)) {
+		restart_begin(a);
+		return;
+	}
 	if (leaves) {
 		leave_begin(a);
 		return;
@@ -456,6 +481,7 @@ signals_open(void)
 	sigaddset(&set, SIGINT);
 	sigaddset(&set, SIGTERM);
 	sigaddset(&set, SIGUSR1);
+	sigaddset(&set, RESTART_SIGNAL);
 	sigprocmask(SIG_BLOCK, &set, NULL);
 	/* A shell starts background jobs with SIGINT ignored. Consul obeys the
 	 * signal there, too. */
@@ -595,6 +621,7 @@ agent_start(struct agent *a, struct config *config)
 	agent_listeners_put(config, &a->listeners);
 	a->leaves_on_terminate = config->leave_on_terminate;
 	a->leaves_on_interrupt = !config->skip_leave_on_interrupt;
+	a->restarts_on_terminate = config->keys.restart_grace.ns > 0;
 	a->is_server = config->is_server;
 	a->children.log = a->log.output;
 	a->children.run_dir = a->place.run_dir;

@@ -292,7 +292,7 @@ class Stage:
         self.populate()
 
     def configure(self, agent, common):
-        role = "client" if agent is self.client else "server"
+        role = "server" if agent in self.servers else "client"
         flags = f"-{role}={agent.name}@{agent.address}", f"-config-dir={agent.config}"
         run(BUILD / "proconsul", "tls", "init", *flags, cwd=self.folder)
         own = {"node_name": agent.name, "bind_addr": agent.address, "client_addr": agent.address}

@@ -343,14 +343,15 @@ def part(supervisor, seed):
     ]
 
 
-def casts(supervisor, cases):
+def casts(supervisor, cases, needs_client):
     """Yield the supervisors of a cluster's agents, and its cases. One machine has one agent."""
     kind = SUPERVISORS[supervisor]
     if kind is not Systemd:
         yield {"s1": kind, "c1": kind}, cases
         return
     for name in "s1", "c1":
-        if own := [case for case in cases if (case.role == "client") == (name == "c1")]:
+        own = [case for case in cases if (case.role == "client") == (name == "c1")]
+        if own or (needs_client and name == "c1"):
             yield {name: kind}, own
 
 
@@ -369,7 +370,8 @@ def name(case):
     return f"{case.daemon} of a {case.role}: {case.fault}"
 
 
-def main(words=None):
+def main(words=None, at_client=None):
+    """at_client(tap, stage) adds cases, once the load on the client's cluster has ended."""
     options, seed = arguments(words), os.environ.get("SEED", "1")
     network.private()
     os.umask(0o022)
@@ -379,7 +381,7 @@ def main(words=None):
     rows = {}
     with Tap() as tap:
         tap.prefix = options.supervisor + ": "
-        for supervisors, own in casts(options.supervisor, cases):
+        for supervisors, own in casts(options.supervisor, cases, at_client):
             trial = Trial(supervisors, options.timed or options.all)
             try:
                 if not tap.test("a secured cluster starts", trial.start) or not trial.is_whole:
@@ -395,6 +397,9 @@ def main(words=None):
                     if not trial.is_whole:
                         tap.note("The cluster has not recovered, so its other cases are left out.")
                         break
+                if at_client and "c1" in supervisors and trial.is_whole:
+                    trial.load.is_going = False
+                    at_client(tap, trial.stage)
             finally:
                 trial.end(options.logs)
         if options.all or options.names:

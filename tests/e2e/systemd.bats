@@ -591,7 +591,7 @@ unit_is() { # unit_is NAME STATE
 	wait_until 30 answers
 }
 
-@test "a client leaves when the target is stopped, not when a daemon restarts" {
+@test "a client leaves when the target is stopped, not when it or a daemon restarts" {
 	export PROCONSUL_RUN_DIR=$BATS_TEST_TMPDIR
 	chmod 711 "$BATS_RUN_TMPDIR" "$BATS_RUN_TMPDIR/test" "$BATS_TEST_TMPDIR"
 	stop_all
@@ -611,11 +611,10 @@ unit_is() { # unit_is NAME STATE
 	ctl restart proconsul-gossipd
 	wait_until 40 member_is alive
 	not grep -q 'EventMemberLeave: client' "$BATS_TEST_TMPDIR/log"
-	# A restart of the whole target leaves and joins again.
 	ctl restart proconsul.target
-	grep -q 'EventMemberLeave: client' "$BATS_TEST_TMPDIR/log"
 	all_are active
 	wait_until 40 member_is alive
+	not grep -q 'EventMemberLeave: client' "$BATS_TEST_TMPDIR/log"
 	stop_all
 	member_is left
 	kill "$server"

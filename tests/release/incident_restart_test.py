@@ -1,0 +1,97 @@
+#!/usr/bin/env python3
+"""All clients of a secured cluster are restarted by SIGTERM, without and with restart_grace."""
+
+import json
+import os
+import signal
+import sys
+import threading
+import time
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "cluster"))
+
+import acls
+import network
+from agents import wait_for
+from grace import Holder
+from restarts_load import Connection
+from restarts_stage import Launcher, Stage
+from tap import Tap
+
+
+class Watcher(threading.Thread):
+    """Follows the healthy instances at a server, and keeps their smallest number."""
+
+    def __init__(self, server):
+        super().__init__(daemon=True)
+        self.connection = Connection(server.address, acls.MASTER)
+        self.fewest, self.is_going, self.has_ended_well = None, True, False
+        self.start()
+        wait_for("the watcher's first answer", lambda: self.fewest is not None)
+
+    def run(self):
+        index = 0
+        while self.is_going:
+            path = f"health/service/kept?passing&wait=1s&index={index}"
+            answer = self.connection.open("GET", path)
+            index, count = answer.headers["X-Consul-Index"], len(json.loads(answer.read()))
+            self.fewest = count if self.fewest is None else min(self.fewest, count)
+        self.has_ended_well = True
+
+    def end(self):
+        self.is_going = False
+        self.join()
+        assert self.has_ended_well
+        return self.fewest
+
+
+def restart_all(tap, stage, clients):
+    """Returns the numbers of instances that watchers saw go, and of locks that were lost.
+
+    The clients stay away until gossip misses them. Their successors have restart_grace."""
+    holders = [Holder(client, stage.server, acls.MASTER) for client in clients]
+    watchers = [Watcher(server) for server in stage.servers]
+    begun = time.monotonic()
+    for client in clients:
+        client.process.send_signal(signal.SIGTERM)
+    for client in clients:
+        assert client.process.wait(60) == 0
+        (client.config / "grace.json").write_text('{"restart_grace": "5m"}')
+    wait_for("all are missed", lambda: all(h.status() in ("left", "failed") for h in holders), 120)
+    for client in clients:
+        client.start()
+    for holder in holders:
+        holder.wait_for_return()
+    gone = len(clients) - min(watcher.end() for watcher in watchers)
+    lost = sum(not holder.has_lock() for holder in holders)
+    seconds = time.monotonic() - begun
+    tap.note(f"figure: {len(clients)} clients, {seconds:.0f} s: {gone} went, {lost} locks lost")
+    return gone, lost
+
+
+def without_grace(tap, stage, clients):
+    assert restart_all(tap, stage, clients) == (len(clients), len(clients))
+
+
+def with_grace(tap, stage, clients):
+    assert restart_all(tap, stage, clients) == (0, 0)
+
+
+def main():
+    network.private()
+    os.umask(0o022)
+    stage, net = Stage({}), network.Loopback()
+    stage.agents += [Launcher(f"c{n}", net.address(3 + n), stage.folder) for n in (2, 3)]
+    clients = stage.agents[3:]
+    with Tap() as tap:
+        try:
+            if tap.test("a secured cluster starts", stage.start):
+                tap.test("without a grace all is lost", without_grace, tap, stage, clients)
+                tap.test("with it no instance goes, nor a lock", with_grace, tap, stage, clients)
+        finally:
+            stage.end(None)
+
+
+if __name__ == "__main__":
+    main()
