@@ -6,6 +6,7 @@
  * Tests    tests/cluster/safeguard_test.py
  */
 #include <arpa/inet.h>
+#include <math.h>
 
 #include "catalogd/acl/audit.h"
 #include "catalogd/acl/judge.h"
@@ -75,11 +76,11 @@ caller_find(struct catalogd *c, struct call *call, struct safeguard *g)
 	return (NULL);
 }
 
-/* NaN fails every comparison. */
+/* NaN fails every comparison, and -0 has a sign. */
 static bool
 is_rate(double rate)
 {
-	return ((rate >= 0 && rate <= RATE_MAX) ||
+	return ((!signbit(rate) && rate <= RATE_MAX) ||
 		(rate >= SAFEGUARD_NO_RATE && rate <= SAFEGUARD_NO_RATE));
 }
 
@@ -171,11 +172,14 @@ on_safeguard_apply(struct daemon *d, struct call *call, const void *request)
 		.safeguard = { q->safeguard.kind, q->safeguard.name },
 	};
 	struct safeguard *g = &entry.safeguard;
+	struct slice address = address_of(g->name, &call->arena);
 	const char *error;
 
 	if (slice_equal(g->kind, SAFEGUARD_TOKEN) &&
 	    slice_is(g->name, ACL_ANONYMOUS_SECRET))
 		g->name = SLICE(ACL_ANONYMOUS_ID);
+	if (slice_equal(g->kind, SAFEGUARD_NODE) && address.size > 0)
+		g->name = address;
 	if ((error = request_check(c, call, q, g)) != NULL) {
 		call_fail(call, "%s", error);
 		return;

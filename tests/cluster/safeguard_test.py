@@ -106,6 +106,7 @@ def bad_input(server):
         node + "s1?write=1x": "400 Invalid limit: a rate is a number",
         node + "s1?read=nan": "400 Invalid limit: a rate must be",
         node + "s1?write=-2": "400 Invalid limit: a rate must be",
+        node + "s1?write=-0": "400 Invalid limit: a rate must be",
         node + "s1?read=1&for=5": "400 Invalid limit: time: missing unit",
         node + "s1?read=1&for=0s": "400 Invalid limit: it must last",
         node + "s1?read=1&for=721h": "400 Invalid limit: it must last",
@@ -138,6 +139,8 @@ def open_cluster(f):
     same([names(server, FLOORS), names(other, FLOORS)], [["web"], []])
     contains(run(server, f"compare {other.host}:8500", status=1), "floor web: only in the first")
 
+    contains(run(other, "limit -node=::0:1 -read=1"), "node ::1 until")
+    run(other, "limit -node=::0:1 -remove")
     for number in range(256):
         other.call("PUT", f"{LIMITS}/node/192.0.2.{number}?read=1")
     contains(answer(other, "PUT", LIMITS + "/node/s2?read=1"), "400 Invalid limit: there are 256")
