@@ -10,6 +10,7 @@
 #include "common/codec/secret.h"
 #include "common/log/log.h"
 #include "common/tls/tls_pem.h"
+#include "common/tls/tls_text.h"
 #include "common/tls/tls_verify.h"
 #include "tls_agents.h"
 
@@ -466,18 +467,40 @@ issue_certificate(const struct pem_pair *authority_pem,
 	return (err);
 }
 
+static enum err
+authority_parse(struct slice pem, X509 **authority, struct buf *why)
+{
+	if (!openssl_load_ssl(why))
+		return (ERR_UNAVAILABLE);
+	if (!tls_pem_certificate(&pem, authority) || *authority == NULL)
+		return (refuse("the certificate of the CA is malformed", why));
+	return (ERR_OK);
+}
+
+enum err
+issue_days_left(struct slice pem, int64_t *days, struct buf *why)
+{
+	X509 *authority = NULL;
+	enum err err = authority_parse(pem, &authority, why);
+	struct wall end;
+
+	if (err != ERR_OK)
+		return (err);
+	end = tls_wall(openssl.X509_get0_notAfter(authority));
+	*days = (end.seconds - wall_now().seconds - 3600) / (24 * 3600L);
+	openssl.X509_free(authority);
+	return (ERR_OK);
+}
+
 enum err
 issue_check(struct slice authority, const struct pem_pair *pem, struct buf *why)
 {
 	struct key_pair pair = { 0 };
 	X509 *issuer = NULL;
-	enum err err;
+	enum err err = authority_parse(authority, &issuer, why);
 
-	if (!openssl_load_ssl(why))
-		return (ERR_UNAVAILABLE);
-	if (!tls_pem_certificate(&authority, &issuer) || issuer == NULL)
-		return (refuse("the certificate of the CA is malformed", why));
-	err = pair_parse(pem, &pair, why);
+	if (err == ERR_OK)
+		err = pair_parse(pem, &pair, why);
 	if (err == ERR_OK &&
 	    openssl.X509_check_private_key(pair.certificate, pair.key) != 1)
 		err = refuse("the key is not that of the certificate", why);

@@ -62,6 +62,10 @@ MUST_CHECK enum err issue_certificate(const struct pem_pair *authority,
 /* Check that a certificate is valid, of this authority, and that of its key. */
 MUST_CHECK enum err issue_check(
     struct slice authority, const struct pem_pair *, struct buf *why);
+/* Count the whole days for which a certificate that is made within the next
+ * hour may last, without outliving this authority. */
+MUST_CHECK enum err issue_days_left(
+    struct slice authority, int64_t *days, struct buf *why);
 /* Pack a certificate and its key as PKCS#12, which browsers import. */
 MUST_CHECK enum err issue_pkcs12(
     const struct pem_pair *, struct arena *, struct slice *, struct buf *why);

@@ -1,4 +1,5 @@
-/* Creates the tokens of added machines in the running cluster; see init.h. */
+/* Adds machines to the running cluster, and removes them; see init.h. */
+#include "common/model/member_status.h"
 #include "init.h"
 #include "proconsul/acl/object.h"
 
@@ -36,19 +37,23 @@ server_reach(struct init *init, const struct machine *m, struct cluster *c)
 		(c->tokens = doc_get(run, token_kind.list_path)) != NULL);
 }
 
-/* Appends to *misses why each server has failed. */
-static bool
-cluster_reach(struct init *init, struct cluster *c, struct buf *misses)
+/* Returns NULL once a server answers, or else a line for each on why not. */
+static const char *
+cluster_reach(struct init *init, struct cluster *c)
 {
+	const char *misses = "";
+
 	for (const struct machine *m = init->machines; m != NULL; m = m->next) {
 		if (!machine_is_server(m) || m->is_added)
 			continue;
-		if (server_reach(init, m, c))
-			return (true);
-		buf_printf(misses, "    %s: %s\n", m->name,
-		    run_keep(init->run, &init->run->why));
+		if (server_reach(init, m, c)) {
+			init->contact = m;
+			return (NULL);
+		}
+		misses = run_printf(init->run, "%s    %s: %s\n", misses,
+		    m->name, run_keep(init->run, &init->run->why));
 	}
-	return (false);
+	return (misses);
 }
 
 static int
@@ -117,19 +122,25 @@ miss_report(const struct init *init, const char *misses)
 }
 
 int
-cluster_add_tokens(struct init *init)
+cluster_update(struct init *init)
 {
 	struct cluster c = { .run = init->run };
+	bool changes_key = init->changes_key || init->next_key != NULL;
 	struct machine *m = init->machines;
-	struct buf misses = { 0 };
+	const char *misses;
 
 	while (m != NULL && !m->is_new)
 		m = m->next;
-	if (m == NULL)
+	if (m == NULL && !changes_key)
 		return (0);
-	if (!cluster_reach(init, &c, &misses))
-		return (miss_report(init, run_keep(init->run, &misses)));
-	buf_deinit(&misses);
+	if ((misses = cluster_reach(init, &c)) != NULL)
+		return (changes_key
+			    ? say_error("%sThe gossip key was not changed, "
+					"since no server answers.",
+				  misses)
+			    : miss_report(init, misses));
+	if (changes_key ? gossip_key_change(init) : gossip_key_follow(init))
+		return (1);
 	for (; m != NULL; m = m->next) {
 		if (m->is_new && token_create(&c, m) != 0)
 			return (say_error("Run `proconsul init -dir=%s` again "
@@ -137,5 +148,75 @@ cluster_add_tokens(struct init *init)
 			    run_word(init->run, init->folder)));
 		m->is_new = false;
 	}
-	return (record_plan(init) != 0 ? 1 : outputs_write(init));
+	return (folders_save(init));
+}
+
+/* --- Removing a machine. The functions that return bool set run->why. --- */
+
+/* Delete the object of a list that has this text at `key`, if there is one. */
+static bool
+object_drop(struct run *run, const struct object_kind *kind,
+    const struct json *list, const char *key, const char *text)
+{
+	const struct json *found = doc_find(list, key, text);
+
+	return (found == NULL ||
+		doc_ask(run, "DELETE", kind->path,
+		    doc_text(run, found, kind->key), NULL) != NULL);
+}
+
+/* The leader then takes the member out of the catalog, and out of Raft. */
+static bool
+member_drop(struct run *run, const struct machine *m)
+{
+	struct request request;
+	struct response response;
+
+	request_init_name(&request, &run->arena, "PUT",
+	    "/v1/agent/force-leave/", slice_of_text(m->name));
+	request_param(&request, "prune", "1");
+	return (client_ask_ok(run->client, &request, &response, &run->why) ==
+		ERR_OK);
+}
+
+int
+cluster_remove(struct init *init, const char *name)
+{
+	const struct machine *m = machines_find(init, name);
+	const struct json *members, *member;
+	struct run *run = init->run;
+	struct cluster c = { .run = run };
+	const char *misses;
+
+	if (m == NULL)
+		return (say_error("The record has no machine \"%s\".", name));
+	machines_drop(init, m);
+	if (machines_count_servers(init) == 0)
+		return (say_error("%s is the only server.", m->name));
+	if ((misses = cluster_reach(init, &c)) != NULL)
+		return (say_error(
+		    "%s%s was not removed, since no other server answers.",
+		    misses, m->name));
+	if ((members = doc_get(run, "/v1/agent/members")) == NULL)
+		return (run_fail(run, "Error listing the members"));
+	member = doc_find(members, "Name", m->name);
+	if (doc_is(member, "Status", run_printf(run, "%d", MEMBER_ALIVE)))
+		return (say_error(
+		    "%s is alive. Stop its agent, and run this again once "
+		    "`proconsul members` shows it as left or failed.",
+		    m->name));
+	if (folders_plan(init) != 0)
+		return (1);
+	if ((member != NULL && !member_drop(run, m)) ||
+	    !object_drop(
+		run, &token_kind, c.tokens, "AccessorID", m->token.accessor) ||
+	    !object_drop(
+		run, &policy_kind, c.policies, "Name", machine_policy(run, m)))
+		return (run_fail(
+		    run, "Error removing %s; run this again", m->name));
+	if (folders_delete(init, m) || record_plan(init) || outputs_write(init))
+		return (1);
+	printf("==> Removed %s from the cluster, the record and the folders\n",
+	    m->name);
+	return (0);
 }

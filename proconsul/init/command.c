@@ -9,12 +9,13 @@
 #include "init.h"
 #include "proconsul/lib/files.h"
 
-/* The last four are NULL unless they are given. */
+/* The last five are NULL unless they are given. */
 struct init_options {
 	struct flag_list servers, clients;
 	const char *folder;
 	int64_t days;
-	const char *datacenter, *domain, *config_dir, *consul_version;
+	bool renews, changes_key;
+	const char *datacenter, *domain, *config_dir, *consul_version, *removed;
 };
 
 /* clang-format off */
@@ -29,8 +30,8 @@ static const struct flag flags[] = {
 	    "The agents' consul_version: 1.8, the default, or 1.22. Later runs "
 	    "remember it, and may change it.", NULL, false },
 	{ "days", FLAG_INT, AT(days), "int",
-	    "Days until new certificates expire; one year by default.", "365",
-	    false },
+	    "Days until the first new certificate expires; one year by default. "
+	    "The others last up to a quarter longer.", "365", false },
 	{ "dc", FLAG_TEXT, AT(datacenter), "string",
 	    "Name of the datacenter; dc1 by default. Later runs remember it.",
 	    NULL, false },
@@ -39,6 +40,15 @@ static const struct flag flags[] = {
 	{ "domain", FLAG_TEXT, AT(domain), "string",
 	    "Domain of the cluster; consul by default. Later runs remember it.",
 	    NULL, false },
+	{ "new-gossip-key", FLAG_BOOL, AT(changes_key), "",
+	    "Replace the gossip key in the running cluster, the record and the "
+	    "folders.", NULL, false },
+	{ "remove", FLAG_TEXT, AT(removed), "name",
+	    "Take a machine that is not alive out of the running cluster, the "
+	    "record and the folders.", NULL, false },
+	{ "renew", FLAG_BOOL, AT(renews), "",
+	    "Make all certificates anew, also if they have expired. The cluster "
+	    "need not answer.", NULL, false },
 	{ "server", FLAG_LIST, AT(servers), "machines",
 	    "Servers, separated by commas: NAME@ADDRESS, and then @HOST for "
 	    "each further name or IP address by which HTTPS clients reach it. "
@@ -72,6 +82,10 @@ record_get(struct init *init, const struct init_options *o)
 		    setting_keep("domain", o->domain, init->common.domain) ||
 		    setting_keep(
 			"config-dir", o->config_dir, init->config_dir));
+	if (o->renews || o->changes_key || o->removed != NULL)
+		return (say_error(
+		    "%s is missing. Give the -dir that init has written.",
+		    record));
 	if (path_is_taken(init_path(init, INIT_MANAGEMENT)))
 		return (
 		    say_error("%s is missing, but its folder has been used "
@@ -115,7 +129,7 @@ machine_take(struct init *init, struct machine *m)
 	if (known != NULL)
 		return (run_explain(init->run,
 		    "\"%s\" is known as the %s %s. To change a machine, first "
-		    "remove it as proconsul-init(1) says.",
+		    "take it out with -remove.",
 		    m->name, holder_name(known->order.holder), known->text));
 	if (path_is_taken(folder))
 		return (run_explain(init->run,
@@ -197,11 +211,37 @@ report_changes(const struct init *init)
 	}
 }
 
+/* Returns where scp puts the files of a machine, as a word of the shell. */
+static const char *
+target_of(const struct init *init, const struct machine *m)
+{
+	return (run_word(
+	    init->run, run_printf(init->run, "root@%s:%s",
+			   machine_host(init->run, m), init->config_dir)));
+}
+
+static void
+report_renewal(const struct init *init)
+{
+	struct run *run = init->run;
+
+	printf(
+	    "==> Renewed all certificates; they end in %" PRId64 " to %" PRId64
+	    " days\n"
+	    "\nCopy them, in any order. Agents load them without a restart:\n",
+	    init->first_day, init->last_day);
+	for (const struct machine *m = init->machines; m != NULL; m = m->next)
+		printf("    scp -r %s/certs %s\n",
+		    run_word(run, init_path(init, m->name)),
+		    target_of(init, m));
+	printf("Prometheus and browsers need their new files from %s/.\n",
+	    init_path(init, INIT_ADMIN));
+}
+
 static void
 report_steps(const struct init *init)
 {
 	const struct machine *first = init->machines;
-	const struct machine *server = machines_first_server(init);
 	struct run *run = init->run;
 	const char *folder = init->folder, *word = run_word(run, folder);
 
@@ -212,10 +252,7 @@ report_steps(const struct init *init)
 		    "\nInstall proconsul on each new machine, and then:\n"
 		    "    scp -r %s/%s/* %s\n"
 		    "    ssh root@%s systemctl enable --now proconsul.target\n",
-		    word, run_word(run, first->name),
-		    run_word(
-			run, run_printf(run, "root@%s:%s",
-				 machine_host(run, first), init->config_dir)),
+		    word, run_word(run, first->name), target_of(init, first),
 		    first->address);
 	printf("\nThe command line:\n"
 	       "    . %s/" INIT_ADMIN "/env && proconsul status\n"
@@ -224,7 +261,7 @@ report_steps(const struct init *init)
 	       "    trust        %s/" INIT_CA ".pem\n"
 	       "    import       %s/" INIT_CLI ".p12 (password: %s)\n"
 	       "    log in with  %s/" INIT_MANAGEMENT "\n",
-	    word, machine_host(run, server), folder, folder,
+	    word, machine_host(run, init->contact), folder, folder,
 	    ISSUE_PKCS12_PASSWORD, folder);
 }
 
@@ -237,10 +274,18 @@ work_locked(struct init *init, const struct init_options *o)
 
 	if (record_get(init, o) || settings_take(init, o) ||
 	    machines_take(init, o) || folders_plan_authority(init) ||
-	    record_plan(init) || folders_plan(init) || outputs_write(init))
+	    folders_plan_dates(init))
 		return (1);
+	if (o->removed != NULL)
+		return (cluster_remove(init, o->removed));
+	if (folders_save(init) != 0)
+		return (1);
+	if (o->renews) {
+		report_renewal(init);
+		return (0);
+	}
 	report_changes(init);
-	if ((status = cluster_add_tokens(init)) == 0)
+	if ((status = cluster_update(init)) == 0 && !o->changes_key)
 		report_steps(init);
 	return (status);
 }
@@ -251,7 +296,11 @@ init_work(struct run *run, const void *options)
 	const struct init_options *o = options;
 	struct init init = { .run = run,
 		.folder = o->folder,
+		.renews = o->renews,
+		.changes_key = o->changes_key,
 		.common.validity = { o->days, ISSUE_BACKDATE } };
+	bool is_setup = o->servers.count + o->clients.count > 0 ||
+			o->consul_version != NULL;
 	bool is_made;
 	int fd, status;
 
@@ -260,6 +309,10 @@ init_work(struct run *run, const void *options)
 		    say_error("Unexpected argument \"%s\": name machines as in "
 			      "-server=s1@10.0.0.1 -client=c1@10.0.0.4",
 			run->argv[0]));
+	if (is_setup + o->renews + o->changes_key + (o->removed != NULL) > 1)
+		return (say_error(
+		    "-renew, -remove and -new-gossip-key each need a run of "
+		    "their own, without -server, -client or -consul-version"));
 	if (o->days < 1)
 		return (say_error("-days must be at least 1"));
 	if (*o->folder == '\0')
@@ -275,6 +328,11 @@ init_work(struct run *run, const void *options)
 		status = say_error("Another init is at work in %s", o->folder);
 	else if ((status = work_locked(&init, o)) != 0 && is_made)
 		(void)rmdir(o->folder);
+	if (init.next_key != NULL)
+		say_error("The change of the gossip key is not finished. "
+			  "Before you copy a whole folder, run:\n    proconsul "
+			  "init -dir=%s -new-gossip-key",
+		    run_word(run, o->folder));
 	close(fd);
 	return (status);
 }
@@ -285,7 +343,8 @@ static const struct command_spec spec = {
 	    "Writes a folder for each machine of a cluster with a gossip "
 	    "key, TLS, ACLs that deny, and Connect. Copy it to the machine, "
 	    "and start the agent. Run it again to add machines, or to "
-	    "complete missing files: no secret changes.",
+	    "complete missing files: no secret changes. Flags renew the "
+	    "certificates, remove a machine, or change the gossip key.",
 	.flags = flags,
 	.work = init_work,
 };

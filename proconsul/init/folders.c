@@ -1,12 +1,18 @@
 /* What the files of `init` hold; see init.h. */
+#include <errno.h>
+#include <sys/param.h>
+
+#include "common/base/file.h"
 #include "init.h"
 #include "proconsul/acl/setup.h"
+#include "proconsul/lib/files.h"
 
 /* Agents read files by name, so these override the package's proconsul.hcl,
  * which stays as it is and so raises no question at an upgrade. */
 #define FILE_MACHINE "proconsul.machine.hcl"
 #define FILE_PEERS   "proconsul.peers.hcl"
 #define FILE_TOKENS  "proconsul.tokens.hcl"
+#define FILE_BACKUP  "backup.token"
 /* This one is read first, so that the operator's files override it. */
 #define FILE_DEFAULTS "00-proconsul.hcl"
 
@@ -27,6 +33,18 @@ secret_add(struct init *init, const char *name, enum init_use use)
 {
 	return (output_add(init, OUTPUT_FIXED, name,
 	    arena_printf(&init->run->arena, "%s\n", init->tokens[use].secret)));
+}
+
+/* Returns what can be read of a regular file below DIR; "" if there is none. */
+static const char *
+text_on_disk(const struct init *init, const char *name)
+{
+	const char *path = init_path(init, name);
+	struct buf text = { 0 };
+
+	if (!path_is_special(path))
+		(void)file_read(path, ARGUMENT_FILE_BYTES_MAX, &text);
+	return (run_keep(init->run, &text));
 }
 
 /* --- Certificates. A pair's key is written first, and they are named below
@@ -55,15 +73,20 @@ folders_plan_authority(struct init *init)
 	struct pair_paths names = pair_paths_of(run, INIT_CA);
 	struct pair_paths paths = paths_of(init, names);
 	struct charter charter = { { ISSUE_AUTHORITY_DAYS, ISSUE_BACKDATE } };
+	bool may_be_new = init->is_first || init->renews;
 	const char *text;
 
-	if (init->is_first && pair_taken(paths) == NULL) {
+	if (may_be_new && pair_taken(paths) == NULL) {
+		if (init->renews)
+			say_error("Warning: %s is missing, so the CA is new. "
+				  "Agents refuse each other until all have it.",
+			    paths.certificate);
 		if (issue_authority(&charter, &run->arena, &init->authority,
 			&run->why) != ERR_OK)
 			return (run_fail(run, "Error making the CA"));
 		return (pair_plan(init, names, &init->authority));
 	}
-	if (!path_is_taken(paths.certificate) && init->is_first)
+	if (!path_is_taken(paths.certificate) && may_be_new)
 		return (
 		    say_error("%s has no ca.pem beside it. Add that, or move "
 			      "the key away for a new CA.",
@@ -83,7 +106,62 @@ folders_plan_authority(struct init *init)
 	return (0);
 }
 
-/* Check a pair that exists, or else make a new one. */
+int
+folders_plan_dates(struct init *init)
+{
+	int64_t days = init->common.validity.days, left;
+	struct run *run = init->run;
+
+	if (issue_days_left(init->authority.certificate, &left, &run->why) !=
+	    ERR_OK)
+		return (run_fail(
+		    run, "Error reading %s", init_path(init, INIT_CA ".pem")));
+	if (left < 1)
+		return (say_error(
+		    "%s has expired, or does within a day. For a new CA, move "
+		    "it and ca-key.pem away, and run `proconsul init -renew`.",
+		    init_path(init, INIT_CA ".pem")));
+	if (left < days)
+		say_error("Warning: the CA ends in %" PRId64
+			  " days, and no certificate outlasts it.",
+		    left);
+	init->last_day = days < left ? MIN(days + days / 4, left) : left;
+	init->first_day = init->last_day - init->last_day / 5;
+	return (0);
+}
+
+/*
+ * Returns the days that a new certificate of a machine lasts. They differ, so
+ * that a forgotten renewal first costs one server, and not the cluster. Servers
+ * come first, and each machine halves the widest gap that those before it have
+ * left: 0, 1, 1/2, 1/4, 3/4, 1/8 and so on (van der Corput's sequence).
+ */
+static int64_t
+days_of(const struct init *init, const struct machine *m)
+{
+	size_t rank = machine_is_server(m) ? 0 : machines_count_servers(init);
+	int64_t part = 0, whole = 1;
+
+	for (const struct machine *o = init->machines; o != m; o = o->next)
+		rank += o->order.holder == m->order.holder;
+	if (rank < 2)
+		return (rank == 0 ? init->first_day : init->last_day);
+	for (size_t bits = rank - 1; bits > 0; bits /= 2, whole *= 2)
+		part = 2 * part + (int64_t)(bits % 2);
+	return (init->first_day +
+		(init->last_day - init->first_day) * part / whole);
+}
+
+/* Only a renewal hands out another CA, since it replaces what that one signs.
+ */
+static int
+authority_copy(struct init *init, const char *name)
+{
+	return (output_add(init, init->renews ? OUTPUT_CHANGING : OUTPUT_FIXED,
+	    name, init->authority.certificate));
+}
+
+/* Make a new pair if it is missing or to be renewed, and else check it. */
 static int
 pair_provide(struct init *init, const struct order *order,
     struct pair_paths names, struct pem_pair *pair)
@@ -92,7 +170,8 @@ pair_provide(struct init *init, const struct order *order,
 	struct pair_paths paths = paths_of(init, names);
 	struct pair_paths ca = pair_paths_of(run, init_path(init, INIT_CA));
 
-	if (path_is_taken(paths.certificate) && path_is_taken(paths.key)) {
+	if (!init->renews && path_is_taken(paths.certificate) &&
+	    path_is_taken(paths.key)) {
 		if (pair_read(run, paths, pair) != 0)
 			return (1);
 		if (issue_check(init->authority.certificate, pair, &run->why) ==
@@ -100,9 +179,8 @@ pair_provide(struct init *init, const struct order *order,
 			return (0);
 		run_fail(run, "Error checking %s with %s", paths.certificate,
 		    ca.certificate);
-		return (
-		    say_error("For a new certificate, move the former away, "
-			      "and run init again."));
+		init->stale_count++;
+		return (0);
 	}
 	if (init->authority.key.size == 0 &&
 	    pair_read_authority(run, ca, &init->authority) != 0)
@@ -116,8 +194,8 @@ pair_provide(struct init *init, const struct order *order,
 
 /* --- The folder of a machine. --- */
 
-static int
-identity_plan(struct init *init, const struct machine *m)
+static const char *
+identity_text(const struct init *init, const struct machine *m, const char *key)
 {
 	const char *home = init->config_dir;
 	bool is_server = machine_is_server(m);
@@ -131,7 +209,7 @@ identity_plan(struct init *init, const struct machine *m)
 	    "domain     = \"%s\"\ndata_dir   = \"/var/lib/proconsul\"\n"
 	    "bind_addr  = \"%s\"\nencrypt    = \"%s\"\n\n",
 	    m->name, is_server ? "true" : "false", init->common.datacenter,
-	    init->common.domain, m->address, init->gossip_key);
+	    init->common.domain, m->address, key);
 	buf_printf(&text,
 	    "# Other machines get HTTPS only, and need a certificate.\n"
 	    "addresses { http = \"127.0.0.1\", https = \"%s\" }\n"
@@ -151,8 +229,24 @@ identity_plan(struct init *init, const struct machine *m)
 	    "disable_hostname = true }\n%s",
 	    m->token.secret, init->tokens[INIT_USE_DNS].secret,
 	    is_server ? "ui = true\n" : "");
-	return (text_add(init, OUTPUT_FIXED,
-	    run_printf(init->run, "%s/" FILE_MACHINE, m->name), &text));
+	return (run_keep(init->run, &text));
+}
+
+/* While the gossip key is being changed, the file may still have the old one.
+ */
+static int
+identity_plan(struct init *init, const struct machine *m)
+{
+	const char *name = run_printf(init->run, "%s/" FILE_MACHINE, m->name);
+	const char *text = identity_text(init, m, init->gossip_key);
+	enum output_kind kind = OUTPUT_FIXED;
+
+	if (init->next_key != NULL) {
+		if (strcmp(text_on_disk(init, name), text) == 0)
+			kind = OUTPUT_CHANGING;
+		text = identity_text(init, m, init->next_key);
+	}
+	return (output_add(init, kind, name, slice_of_text(text)));
 }
 
 /* The machines of an older record run without these settings, so only a flag
@@ -252,36 +346,74 @@ machine_plan(struct init *init, struct machine *m, const char *initial)
 	const char *stem = run_printf(run, "%s/certs/agent", m->name);
 	struct pem_pair pair;
 
+	m->order.validity.days = days_of(init, m);
 	if (pair_provide(init, &m->order, pair_paths_of(run, stem), &pair) ||
-	    output_add(init, OUTPUT_FIXED, run_printf(run, "%s-ca.pem", stem),
-		init->authority.certificate) ||
+	    authority_copy(init, run_printf(run, "%s-ca.pem", stem)) ||
 	    identity_plan(init, m))
 		return (1);
-	m->is_saved = init->last_output != before;
+	m->is_saved |= init->last_output != before && init->next_key == NULL;
 	if (defaults_plan(init, m) || peers_plan(init, m))
 		return (1);
 	if (machine_is_server(m) &&
 	    (output_add(init, OUTPUT_CHANGING,
 		 run_printf(run, "%s/" FILE_TOKENS, m->name),
 		 slice_of_text(initial)) ||
-		secret_add(init, run_printf(run, "%s/backup.token", m->name),
+		secret_add(init, run_printf(run, "%s/" FILE_BACKUP, m->name),
 		    INIT_USE_BACKUP)))
 		return (1);
 	m->is_updated = init->last_output != before;
 	return (0);
 }
 
+int
+folders_delete(struct init *init, const struct machine *m)
+{
+	static const char *const names[] = { "/" FILE_MACHINE, "/" FILE_PEERS,
+		"/" FILE_TOKENS, "/" FILE_DEFAULTS, "/" FILE_BACKUP,
+		"/certs/agent.pem", "/certs/agent-key.pem",
+		"/certs/agent-ca.pem", "/certs", "" };
+	const char *folder = init_path(init, m->name);
+
+	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++) {
+		const char *path =
+		    run_printf(init->run, "%s%s", folder, names[i]);
+
+		if (remove(path) == 0 || errno == ENOENT || errno == ENOTEMPTY)
+			continue;
+		errno_put(&init->run->why, errno);
+		return (run_fail(init->run, "Error deleting %s", path));
+	}
+	if (path_is_taken(folder))
+		printf("==> Kept the files of your own in %s/\n", folder);
+	return (0);
+}
+
 /* --- The operator's folder. --- */
+
+/* Returns the server that admin/env names, or else the first. */
+static const struct machine *
+contact_recall(const struct init *init)
+{
+	const char *env = text_on_disk(init, INIT_ADMIN "/env");
+
+	for (const struct machine *m = init->machines; m != NULL; m = m->next)
+		if (machine_is_server(m) &&
+		    strstr(env, run_printf(init->run, "https://%s:",
+				    machine_host(init->run, m))) != NULL)
+			return (m);
+	return (machines_first_server(init));
+}
 
 /* Unlike a token file, CONSUL_HTTP_TOKEN gives way to -token. */
 static int
 env_plan(struct init *init)
 {
 	const char *root = quotable_path(init->run, init->folder);
-	const struct machine *m = machines_first_server(init);
 
 	if (root == NULL)
 		return (1);
+	if (init->contact == NULL)
+		init->contact = contact_recall(init);
 	return (output_add(init, OUTPUT_CHANGING, INIT_ADMIN "/env",
 	    arena_printf(&init->run->arena,
 		REPLACED
@@ -292,7 +424,8 @@ env_plan(struct init *init)
 		"export CONSUL_HTTP_TOKEN=\"$(cat \"%s/" INIT_MANAGEMENT
 		"\")\"\n"
 		"unset CONSUL_HTTP_TOKEN_FILE\n",
-		machine_host(init->run, m), root, root, root, root)));
+		machine_host(init->run, init->contact), root, root, root,
+		root)));
 }
 
 static int
@@ -323,8 +456,7 @@ prometheus_plan(struct init *init, const struct order *order)
 
 	if (pair_provide(init, order, names, &pair) ||
 	    secret_add(init, PROMETHEUS "token", INIT_USE_PROMETHEUS) ||
-	    output_add(init, OUTPUT_FIXED, PROMETHEUS "ca.pem",
-		init->authority.certificate))
+	    authority_copy(init, PROMETHEUS "ca.pem"))
 		return (1);
 	buf_put_text(&text, "[\n");
 	for (const struct machine *m = init->machines; m != NULL; m = m->next)
@@ -345,6 +477,8 @@ folders_plan(struct init *init)
 	struct order cli = init->common;
 
 	cli.holder = HOLDER_CLI;
+	/* The operator and Prometheus must still see the agents that expire. */
+	cli.validity.days = init->last_day;
 	if (initial == NULL ||
 	    secret_add(init, INIT_MANAGEMENT, INIT_USE_MANAGEMENT) ||
 	    env_plan(init) || cli_plan(init, &cli) ||
@@ -353,5 +487,16 @@ folders_plan(struct init *init)
 	for (struct machine *m = init->machines; m != NULL; m = m->next)
 		if (machine_plan(init, m, initial) != 0)
 			return (1);
+	if (init->stale_count > 0)
+		return (say_error(
+		    "Nothing was changed. For new certificates, run `proconsul "
+		    "init -renew`. Move the other files away if the record is "
+		    "right, and run init again."));
 	return (0);
+}
+
+int
+folders_save(struct init *init)
+{
+	return (record_plan(init) || folders_plan(init) || outputs_write(init));
 }

@@ -7,10 +7,12 @@
  *	machines.c  checks of the machines
  *	folders.c   what each file holds
  *	output.c    comparing files with the disk, and writing them
- *	cluster.c   the tokens of added machines, through the running cluster
+ *	cluster.c   adding and removing machines in the running cluster
+ *	gossip.c    changing the gossip key there
  *
  * State   all files but certificates follow from the record, which is written
- *         before them. So a run completes what the last one left undone
+ *         before them, but loses a machine after them. So a run completes
+ *         what the last one left undone
  * Order   nothing is written until all is checked and made in memory
  * Memory  everything lives in the run's arena
  * Errors  functions that return int print the error and return an exit status
@@ -67,12 +69,17 @@ struct init {
 	struct order common; /* datacenter, domain */
 	const char *config_dir;
 	const char *gossip_key;
+	const char *next_key; /* NULL unless the gossip key is being changed */
 	const char *consul_version; /* NULL in a record from before 15.0.0 */
 	struct init_token tokens[INIT_USE_COUNT];
 	struct machine *machines;
 	/* This run. */
-	bool is_first;		   /* there was no record */
-	struct pem_pair authority; /* the key is read when it is needed */
+	bool is_first;		       /* there was no record */
+	bool renews, changes_key;      /* the flags */
+	struct pem_pair authority;     /* the key is read when it is needed */
+	int64_t first_day, last_day;   /* when new certificates end */
+	const struct machine *contact; /* the server that answered last */
+	size_t stale_count;	       /* files that stop this run */
 	struct output *outputs, *last_output;
 };
 
@@ -80,6 +87,7 @@ struct init {
 
 const char *init_use_name(enum init_use); /* "dns" */
 struct init_token init_token_new(struct run *);
+const char *init_gossip_key_new(struct run *);
 /* Returns what is wrong with the settings of the record, or NULL. */
 const char *record_settings_fault(const struct init *);
 /* Make the secrets of a new cluster. */
@@ -95,6 +103,7 @@ struct machine *machine_of(struct init *, const struct named_agent *);
 /* Append a machine, unless it clashes with one; then run->why says how. */
 MUST_CHECK bool machines_append(struct init *, struct machine *);
 struct machine *machines_find(const struct init *, const char *name);
+void machines_drop(struct init *, const struct machine *);
 const struct machine *machines_first_server(const struct init *);
 size_t machines_count_servers(const struct init *);
 bool machine_is_server(const struct machine *);
@@ -109,14 +118,20 @@ const char *machine_rules(struct run *, const struct machine *);
 
 /* Read the CA, or add a new one to the outputs. */
 int folders_plan_authority(struct init *);
+/* Set first_day and last_day from -days and the end of the CA. */
+int folders_plan_dates(struct init *);
 /* Add all other files that are missing or outdated. */
 int folders_plan(struct init *);
+/* Bring the record and all folders on disk up to date. */
+int folders_save(struct init *);
+/* Delete the files of a machine. Those that init did not write stay. */
+int folders_delete(struct init *, const struct machine *);
 
 /* --- output.c --- */
 
 /* What happens to a file that exists with other content. */
 enum output_kind {
-	OUTPUT_FIXED,	 /* it is an error */
+	OUTPUT_FIXED,	 /* it is named, and counts as stale */
 	OUTPUT_CHANGING, /* it is replaced */
 };
 
@@ -131,8 +146,18 @@ int outputs_write(struct init *);
 
 /* --- cluster.c --- */
 
-/* Create the tokens of new machines, and note that in the record. Returns
- * INIT_NEEDS_YOU if the cluster does not answer. */
-int cluster_add_tokens(struct init *);
+/* Create the tokens of new machines and change the gossip key, if either is
+ * due, and note that in the record. Returns INIT_NEEDS_YOU if the cluster does
+ * not answer for new machines. */
+int cluster_update(struct init *);
+/* Take a machine that is not alive out of the cluster, folders and record. */
+int cluster_remove(struct init *, const char *name);
+
+/* --- gossip.c; run->client leads to a server --- */
+
+/* Replace the gossip key everywhere, or finish a change that was cut short. */
+int gossip_key_change(struct init *);
+/* If the cluster no longer uses the record's key, save the one that it uses. */
+int gossip_key_follow(struct init *);
 
 #endif

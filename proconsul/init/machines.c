@@ -104,6 +104,16 @@ machines_find(const struct init *init, const char *name)
 	return (m);
 }
 
+void
+machines_drop(struct init *init, const struct machine *m)
+{
+	struct machine **at = &init->machines;
+
+	while (*at != m)
+		at = &(*at)->next;
+	*at = m->next;
+}
+
 const struct machine *
 machines_first_server(const struct init *init)
 {

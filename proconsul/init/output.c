@@ -45,12 +45,13 @@ output_add(struct init *init, enum output_kind kind, const char *name,
 			return (1);
 		if (is_same)
 			return (0);
-		if (kind == OUTPUT_FIXED)
-			return (say_error(
-			    "%s does not agree with %s: one of them was edited "
-			    "or damaged. If the record is right, move the file "
-			    "away, and run init again.",
-			    path, init_path(init, INIT_RECORD)));
+		if (kind == OUTPUT_FIXED) {
+			say_error("%s does not agree with %s: one of them was "
+				  "edited or damaged.",
+			    path, init_path(init, INIT_RECORD));
+			init->stale_count++;
+			return (0);
+		}
 	}
 	output = arena_alloc(&init->run->arena, sizeof(*output));
 	*output = (struct output){ NULL, path, content };

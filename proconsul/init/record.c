@@ -5,6 +5,7 @@
  *	datacenter|domain|config-dir|gossip-key VALUE
  *	management|dns|backup|prometheus ACCESSOR SECRET
  *	consul-version VALUE, unless the record is from before 15.0.0
+ *	next-gossip-key VALUE, while the key is being changed
  *	server|client NAME@ADDRESS[@HOST]... ACCESSOR SECRET [new]
  *	end
  */
@@ -35,15 +36,21 @@ init_token_new(struct run *run)
 	});
 }
 
-void
-record_begin(struct init *init)
+const char *
+init_gossip_key_new(struct run *run)
 {
 	uint8_t key[GOSSIP_KEY_BYTES];
 	struct buf text = { 0 };
 
 	entropy_fill(key, sizeof(key));
 	base64_encode(slice(key, sizeof(key)), &text);
-	init->gossip_key = run_keep(init->run, &text);
+	return (run_keep(run, &text));
+}
+
+void
+record_begin(struct init *init)
+{
+	init->gossip_key = init_gossip_key_new(init->run);
 	for (enum init_use use = 0; use < INIT_USE_COUNT; use++)
 		init->tokens[use] = init_token_new(init->run);
 }
@@ -129,22 +136,33 @@ setting_read(struct lines *l, const char *name, const char **value)
 }
 
 static bool
+key_read(struct lines *l, const char **text)
+{
+	struct buf key = { 0 };
+	bool is_valid;
+
+	*text = word_next(l);
+	is_valid = base64_decode(slice_of_text(*text), &key) == ERR_OK &&
+		   (key.size == 16 || key.size == 24 || key.size == 32);
+	buf_deinit(&key);
+	if (!is_valid)
+		return (run_explain(l->init->run,
+		    "the gossip key must be 16, 24 or 32 bytes in base64"));
+	return (line_end(l));
+}
+
+static bool
 settings_read(struct lines *l)
 {
 	struct init *init = l->init;
-	struct buf key = { 0 };
 	const char *fault;
 
 	if (!setting_read(l, "datacenter", &init->common.datacenter) ||
 	    !setting_read(l, "domain", &init->common.domain) ||
 	    !setting_read(l, "config-dir", &init->config_dir) ||
-	    !setting_read(l, "gossip-key", &init->gossip_key))
+	    !line_begin(l, "gossip-key") || !key_read(l, &init->gossip_key))
 		return (false);
 	fault = record_settings_fault(init);
-	if (base64_decode(slice_of_text(init->gossip_key), &key) != ERR_OK ||
-	    key.size != GOSSIP_KEY_BYTES)
-		fault = "the gossip key must be 32 bytes in base64";
-	buf_deinit(&key);
 	return (fault == NULL || run_explain(init->run, "%s", fault));
 }
 
@@ -198,7 +216,9 @@ lines_read(struct lines *l)
 	while (strcmp(word = line_next(l), "end") != 0)
 		if (strcmp(word, "consul-version") == 0)
 			l->init->consul_version = word_next(l);
-		else if (!machine_read(l, word))
+		else if (strcmp(word, "next-gossip-key") == 0
+			     ? !key_read(l, &l->init->next_key)
+			     : !machine_read(l, word))
 			return (false);
 	return (*line_next(l) == '\0' ||
 		run_explain(l->init->run, "nothing may follow \"end\""));
@@ -241,6 +261,8 @@ record_plan(struct init *init)
 	if (init->consul_version != NULL)
 		buf_printf(
 		    &text, "\nconsul-version %s\n\n", init->consul_version);
+	if (init->next_key != NULL)
+		buf_printf(&text, "next-gossip-key %s\n", init->next_key);
 	for (const struct machine *m = init->machines; m != NULL; m = m->next)
 		buf_printf(&text, "%s %s %s %s%s\n",
 		    holder_name(m->order.holder), m->text, m->token.accessor,

@@ -12,11 +12,13 @@ import signal
 import ssl
 import subprocess
 import tempfile
+import time
 import uuid
 from pathlib import Path
+from types import SimpleNamespace
 
 import network
-from agents import OURS, ROOT, Agent, wait_for
+from agents import OURS, ROOT, Agent, Clock, wait_for
 from tap import Tap
 
 PROGRAM = os.path.abspath(OURS)
@@ -40,6 +42,12 @@ class Folder:
     def init(self, *flags, **options):
         return run(PROGRAM, "init", f"-dir={self.path}", *flags, **options)
 
+    def init_earlier(self, days, *flags):
+        """Run with a clock that is so many days behind."""
+        command = SimpleNamespace()
+        Clock(command, self.path.parents[1]).set(-days * 86400)
+        self.init(*flags, env={**os.environ, **command.environment})
+
     def refuses(self, text, *flags):
         before = self.files()
         said = self.init(*flags, status=1)
@@ -49,6 +57,19 @@ class Folder:
     def files(self):
         paths = (path for path in self.path.rglob("*") if path.is_file())
         return {str(path.relative_to(self.path)): path.read_bytes() for path in paths}
+
+    def changed(self, before):
+        return {name for name, text in self.files().items() if text != before.get(name)}
+
+    def days(self, name):
+        """The days that a certificate has left."""
+        end = run("openssl", "x509", "-noout", "-enddate", "-in", self.path / name)
+        return round((ssl.cert_time_to_seconds(end.strip().split("=")[1]) - time.time()) / 86400)
+
+    def gossip_keys(self):
+        """All that the record and the machines' files have."""
+        text = b"".join(self.files().values()).decode(errors="replace")
+        return set(re.findall(r'(?:gossip-key |encrypt += ")([^"\s]+)', text))
 
     def tokens(self):
         """Accessor and secret, by use or by the machine's name."""
@@ -106,6 +127,11 @@ def wrong_arguments(parent):
         ("must be 1.8 or 1.22", "-consul-version=", *FOUR),
         ("-days", "-days=0", *FOUR),
         ("Unexpected argument", "s1"),
+        ("admin/record is missing", "-renew"),
+        ("admin/record is missing", "-remove=s1"),
+        ("admin/record is missing", "-new-gossip-key"),
+        ("a run of their own", "-renew", "-new-gossip-key"),
+        ("a run of their own", "-remove=s1", *FOUR),
     ):
         folder.refuses(text, *flags)
         assert not folder.path.exists()
@@ -139,6 +165,7 @@ def missing_and_damaged(parent):
         else:
             folder.refuses(str(path.parent))
         path.write_bytes(text)
+    folder.refuses("s1 is the only server", "-remove=s1")
     for name in "admin/record", "admin/ca.pem":
         (folder.path / name).unlink()
         folder.refuses(name + " is missing", "-server=s1@10.0.0.1")
@@ -191,6 +218,54 @@ def interrupted(parent):
             assert kept.items() <= files.items(), "a file has changed"
 
 
+def spreads_and_renews(parent):
+    folder = Folder(parent)
+    folder.init_earlier(500, *FOUR)
+    names = [f"{name}/certs/agent.pem" for name in ("s1", "s2", "s3", "c1")]
+    names += "admin/cli.pem", "admin/prometheus/cert.pem"
+    assert [folder.days(name) + 500 for name in names] == [365, 456, 410, 387, 456, 456]
+    folder.refuses("init -renew")
+    before = folder.files()
+    said = folder.init("-renew", "-days=80")
+    assert said.count("scp -r") == 4 and "/c1/certs root@10.0.0.4:/etc/proconsul.d" in said, said
+    assert [folder.days(name) for name in names] == [80, 100, 90, 85, 100, 100]
+    keys = {name for name in before if name.endswith("key.pem")} - {"admin/ca-key.pem"}
+    assert folder.changed(before) == {*names, *keys, "admin/cli.p12"}
+
+    # This fails between a key and its certificate.
+    (folder.path / "s2/certs/agent.pem.new").mkdir()
+    assert "Copy nothing yet" in folder.init("-renew", status=1)
+    (folder.path / "s2/certs/agent.pem.new").rmdir()
+    folder.init("-renew")
+    assert "==>" not in folder.init()
+
+
+def authority_ends(parent):
+    folder = Folder(parent)
+    folder.init_earlier(1825 - 101, "-server=s1@10.0.0.1,s2@10.0.0.2")
+    admin, names = folder.path / "admin", ("s1/certs/agent.pem", "s2/certs/agent.pem")
+    assert "the CA ends in 100 days" in folder.init("-renew")
+    assert [folder.days(name) for name in names] == [80, 100]
+    shutil.rmtree(folder.path)
+    folder.init_earlier(1826, "-server=s1@10.0.0.1,s2@10.0.0.2")
+    folder.refuses("For a new CA, move it and ca-key.pem away", "-renew")
+    (admin / "ca.pem").unlink()
+    folder.refuses("has no ca.pem beside it", "-renew")
+    (admin / "ca-key.pem").unlink()
+    assert "the CA is new" in folder.init("-renew")
+    assert [folder.days(name) for name in (*names, "s2/certs/agent-ca.pem")] == [365, 456, 1825]
+    assert "==>" not in folder.init()
+
+
+def names_all_stale(parent):
+    folder = Folder(parent)
+    folder.init(*FOUR)
+    record, (key,) = folder.path / "admin/record", folder.gossip_keys()
+    record.write_text(record.read_text().replace(key, run(PROGRAM, "keygen").strip()))
+    said = folder.init(status=1)
+    assert re.findall(r"(\w+)/proconsul.machine.hcl", said) == ["s1", "s2", "s3", "c1"], said
+
+
 def wrong_lists(parent):
     def token(policy, **keys):
         ids = {"accessor_id": str(uuid.uuid4()), "secret_id": str(uuid.uuid4())}
@@ -236,7 +311,7 @@ class Machine(Agent):
 class Story:
     def __init__(self, parent):
         self.parent, self.folder, self.net = parent, Folder(parent), network.Loopback()
-        self.numbers = {"s1": 1, "s2": 2, "s3": 3, "c1": 4, "c2": 5, "s4": 6}
+        self.numbers = {"s1": 1, "s2": 2, "s3": 3, "c1": 4, "c2": 5, "s4": 6, "c3": 7}
         self.machines = {}
 
     def named(self, *names):
@@ -299,6 +374,9 @@ class Story:
         said = self.folder.init("-client=" + self.named("c1"), status=2)
         assert "tokens of c1:" in said and "copy their folders" in said, said
         assert f"proconsul init -dir={self.folder.path}" in said, said
+        self.folder.refuses("no other server answers", "-remove=c1")
+        self.folder.refuses("no server answers", "-new-gossip-key")
+        self.folder.refuses('no machine "c9"', "-remove=c9")
 
     def starts(self):
         for name in "c1", "s1", "s2", "s3":
@@ -380,6 +458,65 @@ class Story:
         raft = "operator/raft/configuration"
         wait_for("s4 in Raft", lambda: len(self.get(raft)["Servers"]) == 4, 60, 0.3)
 
+    def keyring(self, method, key):
+        self.must(method, "operator/keyring", json.dumps({"Key": key}))
+
+    def follows_key(self):
+        key = run(PROGRAM, "keygen").strip()
+        self.keyring("POST", key)
+        self.keyring("PUT", key)
+
+        def follows():
+            """init only warns if a member is late with its keys."""
+            self.init_until_done("-client=" + self.named("c3"))
+            return self.folder.gossip_keys() == {key} or self.init_until_done("-remove=c3")
+
+        wait_for("the cluster's key", follows, 60)
+
+    def changes_key(self):
+        """The first run fails amid the folders. Then the cluster is taken as far as a run can get
+        that is killed before it removes the old keys."""
+        before, obstacle = self.folder.gossip_keys(), self.folder.path / "s2/proconsul.machine.hcl"
+        obstacle = obstacle.with_suffix(".hcl.new")
+        obstacle.mkdir()
+        wait_for("a start", lambda: "not finished" in self.folder.init("-new-gossip-key", status=1))
+        obstacle.rmdir()
+        (key,) = self.folder.gossip_keys() - before
+        self.keyring("POST", key)
+        self.keyring("PUT", key)
+        self.init_until_done("-new-gossip-key")
+        assert self.folder.gossip_keys() == {key}
+        assert [set(pool["Keys"]) for pool in self.get("operator/keyring")] == [{key}, {key}]
+
+    def removes(self):
+        folder, tokens = self.folder, self.folder.tokens()
+        wait_for("a refusal", lambda: "s2 is alive" in folder.init("-remove=s2", status=1))
+        (folder.path / "c3/mine.hcl").touch()
+        self.init_until_done("-remove=c3")
+        assert os.listdir(folder.path / "c3") == ["mine.hcl"]
+        self.machines["s1"].kill()
+        obstacle = folder.path / "admin/record.new"
+        obstacle.mkdir()
+        wait_for("a run", lambda: "Error writing" in folder.init("-remove=s1", status=1), 90, 1)
+        obstacle.rmdir()
+        self.init_until_done("-remove=s1")
+        folder.init()
+        files = folder.files()
+        for word in "s1", self.machines["s1"].host + ":", *tokens["s1"]:
+            found = [
+                n for n in files if re.search(rf"(^|[ \"/]){re.escape(word)}".encode(), files[n])
+            ]
+            assert not [name for name in found if not name.endswith((".pem", ".p12"))], found
+        assert not (folder.path / "s1").exists()
+        assert b"bootstrap_expect = 3" in files["s2/proconsul.peers.hcl"]
+        run("sh", "-ec", '. "$0/admin/env" && "$1" members', folder.path, PROGRAM)
+        for path in "acl/tokens", "acl/policies":
+            assert not re.search(
+                rb"agent-(s1|c3)-", self.must("GET", path + "?consistent", at="s2")
+            )
+        for path in "agent/members", "catalog/nodes", "operator/raft/configuration":
+            wait_for(path, lambda p=path: b'"s1"' not in self.must("GET", p, at="s2"), 90, 0.3)
+
     def end(self, tap):
         for machine in self.machines.values():
             machine.kill()
@@ -422,6 +559,9 @@ def main():
             ("missing files are written again, and damaged ones named", missing_and_damaged),
             ("an older folder gets the settings for Envoy only by -consul-version", versions),
             ("the same command completes a run that was cut short", interrupted),
+            ("certificates end on different days, and -renew makes all anew", spreads_and_renews),
+            ("no certificate outlasts the CA, and -renew can make another", authority_ends),
+            ("all stale files are named at once", names_all_stale),
             ("a wrong acl.tokens.initial is refused", wrong_lists),
             ("all initial tokens exist before the management token works", many_tokens),
         ):
@@ -439,6 +579,12 @@ def main():
                 ("neither agent/self nor the log has a secret", story.tells_no_secret),
                 ("init, a restore and a new leader revive no deleted token", story.keeps_deletions),
                 ("a client and a server are added, and no secret changes", story.grows),
+                ("adding a machine takes the gossip key that the cluster uses", story.follows_key),
+                ("-new-gossip-key finishes a change that was cut short", story.changes_key),
+                (
+                    "-remove refuses a live machine, and leaves no trace of a dead one",
+                    story.removes,
+                ),
             ):
                 if not tap.test(name, step):
                     break
