@@ -29,6 +29,7 @@
 #include "catalogd/acl/divert.h"
 #include "catalogd/acl/trial.h"
 #include "catalogd/follow/client.h"
+#include "catalogd/status/meter.h"
 #include "common/codec/box.h"
 #include "common/codec/msgpack.h"
 #include "common/ipc/mark.h"
@@ -119,12 +120,22 @@ step_hold(struct catalogd *c, struct call *call, const void *request)
 	call->on_cancel = held_remove;
 }
 
+static void
+on_free(struct call *call)
+{
+	meter_end(call);
+	judge_close(call);
+}
+
 bool
 dispatch_call(struct daemon *d, struct call *call, const void *request)
 {
 	assert(call->trial == NULL);
 	assert(call->forward == NULL);
+	call->on_free = on_free;
+	meter_begin(catalogd_of(d), call, request);
 	step_hold(catalogd_of(d), call, request);
+	meter_pause(catalogd_of(d));
 	return (true);
 }
 
@@ -401,7 +412,9 @@ step_handle(struct daemon *d, struct call *call, const void *request)
 		assert(t->caller != NULL ||
 		       rule_of(c, call->method, request) == NULL);
 	}
+	meter_resume(call);
 	c->methods->handlers[call->method](d, call, request);
+	meter_pause(catalogd_of(d));
 }
 
 /* --- The start. --- */

@@ -153,7 +153,7 @@ void on_own_rights(struct daemon *, struct call *, const void *);
 void on_token_rights(struct daemon *, struct call *, const void *);
 void on_anonymous_usage(struct daemon *, struct call *, const void *);
 
-/* --- status/meter.c and status/top.c --- */
+/* --- status/top.c --- */
 void on_status_load(struct daemon *, struct call *, const void *);
 void on_agent_load(struct daemon *, struct call *, const void *);
 

@@ -16,6 +16,7 @@
 #include "catalogd/connect/ca_parser.h"
 #include "catalogd/follow/client.h"
 #include "catalogd/forward/move.h"
+#include "catalogd/status/meter.h"
 #include "catalogd/status/survey.h"
 #include "catalogd/write/quota.h"
 #include "common/base/xmalloc.h"
@@ -67,6 +68,7 @@ catalogd_open(struct daemon *d)
 	feed_init(c);
 	follower_open(c);
 	survey_open(c);
+	meter_open(c);
 	compare_open(c);
 }
 

@@ -211,7 +211,7 @@ command_apply(
 	c->applied = entry->index;
 	c->applied_term = entry->term;
 	apply_changes(c);
-	propose_applied(c, entry->id);
+	propose_applied(c, entry->id, begun);
 }
 
 /* A piece changes nothing until all pieces have arrived. The last one has the

@@ -163,11 +163,13 @@ judge_deny(struct call *call)
 
 /* --- The record of a call. --- */
 
-static void
-on_free(struct call *call)
+void
+judge_close(struct call *call)
 {
 	struct trial *t = call->trial;
 
+	if (t == NULL)
+		return;
 	granted_log(t);
 	identity_release(t->caller);
 }
@@ -178,11 +180,9 @@ judge_open(struct catalogd *c, struct call *call)
 	struct trial *t = arena_alloc(&call->arena, sizeof(*t));
 
 	assert(call->trial == NULL);
-	assert(call->on_free == NULL);
 	t->resolving.owner = c;
 	t->call = call;
 	call->trial = t;
-	call->on_free = on_free;
 	return (t);
 }
 

@@ -29,6 +29,8 @@ struct trial {
 /* Give a call its record. From now on it has only the rights of its caller, and
  * none before that is set. */
 struct trial *judge_open(struct catalogd *, struct call *);
+/* The call ends: log what is left to log, and release the caller. */
+void judge_close(struct call *);
 /* Set or replace the caller, and take a reference to it. */
 void judge_set_caller(struct trial *, struct identity *);
 /* Mark the call as authorized, and log the rights that it has used. */

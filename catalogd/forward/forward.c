@@ -265,6 +265,7 @@ put_failed(struct forward *f, struct slice why)
 	struct catalogd *c = f->owner;
 	bool is_client = !c->daemon->config->is_server;
 
+	f->call->cost.is_forwarded = !is_for_another(why);
 	if (is_client && !peer_has_turned_away(why)) {
 		log_error("agent.client", "RPC failed to server",
 		    "method=%s server=%.*s error=\"%.*s\"",
@@ -354,6 +355,7 @@ put(struct forward *f, struct slice address)
 	    sender_mark(f->owner, f->call, &marked),
 	    f->is_shortcut ? SHORTCUT_DEADLINE : left, on_reply, f);
 	buf_deinit(&marked);
+	f->call->cost.is_forwarded = true;
 	list_enter(f, &f->owner->forwarding.sent);
 }
 
@@ -410,6 +412,7 @@ verdict_of(const struct forward *f)
 static void
 handle_here(struct forward *f)
 {
+	f->call->cost.is_forwarded = false;
 	f->owner->forwarding.here(f->owner->daemon, f->call, f->request);
 }
 

@@ -124,6 +124,7 @@ leader_member(struct catalogd *c, const struct serf_member *serf)
 	need_log(c, serf);
 	m = members_put(&c->leader.members, serf);
 	if (member_is_server(&m->serf, datacenter)) {
+		c->senders.valid_until.ns = 0;
 		legacy_on_member(c, &m->serf);
 		peers_address(c, &m->serf);
 		bootstrap_check(c);

@@ -6,6 +6,7 @@
 #include <assert.h>
 
 #include "catalogd/catalogd.h"
+#include "catalogd/status/meter.h"
 
 /* Budgets are rows (state.h). Reading and encoding one takes about a
  * microsecond. */
@@ -75,12 +76,15 @@ end(struct scan *s)
 void
 scan_start(struct scan *s)
 {
+	struct catalogd *c = s->owner;
+
 	assert(s->call->on_cancel == NULL);
+	meter_resume(s->call);
 	if (read_here(s))
 		end(s);
 	else
-		TAILQ_INSERT_TAIL(
-		    &s->owner->scans[WORKER_SHORT].waiting, s, entry);
+		TAILQ_INSERT_TAIL(&c->scans[WORKER_SHORT].waiting, s, entry);
+	meter_pause(c);
 }
 
 bool
@@ -114,12 +118,14 @@ job_run(void *arg)
 {
 	struct scan_queue *q = arg;
 	struct scan *s = q->running;
+	struct instant begun = instant_now();
 
 	if (read_within(s, &q->state, &q->state.arena, &q->budget) &&
 	    s->reply != NULL)
 		encode(s);
 	s->reply = NULL;
 	arena_deinit(&q->state.arena);
+	q->work = instant_since(instant_now(), begun);
 }
 
 static void
@@ -129,6 +135,7 @@ job_done(void *arg)
 	struct scan *s = q->running;
 
 	q->running = NULL;
+	meter_add(s->call, q->work);
 	trash_add_rows(&s->owner->trash, &q->state);
 	state_deinit(&q->state);
 	if (q->budget > 0)
@@ -160,6 +167,7 @@ queue_turn(struct catalogd *c, enum worker_id id)
 	struct scan *s;
 
 	while (q->running == NULL && (s = next_take(c, id)) != NULL) {
+		meter_resume(s->call);
 		if (call_is_orphan(s->call) || read_here(s)) {
 			end(s);
 			continue;
@@ -169,6 +177,7 @@ queue_turn(struct catalogd *c, enum worker_id id)
 		state_init_copy(&q->state, c->state);
 		worker_add(c->daemon->workers[id], &q->job);
 	}
+	meter_pause(c);
 }
 
 void

@@ -7,6 +7,7 @@
 #include "catalogd/acl/judge.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/stamp.h"
+#include "catalogd/status/meter.h"
 #include "common/base/entropy.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
@@ -241,10 +242,12 @@ propose_within_quota(struct catalogd *c, enum fsm_type type,
 }
 
 void
-propose_applied(struct catalogd *c, uint64_t id)
+propose_applied(struct catalogd *c, uint64_t id, struct instant begun)
 {
 	struct proposal *p = proposal_take(c, id);
 
+	if (p != NULL && p->call != NULL)
+		meter_add(p->call, instant_since(instant_now(), begun));
 	if (p != NULL && p->call != NULL && c->result.is_outdated) {
 		forward_again(p->call, SLICE(OUTDATED_TEXT));
 		p->call = NULL;

@@ -45,9 +45,9 @@ void propose(struct catalogd *, enum fsm_type, const struct type *,
 void propose_within_quota(struct catalogd *, enum fsm_type, const struct type *,
     const void *request, propose_fn *done, struct slice arg);
 
-/* The entry with this id was applied, with its result in c->result. Id 0 means
- * that another server proposed it. */
-void propose_applied(struct catalogd *, uint64_t id);
+/* The entry with this id was applied since `begun`, with its result in
+ * c->result. Id 0 means that another server proposed it. */
+void propose_applied(struct catalogd *, uint64_t id, struct instant begun);
 /* Some pieces of the entry are missing in the log, so it changed nothing:
  * propose it again. */
 void propose_again(struct catalogd *, uint64_t id);

@@ -10,7 +10,7 @@
 /* clang-format off */
 
 /* The load of one token, agent or subject. Name is an accessor, an IP address,
- * or the name of Kind (key, service, node) that Method was asked for.
+ * or the name of Kind (key or service) that Method was asked for.
  * Description is the token's, or the agent's node name. A Hidden row sums the
  * names that the reader may not see. Refused is a part of Calls. */
 #define LOAD_ROW(F) \

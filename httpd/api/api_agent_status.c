@@ -1,12 +1,14 @@
 /*
- * /v1/agent/status: the daemons, the servers, and what is wrong. Consul has no
- * such endpoint; proconsul-cluster(1) describes it.
+ * /v1/agent/status: the daemons, the servers, and what is wrong; and
+ * /v1/operator/top: their load. Consul has no such endpoints;
+ * proconsul-cluster(1) and proconsul-top(1) describe them.
  */
 #include <string.h>
 
 #include "api.h"
 #include "common/metrics/daemon_facts.h"
 #include "common/metrics/status_pages.h"
+#include "common/model/load_types.h"
 #include "httpd/httpd.h"
 #include "render.h"
 
@@ -44,4 +46,26 @@ api_agent_status(struct request *r)
 		request_text(r, 503, NO_CATALOGD ", so no token can be judged");
 	else
 		ask_permission(r, METHOD_Agent_Status, &view);
+}
+
+static void
+render_top(const struct view *view, const void *const *replies,
+    struct arena *arena, struct response *out)
+{
+	(void)view;
+	(void)arena;
+	out->content = CONTENT_JSON;
+	json_from_type(&load_report_type, replies[0], &out->body);
+}
+
+void
+api_operator_top(struct request *r)
+{
+	if (slice_is(
+		request_datacenter(r), r->httpd->daemon->config->datacenter))
+		ask(r, METHOD_Agent_Load, &(struct agent_caller){ r->token },
+		    &(struct view){ .render = render_top });
+	else
+		request_text(r, 400,
+		    "Only an agent of that datacenter can show its load");
 }

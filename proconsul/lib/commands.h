@@ -243,6 +243,8 @@
 	    "Shows how each port of an agent is protected")                    \
 	X("tls init",                  tls_init_run,                           \
 	    "Makes certificates and configuration for a cluster")              \
+	X("top",                       top_run,                                \
+	    "Shows who loads the servers")                                     \
 	X("validate",                  validate_run,                           \
 	    "Checks configuration files")                                      \
 	X("version",                   version_run,                            \

@@ -31,7 +31,7 @@ call_begin(struct call *call, enum method method, const char *policy)
 static void
 call_end(struct call *call)
 {
-	call->on_free(call);
+	judge_close(call);
 	arena_deinit(&call->arena);
 }
 

@@ -32,7 +32,7 @@ agent_commit(struct catalogd *c, uint64_t id, struct slice entry)
 	c->applied++;
 	CHECK_EQ(fsm_apply(c->state, c->applied, entry, &c->result), ERR_OK);
 	lock_delays_note(&c->lock_delays, c->state, instant_now());
-	propose_applied(c, id);
+	propose_applied(c, id, instant_now());
 }
 
 static inline void

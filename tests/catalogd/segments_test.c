@@ -172,8 +172,7 @@ static void
 follower_deinit(struct follower *f)
 {
 	segments_deinit(&f->segments);
-	if (f->call.on_free != NULL)
-		f->call.on_free(&f->call);
+	judge_close(&f->call);
 	arena_deinit(&f->call.arena);
 	buf_deinit(&f->copy);
 }

@@ -92,12 +92,12 @@ test_rows(void)
 	 * /v1/agent/status, transfer-leader and nine below /v1/internal are
 	 * our own; two of them have two methods. /debug/pprof/ is one more.
 	 * /v1/catalog/maintenance is ours too, with and without a slash.
-	 * So are /v1/operator/backup and /v1/agent/backup.
+	 * So are /v1/operator/top, /v1/operator/backup and /v1/agent/backup.
 	 * Limits and floors have five of ours, with eight methods.
 	 * Later versions of Consul have added ten, with twelve methods.
 	 */
-	CHECK_EQ(i, 115 + 14 + 1 + 2 + 2 + 10 + 5);
-	CHECK_EQ(pairs, 143 - 2 + 16 + 1 + 2 + 2 + 12 + 8);
+	CHECK_EQ(i, 115 + 14 + 1 + 2 + 3 + 10 + 5);
+	CHECK_EQ(pairs, 143 - 2 + 16 + 1 + 2 + 3 + 12 + 8);
 }
 
 int

@@ -1,0 +1,32 @@
+/*
+ * Counts what each call costs this server, by token, by agent and by subject:
+ * the method with its service or key prefix. top.c sums that over the servers.
+ *
+ * Time   a stopwatch runs only while the event loop works for a call, so no
+ *        wait counts: not for a change, for Raft, or behind other calls
+ * Once   a call that goes on to the leader is counted only there
+ * Tests  tests/cluster/top_test.py
+ */
+#ifndef CATALOGD_METER_H
+#define CATALOGD_METER_H
+
+#include "common/ipc/ipc.h"
+#include "common/model/load_types.h"
+
+struct catalogd;
+
+void meter_open(struct catalogd *);
+/* A call has arrived. If it is one for servers, its stopwatch starts. */
+void meter_begin(struct catalogd *, struct call *, const void *request);
+/* Start the stopwatch of a call, and stop any other. */
+void meter_resume(struct call *);
+/* Stop the stopwatch that runs, if its call has not ended meanwhile. */
+void meter_pause(struct catalogd *);
+/* Add work that was timed elsewhere. */
+void meter_add(struct call *, struct duration);
+/* The call ends, with an answer or without. */
+void meter_end(struct call *);
+/* Returns the last minute as far as the reader may see it, in its arena. */
+struct load_report meter_report(struct meter *, struct call *reader);
+
+#endif

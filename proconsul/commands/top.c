@@ -1,0 +1,200 @@
+/* `top`: the tokens, agents and subjects that load the servers most. */
+#include <unistd.h>
+
+#include "common/model/load_types.h"
+#include "proconsul/lib/command.h"
+#include "proconsul/lib/table.h"
+
+#define GAP	 2
+#define FOLLOW_S 5
+
+struct top_options {
+	struct client_options client;
+	const char *sort;
+	const char *format;
+	uint64_t rows;
+	bool follows;
+};
+
+/* clang-format off */
+static const struct flag flags[] = {
+	CLIENT_FLAGS(top_options),
+	{ "follow", FLAG_BOOL, offsetof(struct top_options, follows), "",
+	    "Print again every five seconds, until interrupted.", NULL, false },
+	{ "format", FLAG_TEXT, offsetof(struct top_options, format), "string",
+	    "How to print it: pretty, or json with all rows on one line.",
+	    "\"pretty\"", false },
+	{ "rows", FLAG_UINT, offsetof(struct top_options, rows), "uint",
+	    "Rows of each table.", "5", false },
+	{ "sort", FLAG_TEXT, offsetof(struct top_options, sort), "string",
+	    "Order of the tables: time, calls or bytes.", "\"time\"", false },
+	FLAGS_END,
+};
+/* clang-format on */
+
+/* Returns the number that the tables are sorted by, or NULL for a wrong word.
+ */
+static const uint64_t *
+measure_of(const struct load_row *row, const char *sort)
+{
+	if (strcmp(sort, "calls") == 0)
+		return (&row->calls);
+	if (strcmp(sort, "bytes") == 0)
+		return (&row->bytes);
+	return (strcmp(sort, "time") == 0 ? &row->micros : NULL);
+}
+
+static int
+row_compare(const void *a, const void *b, void *options)
+{
+	const struct top_options *o = options;
+	uint64_t x = *measure_of(a, o->sort), y = *measure_of(b, o->sort);
+
+	return ((x < y) - (x > y));
+}
+
+/* Callers choose the names, so one must not begin a line of its own. */
+static struct slice
+plain(struct arena *arena, struct slice text)
+{
+	char *copy = arena_text(arena, text);
+
+	for (size_t i = 0; i < text.size; i++)
+		if (text.data[i] < ' ')
+			copy[i] = '?';
+	return (slice(copy, text.size));
+}
+
+static void
+row_add(struct table *t, const struct load_row *row)
+{
+	struct slice name = row->method.size > 0 ? row->method : row->name;
+	struct slice detail =
+	    row->method.size > 0 ? row->name : row->description;
+
+	table_add(t, name.size > 0 ? plain(t->arena, name) : SLICE("(none)"));
+	table_add(t, arena_printf(t->arena, "%7" PRIu64, row->calls));
+	table_add(t, arena_printf(t->arena, "%7" PRIu64, row->refused));
+	table_add(
+	    t, arena_printf(t->arena, "%7.3f", (double)row->micros / 1e6));
+	table_add(
+	    t, arena_printf(t->arena, "%8.2f", (double)row->bytes / (1 << 20)));
+	table_add(t, row->is_hidden ? SLICE("(names that you may not read)")
+				    : plain(t->arena, detail));
+}
+
+static void
+rows_print(struct arena *arena, const struct top_options *o, const char *first,
+    const char *last, struct load_row *rows, size_t count)
+{
+	const char *heads[] = { first, "  CALLS", "REFUSED", "SECONDS",
+		"     MiB", last };
+	struct table t;
+
+	table_init(&t, arena, sizeof(heads) / sizeof(*heads));
+	for (size_t i = 0; i < t.column_count; i++)
+		table_add_text(&t, heads[i]);
+	if (count > 0)
+		qsort_r(rows, count, sizeof(*rows), row_compare,
+		    &(struct top_options){ .sort = o->sort });
+	for (size_t i = 0; i < count && i < o->rows; i++)
+		row_add(&t, &rows[i]);
+	putchar('\n');
+	table_print(&t, GAP, stdout);
+}
+
+static void
+report_print(struct arena *arena, const struct top_options *o,
+    const struct load_report *r, size_t answered)
+{
+	printf("Last minute, on %zu of %zu servers: %" PRIu64 " calls, %" PRIu64
+	       " refused, %.3f seconds, %.2f MiB\n",
+	    answered, r->servers.count, r->total.calls, r->total.refused,
+	    (double)r->total.micros / 1e6, (double)r->total.bytes / (1 << 20));
+	rows_print(
+	    arena, o, "TOKEN", "DESCRIPTION", r->tokens.items, r->tokens.count);
+	rows_print(arena, o, "AGENT", "NODE", r->agents.items, r->agents.count);
+	rows_print(arena, o, "METHOD", "SERVICE OR KEY PREFIX",
+	    r->subjects.items, r->subjects.count);
+}
+
+/* Ask and print once. Returns the exit status. */
+static int
+top_once(struct run *run, const struct top_options *o)
+{
+	struct load_report r = { 0 };
+	struct request request;
+	struct response response = { 0 };
+	size_t answered = 0;
+
+	request_init(&request, &run->arena, "GET", "/v1/operator/top");
+	if (run_get_type(run, &request, &load_report_type, &r, &response) !=
+	    ERR_OK)
+		return (run_fail(run, "Error reading the load%s",
+		    response.status == 404
+			? ", for which the agent needs proconsul 17.0.0"
+			: ""));
+	for (size_t i = 0; i < r.servers.count; i++)
+		if (r.servers.items[i].error.size == 0)
+			answered++;
+		else
+			say_error("Server %.*s is not counted: %.*s",
+			    SLICE_ARGS(r.servers.items[i].name),
+			    SLICE_ARGS(r.servers.items[i].error));
+	if (answered == 0)
+		return (say_error("No server has told its load"));
+	if (strcmp(o->format, "json") == 0)
+		printf("%.*s\n", SLICE_ARGS(response.body));
+	else
+		report_print(&run->arena, o, &r, answered);
+	return (0);
+}
+
+static int
+top_work(struct run *run, const void *options)
+{
+	const struct top_options *o = options;
+	bool is_pretty = strcmp(o->format, "pretty") == 0;
+	int status;
+
+	if (!is_pretty && strcmp(o->format, "json") != 0)
+		return (say_error("-format must be pretty or json"));
+	if (measure_of(&(struct load_row){ 0 }, o->sort) == NULL)
+		return (say_error("-sort must be time, calls or bytes"));
+	if (o->rows == 0)
+		return (say_error("-rows must be at least 1"));
+	if (run_check_count(run, 0) != 0 || !run_connect(run, &o->client))
+		return (1);
+	status = top_once(run, o);
+	/* Once it has worked, a failure is taken for a part of the overload. */
+	while (status == 0 && o->follows && fflush(stdout) == 0) {
+		struct run again = { .client = run->client };
+
+		sleep(FOLLOW_S);
+		if (is_pretty)
+			putchar('\n');
+		(void)top_once(&again, o);
+		again.client = NULL;
+		run_deinit(&again);
+	}
+	return (status);
+}
+
+static const struct command_spec spec = {
+	.usage = "top [options]",
+	.about = "Shows the tokens, agents, services and key prefixes that "
+		 "have loaded the servers most in the last minute. It needs "
+		 "operator:read, and no leader.",
+	.flags = flags,
+	.work = top_work,
+};
+
+int
+top_run(int argc, char **argv)
+{
+	struct top_options options = {
+		.sort = "time", .format = "pretty", .rows = 5
+	};
+
+	return (command_main(&spec, argc, argv, &options));
+}
