@@ -317,6 +317,7 @@ on_raft_snapshot_wanted(
 	snapshot_end(c);
 	c->snapshot = snapshot_take(c->state);
 	snapshot_put_delays(c->snapshot, &c->lock_delays, instant_now());
+	snapshot_put_passes(c->snapshot);
 	if (retention_has_history(c))
 		snapshot_put_changelog(c->snapshot);
 	c->snapshot_index = c->applied;

@@ -32,6 +32,7 @@ struct snapshot {
 	bool has_head;
 	bool has_tail;
 	bool has_changes_left;
+	bool has_passes;
 	struct changelog_writer changelog;
 	struct buf delays;  /* encoded lock-delays for the header, or empty */
 	struct buf tail;    /* the last record: incomplete entries */
@@ -75,6 +76,13 @@ snapshot_put_changelog(struct snapshot *snap)
 {
 	assert(!snap->has_head);
 	snap->has_changes_left = true;
+}
+
+void
+snapshot_put_passes(struct snapshot *snap)
+{
+	assert(!snap->has_head);
+	snap->has_passes = true;
 }
 
 void
@@ -146,8 +154,8 @@ write_check(struct snapshot *snap, struct row *row, struct buf *out)
 	assert(
 	    slice_equal_fold(CHECK_OF(row)->node, NODE_OF(snap->node)->node));
 	check_to_health_check(CHECK_OF(row), &snap->arena, &check);
-	check.has_passed =
-	    CHECK_OF(row)->has_passed && slice_is(check.status, "critical");
+	check.has_passed = snap->has_passes && CHECK_OF(row)->has_passed &&
+			   slice_is(check.status, "critical");
 	r.check = &check;
 	record_write(FSM_REGISTER, &register_request_type, &r, out);
 }

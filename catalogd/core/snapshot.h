@@ -27,6 +27,8 @@ void snapshot_put_delays(
     struct snapshot *, const struct lock_delays *, struct instant now);
 /* Add the change log. Call this before snapshot_write(), too. */
 void snapshot_put_changelog(struct snapshot *);
+/* Mark the critical checks that have passed before. Call this first, too. */
+void snapshot_put_passes(struct snapshot *);
 void snapshot_free(struct snapshot *); /* NULL is fine */
 /* Append records until `size` bytes or more were added. Returns false after the
  * last record. */
