@@ -497,7 +497,7 @@ class Story:
         self.machines["s1"].kill()
         obstacle = folder.path / "admin/record.new"
         obstacle.mkdir()
-        wait_for("a run", lambda: "Error writing" in folder.init("-remove=s1", status=1), 90, 1)
+        wait_for("a run", lambda: "Error writing" in folder.init("-remove=s1", status=1), 90, 4)
         obstacle.rmdir()
         self.init_until_done("-remove=s1")
         folder.init()
