@@ -67,10 +67,30 @@ test_a_quoted_error_has_no_kind(void)
 	}
 }
 
+static bool
+waits(const char *text, const char *seconds)
+{
+	return (slice_is(error_retry_after(slice_of_text(text)), seconds));
+}
+
+static void
+test_only_a_stored_limit_names_a_wait(void)
+{
+	CHECK(waits(
+	    FORWARDED "RPC rate limit exceeded: a" RETRY_AFTER "12", "12"));
+	CHECK(waits("RPC rate limit exceeded", ""));
+	CHECK(waits("RPC rate limit exceeded: node 12", ""));
+	CHECK(waits("RPC rate limit exceeded" RETRY_AFTER "1\r\nX: 1", ""));
+	CHECK(waits("Invalid key: a" RETRY_AFTER "12", ""));
+	CHECK(waits("12", ""));
+	CHECK(waits("", ""));
+}
+
 int
 main(void)
 {
 	RUN(test_forwarding_keeps_the_kind);
 	RUN(test_a_quoted_error_has_no_kind);
+	RUN(test_only_a_stored_limit_names_a_wait);
 	return (tap_done());
 }
