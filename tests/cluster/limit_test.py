@@ -225,8 +225,8 @@ def limit_lasts_until_its_end(scene):
     server.kill()
     clock = Clock(server, scene.folder)
     server.start()
-    wait_for("its own state", lambda: server.get_own("/v1/catalog/nodes?stale") is not None, 60)
-    wait_for("the limit", lambda: scene.limits(server), 60)
+    limits = "/v1/" + acls.with_token("operator/limits?stale", acls.MASTER)
+    wait_for("the limit in its own state", lambda: server.get_own(limits) == [row], 60)
     for other in others:
         other.kill()
     acls.soon(lambda: server.get("/v1/status/leader"), "")

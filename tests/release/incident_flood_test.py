@@ -3,7 +3,7 @@
 
 The flood comes through all agents from a process of its own, and never heeds a 429. Meanwhile
 another token writes a key through the client and reads it back. That latency is measured before
-the flood, under it without a limit, and under it with one.
+the flood, under it without a limit, under it with one, and after it.
 """
 
 import collections
@@ -80,7 +80,7 @@ def incident(stage, tap):
     token = stage.admin.call("PUT", "acl/token", {"Policies": [{"Name": "users"}]})
     for n in range(KEYS):
         assert stage.server.put(f"/v1/kv/flood/{n}?token={stage.token}", VALUE, 60)
-    usual = latency(stage)
+    before = latency(stage)
 
     is_over, results = multiprocessing.Event(), multiprocessing.Queue()
     arguments = [agent.address for agent in stage.agents], token["SecretID"], is_over, results
@@ -95,11 +95,14 @@ def incident(stage, tap):
     warning = stage.client.cli("status", check=False).stdout
     is_over.set()
     requests = [r for r in results.get(timeout=120) if r.begun > limited_at]
+    after = latency(stage)
     seconds = max(r.begun for r in requests) - limited_at
 
     counts = collections.Counter((r.method, r.status) for r in requests)
     first = min(r.begun for r in requests if r.status == 429) - limited_at
-    tap.note(f"latency: {usual:.1f} ms usually, {flooded:.1f} flooded, {limited:.1f} limited")
+    usual = (before + after) / 2
+    tap.note(f"latency: {before:.1f} ms before the flood, and {after:.1f} after it")
+    tap.note(f"latency in the flood: {flooded:.1f} ms, and with the limit {limited:.1f}")
     tap.note(f"the first refused request began {first:.2f} s after the command")
     tap.note(f"the flood's answers in {seconds:.0f} s under the limit: {dict(counts)}")
     assert flooded > 2 * usual, "the flood does no harm"
