@@ -257,6 +257,14 @@ groups:
           summary: "{{ $labels.instance }} reports: A snapshot of another cluster has nodes that have not joined. They keep their health and their locks for 15 minutes, and are then removed."
           description: "proconsul status there names the cause. Let their agents join these servers. Remove a node that is gone with PUT /v1/catalog/deregister."
 
+      - alert: ProconsulFloorHolds
+        expr: consul_proconsul_condition{kind="floor-holds"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: The healthy share of a service is below the floor that proconsul protect has set, so its failing instances get traffic too."
+          description: "proconsul status there names the cause. Find out why the checks fail: proconsul why SERVICE"
+
       - alert: ProconsulQuotaNear
         expr: consul_proconsul_condition{kind="quota-near"} > 0
         for: 5m
@@ -264,6 +272,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reports: The state has reached 80 percent of its quota, limits.state_max_bytes."
           description: "proconsul status there names the cause. Delete data, or raise limits.state_max_bytes on the server that is named, and reload it."
+
+      - alert: ProconsulLimitRefuses
+        expr: consul_proconsul_condition{kind="limit-refuses"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: A token or an agent has exceeded a rate of proconsul limit within the last 10 seconds."
+          description: "proconsul status there names the cause. Slow that caller down. To raise or remove the limit, see proconsul-limit(1)."
 
       - alert: ProconsulDiskFull
         expr: consul_proconsul_condition{kind="disk-full"} > 0
