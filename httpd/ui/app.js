@@ -26,6 +26,7 @@ const SECTIONS = new Map([
 	["queries", [t("Queries", "查询"), (path) => path[0] ? "query" : "queries"]],
 	["events", [t("Events", "事件"), () => "events"]],
 	["acls", [t("Access", "访问控制"), () => "access"]],
+	["load", [t("Load", "负载"), () => "load"]],
 	["daemons", [t("Daemons", "守护进程"), () => "daemons"]],
 ]);
 

@@ -3,6 +3,7 @@ import { checkAges } from "./ages.js";
 import { ask, get, remote } from "./api.js";
 import { catalogFollow, grouped, nodeKey } from "./catalog.js";
 import { h, patch } from "./dom.js";
+import { floorFollow } from "./floor.js";
 import { NO_MATCH, allChecks, checksCard, endpoint, filtered, instanceList, pairs, sidecarStates, stateFilter,
 	stateOf, tally, valueFilter } from "./health.js";
 import { SIDECAR, rate, withSidecars } from "./instances.js";
@@ -117,13 +118,14 @@ function queriesCard(name, queries) {
  * Returns an object that is kept up to date, and calls draw() when it changes. One stream
  * tells of the service, and that of the whole catalog of its neighbours and other sidecars.
  */
-function serviceFollow(name, signal, draw) {
+function serviceFollow(name, signal, draw, onInstances) {
 	const s = { name }, usual = [["service", name], ["service", name + "-sidecar-proxy"]];
 	const kinds = ["service", "check", "node", "query", "intention", "config"].map((kind) => ["kind", kind]);
 	const own = follow(signal, new URLSearchParams([...usual, ...kinds]) + "&output", async () => {
 		const before = JSON.stringify(s.mesh);
 
 		[s.instances, s.proxies] = await instancesRead(name, signal);
+		onInstances();
 		draw();
 		[s.queries, s.mesh] = await Promise.all([get("query", signal), meshRead(name, s.proxies, signal)]);
 		if (JSON.stringify(s.mesh) !== before)
@@ -160,7 +162,7 @@ function serviceFollow(name, signal, draw) {
 }
 
 function serviceView(main, signal, name) {
-	const s = serviceFollow(name, signal, draw);
+	const floor = floorFollow(name, signal), s = serviceFollow(name, signal, draw, floor.recheck);
 	const total = h("p.total"), drawing = h("div.stack"), users = h("div.columns");
 	const grid = instanceList({ signal, ages: s.ages, action: trafficButton,
 		second: { title: t("Node", "节点"), cell: ({ Node }) => link(Node.Node, "nodes", Node.Node) },
@@ -187,8 +189,8 @@ function serviceView(main, signal, name) {
 		patch(users, s.mesh && [routingCard(name, s.mesh.entries), intentionsCard(s.mesh)], queriesCard(name, s.queries ?? []));
 	}
 
-	main.append(heading(name, { above: [link(t("Services", "服务"), "services")] }),
-		h("div.row.summary", total, dnsName(name, signal)), drawing,
+	main.append(heading(name, { above: [link(t("Services", "服务"), "services")], actions: floor.controls }),
+		h("div.row.summary", total, dnsName(name, signal)), floor.mark, drawing,
 		h("div.row.filters", search(t("Search instances", "搜索实例"), draw), stateFilter(draw),
 			valueFilter("tag", () => (s.instances ?? []).flatMap((row) => row.Service.Tags ?? []), draw)),
 		grid, users);

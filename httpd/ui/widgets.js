@@ -50,7 +50,11 @@ setInterval(() => {
 		node.textContent = relative(node.dateTime);
 }, 5000);
 
-/* The top of a view: links to what lies above it, its title, its actions. */
+/**
+ * The top of a view: links to what lies above it, its title, its actions.
+ * @param {string} title
+ * @param {{ above?: unknown[], actions?: unknown }} parts
+ */
 export function heading(title, { above = [], actions = [] } = {}) {
 	document.title = title + " · proconsul";
 	return h("div.heading",

@@ -13,7 +13,7 @@ VIEWS = {
     "services/web/instances/far/web": "No checks", "nodes": "far", "nodes/open": "Serf Health",
     "nodes/none": "not in the catalog", "kv": "No keys", "kv/none/edit": "does not exist", "intentions": "No intentions",
     "intentions/entries": "No entries", "queries": "No queries", "queries/00000000-0000-0000-0000-000000000001": "no such query",
-    "events": "No events", "acls/tokens": "is off", "daemons": "MiB",
+    "events": "No events", "acls/tokens": "is off", "load": "proconsul limit", "daemons": "MiB",
 }
 
 

@@ -150,6 +150,9 @@ def no_quorum(page):
         page.until("the open view warns", lambda: "gets no changes" in page.text("#faults"), 60)
         page.open("dc1/services?search=frame-")
         page.see("No cluster leader", *SERVICES)
+        page.go("dc1/load")
+        page.see("on 1 of", "s2: ", "s3: ", "Limits in force", "Tokens", within="main")
+        page.go("dc1/services?search=frame-")
     finally:
         revive(page)
     register(page, "frame-c")

@@ -1,0 +1,84 @@
+/* The floor of a service: while too few instances are healthy, callers also get failing ones. */
+import { action, cli } from "./action.js";
+import { get } from "./api.js";
+import { h, patch } from "./dom.js";
+import { poll } from "./live.js";
+import { t } from "./text.js";
+import { button, field, notice } from "./widgets.js";
+
+const REFRESH_MS = 5000; // no stream tells of floors
+
+/**
+ * @param {string} name
+ * @param {number} percent 0 if the service has no floor yet
+ * @param {() => void} then
+ */
+function floorSet(name, percent, then) {
+	action({ title: t(`Floor of ${name}`, `${name} 的保护阈值`), verb: t("Set", "设置"), isDangerous: false, then,
+		done: t("The floor is set.", "保护阈值已设置。"),
+		content: [
+			h("p", t("While less than this share of the instances is healthy, DNS, ?passing, queries and the mesh also get " +
+				"failing ones. They never get those in maintenance or out of traffic, or that have not passed once.",
+			"健康实例的比例低于此值时，DNS、?passing、查询和服务网格也会返回检查失败的实例，但不包括维护中、已摘除流量或从未通过检查的实例。")),
+			notice("warning", t("Set no floor for a name whose checks choose an instance, such as a database's primary: " +
+				"callers would reach the replicas.", "请勿为依靠检查来选择实例的名称（如数据库主库）设置阈值，否则调用方会连到从库。")),
+			field(t("Percent", "百分比"), h("input", { name: "percent", type: "number", min: 1, max: 100, required: true, value: percent || 50 })),
+		],
+		request: (/** @type {{ percent: string }} */ values) =>
+			({ method: "PUT", path: `catalog/floors/${encodeURIComponent(name)}?percent=${Number(values.percent)}` }),
+		command: (/** @type {{ percent: string }} */ values) => cli("protect", "-service=" + name, "-floor=" + Number(values.percent)) });
+}
+
+/**
+ * @param {string} name
+ * @param {() => void} then
+ */
+function floorRemove(name, then) {
+	action({ title: t(`Floor of ${name}`, `${name} 的保护阈值`), verb: t("Remove", "移除"), isDangerous: true, then,
+		done: t("The floor is removed.", "保护阈值已移除。"),
+		content: h("p", t("Callers get no failing instance any more, even if none is left.", "调用方将不再获得检查失败的实例，即使已没有可用实例。")),
+		request: () => ({ method: "DELETE", path: "catalog/floors/" + encodeURIComponent(name) }),
+		command: () => cli("protect", "-service=" + name, "-remove") });
+}
+
+/**
+ * Returns whether the servers hand out failing instances, for the name itself or in the mesh.
+ * @param {string} name
+ * @param {AbortSignal} signal
+ */
+async function isHolding(name, signal) {
+	const answers = await Promise.all(["service", "connect"].map((kind) => get(`health/${kind}/${encodeURIComponent(name)}?passing`,
+		signal, (/** @type {string} */ _, /** @type {Response} */ response) => response.headers.has("X-Consul-Floor"))));
+
+	return answers.some(Boolean);
+}
+
+/**
+ * Returns the `controls` of the floor and the `mark` that it holds, which keep themselves
+ * up to date. recheck() is to be called when the instances have changed.
+ * @param {string} name
+ * @param {AbortSignal} signal
+ */
+export function floorFollow(name, signal) {
+	const controls = h("div.row.floor"), mark = h("div.holding", { role: "status" });
+	let percent = 0;
+	let areKept = true; // Consul's servers and those of earlier releases keep no floors
+
+	const refresh = poll(signal, REFRESH_MS, async () => {
+		/** @type {{ Name: string, Percent: number }[] | null | false} */
+		const floors = areKept && await get("catalog/floors", signal).catch((error) => error.status === 501 ? null : Promise.reject(error));
+
+		areKept = Boolean(floors);
+		if (!floors)
+			return;
+		percent = floors.find(({ Name }) => Name.toLowerCase() === name.toLowerCase())?.Percent ?? 0;
+		patch(controls, percent > 0 && h("span.tag", t(`Floor: ${percent} %`, `保护阈值：${percent}%`)),
+			button(percent ? t("Change the floor", "修改阈值") : t("Set a floor", "设置保护阈值"), () => floorSet(name, percent, refresh)),
+			percent > 0 && button(t("Remove the floor", "移除阈值"), () => floorRemove(name, refresh), "danger"));
+		patch(mark, percent > 0 && await isHolding(name, signal) && notice("warning", h("strong", t("The floor holds. ", "保护阈值已生效。")),
+			t(`Less than ${percent} % of the instances pass, so callers also get failing ones.`,
+				`通过检查的实例不足 ${percent}%，因此调用方也会获得检查失败的实例。`)));
+	});
+
+	return { controls, mark, recheck: () => percent > 0 && refresh() };
+}
