@@ -23,7 +23,7 @@
 #define LOG_PAUSE SECONDS(10)
 /* A refusal comes so late that a caller that retries at once adds little load.
  */
-#define REFUSAL_PAUSE_S 0.1
+#define REFUSAL_PAUSE_S 0.5
 #define WARNING_LASTS	SECONDS(10)
 #define WARNINGS_MAX	8
 #define REVIEW_S	0.5
