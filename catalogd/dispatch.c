@@ -133,7 +133,8 @@ dispatch_call(struct daemon *d, struct call *call, const void *request)
 	assert(call->trial == NULL);
 	assert(call->forward == NULL);
 	call->on_free = on_free;
-	meter_begin(catalogd_of(d), call, request);
+	if (forward_is_for_servers(call->method))
+		meter_begin(catalogd_of(d), call, request);
 	step_hold(catalogd_of(d), call, request);
 	meter_pause(catalogd_of(d));
 	return (true);

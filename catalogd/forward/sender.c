@@ -6,6 +6,7 @@
 #include "catalogd/core/acl.h"
 #include "catalogd/methods.h"
 #include "common/base/host_port.h"
+#include "common/codec/msgpack.h"
 #include "common/ipc/mark.h"
 #include "sender.h"
 
@@ -42,6 +43,21 @@ is_server(struct catalogd *c, struct slice address, struct instant now)
 	return (false);
 }
 
+/* Returns MARK_AGENT. raftd puts it last, which spares reading the request. */
+static struct slice
+peer_of(struct slice body)
+{
+	const uint8_t head = 0xa0 + sizeof(MARK_AGENT) - 1; /* of the key */
+	const uint8_t *at = memrchr(body.data, head, body.size);
+	struct reader in =
+	    reader(slice_tail(body, at != NULL ? (size_t)(at - body.data) : 0));
+	struct slice key = unpack_raw(&in), text = unpack_raw(&in);
+
+	return (slice_is(key, MARK_AGENT) && reader_done(&in)
+		    ? text
+		    : mark_get(body, MARK_AGENT));
+}
+
 static struct slice
 agent_find(struct catalogd *c, const struct call *call)
 {
@@ -51,7 +67,7 @@ agent_find(struct catalogd *c, const struct call *call)
 	if (edge_peer(call->edge) != DAEMON_raftd)
 		return (slice_of_text(c->daemon->config->advertise_address));
 	/* A raftd of an earlier release marks calls only if ACLs are on. */
-	if (!host_port_split(mark_get(call->body, MARK_AGENT), &peer))
+	if (!host_port_split(peer_of(call->body), &peer))
 		return (SLICE(""));
 	if (is_server(c, peer.host, call->begun))
 		first = mark_get(call->body, MARK_FIRST);
@@ -93,6 +109,6 @@ sender_mark(struct catalogd *c, struct call *call, struct buf *storage)
 {
 	if (edge_peer(call->edge) != DAEMON_raftd)
 		return (call->body);
-	mark_put(storage, call->body, MARK_FIRST, sender_agent(c, call));
+	mark_append(storage, call->body, MARK_FIRST, sender_agent(c, call));
 	return (buf_slice(storage));
 }

@@ -153,7 +153,7 @@ meter_begin(struct catalogd *c, struct call *call, const void *request)
 {
 	struct meter *m = c->meter;
 
-	if (m == NULL || !forward_is_for_servers(call->method))
+	if (m == NULL)
 		return;
 	call->cost = (struct call_cost){ .meter = m, .request = request };
 	m->running = call;

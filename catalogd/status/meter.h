@@ -16,7 +16,7 @@
 struct catalogd;
 
 void meter_open(struct catalogd *);
-/* A call has arrived. If it is one for servers, its stopwatch starts. */
+/* A call for servers has arrived: count it, and start its stopwatch. */
 void meter_begin(struct catalogd *, struct call *, const void *request);
 /* Start the stopwatch of a call, and stop any other. */
 void meter_resume(struct call *);

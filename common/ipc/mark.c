@@ -6,6 +6,8 @@
 #include "common/model/acl_types.h"
 #include "mark.h"
 
+#define ENTRY_ROOM 32 /* for a key and the heads */
+
 /* Read one entry of a map. Returns its bytes, or none if it has this key. */
 static struct slice
 other_entry(struct reader *in, const char *key)
@@ -39,6 +41,23 @@ mark_put(
 	box_close(request, out, start);
 }
 
+void
+mark_append(
+    struct buf *out, struct slice request, const char *key, struct slice text)
+{
+	struct reader in = reader(request);
+
+	if (unpack_peek(&in) != TOKEN_MAP) {
+		mark_put(out, request, key, text);
+		return;
+	}
+	buf_reserve(out, request.size + text.size + ENTRY_ROOM);
+	pack_map(out, unpack_map(&in) + 1);
+	buf_put_slice(out, in.rest);
+	pack_text(out, key);
+	pack_raw(out, text);
+}
+
 uint64_t
 mark_ask(struct edge *e, enum method method, struct slice request,
     const char *key, const char *text, struct duration deadline,
@@ -48,7 +67,7 @@ mark_ask(struct edge *e, enum method method, struct slice request,
 	uint64_t id;
 
 	if (text != NULL) {
-		mark_put(&marked, request, key, slice_of_text(text));
+		mark_append(&marked, request, key, slice_of_text(text));
 		request = buf_slice(&marked);
 	}
 	id = edge_ask_bytes(e, method, request, deadline, done, arg);

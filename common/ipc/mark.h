@@ -8,7 +8,7 @@
  * and the missing right, which httpd moves into a header.
  *
  * Trust  a peer can claim any client, so that mark is only for logs. raftd
- *        replaces any MARK_AGENT. MARK_FIRST counts only from a server,
+ *        overrides any MARK_AGENT. MARK_FIRST counts only from a server,
  *        MARK_AS_AGENT and MARK_OF_FILE only from healthd, and MARK_VIEW and
  *        MARK_BASE only change the form of a reply
  * Tests  tests/fuzz/mark_fuzz.c
@@ -34,7 +34,11 @@
  * appended as it is. */
 void mark_put(
     struct buf *out, struct slice request, const char *key, struct slice text);
-/* Like edge_ask_bytes(), with a mark unless its text is NULL. */
+/* The same for a request that is one whole object, without reading it. An
+ * earlier entry with this key stays, but mark_get() takes the last. */
+void mark_append(
+    struct buf *out, struct slice request, const char *key, struct slice text);
+/* Like edge_ask_bytes(), after mark_append() unless the text is NULL. */
 uint64_t mark_ask(struct edge *, enum method, struct slice request,
     const char *key, const char *text, struct duration deadline,
     answer_fn *done, void *arg);

@@ -92,9 +92,8 @@ class Story:
             own = probe.getsockname()[0]
         for server in leader, follower:
             entry = {"Key": "direct", "Value": "x" * 1000}
-            wire.call(
-                server, "KVS.Apply", Op="set", DirEnt=entry, Token=MASTER, FirstAgent="10.9.9.9"
-            )
+            claims = {"FirstAgent": "10.9.9.9", "FromAgent": "10.9.9.9:1234"}
+            wire.call(server, "KVS.Apply", Op="set", DirEnt=entry, Token=MASTER, **claims)
         seen = top(follower)
         same(row(seen["Agents"], own)["Calls"], 2)
         assert "10.9.9.9" not in json.dumps(seen), seen
