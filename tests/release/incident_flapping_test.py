@@ -19,9 +19,9 @@ from tap import Tap
 INSTANCES = 1000
 CALLERS = 20
 PACE = 2  # seconds between two changes of a check, on a machine that keeps up
-# Without damping every round costs the same, so a few are enough. With it, the first changes and
+# Without damping every round costs the same, so two are enough. With it, the first changes and
 # the ends of holds count too, so the flapping must last for some minutes.
-ROUNDS, DAMPED_ROUNDS = 6, 120
+ROUNDS, DAMPED_ROUNDS = 2, 200
 
 
 class Flapping:
