@@ -18,6 +18,7 @@ import { ago, card, empty, filter, heading, lacking, link, notice, table } from 
 
 const REFRESH_MS = 3000;
 const SHOWN = 10;
+const UUID_LENGTH = 36;
 
 /** @type {Record<string, Measure>} by the parameter `by` */
 const MEASURES = { calls: "Calls", bytes: "Bytes" };
@@ -36,11 +37,16 @@ function size(bytes) {
 function tokenCell({ Name, Description }) {
 	if (!Name || Name === "unknown")
 		return h("span.quiet", Name ? t("unknown tokens", "未知令牌") : t("no token needed", "无需令牌"));
-	return [link(h("code", Name), "acls", "tokens", Name), Description && h("div", h("small", Description))];
+	const code = h("code", Name);
+
+	/* Tokens of the configuration have a word as their accessor, and no view. */
+	return [Name.length === UUID_LENGTH ? link(code, "acls", "tokens", Name) : code, Description && h("div", h("small", Description))];
 }
 
 /** @param {Row} row */
 function agentCell({ Name, Description }) {
+	if (!Name)
+		return h("span.quiet", t("no address known", "地址未知"));
 	return [Description && [link(Description, "nodes", Description), " "], h("code.address", Name)];
 }
 

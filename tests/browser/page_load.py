@@ -12,8 +12,9 @@ def load(page):
     accessor, secret = made["AccessorID"], made["SecretID"]
     limit = f"operator/limits/token/{accessor}"
     page.api("PUT", "kv/load/large", b"x" * 400000)
+    # httpd would answer other reads from its cache, and the servers would not count them.
     for _ in range(10):
-        acls.expect("ok", page.agent, secret, "kv/load/?recurse")
+        acls.expect("ok", page.agent, secret, "kv/load/?recurse&consistent")
     page.open("dc1/load")
     page.see("on 3 of 3 servers", "proconsul limit")
     page.fill("Order", "By bytes")
