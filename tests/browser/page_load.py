@@ -11,10 +11,10 @@ def load(page):
     made = page.api("PUT", "acl/token", {"Description": MARKUP, "Policies": [{"Name": "load"}]})
     accessor, secret = made["AccessorID"], made["SecretID"]
     limit = f"operator/limits/token/{accessor}"
-    page.api("PUT", "kv/load/large", b"x" * 400000)
-    # httpd would answer other reads from its cache, and the servers would not count them.
-    for _ in range(10):
-        acls.expect("ok", page.agent, secret, "kv/load/?recurse&consistent")
+    page.api("PUT", "kv/load/" + 10 * "a", b"x" * 400000)
+    # httpd would answer equal reads from its cache, and the servers would not count them.
+    for size in range(10):
+        acls.expect("ok", page.agent, secret, f"kv/load/{size * 'a'}?recurse")
     page.open("dc1/load")
     page.see("on 3 of 3 servers", "proconsul limit")
     page.fill("Order", "By bytes")
@@ -32,7 +32,7 @@ def load(page):
     page.login(secret)
     page.open("dc1/load")
     page.see("only for a token with operator:read")
-    page.api("DELETE", "kv/load/large")
+    page.api("DELETE", "kv/load/?recurse")
     page.api("DELETE", "acl/token/" + accessor)
     page.api("DELETE", "acl/policy/" + policy["ID"])
 
