@@ -121,15 +121,6 @@
 	X(remote_job, REMOTE_JOB, "remoteExecSpec")
 /* clang-format on */
 
-#define X(name, rows, go_name)    \
-	struct name {             \
-		rows(TYPE_MEMBER) \
-	};
-HEALTH_TYPES(X)
-#undef X
-
-#define X(name, rows, go_name) extern const struct type name##_type;
-HEALTH_TYPES(X)
-#undef X
+HEALTH_TYPES(TYPE_DECLARE)
 
 #endif

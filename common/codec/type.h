@@ -288,6 +288,12 @@ extern char type_empty[1];
 	TYPE_DEFINE_AS(struct_, struct_, rows_, go_name_, false)
 #define TYPE_DEFINE_BARE(struct_, rows_, go_name_) \
 	TYPE_DEFINE_AS(struct_, struct_, rows_, go_name_, true)
+/* Declares a struct and its type in a header, for TYPE_DEFINE() in a file. */
+#define TYPE_DECLARE(struct_, rows_, go_name_) \
+	struct struct_ {                       \
+		rows_(TYPE_MEMBER)             \
+	};                                     \
+	extern const struct type struct_##_type;
 /* Defines a type whose rows are some of the members of another struct. */
 #define TYPE_DEFINE_FACE(name_, rows_, struct_) \
 	TYPE_DEFINE_AS(name_, struct_, rows_, #name_, false)

@@ -173,13 +173,7 @@
 	X(kv_entries, KV_ENTRIES, "[]*Entry")
 /* clang-format on */
 
-#define X(name, rows, go_name)    \
-	struct name {             \
-		rows(TYPE_MEMBER) \
-	};                        \
-	extern const struct type name##_type;
-API_TYPES(X)
-API_BARE_TYPES(X)
-#undef X
+API_TYPES(TYPE_DECLARE)
+API_BARE_TYPES(TYPE_DECLARE)
 
 #endif

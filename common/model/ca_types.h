@@ -101,11 +101,7 @@
 	X(indexed_ca_roots, INDEXED_CA_ROOTS, "IndexedCARoots") \
 	X(issued_cert, ISSUED_CERT, "IssuedCert")
 
-#define X(name, rows, go_name) \
-	struct name { rows(TYPE_MEMBER) }; \
-	extern const struct type name##_type;
-CA_TYPES(X)
-#undef X
+CA_TYPES(TYPE_DECLARE)
 /* clang-format on */
 
 #endif

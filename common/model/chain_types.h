@@ -134,14 +134,8 @@
 
 /* clang-format on */
 
-#define X(name, rows, go_name)    \
-	struct name {             \
-		rows(TYPE_MEMBER) \
-	};                        \
-	extern const struct type name##_type;
-CHAIN_TYPES(X)
-X(defaults_response, DEFAULTS_RESPONSE, _)
-#undef X
+CHAIN_TYPES(TYPE_DECLARE)
+TYPE_DECLARE(defaults_response, DEFAULTS_RESPONSE, _)
 
 /* A struct upstream_config, as the keys of an upstream's Config. */
 extern const struct type upstream_keys_type;

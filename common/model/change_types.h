@@ -71,11 +71,7 @@
 	X(change_line, CHANGE_LINE, "ChangeLine") \
 	X(changes_reply, CHANGES_REPLY, "ChangesReply")
 
-#define X(name, rows, go_name) \
-	struct name { rows(TYPE_MEMBER) }; \
-	extern const struct type name##_type;
-CHANGE_TYPES(X)
-#undef X
+CHANGE_TYPES(TYPE_DECLARE)
 /* clang-format on */
 
 #endif

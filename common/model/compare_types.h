@@ -36,12 +36,6 @@
 
 /* clang-format on */
 
-#define X(name, rows, go_name)    \
-	struct name {             \
-		rows(TYPE_MEMBER) \
-	};                        \
-	extern const struct type name##_type;
-COMPARE_TYPES(X)
-#undef X
+COMPARE_TYPES(TYPE_DECLARE)
 
 #endif

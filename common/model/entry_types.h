@@ -413,15 +413,11 @@ enum entry_kind {
 	ENTRY_KIND_COUNT
 };
 
-#define X(name, rows, go_name) \
-	struct name { rows(TYPE_MEMBER) }; \
-	extern const struct type name##_type;
-X(given_number, GIVEN_NUMBER, _)
-X(given_duration, GIVEN_DURATION, _)
-ENTRY_TYPES(X)
-X(config_entry_request, CONFIG_ENTRY_REQUEST, _)
-X(indexed_config_entries, INDEXED_CONFIG_ENTRIES, _)
-#undef X
+TYPE_DECLARE(given_number, GIVEN_NUMBER, _)
+TYPE_DECLARE(given_duration, GIVEN_DURATION, _)
+ENTRY_TYPES(TYPE_DECLARE)
+TYPE_DECLARE(config_entry_request, CONFIG_ENTRY_REQUEST, _)
+TYPE_DECLARE(indexed_config_entries, INDEXED_CONFIG_ENTRIES, _)
 /* clang-format on */
 
 extern const struct type config_entry_found_type, all_config_entries_type;

@@ -69,12 +69,6 @@ struct check_service_node_list_entry {
 
 /* clang-format on */
 
-#define X(name, rows, go_name)    \
-	struct name {             \
-		rows(TYPE_MEMBER) \
-	};                        \
-	extern const struct type name##_type;
-GATEWAY_TYPES(X)
-#undef X
+GATEWAY_TYPES(TYPE_DECLARE)
 
 #endif

@@ -83,12 +83,6 @@
 
 /* clang-format on */
 
-#define X(name, rows, go_name)    \
-	struct name {             \
-		rows(TYPE_MEMBER) \
-	};                        \
-	extern const struct type name##_type;
-HISTORY_TYPES(X)
-#undef X
+HISTORY_TYPES(TYPE_DECLARE)
 
 #endif

@@ -68,13 +68,7 @@
 
 /* clang-format on */
 
-#define X(name, rows, go_name)    \
-	struct name {             \
-		rows(TYPE_MEMBER) \
-	};                        \
-	extern const struct type name##_type;
-INTENTION_TYPES(X)
-#undef X
+INTENTION_TYPES(TYPE_DECLARE)
 
 /* Returns the source or the destination of an intention or of a check. */
 #define INTENTION_END_OF(object, side) \

@@ -45,12 +45,6 @@
 
 /* clang-format on */
 
-#define X(name, rows, go_name)    \
-	struct name {             \
-		rows(TYPE_MEMBER) \
-	};                        \
-	extern const struct type name##_type;
-LOAD_TYPES(X)
-#undef X
+LOAD_TYPES(TYPE_DECLARE)
 
 #endif

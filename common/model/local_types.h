@@ -522,15 +522,6 @@
 	X(edge_log_line, EDGE_LOG_LINE, "EdgeLogLine")
 /* clang-format on */
 
-#define X(name, rows, go_name)    \
-	struct name {             \
-		rows(TYPE_MEMBER) \
-	};
-LOCAL_TYPES(X)
-#undef X
-
-#define X(name, rows, go_name) extern const struct type name##_type;
-LOCAL_TYPES(X)
-#undef X
+LOCAL_TYPES(TYPE_DECLARE)
 
 #endif

@@ -57,13 +57,7 @@
 
 /* clang-format on */
 
-#define X(name, rows, go_name)    \
-	struct name {             \
-		rows(TYPE_MEMBER) \
-	};                        \
-	extern const struct type name##_type;
-SAFEGUARD_TYPES(X)
-#undef X
+SAFEGUARD_TYPES(TYPE_DECLARE)
 
 static inline bool
 safeguard_is_floor(const struct safeguard *g)

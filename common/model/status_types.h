@@ -125,12 +125,6 @@
 
 /* clang-format on */
 
-#define X(name, rows, go_name)    \
-	struct name {             \
-		rows(TYPE_MEMBER) \
-	};                        \
-	extern const struct type name##_type;
-STATUS_TYPES(X)
-#undef X
+STATUS_TYPES(TYPE_DECLARE)
 
 #endif

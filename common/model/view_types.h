@@ -85,11 +85,7 @@
 	X(view_check, VIEW_CHECK, "ViewCheck") \
 	X(view_ticket, VIEW_TICKET, "ViewTicket")
 
-#define X(name, rows, go_name) \
-	struct name { rows(TYPE_MEMBER) }; \
-	extern const struct type name##_type;
-VIEW_TYPES(X)
-#undef X
+VIEW_TYPES(TYPE_DECLARE)
 /* clang-format on */
 
 #endif

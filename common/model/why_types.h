@@ -99,12 +99,6 @@
 
 /* clang-format on */
 
-#define X(name, rows, go_name)    \
-	struct name {             \
-		rows(TYPE_MEMBER) \
-	};                        \
-	extern const struct type name##_type;
-WHY_TYPES(X)
-#undef X
+WHY_TYPES(TYPE_DECLARE)
 
 #endif

@@ -64,13 +64,7 @@
 
 /* clang-format on */
 
-#define X(name, rows, go_name)    \
-	struct name {             \
-		rows(TYPE_MEMBER) \
-	};                        \
-	extern const struct type name##_type;
-WITHDRAWAL_TYPES(X)
-#undef X
+WITHDRAWAL_TYPES(TYPE_DECLARE)
 
 /* Returns whether a check has the ID of those that show a withdrawal. Like the
  * catalog, this ignores case. */
