@@ -199,8 +199,8 @@ on_agent_load(struct daemon *d, struct call *call, const void *request)
 	if (c->meter != NULL) {
 		struct load_report own = meter_report(c->meter, call);
 
-		s->servers[s->count++].name =
-		    slice_of_text(d->config->node_name);
+		s->servers[s->count++].name = arena_copy(
+		    &call->arena, slice_of_text(d->config->node_name));
 		report_add(s, &own);
 	}
 	TAILQ_FOREACH(m, &c->leader.members.list, entry)

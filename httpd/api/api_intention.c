@@ -276,7 +276,7 @@ void
 api_intention_exact(struct request *r)
 {
 	bool is_put = r->head->method == HTTP_PUT;
-	struct intention_end from, to;
+	struct intention_end from = { 0 }, to = { 0 };
 	struct intention it = { 0 };
 
 	if (!ends_read(r, &from, &to))
@@ -365,7 +365,7 @@ api_intention_check(struct request *r)
 	struct intention_query q = { .datacenter = request_datacenter(r),
 		.check = &check };
 	const struct view view = { .render = render_verdict };
-	struct intention_end from, to;
+	struct intention_end from = { 0 }, to = { 0 };
 
 	if (query_has(&r->query, "source-type"))
 		check.source_type = query_get(&r->query, "source-type");
@@ -388,7 +388,7 @@ render_authorization(const struct view *view, const void *const *replies,
 {
 	struct reader note = reader(view->note);
 	enum fallback fallback = read_u8(&note);
-	struct intention_end source;
+	struct intention_end source = { 0 };
 	struct verdict v;
 
 	source.namespace = unpack_raw(&note);
@@ -431,7 +431,7 @@ void
 api_connect_authorize(struct request *r)
 {
 	struct connect_authorize body = { 0 };
-	struct intention_end source;
+	struct intention_end source = { 0 };
 	const char *fault;
 
 	if (!request_refuse_namespace(r) ||
