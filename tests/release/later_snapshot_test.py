@@ -146,6 +146,8 @@ def datacenters(f):
         first = ready(again, "x")
         second = ready(again, "y", "dc2", wan=first)
         first.call("PUT", "snapshot", back)
+        # Consul's secondary follows the new root first, or that work would overlap its restore.
+        soon(lambda: active_root(second).rstrip(), root.rstrip())
         second.call("PUT", "snapshot", saved)
         write(first, kept)
         same(first.call("GET", "config/service-intentions/web")["Sources"], kept["Sources"])

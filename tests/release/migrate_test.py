@@ -252,6 +252,9 @@ class Site:
         """the rehearsal names a client of Consul, and then finds no difference"""
         waiting = REHEARSE.split("until")[0] + "until proconsul kv put -http-addr=$new a; do\n"
         said = self.shell(waiting + "sleep 1; done; proconsul migrate -rehearse $new", (1,))
+        # A follower of Consul sometimes loses a forwarded snapshot, so the page tries again.
+        if "connection reset by peer" in said:
+            said = self.shell("proconsul migrate -rehearse $new", (1,))
         contains(said, "app1 runs Consul")
         self.shell(CLIENTS.replace("app1 app2", "app1"))
         self.check(self.old)
