@@ -38,6 +38,7 @@ LIBS_healthd   := -lmd
 LIBS_httpd     := -lz
 LIBS_dnsd      :=
 LIBS_prober    := -lcurl -lssl -lcrypto -lidn2
+LIBS_finder    := -lcurl -lssl -lcrypto -lexpat -lyaml -lresolv
 LIBS_proconsul := -lz # libcurl too, but not before it is needed: curl_library.h
 
 # Warnings are errors only with WERROR=1, which the tests set. Otherwise each new
@@ -98,7 +99,7 @@ ALL_CFLAGS = -std=gnu11 -D_GNU_SOURCE -DPROCONSUL_VERSION='"$(VERSION)"' \
 
 # The files of a folder and its subfolders, without those that are programs of
 # their own. tests/lint/rooms says which folder may include which.
-HELPERS	 := healthd/prober proconsul/relay proconsul/single
+HELPERS	 := gossipd/finder healthd/prober proconsul/relay proconsul/single
 files	 = $(sort $(filter-out $(addsuffix /%,$(filter-out $(1),$(HELPERS))), \
 	    $(wildcard $(1)/*.$(2) $(1)/*/*.$(2) $(1)/*/*/*.$(2))))
 sources	 = $(call files,$(1),c)
@@ -124,7 +125,8 @@ say	 = $(if $(V),,@printf '%-4s %s\n' '$(1)' '$@';)
 PAGES	 := $(patsubst man/%,$(BUILD)/man/%,$(sort $(wildcard man/*.[0-9])))
 
 .PHONY: all
-all: $(addprefix $(BUILD)/,$(PROGRAMS) healthd-prober proconsul-relay) $(PAGES)
+all: $(addprefix $(BUILD)/,$(PROGRAMS) gossipd-finder healthd-prober \
+    proconsul-relay) $(PAGES)
 
 $(BUILD)/obj/common/base/release.o: conf/debian/changelog
 %/obj/common/base/release.o: ALL_CFLAGS += $(RELEASE_FLAGS)
@@ -156,11 +158,16 @@ $(BUILD)/$(1): $$(call objects,$(1)) $$(COMMON)
 endef
 $(foreach p,$(PROGRAMS),$(eval $(call program,$(p))))
 
-# healthd's helper, the only one that links libcurl (healthd/runner.h says why).
+# healthd's helper, which links libcurl in its place (healthd/runner.h says why).
 OBJECTS_healthd-prober := $(call objects,healthd/prober) \
     $(patsubst %,$(BUILD)/obj/healthd/%.o,health_types core/check core/link_local core/probe_text core/proxy result core/tail)
 $(BUILD)/healthd-prober: $(OBJECTS_healthd-prober) $(COMMON)
 	$(call say,LD)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_prober) $(LIBS_common)
+
+# The helper that looks addresses up for gossipd (gossipd/finder/finder.h).
+OBJECTS_gossipd-finder := $(call objects,gossipd/finder)
+$(BUILD)/gossipd-finder: $(OBJECTS_gossipd-finder) $(COMMON)
+	$(call say,LD)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_finder) $(LIBS_common)
 
 # The confined half of `connect proxy` (proconsul/proxy/proxy.h).
 OBJECTS_proconsul-relay := $(call objects,proconsul/relay) \
@@ -192,6 +199,10 @@ $(BUILD)/tests/$(1)/%_test: $(BUILD)/obj/tests/$(1)/%_test.o \
 	$$(call say,LD)$$(CC) $$(LDFLAGS) -o $$@ $$^ $$(LIBS_$(1)) $$(LIBS_common) -lz
 endef
 $(foreach p,common $(PROGRAMS),$(eval $(call test_folder,$(p))))
+$(BUILD)/tests/finder/%_test: $(BUILD)/obj/tests/finder/%_test.o \
+    $(call cores,gossipd/finder) $(COMMON)
+	@mkdir -p $(@D)
+	$(call say,LD)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_finder) $(LIBS_common)
 
 .PHONY: clean
 clean:

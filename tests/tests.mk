@@ -274,6 +274,8 @@ FUZZ_login_fuzz := $(addprefix catalogd/login/,auth_config.c claims.c jwt.c \
 FUZZ_gossip_fuzz := $(addprefix gossipd/wire/,codec.c codec_stream.c fields.c \
     layouts.c lzw.c)
 FUZZ_member_fuzz := $(wildcard gossipd/core/*.c) $(FUZZ_gossip_fuzz)
+$(foreach p,aws gce k8s srv,$(eval FUZZ_cloud_$(p)_fuzz := \
+    $(wildcard gossipd/finder/$(p)*.c) gossipd/finder/lookup.c))
 FUZZ_FLAGS := -std=gnu11 -D_GNU_SOURCE -g1 -O1 -Werror=switch -I. -MMD -MP \
     -fno-sanitize-recover=all -DPROCONSUL_VERSION='"$(VERSION)"'
 %/obj/common/base/release.o: FUZZ_FLAGS += $(RELEASE_FLAGS)
@@ -285,7 +287,8 @@ $(BUILD)/fuzz/libcommon.a: $(call fuzz_objects,$(call sources,common))
 	$(call say,AR)rm -f $@ && $(AR) rcs $@ $^
 define fuzzer
 $(BUILD)/fuzz/$(1): $(call fuzz_objects,tests/fuzz/$(1).c $(FUZZ_$(1))) $(BUILD)/fuzz/libcommon.a
-	$$(call say,FUZZ)clang -fsanitize=fuzzer,address,undefined -o $$@ $$^ $$(LIBS_common) -lm -lz
+	$$(call say,FUZZ)clang -fsanitize=fuzzer,address,undefined -o $$@ $$^ $$(LIBS_common) -lm -lz \
+	    $(if $(filter cloud_%,$(1)),$(LIBS_finder))
 endef
 $(foreach f,$(notdir $(FUZZERS)),$(eval $(call fuzzer,$(f))))
 

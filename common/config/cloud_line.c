@@ -1,0 +1,300 @@
+/* Parses the lines of cloud auto-join; see cloud_line.h. */
+#include <string.h>
+
+#include "cloud_line.h"
+#include "common/match/filter_unquote.h"
+
+/* The other providers of hashicorp/go-discover. */
+#define NOT_BUILT                                                    \
+	"aliyun azure digitalocean linode mdns os packet scaleway " \
+	"softlayer tencentcloud triton vsphere"
+
+static const struct key {
+	char name[20];
+	char providers[16];
+	bool is_secret;
+	size_t offset;
+} keys[] = {
+#define X(key, providers, is_secret) \
+	{ #key, providers, is_secret, offsetof(struct cloud_line, key) },
+	CLOUD_KEYS(X)
+#undef X
+};
+
+#define KEY_COUNT (sizeof(keys) / sizeof(keys[0]))
+
+struct pair {
+	struct slice key, value; /* as written, with their quotes */
+	bool has_sign;
+};
+
+bool
+cloud_line_is(struct slice text)
+{
+	static const char mark[] = "provider=";
+
+	return (text.size > 0 &&
+		memmem(text.data, text.size, mark, strlen(mark)) != NULL);
+}
+
+static bool
+is_among(const char *word, const char *words)
+{
+	size_t size = strlen(word);
+
+	for (const char *at = words; size > 0 && (at = strstr(at, word)); at++)
+		if ((at == words || at[-1] == ' ') &&
+		    (at[size] == ' ' || at[size] == '\0'))
+			return (true);
+	return (false);
+}
+
+/* --- Pairs. --- */
+
+/* Skip blanks. Returns false at the end of the text. */
+static bool
+has_more(struct slice *rest)
+{
+	while (rest->size > 0 && strchr(" \t\r\n", rest->data[0]) != NULL)
+		*rest = slice_tail(*rest, 1);
+	return (rest->size > 0);
+}
+
+/* Take a quoted text, or else all up to a blank or to one of `ends`. */
+static struct slice
+word_take(struct slice *rest, const char *ends)
+{
+	bool is_quoted = has_more(rest) && rest->data[0] == '"';
+	size_t size = is_quoted;
+	struct slice word;
+
+	while (size < rest->size &&
+	       strchr(is_quoted ? "\"" : ends, rest->data[size]) == NULL)
+		size += is_quoted && rest->data[size] == '\\' ? 2 : 1;
+	size += is_quoted;
+	word = slice_head(*rest, size < rest->size ? size : rest->size);
+	*rest = slice_tail(*rest, word.size);
+	return (word);
+}
+
+static struct pair
+pair_take(struct slice *rest)
+{
+	struct pair pair = { .key = word_take(rest, " \t\r\n=") };
+
+	pair.has_sign = has_more(rest) && rest->data[0] == '=';
+	if (pair.has_sign) {
+		*rest = slice_tail(*rest, 1);
+		pair.value = word_take(rest, " \t\r\n");
+	}
+	return (pair);
+}
+
+/* Returns the text without its quotes, or NULL if they are malformed. */
+static const char *
+word_text(struct slice word, struct arena *arena)
+{
+	if (slice_starts_with(word, SLICE("\"")) &&
+	    filter_unquote(word, arena, &word) != ERR_OK)
+		return (NULL);
+	return (slice_find(word, '\0', 0) == SIZE_MAX ? arena_text(arena, word)
+						      : NULL);
+}
+
+static const struct key *
+key_find(const char *name)
+{
+	for (size_t i = 0; name != NULL && i < KEY_COUNT; i++)
+		if (strcmp(keys[i].name, name) == 0)
+			return (&keys[i]);
+	return (NULL);
+}
+
+static const char **
+value_of(struct cloud_line *line, const struct key *key)
+{
+	return ((const char **)((char *)line + key->offset));
+}
+
+/* Returns what is wrong with the form of a pair, or NULL. */
+static const char *
+pair_fault(const struct pair *pair, const char *value)
+{
+	if (!pair->has_sign)
+		return ("missing '='");
+	if (pair->value.size == 0)
+		return ("missing value");
+	if (value == NULL)
+		return ("unbalanced quotes, or a wrong escape");
+	if (pair->value.data[0] != '"' && strchr(value, '=') != NULL)
+		return ("a value with '=' must stand in double quotes");
+	return (NULL);
+}
+
+/* A word that follows a secret is not shown, since it may be the secret's
+ * rest. */
+static enum err
+pairs_read(struct slice text, struct arena *arena, struct cloud_line *line,
+    struct buf *why)
+{
+	const struct key *secret = NULL;
+
+	while (has_more(&text)) {
+		struct pair pair = pair_take(&text);
+		const char *name = word_text(pair.key, arena);
+		const char *value = word_text(pair.value, arena);
+		const char *fault = pair_fault(&pair, value);
+		const struct key *key = key_find(name);
+
+		if (name == NULL || name[0] == '\0')
+			name = fault = "a key is missing or malformed";
+		else if (key != NULL && *value_of(line, key) != NULL)
+			fault = "duplicate key";
+		if (key == NULL && secret != NULL)
+			name = arena_text(arena,
+			    arena_printf(
+				arena, "the word after %s", secret->name));
+		if (fault != NULL) {
+			buf_printf(why, "%s%s%s", name == fault ? "" : name,
+			    name == fault ? "" : ": ", fault);
+			return (ERR_INVALID);
+		}
+		if (key != NULL)
+			*value_of(line, key) = value;
+		else if (line->ignored == NULL)
+			line->ignored = name;
+		secret = key != NULL && key->is_secret ? key : NULL;
+	}
+	return (ERR_OK);
+}
+
+void
+cloud_line_withhold(struct slice text, const char *stand_in, struct buf *out)
+{
+	struct arena arena = { 0 };
+	bool was_secret = false;
+
+	while (has_more(&text)) {
+		struct slice from = text;
+		struct pair pair = pair_take(&text);
+		const struct key *key = key_find(word_text(pair.key, &arena));
+		const char *value = word_text(pair.value, &arena);
+		bool is_secret = key != NULL ? key->is_secret : was_secret;
+
+		if (is_secret && !pair.has_sign && key == NULL)
+			buf_put_text(out, stand_in);
+		else if (is_secret && pair.value.size > 0 &&
+			 !slice_is(pair.value, "\"\""))
+			buf_printf(out, "%.*s=%s%s", SLICE_ARGS(pair.key),
+			    stand_in, pair_fault(&pair, value) ? "=" : "");
+		else
+			buf_put_slice(
+			    out, slice_head(from, from.size - text.size));
+		if (has_more(&text))
+			buf_put_u8(out, ' ');
+		was_secret = key != NULL && key->is_secret;
+	}
+	arena_wipe(&arena);
+}
+
+/* --- What each provider needs. --- */
+
+static const char *
+aws_fault(struct cloud_line *line)
+{
+	if (line->service != NULL && strcmp(line->service, "ec2") != 0)
+		return ("only service=ec2 is built, not service=ecs");
+	if (line->tag_key == NULL || line->tag_value == NULL)
+		return ("tag_key and tag_value are required");
+	if (line->addr_type != NULL &&
+	    !is_among(line->addr_type, "private_v4 public_v4 public_v6")) {
+		line->addr_type = NULL;
+		line->ignored = "the value of addr_type";
+	}
+	if (line->access_key_id != NULL && line->secret_access_key != NULL)
+		return (NULL);
+	if (line->access_key_id != NULL || line->secret_access_key != NULL ||
+	    line->session_token != NULL)
+		line->ignored = "half a pair of credentials";
+	line->access_key_id = line->secret_access_key = NULL;
+	line->session_token = NULL;
+	return (NULL);
+}
+
+static const char *
+gce_fault(struct cloud_line *line)
+{
+	if ((line->label_key == NULL) != (line->label_value == NULL))
+		return ("label_key and label_value go together");
+	if (line->tag_value == NULL && line->label_key == NULL)
+		return ("tag_value, or label_key and label_value, is required");
+	return (NULL);
+}
+
+/* The words are those of Go's strconv.ParseBool. */
+static const char *
+k8s_fault(struct cloud_line *line)
+{
+	const char *word = line->host_network ? line->host_network : "false";
+
+	line->is_host_network = is_among(word, "1 t T TRUE true True");
+	if (!line->is_host_network && !is_among(word, "0 f F FALSE false False"))
+		return ("host_network must be true or false");
+	return (NULL);
+}
+
+static const char *
+srv_fault(struct cloud_line *line)
+{
+	return (line->service == NULL || line->domain == NULL
+		    ? "service and domain are required"
+		    : NULL);
+}
+
+static enum err
+provider_check(struct cloud_line *line, struct buf *why)
+{
+	const char *fault;
+
+#define X(name)                                                  \
+	if (strcmp(line->provider, #name) == 0) {                \
+		line->id = CLOUD_##name;                         \
+		if ((fault = name##_fault(line)) != NULL)        \
+			buf_printf(why, #name ": %s", fault);    \
+		return (fault == NULL ? ERR_OK : ERR_INVALID);   \
+	}
+	CLOUD_PROVIDERS(X)
+#undef X
+	buf_printf(why, "provider %s is %s; there are aws, gce, k8s and srv",
+	    line->provider,
+	    is_among(line->provider, NOT_BUILT) ? "not built" : "unknown");
+	return (ERR_INVALID);
+}
+
+enum err
+cloud_line_parse(struct slice text, struct arena *arena,
+    struct cloud_line *line, struct buf *why)
+{
+	*line = (struct cloud_line){ 0 };
+	if (text.size > CLOUD_LINE_BYTES_MAX) {
+		buf_printf(why, "the line is longer than the limit of %d bytes",
+		    CLOUD_LINE_BYTES_MAX);
+		return (ERR_TOO_BIG);
+	}
+	if (pairs_read(text, arena, line, why) != ERR_OK)
+		return (ERR_INVALID);
+	if (line->provider == NULL || line->provider[0] == '\0') {
+		buf_put_text(why, "discover: no provider");
+		return (ERR_INVALID);
+	}
+	for (size_t i = 0; i < KEY_COUNT; i++) {
+		const char **value = value_of(line, &keys[i]);
+
+		if (*value != NULL && (*value)[0] == '\0')
+			*value = NULL;
+		if (*value != NULL && line->ignored == NULL &&
+		    !is_among(line->provider, keys[i].providers))
+			line->ignored = keys[i].name;
+	}
+	return (provider_check(line, why));
+}
