@@ -68,13 +68,15 @@ install-scripts:
 	install -m 755 systemd/unit-ended conf/supervisord/proconsul-ended $(libexecdir)
 
 install-programs: all install-scripts
-	install -m 755 $(addprefix $(BUILD)/,$(DAEMONS) healthd-prober proconsul-relay) $(libexecdir)
+	install -m 755 $(addprefix $(BUILD)/,$(DAEMONS) gossipd-finder healthd-prober \
+	    proconsul-relay) $(libexecdir)
 	install -m 755 $(BUILD)/proconsul $(bindir)
 
-# The file SINGLE_FILE of `make dist` is each daemon by whose name it is called.
+# The file SINGLE_FILE of `make dist` is each program by whose name it is called.
+# These are the ones that units start.
 install-single: install-scripts
 	install -m 755 $(SINGLE_FILE) $(bindir)/proconsul
-	for name in $(DAEMONS); do \
+	for name in $(DAEMONS) gossipd-finder; do \
 		ln -sf ../../bin/proconsul $(libexecdir)/$$name || exit 1; \
 	done
 

@@ -32,6 +32,8 @@ RUN number=61400 && \
         fi && \
         number=$((number + 1)) || exit 1; \
     done && \
+    groupadd -g 61410 _finder && \
+    useradd -M -d /nonexistent -s /usr/sbin/nologin -u 61410 -g _finder _finder && \
     groupadd -g 1000 consul && \
     useradd -M -d /consul -s /usr/sbin/nologin -u 100 -g consul consul && \
     mkdir -p /consul/data /consul/config && \
@@ -46,9 +48,9 @@ ARG EXTRA=""
 # hadolint ignore=DL3008
 RUN apt-get update -q && \
     apt-get install -y -q --no-install-recommends \
-        ca-certificates curl dumb-init libcurl4 libev4 libidn2-0 libmd0 \
-        libnanomsg5 libnghttp2-14 libseccomp2 libsqlite3-0 libssl3 libyajl2 \
-        zlib1g $EXTRA && \
+        ca-certificates curl dumb-init libcurl4 libev4 libexpat1 libidn2-0 \
+        libmd0 libnanomsg5 libnghttp2-14 libseccomp2 libsqlite3-0 libssl3 \
+        libyajl2 libyaml-0-2 zlib1g $EXTRA && \
     rm -rf /var/lib/apt/lists/*
 
 COPY --from=build /out/usr/bin/ /usr/bin/

@@ -210,8 +210,9 @@ main(int argc, char **argv)
 		unmap(parts[i].code);
 		unmap(parts[i].data);
 	}
-	/* The prober calls OpenSSL without loading it. */
-	if ((kept & USE(crypto)) && own != PART_healthd_prober)
+	/* The prober and the finder call OpenSSL without loading it. */
+	if ((kept & USE(crypto)) && own != PART_healthd_prober &&
+	    own != PART_gossipd_finder)
 		crypto_release();
 	/* The kernel has named the process after the file. */
 	if (own != PART_proconsul)

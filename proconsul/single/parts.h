@@ -11,7 +11,9 @@
 	X(ssl,     *libssl.a:*)                                                \
 	X(curl,    *libcurl.a:*)                                               \
 	X(nghttp2, *libnghttp2.a:*)                                            \
-	X(sqlite,  *libsqlite3.a:*)
+	X(sqlite,  *libsqlite3.a:*)                                            \
+	X(expat,   *libexpat.a:*)                                              \
+	X(yaml,    *libyaml.a:*)
 
 /* One row per program: its object, its name, and the libraries that it may use.
  * The first row also serves every name that is not listed. */
@@ -23,6 +25,7 @@
 	X(healthd,         "healthd",         USE_TLS)                         \
 	X(httpd,           "httpd",           USE_TLS | USE(nghttp2))          \
 	X(dnsd,            "dnsd",            0)                               \
+	X(gossipd_finder,  "gossipd-finder",  USE_CURL | USE(expat) | USE(yaml)) \
 	X(healthd_prober,  "healthd-prober",  USE_CURL)                        \
 	X(proconsul_relay, "proconsul-relay", USE_TLS)
 /* clang-format on */

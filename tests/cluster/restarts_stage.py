@@ -55,7 +55,7 @@ class Launcher(Agent):
         """Do what must be done before any agent is configured."""
         self.programs.mkdir(parents=True)
         self.run_dir.mkdir()
-        for name in (*DAEMONS, "healthd-prober", "proconsul-relay", "proconsul"):
+        for name in (*DAEMONS, "gossipd-finder", "healthd-prober", "proconsul-relay", "proconsul"):
             self.install(BUILD / name)
 
     def install(self, program):

@@ -216,7 +216,7 @@ suggestion_try() {
 	local root=$BATS_TEST_TMPDIR/deb program
 	dpkg-deb -x "$BATS_FILE_TMPDIR"/one/proconsul_*.deb "$root"
 	for program in "$root/usr/bin/proconsul" "$root"/usr/libexec/proconsul/*d \
-		"$root"/usr/libexec/proconsul/{healthd-prober,proconsul-relay}; do
+		"$root"/usr/libexec/proconsul/{gossipd-finder,healthd-prober,proconsul-relay}; do
 		[ "$(head -c 4 "$program" | tail -c 3)" = ELF ] || continue
 		readelf -hldW --dyn-syms "$program" >"$BATS_TEST_TMPDIR/elf"
 		echo "$program"
@@ -329,7 +329,9 @@ inside_agent_stop() {
 		[[ "$(inside id "$user")" == *"($user) groups="*"($user),"*"(_proconsul)" ]]
 		[[ "$(inside getent passwd "$user")" == *:/usr/sbin/nologin ]]
 	done
-	[[ "$(inside id _runner)" != *_proconsul* ]]
+	for user in _runner _finder; do
+		[[ "$(inside id "$user")" == *"($user)" ]]
+	done
 	[ "$(owner /etc/proconsul.d)" = "root:_proconsul 750" ]
 	[ "$(owner /etc/proconsul.d/proconsul.hcl)" = "root:_proconsul 640" ]
 	[ "$(owner /etc/default/proconsul)" = "root:root 644" ]

@@ -14,7 +14,7 @@ setup_file() {
 	use supervisor
 	mkdir "$run/programs"
 	cp "$BUILD"/{proconsul,gossipd,raftd,catalogd,healthd,healthd-prober,httpd,dnsd,proconsul-relay} \
-		"$conf/proconsul-ended" "$run/programs"
+		"$BUILD/gossipd-finder" "$conf/proconsul-ended" "$run/programs"
 	chmod 755 "$run/programs"
 }
 
@@ -169,7 +169,7 @@ keeper_works() { # keeper_works FOLDER
 	mkdir "$folder"
 	chmod 755 "$folder"
 	cp /etc/passwd /etc/group "$folder"
-	for name in _gossipd _raftd _catalogd _healthd _httpd _dnsd _runner; do
+	for name in _gossipd _raftd _catalogd _healthd _httpd _dnsd _runner _finder; do
 		sed -i "/^$name:/d" "$folder/passwd" "$folder/group"
 		echo "$name:x:$((61460 + i)):$((61460 + i))::/:/usr/sbin/nologin" >>"$folder/passwd"
 		echo "$name:x:$((61460 + i)):" >>"$folder/group"

@@ -40,7 +40,7 @@ GCC_NEWEST = "gcc_impl_linux-64==16.2.0"
 CLANG_NEWEST = "clang==23.1.3"
 LIBRARIES = (
     "libev-dev libnanomsg-dev libyajl-dev libsqlite3-dev libseccomp-dev libbsd-dev"
-    " libnghttp2-dev libidn2-dev zlib1g-dev"
+    " libnghttp2-dev libidn2-dev zlib1g-dev libexpat1-dev libyaml-dev"
 )
 GCC = "bin/x86_64-conda-linux-gnu-gcc"
 ARCH = "x86_64-linux-gnu"

@@ -36,3 +36,7 @@ upgrade_from() {
 @test "a cluster of 16.0.0 is upgraded under writes" {
 	upgrade_from 0dad8278
 }
+
+@test "a cluster of 17.0.0 is upgraded under writes" {
+	upgrade_from d0c2521e
+}
