@@ -1,0 +1,186 @@
+/* Asks EC2 for the running instances that have a tag; see aws.h. */
+#include <string.h>
+
+#include "aws.h"
+
+#define MESSAGE_BYTES_MAX 160
+#define REGION_BYTES_MAX  32
+
+/* clang-format off */
+/* The domains of regions, by how their names begin. The first match counts. */
+static const struct {
+	const char *prefix, *domain;
+} domains[] = {
+	{ "cn-",      "amazonaws.com.cn" },
+	{ "eusc-",    "amazonaws.eu" },
+	{ "us-iso-",  "c2s.ic.gov" },
+	{ "us-isob-", "sc2s.sgov.gov" },
+	{ "",         "amazonaws.com" },
+};
+
+/* The likely causes of errors. The first code that begins so counts. */
+static const struct {
+	const char *code, *cause;
+} causes[] = {
+	{ "UnauthorizedOperation", "allow ec2:DescribeInstances in the policy of the role or user" },
+	{ "AuthFailure",           "the key is wrong, the account has not enabled the region, or this machine's clock is wrong" },
+	{ "SignatureDoesNotMatch", "the secret key is wrong, or this machine's clock" },
+	{ "InvalidClientTokenId",  "the key is unknown, or lacks its session token" },
+	{ "RequestExpired",        "the credentials have expired, or this machine's clock is wrong" },
+	{ "ExpiredToken",          "the token has expired, and must be replaced" },
+	{ "RequestLimitExceeded",  "the account makes too many requests; raise retry_interval" },
+	{ "Throttling",            "the account makes too many requests; raise retry_interval" },
+	{ "InvalidIdentityToken",  "IAM has no OpenID Connect provider for the token's issuer and audience" },
+	{ "AccessDenied",          "check the policies of the role or user, and whom the role trusts" },
+};
+/* clang-format on */
+
+static bool
+begins(const char *text, const char *prefix)
+{
+	return (text != NULL && strncmp(text, prefix, strlen(prefix)) == 0);
+}
+
+const char *
+aws_url(struct lookup *lookup, const char *service, const char *region)
+{
+	size_t i = 0;
+
+	while (!begins(region, domains[i].prefix))
+		i++;
+	return (lookup_text(
+	    lookup, "https://%s.%s.%s", service, region, domains[i].domain));
+}
+
+/* EC2 throttles with status 503 and STS with 400, so only the code tells. */
+static bool
+is_throttled(const struct web_reply *reply)
+{
+	const char *body = (const char *)reply->body.data;
+
+	return (reply->status != 200 &&
+		(strstr(body, "<Code>RequestLimitExceeded</Code>") != NULL ||
+		    strstr(body, "<Code>Throttling</Code>") != NULL));
+}
+
+/* A long message is cut at a blank, since half a secret would not be hidden. */
+static bool
+refusal(struct aws *aws, const char *service, const struct aws_reply *reply)
+{
+	const char *message = reply->message ? reply->message : "no message";
+	const char *cause = NULL;
+	size_t size = strnlen(message, MESSAGE_BYTES_MAX);
+
+	while (size > 0 && message[size] != '\0' && message[size] != ' ')
+		size--;
+	for (size_t i = 0; !cause && i < sizeof(causes) / sizeof(*causes); i++)
+		if (begins(reply->code, causes[i].code))
+			cause = causes[i].cause;
+	return (lookup_fail(aws->lookup,
+	    "%s answers %s (%.*s) to the credentials of %s%s%s", service,
+	    reply->code, (int)size, message, aws->source, cause ? ": " : "",
+	    cause ? cause : ""));
+}
+
+bool
+aws_post(struct aws *aws, const char *service, struct web_request *request,
+    const char *root, struct aws_reply *reply)
+{
+	struct lookup *lookup = aws->lookup;
+	struct web_reply got;
+
+	*reply = (struct aws_reply){ 0 };
+	request->is_throttled = is_throttled;
+	if (!web_ask(lookup, request, &got))
+		return (lookup_fail(lookup, "cannot ask %s: %s", service,
+		    buf_text(&lookup->why)));
+	if (!aws_xml_read(lookup, got.body, reply)) {
+		reply->code = NULL;
+		return (lookup_fail(lookup,
+		    "cannot use the reply of %s, of status %ld: %s; check the "
+		    "endpoint and any proxy",
+		    service, got.status, buf_text(&lookup->why)));
+	}
+	if (reply->code != NULL)
+		return (refusal(aws, service, reply));
+	if (got.status != 200 || strcmp(reply->root, root) != 0)
+		return (lookup_fail(lookup,
+		    "the reply of %s, of status %ld, is no %s; check the "
+		    "endpoint and any proxy",
+		    service, got.status, root));
+	return (true);
+}
+
+/* Ask for the page that has the token `page`, or for the first. */
+static bool
+page_ask(struct aws *aws, const char *page, struct aws_reply *reply)
+{
+	struct lookup *lookup = aws->lookup;
+	struct web_request request = {
+		.url = lookup_text(lookup, "%s/", aws->ec2_url),
+		.headers = { AWS_FORM },
+		.sigv4 = lookup_text(lookup, "aws:amz:%s:ec2", aws->region),
+		.key_id = aws->key.id,
+		.secret_key = aws->key.secret,
+	};
+
+	request.form = lookup_text(lookup,
+	    "Action=DescribeInstances&Version=2016-11-15&MaxResults=1000"
+	    "&Filter.1.Name=tag%%3A%s&Filter.1.Value.1=%s"
+	    "&Filter.2.Name=instance-state-name&Filter.2.Value.1=running%s%s",
+	    lookup_escape(lookup, lookup->line.tag_key),
+	    lookup_escape(lookup, lookup->line.tag_value),
+	    page ? "&NextToken=" : "", page ? lookup_escape(lookup, page) : "");
+	/* libcurl knows no session token, but signs each header that it gets.
+	 */
+	if (aws->key.token != NULL)
+		request.headers[1] = lookup_text(
+		    lookup, "X-Amz-Security-Token: %s", aws->key.token);
+	return (
+	    aws_post(aws, "EC2", &request, "DescribeInstancesResponse", reply));
+}
+
+/* The region becomes a part of a host name, and of the signature's scope. */
+static bool
+region_check(struct aws *aws)
+{
+	size_t size =
+	    strspn(aws->region, "abcdefghijklmnopqrstuvwxyz0123456789-");
+
+	if (size == 0 || size > REGION_BYTES_MAX || aws->region[size] != '\0')
+		return (lookup_fail(aws->lookup,
+		    "\"%s\" is not the name of a region, such as eu-west-1",
+		    aws->region));
+	return (true);
+}
+
+bool
+aws_find(struct lookup *lookup, void *prepared)
+{
+	struct aws *aws = prepared;
+	const char *page = NULL;
+	bool may_renew = aws->fetch != NULL;
+	struct aws_reply reply;
+
+	if (aws->region == NULL && !aws_fetch_region(aws))
+		return (lookup_fail(lookup,
+		    "the line has no region=, and it cannot be learned: %s",
+		    buf_text(&lookup->why)));
+	if (!region_check(aws) || (aws->fetch != NULL && !aws->fetch(aws)))
+		return (false);
+	if (aws->ec2_url == NULL)
+		aws->ec2_url = aws_url(lookup, "ec2", aws->region);
+	for (;;) {
+		if (page_ask(aws, page, &reply)) {
+			if ((page = reply.next_token) == NULL)
+				return (true);
+			continue;
+		}
+		if (!begins(reply.code, "RequestExpired") &&
+		    !begins(reply.code, "ExpiredToken"))
+			return (false);
+		if (!may_renew || !aws->fetch(aws))
+			return (false);
+		may_renew = false;
+	}
+}
