@@ -1,0 +1,227 @@
+/*
+ * Asks for SRV records, and for the addresses of their targets if need be.
+ */
+#include <arpa/inet.h>
+#include <netdb.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/host_port.h"
+#include "common/base/xmalloc.h"
+#include "srv.h"
+
+#define SRV_PORT_AT   4 /* in the data of a record */
+#define SRV_TARGET_AT 6
+
+/* Make IP, IP:PORT or [IP]:PORT the only name server. */
+static bool
+server_set(struct lookup *lookup, res_state resolver, const char *text)
+{
+	struct sockaddr_in v4 = { .sin_family = AF_INET };
+	struct sockaddr_in6 v6 = { .sin6_family = AF_INET6 };
+	struct host_and_port parts;
+	const char *host = text, *digits = "53";
+	unsigned long port;
+	char *end;
+
+	if (host_port_split(slice_of_text(text), &parts) &&
+	    parts.fault == NULL) {
+		host = arena_text(&lookup->arena, parts.host);
+		digits = arena_text(&lookup->arena, parts.port);
+	}
+	port = strtoul(digits, &end, 10);
+	if (*end != '\0' || port == 0 || port > UINT16_MAX)
+		return (false);
+	v4.sin_port = v6.sin6_port = htons(port);
+	if (inet_pton(AF_INET6, host, &v6.sin6_addr) == 1)
+		v4.sin_family = AF_UNSPEC;
+	else if (inet_pton(AF_INET, host, &v4.sin_addr) != 1)
+		return (false);
+	/* glibc looks for a server of IPv6 in `_ext` if the entry of IPv4 has
+	 * no family, and res_nclose() frees it. */
+	for (int i = 0; i < resolver->nscount; i++) {
+		free(resolver->_u._ext.nsaddrs[i]);
+		resolver->_u._ext.nsaddrs[i] = NULL;
+	}
+	if (v4.sin_family == AF_UNSPEC)
+		resolver->_u._ext.nsaddrs[0] =
+		    memcpy(xmalloc(sizeof(v6)), &v6, sizeof(v6));
+	resolver->nsaddr_list[0] = v4;
+	resolver->nscount = 1;
+	return (true);
+}
+
+void *
+srv_prepare(struct lookup *lookup)
+{
+	const struct cloud_line *line = &lookup->line;
+	struct srv *srv = arena_alloc(&lookup->arena, sizeof(*srv));
+
+	srv->name = lookup_text(lookup, "_%s._%s.%s", line->service,
+	    line->proto != NULL ? line->proto : "tcp", line->domain);
+	if (res_ninit(&srv->resolver) != 0) {
+		lookup_fail(lookup, "cannot read /etc/resolv.conf");
+		return (NULL);
+	}
+	/* Without EDNS, Consul's DNS gives only three records. */
+	srv->resolver.options |= RES_USE_EDNS0;
+	if (line->resolver == NULL ||
+	    server_set(lookup, &srv->resolver, line->resolver))
+		return (srv);
+	res_nclose(&srv->resolver);
+	lookup_fail(lookup, "resolver must be IP, IP:PORT or [IP]:PORT, not %s",
+	    line->resolver);
+	return (NULL);
+}
+
+/* Returns why res_nquery() has failed. It tells SERVFAIL and REFUSED no
+ * differently from silence, but leaves the last reply in the buffer. */
+static const char *
+likely_cause(const struct __res_state *resolver, const HEADER *last)
+{
+	if (!last->qr && resolver->res_h_errno == NO_RECOVERY)
+		return ("it is no valid name; check service, proto and domain");
+	if (!last->qr)
+		return ("the resolver does not answer; check its address and "
+			"the firewall");
+	if (last->rcode == ns_r_nxdomain)
+		return ("the name does not exist (NXDOMAIN); nothing is "
+			"registered yet, or the domain is not given in full");
+	if (last->rcode == ns_r_servfail)
+		return ("the resolver has failed (SERVFAIL); it may not reach "
+			"the servers of the domain");
+	if (last->rcode == ns_r_refused)
+		return ("the resolver refuses (REFUSED); it may not serve this "
+			"domain or this machine");
+	if (last->rcode != ns_r_noerror)
+		return ("the resolver does not understand the question");
+	if (last->tc || last->ancount != 0)
+		return ("the reply is too large for UDP, and did not come over "
+			"TCP; check the firewall");
+	return ("the name has no record of this type");
+}
+
+/* Ask one question. `room` has NS_MAXMSG bytes, and lends them to the reply. */
+static bool
+ask(struct lookup *lookup, res_state resolver, const char *name, ns_type type,
+    void *room, struct slice *reply)
+{
+	double left =
+	    duration_seconds(instant_since(lookup->deadline, instant_now()));
+	int tries = resolver->nscount * MAX(resolver->retry, 1), size;
+	const char *cause = "the look-up's time is over";
+
+	memset(room, 0, sizeof(HEADER));
+	if (left >= tries) {
+		resolver->retrans = MIN(resolver->retrans, (int)left / tries);
+		size =
+		    res_nquery(resolver, name, ns_c_in, type, room, NS_MAXMSG);
+		if (size >= 0) {
+			*reply = slice(room, MIN(size, NS_MAXMSG));
+			return (true);
+		}
+		cause = likely_cause(resolver, room);
+	}
+	return (lookup_fail(lookup, "no %s for %s: %s",
+	    type == ns_t_srv ? "SRV record" : "address", name, cause));
+}
+
+static bool
+malformed(struct lookup *lookup)
+{
+	return (lookup_fail(lookup, "the resolver's reply is malformed"));
+}
+
+/* Add the addresses in a section: those of `owner`, or all if that is NULL. */
+static bool
+addresses_add(struct lookup *lookup, struct slice reply, ns_sect section,
+    const char *owner, unsigned port)
+{
+	char text[INET6_ADDRSTRLEN];
+	ns_msg message;
+	ns_rr record;
+
+	if (ns_initparse(reply.data, reply.size, &message) != 0)
+		return (malformed(lookup));
+	for (int i = 0; i < ns_msg_count(message, section); i++) {
+		if (ns_parserr(&message, section, i, &record) != 0)
+			return (malformed(lookup));
+		if ((record.type != ns_t_a && record.type != ns_t_aaaa) ||
+		    (owner != NULL && strcasecmp(record.name, owner) != 0))
+			continue;
+		if (record.rdlength !=
+		    (record.type == ns_t_a ? NS_INADDRSZ : NS_IN6ADDRSZ))
+			return (malformed(lookup));
+		inet_ntop(record.type == ns_t_a ? AF_INET : AF_INET6,
+		    record.rdata, text, sizeof(text));
+		if (!lookup_add(lookup, slice_of_text(text), port))
+			return (false);
+	}
+	return (true);
+}
+
+/* gossipd would resolve a name by the system's resolver. So if the line names
+ * another, we ask that one, and skip a target for which it has no address. */
+static bool
+target_add(struct lookup *lookup, struct srv *srv, struct slice reply,
+    const char *target, unsigned port)
+{
+	static const ns_type types[] = { ns_t_aaaa, ns_t_a };
+	size_t before = lookup->address_count;
+	_Alignas(HEADER) uint8_t room[NS_MAXMSG];
+
+	if (!addresses_add(lookup, reply, ns_s_ar, target, port))
+		return (false);
+	if (lookup->address_count > before)
+		return (true);
+	if (lookup->line.resolver == NULL)
+		return (lookup_add(lookup, slice_of_text(target), port));
+	for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++)
+		if (ask(lookup, &srv->resolver, target, types[i], room,
+			&reply) &&
+		    !addresses_add(lookup, reply, ns_s_an, NULL, port))
+			return (false);
+	return (true);
+}
+
+bool
+srv_reply_read(struct lookup *lookup, struct srv *srv, struct slice reply)
+{
+	char target[NS_MAXDNAME];
+	ns_msg message;
+	ns_rr record;
+
+	if (ns_initparse(reply.data, reply.size, &message) != 0)
+		return (malformed(lookup));
+	for (int i = 0; i < ns_msg_count(message, ns_s_an); i++) {
+		if (ns_parserr(&message, ns_s_an, i, &record) != 0)
+			return (malformed(lookup));
+		if (record.type != ns_t_srv)
+			continue;
+		if (record.rdlength <= SRV_TARGET_AT ||
+		    dn_expand(reply.data, reply.data + reply.size,
+			record.rdata + SRV_TARGET_AT, target,
+			sizeof(target)) != record.rdlength - SRV_TARGET_AT)
+			return (malformed(lookup));
+		/* The target "." says that there is no such service. */
+		if (target[0] != '\0' &&
+		    !target_add(lookup, srv, reply, target,
+			ns_get16(record.rdata + SRV_PORT_AT)))
+			return (false);
+	}
+	/* If all targets were skipped, the last reason stands. */
+	return (lookup->address_count > 0 || lookup->why.size == 0);
+}
+
+bool
+srv_find(struct lookup *lookup, void *prepared)
+{
+	struct srv *srv = prepared;
+	struct slice reply = { 0 };
+	bool is_found = ask(lookup, &srv->resolver, srv->name, ns_t_srv,
+			    arena_alloc(&lookup->arena, NS_MAXMSG), &reply) &&
+			srv_reply_read(lookup, srv, reply);
+
+	res_nclose(&srv->resolver);
+	return (is_found);
+}

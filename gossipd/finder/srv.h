@@ -1,0 +1,25 @@
+/*
+ * provider=srv: the targets of the SRV records of _SERVICE._PROTO.DOMAIN, by
+ * the C library's resolver. Priorities and weights do not count, since gossipd
+ * joins all addresses.
+ *
+ * Source  RFC 2782; resolver(3)
+ * Tests   tests/finder/srv_test.c, tests/cluster/cloud_srv_test.py
+ */
+#ifndef GOSSIPD_FINDER_SRV_H
+#define GOSSIPD_FINDER_SRV_H
+
+#include <resolv.h>
+
+#include "finder.h"
+
+struct srv {
+	const char *name;
+	struct __res_state resolver; /* srv_find() closes it */
+};
+
+/* Add the targets of a reply. It asks for missing addresses only if the line
+ * has the key `resolver`. */
+MUST_CHECK bool srv_reply_read(struct lookup *, struct srv *, struct slice);
+
+#endif
