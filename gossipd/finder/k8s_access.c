@@ -1,0 +1,261 @@
+/*
+ * Finds the API server and the credentials for it: in a kubeconfig, or else in
+ * the pod's service account.
+ */
+#include <string.h>
+
+#include "common/base/base64.h"
+#include "k8s.h"
+
+/* The keys that we obey, or that do not change the result. As in Consul, only
+ * the line sets the namespace. Any other key with a value is refused. */
+#define CONTEXT_KEYS " cluster user namespace "
+#define CLUSTER_KEYS                                                \
+	" server certificate-authority certificate-authority-data " \
+	"insecure-skip-tls-verify disable-compression "
+#define USER_KEYS                                                 \
+	" client-certificate client-certificate-data client-key " \
+	"client-key-data token tokenFile "
+
+static bool
+is_among(struct lookup *lookup, struct slice word, const char *words)
+{
+	return (strstr(words,
+		    lookup_text(lookup, " %.*s ", SLICE_ARGS(word))) != NULL);
+}
+
+/* Find the cluster, user or context with this name, and check its keys. */
+static bool
+entry_find(struct lookup *lookup, const struct json *root, const char *kind,
+    const char *name, const char *keys, const struct json **entry)
+{
+	const struct json *at =
+	    lookup_member(root, lookup_text(lookup, "%ss", kind));
+	size_t count = 0;
+
+	if (name == NULL)
+		return (lookup_fail(lookup,
+		    "no %s is chosen; see "
+		    "current-context and its entry in contexts",
+		    kind));
+	for (at = at ? at->first : NULL; at != NULL; at = at->next) {
+		const struct json *own = lookup_member(at, "name");
+
+		if (own != NULL && slice_is(own->text, name) && count++ == 0)
+			*entry = lookup_member(at, kind);
+	}
+	if (count != 1)
+		return (lookup_fail(lookup, "%zu %ss have the name \"%.80s\"",
+		    count, kind, name));
+	if (*entry == NULL || (*entry)->kind != JSON_OBJECT)
+		return (lookup_fail(lookup,
+		    "the %s \"%.80s\" has no mapping "
+		    "below \"%s:\"; check the indentation",
+		    kind, name, kind));
+	for (at = (*entry)->first; at != NULL; at = at->next) {
+		if ((at->first == NULL && at->text.size == 0) ||
+		    slice_is(at->key, "extensions"))
+			continue;
+		if (!is_among(lookup, at->key, keys))
+			return (lookup_fail(lookup,
+			    "the key %.*s of a %s is "
+			    "not built; there are:%.*s",
+			    SLICE_ARGS(at->key), kind, (int)strlen(keys) - 1,
+			    keys));
+		if (at->first != NULL || slice_find(at->text, 0, 0) != SIZE_MAX)
+			return (lookup_fail(lookup, "%.*s must be a text",
+			    SLICE_ARGS(at->key)));
+	}
+	return (true);
+}
+
+/* Read a file that the kubeconfig names, from the folder of the kubeconfig. */
+static bool
+file_read(struct lookup *lookup, const struct k8s_access *access,
+    const char *path, struct slice *bytes)
+{
+	const char *slash = strrchr(access->source, '/');
+
+	if (path[0] != '/' && slash != NULL)
+		path = lookup_text(lookup, "%.*s/%s",
+		    (int)(slash - access->source), access->source, path);
+	return (lookup_file(lookup, path, bytes));
+}
+
+static bool
+pem_check(struct lookup *lookup, struct slice pem, const char *name)
+{
+	return (
+	    (pem.size > 0 && memmem(pem.data, pem.size, "-----BEGIN ", 11)) ||
+	    lookup_fail(lookup, "%s holds no PEM", name));
+}
+
+/* Read KEY-data, or else the file KEY. Both may be absent. */
+static bool
+pem_read(struct lookup *lookup, const struct k8s_access *access,
+    const struct json *entry, const char *key, struct slice *pem)
+{
+	const char *data_key = lookup_text(lookup, "%s-data", key);
+	const char *data = lookup_string(lookup, entry, data_key);
+	const char *path = lookup_string(lookup, entry, key);
+	struct buf bytes = { 0 };
+	enum err err;
+
+	if (data == NULL)
+		return (path == NULL || (file_read(lookup, access, path, pem) &&
+					    pem_check(lookup, *pem, path)));
+	err = base64_decode(slice_of_text(data), &bytes);
+	*pem = arena_copy(&lookup->arena, buf_slice(&bytes));
+	buf_deinit(&bytes);
+	return (err == ERR_OK
+		    ? pem_check(lookup, *pem, data_key)
+		    : lookup_fail(lookup, "%s is not base64", data_key));
+}
+
+static bool
+token_set(struct lookup *lookup, struct k8s_access *access, struct slice token)
+{
+	bool is_word = token.size > 0;
+
+	for (size_t i = 0; i < token.size; i++)
+		is_word &= token.data[i] > ' ' && token.data[i] <= '~';
+	access->request.headers[0] = lookup_text(
+	    lookup, "Authorization: Bearer %s", lookup_secret(lookup, token));
+	return (is_word ||
+		lookup_fail(lookup, "the token is not one word of ASCII"));
+}
+
+static bool
+cluster_read(
+    struct lookup *lookup, const struct json *entry, struct k8s_access *access)
+{
+	struct web_request *request = &access->request;
+	const char *server = lookup_string(lookup, entry, "server");
+	const char *skip =
+	    lookup_string(lookup, entry, "insecure-skip-tls-verify");
+	struct slice word =
+	    arena_lower(&lookup->arena, slice_of_text(skip ? skip : "false"));
+
+	if (server == NULL || strpbrk(server, "@?# ") != NULL ||
+	    (strncmp(server, "https://", 8) != 0 &&
+		strncmp(server, "http://", 7) != 0))
+		return (lookup_fail(
+		    lookup, "server must be a URL such as https://HOST:6443"));
+	access->server = lookup_text(lookup, "%.*s",
+	    (int)strlen(server) - (server[strlen(server) - 1] == '/'), server);
+	request->is_unverified = is_among(lookup, word, " true yes on ");
+	if (!request->is_unverified &&
+	    !is_among(lookup, word, " false no off "))
+		return (lookup_fail(
+		    lookup, "insecure-skip-tls-verify must be true or false"));
+	if (!pem_read(lookup, access, entry, "certificate-authority",
+		&request->authorities))
+		return (false);
+	if (request->is_unverified && request->authorities.size > 0)
+		return (lookup_fail(lookup,
+		    "insecure-skip-tls-verify and "
+		    "certificate-authority exclude each other"));
+	return (true);
+}
+
+static bool
+user_read(
+    struct lookup *lookup, const struct json *entry, struct k8s_access *access)
+{
+	struct web_request *request = &access->request;
+	const char *token = lookup_string(lookup, entry, "token");
+	const char *path = lookup_string(lookup, entry, "tokenFile");
+	struct slice bytes;
+
+	if (!pem_read(lookup, access, entry, "client-certificate",
+		&request->certificate) ||
+	    !pem_read(
+		lookup, access, entry, "client-key", &request->private_key))
+		return (false);
+	if ((request->certificate.size > 0) != (request->private_key.size > 0))
+		return (lookup_fail(
+		    lookup, "client-certificate and client-key go together"));
+	if (path != NULL)
+		return (file_read(lookup, access, path, &bytes) &&
+			token_set(lookup, access, bytes));
+	return (
+	    token == NULL || token_set(lookup, access, slice_of_text(token)));
+}
+
+bool
+k8s_kubeconfig(
+    struct lookup *lookup, struct slice text, struct k8s_access *access)
+{
+	const struct json *root = k8s_yaml(lookup, text);
+	const struct json *context = NULL, *cluster = NULL, *user = NULL;
+	const char *name = lookup_string(lookup, root, "current-context");
+
+	if (root == NULL ||
+	    !entry_find(lookup, root, "context", name, CONTEXT_KEYS, &context))
+		return (false);
+	name = lookup_string(lookup, context, "cluster");
+	if (!entry_find(
+		lookup, root, "cluster", name, CLUSTER_KEYS, &cluster) ||
+	    !cluster_read(lookup, cluster, access))
+		return (false);
+	/* Like kubectl, send no credentials without TLS. */
+	name = lookup_string(lookup, context, "user");
+	if (name == NULL || strncmp(access->server, "http:", 5) == 0)
+		return (true);
+	return (entry_find(lookup, root, "user", name, USER_KEYS, &user) &&
+		user_read(lookup, user, access));
+}
+
+static bool
+account_read(struct lookup *lookup, const char *host, struct k8s_access *access)
+{
+	const char *port = lookup_variable(lookup, "KUBERNETES_SERVICE_PORT");
+	const char *folder = lookup->line.service_account_dir;
+	struct slice token, *pem = &access->request.authorities;
+
+	if (host == NULL || port == NULL)
+		return (lookup_fail(lookup,
+		    "there is no ~/.kube/config, and "
+		    "KUBERNETES_SERVICE_HOST or _PORT is unset; outside a pod, "
+		    "set kubeconfig"));
+	folder = folder ? folder : K8S_ACCOUNT_DIR;
+	*access = (struct k8s_access){ .source = folder };
+	access->server = lookup_text(lookup,
+	    strchr(host, ':') ? "https://[%s]:%s" : "https://%s:%s", host,
+	    port);
+	if (!lookup_file(
+		lookup, lookup_text(lookup, "%s/token", folder), &token) ||
+	    !lookup_file(lookup, lookup_text(lookup, "%s/ca.crt", folder), pem))
+		return (lookup_fail(lookup,
+		    "%s; the pod needs "
+		    "automountServiceAccountToken",
+		    buf_text(&lookup->why)));
+	return (pem_check(lookup, *pem, "the service account's ca.crt") &&
+		token_set(lookup, access, token));
+}
+
+void *
+k8s_prepare(struct lookup *lookup)
+{
+	struct k8s_access *access =
+	    arena_alloc(&lookup->arena, sizeof(*access));
+	const char *host = lookup_variable(lookup, "KUBERNETES_SERVICE_HOST");
+	const char *named = lookup->line.kubeconfig;
+	struct slice text;
+
+	access->source =
+	    named ? named : lookup_home_file(lookup, ".kube/config");
+	if (access->source != NULL &&
+	    lookup_file(lookup, access->source, &text)) {
+		if (k8s_kubeconfig(lookup, text, access))
+			return (access);
+		lookup_fail(lookup, "kubeconfig %s: %s", access->source,
+		    buf_text(&lookup->why));
+	}
+	/* Consul passes over a named file too, but the pod's cluster may be
+	 * another than the one that was meant. */
+	if (named != NULL || (access->source != NULL && host == NULL))
+		return (NULL);
+	buf_reset(&lookup->why);
+	return (account_read(lookup, host, access) ? access : NULL);
+}
