@@ -13,7 +13,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/base/xmalloc.h"
 #include "common/codec/newer.h"
+#include "common/config/cloud_line.h"
 #include "common/daemon/inherited.h"
 #include "proconsul/lib/commands.h"
 
@@ -144,6 +146,21 @@ newer_refuse(int argc, char **argv)
 	return (is_refused);
 }
 
+/* Keep the credentials of cloud auto-join out of the process list, which shows
+ * the memory of the arguments. */
+static void
+arguments_mask(int argc, char **argv)
+{
+	for (int i = 1; i < argc; i++) {
+		char *shown = argv[i];
+
+		if (!cloud_line_is(slice_of_text(shown)))
+			continue;
+		argv[i] = xstrdup(shown);
+		cloud_line_mask(shown);
+	}
+}
+
 int
 main(int argc, char **argv)
 {
@@ -152,6 +169,7 @@ main(int argc, char **argv)
 	struct words w = { 0 };
 	int used = 0, behind;
 
+	arguments_mask(argc, argv);
 	inherited_reset();
 	signal(SIGPIPE, SIG_IGN);
 	if (complete_line(stdout))

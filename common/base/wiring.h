@@ -54,17 +54,22 @@
  * forker  starts the parser, and again when it ends; reads no input
  * parser  reads certificate requests, which strangers send, so that the process
  *         with the CA's key need not (catalogd/connect/ca_parser.h)
+ * finder  makes one look-up of cloud auto-join, and ends. The reader of the
+ *         configuration starts it, so that gossipd never has the cloud's
+ *         credentials (common/daemon/finding.h); a separate program
  */
 #define HELPERS(X)                                                             \
 	/* id     of        user         reads        network      runs */     \
 	X(runner, healthd,  "_runner",   0,           NET_CONNECT, RUNS_ANYTHING) \
 	X(prober, healthd,  "_runner",   READ_SYSTEM, NET_CONNECT, RUNS_NOTHING) \
 	X(forker, catalogd, "_catalogd", 0,           NET_NONE,    RUNS_HELPERS) \
-	X(parser, catalogd, "_catalogd", 0,           NET_NONE,    RUNS_NOTHING)
+	X(parser, catalogd, "_catalogd", 0,           NET_NONE,    RUNS_NOTHING) \
+	X(finder, gossipd,  "_finder",   READ_SYSTEM, NET_CONNECT, RUNS_NOTHING)
 
-/* The names of catalogd's helpers, as ps(1) shows them. */
+/* The names of helpers, as ps(1) shows them. */
 #define FORKER_NAME "catalogd-forker"
 #define PARSER_NAME "catalogd-parser"
+#define FINDER_NAME "gossipd-finder"
 
 /*
  * Resource limits of each script: one row per rlimit, with its value and the

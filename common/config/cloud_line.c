@@ -4,11 +4,6 @@
 #include "cloud_line.h"
 #include "common/match/filter_unquote.h"
 
-/* The other providers of hashicorp/go-discover. */
-#define NOT_BUILT                                                    \
-	"aliyun azure digitalocean linode mdns os packet scaleway " \
-	"softlayer tencentcloud triton vsphere"
-
 static const struct key {
 	char name[20];
 	char providers[16];
@@ -35,6 +30,16 @@ cloud_line_is(struct slice text)
 
 	return (text.size > 0 &&
 		memmem(text.data, text.size, mark, strlen(mark)) != NULL);
+}
+
+const char *
+cloud_provider_name(enum cloud_provider id)
+{
+#define X(name) #name,
+	static const char names[][4] = { CLOUD_PROVIDERS(X) };
+#undef X
+
+	return (names[id]);
 }
 
 static bool
@@ -151,9 +156,9 @@ pairs_read(struct slice text, struct arena *arena, struct cloud_line *line,
 		else if (key != NULL && *value_of(line, key) != NULL)
 			fault = "duplicate key";
 		if (key == NULL && secret != NULL)
-			name = arena_text(arena,
-			    arena_printf(
-				arena, "the word after %s", secret->name));
+			name = arena_text(
+			    arena, arena_printf(arena, "the word after %s",
+				       secret->name));
 		if (fault != NULL) {
 			buf_printf(why, "%s%s%s", name == fault ? "" : name,
 			    name == fault ? "" : ": ", fault);
@@ -168,33 +173,37 @@ pairs_read(struct slice text, struct arena *arena, struct cloud_line *line,
 	return (ERR_OK);
 }
 
-void
-cloud_line_withhold(struct slice text, const char *stand_in, struct buf *out)
+/* --- Secrets. --- */
+
+/* Overwrite the value after a key. Quotes, their escapes and `=` stay, so the
+ * line is as valid as before, also inside a string of HCL. */
+static void
+value_mask(char *at)
 {
-	struct arena arena = { 0 };
-	bool was_secret = false;
+	bool is_quoted;
 
-	while (has_more(&text)) {
-		struct slice from = text;
-		struct pair pair = pair_take(&text);
-		const struct key *key = key_find(word_text(pair.key, &arena));
-		const char *value = word_text(pair.value, &arena);
-		bool is_secret = key != NULL ? key->is_secret : was_secret;
+	at += strspn(at, " \\\"");
+	if (*at++ != '=')
+		return;
+	at += strspn(at, " ");
+	is_quoted = at[strspn(at, "\\")] == '"';
+	if (is_quoted)
+		at += strspn(at, "\\") + 1;
+	for (; strchr(is_quoted ? "" : " \t\r\n\\", *at) == NULL &&
+	       at[strspn(at, "\\")] != '"';
+	     at++)
+		*at = *at == '=' ? '=' : 'x';
+}
 
-		if (is_secret && !pair.has_sign && key == NULL)
-			buf_put_text(out, stand_in);
-		else if (is_secret && pair.value.size > 0 &&
-			 !slice_is(pair.value, "\"\""))
-			buf_printf(out, "%.*s=%s%s", SLICE_ARGS(pair.key),
-			    stand_in, pair_fault(&pair, value) ? "=" : "");
-		else
-			buf_put_slice(
-			    out, slice_head(from, from.size - text.size));
-		if (has_more(&text))
-			buf_put_u8(out, ' ');
-		was_secret = key != NULL && key->is_secret;
-	}
-	arena_wipe(&arena);
+void
+cloud_line_mask(char *text)
+{
+	if (!cloud_line_is(slice_of_text(text)))
+		return;
+	for (const struct key *key = keys; key < keys + KEY_COUNT; key++)
+		for (char *at = text;
+		     key->is_secret && (at = strstr(at, key->name)) != NULL;)
+			value_mask(at += strlen(key->name));
 }
 
 /* --- What each provider needs. --- */
@@ -238,7 +247,8 @@ k8s_fault(struct cloud_line *line)
 	const char *word = line->host_network ? line->host_network : "false";
 
 	line->is_host_network = is_among(word, "1 t T TRUE true True");
-	if (!line->is_host_network && !is_among(word, "0 f F FALSE false False"))
+	if (!line->is_host_network &&
+	    !is_among(word, "0 f F FALSE false False"))
 		return ("host_network must be true or false");
 	return (NULL);
 }
@@ -256,19 +266,20 @@ provider_check(struct cloud_line *line, struct buf *why)
 {
 	const char *fault;
 
-#define X(name)                                                  \
-	if (strcmp(line->provider, #name) == 0) {                \
-		line->id = CLOUD_##name;                         \
-		if ((fault = name##_fault(line)) != NULL)        \
-			buf_printf(why, #name ": %s", fault);    \
-		return (fault == NULL ? ERR_OK : ERR_INVALID);   \
+#define X(name)                                                \
+	if (strcmp(line->provider, #name) == 0) {              \
+		line->id = CLOUD_##name;                       \
+		if ((fault = name##_fault(line)) != NULL)      \
+			buf_printf(why, #name ": %s", fault);  \
+		return (fault == NULL ? ERR_OK : ERR_INVALID); \
 	}
 	CLOUD_PROVIDERS(X)
 #undef X
-	buf_printf(why, "provider %s is %s; there are aws, gce, k8s and srv",
-	    line->provider,
-	    is_among(line->provider, NOT_BUILT) ? "not built" : "unknown");
-	return (ERR_INVALID);
+	buf_printf(why,
+	    "it asks for the provider %s, and only aws, gce, k8s and srv are "
+	    "built",
+	    line->provider);
+	return (ERR_UNAVAILABLE);
 }
 
 enum err

@@ -68,11 +68,13 @@ struct cloud_line {
 
 /* Returns whether an element of retry_join is such a line. */
 bool cloud_line_is(struct slice);
-/* Parse a line, and check that it has the keys that its provider needs. */
+const char *cloud_provider_name(enum cloud_provider);
+/* Parse a line, and check that it has the keys that its provider needs.
+ * ERR_UNAVAILABLE: it names another provider. */
 MUST_CHECK enum err cloud_line_parse(
     struct slice, struct arena *, struct cloud_line *, struct buf *why);
-/* Append the line with `stand_in` in place of each secret. The result is as
- * valid or invalid as the line. */
-void cloud_line_withhold(struct slice, const char *stand_in, struct buf *);
+/* Overwrite the secrets of the lines in a text, such as an argument of the
+ * command line. Other texts stay unchanged. */
+void cloud_line_mask(char *);
 
 #endif

@@ -129,6 +129,9 @@ config_has_ca(const struct config *config)
 	return (config->is_server && config->keys.connect.enabled);
 }
 
+/* Returns whether retry_join or retry_join_wan names a provider. */
+bool config_has_cloud(const struct config *);
+
 /* For `validate`: `argv` has paths of files and folders, after
  * "-config-format=FORMAT" if that was given. */
 MUST_CHECK struct config *config_validate(

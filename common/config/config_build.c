@@ -9,6 +9,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "cloud_line.h"
 #include "config_build.h"
 #include "config_ciphers.h"
 #include "config_definitions.h"
@@ -374,7 +375,7 @@ gossip_build(struct build *b, const struct address *bind)
 }
 
 /* Expands the templates in an address, which may give several addresses or
- * none. */
+ * none. A line that names a provider stays as it is. */
 static void
 join_add(struct build *b, const char *key, struct slice text,
     struct slice_list *out, size_t limit)
@@ -382,7 +383,10 @@ join_add(struct build *b, const char *key, struct slice text,
 	struct buf expanded = { 0 }, reason = { 0 };
 	struct slice rest, word;
 
-	if (config_template_expand(text, &expanded, &reason) != ERR_OK) {
+	if (cloud_line_is(text))
+		buf_put_slice(&expanded, text);
+	if (expanded.size == 0 &&
+	    config_template_expand(text, &expanded, &reason) != ERR_OK) {
 		config_errors_add(&b->errors, "%s: %s", key, buf_text(&reason));
 	} else if (slice_equal(buf_slice(&expanded), text)) {
 		if (text.size > 0 && out->count < limit)

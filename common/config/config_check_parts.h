@@ -17,6 +17,7 @@ struct check {
 MUST_CHECK enum err config_refuse_text(struct check *, const char *text);
 
 enum err config_check_ca(struct check *);
+enum err config_check_cloud(struct check *);
 enum err config_check_dns(struct check *);
 enum err config_check_entries(struct check *);
 enum err config_check_gossip_networks(struct check *);

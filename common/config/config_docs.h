@@ -267,8 +267,8 @@
 	X("restart_grace", RESTART, LAUNCHER, "Take SIGTERM for a restart: the node keeps its services and locks for this long, up to 1h; 0 turns that off. See proconsul-agent(8). Consul does not have it.") \
 	X("retry_interval", RESTART, IN(gossipd), "Time between tries of retry_join.") \
 	X("retry_interval_wan", RESTART, IN(gossipd), "Time between tries of retry_join_wan.") \
-	X("retry_join", RESTART, IN(gossipd), "Agents to join at start, tried until one answers. May be templates. Cloud auto-join (provider=...) is not built yet: refused.") \
-	X("retry_join_wan", RESTART, IN(gossipd), "Servers of other datacenters to join, tried until one answers.") \
+	X("retry_join", RESTART, IN(gossipd), "Agents to join at start, tried until one answers. May be templates. An element may also name a provider (provider=aws, gce, k8s or srv): see proconsul-cloud(7).") \
+	X("retry_join_wan", RESTART, IN(gossipd), "Servers of other datacenters to join, tried until one answers. May name providers, as retry_join does.") \
 	X("retry_max", RESTART, IN(gossipd), "Tries of retry_join before the agent gives up; 0 is no end.") \
 	X("retry_max_wan", RESTART, IN(gossipd), "Tries of retry_join_wan before the agent gives up.") \
 	X("revision", NOTHING, 0, "Fixed.") \

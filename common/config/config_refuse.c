@@ -10,7 +10,6 @@ enum when {
 	IF_TRUE,
 	IF_GIVEN, /* and not empty */
 	IF_ONE_OR_TWO,
-	IF_PROVIDER, /* a list has an element "provider=..." */
 };
 
 static const struct {
@@ -25,8 +24,6 @@ static const struct {
 	    "federation through mesh gateways" },
 	{ "primary_gateways", IF_GIVEN, "federation through mesh gateways" },
 	{ "raft_protocol", IF_ONE_OR_TWO, "an old version of Raft's protocol" },
-	{ "retry_join", IF_PROVIDER, "cloud auto-join (provider=...)" },
-	{ "retry_join_wan", IF_PROVIDER, "cloud auto-join (provider=...)" },
 	{ "telemetry.circonus_api_token", IF_GIVEN, "Circonus" },
 	{ "telemetry.circonus_submission_url", IF_GIVEN, "Circonus" },
 };
@@ -42,21 +39,6 @@ number_of(const struct json *value)
 }
 
 static bool
-has_provider(const struct json *list)
-{
-	static const char mark[] = "provider=";
-	const struct json *item;
-
-	for (item = list->first; item != NULL; item = item->next) {
-		if (item->text.size > 0 &&
-		    memmem(item->text.data, item->text.size, mark,
-			strlen(mark)) != NULL)
-			return (true);
-	}
-	return (false);
-}
-
-static bool
 asks(const struct json *value, enum when when)
 {
 	switch (when) {
@@ -67,8 +49,6 @@ asks(const struct json *value, enum when when)
 						   : value->count > 0);
 	case IF_ONE_OR_TWO:
 		return (number_of(value) == 1 || number_of(value) == 2);
-	case IF_PROVIDER:
-		return (has_provider(value));
 	}
 	return (false);
 }

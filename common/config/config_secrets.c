@@ -1,6 +1,7 @@
 /* Withholds tokens from daemons; see config_secrets.h. */
 #include <stdio.h>
 
+#include "cloud_line.h"
 #include "common/hash/hash.h"
 #include "config_secrets.h"
 
@@ -27,6 +28,13 @@ is_withheld(struct slice top, struct slice key, enum daemon_id id)
 			    slice_equal_fold(key, SLICE("X-Consul-Token"))));
 	return (slice_is(top, "snapshot_agent") ||
 		(slice_is(top, "auto_config") && slice_is(key, "intro_token")));
+}
+
+static bool
+is_join(struct slice top)
+{
+	return (slice_starts_with(top, SLICE("retry_join")) ||
+		slice_starts_with(top, SLICE("start_join")));
 }
 
 static void
@@ -57,6 +65,11 @@ node_pack(const struct json *node, struct slice top, enum daemon_id id,
 	buf_put_u8(out, node->is_integer);
 	text_pack(node->key, false, out);
 	text_pack(node->text, is_secret && node->kind == JSON_STRING, out);
+	if (is_join(top) && node->text.size > 0) {
+		(void)buf_text(out);
+		cloud_line_mask(
+		    (char *)out->data + out->size - node->text.size);
+	}
 	for (const struct json *in = node->first; in != NULL; in = in->next) {
 		buf_put_u8(out, true); /* a child follows */
 		node_pack(in, top.size > 0 ? top : in->key, id, is_secret, out);

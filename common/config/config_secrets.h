@@ -5,7 +5,8 @@
  * catalogd, and the tokens of services, checks and watches for healthd. Other
  * daemons get a stand-in for each, which changes when the secret does, so that
  * a reload can report it. A file that mentions tokens or ca_config travels as a
- * tree, which also leaves its comments behind.
+ * tree, which also leaves its comments behind. No daemon gets the credentials
+ * in a line of cloud auto-join.
  *
  * Tests  tests/common/config_secrets_test.c
  */

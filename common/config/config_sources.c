@@ -273,8 +273,8 @@ copy_put(struct buf *copy, struct slice part)
 static bool
 may_hold_secrets(const char *text)
 {
-	static const char words[][16] = { "token", "ca_config", "add_headers",
-		"client_secret" };
+	static const char words[][16] = { "token", "ca_config", "access_key",
+		"add_headers", "client_secret" };
 
 	for (size_t i = 0; i < sizeof(words) / sizeof(*words); i++)
 		if (strcasestr(text, words[i]) != NULL)

@@ -11,6 +11,7 @@
 #include "common/log/log.h"
 #include "common/tls/tls_files.h"
 #include "configuration.h"
+#include "fd_message.h"
 
 #define ANSWER_S 10 /* shorter than the launcher waits for a silent daemon */
 
@@ -87,32 +88,10 @@ configuration_connect(const char *path)
 static int
 answer_receive(int fd, int flags, char *status)
 {
-	union {
-		char bytes[CMSG_SPACE(sizeof(int))];
-		struct cmsghdr align;
-	} control;
-	struct iovec part = { status, 1 };
-	struct msghdr message = {
-		.msg_iov = &part,
-		.msg_iovlen = 1,
-		.msg_control = control.bytes,
-		.msg_controllen = sizeof(control.bytes),
-	};
-	const struct cmsghdr *c;
-	ssize_t size;
 	int file;
 
-	do
-		size = recvmsg(fd, &message, MSG_CMSG_CLOEXEC | flags);
-	while (size < 0 && errno == EINTR);
-	if (size < 0)
-		return (-1);
-	c = CMSG_FIRSTHDR(&message);
-	if (size == 0 || c == NULL || c->cmsg_type != SCM_RIGHTS) {
+	if (fd_message_receive(fd, status, 1, flags, &file) >= 0 && file < 0)
 		errno = ECONNRESET;
-		return (-1);
-	}
-	memcpy(&file, CMSG_DATA(c), sizeof(file));
 	return (file);
 }
 

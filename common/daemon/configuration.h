@@ -16,6 +16,7 @@
  *           configuration_files, and a digest of the files as a be64
  * Reset     after the id come that wish and an index as a be64; the copy is the
  *           number of reset_file_take(). Only catalogd may ask
+ * Find      see finding.h. Only gossipd may ask
  */
 #ifndef COMMON_CONFIGURATION_H
 #define COMMON_CONFIGURATION_H
@@ -45,6 +46,7 @@ enum configuration_wish {
 	CONFIGURATION_ACCEPTED, /* the state as it is */
 	CONFIGURATION_RELOAD,	/* the state after the files were read anew */
 	CONFIGURATION_FILES_WATCH, /* answered like CONFIGURATION_TLS_WATCH */
+	CONFIGURATION_FIND,
 };
 
 enum configuration_files {

@@ -12,6 +12,7 @@
 #include "common/base/trim.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/newer.h"
+#include "common/config/cloud_line.h"
 #include "common/log/log.h"
 #include "common/metrics/metrics.h"
 #include "common/metrics/metrics_read.h"
@@ -415,6 +416,8 @@ arguments_take(struct daemon *d, int argc, char **argv)
 	d->run_dir = argv[2];
 	d->argc = argc - 3;
 	d->argv = argv + 3;
+	for (int i = 0; i < d->argc; i++)
+		cloud_line_mask(d->argv[i]);
 }
 
 /* Open the metrics page. The launcher makes its folder, but a daemon that was

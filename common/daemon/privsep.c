@@ -20,6 +20,7 @@
 #define HELPER_NUMBER  (DAEMON_COUNT + 1)
 #define RELAY_NUMBER   (DAEMON_COUNT + 2)
 #define SIDECAR_NUMBER (DAEMON_COUNT + 3)
+#define FINDER_NUMBER  (DAEMON_COUNT + 4)
 
 /* linux/prctl.h of Debian 12 lacks PR_SET_MDWE. */
 #ifndef PR_SET_MDWE
@@ -85,6 +86,8 @@ has_daemon_user(const struct daemon_row *row)
 static size_t
 user_number(const struct daemon_row *row)
 {
+	if (row == &helper_rows[HELPER_finder])
+		return (FINDER_NUMBER);
 	return (has_daemon_user(row) ? row->daemon : HELPER_NUMBER);
 }
 
@@ -94,7 +97,8 @@ ids_of(const struct daemon_row *row)
 	return (privsep_ids_of(row->user, user_number(row)));
 }
 
-/* The runner has no scope, because only its user restricts it. */
+/* The runner has no scope, because only its user restricts it. The finder runs
+ * libcurl as the prober does, and so has the prober's filter and limits. */
 static struct privsep_scope
 helper_scope(size_t helper)
 {
@@ -102,6 +106,7 @@ helper_scope(size_t helper)
 		[HELPER_prober] = PRIVSEP_PROBER,
 		[HELPER_forker] = PRIVSEP_FORKER,
 		[HELPER_parser] = PRIVSEP_PARSER,
+		[HELPER_finder] = PRIVSEP_PROBER,
 	};
 
 	assert(helper != HELPER_runner);
@@ -124,6 +129,11 @@ head_put(const struct daemon_row *row, struct buf *out)
 {
 	struct privsep_ids ids = ids_of(row);
 
+	/* The finder gets its user even where gossipd was started as its own.
+	 */
+	if (row == &helper_rows[HELPER_finder] &&
+	    ids.uid == privsep_declared(DAEMON_gossipd).uid)
+		ids = privsep_ids_named(row->user, FINDER_NUMBER);
 	buf_printf(out, "powers 1\nuser %u %u\ngroups", (unsigned)ids.uid,
 	    (unsigned)ids.gid);
 	if (has_daemon_user(row))
@@ -158,7 +168,8 @@ static void
 helpers_write(
     enum daemon_id id, const struct config *config, const char *run_dir)
 {
-	if (id == DAEMON_catalogd && !config_has_ca(config))
+	if ((id == DAEMON_catalogd && !config_has_ca(config)) ||
+	    (id == DAEMON_gossipd && !config_has_cloud(config)))
 		return;
 	for (size_t i = 0; i < HELPER_COUNT; i++)
 		if (helper_rows[i].daemon == id)
@@ -233,6 +244,15 @@ privsep_confine_prober(void)
 {
 	privsep_tie_to_parent(getppid());
 	helper_confine(HELPER_prober);
+}
+
+void
+privsep_confine_finder(void)
+{
+	tzset();
+	environment_clear();
+	privsep_become(ids_of(&helper_rows[HELPER_finder]), false);
+	helper_confine(HELPER_finder);
 }
 
 void

@@ -52,6 +52,8 @@ void privsep_tie_to_parent(pid_t parent);
  * once. */
 void privsep_drop_runner(void);
 void privsep_confine_prober(void);
+/* For gossipd's finder, once it has read its variables and files. */
+void privsep_confine_finder(void);
 /* For catalogd's helpers. The parser inherits the user, the limits and the
  * empty Landlock ruleset of the forker, and adds a narrower filter. */
 void privsep_confine_forker(void);

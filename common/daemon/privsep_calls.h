@@ -6,6 +6,7 @@
  * One row per call, one column per program: gossipd, raftd, catalogd, healthd,
  * httpd, dnsd, healthd's prober, the relay of `connect proxy`, and catalogd's
  * forker and parser. The forker's filter also binds the parser, its child.
+ * gossipd's finder has the column of the prober.
  *	+  allowed
  *	r  dnsd: allowed only if `recursors` are configured
  *	-  forbidden

@@ -60,7 +60,14 @@ void
 status_add_daemons(
     struct agent_status *s, struct arena *arena, const char *run_dir)
 {
+	struct status_lookups cloud;
+
 	status_read_daemons(s, arena, run_dir);
+	if (daemon_report_read(
+		run_dir, DAEMON_gossipd, &status_lookups_type, arena, &cloud)) {
+		s->lookups.items = cloud.lookups.items;
+		s->lookups.count = cloud.lookups.count;
+	}
 	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++)
 		if (!slice_is(s->daemons.items[id].state, "missing"))
 			raised_add(s, arena, run_dir, id);

@@ -156,7 +156,10 @@
 	    "Make advertise_addr and advertise_addr_wan agree with bind_addr, and restart the agent.") \
 	X(JOIN_FAILED, "join-failed", WARNING, "JoinFailed", " has failed to join", \
 	    "The agent's last join has failed, and it knows no other server in that pool.", \
-	    "Check the addresses in retry_join, the way to them, and that all agents have the same gossip key and datacenter.")
+	    "Check the addresses in retry_join, the way to them, and that all agents have the same gossip key and datacenter.") \
+	X(LOOKUP_FAILED, "lookup-failed", WARNING, "LookupFailed", " cannot look up the agents to join", \
+	    "The last look-up of a provider in retry_join has failed or found nobody, and the agent knows no other server in that pool.", \
+	    "Check the line, and the credentials and permissions that proconsul-cloud(7) lists for its provider.")
 /* clang-format on */
 
 enum status_fault_kind {

@@ -94,6 +94,19 @@
 #define STATUS_QUOTA(F) \
 	F(U64, _, bytes, "Bytes", 0, 0)
 
+/* The last look-up of a line of cloud auto-join. Pool is LAN or WAN, and Time
+ * counts from 1970. Error is empty after a success. */
+#define STATUS_LOOKUP(F) \
+	F(STR, _, pool, "Pool", 16, 0) \
+	F(STR, _, provider, "Provider", 16, 0) \
+	F(U64, _, time, "TimeSeconds", 0, 0) \
+	F(U64, _, addresses, "Addresses", 0, 0) \
+	F(STR, _, error, "Error", STATUS_TEXT_MAX, JSON_OMITEMPTY)
+
+/* The report in gossipd's metrics page. */
+#define STATUS_LOOKUPS(F) \
+	F(LIST, status_lookup, lookups, "Lookups", 0, 0)
+
 /* Unknown says what could not be found out, and why. OlderServers counts those
  * of Consul and of earlier releases, which raise no conditions. */
 #define AGENT_STATUS(F) \
@@ -104,6 +117,7 @@
 	F(LIST, status_daemon, daemons, "Daemons", 0, JSON_EMPTY_LIST) \
 	F(LIST, status_server, servers, "Servers", 0, JSON_EMPTY_LIST) \
 	F(PTR, status_backup, backup, "Backup", 0, JSON_OMITEMPTY) \
+	F(LIST, status_lookup, lookups, "Lookups", 0, JSON_OMITEMPTY) \
 	F(U64, _, older_servers, "OlderServers", 0, JSON_OMITEMPTY) \
 	F(PTR, status_services, services, "Services", 0, JSON_OMITEMPTY) \
 	F(LIST, status_fault, faults, "Faults", 0, JSON_EMPTY_LIST) \
@@ -121,6 +135,8 @@
 	X(status_backup, STATUS_BACKUP, "StatusBackup") \
 	X(status_quota, STATUS_QUOTA, "StatusQuota") \
 	X(backup_done, BACKUP_DONE, "BackupDone") \
+	X(status_lookup, STATUS_LOOKUP, "StatusLookup") \
+	X(status_lookups, STATUS_LOOKUPS, "StatusLookups") \
 	X(agent_status, AGENT_STATUS, "AgentStatus")
 
 /* clang-format on */

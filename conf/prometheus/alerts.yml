@@ -352,3 +352,11 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reports: The agent's last join has failed, and it knows no other server in that pool."
           description: "proconsul status there names the cause. Check the addresses in retry_join, the way to them, and that all agents have the same gossip key and datacenter."
+
+      - alert: ProconsulLookupFailed
+        expr: consul_proconsul_condition{kind="lookup-failed"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: The last look-up of a provider in retry_join has failed or found nobody, and the agent knows no other server in that pool."
+          description: "proconsul status there names the cause. Check the line, and the credentials and permissions that proconsul-cloud(7) lists for its provider."

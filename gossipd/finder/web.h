@@ -25,7 +25,8 @@ struct web_request {
 	const char *url;    /* http or https */
 	const char *method; /* by default GET, or POST if there is a form */
 	const char *form;   /* the body, percent-encoded */
-	const char *headers[WEB_HEADERS_MAX]; /* "Name: value"; NULL is skipped */
+	const char
+	    *headers[WEB_HEADERS_MAX]; /* "Name: value"; NULL is skipped */
 	/* Goes through no proxy, and waits only two seconds for each try. */
 	bool is_metadata;
 	bool is_tried_once;
@@ -38,8 +39,9 @@ struct web_request {
 	bool is_unverified;
 };
 
-/* Read the variables of proxies and the system's CAs, before the sandbox. */
-void web_init(struct lookup *);
+/* Read the variables of proxies and the system's CAs, before the sandbox. A
+ * request ends the process if nobody reads `pipe` any more. */
+void web_init(struct lookup *, int pipe);
 /* Returns true with a whole reply of any status but a redirect. If the last try
  * was throttled as well, it sets is_throttled of the look-up. Otherwise the
  * failure names the host and the cause. */

@@ -1,6 +1,7 @@
 /* Joins a pool at the start; see retry.h. */
 #include <stdlib.h>
 
+#include "common/config/cloud_line.h"
 #include "common/log/log.h"
 #include "gossipd/address.h"
 #include "join.h"
@@ -9,6 +10,7 @@
 #define HOLD_S	      2.0
 #define KNOCKS_MAX    5
 #define KNOCK_FIRST_S 0.25 /* until the first extra attempt; then doubled */
+#define DOUBLINGS_MAX 3	   /* of the interval, while a cloud throttles */
 
 static const char *
 cluster(const struct retry *r)
@@ -19,10 +21,19 @@ cluster(const struct retry *r)
 /* --- retry_join. --- */
 
 static void
-timer_set(struct retry *r, double after_s)
+timer_set(struct retry_source *s, double after_s)
 {
-	ev_timer_set(&r->timer, after_s, 0);
-	ev_timer_start(r->pool->daemon->loop, &r->timer);
+	ev_timer_set(&s->timer, after_s, 0);
+	ev_timer_start(s->retry->pool->daemon->loop, &s->timer);
+}
+
+static bool
+is_exhausted(const struct retry *r)
+{
+	for (size_t i = 0; i < r->source_count; i++)
+		if (r->sources[i].attempts <= r->attempts_max)
+			return (false);
+	return (r->attempts_max > 0);
 }
 
 static void
@@ -35,20 +46,23 @@ give_up(struct retry *r)
 }
 
 static void
-on_failure(struct retry *r, struct slice why)
+on_failure(struct retry_source *s, struct slice why)
 {
+	struct retry *r = s->retry;
 	double interval_s = duration_seconds(r->interval);
-	double knock_s = KNOCK_FIRST_S * (1U << r->knocks);
+	double knock_s = KNOCK_FIRST_S * (1U << s->knocks);
 	struct buf interval = { 0 };
 
-	if (!r->has_joined && r->knocks < KNOCKS_MAX && knock_s < interval_s) {
-		r->knocks++;
-		timer_set(r, knock_s);
+	if (!r->has_joined && s->knocks < KNOCKS_MAX && knock_s < interval_s &&
+	    s->addresses.count > 0) {
+		s->knocks++;
+		s->is_knocking = true;
+		timer_set(s, knock_s);
 		return;
 	}
 	if (!r->has_joined)
-		r->attempts++;
-	if (r->attempts_max > 0 && r->attempts > r->attempts_max) {
+		s->attempts++;
+	if (is_exhausted(r)) {
 		give_up(r);
 		return;
 	}
@@ -57,18 +71,19 @@ on_failure(struct retry *r, struct slice why)
 	    "cluster=%s retry_interval=%s error=\"%.*s\"", cluster(r),
 	    buf_text(&interval), SLICE_ARGS(why));
 	buf_deinit(&interval);
-	timer_set(r, interval_s);
+	timer_set(s, interval_s);
 }
 
 static void
 on_retried(void *arg, size_t joined, struct slice why)
 {
-	struct retry *r = arg;
+	struct retry_source *s = arg;
+	struct retry *r = s->retry;
 
 	/* A server may be the only one, so finding no other is no failure. */
 	if (joined == 0 &&
 	    !(r->has_joined && r->pool->daemon->config->is_server)) {
-		on_failure(r, why);
+		on_failure(s, why);
 		return;
 	}
 	if (!r->has_joined)
@@ -76,24 +91,92 @@ on_retried(void *arg, size_t joined, struct slice why)
 		    "Join cluster completed. Synced with initial agents",
 		    "cluster=%s num_agents=%zu", cluster(r), joined);
 	r->has_joined = true;
-	timer_set(r, duration_seconds(r->interval));
+	timer_set(s, duration_seconds(r->interval));
 }
 
 static void
+source_join(struct retry_source *s)
+{
+	struct retry *r = s->retry;
+
+	if (!r->has_joined && s->knocks == 0)
+		join_log_start(r->pool, &s->addresses);
+	join_start(
+	    r->pool, s->addresses.items, s->addresses.count, on_retried, s);
+}
+
+/* A failed look-up does not count towards retry_max, so that an outage of the
+ * cloud's API never ends the agent. The random part of its pause keeps the
+ * agents of a fleet from asking at the same moment again. */
+static void
+on_found(void *arg, const struct cloud *c)
+{
+	struct retry_source *s = arg;
+	unsigned doublings =
+	    c->throttles < DOUBLINGS_MAX ? c->throttles : DOUBLINGS_MAX;
+
+	s->addresses = c->addresses;
+	if (c->last.error.size > 0)
+		timer_set(s, duration_seconds(s->retry->interval) *
+				 (1U << doublings) *
+				 (1 - (double)(random() % 256) / 1024));
+	else if (s->addresses.count == 0)
+		on_retried(s, 0, SLICE("No servers to join"));
+	else
+		source_join(s);
+}
+
+/* The extra attempts use the last addresses, to spare the cloud's API. */
+static void
 on_timer(struct ev_loop *loop, ev_timer *w, int events)
 {
-	struct retry *r = w->data;
+	struct retry_source *s = w->data;
+	const struct retry *r = s->retry;
 
 	(void)loop;
 	(void)events;
-	if (r->has_joined && pool_knows_server(r->pool)) {
-		timer_set(r, duration_seconds(r->interval));
-		return;
+	if (r->has_joined && pool_knows_server(r->pool))
+		timer_set(s, duration_seconds(r->interval));
+	else if (s->cloud != NULL && !s->is_knocking)
+		cloud_look_up(s->cloud);
+	else
+		source_join(s);
+	s->is_knocking = false;
+}
+
+static struct retry_source *
+source_add(struct retry *r)
+{
+	struct retry_source *s = &r->sources[r->source_count++];
+
+	s->retry = r;
+	ev_timer_init(&s->timer, on_timer, 0, 0);
+	s->timer.data = s;
+	return (s);
+}
+
+static void
+sources_make(struct retry *r, const struct slice_list *list)
+{
+	struct slice_list plain = texts_copy(&r->arena, list);
+
+	r->sources =
+	    arena_array(&r->arena, CLOUD_LINES_MAX + 1, sizeof(*r->sources));
+	plain.count = 0;
+	for (size_t i = 0; i < list->count; i++) {
+		struct retry_source *s;
+
+		if (!cloud_line_is(list->items[i])) {
+			plain.items[plain.count++] = plain.items[i];
+			continue;
+		}
+		s = source_add(r);
+		s->cloud = arena_alloc(&r->arena, sizeof(*s->cloud));
+		cloud_init(s->cloud, r->pool, list->items[i],
+		    (uint8_t)(s - r->sources), on_found, s);
 	}
-	if (!r->has_joined && r->knocks == 0)
-		join_log_start(r->pool, &r->addresses);
-	join_start(
-	    r->pool, r->addresses.items, r->addresses.count, on_retried, r);
+	if (plain.count > 0)
+		source_add(r)->addresses = plain;
 }
 
 /* --- start_join. --- */
@@ -191,11 +274,11 @@ begin(struct retry *r)
 		join_start(
 		    pool, r->at_start.items, r->at_start.count, on_started, r);
 	}
-	if (r->addresses.count > 0) {
+	if (r->source_count > 0)
 		log_info(
 		    "agent", "Joining cluster...", "cluster=%s", cluster(r));
-		timer_set(r, 0);
-	}
+	for (size_t i = 0; i < r->source_count; i++)
+		timer_set(&r->sources[i], 0);
 }
 
 static void
@@ -221,15 +304,13 @@ retry_start(struct retry *r, struct pool *pool)
 	const struct config_keys *keys = &pool->daemon->config->keys;
 
 	r->pool = pool;
-	r->addresses = texts_copy(&r->arena,
-	    pool->is_wan ? &keys->retry_join_wan : &keys->retry_join);
+	sources_make(
+	    r, pool->is_wan ? &keys->retry_join_wan : &keys->retry_join);
 	r->at_start = texts_copy(&r->arena,
 	    pool->is_wan ? &keys->start_join_wan : &keys->start_join);
 	r->interval =
 	    pool->is_wan ? keys->retry_interval_wan : keys->retry_interval;
 	r->attempts_max = pool->is_wan ? keys->retry_max_wan : keys->retry_max;
-	ev_timer_init(&r->timer, on_timer, 0, 0);
-	r->timer.data = r;
 	ev_timer_init(&r->hold, on_held, HOLD_S, 0);
 	r->hold.data = r;
 	if (pool->daemon->config->is_server && !pool->is_wan)

@@ -8,25 +8,37 @@
  * retry_interval. And if no server is left in the pool, the names are looked up
  * and joined again, because servers may come back with other addresses.
  *
+ * The plain addresses of retry_join are tried together, and each line that
+ * names a provider apart, so that a slow cloud holds up nothing else.
+ *
  * Source  consul retry_join.go; serf serf.go, handleRejoin
  */
 #ifndef GOSSIPD_RETRY_H
 #define GOSSIPD_RETRY_H
 
-#include "gossipd/pool.h"
+#include "cloud.h"
+
+/* The plain addresses of retry_join, or one line that names a provider. */
+struct retry_source {
+	struct retry *retry;	     /* lent */
+	struct cloud *cloud;	     /* NULL for the plain addresses */
+	struct slice_list addresses; /* of a cloud: lent by its last look-up */
+	int64_t attempts;
+	unsigned knocks;  /* extra attempts so far */
+	bool is_knocking; /* the next attempt is an extra one */
+	ev_timer timer;
+};
 
 struct retry {
-	struct pool *pool;	     /* lent */
-	struct slice_list addresses; /* retry_join */
-	struct slice_list at_start;  /* start_join */
-	struct arena arena;	     /* of these two, which outlast a reload */
+	struct pool *pool; /* lent */
+	struct retry_source *sources;
+	size_t source_count;
+	struct slice_list at_start; /* start_join */
+	struct arena arena;	    /* of these, which outlast a reload */
 	struct duration interval;
 	int64_t attempts_max; /* 0: no limit */
-	int64_t attempts;
-	unsigned knocks; /* extra attempts so far */
 	bool has_joined;
 	ev_timer hold; /* see retry_release() */
-	ev_timer timer;
 	/* Index of the next member of the last run to try. */
 	size_t next_past;
 };

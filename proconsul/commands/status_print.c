@@ -171,6 +171,23 @@ summary_print(struct arena *arena, const struct agent_status *s)
 	puts(s->services != NULL ? "." : ". Services were not counted.");
 }
 
+static void
+lookup_print(struct arena *arena, const struct status_lookup *l)
+{
+	uint64_t now = (uint64_t)wall_now().seconds;
+
+	printf("The last look-up of %.*s for the %.*s, %.*s ago, ",
+	    SLICE_ARGS(status_safe(arena, l->provider)),
+	    SLICE_ARGS(status_safe(arena, l->pool)),
+	    SLICE_ARGS(age_text(arena, now > l->time ? now - l->time : 0)));
+	if (l->error.size > 0)
+		printf(
+		    "failed: %.*s\n", SLICE_ARGS(status_safe(arena, l->error)));
+	else
+		printf("found %" PRIu64 " address%s\n", l->addresses,
+		    l->addresses == 1 ? "" : "es");
+}
+
 void
 status_print(struct arena *arena, const struct agent_status *s)
 {
@@ -187,6 +204,8 @@ status_print(struct arena *arena, const struct agent_status *s)
 		    SLICE_ARGS(age_text(arena, s->backup->age)));
 	else if (s->backup != NULL)
 		puts("No backup is recorded");
+	for (size_t i = 0; i < s->lookups.count; i++)
+		lookup_print(arena, &s->lookups.items[i]);
 	if (s->daemons.count > 0)
 		daemons_print(arena, s);
 	if (s->servers.count > 0)

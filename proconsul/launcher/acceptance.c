@@ -9,6 +9,7 @@
 #include "common/base/file.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/secret.h"
+#include "common/config/cloud_line.h"
 #include "common/config/config_changes.h"
 #include "common/config/config_check.h"
 #include "common/config/config_copy.h"
@@ -30,7 +31,7 @@ healthd_exec(const struct accepted *a, int in, int out)
 	argv[0] = xstrdup(daemon_name(DAEMON_healthd));
 	argv[1] = xstrdup(CONFIGURATION_CHECK_FLAG);
 	for (int i = 0; i < a->argc; i++)
-		argv[i + 2] = a->argv[i];
+		cloud_line_mask(argv[i + 2] = a->argv[i]);
 	alarm(CHECK_S);
 	if (programs_find(argv[0], path, &why) && dup2(in, STDIN_FILENO) >= 0 &&
 	    dup2(out, STDOUT_FILENO) >= 0)

@@ -9,6 +9,7 @@
 
 #include "children.h"
 #include "common/base/xmalloc.h"
+#include "common/config/cloud_line.h"
 #include "common/daemon/listen_given.h"
 #include "common/daemon/privsep.h"
 #include "common/log/log.h"
@@ -73,7 +74,7 @@ arguments_make(const struct children *c, enum daemon_id id)
 	argv[n++] = xstrdup("-run-dir");
 	argv[n++] = xstrdup(c->run_dir);
 	for (i = 0; i < c->argc && strcmp(c->argv[i], "--") != 0; i++)
-		argv[n++] = c->argv[i];
+		cloud_line_mask(argv[n++] = xstrdup(c->argv[i]));
 	argv[n++] = xstrdup("-node-id");
 	argv[n++] = xstrdup(c->node_id);
 	return (argv);

@@ -14,10 +14,12 @@
 #include "common/config/config_changes.h"
 #include "common/config/config_copy.h"
 #include "common/daemon/configuration.h"
+#include "common/daemon/fd_message.h"
 #include "common/daemon/privsep.h"
 #include "common/daemon/reset_file.h"
 #include "common/hash/hash.h"
 #include "configuration_server.h"
+#include "finder_start.h"
 #include "place_parts.h"
 #include "tls_reader.h"
 
@@ -59,28 +61,12 @@ configuration_listen(
 static bool
 answer(int fd, char status, struct slice text)
 {
-	union {
-		char bytes[CMSG_SPACE(sizeof(int))];
-		struct cmsghdr align;
-	} control = { 0 };
-	struct iovec part = { &status, 1 };
-	struct msghdr message = {
-		.msg_iov = &part,
-		.msg_iovlen = 1,
-		.msg_control = control.bytes,
-		.msg_controllen = sizeof(control.bytes),
-	};
-	struct cmsghdr *c = CMSG_FIRSTHDR(&message);
 	int file = memfd_create("configuration", MFD_CLOEXEC);
-	bool is_sent;
+	bool is_sent =
+	    file >= 0 &&
+	    write(file, text.data, text.size) == (ssize_t)text.size &&
+	    fd_message_send(fd, slice(&status, 1), file);
 
-	c->cmsg_level = SOL_SOCKET;
-	c->cmsg_type = SCM_RIGHTS;
-	c->cmsg_len = CMSG_LEN(sizeof(file));
-	memcpy(CMSG_DATA(c), &file, sizeof(file));
-	is_sent = file >= 0 &&
-		  write(file, text.data, text.size) == (ssize_t)text.size &&
-		  sendmsg(fd, &message, MSG_NOSIGNAL | MSG_DONTWAIT) == 1;
 	if (file >= 0)
 		close(file);
 	return (is_sent);
@@ -269,16 +255,41 @@ prepare(int fd, enum daemon_id daemon, struct slice request, int argc,
 	return (err == ERR_OK ? CONFIGURATION_COPY : CONFIGURATION_REFUSED);
 }
 
+/* Serve a request that has brought a descriptor. */
+static void
+find_serve(int fd, struct slice request, int pipe, int argc, char **argv)
+{
+	struct buf wish = { 0 };
+	struct sockaddr_un at;
+	const char *run_dir = run_dir_of(fd, &at);
+	struct accepted a;
+
+	configuration_request_put(
+	    configuration_id(argc, argv), CONFIGURATION_FIND, SLICE(""), &wish);
+	if (slice_starts_with(request, buf_slice(&wish))) {
+		accepted_open(&a, run_dir, argc, argv);
+		finder_start(&a, run_dir, slice_tail(request, wish.size), pipe);
+		accepted_close(&a);
+	}
+	buf_deinit(&wish);
+}
+
 bool
 configuration_answer(int fd, enum daemon_id daemon, int argc, char **argv)
 {
 	struct buf request = { 0 }, copy = { 0 }, why = { 0 };
-	ssize_t size =
-	    recv(fd, buf_extend(&request, CONFIGURATION_REQUEST_BYTES_MAX),
-		CONFIGURATION_REQUEST_BYTES_MAX, MSG_DONTWAIT);
+	int pipe;
+	ssize_t size = fd_message_receive(fd,
+	    buf_extend(&request, CONFIGURATION_REQUEST_BYTES_MAX),
+	    CONFIGURATION_REQUEST_BYTES_MAX, MSG_DONTWAIT, &pipe);
 	bool is_open = size >= (ssize_t)sizeof(uint64_t);
 
-	if (is_open) {
+	if (pipe >= 0) {
+		if (is_open && daemon == DAEMON_gossipd)
+			find_serve(fd, slice(request.data, (size_t)size), pipe,
+			    argc, argv);
+		close(pipe);
+	} else if (is_open) {
 		char status = prepare(fd, daemon,
 		    slice(request.data, (size_t)size), argc, argv, &copy, &why);
 

@@ -262,9 +262,9 @@ class Stage:
     def __init__(self, supervisors):
         self.folder = Path(tempfile.mkdtemp(prefix="proconsul-restarts-"))
         self.folder.chmod(0o755)
-        net = network.Loopback()
+        self.net = network.Loopback()
         self.agents = [
-            supervisors.get(name, Launcher)(name, net.address(n), self.folder)
+            supervisors.get(name, Launcher)(name, self.net.address(n), self.folder)
             for n, name in enumerate(("s1", "s2", "s3", "c1"), 1)
         ]
         *self.servers, self.client = self.agents

@@ -430,9 +430,9 @@ test_refused(void)
 		const char *flags;
 		const char *key;
 	} rows[] = {
-		{ "-retry-join=provider=aws", "retry_join" },
-		{ "-retry-join-wan=provider=aws", "retry_join_wan" },
-		{ "-hcl=retry_join=[\"1.1.1.1\",\"provider=aws\"]",
+		{ "-retry-join=provider=azure", "retry_join" },
+		{ "-retry-join-wan=provider=azure", "retry_join_wan" },
+		{ "-hcl=retry_join=[\"1.1.1.1\",\"provider=azure\"]",
 		    "retry_join" },
 		{ "-server=false -hcl=auto_config{enabled=true}"
 		  "verify_outgoing=true",

@@ -1,0 +1,74 @@
+/* Makes one look-up, and ends; see finder.h. */
+#include <signal.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "common/base/file.h"
+#include "common/daemon/fd_message.h"
+#include "common/daemon/finding.h"
+#include "common/daemon/names.h"
+#include "common/daemon/privsep.h"
+#include "common/log/log.h"
+#include "web.h"
+
+static const struct provider {
+	void *(*prepare)(struct lookup *);
+	bool (*find)(struct lookup *, void *);
+} providers[CLOUD_PROVIDER_COUNT] = {
+#define X(name) { name##_prepare, name##_find },
+	CLOUD_PROVIDERS(X)
+#undef X
+};
+
+static bool
+look_up(struct lookup *l, struct slice text, int pipe)
+{
+	void *prepared;
+
+	if (cloud_line_parse(text, &l->arena, &l->line, &l->why) != ERR_OK)
+		return (false);
+#define X(key, providers, is_secret)            \
+	if ((is_secret) && l->line.key != NULL) \
+		lookup_secret(l, slice_of_text(l->line.key));
+	CLOUD_KEYS(X)
+#undef X
+	if ((prepared = providers[l->line.id].prepare(l)) == NULL)
+		return (false);
+	web_init(l, pipe);
+	names_load();
+	privsep_confine_finder();
+	return (providers[l->line.id].find(l, prepared));
+}
+
+int
+main(void)
+{
+	static uint8_t text[CLOUD_LINE_BYTES_MAX + 1];
+	static struct lookup l;
+	struct buf result = { 0 };
+	ssize_t size;
+	int pipe;
+
+	closefrom(STDERR_FILENO + 1);
+	/* A terminal sends these to the launcher and to all its children. */
+	signal(SIGINT, SIG_IGN);
+	signal(SIGHUP, SIG_IGN);
+	signal(SIGPIPE, SIG_IGN);
+	alarm(FINDING_S_MAX);
+	size = fd_message_receive(STDIN_FILENO, text, sizeof(text), 0, &pipe);
+	if (size <= 0 || pipe < 0)
+		fatal(FINDER_NAME " is started by the agent: see "
+				  "proconsul-cloud(7)");
+	l.deadline = instant_add(instant_now(), LOOKUP_TIME_MAX);
+	if (look_up(&l, slice(text, (size_t)size), pipe)) {
+		buf_put_u8(&result, FINDING_ADDRESSES);
+		buf_put_slice(&result, buf_slice(&l.addresses));
+	} else {
+		buf_put_u8(&result,
+		    l.is_throttled ? FINDING_THROTTLED : FINDING_ERROR);
+		buf_put_slice(&result, buf_slice(&l.why));
+	}
+	buf_put_u8(&result, '\0');
+	/* The libraries would clean up with calls that the sandbox forbids. */
+	_exit(file_write_open(pipe, buf_slice(&result)) ? 0 : 1);
+}

@@ -1,0 +1,339 @@
+/* The HTTP requests of a look-up; see web.h. */
+#include <arpa/inet.h>
+#include <curl/curl.h>
+#include <openssl/err.h>
+#include <openssl/pem.h>
+#include <openssl/ssl.h>
+#include <poll.h>
+#include <string.h>
+#include <strings.h>
+#include <unistd.h>
+
+#include "common/base/entropy.h"
+#include "common/base/release.h"
+#include "common/log/log.h"
+#include "common/tls/tls_system.h"
+#include "web.h"
+
+#define TRIES_MAX 3
+#define FIRST_PAUSE_MS \
+	200 /* then four times as long, each with a random part */
+#define METADATA_MS 2000
+#define CONNECT_MS  10000
+#define REQUEST_MS  30000
+#define TIME_IS_UP  "the look-up has reached its limit of 60 seconds"
+
+/* libcurl signs since 7.75; an earlier one refuses this option at run time. */
+#if LIBCURL_VERSION_NUM < 0x074b00
+#define CURLOPT_AWS_SIGV4 ((CURLoption)(CURLOPTTYPE_STRINGPOINT + 305))
+#endif
+
+struct web {
+	CURL *curl; /* owned; keeps connections for the next pages */
+	int pipe;   /* lent; to gossipd */
+	const char *http_proxy, *https_proxy, *no_proxy;
+	struct buf system;	  /* its CAs, in PEM */
+	struct slice authorities; /* of this request */
+	struct buf body;
+	bool is_too_large;
+	size_t request_count;
+	char error[CURL_ERROR_SIZE];
+};
+
+static const char *
+variable_of(struct lookup *l, const char *upper, const char *lower)
+{
+	const char *value = lookup_variable(l, upper);
+
+	if (value == NULL)
+		value = lookup_variable(l, lower);
+	return (value != NULL ? value : "");
+}
+
+void
+web_init(struct lookup *l, int pipe)
+{
+	struct web *w = l->web = arena_alloc(&l->arena, sizeof(*w));
+
+	if (curl_global_init(CURL_GLOBAL_ALL) != CURLE_OK ||
+	    (w->curl = curl_easy_init()) == NULL)
+		fatal("libcurl does not start");
+	w->pipe = pipe;
+	w->http_proxy = variable_of(l, "HTTP_PROXY", "http_proxy");
+	w->https_proxy = variable_of(l, "HTTPS_PROXY", "https_proxy");
+	w->no_proxy = variable_of(l, "NO_PROXY", "no_proxy");
+	/* libcurl quotes a proxy that it cannot parse, with its password. */
+	if (strchr(w->http_proxy, '@') != NULL)
+		lookup_secret(l, slice_of_text(w->http_proxy));
+	if (strchr(w->https_proxy, '@') != NULL)
+		lookup_secret(l, slice_of_text(w->https_proxy));
+	tls_system_read(TLS_ALL_SOURCES, &w->system);
+}
+
+/* Sleep, but end the process once gossipd no longer waits for the result. */
+static void
+pause_ms(const struct web *w, long ms)
+{
+	if (poll(&(struct pollfd){ .fd = w->pipe }, 1, (int)ms) > 0)
+		_exit(0);
+}
+
+static long
+left_ms(const struct lookup *l)
+{
+	return (
+	    instant_since(l->deadline, instant_now()).ns / MILLISECONDS(1).ns);
+}
+
+/* --- One try. --- */
+
+static size_t
+on_data(const char *data, size_t size, size_t count, void *arg)
+{
+	struct web *w = arg;
+
+	w->is_too_large = w->body.size + size * count > LOOKUP_REPLY_BYTES_MAX;
+	if (w->is_too_large)
+		return (0);
+	buf_put(&w->body, data, size * count);
+	return (size * count);
+}
+
+static int
+on_progress(void *arg, curl_off_t a, curl_off_t b, curl_off_t c, curl_off_t d)
+{
+	(void)a, (void)b, (void)c, (void)d;
+	pause_ms(arg, 0);
+	return (0);
+}
+
+/* Returns the host of a URL, or NULL if that is no URL of HTTP or HTTPS. */
+static const char *
+host_of(struct lookup *l, const char *text)
+{
+	CURLU *url = curl_url();
+	const char *copy = NULL;
+	char *host = NULL;
+
+	if ((strncasecmp(text, "http://", 7) == 0 ||
+		strncasecmp(text, "https://", 8) == 0) &&
+	    curl_url_set(url, CURLUPART_URL, text, 0) == CURLUE_OK &&
+	    curl_url_get(url, CURLUPART_HOST, &host, 0) == CURLUE_OK)
+		copy = arena_text(&l->arena, slice_of_text(host));
+	curl_free(host);
+	curl_url_cleanup(url);
+	return (copy);
+}
+
+/* Returns "" for none. Go leaves out loopback as well. */
+static const char *
+proxy_of(const struct web *w, const struct web_request *q, const char *host)
+{
+	uint8_t ip[4];
+
+	if (q->is_metadata || strcmp(host, "localhost") == 0 ||
+	    strcmp(host, "[::1]") == 0 ||
+	    (inet_pton(AF_INET, host, ip) == 1 && ip[0] == 127))
+		return ("");
+	return (q->url[4] == ':' ? w->http_proxy : w->https_proxy);
+}
+
+static bool
+blob_set(CURL *curl, CURLoption option, struct slice pem)
+{
+	struct curl_blob blob = { (void *)(uintptr_t)pem.data, pem.size,
+		CURL_BLOB_NOCOPY };
+
+	return (
+	    pem.size == 0 || curl_easy_setopt(curl, option, &blob) == CURLE_OK);
+}
+
+/* Give a new connection its CAs; libcurl takes them from memory only since
+ * 7.77. */
+static CURLcode
+on_context(CURL *curl, void *context, void *arg)
+{
+	const struct web *w = arg;
+	BIO *pem =
+	    BIO_new_mem_buf(w->authorities.data, (int)w->authorities.size);
+	X509_STORE *store = X509_STORE_new();
+	X509 *one;
+
+	(void)curl;
+	if (store == NULL)
+		fatal("out of memory");
+	while (pem != NULL &&
+	       (one = PEM_read_bio_X509(pem, NULL, NULL, NULL)) != NULL) {
+		X509_STORE_add_cert(store, one);
+		X509_free(one);
+	}
+	BIO_free(pem);
+	ERR_clear_error();
+	/* Like Go, trust an intermediate certificate that is given as a CA. */
+	X509_VERIFY_PARAM_set_flags(
+	    SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN);
+	return (SSL_CTX_set0_verify_cert_store(context, store) == 1
+		    ? CURLE_OK
+		    : CURLE_SSL_CACERT_BADFILE);
+}
+
+/* Returns false if this libcurl is too old for the request. */
+static bool
+security_set(struct web *w, const struct web_request *q)
+{
+	CURL *c = w->curl;
+
+	w->authorities =
+	    q->authorities.size > 0 ? q->authorities : buf_slice(&w->system);
+	curl_easy_setopt(c, CURLOPT_CAINFO, NULL);
+	curl_easy_setopt(c, CURLOPT_CAPATH, NULL);
+	curl_easy_setopt(c, CURLOPT_PROXY_CAINFO, NULL);
+	curl_easy_setopt(c, CURLOPT_PROXY_CAPATH, NULL);
+	curl_easy_setopt(c, CURLOPT_SSL_CTX_FUNCTION, on_context);
+	curl_easy_setopt(c, CURLOPT_SSL_CTX_DATA, w);
+	curl_easy_setopt(c, CURLOPT_SSL_VERIFYPEER, (long)!q->is_unverified);
+	curl_easy_setopt(c, CURLOPT_SSL_VERIFYHOST, q->is_unverified ? 0L : 2L);
+	curl_easy_setopt(c, CURLOPT_USERNAME, q->key_id);
+	curl_easy_setopt(c, CURLOPT_PASSWORD, q->secret_key);
+	return (blob_set(c, CURLOPT_SSLCERT_BLOB, q->certificate) &&
+		blob_set(c, CURLOPT_SSLKEY_BLOB, q->private_key) &&
+		(q->sigv4 == NULL || curl_easy_setopt(c, CURLOPT_AWS_SIGV4,
+					 q->sigv4) == CURLE_OK));
+}
+
+static CURLcode
+try_once(struct lookup *l, const struct web_request *q, const char *host)
+{
+	long limit_ms = q->is_metadata ? METADATA_MS : REQUEST_MS;
+	long left = left_ms(l);
+	struct curl_slist *headers = NULL;
+	struct web *w = l->web;
+	CURL *c = w->curl;
+	CURLcode code;
+
+	for (size_t i = 0; i < WEB_HEADERS_MAX; i++)
+		if (q->headers[i] != NULL)
+			headers = curl_slist_append(headers, q->headers[i]);
+	buf_reset(&w->body);
+	w->error[0] = '\0';
+	w->is_too_large = false;
+	curl_easy_reset(c);
+	curl_easy_setopt(c, CURLOPT_URL, q->url);
+	curl_easy_setopt(c, CURLOPT_CUSTOMREQUEST, q->method);
+	if (q->form != NULL)
+		curl_easy_setopt(c, CURLOPT_POSTFIELDS, q->form);
+	curl_easy_setopt(c, CURLOPT_HTTPHEADER, headers);
+	curl_easy_setopt(c, CURLOPT_USERAGENT,
+	    lookup_text(l, "proconsul/%s", release_text()));
+	curl_easy_setopt(c, CURLOPT_PROXY, proxy_of(w, q, host));
+	curl_easy_setopt(c, CURLOPT_NOPROXY, w->no_proxy);
+	curl_easy_setopt(c, CURLOPT_NOSIGNAL, 1L);
+	curl_easy_setopt(c, CURLOPT_CONNECTTIMEOUT_MS, (long)CONNECT_MS);
+	curl_easy_setopt(c, CURLOPT_TIMEOUT_MS,
+	    left < 1 ? 1 : (left < limit_ms ? left : limit_ms));
+	curl_easy_setopt(c, CURLOPT_ERRORBUFFER, w->error);
+	curl_easy_setopt(c, CURLOPT_WRITEFUNCTION, on_data);
+	curl_easy_setopt(c, CURLOPT_WRITEDATA, w);
+	curl_easy_setopt(c, CURLOPT_XFERINFOFUNCTION, on_progress);
+	curl_easy_setopt(c, CURLOPT_XFERINFODATA, w);
+	curl_easy_setopt(c, CURLOPT_NOPROGRESS, 0L);
+	code = security_set(w, q) ? curl_easy_perform(c) : CURLE_NOT_BUILT_IN;
+	curl_slist_free_all(headers);
+	return (code);
+}
+
+/* --- Retries. --- */
+
+/* Returns whether another try may succeed. */
+static bool
+is_passing(CURLcode code)
+{
+	return (code == CURLE_COULDNT_RESOLVE_HOST ||
+		code == CURLE_COULDNT_CONNECT || code == CURLE_PARTIAL_FILE ||
+		code == CURLE_OPERATION_TIMEDOUT || code == CURLE_GOT_NOTHING ||
+		code == CURLE_SEND_ERROR || code == CURLE_RECV_ERROR ||
+		code == CURLE_HTTP2 || code == CURLE_HTTP2_STREAM);
+}
+
+/* Pause before the next try. Returns false if there is no time for one. */
+static bool
+back_off(struct lookup *l, unsigned tries)
+{
+	long ms = (long)FIRST_PAUSE_MS << 2 * (tries - 1);
+	curl_off_t asked_s = 0;
+
+	ms = ms / 2 + (long)entropy_below((uint32_t)ms);
+	curl_easy_getinfo(l->web->curl, CURLINFO_RETRY_AFTER, &asked_s);
+	if (asked_s >= left_ms(l) / 1000 || ms >= left_ms(l))
+		return (false);
+	pause_ms(l->web, asked_s * 1000 > ms ? (long)asked_s * 1000 : ms);
+	return (true);
+}
+
+static bool
+failure_tell(struct lookup *l, CURLcode code, const char *host)
+{
+	const struct web *w = l->web;
+
+	if (w->is_too_large)
+		return (lookup_fail(l,
+		    "the reply of %s is larger than the limit of %d MiB", host,
+		    LOOKUP_REPLY_BYTES_MAX >> 20));
+	if (code == CURLE_NOT_BUILT_IN)
+		return (lookup_fail(l,
+		    "this request needs libcurl 7.75 or later, with OpenSSL"));
+	if (code == CURLE_PARTIAL_FILE)
+		return (lookup_fail(l, "the reply of %s was cut off", host));
+	return (lookup_fail(l, "cannot ask %s: %s", host,
+	    left_ms(l) <= 1	  ? TIME_IS_UP
+	    : w->error[0] != '\0' ? w->error
+				  : curl_easy_strerror(code)));
+}
+
+bool
+web_ask(struct lookup *l, const struct web_request *q, struct web_reply *reply)
+{
+	const char *host = host_of(l, q->url);
+	struct web *w = l->web;
+	unsigned tries = 0;
+	bool is_again;
+	CURLcode code;
+
+	if (host == NULL)
+		return (lookup_fail(l,
+		    "%.*s is not a URL that begins with http:// or https://",
+		    (int)strcspn(q->url, "?@"), q->url));
+	for (size_t i = 0; i < WEB_HEADERS_MAX; i++)
+		if (q->headers[i] != NULL && strpbrk(q->headers[i], "\r\n"))
+			return (lookup_fail(l,
+			    "the value for the header %.*s has several lines",
+			    (int)strcspn(q->headers[i], ":"), q->headers[i]));
+	do {
+		if (w->request_count++ >= LOOKUP_REQUESTS_MAX)
+			return (lookup_fail(l,
+			    "%s has more pages than the limit of %d requests",
+			    host, LOOKUP_REQUESTS_MAX));
+		code = try_once(l, q, host);
+		*reply = (struct web_reply){ 0 };
+		curl_easy_getinfo(
+		    w->curl, CURLINFO_RESPONSE_CODE, &reply->status);
+		reply->body = slice(buf_text(&w->body), w->body.size);
+		l->is_throttled =
+		    code == CURLE_OK &&
+		    (reply->status == 429 ||
+			(reply->status >= 400 && q->is_throttled != NULL &&
+			    q->is_throttled(reply)));
+		is_again = l->is_throttled || is_passing(code) ||
+			   reply->status == 500 ||
+			   (reply->status >= 502 && reply->status <= 504);
+	} while (is_again && !q->is_tried_once && ++tries < TRIES_MAX &&
+		 back_off(l, tries));
+	if (code != CURLE_OK)
+		return (failure_tell(l, code, host));
+	if (reply->status / 100 == 3)
+		return (lookup_fail(l,
+		    "%s answered with a redirect (%ld), which is not followed: "
+		    "check the address",
+		    host, reply->status));
+	return (true);
+}

@@ -1,0 +1,158 @@
+/* Starts gossipd's finder; see finder_start.h. */
+#include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "common/base/file.h"
+#include "common/config/cloud_line.h"
+#include "common/daemon/configuration.h"
+#include "common/daemon/fd_message.h"
+#include "common/daemon/finding.h"
+#include "finder_start.h"
+#include "place_parts.h"
+#include "programs.h"
+
+#define FINDERS_MAX (2 * CLOUD_LINES_MAX)
+
+/* Our ends of the finders' sockets. They count the finders that still run, so
+ * that an intruder in gossipd cannot fill the machine with processes. */
+static struct pollfd finders[FINDERS_MAX];
+static size_t finder_count;
+
+static void
+finders_prune(void)
+{
+	size_t kept = 0;
+
+	if (poll(finders, finder_count, 0) <= 0)
+		return;
+	for (size_t i = 0; i < finder_count; i++) {
+		if (finders[i].revents != 0)
+			close(finders[i].fd);
+		else
+			finders[kept++] = finders[i];
+	}
+	finder_count = kept;
+}
+
+/* The finder becomes an orphan at once, so that no kind of reader must reap it.
+ */
+static _Noreturn void
+finder_run(const char *path, const char *run_dir, int socket)
+{
+	pid_t pid = fork();
+	sigset_t none;
+
+	if (pid != 0)
+		_exit(pid < 0);
+	sigemptyset(&none);
+	sigprocmask(SIG_SETMASK, &none, NULL);
+	if (dup2(socket, STDIN_FILENO) == STDIN_FILENO)
+		execl(path, FINDER_NAME, "-run-dir", run_dir, (char *)NULL);
+	fprintf(stderr, "==> Cannot start %s: %s\n", path, strerror(errno));
+	_exit(1);
+}
+
+/* Returns a socket to a new finder, or -1 and *why. */
+static int
+finder_open(const char *run_dir, struct buf *why)
+{
+	char path[PLACE_PATH_MAX];
+	int ends[2], status = 1;
+	pid_t pid;
+
+	if (access(place_path(path, run_dir, FINDING_SOCKET), F_OK) == 0 &&
+	    (ends[0] = configuration_connect(path)) >= 0)
+		return (ends[0]);
+	if (!programs_find(FINDER_NAME, path, why))
+		return (-1);
+	if (access(path, X_OK) != 0 ||
+	    socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0) {
+		buf_printf(why, "cannot start %s: %s", path, strerror(errno));
+		return (-1);
+	}
+	if ((pid = fork()) == 0)
+		finder_run(path, run_dir, ends[1]);
+	close(ends[1]);
+	if (pid > 0 && waitpid(pid, &status, 0) == pid && status == 0)
+		return (ends[0]);
+	close(ends[0]);
+	buf_put_text(why, "cannot start " FINDER_NAME ": fork has failed");
+	return (-1);
+}
+
+static void
+line_send(const char *run_dir, struct slice line, int pipe, struct buf *why)
+{
+	int socket;
+
+	finders_prune();
+	if (finder_count == FINDERS_MAX) {
+		buf_printf(why, "%d look-ups are running already", FINDERS_MAX);
+		return;
+	}
+	if ((socket = finder_open(run_dir, why)) < 0)
+		return;
+	finders[finder_count++] = (struct pollfd){ .fd = socket };
+	if (!fd_message_send(socket, line, pipe))
+		buf_printf(
+		    why, "cannot reach " FINDER_NAME ": %s", strerror(errno));
+}
+
+/* Returns NULL if the configuration has no such line. */
+static const struct slice *
+line_find(const struct config *config, struct slice request)
+{
+	struct reader in = reader(request);
+	const struct slice_list *list = read_u8(&in)
+					    ? &config->keys.retry_join_wan
+					    : &config->keys.retry_join;
+	size_t number = read_u8(&in);
+
+	for (size_t i = 0; reader_done(&in) && i < list->count; i++)
+		if (cloud_line_is(list->items[i]) && number-- == 0)
+			return (&list->items[i]);
+	return (NULL);
+}
+
+/* The pipe comes from a daemon, so a full one must not stop us. */
+static void
+failure_write(int pipe, const char *why)
+{
+	struct buf text = { 0 };
+
+	buf_printf(&text, "%c%s%c", FINDING_ERROR, why, '\0');
+	if (fcntl(pipe, F_SETFL, O_NONBLOCK) == 0 &&
+	    !file_write_open(pipe, buf_slice(&text)))
+		errno = 0; /* gossipd then reports that nothing came */
+	buf_deinit(&text);
+}
+
+void
+finder_start(const struct accepted *a, const char *run_dir,
+    struct slice request, int pipe)
+{
+	const struct slice *line;
+	struct buf why = { 0 };
+	struct config *config;
+	struct stat st;
+
+	if (run_dir == NULL || fstat(pipe, &st) != 0 || !S_ISFIFO(st.st_mode))
+		return;
+	config = accepted_keys(a, a->base, &why);
+	if (config != NULL && (line = line_find(config, request)) != NULL)
+		line_send(run_dir, *line, pipe, &why);
+	else if (config != NULL)
+		buf_put_text(&why, "the line is no longer in the "
+				   "configuration: restart gossipd");
+	if (why.size > 0)
+		failure_write(pipe, buf_text(&why));
+	config_free(config);
+	buf_deinit(&why);
+}
