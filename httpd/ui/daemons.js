@@ -39,6 +39,7 @@ const PURPOSES = {
 	prober: t("probes over HTTP, TCP and gRPC", "通过 HTTP、TCP 和 gRPC 探测"),
 	forker: t("starts the parser", "启动 parser"),
 	parser: t("reads certificate requests", "解析证书请求"),
+	finder: t("finds members in a cloud", "在云中发现成员"),
 };
 
 /** @type {Record<string, string>} the words of wiring.h */

@@ -8,6 +8,7 @@
 
 #include "audit.h"
 #include "common/base/advice.h"
+#include "common/config/cloud_line.h"
 #include "common/daemon/drain.h"
 #include "proconsul/lib/command.h"
 
@@ -17,6 +18,7 @@
 #define START_MAX     SECONDS(2) /* after the drain of a restart */
 #define EXIT_UNKNOWN  2
 #define PROBERS_MAX   2 /* the second repeats checks after a crash */
+#define FINDERS_MAX   (2 * CLOUD_LINES_MAX) /* one a line, for LAN and WAN */
 
 struct audit_options {
 	const char *format;
@@ -88,6 +90,23 @@ arguments_compare(struct audit_report *r, const struct audit_suite *suite,
 		    "each is to be started with the same");
 }
 
+/* A finder confines itself only after it has read its credentials. Withdraw the
+ * findings about one that starts or ends, and look again. */
+static void
+finder_excuse(struct audit_report *r, const struct audit_process *p)
+{
+	struct audit_block *block = &r->blocks[r->count - 1];
+	const struct audit_report own = { .blocks = block, .count = 1 };
+
+	if (audit_count(&own, AUDIT_DIFFERENT) == 0 ||
+	    (!p->is_young && audit_is_running(p->pid)))
+		return;
+	r->is_changing = true;
+	block->count = 0;
+	block->brief.user = NULL;
+	audit_add(r, AUDIT_NOTE, "processes", "confined", "starts or ends", "");
+}
+
 static void
 process_compare(struct audit_report *r, const struct audit_suite *suite,
     const struct audit_process *p)
@@ -104,6 +123,9 @@ process_compare(struct audit_report *r, const struct audit_suite *suite,
 	else if (count == PROBERS_MAX &&
 		 p->subject == DAEMON_COUNT + HELPER_prober)
 		audit_add(r, AUDIT_SAME, "processes", "one or two", "two", "");
+	else if (count <= FINDERS_MAX && p->subject == AUDIT_FINDER)
+		audit_add(
+		    r, AUDIT_SAME, "processes", "one a line", "several", "");
 	else
 		audit_add(r, AUDIT_DIFFERENT, "processes", "one",
 		    audit_text(r->arena, "%zu of this name", count),
@@ -112,6 +134,8 @@ process_compare(struct audit_report *r, const struct audit_suite *suite,
 	audit_compare_process(r, p, d);
 	audit_compare_record(r, p, d);
 	audit_compare_handles(r, p, d);
+	if (p->subject == AUDIT_FINDER)
+		finder_excuse(r, p);
 }
 
 static bool
@@ -120,8 +144,8 @@ has_ca(const struct audit_suite *suite)
 	return (suite->config != NULL && config_has_ca(suite->config));
 }
 
-/* Report a process that is missing. A missing prober is fine: it only runs when
- * there is something to probe. */
+/* Report a process that is missing. The prober and the finder may be, since
+ * they run only while they have work. */
 static void
 missing_report(
     struct audit_report *r, const struct audit_suite *suite, size_t subject)
@@ -130,7 +154,7 @@ missing_report(
 	struct audit_block *block =
 	    audit_block_add(r, d->kind, d->row->name, 0);
 
-	if (subject == DAEMON_COUNT + HELPER_prober)
+	if (subject == DAEMON_COUNT + HELPER_prober || subject == AUDIT_FINDER)
 		audit_add(
 		    r, AUDIT_SAME, "processes", "one, when needed", "none", "");
 	else if (subject >= DAEMON_COUNT && d->row->daemon == DAEMON_catalogd &&

@@ -36,6 +36,7 @@
 #include "common/base/wiring.h"
 
 #define AUDIT_SUBJECTS	    (DAEMON_COUNT + HELPER_COUNT)
+#define AUDIT_FINDER	    (DAEMON_COUNT + HELPER_finder) /* its subject */
 #define AUDIT_STREAMS	    3		  /* standard input, output and error */
 #define AUDIT_PROCESSES_MAX 64		  /* of one suite */
 #define AUDIT_SUITES_MAX    64		  /* of one machine */
@@ -168,6 +169,7 @@ struct audit_process {
 	size_t subject;	  /* enum daemon_id, or DAEMON_COUNT + enum helper_id */
 	const char *name; /* only of a holder, which has no subject */
 	pid_t parent;
+	bool is_young;	   /* started only seconds before it was examined */
 	bool has_launcher; /* its parent is `proconsul agent` */
 	bool could_bound;  /* and that launcher has CAP_SETPCAP */
 	struct audit_thread *threads;
@@ -221,6 +223,7 @@ struct audit_declared {
 	bool has_page_group;
 	bool is_shared; /* one user for all: its starter could not change */
 	bool is_confined;
+	bool looks_up;	      /* gossipd and its finder, with a provider line */
 	bool keeps_in_memory; /* -dev: has no files in the data directory */
 	const char *run_dir;
 	struct audit_path *paths;

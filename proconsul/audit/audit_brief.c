@@ -119,6 +119,8 @@ keys_text(const struct audit_suite *suite, size_t subject)
 		return ("?");
 	if (subject == DAEMON_gossipd && has_gossip_key(suite))
 		text = "gossip";
+	if (subject == AUDIT_FINDER)
+		text = "cloud";
 	if (user < DAEMON_COUNT && has_tls_key(c, user))
 		text = word_add(suite->arena, text, "tls");
 #define X(daemon, how)                                      \

@@ -411,6 +411,8 @@ subject_declare(struct audit_suite *suite, size_t subject)
 		.run_dir = suite->run_dir,
 		.lacks_config = suite->config == NULL,
 	};
+	d->looks_up = d->row->daemon == DAEMON_gossipd &&
+		      (d->lacks_config || config_has_cloud(suite->config));
 	ids_declare(suite, d);
 	listeners_declare(suite, d);
 	if (suite->config != NULL) {

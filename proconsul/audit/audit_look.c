@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
 #include "audit.h"
@@ -17,6 +18,7 @@
 
 #define DELETED		" (deleted)"
 #define ARGUMENTS_SHOWN 4096
+#define YOUNG_S		5
 
 bool
 audit_file_read(const char *path, struct buf *out)
@@ -389,6 +391,27 @@ audit_is_running(pid_t pid)
 	return (is_running);
 }
 
+/* Field 22 of /proc/PID/stat is the start, in ticks since the boot. Fields are
+ * counted from the end of the name, which may have blanks. */
+static bool
+is_young(struct arena *arena, pid_t pid)
+{
+	struct timespec now;
+	struct buf text = { 0 };
+	const char *at = NULL;
+	long long start;
+
+	if (audit_file_read(
+		audit_text(arena, "/proc/%d/stat", (int)pid), &text))
+		at = strrchr(buf_text(&text), ')');
+	for (int field = 2; at != NULL && field < 22; field++)
+		at = strchr(at + 1, ' ');
+	start = at != NULL ? strtoll(at, NULL, 10) / sysconf(_SC_CLK_TCK) : 0;
+	buf_deinit(&text);
+	clock_gettime(CLOCK_BOOTTIME, &now);
+	return (now.tv_sec - start <= YOUNG_S);
+}
+
 bool
 audit_look(struct arena *arena, pid_t pid, const char *run_dir,
     struct audit_process *p)
@@ -399,6 +422,7 @@ audit_look(struct arena *arena, pid_t pid, const char *run_dir,
 	*p = (struct audit_process){
 		.pid = pid,
 		.subject = p->subject,
+		.is_young = is_young(arena, pid),
 		.program = "?",
 		.environment = "",
 		.writable_code = "",

@@ -10,6 +10,7 @@
 #include "audit.h"
 #include "common/base/advice.h"
 #include "common/daemon/configuration.h"
+#include "common/daemon/finding.h"
 #include "common/daemon/keeper.h"
 #include "common/metrics/metrics_read.h"
 #include "common/tls/tls_files.h"
@@ -90,10 +91,10 @@ files_look(struct audit_report *r, const struct audit_suite *suite,
 {
 	for (size_t i = 0; i < subjects; i++) {
 		const struct audit_declared *d = declared(suite, i);
-		/* A daemon writes the files of its helpers, and catalogd has
-		 * helpers only with Connect. */
+		/* A daemon writes the files of its helpers. Only healthd has
+		 * helpers in every configuration. */
 		size_t writer = d->row->daemon;
-		bool is_optional = i != writer && writer == DAEMON_catalogd;
+		bool is_optional = i != writer && writer != DAEMON_healthd;
 
 		place_look(r, (struct audit_place){
 				  .path = audit_text(r->arena, "%s/%s/%s",
@@ -138,6 +139,7 @@ is_known(const char *name)
 		KEEPER_SOCKET,
 		ACCEPTED_FOLDER,
 		CONFIGURATION_SOCKET,
+		FINDING_SOCKET,
 	};
 
 	for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
@@ -199,6 +201,9 @@ supervisor_look(struct audit_report *r, const struct audit_suite *suite)
 	};
 	bool is_launched = access(place.path, F_OK) == 0;
 
+	place_look(r, place);
+	/* Whoever may connect here gets a finder with root's credentials. */
+	place.path = audit_text(r->arena, "%s/" FINDING_SOCKET, suite->run_dir);
 	place_look(r, place);
 	place.any_group = false;
 	place.mode = place.other_mode = 0660;

@@ -227,7 +227,7 @@ users_compare(struct audit_report *r, const struct audit_process *p,
 {
 	const char *name = d->is_shared ? "" : d->row->user;
 	const char *hint = d->is_shared ? ""
-			   : d->has_page_group
+			   : d->has_page_group || d->subject == AUDIT_FINDER
 			       ? "start it as root, or as that user"
 			       : "healthd may not change users: start "
 				 "it as root, or with CAP_SETUID and "
@@ -273,6 +273,8 @@ program_name(size_t subject)
 {
 	if (subject == DAEMON_COUNT + HELPER_prober)
 		return ("healthd-prober");
+	if (subject == AUDIT_FINDER)
+		return (FINDER_NAME);
 	return (daemon_name(audit_row(subject)->daemon));
 }
 

@@ -270,5 +270,7 @@ audit_compare_record(struct audit_report *r, const struct audit_process *p,
 	if (record->landlock_abi > 0)
 		rules_compare(r, record, d);
 	calls_compare(r, p, d);
-	record_limits_compare(r, record, p);
+	/* gossipd writes the finder's record, but is not its parent. */
+	if (d->subject != AUDIT_FINDER)
+		record_limits_compare(r, record, p);
 }

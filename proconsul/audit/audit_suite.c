@@ -1,7 +1,8 @@
 /*
  * Finds the suites that run here and their processes; see audit.h. A daemon is
  * known by its command line (`NAME -run-dir DIR ...`), whoever started it: the
- * launcher, systemd or a supervisor. Its helpers are known by their parents.
+ * launcher, systemd or a supervisor. So is the finder. The other helpers are
+ * known by their parents.
  */
 #include <dirent.h>
 #include <errno.h>
@@ -48,6 +49,8 @@ audit_subject_of(const char *called)
 	for (i = 0; i < DAEMON_COUNT; i++)
 		if (strcmp(called, daemon_rows[i].name) == 0)
 			return (i);
+	if (strcmp(called, FINDER_NAME) == 0)
+		return (AUDIT_FINDER);
 	if (strcmp(called, FORKER_NAME) == 0)
 		return (DAEMON_COUNT + HELPER_forker);
 	if (strcmp(called, PARSER_NAME) == 0)
@@ -92,8 +95,8 @@ candidate_read(struct arena *arena, pid_t pid, struct audit_candidate *c)
 	c->subject = audit_subject_of(words);
 	word = words + strlen(words) + 1;
 	is_ours = c->subject >= DAEMON_COUNT && c->subject != SUBJECT_NONE;
-	if (c->subject < DAEMON_COUNT && word < words + text.size &&
-	    strcmp(word, "-run-dir") == 0) {
+	if ((c->subject < DAEMON_COUNT || c->subject == AUDIT_FINDER) &&
+	    word < words + text.size && strcmp(word, "-run-dir") == 0) {
 		word += strlen(word) + 1;
 		is_ours = word < words + text.size && *word == '/';
 		if (is_ours)

@@ -118,6 +118,8 @@ file_compare(struct audit_report *r, const struct audit_process *p,
 	    (has_prefix(h->target, "pipe:[") ||
 		has_prefix(h->target, "/memfd:watch")))
 		word = "runs anything";
+	if (d->looks_up && has_prefix(h->target, "pipe:["))
+		word = "result of a look-up";
 	if (word != NULL)
 		audit_add(r, AUDIT_SAME, what, word, found, "");
 	else if (d->lacks_config && is_recorded(p, h))

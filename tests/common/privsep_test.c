@@ -39,8 +39,9 @@
 #include "tests/lib/tap.h"
 
 #define DIED	 (128 + SIGSYS)
-#define PROGRAMS "GRCHWDP"
+#define PROGRAMS "GRCHWDPF"
 #define PROBER	 DAEMON_COUNT
+#define FINDER	 (PROBER + 1) /* may do what the prober may */
 
 static char data[64], run[64], path[256];
 static struct config *config;
@@ -54,7 +55,7 @@ static const char *
 part_of(size_t program)
 {
 	static const char *const parts[] = { "serf", "raft", "raft", "services",
-		"raft", "raft", "raft" };
+		"raft", "raft", "raft", "raft" };
 
 	return (parts[program]);
 }
@@ -96,7 +97,7 @@ write_record(size_t program)
 	char name[64];
 
 	snprintf(name, sizeof(name), POWERS_FOLDER "/%s",
-	    program == PROBER ? "prober"
+	    program >= PROBER ? "prober"
 			      : daemon_name((enum daemon_id)program));
 	return (file_open(run, name, O_WRONLY));
 }
@@ -365,6 +366,10 @@ powers_take(size_t program)
 		privsep_lock((enum daemon_id)program, config);
 		return;
 	}
+	if (program == FINDER) {
+		privsep_confine_finder();
+		return;
+	}
 	privsep_drop_runner();
 	privsep_confine_prober();
 }
@@ -442,7 +447,8 @@ is_as_expected(char expected, int status, const char *out, const char *call)
 static void
 attempt_check(size_t program, const struct attempt *a)
 {
-	char expected = a->expected[program], out[4096];
+	char expected = a->expected[program == FINDER ? PROBER : program];
+	char out[4096];
 	int status;
 
 	/* Skip attempts that Landlock should refuse if this kernel can't. */
@@ -460,7 +466,7 @@ attempt_check(size_t program, const struct attempt *a)
 static void
 test_attempts(void)
 {
-	for (size_t program = 0; program <= PROBER; program++)
+	for (size_t program = 0; program <= FINDER; program++)
 		for (size_t i = 0; i < COUNT(attempts); i++)
 			attempt_check(program, &attempts[i]);
 }

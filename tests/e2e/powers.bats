@@ -209,6 +209,8 @@ powers_of() { # powers_of WAY DAEMON
 		is_equal "$(sed -n 's/^user //p' "$(run_dir 2)/powers/$name")" \
 			"$(uid_of "$name") $(gid_of "$name")"
 	done
+	# gossipd writes the finder's record only if a line names a provider.
+	[ ! -e "$(run_dir 1)/powers/finder" ]
 	is_equal "$(powers_of 2 catalogd | grep -cE ' (socket AF_INET|execve|fork|bind|connect)')" 0
 }
 

@@ -313,6 +313,8 @@ CHANGE(file_written, handle_add(f, 20, DIR "/genpage/page", true))
 CHANGE(file_mapped, handle_add(f, -1, DIR "/metrics/httpd", true))
 CHANGE(file_alike, handle_add(f, 20, DIR "/genpages", false))
 CHANGE(file_pipe, handle_add(f, 20, "pipe:[8]", true))
+CHANGE(pipe_of_look_up, file_pipe(f); f->declared.looks_up = true)
+CHANGE(file_beside_look_up, pipe_of_look_up(f); file_more(f))
 CHANGE(file_kind, handle_add(f, 20, "anon_inode:bpf-prog", true))
 CHANGE(file_hidden, f->process.is_open = false)
 CHANGE(socket_kind, handle_add(f, 20, "socket:[2]", true))
@@ -427,6 +429,8 @@ static const struct change {
 	{ "file mapped", file_mapped, D, "shared memory", "read,write " DIR },
 	{ "file alike", file_alike, D, "open file", "genpages" },
 	{ "file pipe", file_pipe, D, "open file", "pipe" },
+	{ "pipe of a look-up", pipe_of_look_up, AUDIT_SAME, "", "" },
+	{ "file beside a look-up", file_beside_look_up, D, "open file", "/etc/shadow" },
 	{ "file kind", file_kind, D, "open file", "bpf" },
 	{ "threads cut", threads_cut, AUDIT_UNSEEN, "threads", "more than" },
 	{ "files cut", files_cut, AUDIT_UNSEEN, "files, sockets", "more than" },
