@@ -100,7 +100,8 @@ static const char *
 word_text(struct slice word, struct arena *arena)
 {
 	if (slice_starts_with(word, SLICE("\"")) &&
-	    filter_unquote(word, arena, &word) != ERR_OK)
+	    (word.size < 2 || !slice_ends_with(word, SLICE("\"")) ||
+		filter_unquote(word, arena, &word) != ERR_OK))
 		return (NULL);
 	return (slice_find(word, '\0', 0) == SIZE_MAX ? arena_text(arena, word)
 						      : NULL);

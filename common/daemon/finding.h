@@ -16,7 +16,9 @@
 
 #define FINDING_SOCKET	  "finder" /* in the run directory */
 #define FINDING_BYTES_MAX (4 << 20)
-#define FINDING_S_MAX	  70 /* then the finder is killed, and gossipd gives up */
+/* Then gossipd gives up, and soon after the finder is killed. It has a shorter
+ * limit of its own, but the C library's resolver may wait for ever. */
+#define FINDING_S_MAX 65
 
 enum finding {
 	FINDING_ADDRESSES = 'a', /* each ends with a newline */

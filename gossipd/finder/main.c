@@ -54,7 +54,7 @@ main(void)
 	signal(SIGINT, SIG_IGN);
 	signal(SIGHUP, SIG_IGN);
 	signal(SIGPIPE, SIG_IGN);
-	alarm(FINDING_S_MAX);
+	alarm(FINDING_S_MAX + 1);
 	size = fd_message_receive(STDIN_FILENO, text, sizeof(text), 0, &pipe);
 	if (size <= 0 || pipe < 0)
 		fatal(FINDER_NAME " is started by the agent: see "

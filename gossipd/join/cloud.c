@@ -58,11 +58,16 @@ on_lonely(struct ev_loop *loop, ev_timer *w, int events)
 	    SLICE_ARGS(why));
 }
 
+/* An unchanged list is not logged again, since a lone server looks up for ever.
+ */
 static void
-result_log(const struct cloud *c)
+result_log(struct cloud *c, uint64_t hash)
 {
 	struct buf list = { 0 };
 
+	if (c->last.error.size == 0 && hash == c->logged)
+		return;
+	c->logged = hash;
 	for (size_t i = 0; i < c->addresses.count && list.size < 1024; i++)
 		buf_printf(&list, "%s%.*s", i > 0 ? " " : "",
 		    SLICE_ARGS(c->addresses.items[i]));
@@ -127,11 +132,11 @@ finish(struct cloud *c, enum finding finding, struct slice text)
 		addresses_keep(c, text);
 	else
 		c->last.error = text_keep(c, text);
-	buf_deinit(&c->read);
 	c->last.addresses = c->addresses.count;
 	c->last.time = (uint64_t)wall_now().seconds;
 	c->throttles = finding == FINDING_THROTTLED ? c->throttles + 1 : 0;
-	result_log(c);
+	result_log(c, slice_hash(text));
+	buf_deinit(&c->read);
 	report();
 	if (!ev_is_active(&c->lonely))
 		ev_timer_again(loop, &c->lonely);
@@ -168,8 +173,10 @@ on_impatient(struct ev_loop *loop, ev_timer *w, int events)
 	(void)loop;
 	(void)events;
 	finish(c, FINDING_ERROR,
-	    ev_is_active(&c->pipe) ? SLICE(FINDER_NAME " does not answer")
-				   : buf_slice(&c->read));
+	    ev_is_active(&c->pipe)
+		? SLICE("the look-up has not ended within its limit of time: "
+			"check the way to the API or the resolver")
+		: buf_slice(&c->read));
 }
 
 /* --- Asking. --- */

@@ -28,6 +28,7 @@ struct cloud {
 	void *arg;
 	struct arena arena; /* of the result */
 	struct buf read;
+	uint64_t logged; /* a hash of the result that was logged last */
 	ev_io pipe;
 	ev_timer patience, lonely;
 	char part[32]; /* of the condition */

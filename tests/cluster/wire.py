@@ -45,9 +45,9 @@ def unpack(stream):
     return None
 
 
-def call(server, method, box=None, **request):
+def call(server, method, box=None, source=None, **request):
     """Returns the reply, or the text of the error. Entries are written in a box of bytes."""
-    with socket.create_connection((server.address, 8300), 30) as peer:
+    with socket.create_connection((server.address, 8300), 30, source and (source, 0)) as peer:
         peer.sendall(b"\0" + pack({"ServiceMethod": method}) +
                      pack(box or {"Datacenter": server.dc, **request}))
         with peer.makefile("rb") as stream:

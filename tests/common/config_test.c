@@ -88,6 +88,9 @@ case_check(
 	else if (config == NULL && strcmp(expected, "OK") == 0 &&
 		 strstr(buf_text(&why), "by proconsul yet") != NULL)
 		count = 0; /* not built yet, and refused by name */
+	else if (config == NULL && strstr(text, "provider=aws ") != NULL)
+		/* Consul parses such a line only when it joins. */
+		is_ok = strstr(buf_text(&why), "missing '='") != NULL;
 	else if (strcmp(config == NULL ? buf_text(&why) : "OK", expected) !=
 		 0) {
 		printf("# %s\n#   ours: %s\n#   not:  %s\n", text,

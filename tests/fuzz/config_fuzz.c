@@ -1,10 +1,11 @@
 /*
  * Any bytes as a configuration file: it is refused, or read, merged with the
  * defaults and stored in a struct. The same bytes are also expanded as an
- * address template.
+ * address template, and read as a line of cloud auto-join.
  */
 #include <assert.h>
 
+#include "common/config/cloud_line.h"
 #include "common/config/config_defaults.h"
 #include "common/config/config_definitions.h"
 #include "common/config/config_keys.h"
@@ -50,6 +51,20 @@ merge_and_bind(const struct json *tree, struct arena *arena)
 	buf_deinit(&reason);
 }
 
+static void
+cloud_read(struct slice text, struct arena *arena)
+{
+	struct slice whole = arena_printf(
+	    arena, "provider=aws session_token%.*s", SLICE_ARGS(text));
+	struct buf why = { 0 };
+	struct cloud_line line;
+
+	if (cloud_line_parse(text, arena, &line, &why) != ERR_OK)
+		assert(why.size > 0);
+	cloud_line_mask(arena_text(arena, whole));
+	buf_deinit(&why);
+}
+
 int
 LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -58,6 +73,7 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct arena arena;
 
 	arena_init(&arena);
+	cloud_read(slice(data, size), &arena);
 	tree = tree_of(slice(data, size), &arena);
 	if (tree != NULL)
 		merge_and_bind(tree, &arena);
