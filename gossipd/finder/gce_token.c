@@ -97,16 +97,6 @@ account_read(struct lookup *lookup, struct gce *gce, const struct json *file,
 		    path));
 }
 
-/* Returns the secret percent-encoded, and hides both of its forms. */
-static const char *
-secret_escape(struct lookup *lookup, const char *secret)
-{
-	const char *escaped =
-	    lookup_escape(lookup, lookup_secret(lookup, slice_of_text(secret)));
-
-	return (lookup_secret(lookup, slice_of_text(escaped)));
-}
-
 static bool
 user_read(struct lookup *lookup, struct gce *gce, const struct json *file,
     const char *path)
@@ -119,11 +109,13 @@ user_read(struct lookup *lookup, struct gce *gce, const struct json *file,
 		return (lookup_fail(lookup,
 		    "%s lacks client_id, client_secret or refresh_token",
 		    path));
+	lookup_secret(lookup, slice_of_text(secret));
+	lookup_secret(lookup, slice_of_text(token));
 	gce->token_form = lookup_text(lookup,
 	    "grant_type=refresh_token&client_id=%s&client_secret=%s"
 	    "&refresh_token=%s",
-	    lookup_escape(lookup, id), secret_escape(lookup, secret),
-	    secret_escape(lookup, token));
+	    lookup_escape(lookup, id), lookup_escape(lookup, secret),
+	    lookup_escape(lookup, token));
 	return (true);
 }
 
