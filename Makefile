@@ -38,7 +38,7 @@ LIBS_healthd   := -lmd
 LIBS_httpd     := -lz
 LIBS_dnsd      :=
 LIBS_prober    := -lcurl -lssl -lcrypto -lidn2
-LIBS_finder    := -lcurl -lssl -lcrypto -lexpat -lyaml -lresolv
+LIBS_finder    := -lcurl -lssl -lcrypto -lexpat -lyaml -lresolv -lpthread
 LIBS_proconsul := -lz # libcurl too, but not before it is needed: curl_library.h
 
 # Warnings are errors only with WERROR=1, which the tests set. Otherwise each new

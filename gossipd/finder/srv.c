@@ -3,8 +3,10 @@
  */
 #include <arpa/inet.h>
 #include <netdb.h>
+#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "common/base/host_port.h"
 #include "common/base/xmalloc.h"
@@ -77,9 +79,14 @@ srv_prepare(struct lookup *lookup)
 /* Returns why res_nquery() has failed. It tells SERVFAIL and REFUSED no
  * differently from silence, but leaves the last reply in the buffer. */
 static const char *
-likely_cause(const struct __res_state *resolver, const HEADER *last)
+likely_cause(const struct srv *srv)
 {
-	if (!last->qr && resolver->res_h_errno == NO_RECOVERY)
+	const HEADER *last = (const HEADER *)srv->reply;
+
+	if (srv->is_stuck)
+		return ("the resolver does not answer in time; a large reply "
+			"needs TCP, so check the firewall");
+	if (!last->qr && srv->resolver.res_h_errno == NO_RECOVERY)
 		return ("it is no valid name; check service, proto and domain");
 	if (!last->qr)
 		return ("the resolver does not answer; check its address and "
@@ -101,29 +108,47 @@ likely_cause(const struct __res_state *resolver, const HEADER *last)
 	return ("the name has no record of this type");
 }
 
-/* Ask one question. `room` has NS_MAXMSG bytes, and lends them to the reply. */
-static bool
-ask(struct lookup *lookup, res_state resolver, const char *name, ns_type type,
-    void *room, struct slice *reply)
+static void *
+question_send(void *argument)
 {
+	struct srv *srv = argument;
+
+	srv->size = res_nquery(&srv->resolver, srv->asked, ns_c_in, srv->type,
+	    srv->reply, sizeof(srv->reply));
+	return (NULL);
+}
+
+/* glibc has no timeout for TCP, so a thread sends the question. It gets twice
+ * the time that all tries over UDP may take. */
+static bool
+ask(struct lookup *lookup, struct srv *srv, const char *name, ns_type type,
+    struct slice *reply)
+{
+	const struct __res_state *resolver = &srv->resolver;
+	int tries = resolver->nscount * MAX(resolver->retry, 1);
 	double left =
 	    duration_seconds(instant_since(lookup->deadline, instant_now()));
-	int tries = resolver->nscount * MAX(resolver->retry, 1), size;
-	const char *cause = "the look-up's time is over";
+	struct wall now = wall_now();
+	struct timespec end = { .tv_sec = now.seconds, .tv_nsec = now.ns };
+	pthread_t thread;
 
-	memset(room, 0, sizeof(HEADER));
-	if (left >= tries) {
-		resolver->retrans = MIN(resolver->retrans, (int)left / tries);
-		size =
-		    res_nquery(resolver, name, ns_c_in, type, room, NS_MAXMSG);
-		if (size >= 0) {
-			*reply = slice(room, MIN(size, NS_MAXMSG));
-			return (true);
-		}
-		cause = likely_cause(resolver, room);
-	}
-	return (lookup_fail(lookup, "no %s for %s: %s",
-	    type == ns_t_srv ? "SRV record" : "address", name, cause));
+	if (srv->is_stuck)
+		return (false);
+	srv->asked = lookup_text(lookup, "%s", name);
+	srv->type = type;
+	memset(srv->reply, 0, sizeof(HEADER));
+	end.tv_sec += MIN(2 * tries * MAX(resolver->retrans, 1), (int)left);
+	if (pthread_create(&thread, NULL, question_send, srv) != 0)
+		return (
+		    lookup_fail(lookup, "cannot start the resolver's thread"));
+	srv->is_stuck = pthread_timedjoin_np(thread, NULL, &end) != 0;
+	if (srv->is_stuck || srv->size < 0)
+		return (lookup_fail(lookup, "no %s for %s: %s",
+		    type == ns_t_srv ? "SRV record" : "address", name,
+		    likely_cause(srv)));
+	*reply = arena_copy(
+	    &lookup->arena, slice(srv->reply, MIN(srv->size, NS_MAXMSG)));
+	return (true);
 }
 
 static bool
@@ -168,7 +193,6 @@ target_add(struct lookup *lookup, struct srv *srv, struct slice reply,
 {
 	static const ns_type types[] = { ns_t_aaaa, ns_t_a };
 	size_t before = lookup->address_count;
-	_Alignas(HEADER) uint8_t room[NS_MAXMSG];
 
 	if (!addresses_add(lookup, reply, ns_s_ar, target, port))
 		return (false);
@@ -177,8 +201,7 @@ target_add(struct lookup *lookup, struct srv *srv, struct slice reply,
 	if (lookup->line.resolver == NULL)
 		return (lookup_add(lookup, slice_of_text(target), port));
 	for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++)
-		if (ask(lookup, &srv->resolver, target, types[i], room,
-			&reply) &&
+		if (ask(lookup, srv, target, types[i], &reply) &&
 		    !addresses_add(lookup, reply, ns_s_an, NULL, port))
 			return (false);
 	return (true);
@@ -218,10 +241,10 @@ srv_find(struct lookup *lookup, void *prepared)
 {
 	struct srv *srv = prepared;
 	struct slice reply = { 0 };
-	bool is_found = ask(lookup, &srv->resolver, srv->name, ns_t_srv,
-			    arena_alloc(&lookup->arena, NS_MAXMSG), &reply) &&
+	bool is_found = ask(lookup, srv, srv->name, ns_t_srv, &reply) &&
 			srv_reply_read(lookup, srv, reply);
 
-	res_nclose(&srv->resolver);
+	if (!srv->is_stuck)
+		res_nclose(&srv->resolver);
 	return (is_found);
 }

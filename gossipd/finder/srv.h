@@ -16,6 +16,12 @@
 struct srv {
 	const char *name;
 	struct __res_state resolver; /* srv_find() closes it */
+	/* The last question, and the result of res_nquery(). */
+	const char *asked;
+	ns_type type;
+	int size;
+	_Alignas(HEADER) uint8_t reply[NS_MAXMSG];
+	bool is_stuck; /* its thread has not ended, and still uses all this */
 };
 
 /* Add the targets of a reply. It asks for missing addresses only if the line
