@@ -15,7 +15,7 @@ PROJECT = "example.com:shop"
 EMAIL = "consul@shop.example"
 USER = {"client_id": "gcloud", "client_secret": "s3cret&more", "refresh_token": "1//refresh+me"}
 SCOPE = "https://www.googleapis.com/auth/compute.readonly"
-ZONES = [f"region{n}-{letter}" for n in range(44) for letter in "abc"]
+ZONES = [f"region{n}-{letter}" for n in range(15) for letter in "abc"]
 
 
 def instance(address, zone=ZONES[0], tags=("consul",), labels=None, status="RUNNING"):

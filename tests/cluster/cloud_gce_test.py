@@ -182,8 +182,10 @@ def run(case, folder):
 
 if __name__ == "__main__":
     network.private()
+    if network.is_private():
+        network.family_set()
     with Tap() as tap, tempfile.TemporaryDirectory() as folder:
-        make_key = "openssl genrsa -out key.pem 2048".split()
+        make_key = "openssl genrsa -out key.pem 1024".split()  # small, to be quick
         subprocess.run(make_key, cwd=folder, check=True, capture_output=True)
         for case in (
             identity_of_the_machine,

@@ -171,6 +171,8 @@ def silence_over_tcp():
 
 if __name__ == "__main__":
     network.private()
+    if network.is_private():
+        network.family_set()
     with Tap() as tap:
         for case in (
             own_dns,

@@ -25,5 +25,7 @@ def cluster():
 
 if __name__ == "__main__":
     network.private()
+    if network.is_private():
+        network.family_set()
     with Tap() as tap:
         tap.test("a secured cluster forms, and finds a server at a new address", cluster)

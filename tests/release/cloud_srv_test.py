@@ -14,7 +14,7 @@ from tap import Tap  # noqa: E402
 
 
 def cluster():
-    directory = Cluster("ours", network.Loopback(), servers=1)
+    directory = Cluster("ours", network.Loopback("127.0.9"), servers=1)
     agent = directory.servers[0]
 
     def publish(addresses):
@@ -36,5 +36,7 @@ def cluster():
 
 if __name__ == "__main__":
     network.private()
+    if network.is_private():
+        network.family_set()
     with Tap() as tap:
         tap.test("a secured cluster forms, and finds a server at a new address", cluster)
