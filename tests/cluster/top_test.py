@@ -5,7 +5,6 @@ The cases run in order. Each makes its own load just before it looks, since the 
 """
 
 import json
-import socket
 import subprocess
 import uuid
 
@@ -36,6 +35,7 @@ class Story:
             cluster.server("ours", f"s{n}", "dc1", expect=3, **SETTINGS) for n in (1, 2, 3)
         ]
         self.client = cluster.client("ours", "c1", "dc1", **SETTINGS)
+        self.stranger = cluster.network.address(99)
         acls.expect("ok", self.client, MASTER, "acl/policies")
         rules = 'key_prefix "" { policy = "write" }\nservice_prefix "" { policy = "read" }'
         self.rights = acls.policy(self.client, "all-keys", rules)
@@ -88,12 +88,11 @@ class Story:
 
     def forwarded_call(self):
         leader, follower, _ = self.roles()
-        with socket.create_connection((leader.address, 8300)) as probe:
-            own = probe.getsockname()[0]
+        own = self.stranger
         for server in leader, follower:
-            entry = {"Key": "direct", "Value": "x" * 1000}
+            write = {"Op": "set", "DirEnt": {"Key": "direct", "Value": "x" * 1000}}
             claims = {"FirstAgent": "10.9.9.9", "FromAgent": "10.9.9.9:1234"}
-            wire.call(server, "KVS.Apply", Op="set", DirEnt=entry, Token=MASTER, **claims)
+            wire.call(server, "KVS.Apply", source=own, Token=MASTER, **write, **claims)
         seen = top(follower)
         same(row(seen["Agents"], own)["Calls"], 2)
         assert "10.9.9.9" not in json.dumps(seen), seen
