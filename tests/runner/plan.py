@@ -98,7 +98,7 @@ class Plan:
         threads = ["tsan"] * ("threads" in marks)
         if name.endswith(".c"):
             first = ["simulation", "soak"] if name.startswith("sim/") else ["unit"]
-            return [*first, "asan", *threads]
+            return [*first, "asan-rest" if "once" in marks else "asan", *threads]
         if name.startswith("release/"):
             return ["release"]
         parts = list(marks.intersection(OWN_PARTS))
