@@ -78,6 +78,10 @@ def other_values(k):
     text = rendered(k, values, "--set-json=server.affinity={}")
     assert '"bootstrap_expect": 3,' in text and '"dc-4.dc"]' in text
     assert "kind: Secret\n" not in text and "topologySpreadConstraints" not in text
+    for rest, has_token in (("", True), (" kubeconfig=/a", False)):
+        join = f'--set-json=client.join=["a.b", "provider=k8s{rest}"]'
+        text = rendered(k, "client.enabled=true", join)
+        same("automountServiceAccountToken: true" in text, has_token)
     assert "minDomains: 3" in rendered(k, "server.minNodes=3")
     values = """global.gossipEncryption.autoGenerate=false server.disruptionBudget.enabled=false
         ui.enabled=false dns.enabled=false tests.enabled=false"""

@@ -137,7 +137,8 @@ client:
   extraEnvironmentVars: {}
   # As server.extraVolumes.
   extraVolumes: []
-  # Addresses to join instead of this release's servers.
+  # Addresses, or lines of cloud auto-join, to join instead of this release's
+  # servers. For provider=k8s the pods get their service account's token.
   join: []
   # Port of each node for HTTP; HTTPS takes the next one. Without ACLs they are
   # open to all who reach the node. null: none.

@@ -53,7 +53,13 @@ spec:
         {{- end }}
     spec:
       serviceAccountName: {{ $name }}-client
-      automountServiceAccountToken: false
+      {{- $needsToken := false }}
+      {{- range .Values.client.join }}
+      {{- if and (regexMatch `provider="?k8s` .) (not (contains "kubeconfig" .)) }}
+      {{- $needsToken = true }}
+      {{- end }}
+      {{- end }}
+      automountServiceAccountToken: {{ $needsToken }}
       # Or each service's name would make variables, and some begin with CONSUL_.
       enableServiceLinks: false
       # A client leaves on SIGTERM, which takes a few seconds at most.
