@@ -27,10 +27,11 @@ ADMIN = "the-admin-token"
 class Kubernetes:
     SERVICES = "127.96.0.0/24"
     CONTROLLERS = "serviceaccount,serviceaccount-token"
+    HOST, MACHINES, FLAGS = HOST, 6, ""
 
     def __init__(self, folder, path):
         self.folder, self.programs = folder, {}
-        self.net = network.Routed(6)
+        self.net, self.url = network.Routed(self.MACHINES), f"https://{self.HOST}:6443"
         self.environment = {"PATH": f"{path}:{os.environ['PATH']}", "HOME": str(folder)}
         self.environment |= {"KUBECONFIG": str(folder / "config"), "GOMAXPROCS": "2", "GOGC": "400"}
         self.ca, self.context = folder / "certs/apiserver.crt", None
@@ -58,7 +59,7 @@ class Kubernetes:
     def start(self):
         self.run(*"openssl ecparam -genkey -name prime256v1 -noout -out sa.key".split())
         (self.folder / "tokens.csv").write_text(f"{ADMIN},admin,1,system:masters\n")
-        cluster = {"server": URL, "certificate-authority": str(self.ca)}
+        cluster = {"server": self.url, "certificate-authority": str(self.ca)}
         config = {
             "clusters": [{"name": "test", "cluster": cluster}],
             "users": [{"name": "test", "user": {"token": ADMIN}}],
@@ -71,12 +72,12 @@ class Kubernetes:
         flags = f"""--data-dir=etcd --unsafe-no-fsync --listen-client-urls={etcd}
             --advertise-client-urls={etcd} --listen-peer-urls=http://127.0.0.1:2380"""
         self.launch("etcd", "etcd", *flags.split())
-        flags = f"""--etcd-servers={etcd} --bind-address={HOST} --advertise-address={HOST}
+        flags = f"""--etcd-servers={etcd} --bind-address={self.HOST} --advertise-address={self.HOST}
             --endpoint-reconciler-type=none --cert-dir=certs --token-auth-file=tokens.csv
             --service-cluster-ip-range={self.SERVICES} --authorization-mode=RBAC
             --kubelet-preferred-address-types=InternalIP
-            --service-account-issuer={URL} --service-account-key-file=sa.key
-            --service-account-signing-key-file=sa.key --watch-cache=false"""
+            --service-account-issuer={self.url} --service-account-key-file=sa.key
+            --service-account-signing-key-file=sa.key --watch-cache=false {self.FLAGS}"""
         self.launch("apiserver", "kube-apiserver", *flags.split())
         wait_for("the API server has a certificate", (self.folder / "certs/apiserver.key").exists)
         self.context = ssl.create_default_context(cafile=self.ca)
@@ -91,7 +92,8 @@ class Kubernetes:
         kind = "merge-patch+json" if method == "PATCH" else "json"
         headers = {"Authorization": f"Bearer {ADMIN}", "Content-Type": f"application/{kind}"}
         data = None if body is None else json.dumps(body).encode()
-        return fetch(urllib.request.Request(URL + path, data, headers, method=method), self.context)
+        request = urllib.request.Request(self.url + path, data, headers, method=method)
+        return fetch(request, self.context)
 
     def call(self, method, path, body=None):
         status, text = self.ask(method, path, body)
