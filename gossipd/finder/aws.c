@@ -3,8 +3,7 @@
 
 #include "aws.h"
 
-#define MESSAGE_BYTES_MAX 160
-#define REGION_BYTES_MAX  32
+#define REGION_BYTES_MAX 32
 
 /* clang-format off */
 /* The domains of regions, by how their names begin. The first match counts. */
@@ -15,6 +14,8 @@ static const struct {
 	{ "eusc-",    "amazonaws.eu" },
 	{ "us-iso-",  "c2s.ic.gov" },
 	{ "us-isob-", "sc2s.sgov.gov" },
+	{ "us-isof-", "csp.hci.ic.gov" },
+	{ "eu-isoe-", "cloud.adc-e.uk" },
 	{ "",         "amazonaws.com" },
 };
 
@@ -32,6 +33,7 @@ static const struct {
 	{ "Throttling",            "the account makes too many requests; raise retry_interval" },
 	{ "InvalidIdentityToken",  "IAM has no OpenID Connect provider for the token's issuer and audience" },
 	{ "AccessDenied",          "check the policies of the role or user, and whom the role trusts" },
+	{ "",                      "see Amazon's list of error codes" },
 };
 /* clang-format on */
 
@@ -63,23 +65,18 @@ is_throttled(const struct web_reply *reply)
 		    strstr(body, "<Code>Throttling</Code>") != NULL));
 }
 
-/* A long message is cut at a blank, since half a secret would not be hidden. */
+/* The message is cut short, so that the cause fits behind it. */
 static bool
 refusal(struct aws *aws, const char *service, const struct aws_reply *reply)
 {
-	const char *message = reply->message ? reply->message : "no message";
-	const char *cause = NULL;
-	size_t size = strnlen(message, MESSAGE_BYTES_MAX);
+	size_t i = 0;
 
-	while (size > 0 && message[size] != '\0' && message[size] != ' ')
-		size--;
-	for (size_t i = 0; !cause && i < sizeof(causes) / sizeof(*causes); i++)
-		if (begins(reply->code, causes[i].code))
-			cause = causes[i].cause;
+	while (!begins(reply->code, causes[i].code))
+		i++;
 	return (lookup_fail(aws->lookup,
-	    "%s answers %s (%.*s) to the credentials of %s%s%s", service,
-	    reply->code, (int)size, message, aws->source, cause ? ": " : "",
-	    cause ? cause : ""));
+	    "%s answers %s (%.160s) to the credentials of %s: %s", service,
+	    reply->code, reply->message ? reply->message : "no message",
+	    aws->source, causes[i].cause));
 }
 
 bool
@@ -92,7 +89,7 @@ aws_post(struct aws *aws, const char *service, struct web_request *request,
 	*reply = (struct aws_reply){ 0 };
 	request->is_throttled = is_throttled;
 	if (!web_ask(lookup, request, &got))
-		return (lookup_fail(lookup, "cannot ask %s: %s", service,
+		return (lookup_fail(lookup, "no answer from %s: %s", service,
 		    buf_text(&lookup->why)));
 	if (!aws_xml_read(lookup, got.body, reply)) {
 		reply->code = NULL;

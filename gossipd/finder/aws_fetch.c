@@ -84,9 +84,9 @@ agent_get(struct lookup *lookup, const char *url, const char *header,
 	};
 
 	if (!web_ask(lookup, &request, reply))
-		return (
-		    lookup_fail(lookup, "cannot ask the container's agent: %s",
-			buf_text(&lookup->why)));
+		return (lookup_fail(lookup,
+		    "no answer from the container's agent: %s",
+		    buf_text(&lookup->why)));
 	if (reply->status != 200)
 		return (lookup_fail(lookup,
 		    "the container's agent answers with status %ld: check the "
@@ -159,8 +159,8 @@ metadata_get(struct aws *aws, const char *path, const char *if_absent,
 	request.headers[0] = aws->metadata_header;
 	if (!web_ask(lookup, &request, reply))
 		return (lookup_fail(lookup,
-		    "cannot ask the instance's metadata: %s; is this an "
-		    "instance of EC2?",
+		    "the instance's metadata gives no answer (%s); is this "
+		    "an instance of EC2?",
 		    buf_text(&lookup->why)));
 	if (reply->status == 401)
 		cause = "it wants a token, and none has arrived; for a "

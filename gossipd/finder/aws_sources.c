@@ -142,13 +142,9 @@ container_token_read(struct aws *aws)
 
 	if (path != NULL && !lookup_file(lookup, path, &text))
 		return (false);
-	if (text.size == 0)
-		return (true);
-	token = lookup_secret(lookup, text);
-	if (strcspn(token, "\r\n") != text.size)
-		return (lookup_fail(lookup,
-		    "the container's authorization token must be one line"));
-	aws->container_header = lookup_text(lookup, "Authorization: %s", token);
+	if (text.size > 0)
+		aws->container_header = lookup_text(
+		    lookup, "Authorization: %s", lookup_secret(lookup, text));
 	return (true);
 }
 
