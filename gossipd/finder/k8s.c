@@ -126,6 +126,11 @@ refusal_tell(struct lookup *lookup, const struct k8s_access *access,
 
 	if (reply->status == 400)
 		cause = " (check label_selector and field_selector)";
+	else if ((reply->status == 401 || reply->status == 403) &&
+		 access->request.headers[0] == NULL &&
+		 access->request.certificate.size == 0)
+		cause = " (the kubeconfig gives no token and no certificate, "
+			"or its server is not https)";
 	else if (reply->status == 401)
 		cause = lookup_text(lookup,
 		    " (the credentials of %s have "

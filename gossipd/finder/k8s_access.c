@@ -35,8 +35,8 @@ entry_find(struct lookup *lookup, const struct json *root, const char *kind,
 
 	if (name == NULL)
 		return (lookup_fail(lookup,
-		    "no %s is chosen; see "
-		    "current-context and its entry in contexts",
+		    "no %s is chosen: current-context must name a context, and "
+		    "that one a cluster",
 		    kind));
 	for (at = at ? at->first : NULL; at != NULL; at = at->next) {
 		const struct json *own = lookup_member(at, "name");

@@ -3,6 +3,7 @@
 
 import base64
 import json
+import os
 import ssl
 import subprocess
 import sys
@@ -58,8 +59,10 @@ class Cluster:
                 -keyout {name}.key -out {name}.pem"""
             subprocess.run(words.split(), cwd=self.config.parent, check=True, capture_output=True)
         self.pem, self.key = folder / ".kube/own.pem", folder / ".kube/own.key"
+        self.other = folder / ".kube/other.pem"
         (folder / "ca.crt").write_bytes(self.pem.read_bytes())
         (folder / "token").write_text(ACCOUNT_TOKEN + "\n")
+        os.environ |= {"SSL_CERT_FILE": str(self.other), "SSL_CERT_DIR": "/nonexistent"}
 
     def server(self, *replies, host="127.0.0.1", verify=ssl.CERT_NONE):
         """Returns a server that gives these replies, and then repeats the last one."""
@@ -112,6 +115,8 @@ def certificates(c):
         fails(c.find(server, cluster="certificate-authority: other.pem"), "certificate")
         assert not server.requests
         gives(c.find(server, cluster="insecure-skip-tls-verify: true"), "127.0.0.2")
+        c.write(server.url, cluster="")
+        gives(find(f"provider=k8s kubeconfig={c.config}", SSL_CERT_FILE=c.pem), "127.0.0.2")
 
 
 def service_account(c):
@@ -172,11 +177,11 @@ def throttled(c):
 
 
 def refused(c):
-    replies = status(403, "pods is forbidden"), status(401, f"not {TOKEN}"), (404, "<html>")
+    replies = status(403, "pods is forbidden"), status(401, f"not {TOKEN}"), (403, "<html>")
     with c.server(*replies) as server:
         fails(c.find(server, "namespace=n"), "list on pods in the namespace n", "is forbidden")
         fails(c.find(server), "401", str(c.config), "expired")
-        fails(c.find(server), "404")
+        fails(c.find(server, user="token: ''"), "403", "no token and no certificate")
 
 
 def broken(c):
