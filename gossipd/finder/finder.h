@@ -12,7 +12,7 @@
  * Memory  all lives in the look-up's arena until the process ends
  * Errors  a function that returns false or NULL has called lookup_fail()
  * Source  proconsul-cloud(7); common/daemon/finding.h says how it is started
- * Tests   tests/finder/, tests/fuzz/cloud_*_fuzz.c
+ * Tests   tests/cluster/cloud_test.py, and those that each provider names
  */
 #ifndef GOSSIPD_FINDER_H
 #define GOSSIPD_FINDER_H
@@ -56,8 +56,7 @@ const char *lookup_text(struct lookup *, const char *format, ...)
 /* Returns the text with all but A-Z a-z 0-9 - . _ ~ percent-encoded. */
 const char *lookup_escape(struct lookup *, const char *);
 /* Returns the tree of a JSON object. `what` names the text in the failure. */
-const struct json *lookup_json(
-    struct lookup *, struct slice, const char *what);
+const struct json *lookup_json(struct lookup *, struct slice, const char *what);
 /* Returns the member at a path such as "status.podIP", or NULL. The tree may be
  * NULL or of any kind. */
 const struct json *lookup_member(const struct json *, const char *path);

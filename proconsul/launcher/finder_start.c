@@ -50,7 +50,7 @@ finder_run(const char *path, const char *run_dir, int socket)
 	sigset_t none;
 
 	if (pid != 0)
-		_exit(pid < 0);
+		_exit(pid < 0 ? 1 : 0);
 	sigemptyset(&none);
 	sigprocmask(SIG_SETMASK, &none, NULL);
 	if (dup2(socket, STDIN_FILENO) == STDIN_FILENO)
