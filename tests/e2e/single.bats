@@ -101,6 +101,19 @@ anonymous() {
 		"$BATS_TEST_DIRNAME/../release/walk" "$FILE" 3>&- 4>&-
 }
 
+@test "the finder makes a look-up in the cloud" {
+	need_namespaces -n
+	local config=$BATS_TEST_TMPDIR/cloud.json log=$BATS_FILE_TMPDIR/cloud.log
+	unshare -n sh -c 'ip link set lo up && exec "$@"' - \
+		"$BATS_TEST_DIRNAME/cloud_stand_in.py" "$config" \
+		"$FILE" agent -dev -config-file="$config" >"$log" 2>&1 3>&- 4>&- &
+	echo $! >"$BATS_FILE_TMPDIR/cloud.pid"
+	wait_until 30 grep 'Discovered servers.*127.0.0.8' "$log" || {
+		cat "$log"
+		return 1
+	}
+}
+
 @test "the article's steps work under supervisord, in a root without libraries" {
 	need_namespaces -m
 	use supervisor

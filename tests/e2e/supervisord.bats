@@ -255,6 +255,20 @@ keeper_works() { # keeper_works FOLDER
 	not is_root || "$PROCONSUL" audit -quiet -run-dir="$folder/run"
 }
 
+@test "the keeper starts the finder for a look-up in the cloud" {
+	need_namespaces -n
+	local folder=$BATS_FILE_TMPDIR/cloud
+	mkdir "$folder"
+	write_daemons "$folder"
+	sed -i '/^user=/d' "$folder/daemons.conf"
+	supervisor_start "$folder" unshare -n sh -c 'ip link set lo up && exec "$@"' - \
+		"$BATS_TEST_DIRNAME/cloud_stand_in.py" "$folder/conf/cloud.json"
+	wait_until 30 grep -r 'Discovered servers.*127.0.0.8' "$folder" --include='gossipd-*' || {
+		cat "$folder"/gossipd-*
+		return 1
+	}
+}
+
 # uids PID: users of that process and its children, as COUNT:UID.
 uids() { ps -o uid= --pid "$1" --ppid "$1" | sort | uniq -c | awk '{ print $1 ":" $2 }'; }
 

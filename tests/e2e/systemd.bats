@@ -493,6 +493,41 @@ script_passes() {
 	[ "$(api GET /v1/agent/checks | jq -r .script.Status)" = passing ]
 }
 
+@test "a look-up in the cloud has a unit of its own, which reads root's credentials" {
+	local stand_in=$BATS_TEST_DIRNAME/cloud_stand_in.py config=$BATS_TEST_TMPDIR/cloud.json safe pid
+	nsenter -t "$LEADER" -n "$stand_in" "$config" sleep 120 3>&- 4>&- &
+	pid=$!
+	# All units get these from systemd, so no mistake in one of them leads to a cloud.
+	mapfile -t safe < <("$stand_in")
+	[ "${#safe[@]}" -gt 0 ]
+	ctl set-environment "${safe[@]}"
+	in_machine sh -c 'umask 077 && mkdir /root/.aws && cat >/root/.aws/credentials &&
+		echo AWS_PROFILE=cluster >/etc/default/proconsul-cloud' <<-'EOF'
+		[cluster]
+		aws_access_key_id = AKIDFILE
+		aws_secret_access_key = hidden
+	EOF
+	wait_until 30 test -s "$config"
+	# The second line has no key.
+	jq -r '.retry_join[0] | "retry_join = \([., sub(" access_key_id=.*"; "")])"' "$config" |
+		configure cloud
+	ctl reload proconsul-raftd
+	ctl restart proconsul-gossipd
+	wait_until 30 has_discovered 127.0.0.8
+	wait_until 30 has_discovered 127.0.0.9
+	[ "$(in_machine stat -c '%U %a' /run/proconsul/finder)" = "root 600" ]
+	in_machine proconsul audit -quiet
+	in_machine rm -r /etc/proconsul.d/cloud.hcl /etc/default/proconsul-cloud /root/.aws
+	ctl reload proconsul-raftd
+	ctl restart proconsul-gossipd
+	kill "$pid"
+	wait "$pid"
+}
+
+has_discovered() { # has_discovered ADDRESS
+	journal -u proconsul-gossipd | grep -q "Discovered servers.*$1"
+}
+
 @test "the target stops cleanly, and starts again with its data" {
 	local begun
 	begun=$(now_ms)
