@@ -29,6 +29,7 @@ LEFT_OUT = [
     ("ipv4 ipv6 both", "it brings its own addresses", "host_names manual"),
     ("ipv6 both", "it is about the host's 127.0.0.1", "authorities resolvers"),
     ("ipv6 both", "the link that delays packets (delay.py) knows only IPv4", "wan_network"),
+    ("ipv6 both", "its resolver, an agent, must have an address of loopback", "cloud_srv"),
     (
         "both",
         "it starts agents itself, each bound to one address",
