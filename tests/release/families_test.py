@@ -43,7 +43,7 @@ LEFT_OUT = [
     ("ipv6 both", "the benchmark's callers know only IPv4", "crowd"),
     ("ipv6", "its recorded answers are those of an agent with IPv4", "xds_compare"),
     ("both", "it dials all agents from one address", "judge"),
-    ("both", "an agent must reach the test at localhost", "threads"),
+    ("both", "an agent must reach the test at localhost", "cloud cloud_audit threads"),
     ("both", "it reads the sockets of an agent, which is on another machine", "views wan_faults"),
 ]
 
