@@ -67,9 +67,14 @@ finder_open(const char *run_dir, struct buf *why)
 	int ends[2], status = 1;
 	pid_t pid;
 
-	if (access(place_path(path, run_dir, FINDING_SOCKET), F_OK) == 0 &&
-	    (ends[0] = configuration_connect(path)) >= 0)
+	if (access(place_path(path, run_dir, FINDING_SOCKET), F_OK) == 0) {
+		if ((ends[0] = configuration_connect(path)) < 0)
+			buf_printf(why,
+			    "cannot connect to %s (%s): restart "
+			    "proconsul.finder.socket",
+			    path, strerror(errno));
 		return (ends[0]);
+	}
 	if (!programs_find(FINDER_NAME, path, why))
 		return (-1);
 	if (access(path, X_OK) != 0 ||
