@@ -209,8 +209,7 @@ class Recursor:
         if self.behaviours and q.word == "slow":
             time.sleep(0.5)
         if self.behaviours and q.word == "late":  # an answer with a wrong id comes first
-            return [plain(q, "192.0.2.99")[:1] + b"\0" + plain(
-                q, "192.0.2.99")[2:], plain(q, self.answer)]
+            return [BEHAVIOURS["wrongid"](q, "192.0.2.99"), plain(q, self.answer)]
         if self.behaviours and q.word == "closes":
             return []
         behaviour = self.behaviours.get(q.word, plain)
