@@ -383,10 +383,10 @@ join_add(struct build *b, const char *key, struct slice text,
 	struct buf expanded = { 0 }, reason = { 0 };
 	struct slice rest, word;
 
-	if (cloud_line_is(text))
-		buf_put_slice(&expanded, text);
-	if (expanded.size == 0 &&
-	    config_template_expand(text, &expanded, &reason) != ERR_OK) {
+	if (cloud_line_is(text)) {
+		if (out->count < limit)
+			out->items[out->count++] = text;
+	} else if (config_template_expand(text, &expanded, &reason) != ERR_OK) {
 		config_errors_add(&b->errors, "%s: %s", key, buf_text(&reason));
 	} else if (slice_equal(buf_slice(&expanded), text)) {
 		if (text.size > 0 && out->count < limit)
