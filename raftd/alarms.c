@@ -23,8 +23,8 @@ static void
 incomplete_raise(void)
 {
 	condition_raise(FAULT_LOG_INCOMPLETE,
-	    "its disk was empty or damaged, so it neither votes nor stands "
-	    "until a leader has filled its log");
+	    "its disk was empty or damaged, so it does not vote or stand for "
+	    "election until a leader has sent it the missing log entries");
 }
 
 static void

@@ -116,8 +116,8 @@ versions_judge(struct catalogd *c, const struct call *call,
 	if (count > NODES_MAX)
 		status_add_unknown(s, arena,
 		    arena_printf(arena,
-			"%zu more nodes run a later Consul; proconsul members "
-			"shows them",
+			"%zu more nodes run a newer version of Consul; "
+			"proconsul members shows them",
 			count - NODES_MAX));
 }
 

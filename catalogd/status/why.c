@@ -160,8 +160,7 @@ on_resolved(struct resolving *r, struct identity *dns, struct slice error)
 		else if (dns != NULL || error_kind(error) == ERROR_NO_TOKEN)
 			rights_answer(f, dns);
 		else
-			call_fail(
-			    f->call, "the token of DNS cannot be resolved");
+			call_fail(f->call, "the DNS token cannot be resolved");
 	}
 	arena_wipe(&f->arena);
 	free(f);

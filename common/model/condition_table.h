@@ -22,144 +22,144 @@
 /* clang-format off */
 #define CONDITIONS(X) \
 	/* id, kind, severity, alert, words; meaning; advice */ \
-	X(MISSING, "daemon-missing", CRITICAL, "DaemonFails", " does not run", \
-	    "One of the agent's six daemons has ended, or was never started.", \
-	    "Read in the log why it ended, and start it.") \
+	X(MISSING, "daemon-missing", CRITICAL, "DaemonFails", " is not running", \
+	    "One of the agent's six daemons has exited, or was never started.", \
+	    "Check the log to see why it exited, and start it.") \
 	X(HANGS, "daemon-hangs", CRITICAL, "DaemonFails", " hangs", \
-	    "A daemon's event loop has stood still for 3 to 5 seconds.", \
-	    "Unless the watchdog ends it soon, kill it.") \
+	    "A daemon's event loop has been blocked for 3 to 5 seconds.", \
+	    "If the watchdog does not restart it soon, kill it.") \
 	X(STARTS, "daemon-starts", DEGRADED, "DaemonFails", " is still starting", \
-	    "A daemon runs, but does not serve yet.", \
+	    "A daemon is running, but does not answer requests yet.", \
 	    "Wait. If it takes long, read the log.") \
 	X(NO_LEADER, "no-leader", CRITICAL, "NoLeader", "No leader", \
 	    "The agent knows of no leader, so writes fail.", \
 	    "Run proconsul status on each server.") \
 	\
-	X(COMMITTED_ERASED, "committed-erased", CRITICAL, "CommittedErased", " had to erase committed entries", \
-	    "A leader has replaced entries that this server knew as committed, so acknowledged writes may be lost.", \
-	    "Keep the copy that the log names, and compare the data with the last backup.") \
+	X(COMMITTED_ERASED, "committed-erased", CRITICAL, "CommittedErased", " had to erase committed log entries", \
+	    "A leader has overwritten Raft log entries that this server had recorded as committed, so acknowledged writes may be lost.", \
+	    "Keep the saved copy of the old Raft log, and compare the cluster's data with the last backup.") \
 	\
-	X(STATE_DIFFERS, "state-differs", CRITICAL, "StateDiffers", " has another state than the other servers", \
-	    "The servers have compared digests of their states at one index, and this one differs.", \
-	    "Take a backup from another server. Then stop this one, move its folder raft aside, and start it. Without a majority, first compare their data with stale reads.") \
+	X(STATE_DIFFERS, "state-differs", CRITICAL, "StateDiffers", " has different data from the other servers", \
+	    "The servers have compared checksums of their data at the same Raft index, and this server's checksum differs.", \
+	    "Take a backup from another server. Then stop this server, move the folder raft out of its data directory, and start it again. If no majority of the servers agrees, first compare their data by using stale reads.") \
 	\
 	X(QUOTA_REACHED, "quota-reached", CRITICAL, "QuotaReached", " refuses writes that add data", \
-	    "The state has reached its quota, limits.state_max_bytes. Reads, deletions, renewals and checks go on.", \
+	    "The stored data has reached its quota, limits.state_max_bytes. Reads, deletions, session renewals and health checks still work.", \
 	    "Delete data, or raise limits.state_max_bytes on the server that is named, and reload it.") \
 	\
 	X(CERT_ENDED, "certificate-expired", CRITICAL, "CertificateExpired", " has an expired certificate", \
-	    "A certificate of the agent, the last of its CAs, or the root of Connect has expired. New connections fail.", \
-	    "Restart nothing before it is renewed: run proconsul init -renew, and copy each certs/. Without init, see proconsul-tls(1), and for Connect proconsul-ca(7).") \
+	    "One of the agent's certificates, the last of its CA certificates, or the Connect root certificate has expired. New connections fail.", \
+	    "Do not restart anything until the certificate is renewed. Run proconsul init -renew, and copy each certs/ folder to its machine. If the cluster was not set up with init, see proconsul-tls(1). For Connect, see proconsul-ca(7).") \
 	\
-	X(CA_FAILS, "ca-cannot-sign", CRITICAL, "CaCannotSign", " cannot sign certificates of Connect", \
-	    "The leader of the primary datacenter has an active root, but lacks its key or its provider. Sidecars and auto_encrypt get no certificates.", \
+	X(CA_FAILS, "ca-cannot-sign", CRITICAL, "CaCannotSign", " cannot sign Connect certificates", \
+	    "The leader of the primary datacenter has an active root certificate, but its private key or its CA provider is missing. Sidecars and auto_encrypt get no certificates.", \
 	    "Correct primary_datacenter if it has changed. Otherwise give the CA a new key with ForceWithoutCrossSigning: see proconsul-ca(7).") \
 	\
 	X(LOG_INCOMPLETE, "log-incomplete", DEGRADED, "LogIncomplete", " waits for its log", \
-	    "A server has lost entries of its log. It neither votes nor stands until a leader has filled the log.", \
-	    "Start the other servers. If no majority of them has its log, see peers.json in raftd(8).") \
+	    "A server has lost entries of its Raft log. It does not vote or stand for election until a leader has sent it the missing entries.", \
+	    "Start the other servers. If no majority of the servers still has its Raft log, recover with peers.json as described in raftd(8).") \
 	\
 	X(DISK_DAMAGED, "disk-damaged", DEGRADED, "DiskDamaged", " has found damaged files", \
-	    "A server has read something else from its disk than it had written.", \
-	    "A server of a cluster mends itself; for a lone one see Damage in raftd(8). Check the disk and the memory of that machine, then delete raft/damaged* and raft/snapshots/*.damaged in its data directory.") \
+	    "The data that a server has read from its disk differs from what it wrote.", \
+	    "A server in a cluster repairs itself. For a single server, see Damage in raftd(8). Check the disk and the memory of that machine, then delete raft/damaged* and raft/snapshots/*.damaged in its data directory.") \
 	\
 	X(UNREACHABLE, "server-unreachable", DEGRADED, "ServerUnhealthy", " cannot be reached", \
 	    "A server has not answered within two seconds.", \
-	    "Run proconsul status there. If it is gone for good, remove it with proconsul force-leave.") \
+	    "Run proconsul status on that server. If it is permanently lost, remove it with proconsul force-leave.") \
 	X(IMPAIRED, "server-impaired", DEGRADED, "ServerImpaired", " is impaired", \
-	    "A server answers, but is unfit to lead, or another server fails to reach it.", \
-	    "Run proconsul status there.") \
+	    "A server answers, but it cannot act as the leader, or another server cannot reach it.", \
+	    "Run proconsul status on that machine.") \
 	X(LAGS, "server-lags", DEGRADED, "ServerUnhealthy", " lags", \
 	    "A server is further behind the leader than autopilot.max_trailing_logs allows.", \
 	    "If it does not catch up, check its disk and its network.") \
 	X(TOLERANCE, "no-tolerance", DEGRADED, "NoTolerance", "No further server may fail", \
-	    "There are several voters, but no more of them are well than a majority needs.", \
-	    "Restart no server until another is mended or added.") \
+	    "The cluster has several voting servers, but only just enough of them are healthy for a quorum.", \
+	    "If one more server fails, the cluster loses its quorum. Do not restart any server until you have repaired or added one.") \
 	\
 	X(CLOCK_OFF, "clock-off", DEGRADED, "ClockOff", " has a wrong clock", \
-	    "A server's clock differs from those of the other servers by over ten seconds, or has just jumped. It deletes nothing by age.", \
-	    "Set that clock, and keep it right with NTP. If the jump has made it right, wait five minutes.") \
+	    "A server's clock differs from those of the other servers by over ten seconds, or has just jumped. Meanwhile, that server does not delete data because of its age.", \
+	    "Correct that server's clock, and keep it synchronized with NTP. If the jump was itself a correction, wait five minutes.") \
 	\
 	X(SNAPSHOT_FAILS, "snapshot-fails", DEGRADED, "SnapshotFails", " cannot write a snapshot", \
-	    "A server's last snapshot has failed, so its log grows.", \
-	    "Make room on its disk, or mend the error that is named.") \
+	    "A server's last snapshot has failed, so its Raft log keeps growing.", \
+	    "Free up space on its disk, or fix the reported error.") \
 	\
 	X(REPLICATION_FAILS, "replication-fails", DEGRADED, "ReplicationFails", " fails to replicate", \
 	    "The leader of a secondary datacenter keeps failing to copy ACLs, configuration entries, intentions or the CA from the primary.", \
-	    "Check the way to the primary datacenter, and the rights of the token acl.tokens.replication.") \
+	    "Check the network connection to the primary datacenter, and the permissions of the token in acl.tokens.replication.") \
 	X(ELSEWHERE, "node-lacks-daemon", DEGRADED, "NodeLacksDaemon", " lacks a daemon", \
 	    "Another agent says that one of its daemons is missing.", \
-	    "Run proconsul status there.") \
-	X(TOO_NEW, "node-too-new", DEGRADED, "NodeTooNew", " runs a later Consul", \
-	    "An agent runs a version of Consul that needs what these servers lack.", \
-	    "Run proconsul in place of such a client. Such a server shares no cluster with ours: stop the kind that joined last, and move by snapshot.") \
+	    "Run proconsul status on that machine.") \
+	X(TOO_NEW, "node-too-new", DEGRADED, "NodeTooNew", " runs a newer version of Consul", \
+	    "An agent runs a version of Consul that needs features which these servers do not have.", \
+	    "If it is a client, replace it with proconsul. If it is a server, it cannot be in one cluster with proconsul servers: stop whichever kind of server joined last, and migrate the data with a snapshot.") \
 	X(BACKUP, "backup-overdue", DEGRADED, "BackupOverdue", "The backup is overdue", \
-	    "The last good backup is older than its -overdue allows.", \
+	    "The last good backup is older than the -overdue option of proconsul snapshot backup allows.", \
 	    "Read the log of proconsul snapshot backup. With systemd: journalctl -u proconsul-backup") \
 	X(REFUSED, "reload-refused", DEGRADED, "ReloadRefused", "The last reload was refused", \
-	    "The agent's configuration files are faulty, so it may not start again.", \
-	    "The agent runs with its earlier configuration. Correct the files, then: proconsul reload") \
-	X(MOVE_HOLDS, "move-holds-writes", DEGRADED, "MoveHoldsWrites", " holds writes for a move", \
-	    "proconsul migrate has paused the writes of this client agent. Reads and renewals go on.", \
+	    "The agent's configuration files contain an error, so its next start may fail.", \
+	    "The agent is still using its previous configuration. Correct the files, then run: proconsul reload") \
+	X(MOVE_HOLDS, "move-holds-writes", DEGRADED, "MoveHoldsWrites", " has paused writes for a migration", \
+	    "proconsul migrate has paused the writes of this client agent. Reads and session renewals still work.", \
 	    "Wait: the pause ends by itself. To end it at once, destroy the session that is named.") \
-	X(RELEASES, "releases-differ", DEGRADED, "ReleasesDiffer", "The daemons are of different releases", \
+	X(RELEASES, "releases-differ", DEGRADED, "ReleasesDiffer", "The daemons run different releases", \
 	    "An upgrade has replaced only some of the agent's daemons.", \
 	    "Finish the upgrade: proconsul restart") \
 	X(PROXY_REJECTS, "proxy-rejects", DEGRADED, "ProxyRejects", " has an Envoy that lacks a part of its configuration", \
-	    "An Envoy of this agent has rejected a resource, or the agent cannot build its configuration. Only this agent shows it.", \
-	    "Correct the entry, intention or registration behind it. Until then Envoy uses an older or a reduced form of that part: see httpd(8).") \
+	    "An Envoy proxy of this agent has rejected a resource, or the agent cannot build the proxy's configuration. Only this agent reports the condition.", \
+	    "Correct the configuration entry, intention or service registration that causes this. Until then, Envoy uses an older or a reduced version of that part: see httpd(8).") \
 	\
 	X(NODES_AWAITED, "nodes-awaited", WARNING, "NodesAwaited", " waits for the nodes of a restored snapshot", \
-	    "A snapshot of another cluster has nodes that have not joined. They keep their health and their locks for 15 minutes, and are then removed.", \
-	    "Let their agents join these servers. Remove a node that is gone with PUT /v1/catalog/deregister.") \
+	    "A snapshot restored from another cluster contains nodes that have not joined. They keep their health status and their locks for 15 minutes, and are then removed.", \
+	    "Join the agents of those nodes to these servers. If a node no longer exists, remove it with PUT /v1/catalog/deregister.") \
 	\
-	X(FLOOR_HOLDS, "floor-holds", WARNING, "FloorHolds", " hands out failing instances", \
-	    "The healthy share of a service is below the floor that proconsul protect has set, so its failing instances get traffic too.", \
+	X(FLOOR_HOLDS, "floor-holds", WARNING, "FloorHolds", " returns failing instances of a protected service", \
+	    "The percentage of a service's instances that are healthy is below the floor (the minimum) set with proconsul protect, so its failing instances get traffic too.", \
 	    "Find out why the checks fail: proconsul why SERVICE") \
 	\
 	X(QUOTA_NEAR, "quota-near", WARNING, "QuotaNear", " is near its quota", \
-	    "The state has reached 80 percent of its quota, limits.state_max_bytes.", \
+	    "The stored data has reached 80 percent of its quota, limits.state_max_bytes.", \
 	    "Delete data, or raise limits.state_max_bytes on the server that is named, and reload it.") \
 	\
-	X(LIMIT_REFUSES, "limit-refuses", WARNING, "LimitRefuses", " refuses calls because of a limit", \
-	    "A token or an agent has exceeded a rate of proconsul limit within the last 10 seconds.", \
+	X(LIMIT_REFUSES, "limit-refuses", WARNING, "LimitRefuses", " refuses requests because of a rate limit", \
+	    "Within the last 10 seconds, a token or an agent has exceeded a rate limit set with proconsul limit.", \
 	    "Slow that caller down. To raise or remove the limit, see proconsul-limit(1).") \
 	\
 	X(DISK_FULL, "disk-full", WARNING, "DiskFull", " has a disk that is nearly full", \
-	    "The disk of a server's data directory has little room left.", \
-	    "Make room on that disk.") \
+	    "The disk that holds a server's data directory has little free space left.", \
+	    "Free up space on that disk.") \
 	\
 	X(DISK_SLOW, "disk-slow", WARNING, "DiskSlow", " has a slow disk", \
-	    "A server takes long to write its log.", \
+	    "A server takes a long time to write its Raft log to disk.", \
 	    "Find what else uses that disk, or move the data directory to a faster one.") \
 	\
 	X(CERT_ENDS, "certificate-expires", WARNING, "CertificateExpires", " has a certificate that expires soon", \
-	    "A certificate of the agent, the last of its CAs, or the root of Connect expires within 30 days. Certificates that renew themselves do not count.", \
-	    "Renew it: run proconsul init -renew, and copy each certs/. Without init, see proconsul-tls(1), and for Connect proconsul-ca(7).") \
-	X(PROXY_OMITS, "proxy-omits", WARNING, "ProxyOmits", " leaves something out for an Envoy", \
-	    "An Envoy of this agent does not get an instance, a route or a setting, because it could not use it. Only this agent shows it.", \
-	    "Correct the entry or registration that is named.") \
+	    "One of the agent's certificates, the last of its CA certificates, or the Connect root certificate expires within 30 days. Certificates that are renewed automatically do not count.", \
+	    "To renew it, run proconsul init -renew, and copy each certs/ folder to its machine. If the cluster was not set up with init, see proconsul-tls(1). For Connect, see proconsul-ca(7).") \
+	X(PROXY_OMITS, "proxy-omits", WARNING, "ProxyOmits", " omits a part of an Envoy's configuration", \
+	    "The agent does not send an instance, a route or a setting to one of its Envoy proxies, because Envoy could not use it. Only this agent reports the condition.", \
+	    "Correct the configuration entry or service registration that is named.") \
 	X(REPLICATION_OMITS, "replication-omits", WARNING, "ReplicationOmits", " cannot replicate everything", \
-	    "An entry or intention has something that the servers of a secondary datacenter lack. It is left out there, and such an intention denies.", \
-	    "Change that entry or intention, or run the same release in all datacenters.") \
-	X(BACKUP_FAILS, "backup-fails", WARNING, "BackupFails", " has seen a backup fail", \
+	    "A configuration entry or an intention uses a feature that the servers of a secondary datacenter do not have. It is left out in that datacenter, and such an intention denies connections there.", \
+	    "Change that configuration entry or intention, or run the same release in all datacenters.") \
+	X(BACKUP_FAILS, "backup-fails", WARNING, "BackupFails", " reports a failed backup", \
 	    "A run of proconsul snapshot backup through this agent has failed, and none has succeeded since.", \
 	    "Read the log of proconsul snapshot backup. With systemd: journalctl -u proconsul-backup") \
-	X(CENTRAL_OFF, "proxy-central-off", WARNING, "CentralConfigOff", " leaves central settings out", \
-	    "Configuration entries have a setting for a sidecar or gateway of this agent, which has enable_central_service_config off. Only this agent shows it.", \
+	X(CENTRAL_OFF, "proxy-central-off", WARNING, "CentralConfigOff", " ignores central proxy settings", \
+	    "Configuration entries have a setting for a sidecar or gateway of this agent, but enable_central_service_config is off on the agent. Only this agent reports the condition.", \
 	    "Set enable_central_service_config = true and restart the agent, or put the setting into the registration.") \
-	X(MOVE_OPEN, "move-unfinished", WARNING, "MoveUnfinished", " is in a move to other servers", \
-	    "The pool has servers with successor = true. This client agent is not ready to move, or the servers that it has left still run.", \
-	    "Go on with the steps in proconsul-migrate(1).") \
+	X(MOVE_OPEN, "move-unfinished", WARNING, "MoveUnfinished", " is migrating to other servers", \
+	    "The gossip pool has servers with successor = true. Either this client agent is not ready to migrate, or its previous servers are still running.", \
+	    "Continue with the steps in proconsul-migrate(1).") \
 	X(NOT_LISTENING, "address-unbound", WARNING, "AddressUnbound", " advertises an address on which it does not listen", \
-	    "Other agents are told an address of this machine on which nothing listened when the agent started.", \
+	    "The agent advertises an address of this machine to other agents, but nothing was listening on that address when the agent started.", \
 	    "Make advertise_addr and advertise_addr_wan agree with bind_addr, and restart the agent.") \
 	X(JOIN_FAILED, "join-failed", WARNING, "JoinFailed", " has failed to join", \
-	    "The agent's last join has failed, and it knows no other server in that pool.", \
-	    "Check the addresses in retry_join, the way to them, and that all agents have the same gossip key and datacenter.") \
+	    "The agent's last attempt to join has failed, and it knows no other server in that gossip pool.", \
+	    "Check that the addresses in retry_join are correct and reachable, and that all agents have the same gossip key and datacenter.") \
 	X(LOOKUP_FAILED, "lookup-failed", WARNING, "LookupFailed", " cannot look up the agents to join", \
-	    "The last look-up of a provider in retry_join has failed or found nobody, and the agent knows no other server in that pool.", \
-	    "Check the line, and the credentials and permissions that proconsul-cloud(7) lists for its provider.")
+	    "The last cloud auto-join look-up for retry_join has failed or found no addresses, and the agent knows no other server in that gossip pool.", \
+	    "Check the provider's line in retry_join, and the credentials and permissions that proconsul-cloud(7) lists for that provider.")
 /* clang-format on */
 
 enum status_fault_kind {

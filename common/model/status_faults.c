@@ -151,13 +151,14 @@ state_judge(
 	if (slice_is(d->state, "missing"))
 		status_add_fault(s, arena, FAULT_MISSING, d->name, SLICE(""),
 		    arena_printf(arena,
-			"Read in the log why it ended, and start it. With "
-			"systemd: systemctl start proconsul-%.*s",
+			"Check the log to see why it exited, and start it. "
+			"With systemd: systemctl start proconsul-%.*s",
 			SLICE_ARGS(d->name)));
 	else if (slice_is(d->state, "hangs"))
 		status_add_fault(s, arena, FAULT_HANGS, d->name, SLICE(""),
 		    arena_printf(arena,
-			"Unless the watchdog ends it soon: kill -9 %" PRIu64,
+			"If the watchdog does not restart it soon, run: kill "
+			"-9 %" PRIu64,
 			d->pid));
 	else if (slice_is(d->state, "starting"))
 		status_add_fault(
@@ -165,8 +166,9 @@ state_judge(
 	else if (slice_is(d->state, "unknown"))
 		status_add_unknown(s, arena,
 		    arena_printf(arena,
-			"%.*s is of an earlier release, or its page in the run "
-			"directory may not be read",
+			"The state of %.*s is unknown: it runs an earlier "
+			"release, or its metrics file in the run directory is "
+			"not readable",
 			SLICE_ARGS(d->name)));
 }
 
@@ -253,36 +255,40 @@ cause_put(const struct status_cluster *all, struct buf *out)
 
 	if (all->count == 0) {
 		buf_put_text(out, "no server is known");
-		return ("Name the servers in retry_join, or: proconsul join "
-			"ADDRESS");
+		return ("List the servers in retry_join, or run: proconsul "
+			"join ADDRESS");
 	}
 	if (t.claimant != NULL) {
 		buf_printf(out, "%.*s leads, but not this server",
 		    SLICE_ARGS(t.claimant->name));
-		return ("If this lasts, read the leader's log, and check its "
-			"way to this server's port.");
+		return (
+		    "If this persists, read the leader's log, and check that "
+		    "the leader can connect to this server's RPC port.");
 	}
 	if (t.voters == 0 && all->expected == 0) {
 		buf_put_text(out, "no server has bootstrap_expect");
-		return ("Set it to the number of servers, or join a cluster "
-			"that runs.");
+		return ("Set bootstrap_expect to the number of servers, or "
+			"join a running cluster.");
 	}
 	if (t.voters == 0) {
 		buf_printf(out, "%zu of %" PRIu64 " expected servers",
 		    all->count, all->expected);
 		if (all->count >= all->expected)
-			return ("Mend the errors that are named, or wait.");
+			return ("Fix any errors that are listed, or wait for "
+				"the election.");
 		return ("Start all servers with the same bootstrap_expect, and "
-			"name each other in retry_join.");
+			"list the other servers in retry_join on each.");
 	}
 	if (t.reached < t.needed) {
 		buf_printf(out, "%zu of %zu voters reached, %zu needed",
 		    t.reached, t.voters, t.needed);
-		return ("Start the others, or mend what keeps them away. If "
-			"they are lost for good, see peers.json in raftd(8).");
+		return ("Too few servers are reachable for a quorum. Start the "
+			"other servers, or fix the connection to them. If they "
+			"are permanently lost, recover with peers.json as "
+			"described in raftd(8).");
 	}
 	buf_put_text(out, "no server has won the election yet");
-	return ("If this lasts, run proconsul status on each server.");
+	return ("If this persists, run proconsul status on each server.");
 }
 
 void
@@ -328,15 +334,16 @@ server_judge(struct agent_status *s, struct arena *arena,
 		status_add_fault(s, arena, FAULT_UNREACHABLE, one->name,
 		    one->error,
 		    arena_printf(arena,
-			"Run proconsul status there. If it is gone for good: "
-			"proconsul force-leave %s",
+			"Run proconsul status on that server. If it is "
+			"permanently lost, remove it: proconsul force-leave %s",
 			advice_word(arena, one->name)));
 	else if (one->error.size > 0)
 		status_add_fault(
 		    s, arena, FAULT_IMPAIRED, one->name, one->error, SLICE(""));
 	else if (status_server_lags(all, one))
 		status_add_fault(s, arena, FAULT_LAGS, one->name,
-		    arena_printf(arena, "%" PRIu64 " entries behind",
+		    arena_printf(arena,
+			"%" PRIu64 " log entries behind the leader",
 			all->leader->index - one->index),
 		    SLICE(""));
 }
@@ -361,7 +368,7 @@ status_judge_servers(struct agent_status *s, struct arena *arena,
 	/* A single server is what its operator has chosen. */
 	if (t.voters > 1 && t.well <= t.needed)
 		status_add_fault(s, arena, FAULT_TOLERANCE, SLICE(""),
-		    arena_printf(arena, "%zu of %zu voters well, %zu needed",
+		    arena_printf(arena, "%zu of %zu voters healthy, %zu needed",
 			t.well, t.voters, t.needed),
 		    SLICE(""));
 }

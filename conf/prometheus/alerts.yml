@@ -110,23 +110,23 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} reports: A leader has replaced entries that this server knew as committed, so acknowledged writes may be lost."
-          description: "proconsul status there names the cause. Keep the copy that the log names, and compare the data with the last backup."
+          summary: "{{ $labels.instance }} reports: A leader has overwritten Raft log entries that this server had recorded as committed, so acknowledged writes may be lost."
+          description: "proconsul status there names the cause. Keep the saved copy of the old Raft log, and compare the cluster's data with the last backup."
 
       - alert: ProconsulStateDiffers
         expr: consul_proconsul_condition{kind="state-differs"} > 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} reports: The servers have compared digests of their states at one index, and this one differs."
-          description: "proconsul status there names the cause. Take a backup from another server. Then stop this one, move its folder raft aside, and start it. Without a majority, first compare their data with stale reads."
+          summary: "{{ $labels.instance }} reports: The servers have compared checksums of their data at the same Raft index, and this server's checksum differs."
+          description: "proconsul status there names the cause. Take a backup from another server. Then stop this server, move the folder raft out of its data directory, and start it again. If no majority of the servers agrees, first compare their data by using stale reads."
 
       - alert: ProconsulQuotaReached
         expr: consul_proconsul_condition{kind="quota-reached"} > 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} reports: The state has reached its quota, limits.state_max_bytes. Reads, deletions, renewals and checks go on."
+          summary: "{{ $labels.instance }} reports: The stored data has reached its quota, limits.state_max_bytes. Reads, deletions, session renewals and health checks still work."
           description: "proconsul status there names the cause. Delete data, or raise limits.state_max_bytes on the server that is named, and reload it."
 
       - alert: ProconsulCertificateExpired
@@ -134,15 +134,15 @@ groups:
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} reports: A certificate of the agent, the last of its CAs, or the root of Connect has expired. New connections fail."
-          description: "proconsul status there names the cause. Restart nothing before it is renewed: run proconsul init -renew, and copy each certs/. Without init, see proconsul-tls(1), and for Connect proconsul-ca(7)."
+          summary: "{{ $labels.instance }} reports: One of the agent's certificates, the last of its CA certificates, or the Connect root certificate has expired. New connections fail."
+          description: "proconsul status there names the cause. Do not restart anything until the certificate is renewed. Run proconsul init -renew, and copy each certs/ folder to its machine. If the cluster was not set up with init, see proconsul-tls(1). For Connect, see proconsul-ca(7)."
 
       - alert: ProconsulCaCannotSign
         expr: consul_proconsul_condition{kind="ca-cannot-sign"} > 0
         for: 1m
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} reports: The leader of the primary datacenter has an active root, but lacks its key or its provider. Sidecars and auto_encrypt get no certificates."
+          summary: "{{ $labels.instance }} reports: The leader of the primary datacenter has an active root certificate, but its private key or its CA provider is missing. Sidecars and auto_encrypt get no certificates."
           description: "proconsul status there names the cause. Correct primary_datacenter if it has changed. Otherwise give the CA a new key with ForceWithoutCrossSigning: see proconsul-ca(7)."
 
       - alert: ProconsulLogIncomplete
@@ -150,48 +150,48 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A server has lost entries of its log. It neither votes nor stands until a leader has filled the log."
-          description: "proconsul status there names the cause. Start the other servers. If no majority of them has its log, see peers.json in raftd(8)."
+          summary: "{{ $labels.instance }} reports: A server has lost entries of its Raft log. It does not vote or stand for election until a leader has sent it the missing entries."
+          description: "proconsul status there names the cause. Start the other servers. If no majority of the servers still has its Raft log, recover with peers.json as described in raftd(8)."
 
       - alert: ProconsulDiskDamaged
         expr: consul_proconsul_condition{kind="disk-damaged"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A server has read something else from its disk than it had written."
-          description: "proconsul status there names the cause. A server of a cluster mends itself; for a lone one see Damage in raftd(8). Check the disk and the memory of that machine, then delete raft/damaged* and raft/snapshots/*.damaged in its data directory."
+          summary: "{{ $labels.instance }} reports: The data that a server has read from its disk differs from what it wrote."
+          description: "proconsul status there names the cause. A server in a cluster repairs itself. For a single server, see Damage in raftd(8). Check the disk and the memory of that machine, then delete raft/damaged* and raft/snapshots/*.damaged in its data directory."
 
       - alert: ProconsulServerImpaired
         expr: consul_proconsul_condition{kind="server-impaired"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A server answers, but is unfit to lead, or another server fails to reach it."
-          description: "proconsul status there names the cause. Run proconsul status there."
+          summary: "{{ $labels.instance }} reports: A server answers, but it cannot act as the leader, or another server cannot reach it."
+          description: "proconsul status there names the cause. Run proconsul status on that machine."
 
       - alert: ProconsulNoTolerance
         expr: consul_proconsul_condition{kind="no-tolerance"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: There are several voters, but no more of them are well than a majority needs."
-          description: "proconsul status there names the cause. Restart no server until another is mended or added."
+          summary: "{{ $labels.instance }} reports: The cluster has several voting servers, but only just enough of them are healthy for a quorum."
+          description: "proconsul status there names the cause. If one more server fails, the cluster loses its quorum. Do not restart any server until you have repaired or added one."
 
       - alert: ProconsulClockOff
         expr: consul_proconsul_condition{kind="clock-off"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A server's clock differs from those of the other servers by over ten seconds, or has just jumped. It deletes nothing by age."
-          description: "proconsul status there names the cause. Set that clock, and keep it right with NTP. If the jump has made it right, wait five minutes."
+          summary: "{{ $labels.instance }} reports: A server's clock differs from those of the other servers by over ten seconds, or has just jumped. Meanwhile, that server does not delete data because of its age."
+          description: "proconsul status there names the cause. Correct that server's clock, and keep it synchronized with NTP. If the jump was itself a correction, wait five minutes."
 
       - alert: ProconsulSnapshotFails
         expr: consul_proconsul_condition{kind="snapshot-fails"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A server's last snapshot has failed, so its log grows."
-          description: "proconsul status there names the cause. Make room on its disk, or mend the error that is named."
+          summary: "{{ $labels.instance }} reports: A server's last snapshot has failed, so its Raft log keeps growing."
+          description: "proconsul status there names the cause. Free up space on its disk, or fix the reported error."
 
       - alert: ProconsulReplicationFails
         expr: consul_proconsul_condition{kind="replication-fails"} > 0
@@ -199,7 +199,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: The leader of a secondary datacenter keeps failing to copy ACLs, configuration entries, intentions or the CA from the primary."
-          description: "proconsul status there names the cause. Check the way to the primary datacenter, and the rights of the token acl.tokens.replication."
+          description: "proconsul status there names the cause. Check the network connection to the primary datacenter, and the permissions of the token in acl.tokens.replication."
 
       - alert: ProconsulNodeLacksDaemon
         expr: consul_proconsul_condition{kind="node-lacks-daemon"} > 0
@@ -207,22 +207,22 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: Another agent says that one of its daemons is missing."
-          description: "proconsul status there names the cause. Run proconsul status there."
+          description: "proconsul status there names the cause. Run proconsul status on that machine."
 
       - alert: ProconsulNodeTooNew
         expr: consul_proconsul_condition{kind="node-too-new"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: An agent runs a version of Consul that needs what these servers lack."
-          description: "proconsul status there names the cause. Run proconsul in place of such a client. Such a server shares no cluster with ours: stop the kind that joined last, and move by snapshot."
+          summary: "{{ $labels.instance }} reports: An agent runs a version of Consul that needs features which these servers do not have."
+          description: "proconsul status there names the cause. If it is a client, replace it with proconsul. If it is a server, it cannot be in one cluster with proconsul servers: stop whichever kind of server joined last, and migrate the data with a snapshot."
 
       - alert: ProconsulBackupOverdue
         expr: consul_proconsul_condition{kind="backup-overdue"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The last good backup is older than its -overdue allows."
+          summary: "{{ $labels.instance }} reports: The last good backup is older than the -overdue option of proconsul snapshot backup allows."
           description: "proconsul status there names the cause. Read the log of proconsul snapshot backup. With systemd: journalctl -u proconsul-backup"
 
       - alert: ProconsulMoveHoldsWrites
@@ -230,7 +230,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: proconsul migrate has paused the writes of this client agent. Reads and renewals go on."
+          summary: "{{ $labels.instance }} reports: proconsul migrate has paused the writes of this client agent. Reads and session renewals still work."
           description: "proconsul status there names the cause. Wait: the pause ends by itself. To end it at once, destroy the session that is named."
 
       - alert: ProconsulReleasesDiffer
@@ -246,23 +246,23 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: An Envoy of this agent has rejected a resource, or the agent cannot build its configuration. Only this agent shows it."
-          description: "proconsul status there names the cause. Correct the entry, intention or registration behind it. Until then Envoy uses an older or a reduced form of that part: see httpd(8)."
+          summary: "{{ $labels.instance }} reports: An Envoy proxy of this agent has rejected a resource, or the agent cannot build the proxy's configuration. Only this agent reports the condition."
+          description: "proconsul status there names the cause. Correct the configuration entry, intention or service registration that causes this. Until then, Envoy uses an older or a reduced version of that part: see httpd(8)."
 
       - alert: ProconsulNodesAwaited
         expr: consul_proconsul_condition{kind="nodes-awaited"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A snapshot of another cluster has nodes that have not joined. They keep their health and their locks for 15 minutes, and are then removed."
-          description: "proconsul status there names the cause. Let their agents join these servers. Remove a node that is gone with PUT /v1/catalog/deregister."
+          summary: "{{ $labels.instance }} reports: A snapshot restored from another cluster contains nodes that have not joined. They keep their health status and their locks for 15 minutes, and are then removed."
+          description: "proconsul status there names the cause. Join the agents of those nodes to these servers. If a node no longer exists, remove it with PUT /v1/catalog/deregister."
 
       - alert: ProconsulFloorHolds
         expr: consul_proconsul_condition{kind="floor-holds"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The healthy share of a service is below the floor that proconsul protect has set, so its failing instances get traffic too."
+          summary: "{{ $labels.instance }} reports: The percentage of a service's instances that are healthy is below the floor (the minimum) set with proconsul protect, so its failing instances get traffic too."
           description: "proconsul status there names the cause. Find out why the checks fail: proconsul why SERVICE"
 
       - alert: ProconsulQuotaNear
@@ -270,7 +270,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The state has reached 80 percent of its quota, limits.state_max_bytes."
+          summary: "{{ $labels.instance }} reports: The stored data has reached 80 percent of its quota, limits.state_max_bytes."
           description: "proconsul status there names the cause. Delete data, or raise limits.state_max_bytes on the server that is named, and reload it."
 
       - alert: ProconsulLimitRefuses
@@ -278,7 +278,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A token or an agent has exceeded a rate of proconsul limit within the last 10 seconds."
+          summary: "{{ $labels.instance }} reports: Within the last 10 seconds, a token or an agent has exceeded a rate limit set with proconsul limit."
           description: "proconsul status there names the cause. Slow that caller down. To raise or remove the limit, see proconsul-limit(1)."
 
       - alert: ProconsulDiskFull
@@ -286,15 +286,15 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The disk of a server's data directory has little room left."
-          description: "proconsul status there names the cause. Make room on that disk."
+          summary: "{{ $labels.instance }} reports: The disk that holds a server's data directory has little free space left."
+          description: "proconsul status there names the cause. Free up space on that disk."
 
       - alert: ProconsulDiskSlow
         expr: consul_proconsul_condition{kind="disk-slow"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A server takes long to write its log."
+          summary: "{{ $labels.instance }} reports: A server takes a long time to write its Raft log to disk."
           description: "proconsul status there names the cause. Find what else uses that disk, or move the data directory to a faster one."
 
       - alert: ProconsulProxyOmits
@@ -302,16 +302,16 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: An Envoy of this agent does not get an instance, a route or a setting, because it could not use it. Only this agent shows it."
-          description: "proconsul status there names the cause. Correct the entry or registration that is named."
+          summary: "{{ $labels.instance }} reports: The agent does not send an instance, a route or a setting to one of its Envoy proxies, because Envoy could not use it. Only this agent reports the condition."
+          description: "proconsul status there names the cause. Correct the configuration entry or service registration that is named."
 
       - alert: ProconsulReplicationOmits
         expr: consul_proconsul_condition{kind="replication-omits"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: An entry or intention has something that the servers of a secondary datacenter lack. It is left out there, and such an intention denies."
-          description: "proconsul status there names the cause. Change that entry or intention, or run the same release in all datacenters."
+          summary: "{{ $labels.instance }} reports: A configuration entry or an intention uses a feature that the servers of a secondary datacenter do not have. It is left out in that datacenter, and such an intention denies connections there."
+          description: "proconsul status there names the cause. Change that configuration entry or intention, or run the same release in all datacenters."
 
       - alert: ProconsulBackupFails
         expr: consul_proconsul_condition{kind="backup-fails"} > 0
@@ -326,7 +326,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: Configuration entries have a setting for a sidecar or gateway of this agent, which has enable_central_service_config off. Only this agent shows it."
+          summary: "{{ $labels.instance }} reports: Configuration entries have a setting for a sidecar or gateway of this agent, but enable_central_service_config is off on the agent. Only this agent reports the condition."
           description: "proconsul status there names the cause. Set enable_central_service_config = true and restart the agent, or put the setting into the registration."
 
       - alert: ProconsulMoveUnfinished
@@ -334,15 +334,15 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The pool has servers with successor = true. This client agent is not ready to move, or the servers that it has left still run."
-          description: "proconsul status there names the cause. Go on with the steps in proconsul-migrate(1)."
+          summary: "{{ $labels.instance }} reports: The gossip pool has servers with successor = true. Either this client agent is not ready to migrate, or its previous servers are still running."
+          description: "proconsul status there names the cause. Continue with the steps in proconsul-migrate(1)."
 
       - alert: ProconsulAddressUnbound
         expr: consul_proconsul_condition{kind="address-unbound"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: Other agents are told an address of this machine on which nothing listened when the agent started."
+          summary: "{{ $labels.instance }} reports: The agent advertises an address of this machine to other agents, but nothing was listening on that address when the agent started."
           description: "proconsul status there names the cause. Make advertise_addr and advertise_addr_wan agree with bind_addr, and restart the agent."
 
       - alert: ProconsulJoinFailed
@@ -350,13 +350,13 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The agent's last join has failed, and it knows no other server in that pool."
-          description: "proconsul status there names the cause. Check the addresses in retry_join, the way to them, and that all agents have the same gossip key and datacenter."
+          summary: "{{ $labels.instance }} reports: The agent's last attempt to join has failed, and it knows no other server in that gossip pool."
+          description: "proconsul status there names the cause. Check that the addresses in retry_join are correct and reachable, and that all agents have the same gossip key and datacenter."
 
       - alert: ProconsulLookupFailed
         expr: consul_proconsul_condition{kind="lookup-failed"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The last look-up of a provider in retry_join has failed or found nobody, and the agent knows no other server in that pool."
-          description: "proconsul status there names the cause. Check the line, and the credentials and permissions that proconsul-cloud(7) lists for its provider."
+          summary: "{{ $labels.instance }} reports: The last cloud auto-join look-up for retry_join has failed or found no addresses, and the agent knows no other server in that gossip pool."
+          description: "proconsul status there names the cause. Check the provider's line in retry_join, and the credentials and permissions that proconsul-cloud(7) lists for that provider."

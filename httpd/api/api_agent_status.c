@@ -43,7 +43,8 @@ api_agent_status(struct request *r)
 	if (state != DAEMON_IS_MISSING && state != DAEMON_IS_HANGING)
 		ask(r, METHOD_Agent_Status, &caller, &view);
 	else if (d->config->keys.acl.enabled)
-		request_text(r, 503, NO_CATALOGD ", so no token can be judged");
+		request_text(
+		    r, 503, NO_CATALOGD ", so the token cannot be checked");
 	else
 		ask_permission(r, METHOD_Agent_Status, &view);
 }

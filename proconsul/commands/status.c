@@ -175,7 +175,7 @@ status_public(struct run *run, const char *why)
 
 	status_add_unknown(&s, &run->arena,
 	    arena_printf(
-		&run->arena, "The agent did not tell its status: %s", why));
+		&run->arena, "Could not get the agent's status: %s", why));
 	client_set_timeout(run->client, SECONDS(2));
 	request_init(&request, &run->arena, "GET", "/v1/status/leader");
 	leader = run_get(run, &request);
@@ -184,8 +184,9 @@ status_public(struct run *run, const char *why)
 	else if (leader != NULL)
 		status_add_fault(&s, &run->arena, FAULT_NO_LEADER, SLICE(""),
 		    SLICE(""),
-		    SLICE("For the cause, use the agent's token agent_master, "
-			  "or run proconsul status as root on its machine."));
+		    SLICE("To see the cause, run this command with the agent's "
+			  "agent_master token, or as root on the agent's "
+			  "machine."));
 	return (s);
 }
 
@@ -224,7 +225,8 @@ status_there(struct run *run, const char *run_dir)
 	s = status_here(run, run_dir);
 	status_add_unknown(&s, &run->arena,
 	    arena_printf(&run->arena,
-		"This is the agent of this machine, as the HTTP API failed: %s",
+		"This is the status of the agent on this machine, because the "
+		"request to the HTTP API failed: %s",
 		why));
 	return (s);
 }
@@ -237,7 +239,7 @@ status_find(struct run *run, const struct client_options *client,
 
 	if (run_dir != NULL && !has_pages(run, run_dir)) {
 		say_error(
-		    "%s is no run directory, or this user may not read it",
+		    "%s is not a run directory, or this user may not read it",
 		    run_dir);
 		return (false);
 	}

@@ -29,7 +29,8 @@ agent_of_self(struct run *run, struct facts *f)
 	if ((self = run_get(run, &request)) == NULL)
 		return (false);
 	if ((c = json_get(self, "DebugConfig")) == NULL)
-		return (run_explain(run, "it tells no configuration"));
+		return (
+		    run_explain(run, "its reply contains no configuration"));
 	f->agent = (struct why_agent){
 		.node = text_of(run, c, "NodeName"),
 		.datacenter = text_of(run, c, "Datacenter"),
@@ -59,8 +60,8 @@ why_get_agent(struct run *run, struct facts *f)
 		return (false);
 	buf_reset(&run->why);
 	return (agent_of_self(run, f) ||
-		run_explain(run, "this agent tells its DNS settings only with "
-				 "agent:read"));
+		run_explain(run, "this agent shows its DNS settings only to a "
+				 "token with agent:read"));
 }
 
 /* --- Rights. --- */
@@ -109,12 +110,11 @@ rights_get(struct run *run, struct facts *f)
 	buf_deinit(&body);
 	if (!f->has_rights && response_status_in(&run->why) == 404)
 		note(run, f,
-		    "This agent does not tell what its token of DNS may read. "
-		    "It "
-		    "needs service:read and node:read.");
+		    "This agent does not report the permissions of its DNS "
+		    "token. That token needs service:read and node:read.");
 	else if (!f->has_rights)
 		why_note(
-		    run, f, "The rights of the token of DNS are not known");
+		    run, f, "Could not get the permissions of the DNS token");
 	buf_reset(&run->why);
 }
 
@@ -163,7 +163,7 @@ sync_get(struct run *run, struct facts *f)
 		if (f->lookup != LOOKUP_DONE || sync_of_services(run, f))
 			return;
 	}
-	why_note(run, f, "The services of this agent are not known");
+	why_note(run, f, "Could not list the services of this agent");
 }
 
 void

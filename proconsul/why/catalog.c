@@ -200,7 +200,8 @@ query_get(struct run *run, struct facts *f)
 		&prepared_query_explain_response_type, explained))
 		f->query = &explained->query;
 	else
-		why_note(run, f, "The definition of the query is not known");
+		why_note(run, f,
+		    "Could not read the definition of the prepared query");
 	f->service = result.service;
 	f->query_floor = result.floor;
 	if (!slice_equal(result.datacenter, f->question.datacenter))

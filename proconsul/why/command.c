@@ -39,7 +39,7 @@ report_get(struct run *run, struct facts *f, uint16_t type)
 
 	client_set_timeout(run->client, WHY_PATIENCE);
 	if (!why_get_agent(run, f)) {
-		why_note(run, f, "The agent has not told how it serves DNS");
+		why_note(run, f, "Could not get the agent's DNS settings");
 		return ((struct report){ .name = f->argument,
 		    .verdict = SLICE(VERDICT_UNKNOWN),
 		    .unknown = f->unknown });

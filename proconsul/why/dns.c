@@ -82,6 +82,7 @@ why_get_answers(struct run *run, struct facts *f)
 		buf_reset(&run->why);
 	} else {
 		f->dns = DNS_IS_SILENT;
-		why_note(run, f, "The answer of DNS is not known");
+		why_note(run, f,
+		    "Could not get an answer from the agent's DNS server");
 	}
 }

@@ -192,7 +192,7 @@ stream_read(struct past *p, const struct request *request)
 	if (call_finish(call, &run->arena, &response, &run->why) != ERR_OK)
 		return (false);
 	if (response.status == 404 || response.status == 501)
-		return (run_explain(run, "Consul keeps none"));
+		return (run_explain(run, "Consul has no change log"));
 	response_why(&response, &run->why);
 	return (false);
 }
@@ -235,7 +235,8 @@ why_get_past(struct run *run, struct facts *f)
 	} else {
 		f->removal = (struct removal){ 0 };
 		why_note(run, f,
-		    "The change log, which has the times, is not known");
+		    "Could not read the change log, which shows when each "
+		    "problem began");
 	}
 	buf_deinit(&p.received);
 	arena_deinit(&p.line);

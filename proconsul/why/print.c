@@ -55,7 +55,7 @@ finding_print(struct arena *arena, const struct finding *f)
 		printf(
 		    ", since %.*s", SLICE_ARGS(status_safe(arena, f->since)));
 	else if (finding_has_beginning(f))
-		printf("; since when is not known");
+		printf("; the start time is not known");
 	putchar('\n');
 	if (is_cut)
 		output = slice_head(output, OUTPUT_SHOWN_MAX);
@@ -80,7 +80,8 @@ cause_print(struct arena *arena, const struct finding *all, size_t count)
 			    SLICE_ARGS(status_safe(arena, all[i].advice)));
 	}
 	if (shown < count)
-		printf("  And %zu more of this kind; -format=json has all.\n",
+		printf("  And %zu more of this kind; -format=json lists them "
+		       "all.\n",
 		    count - shown);
 }
 

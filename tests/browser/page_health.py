@@ -235,7 +235,7 @@ def conditions(page):
             page.width(360)
             page.open("dc1/overview?faults=all")
             page.click(selector=".verdict summary.more")
-            page.see("leaves central settings out", *central_causes(page), within=".verdict")
+            page.see("ignores central proxy settings", *central_causes(page), within=".verdict")
         finally:
             for name in names:
                 page.api("PUT", "agent/service/deregister/" + name)

@@ -151,7 +151,7 @@ def backups_and_services(f):
 
     for agent in server, client:
         same(backup(agent, f.folder + "/no/such"), 1)
-    failed = " has seen a backup fail: mkdir .*/no/such: no such file or directory"
+    failed = " reports a failed backup: mkdir .*/no/such: no such file or directory"
     until(client, "backup-fails", "c1" + failed, "s1" + failed)
     looker = acls.token(server, acls.policy(server, "looks", 'agent_prefix "" { policy = "read" }'))
     until(client, "backup-fails", "c1" + failed, token=looker["SecretID"])
@@ -225,7 +225,7 @@ def daemons(f):
     with Path(server.find_run_dir(), "metrics/dnsd").open("r+b") as page:
         page.seek(page.read().rindex(release + b"\0"))
         page.write(b"1.0\0")  # as a daemon of that release would have
-    until(server, "releases-differ", "The daemons are of different releases: .*, dnsd 1.0")
+    until(server, "releases-differ", "The daemons run different releases: .*, dnsd 1.0")
     same(gauge(server, "releases-differ"), 1)
 
 
@@ -243,7 +243,7 @@ def central_settings(f):
         acls.manage(server, "PUT", "agent/service/register", service)
 
     def lacks(**names):
-        form = "s1 leaves central settings out: {}-sidecar-proxy: .* this proxy lacks {}"
+        form = "s1 ignores central proxy settings: {}-sidecar-proxy: .* this proxy lacks {}"
         until(server, "proxy-central-off", *(form.format(*pair) for pair in names.items()))
 
     write("service-defaults", "db", Protocol="tcp")
@@ -273,7 +273,7 @@ def laggard(f):
     held = [leader.process.pid, leader.daemon("catalogd")]
     leader.send_signal(signal.SIGSTOP, held)
     f.client("ours", "s2", "dc1", server=True)
-    until(client, "server-lags", r"s2 lags: \d+ entries behind")
+    until(client, "server-lags", r"s2 lags: \d+ log entries behind the leader")
     leader.send_signal(signal.SIGCONT, held)
     until(client, "server-lags")
 

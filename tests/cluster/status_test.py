@@ -179,12 +179,12 @@ class Story:
         agent.send_signal(signal.SIGSTOP, [agent.process.pid, pids["dnsd"]])
         try:
             agent.send_signal(signal.SIGKILL, [pids["httpd"]])
-            seen = until(here, agent, "httpd does not run", "dnsd hangs")
+            seen = until(here, agent, "httpd is not running", "dnsd hangs")
             same(kinds(seen), ["daemon-missing", "daemon-hangs"])
             same(len([s for s in seen["Servers"] if s["Index"]]), 3)
             agent.send_signal(signal.SIGCONT, [pids["dnsd"]])
             agent.send_signal(signal.SIGKILL, [pids["catalogd"]])
-            seen = until(here, agent, "catalogd does not run", "httpd does not run")
+            seen = until(here, agent, "catalogd is not running", "httpd is not running")
             same(
                 (seen["Node"], by_name(seen["Servers"])[agent.name]["Role"]),
                 (agent.name, "follower"),
@@ -202,7 +202,10 @@ class Story:
         first.kill()
         refused = f"{first.name} cannot be reached: connection refused"
         seen = until(
-            here, self.client, refused, "No further server may fail: 2 of 3 voters well, 2 needed"
+            here,
+            self.client,
+            refused,
+            "No further server may fail: 2 of 3 voters healthy, 2 needed",
         )
         same(kinds(seen), ["server-unreachable", "no-tolerance"])
         second.kill()

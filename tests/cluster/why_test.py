@@ -414,7 +414,7 @@ class Story:
         for agent in old, new:
             report = agree(agent, "web", 0, "check-critical")
             same((report["Name"], report["Findings"][0]["Since"]), ("web.service.corp", ""))
-            shows(agent, "web", "since when is not known")
+            shows(agent, "web", "the start time is not known")
             agree(agent, "wbe", 0, "not-registered", near=["web"])
             agree(agent, "consul", 1)
 

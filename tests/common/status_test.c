@@ -125,9 +125,9 @@ test_releases_differ(void)
 	struct agent_status s = { .daemons = { daemons, 3 } };
 
 	status_judge_daemons(&s, &arena);
-	CHECK(has_fault(&s, 0, "dnsd does not run"));
+	CHECK(has_fault(&s, 0, "dnsd is not running"));
 	CHECK(has_fault(
-	    &s, 1, "The daemons are of different releases: raftd 2, httpd 3"));
+	    &s, 1, "The daemons run different releases: raftd 2, httpd 3"));
 }
 
 static struct status_server
@@ -150,9 +150,9 @@ test_lag_costs_the_tolerance(void)
 	struct agent_status s = { 0 };
 
 	status_judge_servers(&s, &arena, &all);
-	CHECK(has_fault(&s, 0, "c lags: 251 entries behind"));
-	CHECK(has_fault(
-	    &s, 1, "No further server may fail: 2 of 3 voters well, 2 needed"));
+	CHECK(has_fault(&s, 0, "c lags: 251 log entries behind the leader"));
+	CHECK(has_fault(&s, 1,
+	    "No further server may fail: 2 of 3 voters healthy, 2 needed"));
 	all.count = 1;
 	s = (struct agent_status){ 0 };
 	status_judge_servers(&s, &arena, &all);

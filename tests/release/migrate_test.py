@@ -292,7 +292,7 @@ class Site:
             tool = subprocess.Popen([OURS, *words])
             same(tool.wait(), -signal.SIGKILL)
         os.kill(self.app2.daemon("gossipd"), signal.SIGKILL)
-        contains(self.app1.cli("status", "-token=" + MASTER).stdout, "holds writes for a move")
+        contains(self.app1.cli("status", "-token=" + MASTER).stdout, "has paused writes")
         self.check(self.old)
 
     def move(self):

@@ -40,7 +40,7 @@ judge_agent(struct judge *j)
 
 	if (!a->has_port)
 		finding_block(j, CAUSE_DNS_OFF,
-		    SLICE("This agent serves no DNS"),
+		    SLICE("DNS is disabled on this agent"),
 		    SLICE("Set ports.dns, and restart the agent."));
 	else if (daemon_is_away(a->dnsd))
 		finding_block(j, CAUSE_DNSD_MISSING,
@@ -106,7 +106,8 @@ unsynced_add(struct judge *j, const struct why_unsynced *u, bool is_there)
 	    is_refused
 		? SAY(j,
 		      "Register it with a token that has service:write on "
-		      "\"%.*s\". In a file, that is the key token.",
+		      "\"%.*s\". In a service definition file, set the token "
+		      "field.",
 		      SLICE_ARGS(u->service))
 		: SLICE("The agent keeps trying. See its log, and proconsul "
 			"status."));
@@ -170,13 +171,16 @@ judge_files(struct judge *j)
 		    SLICE("Correct the files, and run proconsul reload."));
 	else if (a->has_changed_files)
 		finding = finding_add(j, CAUSE_RELOAD_MISSING,
-		    SLICE("The files of this agent have changed, and are not "
-			  "applied yet"),
+		    SLICE("The configuration files of this agent have changed, "
+			  "but have not been reloaded"),
 		    SLICE("Run proconsul reload."));
 	else if (!a->sees_agent && j->facts->row_count == 0)
-		finding_add_unknown(j,
-		    SLICE("Whether the files of this agent await a reload is "
-			  "told only by proconsul, with agent:read."));
+		finding_add_unknown(
+		    j, SLICE("Could not check whether this agent's "
+			     "configuration files have changed since the last "
+			     "reload. That needs a token with agent:read (use "
+			     "-token or CONSUL_HTTP_TOKEN), and an agent that "
+			     "runs proconsul."));
 	if (finding != NULL) {
 		finding->keeps_out = false;
 		finding->output = a->refused;

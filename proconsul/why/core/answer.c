@@ -15,8 +15,9 @@ stale_add(struct judge *j, const char *subject)
 	finding_add(j, CAUSE_DNS_STALE,
 	    SAY(j, "%s from data that no leader has confirmed%s%.*s", subject,
 		age.size > 0 ? ", " : "", SLICE_ARGS(age)),
-	    SLICE("Changes and failed checks do not show, and names that were "
-		  "not asked for lately may fail. See proconsul status."))
+	    SLICE("The answers do not reflect new changes or failed checks, "
+		  "and names that were not queried recently may fail to "
+		  "resolve. See proconsul status."))
 	    ->keeps_out = false;
 }
 
@@ -43,8 +44,9 @@ absence_judge(struct judge *j, struct slice expected)
 		finding_add(j, CAUSE_DNS_DIFFERS,
 		    SAY(j, "DNS answers %.*s without a record",
 			SLICE_ARGS(a->code)),
-		    SLICE("It may have an older state of the catalog. Try "
-			  "again, and see dns_config.use_cache."));
+		    SLICE(
+			"DNS may be using an outdated copy of the catalog. Try "
+			"again, and check the setting dns_config.use_cache."));
 	j->report.given = 0;
 	return (SLICE(VERDICT_NOT_FOUND));
 }
@@ -56,12 +58,13 @@ surplus_judge(struct judge *j)
 	const struct facts *f = j->facts;
 
 	finding_add(j, CAUSE_DNS_DIFFERS,
-	    SLICE("DNS finds the name, though the catalog gives no reason"),
+	    SLICE("DNS resolves the name, although according to the catalog it "
+		  "should not"),
 	    f->question.kind == QUESTION_REFUSED ||
 		    f->question.kind == QUESTION_REVERSE
-		? SLICE("The answer is that of the agent's recursors.")
-		: SLICE("It may have an older state of the catalog. Try again, "
-			"and see dns_config.use_cache."));
+		? SLICE("The answer comes from the agent's recursors.")
+		: SLICE("DNS may be using an outdated copy of the catalog. Try "
+			"again, and check the setting dns_config.use_cache."));
 	for (size_t c = 0; c < CAUSE_COUNT; c++)
 		for (size_t i = 0; i < j->findings[c].count; i++)
 			j->findings[c].items[i].keeps_out = false;
@@ -78,9 +81,10 @@ silence_judge(struct judge *j, struct slice expected)
 	if (!slice_is(expected, VERDICT_FOUND))
 		return (expected);
 	if (f->lacks_leader)
-		finding_add_unknown(j,
-		    SLICE("Without a leader, only DNS itself can tell whether "
-			  "it has these data, and it could not be asked."));
+		finding_add_unknown(
+		    j, SLICE("There is no leader, so the name resolves only if "
+			     "the agent's DNS server has it cached. That "
+			     "server could not be queried."));
 	return (f->lacks_leader || f->dns == DNS_IS_SILENT
 		    ? SLICE(VERDICT_UNKNOWN)
 		    : expected);

@@ -108,7 +108,7 @@ form_judge(struct judge *j)
 
 	if (is_unfit(j))
 		finding_block(j, CAUSE_NAME_UNFIT,
-		    SLICE("DNS cannot carry this name"),
+		    SLICE("This is not a valid DNS name"),
 		    SLICE(
 			"Use 1 to 63 ASCII letters, digits and dashes between "
 			"dots, and up to 253 in all."));
@@ -124,11 +124,12 @@ form_judge(struct judge *j)
 				"port or path."));
 	else
 		finding_block(j, CAUSE_WRONG_FORM,
-		    SLICE(
-			"The name asks for no service, node, query or address"),
+		    SLICE("The name does not refer to a service, node, "
+			  "prepared query or address"),
 		    SAY(j,
-			"The form is [TAG.]NAME.service[.DATACENTER].%.*s, or "
-			"with node, query, connect or ingress for service.",
+			"The form is [TAG.]NAME.service[.DATACENTER].%.*s. In "
+			"place of service, you can write node, query, connect "
+			"or ingress.",
 			SLICE_ARGS(f->agent.domain)));
 }
 
@@ -143,14 +144,16 @@ removal_add(struct judge *j)
 	if (r->service_id.size == 0)
 		finding = finding_add(j, CAUSE_DEREGISTERED,
 		    SAY(j, "Node %.*s is deregistered", SLICE_ARGS(r->node)),
-		    SLICE("Its agent has left, or has failed for long. Start "
-			  "it, and let it join."));
+		    SLICE("Its agent has left the cluster, or has been down "
+			  "for a long time. Start the agent, and join it to "
+			  "the cluster."));
 	else
 		finding = finding_add(j, CAUSE_DEREGISTERED,
 		    SAY(j, "The last instance, %.*s on %.*s, is deregistered",
 			SLICE_ARGS(r->service_id), SLICE_ARGS(r->node)),
-		    SLICE("Register it again. An instance also goes if its "
-			  "agent leaves, or after a check's "
+		    SLICE("Register it again. An instance is also deregistered "
+			  "when its agent leaves, or when a check stays "
+			  "critical for longer than its "
 			  "deregister_critical_service_after."));
 	finding->node = r->node;
 	finding->service_id = r->service_id;
@@ -166,8 +169,8 @@ mesh_judge(struct judge *j)
 		finding_add(j, CAUSE_NO_GATEWAY,
 		    SAY(j, "No registered ingress gateway serves %.*s",
 			SLICE_ARGS(service)),
-		    SLICE("List the service in an ingress-gateway entry, and "
-			  "start that gateway."));
+		    SLICE("List the service in an ingress-gateway "
+			  "configuration entry, and start that gateway."));
 	else
 		finding_add(j, CAUSE_NO_PROXY,
 		    SAY(j, "No proxy or native instance of %.*s is registered",
@@ -206,7 +209,7 @@ absence_judge(struct judge *j)
 		finding_add(j, CAUSE_NOT_REGISTERED,
 		    SAY(j, "No node %.*s is registered in %.*s",
 			SLICE_ARGS(q->name), SLICE_ARGS(q->datacenter)),
-		    SLICE("Start its agent, and let it join."));
+		    SLICE("Start its agent, and join it to the cluster."));
 	else
 		finding_add(j, CAUSE_NOT_REGISTERED,
 		    SAY(j, "No service %.*s is registered in %.*s",
@@ -235,7 +238,8 @@ judge_name(struct judge *j)
 	if (q->kind == QUESTION_ADDRESS &&
 	    q->type == (q->address_size == 4 ? DNS_AAAA : DNS_A))
 		finding_block(j, CAUSE_WRONG_TYPE,
-		    SLICE("The address in the name is of the other family"),
+		    SLICE("The IP version of the address in the name does not "
+			  "match the record type"),
 		    SAY(j, "Ask for %s.", q->address_size == 4 ? "A" : "AAAA"));
 	if (j->report.given > 0 || q->kind == QUESTION_ADDRESS)
 		return;
@@ -243,8 +247,8 @@ judge_name(struct judge *j)
 	if (unfit.size > 0) {
 		finding_add(j, CAUSE_NAME_UNFIT,
 		    SAY(j,
-			"Service \"%.*s\" is registered, but DNS cannot carry "
-			"its name",
+			"Service \"%.*s\" is registered, but its name is not "
+			"valid in DNS",
 			SLICE_ARGS(unfit)),
 		    SLICE("Name it with up to 63 ASCII letters, digits and "
 			  "dashes."));
@@ -260,7 +264,7 @@ judge_name(struct judge *j)
 		    names_near(&f->datacenters, q->datacenter, j->arena);
 	} else if (f->lookup == LOOKUP_NO_QUERY) {
 		finding_block(j, CAUSE_NO_QUERY,
-		    SAY(j, "No prepared query in %.*s answers to %.*s",
+		    SAY(j, "No prepared query in %.*s matches %.*s",
 			SLICE_ARGS(q->datacenter), SLICE_ARGS(q->name)),
 		    SLICE("Create it with POST /v1/query."));
 		j->report.near = names_near(&f->known, q->name, j->arena);

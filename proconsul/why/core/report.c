@@ -37,12 +37,12 @@ hidden_text(const struct judge *j)
 
 	if (f->question.kind == QUESTION_NODE)
 		return (SAY(j,
-		    "ACLs may hide this node from you: it takes node:read on "
-		    "\"%.*s\".",
+		    "ACLs may hide this node from you: your token needs "
+		    "node:read on \"%.*s\".",
 		    SLICE_ARGS(f->question.name)));
 	return (SAY(j,
-	    "ACLs may hide instances from you: each takes service:read on its "
-	    "name, and node:read on its node."));
+	    "ACLs may hide instances from you: to see an instance, your token "
+	    "needs service:read on its service and node:read on its node."));
 }
 
 /* A prepared query with a token of its own returns the same to anybody. */

@@ -28,8 +28,8 @@ critical_advice(const struct health_check *c)
 	if (c->output.size == 0)
 		return (SLICE("A check is critical until it has run and "
 			      "passed. Its agent logs each failure."));
-	return (SLICE("Mend what the check reports. The instance is back as "
-		      "soon as it passes."));
+	return (SLICE("Fix the problem that the check reports. The instance "
+		      "returns to DNS as soon as the check passes."));
 }
 
 /* The command ends the line, so that it can be pasted. */
@@ -43,7 +43,8 @@ withdrawal_advice(const struct judge *j, const struct check_service_node *row)
 	return (SAY(j,
 	    "Put it back%s: proconsul maint -disable -node=%s -service=%s%s%s",
 	    slice_is(row->service->kind, "connect-proxy")
-		? " (if a sidecar is out with its service, name that)"
+		? " (if the sidecar was taken out together with its service, "
+		  "give that service's ID instead)"
 		: "",
 	    advice_word(j->arena, row->node->node),
 	    advice_word(j->arena, row->service->id),
@@ -66,19 +67,21 @@ state_add(struct judge *j, const struct check_service_node *row,
 	if (slice_is(c->check_id, "serfHealth"))
 		return (finding_add_row(j, CAUSE_NODE_FAILED, row,
 		    SLICE("the node has failed"),
-		    SLICE("Start its agent, or mend the network to its gossip "
-			  "port.")));
+		    SLICE("Start its agent, or fix the network connection to "
+			  "its gossip port.")));
 	if (slice_is(c->check_id, "_node_maintenance"))
 		return (finding_add_row(j, CAUSE_NODE_MAINTENANCE, row,
 		    SLICE("the node is in maintenance"),
-		    SAY(j, "End it on %.*s: proconsul maint -disable",
+		    SAY(j,
+			"To end maintenance, run on %.*s: proconsul maint "
+			"-disable",
 			SLICE_ARGS(node))));
 	if (slice_starts_with(c->check_id, SLICE("_service_maintenance:")))
 		return (finding_add_row(j, CAUSE_SERVICE_MAINTENANCE, row,
 		    SLICE("it is in maintenance"),
 		    SAY(j,
-			"End it on %.*s: proconsul maint -disable "
-			"-service=%s",
+			"To end maintenance, run on %.*s: proconsul maint "
+			"-disable -service=%s",
 			SLICE_ARGS(node), advice_word(j->arena, id))));
 	if (withdrawal_is_check(c->check_id))
 		return (finding_add_row(j, CAUSE_OUT_OF_TRAFFIC, row,
@@ -105,18 +108,18 @@ check_add(struct judge *j, const struct check_service_node *row,
 			SLICE_ARGS(text),
 			SLICE_ARGS(slice_tail(
 			    slice_head(c->output, comma), held.size))),
-		    SLICE("Mend what makes the check change so often. To end "
-			  "the hold, set check_damping to 0s at its agent, and "
-			  "reload.")));
+		    SLICE("Fix whatever makes the check change its status so "
+			  "often. To end the hold now, set check_damping to 0s "
+			  "on its agent, and reload that agent.")));
 	if (slice_is(c->status, "critical"))
 		return (finding_add_row(
 		    j, CAUSE_CHECK_CRITICAL, row, text, critical_advice(c)));
 	return (finding_add_row(j, CAUSE_CHECK_WARNING, row, text,
 	    !keeps_out ? SLICE("The instance stays in DNS with this status.")
 	    : j->facts->question.kind == QUESTION_QUERY
-		? SLICE("Mend what the check reports, or unset OnlyPassing in "
-			"the query.")
-		: SLICE("Mend what the check reports, or unset "
+		? SLICE("Fix the problem that the check reports, or unset "
+			"OnlyPassing in the query.")
+		: SLICE("Fix the problem that the check reports, or unset "
 			"dns_config.only_passing.")));
 }
 
@@ -248,12 +251,13 @@ floor_tell(struct judge *j)
 	if (percent > 0)
 		finding_add(j, CAUSE_FLOOR_HOLDS,
 		    SAY(j,
-			"The floor holds: less than %ju %% of the instances "
-			"are "
-			"healthy, so DNS also gives failing ones",
+			"The floor set with proconsul protect is in effect: "
+			"less than %ju %% of the instances are healthy, so DNS "
+			"also returns failing ones",
 			(uintmax_t)percent),
-		    SLICE("Mend their checks. The floor keeps no instance that "
-			  "is in maintenance or has never passed."))
+		    SLICE("Fix the problems that their checks report. The "
+			  "floor does not keep an instance in DNS if it is in "
+			  "maintenance or has never passed its checks."))
 		    ->keeps_out = false;
 }
 
@@ -351,15 +355,15 @@ address_judge(struct judge *j, const struct check_service_node *row,
 			  "port or brackets."));
 	else if (to->ip_size != 0 && type == (is_ipv4 ? DNS_AAAA : DNS_A))
 		address_add(j, CAUSE_ADDRESS_FAMILY, row,
-		    SAY(j, "its address %.*s is of IPv%d", SLICE_ARGS(to->text),
-			is_ipv4 ? 4 : 6),
+		    SAY(j, "its address %.*s is an IPv%d address",
+			SLICE_ARGS(to->text), is_ipv4 ? 4 : 6),
 		    SAY(j, "Ask for %s, or give it the tagged address %s.",
 			is_ipv4 ? "A" : "AAAA",
 			is_ipv4 ? "lan_ipv6" : "lan_ipv4"));
 	else if (type == DNS_SRV && to->is_by_node && !has_srv_target(j, row))
 		finding_add_row(j, CAUSE_NAME_UNFIT, row,
-		    SLICE("DNS cannot carry the node's name as the target of "
-			  "SRV"),
+		    SLICE("the node's name is not valid in DNS, so it cannot "
+			  "be the target of an SRV record"),
 		    SLICE("Rename the node, or give the instance an address."));
 	else
 		return (true);
@@ -385,16 +389,18 @@ alias_judge(
 
 	if (a == NULL && is_ours(j, name)) {
 		j->has_blind_alias = true;
-		finding_add_unknown(
-		    j, SAY(j, "Whether %.*s has an address is not known.",
-			   SLICE_ARGS(name)));
+		finding_add_unknown(j,
+		    SAY(j,
+			"Could not check whether %.*s resolves to an address.",
+			SLICE_ARGS(name)));
 	}
 	if (a == NULL || a->addresses > 0 ||
 	    (!a->has_recursors &&
 		!is_ours(j, a->alias.size > 0 ? a->alias : name)))
 		return (true);
 	address_add(j, CAUSE_ADDRESS_UNRESOLVED, row,
-	    SAY(j, "its address \"%.*s\" leads to no IP address (%.*s)",
+	    SAY(j,
+		"its address \"%.*s\" does not resolve to an IP address (%.*s)",
 		SLICE_ARGS(name), SLICE_ARGS(a->code)),
 	    is_ours(j, name)
 		? SAY(j, "Find the cause: proconsul why %s",
@@ -414,13 +420,14 @@ names_judge(struct judge *j, const size_t *rows, size_t count)
 		const struct check_service_node *row = &j->facts->rows[rows[i]];
 
 		address_add(j, CAUSE_ADDRESS_IS_NAME, row,
-		    SAY(j, "\"%.*s\" is no IP address",
+		    SAY(j, "\"%.*s\" is not an IP address",
 			SLICE_ARGS(facts_target_of(j->facts, row).text)),
-		    has_ips ? SLICE("Beside instances with IP addresses, only "
-				    "SRV gives it. Register it with one.")
-			    : SLICE("DNS gives one such name as a CNAME, which "
-				    "the client or the agent's recursors must "
-				    "resolve."))
+		    has_ips ? SLICE("Other instances have IP addresses, so "
+				    "only SRV queries return this one. "
+				    "Register it with an IP address.")
+			    : SLICE("DNS returns one such host name as a CNAME "
+				    "record, which the client or the agent's "
+				    "recursors must resolve."))
 		    ->keeps_out = has_ips;
 	}
 	j->report.given += has_ips ? 0 : count;
@@ -434,9 +441,9 @@ weight_judge(struct judge *j, const struct check_service_node *row)
 	if (row->service != NULL && instance_weight(row) == 0)
 		finding_add_row(j, CAUSE_WEIGHT_ZERO, row,
 		    SLICE("its weight is 0"),
-		    SLICE(
-			"Clients that follow the weights of SRV pass it over. "
-			"See the weights in its definition."))
+		    SLICE("Clients that use the weights of SRV records skip "
+			  "this instance. Check the weights in its service "
+			  "definition."))
 		    ->keeps_out = false;
 }
 
@@ -481,7 +488,8 @@ judge_rows(struct judge *j)
 		finding_add(j, CAUSE_QUERY_FAILOVER,
 		    SAY(j, "The query has failed over to %.*s",
 			SLICE_ARGS(f->failover)),
-		    SLICE("It returns once an instance here is fit again."))
+		    SLICE("The query returns to this datacenter as soon as an "
+			  "instance here is healthy again."))
 		    ->keeps_out = false;
 	if (q->kind == QUESTION_NODE && q->type == DNS_SRV)
 		finding_block(j, CAUSE_WRONG_TYPE,

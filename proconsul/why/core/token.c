@@ -12,14 +12,14 @@ token_text(const struct judge *j)
 	const struct why_rights *r = &j->facts->rights;
 
 	if (r->setting.size > 0 && r->accessor_id.size > 0)
-		return (SAY(j, "the token of DNS (acl.tokens.%.*s, %.*s)",
+		return (SAY(j, "the DNS token (acl.tokens.%.*s, %.*s)",
 		    SLICE_ARGS(r->setting), SLICE_ARGS(r->accessor_id)));
 	if (r->setting.size > 0)
-		return (SAY(j, "the token of DNS (acl.tokens.%.*s)",
+		return (SAY(j, "the DNS token (acl.tokens.%.*s)",
 		    SLICE_ARGS(r->setting)));
 	if (r->accessor_id.size > 0)
-		return (SLICE("the token of DNS (the anonymous token)"));
-	return (SLICE("the token of DNS"));
+		return (SLICE("the DNS token (the anonymous token)"));
+	return (SLICE("the DNS token"));
 }
 
 static struct slice
@@ -81,15 +81,18 @@ judge_token(struct judge *j)
 	bool is_remote =
 	    f->question.datacenter.size > 0 &&
 	    !slice_equal(f->question.datacenter, f->agent.datacenter);
-	const struct slice set = SLICE("Give the agent another: proconsul acl "
-				       "set-agent-token dns SECRET");
+	const struct slice set =
+	    SLICE("Give the agent another DNS token: proconsul acl "
+		  "set-agent-token dns SECRET");
 
 	if (!f->has_rights) {
 		j->is_unsure = true;
 	} else if (f->question.kind == QUESTION_QUERY && f->query == NULL &&
 		   is_anything_denied(r)) {
-		doubt(j, SLICE("The token of DNS lacks rights, which matters "
-			       "unless the query has a token of its own."));
+		doubt(j,
+		    SLICE(
+			"The DNS token lacks permissions. This affects the "
+			"result unless the prepared query has its own token."));
 	} else if (r->is_unknown) {
 		finding_block(j, CAUSE_TOKEN_UNKNOWN,
 		    SAY(j, "The servers do not know %.*s, or it has expired",
@@ -103,8 +106,10 @@ judge_token(struct judge *j)
 		    set);
 	} else if ((is_remote || f->failover.size > 0) &&
 		   r->names_datacenters) {
-		doubt(j, SLICE("The rights of the token of DNS depend on the "
-			       "datacenter, and are known only for this one."));
+		doubt(j,
+		    SLICE(
+			"The permissions of the DNS token depend on the "
+			"datacenter, and could be checked only for this one."));
 	} else {
 		j->denied = r->denied;
 		if (!is_service_denied(f))
