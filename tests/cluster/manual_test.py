@@ -10,7 +10,8 @@ from agents import ROOT
 from manual import PROGRAM, follow, report, step, validate
 from tap import Tap
 
-PAGES = ["README.md"] + [f"docs/{name}.md" for name in "tutorial services dns kv locks acl".split()]
+GUIDES = "tutorial services external-services dns kv locks acl".split()
+PAGES = ["README.md"] + [f"docs/{name}.md" for name in GUIDES]
 
 
 def make_run(shell):
