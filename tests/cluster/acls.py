@@ -45,7 +45,7 @@ def outcome(agent, secret, path, method="GET", body=None):
 def soon(get, wanted, limit=60):
     """Wait until get() returns what is wanted."""
     try:
-        wait_for("", lambda: get() == wanted, limit, 0.1)
+        wait_for("", lambda: get() == wanted, limit)
     except AssertionError:
         raise AssertionError(f"got {get()!r}, wanted {wanted!r}") from None
 

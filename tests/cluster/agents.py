@@ -374,16 +374,20 @@ class Clock:
         self.set(self.offset)
 
 
-def wait_for(what, test, limit=30.0, every=0.05):
-    """Poll until test() returns something true, and return that."""
-    end = time.monotonic() + limit
+def wait_for(what, test, limit=30.0, every=None):
+    """Poll until test() returns something true, and return that.
+
+    The pauses grow with the time waited, so that a long wait costs little. A test that
+    measures a time gives a fixed pause as `every`."""
+    begun = time.monotonic()
     while True:
         got = test()
         if got:
             return got
-        if time.monotonic() > end:
+        waited = time.monotonic() - begun
+        if waited > limit:
             raise AssertionError(f"not within {limit:g} s: {what}")
-        time.sleep(every)
+        time.sleep(every or min(max(0.05, waited / 10), 0.3))
 
 
 class Cluster:

@@ -92,7 +92,7 @@ class Member(Agent):
 
     def wait_for_path(self, dc):
         wait_for(f"a write from {self.name} to {dc}",
-                 lambda: self.put("/v1/kv/ready?dc=" + dc, b"1"), 60, 0.1)
+                 lambda: self.put("/v1/kv/ready?dc=" + dc, b"1"), 60)
 
 
 class Federation:

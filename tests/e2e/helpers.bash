@@ -21,7 +21,7 @@ chmod o+x "$BATS_RUN_TMPDIR" "$BATS_RUN_TMPDIR"/* "$BATS_FILE_TMPDIR" 2>/dev/nul
 
 # The process that runs a file loads this first, and its tests inherit the net.
 if [ "${RESERVED_FOR:-}" != "$BATS_FILE_TMPDIR" ]; then
-	RESERVED_NET=$(python3 -IS "$BATS_TEST_DIRNAME/../cluster/network.py" $$ 3>&- 4>&-)
+	RESERVED_NET=$(/usr/bin/python3 -IS "$BATS_TEST_DIRNAME/../cluster/network.py" $$ 3>&- 4>&-)
 	export RESERVED_NET RESERVED_FOR=$BATS_FILE_TMPDIR
 fi
 
@@ -66,7 +66,9 @@ agent_start() {
 }
 
 start_count() { # NAME
-	cat "$BATS_FILE_TMPDIR/$1.log" 2>/dev/null | grep -ac 'Consul agent running!' || true
+	local log=$BATS_FILE_TMPDIR/$1.log
+	[ -e "$log" ] || log=/dev/null
+	grep -ac 'Consul agent running!' "$log" || true
 }
 
 has_started() { # NAME COUNT: it has started more often than that
@@ -88,7 +90,8 @@ real_launch() {
 }
 
 agent_pid() {
-	cat "$BATS_FILE_TMPDIR/$1.pid"
+	local pid
+	read -r pid <"$BATS_FILE_TMPDIR/$1.pid" && echo "$pid"
 }
 
 # daemon_pid NAME DAEMON: the pid of one daemon of an agent.
@@ -169,15 +172,21 @@ none_runs() {
 
 # wait_until SECONDS command...: poll until it succeeds. SECONDS is for a busy
 # machine; bounds that the product must keep are in timing.bats.
+# A try starts programs, which cost more than the agent that it waits for. So the
+# pauses grow from 30 ms to WAIT_MS_MAX, and bats does not trace the command.
+WAIT_MS_MAX=400
 wait_until() {
-	local end=$((SECONDS + $1))
+	local - end=$((SECONDS + $1)) wait_ms=30 wait_pause
 	shift
+	set +T
 	until "$@" >/dev/null 2>&1; do
 		[ "$SECONDS" -lt "$end" ] || {
 			echo "timed out waiting for: $*" >&2
 			return 1
 		}
-		sleep 0.05
+		printf -v wait_pause 0.%03d "$wait_ms"
+		sleep "$wait_pause"
+		wait_ms=$((wait_ms * 5 / 4 < WAIT_MS_MAX ? wait_ms * 5 / 4 : WAIT_MS_MAX))
 	done
 }
 

@@ -4,6 +4,10 @@
 
 load helpers
 
+# The pauses of wait_until add to the times that are measured.
+# shellcheck disable=SC2034 # helpers.bash reads it
+WAIT_MS_MAX=50
+
 setup_file() {
 	agent_start one -server -bootstrap-expect=1 \
 		-hcl='session_ttl_min = "1s" limits { rpc_handshake_timeout = "400ms" }'
