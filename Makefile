@@ -2,8 +2,8 @@
 #
 #   make            build into build/
 #   make run        install what is missing, build, start an agent (-dev -ui)
-#   make check      install what is missing, and test every feature
-#   make check-all  also linters, sanitizers, fuzzers, the real Consul and more
+#   make check      install what is missing, and run the quick tests
+#   make check-all  also the slow tests, linters, sanitizers and the real Consul
 #   make install    PREFIX=/usr/local SYSCONFDIR=/etc DESTDIR= CONSUL_NAME=no
 #   make uninstall  removes what install added; configuration and data stay
 #   make deb        Debian packages into build/
@@ -199,7 +199,7 @@ $(BUILD)/tests/$(1)/%_test: $(BUILD)/obj/tests/$(1)/%_test.o \
 	$$(call say,LD)$$(CC) $$(LDFLAGS) -o $$@ $$^ $$(LIBS_$(1)) $$(LIBS_common) -lz
 endef
 $(foreach p,common $(PROGRAMS),$(eval $(call test_folder,$(p))))
-$(BUILD)/tests/finder/%_test: $(BUILD)/obj/tests/finder/%_test.o \
+$(BUILD)/tests/gossipd/finder_%_test: $(BUILD)/obj/tests/gossipd/finder_%_test.o \
     $(call cores,gossipd/finder) $(COMMON)
 	@mkdir -p $(@D)
 	$(call say,LD)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_finder) $(LIBS_common)

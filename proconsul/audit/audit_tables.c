@@ -1,8 +1,8 @@
 /*
  * Prints the tables of wiring.h and rpc_methods.h: the daemons, what each may
  * access, every message that an edge may carry, and the system calls.
- * tests/audit/expected.txt has the output, so that a new privilege shows up in
- * a diff.
+ * tests/e2e/audit/expected.txt has the output, so that a new privilege shows up
+ * in a diff.
  */
 #include <stdio.h>
 #include <string.h>

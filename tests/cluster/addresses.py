@@ -3,7 +3,7 @@
 
 A server runs on a machine with the addresses of PROCONSUL_TEST_FAMILY (network.py), bound to
 0.0.0.0, to :: and to its own address. A client on a second machine joins it. The test asks
-from outside, at each address. release/families_test.py runs this file in each family.
+from outside, at each address. The release check runs this file in each family.
 """
 
 import base64

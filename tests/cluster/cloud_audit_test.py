@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""`proconsul audit` and the finder. tests/audit/all has a finder that stays unconfined."""
+"""`proconsul audit` and the finder. tests/e2e/audit/all has a finder that stays unconfined."""
 
 import json
 import subprocess

@@ -1,6 +1,6 @@
 """Has histories (history.py) judged by porcupine, a checker that is not ours.
 
-tests/porcupine/main.go gives it the model of a key. Go and the library come from
+tests/cluster/porcupine_model/main.go gives it the model of a key. Go and the library come from
 tests/lib/tool, so program() must be called once before network.private().
 """
 
@@ -12,7 +12,7 @@ from pathlib import Path
 
 from agents import OURS, ROOT
 
-SOURCE = Path(ROOT, "tests/porcupine")
+SOURCE = Path(ROOT, "tests/cluster/porcupine_model")
 BUILD = Path(OURS).resolve().parent / "porcupine"
 
 

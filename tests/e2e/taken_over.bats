@@ -1,5 +1,5 @@
 #!/usr/bin/env bats
-# Daemons under an attacker's control, played by tests/hostile: whatever they
+# Daemons under an attacker's control, played by hostile/: whatever they
 # send to other daemons or try on the machine, the others keep running and the
 # state is unchanged; the log names the attacker, and its connection is cut.
 
@@ -85,7 +85,7 @@ take_over() {
 	[ -p "$data.$1.attacks" ] || mkfifo "$data.$1.attacks"
 	: >"$data.$1.verdicts"
 	chmod 666 "$data.$1.attacks" "$data.$1.verdicts"
-	replace "$1" "$BUILD/tests/hostile/hostile"
+	replace "$1" "$BUILD/tests/e2e/hostile/hostile"
 }
 
 give_back() {
@@ -351,7 +351,7 @@ ends() {
 	for daemon in dnsd gossipd healthd raftd; do
 		take_over $daemon
 		holds $daemon trespass
-		replace $daemon "$BUILD/tests/hostile/hostile"
+		replace $daemon "$BUILD/tests/e2e/hostile/hostile"
 		holds $daemon genpage
 		if [ "$(id -u)" = 0 ]; then # else all daemons have one user
 			holds $daemon edges

@@ -1,6 +1,6 @@
 #!/usr/bin/env bats
 # One daemon is replaced by another build while the others run. build/next/ has
-# daemons with another method table (tests/next/table.c).
+# daemons with another method table (tests/e2e/next_table.c).
 
 load helpers
 

@@ -25,7 +25,7 @@ from importlib.machinery import SourceFileLoader
 from pathlib import Path
 from types import ModuleType
 
-sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "cluster"))
+sys.path[:0] = [str(Path(__file__).resolve().parents[1] / name) for name in ("cluster", "lib")]
 
 import network
 from tap import Skip, Tap

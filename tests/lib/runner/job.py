@@ -20,15 +20,26 @@ TIMED_OUT = 124
 CRASH = re.compile(r"^# crash: |Sanitizer: |: runtime error: ", re.M)
 # A failed case of a file that measures time says so if only a bound on time was missed.
 TOO_SLOW = "too slow: "
+# `python3` in this folder is Debian's, which has Debian's libraries. It also starts ten times
+# as fast as the wrapper of a version manager.
+PATH = f"{Path(__file__).resolve().parent.parent / 'bin'}:{os.environ['PATH']}"
 
 
 @dataclass
 class Job:
-    part: str
-    name: str
+    """One run of a test file. Besides the needs of tests/plan.txt there is `spare`, for a job
+    that gets only the processor time which the others leave."""
+
+    tier: str
+    kind: str  # plain, asan, tsan, lint, fuzz, soak, or a family of addresses
+    file: str
     command: list[str]
     environment: dict[str, str] = field(default_factory=dict)
-    marks: frozenset[str] = frozenset()
+    needs: frozenset[str] = frozenset()
+
+    @property
+    def name(self) -> str:
+        return f"{self.kind} {self.file}"
 
 
 @dataclass
@@ -115,9 +126,12 @@ def time_is_up(*_):
 def supervise(job, log, seconds):
     """Runs a job and ends all that it has left; returns its exit status. Needs its own process."""
     LIBC.prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
-    if "online" not in job.marks:
+    if "PROCONSUL_TEST_FAMILY" in job.environment and os.geteuid() != 0:
+        log.write_text("1..0 # skip needs root\n")
+        return 0
+    if "network" not in job.needs:
         leave_network()
-    if "idle" in job.marks:
+    if "spare" in job.needs:
         give_way()
     stops = (signal.SIGALRM, signal.SIGINT, signal.SIGTERM)
     for stop in stops:
@@ -127,7 +141,7 @@ def supervise(job, log, seconds):
         with open(log, "wb") as output:
             test = subprocess.Popen(
                 job.command,
-                env=os.environ | job.environment,
+                env=os.environ | {"PATH": PATH} | job.environment,
                 stdin=subprocess.DEVNULL,
                 stdout=output,
                 stderr=output,

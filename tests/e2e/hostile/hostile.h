@@ -7,8 +7,8 @@
  * program ends instead, and the log names the call. tests/e2e/taken_over.bats
  * sends the commands.
  */
-#ifndef TESTS_HOSTILE_HOSTILE_H
-#define TESTS_HOSTILE_HOSTILE_H
+#ifndef TESTS_E2E_HOSTILE_HOSTILE_H
+#define TESTS_E2E_HOSTILE_HOSTILE_H
 
 #include "common/daemon/daemon.h"
 #include "common/ipc/ipc_frame.h"

@@ -1,6 +1,7 @@
 """Runs jobs side by side, as many as the processors can carry."""
 
 import os
+import re
 import signal
 import time
 import traceback
@@ -9,12 +10,13 @@ from pathlib import Path
 
 from .job import Job, Result, result_of, supervise
 
-# System tests mostly wait, so several share a processor. A `busy` job takes a whole one.
+# System tests mostly wait, so several share a processor. One that needs a `core` does not.
 SLOTS_A_CORE = 3
 SLOTS = int(os.environ.get("JOBS") or SLOTS_A_CORE * len(os.sched_getaffinity(0)))
 SECONDS_MAX = int(os.environ.get("TEST_TIMEOUT") or 600)
-# Jobs with these marks get so many times as long.
-PATIENCE = {"long": 3, "idle": 8, "unhurried": 24}
+# The jobs of each tier, and the spare ones, get so many times as long.
+PATIENCE = {"check": 1, "ci": 3, "release": 24}
+SPARE_PATIENCE = 8
 
 
 @dataclass
@@ -28,20 +30,22 @@ class Run:
     cpu_seconds: float = 0
 
 
-def slots_of(job):
-    if "idle" in job.marks:
+def slots_of(job: Job) -> int:
+    if "spare" in job.needs:
         return 0
-    return min(SLOTS_A_CORE, SLOTS) if "busy" in job.marks else 1
+    if "quiet" in job.needs:
+        return SLOTS
+    return min(SLOTS_A_CORE, SLOTS) if "core" in job.needs else 1
 
 
-def seconds_of(job):
+def seconds_of(job: Job) -> int:
     """Returns the time after which a job counts as hung."""
-    return SECONDS_MAX * max((PATIENCE.get(mark, 1) for mark in job.marks), default=1)
+    return SECONDS_MAX * max(PATIENCE[job.tier], SPARE_PATIENCE * ("spare" in job.needs))
 
 
 def start(job, logs, first_try=None):
     """Returns the pid of the job's supervisor, and its run."""
-    log = logs / f"{job.part}-{job.name.replace('/', '-')}.log"
+    log = logs / f"{re.sub('[/ ]', '-', job.name)}.log"
     log.write_text("")
     pid = os.fork()
     if pid == 0:
@@ -53,38 +57,31 @@ def start(job, logs, first_try=None):
     return pid, Run(job, log, time.monotonic(), first_try)
 
 
-def next_of(waiting, running):
+def next_of(waiting: list[Job], running: list[Job]) -> Job | None:
     """Returns the job to start now, or None. Two runs of a file would see each other's daemons."""
-    names = {job.name for job in running}
-    job = next((job for job in waiting if job.name not in names), None)
-    if job is None or not running:
-        return job
-    jobs = [job, *running]
-    if any({"alone", "timed"} <= one.marks for one in jobs):
-        return None
-    jobs = [one for one in jobs if "idle" not in one.marks]
-    is_crowded = len(jobs) > 1 and any("alone" in one.marks for one in jobs)
-    return None if is_crowded or sum(map(slots_of, jobs)) > SLOTS else job
+    files = {job.file for job in running}
+    job = next((job for job in waiting if job.file not in files), None)
+    return job if job and sum(map(slots_of, [job, *running])) <= SLOTS else None
 
 
-def rank(job):
-    """Long jobs start first, so that none is left running at the end. Before them come those
-    that leave a processor to the idle ones."""
-    if "idle" in job.marks:
-        return (0,)
-    if "alone" in job.marks:
-        return (3 if "timed" in job.marks else 1,)
-    return (2, "long" not in job.marks, "busy" in job.marks)
+def rank(job: Job) -> int:
+    """Quiet jobs run first, while the spare ones still have work for the idle processor. The
+    others keep their order."""
+    return 0 if "spare" in job.needs else 1 if "quiet" in job.needs else 2
 
 
 def run_all(jobs, logs):
-    """Yields each finished run. Only a `timed` job that was merely slow gets a second try."""
-    waiting, running = sorted(jobs, key=rank), {}
+    """Yields each finished run. Only a quiet job that was merely slow gets a second try, at the
+    end, when not even a spare job runs."""
+    waiting, running, slow = sorted(jobs, key=rank), {}, []
     try:
-        while waiting or running:
+        while waiting or running or slow:
             while job := next_of(waiting, [run.job for run in running.values()]):
                 waiting.remove(job)
                 running.update([start(job, logs)])
+            if not running:
+                first = slow.pop()
+                running.update([start(first.job, logs, first.result)])
             pid, status, usage = os.wait4(-1, 0)
             run = running.pop(pid, None)
             if run is None:
@@ -93,8 +90,8 @@ def run_all(jobs, logs):
             run.cpu_seconds = usage.ru_utime + usage.ru_stime
             output = run.log.read_text(errors="replace")
             run.result = result_of(output, os.waitstatus_to_exitcode(status))
-            if "timed" in run.job.marks and not run.first_try and run.result.is_only_slow():
-                running.update([start(run.job, logs, run.result)])
+            if "quiet" in run.job.needs and not run.first_try and run.result.is_only_slow():
+                slow.append(run)
             else:
                 yield run
     finally:

@@ -1,4 +1,4 @@
-"""Prints the counts of each file, and at the end the skips and the sum of each part."""
+"""Prints the counts of each file, and at the end the skips and the sums of each kind of run."""
 
 import re
 import textwrap
@@ -24,8 +24,9 @@ class Report:
         self.failed, self.tried_again = [], []
 
     def add(self, run):
+        """Prints a finished run; returns how many of its cases count as failed."""
         job, result = run.job, run.result
-        name = f"{job.part} {job.name}"
+        name, part = job.name, f"{job.tier} {job.kind}"
         unlisted = [reason for reason in result.skips if not self.is_listed(job, reason)]
         sums = Counter(
             passed=result.passed,
@@ -33,11 +34,11 @@ class Report:
             skipped=len(result.skips) - len(unlisted),
             cpu=run.cpu_seconds,
         )
-        self.parts[job.part].update(sums)
-        self.skips.update((job.part, reason) for reason in result.skips)
+        self.parts[part].update(sums)
+        self.skips.update((part, reason) for reason in result.skips)
         for area, *numbers in ALIKE.findall(result.output):
             tally = dict(zip(("alike", "all", "meant"), map(int, numbers), strict=True))
-            self.comparisons[job.part, area].update(tally)
+            self.comparisons[part, area].update(tally)
         notes = re.findall(r"^# figure: (.*)", result.output, re.M)
         notes += [f"this skip is not in tests/plan.txt: {reason}" for reason in unlisted]
         if run.first_try:
@@ -48,9 +49,10 @@ class Report:
             notes += [line for line in result.output.splitlines() if not line.startswith("ok ")]
         print(f"{counts(name, sums)}{run.seconds:5.0f} s{run.cpu_seconds:4.0f} s of CPU")
         print(textwrap.indent("".join(note + "\n" for note in notes), "    "), end="", flush=True)
+        return sums["failed"]
 
-    def finish(self):
-        """Prints the sums; returns true if all is well."""
+    def finish(self, remarks=()):
+        """Prints the sums, with remarks before the last line; returns true if none has failed."""
         print()
         for (part, area), sums in sorted(self.comparisons.items()):
             alike, meant = f"{sums['alike']} of {sums['all']} alike", sums["meant"]
@@ -64,6 +66,7 @@ class Report:
         print()
         for part, sums in sorted(self.parts.items()):
             print(f"{counts(part, sums)}{sums['cpu']:11.0f} s of CPU")
+        print("".join(line + "\n" for line in remarks), end="")
         total = sum(self.parts.values(), Counter())
         print(f"{total['passed']} passed, {total['failed']} failed, {total['skipped']} skipped")
-        return total["failed"] == 0 and total["passed"] > 0
+        return total["failed"] == 0

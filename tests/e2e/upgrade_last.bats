@@ -1,0 +1,8 @@
+#!/usr/bin/env bats
+# The upgrade from the last release. release/upgrade.bats has the older ones.
+
+load tools
+
+@test "a cluster of 18.0.0 is upgraded under writes" {
+	upgrade_from 3e8cb924
+}

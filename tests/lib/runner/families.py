@@ -1,0 +1,55 @@
+"""Says which cluster tests run again with IPv4 alone, with IPv6, and with both.
+
+tests/cluster/network.py gives the agents the addresses of each family.
+"""
+
+FAMILIES = ("ipv4", "ipv6", "both")
+# This file has no run but those in the families.
+ADDRESSES = "cluster/addresses.py"
+# Starts a test in namespaces of its own. The shell stays as process 1, which adopts the orphans.
+PREFIX = [
+    *"unshare --net --mount --pid --fork --mount-proc --kill-child".split(),
+    *("sh", "-c", 'ip link set lo up && "$@"; exit $?', "sh"),
+]
+# Files that cannot run in a family: the families, the reason, and the files.
+LEFT_OUT = [
+    ("ipv4 ipv6 both", "it brings its own addresses", "host_names manual"),
+    (
+        "ipv4 ipv6 both",
+        "it follows a page of the manual, with that page's addresses",
+        "ca_manual cloud_manual recipes_manual repair_manual safeguards_manual",
+    ),
+    (
+        "ipv4 ipv6 both",
+        "it is about a service manager or another's program, or it measures time",
+        "completion init_systemd large monitoring porcupine resolvers restarts_supervisord"
+        " restarts_systemd restarts_timed",
+    ),
+    ("ipv6 both", "it is about the host's 127.0.0.1", "authorities"),
+    ("ipv6 both", "the link that delays packets (delay.py) knows only IPv4", "wan_network"),
+    ("ipv6 both", "its resolver, an agent, must have an address of loopback", "cloud_srv"),
+    (
+        "both",
+        "it starts agents itself, each bound to one address",
+        "backup_manual debug inherited init restarts",
+    ),
+    (
+        "both",
+        "it listens at an agent's address, which is on another machine",
+        "acl_setup front_restart later_replication mesh_state proxy resume xds",
+    ),
+    ("ipv6 both", "the benchmark's callers know only IPv4", "crowd"),
+    ("ipv6", "its recorded answers are those of an agent with IPv4", "xds_compare"),
+    ("both", "it dials all agents from one address", "judge"),
+    ("both", "an agent must reach the test at localhost", "cloud cloud_audit threads"),
+    ("both", "it reads the sockets of an agent, which is on another machine", "views wan_faults"),
+]
+
+
+def families_of(file: str) -> list[str]:
+    """Returns the families in which a test file runs."""
+    if not file.startswith("cluster/"):
+        return []
+    name = file.removeprefix("cluster/").removesuffix("_test.py")
+    left_out = " ".join(families for families, _, names in LEFT_OUT if name in names.split())
+    return [family for family in FAMILIES if family not in left_out.split()]

@@ -1,0 +1,106 @@
+"""Remembers how each job of the release check ended, and on which tree of source files.
+
+The check takes hours. With this record it can be stopped, and later run only what is missing.
+"""
+
+import json
+import os
+import shutil
+import subprocess
+import tempfile
+from collections import defaultdict
+from dataclasses import asdict, dataclass
+from pathlib import Path
+
+from .job import Job
+
+PASSED = "passed on this tree"
+EARLIER = "passed only on another tree"
+FAILED = "failed at their last run"
+UNABLE = "cannot run on this machine"
+NEVER = "have not run yet"
+# What has passed somewhere is the least likely to find a bug, so it runs last.
+ORDER = [FAILED, UNABLE, NEVER, EARLIER]
+NAMED_MAX = 20
+
+
+def git(*words: str, **variables: str) -> str:
+    return subprocess.check_output(["git", *words], env=os.environ | variables, text=True).strip()
+
+
+def tree_now() -> str:
+    """Returns git's hash of the working tree, with the changes that are not committed."""
+    with tempfile.TemporaryDirectory() as folder:
+        index = shutil.copy2(git("rev-parse", "--git-path", "index"), folder)
+        git("add", "--all", GIT_INDEX_FILE=index)
+        return git("write-tree", GIT_INDEX_FILE=index)
+
+
+@dataclass
+class Entry:
+    tree: str
+    commit: str  # for people; it ends in "-dirty" if the tree had changes
+    passed: int
+    failed: int
+    skips: list[str]  # the reasons
+
+
+class Ledger:
+    """A file with a line of JSON for each finished job. The last line of a job and tree counts."""
+
+    def __init__(self, path: Path, tree: str, commit: str) -> None:
+        self.path, self.tree, self.commit = path, tree, commit
+        self.entries: dict[str, list[Entry]] = defaultdict(list)
+        for line in path.read_text().splitlines() if path.exists() else ():
+            try:
+                fields = json.loads(line)
+                self.entries[fields.pop("job")].append(Entry(**fields))
+            except ValueError:
+                continue  # A crash has cut this line, so its job runs again.
+
+    def add(self, job: Job, passed: int, failed: int, skips: list[str]) -> None:
+        entry = Entry(self.tree, self.commit, passed, failed, sorted(set(skips)))
+        self.entries[job.name].append(entry)
+        self.path.parent.mkdir(parents=True, exist_ok=True)
+        with self.path.open("a") as file:
+            file.write("\n" + json.dumps({"job": job.name, **asdict(entry)}))
+
+    def last(self, job: Job) -> Entry | None:
+        """Returns the job's last run on this tree, or else on any."""
+        entries = self.entries[job.name]
+        here = [entry for entry in entries if entry.tree == self.tree]
+        return (here or entries or [None])[-1]
+
+    def state_of(self, job: Job) -> str:
+        entry = self.last(job)
+        if entry is None:
+            return NEVER
+        if entry.failed:
+            return FAILED
+        if not entry.passed:
+            return UNABLE
+        return PASSED if entry.tree == self.tree else EARLIER
+
+    def missing(self, jobs: list[Job]) -> list[Job]:
+        """Returns the jobs that have not passed on this tree, the most doubtful first."""
+        left = [job for job in jobs if self.state_of(job) != PASSED]
+        return sorted(left, key=lambda job: ORDER.index(self.state_of(job)))
+
+    def line_of(self, job: Job) -> str:
+        entry = self.last(job)
+        if entry is None:
+            return job.name
+        skips = f": skipped what {', '.join(entry.skips)}" if entry.skips else ""
+        return f"{job.name} ({entry.commit}){skips}"
+
+    def summary(self, jobs: list[Job], named_max: int | None = NAMED_MAX) -> list[str]:
+        """Returns lines that count the jobs in each state, and name those with a gap."""
+        lines = [f"The release check has {len(jobs)} jobs. This is tree {self.tree[:12]}."]
+        for state in (PASSED, *reversed(ORDER)):
+            found = [job for job in jobs if self.state_of(job) == state]
+            named = [job for job in found if state != PASSED or self.last(job).skips]
+            lines.append(f"{len(found):5} {state}")
+            lines += [f"        {self.line_of(job)}" for job in named[:named_max]]
+            if named_max is not None and len(named) > named_max:
+                lines.append("        ... (`tests/run release --missing` names all)")
+        return lines
