@@ -42,6 +42,19 @@ check_fresh(const struct read *r, uint32_t version)
 		broken("a default read misses a write");
 }
 
+/* A server with other settings for ACLs shows other rows. So a default read
+ * must get what a server has built whose settings are those of a leader that
+ * answered during the read. */
+static void
+check_rules(const struct read *r, uint64_t rules)
+{
+	for (int i = 0; i < SERVERS; i++)
+		if (world.servers[i].rules == rules &&
+		    world.servers[i].led_at >= r->begun_at)
+			return;
+	broken("a default read is filtered by other ACLs than the leader's");
+}
+
 static void
 check_age(const struct read *r, struct outcome o)
 {
@@ -94,8 +107,10 @@ check_outcome(const struct read *r, struct outcome o)
 		broken("a view outlives its token");
 	if (r->waiting.mode == READ_STALE)
 		check_stale(r, o);
-	else
+	else {
 		check_fresh(r, o.version);
+		check_rules(r, o.rules);
+	}
 	/* The order begins when the agent has noticed a new history. */
 	if (v->history == world.client.core.seen.history &&
 	    o.version > world.shown[r->key])

@@ -220,7 +220,7 @@ read_end(struct read *r, struct outcome outcome, bool may_be_cached)
 	check_outcome(r, outcome);
 	if (may_be_cached)
 		*cached_of(r) = (struct cached){ outcome.version,
-			outcome.has_leader, stamp_of(r->key) };
+			outcome.has_leader, stamp_of(r->key), outcome.rules };
 	r->phase = READ_OVER;
 }
 
@@ -229,7 +229,7 @@ read_end_cached(struct read *r)
 {
 	read_end(r,
 	    (struct outcome){ cached_of(r)->version, cached_of(r)->has_leader,
-		age_shown(), true },
+		age_shown(), true, cached_of(r)->rules },
 	    false);
 }
 
@@ -349,7 +349,8 @@ host_read_answer(
 	world.overtaken += how.is_overtaking;
 	read_end((struct read *)r,
 	    (struct outcome){ how.is_overtaking ? v->overtaking : v->version,
-		upstream_has_leader(f), age_shown(), true },
+		upstream_has_leader(f), age_shown(), true,
+		v->core.ticket.rules },
 	    how.may_be_cached);
 }
 
@@ -531,7 +532,8 @@ on_read(struct call *c)
 		v->overtaking = c->version;
 	read_end(r,
 	    (struct outcome){ c->version, t->meta.known_leader,
-		t->meta.last_contact.ns + world.now - c->answered_at, false },
+		t->meta.last_contact.ns + world.now - c->answered_at, false,
+		t->rules },
 	    r->waiting.mode != READ_STALE && r->key != EXPIRING_KEY &&
 		seen_changed(core, t) <= t->applied);
 }

@@ -205,9 +205,11 @@ ticket_make(struct call *c, int at)
 
 	*t = (struct view_ticket){ .applied = s->applied,
 		.history = state->history,
-		.rules = 1,
+		.rules = s->rules,
 		.changes.items = c->changes,
 		.meta.known_leader = knows_leader(s) && !lags(s) };
+	if (leads(at))
+		world.servers[at].led_at = world.now;
 	if (!leads(at) || lags(s))
 		t->meta.last_contact =
 		    instant_since(now(), s->freshness.current_at);

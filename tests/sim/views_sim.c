@@ -228,8 +228,11 @@ run_seed(uint64_t seed)
 	world.delay_max = draw(2) == 0 ? TICK : 150 * MS;
 	world.has_old_servers = seed % 4 == 0;
 	TAILQ_INIT(&world.calls);
-	for (int i = 0; i < SERVERS; i++)
+	for (int i = 0; i < SERVERS; i++) {
 		world.servers[i].is_old = world.has_old_servers && draw(3) != 0;
+		/* In each third seed the servers disagree on their ACLs. */
+		world.servers[i].rules = seed % 3 == 0 ? 1 + (uint64_t)i : 1;
+	}
 	servers_found();
 	heal();
 	client_start(seed % 5 == 0);

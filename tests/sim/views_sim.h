@@ -57,7 +57,9 @@ struct server {
 	bool is_dead, is_unwritable;
 	bool is_isolated; /* from the other servers */
 	bool is_silent;	  /* messages from and to the client are held */
+	uint64_t rules;	  /* stands for its settings of ACLs */
 	int64_t apply_delay;
+	int64_t led_at; /* when it last answered as the leader */
 	uint64_t applied, base;
 	int64_t heard_at, lease_until;
 	struct freshness freshness;
@@ -136,7 +138,8 @@ struct outcome {
 	uint32_t version;
 	bool has_leader;
 	int64_t age;
-	bool is_local; /* from a view or from httpd's cache */
+	bool is_local;	/* from a view or from httpd's cache */
+	uint64_t rules; /* of the server that has built it */
 };
 
 struct view {
@@ -150,7 +153,7 @@ struct view {
 struct cached {
 	uint32_t version; /* 0: none */
 	bool has_leader;
-	uint64_t stamp;
+	uint64_t stamp, rules;
 };
 
 struct client {

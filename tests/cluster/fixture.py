@@ -1,0 +1,26 @@
+"""What a new test of several agents begins with. secured_test.py is a whole example.
+
+A case is a function that its docstring names. It gets an empty Federation (federation.py), in
+which it starts agents by server() and client(), or a whole cluster by secured(). All waiting
+is done by wait_for() of agents.py.
+"""
+
+import acls
+import views
+
+
+def run_cases(*cases):
+    """Run cases side by side, print TAP, and exit. The program's arguments select by name.
+
+    A case that fails prints the ends of its agents' logs, and a crash of a daemon fails it.
+    Agents and files are removed afterwards."""
+    acls.tell({case.__doc__: (case,) for case in cases})
+
+
+def secured(f):
+    """Start three servers and a client with a gossip key, TLS, and ACLs that deny.
+
+    Returns the servers as a views.Stage, and the client, once writes through it succeed.
+    acls.manage() calls an agent with the management token."""
+    servers = views.Stage(f, multiplier=2)
+    return servers, servers.client("c1")

@@ -1,0 +1,48 @@
+#!/usr/bin/env python3
+"""The main job, at a client of three secured servers, before and after the leader is killed."""
+
+import acls
+import views
+from acls import DENIED, MASTER, manage, soon
+from federation import same
+from fixture import run_cases, secured
+from moves import Lock
+
+WEB = {
+    "Name": "web",
+    "Address": "192.0.2.1",
+    "Check": {"CheckID": "beat", "TTL": "1h", "Status": "passing"},
+}
+FOUND, NOT_FOUND = (views.NOERROR, ["192.0.2.1"]), (views.NXDOMAIN, [])
+
+
+def dns_follows_the_check(client):
+    for verb, answer in ("fail", NOT_FOUND), ("pass", FOUND):
+        manage(client, "PUT", f"agent/check/{verb}/beat")
+        soon(lambda: views.lookup(client, "web"), answer)
+
+
+def leader_is_lost(f):
+    """a secured cluster loses its leader, and keeps its services, keys, locks and ACLs"""
+    servers, client = secured(f)
+    manage(client, "PUT", "agent/service/register", WEB)
+    soon(lambda: views.lookup(client, "web"), FOUND)
+    views.put(client, "before", "1")
+    lock = Lock(client)
+
+    old = servers.leader()
+    old.kill()
+    acls.expect("ok", client, MASTER, "kv/after", "PUT", 2)
+    assert servers.leader() is not old
+    same(views.value(client, "before", "consistent"), "1")
+    lock.renew()
+    dns_follows_the_check(client)
+    same(acls.outcome(client, "", "kv/before", "PUT", 3), DENIED)
+
+    old.start()
+    soon(lambda: views.value(old, "after"), "2")
+    acls.expect("ok", client, MASTER, "operator/autopilot/health")
+
+
+if __name__ == "__main__":
+    run_cases(leader_is_lost)
