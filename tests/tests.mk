@@ -26,7 +26,7 @@ CONSUL_LATER ?= $(shell tests/lib/tool consul-1.14)/consul
 TOOLS	  := dnsmasq systemd-resolved \
 	    haproxy patroni postgresql prometheus prometheus-sd \
 	    python3-consul python3-consul2 \
-	    serf supervisor ruff npm:consul go porcupine \
+	    nginx consul-template serf supervisor ruff npm:consul go porcupine \
 	    consul-api opentofu py-consul spring traefik \
 	    etcd helm kubectl kubernetes \
 	    envoy-oldest envoy-newest xds-protos commit:$(LAST_RELEASE)

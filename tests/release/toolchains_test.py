@@ -25,7 +25,8 @@ from importlib.machinery import SourceFileLoader
 from pathlib import Path
 from types import ModuleType
 
-sys.path[:0] = [str(Path(__file__).resolve().parents[1] / name) for name in ("cluster", "lib")]
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "cluster"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "lib"))
 
 import network
 from tap import Skip, Tap

@@ -10,12 +10,12 @@ import sys
 import tempfile
 from pathlib import Path
 
-TESTS = Path(__file__).resolve().parent.parent
-sys.path[:1] = [str(TESTS), str(TESTS / "cluster")]
+TESTS = Path(__file__).resolve().parents[2]
+sys.path[:1] = [str(TESTS / "lib"), str(TESTS / "cluster")]
 
 from runner import schedule  # noqa: E402
 from runner.job import Job  # noqa: E402
-from runner.plan import CHECK, CHECK_RELEASE, Plan  # noqa: E402
+from runner.plan import Plan, Row, runs_of  # noqa: E402
 from runner.report import Report  # noqa: E402
 from tap import Tap  # noqa: E402
 
@@ -28,7 +28,7 @@ def once(script):
     return f'if mkdir "$STATE/tried" 2>/dev/null; then {script}; else {GOOD}; fi'
 
 
-# Name, script, marks, and the counts of the last line: passed, failed, skipped.
+# Name, script, needs, and the counts of the last line: passed, failed, skipped.
 CASES = [
     ("a case passes", GOOD, "", (1, 0, 0)),
     ("a skipped case is counted", "echo 1..1; echo 'ok 1 a # skip listed'", "", (0, 0, 1)),
@@ -40,28 +40,29 @@ CASES = [
     ("a bad status fails", GOOD + "; exit 1", "", (1, 1, 0)),
     ("a sanitizer's report fails", GOOD + "; echo '# ThreadSanitizer: race'", "", (1, 1, 0)),
     ("there is no second try", once(SLOW), "", (0, 1, 0)),
-    ("a timed file has one if it was slow", once(SLOW), "timed", (1, 0, 0)),
-    ("but no third", SLOW, "timed", (0, 1, 0)),
-    ("nor one after a wrong result", once("echo 1..1; echo not ok 1"), "timed", (0, 1, 0)),
-    ("nor after a crash", once(SLOW + "; echo '# crash: httpd'"), "timed", (0, 2, 0)),
-    ("nor after a signal", once(SLOW + "; kill -ABRT $$"), "timed", (0, 2, 0)),
+    ("a quiet file has one if it was slow", once(SLOW), "quiet", (1, 0, 0)),
+    ("but no third", SLOW, "quiet", (0, 1, 0)),
+    ("nor one after a wrong result", once("echo 1..1; echo not ok 1"), "quiet", (0, 1, 0)),
+    ("nor after a crash", once(SLOW + "; echo '# crash: httpd'"), "quiet", (0, 2, 0)),
+    ("nor after a signal", once(SLOW + "; kill -ABRT $$"), "quiet", (0, 2, 0)),
 ]
 
 
-def printed_by(script, marks=""):
+def printed_by(script, needs=""):
     with tempfile.TemporaryDirectory() as state, contextlib.redirect_stdout(io.StringIO()) as out:
-        job = Job("part", "name", ["sh", "-c", script], {"STATE": state}, frozenset(marks.split()))
+        command, environment = ["sh", "-c", script], {"STATE": state}
+        job = Job("check", "plain", "name", command, environment, frozenset(needs.split()))
         report = Report(lambda _, reason: reason == "listed")
         for run in schedule.run_all([job], Path(state)):
             report.add(run)
         return report.finish(), out.getvalue()
 
 
-def counts(script, marks, expected):
-    is_well, printed = printed_by(script, marks)
+def counts(script, needs, expected):
+    is_well, printed = printed_by(script, needs)
     assert printed.endswith("\n{} passed, {} failed, {} skipped\n".format(*expected)), printed
-    assert is_well == (expected[0] > 0 and expected[1] == 0)
-    assert ("second try: " in printed) == ("timed" in marks and expected[1] == 0 or script == SLOW)
+    assert is_well == (expected[1] == 0)
+    assert ("second try: " in printed) == ("quiet" in needs and expected[1] == 0 or script == SLOW)
 
 
 def hung_file():
@@ -74,15 +75,16 @@ def hung_file():
 def deferred_cases():
     plan = Plan("build", "consul")
     jobs = list(plan.jobs())
-    again = [job for job in jobs if job.part not in CHECK_RELEASE or job.part == "later"]
-    live = {job.name for job in again if job.environment.get("CONSUL_REAL")}
+    live = {job.file for job in jobs if job.kind == "asan" and job.environment["CONSUL_REAL"]}
     for job in jobs:
-        may_defer = job.part in CHECK and job.name in live and "once" not in job.marks
-        assert plan.is_listed(job, "needs the real Consul") == may_defer, job
+        is_without = job.environment.get("CONSUL_REAL") == ""
+        assert plan.is_listed(job, "needs the real Consul") == (is_without and job.file in live), (
+            job
+        )
 
 
 def check_gets_no_tool():
-    jobs = [job for job in Plan("build", "consul").jobs() if job.part in CHECK]
+    jobs = [job for job in Plan("build", "consul").jobs() if job.tier == "check"]
     (level,) = {job.environment["TESTS_LEVEL"] for job in jobs}
     with tempfile.TemporaryDirectory() as cache:
         environment = os.environ | {"TESTS_LEVEL": level, "TESTS_CACHE": cache}
@@ -92,23 +94,109 @@ def check_gets_no_tool():
         assert not os.listdir(cache)
 
 
-def release_parts():
-    plan = Plan("build", "consul")
-    assert plan.parts_of("release/any_test.py") == plan.parts_of("release/any.bats") == ["release"]
-    jobs = list(plan.jobs())
-    assert {job.part for job in jobs if "online" in job.marks} == {"release"}
-    builds = [(job, job.environment.get("PROCONSUL_BUILD", "")) for job in jobs]
-    sanitized = {job.name for job, build in builds if build.endswith("-asan")}
-    for job in jobs:
-        if job.part not in ("lint", "planted", "fuzz", "soak", "release"):
-            assert job.name in sanitized or "unsanitized" in job.marks, job
+def every_file_runs():
+    jobs = list(Plan("build", "consul").jobs())
+    patterns = "*_test.c *_sim.c *_fuzz.c *_test.py *.bats".split()
+    files = {str(path.relative_to(TESTS)) for one in patterns for path in TESTS.rglob(one)}
+    assert files <= {job.file for job in jobs}, files - {job.file for job in jobs}
+    assert len({job.name for job in jobs}) == len(jobs), "two jobs would share a log and a record"
+    assert all(job.file.startswith("release/") for job in jobs if "network" in job.needs)
+
+
+def second_runs():
+    def runs(tier, *needs):
+        return " ".join(map(":".join, runs_of("e2e/any.bats", Row(tier, frozenset(needs)))))
+
+    assert runs("check") == "check:plain ci:asan"
+    assert runs("ci") == "ci:plain release:asan"
+    assert runs("ci", "asan", "tsan") == "ci:plain ci:asan ci:tsan"
+    assert runs("check", "no-asan") == "check:plain"
+    assert runs("release") == "release:plain release:asan"
+
+
+def quiet_job_is_alone():
+    def job(*needs):
+        return Job("ci", "plain", str(needs), [], needs=frozenset(needs))
+
+    assert schedule.next_of([job("quiet")], [job("spare")])
+    assert not schedule.next_of([job("quiet")], [job()])
+    assert not schedule.next_of([job()], [job("quiet")])
+
+
+# A test of the small project below. It notes its run, and then does what a file tells it.
+SMALL_TEST = """import os, sys
+name = os.path.basename(sys.argv[0])[0]
+os.execlp("sh", "sh", "-c", f"printf {name} >>$STATE/ran; . $STATE/{name}")
+"""
+
+
+class Project:
+    """A repository with the runner, and with the tests a, b and c in the tier `release`."""
+
+    def __init__(self, folder):
+        self.root, self.state = Path(folder, "root"), Path(folder)
+        shutil.copytree(TESTS / "lib/runner", self.root / "tests/lib/runner")
+        shutil.copy(TESTS / "run", self.root / "tests")
+        (self.root / ".gitignore").write_text("build/\n__pycache__/\n")
+        (self.root / "tests/plan.txt").write_text("*_test.py release no-asan\n")
+        for name in "abc":
+            (self.root / f"tests/{name}_test.py").write_text(SMALL_TEST)
+        commit = "git init && git add . && git -c user.name=a -c user.email=a@b commit -m a"
+        subprocess.run(commit, shell=True, cwd=self.root, check=True, capture_output=True)
+
+    def run(self, a, b, c, *flags):
+        """Returns the tests that have run, the exit status, and the output."""
+        for name, script in {"a": a, "b": b, "c": c, "ran": ""}.items():
+            (self.state / name).write_text(script)
+        variables = {
+            "STATE": self.state,
+            "TESTS_CACHE": self.state,
+            "CONSUL_REAL": "-",
+            "JOBS": "1",
+        }
+        command = 'echo $$ >"$STATE/pid"; exec python3 tests/run release --only "?_test.py" "$@"'
+        done = subprocess.run(
+            ["sh", "-c", command, "sh", *flags],
+            cwd=self.root,
+            env=os.environ | variables,
+            capture_output=True,
+            text=True,
+        )
+        assert not done.stderr, done.stderr
+        return (self.state / "ran").read_text(), done.returncode, done.stdout
+
+
+def release_resumes():
+    stop = 'kill -INT "$(cat "$STATE/pid")"; sleep 100'
+    fails, skips = "echo 1..1; echo not ok 1", "echo '1..0 # skip needs a moon'"
+    with tempfile.TemporaryDirectory() as folder:
+        project = Project(folder)
+        ran, status, said = project.run(GOOD, stop, GOOD)
+        assert (ran, status) == ("ab", 1) and "The same command resumes it" in said, said
+        assert "    1 passed on this tree" in said and " plain b_test.py\n" in said, said
+
+        ran, status, said = project.run(GOOD, skips, fails)
+        assert (ran, status) == ("bc", 1) and "    1 failed at their last run" in said, said
+        assert "    1 cannot run on this machine" in said and "needs a moon" in said, said
+
+        # The runner may be killed while it writes its record.
+        with (project.state / "release-check.jsonl").open("a") as record:
+            record.write('\n{"job": "plain c_te')
+        assert project.run(GOOD, GOOD, GOOD)[:2] == ("cb", 0)
+        assert project.run(GOOD, GOOD, GOOD)[:2] == ("", 0)
+        assert project.run(GOOD, GOOD, GOOD, "--again")[:2] == ("abc", 0)
+
+        (project.root / "new.c").touch()
+        ran, status, said = project.run(GOOD, GOOD, GOOD, "--missing")
+        assert (ran, status) == ("", 1) and "    3 passed only on another tree" in said, said
+        assert project.run(GOOD, GOOD, GOOD)[:2] == ("abc", 0)
 
 
 # Stands for make under .ci/run. It runs the script in the variable that is named after its target.
 MAKE = """#!/bin/sh
 case $1 in
 check) [ -d "$TESTS_CACHE" ] && [ -z "$(ls -A "$TESTS_CACHE")" ] && eval "$check" ;;
-check-all) [ "$2 $3" = "PARTS=after-check STRICT=1" ] && eval "$check_all" ;;
+check-all) [ "$2 $3" = "TIERS=ci STRICT=1" ] && eval "$check_all" ;;
 esac
 """
 PASSES = "echo 5 passed, 0 failed, 1 skipped"
@@ -145,6 +233,9 @@ with Tap() as tap:
     tap.test("a file that hangs fails, and its processes end", hung_file)
     tap.test("a case may wait for the real Consul only if its file meets it", deferred_cases)
     tap.test("a test of make check gets no program from tests/lib/tool", check_gets_no_tool)
-    tap.test("check-release has the slow files, and sanitizes all the others", release_parts)
+    tap.test("each test file has a tier", every_file_runs)
+    tap.test("a file runs with sanitizers in the next tier", second_runs)
+    tap.test("only spare jobs run beside a quiet one", quiet_job_is_alone)
+    tap.test("the release check resumes, and says what is missing", release_resumes)
     for name, *case in CI_CASES:
         tap.test(name, ci_counts, *case)
