@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Runs each example of docs/envoy.md as printed, with `connect envoy` as nobody."""
+"""Runs each example of the pages on Envoy as printed, with `connect envoy` as nobody."""
 
 import os
 import platform
@@ -18,7 +18,8 @@ from acls import soon
 from agents import OURS, ROOT, wait_for
 from tap import Tap
 
-PAGE = Path(ROOT, "docs/envoy.md").read_text()
+PAGES = "docs/envoy.md", "docs/envoy-intentions.md", "docs/envoy-settings.md"
+PAGE = "\n".join(Path(ROOT, page).read_text() for page in PAGES)
 BLOCK = re.compile(r"(?ms)^ *```[^\n]*\n(.*?)^ *```|(?<=\n\n)((?:(?: {4}|\t)[^\n]*\n)+)")
 BLOCKS = [fenced or indented for fenced, indented in BLOCK.findall(PAGE)]
 
