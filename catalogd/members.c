@@ -251,7 +251,7 @@ member_unmet_need(const struct serf_member *m)
 			"out of our Raft");
 	if (version >= 119)
 		return ("it leaves filtering by health to the servers, and so "
-			"hands out failing instances");
+			"returns failing instances");
 	if (version >= 113)
 		return ("its mesh gateways get no configuration, and its "
 			"blocking reads of health need streaming, unless "

@@ -41,7 +41,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} does not reach the leader"
-          description: Run proconsul status there. Check its way to the servers' ports 8300 and 8301.
+          description: Run proconsul status there. Check that it can reach the servers' ports 8300 and 8301.
 
       - alert: ProconsulDaemonFails
         expr: consul_proconsul_daemon_up == 0 or increase(consul_proconsul_daemon_restarts[15m]) > 3
@@ -57,7 +57,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} has refused its configuration, and may not start again"
-          description: Run proconsul status there for the error. Mend the file, and reload.
+          description: Run proconsul status there for the error. Fix the file, and reload.
 
       # An agent repeats a refused registration every few minutes.
       - alert: ProconsulRegistrationRefused

@@ -80,7 +80,7 @@ tests:
           - exp_labels: {severity: warning, dc: a, instance: c1}
             exp_annotations:
               summary: c1 does not reach the leader
-              description: Run proconsul status there. Check its way to the servers' ports 8300 and 8301.
+              description: Run proconsul status there. Check that it can reach the servers' ports 8300 and 8301.
 
   - name: a daemon is down or keeps restarting, but one restart is fine
     interval: 1m
@@ -115,7 +115,7 @@ tests:
           - exp_labels: {severity: warning, dc: a, instance: c1}
             exp_annotations:
               summary: c1 has refused its configuration, and may not start again
-              description: Run proconsul status there for the error. Mend the file, and reload.
+              description: Run proconsul status there for the error. Fix the file, and reload.
 
   - name: registrations that stay refused, but not one that was mended
     interval: 1m

@@ -50,7 +50,7 @@ static const struct flag protect_flags[] = {
 	SERVER_FLAGS(protect_options),
 	{ "floor", FLAG_TEXT, offsetof(struct protect_options, floor), "percent",
 	    "Share of healthy instances, from 1 to 100, below which the failing "
-	    "ones are handed out too.", NULL, false },
+	    "ones are returned too.", NULL, false },
 	{ "remove", FLAG_BOOL, offsetof(struct protect_options, removes), "",
 	    "Remove the floor.", NULL, false },
 	{ "service", FLAG_TEXT, offsetof(struct protect_options, service),
@@ -265,8 +265,8 @@ protect_run(int argc, char **argv)
 		.usage = "protect [options]",
 		.about =
 		    "Gives a service a floor: while a smaller share of its "
-		    "instances is healthy, the failing ones are handed "
-		    "out too. Never protect a name whose checks select "
+		    "instances is healthy, the failing ones are returned "
+		    "too. Never protect a name whose checks select "
 		    "one instance, such as a database's primary. Without "
 		    "-service, lists the floors.",
 		.flags = protect_flags,
