@@ -1,0 +1,242 @@
+#!/usr/bin/env python3
+"""Runs the commands of docs/first-service.md and the pages on incidents, on clusters from `init`.
+
+A machine has its own network, processes and folders, but no systemd: SYSTEMCTL starts the daemons
+as the units do. A block of `sh` must succeed, unless a block of `text` follows. It is then repeated
+until it prints that text, in which "..." stands for anything.
+"""
+
+import json
+import re
+import shutil
+import tempfile
+from pathlib import Path
+
+import disks
+import network
+from agents import DAEMONS, ROOT, Agent, wait_for
+from federation import contains, same
+from init_systemd_test import Network, Walk, blocks
+from manual import matches
+from restarts_stage import BUILD
+from tap import Tap
+
+NAMES = "s1", "s2", "s3", "app1", "app2", "s4", "s5"  # at 10.0.0.1 and up
+BLOCK = re.compile(r"(?s)```sh\n(.*?)```(?:\s+```text\n(.*?)```)?")
+BOOT = """
+mount --bind "$1/sbin" /usr/sbin
+mount -t tmpfs -o mode=755 run /run
+mkdir /run/etc /run/work
+mount -t overlay -o lowerdir=/etc,upperdir=/run/etc,workdir=/run/work etc /etc
+for folder in /var/lib /srv; do mount -t tmpfs -o mode=755,size=32m disk $folder; done
+mkdir /etc/proconsul.d
+cp "$2" /etc/proconsul.d
+echo 'retry_interval = "1s"' >/etc/proconsul.d/test.hcl
+ln -s "$3" /run/journal
+sleep infinity & wait
+"""
+SYSTEMCTL = f"""#!/bin/sh -e
+stop() {{
+    for pid in $(cat /run/pids); do kill $pid; tail -s 0.1 --pid=$pid -f /dev/null; done
+    rm -r /run/pids /run/proconsul/accepted
+}}
+start() {{
+    proconsul setup -run-dir=/run/proconsul -config-dir=/etc/proconsul.d
+    for daemon in {" ".join(DAEMONS)}; do
+        setsid {BUILD}/$daemon -run-dir /run/proconsul -config-dir=/etc/proconsul.d \\
+            >>/run/journal 2>&1 &
+        echo $! >>/run/pids
+    done
+}}
+case $* in
+"start proconsul.target" | "enable --now proconsul.target") start ;;
+"stop proconsul.target proconsul-*") stop ;;
+"restart proconsul.target") stop; start ;;
+*) echo "the test has no: systemctl $*"; exit 1 ;;
+esac
+"""
+# The units have a reader that opens root's files for the daemons.
+PROCONSUL = f'#!/bin/sh\nchmod -R a+rX /etc/proconsul.d\nexec {BUILD}/proconsul "$@"\n'
+JOURNALCTL = '#!/bin/sh\nexec tail "$1" "$2" /run/journal\n'
+# Unlike that of Walk, this one also copies from a machine.
+SCP = """#!/bin/sh
+eval exec cp "$(echo "$*" | sed -E 's,root@([a-z0-9]+):,/proc/$(cat \\1.pid)/root,')"
+"""
+STOP = "ssh root@{} \"systemctl stop proconsul.target 'proconsul-*'\"\n"
+
+
+class Machine(Agent):
+    def command(self):
+        files = Path(self.log).parent, Path(ROOT, "conf/proconsul.hcl"), self.log
+        alone = "unshare --mount --pid --fork --mount-proc --kill-child".split()
+        return [*self.prefix, *alone, "sh", "-ec", BOOT, "sh", *files]
+
+    def boot(self):
+        """Returns the pid of a process inside."""
+        self.start()
+        return wait_for(f"{self.name} boots", lambda: self.daemon("sleep"))
+
+
+class Reader(Walk):
+    def __init__(self, folder):
+        super().__init__(folder)
+        net = Network(len(NAMES))
+        (self.folder / "sbin").mkdir()
+        for name, text in (
+            ("sbin/systemctl", SYSTEMCTL),
+            ("sbin/journalctl", JOURNALCTL),
+            ("sbin/proconsul", PROCONSUL),
+            ("scp", SCP),
+        ):
+            (self.folder / name).write_text(text)
+            (self.folder / name).chmod(0o755)
+        self.machines = [
+            Machine("ours", name, net.address(number), folder, (), net.prefix(number))
+            for number, name in enumerate(NAMES, 1)
+        ]
+
+    def type(self, script, check=True):
+        """Run commands with the variables of the earlier ones, and return what they print."""
+        script = f"exec 2>&1; set -a; . ./variables; trap 'export -p >variables' EXIT\n{script}"
+        if not check:
+            script = "set +e; " + script
+        return self.shell(script, check).stdout
+
+    def until(self, script, text):
+        said = []
+
+        def shows():
+            said.append(self.type(script, False))
+            return matches(text, said[-1])
+
+        try:
+            wait_for(text, shows, 120, 1)
+        except AssertionError as error:
+            raise AssertionError(f"{error}\n{script}prints:\n{said[-1]}") from None
+
+    def read(self, page, heading=None):
+        """Run the blocks of a section, or of the whole page."""
+        text = Path(ROOT, "docs", page).read_text()
+        if heading:
+            text = text.split(f"\n## {heading}\n")[1].split("\n## ")[0]
+        steps = BLOCK.findall(text)
+        assert steps, "there are no commands"
+        for script, shown in steps:
+            if shown:
+                self.until(script, shown)
+            else:
+                self.type(script)
+
+    def set_up(self):
+        """Make a new cluster as docs/cluster.md says, with a key that must survive."""
+        shutil.rmtree(self.folder / "cluster", ignore_errors=True)
+        (self.folder / "variables").write_text("")
+        self.power_off(*NAMES)
+        for machine in self.machines:
+            (self.folder / f"{machine.name}.pid").write_text(str(machine.boot()))
+        self.type(blocks()[0])
+        self.until("proconsul kv put kept yes", "Success! ...")
+        self.is_whole("s1", "s2", "s3")
+
+    def power_off(self, *names):
+        for name in names:
+            self.machines[NAMES.index(name)].kill()
+
+    def is_whole(self, *servers):
+        voters = "proconsul operator raft list-peers | awk '/ true / { print $1 }' | sort"
+        self.until(voters, "\n".join(servers))
+        through_client = "ssh root@app1 proconsul kv get -token=$CONSUL_HTTP_TOKEN kept"
+        self.until(through_client, "yes")
+        self.until("proconsul status >/dev/null; echo $?", "0")
+
+    def first_service(self):
+        self.read("first-service.md")
+
+    def missing_token(self):
+        self.type("""echo 'service { name = "bare" }' | ssh root@app1 'cat >/etc/proconsul.d/b.hcl'
+            ssh root@app1 proconsul reload""")
+        why = "proconsul why -http-addr=https://10.0.0.4:8501 -format=json bare"
+        self.until(why, '..."sync-refused"...')
+
+    def no_leader(self):
+        self.type(STOP.format("s1") + STOP.format("s2"))
+        self.read("incidents.md", "There is no leader")
+        self.is_whole("s1", "s2", "s3")
+
+    def full_disk(self):
+        server = (self.folder / "s2.pid").read_text()
+        backups = Path(f"/proc/{server}/root/var/lib/proconsul-backup")
+        backups.mkdir()
+        disks.fill(backups)
+        (backups / "filler").rename(backups / "old.snap")
+        self.until("proconsul status -format=json", '..."disk-full"...')
+        write = "head -c 400000 /dev/urandom | proconsul kv put large -"
+        self.until(write + "; ssh root@s2 journalctl -n 20", "...database or disk is full...")
+        self.read("incidents.md", "A disk is full")
+        same([path.name for path in (self.folder / "backups").iterdir()], ["old.snap"])
+        self.until("proconsul kv put after room", "Success! ...")
+        self.until("proconsul kv get -stale -http-addr=https://10.0.0.2:8501 after", "room")
+        self.is_whole("s1", "s2", "s3")
+
+    def no_join(self):
+        self.type(STOP.format("app1"))
+        self.until("proconsul members -status='failed|left'", "...app1 ...")
+        self.type("proconsul init -new-gossip-key; ssh root@app1 systemctl start proconsul.target")
+        self.read("incidents.md", "An agent does not join")
+        self.is_whole("s1", "s2", "s3")
+
+    def dead_server(self):
+        self.power_off("s1")
+        self.read("incidents.md", "Before you begin")
+        self.until("proconsul operator raft list-peers | grep -c :8300", "2")
+        self.read("incidents.md", "A server is dead")
+        self.is_whole("s2", "s3", "s4")
+
+    def more_incidents(self):
+        """The page's faults are those of other tests, so this only runs its commands."""
+        made = json.loads(
+            self.type("proconsul acl token create -service-identity=web -format=json")
+        )
+        self.type("proconsul services register -http-addr=https://10.0.0.4:8501 -name=web")
+        self.until("proconsul catalog services", "...web")
+        for script, _ in BLOCK.findall(Path(ROOT, "docs/more-incidents.md").read_text()):
+            self.type(script.replace("=ID ", f"={made['AccessorID']} "))
+        self.is_whole("s1", "s2", "s3")
+
+    def lost_majority(self):
+        self.set_up()
+        self.power_off("s1", "s2")
+        self.read("incidents.md", "Before you begin")
+        self.until("proconsul kv put lost yes", "...No cluster leader...")
+        self.read("incidents.md", "The majority is lost")
+        self.is_whole("s3", "s4", "s5")
+        contains(self.type("ssh root@s3 ls /var/lib/proconsul.saved/raft"), "raft.db")
+
+
+def main():
+    network.private()
+    with Tap() as tap, tempfile.TemporaryDirectory(prefix="cluster-manual-") as folder:
+        if not network.is_private():
+            tap.skip("the commands of the pages", network.can_unshare())
+            return
+        reader = Reader(folder)
+        try:
+            for name, step in (
+                ("a secured cluster starts", reader.set_up),
+                ("a service is found in DNS, and a program reads a key", reader.first_service),
+                ("why names the cause if a service has no token", reader.missing_token),
+                ("a cluster without a leader gets one", reader.no_leader),
+                ("a server with a full disk writes again", reader.full_disk),
+                ("an agent with an old gossip key joins", reader.no_join),
+                ("the commands of docs/more-incidents.md succeed", reader.more_incidents),
+                ("autopilot removes a dead server, which is then replaced", reader.dead_server),
+                ("one server of three recovers, and keeps the data", reader.lost_majority),
+            ):
+                if not tap.test(name, step):
+                    break
+        finally:
+            reader.end(tap)
+
+
+if __name__ == "__main__":
+    main()
