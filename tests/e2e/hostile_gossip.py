@@ -371,7 +371,11 @@ def greedy():
         time.sleep(0.1)
     for stream in streams:
         stream.close()
-    expect(len(ask(push_pull())) > 0, "one is served after them")
+    # The agent frees the memory of a stream only when it has read up to its end.
+    end = time.time() + 20
+    while len(ask(push_pull())) == 0:
+        expect(time.time() < end, "one is served after them")
+        time.sleep(0.1)
 
 
 def slow():
