@@ -8,13 +8,15 @@ import signal
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from agents import Cluster, wait_for
+from agents import OURS, Cluster, wait_for
 from network import Loopback
 from tap import Tap
 
 MIB = 1 << 20
 QUOTA = 2 * MIB
 VALUE = b"v" * 50_000
+# ASan maps terabytes, and so does not start under a limit.
+HAS_MEMORY_LIMIT = "asan" not in OURS
 KEY = b"limits.state_max_bytes"
 SERVICE = {"Name": "web", "Check": {"CheckID": "beat", "TTL": "1h", "Status": "passing"}}
 
@@ -168,13 +170,14 @@ if __name__ == "__main__":
     for server in cluster.servers:
         limit(server, 0)
         server.flags.append(f"-config-file={limit_file(server)}")
-        server.prefix += ["prlimit", f"--data={1024 * MIB}"]
+        server.prefix += ["prlimit", f"--data={1024 * MIB}"] * HAS_MEMORY_LIMIT
     with Tap() as tap:
         try:
             cluster.start()
             cluster.wait_for_write()
             tap.test("a caller's words choose no status", callers_choose_no_status, cluster)
-            tap.test("the default follows the memory", default_follows_memory, cluster)
+            if HAS_MEMORY_LIMIT:
+                tap.test("the default follows the memory", default_follows_memory, cluster)
             tap.test("a follower's quota counts, and warns first", least_counts, cluster)
             tap.test("40 writers stop at the quota", writers_stop_at_the_quota, cluster)
             tap.test("data of all kinds is refused", all_kinds_are_refused, cluster)

@@ -17,7 +17,7 @@ LEFT_OUT = [
     (
         "ipv4 ipv6 both",
         "it follows a page of the manual, with that page's addresses",
-        "ca_manual cloud_manual recipes_manual repair_manual safeguards_manual",
+        "ca_manual cloud_manual cluster_manual recipes_manual repair_manual safeguards_manual",
     ),
     (
         "ipv4 ipv6 both",
