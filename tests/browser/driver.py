@@ -11,6 +11,7 @@ import os
 import re
 import shutil
 import signal
+import socket
 import subprocess
 import tempfile
 
@@ -29,8 +30,11 @@ class Browser:
         with contextlib.ExitStack() as held:
             folder = held.enter_context(
                 tempfile.TemporaryDirectory(prefix="proconsul-browser-", ignore_cleanup_errors=True))
+            # Without IPv6, chromedriver would not say which port it has chosen.
+            with socket.create_server(("127.0.0.1", 0)) as free:
+                port = free.getsockname()[1]
             driver = held.enter_context(subprocess.Popen(
-                ["chromedriver", "--port=0"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL,
+                ["chromedriver", f"--port={port}"], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL,
                 text=True, start_new_session=True, env={**os.environ, "HOME": folder, "TMPDIR": folder}))
             held.callback(os.killpg, driver.pid, signal.SIGKILL)
             ports = (re.search(r"successfully on port (\d+)", line) for line in driver.stdout)

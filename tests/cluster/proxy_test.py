@@ -195,9 +195,10 @@ def beside_real():
     need_real()
     mesh.inbound("real", "theirs", 19020, ECHO)
     mesh.outbound("ours", {"theirs": 19021})
-    mesh.outbound("real", {"db": 19022})
     carries(19021)
-    carries(19022)
+    if ":" not in ADDRESS:  # Consul 1.8.7 cannot read an address of IPv6 in -upstream
+        mesh.outbound("real", {"db": 19022})
+        carries(19022)
     for flags in MISTAKES:
         real, ours = run("real", flags), run("ours", flags)
         assert real == ours, f"{real}\n{ours}"
