@@ -34,13 +34,10 @@ def relay(agent, sign, action):
                 pump(self.request, far, True)
                 back.join()
 
-    class Server(socketserver.ThreadingTCPServer):
-        address_family = socket.AF_INET6 if ":" in agent.address else socket.AF_INET
-
-    with Server((agent.address, 0), Handler) as server:
+    with socketserver.ThreadingTCPServer(("127.0.0.1", 0), Handler) as server:
         threading.Thread(target=server.serve_forever, args=(0.05,)).start()
         try:
-            yield f"{agent.host}:{server.server_address[1]}"
+            yield f"127.0.0.1:{server.server_address[1]}"
         finally:
             server.shutdown()
 
