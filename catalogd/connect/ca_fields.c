@@ -1,6 +1,4 @@
 /* The fields of a certificate request; see ca_fields.h. */
-#include <ctype.h>
-
 #include "ca_fields.h"
 #include "common/codec/der.h"
 
@@ -33,15 +31,6 @@ ca_fields_put(struct slice pem, struct buf *out)
 	type_encode(&ca_fields_type, &fields, out);
 	buf_deinit(&why);
 	arena_deinit(&arena);
-}
-
-static bool
-is_printable(struct slice text)
-{
-	for (size_t i = 0; i < text.size; i++)
-		if (!isprint(text.data[i]))
-			return (false);
-	return (true);
 }
 
 static bool
@@ -79,10 +68,12 @@ ca_fields_read(
 	if (type_decode_all(&ca_fields_type, bytes, arena, &f) != ERR_OK)
 		return (refuse(why, bad));
 	if (f.error.size > 0)
-		return (refuse(why, is_printable(f.error) ? f.error : bad));
+		return (
+		    refuse(why, x509_is_printable(f.error) ? f.error : bad));
 	key = x509_public_key(f.key_number, f.key_exponent, arena);
-	if (key.size == 0 || !each(&f.dns_names, is_printable) ||
-	    !each(&f.addresses, is_address) || !each(&f.uris, is_printable))
+	if (key.size == 0 || !each(&f.dns_names, x509_is_printable) ||
+	    !each(&f.addresses, is_address) ||
+	    !each(&f.uris, x509_is_printable))
 		return (refuse(why, bad));
 	*csr = (struct x509){
 		.subject = der_of(arena, DER_SEQUENCE, &f.subject, 1),

@@ -190,15 +190,21 @@ key_read(struct reader *in, struct x509 *x)
 		ec_read(algorithm.rest, key.rest, x);
 }
 
+bool
+x509_is_printable(struct slice text)
+{
+	for (size_t i = 0; i < text.size; i++)
+		if (!isprint(text.data[i]))
+			return (false);
+	return (true);
+}
+
 static bool
 name_is_valid(uint8_t tag, struct slice name)
 {
 	if (tag == NAME_ADDRESS)
 		return (name.size == 4 || name.size == 16);
-	for (size_t i = 0; i < name.size; i++)
-		if (!isprint(name.data[i]))
-			return (false);
-	return (true);
+	return (x509_is_printable(name));
 }
 
 /* Returns the alternative names of one kind. *in stays where it is. */

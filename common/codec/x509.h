@@ -53,6 +53,10 @@ MUST_CHECK enum err x509_read(
 MUST_CHECK enum err x509_read_request(
     struct slice pem, struct arena *, struct x509 *, struct buf *why);
 
+/* Returns whether a text is printable ASCII, as the DNS names and the URIs of a
+ * certificate must be. */
+bool x509_is_printable(struct slice);
+
 /* Returns the DER of a public key, or an empty text if the key is invalid or
  * weak. An EC key has no exponent, and the size of its point tells the curve.
  */

@@ -354,7 +354,9 @@ def ingress_tls(stage, mesh):
     """with TLS, it has a certificate for its hosts, and offers HTTP/2 for gRPC"""
     stage.entry("service-defaults", "calls", Protocol="grpc")
     calls = {"Port": SECURE, "Protocol": "grpc", "Services": [{"Name": "calls"}]}
-    open_ports(stage, TLS={"Enabled": True}, more=[calls])
+    # A host that no certificate can name must not cost the other hosts theirs.
+    services = [{"Name": "api", "Hosts": ["b\u00fccher.test", "api.test"]}]
+    open_ports(stage, services=services, TLS={"Enabled": True}, more=[calls])
     context = ssl.create_default_context(cadata=mesh.roots["Roots"][0]["RootCert"])
     context.set_alpn_protocols(["h2", "http/1.1"])
     for host in HOSTS.values():

@@ -3,6 +3,7 @@
  *
  * Tests  tests/cluster/xds_compare_test.py, tests/envoy/gateways_test.py
  */
+#include "common/codec/x509.h"
 #include "common/model/entry_tls.h"
 #include "parts.h"
 
@@ -27,6 +28,20 @@ port_has_tls(const struct config_entry *e, int64_t port)
 	return (e->tls.enabled);
 }
 
+/* Adds a name for the certificate, unless the CA would refuse it. The gateway
+ * would then get no certificate at all, and none of its ports would open. */
+static void
+dns_name_add(struct build *b, struct slice_list *names, struct slice name)
+{
+	if (x509_is_printable(name))
+		names->items[names->count++] = name;
+	else
+		build_warn(b, FORMAT(b,
+				  "host %.*s is left out of the certificate: "
+				  "write it in ASCII, with Punycode",
+				  SLICE_ARGS(name)));
+}
+
 /* Only the hosts of ports with TLS are named. */
 static struct slice_list
 dns_names_of(struct build *b, const struct ingress *in)
@@ -48,16 +63,17 @@ dns_names_of(struct build *b, const struct ingress *in)
 		/* OpenSSL matches no name with a dot at its end. */
 		if (is_v3(b) && slice_ends_with(domain, SLICE(".")))
 			domain.size--;
-		names.items[names.count++] =
-		    FORMAT(b, "*.ingress.%.*s", SLICE_ARGS(domain));
-		names.items[names.count++] = FORMAT(b, "*.ingress.%.*s.%.*s",
-		    SLICE_ARGS(b->input->datacenter), SLICE_ARGS(domain));
+		dns_name_add(
+		    b, &names, FORMAT(b, "*.ingress.%.*s", SLICE_ARGS(domain)));
+		dns_name_add(b, &names,
+		    FORMAT(b, "*.ingress.%.*s.%.*s",
+			SLICE_ARGS(b->input->datacenter), SLICE_ARGS(domain)));
 	}
 	EACH(link, in->links->services)
 		EACH(host, link->hosts)
 			if (!slice_is(*host, "*") &&
 			    port_has_tls(in->entry, link->port))
-				names.items[names.count++] = *host;
+				dns_name_add(b, &names, *host);
 	return (names);
 }
 
