@@ -210,7 +210,7 @@ def peer_counts_not_claim(scene):
     scene.limit("node/c1", "write=0")
     request = {"Op": "set", "DirEnt": {"Key": "other"}, "Token": acls.MASTER}
     request["FromAgent"] = scene.client.host + ":1"
-    if FAMILY in ("", "ipv4"):  # otherwise the test calls from the server's own address
+    if not FAMILY:  # otherwise the test calls from the server's own address
         request["FirstAgent"] = scene.client.address
     for server in scene.servers:
         answer = wire.call(server, "KVS.Apply", **request)

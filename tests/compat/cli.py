@@ -413,6 +413,7 @@ def results_of(name, folder, only):
     with world_of(name, folder, ["-encrypt=" + KEY, "-node-id=" + NODE_ID]) as (
             world, agent):
         agent.wait()
+        agent.place()
         play(world, only)
     return world.results
 

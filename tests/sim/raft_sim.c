@@ -153,7 +153,7 @@ spoil(struct cluster *c, struct node *node)
 	uint64_t last = disk_last_index(disk);
 	const struct entry *entry;
 
-	if (chance(c, 400)) {
+	if (chance(c, 400) || last == 0) {
 		disk_deinit(disk);
 		node->was_emptied = true;
 		return;

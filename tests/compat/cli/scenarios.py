@@ -430,7 +430,9 @@ def watch(world):
         process = world.start("watch", "-datacenter=nodc",
                               *("-type=" + kind).split())
         world.until(lambda: "\n" in process.seen(), "an error")
-        process.terminate()
+        # After this error the command ends by itself, and a signal could overtake it.
+        if "Error querying Consul agent" not in process.seen():
+            process.terminate()
         world.keep("watch %s, which fails" % kind, (process.wait(20), re.sub(
             r"^\S+", "<time>", process.seen())))
     for kind in ("nodes", "checks", "service -service=consul"):
