@@ -19,9 +19,11 @@
 #define SEALS 1
 
 struct key {
-	uint8_t bytes[KEY_BYTES_MAX_AES];
-	size_t size;
 	EVP_CIPHER_CTX *context; /* owned; with the key already in it */
+	size_t size;
+	/* As the first member, GCC 11 would warn that key_wipe() overflows it.
+	 */
+	uint8_t bytes[KEY_BYTES_MAX_AES];
 };
 
 struct keyring {

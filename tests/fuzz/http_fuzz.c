@@ -83,9 +83,9 @@ check_head(struct slice bytes, size_t size, struct arena *arena)
 		return;
 	assert(head.size == size);
 	assert(head.method_text.size > 0);
-	assert(head.path.size > 0);
+	assert(head.path.size > 0 || slice_is(head.method_text, "CONNECT"));
 	assert(!(head.is_chunked && head.has_length));
-	if (head.path.data[0] == '/')
+	if (slice_starts_with(head.path, SLICE("/")))
 		check_path(head.path, arena);
 	check_query(head.query, arena);
 	(void)query_cache_control_parse(head.cache_control, &control);
