@@ -21,8 +21,7 @@
 struct key {
 	EVP_CIPHER_CTX *context; /* owned; with the key already in it */
 	size_t size;
-	/* As the first member, GCC 11 would warn that key_wipe() overflows it.
-	 */
+	/* If this stood first, GCC 11 would see an overflow in key_wipe(). */
 	uint8_t bytes[KEY_BYTES_MAX_AES];
 };
 
