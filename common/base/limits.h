@@ -110,8 +110,8 @@
 #define DNS_OPEN_MAX	       1024 /* distinct requests at catalogd */
 #define DNS_WAITERS_MAX	       4096 /* questions that await answers */
 #define DNS_CACHE_BYTES_MAX    (4 * 1024 * 1024)
-#define DNS_RECURSIONS_MAX     512 /* questions to recursors, one socket each */
-#define DNS_RECURSIONS_TCP_MAX 128 /* of these by TCP: 64 KiB each */
+#define DNS_RECURSIONS_MAX     1536 /* questions to recursors, a socket each */
+#define DNS_RECURSIONS_TCP_MAX 256  /* of these by TCP: 64 KiB each */
 
 /* --- IPC. Consul is one process, and has none of these limits. --- */
 #define IPC_MESSAGE_BYTES_MAX	(768 * 1024)  /* under nanomsg's 1 MiB */

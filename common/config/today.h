@@ -49,6 +49,7 @@
 	X(watch_start,      "watch, to see that the agent runs", "reads agent/self, which needs agent:read", "reads status/leader") \
 	X(alt_domain,       "the names in DNS answers to questions under alt_domain", "are under domain", "stay under alt_domain") \
 	X(addr_types,       "a DNS question under addr for another type than the address has", "has the address as its answer, except in the other family", "has it as an additional record") \
+	X(unknown_address,  "a reverse DNS question for an unknown address, without recursors", "SERVFAIL", "NXDOMAIN") \
 	X(http_metrics,     "the metrics http.METHOD.path", "present", "absent; api.http has labels") \
 	X(key_validation,   "writing a key with \"..\" as a part, or blanks at an end", "taken", "refused, unless disable_kv_key_validation is set")
 /* clang-format on */

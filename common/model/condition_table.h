@@ -93,6 +93,9 @@
 	X(TOO_NEW, "node-too-new", DEGRADED, "NodeTooNew", " runs a newer version of Consul", \
 	    "An agent runs a version of Consul that needs features which these servers do not have.", \
 	    "If it is a client, replace it with proconsul. If it is a server, it cannot be in one cluster with proconsul servers: stop whichever kind of server joined last, and migrate the data with a snapshot.") \
+	X(SAVED_DAMAGED, "saved-file-damaged", DEGRADED, "SavedFileDamaged", " cannot read a saved service or check", \
+	    "The file of a service, a check or the state of a TTL check in the agent's data directory is damaged. Such a service is not registered, and such a check counts as critical. If the agent cannot tell which service the check belongs to, all its services are critical.", \
+	    "Register the service or check again, or update the TTL check. Or repair the file, or delete it if it is not needed, and then run: proconsul reload") \
 	X(BACKUP, "backup-overdue", DEGRADED, "BackupOverdue", "The backup is overdue", \
 	    "The last good backup is older than the -overdue option of proconsul snapshot backup allows.", \
 	    "Read the log of proconsul snapshot backup. With systemd: journalctl -u proconsul-backup") \
@@ -154,6 +157,9 @@
 	X(NOT_LISTENING, "address-unbound", WARNING, "AddressUnbound", " advertises an address on which it does not listen", \
 	    "The agent advertises an address of this machine to other agents, but nothing was listening on that address when the agent started.", \
 	    "Make advertise_addr and advertise_addr_wan agree with bind_addr, and restart the agent.") \
+	X(RECURSOR_SILENT, "recursor-silent", WARNING, "RecursorSilent", " has a recursor that does not answer", \
+	    "One of the agent's recursors has answered none of its last DNS questions. The other recursors are asked first until it answers again.", \
+	    "Check that DNS server and the network path to it, or remove it from recursors and reload the agent.") \
 	X(JOIN_FAILED, "join-failed", WARNING, "JoinFailed", " has failed to join", \
 	    "The agent's last attempt to join has failed, and it knows no other server in that gossip pool.", \
 	    "Check that the addresses in retry_join are correct and reachable, and that all agents have the same gossip key and datacenter.") \

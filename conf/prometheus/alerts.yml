@@ -217,6 +217,14 @@ groups:
           summary: "{{ $labels.instance }} reports: An agent runs a version of Consul that needs features which these servers do not have."
           description: "proconsul status there names the cause. If it is a client, replace it with proconsul. If it is a server, it cannot be in one cluster with proconsul servers: stop whichever kind of server joined last, and migrate the data with a snapshot."
 
+      - alert: ProconsulSavedFileDamaged
+        expr: consul_proconsul_condition{kind="saved-file-damaged"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: The file of a service, a check or the state of a TTL check in the agent's data directory is damaged. Such a service is not registered, and such a check counts as critical. If the agent cannot tell which service the check belongs to, all its services are critical."
+          description: "proconsul status there names the cause. Register the service or check again, or update the TTL check. Or repair the file, or delete it if it is not needed, and then run: proconsul reload"
+
       - alert: ProconsulBackupOverdue
         expr: consul_proconsul_condition{kind="backup-overdue"} > 0
         for: 5m
@@ -344,6 +352,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reports: The agent advertises an address of this machine to other agents, but nothing was listening on that address when the agent started."
           description: "proconsul status there names the cause. Make advertise_addr and advertise_addr_wan agree with bind_addr, and restart the agent."
+
+      - alert: ProconsulRecursorSilent
+        expr: consul_proconsul_condition{kind="recursor-silent"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: One of the agent's recursors has answered none of its last DNS questions. The other recursors are asked first until it answers again."
+          description: "proconsul status there names the cause. Check that DNS server and the network path to it, or remove it from recursors and reload the agent."
 
       - alert: ProconsulJoinFailed
         expr: consul_proconsul_condition{kind="join-failed"} > 0

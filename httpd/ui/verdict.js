@@ -30,6 +30,7 @@ const CHINESE = {
 	"replication-fails": "复制失败",
 	"node-lacks-daemon": "缺少守护进程",
 	"node-too-new": "运行着更新版本的 Consul",
+	"saved-file-damaged": "无法读取已保存的服务或检查",
 	"backup-overdue": "备份已逾期",
 	"reload-refused": "上次重新加载被拒绝",
 	"releases-differ": "守护进程的版本不一致",
@@ -45,6 +46,7 @@ const CHINESE = {
 	"backup-fails": "上的备份失败",
 	"proxy-central-off": "未应用集中配置",
 	"address-unbound": "通告了未监听的地址",
+	"recursor-silent": "的上游 DNS 服务器无响应",
 	"join-failed": "加入集群失败",
 };
 /* The page tells these from the servers' health, which also other datacenters give. */
