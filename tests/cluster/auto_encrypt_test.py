@@ -99,9 +99,9 @@ class World:
                                      acl={**acl, "tokens": {"agent_master": "local"}},
                                      performance={"rpc_hold_timeout": "100ms"})
         self.ours.wait_for_path("dc1")
-        # The real Consul's auto_encrypt takes an address of IPv6 only with a port.
-        joined = [self.ours.host + ":8301"]
-        self.other_client = self.client(self.kind, "c4", "dc1", retry_join=joined)
+        # The real Consul's auto_encrypt cannot parse a server's IPv6 address in any spelling.
+        kind = "ours" if ":" in self.ours.address else self.kind
+        self.other_client = self.client(kind, "c4", "dc1", retry_join=[self.ours.address])
         self.server("ours", "s7", "dc7", wan=self.ours, primary_datacenter="dc1")
         self.far_client = self.client("ours", "c7", "dc7")
 

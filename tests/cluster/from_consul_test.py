@@ -53,6 +53,12 @@ class Move:
                      wanted <= set(s.get("/v1/kv/load/?keys&stale") or []))
 
     def begin(self):
+        if network.FAMILY in ("ipv6", "both"):
+            # The real servers cannot join each other's WAN pool at an IPv6 address by themselves.
+            for server in self.cluster.servers:
+                server.flags += ["-retry-interval-wan=1s"] + [
+                    f"-retry-join-wan={other.host}:8302"
+                    for other in self.cluster.servers if other is not server]
         self.cluster.start()
         for kind in ("real", "ours"):
             self.others.server(kind, kind, "dc-" + kind, wan=self.cluster.servers[0],
@@ -98,6 +104,8 @@ class Move:
         os.rename(server.data + "/raft", server.data + "/raft.old")
         server.kind = "real"
         server.flags.append("-retry-join=" + leader.address)
+        if network.FAMILY in ("ipv6", "both"):
+            server.flags.append(f"-retry-join-wan={leader.host}:8302")
         server.start()
         self.nothing_is_lost()
 
