@@ -74,13 +74,6 @@ static const struct class posix[] = {
 	{ "xdigit", "09AFaf" },
 };
 
-/* RE2 also knows scripts that are not in wide use. */
-#define SCRIPTS                                                                \
-	SLICE("^(Arabic|Armenian|Bengali|Common|Cyrillic|Devanagari|"          \
-	      "Ethiopic|Georgian|Greek|Gujarati|Gurmukhi|Han|Hangul|Hebrew|"   \
-	      "Hiragana|Inherited|Kannada|Katakana|Khmer|Lao|Latin|Malayalam|" \
-	      "Myanmar|Oriya|Sinhala|Tamil|Telugu|Thai|Tibetan)$")
-
 static void
 set_add_class(
     struct compiler *c, struct pattern_set *set, const struct class *class)
@@ -365,8 +358,7 @@ unicode_class(struct compiler *c, struct pattern_set *set, bool is_inverted)
 	}
 	if (c->purpose >= FOR_RE2 && ++c->category_count > CATEGORIES_MAX)
 		fail_whole(c, "expression too large");
-	if (c->purpose >= FOR_RE2 && name.size > 2 &&
-	    pattern_search(SCRIPTS, name) == PATTERN_FOUND)
+	if (c->purpose >= FOR_RE2 && pattern_set_is_script(name))
 		name = SLICE("L"); /* which is larger than each script */
 	if (!pattern_set_add_category(c->arena, set, name))
 		fail(c, "invalid character class range", start, c->at);
@@ -540,8 +532,9 @@ parse_flags(struct compiler *c)
 			c->is_by_line = value;
 		else if (byte == 's')
 			c->is_dot_all = value;
-		else if (byte == '-' && value && peek(c) != ')' &&
-			 peek(c) != ':')
+		else if (byte == '-' && value &&
+			 (c->purpose < FOR_RE2 ||
+			     (peek(c) != ')' && peek(c) != ':')))
 			value = false;
 		else if (byte == ')')
 			return (false);
@@ -735,7 +728,7 @@ parse_repeated(struct compiler *c)
 	c->repeats = 1;
 	if (c->is_quoting)
 		append_one(c, next_rune(c));
-	else if (parse_counts(c, &ignored, &ignored))
+	else if (c->purpose >= FOR_RE2 && parse_counts(c, &ignored, &ignored))
 		fail_whole(c, "missing argument to repetition operator");
 	else
 		parse_atom(c);

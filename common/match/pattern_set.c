@@ -133,6 +133,45 @@ pattern_set_fold(struct arena *arena, struct pattern_set *set)
 
 /* --- By category. --- */
 
+/* The scripts of Unicode 12, each followed by a blank. */
+static const char scripts[] =
+    "Adlam Ahom Anatolian_Hieroglyphs Arabic Armenian Avestan Balinese Bamum "
+    "Bassa_Vah Batak Bengali Bhaiksuki Bopomofo Brahmi Braille Buginese "
+    "Buhid Canadian_Aboriginal Carian Caucasian_Albanian Chakma Cham "
+    "Cherokee Common Coptic Cuneiform Cypriot Cyrillic Deseret Devanagari "
+    "Dogra Duployan Egyptian_Hieroglyphs Elbasan Elymaic Ethiopic Georgian "
+    "Glagolitic Gothic Grantha Greek Gujarati Gunjala_Gondi Gurmukhi Han "
+    "Hangul Hanifi_Rohingya Hanunoo Hatran Hebrew Hiragana Imperial_Aramaic "
+    "Inherited Inscriptional_Pahlavi Inscriptional_Parthian Javanese Kaithi "
+    "Kannada Katakana Kayah_Li Kharoshthi Khmer Khojki Khudawadi Lao Latin "
+    "Lepcha Limbu Linear_A Linear_B Lisu Lycian Lydian Mahajani Makasar "
+    "Malayalam Mandaic Manichaean Marchen Masaram_Gondi Medefaidrin "
+    "Meetei_Mayek Mende_Kikakui Meroitic_Cursive Meroitic_Hieroglyphs Miao "
+    "Modi Mongolian Mro Multani Myanmar Nabataean Nandinagari New_Tai_Lue "
+    "Newa Nko Nushu Nyiakeng_Puachue_Hmong Ogham Ol_Chiki Old_Hungarian "
+    "Old_Italic Old_North_Arabian Old_Permic Old_Persian Old_Sogdian "
+    "Old_South_Arabian Old_Turkic Oriya Osage Osmanya Pahawh_Hmong Palmyrene "
+    "Pau_Cin_Hau Phags_Pa Phoenician Psalter_Pahlavi Rejang Runic Samaritan "
+    "Saurashtra Sharada Shavian Siddham SignWriting Sinhala Sogdian "
+    "Sora_Sompeng Soyombo Sundanese Syloti_Nagri Syriac Tagalog Tagbanwa "
+    "Tai_Le Tai_Tham Tai_Viet Takri Tamil Tangut Telugu Thaana Thai Tibetan "
+    "Tifinagh Tirhuta Ugaritic Vai Wancho Warang_Citi Yi Zanabazar_Square ";
+
+bool
+pattern_set_is_script(struct slice name)
+{
+	struct slice rest = slice_of_text(scripts);
+
+	while (rest.size > 0) {
+		size_t end = slice_find(rest, ' ', 0);
+
+		if (slice_equal(slice_head(rest, end), name))
+			return (true);
+		rest = slice_tail(rest, end + 1);
+	}
+	return (false);
+}
+
 static bool
 name_begins(const char *name, struct slice with)
 {

@@ -29,6 +29,8 @@ void pattern_set_fold(struct arena *, struct pattern_set *);
  * there is no such category. */
 bool pattern_set_add_category(
     struct arena *, struct pattern_set *, struct slice name);
+/* Returns whether RE2 knows a script, such as "Greek". We have no such sets. */
+bool pattern_set_is_script(struct slice name);
 
 /* The set must be tidy. */
 bool pattern_set_has(const struct pattern_set *, int32_t rune);

@@ -38,6 +38,9 @@ static const struct {
 	{ "^a||b$", "", PATTERN_FOUND }, { "^(?:x|y)z$", "yz", PATTERN_FOUND },
 	{ "^(?P<name>x)$", "x", PATTERN_FOUND },
 	{ "foo|bar", "xxbarxx", PATTERN_FOUND },
+	/* Go refuses these, but filters and queries of ours may have them. */
+	{ "{2}", "a{2}", PATTERN_FOUND }, { "{2}", "aa", PATTERN_ABSENT },
+	{ "(?i-)a", "A", PATTERN_FOUND }, { "(?i-:a)", "A", PATTERN_FOUND },
 	/* Classes. */
 	{ "^.$", "x", PATTERN_FOUND }, { "^.$", "\n", PATTERN_ABSENT },
 	{ "(?s)^.$", "\n", PATTERN_FOUND },
@@ -138,11 +141,13 @@ static void
 test_re2(void)
 {
 	static const char *const good[] = { "", "\\xff\\x{FF}\\377", "\\C*",
-		"\\p{Greek}", "[\xc3\xa9-\xc3\xbc]", "[[-a]",
-		"(?i)[\\pL\\pN]{64}", ".{1,1000}", "(?i-s:a)" };
+		"\\p{Greek}", "\\p{Adlam}\\P{Yi}\\p{^Zanabazar_Square}",
+		"[\xc3\xa9-\xc3\xbc]", "[[-a]", "(?i)[\\pL\\pN]{64}",
+		".{1,1000}", "(?i-s:a)" };
 	static const char *const bad[] = { "\\x{100}", "\\400", "\\p{Nope}",
-		"[\\xe0-\xc3\xa9]", "\xff", "[[-A]", "[\\pL\\pN]{1,500}", "{2}",
-		"a|{2}", "(?-)", "(?i-:a)", "(?i)*", "[\\C]" };
+		"\\p{Gree}", "\\p{Adlam Ahom}", "[\\xe0-\xc3\xa9]", "\xff",
+		"[[-A]", "[\\pL\\pN]{1,500}", "{2}", "a|{2}", "(?-)", "(?i-:a)",
+		"(?i)*", "[\\C]" };
 	struct buf why = { 0 };
 	size_t spent = 0, count = 0;
 
