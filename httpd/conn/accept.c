@@ -5,6 +5,7 @@
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <pwd.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
@@ -204,7 +205,8 @@ unix_permit(const char *path, const struct unix_sockets_keys *keys)
 		uid = user_find(arena_text(&arena, keys->user));
 	if (keys->group.size > 0)
 		gid = group_find(arena_text(&arena, keys->group));
-	if (chown(path, uid, gid) != 0)
+	if ((uid != (uid_t)-1 || gid != (gid_t)-1) &&
+	    chown(path, uid, gid) != 0)
 		fatal("cannot give %s away: %s", path, strerror(errno));
 	if (keys->mode.size > 0 &&
 	    chmod(path,
@@ -213,13 +215,30 @@ unix_permit(const char *path, const struct unix_sockets_keys *keys)
 	arena_deinit(&arena);
 }
 
+/* Remove what is at the path of a socket, as Consul does: the socket of an
+ * earlier run, or a file that a script has made. A device stays. */
+static void
+unix_clear(const char *path)
+{
+	struct stat old;
+
+	if (lstat(path, &old) != 0)
+		return;
+	if (S_ISCHR(old.st_mode) || S_ISBLK(old.st_mode))
+		fatal("cannot listen on %s: it is a device", path);
+	if (!S_ISSOCK(old.st_mode))
+		log_warn(LOG_NAME, "Replacing socket", "path=%s", path);
+	if (remove(path) != 0 && errno != ENOENT)
+		fatal("error removing socket file: remove %s: %s", path,
+		    strerror(errno));
+}
+
 static void
 unix_open(struct httpd *h, const char *path, const struct port *port,
     const struct config *config)
 {
 	struct sockaddr_un address = { .sun_family = AF_UNIX };
 	const void *at = &address;
-	struct stat old;
 	int fd;
 
 	if (strlen(path) >= sizeof(address.sun_path))
@@ -234,10 +253,7 @@ unix_open(struct httpd *h, const char *path, const struct port *port,
 		    LOG_NAME, port->started, "address=%s network=unix", path);
 		return;
 	}
-	/* Remove a socket that an earlier run left behind, but no other
-	 * file. */
-	if (lstat(path, &old) == 0 && S_ISSOCK(old.st_mode))
-		unlink(path);
+	unix_clear(path);
 	fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
 	if (fd < 0 || bind(fd, at, sizeof(address)) != 0)
 		fatal("cannot listen on %s: %s", path, strerror(errno));
