@@ -82,6 +82,20 @@ facts_take(int fd, const struct page_facts *facts, struct daemon_facts *out)
 	text_clean(out->refused, sizeof(out->refused));
 }
 
+bool
+daemon_facts_are_removed(const char *run_dir)
+{
+	char path[256];
+	int fd;
+
+	snprintf(path, sizeof(path), "%s/" METRICS_FOLDER, run_dir);
+	fd = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	if (fd < 0)
+		return (errno == ENOENT);
+	close(fd);
+	return (false);
+}
+
 struct daemon_facts
 daemon_facts_read(const char *run_dir, enum daemon_id id)
 {
@@ -90,7 +104,7 @@ daemon_facts_read(const char *run_dir, enum daemon_id id)
 	int fd = page_open(run_dir, id);
 
 	if (fd < 0) {
-		if (errno == ENOENT)
+		if (errno == ENOENT && !daemon_facts_are_removed(run_dir))
 			out.state = DAEMON_IS_MISSING;
 		return (out);
 	}

@@ -38,6 +38,9 @@ struct daemon_facts {
 	struct process_use use;
 };
 
+/* Returns whether the folder of all pages is gone, as after a cleaning of /tmp.
+ * The daemons may still run, so their state is unknown. */
+bool daemon_facts_are_removed(const char *run_dir);
 /* A missing daemon keeps release and restarts of its last process. */
 struct daemon_facts daemon_facts_read(const char *run_dir, enum daemon_id);
 /* Decode what a daemon last gave to metrics_report(). Returns false if there is

@@ -62,6 +62,15 @@ status_add_daemons(
 {
 	struct status_lookups cloud;
 
+	if (daemon_facts_are_removed(run_dir)) {
+		status_add_unknown(s, arena,
+		    arena_printf(arena,
+			"The daemons cannot be seen, because their run "
+			"directory %s was removed. The agent's log says "
+			"whether it is made again",
+			run_dir));
+		return;
+	}
 	status_read_daemons(s, arena, run_dir);
 	if (daemon_report_read(
 		run_dir, DAEMON_gossipd, &status_lookups_type, arena, &cloud)) {

@@ -25,17 +25,23 @@
 
 static struct buf own;
 
-/* Returns the locked folder, or -1. */
+/* Returns the locked folder, or -1. After a cleaning of /tmp, a folder at this
+ * path may be another user's. */
 static int
 folder_lock(const char *run_dir)
 {
 	char path[PLACE_PATH_MAX];
+	struct stat st;
 	int fd;
 
 	if (run_dir == NULL)
 		return (-1);
 	fd = open(place_path(path, run_dir, ACCEPTED_FOLDER),
 	    O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+	if (fd >= 0 && (fstat(fd, &st) != 0 || st.st_uid != geteuid())) {
+		close(fd);
+		return (-1);
+	}
 	while (fd >= 0 && flock(fd, LOCK_EX) != 0 && errno == EINTR)
 		continue;
 	return (fd);

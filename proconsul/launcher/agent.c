@@ -35,6 +35,7 @@
 #include "common/metrics/metrics_read.h"
 #include "common/model/restart.h"
 #include "configuration_server.h"
+#include "move.h"
 #include "place.h"
 #include "programs.h"
 #include "proconsul/lib/commands.h"
@@ -65,6 +66,7 @@ struct agent {
 	struct place place;
 	struct agent_log log;
 	struct configuration_server configuration;
+	struct move move;
 	enum phase phase;
 	size_t stop_stage; /* index in stop_stages */
 	int exit_status;
@@ -194,7 +196,7 @@ dump(struct agent *a)
 	    accepted_load(NULL, a->children.argc, a->children.argv, &why);
 
 	if (config != NULL)
-		metrics_dump_all(a->place.run_dir, config);
+		metrics_dump_all(a->place.run.path, config);
 	else
 		log_error(LOG_NAME, "Failed to read configuration",
 		    "error=\"%s\"", buf_text(&why));
@@ -365,13 +367,13 @@ on_ready(struct agent *a, struct child *child)
 }
 
 static void
-on_notify(struct agent *a)
+on_notify(struct agent *a, int socket)
 {
 	struct notify_message m;
 	struct child *ready;
 
-	for (unsigned i = 0;
-	     i < NOTIFY_TURN_MAX && notify_receive(a->place.notify, &m); i++) {
+	for (unsigned i = 0; i < NOTIFY_TURN_MAX && notify_receive(socket, &m);
+	     i++) {
 		ready = children_hear(&a->children, &m, instant_now());
 		notify_message_deinit(&m);
 		if (ready != NULL)
@@ -424,7 +426,9 @@ children_tend(struct agent *a)
 	struct instant now = instant_now(), next = children_expire(c, now);
 	struct instant watch = children_watch(c, now);
 
-	if (a->phase != STOPPING)
+	if (a->phase <= RUNNING && !c->items[DAEMON_gossipd].has_left)
+		next = earlier(next, move_tend(&a->move, now));
+	if (a->phase != STOPPING && !a->move.is_lost)
 		next = earlier(next, children_restart(c, now));
 	if (a->phase >= LEAVING)
 		return (earlier(next, a->deadline));
@@ -436,7 +440,7 @@ loop(struct agent *a)
 {
 	struct pollfd fds[] = {
 		{ .fd = a->signals, .events = POLLIN },
-		{ .fd = a->place.notify, .events = POLLIN },
+		{ .fd = a->place.run.notify, .events = POLLIN },
 		/* -1, which poll skips, if there is no pipe. */
 		{ .fd = a->log.input, .events = POLLIN },
 		{ .fd = a->configuration.events, .events = POLLIN },
@@ -447,6 +451,7 @@ loop(struct agent *a)
 	    a->phase != STOPPING || children_count_running(&a->children) > 0) {
 		next =
 		    earlier(children_tend(a), earlier(a->trim_at, a->beat_at));
+		fds[1].fd = a->place.run.notify; /* a move replaces it */
 		if (poll(fds, 4, wait_ms(next)) < 0 && errno != EINTR)
 			fatal("poll: %s", strerror(errno));
 		if (!instant_before(instant_now(), a->trim_at)) {
@@ -456,7 +461,9 @@ loop(struct agent *a)
 		beat(a);
 		/* Read notifications first: a daemon may have reported
 		 * readiness and then died. */
-		on_notify(a);
+		on_notify(a, a->place.run.notify);
+		if (a->move.old_notify >= 0)
+			on_notify(a, a->move.old_notify);
 		on_signals(a);
 		agent_log_read(&a->log);
 		if (fds[3].revents != 0)
@@ -592,7 +599,7 @@ is_placed(struct agent *a, struct config *config)
 
 	if (err == ERR_OK) {
 		err = configuration_listen(
-		    &a->configuration, a->place.run_dir, &why);
+		    &a->configuration, a->place.run.path, &why);
 		if (err != ERR_OK)
 			place_remove(&a->place);
 	}
@@ -624,8 +631,9 @@ agent_start(struct agent *a, struct config *config)
 	a->restarts_on_terminate = config->keys.restart_grace.ns > 0;
 	a->is_server = config->is_server;
 	a->children.log = a->log.output;
-	a->children.run_dir = a->place.run_dir;
+	a->children.run_dir = a->place.run.path;
 	a->children.node_id = a->place.node_id;
+	move_init(&a->move, &a->place, &a->configuration, &a->children);
 	config_free(config);
 	malloc_trim(0);
 	privsep_bound_launcher();

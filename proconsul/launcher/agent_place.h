@@ -1,13 +1,6 @@
 /*
- * The directories of place.h as the launcher makes them for its run, and the
- * files of its own.
- *
- *	RUN/                  made for this run and removed at its end. If the
- *	                      launcher was killed, the next one removes it,
- *	                      since nobody holds its lock
- *	RUN/notify            a socket: daemons tell the launcher they are up
- *	RUN/configuration     a socket: daemons ask for the configuration
- *	                      (configuration_server.h)
+ * The directories of place.h as the launcher makes them for its run, and its
+ * pid file.
  */
 #ifndef PROCONSUL_AGENT_PLACE_H
 #define PROCONSUL_AGENT_PLACE_H
@@ -16,13 +9,13 @@
 
 #include "common/config/config.h"
 #include "place.h"
+#include "run_dir.h"
 
 struct place {
-	char run_dir[PLACE_RUN_DIR_MAX];
+	struct run_dir run;
 	char node_id[PLACE_NODE_ID_BYTES]; /* UUID in lower case */
+	char *data_dir;			   /* owned; "" for -dev */
 	char *pid_file;			   /* owned; NULL if none */
-	int run_lock; /* owned; while it is held, the run is alive */
-	int notify;   /* owned; datagrams from daemons, with their pid */
 };
 
 /* Makes the directories and files above, and writes what was done to `report`
@@ -31,9 +24,5 @@ struct place {
 MUST_CHECK enum err place_make(
     struct place *, const struct config *, FILE *report, struct buf *why);
 void place_remove(struct place *);
-/* Make a socket for notifications, for our own user only. *fd is to be closed
- * even on failure, unless it is -1. */
-MUST_CHECK enum err place_notify_make(
-    const char *run_dir, const char *name, int *fd, struct buf *why);
 
 #endif

@@ -37,14 +37,17 @@ watch(const struct configuration_server *s, int fd)
 }
 
 enum err
-configuration_listen(
+configuration_move(
     struct configuration_server *s, const char *run_dir, struct buf *why)
 {
 	struct sockaddr_un at = { .sun_family = AF_UNIX };
 
 	snprintf(at.sun_path, sizeof(at.sun_path), "%s/" CONFIGURATION_SOCKET,
 	    run_dir);
-	s->events = epoll_create1(EPOLL_CLOEXEC);
+	if (s->listener >= 0) {
+		(void)epoll_ctl(s->events, EPOLL_CTL_DEL, s->listener, NULL);
+		close(s->listener);
+	}
 	s->listener =
 	    socket(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	if (s->events < 0 || s->listener < 0 ||
@@ -54,6 +57,15 @@ configuration_listen(
 	    listen(s->listener, QUEUE_MAX) != 0 || !watch(s, s->listener))
 		return (place_error(why, "socket", at.sun_path));
 	return (ERR_OK);
+}
+
+enum err
+configuration_listen(
+    struct configuration_server *s, const char *run_dir, struct buf *why)
+{
+	s->events = epoll_create1(EPOLL_CLOEXEC);
+	s->listener = -1;
+	return (configuration_move(s, run_dir, why));
 }
 
 /* Send a status with a file that holds this text. If that fails, the daemon

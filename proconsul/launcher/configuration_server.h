@@ -27,6 +27,9 @@ struct configuration_server {
 /* Listens in the run directory, for the launcher's own user only. */
 MUST_CHECK enum err configuration_listen(
     struct configuration_server *, const char *run_dir, struct buf *why);
+/* Listens in another run directory instead. Connections stay open. */
+MUST_CHECK enum err configuration_move(
+    struct configuration_server *, const char *run_dir, struct buf *why);
 /* Accepts new daemons, and answers a limited number of requests. */
 void configuration_serve(
     const struct configuration_server *, struct children *);

@@ -13,7 +13,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "agent_place.h"
 #include "children.h"
 #include "common/daemon/configuration.h"
 #include "common/daemon/keeper.h"

@@ -45,6 +45,8 @@ MUST_CHECK enum err place_data_look(
 /* The node's stored UUID, or one that a first start could choose. */
 void place_node_id(const struct config *, char node_id[PLACE_NODE_ID_BYTES]);
 
+/* Make the data directory without its parts. */
+MUST_CHECK enum err place_data_top_make(const char *data_dir, struct buf *why);
 /* Make the data directory and its parts. `node_id` gets the node's UUID, in
  * lower case. On failure *why says what could not be done. Each change is
  * written to `report` as a line; NULL: nowhere. */
@@ -54,7 +56,14 @@ MUST_CHECK enum err place_data_make(const struct config *,
 /* Make the folders of a run directory, which must exist. */
 MUST_CHECK enum err place_run_fill(
     const char *run_dir, FILE *report, struct buf *why);
-/* Remove those folders and what daemons have left in them, but not the
+/* Make a socket for notifications, for our own user only. *fd is to be closed
+ * even on failure, unless it is -1. */
+MUST_CHECK enum err place_notify_make(
+    const char *run_dir, const char *name, int *fd, struct buf *why);
+/* Returns whether an open run directory still has those folders, and the files
+ * of the `ready` daemons (FROM_BIT). Keeps their times recent. */
+bool place_run_keep(int run_dir, unsigned ready);
+/* Remove the folders and what daemons have left in them, but not the
  * directory itself. */
 void place_run_empty(const char *run_dir);
 

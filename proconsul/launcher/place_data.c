@@ -20,8 +20,8 @@
 #include "place_take.h"
 
 /* Make the folder, and those above it that are missing. */
-static enum err
-folders_make(const char *path, mode_t mode, struct buf *why)
+enum err
+place_data_top_make(const char *path, struct buf *why)
 {
 	char *copy = xstrdup(path), *slash;
 	enum err err = ERR_OK;
@@ -33,7 +33,7 @@ folders_make(const char *path, mode_t mode, struct buf *why)
 			break;
 		*slash = '/';
 	}
-	if (mkdir(path, mode) != 0 && errno != EEXIST)
+	if (mkdir(path, 0755) != 0 && errno != EEXIST)
 		err = place_error(why, "failed to setup node ID: mkdir", path);
 	free(copy);
 	return (err);
@@ -204,7 +204,11 @@ node_id_keep(const struct config *config, const char *node_id, FILE *report,
 	err = place_file_put(path, node_id, why);
 	if (err == ERR_OK)
 		place_report(report, "wrote %s: %s", path, node_id);
-	return (err);
+	/* Only a new ID must be stored. The file may be mounted read-only. */
+	if (err == ERR_OK || *config->node_id == '\0')
+		return (err);
+	buf_reset(why);
+	return (ERR_OK);
 }
 
 enum err
@@ -217,7 +221,7 @@ place_data_make(const struct config *config, char node_id[PLACE_NODE_ID_BYTES],
 	place_node_id(config, node_id);
 	if (config->is_dev)
 		return (ERR_OK);
-	err = folders_make(config->data_dir, 0755, why);
+	err = place_data_top_make(config->data_dir, why);
 	if (err == ERR_OK)
 		err = parts_make(&taking, config->data_dir, report, why);
 	if (err == ERR_OK)

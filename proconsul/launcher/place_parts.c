@@ -8,8 +8,11 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/clock.h"
 #include "common/base/file.h"
 #include "place_parts.h"
+
+#define RECENT_S 1800
 
 enum err
 place_error(struct buf *why, const char *doing, const char *path)
@@ -46,18 +49,52 @@ place_report(FILE *report, const char *format, ...)
 	fputc('\n', report);
 }
 
+/* Root follows no link of either kind, because another user may have made it.
+ */
+bool
+place_file_rewrite(const char *path, const char *text)
+{
+	bool is_root = geteuid() == 0, is_written;
+	int fd = open(path, O_WRONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC |
+				(is_root ? O_NOFOLLOW : 0));
+	struct stat st;
+
+	if (fd < 0)
+		return (false);
+	is_written = fstat(fd, &st) == 0 && S_ISREG(st.st_mode) &&
+		     (!is_root || st.st_nlink == 1) && ftruncate(fd, 0) == 0 &&
+		     file_write_open(fd, slice_of_text(text));
+	return (close(fd) == 0 && is_written);
+}
+
 /* The folder may belong to another user, who may have put a link where we
  * write: hence DRAFT_FRESH. */
 enum err
 place_file_put(const char *path, const char *text, struct buf *why)
 {
 	struct file_update update = { AT_FDCWD, path, DRAFT_FRESH, 0644 };
+	int error;
 
 	if (file_replace(&update, slice_of_text(text)))
 		return (ERR_OK);
-	if (!update.was_opened)
-		return (place_error(why, "open",
-		    update.draft[0] != '\0' ? update.draft : path));
-	file_discard(&update);
-	return (place_error(why, "write", path));
+	error = errno;
+	if (update.was_opened)
+		file_discard(&update);
+	if (error != ENOSPC && error != EDQUOT &&
+	    place_file_rewrite(path, text))
+		return (ERR_OK);
+	errno = error;
+	return (place_error(why, update.was_opened ? "write" : "open", path));
+}
+
+bool
+place_file_keep(int folder, const char *name)
+{
+	struct stat st;
+
+	if (fstatat(folder, name, &st, AT_SYMLINK_NOFOLLOW) != 0)
+		return (errno != ENOENT);
+	if (st.st_mtime < wall_now().seconds - RECENT_S)
+		(void)utimensat(folder, name, NULL, AT_SYMLINK_NOFOLLOW);
+	return (true);
 }

@@ -4,7 +4,9 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
+#include <sys/un.h>
 #include <unistd.h>
 
 #include "common/metrics/metrics_read.h"
@@ -69,7 +71,7 @@ own(int fd, const char *path, uid_t uid, gid_t gid, mode_t mode, FILE *report,
 		return (ERR_OK);
 	if ((st.st_uid != uid || st.st_gid != gid) && fchown(fd, uid, gid) != 0)
 		return (place_error(why, "chown", path));
-	if (fchmod(fd, mode) != 0) /* after chown, which clears setgid */
+	if ((st.st_mode & 07777) != mode && fchmod(fd, mode) != 0)
 		return (place_error(why, "chmod", path));
 	place_report(report, "%s: mode %04o, owner %u:%u", path, (unsigned)mode,
 	    (unsigned)uid, (unsigned)gid);
@@ -125,14 +127,20 @@ folder_make(const char *run_dir, const struct run_folder *f, FILE *report,
 {
 	char path[PLACE_PATH_MAX];
 	enum err err;
+	bool is_new;
 	int fd;
 
 	place_path(path, run_dir, f->name);
-	if (mkdir(path, 0700) != 0 && errno != EEXIST)
+	is_new = mkdir(path, 0700) == 0;
+	if (!is_new && errno != EEXIST)
 		return (place_error(why, "mkdir", path));
 	fd = open(path, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
 	if (fd < 0)
 		return (place_error(why, "open", path));
+	/* A running launcher lacks CAP_FSETID, so it can set the setgid bit
+	 * only while the folder has its own group. own() reports a failure. */
+	if (is_new)
+		(void)fchmod(fd, f->mode);
 	err = own(fd, path, f->uid, f->gid, f->mode, report, why);
 	if (err == ERR_OK && (f->mode & S_ISVTX) != 0 && geteuid() == 0)
 		err = files_give(fd, path, report, why);
@@ -151,6 +159,74 @@ place_run_fill(const char *run_dir, FILE *report, struct buf *why)
 	for (i = 0; err == ERR_OK && i < FOLDER_COUNT; i++)
 		err = folder_make(run_dir, &folders[i], report, why);
 	return (err);
+}
+
+enum err
+place_notify_make(
+    const char *run_dir, const char *name, int *fd, struct buf *why)
+{
+	struct sockaddr_un at = { .sun_family = AF_UNIX };
+	int on = 1;
+
+	snprintf(at.sun_path, sizeof(at.sun_path), "%s/%s", run_dir, name);
+	*fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+	if (*fd < 0 ||
+	    setsockopt(*fd, SOL_SOCKET, SO_PASSCRED, &on, sizeof(on)) != 0 ||
+	    bind(*fd, (struct sockaddr *)&at, sizeof(at)) != 0 ||
+	    chmod(at.sun_path, 0600) != 0)
+		return (place_error(why, "socket", at.sun_path));
+	return (ERR_OK);
+}
+
+/* --- Keeping and emptying. --- */
+
+static bool
+inside_keep(int run_dir, const char *folder, const char *name)
+{
+	char path[PLACE_PATH_MAX];
+
+	return (place_file_keep(run_dir, place_path(path, folder, name)));
+}
+
+/* Only `proconsul audit` reads the records of privileges, and it names one that
+ * is missing. So that is no reason for a restart. */
+static bool
+daemon_keep(int run_dir, enum daemon_id id)
+{
+	char name[PLACES_NAME_MAX];
+
+	for (size_t i = 0; places_file_name(id, i, name); i++)
+		(void)inside_keep(run_dir, POWERS_FOLDER, name);
+	return (inside_keep(run_dir, METRICS_FOLDER, daemon_name(id)));
+}
+
+static bool
+catalogd_keep(int run_dir)
+{
+	bool is_whole = inside_keep(run_dir, "genpage", "page");
+
+	(void)inside_keep(run_dir, "genpage", "ledger"); /* only on servers */
+#define X(peer) is_whole = is_whole && inside_keep(run_dir, #peer, "s");
+	EDGES(X)
+#undef X
+	return (is_whole);
+}
+
+bool
+place_run_keep(int run_dir, unsigned ready)
+{
+#define X(peer) #peer,
+	static const char *const folders[FOLDER_COUNT] = { EDGES(X) "genpage",
+		METRICS_FOLDER, POWERS_FOLDER };
+#undef X
+
+	for (size_t i = 0; i < FOLDER_COUNT; i++)
+		if (!place_file_keep(run_dir, folders[i]))
+			return (false);
+	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++)
+		if ((ready & FROM_BIT(id)) != 0 && !daemon_keep(run_dir, id))
+			return (false);
+	return ((ready & FROM(catalogd)) == 0 || catalogd_keep(run_dir));
 }
 
 static void
