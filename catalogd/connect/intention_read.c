@@ -150,6 +150,18 @@ entry_export(
 	}
 }
 
+/* A later Consul would take a foreign source for the service of that name. */
+static void
+group_drop_foreign(struct intention_group *group)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < group->count; i++)
+		if (!intention_is_foreign(group->items[i]))
+			group->items[kept++] = group->items[i];
+	group->count = kept;
+}
+
 void
 view_intention_entries(struct view *v, const void *request)
 {
@@ -171,12 +183,15 @@ view_intention_entries(struct view *v, const void *request)
 		struct intention_group group;
 		struct config_entry *e;
 
-		if (is_export && INTENTION_HAS_NAMESPACE(INTENTION_OF(row)))
+		if (is_export && intention_spans_namespaces(INTENTION_OF(row)))
 			v->refusal = "an intention names a namespace";
-		if (slice_equal_fold(last, INTENTION_OF(row)->destination_name))
+		if ((is_export && intention_is_foreign(INTENTION_OF(row))) ||
+		    slice_equal_fold(last, INTENTION_OF(row)->destination_name))
 			continue;
 		last = INTENTION_OF(row)->destination_name;
 		group = intention_group_find(v->state, v->arena, last);
+		if (is_export)
+			group_drop_foreign(&group);
 		if (!is_visible(v, group))
 			continue;
 		r->entries.items = view_grow(v, r->entries.items,
@@ -222,6 +237,21 @@ narrow_for_consul(struct intention *it)
 	}
 }
 
+/* A later Consul ignores the namespaces in the rules for its Envoys, so it gets
+ * no foreign intention. */
+static void
+found_export(struct found *found)
+{
+	size_t kept = 0;
+
+	for (size_t i = 0; i < found->count; i++) {
+		narrow_for_consul(&found->items[i]);
+		if (!intention_is_foreign(&found->items[i]))
+			found->items[kept++] = found->items[i];
+	}
+	found->count = kept;
+}
+
 static void
 matches_find(
     struct view *v, const struct intention_match *match, enum order order)
@@ -239,9 +269,8 @@ matches_find(
 			found_add(v, &found, order,
 			    KEY(v->arena, end.namespace, end.name));
 		while (intention_widen(&end));
-		for (size_t k = 0; k < found.count; k++)
-			if (end.partition.data != NULL)
-				narrow_for_consul(&found.items[k]);
+		if (end.partition.data != NULL)
+			found_export(&found);
 		reply->matches.items[i].items = found_sort(&found);
 		reply->matches.items[i].count = found.count;
 	}

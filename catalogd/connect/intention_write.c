@@ -11,9 +11,11 @@
 #include "catalogd/handlers.h"
 #include "common/base/uuid.h"
 #include "common/config/config_errors.h"
+#include "common/config/today.h"
 #include "common/log/log.h"
 #include "common/model/entry.h"
 #include "common/model/entry_traffic.h"
+#include "idle.h"
 
 /* A later Consul deletes by the ends with "delete" and no ID. */
 static bool
@@ -69,10 +71,9 @@ rule_intention_write(struct catalogd *c, struct call *call, const void *request)
 
 /* --- Validation. --- */
 
-/* Another namespace has no services. It goes to `why`, as the only error. */
 static void
-end_check(struct config_errors *errors, const char *side,
-    struct intention_end end, struct buf *why)
+wildcards_check(
+    struct config_errors *errors, const char *side, struct intention_end end)
 {
 	static const char partial[] =
 	    "wildcard character '*' cannot be used with partial values";
@@ -86,16 +87,45 @@ end_check(struct config_errors *errors, const char *side,
 		config_errors_add(errors,
 		    "%sName: exact value cannot follow wildcard namespace",
 		    side);
-	if (slice_find(end.name, '/', 0) != SIZE_MAX)
-		config_errors_add(errors, "%sName may not have a '/'", side);
-	if (end.name.size > 0 &&
-	    slice_find(end.namespace, '*', 0) == SIZE_MAX &&
-	    !slice_equal_fold(end.namespace, INTENTION_NAMESPACE) &&
-	    why->size == 0)
-		buf_printf(why,
-		    "Invalid %sNS(%.*s): Namespaces is a Consul Enterprise "
-		    "feature",
-		    side, SLICE_ARGS(end.namespace));
+}
+
+/* httpd knows this error by its beginning and its end, so `note` is between. */
+static bool
+namespace_refuse(const char *side, struct intention_end end, const char *note,
+    struct buf *why)
+{
+	if (end.name.size == 0 ||
+	    slice_find(end.namespace, '*', 0) != SIZE_MAX ||
+	    slice_equal_fold(end.namespace, INTENTION_NAMESPACE))
+		return (false);
+	buf_printf(why,
+	    "Invalid %sNS(%.*s): %sNamespaces is a Consul Enterprise feature",
+	    side, SLICE_ARGS(end.namespace), note);
+	return (true);
+}
+
+/* Consul 1.8.7 stores any namespace. Unlike it, we let no update turn a denial
+ * into an intention without effect, which would open traffic in silence. */
+static enum err
+ends_check(const struct config *config, const struct intention *old,
+    const struct intention *it, struct buf *why)
+{
+	bool lifts_denial = old != NULL && !intention_allows(old) &&
+			    !idle_is_intention(old) && idle_is_intention(it);
+	const char *note =
+	    lifts_denial ? "This update would lift a denial. " : "";
+
+	if (!lifts_denial && !today(config, TODAY_intention_ns))
+		return (ERR_OK);
+	if (namespace_refuse(
+		"Source", INTENTION_END_OF(it, source), note, why) ||
+	    namespace_refuse(
+		"Destination", INTENTION_END_OF(it, destination), note, why))
+		return (ERR_INVALID);
+	if (!lifts_denial)
+		return (ERR_OK);
+	buf_printf(why, "%sNo service has such a namespace or name", note);
+	return (ERR_INVALID);
 }
 
 static enum err
@@ -110,9 +140,9 @@ validate(const struct intention *it, struct arena *arena, struct buf *why)
 		config_errors_add(&errors, "SourceName must be set");
 	if (it->destination_name.size == 0)
 		config_errors_add(&errors, "DestinationName must be set");
-	end_check(&errors, "Source", INTENTION_END_OF(it, source), why);
-	end_check(
-	    &errors, "Destination", INTENTION_END_OF(it, destination), why);
+	wildcards_check(&errors, "Source", INTENTION_END_OF(it, source));
+	wildcards_check(
+	    &errors, "Destination", INTENTION_END_OF(it, destination));
 	if (it->description.size > META_VALUE_BYTES_MAX)
 		config_errors_add(&errors,
 		    "Description exceeds maximum length %d",
@@ -129,7 +159,7 @@ validate(const struct intention *it, struct arena *arena, struct buf *why)
 	if (!slice_is(it->source_type, "consul"))
 		config_errors_add(
 		    &errors, "SourceType must be set to 'consul'");
-	err = why->size > 0 ? ERR_INVALID : config_errors_report(&errors, why);
+	err = config_errors_report(&errors, why);
 	config_errors_deinit(&errors);
 	return (err);
 }
@@ -202,6 +232,24 @@ exact_resolve(const struct state *s, struct slice op,
 	return (slice_is(op, "upsert") ? SLICE("update") : SLICE("delete"));
 }
 
+/* Complete and check an intention that will be stored in place of `old`, which
+ * may be NULL. Warn of what will not work in it. */
+static enum err
+prepare(const struct catalogd *c, const struct intention *old,
+    struct intention *it, struct arena *arena, struct buf *why)
+{
+	complete(it, arena);
+	if (ends_check(c->daemon->config, old, it, why) != ERR_OK ||
+	    validate(it, arena, why) != ERR_OK)
+		return (ERR_INVALID);
+	idle_warn_intention(it, arena);
+	if (it->permissions.count > 0 &&
+	    !intention_has_http(c->state, arena, it->destination_name))
+		log_warn("agent.server", INTENTION_NEEDS_HTTP, "service=%.*s",
+		    SLICE_ARGS(it->destination_name));
+	return (ERR_OK);
+}
+
 void
 on_intention_apply(struct daemon *d, struct call *call, const void *request)
 {
@@ -224,14 +272,8 @@ on_intention_apply(struct daemon *d, struct call *call, const void *request)
 		    exact_resolve(c->state, q->op, old, &it, &call->arena);
 	else
 		err = id_check(c->state, q->op, it.id, &why);
-	if (err == ERR_OK && !slice_is(entry.op, "delete")) {
-		complete(&it, &call->arena);
-		err = validate(&it, &call->arena, &why);
-	}
-	if (err == ERR_OK && it.permissions.count > 0 &&
-	    !intention_has_http(c->state, &call->arena, it.destination_name))
-		log_warn("agent.server", INTENTION_NEEDS_HTTP, "service=%.*s",
-		    SLICE_ARGS(it.destination_name));
+	if (err == ERR_OK && !slice_is(entry.op, "delete"))
+		err = prepare(c, old, &it, &call->arena, &why);
 	if (old != NULL &&
 	    slice_equal_fold(old->destination_ns, it.destination_ns) &&
 	    slice_equal_fold(old->destination_name, it.destination_name))

@@ -20,6 +20,7 @@
 #include "common/config/config_entries.h"
 #include "common/log/log.h"
 #include "common/model/entry.h"
+#include "idle.h"
 
 /* --- Rights. --- */
 
@@ -239,6 +240,8 @@ on_entry_write(struct daemon *d, struct call *call, const void *request)
 	    (!fields_refuse(call, &r.entry, &why) &&
 		entry_check(&r.entry, &call->arena, &why) == ERR_OK &&
 		!laggards_refuse_tls(c, &r.entry, &call->arena, &why))) {
+		if (!is_delete)
+			idle_warn_entry(&r.entry, &call->arena);
 		idle = intention_without_http(c->state, &call->arena, &change);
 		if (idle.size > 0)
 			log_warn("agent.server", INTENTION_NEEDS_HTTP,

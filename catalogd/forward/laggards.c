@@ -557,7 +557,7 @@ laggards_review(struct catalogd *c)
 	STATE_EACH(c->state, ORDER_INTENTIONS, SLICE(""), row)
 		if (version == NULL || what.size > 0)
 			break;
-		else if (INTENTION_HAS_NAMESPACE(INTENTION_OF(row)))
+		else if (intention_spans_namespaces(INTENTION_OF(row)))
 			buf_put_text(&what, "namespaces, and gets no entries");
 		else if (!intention_is_portable(
 			     c->state, &c->scratch, INTENTION_OF(row)))

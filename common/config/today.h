@@ -41,6 +41,7 @@
 	X(first_token,      "the description of a new initial_management token", "Master Token", "Initial Management Token") \
 	X(txn_size,         "the default of limits.txn_max_ops", "64", "128") \
 	X(token_life,       "the longest life of a token", "24 hours", "no limit") \
+	X(intention_ns,     "writing an intention of another namespace, by the server's choice", "stored with a warning; it does not affect traffic", "400") \
 	X(chain_names,      "the names in a discovery chain", "web.default.dc1", "web.default.default.dc1, and the chain has Partition and Default") \
 	X(log_name,         "the current log_file", "has a time in its name", "has the given name") \
 	X(columns,          "members, operator raft list-peers and version", "as they were", "have more columns and lines") \

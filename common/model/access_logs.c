@@ -54,25 +54,33 @@ texts_gather(const struct json *json, int depth, struct buf *all)
 	return (is_sound);
 }
 
+/* Returns NULL unless the text is a JSON object with members. */
+static struct json *
+object_parse(struct slice text, struct arena *arena)
+{
+	char why[JSON_WHY_MAX];
+	struct json *json;
+
+	if (json_parse_all(text, arena, &json, why) != ERR_OK ||
+	    json->kind != JSON_OBJECT || json->count == 0)
+		return (NULL);
+	return (json);
+}
+
 static const char *
-format_mistake(const struct access_logs *l, struct arena *arena)
+format_flaw(const struct access_logs *l, struct arena *arena)
 {
 	struct slice rest, known = { 0 };
-	char why[JSON_WHY_MAX];
 	struct buf all = { 0 };
-	struct json *json;
-	bool is_sound =
-	    l->json_format.size == 0 ||
-	    (json_parse_all(l->json_format, arena, &json, why) == ERR_OK &&
-		json->kind == JSON_OBJECT && json->count > 0 &&
-		texts_gather(json, 0, &all));
+	struct json *json = object_parse(l->json_format, arena);
+	bool is_sound = json == NULL || texts_gather(json, 0, &all);
 
 	rest =
 	    all.size > 0 ? arena_copy(arena, buf_slice(&all)) : l->text_format;
 	buf_deinit(&all);
 	if (!is_sound)
-		return ("AccessLogs.JSONFormat must be a JSON object with "
-			"members, of modest depth and numbers");
+		return ("AccessLogs.JSONFormat is nested too deeply, or has "
+			"too large a number");
 	if (slice_find(rest, '%', 0) == SIZE_MAX ||
 	    (pattern_groups(slice_of_text(operators), rest, &known, 1) == 1 &&
 		known.size == rest.size))
@@ -105,7 +113,21 @@ access_logs_mistake(const struct access_logs *l, struct arena *arena)
 	if (l->path.size + l->json_format.size + l->text_format.size >
 	    TEXT_BYTES_MAX)
 		return ("AccessLogs has more than 16 KiB of path and format");
-	return (format_mistake(l, arena));
+	if (l->json_format.size > 0 &&
+	    object_parse(l->json_format, arena) == NULL)
+		return (
+		    "AccessLogs.JSONFormat must be a JSON object with members");
+	return (NULL);
+}
+
+const char *
+access_logs_flaw(const struct access_logs *l, struct arena *arena)
+{
+	const char *mistake = access_logs_mistake(l, arena);
+
+	if (l == NULL || mistake != NULL)
+		return (mistake);
+	return (format_flaw(l, arena));
 }
 
 struct access_logs *

@@ -10,6 +10,10 @@
 
 /* Returns the first mistake in the settings, which may be NULL; or NULL. */
 const char *access_logs_mistake(const struct access_logs *, struct arena *);
+/* The same, but also for a format that Envoy may reject. Such a format is
+ * accepted, since a newer Envoy may know it, and the default is used instead.
+ */
+const char *access_logs_flaw(const struct access_logs *, struct arena *);
 /* Returns NULL for settings with nothing set, which a later Consul has in every
  * service. */
 struct access_logs *access_logs_or_null(struct access_logs *);

@@ -81,6 +81,8 @@ entry_normalize(struct config_entry *e, struct arena *arena)
 	if (entry_kind_of(e->kind) == ENTRY_PROXY_DEFAULTS)
 		e->name = ENTRY_GLOBAL;
 	e->protocol = arena_lower(arena, e->protocol);
+	if (e->jwt != NULL && e->jwt->providers.size == 0)
+		e->jwt = NULL; /* an empty block requires nothing */
 	if (e->upstreams != NULL)
 		upstreams_normalize(e->upstreams, arena);
 	for (size_t i = 0; i < e->routes.count; i++)

@@ -37,6 +37,10 @@ struct slice_list entry_meta_mistakes(const struct pair_list *, struct arena *);
 /* Returns the first mistake in the Permissions of an intention, or nothing. */
 struct slice entry_permissions_mistake(
     const struct intention *, struct arena *);
+/* Returns false if no request can have the path of a permission's rule, which
+ * may be NULL. */
+bool entry_path_can_match(const struct permission_http *);
+#define ENTRY_PATH_NEVER_HAS "a dot segment, '?', '#' or '\\'"
 /* Returns the services to which a router, splitter, resolver or ingress gateway
  * sends traffic by name, sorted and each once. */
 struct slice_list entry_related(const struct config_entry *, struct arena *);

@@ -176,13 +176,8 @@ void
 checker_envoy(struct checker *c, const struct config_entry *e)
 {
 	struct slice_list targets = entry_related(e, c->arena);
-	struct ring_config *ring =
-	    e->balancer != NULL ? e->balancer->ring : NULL;
 
 	sni_check(c, "ExternalSNI", e->external_sni);
-	REQUIRE(c, ring == NULL || ring->least <= RING_SIZE_LEAST_MAX,
-	    "LoadBalancer.RingHashConfig.MinimumRingSize must be at most %d",
-	    RING_SIZE_LEAST_MAX);
 	FOR_EACH(c, i, targets)
 		REQUIRE(c,
 		    targets.items[i].size <= TARGET_BYTES_MAX ||

@@ -35,8 +35,19 @@ permitted_header_check(
 	    at, i);
 }
 
+bool
+entry_path_can_match(const struct permission_http *m)
+{
+	return (m == NULL || (pattern_search(SLICE(NO_PATH), m->path_exact) ==
+				     PATTERN_ABSENT &&
+				 pattern_search(SLICE(NO_PREFIX),
+				     m->path_prefix) == PATTERN_ABSENT));
+}
+
+/* A denial that matches nothing would let requests pass, so it is refused. */
 static void
-permitted_check(struct checker *c, size_t at, const struct permission_http *m)
+permitted_check(struct checker *c, size_t at, const struct permission_http *m,
+    bool is_denial)
 {
 	size_t repeat =
 	    checker_first_repeat(c, m->methods.items, m->methods.count);
@@ -52,12 +63,9 @@ permitted_check(struct checker *c, size_t at, const struct permission_http *m)
 	REQUIRE(c, !given(path) || path.data[0] == '/',
 	    "Permissions[%zu].HTTP.%s doesn't start with '/': %s", at,
 	    given(m->path_exact) ? "PathExact" : "PathPrefix", QUOTED(c, path));
-	REQUIRE(c,
-	    pattern_search(
-		given(m->path_exact) ? SLICE(NO_PATH) : SLICE(NO_PREFIX),
-		path) == PATTERN_ABSENT,
-	    "Permissions[%zu].HTTP: %s would match no path: it has a dot "
-	    "segment, '?', '#' or '\\'",
+	REQUIRE(c, !is_denial || entry_path_can_match(m),
+	    "Permissions[%zu].HTTP: %s would match no path: it "
+	    "has " ENTRY_PATH_NEVER_HAS,
 	    at, QUOTED(c, path));
 	REQUIRE(c, ways > 0 || m->header.count > 0 || m->methods.count > 0,
 	    "Permissions[%zu].HTTP should not be empty", at);
@@ -98,7 +106,8 @@ entry_permissions_mistake(const struct intention *it, struct arena *arena)
 		REQUIRE(&c, is_action(p->action),
 		    "Permissions[%zu].Action must be set to 'allow' or 'deny'",
 		    i);
-		permitted_check(&c, i, p->http != NULL ? p->http : &none);
+		permitted_check(&c, i, p->http != NULL ? p->http : &none,
+		    slice_is(p->action, "deny"));
 	}
 	return (c.mistake);
 }
@@ -110,8 +119,6 @@ name_check(struct checker *c, struct slice at, struct slice name)
 	    "%.*sName: wildcard character '*' cannot be used with partial "
 	    "values",
 	    SLICE_ARGS(at));
-	REQUIRE(c, slice_find(name, '/', 0) == SIZE_MAX,
-	    "%.*sName may not have a '/'", SLICE_ARGS(at));
 }
 
 static void

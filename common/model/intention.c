@@ -6,6 +6,25 @@
 #include "common/hash/blake2b.h"
 #include "intention.h"
 
+/* Case matters for sources, as in intention_covers(). */
+bool
+intention_is_foreign(const struct intention *it)
+{
+	if (!slice_equal(it->source_ns, INTENTION_NAMESPACE) &&
+	    !slice_is(it->source_ns, "*"))
+		return (true);
+	return (!slice_equal_fold(it->destination_ns, INTENTION_NAMESPACE) &&
+		!slice_is(it->destination_ns, "*"));
+}
+
+bool
+intention_spans_namespaces(const struct intention *it)
+{
+	return (!intention_is_foreign(it) &&
+		(slice_is(it->source_ns, "*") ||
+		    slice_is(it->destination_ns, "*")));
+}
+
 static int64_t
 exact_parts(struct intention_end end)
 {

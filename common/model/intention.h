@@ -12,13 +12,15 @@
 #include "intention_types.h"
 
 #define INTENTION_NAMESPACE SLICE("default")
-#define INTENTION_HAS_NAMESPACE(it)               \
-	(!slice_is((it)->source_ns, "default") || \
-	    !slice_equal_fold((it)->destination_ns, INTENTION_NAMESPACE))
 /* Let an intention, or a source of an entry, deny all connections. */
 #define INTENTION_CLOSE(it) \
 	((it)->action = SLICE("deny"), (it)->permissions.count = 0)
 
+/* Returns whether an end is in another namespace than "default" or "*". No
+ * service is there, so the intention must decide nothing. */
+bool intention_is_foreign(const struct intention *);
+/* Returns whether an intention that is not foreign has the namespace "*". */
+bool intention_spans_namespaces(const struct intention *);
 int64_t intention_precedence(const struct intention *);
 /* Returns the hash by which Consul's secondary datacenters notice a change. */
 struct slice intention_hash(const struct intention *, struct arena *);

@@ -69,25 +69,17 @@ REFUSED = {
     "ExternalSNI must be": entry("service-defaults", ExternalSNI=LONG),
     "Services[0].SNI must be": entry("terminating-gateway", Services=[{"Name": "a", "SNI": "\0"}]),
     "ListenerPort must be": entry("service-defaults", Expose={"Paths": [{"ListenerPort": -1}]}),
-    "MinimumRingSize must be at most 65536": ring(8388608),
     "Hosts must be unique": hosts(["a.example.com"], ["A.example.com"]),
     '"a.example.com" belongs to two services': hosts(["a.example.com"], ["a.example.com:8080"]),
     "has a line break": hosts(["a\n"]),
     "Listeners.Port must be": hosts(["a"], port=65536),
-    'TextFormat has an unknown operator or argument at "%REQUEST_PATH%"': logs(
-        TextFormat="%PROTOCOL% %REQUEST_PATH%"
-    ),
-    'JSONFormat has an unknown operator or argument at "%REQ(:)%': logs(
-        JSONFormat='{"a": [{"b": "%REQ(:)%"}]}'
-    ),
-    "modest depth and numbers": logs(JSONFormat='{"a": 1e999}'),
-    "Proxy.AccessLogs.TextFormat": sidecar(AccessLogs={"TextFormat": "100%"}),
     "Upstreams[0].LocalBindPort is no port": upstream(LocalBindPort=65536),
 }
 TAKEN = (
     logs(TextFormat="%STREAM_INFO_REQ(a)% %TYPED_CEL(request.path)% %METADATA(VIRTUAL_HOST:a)%"),
     logs(TextFormat="[%START_TIME(%s.%3f)%] %REQ(X-A?:PATH):80% 100%% %UPSTREAM_PEER_URI_SAN%"),
     route({"PathRegex": r"/é/[\pL\pN]{1,64}/\p{Greek}\C[^/]{1,900}\xff"}),
+    route({"PathRegex": r"/\p{Cherokee}"}),
     route(RequestHeaders={"Set": {"a": "%REQ(:path)%"}}),
     intentions(PathRegex="/[一-龥]+"),
     hosts(["a.example.com", "a.example.com:8080"], ["a.example.com:80"]),
@@ -105,8 +97,11 @@ def refused(f):
         answer = server.ask("PUT", "/v1/" + path, json.dumps(body), 60)
         assert answer.status != 200, body
         contains(answer.body.decode(), words)
+    assert "default format" not in server.logged()
+    assert "MinimumRingSize" not in server.logged()
     # An agent of an earlier release must still be able to bring its services into the catalog.
-    proxy = {"DestinationServiceName": "web", "AccessLogs": {"TextFormat": "100%"}}
+    upstreams = [{"DestinationName": "api", "LocalBindPort": 65536}]
+    proxy = {"DestinationServiceName": "web", "Upstreams": upstreams}
     service = {"Kind": "connect-proxy", "Service": "proxy", "Port": 1, "Proxy": proxy}
     server.call("PUT", "catalog/register", {"Node": "n", "Address": "::1", "Service": service})
 

@@ -118,8 +118,6 @@ def mistakes(server):
         ("would match no path", http(PathPrefix="/a/%2e./admin")),
         ("would match no path", http(PathExact="/admin/.")),
         ("would match no path", http(PathExact="/a?debug")),
-        ("Sources[0].Name may not have a '/'", entry(allow("team/web"))),
-        ("Name may not have a '/'", {**entry(allow("web")), "Name": "team/db"}),
         ("invalid method", http(Methods=["FETCH"])),
         ("should only contain one of", http(Header=[{"Name": "a"}])),
         ("Peer (Consul 1.13)", entry({**allow("web"), "Peer": "far"})),
@@ -136,23 +134,11 @@ def mistakes(server):
 
 
 def namespaces(server):
-    def refuses(method, path, body=None, **fields):
-        got = server.ask(method, "/v1/" + path, json.dumps({**(body or {}), **fields}))
-        same((path, fields, got.status), (path, fields, 400))
-
     ends = {"SourceName": "web", "DestinationName": "db", "Action": "deny"}
     own = ALL + "/" + manage(server, "POST", ALL, {**ends, "SourceNS": "Default"})["ID"]
     before = manage(server, "GET", ALL)
     same(before[0]["SourceNS"], "default")
-    for method, path in ("POST", ALL), ("PUT", own):
-        refuses(method, path, ends, SourceNS="team")
-        refuses(method, path, ends, DestinationNS="team")
-        refuses(method, path + "?ns=team", ends)
-    for end in "team/web", "peer:far/web", "web&ns=team":
-        refuses("PUT", EXACT + end, Action="allow")
-    refused(server, "may not have a '/'", {**ends, "SourceName": "team/web"}, ALL, "POST")
     manage(server, "DELETE", EXACT + "web&ns=team")
-    assert "Consul Enterprise feature" in cli(server, "intention", "create", "team/a", "db")[1]
     for field in "SourcePeer", "SourcePartition", "SourceSamenessGroup", "DestinationPartition":
         text = json.dumps({**ends, "SourceName": "api", field: "far"})
         status, said = cli(server, "intention", "create", "-file", "/dev/stdin", text=text)

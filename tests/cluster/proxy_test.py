@@ -122,8 +122,10 @@ def certificates():
 def intentions():
     pem = leaf("guest")
     assert enters(pem)
-    mesh.send("POST", "connect/intentions", {
-        "SourceName": "guest", "DestinationName": "db", "Action": "deny"})
+    ends = {"SourceName": "guest", "DestinationName": "db"}
+    for side in "SourceNS", "DestinationNS":  # these open nothing
+        mesh.send("POST", "connect/intentions", {**ends, side: "eng", "Action": "allow"})
+    mesh.send("POST", "connect/intentions", {**ends, "DestinationName": "*", "Action": "deny"})
     wait_for("a refusal", lambda: not enters(pem))
     visits = echo.visits
     assert not enters(pem) and echo.visits == visits

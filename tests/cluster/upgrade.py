@@ -185,6 +185,24 @@ def upgrade(f):
     print(f"# figure: {len(acknowledged)} acknowledged writes, all on each server and in the stream")
 
 
+def namespaces(f):
+    """Only the leader judges a namespace, so 18.0.0 applies what it would refuse as the leader."""
+    leader = f.server("ours", "s0", "dc1", connect={"enabled": True})
+    leader.wait_for_path("dc1")
+    follower = f.server("earlier", "s1", "dc1", 0, connect={"enabled": True})
+    leader.call("PUT", "kv/first", "a")
+    expect("ok", follower, MASTER, "kv/first?stale")
+    ends = {"SourceName": "web", "DestinationName": "db", "Action": "allow"}
+    for agent, side in (leader, "SourceNS"), (follower, "DestinationNS"):
+        agent.call("POST", "connect/intentions", {**ends, side: "eng"})
+    stored = leader.call("GET", "connect/intentions")
+    same(len(stored), 2)
+    last = max(one["ModifyIndex"] for one in stored)
+    soon(lambda: int(follower.call("GET", "agent/self")["Stats"]["raft"]["applied_index"]) >= last, True)
+    leader.kill()  # so that the follower cannot pass the read on
+    soon(lambda: follower.call("GET", "connect/intentions?stale"), stored)
+
+
 def upgrade_open(f):
     """For the releases that had neither ACLs nor Connect. Agents without ACLs ignore tokens."""
     servers = [f.server("earlier", f"s{n}", "dc1", 3, **BASIC) for n in range(3)]
@@ -212,6 +230,7 @@ if __name__ == "__main__":
     # The first release does not print its name in `version`.
     version = subprocess.check_output([binary("earlier"), "version"], text=True)
     if re.search(r"^proconsul (?!1\.8\.7\+2$)", version, re.M):
-        acls.tell({"no write, history or change is lost, also when a server goes back and forth": (upgrade,)})
+        acls.tell({"no write, history or change is lost, also when a server goes back and forth": (upgrade,),
+                   "a follower of that release stores intentions of other namespaces": (namespaces,)})
     else:
         acls.tell({"no write or service is lost, also when a server goes back and forth": (upgrade_open,)})

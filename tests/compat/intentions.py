@@ -48,6 +48,8 @@ if IS_LATER:  # Consul 1.14.3 has no namespaces, crashes on null, and takes WEB 
     BAD.remove(intention("WEB", "db"))
     IDLE.append(GOOD.pop())
     ENDS = [end for end in ENDS if "/" not in end]
+else:
+    GOOD, IDLE = GOOD + IDLE, []
 
 
 class Server(Agent):
@@ -138,7 +140,7 @@ def main():
             alike.same("%s %s %.100s" % request, [server.answer(*request) for server in pair],
                        "%s %s" % (request[0], request[1].split("?")[0]))
         alike.same("a blocking match", map(blocking, pair))
-        for body in IDLE:  # the real one's snapshot then brings them to ours
+        for body in IDLE:
             alike.same(f"an intention that governs nothing: {body}",
                        [server.answer("POST", ALL, body) for server in pair])
         if not IS_LATER:

@@ -194,6 +194,25 @@ def compared(stage, mesh):
     forget(stage, "*", "db")
 
 
+def namespaces(stage, mesh):
+    """an intention of another namespace opens nothing, and closes nothing"""
+
+    def write(destination, action, name, **fields):
+        body = {"SourceName": name, "DestinationName": destination, "Action": action, **fields}
+        return manage(stage.agent, "POST", "connect/intentions", body)["ID"]
+
+    intend(stage, mesh)
+    written = []
+    for destination, side in itertools.product(("api", "db"), ("SourceNS", "DestinationNS")):
+        for action, name in ("allow", "web"), ("allow", "*"), ("deny", "web.api"):
+            written.append(write(destination, action, name, **{side: "eng"}))
+    written.append(write("*", "allow", "web.api"))
+    for instance in *mesh.apis, mesh.db:
+        soon(lambda i=instance: passing(mesh, i), {"web.api"})
+    for one in written:
+        manage(stage.agent, "DELETE", "connect/intentions/" + one)
+
+
 def strangers(stage, mesh):
     """a wildcard covers only plain IDs of our trust domain and namespace"""
     roots = manage(stage.agent, "GET", "connect/ca/roots")
@@ -489,7 +508,7 @@ def alone(stage, mesh):
 
 
 if __name__ == "__main__":
-    BY_SOURCE = closed, names, compared, strangers
+    BY_SOURCE = closed, names, compared, namespaces, strangers
     SPELLINGS = paths, escapes, headers, values, hosts
     BY_REQUEST = lone_denial, first_match, *SPELLINGS, mistakes, long_pattern
     main((*BY_SOURCE, *BY_REQUEST, open_connection, default, gateway, mesh_entry, alone), prepare)

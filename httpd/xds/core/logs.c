@@ -41,7 +41,7 @@ static void
 format_put(struct build *b, struct tree *t, const struct access_logs *l)
 {
 	bool has_end = slice_ends_with(l->text_format, SLICE("\n"));
-	const char *mistake = access_logs_mistake(l, &b->trees);
+	const char *mistake = access_logs_flaw(l, &b->trees);
 	char why[JSON_WHY_MAX];
 	struct json *json;
 

@@ -1,0 +1,68 @@
+/* Warns of the parts of a write that have no effect; see idle.h. */
+#include "idle.h"
+#include "common/log/log.h"
+#include "common/model/access_logs.h"
+#include "common/model/entry.h"
+#include "common/model/entry_traffic.h"
+#include "common/model/entry_words.h"
+
+#define LOG_NAME "agent.server"
+
+bool
+idle_is_intention(const struct intention *it)
+{
+	return (intention_is_foreign(it) ||
+		slice_find(it->source_name, '/', 0) != SIZE_MAX ||
+		slice_find(it->destination_name, '/', 0) != SIZE_MAX);
+}
+
+/* Returns the warning for an intention, or NULL. */
+static const char *
+warning_of(const struct intention *it)
+{
+	if (idle_is_intention(it))
+		return ("Intention does not affect traffic, because no service "
+			"is in another namespace or has a slash in its name");
+	for (size_t i = 0; i < it->permissions.count; i++)
+		if (!entry_path_can_match(it->permissions.items[i].http))
+			return ("Permission allows no request, because its "
+				"path has " ENTRY_PATH_NEVER_HAS);
+	return (NULL);
+}
+
+void
+idle_warn_intention(const struct intention *it, struct arena *arena)
+{
+	const char *warning = warning_of(it);
+	struct slice text;
+
+	if (warning == NULL)
+		return;
+	text = arena_printf(arena, "%.*s/%.*s => %.*s/%.*s",
+	    SLICE_ARGS(it->source_ns), SLICE_ARGS(it->source_name),
+	    SLICE_ARGS(it->destination_ns), SLICE_ARGS(it->destination_name));
+	log_warn(LOG_NAME, warning, "intention=%s", entry_quote(arena, text));
+}
+
+void
+idle_warn_entry(const struct config_entry *e, struct arena *arena)
+{
+	const char *flaw = access_logs_flaw(e->access_logs, arena);
+
+	if (flaw != NULL)
+		log_warn(LOG_NAME, "Access logs will have the default format",
+		    "error=%s", entry_quote(arena, slice_of_text(flaw)));
+	if (e->balancer != NULL && e->balancer->ring != NULL &&
+	    e->balancer->ring->least > RING_SIZE_LEAST_MAX)
+		log_warn(LOG_NAME, "Envoy gets a smaller MinimumRingSize",
+		    "service=%s size=%d", entry_quote(arena, e->name),
+		    RING_SIZE_LEAST_MAX);
+	for (size_t i = 0; i < e->sources.count; i++) {
+		struct intention it = intention_of_source(e, i, arena);
+
+		if (warning_of(&it) != NULL) {
+			idle_warn_intention(&it, arena);
+			return;
+		}
+	}
+}
