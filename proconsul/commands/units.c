@@ -21,7 +21,7 @@ is_anonymous_here(struct run *run)
 	const struct client_target *t = client_target_of(run->client);
 	const char *local = run_printf(run, LOCAL_HOST ":%d", LOCAL_PORT);
 
-	return (*t->token == '\0' && !t->is_https &&
+	return (*t->token == '\0' && !t->is_https && *t->prefix == '\0' &&
 		strcmp(t->host, local) == 0 &&
 		access(UNITS_RUN_DIR, X_OK) == 0);
 }

@@ -3,7 +3,7 @@
  * command that asks once and the one (lock) that does three things at a time.
  *
  * client_target.c finds the agent to ask, client_error.c words failures as
- * Consul does.
+ * Consul does, and client_redirect.c judges redirects.
  */
 #include <assert.h>
 #include <errno.h>
@@ -88,9 +88,13 @@ client_put_address_at(const struct client *c, const char *ip, struct buf *out)
 	const struct client_target *t = &c->target;
 	const char *port = t->host + host_without_port(t->host).size;
 
+	if (t->unix_path != NULL)
+		port = ":8500";
+	else if (*t->prefix != '\0')
+		port = t->is_https ? ":8501" : ":8500";
 	buf_put_text(out, t->is_https ? "https://" : "http://");
 	buf_printf(out, strchr(ip, ':') != NULL ? "[%s]" : "%s", ip);
-	buf_put_text(out, t->unix_path != NULL ? ":8500" : port);
+	buf_put_text(out, port);
 }
 
 /* --- Requests. --- */
@@ -174,6 +178,7 @@ put_url(struct buf *out, const struct client *c, const struct request *r)
 		request_param(&full, "dc", c->target.datacenter);
 	if (*c->target.name_space != '\0')
 		request_param(&full, "ns", c->target.name_space);
+	buf_put_text(out, c->target.prefix);
 	buf_put_slice(out, full.path);
 	for (i = 0; i < full.param_count; i++) {
 		buf_put_u8(out, i == 0 ? '?' : '&');
@@ -278,6 +283,22 @@ add_header(struct call *call, const char *name, const char *value)
 	buf_deinit(&line);
 }
 
+/* Remove the header Host, which names the place before a redirect. */
+static void
+host_header_drop(struct call *call)
+{
+	const struct curl_library *curl = call->client->curl;
+	struct curl_slist **link = &call->headers, *host;
+
+	while (*link != NULL && strncmp((*link)->data, "Host:", 5) != 0)
+		link = &(*link)->next;
+	if ((host = *link) == NULL)
+		return;
+	*link = host->next;
+	host->next = NULL;
+	curl->slist_free_all(host);
+}
+
 static bool
 host_is_local(const char *host)
 {
@@ -288,12 +309,13 @@ host_is_local(const char *host)
 
 /* Set the URL, the proxy and the certificates. */
 static void
-set_target(struct call *call, const char *path)
+set_target(struct call *call)
 {
 	const struct client_target *t = &call->client->target;
 	__typeof__(curl_easy_setopt) *set = call->client->curl->easy_setopt;
-	const char *scheme = t->is_https ? "https" : "http";
-	const char *host = t->unix_path != NULL ? "localhost" : t->host;
+	const char *scheme = call->place.is_https ? "https" : "http";
+	const char *host =
+	    t->unix_path != NULL ? "localhost" : call->place.host;
 	bool has_no_name = *host == ':';
 	struct buf url = { 0 };
 
@@ -301,22 +323,25 @@ set_target(struct call *call, const char *path)
 		set(call->easy, CURLOPT_UNIX_SOCKET_PATH, t->unix_path);
 	if (t->unix_path != NULL || host_is_local(host))
 		set(call->easy, CURLOPT_PROXY, "");
-	if (t->tls_server_name != NULL && t->is_https &&
+	if (t->tls_server_name != NULL && call->place.is_https &&
 	    strpbrk(t->tls_server_name, "/?#@: ") == NULL) {
 		/* Connect to the host, but send the name in the handshake. */
 		buf_printf(
 		    &url, "::%s%s", has_no_name ? "localhost" : "", host);
+		call->client->curl->slist_free_all(call->connect_to);
 		call->connect_to =
 		    call->client->curl->slist_append(NULL, buf_text(&url));
 		set(call->easy, CURLOPT_CONNECT_TO, call->connect_to);
+		host_header_drop(call);
 		add_header(call, "Host", host);
+		set(call->easy, CURLOPT_HTTPHEADER, call->headers);
 		host = t->tls_server_name;
 		has_no_name = false;
 		buf_reset(&url);
 	}
 	/* An address with only a port means this machine, as in Go. */
 	buf_printf(&url, "%s://%s%s%s", scheme, has_no_name ? "localhost" : "",
-	    host, path);
+	    host, call->path);
 	set(call->easy, CURLOPT_URL, buf_text(&url));
 	/* Without this, curl sends "/v1/kv/." as "/v1/kv/", which means every
 	 * key. */
@@ -349,6 +374,7 @@ set_request(struct call *call, const struct request *r)
 		set(call->easy, CURLOPT_READFUNCTION, on_upload);
 		call->body_file = r->body_file;
 		call->body_name = r->body_name;
+		call->body_start = ftello(r->body_file);
 		set(call->easy, CURLOPT_READDATA, call);
 		add_header(call, "Expect", "");
 	} else if (strcmp(r->method, "GET") != 0) {
@@ -399,21 +425,23 @@ client_start(struct client *c, const struct request *r, client_data_fn *on_data,
 	call->on_data = on_data;
 	call->on_data_arg = arg;
 	put_url(&path, c, r);
-	call_name(call, r->method, buf_text(&path));
+	call->path = arena_text(&call->arena, buf_slice(&path));
+	buf_deinit(&path);
+	call->method = arena_text(&call->arena, slice_of_text(r->method));
+	call->place = (struct call_place){ c->target.is_https, c->target.host };
+	call_name(call);
 	if ((c->target.unix_path == NULL || *c->target.host == '\0') &&
 	    client_host_check(c->target.host, &call->why) != ERR_OK) {
 		call->is_done = true;
 		call->result = CURLE_COULDNT_RESOLVE_HOST;
-		buf_deinit(&path);
 		return (call);
 	}
 	if ((call->easy = c->curl->easy_init()) == NULL)
 		fatal("out of memory");
-	set_target(call, buf_text(&path));
+	set_target(call);
 	set_request(call, r);
 	call->repeats_left = r->may_repeat ? REPEATS_MAX : 0;
 	call_send(call);
-	buf_deinit(&path);
 	return (call);
 }
 
@@ -427,14 +455,31 @@ is_broken_connection(CURLcode result)
 		result == CURLE_GOT_NOTHING || result == CURLE_PARTIAL_FILE);
 }
 
+/* Forget the answer, so that the call can be sent again. */
 static void
-call_pause(struct call *call)
+call_reset(struct call *call)
 {
 	call_withdraw(call);
 	buf_reset(&call->body);
 	buf_reset(&call->reason);
 	call->index = 0;
 	call->is_filtered = call->lacks_leader = false;
+}
+
+static void
+call_follow(struct call *call)
+{
+	call_reset(call);
+	call->peer.ss_family = AF_UNSPEC;
+	call_name(call);
+	set_target(call);
+	call_send(call);
+}
+
+static void
+call_pause(struct call *call)
+{
+	call_reset(call);
 	call->repeats_left--;
 	call->repeat_at =
 	    instant_add(instant_now(), MILLISECONDS(REPEAT_PAUSE_MS));
@@ -473,6 +518,8 @@ collect(struct client *c)
 		if (call->repeats_left > 0 &&
 		    is_broken_connection(call->result))
 			call_pause(call);
+		else if (call->result == CURLE_OK && call_redirect(call))
+			call_follow(call);
 		else
 			call->is_done = true;
 	}
@@ -537,25 +584,8 @@ call_cancel(struct call *call)
 	buf_deinit(&call->reason);
 	buf_deinit(&call->name);
 	buf_deinit(&call->why);
+	arena_deinit(&call->arena);
 	free(call);
-}
-
-/* The agent redirects a path like "/v1/kv/a/../b" to its short form. That is
- * not what the user named, so redirects are not followed. */
-static bool
-call_is_redirected(const struct call *call, struct buf *why)
-{
-	const char *target = NULL;
-
-	call->client->curl->easy_getinfo(
-	    call->easy, CURLINFO_REDIRECT_URL, &target);
-	if (target == NULL)
-		return (false);
-	buf_printf(why,
-	    "Unexpected response code: %u (a redirect to %s, which is not "
-	    "what was named)",
-	    call_status(call), target);
-	return (true);
 }
 
 enum err
@@ -568,7 +598,8 @@ call_finish(struct call *call, struct arena *arena, struct response *response,
 	if (call->result != CURLE_OK) {
 		call_put_why(call, why);
 		err = ERR_IO;
-	} else if (call_is_redirected(call, why)) {
+	} else if (call->is_misdirected) {
+		buf_put_slice(why, buf_slice(&call->why));
 		err = ERR_NOT_FOUND;
 	} else {
 		response->status = call_status(call);

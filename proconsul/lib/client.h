@@ -79,7 +79,8 @@ MUST_CHECK enum err client_set_token(
 /* Give up on each later request after this time. */
 void client_set_timeout(struct client *, struct duration);
 /* Append the address of the API at another IP address, supposing that it has
- * the scheme and port of this client's. */
+ * the scheme and port of this client's. After a socket or a proxy's path, the
+ * port is the usual one. */
 void client_put_address_at(const struct client *, const char *ip, struct buf *);
 
 /* `path` is fixed text. For a path that ends in what a user has named, take one

@@ -1,4 +1,4 @@
-/* Declarations that only client.c, client_error.c and client_https.c share. */
+/* Declarations that only client.c and the files client_*.c share. */
 #ifndef PROCONSUL_CLIENT_CALL_H
 #define PROCONSUL_CLIENT_CALL_H
 
@@ -20,7 +20,20 @@ struct client {
 	bool has_streamed;		 /* in this client_wait() */
 };
 
+/* Where a call goes. It is the client's target until a redirect. */
+struct call_place {
+	bool is_https;
+	const char *host; /* with the port */
+};
+
 struct call {
+	struct arena arena; /* owns the texts */
+	const char *method;
+	const char *path; /* with the prefix and the query */
+	struct call_place place;
+	unsigned redirect_count;
+	bool
+	    is_misdirected; /* `why` tells of a redirect that is not followed */
 	struct client *client;	    /* lent */
 	CURL *easy;		    /* owned; NULL: failed before it was sent */
 	struct curl_slist *headers; /* owned */
@@ -29,6 +42,7 @@ struct call {
 	void *on_data_arg;
 	FILE *body_file; /* lent, as is its name */
 	const char *body_name;
+	off_t body_start;
 	struct buf body;
 	struct buf reason;
 	bool is_filtered;
@@ -48,7 +62,10 @@ struct call {
 /* Make the call use the certificates of its target, and the system's CAs for a
  * proxy. Calls by plain HTTP need this too, as their proxy may speak TLS. */
 void call_use_tls(struct call *);
-void call_name(struct call *, const char *method, const char *path);
+/* Take the new place from an answer that is a redirect. Returns true if the
+ * call is to be sent there. */
+bool call_redirect(struct call *);
+void call_name(struct call *);
 /* Why a call that is done has failed, in the words of Go's net/http. */
 void call_put_why(const struct call *, struct buf *);
 

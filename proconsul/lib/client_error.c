@@ -16,17 +16,18 @@
 #include "url.h"
 
 void
-call_name(struct call *call, const char *method, const char *path)
+call_name(struct call *call)
 {
-	const struct client_target *t = &call->client->target;
-	const char *p;
+	const struct call_place *t = &call->place;
+	const char *method = call->method, *p;
 
+	buf_reset(&call->name);
 	buf_put_u8(&call->name, (uint8_t)method[0]);
 	for (p = method + 1; *p != '\0'; p++)
 		buf_put_u8(&call->name, (uint8_t)tolower((unsigned char)*p));
 	buf_printf(&call->name, " \"%s://", t->is_https ? "https" : "http");
 	url_put_host(&call->name, slice_of_text(t->host));
-	buf_printf(&call->name, "%s\"", path);
+	buf_printf(&call->name, "%s\"", call->path);
 }
 
 static void

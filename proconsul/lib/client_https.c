@@ -75,7 +75,7 @@ call_use_tls(struct call *call)
 	__typeof__(curl_easy_setopt) *set = call->client->curl->easy_setopt;
 
 	if (set(call->easy, CURLOPT_SSL_CTX_FUNCTION, on_context) != CURLE_OK) {
-		if (call->client->target.is_https)
+		if (call->place.is_https)
 			fatal("libcurl is not built with OpenSSL");
 		return;
 	}

@@ -7,6 +7,7 @@
 #include "client_tls.h"
 #include "files.h"
 #include "say.h"
+#include "url.h"
 
 #define DEFAULT_ADDRESS "127.0.0.1:8500"
 #define HTTP_PORT_MAX	65535
@@ -54,23 +55,50 @@ host_bracketed(struct arena *arena, const char *host)
 	return (arena_text(arena, arena_printf(arena, "[%s]%s", ip, port)));
 }
 
-/* Read the agent's address: "SCHEME://REST" or "HOST:PORT". */
+/* Read "HOST:PORT/PREFIX". Slashes at the end mean nothing. */
+static void
+host_parse(struct client_target *t, const char *text)
+{
+	size_t size = strcspn(text, "/");
+	struct slice prefix = slice_of_text(text + size);
+	struct buf escaped = { 0 };
+
+	if (size == 0) { /* client_host_check() refuses it */
+		t->host = text;
+		return;
+	}
+	while (slice_ends_with(prefix, SLICE("/")))
+		prefix.size--;
+	if (prefix.size > 0) {
+		buf_put_u8(&escaped, '/');
+		url_put_key(&escaped, slice_tail(prefix, 1));
+	}
+	t->prefix = arena_text(&t->arena, buf_slice(&escaped));
+	t->host =
+	    host_bracketed(&t->arena, arena_text(&t->arena, slice(text, size)));
+	buf_deinit(&escaped);
+}
+
+/* Read the agent's address, with or without "SCHEME://". */
 static enum err
 address_parse(struct client_target *t, const char *address, struct buf *why)
 {
 	const char *rest = strstr(address, "://");
 	struct slice scheme;
 
+	t->prefix = "";
 	if (rest == NULL) {
-		t->host = host_bracketed(&t->arena, address);
+		host_parse(t, address);
 		return (ERR_OK);
 	}
 	scheme = slice(address, (size_t)(rest - address));
-	t->host = host_bracketed(&t->arena, rest + 3);
+	if (slice_is(scheme, "unix")) {
+		t->unix_path = t->host = rest + 3;
+		return (ERR_OK);
+	}
+	host_parse(t, rest + 3);
 	if (slice_is(scheme, "https")) {
 		t->is_https = true;
-	} else if (slice_is(scheme, "unix")) {
-		t->unix_path = t->host = rest + 3;
 	} else if (!slice_is(scheme, "http")) {
 		buf_printf(
 		    why, "Unknown protocol scheme: %.*s", SLICE_ARGS(scheme));

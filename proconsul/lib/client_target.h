@@ -13,8 +13,9 @@ struct client_target {
 	bool verifies;	       /* the agent's certificate */
 	const char *host;      /* "127.0.0.1:8500"; the path of a socket */
 	const char *unix_path; /* NULL: TCP */
-	const char *token;     /* "" for none, likewise below */
-	const char *user;      /* basic auth, "name:password" */
+	const char *prefix; /* of all paths, behind a proxy: "/consul", or "" */
+	const char *token;  /* "" for none, likewise below */
+	const char *user;   /* basic auth, "name:password" */
 	const char *datacenter;
 	const char *name_space;
 	const char *client_cert; /* NULL for none, likewise below */

@@ -114,6 +114,30 @@ test_address(void)
 	unsetenv("CONSUL_HTTP_ADDR");
 }
 
+/* The port of a proxy says nothing about the ports of other agents. */
+static void
+test_address_of_a_neighbour(void)
+{
+	static const char *const cases[][2] = {
+		{ "a:1", "http://10.0.0.2:1" },
+		{ "http://a:1/", "http://10.0.0.2:1" },
+		{ "http://a:1/consul", "http://10.0.0.2:8500" },
+		{ "https://a/consul", "https://10.0.0.2:8501" },
+		{ "unix:///run/x.sock", "http://10.0.0.2:8500" },
+	};
+
+	for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+		struct client_options o = { .http_addr = cases[i][0] };
+		struct buf text = { 0 };
+		struct client *c = client_new(&o, &text);
+
+		client_put_address_at(c, "10.0.0.2", &text);
+		CHECK(strcmp(buf_text(&text), cases[i][1]) == 0);
+		client_free(c);
+		buf_deinit(&text);
+	}
+}
+
 static void
 test_token(void)
 {
@@ -202,6 +226,7 @@ main(void)
 	RUN(test_escapes);
 	RUN(test_params);
 	RUN(test_address);
+	RUN(test_address_of_a_neighbour);
 	RUN(test_token);
 	RUN(test_certificates);
 	RUN(test_host);
