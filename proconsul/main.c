@@ -13,11 +13,13 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/base/advice.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/newer.h"
 #include "common/config/cloud_line.h"
 #include "common/daemon/inherited.h"
 #include "proconsul/lib/commands.h"
+#include "proconsul/why/core/facts.h"
 
 #define EXIT_NO_COMMAND 127
 
@@ -59,11 +61,37 @@ help_run(const struct command *c)
 	return (status);
 }
 
+/* Say that a word names no command below `parent`, and which is most like it.
+ * This follows the long list of commands, so that it stays on the screen. */
+static void
+unknown_tell(const char *parent, const char *word)
+{
+	const char *blank = *parent != '\0' ? " " : "";
+	const struct command *c = NULL;
+	struct slice_list all = { 0 }, near;
+	struct arena arena = { 0 };
+
+	while ((c = command_after(parent, c != NULL ? c->name : NULL)) != NULL)
+		names_add(&all, &arena,
+		    slice_of_text(command_name_below(c->name, parent)));
+	near = names_near(&all, slice_of_text(word), &arena);
+	fprintf(stderr, "Unknown command: %s%s%s\n", parent, blank,
+	    advice_word(&arena, slice_of_text(word)));
+	if (near.count > 0)
+		fprintf(stderr, "Did you mean %s%s%.*s?\n", parent, blank,
+		    SLICE_ARGS(near.items[0]));
+	arena_deinit(&arena);
+}
+
 static int
 command_run(const struct command *c, int argc, char **argv, bool wants_help)
 {
 	if (c->run == NULL) {
 		print_group_usage(wants_help ? stdout : stderr, c);
+		if (!wants_help && argc > 0 && argv[0][0] != '-') {
+			fputc('\n', stderr);
+			unknown_tell(c->name, argv[0]);
+		}
 		return (wants_help ? 0 : 1);
 	}
 	if (wants_help)
@@ -190,6 +218,8 @@ main(int argc, char **argv)
 		c = command_find(argc - w.first, argv + w.first, &used);
 	if (c == NULL) {
 		print_usage(stderr);
+		if (w.first != 0)
+			unknown_tell("", argv[w.first]);
 		return (EXIT_NO_COMMAND);
 	}
 	if (w.is_early)

@@ -95,6 +95,17 @@ a/large" kv get -keys a/
 	[[ $output == "Error! Failed writing data: Unexpected response code: 413 ("* ]]
 }
 
+@test "an unknown command is named below the list, with the one that is most like it" {
+	run -127 "$PROCONSUL" membres
+	[[ $output == Usage:*$'\nUnknown command: membres\nDid you mean members?' ]]
+	run -127 "$PROCONSUL" nonsense
+	[ "${lines[-1]}" = 'Unknown command: nonsense' ]
+	run -1 "$PROCONSUL" kv delet a
+	[[ $output == *$'\nUnknown command: kv delet\nDid you mean kv delete?' ]]
+	run -1 "$PROCONSUL" kv
+	[[ $output != *Unknown* ]]
+}
+
 # redirected ARGS...: the agent answers with a redirect, and the command fails.
 redirected() {
 	run -1 "$PROCONSUL" "$@"
