@@ -1,11 +1,14 @@
 /* `maint`: maintenance mode of the node or of a service, and instances that are
  * out of traffic; set or shown. */
 #include "common/model/api_types.h"
-#include "proconsul/lib/command.h"
+#include "proconsul/lib/doc.h"
 #include "proconsul/lib/url.h"
 
 #define NODE_CHECK_ID	     "_node_maintenance"
 #define SERVICE_CHECK_PREFIX "_service_maintenance:"
+#define MARK_CHECK_PREFIX    "_service_drain:"
+/* Begins the reason of the marks that were set for a whole node. */
+#define WHOLE_NODE "(whole node)"
 
 struct maint_options {
 	struct client_options client;
@@ -13,7 +16,7 @@ struct maint_options {
 	bool disables;
 	const char *node; /* NULL if not given */
 	const char *reason;
-	const char *service;
+	const char *service; /* NULL if not given */
 };
 
 /* clang-format off */
@@ -28,8 +31,8 @@ static const struct flag flags[] = {
 	    "Begin maintenance: the node or service counts as critical.", NULL,
 	    false },
 	{ "node", FLAG_TEXT, offsetof(struct maint_options, node), "string",
-	    "Node of the instance that -service names. The servers then keep "
-	    "it out of traffic, whether or not the node has an agent.", NULL,
+	    "Node whose instances the servers keep out of traffic, whether or "
+	    "not it has an agent: all of them, or the one that -service names.", NULL,
 	    false },
 	{ "reason", FLAG_TEXT, offsetof(struct maint_options, reason), "string",
 	    "Why, for others to read.", NULL, false },
@@ -142,7 +145,8 @@ maint_show(struct run *run)
 }
 
 static int
-withdrawal_set(struct run *run, const struct maint_options *o)
+withdrawal_set(struct run *run, const struct maint_options *o, const char *id,
+    const char *reason)
 {
 	struct buf path = { 0 };
 	struct request request;
@@ -152,18 +156,128 @@ withdrawal_set(struct run *run, const struct maint_options *o)
 	url_put_name(&path, slice_of_text(o->node));
 	buf_put_u8(&path, '/');
 	request_init_name(&request, &run->arena, "PUT", run_keep(run, &path),
-	    slice_of_text(o->service));
+	    slice_of_text(id));
 	request_param(&request, "enable", o->enables ? "true" : "false");
 	if (o->enables)
-		request_param(&request, "reason", o->reason);
+		request_param(&request, "reason", reason);
 	if (client_ask_ok(run->client, &request, &response, &run->why) !=
 	    ERR_OK)
 		return (run_fail(run, "Error %s traffic",
 		    o->enables ? "taking the instance out of"
 			       : "putting the instance back into"));
-	printf("Instance \"%s\" on node \"%s\" is %s traffic\n", o->service,
-	    o->node, o->enables ? "out of" : "back in");
+	printf("Instance \"%s\" on node \"%s\" is %s traffic\n", id, o->node,
+	    o->enables ? "out of" : "back in");
 	return (0);
+}
+
+/* Returns what a route has about the node, or NULL after setting run->why. */
+static const struct json *
+node_read(struct run *run, const char *route, const char *node)
+{
+	struct request request;
+	struct response response;
+
+	request_init_name(
+	    &request, &run->arena, "GET", route, slice_of_text(node));
+	request_param(&request, "consistent", "");
+	if (client_ask_ok(run->client, &request, &response, &run->why) !=
+	    ERR_OK)
+		return (NULL);
+	if (!response.is_filtered)
+		return (run_parse(run, response.body));
+	buf_put_text(&run->why, "the token may not read all of its services");
+	return (NULL);
+}
+
+/* Mark the sidecars among the instances, or all others. One that is out already
+ * keeps its own mark, or that of its service. */
+static int
+instances_withdraw(struct run *run, const struct maint_options *o,
+    const struct json *instances, bool of_sidecars)
+{
+	const struct json *checks = node_read(run, "/v1/health/node/", o->node);
+	const char *reason = run_printf(
+	    run, WHOLE_NODE "%s%s", *o->reason != '\0' ? " " : "", o->reason);
+	int status = 0;
+
+	if (checks == NULL)
+		return (run_fail(run, "Error reading the node"));
+	DOC_FOREACH(one, instances) {
+		const char *id = doc_text(run, one, "ID");
+		const char *mark = run_printf(run, MARK_CHECK_PREFIX "%s", id);
+
+		if (doc_is(one, "Kind", "connect-proxy") != of_sidecars)
+			continue;
+		if (doc_find(checks, "CheckID", mark) == NULL)
+			status |= withdrawal_set(run, o, id, reason);
+		else
+			printf("Instance \"%s\" on node \"%s\" is out of "
+			       "traffic\n",
+			    id, o->node);
+	}
+	return (status);
+}
+
+static int
+node_withdraw(struct run *run, const struct maint_options *o)
+{
+	const struct json *node = node_read(run, "/v1/catalog/node/", o->node);
+	const struct json *instances = json_get(node, "Services");
+
+	if (node == NULL)
+		return (run_fail(run, "Error reading the node"));
+	if (doc_first(instances) == NULL)
+		return (say_error(
+		    "The catalog shows no instance on node \"%s\"", o->node));
+	if (instances_withdraw(run, o, instances, false) != 0)
+		return (1);
+	return (instances_withdraw(run, o, instances, true));
+}
+
+/* Lift the marks of node_withdraw(). An instance that was taken out by itself
+ * may still be broken, so it stays out. */
+static int
+node_put_back(struct run *run, const struct maint_options *o)
+{
+	const struct json *all = doc_get(run, "/v1/catalog/maintenance");
+	size_t count = 0;
+	int status = 0;
+
+	if (all == NULL)
+		return (run_fail(
+		    run, "Error listing instances that are out of traffic"));
+	DOC_FOREACH(w, all) {
+		const char *id = doc_text(run, w, "ServiceID");
+
+		if (!slice_equal_fold(
+			text_of(w, "Node"), slice_of_text(o->node)))
+			continue;
+		count++;
+		if (slice_starts_with(text_of(w, "Reason"), SLICE(WHOLE_NODE)))
+			status |= withdrawal_set(run, o, id, "");
+		else
+			printf("Instance \"%s\" on node \"%s\" stays out of "
+			       "traffic until -service names it\n",
+			    id, o->node);
+	}
+	if (count == 0)
+		printf(
+		    "No instance on node \"%s\" is out of traffic\n", o->node);
+	return (status);
+}
+
+static int
+node_set(struct run *run, const struct maint_options *o)
+{
+	if (o->service != NULL)
+		return (withdrawal_set(run, o, o->service, o->reason));
+	return (o->enables ? node_withdraw(run, o) : node_put_back(run, o));
+}
+
+static bool
+names_service(const struct maint_options *o)
+{
+	return (o->service != NULL && *o->service != '\0');
 }
 
 static int
@@ -173,7 +287,7 @@ maint_set(struct run *run, const struct maint_options *o)
 	struct request request;
 	struct response response;
 
-	if (*o->service != '\0')
+	if (names_service(o))
 		request_init_name(&request, &run->arena, "PUT",
 		    "/v1/agent/service/maintenance/",
 		    slice_of_text(o->service));
@@ -186,8 +300,8 @@ maint_set(struct run *run, const struct maint_options *o)
 	if (client_ask_ok(run->client, &request, &response, &run->why) !=
 	    ERR_OK)
 		return (run_fail(run, "Error %sing %s maintenance", verb,
-		    *o->service != '\0' ? "service" : "node"));
-	if (*o->service != '\0')
+		    names_service(o) ? "service" : "node"));
+	if (names_service(o))
 		printf("Service maintenance is now %sed for \"%s\"\n", verb,
 		    o->service);
 	else
@@ -206,32 +320,33 @@ maint_work(struct run *run, const void *options)
 		    "Only one of -enable or -disable may be provided"));
 	if (!o->enables && *o->reason != '\0')
 		return (say_error("Reason may only be provided with -enable"));
-	if (!sets && *o->service != '\0')
+	if (!sets && names_service(o))
 		return (
 		    say_error("Service requires either -enable or -disable"));
 	if (o->node != NULL && *o->node == '\0')
 		return (say_error("-node must not be empty"));
-	if (sets && o->node != NULL && *o->service == '\0')
-		return (say_error("-node requires -service; only its own agent "
-				  "can put a whole node into maintenance"));
+	/* An unset variable of a script must not take out a whole node. */
+	if (sets && o->node != NULL && o->service != NULL && !names_service(o))
+		return (say_error("-service must not be empty"));
 	if (sets && o->node == NULL && o->client.datacenter != NULL)
 		return (say_error("-datacenter requires -node"));
 	if (!run_connect(run, &o->client))
 		return (1);
 	if (o->node != NULL || o->client.datacenter != NULL)
-		return (sets ? withdrawal_set(run, o)
-			     : withdrawals_show(run, o->node));
+		return (
+		    sets ? node_set(run, o) : withdrawals_show(run, o->node));
 	return (sets ? maint_set(run, o) : maint_show(run));
 }
 
 static const struct command_spec spec = {
 	.usage = "maint [options]",
-	.about =
-	    "Puts the agent's node, or one service of it, into "
-	    "maintenance and out again: meanwhile it counts as "
-	    "critical and nobody is sent to it. With -node, takes an instance "
-	    "on any node out of traffic, or puts it back. Without -enable and "
-	    "-disable, lists what is in maintenance.",
+	.about = "Puts the agent's node, or one service of it, into "
+		 "maintenance and out again: meanwhile it counts as "
+		 "critical and nobody is sent to it. With -node, takes the "
+		 "instances "
+		 "on any node out of traffic, or puts them back. Without "
+		 "-enable and "
+		 "-disable, lists what is in maintenance.",
 	.flags = flags,
 	.work = maint_work,
 };
@@ -239,7 +354,7 @@ static const struct command_spec spec = {
 int
 maint_run(int argc, char **argv)
 {
-	struct maint_options options = { .reason = "", .service = "" };
+	struct maint_options options = { .reason = "" };
 
 	return (command_main(&spec, argc, argv, &options));
 }

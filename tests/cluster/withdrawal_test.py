@@ -139,7 +139,7 @@ def external(f):
     }.items():
         contains(answer(server, "PUT", "catalog/maintenance/" + path), error)
     contains(maint(server, "-enable", "-node=", status=1), "must not be empty")
-    contains(maint(server, "-enable", "-node=s1", status=1), "-node requires -service")
+    contains(maint(server, "-enable", "-node=s1", "-service=", status=1), "must not be empty")
     contains(maint(server, "-enable", "-datacenter=dc1", status=1), "requires -node")
 
     saved = Path(f.folder, "saved")
@@ -153,6 +153,43 @@ def external(f):
     server.call("PUT", "config", {"Kind": "mesh"})  # needs only 1.8.7+9
     maint(other, "-disable", *instance)
     same(len(server.call("GET", "health/service/db?passing")), 1)
+
+
+def whole_node(f):
+    server = f.server("ours", "s1", "dc1", **acls.settings())
+    acls.expect("ok", server, MASTER, "acl/policies")
+
+    def register(node, name, proxy_of=None):
+        service = {"Service": name, "Port": 80}
+        if proxy_of:
+            proxy = {"DestinationServiceName": proxy_of, "DestinationServiceID": proxy_of}
+            service |= {"Kind": "connect-proxy", "Proxy": proxy}
+        body = {"Node": node, "Address": "127.0.9.1", "Service": service}
+        manage(server, "PUT", "catalog/register", body)
+
+    def out():
+        rows = read(server, "health/state/critical")
+        return {f"{row['Node']} {row['ServiceID']}": row["Notes"] for row in rows}
+
+    for one in ("db",), ("web",), ("a-sidecar", "web"), ("lone-proxy", "far"):
+        register("n1", *one)
+    register("n2", "web")
+    partial = token(server, "web-only", "write")["SecretID"]
+    contains(maint(server, "-enable", "-node=n1", secret=partial, status=1), "may not read all")
+    contains(maint(server, "-enable", "-node=n3", status=1), "no instance on node")
+    same(out(), {})
+
+    maint(server, "-enable", "-node=n1", "-service=db", "-reason=broken")
+    for _ in range(2):
+        told = maint(server, "-enable", "-node=n1", "-reason=new disk")
+        same(told.count("is out of traffic"), 4)
+        marked = {f"n1 {id}": "(whole node) new disk" for id in ("web", "a-sidecar", "lone-proxy")}
+        same(out(), {**marked, "n1 db": "broken"})
+    contains(maint(server, "-disable", "-node=n1"), '"db" on node "n1" stays out of traffic')
+    same(out(), {"n1 db": "broken"})
+    contains(maint(server, "-disable", "-node=n2"), "No instance on node")
+    maint(server, "-enable", "-node=s1")
+    same(sorted(out()), ["n1 db", "s1 consul"])
 
 
 def owned_by(f, kind):
@@ -177,6 +214,7 @@ if __name__ == "__main__":
         {
             "a mark shows its author, and outlasts restarts and a restore": (secured,),
             "an external instance in another datacenter; bad input; laggards": (external,),
+            "a whole node goes out, and back without what was out before": (whole_node,),
             "an owner that runs Consul cannot remove the check": (owned_by, REAL),
         }
     )
