@@ -87,28 +87,48 @@ unsynced_print(struct run *run)
 	}
 }
 
-/* After a 403: root may signal the daemons of the units in place of asking. */
+/* Root may signal the daemons of the units in place of asking. */
 static int
-reload_refused(struct run *run)
+reload_by_signal(void)
 {
 	char run_dir[] = "-run-dir=" UNITS_RUN_DIR;
 	char *argv[] = { run_dir, NULL };
-	struct config *config = units_config(run);
 
-	if (config == NULL) {
-		if (units_need_root(run))
-			buf_put_text(&run->why,
-			    "\nGive a token with agent:write, or run this as "
-			    "root.");
-		return (run_fail(run, "Error reloading"));
-	}
-	config_free(config);
 	if (daemon_reload_run(1, argv) != 0)
 		return (1);
 	puts("Configuration reload triggered\n"
 	     "Without a token, only the log tells what has changed: "
 	     "journalctl -u 'proconsul-*'");
 	return (0);
+}
+
+/* Returns whether this is root, whose request without a token the units would
+ * deny. The agent would log that as an error, so it is not sent. */
+static bool
+is_root_denied(struct run *run)
+{
+	struct config *config = units_config(run);
+	bool is_denied = config != NULL && config->keys.acl.enabled &&
+			 slice_is(config->keys.acl.default_policy, "deny") &&
+			 config->keys.acl.tokens.default_token.size == 0;
+
+	config_free(config);
+	return (is_denied);
+}
+
+static int
+reload_refused(struct run *run)
+{
+	struct config *config = units_config(run);
+
+	if (config != NULL) {
+		config_free(config);
+		return (reload_by_signal());
+	}
+	if (units_need_root(run))
+		buf_put_text(&run->why,
+		    "\nGive a token with agent:write, or run this as root.");
+	return (run_fail(run, "Error reloading"));
 }
 
 static int
@@ -121,6 +141,8 @@ reload_work(struct run *run, const void *options)
 
 	if (!run_connect(run, &o->client))
 		return (1);
+	if (is_root_denied(run))
+		return (reload_by_signal());
 	request_init(&request, &run->arena, "PUT", "/v1/agent/reload");
 	request_param(&request, "report", "");
 	err = client_ask_ok(run->client, &request, &response, &run->why);

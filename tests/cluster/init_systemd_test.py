@@ -118,6 +118,8 @@ class Walk:
         assert done.returncode == 1 and "rack.hcl" in done.stderr, done
         file.unlink()
         self.shell("ssh root@app1 proconsul reload")
+        logged = self.shell("ssh root@app1 journalctl -u proconsul-httpd").stdout
+        assert "Reloaded" in logged and "/v1/agent/reload" not in logged, logged
 
     def refuses_others(self):
         nobody = "ssh root@app1 setpriv --reuid=65534 --regid=65534 --clear-groups proconsul "
