@@ -155,11 +155,15 @@ meter_begin(struct catalogd *c, struct call *call, const void *request)
 
 	if (m == NULL)
 		return;
+	/* Find the agent now, since the marks are lost if a blocking read is
+	 * encoded anew. A ping of no agent is raftd's test that we still run.
+	 */
+	if (sender_agent(c, call).size == 0 &&
+	    call->method == METHOD_Status_Ping)
+		return;
 	call->cost = (struct call_cost){ .meter = m, .request = request };
 	m->running = call;
 	m->since = call->begun;
-	/* The marks are lost if a blocking read is encoded anew. */
-	(void)sender_agent(c, call);
 }
 
 void

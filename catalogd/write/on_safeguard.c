@@ -20,6 +20,7 @@
 #define FLOORS_MAX   4096
 #define RATE_MAX     1e9
 #define LIFETIME_MAX SECONDS(720 * 3600)
+#define PREFIX_MIN   8 /* of an accessor, as the web UI shows it */
 #define NO_TOKEN     SAFEGUARD_UNKNOWN "token: "
 
 /* The functions that return a text return NULL, or else the call's error. */
@@ -42,7 +43,43 @@ token_find(struct catalogd *c, const struct call *call, struct slice *name)
 	if (!place_has_tokens(c))
 		return (NO_TOKEN "this datacenter keeps no tokens, and its "
 				 "leader has seen no call with that accessor");
-	return (NO_TOKEN "give the AccessorID of a token, not its secret");
+	return (NO_TOKEN "give the AccessorID of a token, or at least 8 of its "
+			 "first characters that no other has; not its secret");
+}
+
+/* Returns the only row whose key begins with this one, without the end of its
+ * last name; or NULL. */
+static const struct row *
+only_find(const struct state *s, enum order order, struct slice key)
+{
+	struct slice prefix = slice_head(key, key.size - 1);
+	struct row *row = state_first(s, order, prefix);
+
+	if (row == NULL || state_next(s, order, prefix, row) != NULL)
+		return (NULL);
+	return (row);
+}
+
+/* Replace the beginning of an accessor by the whole. A limit may outlast its
+ * token, so a removal looks among the limits. */
+static void
+accessor_complete(const struct state *s, struct arena *arena, bool is_set,
+    struct safeguard *g)
+{
+	const struct row *row;
+
+	if (!slice_equal(g->kind, SAFEGUARD_TOKEN) || g->name.size < PREFIX_MIN)
+		return;
+	if (!is_set) {
+		row = only_find(
+		    s, ORDER_SAFEGUARDS, KEY(arena, g->kind, g->name));
+		if (row != NULL)
+			g->name = arena_copy(arena, SAFEGUARD_OF(row)->name);
+		return;
+	}
+	row = only_find(s, ORDER_TOKENS_BY_ID, KEY(arena, g->name));
+	if (row != NULL)
+		g->name = arena_copy(arena, ACL_OF(row)->token.accessor_id);
 }
 
 /* Returns an IP address as peers' addresses are printed, or an empty text. */
@@ -178,6 +215,7 @@ on_safeguard_apply(struct daemon *d, struct call *call, const void *request)
 	if (slice_equal(g->kind, SAFEGUARD_TOKEN) &&
 	    slice_is(g->name, ACL_ANONYMOUS_SECRET))
 		g->name = SLICE(ACL_ANONYMOUS_ID);
+	accessor_complete(c->state, &call->arena, q->is_set, g);
 	if (slice_equal(g->kind, SAFEGUARD_NODE) && address.size > 0)
 		g->name = address;
 	if ((error = request_check(c, call, q, g)) != NULL) {

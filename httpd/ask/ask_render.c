@@ -100,6 +100,11 @@ render_error(const struct question *q, struct response *out)
 	out->acl_reason = mark_take_reason(&text);
 	out->retry_after = error_retry_after(text);
 	kind = error_kind(text);
+	/* Consul has no limits and floors, so no client expects the prefixes of
+	 * forwarding before their errors. */
+	if (out->retry_after.size > 0 || kind == ERROR_BAD_SAFEGUARD ||
+	    kind == ERROR_NO_SUBJECT)
+		text = error_cause(text);
 	/* As in Consul, a missing query is 500 if the agent's cache has asked.
 	 */
 	if (kind == ERROR_NO_QUERY && q->is_of_cache)

@@ -122,7 +122,8 @@ stream_refuse(struct stream *s, int status, struct slice why)
 	options.extra_headers = s->all->httpd->policy.api_headers;
 	out.acl_reason = mark_take_reason(&why);
 	out.retry_after = error_retry_after(why);
-	response_text_slice(&out, status, why);
+	response_text_slice(
+	    &out, status, out.retry_after.size > 0 ? error_cause(why) : why);
 	blob = blob_new(&out, &options);
 	conn_log_error(conn, why);
 	stream_free(s);

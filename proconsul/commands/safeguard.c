@@ -28,8 +28,8 @@ static const struct flag limit_flags[] = {
 	CLIENT_FLAGS(limit_options),
 	SERVER_FLAGS(limit_options),
 	{ "accessor", FLAG_TEXT, offsetof(struct limit_options, accessor),
-	    "string", "AccessorID of the token to limit, or anonymous.", NULL,
-	    false },
+	    "string", "AccessorID of the token to limit, or at least its first "
+	    "8 characters, or anonymous.", NULL, false },
 	{ "for", FLAG_TEXT, offsetof(struct limit_options, lifetime),
 	    "duration", "How long the limit lasts, from 1s to 720h. The "
 	    "default is 1h.", NULL, false },

@@ -104,6 +104,15 @@ rows_print(struct arena *arena, const struct top_options *o, const char *first,
 }
 
 static void
+tokens_describe(const struct load_report *r)
+{
+	for (size_t i = 0; i < r->tokens.count; i++)
+		if (r->tokens.items[i].name.size == 0)
+			r->tokens.items[i].description =
+			    SLICE("(calls that need no token)");
+}
+
+static void
 report_print(struct arena *arena, const struct top_options *o,
     const struct load_report *r, size_t answered)
 {
@@ -111,6 +120,7 @@ report_print(struct arena *arena, const struct top_options *o,
 	       " refused, %.3f seconds, %.2f MiB\n",
 	    answered, r->servers.count, r->total.calls, r->total.refused,
 	    (double)r->total.micros / 1e6, (double)r->total.bytes / (1 << 20));
+	tokens_describe(r);
 	rows_print(
 	    arena, o, "TOKEN", "DESCRIPTION", r->tokens.items, r->tokens.count);
 	rows_print(arena, o, "AGENT", "NODE", r->agents.items, r->agents.count);

@@ -74,7 +74,7 @@ def passes(*request):
 def refused(*request):
     """Returns the limit, its end and the wait that the refusal of a request names."""
     answer = ask(*request)
-    found = REFUSAL.search(answer.body.decode())
+    found = REFUSAL.match(answer.body.decode())
     assert answer.status == 429 and found, f"{request[0].name}: {answer.status} {answer.body}"
     same(answer.headers["Retry-After"], found[3])
     return found[1], found[2], int(found[3])
@@ -116,6 +116,27 @@ def writes_are_refused(scene):
     passes(scene.client, secret, "PUT", "kv/other", 2)
     for server in scene.servers:
         acls.soon(lambda s=server: warnings(s), [])
+
+
+def accessor_may_be_cut(scene):
+    def limit(accessor, *words):
+        return scene.client.cli("limit", "-token=" + acls.MASTER, "-accessor=" + accessor, *words)
+
+    whole, twin = (f"abcdef12-{n}000-4000-8000-000000000000" for n in (1, 2))
+    secret = acls.token(scene.client, scene.policy, AccessorID=whole)["SecretID"]
+    acls.token(scene.client, AccessorID=twin)
+    for vague in whole[:7], whole[:8], secret[:8], secret:
+        done = limit(vague, "-write=0")
+        same(done.returncode, 1)
+        contains(done.stderr, "at least 8 of its first characters that no other has")
+        assert "rpc error" not in done.stderr, done
+    acls.manage(scene.client, "DELETE", "acl/token/" + twin)
+    same(limit(whole[:7], "-write=0").returncode, 1)
+    contains(limit(whole[:8], "-write=0").stdout, whole)
+    contains(refused(scene.client, secret, "PUT", "kv/other", 1)[0], whole)
+    acls.manage(scene.client, "DELETE", "acl/token/" + whole)
+    same(limit(whole[:8], "-remove").returncode, 0)
+    same(acls.manage(scene.client, "GET", "operator/limits"), [])
 
 
 def rate_is_for_all_servers(scene):
@@ -240,6 +261,7 @@ def main():
     with Tap() as tap, Federation(Loopback()) as federation:
         scene = Scene(federation)
         tap.test("writes get 429 at each agent, and status warns", writes_are_refused, scene)
+        tap.test("the start of an accessor names its token", accessor_may_be_cut, scene)
         tap.test("a rate holds for all servers together", rate_is_for_all_servers, scene)
         tap.test("cached answers do not escape a limit", caches_do_not_help, scene)
         tap.test("locks are kept and released, and limits changed", locks_and_limits_pass, scene)

@@ -162,6 +162,12 @@ class Story:
             contains(done.stderr, why)
         same(self.client.ask("GET", "/v1/" + with_token("operator/top?dc=dc2", MASTER)).status, 400)
 
+    def own_pings(self):
+        """raftd has pinged its catalogd during the cases before; clients ping once in minutes."""
+        seen = top(self.client)
+        pings = sum(one["Calls"] for one in seen["Subjects"] if one["Method"] == "Status.Ping")
+        assert pings < 10, seen["Subjects"]
+
     def no_leader(self):
         _, reader = self.token(acls.policy(self.client, "operator", 'operator = "read"'))
         leader, other, last = self.roles()
@@ -192,6 +198,7 @@ def without_acls(cluster):
     same(seen["Servers"], [{"Name": server.name, "Error": ""}])
     same([one["Name"] for one in seen["Tokens"]], [""])
     assert row(seen["Agents"], client.address)["Bytes"] > 50_000, seen
+    contains(client.cli("top").stdout, "(calls that need no token)")
 
 
 with Tap() as tap, Federation(Loopback()) as federation:
@@ -204,6 +211,7 @@ with Tap() as tap, Federation(Loopback()) as federation:
     tap.test("a reader sees only the names that it may read", story.rights_of_reader)
     tap.test("the calls that a limit refuses are shown", story.refused_calls)
     tap.test("wrong arguments are refused", story.wrong_arguments)
+    tap.test("a server's pings of itself are no load", story.own_pings)
     tap.test("it answers without a leader, and names the missing servers", story.no_leader)
     tap.test("agents are told apart without ACLs", without_acls, federation)
     tap.test("no daemon has crashed", federation.check_no_crash)
