@@ -52,6 +52,16 @@ path_refuse(struct request *r)
 			  "starts with '/v1/'");
 }
 
+static bool
+is_of_ui(const struct request *r)
+{
+	struct slice folder = r->httpd->policy.ui_path;
+
+	return (folder.size > 1 &&
+		(slice_starts_with(r->path, folder) ||
+		    slice_equal(r->path, slice_head(folder, folder.size - 1))));
+}
+
 /* Answer a path that is no /v1 endpoint. */
 static void
 page_serve(struct request *r)
@@ -73,7 +83,11 @@ page_serve(struct request *r)
 	else if (slice_is(r->path, "/")) {
 		buf_put_text(&out.body, "Consul Agent");
 		request_answer(r, &out);
-	} else if (h->ui == NULL || !ui_serve(r))
+	} else if (h->ui == NULL && is_of_ui(r))
+		request_text(r, 404,
+		    "The web UI is off. To turn it on, add `ui = true` to the "
+		    "agent's configuration, and restart the agent.\n");
+	else if (h->ui == NULL || !ui_serve(r))
 		path_refuse(r);
 }
 

@@ -3,6 +3,7 @@
 
 #include "catalogd/acl/identity.h"
 #include "catalogd/catalogd.h"
+#include "catalogd/core/service.h"
 #include "catalogd/forward/peer.h"
 #include "common/base/xmalloc.h"
 #include "services.h"
@@ -45,12 +46,59 @@ has_critical(const struct state *state, struct slice prefix)
 }
 
 static bool
-is_up(const struct state *state, const struct row *instance, struct arena *a)
+is_proxy(const struct service_row *one)
 {
-	arena_reset(a);
+	return (slice_is(one->kind, "connect-proxy"));
+}
+
+/* Returns whether the instance is a proxy beside an instance of its service. */
+static bool
+is_sidecar(const struct counting *n, const struct state *state,
+    const struct service_row *one, struct arena *a)
+{
+	struct node_service whole;
+	struct slice name;
+
+	if (!is_proxy(one))
+		return (false);
+	service_to_node_service(one, a, &whole);
+	name = whole.proxy.destination_service_name;
+	return (!slice_equal_fold(name, one->name) &&
+		sees(n, RESOURCE_SERVICE, name) &&
+		state_first(state, ORDER_SERVICES_BY_NAME,
+		    KEY(a, name, one->node)) != NULL);
+}
+
+static bool
+has_critical_sidecar(const struct counting *n, const struct state *state,
+    const struct service_row *one, struct arena *a)
+{
+	struct slice prefix = KEY(a, one->name, one->node), id;
+	struct node_service whole;
+	struct row *row;
+
+	STATE_EACH(state, ORDER_SERVICES_IN_MESH, prefix, row) {
+		if (!is_proxy(SERVICE_OF(row)) ||
+		    !sees(n, RESOURCE_SERVICE, SERVICE_OF(row)->name) ||
+		    !has_critical(state, row->keys[0]))
+			continue;
+		service_to_node_service(SERVICE_OF(row), a, &whole);
+		id = whole.proxy.destination_service_id;
+		if (id.size == 0 || slice_equal_fold(id, one->id))
+			return (true);
+	}
+	return (false);
+}
+
+static bool
+is_up(const struct counting *n, const struct state *state,
+    const struct row *instance, struct arena *a)
+{
+	const struct service_row *one = SERVICE_OF(instance);
+
 	return (!has_critical(state, instance->keys[0]) &&
-		!has_critical(
-		    state, KEY(a, SERVICE_OF(instance)->node, SLICE(""))));
+		!has_critical(state, KEY(a, one->node, SLICE(""))) &&
+		!has_critical_sidecar(n, state, one, a));
 }
 
 static void
@@ -75,8 +123,10 @@ count(struct counting *n, const struct state *state)
 	STATE_EACH(state, ORDER_SERVICES_BY_NAME, SLICE(""), row) {
 		const struct service_row *one = SERVICE_OF(row);
 
+		arena_reset(&arena);
 		if (!sees(n, RESOURCE_SERVICE, one->name) ||
-		    !sees(n, RESOURCE_NODE, one->node))
+		    !sees(n, RESOURCE_NODE, one->node) ||
+		    is_sidecar(n, state, one, &arena))
 			continue;
 		if (first == NULL ||
 		    !slice_equal_fold(first->name, one->name)) {
@@ -85,7 +135,7 @@ count(struct counting *n, const struct state *state)
 			first = one;
 			has_one_up = false;
 		}
-		has_one_up = has_one_up || is_up(state, row, &arena);
+		has_one_up = has_one_up || is_up(n, state, row, &arena);
 	}
 	if (first != NULL)
 		service_add(n, first->name, has_one_up);

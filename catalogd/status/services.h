@@ -3,8 +3,11 @@
  * A server counts in its own state, and in a worker if the catalog is large. A
  * client asks a server.
  *
+ * As in the web UI, a sidecar is no service of its own, and its checks count as
+ * those of its instance.
+ *
  * Time   a count is given up after two seconds, so that no status waits longer
- * Tests  tests/cluster/conditions_test.py
+ * Tests  tests/cluster/conditions_test.py, status_services_test.py
  */
 #ifndef CATALOGD_STATUS_SERVICES_H
 #define CATALOGD_STATUS_SERVICES_H

@@ -35,7 +35,7 @@ const CHINESE = {
 	"reload-refused": "上次重新加载被拒绝",
 	"releases-differ": "守护进程的版本不一致",
 	"proxy-rejects": "上的 Envoy 缺少部分配置",
-	"floor-holds": "正在返回检查失败的实例",
+	"floor-holds": "受保护的服务正在返回检查失败的实例",
 	"quota-near": "即将达到配额",
 	"limit-refuses": "因限流而拒绝调用",
 	"disk-full": "的磁盘即将写满",
@@ -170,10 +170,11 @@ function calm(v) {
 		t("The servers agree, and no check fails.", "服务器一致，没有失败的检查。")];
 }
 
-/* The last line: what the verdict rests on, and how many services are down. */
+/* The last line: what the verdict rests on, and the three numbers that end `proconsul status`. */
 function coverage({ status: own, servers, health }, all) {
 	const size = own?.Servers.length || servers?.Servers.length, older = own?.OlderServers;
 	const down = all.filter(({ weight }) => weight === WEIGHTS.down).length;
+	const faults = own?.Faults?.length ?? 0, warnings = own?.Warnings?.length ?? 0;
 	const parts = [
 		own && t("this agent", "本代理"),
 		size && count(size, "server", "台服务器") + (older ? t(
@@ -184,6 +185,7 @@ function coverage({ status: own, servers, health }, all) {
 	].filter(Boolean);
 
 	return parts.length > 0 && h("p.quiet", t("Covered: ", "已覆盖："), parts.join(t("; ", "；")), t(". ", "。"),
+		own && t(`Faults of the cluster: ${faults}. Warnings: ${warnings}. `, `集群故障：${faults}。警告：${warnings}。`),
 		health && t(`Services down: ${number(down)}.`, `不可用的服务：${number(down)}。`));
 }
 
@@ -191,7 +193,7 @@ export function verdict(v, draw) {
 	const { checks = [], services = [] } = v.health ?? {};
 	const all = [...clusterFaults(v), ...nodeFaults(checks, nodeFindings(v), services, v.ages),
 		...services.flatMap((service) => serviceFaults(service, v.ages))].sort((a, b) => b.weight - a.weight);
-	const [state, title, remark] = all.length > 0 ? [all[0].state, count(all.length, "fault", "个故障")] : calm(v);
+	const [state, title, remark] = all.length > 0 ? [all[0].state, count(all.length, "problem", "个问题")] : calm(v);
 	const showsAll = parameter("faults") === "all";
 	const toggle = () => {
 		setParameter("faults", showsAll ? "" : "all");

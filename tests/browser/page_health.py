@@ -99,11 +99,11 @@ def faults(page):
         page.open("dc1/overview")
         first = "billing is down", "mail is down in the mesh", "h3 fails a check", "api is degraded"
         shows(page, ".verdict h3", *first, "ailing0 has a warning", "ailing1 has a warning")
-        page.see("8 faults", "billing@h2 is critical", "takes out 2 instances", "on purpose: 1")
+        page.see("8 problems", "billing@h2 is critical", "takes out 2 instances", "on purpose: 1")
         page.click("Show all 8")
         page.see("ailing3")
         drain(page, "h2", "rest")
-        page.see("9 faults", "rest is down")
+        page.see("9 problems", "rest is down")
         page.click("Nodes")
         shows(page, ".list td:nth-child(4)", "critical", "passing", "passing")
 
