@@ -147,11 +147,12 @@ struct catalogd {
 	/* Snapshots that are being loaded; each owns its state, or has none. */
 	struct snapshot_load load;
 	struct snapshot_load
-	    trial;		/* checked before a restore, and kept for it */
-	struct arena scratch;	/* reset for each request or notice */
-	bool has_met_healthd;	/* since we started */
-	uint64_t monitor_level; /* LOG_LEVEL_NONE if no monitor runs */
-	bool may_monitor;	/* httpd has shown a token that allows it */
+	    trial; /* checked before a restore, and kept for it */
+	struct instant load_begun; /* of the later of the two */
+	struct arena scratch;	   /* reset for each request or notice */
+	bool has_met_healthd;	   /* since we started */
+	uint64_t monitor_level;	   /* LOG_LEVEL_NONE if no monitor runs */
+	bool may_monitor;	   /* httpd has shown a token that allows it */
 };
 
 static inline struct catalogd *

@@ -336,6 +336,7 @@ load_begin(struct catalogd *c, struct snapshot_load *load)
 	load_end(c, load);
 	state_init(s);
 	snapshot_load_init(load, s);
+	c->load_begun = instant_now();
 }
 
 /* Log once for each type of record that we keep, but do not use. */
@@ -377,6 +378,8 @@ load_done(struct catalogd *c, struct snapshot_load *load,
 	snapshot_load_deinit(load);
 	load->state = NULL;
 	state_discard(c, old);
+	if (piece->index > 0)
+		metrics_add_since(METRIC_raft_restore, c->load_begun);
 	kept_log(c->state);
 	apply_restored(c);
 	compare_restored(c);

@@ -50,6 +50,8 @@ today_show_blanks(const struct config *config)
 		if (today(config, TODAY_blank_members))
 			json_show_blank(
 			    blanks[i].type, blanks[i].name, blanks[i].json);
+	if (today(config, TODAY_intention_meta))
+		json_omit_empty(&intention_type, "Meta");
 }
 
 void

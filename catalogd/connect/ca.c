@@ -8,6 +8,7 @@
 #include "catalogd/acl/place.h"
 #include "catalogd/compare.h"
 #include "catalogd/core/index.h"
+#include "common/config/today.h"
 #include "common/base/uuid.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/msgpack.h"
@@ -46,6 +47,18 @@ failures_follow(const char *part, unsigned failure_count, struct slice why)
 
 /* --- The upkeep. --- */
 
+/* Returns the default in which today's Consul differs from 1.8.7. The value is
+ * in msgpack. */
+static struct pair
+root_default(const struct config *config)
+{
+	if (today(config, TODAY_ca_defaults))
+		return ((struct pair){ SLICE("RootCertTTL"), SLICE("\xa6"
+								   "87600h") });
+	return ((struct pair){ SLICE("RotationPeriod"), SLICE("\xa5"
+							      "2160h") });
+}
+
 /* The first configuration is ca_config with Consul's defaults. */
 static void
 config_create(struct ca_task *t)
@@ -57,8 +70,7 @@ config_create(struct ca_task *t)
 						      "8760h") },
 		{ SLICE("LeafCertTTL"), SLICE("\xa3"
 					      "72h") },
-		{ SLICE("RotationPeriod"), SLICE("\xa5"
-						 "2160h") },
+		root_default(t->owner->daemon->config),
 	}; /* in msgpack */
 	const size_t count = sizeof(defaults) / sizeof(*defaults);
 	struct ca_configuration config = { uuid_new(&t->arena),

@@ -497,9 +497,10 @@ try_as_client(struct forward *f)
 	else if (obstacle.size > 0) {
 		if (!has_ended(f, obstacle))
 			wait_for(f, pause_random(f));
-	} else if (!servers_may_ask(f->owner))
+	} else if (!servers_may_ask(f->owner)) {
+		metrics_add(METRIC_client_exceeded, 1);
 		call_fail_text(f->call, PEER_RATE_EXCEEDED);
-	else
+	} else
 		put(f, f->is_shortcut ? shortcut : address);
 }
 

@@ -11,6 +11,7 @@
 #include "common/log/log.h"
 #include "common/metrics/condition.h"
 #include "common/metrics/metrics.h"
+#include "gauges.h"
 #include "round.h"
 #include "services.h"
 #include "survey.h"
@@ -39,6 +40,7 @@ struct survey {
 	struct buf logged;   /* the last cause of "no leader" */
 	size_t counts[3];    /* see state_measure() */
 	int64_t measured_at; /* seconds of the wall clock */
+	struct gauges gauges;
 	bool is_measured;
 	bool has_leader;
 	bool is_leader;
@@ -486,6 +488,7 @@ second_turn(struct catalogd *c)
 		return;
 	c->survey->measured_at = now;
 	root_measure(c, now);
+	gauges_measure(&c->survey->gauges, c, now);
 	if (condition_is_raised(FAULT_BACKUP_FAILS))
 		backup_follow(c->survey, backup_last(c->state));
 }
@@ -527,8 +530,12 @@ survey_open(struct catalogd *c)
 {
 	struct survey *v = c->survey = xcalloc(1, sizeof(*v));
 	const struct agent_status names = status_begin(c);
+	const struct slice version[] = {
+		slice_of_text(c->daemon->config->version), SLICE("")
+	};
 
 	report(&names);
+	metrics_add_labelled(METRIC_version, version, 1);
 	ev_timer_init(&v->next_round, on_next_round, 0, 0);
 	/* SIGURG does no harm to a process that does not expect it. */
 	ev_signal_init(&v->wanted, on_wanted, SIGURG);

@@ -42,6 +42,9 @@
 	X(txn_size,         "the default of limits.txn_max_ops", "64", "128") \
 	X(token_life,       "the longest life of a token", "24 hours", "no limit") \
 	X(intention_ns,     "writing an intention of another namespace, by the server's choice", "stored with a warning; it does not affect traffic", "400") \
+	X(intention_meta,   "the Meta of an intention that has none", "empty", "absent") \
+	X(default_reason,   "the Reason of agent/connect/authorize without ACLs and intentions", "ACLs disabled, access is allowed by default", "Default behavior configured by ACLs") \
+	X(ca_defaults,      "the CA configuration of a new cluster, by the leader's choice", "has RotationPeriod", "has RootCertTTL") \
 	X(chain_names,      "the names in a discovery chain", "web.default.dc1", "web.default.default.dc1, and the chain has Partition and Default") \
 	X(log_name,         "the current log_file", "has a time in its name", "has the given name") \
 	X(columns,          "members, operator raft list-peers and version", "as they were", "have more columns and lines") \
@@ -52,6 +55,8 @@
 	X(addr_types,       "a DNS question under addr for another type than the address has", "has the address as its answer, except in the other family", "has it as an additional record") \
 	X(unknown_address,  "a reverse DNS question for an unknown address, without recursors", "SERVFAIL", "NXDOMAIN") \
 	X(http_metrics,     "the metrics http.METHOD.path", "present", "absent; api.http has labels") \
+	X(gauge_host,       "the names of gauges without a sink, Prometheus or disable_hostname", "lack the host's name", "have it") \
+	X(zero_counters,    "client.rpc.exceeded and client.rpc.failed in Prometheus' format", "absent until they count", "begin at 0") \
 	X(key_validation,   "writing a key with \"..\" as a part, or blanks at an end", "taken", "refused, unless disable_kv_key_validation is set")
 /* clang-format on */
 

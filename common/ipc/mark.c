@@ -111,6 +111,7 @@ void
 mark_put_lack(struct buf *out, struct slice reason)
 {
 	struct slice words[4], rest = reason;
+	bool is_anonymous;
 
 	for (size_t i = 0; i < sizeof(words) / sizeof(*words); i++) {
 		size_t blank;
@@ -123,11 +124,16 @@ mark_put_lack(struct buf *out, struct slice reason)
 		    slice_head(rest, blank == SIZE_MAX ? rest.size : blank);
 		rest = slice_tail(rest, words[i].size);
 	}
-	if (slice_is(words[1], ACL_ANONYMOUS_ID))
+	is_anonymous = slice_is(words[1], ACL_ANONYMOUS_ID);
+	if (is_anonymous)
 		buf_put_text(out, ": anonymous token");
 	else
 		buf_printf(out, ": token with AccessorID '%.*s'",
 		    SLICE_ARGS(words[1]));
 	buf_printf(out, " lacks permission '%.*s'%.*s", SLICE_ARGS(words[3]),
 	    SLICE_ARGS(rest));
+	if (is_anonymous)
+		buf_put_text(out,
+		    ". The anonymous token is used implicitly when "
+		    "a request does not specify a token.");
 }

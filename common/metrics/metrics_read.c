@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/config/today.h"
 #include "common/model/status_faults.h"
 #include "metrics_page.h"
 #include "status_pages.h"
@@ -181,8 +182,10 @@ metrics_naming_init(struct metrics_naming *n, const struct config *config)
 		.prefix = t->metrics_prefix,
 		.lets_by_default = t->filter_default,
 		.rules = t->prefix_filter,
+		.has_zeros = today(config, TODAY_zero_counters),
 	};
-	if (has_sink && !t->disable_hostname &&
+	if ((has_sink || today(config, TODAY_gauge_host)) &&
+	    !t->disable_hostname &&
 	    gethostname(n->host, sizeof(n->host) - 1) != 0)
 		n->host[0] = '\0';
 	n->is_doubled = n->host[0] != '\0' && t->dogstatsd_addr.size > 0;
@@ -381,9 +384,8 @@ struct fact {
 	double value;
 };
 
-static void
-fact_add(struct metrics_set *set, const struct metrics_naming *naming,
-    enum daemon_id id, const char *release, struct fact fact)
+static struct metric_row
+fact_row(struct fact fact)
 {
 	struct metric_row row = {
 		.kind = (uint8_t)table[fact.id].kind,
@@ -392,6 +394,17 @@ fact_add(struct metrics_set *set, const struct metrics_naming *naming,
 		.sum = fact.value,
 		.updated = INFINITY, /* outlasts any retention time */
 	};
+
+	row.name_size = (uint16_t)snprintf(
+	    row.name, sizeof(row.name), "%s", table[fact.id].name);
+	return (row);
+}
+
+static void
+fact_add(struct metrics_set *set, const struct metrics_naming *naming,
+    enum daemon_id id, const char *release, struct fact fact)
+{
+	struct metric_row row = fact_row(fact);
 	int size = snprintf(row.labels, sizeof(row.labels), "daemon%c%s%c", 0,
 	    daemon_name(id), 0);
 
@@ -400,8 +413,6 @@ fact_add(struct metrics_set *set, const struct metrics_naming *naming,
 		    sizeof(row.labels) - (size_t)size, "release%c%s%c", 0,
 		    release, 0);
 	row.labels_size = (uint16_t)size;
-	row.name_size = (uint16_t)snprintf(
-	    row.name, sizeof(row.name), "%s", table[fact.id].name);
 	row_add(set, naming, &row, fact.value);
 }
 
@@ -440,6 +451,22 @@ process_gather(struct metrics_set *set, enum daemon_id id,
 
 	for (size_t i = 0; i < sizeof(all) / sizeof(*all); i++)
 		fact_add(set, &bare, id, facts->release, all[i]);
+}
+
+/* Give counters of rare failures a series before the first failure, so that a
+ * rule sees that one as a rise. */
+static void
+zeros_gather(struct metrics_set *set, const struct metrics_naming *naming)
+{
+	static const enum metric_id counters[] = { METRIC_client_exceeded,
+		METRIC_client_failed };
+
+	for (size_t i = 0; i < sizeof(counters) / sizeof(*counters); i++) {
+		struct metric_row row =
+		    fact_row((struct fact){ counters[i], 0 });
+
+		row_add(set, naming, &row, 0);
+	}
 }
 
 /* A catalogd that hangs, or whose raftd hangs, keeps what it last knew. */
@@ -528,6 +555,8 @@ metrics_gather(struct metrics_set *set, const char *run_dir,
 			metrics_gather_page(set, page, naming);
 		metrics_page_unmap(page);
 	}
+	if (naming->has_processes && naming->has_zeros)
+		zeros_gather(set, naming);
 	if (is_cut_off)
 		leader_forget(set);
 	conditions_gather(set, run_dir, naming);

@@ -100,6 +100,7 @@ struct metrics_naming {
 	bool lets_by_default;
 	struct slice_list rules; /* prefix_filter: "+a", "-b" */
 	bool has_processes; /* show process_*, which only Prometheus gets */
+	bool has_zeros;	    /* with these, show some counters from 0 on */
 };
 
 /* Are metrics sent to statsd, statsite or dogstatsd? */

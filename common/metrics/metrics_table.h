@@ -32,6 +32,8 @@ enum metric_kind {
 	    "Resident memory of all daemons, in bytes.") \
 	X(runtime_threads,    LEVEL,   "runtime.num_goroutines", "", \
 	    "Threads of all daemons.") \
+	X(version,            LEVEL,   "version", "version pre_release", \
+	    "Always 1; the label is the version of Consul that the agent reports.") \
 	X(dropped,            COUNTER, "proconsul.metrics.dropped", "", \
 	    "Values that were lost because a daemon had no room for another metric.") \
 	X(folded,             COUNTER, "proconsul.metrics.folded", "", \
@@ -75,6 +77,12 @@ enum metric_kind {
 	    "1 if this server is the leader, else 0; clients lack it.") \
 	X(state_nodes,        LEVEL,   "state.nodes", "datacenter", \
 	    "Nodes in this server's catalog.") \
+	X(members_servers,    LEVEL,   "members.servers", "datacenter", \
+	    "Servers that are alive in this server's gossip pool.") \
+	X(members_clients,    LEVEL,   "members.clients", "datacenter", \
+	    "Client agents that are alive in this server's gossip pool.") \
+	X(state_services,     LEVEL,   "state.services", "datacenter", \
+	    "Names of services in this server's catalog, with those of sidecars.") \
 	X(state_instances,    LEVEL,   "state.service_instances", "datacenter", \
 	    "Instances of services in this server's catalog.") \
 	X(state_keys,         LEVEL,   "state.kv_entries", "datacenter", \
@@ -128,6 +136,8 @@ enum metric_kind {
 	    "Milliseconds to answer an HTTP request, with the wait of a blocking read.") \
 	X(client_rpc,         COUNTER, "client.rpc", "", \
 	    "Calls that this agent has made to servers, or to itself as a server.") \
+	X(client_exceeded,    COUNTER, "client.rpc.exceeded", "", \
+	    "Calls that this client has refused because of limits.rpc_rate.") \
 	X(client_failed,      COUNTER, "client.rpc.failed", "server", \
 	    "Calls of this client to a server that failed, by its address.") \
 	X(rpc_query,          COUNTER, "rpc.query", "", \
@@ -171,6 +181,8 @@ enum metric_kind {
 	    "Seconds until the agent's certificate expires, unless auto_encrypt renews it.") \
 	X(root_expiry,        LEVEL,   "mesh.active-root-ca.expiry", "", \
 	    "Seconds until the active root of Connect expires; clients lack it.") \
+	X(signer_expiry,      LEVEL,   "mesh.active-signing-ca.expiry", "", \
+	    "Seconds until the certificate that signs this datacenter's leaves expires; clients lack it.") \
 	/* writes and reads at the server */                                   \
 	X(catalog_register,   SAMPLE,  "catalog.register", "", \
 	    "Milliseconds to register a node, service or check in the catalog.") \
@@ -357,6 +369,8 @@ enum metric_kind {
 	    "Milliseconds to apply an entry of any kind to the state.") \
 	X(raft_fsm_enqueue,   SAMPLE,  "raft.fsm.enqueue", "", \
 	    "Milliseconds to hand a batch of committed entries to catalogd.") \
+	X(raft_restore,       LEVEL,   "raft.fsm.lastRestoreDuration", "", \
+	    "Milliseconds that catalogd took to load the last snapshot; absent before the first.") \
 	X(raft_applied,       LEVEL,   "raft.applied_index", "", \
 	    "Index of the last entry that was handed to catalogd.") \
 	X(raft_last,          LEVEL,   "raft.last_index", "", \

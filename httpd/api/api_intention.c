@@ -418,7 +418,7 @@ authorize(
 	struct view view = { .render = render_authorization };
 	struct buf note = { 0 };
 
-	buf_put_u8(&note, verdict_fallback(&r->httpd->daemon->config->keys));
+	buf_put_u8(&note, verdict_fallback(r->httpd->daemon->config));
 	pack_raw(&note, source->namespace);
 	pack_raw(&note, source->name);
 	view.note = buf_slice(&note);

@@ -127,9 +127,8 @@ op_convert(struct request *r, const struct api_txn_op *in, struct txn_op *out,
 		out->service = service_convert(r, in->service);
 	} else if (in->check != NULL) {
 		*writes += !slice_is(in->check->verb, "get");
-		/* Consul 1.8.7 ignores Type; SessionName depends on it. */
-		if (in->check->check.definition.session_name.size == 0)
-			in->check->check.type = (struct slice){ 0 };
+		/* Consul 1.8.7 drops the check's Type here, and so erases that
+		 * of a check which is read and written back. We keep it. */
 		out->check = in->check;
 	}
 	return (true);

@@ -4,10 +4,12 @@
  * Tests  tests/httpd/verdict_test.c
  */
 #include "verdict.h"
+#include "common/config/today.h"
 
 enum fallback
-verdict_fallback(const struct config_keys *keys)
+verdict_fallback(const struct config *config)
 {
+	const struct config_keys *keys = &config->keys;
 	const struct acl_keys *acl = &keys->acl;
 
 	if (keys->default_intention_policy.size > 0)
@@ -15,7 +17,8 @@ verdict_fallback(const struct config_keys *keys)
 			    ? POLICY_ALLOW
 			    : POLICY_DENY);
 	if (!acl->enabled)
-		return (NO_ACLS);
+		return (
+		    today(config, TODAY_default_reason) ? ACLS_ALLOW : NO_ACLS);
 	return (
 	    slice_is(acl->default_policy, "allow") ? ACLS_ALLOW : ACLS_DENY);
 }

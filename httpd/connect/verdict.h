@@ -18,7 +18,7 @@ struct verdict {
 	struct slice reason;
 };
 
-enum fallback verdict_fallback(const struct config_keys *);
+enum fallback verdict_fallback(const struct config *);
 bool fallback_allows(enum fallback);
 /* Read the service from a certificate's URI. Returns NULL, or what the URI is
  * not, for Consul's errors: "Connect" or "Service". The proxy has verified the

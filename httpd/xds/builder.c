@@ -206,7 +206,7 @@ on_next(struct ev_loop *loop, ev_timer *timer, int events)
 	(void)loop;
 	(void)events;
 	b->input.allows_by_default =
-	    fallback_allows(verdict_fallback(&b->httpd->daemon->config->keys));
+	    fallback_allows(verdict_fallback(b->httpd->daemon->config));
 	b->input.rejected_types = b->rejected_types;
 	b->is_stale = false;
 	b->is_building = true;

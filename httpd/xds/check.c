@@ -57,8 +57,7 @@ check_fail(const struct check *c, struct slice error)
 static void
 check_decide(struct check *c, const struct reply *reply)
 {
-	enum fallback fallback =
-	    verdict_fallback(&c->httpd->daemon->config->keys);
+	enum fallback fallback = verdict_fallback(c->httpd->daemon->config);
 	struct intention_matches matches;
 	struct verdict v;
 

@@ -232,6 +232,13 @@ def as_today(f):
         f"{DENIED}: token with AccessorID '{made['AccessorID']}'"
         " lacks permission 'key:write' on \"a\"",
     )
+    anonymous = (
+        f"{DENIED}: anonymous token lacks permission 'key:write' on \"a\". The anonymous token"
+        " is used implicitly when a request does not specify a token."
+    )
+    same(outcome(s, "", "kv/a", "PUT"), anonymous)
+    refusal = outcome(s, "", "txn", "PUT", [{"KV": {"Verb": "set", "Key": "a"}}])
+    same(json.loads(refusal)["Errors"][0]["What"], anonymous)
 
 
 def laggard(f, kind):

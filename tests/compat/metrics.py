@@ -64,8 +64,9 @@ TRAFFIC = [
     ("PUT", "/v1/session/create", '{"TTL":"20s"}'),
 ]
 
-# Metrics of later versions, which tests/cluster/today_http_test.py looks at.
-NEWER = re.compile(r"_(server_isLeader|ca_expiry|state_(nodes|service_instances|kv_entries))$")
+# Metrics of later versions, which tests/cluster/today_*_test.py look at.
+NEWER = re.compile(r"_(server_isLeader|ca_expiry|state_(nodes|services|service_instances|kv_entries)|"
+                   r"members_(servers|clients)|lastRestoreDuration)$|^consul_version$")
 
 # Metrics whose counts must be equal.
 COUNTED = re.compile(

@@ -40,17 +40,17 @@ verdict_of(struct intention *intentions, size_t count, const char *namespace,
 static void
 test_fallback_follows_the_default_policy(void)
 {
-	struct config_keys keys = { .acl.default_policy = T("deny") };
+	struct config config = { .keys.acl.default_policy = T("deny") };
 
-	CHECK_EQ(verdict_fallback(&keys), NO_ACLS);
-	keys.acl.enabled = true;
-	CHECK_EQ(verdict_fallback(&keys), ACLS_DENY);
-	keys.acl.default_policy = T("allow");
-	CHECK_EQ(verdict_fallback(&keys), ACLS_ALLOW);
-	keys.acl.default_policy = T("");
-	CHECK_EQ(verdict_fallback(&keys), ACLS_DENY);
-	keys.default_intention_policy = T("allow");
-	CHECK_EQ(verdict_fallback(&keys), POLICY_ALLOW);
+	CHECK_EQ(verdict_fallback(&config), NO_ACLS);
+	config.keys.acl.enabled = true;
+	CHECK_EQ(verdict_fallback(&config), ACLS_DENY);
+	config.keys.acl.default_policy = T("allow");
+	CHECK_EQ(verdict_fallback(&config), ACLS_ALLOW);
+	config.keys.acl.default_policy = T("");
+	CHECK_EQ(verdict_fallback(&config), ACLS_DENY);
+	config.keys.default_intention_policy = T("allow");
+	CHECK_EQ(verdict_fallback(&config), POLICY_ALLOW);
 }
 
 /* There is no intention, or one for another source. */
