@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <netdb.h>
 #include <pthread.h>
+#include <resolv.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -41,12 +42,29 @@ addresses_take(struct resolved *r, const struct addrinfo *list)
 	}
 }
 
+/* Unlike Go, glibc does not find a name with a last dot in /etc/hosts. So ask
+ * without the dot, and turn the search list off, which holds for this thread
+ * alone. */
+static int
+name_ask(const char *host, struct addrinfo **list)
+{
+	const struct addrinfo hints = { .ai_socktype = SOCK_STREAM };
+	size_t size = strlen(host);
+	char name[HOST_BYTES];
+
+	snprintf(name, sizeof(name), "%s", host);
+	if (size > 1 && name[size - 1] == '.' && res_init() == 0) {
+		name[size - 1] = '\0';
+		_res.options &= ~(RES_DEFNAMES | RES_DNSRCH);
+	}
+	return (getaddrinfo(name, NULL, &hints, list));
+}
+
 static void
 ask(struct lookup *q)
 {
-	struct addrinfo hints = { .ai_socktype = SOCK_STREAM };
 	struct addrinfo *list = NULL;
-	int result = getaddrinfo(q->host, NULL, &hints, &list);
+	int result = name_ask(q->host, &list);
 
 	if (result == 0) {
 		addresses_take(&q->answer, list);

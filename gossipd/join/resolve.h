@@ -3,6 +3,7 @@
  * lookup runs in its own thread.
  *
  * Source  getaddrinfo(3); Go's error texts
+ * Tests   tests/cluster/join_names_test.py
  */
 #ifndef GOSSIPD_RESOLVE_H
 #define GOSSIPD_RESOLVE_H
