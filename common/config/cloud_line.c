@@ -1,7 +1,9 @@
 /* Parses the lines of cloud auto-join; see cloud_line.h. */
 #include <string.h>
+#include <strings.h>
 
 #include "cloud_line.h"
+#include "cloud_value.h"
 #include "common/match/filter_unquote.h"
 
 static const struct key {
@@ -16,11 +18,14 @@ static const struct key {
 #undef X
 };
 
+#define NO_COMMAS "separate the pairs by blanks, without commas"
 #define KEY_COUNT (sizeof(keys) / sizeof(keys[0]))
 
 struct pair {
 	struct slice key, value; /* as written, with their quotes */
 	bool has_sign;
+	bool is_value_apart; /* a blank follows the sign */
+	char glued; /* follows the closing quote in place of a blank; or 0 */
 };
 
 bool
@@ -56,11 +61,17 @@ is_among(const char *word, const char *words)
 
 /* --- Pairs. --- */
 
+static bool
+begins_blank(struct slice text)
+{
+	return (text.size > 0 && strchr(" \t\r\n", text.data[0]) != NULL);
+}
+
 /* Skip blanks. Returns false at the end of the text. */
 static bool
 has_more(struct slice *rest)
 {
-	while (rest->size > 0 && strchr(" \t\r\n", rest->data[0]) != NULL)
+	while (begins_blank(*rest))
 		*rest = slice_tail(*rest, 1);
 	return (rest->size > 0);
 }
@@ -90,7 +101,10 @@ pair_take(struct slice *rest)
 	pair.has_sign = has_more(rest) && rest->data[0] == '=';
 	if (pair.has_sign) {
 		*rest = slice_tail(*rest, 1);
+		pair.is_value_apart = begins_blank(*rest);
 		pair.value = word_take(rest, " \t\r\n");
+		if (rest->size > 0 && !begins_blank(*rest))
+			pair.glued = (char)rest->data[0];
 	}
 	return (pair);
 }
@@ -122,6 +136,32 @@ value_of(struct cloud_line *line, const struct key *key)
 	return ((const char **)((char *)line + key->offset));
 }
 
+/* Returns whether a text begins with a key of ours and its sign. */
+static bool
+begins_pair(const char *text)
+{
+	for (size_t i = 0; i < KEY_COUNT; i++) {
+		size_t size = strlen(keys[i].name);
+
+		if (strncmp(text, keys[i].name, size) == 0 && text[size] == '=')
+			return (true);
+	}
+	return (false);
+}
+
+/* Returns why a value without quotes has a sign: often it is the next pair. */
+static const char *
+sign_fault(const struct pair *pair, const char *value)
+{
+	const char *comma = strchr(value, ',');
+
+	if (pair->is_value_apart && begins_pair(value))
+		return ("missing value; give one, or leave the key out");
+	if (comma != NULL && begins_pair(comma + 1))
+		return (NO_COMMAS);
+	return ("a value with '=' must stand in double quotes");
+}
+
 /* Returns what is wrong with the form of a pair, or NULL. */
 static const char *
 pair_fault(const struct pair *pair, const char *value)
@@ -133,8 +173,26 @@ pair_fault(const struct pair *pair, const char *value)
 	if (value == NULL)
 		return ("unbalanced quotes, or a wrong escape");
 	if (pair->value.data[0] != '"' && strchr(value, '=') != NULL)
-		return ("a value with '=' must stand in double quotes");
+		return (sign_fault(pair, value));
 	return (NULL);
+}
+
+static void
+value_take(struct cloud_line *line, const struct key *key,
+    const struct pair *pair, const char *value, struct arena *arena)
+{
+	const char *doubt = cloud_value_doubt(key->name, value);
+
+	if (pair->glued == ',')
+		doubt = "has a comma after it; " NO_COMMAS;
+	else if (pair->glued != '\0')
+		doubt = "ends at its second quote, although no blank follows; "
+			"write one pair of quotes around it";
+	if (doubt != NULL && line->doubt == NULL)
+		line->doubt =
+		    arena_text(arena, arena_printf(arena, "the value of %s %s",
+					  key->name, doubt));
+	*value_of(line, key) = value;
 }
 
 /* A word that follows a secret is not shown, since it may be the secret's
@@ -154,6 +212,8 @@ pairs_read(struct slice text, struct arena *arena, struct cloud_line *line,
 
 		if (name == NULL || name[0] == '\0')
 			name = fault = "a key is missing or malformed";
+		else if (strcmp(name, ",") == 0 && !pair.has_sign)
+			name = fault = NO_COMMAS;
 		else if (key != NULL && *value_of(line, key) != NULL)
 			fault = "duplicate key";
 		if (key == NULL && secret != NULL)
@@ -166,7 +226,7 @@ pairs_read(struct slice text, struct arena *arena, struct cloud_line *line,
 			return (ERR_INVALID);
 		}
 		if (key != NULL)
-			*value_of(line, key) = value;
+			value_take(line, key, &pair, value, arena);
 		else if (line->ignored == NULL)
 			line->ignored = name;
 		secret = key != NULL && key->is_secret ? key : NULL;
@@ -276,6 +336,16 @@ provider_check(struct cloud_line *line, struct buf *why)
 	}
 	CLOUD_PROVIDERS(X)
 #undef X
+	for (enum cloud_provider id = 0; id < CLOUD_PROVIDER_COUNT; id++)
+		if (strcasecmp(line->provider, cloud_provider_name(id)) == 0) {
+			buf_printf(why, "write provider=%s, in small letters",
+			    cloud_provider_name(id));
+			return (ERR_INVALID);
+		}
+	if ((fault = cloud_value_doubt("provider", line->provider)) != NULL) {
+		buf_printf(why, "the value of provider %s", fault);
+		return (ERR_INVALID);
+	}
 	buf_printf(why,
 	    "it asks for the provider %s, and only aws, gce, k8s and srv are "
 	    "built",

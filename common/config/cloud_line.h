@@ -63,6 +63,7 @@ struct cloud_line {
 #undef X
 	bool is_host_network;
 	const char *ignored; /* the first pair without effect, or NULL */
+	const char *doubt;   /* the first value that looks wrong, and why; or NULL */
 };
 /* clang-format on */
 

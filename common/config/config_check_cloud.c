@@ -1,6 +1,20 @@
-/* Checks the lines of cloud auto-join; see config_check.h. */
+/*
+ * Checks the lists of agents to join, and their lines of cloud auto-join; see
+ * config_check.h. A line that can be parsed gets only warnings, because the
+ * agent may join by other addresses.
+ */
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+
 #include "cloud_line.h"
+#include "common/base/host_port.h"
 #include "config_check_parts.h"
+#include "join_port.h"
+
+#define ONE_TEXT                                                           \
+	"all pairs of a line belong into one text, as in [\"provider=aws " \
+	"tag_key=role tag_value=consul\"]"
 
 static size_t
 lines_count(const struct slice_list *list)
@@ -19,6 +33,40 @@ config_has_cloud(const struct config *config)
 		lines_count(&config->keys.retry_join_wan) > 0);
 }
 
+/* Returns whether the list has a pair that is not a part of a line. */
+static bool
+has_stray_pair(const struct slice_list *list)
+{
+	for (size_t i = 0; i < list->count; i++)
+		if (!cloud_line_is(list->items[i]) &&
+		    slice_find(list->items[i], '=', 0) != SIZE_MAX)
+			return (true);
+	return (false);
+}
+
+/* Returns advice if the name of an ignored key, which may be NULL, has
+ * capitals. */
+static const char *
+case_advice(const char *ignored)
+{
+	for (; ignored != NULL && *ignored != '\0'; ignored++)
+		if (isupper((unsigned char)*ignored))
+			return ("; write keys in small letters");
+	return ("");
+}
+
+static void
+line_warn(struct check *c, const char *key, const struct cloud_line *line)
+{
+	if (line->doubt != NULL)
+		config_sources_warn(c->sources, "%s: provider %s: %s", key,
+		    line->provider, line->doubt);
+	if (line->ignored != NULL)
+		config_sources_warn(c->sources, "%s: provider %s ignores %s%s",
+		    key, line->provider, line->ignored,
+		    case_advice(line->ignored));
+}
+
 static enum err
 line_check(struct check *c, const char *key, struct slice text)
 {
@@ -27,21 +75,50 @@ line_check(struct check *c, const char *key, struct slice text)
 	struct cloud_line line;
 	enum err err = cloud_line_parse(text, &arena, &line, &why);
 
+	if (err == ERR_INVALID && line.doubt != NULL &&
+	    strstr(buf_text(&why), line.doubt) == NULL)
+		buf_printf(&why, "; %s", line.doubt);
 	if (err == ERR_UNAVAILABLE)
 		buf_printf(c->why, "%s is not supported by proconsul yet: %s",
 		    key, buf_text(&why));
 	else if (err != ERR_OK)
-		buf_printf(c->why, "%s: %s", key, buf_text(&why));
-	else if (line.ignored != NULL)
-		config_sources_warn(c->sources, "%s: provider %s ignores %s",
-		    key, line.provider, line.ignored);
+		buf_printf(c->why, "%s: %s%s", key, buf_text(&why),
+		    case_advice(line.ignored));
+	else
+		line_warn(c, key, &line);
 	arena_wipe(&arena);
 	buf_deinit(&why);
 	return (err == ERR_OK ? ERR_OK : ERR_INVALID);
 }
 
+static void
+ports_warn(struct check *c, const char *key, const struct slice_list *list,
+    bool is_wan)
+{
+	struct buf digits = { 0 }, advice = { 0 };
+	struct host_and_port parts;
+
+	for (size_t i = 0; i < list->count; i++) {
+		struct slice text = list->items[i];
+
+		if (slice_find(text, '=', 0) != SIZE_MAX ||
+		    !host_port_split(text, &parts) || parts.fault != NULL)
+			continue;
+		buf_reset(&digits);
+		buf_reset(&advice);
+		buf_put_slice(&digits, parts.port);
+		if (join_port_advise(c->config, is_wan,
+			(int)strtol(buf_text(&digits), NULL, 10), &advice))
+			config_sources_warn(c->sources, "%s: %.*s: %s", key,
+			    SLICE_ARGS(text), buf_text(&advice));
+	}
+	buf_deinit(&digits);
+	buf_deinit(&advice);
+}
+
 static enum err
-list_check(struct check *c, const char *key, const struct slice_list *list)
+retry_check(struct check *c, const char *key, const struct slice_list *list,
+    bool is_wan)
 {
 	if (lines_count(list) > CLOUD_LINES_MAX) {
 		buf_printf(c->why, "%s: more than the limit of %d providers",
@@ -51,8 +128,27 @@ list_check(struct check *c, const char *key, const struct slice_list *list)
 	for (size_t i = 0; i < list->count; i++)
 		if (cloud_line_is(list->items[i]) &&
 		    line_check(c, key, list->items[i]) != ERR_OK)
-			return (ERR_INVALID);
+			return (config_refuse_text(
+			    c, has_stray_pair(list) ? "; " ONE_TEXT : ""));
+	if (has_stray_pair(list))
+		config_sources_warn(c->sources,
+		    "%s: an element has '=' but no provider=, so it is taken "
+		    "for an address; " ONE_TEXT,
+		    key);
+	ports_warn(c, key, list, is_wan);
 	return (ERR_OK);
+}
+
+static void
+start_warn(struct check *c, const char *key, const struct slice_list *list,
+    bool is_wan)
+{
+	if (lines_count(list) > 0)
+		config_sources_warn(c->sources,
+		    "%s takes only addresses; a line with provider= belongs "
+		    "into %s",
+		    key, is_wan ? "retry_join_wan" : "retry_join");
+	ports_warn(c, key, list, is_wan);
 }
 
 enum err
@@ -60,7 +156,9 @@ config_check_cloud(struct check *c)
 {
 	const struct config_keys *k = &c->config->keys;
 
-	if (list_check(c, "retry_join", &k->retry_join) != ERR_OK)
+	start_warn(c, "start_join", &k->start_join, false);
+	start_warn(c, "start_join_wan", &k->start_join_wan, true);
+	if (retry_check(c, "retry_join", &k->retry_join, false) != ERR_OK)
 		return (ERR_INVALID);
-	return (list_check(c, "retry_join_wan", &k->retry_join_wan));
+	return (retry_check(c, "retry_join_wan", &k->retry_join_wan, true));
 }

@@ -4,6 +4,9 @@
 #include <string.h>
 
 #include "common/base/xmalloc.h"
+#include "common/codec/secret.h"
+#include "common/config/cloud_line.h"
+#include "common/config/join_port.h"
 #include "common/daemon/daemon.h"
 #include "common/log/log.h"
 #include "common/metrics/condition.h"
@@ -75,6 +78,17 @@ brackets_cut(char *text)
 		return (text);
 	text[size - 1] = '\0';
 	return (text + 1);
+}
+
+/* Append a text without its secrets, since it may be a line of cloud auto-join
+ * or a piece of one. */
+static void
+text_show(struct buf *out, struct slice text)
+{
+	if (slice_find(text, '=', 0) == SIZE_MAX)
+		buf_put_slice(out, text);
+	else
+		secret_put_fields(out, text);
 }
 
 static void
@@ -151,6 +165,20 @@ step_later(struct joining *j)
 	ev_timer_start(j->pool->daemon->loop, &j->turn);
 }
 
+/* Returns the reason of a failure, with advice if the port may be wrong. */
+static struct slice
+port_explain(struct joining *j, struct slice why)
+{
+	struct buf advice = { 0 };
+
+	if (join_port_advise(
+		j->pool->daemon->config, j->pool->is_wan, j->port, &advice))
+		why = arena_printf(
+		    &j->arena, "%.*s (%s)", SLICE_ARGS(why), buf_text(&advice));
+	buf_deinit(&advice);
+	return (why);
+}
+
 static void
 on_joined(void *arg, bool is_ok, struct slice why)
 {
@@ -164,7 +192,7 @@ on_joined(void *arg, bool is_ok, struct slice why)
 		error_add(j, "join",
 		    endpoint_print_ip(
 			&j->resolved.addresses[j->next_address - 1], ip),
-		    why);
+		    port_explain(j, why));
 	step_later(j);
 }
 
@@ -202,12 +230,11 @@ on_resolved(void *arg, const struct resolved *resolved)
 }
 
 static void
-port_refuse(struct joining *j, const char *port, const char *why)
+text_refuse(struct joining *j, struct slice why)
 {
 	j->resolved.count = 0;
-	error_add(j, "resolve", arena_text(&j->arena, j->texts[j->next - 1]),
-	    arena_printf(
-		&j->arena, "strconv.ParseUint: parsing \"%s\": %s", port, why));
+	error_add(
+	    j, "resolve", arena_text(&j->arena, j->texts[j->next - 1]), why);
 	step_later(j);
 }
 
@@ -223,10 +250,18 @@ text_take(struct joining *j, struct slice text)
 		memcpy(copy, text.data, text.size);
 	if ((slash = strchr(host, '/')) != NULL)
 		host = slash + 1;
+	if (cloud_line_is(text) || strchr(host, '=') != NULL) {
+		text_refuse(j,
+		    SLICE("this is no address; a line with provider= belongs "
+			  "into retry_join or retry_join_wan, as one text"));
+		return;
+	}
 	j->port = (uint16_t)own_port;
 	port = port_cut(host);
 	if (port != NULL && !port_parse(port, &j->port, &why)) {
-		port_refuse(j, port, why);
+		text_refuse(
+		    j, arena_printf(&j->arena,
+			   "strconv.ParseUint: parsing \"%s\": %s", port, why));
 		return;
 	}
 	host = brackets_cut(host);
@@ -276,6 +311,7 @@ begin(struct pool *pool, const struct slice *addresses, size_t count,
     join_fn *done, void *arg)
 {
 	struct joining *j = xcalloc(1, sizeof(*j));
+	struct buf text = { 0 };
 
 	j->pool = pool;
 	j->done = done;
@@ -283,8 +319,12 @@ begin(struct pool *pool, const struct slice *addresses, size_t count,
 	j->count = count;
 	arena_init(&j->arena);
 	j->texts = arena_array(&j->arena, count, sizeof(*j->texts));
-	for (size_t i = 0; i < count; i++)
-		j->texts[i] = arena_copy(&j->arena, addresses[i]);
+	for (size_t i = 0; i < count; i++) {
+		buf_reset(&text);
+		text_show(&text, addresses[i]);
+		j->texts[i] = arena_copy(&j->arena, buf_slice(&text));
+	}
+	buf_deinit(&text);
 	step_later(j);
 	return (j);
 }
@@ -309,9 +349,10 @@ join_log_start(const struct pool *pool, const struct slice_list *addresses)
 {
 	struct buf list = { 0 };
 
-	for (size_t i = 0; i < addresses->count; i++)
-		buf_printf(&list, "%s%.*s", i > 0 ? ", " : "",
-		    SLICE_ARGS(addresses->items[i]));
+	for (size_t i = 0; i < addresses->count; i++) {
+		buf_put_text(&list, i > 0 ? ", " : "");
+		text_show(&list, addresses->items[i]);
+	}
 	log_info("agent", pool->is_wan ? "(WAN) joining" : "(LAN) joining",
 	    "%s_addresses=[%s]", pool->is_wan ? "wan" : "lan", buf_text(&list));
 	buf_deinit(&list);

@@ -10,7 +10,8 @@
 #define HOLD_S	      2.0
 #define KNOCKS_MAX    5
 #define KNOCK_FIRST_S 0.25 /* until the first extra attempt; then doubled */
-#define DOUBLINGS_MAX 3	   /* of the interval, while a cloud throttles */
+#define SLOW	      SECONDS(5) /* a failure that takes longer is always logged */
+#define DOUBLINGS_MAX 3		 /* of the interval, while a cloud throttles */
 
 static const char *
 cluster(const struct retry *r)
@@ -46,15 +47,30 @@ give_up(struct retry *r)
 }
 
 static void
+failure_log(const struct retry *r, struct duration pause, struct slice why)
+{
+	struct buf interval = { 0 };
+
+	duration_print(pause, &interval);
+	log_warn("agent", "Join cluster failed, will retry",
+	    "cluster=%s retry_interval=%s error=\"%.*s\"", cluster(r),
+	    buf_text(&interval), SLICE_ARGS(why));
+	buf_deinit(&interval);
+}
+
+static void
 on_failure(struct retry_source *s, struct slice why)
 {
 	struct retry *r = s->retry;
 	double interval_s = duration_seconds(r->interval);
 	double knock_s = KNOCK_FIRST_S * (1U << s->knocks);
-	struct buf interval = { 0 };
 
 	if (!r->has_joined && s->knocks < KNOCKS_MAX && knock_s < interval_s &&
 	    s->addresses.count > 0) {
+		/* Otherwise timeouts would keep the log silent for a minute. */
+		if (instant_since(instant_now(), s->begun).ns > SLOW.ns)
+			failure_log(
+			    r, MILLISECONDS((int64_t)(knock_s * 1000)), why);
 		s->knocks++;
 		s->is_knocking = true;
 		timer_set(s, knock_s);
@@ -66,11 +82,7 @@ on_failure(struct retry_source *s, struct slice why)
 		give_up(r);
 		return;
 	}
-	duration_print(r->interval, &interval);
-	log_warn("agent", "Join cluster failed, will retry",
-	    "cluster=%s retry_interval=%s error=\"%.*s\"", cluster(r),
-	    buf_text(&interval), SLICE_ARGS(why));
-	buf_deinit(&interval);
+	failure_log(r, r->interval, why);
 	timer_set(s, interval_s);
 }
 
@@ -101,6 +113,7 @@ source_join(struct retry_source *s)
 
 	if (!r->has_joined && s->knocks == 0)
 		join_log_start(r->pool, &s->addresses);
+	s->begun = instant_now();
 	join_start(
 	    r->pool, s->addresses.items, s->addresses.count, on_retried, s);
 }

@@ -3,10 +3,11 @@
  * (until one succeeds), and the members known from the last run.
  *
  * Two rules are our own addition. If nobody answers, there are a few extra
- * attempts within the first seconds, which are neither logged nor counted: so
- * servers that start together find each other at once, not after
- * retry_interval. And if no server is left in the pool, the names are looked up
- * and joined again, because servers may come back with other addresses.
+ * attempts within the first seconds, which are not counted, and logged only
+ * if they are slow: so servers that start together find each other at once, not
+ * after retry_interval. And if no server is left in the pool, the names are
+ * looked up and joined again, because servers may come back with other
+ * addresses.
  *
  * The plain addresses of retry_join are tried together, and each line that
  * names a provider apart, so that a slow cloud holds up nothing else.
@@ -24,8 +25,9 @@ struct retry_source {
 	struct cloud *cloud;	     /* NULL for the plain addresses */
 	struct slice_list addresses; /* of a cloud: lent by its last look-up */
 	int64_t attempts;
-	unsigned knocks;  /* extra attempts so far */
-	bool is_knocking; /* the next attempt is an extra one */
+	unsigned knocks;      /* extra attempts so far */
+	bool is_knocking;     /* the next attempt is an extra one */
+	struct instant begun; /* the last attempt */
 	ev_timer timer;
 };
 

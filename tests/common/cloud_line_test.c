@@ -54,6 +54,32 @@ test_ignored(void)
 }
 
 static void
+test_doubts(void)
+{
+	static const char *const rows[][2] = {
+		{ AWS "region=EU-West-1", "region is not the name" },
+		{ AWS "region=$(REGION)", "region has a variable" },
+		{ AWS "region=\"{{ region }}\"", "region has a variable" },
+		{ AWS "endpoint=ec2.test", "endpoint must begin" },
+		{ AWS "container_endpoint=a", "container_endpoint must" },
+		{ "provider=k8s namespace=A", "namespace may have only" },
+		{ "provider=srv service=_a domain=b", "service must be" },
+		{ "provider=srv service=a proto=_tcp domain=b", "proto must" },
+		{ "provider=srv service=a domain=.b", "domain is not" },
+		{ "provider=srv service=a domain=b resolver=::1:x",
+		    "resolver must" },
+	};
+
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
+		CHECK(parses(rows[i][0]) && line.doubt != NULL &&
+		      strstr(line.doubt, rows[i][1]) != NULL);
+	CHECK(parses("provider=gce tag_value=a zone_pattern=us-.{5}-a$"));
+	CHECK(line.doubt == NULL);
+	CHECK(parses("provider=srv service=a domain=b.c. resolver=[::1]:54"));
+	CHECK(line.doubt == NULL);
+}
+
+static void
 test_errors(void)
 {
 	static const char *const rows[][2] = {
@@ -65,7 +91,15 @@ test_errors(void)
 		{ AWS "region=\"a\\\"", "region: unbalanced quotes" },
 		{ AWS "region=\"", "region: unbalanced quotes" },
 		{ AWS "region=\"\\x00\"", "region: unbalanced quotes" },
-		{ AWS "region= addr_type=a", "region: a value with '='" },
+		{ AWS "region= addr_type=a", "region: missing value" },
+		{ "provider=k8s label_selector= a=b,c=d",
+		    "label_selector: a value with '='" },
+		{ "provider=aws,tag_key=a", "provider: separate the pairs" },
+		{ "provider=\"aws\", tag_key=a", "separate the pairs" },
+		{ "provider=aws, tag_key=a",
+		    "the value of provider ends with a" },
+		{ "provider='aws'", "the value of provider has single quotes" },
+		{ "provider=K8s", "write provider=k8s, in small letters" },
 		{ AWS "=a", "a key is missing" },
 		{ AWS "session_token=a private",
 		    "the word after session_token: missing '='" },
@@ -121,6 +155,7 @@ main(void)
 {
 	RUN(test_syntax);
 	RUN(test_ignored);
+	RUN(test_doubts);
 	RUN(test_errors);
 	RUN(test_masks);
 	arena_deinit(&arena);

@@ -1,0 +1,106 @@
+#!/usr/bin/env python3
+"""Slips in the lists of agents to join: what `validate`, the log and `status` say of them.
+
+No agent here has a line in retry_join, so none makes a look-up.
+"""
+
+import json
+import socket
+import subprocess
+from pathlib import Path
+
+import network
+from agents import OURS, wait_for
+from federation import contains, same
+from fixture import run_cases
+
+AWS = "provider=aws tag_key=role tag_value=consul"
+SRV = "provider=srv service=consul domain=example"
+
+
+def validate(f, **settings):
+    path = Path(f.folder, "agent.json")
+    path.write_text(json.dumps({"data_dir": "/tmp", "bind_addr": "127.0.0.1", **settings}))
+    done = subprocess.run([OURS, "validate", path], capture_output=True, text=True)
+    assert "planted" not in done.stdout + done.stderr, done
+    return done.returncode, done.stdout + done.stderr
+
+
+def check(f, code, words, **settings):
+    got, said = validate(f, **settings)
+    contains(said, words)
+    same(got, code)
+
+
+def values(f):
+    """A value that cannot work gets a warning, and the agent may still start."""
+    for line, words in [
+        (AWS + " region=${AWS_REGION}", "region has a variable or a template"),
+        (AWS + " access_key_id=a secret_access_key=$planted", "secret_access_key has a variable"),
+        ("provider=aws tag_key='role' tag_value='consul'", "tag_key has single quotes"),
+        ("provider=aws tag_key=role, tag_value=consul", "tag_key ends with a comma"),
+        ('provider=k8s label_selector=""app=consul""', "label_selector ends at its second quote"),
+        (AWS + " Region=eu-west-1", "ignores Region; write keys in small letters"),
+        (SRV + " resolver=localhost", "resolver must be IP"),
+    ]:
+        check(f, 0, words, retry_join=[line])
+    good = [AWS, SRV, "127.0.0.1:8301", "::1", "[::1]:9301", "a.test"]
+    same(validate(f, retry_join=good), (0, "Configuration is valid!\n"))
+
+
+def refusals(f):
+    """A line that is refused gets the true cause."""
+    for lines, words in [
+        (["provider=aws region= tag_key=role tag_value=x"], "region: missing value"),
+        (["provider=aws", "tag_key=role", "secret_access_key=planted"], "into one text"),
+        (["provider=aws, tag_key=role, tag_value=x"], "provider ends with a comma"),
+        (['provider=aws tag_key="role",tag_value="x"'], "without commas"),
+        (["provider=AWS tag_key=role tag_value=x"], "write provider=aws, in small letters"),
+        (["provider=aws Tag_Key=role tag_value=x"], "write keys in small letters"),
+    ]:
+        check(f, 1, words, retry_join=lines)
+
+
+def places(f):
+    """Lines in the wrong list, stray pairs and wrong ports get warnings."""
+    check(f, 0, "belongs into retry_join\n", start_join=[AWS])
+    check(f, 0, "belongs into retry_join_wan", server=True, start_join_wan=[AWS])
+    check(f, 1, "retry_join: write provider", consul_version="1.22", start_join=["provider=AWS"])
+    check(f, 0, "into one text", retry_join=["provider=k8s", "namespace=a"])
+    check(
+        f, 0, "a.test:8300: port 8300 is usually for calls to servers", retry_join=["a.test:8300"]
+    )
+    check(f, 0, "which is 8302", server=True, retry_join_wan=["[::1]:8500"])
+    check(f, 0, "port 80 is usually for HTTP", ports={"http": 80}, start_join=["a.test:80"])
+    ports = {"http": 80, "serf_lan": 8500}
+    same(validate(f, ports=ports, retry_join=["a.test:8500"]), (0, "Configuration is valid!\n"))
+
+
+def causes(agent):
+    warnings = (agent.get("/v1/agent/status") or {}).get("Warnings", [])
+    return " ".join(one["Cause"] for one in warnings if one["Kind"] == "join-failed")
+
+
+def failed_joins(f):
+    """A failed join names a wrong port or a stray pair, and shows no secret."""
+    own = network.host(f.network.address(f.first))
+    joins = [own + ":8300", "secret_access_key=planted/planted"]
+    server = f.server("ours", "s1", "dc1", retry_join=joins)
+    wait_for("the port", lambda: "gossip, which is 8301" in causes(server))
+    contains(causes(server), "secret_access_key=hidden: this is no address")
+    contains(server.cli("join", AWS).stderr, "belongs into retry_join")
+    assert "planted" not in server.logged()
+
+
+def silent_port(f):
+    """The first join that times out is logged, although quick ones follow."""
+    address = f.network.address(f.first + 1)
+    with socket.create_server((address, 8500), family=network.family_of(address)):
+        joins = [network.host(address) + ":8500"]
+        server = f.server("ours", "s1", "dc1", retry_join=joins, retry_interval="30s")
+        wait_for("the failure", lambda: "retry_interval=250ms" in server.logged(), 60)
+    contains(server.logged(), "(port 8500 is usually for HTTP")
+
+
+if __name__ == "__main__":
+    run_cases(values, refusals, places, failed_joins, silent_port)
