@@ -8,8 +8,8 @@
  * 2. The reader starts a finder: by connecting to FINDING_SOCKET where systemd
  *    listens there, or else as a program. Its standard input gets one message:
  *    the line, with the pipe (proconsul/launcher/finder_start.h).
- * 3. The finder writes a byte of enum finding, a text and a NUL to the pipe,
- *    and ends. It also ends when gossipd closes the pipe.
+ * 3. The finder writes a byte of enum finding, a text, any warnings and a NUL
+ *    to the pipe, and ends. It also ends when gossipd closes the pipe.
  */
 #ifndef COMMON_FINDING_H
 #define COMMON_FINDING_H
@@ -19,6 +19,11 @@
 /* Then gossipd gives up, and soon after the finder is killed. It has a shorter
  * limit of its own, but the C library's resolver may wait for ever. */
 #define FINDING_S_MAX 65
+
+/* Begins each warning. A gossipd of an earlier release skips what follows the
+ * last address, so it still understands this finder. */
+#define FINDING_WARNING_MARK '\t'
+#define FINDING_WARNINGS_MAX 10 /* more than any provider gives */
 
 enum finding {
 	FINDING_ADDRESSES = 'a', /* each ends with a newline */

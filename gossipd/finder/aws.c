@@ -2,21 +2,21 @@
 #include <string.h>
 
 #include "aws.h"
-
-#define REGION_BYTES_MAX 32
+#include "common/config/cloud_value.h"
 
 /* clang-format off */
-/* The domains of regions, by how their names begin. The first match counts. */
+/* The domains of regions, by how their names begin. The first match counts.
+ * Source: partitions.json of Amazon's libraries. */
 static const struct {
-	const char *prefix, *domain;
+	const char *prefix, *domain, *dual_stack_domain;
 } domains[] = {
-	{ "cn-",      "amazonaws.com.cn" },
-	{ "eusc-",    "amazonaws.eu" },
-	{ "us-iso-",  "c2s.ic.gov" },
-	{ "us-isob-", "sc2s.sgov.gov" },
-	{ "us-isof-", "csp.hci.ic.gov" },
-	{ "eu-isoe-", "cloud.adc-e.uk" },
-	{ "",         "amazonaws.com" },
+	{ "cn-",      "amazonaws.com.cn", "api.amazonwebservices.com.cn" },
+	{ "eusc-",    "amazonaws.eu",     "api.amazonwebservices.eu" },
+	{ "us-iso-",  "c2s.ic.gov",       "api.aws.ic.gov" },
+	{ "us-isob-", "sc2s.sgov.gov",    "api.aws.scloud" },
+	{ "us-isof-", "csp.hci.ic.gov",   "api.aws.hci.ic.gov" },
+	{ "eu-isoe-", "cloud.adc-e.uk",   "api.cloud-aws.adc-e.uk" },
+	{ "",         "amazonaws.com",    "api.aws" },
 };
 
 /* The likely causes of errors. The first code that begins so counts. */
@@ -44,14 +44,19 @@ begins(const char *text, const char *prefix)
 }
 
 const char *
-aws_url(struct lookup *lookup, const char *service, const char *region)
+aws_url(const struct aws *aws, const char *service)
 {
+	/* In GovCloud, the usual address of IPv4 is the one for FIPS. */
+	bool has_suffix = aws->is_fips && (aws->is_dual_stack ||
+					      !begins(aws->region, "us-gov-"));
 	size_t i = 0;
 
-	while (!begins(region, domains[i].prefix))
+	while (!begins(aws->region, domains[i].prefix))
 		i++;
-	return (lookup_text(
-	    lookup, "https://%s.%s.%s", service, region, domains[i].domain));
+	return (lookup_text(aws->lookup, "https://%s%s.%s.%s", service,
+	    has_suffix ? "-fips" : "", aws->region,
+	    aws->is_dual_stack ? domains[i].dual_stack_domain
+			       : domains[i].domain));
 }
 
 /* EC2 throttles with status 503 and STS with 400, so only the code tells. */
@@ -141,10 +146,7 @@ page_ask(struct aws *aws, const char *page, struct aws_reply *reply)
 static bool
 region_check(struct aws *aws)
 {
-	size_t size =
-	    strspn(aws->region, "abcdefghijklmnopqrstuvwxyz0123456789-");
-
-	if (size == 0 || size > REGION_BYTES_MAX || aws->region[size] != '\0')
+	if (!cloud_value_is_region(aws->region))
 		return (lookup_fail(aws->lookup,
 		    "\"%s\" is not the name of a region, such as eu-west-1",
 		    aws->region));
@@ -166,7 +168,7 @@ aws_find(struct lookup *lookup, void *prepared)
 	if (!region_check(aws) || (aws->fetch != NULL && !aws->fetch(aws)))
 		return (false);
 	if (aws->ec2_url == NULL)
-		aws->ec2_url = aws_url(lookup, "ec2", aws->region);
+		aws->ec2_url = aws_url(aws, "ec2");
 	for (;;) {
 		if (page_ask(aws, page, &reply)) {
 			if ((page = reply.next_token) == NULL)

@@ -27,6 +27,7 @@ struct aws {
 	/* Gets a new key; NULL if the key was given. */
 	bool (*fetch)(struct aws *);
 	const char *ec2_url, *sts_url; /* NULL: that of the region */
+	bool is_fips, is_dual_stack;   /* choose among the region's addresses */
 	const char *task_url;	       /* NULL outside ECS */
 	const char *metadata_url;      /* NULL if it is forbidden */
 	const char *metadata_header;   /* with the token of IMDSv2, or NULL */
@@ -53,8 +54,8 @@ struct aws_profile {
 const char *aws_profile_read(
     struct lookup *, struct slice, struct aws_profile *);
 
-/* Returns the default base address of a service in a region. */
-const char *aws_url(struct lookup *, const char *service, const char *region);
+/* Returns the default base address of a service in the region. */
+const char *aws_url(const struct aws *, const char *service);
 /* Post a form. Fails unless the reply's outermost element is `root`; `code`
  * then tells an error of the service. `service` is its name for users. */
 MUST_CHECK bool aws_post(struct aws *, const char *service,

@@ -67,7 +67,7 @@ aws_fetch_web_identity(struct aws *aws)
 	struct aws_reply reply;
 
 	if (aws->sts_url == NULL)
-		aws->sts_url = aws_url(lookup, "sts", aws->region);
+		aws->sts_url = aws_url(aws, "sts");
 	request.url = lookup_text(lookup, "%s/", aws->sts_url);
 	return (aws_post(aws, "STS", &request,
 		    "AssumeRoleWithWebIdentityResponse", &reply) &&

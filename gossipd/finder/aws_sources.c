@@ -1,7 +1,9 @@
 /*
  * Reads the settings of the provider aws, and chooses the source of credentials
- * in the order of Amazon's library for Go. The first source that is set up
- * counts: if it fails, no other identity is tried.
+ * in the order of Amazon's library for Go. A source that is incomplete, or
+ * needs what is not built, is passed over as in Consul, since its files and
+ * variables are often meant for other programs. A warning then names the
+ * identity that is used. If Amazon refuses that one, no other is tried.
  */
 #include <arpa/inet.h>
 #include <curl/curl.h>
@@ -9,6 +11,7 @@
 #include <strings.h>
 
 #include "aws.h"
+#include "common/config/cloud_value.h"
 
 /* Set a base address from its key in the line, or else from a variable. If
  * neither is given, *url stays. */
@@ -23,14 +26,39 @@ base_read(struct lookup *lookup, const char *key, const char *value,
 		value = lookup_variable(lookup, variable);
 	if (value == NULL)
 		return (true);
-	if (strncmp(value, "https://", 8) != 0 &&
-	    strncmp(value, "http://", 7) != 0)
+	if (!cloud_value_is_url(value))
 		return (lookup_fail(
 		    lookup, "%s must begin with https:// or http://", name));
 	for (size = (int)strlen(value); value[size - 1] == '/';)
 		size--;
 	*url = lookup_text(lookup, "%.*s", size, value);
 	return (true);
+}
+
+/* Returns whether a variable is "true", in any case. */
+static bool
+switch_read(struct lookup *lookup, const char *variable)
+{
+	const char *value = lookup_variable(lookup, variable);
+
+	if (value == NULL || strcasecmp(value, "false") == 0)
+		return (false);
+	if (strcasecmp(value, "true") == 0)
+		return (true);
+	lookup_warn(lookup, "%s is neither true nor false, and counts as false",
+	    variable);
+	return (false);
+}
+
+/* Returns whether a key has both its parts. Half a key gets a warning. */
+static bool
+key_is_whole(struct aws *aws, struct aws_key key)
+{
+	if ((key.id == NULL) != (key.secret == NULL))
+		lookup_warn(aws->lookup, "the credentials of %s lack the %s",
+		    aws->source,
+		    key.id == NULL ? "access key ID" : "secret access key");
+	return (key.id != NULL && key.secret != NULL);
 }
 
 static bool
@@ -57,53 +85,52 @@ web_identity_prepare(struct aws *aws, const char *path)
 	return (true);
 }
 
-static bool
+/* A file that cannot be used adds nothing to the profile. */
+static void
 profile_file_read(struct lookup *lookup, const char *variable,
     const char *in_home, struct aws_profile *profile)
 {
 	const char *path = lookup_variable(lookup, variable), *fault;
+	struct aws_profile extended = *profile;
 	struct slice file;
 
 	if (path == NULL)
 		path = lookup_home_file(lookup, in_home);
 	if (path == NULL || strcmp(path, "/dev/null") == 0)
-		return (true);
+		return;
 	if (!lookup_file(lookup, path, &file))
-		return (false);
-	fault = aws_profile_read(lookup, file, profile);
-	return (fault == NULL ||
-		lookup_fail(lookup, "cannot use %s: %s", path, fault));
+		lookup_pass_over(lookup);
+	else if ((fault = aws_profile_read(lookup, file, &extended)) != NULL)
+		lookup_warn(lookup, "cannot use %s: %s", path, fault);
+	else
+		*profile = extended;
 }
 
-/* Take the profile's key, if it has one. The file `config` is read as well,
+/* Returns whether the profile has a key. The file `config` is read as well,
  * because a role that is named there must not be passed over in silence. */
 static bool
-profile_prepare(struct aws *aws)
+profile_key_find(struct aws *aws, struct aws_key *key)
 {
 	struct lookup *lookup = aws->lookup;
 	const char *name = lookup_variable(lookup, "AWS_PROFILE");
 	struct aws_profile profile = { .name = name ? name : "default" };
 	bool has_key;
 
-	if (!profile_file_read(
-		lookup, "AWS_CONFIG_FILE", ".aws/config", &profile) ||
-	    !profile_file_read(lookup, "AWS_SHARED_CREDENTIALS_FILE",
-		".aws/credentials", &profile))
-		return (false);
-	if (name != NULL && !profile.is_found)
-		return (lookup_fail(lookup,
-		    "the profile %s of AWS_PROFILE is not in the shared files; "
-		    "check AWS_SHARED_CREDENTIALS_FILE, or ~/.aws/credentials",
-		    name));
-	has_key = profile.key.id != NULL || profile.key.secret != NULL;
-	if (profile.has_role || (profile.lacking != NULL && !has_key))
-		return (lookup_fail(lookup,
-		    "the profile %s needs %s, which is not built; use a "
-		    "profile with keys, or the machine's own role",
-		    profile.name,
-		    profile.has_role ? "role_arn" : profile.lacking));
+	profile_file_read(lookup, "AWS_CONFIG_FILE", ".aws/config", &profile);
+	profile_file_read(lookup, "AWS_SHARED_CREDENTIALS_FILE",
+	    ".aws/credentials", &profile);
 	aws->source = lookup_text(lookup, "the profile %s", profile.name);
-	return (!has_key || aws_key_set(aws, profile.key));
+	has_key = key_is_whole(aws, profile.key);
+	if (profile.has_role || (profile.lacking != NULL && !has_key))
+		lookup_warn(lookup,
+		    "the profile %s needs %s, which is not built", profile.name,
+		    profile.has_role ? "role_arn" : profile.lacking);
+	else if (name != NULL && !has_key)
+		lookup_warn(lookup, "the profile %s of AWS_PROFILE %s", name,
+		    profile.is_found ? "has no key"
+				     : "is not in the shared files");
+	*key = profile.key;
+	return (has_key);
 }
 
 /* Returns whether a URL has TLS, or names loopback or the agent of ECS or EKS.
@@ -198,19 +225,22 @@ source_choose(struct aws *aws)
 		key.secret = lookup_variable(lookup, "AWS_SECRET_ACCESS_KEY");
 		key.token = lookup_variable(lookup, "AWS_SESSION_TOKEN");
 	}
-	if (key.id != NULL || key.secret != NULL)
+	if (key_is_whole(aws, key))
 		return (aws_key_set(aws, key));
-	if (path != NULL)
-		return (web_identity_prepare(aws, path));
-	return (
-	    profile_prepare(aws) && (aws->key.id != NULL || role_prepare(aws)));
+	if (path != NULL) {
+		if (web_identity_prepare(aws, path))
+			return (true);
+		lookup_pass_over(lookup);
+	}
+	if (profile_key_find(aws, &key))
+		return (aws_key_set(aws, key));
+	return (role_prepare(aws));
 }
 
 void *
 aws_prepare(struct lookup *lookup)
 {
 	struct aws *aws = arena_alloc(&lookup->arena, sizeof(*aws));
-	const char *off = lookup_variable(lookup, "AWS_EC2_METADATA_DISABLED");
 
 	aws->lookup = lookup;
 	aws->region = lookup->line.region;
@@ -224,7 +254,14 @@ aws_prepare(struct lookup *lookup)
 	    !base_read(lookup, NULL, NULL, "AWS_EC2_METADATA_SERVICE_ENDPOINT",
 		&aws->metadata_url))
 		return (NULL);
-	if (off != NULL && strcasecmp(off, "true") == 0)
+	if (switch_read(lookup, "AWS_EC2_METADATA_DISABLED"))
 		aws->metadata_url = NULL;
-	return (source_choose(aws) ? aws : NULL);
+	aws->is_fips = switch_read(lookup, "AWS_USE_FIPS_ENDPOINT");
+	aws->is_dual_stack = switch_read(lookup, "AWS_USE_DUALSTACK_ENDPOINT");
+	if (!source_choose(aws))
+		return (NULL);
+	if (lookup->warning_count > 0)
+		lookup_warn(lookup, "the look-up uses the credentials of %s",
+		    aws->source);
+	return (aws);
 }

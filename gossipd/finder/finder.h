@@ -20,6 +20,7 @@
 #include "common/base/clock.h"
 #include "common/codec/json.h"
 #include "common/config/cloud_line.h"
+#include "common/daemon/finding.h"
 
 #define LOOKUP_TIME_MAX	       SECONDS(60)
 #define LOOKUP_REQUESTS_MAX    1000	  /* with all pages and all retries */
@@ -33,6 +34,10 @@ struct lookup {
 	struct buf addresses; /* one on each line */
 	size_t address_count;
 	struct buf why; /* the last failure */
+	const char *warnings[FINDING_WARNINGS_MAX];
+	size_t warning_count;
+	/* The host and the proxy of the last reply, if it came by a proxy. */
+	const char *proxied;
 	bool is_throttled;
 	struct instant deadline;
 	struct slice_list secrets; /* see lookup_secret() */
@@ -43,6 +48,10 @@ struct lookup {
  * into the old reason. Users read it in `status`: it says what has failed, then
  * the likely cause, in at most 400 bytes. */
 bool lookup_fail(struct lookup *, const char *format, ...) PRINTF_LIKE(2, 3);
+/* Note a setting that the look-up passes over, for the agent's log. */
+void lookup_warn(struct lookup *, const char *format, ...) PRINTF_LIKE(2, 3);
+/* Turn the last failure into a warning, because the look-up goes on. */
+void lookup_pass_over(struct lookup *);
 /* Add an IP address or a host name to the result. With port 0 it gets the port
  * of the pool. Fails if the text is neither, or if there are too many. */
 MUST_CHECK bool lookup_add(struct lookup *, struct slice host, unsigned port);

@@ -10,9 +10,11 @@
 #include "gce.h"
 
 #define API_URL		"https://compute.googleapis.com"
-#define METADATA_HOST	"metadata.google.internal"
 #define ZONES_ASKED_MAX 12 /* one by one */
 #define INSTANCE_FIELDS "(status,tags/items,labels,networkInterfaces/networkIP)"
+/* Google's library asks this address too, since DNS may be slow or lack the
+ * name metadata.google.internal. */
+#define METADATA_HOST "169.254.169.254"
 
 typedef bool page_reader(struct lookup *, struct gce *, const struct json *);
 

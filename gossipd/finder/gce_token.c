@@ -140,20 +140,34 @@ gce_credentials_parse(
 	    path, type != NULL ? type : ""));
 }
 
+static bool
+file_read(struct lookup *lookup, struct gce *gce, const char *path)
+{
+	struct slice text;
+
+	return (lookup_file(lookup, path, &text) &&
+		gce_credentials_parse(lookup, gce, text, path));
+}
+
+/* A file that the user has named must work. Nobody has named gcloud's file,
+ * which may be meant for other programs. */
 bool
 gce_credentials_read(struct lookup *lookup, struct gce *gce)
 {
 	const char *path = lookup->line.credentials_file;
-	struct slice text;
 
 	if (path == NULL)
 		path =
 		    lookup_variable(lookup, "GOOGLE_APPLICATION_CREDENTIALS");
-	if (path == NULL)
-		path = lookup_home_file(lookup, GCLOUD_FILE);
-	return (path == NULL ||
-		(lookup_file(lookup, path, &text) &&
-		    gce_credentials_parse(lookup, gce, text, path)));
+	if (path != NULL)
+		return (file_read(lookup, gce, path));
+	path = lookup_home_file(lookup, GCLOUD_FILE);
+	if (path != NULL && !file_read(lookup, gce, path)) {
+		lookup_pass_over(lookup);
+		lookup_warn(
+		    lookup, "the look-up uses the machine's service account");
+	}
+	return (true);
 }
 
 bool

@@ -1,6 +1,7 @@
 /* Lists pods page by page, and takes the addresses of those that are ready. */
 #include <string.h>
 
+#include "common/config/cloud_value.h"
 #include "k8s.h"
 
 #define PORT_ANNOTATION "consul.hashicorp.com/auto-join-port"
@@ -162,8 +163,7 @@ k8s_find(struct lookup *lookup, void *prepared)
 	struct k8s_listing listing = { 0 };
 	struct web_reply reply;
 
-	if (namespace[strspn(
-		namespace, "abcdefghijklmnopqrstuvwxyz0123456789-")])
+	if (!cloud_value_is_namespace(namespace))
 		return (
 		    lookup_fail(lookup, "a namespace has only a-z, 0-9 and -"));
 	for (unsigned restarts = 0;;) {

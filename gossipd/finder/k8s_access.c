@@ -8,11 +8,12 @@
 #include "k8s.h"
 
 /* The keys that we obey, or that do not change the result. As in Consul, only
- * the line sets the namespace. Any other key with a value is refused. */
+ * the line sets the namespace. Any other key with a value gets a warning. */
 #define CONTEXT_KEYS " cluster user namespace "
-#define CLUSTER_KEYS                                                \
-	" server certificate-authority certificate-authority-data " \
-	"insecure-skip-tls-verify disable-compression "
+#define CLUSTER_KEYS                                                    \
+	" server certificate-authority certificate-authority-data "     \
+	"insecure-skip-tls-verify disable-compression tls-server-name " \
+	"proxy-url "
 #define USER_KEYS                                                 \
 	" client-certificate client-certificate-data client-key " \
 	"client-key-data token tokenFile "
@@ -24,10 +25,32 @@ is_among(struct lookup *lookup, struct slice word, const char *words)
 		    lookup_text(lookup, " %.*s ", SLICE_ARGS(word))) != NULL);
 }
 
-/* Find the cluster, user or context with this name, and check its keys. */
+/* Check the values of the keys that we know, and list the others in *lacking,
+ * each after a blank. */
+static bool
+keys_check(struct lookup *lookup, const struct json *entry, const char *keys,
+    const char **lacking)
+{
+	*lacking = "";
+	for (const struct json *at = entry->first; at != NULL; at = at->next) {
+		if ((at->first == NULL && at->text.size == 0) ||
+		    slice_is(at->key, "extensions"))
+			continue;
+		if (!is_among(lookup, at->key, keys))
+			*lacking = lookup_text(lookup, "%.200s %.*s", *lacking,
+			    SLICE_ARGS(at->key));
+		else if (at->first != NULL ||
+			 slice_find(at->text, 0, 0) != SIZE_MAX)
+			return (lookup_fail(lookup, "%.*s must be a text",
+			    SLICE_ARGS(at->key)));
+	}
+	return (true);
+}
+
+/* Find the cluster, user or context with this name. */
 static bool
 entry_find(struct lookup *lookup, const struct json *root, const char *kind,
-    const char *name, const char *keys, const struct json **entry)
+    const char *name, const struct json **entry)
 {
 	const struct json *at =
 	    lookup_member(root, lookup_text(lookup, "%ss", kind));
@@ -52,20 +75,6 @@ entry_find(struct lookup *lookup, const struct json *root, const char *kind,
 		    "the %s \"%.80s\" has no mapping "
 		    "below \"%s:\"; check the indentation",
 		    kind, name, kind));
-	for (at = (*entry)->first; at != NULL; at = at->next) {
-		if ((at->first == NULL && at->text.size == 0) ||
-		    slice_is(at->key, "extensions"))
-			continue;
-		if (!is_among(lookup, at->key, keys))
-			return (lookup_fail(lookup,
-			    "the key %.*s of a %s is "
-			    "not built; there are:%.*s",
-			    SLICE_ARGS(at->key), kind, (int)strlen(keys) - 1,
-			    keys));
-		if (at->first != NULL || slice_find(at->text, 0, 0) != SIZE_MAX)
-			return (lookup_fail(lookup, "%.*s must be a text",
-			    SLICE_ARGS(at->key)));
-	}
 	return (true);
 }
 
@@ -143,6 +152,8 @@ cluster_read(
 		    lookup, "server must be a URL such as https://HOST:6443"));
 	access->server = lookup_text(lookup, "%.*s",
 	    (int)strlen(server) - (server[strlen(server) - 1] == '/'), server);
+	request->server_name = lookup_string(lookup, entry, "tls-server-name");
+	request->proxy = lookup_string(lookup, entry, "proxy-url");
 	request->is_unverified = is_among(lookup, word, " true yes on ");
 	if (!request->is_unverified &&
 	    !is_among(lookup, word, " false no off "))
@@ -182,19 +193,63 @@ user_read(
 	    token == NULL || token_set(lookup, access, slice_of_text(token)));
 }
 
+/* Find the cluster or the context, and warn of the keys that we lack. */
+static bool
+settings_find(struct lookup *lookup, const struct json *root, const char *kind,
+    const char *name, const char *keys, const struct json **entry)
+{
+	const char *lacking;
+
+	if (!entry_find(lookup, root, kind, name, entry) ||
+	    !keys_check(lookup, *entry, keys, &lacking))
+		return (false);
+	if (lacking[0] != '\0')
+		lookup_warn(lookup,
+		    "these keys of the kubeconfig's %s are not built:%s", kind,
+		    lacking);
+	return (true);
+}
+
+/* A key that we lack is passed over only beside credentials that we can use. */
+static bool
+credentials_read(struct lookup *lookup, const struct json *root,
+    const char *name, struct k8s_access *access)
+{
+	const struct json *user = NULL;
+	const char *lacking;
+
+	if (!entry_find(lookup, root, "user", name, &user) ||
+	    !keys_check(lookup, user, USER_KEYS, &lacking) ||
+	    !user_read(lookup, user, access))
+		return (false);
+	if (lacking[0] == '\0')
+		return (true);
+	if (access->request.headers[0] == NULL &&
+	    access->request.certificate.size == 0)
+		return (lookup_fail(lookup,
+		    "the user \"%.80s\" needs a token or a client certificate, "
+		    "because these keys are not built:%s",
+		    name, lacking));
+	lookup_warn(lookup,
+	    "the look-up uses only the token or certificate of the "
+	    "kubeconfig's user \"%.80s\", because these keys are not built:%s",
+	    name, lacking);
+	return (true);
+}
+
 bool
 k8s_kubeconfig(
     struct lookup *lookup, struct slice text, struct k8s_access *access)
 {
 	const struct json *root = k8s_yaml(lookup, text);
-	const struct json *context = NULL, *cluster = NULL, *user = NULL;
+	const struct json *context = NULL, *cluster = NULL;
 	const char *name = lookup_string(lookup, root, "current-context");
 
-	if (root == NULL ||
-	    !entry_find(lookup, root, "context", name, CONTEXT_KEYS, &context))
+	if (root == NULL || !settings_find(lookup, root, "context", name,
+				CONTEXT_KEYS, &context))
 		return (false);
 	name = lookup_string(lookup, context, "cluster");
-	if (!entry_find(
+	if (!settings_find(
 		lookup, root, "cluster", name, CLUSTER_KEYS, &cluster) ||
 	    !cluster_read(lookup, cluster, access))
 		return (false);
@@ -202,8 +257,7 @@ k8s_kubeconfig(
 	name = lookup_string(lookup, context, "user");
 	if (name == NULL || strncmp(access->server, "http:", 5) == 0)
 		return (true);
-	return (entry_find(lookup, root, "user", name, USER_KEYS, &user) &&
-		user_read(lookup, user, access));
+	return (credentials_read(lookup, root, name, access));
 }
 
 static bool
@@ -256,6 +310,10 @@ k8s_prepare(struct lookup *lookup)
 	 * another than the one that was meant. */
 	if (named != NULL || (access->source != NULL && host == NULL))
 		return (NULL);
-	buf_reset(&lookup->why);
+	if (access->source != NULL) {
+		lookup_pass_over(lookup);
+		lookup_warn(
+		    lookup, "the look-up uses the pod's service account");
+	}
 	return (account_read(lookup, host, access) ? access : NULL);
 }

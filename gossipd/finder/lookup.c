@@ -100,6 +100,21 @@ secret_size(const struct lookup *l, const char *text)
 	return (longest);
 }
 
+/* Append a text without secrets and control characters, cut to its limit. */
+static void
+safe_put(const struct lookup *l, const char *text, struct buf *out)
+{
+	while (*text != '\0' && out->size < WHY_BYTES_MAX) {
+		size_t size = secret_size(l, text);
+
+		buf_put_slice(
+		    out, size > 0 ? SLICE(SECRET_HIDDEN) : slice(text, 1));
+		text += size > 0 ? size : 1;
+	}
+	(void)buf_text(out);
+	utf8_hide_unsafe(out->data, out->size, ' ');
+}
+
 bool
 lookup_fail(struct lookup *l, const char *format, ...)
 {
@@ -110,16 +125,31 @@ lookup_fail(struct lookup *l, const char *format, ...)
 	text = text_format(l, format, arguments);
 	va_end(arguments);
 	buf_reset(&l->why);
-	while (*text != '\0' && l->why.size < WHY_BYTES_MAX) {
-		size_t size = secret_size(l, text);
-
-		buf_put_slice(
-		    &l->why, size > 0 ? SLICE(SECRET_HIDDEN) : slice(text, 1));
-		text += size > 0 ? size : 1;
-	}
-	(void)buf_text(&l->why);
-	utf8_hide_unsafe(l->why.data, l->why.size, ' ');
+	safe_put(l, text, &l->why);
 	return (false);
+}
+
+void
+lookup_warn(struct lookup *l, const char *format, ...)
+{
+	struct buf safe = { 0 };
+	va_list arguments;
+
+	if (l->warning_count == FINDING_WARNINGS_MAX)
+		return;
+	va_start(arguments, format);
+	safe_put(l, text_format(l, format, arguments), &safe);
+	va_end(arguments);
+	l->warnings[l->warning_count++] =
+	    arena_text(&l->arena, buf_slice(&safe));
+	buf_deinit(&safe);
+}
+
+void
+lookup_pass_over(struct lookup *l)
+{
+	lookup_warn(l, "%s", buf_text(&l->why));
+	buf_reset(&l->why);
 }
 
 /* --- The result. --- */

@@ -1,4 +1,5 @@
 /* Makes one look-up, and ends; see finder.h. */
+#include <openssl/crypto.h>
 #include <signal.h>
 #include <string.h>
 #include <unistd.h>
@@ -40,6 +41,18 @@ look_up(struct lookup *l, struct slice text, int pipe)
 	return (providers[l->line.id].find(l, prepared));
 }
 
+/* `status` shows only the reason, and its cause may be the proxy or a setting
+ * that was passed over. The proxy comes first, because a long text is cut. */
+static void
+failure_complete(struct lookup *l)
+{
+	if (l->proxied != NULL)
+		lookup_fail(l, "asking %s: %s", l->proxied, buf_text(&l->why));
+	for (size_t i = 0; i < l->warning_count; i++)
+		lookup_fail(l, "%s%s%s", buf_text(&l->why),
+		    i == 0 ? ". Before that: " : "; ", l->warnings[i]);
+}
+
 int
 main(void)
 {
@@ -59,15 +72,23 @@ main(void)
 	if (size <= 0 || pipe < 0)
 		fatal(FINDER_NAME " is started by the agent: see "
 				  "proconsul-cloud(7)");
+	/* The host's openssl.cnf could load modules before the sandbox, and
+	 * those of another OpenSSL than the one in the single file. */
+	if (OPENSSL_init_crypto(OPENSSL_INIT_NO_LOAD_CONFIG, NULL) != 1)
+		fatal("libcrypto does not start");
 	l.deadline = instant_add(instant_now(), LOOKUP_TIME_MAX);
 	if (look_up(&l, slice(text, (size_t)size), pipe)) {
 		buf_put_u8(&result, FINDING_ADDRESSES);
 		buf_put_slice(&result, buf_slice(&l.addresses));
 	} else {
+		failure_complete(&l);
 		buf_put_u8(&result,
 		    l.is_throttled ? FINDING_THROTTLED : FINDING_ERROR);
 		buf_put_slice(&result, buf_slice(&l.why));
 	}
+	for (size_t i = 0; i < l.warning_count; i++)
+		buf_printf(
+		    &result, "%c%s", FINDING_WARNING_MARK, l.warnings[i]);
 	buf_put_u8(&result, '\0');
 	/* The libraries would clean up with calls that the sandbox forbids. */
 	_exit(file_write_open(pipe, buf_slice(&result)) ? 0 : 1);

@@ -8,8 +8,8 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "common/base/host_port.h"
 #include "common/base/xmalloc.h"
+#include "common/config/cloud_value.h"
 #include "srv.h"
 
 #define SRV_PORT_AT   4 /* in the data of a record */
@@ -17,27 +17,12 @@
 
 /* Make IP, IP:PORT or [IP]:PORT the only name server. */
 static bool
-server_set(struct lookup *lookup, res_state resolver, const char *text)
+server_set(res_state resolver, const char *text)
 {
-	struct sockaddr_in v4 = { .sin_family = AF_INET };
-	struct sockaddr_in6 v6 = { .sin6_family = AF_INET6 };
-	struct host_and_port parts;
-	const char *host = text, *digits = "53";
-	unsigned long port;
-	char *end;
+	struct sockaddr_in v4;
+	struct sockaddr_in6 v6;
 
-	if (host_port_split(slice_of_text(text), &parts) &&
-	    parts.fault == NULL) {
-		host = arena_text(&lookup->arena, parts.host);
-		digits = arena_text(&lookup->arena, parts.port);
-	}
-	port = strtoul(digits, &end, 10);
-	if (*end != '\0' || port == 0 || port > UINT16_MAX)
-		return (false);
-	v4.sin_port = v6.sin6_port = htons(port);
-	if (inet_pton(AF_INET6, host, &v6.sin6_addr) == 1)
-		v4.sin_family = AF_UNSPEC;
-	else if (inet_pton(AF_INET, host, &v4.sin_addr) != 1)
+	if (!cloud_value_resolver(text, &v4, &v6))
 		return (false);
 	/* glibc looks for a server of IPv6 in `_ext` if the entry of IPv4 has
 	 * no family, and res_nclose() frees it. */
@@ -68,7 +53,7 @@ srv_prepare(struct lookup *lookup)
 	/* Without EDNS, Consul's DNS gives only three records. */
 	srv->resolver.options |= RES_USE_EDNS0;
 	if (line->resolver == NULL ||
-	    server_set(lookup, &srv->resolver, line->resolver))
+	    server_set(&srv->resolver, line->resolver))
 		return (srv);
 	res_nclose(&srv->resolver);
 	lookup_fail(lookup, "resolver must be IP, IP:PORT or [IP]:PORT, not %s",
@@ -185,6 +170,18 @@ addresses_add(struct lookup *lookup, struct slice reply, ns_sect section,
 	return (true);
 }
 
+/* A target is an absolute name, and the last dot keeps gossipd from trying the
+ * search list. Some zones have an IP address there, which must stay one. */
+static bool
+name_add(struct lookup *lookup, const char *target, unsigned port)
+{
+	struct in_addr ip;
+
+	if (inet_pton(AF_INET, target, &ip) != 1)
+		target = lookup_text(lookup, "%s.", target);
+	return (lookup_add(lookup, slice_of_text(target), port));
+}
+
 /* gossipd would resolve a name by the system's resolver. So if the line names
  * another, we ask that one, and skip a target for which it has no address. */
 static bool
@@ -199,7 +196,7 @@ target_add(struct lookup *lookup, struct srv *srv, struct slice reply,
 	if (lookup->address_count > before)
 		return (true);
 	if (lookup->line.resolver == NULL)
-		return (lookup_add(lookup, slice_of_text(target), port));
+		return (name_add(lookup, target, port));
 	for (size_t i = 0; i < sizeof(types) / sizeof(types[0]); i++)
 		if (ask(lookup, srv, target, types[i], &reply) &&
 		    !addresses_add(lookup, reply, ns_s_an, NULL, port))

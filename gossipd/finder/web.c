@@ -1,18 +1,17 @@
 /* The HTTP requests of a look-up; see web.h. */
-#include <arpa/inet.h>
 #include <curl/curl.h>
 #include <openssl/err.h>
 #include <openssl/pem.h>
 #include <openssl/ssl.h>
 #include <poll.h>
 #include <string.h>
-#include <strings.h>
 #include <unistd.h>
 
 #include "common/base/entropy.h"
 #include "common/base/release.h"
 #include "common/log/log.h"
 #include "common/tls/tls_system.h"
+#include "route.h"
 #include "web.h"
 
 #define TRIES_MAX 3
@@ -31,7 +30,7 @@
 struct web {
 	CURL *curl; /* owned; keeps connections for the next pages */
 	int pipe;   /* lent; to gossipd */
-	const char *http_proxy, *https_proxy, *no_proxy;
+	struct route_settings proxies;
 	struct buf system;	  /* its CAs, in PEM */
 	struct slice authorities; /* of this request */
 	struct buf body;
@@ -39,16 +38,6 @@ struct web {
 	size_t request_count;
 	char error[CURL_ERROR_SIZE];
 };
-
-static const char *
-variable_of(struct lookup *l, const char *upper, const char *lower)
-{
-	const char *value = lookup_variable(l, upper);
-
-	if (value == NULL)
-		value = lookup_variable(l, lower);
-	return (value != NULL ? value : "");
-}
 
 void
 web_init(struct lookup *l, int pipe)
@@ -59,14 +48,7 @@ web_init(struct lookup *l, int pipe)
 	    (w->curl = curl_easy_init()) == NULL)
 		fatal("libcurl does not start");
 	w->pipe = pipe;
-	w->http_proxy = variable_of(l, "HTTP_PROXY", "http_proxy");
-	w->https_proxy = variable_of(l, "HTTPS_PROXY", "https_proxy");
-	w->no_proxy = variable_of(l, "NO_PROXY", "no_proxy");
-	/* libcurl quotes a proxy that it cannot parse, with its password. */
-	if (strchr(w->http_proxy, '@') != NULL)
-		lookup_secret(l, slice_of_text(w->http_proxy));
-	if (strchr(w->https_proxy, '@') != NULL)
-		lookup_secret(l, slice_of_text(w->https_proxy));
+	w->proxies = route_settings_read(l);
 	tls_system_read(TLS_ALL_SOURCES, &w->system);
 }
 
@@ -105,37 +87,6 @@ on_progress(void *arg, curl_off_t a, curl_off_t b, curl_off_t c, curl_off_t d)
 	(void)a, (void)b, (void)c, (void)d;
 	pause_ms(arg, 0);
 	return (0);
-}
-
-/* Returns the host of a URL, or NULL if that is no URL of HTTP or HTTPS. */
-static const char *
-host_of(struct lookup *l, const char *text)
-{
-	CURLU *url = curl_url();
-	const char *copy = NULL;
-	char *host = NULL;
-
-	if ((strncasecmp(text, "http://", 7) == 0 ||
-		strncasecmp(text, "https://", 8) == 0) &&
-	    curl_url_set(url, CURLUPART_URL, text, 0) == CURLUE_OK &&
-	    curl_url_get(url, CURLUPART_HOST, &host, 0) == CURLUE_OK)
-		copy = arena_text(&l->arena, slice_of_text(host));
-	curl_free(host);
-	curl_url_cleanup(url);
-	return (copy);
-}
-
-/* Returns "" for none. Go leaves out loopback as well. */
-static const char *
-proxy_of(const struct web *w, const struct web_request *q, const char *host)
-{
-	uint8_t ip[4];
-
-	if (q->is_metadata || strcmp(host, "localhost") == 0 ||
-	    strcmp(host, "[::1]") == 0 ||
-	    (inet_pton(AF_INET, host, ip) == 1 && ip[0] == 127))
-		return ("");
-	return (q->url[4] == ':' ? w->http_proxy : w->https_proxy);
 }
 
 static bool
@@ -202,11 +153,12 @@ security_set(struct web *w, const struct web_request *q)
 }
 
 static CURLcode
-try_once(struct lookup *l, const struct web_request *q, const char *host)
+try_once(
+    struct lookup *l, const struct web_request *q, const struct route *route)
 {
 	long limit_ms = q->is_metadata ? METADATA_MS : REQUEST_MS;
 	long left = left_ms(l);
-	struct curl_slist *headers = NULL;
+	struct curl_slist *headers = NULL, *servers = NULL;
 	struct web *w = l->web;
 	CURL *c = w->curl;
 	CURLcode code;
@@ -214,19 +166,27 @@ try_once(struct lookup *l, const struct web_request *q, const char *host)
 	for (size_t i = 0; i < WEB_HEADERS_MAX; i++)
 		if (q->headers[i] != NULL)
 			headers = curl_slist_append(headers, q->headers[i]);
+	if (route->server != NULL) {
+		headers = curl_slist_append(
+		    headers, lookup_text(l, "Host: %s", route->server));
+		servers = curl_slist_append(
+		    servers, lookup_text(l, "::%s", route->server));
+	}
 	buf_reset(&w->body);
 	w->error[0] = '\0';
 	w->is_too_large = false;
 	curl_easy_reset(c);
-	curl_easy_setopt(c, CURLOPT_URL, q->url);
+	curl_easy_setopt(c, CURLOPT_URL, route->url);
+	curl_easy_setopt(c, CURLOPT_CONNECT_TO, servers);
 	curl_easy_setopt(c, CURLOPT_CUSTOMREQUEST, q->method);
 	if (q->form != NULL)
 		curl_easy_setopt(c, CURLOPT_POSTFIELDS, q->form);
 	curl_easy_setopt(c, CURLOPT_HTTPHEADER, headers);
 	curl_easy_setopt(c, CURLOPT_USERAGENT,
 	    lookup_text(l, "proconsul/%s", release_text()));
-	curl_easy_setopt(c, CURLOPT_PROXY, proxy_of(w, q, host));
-	curl_easy_setopt(c, CURLOPT_NOPROXY, w->no_proxy);
+	curl_easy_setopt(c, CURLOPT_PROXY, route->proxy);
+	curl_easy_setopt(c, CURLOPT_PROXYPORT, route->proxy_port);
+	curl_easy_setopt(c, CURLOPT_NOPROXY, "");
 	curl_easy_setopt(c, CURLOPT_NOSIGNAL, 1L);
 	curl_easy_setopt(c, CURLOPT_CONNECTTIMEOUT_MS, (long)CONNECT_MS);
 	curl_easy_setopt(c, CURLOPT_TIMEOUT_MS,
@@ -239,6 +199,7 @@ try_once(struct lookup *l, const struct web_request *q, const char *host)
 	curl_easy_setopt(c, CURLOPT_NOPROGRESS, 0L);
 	code = security_set(w, q) ? curl_easy_perform(c) : CURLE_NOT_BUILT_IN;
 	curl_slist_free_all(headers);
+	curl_slist_free_all(servers);
 	return (code);
 }
 
@@ -271,10 +232,14 @@ back_off(struct lookup *l, unsigned tries)
 }
 
 static bool
-failure_tell(struct lookup *l, CURLcode code, const char *host)
+failure_tell(struct lookup *l, CURLcode code, const struct route *route)
 {
+	const char *host = route->shown;
 	const struct web *w = l->web;
 
+	/* libcurl quotes a proxy that it cannot use, with its password. */
+	if (strchr(route->proxy, '@') != NULL)
+		lookup_secret(l, slice_of_text(route->proxy));
 	if (w->is_too_large)
 		return (lookup_fail(l,
 		    "the reply of %s is larger than the limit of %d MiB", host,
@@ -293,16 +258,15 @@ failure_tell(struct lookup *l, CURLcode code, const char *host)
 bool
 web_ask(struct lookup *l, const struct web_request *q, struct web_reply *reply)
 {
-	const char *host = host_of(l, q->url);
 	struct web *w = l->web;
+	struct route route;
 	unsigned tries = 0;
 	bool is_again;
 	CURLcode code;
 
-	if (host == NULL)
-		return (lookup_fail(l,
-		    "%.*s is not a URL that begins with http:// or https://",
-		    (int)strcspn(q->url, "?@"), q->url));
+	l->proxied = NULL;
+	if (!route_choose(l, &w->proxies, q, &route))
+		return (false);
 	for (size_t i = 0; i < WEB_HEADERS_MAX; i++)
 		if (q->headers[i] != NULL && strpbrk(q->headers[i], "\r\n"))
 			return (lookup_fail(l,
@@ -312,8 +276,8 @@ web_ask(struct lookup *l, const struct web_request *q, struct web_reply *reply)
 		if (w->request_count++ >= LOOKUP_REQUESTS_MAX)
 			return (lookup_fail(l,
 			    "%s has more pages than the limit of %d requests",
-			    host, LOOKUP_REQUESTS_MAX));
-		code = try_once(l, q, host);
+			    route.shown, LOOKUP_REQUESTS_MAX));
+		code = try_once(l, q, &route);
 		*reply = (struct web_reply){ 0 };
 		curl_easy_getinfo(
 		    w->curl, CURLINFO_RESPONSE_CODE, &reply->status);
@@ -329,11 +293,13 @@ web_ask(struct lookup *l, const struct web_request *q, struct web_reply *reply)
 	} while (is_again && !q->is_tried_once && ++tries < TRIES_MAX &&
 		 back_off(l, tries));
 	if (code != CURLE_OK)
-		return (failure_tell(l, code, host));
+		return (failure_tell(l, code, &route));
 	if (reply->status / 100 == 3)
 		return (lookup_fail(l,
 		    "%s answered with a redirect (%ld), which is not followed: "
 		    "check the address",
-		    host, reply->status));
+		    route.shown, reply->status));
+	if (route.proxy[0] != '\0')
+		l->proxied = route.shown;
 	return (true);
 }

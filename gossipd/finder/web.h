@@ -3,8 +3,7 @@
  *
  * A request is tried again if it could not be sent, if its reply was cut, and
  * after 429, 500, 502, 503 and 504, with growing pauses that obey Retry-After.
- * No redirect is followed. HTTP_PROXY, HTTPS_PROXY and NO_PROXY apply, except
- * to metadata and to loopback.
+ * No redirect is followed. route.h chooses the proxy.
  *
  * Limits  those of finder.h
  */
@@ -30,12 +29,14 @@ struct web_request {
 	/* Goes through no proxy, and waits only two seconds for each try. */
 	bool is_metadata;
 	bool is_tried_once;
+	const char *proxy; /* in place of the variables, and for any host */
 	/* Tells the provider's own way of saying 429. */
 	bool (*is_throttled)(const struct web_reply *);
 	/* For Signature Version 4: "aws:amz:REGION:SERVICE", and the key. */
 	const char *sigv4, *key_id, *secret_key;
 	/* For TLS, in PEM. Without `authorities`, those of the system count. */
 	struct slice authorities, certificate, private_key;
+	const char *server_name; /* in place of the host of the URL */
 	bool is_unverified;
 };
 
@@ -44,7 +45,7 @@ struct web_request {
 void web_init(struct lookup *, int pipe);
 /* Returns true with a whole reply of any status but a redirect. If the last try
  * was throttled as well, it sets is_throttled of the look-up. Otherwise the
- * failure names the host and the cause. */
+ * failure names the host, any proxy, and the cause. */
 MUST_CHECK bool web_ask(
     struct lookup *, const struct web_request *, struct web_reply *);
 

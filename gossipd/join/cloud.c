@@ -115,6 +115,38 @@ addresses_keep(struct cloud *c, struct slice text)
 	slices_sort_unique(c->addresses.items, &c->addresses.count);
 }
 
+/* Log the warnings at the end of the finder's text, unless they are those of
+ * the last look-up. Returns the text before them. */
+static struct slice
+warnings_take(struct cloud *c, struct slice text)
+{
+	size_t first = slice_find(text, FINDING_WARNING_MARK, 0);
+	struct slice result =
+	    first == SIZE_MAX ? text : slice_head(text, first);
+	struct slice rest = slice_tail(text, result.size);
+	uint64_t hash = slice_hash(rest);
+	struct buf quoted = { 0 };
+
+	for (size_t i = 0;
+	     i < FINDING_WARNINGS_MAX && rest.size > 0 && hash != c->warned;
+	     i++) {
+		size_t next = slice_find(rest, FINDING_WARNING_MARK, 1);
+		size_t end = next == SIZE_MAX ? rest.size : next;
+
+		buf_reset(&quoted);
+		buf_put_quoted(
+		    &quoted, text_keep(c, slice(rest.data + 1, end - 1)));
+		log_warn("agent", "Cloud auto-join passes over a setting",
+		    "cluster=%.*s provider=%.*s warning=%s",
+		    SLICE_ARGS(c->last.pool), SLICE_ARGS(c->last.provider),
+		    buf_text(&quoted));
+		rest = slice_tail(rest, end);
+	}
+	c->warned = hash;
+	buf_deinit(&quoted);
+	return (result);
+}
+
 static void
 finish(struct cloud *c, enum finding finding, struct slice text)
 {
@@ -128,6 +160,7 @@ finish(struct cloud *c, enum finding finding, struct slice text)
 	arena_deinit(&c->arena);
 	c->addresses = (struct slice_list){ 0 };
 	c->last.error = SLICE("");
+	text = warnings_take(c, text);
 	if (finding == FINDING_ADDRESSES)
 		addresses_keep(c, text);
 	else

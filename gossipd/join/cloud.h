@@ -29,6 +29,7 @@ struct cloud {
 	struct arena arena; /* of the result */
 	struct buf read;
 	uint64_t logged; /* a hash of the result that was logged last */
+	uint64_t warned; /* the same for the warnings */
 	ev_io pipe;
 	ev_timer patience, lonely;
 	char part[32]; /* of the condition */

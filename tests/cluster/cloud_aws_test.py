@@ -21,6 +21,7 @@ KEYS = f"{REGION} access_key_id=LINE secret_access_key=hush-line"
 ROLES = "/latest/meta-data/iam/security-credentials/"
 IDENTITY = "/latest/dynamic/instance-identity/document"
 TOKEN = "/latest/api/token"
+MACHINE = "the instance's role"
 
 
 def page(*addresses, token=""):
@@ -82,12 +83,20 @@ class Amazon:
         line = f'provider=aws tag_key="a b" tag_value="c&d=e" {keys}'
         line += f" endpoint={self.url}/ec2 container_endpoint={self.url}"
         result = cloud.find(line, **bases | variables)
-        assert "hush" not in (result.error or ""), result
+        assert "hush" not in result.error + result.warnings, result
         return result
 
     def finds(self, addresses, *arguments, **variables):
         result = self.find(*arguments, **variables)
         assert (result.addresses, result.error or "") == (addresses, ""), result
+        assert not result.warnings, result.warnings
+
+    def passes_over(self, words, source, **variables):
+        """The look-up succeeds, and says what it has passed over and what it uses instead."""
+        result = self.find(REGION, **variables)
+        assert result.addresses == ["10.0.0.1"], result
+        assert words in result.warnings, result.warnings
+        assert result.warnings.endswith("uses the credentials of " + source), result.warnings
 
     def fails(self, words, *arguments, **variables):
         result = self.find(*arguments, **variables)
@@ -145,10 +154,8 @@ def sources(amazon):
 
 
 def bad_keys(amazon):
-    amazon.fails("lack the secret access key", REGION, AWS_ACCESS_KEY_ID="A")
     amazon.fails("a line break", REGION, AWS_ACCESS_KEY_ID="A", AWS_SECRET_ACCESS_KEY="hush-a\n")
     web = {"AWS_WEB_IDENTITY_TOKEN_FILE": file("jwt", "hush.jwt")}
-    amazon.fails("needs AWS_ROLE_ARN", REGION, **web)
     what = "<Code>InvalidIdentityToken</Code><Message>not hush.jwt</Message>"
     refusal = {"/sts/": [(400, f"<ErrorResponse><Error>{what}</Error></ErrorResponse>")]}
     amazon.fails("no OpenID Connect provider", REGION, refusal, AWS_ROLE_ARN="a", **web)
@@ -162,13 +169,41 @@ def profiles(amazon):
         "AWS_CONFIG_FILE": file("config", config),
         "AWS_SHARED_CREDENTIALS_FILE": file("credentials", keys),
     }
-    for name, setting in ("a", "role_arn"), ("b", "sso_session"), ("c", "credential_process"):
-        amazon.fails(f"profile {name} needs {setting}", REGION, AWS_PROFILE=name, **files)
-    amazon.fails("profile e of AWS_PROFILE is not in", REGION, AWS_PROFILE="e", **files)
+    amazon.passes_over("a needs role_arn", "the profile a", AWS_PROFILE="a", **files)
+    amazon.signed_by("D", is_temporary=False)
+    for name, words in [
+        ("b", "needs sso_session"),
+        ("c", "needs credential_process"),
+        ("e", "of AWS_PROFILE is not in"),
+        ("default", "of AWS_PROFILE has no key"),
+    ]:
+        amazon.passes_over(f"profile {name} {words}", MACHINE, AWS_PROFILE=name, **files)
+        amazon.signed_by("INSTANCE")
+    other = file("other", "[default]\nrole_arn=x\n")
+    amazon.passes_over("default needs role_arn", MACHINE, AWS_CONFIG_FILE=other)
     amazon.finds(["10.0.0.1"], REGION, AWS_PROFILE="d", **files)
     amazon.signed_by("D", is_temporary=False)
     amazon.finds(["10.0.0.1"], REGION, **files)
     amazon.signed_by("INSTANCE")
+
+
+def incomplete(amazon):
+    Path(FOLDER, "home/.aws/config").mkdir(parents=True)  # which even root cannot read
+    half = "[default]\naws_secret_access_key=hush-half\n"
+    broken = "[default]\naws_access_key_id=D\naws_secret_access_key=hush-D\nhush\n"
+    for words, variables in [
+        ("home/.aws/config: it is not a regular file", {"HOME": f"{FOLDER}/home"}),
+        ("cannot read /nonexistent", {"AWS_SHARED_CREDENTIALS_FILE": "/nonexistent"}),
+        ("profile default of AWS_PROFILE is not in", {"AWS_PROFILE": "default"}),
+        ("default lack the access key ID", {"AWS_CONFIG_FILE": file("half", half)}),
+        ("NAME = VALUE", {"AWS_CONFIG_FILE": file("broken", broken)}),
+        ("environment lack the secret access key", {"AWS_ACCESS_KEY_ID": "A"}),
+        ("needs AWS_ROLE_ARN", {"AWS_WEB_IDENTITY_TOKEN_FILE": file("jwt", "hush.jwt")}),
+        ("cannot read /none", {"AWS_WEB_IDENTITY_TOKEN_FILE": "/none", "AWS_ROLE_ARN": "a"}),
+    ]:
+        amazon.passes_over(words, MACHINE, **variables)
+        amazon.signed_by("INSTANCE")
+    amazon.fails("profile e of AWS_PROFILE", REGION, {ROLES: [(404, "")]}, AWS_PROFILE="e")
 
 
 def container(amazon):
@@ -267,7 +302,8 @@ def damaged(amazon):
 CASES = {
     "the sources of credentials count in their order": sources,
     "keys that cannot work are explained": bad_keys,
-    "a profile that needs what is not built is refused by name": profiles,
+    "a profile that needs what is not built is passed over by name": profiles,
+    "sources that are incomplete or unreadable are passed over": incomplete,
     "a container has its own region and token": container,
     "an instance is asked with a token, or else without": instance,
     "failures of the metadata name their causes": bad_instance,

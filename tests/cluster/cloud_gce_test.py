@@ -78,10 +78,32 @@ def order_of_files(server, google):
     finds(ONE, find(server, keys, **place))
     other = credentials(google, gcloud, type="external_account")
     fails(find(server, keys, **place), "external_account", gcloud)
+    fails(find(server, keys, GOOGLE_APPLICATION_CREDENTIALS=other), "external_account")
     finds(ONE, find(server, keys, GOOGLE_APPLICATION_CREDENTIALS=account(google), **place))
     keys += f" credentials_file={account(google)}"
     finds(ONE, find(server, keys, GOOGLE_APPLICATION_CREDENTIALS=other, **place))
     assert paths(server) == ["/token", "aggregated/instances"], paths(server)
+
+
+def unusable_file_of_gcloud(server, google):
+    gcloud = "home/.config/gcloud/application_default_credentials.json"
+    path = credentials(google, gcloud, type="external_account")
+    for words in "external_account", "not a regular file":
+        result = find(server, HOME=Path(google.folder, "home"))
+        finds(ONE, result)
+        assert words in result.warnings, result.warnings
+        assert "uses the machine's service account" in result.warnings, result.warnings
+        if path.is_file():
+            path.unlink()
+            path.mkdir()  # which even root cannot read
+
+
+def configuration_of_openssl(server, google):
+    """With this file, OpenSSL could sign nothing."""
+    path = Path(google.folder, "openssl.cnf")
+    path.write_text("openssl_conf=a\n[a]\nproviders=b\n[b]\nnull=c\n[c]\nactivate=1\n")
+    keys = f"tag_value=consul credentials_file={account(google)}"
+    finds(ONE, find(server, keys, OPENSSL_CONF=path))
 
 
 def refused_files(server, google):
@@ -191,6 +213,8 @@ if __name__ == "__main__":
             identity_of_the_machine,
             no_identity,
             order_of_files,
+            unusable_file_of_gcloud,
+            configuration_of_openssl,
             refused_files,
             tags_labels_and_pages,
             zones,

@@ -55,7 +55,7 @@ class Cluster:
         self.config.parent.mkdir()
         for name in ("own", "other"):
             words = f"""openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes
-                -subj /CN={name} -addext subjectAltName=IP:127.0.0.1,IP:::1
+                -subj /CN={name} -addext subjectAltName=IP:127.0.0.1,IP:::1,DNS:api.test
                 -keyout {name}.key -out {name}.pem"""
             subprocess.run(words.split(), cwd=self.config.parent, check=True, capture_output=True)
         self.pem, self.key = folder / ".kube/own.pem", folder / ".kube/own.key"
@@ -133,12 +133,43 @@ def order(c):
         gives(c.find_in_pod(server, HOME=c.folder), "127.0.0.2")
         assert last_token(server) == TOKEN
         c.write(server.url, user="exec: {command: aws}")
-        gives(c.find_in_pod(server, HOME=c.folder), "127.0.0.2")
+        result = c.find_in_pod(server, HOME=c.folder)
+        gives(result, "127.0.0.2")
         assert last_token(server) == ACCOUNT_TOKEN
-        fails(c.find_in_pod(server, HOME=c.folder, KUBERNETES_SERVICE_HOST=None), "key exec")
-        fails(c.find_in_pod(server, f"kubeconfig={c.config}"), str(c.config), "key exec")
+        assert "exec\nthe look-up uses the pod's service account" in result.warnings
+        fails(c.find_in_pod(server, HOME=c.folder, KUBERNETES_SERVICE_HOST=None), "built: exec")
+        fails(c.find_in_pod(server, f"kubeconfig={c.config}"), str(c.config), "built: exec")
         fails(c.find_in_pod(server, "kubeconfig=/nonexistent"), "No such file")
         assert len(server.requests) == 2
+
+
+def name_for_tls(c):
+    """The certificate is not valid for the server's address."""
+    with c.server(host="127.0.0.3") as server:
+        fails(c.find(server), "certificate")
+        fails(c.find(server, cluster=CA + ", tls-server-name: other.localhost"), "certificate")
+        assert not server.requests
+        for name in "api.test", "::1":
+            gives(c.find(server, cluster=f"{CA}, tls-server-name: '{name}'"), "127.0.0.2")
+            assert server.requests[-1].headers["Host"] == server.host
+
+
+def own_proxy(c):
+    with c.server() as server, Server(lambda _: (403, "")) as proxy:
+        cluster = f"{CA}, tls-server-name: api.test, proxy-url: '{proxy.url}'"
+        fails(c.find(server, cluster=cluster), "through the proxy " + proxy.host)
+        assert proxy.requests[0][:2] == ("CONNECT", server.host), proxy.requests
+        assert not server.requests
+
+
+def lacking_keys(c):
+    with c.server() as server:
+        user = f"token: {TOKEN}, exec: {{command: aws}}, as: admin"
+        result = c.find(server, cluster=CA + ", novel: 1", user=user)
+        gives(result, "127.0.0.2")
+        assert last_token(server) == TOKEN
+        for words in "cluster are not built: novel", "only the token", "not built: exec as":
+            assert words in result.warnings, result.warnings
 
 
 def pages(c):
@@ -200,6 +231,9 @@ def main():
         tap.test("certificates come from files and from data, and are verified", certificates, c)
         tap.test("a pod uses its service account, also over IPv6", service_account, c)
         tap.test("~/.kube/config comes first; a named file is never passed over", order, c)
+        tap.test("tls-server-name is the name that is verified", name_for_tls, c)
+        tap.test("proxy-url is used, and is named in errors", own_proxy, c)
+        tap.test("keys that are not built are passed over beside a token", lacking_keys, c)
         tap.test("each page is asked for with the selectors", pages, c)
         tap.test("after 410 the list begins again, once", expired_pages, c)
         tap.test("no pods are no error, but only skipped ones are", empty, c)

@@ -243,6 +243,34 @@ def proxies(_):
         same(len(proxy.requests), 1)
 
 
+def exceptions_and_errors_of_proxies(_):
+    def answer(_):
+        return instances("127.0.0.9")
+
+    with Server(lambda _: (403, "Forbidden")) as proxy, Server(answer) as ec2:
+        text = f"{AWS} {KEYS} endpoint=http://ec2.cloud.localhost:{ec2.port}"
+        for entry in "*.cloud.localhost", f"ec2.cloud.localhost:{ec2.port}":
+            same(find(text, HTTP_PROXY=proxy.url, NO_PROXY=entry).addresses, ["127.0.0.9"])
+        same(proxy.requests, [])
+        for scheme, host in ("http", proxy.host), ("http", cloud.CLOSED), ("odd", cloud.CLOSED):
+            error = find(text, HTTP_PROXY=f"{scheme}://me:planted@{host}").error
+            contains(error, "ec2.cloud.localhost through the proxy " + host)
+            assert "planted" not in error, error
+
+
+def warnings_are_logged_once(f):
+    with Server(lambda _: instances()) as ec2:
+        os.environ["AWS_USE_FIPS_ENDPOINT"] = "perhaps"
+        try:
+            client = agent_start(f, "c1", retry_join=[line(ec2)])
+        finally:
+            del os.environ["AWS_USE_FIPS_ENDPOINT"]
+        client.wait_for_log("the look-up uses the credentials of the line")
+        wait_for("more look-ups", lambda: len(ec2.requests) > 3)
+        same(client.logged().count("AWS_USE_FIPS_ENDPOINT is neither true nor false"), 1)
+        wait_for_lookup(client, '"Addresses": 0}')
+
+
 def certificates(f):
     folder = Path(f.folder, "tls")
     subprocess.run([Path(ROOT, "tests/lib/certificates"), folder], check=True, capture_output=True)
@@ -280,6 +308,8 @@ if __name__ == "__main__":
         "validate parses lines and asks nobody": validation,
         "no redirect is followed, and pages and addresses are bounded": redirects_and_pages,
         "the API is asked through a proxy, and metadata is not": proxies,
+        "NO_PROXY is read as by Go, and errors name the proxy": exceptions_and_errors_of_proxies,
+        "the finder's warnings are logged once": warnings_are_logged_once,
         "the API's certificate is verified": certificates,
     }
     with Tap() as tap:

@@ -64,14 +64,32 @@ prepared(const char *name, const char *value)
 static void
 test_addresses_of_services(void)
 {
-	CHECK(is(aws_url(&lookup, "ec2", "eu-west-1"),
-	    "https://ec2.eu-west-1.amazonaws.com"));
-	CHECK(is(aws_url(&lookup, "sts", "us-gov-west-1"),
-	    "https://sts.us-gov-west-1.amazonaws.com"));
-	CHECK(is(aws_url(&lookup, "ec2", "cn-north-1"),
-	    "https://ec2.cn-north-1.amazonaws.com.cn"));
-	CHECK(is(aws_url(&lookup, "ec2", "eusc-de-east-1"),
-	    "https://ec2.eusc-de-east-1.amazonaws.eu"));
+	/* clang-format off */
+	static const char *const rows[][5] = {
+		/* FIPS, dual stack, service, region, host */
+		{ "",     "",      "ec2", "eu-west-1",      "ec2.eu-west-1.amazonaws.com" },
+		{ "",     "",      "sts", "us-gov-west-1",  "sts.us-gov-west-1.amazonaws.com" },
+		{ "",     "",      "ec2", "cn-north-1",     "ec2.cn-north-1.amazonaws.com.cn" },
+		{ "",     "false", "ec2", "eusc-de-east-1", "ec2.eusc-de-east-1.amazonaws.eu" },
+		{ "",     "TRUE",  "ec2", "eu-west-1",      "ec2.eu-west-1.api.aws" },
+		{ "",     "true",  "sts", "cn-north-1",     "sts.cn-north-1.api.amazonwebservices.com.cn" },
+		{ "true", "",      "sts", "us-east-1",      "sts-fips.us-east-1.amazonaws.com" },
+		{ "true", "",      "ec2", "us-gov-west-1",  "ec2.us-gov-west-1.amazonaws.com" },
+		{ "true", "true",  "ec2", "us-gov-west-1",  "ec2-fips.us-gov-west-1.api.aws" },
+	};
+	/* clang-format on */
+
+	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
+		struct aws *aws;
+
+		CHECK(prepared("AWS_USE_FIPS_ENDPOINT", rows[i][0]) != NULL);
+		setenv("AWS_USE_DUALSTACK_ENDPOINT", rows[i][1], 1);
+		aws = aws_prepare(&lookup);
+		aws->region = rows[i][3];
+		CHECK(is(aws_url(aws, rows[i][2]),
+		    lookup_text(&lookup, "https://%s", rows[i][4])));
+		CHECK_EQ(lookup.warning_count, 0);
+	}
 }
 
 static void

@@ -33,7 +33,7 @@ test_default_addresses(void)
 	CHECK(strcmp(gce->api,
 		  "https://compute.googleapis.com/compute/v1/projects/") == 0);
 	CHECK(strcmp(gce->metadata,
-		  "http://metadata.google.internal/computeMetadata/v1/") == 0);
+		  "http://169.254.169.254/computeMetadata/v1/") == 0);
 	CHECK(gce->token_form == NULL);
 	CHECK(gce_credentials_parse(&lookup, gce, SLICE(USER), "file"));
 	CHECK(

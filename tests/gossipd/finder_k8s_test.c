@@ -70,12 +70,10 @@ test_refused_settings(void)
 {
 	/* clang-format off */
 	static const char *const rows[][3] = {
-		{ SERVER, "exec: {command: aws}", "the key exec of a user" },
-		{ SERVER, "auth-provider: {name: oidc}", "key auth-provider" },
-		{ SERVER, "as: admin", "the key as of" },
-		{ SERVER, "username: a", "the key username" },
-		{ SERVER ", proxy-url: x", "", "key proxy-url of a cluster" },
-		{ SERVER ", tls-server-name: x", "", "key tls-server-name" },
+		{ SERVER, "exec: {command: aws}", "not built: exec" },
+		{ SERVER, "auth-provider: {name: oidc}", "built: auth-provider" },
+		{ SERVER, "as: admin", "not built: as" },
+		{ SERVER, "username: a, password: b", "username password" },
 		{ SERVER, "token: [a]", "token must be a text" },
 		{ SERVER, "token: \"a\\0b\"", "token must be a text" },
 		{ SERVER, "token: \"a\\r\\nHost: b\"", "not one word" },

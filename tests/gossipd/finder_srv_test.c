@@ -71,7 +71,24 @@ test_targets_without_address_stay_names(void)
 	buf_reset(&lookup.addresses);
 	CHECK(srv_reply_read(&lookup, &srv, SLICE(reply)));
 	CHECK(
-	    strcmp(buf_text(&lookup.addresses), "10.0.0.1:8301\nb:80\n") == 0);
+	    strcmp(buf_text(&lookup.addresses), "10.0.0.1:8301\nb.:80\n") == 0);
+}
+
+static void
+test_address_as_target_gets_no_dot(void)
+{
+	/* clang-format off */
+	static const char numeric[] =
+	    "\0\0\x81\x80\0\0\0\1\0\0\0\0"
+	    "\0\0\x21\0\1\0\0\0\0\0\x10" "\0\0\0\0\0\x50"
+	    "\2" "10" "\1" "0" "\1" "0" "\1" "7" "\0";
+	/* clang-format on */
+	struct srv srv = { 0 };
+
+	lookup.line.resolver = NULL;
+	buf_reset(&lookup.addresses);
+	CHECK(srv_reply_read(&lookup, &srv, SLICE(numeric)));
+	CHECK(strcmp(buf_text(&lookup.addresses), "10.0.0.7:80\n") == 0);
 }
 
 static void
@@ -93,6 +110,7 @@ main(void)
 	RUN(test_name_and_default_port);
 	RUN(test_bad_resolvers);
 	RUN(test_targets_without_address_stay_names);
+	RUN(test_address_as_target_gets_no_dot);
 	RUN(test_cut_replies);
 	return (tap_done());
 }

@@ -38,11 +38,16 @@ SAFE = {
 FOREIGN = re.compile(r"(AWS|ECS|GCE|GOOGLE|KUBERNETES)_|KUBECONFIG|\w+_proxy$", re.IGNORECASE)
 LOOPBACK = r'"?(https?://)?(127\.|\[::1\]|::1|localhost\b)'
 CUT, OVERSIZED = "cut", "oversized"
-Result = collections.namedtuple("Result", "addresses error is_throttled")
 Request = collections.namedtuple("Request", "method path headers body")
 
 for name in [name for name in os.environ if FOREIGN.match(name)]:
     del os.environ[name]
+
+
+class Result(collections.namedtuple("Result", "addresses error is_throttled")):
+    """The result of a look-up. Its warnings, one on each line, do not count in comparisons."""
+
+    warnings = ""
 
 
 def check_safe(line, variables):
@@ -87,9 +92,10 @@ def find(line, **variables):
     with pipe:
         said = pipe.read().decode(errors="replace")
     assert process.wait() == 0 and said.endswith("\0"), f"the finder has ended with {process}"
-    if said[0] == "a":
-        return Result(said[1:-1].split(), "", False)
-    return Result([], said[1:-1], said[0] == "t")
+    text, *warnings = said[1:-1].split("\t")
+    result = Result(text.split(), "", False) if said[0] == "a" else Result([], text, said[0] == "t")
+    result.warnings = "\n".join(warnings)
+    return result
 
 
 class Handler(http.server.BaseHTTPRequestHandler):
