@@ -23,7 +23,7 @@ CONSUL_REAL ?= $(shell tests/lib/tool consul)/usr/bin/consul
 # Consul 1.14.3, for the benchmark. Its first build takes five minutes.
 CONSUL_LATER ?= $(shell tests/lib/tool consul-1.14)/consul
 # Fetched before the tests start, since these have no network.
-TOOLS	  := dnsmasq systemd-resolved \
+TOOLS	  := bindfs dnsmasq systemd-resolved \
 	    haproxy patroni postgresql prometheus prometheus-sd \
 	    python3-consul python3-consul2 \
 	    nginx consul-template serf supervisor ruff npm:consul go porcupine \
