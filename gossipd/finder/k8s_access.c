@@ -2,6 +2,7 @@
  * Finds the API server and the credentials for it: in a kubeconfig, or else in
  * the pod's service account.
  */
+#include <assert.h>
 #include <string.h>
 
 #include "common/base/base64.h"
@@ -31,6 +32,7 @@ static bool
 keys_check(struct lookup *lookup, const struct json *entry, const char *keys,
     const char **lacking)
 {
+	assert(entry != NULL);
 	*lacking = "";
 	for (const struct json *at = entry->first; at != NULL; at = at->next) {
 		if ((at->first == NULL && at->text.size == 0) ||
