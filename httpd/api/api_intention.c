@@ -9,6 +9,7 @@
 #include "api.h"
 #include "common/codec/msgpack.h"
 #include "common/config/today.h"
+#include "common/model/intention.h"
 #include "httpd/ask/agent_cache.h"
 #include "httpd/ask/ask_read.h"
 #include "httpd/connect/verdict.h"
@@ -54,6 +55,31 @@ body_read(struct request *r, struct intention *it)
 	return (false);
 }
 
+/* Consul 1.8.7 ignores ?ns= and its header here, so a write that is meant for
+ * another namespace changes the traffic of the default one. We refuse it. To
+ * move it instead would take the effect from a denial that had one. Returns
+ * false if it has answered. */
+static bool
+namespace_read(struct request *r, struct intention *it)
+{
+	struct slice asked = query_get(&r->query, "ns");
+
+	if (asked.size == 0)
+		asked = r->head->consul_namespace;
+	if (asked.size == 0 || slice_equal_fold(asked, INTENTION_NAMESPACE) ||
+	    slice_is(asked, "*"))
+		return (true);
+	if (r->head->method == HTTP_DELETE)
+		it->destination_ns = asked;
+	if (slice_equal_fold(asked, it->destination_ns))
+		return (true);
+	request_text(r, 400,
+	    "Bad request: Invalid DestinationNS(%.*s): Namespaces is a Consul "
+	    "Enterprise feature",
+	    SLICE_ARGS(asked));
+	return (false);
+}
+
 static void
 apply(
     struct request *r, struct slice op, struct intention *it, render_fn *render)
@@ -62,12 +88,9 @@ apply(
 		.intention = it,
 		.datacenter = request_datacenter(r),
 		.write.token = r->token };
-	struct slice asked = query_get(&r->query, "ns");
 
-	/* Consul 1.8.7 ignores these, and so writes in another namespace. */
-	asked = asked.size > 0 ? asked : r->head->consul_namespace;
-	if (asked.size > 0 && !slice_is(asked, "default"))
-		it->destination_ns = asked;
+	if (!namespace_read(r, it))
+		return;
 	ask(r, METHOD_Intention_Apply, &q, &(struct view){ .render = render });
 }
 

@@ -81,6 +81,21 @@ def denials(f):
     same(is_authorized(server), False)
 
 
+def parameter(f):
+    """?ns= cannot send a write to the default namespace"""
+    server = start(f)
+    ends = {"SourceName": "web", "Action": "allow", **DB}
+    refuses(server, "POST", ALL + "?ns=eng", ends, 400, "DestinationNS(eng)")
+    exact = f"{ALL}/exact?source=web&destination=db&ns=eng"
+    refuses(server, "PUT", exact, {"Action": "deny"}, 400, "DestinationNS(eng)")
+    same(server.call("GET", ALL), [])
+    own = server.call("POST", ALL + "?ns=default", ends)["ID"]
+    server.call("PUT", f"{ALL}/{own}?ns=*", ends)
+    server.call("POST", ALL + "?ns=eng", {**ends, "DestinationNS": "eng"})
+    server.call("DELETE", exact)
+    same([one["DestinationNS"] for one in server.call("GET", ALL)], ["default"])
+
+
 def today(f):
     """with consul_version 1.22, other namespaces are refused"""
     server = start(f, consul_version="1.22")
@@ -184,4 +199,4 @@ def filters(f):
 
 
 if __name__ == "__main__":
-    run_cases(namespaces, denials, today, later_consul, entries, empty_values, filters)
+    run_cases(namespaces, denials, parameter, today, later_consul, entries, empty_values, filters)

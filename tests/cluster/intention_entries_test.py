@@ -134,10 +134,17 @@ def mistakes(server):
 
 
 def namespaces(server):
+    def refuses(method, path, body=None, **fields):
+        got = server.ask(method, "/v1/" + path, json.dumps({**(body or {}), **fields}))
+        same((path, fields, got.status), (path, fields, 400))
+
     ends = {"SourceName": "web", "DestinationName": "db", "Action": "deny"}
     own = ALL + "/" + manage(server, "POST", ALL, {**ends, "SourceNS": "Default"})["ID"]
     before = manage(server, "GET", ALL)
     same(before[0]["SourceNS"], "default")
+    for method, path in ("POST", ALL), ("PUT", own):
+        refuses(method, path + "?ns=team", ends)
+    refuses("PUT", EXACT + "web&ns=team", Action="allow")
     manage(server, "DELETE", EXACT + "web&ns=team")
     for field in "SourcePeer", "SourcePartition", "SourceSamenessGroup", "DestinationPartition":
         text = json.dumps({**ends, "SourceName": "api", field: "far"})
