@@ -532,11 +532,24 @@ reverse_find(struct build *b, const struct question *q, struct draft *d)
 	return (name);
 }
 
+/* An address is denied only if the catalog could be searched. A part of an
+ * address never is, because that would deny all names below it (RFC 8020). */
+static bool
+may_deny(const struct build *b, const struct question *q, const struct draft *d)
+{
+	return (b->settings->denies_addresses && !b->settings->has_recursors &&
+		q->address_size > 0 && !d->is_random);
+}
+
 static void
 build_reverse(struct build *b, const struct question *q, struct draft *d)
 {
 	struct slice name = reverse_find(b, q, d);
 
+	if (name.size == 0 && may_deny(b, q, d)) {
+		d->rcode = DNS_NXDOMAIN; /* no SOA: the zone is not ours */
+		return;
+	}
 	if (name.size == 0) {
 		/* This answer is used only if there are no recursors to ask. */
 		d->rcode = DNS_SERVFAIL;

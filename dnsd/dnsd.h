@@ -6,7 +6,8 @@
  *	lookup.c	   requests facts from catalogd
  *	forward.c	   forwards questions outside our zone to recursors
  *	recurse, recursors sending questions to recursors, and their list
- *	cache, write, build, packet, reply, ...   without I/O
+ *	silence.c	   probes and reports recursors that do not answer
+ *	cache, write, build, packet, reply, roster, seats, ...   without I/O
  */
 #ifndef DNSD_DNSD_H
 #define DNSD_DNSD_H
@@ -134,13 +135,17 @@ void lookups_retry(struct dnsd *);
 
 /* --- forward.c --- */
 
-/* Forward a question to the recursors. Returns 0, because their reply comes
- * later; or the size of an error reply in `data` if none can be asked.
- * `message` is the question as received. */
-size_t forward(struct dnsd *, const struct dns_query *, struct slice message,
-    const struct asker *, uint8_t *data);
+/* Forward a question to the recursors. The reply is sent later. `message` is
+ * the question as received. */
+void forward(struct dnsd *, const struct dns_query *, struct slice message,
+    const struct asker *);
 /* Like serve_drain(). */
 void forward_drain(struct dnsd *);
+
+/* --- silence.c --- */
+
+/* Each turn: take the steps of the rosters that are due. */
+void silence_turn(struct dnsd *);
 
 /* --- udp.c, tcp.c --- */
 

@@ -18,14 +18,6 @@ struct forward {
 	struct asker asker;
 };
 
-static size_t
-refusal_write(
-    struct dnsd *d, const struct dns_query *q, bool is_tcp, uint8_t *data)
-{
-	return (answer_write(
-	    &d->writer, &d->settings, d->unresolved, q, is_tcp, data));
-}
-
 static void
 on_reply(void *arg, uint8_t *data, size_t size)
 {
@@ -34,7 +26,8 @@ on_reply(void *arg, uint8_t *data, size_t size)
 
 	if (size == 0) {
 		data = d->message;
-		size = refusal_write(d, &f->query, f->asker.conn != NULL, data);
+		size = answer_write(&d->writer, &d->settings, d->unresolved,
+		    &f->query, f->asker.conn != NULL, data);
 	}
 	reply_set_id(data, f->query.id);
 	asker_reply(d, &f->asker, slice(data, size));
@@ -49,9 +42,9 @@ reply_bytes_max(const struct dns_query *q)
 							   : DNS_UDP_BYTES);
 }
 
-size_t
+void
 forward(struct dnsd *d, const struct dns_query *q, struct slice message,
-    const struct asker *asker, uint8_t *data)
+    const struct asker *asker)
 {
 	struct forward *f = xmalloc(sizeof(*f));
 	struct recurse_goal goal = {
@@ -65,15 +58,11 @@ forward(struct dnsd *d, const struct dns_query *q, struct slice message,
 	f->query = *q;
 	f->query.message = message;
 	f->asker = *asker;
-	if (!recurse(d, &goal, on_reply, f)) {
-		free(f);
-		return (refusal_write(d, q, asker->conn != NULL, data));
-	}
+	recurse(d, &goal, on_reply, f);
 	f->begun = d->now;
 	TAILQ_INSERT_TAIL(&d->forwards, f, link);
 	if (asker->conn != NULL)
 		tcp_hold(asker->conn);
-	return (0);
 }
 
 void

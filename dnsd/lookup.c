@@ -480,10 +480,7 @@ ask_outside(struct lookup *l)
 
 	reply_question(l->fact.key.name, types[l->fact.key.kind],
 	    arena_alloc(&l->arena, DNS_QUESTION_BYTES_MAX), query);
-	if (recurse(l->dnsd, &goal, on_outside, l))
-		return;
-	ev_timer_set(&l->timer, 0, 0); /* fail in the next turn */
-	ev_timer_start(l->dnsd->daemon->loop, &l->timer);
+	recurse(l->dnsd, &goal, on_outside, l);
 }
 
 static void

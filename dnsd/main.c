@@ -66,6 +66,7 @@ start(struct daemon *daemon)
 static void
 turn(struct daemon *daemon)
 {
+	silence_turn(daemon->state);
 	udp_flush(daemon->state);
 }
 

@@ -17,13 +17,18 @@
 /* Datagrams read per turn, so that other sockets do not wait long. */
 #define DATAGRAMS_A_TURN 8
 
+#define LOG_PAUSE SECONDS(10) /* clients' questions must not fill the log */
+
 struct recursion {
 	struct dnsd *dnsd; /* lent */
 	struct recurse_goal goal;
 	recursed_fn *done;
 	void *arg;
-	size_t first; /* the recursors are asked in turn from this one on */
-	size_t next;  /* how many were asked */
+	struct seat seat; /* a probe has none */
+	size_t asked;	  /* the recursor that has the question now */
+	uint64_t version; /* of the list at that time */
+	uint32_t tried;	  /* the recursors that are not asked again */
+	uint32_t left; /* those that the question has left before its timeout */
 	uint16_t id;
 	int fd; /* -1: none */
 	ev_io watcher;
@@ -32,6 +37,30 @@ struct recursion {
 	size_t sent;
 	struct buf in; /* received over TCP */
 };
+
+/* The question of a probe, which lives as long as its recursion. */
+struct probe {
+	struct dns_query query;
+	uint8_t message[DNS_QUESTION_BYTES_MAX];
+};
+
+static enum transport
+transport_of(const struct recursion *r)
+{
+	return (r->goal.is_tcp ? TRANSPORT_TCP : TRANSPORT_UDP);
+}
+
+static struct roster *
+roster_of(const struct recursion *r)
+{
+	return (&r->dnsd->recursors.rosters[transport_of(r)]);
+}
+
+static struct seats *
+seats_of(const struct recursion *r)
+{
+	return (&r->dnsd->recursors.seats[transport_of(r)]);
+}
 
 static uint16_t
 random_id(void)
@@ -54,16 +83,25 @@ socket_close(struct recursion *r)
 	r->fd = -1;
 }
 
-/* Log when all recursors begin to fail, and when one answers again; but at most
- * every ten seconds, because clients' questions must not fill the log. */
+/* Close the socket, and go on in the next turn. So `done` is never called while
+ * another question is being served. */
+static void
+attempt_end(struct recursion *r)
+{
+	socket_close(r);
+	ev_timer_set(&r->timer, 0, 0);
+	ev_timer_start(r->dnsd->daemon->loop, &r->timer);
+}
+
+/* Log when all recursors begin to fail, and when one answers again. */
 static void
 health_log(struct recursors *all, bool has_failed, struct instant now)
 {
 	if (has_failed == all->is_failing ||
-	    instant_before(now, all->silent_until))
+	    instant_before(now, all->quiet_until))
 		return;
 	all->is_failing = has_failed;
-	all->silent_until = instant_add(now, SECONDS(10));
+	all->quiet_until = instant_add(now, LOG_PAUSE);
 	if (has_failed)
 		log_error("agent.dns", "all resolvers failed", "");
 	else
@@ -77,9 +115,9 @@ finish(struct recursion *r, uint8_t *data, size_t size)
 
 	socket_close(r);
 	serve_begin(d);
-	health_log(&d->recursors, size == 0, d->now);
-	d->recursors.open_count--;
-	d->recursors.tcp_count -= r->goal.is_tcp;
+	if (r->seat.is_taken)
+		health_log(&d->recursors, size == 0, d->now);
+	seats_leave(seats_of(r), &r->seat);
 	r->done(r->arg, data, size);
 	buf_deinit(&r->out);
 	buf_deinit(&r->in);
@@ -134,24 +172,46 @@ socket_open(struct recursion *r, const struct recursor_address *a)
 	return (r->goal.is_tcp || send_more(r));
 }
 
-/* Ask the next recursor; false when there is none left. */
+/* Returns false if the question cannot be sent. */
 static bool
-ask_next(struct recursion *r)
+ask(struct recursion *r, size_t index)
 {
 	struct recursors *all = &r->dnsd->recursors;
 	struct duration patience = r->dnsd->settings.recursor_timeout;
 
-	while (r->next < all->names.count) {
-		size_t i = (r->first + r->next++) % all->names.count;
+	socket_close(r);
+	r->asked = index;
+	r->version = all->version;
+	r->tried |= ROSTER_BIT(index);
+	roster_asked(roster_of(r), index, patience, instant_now());
+	if (!socket_open(r, &all->addresses[index]))
+		return (false);
+	watch(r);
+	ev_timer_set(&r->timer, duration_seconds(patience), 0);
+	ev_timer_start(r->dnsd->daemon->loop, &r->timer);
+	return (true);
+}
 
-		socket_close(r);
-		if (!socket_open(r, &all->addresses[i]))
-			continue;
-		watch(r);
-		ev_timer_set(&r->timer, duration_seconds(patience), 0);
-		ev_timer_start(r->dnsd->daemon->loop, &r->timer);
-		return (true);
-	}
+static size_t
+next_choose(const struct recursion *r)
+{
+	const struct config_keys *keys = &r->dnsd->daemon->config->keys;
+	bool is_random = slice_is(keys->dns_config.recursor_strategy, "random");
+
+	return (roster_choose(roster_of(r), r->tried,
+	    seats_are_crowded(seats_of(r)), is_random ? random_id() : 0));
+}
+
+/* Ask the next recursor. Returns false if there is none left, or if the
+ * question has no seat. */
+static bool
+ask_next(struct recursion *r)
+{
+	size_t index;
+
+	while (r->seat.is_taken && (index = next_choose(r)) != ROSTER_NONE)
+		if (ask(r, index))
+			return (true);
 	return (false);
 }
 
@@ -172,6 +232,19 @@ on_timer(struct ev_loop *loop, ev_timer *w, int events)
 
 /* --- Receiving. --- */
 
+static void
+reply_note(struct recursion *r)
+{
+	const struct dns_query *q = r->goal.query;
+
+	if (r->version != r->dnsd->recursors.version)
+		return;
+	roster_heard(roster_of(r), r->asked);
+	if (r->seat.is_taken)
+		roster_sample(
+		    roster_of(r), r->asked, slice(q->name, q->name_size));
+}
+
 /* Returns true if the message ends this attempt; `r` may have been freed
  * then. */
 static bool
@@ -183,6 +256,7 @@ reply_take(struct recursion *r, uint8_t *data, size_t size)
 
 	if (verdict == REPLY_FOREIGN)
 		return (false);
+	reply_note(r);
 	rcode = verdict == REPLY_WHOLE ? reply_rcode(data) : DNS_SERVFAIL;
 	if (verdict == REPLY_BROKEN ||
 	    (r->goal.is_relay && rcode != DNS_NOERROR &&
@@ -263,38 +337,120 @@ on_ready(struct ev_loop *loop, ev_io *w, int events)
 
 /* --- Starting. --- */
 
-bool
-recurse(struct dnsd *d, const struct recurse_goal *goal, recursed_fn *done,
-    void *arg)
+static struct recursion *
+recursion_new(struct dnsd *d, const struct recurse_goal *goal,
+    recursed_fn *done, void *arg)
 {
-	struct recursors *all = &d->recursors;
 	struct slice message = goal->query->message;
-	struct recursion *r;
+	struct recursion *r = xcalloc(1, sizeof(*r));
 
-	if (all->open_count >= DNS_RECURSIONS_MAX ||
-	    (goal->is_tcp && all->tcp_count >= DNS_RECURSIONS_TCP_MAX))
-		return (false);
 	assert(message.size >= DNS_HEADER_BYTES);
 	assert(message.size <= DNS_MESSAGE_BYTES_MAX);
-	r = xcalloc(1, sizeof(*r));
 	r->dnsd = d;
 	r->goal = *goal;
 	r->done = done;
 	r->arg = arg;
 	r->fd = -1;
 	r->id = random_id();
-	if (slice_is(
-		d->daemon->config->keys.dns_config.recursor_strategy, "random"))
-		r->first = random_id();
 	buf_put_be16(&r->out, (uint16_t)message.size);
 	buf_put_slice(&r->out, message);
 	reply_set_id(r->out.data + PREFIX_BYTES, r->id);
 	ev_init(&r->watcher, on_ready);
 	ev_timer_init(&r->timer, on_timer, 0, 0);
-	r->watcher.data = r->timer.data = r;
-	all->open_count++;
-	all->tcp_count += goal->is_tcp;
-	if (!ask_next(r)) /* `done` is never called from here */
-		ev_timer_start(d->daemon->loop, &r->timer);
-	return (true);
+	r->watcher.data = r->timer.data = r->seat.owner = r;
+	return (r);
+}
+
+/* End a question that has lost its seat. */
+static void
+give_way(struct recursion *r)
+{
+	struct dnsd *d = r->dnsd;
+
+	attempt_end(r);
+	if (instant_before(d->now, d->recursors.full_until))
+		return;
+	d->recursors.full_until = instant_add(d->now, LOG_PAUSE);
+	log_warn("agent.dns",
+	    "too many questions are open at recursors, so old ones fail",
+	    "network=%s limit=%zu", r->goal.is_tcp ? "tcp" : "udp",
+	    SEAT_KINDS * seats_of(r)->count_max);
+}
+
+void
+recurse(struct dnsd *d, const struct recurse_goal *goal, recursed_fn *done,
+    void *arg)
+{
+	struct recursion *r = recursion_new(d, goal, done, arg);
+	struct seat *lost = seats_take(seats_of(r), &r->seat);
+
+	if (lost != NULL)
+		give_way(lost->owner);
+	if (!ask_next(r))
+		attempt_end(r);
+}
+
+static void
+on_probe_end(void *arg, uint8_t *data, size_t size)
+{
+	(void)data;
+	(void)size;
+	free(arg);
+}
+
+static void
+probe_send(struct dnsd *d, enum transport transport, size_t index,
+    struct slice name, uint16_t type)
+{
+	struct probe *probe = xmalloc(sizeof(*probe));
+	const struct recurse_goal goal = {
+		.query = &probe->query,
+		.reply_bytes_max = DNS_UDP_BYTES,
+		.is_tcp = transport == TRANSPORT_TCP,
+	};
+	struct recursion *r;
+
+	reply_question(name, type, probe->message, &probe->query);
+	r = recursion_new(d, &goal, on_probe_end, probe);
+	if (!ask(r, index))
+		attempt_end(r);
+}
+
+void
+recurse_probe(struct dnsd *d, enum transport transport, size_t index)
+{
+	const struct roster_row *row =
+	    &d->recursors.rosters[transport].rows[index];
+
+	probe_send(d, transport, index, SLICE("\0"), DNS_NS);
+	if (row->sample_size > 0)
+		probe_send(d, transport, index,
+		    slice(row->sample, row->sample_size), DNS_A);
+}
+
+/* The recursor may only be slow, so it is asked again if the others fail. But a
+ * question leaves it only once, or it might never end. */
+static void
+hurry(struct recursion *r)
+{
+	uint32_t asked = ROSTER_BIT(r->asked);
+
+	if (r->fd < 0 || r->version != r->dnsd->recursors.version ||
+	    (r->left & asked) != 0 ||
+	    !roster_has_better(roster_of(r), r->asked, r->tried))
+		return;
+	r->left |= asked;
+	r->tried &= ~asked;
+	attempt_end(r);
+}
+
+void
+recurse_hurry(struct dnsd *d, enum transport transport)
+{
+	const struct seats *seats = &d->recursors.seats[transport];
+	const struct seat *seat;
+
+	for (size_t kind = 0; kind < SEAT_KINDS; kind++)
+		TAILQ_FOREACH(seat, &seats->taken[kind], link)
+			hurry(seat->owner);
 }

@@ -1,26 +1,32 @@
 /*
  * Sends questions to the recursors: to one after the other, each with a
- * timeout, and over UDP or TCP as the client did.
+ * timeout, and over UDP or TCP as the client did. Unlike Consul, we ask those
+ * that keep silent last (roster.h).
  *
  * Every question has its own connected socket, with a port that the kernel
  * chooses, and a random id. So an attacker who cannot see the question cannot
  * forge its answer, and answers to other questions are ignored (RFC 5452).
  *
- * Bounds  the number of open questions, and the bytes of each
+ * Bounds  the number of open questions (seats.h), and the bytes of each
  * Source  docs/consul/dns.md 7; Consul dns.go, handleRecurse and resolveCNAME
  */
 #ifndef DNSD_RECURSE_H
 #define DNSD_RECURSE_H
 
+#include <ev.h>
 #include <sys/socket.h>
 
 #include "common/base/arena.h"
 #include "common/base/clock.h"
 #include "common/config/config_recursors.h"
 #include "packet.h"
+#include "roster.h"
+#include "seats.h"
 
 struct dnsd;
 struct config;
+
+enum transport { TRANSPORT_UDP, TRANSPORT_TCP, TRANSPORT_COUNT };
 
 /* The recursors of the configuration, with their addresses. */
 struct recursors {
@@ -34,10 +40,14 @@ struct recursors {
 	 * dropped. */
 	uint16_t ports[CONFIG_RECURSORS_MAX];
 	size_t port_count;
-	size_t open_count;	     /* questions at recursors */
-	size_t tcp_count;	     /* of these, over TCP */
-	bool is_failing;	     /* as logged last */
-	struct instant silent_until; /* no log line before that */
+	uint64_t version; /* rises when indexes get another meaning */
+	struct roster rosters[TRANSPORT_COUNT];
+	struct seats seats[TRANSPORT_COUNT];
+	ev_timer timer; /* until the next step of a roster */
+	struct instant timer_due;
+	bool is_failing;	    /* as logged last */
+	struct instant quiet_until; /* no line about failures before that */
+	struct instant full_until;  /* the same for a lack of seats */
 };
 
 /* Call this before privileges are dropped, because it looks up host names. */
@@ -57,8 +67,11 @@ struct recurse_goal {
  * answered. Lent for the call. Never called before recurse() has returned. */
 typedef void recursed_fn(void *arg, uint8_t *data, size_t size);
 
-/* Returns false if too many questions are open. */
-MUST_CHECK bool recurse(
+void recurse(
     struct dnsd *, const struct recurse_goal *, recursed_fn *, void *arg);
+/* Ask one recursor questions of our own, only to learn whether it replies. */
+void recurse_probe(struct dnsd *, enum transport, size_t index);
+/* Move the questions on that wait for a recursor which is passed over. */
+void recurse_hurry(struct dnsd *, enum transport);
 
 #endif

@@ -5,10 +5,16 @@
 #include <netdb.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/resource.h>
 
+#include "common/base/limits.h"
 #include "common/config/config.h"
 #include "common/log/log.h"
 #include "recurse.h"
+
+/* Descriptors for clients' connections, listeners, probes and catalogd. */
+#define OTHER_FILES (DNS_TCP_CONNS_MAX + 256U)
+#define SEATS_MIN   128U
 
 /* Returns false if the host is not an IP address. */
 static bool
@@ -79,10 +85,37 @@ names_read(const struct config *config, struct arena *arena,
 	buf_deinit(&why);
 }
 
+/* There are fewer seats if the hard limit of open files is too low for all. */
+static void
+seats_open(struct recursors *all)
+{
+	size_t count = DNS_RECURSIONS_MAX, tcp_count;
+	struct rlimit files;
+
+	if (getrlimit(RLIMIT_NOFILE, &files) == 0 &&
+	    files.rlim_max < count + OTHER_FILES)
+		count = files.rlim_max > SEATS_MIN + OTHER_FILES
+			    ? (size_t)files.rlim_max - OTHER_FILES
+			    : SEATS_MIN;
+	tcp_count = count * DNS_RECURSIONS_TCP_MAX / DNS_RECURSIONS_MAX;
+	seats_init(&all->seats[TRANSPORT_TCP], tcp_count);
+	seats_init(&all->seats[TRANSPORT_UDP], count - tcp_count);
+}
+
+static void
+rosters_reset(struct recursors *all, size_t count)
+{
+	all->version++;
+	for (size_t i = 0; i < TRANSPORT_COUNT; i++)
+		roster_init(&all->rosters[i], count);
+}
+
 void
 recursors_open(struct recursors *all, const struct config *config)
 {
 	names_read(config, &all->arena, &all->names);
+	rosters_reset(all, all->names.count);
+	seats_open(all);
 	for (size_t i = 0; i < all->names.count; i++) {
 		const struct config_recursor *r = &all->names.items[i];
 
@@ -119,6 +152,20 @@ address_find(const struct recursors *all, const struct config_recursor *r,
 	return (false);
 }
 
+static bool
+list_is_same(const struct recursors *all,
+    const struct recursor_address *addresses, size_t count)
+{
+	if (count != all->names.count)
+		return (false);
+	for (size_t i = 0; i < count; i++)
+		if (addresses[i].size != all->addresses[i].size ||
+		    memcmp(&addresses[i].socket, &all->addresses[i].socket,
+			addresses[i].size) != 0)
+			return (false);
+	return (true);
+}
+
 bool
 recursors_reload(struct recursors *all, const struct config *config)
 {
@@ -135,6 +182,8 @@ recursors_reload(struct recursors *all, const struct config *config)
 		if (!port_is_allowed(all, names.items[i].port) ||
 		    !address_find(all, &names.items[i], &addresses[i]))
 			goto no;
+	if (!list_is_same(all, addresses, names.count))
+		rosters_reset(all, names.count);
 	if (names.count > 0)
 		memcpy(all->addresses, addresses,
 		    names.count * sizeof(addresses[0]));

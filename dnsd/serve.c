@@ -201,17 +201,12 @@ waiter_reply(struct dnsd *d, struct waiter *w, struct dns_answer *answer,
 
 	if (answer->is_forwarded && w->message.size > 0) {
 		w->asker.is_in_doubt = lag->is_unreachable;
-		size = forward(d, &w->query, buf_slice(&w->message), &w->asker,
-		    d->message);
-		if (size == 0) { /* forward() holds the connection now */
-			if (is_tcp)
-				tcp_release(d, w->asker.conn);
-			return;
-		}
-	} else {
-		size = answer_write_with(
-		    d, answer, lag, &w->query, is_tcp, d->message);
+		forward(d, &w->query, buf_slice(&w->message), &w->asker);
+		if (is_tcp) /* forward() holds the connection now */
+			tcp_release(d, w->asker.conn);
+		return;
 	}
+	size = answer_write_with(d, answer, lag, &w->query, is_tcp, d->message);
 	asker_reply(d, &w->asker, slice(d->message, size));
 }
 
@@ -371,8 +366,10 @@ static size_t
 answer_give(struct dnsd *d, struct dns_answer *answer, const struct lag *lag,
     const struct dns_query *q, const struct asker *asker, uint8_t *data)
 {
-	if (answer->is_forwarded && d->settings.has_recursors)
-		return (forward(d, q, q->message, asker, data));
+	if (answer->is_forwarded && d->settings.has_recursors) {
+		forward(d, q, q->message, asker);
+		return (0);
+	}
 	return (
 	    answer_write_with(d, answer, lag, q, asker->conn != NULL, data));
 }
@@ -457,8 +454,10 @@ serve_query(struct dnsd *d, const struct dns_query *q,
 		if (question.kind == QUESTION_QUERY)
 			question_source(&question, q, asker);
 		if (question.kind == QUESTION_REFUSED &&
-		    d->settings.has_recursors)
-			return (forward(d, q, q->message, asker, data));
+		    d->settings.has_recursors) {
+			forward(d, q, q->message, asker);
+			return (0);
+		}
 		/* All names in the zone share one SOA and one NS answer. */
 		if (question.kind == QUESTION_SOA ||
 		    question.kind == QUESTION_NS) {

@@ -87,6 +87,7 @@ settings_init(struct dns_settings *s, const struct config *c)
 	s->zone.alt_domain = name_folded(slice_of_text(c->alt_domain));
 	s->zone.keeps_alt_domain = today(c, TODAY_alt_domain);
 	s->has_extra_addr = today(c, TODAY_addr_types);
+	s->denies_addresses = today(c, TODAY_unknown_address);
 	s->translates_wan_addresses = c->keys.translate_wan_addrs;
 	s->zone.datacenter =
 	    arena_copy(&s->arena, slice_of_text(c->datacenter));

@@ -38,6 +38,7 @@ struct dns_settings {
 	bool allow_stale;
 	bool has_recursors;
 	bool has_extra_addr;		  /* TODAY_addr_types */
+	bool denies_addresses;		  /* TODAY_unknown_address */
 	bool translates_wan_addresses;	  /* of other datacenters */
 	struct duration recursor_timeout; /* per recursor */
 	struct duration max_stale;

@@ -449,7 +449,7 @@ recursors() {
 		udp.settimeout(10)
 		for i in range(2000):
 		    udp.send(query(i, b"silent"))
-		    if i % 50 == 0: # SERVFAIL at once, once 512 are open
+		    if i % 50 == 0: # old ones get SERVFAIL once 1280 are open
 		        select.select([udp], [], [], 0.002)
 		seen = set()
 		while len(seen) < 1500:
