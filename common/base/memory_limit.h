@@ -16,8 +16,8 @@ struct memory_limit {
 	const char *source; /* such as "RLIMIT_DATA"; NULL: no limit */
 };
 
-/* Returns the least of the machine's memory, the limits of our cgroup, and the
- * resource limits. */
+/* Returns the least of the machine's memory, what /proc/meminfo shows of it,
+ * the limits of our cgroup, and the resource limits. */
 struct memory_limit memory_limit(void);
 /* Returns the least limit of a cgroup and of those above it. `groups` is the
  * text of /proc/self/cgroup, and `mount` stands for /sys/fs/cgroup. */

@@ -55,6 +55,18 @@ test_version_1_in_a_container_that_sees_only_its_own(void)
 }
 
 static void
+test_version_1_shows_a_limit_that_is_out_of_sight(void)
+{
+	put("memory/memory.limit_in_bytes", "9223372036854771712\n");
+	put("memory/memory.stat", "cache 10\nrss 20\n"
+				  "hierarchical_memory_limit 2000\n"
+				  "hierarchical_memsw_limit 1000\n");
+	CHECK_EQ(limit_of("4:memory:/ecs/task/container\n"), 2000);
+	put("memory/memory.stat", "cache 10\n");
+	CHECK(limit_of("4:memory:/ecs/task/container\n") > UINT32_MAX);
+}
+
+static void
 test_without_cgroups_the_machine_counts(void)
 {
 	CHECK(limit_of("") == UINT64_MAX);
@@ -78,6 +90,7 @@ main(void)
 		return (1);
 	RUN(test_version_2_takes_the_least_of_all_ancestors);
 	RUN(test_version_1_in_a_container_that_sees_only_its_own);
+	RUN(test_version_1_shows_a_limit_that_is_out_of_sight);
 	RUN(test_without_cgroups_the_machine_counts);
 	nftw(mount, drop, 4, FTW_DEPTH | FTW_PHYS);
 	return (tap_done());
