@@ -55,7 +55,7 @@ def changes(page):
     page.click("Pause")
     page.api("PUT", "kv/ov/later", "1")
     register(page, "critical")
-    page.see("fault", within=".verdict h2")
+    page.see("problem", within=".verdict h2")
     assert "ov/later" not in page.text(".latest")
     page.api("PUT", "catalog/deregister", {"Node": "ov-node"})
     page.click("Resume")
@@ -132,7 +132,7 @@ def hanging(page):
     try:
         page.until("the agent knows", lambda: "daemon-hangs" in str(page.api("GET", "agent/status")))
         page.open()
-        page.see("dnsd hangs", f"kill -9 {pid}", within=".verdict")
+        page.see("dnsd hangs", f"kill -9 {pid}", "Faults of the cluster: 1.", within=".verdict")
         page.see("hangs", within=".daemons")
     finally:
         page.agent.send_signal(signal.SIGCONT, [pid])
