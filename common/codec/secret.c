@@ -128,6 +128,46 @@ put_query(struct buf *out, struct slice query)
 	}
 }
 
+/* Whether the text is a host, with or without a port of digits. */
+static bool
+is_host_and_port(struct slice text)
+{
+	size_t at = text.size;
+
+	while (at > 0 && isdigit(text.data[at - 1]))
+		at--;
+	if (at > 0 && at < text.size && text.data[at - 1] == ':')
+		return (true);
+	return (slice_find(text, ':', 0) == SIZE_MAX ||
+		slice_ends_with(text, SLICE("]")));
+}
+
+/* Returns the position of the last "@", or SIZE_MAX. */
+static size_t
+find_last_at(struct slice text)
+{
+	const uint8_t *at =
+	    text.size > 0 ? memrchr(text.data, '@', text.size) : NULL;
+
+	return (at != NULL ? (size_t)(at - text.data) : SIZE_MAX);
+}
+
+/* Returns the position of the "@" after user and password, or SIZE_MAX. People
+ * forget to escape "/", "?" and "#" in passwords. So a later "@" counts too if
+ * the port makes no sense, or if a "#" follows the host directly. */
+static size_t
+find_user_end(struct slice rest)
+{
+	struct slice authority = slice_head(rest, find_any(rest, "/?#"));
+	size_t at = find_last_at(authority);
+	struct slice host = slice_tail(authority, at == SIZE_MAX ? 0 : at + 1);
+
+	if (!is_host_and_port(host) ||
+	    slice_starts_with(slice_tail(rest, authority.size), SLICE("#")))
+		return (find_last_at(rest));
+	return (at);
+}
+
 void
 secret_put_url(struct buf *out, struct slice url)
 {
@@ -138,13 +178,11 @@ secret_put_url(struct buf *out, struct slice url)
 		host = colon + 3;
 	buf_put_slice(out, slice_head(url, host));
 	url = slice_tail(url, host);
-	end = find_any(url, "/?#");
-	for (size_t i = end; i > 0; i--)
-		if (url.data[i - 1] == '@') { /* the last one, as in browsers */
-			buf_put_text(out, SECRET_HIDDEN);
-			url = slice_tail(url, i - 1);
-			break;
-		}
+	end = find_user_end(url);
+	if (end != SIZE_MAX) {
+		buf_put_text(out, SECRET_HIDDEN);
+		url = slice_tail(url, end);
+	}
 	question = slice_find(url, '?', 0);
 	if (question == SIZE_MAX)
 		question = url.size;

@@ -195,7 +195,7 @@ probe_url_prefix(struct slice url, struct slice method, struct buf *out)
 						 : tolower(method.data[i])));
 	buf_put_text(out, " \"");
 	if (authority.size == 0) {
-		buf_put_slice(out, url);
+		secret_put_url(out, url);
 	} else {
 		size_t before = (size_t)(user.data - url.data);
 		size_t behind = before + user_size;
@@ -230,24 +230,37 @@ parse_fault(struct slice url)
 	return (NULL);
 }
 
+/* Whether an "@" follows what counts as host and port. */
+static bool
+has_late_at(struct slice url)
+{
+	struct slice host = probe_url_authority(url);
+
+	return (
+	    slice_find(url, '@', (size_t)(host.data - url.data)) != SIZE_MAX);
+}
+
 bool
 probe_url_parse_fault(struct slice url, struct buf *out)
 {
 	struct slice port = port_of(url);
 	const char *fault = parse_fault(url);
 
-	if (fault != NULL) {
-		buf_printf(out, "parse \"%.*s\": %s", SLICE_ARGS(url), fault);
-		return (true);
-	}
-	if (!port_is_valid(port)) {
-		buf_printf(out,
-		    "parse \"%.*s\": invalid port \"%.*s\" after "
-		    "host",
-		    SLICE_ARGS(url), SLICE_ARGS(port));
-		return (true);
-	}
-	return (false);
+	if (fault == NULL && port_is_valid(port))
+		return (false);
+	buf_put_text(out, "parse \"");
+	secret_put_url(out, url);
+	buf_put_text(out, "\": ");
+	if (fault != NULL)
+		buf_put_text(out, fault);
+	else if (has_late_at(url)) /* the port is the start of a password */
+		buf_put_text(out,
+		    "invalid port after host; in a password, write "
+		    "\"#\" as %23, \"/\" as %2F and \"?\" as %3F");
+	else
+		buf_printf(
+		    out, "invalid port \"%.*s\" after host", SLICE_ARGS(port));
+	return (true);
 }
 
 bool

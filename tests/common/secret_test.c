@@ -75,6 +75,21 @@ test_urls(void)
 	URL("", "");
 }
 
+static void
+test_passwords_without_escapes(void)
+{
+	URL("http://mon:p#ss@h/", "http://hidden@h/");
+	URL("http://mon:p/ss@h/", "http://hidden@h/");
+	URL("http://mon:p?ss@h/?key=a", "http://hidden@h/?key=hidden");
+	URL("http://mon:/pass@h", "http://hidden@h");
+	URL("http://mon:123#ss@h/", "http://hidden@h/");
+	URL("http://mon:p@s#s@h/", "http://hidden@h/");
+	URL("http://u:p@h:x/", "http://hidden@h:x/");
+	URL("http://h:80/a@b", "http://h:80/a@b");
+	URL("http://[::1]/a@b", "http://[::1]/a@b");
+	URL("http://[::1]:80?a@b", "http://[::1]:80?a@b");
+}
+
 int
 main(void)
 {
@@ -82,6 +97,7 @@ main(void)
 	RUN(test_fields);
 	RUN(test_quotes_and_blanks);
 	RUN(test_urls);
+	RUN(test_passwords_without_escapes);
 	buf_deinit(&out);
 	return (tap_done());
 }

@@ -47,6 +47,21 @@ test_urls(void)
 	    "URL"));
 }
 
+static void
+test_faults_hide_the_password(void)
+{
+	CHECK(fault_is("http://mon:p#ss@h/", "GET",
+	    "parse \"http://hidden@h/\": invalid port after host; in a "
+	    "password, write \"#\" as %23, \"/\" as %2F and \"?\" as %3F"));
+	CHECK(fault_is("http://u:p@h:xx/?token=a", "GET",
+	    "parse \"http://hidden@h:xx/?token=hidden\": invalid port \":xx\" "
+	    "after host"));
+	CHECK(fault_is("http://u:p@[::1", "GET",
+	    "parse \"http://hidden@[::1\": missing ']' in host"));
+	CHECK(fault_is("mon:pass@h/", "GET",
+	    "Get \"hidden@h/\": unsupported protocol scheme \"mon\""));
+}
+
 static bool
 is_sent_as(const char *url, const char *expected)
 {
@@ -213,6 +228,7 @@ int
 main(void)
 {
 	RUN(test_urls);
+	RUN(test_faults_hide_the_password);
 	RUN(test_urls_are_encoded);
 	RUN(test_prefix_hides_the_password);
 	RUN(test_hosts);
