@@ -37,7 +37,7 @@ LIBS_catalogd  :=
 LIBS_healthd   := -lmd
 LIBS_httpd     := -lz
 LIBS_dnsd      :=
-LIBS_prober    := -lcurl -lssl -lcrypto -lidn2
+LIBS_prober    := -lcurl -lnghttp2 -lssl -lcrypto -lidn2 -lresolv -lpthread
 LIBS_finder    := -lcurl -lssl -lcrypto -lexpat -lyaml -lresolv -lpthread
 LIBS_proconsul := -lz # libcurl too, but not before it is needed: curl_library.h
 

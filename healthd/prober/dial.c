@@ -45,44 +45,38 @@ dial_network(const struct probe *probe)
 	return (probe->kind == &udp_kind ? "udp" : "tcp");
 }
 
-/* Returns "HOST:PORT" of a check that has no URL. */
-static struct slice
-address_of(const struct probe *probe)
+struct slice
+dial_host(const struct probe *probe)
 {
-	const struct check_type *check = &probe->request.check;
-	size_t slash = slice_find(check->grpc, '/', 0);
-
-	if (probe->kind == &tcp_kind)
-		return (check->tcp);
-	if (probe->kind == &udp_kind)
-		return (check->udp);
-	if (probe->kind == &h2ping_kind)
-		return (check->h2ping);
-	return (
-	    slash == SIZE_MAX ? check->grpc : slice_head(check->grpc, slash));
+	return (probe_url_host(
+	    buf_slice(probe->proxy.size > 0 ? &probe->proxy : &probe->url)));
 }
 
 static void
-lookup_text(const struct probe *probe, struct buf *out)
+lookup_text(const struct probe *probe, const char *fault, struct buf *out)
 {
-	const struct check_type *check = &probe->request.check;
-	struct slice host, port;
-	struct buf ignored = { 0 };
 	char server[80];
 
-	if (probe->proxy.size > 0)
-		host = probe_url_host(buf_slice(&probe->proxy));
-	else if (check->http.size > 0)
-		host = probe_url_host(buf_slice(&probe->url));
-	else if (!probe_split(address_of(probe), &host, &port, &ignored))
-		host = address_of(probe);
 	proxy_put(probe, out);
-	buf_printf(
-	    out, "dial %s: lookup %.*s", dial_network(probe), SLICE_ARGS(host));
+	buf_printf(out, "dial %s: lookup %.*s", dial_network(probe),
+	    SLICE_ARGS(dial_host(probe)));
 	if (name_server(server, sizeof(server)))
 		buf_printf(out, " on %s", server);
-	buf_put_text(out, ": no such host");
-	buf_deinit(&ignored);
+	buf_printf(out, ": %s", fault);
+}
+
+static void
+timeout_text(const struct probe *probe, struct buf *out)
+{
+	if (probe->is_resolving) {
+		lookup_text(probe, "i/o timeout", out);
+		return;
+	}
+	proxy_put(probe, out);
+	buf_printf(out, "dial %s%s", dial_network(probe),
+	    probe->dialled.size > 0 ? " " : "");
+	buf_put_slice(out, buf_slice(&probe->dialled));
+	buf_put_text(out, ": i/o timeout");
 }
 
 static void
@@ -151,7 +145,7 @@ dial_was_cut(const struct probe *probe)
 static bool
 tunnel_fault(const struct probe *probe, struct buf *out)
 {
-	struct slice status = buf_slice(&probe->status_line);
+	struct slice status = head_status_text(buf_slice(&probe->head));
 	size_t space = slice_find(status, ' ', 0);
 	long code = 0;
 
@@ -178,8 +172,10 @@ dial_fault(const struct probe *probe, CURLcode code, struct buf *out)
 	case CURLE_OK:
 		return (false);
 	case CURLE_COULDNT_RESOLVE_HOST:
-	case CURLE_COULDNT_RESOLVE_PROXY:
-		lookup_text(probe, out);
+		lookup_text(probe,
+		    probe->lookup_fault != NULL ? probe->lookup_fault
+						: probe->error,
+		    out);
 		break;
 	case CURLE_COULDNT_CONNECT:
 		connect_text(probe, out);
@@ -187,11 +183,7 @@ dial_fault(const struct probe *probe, CURLcode code, struct buf *out)
 	case CURLE_OPERATION_TIMEDOUT:
 		if (!dial_was_cut(probe))
 			return (false);
-		proxy_put(probe, out);
-		buf_printf(out, "dial %s%s", dial_network(probe),
-		    probe->dialled.size > 0 ? " " : "");
-		buf_put_slice(out, buf_slice(&probe->dialled));
-		buf_put_text(out, ": i/o timeout");
+		timeout_text(probe, out);
 		break;
 	case CURLE_SSL_CONNECT_ERROR:
 		tls_text(probe, out);
@@ -202,9 +194,7 @@ dial_fault(const struct probe *probe, CURLcode code, struct buf *out)
 		break;
 	case CURLE_UNSUPPORTED_PROTOCOL: /* the answer looked like HTTP/0.9 */
 	case CURLE_WEIRD_SERVER_REPLY:
-		buf_put_text(out,
-		    "net/http: HTTP/1.x transport connection broken: "
-		    "malformed HTTP response");
+		buf_put_text(out, HTTP_BROKEN "malformed HTTP response");
 		break;
 	case CURLE_GOT_NOTHING:
 		buf_put_text(out, "EOF");

@@ -67,6 +67,13 @@ on_body(char *data, size_t one, size_t size, void *arg)
 	return (size);
 }
 
+static size_t
+on_header(char *data, size_t one, size_t size, void *arg)
+{
+	(void)one;
+	return (head_add(arg, slice(data, size)) ? size : 0);
+}
+
 /* The address of the API: the path of a socket, or host and port. */
 static struct slice
 host_find(bool *is_unix)
@@ -84,50 +91,40 @@ host_find(bool *is_unix)
 	return (text);
 }
 
-static void
-header_add(struct probe *probe, const char *line)
-{
-	struct curl_slist *longer = curl_slist_append(probe->headers, line);
-
-	if (longer == NULL)
-		fatal("out of memory");
-	probe->headers = longer;
-}
-
 /* Send a request: POST if there is input, else GET. */
 static void
 ask(struct probe *probe, struct slice path)
 {
 	bool is_unix, has_body = probe->input.size > 0;
 	struct slice host = host_find(&is_unix);
-	struct buf url = { 0 };
 	CURL *easy;
 
 	probe_handle_new(probe);
 	easy = probe->easy;
 	buf_reset(&probe->answer);
-	buf_printf(&url, "http://%.*s%.*s",
+	buf_reset(&probe->url);
+	buf_printf(&probe->url, "http://%.*s%.*s",
 	    SLICE_ARGS(is_unix ? SLICE("docker") : host), SLICE_ARGS(path));
-	curl_easy_setopt(
-	    easy, CURLOPT_URL, probe_text_of(probe, buf_slice(&url)));
-	buf_deinit(&url);
+	curl_easy_setopt(easy, CURLOPT_URL, buf_text(&probe->url));
 	if (is_unix)
 		curl_easy_setopt(
 		    easy, CURLOPT_UNIX_SOCKET_PATH, probe_text_of(probe, host));
 	if (has_body) {
-		header_add(probe, "Content-Type: application/json");
+		probe_header_add(probe, "Content-Type: application/json");
 		curl_easy_setopt(
 		    easy, CURLOPT_POSTFIELDSIZE, (long)probe->input.size);
 		curl_easy_setopt(easy, CURLOPT_POSTFIELDS, probe->input.data);
 	}
-	header_add(probe, "User-Agent: Go-http-client/1.1");
-	header_add(probe, "Accept:");
-	header_add(probe, "Expect:");
+	probe_header_add(probe, "User-Agent: Go-http-client/1.1");
+	probe_header_add(probe, "Accept:");
+	probe_header_add(probe, "Expect:");
 	curl_easy_setopt(easy, CURLOPT_HTTPHEADER, probe->headers);
 	curl_easy_setopt(
 	    easy, CURLOPT_HTTP_VERSION, (long)CURL_HTTP_VERSION_1_1);
 	curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_body);
 	curl_easy_setopt(easy, CURLOPT_WRITEDATA, probe);
+	curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, on_header);
+	curl_easy_setopt(easy, CURLOPT_HEADERDATA, probe);
 	probe_go(probe);
 }
 
@@ -278,7 +275,7 @@ unanswered(struct probe *probe, CURLcode code)
 		buf_printf(
 		    &fault, "dial unix %.*s: connect: ", SLICE_ARGS(host));
 		probe_errno_text((int)error, &fault);
-	} else if (!dial_fault(probe, code, &fault))
+	} else if (!head_fault(probe, code, &fault))
 		buf_put_text(&fault, "context deadline exceeded");
 	FAIL(probe, ": %s", buf_text(&fault));
 	buf_deinit(&fault);
@@ -287,12 +284,13 @@ unanswered(struct probe *probe, CURLcode code)
 static void
 over(struct probe *probe, CURLcode code)
 {
-	long status = 0;
-
-	curl_easy_getinfo(probe->easy, CURLINFO_RESPONSE_CODE, &status);
+	long status = probe->status;
 	/* The output of a command may end with a reset of the connection. */
-	if (code != CURLE_OK && !(probe->step == START && status == 200 &&
-				    code == CURLE_RECV_ERROR))
+	bool has_ended =
+	    code == CURLE_OK ||
+	    (probe->step == START && status == 200 && code == CURLE_RECV_ERROR);
+
+	if (status == 0 || !has_ended)
 		unanswered(probe, code);
 	else if (probe->step == CREATE && status == 201)
 		created(probe);

@@ -1,27 +1,28 @@
 /*
  * gRPC checks: one call of gRPC's health service, Check(service), over HTTP/2;
- * see prober.h. The message is written and read by hand: it has one field.
+ * see prober.h.
  *
  * Source  docs/consul/config.md 5; grpc-go's texts, as observed from Consul
  *         1.8.7; grpc/grpc doc/PROTOCOL-HTTP2.md and doc/health-checking.md
+ * Tests   tests/compat/exchanges.py
  */
 #include <stdlib.h>
 
 #include "common/base/hex.h"
-#include "common/log/log.h"
+#include "common/codec/json.h"
+#include "common/codec/protobuf.h"
 #include "healthd/core/probe_text.h"
 #include "prober.h"
 
-#define METHOD_PATH	"/grpc.health.v1.Health/Check"
-#define FRAME_HEAD	5    /* a flag, and the length of the message */
-#define ANSWER_MAX	4096 /* a good answer has seven bytes */
-#define SERVING		1
-#define HTTP_STATUS_OK	200
-#define GRPC_STATUS_OK	0
-#define SERVICE_TAG	0x0a /* field 1, length-delimited */
-#define STATUS_TAG	0x08 /* field 1, varint */
-#define VARINT_MORE	0x80
-#define VARINT_BITS_MAX 35
+#define METHOD_PATH    "/grpc.health.v1.Health/Check"
+#define CONTENT_TYPE   "application/grpc"
+#define SERVICE_FIELD  1 /* of HealthCheckRequest */
+#define STATUS_FIELD   1 /* of HealthCheckResponse */
+#define SERVING	       1
+#define GRPC_STATUS_OK 0
+
+/* The first byte of a message. */
+enum format { PLAIN, COMPRESSED };
 
 static const char *const code_names[] = { "OK", "Canceled", "Unknown",
 	"InvalidArgument", "DeadlineExceeded", "NotFound", "AlreadyExists",
@@ -63,130 +64,106 @@ connection_fail(struct probe *probe, const char *what, struct slice fault)
 	buf_deinit(&why);
 }
 
+static void
+late_fail(struct probe *probe)
+{
+	rpc_fail(probe, "DeadlineExceeded", SLICE("context deadline exceeded"));
+}
+
 /* --- The request. --- */
 
 static void
 message_put(struct slice service, struct buf *out)
 {
-	struct buf field = { 0 };
-	size_t left = service.size;
+	struct buf content = { 0 };
 
-	if (service.size > 0) {
-		buf_put_u8(&field, SERVICE_TAG);
-		for (; left >= VARINT_MORE; left >>= 7)
-			buf_put_u8(&field, (uint8_t)(left | VARINT_MORE));
-		buf_put_u8(&field, (uint8_t)left);
-		buf_put_slice(&field, service);
-	}
-	buf_put_u8(out, 0); /* not compressed */
-	buf_put_be32(out, (uint32_t)field.size);
-	buf_put_slice(out, buf_slice(&field));
-	buf_deinit(&field);
-}
-
-static size_t
-on_body(char *data, size_t one, size_t size, void *arg)
-{
-	struct probe *probe = arg;
-
-	(void)one;
-	if (probe->answer.size + size > ANSWER_MAX)
-		return (0); /* no answer of this method is so long */
-	buf_put(&probe->answer, data, size);
-	return (size);
+	if (service.size > 0)
+		protobuf_put_bytes(&content, SERVICE_FIELD, service);
+	buf_put_u8(out, PLAIN);
+	buf_put_be32(out, (uint32_t)content.size);
+	buf_put_slice(out, buf_slice(&content));
+	buf_deinit(&content);
 }
 
 static void
-header_keep(struct slice line, struct slice name, struct buf *out)
+call_send(struct probe *probe)
 {
-	struct slice value;
+	struct slice url = buf_slice(&probe->url);
+	const struct pair fields[] = {
+		{ SLICE(":method"), SLICE("POST") },
+		{ SLICE(":scheme"),
+		    probe_url_is_tls(url) ? SLICE("https") : SLICE("http") },
+		{ SLICE(":path"), SLICE(METHOD_PATH) },
+		{ SLICE(":authority"), probe_url_authority(url) },
+		{ SLICE("content-type"), SLICE(CONTENT_TYPE) },
+		{ SLICE("user-agent"), SLICE("grpc-go/1.25.1") },
+		{ SLICE("te"), SLICE("trailers") },
+	};
 
-	if (!probe_header_read(line, name, &value))
-		return;
-	buf_reset(out);
-	buf_put_slice(out, value);
-}
-
-/* Called for trailers, too. */
-static size_t
-on_header(char *data, size_t one, size_t size, void *arg)
-{
-	struct probe *probe = arg;
-	struct slice line = slice(data, size);
-
-	(void)one;
-	header_keep(line, SLICE("grpc-status"), &probe->grpc_status);
-	header_keep(line, SLICE("grpc-message"), &probe->grpc_message);
-	header_keep(line, SLICE("content-type"), &probe->content_type);
-	return (size);
-}
-
-static void
-options_set(struct probe *probe, const char *url)
-{
-	const struct check_type *check = &probe->request.check;
-	long version = check->grpc_use_tls
-			   ? (long)CURL_HTTP_VERSION_2TLS
-			   : (long)CURL_HTTP_VERSION_2_PRIOR_KNOWLEDGE;
-	CURL *easy = probe->easy;
-
-	probe_header_add(probe, "Content-Type: application/grpc");
-	probe_header_add(probe, "TE: trailers");
-	probe_header_add(probe, "User-Agent: grpc-go/1.25.1");
-	probe_header_add(probe, "Accept:");
-	probe_header_add(probe, "Expect:");
-	curl_easy_setopt(easy, CURLOPT_URL, url);
-	curl_easy_setopt(easy, CURLOPT_HTTP_VERSION, version);
-	curl_easy_setopt(easy, CURLOPT_HTTPHEADER, probe->headers);
-	curl_easy_setopt(easy, CURLOPT_POSTFIELDSIZE, (long)probe->input.size);
-	curl_easy_setopt(easy, CURLOPT_POSTFIELDS, probe->input.data);
-	tls_set(probe);
-	curl_easy_setopt(easy, CURLOPT_WRITEFUNCTION, on_body);
-	curl_easy_setopt(easy, CURLOPT_WRITEDATA, probe);
-	curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, on_header);
-	curl_easy_setopt(easy, CURLOPT_HEADERDATA, probe);
+	http2_request(&probe->http2, probe->easy, fields,
+	    sizeof(fields) / sizeof(fields[0]), buf_slice(&probe->input));
+	probe_listen(probe);
 }
 
 static void
 begin(struct probe *probe)
 {
-	const struct check_type *check = &probe->request.check;
 	struct slice address, service;
-	struct buf url = { 0 }, why = { 0 };
+	struct buf why = { 0 };
 
-	target_split(check->grpc, &address, &service);
-	if (address_to_url(probe, address, &url, &why)) {
+	target_split(probe->request.check.grpc, &address, &service);
+	if (tcp_handle_new(probe, address, &why)) {
 		message_put(service, &probe->input);
-		probe_handle_new(probe);
-		buf_put_text(&url, METHOD_PATH);
-		options_set(probe, buf_text(&url));
+		probe_hold(probe);
 		probe_go(probe);
 	} else
 		connection_fail(probe, "Error while dialing ", buf_slice(&why));
-	buf_deinit(&url);
 	buf_deinit(&why);
 }
 
-/* --- The answer. --- */
-
-/* Field 1 of HealthCheckResponse, or 0 if it is missing. */
-static uint64_t
-status_read(struct slice answer)
+static void
+over(struct probe *probe, CURLcode code)
 {
-	struct reader rd = reader(answer);
-	uint64_t value = 0;
-	uint8_t byte;
+	bool is_dialing = code == CURLE_COULDNT_RESOLVE_HOST ||
+			  code == CURLE_COULDNT_CONNECT ||
+			  !probe->request.check.grpc_use_tls;
+	struct buf fault = { 0 };
 
-	(void)read_bytes(&rd, FRAME_HEAD);
-	if (rd.has_failed || read_u8(&rd) != STATUS_TAG)
-		return (0);
-	for (unsigned shift = 0; shift < VARINT_BITS_MAX; shift += 7) {
-		byte = read_u8(&rd);
-		value |= (uint64_t)(byte & ~VARINT_MORE) << shift;
-		if ((byte & VARINT_MORE) == 0)
-			break;
+	if (code == CURLE_OK)
+		call_send(probe);
+	else if (code == CURLE_OPERATION_TIMEDOUT)
+		late_fail(probe);
+	else {
+		(void)dial_fault(probe, code, &fault);
+		connection_fail(probe,
+		    is_dialing ? "Error while dialing "
+			       : "authentication handshake failed: ",
+		    buf_slice(&fault));
 	}
-	return (rd.has_failed ? 0 : value);
+	buf_deinit(&fault);
+}
+
+/* --- The head and the trailers. --- */
+
+/* Returns the value of a header, or "". */
+static struct slice
+field_of(const struct buf *lines, const char *name)
+{
+	struct slice rest = buf_slice(lines), value = SLICE("");
+
+	(void)head_next(&rest, slice_of_text(name), &value);
+	return (value);
+}
+
+/* The type may go on with "+proto" or with parameters. */
+static bool
+is_grpc(const struct buf *head)
+{
+	struct slice type = field_of(head, "content-type");
+
+	return (slice_is(type, CONTENT_TYPE) ||
+		slice_starts_with(type, SLICE(CONTENT_TYPE "+")) ||
+		slice_starts_with(type, SLICE(CONTENT_TYPE ";")));
 }
 
 static void
@@ -205,105 +182,194 @@ message_decode(struct slice in, struct buf *out)
 	}
 }
 
-/* End the probe because of an HTTP status. grpc-go maps some statuses to gRPC
- * codes; the texts are those of net/http. */
+/* End the probe because the head is not of gRPC. grpc-go maps some statuses to
+ * gRPC codes; the texts are those of net/http. */
 static void
-status_fail(struct probe *probe, long status)
+head_fail(struct probe *probe)
 {
 	static const struct {
-		long status;
-		const char *code, *text;
+		const char *status, *code, *text;
 	} rows[] = {
-		{ 400, "Internal", "Bad Request" },
-		{ 401, "Unauthenticated", "Unauthorized" },
-		{ 403, "PermissionDenied", "Forbidden" },
-		{ 404, "Unimplemented", "Not Found" },
-		{ 429, "Unavailable", "Too Many Requests" },
-		{ 502, "Unavailable", "Bad Gateway" },
-		{ 503, "Unavailable", "Service Unavailable" },
-		{ 504, "Unavailable", "Gateway Timeout" },
+		{ "200", "Unknown", "OK" },
+		{ "400", "Internal", "Bad Request" },
+		{ "401", "Unauthenticated", "Unauthorized" },
+		{ "403", "PermissionDenied", "Forbidden" },
+		{ "404", "Unimplemented", "Not Found" },
+		{ "429", "Unavailable", "Too Many Requests" },
+		{ "502", "Unavailable", "Bad Gateway" },
+		{ "503", "Unavailable", "Service Unavailable" },
+		{ "504", "Unavailable", "Gateway Timeout" },
 	};
+	struct slice status = field_of(&probe->http2.head, ":status");
+	struct slice type = field_of(&probe->http2.head, "content-type");
 	const char *code = "Unknown", *text = "";
 	struct buf why = { 0 };
 
 	for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
-		if (rows[i].status == status) {
+		if (slice_is(status, rows[i].status)) {
 			code = rows[i].code;
 			text = rows[i].text;
 		}
-	buf_printf(&why, "%s: HTTP status code %ld; transport: ", text, status);
-	if (probe->content_type.size > 0)
-		buf_printf(&why, "received the unexpected content-type \"%s\"",
-		    buf_text(&probe->content_type));
-	else
+	buf_printf(&why, "%s: HTTP status code %.*s; transport: ", text,
+	    SLICE_ARGS(status));
+	if (type.size > 0) {
+		buf_put_text(&why, "received the unexpected content-type ");
+		buf_put_quoted(&why, type);
+	} else
 		buf_put_text(&why, "missing content-type field");
 	rpc_fail(probe, code, buf_slice(&why));
 	buf_deinit(&why);
 }
 
-static void
-answered(struct probe *probe, unsigned long code)
+/* Returns NULL if the trailers say that the call has succeeded. Otherwise it
+ * returns the name of a code, and the reason in *why. */
+static const char *
+trailers_fault(struct probe *probe, struct buf *why)
 {
-	size_t names = sizeof(code_names) / sizeof(code_names[0]);
-	struct buf text = { 0 };
+	const struct buf *trailers = &probe->http2.trailers;
+	const char *text =
+	    probe_text_of(probe, field_of(trailers, "grpc-status"));
+	char *end;
+	unsigned long code = strtoul(text, &end, 10);
 
-	if (code != GRPC_STATUS_OK) {
-		message_decode(buf_slice(&probe->grpc_message), &text);
-		rpc_fail(probe, code < names ? code_names[code] : "Unknown",
-		    buf_slice(&text));
-	} else if (status_read(buf_slice(&probe->answer)) != SERVING) {
+	if (trailers->size == 0) {
+		buf_put_text(
+		    why, "server closed the stream without sending trailers");
+		return ("Internal");
+	}
+	if (text[0] == '\0' || *end != '\0') {
+		buf_put_text(why, "transport: malformed grpc-status: ");
+		buf_put_quoted(why, slice_of_text(text));
+		return ("Internal");
+	}
+	if (code == GRPC_STATUS_OK)
+		return (NULL);
+	message_decode(field_of(trailers, "grpc-message"), why);
+	return (code < sizeof(code_names) / sizeof(code_names[0])
+		    ? code_names[code]
+		    : "Unknown");
+}
+
+/* --- The message. --- */
+
+/* Returns the name of a code for a message that is not plain, and the reason in
+ * *why. Like Consul, we offer no compression. */
+static const char *
+format_fault(const struct buf *head, unsigned format, struct buf *why)
+{
+	struct slice encoding = field_of(head, "grpc-encoding");
+
+	if (format != COMPRESSED)
+		buf_printf(
+		    why, "grpc: received unexpected payload format %u", format);
+	else if (encoding.size == 0 || slice_is(encoding, "identity"))
+		buf_put_text(why, "grpc: compressed flag set with identity or "
+				  "empty encoding");
+	else {
+		buf_put_text(why,
+		    "grpc: Decompressor is not installed for grpc-encoding ");
+		buf_put_quoted(why, encoding);
+		return ("Unimplemented");
+	}
+	return ("Internal");
+}
+
+/* Read the status from a HealthCheckResponse. Returns false if that is
+ * malformed. */
+static bool
+status_read(struct slice content, uint32_t *status)
+{
+	struct reader rd = reader(content);
+	struct protobuf_field field;
+
+	while (protobuf_next(&rd, &field)) {
+		if (field.number == 0)
+			return (false);
+		if (field.number == STATUS_FIELD && field.is_varint)
+			*status = (uint32_t)field.varint;
+	}
+	return (reader_done(&rd));
+}
+
+/* Like trailers_fault(), for the body, which must be one message. */
+static const char *
+body_fault(const struct http2 *answer, uint32_t *status, struct buf *why)
+{
+	struct reader rd = reader(buf_slice(&answer->body));
+	uint8_t format = read_u8(&rd);
+	struct slice content = read_bytes(&rd, read_be32(&rd));
+
+	if (rd.has_failed)
+		buf_put_text(why, "unexpected EOF");
+	else if (format != PLAIN)
+		return (format_fault(&answer->head, format, why));
+	else if (!reader_done(&rd))
+		buf_put_text(why, "grpc: the answer goes on after its message");
+	else if (!status_read(content, status))
+		buf_put_text(
+		    why, "grpc: failed to unmarshal the received message");
+	else
+		return (NULL);
+	return ("Internal");
+}
+
+/* --- The verdict. --- */
+
+static void
+answered(struct probe *probe)
+{
+	struct buf why = { 0 };
+	uint32_t status = 0;
+	const char *code = trailers_fault(probe, &why);
+
+	if (code == NULL)
+		code = body_fault(&probe->http2, &status, &why);
+	if (code != NULL)
+		rpc_fail(probe, code, buf_slice(&why));
+	else if (status != SERVING)
 		probe_end(probe, RUN_DONE, CHECK_CRITICAL,
 		    SLICE("gRPC application didn't report service healthy"));
-	} else {
-		buf_printf(&text, "gRPC check %.*s: success",
-		    SLICE_ARGS(probe->request.check.grpc));
-		probe_end(probe, RUN_DONE, CHECK_PASSING, buf_slice(&text));
-	}
-	buf_deinit(&text);
-}
-
-static void
-failed(struct probe *probe, CURLcode code)
-{
-	struct buf fault = { 0 };
-	bool is_tls = code == CURLE_SSL_CONNECT_ERROR ||
-		      code == CURLE_PEER_FAILED_VERIFICATION;
-
-	if (code == CURLE_OPERATION_TIMEDOUT)
-		rpc_fail(probe, "DeadlineExceeded",
-		    SLICE("context deadline exceeded"));
-	else if (code != CURLE_COULDNT_RESOLVE_HOST &&
-		 code != CURLE_COULDNT_CONNECT && !is_tls)
-		rpc_fail(probe, "Unavailable", SLICE("connection closed"));
-	else {
-		(void)dial_fault(probe, code, &fault);
-		connection_fail(probe,
-		    is_tls ? "authentication handshake failed: "
-			   : "Error while dialing ",
-		    buf_slice(&fault));
-	}
-	buf_deinit(&fault);
-}
-
-static void
-over(struct probe *probe, CURLcode code)
-{
-	long status = 0;
-
-	curl_easy_getinfo(probe->easy, CURLINFO_RESPONSE_CODE, &status);
-	if (probe->grpc_status.size > 0)
-		answered(
-		    probe, strtoul(buf_text(&probe->grpc_status), NULL, 10));
-	else if (code != CURLE_OK)
-		failed(probe, code);
-	else if (status != HTTP_STATUS_OK ||
-		 !slice_starts_with(buf_slice(&probe->content_type),
-		     SLICE("application/grpc")))
-		status_fail(probe, status);
 	else
-		rpc_fail(probe, "Internal",
-		    SLICE("server closed the stream without sending "
-			  "trailers"));
+		probe_end(probe, RUN_DONE, CHECK_PASSING,
+		    arena_printf(&probe->arena, "gRPC check %.*s: success",
+			SLICE_ARGS(probe->request.check.grpc)));
+	buf_deinit(&why);
 }
 
-const struct probe_kind grpc_kind = { .begin = begin, .over = over };
+/* End the probe with Consul's text for a lost connection, and with the cause if
+ * TLS or HTTP/2 has named one. */
+static void
+lost(struct probe *probe)
+{
+	struct http2 *http2 = &probe->http2;
+	struct buf *cause =
+	    http2->state == HTTP2_BROKEN ? &http2->why : &probe->tls_fault;
+
+	rpc_fail(probe, "Unavailable",
+	    arena_printf(&probe->arena, "%s%s%s",
+		http2->has_settings ? "transport is closing"
+				    : "connection closed",
+		cause->size > 0 ? ": " : "", buf_text(cause)));
+}
+
+static void
+ready(struct probe *probe, bool is_late)
+{
+	struct http2 *http2 = &probe->http2;
+
+	http2_read(http2);
+	if (http2->has_head && !is_grpc(&http2->head))
+		head_fail(probe);
+	else if (http2->state == HTTP2_ANSWERED)
+		answered(probe);
+	else if (http2->state == HTTP2_STREAM_BROKEN)
+		rpc_fail(probe, "Internal", buf_slice(&http2->why));
+	else if (http2->state != HTTP2_WAITING)
+		lost(probe);
+	else if (is_late)
+		late_fail(probe);
+}
+
+const struct probe_kind grpc_kind = {
+	.begin = begin, .over = over, .ready = ready
+};

@@ -210,49 +210,20 @@ on_body(char *data, size_t one, size_t size, void *arg)
 	return (size);
 }
 
-/* An answer to HEAD ends after its headers, whatever length they announce. The
- * status is 0 while a proxy answers to CONNECT. */
-static bool
-is_last_of_head(struct probe *probe, struct slice line)
-{
-	long status = 0;
-
-	curl_easy_getinfo(probe->easy, CURLINFO_RESPONSE_CODE, &status);
-	probe->has_all =
-	    is_head(probe) && slice_is(line, "\r\n") && status >= 200;
-	return (probe->has_all);
-}
-
-/* Keep the first line of an answer without its protocol: "200 OK". */
-static void
-status_line_keep(struct probe *probe, struct slice line)
-{
-	size_t space = slice_find(line, ' ', 0);
-
-	buf_reset(&probe->status_line);
-	buf_reset(&probe->location);
-	while (line.size > 0 && (line.data[line.size - 1] == '\r' ||
-				    line.data[line.size - 1] == '\n'))
-		line.size--;
-	if (space < line.size)
-		buf_put_slice(&probe->status_line, slice_tail(line, space + 1));
-}
-
+/* Ends the transfer after the head if nothing more is needed. An answer to HEAD
+ * has no body, whatever length it announces. The body of a redirect does not
+ * count; Consul waits for up to 2 KiB of it. */
 static size_t
 on_header(char *data, size_t one, size_t size, void *arg)
 {
 	struct probe *probe = arg;
-	struct slice line = slice(data, size), value;
 
 	(void)one;
-	if (is_last_of_head(probe, line))
+	if (!head_add(probe, slice(data, size)))
 		return (0);
-	if (slice_starts_with(line, SLICE("HTTP/")))
-		status_line_keep(probe, line);
-	else if (probe->location.size == 0 &&
-		 probe_header_read(line, SLICE("Location"), &value))
-		buf_put_slice(&probe->location, value);
-	return (size);
+	probe->has_all =
+	    probe->status != 0 && (is_head(probe) || http_is_redirect(probe));
+	return (probe->has_all ? 0 : size);
 }
 
 static void
@@ -294,7 +265,6 @@ http_send(struct probe *probe)
 	probe_handle_new(probe);
 	easy = probe->easy;
 	http_user_set(probe);
-	buf_reset(&probe->status_line);
 	probe->has_all = false;
 	tail_deinit(&probe->body);
 	tail_init(&probe->body, probe->request.output_max);
@@ -355,66 +325,70 @@ http_fail(struct probe *probe, struct slice url, const struct buf *fault)
 
 /* The log of handlers shows the status line; `check_id` carries it. */
 static void
-handler_answered(struct probe *probe, long code)
+handler_answered(struct probe *probe)
 {
 	struct buf text = { 0 };
 
-	probe->request.check_id = buf_slice(&probe->status_line);
-	probe->exit_code = code;
+	probe->request.check_id = head_status_text(buf_slice(&probe->head));
+	probe->exit_code = probe->status;
 	tail_text(&probe->body, &text);
 	probe_end(probe, RUN_DONE, CHECK_PASSING, buf_slice(&text));
 	buf_deinit(&text);
 }
 
 static void
-answered(struct probe *probe, long code)
+answered(struct probe *probe)
 {
 	const struct check_type *check = &probe->request.check;
 	struct slice method =
 	    check->method.size > 0 ? check->method : SLICE("GET");
+	struct slice status = head_status_text(buf_slice(&probe->head));
 	struct buf text = { 0 };
 
 	buf_printf(&text, "HTTP %.*s ", SLICE_ARGS(method));
 	secret_put_url(&text, check->http); /* the output is public */
-	buf_printf(&text,
-	    ": %.*s Output: ", SLICE_ARGS(buf_slice(&probe->status_line)));
+	buf_printf(&text, ": %.*s Output: ", SLICE_ARGS(status));
 	buf_put_slice(&text, tail_get(&probe->body));
-	probe_end(probe, RUN_DONE, probe_http_status(code), buf_slice(&text));
+	probe_end(probe, RUN_DONE, probe_http_status(probe->status),
+	    buf_slice(&text));
 	buf_deinit(&text);
 }
 
-/* A fault after the headers is only logged: the check has its status, and as
- * much of the body as came. */
+/* End a probe that has got no complete and good head. */
 static void
-over(struct probe *probe, CURLcode code)
+unanswered(struct probe *probe, CURLcode code)
 {
 	struct buf fault = { 0 };
-	long status = 0;
 
-	curl_easy_getinfo(probe->easy, CURLINFO_RESPONSE_CODE, &status);
-	if (probe->has_all)
-		code = CURLE_OK;
-	if (status != 0 && code != CURLE_OK)
-		log_warn("agent", "Check error while reading body",
-		    "check=%.*s error=\"%s\"",
-		    SLICE_ARGS(probe->request.check_id),
-		    curl_easy_strerror(code));
-	if (status != 0) {
-		if (code == CURLE_OK && http_redirect(probe, status))
-			return;
-		if (is_handler(probe))
-			handler_answered(probe, status);
-		else
-			answered(probe, status);
-		return;
-	}
-	if (!dial_fault(probe, code, &fault))
+	if (!head_fault(probe, code, &fault))
 		buf_put_text(&fault, "context deadline exceeded");
 	if (code == CURLE_OPERATION_TIMEDOUT && !is_handler(probe))
 		buf_put_text(&fault,
 		    " (Client.Timeout exceeded while awaiting headers)");
 	http_fail(probe, buf_slice(&probe->url), &fault);
 	buf_deinit(&fault);
+}
+
+/* A fault after the head is only logged: the check has its status, and as much
+ * of the body as came. */
+static void
+over(struct probe *probe, CURLcode code)
+{
+	if (probe->status == 0) {
+		unanswered(probe, code);
+		return;
+	}
+	if (code != CURLE_OK && !probe->has_all)
+		log_warn("agent", "Check error while reading body",
+		    "check=%.*s error=\"%s\"",
+		    SLICE_ARGS(probe->request.check_id),
+		    curl_easy_strerror(code));
+	if (http_is_redirect(probe))
+		http_redirect(probe);
+	else if (is_handler(probe))
+		handler_answered(probe);
+	else
+		answered(probe);
 }
 
 const struct probe_kind http_kind = { .begin = begin, .over = over };

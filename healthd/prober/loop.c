@@ -87,14 +87,12 @@ probe_free(struct probe *probe)
 	buf_deinit(&probe->input);
 	secret_wipe(&probe->tls_files);
 	buf_deinit(&probe->answer);
-	buf_deinit(&probe->grpc_status);
-	buf_deinit(&probe->grpc_message);
-	buf_deinit(&probe->content_type);
+	http2_deinit(&probe->http2);
 	buf_deinit(&probe->output);
-	buf_deinit(&probe->status_line);
+	buf_deinit(&probe->head);
+	buf_deinit(&probe->head_fault);
 	buf_deinit(&probe->url);
 	buf_deinit(&probe->method);
-	buf_deinit(&probe->location);
 	buf_deinit(&probe->referer);
 	buf_deinit(&probe->user);
 	buf_deinit(&probe->proxy);
@@ -196,6 +194,8 @@ probe_handle_new(struct probe *probe)
 	CURL *easy;
 
 	handle_free(probe);
+	buf_reset(&probe->head);
+	probe->status = 0;
 	buf_reset(&probe->dialled);
 	buf_reset(&probe->refused);
 	buf_reset(&probe->tls_fault);
@@ -400,6 +400,56 @@ probe_cancel(struct prober *p, uint64_t run)
 		probe_free(probe);
 }
 
+/* --- Ending a transfer. --- */
+
+static void
+transfer_end(struct probe *probe, CURLcode code)
+{
+	probe->is_transferring = probe->is_resolving = false;
+	ev_timer_stop(probe->prober->loop, &probe->late);
+	if (probe->is_abandoned)
+		probe_free(probe);
+	else
+		probe->kind->over(probe, code);
+}
+
+static void *
+asker_run(void *arg)
+{
+	struct probe *probe = arg;
+
+	probe->lookup_fault = lookup_explain(probe->name);
+	ev_async_send(probe->prober->loop, &probe->asked);
+	return (NULL);
+}
+
+static void
+on_asked(struct ev_loop *loop, ev_async *w, int events)
+{
+	struct probe *probe = w->data;
+
+	(void)events;
+	pthread_join(probe->asker, NULL);
+	ev_async_stop(loop, w);
+	transfer_end(probe, CURLE_COULDNT_RESOLVE_HOST);
+}
+
+/* libcurl does not tell why a lookup has failed, so a thread repeats it. The
+ * probe counts as resolving meanwhile, and thus outlives the thread. */
+static void
+asker_start(struct probe *probe)
+{
+	probe->is_resolving = true;
+	probe->name = probe_text_of(probe, dial_host(probe));
+	ev_async_init(&probe->asked, on_asked);
+	probe->asked.data = probe;
+	ev_async_start(probe->prober->loop, &probe->asked);
+	if (pthread_create(&probe->asker, NULL, asker_run, probe) != 0) {
+		ev_async_stop(probe->prober->loop, &probe->asked);
+		transfer_end(probe, CURLE_COULDNT_RESOLVE_HOST);
+	}
+}
+
 /* --- The loop. --- */
 
 static void
@@ -414,12 +464,12 @@ finished_take(struct prober *p)
 
 		curl_easy_getinfo(
 		    message->easy_handle, CURLINFO_PRIVATE, (char **)&probe);
-		probe->is_transferring = probe->is_resolving = false;
-		ev_timer_stop(p->loop, &probe->late);
-		if (probe->is_abandoned)
-			probe_free(probe);
+		if (!probe->is_abandoned &&
+		    (code == CURLE_COULDNT_RESOLVE_HOST ||
+			code == CURLE_COULDNT_RESOLVE_PROXY))
+			asker_start(probe);
 		else
-			probe->kind->over(probe, code);
+			transfer_end(probe, code);
 	}
 }
 

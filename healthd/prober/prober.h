@@ -10,19 +10,24 @@
  * enable_agent_tls_for_checks.
  *
  * libcurl does the transfers (multi_socket, in libev's loop). Redirects are
- * followed here, by Go's rules.
+ * followed here, by Go's rules. For HTTP/2, libcurl only connects (http2.h).
  */
 #ifndef HEALTHD_PROBER_PROBER_H
 #define HEALTHD_PROBER_PROBER_H
 
 #include <curl/curl.h>
 #include <ev.h>
+#include <pthread.h>
 
 #include "healthd/health_types.h"
 #include "healthd/core/local.h"
 #include "healthd/core/tail.h"
+#include "http2.h"
 
 #define IDLE_S 60
+
+/* Go's prefix for faults in the head of an answer. */
+#define HTTP_BROKEN "net/http: HTTP/1.x transport connection broken: "
 
 /* Before 7.78, libcurl allows spaces in URLs without being asked. */
 #ifndef CURLU_ALLOW_SPACE
@@ -60,6 +65,7 @@ struct probe {
 	struct buf
 	    tls_files; /* a copy with the agent's key; never to be sent */
 	int64_t exit_code;
+	struct buf url;		    /* of the current request */
 	CURL *easy;		    /* owned; NULL between requests */
 	struct curl_slist *headers; /* owned */
 	char error[CURL_ERROR_SIZE];
@@ -67,31 +73,35 @@ struct probe {
 	bool is_transferring; /* libcurl has not finished the request */
 	bool is_resolving;    /* and has opened no socket for it yet */
 	bool is_abandoned;    /* the probe is over, but its lookup is not */
-	struct buf dialled;   /* "127.0.0.1:80": the first address tried */
-	const char *zone;     /* of the host, or NULL; in the arena */
-	struct buf refused;   /* a link-local address that was refused */
-	struct buf tls_fault; /* Go's text, if a callback of TLS knows it */
-	/* For UDP and HTTP/2 pings, which talk after libcurl has connected. */
+	/* For the question why a lookup has failed. */
+	pthread_t asker;
+	ev_async asked;		  /* sent at the end of that thread */
+	const char *name;	  /* in the arena */
+	const char *lookup_fault; /* set by that thread */
+	struct buf dialled;	  /* "127.0.0.1:80": the first address tried */
+	const char *zone;	  /* of the host, or NULL; in the arena */
+	struct buf refused;	  /* a link-local address that was refused */
+	struct buf tls_fault;	  /* Go's text, if a callback of TLS knows it */
+	/* For UDP and HTTP/2, which talk after libcurl has connected. */
 	CURLSH *share; /* owned; holds the connection */
 	ev_io readable;
-	bool is_ipv6;	   /* the host has no address of IPv4 */
-	bool has_settings; /* the server's are acknowledged */
-	/* For HTTP. */
+	bool is_ipv6; /* the host has no address of IPv4 */
+	struct http2 http2;
+	/* For HTTP and Docker. */
+	struct buf head;       /* of the last answer, as far as it has come */
+	struct buf head_fault; /* why the head is refused */
+	long status;	       /* 0 until the head is complete and good */
 	struct tail body;
-	struct buf status_line; /* of the last answer: "200 OK" */
-	struct buf url;		/* after redirects */
+	/* For HTTP. */
 	struct buf method;
-	struct buf location; /* of the last answer, as it came */
 	struct buf referer;
 	struct buf proxy; /* its URL, or empty */
 	struct buf user;  /* Authorization, if the URL has a user */
 	unsigned redirects;
 	bool drops_body, drops_host, drops_secrets; /* set by redirects */
-	bool has_all; /* the answer is complete, though libcurl waits */
-	/* For gRPC, Docker and HTTP/2 pings. */
-	struct buf answer;
-	struct buf grpc_status, grpc_message, content_type;
+	bool has_all; /* we have ended the transfer after the head */
 	/* For Docker. */
+	struct buf answer;
 	unsigned step; /* create, start or inspect */
 	char *exec_id; /* in the arena */
 	struct buf output;
@@ -119,8 +129,9 @@ bool address_adapt_url(
     struct probe *, struct slice url, struct buf *out, struct buf *why);
 
 /* tcp.c: create a handle that only connects to "HOST:PORT", with TLS if the
- * check has it. Returns false if the address is bad, and the probe has ended.
- */
+ * check has it. Returns false, and Go's text in *why, if the address is bad. */
+bool tcp_handle_new(struct probe *, struct slice address, struct buf *why);
+/* Likewise, but a bad address ends the probe. */
 bool tcp_prepare(struct probe *, struct slice address);
 /* End a probe that could not connect. */
 void tcp_fail(struct probe *, CURLcode);
@@ -128,11 +139,23 @@ void tcp_fail(struct probe *, CURLcode);
 /* http.c: send the request to `url`; end the probe with a fault. */
 void http_send(struct probe *);
 void http_fail(struct probe *, struct slice url, const struct buf *fault);
-/* redirect.c: returns true if the answer was a redirect, which was followed or
- * has ended the probe. */
-bool http_redirect(struct probe *, long code);
+/* redirect.c: whether the answer is a redirect that is to be followed. */
+bool http_is_redirect(const struct probe *);
+/* Follow that redirect, or end the probe. */
+void http_redirect(struct probe *);
 /* Set `user` from `url`. */
 void http_user_set(struct probe *);
+
+/* head.c: add a line to `head`, and set `status` at the end of the final head.
+ * Those of a proxy and of interim answers are dropped. Returns false if Go
+ * would refuse the head. */
+bool head_add(struct probe *, struct slice line);
+/* Like dial_fault(), but also knows the faults of a head. */
+bool head_fault(struct probe *, CURLcode, struct buf *out);
+/* Returns the first line without its protocol: "200 OK". */
+struct slice head_status_text(struct slice head);
+/* Take the lines up to the next header `name`. Returns false if none has it. */
+bool head_next(struct slice *rest, struct slice name, struct slice *value);
 
 /* proxy.c: let the request use the proxy that the environment names for it. */
 void http_proxy_set(struct probe *);
@@ -143,8 +166,14 @@ void tls_certificates_load(void);
 /* Set the TLS options of a request. */
 void tls_set(struct probe *);
 
+/* lookup.c: look the name up. Returns why that fails, or NULL if it works. It
+ * may block for long, and is safe in any thread. */
+const char *lookup_explain(const char *name);
+
 /* dial.c: Go's text for a fault below HTTP. Returns false if it has none. */
 bool dial_fault(const struct probe *, CURLcode, struct buf *out);
+/* The name that libcurl looks up: that of the check, or of its proxy. */
+struct slice dial_host(const struct probe *);
 const char *dial_network(const struct probe *); /* "tcp" or "udp" */
 /* Whether the timeout came before there was a connection. */
 bool dial_was_cut(const struct probe *);

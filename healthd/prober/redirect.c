@@ -13,6 +13,7 @@
 
 #include "common/base/base64.h"
 #include "common/codec/json.h"
+#include "common/codec/secret.h"
 #include "healthd/core/probe_text.h"
 #include "prober.h"
 
@@ -52,11 +53,26 @@ http_user_set(struct probe *probe)
 	buf_deinit(&pair);
 }
 
-static bool
-is_redirect(long code)
+/* Returns the Location of the answer, or "". */
+static struct slice
+location_of(const struct probe *probe)
 {
-	return (code == 301 || code == 302 || code == 303 || code == 307 ||
-		code == 308);
+	struct slice rest = buf_slice(&probe->head), value = SLICE("");
+
+	(void)head_next(&rest, SLICE("Location"), &value);
+	return (value);
+}
+
+bool
+http_is_redirect(const struct probe *probe)
+{
+	long code = probe->status;
+
+	if (probe->request.check.disable_redirects)
+		return (false);
+	if (code == 307 || code == 308)
+		return (location_of(probe).size > 0);
+	return (code == 301 || code == 302 || code == 303);
 }
 
 /* After 301, 302 and 303 the body is dropped, and all methods but GET and HEAD
@@ -100,7 +116,7 @@ resolve(struct probe *probe, struct buf *to, struct buf *why)
 {
 	unsigned flags =
 	    CURLU_NON_SUPPORT_SCHEME | CURLU_ALLOW_SPACE | CURLU_URLENCODE;
-	struct slice location = buf_slice(&probe->location);
+	struct slice location = location_of(probe);
 	struct buf adapted = { 0 };
 	CURLU *url;
 	char *text = NULL;
@@ -133,8 +149,8 @@ resolve(struct probe *probe, struct buf *to, struct buf *why)
 static bool
 target_find(struct probe *probe, long code, struct buf *to, struct buf *fault)
 {
-	struct slice location = buf_slice(&probe->location);
-	struct buf why = { 0 };
+	struct slice location = location_of(probe);
+	struct buf why = { 0 }, shown = { 0 };
 
 	if (location.size == 0) {
 		buf_printf(fault, "%ld response missing Location header", code);
@@ -146,7 +162,9 @@ target_find(struct probe *probe, long code, struct buf *to, struct buf *fault)
 		return (true);
 	}
 	buf_put_text(fault, "failed to parse Location header ");
-	buf_put_quoted(fault, location);
+	secret_put_url(&shown, location);
+	buf_put_quoted(fault, buf_slice(&shown));
+	buf_deinit(&shown);
 	buf_put_text(fault, ": ");
 	buf_put_text(fault, why.size > 0 ? buf_text(&why) : "not a URL");
 	buf_deinit(&why);
@@ -156,7 +174,7 @@ target_find(struct probe *probe, long code, struct buf *to, struct buf *fault)
 static void
 go_to(struct probe *probe, long code, struct slice to)
 {
-	struct slice location = buf_slice(&probe->location);
+	struct slice location = location_of(probe);
 	struct slice method = probe->request.check.method;
 	struct buf fault = { 0 };
 
@@ -177,19 +195,16 @@ go_to(struct probe *probe, long code, struct slice to)
 	buf_deinit(&fault);
 }
 
-bool
-http_redirect(struct probe *probe, long code)
+void
+http_redirect(struct probe *probe)
 {
 	struct buf to = { 0 }, fault = { 0 };
+	long code = probe->status;
 
-	if (!is_redirect(code) || probe->request.check.disable_redirects ||
-	    (code >= 307 && probe->location.size == 0))
-		return (false);
 	if (target_find(probe, code, &to, &fault))
 		go_to(probe, code, buf_slice(&to));
 	else
 		http_fail(probe, buf_slice(&probe->url), &fault);
 	buf_deinit(&to);
 	buf_deinit(&fault);
-	return (true);
 }

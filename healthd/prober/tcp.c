@@ -2,27 +2,33 @@
 #include "prober.h"
 
 bool
-tcp_prepare(struct probe *probe, struct slice address)
+tcp_handle_new(struct probe *probe, struct slice address, struct buf *why)
 {
-	struct buf url = { 0 }, why = { 0 };
-
-	if (!address_to_url(probe, address, &url, &why)) {
-		probe_end(
-		    probe, RUN_NOT_CONNECTED, CHECK_CRITICAL, buf_slice(&why));
-		buf_deinit(&url);
-		buf_deinit(&why);
+	buf_reset(&probe->url);
+	if (!address_to_url(probe, address, &probe->url, why))
 		return (false);
-	}
 	probe_handle_new(probe);
-	curl_easy_setopt(probe->easy, CURLOPT_URL, buf_text(&url));
+	curl_easy_setopt(probe->easy, CURLOPT_URL, buf_text(&probe->url));
 	curl_easy_setopt(probe->easy, CURLOPT_CONNECT_ONLY, 1L);
 	if (check_may_use_tls(&probe->request.check)) {
 		/* libcurl must not speak HTTP/2 itself. */
 		curl_easy_setopt(probe->easy, CURLOPT_SSL_ENABLE_ALPN, 0L);
 		tls_set(probe);
 	}
-	buf_deinit(&url);
 	return (true);
+}
+
+bool
+tcp_prepare(struct probe *probe, struct slice address)
+{
+	struct buf why = { 0 };
+	bool is_good = tcp_handle_new(probe, address, &why);
+
+	if (!is_good)
+		probe_end(
+		    probe, RUN_NOT_CONNECTED, CHECK_CRITICAL, buf_slice(&why));
+	buf_deinit(&why);
+	return (is_good);
 }
 
 void

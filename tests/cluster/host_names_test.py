@@ -23,6 +23,7 @@ from tap import Skip, Tap
 
 ZONE = 251  # after a percent sign, this index looks like the escape %25
 WEB = 8081
+SERVFAIL, NXDOMAIN = 2, 3
 LOCAL = f"http://127.0.0.1:{WEB}"
 HOSTS = "127.0.0.1 localhost xn--fsq.test xn--bcher-kva.test strasse.test xn--ls8h.test\n"
 RESOLVER = "nameserver 127.0.0.1\n"
@@ -99,14 +100,15 @@ class Web(http.server.BaseHTTPRequestHandler):
 
 
 class Names(socketserver.BaseRequestHandler):
-    """Knows srv.test, and never answers for silent.test."""
+    """Knows srv.test, fails for broken.test, and never answers for silent.test."""
 
     def handle(self):
         query, sender = self.request
         question = query[12 : query.index(0, 12) + 5]
         is_known = question.startswith(b"\3srv\4test\0")
         has_record = is_known and question.endswith(b"\0\1\0\1")
-        head = query[:2] + bytes([0x85, 0x80 if is_known else 0x83, 0, 1, 0, has_record]) + bytes(4)
+        code = 0 if is_known else SERVFAIL if question.startswith(b"\6broken") else NXDOMAIN
+        head = query[:2] + bytes([0x85, 0x80 | code, 0, 1, 0, has_record]) + bytes(4)
         record = bytes.fromhex("c00c 0001 0001 00000000 0004 7f000001") if has_record else b""
         if not question.startswith(b"\6silent"):
             sender.sendto(head + question + record, self.client_address)
@@ -260,6 +262,26 @@ def forms_of_addresses(kind):
         wait_for("the handlers", lambda: {f"/{kind}/0", f"/{kind}/1"} <= set(Web.seen))
 
 
+def faults_of_the_resolver(kind):
+    """Nothing listens at 127.0.0.1:53."""
+    rows = [
+        ("127.0.0.1", "srv.test", "connection refused"),
+        ("127.0.0.2", "broken.test", "server misbehaving"),
+        ("127.0.0.2", "silent.test", "i/o timeout"),
+        ("127.0.0.2", "other.test", "no such host"),
+    ]
+    for server, host, fault in rows:
+        files_reset(f"nameserver {server}\noptions timeout:1 attempts:1\n")
+        targets = {"HTTP": f"http://{host}/", "TCP": f"{host}:1", "GRPC": f"{host}:1"}
+        with running(kind) as agent:
+            for sort, target in targets.items():
+                register(agent, sort, sort, target)
+            for sort in targets:
+                output = result(agent, sort)[1]
+                assert f"lookup {host} on {server}:53: " in output, output
+                assert output.rstrip('"').endswith(fault), output
+
+
 def stay_passing(agent, until):
     """Runs two healthy checks beside a faulty one, and fails if they are ever critical."""
     for name in ("quick", "slow"):
@@ -313,6 +335,7 @@ def main():
         "a link-local name server": link_local_name_server,
         "resolver files that come after the start": files_that_come_later,
         "forms of addresses": forms_of_addresses,
+        "a check names the fault of the resolver": faults_of_the_resolver,
         "a silent name server delays no other check": silent_name_server,
     }
     only_ours = {

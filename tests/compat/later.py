@@ -28,6 +28,8 @@ RECORDED = [
     # DNS and the command line
     "cli_short",
     "dns_short",
+    # Checks
+    "exchanges",
 ]
 # These take too long for `make check`.
 ONLY_LIVE = [

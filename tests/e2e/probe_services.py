@@ -145,6 +145,9 @@ class Docker(http.server.BaseHTTPRequestHandler):
             self.reply(404, b"no")
         elif part[1] == "startsick-x":
             self.reply(500, b"cannot")
+        elif part[1] == "cut-x":
+            self.wfile.write(b"HTTP/1.1 200 OK\r\nServer: x\r\n")
+            self.close_connection = True
         elif part[1] == "long-x":
             self.reply(200, b"0123456789" * 1000)
         else:

@@ -107,6 +107,14 @@ of() {
 	[[ "$(of docker-long)" == "passing: Captured 4096 of 10000 bytes"* ]]
 }
 
+@test "Docker: an answer that ends inside its headers is critical" {
+	has_run() { [ "$(of cut)" != "critical: " ]; }
+	http PUT /v1/agent/check/register -d '{"Name": "cut", "Interval": "1s",
+		"DockerContainerID": "cut", "Args": ["true"]}'
+	wait_until 20 has_run
+	[[ "$(of cut)" == "critical: start exec failed for container cut: "* ]]
+}
+
 @test "both need an interval, and docker checks need enabled scripts" {
 	[ "$(curl -sS -X PUT "http://$(address):8500/v1/agent/check/register" \
 		-d '{"Name": "g", "GRPC": "x:1"}')" = \
