@@ -78,6 +78,8 @@ on_checks(void *arg, const struct answer *answer)
 		comparison_end(c, answer);
 		return;
 	}
+	damages_recognize(&h->persist.damages, &h->local,
+	    checks.health_checks.items, checks.health_checks.count);
 	sync_compare(&h->sync, &h->local, &c->services.node_services, &checks,
 	    instant_now());
 	comparison_end(c, NULL);

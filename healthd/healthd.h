@@ -47,11 +47,18 @@ struct errand;
 struct waiter;
 struct watch;
 
+/* The services that checks of configuration files wait for. */
+struct orphans {
+	struct table awaited; /* of rows in the arena */
+	struct arena arena;
+};
+
 struct healthd {
 	struct daemon *daemon; /* lent */
 	struct local local;
 	struct sync sync;
 	struct persist persist;
+	struct orphans orphans;
 	struct resume resume;
 	struct central central;
 	struct withdrawn withdrawn;
@@ -80,6 +87,14 @@ struct healthd {
 /* --- catalog.c: requests to the catalog. --- */
 void catalog_compare(struct healthd *);
 void catalog_push(struct healthd *);
+
+/* --- orphans.c: checks of configuration files whose service is missing. --- */
+/* Leave out those whose service has a damaged file, or all of them. */
+void orphans_drop(const struct healthd *, struct definitions *, bool drops_all,
+    struct arena *);
+/* Register those whose damaged service is back. */
+void orphans_follow(
+    struct healthd *, const struct definitions *, struct instant now);
 
 /* --- probe.c: running checks in the helpers. --- */
 void probe_open(struct healthd *);

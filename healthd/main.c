@@ -134,6 +134,18 @@ tokens_follow(struct healthd *h, struct instant now)
 	sync_hasten(&h->sync, &h->local, now);
 }
 
+/* Returns true if checks may have changed. */
+static bool
+damages_follow(struct healthd *h, struct instant now)
+{
+	struct definitions all = definitions_from(h->daemon->config);
+
+	if (!persist_review(&h->persist, &h->local, now))
+		return (false);
+	orphans_follow(h, &all, now);
+	return (true);
+}
+
 static void
 turn(struct daemon *d)
 {
@@ -149,6 +161,10 @@ turn(struct daemon *d)
 	local_settle(&h->local, now);
 	/* 2. Save, and start runs. */
 	effects_do(h);
+	if (damages_follow(h, now)) {
+		local_settle(&h->local, now);
+		effects_do(h);
+	}
 	if (h->resume.gate.is_open)
 		persist_ttls(&h->persist, &h->local, now);
 	/* 3. Only now push to the catalog and answer callers. */
@@ -162,31 +178,6 @@ turn(struct daemon *d)
 }
 
 /* --- Start, reload, peers. --- */
-
-/* The service of a check may have been deregistered since the files were
- * accepted. */
-static void
-orphans_drop(
-    const struct local *l, struct definitions *all, struct arena *arena)
-{
-	struct check_definition *kept =
-	    arena_array(arena, all->check_count, sizeof(*kept));
-	size_t count = 0;
-
-	for (size_t i = 0; i < all->check_count; i++) {
-		const struct check_definition *c = &all->checks[i];
-
-		if (c->service_id.size == 0 ||
-		    local_service_find(l, c->service_id) != NULL)
-			kept[count++] = *c;
-		else
-			log_warn("agent",
-			    "Skipped a check whose service is gone",
-			    "service=%.*s", SLICE_ARGS(c->service_id));
-	}
-	all->checks = kept;
-	all->check_count = count;
-}
 
 /* Configuration files come first, because they win over saved definitions. But
  * their checks must wait if one belongs to a saved service. */
@@ -206,12 +197,14 @@ definitions_load(struct healthd *h, struct instant now)
 		fatal("%s", buf_text(&why));
 	persist_load(&h->persist, &h->local, now);
 	if (first.check_count < all.check_count) {
-		if (configure_is_accepted())
-			orphans_drop(&h->local, &all, &arena);
+		/* The service of a check may have been deregistered since the
+		 * files were accepted. */
+		orphans_drop(h, &all, configure_is_accepted(), &arena);
 		if (local_reload(&h->local, &all, now, &why) != ERR_OK)
 			fatal("%s", buf_text(&why));
 	}
 	persist_load_states(&h->persist, &h->local, now);
+	damages_follow(h, now);
 	arena_deinit(&arena);
 	buf_deinit(&why);
 }
@@ -289,12 +282,11 @@ watches_check(const struct config *next, struct buf *why)
 /* Validate definitions and watches before a reload: well-formed files may still
  * contain invalid ones. */
 static bool
-definitions_check(
-    const struct local *l, const struct config *next, struct buf *why)
+definitions_check(const struct local *l, const struct definitions *all,
+    const struct config *next, struct buf *why)
 {
-	struct definitions all = definitions_from(next);
 	struct buf reason = { 0 };
-	enum err err = local_reload_check(l, &all, &reason);
+	enum err err = local_reload_check(l, all, &reason);
 
 	if (err != ERR_OK)
 		buf_printf(
@@ -308,8 +300,14 @@ healthd_check(
     const struct daemon *d, const struct config *next, struct buf *why)
 {
 	const struct healthd *h = d->state;
+	struct definitions all = definitions_from(next);
+	struct arena arena = { 0 };
+	bool is_valid;
 
-	return (definitions_check(&h->local, next, why));
+	orphans_drop(h, &all, false, &arena);
+	is_valid = definitions_check(&h->local, &all, next, why);
+	arena_deinit(&arena);
+	return (is_valid);
 }
 
 /* Turn the checks of saved services into checks of the node, which need no
@@ -339,6 +337,7 @@ static void __attribute__((noreturn)) check_main(int argc, char **argv)
 	struct buf input = { 0 }, verdict = { 0 };
 	struct configuration_state state;
 	struct local_config settings;
+	struct definitions all;
 	struct config *config;
 	struct local local;
 
@@ -350,7 +349,8 @@ static void __attribute__((noreturn)) check_main(int argc, char **argv)
 		local_config_from(config, &settings);
 		local_init(&local, &settings, 1);
 		saved_services_assume(config);
-		if (definitions_check(&local, config, &verdict))
+		all = definitions_from(config);
+		if (definitions_check(&local, &all, config, &verdict))
 			buf_put_text(&verdict, CONFIGURATION_CHECK_PASSED);
 	}
 	_exit(file_write_open(STDOUT_FILENO, buf_slice(&verdict)) ? 0 : 1);
@@ -378,6 +378,7 @@ healthd_reload(struct daemon *d, const struct config *old)
 	struct definitions all = definitions_from(d->config);
 	struct local_config config;
 	struct sync_node node;
+	struct arena arena = { 0 };
 	struct buf why = { 0 };
 
 	(void)old;
@@ -385,13 +386,16 @@ healthd_reload(struct daemon *d, const struct config *old)
 	h->local.config = config;
 	sync_node_from(d->config, &node);
 	sync_node_set(&h->sync, &node);
+	orphans_drop(h, &all, false, &arena);
 	if (local_reload(&h->local, &all, instant_now(), &why) != ERR_OK)
 		log_error("agent", "Failed to reload configs", "error=\"%s\"",
 		    buf_text(&why));
 	else
 		changes_log(&d->config->changes);
+	persist_retry(&h->persist, &h->local, instant_now());
 	if (h->has_watches_begun)
 		watches_start(h);
+	arena_deinit(&arena);
 	buf_deinit(&why);
 }
 

@@ -67,7 +67,8 @@ folder_open(const char *data_dir, const char *name)
 void
 persist_open(struct persist *p, const char *data_dir)
 {
-	*p = (struct persist){ data_dir, -1, -1, -1, -1 };
+	*p = (struct persist){ data_dir, -1, -1, -1, -1,
+		.damages = { .data_dir = data_dir } };
 	if (data_dir[0] == '\0')
 		return;
 	p->services = folder_open(data_dir, "services");
@@ -93,10 +94,22 @@ struct file {
 	bool is_volatile; /* not synced, so a power cut may lose it */
 };
 
+/* Note that the file of an ID has been replaced or deleted. */
+static void
+damage_end(struct persist *p, int folder, struct slice id)
+{
+	enum saved_kind kind = folder == p->services ? SAVED_KIND_SERVICE
+			       : folder == p->checks ? SAVED_KIND_CHECK
+			       : folder == p->states ? SAVED_KIND_STATE
+						     : SAVED_KIND_DEFAULTS;
+
+	damage_forget(&p->damages, damage_of(&p->damages, kind, id));
+}
+
 /* Write all files before renaming the first: if the disk is full, all old ones
  * stay. */
 static enum err
-files_save(struct file *files, size_t count, struct buf *why)
+files_save(struct persist *p, struct file *files, size_t count, struct buf *why)
 {
 	struct file_update *updates = xcalloc(count, sizeof(*updates));
 	int error = 0;
@@ -114,6 +127,8 @@ files_save(struct file *files, size_t count, struct buf *why)
 	for (size_t i = 0; i < count; i++) {
 		if (error != 0)
 			file_discard(&updates[i]);
+		else
+			damage_end(p, files[i].folder, files[i].id);
 		buf_deinit(&files[i].json);
 	}
 	free(updates);
@@ -155,24 +170,27 @@ file_remove(int folder, struct persist_name name, bool is_volatile)
 /* If an ID has a file under each name, the outdated one goes first, so that a
  * crash in between cannot bring it back. */
 static enum err
-drop(int folder, struct slice id, bool is_volatile, struct buf *why)
+drop(struct persist *p, int folder, struct slice id, bool is_volatile,
+    struct buf *why)
 {
 	if (folder < 0 ||
 	    (file_remove(folder, persist_name_sha256(id), is_volatile) &&
 		file_remove(
-		    folder, persist_name_find(folder, id), is_volatile)))
+		    folder, persist_name_find(folder, id), is_volatile))) {
+		damage_end(p, folder, id);
 		return (ERR_OK);
+	}
 	buf_put_text(why, "cannot remove it from the data directory: ");
 	probe_errno_text(errno, why);
 	return (ERR_IO);
 }
 
 static void
-drop_or_log(int folder, struct slice id)
+drop_or_log(struct persist *p, int folder, struct slice id)
 {
 	struct buf why = { 0 };
 
-	if (drop(folder, id, true, &why) != ERR_OK)
+	if (drop(p, folder, id, true, &why) != ERR_OK)
 		log_error(LOG_NAME, "Failed to drop a saved definition",
 		    "id=%.*s error=\"%s\"", SLICE_ARGS(id), buf_text(&why));
 	buf_deinit(&why);
@@ -256,7 +274,7 @@ persist_arrivals(struct persist *p, const struct arrivals *a, struct buf *why)
 	 * checks, which lack their service. */
 	if (a->service != NULL)
 		files[count++] = service_file(p, a->service);
-	err = files_save(files, count, why);
+	err = files_save(p, files, count, why);
 	free(files);
 	return (err);
 }
@@ -269,7 +287,7 @@ persist_check(struct persist *p, struct local_check *c, struct buf *why)
 	if (p->checks < 0)
 		return (ERR_OK);
 	file = check_file(p, c);
-	return (files_save(&file, 1, why));
+	return (files_save(p, &file, 1, why));
 }
 
 enum err
@@ -280,7 +298,7 @@ persist_state(struct persist *p, const struct local_check *c, struct buf *why)
 	if (p->states < 0)
 		return (ERR_OK);
 	file = state_file(p, c, c->type.ttl);
-	return (files_save(&file, 1, why));
+	return (files_save(p, &file, 1, why));
 }
 
 static void
@@ -295,7 +313,7 @@ ttl_save(struct persist *p, const struct local_check *c, struct instant now)
 		left.ns =
 		    instant_since(c->timer.due, now).ns + SECONDS(1).ns / 2;
 	file = state_file(p, c, left);
-	if (files_save(&file, 1, &why) != ERR_OK)
+	if (files_save(p, &file, 1, &why) != ERR_OK)
 		log_warn(LOG_NAME, "Failed to save the state of a TTL check",
 		    "check=%.*s error=\"%s\"", SLICE_ARGS(c->row.id),
 		    buf_text(&why));
@@ -311,7 +329,7 @@ persist_ttls(struct persist *p, struct local *l, struct instant now)
 		/* A held state that was not taken must not apply after a crash.
 		 * To delete a file costs far less than to replace it. */
 		if (c->ttl.is_held) {
-			drop_or_log(p->states, c->row.id);
+			drop_or_log(p, p->states, c->row.id);
 			c->ttl.is_unsaved =
 			    !slice_is(c->check.status, "critical");
 		}
@@ -334,7 +352,7 @@ persist_defaults(struct persist *p, const struct local_service *s)
 	file = file_of(p->defaults, s->row.id, &saved_defaults_type, &saved);
 	/* One entry can change the files of all proxies at once. */
 	file.is_volatile = true;
-	if (files_save(&file, 1, &why) != ERR_OK)
+	if (files_save(p, &file, 1, &why) != ERR_OK)
 		log_error(LOG_NAME, "Failed to save the defaults of a proxy",
 		    "service=%.*s error=\"%s\"", SLICE_ARGS(s->row.id),
 		    buf_text(&why));
@@ -344,13 +362,13 @@ persist_defaults(struct persist *p, const struct local_service *s)
 enum err
 persist_drop_service(struct persist *p, struct slice id, struct buf *why)
 {
-	return (drop(p->services, id, false, why));
+	return (drop(p, p->services, id, false, why));
 }
 
 enum err
 persist_drop_check(struct persist *p, struct slice id, struct buf *why)
 {
-	return (drop(p->checks, id, false, why));
+	return (drop(p, p->checks, id, false, why));
 }
 
 /* --- Effects. --- */
@@ -358,7 +376,7 @@ persist_drop_check(struct persist *p, struct slice id, struct buf *why)
 void
 persist_drop_defaults(struct persist *p, struct slice id)
 {
-	drop_or_log(p->defaults, id);
+	drop_or_log(p, p->defaults, id);
 }
 
 void
@@ -368,13 +386,13 @@ persist_do(struct persist *p, const struct effect *e)
 
 	switch (e->kind) {
 	case EFFECT_DROP_SERVICE:
-		drop_or_log(p->services, id);
+		drop_or_log(p, p->services, id);
 		break;
 	case EFFECT_DROP_CHECK:
-		drop_or_log(p->checks, id);
+		drop_or_log(p, p->checks, id);
 		break;
 	case EFFECT_DROP_STATE:
-		drop_or_log(p->states, id);
+		drop_or_log(p, p->states, id);
 		break;
 	case EFFECT_RUN:
 	case EFFECT_CANCEL:

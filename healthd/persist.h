@@ -17,6 +17,7 @@
 #define HEALTHD_PERSIST_H
 
 #include "healthd/core/local.h"
+#include "persist_damage.h"
 
 struct persist {
 	const char *data_dir; /* lent; "" where nothing is saved */
@@ -24,6 +25,7 @@ struct persist {
 	int checks;
 	int states;
 	int defaults;
+	struct damages damages;
 };
 
 /* Create missing folders, and give them to healthd's user. Call it before
@@ -36,6 +38,12 @@ void persist_open_defaults(struct persist *);
 void persist_load(struct persist *, struct local *, struct instant now);
 /* Load the states of TTL checks, once all checks are in the tables. */
 void persist_load_states(struct persist *, struct local *, struct instant now);
+/* Read the damaged files again, which may have been repaired or deleted. */
+void persist_retry(struct persist *, struct local *, struct instant now);
+/* Follow up on damaged files (persist_damage.h). Call it after loading, and in
+ * each turn between the effects and the pushes. Returns true if it may have
+ * changed checks. */
+bool persist_review(struct persist *, struct local *, struct instant now);
 
 /* Save a registration, all of it or nothing. Call it before local_arrive(). */
 MUST_CHECK enum err persist_arrivals(

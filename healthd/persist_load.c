@@ -2,7 +2,10 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include "common/codec/json.h"
 #include "common/log/log.h"
@@ -17,101 +20,76 @@ struct loader {
 	struct persist *persist; /* lent */
 	struct local *local;	 /* lent */
 	struct instant now;
-	struct arena arena; /* of one file */
+	struct arena arena;	/* of one file */
+	char why[JSON_WHY_MAX]; /* that file is damaged */
 };
 
-typedef void load_fn(
+enum verdict {
+	FILE_DONE, /* loaded, or not needed */
+	FILE_DAMAGED,
+	FILE_WAITS, /* for its service, whose file is damaged */
+};
+
+typedef enum verdict load_fn(
     struct loader *, const char *name, const struct json *tree);
 
 static bool
 decode(struct loader *load, const struct json *tree, const struct type *type,
-    void *object, const char *name)
+    void *object)
 {
-	char why[JSON_WHY_MAX];
-
-	if (json_to_type(tree, JSON_API_LAX, type, &load->arena, object, why) ==
-	    ERR_OK)
-		return (true);
-	log_error(LOG_NAME, "failed decoding a saved definition",
-	    "file=%s error=\"%s\"", name, why);
-	return (false);
+	return (json_to_type(tree, JSON_API_LAX, type, &load->arena, object,
+		    load->why) == ERR_OK);
 }
 
-/* A damaged file is logged and kept, for a person to look at. */
-static void
-file_load(struct loader *load, int folder, const char *name, load_fn *done)
+static enum verdict
+damaged(struct loader *load, const char *why)
 {
-	const struct json *tree;
-	char why[JSON_WHY_MAX];
-
-	arena_init(&load->arena);
-	tree = persist_name_read(folder, name, &load->arena, why);
-	if (tree == NULL)
-		log_error(LOG_NAME, "failed decoding a saved definition",
-		    "file=%s error=\"%s\"", name, why);
-	else if (persist_name_is_outdated(folder, name, tree))
-		log_warn(LOG_NAME,
-		    "skipped a saved definition that is not the file of its ID",
-		    "file=%s", name);
-	else
-		done(load, name, tree);
-	arena_deinit(&load->arena);
+	snprintf(load->why, sizeof(load->why), "%s", why);
+	return (FILE_DAMAGED);
 }
 
-static void
-folder_load(struct loader *load, int folder, load_fn *done)
-{
-	int copy = openat(folder, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-	DIR *dir = copy < 0 ? NULL : fdopendir(copy);
-	const struct dirent *entry;
+/* --- The kinds of files. --- */
 
-	if (dir == NULL) {
-		log_error(LOG_NAME, "cannot read saved definitions",
-		    "error=\"%s\"", strerror(errno));
-		return;
-	}
-	while ((entry = readdir(dir)) != NULL)
-		if (persist_name_is_hash(entry->d_name))
-			file_load(load, folder, entry->d_name, done);
-	closedir(dir);
-}
-
-static void
+static enum verdict
 service_load(struct loader *load, const char *name, const struct json *tree)
 {
 	struct saved_service saved = { 0 };
 	const char *data_dir = load->persist->data_dir;
 
-	if (!decode(load, tree, &saved_service_type, &saved, name) ||
-	    saved.service == NULL || saved.service->id.size == 0)
-		return;
+	if (!decode(load, tree, &saved_service_type, &saved))
+		return (FILE_DAMAGED);
+	if (saved.service == NULL || saved.service->id.size == 0)
+		return (damaged(load, "it has no service"));
 	if (local_service_find(load->local, saved.service->id) != NULL) {
 		log_debug(LOG_NAME, "service exists, not restoring from file",
 		    "service=%.*s file=%s/services/%s",
 		    SLICE_ARGS(saved.service->id), data_dir, name);
 		local_effect(
 		    load->local, EFFECT_DROP_SERVICE, saved.service->id, 0);
-		return;
+		return (FILE_DONE);
 	}
 	log_debug(LOG_NAME, "restored service definition from file",
 	    "service=%.*s file=%s/services/%s", SLICE_ARGS(saved.service->id),
 	    data_dir, name);
 	local_restore_service(load->local, saved.service, saved.token);
+	return (FILE_DONE);
 }
 
-static void
+static enum verdict
 defaults_load(struct loader *load, const char *name, const struct json *tree)
 {
 	struct saved_defaults saved = { 0 };
 	struct local_service *s;
 
-	if (!decode(load, tree, &saved_defaults_type, &saved, name))
-		return;
+	(void)name;
+	if (!decode(load, tree, &saved_defaults_type, &saved))
+		return (FILE_DAMAGED);
 	s = local_service_find(load->local, saved.service_id);
 	if (defaults_name(s).size > 0)
 		defaults_set(load->local, s, &saved.defaults);
 	else
 		persist_drop_defaults(load->persist, saved.service_id);
+	return (FILE_DONE);
 }
 
 static void
@@ -145,36 +123,74 @@ check_restore(
 	buf_deinit(&why);
 }
 
-static void
+/* Returns whether the check's ID is that of a registered service's check. */
+static bool
+is_of_other(const struct local *l, struct slice id)
+{
+	const struct slice prefix = SLICE("service:");
+
+	return (slice_starts_with(id, prefix) &&
+		local_service_find(l, slice_tail(id, prefix.size)) != NULL);
+}
+
+static enum verdict
+check_defer(struct loader *load, const char *name, const struct health_check *c)
+{
+	struct damage *d =
+	    damage_add(&load->persist->damages, SAVED_KIND_CHECK, name);
+
+	damage_set_id(d, c->check_id);
+	damage_set_owner(
+	    &load->persist->damages, load->local, d, c->service_id);
+	d->is_waiting = true;
+	return (FILE_WAITS);
+}
+
+static enum verdict
 check_load(struct loader *load, const char *name, const struct json *tree)
 {
 	struct saved_check saved = { 0 };
+	const struct local_check *old;
+	struct slice owner;
 
-	if (!decode(load, tree, &saved_check_type, &saved, name) ||
-	    saved.check == NULL || saved.check->check_id.size == 0)
-		return;
-	if (local_check_find(load->local, saved.check->check_id) != NULL) {
+	if (!decode(load, tree, &saved_check_type, &saved))
+		return (FILE_DAMAGED);
+	if (saved.check == NULL || saved.check->check_id.size == 0)
+		return (damaged(load, "it has no check"));
+	old = local_check_find(load->local, saved.check->check_id);
+	if (old != NULL && !old->is_stand_in) {
 		log_debug(LOG_NAME, "check exists, not restoring from file",
 		    "check=%.*s file=%s/checks/%s",
 		    SLICE_ARGS(saved.check->check_id), load->persist->data_dir,
 		    name);
 		local_effect(
 		    load->local, EFFECT_DROP_CHECK, saved.check->check_id, 0);
-		return;
+		return (FILE_DONE);
+	}
+	owner = saved.check->service_id;
+	if (owner.size > 0 && local_service_find(load->local, owner) == NULL) {
+		if (damage_of(&load->persist->damages, SAVED_KIND_SERVICE,
+			owner) != NULL)
+			return (check_defer(load, name, saved.check));
+		if (is_of_other(load->local, saved.check->check_id))
+			return (damaged(load, "it names the wrong service"));
 	}
 	check_restore(load, name, &saved);
+	return (FILE_DONE);
 }
 
-static void
+static enum verdict
 state_load(struct loader *load, const char *name, const struct json *tree)
 {
 	struct saved_state saved = { 0 };
 	enum check_status status;
 	struct duration left;
 
-	if (!decode(load, tree, &saved_state_type, &saved, name) ||
-	    !check_status_parse(saved.status, &status))
-		return;
+	(void)name;
+	if (!decode(load, tree, &saved_state_type, &saved))
+		return (FILE_DAMAGED);
+	if (!check_status_parse(saved.status, &status) || saved.expires <= 0)
+		return (damaged(load, "it has no valid status or time"));
 	if (saved.expires < wall_now().seconds) {
 		log_debug(LOG_NAME, "check state expired, not restoring",
 		    "check=%.*s", SLICE_ARGS(saved.check_id));
@@ -182,7 +198,7 @@ state_load(struct loader *load, const char *name, const struct json *tree)
 			SECONDS(0), load->now))
 			local_effect(
 			    load->local, EFFECT_DROP_STATE, saved.check_id, 0);
-		return;
+		return (FILE_DONE);
 	}
 	left = SECONDS(saved.expires - wall_now().seconds);
 	if (saved.is_of_registration)
@@ -191,6 +207,112 @@ state_load(struct loader *load, const char *name, const struct json *tree)
 	else
 		local_restore_ttl(load->local, saved.check_id, status,
 		    saved.output, left, load->now);
+	return (FILE_DONE);
+}
+
+/* --- Files and folders. --- */
+
+static int
+folder_of(const struct persist *p, enum saved_kind kind)
+{
+	const int folders[] = {
+		[SAVED_KIND_SERVICE] = p->services,
+		[SAVED_KIND_DEFAULTS] = p->defaults,
+		[SAVED_KIND_CHECK] = p->checks,
+		[SAVED_KIND_STATE] = p->states,
+	};
+
+	return (folders[kind]);
+}
+
+static enum verdict
+file_judge(struct loader *load, enum saved_kind kind, const char *name)
+{
+	static load_fn *const loads[] = {
+		[SAVED_KIND_SERVICE] = service_load,
+		[SAVED_KIND_DEFAULTS] = defaults_load,
+		[SAVED_KIND_CHECK] = check_load,
+		[SAVED_KIND_STATE] = state_load,
+	};
+	int folder = folder_of(load->persist, kind);
+	const struct json *tree =
+	    persist_name_read(folder, name, &load->arena, load->why);
+
+	if (tree == NULL)
+		return (FILE_DAMAGED);
+	if (!persist_name_fits(name, tree))
+		return (damaged(load, "its name is not the hash of its ID"));
+	if (!persist_name_is_outdated(folder, name, tree))
+		return (loads[kind](load, name, tree));
+	log_warn(LOG_NAME,
+	    "skipped a saved definition that is not the file of its ID",
+	    "file=%s", name);
+	return (FILE_DONE);
+}
+
+/* A damaged file is logged, listed and kept. */
+static enum verdict
+file_load(struct loader *load, enum saved_kind kind, const char *name)
+{
+	struct damages *all = &load->persist->damages;
+	enum verdict verdict;
+
+	arena_init(&load->arena);
+	verdict = file_judge(load, kind, name);
+	arena_deinit(&load->arena);
+	if (verdict != FILE_DAMAGED)
+		return (verdict);
+	log_error(LOG_NAME, "failed decoding a saved definition",
+	    "file=%s/%s/%s error=\"%s\"", all->data_dir, saved_folders[kind],
+	    name, load->why);
+	if (kind != SAVED_KIND_DEFAULTS)
+		damage_add(all, kind, name)->is_waiting = false;
+	return (verdict);
+}
+
+/* Without the whole folder, any service might lack its checks. */
+static void
+folder_load(struct loader *load, enum saved_kind kind)
+{
+	int copy = openat(folder_of(load->persist, kind), ".",
+	    O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+	DIR *dir = copy < 0 ? NULL : fdopendir(copy);
+	const struct dirent *entry;
+
+	while (dir != NULL && (errno = 0, entry = readdir(dir)) != NULL)
+		if (persist_name_is_hash(entry->d_name))
+			file_load(load, kind, entry->d_name);
+	if (dir == NULL || errno != 0)
+		fatal("cannot read %s/%s: %s", load->persist->data_dir,
+		    saved_folders[kind], strerror(errno));
+	closedir(dir);
+}
+
+/* A check of a configuration file would otherwise begin with the status that it
+ * has there. A state without a TTL check is of no use. */
+static void
+states_distrust(struct loader *load)
+{
+	const struct persist *p = load->persist;
+	const struct table *files = &p->damages.files[SAVED_KIND_STATE];
+
+	for (size_t i = 0; i < files->count; i++) {
+		const struct damage *d = (void *)files->rows[i];
+		const struct local_check *c =
+		    local_check_find(load->local, buf_slice(&d->id));
+		struct buf output = { 0 };
+
+		if (c == NULL || c->kind != CHECK_TTL) {
+			(void)unlinkat(p->states, d->name.text, 0);
+			continue;
+		}
+		buf_put_text(&output, "The saved state in ");
+		damage_put_path(&p->damages, d, &output);
+		buf_put_text(&output, " cannot be read.");
+		local_restore_ttl(load->local, c->row.id, CHECK_CRITICAL,
+		    buf_slice(&output), c->type.ttl, load->now);
+		buf_deinit(&output);
+	}
 }
 
 void
@@ -200,10 +322,10 @@ persist_load(struct persist *p, struct local *l, struct instant now)
 
 	if (p->services < 0)
 		return;
-	folder_load(&load, p->services, service_load);
+	folder_load(&load, SAVED_KIND_SERVICE);
 	if (p->defaults >= 0)
-		folder_load(&load, p->defaults, defaults_load);
-	folder_load(&load, p->checks, check_load);
+		folder_load(&load, SAVED_KIND_DEFAULTS);
+	folder_load(&load, SAVED_KIND_CHECK);
 }
 
 void
@@ -211,6 +333,57 @@ persist_load_states(struct persist *p, struct local *l, struct instant now)
 {
 	struct loader load = { .persist = p, .local = l, .now = now };
 
-	if (p->states >= 0)
-		folder_load(&load, p->states, state_load);
+	if (p->states < 0)
+		return;
+	folder_load(&load, SAVED_KIND_STATE);
+	damages_trace(&p->damages, l, p->checks);
+	states_distrust(&load);
+}
+
+/* --- Second attempts. --- */
+
+static void
+file_retry(struct loader *load, struct damage *d)
+{
+	int folder = folder_of(load->persist, d->kind);
+	struct stat st;
+	bool is_gone =
+	    fstatat(folder, d->name.text, &st, AT_SYMLINK_NOFOLLOW) != 0 &&
+	    errno == ENOENT;
+
+	if (is_gone || file_load(load, d->kind, d->name.text) == FILE_DONE)
+		damage_forget(&load->persist->damages, d);
+}
+
+void
+persist_retry(struct persist *p, struct local *l, struct instant now)
+{
+	struct loader load = { .persist = p, .local = l, .now = now };
+
+	for (size_t kind = 0; kind < SAVED_KIND_COUNT; kind++) {
+		const struct table *files = &p->damages.files[kind];
+
+		for (size_t i = files->count; i-- > 0;)
+			file_retry(&load, (struct damage *)files->rows[i]);
+	}
+	damages_trace(&p->damages, l, p->checks);
+}
+
+bool
+persist_review(struct persist *p, struct local *l, struct instant now)
+{
+	struct loader load = { .persist = p, .local = l, .now = now };
+	const struct table *files = &p->damages.files[SAVED_KIND_CHECK];
+
+	if (!damages_are_due(&p->damages, l))
+		return (false);
+	for (size_t i = files->count; i-- > 0;) {
+		struct damage *d = (struct damage *)files->rows[i];
+
+		if (d->is_waiting &&
+		    local_service_find(l, buf_slice(&d->owner)) != NULL)
+			file_retry(&load, d);
+	}
+	damages_apply(&p->damages, l, now);
+	return (true);
 }

@@ -1,4 +1,5 @@
 /* Names the files of saved services and checks; see persist_name.h. */
+#include <errno.h>
 #include <fcntl.h>
 #include <md5.h>
 #include <sha2.h>
@@ -11,29 +12,53 @@
 
 #define FILE_BYTES_MAX (4U << 20)
 
+/* Returns NULL, or the reason why the file cannot be read. */
+static const char *
+bytes_read(int fd, struct arena *arena, struct slice *out)
+{
+	struct stat st;
+	ssize_t size;
+	void *text;
+
+	if (fd < 0 || fstat(fd, &st) != 0)
+		return (strerror(errno));
+	if (!S_ISREG(st.st_mode))
+		return ("not a regular file");
+	if (st.st_size > (off_t)FILE_BYTES_MAX)
+		return ("too large");
+	text = arena_alloc(arena, (size_t)st.st_size + 1);
+	size = read(fd, text, (size_t)st.st_size);
+	if (size < 0)
+		return (strerror(errno));
+	*out = slice(text, (size_t)size);
+	return (NULL);
+}
+
+bool
+persist_name_read_bytes(int folder, const char *name, struct arena *arena,
+    struct slice *out, char why[JSON_WHY_MAX])
+{
+	int fd = openat(
+	    folder, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
+	const char *fault = bytes_read(fd, arena, out);
+
+	if (fault != NULL)
+		snprintf(why, JSON_WHY_MAX, "%s", fault);
+	if (fd >= 0)
+		close(fd);
+	return (fault == NULL);
+}
+
 const struct json *
 persist_name_read(
     int folder, const char *name, struct arena *arena, char why[JSON_WHY_MAX])
 {
-	int fd = openat(
-	    folder, name, O_RDONLY | O_CLOEXEC | O_NOFOLLOW | O_NONBLOCK);
-	struct json *tree = NULL;
-	struct stat st;
+	struct slice text = { 0 };
+	struct json *tree;
 
-	snprintf(why, JSON_WHY_MAX, "unreadable");
-	if (fd < 0)
+	if (!persist_name_read_bytes(folder, name, arena, &text, why) ||
+	    json_parse_all(text, arena, &tree, why) != ERR_OK)
 		return (NULL);
-	if (fstat(fd, &st) == 0 && S_ISREG(st.st_mode) &&
-	    st.st_size <= (off_t)FILE_BYTES_MAX) {
-		size_t size = (size_t)st.st_size;
-		void *text = arena_alloc(arena, size + 1);
-
-		if (read(fd, text, size) != st.st_size ||
-		    json_parse_all(slice(text, size), arena, &tree, why) !=
-			ERR_OK)
-			tree = NULL;
-	}
-	close(fd);
 	return (tree);
 }
 
@@ -62,8 +87,8 @@ id_of(const struct json *content)
 	return (SLICE(""));
 }
 
-static struct persist_name
-name_md5(struct slice id)
+struct persist_name
+persist_name_md5(struct slice id)
 {
 	struct persist_name name;
 
@@ -83,13 +108,13 @@ persist_name_sha256(struct slice id)
 struct persist_name
 persist_name_find(int folder, struct slice id)
 {
-	struct persist_name md5 = name_md5(id), sha256;
+	struct persist_name md5 = persist_name_md5(id), sha256;
 	struct arena arena = { 0 };
 	char why[JSON_WHY_MAX];
 	struct slice holder =
 	    id_of(persist_name_read(folder, md5.text, &arena, why));
 	bool is_own = slice_equal(holder, id);
-	bool is_taken = strcmp(name_md5(holder).text, md5.text) == 0;
+	bool is_taken = strcmp(persist_name_md5(holder).text, md5.text) == 0;
 	struct stat st;
 
 	arena_deinit(&arena);
@@ -107,10 +132,10 @@ persist_name_exists(int folder, struct slice id)
 {
 	struct stat st;
 
-	return (
-	    fstatat(folder, name_md5(id).text, &st, AT_SYMLINK_NOFOLLOW) == 0 ||
-	    fstatat(folder, persist_name_sha256(id).text, &st,
-		AT_SYMLINK_NOFOLLOW) == 0);
+	return (fstatat(folder, persist_name_md5(id).text, &st,
+		    AT_SYMLINK_NOFOLLOW) == 0 ||
+		fstatat(folder, persist_name_sha256(id).text, &st,
+		    AT_SYMLINK_NOFOLLOW) == 0);
 }
 
 bool
@@ -121,6 +146,16 @@ persist_name_is_hash(const char *name)
 	return (
 	    name[size] == '\0' && (size == MD5_DIGEST_STRING_LENGTH - 1 ||
 				      size == SHA256_DIGEST_STRING_LENGTH - 1));
+}
+
+bool
+persist_name_fits(const char *name, const struct json *content)
+{
+	struct slice id = id_of(content);
+
+	return (id.size > 0 &&
+		(strcmp(persist_name_md5(id).text, name) == 0 ||
+		    strcmp(persist_name_sha256(id).text, name) == 0));
 }
 
 bool

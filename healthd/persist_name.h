@@ -19,16 +19,22 @@ struct persist_name {
 
 /* Returns the name of the file that an ID has, or else of the one to create. */
 struct persist_name persist_name_find(int folder, struct slice id);
+struct persist_name persist_name_md5(struct slice id);
 struct persist_name persist_name_sha256(struct slice id);
 /* Returns whether an ID may have a file, without reading any. */
 bool persist_name_exists(int folder, struct slice id);
 /* Returns false for folders, and for temporary files that a crash left. */
 bool persist_name_is_hash(const char *name);
+/* Returns whether the name is a hash of the ID in the file. */
+bool persist_name_fits(const char *name, const struct json *content);
 /* Returns true if the ID in this file has a later file under its MD5 name. */
 bool persist_name_is_outdated(
     int folder, const char *name, const struct json *content);
 /* Returns the content of a file, or NULL with the reason. */
 const struct json *persist_name_read(
     int folder, const char *name, struct arena *, char why[JSON_WHY_MAX]);
+/* The same for its bytes, which are in the arena. */
+MUST_CHECK bool persist_name_read_bytes(int folder, const char *name,
+    struct arena *, struct slice *out, char why[JSON_WHY_MAX]);
 
 #endif

@@ -100,6 +100,7 @@ struct local_check {
 	enum check_kind kind;
 	enum source source;
 	bool is_listed;
+	bool is_stand_in; /* for a saved check that cannot be read; critical */
 	struct slice token;
 	struct buf output;    /* check.output points to it */
 	struct buf last_note; /* of a TTL check; shown when it expires */
@@ -244,6 +245,7 @@ struct check_registration {
 	enum source source;
 	bool keeps_schedule;
 	bool is_typeless; /* leave Type empty, as Consul does for files */
+	bool is_stand_in; /* as in struct local_check; it has no type */
 };
 
 /* ERR_REFUSED, and `why`, if the configuration forbids checks of this kind. */
@@ -333,6 +335,9 @@ struct definitions {
  * changed. All of them are validated before anything is changed. */
 MUST_CHECK enum err local_reload(struct local *, const struct definitions *,
     struct instant now, struct buf *why);
+/* Apply only the valid separate checks of one service of the API. */
+void local_reload_checks_of(struct local *, const struct definitions *,
+    struct slice service_id, struct instant now);
 /* Validate the definitions without applying them. */
 MUST_CHECK enum err local_reload_check(
     const struct local *, const struct definitions *, struct buf *why);

@@ -130,7 +130,7 @@ status_keep(const struct local *l, struct local_check *c)
 {
 	const struct local_check *old = local_check_find(l, c->row.id);
 
-	if (old == NULL)
+	if (old == NULL || old->is_stand_in)
 		return;
 	status_begin(c, old->check.status);
 	output_set(c, buf_slice(&old->output));
@@ -158,6 +158,7 @@ local_check_new(const struct local *l, const struct check_registration *r,
 		c->kind = CHECK_MAINTENANCE;
 	c->row.id = c->check.check_id;
 	c->source = r->source;
+	c->is_stand_in = r->is_stand_in;
 	c->critical_since = INSTANT_NEVER;
 	c->timer = (struct agenda_entry){ .kind = AGENDA_RUN, .owner = c };
 	c->output_timer =
@@ -266,7 +267,7 @@ local_check_insert(struct local *l, struct local_check *c, bool keeps_schedule,
 	if (old != NULL && !old->mark.is_deleted && old->kind == c->kind)
 		hold_move(l, &old->hold, c);
 	if (old != NULL && old->source != SOURCE_FILE &&
-	    c->source == SOURCE_FILE)
+	    c->source == SOURCE_FILE && !c->is_stand_in)
 		local_effect(l, EFFECT_DROP_CHECK, old->row.id, 0);
 	if (old != NULL) {
 		c->check.exposed_port = old->check.exposed_port;
@@ -546,6 +547,7 @@ local_maintenance(struct local *l, const struct local_service *s,
 {
 	struct check_registration r = { .source = SOURCE_AGENT };
 	const char *of = s != NULL ? "service" : "node";
+	const struct local_check *old;
 	struct arena arena;
 
 	arena_init(&arena);
@@ -561,7 +563,8 @@ local_maintenance(struct local *l, const struct local_service *s,
 				  of);
 	r.check.service_id = s != NULL ? s->row.id : SLICE("");
 	r.token = token;
-	if (is_enabled != (local_check_find(l, r.check.check_id) != NULL)) {
+	old = local_check_find(l, r.check.check_id);
+	if (is_enabled ? old == NULL || old->is_stand_in : old != NULL) {
 		if (is_enabled)
 			local_put_check(l, &r, now);
 		else

@@ -278,3 +278,20 @@ local_reload(struct local *l, const struct definitions *all, struct instant now,
 	arena_deinit(&arena);
 	return (err);
 }
+
+void
+local_reload_checks_of(struct local *l, const struct definitions *all,
+    struct slice service_id, struct instant now)
+{
+	const struct table none = { 0 };
+	struct buf why = { 0 };
+
+	for (size_t i = 0; i < all->check_count; i++) {
+		const struct check_definition *d = &all->checks[i];
+
+		if (slice_equal(d->service_id, service_id) &&
+		    check_validate_one(l, &none, d, &why) == ERR_OK)
+			check_apply(l, d, now);
+	}
+	buf_deinit(&why);
+}

@@ -1,4 +1,5 @@
 /* Saving definitions, loading them again, and the files. */
+#include <fcntl.h>
 #include <md5.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -6,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "common/base/file.h"
 #include "common/base/wiring.h"
 #include "common/log/log.h"
 #include "healthd/persist.h"
@@ -46,6 +48,7 @@ load(void)
 {
 	persist_load(&persist, &local, now);
 	persist_load_states(&persist, &local, now);
+	persist_review(&persist, &local, now);
 }
 
 static void
@@ -60,6 +63,7 @@ static void
 end(void)
 {
 	local_deinit(&local);
+	damages_deinit(&persist.damages);
 	close(persist.services);
 	close(persist.checks);
 	close(persist.states);
@@ -361,23 +365,94 @@ test_files_win(void)
 	buf_deinit(&why);
 }
 
-/* Checks of unknown services are deleted. A file that is no JSON is kept. */
+/* A check is kept while its service has a damaged file, and deleted once the
+ * service has none. */
 static void
 test_what_is_not_restored(void)
 {
+	char path[256];
+
 	begin();
 	api_register(3);
 	end();
 	file_put("services", "api", "{\"Service\":");
-	file_put("services", "empty", "");
 	begin();
 	load();
 	CHECK(local_service_find(&local, SLICE("api")) == NULL);
 	CHECK(local_check_find(&local, SLICE("service:api")) == NULL);
 	drop_all();
 	CHECK(is_there("services", "api"));
+	CHECK(is_there("checks", "service:api"));
+	end();
+	path_of("services", "api", path, sizeof(path));
+	CHECK_EQ(unlink(path), 0);
+	begin();
+	load();
+	drop_all();
 	CHECK(!is_there("checks", "service:api"));
 	end();
+}
+
+/* Returns whether a start finds a service that no critical check covers. */
+static bool
+starts_healthy(void)
+{
+	bool is_healthy = false, is_node_critical;
+
+	begin();
+	load();
+	for (size_t i = 0; i < local.services.count; i++) {
+		const struct local_check *c =
+		    local_check_of(&local, local.services.rows[i]->id, 0);
+
+		is_healthy |=
+		    c == NULL || !slice_is(c->check.status, "critical");
+	}
+	is_node_critical = local_check_of(&local, SLICE(""), 0) != NULL;
+	end();
+	return (is_healthy && !is_node_critical);
+}
+
+/* Returns how many of a file's cuts and flipped bits make a service healthy. */
+static size_t
+damages_try(const char *part, const char *id)
+{
+	struct buf sound = { 0 };
+	char path[256];
+	size_t count = 0;
+	int fd;
+
+	path_of(part, id, path, sizeof(path));
+	fd = open(path, O_RDWR | O_CLOEXEC);
+	CHECK(file_read_open(fd, 4096, &sound));
+	for (size_t i = 0; i < sound.size; i++) {
+		uint8_t flipped = sound.data[i] ^ (uint8_t)(1U << i % 8);
+
+		CHECK_EQ(pwrite(fd, &flipped, 1, (off_t)i), 1);
+		count += starts_healthy();
+		CHECK_EQ(ftruncate(fd, (off_t)i), 0);
+		count += starts_healthy();
+		CHECK_EQ(pwrite(fd, sound.data, sound.size, 0), sound.size);
+	}
+	close(fd);
+	buf_deinit(&sound);
+	return (count);
+}
+
+static void
+test_no_damage_makes_a_service_healthy(void)
+{
+	struct buf why = { 0 };
+
+	begin();
+	api_register(3);
+	CHECK_EQ(persist_state(&persist,
+		     local_check_find(&local, SLICE("service:api")), &why),
+	    ERR_OK);
+	end();
+	CHECK_EQ(damages_try("checks", "service:api"), 0);
+	CHECK_EQ(damages_try("services", "api"), 0);
+	CHECK_EQ(damages_try("checks/state", "service:api"), 0);
 }
 
 /* A file that can't be written stands for a full disk. The attempt must leave
@@ -439,6 +514,7 @@ main(void)
 	RUN(test_a_start_of_the_agent_ends_a_held_state);
 	RUN(test_files_win);
 	RUN(test_what_is_not_restored);
+	RUN(test_no_damage_makes_a_service_healthy);
 	RUN(test_all_or_nothing);
 	RUN(test_nothing_without_a_folder);
 	snprintf(command, sizeof(command), "rm -rf %s", folder);

@@ -1,0 +1,153 @@
+#!/usr/bin/env python3
+"""Damaged files of saved services, checks and states never put a dead service into DNS."""
+
+import hashlib
+import re
+from pathlib import Path
+
+import views
+from acls import manage, soon
+from conditions import until
+from federation import contains, same
+from fixture import run_cases, secured
+
+KIND = "saved-file-damaged"
+FOUND, NOT_FOUND = (views.NOERROR, ["192.0.2.1"]), (views.NXDOMAIN, [])
+
+
+def lone_server(f, **settings):
+    agent = f.server("ours", "s1", "dc1", **settings)
+    agent.wait_for_path("dc1")
+    return agent
+
+
+def register(agent, name, **check):
+    body = {"Name": name, "Address": "192.0.2.1", **({"Check": check} if check else {})}
+    manage(agent, "PUT", "agent/service/register", body)
+
+
+def file_of(agent, folder, name):
+    return Path(agent.data, folder, hashlib.md5(name.encode()).hexdigest())
+
+
+def damage(agent, path, keeps=0):
+    """Cut a file while the agent is down. Returns what it had, once `status` names it."""
+    agent.kill()
+    sound = path.read_bytes()
+    path.write_bytes(sound[:keeps])
+    agent.start()
+    until(agent, KIND, f".*{re.escape(str(path))}.*")
+    return sound
+
+
+def in_catalog(agent, service):
+    """Returns the status of each check of a service by its ID, or None without an answer."""
+    answer = views.get(agent, "health/checks/" + service)
+    return {c["CheckID"]: c["Status"] for c in answer.json()} if answer.status == 200 else None
+
+
+def in_dns(agent, **wanted):
+    soon(lambda: {name: views.lookup(agent, name) for name in wanted}, wanted)
+
+
+def cut_check(f):
+    """a cut check keeps its service out of DNS, across starts, until it is registered again"""
+    agent = lone_server(f)
+    register(agent, "web", TCP=agent.host + ":1", Interval="1s")
+    register(agent, "db")
+    path = file_of(agent, "checks", "service:web")
+    for _ in range(2):
+        damage(agent, path, 20)
+        soon(lambda: str(path) in views.get(agent, "health/checks/web").body.decode(), True)
+        in_dns(agent, web=NOT_FOUND, db=FOUND)
+    register(agent, "web", TTL="1h", Status="passing")
+    in_dns(agent, web=FOUND)
+    until(agent, KIND)
+
+
+def known_by_catalog(f):
+    """with ACLs, the catalog tells whose check an empty file was, and a reload takes a repair"""
+    _, client = secured(f)
+    register(client, "web", CheckID="beat", TTL="1h", Status="passing")
+    register(client, "db")
+    path = file_of(client, "checks", "beat")
+    sound = damage(client, path)
+    soon(lambda: in_catalog(client, "web"), {"beat": "critical"})
+    in_dns(client, web=NOT_FOUND, db=FOUND)
+    path.write_bytes(sound)
+    manage(client, "PUT", "agent/reload")
+    until(client, KIND)
+    manage(client, "PUT", "agent/check/pass/beat")
+    in_dns(client, web=FOUND)
+
+    damage(client, file_of(client, "services", "web"))
+    in_dns(client, web=NOT_FOUND, db=FOUND)
+
+
+def unknown_owner(f):
+    """a check that nobody knows makes all services critical, until its file is deleted"""
+    agent = lone_server(f, services=[{"name": "db", "address": "192.0.2.1"}])
+    register(agent, "web")
+    path = file_of(agent, "checks", "unheard-of")
+    path.touch()
+    damage(agent, path)
+    until(agent, KIND, ".*all services of this agent are critical")
+    register(agent, "later")
+    agent.call("PUT", "agent/reload")
+    for name in "web", "db", "later":
+        soon(lambda n=name: in_catalog(agent, n), {"_damaged_check:" + name: "critical"})
+    path.unlink()
+    agent.call("PUT", "agent/reload")
+    in_dns(agent, web=FOUND, db=FOUND, later=FOUND)
+    until(agent, KIND)
+
+
+def maintenance(f):
+    """a node stays in maintenance if that file is damaged, until maintenance is ended"""
+    agent = lone_server(f)
+    register(agent, "web")
+    agent.call("PUT", "agent/maintenance?enable=true")
+    damage(agent, file_of(agent, "checks", "_node_maintenance"))
+    soon(lambda: in_catalog(agent, "web"), {"_damaged_check:web": "critical"})
+    agent.call("PUT", "agent/maintenance?enable=false")
+    in_dns(agent, web=FOUND)
+    until(agent, KIND)
+
+
+def cut_service(f):
+    """a service with a cut file leaves DNS, and comes back with all its checks"""
+    agent = lone_server(f)
+    register(agent, "web", CheckID="saved", TTL="1h")
+    agent.settings["checks"] = [{"id": "filed", "name": "f", "service_id": "web", "ttl": "1h"}]
+    path = file_of(agent, "services", "web")
+    for is_repaired in False, True:
+        sound = damage(agent, path, 30)
+        soon(lambda: in_catalog(agent, "web"), {})
+        in_dns(agent, web=NOT_FOUND)
+        if is_repaired:
+            path.write_bytes(sound)
+            agent.call("PUT", "agent/reload")
+        else:
+            register(agent, "web")
+        soon(lambda: in_catalog(agent, "web"), {"saved": "critical", "filed": "critical"})
+        until(agent, KIND)
+
+
+def cut_state(f):
+    """a TTL check with a cut state is critical until its next update"""
+    check = {"ttl": "1h", "status": "passing"}
+    agent = lone_server(f, services=[{"name": "web", "address": "192.0.2.1", "check": check}])
+    agent.call("PUT", "agent/check/fail/service:web")
+    path = file_of(agent, "checks/state", "service:web")
+    damage(agent, path, 10)
+    own = agent.call("GET", "agent/checks")["service:web"]
+    same(own["Status"], "critical")
+    contains(own["Output"], str(path))
+    in_dns(agent, web=NOT_FOUND)
+    agent.call("PUT", "agent/check/pass/service:web")
+    in_dns(agent, web=FOUND)
+    until(agent, KIND)
+
+
+if __name__ == "__main__":
+    run_cases(cut_check, known_by_catalog, unknown_owner, maintenance, cut_service, cut_state)
