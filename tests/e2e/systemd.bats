@@ -75,8 +75,9 @@ ctl() {
 	in_machine systemctl "$@"
 }
 
+# A unit that does not run has the pid 0, with which `kill` would end the tests themselves.
 pid_of() {
-	ctl show -p MainPID --value "proconsul-$1.service"
+	ctl show -p MainPID --value "proconsul-$1.service" | sed 's/^0$/none/'
 }
 
 # all_are STATE: the unit of every daemon has that state.
