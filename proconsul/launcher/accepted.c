@@ -26,7 +26,7 @@
 static struct buf own;
 
 /* Returns the locked folder, or -1. After a cleaning of /tmp, a folder at this
- * path may be another user's. */
+ * path may be another user's. Root's is trusted, since sidecars read it. */
 static int
 folder_lock(const char *run_dir)
 {
@@ -38,7 +38,8 @@ folder_lock(const char *run_dir)
 		return (-1);
 	fd = open(place_path(path, run_dir, ACCEPTED_FOLDER),
 	    O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-	if (fd >= 0 && (fstat(fd, &st) != 0 || st.st_uid != geteuid())) {
+	if (fd >= 0 && (fstat(fd, &st) != 0 ||
+			   (st.st_uid != 0 && st.st_uid != geteuid()))) {
 		close(fd);
 		return (-1);
 	}
