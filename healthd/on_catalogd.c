@@ -12,6 +12,7 @@
 #include <stdlib.h>
 
 #include "common/base/xmalloc.h"
+#include "common/config/config_changes.h"
 #include "common/config/config_proxies.h"
 #include "common/config/today.h"
 #include "common/ipc/status.h"
@@ -510,6 +511,8 @@ on_reload(struct daemon *d, struct call *call, const void *request)
 	struct reload_report report = { 0 };
 	struct empty nothing;
 	struct buf why = { 0 };
+	struct arena arena = { 0 };
+	struct slice_list known = config_warnings_copy(d->config, &arena);
 	bool is_done = daemon_reload(d, &why);
 
 	(void)request;
@@ -521,10 +524,12 @@ on_reload(struct daemon *d, struct call *call, const void *request)
 	if (!is_done) {
 		call_fail_text(call, buf_slice(&why));
 	} else {
+		config_warnings_report(d->config, known);
 		report.changes.items = d->config->changes.items;
 		report.changes.count = d->config->changes.count;
 		call_answer(call, &reload_report_type, &report);
 	}
+	arena_deinit(&arena);
 	buf_deinit(&why);
 }
 

@@ -162,23 +162,15 @@ keys_each(enum key_set set, key_fn *print, const char *prefix)
 void
 key_fate_print(const struct config_doc *doc)
 {
-	const char *before = "Needs a restart of";
-
 	if (doc->fate == CONFIG_APPLIED) {
 		puts("Applied on reload.");
 		return;
 	}
-	if ((doc->daemons & (CONFIG_LAUNCHER - 1)) == CONFIG_LAUNCHER - 1) {
-		puts("Needs a restart of the agent.");
-		return;
+	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++) {
+		if (doc->daemons == 1U << id) {
+			printf("Needs a restart of %s.\n", daemon_name(id));
+			return;
+		}
 	}
-	for (unsigned i = 0; i <= DAEMON_COUNT; i++) {
-		if (!(doc->daemons & (1U << i)))
-			continue;
-		printf("%s %s", before,
-		    i == DAEMON_COUNT ? "proconsul"
-				      : daemon_name((enum daemon_id)i));
-		before = ",";
-	}
-	puts(".");
+	puts("Needs a restart of the whole agent.");
 }

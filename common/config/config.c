@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "config.h"
+#include "config_blame.h"
 #include "config_build.h"
 #include "config_check.h"
 #include "config_copy.h"
@@ -25,7 +26,8 @@ keys_bind(struct config_sources *s, struct config *config, struct buf *why)
 	char reason[JSON_WHY_MAX];
 	enum err err;
 
-	err = config_tree_check_durations(s->merged, &config_keys_type, why);
+	err = config_tree_check_durations(
+	    s->merged, &config_keys_type, &s->hints, why);
 	if (err != ERR_OK)
 		return (err);
 	keys = arena_alloc(&s->arena, sizeof(*keys));
@@ -136,6 +138,20 @@ config_new(void)
 	return (config);
 }
 
+/* Frees the sources. After an error, adds the hints and returns NULL. */
+static struct config *
+load_end(struct config_sources *sources, struct config *config, enum err err,
+    struct buf *why)
+{
+	if (err != ERR_OK) {
+		config_blame(sources, why);
+		config_free(config);
+		config = NULL;
+	}
+	config_sources_deinit(sources);
+	return (config);
+}
+
 static struct config *
 load(int argc, char **argv, const struct slice *copy, bool is_whole,
     struct buf *why)
@@ -152,11 +168,7 @@ load(int argc, char **argv, const struct slice *copy, bool is_whole,
 		err = is_whole
 			  ? config_make(&sources, &flags, true, config, why)
 			  : keys_read(&sources, &flags, config, why);
-	config_sources_deinit(&sources);
-	if (err == ERR_OK)
-		return (config);
-	config_free(config);
-	return (NULL);
+	return (load_end(&sources, config, err, why));
 }
 
 struct config *
@@ -197,6 +209,8 @@ copy_make(enum daemon_id id, int argc, char **argv, const struct slice *whole,
 	err = config_flags_read(argc, argv, &sources.arena, &flags, why);
 	if (err == ERR_OK)
 		err = config_sources_copy(&sources, &flags, copy, why);
+	if (err != ERR_OK)
+		config_blame(&sources, why);
 	config_sources_deinit(&sources);
 	return (err);
 }
@@ -234,11 +248,7 @@ config_validate(int argc, char **argv, struct buf *why)
 	}
 	if (err == ERR_OK)
 		err = config_make(&sources, &flags, false, config, why);
-	config_sources_deinit(&sources);
-	if (err == ERR_OK)
-		return (config);
-	config_free(config);
-	return (NULL);
+	return (load_end(&sources, config, err, why));
 }
 
 void

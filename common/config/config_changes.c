@@ -10,7 +10,9 @@
 #include "config_changes.h"
 #include "config_docs.h"
 
-#define CHANGES_MAX 512 /* more than there are keys */
+#define CHANGES_MAX   512 /* more than there are keys */
+#define WARNINGS_MAX  20  /* in one report */
+#define LAUNCHER_NAME "proconsul"
 
 static const struct config_doc docs[] = {
 #define X(path, fate, daemons, text) { path, CONFIG_##fate, daemons },
@@ -20,7 +22,8 @@ static const struct config_doc docs[] = {
 
 #define DOC_COUNT (sizeof(docs) / sizeof(docs[0]))
 
-_Static_assert(DOC_COUNT < CHANGES_MAX, "every key may change at once");
+_Static_assert(
+    DOC_COUNT + WARNINGS_MAX < CHANGES_MAX, "every key may change at once");
 
 const struct config_doc *
 config_doc_find(const char *path)
@@ -42,6 +45,7 @@ struct walk {
 	struct arena *arena;
 	struct reload_changes *changes;
 	bool has_shared_change;
+	struct buf *names; /* lent; of keys */
 };
 
 static bool
@@ -84,20 +88,30 @@ walk(struct walk *w, const struct type *type, struct slice above,
 /* --- Changes. --- */
 
 static struct slice_list
-daemons_of(const struct config_doc *doc, struct arena *arena)
+daemons_of(unsigned daemons, struct arena *arena)
 {
 	struct slice_list list = { 0 };
 	unsigned i;
 
 	list.items = arena_array(arena, DAEMON_COUNT + 1, sizeof(*list.items));
 	for (i = 0; i < DAEMON_COUNT; i++) {
-		if (doc->daemons & (1U << i))
+		if (daemons & (1U << i))
 			list.items[list.count++] =
 			    slice_of_text(daemon_name((enum daemon_id)i));
 	}
-	if (doc->daemons & CONFIG_LAUNCHER)
-		list.items[list.count++] = SLICE("proconsul");
+	if (daemons & CONFIG_LAUNCHER)
+		list.items[list.count++] = SLICE(LAUNCHER_NAME);
 	return (list);
+}
+
+static struct reload_change *
+row_add(struct reload_changes *list, struct arena *arena)
+{
+	if (list->items == NULL)
+		list->items =
+		    arena_array(arena, CHANGES_MAX, sizeof(*list->items));
+	assert(list->count < CHANGES_MAX);
+	return (&list->items[list->count++]);
 }
 
 static struct reload_change *
@@ -108,18 +122,17 @@ change_add(struct walk *w, const struct config_doc *doc)
 		[CONFIG_RESTART] = "needs a restart",
 		[CONFIG_NOTHING] = "has no effect",
 	};
-	struct reload_changes *list = w->changes;
-	struct reload_change *change;
+	struct reload_change *change = row_add(w->changes, w->arena);
+	unsigned daemons = doc->daemons;
 
-	if (list->items == NULL)
-		list->items =
-		    arena_array(w->arena, CHANGES_MAX, sizeof(*change));
-	assert(list->count < CHANGES_MAX);
-	change = &list->items[list->count++];
+	/* While such a change waits, no daemon that restarts takes any other.
+	 */
+	if (w->has_shared_change && __builtin_popcount(daemons) == 1)
+		daemons |= CONFIG_LAUNCHER;
 	change->key = slice_of_text(doc->path);
 	change->status = slice_of_text(statuses[doc->fate]);
 	if (doc->fate == CONFIG_RESTART)
-		change->daemons = daemons_of(doc, w->arena);
+		change->daemons = daemons_of(daemons, w->arena);
 	return (change);
 }
 
@@ -247,7 +260,8 @@ things_diff(
 void
 config_changes(const struct config *now, struct config *next)
 {
-	struct walk w = { change_visit, &next->arena, &next->changes };
+	struct walk w = { change_visit, &next->arena, &next->changes,
+		config_needs_whole_restart(now, next) };
 
 	next->changes = (struct reload_changes){ 0 };
 	walk(&w, &config_keys_type, slice(NULL, 0), &now->keys, &next->keys);
@@ -257,18 +271,27 @@ config_changes(const struct config *now, struct config *next)
 	    &w, "watches", watches_of(now, w.arena), watches_of(next, w.arena));
 }
 
+bool
+config_change_needs_agent(const struct reload_change *change)
+{
+	return (change->daemons.count > 1 ||
+		(change->daemons.count == 1 &&
+		    slice_is(change->daemons.items[0], LAUNCHER_NAME)));
+}
+
 void
 config_change_put(const struct reload_change *change, struct buf *out)
 {
 	bool is_word = slice_find(change->status, ' ', 0) == SIZE_MAX;
 	const char *quote = is_word ? "" : "\"";
-	size_t i;
 
 	buf_printf(out, "key=%.*s status=%s%.*s%s", SLICE_ARGS(change->key),
 	    quote, SLICE_ARGS(change->status), quote);
-	for (i = 0; i < change->daemons.count; i++)
-		buf_printf(out, "%s%.*s", i == 0 ? " daemons=" : ",",
-		    SLICE_ARGS(change->daemons.items[i]));
+	if (config_change_needs_agent(change))
+		buf_put_text(out, " daemons=\"the whole agent\"");
+	else if (change->daemons.count == 1)
+		buf_printf(
+		    out, " daemons=%.*s", SLICE_ARGS(change->daemons.items[0]));
 	if (change->added + change->removed + change->changed > 0)
 		buf_printf(out, " added=%llu removed=%llu changed=%llu",
 		    (unsigned long long)change->added,
@@ -401,4 +424,90 @@ config_follow(const struct config *now, struct config *next)
 {
 	config_changes(now, next);
 	config_pin(now, next);
+}
+
+/* --- Warnings. --- */
+
+struct slice_list
+config_warnings_copy(const struct config *config, struct arena *arena)
+{
+	struct slice_list all = { .count = config->warning_count };
+
+	all.items = arena_array(arena, all.count + 1, sizeof(*all.items));
+	for (size_t i = 0; i < all.count; i++)
+		all.items[i] =
+		    arena_copy(arena, slice_of_text(config->warnings[i]));
+	return (all);
+}
+
+static bool
+is_known(struct slice_list known, const char *warning)
+{
+	for (size_t i = 0; i < known.count; i++)
+		if (slice_is(known.items[i], warning))
+			return (true);
+	return (false);
+}
+
+void
+config_warnings_report(struct config *config, struct slice_list known)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < config->warning_count; i++) {
+		struct reload_change *row;
+
+		if (is_known(known, config->warnings[i]))
+			continue;
+		if (count++ == WARNINGS_MAX)
+			return;
+		row = row_add(&config->changes, &config->arena);
+		row->key = SLICE(CONFIG_WARNING_KEY);
+		row->status = slice_of_text(config->warnings[i]);
+	}
+}
+
+/* --- Keys of the launcher alone. --- */
+
+static bool
+is_of_launcher(const struct config_doc *doc)
+{
+	return (doc->fate == CONFIG_RESTART && doc->daemons == CONFIG_LAUNCHER);
+}
+
+static void
+launcher_copy_visit(struct walk *w, const struct config_doc *doc,
+    const struct slot *slot, const void *now, void *next)
+{
+	if (is_of_launcher(doc))
+		slot_copy(slot, now, w->arena, next);
+}
+
+struct config *
+config_launcher_copy(const struct config *config)
+{
+	struct config *copy = xcalloc(1, sizeof(*copy));
+	struct walk w = { launcher_copy_visit, &copy->arena };
+
+	arena_init(&copy->arena);
+	walk(&w, &config_keys_type, slice(NULL, 0), &config->keys, &copy->keys);
+	return (copy);
+}
+
+static void
+launcher_change_visit(struct walk *w, const struct config_doc *doc,
+    const struct slot *slot, const void *now, void *next)
+{
+	if (is_of_launcher(doc) && !slot_equal(slot, now, next))
+		buf_printf(w->names, "%s%s", w->names->size > 0 ? ", " : "",
+		    doc->path);
+}
+
+void
+config_launcher_changes_put(
+    const struct config *copy, struct config *next, struct buf *out)
+{
+	struct walk w = { .visit = launcher_change_visit, .names = out };
+
+	walk(&w, &config_keys_type, slice(NULL, 0), &copy->keys, &next->keys);
 }

@@ -28,11 +28,16 @@ struct config_doc {
 
 #define CONFIG_LAUNCHER (1U << DAEMON_COUNT)
 
+/* In the report of a reload, a row with this key has a warning as its status.
+ */
+#define CONFIG_WARNING_KEY "warning"
+
 /* Finds the row of a key by its path, or returns NULL. */
 const struct config_doc *config_doc_find(const char *path);
 
 /* Lists the keys that differ from `now` in next->changes. Services, checks and
- * watches are counted, not named. */
+ * watches are counted, not named. A change that waits for a restart of the
+ * whole agent names several daemons, or the launcher. */
 void config_changes(const struct config *now, struct config *next);
 /* Returns whether a key differs that needs a restart of more than one daemon.
  * Only `keys` of both is used. */
@@ -41,6 +46,18 @@ bool config_needs_whole_restart(const struct config *now, struct config *next);
 void config_pin(const struct config *now, struct config *next);
 /* For a reload: lists the changes, then pins the keys that need a restart. */
 void config_follow(const struct config *now, struct config *next);
+
+struct slice_list config_warnings_copy(const struct config *, struct arena *);
+/* Adds the warnings that are not among the known ones to config->changes. */
+void config_warnings_report(struct config *, struct slice_list known);
+
+/* Returns whether a change waits for a restart of the whole agent. */
+bool config_change_needs_agent(const struct reload_change *);
+/* Returns a configuration with only those keys that the launcher alone uses. */
+struct config *config_launcher_copy(const struct config *);
+/* Appends those of these keys that `next` changes, with commas between them. */
+void config_launcher_changes_put(
+    const struct config *copy, struct config *next, struct buf *);
 
 /* Appends "key=a.b status=applied", as the log and the command line show it. */
 void config_change_put(const struct reload_change *, struct buf *);

@@ -264,7 +264,7 @@
 	X("reconnect_timeout_wan", RESTART, IN(gossipd), "A failed server is forgotten by the gossip between datacenters after this.") \
 	X("recursors", APPLIED, IN(dnsd), "DNS servers to ask, in order, about names outside of the domain.") \
 	X("rejoin_after_leave", RESTART, IN(gossipd), "Join the cluster again after a leave and a restart.") \
-	X("restart_grace", RESTART, LAUNCHER, "Take SIGTERM for a restart: the node keeps its services and locks for this long, up to 1h; 0 turns that off. See proconsul-agent(8). Consul does not have it.") \
+	X("restart_grace", APPLIED, LAUNCHER, "Take SIGTERM for a restart: the node keeps its services and locks for this long, up to 1h; 0 turns that off. See proconsul-agent(8). Consul does not have it.") \
 	X("retry_interval", RESTART, IN(gossipd), "Time between tries of retry_join.") \
 	X("retry_interval_wan", RESTART, IN(gossipd), "Time between tries of retry_join_wan.") \
 	X("retry_join", RESTART, IN(gossipd), "Agents to join at start, tried until one answers. May be templates. An element may also name a provider (provider=aws, gce, k8s or srv): see proconsul-cloud(7).") \

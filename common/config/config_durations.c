@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/codec/type_shape.h"
+#include "config_cures.h"
 #include "config_keys.h"
 #include "config_tree.h"
 
@@ -24,8 +25,15 @@ static const struct {
 	{ "telemetry.prometheus_retention_time", "prometheus_retention_time" },
 };
 
+/* Where the first invalid duration is reported. */
+struct report {
+	struct config_hints *hints; /* lent */
+	struct buf *why;	    /* lent */
+};
+
 static enum err
-duration_check(const char *name, const struct json *value, struct buf *why)
+duration_check(
+    const char *name, const struct json *value, const struct report *to)
 {
 	struct duration span;
 	char reason[512];
@@ -35,11 +43,15 @@ duration_check(const char *name, const struct json *value, struct buf *why)
 	err = duration_parse(value->text, &span, reason, sizeof(reason));
 	if (err == ERR_OK)
 		return (ERR_OK);
+	/* Consul's name for a check is no path that a file has. */
+	config_cure_value(to->hints,
+	    strncmp(name, "check[", 6) == 0 ? strrchr(name, '.') + 1 : name,
+	    KIND_DURATION, value);
 	for (i = 0; i < sizeof(odd_names) / sizeof(odd_names[0]); i++) {
 		if (strcmp(odd_names[i].path, name) == 0)
 			name = odd_names[i].shown;
 	}
-	buf_printf(why,
+	buf_printf(to->why,
 	    "1 error occurred:\n\t* %s: invalid duration: \"%.*s\": %s\n\n",
 	    name, SLICE_ARGS(value->text), reason);
 	return (err);
@@ -47,7 +59,7 @@ duration_check(const char *name, const struct json *value, struct buf *why)
 
 /* dns_config.service_ttl is a map whose values are durations. */
 static enum err
-service_ttl_check(const struct json *map, struct buf *why)
+service_ttl_check(const struct json *map, const struct report *to)
 {
 	const struct json *value;
 	struct buf name = { 0 };
@@ -58,38 +70,38 @@ service_ttl_check(const struct json *map, struct buf *why)
 		buf_reset(&name);
 		buf_printf(&name, "dns_config.service_ttl[\"%.*s\"]",
 		    SLICE_ARGS(value->key));
-		err = duration_check(buf_text(&name), value, why);
+		err = duration_check(buf_text(&name), value, to);
 	}
 	buf_deinit(&name);
 	return (err);
 }
 
 static enum err struct_check(const struct json *, const struct type *,
-    struct slice path, struct buf *why);
+    struct slice path, const struct report *to);
 
 /* Checks the value of one row. `path` ends in the row's name. */
 static enum err
 value_check(const struct json *value, const struct slot *slot, struct buf *path,
-    struct buf *why)
+    const struct report *to)
 {
 	const struct json *child;
 	enum err err = ERR_OK;
 
 	switch (slot->field->kind) {
 	case KIND_DURATION:
-		return (duration_check(buf_text(path), value, why));
+		return (duration_check(buf_text(path), value, to));
 	case KIND_STRUCT:
 	case KIND_PTR:
-		return (struct_check(value, slot->type, buf_slice(path), why));
+		return (struct_check(value, slot->type, buf_slice(path), to));
 	case KIND_LIST:
 		for (child = value->first; err == ERR_OK && child != NULL;
 		     child = child->next)
 			err = struct_check(
-			    child, slot->type, buf_slice(path), why);
+			    child, slot->type, buf_slice(path), to);
 		return (err);
 	case KIND_MAP_STR:
 		if (strcmp(buf_text(path), "dns_config.service_ttl") == 0)
-			return (service_ttl_check(value, why));
+			return (service_ttl_check(value, to));
 		return (ERR_OK);
 	default:
 		return (ERR_OK);
@@ -116,7 +128,7 @@ put_prefix(struct buf *out, const struct json *object, const struct type *type,
 
 static enum err
 struct_check(const struct json *object, const struct type *type,
-    struct slice path, struct buf *why)
+    struct slice path, const struct report *to)
 {
 	const struct shape *shape = type_shape(type);
 	const struct json *value;
@@ -139,15 +151,17 @@ struct_check(const struct json *object, const struct type *type,
 			continue;
 		name.size = size;
 		buf_put_slice(&name, value->key);
-		err = value_check(value, &shape->wire[i], &name, why);
+		err = value_check(value, &shape->wire[i], &name, to);
 	}
 	buf_deinit(&name);
 	return (err);
 }
 
 enum err
-config_tree_check_durations(
-    const struct json *tree, const struct type *type, struct buf *why)
+config_tree_check_durations(const struct json *tree, const struct type *type,
+    struct config_hints *hints, struct buf *why)
 {
-	return (struct_check(tree, type, slice(NULL, 0), why));
+	const struct report to = { hints, why };
+
+	return (struct_check(tree, type, slice(NULL, 0), &to));
 }

@@ -14,6 +14,7 @@
 
 #include "common/codec/newer.h"
 #include "common/codec/type_shape.h"
+#include "config_cures.h"
 #include "config_errors.h"
 #include "config_keys.h"
 #include "config_tree.h"
@@ -28,8 +29,9 @@ struct path {
 struct reading {
 	struct arena *arena;
 	struct slice_list mistakes;
-	struct slice_list unknown; /* and refused */
-	struct slice_list *inert;  /* lent, or NULL */
+	struct slice_list unknown;  /* and refused */
+	struct slice_list *inert;   /* lent, or NULL */
+	struct config_hints *hints; /* lent */
 };
 
 /* Keys that are read under another name, or not at all (NULL). */
@@ -72,6 +74,19 @@ put_path(struct buf *out, const struct path *path)
 	else
 		buf_printf(out, "%s%.*s", path->parent != NULL ? "." : "",
 		    SLICE_ARGS(path->name));
+}
+
+/* Returns the path as a text, which lives in the arena. */
+static const char *
+path_text(struct reading *r, const struct path *path)
+{
+	struct buf text = { 0 };
+	const char *kept;
+
+	put_path(&text, path);
+	kept = arena_text(r->arena, buf_slice(&text));
+	buf_deinit(&text);
+	return (kept);
 }
 
 static void
@@ -153,6 +168,8 @@ integer_read(struct reading *r, const struct path *path, bool is_unsigned,
 	if (is_unsigned && number < 0) {
 		snprintf(text, sizeof(text), value->is_integer ? "%.0f" : "%f",
 		    number);
+		config_cure_value(
+		    r->hints, path_text(r, path), KIND_U64, value);
 		return (mistake(
 		    r, path, "cannot parse '", "', %s overflows uint", text));
 	}
@@ -245,6 +262,7 @@ scalar_read(struct reading *r, const struct path *path, enum kind kind,
 		if (slice_is(path->name, "advertise_addr_ipv6"))
 			mistake_again(r, &text);
 		list_add(r, &r->mistakes, &text);
+		config_cure_value(r->hints, path_text(r, path), kind, value);
 		return (NULL);
 	}
 	if (kind == KIND_INT || kind == KIND_U64)
@@ -372,8 +390,8 @@ inert_add(struct reading *r, const struct newer *row)
 }
 
 static void
-unknown_add(
-    struct reading *r, const struct path *path, const struct json *value)
+unknown_add(struct reading *r, const struct path *path, const struct type *type,
+    const struct json *object, const struct json *value)
 {
 	struct path at = { path, value->key, false };
 	struct buf text = { 0 }, owner = { 0 };
@@ -385,11 +403,16 @@ unknown_add(
 	if (row == NULL || row->fate == NEWER_BUILT) {
 		buf_put_text(&text, "invalid config key ");
 		put_path(&text, &at);
+		config_cure_key(
+		    r->hints, path_text(r, path), type, object, value);
 	} else if (row->fate == NEWER_REFUSED) {
 		put_path(&text, path);
 		buf_put_text(&text, path != NULL ? "." : "");
 		if (newer_accept(row, value, &text))
 			buf_deinit(&text);
+		else
+			config_hints_add(r->hints, value->line,
+			    "%s is set here. Remove it.", row->name);
 	} else if (newer_is_asked(row, value)) {
 		inert_add(r, row);
 	}
@@ -408,7 +431,7 @@ unknown_collect(struct reading *r, const struct path *path,
 
 	for (child = object->first; child != NULL; child = child->next, i++) {
 		if (!was_taken[i] && !key_is_alias(type, child->key))
-			unknown_add(r, path, child);
+			unknown_add(r, path, type, object, child);
 	}
 }
 
@@ -473,6 +496,19 @@ unwraps_of(const struct path *path, enum kind kind, const struct type *type)
 		    : 2);
 }
 
+/* Reports a value in place of which a list or a map is expected. */
+static struct json *
+shape_mistake(struct reading *r, const struct path *path, enum kind kind,
+    const struct json *value)
+{
+	config_cure_value(r->hints, path_text(r, path), kind, value);
+	return (mistake(r, path, "'",
+	    kind_rows[kind].form == FORM_LIST
+		? "': source data must be an array or slice, got %s"
+		: "' expected a map, got '%s'",
+	    go_kind_of(value)));
+}
+
 /* Returns NULL if there is no value, or after adding an error. */
 static struct json *
 value_read(struct reading *r, const struct path *path, enum kind kind,
@@ -498,12 +534,9 @@ value_read(struct reading *r, const struct path *path, enum kind kind,
 	if (value->kind == JSON_NULL)
 		return (NULL);
 	if (form == FORM_LIST && value->kind != JSON_ARRAY)
-		return (mistake(r, path, "'",
-		    "': source data must be an array or slice, got %s",
-		    go_kind_of(value)));
+		return (shape_mistake(r, path, kind, value));
 	if ((form == FORM_MAP || is_struct) && value->kind != JSON_OBJECT)
-		return (mistake(r, path, "'", "' expected a map, got '%s'",
-		    go_kind_of(value)));
+		return (shape_mistake(r, path, kind, value));
 	if (is_struct)
 		return (struct_read(r, path, type, value));
 	if (form != FORM_ONE)
@@ -521,10 +554,10 @@ compare_texts(const void *a, const void *b)
 
 enum err
 config_tree_read(const struct json *tree, const struct type *type,
-    struct arena *arena, struct slice_list *inert, struct json **out,
-    struct buf *why)
+    struct arena *arena, struct slice_list *inert, struct config_hints *hints,
+    struct json **out, struct buf *why)
 {
-	struct reading r = { .arena = arena, .inert = inert };
+	struct reading r = { .arena = arena, .inert = inert, .hints = hints };
 	struct config_errors unknown = { 0 };
 	struct json *read;
 	size_t i, n;
@@ -537,6 +570,8 @@ config_tree_read(const struct json *tree, const struct type *type,
 		    tree->kind == JSON_ARRAY	? "array"
 		    : tree->kind == JSON_NUMBER ? "number"
 						: go_type_of(tree));
+		config_hints_add(hints, tree->line,
+		    "A file holds one object, such as {\"services\": [...]}.");
 		return (ERR_INVALID);
 	}
 	read = struct_read(&r, NULL, type, tree);

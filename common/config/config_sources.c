@@ -14,9 +14,11 @@
 #include "common/base/utf8.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/json_syntax.h"
+#include "config_cures.h"
 #include "config_defaults.h"
 #include "config_definitions.h"
 #include "config_keys.h"
+#include "config_lines.h"
 #include "config_secrets.h"
 #include "config_sources.h"
 #include "config_today.h"
@@ -27,6 +29,7 @@ enum format {
 	FORMAT_NONE,
 	FORMAT_HCL,
 	FORMAT_JSON,
+	FORMAT_OWN, /* JSON of the defaults, which has no lines to name */
 };
 
 void
@@ -34,6 +37,7 @@ config_sources_init(struct config_sources *s)
 {
 	*s = (struct config_sources){ 0 };
 	arena_init(&s->arena);
+	s->hints.arena = s->skipped.arena = &s->arena;
 }
 
 void
@@ -109,6 +113,29 @@ hcl_read(
 	return (err);
 }
 
+/* Parses a source, and gives its values their lines. */
+static enum err
+source_parse(struct config_sources *s, const char *name, enum format format,
+    struct slice text, struct json **out, struct buf *why)
+{
+	enum err err = format == FORMAT_HCL
+			   ? hcl_read(text, &s->arena, out, why)
+			   : text_parse(text, &s->arena, out, why);
+	uint32_t base;
+
+	if (format == FORMAT_OWN)
+		return (err);
+	base = config_hints_begin(&s->hints, name, text);
+	if (err != ERR_OK) {
+		config_cure_syntax(&s->hints, base, text, buf_text(why));
+		return (err);
+	}
+	if (format != FORMAT_HCL)
+		config_lines_of_json(text, *out);
+	config_lines_shift(*out, base);
+	return (ERR_OK);
+}
+
 /* Reads one source as a tree. *out is NULL if the source is empty. */
 static enum err
 source_read(struct config_sources *s, const char *name, enum format format,
@@ -123,12 +150,10 @@ source_read(struct config_sources *s, const char *name, enum format format,
 	if (err == ERR_OK && text.size == 0)
 		return (ERR_OK);
 	if (err == ERR_OK)
-		err = format == FORMAT_HCL
-			  ? hcl_read(text, &s->arena, &raw, &reason)
-			  : text_parse(text, &s->arena, &raw, &reason);
+		err = source_parse(s, name, format, text, &raw, &reason);
 	if (err == ERR_OK)
-		err = config_tree_read(
-		    raw, &config_keys_type, &s->arena, &s->inert, out, &reason);
+		err = config_tree_read(raw, &config_keys_type, &s->arena,
+		    &s->inert, &s->hints, out, &reason);
 	if (err != ERR_OK)
 		buf_printf(
 		    why, "failed to parse %s: %s", name, buf_text(&reason));
@@ -252,6 +277,10 @@ text_merge(struct config_sources *s, const char *path, const char *format,
 		    "skipping file %s, extension must be .hcl or .json, or "
 		    "config format must be set",
 		    path);
+		config_hints_add(&s->skipped,
+		    config_hints_begin(&s->skipped, path, SLICE("")) + 1,
+		    "This file is not read. Let its name end in .hcl or "
+		    ".json.");
 		return (ERR_OK);
 	}
 	misreading_warn(s, path, is_in, text);
@@ -429,11 +458,11 @@ defaults_read(struct config_sources *s, bool is_dev, struct buf *why)
 	struct json *dev;
 	enum err err;
 
-	err = source_read(s, "defaults", FORMAT_JSON,
+	err = source_read(s, "defaults", FORMAT_OWN,
 	    slice_of_text(config_defaults), &s->merged, why);
 	if (err != ERR_OK || !is_dev)
 		return (err);
-	err = source_read(s, "-dev", FORMAT_JSON,
+	err = source_read(s, "-dev", FORMAT_OWN,
 	    slice_of_text(config_dev_defaults), &dev, why);
 	if (err == ERR_OK)
 		s->merged = merge(s, s->merged, dev);

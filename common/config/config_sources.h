@@ -9,13 +9,16 @@
 
 #include "common/base/wiring.h"
 #include "config_flags.h"
+#include "config_hints.h"
 
 struct config_sources {
 	struct arena arena;  /* of the trees */
 	struct json **trees; /* of flags and files, the weakest first */
 	size_t tree_count, tree_capacity;
-	struct json *set;    /* all trees merged */
-	struct json *merged; /* `set` merged over the defaults */
+	struct json *set;	     /* all trees merged */
+	struct json *merged;	     /* `set` merged over the defaults */
+	struct config_hints hints;   /* for the error; see config_blame() */
+	struct config_hints skipped; /* for the files that were not read */
 	struct slice_list warnings;
 	struct slice_list inert;  /* warnings of newer keys without effect */
 	struct slice hidden_keys; /* a warning of unread keys, or empty */

@@ -13,13 +13,16 @@
 #include "common/codec/json.h"
 #include "common/codec/type.h"
 
+struct config_hints;
+
 /* Reads one source: keys get their canonical names, nulls are dropped, and
  * one-element lists are replaced by the element where a single value is
  * expected. `why` gets the text behind "failed to parse FILE: ". Newer keys
  * without effect are dropped, and each gets a line in *inert, which may be
- * NULL. */
+ * NULL. Each mistake gets a hint. */
 MUST_CHECK enum err config_tree_read(const struct json *, const struct type *,
-    struct arena *, struct slice_list *inert, struct json **, struct buf *why);
+    struct arena *, struct slice_list *inert, struct config_hints *,
+    struct json **, struct buf *why);
 
 /* Merges `over` into a copy of `base`: scalars are replaced, lists appended,
  * maps and stanzas merged key by key. Both were read by config_tree_read. */
@@ -28,8 +31,8 @@ struct json *config_tree_merge(const struct json *base, const struct json *over,
 
 /* Refuses the first invalid duration: `dns_config.node_ttl: invalid duration:
  * "7": time: missing unit in duration "7"`. */
-MUST_CHECK enum err config_tree_check_durations(
-    const struct json *, const struct type *, struct buf *why);
+MUST_CHECK enum err config_tree_check_durations(const struct json *,
+    const struct type *, struct config_hints *, struct buf *why);
 
 /* Finds a value by a path such as "dns_config.soa.retry"; NULL if it is not
  * set. */

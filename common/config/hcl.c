@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "config_lines.h"
 #include "hcl.h"
 #include "hcl_node.h"
 
@@ -404,6 +405,7 @@ json_adapt(struct json *value, struct arena *arena, bool is_in_object)
 	block->next = NULL;
 	*value = (struct json){ .kind = JSON_ARRAY,
 		.is_blocks = true,
+		.line = value->line,
 		.first = block,
 		.next = value->next,
 		.key = value->key,
@@ -440,9 +442,11 @@ hcl_parse(struct slice text, struct arena *arena, struct json **out,
 
 	if (is_json(text)) {
 		err = json_parse_all(text, arena, out, why);
-		if (err == ERR_OK)
-			json_adapt(*out, arena, false);
-		return (err);
+		if (err != ERR_OK)
+			return (err);
+		config_lines_of_json(text, *out);
+		json_adapt(*out, arena, false);
+		return (ERR_OK);
 	}
 	err = hcl_items_parse(&text, arena, &items, why);
 	if (err != ERR_OK)

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "common/base/hex.h"
+#include "config_lines.h"
 #include "hcl_scan.h"
 
 #define END	    0 /* of the source, or a NUL in it */
@@ -29,7 +30,8 @@ hcl_scan_init(struct hcl_scan *s, struct slice source)
 {
 	*s =
 	    (struct hcl_scan){ .source = source.size > 0 ? source : SLICE("") };
-	s->now.line = 1;
+	s->now.line = s->now.editor_line = 1;
+	s->line_end = config_lines_end(s->source);
 }
 
 static void
@@ -102,6 +104,7 @@ next(struct hcl_scan *s)
 	s->now.column++;
 	s->now.offset += size;
 	s->character_size = size;
+	s->now.editor_line += c == s->line_end;
 	if (c == REPLACEMENT && size == 1) {
 		fail(s, "illegal UTF-8 encoding");
 	} else if (c == '\n') {
@@ -520,6 +523,7 @@ hcl_scan_next(struct hcl_scan *s)
 	} while (is_blank(c));
 	token.at.offset = s->now.offset - s->character_size;
 	token.at.line = s->now.line;
+	token.at.editor_line = s->now.editor_line;
 	token.at.column = s->now.column;
 	token.kind = scan_word(s, c);
 	token.text = slice(

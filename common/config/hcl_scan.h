@@ -38,6 +38,7 @@ struct hcl_position {
 	size_t offset; /* bytes */
 	size_t line;
 	size_t column;
+	size_t editor_line; /* as `line`, but also if lines end in CR alone */
 };
 
 struct hcl_token {
@@ -54,6 +55,7 @@ struct hcl_scan {
 	size_t line_size;	    /* of the last line, in characters */
 	const char *why;	    /* the last mistake, or NULL */
 	struct hcl_position why_at;
+	uint8_t line_end; /* of editor_line */
 };
 
 void hcl_scan_init(struct hcl_scan *, struct slice source);

@@ -64,11 +64,12 @@ fail(struct build *b, struct hcl_position at, const struct place *place,
 }
 
 static struct json *
-json_new(struct build *b, enum json_kind kind)
+json_new(struct build *b, enum json_kind kind, struct hcl_position at)
 {
 	struct json *node = arena_alloc(b->arena, sizeof(*node));
 
 	node->kind = kind;
+	node->line = (uint32_t)at.editor_line;
 	return (node);
 }
 
@@ -267,7 +268,7 @@ labels_extend(struct build *b, const struct place *place,
 			continue;
 		only = *item;
 		only.next = NULL;
-		block = json_new(b, JSON_OBJECT);
+		block = json_new(b, JSON_OBJECT, item->at);
 		err = map_fill(b, &at, &only, skip + 1, block);
 		if (err != ERR_OK)
 			return (err);
@@ -283,7 +284,7 @@ static enum err
 value_build(struct build *b, const struct place *place,
     const struct hcl_node *node, bool is_in_list, struct json **out)
 {
-	struct json *value = json_new(b, JSON_ARRAY);
+	struct json *value = json_new(b, JSON_ARRAY, node->at);
 
 	*out = value;
 	if (node->kind == HCL_LITERAL)
@@ -309,6 +310,7 @@ value_again(struct build *b, const struct place *place,
 
 	if (old->kind == JSON_ARRAY)
 		return (list_extend(b, place, node, old));
+	old->line = (uint32_t)node->at.editor_line;
 	if (node->kind == HCL_LITERAL)
 		return (literal_build(b, place, node, token_kind_of(old), old));
 	snprintf(text, sizeof(text), "unknown type%s %s",
@@ -351,7 +353,7 @@ labelled_fill(struct build *b, const struct place *place,
     struct json **value)
 {
 	if (*value == NULL) {
-		*value = json_new(b, JSON_ARRAY);
+		*value = json_new(b, JSON_ARRAY, item->at);
 		(*value)->is_blocks = true;
 	} else if ((*value)->kind != JSON_ARRAY) {
 		return (
@@ -387,6 +389,7 @@ item_fill(struct build *b, const struct place *place,
 	if (err != ERR_OK || old != NULL)
 		return (err);
 	value->key = arena_copy(b->arena, at.key);
+	value->line = (uint32_t)item->at.editor_line;
 	add(object, value);
 	*slot = value;
 	return (ERR_OK);
@@ -420,7 +423,7 @@ hcl_tree_build(const struct hcl_item *items, struct arena *arena,
 
 	enum err err;
 
-	*out = json_new(&b, JSON_OBJECT);
+	*out = json_new(&b, JSON_OBJECT, (struct hcl_position){ 0 });
 	err = map_fill(&b, &root, items, 0, *out);
 	order_restore(*out);
 	return (err);

@@ -161,7 +161,7 @@ configuration_ask(int fd, uint64_t id, struct buf *copy, struct buf *why)
 
 /* After an upgrade a daemon reads this from an older reader, so new parts go at
  * the end. */
-#define PARTS(X) X(files) X(base) X(refusal)
+#define PARTS(X) X(files) X(base) X(refusal) X(awaited)
 
 void
 configuration_state_put(const struct configuration_state *s, struct buf *out)
@@ -203,7 +203,7 @@ configuration_state_load(
 		config_free(config);
 		return (NULL);
 	}
-	config_pin(base, config);
+	config_follow(base, config);
 	config_free(base);
 	return (config);
 }

@@ -67,6 +67,7 @@ struct configuration_state {
 	struct slice files; /* config_copy() */
 	struct slice base;
 	struct slice refusal; /* why the last reload failed, or empty */
+	struct slice awaited; /* changed keys that only a launcher uses */
 };
 
 /* Returns a hash of the agent's flags that say which files are read. */

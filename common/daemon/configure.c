@@ -1,25 +1,31 @@
 /* Gives a daemon its configuration, at the start and at a reload; see
  * configure.h. */
+#include <ctype.h>
 #include <errno.h>
 #include <string.h>
 #include <time.h>
 #include <unistd.h>
 
+#include "awaited.h"
+#include "common/config/config_blame.h"
 #include "common/config/config_changes.h"
 #include "common/config/config_check.h"
 #include "common/config/config_secrets.h"
 #include "common/log/log.h"
 #include "common/metrics/metrics.h"
+#include "common/metrics/metrics_read.h"
 #include "configuration.h"
 #include "configure.h"
 #include "notify.h"
 
-#define LOG_NAME "agent"
+#define LOG_NAME       "agent"
+#define HINT_BYTES_MAX (METRICS_WHY_MAX - 32) /* leaves room for the error */
 
 static struct {
 	bool is_accepted;
 	uint64_t hash;	    /* of the accepted files in use */
 	struct buf refusal; /* from the start until configure_show() */
+	struct buf awaited; /* likewise */
 } in_use;
 
 static void
@@ -155,6 +161,9 @@ configuration_renew(
 	if (config_check_acl(config, why) != ERR_OK ||
 	    (d->spec->check != NULL && !d->spec->check(d, config, why)) ||
 	    !certificates_load(d, config, why)) {
+		if (state->has_files || d->configuration < 0)
+			config_blame_loaded(config, d->argc, d->argv,
+			    state->has_files ? &state->files : NULL, why);
 		config_free(config);
 		return (false);
 	}
@@ -162,6 +171,7 @@ configuration_renew(
 	state_note(state);
 	log_configure(config);
 	tokens_check(d);
+	awaited_show(d, state->awaited);
 	if (d->spec->reload != NULL)
 		d->spec->reload(d, old);
 	config_free(old);
@@ -209,6 +219,34 @@ reason_put(const char *why, struct buf *out)
 		buf_put_text(out, " see the log");
 }
 
+/* Append the error and its first hint as one line. If the metrics page lacks
+ * room for both, the error is cut. */
+static void
+summary_put(const char *why, struct buf *out)
+{
+	struct slice error = slice_of_text(why);
+	struct slice hint = config_hints_take(&error);
+	size_t end = hint.size > 0 ? slice_find(hint, '\n', 1) : 0;
+	struct buf text = { 0 };
+
+	if (end != SIZE_MAX)
+		hint = slice_head(hint, end);
+	for (size_t i = 0; i < error.size; i++)
+		if (!isspace(error.data[i]))
+			buf_put_u8(&text, error.data[i]);
+		else if (i + 1 < error.size && !isspace(error.data[i + 1]))
+			buf_put_u8(&text, ' ');
+	reason_put(buf_text(&text), out);
+	buf_deinit(&text);
+	if (hint.size == 0 || hint.size > HINT_BYTES_MAX)
+		return;
+	if (out->size + hint.size + strlen(";") >= METRICS_WHY_MAX) {
+		out->size = METRICS_WHY_MAX - hint.size - sizeof("...;");
+		buf_put_text(out, "...");
+	}
+	buf_printf(out, "; %.*s", SLICE_ARGS(slice_tail(hint, 1)));
+}
+
 /* Report to the service manager and in our metrics page, which more users can
  * read than the log. `why` is NULL after a success. */
 static void
@@ -218,7 +256,7 @@ result_show(const struct daemon *d, const char *why, const char *notice)
 
 	buf_printf(&text, "%sSTATUS=", notice);
 	if (why != NULL) {
-		reason_put(why, &reason);
+		summary_put(why, &reason);
 		buf_printf(
 		    &text, "Configuration was not read: %s", buf_text(&reason));
 	}
@@ -280,6 +318,23 @@ configure_follow(struct daemon *d)
 
 /* --- The start. --- */
 
+/* Our copy of a file with tokens has no lines, so the reader's hints count if
+ * it has refused the files for the same reason. */
+void
+configure_fatal(const struct daemon *d, struct buf *why)
+{
+	struct slice refusal = buf_slice(&in_use.refusal), own = buf_slice(why);
+	struct slice hints = config_hints_take(&refusal);
+
+	if (config_hints_take(&own).size > 0)
+		fatal("%s", buf_text(why));
+	if (d->configuration < 0 && d->config != NULL)
+		config_blame_loaded(d->config, d->argc, d->argv, NULL, why);
+	else if (hints.size > 0 && slice_ends_with(refusal, own))
+		buf_put_slice(why, hints);
+	fatal("%s", buf_text(why));
+}
+
 void
 configure_start(struct daemon *d)
 {
@@ -292,11 +347,11 @@ configure_start(struct daemon *d)
 	d->config = state.has_files ? configuration_state_load(
 					  &state, d->argc, d->argv, &why)
 				    : configuration_read(d, &why);
+	buf_put_slice(&in_use.refusal, state.refusal);
 	if (d->config == NULL || config_check_acl(d->config, &why) != ERR_OK)
-		fatal("%s", buf_text(&why));
+		configure_fatal(d, &why);
 	state_note(&state);
-	if (state.has_files)
-		buf_put_slice(&in_use.refusal, state.refusal);
+	buf_put_slice(&in_use.awaited, state.awaited);
 	buf_deinit(&answer);
 	log_configure(d->config);
 	tokens_check(d);
@@ -305,6 +360,10 @@ configure_start(struct daemon *d)
 void
 configure_show(struct daemon *d)
 {
+	awaited_show(d, buf_slice(&in_use.awaited));
+	buf_deinit(&in_use.awaited);
+	if (!in_use.is_accepted)
+		return; /* the refusal is for configure_fatal() */
 	if (in_use.refusal.size > 0)
 		result_show(d, buf_text(&in_use.refusal), "");
 	buf_deinit(&in_use.refusal);

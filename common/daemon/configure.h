@@ -14,8 +14,12 @@
 void configure_connect(struct daemon *);
 /* Set d->config; fatal() on failure. */
 void configure_start(struct daemon *);
-/* Show a refusal from before our start, once the metrics page is open. */
+/* Show a refusal from before our start, and the keys that wait for a restart,
+ * once the metrics page is open. */
 void configure_show(struct daemon *);
+/* End the start with this error of the configuration, and say where it is. */
+void configure_fatal(const struct daemon *, struct buf *why)
+    __attribute__((noreturn));
 /* Reload, and log a refusal. */
 void configure_hang_up(struct daemon *);
 /* Take the result of a reload that another daemon has asked for. Returns false

@@ -160,6 +160,9 @@
 	X(RECURSOR_SILENT, "recursor-silent", WARNING, "RecursorSilent", " has a recursor that does not answer", \
 	    "One of the agent's recursors has answered none of its last DNS questions. The other recursors are asked first until it answers again.", \
 	    "Check that DNS server and the network path to it, or remove it from recursors and reload the agent.") \
+	X(RESTART_AWAITED, "restart-awaited", WARNING, "RestartAwaited", " has settings that are not in use yet", \
+	    "A reload has found changed keys that take effect only after a restart.", \
+	    "To restart one daemon, run proconsul restart DAEMON on that machine. To restart the whole agent, use its service manager, or stop and start it.") \
 	X(JOIN_FAILED, "join-failed", WARNING, "JoinFailed", " has failed to join", \
 	    "The agent's last attempt to join has failed, and it knows no other server in that gossip pool.", \
 	    "Check that the addresses in retry_join are correct and reachable, and that all agents have the same gossip key and datacenter.") \

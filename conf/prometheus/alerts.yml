@@ -361,6 +361,14 @@ groups:
           summary: "{{ $labels.instance }} reports: One of the agent's recursors has answered none of its last DNS questions. The other recursors are asked first until it answers again."
           description: "proconsul status there names the cause. Check that DNS server and the network path to it, or remove it from recursors and reload the agent."
 
+      - alert: ProconsulRestartAwaited
+        expr: consul_proconsul_condition{kind="restart-awaited"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: A reload has found changed keys that take effect only after a restart."
+          description: "proconsul status there names the cause. To restart one daemon, run proconsul restart DAEMON on that machine. To restart the whole agent, use its service manager, or stop and start it."
+
       - alert: ProconsulJoinFailed
         expr: consul_proconsul_condition{kind="join-failed"} > 0
         for: 5m

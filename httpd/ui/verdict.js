@@ -47,6 +47,7 @@ const CHINESE = {
 	"proxy-central-off": "未应用集中配置",
 	"address-unbound": "通告了未监听的地址",
 	"recursor-silent": "的上游 DNS 服务器无响应",
+	"restart-awaited": "有尚未生效的设置",
 	"join-failed": "加入集群失败",
 };
 /* The page tells these from the servers' health, which also other datacenters give. */

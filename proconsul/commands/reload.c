@@ -3,6 +3,7 @@
 
 #include "common/codec/json.h"
 #include "common/config/config_changes.h"
+#include "common/config/config_hints.h"
 #include "proconsul/lib/doc.h"
 #include "status.h"
 #include "units.h"
@@ -39,6 +40,11 @@ changes_print(struct run *run, struct slice body)
 		if (json_to_type(each, JSON_API_LAX, &reload_change_type,
 			&run->arena, &change, why) != ERR_OK)
 			continue;
+		if (slice_is(change.key, CONFIG_WARNING_KEY)) {
+			fflush(stdout);
+			say_error("Warning: %.*s", SLICE_ARGS(change.status));
+			continue;
+		}
 		buf_reset(&line);
 		config_change_put(&change, &line);
 		printf("Reloaded: %s\n", buf_text(&line));
@@ -131,6 +137,24 @@ reload_refused(struct run *run)
 	return (run_fail(run, "Error reloading"));
 }
 
+/* Moves the hints out of the parentheses around the agent's answer, so that the
+ * text before them is Consul's. */
+static int
+reload_failed(struct run *run)
+{
+	struct slice error = arena_copy(&run->arena, buf_slice(&run->why));
+	struct slice hints = config_hints_take(&error);
+
+	if (slice_ends_with(hints, SLICE(")"))) {
+		size_t end = slice_ends_with(hints, SLICE("\n)")) ? 2 : 1;
+
+		run->why.size = error.size;
+		buf_put_slice(&run->why, slice_tail(hints, hints.size - end));
+		buf_put_slice(&run->why, slice_head(hints, hints.size - end));
+	}
+	return (run_fail(run, "Error reloading"));
+}
+
 static int
 reload_work(struct run *run, const void *options)
 {
@@ -149,7 +173,7 @@ reload_work(struct run *run, const void *options)
 	if (err != ERR_OK && response.status == 403)
 		return (reload_refused(run));
 	if (err != ERR_OK)
-		return (run_fail(run, "Error reloading"));
+		return (reload_failed(run));
 	puts("Configuration reload triggered");
 	if (changes_print(run, response.body))
 		unsynced_print(run);

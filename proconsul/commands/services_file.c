@@ -1,5 +1,6 @@
 /* Reads services from configuration files, and makes the JSON that registers
  * them. */
+#include "common/config/config_blame.h"
 #include "common/config/config_flags.h"
 #include "common/config/config_keys.h"
 #include "common/config/config_sources.h"
@@ -104,31 +105,39 @@ services_bind(struct run *run, const struct config_sources *sources,
 	return (ERR_OK);
 }
 
+static enum err
+sources_read(struct run *run, struct config_sources *sources, struct buf *why)
+{
+	struct config_flags flags;
+	enum err err =
+	    config_flags_read(0, run->argv, &sources->arena, &flags, why);
+
+	for (int i = 0; i < run->argc; i++)
+		flag_list_add(&flags.paths, run->argv[i], &sources->arena);
+	return (
+	    err == ERR_OK ? config_sources_read(sources, &flags, why) : err);
+}
+
 bool
 services_file_read(struct run *run, struct services_file *out)
 {
 	struct config_sources sources;
-	struct config_flags flags;
 	enum err err;
-	int i;
 
 	*out = (struct services_file){ 0 };
 	config_sources_init(&sources);
-	err =
-	    config_flags_read(0, run->argv, &sources.arena, &flags, &run->why);
-	for (i = 0; i < run->argc; i++)
-		flag_list_add(&flags.paths, run->argv[i], &sources.arena);
-	if (err == ERR_OK)
-		err = config_sources_read(&sources, &flags, &run->why);
+	err = sources_read(run, &sources, &run->why);
 	if (err == ERR_OK)
 		err = config_tree_check_durations(
-		    sources.set, &config_keys_type, &run->why);
+		    sources.set, &config_keys_type, &sources.hints, &run->why);
 	if (err == ERR_OK)
 		err = services_bind(run, &sources, out);
 	for (size_t n = 0; n < sources.warnings.count; n++)
 		say_error("%.*s", SLICE_ARGS(sources.warnings.items[n]));
-	if (err != ERR_OK)
+	if (err != ERR_OK) {
+		config_blame(&sources, &run->why);
 		run_fail(run, "Error");
+	}
 	for (size_t n = 0; err == ERR_OK && n < out->count; n++) {
 		struct service_definition kept = { 0 };
 
@@ -140,6 +149,27 @@ services_file_read(struct run *run, struct services_file *out)
 	}
 	config_sources_deinit(&sources);
 	return (err == ERR_OK);
+}
+
+void
+services_file_blame(struct run *run, size_t index)
+{
+	const struct json *list = NULL, *service;
+	struct config_sources sources;
+	struct buf ignored = { 0 };
+
+	config_sources_init(&sources);
+	if (sources_read(run, &sources, &ignored) == ERR_OK)
+		list = json_get(sources.set, "services");
+	service = list != NULL ? list->first : NULL;
+	for (; service != NULL && index > 0; index--)
+		service = service->next;
+	if (service != NULL)
+		config_blame_service(
+		    &sources.hints, service, buf_text(&run->why));
+	config_hints_put(&sources.hints, &run->why);
+	config_sources_deinit(&sources);
+	buf_deinit(&ignored);
 }
 
 void

@@ -14,6 +14,9 @@ struct services_file {
  * them is checked as the agent does it, and ignored. Prints an error and
  * returns false if a file is wrong. */
 MUST_CHECK bool services_file_read(struct run *, struct services_file *);
+/* Append to run->why, with which the agent has refused the service of this
+ * index, where the mistake is in its file. */
+void services_file_blame(struct run *, size_t index);
 /* Print the body for /v1/agent/service/register. */
 void services_body(const struct service_definition *, struct buf *);
 /* The ID, or the name if there is none. */

@@ -141,12 +141,24 @@ service_of_flags(struct run *run, const struct register_options *o,
 	return (true);
 }
 
-static int
-service_register(struct run *run, const struct service_definition *service)
+/* As Consul does, the agent refuses some definitions with the status 500. */
+static bool
+is_definition_refused(struct run *run, const struct response *response)
 {
+	return (
+	    response->status == 400 ||
+	    (response->status == 500 &&
+		(strstr(buf_text(&run->why), "Scripts are disabled") != NULL ||
+		    strstr(buf_text(&run->why), "tagged address") != NULL)));
+}
+
+static int
+service_register(struct run *run, const struct services_file *all, size_t index)
+{
+	const struct service_definition *service = &all->items[index];
 	struct buf body = { 0 };
 	struct request request;
-	struct response response;
+	struct response response = { 0 };
 	enum err err;
 
 	services_body(service, &body);
@@ -155,6 +167,8 @@ service_register(struct run *run, const struct service_definition *service)
 	request.body = buf_slice(&body);
 	err = client_ask_ok(run->client, &request, &response, &run->why);
 	buf_deinit(&body);
+	if (err != ERR_OK && is_definition_refused(run, &response))
+		services_file_blame(run, index);
 	if (err != ERR_OK)
 		return (run_fail(run, "Error registering service \"%s\"",
 		    say_text(&run->arena, service->name)));
@@ -182,7 +196,7 @@ register_work(struct run *run, const void *options)
 	if (!run_connect(run, &o->client))
 		return (1);
 	for (i = 0; i < services.count; i++) {
-		if (service_register(run, &services.items[i]) != 0)
+		if (service_register(run, &services, i) != 0)
 			return (1);
 	}
 	return (0);

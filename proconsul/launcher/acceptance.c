@@ -10,6 +10,7 @@
 #include "common/base/xmalloc.h"
 #include "common/codec/secret.h"
 #include "common/config/cloud_line.h"
+#include "common/config/config_blame.h"
 #include "common/config/config_changes.h"
 #include "common/config/config_check.h"
 #include "common/config/config_copy.h"
@@ -139,8 +140,10 @@ take(struct accepted *a, struct config *config, struct slice files,
 		err = tls_take(a, config, why);
 	if (err == ERR_OK)
 		err = config_check_start(config, why);
-	if (err != ERR_OK)
+	if (err != ERR_OK) {
+		config_blame_loaded(config, a->argc, a->argv, &files, why);
 		return (err);
+	}
 	a->files = files;
 	a->base = state.base;
 	a->refusal = SLICE("");

@@ -26,6 +26,7 @@
 #include "agent_place.h"
 #include "children.h"
 #include "common/base/trim.h"
+#include "common/config/config_blame.h"
 #include "common/config/config_check.h"
 #include "common/config/config_flags.h"
 #include "common/daemon/daemon.h"
@@ -74,7 +75,6 @@ struct agent {
 	struct instant trim_at;	 /* when to release startup memory; trim.h */
 	bool leaves_on_terminate;
 	bool leaves_on_interrupt;
-	bool restarts_on_terminate;
 	bool is_server;
 	bool was_signalled;
 	struct buf listeners; /* owned; what agent_end() logs as stopped */
@@ -233,7 +233,8 @@ on_end_signal(struct agent *a, int signal)
 	}
 	log_info(LOG_NAME, "Caught", "signal=%s", name);
 	if (signal == RESTART_SIGNAL ||
-	    (signal == SIGTERM && a->restarts_on_terminate)) {
+	    (signal == SIGTERM &&
+		configuration_has_grace(a->children.argc, a->children.argv))) {
 		restart_begin(a);
 		return;
 	}
@@ -579,6 +580,8 @@ is_start_refused(struct agent *a, struct config *config)
 	enum err err = config_check_start(config, &why);
 
 	if (err != ERR_OK) {
+		config_blame_loaded(
+		    config, a->children.argc, a->children.argv, NULL, &why);
 		place_node_id(config, a->place.node_id);
 		config->node_id = a->place.node_id;
 		log_begin(a, config);
@@ -628,7 +631,6 @@ agent_start(struct agent *a, struct config *config)
 	agent_listeners_put(config, &a->listeners);
 	a->leaves_on_terminate = config->leave_on_terminate;
 	a->leaves_on_interrupt = !config->skip_leave_on_interrupt;
-	a->restarts_on_terminate = config->keys.restart_grace.ns > 0;
 	a->is_server = config->is_server;
 	a->children.log = a->log.output;
 	a->children.run_dir = a->place.run.path;
@@ -659,6 +661,7 @@ configuration_read(int argc, char **argv)
 	if (err == ERR_OK)
 		config = config_load(argc, argv, &why);
 	if (config != NULL && tls_reader_check(config, &why) != ERR_OK) {
+		config_blame_loaded(config, argc, argv, NULL, &why);
 		config_free(config);
 		config = NULL;
 	}

@@ -28,6 +28,12 @@
 
 static uint64_t logged; /* hash of the refusal that the launcher has logged */
 
+/* The keys that only the launcher uses keep their first values. */
+static struct {
+	struct config *first; /* owned; config_launcher_copy() */
+	struct buf changed;   /* their names, if the files now differ */
+} own_keys;
+
 static bool
 watch(const struct configuration_server *s, int fd)
 {
@@ -109,6 +115,21 @@ reset_answer(const struct accepted *a, enum daemon_id daemon,
 	return (err);
 }
 
+/* As acceptance_try(), and notes which of the launcher's own keys differ. */
+static struct config *
+files_take(struct accepted *a)
+{
+	struct config *config = acceptance_try(a);
+
+	if (config == NULL)
+		return (NULL);
+	if (own_keys.first == NULL)
+		own_keys.first = config_launcher_copy(config);
+	buf_reset(&own_keys.changed);
+	config_launcher_changes_put(own_keys.first, config, &own_keys.changed);
+	return (config);
+}
+
 /* The first request of an agent's life is like a reload whose refusal the
  * daemons find out for themselves. */
 static enum err
@@ -120,7 +141,7 @@ state_answer(struct accepted *a, enum daemon_id daemon, bool is_reload,
 	enum err err = ERR_OK;
 
 	if (is_reload || !a->has_files)
-		config_free(acceptance_try(a));
+		config_free(files_take(a));
 	if (a->has_files)
 		err = config_copy_narrow(
 		    daemon, a->argc, a->argv, a->files, &files, why);
@@ -132,6 +153,7 @@ state_answer(struct accepted *a, enum daemon_id daemon, bool is_reload,
 	state.files = buf_slice(&files);
 	state.base = buf_slice(&base);
 	state.refusal = a->refusal;
+	state.awaited = buf_slice(&own_keys.changed);
 	configuration_state_put(&state, out);
 	secret_wipe(&files);
 	secret_wipe(&base);
@@ -335,11 +357,28 @@ configuration_reload(int argc, char **argv, struct buf *why)
 	struct accepted a;
 
 	accepted_open(&a, NULL, argc, argv);
-	config = acceptance_try(&a);
+	config = files_take(&a);
 	buf_put_slice(why, a.refusal);
 	logged = slice_hash(a.refusal);
 	accepted_close(&a);
 	return (config);
+}
+
+bool
+configuration_has_grace(int argc, char **argv)
+{
+	struct buf ignored = { 0 };
+	struct config *config;
+	struct accepted a;
+	bool has_grace;
+
+	accepted_open(&a, NULL, argc, argv);
+	config = accepted_keys(&a, a.files, &ignored);
+	has_grace = config != NULL && config->keys.restart_grace.ns > 0;
+	config_free(config);
+	accepted_close(&a);
+	buf_deinit(&ignored);
+	return (has_grace);
 }
 
 void

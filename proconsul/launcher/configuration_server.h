@@ -44,6 +44,9 @@ enum daemon_id configuration_daemon_at(int fd);
  * refusal; only the caller logs it. */
 MUST_CHECK struct config *configuration_reload(
     int argc, char **argv, struct buf *why);
+/* Returns whether the configuration that was accepted last has restart_grace.
+ */
+bool configuration_has_grace(int argc, char **argv);
 /* Remove what is kept in the run directory, unless a daemon still runs. For a
  * reader that ends with the agent. */
 void configuration_forget(const char *run_dir);

@@ -5,6 +5,8 @@
 #include <sys/stat.h>
 
 #include "common/daemon/starting.h"
+#include "common/metrics/daemon_facts.h"
+#include "common/model/status_faults.h"
 #include "daemon_process.h"
 #include "proconsul/audit/audit.h"
 #include "proconsul/lib/command.h"
@@ -193,6 +195,27 @@ suite_has(const struct audit_suite *suite, enum daemon_id id)
 	return (false);
 }
 
+/* Warns of the changed keys that this restart has not applied. */
+static void
+awaited_print(struct run *run, const char *run_dir)
+{
+	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++) {
+		struct status_raised raised;
+
+		if (!daemon_raised_read(run_dir, id, &run->arena, &raised))
+			continue;
+		for (size_t i = 0; i < raised.faults.count; i++) {
+			const struct status_fault *f = &raised.faults.items[i];
+
+			if (status_fault_kind(f) == FAULT_RESTART_AWAITED)
+				say_error(
+				    "Warning: some settings are not in use "
+				    "yet: %s",
+				    say_text(&run->arena, f->cause));
+		}
+	}
+}
+
 static int
 restart_work(struct run *run, const void *options)
 {
@@ -222,6 +245,7 @@ restart_work(struct run *run, const void *options)
 			return (run_fail(run, "Restart failed"));
 		fflush(stdout);
 	}
+	awaited_print(run, suite->run_dir);
 	return (0);
 }
 

@@ -10,6 +10,7 @@
 #include "accepted.h"
 #include "common/base/release.h"
 #include "common/config/config.h"
+#include "common/config/config_blame.h"
 #include "common/config/config_check.h"
 #include "common/daemon/places.h"
 #include "place.h"
@@ -109,7 +110,10 @@ place_set_up(
 	enum err err;
 
 	err = config_check_start(config, why);
-	if (err == ERR_OK)
+	if (err != ERR_OK)
+		config_blame_loaded(
+		    config, o->agent_argc, o->agent_argv, NULL, why);
+	else
 		err = launcher_keys_check(config, why);
 	if (err == ERR_OK)
 		err = place_data_look(config, &is_change, why);

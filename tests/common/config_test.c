@@ -12,6 +12,7 @@
 
 #include "common/codec/json.h"
 #include "common/config/config.h"
+#include "common/config/config_hints.h"
 #include "common/config/config_recursors.h"
 #include "tests/lib/tap.h"
 
@@ -32,6 +33,16 @@ file_write(const char *path, const char *text)
 		perror(path);
 		exit(1);
 	}
+}
+
+/* Leaves only Consul's part of an error. config_hints_test.c tests the rest. */
+static void
+hints_drop(struct buf *why)
+{
+	struct slice error = buf_slice(why);
+	struct slice hints = config_hints_take(&error);
+
+	why->size = error.size + slice_ends_with(hints, SLICE("\n"));
 }
 
 /* --- Cases that the real Consul has answered. --- */
@@ -83,6 +94,7 @@ case_check(
 	file_write(only, text);
 	newlines_restore(expected, '\\');
 	config = config_validate(2, argv, &why);
+	hints_drop(&why);
 	if (strcmp(expected, "PANIC") == 0)
 		is_ok = config == NULL; /* the real Consul crashes here */
 	else if (config == NULL && strcmp(expected, "OK") == 0 &&
@@ -179,6 +191,7 @@ load(const char *flags, struct buf *why)
 		argv[argc++] = word;
 	buf_reset(why);
 	config = config_load(argc, argv, why);
+	hints_drop(why);
 	free(copy);
 	return (config);
 }

@@ -63,6 +63,8 @@ NORMAL = [(re.compile(pattern, re.MULTILINE), new) for pattern, new in (
     (r"(build=1\.8\.7:)1\.8\.7\+[0-9.]+", r"\1"),  # our release
     (r'^Node name "%s" will not be discoverable.*\n' % re.escape(
         socket.gethostname()), ""),
+    # Where a mistake in a file is, and its cure.
+    (r"^\S+(\.(hcl|json|txt):[0-9]+: |:1: This file is not read).*\n", ""),
     # What our `version` says beyond Consul's.
     (r"^proconsul [0-9.]+$", ""),
     (r'^   "Release": "[^"]*",\n', ""),

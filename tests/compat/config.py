@@ -111,9 +111,14 @@ def text_cases():
                 yield "text " + line[2:].strip(), kind, text
 
 
+def consuls_part(text):
+    """The text without the lines in which ours says where the mistake is."""
+    return re.sub(r"(?m)^\S+\.(hcl|json):[0-9]+: .*\n", "", text)
+
+
 def plain(got):
     """Sorted lines without times, because Go iterates maps in random order."""
-    text = re.sub(r"panic: .*", "panic", got.stderr + got.stdout, flags=re.S)
+    text = re.sub(r"panic: .*", "panic", consuls_part(got.stderr + got.stdout), flags=re.S)
     return got.returncode != 0, sorted(text.splitlines())
 
 
@@ -128,7 +133,7 @@ def start(program, folder, flags):
     got = subprocess.run(
         [program, "agent", "-config-file=base.json"] + flags, cwd=folder,
         capture_output=True, text=True, errors="replace", timeout=PATIENCE)
-    text = got.stdout + got.stderr
+    text = consuls_part(got.stdout + got.stderr)
     errors = re.findall(r"^(?:==> )?(.*(?:\n\t.*)*)", text, re.M)
     said = [e for e in errors if e.strip() and "Starting Consul" not in e and
             not re.match(r" +\S.*: |.*\[(INFO|WARN|DEBUG|ERROR)\]", e)]

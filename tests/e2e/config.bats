@@ -166,7 +166,7 @@ has_no_metrics() {
 }
 
 @test "keys that need a restart are named at each reload and stay unchanged" {
-	config_write 'translate_wan_addrs = true ports { http = 18500 dns = 1 }
+	config_write 'ports { http = 18500 dns = 1 }
 		performance { raft_multiplier = 2 } session_ttl_min = "1s"
 		check_update_interval = "1s" gossip_lan { gossip_nodes = 1 }
 		http_config { block_endpoints = [ "/v1/agent" ] }
@@ -175,17 +175,22 @@ has_no_metrics() {
 		reload_says "key=check_update_interval status=\"needs a restart\" daemons=healthd" \
 			"key=gossip_lan.gossip_nodes status=\"needs a restart\" daemons=gossipd" \
 			"key=http_config.block_endpoints status=\"needs a restart\" daemons=httpd" \
-			"key=leave_on_terminate status=\"needs a restart\" daemons=proconsul" \
+			"key=leave_on_terminate status=\"needs a restart\" daemons=\"the whole agent\"" \
 			"key=performance.raft_multiplier status=\"needs a restart\" daemons=raftd" \
 			"key=ports.dns status=\"needs a restart\" daemons=dnsd" \
 			"key=ports.http status=\"needs a restart\" daemons=httpd" \
-			"key=session_ttl_min status=\"needs a restart\" daemons=catalogd" \
-			"key=translate_wan_addrs status=\"needs a restart\" daemons=httpd,dnsd"
+			"key=session_ttl_min status=\"needs a restart\" daemons=catalogd"
 	done
 	http GET /v1/agent/self >/dev/null
-	not grep -qi x-consul-translate <<<"$(http GET /v1/catalog/nodes -i)"
 	[ "$(http_status PUT /v1/session/create -d '{"TTL":"5s"}')" != 200 ]
 	log_has 'Reloaded: key=ports.dns status="needs a restart" daemons=dnsd'
+}
+
+@test "a key of several daemons holds the others back until the whole agent restarts" {
+	config_write 'translate_wan_addrs = true ports { dns = 1 }'
+	reload_says 'key=ports.dns status="needs a restart" daemons="the whole agent"' \
+		'key=translate_wan_addrs status="needs a restart" daemons="the whole agent"'
+	not grep -qi x-consul-translate <<<"$(http GET /v1/catalog/nodes -i)"
 }
 
 @test "a key without effect is named once" {

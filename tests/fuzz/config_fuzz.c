@@ -6,10 +6,12 @@
 #include <assert.h>
 
 #include "common/config/cloud_line.h"
+#include "common/config/config_cures.h"
 #include "common/config/config_defaults.h"
 #include "common/config/config_definitions.h"
 #include "common/config/config_keys.h"
 #include "common/config/config_template.h"
+#include "common/config/config_lines.h"
 #include "common/config/config_tree.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
@@ -17,14 +19,20 @@ int LLVMFuzzerTestOneInput(const uint8_t *, size_t);
 static struct json *
 tree_of(struct slice text, struct arena *arena)
 {
-	struct json *raw, *tree = NULL;
+	struct config_hints hints = { .arena = arena };
+	struct json *raw = NULL, *tree = NULL;
 	char why[JSON_WHY_MAX];
 	struct buf reason = { 0 };
 
-	if (json_parse(text, arena, &raw, NULL, why) == ERR_OK &&
-	    config_tree_read(
-		raw, &config_keys_type, arena, NULL, &tree, &reason) != ERR_OK)
-		tree = NULL;
+	(void)config_hints_begin(&hints, "fuzz", text);
+	if (json_parse(text, arena, &raw, NULL, why) != ERR_OK) {
+		config_cure_syntax(&hints, 0, text, why);
+		return (NULL);
+	}
+	config_lines_of_json(text, raw);
+	if (config_tree_read(raw, &config_keys_type, arena, NULL, &hints, &tree,
+		&reason) != ERR_OK)
+		config_hints_put(&hints, &reason);
 	if (tree != NULL)
 		config_definitions_gather(tree, arena);
 	buf_deinit(&reason);
@@ -34,6 +42,7 @@ tree_of(struct slice text, struct arena *arena)
 static void
 merge_and_bind(const struct json *tree, struct arena *arena)
 {
+	struct config_hints hints = { .arena = arena };
 	struct config_keys keys = { 0 };
 	struct buf reason = { 0 };
 	char why[JSON_WHY_MAX];
@@ -44,8 +53,8 @@ merge_and_bind(const struct json *tree, struct arena *arena)
 	merged = config_tree_merge(merged, tree, &config_keys_type, arena);
 	merged = config_tree_merge(merged, tree, &config_keys_type, arena);
 	/* A tree that was read without an error fits the struct. */
-	if (config_tree_check_durations(merged, &config_keys_type, &reason) ==
-	    ERR_OK)
+	if (config_tree_check_durations(
+		merged, &config_keys_type, &hints, &reason) == ERR_OK)
 		assert(json_to_type(merged, JSON_CONFIG, &config_keys_type,
 			   arena, &keys, why) == ERR_OK);
 	buf_deinit(&reason);

@@ -5,6 +5,7 @@
 #include <assert.h>
 #include <string.h>
 
+#include "common/config/config_cures.h"
 #include "common/config/config_keys.h"
 #include "common/config/config_tree.h"
 #include "common/config/hcl.h"
@@ -34,14 +35,16 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 	struct buf reason = { 0 };
 	struct json *tree, *read;
 	struct arena arena;
+	struct config_hints hints = { .arena = &arena };
 
 	arena_init(&arena);
 	if (hcl_parse(slice(data, size), &arena, &tree, why) != ERR_OK) {
 		assert(why[0] != '\0' && strlen(why) < sizeof(why));
+		config_cure_syntax(&hints, 0, slice(data, size), why);
 	} else {
 		check(tree);
 		if (config_tree_read(tree, &config_keys_type, &arena, NULL,
-			&read, &reason) == ERR_OK)
+			&hints, &read, &reason) == ERR_OK)
 			check(config_tree_merge(
 			    read, read, &config_keys_type, &arena));
 	}

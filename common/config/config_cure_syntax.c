@@ -1,0 +1,163 @@
+/* Says how to mend common errors of syntax; see config_cures.h. */
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/codec/json_syntax.h"
+#include "config_cures.h"
+#include "config_lines.h"
+#include "hcl_scan.h"
+
+#define QUOTES "Put the value in double quotes."
+
+/* The first row counts whose words are in the parser's error. */
+static const struct row {
+	const char *words, *cure;
+	bool is_before; /* the mistake is at the end of the token before */
+} rows[] = {
+	/* clang-format off */
+	/* HCL */
+	{ "literal not terminated", "Close the text with a double quote." },
+	{ "comment not terminated", "Close the comment with */." },
+	{ "heredoc not terminated", "End the text with a line that has only its mark." },
+	{ "illegal UTF-8", "Save the file as UTF-8." },
+	{ "illegal char escape", "Write \\\\ for a backslash." },
+	{ "illegal char", "Write key = \"text\", with = and straight double quotes." },
+	{ "closing RBRACE got: EOF", "A block is still open. Add a }." },
+	{ "LBRACE got: RBRACE", "No block is open. Remove the }." },
+	{ "parsing list: IDENT", QUOTES },
+	{ "parsing list: EOF", "A list is still open. Add a ]." },
+	{ "expected comma or list end", "Add a comma between the values, or a ] after them." },
+	{ "expected: IDENT | STRING | ASSIGN | LBRACE got: COMMA", "Remove the comma." },
+	{ "Unknown token: ", "Write a value after the =, and put a text in double quotes." },
+	{ "LBRACE got: ASSIGN", "Write each key as key = value, with a text in double quotes." },
+	{ "expected start of object", "Write each key as key = value, with a text in double quotes." },
+	{ ": unknown type", "This key is set above to another kind of value. Remove one of them." },
+	/* JSON */
+	{ "unexpected end of JSON", "Close each open text, list and object.", true },
+	{ "invalid character '/'", "JSON has no comments. Remove this one." },
+	{ "invalid character '`'", "Remove the backticks." },
+	{ "invalid character '#'", "JSON has no comments. Remove this one." },
+	{ "'}' looking for beginning of object key", "Remove the comma before the }.", true },
+	{ "']' looking for beginning of value", "Remove the comma before the ].", true },
+	{ "beginning of object key", "Put the key in double quotes." },
+	{ "'\"' after object key:value", "Add a comma after the value.", true },
+	{ "after object key:value", "Put a text in double quotes, and a comma between keys." },
+	{ "after object key", "Add a colon after the key." },
+	{ "after array element", "Add a comma between the values, or a ] after them." },
+	{ "after top-level value", "A file holds one object. Merge what follows into it." },
+	{ "in string escape code", "Write \\\\ for a backslash." },
+	{ "in string literal", "Close the text with a double quote." },
+	{ "beginning of value", "Put a text in double quotes. A file in HCL must end in .hcl." },
+	{ "", "The syntax is wrong here." },
+	/* clang-format on */
+};
+
+static uint32_t
+number_after(const char *at, const char *words)
+{
+	return ((uint32_t)strtoul(at + strlen(words), NULL, 10));
+}
+
+/* Returns the line that an error of HCL names, the innermost of several; 0 for
+ * any other error. */
+static uint32_t
+hcl_line_of(const char *error)
+{
+	static const char inner[] = " within list: At ";
+	uint32_t line = 0;
+
+	if (strncmp(error, "At ", 3) == 0)
+		line = number_after(error, "At ");
+	for (; (error = strstr(error, inner)) != NULL; error++)
+		line = number_after(error, inner);
+	return (line);
+}
+
+/* Returns the offset after the last byte before `at` that is not a blank. */
+static size_t
+blanks_unskip(struct slice text, size_t at)
+{
+	while (at > 0 && isspace(text.data[at - 1]))
+		at--;
+	return (at);
+}
+
+/* Returns the line of the error in a text that is not one value of JSON. */
+static uint32_t
+json_line_of(struct arena *arena, struct slice text, bool is_before)
+{
+	char ignored[JSON_WHY_MAX];
+	struct json *value;
+	struct slice rest;
+	size_t at;
+
+	if (json_parse(text, arena, &value, &rest, ignored) == ERR_OK) {
+		at = text.size - rest.size;
+		while (at < text.size && isspace(text.data[at]))
+			at++;
+	} else {
+		at = json_syntax_error(text, ignored);
+	}
+	return (
+	    config_lines_at(text, is_before ? blanks_unskip(text, at) : at));
+}
+
+/* Returns the line of the first value such as 5s or 10.0.0.1, or 0. HCL reads
+ * that as a number and something else, and fails only later. */
+static uint32_t
+unquoted_find(struct slice text)
+{
+	struct hcl_token before = { .kind = HCL_EOF }, token;
+	struct hcl_scan scan;
+
+	hcl_scan_init(&scan, text);
+	for (; (token = hcl_scan_next(&scan)).kind != HCL_EOF; before = token) {
+		if (scan.why != NULL)
+			break;
+		if ((before.kind == HCL_NUMBER || before.kind == HCL_FLOAT) &&
+		    (token.kind == HCL_IDENT || token.kind == HCL_FLOAT ||
+			token.kind == HCL_PERIOD) &&
+		    before.text.data + before.text.size == token.text.data)
+			return ((uint32_t)token.at.line);
+	}
+	return (0);
+}
+
+/* HCL reports the end of a text on the line after the last one. */
+static void
+hcl_cure(struct config_hints *h, uint32_t base, struct slice text,
+    uint32_t line, const char *cure)
+{
+	uint32_t last = config_lines_at(text, blanks_unskip(text, text.size));
+	uint32_t unquoted = unquoted_find(text);
+
+	/* HCL takes lines that end in CR alone for one, as the error says. */
+	if (last > 1 && config_lines_end(text) == '\r')
+		return;
+	if (unquoted > 0 && unquoted <= line)
+		config_hints_add(h, base + unquoted, QUOTES);
+	else
+		config_hints_add(
+		    h, base + (line < last ? line : last), "%s", cure);
+}
+
+void
+config_cure_syntax(
+    struct config_hints *h, uint32_t base, struct slice text, const char *error)
+{
+	uint32_t line = hcl_line_of(error);
+	const struct row *row = rows;
+
+	while (strstr(error, row->words) == NULL)
+		row++;
+	if (line > 0)
+		hcl_cure(h, base, text, line, row->cure);
+	else if (slice_starts_with(
+		     slice_of_text(error), SLICE("invalid char")) ||
+		 slice_starts_with(
+		     slice_of_text(error), SLICE("unexpected end")))
+		config_hints_add(h,
+		    base + json_line_of(h->arena, text, row->is_before), "%s",
+		    row->cure);
+}

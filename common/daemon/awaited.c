@@ -1,0 +1,44 @@
+/* Shows the keys that wait for a restart; see awaited.h. */
+#include "awaited.h"
+#include "common/config/config_changes.h"
+#include "common/metrics/condition.h"
+
+static void
+name_add(struct buf *names, struct slice name)
+{
+	if (names->size > 0 && name.size > 0)
+		buf_put_text(names, ", ");
+	buf_put_slice(names, name);
+}
+
+static void
+part_show(const char *part, const char *what, struct buf *names)
+{
+	if (names->size > 0)
+		condition_raise_part(FAULT_RESTART_AWAITED, part,
+		    "restart %s for %s", what, buf_text(names));
+	else
+		condition_clear_part(FAULT_RESTART_AWAITED, part);
+	buf_deinit(names);
+}
+
+void
+awaited_show(const struct daemon *d, struct slice of_launcher)
+{
+	const struct reload_changes *changes = &d->config->changes;
+	struct buf own = { 0 }, whole = { 0 };
+
+	for (size_t i = 0; i < changes->count; i++) {
+		const struct reload_change *change = &changes->items[i];
+
+		if (change->daemons.count > 0 &&
+		    slice_is(change->daemons.items[0], daemon_name(d->id)))
+			name_add(
+			    config_change_needs_agent(change) ? &whole : &own,
+			    change->key);
+	}
+	if (d->id == DAEMON_healthd && d->is_launched)
+		name_add(&whole, of_launcher);
+	part_show("#own", daemon_name(d->id), &own);
+	part_show("#whole", "the whole agent", &whole);
+}

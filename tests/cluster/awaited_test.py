@@ -1,0 +1,85 @@
+#!/usr/bin/env python3
+"""A reload applies restart_grace, and status lists the keys that wait for a restart."""
+
+import json
+from pathlib import Path
+
+from agents import wait_for
+from fixture import run_cases
+from grace import Holder
+
+WHOLE = 'status="needs a restart" daemons="the whole agent"'
+
+
+def reload(agent, **settings):
+    agent.settings.update(settings)
+    Path(agent.file).write_text(json.dumps(agent.settings))
+    done = agent.cli("reload")
+    assert done.returncode == 0, done
+    return done.stdout
+
+
+def restart(agent, *daemons):
+    done = agent.cli("restart", "-run-dir=" + agent.find_run_dir(), *daemons)
+    assert done.returncode == 0, done
+    return done.stderr
+
+
+def wait_for_awaited(agent, *causes):
+    def shown():
+        status = agent.get("/v1/agent/status")
+        if status is None:
+            return None
+        rows = status["Warnings"] or []
+        return sorted(row["Cause"] for row in rows if row["Kind"] == "restart-awaited")
+
+    wait_for(f"status shows {causes}", lambda: shown() == sorted(causes), 60)
+
+
+def reload_applies_grace(f):
+    """a reload applies restart_grace, so the next SIGTERM keeps services and locks"""
+    server = f.server("ours", "s1", "dc1")
+    client = f.client("ours", "c1", "dc1")
+    client.wait_for_path("dc1")
+    assert "key=restart_grace status=applied" in reload(client, restart_grace="10m")
+    holder = Holder(client, server)
+    assert client.stop(limit=60)
+    assert "Ending for a restart" in client.logged()
+    wait_for("the grace", lambda: "is awaited until" in (holder.output() or ""), 60)
+    assert "restart=10m" in server.cli("members", "-detailed").stdout
+    client.start()
+    holder.wait_for_return()
+    assert holder.has_lock()
+
+    reload(client, restart_grace="0s")
+    assert client.stop(limit=60)
+    holder.wait_for_removal()
+
+
+def status_lists_awaited_keys(f):
+    """status lists each key until the restart that applies it"""
+    agent = f.server("ours", "s1", "dc1")
+    agent.wait_for_path("dc1")
+    said = reload(agent, session_ttl_min="5s", ports={"dns": 8601}, log_rotate_bytes=9)
+    assert f"key=log_rotate_bytes {WHOLE}" in said, said
+    launcher = "restart the whole agent for log_rotate_bytes"
+    catalogd = "restart catalogd for session_ttl_min"
+    wait_for_awaited(agent, launcher, catalogd, "restart dnsd for ports.dns")
+    assert catalogd in agent.cli("status").stdout
+    restart(agent, "dnsd")
+    wait_for_awaited(agent, launcher, catalogd)
+    assert restart(agent) == f"Warning: some settings are not in use yet: {launcher}\n"
+    wait_for_awaited(agent, launcher)
+
+    assert f"key=domain {WHOLE}" in reload(agent, domain="example", log_rotate_bytes=0)
+    restart(agent)
+    wait_for_awaited(agent, "restart the whole agent for domain")
+    assert agent.stop(limit=60)
+    agent.start()
+    agent.wait_for_path("dc1")
+    reload(agent)
+    wait_for_awaited(agent)
+
+
+if __name__ == "__main__":
+    run_cases(reload_applies_grace, status_lists_awaited_keys)
