@@ -17,6 +17,7 @@
 #include "common/base/xmalloc.h"
 #include "common/daemon/privsep.h"
 #include "common/log/log.h"
+#include "common/log/log_output.h"
 #include "errand.h"
 #include "health_types.h"
 #include "healthd/core/local.h"
@@ -24,6 +25,7 @@
 #include "result.h"
 #include "runner.h"
 #include "script.h"
+#include "script_user.h"
 
 #define SCRIPTS_MAX 1024 /* at once */
 #define PATH_SIZE   4096
@@ -340,6 +342,7 @@ prober_start(struct runner *r, struct prober_slot *prober)
 		_exit(126);
 	closefrom(PROBER_SOCKET + 1);
 	execl(r->prober_path, PROBER_NAME, (char *)NULL);
+	log_output_prepare();
 	log_error("agent", "Could not start the prober", "path=%s error=\"%s\"",
 	    r->prober_path, strerror(errno));
 	_exit(127);
@@ -402,6 +405,7 @@ request_read(struct runner *r)
 	if (size <= 0) {
 		for (struct script *s = r->scripts; s != NULL; s = s->next)
 			script_end(s);
+		log_output_flush();
 		_exit(0);
 	}
 	arena_init(&arena);
@@ -596,7 +600,9 @@ runner_main(const struct config_keys *keys, const struct runner_ends *ends)
 	prober_find(r.prober_path);
 	r.children = children_watch();
 	r.in = xmalloc(HELPER_MESSAGE_MAX);
+	log_output_prepare();
 	runner_narrow(keys, &r.limits);
+	log_output_start();
 	trim_memory();
 	for (;;)
 		turn(&r);
@@ -622,6 +628,7 @@ runner_start(const struct config_keys *keys)
 	struct runner_ends near, far;
 	pid_t pid;
 
+	script_user_check(keys);
 	pair_open(&near.scripts, &far.scripts);
 	for (size_t i = 0; i < PROBER_COUNT; i++)
 		pair_open(&near.probes[i], &far.probes[i]);

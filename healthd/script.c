@@ -15,6 +15,7 @@
 #include "keeper.h"
 #include "healthd/core/probe_text.h"
 #include "script.h"
+#include "script_user.h"
 #include "common/base/file.h"
 #include "common/base/xmalloc.h"
 
@@ -93,20 +94,36 @@ is_privileged(const char *path)
 		getxattr(path, "security.capability", NULL, 0) > 0);
 }
 
-void
-script_explain(const struct script *s, struct buf *output)
+static bool
+lacks_privileges(const struct script *s, struct slice output)
 {
 	/* The text of EPERM, without its first letter, which may be "O" or
 	 * "o". */
 	static const char refusal[] = "peration not permitted";
 
-	if (!s->is_privileged &&
-	    (output->size == 0 || memmem(output->data, output->size, refusal,
-				      strlen(refusal)) == NULL))
-		return;
+	return (s->is_privileged ||
+		(output.size > 0 && memmem(output.data, output.size, refusal,
+					strlen(refusal)) != NULL));
+}
+
+static void
+line_add(struct buf *output, struct slice line)
+{
 	if (output->size > 0 && output->data[output->size - 1] != '\n')
 		buf_put_u8(output, '\n');
-	buf_put_text(output, NO_NEW_PRIVILEGES);
+	buf_put_slice(output, line);
+}
+
+void
+script_explain(const struct script *s, struct buf *output)
+{
+	struct buf advice = { 0 };
+
+	if (lacks_privileges(s, buf_slice(output)))
+		line_add(output, SLICE(NO_NEW_PRIVILEGES));
+	if (script_user_explain(buf_slice(output), &advice))
+		line_add(output, buf_slice(&advice));
+	buf_deinit(&advice);
 }
 
 /* --- Fork and exec. --- */

@@ -41,8 +41,8 @@ struct script {
 /* Start the script. Returns false, and Go's error text in *why, on failure. */
 MUST_CHECK bool script_start(struct script *, const struct probe_request *,
     const struct script_limits *, struct buf *why);
-/* If the script seems to have failed for lack of privileges, append the reason
- * to its output. */
+/* If the script seems to have failed for lack of privileges or of a user,
+ * append the reason to its output. */
 void script_explain(const struct script *, struct buf *output);
 /* Read the available output, as far as there is room. Closes the pipe at its
  * end. */

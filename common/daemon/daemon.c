@@ -1,6 +1,7 @@
 /* The steps of the start and the event loop that all daemons share; see
  * daemon.h. */
 #include <errno.h>
+#include <pthread.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,6 +15,7 @@
 #include "common/codec/newer.h"
 #include "common/config/cloud_line.h"
 #include "common/log/log.h"
+#include "common/log/log_output.h"
 #include "common/metrics/metrics.h"
 #include "common/metrics/metrics_read.h"
 #include "configure.h"
@@ -490,6 +492,33 @@ daemon_open(struct daemon *d)
 		listen_given_store();
 }
 
+static void *
+thread_end(void *arg)
+{
+	return (arg);
+}
+
+/* Try to start a thread, since nanomsg aborts without naming the cause if it
+ * cannot. glibc falls back from clone3 to clone only after ENOSYS. */
+static void
+threads_check(void)
+{
+	pthread_t thread;
+	int error = pthread_create(&thread, NULL, thread_end, NULL);
+
+	if (error == EPERM)
+		fatal("cannot start a thread: %s. A seccomp filter that does "
+		      "not know the system call clone3 causes this, as in "
+		      "Docker before 20.10.10. Upgrade the container runtime, "
+		      "or allow clone3 in its filter.",
+		    strerror(error));
+	if (error != 0)
+		fatal("cannot start a thread: %s. Check the limits on "
+		      "processes and memory.",
+		    strerror(error));
+	pthread_join(thread, NULL);
+}
+
 int
 daemon_main(const struct daemon_spec *spec, int argc, char **argv)
 {
@@ -502,6 +531,8 @@ daemon_main(const struct daemon_spec *spec, int argc, char **argv)
 	pid_t parent = getppid();
 
 	inherited_reset();
+	log_output_prepare();
+	threads_check();
 	arguments_take(&d, argc, argv);
 	d.is_launched = reports_to(&d, "notify");
 	watchers.has_keeper = reports_to(&d, KEEPER_SOCKET);
@@ -546,6 +577,7 @@ daemon_main(const struct daemon_spec *spec, int argc, char **argv)
 	for (size_t i = 0; i < DAEMON_COUNT; i++)
 		if (d.edges[i] != NULL)
 			edge_flush(d.edges[i]);
+	log_output_flush();
 	/* nn_close would unlink sockets, which the sandbox forbids and nanomsg
 	 * does not survive. */
 	_exit(d.exit_status);

@@ -11,6 +11,8 @@
 
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
+#include "common/log/log_output.h"
+#include "file_capabilities.h"
 #include "powers_record.h"
 #include "privsep.h"
 #include "privsep_parts.h"
@@ -178,6 +180,15 @@ helpers_write(
 
 /* --- Dropping, then locking. --- */
 
+/* Returns what must stay in the bounding set of a process that starts the
+ * single file again, if setcap(8) was used on that. With no_new_privs, no
+ * program gets these capabilities. */
+static uint64_t
+own_file_needs(void)
+{
+	return (file_capabilities_needed("/proc/self/exe"));
+}
+
 void
 privsep_drop(
     enum daemon_id id, const struct config *config, const char *run_dir)
@@ -201,7 +212,7 @@ privsep_drop(
 	buf_deinit(&record);
 	helpers_write(id, config, run_dir);
 	environment_clear();
-	privsep_become(ids_of(scope.row), true);
+	privsep_become(ids_of(scope.row), true, 0);
 	process_narrow();
 	privsep_limits_set(id, false);
 	privsep_landlock_restrict(ruleset);
@@ -212,6 +223,7 @@ privsep_lock(enum daemon_id id, const struct config *config)
 {
 	const struct daemon_row *row = &daemon_rows[id];
 
+	log_output_start();
 	privsep_limits_set(id, true);
 	privsep_seccomp(id, reaches_out(row, config));
 }
@@ -219,7 +231,8 @@ privsep_lock(enum daemon_id id, const struct config *config)
 void
 privsep_drop_runner(void)
 {
-	privsep_become(ids_of(&helper_rows[HELPER_runner]), false);
+	privsep_become(
+	    ids_of(&helper_rows[HELPER_runner]), false, own_file_needs());
 	flag_set(PR_SET_NO_NEW_PRIVS, 1, "give up new privileges");
 	flag_set(PR_SET_DUMPABLE, 0, "become undumpable");
 }
@@ -235,6 +248,8 @@ helper_confine(size_t helper)
 	process_narrow();
 	privsep_limits_set(scope.id, false);
 	privsep_landlock_restrict(ruleset);
+	if (helper == HELPER_prober)
+		log_output_start();
 	privsep_limits_set(scope.id, true);
 	privsep_seccomp(scope.id, false);
 }
@@ -251,7 +266,7 @@ privsep_confine_finder(void)
 {
 	tzset();
 	environment_clear();
-	privsep_become(ids_of(&helper_rows[HELPER_finder]), false);
+	privsep_become(ids_of(&helper_rows[HELPER_finder]), false, 0);
 	helper_confine(HELPER_finder);
 }
 
@@ -260,7 +275,7 @@ privsep_confine_forker(void)
 {
 	tzset();
 	environment_clear();
-	privsep_become(ids_of(&helper_rows[HELPER_forker]), true);
+	privsep_become(ids_of(&helper_rows[HELPER_forker]), true, 0);
 	helper_confine(HELPER_forker);
 }
 
@@ -274,9 +289,11 @@ void
 privsep_confine_relay(void)
 {
 	tzset();
-	privsep_become(privsep_ids_of("_proconsul-relay", RELAY_NUMBER), false);
+	privsep_become(
+	    privsep_ids_of("_proconsul-relay", RELAY_NUMBER), false, 0);
 	process_narrow();
 	privsep_limits_set(PRIVSEP_RELAY, false);
+	log_output_start();
 	privsep_limits_set(PRIVSEP_RELAY, true);
 	privsep_seccomp(PRIVSEP_RELAY, false);
 }
@@ -284,7 +301,8 @@ privsep_confine_relay(void)
 void
 privsep_drop_sidecar(void)
 {
-	privsep_become(privsep_ids_of("_sidecar", SIDECAR_NUMBER), false);
+	privsep_become(privsep_ids_of("_sidecar", SIDECAR_NUMBER), false,
+	    own_file_needs());
 	process_narrow();
 }
 
@@ -300,9 +318,14 @@ static const int launcher_capabilities[] = { CAP_CHOWN, CAP_DAC_OVERRIDE,
 void
 privsep_bound_launcher(void)
 {
-	privsep_capabilities_keep(
-	    launcher_capabilities, sizeof(launcher_capabilities) / sizeof(int));
+	uint64_t kept = 0;
+
+	for (size_t i = 0; i < sizeof(launcher_capabilities) / sizeof(int); i++)
+		kept |= UINT64_C(1) << launcher_capabilities[i];
+	privsep_bounding_keep(kept | own_file_needs());
+	privsep_capabilities_keep(kept);
 	flag_set(PR_SET_DUMPABLE, 0, "become undumpable");
+	log_output_start();
 }
 
 void

@@ -5,6 +5,9 @@
  *       dumpable, and restricted by Landlock to the folders of wiring.h
  * lock  seccomp on every thread, after nanomsg has started its own
  *
+ * The thread of the log (log_output.h) starts between the two, so that it has
+ * no more privileges than its process.
+ *
  * A daemon that may change users (as root, or with CAP_SETUID and CAP_SETGID)
  * becomes the user that wiring.h names. If the system has no such user (nothing
  * is installed yet), its uid and gid are PRIVSEP_UID_BASE + id, in the range
@@ -38,7 +41,8 @@ void privsep_lock(enum daemon_id, const struct config *);
 
 /* For the launcher. If root has started it, it stays root, to be able to
  * restart each daemon; it keeps only the capabilities that daemons need at
- * their start, and its children cannot have others. */
+ * their start, and its children cannot have others, except those of setcap(8)
+ * on its own file. Then it starts the thread of the log. */
 void privsep_bound_launcher(void);
 /* Get killed when our parent process dies, and exit if it is dead already. Only
  * for processes that the launcher or a helper has started: the kernel sends the

@@ -38,11 +38,14 @@ struct privsep_ids privsep_ids_named(const char *, size_t); /* never our own */
 gid_t privsep_page_gid_named(void);
 bool privsep_users_are_mapped(void); /* is there more than one user? */
 /* Become this user for good, if we may change users, and drop all
- * capabilities. */
-void privsep_become(struct privsep_ids, bool has_page_group);
-/* Drop all capabilities but those in `list` from all sets. For root, none stays
+ * capabilities. Only those of `bounding` stay in the bounding set. Here and
+ * below, a set has a bit for each capability. */
+void privsep_become(struct privsep_ids, bool has_page_group, uint64_t bounding);
+/* Drop all other capabilities from the bounding set, if we have CAP_SETPCAP. */
+void privsep_bounding_keep(uint64_t kept);
+/* Drop all other capabilities from the remaining sets. For root, none stays
  * inheritable. */
-void privsep_capabilities_keep(const int *list, size_t count);
+void privsep_capabilities_keep(uint64_t kept);
 
 /* Make a Landlock ruleset for privsep_landlock_restrict(), and append its lines
  * to the record. If `is_ours` is false, only the record is written. Returns -1

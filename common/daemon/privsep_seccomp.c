@@ -24,6 +24,7 @@
 #include <unistd.h>
 
 #include "common/log/log.h"
+#include "common/log/log_output.h"
 #include "privsep_calls.h"
 #include "privsep_parts.h"
 
@@ -307,6 +308,7 @@ breach_log(const char *name)
 	log_set_tap(LOG_LEVEL_NONE, NULL, NULL);
 	log_error("agent", "System call not allowed, ending this daemon",
 	    "syscall=%s", name);
+	log_output_flush();
 }
 
 /* Look up a call's name in our own table, which needs no malloc. The table has

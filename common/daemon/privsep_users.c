@@ -82,27 +82,23 @@ privsep_may_change_users(void)
 		is_effective(&all, CAP_SETGID) && privsep_users_are_mapped());
 }
 
-/* Drop all capabilities but `kept` from the bounding set, if we have
- * CAP_SETPCAP. PR_CAPBSET_READ fails after the last capability of this
- * kernel. */
-static void
-bounding_keep(const uint32_t kept[_LINUX_CAPABILITY_U32S_3])
+/* PR_CAPBSET_READ fails after the last capability of this kernel. */
+void
+privsep_bounding_keep(uint64_t kept)
 {
 	for (int c = 0; prctl(PR_CAPBSET_READ, c, 0, 0, 0) >= 0; c++) {
-		if ((kept[CAP_TO_INDEX(c)] & CAP_TO_MASK(c)) == 0)
+		if (c >= 64 || (kept >> c & 1) == 0)
 			(void)prctl(PR_CAPBSET_DROP, c, 0, 0, 0);
 	}
 }
 
 void
-privsep_capabilities_keep(const int *list, size_t count)
+privsep_capabilities_keep(uint64_t set)
 {
-	uint32_t kept[_LINUX_CAPABILITY_U32S_3] = { 0 };
+	const uint32_t kept[_LINUX_CAPABILITY_U32S_3] = { (uint32_t)set,
+		(uint32_t)(set >> 32) };
 	struct capabilities all = capabilities_get(), before = all;
 
-	for (size_t i = 0; i < count; i++)
-		kept[CAP_TO_INDEX(list[i])] |= CAP_TO_MASK(list[i]);
-	bounding_keep(kept);
 	for (size_t i = 0; i < _LINUX_CAPABILITY_U32S_3; i++) {
 		all.sets[i].permitted &= kept[i];
 		all.sets[i].effective &= kept[i];
@@ -219,19 +215,18 @@ privsep_page_gid(void)
 }
 
 void
-privsep_become(struct privsep_ids ids, bool has_page_group)
+privsep_become(struct privsep_ids ids, bool has_page_group, uint64_t bounding)
 {
-	static const uint32_t none[_LINUX_CAPABILITY_U32S_3];
 	gid_t page = privsep_page_gid();
 
-	bounding_keep(none);
+	privsep_bounding_keep(bounding);
 	if (privsep_may_change_users() &&
 	    (setgroups(has_page_group ? 1 : 0, &page) != 0 ||
 		setresgid(ids.gid, ids.gid, ids.gid) != 0 ||
 		setresuid(ids.uid, ids.uid, ids.uid) != 0))
 		fatal("cannot become user %u: %s", (unsigned)ids.uid,
 		    strerror(errno));
-	privsep_capabilities_keep(NULL, 0);
+	privsep_capabilities_keep(0);
 	if (ids.uid != 0 && setresuid(0, 0, 0) == 0)
 		fatal("could become root again");
 }

@@ -2,6 +2,7 @@
 #include <assert.h>
 #include <ctype.h>
 #include <errno.h>
+#include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -14,6 +15,7 @@
 #include "common/base/utf8.h"
 #include "common/codec/json.h"
 #include "log.h"
+#include "log_output.h"
 
 #define FIELDS_SIZE 2048 /* longer ones are truncated */
 
@@ -280,22 +282,6 @@ line_as_json(struct buf *b, enum log_level level, const char *name,
 	buf_put_u8(b, '}');
 }
 
-/* Write the line by a single call, so that lines of several processes do not
- * mix. */
-static void
-line_write(struct slice line)
-{
-	while (line.size > 0) {
-		ssize_t n = write(STDOUT_FILENO, line.data, line.size);
-
-		if (n < 0 && errno == EINTR)
-			continue;
-		if (n <= 0)
-			return; /* the reader has gone */
-		line = slice_tail(line, (size_t)n);
-	}
-}
-
 bool
 log_is_wanted(enum log_level level)
 {
@@ -338,6 +324,45 @@ tap_call(enum log_level level, const char *name, const char *message,
 	state.line_name = NULL;
 }
 
+/* Append what stands before each line on standard output. */
+static void
+indent_put(struct buf *b, enum log_level level)
+{
+	if (state.is_journal)
+		buf_printf(b, "<%d>", level_rows[level].priority);
+	else
+		buf_put_text(b, "    ");
+}
+
+void
+log_put_dropped(uint64_t count, bool is_for_output, struct buf *out)
+{
+	char fields[FIELDS_SIZE];
+
+	snprintf(fields, sizeof(fields), "lines=%" PRIu64 " program=%s", count,
+	    program_invocation_short_name);
+	if (is_for_output)
+		indent_put(out, LOG_LEVEL_WARN);
+	line_put(out, state.is_json, !state.is_journal, LOG_LEVEL_WARN, "agent",
+	    "Dropped lines that could not be written", slice_of_text(fields));
+	buf_put_u8(out, '\n');
+}
+
+void
+log_trouble(const char *message, const char *why)
+{
+	char fields[FIELDS_SIZE];
+	struct buf line = { 0 };
+
+	snprintf(fields, sizeof(fields), "error=\"%s\"", why);
+	indent_put(&line, LOG_LEVEL_ERROR);
+	line_put(&line, state.is_json, !state.is_journal, LOG_LEVEL_ERROR,
+	    "agent", message, slice_of_text(fields));
+	buf_put_u8(&line, '\n');
+	log_output_put(buf_slice(&line));
+	buf_deinit(&line);
+}
+
 void
 log_write(enum log_level level, const char *name, const char *message,
     const char *fields, ...)
@@ -354,10 +379,7 @@ log_write(enum log_level level, const char *name, const char *message,
 	vsnprintf(text, sizeof(text), fields, args);
 	va_end(args);
 	buf_init(&line);
-	if (state.is_journal)
-		buf_printf(&line, "<%d>", level_rows[level].priority);
-	else
-		buf_put_text(&line, "    ");
+	indent_put(&line, level);
 	indent = line.size;
 	line_put(&line, state.is_json, !state.is_journal, level, name, message,
 	    slice_of_text(text));
@@ -366,7 +388,7 @@ log_write(enum log_level level, const char *name, const char *message,
 		    slice_tail(buf_slice(&line), indent));
 	buf_put_u8(&line, '\n');
 	if (level >= state.level)
-		line_write(buf_slice(&line));
+		log_output_put(buf_slice(&line));
 	buf_deinit(&line);
 }
 
@@ -379,20 +401,26 @@ log_record(const char *name, const char *message, struct slice members)
 	line.size--; /* the closing brace */
 	buf_put_slice(&line, members);
 	buf_put_text(&line, "}\n");
-	line_write(buf_slice(&line));
+	log_output_put(buf_slice(&line));
 	buf_deinit(&line);
 }
 
 void
 fatal(const char *format, ...)
 {
+	struct buf line = { 0 };
 	va_list args;
+	char *text;
 
-	fflush(stdout);
-	fputs(state.is_journal ? "<3>==> " : "==> ", stderr);
 	va_start(args, format);
-	vfprintf(stderr, format, args);
+	if (vasprintf(&text, format, args) < 0)
+		text = NULL;
 	va_end(args);
-	fputc('\n', stderr);
+	buf_printf(&line, "%s==> %s\n", state.is_journal ? "<3>" : "",
+	    text != NULL ? text : format);
+	fflush(stdout);
+	log_output_put_error(buf_slice(&line));
+	buf_deinit(&line);
+	free(text);
 	exit(1);
 }

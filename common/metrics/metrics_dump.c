@@ -3,9 +3,9 @@
 #include <stdio.h>
 #include <string.h>
 #include <time.h>
-#include <unistd.h>
 
 #include "common/base/clock.h"
+#include "common/log/log_output.h"
 #include "metrics.h"
 #include "metrics_read.h"
 
@@ -94,20 +94,15 @@ metrics_dump(const struct metrics_set *set, uint32_t current, struct buf *out)
 			item_put(out, &set->items[i], interval);
 }
 
-/* Write the dump to standard error; the rest is dropped if a write fails. */
+/* Write the dump to standard error. */
 static void
 set_write(struct metrics_set *set)
 {
 	uint32_t current = (uint32_t)(wall_now().seconds / METRICS_INTERVAL_S);
 	struct buf text = { 0 };
-	struct slice rest;
-	ssize_t size;
 
 	metrics_dump(set, current, &text);
-	rest = buf_slice(&text);
-	while (rest.size > 0 &&
-	       (size = write(STDERR_FILENO, rest.data, rest.size)) > 0)
-		rest = slice_tail(rest, (size_t)size);
+	log_output_put_error(buf_slice(&text));
 	buf_deinit(&text);
 	metrics_set_deinit(set);
 }

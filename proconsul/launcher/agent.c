@@ -33,6 +33,7 @@
 #include "common/daemon/notify.h"
 #include "common/daemon/privsep.h"
 #include "common/log/log.h"
+#include "common/log/log_output.h"
 #include "common/metrics/metrics_read.h"
 #include "common/model/restart.h"
 #include "configuration_server.h"
@@ -362,8 +363,7 @@ on_ready(struct agent *a, struct child *child)
 	if (a->phase != STARTING || !children_are_ready(&a->children))
 		return;
 	a->phase = RUNNING;
-	printf("==> Consul agent running!\n");
-	fflush(stdout);
+	log_output_put(SLICE("==> Consul agent running!\n"));
 	notify_send(a->notify, "READY=1");
 }
 
@@ -639,6 +639,7 @@ agent_start(struct agent *a, struct config *config)
 	config_free(config);
 	malloc_trim(0);
 	privsep_bound_launcher();
+	agent_log_start();
 	return (0);
 }
 

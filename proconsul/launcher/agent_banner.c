@@ -4,12 +4,12 @@
  *
  * Source  docs/consul/cli.md 2
  */
-#include <stdio.h>
 #include <string.h>
 
 #include "agent_banner.h"
 #include "common/base/release.h"
 #include "common/config/config_check.h"
+#include "common/log/log_output.h"
 
 static const char *
 truth(bool is_true)
@@ -18,43 +18,54 @@ truth(bool is_true)
 }
 
 static void
-print_clients(const struct config *c)
+clients_put(const struct config *c, struct buf *out)
 {
 	size_t i;
 
-	printf("%18s: [", "Client Addr");
+	buf_printf(out, "%18s: [", "Client Addr");
 	for (i = 0; i < c->client_addresses.count; i++)
-		printf("%s%s", i > 0 ? " " : "", c->client_addresses.text[i]);
-	printf("] (HTTP: %d, HTTPS: %d, gRPC: %d, ", c->http_port,
+		buf_printf(
+		    out, "%s%s", i > 0 ? " " : "", c->client_addresses.text[i]);
+	buf_printf(out, "] (HTTP: %d, HTTPS: %d, gRPC: %d, ", c->http_port,
 	    c->https_port, c->grpc_port);
 	if (c->grpc_tls_port > 0)
-		printf("gRPC-TLS: %d, ", c->grpc_tls_port);
-	printf("DNS: %d)\n", c->dns_port);
+		buf_printf(out, "gRPC-TLS: %d, ", c->grpc_tls_port);
+	buf_printf(out, "DNS: %d)\n", c->dns_port);
+}
+
+static void
+banner_put(const struct config *c, struct buf *out)
+{
+	buf_printf(out, "==> Starting Consul agent...\n");
+	buf_printf(out, "%18s: '%s'\n", "Version", c->version);
+	buf_printf(out, "%18s: 'proconsul %s'\n", "Release", release_text());
+	buf_printf(out, "%18s: '%s'\n", "Node ID", c->node_id);
+	buf_printf(out, "%18s: '%s'\n", "Node name", c->node_name);
+	buf_printf(out, "%18s: '%s' (Segment: '%s')\n", "Datacenter",
+	    c->datacenter, c->is_server ? "<all>" : "");
+	buf_printf(out, "%18s: %s (Bootstrap: %s)\n", "Server",
+	    truth(c->is_server), truth(c->has_bootstrap));
+	clients_put(c, out);
+	buf_printf(out, "%18s: %s (LAN: %d, WAN: %d)\n", "Cluster Addr",
+	    c->advertise_address, c->serf_lan_port, c->serf_wan_port);
+	buf_printf(out,
+	    "%18s: Gossip: %s, TLS-Outgoing: %s, TLS-Incoming: %s, "
+	    "Auto-Encrypt-TLS: %s\n",
+	    "Encrypt", truth(c->keys.encrypt.size > 0 || config_has_keyring(c)),
+	    truth(c->tls[TLS_RPC].verify_outgoing),
+	    truth(c->keys.verify_incoming),
+	    truth(c->keys.auto_encrypt.tls || c->keys.auto_encrypt.allow_tls));
+	buf_printf(out, "\n==> Log data will now stream in as it occurs:\n\n");
 }
 
 void
 agent_banner_print(const struct config *c)
 {
-	printf("==> Starting Consul agent...\n");
-	printf("%18s: '%s'\n", "Version", c->version);
-	printf("%18s: 'proconsul %s'\n", "Release", release_text());
-	printf("%18s: '%s'\n", "Node ID", c->node_id);
-	printf("%18s: '%s'\n", "Node name", c->node_name);
-	printf("%18s: '%s' (Segment: '%s')\n", "Datacenter", c->datacenter,
-	    c->is_server ? "<all>" : "");
-	printf("%18s: %s (Bootstrap: %s)\n", "Server", truth(c->is_server),
-	    truth(c->has_bootstrap));
-	print_clients(c);
-	printf("%18s: %s (LAN: %d, WAN: %d)\n", "Cluster Addr",
-	    c->advertise_address, c->serf_lan_port, c->serf_wan_port);
-	printf("%18s: Gossip: %s, TLS-Outgoing: %s, TLS-Incoming: %s, "
-	       "Auto-Encrypt-TLS: %s\n",
-	    "Encrypt", truth(c->keys.encrypt.size > 0 || config_has_keyring(c)),
-	    truth(c->tls[TLS_RPC].verify_outgoing),
-	    truth(c->keys.verify_incoming),
-	    truth(c->keys.auto_encrypt.tls || c->keys.auto_encrypt.allow_tls));
-	printf("\n==> Log data will now stream in as it occurs:\n\n");
-	fflush(stdout);
+	struct buf text = { 0 };
+
+	banner_put(c, &text);
+	log_output_put(buf_slice(&text));
+	buf_deinit(&text);
 }
 
 static void

@@ -1,6 +1,7 @@
 /* Copies the agent's log to a file and to syslog; see agent_log.h. */
 #include <errno.h>
 #include <fcntl.h>
+#include <poll.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -8,74 +9,119 @@
 #include "common/config/today.h"
 #include "common/base/utf8.h"
 #include "common/log/log.h"
+#include "common/log/log_output.h"
+#include "common/log/log_writer.h"
+#include "log_file.h"
+#include "log_syslog.h"
 
-#define LOG_NAME       "agent"
 #define INDENT	       "    " /* only on standard output */
 #define LINE_BYTES_MAX (64 * 1024)
 #define READ_SIZE      16384
 #define READS_MAX      16 /* in one call; more than a pipe holds */
+#define ROOM_WAIT_MS   1000
 #define SYSLOG_TRIES   12
 #define SYSLOG_WAIT_S  5
 
-/* --- Lines of the daemons. --- */
+/* A destination other than standard output. */
+struct copy {
+	struct log_writer writer;
+	bool is_open;
+	bool has_failed; /* at the last write */
+};
+
+/* These last until the process ends, as log_writer.h demands. */
+static struct copy file_copy, syslog_copy;
+static struct log_file file;
+static struct log_syslog system_log;
+
+/* --- The copies. --- */
 
 static void
-output_write(struct slice line)
+room_await(int fd)
 {
-	while (line.size > 0) {
-		ssize_t size = write(STDOUT_FILENO, line.data, line.size);
+	struct pollfd room = { .fd = fd, .events = POLLOUT };
 
-		if (size < 0 && errno == EINTR)
-			continue;
-		if (size <= 0)
-			return; /* nobody reads standard output any more */
-		line = slice_tail(line, (size_t)size);
-	}
+	if (fd >= 0)
+		(void)poll(&room, 1, ROOM_WAIT_MS);
 }
 
-/* Log on standard output only: agent_log_tap() would pass the line back to this
- * file. */
+/* Log a failure, unless the write before has failed too. */
 static void
-trouble_log(struct agent_log *l, const char *what, const char *why)
+result_note(struct copy *c, enum err err, const char *what, const char *why)
 {
-	enum log_level level = l->level;
-
-	agent_log_tap(l, LOG_LEVEL_NONE);
-	log_error(LOG_NAME, what, "error=\"%s\"", why);
-	agent_log_tap(l, level);
+	if (err != ERR_OK && !c->has_failed)
+		log_trouble(what, why);
+	c->has_failed = err != ERR_OK;
 }
 
-static void
-file_put(struct agent_log *l, struct slice line)
+static size_t
+file_write(void *arg, struct slice line, bool may_wait)
 {
+	struct slice rest = line;
 	struct buf why = { 0 };
-	enum err err = log_file_write(&l->file, line, &why);
+	enum err err;
 
-	if (err != ERR_OK && !l->has_file_failed)
-		trouble_log(l, "Could not write the log file", buf_text(&why));
-	l->has_file_failed = err != ERR_OK;
+	if (may_wait)
+		room_await(file.fd);
+	err = log_file_write(&file, &rest, &why);
+	result_note(arg, err, "Could not write the log file", buf_text(&why));
 	buf_deinit(&why);
+	return (line.size - rest.size);
 }
 
 static void
-syslog_put(struct agent_log *l, struct slice line)
+file_note(void *arg, uint64_t count, struct buf *out)
 {
-	enum err err = log_syslog_write(&l->syslog, line);
+	(void)arg;
+	log_put_dropped(count, false, out);
+}
 
-	if (err != ERR_OK && !l->has_syslog_failed)
-		trouble_log(l, "Could not write to syslog", err_text(err));
-	l->has_syslog_failed = err != ERR_OK;
+static size_t
+syslog_write(void *arg, struct slice message, bool may_wait)
+{
+	struct slice rest = message;
+	enum err err;
+
+	if (may_wait)
+		room_await(system_log.fd);
+	err = log_syslog_write(&system_log, &rest);
+	result_note(arg, err, "Could not write to syslog", err_text(err));
+	return (message.size - rest.size);
+}
+
+static void
+message_put(struct slice line, struct buf *out)
+{
+	log_syslog_print(system_log.priority, wall_now().seconds, (int)getpid(),
+	    slice_head(line, line.size - 1), out);
+}
+
+static void
+syslog_note(void *arg, uint64_t count, struct buf *out)
+{
+	struct buf line = { 0 };
+
+	file_note(arg, count, &line);
+	message_put(buf_slice(&line), out);
+	buf_deinit(&line);
 }
 
 /* Copy a line, which ends in its newline and is not indented. */
 static void
-line_put(struct agent_log *l, struct slice line)
+line_put(struct slice line)
 {
-	if (l->has_syslog)
-		syslog_put(l, slice_head(line, line.size - 1));
-	if (l->has_file)
-		file_put(l, line);
+	struct buf message = { 0 };
+
+	if (file_copy.is_open)
+		log_writer_put(&file_copy.writer, line);
+	if (!syslog_copy.is_open)
+		return;
+	message_put(line, &message);
+	log_writer_put(&syslog_copy.writer, buf_slice(&message));
+	buf_deinit(&message);
 }
+
+/* --- Lines of the daemons. --- */
 
 /* Replace control characters. Daemons write none, but an attacker who controls
  * one could send them to the operator's terminal. */
@@ -100,10 +146,10 @@ lines_take(struct agent_log *l)
 	while ((end = slice_find(all, '\n', used)) != SIZE_MAX) {
 		controls_hide(l->rest.data + used, end - used);
 		line = slice(all.data + used, end + 1 - used);
-		output_write(line);
+		log_output_put(line);
 		if (slice_starts_with(line, SLICE(INDENT)))
 			line = slice_tail(line, strlen(INDENT));
-		line_put(l, line);
+		line_put(line);
 		used = end + 1;
 	}
 	buf_drop_front(&l->rest, used);
@@ -138,53 +184,66 @@ agent_log_read(struct agent_log *l)
 static void
 on_own_line(void *arg, enum log_level level, struct slice text)
 {
-	struct agent_log *l = arg;
 	struct buf line = { 0 };
 
+	(void)arg;
 	(void)level;
 	buf_put_slice(&line, text);
 	buf_put_u8(&line, '\n');
-	line_put(l, buf_slice(&line));
+	line_put(buf_slice(&line));
 	buf_deinit(&line);
 }
 
 void
-agent_log_tap(struct agent_log *l, enum log_level level)
+agent_log_tap(const struct agent_log *l, enum log_level level)
 {
-	l->level = level;
 	if (l->input >= 0)
 		log_set_tap(
-		    level, level < LOG_LEVEL_NONE ? on_own_line : NULL, l);
+		    level, level < LOG_LEVEL_NONE ? on_own_line : NULL, NULL);
 }
 
 /* --- Opening. --- */
 
+static void
+copy_open(struct copy *c, log_writer_fn *write, backlog_note_fn *note)
+{
+	log_writer_init(&c->writer, write, note, c);
+	c->is_open = true;
+}
+
+/* A child has none of the threads. */
+static void
+on_fork_in_child(void)
+{
+	file_copy.is_open = syslog_copy.is_open = false;
+}
+
 static enum err
-file_open(struct agent_log *l, const struct config *config, struct buf *why)
+file_open(const struct config *config, struct buf *why)
 {
 	const struct config_keys *keys = &config->keys;
 	struct buf reason = { 0 };
 	enum err err;
 
-	log_file_init(&l->file, keys->log_file);
-	l->file.keeps_name = today(config, TODAY_log_name);
+	log_file_init(&file, keys->log_file);
+	file.keeps_name = today(config, TODAY_log_name);
 	if (keys->log_rotate_duration.ns != 0)
-		l->file.age_max = keys->log_rotate_duration;
-	l->file.bytes_max = keys->log_rotate_bytes;
-	l->file.files_max = keys->log_rotate_max_files;
-	err = log_file_open(&l->file, &reason);
+		file.age_max = keys->log_rotate_duration;
+	file.bytes_max = keys->log_rotate_bytes;
+	file.files_max = keys->log_rotate_max_files;
+	err = log_file_open(&file, &reason);
 	if (err != ERR_OK)
 		buf_printf(
 		    why, "Failed to setup logging: %s", buf_text(&reason));
-	l->has_file = err == ERR_OK;
+	else
+		copy_open(&file_copy, file_write, file_note);
 	buf_deinit(&reason);
 	return (err);
 }
 
 /* Retries, because at boot syslog may start after us. */
 static enum err
-syslog_open(
-    struct agent_log *l, const struct config_keys *keys, struct buf *why)
+syslog_open(const struct config_keys *keys, struct buf *why)
 {
 	unsigned facility;
 
@@ -196,8 +255,8 @@ syslog_open(
 	for (int i = 0; i <= SYSLOG_TRIES; i++) {
 		if (i > 0)
 			sleep(SYSLOG_WAIT_S);
-		if (log_syslog_open(&l->syslog, facility) == ERR_OK) {
-			l->has_syslog = true;
+		if (log_syslog_open(&system_log, facility) == ERR_OK) {
+			copy_open(&syslog_copy, syslog_write, syslog_note);
 			return (ERR_OK);
 		}
 	}
@@ -229,16 +288,27 @@ agent_log_open(
 	enum err err = ERR_OK;
 
 	*l = (struct agent_log){ .input = -1, .output = -1 };
-	l->file.fd = l->syslog.fd = -1;
+	log_output_prepare();
+	(void)pthread_atfork(NULL, NULL, on_fork_in_child);
 	if (keys->enable_syslog)
-		err = syslog_open(l, keys, why);
+		err = syslog_open(keys, why);
 	if (err == ERR_OK && keys->log_file.size > 0)
-		err = file_open(l, config, why);
-	if (err == ERR_OK && (l->has_file || l->has_syslog))
+		err = file_open(config, why);
+	if (err == ERR_OK && (file_copy.is_open || syslog_copy.is_open))
 		err = pipe_open(l, why);
 	if (err != ERR_OK)
 		agent_log_close(l);
 	return (err);
+}
+
+/* A writer that gets no thread goes on without one. */
+void
+agent_log_start(void)
+{
+	if (file_copy.is_open)
+		(void)log_writer_start(&file_copy.writer);
+	if (syslog_copy.is_open)
+		(void)log_writer_start(&syslog_copy.writer);
 }
 
 void
@@ -249,10 +319,10 @@ agent_log_close(struct agent_log *l)
 		close(l->input);
 	if (l->output >= 0)
 		close(l->output);
-	if (l->syslog.fd >= 0)
-		close(l->syslog.fd);
-	log_file_deinit(&l->file);
+	if (file_copy.is_open)
+		log_writer_flush(&file_copy.writer);
+	if (syslog_copy.is_open)
+		log_writer_flush(&syslog_copy.writer);
 	buf_deinit(&l->rest);
-	l->input = l->output = l->syslog.fd = -1;
-	l->has_file = l->has_syslog = false;
+	l->input = l->output = -1;
 }

@@ -7,33 +7,29 @@
  * itself.
  *
  * Errors  a full disk or a missing syslog stops nothing: it is logged once, and
- *         again if writing has worked in between
+ *         again if writing has worked in between. Each destination has a thread
+ *         and a backlog of its own (common/log/log_writer.h)
+ * Limits  a process has only one such log
  */
 #ifndef PROCONSUL_AGENT_LOG_H
 #define PROCONSUL_AGENT_LOG_H
 
 #include "common/config/config.h"
-#include "log_file.h"
-#include "log_syslog.h"
 
 struct agent_log {
-	int input;	      /* owned; read end of the pipe; -1: no pipe */
-	int output;	      /* owned; write end, for the daemons */
-	enum log_level level; /* our own lines to copy; NONE: none */
-	struct buf rest;      /* a line whose end has not come yet */
-	bool has_file, has_syslog;
-	/* The failure has been logged. */
-	bool has_file_failed, has_syslog_failed;
-	struct log_file file;
-	struct log_syslog syslog;
+	int input;	 /* owned; read end of the pipe; -1: no pipe */
+	int output;	 /* owned; write end, for the daemons */
+	struct buf rest; /* a line whose end has not come yet */
 };
 
 /* Waits for syslog, as Consul does: a minute at most. */
 MUST_CHECK enum err agent_log_open(
     struct agent_log *, const struct config *, struct buf *why);
+/* Start the threads, after privsep_bound_launcher(). */
+void agent_log_start(void);
 /* From now on copy our own lines of this level and above, too; LOG_LEVEL_NONE:
  * no more. */
-void agent_log_tap(struct agent_log *, enum log_level);
+void agent_log_tap(const struct agent_log *, enum log_level);
 /* Copy the lines that are in the pipe. */
 void agent_log_read(struct agent_log *);
 void agent_log_close(struct agent_log *);

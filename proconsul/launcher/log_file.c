@@ -154,6 +154,21 @@ failure_put(const char *verb, const char *path, struct buf *why)
 	return (ERR_IO);
 }
 
+/* A named pipe is opened for reading too, so that it need not have a reader.
+ * Links are not followed, because the launcher may be root, in a folder that
+ * others can write. */
+static int
+path_open(const char *path)
+{
+	struct stat st;
+	bool is_pipe = lstat(path, &st) == 0 && S_ISFIFO(st.st_mode);
+
+	return (open(path,
+	    (is_pipe ? O_RDWR : O_WRONLY) | O_CREAT | O_APPEND | O_NOFOLLOW |
+		O_NONBLOCK | O_CLOEXEC,
+	    FILE_MODE));
+}
+
 enum err
 log_file_open(struct log_file *f, struct buf *why)
 {
@@ -175,9 +190,7 @@ log_file_open(struct log_file *f, struct buf *why)
 	if (f->keeps_name && f->fd >= 0 && lstat(named, &st) == 0 &&
 	    S_ISREG(st.st_mode) && rename(named, timed) != 0)
 		return (failure_put("rename", named, why));
-	/* The launcher may be root, in a folder that others can write. */
-	fd = open(path, O_WRONLY | O_CREAT | O_APPEND | O_NOFOLLOW | O_CLOEXEC,
-	    FILE_MODE);
+	fd = path_open(path);
 	if (fd < 0)
 		return (failure_put("open", path, why));
 	if (f->fd >= 0)
@@ -202,7 +215,7 @@ is_finished(const struct log_file *f)
 }
 
 enum err
-log_file_write(struct log_file *f, struct slice lines, struct buf *why)
+log_file_write(struct log_file *f, struct slice *lines, struct buf *why)
 {
 	enum err err = ERR_OK;
 	ssize_t size;
@@ -210,10 +223,12 @@ log_file_write(struct log_file *f, struct slice lines, struct buf *why)
 	if (is_finished(f))
 		err = log_file_open(f, why);
 	/* If no new file could be opened, write to the old one. */
-	while (lines.size > 0) {
-		size = write(f->fd, lines.data, lines.size);
+	while (lines->size > 0) {
+		size = write(f->fd, lines->data, lines->size);
 		if (size < 0 && errno == EINTR)
 			continue;
+		if (size < 0 && errno == EAGAIN)
+			break;
 		if (size <= 0) {
 			buf_reset(why);
 			buf_printf(why, "write %s%s: ", f->folder, f->stem);
@@ -221,7 +236,7 @@ log_file_write(struct log_file *f, struct slice lines, struct buf *why)
 			return (ERR_IO);
 		}
 		f->written += size;
-		lines = slice_tail(lines, (size_t)size);
+		*lines = slice_tail(*lines, (size_t)size);
 	}
 	return (err);
 }

@@ -6,7 +6,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "common/base/clock.h"
 #include "log_syslog.h"
 
 #define SEVERITY_NOTICE 5
@@ -52,7 +51,6 @@ connect_to(struct log_syslog *s, const char *path, int type)
 	s->fd = socket(AF_UNIX, type | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 	if (s->fd < 0)
 		return (false);
-	s->is_stream = type == SOCK_STREAM;
 	if (connect(s->fd, (struct sockaddr *)&at, sizeof(at)) == 0)
 		return (true);
 	close(s->fd);
@@ -103,30 +101,20 @@ log_syslog_print(unsigned priority, int64_t seconds, int pid, struct slice line,
 }
 
 static enum err
-bytes_send(const struct log_syslog *s, struct slice bytes)
+bytes_send(const struct log_syslog *s, struct slice *bytes)
 {
-	ssize_t size;
+	ssize_t size = send(s->fd, bytes->data, bytes->size, MSG_NOSIGNAL);
 
-	do
-		size = send(s->fd, bytes.data, bytes.size, MSG_NOSIGNAL);
-	while (size < 0 && errno == EINTR);
-	if (size == (ssize_t)bytes.size)
-		return (ERR_OK);
-	return (size < 0 && errno == EAGAIN ? ERR_FULL : ERR_IO);
+	if (size < 0)
+		return (errno == EAGAIN || errno == EINTR ? ERR_OK : ERR_IO);
+	*bytes = slice_tail(*bytes, (size_t)size);
+	return (ERR_OK);
 }
 
 enum err
-log_syslog_write(struct log_syslog *s, struct slice line)
+log_syslog_write(struct log_syslog *s, struct slice *message)
 {
-	struct buf bytes = { 0 };
-	enum err err = ERR_IO;
-
-	log_syslog_print(
-	    s->priority, wall_now().seconds, (int)getpid(), line, &bytes);
-	if (s->fd >= 0)
-		err = bytes_send(s, buf_slice(&bytes));
-	if (err == ERR_IO && reconnect(s) == ERR_OK)
-		err = bytes_send(s, buf_slice(&bytes));
-	buf_deinit(&bytes);
-	return (err);
+	if (s->fd >= 0 && bytes_send(s, message) == ERR_OK)
+		return (ERR_OK);
+	return (reconnect(s) == ERR_OK ? bytes_send(s, message) : ERR_IO);
 }

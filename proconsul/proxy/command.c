@@ -1,5 +1,6 @@
 /* The flags and the banner of `connect proxy`; see proxy.h. */
 #include "common/log/log.h"
+#include "common/log/log_output.h"
 #include "proconsul/commands/mesh.h"
 #include "proxy.h"
 
@@ -150,9 +151,10 @@ configure_and_serve(struct proxy *p, const struct proxy_options *o)
 			buf_printf(&p->own_id, "-%s", o->register_id);
 	}
 	puts("\n==> Log data will now stream in as it occurs:\n");
+	log_output_start();
 	if (!proxy_serve(p, o->log_level, o->logs_json))
 		return (run_fail(p->run, "==> Failed running proxy"));
-	puts("==> Consul Connect proxy shutdown");
+	log_output_put(SLICE("==> Consul Connect proxy shutdown\n"));
 	return (0);
 }
 

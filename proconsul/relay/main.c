@@ -11,6 +11,7 @@
 #include "common/base/xmalloc.h"
 #include "common/daemon/privsep.h"
 #include "common/log/log.h"
+#include "common/log/log_output.h"
 #include "common/tls/tls.h"
 #include "relay.h"
 
@@ -161,8 +162,10 @@ on_channel(struct ev_loop *loop, ev_io *io, int events)
 	}
 	while ((err = message_receive(io->fd, &message, &text, &fd)) == ERR_OK)
 		obey(r, &message, text, fd);
-	if (err != ERR_NOT_FOUND)
-		_exit(0);
+	if (err == ERR_NOT_FOUND)
+		return;
+	log_output_flush();
+	_exit(0);
 }
 
 int

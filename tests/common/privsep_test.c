@@ -36,6 +36,7 @@
 #include "common/daemon/powers_record.h"
 #include "common/daemon/privsep.h"
 #include "common/daemon/privsep_calls.h"
+#include "common/log/log_output.h"
 #include "tests/lib/tap.h"
 
 #define DIED	 (128 + SIGSYS)
@@ -634,6 +635,7 @@ lacking_run(const char *const *names, size_t count, char *out, size_t size)
 		if (seccomp_load(filter) != 0)
 			_exit(3);
 		powers_take(DAEMON_dnsd);
+		log_output_flush();
 		_exit(write_others(DAEMON_dnsd));
 	}
 	close(ends[1]);

@@ -4,6 +4,8 @@
 System calls that Docker 20.10 to 24 do not allow, and that a service might make, get
 EPERM; clone3 gets ENOSYS, so that libraries fall back to clone. All others are
 allowed: this is not the profile itself, but a program that works here works with it.
+
+After the option --before-clone3, clone3 gets EPERM, as it did before Docker 20.10.10.
 """
 import ctypes
 import errno
@@ -31,7 +33,9 @@ def main():
     handle = ctypes.c_void_p(lib.seccomp_init(ALLOW))
     lib.seccomp_attr_set(handle, NO_NEW_PRIVS, 0)
     rules = [(name, errno.EPERM) for name in REFUSED]
-    rules.append(("clone3", errno.ENOSYS))
+    is_old = sys.argv[1] == "--before-clone3"
+    command = sys.argv[2:] if is_old else sys.argv[1:]
+    rules.append(("clone3", errno.EPERM if is_old else errno.ENOSYS))
     for name, error in rules:
         number = lib.seccomp_syscall_resolve_name(name.encode())
         if number < 0:
@@ -40,7 +44,7 @@ def main():
             sys.exit("seccomp refuses a rule for " + name)
     if lib.seccomp_load(handle):
         sys.exit("seccomp does not load")
-    os.execvp(sys.argv[1], sys.argv[1:])
+    os.execvp(command[0], command)
 
 
 main()

@@ -70,7 +70,7 @@ files_after(int64_t files_max, unsigned lines)
 	CHECK_EQ(log_file_open(&f, &why), ERR_OK);
 	for (unsigned i = 0; i < lines; i++)
 		CHECK_EQ(
-		    log_file_write(&f, SLICE("123456789\n"), &why), ERR_OK);
+		    log_file_write(&f, &SLICE("123456789\n"), &why), ERR_OK);
 	log_file_deinit(&f);
 	count = count_files(folder, true);
 	rmdir(folder);
@@ -107,7 +107,7 @@ test_starts(void)
 		log_file_init(&f, slice_of_text(path));
 		f.files_max = 2;
 		CHECK_EQ(log_file_open(&f, &why), ERR_OK);
-		CHECK_EQ(log_file_write(&f, SLICE("a\n"), &why), ERR_OK);
+		CHECK_EQ(log_file_write(&f, &SLICE("a\n"), &why), ERR_OK);
 		log_file_deinit(&f);
 	}
 	CHECK_EQ(count_files(folder, true), 4);
@@ -132,7 +132,7 @@ test_kept_name(void)
 		f.bytes_max = 4;
 		f.files_max = 2;
 		CHECK_EQ(log_file_open(&f, &why), ERR_OK);
-		CHECK_EQ(log_file_write(&f, SLICE("a\n"), &why), ERR_OK);
+		CHECK_EQ(log_file_write(&f, &SLICE("a\n"), &why), ERR_OK);
 		log_file_deinit(&f);
 		CHECK(stat(path, &st) == 0 && st.st_size == 2 + i % 2 * 2);
 	}
@@ -152,10 +152,10 @@ test_age(void)
 	snprintf(path, sizeof(path), "%s/", folder);
 	log_file_init(&f, slice_of_text(path));
 	CHECK_EQ(log_file_open(&f, &why), ERR_OK);
-	CHECK_EQ(log_file_write(&f, SLICE("a\n"), &why), ERR_OK);
+	CHECK_EQ(log_file_write(&f, &SLICE("a\n"), &why), ERR_OK);
 	CHECK_EQ(count_files(folder, false), 1);
 	f.age_max = NANOSECONDS(1);
-	CHECK_EQ(log_file_write(&f, SLICE("b\n"), &why), ERR_OK);
+	CHECK_EQ(log_file_write(&f, &SLICE("b\n"), &why), ERR_OK);
 	CHECK_EQ(count_files(folder, true), 2);
 	log_file_deinit(&f);
 	rmdir(folder);
@@ -175,10 +175,10 @@ test_no_folder(void)
 	log_file_init(&f, slice_of_text(path));
 	f.bytes_max = 1;
 	CHECK_EQ(log_file_open(&f, &why), ERR_OK);
-	CHECK_EQ(log_file_write(&f, SLICE("a\n"), &why), ERR_OK);
+	CHECK_EQ(log_file_write(&f, &SLICE("a\n"), &why), ERR_OK);
 	count_files(folder, true);
 	rmdir(folder);
-	CHECK(log_file_write(&f, SLICE("b\n"), &why) == ERR_IO);
+	CHECK(log_file_write(&f, &SLICE("b\n"), &why) == ERR_IO);
 	CHECK(slice_ends_with(
 	    buf_slice(&why), SLICE(".y: no such file or directory")));
 	CHECK_EQ(f.written, 4); /* both lines are in the deleted file */

@@ -1,0 +1,15 @@
+/*
+ * The capabilities that setcap(8) has given to a program.
+ *
+ * Source  capabilities(7), "Safety checking for capability-dumb binaries"
+ */
+#ifndef COMMON_FILE_CAPABILITIES_H
+#define COMMON_FILE_CAPABILITIES_H
+
+#include <stdint.h>
+
+/* Returns a bit for each capability that must be in the bounding set, or else
+ * execve() of this file fails. Returns 0 if the file cannot be examined. */
+uint64_t file_capabilities_needed(const char *path);
+
+#endif

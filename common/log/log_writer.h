@@ -1,0 +1,47 @@
+/*
+ * Writes lines of the log to one destination, without waiting for it.
+ *
+ * Lines wait in a backlog (backlog.h), and a thread writes them. Until the
+ * thread is started, each new line makes the caller write as much as the
+ * destination takes at once.
+ *
+ * Ownership  a writer and its `arg` must last until the process ends, because
+ *            a thread that is stuck in write() cannot be stopped
+ * Threads    any thread may add lines, but no forked child
+ * Tests      tests/cluster/unread_log_test.py
+ */
+#ifndef COMMON_LOG_WRITER_H
+#define COMMON_LOG_WRITER_H
+
+#include <pthread.h>
+#include <time.h>
+
+#include "backlog.h"
+
+/* Write a line, or the rest of one. Returns the number of bytes that are done
+ * with; after 0 the call is repeated later. */
+typedef size_t log_writer_fn(void *arg, struct slice line, bool may_wait);
+
+struct log_writer {
+	log_writer_fn *write;
+	backlog_note_fn *note;
+	void *arg;		/* lent; for both functions */
+	pthread_mutex_t lock;	/* of what follows */
+	pthread_cond_t changed; /* likewise */
+	bool has_thread;
+	struct backlog backlog;
+	struct timespec patience; /* when a flush gives up on the oldest line */
+};
+
+void log_writer_init(
+    struct log_writer *, log_writer_fn *, backlog_note_fn *, void *arg);
+/* Start the thread. It has the capabilities and the Landlock rules that the
+ * caller has now. Returns false if there can be no thread. */
+bool log_writer_start(struct log_writer *);
+/* Add lines, which end in newlines. */
+void log_writer_put(struct log_writer *, struct slice lines);
+/* Wait until all lines are written, but at most a second, and not at all if the
+ * destination has been stuck for that long. */
+void log_writer_flush(struct log_writer *);
+
+#endif

@@ -1,0 +1,69 @@
+#!/usr/bin/env bats
+# Hosts that differ from ours: programs with setcap, the memory of LXC, and the
+# seccomp filter of an old Docker.
+
+# shellcheck disable=SC2016 # the inner shells expand their own variables
+
+load helpers
+bats_require_minimum_version 1.5.0
+
+setup() {
+	chmod 755 "$BATS_FILE_TMPDIR" "$BATS_TEST_TMPDIR"
+	export PROCONSUL_RUN_DIR=$BATS_TEST_TMPDIR
+}
+
+teardown() {
+	agents_stop
+}
+
+passes() { # CHECK
+	http GET /v1/agent/checks | jq -e --arg id "$1" '.[$id].Status == "passing"'
+}
+
+# The single file is all programs at once, so each gets the capabilities here.
+# The launcher has no use for the second one.
+@test "with setcap on the programs, checks pass and gain nothing" {
+	need_root
+	local bin=$BATS_TEST_TMPDIR/bin name check
+	mkdir "$bin"
+	for name in proconsul gossipd raftd catalogd healthd healthd-prober httpd dnsd; do
+		cp "$BUILD/$name" "$bin"
+		setcap cap_net_bind_service,cap_net_raw+ep "$bin/$name"
+	done
+	PROCONSUL=$bin/proconsul agent_start capable -server -bootstrap-expect=1 \
+		-enable-script-checks
+	for check in '"Name": "http", "HTTP": "http://'"$(address)"':8500/v1/status/leader"' \
+		'"Name": "command", "Args": ["'"$bin"'/proconsul", "version"]'; do
+		http PUT /v1/agent/check/register -d "{$check, \"Interval\": \"1s\"}"
+	done
+	wait_until 20 passes http
+	wait_until 20 passes command
+
+	local runner prober
+	runner=$(pgrep -P "$(daemon_pid capable healthd)" -x healthd-runner)
+	prober=$(pgrep -P "$runner" -x healthd-prober)
+	grep -q '^CapPrm:.0000000000000000$' "/proc/$prober/status"
+	grep -q '^CapBnd:.0000000000002400$' "/proc/$prober/status"
+	grep -q '^CapBnd:.0000000000000000$' "/proc/$(daemon_pid capable dnsd)/status"
+	run cli audit -long -run-dir="$(echo "$PROCONSUL_RUN_DIR"/proconsul-*)"
+	[[ $output == *"i  bounding set "*" net_bind_service,net_raw"* ]]
+}
+
+@test "the quota follows the memory that LXC shows in /proc/meminfo" {
+	need_namespaces -m
+	local info=$BATS_TEST_TMPDIR/meminfo log=$BATS_FILE_TMPDIR/lxc.log
+	sed 's/^MemTotal:.*/MemTotal:         524288 kB/' /proc/meminfo >"$info"
+	unshare -m sh -ec 'mount --bind "$0" /proc/meminfo; exec "$@"' "$info" \
+		"$PROCONSUL" agent -dev -bind="$(address)" -client="$(address)" \
+		>"$log" 2>&1 3>&- 4>&- &
+	echo $! >"$BATS_FILE_TMPDIR/lxc.pid"
+	wait_until 30 grep -q memory_of= "$log"
+	grep "bytes=$((104 << 20)) memory=$((512 << 20)) memory_of=MemTotal" "$log"
+}
+
+@test "under a filter that refuses clone3, the start names that cause" {
+	need_root
+	run -1 timeout 30 "$BATS_TEST_DIRNAME/../container/seccomp.py" --before-clone3 \
+		"$PROCONSUL" agent -dev -bind="$(address)" -client="$(address)"
+	[[ $output == *"==> cannot start a thread: "*clone3*"Docker before 20.10.10"* ]]
+}
