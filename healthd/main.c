@@ -194,14 +194,14 @@ definitions_load(struct healthd *h, struct instant now)
 		first.check_count = 0;
 	buf_reset(&why);
 	if (local_reload(&h->local, &first, now, &why) != ERR_OK)
-		fatal("%s", buf_text(&why));
+		configure_fatal(h->daemon, &why);
 	persist_load(&h->persist, &h->local, now);
 	if (first.check_count < all.check_count) {
 		/* The service of a check may have been deregistered since the
 		 * files were accepted. */
 		orphans_drop(h, &all, configure_is_accepted(), &arena);
 		if (local_reload(&h->local, &all, now, &why) != ERR_OK)
-			fatal("%s", buf_text(&why));
+			configure_fatal(h->daemon, &why);
 	}
 	persist_load_states(&h->persist, &h->local, now);
 	damages_follow(h, now);
