@@ -8,11 +8,14 @@
  * Source  Consul agent/checks/docker.go and check.go (CheckDocker), as
  *         observed; Docker Engine API, exec
  */
+#include <errno.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
+#include "common/base/advice.h"
 #include "common/codec/json.h"
 #include "common/log/log.h"
 #include "healthd/core/probe_text.h"
@@ -260,6 +263,15 @@ refused(struct probe *probe, long code)
 		FAIL(probe, " with status %ld: %.*s", code, SLICE_ARGS(body));
 }
 
+/* Name our user, who is often not the one that has started the agent. */
+static void
+access_advise(struct buf *fault)
+{
+	buf_put_text(fault, "\nDocker checks run as the user ");
+	advice_put_user(fault, geteuid());
+	buf_put_text(fault, ", who needs access to this socket.");
+}
+
 /* End the probe, because Docker can't be reached or doesn't answer. */
 static void
 unanswered(struct probe *probe, CURLcode code)
@@ -275,6 +287,8 @@ unanswered(struct probe *probe, CURLcode code)
 		buf_printf(
 		    &fault, "dial unix %.*s: connect: ", SLICE_ARGS(host));
 		probe_errno_text((int)error, &fault);
+		if (error == EACCES)
+			access_advise(&fault);
 	} else if (!head_fault(probe, code, &fault))
 		buf_put_text(&fault, "context deadline exceeded");
 	FAIL(probe, ": %s", buf_text(&fault));

@@ -115,6 +115,22 @@ of() {
 	[[ "$(of cut)" == "critical: start exec failed for container cut: "* ]]
 }
 
+@test "Docker: a socket that is closed to the check names the user who needs access" {
+	local socket=$BATS_FILE_TMPDIR/docker.sock user mode
+	# The check names the user by its number if /etc/passwd lacks it.
+	user=$(id -un || true)
+	[ "$(id -u)" != 0 ] || user=$(id -un _runner 2>/dev/null || echo 61407)
+	is_denied() { [[ "$(of docker-ok)" == *"permission denied"* ]]; }
+	has_passed() { [[ "$(of docker-ok)" == passing:* ]]; }
+	mode=$(stat -c %a "$socket")
+	chmod 0 "$socket"
+	wait_until 20 is_denied
+	run of docker-ok
+	chmod "$mode" "$socket"
+	[[ "$output" == *"connect: permission denied"$'\n'"Docker checks run as the user $user, "* ]]
+	wait_until 20 has_passed
+}
+
 @test "both need an interval, and docker checks need enabled scripts" {
 	[ "$(curl -sS -X PUT "http://$(address):8500/v1/agent/check/register" \
 		-d '{"Name": "g", "GRPC": "x:1"}')" = \
