@@ -11,6 +11,7 @@
 #include "catalogd/core/index.h"
 #include "catalogd/core/safeguard.h"
 #include "catalogd/read/view.h"
+#include "common/base/advice.h"
 #include "common/base/xmalloc.h"
 #include "common/metrics/condition.h"
 #include "common/metrics/metrics.h"
@@ -25,6 +26,7 @@ struct census {
 	struct job job;
 	size_t holding;
 	struct buf cause;
+	struct buf advice; /* names the first service */
 };
 
 /* Returns whether the floor holds for all instances, or all in the mesh. */
@@ -42,6 +44,10 @@ service_count(struct census *n, struct slice name, bool is_in_mesh)
 
 	view_check_service_nodes(&v, &request);
 	floor_judge(&floor, found.nodes.items, found.nodes.count);
+	if (floor.percent > 0 && n->holding == 0)
+		buf_printf(&n->advice,
+		    "Find out why the checks fail: proconsul why %s",
+		    advice_word(&arena, name));
 	arena_deinit(&arena);
 	if (floor.percent > 0 && n->holding++ < NAMES_MAX)
 		buf_printf(&n->cause,
@@ -68,15 +74,17 @@ census_run(void *arg)
 }
 
 static void
-report(size_t holding, const char *cause)
+report(size_t holding, const char *cause, const char *advice)
 {
 	if (holding == 0 && !condition_is_raised(FAULT_FLOOR_HOLDS))
 		return;
 	metrics_add(METRIC_floors_holding, (double)holding);
-	if (holding > 0)
-		condition_raise(FAULT_FLOOR_HOLDS, "%s", cause);
-	else
+	if (holding == 0) {
 		condition_clear(FAULT_FLOOR_HOLDS);
+		return;
+	}
+	condition_raise(FAULT_FLOOR_HOLDS, "%s", cause);
+	condition_advise(FAULT_FLOOR_HOLDS, advice);
 }
 
 static void
@@ -86,10 +94,11 @@ census_done(void *arg)
 	struct catalogd *c = n->owner;
 
 	if (c->leader.is_leading)
-		report(n->holding, buf_text(&n->cause));
+		report(n->holding, buf_text(&n->cause), buf_text(&n->advice));
 	trash_add_rows(&c->trash, &n->state);
 	state_deinit(&n->state);
 	buf_deinit(&n->cause);
+	buf_deinit(&n->advice);
 	free(n);
 	c->leader.floors.is_counting = false;
 	floors_follow(c);
@@ -125,7 +134,7 @@ floors_follow(struct catalogd *c)
 
 	if (!c->leader.is_leading ||
 	    state_count(c->state, TABLE_SAFEGUARDS) == 0) {
-		report(0, "");
+		report(0, "", "");
 	} else if (!f->is_counting && f->index != index_now(c->state)) {
 		f->is_counting = true;
 		ev_timer_init(&f->pause, on_pause, PAUSE_S, 0);

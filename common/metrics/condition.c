@@ -20,6 +20,7 @@ struct raised {
 	enum status_fault_kind kind;
 	const char *part; /* "" for the whole */
 	char cause[STATUS_TEXT_MAX + 1];
+	char advice[STATUS_TEXT_MAX + 1]; /* "" for that of the row */
 };
 
 static struct {
@@ -53,9 +54,12 @@ publish(enum status_fault_kind changed)
 	struct status_fault rows[STATUS_RAISED_MAX];
 	const struct status_raised raised = { .faults = { rows, state.count } };
 
-	for (size_t i = 0; i < state.count; i++)
+	for (size_t i = 0; i < state.count; i++) {
 		rows[i] = status_fault_of(state.all[i].kind, SLICE(""),
 		    slice_of_text(state.all[i].cause));
+		if (state.all[i].advice[0] != '\0')
+			rows[i].advice = slice_of_text(state.all[i].advice);
+	}
 	buf_reset(&state.encoded);
 	type_encode(&status_raised_type, &raised, &state.encoded);
 	state.version++;
@@ -158,6 +162,18 @@ condition_raise_part(
 	va_start(args, cause);
 	put(kind, part, cause, args);
 	va_end(args);
+}
+
+void
+condition_advise(enum status_fault_kind kind, const char *advice)
+{
+	struct raised *r = find(kind, "");
+
+	if (r == NULL || strlen(advice) > STATUS_TEXT_MAX ||
+	    strcmp(r->advice, advice) == 0)
+		return;
+	snprintf(r->advice, sizeof(r->advice), "%s", advice);
+	publish(kind);
 }
 
 void

@@ -116,7 +116,7 @@
 	    "A snapshot restored from another cluster contains nodes that have not joined. They keep their health status and their locks for 15 minutes, and are then removed.", \
 	    "Join the agents of those nodes to these servers. If a node no longer exists, remove it with PUT /v1/catalog/deregister.") \
 	\
-	X(FLOOR_HOLDS, "floor-holds", WARNING, "FloorHolds", " returns failing instances of a protected service", \
+	X(FLOOR_HOLDS, "floor-holds", WARNING, "FloorHolds", "A protected service gets traffic at failing instances", \
 	    "The percentage of a service's instances that are healthy is below the floor (the minimum) set with proconsul protect, so its failing instances get traffic too.", \
 	    "Find out why the checks fail: proconsul why SERVICE") \
 	\

@@ -8,7 +8,7 @@ import network
 import views
 from acls import soon
 from agents import wait_for
-from federation import Federation, contains, same
+from federation import Federation, same
 from tap import Tap
 
 HEADER = "X-Consul-Floor"
@@ -83,7 +83,11 @@ def all_readers(server, client, far):
     change(lambda: protect(server, "WEB"), [1, 2, 3], "50")
     same({one["Status"] for one in client.call("GET", "health/checks/web")}, {"critical"})
     wait_for("the condition", lambda: "WEB has 0 of 3 healthy" in status(client))
-    contains(client.cli("status", "-format=json").stdout, "floor-holds")
+    for agent in server, client:
+        warnings = json.loads(agent.cli("status", "-format=json").stdout)["Warnings"]
+        (warning,) = (one for one in warnings if one["Kind"] == "floor-holds")
+        assert warning["Text"].startswith("A protected service gets traffic at"), warning
+        same(warning["Advice"], "Find out why the checks fail: proconsul why WEB")
     soon(lambda: views.metric(server, "floor_holding"), 1)
     for name in "web", "q.query.consul":
         told = json.loads(client.cli("why", "-format=json", name).stdout)
