@@ -67,8 +67,9 @@ folder_open(const char *data_dir, const char *name)
 void
 persist_open(struct persist *p, const char *data_dir)
 {
-	*p = (struct persist){ data_dir, -1, -1, -1, -1,
-		.damages = { .data_dir = data_dir } };
+	*p = (struct persist){ "", -1, -1, -1, -1,
+		.damages = { .data_dir = p->data_dir } };
+	snprintf(p->data_dir, sizeof(p->data_dir), "%s", data_dir);
 	if (data_dir[0] == '\0')
 		return;
 	p->services = folder_open(data_dir, "services");

@@ -16,12 +16,16 @@
 #ifndef HEALTHD_PERSIST_H
 #define HEALTHD_PERSIST_H
 
+#include <limits.h>
+
 #include "healthd/core/local.h"
 #include "persist_damage.h"
 
 struct persist {
-	const char *data_dir; /* lent; "" where nothing is saved */
-	int services;	      /* folders; -1 where nothing is saved */
+	/* A copy, since a reload frees the configuration. It is "" where
+	 * nothing is saved. */
+	char data_dir[PATH_MAX];
+	int services; /* folders; -1 where nothing is saved */
 	int checks;
 	int states;
 	int defaults;
