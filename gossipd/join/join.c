@@ -246,7 +246,7 @@ text_take(struct joining *j, struct slice text)
 	char copy[JOIN_TEXT_MAX] = "", *host = copy, *slash;
 	const char *port, *why;
 
-	if (text.size < sizeof(copy))
+	if (text.size > 0 && text.size < sizeof(copy))
 		memcpy(copy, text.data, text.size);
 	if ((slash = strchr(host, '/')) != NULL)
 		host = slash + 1;
