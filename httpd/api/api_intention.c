@@ -71,7 +71,10 @@ namespace_read(struct request *r, struct intention *it)
 		return (true);
 	if (r->head->method == HTTP_DELETE)
 		it->destination_ns = asked;
-	if (slice_equal_fold(asked, it->destination_ns))
+	/* The servers refuse a write without a destination, in Consul's words.
+	 */
+	if (it->destination_name.size == 0 ||
+	    slice_equal_fold(asked, it->destination_ns))
 		return (true);
 	request_text(r, 400,
 	    "Bad request: Invalid DestinationNS(%.*s): Namespaces is a Consul "
