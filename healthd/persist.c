@@ -33,15 +33,21 @@ files_own(int folder)
 	uid_t uid = privsep_uid(DAEMON_healthd);
 	gid_t gid = privsep_gid(DAEMON_healthd);
 	const struct dirent *entry;
+	struct stat st;
 
 	if (dir == NULL)
 		fatal("cannot read the data directory: %s", strerror(errno));
-	while ((entry = readdir(dir)) != NULL)
-		if (strcmp(entry->d_name, "..") != 0 &&
-		    fchownat(folder, entry->d_name, uid, gid,
-			AT_SYMLINK_NOFOLLOW) != 0)
-			fatal("cannot own %s of the data directory: %s",
-			    entry->d_name, strerror(errno));
+	while ((entry = readdir(dir)) != NULL) {
+		const char *name = entry->d_name;
+
+		if (strcmp(name, "..") == 0 ||
+		    (fstatat(folder, name, &st, AT_SYMLINK_NOFOLLOW) == 0 &&
+			st.st_uid == uid))
+			continue;
+		if (fchownat(folder, name, uid, gid, AT_SYMLINK_NOFOLLOW) != 0)
+			fatal("cannot own %s of the data directory: %s", name,
+			    strerror(errno));
+	}
 	closedir(dir);
 }
 

@@ -110,6 +110,15 @@ draft_open(struct file_update *u)
 	return (fd);
 }
 
+/* Some volumes refuse every change of mode. That does no harm to a file that
+ * all may read anyway. */
+static bool
+draft_mode_set(const struct file_update *u, int fd)
+{
+	return (u->kind == DRAFT_REUSED || fchmod(fd, u->mode) == 0 ||
+		(u->kind == DRAFT_FRESH && (u->mode & S_IROTH) != 0));
+}
+
 bool
 file_draft(struct file_update *u, struct slice content)
 {
@@ -119,8 +128,7 @@ file_draft(struct file_update *u, struct slice content)
 	u->was_opened = fd >= 0;
 	if (fd < 0)
 		return (false);
-	is_written = (u->kind == DRAFT_REUSED || fchmod(fd, u->mode) == 0) &&
-		     file_write_open(fd, content) &&
+	is_written = draft_mode_set(u, fd) && file_write_open(fd, content) &&
 		     (u->is_volatile || fsync(fd) == 0);
 	return (close_after(fd, is_written));
 }

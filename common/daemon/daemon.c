@@ -443,7 +443,8 @@ metrics_page_open(struct daemon *d)
 static struct places
 places_of(const struct daemon *d)
 {
-	return ((struct places){ d->id, d->run_dir, d->argc, d->argv });
+	return ((struct places){
+	    d->id, d->run_dir, d->argc, d->argv, d->is_launched });
 }
 
 /* Check our files and folders. Without a launcher, the user who started this

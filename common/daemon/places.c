@@ -32,17 +32,16 @@ struct owner {
 
 /* --- Error texts. --- */
 
-static enum err
-refuse_owner(struct buf *why, const char *path, uid_t is, struct owner to_be,
-    const char *tree)
+void
+places_put_owner(
+    const struct places_part *part, const char *path, uid_t is, struct buf *out)
 {
-	buf_printf(why, "%s is owned by ", path);
-	advice_put_user(why, is);
-	buf_put_text(why, ", not by ");
-	advice_put_user(why, to_be.uid);
-	buf_put_text(why, ": run ");
-	advice_put_chown(why, to_be.uid, to_be.gid, tree);
-	return (ERR_REFUSED);
+	buf_printf(out, "%s is owned by ", path);
+	advice_put_user(out, is);
+	buf_put_text(out, ", not by ");
+	advice_put_user(out, part->uid);
+	buf_put_text(out, ": run ");
+	advice_put_chown(out, part->uid, part->gid, part->tree);
 }
 
 /* Refuse with a `proconsul setup` command, which makes or corrects a folder. */
@@ -99,8 +98,8 @@ is_keyring(const char *path)
 	    size > suffix && strcmp(path + size - suffix, KEYRING_SUFFIX) == 0);
 }
 
-/* Does the daemon write to this file in place? It replaces all others, so they
- * may belong to another user if they are readable. */
+/* Does the daemon write to this file in place? It replaces all others, so it
+ * only needs to read them. */
 static bool
 is_written(const char *path)
 {
@@ -124,32 +123,46 @@ may(const char *path, const struct stat *st, struct owner who, mode_t others)
 	if (!privsep_may_change_users())
 		return (access(path, (int)others) == 0);
 	if (st->st_uid == who.uid)
-		return ((st->st_mode & others << 6) != 0);
-	if (st->st_gid == who.gid || st->st_gid == privsep_page_gid())
-		return ((st->st_mode & others << 3) != 0);
-	return ((st->st_mode & others) != 0);
+		others <<= 6;
+	else if (st->st_gid == who.gid || st->st_gid == privsep_page_gid())
+		others <<= 3;
+	return ((st->st_mode & others) == others);
 }
 
-/* Check one file or folder in `tree`. */
+/* A volume may grant access to another user's file: by its mode, by an ACL, or
+ * on its server. Only the launcher warns of that, so without it a daemon must
+ * own all that it writes to. */
 static enum err
-entry_check(const char *path, const struct stat *st, struct owner owner,
-    const char *tree, struct buf *why)
+foreign_check(const struct places_part *part, const char *path,
+    const struct stat *st, struct buf *why)
+{
+	mode_t needed = S_ISDIR(st->st_mode) ? R_OK | W_OK | X_OK
+			: is_written(path)   ? R_OK | W_OK
+					     : R_OK;
+
+	if ((part->may_be_open || needed == R_OK) &&
+	    may(path, st, (struct owner){ part->uid, part->gid }, needed))
+		return (ERR_OK);
+	places_put_owner(part, path, st->st_uid, why);
+	return (ERR_REFUSED);
+}
+
+/* Check one file or folder of the part. */
+static enum err
+entry_check(const struct places_part *part, const char *path,
+    const struct stat *st, struct buf *why)
 {
 	mode_t wanted = S_ISDIR(st->st_mode) ? 0700 : 0600;
 
 	if (S_ISLNK(st->st_mode))
 		return (ERR_OK);
-	if (st->st_uid != owner.uid &&
-	    (S_ISDIR(st->st_mode) || is_written(path) ||
-		!may(path, st, owner, R_OK)))
-		return (refuse_owner(why, path, st->st_uid, owner, tree));
-	if (st->st_uid != owner.uid)
-		return (ERR_OK);
+	if (st->st_uid != part->uid)
+		return (foreign_check(part, path, st, why));
 	if ((st->st_mode & wanted) != wanted)
 		return (advice_mode(why, path, "is closed to its own user",
 		    st->st_mode,
 		    S_ISDIR(st->st_mode) ? "chmod u+rwx" : "chmod u+rw"));
-	if (is_keyring(path) && (st->st_mode & 077) != 0)
+	if (!part->may_be_open && is_keyring(path) && (st->st_mode & 077) != 0)
 		return (
 		    advice_mode(why, path, "holds keys that others may read",
 			st->st_mode, "chmod 0600"));
@@ -157,7 +170,7 @@ entry_check(const char *path, const struct stat *st, struct owner owner,
 }
 
 static enum err
-tree_check(const char *path, struct owner owner, const char *tree, int depth,
+tree_check(const struct places_part *part, const char *path, int depth,
     struct buf *why)
 {
 	char inside[PATH_BYTES_MAX];
@@ -176,9 +189,9 @@ tree_check(const char *path, struct owner owner, const char *tree, int depth,
 			entry->d_name) >= (int)sizeof(inside) ||
 		    lstat(inside, &st) != 0)
 			continue;
-		err = entry_check(inside, &st, owner, tree, why);
+		err = entry_check(part, inside, &st, why);
 		if (err == ERR_OK && S_ISDIR(st.st_mode) && depth > 0)
-			err = tree_check(inside, owner, tree, depth - 1, why);
+			err = tree_check(part, inside, depth - 1, why);
 	}
 	if (folder != NULL)
 		closedir(folder);
@@ -186,17 +199,15 @@ tree_check(const char *path, struct owner owner, const char *tree, int depth,
 }
 
 enum err
-places_check_inside(const char *path, uid_t uid, gid_t gid, struct buf *why)
+places_check_inside(const struct places_part *part, struct buf *why)
 {
-	struct owner owner = { uid, gid };
-
-	return (tree_check(path, owner, path, TREE_DEPTH_MAX, why));
+	return (tree_check(part, part->path, TREE_DEPTH_MAX, why));
 }
 
 enum err
-places_check_part(const char *path, uid_t uid, gid_t gid, struct buf *why)
+places_check_part(const struct places_part *part, struct buf *why)
 {
-	struct owner owner = { uid, gid };
+	const char *path = part->path;
 	char mount[PATH_BYTES_MAX];
 	struct stat st;
 	enum err err;
@@ -206,19 +217,19 @@ places_check_part(const char *path, uid_t uid, gid_t gid, struct buf *why)
 		    strerror(errno));
 		return (ERR_REFUSED);
 	}
-	err = entry_check(path, &st, owner, path, why);
-	if (err != ERR_OK)
-		return (err);
-	if ((st.st_mode & 077) != 0)
-		return (advice_mode(
-		    why, path, "is open to others", st.st_mode, "chmod 0700"));
 	if (access(path, W_OK) != 0 && errno == EROFS) {
 		mount_point(path, mount);
 		return (advice_refuse(why, path,
 		    "is on a file system that is mounted read-only",
 		    "mount -o remount,rw", mount));
 	}
-	return (places_check_inside(path, uid, gid, why));
+	err = entry_check(part, path, &st, why);
+	if (err != ERR_OK)
+		return (err);
+	if (!part->may_be_open && (st.st_mode & 077) != 0)
+		return (advice_mode(
+		    why, path, "is open to others", st.st_mode, "chmod 0700"));
+	return (places_check_inside(part, why));
 }
 
 enum err
@@ -255,6 +266,8 @@ data_check(const struct places *p, const struct config *config,
     struct owner own, struct buf *why)
 {
 	char names[128], path[PATH_BYTES_MAX], *name, *rest;
+	const struct places_part part = { path, path, own.uid, own.gid,
+		p->is_launched };
 	enum err err = ERR_OK;
 
 	if (config->is_dev || daemon_rows[p->id].writes[0] == '\0')
@@ -271,7 +284,7 @@ data_check(const struct places *p, const struct config *config,
 		snprintf(path, sizeof(path), "%s/%s", config->data_dir, name);
 		if (access(path, F_OK) != 0 && errno == ENOENT)
 			return (refuse_setup(p, why, path, "is missing"));
-		err = places_check_part(path, own.uid, own.gid, why);
+		err = places_check_part(&part, why);
 	}
 	return (err);
 }
@@ -288,8 +301,9 @@ file_hand_over(int folder, const char *path, const char *name, struct owner own)
 		return;
 	if (S_ISREG(st.st_mode) && st.st_nlink == 1 && st.st_uid == geteuid() &&
 	    own_give(fd, &st, own.uid, own.gid) != ERR_OK)
-		fatal(
-		    "cannot hand over %s/%s: %s", path, name, strerror(errno));
+		fatal("cannot hand over %s/%s: %s; start the agent as the "
+		      "owner of its folder",
+		    path, name, strerror(errno));
 	close(fd);
 }
 

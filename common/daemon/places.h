@@ -1,12 +1,13 @@
 /*
- * Checks at a daemon's start that its files and folders exist, belong to its
+ * Checks at a daemon's start that its files and folders exist, are open to its
  * user and are closed to others. Each error contains, in backquotes, the
  * command that corrects it, for root to run.
  *
  *	DATA and all above it    its user may enter, if the daemon is started as
  *	                         that user
- *	DATA/PART and all in it  its user's, who may read and write; closed to
- *	                         others, as are keys; not mounted read-only
+ *	DATA/PART and all in it  its user may read and write; not mounted
+ *	                         read-only. Without a launcher, it is that
+ *	                         user's and closed to others, as are keys
  *	RUN/PEER                 catalogd's, 2710, the other end's group
  *	RUN/PEER/s               catalogd's, if the socket exists
  *	RUN/genpage              catalogd's, 2750, the group _proconsul
@@ -32,6 +33,7 @@ struct places {
 	const char *run_dir;
 	int argc; /* flags of `consul agent` */
 	char **argv;
+	bool is_launched;
 };
 
 /* ERR_REFUSED, and *why: the fault and the command that corrects it. */
@@ -49,12 +51,23 @@ void places_hand_over(const struct places *, const struct config *);
 MUST_CHECK enum err places_check_way(
     const char *to, enum daemon_id, struct buf *why);
 
-/* Check a folder of the data directory, which must belong to this user. */
+/* A folder of the data directory, and the user who needs it. */
+struct places_part {
+	const char *path;
+	const char *tree; /* on which to advise `chown -R` */
+	uid_t uid;
+	gid_t gid;
+	bool may_be_open; /* to others; the launcher closes it, or warns */
+};
+
 MUST_CHECK enum err places_check_part(
-    const char *path, uid_t uid, gid_t gid, struct buf *why);
+    const struct places_part *, struct buf *why);
 /* Like places_check_part(), but check only what is in the folder. */
 MUST_CHECK enum err places_check_inside(
-    const char *path, uid_t uid, gid_t gid, struct buf *why);
+    const struct places_part *, struct buf *why);
+/* Append that `path` has another owner, and the command that corrects it. */
+void places_put_owner(
+    const struct places_part *, const char *path, uid_t is, struct buf *out);
 /* The name of the i-th file that a daemon makes in RUN/metrics or RUN/powers,
  * for itself and its helpers; false after the last one. */
 #define PLACES_NAME_MAX 64

@@ -17,6 +17,7 @@
 #include "common/log/log.h"
 #include "privsep.h"
 #include "privsep_parts.h"
+#include "volume_user.h"
 
 #define PAGE_GROUP "_proconsul"
 #define GROUPS_MAX 1024
@@ -167,9 +168,14 @@ privsep_ids_named(const char *name, size_t number)
 struct privsep_ids
 privsep_ids_of(const char *name, size_t number)
 {
+	struct privsep_ids ids;
+
 	if (!privsep_may_change_users())
 		return ((struct privsep_ids){ geteuid(), getegid() });
-	return (privsep_ids_named(name, number));
+	ids = privsep_ids_named(name, number);
+	if (number < DAEMON_COUNT)
+		(void)volume_user_get((enum daemon_id)number, &ids.uid);
+	return (ids);
 }
 
 uid_t

@@ -185,6 +185,28 @@ landlock_report(const struct audit_suite *suite, struct audit_report *r)
 		    "rest holds");
 }
 
+/* Returns how many daemons run as the owner of their data. */
+static size_t
+volume_users_report(const struct audit_suite *suite, struct audit_report *r)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < DAEMON_COUNT; i++) {
+		const struct audit_declared *d = &suite->declared[i];
+
+		if (!d->has_volume_user)
+			continue;
+		count++;
+		audit_add(r, AUDIT_NOTE,
+		    audit_text(r->arena, "user of %s", d->row->name),
+		    d->row->user,
+		    audit_text(r->arena, "%u, the owner of its data", d->uid),
+		    "the volume keeps its owners: only the sandbox keeps it "
+		    "from that user's other files and sockets");
+	}
+	return (count);
+}
+
 /* If whoever started the suite could not change users, all daemons are that
  * user. This may be intended, so it is a note. */
 static void
@@ -196,7 +218,7 @@ users_report(const struct audit_suite *suite, struct audit_report *r)
 		    audit_text(r->arena, "%u for all", suite->run_uid),
 		    "started without the right to change users: users keep "
 		    "nothing apart, the rest does");
-	else
+	else if (volume_users_report(suite, r) == 0)
 		audit_add(
 		    r, AUDIT_SAME, "users", "one a daemon", "one a daemon", "");
 	if (suite->config == NULL)

@@ -221,6 +221,7 @@ struct audit_declared {
 	uint32_t uid, gid;
 	uint32_t page_gid;
 	bool has_page_group;
+	bool has_volume_user; /* common/daemon/volume_user.h */
 	bool is_shared; /* one user for all: its starter could not change */
 	bool is_confined;
 	bool looks_up;	      /* gossipd and its finder, with a provider line */

@@ -26,7 +26,7 @@ user_text(const struct audit_suite *suite, const struct audit_process *p)
 	uint32_t uid = p->threads[0].uids[1];
 	const struct passwd *entry;
 
-	if (!d->is_shared && uid == d->uid)
+	if (!d->is_shared && !d->has_volume_user && uid == d->uid)
 		return (d->row->user);
 	entry = getpwuid(uid);
 	return (entry != NULL ? audit_text(suite->arena, "%s", entry->pw_name)

@@ -355,6 +355,33 @@ sink_declare(const struct audit_suite *suite, struct audit_declared *d)
 
 /* --- The whole declaration. --- */
 
+/* The launcher starts a daemon as the owner of its data if the volume keeps its
+ * owners. Then the record, which the daemon has written as root, names that
+ * user. */
+static void
+volume_user_declare(const struct audit_suite *suite, struct audit_declared *d)
+{
+	const char *parts = d->row->writes;
+	struct stat st;
+
+	if (d->is_shared || d->subject >= DAEMON_COUNT || *parts == '\0' ||
+	    *suite->data_dir == '\0' ||
+	    lstat(audit_text(suite->arena, "%s/%.*s", suite->data_dir,
+		      (int)strcspn(parts, " "), parts),
+		&st) != 0 ||
+	    st.st_uid == d->uid)
+		return;
+	for (size_t i = 0; i < suite->count; i++) {
+		const struct audit_process *p = &suite->processes[i];
+
+		if (p->subject == d->subject && p->has_launcher &&
+		    p->record_err == ERR_OK && p->record.uid == st.st_uid) {
+			d->has_volume_user = true;
+			d->uid = st.st_uid;
+		}
+	}
+}
+
 static void
 ids_declare(const struct audit_suite *suite, struct audit_declared *d)
 {
@@ -414,6 +441,7 @@ subject_declare(struct audit_suite *suite, size_t subject)
 	d->looks_up = d->row->daemon == DAEMON_gossipd &&
 		      (d->lacks_config || config_has_cloud(suite->config));
 	ids_declare(suite, d);
+	volume_user_declare(suite, d);
 	listeners_declare(suite, d);
 	if (suite->config != NULL) {
 		d->keeps_in_memory =

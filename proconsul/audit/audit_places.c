@@ -438,6 +438,7 @@ parts_look(struct audit_report *r, const struct audit_suite *suite,
 			   .uid = d->uid,
 			   .other_uid = d->uid,
 			   .gid = d->gid,
+			   .any_group = d->has_volume_user,
 			   .mode = 0700,
 			   .other_mode = 0700 });
 		part_look(r, suite, d, path, DEPTH_MAX, &left);
@@ -464,6 +465,15 @@ may_group_write(const struct audit_suite *suite)
 	return (st.st_gid == suite->run_gid || (st.st_mode & S_ISVTX) != 0);
 }
 
+/* Returns the user to whom the volume gives root's files. */
+static uint32_t
+volume_uid(const struct audit_suite *suite)
+{
+	const struct audit_declared *d = declared(suite, DAEMON_gossipd);
+
+	return (d->has_volume_user ? d->uid : 0);
+}
+
 static void
 data_dir_look(struct audit_report *r, const struct audit_suite *suite)
 {
@@ -476,7 +486,7 @@ data_dir_look(struct audit_report *r, const struct audit_suite *suite)
 			  .what = "folder",
 			  .kind = S_IFDIR,
 			  .uid = top,
-			  .other_uid = 0,
+			  .other_uid = volume_uid(suite),
 			  .gid = suite->run_gid,
 			  .any_group = true,
 			  .mode = writers,
@@ -487,7 +497,7 @@ data_dir_look(struct audit_report *r, const struct audit_suite *suite)
 			  .what = "file",
 			  .kind = S_IFREG,
 			  .uid = top,
-			  .other_uid = 0,
+			  .other_uid = volume_uid(suite),
 			  .any_group = true,
 			  .mode = is_shared ? S_IWGRP : 0,
 			  .only_writers = true });

@@ -233,7 +233,8 @@ users_compare(struct audit_report *r, const struct audit_process *p,
 				 "it as root, or with CAP_SETUID and "
 				 "CAP_SETGID";
 
-	id_compare(r, p, "user", user_text, d->uid, name, hint);
+	id_compare(r, p, "user", user_text, d->uid,
+	    d->has_volume_user ? "" : name, hint);
 	id_compare(r, p, "group", group_text, d->gid, name, hint);
 	if (d->is_shared)
 		audit_add(r, AUDIT_SAME, "groups", "those of its user",

@@ -610,6 +610,7 @@ is_placed(struct agent *a, struct config *config)
 		config->node_id = a->place.node_id;
 		log_begin(a, config);
 		log_taken_over(report);
+		place_warn(&a->place);
 	} else
 		fprintf(stderr, "==> %s\n", buf_text(&why));
 	free(report);

@@ -8,7 +8,11 @@
 #include "proconsul/commands/agent_ports.h"
 #include "place_parts.h"
 #include "common/base/xmalloc.h"
+#include "common/daemon/volume_user.h"
+#include "common/log/log.h"
 #include "proconsul/lib/files.h"
+
+#define LOG_NAME "agent"
 
 /* A device such as /dev/null stands for no file. */
 static enum err
@@ -47,9 +51,10 @@ place_make(
 	bool is_change;
 	enum err err;
 
-	*p = (struct place){ .run = RUN_DIR_NONE };
+	*p = (struct place){ .run = RUN_DIR_NONE, .borrowed = -1 };
 	p->data_dir = xstrdup(config->data_dir);
-	err = place_data_look(config, &is_change, why);
+	p->taking = (struct taking){ p->data_dir, .is_launched = true };
+	err = place_data_look(config, true, &is_change, why);
 	/* Another agent may be running on this data: then its ports are in
 	 * use. */
 	if (err == ERR_OK && is_change)
@@ -57,7 +62,10 @@ place_make(
 	if (err == ERR_OK)
 		err = run_dir_make(&p->run, config->data_dir, why);
 	if (err == ERR_OK)
-		err = place_data_make(config, p->node_id, report, why);
+		err = place_data_make(
+		    config, &p->taking, p->node_id, report, why);
+	if (err == ERR_OK && getenv("SUDO_UID") != NULL)
+		p->borrowed = place_data_borrow(&p->taking);
 	if (err == ERR_OK)
 		err = pid_file_make(p, config, why);
 	if (err != ERR_OK)
@@ -66,9 +74,50 @@ place_make(
 }
 
 void
+place_warn(const struct place *p)
+{
+	const struct buf *exposure = &p->taking.exposure;
+	uid_t uid;
+
+	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++)
+		if (volume_user_get(id, &uid))
+			log_warn(LOG_NAME,
+			    "The volume does not let root change owners, so a "
+			    "daemon runs as the owner of its data. Only its "
+			    "sandbox keeps it from that user's other files "
+			    "and sockets",
+			    "daemon=%s user=%u", daemon_name(id),
+			    (unsigned)uid);
+	if (exposure->size > 0)
+		log_warn(LOG_NAME, PLACE_EXPOSED, "reason=\"%.*s\"",
+		    SLICE_ARGS(buf_slice(exposure)));
+}
+
+static void
+data_give_back(struct place *p)
+{
+	struct buf why = { 0 };
+
+	if (place_data_give_back(&p->taking, p->borrowed, &why) == ERR_OK)
+		log_info(LOG_NAME,
+		    "Gave the data back, because sudo has started this agent",
+		    "path=%s user=%u", p->data_dir,
+		    (unsigned)p->taking.former.uid);
+	else
+		log_warn(LOG_NAME, "Cannot give the data back", "error=\"%s\"",
+		    buf_text(&why));
+	buf_deinit(&why);
+	close(p->borrowed);
+	p->borrowed = -1;
+}
+
+void
 place_remove(struct place *p)
 {
 	run_dir_remove(&p->run);
+	if (p->borrowed >= 0)
+		data_give_back(p);
+	buf_deinit(&p->taking.exposure);
 	free(p->data_dir);
 	p->data_dir = NULL;
 	/* A pid that stays behind would soon be that of another process. */

@@ -15,7 +15,9 @@ struct place {
 	struct run_dir run;
 	char node_id[PLACE_NODE_ID_BYTES]; /* UUID in lower case */
 	char *data_dir;			   /* owned; "" for -dev */
-	char *pid_file;			   /* owned; NULL if none */
+	struct taking taking;
+	int borrowed;	/* the data directory if it is given back, or -1 */
+	char *pid_file; /* owned; NULL if none */
 };
 
 /* Makes the directories and files above, and writes what was done to `report`
@@ -23,6 +25,11 @@ struct place {
  * is removed again. */
 MUST_CHECK enum err place_make(
     struct place *, const struct config *, FILE *report, struct buf *why);
+/* Log which protections the volume of the data does not allow. */
+void place_warn(const struct place *);
+/* Remove the run directory and the pid file. After a start by sudo, also give
+ * the data back to the user from whom it was taken: that user's agent is likely
+ * to start next. */
 void place_remove(struct place *);
 
 #endif

@@ -17,7 +17,8 @@
  *
  * All of it can be made again at any time: contents stay as they are, and
  * owners and modes are corrected. If root makes it, each daemon's part belongs
- * to that daemon's user; otherwise everything belongs to the caller.
+ * to that daemon's user; otherwise everything belongs to the caller. For
+ * volumes that do not allow this, see place_take.h.
  *
  * Source  docs/architecture.md 2, 7; wiring.h
  */
@@ -27,6 +28,7 @@
 #include <stdio.h>
 
 #include "common/config/config.h"
+#include "place_take.h"
 
 #define PLACE_NODE_ID_BYTES 64
 #define PLACE_PATH_MAX	    4096
@@ -35,12 +37,17 @@
 #define PLACE_TOOK_OVER	  "Took over "
 #define PLACE_RUN_DIR_MAX 90 /* short: socket paths end at 108 bytes */
 
+/* The warning for the `exposure` of a struct taking. */
+#define PLACE_EXPOSED                                                        \
+	"The data directory is not closed to other users, who may read its " \
+	"tokens and keys or change its data"
+
 /* Check whether place_data_make() can succeed, without changing anything. *why
  * names what is in the way: a raft.db that is damaged or in use, a part that
  * can't be taken over. *is_change: something is missing or belongs to another
  * user. */
 MUST_CHECK enum err place_data_look(
-    const struct config *, bool *is_change, struct buf *why);
+    const struct config *, bool is_launched, bool *is_change, struct buf *why);
 
 /* The node's stored UUID, or one that a first start could choose. */
 void place_node_id(const struct config *, char node_id[PLACE_NODE_ID_BYTES]);
@@ -49,9 +56,18 @@ void place_node_id(const struct config *, char node_id[PLACE_NODE_ID_BYTES]);
 MUST_CHECK enum err place_data_top_make(const char *data_dir, struct buf *why);
 /* Make the data directory and its parts. `node_id` gets the node's UUID, in
  * lower case. On failure *why says what could not be done. Each change is
- * written to `report` as a line; NULL: nowhere. */
+ * written to `report` as a line; NULL: nowhere. The caller sets `data_dir`
+ * and `is_launched` in *taking, and frees its `exposure`. */
 MUST_CHECK enum err place_data_make(const struct config *,
-    char node_id[PLACE_NODE_ID_BYTES], FILE *report, struct buf *why);
+    struct taking *taking, char node_id[PLACE_NODE_ID_BYTES], FILE *report,
+    struct buf *why);
+/* Returns a descriptor of the data directory if all data was taken from the
+ * directory's owner, whose agent could go on with it; otherwise -1. */
+int place_data_borrow(const struct taking *);
+/* Give all parts to that user again. No daemon may run. `top` is that
+ * descriptor, because the user may have made the path lead elsewhere. */
+MUST_CHECK enum err place_data_give_back(
+    const struct taking *, int top, struct buf *why);
 
 /* Make the folders of a run directory, which must exist. */
 MUST_CHECK enum err place_run_fill(

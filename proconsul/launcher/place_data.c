@@ -12,6 +12,7 @@
 #include "common/base/uuid.h"
 #include "common/base/wiring.h"
 #include "common/base/xmalloc.h"
+#include "common/daemon/volume_user.h"
 #include "common/model/raft_file.h"
 #include "host_id.h"
 #include "place.h"
@@ -65,13 +66,11 @@ tokens_take(const char *data_dir, const char *raft, struct buf *why)
 }
 
 static enum err
-part_make(struct taking *t, const char *data_dir, const char *name,
-    enum daemon_id id, FILE *report, struct buf *why)
+part_make(struct taking *t, const char *path, enum daemon_id id, FILE *report,
+    struct buf *why)
 {
-	char path[PLACE_PATH_MAX];
 	bool is_new = false;
 
-	place_path(path, data_dir, name);
 	if (!t->is_trial) {
 		is_new = mkdir(path, 0700) == 0;
 		if (is_new)
@@ -80,64 +79,135 @@ part_make(struct taking *t, const char *data_dir, const char *name,
 		else if (errno != EEXIST)
 			return (place_error(why, "mkdir", path));
 		if (id == DAEMON_raftd &&
-		    tokens_take(data_dir, path, why) != ERR_OK)
+		    tokens_take(t->data_dir, path, why) != ERR_OK)
 			return (ERR_IO);
 	}
 	return (place_take(t, path, id, is_new, report, why));
 }
 
-static enum err
-parts_make(
-    struct taking *t, const char *data_dir, FILE *report, struct buf *why)
+/* Find the path and the daemon of the part with this index; false after the
+ * last one. */
+static bool
+part_find(const char *data_dir, size_t index, char path[PLACE_PATH_MAX],
+    enum daemon_id *id)
 {
 	char names[128], *name, *rest;
+
+	for (*id = 0; *id < DAEMON_COUNT; ++*id) {
+		snprintf(names, sizeof(names), "%s", daemon_rows[*id].writes);
+		for (name = strtok_r(names, " ", &rest); name != NULL;
+		     name = strtok_r(NULL, " ", &rest)) {
+			if (index-- > 0)
+				continue;
+			place_path(path, data_dir, name);
+			return (true);
+		}
+	}
+	return (false);
+}
+
+static enum err
+parts_make(struct taking *t, FILE *report, struct buf *why)
+{
+	char path[PLACE_PATH_MAX];
 	enum err err = ERR_OK;
 	enum daemon_id id;
 
-	for (id = 0; id < DAEMON_COUNT; id++) {
-		snprintf(names, sizeof(names), "%s", daemon_rows[id].writes);
-		for (name = strtok_r(names, " ", &rest);
-		     err == ERR_OK && name != NULL;
-		     name = strtok_r(NULL, " ", &rest))
-			err = part_make(t, data_dir, name, id, report, why);
-	}
+	for (size_t i = 0;
+	     err == ERR_OK && part_find(t->data_dir, i, path, &id); i++)
+		err = part_make(t, path, id, report, why);
 	return (err);
+}
+
+/* --- The way back to the former owner. --- */
+
+static bool
+has_one_former_owner(const struct taking *t)
+{
+	return (t->former.count > 0 && !t->former.is_mixed &&
+		t->former.uid != geteuid());
 }
 
 /* If all data belonged to one other user, say how to give it back: the operator
  * may want to return to that user's agent. A Consul server must not return to
  * its old log. */
 static void
-way_back_report(const struct taking *t, const char *data_dir, FILE *report)
+way_back_report(const struct taking *t, FILE *report)
 {
 	struct buf command = { 0 };
 	char raft[PLACE_PATH_MAX];
 
-	if (t->count == 0 || t->is_mixed || t->uid == geteuid())
+	if (!has_one_former_owner(t))
 		return;
-	advice_put_chown(&command, t->uid, t->gid, data_dir);
+	advice_put_chown(&command, t->former.uid, t->former.gid, t->data_dir);
 	place_report(report,
 	    PLACE_TOOK_OVER "%s from another agent; to go back to that one, "
 			    "%s and run %s",
-	    data_dir,
-	    raft_file_is_from_consul(place_path(raft, data_dir, "raft"))
+	    t->data_dir,
+	    raft_file_is_from_consul(place_path(raft, t->data_dir, "raft"))
 		? "follow \"Back to Consul\" in raftd(8)"
 		: "end this one",
 	    buf_text(&command));
 	buf_deinit(&command);
 }
 
-enum err
-place_data_look(const struct config *config, bool *is_change, struct buf *why)
+/* If raftd has yet to take over Consul's log, the former agent was a Consul
+ * server, which would start again with its old log. */
+static bool
+is_log_outdated_soon(const char *data_dir)
 {
-	struct taking taking = { .is_trial = true };
+	char raft[PLACE_PATH_MAX], beside[PLACE_PATH_MAX];
+
+	place_path(raft, data_dir, "raft");
+	return (raft_file_is_from_consul(raft) &&
+		access(place_path(beside, raft, RAFT_FILE_BESIDE), F_OK) != 0);
+}
+
+int
+place_data_borrow(const struct taking *t)
+{
+	struct stat st;
+	int top;
+
+	if (!has_one_former_owner(t) || is_log_outdated_soon(t->data_dir))
+		return (-1);
+	top = open(t->data_dir, O_PATH | O_DIRECTORY | O_CLOEXEC);
+	if (top >= 0 && (fstat(top, &st) != 0 || st.st_uid != t->former.uid)) {
+		close(top);
+		top = -1;
+	}
+	return (top);
+}
+
+enum err
+place_data_give_back(const struct taking *t, int top, struct buf *why)
+{
+	char path[PLACE_PATH_MAX];
+	enum daemon_id id;
+
+	for (size_t i = 0; part_find(t->data_dir, i, path, &id); i++)
+		if (place_give_back(
+			&t->former, top, strrchr(path, '/') + 1, id) != ERR_OK)
+			return (place_error(why, "chown", path));
+	return (ERR_OK);
+}
+
+/* --- The trial. --- */
+
+enum err
+place_data_look(const struct config *config, bool is_launched, bool *is_change,
+    struct buf *why)
+{
+	struct taking taking = { config->data_dir, is_launched,
+		.is_trial = true };
 	char path[PLACE_PATH_MAX];
 	enum err err;
 
+	volume_users_forget();
 	*is_change = false;
 	if (config->is_dev)
 		return (ERR_OK);
-	err = parts_make(&taking, config->data_dir, NULL, why);
+	err = parts_make(&taking, NULL, why);
 	if (err == ERR_OK && config->is_server)
 		err = place_raft_look(
 		    place_path(path, config->data_dir, "raft"), why);
@@ -212,10 +282,9 @@ node_id_keep(const struct config *config, const char *node_id, FILE *report,
 }
 
 enum err
-place_data_make(const struct config *config, char node_id[PLACE_NODE_ID_BYTES],
-    FILE *report, struct buf *why)
+place_data_make(const struct config *config, struct taking *taking,
+    char node_id[PLACE_NODE_ID_BYTES], FILE *report, struct buf *why)
 {
-	struct taking taking = { 0 };
 	enum err err;
 
 	place_node_id(config, node_id);
@@ -223,10 +292,10 @@ place_data_make(const struct config *config, char node_id[PLACE_NODE_ID_BYTES],
 		return (ERR_OK);
 	err = place_data_top_make(config->data_dir, why);
 	if (err == ERR_OK)
-		err = parts_make(&taking, config->data_dir, report, why);
+		err = parts_make(taking, report, why);
 	if (err == ERR_OK)
 		err = node_id_keep(config, node_id, report, why);
 	if (err == ERR_OK)
-		way_back_report(&taking, config->data_dir, report);
+		way_back_report(taking, report);
 	return (err);
 }

@@ -105,6 +105,7 @@ place_set_up(
     const struct setup_options *o, const struct config *config, struct buf *why)
 {
 	FILE *report = o->is_verbose ? stdout : NULL;
+	struct taking taking = { config->data_dir, .is_launched = false };
 	char node_id[PLACE_NODE_ID_BYTES];
 	bool is_change;
 	enum err err;
@@ -116,13 +117,16 @@ place_set_up(
 	else
 		err = launcher_keys_check(config, why);
 	if (err == ERR_OK)
-		err = place_data_look(config, &is_change, why);
+		err = place_data_look(config, false, &is_change, why);
 	if (err == ERR_OK)
 		err = ways_check(config, why);
 	if (err == ERR_OK)
 		err = run_dir_make(o->run_dir, report, why);
 	if (err == ERR_OK)
-		err = place_data_make(config, node_id, report, why);
+		err = place_data_make(config, &taking, node_id, report, why);
+	if (err == ERR_OK && taking.exposure.size > 0)
+		say_error(PLACE_EXPOSED ": %s", buf_text(&taking.exposure));
+	buf_deinit(&taking.exposure);
 	if (err == ERR_OK)
 		err = ways_check(config, why); /* can daemons reach it? */
 	if (err == ERR_OK)

@@ -300,7 +300,7 @@ first_run() {
 	run as_user none timeout 10 "$BATS_FILE_TMPDIR/programs/proconsul" agent "${flags[@]}"
 	echo "$output"
 	[ "$status" -eq 1 ]
-	[[ "$output" == *"==> $data/"*" is owned by "*", not by 61450: run \`chown -R 61450:61450 $data/"*\` ]]
+	[[ "$output" == *"==> $data/"*" is owned by "*", not by 61450: run \`chown -R 61450:61450 $data\`" ]]
 }
 
 bootstrap_says() { # bootstrap_says PATTERN: prints the match
