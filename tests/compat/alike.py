@@ -100,6 +100,11 @@ def leaves(value, path=""):
         yield "%s=%s" % (path[1:], json.dumps(value, ensure_ascii=False))
 
 
+def consuls_part(text):
+    """The text without the lines in which ours says where the mistake in a file is."""
+    return re.sub(r"(?m)^\S+\.(hcl|json):[0-9]+: .*\n", "", text)
+
+
 def masked(masks, real, ours):
     """Returns the leaves of both answers without what the masks cover."""
     sides = [list(leaves(real)), list(leaves(ours))]

@@ -22,7 +22,7 @@ import tempfile
 import zlib
 
 sys.path.insert(0, os.path.dirname(os.path.abspath(__file__)))
-from alike import BUILD, HERE, PATIENCE, PROGRAMS, Alike  # noqa: E402
+from alike import BUILD, HERE, PATIENCE, PROGRAMS, Alike, consuls_part  # noqa: E402
 
 KEYS_ONE_IN = 128  # of the values of keys is in the sample
 TEXTS_ONE_IN = 4
@@ -109,11 +109,6 @@ def text_cases():
                 if kind == "hcl":
                     text = text.replace("%n", "\n").replace("%r", "\r")
                 yield "text " + line[2:].strip(), kind, text
-
-
-def consuls_part(text):
-    """The text without the lines in which ours says where the mistake is."""
-    return re.sub(r"(?m)^\S+\.(hcl|json):[0-9]+: .*\n", "", text)
 
 
 def plain(got):

@@ -11,7 +11,7 @@ import time
 import urllib.request
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "lib"))
-from alike import PATIENCE, Alike           # noqa: E402
+from alike import PATIENCE, Alike, consuls_part  # noqa: E402
 from pair import PORT, Agent, Pair, plain   # noqa: E402
 from record import IS_LATER                 # noqa: E402
 
@@ -163,7 +163,7 @@ def wrong_bootstrap(agent):
             file.write('data_dir = "x" bind_addr = "127.0.0.1"\n'
                        "config_entries { bootstrap = [ { %s } ] }" % entry)
         done = subprocess.run([agent.program, "validate", path], capture_output=True, check=False)
-        yield entry, (done.returncode, done.stderr)
+        yield entry, (done.returncode, consuls_part(done.stderr.decode()).encode())
 
 
 def snapshots(alike, real, ours):
