@@ -114,6 +114,8 @@ class Story:
     def all_well(self):
         self.add_server()
         self.add_server()
+        # A follower applies its first entries a moment after the election.
+        acls.soon(lambda: all(s["Index"] for s in until(here, self.client)["Servers"]), True)
         for look in here, there:
             seen = until(look, self.client)
             daemons = [(d["Name"], d["State"], d["Release"]) for d in seen["Daemons"]]
