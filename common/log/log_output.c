@@ -60,7 +60,8 @@ on_fork_in_child(void)
 	is_prepared = false;
 }
 
-/* The last lines before an abort() may tell its cause. */
+/* The last lines before an abort() may tell its cause. The flush allocates
+ * nothing, and gives up if this thread holds the lock. */
 static void
 on_abort(int number)
 {
@@ -126,6 +127,7 @@ log_output_flush(void)
 {
 	for (size_t i = 0; i < OUTPUT_COUNT; i++)
 		if (outputs[i].has_writer)
+			/* NOLINTNEXTLINE(bugprone-signal-handler): on_abort */
 			log_writer_flush(&outputs[i].writer);
 }
 
