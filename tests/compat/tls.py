@@ -18,7 +18,7 @@ import threading
 
 HERE = os.path.dirname(os.path.abspath(__file__))
 sys.path.insert(0, os.path.join(HERE, "lib"))
-from alike import PATIENCE, Alike     # noqa: E402  (beside this file)
+from alike import PATIENCE, Alike, consuls_part  # noqa: E402  (beside this file)
 from pair import Agent, Pair, until  # noqa: E402
 from record import hide              # noqa: E402
 
@@ -86,13 +86,13 @@ class TlsAgent(Agent):
 
     def reload(self, keys):
         self.configure(BASE | keys)
-        answer = self.call("PUT", "/v1/agent/reload")
+        status, text = self.call("PUT", "/v1/agent/reload")
         self.get("/v1/agent/self")  # our raftd answers this after its reload
-        return answer
+        return status, consuls_part(text + "\n")[:-1]
 
     def logged(self):
         with open(self.log, encoding="utf-8") as log:
-            return log.read()
+            return consuls_part(log.read())
 
     def client(self, pair, keys):
         number = str(next(NUMBERS))

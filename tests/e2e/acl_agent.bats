@@ -235,7 +235,7 @@ monitor_hears() {
 	reload
 	gets 200 "" GET /v1/kv/watched
 	configure 'default_policy = "Deny"'
-	[ "$(as "$MASTER" PUT /v1/agent/reload)" = "Unsupported default ACL policy: Deny" ]
+	[ "$(as "$MASTER" PUT /v1/agent/reload | head -n 1)" = "Unsupported default ACL policy: Deny" ]
 	configure
 	reload
 	gets 403 "" GET /v1/kv/watched

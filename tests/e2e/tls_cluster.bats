@@ -92,7 +92,7 @@ teardown_file() { agents_stop; }
 	not grep -s libssl "/proc/$raftd/maps"
 	echo "ca_file=\"$PEM/ca-key.pem\"" >"$TMP/tls.hcl"
 	run cli reload
-	[[ "$output" == *"Couldn't parse PEM in: $PEM/ca-key.pem)" ]]
+	[[ "$output" == *"Couldn't parse PEM in: $PEM/ca-key.pem)"$'\n'*"tls.hcl:1: ca_file is set here." ]]
 	[ "$(daemon_pid n1 raftd)" = "$raftd" ]
 }
 
