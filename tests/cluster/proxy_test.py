@@ -278,13 +278,15 @@ def guide():
         raise Skip(why)
     with open(ROOT + "/docs/connect.md") as page:
         start, deny = re.findall(r"```sh\n(.*?)```", page.read(), re.S)[:2]
-    script = f"ip link set lo up\n{start}{deny.splitlines()[0]}\n" \
-             f"while {deny.splitlines()[1]}\ndo sleep 0.1; done"
+    # The proxy may log the denial after the caller has seen it, and ends with the shell.
+    script = f"exec >>guide.log; ip link set lo up\n{start}{deny.splitlines()[0]}\n" \
+             f"while {deny.splitlines()[1]}\ndo sleep 0.1; done\n" \
+             "until grep -q 'authz call denied' guide.log; do sleep 0.1; done; cat guide.log >&2"
     done = subprocess.run(
         [*alone, "sh", "-ec", script], cwd=mesh.folder, capture_output=True, text=True, timeout=60,
         env={"PATH": os.path.dirname(os.path.abspath(OURS)) + ":" + os.environ["PATH"]})
     for text in ("Directory listing", "authz call denied"):
-        assert text in done.stdout, done.stdout[-2000:] + done.stderr
+        assert text in done.stderr, done.stderr[-2000:]
 
 
 with Tap() as tap, Mesh(*sys.argv[1:] or ["ours"], ADDRESS) as mesh:
