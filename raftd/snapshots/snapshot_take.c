@@ -205,6 +205,7 @@ snapshot_take_stored(struct raftd *d, const struct store_result *result)
 {
 	const struct snapshot *snapshot = result->snapshot;
 
+	disk_snapshot_stored(d, result);
 	if (result->kind == STORE_SNAPSHOT_FAILED) {
 		snapshot_failed(&d->snapshots, result);
 		fail(d, result->why);
@@ -221,6 +222,7 @@ snapshot_take_stored(struct raftd *d, const struct store_result *result)
 			  .as.snapshot_saved = {
 			      .index = snapshot->index,
 			      .term = snapshot->term,
+			      .is_renewal = result->renewal == RENEWAL_DONE,
 			  },
 		      });
 	snapshot_save_taken(d, NULL);

@@ -98,9 +98,18 @@ db_receipt_begin(struct db *db)
 	    !db_sync_wal(db))
 		return (db_fail(db, ERR_IO, "%s", strerror(errno)));
 	path_print(db, path);
+	/* A file with a bad block may not be writable in place. */
+	if (!is_given)
+		(void)unlink(path);
 	db->receipt_fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 	if (db->receipt_fd < 0)
 		return (fail_errno(db));
+	db->file_fd = open(db->path, O_RDONLY | O_CLOEXEC);
+	if (db->file_fd < 0) {
+		err = db_fail(db, ERR_IO, "%s", strerror(errno));
+		close(db->receipt_fd);
+		return (err);
+	}
 	db->has_receipt = true;
 	/* On a full disk the old receipt stays, which is merely behind. */
 	if (is_given)
