@@ -127,6 +127,8 @@ disk_unreadable(struct raftd *d, enum err err, const char *why)
 void
 disk_log_damaged(struct raftd *d, const char *why)
 {
+	if (d->disk.folder[0] == '\0')
+		fatal("%s", why);
 	d->disk.is_log_damaged = d->disk.wants_snapshot = true;
 	d->disk.ask_at = instant_now();
 	damage_note(d, why);

@@ -56,11 +56,11 @@
 	    "Correct primary_datacenter if it has changed. Otherwise give the CA a new key with ForceWithoutCrossSigning: see proconsul-ca(7).") \
 	\
 	X(LOG_INCOMPLETE, "log-incomplete", DEGRADED, "LogIncomplete", " waits for its log", \
-	    "A server has lost entries of its Raft log. It does not vote or stand for election until a leader has sent it the missing entries.", \
+	    "A server has lost entries of its Raft log. It does not stand for election until a leader has sent it the missing entries, and votes only if it knows where its log ended.", \
 	    "Start the other servers. If no majority of the servers still has its Raft log, recover with peers.json as described in raftd(8).") \
 	\
 	X(DISK_DAMAGED, "disk-damaged", DEGRADED, "DiskDamaged", " has found damaged files", \
-	    "The data that a server has read from its disk differs from what it wrote.", \
+	    "The data that a server has read from its disk differs from what it wrote, or cannot be read.", \
 	    "A server in a cluster repairs itself. For a single server, see Damage in raftd(8). Check the disk and the memory of that machine, then delete raft/damaged* and raft/snapshots/*.damaged in its data directory.") \
 	\
 	X(UNREACHABLE, "server-unreachable", DEGRADED, "ServerUnhealthy", " cannot be reached", \

@@ -75,6 +75,14 @@ raft_receipt_read(const char *folder, struct raft_receipt *out)
 	return (size > 0 && receipt_parse(slice(bytes, (size_t)size), out));
 }
 
+bool
+raft_receipt_has_same_state(
+    const struct raft_receipt *a, const struct raft_receipt *b)
+{
+	return (a->term == b->term && strcmp(a->vote, b->vote) == 0 &&
+		a->log_id == b->log_id && a->is_incomplete == b->is_incomplete);
+}
+
 /* An incomplete log may end at an old configuration without peers. */
 bool
 raft_receipt_has_help(const struct raft_receipt *receipt)

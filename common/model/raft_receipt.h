@@ -37,6 +37,9 @@ void raft_receipt_put(struct buf *, const struct raft_receipt *);
 /* Read the receipt in the folder of a log. Returns false if it is missing,
  * damaged, or of another format. */
 bool raft_receipt_read(const char *folder, struct raft_receipt *);
+/* Compare term, vote and the rest that only a new generation changes. */
+bool raft_receipt_has_same_state(
+    const struct raft_receipt *, const struct raft_receipt *);
 /* Can other servers fill this log? */
 bool raft_receipt_has_help(const struct raft_receipt *);
 

@@ -150,7 +150,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A server has lost entries of its Raft log. It does not vote or stand for election until a leader has sent it the missing entries."
+          summary: "{{ $labels.instance }} reports: A server has lost entries of its Raft log. It does not stand for election until a leader has sent it the missing entries, and votes only if it knows where its log ended."
           description: "proconsul status there names the cause. Start the other servers. If no majority of the servers still has its Raft log, recover with peers.json as described in raftd(8)."
 
       - alert: ProconsulDiskDamaged
@@ -158,7 +158,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The data that a server has read from its disk differs from what it wrote."
+          summary: "{{ $labels.instance }} reports: The data that a server has read from its disk differs from what it wrote, or cannot be read."
           description: "proconsul status there names the cause. A server in a cluster repairs itself. For a single server, see Damage in raftd(8). Check the disk and the memory of that machine, then delete raft/damaged* and raft/snapshots/*.damaged in its data directory."
 
       - alert: ProconsulServerImpaired

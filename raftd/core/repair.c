@@ -1,4 +1,8 @@
-/* Decides what a damaged log has lost; see repair.h. */
+/*
+ * Decides what a damaged log has lost; see repair.h.
+ *
+ * Tests  tests/raftd/damage_test.c, tests/sim/raft_sim.c
+ */
 #include "repair.h"
 
 /*

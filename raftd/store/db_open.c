@@ -469,6 +469,8 @@ db_read_state(struct db *db)
 		err = fail_sqlite(db);
 	sqlite3_finalize(stmt);
 	memcpy(db->next.vote, db->vote.text, sizeof(db->next.vote));
+	if (db->owed.term == 0)
+		db->owed.index = 0; /* half of an end proves nothing */
 	return (err);
 }
 

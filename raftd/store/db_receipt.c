@@ -40,13 +40,6 @@ db_receipt_remove(struct db *db)
 	return (ERR_OK);
 }
 
-static bool
-has_same_state(const struct raft_receipt *a, const struct raft_receipt *b)
-{
-	return (a->term == b->term && strcmp(a->vote, b->vote) == 0 &&
-		a->log_id == b->log_id && a->is_incomplete == b->is_incomplete);
-}
-
 static enum err
 compare(struct db *db, const struct raft_receipt *given)
 {
@@ -58,7 +51,8 @@ compare(struct db *db, const struct raft_receipt *given)
 		return (db_fail(db, ERR_CORRUPT,
 		    "is damaged, as was found while the server ran"));
 	if (has->generation == given->generation &&
-	    has->last_index >= given->last_index && has_same_state(has, given))
+	    has->last_index >= given->last_index &&
+	    raft_receipt_has_same_state(has, given))
 		return (ERR_OK);
 	return (db_fail(db, ERR_CORRUPT,
 	    "has lost writes: it ends at entry %" PRIu64 " in term %" PRIu64

@@ -118,21 +118,34 @@ copy_state(
 
 /* --- What is lost. --- */
 
+/* Rows can also vanish without a trace, so they must agree with the receipt. */
+static bool
+state_read(struct salvage *s)
+{
+	const struct raft_receipt *has = &s->from->next;
+
+	return (db_read_state(s->from) == ERR_OK &&
+		(!s->is_given || has->generation != s->given.generation ||
+		    raft_receipt_has_same_state(has, &s->given)));
+}
+
 /* The servers of a peers.json are not copied, so that log is not taken for
  * whole. */
 static enum standing
 standing_read(struct salvage *s)
 {
-	uint64_t generation;
+	bool is_read = state_read(s);
+	uint64_t generation = s->from->next.generation;
 
-	if (db_read_state(s->from) != ERR_OK) {
+	if (!is_read) {
 		s->from->next = s->given;
 		s->from->owed = (struct log_end){ 0 };
-		return (s->is_given ? STANDING_UNREADABLE : STANDING_UNPROVEN);
 	}
-	generation = s->from->next.generation;
-	if (!s->is_given || generation < s->given.generation ||
-	    s->from->has_recovered)
+	if (!s->is_given || s->from->has_recovered)
+		return (STANDING_UNPROVEN);
+	if (!is_read)
+		return (STANDING_UNREADABLE);
+	if (generation < s->given.generation)
 		return (STANDING_UNPROVEN);
 	return (
 	    generation == s->given.generation ? STANDING_SAME : STANDING_AHEAD);

@@ -897,6 +897,24 @@ run_as_earlier(const char *sql)
 	sqlite3_close(handle);
 }
 
+/* A damaged page can hide a row, here the mark of an incomplete log. */
+static void
+test_lost_row_makes_no_log_whole(void)
+{
+	struct scene scene = scene_make(WITH_PEERS | WITH_CLEAN_END);
+
+	CHECK_EQ(server_open(), ERR_OK);
+	CHECK(db_begin(&db) == ERR_OK &&
+	      db_put_incomplete(&db, true) == ERR_OK &&
+	      db_commit(&db) == ERR_OK);
+	server_close();
+	run_as_earlier("DELETE FROM meta WHERE k = 'incomplete'");
+	CHECK_EQ(server_start(), ERR_OK);
+	CHECK(raft.is_incomplete && raft.owed.index == 0);
+	server_close();
+	scene_free(&scene);
+}
+
 /* The log is long enough for two steps of the migration. */
 static void
 test_kill_during_migration(void)
@@ -985,6 +1003,7 @@ main(void)
 	RUN(test_scrub_finds_damage);
 	RUN(test_kill_during_renewal);
 	RUN(test_deleted_log_takes_no_write);
+	RUN(test_lost_row_makes_no_log_whole);
 	RUN(test_kill_during_migration);
 	RUN(test_writes_of_earlier_release_are_no_damage);
 	if (nftw(folder, remove_inner, 8, FTW_DEPTH | FTW_PHYS) != 0 ||
