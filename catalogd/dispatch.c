@@ -280,7 +280,8 @@ step_forward(struct catalogd *c, struct call *call, const void *request)
 		snapshot_forward(c, call, request, on_snapshot_ours);
 	else if (!forward_is_for_servers(call->method))
 		step_resolve(c, call, request, step_handle);
-	else if (!laggards_refuse(c, call, request) &&
+	else if (!clones_refuse_sync(c, call) &&
+		 !laggards_refuse(c, call, request) &&
 		 !follower_take(c, call, request))
 		forward_call(c, call, request); /* may end in on_ours() */
 }

@@ -20,6 +20,8 @@ struct member {
 	struct serf_member serf;
 	bool is_reported; /* reported by the current gossipd */
 	bool is_doubted;  /* a server that may belong to another cluster */
+	bool is_kept_out; /* another node has its ID (leader/clones.h) */
+	struct instant kept_out_since;
 };
 
 struct members {
@@ -44,6 +46,8 @@ bool members_settled(const struct members *);
 
 /* Returns an empty text if the member has no such tag. */
 struct slice member_tag(const struct serf_member *, const char *name);
+/* Does the member say that another one has its ID? Then it is no server. */
+bool member_is_clone(const struct serf_member *);
 bool member_is_server(const struct serf_member *, const char *datacenter);
 uint16_t member_port(const struct serf_member *); /* the RPC port, or 0 */
 /* The RPC address as "ip:port". */

@@ -17,6 +17,7 @@
 #include "gossipd/keys/keys.h"
 #include "gossipd/keys/pool_keys.h"
 #include "pool.h"
+#include "pool_clones.h"
 #include "pool_log.h"
 #include "pool_notify.h"
 #include "tags.h"
@@ -174,8 +175,10 @@ commands_end(struct pool *pool, const struct gossip_effects *fx)
 static void
 changes_report(struct pool *pool, const struct gossip_effects *fx)
 {
-	for (size_t i = 0; i < fx->notes.count; i++)
+	for (size_t i = 0; i < fx->notes.count; i++) {
 		pool_log_note(pool, &fx->notes.items[i]);
+		pool_clones_note(pool, &fx->notes.items[i]);
+	}
 	for (size_t i = 0; i < fx->changes.count; i++) {
 		pool_log_change(pool, &fx->changes.items[i]);
 		snapshot_change(pool->snapshot, &fx->changes.items[i]);
@@ -439,6 +442,7 @@ net_make(struct pool *pool, const struct config *c)
 	    .what = pool->is_wan ? "serf_wan" : "serf_lan",
 	    .log_name = pool->memberlist_log,
 	    .self = slice_of_text(pool->name),
+	    .advertised = &pool->address,
 	    .keyring = pool->keyring,
 	    .has_clear_in = !c->keys.encrypt_verify_incoming,
 	    .has_clear_out = !c->keys.encrypt_verify_outgoing,
@@ -505,6 +509,9 @@ pool_quit(struct pool *pool)
 {
 	struct pool_command *c = LIST_FIRST(&pool->commands), *next;
 
+	/* The tag reaches only catalogd, which then stops the agent's sync. */
+	pool->told.is_clone = true;
+	pool_announce(pool);
 	pool->has_quit = true;
 	LIST_INIT(&pool->commands);
 	for (; c != NULL; c = next) {

@@ -49,7 +49,8 @@ peers_addresses(struct catalogd *c)
 	struct member *m;
 
 	TAILQ_FOREACH(m, &c->leader.members.list, entry)
-		if (member_is_server(&m->serf, c->daemon->config->datacenter))
+		if (!m->is_kept_out &&
+		    member_is_server(&m->serf, c->daemon->config->datacenter))
 			peers_address(c, &m->serf);
 }
 
@@ -341,7 +342,7 @@ servers_of(struct catalogd *c)
 		const struct serf_member *serf = &m->serf;
 		bool is_later = member_is_later_server(serf);
 
-		if (all.count == RAFT_SERVERS_MAX ||
+		if (all.count == RAFT_SERVERS_MAX || m->is_kept_out ||
 		    member_tag(serf, "id").size > RAFT_NAME_BYTES_MAX ||
 		    !member_is_server(serf, c->daemon->config->datacenter))
 			continue;

@@ -476,7 +476,7 @@ reconcile_all(struct catalogd *c)
 	struct member *m;
 
 	TAILQ_FOREACH(m, &c->leader.members.list, entry)
-		reconcile_member(c, &m->serf);
+		clones_reconcile(c, m);
 	/* A restore renews the leadership, so the old servers go at once. */
 	if (members_settled(&c->leader.members) ||
 	    (c->leader.is_moving_in && grace_left(c) > 0))

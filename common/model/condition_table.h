@@ -87,6 +87,9 @@
 	X(REPLICATION_FAILS, "replication-fails", DEGRADED, "ReplicationFails", " fails to replicate", \
 	    "The leader of a secondary datacenter keeps failing to copy ACLs, configuration entries, intentions or the CA from the primary.", \
 	    "Check the network connection to the primary datacenter, and the permissions of the token in acl.tokens.replication.") \
+	X(CLONED, "node-cloned", DEGRADED, "NodeCloned", " sees two machines with one node ID", \
+	    "Two live machines have the same node ID, usually because a disk was copied with the data directory. The node that had the ID first keeps it, and the other one is kept out of the cluster.", \
+	    "Stop the agent of the copy, empty its data directory, and start it with a name of its own. If the original is the one that is kept out, restart its agent afterwards.") \
 	X(ELSEWHERE, "node-lacks-daemon", DEGRADED, "NodeLacksDaemon", " lacks a daemon", \
 	    "Another agent says that one of its daemons is missing.", \
 	    "Run proconsul status on that machine.") \

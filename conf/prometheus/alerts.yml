@@ -201,6 +201,14 @@ groups:
           summary: "{{ $labels.instance }} reports: The leader of a secondary datacenter keeps failing to copy ACLs, configuration entries, intentions or the CA from the primary."
           description: "proconsul status there names the cause. Check the network connection to the primary datacenter, and the permissions of the token in acl.tokens.replication."
 
+      - alert: ProconsulNodeCloned
+        expr: consul_proconsul_condition{kind="node-cloned"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: Two live machines have the same node ID, usually because a disk was copied with the data directory. The node that had the ID first keeps it, and the other one is kept out of the cluster."
+          description: "proconsul status there names the cause. Stop the agent of the copy, empty its data directory, and start it with a name of its own. If the original is the one that is kept out, restart its agent afterwards."
+
       - alert: ProconsulNodeLacksDaemon
         expr: consul_proconsul_condition{kind="node-lacks-daemon"} > 0
         for: 5m
