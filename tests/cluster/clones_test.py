@@ -34,6 +34,10 @@ def seats(agent):
     return sorted((row["Node"], row["Address"], row["Voter"]) for row in rows)
 
 
+def changes(leader):
+    return leader.logged().count("updating configuration")
+
+
 def begin(f, kind="ours", **settings):
     """Return a server, and a client `c1` with the service web."""
     server = f.server(kind, "s1", "dc1", **settings)
@@ -123,12 +127,12 @@ def of_server(f):
     soon(lambda: seats(servers[0]), wanted)
     leader = next(s for s in servers if s.call("GET", "status/leader") == s.host + ":8300")
     original = next(s for s in servers if s is not leader)
-    index = leader.call("GET", "operator/raft/configuration")["Index"]
+    before = changes(leader)
     for name in "s4", original.name:
         clone = copy(f, original, name, leader, server=True)
         until(leader, KIND, naming(clone, original))
         same(seats(leader), wanted)
-        same(leader.call("GET", "operator/raft/configuration")["Index"], index)
+        same(changes(leader), before)
         clone.kill()
         until(leader, KIND)
 
@@ -149,12 +153,31 @@ def server_away(f):
     original.pause()
     clone = copy(f, original, "s4", leader, server=True, **settings)
     soon(lambda: ("s4", clone.host + ":8300", True) in seats(leader), True)
-    before = leader.call("GET", "operator/raft/configuration")
+    before = changes(leader)
+    assert before > 0
     original.resume()
     wait_for("a condition", lambda: is_named(leader, original, clone), 60)
-    same(leader.call("GET", "operator/raft/configuration")["Index"], before["Index"])
+    same(changes(leader), before)
     clone.kill()
     soon(lambda: (original.name, original.host + ":8300", True) in seats(leader), True)
+
+
+def in_wan(f):
+    """the clone of a server gets no calls from other datacenters"""
+    server, client = begin(f)
+    remote = f.server("ours", "r1", "dc2", wan=server)
+    clone = copy(f, server, "s2", client, server=True, retry_join_wan=[remote.address])
+    until(server, KIND, naming(clone, server))
+
+    def is_tagged():
+        return any("clone" in m["Tags"] for m in remote.get("/v1/agent/members?wan=1") or [])
+
+    wait_for("the tag", is_tagged)
+    remote.wait_for_path("dc1")
+    server.kill()
+    soon(lambda: server.host in remote.error("GET", "kv/ready?dc=dc1&stale"), True)
+    for _ in range(5):
+        assert "No cluster leader" not in remote.error("GET", "kv/ready?dc=dc1&stale")
 
 
 def name_lost(f):
@@ -260,5 +283,6 @@ if __name__ == "__main__":
         of_server,
         through_consul,
         same_name,
+        in_wan,
         name_lost,
     )
