@@ -11,6 +11,7 @@
 #include "common/codec/json.h"
 #include "common/log/log.h"
 #include "common/model/move_key.h"
+#include "gossipd.h"
 #include "gossipd/join/conflict.h"
 #include "gossipd/join/flood.h"
 #include "gossipd/join/leave.h"
@@ -199,6 +200,27 @@ has_effects(const struct gossip_effects *fx)
 }
 
 static void
+clone_tag_set(struct pool *pool)
+{
+	pool->told.is_clone = true;
+	pool_announce(pool);
+}
+
+static void
+note_follow(struct pool *pool, const struct gossip_note *note)
+{
+	const struct gossipd *g = pool->daemon->state;
+
+	if (note->kind == GOSSIP_NOTE_NAME_TAKEN)
+		conflict_resolve(pool, note);
+	if (note->kind != GOSSIP_NOTE_CLONE)
+		return;
+	clone_tag_set(pool);
+	if (g->wan != NULL) /* other datacenters must not call us */
+		clone_tag_set(g->wan);
+}
+
+static void
 effects_do(struct pool *pool, struct gossip_effects *fx)
 {
 	gossip_metrics_effects(&pool->metrics, fx);
@@ -209,8 +231,7 @@ effects_do(struct pool *pool, struct gossip_effects *fx)
 	for (size_t i = 0; i < fx->asked.count; i++)
 		keys_asked(pool, &fx->asked.items[i]);
 	for (size_t i = 0; i < fx->notes.count; i++)
-		if (fx->notes.items[i].kind == GOSSIP_NOTE_NAME_TAKEN)
-			conflict_resolve(pool, &fx->notes.items[i]);
+		note_follow(pool, &fx->notes.items[i]);
 	commands_end(pool, fx);
 	if (fx->has_left)
 		leave_pool_left(pool);
@@ -510,8 +531,7 @@ pool_quit(struct pool *pool)
 	struct pool_command *c = LIST_FIRST(&pool->commands), *next;
 
 	/* The tag reaches only catalogd, which then stops the agent's sync. */
-	pool->told.is_clone = true;
-	pool_announce(pool);
+	clone_tag_set(pool);
 	pool->has_quit = true;
 	LIST_INIT(&pool->commands);
 	for (; c != NULL; c = next) {

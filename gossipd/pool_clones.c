@@ -3,7 +3,6 @@
 #include "address.h"
 #include "common/metrics/condition.h"
 #include "common/model/clone.h"
-#include "gossipd.h"
 
 static struct slice
 cause_of(const struct gossip_clone *clone, struct arena *arena)
@@ -15,31 +14,18 @@ cause_of(const struct gossip_clone *clone, struct arena *arena)
 	    endpoint_print(&clone->holder_address, other)));
 }
 
-static void
-tag_set(struct pool *pool)
-{
-	if (pool == NULL)
-		return;
-	pool->told.is_clone = true;
-	pool_announce(pool);
-}
-
 void
 pool_clones_note(struct pool *pool, const struct gossip_note *note)
 {
-	const struct gossipd *g = pool->daemon->state;
 	struct gossip_clone clones[GOSSIP_CLONES_MAX];
 	struct slice causes[GOSSIP_CLONES_MAX] = { 0 };
 	struct arena arena = { 0 };
 	size_t count;
 
-	if (note->kind == GOSSIP_NOTE_CLONE) {
-		tag_set(pool);
-		tag_set(g->wan); /* other datacenters must not call us */
-	} else if (note->kind != GOSSIP_NOTE_CLAIM &&
-		   note->kind != GOSSIP_NOTE_CLAIM_OVER) {
+	if (note->kind != GOSSIP_NOTE_CLONE &&
+	    note->kind != GOSSIP_NOTE_CLAIM &&
+	    note->kind != GOSSIP_NOTE_CLAIM_OVER)
 		return;
-	}
 	count = gossip_clones(pool->core, clones);
 	for (size_t i = 0; i < count; i++)
 		causes[i] = cause_of(&clones[i], &arena);

@@ -4,7 +4,7 @@
 
 #include "pool.h"
 
-/* If the note is about a clone, update the condition and our tags. */
+/* If the note is about a clone, update the condition. */
 void pool_clones_note(struct pool *, const struct gossip_note *);
 
 #endif

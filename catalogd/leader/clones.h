@@ -13,8 +13,6 @@
 #include <ev.h>
 
 #include "catalogd/members.h"
-#include "common/ipc/ipc.h"
-#include "common/model/rpc_types.h"
 
 struct catalogd;
 
@@ -28,13 +26,5 @@ void clones_init(struct catalogd *);
 bool clones_judge(struct catalogd *, struct member *);
 /* Bring a member into the catalog, unless it is alive and kept out. */
 void clones_reconcile(struct catalogd *, struct member *);
-/* Returns true, with the reason, if a registration would take the ID of a live
- * member. */
-bool clones_refuse_node(
-    struct catalogd *, const struct register_request *, struct buf *why);
-/* Fail a call, and return true, if this agent is a clone whose healthd would
- * write to the catalog. Under the same name, it would undo the original's
- * registrations. */
-bool clones_refuse_sync(struct catalogd *, struct call *);
 
 #endif
