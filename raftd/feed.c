@@ -210,6 +210,8 @@ start_restore(struct raftd *d)
 		give_up(d, err, &why);
 		return;
 	}
+	/* A pause of the event loop costs less than the end of raftd. */
+	feed->restore.is_patient = true;
 	feed->restoring = d->newest;
 	feed->is_checked = false;
 	feed->is_restoring = true;
