@@ -5,7 +5,8 @@
 #include "common/base/xmalloc.h"
 #include "common/model/clone.h"
 
-#define SETTLING SECONDS(30)
+#define SETTLING  SECONDS(30)
+#define RETURNING SECONDS(180)
 
 void
 members_init(struct members *all)
@@ -66,6 +67,13 @@ members_settled(const struct members *all)
 	    instant_since(instant_now(), all->complete_since);
 
 	return (all->is_complete && since.ns >= SETTLING.ns);
+}
+
+bool
+members_may_return(const struct members *all)
+{
+	return (instant_since(instant_now(), all->complete_since).ns <
+		RETURNING.ns);
 }
 
 struct slice

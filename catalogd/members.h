@@ -43,6 +43,9 @@ void members_begin(struct members *);
  * has just started finds the members one by one, so we wait 30 s. (Consul does
  * not wait, and deregisters nodes until it has found them.) */
 bool members_settled(const struct members *);
+/* Has gossipd been up for less than three minutes? Clients that have given up
+ * on the servers try them only every 30 s, and may need several rounds. */
+bool members_may_return(const struct members *);
 
 /* Returns an empty text if the member has no such tag. */
 struct slice member_tag(const struct serf_member *, const char *name);
