@@ -96,6 +96,16 @@ command_find(struct pool *pool, uint64_t id)
 /* --- Messages from the port. --- */
 
 static void
+stranger_note(struct pool *pool, const struct ping *ping)
+{
+	struct gossip_member member;
+
+	if (slice_is(ping->node, pool->name) && ping->source_node.size > 0 &&
+	    !gossip_member_find(pool->core, ping->source_node, &member))
+		pool->stranger = ping->source;
+}
+
+static void
 on_message(
     void *arg, const struct endpoint *from, const struct message *message)
 {
@@ -108,6 +118,8 @@ on_message(
 	event.as.message.message = message;
 	gossip_metrics_heard(&pool->metrics, message);
 	pool_step(pool, &event);
+	if (message->kind == MESSAGE_PING)
+		stranger_note(pool, &message->as.ping);
 }
 
 static void

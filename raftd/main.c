@@ -280,7 +280,8 @@ log_open(struct raftd *d)
 	log_missing_self(&d->raft);
 }
 
-/* With -bootstrap, write the first configuration: this server alone. */
+/* Write the first configuration: this server alone. If it may belong to a
+ * cluster already, catalogd decides that (catalogd/leader/bootstrap.c). */
 static void
 bootstrap(struct raftd *d)
 {

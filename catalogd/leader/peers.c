@@ -326,6 +326,15 @@ is_kept_out(const struct catalogd *c, const struct serf_member *m)
 	return (true);
 }
 
+/* Might the server have begun a cluster of its own? Ours need no such caution:
+ * they would have another log ID, or other peers, which change() looks at. */
+static bool
+is_rival(const struct serf_member *m)
+{
+	return (!member_is_later(m) && member_release(m).size == 0 &&
+		slice_is(member_tag(m, "bootstrap"), "1"));
+}
+
 /* Returns the servers among the members, in the scratch arena. One of a later
  * Consul counts as having left: it could never lead, so as a voter it would
  * only feign tolerance of failures. */
@@ -355,9 +364,7 @@ servers_of(struct catalogd *c)
 			.is_alive = serf->status == MEMBER_ALIVE && !is_later,
 			.has_left = serf->status == MEMBER_LEFT ||
 				    serf->status == MEMBER_NONE || is_later,
-			.is_bootstrap =
-			    !member_is_later(serf) &&
-			    slice_is(member_tag(serf, "bootstrap"), "1"),
+			.is_bootstrap = is_rival(serf),
 		};
 	}
 	return (all);

@@ -557,6 +557,12 @@ by_name(const void *a, const void *b)
 	return (slice_compare(left->name, right->name));
 }
 
+bool
+gossip_allows(const struct gossip *g, const struct endpoint *address)
+{
+	return (swim_is_inside(g, address));
+}
+
 size_t
 gossip_member_count(const struct gossip *g)
 {

@@ -357,6 +357,9 @@ void gossip_catch_up(struct gossip *, struct instant until);
 /* Call this when the keyring gets its first key or loses its last one. */
 void gossip_set_encrypted(struct gossip *, bool);
 
+/* Is the address in a network from which members are accepted? */
+bool gossip_allows(const struct gossip *, const struct endpoint *);
+
 /* All members, in order of their names; lent until the next step. */
 size_t gossip_member_count(const struct gossip *);
 void gossip_members(const struct gossip *, struct arena *,
