@@ -455,8 +455,10 @@ feed_push(struct raftd *d)
 	       edge_queue_size(catalogd(d)) < FEED_QUEUE_BYTES_MAX &&
 	       push_some(d))
 		continue;
-	recent_shrink(
-	    &d->recent, feed->is_on ? feed->sent_index : d->raft.commit_index);
+	/* The renewal of a damaged log needs the entries after its snapshot. */
+	if (!d->disk.is_log_damaged || !d->taking.is_wanted)
+		recent_shrink(&d->recent,
+		    feed->is_on ? feed->sent_index : d->raft.commit_index);
 	if (feed->is_on &&
 	    (feed->is_state_due || feed->sent_is_leader != may_lead(d)))
 		send_state(d);

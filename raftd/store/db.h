@@ -78,6 +78,8 @@ struct db {
 	bool is_unsure;
 	struct raft_name self; /* this server's ID */
 	uint64_t trimmed_to;   /* all later entries must be there */
+	/* Lent to salvage_renew(), or NULL: entries that the file has too. */
+	const struct batch *cached;
 	/* The file as of the last commit, and with the open transaction. */
 	struct raft_receipt done, next;
 	bool has_receipt; /* receipt_fd and file_fd are open */

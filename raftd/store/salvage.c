@@ -235,6 +235,22 @@ draft_make(struct salvage *s, const char *folder, const struct raft_name *self,
 	return (err);
 }
 
+/* Copy the entries after the snapshot from memory, as far as they are there. */
+static enum err
+copy_cached(struct salvage *s)
+{
+	const struct batch *cached = s->from->cached;
+	enum err err;
+
+	if (cached == NULL || cached->count == 0)
+		return (ERR_OK);
+	s->last_term = cached->entries[cached->count - 1].term;
+	err = db_begin(&s->to);
+	if (err == ERR_OK)
+		err = db_put_entries(&s->to, cached);
+	return (err == ERR_OK ? db_commit(&s->to) : err);
+}
+
 /* The open log knows its state and its end, whatever its file says. */
 static enum err
 draft_renew(struct salvage *s, struct buf *why)
@@ -248,7 +264,9 @@ draft_renew(struct salvage *s, struct buf *why)
 	s->last_term = s->snapshot.term;
 	if (err == ERR_OK)
 		err = db_put_snapshot(&s->to, &s->snapshot, SNAPSHOT_INSTALLED);
-	if (err == ERR_OK && s->snapshot.index < old->done.last_index)
+	if (err == ERR_OK)
+		err = copy_cached(s);
+	if (err == ERR_OK && s->to.done.last_index < old->done.last_index)
 		err = copy_entries(s);
 	if (err == ERR_OK && s->to.done.last_index != old->done.last_index)
 		err = db_fail(&s->to, ERR_CORRUPT,

@@ -92,6 +92,11 @@ enum snapshot_origin {
  * (salvage.h). */
 void store_keep_snapshot(
     struct store *, const struct snapshot *, enum snapshot_origin);
+/* Keep a snapshot of our own while the log is damaged. `tail` is NULL, or has
+ * all later entries, which then need not be read. The store takes it over, and
+ * nobody else may hold it. */
+void store_renew(struct store *, const struct snapshot *, struct batch *tail,
+    uint64_t persisted_index);
 
 enum store_result_kind {
 	STORE_WRITTEN,

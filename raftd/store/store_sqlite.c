@@ -38,9 +38,10 @@ enum op_kind {
 struct op {
 	struct op *next;
 	enum op_kind kind;
-	uint64_t epoch;	     /* WRITE: store.epoch when it was queued */
+	uint64_t epoch;	     /* store.epoch when it was queued */
 	struct write write;  /* without its entries */
-	struct batch *batch; /* WRITE: held, dropped by the loop */
+	struct batch *batch; /* WRITE, SNAPSHOT: held, dropped by the loop */
+	uint64_t persisted_index; /* SNAPSHOT */
 	uint64_t first_index;
 	size_t bytes;
 	struct snapshot *snapshot; /* owned */
@@ -260,9 +261,25 @@ reopen(struct store *store, const char *folder)
 	store->damaged_index = 0;
 }
 
+/* Cut the entries that came with a snapshot to those that the file has too.
+ * After a failed write it may still have others that were to be replaced. */
+static const struct batch *
+tail_cut(const struct store *store, struct op *op)
+{
+	struct batch *tail = op->batch;
+	uint64_t end = store->db.done.last_index;
+
+	if (is_void(store, op) && op->persisted_index < end)
+		end = op->persisted_index;
+	while (tail != NULL && tail->count > 0 &&
+	       tail->entries[tail->count - 1].index > end)
+		tail->count--;
+	return (tail);
+}
+
 /* The servers of a peers.json are not copied, but soon become an entry. */
 static void
-renew(struct store *store, struct store_result *result)
+renew(struct store *store, struct op *op, struct store_result *result)
 {
 	char folder[sizeof(store->db.folder)];
 	struct buf why = { 0 };
@@ -272,7 +289,9 @@ renew(struct store *store, struct store_result *result)
 	if (!store->db.done.is_damaged || result->origin != SNAPSHOT_OURS ||
 	    folder[0] == '\0' || store->db.has_recovered)
 		return;
+	store->db.cached = tail_cut(store, op);
 	err = salvage_renew(&store->db, result->snapshot, &why);
+	store->db.cached = NULL;
 	if (err == ERR_OK) {
 		reopen(store, folder);
 		result->renewal = RENEWAL_DONE;
@@ -296,7 +315,7 @@ run_snapshot(struct store *store, struct op *op)
 	    result.why, sizeof(result.why));
 
 	if (err == ERR_OK)
-		renew(store, &result);
+		renew(store, op, &result);
 	if (err == ERR_OK && result.renewal != RENEWAL_DONE) {
 		err = db_put_snapshot(&store->db, op->snapshot, op->origin);
 		result.is_unsure = err != ERR_OK && store->db.is_unsure;
@@ -591,9 +610,8 @@ store_keep_known(struct store *store, const struct commit_mark *known)
 	queue(store, op);
 }
 
-void
-store_keep_snapshot(struct store *store, const struct snapshot *snapshot,
-    enum snapshot_origin origin)
+static struct op *
+snapshot_op(const struct snapshot *snapshot, enum snapshot_origin origin)
 {
 	struct op *op = xcalloc(1, sizeof(*op));
 
@@ -601,6 +619,25 @@ store_keep_snapshot(struct store *store, const struct snapshot *snapshot,
 	op->snapshot = xmalloc(sizeof(*snapshot));
 	*op->snapshot = *snapshot;
 	op->origin = origin;
+	return (op);
+}
+
+void
+store_keep_snapshot(struct store *store, const struct snapshot *snapshot,
+    enum snapshot_origin origin)
+{
+	queue(store, snapshot_op(snapshot, origin));
+}
+
+void
+store_renew(struct store *store, const struct snapshot *snapshot,
+    struct batch *tail, uint64_t persisted_index)
+{
+	struct op *op = snapshot_op(snapshot, SNAPSHOT_OURS);
+
+	op->epoch = store->epoch;
+	op->batch = tail;
+	op->persisted_index = persisted_index;
 	queue(store, op);
 }
 
