@@ -11,7 +11,8 @@
 
 /* The pause before a read is tried again doubles from the first to the last. */
 #define PAUSE_FIRST_US 10000
-#define PAUSE_LAST_US  1280000
+#define PAUSE_LAST_US  640000
+#define PATIENCE_US    2500000
 
 /* Close a file. Returns false, and the errno of the first failure, unless both
  * the work before and close() went well. */
@@ -41,13 +42,17 @@ file_is_disk_error(int error)
 ssize_t
 file_read_patiently(int fd, void *to, size_t size, off_t at)
 {
-	for (useconds_t pause = PAUSE_FIRST_US;; pause *= 2) {
+	useconds_t pause = PAUSE_FIRST_US, waited = 0;
+
+	for (;;) {
 		ssize_t got = TEMP_FAILURE_RETRY(pread(fd, to, size, at));
 
 		if (got >= 0 || !file_is_disk_error(errno) ||
-		    pause > PAUSE_LAST_US)
+		    waited >= PATIENCE_US)
 			return (got);
 		usleep(pause);
+		waited += pause;
+		pause = MIN(2 * pause, PAUSE_LAST_US);
 	}
 }
 

@@ -70,11 +70,14 @@ def all_disks_full(f):
         contains(wait_for("a failed write", lambda: refusal(leader)), "disk is full")
         # Followers without a leader would have stood for election by then.
         until = time.monotonic() + 2 * STEADY["raft_multiplier"]
-        while time.monotonic() < until:
+
+        def has_lasted():
             for server in servers:
                 contains(refusal(server) or "", "disk is full")
             reads_go_on(servers, "old")
-            time.sleep(0.5)
+            return time.monotonic() >= until
+
+        wait_for("the time of an election", has_lasted, 90)
         for free in frees:
             free()
         share(leader, servers, "new")
