@@ -329,11 +329,15 @@ may_catch_up(const struct raftd *d)
 		term <= d->feed.sent_term);
 }
 
-/* Forget the last contact, which was that of a later state. */
+/* Forget the last contact, which was that of a later state. The new state has
+ * one again when it reaches what the leader had last committed. */
 static void
 contact_forget(struct raftd *d)
 {
-	d->raft.freshness = (struct freshness){ 0 };
+	struct commit_point newest = d->raft.freshness.newest;
+
+	d->raft.freshness =
+	    (struct freshness){ .awaited = newest, .newest = newest };
 	d->feed.contact = (struct raft_contact){ 0 };
 }
 
