@@ -280,8 +280,7 @@ log_open(struct raftd *d)
 	log_missing_self(&d->raft);
 }
 
-/* Write the first configuration: this server alone. If it may belong to a
- * cluster already, catalogd decides that (catalogd/leader/bootstrap.c). */
+/* With -bootstrap, write the first configuration: this server alone. */
 static void
 bootstrap(struct raftd *d)
 {
@@ -329,7 +328,6 @@ raftd_start(struct daemon *daemon)
 	fitness_init(d);
 	log_open(d);
 	alarms_start(d);
-	scrub_pace_start(d);
 	if (daemon->config->is_bootstrap)
 		bootstrap(d);
 	raftd_step(d, &(struct event){ .kind = RAFT_START });
@@ -380,7 +378,8 @@ raftd_stop(struct daemon *daemon)
 	struct raftd *d = daemon->state;
 
 	if (d->store != NULL)
-		disk_close(d);
+		known_keep(d);
+	store_close(d->store); /* writes what is queued */
 }
 
 static const struct daemon_spec spec = {

@@ -23,8 +23,7 @@ on_follow(struct daemon *daemon, struct call *call, const void *request)
 
 	(void)call;
 	if (self(daemon)->store != NULL)
-		feed_start(self(daemon),
-		    (struct log_end){ follow->term, follow->index });
+		feed_start(self(daemon), follow->index);
 }
 
 static void

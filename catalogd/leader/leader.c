@@ -30,7 +30,6 @@ leader_member_name(struct catalogd *c, struct slice id)
 
 	TAILQ_FOREACH(m, &c->leader.members.list, entry)
 		if (slice_equal(member_tag(&m->serf, "id"), id) &&
-		    !m->is_kept_out &&
 		    (name.size == 0 || m->serf.status == MEMBER_ALIVE))
 			name = m->serf.name;
 	return (name);
@@ -124,7 +123,7 @@ leader_member(struct catalogd *c, const struct serf_member *serf)
 
 	need_log(c, serf);
 	m = members_put(&c->leader.members, serf);
-	if (!clones_judge(c, m) && member_is_server(&m->serf, datacenter)) {
+	if (member_is_server(&m->serf, datacenter)) {
 		c->senders.valid_until.ns = 0;
 		legacy_on_member(c, &m->serf);
 		peers_address(c, &m->serf);
@@ -133,7 +132,7 @@ leader_member(struct catalogd *c, const struct serf_member *serf)
 		autopilot_wake(c);
 	}
 	if (c->leader.is_leading)
-		clones_reconcile(c, m);
+		reconcile_member(c, &m->serf);
 }
 
 static void
@@ -250,7 +249,6 @@ leader_init(struct catalogd *c)
 
 	members_init(&l->members);
 	missing_init(c);
-	clones_init(c);
 	peers_init(c);
 	reconcile_init(c);
 	tree_init(&l->session_timers);

@@ -249,8 +249,7 @@
 /* From catalogd: send me all entries after this index (0: from the beginning,
  * with a snapshot if needed), and each new one. */
 #define RAFT_FOLLOW(F) \
-	F(U64, _, index, "Index", 0, 0) \
-	F(U64, _, term, "Term", 0, 0) /* of that entry; 0 from earlier releases */
+	F(U64, _, index, "Index", 0, 0)
 
 /* From catalogd: append this entry. Committed or Refused returns the same
  * id. */
