@@ -30,6 +30,7 @@
 #include "catalogd/acl/trial.h"
 #include "catalogd/follow/client.h"
 #include "catalogd/status/meter.h"
+#include "catalogd/write/node_id.h"
 #include "common/codec/box.h"
 #include "common/codec/msgpack.h"
 #include "common/ipc/mark.h"
@@ -280,7 +281,8 @@ step_forward(struct catalogd *c, struct call *call, const void *request)
 		snapshot_forward(c, call, request, on_snapshot_ours);
 	else if (!forward_is_for_servers(call->method))
 		step_resolve(c, call, request, step_handle);
-	else if (!laggards_refuse(c, call, request) &&
+	else if (!node_id_refuse_sync(c, call) &&
+		 !laggards_refuse(c, call, request) &&
 		 !follower_take(c, call, request))
 		forward_call(c, call, request); /* may end in on_ours() */
 }

@@ -83,6 +83,7 @@ void on_leave(struct daemon *, struct call *, const void *);
 /* --- on_notices.c --- */
 void on_member_changed(struct daemon *, struct call *, const void *);
 void on_wan_changed(struct daemon *, struct call *, const void *);
+void on_searched(struct daemon *, struct call *, const void *);
 void on_reloaded(struct daemon *, struct call *, const void *);
 void on_log_line(struct daemon *, struct call *, const void *);
 void on_agent_monitor(struct daemon *, struct call *, const void *);

@@ -3,8 +3,10 @@
 
 #include "members.h"
 #include "common/base/xmalloc.h"
+#include "common/model/clone.h"
 
-#define SETTLING SECONDS(30)
+#define SETTLING  SECONDS(30)
+#define RETURNING SECONDS(180)
 
 void
 members_init(struct members *all)
@@ -65,6 +67,13 @@ members_settled(const struct members *all)
 	    instant_since(instant_now(), all->complete_since);
 
 	return (all->is_complete && since.ns >= SETTLING.ns);
+}
+
+bool
+members_may_return(const struct members *all)
+{
+	return (instant_since(instant_now(), all->complete_since).ns <
+		RETURNING.ns);
 }
 
 struct slice
@@ -164,12 +173,18 @@ has_numbers(const struct serf_member *m)
 }
 
 bool
+member_is_clone(const struct serf_member *m)
+{
+	return (member_tag(m, CLONE_TAG).size > 0);
+}
+
+bool
 member_is_server(const struct serf_member *m, const char *datacenter)
 {
-	return (slice_is(member_tag(m, "role"), "consul") &&
-		slice_is(member_tag(m, "dc"), datacenter) &&
-		member_port(m) != 0 && has_numbers(m) &&
-		has_version(member_tag(m, "build")));
+	return (
+	    slice_is(member_tag(m, "role"), "consul") && !member_is_clone(m) &&
+	    slice_is(member_tag(m, "dc"), datacenter) && member_port(m) != 0 &&
+	    has_numbers(m) && has_version(member_tag(m, "build")));
 }
 
 struct slice

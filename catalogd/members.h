@@ -20,6 +20,8 @@ struct member {
 	struct serf_member serf;
 	bool is_reported; /* reported by the current gossipd */
 	bool is_doubted;  /* a server that may belong to another cluster */
+	bool is_kept_out; /* another node has its ID (leader/clones.h) */
+	struct instant kept_out_since;
 };
 
 struct members {
@@ -41,9 +43,14 @@ void members_begin(struct members *);
  * has just started finds the members one by one, so we wait 30 s. (Consul does
  * not wait, and deregisters nodes until it has found them.) */
 bool members_settled(const struct members *);
+/* Has gossipd been up for less than three minutes? Clients that have given up
+ * on the servers try them only every 30 s, and may need several rounds. */
+bool members_may_return(const struct members *);
 
 /* Returns an empty text if the member has no such tag. */
 struct slice member_tag(const struct serf_member *, const char *name);
+/* Does the member say that another one has its ID? Then it is no server. */
+bool member_is_clone(const struct serf_member *);
 bool member_is_server(const struct serf_member *, const char *datacenter);
 uint16_t member_port(const struct serf_member *); /* the RPC port, or 0 */
 /* The RPC address as "ip:port". */

@@ -186,6 +186,7 @@ static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_Raft_Stats] = on_routed,
 	[METHOD_Serf_MemberChanged] = on_member_changed,
 	[METHOD_Serf_WANChanged] = on_wan_changed,
+	[METHOD_Serf_Searched] = on_searched,
 	[METHOD_Serf_EventHeard] = on_event_heard,
 	[METHOD_Raft_Refused] = on_raft_refused,
 	[METHOD_Raft_Committed] = on_raft_committed,

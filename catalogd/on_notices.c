@@ -27,6 +27,15 @@ on_wan_changed(struct daemon *d, struct call *call, const void *request)
 		peers_check(catalogd_of(d)); /* ends in legacy_on_leading() */
 }
 
+void
+on_searched(struct daemon *d, struct call *call, const void *request)
+{
+	(void)call;
+	(void)request;
+	catalogd_of(d)->bootstrap.has_searched = true;
+	bootstrap_check(catalogd_of(d));
+}
+
 /* healthd reloads first, and answers the API. Then we take the result, be it a
  * refusal, and notify the other daemons. */
 void

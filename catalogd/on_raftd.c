@@ -130,7 +130,8 @@ on_raft_contact(struct daemon *d, struct call *call, const void *request)
 void
 raftd_up(struct catalogd *c)
 {
-	struct raft_follow follow = { .index = c->applied };
+	struct raft_follow follow = { .index = c->applied,
+		.term = c->applied_term };
 
 	c->raft.is_known = false;
 	if (edge_notify(c->daemon->edges[DAEMON_raftd], METHOD_Raft_Follow,
@@ -369,10 +370,11 @@ load_done(struct catalogd *c, struct snapshot_load *load,
 	changelog_inherit(c->state, load->lineage, piece->index);
 	c->proposals.identity = 0;
 	retention_loaded(c, &load->changelog, piece->index);
-	/* Do not show the state before the entries after the snapshot are
-	 * applied. */
+	/* Do not show an older state than before. It counts again when raftd
+	 * reports a contact, which means that it has caught up with a leader.
+	 */
 	if (piece->index < c->applied)
-		c->raft.has_replayed = false;
+		c->raft.has_replayed = c->raft.contact.has_contact = false;
 	c->applied = piece->index;
 	c->applied_term = piece->term;
 	snapshot_load_deinit(load);

@@ -7,6 +7,7 @@
 #include "gossipd/join/flood.h"
 #include "gossipd/join/leave.h"
 #include "gossipd/join/retry.h"
+#include "gossipd/join/search.h"
 #include "gossipd/telemetry/sinks.h"
 #include "missing.h"
 #include "pool.h"
@@ -18,6 +19,7 @@ struct gossipd {
 	struct pool *wan; /* NULL on clients, and if ports.serf_wan is off */
 	struct leave leave;
 	struct retry lan_retry, wan_retry;
+	struct search search;
 	struct flood flood;
 	struct coord_sender coord_sender;
 	struct events events;

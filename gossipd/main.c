@@ -82,6 +82,7 @@ gossipd_start(struct daemon *d)
 	pool_start(g->lan);
 	missing_start(&g->missing, g->lan);
 	retry_start(&g->lan_retry, g->lan);
+	search_start(&g->search, &g->lan_retry, g->wan);
 	coord_send_start(&g->coord_sender, g->lan);
 	g->sinks = sinks_start(d);
 }
@@ -92,6 +93,7 @@ gossipd_turn(struct daemon *d)
 	struct gossipd *g = d->state;
 
 	missing_turn(&g->missing);
+	rejoin_turn(&g->lan_retry.rejoin, g->lan);
 	pool_turn(g->wan);
 	pool_turn(g->lan);
 	resume_turn(d);
@@ -128,6 +130,7 @@ on_peer(struct daemon *d, struct edge *edge, bool is_up)
 	pool_notify_all(g->lan);
 	if (g->wan != NULL)
 		pool_notify_all(g->wan);
+	search_tell(&g->search);
 }
 
 int

@@ -38,9 +38,10 @@ struct net_handlers {
 struct net_options {
 	const char *address; /* lent for net_open() */
 	int port;
-	const char *what;	 /* the port's name in errors: "serf_lan" */
-	const char *log_name;	 /* lent */
-	struct slice self;	 /* our name; lent */
+	const char *what;     /* the port's name in errors: "serf_lan" */
+	const char *log_name; /* lent */
+	struct slice self;    /* our name; lent */
+	const struct endpoint *advertised; /* lent; may be NULL */
 	struct keyring *keyring; /* lent; may be empty, and get keys later */
 	bool has_clear_in;	 /* accept unencrypted messages, too */
 	bool has_clear_out;	 /* send unencrypted messages */

@@ -174,13 +174,24 @@ stream_open(struct stream *s, struct slice *message)
 	return (err == ERR_OK ? NULL : WHY_NO_KEY);
 }
 
+/* A former address may still lead to us. We must not answer our own ping to it,
+ * or we would take ourselves for a clone. */
+static bool
+is_own_ping(const struct net_options *o, const struct ping *ping)
+{
+	return (o->advertised != NULL &&
+		endpoint_equal(&ping->source, o->advertised) &&
+		slice_equal(ping->source_node, o->self));
+}
+
 static void
 their_ping(struct stream *s, const struct ping *ping)
 {
 	struct stream_message ack = { .kind = STREAM_HAS_ACK };
 
-	if (ping->node.size > 0 &&
-	    !slice_equal(ping->node, s->net->options.self)) {
+	if ((ping->node.size > 0 &&
+		!slice_equal(ping->node, s->net->options.self)) ||
+	    is_own_ping(&s->net->options, ping)) {
 		stream_free(s);
 		return;
 	}

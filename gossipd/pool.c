@@ -11,12 +11,14 @@
 #include "common/codec/json.h"
 #include "common/log/log.h"
 #include "common/model/move_key.h"
+#include "gossipd.h"
 #include "gossipd/join/conflict.h"
 #include "gossipd/join/flood.h"
 #include "gossipd/join/leave.h"
 #include "gossipd/keys/keys.h"
 #include "gossipd/keys/pool_keys.h"
 #include "pool.h"
+#include "pool_clones.h"
 #include "pool_log.h"
 #include "pool_notify.h"
 #include "tags.h"
@@ -94,6 +96,16 @@ command_find(struct pool *pool, uint64_t id)
 /* --- Messages from the port. --- */
 
 static void
+stranger_note(struct pool *pool, const struct ping *ping)
+{
+	struct gossip_member member;
+
+	if (slice_is(ping->node, pool->name) && ping->source_node.size > 0 &&
+	    !gossip_member_find(pool->core, ping->source_node, &member))
+		pool->stranger = ping->source;
+}
+
+static void
 on_message(
     void *arg, const struct endpoint *from, const struct message *message)
 {
@@ -106,6 +118,8 @@ on_message(
 	event.as.message.message = message;
 	gossip_metrics_heard(&pool->metrics, message);
 	pool_step(pool, &event);
+	if (message->kind == MESSAGE_PING)
+		stranger_note(pool, &message->as.ping);
 }
 
 static void
@@ -174,8 +188,10 @@ commands_end(struct pool *pool, const struct gossip_effects *fx)
 static void
 changes_report(struct pool *pool, const struct gossip_effects *fx)
 {
-	for (size_t i = 0; i < fx->notes.count; i++)
+	for (size_t i = 0; i < fx->notes.count; i++) {
 		pool_log_note(pool, &fx->notes.items[i]);
+		pool_clones_note(pool, &fx->notes.items[i]);
+	}
 	for (size_t i = 0; i < fx->changes.count; i++) {
 		pool_log_change(pool, &fx->changes.items[i]);
 		snapshot_change(pool->snapshot, &fx->changes.items[i]);
@@ -196,6 +212,27 @@ has_effects(const struct gossip_effects *fx)
 }
 
 static void
+clone_tag_set(struct pool *pool)
+{
+	pool->told.is_clone = true;
+	pool_announce(pool);
+}
+
+static void
+note_follow(struct pool *pool, const struct gossip_note *note)
+{
+	const struct gossipd *g = pool->daemon->state;
+
+	if (note->kind == GOSSIP_NOTE_NAME_TAKEN)
+		conflict_resolve(pool, note);
+	if (note->kind != GOSSIP_NOTE_CLONE)
+		return;
+	clone_tag_set(pool);
+	if (g->wan != NULL) /* other datacenters must not call us */
+		clone_tag_set(g->wan);
+}
+
+static void
 effects_do(struct pool *pool, struct gossip_effects *fx)
 {
 	gossip_metrics_effects(&pool->metrics, fx);
@@ -206,8 +243,7 @@ effects_do(struct pool *pool, struct gossip_effects *fx)
 	for (size_t i = 0; i < fx->asked.count; i++)
 		keys_asked(pool, &fx->asked.items[i]);
 	for (size_t i = 0; i < fx->notes.count; i++)
-		if (fx->notes.items[i].kind == GOSSIP_NOTE_NAME_TAKEN)
-			conflict_resolve(pool, &fx->notes.items[i]);
+		note_follow(pool, &fx->notes.items[i]);
 	commands_end(pool, fx);
 	if (fx->has_left)
 		leave_pool_left(pool);
@@ -439,6 +475,7 @@ net_make(struct pool *pool, const struct config *c)
 	    .what = pool->is_wan ? "serf_wan" : "serf_lan",
 	    .log_name = pool->memberlist_log,
 	    .self = slice_of_text(pool->name),
+	    .advertised = &pool->address,
 	    .keyring = pool->keyring,
 	    .has_clear_in = !c->keys.encrypt_verify_incoming,
 	    .has_clear_out = !c->keys.encrypt_verify_outgoing,
@@ -505,6 +542,8 @@ pool_quit(struct pool *pool)
 {
 	struct pool_command *c = LIST_FIRST(&pool->commands), *next;
 
+	/* The tag reaches only catalogd, which then stops the agent's sync. */
+	clone_tag_set(pool);
 	pool->has_quit = true;
 	LIST_INIT(&pool->commands);
 	for (; c != NULL; c = next) {

@@ -55,6 +55,8 @@ struct pool {
 	struct keyring *keyring;
 	char keyring_path[POOL_PATH_MAX]; /* "": there is no file */
 	struct snapshot *snapshot;	  /* NULL: there is no file */
+	/* The last unknown member that has pinged us by name (rejoin.h). */
+	struct endpoint stranger;
 	struct snapshot_past past;
 	struct arena past_arena;
 	struct pool_commands commands;

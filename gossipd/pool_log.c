@@ -69,6 +69,13 @@ static const struct {
 	[GOSSIP_NOTE_ADDRESS_CHANGED] = { LOG_LEVEL_INFO, false, false,
 	    "memberlist: Updating address for left or failed node %n from %o "
 	    "to %a" },
+	[GOSSIP_NOTE_CLONE] = { LOG_LEVEL_ERROR, true, false,
+	    "serf: The live member '%n' at %a has the node ID of this agent, "
+	    "which stays out until it is restarted" },
+	[GOSSIP_NOTE_CLAIM] = { LOG_LEVEL_WARN, true, true,
+	    "serf: '%n' at %a has the node ID of a live member" },
+	[GOSSIP_NOTE_CLAIM_OVER] = { LOG_LEVEL_INFO, true, true,
+	    "serf: No longer watching '%n' at %a as a clone" },
 	[GOSSIP_NOTE_BAD_VERSION] = { LOG_LEVEL_WARN, false, true,
 	    "memberlist: Ignoring an alive message for '%n' because its "
 	    "protocol version makes no sense" },

@@ -180,11 +180,12 @@ resume_start(struct daemon *d)
 	ev_timer_start(d->loop, &r->pace);
 }
 
-/* retry.c forgets the past once it has joined a member, or tried all. */
+/* rejoin.c forgets the past once it has tried all members. */
 static bool
-is_rejoining(const struct pool *pool)
+is_rejoining(const struct retry *r)
 {
-	return (pool != NULL && pool->past.count > 1);
+	return (r->pool != NULL && r->pool->past.count > 1 &&
+		!r->rejoin.has_joined);
 }
 
 void
@@ -197,8 +198,8 @@ resume_turn(struct daemon *d)
 	if (r->gate.is_open)
 		return;
 	waited = instant_since(instant_now(), r->begun);
-	if ((is_rejoining(g->lan) && waited.ns < LAN_WAIT.ns) ||
-	    (is_rejoining(g->wan) && waited.ns < WAN_WAIT.ns))
+	if ((is_rejoining(&g->lan_retry) && waited.ns < LAN_WAIT.ns) ||
+	    (is_rejoining(&g->wan_retry) && waited.ns < WAN_WAIT.ns))
 		return;
 	ev_timer_stop(d->loop, &r->pace);
 	gate_open(&r->gate, d);

@@ -3,6 +3,7 @@
 
 #include "common/base/release.h"
 #include "common/codec/msgpack.h"
+#include "common/model/clone.h"
 #include "common/model/move_key.h"
 #include "common/model/restart.h"
 #include "common/tls/tls_files.h"
@@ -110,6 +111,8 @@ tags_of_config(const struct config *c, bool is_wan,
 	tag_add(&tags, "build",
 	    arena_printf(arena, PROCONSUL_VERSION ":" PROCONSUL_VERSION "+%s",
 		release_text()));
+	if (told->is_clone)
+		tag_add_text(&tags, CLONE_TAG, "1");
 	tag_add_text(&tags, "dc", c->datacenter);
 	if (told->has_ft_si)
 		tag_add_text(&tags, "ft_si", "1");

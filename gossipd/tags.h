@@ -14,6 +14,7 @@ struct told_tags {
 	bool are_acls_ready; /* the agent has left their legacy mode */
 	bool has_ft_si;	     /* intentions are served as entries */
 	bool is_restarting;  /* common/model/restart.h */
+	bool is_clone;	     /* common/model/clone.h */
 	char log_id[17];     /* of a server's Raft log; "": none */
 	char move[80];	     /* common/model/move_key.h; "": none */
 	bool is_missing[DAEMON_COUNT]; /* missing.h */

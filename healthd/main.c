@@ -174,6 +174,7 @@ turn(struct daemon *d)
 		catalog_push(h);
 	waiters_answer(h);
 	service_waiters_answer(h);
+	resume_reserve(h, now);
 	timer_set(h, now);
 }
 

@@ -1,6 +1,8 @@
 /* The planned end, and the start after it; see resume.h. */
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "common/base/file.h"
@@ -15,6 +17,80 @@
 #define ASK_DEADLINE   SECONDS(2)
 /* Calls that still wait for the catalog then are repeated by the successor. */
 #define CATALOG_WAIT MILLISECONDS(500)
+
+#define RESERVE_NAME	    "reserve"
+#define RESERVE_CHECK_BYTES 512 /* enough for a check without its output */
+#define RESERVE_STEP_BYTES  16384
+#define RESERVE_RETRY	    SECONDS(10)
+
+/* --- The reserve. --- */
+
+static int
+reserve_open(const struct healthd *h, int flags)
+{
+	return (openat(h->persist.states, RESERVE_NAME,
+	    O_WRONLY | O_NOFOLLOW | O_CLOEXEC | flags, 0600));
+}
+
+static bool
+reserve_grow(const struct healthd *h, size_t size)
+{
+	static const uint8_t zeros[RESERVE_STEP_BYTES];
+	int fd = reserve_open(h, O_CREAT | O_APPEND);
+	struct stat st;
+	bool is_ok;
+
+	if (fd < 0)
+		return (false);
+	is_ok = fstat(fd, &st) == 0;
+	for (; is_ok && (size_t)st.st_size < size; st.st_size += sizeof(zeros))
+		is_ok =
+		    file_write_open(fd, (struct slice){ zeros, sizeof(zeros) });
+	close(fd);
+	return (is_ok);
+}
+
+/* A failure is not logged: it matters only if resume_save() fails too. */
+void
+resume_reserve(struct healthd *h, struct instant now)
+{
+	struct resume *r = &h->resume;
+	size_t size = h->local.checks.count * RESERVE_CHECK_BYTES;
+
+	if (h->persist.states < 0 || !r->gate.is_open ||
+	    size <= r->reserve_size || instant_before(now, r->reserve_retry))
+		return;
+	if (reserve_grow(h, size))
+		r->reserve_size = size;
+	else
+		r->reserve_retry = instant_add(now, RESERVE_RETRY);
+}
+
+/* Overwrite the start of the reserve, and make it the successor's file. The
+ * rest stays, so that the room is still there for the next restart. */
+static bool
+reserve_use(const struct healthd *h, struct slice content)
+{
+	int folder = h->persist.states, fd = reserve_open(h, 0);
+	bool is_written = fd >= 0 && file_write_open(fd, content);
+
+	if (fd >= 0)
+		close(fd);
+	return (is_written &&
+		renameat(folder, RESERVE_NAME, folder, FILE_NAME) == 0);
+}
+
+/* Remove the predecessor's file. If it was the reserve, it is so again. */
+static void
+reserve_regain(const struct healthd *h)
+{
+	int folder = h->persist.states, fd = reserve_open(h, 0);
+
+	if (fd >= 0)
+		close(fd);
+	if (fd >= 0 || renameat(folder, FILE_NAME, folder, RESERVE_NAME) != 0)
+		(void)unlinkat(folder, FILE_NAME, 0);
+}
 
 /* --- The end. --- */
 
@@ -70,7 +146,7 @@ progress_of(const struct local_check *c, struct instant now)
 }
 
 static void
-checks_put(const struct healthd *h, struct buf *out)
+checks_put(const struct healthd *h, bool has_texts, struct buf *out)
 {
 	const struct local *l = &h->local;
 	struct saved_progress all = {
@@ -85,14 +161,27 @@ checks_put(const struct healthd *h, struct buf *out)
 	for (size_t i = 0; i < l->checks.count; i++) {
 		const struct local_check *c =
 		    (const struct local_check *)l->checks.rows[i];
+		struct check_progress p = progress_of(c, now);
 
+		if (!has_texts)
+			p.output = p.note = p.held_output = SLICE("");
 		if (!c->mark.is_deleted && !c->is_unproven &&
 		    c->kind != CHECK_MAINTENANCE)
-			all.checks.items[all.checks.count++] =
-			    progress_of(c, now);
+			all.checks.items[all.checks.count++] = p;
 	}
+	buf_reset(out);
 	type_encode(&saved_progress_type, &all, out);
 	arena_deinit(&arena);
+}
+
+/* If the outputs of the checks do not fit, their statuses still do. */
+static bool
+save_to_reserve(const struct healthd *h, struct buf *bytes)
+{
+	if (reserve_use(h, buf_slice(bytes)))
+		return (true);
+	checks_put(h, false, bytes);
+	return (reserve_use(h, buf_slice(bytes)));
 }
 
 /* While the gate is closed, the predecessor's file is still the latest. */
@@ -107,16 +196,30 @@ resume_save(struct daemon *d)
 	if (h->persist.states < 0 || !daemon_is_draining(d) ||
 	    !h->resume.gate.is_open || h->local.checks.count == 0)
 		return;
-	checks_put(h, &bytes);
+	checks_put(h, true, &bytes);
 	if (!file_replace(&update, buf_slice(&bytes))) {
+		int error = errno;
+
 		file_discard(&update);
-		log_warn("agent", "Failed to write checks/state/" FILE_NAME,
-		    "error=\"%s\"", strerror(errno));
+		if (!save_to_reserve(h, &bytes))
+			log_warn("agent",
+			    "Failed to write checks/state/" FILE_NAME,
+			    "error=\"%s\"", strerror(error));
 	}
 	buf_deinit(&bytes);
 }
 
 /* --- The start. --- */
+
+/* The rest of the reserve may follow the object. */
+static bool
+saved_decode(
+    const struct resume *r, struct arena *arena, struct saved_progress *all)
+{
+	struct reader from = reader(buf_slice(&r->saved));
+
+	return (type_decode(&saved_progress_type, &from, arena, all) == ERR_OK);
+}
 
 /* Returns whether the file is of a restart of the whole agent whose grace still
  * lasts. A monotonic clock that went back shows a reboot. */
@@ -125,8 +228,7 @@ is_agent_restart(const struct resume *r)
 {
 	struct saved_progress all;
 	struct arena arena = { 0 };
-	bool is_so = type_decode_all(&saved_progress_type, buf_slice(&r->saved),
-			 &arena, &all) == ERR_OK &&
+	bool is_so = saved_decode(r, &arena, &all) &&
 		     all.restart_begun <= instant_now().ns &&
 		     wall_now().seconds < all.restart_limit;
 
@@ -161,7 +263,7 @@ resume_end(struct healthd *h)
 {
 	if (h->resume.gate.is_open)
 		return;
-	(void)unlinkat(h->persist.states, FILE_NAME, 0);
+	reserve_regain(h);
 	buf_deinit(&h->resume.saved);
 	gate_open(&h->resume.gate, h->daemon);
 }
@@ -241,8 +343,7 @@ resume_take(struct healthd *h)
 	struct arena arena = { 0 };
 
 	local_resume(&h->local, now);
-	if (type_decode_all(&saved_progress_type, buf_slice(&h->resume.saved),
-		&arena, &all) == ERR_OK)
+	if (saved_decode(&h->resume, &arena, &all))
 		for (size_t i = 0; i < all.checks.count; i++)
 			progress_take(&h->local, &all.checks.items[i],
 			    all.restart_limit != 0, now);

@@ -7,12 +7,15 @@
  * start of the whole agent, checks begin anew, as in Consul, unless it follows
  * RESTART_SIGNAL within the grace (common/model/restart.h).
  *
+ * The disk may be full by then, so the file checks/state/reserve holds room for
+ * it in advance.
+ *
  * After a crash there is no such file. TTL checks then go on from their state
  * files, and the other checks from the catalog.
  *
  * Time   the file has times of the monotonic clock: a catalogd that met the
  *        predecessor shows that the machine has kept running
- * Tests  tests/cluster/resume_test.py
+ * Tests  tests/cluster/resume_test.py, tests/cluster/grace_test.py
  */
 #ifndef HEALTHD_RESUME_H
 #define HEALTHD_RESUME_H
@@ -28,6 +31,8 @@ struct resume {
 	/* When that signal came, and when its grace ends; else zero. */
 	struct instant restart_begun;
 	struct wall restart_limit;
+	size_t reserve_size; /* the reserve has at least so many bytes */
+	struct instant reserve_retry; /* after a failure; else zero */
 };
 
 /* Read the file, after the checks are loaded. */
@@ -38,6 +43,8 @@ void resume_ask(struct healthd *);
 void resume_take(struct healthd *);
 bool resume_intercept(struct daemon *, struct call *, const void *request);
 enum drain_state resume_drain(struct daemon *);
+/* Let the reserve grow with the number of checks. Call it in each turn. */
+void resume_reserve(struct healthd *, struct instant now);
 void resume_save(struct daemon *);
 
 #endif

@@ -20,19 +20,28 @@
 /* A server that joins has an incomplete log too, for a moment. That becomes a
  * fault only if the cluster needs its vote. */
 static void
-incomplete_raise(void)
+incomplete_raise(const struct raft *raft)
 {
-	condition_raise(FAULT_LOG_INCOMPLETE,
-	    "its disk was empty or damaged, so it does not vote or stand for "
-	    "election until a leader has sent it the missing log entries");
+	if (raft->owed.index == 0)
+		condition_raise(FAULT_LOG_INCOMPLETE,
+		    "its disk was empty or damaged, so it does not vote or "
+		    "stand for "
+		    "election until a leader has sent it the missing log "
+		    "entries");
+	else
+		condition_raise(FAULT_LOG_INCOMPLETE,
+		    "it has lost entries, so it does not stand for election, "
+		    "and votes only for a server whose log reaches entry "
+		    "%" PRIu64 " of term %" PRIu64,
+		    raft->owed.index, raft->owed.term);
 }
 
 static void
-incomplete_follow(const struct effects *fx)
+incomplete_follow(const struct raft *raft, const struct effects *fx)
 {
 	for (size_t i = 0; i < fx->note_count; i++)
 		if (fx->notes[i].kind == NOTE_VOTE_WITHHELD)
-			incomplete_raise();
+			incomplete_raise(raft);
 		else if (fx->notes[i].kind == NOTE_LOG_FILLED)
 			condition_clear(FAULT_LOG_INCOMPLETE);
 }
@@ -94,7 +103,7 @@ void
 alarms_start(struct raftd *d)
 {
 	if (d->raft.is_incomplete)
-		incomplete_raise();
+		incomplete_raise(&d->raft);
 	if (!snapshots_are_in_memory(&d->snapshots))
 		erased_look(d);
 }
@@ -104,9 +113,11 @@ alarms_step(struct raftd *d, uint64_t known)
 {
 	uint64_t first = first_erased(d, known);
 
+	if (d->fx.is_diverged && !d->disk.is_diverged)
+		first = d->raft.trail.snapshot_index;
 	if (first != 0)
 		erased_copy(d, first, known);
-	incomplete_follow(&d->fx);
+	incomplete_follow(&d->raft, &d->fx);
 }
 
 void

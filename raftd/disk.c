@@ -1,11 +1,13 @@
 /*
  * Reports what is wrong with the disk, and has damage mended.
  *
- * A damaged snapshot is replaced from catalogd's memory. A damaged log is
- * replaced at the start (store/salvage.h), so raftd restarts for that. The only
- * voter would refuse to start, and therefore runs on for as long as it can.
+ * A running server has its state in catalogd's memory. So whatever is damaged,
+ * it takes a snapshot, which also renews the log (store/salvage.h), and keeps
+ * its vote. It restarts only if an entry that it has not applied is damaged,
+ * and salvages its files then. The only voter might refuse that start, and
+ * therefore runs on for as long as it can.
  *
- * Tests  tests/cluster/damage_test.py, tests/e2e/disk.bats
+ * Tests  tests/cluster/damage_test.py, tests/cluster/repair_test.py
  */
 #include <stdio.h>
 #include <string.h>
@@ -26,7 +28,7 @@
  * it, and less than this. */
 #define ROOM_BYTES (512 * MIB)
 
-/* --- The start. --- */
+/* --- The start and the end. --- */
 
 static enum err
 load(struct raftd *d, const struct store_options *options, struct buf *why)
@@ -85,6 +87,15 @@ disk_open(struct raftd *d, const struct store_options *options, struct buf *why)
 	return (ERR_OK);
 }
 
+void
+disk_close(struct raftd *d)
+{
+	known_keep(d);
+	if (d->disk.is_diverged)
+		store_empty(d->store, raft_debt_if_emptied(&d->raft));
+	store_close(d->store);
+}
+
 /* --- Damage that is found later. --- */
 
 static void
@@ -112,34 +123,66 @@ disk_unreadable(struct raftd *d, enum err err, const char *why)
 	restart(d, why);
 }
 
-static void
-log_look(struct raftd *d)
+void
+disk_log_damaged(struct raftd *d, const char *why)
 {
-	const char *why = store_damage(d->store);
-
-	if (why == NULL || d->disk.is_log_damaged)
-		return;
-	d->disk.is_log_damaged = true;
+	if (d->disk.folder[0] == '\0')
+		fatal("%s", why);
+	d->disk.is_log_damaged = d->disk.wants_snapshot = true;
+	d->disk.ask_at = instant_now();
 	damage_note(d, why);
-	/* A snapshot from memory lets the operator salvage all of the state. */
-	if (raft_is_sole_voter(&d->raft))
-		d->disk.wants_snapshot = true;
-	else
+}
+
+void
+disk_entry_unsent(struct raftd *d, const char *why)
+{
+	if (!raft_is_taking_over(&d->raft))
+		d->disk.blocked_reads = 0;
+	else if (++d->disk.blocked_reads >= REPAIR_BLOCKED_READS_MAX)
 		restart(d, why);
 }
 
+void
+disk_snapshot_stored(struct raftd *d, const struct store_result *result)
+{
+	if (result->renewal == RENEWAL_HOPELESS &&
+	    !raft_is_sole_voter(&d->raft))
+		restart(d, result->why);
+	if (result->renewal != RENEWAL_DONE)
+		return;
+	d->disk.is_log_damaged = false;
+	d->disk.blocked_reads = 0;
+	d->known.stored = 0; /* the new file has no commit mark */
+	log_warn(LOG_RAFT,
+	    "set the damaged log aside, and renewed it from memory",
+	    "snapshot=%" PRIu64 " last_index=%" PRIu64, result->snapshot->index,
+	    d->raft.trail.last_index);
+}
+
+/* The event loop cannot wait to see whether an error passes. The scrub can. */
 void
 disk_snapshot_unreadable(struct raftd *d, const struct snapshot *snapshot,
     enum err err, const char *why)
 {
 	struct disk_watch *disk = &d->disk;
 
-	if (err != ERR_CORRUPT || disk->folder[0] == '\0' ||
-	    strcmp(snapshot->name, disk->newest) != 0)
+	if (disk->folder[0] == '\0' ||
+	    strcmp(snapshot->name, disk->newest) != 0 ||
+	    disk->is_snapshot_damaged)
 		return;
-	if (!disk->is_snapshot_damaged)
-		damage_note(d, why);
+	if (err == ERR_IO)
+		scrub_pace_hurry(d);
+	if (err != ERR_CORRUPT)
+		return;
+	damage_note(d, why);
 	disk->is_snapshot_damaged = disk->wants_snapshot = true;
+}
+
+void
+disk_diverged(struct raftd *d)
+{
+	d->disk.is_diverged = d->disk.is_restarting = true;
+	daemon_stop(d->daemon, EXIT_RESTART);
 }
 
 void
@@ -162,8 +205,10 @@ disk_needs_snapshot(struct raftd *d)
 		if (disk->is_snapshot_damaged)
 			snapshots_set_aside(&d->snapshots, disk->newest);
 		memcpy(disk->newest, d->newest.name, sizeof(disk->newest));
-		disk->is_snapshot_damaged = disk->wants_snapshot = false;
-		disk->ask_at = instant_now();
+		disk->is_snapshot_damaged = false;
+		disk->wants_snapshot = disk->is_log_damaged;
+		if (!disk->is_log_damaged)
+			disk->ask_at = instant_now();
 		condition_clear(FAULT_SNAPSHOT_FAILS);
 	}
 	if (!disk->wants_snapshot)
@@ -172,7 +217,8 @@ disk_needs_snapshot(struct raftd *d)
 	if (instant_before(now, disk->ask_at) || !d->feed.is_on ||
 	    d->feed.is_restoring || d->taking.is_wanted ||
 	    d->raft.installing.is_running || d->feed.sent_index == 0 ||
-	    d->feed.sent_index < d->newest.index)
+	    d->feed.sent_index < d->newest.index ||
+	    d->feed.sent_index > d->raft.commit_index)
 		return (false);
 	disk->ask_at = instant_add(now, d->snapshot_interval);
 	return (true);
@@ -220,17 +266,26 @@ room_look(const struct raftd *d)
 		    left / MIB, size / MIB, needed / MIB + 1);
 }
 
+/* An idle server would notice only at its next write. */
+static void
+deletion_look(struct raftd *d)
+{
+	char path[PATH_BYTES];
+
+	snprintf(path, sizeof(path), "%s/raft.db", d->disk.folder);
+	if (!d->disk.is_log_damaged && access(path, F_OK) != 0)
+		scrub_pace_hurry(d);
+}
+
 void
 disk_turn(struct raftd *d)
 {
 	struct instant now = instant_now();
 
-	if (d->disk.folder[0] == '\0')
-		return;
-	log_look(d);
-	if (instant_before(now, d->disk.look_at))
+	if (d->disk.folder[0] == '\0' || instant_before(now, d->disk.look_at))
 		return;
 	d->disk.look_at = instant_add(now, LOOK_EVERY);
 	note_look(&d->disk);
 	room_look(d);
+	deletion_look(d);
 }

@@ -210,6 +210,8 @@ start_restore(struct raftd *d)
 		give_up(d, err, &why);
 		return;
 	}
+	/* A pause of the event loop costs less than the end of raftd. */
+	feed->restore.is_patient = true;
 	feed->restoring = d->newest;
 	feed->is_checked = false;
 	feed->is_restoring = true;
@@ -298,7 +300,6 @@ send_nothing(struct raftd *d)
 
 	if (!notify(d, METHOD_Raft_RestorePiece, &snapshot_piece_type, &piece))
 		feed_stop(d);
-	d->feed.sent_index = d->feed.sent_term = 0;
 }
 
 /* Does the log still have the last entry that catalogd was sent? If that was
@@ -314,6 +315,32 @@ is_of_our_log(const struct raftd *d)
 	return (term == d->feed.sent_term);
 }
 
+/* May the log still get the last entry that catalogd has? A server whose log is
+ * being repaired keeps its state, which is committed, and answers from it. */
+static bool
+may_catch_up(const struct raftd *d)
+{
+	const struct trail *trail = &d->raft.trail;
+	uint64_t term = trail_last_term(trail);
+
+	(void)trail_term_of(trail, d->feed.sent_index, &term);
+	return ((d->raft.is_incomplete || trail->last_index == 0) &&
+		known_commit(d) < d->feed.sent_index &&
+		term <= d->feed.sent_term);
+}
+
+/* Forget the last contact, which was that of a later state. The new state has
+ * one again when it reaches what the leader had last committed. */
+static void
+contact_forget(struct raftd *d)
+{
+	struct commit_point newest = d->raft.freshness.newest;
+
+	d->raft.freshness =
+	    (struct freshness){ .awaited = newest, .newest = newest };
+	d->feed.contact = (struct raft_contact){ 0 };
+}
+
 /*
  * catalogd has entries that our log does not have: other servers were recovered
  * without this one, or the log was only in memory. Rebuild its state from the
@@ -325,6 +352,8 @@ start_over(struct raftd *d)
 	log_warn(LOG_RAFT, "the log was replaced: rebuilding the state",
 	    "index=%" PRIu64, d->feed.sent_index);
 	d->feed.is_state_due = true;
+	d->feed.sent_index = d->feed.sent_term = 0;
+	contact_forget(d);
 	if (d->newest.index > 0)
 		start_restore(d);
 	else
@@ -334,18 +363,23 @@ start_over(struct raftd *d)
 /* --- The feed. --- */
 
 void
-feed_start(struct raftd *d, uint64_t behind)
+feed_start(struct raftd *d, struct log_end applied)
 {
 	struct feed *feed = &d->feed;
+	uint64_t behind = applied.index;
 
+	if (feed->sent_index > known_commit(d))
+		contact_forget(d);
 	feed_stop(d);
 	feed->is_on = true;
 	feed->is_state_due = true;
 	feed->contact = (struct raft_contact){ 0 };
-	known_learn(d, behind);
 	feed->sent_index = behind;
-	feed->sent_term = 0;
-	(void)trail_term_of(&d->raft.trail, behind, &feed->sent_term);
+	feed->sent_term = applied.term;
+	if (applied.term == 0)
+		(void)trail_term_of(&d->raft.trail, behind, &feed->sent_term);
+	if (is_of_our_log(d))
+		known_learn(d, behind);
 	feed->leads_from = d->raft.commit_index;
 	if (behind < d->newest.index &&
 	    (behind == 0 || behind + 1 < d->raft.trail.first_index))
@@ -418,14 +452,17 @@ feed_push(struct raftd *d)
 {
 	struct feed *feed = &d->feed;
 
-	if (feed->is_on && !feed->is_restoring && !is_of_our_log(d))
+	if (feed->is_on && !feed->is_restoring && !is_of_our_log(d) &&
+	    !may_catch_up(d))
 		start_over(d);
 	while (feed->is_on &&
 	       edge_queue_size(catalogd(d)) < FEED_QUEUE_BYTES_MAX &&
 	       push_some(d))
 		continue;
-	recent_shrink(
-	    &d->recent, feed->is_on ? feed->sent_index : d->raft.commit_index);
+	/* The renewal of a damaged log needs the entries after its snapshot. */
+	if (!d->disk.is_log_damaged || !d->taking.is_wanted)
+		recent_shrink(&d->recent,
+		    feed->is_on ? feed->sent_index : d->raft.commit_index);
 	if (feed->is_on &&
 	    (feed->is_state_due || feed->sent_is_leader != may_lead(d)))
 		send_state(d);

@@ -280,7 +280,8 @@ log_open(struct raftd *d)
 	log_missing_self(&d->raft);
 }
 
-/* With -bootstrap, write the first configuration: this server alone. */
+/* Write the first configuration: this server alone. If it may belong to a
+ * cluster already, catalogd decides that (catalogd/leader/bootstrap.c). */
 static void
 bootstrap(struct raftd *d)
 {
@@ -328,6 +329,7 @@ raftd_start(struct daemon *daemon)
 	fitness_init(d);
 	log_open(d);
 	alarms_start(d);
+	scrub_pace_start(d);
 	if (daemon->config->is_bootstrap)
 		bootstrap(d);
 	raftd_step(d, &(struct event){ .kind = RAFT_START });
@@ -378,8 +380,7 @@ raftd_stop(struct daemon *daemon)
 	struct raftd *d = daemon->state;
 
 	if (d->store != NULL)
-		known_keep(d);
-	store_close(d->store); /* writes what is queued */
+		disk_close(d);
 }
 
 static const struct daemon_spec spec = {

@@ -159,7 +159,7 @@ log_leading(const struct note *note)
 	case NOTE_SNAPSHOT_NOT_SHARED:
 		log_error(LOG_RAFT,
 		    "a snapshot was restored here that the cluster has not "
-		    "taken: remove this server's raft folder",
+		    "taken: restarting to get the log from the leader",
 		    "index=%" PRIu64 " leader=%s", note->number,
 		    note->name.text);
 		break;

@@ -23,7 +23,8 @@ on_follow(struct daemon *daemon, struct call *call, const void *request)
 
 	(void)call;
 	if (self(daemon)->store != NULL)
-		feed_start(self(daemon), follow->index);
+		feed_start(self(daemon),
+		    (struct log_end){ follow->term, follow->index });
 }
 
 static void

@@ -146,10 +146,20 @@ struct disk_watch {
 	char newest[SNAPSHOT_NAME_MAX];	  /* the snapshot of the last turn */
 	bool is_snapshot_damaged;
 	bool is_log_damaged;
+	bool is_diverged;	/* the log is emptied when raftd ends */
+	unsigned blocked_reads; /* REPAIR_BLOCKED_READS_MAX */
 	bool is_restarting;
 	bool wants_snapshot;   /* even if the log has not grown */
 	struct instant ask_at; /* for that snapshot */
 	struct instant look_at;
+};
+
+/* When the disk is read to find damage; scrub_pace.c. */
+struct scrub_pace {
+	ev_timer timer;
+	int64_t pieces; /* of this pass, so far */
+	bool is_reading;
+	bool is_urgent; /* this pass has no pauses */
 };
 
 /* What the conditions of consensus depend on; alarms.c. */
@@ -193,6 +203,8 @@ struct raftd {
 	struct resignation resignation;
 	struct ending ending;
 	struct disk_watch disk;
+	struct scrub_pace scrub;
+	struct buf write_failure; /* why the last write failed; empty if not */
 	struct raft_metrics metrics;
 	struct snapshot_take taking;
 	struct snapshot_chores chores;
@@ -221,7 +233,8 @@ void raftd_read(
 
 /* --- feed.c --- */
 
-void feed_start(struct raftd *, uint64_t behind);
+/* Send catalogd all that follows the last entry that it has applied. */
+void feed_start(struct raftd *, struct log_end applied);
 void feed_stop(struct raftd *);
 void feed_push(struct raftd *);
 /* A restored snapshot has replaced the log: catalogd does not lead until it has
@@ -239,9 +252,19 @@ void feed_refuse(struct raftd *, uint64_t id, const char *why);
 /* Open and load the store. If it is damaged, salvage it first. */
 MUST_CHECK enum err disk_open(
     struct raftd *, const struct store_options *, struct buf *why);
+/* Finish the queued work, and close the store. */
+void disk_close(struct raftd *);
 void disk_turn(struct raftd *);
-/* Returns true if a snapshot must be taken now, because the last one is damaged
- * or has failed. It does so once in each interval, until there is a new one. */
+void disk_log_damaged(struct raftd *, const char *why);
+/* An entry that a follower needs is damaged. */
+void disk_entry_unsent(struct raftd *, const char *why);
+/* A snapshot of our own has been stored, or has failed. */
+void disk_snapshot_stored(struct raftd *, const struct store_result *);
+/* The leader's log contradicts our snapshot: restart with an empty log. */
+void disk_diverged(struct raftd *);
+/* Returns true if a snapshot must be taken now, because the log or the last
+ * snapshot is damaged, or one has failed. It does so once in each interval,
+ * until there is a new one. */
 bool disk_needs_snapshot(struct raftd *);
 /* What catalogd needs cannot be read: end raftd, after this turn at most. */
 void disk_unreadable(struct raftd *, enum err, const char *why);
@@ -251,6 +274,13 @@ void disk_snapshot_unreadable(
     struct raftd *, const struct snapshot *, enum err, const char *why);
 /* Writing a snapshot has failed: report that until another one is kept. */
 void disk_snapshot_failed(struct raftd *, const char *why);
+
+/* --- scrub_pace.c --- */
+
+void scrub_pace_start(struct raftd *); /* after the log was loaded */
+/* Begin a pass now, and make no pauses in it. */
+void scrub_pace_hurry(struct raftd *);
+void scrub_pace_on_result(struct raftd *, const struct store_result *);
 
 /* --- known.c --- */
 

@@ -37,14 +37,13 @@ static void
 write_log(struct raftd *d)
 {
 	struct write *write = &d->fx.write;
-	struct batch *batch = NULL;
+	struct batch *batch;
 
 	if (write->number == 0)
 		return;
+	batch = recent_take_write(&d->recent, write);
 	if (write->entry_count > 0) {
 		known_replaced(d, write->entries[0].index);
-		batch = batch_new(write->entries, write->entry_count);
-		recent_put(&d->recent, batch);
 		snapshot_take_on_write(d, batch->bytes);
 		raft_metrics_storing(&d->metrics, &d->raft, write->number);
 	}
@@ -57,6 +56,8 @@ refuse(struct raftd *d, const struct refused *refused)
 {
 	const char *why = refusal_text(refused->why);
 
+	if (refused->why == REFUSED_WRITE_FAILED && d->write_failure.size > 0)
+		why = buf_text(&d->write_failure);
 	if (refused->id == OWN_PROPOSAL)
 		member_changes_refused(d, why);
 	else
@@ -90,6 +91,8 @@ use_effects(struct raftd *d, const char *why)
 		keep_install(d, &fx->install);
 	if (fx->trim_to != 0)
 		store_trim(d->store, fx->trim_to);
+	if (fx->is_diverged)
+		disk_diverged(d);
 	if (fx->has_changed) {
 		d->feed.is_state_due = true;
 		d->net.is_renewing = true;
@@ -121,6 +124,7 @@ raftd_step(struct raftd *d, struct event *event)
 static void
 on_written(struct raftd *d, const struct store_result *result)
 {
+	buf_reset(&d->write_failure);
 	net_written(&d->net, result->number, false);
 	raft_metrics_written(&d->metrics, result->number);
 	alarms_written(d, result->took);
@@ -138,19 +142,20 @@ on_written(struct raftd *d, const struct store_result *result)
 static void
 on_failed(struct raftd *d, const struct store_result *result)
 {
-	struct buf why = { 0 };
+	struct buf *why = &d->write_failure;
 
 	net_written(&d->net, result->number, true);
-	buf_printf(&why, "failed to write the Raft log: %s", result->why);
-	log_error(
-	    LOG_RAFT, "failed to store logs", "error=\"%s\"", result->why);
+	buf_reset(why);
+	buf_printf(why, "failed to write the Raft log: %s", result->why);
+	if (d->raft.stall == STALL_NONE)
+		log_error(LOG_RAFT, "failed to store logs", "error=\"%s\"",
+		    result->why);
 	step(d,
 	    &(struct event){
 		.kind = RAFT_WRITE_FAILED,
 		.as.write_failed = { result->number, result->is_unsure },
 	    },
-	    buf_text(&why));
-	buf_deinit(&why);
+	    buf_text(why));
 }
 
 void
@@ -175,10 +180,12 @@ on_entries(struct raftd *d, struct store_result *result)
 	if (d->readers == NULL)
 		d->readers_end = &d->readers;
 	free(one);
-	if (result->why[0] != '\0' && store_damage(d->store) == NULL)
+	if (result->why[0] != '\0' && !d->disk.is_log_damaged)
 		fatal("cannot read the Raft log: %s", result->why);
 	if (result->why[0] != '\0' && follower == NULL)
 		disk_unreadable(d, ERR_CORRUPT, result->why);
+	else if (result->why[0] != '\0')
+		disk_entry_unsent(d, result->why);
 	if (follower == NULL)
 		feed_read(d, result);
 	else
@@ -206,6 +213,12 @@ on_result(struct raftd *d, struct store_result *result)
 			snapshot_restore_stored(d, result);
 		else
 			install_stored(&d->net, result);
+		break;
+	case STORE_SCRUBBED:
+		scrub_pace_on_result(d, result);
+		break;
+	case STORE_DAMAGED:
+		disk_log_damaged(d, result->why);
 		break;
 	}
 	batch_drop(result->batch);

@@ -6,7 +6,8 @@ simulation   = $(patsubst %,$(BUILD)/obj/tests/sim/%.o,$(1))
 # Objects that the simulations link: parts of the daemons, and their own.
 RAFT_SIM   := $(call core_objects,raftd) \
 	      $(patsubst %,$(BUILD)/obj/raftd/%.o,store/recent store/batch wire/codec) \
-	      $(call simulation,raft_sim raft_net raft_check store_mem)
+	      $(call simulation,raft_sim raft_net raft_check raft_faults raft_damage \
+		  store_mem)
 GOSSIP_SIM := $(call core_objects,gossipd) \
 	      $(call simulation,gossip_sim gossip_net gossip_check)
 VIEWS_SIM  := $(call core_objects,catalogd/follow) \
@@ -74,7 +75,7 @@ $(BUILD)/tests/sim/raft_sim: $(RAFT_SIM) $(COMMON)
 
 # The core's transcripts use the in-memory disk of the simulation.
 $(BUILD)/tests/raftd/script_test: $(BUILD)/obj/tests/raftd/script_test.o \
-    $(filter-out %/raft_sim.o %/raft_net.o %/raft_check.o,$(RAFT_SIM)) \
+    $(filter-out $(call simulation,raft_%),$(RAFT_SIM)) \
     $(COMMON)
 	@mkdir -p $(@D)
 	$(call say,LD)$(CC) $(LDFLAGS) -o $@ $^ $(LIBS_common)

@@ -48,13 +48,26 @@ is_alive(const struct quorum_members *members, struct slice id)
 	return (false);
 }
 
+/* Is the server alive at the address that Raft has for it? */
+static bool
+is_seated(const struct quorum_members *members, const struct raft_server *one)
+{
+	for (size_t i = 0; i < members->count; i++)
+		if (members->items[i].is_alive &&
+		    slice_equal(members->items[i].id, one->id) &&
+		    slice_equal(members->items[i].address, one->address))
+			return (true);
+	return (false);
+}
+
 /* No two servers may have the same address, so another server that has this one
  * is removed first. A voter with a new address keeps its vote. (Consul removes
  * it and lets it wait for its promotion; if all three servers move at once,
- * they could never agree on that.) */
+ * they could never agree on that.) A seat does not move away from a live
+ * member, since the other address is then that of a clone. */
 static struct quorum_step
 join_step(const struct raft_configuration_response *now,
-    const struct quorum_member *m)
+    const struct quorum_members *members, const struct quorum_member *m)
 {
 	const struct raft_server *same = with_id(now, m->id);
 	const struct raft_server *there = with_address(now, m->address);
@@ -62,7 +75,7 @@ join_step(const struct raft_configuration_response *now,
 
 	assert(m->id.size > 0);
 	assert(m->is_alive);
-	if (same != NULL && same == there)
+	if (same != NULL && (same == there || is_seated(members, same)))
 		return (step);
 	if (there != NULL)
 		return ((struct quorum_step){ .action = QUORUM_REMOVE,
@@ -109,7 +122,7 @@ quorum_next(const struct raft_configuration_response *now,
 		if (m->has_left)
 			step = leave_step(now, members, m, self_id);
 		else if (m->is_alive && quorum_rival(members, m) == NULL)
-			step = join_step(now, m);
+			step = join_step(now, members, m);
 		if (step.action != QUORUM_NOTHING)
 			return (step);
 	}

@@ -246,6 +246,7 @@ router_member(struct catalogd *c, const struct serf_member *m)
 	struct wan_server *s = server_find(&c->router, m->name);
 	struct slice datacenter = member_tag(m, "dc"), address;
 	bool is_gone = m->status == MEMBER_LEFT || m->status == MEMBER_NONE ||
+		       member_is_clone(m) ||
 		       datacenter.size > DATACENTER_BYTES_MAX;
 
 	arena_reset(&c->scratch);

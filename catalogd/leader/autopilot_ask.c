@@ -231,7 +231,8 @@ members_add(struct autopilot_round *round)
 		struct slice id = member_tag(&m->serf, "id");
 		struct autopilot_server *one = with_id(all, id);
 
-		if (!member_is_server(&m->serf, c->daemon->config->datacenter))
+		if (m->is_kept_out ||
+		    !member_is_server(&m->serf, c->daemon->config->datacenter))
 			continue;
 		/* A renamed node has an older member with the same id, which no
 		 * longer counts. */

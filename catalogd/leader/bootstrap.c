@@ -3,6 +3,11 @@
  * them belongs to a cluster yet, each of them writes the same first Raft
  * configuration.
  *
+ * With `bootstrap`, the configuration has this server alone. Consul writes it
+ * at once, so an emptied server begins a second cluster. Here raftd does that
+ * only if there is nobody to join. Otherwise we wait for gossipd's search
+ * (gossipd/join/search.h), and ask the servers that it has found.
+ *
  * Source  docs/consul/raft.md 5; Consul's server_serf.go, maybeBootstrap
  */
 #include <inttypes.h>
@@ -47,28 +52,29 @@ has_data(const struct catalogd *c)
 /* --- Writing the configuration. --- */
 
 static void
-join_addresses(const struct bootstrap *b, struct buf *out)
-{
-	for (size_t i = 0; i < b->count; i++)
-		buf_printf(out, "%s%.*s", i > 0 ? "," : "",
-		    SLICE_ARGS(b->candidates[i].address));
-}
-
-static void
 attempt(struct catalogd *c)
 {
 	struct bootstrap *b = &c->bootstrap;
 	struct raft_server_entry servers[RAFT_SERVERS_MAX] = { 0 };
-	struct raft_bootstrap notice = { .servers = { servers, b->count } };
+	struct raft_bootstrap notice = { .servers = { servers, 0 } };
+	const struct config *config = c->daemon->config;
 	struct buf peers = { 0 };
 
-	for (size_t i = 0; i < b->count; i++)
-		servers[i] = (struct raft_server_entry){
-			.suffrage = b->candidates[i].is_voter ? 0 : 1,
-			.id = b->candidates[i].id,
-			.address = b->candidates[i].address,
+	for (size_t i = 0; i < b->count; i++) {
+		const struct candidate *one = &b->candidates[i];
+
+		if (config->has_bootstrap &&
+		    !slice_is(one->id, config->node_id))
+			continue;
+		servers[notice.servers.count++] = (struct raft_server_entry){
+			.suffrage =
+			    one->is_voter || config->has_bootstrap ? 0 : 1,
+			.id = one->id,
+			.address = one->address,
 		};
-	join_addresses(b, &peers);
+		buf_printf(&peers, "%s%.*s", peers.size > 0 ? "," : "",
+		    SLICE_ARGS(one->address));
+	}
 	log_info(LOG_NAME,
 	    "Found expected number of peers, attempting bootstrap", "peers=%s",
 	    buf_text(&peers));
@@ -100,13 +106,25 @@ is_alive(struct catalogd *c, const struct candidate *one)
 		slice_equal(member_tag(&m->serf, "id"), one->id));
 }
 
-/* Is this a live server, whose id is usable in a Raft configuration? */
+static bool
+has_log_id(struct catalogd *c, const struct candidate *one)
+{
+	const struct member *m = members_find(&c->leader.members, one->name);
+
+	return (m != NULL && member_tag(&m->serf, "log_id").size > 0);
+}
+
+/* Is this a live server, whose id is usable in a Raft configuration? With
+ * `bootstrap`, one of a later Consul does not count: it cannot fill our log. */
 static bool
 is_candidate(const struct catalogd *c, const struct serf_member *m)
 {
+	const struct config *config = c->daemon->config;
 	size_t size = member_tag(m, "id").size;
 
-	return (member_is_server(m, c->daemon->config->datacenter) &&
+	if (config->has_bootstrap && member_is_later(m))
+		return (false);
+	return (member_is_server(m, config->datacenter) &&
 		m->status == MEMBER_ALIVE && size > 0 &&
 		size <= RAFT_NAME_BYTES_MAX);
 }
@@ -156,7 +174,9 @@ ask_again(struct candidate *one, struct slice why)
 	    "Failed to confirm peer status for server (will retry).",
 	    "server=%.*s retry_interval=%us error=\"%.*s\"",
 	    SLICE_ARGS(one->name), seconds, SLICE_ARGS(why));
-	if (one->tries == TRIES_MAX) {
+	if (one->tries == TRIES_MAX && has_log_id(c, one)) {
+		one->tries--; /* it has a cluster, so we never give up */
+	} else if (one->tries == TRIES_MAX) {
 		answered(c);
 		return;
 	}
@@ -260,6 +280,17 @@ may_expect(struct catalogd *c, const struct serf_member *m)
 	return (true);
 }
 
+/* Of several servers with `bootstrap`, the one with the lowest name begins the
+ * cluster and adds the others. */
+static bool
+goes_first(const struct catalogd *c, const struct serf_member *m)
+{
+	struct slice self = slice_of_text(c->daemon->config->node_name);
+
+	return (slice_is(member_tag(m, "bootstrap"), "1") &&
+		slice_compare(m->name, self) < 0);
+}
+
 static void
 candidate_init(struct catalogd *c, struct candidate *one,
     const struct serf_member *m, struct arena *arena)
@@ -292,7 +323,8 @@ gather(struct catalogd *c, struct bootstrap *b)
 	TAILQ_FOREACH(m, &c->leader.members.list, entry) {
 		if (!is_candidate(c, &m->serf))
 			continue;
-		if (!may_expect(c, &m->serf))
+		if (c->daemon->config->has_bootstrap ? goes_first(c, &m->serf)
+						     : !may_expect(c, &m->serf))
 			return (SIZE_MAX);
 		if (b->count == RAFT_SERVERS_MAX)
 			continue;
@@ -326,9 +358,26 @@ is_wanted(struct catalogd *c)
 {
 	const struct config *config = c->daemon->config;
 
+	if (c->bootstrap.is_over || c->bootstrap.left > 0 || !c->raft.is_known)
+		return (false);
+	if (config->has_bootstrap)
+		return (c->bootstrap.has_searched);
 	return (config->is_server && config->bootstrap_expect > 1 &&
-		!config->keys.non_voting_server && !c->bootstrap.is_over &&
-		c->bootstrap.left == 0 && c->raft.is_known);
+		!config->keys.non_voting_server);
+}
+
+static bool
+is_enough(const struct catalogd *c, size_t voters)
+{
+	const struct config *config = c->daemon->config;
+	const struct bootstrap *b = &c->bootstrap;
+
+	if (!config->has_bootstrap)
+		return (voters >= (size_t)config->bootstrap_expect);
+	for (size_t i = 0; i < b->count; i++)
+		if (slice_is(b->candidates[i].id, config->node_id))
+			return (true);
+	return (false);
 }
 
 void
@@ -341,14 +390,14 @@ bootstrap_check(struct catalogd *c)
 	if (!is_wanted(c))
 		return;
 	if (has_data(c)) {
-		log_info(
-		    LOG_NAME, "Raft data found, disabling bootstrap mode", "");
+		if (!c->daemon->config->has_bootstrap)
+			log_info(LOG_NAME,
+			    "Raft data found, disabling bootstrap mode", "");
 		over(c);
 		return;
 	}
 	voters = gather(c, &c->bootstrap);
-	if (voters == SIZE_MAX ||
-	    voters < (size_t)c->daemon->config->bootstrap_expect) {
+	if (voters == SIZE_MAX || !is_enough(c, voters)) {
 		c->bootstrap.count = 0;
 		return;
 	}

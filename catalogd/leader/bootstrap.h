@@ -1,5 +1,5 @@
 /*
- * Starting a new cluster with bootstrap_expect.
+ * Starting a new cluster with bootstrap or bootstrap_expect.
  *
  * Source  docs/consul/raft.md 5
  */
@@ -12,7 +12,8 @@ struct catalogd;
 struct candidate;
 
 struct bootstrap {
-	bool is_over; /* done, or not needed; never reset */
+	bool is_over;	   /* done, or not needed; never reset */
+	bool has_searched; /* gossipd has looked for a cluster */
 	struct arena arena;
 	struct candidate *candidates; /* in the arena */
 	size_t count;

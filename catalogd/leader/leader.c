@@ -30,6 +30,7 @@ leader_member_name(struct catalogd *c, struct slice id)
 
 	TAILQ_FOREACH(m, &c->leader.members.list, entry)
 		if (slice_equal(member_tag(&m->serf, "id"), id) &&
+		    !m->is_kept_out &&
 		    (name.size == 0 || m->serf.status == MEMBER_ALIVE))
 			name = m->serf.name;
 	return (name);
@@ -123,7 +124,7 @@ leader_member(struct catalogd *c, const struct serf_member *serf)
 
 	need_log(c, serf);
 	m = members_put(&c->leader.members, serf);
-	if (member_is_server(&m->serf, datacenter)) {
+	if (!clones_judge(c, m) && member_is_server(&m->serf, datacenter)) {
 		c->senders.valid_until.ns = 0;
 		legacy_on_member(c, &m->serf);
 		peers_address(c, &m->serf);
@@ -132,7 +133,7 @@ leader_member(struct catalogd *c, const struct serf_member *serf)
 		autopilot_wake(c);
 	}
 	if (c->leader.is_leading)
-		reconcile_member(c, &m->serf);
+		clones_reconcile(c, m);
 }
 
 static void
@@ -249,6 +250,7 @@ leader_init(struct catalogd *c)
 
 	members_init(&l->members);
 	missing_init(c);
+	clones_init(c);
 	peers_init(c);
 	reconcile_init(c);
 	tree_init(&l->session_timers);

@@ -3,6 +3,7 @@
  *
  *	leader.c      gains and loses leadership
  *	reconcile.c   registers the members of the gossip pool in the catalog
+ *	clones.c      keeps out members that have the ID of another
  *	floors.c      reports the services whose floor holds
  *	peers.c       adds and removes servers in Raft, as quorum.h decides
  *	sessions.c    ends sessions that were not renewed in time
@@ -20,6 +21,7 @@
 #include "catalogd/acl/upkeep.h"
 #include "catalogd/core/tree.h"
 #include "catalogd/members.h"
+#include "clones.h"
 #include "common/base/clock.h"
 #include "common/model/local_types.h"
 #include "common/model/rpc_types.h"
@@ -53,6 +55,7 @@ struct leader {
 	bool is_announced;	/* the event for all agents was sent */
 	struct members members; /* also on followers and clients */
 	struct missing missing; /* likewise */
+	struct clones clones;	/* likewise */
 	ev_timer reconcile;
 	bool is_moving_in; /* a snapshot of a later Consul is being restored */
 	ev_timer grace; /* runs while nodes of a restored snapshot may join */

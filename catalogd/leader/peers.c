@@ -49,7 +49,8 @@ peers_addresses(struct catalogd *c)
 	struct member *m;
 
 	TAILQ_FOREACH(m, &c->leader.members.list, entry)
-		if (member_is_server(&m->serf, c->daemon->config->datacenter))
+		if (!m->is_kept_out &&
+		    member_is_server(&m->serf, c->daemon->config->datacenter))
 			peers_address(c, &m->serf);
 }
 
@@ -325,6 +326,15 @@ is_kept_out(const struct catalogd *c, const struct serf_member *m)
 	return (true);
 }
 
+/* Might the server have begun a cluster of its own? Ours need no such caution:
+ * they would have another log ID, or other peers, which change() looks at. */
+static bool
+is_rival(const struct serf_member *m)
+{
+	return (!member_is_later(m) && member_release(m).size == 0 &&
+		slice_is(member_tag(m, "bootstrap"), "1"));
+}
+
 /* Returns the servers among the members, in the scratch arena. One of a later
  * Consul counts as having left: it could never lead, so as a voter it would
  * only feign tolerance of failures. */
@@ -341,7 +351,7 @@ servers_of(struct catalogd *c)
 		const struct serf_member *serf = &m->serf;
 		bool is_later = member_is_later_server(serf);
 
-		if (all.count == RAFT_SERVERS_MAX ||
+		if (all.count == RAFT_SERVERS_MAX || m->is_kept_out ||
 		    member_tag(serf, "id").size > RAFT_NAME_BYTES_MAX ||
 		    !member_is_server(serf, c->daemon->config->datacenter))
 			continue;
@@ -354,9 +364,7 @@ servers_of(struct catalogd *c)
 			.is_alive = serf->status == MEMBER_ALIVE && !is_later,
 			.has_left = serf->status == MEMBER_LEFT ||
 				    serf->status == MEMBER_NONE || is_later,
-			.is_bootstrap =
-			    !member_is_later(serf) &&
-			    slice_is(member_tag(serf, "bootstrap"), "1"),
+			.is_bootstrap = is_rival(serf),
 		};
 	}
 	return (all);

@@ -453,10 +453,43 @@ is_awaited(struct catalogd *c, struct slice name)
 			KEY(arena, name)) != NULL));
 }
 
+static bool
+is_healthy_client(struct catalogd *c, struct slice name)
+{
+	struct arena *arena = &c->scratch;
+	struct row *check = check_find(c->state, arena, name, SERF_CHECK_ID);
+
+	return (check != NULL &&
+		slice_equal(CHECK_OF(check)->status, PASSING) &&
+		service_find(c->state, arena, name, SERVICE_CONSUL) == NULL);
+}
+
+/* Does a young list of members lack half of the healthy clients, or more? Then
+ * it is likelier that the servers have not met them yet than that all died. */
+static bool
+lacks_clients(struct catalogd *c)
+{
+	size_t count = 0, unknown = 0;
+	struct row *row;
+
+	if (!members_may_return(&c->leader.members))
+		return (false);
+	STATE_EACH(c->state, ORDER_NODES, SLICE(""), row) {
+		struct slice name = NODE_OF(row)->node;
+
+		if (!is_healthy_client(c, name))
+			continue;
+		count++;
+		unknown += members_find(&c->leader.members, name) == NULL;
+	}
+	return (2 * unknown >= count);
+}
+
 /* Deregister nodes that have a serfHealth check, but are no longer members. */
 static void
 reconcile_reaped(struct catalogd *c)
 {
+	bool spares_clients = lacks_clients(c);
 	struct row *row;
 
 	arena_reset(&c->scratch);
@@ -465,7 +498,8 @@ reconcile_reaped(struct catalogd *c)
 
 		if (members_find(&c->leader.members, name) == NULL &&
 		    has_serf_check(c, name) && !is_awaited(c, name) &&
-		    restart_of(c, name) != RESTART_AWAITED)
+		    restart_of(c, name) != RESTART_AWAITED &&
+		    !(spares_clients && is_healthy_client(c, name)))
 			node_deregister(c, name, "reaped");
 	}
 }
@@ -476,7 +510,7 @@ reconcile_all(struct catalogd *c)
 	struct member *m;
 
 	TAILQ_FOREACH(m, &c->leader.members.list, entry)
-		reconcile_member(c, &m->serf);
+		clones_reconcile(c, m);
 	/* A restore renews the leadership, so the old servers go at once. */
 	if (members_settled(&c->leader.members) ||
 	    (c->leader.is_moving_in && grace_left(c) > 0))

@@ -432,7 +432,7 @@ round_start(struct catalogd *c, round_fn *done)
 		    find_or_add(r, slice_of_text(config->node_id), SLICE(""));
 	TAILQ_FOREACH(m, &c->leader.members.list, entry)
 		if (member_is_server(&m->serf, config->datacenter) &&
-		    m->serf.status != MEMBER_LEFT &&
+		    m->serf.status != MEMBER_LEFT && !m->is_kept_out &&
 		    (!member_is_later_server(&m->serf) || c->servers.are_later))
 			member_add(r, &m->serf);
 	go_on(r);

@@ -14,6 +14,7 @@
 #include "catalogd/read/distance.h"
 #include "common/config/config_proxies.h"
 #include "common/model/ports.h"
+#include "node_id.h"
 #include "on_writes.h"
 #include "quota.h"
 
@@ -209,7 +210,8 @@ on_catalog_register(struct daemon *d, struct call *call, const void *request)
 
 	call_measure(call, METRIC_catalog_register);
 	r.datacenter = slice_of_text(d->config->datacenter);
-	if (register_prepare(c, &call->arena, &r, &why) != ERR_OK) {
+	if (register_prepare(c, &call->arena, &r, &why) != ERR_OK ||
+	    node_id_refuse_node(c, &r, &why)) {
 		call_fail_text(call, buf_slice(&why));
 	} else {
 		quota_cut_outputs(c, &r, &call->arena);

@@ -9,6 +9,11 @@
 
 #include "file.h"
 
+/* The pause before a read is tried again doubles from the first to the last. */
+#define PAUSE_FIRST_US 10000
+#define PAUSE_LAST_US  640000
+#define PATIENCE_US    2500000
+
 /* Close a file. Returns false, and the errno of the first failure, unless both
  * the work before and close() went well. */
 static bool
@@ -24,6 +29,32 @@ close_after(int fd, bool is_done)
 }
 
 /* --- Reading. --- */
+
+/* File systems with checksums use the last two. */
+bool
+file_is_disk_error(int error)
+{
+	return (error == EIO || error == ENXIO || error == ERANGE ||
+		error == ETIMEDOUT || error == ESTALE || error == EBADMSG ||
+		error == EUCLEAN);
+}
+
+ssize_t
+file_read_patiently(int fd, void *to, size_t size, off_t at)
+{
+	useconds_t pause = PAUSE_FIRST_US, waited = 0;
+
+	for (;;) {
+		ssize_t got = TEMP_FAILURE_RETRY(pread(fd, to, size, at));
+
+		if (got >= 0 || !file_is_disk_error(errno) ||
+		    waited >= PATIENCE_US)
+			return (got);
+		usleep(pause);
+		waited += pause;
+		pause = MIN(2 * pause, PAUSE_LAST_US);
+	}
+}
 
 bool
 file_read_open(int fd, size_t size_max, struct buf *out)

@@ -25,6 +25,11 @@
 bool file_read_open(int fd, size_t size_max, struct buf *);
 /* The same for a path. */
 bool file_read(const char *path, size_t size_max, struct buf *);
+/* Does this errno of a read come from the disk, or from the way to it? */
+bool file_is_disk_error(int error);
+/* Like pread(), but after such an error it tries again for 2.5 seconds. So an
+ * error that is returned has lasted. */
+ssize_t file_read_patiently(int fd, void *to, size_t size, off_t at);
 /* Write all bytes to an open file. */
 MUST_CHECK bool file_write_open(int fd, struct slice);
 

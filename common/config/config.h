@@ -55,7 +55,7 @@ struct config {
 	bool is_today;	     /* consul_version is 1.22; ask today() */
 	bool is_server;
 	bool is_dev;
-	bool is_bootstrap;  /* may elect itself: bootstrap, expect 1, or dev */
+	bool is_bootstrap;  /* founds a cluster without looking for one */
 	bool has_bootstrap; /* bootstrap or expect 1, as Consul prints it */
 	bool has_ui;
 	int64_t bootstrap_expect; /* 0 if it was 1: see is_bootstrap */

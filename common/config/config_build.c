@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "cloud_line.h"
+#include "common/base/file.h"
 #include "config_build.h"
 #include "config_ciphers.h"
 #include "config_definitions.h"
@@ -580,6 +581,24 @@ bool_or(struct build *b, const char *key, bool otherwise)
 	return (value != NULL ? value->boolean : otherwise);
 }
 
+/* Is it certain that this agent joins nobody? Its last run may have had other
+ * members, unless Serf's snapshot is missing or empty. */
+static bool
+is_alone(const struct config *c)
+{
+	struct buf path = { 0 }, text = { 0 };
+	bool is_new;
+
+	if (c->keys.retry_join.count > 0 || c->keys.start_join.count > 0)
+		return (false);
+	buf_printf(
+	    &path, "%.*s/serf/local.snapshot", SLICE_ARGS(c->keys.data_dir));
+	is_new = file_read(buf_text(&path), 0, &text) || errno == ENOENT;
+	buf_deinit(&text);
+	buf_deinit(&path);
+	return (is_new);
+}
+
 static void
 roles_build(struct build *b)
 {
@@ -595,7 +614,7 @@ roles_build(struct build *b)
 		    "BootstrapExpect is set to 1; this is the same as "
 		    "Bootstrap mode.");
 	}
-	c->is_bootstrap = c->has_bootstrap || c->is_dev;
+	c->is_bootstrap = c->is_dev || (c->has_bootstrap && is_alone(c));
 	c->has_ui = c->keys.ui;
 	c->log_json = c->keys.log_json;
 	c->leave_on_terminate = bool_or(b, "leave_on_terminate", !c->is_server);

@@ -108,6 +108,7 @@
 	X(fdatasync,         "-+--------", ANY)                                \
 	X(flock,             "-+--------", ANY) /* snapshots, Consul's raft.db */ \
 	X(sync_file_range,   "-+--------", ANY) /* snapshots */                \
+	X(fadvise64,         "-+--------", ANY) /* the scrub */                \
 	X(fchmod,            "-+--------", ANY)                                \
 	X(geteuid,           "++----+---", ANY)                                \
 	X(fchown,            "-+--------", ANY) /* SQLite, if it is root */    \

@@ -56,11 +56,11 @@
 	    "Correct primary_datacenter if it has changed. Otherwise give the CA a new key with ForceWithoutCrossSigning: see proconsul-ca(7).") \
 	\
 	X(LOG_INCOMPLETE, "log-incomplete", DEGRADED, "LogIncomplete", " waits for its log", \
-	    "A server has lost entries of its Raft log. It does not vote or stand for election until a leader has sent it the missing entries.", \
+	    "A server has lost entries of its Raft log. It does not stand for election until a leader has sent it the missing entries, and votes only if it knows where its log ended.", \
 	    "Start the other servers. If no majority of the servers still has its Raft log, recover with peers.json as described in raftd(8).") \
 	\
 	X(DISK_DAMAGED, "disk-damaged", DEGRADED, "DiskDamaged", " has found damaged files", \
-	    "The data that a server has read from its disk differs from what it wrote.", \
+	    "The data that a server has read from its disk differs from what it wrote, or cannot be read.", \
 	    "A server in a cluster repairs itself. For a single server, see Damage in raftd(8). Check the disk and the memory of that machine, then delete raft/damaged* and raft/snapshots/*.damaged in its data directory.") \
 	\
 	X(UNREACHABLE, "server-unreachable", DEGRADED, "ServerUnhealthy", " cannot be reached", \
@@ -87,6 +87,9 @@
 	X(REPLICATION_FAILS, "replication-fails", DEGRADED, "ReplicationFails", " fails to replicate", \
 	    "The leader of a secondary datacenter keeps failing to copy ACLs, configuration entries, intentions or the CA from the primary.", \
 	    "Check the network connection to the primary datacenter, and the permissions of the token in acl.tokens.replication.") \
+	X(CLONED, "node-cloned", DEGRADED, "NodeCloned", " sees two machines with one node ID", \
+	    "Two live machines have the same node ID, usually because a disk was copied with the data directory. The node that had the ID first keeps it, and the other one is kept out of the cluster.", \
+	    "Stop the agent of the copy, empty its data directory, and start it with a name of its own. If the original is the one that is kept out, restart its agent afterwards.") \
 	X(ELSEWHERE, "node-lacks-daemon", DEGRADED, "NodeLacksDaemon", " lacks a daemon", \
 	    "Another agent says that one of its daemons is missing.", \
 	    "Run proconsul status on that machine.") \

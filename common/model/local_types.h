@@ -249,7 +249,8 @@
 /* From catalogd: send me all entries after this index (0: from the beginning,
  * with a snapshot if needed), and each new one. */
 #define RAFT_FOLLOW(F) \
-	F(U64, _, index, "Index", 0, 0)
+	F(U64, _, index, "Index", 0, 0) \
+	F(U64, _, term, "Term", 0, 0) /* of that entry; 0 from earlier releases */
 
 /* From catalogd: append this entry. Committed or Refused returns the same
  * id. */

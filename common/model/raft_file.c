@@ -6,7 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "common/base/folder.h"
+#include "common/base/file.h"
 #include "raft_file.h"
 
 #define HEADER_BYTES 100
@@ -94,7 +94,7 @@ raft_file_look(const char *path, struct buf *why)
 		buf_printf(why, "%s: is not a file", name);
 	else if (st.st_size == 0)
 		buf_printf(why, "%s: is empty", name);
-	else if (pread(fd, header, sizeof(header), 0) < 0)
+	else if (file_read_patiently(fd, header, sizeof(header), 0) < 0)
 		buf_printf(why, "%s: %s", name, strerror(errno));
 	else
 		err = header_check(header, path, st.st_size, why);
@@ -118,7 +118,7 @@ raft_file_is_from_consul(const char *folder)
 	fd = open(path, O_RDONLY | O_NONBLOCK | O_CLOEXEC);
 	if (fd < 0)
 		return (false);
-	size = pread(fd, &magic, sizeof(magic), AT_BOLT_MAGIC);
+	size = file_read_patiently(fd, &magic, sizeof(magic), AT_BOLT_MAGIC);
 	close(fd);
 	return (size == sizeof(magic) && magic == RAFT_FILE_BOLT_MAGIC);
 }

@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "common/base/advice.h"
-#include "common/base/folder.h"
+#include "common/base/file.h"
 #include "common/hash/hash.h"
 
 /* A release that raises RAFT_FILE_VERSION must change this as well. Otherwise
@@ -70,9 +70,17 @@ raft_receipt_read(const char *folder, struct raft_receipt *out)
 	fd = open(path, O_RDONLY | O_NONBLOCK | O_NOFOLLOW | O_CLOEXEC);
 	if (fd < 0)
 		return (false);
-	size = pread(fd, bytes, sizeof(bytes), 0);
+	size = file_read_patiently(fd, bytes, sizeof(bytes), 0);
 	close(fd);
 	return (size > 0 && receipt_parse(slice(bytes, (size_t)size), out));
+}
+
+bool
+raft_receipt_has_same_state(
+    const struct raft_receipt *a, const struct raft_receipt *b)
+{
+	return (a->term == b->term && strcmp(a->vote, b->vote) == 0 &&
+		a->log_id == b->log_id && a->is_incomplete == b->is_incomplete);
 }
 
 /* An incomplete log may end at an old configuration without peers. */
@@ -83,7 +91,7 @@ raft_receipt_has_help(const struct raft_receipt *receipt)
 }
 
 bool
-raft_receipt_may_salvage(const char *folder, struct buf *why)
+raft_receipt_may_lose(const char *folder, struct buf *why)
 {
 	char path[FOLDER_NAME_MAX], name[FOLDER_NAME_MAX];
 	struct raft_receipt receipt;

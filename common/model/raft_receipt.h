@@ -37,12 +37,15 @@ void raft_receipt_put(struct buf *, const struct raft_receipt *);
 /* Read the receipt in the folder of a log. Returns false if it is missing,
  * damaged, or of another format. */
 bool raft_receipt_read(const char *folder, struct raft_receipt *);
+/* Compare term, vote and the rest that only a new generation changes. */
+bool raft_receipt_has_same_state(
+    const struct raft_receipt *, const struct raft_receipt *);
 /* Can other servers fill this log? */
 bool raft_receipt_has_help(const struct raft_receipt *);
 
-/* May raftd set a damaged log in this folder aside? It may if other servers can
- * fill the log, or if the operator has agreed. If not, the ways out are
- * appended to *why. */
-bool raft_receipt_may_salvage(const char *folder, struct buf *why);
+/* May raftd go on without some entries of the log in this folder? It may if
+ * other servers can fill the log, or if the operator has agreed. If not, the
+ * ways out are appended to *why. */
+bool raft_receipt_may_lose(const char *folder, struct buf *why);
 
 #endif

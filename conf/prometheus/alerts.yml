@@ -150,7 +150,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: A server has lost entries of its Raft log. It does not vote or stand for election until a leader has sent it the missing entries."
+          summary: "{{ $labels.instance }} reports: A server has lost entries of its Raft log. It does not stand for election until a leader has sent it the missing entries, and votes only if it knows where its log ended."
           description: "proconsul status there names the cause. Start the other servers. If no majority of the servers still has its Raft log, recover with peers.json as described in raftd(8)."
 
       - alert: ProconsulDiskDamaged
@@ -158,7 +158,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The data that a server has read from its disk differs from what it wrote."
+          summary: "{{ $labels.instance }} reports: The data that a server has read from its disk differs from what it wrote, or cannot be read."
           description: "proconsul status there names the cause. A server in a cluster repairs itself. For a single server, see Damage in raftd(8). Check the disk and the memory of that machine, then delete raft/damaged* and raft/snapshots/*.damaged in its data directory."
 
       - alert: ProconsulServerImpaired
@@ -200,6 +200,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reports: The leader of a secondary datacenter keeps failing to copy ACLs, configuration entries, intentions or the CA from the primary."
           description: "proconsul status there names the cause. Check the network connection to the primary datacenter, and the permissions of the token in acl.tokens.replication."
+
+      - alert: ProconsulNodeCloned
+        expr: consul_proconsul_condition{kind="node-cloned"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: Two live machines have the same node ID, usually because a disk was copied with the data directory. The node that had the ID first keeps it, and the other one is kept out of the cluster."
+          description: "proconsul status there names the cause. Stop the agent of the copy, empty its data directory, and start it with a name of its own. If the original is the one that is kept out, restart its agent afterwards."
 
       - alert: ProconsulNodeLacksDaemon
         expr: consul_proconsul_condition{kind="node-lacks-daemon"} > 0

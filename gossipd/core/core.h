@@ -142,6 +142,30 @@ struct pull {
 	uint64_t stream;
 	uint64_t join; /* PULL_JOIN: id of the JOIN event */
 	struct endpoint to;
+	bool is_pinging; /* `stream` pings the holder of our ID (clone.c) */
+	bool has_pinged; /* the holder has not answered */
+};
+
+/* One of two machines with the same node ID. */
+struct machine {
+	struct buf name;
+	struct endpoint address;
+	uint64_t stream; /* of the last ping */
+	bool has_answered;
+};
+
+struct claim {
+	bool is_open;
+	struct machine holder, newcomer;
+	unsigned misses; /* pings since the newcomer's last answer */
+};
+
+struct clones {
+	bool is_out;		 /* we are a clone */
+	struct machine holder;	 /* of our own ID */
+	struct endpoint witness; /* a server to tell; ip_size 0: none */
+	struct claim claims[GOSSIP_CLONES_MAX];
+	struct instant ping_at;
 };
 
 /* A query that we sent, until its timeout has passed. */
@@ -217,6 +241,7 @@ struct gossip {
 	struct instant settled_at; /* no extra push/pulls from then on */
 	struct instant gossip_at, probe_at, push_pull_at, suspicion_at;
 	struct coord_self coord;
+	struct clones clones;
 
 	/* Serf */
 	size_t serf_count;
@@ -314,6 +339,9 @@ void probe_on_indirect(
     struct step *, const struct endpoint *from, const struct indirect_ping *);
 void probe_on_ack(struct step *, const struct ack *);
 void probe_on_nack(struct step *, const struct nack *);
+/* Ping a name at an address over TCP. Returns the stream. */
+uint64_t probe_by_stream(struct step *, struct slice name,
+    const struct endpoint *, uint32_t sequence, struct instant deadline);
 /* Returns false if the stream is not the current probe's. */
 bool probe_on_stream(struct step *, uint64_t stream, bool is_acked);
 
@@ -322,6 +350,11 @@ bool probe_on_stream(struct step *, uint64_t stream, bool is_acked);
 void pull_tick(struct step *);
 void pull_join(struct step *, uint64_t command, const struct endpoint *);
 void pull_reconnect(struct step *, const struct member *);
+/* Show ourselves to a member as a join does, but without a command. */
+void pull_introduce(struct step *, const struct endpoint *);
+/* Exchange states with a machine whose join we have refused. */
+void pull_invite(struct step *, const struct endpoint *);
+void pull_on_ack(struct step *, uint64_t stream);
 void pull_on_request(struct step *, uint64_t stream, const struct endpoint *,
     const struct push_pull *);
 void pull_on_answer(struct step *, uint64_t stream, const struct push_pull *);
@@ -339,6 +372,35 @@ bool rule_is_foreign(const struct gossip *, const struct push_node *);
  * text. */
 bool rule_allows(const struct gossip *, const struct push_node *, size_t count,
     struct arena *, struct slice *why);
+/* Returns Consul's error text for a member that has our ID. */
+struct slice rule_own_id_refusal(
+    const struct gossip *, struct slice name, struct arena *);
+
+/* --- clone.c --- */
+
+/* If we know no member yet, returns the node of this state that has our ID at
+ * another address. Otherwise returns NULL. */
+const struct push_node *clone_find_holder(
+    const struct gossip *, const struct push_pull *);
+/* Ping that node of the state which `asked` has sent. Returns the stream. */
+uint64_t clone_ping_holder(struct step *, const struct push_node *,
+    const struct push_pull *, const struct endpoint *asked);
+/* Stay out of the pool from now on. Returns the reason. */
+struct slice clone_stay_out(struct step *);
+/* May a node join that knows no other member? */
+bool clone_allows_join(
+    struct step *, const struct push_node *, struct slice *why);
+/* Watch a node that was refused, if it has the ID of `holder`. */
+void clone_on_claim(
+    struct step *, const struct member *holder, const struct push_node *);
+/* Returns true if we are a clone, or if a clone would take the name of this
+ * member, which may be NULL. */
+bool clone_ignores(
+    const struct gossip *, const struct member *, const struct alive *);
+/* Returns false if the stream is not that of a claim. */
+bool clone_on_ack(struct step *, uint64_t stream);
+void clone_tick(struct step *);
+void clone_free(struct gossip *);
 
 /* --- serf.c --- */
 

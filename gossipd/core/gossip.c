@@ -114,6 +114,7 @@ gossip_new(const struct gossip_options *options)
 	g->suspicion_at = INSTANT_NEVER;
 	g->prune_at = INSTANT_NEVER;
 	g->settle_at = INSTANT_NEVER;
+	g->clones.ping_at = INSTANT_NEVER;
 	g->settled_at = (struct instant){ INT64_MIN };
 	return (g);
 }
@@ -129,6 +130,7 @@ gossip_free(struct gossip *g)
 	broadcast_deinit(&g->event_queue);
 	serf_events_free(g);
 	serf_queries_free(g);
+	clone_free(g);
 	members_deinit(&g->members);
 	free(g->nodes);
 	arena_deinit(&g->texts);
@@ -247,6 +249,7 @@ tick(struct step *s, const struct gossip_event *event)
 	probe_tick(s);
 	swim_suspicions_tick(s);
 	pull_tick(s);
+	clone_tick(s);
 	serf_reap_tick(s);
 	serf_query_tick(s);
 	gossip_tick(s);
@@ -273,6 +276,7 @@ gossip_deadline(const struct gossip *g)
 	due = sooner(due, probe_deadline(g));
 	due = sooner(due, g->push_pull_at);
 	due = sooner(due, g->settle_at);
+	due = sooner(due, g->clones.ping_at);
 	due = sooner(due, g->suspicion_at);
 	due = sooner(due, g->reap_at);
 	due = sooner(due, g->reconnect_at);
@@ -429,11 +433,12 @@ push_pull(struct step *s, const struct gossip_event *event)
 static void
 stream_answer(struct step *s, const struct gossip_event *event)
 {
-	if (event->as.answer.state == NULL)
-		(void)probe_on_stream(s, event->as.answer.stream, true);
-	else
-		pull_on_answer(
-		    s, event->as.answer.stream, event->as.answer.state);
+	uint64_t stream = event->as.answer.stream;
+
+	if (event->as.answer.state != NULL)
+		pull_on_answer(s, stream, event->as.answer.state);
+	else if (!probe_on_stream(s, stream, true) && !clone_on_ack(s, stream))
+		pull_on_ack(s, stream);
 }
 
 static void
@@ -550,6 +555,12 @@ by_name(const void *a, const void *b)
 	const struct gossip_member *left = a, *right = b;
 
 	return (slice_compare(left->name, right->name));
+}
+
+bool
+gossip_allows(const struct gossip *g, const struct endpoint *address)
+{
+	return (swim_is_inside(g, address));
 }
 
 size_t

@@ -284,6 +284,9 @@ struct gossip_done {
 	X(NAME_CLAIMED)	   /* the same, in Serf's words */                 \
 	X(NAME_TAKEN)	   /* `address` claims our own name */             \
 	X(ADDRESS_CHANGED) /* `name` is back at another address */         \
+	X(CLONE)	   /* the live `name` has our ID: we stay out */   \
+	X(CLAIM)	   /* `name` has the ID of a live member */        \
+	X(CLAIM_OVER)	   /* that is no longer so */                      \
 	X(BAD_VERSION)	   /* ignored `name`: bad protocol version */      \
 	X(OUTSIDE)	   /* `name` is in no allowed network */           \
 	X(MOVED_OUTSIDE)   /* `name` moved outside the allowed networks */ \
@@ -354,12 +357,28 @@ void gossip_catch_up(struct gossip *, struct instant until);
 /* Call this when the keyring gets its first key or loses its last one. */
 void gossip_set_encrypted(struct gossip *, bool);
 
+/* Is the address in a network from which members are accepted? */
+bool gossip_allows(const struct gossip *, const struct endpoint *);
+
 /* All members, in order of their names; lent until the next step. */
 size_t gossip_member_count(const struct gossip *);
 void gossip_members(const struct gossip *, struct arena *,
     struct gossip_member **, size_t *count);
 bool gossip_member_find(
     const struct gossip *, struct slice name, struct gossip_member *);
+
+/* A machine that is kept out, because a live member has its node ID. */
+#define GOSSIP_CLONES_MAX 8
+struct gossip_clone {
+	struct slice name;
+	struct endpoint address;
+	struct slice holder;
+	struct endpoint holder_address;
+};
+/* Get the clones that we know, which may be ourselves; lent until the next
+ * step. Returns their number. */
+size_t gossip_clones(
+    const struct gossip *, struct gossip_clone[GOSSIP_CLONES_MAX]);
 
 /* The numbers in section serf_lan of `consul info`, and the clocks for the
  * snapshot. */

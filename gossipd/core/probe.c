@@ -144,25 +144,35 @@ ask_helpers(struct step *s, const struct member *target)
 	}
 }
 
+uint64_t
+probe_by_stream(struct step *s, struct slice name, const struct endpoint *to,
+    uint32_t sequence, struct instant deadline)
+{
+	struct gossip_stream *stream = effects_stream(s->fx);
+	struct arena *arena = &s->fx->arena;
+
+	stream->kind = STREAM_PING;
+	stream->id = ++s->g->last_stream;
+	stream->to = *to;
+	stream->deadline = deadline;
+	stream->ping = (struct ping){
+		.sequence = sequence,
+		.node = arena_copy(arena, name),
+		.source = s->g->self->address,
+		.source_node = arena_copy(arena, member_name(s->g->self)),
+	};
+	return (stream->id);
+}
+
 static void
 ping_by_stream(struct step *s, const struct member *target)
 {
-	struct gossip *g = s->g;
-	struct gossip_stream *stream;
+	struct probe *probe = &s->g->probe;
 
-	assert(g->probe.stream == 0);
-	if (target->versions.of[1] < PMAX_TCP_PING)
-		return;
-	stream = effects_stream(s->fx);
-	g->probe.stream = ++g->last_stream;
-	stream->kind = STREAM_PING;
-	stream->id = g->probe.stream;
-	stream->to = target->address;
-	stream->deadline = g->probe.end;
-	stream->ping = make_ping(s, target, g->probe.sequence);
-	stream->ping.node = arena_copy(&s->fx->arena, stream->ping.node);
-	stream->ping.source_node =
-	    arena_copy(&s->fx->arena, stream->ping.source_node);
+	assert(probe->stream == 0);
+	if (target->versions.of[1] >= PMAX_TCP_PING)
+		probe->stream = probe_by_stream(s, member_name(target),
+		    &target->address, probe->sequence, probe->end);
 }
 
 /* The direct ping was not answered in time. */

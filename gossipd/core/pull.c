@@ -140,7 +140,8 @@ find_pull(struct gossip *g, uint64_t stream)
 	return (NULL);
 }
 
-static bool
+/* Returns NULL if there are too many. */
+static struct pull *
 begin(struct step *s, enum pull_kind kind, uint64_t join,
     const struct endpoint *to)
 {
@@ -152,15 +153,18 @@ begin(struct step *s, enum pull_kind kind, uint64_t join,
 	while (pull < g->pulls + PULLS_MAX && pull->kind != PULL_NONE)
 		pull++;
 	if (pull == g->pulls + PULLS_MAX)
-		return (false);
-	*pull = (struct pull){ kind, ++g->last_stream, join, *to };
+		return (NULL);
+	*pull = (struct pull){ .kind = kind,
+		.stream = ++g->last_stream,
+		.join = join,
+		.to = *to };
 	stream = effects_stream(s->fx);
 	stream->kind = STREAM_PUSH_PULL;
 	stream->id = pull->stream;
 	stream->to = *to;
 	stream->deadline = instant_add(s->now, g->options.timing.tcp_timeout);
 	stream->state = make_state(s, kind != PULL_ROUTINE);
-	return (true);
+	return (pull);
 }
 
 void
@@ -171,7 +175,7 @@ pull_join(struct step *s, uint64_t command, const struct endpoint *to)
 	if (g->leaving.phase != LEAVE_NONE)
 		effects_done(s->fx, command, false,
 		    SLICE("Serf can't Join after Leave or Shutdown"));
-	else if (begin(s, PULL_JOIN, command, to))
+	else if (begin(s, PULL_JOIN, command, to) != NULL)
 		g->open_joins++;
 	else
 		effects_done(
@@ -183,10 +187,22 @@ pull_reconnect(struct step *s, const struct member *member)
 {
 	assert(member != NULL);
 	assert(member->status == MEMBER_FAILED);
-	if (begin(s, PULL_RECONNECT, 0, &member->address))
+	if (begin(s, PULL_RECONNECT, 0, &member->address) != NULL)
 		effects_note(s->fx, GOSSIP_NOTE_RECONNECT, member_name(member),
 		    (struct slice){ 0 })
 		    ->address = member->address;
+}
+
+void
+pull_introduce(struct step *s, const struct endpoint *to)
+{
+	(void)begin(s, PULL_RECONNECT, 0, to);
+}
+
+void
+pull_invite(struct step *s, const struct endpoint *to)
+{
+	(void)begin(s, PULL_ROUTINE, 0, to);
 }
 
 /*
@@ -316,11 +332,23 @@ merge_node(struct step *s, const struct push_node *node)
 	}
 }
 
+/* Returns false if we are a clone, or the state is that of one which joins. */
+static bool
+is_no_clone(struct step *s, const struct push_pull *state, struct slice *why)
+{
+	if (s->g->clones.is_out) {
+		*why = clone_stay_out(s);
+		return (false);
+	}
+	return (!state->is_join || state->node_count != 1 ||
+		clone_allows_join(s, state->nodes, why));
+}
+
 static bool
 merge(struct step *s, const struct push_pull *state, bool ignores_old_events,
     struct slice *why)
 {
-	if (!has_common_version(s, state, why))
+	if (!has_common_version(s, state, why) || !is_no_clone(s, state, why))
 		return (false);
 	if (state->is_join && !rule_allows(s->g, state->nodes,
 				  state->node_count, &s->fx->arena, why)) {
@@ -354,6 +382,7 @@ void
 pull_on_request(struct step *s, uint64_t id, const struct endpoint *from,
     const struct push_pull *state)
 {
+	const struct push_node *holder = clone_find_holder(s->g, state);
 	struct gossip_stream *stream;
 	struct slice why;
 
@@ -364,7 +393,12 @@ pull_on_request(struct step *s, uint64_t id, const struct endpoint *from,
 	stream->deadline =
 	    instant_add(s->now, s->g->options.timing.tcp_timeout);
 	stream->state = make_state(s, state->is_join);
-	if (!merge(s, state, false, &why))
+	/* Only a join of our own can wait for the holder's answer. */
+	if (state->is_join && state->node_count > 1 && holder != NULL &&
+	    !slice_equal(holder->name, s->g->options.name))
+		note_refused(s, from,
+		    rule_own_id_refusal(s->g, holder->name, &s->fx->arena));
+	else if (!merge(s, state, false, &why))
 		note_refused(s, from, why);
 }
 
@@ -384,6 +418,51 @@ join_done(struct step *s, uint64_t command, bool is_ok, struct slice why)
 	serf_announce_join(s);
 }
 
+/* If the pool has our ID at another address, ping that before we merge. A
+ * holder that is alone may be a clone itself, so it proves nothing. */
+static bool
+holder_ping(struct step *s, struct pull *pull, const struct push_pull *state)
+{
+	const struct push_node *holder = clone_find_holder(s->g, state);
+
+	if (holder == NULL || pull->kind != PULL_JOIN || pull->has_pinged ||
+	    state->node_count == 1)
+		return (false);
+	pull->stream = clone_ping_holder(s, holder, state, &pull->to);
+	pull->is_pinging = true;
+	return (true);
+}
+
+/* The state was only lent, so the join begins again. */
+static void
+holder_pass(struct step *s, struct pull *open)
+{
+	struct pull pull = *open;
+
+	open->kind = PULL_NONE;
+	open = begin(s, PULL_JOIN, pull.join, &pull.to);
+	assert(open != NULL);
+	open->has_pinged = true;
+}
+
+void
+pull_on_ack(struct step *s, uint64_t stream)
+{
+	struct pull *open = find_pull(s->g, stream);
+	uint64_t command;
+
+	if (open == NULL || !open->is_pinging)
+		return;
+	/* If we have become a member meanwhile, the catalog decides. */
+	if (s->g->serf_count > 1) {
+		holder_pass(s, open);
+		return;
+	}
+	command = open->join;
+	open->kind = PULL_NONE;
+	join_done(s, command, false, clone_stay_out(s));
+}
+
 void
 pull_on_answer(struct step *s, uint64_t stream, const struct push_pull *state)
 {
@@ -392,7 +471,7 @@ pull_on_answer(struct step *s, uint64_t stream, const struct push_pull *state)
 	struct pull pull;
 	bool is_ok;
 
-	if (open == NULL)
+	if (open == NULL || open->is_pinging || holder_ping(s, open, state))
 		return;
 	pull = *open;
 	assert(pull.stream == stream);
@@ -418,6 +497,10 @@ pull_on_failed(struct step *s, uint64_t stream, struct slice why)
 
 	if (open == NULL)
 		return;
+	if (open->is_pinging) {
+		holder_pass(s, open);
+		return;
+	}
 	pull = *open;
 	open->kind = PULL_NONE;
 	if (pull.kind == PULL_JOIN)

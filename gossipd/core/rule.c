@@ -3,17 +3,13 @@
  * WAN do (docs/consul/gossip.md 13.3). A LAN pool also keeps out the servers of
  * other clusters, since its clients would send them requests.
  */
-#include <assert.h>
-
 #include "core.h"
 #include "meta.h"
-#include "names.h"
 
 struct judging {
 	const struct gossip *g;
 	struct arena *arena;
 	struct slice *why;
-	struct names ids; /* node id -> index of its node */
 };
 
 static struct slice
@@ -99,34 +95,25 @@ is_server(const struct push_node *node)
 		has_good_features(node));
 }
 
+struct slice
+rule_own_id_refusal(
+    const struct gossip *g, struct slice name, struct arena *arena)
+{
+	return (arena_printf(arena,
+	    "Member '%.*s' has conflicting node ID '%.*s' with this agent's ID",
+	    SLICE_ARGS(name), SLICE_ARGS(g->options.node_id)));
+}
+
 static bool
-has_unique_id(struct judging *j, const struct push_node *nodes, size_t place)
+has_other_id(struct judging *j, const struct push_node *node)
 {
 	const struct gossip_options *o = &j->g->options;
-	const struct push_node *node = &nodes[place];
 	struct slice id = tag(node, "id");
-	struct name_slot *slot;
-	bool is_new;
 
-	if (id.size == 0 || node->state == SWIM_LEFT)
+	if (id.size == 0 || node->state == SWIM_LEFT ||
+	    !slice_equal(id, o->node_id) || slice_equal(node->name, o->name))
 		return (true);
-	if (slice_equal(id, o->node_id) && !slice_equal(node->name, o->name)) {
-		*j->why = arena_printf(j->arena,
-		    "Member '%.*s' has conflicting node ID '%.*s' with this "
-		    "agent's ID",
-		    SLICE_ARGS(node->name), SLICE_ARGS(id));
-		return (false);
-	}
-	slot = names_put(&j->ids, id, &is_new);
-	if (is_new)
-		slot->value = place;
-	if (slot->value == place)
-		return (true);
-	assert(slot->value < place);
-	*j->why = arena_printf(j->arena,
-	    "Member '%.*s' has conflicting node ID '%.*s' with member '%.*s'",
-	    SLICE_ARGS(node->name), SLICE_ARGS(id),
-	    SLICE_ARGS(nodes[slot->value].name));
+	*j->why = rule_own_id_refusal(j->g, node->name, j->arena);
 	return (false);
 }
 
@@ -226,13 +213,15 @@ is_our_cluster(struct judging *j, const struct push_node *nodes, size_t count)
 	return (false);
 }
 
+/* Consul also refuses a whole pool in which two members have one ID, so that
+ * one clone locks all new agents out. Here clone.c deals with those. */
 static bool
 lan_allows(struct judging *j, const struct push_node *nodes, size_t count)
 {
-	names_init(&j->ids, j->arena, j->g->members.key, count);
+	if (count == 1 && !has_other_id(j, nodes))
+		return (false);
 	for (size_t i = 0; i < count; i++)
-		if (!has_unique_id(j, nodes, i) ||
-		    !is_in_datacenter(j, &nodes[i]) ||
+		if (!is_in_datacenter(j, &nodes[i]) ||
 		    !is_in_segment(j, &nodes[i]))
 			return (false);
 	return (is_our_cluster(j, nodes, count));

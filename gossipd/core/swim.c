@@ -275,6 +275,13 @@ swim_set_meta(struct step *s, struct slice meta)
 	serf_on_update(s, g->self);
 }
 
+static struct push_node
+node_of(const struct alive *a)
+{
+	return ((struct push_node){
+	    .name = a->node, .address = a->address, .meta = a->meta });
+}
+
 /* Report that another address uses the name of this member. */
 static void
 conflict_note(struct step *s, enum gossip_note_kind kind,
@@ -294,7 +301,9 @@ static void
 on_alive_self(struct step *s, const struct alive *a)
 {
 	struct member *self = s->g->self;
+	struct push_node node = node_of(a);
 
+	clone_on_claim(s, self, &node);
 	if (swim_is_gone(self) || a->incarnation < self->incarnation)
 		return;
 	if (!endpoint_equal(&a->address, &self->address)) {
@@ -343,11 +352,7 @@ swim_on_refused(struct step *s, const struct push_node *node)
 static bool
 is_allowed(struct step *s, const struct alive *a)
 {
-	struct push_node node = {
-		.name = a->node,
-		.address = a->address,
-		.meta = a->meta,
-	};
+	struct push_node node = node_of(a);
 	struct slice why;
 
 	if (!has_good_versions(s, a)) {
@@ -359,6 +364,7 @@ is_allowed(struct step *s, const struct alive *a)
 		return (true);
 	effects_note(s->fx, GOSSIP_NOTE_REFUSED, a->node, why);
 	swim_on_refused(s, &node);
+	clone_on_claim(s, s->g->self, &node);
 	return (false);
 }
 
@@ -398,14 +404,17 @@ may_move(struct step *s, const struct member *member, const struct alive *a)
 		   (member->state == SWIM_DEAD && reclaim_ns > 0 &&
 		       gone_ns > reclaim_ns) ||
 		   is_back_elsewhere(member, a);
+	struct push_node node = node_of(a);
 
 	assert(member->place != UNLISTED);
 	conflict_note(s,
 	    may ? GOSSIP_NOTE_ADDRESS_CHANGED : GOSSIP_NOTE_CONFLICT, member,
 	    a);
-	if (!may)
-		conflict_note(s, GOSSIP_NOTE_NAME_CLAIMED, member, a);
-	return (may);
+	if (may)
+		return (true);
+	conflict_note(s, GOSSIP_NOTE_NAME_CLAIMED, member, a);
+	clone_on_claim(s, member, &node);
+	return (false);
 }
 
 /* Handle a new alive message about another member. */
@@ -505,7 +514,8 @@ swim_on_alive(struct step *s, const struct alive *a)
 	/* Incarnations begin at 1, and every member has a name and an
 	 * address. */
 	if (a->incarnation == 0 || a->node.size == 0 ||
-	    a->address.ip_size == 0 || !is_allowed(s, a))
+	    a->address.ip_size == 0 || clone_ignores(g, member, a) ||
+	    !is_allowed(s, a))
 		return;
 	if ((has_moved || !is_listed) &&
 	    !is_inside(s, a, has_moved ? member : NULL))

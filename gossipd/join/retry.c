@@ -3,7 +3,6 @@
 
 #include "common/config/cloud_line.h"
 #include "common/log/log.h"
-#include "gossipd/address.h"
 #include "join.h"
 #include "retry.h"
 
@@ -92,6 +91,7 @@ on_retried(void *arg, size_t joined, struct slice why)
 	struct retry_source *s = arg;
 	struct retry *r = s->retry;
 
+	s->was_tried = true;
 	/* A server may be the only one, so finding no other is no failure. */
 	if (joined == 0 &&
 	    !(r->has_joined && r->pool->daemon->config->is_server)) {
@@ -129,6 +129,7 @@ on_found(void *arg, const struct cloud *c)
 	    c->throttles < DOUBLINGS_MAX ? c->throttles : DOUBLINGS_MAX;
 
 	s->addresses = c->addresses;
+	s->was_tried |= c->last.error.size > 0;
 	if (c->last.error.size > 0)
 		timer_set(s, duration_seconds(s->retry->interval) *
 				 (1U << doublings) *
@@ -199,6 +200,7 @@ on_started(void *arg, size_t joined, struct slice why)
 {
 	struct retry *r = arg;
 
+	r->has_started = joined > 0;
 	join_log_end(r->pool, joined, why);
 	if (joined == 0)
 		daemon_stop(r->pool->daemon, EXIT_GIVE_UP);
@@ -210,68 +212,6 @@ on_started(void *arg, size_t joined, struct slice why)
 		    "agent_count=%zu", joined);
 }
 
-/* --- The last run's members. --- */
-
-static void past_next(struct retry *);
-
-static void
-on_rejoined(void *arg, bool is_ok, struct slice why)
-{
-	struct retry *r = arg;
-	const struct snapshot_node *node =
-	    &r->pool->past.nodes[r->next_past - 1];
-
-	(void)why;
-	if (!is_ok) {
-		past_next(r);
-		return;
-	}
-	log_info(r->pool->serf_log, "serf: Re-joined to previously known node",
-	    "node=%.*s", SLICE_ARGS(node->name));
-	arena_deinit(&r->pool->past_arena);
-	r->pool->past = (struct snapshot_past){ 0 };
-}
-
-static void
-past_next(struct retry *r)
-{
-	struct gossip_event event = { .kind = GOSSIP_JOIN };
-	struct snapshot_past *past = &r->pool->past;
-	char text[ENDPOINT_TEXT_MAX];
-
-	while (r->next_past < past->count) {
-		const struct snapshot_node *node = &past->nodes[r->next_past++];
-
-		if (slice_is(node->name, r->pool->name))
-			continue;
-		log_info(r->pool->serf_log,
-		    "serf: Attempting re-join to previously known node",
-		    "node=%.*s address=%s", SLICE_ARGS(node->name),
-		    endpoint_print(&node->address, text));
-		event.as.join.to = node->address;
-		pool_command(r->pool, &event,
-		    &(struct pool_command){ .done = on_rejoined, .arg = r });
-		return;
-	}
-	if (past->count > 1)
-		log_warn(r->pool->serf_log,
-		    "serf: Failed to re-join any previously known node", "");
-	arena_deinit(&r->pool->past_arena);
-	*past = (struct snapshot_past){ 0 };
-}
-
-static void
-past_shuffle(struct snapshot_past *past)
-{
-	for (size_t i = past->count; i > 1; i--) {
-		size_t other = (size_t)random() % i;
-		struct snapshot_node node = past->nodes[i - 1];
-
-		past->nodes[i - 1] = past->nodes[other];
-		past->nodes[other] = node;
-	}
-}
-
 /* --- Start. --- */
 
 static void
@@ -280,8 +220,7 @@ begin(struct retry *r)
 	struct pool *pool = r->pool;
 
 	net_accept(pool->net);
-	past_shuffle(&pool->past);
-	past_next(r);
+	rejoin_start(&r->rejoin, pool);
 	if (r->at_start.count > 0) {
 		join_log_start(r->pool, &r->at_start);
 		join_start(
@@ -309,6 +248,16 @@ retry_release(struct retry *r)
 		return;
 	ev_timer_stop(r->pool->daemon->loop, &r->hold);
 	begin(r);
+}
+
+bool
+retry_has_tried_all(const struct retry *r)
+{
+	for (size_t i = 0; i < r->source_count; i++)
+		if (!r->sources[i].was_tried)
+			return (false);
+	return (!ev_is_active(&r->hold) && r->pool->past.count == 0 &&
+		(r->at_start.count == 0 || r->has_started));
 }
 
 void

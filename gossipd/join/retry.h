@@ -1,6 +1,6 @@
 /*
  * Joins a pool at the start: through start_join (a single attempt), retry_join
- * (until one succeeds), and the members known from the last run.
+ * (until one succeeds), and the members of the last run (rejoin.h).
  *
  * Two rules are our own addition. If nobody answers, there are a few extra
  * attempts within the first seconds, which are not counted, and logged only
@@ -12,12 +12,13 @@
  * The plain addresses of retry_join are tried together, and each line that
  * names a provider apart, so that a slow cloud holds up nothing else.
  *
- * Source  consul retry_join.go; serf serf.go, handleRejoin
+ * Source  consul retry_join.go
  */
 #ifndef GOSSIPD_RETRY_H
 #define GOSSIPD_RETRY_H
 
 #include "cloud.h"
+#include "rejoin.h"
 
 /* The plain addresses of retry_join, or one line that names a provider. */
 struct retry_source {
@@ -27,6 +28,7 @@ struct retry_source {
 	int64_t attempts;
 	unsigned knocks;      /* extra attempts so far */
 	bool is_knocking;     /* the next attempt is an extra one */
+	bool was_tried;	      /* an attempt has ended */
 	struct instant begun; /* the last attempt */
 	ev_timer timer;
 };
@@ -40,14 +42,16 @@ struct retry {
 	struct duration interval;
 	int64_t attempts_max; /* 0: no limit */
 	bool has_joined;
-	ev_timer hold; /* see retry_release() */
-	/* Index of the next member of the last run to try. */
-	size_t next_past;
+	bool has_started; /* start_join has succeeded */
+	ev_timer hold;	  /* see retry_release() */
+	struct rejoin rejoin;
 };
 
 void retry_start(struct retry *, struct pool *);
 /* Let a server join its LAN pool, and be joined. It waits for this call, for
  * two seconds at most, so that it meets nobody before it knows its log ID. */
 void retry_release(struct retry *);
+/* Has each way to join been tried once? */
+bool retry_has_tried_all(const struct retry *);
 
 #endif

@@ -67,7 +67,7 @@ consul_check(const char *folder, struct buf *why)
 	return (ERR_REFUSED);
 }
 
-/* Refuse a damaged log, unless raftd will salvage it. */
+/* Refuse a log with a damaged header, unless raftd may go on without it. */
 static enum err
 ours_check(const char *folder, struct buf *why)
 {
@@ -76,7 +76,7 @@ ours_check(const char *folder, struct buf *why)
 	enum err err =
 	    raft_file_look(place_path(path, folder, "raft.db"), &fault);
 
-	if (err != ERR_OK && raft_receipt_may_salvage(folder, &fault))
+	if (err != ERR_OK && raft_receipt_may_lose(folder, &fault))
 		err = ERR_OK;
 	if (err != ERR_OK)
 		buf_put_slice(why, buf_slice(&fault));

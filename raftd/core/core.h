@@ -62,6 +62,9 @@ void election_arm(struct step *);
 struct duration election_hold(const struct raft *);
 void election_start(struct step *, bool is_transfer);
 void election_tick(struct step *);
+/* Term and vote have reached the disk: allow for as slow a disk at the other
+ * servers. */
+void election_state_written(struct step *);
 void election_persisted(struct step *); /* counts our own vote */
 /* Set the timer after the first configuration was written. */
 void election_begun(struct step *);
@@ -78,6 +81,8 @@ void election_on_timeout_now(struct step *, const struct message *);
 void replication_start(struct step *);	/* after this server was elected */
 void replication_flush(struct step *);	/* send new entries to followers */
 void replication_commit(struct step *); /* commit what a quorum has */
+/* Returns the highest index that a quorum of voters has on disk. */
+uint64_t replication_quorum_index(const struct raft *);
 void replication_tick(struct step *);
 void replication_verify(struct step *);
 /* Is this leader no longer a voter, by a committed configuration? */
@@ -104,6 +109,18 @@ void handover_written(struct step *, struct duration took);
 /* End a step: an unfit leader begins to hand over. */
 void handover_consider(struct step *);
 
+/* --- stall.c --- */
+
+/* The write of entries that were sent has failed: keep them, and lead on. */
+void stall_begin(struct step *);
+/* A write begins: it must include the entries that are not on disk. */
+void stall_on_write(struct step *);
+void stall_on_persisted(struct step *);
+/* The leader steps down: drop the entries that no write includes. */
+void stall_abandon(struct step *);
+/* End a step: repeat the write, or step down. */
+void stall_consider(struct step *);
+
 /* --- follower.c --- */
 
 void follower_on_append(struct step *, const struct message *);
@@ -113,6 +130,8 @@ void follower_commit(struct step *);
 
 /* --- refill.c --- */
 
+/* Is the log incomplete, and does nothing prove where it ended? */
+bool refill_is_blind(const struct raft *);
 /* Learn from a message, before it is handled. */
 void refill_hear(struct step *, const struct message *);
 /* Our log now matches the leader's up to the end of this append. */

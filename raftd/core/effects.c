@@ -31,11 +31,13 @@ effects_reset(struct effects *fx)
 {
 	fx->write.number = 0;
 	fx->write.entry_count = 0;
+	fx->write.repeat_from = 0;
 	fx->message_count = 0;
 	fx->refused_count = 0;
 	fx->lost_from = 0;
 	fx->install.is_wanted = false;
 	fx->trim_to = 0;
+	fx->is_diverged = false;
 	fx->has_committed = false;
 	fx->has_changed = false;
 	fx->note_count = 0;

@@ -61,6 +61,31 @@ our_place(const struct raft *raft, const struct raft_name *without)
 }
 
 /*
+ * Returns how long this server lets the others go first if a write takes so
+ * long. A vote needs two syncs, and the third is a margin.
+ *
+ * The order changes with each term. Otherwise a server that cannot win, because
+ * its log is old, might always come first.
+ */
+static int64_t
+slow_turn_ns(const struct raft *raft, struct duration write)
+{
+	uint64_t voters = membership_voter_count(&raft->latest);
+	uint64_t place = (uint64_t)our_place(raft, &(struct raft_name){ "" });
+
+	return (voters == 0
+		    ? 0
+		    : 3 * write.ns * (int64_t)((place + raft->term) % voters));
+}
+
+/* One slow write alone delays no election. */
+static struct duration
+usual_write(const struct raft *raft)
+{
+	return (shorter(raft->write_times[0], raft->write_times[1]));
+}
+
+/*
  * Returns how long a follower waits for its leader before it starts an
  * election.
  *
@@ -81,7 +106,8 @@ follower_wait(struct step *s)
 	struct duration some = step_random(s, NANOSECONDS(tenth / 2));
 
 	return (NANOSECONDS(least.ns + some.ns - tenth / 2 +
-			    our_place(raft, &raft->leader) * tenth));
+			    our_place(raft, &raft->leader) * tenth +
+			    slow_turn_ns(raft, usual_write(raft))));
 }
 
 /* Returns how long a candidate waits for votes before it starts another
@@ -241,8 +267,10 @@ election_tick(struct step *s)
 		election_arm(s);
 		return;
 	}
-	/* Our own vote counts only once it is on disk. */
-	if (step_disk_hangs(s)) {
+	/* A vote counts only once it is on disk. */
+	if (step_disk_hangs(s) ||
+	    (raft_name_is_set(&raft->vote) &&
+		raft->state_write > raft->persisted_write)) {
 		election_arm(s);
 		return;
 	}
@@ -309,8 +337,9 @@ election_leader_gone(
 	raft->lease_end = instant_add(at, raft->options.gone_wait);
 	some = step_random(s, NANOSECONDS(LEADER_GONE_NEXT.ns / 4));
 	raft->election_at = instant_add(raft->lease_end,
-	    NANOSECONDS(
-		some.ns + our_place(raft, leader) * LEADER_GONE_NEXT.ns));
+	    NANOSECONDS(some.ns +
+			our_place(raft, leader) * LEADER_GONE_NEXT.ns +
+			slow_turn_ns(raft, usual_write(raft))));
 }
 
 static size_t
@@ -341,6 +370,22 @@ take_vote(struct step *s, const struct member *from)
 	replication_start(s);
 }
 
+/* Our request or our vote leaves only now, and the other side may need as long
+ * for its own write. After a split vote the servers take turns. */
+void
+election_state_written(struct step *s)
+{
+	struct raft *raft = s->raft;
+	struct duration took = raft->write_times[0];
+	struct instant at = instant_add(
+	    s->now, NANOSECONDS(3 * took.ns + slow_turn_ns(raft, took)));
+
+	assert(raft->role != ROLE_LEADER);
+	if (raft_name_is_set(&raft->vote) &&
+	    instant_before(raft->election_at, at))
+		raft->election_at = at;
+}
+
 /* Our own vote counts once it is on disk. */
 void
 election_persisted(struct step *s)
@@ -362,11 +407,13 @@ static bool
 may_grant(struct step *s, const struct message *ask)
 {
 	struct raft *raft = s->raft;
-	uint64_t last_term = trail_last_term(&raft->trail);
+	struct log_end own = log_end_later(trail_end(&raft->trail), raft->owed);
+	struct log_end other = { ask->as.vote.last_term,
+		ask->as.vote.last_index };
 
 	assert(ask->term == raft->term);
 	assert(!raft->installing.is_running);
-	if (raft->is_incomplete && !ask->refill.is_waived) {
+	if (refill_is_blind(raft) && !ask->refill.is_waived) {
 		effects_note(s->fx, NOTE_VOTE_WITHHELD, 0, &ask->peer);
 		return (false);
 	}
@@ -375,15 +422,13 @@ may_grant(struct step *s, const struct message *ask)
 	if (raft_name_is_set(&raft->vote))
 		return (raft_name_is(&raft->vote, &ask->peer));
 	/* We cannot stand, so a newer log of ours would only block all. */
-	if (raft->is_incomplete)
+	if (raft->is_incomplete && ask->refill.is_waived)
 		return (true);
 	/* ... and candidate's log is at least as up-to-date as receiver's log,
 	 * grant vote (3.6.1: the later last term, then the longer log). */
-	if (last_term > ask->as.vote.last_term ||
-	    (last_term == ask->as.vote.last_term &&
-		raft->trail.last_index > ask->as.vote.last_index)) {
+	if (log_end_is_before(other, own)) {
 		effects_note(
-		    s->fx, NOTE_REJECTING_VOTE_LOG, last_term, &ask->peer);
+		    s->fx, NOTE_REJECTING_VOTE_LOG, own.term, &ask->peer);
 		raft->is_needed = true;
 		return (false);
 	}
@@ -477,13 +522,17 @@ election_on_vote_reply(struct step *s, const struct message *reply)
 
 /* Dissertation 3.10: TimeoutNow starts an election as if the timer had run
  * out. The requests for votes are marked as a transfer; otherwise followers
- * would refuse, because they know a leader. */
+ * would refuse, because they know a leader.
+ *
+ * An offer of an earlier term would break the lease of today's leader. Those of
+ * Consul and of earlier releases have no term. */
 void
 election_on_timeout_now(struct step *s, const struct message *message)
 {
 	struct raft *raft = s->raft;
 
-	(void)message;
+	if (message->term != 0 && message->term < raft->term)
+		return;
 	if (raft->role == ROLE_LEADER || raft->installing.is_running ||
 	    raft->fitness != FITNESS_FIT || raft->is_incomplete ||
 	    !membership_is_voter(&raft->latest, &raft->options.id))

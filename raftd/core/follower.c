@@ -107,17 +107,32 @@ uncommit(struct raft *raft, uint64_t index)
  * had it. The same holds if one of its entries there is not ours.
  */
 static bool
-contradicts(const struct raft *raft, const struct message *append)
+contradicts(const struct raft *raft, uint64_t index, uint64_t term)
 {
-	for (size_t i = 0; i < append->as.append.count; i++) {
-		const struct entry *entry = &append->as.append.entries[i];
+	return (
+	    index <= raft->trail.snapshot_index &&
+	    (term > raft->trail.snapshot_term || differs(raft, index, term)));
+}
 
-		if (entry->index <= raft->trail.snapshot_index &&
-		    (entry->term > raft->trail.snapshot_term ||
-			differs(raft, entry->index, entry->term)))
+static bool
+append_contradicts(const struct raft *raft, const struct message *append)
+{
+	const struct entry *entries = append->as.append.entries;
+
+	for (size_t i = 0; i < append->as.append.count; i++)
+		if (contradicts(raft, entries[i].index, entries[i].term))
 			return (true);
-	}
-	return (false);
+	return (contradicts(
+	    raft, append->as.append.prev_index, append->as.append.prev_term));
+}
+
+/* A snapshot cannot be undone in part, so the whole log must go. */
+static void
+diverge(struct step *s, const struct message *from)
+{
+	effects_note(s->fx, NOTE_SNAPSHOT_NOT_SHARED,
+	    s->raft->trail.snapshot_index, &from->peer);
+	s->fx->is_diverged = true;
 }
 
 static void
@@ -201,16 +216,15 @@ follower_on_append(struct step *s, const struct message *append)
 		reply_append(s, append, last_index, false, false);
 		return;
 	}
+	if (append_contradicts(raft, append)) {
+		diverge(s, append);
+		reply_append(s, append, last_index, false, false);
+		return;
+	}
 	/* Figure 3.1, AppendEntries 2: reply false if log doesn't contain an
 	 * entry at prevLogIndex whose term matches prevLogTerm. */
 	if (!has_prev(raft, append)) {
 		reply_append(s, append, last_index, false, true);
-		return;
-	}
-	if (contradicts(raft, append)) {
-		effects_note(s->fx, NOTE_SNAPSHOT_NOT_SHARED,
-		    raft->trail.snapshot_index, &append->peer);
-		reply_append(s, append, last_index, false, false);
 		return;
 	}
 	for (size_t i = 0; i < append->as.append.count; i++)
@@ -250,15 +264,13 @@ follower_on_install(struct step *s, const struct message *install)
 		reply_install(s, install, false);
 		return;
 	}
-	if (differs(raft, index, install->as.install.index_term)) {
-		if (index <= raft->trail.snapshot_index) {
-			effects_note(s->fx, NOTE_SNAPSHOT_NOT_SHARED,
-			    raft->trail.snapshot_index, &install->peer);
-			reply_install(s, install, false);
-			return;
-		}
-		uncommit(raft, index - 1);
+	if (contradicts(raft, index, install->as.install.index_term)) {
+		diverge(s, install);
+		reply_install(s, install, false);
+		return;
 	}
+	if (differs(raft, index, install->as.install.index_term))
+		uncommit(raft, index - 1);
 	/* We have all entries of this snapshot, or will have them when our disk
 	 * is done. */
 	if (index <= raft->commit_index || index <= raft->leader_commit) {

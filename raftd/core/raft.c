@@ -100,13 +100,15 @@ raft_load_recovered(
 	raft->latest_index = raft->committed_index = index;
 	raft->is_recovered = true;
 	raft->is_incomplete = false; /* the operator takes the log as it is */
+	raft->owed = (struct log_end){ 0 };
 }
 
 void
-raft_load_incomplete(struct raft *raft)
+raft_load_incomplete(struct raft *raft, struct log_end owed)
 {
 	assert(raft->write == 0);
 	raft->is_incomplete = true;
+	raft->owed = owed;
 }
 
 /* --- Shared by election.c, replication.c and follower.c. --- */
@@ -135,6 +137,7 @@ begin_write(struct step *s)
 	if (s->fx->write.number == 0)
 		s->fx->write.number = ++raft->write;
 	assert(s->fx->write.number == raft->write);
+	stall_on_write(s);
 	if (raft->is_state_unsaved) {
 		raft->is_state_unsaved = false;
 		raft->state_write = raft->write;
@@ -212,6 +215,7 @@ step_append(struct step *s, const struct entry *entry)
 	assert(entry->term <= raft->term);
 	assert((entry->type == ENTRY_CONFIGURATION) ==
 	       (entry->membership != NULL));
+	assert(raft->stall == STALL_NONE);
 	trail_append(&raft->trail, entry->term);
 	begin_write(s);
 	effects_entry(s->fx, entry);
@@ -287,6 +291,7 @@ step_become_follower(struct step *s, uint64_t term)
 	assert(term >= raft->term);
 	if (was == ROLE_LEADER)
 		raft->lease_end = lease_left(raft, s->now);
+	stall_abandon(s);
 	if (term > raft->term) {
 		/* Figure 3.1, Rules for Servers: if RPC request or response
 		 * contains term T > currentTerm: set currentTerm = T, convert
@@ -351,9 +356,10 @@ start(struct step *s)
 	effects_note(s->fx, NOTE_ENTERING_FOLLOWER, raft->term, &raft->leader);
 	s->fx->has_changed = true;
 	/* We may have answered a leader just before the restart. */
-	if (raft->trail.last_index > 0)
+	if (raft->trail.last_index > 0 || raft->owed.index > 0)
 		raft->lease_end = instant_add(s->now, election_hold(raft));
 	election_arm(s);
+	refill_finish(s);
 	/* A sole voter need not wait for others. (Consul waits for its timer
 	 * all the same; the only difference is a faster start.) */
 	if (raft_is_sole_voter(raft) && !raft->is_incomplete)
@@ -399,6 +405,11 @@ propose(struct step *s, const struct proposal *items, size_t count)
 			effects_refuse(s->fx, items[i].id, REFUSED_RESTORED);
 			continue;
 		}
+		if (raft->stall != STALL_NONE) {
+			effects_refuse(
+			    s->fx, items[i].id, REFUSED_WRITE_FAILED);
+			continue;
+		}
 		/* Figure 3.1, Leaders: if command received from client: append
 		 * entry to local log, respond after entry applied. */
 		step_append(s, &(struct entry){
@@ -421,6 +432,10 @@ change(struct step *s, uint64_t id, const struct change *wanted)
 
 	if (raft->role != ROLE_LEADER) {
 		effects_refuse(s->fx, id, REFUSED_NOT_LEADER);
+		return;
+	}
+	if (raft->stall != STALL_NONE) {
+		effects_refuse(s->fx, id, REFUSED_WRITE_FAILED);
 		return;
 	}
 	/* One uncommitted configuration at a time, and only after an entry of
@@ -456,7 +471,7 @@ change(struct step *s, uint64_t id, const struct change *wanted)
  *
  * No quorum is asked. Consul's restore is for disasters: if we die before a
  * follower has the snapshot, another server leads without it, and we are left
- * with a state that no other server has (follower.c refuses to go on from it).
+ * with a state that no other server has (follower.c then has it erased).
  */
 static void
 restore(struct step *s, uint64_t index)
@@ -490,11 +505,17 @@ persisted(struct step *s, uint64_t number, uint64_t last_index,
 {
 	struct raft *raft = s->raft;
 	uint64_t term, before = raft->persisted_index;
+	bool had_state = raft->state_write <= raft->persisted_write;
 
 	assert(number > raft->persisted_write);
 	assert(number <= raft->write);
 	raft->persisted_write = number;
 	raft->disk_since = s->now;
+	raft->write_times[1] = raft->write_times[0];
+	raft->write_times[0] = took;
+	stall_on_persisted(s);
+	if (!had_state && raft->role != ROLE_LEADER)
+		election_state_written(s);
 	/* Index and term identify an entry (Log Matching). If the log has been
 	 * truncated since, a later write will tell how much of it is on disk.
 	 */
@@ -517,9 +538,8 @@ persisted(struct step *s, uint64_t number, uint64_t last_index,
  *
  * That is what a crash would have left, so the log goes back to what is on
  * disk and no promise is broken: replies that depended on it never left. A
- * leader whose lost entries nobody has seen may go on leading (reads go on
- * while a disk is full); any other steps down, and its entries may yet be
- * committed by the servers that have them.
+ * leader goes on leading, so that reads go on while a disk is full. If it has
+ * sent the entries, it must keep them (stall.c).
  *
  * If is_unsure is set, a crash may bring the entries back. The leader then
  * steps down, because in this term it would give their indexes to others. In a
@@ -530,17 +550,22 @@ write_failed(struct step *s, uint64_t number, bool is_unsure)
 {
 	struct raft *raft = s->raft;
 	uint64_t from = raft->persisted_index + 1;
-	bool can_stay = !is_unsure && raft_is_ready(raft) &&
-			raft->sent_index <= raft->persisted_index &&
-			raft->latest_index <= raft->persisted_index;
+	bool can_stay = !is_unsure && raft_is_ready(raft);
+	bool is_unseen = raft->sent_index <= raft->persisted_index &&
+			 raft->latest_index <= raft->persisted_index;
 
 	assert(s->fx->write.number == 0);
 	assert(number == raft->write); /* all that were queued fail together */
-	effects_note(s->fx, NOTE_WRITE_FAILED, from, NULL);
+	if (raft->stall == STALL_NONE)
+		effects_note(s->fx, NOTE_WRITE_FAILED, from, NULL);
 	if (raft->state_write > raft->persisted_write)
 		raft->is_state_unsaved = true;
 	raft->persisted_write = number;
-	if (raft->role == ROLE_LEADER && can_stay)
+	if (can_stay && !is_unseen && !raft->installing.is_running) {
+		stall_begin(s);
+		return;
+	}
+	if (can_stay && is_unseen)
 		step_lose_from(s, from, REFUSED_WRITE_FAILED);
 	else
 		step_become_follower(s, raft->term);
@@ -552,18 +577,23 @@ write_failed(struct step *s, uint64_t number, bool is_unsure)
 /* A snapshot up to `index` exists: trim the log, except for the newest entries
  * that slow followers may still need. */
 static void
-snapshot_saved(struct step *s, uint64_t index, uint64_t term)
+snapshot_saved(struct step *s, uint64_t index, uint64_t term, bool is_renewal)
 {
 	struct raft *raft = s->raft;
 	struct trail *trail = &raft->trail;
 	uint64_t to = index, own_term;
 
-	if (index <= trail->snapshot_index)
+	if (index < trail->snapshot_index ||
+	    (index == trail->snapshot_index && !is_renewal))
 		return;
 	assert(index <= raft->commit_index);
 	assert(trail_term_of(trail, index, &own_term));
 	assert(own_term == term);
 	trail_set_snapshot(trail, index, term);
+	if (is_renewal) {
+		trail_trim(trail, index);
+		return;
+	}
 	/* hashicorp/raft, compactLogs. */
 	if (trail->last_index <= raft->options.trailing_logs)
 		return;
@@ -663,7 +693,8 @@ dispatch(struct step *s, const struct event *event)
 		break;
 	case RAFT_SNAPSHOT_SAVED:
 		snapshot_saved(s, event->as.snapshot_saved.index,
-		    event->as.snapshot_saved.term);
+		    event->as.snapshot_saved.term,
+		    event->as.snapshot_saved.is_renewal);
 		break;
 	case RAFT_INSTALLED:
 		follower_installed(s, event->as.installed.is_success);
@@ -684,6 +715,7 @@ raft_step(struct raft *raft, const struct event *event, struct effects *fx)
 	assert(write->number == 0); /* the last effects were carried out */
 	assert(fx->message_count == 0);
 	dispatch(&s, event);
+	stall_consider(&s);
 	handover_consider(&s);
 	log_id_tell(&s);
 	refill_tell(&s);
@@ -721,10 +753,27 @@ raft_is_ready(const struct raft *raft)
 }
 
 bool
+raft_is_taking_over(const struct raft *raft)
+{
+	return (
+	    raft->role == ROLE_LEADER && raft->commit_index < raft->noop_index);
+}
+
+bool
 raft_is_sole_voter(const struct raft *raft)
 {
 	return (membership_voter_count(&raft->latest) == 1 &&
 		membership_is_voter(&raft->latest, &raft->options.id));
+}
+
+struct debt
+raft_debt_if_emptied(const struct raft *raft)
+{
+	return (repair_judge(&(struct remains){
+	    .last = trail_end(&raft->trail),
+	    .standing = STANDING_SAME,
+	    .before = { raft->is_incomplete, raft->owed },
+	}));
 }
 
 bool
@@ -734,6 +783,8 @@ raft_may_restore(const struct raft *raft, const char **why)
 		*why = "node is not the leader";
 	else if (raft->installing.is_running)
 		*why = "another snapshot is being restored";
+	else if (raft->stall != STALL_NONE)
+		*why = "failed to write the Raft log";
 	else if (raft->latest_index != raft->committed_index)
 		*why = "cannot restore snapshot now, wait until the "
 		       "configuration entry has been applied";

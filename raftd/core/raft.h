@@ -23,6 +23,7 @@
 #include "common/base/clock.h"
 #include "freshness.h"
 #include "membership.h"
+#include "repair.h"
 #include "trail.h"
 
 /* --- Entries. --- */
@@ -220,6 +221,9 @@ struct event {
 			uint64_t term;
 			const struct membership *membership; /* at `index` */
 			uint64_t membership_index;
+			/* It has replaced a damaged log, of which only the
+			 * later entries are left. */
+			bool is_renewal;
 		} snapshot_saved;
 		struct {
 			bool is_success;
@@ -296,6 +300,9 @@ struct write {
 	struct entry *entries; /* owned; their data is lent */
 	size_t entry_count;
 	size_t entry_capacity;
+	/* Instead of new entries: write those from this index on again, after a
+	 * failure. 0: none. */
+	uint64_t repeat_from;
 	uint64_t last_index; /* end of the log with these entries */
 	uint64_t last_term;
 };
@@ -334,7 +341,10 @@ struct effects {
 	uint64_t lost_from;
 	enum refusal lost_why;
 	struct install install;
-	uint64_t trim_to;   /* drop entries up to here; 0: none */
+	uint64_t trim_to; /* drop entries up to here; 0: none */
+	/* The leader's log contradicts our snapshot. Empty the log, with the
+	 * debt of raft_debt_if_emptied(), and start again. */
+	bool is_diverged;
 	bool has_committed; /* raft->commit_index moved */
 	bool has_changed;   /* role, term, leader, readiness or membership */
 	struct note *notes; /* owned */
@@ -448,8 +458,10 @@ struct raft {
 	struct raft_name vote; /* in this term */
 	uint64_t log_id;       /* 0: none yet; it never changes after that */
 	/* The log may lack entries that this server has acknowledged, so it
-	 * neither votes nor stands; see refill.c. */
+	 * does not stand. It votes only if it knows the end that it owes; see
+	 * refill.c. */
 	bool is_incomplete;
+	struct log_end owed; /* index 0: not known, or nothing is owed */
 	struct trail trail;
 	struct membership latest; /* newest in the log; the one in force */
 	uint64_t latest_index;
@@ -467,6 +479,8 @@ struct raft {
 	struct instant disk_since;
 	/* The write of term and vote failed: the next write repeats them. */
 	bool is_state_unsaved;
+	struct duration
+	    write_times[2]; /* of the last write and the one before */
 
 	uint64_t commit_index;
 	struct raft_name leader; /* address; "" if unknown */
@@ -514,6 +528,13 @@ struct raft {
 	/* Slow writes in a row that a quorum of others stored far sooner. */
 	unsigned slow_writes;
 	struct instant slow_handover_after; /* none before */
+	/* Entries that were sent are not on our disk; see stall.c. */
+	enum {
+		STALL_NONE,
+		STALL_WAITING, /* until repeat_at */
+		STALL_REPEATING,
+	} stall;
+	struct instant repeat_at;
 };
 
 void raft_init(struct raft *, const struct raft_options *);
@@ -536,9 +557,10 @@ void raft_load_entry(struct raft *, uint64_t term, const struct membership *);
 void raft_load_recovered(
     struct raft *, uint64_t index, const struct membership *);
 
-/* Note that the log may lack entries that this server has acknowledged. Call
- * this last. Only a later raft_load_recovered() or a leader undoes it. */
-void raft_load_incomplete(struct raft *);
+/* Note that the log may lack entries that this server has acknowledged, and the
+ * end that it owes. Call this last. Only a later raft_load_recovered() or a
+ * leader undoes it. */
+void raft_load_incomplete(struct raft *, struct log_end owed);
 
 void raft_step(struct raft *, const struct event *, struct effects *);
 
@@ -547,7 +569,12 @@ struct instant raft_deadline(const struct raft *);
 /* Is this server the leader, and is an entry of its own term committed? Only
  * then does it know which entries are committed. */
 bool raft_is_ready(const struct raft *);
+/* Is this server the leader, but has yet to commit an entry of its term? */
+bool raft_is_taking_over(const struct raft *);
 bool raft_is_sole_voter(const struct raft *);
+/* Returns the debt that this server would have without its log and snapshots.
+ */
+struct debt raft_debt_if_emptied(const struct raft *);
 /* Is this message from another cluster? RAFT_RECEIVE then ignores it. */
 bool raft_is_foreign(const struct raft *, const struct message *);
 /* Is RAFT_RESTORE allowed now? If not, *why is hashicorp/raft's text. */

@@ -1,14 +1,19 @@
 /*
  * A server whose log is incomplete: it may lack entries that the server has
  * acknowledged, because its disk was damaged or emptied. Raft's elections are
- * safe only if every voter remembers, so this server neither votes nor stands
- * until a leader has filled its log.
+ * safe only if every voter remembers, so this server does not stand until a
+ * leader has filled its log.
  *
- * The server may also have forgotten its term, and so would follow a leader
- * that it has helped to depose. A leader therefore doubts itself when it meets
- * such a server: it counts that server for no quorum until enough others have
- * confirmed its term. Then it names the entry with which the log is whole.
- * Both use the ID of the server's run, since the disk may be lost again.
+ * If it knows where its log ended (repair.h), it votes as if it still had that
+ * log, and is whole again when it has reached that end. To the others it is a
+ * follower that lags.
+ *
+ * Otherwise it is blind, and gives no vote. It may also have forgotten its
+ * term, and so would follow a leader that it has helped to depose. A leader
+ * therefore doubts itself when it meets such a server: it counts that server
+ * for no quorum until enough others have confirmed its term. Then it names the
+ * entry with which the log is whole. Both use the ID of the server's run, since
+ * the disk may be lost again.
  *
  * Limits  an empty server cannot tell a new cluster from a candidate that has
  *         missed everything since the first configuration. Leaders of Consul
@@ -22,6 +27,12 @@
 #include "core.h"
 
 /* --- The server that is filled. --- */
+
+bool
+refill_is_blind(const struct raft *raft)
+{
+	return (raft->is_incomplete && raft->owed.index == 0);
+}
 
 static bool
 is_first_election(const struct message *message)
@@ -73,7 +84,7 @@ refill_on_append(struct step *s, const struct message *append)
 	    append->as.append.prev_index + append->as.append.count;
 
 	assert(append->term == raft->term);
-	if (!raft->is_incomplete || raft->fill_index != 0)
+	if (!refill_is_blind(raft) || raft->fill_index != 0)
 		return;
 	if (!told->is_supported || raft->options.run_id == 0) {
 		if (reaches_end(raft, append))
@@ -83,20 +94,31 @@ refill_on_append(struct step *s, const struct message *append)
 		raft->fill_index = told->index;
 }
 
+static bool
+is_filled(const struct raft *raft)
+{
+	struct log_end end = { .index = raft->persisted_index };
+
+	if (refill_is_blind(raft))
+		return (raft->fill_index != 0 && end.index >= raft->fill_index);
+	return (trail_term_of(&raft->trail, end.index, &end.term) &&
+		!log_end_is_before(end, raft->owed));
+}
+
 void
 refill_finish(struct step *s)
 {
 	struct raft *raft = s->raft;
 
-	if (raft->fill_index == 0 || raft->persisted_index < raft->fill_index)
+	if (!raft->is_incomplete || !is_filled(raft))
 		return;
-	assert(raft->is_incomplete);
-	effects_note(s->fx, NOTE_LOG_FILLED, raft->fill_index, NULL);
-	raft->is_incomplete = false;
-	raft->fill_index = 0;
+	effects_note(s->fx, NOTE_LOG_FILLED, raft->persisted_index, NULL);
 	/* We may have voted in this term before, so nobody else gets a vote. */
-	if (!raft_name_is_set(&raft->vote))
+	if (refill_is_blind(raft) && !raft_name_is_set(&raft->vote))
 		raft->vote = raft->options.address;
+	raft->is_incomplete = false;
+	raft->owed = (struct log_end){ 0 };
+	raft->fill_index = 0;
 	step_write_state(s);
 }
 
@@ -201,7 +223,7 @@ refill_tell(struct step *s)
 			tell_follower(raft, message);
 		else if (message->kind == MESSAGE_VOTE)
 			message->refill.is_waived = is_log_enough(raft);
-		else if (raft->is_incomplete)
+		else if (refill_is_blind(raft))
 			message->refill.run_id = raft->options.run_id;
 	}
 }

@@ -332,9 +332,8 @@ insert_falling(uint64_t *list, size_t count, uint64_t value)
 	list[count] = value;
 }
 
-/* Returns the highest index that a quorum of voters has on disk. */
-static uint64_t
-quorum_index(const struct raft *raft)
+uint64_t
+replication_quorum_index(const struct raft *raft)
 {
 	uint64_t match[RAFT_SERVERS_MAX] = { 0 };
 	size_t count = 0;
@@ -397,7 +396,7 @@ void
 replication_commit(struct step *s)
 {
 	struct raft *raft = s->raft;
-	uint64_t index = quorum_index(raft);
+	uint64_t index = replication_quorum_index(raft);
 	bool was_ready = raft_is_ready(raft);
 
 	assert(raft->role == ROLE_LEADER);
@@ -802,6 +801,8 @@ replication_deadline(const struct raft *raft)
 	assert(raft->role == ROLE_LEADER);
 	if (raft->handover.stage != HANDOVER_NONE)
 		next = earlier(next, raft->handover.at);
+	if (raft->stall == STALL_WAITING)
+		next = earlier(next, raft->repeat_at);
 	/* The lease and give_up_at are inclusive, so they expire one nanosecond
 	 * later. */
 	if (lease.ns != INSTANT_NEVER.ns)

@@ -159,3 +159,9 @@ trail_last_term(const struct trail *trail)
 		return (trail->runs[trail->run_count - 1].term);
 	return (trail->snapshot_term);
 }
+
+struct log_end
+trail_end(const struct trail *trail)
+{
+	return ((struct log_end){ trail_last_term(trail), trail->last_index });
+}

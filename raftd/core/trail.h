@@ -14,6 +14,26 @@
 #include <stddef.h>
 #include <stdint.h>
 
+/* The last entry of a log. */
+struct log_end {
+	uint64_t term;
+	uint64_t index;
+};
+
+/* Compares two logs as a voter does: by the last term, then by the length
+ * (dissertation 3.6.1). */
+static inline bool
+log_end_is_before(struct log_end a, struct log_end b)
+{
+	return (a.term < b.term || (a.term == b.term && a.index < b.index));
+}
+
+static inline struct log_end
+log_end_later(struct log_end a, struct log_end b)
+{
+	return (log_end_is_before(a, b) ? b : a);
+}
+
 struct trail_run {
 	uint64_t first_index;
 	uint64_t term;
@@ -48,5 +68,6 @@ void trail_reset(struct trail *, uint64_t index, uint64_t term);
  * Index 0 has term 0. */
 bool trail_term_of(const struct trail *, uint64_t index, uint64_t *term);
 uint64_t trail_last_term(const struct trail *);
+struct log_end trail_end(const struct trail *);
 
 #endif

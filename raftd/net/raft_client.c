@@ -420,7 +420,8 @@ raft_client_read(
 	if (batch != NULL && follower->queue_count > 0)
 		follower->read[follower->read_count++] = batch_hold(batch);
 	else if (follower->queue_count > 0) {
-		/* The entries were trimmed; the core will send a snapshot. */
+		/* The entries were trimmed, or are damaged and soon will be.
+		 * The core then sends a snapshot. */
 		net_unreached(
 		    follower->net, &follower->name, &follower->queue[0].ticket);
 		queue_pop(follower);

@@ -143,6 +143,22 @@ begin(struct raftd *d, const struct snapshot_piece *piece)
 	return (err == ERR_OK);
 }
 
+/* A damaged log may be unable to give back the entries that have arrived since
+ * the snapshot was begun, so they go with it. */
+static void
+keep(struct raftd *d, const struct snapshot *snapshot)
+{
+	uint64_t last = d->raft.trail.last_index;
+
+	if (d->disk.is_log_damaged && last > snapshot->index)
+		store_renew(d->store, snapshot,
+		    recent_copy(&d->recent, snapshot->index + 1,
+			(size_t)(last - snapshot->index)),
+		    d->raft.persisted_index);
+	else
+		store_keep_snapshot(d->store, snapshot, SNAPSHOT_OURS);
+}
+
 /* The snapshot is complete. It gets the committed configuration, which must not
  * be newer than the snapshot (hashicorp/raft, takeSnapshot). */
 static void
@@ -166,7 +182,7 @@ end(struct raftd *d)
 	snapshot->size = taking->file.size;
 	snapshot->crc = taking->file.crc;
 	snapshot_close(&taking->file);
-	store_keep_snapshot(d->store, snapshot, SNAPSHOT_OURS);
+	keep(d, snapshot);
 	free(snapshot);
 }
 
@@ -205,6 +221,7 @@ snapshot_take_stored(struct raftd *d, const struct store_result *result)
 {
 	const struct snapshot *snapshot = result->snapshot;
 
+	disk_snapshot_stored(d, result);
 	if (result->kind == STORE_SNAPSHOT_FAILED) {
 		snapshot_failed(&d->snapshots, result);
 		fail(d, result->why);
@@ -221,6 +238,7 @@ snapshot_take_stored(struct raftd *d, const struct store_result *result)
 			  .as.snapshot_saved = {
 			      .index = snapshot->index,
 			      .term = snapshot->term,
+			      .is_renewal = result->renewal == RENEWAL_DONE,
 			  },
 		      });
 	snapshot_save_taken(d, NULL);

@@ -6,6 +6,7 @@
 #include "db.h"
 
 #include <assert.h>
+#include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -40,6 +41,9 @@ static const char *const texts[DB_STATEMENT_COUNT] = {
 	[DB_DROP_ALL] = "DELETE FROM log",
 	[DB_READ_TERM] =
 	    "SELECT term, sum = " DB_SUM_ENTRY " FROM log WHERE idx = ?",
+	[DB_READ_LAST] =
+	    "SELECT idx, term, sum = " DB_SUM_ENTRY " "
+	    "FROM log ORDER BY idx DESC LIMIT 1",
 	[DB_READ] =
 	    "SELECT idx, term, type, data, ext, sum = " DB_SUM_ENTRY " "
 	    "FROM log WHERE idx >= ? ORDER BY idx",
@@ -58,6 +62,7 @@ static const char *const texts[DB_STATEMENT_COUNT] = {
 	[DB_DROP_SNAPSHOTS] =
 	    "DELETE FROM snap WHERE idx NOT IN "
 	    "(SELECT idx FROM snap ORDER BY idx DESC LIMIT 2)",
+	[DB_DROP_ALL_SNAPSHOTS] = "DELETE FROM snap",
 };
 /* clang-format on */
 
@@ -77,8 +82,8 @@ fail(struct db *db)
 	    sqlite3_errmsg(db->handle), folder_name(db->path, name));
 	/* An index can be taken only if the table is out of order, and a read
 	 * is short only if the write-ahead log was cut. */
-	if (code != SQLITE_CORRUPT && code != SQLITE_NOTADB &&
-	    code != SQLITE_CONSTRAINT &&
+	if (!db_vfs_has_failed(db) && code != SQLITE_CORRUPT &&
+	    code != SQLITE_NOTADB && code != SQLITE_CONSTRAINT &&
 	    sqlite3_extended_errcode(db->handle) != SQLITE_IOERR_SHORT_READ)
 		return (ERR_IO);
 	db_receipt_damaged(db);
@@ -153,11 +158,34 @@ run_index(struct db *db, enum db_statement which, uint64_t index)
 	return (run(db, stmt));
 }
 
+static bool
+is_deleted(const struct db *db, const char *suffix)
+{
+	char path[sizeof(db->path) + 16];
+
+	snprintf(path, sizeof(path), "%s%s", db->path, suffix);
+	return (access(path, F_OK) != 0 && errno == ENOENT);
+}
+
+enum err
+db_check_there(struct db *db)
+{
+	if (!db->has_receipt ||
+	    (!is_deleted(db, "") && !is_deleted(db, "-wal")))
+		return (ERR_OK);
+	db_receipt_damaged(db);
+	return (db_fail(db, ERR_CORRUPT, "%s been deleted",
+	    is_deleted(db, "") ? "has" : "its write-ahead log has"));
+}
+
+/* Writes to a deleted file would succeed, and be gone at the next start. */
 enum err
 db_begin(struct db *db)
 {
-	db->is_unsure = false;
-	return (run_plain(db, DB_BEGIN));
+	enum err err = db_check_there(db);
+
+	db->is_unsure = db->drops_recovered = false;
+	return (err == ERR_OK ? run_plain(db, DB_BEGIN) : err);
 }
 
 /* On a full disk the end of the transaction was not written. After any other
@@ -169,9 +197,12 @@ db_commit(struct db *db)
 
 	db->is_unsure =
 	    err != ERR_OK && sqlite3_errcode(db->handle) != SQLITE_FULL;
-	if (err == ERR_OK)
-		db_receipt_give(db);
-	return (err);
+	if (err != ERR_OK)
+		return (err);
+	if (db->drops_recovered)
+		db->has_recovered = false;
+	db_receipt_give(db);
+	return (ERR_OK);
 }
 
 /* Some errors have already ended the transaction. */
@@ -207,12 +238,12 @@ put_entry(struct db *db, const struct entry *entry)
 }
 
 static enum err
-drop_recovered(struct db *db)
+drop_meta(struct db *db, const char *key)
 {
 	sqlite3_stmt *stmt = statement(db, DB_DROP_META);
 
 	if (stmt != NULL)
-		sqlite3_bind_text(stmt, 1, DB_RECOVERED, -1, SQLITE_STATIC);
+		sqlite3_bind_text(stmt, 1, key, -1, SQLITE_STATIC);
 	return (run(db, stmt));
 }
 
@@ -302,8 +333,10 @@ db_put_entries(struct db *db, const struct batch *batch)
 	for (size_t i = 0; err == ERR_OK && i < batch->count; i++)
 		err = put_entry(db, &batch->entries[i]);
 	if (err == ERR_OK && take_configurations(db, batch) &&
-	    db->has_recovered)
-		err = drop_recovered(db);
+	    db->has_recovered) {
+		err = drop_meta(db, DB_RECOVERED);
+		db->drops_recovered = true;
+	}
 	if (err == ERR_OK)
 		db->next.last_index = db->last_index =
 		    first_index + batch->count - 1;
@@ -362,6 +395,39 @@ db_put_incomplete(struct db *db, bool is_incomplete)
 	db->next.is_incomplete = is_incomplete;
 	err = put_number(db, DB_INCOMPLETE, is_incomplete);
 	return (err == ERR_OK ? db_put_generation(db) : err);
+}
+
+enum err
+db_put_debt(struct db *db, struct debt debt)
+{
+	enum err err = put_number(db, DB_OWED_TERM, debt.owed.term);
+
+	db->owed = debt.owed;
+	if (err == ERR_OK)
+		err = put_number(db, DB_OWED_INDEX, debt.owed.index);
+	return (
+	    err == ERR_OK ? db_put_incomplete(db, debt.is_incomplete) : err);
+}
+
+enum err
+db_put_emptied(struct db *db, struct debt debt)
+{
+	enum err err = db_begin(db);
+
+	db->next.last_index = db->last_index = 0;
+	if (err == ERR_OK)
+		err = run_plain(db, DB_DROP_ALL);
+	if (err == ERR_OK)
+		err = run_plain(db, DB_DROP_ALL_SNAPSHOTS);
+	if (err == ERR_OK)
+		err = drop_meta(db, DB_KNOWN);
+	if (err == ERR_OK)
+		err = drop_meta(db, DB_RECOVERED);
+	if (err == ERR_OK)
+		err = db_put_debt(db, debt);
+	if (err == ERR_OK)
+		err = db_put_generation(db);
+	return (err == ERR_OK ? db_commit(db) : err);
 }
 
 enum err
@@ -485,6 +551,29 @@ db_read(struct db *db, uint64_t first_index, size_t bytes, struct batch **out)
 	return (err);
 }
 
+enum err
+db_read_last(struct db *db, struct log_end *last)
+{
+	sqlite3_stmt *stmt = statement(db, DB_READ_LAST);
+	enum err err = ERR_OK;
+	int code;
+
+	if (stmt == NULL)
+		return (fail(db));
+	*last = (struct log_end){ 0 };
+	code = sqlite3_step(stmt);
+	if (code == SQLITE_ROW) {
+		last->index = (uint64_t)sqlite3_column_int64(stmt, 0);
+		last->term = (uint64_t)sqlite3_column_int64(stmt, 1);
+		if (sqlite3_column_int(stmt, 2) == 0)
+			err =
+			    fail_entry(db, last->index, "has a wrong checksum");
+	} else if (code != SQLITE_DONE)
+		err = fail(db);
+	sqlite3_reset(stmt);
+	return (err);
+}
+
 /* --- Deleting, and snapshots. --- */
 
 enum err
@@ -595,7 +684,9 @@ db_close(struct db *db)
 	for (size_t i = 0; i < DB_STATEMENT_COUNT; i++)
 		sqlite3_finalize(db->statements[i]);
 	sqlite3_close(db->handle);
-	if (db->has_receipt)
+	if (db->has_receipt) {
 		close(db->receipt_fd);
+		close(db->file_fd);
+	}
 	*db = (struct db){ 0 };
 }

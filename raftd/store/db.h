@@ -25,6 +25,8 @@
 #define DB_KNOWN_AT   "known_at"
 #define DB_LOG_ID     "log_id"
 #define DB_INCOMPLETE "incomplete"
+#define DB_OWED_TERM  "owed_term" /* of an incomplete log; see struct debt */
+#define DB_OWED_INDEX "owed_index"
 #define DB_GENERATION "generation" /* see struct raft_receipt */
 
 /* The checksums of rows, in SQL. */
@@ -33,6 +35,7 @@
 #define DB_SUM_SNAPSHOT "checksum(idx, term, name, size, crc, conf_idx, conf)"
 
 #define DB_PATH_BYTES 512
+#define DB_VFS_NAME   "proconsul"
 
 enum db_statement {
 	DB_BEGIN,
@@ -44,12 +47,14 @@ enum db_statement {
 	DB_DROP_SOME,
 	DB_DROP_ALL,
 	DB_READ_TERM,
+	DB_READ_LAST,
 	DB_READ,
 	DB_PUT_META,
 	DB_DROP_META,
 	DB_LOWER_KNOWN,
 	DB_PUT_SNAPSHOT,
 	DB_DROP_SNAPSHOTS,
+	DB_DROP_ALL_SNAPSHOTS,
 	DB_STATEMENT_COUNT
 };
 
@@ -64,17 +69,24 @@ struct db {
 	uint64_t term;
 	struct raft_name vote;
 	uint64_t log_id;
+	struct log_end owed;	  /* counts only while the log is incomplete */
 	bool has_recovered;	  /* the row DB_RECOVERED exists */
+	bool drops_recovered;	  /* the open transaction deletes it */
 	struct commit_mark known; /* found by db_load() */
 	/* The last commit failed, but may be there after a crash: its frames
 	 * stay in the WAL until the next successful commit. */
 	bool is_unsure;
 	struct raft_name self; /* this server's ID */
 	uint64_t trimmed_to;   /* all later entries must be there */
+	/* Lent to salvage_renew(), or NULL: entries that the file has too. */
+	const struct batch *cached;
 	/* The file as of the last commit, and with the open transaction. */
 	struct raft_receipt done, next;
-	bool has_receipt; /* receipt_fd is open */
+	bool has_receipt; /* receipt_fd and file_fd are open */
 	int receipt_fd;
+	/* raft.db itself. It stays open, since closing it would drop SQLite's
+	 * lock. */
+	int file_fd;
 };
 
 /* Open raft.db in `folder`, or a database in memory if that is "". Creates the
@@ -110,6 +122,14 @@ MUST_CHECK enum err db_put_known(struct db *, const struct commit_mark *);
 MUST_CHECK enum err db_put_recovered(
     struct db *, uint64_t index, const struct membership *);
 
+/* Delete all entries and snapshots, and note the debt, in a transaction of its
+ * own. */
+MUST_CHECK enum err db_put_emptied(struct db *, struct debt);
+
+/* Returns ERR_CORRUPT if the files have been deleted while they are open. */
+MUST_CHECK enum err db_check_there(struct db *);
+/* Compare the checksums of term, vote and the other small rows. */
+MUST_CHECK enum err db_check_state(struct db *);
 /* Read entries from an index on; *out is NULL if the log does not have it.
  * After an error, *out has the entries before the one that failed. */
 MUST_CHECK enum err db_read(
@@ -133,12 +153,20 @@ MUST_CHECK enum err db_read_state(struct db *);
  * if there is none. */
 MUST_CHECK enum err db_read_snapshot(
     struct db *, unsigned nth, struct snapshot *);
+/* Read term and index of the last entry. The index is 0 if there is none. */
+MUST_CHECK enum err db_read_last(struct db *, struct log_end *);
+MUST_CHECK enum err db_put_debt(struct db *, struct debt);
+/* Close a damaged file, and leave its write-ahead log as it is. */
+void db_close_damaged(struct db *);
+/* While this is on, what cannot be read counts as zeroes. SQLite then opens a
+ * write-ahead log up to its first bad block. */
+void db_vfs_set_salvaging(bool is_on);
 /* Begin the next generation, as part of a transaction. */
 MUST_CHECK enum err db_put_generation(struct db *);
 /* Move all commits from the write-ahead log into the file itself. */
 MUST_CHECK enum err db_checkpoint(struct db *);
 
-/* --- Between db.c, db_open.c, db_sums.c and db_receipt.c. --- */
+/* --- Between db.c and the files db_*.c. --- */
 
 /* Set the reason to "PATH: text", and return the error. */
 enum err db_fail(struct db *, enum err, const char *format, ...)
@@ -150,6 +178,10 @@ MUST_CHECK enum err db_ask(struct db *, const char *sql, long long *out);
 MUST_CHECK bool db_sync_wal(const struct db *);
 /* Note in db->next whether this configuration has another voter. */
 void db_note_peers(struct db *, const struct membership *);
+
+MUST_CHECK bool db_vfs_register(void);
+/* Returns true, once, and sets the reason, if a read has failed for good. */
+bool db_vfs_has_failed(struct db *);
 
 /* Give the connection the SQL function checksum(). */
 MUST_CHECK bool db_sums_register(struct db *);

@@ -25,7 +25,7 @@
 
 #define BUSY_TIMEOUT_MS 5000 /* the raftd before us may still be ending */
 #define CHECK_BYTES_MAX (128 * 1024 * 1024)
-#define VFS_NAME	"proconsul"
+#define WRONG_STATE	"a row beside term and vote has a wrong checksum"
 #define STRING(x)	STRING_OF(x)
 #define STRING_OF(x)	#x
 
@@ -86,6 +86,8 @@ fail_sqlite(struct db *db)
 			   ? ERR_CORRUPT
 			   : ERR_IO;
 
+	if (db_vfs_has_failed(db))
+		return (ERR_CORRUPT);
 	return (db_fail(db, err, "%s", sqlite3_errmsg(db->handle)));
 }
 
@@ -145,41 +147,12 @@ keep_wal(struct db *db, bool is_kept)
 	    (int)is_kept, (int *)NULL);
 }
 
-/* Use paths as they are. SQLite's own function replaces symbolic links by their
- * targets, which may be in folders that we have no right to enter (folder.h).
- */
-static int
-path_keep(sqlite3_vfs *vfs, const char *path, int size, char *out)
-{
-	(void)vfs;
-	return (snprintf(out, (size_t)size, "%s", path) < size
-		    ? SQLITE_OK
-		    : SQLITE_CANTOPEN);
-}
-
-/* Register a copy of SQLite's default VFS that uses path_keep(). */
-static enum err
-vfs_make(struct db *db)
-{
-	static sqlite3_vfs vfs; /* SQLite keeps a pointer to it */
-
-	if (sqlite3_vfs_find(VFS_NAME) != NULL)
-		return (ERR_OK);
-	vfs = *sqlite3_vfs_find(NULL);
-	vfs.zName = VFS_NAME;
-	vfs.pNext = NULL;
-	vfs.xFullPathname = path_keep;
-	if (sqlite3_vfs_register(&vfs, 0) != SQLITE_OK)
-		return (db_fail(db, ERR_IO, "SQLite refuses its files"));
-	return (ERR_OK);
-}
-
 static enum err
 open_file(struct db *db, const char *path, int flags)
 {
 	if (sqlite3_open_v2(path, &db->handle,
 		flags | SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX,
-		VFS_NAME) != SQLITE_OK ||
+		DB_VFS_NAME) != SQLITE_OK ||
 	    !db_sums_register(db))
 		return (fail_sqlite(db));
 	sqlite3_busy_timeout(db->handle, BUSY_TIMEOUT_MS);
@@ -289,7 +262,9 @@ check_whole(struct db *db)
 		err = fail_sqlite(db);
 	} else {
 		verdict = (const char *)sqlite3_column_text(stmt, 0);
-		if (verdict == NULL || strcmp(verdict, "ok") != 0)
+		if (db_vfs_has_failed(db))
+			err = ERR_CORRUPT;
+		else if (verdict == NULL || strcmp(verdict, "ok") != 0)
 			err = db_fail(db, ERR_CORRUPT, "is damaged: %s",
 			    verdict == NULL ? "?" : verdict);
 	}
@@ -367,8 +342,10 @@ prepare(struct db *db, const char *folder, const char *name)
 	snprintf(db->path, sizeof(db->path), "%s/%s", folder, name);
 	if (!sqlite_library_load(&why))
 		err = db_fail(db, ERR_IO, "%s", buf_text(&why));
+	else if (!db_vfs_register())
+		err = db_fail(db, ERR_IO, "SQLite refuses its files");
 	buf_deinit(&why);
-	return (err == ERR_OK ? vfs_make(db) : err);
+	return (err);
 }
 
 enum err
@@ -417,7 +394,28 @@ db_open_damaged(struct db *db, const char *folder)
 	    NULL, NULL, NULL);
 }
 
+void
+db_close_damaged(struct db *db)
+{
+	keep_wal(db, true);
+	db_close(db);
+}
+
 /* --- Loading. --- */
+
+enum err
+db_check_state(struct db *db)
+{
+	long long wrong = 0;
+	enum err err = db_ask(db,
+	    "SELECT count(*) FROM meta WHERE k != '" DB_KNOWN "' "
+	    "AND sum IS NOT " DB_SUM_META,
+	    &wrong);
+
+	if (err == ERR_OK && wrong > 0)
+		return (db_fail(db, ERR_CORRUPT, WRONG_STATE));
+	return (err);
+}
 
 static enum err
 take_meta(struct db *db, sqlite3_stmt *stmt)
@@ -432,8 +430,7 @@ take_meta(struct db *db, sqlite3_stmt *stmt)
 	if (key != NULL && strcmp(key, DB_KNOWN) == 0)
 		db->known.index = is_intact ? number : 0;
 	else if (!is_intact || key == NULL || text == NULL)
-		return (db_fail(db, ERR_CORRUPT,
-		    "a row beside term and vote has a wrong checksum"));
+		return (db_fail(db, ERR_CORRUPT, WRONG_STATE));
 	else if (strcmp(key, "term") == 0)
 		db->next.term = db->term = number;
 	else if (strcmp(key, "vote") == 0)
@@ -444,6 +441,12 @@ take_meta(struct db *db, sqlite3_stmt *stmt)
 		db->known.at_seconds = (int64_t)number;
 	else if (strcmp(key, DB_INCOMPLETE) == 0)
 		db->next.is_incomplete = number != 0;
+	else if (strcmp(key, DB_OWED_TERM) == 0)
+		db->owed.term = number;
+	else if (strcmp(key, DB_OWED_INDEX) == 0)
+		db->owed.index = number;
+	else if (strcmp(key, DB_RECOVERED) == 0)
+		db->has_recovered = true;
 	else if (strcmp(key, DB_GENERATION) == 0)
 		db->next.generation = number;
 	return (ERR_OK);
@@ -466,6 +469,8 @@ db_read_state(struct db *db)
 		err = fail_sqlite(db);
 	sqlite3_finalize(stmt);
 	memcpy(db->next.vote, db->vote.text, sizeof(db->next.vote));
+	if (db->owed.term == 0)
+		db->owed.index = 0; /* half of an end proves nothing */
 	return (err);
 }
 
@@ -630,7 +635,6 @@ take_recovered(struct db *db, struct raft *raft, struct slice value)
 		return (db_fail(
 		    db, ERR_CORRUPT, "the recovered configuration is damaged"));
 	raft_load_recovered(raft, index, &membership);
-	db->has_recovered = true;
 	return (ERR_OK);
 }
 
@@ -672,7 +676,7 @@ db_load(struct db *db, struct raft *raft, struct snapshot *newest)
 	if (err != ERR_OK)
 		return (err);
 	if (db->next.is_incomplete)
-		raft_load_incomplete(raft);
+		raft_load_incomplete(raft, db->owed);
 	db->self = raft->options.id;
 	db_note_peers(db, &raft->latest);
 	db->done = db->next;

@@ -40,13 +40,6 @@ db_receipt_remove(struct db *db)
 	return (ERR_OK);
 }
 
-static bool
-has_same_state(const struct raft_receipt *a, const struct raft_receipt *b)
-{
-	return (a->term == b->term && strcmp(a->vote, b->vote) == 0 &&
-		a->log_id == b->log_id && a->is_incomplete == b->is_incomplete);
-}
-
 static enum err
 compare(struct db *db, const struct raft_receipt *given)
 {
@@ -58,7 +51,8 @@ compare(struct db *db, const struct raft_receipt *given)
 		return (db_fail(db, ERR_CORRUPT,
 		    "is damaged, as was found while the server ran"));
 	if (has->generation == given->generation &&
-	    has->last_index >= given->last_index && has_same_state(has, given))
+	    has->last_index >= given->last_index &&
+	    raft_receipt_has_same_state(has, given))
 		return (ERR_OK);
 	return (db_fail(db, ERR_CORRUPT,
 	    "has lost writes: it ends at entry %" PRIu64 " in term %" PRIu64
@@ -98,9 +92,18 @@ db_receipt_begin(struct db *db)
 	    !db_sync_wal(db))
 		return (db_fail(db, ERR_IO, "%s", strerror(errno)));
 	path_print(db, path);
+	/* A file with a bad block may not be writable in place. */
+	if (!is_given)
+		(void)unlink(path);
 	db->receipt_fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
 	if (db->receipt_fd < 0)
 		return (fail_errno(db));
+	db->file_fd = open(db->path, O_RDONLY | O_CLOEXEC);
+	if (db->file_fd < 0) {
+		err = db_fail(db, ERR_IO, "%s", strerror(errno));
+		close(db->receipt_fd);
+		return (err);
+	}
 	db->has_receipt = true;
 	/* On a full disk the old receipt stays, which is merely behind. */
 	if (is_given)

@@ -43,7 +43,7 @@ known_load(struct raftd *d)
 	struct commit_mark known = store_known(d->store);
 	int64_t age = wall_now().seconds - known.at_seconds;
 
-	if (known.index == 0)
+	if (known.index == 0 || d->raft.is_incomplete)
 		return;
 	known_learn(d, known.index);
 	d->known.stored = known.index;
@@ -66,8 +66,10 @@ known_keep(struct raftd *d)
 	const struct freshness *fresh = &d->raft.freshness;
 	struct commit_mark known = { .index = known_commit(d) };
 
-	/* A sole voter leads as soon as it starts, so it knows the index. */
-	if (known.index == d->known.stored || raft_is_sole_voter(&d->raft))
+	/* A sole voter leads as soon as it starts, so it knows the index. An
+	 * incomplete log may give an older state than this server has shown. */
+	if (known.index == d->known.stored || raft_is_sole_voter(&d->raft) ||
+	    d->raft.is_incomplete)
 		return;
 	if (fresh->is_known)
 		known.at_seconds =

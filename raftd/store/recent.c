@@ -129,3 +129,38 @@ recent_find(const struct recent *recent, uint64_t index, struct entry **entries)
 	*entries = &recent->nodes[low].batch->entries[index];
 	return (recent->nodes[low].count - (size_t)index);
 }
+
+struct batch *
+recent_copy(const struct recent *recent, uint64_t first_index, size_t count)
+{
+	struct entry *all = xcalloc(count + 1, sizeof(*all)), *run;
+	struct batch *batch = NULL;
+	size_t have = 0, found;
+
+	while (have < count &&
+	       (found = recent_find(recent, first_index + have, &run)) > 0)
+		for (size_t i = 0; i < found && have < count; i++)
+			all[have++] = run[i];
+	if (have == count)
+		batch = batch_new(all, count);
+	free(all);
+	return (batch);
+}
+
+struct batch *
+recent_take_write(struct recent *recent, const struct write *write)
+{
+	struct batch *batch;
+
+	if (write->repeat_from != 0) {
+		batch = recent_copy(recent, write->repeat_from,
+		    (size_t)(write->last_index + 1 - write->repeat_from));
+		assert(batch != NULL && write->entry_count == 0);
+		return (batch);
+	}
+	if (write->entry_count == 0)
+		return (NULL);
+	batch = batch_new(write->entries, write->entry_count);
+	recent_put(recent, batch);
+	return (batch);
+}

@@ -36,5 +36,11 @@ void recent_shrink(struct recent *, uint64_t keep_behind);
  * to, 0 if it is not cached. They are lent until the next put or shrink. */
 size_t recent_find(
     const struct recent *, uint64_t index, struct entry **entries);
+/* Returns a new batch of these entries, or NULL if one is not cached. */
+struct batch *recent_copy(
+    const struct recent *, uint64_t first_index, size_t count);
+/* Returns a new batch of the entries that this write stores, or NULL if there
+ * are none. They are cached from then on. */
+struct batch *recent_take_write(struct recent *, const struct write *);
 
 #endif

@@ -1,7 +1,10 @@
 /*
  * Replaces a damaged raft.db by one that has all that is still intact: term and
  * vote, the newest snapshot that is whole, and the entries that follow it. If
- * other servers have the log, the new one is marked as incomplete.
+ * that is less than the old one had, the new one has a debt (core/repair.h).
+ *
+ * A running server renews its log instead: it starts the new one with a
+ *snapshot from memory, and so loses nothing.
  *
  * The old files are set aside, under these names:
  *
@@ -18,16 +21,22 @@
 
 #include "common/base/bytes.h"
 #include "common/base/err.h"
-#include "raftd/core/membership.h"
+#include "db.h"
 
 #define SALVAGE_NOTE_FILE "damaged.txt"
 
 /* Salvage the log in `folder`, which must be closed. `self` is this server's
  * ID. *why has the damage that was found, and gets the reason of a failure
- * appended. Returns ERR_REFUSED, and changes nothing, if the server is alone
- * and its operator has not agreed, or if it would start without any data. */
+ * appended. Returns ERR_REFUSED, and changes nothing, if entries are lost that
+ * no other server has and the operator has not agreed, or if it would start
+ * without any data. */
 MUST_CHECK enum err salvage_run(
     const char *folder, const struct raft_name *self, struct buf *why);
+/* Replace the open log by this published snapshot and the entries after it. The
+ * log is closed after a success. After an error it is as before, and *why has
+ * the reason: ERR_CORRUPT if those entries are damaged too. */
+MUST_CHECK enum err salvage_renew(
+    struct db *, const struct snapshot *, struct buf *why);
 /* Complete a replacement that a crash has interrupted, if there is one. */
 MUST_CHECK enum err salvage_finish(const char *folder, struct buf *why);
 /* Write the cause of damage into damaged.txt, if the disk allows it. */

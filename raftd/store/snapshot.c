@@ -79,10 +79,11 @@ fail_errno(struct buf *why, const char *what, const char *path)
 
 /* Like fail_errno(), for a snapshot that was published. */
 static enum err
-fail_reading(struct buf *why, const char *what, const char *path)
+fail_reading(
+    struct buf *why, const char *what, const char *path, bool has_lasted)
 {
-	bool is_damage = errno == ENOENT || errno == EIO || errno == EBADMSG ||
-			 errno == EUCLEAN;
+	bool is_damage =
+	    errno == ENOENT || (has_lasted && file_is_disk_error(errno));
 
 	(void)fail_errno(why, what, path);
 	return (is_damage ? ERR_CORRUPT : ERR_IO);
@@ -193,6 +194,7 @@ snapshot_create(struct snapshots *all, const char *name,
 	snprintf(file->name, sizeof(file->name), "%s", name);
 	if (snapshots_are_in_memory(all))
 		return (create_memory(all, file, why));
+	(void)mkdir(all->folder, 0700); /* it may have been deleted */
 	snprintf(path, sizeof(path), "%s/%s.tmp", all->folder, name);
 	if (mkdir(path, 0700) != 0)
 		return (fail_errno(why, "make", path));
@@ -386,6 +388,20 @@ snapshots_prune(const char *folder, uint64_t in_use)
 		closedir(dir);
 }
 
+void
+snapshots_remove(const struct snapshots *all)
+{
+	DIR *dir = opendir(all->folder);
+	struct dirent *one;
+	uint64_t index;
+
+	while (dir != NULL && (one = readdir(dir)) != NULL)
+		if (snapshot_parse_index(one->d_name, &index))
+			remove_one(all->folder, one->d_name);
+	if (dir != NULL)
+		closedir(dir);
+}
+
 static void
 rename_aside(const char *folder, const char *name)
 {
@@ -520,7 +536,7 @@ snapshot_open(struct snapshots *all, const struct snapshot *snapshot,
 	    path, sizeof(path), "%s/%s/state.bin", all->folder, snapshot->name);
 	file->fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (file->fd < 0)
-		return (fail_reading(why, "open", path));
+		return (fail_reading(why, "open", path, true));
 	(void)flock(file->fd, LOCK_SH | LOCK_NB); /* see remove_slowly() */
 	return (ERR_OK);
 }
@@ -533,12 +549,13 @@ read_some(
 		ssize_t size;
 
 		buf_reserve(out, bytes);
-		size = pread(
+		size = (file->is_patient ? file_read_patiently : pread)(
 		    file->fd, out->data + out->size, bytes, (off_t)file->size);
 		if (size < 0 && errno == EINTR)
 			continue;
 		if (size < 0)
-			return (fail_reading(why, "read", file->name));
+			return (fail_reading(
+			    why, "read", file->name, file->is_patient));
 		if (size == 0)
 			break;
 		out->size += (size_t)size;
@@ -580,6 +597,7 @@ snapshot_check(
 	enum err err = snapshot_open(all, snapshot, &file, why);
 	bool is_done = false;
 
+	file.is_patient = true;
 	while (err == ERR_OK && !is_done) {
 		buf_reset(&piece);
 		err = snapshot_get(&file, snapshot, CHECK_BYTES, &piece, why);

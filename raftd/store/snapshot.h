@@ -35,6 +35,7 @@ struct snapshot_file {
 	uint64_t synced; /* the size when snapshot_sync() was last begun */
 	uint64_t crc;	 /* so far */
 	bool is_shared;	 /* fd belongs to struct snapshots */
+	bool is_patient; /* a read that fails is tried again, for seconds */
 };
 
 /* Open the snapshots beside raft.db in `folder`, or in memory if that is "":
@@ -80,6 +81,9 @@ void snapshots_promote(struct snapshots *);
 void snapshots_set_aside(const struct snapshots *, const char *name);
 void snapshots_set_aside_after(const struct snapshots *, uint64_t index);
 
+/* Delete all snapshots that were published. */
+void snapshots_remove(const struct snapshots *);
+
 /* Start writing what NAME.tmp has so far to the disk. */
 void snapshot_sync(const char *folder, const char *name);
 /* Delete all but the newest two snapshots, but none from index `in_use` on. */
@@ -94,11 +98,12 @@ MUST_CHECK enum err snapshot_publish(
 MUST_CHECK enum err snapshot_open(struct snapshots *, const struct snapshot *,
     struct snapshot_file *, struct buf *why);
 /* Append the next `bytes` to *out; fewer only at the end. Returns ERR_CORRUPT
- * if the file is too short or unreadable, or if its checksum is wrong. */
+ * if the file is too short, if its checksum is wrong, or if it is unreadable
+ * despite is_patient. */
 MUST_CHECK enum err snapshot_get(struct snapshot_file *,
     const struct snapshot *, size_t bytes, struct buf *out, struct buf *why);
 void snapshot_close(struct snapshot_file *);
-/* Read the whole snapshot to compare its checksum. */
+/* Read the whole snapshot, patiently, to compare its checksum. */
 MUST_CHECK enum err snapshot_check(
     struct snapshots *, const struct snapshot *, struct buf *why);
 

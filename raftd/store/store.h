@@ -68,6 +68,11 @@ void store_write(struct store *, const struct write *, struct batch *);
 /* Copy the log as it is before later work, which erases committed entries; see
  * erased.h. There is no result: a failure ends the process. */
 void store_keep_copy(struct store *, uint64_t index, uint64_t term);
+/* Delete all entries and snapshots, and note the debt. Only store_close() may
+ * follow. There is no result: a failure ends the process. */
+void store_empty(struct store *, struct debt);
+/* Check the next piece of the disk (scrub.h), or the first of a new pass. */
+void store_scrub(struct store *, bool is_first);
 /* Read entries from first_index on: at least one, and up to `bytes`. */
 void store_read(struct store *, uint64_t first_index, size_t bytes);
 /* Delete the entries up to this index, some at a time, between writes. */
@@ -83,9 +88,15 @@ enum snapshot_origin {
 
 /* Finish the snapshot whose state.bin is complete in the folder NAME.tmp: sync
  * it, rename the folder to NAME, write its row, and delete all but the newest
- * two snapshots. */
+ * two snapshots. If the log is damaged, a snapshot of our own renews it
+ * (salvage.h). */
 void store_keep_snapshot(
     struct store *, const struct snapshot *, enum snapshot_origin);
+/* Keep a snapshot of our own while the log is damaged. `tail` is NULL, or has
+ * all later entries, which then need not be read. The store takes it over, and
+ * nobody else may hold it. */
+void store_renew(struct store *, const struct snapshot *, struct batch *tail,
+    uint64_t persisted_index);
 
 enum store_result_kind {
 	STORE_WRITTEN,
@@ -93,6 +104,11 @@ enum store_result_kind {
 	STORE_ENTRIES,
 	STORE_SNAPSHOT_KEPT,
 	STORE_SNAPSHOT_FAILED,
+	STORE_SCRUBBED,
+	/* Work has found the log damaged. This comes before that work's own
+	   result, and once until the log is renewed. Without that, the next
+	   store_load() fails with ERR_CORRUPT. */
+	STORE_DAMAGED,
 };
 
 struct store_result {
@@ -100,17 +116,21 @@ struct store_result {
 	uint64_t number;     /* WRITTEN, FAILED: the newest of these writes */
 	uint64_t last_index; /* WRITTEN: as in the write */
 	uint64_t last_term;
-	struct duration took;	   /* WRITTEN: without the wait in the queue */
-	struct batch *batch;	   /* ENTRIES: owned; NULL: not in the log */
-	struct snapshot *snapshot; /* SNAPSHOT_*: owned */
+	struct duration took; /* WRITTEN: without the wait in the queue */
+	struct batch *batch;  /* ENTRIES: owned; NULL: not in the log */
+	struct snapshot
+	    *snapshot; /* SNAPSHOT_*, and SCRUBBED if it is damaged: owned */
 	enum snapshot_origin origin;
+	enum {
+		RENEWAL_NONE,	   /* not needed, or not possible just now */
+		RENEWAL_DONE,	   /* the entries up to the snapshot are gone */
+		RENEWAL_HOPELESS,  /* later entries are damaged */
+	} renewal;		   /* SNAPSHOT_* */
+	bool is_pass_over;	   /* SCRUBBED */
 	bool is_unsure;		   /* FAILED, SNAPSHOT_FAILED: see above */
-	char why[STORE_WHY_BYTES]; /* FAILED: for users, names the file */
+	char why[STORE_WHY_BYTES]; /* of any failure: for users, names the file
+				    */
 };
-
-/* Returns the first damage that was found since store_load(), or NULL. The next
- * store_load() fails with ERR_CORRUPT then. */
-const char *store_damage(const struct store *);
 
 /* Get the next result; returns false if there is none. */
 bool store_next(struct store *, struct store_result *);

@@ -12,8 +12,8 @@
 #include "store.h"
 
 #include <assert.h>
+#include <inttypes.h>
 #include <pthread.h>
-#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,7 +23,7 @@
 #include "db.h"
 #include "erased.h"
 #include "salvage.h"
-#include "snapshot.h"
+#include "scrub.h"
 
 enum op_kind {
 	OP_WRITE,
@@ -31,19 +31,24 @@ enum op_kind {
 	OP_SNAPSHOT,
 	OP_KNOWN,
 	OP_COPY,
+	OP_SCRUB,
+	OP_EMPTY,
 };
 
 struct op {
 	struct op *next;
 	enum op_kind kind;
-	uint64_t epoch;	     /* WRITE: store.epoch when it was queued */
+	uint64_t epoch;	     /* store.epoch when it was queued */
 	struct write write;  /* without its entries */
-	struct batch *batch; /* WRITE: held, dropped by the loop */
+	struct batch *batch; /* WRITE, SNAPSHOT: held, dropped by the loop */
+	uint64_t persisted_index; /* SNAPSHOT */
 	uint64_t first_index;
 	size_t bytes;
 	struct snapshot *snapshot; /* owned */
 	enum snapshot_origin origin;
 	struct commit_mark known;
+	bool is_first;	  /* SCRUB */
+	struct debt debt; /* EMPTY */
 };
 
 struct result {
@@ -59,7 +64,8 @@ struct op_list {
 
 struct store {
 	struct db db;
-	char snapshots[512]; /* folder; "" in memory */
+	struct snapshots snapshots; /* only their folder; "" in memory */
+	struct raft_options raft_options;
 	void (*wake)(void *arg);
 	void *wake_arg;
 
@@ -69,10 +75,9 @@ struct store {
 
 	/* Used by the thread. */
 	uint64_t failed_epoch; /* all writes of this epoch fail */
-
-	/* The thread writes `damage` once, and then sets is_damaged. */
-	char damage[STORE_WHY_BYTES];
-	atomic_bool is_damaged;
+	bool has_told_damage;
+	uint64_t damaged_index; /* the last read from here has met damage */
+	struct scrub scrub;
 
 	pthread_t thread;
 	bool is_running;
@@ -108,30 +113,39 @@ ops_free(struct op *op)
 
 /* --- The thread. --- */
 
-/* Tell the event loop if the last call of db.h has found damage. */
 static void
-damage_tell(struct store *store)
-{
-	if (!store->db.done.is_damaged || atomic_load(&store->is_damaged))
-		return;
-	memcpy(store->damage, db_why(&store->db), sizeof(store->damage));
-	atomic_store(&store->is_damaged, true);
-	store->wake(store->wake_arg);
-}
-
-static void
-give_result(
+result_add(
     struct store *store, const struct store_result *what, struct op *done)
 {
 	struct result *result = xmalloc(sizeof(*result));
 
-	damage_tell(store);
 	*result = (struct result){ NULL, *what, done };
 	pthread_mutex_lock(&store->lock);
 	*store->results_end = result;
 	store->results_end = &result->next;
 	pthread_mutex_unlock(&store->lock);
 	store->wake(store->wake_arg);
+}
+
+/* Tell the event loop if the last call of db.h has found damage. */
+static void
+damage_tell(struct store *store)
+{
+	struct store_result result = { .kind = STORE_DAMAGED };
+
+	if (!store->db.done.is_damaged || store->has_told_damage)
+		return;
+	store->has_told_damage = true;
+	memcpy(result.why, db_why(&store->db), sizeof(result.why));
+	result_add(store, &result, NULL);
+}
+
+static void
+give_result(
+    struct store *store, const struct store_result *what, struct op *done)
+{
+	damage_tell(store);
+	result_add(store, what, done);
 }
 
 static enum err
@@ -201,19 +215,92 @@ run_writes(struct store *store, struct op *first)
 	return (end);
 }
 
+/* A leader asks for a damaged entry again and again until the log is renewed.
+ * It is not read again, because each attempt may hold up writes for seconds. */
 static void
 run_read(struct store *store, struct op *op)
 {
 	struct store_result result = { .kind = STORE_ENTRIES };
+	enum err err;
 
-	if (db_read(&store->db, op->first_index, op->bytes, &result.batch) !=
-	    ERR_OK) {
+	if (op->first_index == store->damaged_index) {
+		snprintf(result.why, sizeof(result.why),
+		    "the log is damaged after entry %" PRIu64,
+		    op->first_index - 1);
+		give_result(store, &result, op);
+		return;
+	}
+	err = db_read(&store->db, op->first_index, op->bytes, &result.batch);
+	if (err == ERR_CORRUPT)
+		store->damaged_index = op->first_index;
+	if (err != ERR_OK) {
 		snprintf(
 		    result.why, sizeof(result.why), "%s", db_why(&store->db));
 		batch_drop(result.batch);
 		result.batch = NULL;
 	}
 	give_result(store, &result, op);
+}
+
+/* Load the renewed log as at a start, which also checks it. */
+static void
+reopen(struct store *store, const char *folder)
+{
+	struct raft *unused = xmalloc(sizeof(*unused));
+	struct snapshot newest;
+
+	raft_init(unused, &store->raft_options);
+	if (db_open(&store->db, folder) != ERR_OK ||
+	    db_load(&store->db, unused, &newest) != ERR_OK)
+		fatal(
+		    "cannot open the renewed Raft log: %s", db_why(&store->db));
+	raft_deinit(unused);
+	free(unused);
+	scrub_stop(&store->scrub);
+	store->has_told_damage = false;
+	store->damaged_index = 0;
+}
+
+/* Cut the entries that came with a snapshot to those that the file has too.
+ * After a failed write it may still have others that were to be replaced. */
+static const struct batch *
+tail_cut(const struct store *store, struct op *op)
+{
+	struct batch *tail = op->batch;
+	uint64_t end = store->db.done.last_index;
+
+	if (is_void(store, op) && op->persisted_index < end)
+		end = op->persisted_index;
+	while (tail != NULL && tail->count > 0 &&
+	       tail->entries[tail->count - 1].index > end)
+		tail->count--;
+	return (tail);
+}
+
+/* The servers of a peers.json are not copied, but soon become an entry. */
+static void
+renew(struct store *store, struct op *op, struct store_result *result)
+{
+	char folder[sizeof(store->db.folder)];
+	struct buf why = { 0 };
+	enum err err;
+
+	memcpy(folder, store->db.folder, sizeof(folder));
+	if (!store->db.done.is_damaged || result->origin != SNAPSHOT_OURS ||
+	    folder[0] == '\0' || store->db.has_recovered)
+		return;
+	store->db.cached = tail_cut(store, op);
+	err = salvage_renew(&store->db, result->snapshot, &why);
+	store->db.cached = NULL;
+	if (err == ERR_OK) {
+		reopen(store, folder);
+		result->renewal = RENEWAL_DONE;
+	} else if (err == ERR_CORRUPT)
+		result->renewal = RENEWAL_HOPELESS;
+	if (err != ERR_OK)
+		snprintf(
+		    result->why, sizeof(result->why), "%s", buf_text(&why));
+	buf_deinit(&why);
 }
 
 static void
@@ -224,10 +311,12 @@ run_snapshot(struct store *store, struct op *op)
 		.snapshot = op->snapshot, /* given away */
 		.origin = op->origin,
 	};
-	enum err err = snapshot_publish(
-	    store->snapshots, op->snapshot, result.why, sizeof(result.why));
+	enum err err = snapshot_publish(store->snapshots.folder, op->snapshot,
+	    result.why, sizeof(result.why));
 
-	if (err == ERR_OK) {
+	if (err == ERR_OK)
+		renew(store, op, &result);
+	if (err == ERR_OK && result.renewal != RENEWAL_DONE) {
 		err = db_put_snapshot(&store->db, op->snapshot, op->origin);
 		result.is_unsure = err != ERR_OK && store->db.is_unsure;
 		if (err != ERR_OK)
@@ -238,6 +327,35 @@ run_snapshot(struct store *store, struct op *op)
 		result.kind = STORE_SNAPSHOT_FAILED;
 	op->snapshot = NULL;
 	give_result(store, &result, op);
+}
+
+static void
+run_scrub(struct store *store, struct op *op)
+{
+	struct store_result result = { .kind = STORE_SCRUBBED };
+	struct buf why = { 0 };
+
+	if (op->is_first)
+		scrub_stop(&store->scrub);
+	if (!store->db.done.is_damaged &&
+	    !scrub_step(&store->scrub, &store->db, &store->snapshots, &why)) {
+		result.snapshot = xmalloc(sizeof(*result.snapshot));
+		*result.snapshot = store->scrub.snapshot;
+		snprintf(result.why, sizeof(result.why), "%s", buf_text(&why));
+	}
+	result.is_pass_over =
+	    store->db.done.is_damaged || store->scrub.stage == SCRUB_RESTING;
+	buf_deinit(&why);
+	give_result(store, &result, op);
+}
+
+static void
+run_empty(struct store *store, struct op *op)
+{
+	if (db_put_emptied(&store->db, op->debt) != ERR_OK)
+		fatal("cannot empty the Raft log: %s", db_why(&store->db));
+	snapshots_remove(&store->snapshots);
+	ops_free(op);
 }
 
 static void
@@ -253,7 +371,7 @@ run_copy(struct store *store, struct op *op)
 {
 	struct buf why = { 0 };
 
-	if (erased_keep(&store->db, store->snapshots, op->first_index,
+	if (erased_keep(&store->db, store->snapshots.folder, op->first_index,
 		op->write.term, &why) != ERR_OK)
 		fatal("cannot copy the Raft log before committed entries are "
 		      "erased from it: %s",
@@ -264,6 +382,15 @@ run_copy(struct store *store, struct op *op)
 static void
 run_ops(struct store *store, struct op *op)
 {
+	static void (*const runs[])(struct store *, struct op *) = {
+		[OP_READ] = run_read,
+		[OP_SNAPSHOT] = run_snapshot,
+		[OP_KNOWN] = run_known,
+		[OP_COPY] = run_copy,
+		[OP_SCRUB] = run_scrub,
+		[OP_EMPTY] = run_empty,
+	};
+
 	while (op != NULL) {
 		struct op *next = op->next;
 
@@ -272,14 +399,8 @@ run_ops(struct store *store, struct op *op)
 			continue;
 		}
 		op->next = NULL;
-		if (op->kind == OP_READ)
-			run_read(store, op);
-		else if (op->kind == OP_SNAPSHOT)
-			run_snapshot(store, op);
-		else if (op->kind == OP_COPY)
-			run_copy(store, op);
-		else
-			run_known(store, op);
+		runs[op->kind](store, op);
+		damage_tell(store);
 		op = next;
 	}
 }
@@ -350,8 +471,9 @@ store_open(
 		return (err);
 	}
 	if (options->folder[0] != '\0')
-		snprintf(store->snapshots, sizeof(store->snapshots),
-		    "%s/snapshots", options->folder);
+		snprintf(store->snapshots.folder,
+		    sizeof(store->snapshots.folder), "%s/snapshots",
+		    options->folder);
 	store->wake = options->wake;
 	store->wake_arg = options->wake_arg;
 	store->epoch = 1;
@@ -370,6 +492,7 @@ store_load(struct store *store, struct raft *raft, struct snapshot *newest,
 	enum err err;
 
 	assert(!store->is_running);
+	store->raft_options = raft->options;
 	err = db_load(&store->db, raft, newest);
 	if (err != ERR_OK)
 		buf_put_text(why, db_why(&store->db));
@@ -439,10 +562,24 @@ store_read(struct store *store, uint64_t first_index, size_t bytes)
 	queue(store, op);
 }
 
-const char *
-store_damage(const struct store *store)
+void
+store_scrub(struct store *store, bool is_first)
 {
-	return (atomic_load(&store->is_damaged) ? store->damage : NULL);
+	struct op *op = xcalloc(1, sizeof(*op));
+
+	op->kind = OP_SCRUB;
+	op->is_first = is_first;
+	queue(store, op);
+}
+
+void
+store_empty(struct store *store, struct debt debt)
+{
+	struct op *op = xcalloc(1, sizeof(*op));
+
+	op->kind = OP_EMPTY;
+	op->debt = debt;
+	queue(store, op);
 }
 
 void
@@ -473,9 +610,8 @@ store_keep_known(struct store *store, const struct commit_mark *known)
 	queue(store, op);
 }
 
-void
-store_keep_snapshot(struct store *store, const struct snapshot *snapshot,
-    enum snapshot_origin origin)
+static struct op *
+snapshot_op(const struct snapshot *snapshot, enum snapshot_origin origin)
 {
 	struct op *op = xcalloc(1, sizeof(*op));
 
@@ -483,6 +619,25 @@ store_keep_snapshot(struct store *store, const struct snapshot *snapshot,
 	op->snapshot = xmalloc(sizeof(*snapshot));
 	*op->snapshot = *snapshot;
 	op->origin = origin;
+	return (op);
+}
+
+void
+store_keep_snapshot(struct store *store, const struct snapshot *snapshot,
+    enum snapshot_origin origin)
+{
+	queue(store, snapshot_op(snapshot, origin));
+}
+
+void
+store_renew(struct store *store, const struct snapshot *snapshot,
+    struct batch *tail, uint64_t persisted_index)
+{
+	struct op *op = snapshot_op(snapshot, SNAPSHOT_OURS);
+
+	op->epoch = store->epoch;
+	op->batch = tail;
+	op->persisted_index = persisted_index;
 	queue(store, op);
 }
 
@@ -556,6 +711,7 @@ store_close(struct store *store)
 		batch_drop(result.batch);
 		free(result.snapshot);
 	}
+	scrub_stop(&store->scrub);
 	db_close(&store->db);
 	pthread_mutex_destroy(&store->lock);
 	pthread_cond_destroy(&store->has_work);

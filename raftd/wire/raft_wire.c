@@ -19,6 +19,7 @@
 #define WAIVED_KEY     "Waived"
 #define CLOCK_KEY      "Clock"
 #define COMMITTED_KEY  "Committed"
+#define OFFER_TERM_KEY "OfferTerm"
 
 static struct slice
 slice_of(const struct raft_name *name)
@@ -69,6 +70,9 @@ put_map(struct buf *out, const struct message *message, const struct type *type,
 	    out, timing->clock.ns > 0, CLOCK_KEY, (uint64_t)timing->clock.ns);
 	count += put_pair(out, timing->commit_index != 0, COMMITTED_KEY,
 	    timing->commit_index);
+	count += put_pair(out,
+	    message->kind == MESSAGE_TIMEOUT_NOW && message->knows_log_ids,
+	    OFFER_TERM_KEY, message->term);
 	own_size = out->size - start;
 	type_encode(type, map, out);
 	/* Move the map's head before the pairs, so that entries need not move.
@@ -265,6 +269,8 @@ get_own_pairs(struct slice map, struct message *message)
 			message->timing.clock.ns = (int64_t)value;
 		else if (slice_is(key, COMMITTED_KEY))
 			message->timing.commit_index = value;
+		else if (slice_is(key, OFFER_TERM_KEY))
+			message->term = value;
 		else
 			return;
 	}

@@ -123,6 +123,20 @@ test_renamed_node(void)
 	CHECK_EQ(NEXT(servers, members).action, QUORUM_NOTHING);
 }
 
+/* The seat moves only once the member at its address is no longer alive. */
+static void
+test_clone_gets_no_seat(void)
+{
+	struct raft_server servers[] = { server("a", "1:1", true),
+		server("b", "2:1", true) };
+	struct quorum_member members[] = { member("na", "a", "1:1"),
+		member("copy", "b", "3:1"), member("nb", "b", "2:1") };
+
+	CHECK_EQ(NEXT(servers, members).action, QUORUM_NOTHING);
+	members[2].is_alive = false;
+	CHECK_EQ(NEXT(servers, members).action, QUORUM_ADD_VOTER);
+}
+
 static void
 test_two_in_bootstrap_mode(void)
 {
@@ -149,6 +163,7 @@ main(void)
 	RUN(test_two_with_one_address);
 	RUN(test_leaving);
 	RUN(test_renamed_node);
+	RUN(test_clone_gets_no_seat);
 	RUN(test_two_in_bootstrap_mode);
 	return (tap_done());
 }

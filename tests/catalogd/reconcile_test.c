@@ -55,7 +55,7 @@ settle(struct agent *a)
 {
 	a->c.leader.members.is_complete = true;
 	a->c.leader.members.complete_since =
-	    instant_add(instant_now(), NANOSECONDS(-SECONDS(60).ns));
+	    instant_add(instant_now(), NANOSECONDS(-SECONDS(181).ns));
 }
 
 static void
@@ -250,6 +250,22 @@ test_a_restored_node_has_a_quarter_of_an_hour(void)
 	agent_deinit(&a);
 }
 
+static void
+test_an_unmet_client_has_three_minutes(void)
+{
+	struct agent a;
+
+	agent_init(&a, handlers);
+	restored(&a);
+	settle(&a);
+	a.c.leader.members.complete_since =
+	    instant_add(instant_now(), NANOSECONDS(-SECONDS(60).ns));
+	CHECK(is_kept_after(&a, 901));
+	settle(&a);
+	CHECK(!is_kept_after(&a, 901));
+	agent_deinit(&a);
+}
+
 int
 main(void)
 {
@@ -262,5 +278,6 @@ main(void)
 	RUN(test_a_leader_knows_that_it_has_raftd_and_catalogd);
 	RUN(test_a_reaped_member_is_deregistered);
 	RUN(test_a_restored_node_has_a_quarter_of_an_hour);
+	RUN(test_an_unmet_client_has_three_minutes);
 	return (tap_done());
 }

@@ -12,7 +12,12 @@ from agents import Cluster, Unanswered, wait_for
 from tap import Skip, Tap
 
 # Snapshots are taken only when a test asks for one.
-SETTINGS = damage.SETTINGS | {"raft_snapshot_threshold": 100000, "raft_trailing_logs": 10}
+# The scrub, which empties the write-ahead log, begins only after 20 of these intervals.
+SETTINGS = damage.SETTINGS | {
+    "raft_snapshot_threshold": 100000,
+    "raft_snapshot_interval": "10s",
+    "raft_trailing_logs": 10,
+}
 
 
 def kinds(server):

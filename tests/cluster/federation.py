@@ -114,8 +114,10 @@ class Federation:
             agent.kill()
         shutil.rmtree(self.folder, ignore_errors=True)
 
-    def client(self, kind, name, dc, **settings):
-        """Start an agent, which joins the earlier ones of its datacenter."""
+    def client(self, kind, name, dc, prepare=None, **settings):
+        """Start an agent, which joins the earlier ones of its datacenter.
+
+        prepare(agent) is called before the start."""
         number = self.first + len(self.agents)
         agent = Member(
             kind, name, self.network.address(number), self.folder, self.network.prefix(number),
@@ -124,6 +126,8 @@ class Federation:
              "retry_join": [a.address for a in self.agents if a.dc == dc],
              "performance": {"raft_multiplier": 2, "leave_drain_time": "1s"}, **settings})
         self.agents.append(agent)
+        if prepare:
+            prepare(agent)
         agent.start()
         return agent
 

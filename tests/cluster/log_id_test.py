@@ -95,8 +95,10 @@ def emptied_but_bootstrapping(f):
     for other in others:
         soon(lambda o=other: voters(o), 3)
     empty(first)
-    restart(first, retry_join=[others[0].address])
-    first.wait_for_log(REFUSAL)
+    Path(first.data, "serf/local.snapshot").unlink()
+    first.start()
+    own_id(first)
+    contains(first.error("PUT", "agent/join/" + others[0].address), REFUSAL)
     soon(lambda: sorted(log_ids(others[0])), ["b", "c"])
     others[0].wait_for_path("dc1")
     same((hello(others[0]), hello(first)), (["a"], None))
@@ -172,7 +174,7 @@ def after_takeover(f):
 if __name__ == "__main__":
     tell({
         "three single servers stay apart, until the logged command empties two": (first_looks,),
-        "an emptied server that bootstraps again is kept out": (emptied_but_bootstrapping,),
+        "a server that has lost its log and its members is kept out": (emptied_but_bootstrapping,),
         "the ID outlasts a restore, kill -9 and peers.json": (lasts,),
         "a cluster gets its ID when Consul's last server is taken over": (after_takeover,),
         "a single server is not merged with a cluster of Consul": (beside_consul,),

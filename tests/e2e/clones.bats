@@ -58,7 +58,6 @@ teardown_file() {
 	wait_until 20 is_alive_at one 5
 	client_start two 6 -node=two -node-id=$id
 	wait_until 20 logs two 'conflicting node ID'
-	wait_until 20 is_alive_at two 6
 	sleep 0.5 # five times retry_interval
 	not logs server 'Join cluster failed'
 	cli join "$(address)"

@@ -222,7 +222,7 @@ not_running() {
 	[ "$(jq -c '.Status' "$data/checks/state/$(printf service:api:1 | md5sum | cut -d' ' -f1)")" = '"warning"' ]
 	http PUT /v1/agent/service/deregister/api
 	[ ! -e "$file" ]
-	[ -z "$(find "$data/services" "$data/checks" -type f)" ]
+	[ -z "$(find "$data/services" "$data/checks" -type f ! -name reserve)" ]
 }
 
 @test "the agent corrects its entries when somebody else has changed them" {

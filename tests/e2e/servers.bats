@@ -278,8 +278,6 @@ has_no_session() { # N ID
 	[ "$(at "$1" GET "/v1/session/info/$2" | jq length)" = 0 ]
 }
 
-# Without leaving first it is refused, as in Consul, because its ID has another
-# name.
 @test "a server that leaves may come back under another name" {
 	local leader victim
 	leader=$(leader_of 1)

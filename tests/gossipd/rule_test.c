@@ -142,44 +142,6 @@ test_wan(void)
 	CHECK(!wan_lets_in("ft_fs", "yes"));
 }
 
-/* On a join the rule applies to all members together. */
-static void
-test_join_with_twins(void)
-{
-	static const char *const pairs[] = { "role", "node", "dc", "dc1", "id",
-		ID_OTHER, NULL };
-	struct member_test t;
-	struct buf tags;
-	struct push_node nodes[2];
-	struct push_pull state = {
-		.is_join = true, .nodes = nodes, .node_count = 2
-	};
-	struct gossip_event event = { .kind = GOSSIP_PUSH_PULL };
-
-	begin(&t, RULE_CONSUL_LAN);
-	for (unsigned i = 0; i < 2; i++)
-		nodes[i] = (struct push_node){
-			.name = i == 0 ? SLICE("a") : SLICE("b"),
-			.address = address_of(2 + i),
-			.versions = { { 1, 5, 2, 2, 5, 4 }, 6 },
-			.incarnation = 1,
-		};
-	nodes[0].meta = nodes[1].meta = tags_of(&tags, pairs);
-	event.as.push_pull.state = &state;
-	member_step(&t, event);
-	CHECK(has_noted(&t, GOSSIP_NOTE_MERGE_REFUSED));
-	CHECK(slice_is(t.fx.notes.items[0].text,
-	    "Member 'b' has conflicting node ID '" ID_OTHER
-	    "' with member 'a'"));
-	CHECK_EQ(gossip_member_count(t.g), 1);
-	/* The join is allowed if one of the two has left. */
-	nodes[0].state = SWIM_LEFT;
-	member_step(&t, event);
-	CHECK_EQ(member_sees(&t, "b").status, MEMBER_ALIVE);
-	buf_deinit(&tags);
-	member_end(&t);
-}
-
 static void
 test_tags(void)
 {
@@ -208,7 +170,6 @@ main(void)
 	RUN(test_lan);
 	RUN(test_versions_must_be_there);
 	RUN(test_wan);
-	RUN(test_join_with_twins);
 	RUN(test_tags);
 	return (tap_done());
 }

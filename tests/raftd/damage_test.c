@@ -1,10 +1,12 @@
 /*
  * Damage to raft.db, its write-ahead log, its receipt and the snapshots: what
- * is loaded afterwards is right, and a log that has lost entries says so. Also
- * the migration from format 1, and the way back.
+ * is loaded afterwards is right, and a log that has lost entries says so, and
+ * no other. Also read errors, the renewal of an open log, the scrub, the
+ * migration from format 1, and the way back.
  *
  * DAMAGE_SEEDS sets the number of damages.
  */
+#include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>
 #include <signal.h>
@@ -18,7 +20,7 @@
 #include "common/base/file.h"
 #include "raftd/store/db.h"
 #include "raftd/store/salvage.h"
-#include "raftd/store/snapshot.h"
+#include "raftd/store/scrub.h"
 #include "tests/lib/tap.h"
 
 #define LAST   60
@@ -74,6 +76,45 @@ is_killed_at(unsigned n, enum err (*work)(void))
 	waitpid(pid, &status, 0);
 	CHECK(status == 0 || WTERMSIG(status) == SIGKILL);
 	return (WIFSIGNALED(status));
+}
+
+/* --- Reads that fail, and pauses that take no time. --- */
+
+static struct flaw {
+	ino_t file;	      /* 0: any */
+	off_t at;	      /* a byte that cannot be read; -1: any */
+	unsigned skip, count; /* reads that succeed first, and that fail then */
+} flaw;
+
+ssize_t
+pread64(int fd, void *to, size_t size, off64_t at)
+{
+	struct stat st;
+
+	if (flaw.count > 0 && fstat(fd, &st) == 0 &&
+	    (flaw.file == 0 || flaw.file == st.st_ino) &&
+	    (flaw.at < 0 || (at <= flaw.at && flaw.at < at + (off_t)size))) {
+		if (flaw.skip == 0) {
+			flaw.count--;
+			errno = EIO;
+			return (-1);
+		}
+		flaw.skip--;
+	}
+	return (syscall(SYS_pread64, fd, to, size, at));
+}
+
+ssize_t
+pread(int fd, void *to, size_t size, off_t at)
+{
+	return (pread64(fd, to, size, at));
+}
+
+int
+usleep(useconds_t pause)
+{
+	(void)pause;
+	return (0);
 }
 
 /* --- Files. --- */
@@ -392,9 +433,17 @@ damage(const struct scene *scene, size_t which)
 	buf_deinit(&bytes);
 }
 
+struct tally {
+	unsigned salvaged;
+	unsigned whole; /* of those */
+	/* Nothing is lost, but the rows of term and vote are, so a leader in
+	 * TERM might have replaced the last entries. */
+	unsigned unproven;
+};
+
 /* Start after a damage. Returns what is wrong then, or NULL. */
 static const char *
-aftermath(unsigned *salvaged)
+aftermath(struct tally *tally)
 {
 	const char *fault = NULL;
 	uint64_t last;
@@ -402,12 +451,17 @@ aftermath(unsigned *salvaged)
 	if (server_start() != ERR_OK)
 		return (buf_text(&why));
 	last = raft.trail.last_index;
-	*salvaged += raft.is_incomplete;
+	tally->salvaged += exists(SALVAGE_NOTE_FILE);
+	tally->whole += exists(SALVAGE_NOTE_FILE) && !raft.is_incomplete;
+	tally->unproven += last == LAST && raft.is_incomplete;
 	if (raft.term != TERM || strcmp(raft.vote.text, VOTE) != 0 ||
 	    raft.log_id != LOG_ID)
 		fault = "term, vote or log ID is wrong";
 	else if (last > LAST || (last < LAST && !raft.is_incomplete))
 		fault = "the log has another length, in silence";
+	else if (raft.owed.index != 0 &&
+		 (raft.owed.index != LAST || raft.owed.term != term_of(LAST)))
+		fault = "the log owes another end than it had";
 	else if (!is_log_right())
 		fault = "an entry is wrong";
 	else if (db.known.index != 0 && db.known.index != 50)
@@ -430,7 +484,7 @@ test_seeded_damage(void)
 	const char *wanted = getenv("DAMAGE_SEEDS");
 	long seeds = wanted == NULL ? SEEDS : strtol(wanted, NULL, 10);
 	struct scene scenes[SCENES];
-	unsigned salvaged = 0;
+	struct tally tally = { 0 };
 
 	for (unsigned i = 0; i < SCENES; i++)
 		scenes[i] = scene_make(WITH_PEERS | i << 1);
@@ -445,14 +499,18 @@ test_seeded_damage(void)
 		while (scene->files[which].size == 0);
 		scene_set(scene);
 		damage(scene, which);
-		fault = aftermath(&salvaged);
+		fault = aftermath(&tally);
 		if (fault != NULL)
 			printf(
 			    "# seed %ld, %s: %s\n", seed, names[which], fault);
 		CHECK(fault == NULL);
 	}
-	printf("# %ld damages, %u needed a salvage\n", seeds, salvaged);
-	CHECK(salvaged > seeds / 4);
+	printf("# %ld damages, %u needed a salvage, %u of those lost nothing, "
+	       "and %u more could not prove that\n",
+	    seeds, tally.salvaged, tally.whole, tally.unproven);
+	CHECK(tally.salvaged > seeds / 4);
+	CHECK(tally.whole > tally.salvaged / 8);
+	CHECK(tally.unproven <= tally.whole / 10);
 	for (unsigned i = 0; i < SCENES; i++)
 		scene_free(&scenes[i]);
 }
@@ -557,8 +615,8 @@ test_older_snapshot_stands_in(void)
 
 	scene.files[FILE_NEWER].data[9] ^= 1;
 	scene_set(&scene);
-	file_set("salvage", SLICE(""));
 	CHECK_EQ(server_start(), ERR_OK);
+	CHECK(!raft.is_incomplete);
 	CHECK_EQ(newest.index, 20);
 	CHECK_EQ(raft.trail.last_index, LAST);
 	CHECK(exists("snapshots/3-35-1.damaged/state.bin"));
@@ -583,6 +641,13 @@ test_damage_while_running(void)
 	CHECK_EQ(server_start(), ERR_OK);
 	CHECK(raft.is_incomplete);
 	CHECK_EQ(raft.trail.last_index, 29);
+	CHECK_EQ(raft.owed.index, LAST);
+	/* A second damage does not lower the debt. */
+	db_receipt_damaged(&db);
+	server_close();
+	CHECK_EQ(server_start(), ERR_OK);
+	CHECK(raft.is_incomplete);
+	CHECK_EQ(raft.owed.index, LAST);
 	server_close();
 	for (unsigned i = 0; i < 3; i++) {
 		file_set("raft.db", SLICE("rubbish"));
@@ -639,6 +704,184 @@ test_kill_during_salvage(void)
 	scene_free(&scene);
 }
 
+/* After a power cut the receipt may be old, so it cannot say where a log ended
+ * whose own end is lost. */
+static void
+test_receipt_alone_proves_no_end(void)
+{
+	struct scene scene = scene_make(WITH_PEERS), later;
+
+	scene_set(&scene);
+	CHECK_EQ(server_open(), ERR_OK);
+	CHECK(put(LAST + 1, term_of(LAST + 1), TERM));
+	db_close(&db);
+	later = scene_take();
+	server_close();
+	entry_spoil(&later.files[FILE_DB], LAST + 1);
+	scene_set(&later);
+	file_set("raft.receipt", buf_slice(&scene.files[FILE_RECEIPT]));
+	CHECK_EQ(server_start(), ERR_OK);
+	CHECK_EQ(raft.trail.last_index, LAST);
+	CHECK(raft.is_incomplete && raft.owed.index == 0);
+	server_close();
+	scene_free(&scene);
+	scene_free(&later);
+}
+
+/* --- Read errors. --- */
+
+static void
+test_passing_read_error_is_no_damage(void)
+{
+	struct scene scene = scene_make(WITH_SNAPSHOTS | WITH_CHECKPOINT);
+	unsigned nth = 0;
+
+	for (bool has_failed = true; has_failed; nth++) {
+		scene_set(&scene);
+		flaw = (struct flaw){ .at = -1, .skip = nth, .count = 3 };
+		CHECK_EQ(server_open(), ERR_OK);
+		has_failed = flaw.count == 0;
+		flaw.count = 0;
+		CHECK(raft.trail.last_index == LAST && !raft.is_incomplete);
+		server_close();
+	}
+	CHECK(nth > 30);
+	scene_free(&scene);
+}
+
+/* Each block of each file is unreadable in its turn. */
+static void
+test_lasting_read_error_is_damage(void)
+{
+	struct scene scene =
+	    scene_make(WITH_PEERS | WITH_SNAPSHOTS | WITH_CHECKPOINT);
+	struct tally tallies[FILE_COUNT] = { 0 };
+
+	for (size_t i = 0; i < FILE_COUNT; i++)
+		for (size_t at = 0; at < scene.files[i].size; at += PAGE) {
+			int fd; /* keeps its number from a new file */
+			const char *fault;
+			struct stat st = { 0 };
+
+			scene_set(&scene);
+			fd = open(path_of(names[i]), O_PATH);
+			CHECK(fstat(fd, &st) == 0);
+			flaw = (struct flaw){ st.st_ino, (off_t)at, 0, ~0U };
+			CHECK_EQ(server_start(), ERR_OK);
+			server_close();
+			flaw.count = 0; /* a checkpoint may have rewritten it */
+			fault = aftermath(&tallies[i]);
+			close(fd);
+			if (fault != NULL)
+				printf(
+				    "# %s at %zu: %s\n", names[i], at, fault);
+			CHECK(fault == NULL);
+		}
+	CHECK(tallies[FILE_DB].salvaged > 0 && tallies[FILE_WAL].salvaged > 0 &&
+	      tallies[FILE_NEWER].salvaged > 0);
+	scene_free(&scene);
+}
+
+/* --- A server that runs. --- */
+
+/* Returns false if the snapshot is damaged. */
+static bool
+scrub_pass(void)
+{
+	static struct scrub scrub;
+	bool is_sound;
+
+	buf_reset(&why);
+	do
+		is_sound = scrub_step(&scrub, &db, &snapshots, &why);
+	while (scrub.stage != SCRUB_RESTING);
+	return (is_sound);
+}
+
+static void
+test_scrub_finds_damage(void)
+{
+	struct scene scene = scene_make(WITH_SNAPSHOTS | WITH_CLEAN_END);
+
+	CHECK_EQ(server_open(), ERR_OK);
+	CHECK(scrub_pass() && !db.done.is_damaged);
+	scene.files[FILE_NEWER].data[9] ^= 1;
+	file_set(names[FILE_NEWER], buf_slice(&scene.files[FILE_NEWER]));
+	CHECK(!scrub_pass() && !db.done.is_damaged);
+	scene.files[FILE_NEWER].data[9] ^= 1;
+	file_set(names[FILE_NEWER], buf_slice(&scene.files[FILE_NEWER]));
+	entry_spoil(&scene.files[FILE_DB], 50);
+	file_set("raft.db", buf_slice(&scene.files[FILE_DB]));
+	CHECK(scrub_pass() && db.done.is_damaged);
+	CHECK(strstr(db_why(&db), "entry 50 has a wrong checksum") != NULL);
+	server_close();
+	scene_free(&scene);
+}
+
+static struct scene spoiled; /* its entry 30, while the log is open */
+
+static enum err
+open_and_renew(void)
+{
+	enum err err = server_open();
+
+	file_set("raft.db", buf_slice(&spoiled.files[FILE_DB]));
+	CHECK(scrub_pass() && db.done.is_damaged);
+	return (err == ERR_OK ? salvage_renew(&db, &newest, &why) : err);
+}
+
+static void
+test_kill_during_renewal(void)
+{
+	struct scene scene =
+	    scene_make(WITH_PEERS | WITH_SNAPSHOTS | WITH_CLEAN_END);
+	bool is_killed = true;
+	unsigned n;
+
+	spoiled = scene_take();
+	entry_spoil(&spoiled.files[FILE_DB], 30);
+	for (n = 1; is_killed; n++) {
+		scene_set(&scene);
+		is_killed = is_killed_at(n, open_and_renew);
+		CHECK_EQ(is_killed ? server_start() : server_open(), ERR_OK);
+		CHECK(!raft.is_incomplete && is_log_right());
+		CHECK_EQ(raft.trail.last_index, LAST);
+		CHECK(raft.term == TERM && raft.log_id == LOG_ID);
+		CHECK(strcmp(raft.vote.text, VOTE) == 0);
+		server_close();
+	}
+	CHECK(n > 10 && exists("damaged-1.db"));
+	/* An entry after the snapshot cannot be renewed. */
+	entry_spoil(&spoiled.files[FILE_DB], 50);
+	scene_set(&scene);
+	CHECK_EQ(open_and_renew(), ERR_CORRUPT);
+	CHECK(!exists("damaged-1.db") && !exists("raft.db.draft"));
+	server_close();
+	scene_free(&scene);
+	scene_free(&spoiled);
+}
+
+static void
+test_deleted_log_takes_no_write(void)
+{
+	struct scene scene = scene_make(WITH_PEERS | WITH_SNAPSHOTS);
+
+	for (size_t i = FILE_DB; i <= FILE_WAL; i++) {
+		scene_set(&scene);
+		CHECK_EQ(server_open(), ERR_OK);
+		CHECK_EQ(unlink(path_of(names[i])), 0);
+		CHECK(!put(LAST + 1, TERM, TERM));
+		CHECK(strstr(db_why(&db), "has been deleted") != NULL);
+		db_rollback(&db);
+		CHECK_EQ(salvage_renew(&db, &newest, &why), ERR_OK);
+		server_close();
+		CHECK_EQ(server_open(), ERR_OK);
+		CHECK(raft.trail.last_index == LAST && is_log_right());
+		server_close();
+	}
+	scene_free(&scene);
+}
+
 /* --- Format 1. --- */
 
 /* Run SQL as an earlier release does, without the function checksum(). */
@@ -652,6 +895,24 @@ run_as_earlier(const char *sql)
 	    SQLITE_OK);
 	CHECK_EQ(sqlite3_exec(handle, sql, NULL, NULL, NULL), SQLITE_OK);
 	sqlite3_close(handle);
+}
+
+/* A damaged page can hide a row, here the mark of an incomplete log. */
+static void
+test_lost_row_makes_no_log_whole(void)
+{
+	struct scene scene = scene_make(WITH_PEERS | WITH_CLEAN_END);
+
+	CHECK_EQ(server_open(), ERR_OK);
+	CHECK(db_begin(&db) == ERR_OK &&
+	      db_put_incomplete(&db, true) == ERR_OK &&
+	      db_commit(&db) == ERR_OK);
+	server_close();
+	run_as_earlier("DELETE FROM meta WHERE k = 'incomplete'");
+	CHECK_EQ(server_start(), ERR_OK);
+	CHECK(raft.is_incomplete && raft.owed.index == 0);
+	server_close();
+	scene_free(&scene);
 }
 
 /* The log is long enough for two steps of the migration. */
@@ -736,6 +997,13 @@ main(void)
 	RUN(test_damage_while_running);
 	RUN(test_wal_cut_while_running);
 	RUN(test_kill_during_salvage);
+	RUN(test_receipt_alone_proves_no_end);
+	RUN(test_passing_read_error_is_no_damage);
+	RUN(test_lasting_read_error_is_damage);
+	RUN(test_scrub_finds_damage);
+	RUN(test_kill_during_renewal);
+	RUN(test_deleted_log_takes_no_write);
+	RUN(test_lost_row_makes_no_log_whole);
 	RUN(test_kill_during_migration);
 	RUN(test_writes_of_earlier_release_are_no_damage);
 	if (nftw(folder, remove_inner, 8, FTW_DEPTH | FTW_PHYS) != 0 ||

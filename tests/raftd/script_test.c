@@ -34,6 +34,8 @@
  *	                   set the fitness of X
  *	empty X            restart X with an empty disk
  *	damage X I         restart X without its entries from I on
+ *	spoil X I          restart X with only its entry I damaged
+ *	erase X            restart X as after a snapshot that is not shared
  *	consul X           let X say nothing of incomplete logs, as Consul
  *	recover X          restart X with a peers.json of its members
  *	transfer X, restart X, show
@@ -253,24 +255,6 @@ tell_note(struct world *w, size_t at, const struct note *note)
 
 /* --- Effects. --- */
 
-static struct batch *
-collect(struct server *server, const struct message *append)
-{
-	struct entry entries[64], *run;
-	size_t count = 0;
-
-	while (count < append->as.append.count) {
-		size_t found = recent_find(
-		    &server->log, append->as.append.first_index + count, &run);
-
-		assert(found > 0);
-		for (size_t i = 0; i < found && count < append->as.append.count;
-		     i++)
-			entries[count++] = run[i];
-	}
-	return (batch_new(entries, count));
-}
-
 static struct flying
 pack(struct world *w, size_t at, const struct message *message)
 {
@@ -280,7 +264,8 @@ pack(struct world *w, size_t at, const struct message *message)
 	one.to = server_at(w, &message->peer);
 	one.message.peer = server->raft.options.address;
 	if (message->kind == MESSAGE_APPEND)
-		one.entries = collect(server, message);
+		one.entries = recent_copy(&server->log,
+		    message->as.append.first_index, message->as.append.count);
 	one.membership = server->disk.snapshot.membership;
 	one.membership_index = server->disk.snapshot.membership_index;
 	return (one);
@@ -298,19 +283,19 @@ use_write(struct world *w, size_t at)
 {
 	struct server *server = &w->servers[at];
 	struct write *write = &server->fx.write;
-	struct batch *batch = NULL;
+	struct batch *batch;
 
 	if (write->number == 0)
 		return;
-	if (write->entry_count == 0)
+	if (write->repeat_from != 0)
+		tell(w, "%zu writes again from entry %" PRIu64, at + 1,
+		    write->repeat_from);
+	else if (write->entry_count == 0)
 		tell(w, "%zu writes term %" PRIu64 ", vote for %s", at + 1,
 		    write->term, name_of(w, &write->vote));
 	for (size_t i = 0; i < write->entry_count; i++)
 		tell_entry(w, at, &write->entries[i]);
-	if (write->entry_count > 0) {
-		batch = batch_new(write->entries, write->entry_count);
-		recent_put(&server->log, batch);
-	}
+	batch = recent_take_write(&server->log, write);
 	store_write(server->store, write, batch);
 	batch_drop(batch);
 }
@@ -741,6 +726,11 @@ run_loss(struct world *w, const char *verb, size_t at, uint64_t index)
 		disk_deinit(&server->disk);
 	else if (strcmp(verb, "damage") == 0)
 		disk_damage(&server->disk, index);
+	else if (strcmp(verb, "spoil") == 0) {
+		server->disk.bad_index = index;
+		disk_salvage(&server->disk);
+	} else if (strcmp(verb, "erase") == 0)
+		disk_empty(&server->disk, raft_debt_if_emptied(&server->raft));
 	else if (strcmp(verb, "recover") != 0)
 		return (false);
 	restart(w, at);

@@ -40,6 +40,8 @@ struct checks {
 	uint64_t acknowledged; /* highest index that was confirmed */
 	bool *is_lost;	       /* by id: the proposal has failed */
 	size_t lost_count;
+	struct log_end *restores; /* the snapshots of users */
+	size_t restore_count;
 };
 
 struct checks *
@@ -61,6 +63,7 @@ checks_free(struct checks *checks)
 	free(checks->known);
 	free(checks->committed);
 	free(checks->is_lost);
+	free(checks->restores);
 	free(checks);
 }
 
@@ -74,13 +77,15 @@ describe(const struct cluster *c)
 		printf("# node %zu: %s role %d term %" PRIu64 " vote '%s' "
 		       "leader '%s' log %" PRIu64 "..%" PRIu64 " (%" PRIu64
 		       ") on disk %" PRIu64 " committed %" PRIu64
-		       " members %zu of %" PRIu64 "/%" PRIu64 "%s%s\n",
+		       " members %zu of %" PRIu64 "/%" PRIu64 " owes %" PRIu64
+		       " (%" PRIu64 ") excuse %d%s%s\n",
 		    i, node->is_alive ? "up" : "down", (int)raft->role,
 		    raft->term, raft->vote.text, raft->leader.text,
 		    raft->trail.first_index, raft->trail.last_index,
 		    trail_last_term(&raft->trail), raft->persisted_index,
 		    raft->commit_index, raft->latest.count, raft->latest_index,
-		    raft->committed_index,
+		    raft->committed_index, raft->owed.index, raft->owed.term,
+		    (int)node->excuse,
 		    raft->installing.is_running ? " installing" : "",
 		    raft->is_incomplete ? " incomplete" : "");
 	}
@@ -287,6 +292,64 @@ check_trust(struct cluster *c, uint64_t term)
 }
 
 static void
+committed_add(struct checks *checks, struct committed one)
+{
+	if (checks->committed_count == checks->committed_capacity) {
+		checks->committed_capacity =
+		    checks->committed_capacity * 2 + 256;
+		checks->committed = xreallocarray(checks->committed,
+		    checks->committed_capacity, sizeof(*checks->committed));
+	}
+	checks->committed[checks->committed_count++] = one;
+}
+
+void
+check_restore(struct cluster *c, uint64_t index, uint64_t term)
+{
+	struct checks *checks = c->checks;
+
+	checks->restores = xreallocarray(checks->restores,
+	    checks->restore_count + 1, sizeof(*checks->restores));
+	checks->restores[checks->restore_count++] =
+	    (struct log_end){ term, index };
+}
+
+static bool
+is_restore(const struct checks *checks, uint64_t index, uint64_t term)
+{
+	for (size_t i = 0; i < checks->restore_count; i++)
+		if (checks->restores[i].index == index &&
+		    checks->restores[i].term == term)
+			return (true);
+	return (false);
+}
+
+static bool
+is_committed(const struct checks *checks, uint64_t index, uint64_t term)
+{
+	return (index == 0 || (index <= checks->committed_count &&
+				  checks->committed[index - 1].term == term));
+}
+
+/* An entry is applied only to a committed state. A restored one becomes that
+ * now, and takes the place of all entries up to its index. */
+static void
+check_base(struct cluster *c, size_t at)
+{
+	const struct node *node = &c->nodes[at];
+
+	while (c->checks->committed_count < node->applied &&
+	       is_restore(c->checks, node->applied, node->applied_term))
+		committed_add(c->checks, (struct committed){ node->applied_term,
+					     0, node->raft.term, c->now });
+	if (!is_committed(c->checks, node->applied, node->applied_term))
+		broken(c,
+		    "State Machine Safety: node %zu goes on from a state at "
+		    "%" PRIu64 " that is not committed",
+		    at, node->applied);
+}
+
+static void
 apply(struct cluster *c, size_t at, const struct entry *entry)
 {
 	struct checks *checks = c->checks;
@@ -294,9 +357,7 @@ apply(struct cluster *c, size_t at, const struct entry *entry)
 		c->nodes[at].raft.term, c->now },
 			 *known;
 
-	if (entry->index > checks->committed_count + 1)
-		broken(c, "node %zu applies %" PRIu64 " before its turn", at,
-		    entry->index);
+	check_base(c, at);
 	if (entry->index <= checks->committed_count) {
 		known = &checks->committed[entry->index - 1];
 		if (known->term != one.term || known->sum != one.sum)
@@ -306,13 +367,7 @@ apply(struct cluster *c, size_t at, const struct entry *entry)
 			    at, entry->index);
 		return;
 	}
-	if (checks->committed_count == checks->committed_capacity) {
-		checks->committed_capacity =
-		    checks->committed_capacity * 2 + 256;
-		checks->committed = xreallocarray(checks->committed,
-		    checks->committed_capacity, sizeof(*checks->committed));
-	}
-	checks->committed[checks->committed_count++] = one;
+	committed_add(checks, one);
 	check_fate(c, entry);
 	check_trust(c, one.in_term);
 }
@@ -332,6 +387,7 @@ apply_all(struct cluster *c, size_t at)
 			    at, node->applied + 1);
 		apply(c, at, &entries[0]);
 		node->applied++;
+		node->applied_term = entries[0].term;
 		if (entries[0].id != 0 &&
 		    c->checks->acknowledged < node->applied)
 			c->checks->acknowledged = node->applied;
@@ -341,8 +397,8 @@ apply_all(struct cluster *c, size_t at)
 void
 check_snapshot(struct cluster *c, uint64_t index, uint64_t term)
 {
-	if (index > c->checks->committed_count ||
-	    c->checks->committed[index - 1].term != term)
+	if (!is_committed(c->checks, index, term) &&
+	    !is_restore(c->checks, index, term))
 		broken(c,
 		    "a snapshot of %" PRIu64 " of term %" PRIu64
 		    ", which is not committed",
@@ -387,9 +443,9 @@ check_contact(struct cluster *c, size_t at)
 
 	if (node->applied == 0)
 		return;
-	freshness_apply(fresh, node->applied, all[node->applied - 1].term);
+	freshness_apply(fresh, node->applied, node->applied_term);
 	if (fresh->current_at.ns == old.current_at.ns ||
-	    node->applied == c->checks->committed_count)
+	    node->applied >= c->checks->committed_count)
 		return;
 	term = fresh->current_at.ns == old.awaited.at.ns ? old.awaited.term
 							 : old.newest.term;

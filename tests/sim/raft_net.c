@@ -7,8 +7,6 @@
 #include "raft_sim.h"
 #include "raftd/wire/codec.h"
 
-#define MS 1000000LL
-
 uint64_t
 roll(struct cluster *c, uint64_t sides)
 {
@@ -92,27 +90,6 @@ is_request(const struct message *message)
 
 /* --- Sending. --- */
 
-/* Returns the entries of an append from the sender's log, or NULL if some were
- * trimmed or replaced. */
-static struct batch *
-collect(struct node *node, const struct message *append)
-{
-	struct entry entries[64];
-	struct entry *run;
-	size_t count = 0, found;
-
-	while (count < append->as.append.count) {
-		found = recent_find(
-		    &node->log, append->as.append.first_index + count, &run);
-		if (found == 0)
-			return (NULL);
-		for (size_t i = 0; i < found && count < append->as.append.count;
-		     i++)
-			entries[count++] = run[i];
-	}
-	return (batch_new(entries, count));
-}
-
 static void
 report_unreachable(struct cluster *c, size_t from,
     const struct message *message, int64_t in_ns)
@@ -192,8 +169,13 @@ send_or_wait(struct cluster *c, size_t from, const struct message *message)
 
 	if (node->is_doubling && !is_request(message))
 		return; /* nothing waits for the reply to a copy */
+	if (damage_hinders(c, from, message)) {
+		report_unreachable(c, from, message, MS);
+		return;
+	}
 	if (message->kind == MESSAGE_APPEND) {
-		entries = collect(node, message);
+		entries = recent_copy(&node->log,
+		    message->as.append.first_index, message->as.append.count);
 		if (entries == NULL) {
 			report_unreachable(c, from, message, MS);
 			return;
@@ -255,16 +237,13 @@ use_write(struct cluster *c, size_t at)
 {
 	struct node *node = &c->nodes[at];
 	struct write *write = &node->fx.write;
-	struct batch *batch = NULL;
+	struct batch *batch;
 
 	if (write->number == 0)
 		return;
 	for (size_t i = 0; i < write->entry_count; i++)
 		check_appended(c, at, &write->entries[i]);
-	if (write->entry_count > 0) {
-		batch = batch_new(write->entries, write->entry_count);
-		recent_put(&node->log, batch);
-	}
+	batch = recent_take_write(&node->log, write);
 	store_write(node->store, write, batch);
 	batch_drop(batch);
 }
@@ -283,6 +262,8 @@ use_install(struct cluster *c, size_t at)
 	snapshot->term = install->term;
 	snapshot->membership = *install->membership;
 	snapshot->membership_index = install->membership_index;
+	if (install->is_restore)
+		check_restore(c, install->index, install->term);
 	check_snapshot(c, install->index, install->term);
 	store_keep_snapshot(node->store, snapshot, SNAPSHOT_INSTALLED);
 	free(snapshot);
@@ -388,13 +369,39 @@ node_step(struct cluster *c, size_t at, struct event *event)
 		broken(c, "node %zu takes back what it has committed", at);
 	if (node->raft.commit_index > commit_index)
 		committed(c, at);
-	effects_reset(fx);
-	begin_disk(c, at);
 	turn_page(c, at);
 	check_step(c, at);
+	damage_turn(c, at);
+	effects_reset(fx);
+	begin_disk(c, at);
 }
 
 /* --- The disk. --- */
+
+void
+node_snapshot(struct cluster *c, size_t at)
+{
+	struct node *node = &c->nodes[at];
+	struct raft *raft = &node->raft;
+	static struct snapshot snapshot; /* large */
+
+	if (node->is_keeping || raft->installing.is_running ||
+	    raft->commit_index == 0 ||
+	    raft->committed_index > raft->commit_index ||
+	    (raft->commit_index == raft->trail.snapshot_index &&
+		!node->disk.is_marked))
+		return;
+	snapshot.index = raft->commit_index;
+	if (!trail_term_of(&raft->trail, snapshot.index, &snapshot.term))
+		broken(c, "node %zu: its commit index has no term", at);
+	snapshot.membership = raft->committed;
+	snapshot.membership_index = raft->committed_index;
+	check_snapshot(c, snapshot.index, snapshot.term);
+	node->is_keeping = true;
+	c->snapshots++;
+	store_keep_snapshot(node->store, &snapshot, SNAPSHOT_OURS);
+	begin_disk(c, at);
+}
 
 static void
 on_snapshot(struct cluster *c, size_t at, const struct store_result *result)
@@ -405,15 +412,22 @@ on_snapshot(struct cluster *c, size_t at, const struct store_result *result)
 
 	if (result->origin != SNAPSHOT_OURS) {
 		event.as.installed.is_success = is_success;
-		if (is_success)
+		if (is_success) {
 			c->nodes[at].applied = snapshot->index;
+			c->nodes[at].applied_term = snapshot->term;
+		}
 		node_step(c, at, &event);
 		return;
 	}
 	c->nodes[at].is_keeping = false;
 	if (!is_success)
 		return;
+	if (result->renewal == RENEWAL_HOPELESS &&
+	    !raft_is_sole_voter(&c->nodes[at].raft))
+		happen(c, HAPPEN_HOPELESS, at, 0);
+	c->renewals += result->renewal == RENEWAL_DONE;
 	event.kind = RAFT_SNAPSHOT_SAVED;
+	event.as.snapshot_saved.is_renewal = result->renewal == RENEWAL_DONE;
 	event.as.snapshot_saved.index = snapshot->index;
 	event.as.snapshot_saved.term = snapshot->term;
 	node_step(c, at, &event);
@@ -441,6 +455,8 @@ on_result(struct cluster *c, size_t at, struct store_result *result)
 		node_step(c, at, &event);
 		break;
 	case STORE_ENTRIES:
+	case STORE_SCRUBBED:
+	case STORE_DAMAGED:
 		break;
 	case STORE_SNAPSHOT_KEPT:
 	case STORE_SNAPSHOT_FAILED:
@@ -460,6 +476,8 @@ node_disk(struct cluster *c, size_t at)
 
 	node->is_disk_busy = false;
 	store_mem_end(node->store, node->is_disk_full);
+	if (!node->disk.is_incomplete && disk_last_index(&node->disk) > 0)
+		node->excuse = EXCUSE_NONE;
 	while (store_next(node->store, &result)) {
 		result.took = took;
 		on_result(c, at, &result);
@@ -516,6 +534,7 @@ load(struct cluster *c, size_t at)
 		batch_drop(batch);
 	}
 	node->applied = newest.index;
+	node->applied_term = newest.term;
 }
 
 void
@@ -531,6 +550,8 @@ node_start(struct cluster *c, size_t at)
 	raft_init(&node->raft, &options);
 	effects_init(&node->fx);
 	recent_init(&node->log);
+	if (node->disk.term == 0)
+		node->excuse = EXCUSE_BLIND;
 	node->store = store_mem_open(&node->disk);
 	load(c, at);
 	for (size_t i = 0; i < first.count; i++)
@@ -578,8 +599,10 @@ node_crash(struct cluster *c, size_t at)
 	node->waiting_count = 0;
 	node->is_disk_busy = node->is_keeping = false;
 	node->asked.is_open = false;
+	node->blocked_reads = 0;
 	store_close(node->store);
 	node->store = NULL;
+	disk_salvage(&node->disk);
 	raft_deinit(&node->raft);
 	effects_deinit(&node->fx);
 	recent_deinit(&node->log);

@@ -1,7 +1,8 @@
 /*
  * The simulation of raftd's core: runs each seed with leaders that do not last,
- * then with all kinds of faults, then with disks that lose data, and checks
- * each time that the cluster works again. At last the disks become slow.
+ * then with all kinds of faults, then with damaged files, then with disks that
+ *lose data too, and checks each time that the cluster works again. At last the
+ *disks become slow and full.
  *
  *	raft_sim [-s SEED] [-n SEEDS]
  */
@@ -13,313 +14,20 @@
 
 #include "raft_sim.h"
 
-#define MS	  1000000LL
-#define SHORT_MS  2500	/* simulated time with short terms */
-#define WILD_MS	  6000	/* simulated time with faults */
-#define LOSS_MS	  3000	/* simulated time in which disks lose data */
-#define STEADY_MS 300	/* simulated time with writes and no faults */
-#define SLOW_MS	  600	/* simulated time in which all disks are slow */
-#define CALM_MS	  500	/* a step of the time without faults */
-#define CALMS_MAX 20	/* steps in which a write must succeed */
-#define QUIET_MS  20000 /* without clients; all must agree by then */
-#define FAULT_MS  40
-#define CLIENT_MS 3
+#define SHORT_MS       2500  /* simulated time with short terms */
+#define WILD_MS	       6000  /* simulated time with faults */
+#define DAMAGE_MS      2000  /* simulated time in which files are damaged */
+#define LOSS_MS	       3000  /* simulated time in which disks lose data */
+#define STEADY_MS      300   /* simulated time with writes and no faults */
+#define SLOW_MS	       600   /* simulated time in which all disks are slow */
+#define SLOW_VOTE_MS   400   /* of a write during a slow election */
+#define SLOW_VOTES_MAX 100   /* such writes until there must be a leader */
+#define CALM_MS	       500   /* a step of the time without faults */
+#define CALMS_MAX      20    /* steps in which a write must succeed */
+#define QUIET_MS       20000 /* without clients; all must agree by then */
+#define CLIENT_MS      3
 
 static uint64_t running_seed;
-
-/* --- Faults. --- */
-
-static size_t
-some_node(struct cluster *c)
-{
-	return ((size_t)roll(c, c->node_count));
-}
-
-static bool
-is_running(const struct cluster *c, size_t at)
-{
-	return (c->nodes[at].is_alive && !node_is_paused(c, at));
-}
-
-static size_t
-leading_node(struct cluster *c)
-{
-	size_t at = some_node(c);
-
-	for (size_t i = 0; i < c->node_count; i++) {
-		size_t one = (at + i) % c->node_count;
-
-		if (is_running(c, one) &&
-		    c->nodes[one].raft.role == ROLE_LEADER)
-			return (one);
-	}
-	return (at);
-}
-
-static void
-crash(struct cluster *c, size_t at)
-{
-	if (!c->nodes[at].is_alive || c->is_calm)
-		return;
-	node_crash(c, at);
-	c->crashes++;
-	happen(c, HAPPEN_RESTART, at, 10 * MS + (int64_t)roll(c, 400 * MS));
-}
-
-static void
-fault_crash(struct cluster *c)
-{
-	crash(c, chance(c, 400) ? leading_node(c) : some_node(c));
-}
-
-static void
-fault_heal(struct cluster *c)
-{
-	memset(c->is_cut, 0, sizeof(c->is_cut));
-}
-
-static void
-fault_isolate(struct cluster *c)
-{
-	size_t at = chance(c, 500) ? leading_node(c) : some_node(c);
-
-	for (size_t i = 0; i < c->node_count; i++)
-		c->is_cut[at][i] = c->is_cut[i][at] = i != at;
-}
-
-static void
-fault_split(struct cluster *c)
-{
-	uint64_t side = roll(c, 1ULL << c->node_count);
-
-	for (size_t i = 0; i < c->node_count; i++)
-		for (size_t j = 0; j < c->node_count; j++)
-			c->is_cut[i][j] =
-			    ((side >> i) & 1) != ((side >> j) & 1);
-}
-
-static void
-fault_one_way(struct cluster *c)
-{
-	size_t from = some_node(c), to = some_node(c);
-
-	if (from != to)
-		c->is_cut[from][to] = true;
-}
-
-static void
-fault_net(struct cluster *c)
-{
-	static const unsigned losses[] = { 0, 0, 20, 100, 300 };
-
-	c->loss = losses[roll(c, 5)];
-	c->doubling = (unsigned)roll(c, 100);
-}
-
-static void
-fault_disk(struct cluster *c)
-{
-	struct node *node = &c->nodes[some_node(c)];
-	static const int64_t speeds[] = { MS / 2, MS / 2, 5 * MS, 60 * MS };
-
-	node->disk_ns = speeds[roll(c, 4)];
-	node->is_disk_full = chance(c, 150);
-}
-
-/* Does this disk have all that its node has acknowledged, and more than the
- * first configuration? */
-static bool
-is_whole(const struct disk *disk)
-{
-	return (!disk->is_incomplete && disk_last_index(disk) > 1);
-}
-
-static bool
-are_whole(const struct cluster *c, const struct membership *all)
-{
-	for (size_t i = 0; i < c->node_count; i++)
-		if (membership_is_voter(all, &c->nodes[i].id) &&
-		    !is_whole(&c->nodes[i].disk))
-			return (false);
-	return (true);
-}
-
-/* Empty a disk, or cut its log anywhere or among the newest entries. Term and
- * vote sometimes go back with the log, as with a lost WAL. */
-static void
-spoil(struct cluster *c, struct node *node)
-{
-	struct disk *disk = &node->disk;
-	uint64_t last = disk_last_index(disk);
-	const struct entry *entry;
-
-	if (chance(c, 400) || last == 0) {
-		disk_deinit(disk);
-		node->was_emptied = true;
-		return;
-	}
-	disk_damage(
-	    disk, last - roll(c, last > 50 && chance(c, 500) ? 50 : last));
-	if (chance(c, 500))
-		return;
-	entry = disk_entry(disk, disk_last_index(disk));
-	disk->term = entry != NULL ? entry->term : disk->snapshot.term;
-	disk->vote = raft_name_of("");
-}
-
-/* One disk loses data, if those of all voters are whole. */
-static void
-fault_loss(struct cluster *c)
-{
-	size_t at = chance(c, 200) ? leading_node(c) : some_node(c);
-
-	if (c->nodes[at].is_retired || !are_whole(c, &c->members))
-		return;
-	crash(c, at);
-	spoil(c, &c->nodes[at]);
-	c->damages++;
-	if (chance(c, 500))
-		return;
-	/* A power cut has taken the leader too, and mended the network. */
-	crash(c, leading_node(c));
-	fault_heal(c);
-}
-
-/* Mend network and disks, so that a log is filled and the next can be lost. */
-static void
-fault_calm(struct cluster *c)
-{
-	fault_heal(c);
-	c->loss = 0;
-	for (size_t i = 0; i < c->node_count; i++)
-		c->nodes[i].is_disk_full = false;
-}
-
-static void
-change_once(struct cluster *c, size_t at)
-{
-	struct node *who = &c->nodes[some_node(c)];
-	struct event event = { .kind = RAFT_CHANGE };
-
-	event.as.change.id = ++c->last_id;
-	event.as.change.change = (struct change){
-		.kind = (enum change_kind)roll(c, 4),
-		.id = who->id,
-		.address = who->address,
-	};
-	/* A cluster of two stops at every fault, so let it grow. */
-	if (membership_voter_count(&c->nodes[at].raft.latest) < 3)
-		event.as.change.change.kind = CHANGE_ADD_VOTER;
-	/* Like autopilot, give a vote only to a server that has caught up, and
-	 * take none while a voter has not. */
-	if (event.as.change.change.kind == CHANGE_ADD_VOTER
-		? !is_whole(&who->disk)
-		: !are_whole(c, &c->nodes[at].raft.latest))
-		event.as.change.change.kind = CHANGE_ADD_NONVOTER;
-	c->changes++;
-	node_step(c, at, &event);
-}
-
-/* Make one to three changes at once; all but the first must be refused. */
-static void
-fault_membership(struct cluster *c)
-{
-	size_t at = leading_node(c);
-	uint64_t count = 1 + roll(c, 3);
-
-	while (!c->loses_disks && is_running(c, at) && count-- > 0)
-		change_once(c, at);
-}
-
-static void
-fault_snapshot(struct cluster *c)
-{
-	size_t at = some_node(c);
-	struct node *node = &c->nodes[at];
-	struct raft *raft = &node->raft;
-	static struct snapshot snapshot; /* large */
-
-	if (!is_running(c, at) || node->is_keeping ||
-	    raft->installing.is_running ||
-	    raft->commit_index <= raft->trail.snapshot_index ||
-	    raft->committed_index > raft->commit_index)
-		return;
-	snapshot.index = raft->commit_index;
-	if (!trail_term_of(&raft->trail, snapshot.index, &snapshot.term))
-		broken(c, "node %zu: its commit index has no term", at);
-	snapshot.membership = raft->committed;
-	snapshot.membership_index = raft->committed_index;
-	check_snapshot(c, snapshot.index, snapshot.term);
-	node->is_keeping = true;
-	c->snapshots++;
-	store_keep_snapshot(node->store, &snapshot, SNAPSHOT_OURS);
-	node_step(c, at, &(struct event){ .kind = RAFT_TICK });
-}
-
-static void
-fault_pause(struct cluster *c)
-{
-	size_t at = chance(c, 700) ? leading_node(c) : some_node(c);
-
-	if (!c->nodes[at].is_alive || node_is_paused(c, at))
-		return;
-	c->pauses++;
-	c->nodes[at].paused_until = instant_add(
-	    c->now, NANOSECONDS(10 * MS + (int64_t)roll(c, 600 * MS)));
-}
-
-static void
-fault_transfer(struct cluster *c)
-{
-	size_t at = leading_node(c);
-
-	if (!is_running(c, at))
-		return;
-	c->transfers++;
-	node_step(c, at, &(struct event){ .kind = RAFT_TRANSFER });
-}
-
-static void
-fitness_set(struct cluster *c, size_t at, enum fitness fitness)
-{
-	if (is_running(c, at))
-		node_step(c, at,
-		    &(struct event){
-			.kind = RAFT_FITNESS, .as.fitness = fitness });
-}
-
-/* One node's catalogd is slow, away, or back; those of the others are well. */
-static void
-fault_fitness(struct cluster *c)
-{
-	size_t at = chance(c, 600) ? leading_node(c) : some_node(c);
-
-	for (size_t i = 0; i < c->node_count; i++)
-		fitness_set(
-		    c, i, i == at ? (enum fitness)roll(c, 3) : FITNESS_FIT);
-}
-
-static void
-fault(struct cluster *c)
-{
-	static void (*const faults[])(struct cluster *) = { fault_crash,
-		fault_crash, fault_heal, fault_heal, fault_heal, fault_isolate,
-		fault_split, fault_one_way, fault_net, fault_disk, fault_disk,
-		fault_membership, fault_membership, fault_snapshot,
-		fault_snapshot, fault_snapshot, fault_transfer, fault_pause,
-		fault_fitness };
-
-	if (c->is_calm)
-		return;
-	if (c->loses_disks && chance(c, 150))
-		fault_loss(c);
-	if (c->loses_disks && chance(c, 100))
-		fault_calm(c);
-	/* More faults would leave too few elections for short terms. */
-	if (!c->has_short_terms || chance(c, 200))
-		faults[roll(c, sizeof(faults) / sizeof(faults[0]))](c);
-	happen(c, HAPPEN_FAULT, 0, (int64_t)roll(c, 2 * FAULT_MS * MS) + 1);
-}
 
 /* --- Clients. --- */
 
@@ -453,6 +161,16 @@ run_one(struct cluster *c, struct happening *one)
 		if (!node->is_alive && !node->is_retired)
 			node_start(c, one->node);
 		break;
+	case HAPPEN_HOPELESS:
+		if (node->life != one->life)
+			break;
+		stop(c, one->node);
+		node_start(c, one->node);
+		break;
+	case HAPPEN_DIVERGED:
+		if (node->life == one->life)
+			damage_diverged(c, one->node);
+		break;
 	case HAPPEN_GONE:
 		gone(c, one);
 		break;
@@ -535,6 +253,7 @@ calm_down(struct cluster *c)
 			node_start(c, i);
 		fitness_set(c, i, FITNESS_FIT);
 	}
+	fault_scrub(c);
 }
 
 static void
@@ -581,31 +300,6 @@ run_for(struct cluster *c, int64_t ms)
 	run_until(c, instant_add(c->now, MILLISECONDS(ms)), false);
 }
 
-/* End the faults: writes must succeed, and all members must agree. */
-static void
-recover(struct cluster *c)
-{
-	uint64_t before = checks_committed(c);
-
-	calm_down(c);
-	for (int i = 0; i < CALMS_MAX && checks_committed(c) <= before; i++)
-		run_for(c, CALM_MS);
-	if (checks_committed(c) <= before)
-		broken(c, "nothing was committed in calm");
-	c->is_quiet = true;
-	run_until(c, instant_add(c->now, MILLISECONDS(QUIET_MS)), true);
-	if (!check_converged(c))
-		broken(c, "%d ms of quiet, and they do not agree", QUIET_MS);
-	run_for(c, 2 * FAULT_MS); /* the last fault and client have passed */
-}
-
-static void
-clients_start(struct cluster *c)
-{
-	c->is_quiet = false;
-	happen(c, HAPPEN_CLIENT, 0, MS);
-}
-
 static size_t
 newest_leader(const struct cluster *c)
 {
@@ -622,27 +316,87 @@ newest_leader(const struct cluster *c)
 	return (at);
 }
 
-/* Switch off the nodes that are no members, upgrade the others, and let disks
- * lose data amid the other faults. */
+/* Returns whether another entry is committed soon. */
+static bool
+commits_soon(struct cluster *c)
+{
+	uint64_t before = checks_committed(c);
+
+	for (int i = 0; i < CALMS_MAX && checks_committed(c) <= before; i++)
+		run_for(c, CALM_MS);
+	return (checks_committed(c) > before);
+}
+
+/* End the faults: writes must succeed, and all members must agree. Returns
+ * false if the cluster has stopped because that would not be safe. */
+static bool
+recover(struct cluster *c)
+{
+	bool has_committed;
+
+	calm_down(c);
+	has_committed = commits_soon(c);
+	c->is_quiet = true;
+	run_until(c, instant_add(c->now, MILLISECONDS(QUIET_MS)), true);
+	if (!check_converged(c) && damage_explains_stop(c))
+		return (false);
+	if (!has_committed)
+		broken(c, "Recovery: nothing was committed in calm");
+	if (!check_converged(c))
+		broken(c, "Recovery: %d ms of quiet, and they do not agree",
+		    QUIET_MS);
+	c->members = c->nodes[newest_leader(c)].raft.latest;
+	run_for(c, 2 * FAULT_MS); /* the last fault and client have passed */
+	return (true);
+}
+
 static void
-lose_disks(struct cluster *c)
+clients_start(struct cluster *c)
+{
+	c->is_quiet = false;
+	happen(c, HAPPEN_CLIENT, 0, MS);
+}
+
+/* Run with faults for so long, and then recover. */
+static bool
+survives(struct cluster *c, int64_t ms)
+{
+	c->is_calm = false;
+	clients_start(c);
+	happen(c, HAPPEN_FAULT, 0, MS);
+	run_for(c, ms);
+	return (recover(c));
+}
+
+/* Upgrade all nodes, and add damage and restores to the other faults. */
+static bool
+survives_damage(struct cluster *c)
+{
+	for (size_t i = 0; i < c->node_count; i++)
+		if (c->nodes[i].raft.options.run_id == 0) {
+			stop(c, i);
+			node_start(c, i);
+		}
+	c->damages_disks = true;
+	return (survives(c, DAMAGE_MS));
+}
+
+/* Switch off the nodes that are no members, and let disks lose data amid the
+ * other faults. */
+static bool
+survives_loss(struct cluster *c)
 {
 	for (size_t i = 0; i < c->node_count; i++) {
 		struct node *node = &c->nodes[i];
 
 		node->is_retired =
 		    membership_find(&c->members, &node->id) == NULL;
-		if (node->is_retired || node->raft.options.run_id == 0)
-			node_crash(c, i);
-		if (!node->is_retired && !node->is_alive)
-			node_start(c, i);
+		if (node->is_retired)
+			stop(c, i);
 	}
 	c->loses_disks = true;
-	c->is_calm = false;
-	clients_start(c);
-	happen(c, HAPPEN_FAULT, 0, MS);
-	run_for(c, LOSS_MS);
-	recover(c);
+	c->damages_disks = c->seed / 2 % 2 == 0;
+	return (survives(c, LOSS_MS));
 }
 
 static void
@@ -657,6 +411,12 @@ static void
 steady_writes(struct cluster *c)
 {
 	c->is_steady = true;
+	/* A handover from the time of the faults may wait for a long lease. */
+	for (int i = 0;
+	     i < CALMS_MAX &&
+	     c->nodes[newest_leader(c)].raft.handover.stage != HANDOVER_NONE;
+	     i++)
+		run_for(c, CALM_MS);
 	run_for(c, 4 * CALM_MS); /* also the pause after an earlier handover */
 	check_contacts(c);
 	clients_start(c);
@@ -687,39 +447,94 @@ slow_disks(struct cluster *c)
 		broken(c, "node %zu does not hand over with a slow disk", at);
 }
 
+/* While all disks are full the leader stays, so that reads go on. */
 static void
-run_seed(uint64_t seed)
+full_disks(struct cluster *c)
 {
-	static struct cluster cluster; /* large */
-	struct cluster *c = &cluster;
+	const struct raft *leader;
+	uint64_t term;
 
-	c->seed = c->random = running_seed = seed;
-	c->checks = checks_new();
-	c->node_count = NODES_MAX;
-	c->first_count = seed % 2 == 0 ? 3 : 5;
+	disks_set(c, MS / 2);
+	run_for(c, 2 * CALM_MS);
+	leader = &c->nodes[newest_leader(c)].raft;
+	term = leader->term;
+	for (size_t i = 0; i < c->node_count; i++)
+		c->nodes[i].is_disk_full = true;
+	run_for(c, CALM_MS);
+	if (!raft_is_ready(leader) || leader->term != term)
+		broken(c, "the leader is lost while all disks are full");
+	fault_calm(c);
+	if (!commits_soon(c))
+		broken(
+		    c, "nothing is committed when the disks have room again");
+}
+
+/* A write takes longer than the election timeout. */
+static void
+slow_election(struct cluster *c)
+{
+	uint64_t before = c->elections;
+
+	disks_set(c, SLOW_VOTE_MS * MS);
+	run_for(c, 5 * SLOW_VOTE_MS);
+	stop(c, newest_leader(c));
+	for (int i = 0; i < SLOW_VOTES_MAX && c->elections == before; i++)
+		run_for(c, SLOW_VOTE_MS);
+	if (c->elections == before)
+		broken(
+		    c, "no leader after the time of %d writes", SLOW_VOTES_MAX);
+}
+
+/* Returns false if damage has stopped the cluster, as it had to. */
+static bool
+run_phases(struct cluster *c)
+{
+	size_t voters;
+
 	c->has_short_terms = true;
 	populate(c);
 	run_for(c, SHORT_MS);
 	c->has_short_terms = false;
 	run_for(c, WILD_MS);
-	recover(c);
-	c->members = c->nodes[newest_leader(c)].raft.latest;
-	if (membership_voter_count(&c->members) >= 3) {
-		lose_disks(c);
-		steady_writes(c);
-		slow_disks(c);
-	} else if (c->members.count == 2 &&
-		   membership_voter_count(&c->members) == 2)
-		lose_disks(c);
+	if (!recover(c) || !survives_damage(c))
+		return (false);
+	voters = membership_voter_count(&c->members);
+	if (voters < 3)
+		return (
+		    voters != 2 || c->members.count != 2 || survives_loss(c));
+	if (!survives_loss(c))
+		return (false);
+	steady_writes(c);
+	slow_disks(c);
+	full_disks(c);
+	slow_election(c);
+	return (true);
+}
+
+static void
+run_seed(uint64_t seed)
+{
+	static struct cluster cluster; /* large */
+	struct cluster *c = &cluster;
+	bool has_survived;
+
+	c->seed = c->random = running_seed = seed;
+	c->checks = checks_new();
+	c->node_count = NODES_MAX;
+	c->first_count = seed % 2 == 0 ? 3 : 5;
+	has_survived = run_phases(c);
 	printf("ok - raft seed %" PRIu64 ": %zu servers, %" PRIu64 " steps, "
 	       "%" PRIu64 " committed, %" PRIu64 " elections, %" PRIu64
 	       " crashes, %" PRIu64 " changes, %" PRIu64 " snapshots, %" PRIu64
 	       " installed, %" PRIu64 " verified, %" PRIu64 " trusted, %" PRIu64
-	       " disk failures, %" PRIu64 " losses of data, %" PRIu64
-	       " handovers for a slow disk\n",
+	       " disk failures, %" PRIu64 " damages, %" PRIu64
+	       " renewals, %" PRIu64 " restores, %" PRIu64 " undone, %" PRIu64
+	       " handovers for a slow disk%s\n",
 	    seed, c->first_count, c->steps, checks_committed(c), c->elections,
 	    c->crashes, c->changes, c->snapshots, c->installs, c->verified,
-	    c->trusted, c->failures, c->damages, c->slow_handovers);
+	    c->trusted, c->failures, c->damages, c->renewals, c->restores,
+	    c->divergences, c->slow_handovers,
+	    has_survived ? "" : "; stopped safely");
 	fflush(stdout);
 	clear(c);
 }

@@ -6,8 +6,12 @@
  * at a crash what was not synced. The network drops, doubles, delays and
  * reorders messages, and is partitioned. Disks are slow or full. Nodes crash,
  * restart, and are added and removed, and leaders are cut off one after the
- * other. One disk at a time is damaged, shortened or emptied. After every step
- * the safety properties of Raft are checked.
+ * other. Snapshots are restored. Up to all disks are damaged or cannot be read,
+ * and one at a time is shortened or emptied.
+ *
+ * After every step the safety properties of Raft are checked. When the faults
+ * end, the cluster must elect a leader and repair all members, unless the files
+ * that are left do not prove that this is safe.
  */
 #ifndef TESTS_SIM_RAFT_SIM_H
 #define TESTS_SIM_RAFT_SIM_H
@@ -21,6 +25,8 @@
 #include "store_mem.h"
 
 #define NODES_MAX 7
+#define MS	  1000000LL
+#define FAULT_MS  40 /* between two faults, on average */
 
 enum happening_kind {
 	HAPPEN_DELIVER,	    /* a message arrives */
@@ -28,8 +34,10 @@ enum happening_kind {
 	HAPPEN_DISK,	    /* a disk has finished its writes */
 	HAPPEN_CRASH,
 	HAPPEN_RESTART,
-	HAPPEN_GONE,  /* a follower learns that its leader has died */
-	HAPPEN_FAULT, /* cause a fault */
+	HAPPEN_HOPELESS, /* a node restarts to salvage its files */
+	HAPPEN_DIVERGED, /* it restarts with an empty log */
+	HAPPEN_GONE,	 /* a follower learns that its leader has died */
+	HAPPEN_FAULT,	 /* cause a fault */
 	HAPPEN_CLIENT,
 };
 
@@ -60,6 +68,13 @@ struct asked { /* a RAFT_VERIFY */
 	uint64_t acknowledged; /* the cluster's, at that time */
 };
 
+/* What the faults have taken from a node's log, whatever the node has done. */
+enum excuse {
+	EXCUSE_NONE,
+	EXCUSE_OWES,  /* entries, but not the last */
+	EXCUSE_BLIND, /* its end */
+};
+
 struct node {
 	struct raft_name id, address;
 	bool is_alive;
@@ -71,7 +86,9 @@ struct node {
 	struct recent log; /* all entries that are not trimmed */
 	struct waiting *waiting;
 	size_t waiting_count, waiting_capacity;
-	uint64_t applied;
+	uint64_t applied, applied_term;
+	enum excuse excuse;
+	unsigned blocked_reads;
 	int64_t disk_ns; /* how long a write takes */
 	int64_t took_ns; /* of the write that runs or has just ended */
 	bool is_disk_full;
@@ -109,7 +126,8 @@ struct cluster {
 	struct happening *happenings;
 	size_t happening_count, happening_capacity;
 	uint64_t last_id;
-	bool has_short_terms;  /* each leader is soon cut off */
+	bool has_short_terms; /* each leader is soon cut off */
+	bool damages_disks;
 	bool loses_disks;      /* and the members stay the same */
 	bool is_calm;	       /* no more faults */
 	bool is_steady;	       /* and no message is late */
@@ -117,7 +135,7 @@ struct cluster {
 	struct checks *checks; /* raft_check.c */
 	uint64_t elections, refusals, crashes, changes, snapshots, installs,
 	    verified, transfers, failures, gone, pauses, trusted, damages,
-	    slow_handovers;
+	    slow_handovers, restores, divergences, renewals;
 };
 
 /* PAGE_WAIT is how long a catalogd that has lost its raftd still answers by the
@@ -140,10 +158,44 @@ bool node_is_paused(const struct cluster *, size_t node);
 void node_cut_off(struct cluster *, size_t node);
 /* Pass an event to a node, carry out its effects, and check everything. */
 void node_step(struct cluster *, size_t node, struct event *);
+/* Begin to write a snapshot of the node's state, if it can take one now. */
+void node_snapshot(struct cluster *, size_t node);
 void node_start(struct cluster *, size_t node);
 void node_crash(struct cluster *, size_t node);
 void node_disk(struct cluster *, size_t node);
 void deliver(struct cluster *, struct happening *);
+
+/* --- raft_faults.c --- */
+
+size_t some_node(struct cluster *);
+/* Returns a node that leads, or else any. */
+size_t leading_node(struct cluster *);
+bool is_running(const struct cluster *, size_t node);
+/* End a node. It loses its memory, through no fault of its own. */
+void stop(struct cluster *, size_t node);
+/* The same as a fault, after which it restarts. */
+void crash(struct cluster *, size_t node);
+void fitness_set(struct cluster *, size_t node, enum fitness);
+/* Mend network and disks, so that a log is filled and the next can be lost. */
+void fault_calm(struct cluster *);
+/* Cause a fault, and plan the next one. */
+void fault(struct cluster *);
+
+/* --- raft_damage.c --- */
+
+void fault_damage(struct cluster *);
+void fault_read_error(struct cluster *);
+void fault_scrub(struct cluster *);
+void damage_found(struct cluster *, size_t node);
+/* Returns true if the node finds damage in what it needs for this message. */
+bool damage_hinders(struct cluster *, size_t node, const struct message *);
+/* React to damage, and to the effects of a step. */
+void damage_turn(struct cluster *, size_t node);
+void damage_diverged(struct cluster *, size_t node);
+/* The node loses its memory: note what its files lack. */
+void damage_excuse(struct node *);
+/* Is there no whole node for which a quorum may safely vote? */
+bool damage_explains_stop(const struct cluster *);
 
 /* --- raft_check.c --- */
 
@@ -158,6 +210,8 @@ void check_appended(struct cluster *, size_t node, const struct entry *);
 void check_unmade(struct cluster *, uint64_t index, uint64_t term);
 /* Note that a proposal has failed, and must never be committed. */
 void check_lost(struct cluster *, uint64_t id);
+/* Note a user's snapshot, which is committed only with the entry after it. */
+void check_restore(struct cluster *, uint64_t index, uint64_t term);
 void check_snapshot(struct cluster *, uint64_t index, uint64_t term);
 /* Check that the last contact of each member is recent. */
 void check_contacts(struct cluster *);

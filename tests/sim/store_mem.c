@@ -53,6 +53,8 @@ cut_tail(struct disk *disk, uint64_t from)
 	while (disk->count > 0 &&
 	       disk->entries[disk->count - 1]->entries[0].index >= from)
 		batch_drop(disk->entries[--disk->count]);
+	if (disk->bad_index >= from)
+		disk->bad_index = 0;
 }
 
 static void
@@ -63,6 +65,10 @@ cut_head(struct disk *disk, uint64_t to)
 	while (
 	    count < disk->count && disk->entries[count]->entries[0].index <= to)
 		batch_drop(disk->entries[count++]);
+	if (disk->bad_index <= to)
+		disk->bad_index = 0;
+	if (count == 0)
+		return;
 	disk->count -= count;
 	memmove(disk->entries, disk->entries + count,
 	    disk->count * sizeof(*disk->entries));
@@ -101,11 +107,70 @@ void
 disk_damage(struct disk *disk, uint64_t from)
 {
 	if (from <= disk->snapshot.index) {
-		disk->snapshot = (struct snapshot){ 0 };
+		disk->snapshot = disk->older = (struct snapshot){ 0 };
 		from = 0;
 	}
 	cut_tail(disk, from);
 	disk->is_incomplete = true;
+	disk->owed = (struct log_end){ 0 };
+}
+
+bool
+disk_is_spoiled(const struct disk *disk)
+{
+	return (disk->bad_index != 0 || disk->has_bad_snapshot);
+}
+
+static struct log_end
+end_of(const struct disk *disk)
+{
+	const struct entry *last = disk_entry(disk, disk_last_index(disk));
+
+	return (
+	    (struct log_end){ last != NULL ? last->term : disk->snapshot.term,
+		disk_last_index(disk) });
+}
+
+static void
+debt_set(struct disk *disk, struct debt debt)
+{
+	disk->is_incomplete = debt.is_incomplete;
+	disk->owed = debt.owed;
+	disk->older = (struct snapshot){ 0 };
+	disk->has_bad_snapshot = disk->is_marked = false;
+}
+
+void
+disk_salvage(struct disk *disk)
+{
+	struct remains remains = {
+		.standing = STANDING_SAME,
+		.receipt_term = disk->term,
+		.receipt_index = disk_last_index(disk),
+		.before = { disk->is_incomplete, disk->owed },
+	};
+
+	if (!disk_is_spoiled(disk) && !disk->is_marked)
+		return;
+	if (disk->bad_index != disk_last_index(disk))
+		remains.last = end_of(disk);
+	if (disk->has_bad_snapshot)
+		disk->snapshot = disk->older;
+	cut_head(disk, disk->snapshot.index);
+	if (disk_entry(disk, disk->snapshot.index + 1) == NULL)
+		cut_tail(disk, 0);
+	else if (disk->bad_index != 0)
+		cut_tail(disk, disk->bad_index);
+	remains.kept = end_of(disk);
+	debt_set(disk, repair_judge(&remains));
+}
+
+void
+disk_empty(struct disk *disk, struct debt debt)
+{
+	cut_tail(disk, 0);
+	disk->snapshot = (struct snapshot){ 0 };
+	debt_set(disk, debt);
 }
 
 static void
@@ -139,7 +204,10 @@ put_snapshot(struct disk *disk, const struct mem_op *op)
 {
 	const struct entry *entry;
 
+	if (!disk->has_bad_snapshot)
+		disk->older = disk->snapshot;
 	disk->snapshot = *op->snapshot;
+	disk->has_bad_snapshot = false;
 	if (op->origin != SNAPSHOT_INSTALLED)
 		return;
 	entry = disk_entry(disk, op->snapshot->index);
@@ -147,6 +215,20 @@ put_snapshot(struct disk *disk, const struct mem_op *op)
 		cut_head(disk, op->snapshot->index);
 	else
 		cut_tail(disk, 0);
+}
+
+static void
+renew(struct disk *disk, struct store_result *result)
+{
+	if (!disk->is_marked || result->origin != SNAPSHOT_OURS)
+		return;
+	if (disk->bad_index > disk->snapshot.index) {
+		result->renewal = RENEWAL_HOPELESS;
+		return;
+	}
+	cut_head(disk, disk->snapshot.index);
+	disk->is_marked = false;
+	result->renewal = RENEWAL_DONE;
 }
 
 /* --- The store. --- */
@@ -188,7 +270,7 @@ store_load(struct store *store, struct raft *raft, struct snapshot *newest,
 		raft_load_entry(raft, entry->term, has ? &membership : NULL);
 	}
 	if (disk->is_incomplete)
-		raft_load_incomplete(raft);
+		raft_load_incomplete(raft, disk->owed);
 	return (ERR_OK);
 }
 
@@ -305,6 +387,8 @@ end_op(struct store *store, struct mem_op *op, bool is_failure)
 		result->snapshot = op->snapshot;
 		result->origin = op->origin;
 		op->snapshot = NULL;
+		if (!is_failure)
+			renew(store->disk, result);
 		break;
 	}
 }

@@ -14,9 +14,16 @@ struct disk {
 	struct raft_name vote;
 	uint64_t log_id;
 	bool is_incomplete;
+	struct log_end owed;
 	struct batch **entries; /* owned; one entry each */
 	size_t count, capacity;
 	struct snapshot snapshot; /* the newest */
+	struct snapshot older;
+	/* Damage, which nobody need have found yet. */
+	uint64_t bad_index; /* 0: none */
+	bool has_bad_snapshot;
+	bool is_marked; /* as damaged, perhaps after a read error that has
+			   passed */
 };
 
 void disk_init(struct disk *);
@@ -27,6 +34,11 @@ uint64_t disk_last_index(const struct disk *);
 /* Lose the entries from `from` on, and the snapshot if it covers that one. The
  * store notices it, as the real one does at its start. */
 void disk_damage(struct disk *, uint64_t from);
+bool disk_is_spoiled(const struct disk *);
+/* Keep what is intact of a spoiled or marked disk, as salvage.c does. */
+void disk_salvage(struct disk *);
+/* Delete all entries and snapshots, as store_empty() does. */
+void disk_empty(struct disk *, struct debt);
 
 /* Open a store on a disk, which must outlive it. */
 struct store *store_mem_open(struct disk *);

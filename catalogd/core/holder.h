@@ -1,0 +1,30 @@
+/*
+ * Decides which of two members with one node ID has it. The holder is the node
+ * under whose name the catalog has the ID, so all servers agree, also after an
+ * election. Registering the other name would delete the holder's services,
+ * checks and sessions.
+ *
+ * Tests  tests/catalogd/holder_test.c
+ */
+#ifndef CATALOGD_HOLDER_H
+#define CATALOGD_HOLDER_H
+
+#include <stdbool.h>
+
+#include "common/model/member_status.h"
+
+/* What is known of a holder, and of a newcomer with another name. */
+struct holding {
+	enum member_status holder;   /* NONE: no member has that name and ID */
+	enum member_status newcomer; /* likewise */
+	bool is_same_address;	     /* so at most one of them runs */
+	bool is_healthy;	     /* the holder's serfHealth passes */
+	bool is_restarting;	     /* the holder has the tag of a restart */
+	bool may_be_unreported;	     /* we may not know all members yet */
+};
+
+/* Returns true if the newcomer must stay out of the catalog and of Raft, and
+ * false if it is the same node under a new name. */
+bool holder_keeps_id(const struct holding *);
+
+#endif

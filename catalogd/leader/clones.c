@@ -1,0 +1,155 @@
+/* Keeps members with the ID of a live one out; see clones.h. */
+#include "clones.h"
+#include "catalogd/catalogd.h"
+#include "catalogd/write/node_id.h"
+#include "common/log/log.h"
+#include "common/metrics/condition.h"
+#include "common/model/clone.h"
+
+#define LOG_NAME  "agent.server"
+#define REVIEW_S  0.5
+#define NAMED_MAX 8
+/* The former name of a renamed node has usually failed by then. */
+#define PATIENCE SECONDS(15)
+
+/* --- Verdicts. --- */
+
+static bool
+has_server_role(const struct member *m)
+{
+	return (slice_is(member_tag(&m->serf, "role"), "consul"));
+}
+
+/* Returns true if the verdict has changed. raftd has one address for each ID,
+ * so it then gets those of all servers again. */
+static bool
+verdict_renew(struct catalogd *c, struct member *m)
+{
+	bool was_out = m->is_kept_out;
+
+	m->is_kept_out = node_id_is_taken(c, &m->serf);
+	if (m->serf.status != MEMBER_ALIVE || !was_out)
+		m->kept_out_since = instant_now();
+	if (m->is_kept_out == was_out)
+		return (false);
+	if (m->is_kept_out && m->serf.status == MEMBER_ALIVE)
+		log_warn(LOG_NAME,
+		    "member has the node ID of another one, and is kept out",
+		    "member=%.*s id=%.*s", SLICE_ARGS(m->serf.name),
+		    SLICE_ARGS(member_tag(&m->serf, "id")));
+	if (has_server_role(m)) {
+		peers_addresses(c);
+		peers_check(c);
+	}
+	return (true);
+}
+
+bool
+clones_judge(struct catalogd *c, struct member *m)
+{
+	const struct config *config = c->daemon->config;
+	struct clones *clones = &c->leader.clones;
+
+	if (slice_is(m->serf.name, config->node_name))
+		clones->is_self = member_is_clone(&m->serf);
+	if (!config->is_server)
+		return (false);
+	(void)verdict_renew(c, m);
+	/* After our start, the catalog may be loaded later than the members. */
+	if (!ev_is_active(&clones->review) &&
+	    ((m->is_kept_out && m->serf.status == MEMBER_ALIVE) ||
+		member_is_server(&m->serf, config->datacenter)))
+		ev_timer_again(c->daemon->loop, &clones->review);
+	return (m->is_kept_out);
+}
+
+void
+clones_reconcile(struct catalogd *c, struct member *m)
+{
+	if (!clones_judge(c, m) || m->serf.status != MEMBER_ALIVE)
+		reconcile_member(c, &m->serf);
+}
+
+/* --- The review. --- */
+
+static const char *
+address_of(const struct serf_member *m, struct arena *arena)
+{
+	bool is_v6 = slice_find(m->addr, ':', 0) != SIZE_MAX;
+
+	return (arena_text(
+	    arena, arena_printf(arena, is_v6 ? "[%.*s]:%u" : "%.*s:%u",
+		       SLICE_ARGS(m->addr), (unsigned)m->port)));
+}
+
+/* Returns the cause of the condition for a member that is kept out, or an empty
+ * text if it may be a renamed node. */
+static struct slice
+cause_of(struct catalogd *c, const struct member *m, struct arena *arena)
+{
+	const struct serf_member *clone = &m->serf, *holder;
+	struct slice id = member_tag(clone, "id");
+	const struct node *node = node_id_holder(c, clone->name, id);
+
+	if (node == NULL ||
+	    (!member_is_clone(clone) &&
+		instant_since(instant_now(), m->kept_out_since).ns <
+		    PATIENCE.ns))
+		return (SLICE(""));
+	holder = node_id_member(c, node->node, id);
+	if (holder == NULL)
+		return (SLICE(""));
+	return (arena_printf(arena, CLONE_CAUSE, SLICE_ARGS(clone->name),
+	    address_of(clone, arena), SLICE_ARGS(holder->name),
+	    address_of(holder, arena)));
+}
+
+/* Judge a member again. Returns true if the next review may see a change: a
+ * member that is let in takes the ID, so that its former name is then out. */
+static bool
+member_review(struct catalogd *c, struct member *m)
+{
+	bool has_changed = verdict_renew(c, m);
+
+	if (m->serf.status != MEMBER_ALIVE)
+		return (false);
+	if (has_changed && c->leader.is_leading)
+		clones_reconcile(c, m);
+	return (has_changed || m->is_kept_out);
+}
+
+static void
+on_review(struct ev_loop *loop, ev_timer *w, int events)
+{
+	struct catalogd *c = w->data;
+	struct slice causes[NAMED_MAX] = { 0 };
+	struct arena arena = { 0 };
+	bool has_any = false;
+	size_t count = 0;
+	struct member *m;
+
+	(void)events;
+	TAILQ_FOREACH(m, &c->leader.members.list, entry) {
+		bool is_waiting =
+		    m->is_kept_out && m->serf.status == MEMBER_ALIVE;
+
+		if (is_waiting || has_server_role(m))
+			has_any |= member_review(c, m);
+		if (!is_waiting || !m->is_kept_out || !c->leader.is_leading ||
+		    count == NAMED_MAX)
+			continue;
+		causes[count] = cause_of(c, m, &arena);
+		count += causes[count].size > 0;
+	}
+	condition_set(FAULT_CLONED, causes, count);
+	arena_deinit(&arena);
+	if (!has_any && members_settled(&c->leader.members))
+		ev_timer_stop(loop, w);
+}
+
+void
+clones_init(struct catalogd *c)
+{
+	ev_timer_init(&c->leader.clones.review, on_review, 0, REVIEW_S);
+	c->leader.clones.review.data = c;
+}

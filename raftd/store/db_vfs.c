@@ -1,0 +1,84 @@
+/*
+ * Adapts SQLite's access to files: paths stay as they are, and a read that
+ * fails is tried again.
+ *
+ * SQLite reports a failed read as a malformed file. With the retries, that
+ * happens only if the error lasts, and then it is damage.
+ *
+ * Threads  the variables below belong to the one thread that uses SQLite
+ * Tests    tests/raftd/damage_test.c, tests/cluster/read_errors_test.py
+ */
+#include <errno.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "common/base/file.h"
+#include "db.h"
+
+static int lasting_error; /* errno of a read, until it is reported */
+static bool is_salvaging;
+
+/* Use paths as they are. SQLite's own function replaces symbolic links by their
+ * targets, which may be in folders that we have no right to enter (folder.h).
+ */
+static int
+path_keep(sqlite3_vfs *vfs, const char *path, int size, char *out)
+{
+	(void)vfs;
+	return (snprintf(out, (size_t)size, "%s", path) < size
+		    ? SQLITE_OK
+		    : SQLITE_CANTOPEN);
+}
+
+static ssize_t
+page_read(int fd, void *to, size_t size, off_t at)
+{
+	ssize_t got = file_read_patiently(fd, to, size, at);
+
+	if (got >= 0 || !file_is_disk_error(errno))
+		return (got);
+	if (!is_salvaging) {
+		lasting_error = errno;
+		return (got);
+	}
+	memset(to, 0, size);
+	return ((ssize_t)size);
+}
+
+bool
+db_vfs_register(void)
+{
+	static sqlite3_vfs vfs; /* SQLite keeps a pointer to it */
+	/* Which of these SQLite calls depends on how it was built. */
+	static const char *const reads[] = { "pread", "pread64" };
+
+	lasting_error = 0;
+	if (sqlite3_vfs_find(DB_VFS_NAME) != NULL)
+		return (true);
+	vfs = *sqlite3_vfs_find(NULL);
+	vfs.zName = DB_VFS_NAME;
+	vfs.pNext = NULL;
+	vfs.xFullPathname = path_keep;
+	for (size_t i = 0; i < sizeof(reads) / sizeof(reads[0]); i++)
+		(void)vfs.xSetSystemCall(
+		    &vfs, reads[i], (sqlite3_syscall_ptr)page_read);
+	return (sqlite3_vfs_register(&vfs, 0) == SQLITE_OK);
+}
+
+void
+db_vfs_set_salvaging(bool is_on)
+{
+	is_salvaging = is_on;
+}
+
+bool
+db_vfs_has_failed(struct db *db)
+{
+	if (lasting_error == 0)
+		return (false);
+	(void)db_fail(db, ERR_CORRUPT,
+	    "a part of it or of its write-ahead log cannot be read: %s",
+	    strerror(lasting_error));
+	lasting_error = 0;
+	return (true);
+}

@@ -1,0 +1,288 @@
+#!/usr/bin/env python3
+"""Two live machines with one node ID, and nodes that only look like that after a crash."""
+
+import re
+import time
+from pathlib import Path
+
+from acls import REAL, soon
+from agents import need_real, wait_for
+from conditions import found, until
+from federation import ALIVE, FAILED, Member, same
+from fixture import run_cases
+
+KIND = "node-cloned"
+# Members fail twice as fast as by default.
+GOSSIP = {"gossip_lan": {"probe_interval": "500ms", "probe_timeout": "400ms"}}
+
+
+def id_of(agent):
+    return Path(agent.data, "node-id").read_text()
+
+
+def members(agent):
+    return {m["Name"]: m["Status"] for m in agent.get("/v1/agent/members") or []}
+
+
+def instances(agent):
+    rows = agent.get("/v1/health/service/web?passing") or []
+    return [(row["Node"]["Node"], row["Node"]["Address"]) for row in rows]
+
+
+def seats(agent):
+    rows = (agent.get("/v1/operator/raft/configuration") or {}).get("Servers", [])
+    return sorted((row["Node"], row["Address"], row["Voter"]) for row in rows)
+
+
+def changes(leader):
+    return leader.logged().count("updating configuration")
+
+
+def begin(f, kind="ours", **settings):
+    """Return a server, and a client `c1` with the service web."""
+    server = f.server(kind, "s1", "dc1", **settings)
+    client = f.client(kind, "c1", "dc1", services=[{"name": "web"}], **settings)
+    soon(lambda: instances(server), [("c1", client.address)])
+    return server, client
+
+
+def lock(client):
+    session = client.call("PUT", "session/create", {})["ID"]
+    same(client.call("PUT", "kv/lock?acquire=" + session), True)
+    return session
+
+
+def copy(f, original, name, through, kind="ours", **settings):
+    """Start an agent with the ID of `original`. Its files are apart, whatever its name."""
+    number = f.first + len(f.agents)
+    settings = {
+        "datacenter": "dc1",
+        "disable_update_check": True,
+        "node_id": id_of(original),
+        "retry_join": [through.address],
+        "retry_interval": "1s",
+        **settings,
+    }
+    clone = Member(kind, f"copy{number}", f.network.address(number), f.folder, (), settings)
+    clone.name = name
+    f.agents.append(clone)
+    clone.start()
+    return clone
+
+
+def naming(clone, original):
+    text = (
+        f"{clone.name} at {clone.host}:8301 has the ID of {original.name} at {original.host}:8301"
+    )
+    return ".*" + re.escape(text) + ".*"
+
+
+def is_untouched(server, client, session):
+    same(instances(server), [("c1", client.address)])
+    same(server.call("GET", "kv/lock")[0].get("Session"), session)
+
+
+def other_name(f):
+    """a clone of a client stays out, also while the original is paused"""
+    server, client = begin(f, **GOSSIP)
+    session = lock(client)
+    clone = copy(f, client, "c2", server, **GOSSIP)
+    until(server, KIND, naming(clone, client))
+    until(clone, KIND, naming(clone, client))
+    is_untouched(server, client, session)
+    fresh = f.client("ours", "c3", "dc1", retry_join=[server.address], **GOSSIP)
+    soon(lambda: members(fresh), {"s1": ALIVE, "c1": ALIVE, "c3": ALIVE})
+
+    client.pause()
+    soon(lambda: members(server)["c1"], FAILED)
+    attempts = clone.logged().count("Join cluster failed")
+    wait_for("more joins", lambda: clone.logged().count("Join cluster failed") > attempts + 2)
+    same(server.call("GET", "catalog/node/c2"), None)
+    client.resume()
+    soon(lambda: instances(server), [("c1", client.address)])
+
+    clone.kill()
+    until(server, KIND)
+
+
+def same_name(f):
+    """a clone with the same name that joins through a client changes nothing"""
+    server, client = begin(f)
+    other = f.client("ours", "c2", "dc1")
+    soon(lambda: len(members(other)), 3)
+    session = lock(client)
+    index = server.call("GET", "catalog/node/c1")["Node"]["ModifyIndex"]
+    clone = copy(f, client, "c1", other)
+    until(server, KIND, naming(clone, client))
+    is_untouched(server, client, session)
+    same(server.call("GET", "catalog/node/c1")["Node"]["ModifyIndex"], index)
+    clone.kill()
+    until(server, KIND)
+
+
+def of_server(f):
+    """a clone of a server gets no seat"""
+    servers = [f.server("ours", f"s{n}", "dc1", expect=3) for n in (1, 2, 3)]
+    wanted = [(s.name, s.host + ":8300", True) for s in servers]
+    soon(lambda: seats(servers[0]), wanted)
+    leader = next(s for s in servers if s.call("GET", "status/leader") == s.host + ":8300")
+    original = next(s for s in servers if s is not leader)
+    before = changes(leader)
+    for name in "s4", original.name:
+        clone = copy(f, original, name, leader, server=True)
+        until(leader, KIND, naming(clone, original))
+        same(seats(leader), wanted)
+        same(changes(leader), before)
+        clone.kill()
+        until(leader, KIND)
+
+    original.kill()
+    original.name, original.address = "s5", f.network.address(f.first + 9)
+    original.start()
+    soon(lambda: ("s5", original.host + ":8300", True) in seats(leader), True)
+    same(len(seats(leader)), 3)
+
+
+def server_away(f):
+    """the seat stays where it is when a server returns whose clone has taken it"""
+    settings = {"autopilot": {"cleanup_dead_servers": False}, **GOSSIP}
+    servers = [f.server("ours", f"s{n}", "dc1", expect=3, **settings) for n in (1, 2, 3)]
+    soon(lambda: len(seats(servers[0])), 3)
+    leader = next(s for s in servers if s.call("GET", "status/leader") == s.host + ":8300")
+    original = next(s for s in servers if s is not leader)
+    original.pause()
+    clone = copy(f, original, "s4", leader, server=True, **settings)
+    soon(lambda: ("s4", clone.host + ":8300", True) in seats(leader), True)
+    before = changes(leader)
+    assert before > 0
+    original.resume()
+    wait_for("a condition", lambda: is_named(leader, original, clone), 60)
+    same(changes(leader), before)
+    clone.kill()
+    soon(lambda: (original.name, original.host + ":8300", True) in seats(leader), True)
+
+
+def in_wan(f):
+    """the clone of a server gets no calls from other datacenters"""
+    server, client = begin(f)
+    remote = f.server("ours", "r1", "dc2", wan=server)
+    clone = copy(f, server, "s2", client, server=True, retry_join_wan=[remote.address])
+    until(server, KIND, naming(clone, server))
+
+    def is_tagged():
+        return any("clone" in m["Tags"] for m in remote.get("/v1/agent/members?wan=1") or [])
+
+    wait_for("the tag", is_tagged)
+    remote.wait_for_path("dc1")
+    server.kill()
+    soon(lambda: server.host in remote.error("GET", "kv/ready?dc=dc1&stale"), True)
+    for _ in range(5):
+        assert "No cluster leader" not in remote.error("GET", "kv/ready?dc=dc1&stale")
+
+
+def name_lost(f):
+    """a client that has lost its name to a clone leaves the clone's services alone"""
+    server, client = begin(f, **GOSSIP)
+    client.pause()
+    soon(lambda: members(server)["c1"], FAILED)
+    clone = copy(f, client, "c1", server, services=[{"name": "web"}], **GOSSIP)
+    soon(lambda: [m["Addr"] for m in alive(server, "c1")], [clone.address])
+    client.resume()
+    client.put("/v1/agent/join/" + server.address)
+    client.wait_for_log("minority in name conflict resolution")
+    client.call("PUT", "agent/service/register", {"Name": "late"})
+    client.wait_for_log("another live node has the name or the ID")
+    same(server.call("GET", "catalog/service/late"), [])
+    wait_for("a condition", lambda: is_named(server, client, clone), 60)
+
+
+def while_away(f):
+    """a clone that came while the original was away keeps the ID until it stops"""
+    server, client = begin(f, **GOSSIP)
+    client.pause()
+    soon(lambda: members(server)["c1"], FAILED)
+    clone = copy(f, client, "c2", server, services=[{"name": "web"}], **GOSSIP)
+    soon(lambda: instances(server), [("c2", clone.address)])
+    session = lock(clone)
+    client.resume()
+    until(server, KIND, naming(client, clone))
+    same(instances(server), [("c2", clone.address)])
+    same(server.call("GET", "kv/lock")[0].get("Session"), session)
+    fresh = f.client("ours", "c3", "dc1", retry_join=[server.address], **GOSSIP)
+    soon(lambda: members(fresh).get("s1"), ALIVE)
+
+    clone.kill()
+    soon(lambda: server.get("/v1/catalog/node/c1") is not None, True)
+    until(server, KIND)
+
+
+def through_consul(f):
+    """a clone that an agent of Consul lets in replaces nothing"""
+    need_real()
+    server, client = begin(f)
+    door = f.client(REAL, "door", "dc1")
+    soon(lambda: len(members(door)), 3)
+    session = lock(client)
+    for name, kind in ("c2", "ours"), ("c3", REAL):
+        clone = copy(f, client, name, door, kind)
+        soon(lambda name=name: members(server).get(name), ALIVE)
+        wait_for("a condition", lambda one=clone: is_named(server, one, client), 60)
+        is_untouched(server, client, session)
+        clone.kill()
+        until(server, KIND)
+        is_untouched(server, client, session)
+
+
+def is_named(agent, clone, original):
+    return any(re.fullmatch(naming(clone, original), text) for text in found(agent, KIND))
+
+
+def come_back(server, client, name, address):
+    """Kill a client and start it again. Returns the time until its service is back."""
+    client.kill()
+    client.name, client.address = name, address
+    client.settings["services"] = [{"name": "web", "tags": [name + address]}]
+    begun = time.monotonic()
+    client.start()
+    path = "/v1/health/service/web?passing"
+    wanted = [(name, address, [name + address])]
+
+    def now():
+        rows = server.get(path) or []
+        return [(r["Node"]["Node"], r["Node"]["Address"], r["Service"]["Tags"]) for r in rows]
+
+    soon(now, wanted, 150)
+    return time.monotonic() - begun
+
+
+def after_crash(f):
+    """after kill -9, a node comes back with a new name, a new address, or both"""
+    server, client = begin(f, **GOSSIP)
+    for what, name, number in (
+        ("name", "c2", 1),
+        ("address", "c2", 2),
+        ("name and address", "c3", 3),
+    ):
+        seconds = come_back(server, client, name, f.network.address(f.first + number))
+        print(f"# figure: a new {what} took {seconds:.1f} s", flush=True)
+        soon(lambda: [m["Addr"] for m in alive(server, client.name)], [client.address])
+    same(sorted(node["Node"] for node in server.call("GET", "catalog/nodes")), ["c3", "s1"])
+    same(found(server, KIND), [])
+
+
+def alive(agent, name):
+    return [m for m in agent.call("GET", "agent/members") if (m["Name"], m["Status"]) == (name, 1)]
+
+
+if __name__ == "__main__":
+    run_cases(
+        other_name,
+        while_away,
+        after_crash,
+        server_away,
+        of_server,
+        through_consul,
+        same_name,
+        in_wan,
+        name_lost,
+    )
