@@ -339,6 +339,7 @@ contact_forget(struct raftd *d)
 	d->raft.freshness =
 	    (struct freshness){ .awaited = newest, .newest = newest };
 	d->feed.contact = (struct raft_contact){ 0 };
+	d->known.awaits_until.ns = 0;
 }
 
 /*
@@ -380,6 +381,9 @@ feed_start(struct raftd *d, struct log_end applied)
 		(void)trail_term_of(&d->raft.trail, behind, &feed->sent_term);
 	if (is_of_our_log(d))
 		known_learn(d, behind);
+	/* A catalogd that has outlived raftd still has what it has shown. */
+	if (behind > 0)
+		known_accept(d);
 	feed->leads_from = d->raft.commit_index;
 	if (behind < d->newest.index &&
 	    (behind == 0 || behind + 1 < d->raft.trail.first_index))

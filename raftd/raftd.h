@@ -63,6 +63,9 @@ struct known_so_far {
 	uint64_t index;
 	uint64_t stored; /* the index on disk */
 	struct instant stored_at;
+	/* While a leader is awaited, the contact of the index on disk does not
+	 * count. The first time is 0 if no leader is awaited. */
+	struct instant awaits_until, stored_contact;
 };
 
 /* A snapshot that catalogd was asked to make. */
@@ -288,6 +291,10 @@ void scrub_pace_on_result(struct raftd *, const struct store_result *);
  * core's commit_index. */
 uint64_t known_commit(const struct raftd *);
 void known_load(struct raftd *);
+/* Let the last contact before the start count, without waiting for a leader. */
+void known_accept(struct raftd *);
+/* Returns when known_turn() must run at the latest. */
+struct instant known_deadline(const struct raftd *);
 /* Note that the entries up to `index` were committed: catalogd has had them. */
 void known_learn(struct raftd *, uint64_t index);
 /* The entries from `from` on have been replaced by others. */

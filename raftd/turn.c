@@ -289,6 +289,8 @@ set_timer(struct raftd *d)
 	struct instant due = raft_deadline(&d->raft);
 	struct duration wait;
 
+	if (instant_before(known_deadline(d), due))
+		due = known_deadline(d);
 	ev_timer_stop(d->daemon->loop, &d->tick);
 	if (due.ns == INSTANT_NEVER.ns)
 		return; /* a sole voter that leads has no timer */
@@ -326,12 +328,12 @@ raftd_turn(struct daemon *daemon)
 	if (disk_needs_snapshot(d))
 		(void)snapshot_take_ask(d);
 	use_resignation(d);
+	known_turn(d);
 	feed_push(d);
 	use_fitness(d);
 	raft_metrics_turn(&d->metrics, &d->raft, d->feed.sent_index);
 	alarms_turn(d);
 	report_turn(d);
-	known_turn(d);
 	snapshot_restore_turn(d);
 	raftd_answer_verifies(d);
 	set_timer(d);

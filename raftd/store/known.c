@@ -5,11 +5,15 @@
  * one, catalogd should still have its old state, for stale reads. So the index
  * is written to disk with the last contact, which says how old that state is.
  *
+ * The index on disk lags by about a second. If the log has later entries, the
+ * server may have shown them before it was killed. It then answers no stale
+ * reads until it has caught up with a leader, or none was elected in time.
+ *
  * The core does not use this index. If an operator has recovered other servers
  * without this one (peers.json), entries may be replaced that were committed
  * once; feed.c then rebuilds catalogd's state.
  *
- * Tests  tests/raftd/store_test.c
+ * Tests  tests/raftd/store_test.c, tests/cluster/repair_test.py
  */
 #include "raftd/raftd.h"
 
@@ -49,8 +53,32 @@ known_load(struct raftd *d)
 	d->known.stored = known.index;
 	d->raft.has_contact = true;
 	d->raft.contact.ns = instant_now().ns - SECONDS(age > 0 ? age : 0).ns;
-	d->raft.freshness.is_known = true;
-	d->raft.freshness.current_at = d->raft.contact;
+	d->known.stored_contact = d->raft.contact;
+	/* Followers stand for election within two heartbeat timeouts. */
+	d->known.awaits_until = instant_add(instant_now(),
+	    NANOSECONDS(2 * d->raft.options.heartbeat_timeout.ns));
+	if (known.index >= d->raft.trail.last_index)
+		known_accept(d);
+}
+
+void
+known_accept(struct raftd *d)
+{
+	struct freshness *fresh = &d->raft.freshness;
+
+	if (d->known.awaits_until.ns != 0 && !fresh->is_known) {
+		fresh->is_known = true;
+		fresh->current_at = d->known.stored_contact;
+	}
+	d->known.awaits_until.ns = 0;
+}
+
+struct instant
+known_deadline(const struct raftd *d)
+{
+	if (d->known.awaits_until.ns == 0 || d->raft.leader.text[0] != '\0')
+		return (INSTANT_NEVER);
+	return (d->known.awaits_until);
 }
 
 void
@@ -87,6 +115,10 @@ known_turn(struct raftd *d)
 	struct duration every =
 	    d->alarms.slow_writes > 0 ? KEEP_EVERY_SLOW : KEEP_EVERY;
 
+	if (d->raft.freshness.is_known)
+		d->known.awaits_until.ns = 0;
+	if (!instant_before(instant_now(), known_deadline(d)))
+		known_accept(d);
 	if (instant_since(instant_now(), d->known.stored_at).ns >= every.ns)
 		known_keep(d);
 }

@@ -78,10 +78,10 @@ def all_disks_full(f):
             return time.monotonic() >= until
 
         wait_for("the time of an election", has_lasted, 90)
-        for free in frees:
-            free()
-        share(leader, servers, "new")
         still_leads(leader, before)
+        for free in frees:
+            free()  # from here on, followers that have room first may take over
+        share(leader, servers, "new")
         kill_all(servers)
         start_all(servers)
         have(servers, "old", "new")

@@ -193,7 +193,7 @@ def state_stays_without_leader(f):
     victim, others, watcher = watched_follower(f, has_snapshot=True)
     with watcher.running():
         for other in others:
-            other.stop()  # after kill -9 it would begin with a state that is a second older
+            other.kill()
         kill_daemon(victim, "raftd")
         wait_for_kind(victim, "log-incomplete")
         watcher.wait_for_more("answered", 10)
@@ -212,6 +212,23 @@ def catalogd_restarts_too(f):
         wait_for("the salvage", lambda: SET_ASIDE in victim.logged(), 90, 0.005)
         kill_daemon(victim, "catalogd")
         filled(victim, others, watcher)
+
+
+def all_killed(f):
+    """servers that are killed just after a write show no older state while they elect a leader"""
+    servers = three(f, STEADY)
+    for number in range(20):
+        share(servers[0], servers, f"key-{number}")
+    shown = keys(servers[0])
+    kill_all(servers)
+    start_all(servers)
+
+    def all_answer():
+        answers = [server.get("/v1/kv/k/?keys&stale") for server in servers]
+        same([a for a in answers if a is not None and len(a) != len(shown)], [])
+        return None not in answers
+
+    wait_for("stale reads", all_answer, 90)
 
 
 # --- Votes after a repair. ---
@@ -347,6 +364,7 @@ if __name__ == "__main__":
         state_stays_without_leader,
         state_stays_with_leader,
         catalogd_restarts_too,
+        all_killed,
         two_lose_nothing,
         one_loses_nothing,
         scrub,
