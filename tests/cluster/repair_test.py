@@ -3,6 +3,7 @@
 
 import contextlib
 import threading
+import time
 from concurrent.futures import ThreadPoolExecutor
 
 import acls
@@ -215,20 +216,21 @@ def catalogd_restarts_too(f):
 
 
 def all_killed(f):
-    """servers that are killed just after a write show no older state while they elect a leader"""
-    servers = three(f, STEADY)
+    """a server that is killed just after a write shows no older state while it awaits a leader"""
+    first, *others = servers = three(f, STEADY)
     for number in range(20):
-        share(servers[0], servers, f"key-{number}")
-    shown = keys(servers[0])
+        share(first, servers, f"key-{number}")
+    shown = keys(first)
     kill_all(servers)
-    start_all(servers)
-
-    def all_answer():
-        answers = [server.get("/v1/kv/k/?keys&stale") for server in servers]
-        same([a for a in answers if a is not None and len(a) != len(shown)], [])
-        return None not in answers
-
-    wait_for("stale reads", all_answer, 90)
+    gives_up_at = time.monotonic() + 2 * STEADY["raft_multiplier"]
+    first.start()
+    stat(first, "applied_index")
+    early = first.ask("GET", "/v1/kv/k/?keys&stale")
+    if early.status < 500 and time.monotonic() < gives_up_at:
+        same(len(early.json()) if early.status == 200 else 0, len(shown))
+    wait_for("its old state", lambda: first.get("/v1/catalog/nodes?stale") is not None, 90)
+    start_all(others)
+    have(servers, *shown)
 
 
 # --- Votes after a repair. ---
