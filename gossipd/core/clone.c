@@ -219,6 +219,7 @@ clone_on_claim(
 	if (claim == c->claims + GOSSIP_CLONES_MAX)
 		return;
 	claim->is_open = true;
+	claim->was_tagged = is_tagged(node->meta);
 	claim->misses = 0;
 	machine_set(&claim->holder, member_name(holder), &holder->address);
 	machine_set(&claim->newcomer, node->name, &node->address);
@@ -334,11 +335,28 @@ is_known(const struct gossip *g, const struct push_node *node)
 		has_id(buf_slice(&member->meta), id_of(node->meta)));
 }
 
+/* Returns the claim of a node that joins, or NULL. A clone that has lost its
+ * tag was restarted, perhaps between two pings, and is judged anew. */
+static const struct claim *
+claim_on_join(struct step *s, const struct push_node *node)
+{
+	struct claim *claim = claim_find(&s->g->clones, node);
+
+	if (claim == NULL)
+		return (NULL);
+	if (claim->was_tagged && !is_tagged(node->meta)) {
+		claim_close(s, claim);
+		return (NULL);
+	}
+	claim->was_tagged = is_tagged(node->meta);
+	return (claim);
+}
+
 bool
 clone_allows_join(
     struct step *s, const struct push_node *node, struct slice *why)
 {
-	const struct claim *claim = claim_find(&s->g->clones, node);
+	const struct claim *claim = claim_on_join(s, node);
 	const struct member *holder;
 	struct slice name = SLICE("");
 

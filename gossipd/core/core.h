@@ -156,6 +156,7 @@ struct machine {
 
 struct claim {
 	bool is_open;
+	bool was_tagged; /* the newcomer has called itself a clone */
 	struct machine holder, newcomer;
 	unsigned misses; /* pings since the newcomer's last answer */
 };

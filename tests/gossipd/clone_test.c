@@ -251,6 +251,36 @@ test_a_clone_with_a_new_id_is_let_in(void)
 	member_end(&t);
 }
 
+/* The operator has stopped the original, and restarts the clone so quickly that
+ * it misses no ping. */
+static void
+test_a_restarted_clone_replaces_a_failed_holder(void)
+{
+	struct member_test t;
+
+	claim(&t, true);
+	is_joined_by(&t, node("b", 3, CLONE("A")));
+	CHECK_EQ(member_sees(&t, "b").status, MEMBER_NONE);
+	is_joined_by(&t, node("b", 3, META("A")));
+	CHECK_EQ(member_sees(&t, "b").status, MEMBER_ALIVE);
+	CHECK_EQ(clone_count(&t), 0);
+	member_end(&t);
+}
+
+static void
+test_a_restarted_clone_replaces_no_live_holder(void)
+{
+	struct member_test t;
+
+	begin(&t);
+	hear(&t, "a", 2, 1, META("A"));
+	is_joined_by(&t, node("b", 3, CLONE("A")));
+	is_joined_by(&t, node("b", 3, META("A")));
+	CHECK_EQ(member_sees(&t, "b").status, MEMBER_NONE);
+	CHECK(stream_to(&t, STREAM_PING, 2) != 0);
+	member_end(&t);
+}
+
 static void
 test_a_successor_is_invited(void)
 {
@@ -298,6 +328,8 @@ main(void)
 	RUN(test_joins_that_need_no_ping);
 	RUN(test_a_clone_is_refused_until_it_is_gone);
 	RUN(test_a_clone_with_a_new_id_is_let_in);
+	RUN(test_a_restarted_clone_replaces_a_failed_holder);
+	RUN(test_a_restarted_clone_replaces_no_live_holder);
 	RUN(test_a_successor_is_invited);
 	RUN(test_the_original_may_join_again);
 	RUN(test_a_known_clone_never_takes_the_name);
