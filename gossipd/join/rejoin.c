@@ -26,8 +26,16 @@ is_known(const struct pool *pool, struct slice name)
 {
 	struct gossip_member member;
 
-	return (slice_is(name, pool->name) ||
-		gossip_member_find(pool->core, name, &member));
+	return (gossip_member_find(pool->core, name, &member));
+}
+
+/* We may have the former address of another member. A join to that would
+ * succeed, and end the search with nobody found. */
+static bool
+leads_to_self(const struct pool *pool, const struct snapshot_node *node)
+{
+	return (slice_is(node->name, pool->name) ||
+		endpoint_equal(&node->address, &pool->address));
 }
 
 static void
@@ -71,8 +79,8 @@ next_take(struct rejoin *r)
 	while (r->next < pool->past.count) {
 		const struct snapshot_node *node = &pool->past.nodes[r->next++];
 
-		if (r->has_joined ? !is_known(pool, node->name)
-				  : !slice_is(node->name, pool->name))
+		if (!leads_to_self(pool, node) &&
+		    !(r->has_joined && is_known(pool, node->name)))
 			return (node);
 	}
 	return (NULL);
