@@ -7,6 +7,7 @@
 
 #define SETTLING  SECONDS(30)
 #define RETURNING SECONDS(180)
+#define MEETING	  SECONDS(5)
 
 void
 members_init(struct members *all)
@@ -60,13 +61,25 @@ members_begin(struct members *all)
 		m->is_reported = false;
 }
 
-bool
-members_settled(const struct members *all)
+static bool
+is_complete_for(const struct members *all, struct duration time)
 {
 	struct duration since =
 	    instant_since(instant_now(), all->complete_since);
 
-	return (all->is_complete && since.ns >= SETTLING.ns);
+	return (all->is_complete && since.ns >= time.ns);
+}
+
+bool
+members_settled(const struct members *all)
+{
+	return (is_complete_for(all, SETTLING));
+}
+
+bool
+members_have_servers(const struct members *all)
+{
+	return (is_complete_for(all, MEETING));
 }
 
 bool

@@ -8,6 +8,9 @@
 
 #include "state.h"
 
+/* The ID and name of the service that each server has. */
+#define SERVICE_CONSUL SLICE("consul")
+
 struct row *service_find(
     const struct state *, struct arena *, struct slice node, struct slice id);
 bool service_name_is_there(

@@ -26,7 +26,6 @@
 #define OUTPUT_ALIVE	SLICE("Agent alive and reachable")
 #define OUTPUT_FAILED	SLICE("Agent not live or unreachable")
 #define OUTPUT_RESTARTS "Agent restarts, and is awaited until "
-#define SERVICE_CONSUL	SLICE("consul")
 #define GRACE_S		UINT64_C(900) /* after a restore, for nodes to join */
 
 static void

@@ -2,7 +2,7 @@
  * Finds the node that holds an ID, and refuses writes of another machine with
  * that ID, as core/holder.h decides. leader/clones.h follows the members.
  *
- * Tests  tests/cluster/clones_test.py
+ * Tests  tests/cluster/clones_test.py, tests/cluster/moved_test.py
  */
 #ifndef CATALOGD_NODE_ID_H
 #define CATALOGD_NODE_ID_H

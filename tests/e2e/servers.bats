@@ -290,6 +290,8 @@ has_no_session() { # N ID
 	wait_until 20 raft_has "$leader" renamed true
 }
 
+# The renamed server also gets its first name back, so the others wait a few
+# seconds for the one that the catalog has.
 @test "all servers can come back at new addresses" {
 	local n
 	puts 1 moved
@@ -301,8 +303,8 @@ has_no_session() { # N ID
 		server_start "$n" "1$n" $(join_flags 11 12 13)
 	done
 	wait_until 40 puts 11 again
-	[ "$(at 12 GET '/v1/kv/moved?raw')" = 'of moved' ]
 	wait_until 20 all_moved 12
+	[ "$(at 12 GET '/v1/kv/moved?raw')" = 'of moved' ]
 	raft_count 12 3
 }
 
