@@ -53,6 +53,16 @@ grown(struct arena *arena, const void *items, size_t count, size_t size)
 	return (count > 0 ? memcpy(copy, items, count * size) : copy);
 }
 
+/* Several agents may see one clone, and its cause names both machines. */
+static bool
+is_same(const struct status_fault *a, const struct status_fault *b)
+{
+	if (status_fault_kind(a) == FAULT_CLONED &&
+	    slice_equal(a->kind, b->kind))
+		return (slice_equal(a->cause, b->cause));
+	return (slice_equal(a->text, b->text));
+}
+
 /* Returns the new list. */
 static struct status_fault *
 inserted(struct arena *arena, struct status_fault *old, size_t *count,
@@ -63,7 +73,7 @@ inserted(struct arena *arena, struct status_fault *old, size_t *count,
 	size_t at;
 
 	for (size_t i = 0; i < *count; i++)
-		if (slice_equal(old[i].text, fault->text))
+		if (is_same(&old[i], fault))
 			return (old);
 	all = grown(arena, old, *count, sizeof(*all));
 	at = (*count)++;

@@ -367,6 +367,24 @@ test_conditions_of_servers_need_no_leader(void)
 	CHECK(has_fault(&s, 2, "a is odd"));
 }
 
+static void
+test_a_clone_is_named_once(void)
+{
+	const struct status_fault told[] = {
+		status_fault_of(FAULT_CLONED, SLICE("a"), SLICE("x is y")),
+		status_fault_of(FAULT_CLONED, SLICE("b"), SLICE("x is y")),
+		status_fault_of(FAULT_CLONED, SLICE("b"), SLICE("z is y")),
+		status_fault_of(FAULT_CERT_ENDED, SLICE("a"), SLICE("CA")),
+		status_fault_of(FAULT_CERT_ENDED, SLICE("b"), SLICE("CA")),
+	};
+	struct agent_status s = { 0 };
+
+	for (size_t i = 0; i < sizeof(told) / sizeof(*told); i++)
+		status_add(&s, &arena, told[i]);
+	CHECK(status_count(&s, FAULT_CLONED) == 2);
+	CHECK(status_count(&s, FAULT_CERT_ENDED) == 2);
+}
+
 int
 main(void)
 {
@@ -391,6 +409,7 @@ main(void)
 	RUN(test_a_full_list_keeps_the_gravest);
 	RUN(test_the_last_30_days_of_a_certificate);
 	RUN(test_conditions_of_servers_need_no_leader);
+	RUN(test_a_clone_is_named_once);
 	arena_deinit(&arena);
 	unlink(path);
 	rmdir(folder);
