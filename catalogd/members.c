@@ -38,6 +38,7 @@ members_put(struct members *all, const struct serf_member *serf)
 	}
 	arena_reset(&m->arena);
 	type_copy(&serf_member_type, serf, &m->arena, &m->serf);
+	m->report = ++all->report_count;
 	m->is_reported = true;
 	m->is_doubted = false;
 	return (m);

@@ -18,6 +18,7 @@ struct member {
 	TAILQ_ENTRY(member) entry;
 	struct arena arena; /* of `serf` */
 	struct serf_member serf;
+	uint64_t report;  /* the number of gossipd's last report of it */
 	bool is_reported; /* reported by the current gossipd */
 	bool is_doubted;  /* a server that may belong to another cluster */
 	bool is_kept_out; /* another node has its ID (leader/clones.h) */
@@ -26,6 +27,7 @@ struct member {
 
 struct members {
 	TAILQ_HEAD(, member) list;
+	uint64_t report_count;
 	bool is_complete; /* the current gossipd has reported all members */
 	struct instant complete_since;
 };

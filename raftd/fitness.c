@@ -4,6 +4,8 @@
  * over, and callers are turned away so that they take another server. A sole
  * voter has no other server, so it keeps the lead and its callers wait.
  *
+ * A server that catalogd reports as a clone is out of Raft, even as sole voter.
+ *
  * Time  is counted in ticks of our own timer, so it stands still while the
  * whole machine does. A catalogd that loads a snapshot or applies many entries
  *       answers in between, and is fit
@@ -161,9 +163,13 @@ fitness_look(struct raftd *d)
 	if (d->raft.latest.count == 0 &&
 	    instant_before(instant_now(), d->net.later_until))
 		c->ailment = "it has joined the servers of a later Consul";
+	if (c->is_clone)
+		c->ailment = "another live server has its node ID";
 	if (d->ending.is_turning_away)
 		c->ailment = "its raftd is restarting";
 	ailment_log(c);
+	if (c->is_clone)
+		return (FITNESS_CLONE);
 	if (!is_watched)
 		return (FITNESS_FIT);
 	if (c->ailment != NULL)

@@ -298,9 +298,14 @@ on_bootstrap(struct daemon *daemon, struct call *call, const void *request)
 static void
 on_address(struct daemon *daemon, struct call *call, const void *request)
 {
+	const struct raft_address *where = request;
+	struct raftd *d = self(daemon);
+
 	(void)call;
-	if (self(daemon)->store != NULL)
-		net_moved(&self(daemon)->net, request);
+	if (slice_is(where->id, daemon->config->node_id))
+		d->checkup.is_clone = where->is_clone;
+	if (d->store != NULL)
+		net_moved(&d->net, where);
 }
 
 static void

@@ -126,6 +126,7 @@ struct checkup {
 		REPLAY_DONE,
 	} replay;
 	const char *logged;	/* the ailment that the log has last named */
+	bool is_clone;		/* another live server has our ID */
 	bool has_led;		/* when catalogd began to hang */
 	struct instant well_at; /* the last turn without one */
 	ev_timer timer;

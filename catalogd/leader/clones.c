@@ -21,7 +21,7 @@ has_server_role(const struct member *m)
 }
 
 /* Returns true if the verdict has changed. raftd has one address for each ID,
- * so it then gets those of all servers again. */
+ * so it then gets those of all servers again, and hears if it is a clone. */
 static bool
 verdict_renew(struct catalogd *c, struct member *m)
 {
@@ -45,6 +45,13 @@ verdict_renew(struct catalogd *c, struct member *m)
 }
 
 bool
+clones_is_self(const struct catalogd *c, const struct serf_member *m)
+{
+	return (c->leader.clones.is_self &&
+		slice_is(m->name, c->daemon->config->node_name));
+}
+
+bool
 clones_judge(struct catalogd *c, struct member *m)
 {
 	const struct config *config = c->daemon->config;
@@ -63,10 +70,28 @@ clones_judge(struct catalogd *c, struct member *m)
 	return (m->is_kept_out);
 }
 
+/* After a rename at the same address, both names are alive until the former one
+ * fails. Registering that again would delete the node's services and locks. */
+static bool
+is_superseded(struct catalogd *c, const struct member *m)
+{
+	struct slice id = member_tag(&m->serf, "id");
+	const struct node *node = node_id_holder(c, m->serf.name, id);
+	const struct member *holder =
+	    node == NULL ? NULL : members_find(&c->leader.members, node->node);
+
+	return (holder != NULL && holder->serf.status == MEMBER_ALIVE &&
+		slice_equal_fold(member_tag(&holder->serf, "id"), id) &&
+		holder->report > m->report);
+}
+
 void
 clones_reconcile(struct catalogd *c, struct member *m)
 {
-	if (!clones_judge(c, m) || m->serf.status != MEMBER_ALIVE)
+	bool is_kept_out = clones_judge(c, m);
+
+	if (m->serf.status != MEMBER_ALIVE ||
+	    (!is_kept_out && !is_superseded(c, m)))
 		reconcile_member(c, &m->serf);
 }
 

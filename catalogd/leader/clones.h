@@ -22,9 +22,12 @@ struct clones {
 };
 
 void clones_init(struct catalogd *);
+/* Is the member this agent, and is this agent a clone? */
+bool clones_is_self(const struct catalogd *, const struct serf_member *);
 /* Set `is_kept_out` of a member that has changed, and return it. */
 bool clones_judge(struct catalogd *, struct member *);
-/* Bring a member into the catalog, unless it is alive and kept out. */
+/* Bring a member into the catalog, unless it is alive and either kept out or
+ * the former name of a node. */
 void clones_reconcile(struct catalogd *, struct member *);
 
 #endif

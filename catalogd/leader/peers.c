@@ -23,17 +23,32 @@
 
 /* --- Addresses. --- */
 
+/* Is this the former name of a server that is alive under another one? The
+ * catalog cannot tell while there is no leader to register the new name. */
+static bool
+is_former_name(struct catalogd *c, const struct serf_member *m)
+{
+	const struct member *now = members_find(
+	    &c->leader.members, leader_member_name(c, member_tag(m, "id")));
+
+	return (m->status != MEMBER_ALIVE && now != NULL &&
+		now->serf.status == MEMBER_ALIVE);
+}
+
 void
 peers_address(struct catalogd *c, const struct serf_member *m)
 {
 	struct edge *raftd = c->daemon->edges[DAEMON_raftd];
 	bool is_gone = m->status == MEMBER_LEFT || m->status == MEMBER_NONE;
 	struct raft_address notice = { .id = member_tag(m, "id"),
-		.is_later = member_is_later_server(m) };
+		.is_later = member_is_later_server(m),
+		.is_clone = clones_is_self(c, m) };
 
 	if (!edge_is_up(raftd) || notice.id.size == 0 ||
 	    notice.id.size > RAFT_NAME_BYTES_MAX)
 		return; /* raftd gets all addresses when it connects */
+	if (is_former_name(c, m))
+		return;
 	arena_reset(&c->scratch);
 	if (!is_gone)
 		notice.address = member_address(m, &c->scratch);
@@ -49,8 +64,9 @@ peers_addresses(struct catalogd *c)
 	struct member *m;
 
 	TAILQ_FOREACH(m, &c->leader.members.list, entry)
-		if (!m->is_kept_out &&
-		    member_is_server(&m->serf, c->daemon->config->datacenter))
+		if (clones_is_self(c, &m->serf) ||
+		    (!m->is_kept_out && member_is_server(&m->serf,
+					    c->daemon->config->datacenter)))
 			peers_address(c, &m->serf);
 }
 

@@ -341,7 +341,8 @@
 #define RAFT_ADDRESS(F) \
 	F(STR, _, id, "ID", RAFT_NAME_BYTES_MAX, 0) \
 	F(STR, _, address, "Address", RAFT_NAME_BYTES_MAX, 0) /* "" when it has left */ \
-	F(BOOL, _, is_later, "Later", 0, WIRE_OMITEMPTY) /* it runs Consul 1.9 or later */
+	F(BOOL, _, is_later, "Later", 0, WIRE_OMITEMPTY) /* it runs Consul 1.9 or later */ \
+	F(BOOL, _, is_clone, "Clone", 0, WIRE_OMITEMPTY) /* the ID is ours, and another live server has it */
 
 /* --- Calls to other agents' port 8300. --- */
 

@@ -274,7 +274,8 @@ election_tick(struct step *s)
 		election_arm(s);
 		return;
 	}
-	if (raft->fitness == FITNESS_UNFIT && !raft->is_needed) {
+	if (raft->fitness == FITNESS_CLONE ||
+	    (raft->fitness == FITNESS_UNFIT && !raft->is_needed)) {
 		stand_aside(s);
 		return;
 	}
@@ -465,6 +466,10 @@ election_on_vote(struct step *s, const struct message *ask)
 {
 	struct raft *raft = s->raft;
 
+	if (raft->fitness == FITNESS_CLONE) {
+		answer(s, ask, false);
+		return;
+	}
 	/* hashicorp/raft: a known leader other than the candidate, and no
 	 * transfer of leadership: refuse, and keep our term, so that a removed
 	 * server cannot disturb (dissertation 4.2.3). For us a leader is known

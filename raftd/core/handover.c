@@ -142,10 +142,19 @@ handover_fitness(struct step *s, enum fitness fitness)
 	struct raft *raft = s->raft;
 	bool is_leader = raft->role == ROLE_LEADER;
 
+	/* A restarted gossipd needs a moment to find a clone out again. */
+	if (raft->fitness == FITNESS_CLONE)
+		election_arm(s);
 	/* A slow state machine may not hear that the lease is withdrawn. */
 	if (is_leader && fitness == FITNESS_SLOW && !raft_is_sole_voter(raft))
 		trust_extend(raft, raft_lease(raft));
 	raft->fitness = fitness;
+	/* A clone hands nothing over, and must not count votes under way. */
+	if (fitness == FITNESS_CLONE) {
+		if (raft->role != ROLE_FOLLOWER)
+			step_become_follower(s, raft->term);
+		return;
+	}
 	if (!is_leader && fitness != FITNESS_UNFIT)
 		election_fit_again(s);
 	if (is_leader && fitness == FITNESS_FIT && !raft->handover.is_asked)

@@ -172,6 +172,9 @@ enum fitness {
 	FITNESS_FIT,
 	FITNESS_SLOW, /* it takes no lead that is offered, and gives no lease */
 	FITNESS_UNFIT, /* it hands the lead over, and does not stand */
+	/* Another server has its ID. It neither leads, stands nor votes, since
+	   that ID would otherwise have two votes. */
+	FITNESS_CLONE,
 };
 
 struct proposal {

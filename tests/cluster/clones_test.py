@@ -1,8 +1,12 @@
 #!/usr/bin/env python3
 """Two live machines with one node ID, and nodes that only look like that after a crash."""
 
+import os
 import re
+import shutil
+import signal
 import time
+import uuid
 from pathlib import Path
 
 from acls import REAL, soon
@@ -14,6 +18,8 @@ from fixture import run_cases
 KIND = "node-cloned"
 # Members fail twice as fast as by default.
 GOSSIP = {"gossip_lan": {"probe_interval": "500ms", "probe_timeout": "400ms"}}
+QUICK = {"performance": {"raft_multiplier": 1}}
+ASIDE = 'cannot lead or take calls: cause="another live server has its node ID"'
 
 
 def id_of(agent):
@@ -52,7 +58,7 @@ def lock(client):
     return session
 
 
-def copy(f, original, name, through, kind="ours", **settings):
+def copy(f, original, name, through, kind="ours", has_log=False, **settings):
     """Start an agent with the ID of `original`. Its files are apart, whatever its name."""
     number = f.first + len(f.agents)
     settings = {
@@ -66,6 +72,10 @@ def copy(f, original, name, through, kind="ours", **settings):
     clone = Member(kind, f"copy{number}", f.network.address(number), f.folder, (), settings)
     clone.name = name
     f.agents.append(clone)
+    if has_log:
+        original.pause()
+        shutil.copytree(Path(original.data, "raft"), Path(clone.data, "raft"))
+        original.resume()
     clone.start()
     return clone
 
@@ -80,6 +90,22 @@ def naming(clone, original):
 def is_untouched(server, client, session):
     same(instances(server), [("c1", client.address)])
     same(server.call("GET", "kv/lock")[0].get("Session"), session)
+
+
+def raft_of(server):
+    stats = (server.get("/v1/agent/self") or {}).get("Stats", {}).get("raft", {})
+    return stats.get("state"), stats.get("term")
+
+
+def three_servers(f, **settings):
+    """Return the leader and its two followers."""
+    servers = [f.server("ours", f"s{n}", "dc1", expect=3, **settings) for n in (1, 2, 3)]
+    soon(lambda: seats(servers[0]), [(s.name, s.host + ":8300", True) for s in servers])
+    return sorted(servers, key=lambda s: s.call("GET", "status/leader") != s.host + ":8300")
+
+
+def wait_for_aside(clone, times=1):
+    wait_for("raftd knows", lambda: clone.logged().count(ASIDE) >= times)
 
 
 def other_name(f):
@@ -122,11 +148,8 @@ def same_name(f):
 
 def of_server(f):
     """a clone of a server gets no seat"""
-    servers = [f.server("ours", f"s{n}", "dc1", expect=3) for n in (1, 2, 3)]
-    wanted = [(s.name, s.host + ":8300", True) for s in servers]
-    soon(lambda: seats(servers[0]), wanted)
-    leader = next(s for s in servers if s.call("GET", "status/leader") == s.host + ":8300")
-    original = next(s for s in servers if s is not leader)
+    leader, original, _ = three_servers(f)
+    wanted = seats(leader)
     before = changes(leader)
     for name in "s4", original.name:
         clone = copy(f, original, name, leader, server=True)
@@ -143,13 +166,71 @@ def of_server(f):
     same(len(seats(leader)), 3)
 
 
+def with_log(f):
+    """a clone with a server's log stands in no election until it has its own ID"""
+    leader, original, other = three_servers(f, autopilot={"cleanup_dead_servers": False}, **GOSSIP)
+    wanted = seats(leader)
+    clone = copy(f, original, "s4", leader, has_log=True, server=True, **QUICK)
+    wait_for_aside(clone)
+    os.kill(clone.daemon("raftd"), signal.SIGKILL)
+    wait_for_aside(clone, 2)
+    clone.put("/v1/agent/join/" + other.address)
+    other.wait_for_log("conflicting node ID")
+    until(leader, KIND, naming(clone, original))
+    wait_for("a follower", lambda: raft_of(clone)[0] == "Follower")
+    before = raft_of(clone)
+    attempts = clone.logged().count("Join cluster failed")
+    wait_for("more joins", lambda: clone.logged().count("Join cluster failed") > attempts + 3)
+    same(raft_of(clone), before)
+    same(seats(leader), wanted)
+
+    clone.kill()
+    clone.settings["node_id"] = str(uuid.uuid4())
+    clone.start()
+    soon(lambda: seats(leader), [*wanted, ("s4", clone.host + ":8300", True)])
+
+
+def of_sole_server(f):
+    """the clone of a single server stops leading, and leads once the original is gone"""
+    server, client = begin(f)
+    clone = copy(f, server, "s2", client, has_log=True, server=True)
+    wait_for_aside(clone)
+    same(raft_of(clone)[0], "Follower")
+    assert not clone.put("/v1/kv/lost", b"1")
+    same(client.call("PUT", "kv/kept", "1"), True)
+    server.kill()
+    os.kill(clone.daemon("gossipd"), signal.SIGKILL)
+    soon(lambda: raft_of(clone)[0], "Leader")
+
+
+def name_back(f):
+    """without a leader, the address of a server's former name does not replace its new one"""
+    leader, moved, other = three_servers(f, autopilot={"cleanup_dead_servers": False}, **GOSSIP)
+    name = moved.name
+    moved.settings["retry_join"] = [leader.address]
+    moved.kill()
+    moved.name, moved.address = "s4", f.network.address(f.first + 3)
+    moved.start()
+    soon(lambda: ("s4", moved.host + ":8300", True) in seats(leader), True)
+    wait_for("the new name", lambda: leader.get("/v1/catalog/node/s4"))
+    moved.kill()
+    # Only the leader can win now, and it has to find the other voter for that.
+    same(leader.call("PUT", "kv/newer", "1"), True)
+    other.kill()
+    soon(lambda: members(leader)["s4"], FAILED)
+    raftd = leader.daemon("raftd")
+    os.kill(raftd, signal.SIGSTOP)
+    moved.name, moved.address = name, f.network.address(f.first + 4)
+    moved.start()
+    soon(lambda: [m["Addr"] for m in alive(leader, name)], [moved.address])
+    os.kill(raftd, signal.SIGKILL)
+    wait_for("a write", lambda: leader.put("/v1/kv/again", b"1"), 60)
+
+
 def server_away(f):
     """the seat stays where it is when a server returns whose clone has taken it"""
     settings = {"autopilot": {"cleanup_dead_servers": False}, **GOSSIP}
-    servers = [f.server("ours", f"s{n}", "dc1", expect=3, **settings) for n in (1, 2, 3)]
-    soon(lambda: len(seats(servers[0])), 3)
-    leader = next(s for s in servers if s.call("GET", "status/leader") == s.host + ":8300")
-    original = next(s for s in servers if s is not leader)
+    leader, original, _ = three_servers(f, **settings)
     original.pause()
     clone = copy(f, original, "s4", leader, server=True, **settings)
     soon(lambda: ("s4", clone.host + ":8300", True) in seats(leader), True)
@@ -270,6 +351,20 @@ def after_crash(f):
     same(found(server, KIND), [])
 
 
+def stays_renamed(f):
+    """a new leader does not bring back a former name that has not failed yet"""
+    slow = {"gossip_lan": {"probe_interval": "60s"}}
+    server, client = begin(f, **slow)
+    come_back(server, client, "c2", client.address)
+    session = lock(client)
+    os.kill(server.daemon("raftd"), signal.SIGKILL)
+    soon(lambda: server.logged().count("cluster leadership acquired"), 2)
+    same(server.call("PUT", "kv/later", "1"), True)
+    same(members(server)["c1"], ALIVE)
+    same(instances(server), [("c2", client.address)])
+    same(server.call("GET", "kv/lock")[0].get("Session"), session)
+
+
 def alive(agent, name):
     return [m for m in agent.call("GET", "agent/members") if (m["Name"], m["Status"]) == (name, 1)]
 
@@ -281,8 +376,12 @@ if __name__ == "__main__":
         after_crash,
         server_away,
         of_server,
+        with_log,
+        of_sole_server,
+        name_back,
         through_consul,
         same_name,
         in_wan,
         name_lost,
+        stays_renamed,
     )

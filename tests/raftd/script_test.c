@@ -30,7 +30,7 @@
  *	snapshot X         take a snapshot of X, and trim its log
  *	restore X I        restore a user's snapshot with index I on X
  *	sleep N            let N ms pass
- *	fit X, slow X, unfit X
+ *	fit X, slow X, unfit X, clone X
  *	                   set the fitness of X
  *	empty X            restart X with an empty disk
  *	damage X I         restart X without its entries from I on
@@ -783,6 +783,8 @@ run_one(struct world *w, const char *verb, size_t a, size_t b)
 		fitness_set(w, a, FITNESS_SLOW);
 	else if (strcmp(verb, "unfit") == 0)
 		fitness_set(w, a, FITNESS_UNFIT);
+	else if (strcmp(verb, "clone") == 0)
+		fitness_set(w, a, FITNESS_CLONE);
 	else if (strcmp(verb, "restart") == 0)
 		restart(w, a);
 	else
