@@ -274,6 +274,13 @@ void listener_put_balance(struct build *, struct tree *, const struct json *);
 /* Fill a table with one route to the cluster, and return that route. */
 struct tree *single_route_put(struct tree *routes, const struct forward *);
 void forward_put(struct build *, struct tree *chain, const struct forward *);
+/* Call `emit` for each address on which a gateway listens. */
+typedef void bind_fn(
+    struct build *, struct slice name, struct service_address, const void *arg);
+void binds_each(struct build *, bind_fn *emit, const void *arg);
+
+/* --- guard.c --- */
+
 /* Emit the rules for guard_put(). Returns false if the intentions have not come
  * or have failed; if they are needed, nothing is sent then. */
 bool intentions_emit(struct build *, struct slice service, bool is_needed);
@@ -283,10 +290,6 @@ void alpn_put(struct build *, struct tree *chain);
  * by the intentions of the leaf's service. The chain must have its filters: if
  * it ends in HTTP, each request is judged. */
 void guard_put(struct build *, struct tree *chain, const struct issued_cert *);
-/* Call `emit` for each address on which a gateway listens. */
-typedef void bind_fn(
-    struct build *, struct slice name, struct service_address, const void *arg);
-void binds_each(struct build *, bind_fn *emit, const void *arg);
 
 /* --- chain.c --- */
 

@@ -1,0 +1,249 @@
+/*
+ * Enforces intentions: the rules of a service, and the filters by which a
+ * listener refers to them.
+ *
+ * Tests  tests/cluster/xds_compare_test.py, tests/envoy/rbac_test.py
+ */
+#include "parts.h"
+#include "rbac.h"
+
+static struct slice
+rules_name(struct build *b, enum extension filter, struct slice service)
+{
+	return (FORMAT(b, "intentions:%s:%.*s",
+	    filter == EXTENSION_RBAC_HTTP ? "http" : "tcp",
+	    SLICE_ARGS(service)));
+}
+
+static void
+rules_emit(struct build *b, enum extension filter, struct slice service,
+    struct rbac rbac)
+{
+	struct tree *t = tree_new(&b->trees);
+	struct tree *config = extension_begin(b, t, filter);
+
+	tree_text(t, "name", rules_name(b, filter, service));
+	rbac.is_http = filter == EXTENSION_RBAC_HTTP;
+	if (!rbac.is_http)
+		tree_word(config, "stat_prefix", "connect_authz");
+	rbac_put(&rbac, tree_at(config, "rules"));
+	if (rbac.unreadable != NULL)
+		build_warn(
+		    b, FORMAT(b,
+			   "%.*s => %.*s denies all requests: its "
+			   "Permissions have an invalid pattern or header",
+			   SLICE_ARGS(rbac.unreadable->source_name),
+			   SLICE_ARGS(service)));
+	/* If Envoy kept its old rules, it would miss all later denials. */
+	if (build_offer(b, XDS_FILTERS, t)) {
+		rbac.denies_patterns = true;
+		rbac_put(&rbac, tree_clear(config, "rules"));
+		build_offer(b, XDS_FILTERS, t);
+		tree_clear(config, "rules");
+	}
+	build_emit(b, XDS_FILTERS, t);
+}
+
+/* Version 2 asks the agent about each connection, which then needs no server.
+ * Version 3 asks only for the rules that its listeners name. */
+bool
+intentions_emit(struct build *b, struct slice service, bool is_needed)
+{
+	struct intention_end end = { SLICE("default"), service };
+	struct intention_match match = { SLICE("destination"), { &end, 1 } };
+	struct intention_query request = { .match = &match };
+	const struct intention_matches *reply;
+	struct rbac rbac = { .trust_domain = b->trust_domain,
+		.allows_by_default = b->input->allows_by_default };
+
+	if (!is_v3(b)) {
+		build_keep(b, FACT_INTENTIONS, &request);
+		return (true);
+	}
+	reply = is_needed ? build_need(b, FACT_INTENTIONS, service, &request)
+			  : build_want(b, FACT_INTENTIONS, service, &request);
+	if (reply == NULL)
+		return (false);
+	if (reply->matches.count != 1) {
+		build_refuse(b, SLICE("malformed intentions"));
+		return (false);
+	}
+	rbac.intentions = reply->matches.items[0].items;
+	rbac.count = reply->matches.items[0].count;
+	rules_emit(b, EXTENSION_RBAC_TCP, service, rbac);
+	rules_emit(b, EXTENSION_RBAC_HTTP, service, rbac);
+	return (true);
+}
+
+/* The filter has no default configuration, so without rules nothing passes. */
+static void
+rules_refer(struct build *b, struct tree *t, enum extension filter,
+    struct slice service)
+{
+	tree_text(t, "name", rules_name(b, filter, service));
+	t = tree_at(t, "config_discovery");
+	source_put_agent(b, tree_at(t, "config_source"));
+	tree_text(t, "type_urls[]", extension_url(filter));
+}
+
+/* Returns NULL if the mesh entry cannot be read. */
+static const struct mesh_http *
+mesh_http_want(struct build *b)
+{
+	static const struct mesh_http none;
+	const struct config_entry *mesh = mesh_need(b);
+
+	if (mesh == NULL)
+		return (NULL);
+	return (mesh->http != NULL ? mesh->http : &none);
+}
+
+static void
+normalization_put(struct tree *manager, const struct mesh_http *mesh)
+{
+	static const struct request_normalization usual;
+	const struct request_normalization *n = &usual;
+
+	if (mesh != NULL && mesh->incoming != NULL &&
+	    mesh->incoming->normalization != NULL)
+		n = mesh->incoming->normalization;
+	if (!n->keeps_paths)
+		tree_bool(manager, "normalize_path", true);
+	if (n->merges_slashes)
+		tree_bool(manager, "merge_slashes", true);
+	if (n->escaped_slashes.size > 0)
+		tree_text(manager, "path_with_escaped_slashes_action",
+		    n->escaped_slashes);
+	if (n->underscores.size > 0)
+		tree_text(manager,
+		    "common_http_protocol_options."
+		    "headers_with_underscores_action",
+		    n->underscores);
+}
+
+/* Tell the service who calls. Consul keeps what the client has claimed, too. */
+static void
+caller_put(struct tree *manager)
+{
+	static const char *const parts[] = { "subject", "cert", "chain", "dns",
+		"uri" };
+
+	if (tree_find(manager, SLICE("forward_client_cert_details")) != NULL)
+		return;
+	tree_word(manager, "forward_client_cert_details", "SANITIZE_SET");
+	for (size_t i = 0; i < sizeof(parts) / sizeof(*parts); i++)
+		tree_bool(tree_at(manager, "set_current_client_cert_details"),
+		    parts[i], true);
+}
+
+/* An upgrade with filters of its own passes none of the others. */
+static void
+requests_guard(struct build *b, struct tree *manager, struct slice service)
+{
+	const struct tree *upgrades =
+	    tree_find(manager, SLICE("upgrade_configs"));
+	const struct mesh_http *mesh = mesh_http_want(b);
+
+	rules_refer(b, tree_prepend(manager, "http_filters"),
+	    EXTENSION_RBAC_HTTP, service);
+	for (struct tree *u = upgrades != NULL ? upgrades->first : NULL;
+	     u != NULL; u = u->next) {
+		const struct tree *own = tree_find(u, SLICE("filters"));
+
+		if (own != NULL && own->first != NULL)
+			rules_refer(b, tree_prepend(u, "filters"),
+			    EXTENSION_RBAC_HTTP, service);
+	}
+	normalization_put(manager, mesh);
+	if (mesh != NULL && !mesh->hides_client_cert)
+		caller_put(manager);
+}
+
+/* Returns the configuration of the chain's last filter, if that is for HTTP. */
+static struct tree *
+manager_find(const struct tree *chain)
+{
+	struct tree *t = tree_find(chain, SLICE("filters"));
+	const struct tree *url;
+
+	if (t == NULL || t->last == NULL ||
+	    (t = tree_find(t->last, SLICE("typed_config"))) == NULL ||
+	    (url = tree_find(t, SLICE("@type"))) == NULL)
+		return (NULL);
+	return (
+	    slice_equal(url->text, extension_url(EXTENSION_HTTP)) ? t : NULL);
+}
+
+/* The cluster local_agent comes from the bootstrap of `connect envoy`. */
+static void
+authz_put(struct build *b, struct tree *filter)
+{
+	struct tree *config = extension_begin(b, filter, EXTENSION_AUTHZ);
+	struct tree *header =
+	    tree_at(config, "grpc_service.initial_metadata[]");
+
+	tree_word(config, "stat_prefix", "connect_authz");
+	tree_word(
+	    config, "grpc_service.envoy_grpc.cluster_name", "local_agent");
+	tree_word(header, "key", "x-consul-token");
+	if (b->input->token.size > 0)
+		tree_text(header, "value", b->input->token);
+}
+
+/* Permissions need requests, so on connections they deny their source. */
+static void
+permissions_warn(struct build *b, struct slice service)
+{
+	struct intention_end end = { SLICE("default"), service };
+	struct intention_match match = { SLICE("destination"), { &end, 1 } };
+	struct intention_query request = { .match = &match };
+	const struct intention_matches *reply =
+	    build_keep(b, FACT_INTENTIONS, &request);
+
+	if (reply == NULL || reply->matches.count != 1)
+		return;
+	EACH(it, reply->matches.items[0])
+		if (it->permissions.count > 0 && build_may_grow(b))
+			build_warn(
+			    b, FORMAT(b,
+				   "%.*s => %.*s denies all connections: its "
+				   "Permissions need %s",
+				   SLICE_ARGS(it->source_name),
+				   SLICE_ARGS(service),
+				   is_v3(b) ? "a listener with the protocol "
+					      "http, http2 or grpc"
+					    : "xDS version 3"));
+}
+
+/* Clients of gRPC hang up unless the handshake agrees on HTTP/2. */
+void
+alpn_put(struct build *b, struct tree *chain)
+{
+	const struct tree *manager = manager_find(chain);
+	struct tree *t;
+
+	if (!is_v3(b) || manager == NULL ||
+	    tree_find(manager, SLICE("http2_protocol_options")) == NULL)
+		return;
+	t = tree_at(chain, "transport_socket.typed_config.common_tls_context");
+	tree_word(t, "alpn_protocols[]", "h2");
+	tree_word(t, "alpn_protocols[]", "http/1.1");
+}
+
+void
+guard_put(struct build *b, struct tree *chain, const struct issued_cert *leaf)
+{
+	struct tree *manager = manager_find(chain);
+
+	if (!is_v3(b))
+		authz_put(b, tree_prepend(chain, "filters"));
+	else if (manager != NULL)
+		requests_guard(b, manager, leaf->service);
+	else
+		rules_refer(b, tree_prepend(chain, "filters"),
+		    EXTENSION_RBAC_TCP, leaf->service);
+	if (!is_v3(b) || manager == NULL)
+		permissions_warn(b, leaf->service);
+	tls_put_server(b, chain, leaf);
+	alpn_put(b, chain);
+}
