@@ -261,8 +261,7 @@ on_ours(struct daemon *d, struct call *call, const void *request)
 
 	assert(d->config->is_server);
 	if (!limiters_refuse_stored(c, call, request, SAFEGUARD_NODE) &&
-	    !limiters_refuse(&c->limiters,
-		&d->config->keys.limits.request_limits, call, request) &&
+	    !limiters_refuse(c, call, request) &&
 	    !divert_call(c, call, request))
 		step_resolve(c, call, request, step_handle_if_still_ours);
 }

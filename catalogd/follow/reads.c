@@ -219,7 +219,7 @@ may_follow(struct catalogd *c, const struct call *call, const void *request)
 
 /* Returns the entry that is to answer a call, which may be new, or NULL. */
 static struct cache_entry *
-entry_for(struct catalogd *c, const struct call *call, const void *request,
+entry_for(struct catalogd *c, struct call *call, const void *request,
     const struct waiting_read *r)
 {
 	struct cache_entry *e = cache_find(c->follower, call->method, request);
@@ -229,7 +229,7 @@ entry_for(struct catalogd *c, const struct call *call, const void *request,
 	if (admission == ADMIT_TO_VIEW)
 		return (e);
 	if (admission == ADMIT_FORWARD || auto_encrypt_obstacle(c).size > 0 ||
-	    !servers_may_ask(c))
+	    limiters_sending(c, call, request) != SENDING_ALLOWED)
 		return (NULL);
 	return (cache_add(c->follower, call->method, request));
 }

@@ -41,7 +41,8 @@ struct forward {
 	bool has_wish;		    /* its body asks for a ticket */
 	struct forwarded_read read; /* if it has a wish */
 	bool was_abandoned;
-	bool is_shortcut; /* sent to the leader, past our own server */
+	bool is_over_rate; /* it has MARK_OVER_RATE */
+	bool is_shortcut;  /* sent to the leader, past our own server */
 	ev_timer timer;
 };
 
@@ -336,6 +337,9 @@ on_reply(void *arg, const struct answer *answer)
 	} else if (answer->err == ERR_PEER_GONE &&
 		   method_may_repeat(f->call->method))
 		try(f); /* our raftd restarts; the server is not to blame */
+	else if (f->is_over_rate &&
+		 error_kind(peer_failure(answer)) == ERROR_RATE_EXCEEDED)
+		limiters_refuse_sending(f->owner, f->call);
 	else
 		put_failed(f, peer_failure(answer));
 }
@@ -479,6 +483,26 @@ wait_for_leader(struct forward *f)
 }
 
 static void
+put_within_rate(struct forward *f, struct slice address)
+{
+	struct call *call = f->call;
+	enum sending sending = limiters_sending(f->owner, call, f->request);
+	struct buf body = { 0 };
+
+	if (sending == SENDING_REFUSED) {
+		limiters_refuse_sending(f->owner, call);
+		return;
+	}
+	if (sending == SENDING_IF_SPARED) {
+		f->is_over_rate = true;
+		mark_put(&body, call->body, MARK_OVER_RATE, SLICE("yes"));
+		call->body = arena_copy(&call->arena, buf_slice(&body));
+		buf_deinit(&body);
+	}
+	put(f, address);
+}
+
+static void
 try_as_client(struct forward *f)
 {
 	struct slice address = servers_first(&f->owner->servers);
@@ -497,11 +521,8 @@ try_as_client(struct forward *f)
 	else if (obstacle.size > 0) {
 		if (!has_ended(f, obstacle))
 			wait_for(f, pause_random(f));
-	} else if (!servers_may_ask(f->owner)) {
-		metrics_add(METRIC_client_exceeded, 1);
-		call_fail_text(f->call, PEER_RATE_EXCEEDED);
 	} else
-		put(f, f->is_shortcut ? shortcut : address);
+		put_within_rate(f, f->is_shortcut ? shortcut : address);
 }
 
 /* A restart or a handover leaves us without a leader for a moment. Returns true

@@ -7,10 +7,9 @@
 
 #include "catalogd/acl/judge.h"
 #include "catalogd/catalogd.h"
-#include "catalogd/core/kv.h"
 #include "catalogd/core/safeguard.h"
-#include "catalogd/follow/ticket.h"
 #include "common/ipc/mark.h"
+#include "common/ipc/spared.h"
 #include "common/log/log.h"
 #include "common/metrics/condition.h"
 #include "common/metrics/metrics.h"
@@ -18,13 +17,13 @@
 #include "limiter.h"
 #include "peer.h"
 #include "sender.h"
+#include "sparing.h"
 
 #define BURST_S	  10 /* a burst may use the calls of so many seconds */
 #define LOG_PAUSE SECONDS(10)
 /* A refusal comes so late that a caller that retries at once adds little load.
  */
 #define REFUSAL_PAUSE_S 0.5
-#define WARNING_LASTS	SECONDS(10)
 #define WARNINGS_MAX	8
 #define REVIEW_S	0.5
 
@@ -67,25 +66,46 @@ allowance_take(struct allowance *a, double rate, double burst)
 }
 
 static bool
-is_vital(struct call *call, const void *request)
+is_spared(struct catalogd *c, struct call *call, const void *request)
 {
-	/* Beginnings of the names of methods. */
-	static const char names[][24] = { "ACL.Authorize", "ACL.GetPolicy",
-		"ACL.PolicyResolve", "ACL.RoleResolve", "AutoEncrypt.",
-		"ConnectCA.Roots", "ConnectCA.Sign", "Coordinate.Update",
-		"FederationState.", "Internal.TokenRights", "Operator.",
-		"Session.Renew", "Status.", "Views." };
-	const char *name = method_rows[call->method].name;
-	const struct acl_query *query = request;
-	struct view_wish wish;
-
-	for (size_t i = 0; i < sizeof(names) / sizeof(*names); i++)
-		if (strncmp(name, names[i], strlen(names[i])) == 0)
-			return (true);
-	if (call->method == METHOD_ACL_TokenRead)
-		return (slice_is(query->id_type, "secret"));
-	return (wish_take(call, &wish) && wish.follows);
+	return (sparing_of(c, call, request) == SPARING_YES);
 }
+
+static void
+on_refusal_due(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	struct refusal *r = timer->data;
+
+	(void)loop;
+	(void)events;
+	r->call->on_cancel = NULL;
+	call_fail_text(r->call, r->text);
+}
+
+static void
+on_refusal_cancel(struct call *call)
+{
+	struct refusal *r = call->keeper;
+
+	ev_timer_stop(r->loop, &r->pause);
+}
+
+/* The text must last as long as the call. */
+static void
+refuse_late(struct catalogd *c, struct call *call, struct slice text)
+{
+	struct refusal *r = arena_alloc(&call->arena, sizeof(*r));
+
+	call->is_throttled = true;
+	call->keeper = r;
+	call->on_cancel = on_refusal_cancel;
+	*r = (struct refusal){ c->daemon->loop, call, .text = text };
+	ev_timer_init(&r->pause, on_refusal_due, REFUSAL_PAUSE_S, 0);
+	r->pause.data = r;
+	ev_timer_start(r->loop, &r->pause);
+}
+
+/* --- Limits of the configuration. --- */
 
 static void
 excess_log(struct limiter *l, const struct call *call, bool is_enforced)
@@ -105,27 +125,79 @@ excess_log(struct limiter *l, const struct call *call, bool is_enforced)
 	l->silent_until = instant_add(now, LOG_PAUSE);
 }
 
-bool
-limiters_refuse(struct limiters *all, const struct request_limits_keys *keys,
-    struct call *call, const void *request)
+static bool
+total_refuse(struct catalogd *c, struct call *call, const void *request)
 {
+	const struct request_limits_keys *keys =
+	    &c->daemon->config->keys.limits.request_limits;
 	bool is_write = method_rows[call->method].kind == METHOD_WRITE;
 	bool is_enforced = slice_is(keys->mode, "enforcing");
-	struct limiter *l = is_write ? &all->writes : &all->reads;
+	struct limiter *l = is_write ? &c->limiters.writes : &c->limiters.reads;
 	double rate = is_write ? keys->write_rate : keys->read_rate;
 	double burst = rate > 0 && rate * BURST_S < 1 ? 1 : rate * BURST_S;
 
 	if (!is_enforced && !slice_is(keys->mode, "permissive"))
 		return (false);
-	if (is_vital(call, request) ||
+	if (is_spared(c, call, request) ||
 	    allowance_take(&l->allowance, rate, burst))
 		return (false);
 	excess_log(l, call, is_enforced);
-	call->is_throttled = is_enforced;
+	if (!is_enforced)
+		return (false);
+	refusing_note(&l->refusing, c->daemon->loop,
+	    is_write ? "limits.request_limits.write_rate"
+		     : "limits.request_limits.read_rate");
+	call->is_throttled = true;
 	/* Agents of all versions answer these words with 429. */
-	if (is_enforced)
-		call_fail_text(call, PEER_RATE_EXCEEDED);
-	return (is_enforced);
+	call_fail_text(call, PEER_RATE_EXCEEDED);
+	return (true);
+}
+
+bool
+limiters_refuse(struct catalogd *c, struct call *call, const void *request)
+{
+	if (spared_method(call->method) == SPARED_NEVER ||
+	    mark_get(call->body, MARK_OVER_RATE).size == 0 ||
+	    is_spared(c, call, request))
+		return (total_refuse(c, call, request));
+	refuse_late(c, call, PEER_RATE_EXCEEDED);
+	return (true);
+}
+
+/* Only our servers know MARK_OVER_RATE. Without them, all consistent reads of
+ * keys would escape the limit. */
+static bool
+may_defer_to_server(const struct catalogd *c, const struct call *call)
+{
+	return (spared_method(call->method) != SPARED_IF_LOCKED ||
+		!laggards_are_here(c, RELEASE_NEWER));
+}
+
+enum sending
+limiters_sending(struct catalogd *c, struct call *call, const void *request)
+{
+	const struct limits_keys *keys = &c->daemon->config->keys.limits;
+	enum sparing sparing;
+
+	if (keys->rpc_rate < 0)
+		return (SENDING_ALLOWED);
+	sparing = sparing_of(c, call, request);
+	if (sparing == SPARING_YES ||
+	    allowance_take(&c->limiters.sent.allowance, keys->rpc_rate,
+		(double)keys->rpc_max_burst))
+		return (SENDING_ALLOWED);
+	return (sparing == SPARING_UNKNOWN && may_defer_to_server(c, call)
+		    ? SENDING_IF_SPARED
+		    : SENDING_REFUSED);
+}
+
+void
+limiters_refuse_sending(struct catalogd *c, struct call *call)
+{
+	metrics_add(METRIC_client_exceeded, 1);
+	refusing_note(
+	    &c->limiters.sent.refusing, c->daemon->loop, "limits.rpc_rate");
+	call_fail_text(call, PEER_RATE_EXCEEDED);
 }
 
 /* --- Stored limits. --- */
@@ -193,82 +265,6 @@ limiters_load(struct catalogd *c)
 	ev_timer_start(c->daemon->loop, &all->review);
 }
 
-/* Returns whether a call is one by which an agent keeps its node, services and
- * checks in the catalog. Users of the HTTP API can make the same calls. */
-static bool
-is_sync(struct catalogd *c, const struct call *call, const void *request)
-{
-	size_t at =
-	    type_offset(method_rows[call->method].request, KIND_STR, "Node");
-	struct slice node;
-
-	if (edge_peer(call->edge) == DAEMON_httpd ||
-	    mark_get(call->body, MARK_CLIENT).size > 0)
-		return (false);
-	memcpy(&node, (const char *)request + at, sizeof(node));
-	return (members_find(&c->leader.members, node) != NULL);
-}
-
-/* Returns whether a call passes all stored limits, which must neither cost a
- * caller its locks nor take an agent's services out. */
-static bool
-is_spared(struct catalogd *c, struct call *call, const void *request)
-{
-	const struct session_request *session = request;
-	const struct kvs_request *write = request;
-	const struct key_request *read = request;
-	const struct row *key;
-	struct view_wish wish;
-
-	switch (call->method) {
-	case METHOD_KVS_Apply:
-		return (slice_is(write->op, "unlock"));
-	case METHOD_Session_Apply:
-		return (slice_is(session->op, "destroy"));
-	case METHOD_KVS_Get:
-		/* Go's client watches its lock so, and gives it up at a 429. */
-		if (read->options.require_consistent &&
-		    (key = kv_find(c->state, read->key)) != NULL &&
-		    KV_OF(key)->session.size > 0)
-			return (true);
-		break;
-	case METHOD_ConfigEntry_ResolveServiceConfig:
-		return (true);
-	case METHOD_Catalog_Register:
-	case METHOD_Catalog_Deregister:
-	case METHOD_Catalog_NodeServiceList:
-	case METHOD_Health_NodeChecks:
-		if (is_sync(c, call, request))
-			return (true);
-		break;
-	default:
-		break;
-	}
-	/* A new view costs as much as the read that has caused it. */
-	if (wish_take(call, &wish) && wish.follows)
-		return (wish.digest.size > 0);
-	return (is_vital(call, request));
-}
-
-static void
-on_refusal_due(struct ev_loop *loop, ev_timer *timer, int events)
-{
-	struct refusal *r = timer->data;
-
-	(void)loop;
-	(void)events;
-	r->call->on_cancel = NULL;
-	call_fail_text(r->call, r->text);
-}
-
-static void
-on_refusal_cancel(struct call *call)
-{
-	struct refusal *r = call->keeper;
-
-	ev_timer_stop(r->loop, &r->pause);
-}
-
 /* Returns the refusal by a limit that allows the next call in `wait` seconds.
  * Agents of all versions answer its first words with 429. */
 static struct slice
@@ -319,7 +315,6 @@ limiters_refuse_stored(struct catalogd *c, struct call *call,
 	bool is_write = method_rows[call->method].kind == METHOD_WRITE;
 	struct stored_limit *l = stored_find(c, call, kind);
 	struct allowance *a;
-	struct refusal *r;
 	double rate;
 
 	if (l == NULL || is_spared(c, call, request))
@@ -329,16 +324,10 @@ limiters_refuse_stored(struct catalogd *c, struct call *call,
 	if (allowance_take(a, rate, rate > 0 ? fmax(rate, 1) : 0))
 		return (false);
 	metrics_add_for(METRIC_limit_refusals, kind);
-	l->warns_until = instant_add(instant_now(), WARNING_LASTS);
-	call->is_throttled = true;
-	call->keeper = r = arena_alloc(&call->arena, sizeof(*r));
-	call->on_cancel = on_refusal_cancel;
-	*r = (struct refusal){ c->daemon->loop, call,
-		.text = refusal_text(call, &l->row, rate,
-		    rate > 0 ? (1 - a->tokens) / rate : INFINITY) };
-	ev_timer_init(&r->pause, on_refusal_due, REFUSAL_PAUSE_S, 0);
-	r->pause.data = r;
-	ev_timer_start(r->loop, &r->pause);
+	l->warns_until = instant_add(instant_now(), REFUSING_LASTS);
+	refuse_late(c, call,
+	    refusal_text(call, &l->row, rate,
+		rate > 0 ? (1 - a->tokens) / rate : INFINITY));
 	return (true);
 }
 

@@ -3,8 +3,8 @@
  * and nodes on a server, and limits.rpc_rate on a client.
  *
  * A server counts the calls that it answers itself, not those that it forwards.
- * Calls that the cluster needs to stay alive, or an operator to mend it, are
- * never counted. proconsul-limit(1) has the rules of stored limits.
+ * No limit counts the calls that common/ipc/spared.h lists. proconsul-limit(1)
+ * has the rules of stored limits.
  *
  * Tests  tests/cluster/today_keys_test.py, tests/cluster/limit_test.py
  */
@@ -12,6 +12,7 @@
 #define CATALOGD_LIMITER_H
 
 #include "common/config/config.h"
+#include "common/daemon/refusing.h"
 #include "common/ipc/ipc.h"
 
 struct catalogd;
@@ -26,21 +27,35 @@ struct limiter {
 	struct allowance allowance;
 	uint64_t exceeded;	     /* calls since the last log line */
 	struct instant silent_until; /* no log line before that */
+	struct refusing refusing;
 };
 
 struct limiters {
-	struct limiter reads, writes;
-	struct arena arena; /* of `stored` */
+	struct limiter reads, writes; /* limits.request_limits */
+	struct limiter sent;	      /* limits.rpc_rate */
+	struct allowance strangers;   /* see sparing.c */
+	struct arena arena;	      /* of `stored` */
 	struct stored_limit *stored;
 	size_t stored_count;
 	ev_timer review; /* runs while there are stored limits */
 };
 
+enum sending {
+	SENDING_ALLOWED,
+	SENDING_IF_SPARED, /* with MARK_OVER_RATE, so that the server decides */
+	SENDING_REFUSED,
+};
+
 /* Takes a token, or returns false. A negative rate is no limit. */
 bool allowance_take(struct allowance *, double rate, double burst);
-/* Counts a call. Returns true if it was refused. */
-bool limiters_refuse(struct limiters *, const struct request_limits_keys *,
-    struct call *, const void *request);
+/* Counts a call that this server answers against the limits of the
+ * configuration. Returns true if the call is or will be refused. */
+bool limiters_refuse(struct catalogd *, struct call *, const void *request);
+/* Counts a call that this client wants to send against limits.rpc_rate. */
+enum sending limiters_sending(
+    struct catalogd *, struct call *, const void *request);
+/* Fail a call because of limits.rpc_rate. */
+void limiters_refuse_sending(struct catalogd *, struct call *);
 
 /* Read the stored limits from the state, after they have changed. */
 void limiters_load(struct catalogd *);

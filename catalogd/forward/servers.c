@@ -152,15 +152,6 @@ servers_failed(struct servers *s, struct slice address)
 	s->items[s->count - 1] = first;
 }
 
-bool
-servers_may_ask(struct catalogd *c)
-{
-	const struct limits_keys *limits = &c->daemon->config->keys.limits;
-
-	return (allowance_take(&c->servers.allowance, limits->rpc_rate,
-	    (double)limits->rpc_max_burst));
-}
-
 /* --- Rebalancing. --- */
 
 static void ping(struct catalogd *);

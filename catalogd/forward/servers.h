@@ -15,7 +15,6 @@
 #include <ev.h>
 
 #include "common/model/local_types.h"
-#include "limiter.h"
 
 #define SERVERS_NONE SLICE("No known Consul servers")
 
@@ -35,9 +34,8 @@ struct servers {
 	ev_timer rebalance; /* runs on client agents only */
 	size_t pinged;	    /* servers that failed in this rebalancing */
 	uint64_t ping;	    /* the id of the open ping, or 0 */
-	struct allowance allowance; /* for limits.rpc_rate */
-	struct buf leader; /* its address, as the last check has named it */
-	unsigned checks;   /* in a row, without a long pause */
+	struct buf leader;  /* its address, as the last check has named it */
+	unsigned checks;    /* in a row, without a long pause */
 	struct instant checked_at, shunned_until;
 	uint64_t news; /* counts signs of life: joins and replies */
 };
@@ -48,8 +46,6 @@ void servers_member(struct catalogd *, const struct serf_member *);
 /* The address of the first server, or an empty text. Lent until the list
  * changes. */
 struct slice servers_first(const struct servers *);
-/* Does limits.rpc_rate allow another call? Counts this one. */
-bool servers_may_ask(struct catalogd *);
 /* May the first server know views? Those of Consul do not. */
 bool servers_first_feeds(const struct servers *);
 /* The server at this address does not. It is tried again after a while. */

@@ -1,13 +1,14 @@
 /*
  * Marks: keys of our own in an encoded request, which say where it is from.
- * The client's is set only while ACLs are on, but a withdrawal always has it.
+ * The client's is set while ACLs are on, on a withdrawal, and where limits must
+ * tell users from agents (spared.h).
  * Consul ignores marks, and drops them when it forwards a request.
  *
  * If a request has MARK_CLIENT, its refusal ends up at an httpd of ours, and
  * with MARK_WHY at a healthd. Only then does the text go on with MARK_REASON
  * and the missing right, which httpd moves into a header.
  *
- * Trust  a peer can claim any client, so that mark is only for logs. raftd
+ * Trust  a peer can claim any client, so that mark grants no right. raftd
  *        overrides any MARK_AGENT. MARK_FIRST counts only from a server,
  *        MARK_AS_AGENT and MARK_OF_FILE only from healthd, and MARK_VIEW and
  *        MARK_BASE only change the form of a reply
@@ -27,8 +28,11 @@
 #define MARK_AS_AGENT "AsAgent"
 /* Asks for the token of definitions in files in place of the default token. */
 #define MARK_OF_FILE "OfFile"
-#define MARK_VIEW    "View" /* an encoded view_wish, by catalogd */
-#define MARK_BASE    "Base" /* the digest of an earlier reply, by httpd */
+/* A client agent is beyond limits.rpc_rate: refuse the call unless limits spare
+ * it. */
+#define MARK_OVER_RATE "OverRate"
+#define MARK_VIEW      "View" /* an encoded view_wish, by catalogd */
+#define MARK_BASE      "Base" /* the digest of an earlier reply, by httpd */
 
 /* Append the request with this key set to a text. A request that is no map is
  * appended as it is. */

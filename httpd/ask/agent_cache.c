@@ -10,6 +10,7 @@
 #include "common/codec/secret.h"
 #include "common/hash/hash.h"
 #include "common/ipc/longpoll.h"
+#include "common/ipc/spared.h"
 #include "common/model/errors.h"
 #include "httpd/conn/conn.h"
 #include "httpd/httpd.h"
@@ -447,7 +448,7 @@ token_take(struct entry *e)
 	const struct agent_cache *cache = e->cache;
 	struct instant now = instant_now();
 
-	if (cache->fetch_rate <= 0)
+	if (cache->fetch_rate <= 0 || spared_method(e->method) != SPARED_NEVER)
 		return (true);
 	e->tokens +=
 	    duration_seconds(instant_since(now, e->filled)) * cache->fetch_rate;

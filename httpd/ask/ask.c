@@ -7,6 +7,7 @@
 #include "common/base/xmalloc.h"
 #include "common/hash/hash.h"
 #include "common/ipc/mark.h"
+#include "common/ipc/spared.h"
 #include "common/ipc/status.h"
 #include "common/model/errors.h"
 #include "httpd/conn/conn.h"
@@ -547,8 +548,10 @@ uint64_t
 ask_for(struct httpd *h, const struct conn *conn, enum method method,
     struct slice request, struct duration deadline, answer_fn *done, void *arg)
 {
-	bool is_marked = conn != NULL && (h->daemon->config->keys.acl.enabled ||
-					     method == METHOD_Catalog_Withdraw);
+	bool is_marked =
+	    conn != NULL && (h->daemon->config->keys.acl.enabled ||
+				method == METHOD_Catalog_Withdraw ||
+				spared_needs_client(method));
 	struct slice peer = is_marked ? conn_address(conn) : SLICE("");
 	char client[INET6_ADDRSTRLEN] = "@"; /* on a Unix socket */
 

@@ -1,0 +1,26 @@
+/* Warns of a setting that refuses work; see refusing.h. */
+#include "common/metrics/condition.h"
+#include "refusing.h"
+
+static void
+on_end(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	const struct refusing *r = timer->data;
+
+	(void)events;
+	ev_timer_stop(loop, timer);
+	condition_clear_part(FAULT_LIMIT_REFUSES, r->setting);
+}
+
+void
+refusing_note(struct refusing *r, struct ev_loop *loop, const char *setting)
+{
+	if (!ev_is_active(&r->end)) {
+		r->setting = setting;
+		ev_timer_init(
+		    &r->end, on_end, 0, duration_seconds(REFUSING_LASTS));
+		r->end.data = r;
+		condition_raise_part(FAULT_LIMIT_REFUSES, setting, "exceeded");
+	}
+	ev_timer_again(loop, &r->end);
+}
