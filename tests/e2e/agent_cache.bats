@@ -102,7 +102,7 @@ has_node() { # has_node PATH NODE
 }
 
 limited() { # limited [curl's flags]: reads from the client with a low rpc_rate
-	curl -s "http://$(address 3):8500/v1/kv/none" -o /dev/null "$@"
+	curl -s "http://$(address 3):8500/v1/session/list" -o /dev/null "$@"
 }
 
 is_limited() {
