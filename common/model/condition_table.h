@@ -111,9 +111,12 @@
 	X(RELEASES, "releases-differ", DEGRADED, "ReleasesDiffer", "The daemons run different releases", \
 	    "An upgrade has replaced only some of the agent's daemons.", \
 	    "Finish the upgrade: proconsul restart") \
+	X(PROXY_FROZEN, "proxy-frozen", DEGRADED, "ProxyFrozen", " has an Envoy whose rules or certificates are not updated", \
+	    "The agent cannot read the intentions or get the certificate of one of its Envoy proxies, or has ended that proxy's stream. New denials may not take effect there. Only this agent reports the condition.", \
+	    "Correct the cause that is named. If Envoy's token was deleted or has expired, restart Envoy with a new one.") \
 	X(PROXY_REJECTS, "proxy-rejects", DEGRADED, "ProxyRejects", " has an Envoy that lacks a part of its configuration", \
-	    "An Envoy proxy of this agent has rejected a resource, or the agent cannot build the proxy's configuration. Only this agent reports the condition.", \
-	    "Correct the configuration entry, intention or service registration that causes this. Until then, Envoy uses an older or a reduced version of that part: see httpd(8).") \
+	    "An Envoy proxy of this agent has rejected a resource, or the agent cannot build a part of the proxy's configuration. Intentions still take effect. Only this agent reports the condition.", \
+	    "Correct the configuration entry, intention, token or service registration that causes this. Until then, Envoy uses an older or a reduced version of that part: see httpd(8).") \
 	\
 	X(NODES_AWAITED, "nodes-awaited", WARNING, "NodesAwaited", " waits for the nodes of a restored snapshot", \
 	    "A snapshot restored from another cluster contains nodes that have not joined. They keep their health status and their locks for 15 minutes, and are then removed.", \
@@ -143,8 +146,8 @@
 	    "One of the agent's certificates, the last of its CA certificates, or the Connect root certificate expires within 30 days. Certificates that are renewed automatically do not count.", \
 	    "To renew it, run proconsul init -renew, and copy each certs/ folder to its machine. If the cluster was not set up with init, see proconsul-tls(1). For Connect, see proconsul-ca(7).") \
 	X(PROXY_OMITS, "proxy-omits", WARNING, "ProxyOmits", " omits a part of an Envoy's configuration", \
-	    "The agent does not send an instance, a route or a setting to one of its Envoy proxies, because Envoy could not use it. Only this agent reports the condition.", \
-	    "Correct the configuration entry or service registration that is named.") \
+	    "The agent does not send an instance, a route or a setting to one of its Envoy proxies, because Envoy could not use it, or because a lookup keeps failing. Only this agent reports the condition.", \
+	    "Correct the configuration entry, service registration or lookup that is named.") \
 	X(REPLICATION_OMITS, "replication-omits", WARNING, "ReplicationOmits", " cannot replicate everything", \
 	    "A configuration entry or an intention uses a feature that the servers of a secondary datacenter do not have. It is left out in that datacenter, and such an intention denies connections there.", \
 	    "Change that configuration entry or intention, or run the same release in all datacenters.") \

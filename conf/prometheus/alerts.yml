@@ -257,13 +257,21 @@ groups:
           summary: "{{ $labels.instance }} reports: An upgrade has replaced only some of the agent's daemons."
           description: "proconsul status there names the cause. Finish the upgrade: proconsul restart"
 
+      - alert: ProconsulProxyFrozen
+        expr: consul_proconsul_condition{kind="proxy-frozen"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: The agent cannot read the intentions or get the certificate of one of its Envoy proxies, or has ended that proxy's stream. New denials may not take effect there. Only this agent reports the condition."
+          description: "proconsul status there names the cause. Correct the cause that is named. If Envoy's token was deleted or has expired, restart Envoy with a new one."
+
       - alert: ProconsulProxyRejects
         expr: consul_proconsul_condition{kind="proxy-rejects"} > 0
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: An Envoy proxy of this agent has rejected a resource, or the agent cannot build the proxy's configuration. Only this agent reports the condition."
-          description: "proconsul status there names the cause. Correct the configuration entry, intention or service registration that causes this. Until then, Envoy uses an older or a reduced version of that part: see httpd(8)."
+          summary: "{{ $labels.instance }} reports: An Envoy proxy of this agent has rejected a resource, or the agent cannot build a part of the proxy's configuration. Intentions still take effect. Only this agent reports the condition."
+          description: "proconsul status there names the cause. Correct the configuration entry, intention, token or service registration that causes this. Until then, Envoy uses an older or a reduced version of that part: see httpd(8)."
 
       - alert: ProconsulNodesAwaited
         expr: consul_proconsul_condition{kind="nodes-awaited"} > 0
@@ -318,8 +326,8 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The agent does not send an instance, a route or a setting to one of its Envoy proxies, because Envoy could not use it. Only this agent reports the condition."
-          description: "proconsul status there names the cause. Correct the configuration entry or service registration that is named."
+          summary: "{{ $labels.instance }} reports: The agent does not send an instance, a route or a setting to one of its Envoy proxies, because Envoy could not use it, or because a lookup keeps failing. Only this agent reports the condition."
+          description: "proconsul status there names the cause. Correct the configuration entry, service registration or lookup that is named."
 
       - alert: ProconsulReplicationOmits
         expr: consul_proconsul_condition{kind="replication-omits"} > 0

@@ -34,6 +34,7 @@ const CHINESE = {
 	"backup-overdue": "备份已逾期",
 	"reload-refused": "上次重新加载被拒绝",
 	"releases-differ": "守护进程的版本不一致",
+	"proxy-frozen": "上的 Envoy 规则未更新",
 	"proxy-rejects": "上的 Envoy 缺少部分配置",
 	"floor-holds": "受保护的服务正在返回检查失败的实例",
 	"quota-near": "即将达到配额",

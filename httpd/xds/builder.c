@@ -11,11 +11,14 @@
 /* How long a partial result is held back. The first may go to an Envoy that
  * has had a whole one from an earlier stream. */
 #define HOLD_FIRST SECONDS(5)
-#define HOLD	   MILLISECONDS(250)
+#define HOLD	   SECONDS(1)
 /* The rest after a result, and how much longer it is than the build was. */
 #define REST_MIN    MILLISECONDS(20)
 #define REST_FACTOR 3
-#define SHORT_BYTES (256 * 1024) /* of facts, for WORKER_SHORT */
+/* The most for WORKER_SHORT: the size of the facts, and the last build's time.
+ */
+#define SHORT_BYTES (256 * 1024)
+#define SHORT_TIME  MILLISECONDS(100)
 
 struct dependency {
 	LIST_ENTRY(dependency) link;
@@ -33,8 +36,10 @@ struct builder {
 	struct instant rests_until;
 	struct instant holds_until; /* INSTANT_NEVER if nothing is held back */
 	bool has_result;
-	bool is_stale; /* a fact has changed since the last build began */
+	bool has_new_facts; /* since the last result */
+	bool is_stale;	    /* a fact has changed since the last build began */
 	unsigned rejected_types; /* for the next build */
+	uint32_t rules_salt;	 /* likewise */
 	uint64_t warnings_hash;	 /* of those that were logged last */
 	bool is_building;	 /* a worker uses the members below */
 	struct job job;
@@ -106,8 +111,9 @@ facts_lend(struct builder *b)
 		if ((d->reply = fact_reply(fact)) != NULL) {
 			d->reply->references++;
 			to->reply = buf_slice(&d->reply->bytes);
-		} else
-			to->error = arena_copy(&b->facts, fact_error(fact));
+		}
+		to->error = arena_copy(&b->facts, fact_error(fact));
+		to->is_lasting = fact_keeps_failing(fact);
 		size += to->key.size + to->reply.size;
 		to++;
 	}
@@ -146,6 +152,18 @@ warnings_log(struct builder *b)
 	}
 }
 
+static bool
+is_held_back(struct builder *b, struct instant now)
+{
+	if (b->result.outcome != BUILD_PARTIAL || !b->has_new_facts ||
+	    b->input.scope == SCOPE_SECURITY)
+		return (false);
+	if (b->holds_until.ns == INSTANT_NEVER.ns)
+		b->holds_until =
+		    instant_add(now, b->has_result ? HOLD : HOLD_FIRST);
+	return (instant_before(now, b->holds_until));
+}
+
 static void
 result_take(struct builder *b)
 {
@@ -153,18 +171,18 @@ result_take(struct builder *b)
 	struct instant now = instant_now();
 
 	for (size_t i = 0;
-	     outcome <= BUILD_BLOCKED && i < b->result.missing.count; i++)
+	     outcome <= BUILD_BLOCKED && i < b->result.missing.count; i++) {
 		dependency_add(b, b->result.missing.items[i]);
+		b->has_new_facts = true;
+	}
 	warnings_log(b);
-	if (outcome == BUILD_PARTIAL && b->holds_until.ns == INSTANT_NEVER.ns)
-		b->holds_until =
-		    instant_add(now, b->has_result ? HOLD : HOLD_FIRST);
-	if (outcome == BUILD_PARTIAL && instant_before(now, b->holds_until))
+	if (is_held_back(b, now))
 		return;
 	b->holds_until = INSTANT_NEVER;
 	if (outcome == BUILD_BLOCKED)
 		return;
 	b->has_result = true;
+	b->has_new_facts = false;
 	b->rests_until = instant_add(
 	    now, NANOSECONDS(MAX(REST_MIN.ns, REST_FACTOR * b->took.ns)));
 	b->built(b->arg, &b->result);
@@ -201,13 +219,16 @@ static void
 on_next(struct ev_loop *loop, ev_timer *timer, int events)
 {
 	struct builder *b = timer->data;
-	bool is_short = facts_lend(b) < SHORT_BYTES;
+	bool is_short =
+	    facts_lend(b) < SHORT_BYTES &&
+	    (b->took.ns < SHORT_TIME.ns || b->input.scope == SCOPE_SECURITY);
 
 	(void)loop;
 	(void)events;
 	b->input.allows_by_default =
 	    fallback_allows(verdict_fallback(b->httpd->daemon->config));
 	b->input.rejected_types = b->rejected_types;
+	b->input.rules_salt = b->rules_salt;
 	b->is_stale = false;
 	b->is_building = true;
 	b->job = (struct job){ .run = build, .done = on_built, .arg = b };
@@ -218,8 +239,8 @@ on_next(struct ev_loop *loop, ev_timer *timer, int events)
 
 /* The texts are copied, because a reload frees the configuration. */
 struct builder *
-builder_new(struct httpd *h, struct slice proxy_id, struct slice token,
-    enum xds_api api, bool has_safe_regex, built_fn *built, void *arg)
+builder_new(struct httpd *h, const struct build_input *given, built_fn *built,
+    void *arg)
 {
 	const struct config *config = h->daemon->config;
 	struct builder *b = xcalloc(1, sizeof(*b));
@@ -229,10 +250,11 @@ builder_new(struct httpd *h, struct slice proxy_id, struct slice token,
 	b->built = built;
 	b->arg = arg;
 	b->input = (struct build_input){
-		.proxy_id = arena_copy(arena, proxy_id),
-		.token = arena_copy(arena, token),
-		.api = api,
-		.has_safe_regex = has_safe_regex,
+		.proxy_id = arena_copy(arena, given->proxy_id),
+		.token = arena_copy(arena, given->token),
+		.api = given->api,
+		.scope = given->scope,
+		.has_safe_regex = given->has_safe_regex,
 		.datacenter =
 		    arena_copy(arena, slice_of_text(config->datacenter)),
 		.domains[0] = arena_copy(arena, config->keys.domain),
@@ -250,11 +272,12 @@ builder_new(struct httpd *h, struct slice proxy_id, struct slice token,
 }
 
 void
-builder_set_rejected(struct builder *b, unsigned types)
+builder_adapt(struct builder *b, unsigned rejected_types, uint32_t rules_salt)
 {
-	if (types != b->rejected_types)
+	if (rejected_types != b->rejected_types || rules_salt != b->rules_salt)
 		on_changed(b);
-	b->rejected_types = types;
+	b->rejected_types = rejected_types;
+	b->rules_salt = rules_salt;
 }
 
 void

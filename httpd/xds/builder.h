@@ -1,11 +1,12 @@
 /*
- * Keeps the configuration of one Envoy up to date: follows the facts that its
- * last build has used, and builds again in a worker when one changes.
+ * Keeps one scope of an Envoy's configuration up to date: follows the facts
+ * that its last build has used, and builds again in a worker when one changes.
  *
  * Pace     a change after a quiet time is built at once. Then the builder
  *          rests, so that constant changes take only a part of a worker
- * Partial  a result that lacks optional facts is held back for a while, because
- *          Envoy would drop the clusters that are missing
+ * Partial  a result that lacks new facts is held back for a while, because
+ *          Envoy would send traffic to clusters without endpoints. Rules and
+ *          certificates are never held back
  */
 #ifndef HTTPD_XDS_BUILDER_H
 #define HTTPD_XDS_BUILDER_H
@@ -19,10 +20,13 @@ struct builder;
  * and must not free the builder. */
 typedef void built_fn(void *arg, struct build_result *);
 
-struct builder *builder_new(struct httpd *, struct slice proxy_id,
-    struct slice token, enum xds_api, bool has_safe_regex, built_fn *,
-    void *arg);
-void builder_set_rejected(struct builder *, unsigned rejected_types);
+/* Of the input, only proxy_id, token, api, scope and has_safe_regex are read.
+ */
+struct builder *builder_new(
+    struct httpd *, const struct build_input *, built_fn *, void *arg);
+/* Build again if these fields of the input have changed. */
+void builder_adapt(
+    struct builder *, unsigned rejected_types, uint32_t rules_salt);
 void builder_free(struct builder *); /* NULL is fine */
 
 #endif

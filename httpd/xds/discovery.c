@@ -10,18 +10,18 @@
 #include <stdlib.h>
 
 #include "builder.h"
+#include "common/base/entropy.h"
 #include "common/base/xmalloc.h"
 #include "common/hash/hash.h"
-#include "common/metrics/condition.h"
 #include "common/metrics/metrics.h"
 #include "grpc.h"
 #include "httpd/ask/ask.h"
 #include "httpd/xds/core/delta.h"
+#include "troubles.h"
 
 #define REASON_HEAD_BYTES 200
 #define REASON_TAIL_BYTES 500
-#define TROUBLES_MAX	  8	      /* conditions of one kind */
-#define RETRY		  SECONDS(40) /* Envoy connects again within 30 s */
+#define RETRY		  SECONDS(40)
 
 /* One type of resource, in version 2. */
 struct subscription {
@@ -34,76 +34,34 @@ struct subscription {
 
 struct stream {
 	struct httpd *httpd;	/* lent */
-	struct grpc_call *call; /* lent; NULL if only its troubles are left */
+	struct grpc_call *call; /* lent */
 	struct arena arena;
 	struct slice token, proxy_id;
-	struct builder *builder; /* owned; NULL before the first request */
-	uint64_t version;	 /* 0 before the first build */
+	/* They are owned, and NULL before the first request. Version 2 has only
+	 * the first. */
+	struct builder *builders[SCOPE_COUNT];
+	uint64_t version; /* 0 before the first build */
 	enum xds_api api;
 	uint64_t nonce; /* this and `types` serve version 2 */
 	struct subscription types[XDS_V2_RESOURCE_COUNT];
 	struct delta delta;
 	ev_timer retry; /* of what is rejected: a port may have become free */
-	LIST_ENTRY(stream) link;
-	struct slice service;
-	struct buf troubles[2]; /* rejected, and left out; texts with NULs */
-	bool is_refused;	/* its configuration cannot be built */
+	uint32_t rules_salt;	   /* see build.h */
+	struct troubles *troubles; /* owned; NULL until its token is accepted */
+	bool has_failed;	   /* it ends for that reason */
 };
-
-/* Proxies that have the same text share a condition. */
-static void
-troubles_publish(struct httpd *h, bool are_omissions)
-{
-	struct slice texts[TROUBLES_MAX], causes[TROUBLES_MAX];
-	struct arena arena = { 0 };
-	size_t count = 0, end, i;
-	struct stream *s;
-
-	LIST_FOREACH(s, &h->xds.troubled, link)
-		for (struct slice rest = buf_slice(&s->troubles[are_omissions]);
-		     (end = slice_find(rest, '\0', 0)) != SIZE_MAX;
-		     rest = slice_tail(rest, end + 1)) {
-			struct slice text = slice_head(rest, end);
-
-			for (i = 0; i < count && !slice_equal(texts[i], text);)
-				i++;
-			if (i == count && count < TROUBLES_MAX)
-				texts[count++] = causes[i] = text;
-			if (i < count && causes[i].size < NAME_BYTES_MAX)
-				causes[i] = arena_printf(&arena,
-				    "%.*s; for %.*s of %.*s",
-				    SLICE_ARGS(causes[i]),
-				    SLICE_ARGS(s->proxy_id),
-				    SLICE_ARGS(s->service));
-		}
-	condition_set(are_omissions ? FAULT_PROXY_OMITS : FAULT_PROXY_REJECTS,
-	    causes, count);
-	arena_deinit(&arena);
-}
-
-static void
-troubles_set(struct stream *s, bool are_omissions, struct slice texts)
-{
-	if (slice_equal(buf_slice(&s->troubles[are_omissions]), texts))
-		return;
-	buf_deinit(&s->troubles[are_omissions]);
-	buf_put_slice(&s->troubles[are_omissions], texts);
-	troubles_publish(s->httpd, are_omissions);
-}
-
-static void
-stream_free(struct stream *s)
-{
-	troubles_set(s, false, SLICE(""));
-	troubles_set(s, true, SLICE(""));
-	LIST_REMOVE(s, link);
-	ev_timer_stop(s->httpd->daemon->loop, &s->retry);
-	arena_wipe(&s->arena);
-	free(s);
-}
 
 /* --- Builds. --- */
 
+static enum trouble
+failure_of(enum build_scope scope)
+{
+	return (scope == SCOPE_SECURITY ? TROUBLE_SECURITY_FAILS
+					: TROUBLE_TRAFFIC_FAILS);
+}
+
+/* A stream that has never shown a good token raises no condition, because
+ * anybody can open one. */
 static void
 stream_fail(struct stream *s, const struct build_result *result)
 {
@@ -118,11 +76,29 @@ stream_fail(struct stream *s, const struct build_result *result)
 	log_warn(XDS_LOG_NAME, "Error handling ADS stream",
 	    "proxy=%.*s error=\"%.*s\"", SLICE_ARGS(s->proxy_id),
 	    SLICE_ARGS(result->error));
-	if ((s->is_refused = result->outcome == BUILD_INVALID))
-		troubles_set(s, false,
-		    arena_printf(&s->arena, "nothing is sent: %.*s%c",
-			SLICE_ARGS(result->error), 0));
+	if (s->troubles != NULL)
+		troubles_leave(s->troubles, failure_of(result->scope),
+		    arena_printf(&s->arena, "nothing is sent: %.*s",
+			SLICE_ARGS(result->error)));
+	else
+		troubles_prolong(s->httpd, s->proxy_id);
+	s->troubles = NULL;
+	s->has_failed = true;
 	grpc_end(s->call, status, "%.*s", SLICE_ARGS(result->error));
+}
+
+/* Envoy keeps all but its rules and certificates as they are. */
+static void
+traffic_fail(struct stream *s, const struct build_result *result)
+{
+	struct buf text = { 0 };
+
+	buf_printf(&text, "only rules and certificates are sent: %.*s%c",
+	    SLICE_ARGS(result->error), 0);
+	if (s->troubles != NULL)
+		troubles_set(
+		    s->troubles, TROUBLE_TRAFFIC_FAILS, buf_slice(&text));
+	buf_deinit(&text);
 }
 
 /* Envoy warms a changed cluster until its endpoints come again, and a listener
@@ -154,26 +130,43 @@ subscriptions_renew(struct stream *s, struct build_result *result)
 }
 
 static void
+result_take(struct stream *s, struct build_result *result)
+{
+	troubles_set(s->troubles, failure_of(result->scope),
+	    buf_slice(&result->failures));
+	troubles_set(s->troubles,
+	    result->scope == SCOPE_SECURITY ? TROUBLE_SECURITY_OMITS
+					    : TROUBLE_TRAFFIC_OMITS,
+	    buf_slice(&result->omissions));
+	if (s->version == 0)
+		troubles_supersede(s->troubles);
+	if (s->api == XDS_V2) {
+		subscriptions_renew(s, result);
+		return;
+	}
+	delta_update(&s->delta, result);
+	s->version++;
+	grpc_wake(s->call);
+}
+
+/* A result names the service if the token may act as the proxy. */
+static void
 on_built(void *arg, struct build_result *result)
 {
-	struct stream *s = arg, *old, *next;
+	struct stream *s = arg;
 
-	if (s->version == 0)
-		s->service = arena_copy(&s->arena, result->service);
-	troubles_set(s, true, buf_slice(&result->omissions));
-	if (result->outcome > BUILD_PARTIAL) {
+	if (s->has_failed)
+		return;
+	if (s->troubles == NULL &&
+	    (result->service.size > 0 || result->outcome <= BUILD_PARTIAL))
+		s->troubles =
+		    troubles_new(s->httpd, s->proxy_id, result->service);
+	if (result->outcome <= BUILD_PARTIAL)
+		result_take(s, result);
+	else if (s->api == XDS_V3 && result->scope == SCOPE_TRAFFIC)
+		traffic_fail(s, result);
+	else
 		stream_fail(s, result);
-	} else if (s->api == XDS_V2) {
-		subscriptions_renew(s, result);
-	} else {
-		delta_update(&s->delta, result);
-		s->version++;
-		grpc_wake(s->call);
-	}
-	LIST_FOREACH_SAFE(old, &s->httpd->xds.troubled, link, next)
-		if (old->call == NULL &&
-		    slice_equal(old->proxy_id, s->proxy_id))
-			stream_free(old);
 }
 
 static void
@@ -245,6 +238,9 @@ subscription_update(const struct stream *s, struct subscription *type,
 static void
 stream_begin(struct stream *s, const struct discovery_request *q)
 {
+	struct build_input input = { q->proxy_id, s->token, q->has_safe_regex,
+		.api = s->api };
+
 	if (q->proxy_id.size == 0 || q->proxy_id.size > NAME_BYTES_MAX) {
 		grpc_end(s->call, GRPC_INVALID_ARGUMENT,
 		    "node.id must be the ID of a proxy, with at most %d bytes",
@@ -252,8 +248,11 @@ stream_begin(struct stream *s, const struct discovery_request *q)
 		return;
 	}
 	s->proxy_id = arena_copy(&s->arena, q->proxy_id);
-	s->builder = builder_new(s->httpd, s->proxy_id, s->token, s->api,
-	    q->has_safe_regex, on_built, s);
+	s->builders[SCOPE_TRAFFIC] = builder_new(s->httpd, &input, on_built, s);
+	input.scope = SCOPE_SECURITY;
+	if (s->api == XDS_V3)
+		s->builders[SCOPE_SECURITY] =
+		    builder_new(s->httpd, &input, on_built, s);
 }
 
 /* Ends the stream if the request is of no use; the first begins the builds.
@@ -271,7 +270,7 @@ request_admit(struct stream *s, enum err err, const struct discovery_request *q)
 	else if (q->type_url.size == 0)
 		grpc_end(s->call, GRPC_INVALID_ARGUMENT,
 		    "type URL is required for ADS");
-	else if (s->builder == NULL)
+	else if (s->proxy_id.size == 0)
 		stream_begin(s, q);
 	return (err == ERR_OK);
 }
@@ -297,7 +296,7 @@ deltas_receive(struct stream *s)
 	struct discovery_request q;
 	struct slice message;
 
-	if (s->builder == NULL && grpc_peek(s->call, &message))
+	if (s->proxy_id.size == 0 && grpc_peek(s->call, &message))
 		request_admit(s, delta_request_read(message, &q), &q);
 	while (s->version > 0 && grpc_receive(s->call, &message) &&
 	       request_admit(s, delta_request(&s->delta, message, &q), &q))
@@ -315,10 +314,20 @@ on_retry(struct ev_loop *loop, ev_timer *timer, int events)
 	(void)loop;
 	(void)events;
 	delta_retry(&s->delta);
-	if (s->call != NULL)
-		grpc_wake(s->call);
-	else
-		stream_free(s);
+	grpc_wake(s->call);
+}
+
+/* Only the builder of the rules gets their salt. */
+static void
+builders_adapt(struct stream *s, unsigned rejected_types)
+{
+	unsigned secure = 1U << XDS_SECRETS | 1U << XDS_FILTERS;
+
+	if (s->delta.has_old_rules && s->rules_salt == 0)
+		s->rules_salt = 1 + (uint32_t)entropy_below(UINT32_MAX);
+	builder_adapt(s->builders[SCOPE_TRAFFIC], rejected_types & ~secure, 0);
+	builder_adapt(s->builders[SCOPE_SECURITY], rejected_types & secure,
+	    s->rules_salt);
 }
 
 /* The reasons of version 2 are only logged, since they may quote a token. */
@@ -327,14 +336,15 @@ rejections_follow(struct stream *s)
 {
 	struct buf texts = { 0 };
 
-	builder_set_rejected(s->builder, delta_rejections(&s->delta, &texts));
+	if (s->api == XDS_V3)
+		builders_adapt(s, delta_rejections(&s->delta, &texts));
 	if (texts.size > 0 && !ev_is_active(&s->retry))
 		httpd_timer_set(s->httpd, &s->retry, RETRY);
 	for (enum xds_resource r = 0; r < XDS_V2_RESOURCE_COUNT; r++)
 		if (s->types[r].is_rejected)
 			buf_printf(&texts, "Envoy rejects a %.*s%c",
 			    SLICE_ARGS(xds_type_url(XDS_V2, r)), 0);
-	troubles_set(s, false, buf_slice(&texts));
+	troubles_set(s->troubles, TROUBLE_REJECTED, buf_slice(&texts));
 	buf_deinit(&texts);
 }
 
@@ -355,7 +365,7 @@ stream_run(void *state)
 	for (enum xds_resource r = 0; r < XDS_V2_RESOURCE_COUNT; r++)
 		if (s->types[r].is_requested && s->types[r].is_due)
 			response_send(s, r);
-	if (!s->is_refused)
+	if (!s->has_failed)
 		rejections_follow(s);
 }
 
@@ -370,7 +380,6 @@ stream_open(struct httpd *h, struct grpc_call *call, struct slice token)
 	delta_init(&s->delta, hash_seed());
 	ev_timer_init(&s->retry, on_retry, 0, 0);
 	s->retry.data = s;
-	LIST_INSERT_HEAD(&h->xds.troubled, s, link);
 	if (++h->xds.streams > XDS_STREAMS_MAX)
 		grpc_end(call, GRPC_RESOURCE_EXHAUSTED,
 		    "an agent serves at most %d streams (XDS_STREAMS_MAX)",
@@ -394,15 +403,15 @@ stream_close(void *state)
 	struct stream *s = state;
 
 	metrics_add(METRIC_xds_streams, (double)--s->httpd->xds.streams);
-	builder_free(s->builder);
+	for (enum build_scope scope = 0; scope < SCOPE_COUNT; scope++)
+		builder_free(s->builders[scope]);
 	for (enum xds_resource r = 0; r < XDS_V2_RESOURCE_COUNT; r++)
 		buf_deinit(&s->types[r].resources);
 	delta_deinit(&s->delta);
-	s->call = NULL;
-	if (s->is_refused) /* its condition lasts until Envoy is back */
-		httpd_timer_set(s->httpd, &s->retry, RETRY);
-	else
-		stream_free(s);
+	troubles_free(s->troubles);
+	ev_timer_stop(s->httpd->daemon->loop, &s->retry);
+	arena_wipe(&s->arena);
+	free(s);
 }
 
 const struct grpc_method discovery_method = { stream_open, stream_run,

@@ -13,6 +13,8 @@
 #define DEADLINE SECONDS(30)
 #define POLL	 SECONDS(10)
 #define IDLE	 SECONDS(60)
+/* So many failures in a row, about 4 s, are more than a restart explains. */
+#define FAILURES_LASTING 5
 
 static const enum method methods[FACT_KIND_COUNT] = {
 #define X(kind, name, method, request, reply) METHOD_##method,
@@ -26,7 +28,8 @@ struct fact {
 	enum fact_kind kind;
 	LIST_HEAD(, follower) followers;
 	struct reply *reply; /* a reference, or NULL */
-	struct buf error;    /* if there is no reply */
+	struct buf error;
+	unsigned failures; /* in a row */
 	struct longpoll poll;
 	struct leaf_waiter waiter;
 	ev_timer idle; /* runs while nobody follows */
@@ -51,6 +54,12 @@ fact_error(const struct fact *f)
 	return (buf_slice(&f->error));
 }
 
+bool
+fact_keeps_failing(const struct fact *f)
+{
+	return (f->failures >= FAILURES_LASTING);
+}
+
 /* --- Answers. --- */
 
 static void
@@ -65,7 +74,9 @@ followers_notify(const struct fact *f)
 static void
 fact_set(struct fact *f, struct reply *reply)
 {
-	if (f->reply != NULL && reply_says_same(f->reply, reply))
+	f->failures = 0;
+	if (f->reply != NULL && f->error.size == 0 &&
+	    reply_says_same(f->reply, reply))
 		return;
 	reply->references++;
 	reply_release(f->reply);
@@ -81,11 +92,14 @@ fact_fail(struct fact *f, struct slice error)
 	struct slice reason = mark_take_reason(&error);
 
 	longpoll_retry(&f->poll);
-	if (f->reply != NULL && f->kind != FACT_LEAF &&
-	    !error_is_denial(error) && error_kind(error) != ERROR_NO_QUERY)
+	f->failures++;
+	if (f->kind == FACT_LEAF || error_is_denial(error) ||
+	    error_kind(error) == ERROR_NO_QUERY) {
+		reply_release(f->reply);
+		f->reply = NULL;
+	}
+	if (f->reply != NULL && f->failures != FAILURES_LASTING)
 		return;
-	reply_release(f->reply);
-	f->reply = NULL;
 	buf_reset(&f->error);
 	buf_put_slice(&f->error, error);
 	if (reason.size > 0)
@@ -253,6 +267,11 @@ fact_new(struct httpd *h, struct slice key)
 		fact_ask, on_answer,
 		{ .retry_ms = 250, .retry_max_ms = 8000, .jitter_percent = 25 }
 	};
+	/* A denial must act soon after the cause of a failure has ended. */
+	static const struct longpoll_kind urgent = {
+		fact_ask, on_answer,
+		{ .retry_ms = 250, .retry_max_ms = 2000, .jitter_percent = 25 }
+	};
 	struct fact *f = xcalloc(1, sizeof(*f) + key.size);
 
 	f->key = slice(memcpy(f->key_bytes, key.data, key.size), key.size);
@@ -264,7 +283,8 @@ fact_new(struct httpd *h, struct slice key)
 	if (f->kind != FACT_PROXY &&
 	    tsearch(f, &h->xds.facts, fact_compare) == NULL)
 		fatal("out of memory");
-	longpoll_start(&f->poll, &kind, httpd_catalogd(h), f);
+	longpoll_start(&f->poll, f->kind == FACT_INTENTIONS ? &urgent : &kind,
+	    httpd_catalogd(h), f);
 	return (f);
 }
 

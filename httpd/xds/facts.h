@@ -35,8 +35,9 @@ void facts_reload(struct httpd *);
 
 struct slice fact_key(const struct fact *); /* lent while it is followed */
 /* Both are lent until the next change. At first the reply is NULL and the error
- * is empty. */
+ * is empty. A fact that has a reply has an error only if that lasts. */
 struct reply *fact_reply(const struct fact *);
 struct slice fact_error(const struct fact *);
+bool fact_keeps_failing(const struct fact *);
 
 #endif

@@ -4,6 +4,7 @@
  * grpc.c       calls and their messages, on streams of HTTP/2
  * discovery.c  the stream that carries one Envoy's configuration
  * builder.c    builds that configuration again when a fact changes
+ * troubles.c   reports what is wrong with it
  * check.c      authorizes each connection that comes in to an Envoy
  * facts.c      follows the replies of catalogd that these depend on
  * core/        makes the configuration from the facts
@@ -23,7 +24,7 @@ struct xds {
 	void *facts;	   /* a tree of tsearch(3) */
 	size_t idle_facts; /* without followers */
 	size_t streams;
-	LIST_HEAD(, stream) troubled; /* with a condition; see discovery.c */
+	LIST_HEAD(, troubles) troubles;
 };
 
 #endif

@@ -204,6 +204,22 @@ def routes(stage, mesh):
     shows(stage, "proxy-rejects")
 
 
+def two_faulty(stage, mesh):
+    """two services with rejected routes on one port hold back no third"""
+    stage.entry("service-defaults", "third", Protocol="http")
+    services = [{"Name": name, "Hosts": [name + ".test"]} for name in ("api", "db", "third")]
+    listener = {"Port": mesh.port, "Protocol": "http", "Services": services}
+    for name in "db", "third":
+        route(stage, name, {"PathRegex": TOO_LONG}, {})
+    stage.entry("ingress-gateway", "ingress", Listeners=[listener])
+    route(stage, "api", {"PathPrefix": "/moved"}, {"Service": "db"})
+    answers(mesh.port, (200, "db"), "/moved", headers={"Host": "api.test"}, host=HOST)
+    for name in "api", "db", "third":
+        manage(stage.agent, "DELETE", "config/service-router/" + name)
+    reach(mesh, "db", (200, "db"))
+    shows(stage, "proxy-rejects")
+
+
 def intend(stage, web, ingress):
     sources = [{"Name": "web", **web}, {"Name": "ingress", "Action": ingress}]
     stage.entry("service-intentions", "api", Sources=sources)
@@ -253,7 +269,7 @@ def refused(stage, mesh):
     proxy = mesh.web.definition["Connect"]["SidecarService"]["Proxy"]
     proxy["Config"] = {"envoy_local_cluster_json": "{}"}
     mesh.web.register()
-    shows(stage, "proxy-rejects", "nothing is sent: envoy_local_cluster_json")
+    shows(stage, "proxy-rejects", "is not updated: envoy_local_cluster_json")
     del proxy["Config"]
     mesh.web.register()
     shows(stage, "proxy-rejects")
@@ -269,4 +285,4 @@ def stop(stage, mesh):
 
 if __name__ == "__main__":
     addresses = (odd_addresses, localhost, behind_a_gateway, other_datacenter, quiet)
-    main((*addresses, routes, rules, no_rules, logs, refused, stop), prepare)
+    main((*addresses, routes, two_faulty, rules, no_rules, logs, refused, stop), prepare)

@@ -94,8 +94,8 @@ requests_try(struct slice all)
 }
 
 static void
-builds_try(const struct json *list, enum xds_api api, bool has_safe_regex,
-    struct arena *arena)
+builds_try(const struct json *list, enum xds_api api, enum build_scope scope,
+    bool has_safe_regex, struct arena *arena)
 {
 	struct build_fact facts[FACTS_MAX];
 	struct build_input in = { .proxy_id = SLICE("p"),
@@ -105,6 +105,7 @@ builds_try(const struct json *list, enum xds_api api, bool has_safe_regex,
 		.domains = { SLICE("consul.") },
 		.agent_address = SLICE("::1"),
 		.api = api,
+		.scope = scope,
 		.rejected_types = api == XDS_V3 && has_safe_regex ? ~0U : 0,
 		.facts = facts };
 	struct build_result result;
@@ -118,8 +119,11 @@ builds_try(const struct json *list, enum xds_api api, bool has_safe_regex,
 		build_run(&in, &result);
 		assert((result.outcome > BUILD_BLOCKED) ==
 		       (result.error.size > 0));
-		for (size_t i = 0; i < XDS_RESOURCE_COUNT; i++)
-			form_check(&result.resources[i]);
+		for (enum xds_resource r = 0; r < XDS_RESOURCE_COUNT; r++) {
+			assert(scope_of(r) == scope ||
+			       result.resources[r].size == 0);
+			form_check(&result.resources[r]);
+		}
 		for (size_t i = 0;
 		     i < result.missing.count && in.fact_count < FACTS_MAX; i++)
 			facts[in.fact_count++] =
@@ -155,8 +159,9 @@ LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 		    ENVOY_v3_cluster_Cluster, tree_of_json(&arena, json));
 		resource_try(
 		    ENVOY_v3_listener_Listener, tree_of_json(&arena, json));
-		builds_try(json, XDS_V2, size % 2 == 0, &arena);
-		builds_try(json, XDS_V3, size % 2 == 0, &arena);
+		builds_try(json, XDS_V2, SCOPE_TRAFFIC, size % 2 == 0, &arena);
+		builds_try(json, XDS_V3, SCOPE_TRAFFIC, size % 2 == 0, &arena);
+		builds_try(json, XDS_V3, SCOPE_SECURITY, size % 2 == 0, &arena);
 	}
 	arena_deinit(&arena);
 	return (0);

@@ -481,7 +481,7 @@ test_constant_changes_keep_no_fallback_away(void)
 static void
 filters_build(const char *a, const char *b)
 {
-	struct build_result result = { .outcome = BUILD_WHOLE };
+	struct build_result result = { .scope = SCOPE_SECURITY };
 	struct buf *out = &result.resources[XDS_FILTERS];
 
 	for (int i = 0; i < 2; i++)

@@ -20,6 +20,7 @@ end(void)
 	idmap_deinit(&b.claims);
 	arena_deinit(&b.trees);
 	arena_deinit(&b.arena);
+	parts_deinit(&b);
 }
 
 static void
@@ -154,6 +155,67 @@ test_a_shared_table_falls_back_on_all_services_but_one(void)
 	end();
 }
 
+static void
+test_a_shared_table_falls_back_on_ever_fewer_patterns(void)
+{
+	static const char *const names[] = { "first", "plain", "second",
+		"third" };
+	struct tree *t;
+
+	begin(XDS_V3, 1U << XDS_ROUTES);
+	t = tree_new(&b.trees);
+	for (size_t i = 0; i < 4; i++) {
+		struct tree *route = single_route_put(
+		    t, &(struct forward){ .cluster = slice_of_text(names[i]) });
+
+		if (i != 1)
+			tree_word(tree_clear(route, "match"),
+			    "safe_regex.regex", "/.*");
+	}
+	build_emit(&b, XDS_ROUTES, t);
+	CHECK(have(XDS_ROUTES, "first", "Ynyyynnyn"));
+	CHECK(have(XDS_ROUTES, "plain", "Yynyyyyyy"));
+	CHECK(have(XDS_ROUTES, "third", "Yyyynynnn"));
+	end();
+}
+
+/* Emit a listener in a part that takes so much memory. */
+static bool
+part_emit(const char *name, const char *address, size_t bytes)
+{
+	struct part part = part_begin(&b);
+
+	listener_emit(name, address);
+	b.arena.size += bytes;
+	build_may_grow(&b);
+	return (part_end(&b, &part, slice_of_text(name)));
+}
+
+static void
+test_a_part_that_is_too_large_harms_only_itself(void)
+{
+	begin(XDS_V3, 0);
+	CHECK(part_emit("first", "127.0.0.1", XDS_BUILD_BYTES_MAX / 4));
+	CHECK(!part_emit("huge", "127.0.0.2", XDS_BUILD_BYTES_MAX));
+	CHECK(part_emit("last", "127.0.0.3", XDS_BUILD_BYTES_MAX / 2));
+	CHECK(!part_emit("surplus", "127.0.0.4", XDS_BUILD_BYTES_MAX / 2));
+	CHECK_EQ(result.outcome, BUILD_WHOLE);
+	CHECK(result.keeps_clusters);
+	CHECK(have(XDS_LISTENERS, "last", "NY"));
+	CHECK(has(buf_slice(&result.failures), "huge is not updated"));
+	end();
+}
+
+/* Version 2 would remove whatever a response lacks. */
+static void
+test_a_part_of_version_2_fails_the_build(void)
+{
+	begin(XDS_V2, 0);
+	part_emit("huge", "127.0.0.2", XDS_BUILD_BYTES_MAX);
+	CHECK_EQ(result.outcome, BUILD_INVALID);
+	end();
+}
+
 /* The first call tells the key of the fact. The rules for HTTP sort first. */
 static void
 test_rules_fall_back_on_no_patterns_and_then_on_nobody(void)
@@ -175,11 +237,11 @@ test_rules_fall_back_on_no_patterns_and_then_on_nobody(void)
 	reply.matches.items = &list;
 	reply.matches.count = 1;
 	begin(XDS_V3, 1U << XDS_FILTERS);
-	CHECK(!intentions_emit(&b, SLICE("api"), false));
+	CHECK(!intentions_have_come(&b, SLICE("api"), false));
 	memcpy(&fact.key, b.missing.data, sizeof(fact.key));
 	input.facts = &fact;
 	input.fact_count = 1;
-	CHECK(intentions_emit(&b, SLICE("api"), false));
+	intentions_emit(&b, SLICE("api"), false);
 	CHECK(have(XDS_FILTERS, "/pattern.*", "YnnNn"));
 	CHECK(have(XDS_FILTERS, "plainly", "YynYn"));
 	end();
@@ -192,6 +254,9 @@ main(void)
 	RUN(test_a_listener_on_a_name_is_left_out_alone);
 	RUN(test_a_listener_falls_back_on_no_logs);
 	RUN(test_a_shared_table_falls_back_on_all_services_but_one);
+	RUN(test_a_shared_table_falls_back_on_ever_fewer_patterns);
+	RUN(test_a_part_that_is_too_large_harms_only_itself);
+	RUN(test_a_part_of_version_2_fails_the_build);
 	RUN(test_rules_fall_back_on_no_patterns_and_then_on_nobody);
 	return (tap_done());
 }

@@ -7,14 +7,16 @@
 
 #include "parts.h"
 
-static const struct {
+static const struct proxy_kind {
 	const char *name;
 	void (*build)(struct build *);
+	void (*secure)(struct build *); /* NULL if it ends no TLS */
 } kinds[] = {
-	{ "connect-proxy", sidecar_build },
-	{ "mesh-gateway", mesh_gateway_build },
-	{ "terminating-gateway", terminating_gateway_build },
-	{ "ingress-gateway", ingress_gateway_build },
+	{ "connect-proxy", sidecar_build, sidecar_secure },
+	{ "mesh-gateway", mesh_gateway_build, NULL },
+	{ "terminating-gateway", terminating_gateway_build,
+	    terminating_gateway_secure },
+	{ "ingress-gateway", ingress_gateway_build, ingress_gateway_secure },
 };
 
 static void
@@ -38,6 +40,21 @@ roots_need(struct build *b)
 	b->trust_domain = reply->trust_domain;
 }
 
+/* The rules and certificates do not depend on the proxy's settings. */
+static void
+scope_build(struct build *b, const struct proxy_kind *kind)
+{
+	roots_need(b);
+	if (b->input->scope == SCOPE_TRAFFIC) {
+		b->settings = settings_read(b, &b->service->proxy->config);
+		settings_warn(b);
+		kind->build(b);
+	} else if (kind->secure != NULL) {
+		roots_emit(b);
+		kind->secure(b);
+	}
+}
+
 /* catalogd gives the registration only to a token that may act as the proxy. No
  * other fact is asked for before. */
 static void
@@ -58,14 +75,12 @@ proxy_build(struct build *b)
 		b->result->service = arena_copy(&b->result->arena,
 		    text_or(b->service->proxy->destination_service_name,
 			b->service->service));
-		b->settings = settings_read(b, &b->service->proxy->config);
-		settings_warn(b);
-		roots_need(b);
-		kinds[i].build(b);
+		scope_build(b, &kinds[i]);
 		return;
 	}
-	build_remark(b, SLICE("no proxy or gateway with this ID is registered "
-			      "on this agent"));
+	if (b->input->scope == SCOPE_TRAFFIC)
+		build_remark(b, SLICE("no proxy or gateway with this ID is "
+				      "registered on this agent"));
 	build_worsen(b, BUILD_BLOCKED, SLICE(""));
 }
 
@@ -75,7 +90,7 @@ build_run(const struct build_input *input, struct build_result *result)
 	struct build b = { .input = input, .result = result };
 	struct slice_list *missing = &result->missing;
 
-	*result = (struct build_result){ 0 };
+	*result = (struct build_result){ .scope = input->scope };
 	keys_sort(input->facts, input->fact_count, sizeof(*input->facts));
 	for (size_t i = 0; i < input->fact_count; i++)
 		input->facts[i].decoded = NULL;
@@ -95,6 +110,7 @@ build_run(const struct build_input *input, struct build_result *result)
 	idmap_deinit(&b.claims);
 	arena_deinit(&b.trees);
 	arena_deinit(&b.arena);
+	parts_deinit(&b);
 }
 
 void
@@ -104,5 +120,7 @@ build_result_deinit(struct build_result *result)
 		buf_deinit(&result->resources[r]);
 	buf_deinit(&result->warnings);
 	buf_deinit(&result->omissions);
+	buf_deinit(&result->failures);
+	buf_deinit(&result->kept_listeners);
 	arena_deinit(&result->arena);
 }

@@ -6,6 +6,10 @@
  * exactly these, and builds again when one changes. So no state lasts from one
  * build to the next.
  *
+ * In version 3, rules and certificates are built apart from all else (enum
+ * build_scope), so nothing that goes wrong there holds back a denial. Within a
+ * scope, a part that fails is left as Envoy has it, and the others go on.
+ *
  * Threads  any
  * Source   docs/consul/connect.md 15
  */
@@ -66,22 +70,40 @@ enum fact_kind { FACTS(X) FACT_KIND_COUNT };
 #define XDS_V2_RESOURCE_COUNT (XDS_LISTENERS + 1)
 #define XDS_VERSION_BYTES     32 /* of a resource: a hash in hexadecimal */
 #define XDS_FALLBACK	      15 /* a field like `resources`, which no response has */
+/* The same for empty endpoints, which only an Envoy that has none is to get. */
+#define XDS_STAND_IN 14
 
 enum xds_api { XDS_V2, XDS_V3 };
+
+/* What a build makes. Version 2 has only the first. */
+enum build_scope {
+	SCOPE_TRAFFIC,	/* clusters, endpoints, routes and listeners */
+	SCOPE_SECURITY, /* secrets, and the filters with the rules */
+	SCOPE_COUNT,
+};
+
+static inline enum build_scope
+scope_of(enum xds_resource r)
+{
+	return (r == XDS_SECRETS || r == XDS_FILTERS ? SCOPE_SECURITY
+						     : SCOPE_TRAFFIC);
+}
 
 extern const struct fact_row {
 	const char *name;
 	const struct type *request, *reply;
 } fact_rows[FACT_KIND_COUNT];
 
-/* If both reply and error are empty, the fact has not come yet. */
+/* If both reply and error are empty, the fact has not come yet. If it has both,
+ * the reply may be outdated. */
 struct build_fact {
 	struct slice key; /* from fact_key_put() */
 	struct slice reply;
 	struct slice error;
-	void *owner;   /* for the caller */
-	void *decoded; /* for the build */
-	bool is_used;  /* set by the build */
+	bool is_lasting; /* the error has come several times in a row */
+	void *owner;	 /* for the caller */
+	void *decoded;	 /* for the build */
+	bool is_used;	 /* set by the build */
 };
 
 /* All is lent. */
@@ -93,6 +115,9 @@ struct build_input {
 	struct slice domains[2]; /* of DNS; the second may be empty */
 	struct slice agent_address, agent_wan_address;
 	enum xds_api api;
+	enum build_scope scope;
+	uint32_t
+	    rules_salt; /* unless 0, it makes the rules look new to Envoy */
 	struct build_fact *facts; /* the build sorts them */
 	size_t fact_count;
 	bool allows_by_default;	 /* a source that no intention covers */
@@ -110,11 +135,17 @@ enum build_outcome {
 
 struct build_result {
 	struct arena arena; /* of the texts and `missing` */
+	enum build_scope scope;
 	enum build_outcome outcome;
 	struct slice error;
-	enum error_kind cause;	   /* of the fact that has failed */
-	struct buf warnings;	   /* each ends with a NUL */
-	struct buf omissions;	   /* the warnings of build_warn() */
+	enum error_kind cause; /* of the fact that has failed */
+	struct buf warnings;   /* each ends with a NUL */
+	struct buf omissions;  /* the warnings of build_warn() */
+	struct buf failures;   /* the warnings of parts that have failed */
+	/* The names of the listeners that Envoy is to keep, each with a NUL. An
+	 * empty name stands for all. */
+	struct buf kept_listeners;
+	bool keeps_clusters;	   /* none is to be removed */
 	struct slice service;	   /* of the sidecar, or the gateway's name */
 	struct slice_list missing; /* keys */
 	/* The field `resources` of a response, sorted by name. A resource of

@@ -175,6 +175,16 @@ endpoints_emit(struct build *b, struct slice cluster, struct instances all)
 
 /* --- Clusters. --- */
 
+void
+endpoints_emit_stand_in(struct build *b, struct slice cluster)
+{
+	if (!is_v3(b))
+		return;
+	b->is_stand_in = true;
+	endpoints_emit(b, cluster, (struct instances){ 0 });
+	b->is_stand_in = false;
+}
+
 struct tree *
 cluster_new(struct build *b, struct slice name, struct duration connect_timeout)
 {

@@ -14,7 +14,7 @@
 enum {
 	REQUEST_NODE = 1, REQUEST_TYPE, REQUEST_SUBSCRIBE, REQUEST_UNSUBSCRIBE,
 	    REQUEST_VERSIONS, REQUEST_NONCE, REQUEST_ERROR,
-	RESPONSE_TYPE = 4, RESPONSE_NONCE, RESPONSE_REMOVED,
+	RESPONSE_RESOURCES = 2, RESPONSE_TYPE = 4, RESPONSE_NONCE, RESPONSE_REMOVED,
 	ENTRY_KEY = 1, ENTRY_VALUE,
 };
 /* clang-format on */
@@ -25,7 +25,8 @@ enum {
 struct held {
 	struct idmap_node node;
 	uint8_t version[XDS_VERSION_BYTES]; /* zeros if Envoy lacks it */
-	bool is_built;			    /* the last build has it */
+	bool is_built;	   /* the last build has it, or keeps it */
+	bool was_sent;	   /* on any stream, and not only as a stand-in */
 	unsigned skips;	   /* how many of its forms Envoy has just rejected */
 	uint64_t nonce;	   /* of the response that had it last */
 	uint64_t epoch;	   /* of the type, when its first form was sent */
@@ -103,9 +104,18 @@ delta_deinit(struct delta *d)
 		buf_deinit(&d->types[r].removals);
 		secret_wipe(&d->types[r].resources);
 	}
+	buf_deinit(&d->kept_listeners);
 }
 
 /* --- Requests. --- */
+
+/* Envoy asks for clusters first, unless one of them is warming. That one waits
+ * for endpoints that were lost with the last stream, so all are sent again. */
+static bool
+trusts_versions(const struct delta *d, enum xds_resource r)
+{
+	return (r != XDS_ENDPOINTS || d->types[XDS_CLUSTERS].is_requested);
+}
 
 /* An Envoy that connects again tells what it has from the last stream. */
 static void
@@ -119,7 +129,11 @@ version_take(struct delta *d, enum xds_resource r, struct slice entry)
 	    is_wildcard(r) ? held_get(d, r, name) : held_find(d, r, name);
 
 	d->is_resumed |= r == XDS_CLUSTERS;
-	if (h != NULL && version.size == sizeof(h->version))
+	d->has_old_rules |= r == XDS_FILTERS;
+	if (h == NULL)
+		return;
+	h->was_sent = true;
+	if (trusts_versions(d, r) && version.size == sizeof(h->version))
 		memcpy(h->version, version.data, version.size);
 }
 
@@ -153,14 +167,6 @@ names_take(
 	return (true);
 }
 
-/* Envoy asks for clusters first, unless one of them is warming. That one waits
- * for endpoints that were lost with the last stream, so all are sent again. */
-static bool
-trusts_versions(const struct delta *d, enum xds_resource r)
-{
-	return (r != XDS_ENDPOINTS || d->types[XDS_CLUSTERS].is_requested);
-}
-
 static enum err
 type_take(struct delta *d, enum xds_resource r, struct slice message)
 {
@@ -173,8 +179,7 @@ type_take(struct delta *d, enum xds_resource r, struct slice message)
 	    !(names_take(d, r, message, REQUEST_UNSUBSCRIBE) &&
 		names_take(d, r, message, REQUEST_SUBSCRIBE)))
 		return (ERR_TOO_BIG);
-	if (is_first && trusts_versions(d, r) &&
-	    !names_take(d, r, message, REQUEST_VERSIONS))
+	if (is_first && !names_take(d, r, message, REQUEST_VERSIONS))
 		return (ERR_TOO_BIG);
 	return (ERR_OK);
 }
@@ -312,15 +317,34 @@ delta_retry(struct delta *d)
 	}
 }
 
+static void
+keeps_take(struct delta *d, struct build_result *result)
+{
+	struct buf old = d->kept_listeners;
+
+	d->types[XDS_CLUSTERS].is_due |=
+	    d->keeps_clusters != result->keeps_clusters;
+	d->types[XDS_LISTENERS].is_due |=
+	    !slice_equal(buf_slice(&old), buf_slice(&result->kept_listeners));
+	d->keeps_clusters = result->keeps_clusters;
+	d->kept_listeners = result->kept_listeners;
+	result->kept_listeners = old;
+}
+
 /* The cause of a rejection may lie in another type, but not in endpoints. */
 void
 delta_update(struct delta *d, struct build_result *result)
 {
-	d->was_whole |= result->outcome == BUILD_WHOLE;
+	if (result->scope == SCOPE_TRAFFIC) {
+		keeps_take(d, result);
+		d->was_built = true;
+		d->was_whole |= result->outcome == BUILD_WHOLE;
+	}
 	for (enum xds_resource r = 0; r < XDS_RESOURCE_COUNT; r++) {
 		struct buf old = d->types[r].resources;
 
-		if (slice_equal(
+		if (scope_of(r) != result->scope ||
+		    slice_equal(
 			buf_slice(&old), buf_slice(&result->resources[r])))
 			continue;
 		d->types[r].resources = result->resources[r];
@@ -339,6 +363,29 @@ held_unmark(void *node, void *arg)
 {
 	(void)arg;
 	((struct held *)node)->is_built = false;
+}
+
+/* Mark what the build keeps, and return how many that adds to the marked. */
+static size_t
+kept_mark(struct delta *d, enum xds_resource r, size_t marked)
+{
+	struct slice rest = buf_slice(&d->kept_listeners);
+	size_t all = d->types[r].held.count - marked, count = 0, end;
+
+	if (r == XDS_CLUSTERS)
+		return (d->keeps_clusters ? all : 0);
+	for (; (end = slice_find(rest, '\0', 0)) != SIZE_MAX;
+	     rest = slice_tail(rest, end + 1)) {
+		struct held *h = held_find(d, r, slice_head(rest, end));
+
+		if (end == 0)
+			return (all);
+		if (h == NULL)
+			continue;
+		count += !h->is_built;
+		h->is_built = true;
+	}
+	return (count);
 }
 
 /* Envoy warms a changed cluster until its endpoints come again. */
@@ -388,7 +435,8 @@ changes_put(struct delta *d, enum xds_resource r, size_t most, struct buf *out)
 		struct held *h = is_wildcard(r) ? held_get(d, r, is.key)
 						: held_find(d, r, is.key);
 
-		if (h == NULL || field.number == XDS_FALLBACK)
+		if (h == NULL || field.number == XDS_FALLBACK ||
+		    (field.number == XDS_STAND_IN && h->was_sent))
 			continue;
 		built += !h->is_built;
 		h->is_built = true;
@@ -406,12 +454,14 @@ changes_put(struct delta *d, enum xds_resource r, size_t most, struct buf *out)
 		memcpy(h->version, is.value.data, XDS_VERSION_BYTES);
 		h->nonce = d->nonce + 1;
 		h->epoch = h->skips == 0 ? type->epoch : h->epoch;
-		protobuf_put_bytes(out, field.number, field.bytes);
+		h->was_sent = field.number != XDS_STAND_IN;
+		protobuf_put_bytes(out, RESPONSE_RESOURCES, field.bytes);
 		if (r == XDS_CLUSTERS)
 			endpoints_repeat(d, is.key);
 	}
 	type->is_due = changed > most;
-	type->has_surplus = is_wildcard(r) && type->held.count > built;
+	type->has_surplus =
+	    is_wildcard(r) && type->held.count > built + kept_mark(d, r, built);
 }
 
 struct removal {
@@ -448,9 +498,9 @@ is_settled(const struct delta *d, enum xds_resource r)
 static bool
 may_send(const struct delta *d, enum xds_resource r)
 {
-	if (r == XDS_SECRETS || r == XDS_FILTERS)
+	if (scope_of(r) == SCOPE_SECURITY)
 		return (true);
-	if (d->is_resumed && !d->was_whole)
+	if (!d->was_built || (d->is_resumed && !d->was_whole))
 		return (false);
 	return (r == XDS_CLUSTERS || r == XDS_ENDPOINTS ||
 		is_settled(d, XDS_CLUSTERS));

@@ -5,13 +5,15 @@
  * Order   a resource is sent before any that refers to it. Listeners and routes
  *         wait until Envoy has acknowledged the clusters, which it does when
  *         they can take traffic. A cluster is removed last
+ * Parts   what a build could not make is neither changed nor removed
  * Resume  an Envoy that brings clusters from an earlier stream gets only
  *         secrets and filters until a build is whole
  * Faults  the resources of a rejected response are sent again singly. If one is
  *         rejected alone, its fallbacks (build.h) follow in their order. It is
  *         tried again after each change, since the cause may lie elsewhere
  * Rules   Envoy acknowledges a filter that it has just rejected. So filters go
- *         singly from the start, and never twice without a fallback between
+ *         singly from the start, and never twice without a fallback between.
+ *         For rules from an earlier stream that is not known: see has_old_rules
  * Limits  XDS_NAMES_BYTES_MAX for the names that one Envoy asks for
  * Source  "Incremental xDS" in the documentation of Envoy
  * Tests   tests/httpd/delta_test.c
@@ -44,7 +46,14 @@ struct delta {
 	uint64_t nonce;
 	size_t bytes;	 /* of all that is held */
 	bool is_resumed; /* Envoy has clusters from an earlier stream */
-	bool was_whole;	 /* any build so far */
+	bool was_built;	 /* SCOPE_TRAFFIC has had a build */
+	bool was_whole;	 /* any such build so far */
+	/* Envoy names filters from an earlier stream. It does so even for one
+	 * that it has rejected, so only other content shows whether it has
+	 * them. */
+	bool has_old_rules;
+	bool keeps_clusters; /* these two are from the last build */
+	struct buf kept_listeners;
 };
 
 void delta_init(struct delta *, uint64_t seed);
@@ -61,8 +70,7 @@ void delta_update(struct delta *, struct build_result *);
 void delta_retry(struct delta *); /* all that is rejected */
 /* Append a text and a NUL for each rejection. Returns the rejected_types. */
 unsigned delta_rejections(struct delta *, struct buf *out);
-/* Append the next DeltaDiscoveryResponse, after the first update. Returns false
- * if none is due. */
+/* Append the next DeltaDiscoveryResponse. Returns false if none is due. */
 bool delta_next(struct delta *, struct buf *out);
 
 #endif

@@ -266,6 +266,23 @@ service_emit(struct build *b, struct gateway *g, struct exit e)
 	service_exit_emit(b, g, &unnamed);
 }
 
+/* A service that fails gets no filter chain, so the gateway refuses its
+ * callers.
+ */
+static void
+service_isolate(struct build *b, struct gateway *g, struct exit e,
+    void (*emit)(struct build *, struct gateway *, struct exit))
+{
+	struct slice subject =
+	    FORMAT(b, "the service %.*s", SLICE_ARGS(e.name));
+	size_t matched = g->matched.size;
+	struct part part = part_begin(b);
+
+	emit(b, g, e);
+	if (!part_end(b, &part, subject))
+		g->matched.size = matched;
+}
+
 /* --- Listeners. --- */
 
 static void
@@ -361,9 +378,13 @@ listener_emit(struct build *b, struct slice name, struct service_address at,
 static void
 gateway_finish(struct build *b, struct gateway *g)
 {
+	struct part part = part_begin(b);
+
 	keys_sort(g->matched.data, g->matched.size / sizeof(struct exit),
 	    sizeof(struct exit));
 	binds_each(b, listener_emit, g);
+	if (!part_end(b, &part, SLICE("the listener")))
+		part_keep_listener(b, SLICE(""));
 	buf_deinit(&g->matched);
 }
 
@@ -406,7 +427,8 @@ mesh_gateway_build(struct build *b)
 			datacenter_emit(b, &g, *it);
 	if (list != NULL)
 		EACH(it, list->services)
-			service_emit(b, &g, (struct exit){ .name = it->name });
+			service_isolate(b, &g,
+			    (struct exit){ .name = it->name }, service_emit);
 	gateway_finish(b, &g);
 }
 
@@ -425,38 +447,57 @@ protocol_read(struct build *b, struct exit *e)
 	return (reply != NULL);
 }
 
-/* A service without a certificate is left out, and the others go on. */
+/* A service without a certificate or rules is left out. */
 static void
-link_emit(
-    struct build *b, struct gateway *g, const struct gateway_service *link)
+link_emit(struct build *b, struct gateway *g, struct exit e)
 {
-	struct exit e = {
-		.name = link->service.name, .link = link, .may_use_dns = true
-	};
 	bool has_protocol = !is_v3(b) || protocol_read(b, &e);
 
 	e.leaf =
 	    build_want(b, FACT_LEAF, e.name, &(struct leaf_query){ e.name });
-	if (!intentions_emit(b, e.name, false) || !has_protocol ||
-	    e.leaf == NULL)
-		return;
-	secrets_emit(b, e.leaf);
-	service_emit(b, g, e);
+	if (intentions_have_come(b, e.name, false) && has_protocol &&
+	    e.leaf != NULL)
+		service_emit(b, g, e);
+}
+
+static const struct indexed_gateway_services *
+links_need(struct build *b)
+{
+	struct service_specific_request request = { .service_name =
+							b->service->service };
+
+	return (build_need(b, FACT_LINKS, request.service_name, &request));
 }
 
 void
 terminating_gateway_build(struct build *b)
 {
-	struct service_specific_request request = { .service_name =
-							b->service->service };
-	const struct indexed_gateway_services *links =
-	    build_need(b, FACT_LINKS, request.service_name, &request);
+	const struct indexed_gateway_services *links = links_need(b);
 	struct gateway g = { .is_terminating = true };
 
 	resolvers_need(b, &g);
 	if (links != NULL)
 		EACH(it, links->services)
 			if (slice_equal(it->kind, b->service->kind))
-				link_emit(b, &g, it);
+				service_isolate(b, &g,
+				    (struct exit){ .name = it->service.name,
+					.link = it,
+					.may_use_dns = true },
+				    link_emit);
 	gateway_finish(b, &g);
+}
+
+void
+terminating_gateway_secure(struct build *b)
+{
+	const struct indexed_gateway_services *links = links_need(b);
+
+	if (links == NULL)
+		return;
+	EACH(it, links->services) {
+		if (!slice_equal(it->kind, b->service->kind))
+			continue;
+		leaf_emit(b, it->service.name, (struct slice_list){ 0 }, false);
+		intentions_emit(b, it->service.name, false);
+	}
 }

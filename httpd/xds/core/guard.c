@@ -44,34 +44,51 @@ rules_emit(struct build *b, enum extension filter, struct slice service,
 	build_emit(b, XDS_FILTERS, t);
 }
 
-/* Version 2 asks the agent about each connection, which then needs no server.
- * Version 3 asks only for the rules that its listeners name. */
-bool
-intentions_emit(struct build *b, struct slice service, bool is_needed)
+/* Returns the intentions of a service, or NULL. */
+static const struct intention_matches *
+intentions_read(struct build *b, struct slice service,
+    void *(*read)(struct build *, enum fact_kind, struct slice, void *))
 {
 	struct intention_end end = { SLICE("default"), service };
 	struct intention_match match = { SLICE("destination"), { &end, 1 } };
-	struct intention_query request = { .match = &match };
-	const struct intention_matches *reply;
-	struct rbac rbac = { .trust_domain = b->trust_domain,
-		.allows_by_default = b->input->allows_by_default };
+	const struct intention_matches *reply = read(b, FACT_INTENTIONS,
+	    service, &(struct intention_query){ .match = &match });
 
-	if (!is_v3(b)) {
-		build_keep(b, FACT_INTENTIONS, &request);
-		return (true);
+	if (reply == NULL || reply->matches.count == 1)
+		return (reply);
+	build_refuse(b, SLICE("malformed intentions"));
+	return (NULL);
+}
+
+/* Envoy asks only for the rules that its listeners name. */
+void
+intentions_emit(struct build *b, struct slice service, bool is_needed)
+{
+	struct part part = part_begin(b);
+	const struct intention_matches *reply =
+	    intentions_read(b, service, is_needed ? build_need : build_want);
+	struct rbac rbac = { .trust_domain = b->trust_domain,
+		.allows_by_default = b->input->allows_by_default,
+		.salt = b->input->rules_salt };
+
+	if (reply != NULL) {
+		rbac.intentions = reply->matches.items[0].items;
+		rbac.count = reply->matches.items[0].count;
+		rules_emit(b, EXTENSION_RBAC_TCP, service, rbac);
+		rules_emit(b, EXTENSION_RBAC_HTTP, service, rbac);
 	}
-	reply = is_needed ? build_need(b, FACT_INTENTIONS, service, &request)
-			  : build_want(b, FACT_INTENTIONS, service, &request);
-	if (reply == NULL)
-		return (false);
-	if (reply->matches.count != 1) {
-		build_refuse(b, SLICE("malformed intentions"));
-		return (false);
-	}
-	rbac.intentions = reply->matches.items[0].items;
-	rbac.count = reply->matches.items[0].count;
-	rules_emit(b, EXTENSION_RBAC_TCP, service, rbac);
-	rules_emit(b, EXTENSION_RBAC_HTTP, service, rbac);
+	part_end(b, &part, SLICE("its set of rules"));
+}
+
+/* Version 2 asks the agent about each connection. The intentions are kept at
+ * hand, so that this needs no server. */
+bool
+intentions_have_come(struct build *b, struct slice service, bool is_needed)
+{
+	if (is_v3(b))
+		return (intentions_read(b, service,
+			    is_needed ? build_need : build_want) != NULL);
+	intentions_read(b, service, build_keep);
 	return (true);
 }
 
@@ -194,13 +211,10 @@ authz_put(struct build *b, struct tree *filter)
 static void
 permissions_warn(struct build *b, struct slice service)
 {
-	struct intention_end end = { SLICE("default"), service };
-	struct intention_match match = { SLICE("destination"), { &end, 1 } };
-	struct intention_query request = { .match = &match };
 	const struct intention_matches *reply =
-	    build_keep(b, FACT_INTENTIONS, &request);
+	    intentions_read(b, service, build_keep);
 
-	if (reply == NULL || reply->matches.count != 1)
+	if (reply == NULL)
 		return;
 	EACH(it, reply->matches.items[0])
 		if (it->permissions.count > 0 && build_may_grow(b))

@@ -7,10 +7,17 @@
 #include "common/model/entry_tls.h"
 #include "parts.h"
 
-/* A port, and the services that it leads to. */
+/* A service that a port leads to. */
+struct exposed {
+	const struct gateway_service *link;
+	struct destination to;
+};
+
+/* A port, and those of its services that could be built. */
 struct entrance {
 	const struct ingress_listener *listener;
-	struct destination first;
+	struct slice name; /* of its listeners */
+	TYPE_MEMBER_LIST(exposed, services)
 };
 
 struct ingress {
@@ -117,22 +124,54 @@ domains_put(struct build *b, struct tree *t, const struct gateway_service *link)
 	}
 }
 
-/* Returns whether the link belongs to this port and its chain has come. */
-static bool
-destination_read(struct build *b, const struct entrance *e,
-    const struct gateway_service *link, struct destination *d)
-{
-	if (link->port != e->listener->port)
-		return (false);
-	*d = (struct destination){ link->service.name, e->listener->protocol };
-	d->chain = chain_need(b, &(struct chain_request){ .name = d->id });
-	return (d->chain != NULL);
-}
-
 static struct slice
 routes_name(struct build *b, const struct entrance *e)
 {
 	return (FORMAT(b, "%lld", (long long)e->listener->port));
+}
+
+/* Emit the clusters of a service. Returns false if it is left out. */
+static bool
+link_emit(struct build *b, const struct ingress *in, const struct entrance *e,
+    const struct gateway_service *link, struct destination *d)
+{
+	struct slice subject =
+	    FORMAT(b, "the service %.*s", SLICE_ARGS(link->service.name));
+	struct part part = part_begin(b);
+
+	*d = (struct destination){ link->service.name, e->listener->protocol };
+	d->chain = chain_need(b, &(struct chain_request){ .name = d->id });
+	if (d->chain != NULL) {
+		d->settings = ingress_service_settings(
+		    b, in->entry, ingress_service_find(e->listener, d->id));
+		destination_emit(b, d);
+	}
+	return (part_end(b, &part, subject) && d->chain != NULL);
+}
+
+static void
+routes_emit(struct build *b, const struct entrance *e)
+{
+	struct slice name = routes_name(b, e);
+	struct slice subject =
+	    FORMAT(b, "the route table of port %.*s", SLICE_ARGS(name));
+	struct part part = part_begin(b);
+	struct tree *t = route_table_new(b, name);
+
+	EACH(it, e->services) {
+		struct tree *host, *named = tree_new(&b->trees);
+
+		domains_put(b, named, it->link);
+		if (named->first == NULL)
+			continue;
+		host = route_table_put_host(b, t, it->to.id, it->to.chain);
+		host->last->next = named->first;
+		host->last = named->first;
+		header_changes_put(b, host,
+		    &ingress_service_find(e->listener, it->to.id)->headers);
+	}
+	build_emit(b, XDS_ROUTES, t);
+	part_end(b, &part, subject);
 }
 
 /* A port without services stays closed. */
@@ -141,38 +180,30 @@ entrance_add(struct build *b, struct ingress *in,
     const struct ingress_listener *listener)
 {
 	struct entrance e = { listener };
-	struct destination d;
-	struct tree *t;
+	size_t count = 0;
 
-	EACH(link, in->links->services) {
-		if (!destination_read(b, &e, link, &d))
-			continue;
-		d.settings = ingress_service_settings(
-		    b, in->entry, ingress_service_find(listener, d.id));
-		destination_emit(b, &d);
-		if (e.first.chain == NULL)
-			e.first = d;
-	}
-	if (e.first.chain == NULL)
+	EACH(link, in->links->services)
+		count += link->port == listener->port;
+	if (count == 0)
 		return;
+	e.services.items =
+	    arena_array(&b->arena, count, sizeof(struct exposed));
+	EACH(link, in->links->services) {
+		struct exposed *next = &e.services.items[e.services.count];
+
+		if (link->port != listener->port)
+			continue;
+		e.name = text_or(e.name, link->service.name);
+		if (!link_emit(b, in, &e, link, &next->to))
+			continue;
+		next->link = link;
+		e.services.count++;
+	}
+	if (protocol_is_http(listener->protocol))
+		e.name = listener->protocol;
+	if (protocol_is_http(listener->protocol) && e.services.count > 0)
+		routes_emit(b, &e);
 	in->entrances.items[in->entrances.count++] = e;
-	if (!protocol_is_http(listener->protocol))
-		return;
-	t = route_table_new(b, routes_name(b, &e));
-	EACH(link, in->links->services) {
-		struct tree *host, *named = tree_new(&b->trees);
-
-		if (destination_read(b, &e, link, &d))
-			domains_put(b, named, link);
-		if (named->first == NULL)
-			continue;
-		host = route_table_put_host(b, t, d.id, d.chain);
-		host->last->next = named->first;
-		host->last = named->first;
-		header_changes_put(
-		    b, host, &ingress_service_find(listener, d.id)->headers);
-	}
-	build_emit(b, XDS_ROUTES, t);
 }
 
 static void
@@ -198,13 +229,19 @@ listeners_emit(struct build *b, struct slice name, struct service_address at,
 		struct tree *t, *chain;
 
 		at.port = e->listener->port;
-		t = listener_new(b, is_http ? f.protocol : e->first.id, at);
+		if (e->services.count == 0) {
+			part_keep_listener(
+			    b, build_listener_name(b, e->name, at));
+			continue;
+		}
+		t = listener_new(b, e->name, at);
 		listener_put_direction(b, t, false);
 		chain = tree_at(t, "filter_chains[]");
 		if (is_http)
 			forward_put(b, chain, &f);
 		else
-			destination_put_forward(b, chain, &e->first);
+			destination_put_forward(
+			    b, chain, &e->services.items->to);
 		tls_put(
 		    b, chain, entry_tls_of_listener(in->entry, e->listener));
 		build_emit(b, XDS_LISTENERS, t);
@@ -212,33 +249,55 @@ listeners_emit(struct build *b, struct slice name, struct service_address at,
 }
 
 /* The links have the wildcards resolved. Ports and TLS both come from the
- * entry, so a port never opens without its TLS while the two facts differ. */
-void
-ingress_gateway_build(struct build *b)
+ * entry, so a port never opens without its TLS while the two facts differ.
+ * Returns false if either is missing. */
+static bool
+ingress_read(struct build *b, struct ingress *in)
 {
 	struct slice name = b->service->service;
 	struct config_entry_query request = { .kind = b->service->kind };
 	const struct indexed_config_entries *all =
 	    build_need(b, FACT_ENTRIES, request.kind, &request);
-	struct ingress in = { 0 };
 
-	in.links = build_need(b, FACT_LINKS, name,
-	    &(struct service_specific_request){ .service_name = name });
-	if (all == NULL || in.links == NULL)
-		return;
+	*in = (struct ingress){ .links = build_need(b, FACT_LINKS, name,
+				    &(struct service_specific_request){
+					.service_name = name }) };
+	if (all == NULL || in->links == NULL)
+		return (false);
 	EACH(it, all->entries)
 		if (slice_equal_fold(it->name, name))
-			in.entry = it;
-	if (in.entry == NULL) {
+			in->entry = it;
+	if (in->entry == NULL && b->input->scope == SCOPE_TRAFFIC)
 		build_remark(
 		    b, FORMAT(b, "no ingress-gateway entry has the name %.*s",
 			   SLICE_ARGS(name)));
+	return (in->entry != NULL);
+}
+
+void
+ingress_gateway_build(struct build *b)
+{
+	struct ingress in;
+	struct part part;
+
+	if (!ingress_read(b, &in))
 		return;
-	}
-	build_need_leaf(b, name, dns_names_of(b, &in));
+	build_need_leaf(b, b->service->service, dns_names_of(b, &in));
 	in.entrances.items = arena_array(
 	    &b->arena, in.entry->listeners.count, sizeof(struct entrance));
 	EACH(it, in.entry->listeners)
 		entrance_add(b, &in, it);
+	part = part_begin(b);
 	binds_each(b, listeners_emit, &in);
+	if (!part_end(b, &part, SLICE("the listener of each port")))
+		part_keep_listener(b, SLICE(""));
+}
+
+void
+ingress_gateway_secure(struct build *b)
+{
+	struct ingress in;
+
+	if (ingress_read(b, &in))
+		leaf_emit(b, b->service->service, dns_names_of(b, &in), true);
 }

@@ -56,10 +56,9 @@ struct tree *
 listener_new(struct build *b, struct slice name, struct service_address at)
 {
 	struct tree *t = tree_new(&b->trees);
-	struct slice whole = FORMAT(b, "%.*s:%.*s:%lld", SLICE_ARGS(name),
-	    SLICE_ARGS(at.address), (long long)at.port);
+	struct slice whole = build_listener_name(b, name, at);
 
-	tree_text(t, "name", build_name(b, whole));
+	tree_text(t, "name", whole);
 	b->is_unfit = !address_fit(b, &at, SLICE("the address"), name) ||
 		      (is_v3(b) && !is_first(b, whole, at));
 	address_put(t, at);

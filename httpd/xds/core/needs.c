@@ -63,7 +63,8 @@ build_may_grow(struct build *b)
 {
 	if (b->result->outcome >= BUILD_UNAVAILABLE)
 		return (false);
-	if (b->arena.size + b->trees.size + b->result->arena.size <=
+	if (b->arena.size + b->other_bytes + b->trees.size +
+		b->result->arena.size <=
 	    XDS_BUILD_BYTES_MAX)
 		return (true);
 	build_refuse(b, FORMAT(b,
@@ -97,10 +98,17 @@ build_warn(struct build *b, struct slice text)
 	build_remark(b, text);
 }
 
+void
+build_report(struct build *b, struct slice text)
+{
+	warning_add(&b->result->failures, text);
+	build_remark(b, text);
+}
+
 bool
 build_claim(struct build *b, struct slice key)
 {
-	struct idmap_node *node = arena_alloc(&b->arena, sizeof(*node));
+	struct idmap_node *node = arena_alloc(&b->result->arena, sizeof(*node));
 
 	node->id = hash_bytes(0, key);
 	if (idmap_get(&b->claims, node->id) != NULL)
@@ -115,6 +123,14 @@ build_name(struct build *b, struct slice name)
 	if (slice_is(name, "*") || slice_starts_with(name, SLICE("xdstp:")))
 		return (is_v3(b) ? FORMAT(b, "~%.*s", SLICE_ARGS(name)) : name);
 	return (name);
+}
+
+struct slice
+build_listener_name(
+    struct build *b, struct slice name, struct service_address at)
+{
+	return (build_name(b, FORMAT(b, "%.*s:%.*s:%lld", SLICE_ARGS(name),
+				  SLICE_ARGS(at.address), (long long)at.port)));
 }
 
 /* --- Facts. --- */
@@ -163,6 +179,22 @@ fact_use(struct build *b, enum fact_kind kind, void *request)
 	return (NULL);
 }
 
+/* Say that a fact may be outdated. That is a fault if it decides who may call.
+ * Only one scope says so, although both read such facts. */
+static void
+outdated_note(struct build *b, enum fact_kind kind, struct slice subject,
+    struct slice error)
+{
+	struct slice text = FORMAT(b, "cannot refresh %s for %.*s: %.*s",
+	    fact_rows[kind].name, SLICE_ARGS(subject), SLICE_ARGS(error));
+
+	if (kind != FACT_INTENTIONS && b->input->scope == SCOPE_TRAFFIC)
+		build_warn(b, text);
+	else if (kind == FACT_INTENTIONS &&
+		 (b->input->scope == SCOPE_SECURITY || !is_v3(b)))
+		build_report(b, text);
+}
+
 static void *
 fact_read(struct build *b, enum fact_kind kind, struct slice subject,
     void *request, bool is_needed)
@@ -192,6 +224,8 @@ fact_read(struct build *b, enum fact_kind kind, struct slice subject,
 			(kind == FACT_ENTRIES ? build_warn : build_refuse)(
 			    b, FORMAT(b, "unsupported: %.*s", SLICE_ARGS(why)));
 	}
+	if (fact->decoded != NULL && fact->is_lasting)
+		outdated_note(b, kind, subject, fact->error);
 	if (fact->decoded != NULL)
 		return (fact->decoded);
 	if (kind == FACT_ENTRIES && error_kind(fact->error) == ERROR_NO_MESH)
@@ -203,6 +237,8 @@ fact_read(struct build *b, enum fact_kind kind, struct slice subject,
 		b->result->cause = error_kind(fact->error);
 	if (is_needed)
 		build_worsen(b, BUILD_UNAVAILABLE, why);
+	else if (fact->is_lasting && b->input->scope == SCOPE_TRAFFIC)
+		build_warn(b, why);
 	else
 		build_remark(b, why);
 	return (NULL);
@@ -223,11 +259,12 @@ build_want(
 }
 
 void *
-build_keep(struct build *b, enum fact_kind kind, void *request)
+build_keep(
+    struct build *b, enum fact_kind kind, struct slice subject, void *request)
 {
 	const struct build_fact *fact = fact_use(b, kind, request);
 
 	if (fact == NULL || fact->reply.size == 0)
 		return (NULL);
-	return (build_want(b, kind, SLICE(""), request));
+	return (build_want(b, kind, subject, request));
 }

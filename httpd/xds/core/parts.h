@@ -13,18 +13,20 @@ struct build {
 	const struct build_input *input;
 	struct build_result *result;
 	struct arena arena; /* of decoded facts, and names */
+	struct buf arenas;  /* struct arena: those of finished parts */
+	size_t other_bytes; /* in these, and in those of the enclosing parts */
 	struct arena trees; /* of the one resource that is being made */
 	struct buf scratch;
 	struct buf forms;   /* of that resource: the first, and its fallbacks */
 	bool is_unfit;	    /* that resource is left out */
+	bool is_stand_in;   /* that resource goes as XDS_STAND_IN */
 	struct buf missing; /* struct slice */
-	struct idmap claims;
+	struct idmap claims; /* its nodes are in the arena of the result */
 	struct buf emitted[XDS_RESOURCE_COUNT]; /* struct pair: name, bytes */
 	const struct agent_service *service;	/* the proxy or gateway */
 	const struct json *settings;		/* its Proxy.Config */
 	struct slice trust_domain;
-	struct slice roots; /* as PEM */
-	bool has_roots_secret;
+	struct slice roots;	 /* as PEM */
 	struct issued_cert leaf; /* of a sidecar or an ingress gateway */
 };
 
@@ -79,7 +81,8 @@ void *build_want(
     struct build *, enum fact_kind, struct slice subject, void *request);
 /* Follow a fact without waiting for it, so that others find it at hand. Returns
  * NULL if it has not come. */
-void *build_keep(struct build *, enum fact_kind, void *request);
+void *build_keep(
+    struct build *, enum fact_kind, struct slice subject, void *request);
 /* Only the worst outcome counts, with its first reason. */
 void build_worsen(struct build *, enum build_outcome, struct slice why);
 /* Say what is left out or ignored, and why. The text is logged, and is the
@@ -88,13 +91,40 @@ void build_warn(struct build *, struct slice text);
 /* Only log: it may pass by itself, or nothing is left out. */
 void build_remark(struct build *, struct slice text);
 void build_refuse(struct build *, struct slice why);
+/* Say what Envoy does not get, although it needs it. The text is logged, and is
+ * a fault. */
+void build_report(struct build *, struct slice text);
 /* Returns false if the build has failed, or fails now for its size. Loops that
  * multiply their input ask this. */
 bool build_may_grow(struct build *);
 /* Returns true only the first time for a key: Envoy takes some things once. */
 bool build_claim(struct build *, struct slice key);
+/* Returns the name that listener_new() gives. */
+struct slice build_listener_name(
+    struct build *, struct slice name, struct service_address);
 /* Returns a resource's name, changed if it is a URI or a wildcard to Envoy. */
 struct slice build_name(struct build *, struct slice);
+
+/* --- isolation.c --- */
+
+/* The state of a build before one of its parts. */
+struct part {
+	enum build_outcome outcome;
+	struct slice error;
+	struct arena arena;
+	size_t emitted[XDS_RESOURCE_COUNT];
+};
+
+/* In version 3, what goes wrong between these two calls harms only that part.
+ * If it has failed or must wait, part_end() drops what it has emitted and what
+ * it has allocated, and returns false. `subject` must be older than the part.
+ */
+struct part part_begin(struct build *);
+bool part_end(struct build *, const struct part *, struct slice subject);
+/* Let Envoy keep the listener of a part that has failed. An empty name keeps
+ * all, for a part that does not know the names. */
+void part_keep_listener(struct build *, struct slice name);
+void parts_deinit(struct build *);
 
 /* --- resources.c --- */
 
@@ -158,6 +188,9 @@ void address_put(struct tree *, struct service_address);
 struct tree *endpoints_put(struct build *, struct tree *, struct instances,
     const struct instances *behind);
 void endpoints_emit(struct build *, struct slice cluster, struct instances);
+/* For a cluster whose instances are not known. Envoy would wait 15 s for them,
+ * and hold back all other clusters meanwhile. */
+void endpoints_emit_stand_in(struct build *, struct slice cluster);
 struct tree *cluster_new(
     struct build *, struct slice name, struct duration connect_timeout);
 /* Let a cluster get its endpoints from the agent. */
@@ -182,9 +215,11 @@ void balancer_put_source(
 /* Fill in b->leaf. */
 void build_need_leaf(
     struct build *, struct slice service, struct slice_list dns_names);
-/* In version 3, emit a leaf and the roots as resources of their own. So new
- * ones change no cluster and drain no listener. */
-void secrets_emit(struct build *, const struct issued_cert *);
+/* In version 3, leaves and roots are resources of their own. So new ones change
+ * no cluster and drain no listener. */
+void leaf_emit(struct build *, struct slice service,
+    struct slice_list dns_names, bool is_needed);
+void roots_emit(struct build *);
 /* Returns the mesh entry, or an empty one. NULL if it has not come, or if some
  * servers are too old for its kind. */
 const struct config_entry *mesh_need(struct build *);
@@ -281,9 +316,11 @@ void binds_each(struct build *, bind_fn *emit, const void *arg);
 
 /* --- guard.c --- */
 
-/* Emit the rules for guard_put(). Returns false if the intentions have not come
- * or have failed; if they are needed, nothing is sent then. */
-bool intentions_emit(struct build *, struct slice service, bool is_needed);
+/* Emit the rules for guard_put(). */
+void intentions_emit(struct build *, struct slice service, bool is_needed);
+/* Returns whether there are such rules, so that a listener may refer to them.
+ */
+bool intentions_have_come(struct build *, struct slice service, bool is_needed);
 /* Offer HTTP/2 in the TLS of a filter chain, if its filters speak it. */
 void alpn_put(struct build *, struct tree *chain);
 /* Let a filter chain take only clients that have a certificate and are allowed
@@ -312,6 +349,11 @@ struct tree *route_table_new(struct build *, struct slice name);
 struct tree *route_table_put_host(
     struct build *, struct tree *, struct slice name, const struct chain *);
 
+/* --- route_fallbacks.c --- */
+
+/* Add the fallbacks of a table to its forms, if Envoy rejects any routes. */
+void route_table_offer(struct build *, struct tree *);
+
 /* --- upstream.c --- */
 
 /* A service or prepared query to which the proxy sends traffic. */
@@ -339,11 +381,15 @@ const struct ingress_service *ingress_service_find(
 const struct json *ingress_service_settings(struct build *,
     const struct config_entry *, const struct ingress_service *);
 
-/* --- sidecar.c, gateway.c, ingress.c: one function for each kind. --- */
+/* --- sidecar.c, gateway.c, ingress.c: a function for each kind and scope. ---
+ */
 
 void sidecar_build(struct build *);
 void mesh_gateway_build(struct build *);
 void terminating_gateway_build(struct build *);
 void ingress_gateway_build(struct build *);
+void sidecar_secure(struct build *);
+void terminating_gateway_secure(struct build *);
+void ingress_gateway_secure(struct build *);
 
 #endif

@@ -125,12 +125,22 @@ others_put(struct rbac *r, struct tree *t, const struct sources *s)
 		tree_bool(RBAC_ALL(t), "any", true);
 }
 
+static struct tree *
+policy_new(const struct rbac *r, struct tree *rules)
+{
+	struct slice name = SLICE("intentions");
+
+	if (r->salt != 0)
+		name = arena_printf(rules->arena, "intentions-%08x", r->salt);
+	return (tree_member(tree_at(rules, "policies"), name));
+}
+
 /* The action of the rules is ALLOW, so what they do not match is denied. */
 void
 rbac_put(struct rbac *r, struct tree *rules)
 {
 	const struct sources s = sources_find(r, rules->arena);
-	struct tree *policy = tree_at(rules, "policies.intentions");
+	struct tree *policy = policy_new(r, rules);
 	struct tree *t = tree_at(policy, "principals[]");
 	struct tree *domain = id_matcher(RBAC_ALL(t)), *passes;
 

@@ -20,7 +20,8 @@ struct rbac {
 	size_t count;
 	struct slice trust_domain;
 	bool allows_by_default;
-	bool is_http; /* without it, an intention with Permissions denies */
+	uint32_t salt; /* unless 0, it is a part of the policy's name */
+	bool is_http;  /* without it, an intention with Permissions denies */
 	bool denies_patterns; /* each source whose Permissions have one */
 	/* Result: a source that is denied because Envoy could not read one of
 	 * its Permissions, or NULL. */

@@ -10,8 +10,6 @@
 #include "encode.h"
 #include "parts.h"
 
-#define FORMS_BYTES_MAX (8 << 20) /* of one route table */
-
 enum { RESPONSE_RESOURCES = 2, ANY_TYPE_URL = 1, ANY_VALUE = 2 };
 enum { RESOURCE_VERSION = 1, RESOURCE_CONTENT, RESOURCE_NAME };
 
@@ -63,10 +61,10 @@ any_put(struct buf *out, unsigned number, struct slice url, struct slice value)
 
 /* The version is a hash, so it stays the same when httpd restarts. */
 static void
-versioned_put(struct buf *out, struct slice url, const struct pair *resource)
+versioned_put(struct buf *out, unsigned number, struct slice url,
+    const struct pair *resource)
 {
-	size_t start = protobuf_open(
-	    out, out->size == 0 ? RESPONSE_RESOURCES : XDS_FALLBACK);
+	size_t start = protobuf_open(out, number);
 	size_t version = protobuf_open(out, RESOURCE_VERSION);
 	uint8_t hash[BLAKE2B_BYTES];
 
@@ -94,10 +92,13 @@ form_add(struct build *b, enum xds_resource r, const struct tree *t)
 	form.value = buf_slice(&b->scratch);
 	if (!is_v3(b))
 		any_put(&b->forms, RESPONSE_RESOURCES, url, form.value);
-	else if (b->forms.size == 0 ||
-		 memmem(b->forms.data, b->forms.size, form.value.data,
+	else if (b->forms.size == 0)
+		versioned_put(&b->forms,
+		    b->is_stand_in ? XDS_STAND_IN : RESPONSE_RESOURCES, url,
+		    &form);
+	else if (memmem(b->forms.data, b->forms.size, form.value.data,
 		     form.value.size) == NULL)
-		versioned_put(&b->forms, url, &form);
+		versioned_put(&b->forms, XDS_FALLBACK, url, &form);
 	return (form.key);
 }
 
@@ -109,33 +110,13 @@ build_offer(struct build *b, enum xds_resource r, const struct tree *t)
 	return (b->input->rejected_types & 1U << r);
 }
 
-/* The services on a port of an ingress gateway share a table. Each fallback
- * lacks the routes of one, so that the others get their changes. */
-static void
-hosts_spare(struct build *b, struct tree *table)
-{
-	const struct tree *hosts = tree_member(table, SLICE("virtual_hosts"));
-
-	for (struct tree *h = hosts->first;
-	     hosts->first != hosts->last && h != NULL; h = h->next) {
-		struct tree *routes = tree_member(h, SLICE("routes"));
-		struct tree *first = routes->first;
-
-		routes->kind = JSON_ARRAY;
-		routes->first = NULL;
-		if (b->forms.size < FORMS_BYTES_MAX)
-			build_offer(b, XDS_ROUTES, table);
-		routes->first = first;
-	}
-}
-
 void
 build_emit(struct build *b, enum xds_resource resource, struct tree *t)
 {
 	struct pair emitted = { form_add(b, resource, t) };
 
 	if (resource == XDS_ROUTES)
-		hosts_spare(b, t);
+		route_table_offer(b, t);
 	if (resource == XDS_LISTENERS && logs_strip(b, t))
 		build_offer(b, resource, t);
 	emitted.value = arena_copy(&b->arena, buf_slice(&b->forms));

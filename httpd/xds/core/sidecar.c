@@ -179,6 +179,8 @@ static void
 path_emit(struct build *b, const struct expose_path *p)
 {
 	const char *label = letters_and_digits(b, p->path);
+	const struct slice name = FORMAT(b, "exposed_path_%s", label);
+	const struct service_address at = { bind_address(b), p->listener_port };
 	struct forward f = {
 		.protocol = text_or(p->protocol, SLICE("http")),
 		.stat_prefix = "",
@@ -187,19 +189,50 @@ path_emit(struct build *b, const struct expose_path *p)
 		.path = p->path,
 		.is_inbound = true,
 	};
+	struct part part = part_begin(b);
 	struct tree *t, *chain;
 
 	/* Consul takes "HTTP" for TCP, and so exposes the whole port. */
 	f.protocol = arena_lower(&b->arena, f.protocol);
 	f.cluster = exposed_cluster_emit(b, p->local_path_port, f.protocol);
-	t = listener_new(b, FORMAT(b, "exposed_path_%s", label),
-	    (struct service_address){ bind_address(b), p->listener_port });
+	t = listener_new(b, name, at);
 	listener_put_direction(b, t, true);
 	chain = tree_at(t, "filter_chains[]");
 	forward_put(b, chain, &f);
 	if (p->parsed_from_check)
 		sources_put(b, chain);
 	build_emit(b, XDS_LISTENERS, t);
+	if (!part_end(b, &part, name))
+		part_keep_listener(b, build_listener_name(b, name, at));
+}
+
+/* --- The whole sidecar. --- */
+
+static void
+local_cluster_emit(struct build *b, struct slice protocol)
+{
+	struct part part = part_begin(b);
+	struct tree *t = build_custom(
+	    b, XDS_CLUSTERS, b->settings, "envoy_local_cluster_json");
+
+	if (t == NULL)
+		t = local_cluster(b, LOCAL_APP, protocol,
+		    b->service->proxy->local_service_port);
+	build_emit(b, XDS_CLUSTERS, t);
+	part_end(b, &part, SLICE("the cluster of the local service"));
+}
+
+/* After a failure all listeners stay: a user's own may have any name. */
+static void
+inbound_emit(struct build *b, struct slice protocol)
+{
+	struct part part = part_begin(b);
+
+	intentions_have_come(
+	    b, b->service->proxy->destination_service_name, true);
+	public_listener_emit(b, protocol);
+	if (!part_end(b, &part, SLICE("the public listener")))
+		part_keep_listener(b, SLICE(""));
 }
 
 void
@@ -208,19 +241,22 @@ sidecar_build(struct build *b)
 	const struct connect_proxy_config *p = b->service->proxy;
 	struct slice protocol =
 	    setting_word(b, setting(b->settings, "protocol"));
-	struct tree *t = build_custom(
-	    b, XDS_CLUSTERS, b->settings, "envoy_local_cluster_json");
 
-	if (t == NULL)
-		t = local_cluster(
-		    b, LOCAL_APP, protocol, p->local_service_port);
-	build_emit(b, XDS_CLUSTERS, t);
+	local_cluster_emit(b, protocol);
 	build_need_leaf(
 	    b, p->destination_service_name, (struct slice_list){ 0 });
-	intentions_emit(b, p->destination_service_name, true);
-	public_listener_emit(b, protocol);
+	inbound_emit(b, protocol);
 	EACH(it, p->upstreams)
 		upstream_emit(b, it);
 	EACH(it, p->expose.paths)
 		path_emit(b, it);
+}
+
+void
+sidecar_secure(struct build *b)
+{
+	struct slice service = b->service->proxy->destination_service_name;
+
+	leaf_emit(b, service, (struct slice_list){ 0 }, true);
+	intentions_emit(b, service, true);
 }

@@ -70,23 +70,31 @@ leaf_secret(struct build *b, const struct issued_cert *leaf)
 }
 
 void
-secrets_emit(struct build *b, const struct issued_cert *leaf)
+roots_emit(struct build *b)
 {
-	struct tree *t;
+	struct tree *t = tree_new(&b->trees);
 
-	if (!is_v3(b))
-		return;
-	t = tree_new(&b->trees);
-	tree_text(t, "name", leaf_secret(b, leaf));
-	pair_put(tree_at(t, "tls_certificate"), leaf);
-	build_emit(b, XDS_SECRETS, t);
-	if (b->has_roots_secret)
-		return;
-	b->has_roots_secret = true;
-	t = tree_new(&b->trees);
 	tree_text(t, "name", ROOTS_SECRET);
 	tree_text(t, "validation_context.trusted_ca.inline_string", b->roots);
 	build_emit(b, XDS_SECRETS, t);
+}
+
+void
+leaf_emit(struct build *b, struct slice service, struct slice_list dns_names,
+    bool is_needed)
+{
+	struct part part = part_begin(b);
+	const struct issued_cert *leaf = (is_needed ? build_need : build_want)(
+	    b, FACT_LEAF, service, &(struct leaf_query){ service, dns_names });
+
+	if (leaf != NULL) {
+		struct tree *t = tree_new(&b->trees);
+
+		tree_text(t, "name", leaf_secret(b, leaf));
+		pair_put(tree_at(t, "tls_certificate"), leaf);
+		build_emit(b, XDS_SECRETS, t);
+	}
+	part_end(b, &part, SLICE("its certificate"));
 }
 
 void
@@ -96,10 +104,8 @@ build_need_leaf(
 	const struct issued_cert *leaf = build_need(
 	    b, FACT_LEAF, service, &(struct leaf_query){ service, dns_names });
 
-	if (leaf == NULL)
-		return;
-	b->leaf = *leaf;
-	secrets_emit(b, leaf);
+	if (leaf != NULL)
+		b->leaf = *leaf;
 }
 
 static void

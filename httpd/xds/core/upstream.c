@@ -262,6 +262,8 @@ destination_emit(struct build *b, const struct destination *d)
 		    node->value.balancer);
 		if (all.items[0].is_known)
 			choices_emit(b, name, all);
+		else
+			endpoints_emit_stand_in(b, name);
 	}
 }
 
@@ -353,6 +355,8 @@ query_emit(struct build *b, const struct upstream *u, struct destination *d)
 		NULL);
 	if (reply != NULL)
 		endpoints_emit(b, name, INSTANCES(reply->nodes));
+	else
+		endpoints_emit_stand_in(b, name);
 }
 
 static void
@@ -410,32 +414,46 @@ custom_cluster_follow(struct build *b, struct destination *d)
 	d->query_cluster = tree_find(t, SLICE("name"))->text;
 }
 
+static void
+upstream_listener_emit(
+    struct build *b, struct destination *d, struct service_address at)
+{
+	struct tree *t;
+
+	if (is_v3(b))
+		custom_cluster_follow(b, d);
+	if ((t = custom_of(b, d, XDS_LISTENERS)) == NULL) {
+		t = listener_new(b, d->id, at);
+		listener_put_direction(b, t, false);
+		listener_put_balance(
+		    b, t, setting(d->settings, "balance_outbound_connections"));
+		destination_put_forward(b, tree_at(t, "filter_chains[]"), d);
+	}
+	build_emit(b, XDS_LISTENERS, t);
+}
+
 void
 upstream_emit(struct build *b, const struct upstream *u)
 {
 	bool is_query = slice_is(u->destination_type, "prepared_query");
-	struct destination d = { .id = id_of(b, u, is_query),
-		.settings = settings_read(b, &u->config) };
+	struct destination d = { .id = id_of(b, u, is_query) };
 	const struct service_address at = { text_or(u->local_bind_address,
 						SLICE("127.0.0.1")),
 		u->local_bind_port };
-	struct tree *t;
+	struct slice subject = FORMAT(b, "the upstream %.*s", SLICE_ARGS(d.id));
+	struct part part = part_begin(b);
+	bool is_custom;
 
+	d.settings = settings_read(b, &u->config);
 	d.protocol = setting_word(b, setting(d.settings, "protocol"));
+	is_custom = setting(d.settings, "envoy_listener_json") != NULL;
 	if (is_query)
 		query_emit(b, u, &d);
 	else
 		service_emit(b, u, &d);
-	if (!is_query && d.chain == NULL)
-		return;
-	if (is_v3(b))
-		custom_cluster_follow(b, &d);
-	if ((t = custom_of(b, &d, XDS_LISTENERS)) == NULL) {
-		t = listener_new(b, d.id, at);
-		listener_put_direction(b, t, false);
-		listener_put_balance(
-		    b, t, setting(d.settings, "balance_outbound_connections"));
-		destination_put_forward(b, tree_at(t, "filter_chains[]"), &d);
-	}
-	build_emit(b, XDS_LISTENERS, t);
+	if (is_query || d.chain != NULL)
+		upstream_listener_emit(b, &d, at);
+	if (!part_end(b, &part, subject))
+		part_keep_listener(b,
+		    is_custom ? SLICE("") : build_listener_name(b, d.id, at));
 }

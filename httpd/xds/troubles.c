@@ -1,0 +1,160 @@
+/* The conditions of Envoy proxies; see troubles.h. */
+#include <stdlib.h>
+
+#include "common/base/xmalloc.h"
+#include "common/metrics/condition.h"
+#include "troubles.h"
+
+#define CAUSES_MAX 8 /* conditions of one kind */
+
+static const enum status_fault_kind kinds[TROUBLE_COUNT] = {
+	[TROUBLE_REJECTED] = FAULT_PROXY_REJECTS,
+	[TROUBLE_TRAFFIC_FAILS] = FAULT_PROXY_REJECTS,
+	[TROUBLE_SECURITY_FAILS] = FAULT_PROXY_FROZEN,
+	[TROUBLE_TRAFFIC_OMITS] = FAULT_PROXY_OMITS,
+	[TROUBLE_SECURITY_OMITS] = FAULT_PROXY_OMITS,
+};
+
+struct troubles {
+	LIST_ENTRY(troubles) link;
+	struct httpd *httpd; /* lent */
+	struct arena arena;
+	struct slice proxy_id, service;
+	struct buf texts[TROUBLE_COUNT];
+	ev_timer end; /* runs once the stream has ended */
+};
+
+/* The conditions of one kind, while they are gathered. */
+struct causes {
+	struct arena arena;
+	struct slice texts[CAUSES_MAX];
+	struct slice with_proxies[CAUSES_MAX];
+	const struct troubles *last_named[CAUSES_MAX];
+	size_t count;
+};
+
+static void
+cause_add(struct causes *all, const struct troubles *t, struct slice text)
+{
+	size_t i = 0;
+
+	while (i < all->count && !slice_equal(all->texts[i], text))
+		i++;
+	if (i == CAUSES_MAX)
+		return;
+	if (i == all->count)
+		all->texts[all->count++] = all->with_proxies[i] = text;
+	if (all->last_named[i] != t &&
+	    all->with_proxies[i].size < NAME_BYTES_MAX)
+		all->with_proxies[i] = arena_printf(&all->arena,
+		    "%.*s; for %.*s of %.*s", SLICE_ARGS(all->with_proxies[i]),
+		    SLICE_ARGS(t->proxy_id), SLICE_ARGS(t->service));
+	all->last_named[i] = t;
+}
+
+static void
+causes_add(struct causes *all, const struct troubles *t, struct slice texts)
+{
+	size_t end;
+
+	while ((end = slice_find(texts, '\0', 0)) != SIZE_MAX) {
+		cause_add(all, t, slice_head(texts, end));
+		texts = slice_tail(texts, end + 1);
+	}
+}
+
+static void
+publish(struct httpd *h, enum status_fault_kind kind)
+{
+	struct causes all = { 0 };
+	const struct troubles *t;
+
+	LIST_FOREACH(t, &h->xds.troubles, link)
+		for (enum trouble i = 0; i < TROUBLE_COUNT; i++)
+			if (kinds[i] == kind)
+				causes_add(&all, t, buf_slice(&t->texts[i]));
+	condition_set(kind, all.with_proxies, all.count);
+	arena_deinit(&all.arena);
+}
+
+void
+troubles_set(struct troubles *t, enum trouble which, struct slice texts)
+{
+	if (slice_equal(buf_slice(&t->texts[which]), texts))
+		return;
+	buf_deinit(&t->texts[which]);
+	buf_put_slice(&t->texts[which], texts);
+	publish(t->httpd, kinds[which]);
+}
+
+void
+troubles_free(struct troubles *t)
+{
+	if (t == NULL)
+		return;
+	for (enum trouble i = 0; i < TROUBLE_COUNT; i++)
+		troubles_set(t, i, SLICE(""));
+	LIST_REMOVE(t, link);
+	ev_timer_stop(t->httpd->daemon->loop, &t->end);
+	arena_deinit(&t->arena);
+	free(t);
+}
+
+static void
+on_end(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	(void)loop;
+	(void)events;
+	troubles_free(timer->data);
+}
+
+/* Returns what an ended stream of this proxy has left, or NULL. */
+static struct troubles *
+left_find(struct httpd *h, struct slice proxy_id)
+{
+	struct troubles *t;
+
+	LIST_FOREACH(t, &h->xds.troubles, link)
+		if (ev_is_active(&t->end) && slice_equal(t->proxy_id, proxy_id))
+			return (t);
+	return (NULL);
+}
+
+struct troubles *
+troubles_new(struct httpd *h, struct slice proxy_id, struct slice service)
+{
+	struct troubles *t = xcalloc(1, sizeof(*t));
+
+	t->httpd = h;
+	t->proxy_id = arena_copy(&t->arena, proxy_id);
+	t->service = arena_copy(&t->arena, service);
+	ev_timer_init(&t->end, on_end, 0, 0);
+	t->end.data = t;
+	LIST_INSERT_HEAD(&h->xds.troubles, t, link);
+	return (t);
+}
+
+void
+troubles_supersede(const struct troubles *t)
+{
+	troubles_free(left_find(t->httpd, t->proxy_id));
+}
+
+void
+troubles_leave(struct troubles *t, enum trouble which, struct slice text)
+{
+	text = arena_printf(&t->arena, "%.*s%c", SLICE_ARGS(text), 0);
+	for (enum trouble i = 0; i < TROUBLE_COUNT; i++)
+		troubles_set(t, i, i == which ? text : SLICE(""));
+	troubles_supersede(t);
+	httpd_timer_set(t->httpd, &t->end, XDS_RECONNECT);
+}
+
+void
+troubles_prolong(struct httpd *h, struct slice proxy_id)
+{
+	struct troubles *t = left_find(h, proxy_id);
+
+	if (t != NULL)
+		httpd_timer_set(h, &t->end, XDS_RECONNECT);
+}

@@ -1,0 +1,44 @@
+/*
+ * Turns what is wrong with the configuration of each Envoy into the conditions
+ * proxy-frozen, proxy-rejects and proxy-omits. Proxies that have the same
+ * trouble share one condition.
+ *
+ * Tests  tests/envoy/rejects_test.py, tests/envoy/isolation_test.py
+ */
+#ifndef HTTPD_XDS_TROUBLES_H
+#define HTTPD_XDS_TROUBLES_H
+
+#include "httpd/httpd.h"
+#include "httpd/xds/core/build.h"
+
+/* Envoy connects again within 30 s. */
+#define XDS_RECONNECT SECONDS(40)
+
+enum trouble {
+	TROUBLE_REJECTED,	/* by Envoy */
+	TROUBLE_TRAFFIC_FAILS,	/* a part of that scope is not updated */
+	TROUBLE_SECURITY_FAILS, /* likewise */
+	TROUBLE_TRAFFIC_OMITS,	/* something in that scope is left out */
+	TROUBLE_SECURITY_OMITS, /* likewise */
+	TROUBLE_COUNT,
+};
+
+/* Those of one stream. */
+struct troubles;
+
+struct troubles *troubles_new(
+    struct httpd *, struct slice proxy_id, struct slice service);
+/* Replace the troubles of one sort. Each text ends with a NUL. */
+void troubles_set(struct troubles *, enum trouble, struct slice texts);
+void troubles_free(struct troubles *); /* NULL is fine */
+/* The stream ends because of this text. It becomes the only trouble, and lasts
+ * until the proxy is served again, or Envoy seems to be gone. The caller must
+ * not use the troubles again. */
+void troubles_leave(struct troubles *, enum trouble, struct slice text);
+/* The proxy is served again, so what an ended stream has left is over. */
+void troubles_supersede(const struct troubles *);
+/* Another stream of this proxy has failed, so what the last has left goes on.
+ */
+void troubles_prolong(struct httpd *, struct slice proxy_id);
+
+#endif
