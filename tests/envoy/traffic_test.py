@@ -200,7 +200,9 @@ def deltas(_, mesh):
     follow(mesh)
     # Each stream begins with the changes of clusters and of listeners, even if there are none.
     lists = {"cluster_manager.cds.update_success", "listener_manager.lds.update_success"}
-    same({name for name in changed(before) - endpoints - lists if "leaf" not in name}, set())
+    # It also has new leaves, and the rules, which Envoy may have rejected unnoticed.
+    others = changed(before) - endpoints - lists
+    same({name for name in others if "leaf" not in name and "intentions" not in name}, set())
 
 
 @contextlib.contextmanager
