@@ -77,6 +77,7 @@ struct settings {
 struct bootstrap {
 	const char *proxy_id, *cluster, *name_space, *envoy_version, *token;
 	const struct formats *formats;
+	bool judges_callers; /* by intentions: no mesh or ingress gateway */
 	const char *node_name, *datacenter; /* set only for a template */
 	const char *access_log;
 	struct host_port admin, agent;
@@ -158,7 +159,7 @@ MUST_CHECK const char *text_indent(struct run *, const char *);
 const char *envoy_find(struct run *);
 /* Become Envoy, with run->argv as its last arguments. An empty `program` is
  * looked for in $PATH. Returns only on failure. */
-void envoy_exec(
-    struct run *, const char *program, bool is_v2, const char *bootstrap);
+void envoy_exec(struct run *, const char *program, const struct bootstrap *,
+    const char *bootstrap);
 
 #endif

@@ -97,6 +97,28 @@ version_ask(struct run *run, const char *program)
 	return (arena_text(&run->arena, slice(at, strcspn(at, "/\n"))));
 }
 
+/* Warn of a supported Envoy that lets requests escape intentions. A version
+ * that names no patch counts as the first of its minor. */
+static void
+flaw_warn(const char *version)
+{
+	static const struct {
+		long minor, patch;
+	} mended[] = { { 28, 4 }, { 29, 5 }, { 30, 2 } };
+	const char *dot = strchr(strchr(version, '.') + 1, '.');
+	long minor = minor_of(version);
+	long patch = dot != NULL ? strtol(dot + 1, NULL, 10) : 0;
+
+	for (size_t i = 0; i < sizeof(mended) / sizeof(*mended); i++)
+		if (minor == mended[i].minor && patch < mended[i].patch)
+			say_error(
+			    "==> Warning: Envoy %s can take a refused "
+			    "WebSocket for an open one, and then checks no "
+			    "further request on that connection "
+			    "(CVE-2024-23326). Envoy 1.%ld.%ld has the fix.",
+			    version, minor, mended[i].patch);
+}
+
 bool
 version_choose(struct run *run, const char *given, const char *program,
     bool takes_any, struct bootstrap *b)
@@ -115,6 +137,7 @@ version_choose(struct run *run, const char *given, const char *program,
 		    "xDS, and version 3 needs Envoy 1.%d or later. "
 		    "-ignore-envoy-compatibility tries it anyway",
 		    version, MINOR_V3_FIRST));
+	flaw_warn(version);
 	b->envoy_version = version;
 	b->formats = minor > MINOR_V2_LAST ? &formats_v3 : &formats_v2;
 	return (true);

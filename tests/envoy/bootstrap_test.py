@@ -114,6 +114,38 @@ def versions(stage, world):
         assert got == wanted, (said, got)
 
 
+def flawed(*_):
+    """an Envoy with CVE-2024-23326 gets a warning that names the release with the fix"""
+    for version, fix in (("1.28.3", "1.28.4"), ("v1.29", "1.29.5"), ("1.30.1-dev", "1.30.2")):
+        done = connect_envoy(*ALONE, "-envoy-version=" + version)
+        assert f"(CVE-2024-23326). Envoy {fix} has" in done.stderr and json.loads(done.stdout), done
+    for version in "1.14.5", "1.28.4", "1.29.12", "1.30.2", "1.31.0":
+        assert connect_envoy(*ALONE, "-envoy-version=" + version).stderr == "", version
+
+
+def draining(stage, world):
+    """an Envoy that judges requests gets a short drain time, unless the user gives one"""
+    short = "--disable-hot-restart --drain-time-s 3 --drain-strategy immediate"
+    echo = world.folder / "echo"
+    echo.write_text('#!/bin/sh\ncat "$2" >/dev/null; shift 2; echo "$@"\n')
+    echo.chmod(0o755)
+    manage(stage.agent, "PUT", "agent/service/register", {"Name": "p", "Kind": "ingress-gateway"})
+    asks = f"-no-central-config=false -http-addr={stage.agent.address}:8500 -token={MASTER}"
+    for flags, wanted in (
+        ("", short),
+        ("-gateway=terminating", short),
+        ("-gateway=mesh", "--disable-hot-restart"),
+        (asks, "--disable-hot-restart"),
+        ("-envoy-version=1.14.5", "--disable-hot-restart --max-obj-name-len 256"),
+        ("-- --drain-time-s 60", "--drain-time-s 60"),
+        ("-- --drain-strategy gradual", short.replace("immediate", "gradual")),
+        ("-- --restart-epoch 1", short.split(" ", 1)[1] + " --restart-epoch 1"),
+    ):
+        words = [*ALONE[1:], f"-envoy-binary={echo}", "-envoy-version=1.36.2", *flags.split()]
+        done = connect_envoy(*words, path=os.environ["PATH"])
+        assert done.stdout == wanted + "\n", done
+
+
 def refusals(_, world):
     """wrong flags are refused by name"""
     for flags, error in (
@@ -249,4 +281,5 @@ def wrong_name(stage, world):
 
 
 if __name__ == "__main__":
-    main((versions, refusals, template, oldest, newest, tracing, wrong_name), prepare)
+    COMMAND = versions, flawed, draining, refusals, template
+    main((*COMMAND, oldest, newest, tracing, wrong_name), prepare)

@@ -309,6 +309,29 @@ test_allowances_are_no_wider_than_written(void)
 	rows_check(allowed, COUNT(allowed), true);
 }
 
+static void
+test_only_a_get_opens_a_websocket(void)
+{
+	const struct tree *all = principal_of(
+	    (struct rbac){ .allows_by_default = true, .is_http = true });
+
+	expect(all,
+	    (struct request){ "web", "GET", "/", "Upgrade", "websocket" },
+	    true);
+	expect(all,
+	    (struct request){ "web", "POST", "/", "Upgrade", "websocket" },
+	    false);
+	expect(all,
+	    (struct request){ "web", "PUT", "/", "Upgrade", "a\nWebSocket" },
+	    false);
+	expect(all,
+	    (struct request){ "web", "POST", "/", "Upgrade", "SPDY/3.1" },
+	    true);
+	expect(
+	    all, (struct request){ "web", "POST", "/", "Upgrade", NULL }, true);
+	arena_reset(&arena);
+}
+
 /* --- A plain model, for requests that have only one spelling. --- */
 
 static const char *const sources[] = { "web", "Web", "web.api", "api" };
@@ -451,6 +474,7 @@ main(void)
 	RUN(test_denials_match_each_spelling_of_a_path);
 	RUN(test_denials_match_each_spelling_of_a_value);
 	RUN(test_allowances_are_no_wider_than_written);
+	RUN(test_only_a_get_opens_a_websocket);
 	RUN(test_random_intentions_follow_the_model);
 	arena_deinit(&arena);
 	return (tap_done());

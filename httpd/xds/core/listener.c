@@ -149,11 +149,22 @@ tracing_put(struct build *b, struct tree *t)
 			tree_append_json(t, j);
 }
 
-/* The handshake passes the same filters as other requests. Over HTTP/2 it is
- * an extended CONNECT (RFC 8441), which filters see as a GET. */
+/*
+ * A WebSocket's handshake passes the same filters as other requests. Over
+ * HTTP/2 it is an extended CONNECT (RFC 8441), which filters see as a GET.
+ *
+ * Envoy answers other upgrades with 403. Apache HttpClient 5.4 offers one to
+ * TLS (RFC 2817) unasked, so that offer is dropped. Envoys before 1.34 skip
+ * that field, as they do all that they do not know.
+ */
 static void
-websockets_put(struct tree *config, struct slice protocol)
+upgrades_put(struct tree *config, struct slice protocol)
 {
+	struct tree *ignored =
+	    tree_at(config, "http_protocol_options.ignore_http_11_upgrade[]");
+
+	tree_word(ignored, "prefix", "TLS/");
+	tree_bool(ignored, "ignore_case", true);
 	tree_word(config, "upgrade_configs[].upgrade_type", "websocket");
 	if (protocol_is_http2(protocol))
 		tree_bool(config, "http2_protocol_options.allow_connect", true);
@@ -184,7 +195,7 @@ http_put(struct build *b, struct tree *config, const struct forward *f)
 	if (protocol_is_http2(f->protocol))
 		tree_at(config, "http2_protocol_options");
 	if (is_v3(b))
-		websockets_put(config, f->protocol);
+		upgrades_put(config, f->protocol);
 	tracing_put(b, tree_at(config, "tracing"));
 	if (!f->is_inbound && !is_v3(b))
 		tree_word(config, "tracing.operation_name", "EGRESS");

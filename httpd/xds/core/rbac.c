@@ -135,6 +135,22 @@ policy_new(const struct rbac *r, struct tree *rules)
 	return (tree_member(tree_at(rules, "policies"), name));
 }
 
+/* Match a WebSocket's handshake with another method than GET. Envoy would pass
+ * it on, and over HTTP/2 the service cannot even see the method. So a caller
+ * that may only POST would get a WebSocket. */
+static void
+false_handshake_put(struct tree *t)
+{
+	struct tree *upgrade = tree_at(RBAC_ALL(t), "header");
+	struct tree *method = tree_at(RBAC_NOT(RBAC_ALL(t)), "header");
+
+	tree_word(upgrade, "name", "upgrade");
+	tree_word(upgrade, "string_match.contains", "websocket");
+	tree_bool(upgrade, "string_match.ignore_case", true);
+	tree_word(method, "name", ":method");
+	tree_word(method, "string_match.exact", "GET");
+}
+
 /* The action of the rules is ALLOW, so what they do not match is denied. */
 void
 rbac_put(struct rbac *r, struct tree *rules)
@@ -150,6 +166,8 @@ rbac_put(struct rbac *r, struct tree *rules)
 		t->arena, "spiffe://%.*s/", SLICE_ARGS(r->trust_domain)));
 	tree_bool(domain, "ignore_case", true);
 	tree_word(id_matcher(RBAC_ALL(t)), "safe_regex.regex", PLAIN_ID);
+	if (r->is_http)
+		false_handshake_put(RBAC_NOT(RBAC_ALL(t)));
 	passes = RBAC_ALL(t);
 	for (size_t i = 0; i < s.count; i++)
 		named_put(r, passes, s.named[i]);
