@@ -492,10 +492,17 @@ entry_fetch(struct entry *e)
 {
 	static const struct longpoll_kind kind = { entry_ask, on_fetched,
 		PACE_OF_CACHE };
+	/* Proxies enforce these, so a denial must come soon after an outage. */
+	static const struct longpoll_kind of_intentions = {
+		entry_ask, on_fetched,
+		{ .retry_ms = 250, .retry_max_ms = 1500, .jitter_percent = 25 }
+	};
 
 	if (!longpoll_is_active(&e->poll))
-		longpoll_start(
-		    &e->poll, &kind, httpd_catalogd(e->cache->httpd), e);
+		longpoll_start(&e->poll,
+		    e->method == METHOD_Intention_Match ? &of_intentions
+							: &kind,
+		    httpd_catalogd(e->cache->httpd), e);
 }
 
 /* --- Clients. --- */

@@ -43,6 +43,29 @@ client_new(const struct client_options *options, struct buf *why)
 	return (c);
 }
 
+struct client *
+client_copy(const struct client *from, struct buf *why)
+{
+	struct client *c = xcalloc(1, sizeof(*c));
+	struct client_target *t = &c->target;
+
+	*t = from->target;
+	arena_init(&t->arena);
+	t->authorities = t->certificate = t->key = (struct buf){ 0 };
+	t->tls = NULL;
+	buf_put_slice(&t->authorities, buf_slice(&from->target.authorities));
+	buf_put_slice(&t->certificate, buf_slice(&from->target.certificate));
+	buf_put_slice(&t->key, buf_slice(&from->target.key));
+	c->curl = from->curl;
+	if ((c->multi = c->curl->multi_init()) == NULL)
+		fatal("out of memory");
+	if (from->target.tls == NULL ||
+	    client_target_need_tls(t, why) == ERR_OK)
+		return (c);
+	client_free(c);
+	return (NULL);
+}
+
 void
 client_free(struct client *c)
 {

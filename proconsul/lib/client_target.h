@@ -32,6 +32,10 @@ MUST_CHECK enum err client_target_init(
     struct client_target *, const struct client_options *, struct buf *why);
 void client_target_deinit(struct client_target *);
 const struct client_target *client_target_of(const struct client *);
+/* Returns a client of the same agent, for another thread. It reads no file
+ * again, since that may be a pipe. The original must outlive it. On failure
+ * NULL and *why. */
+MUST_CHECK struct client *client_copy(const struct client *, struct buf *why);
 /* Set `tls`, even if the address is not one of HTTPS. */
 MUST_CHECK enum err client_target_need_tls(
     struct client_target *, struct buf *why);

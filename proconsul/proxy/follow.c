@@ -232,7 +232,7 @@ follow_finish(struct proxy *p, struct follow *f, const struct follow_row *row)
 	struct response response;
 	struct duration pause;
 
-	if (!proxy_finish(p, &f->call, &response) ||
+	if (!proxy_finish(p->run, &f->call, &response) ||
 	    (row->use != NULL && run_parse(p->run, response.body) == NULL)) {
 		pause = pace_fail(&f->pace, &rules, 0);
 		log_error("proxy.watch", "Watch errored",

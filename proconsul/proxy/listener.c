@@ -147,7 +147,7 @@ request_finish(struct proxy *p, struct listener *l)
 	const struct json *reply;
 	struct response response;
 
-	if (!proxy_finish(p, &l->call, &response) ||
+	if (!proxy_finish(p->run, &l->call, &response) ||
 	    (reply = run_parse(p->run, response.body)) == NULL) {
 		failure_log(p->run, l->route);
 		refuse_asked(p, l);
@@ -162,21 +162,6 @@ request_finish(struct proxy *p, struct listener *l)
 			answer_upstream(p, l, pick(reply));
 		failure_log(p->run, l->route);
 	}
-}
-
-static void
-request_authorize(const struct proxy *p, struct slice uri, struct request *out)
-{
-	struct buf body = { 0 };
-
-	buf_put_text(&body, "{\"Target\":");
-	json_put_text(&body, slice_of_text(p->plan.service));
-	buf_put_text(&body, ",\"ClientCertURI\":");
-	json_put_text(&body, uri);
-	buf_put_text(&body, "}");
-	request_init(
-	    out, &p->run->arena, "POST", "/v1/agent/connect/authorize");
-	out->body = slice_of_text(run_keep(p->run, &body));
 }
 
 static void
@@ -218,7 +203,8 @@ request_start(const struct proxy *p, struct listener *l)
 	}
 	STAILQ_CONCAT(&l->waiting, &others);
 	if (l->route->kind == ROUTE_PUBLIC)
-		request_authorize(p, uri, &request);
+		authorize_request(
+		    p->run, slice_of_text(p->plan.service), uri, &request);
 	else
 		request_instances(&p->run->arena, l->route, &request);
 	request.may_repeat = true;
@@ -301,7 +287,7 @@ listener_open(struct proxy *p, const struct route *r)
 	LIST_INSERT_HEAD(&p->listeners, l, entry);
 	if (r->kind == ROUTE_PUBLIC)
 		message.kind = MESSAGE_PUBLIC;
-	proxy_tell(p, message, SLICE(""), fd);
+	proxy_tell(p, message, slice_of_text(p->plan.service), fd);
 	return (true);
 }
 

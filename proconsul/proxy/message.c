@@ -35,7 +35,7 @@ enum err
 message_receive(
     int channel, struct message *message, struct slice *text, int *fd)
 {
-	static uint8_t bytes[MESSAGE_TEXT_MAX];
+	static _Thread_local uint8_t bytes[MESSAGE_TEXT_MAX];
 	struct iovec parts[] = { { message, sizeof(*message) },
 		{ bytes, sizeof(bytes) } };
 	union rights rights = { .room = { 0 } };

@@ -20,7 +20,8 @@ enum message_kind {
 	MESSAGE_ROOT, /* one for each */
 	MESSAGE_CERTIFICATE,
 	MESSAGE_KEY,
-	MESSAGE_PUBLIC,	  /* accept TLS on this socket */
+	MESSAGE_REVIEWER, /* the first: a second channel, for the last three */
+	MESSAGE_PUBLIC,	  /* accept TLS on this socket; text: the service */
 	MESSAGE_UPSTREAM, /* accept plain TCP on this socket */
 	MESSAGE_CLOSE,	  /* close the listener; its tunnels go on */
 	/* The second socket of a tunnel, still connecting, or none to refuse.
@@ -29,6 +30,11 @@ enum message_kind {
 	/* From the relay: a tunnel needs its second socket. For the public
 	 * listener, the text is the client's URI. */
 	MESSAGE_ASK,
+	/* From the relay: is a caller still allowed? The text is the service, a
+	 * NUL, and the client's URI. One of the next two answers it. */
+	MESSAGE_REVIEW,
+	MESSAGE_KEEP,
+	MESSAGE_DENY, /* close the caller's tunnels */
 };
 
 struct message {
@@ -36,14 +42,15 @@ struct message {
 	uint64_t listener; /* ids are never used twice */
 	uint64_t tunnel;
 	uint64_t timeout_ms; /* for a tunnel to open; 0: unchanged */
+	uint64_t caller;
 };
 
 /* `fd` is lent, or -1. Returns false and errno on failure. */
 MUST_CHECK bool message_send(
     int channel, struct message, struct slice text, int fd);
 /*
- * Take a message without waiting. The text is lent until the next call. *fd is
- * owned, or -1; if `fd` is NULL, descriptors are discarded.
+ * Take a message without waiting. The text is lent until the thread's next
+ * call. *fd is owned, or -1; if `fd` is NULL, descriptors are discarded.
  *
  * Errors  ERR_NOT_FOUND: there is none; ERR_IO: the peer is gone or broken
  */

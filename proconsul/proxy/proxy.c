@@ -84,16 +84,15 @@ relay_hear(struct proxy *p)
 /* --- The loop. --- */
 
 bool
-proxy_finish(struct proxy *p, struct call **call, struct response *response)
+proxy_finish(struct run *run, struct call **call, struct response *response)
 {
-	enum err err =
-	    call_finish(*call, &p->run->arena, response, &p->run->why);
+	enum err err = call_finish(*call, &run->arena, response, &run->why);
 
 	*call = NULL;
 	if (err != ERR_OK)
 		return (false);
 	if (response->status != 200)
-		response_why(response, &p->run->why);
+		response_why(response, &run->why);
 	return (response->status == 200);
 }
 
@@ -156,6 +155,7 @@ bool
 proxy_serve(struct proxy *p, const char *log_level, bool is_json)
 {
 	int signals = signals_open(), events;
+	struct review *review;
 	struct rlimit files;
 	bool is_well = true;
 
@@ -164,12 +164,14 @@ proxy_serve(struct proxy *p, const char *log_level, bool is_json)
 		(void)setrlimit(RLIMIT_NOFILE, &files);
 	}
 	relay_start(p, log_level, is_json);
+	review = review_start(p);
 	events = either(signals, p->channel);
 	p->listen_at = INSTANT_NEVER;
 	while (is_well && !signals_came(signals))
 		is_well = turn(p, events);
 	follows_end(p);
 	listeners_keep(p, &(struct plan){ 0 });
+	review_end(review);
 	close(events);
 	close(p->channel);
 	kill(p->relay, SIGKILL);

@@ -5,10 +5,11 @@
  * all sockets, but never reads from a peer. The relay (proconsul/relay/) does
  * TLS and copies bytes. It has the service's key, but no token, and can open
  * neither files nor sockets: for each connection that it accepts, it asks this
- * process for the other end (message.h).
+ * process for the other end (message.h). It also asks about the callers of open
+ * connections, and closes those that an intention denies by now (review.c).
  *
  * Source  docs/consul/connect.md 14.1
- * Tests   tests/cluster/proxy_test.py
+ * Tests   tests/cluster/proxy_test.py, tests/cluster/proxy_denial_test.py
  */
 #ifndef PROCONSUL_PROXY_H
 #define PROCONSUL_PROXY_H
@@ -86,7 +87,7 @@ MUST_CHECK bool proxy_serve(
     struct proxy *, const char *log_level, bool is_json);
 void proxy_tell(const struct proxy *, struct message, struct slice, int fd);
 /* Finish and clear a call. Returns false and run->why unless it gave 200. */
-MUST_CHECK bool proxy_finish(struct proxy *, struct call **, struct response *);
+MUST_CHECK bool proxy_finish(struct run *, struct call **, struct response *);
 
 /* plan.c */
 
@@ -124,5 +125,15 @@ void listeners_keep(struct proxy *, const struct plan *);
 MUST_CHECK bool listeners_open(struct proxy *);
 void listeners_ask(struct proxy *, struct message, struct slice uri);
 void listeners_step(struct proxy *);
+
+/* review.c */
+
+/* Make the request that asks whether a client may call a service. */
+void authorize_request(
+    struct run *, struct slice service, struct slice uri, struct request *);
+/* Start the thread. Call this once the relay runs and signals are blocked. */
+struct review *review_start(const struct proxy *);
+/* Stop and free it, which also ends the relay. */
+void review_end(struct review *);
 
 #endif

@@ -29,6 +29,7 @@
 struct port {
 	struct idmap_node node;
 	struct message message;
+	struct buf service;
 	ev_io io;
 	ev_timer pause;
 };
@@ -43,7 +44,8 @@ on_accept(struct ev_loop *loop, ev_io *io, int events)
 
 	(void)events;
 	while ((fd = accept4(io->fd, NULL, NULL, SOCK_NONBLOCK)) >= 0) {
-		tunnel_start(ev_userdata(loop), &port->message, fd);
+		tunnel_start(ev_userdata(loop), &port->message,
+		    buf_slice(&port->service), fd);
 		if (++count == TURN_ACCEPTS_MAX)
 			return;
 	}
@@ -67,7 +69,8 @@ on_pause_end(struct ev_loop *loop, ev_timer *timer, int events)
 }
 
 static void
-port_open(struct relay *r, const struct message *message, int fd)
+port_open(struct relay *r, const struct message *message, struct slice service,
+    int fd)
 {
 	struct port *port;
 
@@ -76,6 +79,7 @@ port_open(struct relay *r, const struct message *message, int fd)
 	port = xcalloc(1, sizeof(*port));
 	port->node.id = message->listener;
 	port->message = *message;
+	buf_put_slice(&port->service, service);
 	ev_io_init(&port->io, on_accept, fd, EV_READ);
 	ev_timer_init(&port->pause, on_pause_end, 0, ACCEPT_PAUSE_S);
 	port->io.data = port->pause.data = port;
@@ -91,6 +95,7 @@ port_close(struct relay *r, uint64_t id)
 	ev_io_stop(r->loop, &port->io);
 	ev_timer_stop(r->loop, &port->pause);
 	close(port->io.fd);
+	buf_deinit(&port->service);
 	free(port);
 }
 
@@ -132,9 +137,12 @@ obey(struct relay *r, const struct message *message, struct slice text, int fd)
 	case MESSAGE_KEY:
 		keys_use(r, text);
 		break;
+	case MESSAGE_REVIEWER:
+		callers_start(r, fd);
+		break;
 	case MESSAGE_PUBLIC:
 	case MESSAGE_UPSTREAM:
-		port_open(r, message, fd);
+		port_open(r, message, text, fd);
 		break;
 	case MESSAGE_CLOSE:
 		port_close(r, message->listener);

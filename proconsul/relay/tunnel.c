@@ -45,6 +45,9 @@ struct tunnel {
 	struct tls_stream *tls; /* owned */
 	struct buf name;   /* the client's URI, or the one that is expected */
 	ev_timer deadline; /* before OPEN, and after side_break() */
+	struct buf
+	    service; /* ours when it began; the registration may change */
+	struct visit visit;
 };
 
 static struct side *
@@ -112,6 +115,8 @@ identify(struct tunnel *t)
 		fail(t, "invalid leaf certificate URI");
 	} else if (t->is_inbound) {
 		buf_put_slice(&t->name, buf_slice(&uri));
+		visit_begin(t->relay, &t->visit, buf_slice(&t->service),
+		    buf_slice(&uri));
 		stage_set(t, QUEUED);
 		tunnels_ask(t->relay);
 	} else if (is_expected(t, id, &arena)) {
@@ -243,6 +248,21 @@ side_deinit(struct ev_loop *loop, struct side *side)
 	buf_deinit(&side->out);
 }
 
+void
+tunnel_close(struct tunnel *t)
+{
+	stage_set(t, FAILED);
+	visit_end(t->relay, &t->visit);
+	ev_timer_stop(t->relay->loop, &t->deadline);
+	idmap_take(&t->relay->tunnels, t->node.id);
+	side_deinit(t->relay->loop, &t->plain);
+	side_deinit(t->relay->loop, &t->secure);
+	tls_stream_free(t->tls);
+	buf_deinit(&t->service);
+	buf_deinit(&t->name);
+	free(t);
+}
+
 /* Ends each event: write, and then wait for the next or free the tunnel. */
 static void
 settle(struct tunnel *t)
@@ -255,15 +275,9 @@ settle(struct tunnel *t)
 	if (t->stage != FAILED && !(t->plain.is_shut && t->secure.is_shut)) {
 		side_watch(t, &t->plain);
 		side_watch(t, &t->secure);
-		return;
+	} else {
+		tunnel_close(t);
 	}
-	ev_timer_stop(t->relay->loop, &t->deadline);
-	idmap_take(&t->relay->tunnels, t->node.id);
-	side_deinit(t->relay->loop, &t->plain);
-	side_deinit(t->relay->loop, &t->secure);
-	tls_stream_free(t->tls);
-	buf_deinit(&t->name);
-	free(t);
 }
 
 static void
@@ -309,7 +323,8 @@ on_deadline(struct ev_loop *loop, ev_timer *timer, int events)
 }
 
 void
-tunnel_start(struct relay *r, const struct message *port, int fd)
+tunnel_start(
+    struct relay *r, const struct message *port, struct slice service, int fd)
 {
 	struct tunnel *t = xcalloc(1, sizeof(*t));
 
@@ -324,6 +339,8 @@ tunnel_start(struct relay *r, const struct message *port, int fd)
 	idmap_put(&r->tunnels, &t->node);
 	deadline_set(t, port->timeout_ms);
 	if (t->is_inbound) {
+		buf_put_slice(&t->service, service);
+		t->visit.tunnel = t;
 		t->tls = tls_accept(r->tls, TLS_PORT_NATIVE, NULL);
 		side_watch(t, &t->secure);
 	} else {

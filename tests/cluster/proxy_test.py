@@ -181,7 +181,7 @@ def confined():
         assert line in status, status
     with contextlib.suppress(PermissionError), open(folder + "environ") as file:
         assert re.fullmatch("TZ=[^\0]*\0", file.read())
-        wait_for("all tunnels closed", lambda: len(os.listdir(folder + "fd")) <= 6)
+        wait_for("all tunnels closed", lambda: len(os.listdir(folder + "fd")) <= 7)
 
 
 def mistakes():
