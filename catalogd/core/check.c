@@ -152,10 +152,10 @@ check_same(
 		definition_same(s, definition_of(a), definition_of(of_row)));
 }
 
-/* Copy the name and tags of its service into the check. */
+/* Find the service of a check, which is NULL for a check of the node. */
 static enum err
-service_join(
-    struct state *s, struct check_row *check, const struct service_row **of)
+service_of(struct state *s, const struct check_row *check,
+    const struct service_row **of)
 {
 	struct row *row;
 
@@ -168,12 +168,6 @@ service_join(
 	if (row == NULL)
 		return (state_refuse(s, "Missing service registration"));
 	*of = SERVICE_OF(row);
-	/* Consul copies them from a snapshot's service, too. A check would then
-	 * change on one server alone, and no stream would tell of it. */
-	if (s->is_loading)
-		return (ERR_OK);
-	check->service_name = (*of)->name;
-	check->service_tags = (*of)->tags;
 	return (ERR_OK);
 }
 
@@ -216,9 +210,11 @@ has_passed(const struct state *s, const struct health_check *given,
 }
 
 /* Consul's ensureCheckTxn: an unchanged check is stored again, which raises the
- * index of the table of checks, but no other. */
-enum err
-check_set(struct state *s, const struct health_check *given)
+ * index of the table of checks, but no other. With `follows_service`, the check
+ * gets the name and tags that its service has now. */
+static enum err
+check_put(
+    struct state *s, const struct health_check *given, bool follows_service)
 {
 	struct row *old =
 	    check_find(s, &s->arena, given->node, given->check_id);
@@ -236,9 +232,13 @@ check_set(struct state *s, const struct health_check *given)
 		return (state_refuse(
 		    s, "failed inserting check: object missing primary index"));
 	check_from_health_check(s, given, &new);
-	err = service_join(s, &new, &service);
+	err = service_of(s, &new, &service);
 	if (err != ERR_OK)
 		return (err);
+	if (service != NULL && follows_service) {
+		new.service_name = service->name;
+		new.service_tags = service->tags;
+	}
 	is_changed = old == NULL || !check_same(s, &new, CHECK_OF(old));
 	if (is_changed)
 		services_raise(s, new.node, service);
@@ -251,6 +251,28 @@ check_set(struct state *s, const struct health_check *given)
 	state_put(s, row_of_check(&new, session));
 	index_raise(s, INDEX_CHECKS);
 	return (ERR_OK);
+}
+
+/* Consul copies the name and tags from a snapshot's service, too. A check would
+ * then change on one server alone, and no stream would tell of it. */
+enum err
+check_set(struct state *s, const struct health_check *given)
+{
+	return (check_put(s, given, !s->is_loading));
+}
+
+void
+check_set_result(struct state *s, const struct row *row, struct slice status,
+    struct slice output)
+{
+	struct health_check check;
+	enum err err;
+
+	check_to_health_check(CHECK_OF(row), &s->arena, &check);
+	check.status = status;
+	check.output = output;
+	err = check_put(s, &check, false);
+	assert(err == ERR_OK); /* its node and service exist */
 }
 
 enum err
@@ -277,7 +299,9 @@ check_delete(struct state *s, struct row *row)
 		struct row *service =
 		    service_find(s, &s->arena, check->node, check->service_id);
 
-		if (service != NULL)
+		/* The check may still have a former name of its service. */
+		if (service != NULL &&
+		    service_name_is_there(s, &s->arena, check->service_name))
 			index_raise_service(
 			    s, check->service_name, SERVICE_OF(service)->kind);
 	} else {

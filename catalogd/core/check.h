@@ -23,6 +23,10 @@ struct row *check_find(
 
 /* If the check is critical, the sessions that are bound to it are destroyed. */
 MUST_CHECK enum err check_set(struct state *, const struct health_check *);
+/* Change only the status and the output of a stored check. It keeps its copy of
+ * the service's tags, which may have grown by more than the quota allows. */
+void check_set_result(struct state *, const struct row *, struct slice status,
+    struct slice output);
 /* Writes only if the stored check has the given ModifyIndex; 0 means that there
  * must be none. */
 MUST_CHECK enum err check_set_cas(

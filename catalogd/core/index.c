@@ -58,11 +58,47 @@ index_load(struct state *s, struct slice name, uint64_t value)
 	state_put(s, row_of_index(name, value));
 }
 
+/* Consul has a row for each Kind that a caller has ever sent. Nothing removes
+ * these rows, so we keep only those of the kinds that have a meaning. */
+static bool
+kind_is_known(struct slice kind)
+{
+	static const char *const kinds[] = { "typical", "connect-proxy",
+		"mesh-gateway", "terminating-gateway", "ingress-gateway" };
+
+	for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++)
+		if (slice_equal_fold(kind, slice_of_text(kinds[i])))
+			return (true);
+	return (false);
+}
+
+bool
+index_is_of_service(struct slice name)
+{
+	return (slice_starts_with(name, SLICE(SERVICE_PREFIX)));
+}
+
+bool
+index_is_orphan(const struct state *s, struct arena *arena, struct slice name)
+{
+	if (slice_starts_with(name, SLICE(KIND_PREFIX)))
+		return (
+		    !kind_is_known(slice_tail(name, SLICE(KIND_PREFIX).size)));
+	if (!index_is_of_service(name))
+		return (false);
+	name = slice_tail(name, SLICE(SERVICE_PREFIX).size);
+	return (
+	    state_first(s, ORDER_SERVICES_BY_NAME, KEY(arena, name)) == NULL);
+}
+
 void
 index_raise_service(struct state *s, struct slice name, struct slice kind)
 {
 	raise_to(s, SERVICE_PREFIX, name);
-	raise_to(s, KIND_PREFIX, kind.size > 0 ? kind : SLICE("typical"));
+	if (kind.size == 0)
+		kind = SLICE("typical");
+	if (kind_is_known(kind))
+		raise_to(s, KIND_PREFIX, kind);
 }
 
 void

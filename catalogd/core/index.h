@@ -29,10 +29,19 @@
 
 /* Set an index to that of the entry being applied. */
 void index_raise(struct state *, struct slice name);
+/* The name must have an instance, or be dropped by the same entry. */
 void index_raise_service(struct state *, struct slice name, struct slice kind);
 void index_drop_service(struct state *, struct slice name);
 /* Set an index to any value, such as that in a snapshot. */
 void index_load(struct state *, struct slice name, uint64_t value);
+
+/* Returns whether the index of this name is that of one service. */
+bool index_is_of_service(struct slice name);
+/* Returns whether no deletion would ever remove the index of this name: it is
+ * of an unknown kind, or of a service without instances. Snapshots of Consul
+ * and of earlier releases have such rows. Digests do not cover indexes, so each
+ * server may leave them out by itself. */
+bool index_is_orphan(const struct state *, struct arena *, struct slice name);
 
 /* Returns 0 if the index was never set. */
 uint64_t index_of(const struct state *, struct slice name);

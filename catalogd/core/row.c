@@ -176,6 +176,17 @@ row_of_service(const struct service_row *service, struct slice destination)
 	return (row_new(&layout, service));
 }
 
+/* Pack a text in at least `room` bytes. */
+static void
+pack_padded(struct packer *p, struct slice *text, size_t room)
+{
+	pack_slice(p, text);
+	if (text->size < room)
+		pack_room(p, room - text->size, 1);
+}
+
+/* The quota cannot refuse a new status, or the output that the end of a session
+ * writes. So a check has the room for them from the start. */
 static void
 pack_check(struct packer *p, void *row)
 {
@@ -184,9 +195,10 @@ pack_check(struct packer *p, void *row)
 	pack_slice(p, &c->node);
 	pack_slice(p, &c->id);
 	pack_slice(p, &c->name);
-	pack_slice(p, &c->status);
+	pack_padded(p, &c->status, SLICE("critical").size);
 	pack_slice(p, &c->notes);
-	pack_slice(p, &c->output);
+	pack_padded(
+	    p, &c->output, c->row.key_count > 3 ? SESSION_OUTPUT_BYTES : 0);
 	pack_slice(p, &c->service_id);
 	pack_slice(p, &c->service_name);
 	pack_slice(p, &c->type);

@@ -103,6 +103,9 @@ struct service_row {
 	struct raft_index indexes;
 };
 
+/* The longest output that a session writes to a check that follows it. */
+#define SESSION_OUTPUT_BYTES 56
+
 struct check_row {
 	struct row row;
 	struct slice node;

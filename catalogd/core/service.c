@@ -261,7 +261,10 @@ destination_of(const struct node_service *service)
 }
 
 /* An instance that turns to another destination may have been the last of its
- * name at the old one, whose readers need a higher index to notice. */
+ * name at the old one, whose readers need a higher index to notice. One that is
+ * renamed may have been the last of its name, whose index Consul keeps for
+ * ever.
+ */
 static void
 replace(struct state *s, const struct row *old, struct row *new)
 {
@@ -270,6 +273,9 @@ replace(struct state *s, const struct row *old, struct row *new)
 	if (before.size > 0 && !slice_equal(before, service_mesh_key(new)))
 		s->retargeted = s->index;
 	state_put(s, new);
+	if (old != NULL &&
+	    !service_name_is_there(s, &s->arena, SERVICE_OF(old)->name))
+		index_drop_service(s, SERVICE_OF(old)->name);
 }
 
 /* Consul's ensureServiceTxn. */

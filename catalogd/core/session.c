@@ -169,20 +169,23 @@ checks_update(struct state *s, const struct session *session, bool is_alive)
 	struct slice prefix = KEY(&s->arena, session->node, session->name);
 	struct row *row = state_first(s, ORDER_CHECKS_BY_SESSION, prefix);
 	struct health_check check;
-	enum err err;
+	struct slice output;
 
+	if (row == NULL)
+		return;
+	output = arena_printf(&s->arena, "Session %.*s %s",
+	    SLICE_ARGS(session->id), is_alive ? "is in force" : "has ended");
+	assert(output.size <= SESSION_OUTPUT_BYTES);
 	while (row != NULL) {
+		struct row *next =
+		    state_next(s, ORDER_CHECKS_BY_SESSION, prefix, row);
+
 		check_to_health_check(CHECK_OF(row), &s->arena, &check);
-		row = state_next(s, ORDER_CHECKS_BY_SESSION, prefix, row);
 		/* Keys ignore case, but the names of sessions do not. */
-		if (!slice_equal(check.definition.session_name, session->name))
-			continue;
-		check.status = is_alive ? PASSING : CRITICAL;
-		check.output = arena_printf(&s->arena, "Session %.*s %s",
-		    SLICE_ARGS(session->id),
-		    is_alive ? "is in force" : "has ended");
-		err = check_set(s, &check);
-		assert(err == ERR_OK); /* its node and service exist */
+		if (slice_equal(check.definition.session_name, session->name))
+			check_set_result(
+			    s, row, is_alive ? PASSING : CRITICAL, output);
+		row = next;
 	}
 }
 

@@ -134,12 +134,15 @@ load_safeguard(struct snapshot_load *load, const void *record)
 	return (ERR_OK);
 }
 
+/* The services come before the indexes in all snapshots. */
 static enum err
 load_index(struct snapshot_load *load, const void *record)
 {
 	const struct index_entry *entry = record;
+	struct state *s = load->state;
 
-	index_load(load->state, entry->key, entry->value);
+	if (!index_is_orphan(s, &s->arena, entry->key))
+		index_load(s, entry->key, entry->value);
 	return (ERR_OK);
 }
 

@@ -138,6 +138,11 @@ def compare(tally, seed, pair):
             answers, "a mixture of %d writes, seed %d" % (WRITES, seed)))
         return answers[0][0], json.dumps(answers[0][1])
 
+    # Until a first service is gone, the real one shows the last index of a renamed service
+    # under its former name. Ours keeps none, and shows that of the catalog (catalogd(8)).
+    ask("PUT", "/v1/catalog/register",
+        {"Node": "gone", "Address": "10.0.0.9", "Service": {"Service": "gone"}})
+    ask("PUT", "/v1/catalog/deregister", {"Node": "gone"})
     rng = random.Random(seed)
     mixture = Mixture(seed, ask, ["n1x", "n2", "N1x", "n3", "db", "Web-4"],
                       "n1", FAR, CHECKS)
