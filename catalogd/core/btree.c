@@ -422,6 +422,69 @@ btree_at(const struct btree *tree, size_t rank)
 	return (node->slots[rank].row);
 }
 
+/* Returns the sum of the rows in or below a slot. */
+static struct btree_sum
+slot_sum(const struct btree_node *node, size_t at)
+{
+	const struct slot *slot = &node->slots[at];
+
+	if (node->is_leaf)
+		return ((struct btree_sum){ 1, row_size(slot->row) });
+	return ((struct btree_sum){ slot->child->rows, slot->child->size });
+}
+
+/* Only the first and the last child in the range can have other keys too. */
+static void
+node_sum(const struct btree_node *node, const struct range *range,
+    struct btree_sum *sum)
+{
+	size_t at = slot_find(node, range->key);
+
+	if (!node->is_leaf && !slot_is_in(node, at, range))
+		node_sum(node->slots[at++].child, range, sum);
+	for (; slot_is_in(node, at, range); at++) {
+		if (node->is_leaf || slot_is_in(node, at + 1, range)) {
+			sum->count += slot_sum(node, at).count;
+			sum->size += slot_sum(node, at).size;
+		} else {
+			node_sum(node->slots[at].child, range, sum);
+		}
+	}
+}
+
+struct btree_sum
+btree_sum(const struct btree *tree, struct slice prefix)
+{
+	struct btree_sum sum = { 0 };
+
+	if (tree->root != NULL)
+		node_sum(tree->root, &(struct range){ prefix, true }, &sum);
+	return (sum);
+}
+
+struct row *
+btree_at_byte(const struct btree *tree, size_t offset, size_t extra)
+{
+	const struct btree_node *node = tree->root;
+	size_t at = 0;
+
+	while (node != NULL && at < node->count) {
+		struct btree_sum sum = slot_sum(node, at);
+		size_t size = sum.size + sum.count * extra;
+
+		if (offset >= size) {
+			offset -= size;
+			at++;
+		} else if (node->is_leaf) {
+			return (node->slots[at].row);
+		} else {
+			node = node->slots[at].child;
+			at = 0;
+		}
+	}
+	return (NULL);
+}
+
 /* Rows lie anywhere in memory, so a long scan mostly waits for them. Start
  * loading all rows of a leaf at once. Unless inlined, gcc drops the call as
  * having no effect. */

@@ -23,6 +23,10 @@ struct btree {
 	struct btree_node *root;
 };
 
+struct btree_sum {
+	size_t count, size;
+};
+
 /* A position among the rows whose keys have a prefix. It is valid until its
  * tree changes. */
 struct btree_cursor {
@@ -49,6 +53,12 @@ void btree_remove_prefix(struct btree *, struct slice prefix);
 size_t btree_count(const struct btree *);
 /* Returns the sum of row_size() of all rows, in constant time. */
 size_t btree_size(const struct btree *);
+/* Returns the number and the size of the rows whose keys have this prefix, in a
+ * time that does not depend on their number. */
+struct btree_sum btree_sum(const struct btree *, struct slice prefix);
+/* Returns the row that holds this byte, if all rows lay in their order and each
+ * took `extra` bytes beside its size; or NULL. */
+struct row *btree_at_byte(const struct btree *, size_t offset, size_t extra);
 struct row *btree_find(const struct btree *, struct slice key);
 /* Returns the row that has `rank` rows before it, or NULL. */
 struct row *btree_at(const struct btree *, size_t rank);

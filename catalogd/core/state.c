@@ -291,6 +291,25 @@ state_size(const struct state *s)
 }
 
 size_t
+state_size_of_table(const struct state *s, enum table table)
+{
+	enum order order = first_orders[table];
+	size_t size = btree_size(&s->orders[order]) +
+		      btree_count(&s->orders[order]) * state_overhead(1);
+
+	assert(table == TABLE_NODES || order != ORDER_NODES);
+	while (order_keys[++order] != 0)
+		size += btree_count(&s->orders[order]) * PLACE_BYTES;
+	return (size);
+}
+
+size_t
+state_overhead(size_t order_count)
+{
+	return (ALLOCATION_BYTES + order_count * PLACE_BYTES);
+}
+
+size_t
 state_size_of(const struct row *row)
 {
 	size_t size;

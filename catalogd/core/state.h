@@ -166,6 +166,10 @@ size_t state_count(const struct state *, enum table);
 /* Returns the memory that all tables take, without the change log, in constant
  * time. The same rows give the same number on every server. */
 size_t state_size(const struct state *);
+/* Returns a table's part of state_size(). */
+size_t state_size_of_table(const struct state *, enum table);
+/* Returns what a row in this many orders takes beside its row_size(). */
+size_t state_overhead(size_t order_count);
 /* Returns a row's part of state_size(), or 0 for NULL. */
 size_t state_size_of(const struct row *);
 bool state_is_over_budget(const struct state *);

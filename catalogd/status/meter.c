@@ -4,13 +4,12 @@
 #include "catalogd/acl/judge.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/acl.h"
+#include "catalogd/core/census.h"
 #include "catalogd/core/tally.h"
 #include "common/base/xmalloc.h"
 #include "common/hash/hash.h"
 #include "meter.h"
 
-/* A longer part of a key may be a token or the ID of a session. */
-#define KEY_PART_MAX 31
 /* A blocking read that is often woken in vain is counted before it ends. */
 #define UNCOUNTED_MAX MILLISECONDS(10)
 
@@ -34,21 +33,6 @@ struct meter {
 };
 
 /* --- Subjects. --- */
-
-/* Returns the first part of a key, with the second if that is a folder. */
-static struct slice
-prefix_of(struct slice key)
-{
-	size_t first = slice_find(key, '/', 0), second;
-
-	if ((first == SIZE_MAX ? key.size : first) > KEY_PART_MAX)
-		return (SLICE(""));
-	if (first == SIZE_MAX)
-		return (key);
-	second = slice_find(key, '/', first + 1);
-	return (slice_head(
-	    key, (second - first - 1 > KEY_PART_MAX ? first : second) + 1));
-}
 
 static struct subject
 subject_of_registration(const struct register_request *r)
@@ -92,7 +76,7 @@ subject_of(const struct meter *m, enum method method, const void *request)
 	else if (method == METHOD_Txn_Read)
 		s = subject_of_txn(read->ops.items, read->ops.count);
 	if (s.kind == SUBJECT_KEY)
-		s.name = prefix_of(s.name);
+		s.name = census_prefix_of(s.name);
 	return (s);
 }
 
@@ -300,6 +284,17 @@ rows_of(struct meter *m, struct tally *t, struct call *reader, size_t *size)
 	return (rows);
 }
 
+static void
+holder_show(const struct call *reader, struct stored_row *row)
+{
+	row->is_hidden = !judge_allows(reader,
+	    slice_equal(row->kind, CENSUS_KEY) ? RESOURCE_KEY
+					       : RESOURCE_SERVICE,
+	    row->name, ACCESS_READ);
+	if (row->is_hidden)
+		row->name = SLICE("");
+}
+
 struct load_report
 meter_report(struct meter *m, struct call *reader)
 {
@@ -309,5 +304,8 @@ meter_report(struct meter *m, struct call *reader)
 	r.agents.items = rows_of(m, &m->agents, reader, &r.agents.count);
 	r.subjects.items = rows_of(m, &m->subjects, reader, &r.subjects.count);
 	r.total = row_of(m->agents.totals);
+	r.stored = census_take(m->owner->state, &reader->arena);
+	for (size_t i = 0; i < r.stored.holders.count; i++)
+		holder_show(reader, &r.stored.holders.items[i]);
 	return (r);
 }

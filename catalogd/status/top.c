@@ -33,6 +33,7 @@ struct summing {
 	size_t left; /* answers that are missing */
 	struct load_row total;
 	struct buf tokens, agents, subjects; /* struct load_row */
+	struct stored_report stored; /* the largest, as a server may lag */
 };
 
 static int
@@ -125,7 +126,8 @@ answer_if_complete(struct summing *s)
 	    &(struct load_report){ { s->servers, s->count }, s->total,
 		{ (void *)tokens.data, rows_merge(s, &s->tokens) },
 		{ (void *)agents.data, rows_merge(s, &s->agents) },
-		{ (void *)subjects.data, rows_merge(s, &s->subjects) } });
+		{ (void *)subjects.data, rows_merge(s, &s->subjects) },
+		s->stored });
 	buf_deinit(&tokens);
 	buf_deinit(&agents);
 	buf_deinit(&subjects);
@@ -137,6 +139,8 @@ report_add(struct summing *s, const struct load_report *r)
 	const size_t size = sizeof(struct load_row);
 
 	row_add(&s->total, &r->total);
+	if (r->stored.bytes > s->stored.bytes)
+		s->stored = r->stored;
 	buf_put(&s->tokens, r->tokens.items, r->tokens.count * size);
 	buf_put(&s->agents, r->agents.items, r->agents.count * size);
 	buf_put(&s->subjects, r->subjects.items, r->subjects.count * size);

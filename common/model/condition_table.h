@@ -45,7 +45,7 @@
 	\
 	X(QUOTA_REACHED, "quota-reached", CRITICAL, "QuotaReached", " refuses writes that add data", \
 	    "The stored data has reached its quota, limits.state_max_bytes. Reads, deletions, session renewals and health checks still work.", \
-	    "Delete data, or raise limits.state_max_bytes on the server that is named, and reload it.") \
+	    "proconsul top names the key prefixes and services that hold the most bytes. Delete data, or raise limits.state_max_bytes on the server that is named, and reload it.") \
 	\
 	X(CERT_ENDED, "certificate-expired", CRITICAL, "CertificateExpired", " has an expired certificate", \
 	    "One of the agent's certificates, the last of its CA certificates, or the Connect root certificate has expired. New connections fail.", \
@@ -128,7 +128,7 @@
 	\
 	X(QUOTA_NEAR, "quota-near", WARNING, "QuotaNear", " is near its quota", \
 	    "The stored data has reached 80 percent of its quota, limits.state_max_bytes.", \
-	    "Delete data, or raise limits.state_max_bytes on the server that is named, and reload it.") \
+	    "proconsul top names the key prefixes and services that hold the most bytes. Delete data, or raise limits.state_max_bytes on the server that is named, and reload it.") \
 	\
 	X(LIMIT_REFUSES, "limit-refuses", WARNING, "LimitRefuses", " refuses requests because of a rate limit", \
 	    "Within the last 10 seconds, a token or an agent has exceeded a rate limit set with proconsul limit.", \

@@ -127,7 +127,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} reports: The stored data has reached its quota, limits.state_max_bytes. Reads, deletions, session renewals and health checks still work."
-          description: "proconsul status there names the cause. Delete data, or raise limits.state_max_bytes on the server that is named, and reload it."
+          description: "proconsul status there names the cause. proconsul top names the key prefixes and services that hold the most bytes. Delete data, or raise limits.state_max_bytes on the server that is named, and reload it."
 
       - alert: ProconsulCertificateExpired
         expr: consul_proconsul_condition{kind="certificate-expired"} > 0
@@ -295,7 +295,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} reports: The stored data has reached 80 percent of its quota, limits.state_max_bytes."
-          description: "proconsul status there names the cause. Delete data, or raise limits.state_max_bytes on the server that is named, and reload it."
+          description: "proconsul status there names the cause. proconsul top names the key prefixes and services that hold the most bytes. Delete data, or raise limits.state_max_bytes on the server that is named, and reload it."
 
       - alert: ProconsulLimitRefuses
         expr: consul_proconsul_condition{kind="limit-refuses"} > 0

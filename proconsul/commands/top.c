@@ -1,12 +1,14 @@
-/* `top`: the tokens, agents and subjects that load the servers most. */
+/* `top`: the tokens, agents and subjects that load the servers most, and what
+ * holds the most bytes. */
 #include <unistd.h>
 
 #include "common/model/load_types.h"
 #include "proconsul/lib/command.h"
 #include "proconsul/lib/table.h"
 
-#define GAP	 2
-#define FOLLOW_S 5
+#define GAP	  2
+#define FOLLOW_S  5
+#define MIB(size) ((double)(size) / (1 << 20))
 
 struct top_options {
 	struct client_options client;
@@ -27,7 +29,7 @@ static const struct flag flags[] = {
 	{ "rows", FLAG_UINT, offsetof(struct top_options, rows), "uint",
 	    "Rows of each table.", "5", false },
 	{ "sort", FLAG_TEXT, offsetof(struct top_options, sort), "string",
-	    "Order of the tables: time, calls or bytes.", "\"time\"", false },
+	    "Order of the tables of load: time, calls or bytes.", "\"time\"", false },
 	FLAGS_END,
 };
 /* clang-format on */
@@ -77,8 +79,7 @@ row_add(struct table *t, const struct load_row *row)
 	table_add(t, arena_printf(t->arena, "%7" PRIu64, row->refused));
 	table_add(
 	    t, arena_printf(t->arena, "%7.3f", (double)row->micros / 1e6));
-	table_add(
-	    t, arena_printf(t->arena, "%8.2f", (double)row->bytes / (1 << 20)));
+	table_add(t, arena_printf(t->arena, "%8.2f", MIB(row->bytes)));
 	table_add(t, row->is_hidden ? SLICE("(names that you may not read)")
 				    : plain(t->arena, detail));
 }
@@ -103,6 +104,46 @@ rows_print(struct arena *arena, const struct top_options *o, const char *first,
 	table_print(&t, GAP, stdout);
 }
 
+/* Holders have a Kind and a Name, and tables only a Name. */
+static void
+stored_print(struct arena *arena, const char *first, const char *last,
+    const struct stored_row *rows, size_t count)
+{
+	const char *heads[] = { first, "   ROWS", "     MiB", last };
+	struct table t;
+
+	if (count == 0)
+		return;
+	table_init(&t, arena, last != NULL ? 4 : 3);
+	for (size_t i = 0; i < t.column_count; i++)
+		table_add_text(&t, heads[i]);
+	for (const struct stored_row *row = rows; row < rows + count; row++) {
+		table_add(
+		    &t, plain(arena, last != NULL ? row->kind : row->name));
+		table_add(&t, arena_printf(arena, "%7" PRIu64, row->count));
+		table_add(&t, arena_printf(arena, "%8.2f", MIB(row->bytes)));
+		if (last != NULL)
+			table_add(
+			    &t, row->is_hidden
+				    ? SLICE("(a name that you may not read)")
+				    : plain(arena, row->name));
+	}
+	putchar('\n');
+	table_print(&t, GAP, stdout);
+}
+
+static void
+state_print(struct arena *arena, const struct stored_report *r, uint64_t most)
+{
+	if (r->bytes == 0)
+		return;
+	printf("\nStored, as the quota counts it: %.2f MiB\n", MIB(r->bytes));
+	stored_print(arena, "TABLE", NULL, r->tables.items,
+	    r->tables.count < most ? r->tables.count : most);
+	stored_print(arena, "KIND", "SERVICE OR KEY PREFIX", r->holders.items,
+	    r->holders.count < most ? r->holders.count : most);
+}
+
 static void
 tokens_describe(const struct load_report *r)
 {
@@ -119,13 +160,14 @@ report_print(struct arena *arena, const struct top_options *o,
 	printf("Last minute, on %zu of %zu servers: %" PRIu64 " calls, %" PRIu64
 	       " refused, %.3f seconds, %.2f MiB\n",
 	    answered, r->servers.count, r->total.calls, r->total.refused,
-	    (double)r->total.micros / 1e6, (double)r->total.bytes / (1 << 20));
+	    (double)r->total.micros / 1e6, MIB(r->total.bytes));
 	tokens_describe(r);
 	rows_print(
 	    arena, o, "TOKEN", "DESCRIPTION", r->tokens.items, r->tokens.count);
 	rows_print(arena, o, "AGENT", "NODE", r->agents.items, r->agents.count);
 	rows_print(arena, o, "METHOD", "SERVICE OR KEY PREFIX",
 	    r->subjects.items, r->subjects.count);
+	state_print(arena, &r->stored, o->rows);
 }
 
 /* Ask and print once. Returns the exit status. */
@@ -193,7 +235,8 @@ top_work(struct run *run, const void *options)
 static const struct command_spec spec = {
 	.usage = "top [options]",
 	.about = "Shows the tokens, agents, services and key prefixes that "
-		 "have loaded the servers most in the last minute. It needs "
+		 "have loaded the servers most in the last minute, and what "
+		 "holds the most bytes of their state. It needs "
 		 "operator:read, and no leader.",
 	.flags = flags,
 	.work = top_work,

@@ -1,0 +1,194 @@
+/* What holds the bytes of the state; see census.h. */
+#include <assert.h>
+#include <stdlib.h>
+
+#include "census.h"
+
+/* A longer part of a key may be a token or the ID of a session. */
+#define KEY_PART_MAX 31
+/* A sample of a key gives two prefixes, and services are sampled twice. */
+#define FOUND_MAX   ((size_t)4 * CENSUS_SAMPLES)
+#define HOLDERS_MAX 100
+
+/* The tables that grow with what callers write. */
+static const struct {
+	enum table table;
+	const char *name;
+} tables[] = {
+	{ TABLE_KV, "keys" },
+	{ TABLE_TOMBSTONES, "deleted keys" },
+	{ TABLE_NODES, "nodes" },
+	{ TABLE_SERVICES, "services" },
+	{ TABLE_CHECKS, "checks" },
+	{ TABLE_COORDINATES, "coordinates" },
+	{ TABLE_SESSIONS, "sessions" },
+	{ TABLE_QUERIES, "prepared queries" },
+	{ TABLE_INTENTIONS, "intentions" },
+	{ TABLE_ENTRIES, "configuration entries" },
+	{ TABLE_WITHDRAWALS, "instances out of traffic" },
+	{ TABLE_SAFEGUARDS, "limits and floors" },
+	{ TABLE_ACL_TOKENS, "tokens" },
+	{ TABLE_ACL_POLICIES, "policies" },
+	{ TABLE_ACL_ROLES, "roles" },
+	{ TABLE_ACL_BINDING_RULES, "binding rules" },
+	{ TABLE_ACL_AUTH_METHODS, "auth methods" },
+};
+
+#define TABLES_MAX (sizeof(tables) / sizeof(*tables))
+
+/* An order that is sampled, and in how many orders all its rows are. */
+struct source {
+	enum order order;
+	size_t order_count;
+};
+
+static const struct source keys = { ORDER_KV, 1 };
+static const struct source services = { ORDER_SERVICES_BY_NAME, 2 };
+static const struct source checks = { ORDER_CHECKS_BY_NAME, 3 };
+
+struct census {
+	const struct state *state; /* lent */
+	struct arena *arena;	   /* lent */
+	struct stored_row *found;  /* in the arena; FOUND_MAX of them */
+	size_t count;
+};
+
+struct slice
+census_prefix_of(struct slice key)
+{
+	size_t first = slice_find(key, '/', 0), second;
+
+	if ((first == SIZE_MAX ? key.size : first) > KEY_PART_MAX)
+		return (SLICE(""));
+	if (first == SIZE_MAX)
+		return (key);
+	second = slice_find(key, '/', first + 1);
+	return (slice_head(
+	    key, (second - first - 1 > KEY_PART_MAX ? first : second) + 1));
+}
+
+static void
+range_add(const struct census *c, struct source from, struct slice prefix,
+    struct stored_row *to)
+{
+	struct btree_sum sum = btree_sum(&c->state->orders[from.order], prefix);
+
+	to->count += sum.count;
+	to->bytes += sum.size + sum.count * state_overhead(from.order_count);
+}
+
+/* Returns a new holder without bytes, or NULL if it was found before. */
+static struct stored_row *
+holder_new(struct census *c, struct slice kind, struct slice name)
+{
+	bool (*is_same)(struct slice, struct slice) =
+	    slice_equal(kind, CENSUS_KEY) ? slice_equal : slice_equal_fold;
+
+	if (name.size == 0)
+		return (NULL);
+	for (size_t i = c->count; i > 0; i--)
+		if (is_same(c->found[i - 1].name, name) &&
+		    slice_equal(c->found[i - 1].kind, kind))
+			return (NULL);
+	assert(c->count < FOUND_MAX);
+	c->found[c->count] = (struct stored_row){ .kind = kind,
+		.name = arena_copy(c->arena, name) };
+	return (&c->found[c->count++]);
+}
+
+/* A folder counts for the one above it too, since that may have a great many
+ * small ones. The upper one is left out if it has nothing else. */
+static void
+key_note(struct census *c, const struct row *row)
+{
+	struct slice prefix = census_prefix_of(KV_OF(row)->key), upper;
+	struct stored_row *holder = holder_new(c, CENSUS_KEY, prefix);
+	size_t slash = slice_find(prefix, '/', 0);
+
+	if (holder == NULL)
+		return;
+	if (slash == SIZE_MAX) {
+		holder->count = 1;
+		holder->bytes = row_size(row) + state_overhead(1);
+		return;
+	}
+	range_add(c, keys, prefix, holder);
+	upper = slice_head(prefix, slash + 1);
+	if (btree_sum(&c->state->orders[ORDER_KV], upper).count >
+		holder->count &&
+	    (holder = holder_new(c, CENSUS_KEY, upper)) != NULL)
+		range_add(c, keys, upper, holder);
+}
+
+static void
+service_note(struct census *c, const struct row *row)
+{
+	struct slice name = row->table == TABLE_SERVICES
+				? SERVICE_OF(row)->name
+				: CHECK_OF(row)->service_name;
+	struct stored_row *holder = holder_new(c, CENSUS_SERVICE, name);
+
+	if (holder == NULL)
+		return;
+	range_add(c, services, KEY(c->arena, name), holder);
+	range_add(c, checks, KEY(c->arena, name), holder);
+}
+
+static void
+samples_take(struct census *c, struct source from,
+    void (*note)(struct census *, const struct row *))
+{
+	const struct btree *tree = &c->state->orders[from.order];
+	size_t extra = state_overhead(from.order_count);
+	uint64_t total = btree_size(tree) + btree_count(tree) * extra;
+
+	for (size_t i = 0; i < CENSUS_SAMPLES && total > 0; i++)
+		note(c, btree_at_byte(
+			    tree, (size_t)(total * i / CENSUS_SAMPLES), extra));
+}
+
+static int
+by_bytes(const void *a, const void *b)
+{
+	const struct stored_row *x = a, *y = b;
+
+	if (x->bytes == y->bytes)
+		return (slice_compare(x->name, y->name));
+	return (x->bytes < y->bytes ? 1 : -1);
+}
+
+/* Fill in the tables that have rows. Returns their number. */
+static size_t
+tables_measure(const struct state *s, struct stored_row *rows)
+{
+	size_t used = 0;
+
+	for (size_t i = 0; i < TABLES_MAX; i++)
+		if (state_count(s, tables[i].table) > 0)
+			rows[used++] = (struct stored_row){
+				.name = slice_of_text(tables[i].name),
+				.count = state_count(s, tables[i].table),
+				.bytes =
+				    state_size_of_table(s, tables[i].table),
+			};
+	qsort(rows, used, sizeof(*rows), by_bytes);
+	return (used);
+}
+
+struct stored_report
+census_take(const struct state *s, struct arena *arena)
+{
+	struct stored_row *rows = arena_array(arena, TABLES_MAX, sizeof(*rows));
+	struct census c = { .state = s,
+		.arena = arena,
+		.found = arena_array(arena, FOUND_MAX, sizeof(*c.found)) };
+
+	samples_take(&c, keys, key_note);
+	samples_take(&c, services, service_note);
+	samples_take(&c, checks, service_note);
+	qsort(c.found, c.count, sizeof(*c.found), by_bytes);
+	return ((struct stored_report){ .bytes = state_size(s),
+	    .tables = { rows, tables_measure(s, rows) },
+	    .holders = {
+		c.found, c.count < HOLDERS_MAX ? c.count : HOLDERS_MAX } });
+}
