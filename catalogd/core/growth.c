@@ -3,24 +3,51 @@
 
 #include "check.h"
 #include "growth.h"
+#include "index.h"
 #include "service.h"
 
 #define RESERVE_BYTES_MIN ((size_t)1 << 20)
 #define ROW_GUESS_BYTES	  256 /* a row's struct and keys, which no entry has */
 #define GUESS_FACTOR	  8   /* by which rows may be larger than their entry */
-#define TAGS_BYTES_MAX	  1024
-/* A check may always have this much of status and of output. */
-#define STATUS_BYTES 16
-#define OUTPUT_BYTES 256
-#define OUTPUT_CUT   " ... (cut: limits.state_max_bytes is exceeded)"
+#define COPIED_BYTES_MAX \
+	1024 /* from a service to each check, without a trial */
+#define SMALL_BYTES_MAX                                                    \
+	16384		    /* of an entry of a rare type, without a trial \
+			     */
+#define LOCK_BYTES_MAX 4096 /* that a lock may take from the reserve */
+#define OUTPUT_CUT     " ... (cut: limits.state_max_bytes is exceeded)"
+
+/* How far a row may make the state grow. */
+enum claim {
+	CLAIM_DATA,	/* to the quota */
+	CLAIM_WORK,	/* what keeps services and locks running */
+	CLAIM_DENIAL,	/* intentions that may take a right away */
+	CLAIM_OPERATOR, /* to the ceiling */
+	CLAIM_FREE, /* no caller can have many such rows, so they do not count
+		     */
+};
+
+/* Returns the size that a write with this claim may not pass. The write of data
+ * that crosses the quota needs a part of the reserve too. */
+static size_t
+limit_of(size_t quota, enum claim claim)
+{
+	static const size_t eighths[] = { [CLAIM_DATA] = 6,
+		[CLAIM_WORK] = 6,
+		[CLAIM_DENIAL] = 7,
+		[CLAIM_OPERATOR] = 8 };
+	size_t reserve = quota / 4;
+
+	assert(claim < CLAIM_FREE);
+	if (reserve < RESERVE_BYTES_MIN)
+		reserve = RESERVE_BYTES_MIN;
+	return (quota + reserve - reserve / 8 * (8 - eighths[claim]));
+}
 
 size_t
 growth_ceiling(size_t quota)
 {
-	size_t reserve = quota / 4;
-
-	return (quota +
-		(reserve > RESERVE_BYTES_MIN ? reserve : RESERVE_BYTES_MIN));
+	return (limit_of(quota, CLAIM_OPERATOR));
 }
 
 /* --- Entries that need no trial. --- */
@@ -41,70 +68,105 @@ adds_nothing(uint8_t type, const void *request)
 		type == FSM_ACL_BOOTSTRAP || type == FSM_BACKUP);
 }
 
+/* Returns whether much is copied to each check of a service. */
 static bool
-tags_are_large(const struct slice_list *tags)
+is_large(struct slice name, const struct slice_list *tags)
 {
-	size_t size = tags->count * sizeof(*tags->items);
+	size_t size = 2 * name.size + tags->count * sizeof(*tags->items);
 
-	for (size_t i = 0; i < tags->count && size <= TAGS_BYTES_MAX; i++)
+	for (size_t i = 0; i < tags->count && size <= COPIED_BYTES_MAX; i++)
 		size += tags->items[i].size;
-	return (size > TAGS_BYTES_MAX);
+	return (size > COPIED_BYTES_MAX);
 }
 
 static bool
-takes_large_tags(const struct state *s, const struct health_check *check)
+check_may_multiply(const struct state *s, const struct health_check *check)
 {
 	struct arena arena = { 0 };
-	const struct row *service = NULL;
+	const struct row *row = NULL;
 
 	if (check->service_id.size > 0)
-		service =
-		    service_find(s, &arena, check->node, check->service_id);
+		row = service_find(s, &arena, check->node, check->service_id);
 	arena_deinit(&arena);
-	return (service != NULL && tags_are_large(&SERVICE_OF(service)->tags));
+	return (row != NULL &&
+		is_large(SERVICE_OF(row)->name, &SERVICE_OF(row)->tags));
 }
 
-/* Returns true if an entry may add far more than its size, because each check
- * gets a copy of its service's tags. */
+/* A withdrawal on the node may give a check to each of its services. */
 static bool
-may_multiply(const struct state *s, uint8_t type, const void *request)
+service_may_multiply(const struct state *s, struct slice node,
+    const struct node_service *service)
 {
-	const struct register_request *r = request;
-	const struct txn_request *txn = request;
+	struct arena arena = { 0 };
+	bool has_withdrawal =
+	    state_count(s, TABLE_WITHDRAWALS) > 0 &&
+	    state_first(s, ORDER_WITHDRAWALS, KEY(&arena, node)) != NULL;
 
-	if (type == FSM_REGISTER && r->service != NULL &&
-	    tags_are_large(&r->service->tags))
+	arena_deinit(&arena);
+	return (has_withdrawal || is_large(service->service, &service->tags));
+}
+
+static bool
+register_may_multiply(const struct state *s, const struct register_request *r)
+{
+	if (r->service != NULL && service_may_multiply(s, r->node, r->service))
 		return (true);
-	for (size_t i = 0; type == FSM_REGISTER && i < r->checks.count; i++)
+	for (size_t i = 0; i < r->checks.count; i++)
 		if ((r->service == NULL ||
 			!slice_equal(
 			    r->checks.items[i].service_id, r->service->id)) &&
-		    takes_large_tags(s, &r->checks.items[i]))
+		    check_may_multiply(s, &r->checks.items[i]))
 			return (true);
-	for (size_t i = 0; type == FSM_TXN && i < txn->ops.count; i++) {
+	return (false);
+}
+
+static bool
+txn_may_multiply(const struct state *s, const struct txn_request *txn)
+{
+	for (size_t i = 0; i < txn->ops.count; i++) {
 		const struct txn_op *op = &txn->ops.items[i];
 
 		if ((op->service != NULL &&
-			tags_are_large(&op->service->service.tags)) ||
+			service_may_multiply(
+			    s, op->service->node, &op->service->service)) ||
 		    (op->check != NULL &&
-			takes_large_tags(s, &op->check->check)))
+			check_may_multiply(s, &op->check->check)))
 			return (true);
 	}
 	return (false);
 }
 
+/* Returns true if an entry may add far more than its size, because many rows
+ * get a copy of one text. Each source of a configuration entry becomes an
+ * intention with the name and the metadata of the entry. */
+static bool
+may_multiply(
+    const struct state *s, uint8_t type, size_t size, const void *request)
+{
+	const struct config_entry_request *config = request;
+
+	switch (type) {
+	case FSM_REGISTER:
+		return (register_may_multiply(s, request));
+	case FSM_TXN:
+		return (txn_may_multiply(s, request));
+	case FSM_KVS:
+		return (false);
+	case FSM_CONFIG_ENTRY:
+		return (
+		    config->entry.sources.count > 0 || size > SMALL_BYTES_MAX);
+	default: /* an empty text in a list takes 16 times its encoding */
+		return (type == FSM_WITHDRAWAL || size > SMALL_BYTES_MAX);
+	}
+}
+
 /* --- The trial. --- */
 
-enum worth {
-	WORTH_PLAIN,
-	WORTH_URGENT, /* may use the reserve */
-	WORTH_FREE,   /* is bounded by other rows, so it does not count */
-};
-
 struct growth {
-	int64_t plain, urgent; /* bytes; negative if more is removed */
-	size_t gross;	       /* what is added, without what is removed */
-	bool has_failed; /* it was refused, or its condition did not hold */
+	int64_t data, other; /* bytes, by claim; negative if more is removed */
+	size_t gross;	     /* what is added, without what is removed */
+	enum claim claim;    /* the least among the rows that grow */
+	bool has_failed;     /* it was refused, or its condition did not hold */
 };
 
 /* Returns the size of what a check's result does not change. */
@@ -120,51 +182,85 @@ check_fixed_size(const struct check_row *c)
 	return (size);
 }
 
-static enum worth
-check_worth(const struct row *old, const struct check_row *new)
+static enum claim
+claim_of_check(const struct headroom *a, const struct row *old,
+    const struct check_row *new)
 {
-	if (old != NULL && new->status.size <= STATUS_BYTES &&
-	    check_fixed_size(new) <= check_fixed_size(CHECK_OF(old)))
-		return (new->output.size <= OUTPUT_BYTES ||
-				new->output.size <= CHECK_OF(old)->output.size
-			    ? WORTH_FREE
-			    : WORTH_URGENT);
-	if (slice_is(new->id, "_node_maintenance") ||
-	    slice_starts_with(new->id, SLICE("_service_maintenance:")) ||
-	    slice_starts_with(new->id, SLICE(WITHDRAWAL_CHECK)))
-		return (WORTH_URGENT);
-	return (WORTH_PLAIN);
+	if (a->is_for_member || slice_is(new->id, "_node_maintenance") ||
+	    slice_starts_with(new->id, SLICE(WITHDRAWAL_CHECK)) ||
+	    slice_starts_with(new->id, SLICE("_service_maintenance:")))
+		return (CLAIM_WORK);
+	return (old != NULL &&
+			check_fixed_size(new) <= check_fixed_size(CHECK_OF(old))
+		    ? CLAIM_WORK
+		    : CLAIM_DATA);
 }
 
-static enum worth
-worth_of(const struct row *old, const struct row *new)
+/* A release may write any value, since a refusal would leave the lock held. */
+static enum claim
+claim_of_key(const struct row *old, const struct row *new)
 {
+	bool was_locked = old != NULL && KV_OF(old)->session.size > 0;
+
+	if (KV_OF(new)->session.size == 0)
+		return (was_locked ? CLAIM_WORK : CLAIM_DATA);
+	return (!was_locked && state_size_of(new) <=
+				   state_size_of(old) + LOCK_BYTES_MAX
+		    ? CLAIM_WORK
+		    : CLAIM_DATA);
+}
+
+/* Whether Permissions take a right away depends on the other intentions and on
+ * the default, so all but a new "allow" counts as a denial. */
+static enum claim
+claim_of_intention(
+    const struct headroom *a, const struct row *old, const struct row *new)
+{
+	if (slice_is(INTENTION_OF(new)->action, "allow") &&
+	    (old == NULL || !slice_is(INTENTION_OF(old)->action, "allow")))
+		return (CLAIM_DATA);
+	return (a->is_operator ? CLAIM_OPERATOR : CLAIM_DENIAL);
+}
+
+/* Only a login writes an ACL object without acl:write. */
+static enum claim
+claim_of_acl(const struct row *old, const struct row *new)
+{
+	bool is_login = new->table == TABLE_ACL_TOKENS &&old ==
+			NULL &&ACL_OF(new)->token.auth_method.size > 0;
+
+	return (is_login ? CLAIM_WORK : CLAIM_OPERATOR);
+}
+
+static enum claim
+claim_of(const struct headroom *a, const struct row *old, const struct row *new)
+{
+	enum claim of_catalog = a->is_for_member ? CLAIM_WORK : CLAIM_DATA;
+
 	if (new == NULL)
-		return (WORTH_PLAIN);
+		return (CLAIM_DATA);
 	switch (new->table) {
-	case TABLE_CHECKS:
-		return (check_worth(old, CHECK_OF(new)));
-	case TABLE_WITHDRAWALS:
-		return (WORTH_URGENT);
-	case TABLE_SAFEGUARDS: /* a limit may have to stop who fills the state
-				*/
-		return (safeguard_is_floor(SAFEGUARD_OF(new)) ? WORTH_URGENT
-							      : WORTH_FREE);
-	case TABLE_KV:
-		return (old != NULL && KV_OF(old)->session.size > 0 &&
-				KV_OF(new)->session.size == 0
-			    ? WORTH_URGENT
-			    : WORTH_PLAIN);
-	case TABLE_COORDINATES:
-		return (COORDINATE_OF(new)->segment.size == 0 ? WORTH_FREE
-							      : WORTH_PLAIN);
+	case TABLE_NODES:
+	case TABLE_SERVICES:
+		return (of_catalog);
 	case TABLE_INDEXES:
-		return (
-		    slice_starts_with(INDEX_OF(new)->name, SLICE("service."))
-			? WORTH_PLAIN
-			: WORTH_FREE);
+		return (index_is_of_service(INDEX_OF(new)->name) ? of_catalog
+								 : CLAIM_FREE);
+	case TABLE_CHECKS:
+		return (claim_of_check(a, old, CHECK_OF(new)));
+	case TABLE_KV:
+		return (claim_of_key(old, new));
+	case TABLE_SESSIONS:
+	case TABLE_WITHDRAWALS:
+		return (CLAIM_WORK);
+	case TABLE_INTENTIONS:
+		return (claim_of_intention(a, old, new));
+	case TABLE_SAFEGUARDS:
+		/* A limit may have to stop the caller that fills the state. */
+		return (safeguard_is_floor(SAFEGUARD_OF(new)) ? CLAIM_WORK
+							      : CLAIM_FREE);
 	default:
-		return (WORTH_PLAIN);
+		return (row_is_acl(new) ? claim_of_acl(old, new) : CLAIM_DATA);
 	}
 }
 
@@ -191,11 +287,32 @@ has_failed(struct state *s, uint8_t type, const void *request,
 	return (false);
 }
 
-/* The journal does not list the keys of a large deletion, so the plain part is
- * what remains of the difference of the sizes. */
+static void
+change_add(struct growth *g, const struct headroom *a, const struct change *c)
+{
+	enum claim claim = claim_of(a, c->old, c->new);
+	int64_t more =
+	    (int64_t)state_size_of(c->new) - (int64_t)state_size_of(c->old);
+
+	if (claim != CLAIM_DATA)
+		g->data -= more;
+	if (claim == CLAIM_FREE)
+		return;
+	if (claim != CLAIM_DATA)
+		g->other += more;
+	/* A tombstone is smaller than the key that it follows. */
+	if (more <= 0 || c->new->table == TABLE_TOMBSTONES)
+		return;
+	if (g->gross == 0 || claim < g->claim)
+		g->claim = claim;
+	g->gross += (size_t)more;
+}
+
+/* The journal does not list the keys of a large deletion, so the data is what
+ * remains of the difference of the sizes. */
 static struct growth
-growth_try(const struct state *now, uint8_t type, struct slice entry,
-    const void *request)
+growth_try(const struct state *now, const struct headroom *a, uint8_t type,
+    struct slice entry, const void *request)
 {
 	struct fsm_result result = { 0 };
 	struct growth g = { 0 };
@@ -205,23 +322,9 @@ growth_try(const struct state *now, uint8_t type, struct slice entry,
 	g.has_failed =
 	    fsm_apply(&s, now->index + 1, entry, &result) != ERR_OK ||
 	    has_failed(&s, type, request, &result);
-	g.plain = (int64_t)state_size(&s) - (int64_t)state_size(now);
-	for (size_t i = 0; i < s.change_count; i++) {
-		const struct row *old = s.changes[i].old;
-		const struct row *new = s.changes[i].new;
-		enum worth worth = worth_of(old, new);
-		int64_t more =
-		    (int64_t)state_size_of(new) - (int64_t)state_size_of(old);
-
-		if (worth != WORTH_PLAIN)
-			g.plain -= more;
-		if (worth == WORTH_URGENT)
-			g.urgent += more;
-		/* A tombstone is smaller than the key that it follows. */
-		if (worth != WORTH_FREE && more > 0 &&
-		    new->table != TABLE_TOMBSTONES)
-			g.gross += (size_t)more;
-	}
+	g.data = (int64_t)state_size(&s) - (int64_t)state_size(now);
+	for (size_t i = 0; i < s.change_count; i++)
+		change_add(&g, a, &s.changes[i]);
 	fsm_result_deinit(&result);
 	state_deinit(&s);
 	return (g);
@@ -249,29 +352,32 @@ growth_admits(const struct state *s, const struct headroom *a,
 	*charge = guess;
 	size = state_size(s);
 	if (size + GUESS_FACTOR * (a->pending + guess) <= a->quota &&
-	    !may_multiply(s, type, request))
+	    !may_multiply(s, type, entry.size, request))
 		return (true);
-	g = growth_try(s, type, entry, request);
+	g = growth_try(s, a, type, entry, request);
 	*charge = g.has_failed && a->has_others ? guess : g.gross;
-	if (g.plain + (g.urgent < 0 ? g.urgent : 0) > 0 &&
+	if (g.data + (g.other < 0 ? g.other : 0) > 0 &&
 	    size + a->pending >= a->quota)
 		return (false);
 	return (*charge == 0 ||
-		size + a->pending + *charge <= growth_ceiling(a->quota));
+		size + a->pending + *charge <= limit_of(a->quota, g.claim));
 }
 
 /* --- The output of checks. --- */
 
+/* Returns at most `room` bytes, with the reason for the cut if that fits. */
 static struct slice
-output_cut(struct slice output, struct arena *arena)
+output_cut(struct slice output, size_t room, struct arena *arena)
 {
-	size_t size = OUTPUT_BYTES - SLICE(OUTPUT_CUT).size;
+	struct slice reason =
+	    room >= SLICE(OUTPUT_CUT).size ? SLICE(OUTPUT_CUT) : SLICE("");
+	size_t size = room - reason.size;
 
-	assert(output.size > OUTPUT_BYTES);
+	assert(output.size > room);
 	while (size > 0 && (output.data[size] & 0xc0) == 0x80)
 		size--; /* within a character of UTF-8 */
-	return (arena_printf(
-	    arena, "%.*s" OUTPUT_CUT, SLICE_ARGS(slice_head(output, size))));
+	return (arena_printf(arena, "%.*s%.*s",
+	    SLICE_ARGS(slice_head(output, size)), SLICE_ARGS(reason)));
 }
 
 void
@@ -282,15 +388,16 @@ growth_cut_outputs(const struct state *s, const struct headroom *a,
 
 	for (size_t i = 0; i < r->checks.count; i++)
 		most += r->checks.items[i].output.size + ROW_GUESS_BYTES;
-	if (state_size(s) + most <= growth_ceiling(a->quota))
+	if (state_size(s) + most <= limit_of(a->quota, CLAIM_WORK))
 		return;
 	for (size_t i = 0; i < r->checks.count; i++) {
 		struct health_check *check = &r->checks.items[i];
 		const struct row *old =
 		    check_find(s, arena, check->node, check->check_id);
 
-		if (old != NULL && check->output.size > OUTPUT_BYTES &&
+		if (old != NULL &&
 		    check->output.size > CHECK_OF(old)->output.size)
-			check->output = output_cut(check->output, arena);
+			check->output = output_cut(
+			    check->output, CHECK_OF(old)->output.size, arena);
 	}
 }

@@ -6,8 +6,12 @@
  * adds, whatever its type.
  *
  * Data is admitted until the state has reached the quota. Above that lies a
- * reserve, for the write that crosses the quota and for urgent data: the output
- * of checks, maintenance, and the value that comes with the release of a lock.
+ * reserve. Three quarters of it are for the write that crosses the quota, and
+ * for what keeps services running: registrations of members, the output of
+ * checks, maintenance, floors, sessions, locks and logins. Denials may take an
+ * eighth more. The last eighth is for operators, so that they can deny a caller
+ * and replace its token whatever it has written.
+ *
  * Writes that add nothing are admitted at any size.
  *
  * Tests  tests/catalogd/growth_test.c
@@ -17,11 +21,13 @@
 
 #include "fsm.h"
 
-/* What the quota leaves. */
+/* What the quota leaves for one write. */
 struct headroom {
 	size_t quota;
-	size_t pending;	 /* bytes that writes in flight may still add */
-	bool has_others; /* there are writes in flight */
+	size_t pending;	    /* bytes that writes in flight may still add */
+	bool has_others;    /* there are writes in flight */
+	bool is_operator;   /* the caller has acl:write or operator:write */
+	bool is_for_member; /* it is a registration on a member's node */
 };
 
 /* Returns the quota with its reserve. */
@@ -32,8 +38,9 @@ size_t growth_ceiling(size_t quota);
 bool growth_admits(const struct state *, const struct headroom *,
     struct slice entry, const void *request, size_t *charge);
 
-/* Shorten the output of a registration's checks if the reserve cannot hold it,
- * so that their status is still admitted. The list of checks is changed. */
+/* Cut the output of a registration's checks to its stored length if the reserve
+ * cannot hold more, so that their status is still admitted. The list of checks
+ * is changed. */
 void growth_cut_outputs(const struct state *, const struct headroom *,
     struct register_request *, struct arena *);
 

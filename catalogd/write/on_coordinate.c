@@ -13,6 +13,7 @@
 #include "catalogd/read/distance.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
+#include "quota.h"
 
 #define LOG_NAME     "agent.server.coordinate"
 #define DIMENSIONS   8 /* of Serf's coordinates */
@@ -34,6 +35,22 @@ is_valid(const struct vivaldi_coord *coord)
 		isfinite(coord->height));
 }
 
+/* At the quota, one new row would get its whole batch refused. */
+static void
+new_ones_drop(struct catalogd *c, struct pending_coordinates *pending)
+{
+	size_t count = 0;
+
+	for (size_t i = 0; i < pending->count; i++) {
+		const struct coordinate *one = &pending->items[i];
+
+		if (state_find(c->state, ORDER_COORDINATES,
+			KEY(&pending->arena, one->node, one->segment)) != NULL)
+			pending->items[count++] = *one;
+	}
+	pending->count = count;
+}
+
 /* Write the collected coordinates to the log. */
 static void
 batches_propose(struct catalogd *c, struct pending_coordinates *pending)
@@ -41,6 +58,8 @@ batches_propose(struct catalogd *c, struct pending_coordinates *pending)
 	struct coordinate items[COORDINATE_BATCH_SIZE];
 	struct coordinates batch = { .value = { .items = items } };
 
+	if (quota_is_reached(c))
+		new_ones_drop(c, pending);
 	for (size_t i = 0; i < pending->count; i++) {
 		items[batch.value.count++] = pending->items[i];
 		if (batch.value.count < COORDINATE_BATCH_SIZE &&

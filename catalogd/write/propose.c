@@ -175,7 +175,7 @@ submit(struct catalogd *c, struct proposal *p, enum fsm_type type,
 	stamp_entry(&entry, type, shape, request, &stamp, lineage_of(c));
 	submit.data = buf_slice(&entry);
 	if (!p->is_upkeep &&
-	    quota_refuse(c, submit.data, request, &p->growth, &why)) {
+	    quota_refuse(c, p->call, submit.data, request, &p->growth, &why)) {
 		buf_deinit(&entry);
 		proposal_end(c, proposal_take(c, p->node.id), &why);
 		buf_deinit(&why);

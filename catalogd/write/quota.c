@@ -1,4 +1,5 @@
 /* The quota of the state; see quota.h. */
+#include "catalogd/acl/judge.h"
 #include "catalogd/catalogd.h"
 #include "catalogd/core/growth.h"
 #include "catalogd/forward/peer.h"
@@ -269,13 +270,48 @@ headroom_of(const struct catalogd *c, struct least least)
 }
 
 bool
-quota_refuse(struct catalogd *c, struct slice entry, const void *request,
-    size_t *charge, struct buf *why)
+quota_is_reached(const struct catalogd *c)
+{
+	size_t quota = least_quota(c).bytes;
+
+	return (
+	    quota > 0 && state_size(c->state) + c->proposals.growth >= quota);
+}
+
+static bool
+is_operator(const struct call *call)
+{
+	return (call != NULL &&
+		(judge_allows(call, RESOURCE_ACL, SLICE(""), ACCESS_WRITE) ||
+		    judge_allows(
+			call, RESOURCE_OPERATOR, SLICE(""), ACCESS_WRITE)));
+}
+
+/* The catalog may not have the node yet, so the gossip pool decides. */
+static bool
+is_for_member(struct catalogd *c, struct slice entry, const void *request)
+{
+	const struct register_request *r = request;
+	const struct member *m;
+
+	if (entry.data[0] != FSM_REGISTER)
+		return (false);
+	m = members_find(&c->leader.members, r->node);
+	return (m != NULL && m->serf.status == MEMBER_ALIVE);
+}
+
+bool
+quota_refuse(struct catalogd *c, const struct call *call, struct slice entry,
+    const void *request, size_t *charge, struct buf *why)
 {
 	struct least least = least_quota(c);
-	const struct headroom room = headroom_of(c, least);
+	struct headroom room = headroom_of(c, least);
 	size_t wanted = 0;
 
+	room.is_operator = is_operator(call);
+	/* The search of the members is slow, and decides nothing before. */
+	room.is_for_member =
+	    quota_is_reached(c) && is_for_member(c, entry, request);
 	if (least.bytes == 0 ||
 	    growth_admits(c->state, &room, entry, request, &wanted)) {
 		*charge = wanted;
@@ -285,7 +321,8 @@ quota_refuse(struct catalogd *c, struct slice entry, const void *request,
 	buf_printf(why,
 	    QUOTA_EXCEEDED
 	    ": " FIGURES "; this write adds %zu bytes, and "
-	    "those in flight %zu. Delete data, or raise that key",
+	    "those in flight %zu. Delete data, or raise that key; "
+	    "proconsul top shows what holds the most bytes",
 	    MIB(state_size(c->state)), MIB(least.bytes), SLICE_ARGS(least.name),
 	    wanted, room.pending);
 	return (true);

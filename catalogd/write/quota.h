@@ -13,6 +13,7 @@
 
 #include "catalogd/core/state.h"
 
+struct call;
 struct catalogd;
 
 /* Read the limits of memory. The sandbox must still be open. */
@@ -22,9 +23,11 @@ void quota_open(struct catalogd *);
 void quota_turn(struct catalogd *);
 
 /* Returns true, after appending why, if this entry must not be proposed.
- * Otherwise `charge` is what it may add to the state. */
-bool quota_refuse(struct catalogd *, struct slice entry, const void *request,
-    size_t *charge, struct buf *why);
+ * Otherwise `charge` is what it may add to the state. The call may be NULL. */
+bool quota_refuse(struct catalogd *, const struct call *, struct slice entry,
+    const void *request, size_t *charge, struct buf *why);
+/* Returns whether writes that add data are refused now. */
+bool quota_is_reached(const struct catalogd *);
 /* Returns true, after appending why, if this state, which may be incomplete, is
  * too large to be restored. */
 bool quota_refuse_restore(

@@ -1,8 +1,11 @@
 /* The size of the state, and which entries its quota admits. */
 #include "catalogd/core/growth.h"
+#include "common/model/fsm_kinds.h"
 #include "fixture.h"
+#include "twin.h"
 
 #define S1  "11111111-2222-3333-4444-555555555555"
+#define S2  "22222222-2222-3333-4444-555555555555"
 #define MIB ((size_t)1 << 20)
 
 static char filler[100001];
@@ -210,6 +213,183 @@ test_tags_count_once_for_each_check(void)
 	world_deinit(&w);
 }
 
+/* The headroom of a state that has used so many sixteenths of its reserve. */
+static struct headroom
+used(const struct world *w, size_t sixteenths)
+{
+	return ((struct headroom){
+	    .quota = state_size(&w->s) - sixteenths * MIB / 16 });
+}
+
+static bool
+admits_intention(struct world *w, struct headroom room, const char *action)
+{
+	struct intention it = { .id = T(S1),
+		.source_name = T("web"),
+		.destination_name = T("db"),
+		.action = T(action) };
+
+	return (admits(w, room, FSM_INTENTION, &intention_request_type,
+	    &(struct intention_request){
+		.op = T("create"), .intention = &it }));
+}
+
+static bool
+admits_token(struct world *w, struct headroom room, const char *auth_method)
+{
+	uint8_t type = acl_kinds[ACL_TOKENS].set_entry;
+	struct acl_token token = { .accessor_id = T(S2),
+		.secret_id = T(S1),
+		.auth_method = T(auth_method) };
+
+	return (admits(w, room, type, fsm_kind_of(type).entry,
+	    &(struct acl_batch){ .objects = { &token, 1 } }));
+}
+
+static bool
+admits_session(struct world *w, struct headroom room)
+{
+	return (admits(w, room, FSM_SESSION, &session_request_type,
+	    &(struct session_request){ .op = T("create"),
+		.session = { .id = T(S2), .node = T("n") } }));
+}
+
+static bool
+admits_service(struct world *w, struct headroom room, bool is_for_member)
+{
+	struct node_service service = { .id = T("db"), .service = T("db") };
+
+	room.is_for_member = is_for_member;
+	return (admits(w, room, FSM_REGISTER, &register_request_type,
+	    &(struct register_request){
+		.node = T("new"), .service = &service }));
+}
+
+static void
+test_services_and_locks_use_three_quarters_of_the_reserve(void)
+{
+	struct world w;
+
+	world_fill(&w);
+	CHECK(admits_service(&w, used(&w, 11), true));
+	CHECK(!admits_service(&w, used(&w, 12), true));
+	CHECK(!admits_service(&w, FULL(w), false));
+	CHECK(admits_session(&w, used(&w, 11)));
+	CHECK(!admits_session(&w, used(&w, 12)));
+	CHECK(admits_key(&w, used(&w, 11), "lock", "new", 100));
+	CHECK(!admits_key(&w, used(&w, 12), "lock", "new", 100));
+	CHECK(!admits_key(&w, FULL(w), "lock", "new", 5000));
+	CHECK(!admits_key(&w, FULL(w), "set", "lock", 100));
+	world_deinit(&w);
+}
+
+static void
+test_the_last_eighth_is_for_operators(void)
+{
+	uint8_t type = acl_kinds[ACL_AUTH_METHODS].set_entry;
+	struct acl_auth_method method = { .name = T("jwt"), .type = T("jwt") };
+	struct headroom room;
+	struct world w;
+
+	world_fill(&w);
+	apply(&w, type, fsm_kind_of(type).entry,
+	    &(struct acl_batch){ .objects = { &method, 1 } });
+	CHECK(admits_token(&w, used(&w, 11), "jwt"));
+	CHECK(!admits_token(&w, used(&w, 12), "jwt"));
+	CHECK(!admits_intention(&w, FULL(w), "allow"));
+	CHECK(admits_intention(&w, used(&w, 13), "deny"));
+	CHECK(!admits_intention(&w, used(&w, 14), "deny"));
+	for (size_t sixteenths = 15; sixteenths <= 16; sixteenths++) {
+		room = used(&w, sixteenths);
+		room.is_operator = true;
+		CHECK_EQ(admits_intention(&w, room, "deny"), sixteenths < 16);
+		CHECK_EQ(admits_token(&w, room, ""), sixteenths < 16);
+		CHECK(!admits_session(&w, room));
+	}
+	world_deinit(&w);
+}
+
+static void
+test_no_result_of_a_check_grows_beyond_the_reserve(void)
+{
+	struct health_check check = {
+		.node = T("n"), .service_id = T("web"), .status = T("critical")
+	};
+	struct register_request r = { .node = T("n"),
+		.skip_node_update = true,
+		.checks = { &check, 1 } };
+	struct world w;
+
+	world_fill(&w);
+	/* Sizes are rounded, so one of 16 lengths would show a longer status.
+	 */
+	for (size_t length = 1; length <= 16; length++) {
+		size_t before;
+
+		check_put(&w, "n", text_of(length), "web", "passing");
+		before = state_size(&w.s);
+		check.name = check.check_id = T(text_of(length));
+		check.output = T(text_of(200));
+		growth_cut_outputs(&w.s, &BEYOND, &r, &w.arena);
+		apply(&w, FSM_REGISTER, &register_request_type, &r);
+		CHECK(!w.result.is_refused);
+		CHECK_EQ(state_size(&w.s), before);
+	}
+	world_deinit(&w);
+}
+
+static void
+test_the_end_of_a_session_adds_nothing_to_its_checks(void)
+{
+	struct slice tag = T(text_of(100000));
+	struct node_service service = {
+		.id = T("web"), .service = T("web"), .tags = { &tag, 1 }
+	};
+	struct health_check check = { .node = T("n"),
+		.check_id = T("follows"),
+		.service_id = T("web"),
+		.type = CHECK_OF_SESSION,
+		.definition.session_name = T("s") };
+	struct session_request create = { .op = T("create"),
+		.session = { .id = T(S2), .node = T("n"), .name = T("s") } };
+	struct world w;
+	struct row *row;
+	size_t before;
+
+	world_fill(&w);
+	apply(&w, FSM_SESSION, &session_request_type, &create);
+	apply(&w, FSM_REGISTER, &register_request_type,
+	    &(struct register_request){ .node = T("n"), .check = &check });
+	apply(&w, FSM_REGISTER, &register_request_type,
+	    &(struct register_request){ .node = T("n"), .service = &service });
+	before = state_size_of_table(&w.s, TABLE_CHECKS);
+	session_end_of(&w, S2);
+	row = check_find(&w.s, &w.arena, T("n"), T("follows"));
+	CHECK(slice_ends_with(CHECK_OF(row)->output, T("has ended")));
+	CHECK_EQ(state_size_of_table(&w.s, TABLE_CHECKS), before);
+	world_deinit(&w);
+}
+
+static void
+test_a_snapshot_is_loaded_without_orphaned_indexes(void)
+{
+	struct state twin;
+	struct world w;
+	size_t clean;
+
+	world_fill(&w);
+	clean = state_size(&w.s);
+	index_load(&w.s, T("service_kind.unheard-of"), 7);
+	index_load(&w.s, T("service.renamed"), 7);
+	twin_restore(&twin, &w.s);
+	CHECK_EQ(state_size(&twin), clean);
+	CHECK(digests_are_equal(&twin, &w.s));
+	CHECK_EQ(index_of(&twin, T("service.web")), 102);
+	CHECK_EQ(index_of(&twin, T("service_kind.typical")), 102);
+	state_deinit(&twin);
+	world_deinit(&w);
+}
+
 int
 main(void)
 {
@@ -220,5 +400,10 @@ main(void)
 	RUN(test_the_reserve_bounds_what_others_could_make_grow);
 	RUN(test_the_status_of_a_check_is_always_admitted);
 	RUN(test_tags_count_once_for_each_check);
+	RUN(test_services_and_locks_use_three_quarters_of_the_reserve);
+	RUN(test_the_last_eighth_is_for_operators);
+	RUN(test_no_result_of_a_check_grows_beyond_the_reserve);
+	RUN(test_the_end_of_a_session_adds_nothing_to_its_checks);
+	RUN(test_a_snapshot_is_loaded_without_orphaned_indexes);
 	return (tap_done());
 }

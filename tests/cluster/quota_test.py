@@ -92,7 +92,6 @@ def all_kinds_are_refused(cluster):
         ("PUT", "txn", [{"KV": {"Verb": "set", "Key": "new", "Value": text}}]),
         ("PUT", "kv/app/0", VALUE + b"longer" * 10),
         ("PUT", "catalog/register", {"Node": "new", "Address": "127.0.0.9"}),
-        ("PUT", "session/create", {}),
         ("POST", "query", {"Name": "q", "Service": {"Service": "web"}}),
         ("PUT", "config", {"Kind": "service-defaults", "Name": "web"}),
     ):
@@ -110,11 +109,11 @@ def the_rest_goes_on(cluster):
     assert ask(small, "GET", "kv/app/0?raw").body == b"w" * len(VALUE)
     ask(small, "PUT", "session/renew/" + cluster.session)
     assert ask(small, "PUT", f"kv/lock?release={cluster.session}", b"x" * 1000).json()
-    # The agent's service has grown and is refused, which must not hold its check back.
-    ask(small, "PUT", "agent/service/register", {**SERVICE, "Meta": {"m": "m" * 500}})
+    # The agent's service has outgrown the reserve, which must not hold its check back.
+    ask(small, "PUT", "agent/service/register", {**SERVICE, "Tags": ["t" * 450_000]})
     ask(small, "PUT", "agent/check/fail/beat?note=" + "n" * 2000)
     wait_for("the check", lambda: checks()["beat"] == ("critical", "n" * 2000), 60)
-    assert not ask(small, "GET", "catalog/service/web").json()[0]["ServiceMeta"]
+    assert not ask(small, "GET", "catalog/service/web").json()[0]["ServiceTags"]
     ask(small, "PUT", "agent/service/maintenance/web?enable=true")
     wait_for("maintenance", lambda: "_service_maintenance:web" in checks(), 60)
     cluster.backup = ask(small, "GET", "snapshot").body
