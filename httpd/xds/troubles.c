@@ -6,6 +6,8 @@
 #include "troubles.h"
 
 #define CAUSES_MAX 8 /* conditions of one kind */
+/* By default, Envoy connects again within 30 s. */
+#define RECONNECT SECONDS(40)
 
 static const enum status_fault_kind kinds[TROUBLE_COUNT] = {
 	[TROUBLE_REJECTED] = FAULT_PROXY_REJECTS,
@@ -147,7 +149,7 @@ troubles_leave(struct troubles *t, enum trouble which, struct slice text)
 	for (enum trouble i = 0; i < TROUBLE_COUNT; i++)
 		troubles_set(t, i, i == which ? text : SLICE(""));
 	troubles_supersede(t);
-	httpd_timer_set(t->httpd, &t->end, XDS_RECONNECT);
+	httpd_timer_set(t->httpd, &t->end, RECONNECT);
 }
 
 void
@@ -156,5 +158,5 @@ troubles_prolong(struct httpd *h, struct slice proxy_id)
 	struct troubles *t = left_find(h, proxy_id);
 
 	if (t != NULL)
-		httpd_timer_set(h, &t->end, XDS_RECONNECT);
+		httpd_timer_set(h, &t->end, RECONNECT);
 }

@@ -11,9 +11,6 @@
 #include "httpd/httpd.h"
 #include "httpd/xds/core/build.h"
 
-/* Envoy connects again within 30 s. */
-#define XDS_RECONNECT SECONDS(40)
-
 enum trouble {
 	TROUBLE_REJECTED,	/* by Envoy */
 	TROUBLE_TRAFFIC_FAILS,	/* a part of that scope is not updated */
