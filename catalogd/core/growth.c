@@ -226,10 +226,10 @@ claim_of_intention(
 static enum claim
 claim_of_acl(const struct row *old, const struct row *new)
 {
-	bool is_login = new->table == TABLE_ACL_TOKENS &&old ==
-			NULL &&ACL_OF(new)->token.auth_method.size > 0;
-
-	return (is_login ? CLAIM_WORK : CLAIM_OPERATOR);
+	if (old != NULL || new->table != TABLE_ACL_TOKENS)
+		return (CLAIM_OPERATOR);
+	return (ACL_OF(new)->token.auth_method.size > 0 ? CLAIM_WORK
+							: CLAIM_OPERATOR);
 }
 
 static enum claim
