@@ -10,7 +10,6 @@
 #include <sys/file.h>
 #include <sys/resource.h>
 #include <sys/stat.h>
-#include <sys/wait.h>
 #include <unistd.h>
 
 #include "children.h"
@@ -20,6 +19,7 @@
 #include "common/log/log.h"
 #include "configuration_server.h"
 #include "daemon_process.h"
+#include "finder_start.h"
 #include "place_parts.h"
 #include "proconsul/lib/command.h"
 
@@ -56,6 +56,7 @@ struct keeper {
 	struct ward wards[DAEMON_COUNT];
 	struct configuration_server configuration;
 	int notify; /* owned */
+	int ended;  /* owned; see finders_watch() */
 	int lock;   /* owned; of the run directory */
 };
 
@@ -179,9 +180,10 @@ nudge(struct keeper *k, enum daemon_id id, struct instant now)
 static void
 turn(struct keeper *k)
 {
-	struct pollfd fds[DAEMON_COUNT + 2] = {
+	struct pollfd fds[DAEMON_COUNT + 3] = {
 		[DAEMON_COUNT] = { k->notify, POLLIN, 0 },
 		[DAEMON_COUNT + 1] = { k->configuration.events, POLLIN, 0 },
+		[DAEMON_COUNT + 2] = { k->ended, POLLIN, 0 },
 	};
 	struct instant now = instant_now();
 	struct instant next = earlier(children_watch(&k->children, now),
@@ -197,7 +199,7 @@ turn(struct keeper *k)
 			next =
 			    earlier(next, instant_add(now, DAEMON_LOOK_EVERY));
 	}
-	if (poll(fds, DAEMON_COUNT + 2, wait_ms(next)) < 0 && errno != EINTR)
+	if (poll(fds, DAEMON_COUNT + 3, wait_ms(next)) < 0 && errno != EINTR)
 		fatal("poll: %s", strerror(errno));
 	on_notify(k);
 	for (id = 0; id < DAEMON_COUNT; id++)
@@ -205,6 +207,8 @@ turn(struct keeper *k)
 			ended_look(k, id);
 	if (fds[DAEMON_COUNT + 1].revents != 0)
 		configuration_serve(&k->configuration, &k->children);
+	if (fds[DAEMON_COUNT + 2].revents != 0)
+		finders_reap(k->ended);
 }
 
 /* --- Our own start. --- */
@@ -232,7 +236,7 @@ running_adopt(struct keeper *k)
 
 /* Daemons that ran before us have no connection to our reader, and their
  * sandboxes let them make none: restart them in turn, by a child. */
-static pid_t
+static void
 running_renew(const struct keeper_options *o)
 {
 	pid_t keeper = getpid(), pid;
@@ -242,7 +246,7 @@ running_renew(const struct keeper_options *o)
 	if (pid < 0)
 		fatal("fork: %s", strerror(errno));
 	if (pid > 0)
-		return (pid);
+		return;
 	privsep_tie_to_parent(keeper);
 	closefrom(STDERR_FILENO + 1);
 	_exit(restart_run(o->own_argc, o->argv));
@@ -289,7 +293,6 @@ keeper_work(struct run *run, const void *options)
 {
 	const struct keeper_options *o = options;
 	struct keeper k;
-	pid_t renewer = 0;
 
 	if (*o->run_dir == '\0')
 		return (say_error("Must specify -run-dir"));
@@ -310,14 +313,12 @@ keeper_work(struct run *run, const void *options)
 	if (sockets_open(&k, &run->why) != ERR_OK)
 		return (run_fail(run, "Cannot keep the daemons"));
 	privsep_bound_launcher();
+	k.ended = finders_watch();
 	/* A daemon may have given up waiting during a long setup. */
 	if (running_adopt(&k))
-		renewer = running_renew(o);
-	for (;;) {
+		running_renew(o);
+	for (;;)
 		turn(&k);
-		if (renewer > 0 && waitpid(renewer, NULL, WNOHANG) != 0)
-			renewer = 0;
-	}
 }
 
 static const struct command_spec spec = {

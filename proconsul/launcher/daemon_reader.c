@@ -6,6 +6,7 @@
 
 #include "accepted.h"
 #include "configuration_server.h"
+#include "finder_start.h"
 #include "proconsul/lib/command.h"
 
 struct reader_options {
@@ -15,24 +16,38 @@ struct reader_options {
 
 static const struct flag flags[] = { FLAGS_END };
 
+/* Wait for the daemon's next request. Returns false if that fails. */
+static bool
+request_await(int ended)
+{
+	struct pollfd fds[] = { { STDIN_FILENO, POLLIN, 0 },
+		{ ended, POLLIN, 0 } };
+
+	while (poll(fds, 2, -1) > 0) {
+		finders_reap(ended);
+		if (fds[0].revents != 0)
+			return (true);
+	}
+	return (false);
+}
+
 static int
 reader_work(struct run *run, const void *options)
 {
 	const struct reader_options *o = options;
-	struct pollfd peer = { .fd = STDIN_FILENO, .events = POLLIN };
-	enum daemon_id id = configuration_daemon_at(peer.fd);
-	int type = 0;
+	enum daemon_id id = configuration_daemon_at(STDIN_FILENO);
+	int ended = finders_watch(), type = 0;
 	socklen_t size = sizeof(type);
 
 	(void)run;
-	if (getsockopt(peer.fd, SOL_SOCKET, SO_TYPE, &type, &size) != 0 ||
+	if (getsockopt(STDIN_FILENO, SOL_SOCKET, SO_TYPE, &type, &size) != 0 ||
 	    type != SOCK_SEQPACKET)
 		return (say_error("Standard input must be the connection of a "
 				  "daemon: see proconsul-daemon(8)"));
 	/* Without their folder the readers share nothing, and must keep
 	 * nothing. */
-	while (poll(&peer, 1, -1) == 1 &&
-	       configuration_answer(peer.fd, id, o->agent_argc, o->agent_argv))
+	while (request_await(ended) && configuration_answer(STDIN_FILENO, id,
+					   o->agent_argc, o->agent_argv))
 		accepted_forget_own();
 	return (0);
 }

@@ -4,6 +4,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/signalfd.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
@@ -14,6 +15,7 @@
 #include "common/daemon/configuration.h"
 #include "common/daemon/fd_message.h"
 #include "common/daemon/finding.h"
+#include "common/log/log.h"
 #include "finder_start.h"
 #include "place_parts.h"
 #include "programs.h"
@@ -41,16 +43,37 @@ finders_prune(void)
 	finder_count = kept;
 }
 
-/* The finder becomes an orphan at once, so that no kind of reader must reap it.
- */
+int
+finders_watch(void)
+{
+	sigset_t set;
+	int fd;
+
+	sigemptyset(&set);
+	sigaddset(&set, SIGCHLD);
+	sigprocmask(SIG_BLOCK, &set, NULL);
+	if ((fd = signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK)) < 0)
+		fatal("cannot watch for the end of children: %s",
+		    strerror(errno));
+	return (fd);
+}
+
+void
+finders_reap(int watch)
+{
+	struct signalfd_siginfo info;
+
+	while (read(watch, &info, sizeof(info)) > 0)
+		continue;
+	while (waitpid(-1, NULL, WNOHANG) > 0)
+		continue;
+}
+
 static _Noreturn void
 finder_run(const char *path, const char *run_dir, int socket)
 {
-	pid_t pid = fork();
 	sigset_t none;
 
-	if (pid != 0)
-		_exit(pid < 0 ? 1 : 0);
 	sigemptyset(&none);
 	sigprocmask(SIG_SETMASK, &none, NULL);
 	if (dup2(socket, STDIN_FILENO) == STDIN_FILENO)
@@ -64,7 +87,7 @@ static int
 finder_open(const char *run_dir, struct buf *why)
 {
 	char path[PLACE_PATH_MAX];
-	int ends[2], status = 1;
+	int ends[2];
 	pid_t pid;
 
 	if (access(place_path(path, run_dir, FINDING_SOCKET), F_OK) == 0) {
@@ -85,7 +108,7 @@ finder_open(const char *run_dir, struct buf *why)
 	if ((pid = fork()) == 0)
 		finder_run(path, run_dir, ends[1]);
 	close(ends[1]);
-	if (pid > 0 && waitpid(pid, &status, 0) == pid && status == 0)
+	if (pid > 0)
 		return (ends[0]);
 	close(ends[0]);
 	buf_put_text(why, "cannot start " FINDER_NAME ": fork has failed");

@@ -9,4 +9,10 @@
 void finder_start(const struct accepted *, const char *run_dir,
     struct slice request, int pipe);
 
+/* A finder is a child of the caller, since PID 1 may not reap orphans. Callers
+ * that do not reap their children anyway poll the descriptor that this returns,
+ * and then call finders_reap(), which reaps every child that has ended. */
+int finders_watch(void);
+void finders_reap(int watch);
+
 #endif
