@@ -55,6 +55,8 @@ script_environment_clean(const struct config_keys *keys, const char *user)
 		if (end != SIZE_MAX &&
 		    is_kept(slice_head(line, end), &keys->script_environment))
 			made[kept++] = environ[i];
+		else
+			explicit_bzero(environ[i], line.size);
 	}
 	environ = made;
 	/* The runner's user has no home, and must not use the agent's. */

@@ -11,8 +11,8 @@
 #include "common/config/config_keys.h"
 
 /* Remove the variables that scripts may not have from the runner's environment,
- * which they inherit. `user` is the name of the runner's user if that has
- * changed, else NULL. */
+ * which they inherit, and wipe them, as the runner has the user of scripts.
+ * `user` is the name of that user if it has changed, else NULL. */
 void script_environment_clean(const struct config_keys *, const char *user);
 
 #define SCRIPT_LIMITS_MAX 4

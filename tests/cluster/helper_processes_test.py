@@ -1,0 +1,78 @@
+#!/usr/bin/env python3
+"""What the runner keeps of the agent's environment, and who reaps the finders."""
+
+import ctypes
+import os
+import subprocess
+from pathlib import Path
+from subprocess import DEVNULL
+
+from agents import OURS, wait_for
+from ca_key_test import memory
+from cloud_test import SAFE, Server, agent_start, instances, line
+from fixture import run_cases
+
+PR_SET_CHILD_SUBREAPER = 36
+
+
+def runner_environment(f):
+    """the runner wipes the variables that scripts do not get"""
+
+    def prepare(agent):
+        agent.environment = {"AWS_SESSION_TOKEN": "planted-secret", "PASSED_ON": "planted-plain"}
+
+    agent = f.client("ours", "a", "dc1", prepare, script_environment=["PASSED_ON"])
+    agent.wait_for_log("Consul agent running")
+    runner = agent.daemon("healthd-runner")
+    assert b"planted-plain" in memory(runner)
+    wait_for("the runner wipes it", lambda: b"planted-secret" not in memory(runner))
+
+
+def zombies_of(*parents):
+    """Returns the finders that have ended, and wait for one of these processes to reap them."""
+    found = []
+    for path in Path("/proc").glob("[0-9]*/stat"):
+        try:
+            pid, name, state, parent = path.read_text().split()[:4]
+        except OSError:
+            continue
+        if name == "(gossipd-finder)" and state == "Z" and int(parent) in parents:
+            found.append(pid)
+    return found
+
+
+def all_reaped(ec2, parent):
+    wait_for("some look-ups", lambda: len(ec2.requests) > 5, 60)
+    wait_for("no zombies", lambda: not zombies_of(os.getpid(), parent))
+
+
+def under_the_launcher(f):
+    """the launcher reaps its finders"""
+    with Server(lambda _: instances()) as ec2:
+        all_reaped(ec2, agent_start(f, "c1", retry_join=[line(ec2)]).process.pid)
+
+
+def under_the_keeper(f):
+    """the keeper reaps its finders"""
+    with Server(lambda _: instances()) as ec2:
+        run_dir = Path(f.folder, "run")
+        flags = ["-run-dir", run_dir, f"-data-dir={f.folder}/data", "-retry-interval=100ms"]
+        flags += ["-bind=" + f.network.address(f.first), "-retry-join=" + line(ec2)]
+        started = [subprocess.Popen([OURS, "daemon", "keeper", *flags], stdout=DEVNULL)]
+        try:
+            wait_for("the keeper", (run_dir / "keeper").exists)
+            environment = {**os.environ, "NOTIFY_SOCKET": str(run_dir / "keeper")}
+            program = Path(OURS).with_name("gossipd")
+            started.append(subprocess.Popen([program, *flags], env=environment, stdout=DEVNULL))
+            all_reaped(ec2, started[0].pid)
+        finally:
+            for process in started:
+                process.kill()
+                process.wait()
+
+
+if __name__ == "__main__":
+    os.environ.update(SAFE)
+    # Orphans now come to this process, which like a careless PID 1 does not reap them.
+    ctypes.CDLL(None).prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0)
+    run_cases(runner_environment, under_the_launcher, under_the_keeper)
