@@ -1,6 +1,7 @@
 /* `migrate`: moves state and clients to other servers; see move_key.h. */
 #include <unistd.h>
 
+#include "common/acl/rights.h"
 #include "common/model/move_key.h"
 #include "proconsul/lib/doc.h"
 
@@ -315,6 +316,60 @@ permissions_check(struct move *m)
 			"these intentions");
 }
 
+/* Print the name of a policy if it lets a token write the key. */
+static void
+writer_print(struct move *m, const struct json *policy)
+{
+	const char *name = doc_text(m->run, policy, "Name");
+	const struct rights_source source = { .origin = RIGHTS_POLICY,
+		.text = slice_of_text(doc_text(m->run, policy, "Rules")) };
+	struct buf why = { 0 };
+	struct rights *rights = NULL;
+
+	if (rights_new(&source, 1, RIGHTS_DENY, &rights, &why) != ERR_OK)
+		printf("  %s, perhaps: %s\n", name, buf_text(&why));
+	else if (rights_allow(
+		     rights, RESOURCE_KEY, SLICE(MOVE_KEY), ACCESS_WRITE))
+		printf("  %s\n", name);
+	rights_release(rights);
+	buf_deinit(&why);
+}
+
+/* Later versions of Consul have this setting one level deeper. */
+static bool
+allows_by_default(struct move *m)
+{
+	const struct json *config =
+	    json_get(get(m, m->from, "agent/self"), "DebugConfig");
+
+	return (doc_is(config, "ACLDefaultPolicy", "allow") ||
+		doc_is(json_get(config, "ACLResolverSettings"),
+		    "ACLDefaultPolicy", "allow"));
+}
+
+/* Say who may write the key, since from now on that moves the clients to a copy
+ * that grows old. */
+static void
+writers_print(struct move *m)
+{
+	struct run *run = m->run;
+	struct slice all = ask(m, m->from, "GET", "acl/policies", SLICE(""));
+	bool has_acls = m->last.status == 200;
+
+	puts("Whoever may write the key " MOVE_KEY
+	     " can move the clients to the copy.");
+	if (!has_acls || allows_by_default(m)) {
+		printf("Anybody may write it, because ACLs %s.\n",
+		    has_acls ? "allow by default" : "are off");
+		return;
+	}
+	puts("These policies allow that:");
+	DOC_FOREACH(one, run_parse(run, all))
+		writer_print(m, get(m, m->from,
+				    run_printf(run, "acl/policy/%s",
+					doc_text(run, one, "ID"))));
+}
+
 /* Find the log ID. Returns whether the source has the successors. */
 static bool
 survey(struct move *m)
@@ -356,8 +411,10 @@ migrate(struct move *m, bool rehearses)
 
 	if (has_moved && (count == 0 || rehearses))
 		stop(m, "Nothing was changed: the clients use the target");
-	if (rehearses)
+	if (rehearses) {
 		copy(m);
+		writers_print(m);
+	}
 	if (!has_moved)
 		clients_await(m, count, MOVE_READY);
 	if (rehearses)

@@ -87,7 +87,13 @@ class Story:
         manage(self.old, "PUT", "acl/token/" + views.ANONYMOUS, {"Policies": acls.links(policy)})
         acls.soon(lambda: bool(manage(self.old, "GET", "health/node/c1")), True)
         self.lock = Lock(self.client)
-        self.ends(0, "Copied", self.old, self.new, "-rehearse")
+        everything = 'key_prefix "" { policy = "write" }'
+        acls.policy(self.old, "all-keys", everything)
+        acls.policy(self.old, "others", everything + ' key_prefix "proconsul/" { policy = "read" }')
+        status, said = self.migrate(self.old, self.new, "-rehearse")
+        assert status == 0 and "Copied" in said, said
+        writers = said.partition("These policies allow that:")[2].split()
+        same(sorted(writers), ["all-keys", "global-management"])
         same(views.value(self.new, "lock"), "mine")
         self.writes_go_to(self.old, self.new)
 
