@@ -163,12 +163,22 @@ room_check(const struct state *s, struct arena *arena, bool is_floor)
 		floors++;
 	if (is_floor && floors >= FLOORS_MAX)
 		return (
-		    SAFEGUARD_BAD_FLOOR "there are 4096 already; remove one");
+		    SAFEGUARD_BAD_FLOOR "there are 4096 already; remove one, "
+					"or use a token with operator:write");
 	if (!is_floor &&
 	    state_count(s, TABLE_SAFEGUARDS) - floors >= LIMITS_MAX)
 		return (
 		    SAFEGUARD_BAD_LIMIT "there are 256 already; remove one");
 	return (NULL);
+}
+
+/* The token of one service can take all places for floors, which must not keep
+ * an operator from setting one. Without ACLs, callers cannot be told apart. */
+static bool
+is_of_operator(const struct call *call)
+{
+	return (judge_caller(call) != NULL &&
+		judge_allows(call, RESOURCE_OPERATOR, SLICE(""), ACCESS_WRITE));
 }
 
 /* Complete a safeguard that has its kind and name, and check the request. */
@@ -194,7 +204,7 @@ request_check(struct catalogd *c, struct call *call,
 	if (!q->is_set)
 		return (NULL);
 	error = is_floor ? floor_make(q, g) : limit_make(c, call, q, g);
-	if (error == NULL && old == NULL)
+	if (error == NULL && old == NULL && !(is_floor && is_of_operator(call)))
 		error = room_check(c->state, &call->arena, is_floor);
 	return (error);
 }

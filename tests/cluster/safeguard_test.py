@@ -97,6 +97,20 @@ def secured(f):
     soon(lambda: [names(server, LIMITS), names(server, FLOORS)], [[user["AccessorID"]], ["web"]])
 
 
+def all_places_taken(f):
+    server = f.server("ours", "s1", "dc1", **acls.settings())
+    wait_for("ACLs", lambda: server.get("/v1/" + with_token("acl/policies", MASTER)), 60)
+    secret = token(server, "app", 'service_prefix "app" { policy = "write" }')["SecretID"]
+
+    def protect(name, secret=secret):
+        return answer(server, "PUT", f"{FLOORS}/{name}?percent=1", secret)
+
+    with ThreadPoolExecutor(16) as pool:
+        same({text[:3] for text in pool.map(protect, (f"app{n}" for n in range(4096)))}, {"200"})
+    contains(protect("app"), "400 Invalid floor: there are 4096")
+    contains(protect("web", MASTER), "200 ")
+
+
 def bad_input(server):
     node = LIMITS + "/node/"
     for path, error in {
@@ -161,5 +175,6 @@ if __name__ == "__main__":
         {
             "rights, secrets, expiry, kill -9 and a restore": (secured,),
             "bad input, another datacenter, the bound, laggards": (open_cluster,),
+            "an operator may set a floor when all places are taken": (all_places_taken,),
         }
     )
