@@ -40,14 +40,23 @@ grant_need_service(struct grant *g, const struct service_definition *d)
 		need(g, d->proxy->destination_service_name);
 }
 
+/* List the owner of the check's ID. That is the owner of the check that has it
+ * now, and for an ID of maintenance mode also the service or node it names. */
 static void
-need_replaced(struct grant *g, const struct health_check *check)
+need_id(struct grant *g, const struct health_check *check)
 {
 	const struct local_check *old =
 	    local_check_find(g->local, check->check_id);
+	const struct local_service *named;
+	struct slice id;
 
 	if (old != NULL)
 		need(g, old->check.service_name);
+	if (!maintenance_id_parse(check->check_id, &id) ||
+	    slice_equal(id, check->service_id))
+		return;
+	named = local_service_find(g->local, id);
+	need(g, named != NULL ? named->service.service : SLICE(""));
 }
 
 /* Consul lets the checks of a new service replace those of any other. */
@@ -55,7 +64,7 @@ void
 grant_need_checks(struct grant *g, const struct arrivals *a)
 {
 	for (size_t i = 0; i < a->check_count; i++)
-		need_replaced(g, &a->checks[i]->check);
+		need_id(g, &a->checks[i]->check);
 }
 
 bool
@@ -107,6 +116,6 @@ grant_has_new_check(struct grant g, const struct health_check *check)
 	    local_service_find(g.local, check->service_id);
 
 	need(&g, s != NULL ? s->service.service : SLICE(""));
-	need_replaced(&g, check);
+	need_id(&g, check);
 	return (grant_suffices(&g));
 }

@@ -31,7 +31,7 @@ struct grant {
 /* List what registering a service touches, apart from its checks: its name, a
  * proxy's destination, and the service that it replaces. */
 void grant_need_service(struct grant *, const struct service_definition *);
-/* List the owners of the checks that these replace. */
+/* List the owners of these checks' IDs. */
 void grant_need_checks(struct grant *, const struct arrivals *);
 /* Returns false, and answers the call, if a listed name is not granted. */
 MUST_CHECK bool grant_suffices(struct grant *);

@@ -11,6 +11,7 @@
 #include "catalogd/core/safeguard.h"
 #include "catalogd/core/service.h"
 #include "catalogd/core/withdrawal.h"
+#include "common/model/maintenance_id.h"
 #include "rule.h"
 
 /* A rule grants one spelling, and the catalog ignores case. So the stored name
@@ -82,14 +83,41 @@ may_remove_check(
 		needs_node(c, call, check->node, ACCESS_WRITE));
 }
 
+static struct slice
+id_of_check(const struct health_check *check)
+{
+	return (check->check_id.size > 0 ? check->check_id : check->name);
+}
+
 static bool
 may_replace_check(struct catalogd *c, struct call *call, struct slice node,
     const struct health_check *check)
 {
-	const struct row *old = check_find(c->state, &call->arena, node,
-	    check->check_id.size > 0 ? check->check_id : check->name);
+	const struct row *old =
+	    check_find(c->state, &call->arena, node, id_of_check(check));
 
 	return (old == NULL || may_remove_check(c, call, CHECK_OF(old)));
+}
+
+/* Judge the ID of a check whose service the caller may write. An ID of
+ * maintenance mode belongs to the service or node that it names, whoever has
+ * registered it before. */
+static bool
+may_use_check_id(struct catalogd *c, struct call *call, struct slice node,
+    const struct health_check *check)
+{
+	const struct row *named;
+	struct slice id;
+
+	if (!maintenance_id_parse(id_of_check(check), &id))
+		return (may_replace_check(c, call, node, check));
+	if (id.size > 0 && slice_equal_fold(id, check->service_id))
+		return (true);
+	named =
+	    id.size > 0 ? service_find(c->state, &call->arena, node, id) : NULL;
+	return ((named != NULL &&
+		    needs_stored_service(call, SERVICE_OF(named)->name)) ||
+		needs_node(c, call, node, ACCESS_WRITE));
 }
 
 /* --- Register, deregister. --- */
@@ -112,7 +140,7 @@ may_register_check(struct catalogd *c, struct call *call,
 		return (needs_node(c, call, q->node, ACCESS_WRITE));
 	if (q->service != NULL &&
 	    slice_equal(check->service_id, id_of_service(q->service)))
-		return (may_replace_check(c, call, q->node, check));
+		return (may_use_check_id(c, call, q->node, check));
 	service =
 	    service_find(c->state, &call->arena, q->node, check->service_id);
 	if (service == NULL) {
@@ -121,7 +149,7 @@ may_register_check(struct catalogd *c, struct call *call,
 		return (false);
 	}
 	return (needs_stored_service(call, SERVICE_OF(service)->name) &&
-		may_replace_check(c, call, q->node, check));
+		may_use_check_id(c, call, q->node, check));
 }
 
 bool
@@ -211,11 +239,12 @@ check_operation(
 
 	if (check->service_name.size == 0)
 		return (needs_node(c, call, check->node, ACCESS_WRITE));
-	if (!needs_service(call, check->service_name) ||
-	    !may_replace_check(c, call, check->node, check))
+	if (!needs_service(call, check->service_name))
 		return (false);
 	if (slice_starts_with(op->verb, SLICE("delete")))
-		return (true);
+		return (may_replace_check(c, call, check->node, check));
+	if (!may_use_check_id(c, call, check->node, check))
+		return (false);
 	if (check->service_id.size == 0)
 		return (needs_node(c, call, check->node, ACCESS_WRITE));
 	service = service_find(

@@ -137,7 +137,8 @@ view_withdrawals(struct view *v, const void *request)
 /* --- The floor; see common/model/floor.h. --- */
 
 /* Returns whether each check of an instance, or with an empty ID of its node,
- * has passed once. Those that show maintenance or a withdrawal never have. */
+ * has passed once. One that shows maintenance or a withdrawal counts as never
+ * passed, even if it has replaced a passing check with its ID. */
 static bool
 has_passed(struct view *v, struct slice node, struct slice id)
 {
@@ -145,7 +146,8 @@ has_passed(struct view *v, struct slice node, struct slice id)
 	struct row *row;
 
 	STATE_EACH(v->state, ORDER_CHECKS_BY_SERVICE, prefix, row)
-		if (!CHECK_OF(row)->has_passed)
+		if (!CHECK_OF(row)->has_passed ||
+		    slice_is(CHECK_OF(row)->type, "maintenance"))
 			return (false);
 	return (true);
 }

@@ -21,6 +21,7 @@
 #include "common/base/arena.h"
 #include "common/base/err.h"
 #include "common/model/local_types.h"
+#include "common/model/maintenance_id.h"
 #include "damping.h"
 #include "table.h"
 
@@ -28,9 +29,6 @@
  * (docs/consul/semantics.md 8). */
 #define LEADER_SERVICE_ID "consul"
 #define LEADER_CHECK_ID	  "serfHealth"
-
-#define NODE_MAINTENANCE_ID	   "_node_maintenance"
-#define SERVICE_MAINTENANCE_PREFIX "_service_maintenance:"
 
 enum source {
 	SOURCE_API,   /* saved in the data directory */
@@ -285,6 +283,7 @@ void local_restore_status(struct local *, struct local_check *,
 struct slice local_maintenance_id(const struct local_service *, struct arena *);
 void local_maintenance(struct local *, const struct local_service *,
     bool is_enabled, struct slice reason, struct slice token,
+/* Begin or end maintenance mode. It replaces another check with its ID. */
     struct instant now);
 /* Call this if healthd alone was restarted: checks take over their status from
  * the catalog until they have run, and TTL checks their held state. */

@@ -123,14 +123,20 @@ check_fill(const struct local *l, struct local_check *c,
 	    &c->arena, token.size == 0 && s != NULL ? s->token : token);
 }
 
+static bool
+is_maintenance(const struct local_check *c)
+{
+	return (c != NULL && c->kind == CHECK_MAINTENANCE && !c->is_stand_in);
+}
+
 /* A check that is registered again keeps its status and output (agent.go,
- * AddCheck). */
+ * AddCheck). Maintenance mode is always critical, whatever it replaces. */
 static void
 status_keep(const struct local *l, struct local_check *c)
 {
 	const struct local_check *old = local_check_find(l, c->row.id);
 
-	if (old == NULL || old->is_stand_in)
+	if (old == NULL || old->is_stand_in || is_maintenance(c))
 		return;
 	status_begin(c, old->check.status);
 	output_set(c, buf_slice(&old->output));
@@ -564,7 +570,9 @@ local_maintenance(struct local *l, const struct local_service *s,
 	r.check.service_id = s != NULL ? s->row.id : SLICE("");
 	r.token = token;
 	old = local_check_find(l, r.check.check_id);
-	if (is_enabled ? old == NULL || old->is_stand_in : old != NULL) {
+	if (is_enabled ? !is_maintenance(old) : old != NULL) {
+		if (is_enabled && old != NULL && old->kind == CHECK_TTL)
+			local_effect(l, EFFECT_DROP_STATE, old->row.id, 0);
 		if (is_enabled)
 			local_put_check(l, &r, now);
 		else
