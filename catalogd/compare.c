@@ -19,7 +19,9 @@
 #define PAUSE_S_DOUBT 4.0 /* at most, while our clock is not trusted */
 #define DIGEST_PAUSE  SECONDS(120)
 #define DIGEST_SLICE  MILLISECONDS(10) /* then large reads get the worker */
-#define REST_FACTOR   20  /* times its cost, until a digest is tried again */
+#define REST_FACTOR   20 /* times its cost, until a digest is tried again */
+#define ASKED_FACTOR  4	 /* the same, if another server asks for it */
+#define ASKED_REST    MILLISECONDS(500) /* at least */
 #define LEAD_S	      2.0 /* how far ahead the index of a digest lies */
 #define UNDECIDED_MAX 3	  /* rounds that wait for a missing digest */
 
@@ -433,6 +435,21 @@ on_collect(struct ev_loop *loop, ev_timer *w, int events)
 	round_begin(all, 0);
 }
 
+/* Returns whether another server may have us begin a digest. This rest is
+ * shorter than our own, so that the index of a slower server is seldom missed.
+ */
+static bool
+is_rested(const struct compare *all)
+{
+	int64_t since = instant_since(instant_now(), all->digested_at).ns;
+
+	if (all->job.is_running)
+		return (false);
+	return (all->digest_count == 0 ||
+		(since >= ASKED_REST.ns &&
+		    since >= ASKED_FACTOR * all->digest_took.ns));
+}
+
 void
 on_status_compare(struct daemon *d, struct call *call, const void *request)
 {
@@ -444,7 +461,8 @@ on_status_compare(struct daemon *d, struct call *call, const void *request)
 
 	reply.time = seconds_of(clock_read(all));
 	reply.has_jumped = all->clocks.has_jumped;
-	if (all->digest_count == 0 || all->digests[0].index != index)
+	if (is_rested(all) &&
+	    (all->digest_count == 0 || all->digests[0].index != index))
 		digest_want(c, index);
 	call_answer(call, &compare_reply_type, &reply);
 }

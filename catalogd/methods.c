@@ -6,6 +6,7 @@
 #include "catalogd/login/login.h"
 #include "catalogd/status/survey.h"
 #include "handlers.h"
+#include "catalogd/leader/leader.h"
 #include "methods.h"
 
 /* --- Handlers. --- */
@@ -25,6 +26,7 @@ static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_Catalog_Withdrawals] = on_read,
 	[METHOD_Catalog_FloorApply] = on_safeguard_apply,
 	[METHOD_Catalog_FloorList] = on_read,
+	[METHOD_Catalog_FloorHolds] = on_floor_holds,
 	[METHOD_Health_ChecksInState] = on_read,
 	[METHOD_Health_NodeChecks] = on_read,
 	[METHOD_Health_ServiceChecks] = on_read,
@@ -119,6 +121,7 @@ static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_Status_Leader] = on_status_leader,
 	[METHOD_Status_Peers] = on_status_peers,
 	[METHOD_Status_Ping] = on_status_ping,
+	[METHOD_Status_Causes] = on_status_causes,
 	[METHOD_Status_Backup] = on_status_backup,
 	[METHOD_Status_Quota] = on_status_quota,
 	[METHOD_Status_Compare] = on_status_compare,

@@ -1,10 +1,11 @@
 /*
- * The leader, the Raft peers, the last backup, and the statistics for
- * `consul info`.
+ * The leader, the Raft peers, the causes of conditions, the last backup, and
+ * the statistics for `consul info`.
  *
  * Source  docs/consul/http.md 11 and 12, docs/consul/cli.md (info)
  */
 #include "catalogd.h"
+#include "catalogd/acl/judge.h"
 #include "catalogd/status/backup.h"
 #include "handlers.h"
 
@@ -37,6 +38,32 @@ on_status_ping(struct daemon *d, struct call *call, const void *request)
 	(void)d;
 	(void)request;
 	call_answer(call, &empty_type, &reply);
+}
+
+/* --- The causes of conditions. --- */
+
+static void
+on_own_report(void *arg, const struct answer *answer)
+{
+	if (answer->err == ERR_OK)
+		call_answer_bytes(arg, answer->body);
+	else
+		call_fail_text(arg, answer->text);
+}
+
+/* A client asks with its agent token on the chance that it has the right, so a
+ * lack is no refusal, which would be logged. raftd has all conditions. */
+void
+on_status_causes(struct daemon *d, struct call *call, const void *request)
+{
+	(void)request;
+	if (judge_allows(call, RESOURCE_OPERATOR, SLICE(""), ACCESS_READ))
+		edge_ask(d->edges[DAEMON_raftd], METHOD_Status_RaftStats,
+		    &empty_type, &(struct empty){}, SECONDS(2), on_own_report,
+		    call);
+	else
+		call_answer(call, &raft_report_type,
+		    &(struct raft_report){ .hides_causes = true });
 }
 
 /* --- The last good backup. --- */

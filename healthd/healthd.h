@@ -100,6 +100,9 @@ void orphans_follow(
 void probe_open(struct healthd *);
 void probe_do(struct healthd *, const struct effect *);
 
+/* --- reaper.c: removing services that are critical for too long. --- */
+void reaper_do(struct healthd *, const struct effect *);
+
 /* --- alias_remote.c: aliases of services on other nodes. --- */
 void alias_remote_watch(struct healthd *); /* after checks have changed */
 

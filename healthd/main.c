@@ -102,6 +102,7 @@ effects_do(struct healthd *h)
 
 		persist_do(&h->persist, &e);
 		probe_do(h, &e);
+		reaper_do(h, &e);
 	}
 	local_effects_clear(&h->local);
 }

@@ -404,6 +404,7 @@ persist_do(struct persist *p, const struct effect *e)
 	case EFFECT_RUN:
 	case EFFECT_CANCEL:
 	case EFFECT_HANGS:
+	case EFFECT_REAP:
 		break;
 	}
 }

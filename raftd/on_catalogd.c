@@ -267,7 +267,7 @@ on_raft_stats(struct daemon *daemon, struct call *call, const void *request)
 	struct buf body = { 0 };
 
 	(void)request;
-	report_put(self(daemon), &body);
+	report_put(self(daemon), true, &body);
 	call_answer_bytes(call, buf_slice(&body));
 	buf_deinit(&body);
 }

@@ -1,11 +1,15 @@
 /* This server's view of the cluster; see report.h. */
 #include "common/base/release.h"
 #include "common/daemon/relay.h"
-#include "common/model/status_types.h"
+#include "common/model/status_faults.h"
 #include "raftd.h"
 #include "report.h"
 
 #define REPORT_EVERY SECONDS(1)
+/* Agents of all releases print this in place of the cause. */
+#define CAUSE_HIDDEN                                                   \
+	"to see the cause, run proconsul status on a server, or with " \
+	"-http-addr and a token that has operator:read"
 
 struct slice
 report_contact(const struct raft *raft, struct arena *arena)
@@ -65,8 +69,26 @@ other_of(const struct raftd *d, const struct member *member)
 	return (other);
 }
 
+/* Leave only what is in the table of conditions, since advice may name things
+ * too. */
+static void
+causes_hide(struct status_raised *raised)
+{
+	for (size_t i = 0; i < raised->faults.count; i++) {
+		struct status_fault *f = &raised->faults.items[i];
+		enum status_fault_kind kind = status_fault_kind(f);
+
+		*f = (struct status_fault){ .kind = f->kind,
+			.severity = f->severity,
+			.words = f->words,
+			.cause = SLICE(CAUSE_HIDDEN) };
+		if (kind != FAULT_COUNT)
+			f->advice = slice_of_text(condition_rows[kind].advice);
+	}
+}
+
 void
-report_put(const struct raftd *d, struct buf *out)
+report_put(const struct raftd *d, bool has_causes, struct buf *out)
 {
 	const struct raft *raft = &d->raft;
 	struct status_server self = self_of(d);
@@ -79,6 +101,7 @@ report_put(const struct raftd *d, struct buf *out)
 		.self = &self,
 		.servers.count = raft->latest.count,
 		.raised = &raised,
+		.hides_causes = !has_causes,
 	};
 
 	/* Autopilot knows only these three values, so a lasting ailment counts
@@ -86,6 +109,8 @@ report_put(const struct raftd *d, struct buf *out)
 	if (d->checkup.logged != NULL && raft->role != ROLE_LEADER)
 		report.stats.last_contact = SLICE("never");
 	relay_gather(&arena, &raised);
+	if (!has_causes)
+		causes_hide(&raised);
 	report.servers.items =
 	    arena_array(&arena, raft->latest.count + 1, sizeof(self));
 	for (size_t i = 0; i < raft->latest.count; i++) {
@@ -109,7 +134,7 @@ report_turn(struct raftd *d)
 	if (instant_since(now, d->metrics.reported_at).ns < REPORT_EVERY.ns)
 		return;
 	d->metrics.reported_at = now;
-	report_put(d, &report);
+	report_put(d, true, &report);
 	metrics_report(buf_slice(&report));
 	buf_deinit(&report);
 }

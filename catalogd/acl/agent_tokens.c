@@ -95,6 +95,8 @@ is_agent_work(
 		return (slice_is(removal->node, config->node_name) &&
 			removal->service_id.size + removal->check_id.size > 0 &&
 			mark_get(call->body, MARK_AS_AGENT).size > 0);
+	case METHOD_Catalog_FloorHolds:
+		return (slice_is(removal->node, config->node_name));
 	case METHOD_Catalog_NodeServiceList:
 	case METHOD_Health_NodeChecks:
 		return (slice_is(node->node, config->node_name));

@@ -1,15 +1,17 @@
 /*
- * Reports the services whose floor holds, by a condition and a metric. Readers
- * do not depend on this: each judges the floor itself (common/model/floor.h).
+ * Reports the services whose floor holds, by a condition and a metric, and to
+ * agents that are about to remove a failing instance. Readers do not depend on
+ * this: each judges the floor itself (common/model/floor.h).
  * The leader counts in a worker, a second after the catalog has changed.
  *
- * Tests  tests/cluster/floor_test.py
+ * Tests  tests/cluster/floor_test.py, tests/release/floor_removal_test.py
  */
 #include <stdlib.h>
 
 #include "catalogd/catalogd.h"
 #include "catalogd/core/index.h"
 #include "catalogd/core/safeguard.h"
+#include "catalogd/core/service.h"
 #include "catalogd/read/view.h"
 #include "common/base/advice.h"
 #include "common/base/xmalloc.h"
@@ -24,7 +26,8 @@ struct census {
 	struct catalogd *owner; /* lent */
 	struct state state;	/* the copy that the job reads */
 	struct job job;
-	size_t holding;
+	struct slice_list holding; /* names of services */
+	struct arena arena;	   /* of those */
 	struct buf cause;
 	struct buf advice; /* names the first service */
 };
@@ -44,16 +47,16 @@ service_count(struct census *n, struct slice name, bool is_in_mesh)
 
 	view_check_service_nodes(&v, &request);
 	floor_judge(&floor, found.nodes.items, found.nodes.count);
-	if (floor.percent > 0 && n->holding == 0)
+	if (floor.percent > 0 && n->holding.count == 0)
 		buf_printf(&n->advice,
 		    "Find out why the checks fail: proconsul why %s",
 		    advice_word(&arena, name));
 	arena_deinit(&arena);
-	if (floor.percent > 0 && n->holding++ < NAMES_MAX)
+	if (floor.percent > 0 && n->holding.count < NAMES_MAX)
 		buf_printf(&n->cause,
 		    "%s%.*s%s has %zu of %zu healthy, below its floor of %ju "
 		    "%%",
-		    n->holding > 1 ? "; " : "", SLICE_ARGS(name),
+		    n->holding.count > 0 ? "; " : "", SLICE_ARGS(name),
 		    is_in_mesh ? " in the mesh" : "", floor.healthy,
 		    floor.counted, (uintmax_t)floor.percent);
 	return (floor.percent > 0);
@@ -66,11 +69,19 @@ census_run(void *arg)
 	struct slice prefix = KEY(&n->state.arena, SAFEGUARD_SERVICE);
 	struct row *row;
 
-	STATE_EACH(&n->state, ORDER_SAFEGUARDS, prefix, row)
-		if (!service_count(n, SAFEGUARD_OF(row)->name, false))
-			(void)service_count(n, SAFEGUARD_OF(row)->name, true);
-	if (n->holding > NAMES_MAX)
-		buf_printf(&n->cause, "; and %zu more", n->holding - NAMES_MAX);
+	n->holding.items = arena_array(&n->arena,
+	    state_count(&n->state, TABLE_SAFEGUARDS) + 1, sizeof(struct slice));
+	STATE_EACH(&n->state, ORDER_SAFEGUARDS, prefix, row) {
+		struct slice name = SAFEGUARD_OF(row)->name;
+
+		if (service_count(n, name, false) ||
+		    service_count(n, name, true))
+			n->holding.items[n->holding.count++] =
+			    arena_copy(&n->arena, name);
+	}
+	if (n->holding.count > NAMES_MAX)
+		buf_printf(
+		    &n->cause, "; and %zu more", n->holding.count - NAMES_MAX);
 }
 
 static void
@@ -92,15 +103,21 @@ census_done(void *arg)
 {
 	struct census *n = arg;
 	struct catalogd *c = n->owner;
+	struct floor_watch *f = &c->leader.floors;
 
 	if (c->leader.is_leading)
-		report(n->holding, buf_text(&n->cause), buf_text(&n->advice));
+		report(n->holding.count, buf_text(&n->cause),
+		    buf_text(&n->advice));
+	arena_deinit(&f->arena);
+	f->arena = n->arena;
+	f->holding = n->holding;
+	f->has_counted = f->index != 0; /* else it was reset meanwhile */
 	trash_add_rows(&c->trash, &n->state);
 	state_deinit(&n->state);
 	buf_deinit(&n->cause);
 	buf_deinit(&n->advice);
 	free(n);
-	c->leader.floors.is_counting = false;
+	f->is_counting = false;
 	floors_follow(c);
 }
 
@@ -147,5 +164,43 @@ void
 floors_reset(struct catalogd *c)
 {
 	c->leader.floors.index = 0;
+	c->leader.floors.has_counted = false;
 	floors_follow(c);
+}
+
+/* --- Removals. --- */
+
+/* Returns the name whose floor applies to an instance, or an empty one. */
+static struct slice
+protected_name(const struct state *s, const struct deregister_request *q,
+    struct arena *arena)
+{
+	const struct row *row = service_find(s, arena, q->node, q->service_id);
+	struct node_service whole;
+
+	if (row == NULL)
+		return (SLICE(""));
+	service_to_node_service(SERVICE_OF(row), arena, &whole);
+	return (slice_is(whole.kind, "connect-proxy")
+		    ? whole.proxy.destination_service_name
+		    : whole.service);
+}
+
+/* The agents of all failing instances ask, so the last count has to do. */
+void
+on_floor_holds(struct daemon *d, struct call *call, const void *request)
+{
+	const struct catalogd *c = catalogd_of(d);
+	const struct floor_watch *f = &c->leader.floors;
+	struct slice name = protected_name(c->state, request, &call->arena);
+	bool has_floor = safeguard_floor(c->state, &call->arena, name) > 0;
+	struct boolean holds = { false };
+
+	if (has_floor && !f->has_counted) {
+		call_fail(call, "the new leader has not judged the floors yet");
+		return;
+	}
+	for (size_t i = 0; has_floor && i < f->holding.count; i++)
+		holds.value |= slice_equal_fold(f->holding.items[i], name);
+	call_answer(call, &boolean_type, &holds);
 }

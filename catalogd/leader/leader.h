@@ -48,6 +48,9 @@ struct floor_watch {
 	ev_timer pause;
 	uint64_t index; /* of the catalog at the last count, or 0 */
 	bool is_counting;
+	bool has_counted;	   /* since this server leads */
+	struct slice_list holding; /* names of services, at the last count */
+	struct arena arena;	   /* of those */
 };
 
 struct leader {
@@ -102,6 +105,7 @@ void reconcile_grace_reset(struct catalogd *);
 void floors_follow(struct catalogd *);
 /* The same after our role or the whole state has changed. */
 void floors_reset(struct catalogd *);
+call_fn on_floor_holds; /* Catalog.FloorHolds */
 
 /* --- peers.c --- */
 /* On the leader, add and remove servers in Raft until they match the gossip

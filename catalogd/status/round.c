@@ -15,6 +15,7 @@ struct asked {
 	struct round *round; /* lent */
 	struct status_server row;
 	struct raft_report report;
+	struct status_raised *causes; /* NULL, or in place of the report's */
 	bool has_answered;
 	bool is_alive; /* in the gossip pool */
 	unsigned asks;
@@ -23,13 +24,14 @@ struct asked {
 
 struct round {
 	struct catalogd *owner; /* lent */
+	round_token_fn *token;
 	round_fn *done;
 	struct arena arena;
 	struct asked all[ASKED_MAX];
 	size_t count;
-	struct asked *self; /* NULL on a client */
-	size_t left;	    /* answers that are missing */
-	bool has_sought_backup;
+	struct asked *self;	      /* NULL on a client */
+	size_t left;		      /* answers that are missing */
+	bool has_sought_more;	      /* the backup and the causes */
 	struct status_backup *backup; /* in the arena; NULL: not known */
 };
 
@@ -202,6 +204,13 @@ row_compare(const void *a, const void *b)
 	return (slice_compare(x->name, y->name));
 }
 
+/* Returns NULL for a server that cannot raise conditions. */
+static const struct status_raised *
+raised_of(const struct asked *one)
+{
+	return (one->causes != NULL ? one->causes : one->report.raised);
+}
+
 static void
 raised_gather(struct round *r, struct status_cluster *all)
 {
@@ -209,11 +218,11 @@ raised_gather(struct round *r, struct status_cluster *all)
 	size_t room = 1;
 
 	for (struct asked *one = r->all; one < r->all + r->count; one++)
-		if (one->report.raised != NULL)
-			room += one->report.raised->faults.count;
+		if (raised_of(one) != NULL)
+			room += raised_of(one)->faults.count;
 	all->raised = rows = arena_array(&r->arena, room, sizeof(*rows));
 	for (struct asked *one = r->all; one < r->all + r->count; one++) {
-		const struct status_raised *its = one->report.raised;
+		const struct status_raised *its = raised_of(one);
 
 		all->older_count += one->has_answered && its == NULL;
 		if (its != NULL && one->row.error.size == 0 &&
@@ -381,13 +390,43 @@ backup_seek(struct round *r)
 {
 	const struct asked *leader = leader_of(r);
 
-	r->has_sought_backup = true;
 	if (r->self != NULL) {
 		backup_keep(r, backup_last(r->owner->state));
 	} else if (leader != NULL && leader->report.self != NULL) {
 		r->left++;
 		peer_ask(r->owner, leader->row.address, METHOD_Status_Backup,
 		    &(struct empty){}, ASK_DEADLINE, on_backup, r);
+	}
+}
+
+static void
+on_causes(void *arg, const struct answer *answer)
+{
+	struct asked *one = arg;
+	struct round *r = one->round;
+	struct raft_report report;
+
+	if (answer->err == ERR_OK && type_decode_all(&raft_report_type,
+					 arena_copy(&r->arena, answer->body),
+					 &r->arena, &report) == ERR_OK)
+		one->causes = report.raised;
+	r->left--;
+	go_on(r);
+}
+
+/* If a server does not tell the causes, the kinds of its first answer stay. */
+static void
+causes_seek(struct round *r)
+{
+	const struct agent_caller caller = { r->token(r->owner) };
+
+	for (struct asked *one = r->all; one < r->all + r->count; one++) {
+		if (!one->report.hides_causes || one->report.raised == NULL ||
+		    one->report.raised->faults.count == 0)
+			continue;
+		r->left++;
+		peer_ask(r->owner, one->row.address, METHOD_Status_Causes,
+		    &caller, ASK_DEADLINE, on_causes, one);
 	}
 }
 
@@ -401,8 +440,11 @@ go_on(struct round *r)
 			ask(r, one);
 	if (r->left > 0)
 		return;
-	if (!r->has_sought_backup)
+	if (!r->has_sought_more) {
+		r->has_sought_more = true;
 		backup_seek(r);
+		causes_seek(r);
+	}
 	all = cluster_of(r);
 	laggards_ask(r, &all);
 	if (r->left > 0)
@@ -414,7 +456,7 @@ go_on(struct round *r)
 }
 
 void
-round_start(struct catalogd *c, round_fn *done)
+round_start(struct catalogd *c, round_token_fn *token, round_fn *done)
 {
 	const struct config *config = c->daemon->config;
 	struct round *r;
@@ -426,6 +468,7 @@ round_start(struct catalogd *c, round_fn *done)
 	}
 	r = xcalloc(1, sizeof(*r));
 	r->owner = c;
+	r->token = token;
 	r->done = done;
 	if (config->is_server)
 		r->self =

@@ -16,7 +16,11 @@ struct catalogd;
  * not answer, without which nothing is known. */
 typedef void round_fn(struct catalogd *, const struct status_cluster *);
 
+/* Returns the token with which to ask a server that hides the causes of its
+ * conditions. It is called late, as callers may join a round that runs. */
+typedef struct slice round_token_fn(struct catalogd *);
+
 /* `done` is called exactly once, perhaps before this returns. */
-void round_start(struct catalogd *, round_fn *done);
+void round_start(struct catalogd *, round_token_fn *token, round_fn *done);
 
 #endif

@@ -330,13 +330,26 @@ on_round(struct catalogd *c, const struct status_cluster *all)
 	arena_deinit(&arena);
 }
 
+/* Only callers with operator:read are shown the servers' conditions, so any of
+ * their tokens will do. The command on this machine has none. */
+static struct slice
+token_for_causes(struct catalogd *c)
+{
+	const struct survey *v = c->survey;
+
+	for (size_t i = 0; i < v->waiting_count; i++)
+		if (may_read(v->waiting[i].call, RESOURCE_OPERATOR, SLICE("")))
+			return (v->waiting[i].token);
+	return (agent_token(c, AGENT_TOKEN_AGENT));
+}
+
 static void
 ask(struct catalogd *c)
 {
 	if (c->survey->is_asking)
 		return;
 	c->survey->is_asking = true;
-	round_start(c, on_round);
+	round_start(c, token_for_causes, on_round);
 }
 
 void

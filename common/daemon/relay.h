@@ -1,7 +1,8 @@
 /*
  * Carries the conditions of a server's daemons (condition.h) through catalogd
- * to raftd, which tells them to every agent that asks for Status.RaftStats. So
- * they need no leader, and those of raftd no catalogd.
+ * to raftd, which tells their kinds to every agent that asks for
+ * Status.RaftStats, and their causes to servers. So they need no leader, and
+ * those of raftd no catalogd.
  *
  * Each notice has the sender's whole list. A list is forgotten with its sender,
  * and sent again to a new peer. A daemon that raises nothing sends nothing.

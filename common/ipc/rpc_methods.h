@@ -60,6 +60,7 @@
 	X(Catalog, Withdrawals,      catalogd, dc_specific_request,      indexed_withdrawals,         READ,   FILTERED,      FROM(httpd) | PEER) \
 	X(Catalog, FloorApply,       catalogd, safeguard_request,        safeguard,                   WRITE,  FLOOR_WRITE,   FROM(httpd) | PEER) \
 	X(Catalog, FloorList,        catalogd, dc_specific_request,      indexed_safeguards,          READ,   FILTERED,      FROM(httpd) | PEER) \
+	X(Catalog, FloorHolds,       catalogd, deregister_request,       boolean,                     READ,   DEREGISTER,    FROM(healthd) | PEER) \
 	X(Health,  ChecksInState,    catalogd, checks_in_state_request,  indexed_health_checks,       READ,   FILTERED,      ASK | PEER) \
 	X(Health,  NodeChecks,       catalogd, node_specific_request,    indexed_health_checks,       READ,   FILTERED,      ASK | PEER) \
 	X(Health,  ServiceChecks,    catalogd, service_specific_request, indexed_health_checks,       READ,   FILTERED,      ASK | PEER) \
@@ -100,6 +101,7 @@
 	X(Status,  Quota,            catalogd, empty,                    status_quota,                LOCAL,  ANYONE,        PEER) \
 	X(Status,  Backup,           catalogd, empty,                    status_backup,               LOCAL,  ANYONE,        PEER) \
 	X(Status,  Services,         catalogd, agent_caller,             status_services,             LOCAL,  TOKEN,         PEER) \
+	X(Status,  Causes,           catalogd, agent_caller,             raft_report,                 LOCAL,  TOKEN,         PEER) \
 	X(Status,  Load,             catalogd, agent_caller,             load_report,                 LOCAL,  OPERATOR_READ, PEER) \
 	X(Status,  Compare,          catalogd, compare_request,          compare_reply,               LOCAL,  ANYONE,        PEER) \
 	X(Status,  RaftStats,        raftd,    empty,                    raft_report,                 LOCAL,  ANYONE,        PEER)   \

@@ -34,6 +34,7 @@ static const struct spared_row rows[] = {
 	{ "Session.Renew",                    SPARED_ALWAYS },
 	/* The node, services and checks of an agent. */
 	{ "Catalog.Deregister",               SPARED_IF_SYNC },
+	{ "Catalog.FloorHolds",               SPARED_IF_SYNC },
 	{ "Catalog.NodeServiceList",          SPARED_IF_SYNC },
 	{ "Catalog.Register",                 SPARED_IF_SYNC },
 	{ "Coordinate.Update",                SPARED_ALWAYS },

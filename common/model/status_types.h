@@ -54,12 +54,14 @@
 
 /* Status.RaftStats, which also travels between agents. Consul neither sends nor
  * reads our fields. Servers is the Raft configuration as the sender sees it.
- * A server that sends Raised also answers Status.Services. */
+ * A server that sends Raised also answers Status.Services. With HidesCauses,
+ * Raised has only the kinds, and Status.Causes tells the rest to an operator. */
 #define RAFT_REPORT(F) \
 	F(INC, server_stats, stats, "", 0, 0) \
 	F(PTR, status_server, self, "Self", 0, 0) \
 	F(LIST, status_server, servers, "Servers", RAFT_SERVERS_MAX, 0) \
-	F(PTR, status_raised, raised, "Raised", 0, 0)
+	F(PTR, status_raised, raised, "Raised", 0, 0) \
+	F(BOOL, _, hides_causes, "HidesCauses", 0, WIRE_OMITEMPTY)
 
 /* The services of the catalog that a token may see. A service is down if each
  * of its instances has a critical check. Names has the first few of those.

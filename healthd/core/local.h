@@ -66,6 +66,7 @@ struct local_service {
 	bool is_listed;	 /* during a reload: it is in the files */
 	bool is_followed;   /* its defaults are being watched */
 	bool is_over_quota; /* refused, so its checks are pushed without it */
+	bool is_reap_held;  /* and that is logged; see local_reap() */
 	uint64_t offered; /* the round of sync.h in which it was pushed, or 0 */
 	struct mark mark;
 };
@@ -142,6 +143,7 @@ enum effect_kind {
 	EFFECT_RUN,	     /* start run `run` of check `id` */
 	EFFECT_CANCEL,	     /* cancel that run */
 	EFFECT_HANGS,	     /* that run is overdue: its helper hangs */
+	EFFECT_REAP, /* ask whether service `id` may go; then local_reap() */
 };
 
 struct effect {
@@ -281,9 +283,9 @@ void local_restore_status(struct local *, struct local_check *,
 /* The ID of the check that shows maintenance mode, of the node if the service
  * is NULL. */
 struct slice local_maintenance_id(const struct local_service *, struct arena *);
+/* Begin or end maintenance mode. It replaces another check with its ID. */
 void local_maintenance(struct local *, const struct local_service *,
     bool is_enabled, struct slice reason, struct slice token,
-/* Begin or end maintenance mode. It replaces another check with its ID. */
     struct instant now);
 /* Call this if healthd alone was restarted: checks take over their status from
  * the catalog until they have run, and TTL checks their held state. */
@@ -310,6 +312,11 @@ enum run_end {
 /* Handle all that is due by `now`. Returns true if AGENDA_SYNC was among it,
  * which the caller handles (sync.h). */
 bool local_due(struct local *, struct instant now);
+/* Deregister a service if it is still critical for too long, unless `hold` has
+ * a reason to keep it. A service that is kept gets another EFFECT_REAP later.
+ */
+void local_reap(
+    struct local *, struct slice id, struct slice hold, struct instant now);
 /* The prober died during the run, and any of its runs may be the cause. The
  * check runs again at once. After a second loss it is a suspect, until one of
  * its runs ends. Suspects run one at a time in a second prober (`suspect_run`),

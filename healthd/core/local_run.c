@@ -57,23 +57,61 @@ is_to_reap(const struct local_check *c, struct instant now)
 		    instant_add(c->critical_since, c->deregister_after), now));
 }
 
+/* Returns the first such check of a service, or NULL. */
+static const struct local_check *
+reap_cause(const struct local *l, struct slice service_id, struct instant now)
+{
+	const struct local_check *c;
+
+	for (size_t i = 0; (c = local_check_of(l, service_id, i)) != NULL; i++)
+		if (is_to_reap(c, now))
+			break;
+	return (c);
+}
+
+void
+local_reap(
+    struct local *l, struct slice id, struct slice hold, struct instant now)
+{
+	const struct local_check *c = reap_cause(l, id, now);
+	struct local_service *s = local_service_find(l, id);
+
+	if (c == NULL || s == NULL)
+		return;
+	if (hold.size == 0) {
+		log_info(LOG_NAME,
+		    "Check for service has been critical for too long; "
+		    "deregistered service",
+		    "service=%.*s check=%.*s", SLICE_ARGS(id),
+		    SLICE_ARGS(c->row.id));
+		local_deregister_service(l, id);
+	} else if (!s->is_reap_held) {
+		s->is_reap_held = true;
+		log_warn(LOG_NAME,
+		    "Check for service has been critical for too long, but the "
+		    "service stays for now",
+		    "service=%.*s check=%.*s reason=\"%.*s\"", SLICE_ARGS(id),
+		    SLICE_ARGS(c->row.id), SLICE_ARGS(hold));
+	}
+}
+
 static void
 reap(struct local *l, struct instant now)
 {
 	bool has_more = false;
 
-	for (size_t i = l->checks.count; i-- > 0;) {
-		struct local_check *c = (struct local_check *)l->checks.rows[i];
+	for (size_t i = 0; i < l->services.count; i++) {
+		struct local_service *s = (void *)l->services.rows[i];
+
+		if (reap_cause(l, s->row.id, now) != NULL)
+			local_effect(l, EFFECT_REAP, s->row.id, 0);
+		else
+			s->is_reap_held = false;
+	}
+	for (size_t i = 0; i < l->checks.count; i++) {
+		const struct local_check *c = (void *)l->checks.rows[i];
 
 		has_more |= !c->mark.is_deleted && c->deregister_after.ns > 0;
-		if (!is_to_reap(c, now))
-			continue;
-		log_info(LOG_NAME,
-		    "Check for service has been critical for too long; "
-		    "deregistered service",
-		    "service=%.*s check=%.*s", SLICE_ARGS(c->check.service_id),
-		    SLICE_ARGS(c->row.id));
-		local_deregister_service(l, c->check.service_id);
 	}
 	if (has_more)
 		agenda_set(&l->agenda, &l->reap_timer,

@@ -1,4 +1,6 @@
 /* Gets the facts that the servers have; see why.h. */
+#include <stdlib.h>
+
 #include "common/model/dns_instance.h"
 #include "proconsul/commands/status.h"
 #include "proconsul/lib/doc.h"
@@ -240,6 +242,25 @@ why_get_rows(struct run *run, struct facts *f)
 		status_explain_no_leader(run);
 		why_note(run, f, "The catalog cannot be read");
 	}
+	buf_reset(&run->why);
+}
+
+/* --- The floor. Consul and earlier releases have no such list, so a failure is
+ * not told. --- */
+
+void
+why_get_floor(struct run *run, struct facts *f)
+{
+	struct request request;
+
+	if (f->service.size == 0 || f->row_count == 0)
+		return;
+	why_request(run, f, &request, "/v1/catalog/floors", SLICE(""));
+	DOC_FOREACH(one, run_get(run, &request))
+		if (slice_equal_fold(
+			slice_of_text(doc_text(run, one, "Name")), f->service))
+			f->floor =
+			    strtoull(doc_text(run, one, "Percent"), NULL, 10);
 	buf_reset(&run->why);
 }
 

@@ -54,6 +54,7 @@ report_get(struct run *run, struct facts *f, uint16_t type)
 		return (r);
 	if (r.given == 0)
 		why_get_others(run, f);
+	why_get_floor(run, f);
 	why_get_past(run, f);
 	return (report_of(f, &run->arena));
 }

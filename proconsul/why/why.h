@@ -30,6 +30,8 @@ void why_get_local(struct run *, struct facts *);
 /* --- catalog.c --- */
 
 void why_get_rows(struct run *, struct facts *);
+/* Get the floor of the service, after its rows. */
+void why_get_floor(struct run *, struct facts *);
 /* Get the names that may have been meant. */
 void why_get_others(struct run *, struct facts *);
 

@@ -84,30 +84,56 @@ refuse(struct link *link, const char *event)
 	link_close(link);
 }
 
-/* Hand a connection to Raft, which knows no tokens: so the certificate must be
- * that of a server of this datacenter. Without verify_server_hostname servers
- * need not have that name, and without verify_incoming they show none. */
-static void
-raft_begin(struct net *net, struct link *link)
+static bool
+is_of_connect(const struct link *link)
+{
+	return (link->tls != NULL && tls_is_of_connect(link->tls));
+}
+
+/* Returns whether the peer counts as a server: its certificate must be that of
+ * a server of this datacenter. Without verify_server_hostname servers need not
+ * have that name, and without verify_incoming they show none. */
+static bool
+is_of_server(const struct net *net, const struct link *link)
 {
 	const struct config *config = net->daemon->config;
 	const struct tls *tls = net->daemon->tls;
 	struct buf name = { 0 };
+	bool has_name;
 
+	if (is_of_connect(link))
+		return (false);
+	if (tls == NULL || !tls->verifies_callers ||
+	    !config->tls[TLS_RPC].verify_server_hostname)
+		return (true);
 	server_name_put(&name, config, slice_of_text(config->datacenter));
-	if (link->tls != NULL && tls_is_of_connect(link->tls))
+	has_name =
+	    link->tls != NULL && tls_peer_has_name(link->tls, buf_text(&name));
+	buf_deinit(&name);
+	return (has_name);
+}
+
+/* Hand a connection to Raft, which knows no tokens, and so is only for servers.
+ */
+static void
+raft_begin(struct net *net, struct link *link)
+{
+	const struct config *config = net->daemon->config;
+	struct buf name = { 0 };
+
+	if (is_of_server(net, link)) {
+		metrics_add(METRIC_rpc_handoff, 1);
+		raft_server_begin(net, link);
+	} else if (is_of_connect(link)) {
 		refuse(link,
 		    "Raft connection attempted with a certificate of Connect");
-	else if (tls != NULL && tls->verifies_callers &&
-		 config->tls[TLS_RPC].verify_server_hostname &&
-		 !tls_peer_has_name(link->tls, buf_text(&name))) {
+	} else {
+		server_name_put(
+		    &name, config, slice_of_text(config->datacenter));
 		log_warn(LOG_RPC,
 		    "Raft connection attempted without a server's certificate",
 		    "conn=from=%s wanted=%s", link->remote, buf_text(&name));
 		link_close(link);
-	} else {
-		metrics_add(METRIC_rpc_handoff, 1);
-		raft_server_begin(net, link);
 	}
 	buf_deinit(&name);
 }
@@ -119,10 +145,10 @@ begin(struct link *link, uint8_t first)
 
 	switch (first) {
 	case FIRST_CALLS:
-		rpc_server_begin(net, link, false);
+		rpc_server_begin(net, link, false, is_of_server(net, link));
 		break;
 	case FIRST_MUX:
-		rpc_server_begin(net, link, true);
+		rpc_server_begin(net, link, true, is_of_server(net, link));
 		break;
 	case FIRST_RAFT:
 		raft_begin(net, link);

@@ -185,7 +185,7 @@ void install_stored(struct net *, const struct store_result *);
 
 /* --- rpc_server.c --- */
 
-void rpc_server_begin(struct net *, struct link *, bool is_mux);
+void rpc_server_begin(struct net *, struct link *, bool is_mux, bool is_server);
 /* This server has become unfit: turn away the open calls that may be repeated.
  * With `is_hopeless`, also fail the others, whose outcome is unknown. New calls
  * are turned away as they come. */

@@ -34,6 +34,7 @@ struct caller {
 	struct net *net; /* lent */
 	struct link *link;
 	bool is_mux;
+	bool is_server;	  /* it could also open a connection for Raft */
 	bool has_stopped; /* it has answered LAST_PING */
 	struct mux_link mux;
 	struct server_call *plain; /* of a connection without streams */
@@ -266,12 +267,16 @@ refuse(struct server_call *one)
 	one->is_ending = true;
 }
 
+/* Without ACLs every caller has the rights of an operator. */
 static void
 answer_stats(struct server_call *one)
 {
+	const struct net *net = one->caller->net;
 	struct buf body = { 0 };
 
-	report_put(one->caller->net->raftd, &body);
+	report_put(net->raftd,
+	    one->caller->is_server || !net->daemon->config->keys.acl.enabled,
+	    &body);
 	put_reply(one, body);
 }
 
@@ -289,6 +294,13 @@ answer_check(struct server_call *one, struct slice request)
 	return (true);
 }
 
+static bool
+is_for_servers(enum method method)
+{
+	return (
+	    method == METHOD_Status_Compare || method == METHOD_Status_Quota);
+}
+
 static void
 ask(struct server_call *one, struct slice body)
 {
@@ -303,6 +315,12 @@ ask(struct server_call *one, struct slice body)
 	    method_rows[method].kind == METHOD_NOTICE ||
 	    (method_rows[method].from & PEER) == 0) {
 		refuse(one);
+		return;
+	}
+	if (is_for_servers(method) && !one->caller->is_server) {
+		put_error(
+		    one, SLICE("Permission denied: this method needs the "
+			       "certificate of a server of this datacenter"));
 		return;
 	}
 	row = &method_rows[method];
@@ -630,13 +648,15 @@ rpc_server_is_heard(const struct net *net)
 }
 
 void
-rpc_server_begin(struct net *net, struct link *link, bool is_mux)
+rpc_server_begin(
+    struct net *net, struct link *link, bool is_mux, bool is_server)
 {
 	struct caller *caller = xcalloc(1, sizeof(*caller));
 
 	caller->net = net;
 	caller->link = link;
 	caller->is_mux = is_mux;
+	caller->is_server = is_server;
 	link_give(link, is_mux ? &mux_use : &plain_use, caller);
 	if (is_mux)
 		mux_link_init(&caller->mux, link, false);

@@ -6,6 +6,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import network
 import views
+import wire
 from acls import soon
 from agents import wait_for
 from federation import Federation, same
@@ -154,6 +155,37 @@ def sidecars(server, client, _):
     soon(given, [[], []])
 
 
+def removals(server, *_):
+    """the leader tells agents whether a floor holds for an instance that is due for removal"""
+
+    def holds(name):
+        return wire.call(server, "Catalog.FloorHolds", Node="far", ServiceID=name)
+
+    fail(server, "due-1", "due-2")
+    same(holds("due-1"), False)
+    protect(server, "DUE")
+    soon(lambda: [holds(name) for name in ("due-1", "due-2", "none-1")], [True, True, False])
+    put(server, "due-2", "passing")
+    soon(lambda: holds("due-1"), False)
+
+
+def keeps_none(server, client, _):
+    """`why` explains a floor that keeps nothing"""
+
+    def explained():
+        findings = json.loads(client.cli("why", "-format=json", "new").stdout)["Findings"]
+        return [one["Text"] for one in findings if one["Cause"] == "floor-keeps-none"]
+
+    put(server, "new-1", "critical")
+    put(server, "new-2", "critical")
+    same(explained(), [])
+    protect(server, "NEW")
+    (text,) = wait_for("the finding", explained)
+    assert "floor of 50 %" in text and "the 2 of 2" in text, text
+    put(server, "new-1", "passing")
+    soon(explained, [])
+
+
 def lasting(server, _, __):
     """locks are freed; which checks have passed outlasts a restore and kill -9"""
     protect(server, "old")
@@ -186,7 +218,8 @@ def main():
         far = f.server("ours", "s2", "dc2", wan=server)
         wait_for("a write", lambda: client.put("/v1/kv/ready"), 90)
         wait_for("a path", lambda: far.get("/v1/catalog/nodes?dc=dc1"), 90)
-        views.run(tap, f, (all_readers, selection, sidecars, lasting), server, client, far)
+        cases = all_readers, selection, sidecars, lasting, removals, keeps_none
+        views.run(tap, f, cases, server, client, far)
         tap.test("no daemon has crashed", f.check_no_crash)
 
 

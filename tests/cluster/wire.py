@@ -12,7 +12,7 @@ def pack(value):
     if isinstance(value, bool):
         return bytes([0xc2 + value])
     if isinstance(value, int):
-        return bytes([value])
+        return bytes([value]) if value < 0x80 else b"\xcf" + value.to_bytes(8, "big")
     raw = value.encode() if isinstance(value, str) else value
     return b"\xda" + len(raw).to_bytes(2, "big") + raw
 

@@ -405,16 +405,33 @@ test_critical_for_too_long(void)
 		.check = { .tcp = SLICE("h:1"),
 		    .interval = SECONDS(1),
 		    .deregister_critical_service_after = SECONDS(1) } };
+	struct local_check *check;
 
 	begin();
 	CHECK_EQ(register_service(d, false), ERR_OK);
 	pass(SECONDS(1));
 	end_run("service:a", CHECK_CRITICAL, "down");
 	pass(SECONDS(59));
-	CHECK(local_service_find(&local, SLICE("a")) != NULL);
+	CHECK(effect_last(EFFECT_REAP) == NULL);
 	pass(SECONDS(29)); /* 88 s after the start; the next look is at 90 s */
-	CHECK(local_service_find(&local, SLICE("a")) != NULL);
+	CHECK(effect_last(EFFECT_REAP) == NULL);
 	pass(SECONDS(3));
+	CHECK(effect_last(EFFECT_REAP) != NULL);
+	local_reap(&local, SLICE("a"), SLICE("its floor holds"), now);
+	CHECK(local_service_find(&local, SLICE("a")) != NULL);
+
+	/* The check recovers while the leader is asked. */
+	local_effects_clear(&local);
+	pass(CHECK_REAP_INTERVAL);
+	CHECK(effect_last(EFFECT_REAP) != NULL);
+	check = local_check_find(&local, SLICE("service:a"));
+	local_set_status(&local, check, CHECK_PASSING, SLICE(""), now);
+	local_reap(&local, SLICE("a"), SLICE(""), now);
+	CHECK(local_service_find(&local, SLICE("a")) != NULL);
+
+	local_set_status(&local, check, CHECK_CRITICAL, SLICE(""), now);
+	pass(SECONDS(61));
+	local_reap(&local, SLICE("a"), SLICE(""), now);
 	CHECK(local_service_find(&local, SLICE("a")) == NULL);
 	end();
 }

@@ -77,6 +77,7 @@ struct facts {
 	size_t alias_count;
 
 	/* Gathered only if there is something to explain. */
+	uint64_t floor;		 /* of the service, in percent; or 0 */
 	struct slice_list known; /* services, nodes or queries, as asked for */
 	struct slice_list datacenters;
 	struct slice_list elsewhere; /* other datacenters with the service */

@@ -41,6 +41,7 @@
 	X(TOKEN_SERVICE,       "dns-token-service",   true)                    \
 	X(TOKEN_NODE,          "dns-token-node",      true)                    \
 	X(FLOOR_HOLDS,         "floor-holds",         false)                   \
+	X(FLOOR_IDLE,          "floor-keeps-none",    false)                   \
 	X(NODE_FAILED,         "node-failed",         true)                    \
 	X(DAEMON_MISSING,      "daemon-missing",      true)                    \
 	X(NODE_MAINTENANCE,    "node-maintenance",    true)                    \

@@ -6,6 +6,7 @@
  */
 #include "common/base/advice.h"
 #include "common/model/dns_instance.h"
+#include "common/model/maintenance_id.h"
 #include "common/model/withdrawal_types.h"
 #include "judge.h"
 
@@ -69,14 +70,14 @@ state_add(struct judge *j, const struct check_service_node *row,
 		    SLICE("the node has failed"),
 		    SLICE("Start its agent, or fix the network connection to "
 			  "its gossip port.")));
-	if (slice_is(c->check_id, "_node_maintenance"))
+	if (slice_is(c->check_id, NODE_MAINTENANCE_ID))
 		return (finding_add_row(j, CAUSE_NODE_MAINTENANCE, row,
 		    SLICE("the node is in maintenance"),
 		    SAY(j,
 			"To end maintenance, run on %.*s: proconsul maint "
 			"-disable",
 			SLICE_ARGS(node))));
-	if (slice_starts_with(c->check_id, SLICE("_service_maintenance:")))
+	if (slice_starts_with(c->check_id, SLICE(SERVICE_MAINTENANCE_PREFIX)))
 		return (finding_add_row(j, CAUSE_SERVICE_MAINTENANCE, row,
 		    SLICE("it is in maintenance"),
 		    SAY(j,
@@ -215,37 +216,74 @@ tags_suggest(struct judge *j)
 
 /* --- The floor. --- */
 
-/* dnsd judges the rows that have the tag, and that its token may read. */
-static void
-floor_find(struct judge *j)
+/* Returns a copy of the rows that dnsd judges: those that have the tag, and
+ * that its token may read. */
+static struct check_service_node *
+floor_rows(struct judge *j, size_t *count)
 {
 	const struct facts *f = j->facts;
 	struct check_service_node *rows =
 	    arena_array(j->arena, f->row_count + 1, sizeof(*rows));
-	size_t count = 0;
 
+	*count = 0;
 	for (size_t i = 0; i < f->row_count; i++) {
 		const struct check_service_node *row = &f->rows[i];
 
-		if (row->floor > 0 &&
+		if (row->service != NULL &&
 		    !names_have(&j->denied.nodes, row->node->node) &&
 		    !names_have(&j->denied.services, row->service->service) &&
 		    (f->question.tag.size == 0 ||
 			is_among(&row->service->tags, f->question.tag,
 			    slice_equal_fold)))
-			rows[count++] = *row;
+			rows[(*count)++] = *row;
 	}
-	j->floor.is_only_passing = f->agent.only_passing;
-	floor_judge(&j->floor, rows, count);
+	return (rows);
+}
+
+/* Tell of a floor that would hold if it counted all these rows, which this
+ * changes. Gateways that stand in for a service never have its floor. */
+static void
+idle_floor_tell(struct judge *j, struct check_service_node *rows, size_t count)
+{
+	struct floor of_all = { .is_only_passing = j->floor.is_only_passing };
+	size_t left_out = 0;
+
+	for (size_t i = 0; i < count; i++) {
+		if (slice_ends_with(rows[i].service->kind, SLICE("-gateway")))
+			continue;
+		left_out += rows[i].floor == 0;
+		rows[i].floor = j->facts->floor;
+	}
+	floor_judge(&of_all, rows, count);
+	if (left_out > 0 && of_all.percent > 0)
+		finding_add(j, CAUSE_FLOOR_IDLE,
+		    SAY(j,
+			"The service has a floor of %ju %%, but it keeps no "
+			"instance in DNS: it does not count the %zu of %zu "
+			"that "
+			"are in maintenance, or have a check that has not "
+			"passed "
+			"since it entered the catalog",
+			(uintmax_t)of_all.percent, left_out, count),
+		    SLICE(
+			"Make these checks pass once, or end the maintenance. "
+			"Meanwhile do not stop and start other agents: a "
+			"client "
+			"that stops leaves the cluster, and its checks then "
+			"enter the catalog anew."))
+		    ->keeps_out = false;
 }
 
 static void
 floor_tell(struct judge *j)
 {
 	uint64_t percent = j->facts->query_floor;
+	size_t count;
+	struct check_service_node *rows = floor_rows(j, &count);
 
 	if (j->facts->question.kind != QUESTION_QUERY) {
-		floor_find(j);
+		j->floor.is_only_passing = j->facts->agent.only_passing;
+		floor_judge(&j->floor, rows, count);
 		percent = j->floor.percent;
 	}
 	if (percent > 0)
@@ -259,6 +297,8 @@ floor_tell(struct judge *j)
 			  "floor does not keep an instance in DNS if it is in "
 			  "maintenance or has never passed its checks."))
 		    ->keeps_out = false;
+	else if (j->facts->failover.size == 0)
+		idle_floor_tell(j, rows, count);
 }
 
 /* --- What the name selects. --- */

@@ -1,0 +1,51 @@
+#!/usr/bin/env python3
+"""deregister_critical_service_after waits while a floor holds. It takes over two minutes."""
+
+import sys
+from pathlib import Path
+
+sys.path.insert(0, str(Path(__file__).resolve().parents[1] / "cluster"))
+
+import acls
+from acls import manage, outcome, soon
+from agents import wait_for
+from federation import same
+from fixture import run_cases, secured
+
+REMOVAL = {"TTL": "1h", "Status": "passing", "DeregisterCriticalServiceAfter": "1m"}
+
+
+def held(f):
+    """a failing instance stays while its floor holds, and goes afterwards"""
+    stage, client = secured(f)
+    # This token may read no node, and so sees no instance.
+    secret = stage.token("all", 'service_prefix "" { policy = "write" }')[1]["SecretID"]
+    sidecar = {"SidecarService": {"Check": {**REMOVAL, "CheckID": "proxy"}}}
+    for body in (
+        *({"Name": name, "Check": {**REMOVAL, "CheckID": name}} for name in ("plain", "web")),
+        {"Name": "web", "ID": "web2", "Check": {**REMOVAL, "CheckID": "web2"}},
+        {"Name": "mesh", "Port": 1, "Connect": sidecar},
+    ):
+        acls.expect("ok", client, secret, "agent/service/register", "PUT", body)
+    for name in "web", "mesh":
+        manage(client, "PUT", f"catalog/floors/{name}?percent=50")
+    for check in "web", "web2", "proxy", "plain":
+        same(outcome(client, secret, "agent/check/fail/" + check, "PUT"), "ok")
+
+    def registered():
+        return sorted(manage(client, "GET", "agent/services"))
+
+    def holds():
+        return client.logged().count("the floor of the service holds")
+
+    wait_for("the first removal", lambda: "plain" not in registered(), 180, 1)
+    soon(holds, 3)
+    same(registered(), ["mesh", "mesh-sidecar-proxy", "web", "web2"])
+    same(len(manage(client, "GET", "health/service/web?passing")), 2)
+    manage(client, "PUT", "agent/check/pass/web")
+    manage(client, "DELETE", "catalog/floors/mesh")
+    wait_for("the other removals", lambda: registered() == ["mesh", "web"], 120, 1)
+
+
+if __name__ == "__main__":
+    run_cases(held)
