@@ -230,6 +230,8 @@ struct raftd {
 void raftd_turn(struct daemon *);
 /* Pass one event to the core, and carry out its effects. */
 void raftd_step(struct raftd *, struct event *);
+/* Append the proposals of the inbox to the log, before the end of the turn. */
+void raftd_propose(struct raftd *);
 /* Read entries from this index on from disk. They go to raft_client_read(), or
  * without a follower to feed_read(). */
 void raftd_read(

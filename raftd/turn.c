@@ -227,8 +227,8 @@ on_result(struct raftd *d, struct store_result *result)
 
 /* --- Requests of this turn. --- */
 
-static void
-use_inbox(struct raftd *d)
+void
+raftd_propose(struct raftd *d)
 {
 	struct inbox *inbox = &d->inbox;
 	struct instant begun;
@@ -249,6 +249,14 @@ use_inbox(struct raftd *d)
 	}
 	if (inbox->count == 0)
 		arena_reset(&inbox->arena);
+}
+
+static void
+use_inbox(struct raftd *d)
+{
+	struct inbox *inbox = &d->inbox;
+
+	raftd_propose(d);
 	if (inbox->wants_verify)
 		metrics_add(METRIC_raft_verify, 1);
 	if (inbox->wants_verify)

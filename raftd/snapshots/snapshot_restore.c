@@ -174,6 +174,9 @@ put_in_place(struct transfer *t)
 {
 	const char *why;
 
+	/* catalogd made these proposals before it had the snapshot. If they
+	 * followed it, one of the CA could overwrite the restored key. */
+	raftd_propose(t->d);
 	/* Leadership may have changed since the transfer began. */
 	if (!raft_may_restore(&t->d->raft, &why)) {
 		fail(t, RAFT_ERROR, why);

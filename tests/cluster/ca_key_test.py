@@ -4,12 +4,13 @@ import base64
 import gzip
 import os
 import re
+import shutil
 import signal
 import time
 from concurrent.futures import ThreadPoolExecutor
 
 from acls import tell
-from agents import table, wait_for
+from agents import Unanswered, table, wait_for
 from ca_test import CLUSTER, active, configure, new_key, request, service, sign, start, verify
 from federation import contains, same
 from tap import Skip
@@ -63,6 +64,26 @@ def keys(f):
     same(holders(memories, made) - {"raftd"}, {"catalogd"})
     # The launcher reads the configuration.
     same(holders(memories, given.encode()) - {"raftd", "proconsul"}, {"catalogd"})
+
+
+def restore_at_start(f):
+    """A new server makes its first root while the snapshot comes in. Whether the two meet is
+    chance, so this begins anew many times."""
+    server = ready(f)
+    root, snapshot = active(server), server.call("GET", "snapshot")
+    for _ in range(30):
+        server.kill()
+        shutil.rmtree(server.data)
+        server.start()
+        wait_for("the restore", lambda: restores(server, snapshot), 60, 0.001)
+        verify(server, root)
+
+
+def restores(server, snapshot):
+    try:
+        return server.ask("PUT", "/v1/snapshot", snapshot, timeout=40).status == 200
+    except Unanswered:
+        return False
 
 
 def parser_dies(f):
@@ -123,6 +144,7 @@ def only_with_a_ca(f):
 STORIES = {
     "a stopped parser fails requests, and its late reply is dropped": (parser_hangs,),
     "the key is only in the memory of its holders": (keys,),
+    "the first root of a new server does not overwrite a restored key": (restore_at_start,),
     "a parser that dies costs one request, and comes back": (parser_dies,),
     "the helpers end and start with catalogd": (others_die,),
     "a request may have many names, up to a limit": (large,),
