@@ -111,14 +111,14 @@ def block(pool, agent, path, secret=MASTER):
 class Stage:
     """Three servers with gossip key, TLS and ACLs. Anybody may read the catalog."""
 
-    def __init__(self, f, multiplier=5):
+    def __init__(self, f, multiplier=5, size=3):
         self.f, self.multiplier = f, multiplier
         self.pool = ThreadPoolExecutor(16)
         self.certificates = os.path.join(f.folder, "certificates")
         words = ["tls", "init", "-dir=" + self.certificates, "-client=dc1/c", "-server=dc1/s"]
         subprocess.run([OURS, *words], check=True, capture_output=True)
         self.servers = [
-            f.server("ours", f"s{n}", "dc1", 3, **self.settings("s")) for n in (1, 2, 3)
+            f.server("ours", f"s{n + 1}", "dc1", size, **self.settings("s")) for n in range(size)
         ]
         self.open_catalog()
 

@@ -9,24 +9,19 @@ usage: generated_test.py [FIRST-SEED [COUNT]]
 
 import itertools
 import json
-import platform
 import re
-import shutil
 import subprocess
-import sys
 from collections import Counter
 from pathlib import Path
 
+import meshes
 import odd
 import stage
-from stage import NEWEST, OLDEST, OURS, Federation, Tap, fetch, network, plant, wait_for
+from meshes import METRICS, REJECTED
+from stage import NEWEST, OLDEST, OURS, Federation, Tap, fetch, network, wait_for
 
 PROXY = "parent-sidecar-proxy"
 REJECTION = re.compile(r".*(?:rejected|\[(?:critical|error)\])")
-REJECTED = "update_rejected|config_fail|listener_create_failure"
-# To make all other metrics would take most of Envoy's time.
-KEPT = [{"suffix": end} for end in ("warming", "warming_clusters", *REJECTED.split("|"))]
-METRICS = {"use_all_default_tags": False, "stats_matcher": {"inclusion_list": {"patterns": KEPT}}}
 STRUCTURE = {"writes", "proxy", "is_nested", "path", "body", "Kind", "Name", "Proxy", "Services"}
 MARKERS = itertools.cycle(range(22000, 32000))
 
@@ -63,12 +58,7 @@ class Player:
         folder = Path(f.folder, "certificates")
         words = ["tls", "init", f"-dir={folder}", "-server=dc1/s"]
         subprocess.run([OURS, *words], check=True, capture_output=True)
-        self.files = {"logs": f"{f.folder}/logs"}
-        Path(self.files["logs"]).mkdir()
-        Path(self.files["logs"]).chmod(0o777)
-        for use, name in {"ca": "agent-ca", "cert": "agent", "key": "agent-key"}.items():
-            self.files[use] = shutil.copy(folder / f"dc1/s/certs/{name}.pem", f.folder)
-            Path(self.files[use]).chmod(0o644)
+        self.files = meshes.files_copy(folder, f.folder)
         settings = {f"{use}_file": self.files[use] for use in ("ca", "cert", "key")}
         settings |= {"connect": {"enabled": True}, "enable_central_service_config": True}
         self.agent = f.server("ours", "s", "dc1", ports={"grpc_tls": 8503}, **settings)
@@ -94,16 +84,7 @@ class Player:
             self.envoys.pop().stop()
 
     def takes(self, path, body):
-        method = "POST" if path == "query" else "PUT"
-        return self.agent.ask(method, "/v1/" + path, json.dumps(body), 60).status == 200
-
-    def store(self, writes):
-        entries = [write for write in writes if write["path"] == "config"]
-        refused = [write for write in writes if not self.takes(**write) and write in entries]
-        self.counts["entries written"] += len(entries) - len(refused)
-        self.counts["entries from snapshots"] += len(refused)
-        if refused:
-            plant(self.agent, *(write["body"] for write in refused))
+        return meshes.takes(self.agent, path, body)
 
     def register(self, mesh):
         """Returns the ID to deregister, or False if the registration is refused."""
@@ -126,7 +107,7 @@ class Player:
 
     def play(self, mesh):
         """Returns what the Envoys reject."""
-        mesh = json.loads(json.dumps(mesh).replace(odd.TAG, str(next(self.tags))))
+        mesh = meshes.tagged(mesh, next(self.tags))
         port, found = marker_add(mesh), []
 
         def is_over():
@@ -134,7 +115,7 @@ class Player:
             found.extend(line for envoy in self.envoys for line in envoy.rejections())
             return found or has_settled
 
-        self.store(mesh["writes"])
+        self.counts.update(meshes.store(self.agent, mesh["writes"]))
         if registered := self.register(mesh):
             try:
                 wait_for("the Envoys get the whole mesh", is_over, self.PATIENCE, 0.03)
@@ -220,19 +201,15 @@ def accepted(player, seeds):
 
 
 def main(first, count):
-    words = [int(word) for word in sys.argv[1:]]
-    first, count = (*words, 1)[:2] if words else (first, count)
-    name = f"both Envoys accept the meshes of {count} seeds from {first} on"
-    network.private()
+    seeds = meshes.seeds(first, count)
+    name = f"both Envoys accept the meshes of {len(seeds)} seeds from {seeds[0]} on"
     with Tap() as tap:
-        if not network.is_private() or platform.machine() != "x86_64":
-            tap.skip(name, network.can_unshare() or "needs x86-64")
+        if not stage.isolate(tap, name):
             return
-        network.run("ip", "link", "set", "lo", "up")
         with Federation(network.Loopback()) as f:
             player = Player(f)
             try:
-                tap.test(name, accepted, player, range(first, first + count))
+                tap.test(name, accepted, player, seeds)
             finally:
                 player.stop()
 

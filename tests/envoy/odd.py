@@ -65,9 +65,9 @@ CONDITIONS = ["5xx", "reset", "cancelled", "retriable-4xx", "unavailable", "envo
 class Maker:
     """`files` has the paths of a CA, a certificate and its key, and of a folder for logs."""
 
-    def __init__(self, seed, files):
+    def __init__(self, seed, files, kind=None):
         self.random, self.files = random.Random(seed), files
-        self.kind = KINDS[seed % len(KINDS)]
+        self.kind = kind or KINDS[seed % len(KINDS)]
         self.oddity = self.one(0.05, 0.15, 0.4)
         self.protocol = self.one("http", "http", "http", "http2", "grpc", "tcp")
         self.ports = [self.random.randrange(10000, 19000) for _ in range(12)]

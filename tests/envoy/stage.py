@@ -169,8 +169,8 @@ class Instance:
 
 
 class Stage(views.Stage):
-    def __init__(self, f):
-        super().__init__(f)
+    def __init__(self, f, **options):
+        super().__init__(f, **options)
         self.envoys, self.secrets = [], {}
         self.bootstrap = {}  # replaces keys in that of each new Envoy
         self.agent = self.client("c1")
@@ -218,14 +218,21 @@ def no_complaints(stage, *_):
     assert not any(found.values()), json.dumps(found, indent=1)
 
 
+def isolate(tap, name):
+    """Enter a network that has only a loopback. Returns False after a skip."""
+    network.private()
+    if not network.is_private() or platform.machine() != "x86_64":
+        tap.skip(name, network.can_unshare() or "needs x86-64")
+        return False
+    network.run("ip", "link", "set", "lo", "up")
+    return True
+
+
 def main(cases, prepare):
     """Run cases, which get the stage and what prepare(stage) returns."""
-    network.private()
     with Tap() as tap:
-        if not network.is_private() or platform.machine() != "x86_64":
-            tap.skip("traffic through Envoy", network.can_unshare() or "needs x86-64")
+        if not isolate(tap, "traffic through Envoy"):
             return
-        network.run("ip", "link", "set", "lo", "up")
         with Federation(network.Loopback()) as f:
             stage = Stage(f)
             try:
