@@ -63,6 +63,7 @@
 #include "catalogd/read/watch.h"
 #include "catalogd/write/pending.h"
 #include "catalogd/write/propose.h"
+#include "catalogd/write/unchanged.h"
 #include "common/daemon/daemon.h"
 #include "common/ipc/genpage.h"
 #include "dispatch.h"
@@ -96,6 +97,7 @@ struct catalogd {
 	struct raft_view raft;
 	struct instant turned_at; /* end of the last turn of the event loop */
 	struct proposals proposals;
+	struct unchanged unchanged;
 	struct quota *quota; /* owned; NULL on a client */
 	struct watches watches;
 	struct scan_queue scans[WORKER_COUNT];

@@ -62,6 +62,7 @@ catalogd_open(struct daemon *d)
 	ca_open(c);
 	lock_delays_init(&c->lock_delays);
 	TAILQ_INIT(&c->lock_waits);
+	unchanged_init(c);
 	autopilot_init(c);
 	coordinates_init(c);
 	scans_init(c);
@@ -135,6 +136,7 @@ catalogd_turn(struct daemon *d)
 	dispatch_turn(c);
 	resolve_turn(c);
 	lock_waits_turn(c);
+	unchanged_turn(c);
 	watch_turn(c);
 	scans_turn(c);
 	feed_turn(c);

@@ -246,7 +246,7 @@ on_entry_write(struct daemon *d, struct call *call, const void *request)
 		if (idle.size > 0)
 			log_warn("agent.server", INTENTION_NEEDS_HTTP,
 			    "service=%.*s", SLICE_ARGS(idle));
-		propose_call(
+		propose_change(
 		    c, call, FSM_CONFIG_ENTRY, &config_entry_request_type, &r);
 	} else {
 		call_fail_text(call, buf_slice(&why));

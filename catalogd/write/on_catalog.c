@@ -215,7 +215,8 @@ on_catalog_register(struct daemon *d, struct call *call, const void *request)
 		call_fail_text(call, buf_slice(&why));
 	} else {
 		quota_cut_outputs(c, &r, &call->arena);
-		propose_call(c, call, FSM_REGISTER, &register_request_type, &r);
+		propose_change(
+		    c, call, FSM_REGISTER, &register_request_type, &r);
 	}
 	buf_deinit(&why);
 }
@@ -232,7 +233,7 @@ on_catalog_deregister(struct daemon *d, struct call *call, const void *request)
 	else if (withdrawal_ignores(c->state, &call->arena, q))
 		call_answer(call, &empty_type, &(struct empty){});
 	else
-		propose_call(
+		propose_change(
 		    c, call, FSM_DEREGISTER, &deregister_request_type, q);
 }
 

@@ -92,7 +92,7 @@ on_kvs_apply(struct daemon *d, struct call *call, const void *request)
 	call_measure(call, METRIC_kvs_apply);
 	err = kvs_check(c, q->op, &q->dir_ent, &why);
 	if (err == ERR_OK)
-		propose_call(c, call, FSM_KVS, &kvs_request_type, q);
+		propose_change(c, call, FSM_KVS, &kvs_request_type, q);
 	else if (err == ERR_REFUSED)
 		call_answer(call, &boolean_type, &refused);
 	else

@@ -148,7 +148,7 @@ on_query_apply(struct daemon *d, struct call *call, const void *request)
 		return;
 	r.query = &query;
 	call_measure(call, METRIC_query_apply);
-	propose_call(c, call, FSM_QUERY, &prepared_query_request_type, &r);
+	propose_change(c, call, FSM_QUERY, &prepared_query_request_type, &r);
 }
 
 /* --- Finding the query. --- */

@@ -79,7 +79,7 @@ on_session_apply(struct daemon *d, struct call *call, const void *request)
 	/* The id is random, so it must be in the log entry. */
 	if (slice_is(r.op, "create"))
 		r.session.id = uuid_new(&call->arena);
-	propose_call(c, call, FSM_SESSION, &session_request_type, &r);
+	propose_change(c, call, FSM_SESSION, &session_request_type, &r);
 }
 
 void

@@ -175,7 +175,7 @@ on_txn_apply(struct daemon *d, struct call *call, const void *request)
 		call_answer(call, &txn_response_type, &reply);
 		return;
 	}
-	propose_call(c, call, FSM_TXN, &txn_request_type, &r);
+	propose_change(c, call, FSM_TXN, &txn_request_type, &r);
 }
 
 /* --- Txn.Read. --- */

@@ -87,6 +87,6 @@ on_withdraw(struct daemon *d, struct call *call, const void *request)
 		author_put(call, w);
 	else if (sidecar_refuse(c, call, w))
 		return;
-	propose_call(c, call, FSM_WITHDRAWAL | FSM_IGNORE_UNKNOWN,
+	propose_change(c, call, FSM_WITHDRAWAL | FSM_IGNORE_UNKNOWN,
 	    &withdrawal_entry_type, &entry);
 }
