@@ -170,6 +170,16 @@ on_pushed(void *arg, const struct answer *answer)
 	free(p);
 }
 
+static void
+request_mark(struct buf *request, const char *key)
+{
+	struct buf marked = { 0 };
+
+	mark_append(&marked, buf_slice(request), key, SLICE("yes"));
+	buf_deinit(request);
+	*request = marked;
+}
+
 /* Marks tell catalogd which token stands in if the push has none, and ask for
  * the reason of a refusal. */
 static void
@@ -179,7 +189,7 @@ push_ask(struct pushing *p)
 	bool is_gone =
 	    push->kind == PUSH_SERVICE_GONE || push->kind == PUSH_CHECK_GONE;
 	bool is_as_agent = is_gone && push->is_as_agent;
-	struct buf request = { 0 }, marked = { 0 };
+	struct buf request = { 0 };
 
 	if (is_gone)
 		type_encode(
@@ -188,15 +198,15 @@ push_ask(struct pushing *p)
 		type_encode(
 		    &register_request_type, &push->registration, &request);
 	if (p->healthd->daemon->config->keys.acl.enabled)
-		mark_put(&marked, buf_slice(&request), MARK_WHY, SLICE("yes"));
+		request_mark(&request, MARK_WHY);
+	if (push->may_wait)
+		request_mark(&request, MARK_MAY_WAIT);
 	mark_ask(edge_of(p->healthd),
 	    is_gone ? METHOD_Catalog_Deregister : METHOD_Catalog_Register,
-	    buf_slice(marked.size > 0 ? &marked : &request),
-	    is_as_agent ? MARK_AS_AGENT : MARK_OF_FILE,
+	    buf_slice(&request), is_as_agent ? MARK_AS_AGENT : MARK_OF_FILE,
 	    is_as_agent || push->is_of_file ? "yes" : NULL, CATALOG_DEADLINE,
 	    on_pushed, p);
 	buf_deinit(&request);
-	buf_deinit(&marked);
 }
 
 void

@@ -260,6 +260,14 @@ until_set(struct forward *f, struct slice why)
 	}
 }
 
+/* Has a limit refused a push that healthd will repeat? */
+static bool
+is_deferral(const struct forward *f, struct slice why)
+{
+	return (error_kind(why) == ERROR_RATE_EXCEEDED &&
+		mark_get(f->call->body, MARK_MAY_WAIT).size > 0);
+}
+
 static void
 put_failed(struct forward *f, struct slice why)
 {
@@ -267,7 +275,7 @@ put_failed(struct forward *f, struct slice why)
 	bool is_client = !c->daemon->config->is_server;
 
 	f->call->cost.is_forwarded = !is_for_another(why);
-	if (is_client && !peer_has_turned_away(why)) {
+	if (is_client && !peer_has_turned_away(why) && !is_deferral(f, why)) {
 		log_error("agent.client", "RPC failed to server",
 		    "method=%s server=%.*s error=\"%.*s\"",
 		    method_rows[f->call->method].name, SLICE_ARGS(f->address),

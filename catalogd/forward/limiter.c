@@ -24,14 +24,18 @@
 /* A refusal comes so late that a caller that retries at once adds little load.
  */
 #define REFUSAL_PAUSE_S 0.5
-#define WARNINGS_MAX	8
-#define REVIEW_S	0.5
+/* The catalog must become true under any limit, so it allows at least so many
+ * pushes a second, and a burst of those of so many seconds. */
+#define PUSH_RATE_MIN 1
+#define PUSH_BURST_S  5
+#define WARNINGS_MAX  8
+#define REVIEW_S      0.5
 
 /* A limit of the state, and what this server has counted against it. */
 struct stored_limit {
 	struct safeguard row;
 	char key[INET6_ADDRSTRLEN]; /* the accessor, or the node's address */
-	struct allowance reads, writes;
+	struct allowance reads, writes, pushes;
 	struct instant warns_until;
 };
 
@@ -307,6 +311,30 @@ stored_find(struct catalogd *c, struct call *call, struct slice kind)
 	return (NULL);
 }
 
+static void
+refusal_count(struct stored_limit *l, struct call *call)
+{
+	metrics_add_for(METRIC_limit_refusals, l->row.kind);
+	l->warns_until = instant_add(instant_now(), REFUSING_LASTS);
+	call->is_throttled = true;
+}
+
+/* Pushes have an allowance of their own, which the flood of an application
+ * cannot use up. The refusal has no pause, since healthd pauses itself. */
+static bool
+push_refuse(struct catalogd *c, struct stored_limit *l, struct call *call,
+    const void *request)
+{
+	double rate = fmax(l->row.write_rate, PUSH_RATE_MIN);
+
+	if (l->row.write_rate < 0 || !sparing_may_wait(c, call, request) ||
+	    allowance_take(&l->pushes, rate, rate * PUSH_BURST_S))
+		return (false);
+	refusal_count(l, call);
+	call_fail_text(call, refusal_text(call, &l->row, l->row.write_rate, 1));
+	return (true);
+}
+
 /* A burst may use the calls of one second, so that a new limit acts at once. */
 bool
 limiters_refuse_stored(struct catalogd *c, struct call *call,
@@ -317,14 +345,15 @@ limiters_refuse_stored(struct catalogd *c, struct call *call,
 	struct allowance *a;
 	double rate;
 
-	if (l == NULL || is_spared(c, call, request))
+	if (l == NULL)
 		return (false);
+	if (is_spared(c, call, request))
+		return (push_refuse(c, l, call, request));
 	a = is_write ? &l->writes : &l->reads;
 	rate = is_write ? l->row.write_rate : l->row.read_rate;
 	if (allowance_take(a, rate, rate > 0 ? fmax(rate, 1) : 0))
 		return (false);
-	metrics_add_for(METRIC_limit_refusals, kind);
-	l->warns_until = instant_add(instant_now(), REFUSING_LASTS);
+	refusal_count(l, call);
 	refuse_late(c, call,
 	    refusal_text(call, &l->row, rate,
 		rate > 0 ? (1 - a->tokens) / rate : INFINITY));

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "catalogd/catalogd.h"
+#include "catalogd/core/check.h"
 #include "catalogd/core/kv.h"
 #include "catalogd/core/service.h"
 #include "catalogd/core/session.h"
@@ -184,4 +185,61 @@ sparing_of(struct catalogd *c, struct call *call, const void *request)
 		return (SPARING_UNKNOWN);
 	return (
 	    test == NULL || test(c, call, request) ? SPARING_YES : SPARING_NO);
+}
+
+/* --- Pushes. --- */
+
+static bool
+is_critical(struct slice status)
+{
+	return (slice_is(status, "critical"));
+}
+
+/* Returns whether the catalog has the node or service of a check, and none of
+ * its checks there is critical. */
+static bool
+is_in_service(const struct state *s, struct arena *arena, struct slice node,
+    struct slice service_id)
+{
+	struct slice prefix = KEY(arena, node, service_id);
+	struct row *row;
+
+	if (service_id.size > 0 &&
+	    service_find(s, arena, node, service_id) == NULL)
+		return (false);
+	STATE_EACH(s, ORDER_CHECKS_BY_SERVICE, prefix, row)
+		if (is_critical(CHECK_OF(row)->status))
+			return (false);
+	return (true);
+}
+
+static bool
+turns_critical(const struct state *s, struct arena *arena, struct slice node,
+    const struct health_check *check)
+{
+	const struct row *stored;
+
+	if (check == NULL || !is_critical(check->status))
+		return (false);
+	stored = check_find(s, arena, node, check->check_id);
+	return (stored != NULL
+		    ? !is_critical(CHECK_OF(stored)->status)
+		    : is_in_service(s, arena, node, check->service_id));
+}
+
+bool
+sparing_may_wait(struct catalogd *c, struct call *call, const void *request)
+{
+	const struct register_request *r = request;
+
+	if (spared_method(call->method) != SPARED_IF_SYNC ||
+	    mark_get(call->body, MARK_MAY_WAIT).size == 0)
+		return (false);
+	if (call->method != METHOD_Catalog_Register)
+		return (true);
+	for (size_t i = 0; i < r->checks.count; i++)
+		if (turns_critical(
+			c->state, &call->arena, r->node, &r->checks.items[i]))
+			return (false);
+	return (!turns_critical(c->state, &call->arena, r->node, r->check));
 }

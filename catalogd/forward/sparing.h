@@ -20,5 +20,8 @@ enum sparing {
 };
 
 enum sparing sparing_of(struct catalogd *, struct call *, const void *request);
+/* Returns whether a spared call is a push that its agent can repeat, and that
+ * takes no instance out of service. */
+bool sparing_may_wait(struct catalogd *, struct call *, const void *request);
 
 #endif

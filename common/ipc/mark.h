@@ -31,8 +31,10 @@
 /* A client agent is beyond limits.rpc_rate: refuse the call unless limits spare
  * it. */
 #define MARK_OVER_RATE "OverRate"
-#define MARK_VIEW      "View" /* an encoded view_wish, by catalogd */
-#define MARK_BASE      "Base" /* the digest of an earlier reply, by httpd */
+/* healthd repeats this push soon, so a stored limit may refuse it. */
+#define MARK_MAY_WAIT "MayWait"
+#define MARK_VIEW     "View" /* an encoded view_wish, by catalogd */
+#define MARK_BASE     "Base" /* the digest of an earlier reply, by httpd */
 
 /* Append the request with this key set to a text. A request that is no map is
  * appended as it is. */

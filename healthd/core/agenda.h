@@ -16,7 +16,8 @@ enum agenda_kind {
 	AGENDA_OUTPUT, /* push a check's new output */
 	AGENDA_HOLD,   /* end the hold of a flapping check */
 	AGENDA_REAP,   /* deregister services that are critical for too long */
-	AGENDA_SYNC,   /* compare with the catalog */
+	AGENDA_DEFERRAL, /* push a row that a limit has held back */
+	AGENDA_SYNC,	 /* compare with the catalog */
 };
 
 struct agenda_entry {

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "defaults.h"
+#include "deferral.h"
 #include "local.h"
 #include "common/base/xmalloc.h"
 
@@ -22,6 +23,8 @@ local_init(struct local *l, const struct local_config *config, uint64_t seed)
 void
 local_deinit(struct local *l)
 {
+	deferrals_deinit(l, &l->deferred_services);
+	deferrals_deinit(l, &l->deferred_checks);
 	while (l->checks.count > 0)
 		local_check_forget(l, (struct local_check *)l->checks.rows[0]);
 	while (l->services.count > 0)

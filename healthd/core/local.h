@@ -44,12 +44,13 @@ struct failure {
 
 /* The state of a row's copy in the catalog. */
 struct mark {
-	bool is_in_sync;  /* the catalog has the same */
-	bool is_deleted;  /* deleted here, maybe not in the catalog */
-	bool has_failed;  /* the push failed; wait for the next comparison */
-	uint64_t change;  /* number of the last change, never 0 */
-	uint64_t pushing; /* change that is being pushed, or 0 */
-	uint64_t refused; /* removal that needs the agent token, or 0 */
+	bool is_in_sync;   /* the catalog has the same */
+	bool is_deleted;   /* deleted here, maybe not in the catalog */
+	bool has_failed;   /* the push failed; wait for the next comparison */
+	uint64_t change;   /* number of the last change, never 0 */
+	uint64_t pushing;  /* change that is being pushed, or 0 */
+	uint64_t refused;  /* removal that needs the agent token, or 0 */
+	uint64_t deferred; /* removal that a limit has held back, or 0 */
 	struct failure failure; /* also of a push that ACLs have refused */
 };
 
@@ -161,6 +162,7 @@ struct local {
 	struct table aliases;	 /* the checks of that kind */
 	/* The rows that are neither in sync nor have failed. */
 	struct table pending_services, pending_checks;
+	struct table deferred_services, deferred_checks; /* see deferral.h */
 	struct agenda agenda;
 	struct agenda_entry reap_timer;
 	struct effect *effects; /* owned */

@@ -6,6 +6,7 @@
 #include <assert.h>
 
 #include "common/log/log.h"
+#include "deferral.h"
 #include "local.h"
 
 #define LOG_NAME       "agent"
@@ -157,6 +158,9 @@ local_due(struct local *l, struct instant now)
 			break;
 		case AGENDA_REAP:
 			reap(l, now);
+			break;
+		case AGENDA_DEFERRAL:
+			deferral_end(l, e->owner);
 			break;
 		case AGENDA_SYNC:
 			is_sync_due = true;

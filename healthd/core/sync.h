@@ -11,6 +11,10 @@
  *         push that ACLs refuse counts as done until then, but a removal is
  *         first repeated with the agent token. If the quota refuses the node or
  *         a service, their checks are pushed without them
+ * Limits  a push that a limit refuses is deferred (deferral.h), and no caller
+ *         waits for it. The checks of a deferred service wait with it, or one
+ *         could bring it into the catalog without the others. The removal of a
+ *         check is deferred once at most, and that of a service never
  * Mixed   while a server lags (catalogd/forward/laggards.h), the catalog drops
  *         newer fields. If only these are missing, a check counts as in sync,
  *         and a service is pushed once more after each join of a server
@@ -81,6 +85,7 @@ struct push {
 	struct deregister_request deregistration;
 	bool is_as_agent; /* to be sent with the agent token */
 	bool is_of_file;  /* of a definition in the configuration */
+	bool may_wait;	  /* a limit may refuse it */
 	void *sender;	  /* for the caller's use */
 	/* Lent for sync_pushed(): the accessor and right of a refusal, if
 	 * known. */
@@ -88,7 +93,7 @@ struct push {
 };
 
 enum push_result {
-	PUSH_IS_FINE,	 /* done, or repeated with the agent token */
+	PUSH_IS_FINE,	 /* done, deferred, or repeated with the agent token */
 	PUSH_IS_BLOCKED, /* by ACLs */
 	PUSH_HAS_FAILED,
 };

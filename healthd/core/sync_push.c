@@ -9,6 +9,7 @@
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
 #include "common/model/errors.h"
+#include "deferral.h"
 #include "sync_parts.h"
 
 #define LOG_NAME    "agent"
@@ -49,6 +50,19 @@ goes_with_service(const struct local *l, const struct local_check *c)
 	return (c->mark.is_deleted && s != NULL && s->mark.is_deleted);
 }
 
+static bool
+service_is_deferred(const struct local *l, struct slice id)
+{
+	return (table_find(&l->deferred_services, id) != NULL);
+}
+
+static bool
+check_is_deferred(const struct local *l, const struct local_check *c)
+{
+	return (table_find(&l->deferred_checks, c->row.id) != NULL ||
+		service_is_deferred(l, c->check.service_id));
+}
+
 /* --- Making a push. --- */
 
 static struct push *
@@ -64,6 +78,8 @@ push_new(struct sync *s, enum push_kind kind, struct slice id,
 	if (mark != NULL) {
 		p->change = mark->pushing = mark->change;
 		p->is_as_agent = mark->refused == mark->change;
+		p->may_wait =
+		    kind != PUSH_SERVICE_GONE && mark->deferred != mark->change;
 	}
 	s->pushes++;
 	p->registration = (struct register_request){
@@ -201,11 +217,13 @@ sync_next(struct sync *s, struct local *l)
 	if (!s->is_node_in_sync)
 		return (node_push(s));
 	for (size_t i = 0; i < services->count; i++)
-		if (mark_is_open(&service_at(services, i)->mark))
+		if (mark_is_open(&service_at(services, i)->mark) &&
+		    !service_is_deferred(l, services->rows[i]->id))
 			return (service_push(s, l, service_at(services, i)));
 	for (size_t i = 0; i < checks->count; i++)
 		if (mark_is_open(&check_at(checks, i)->mark) &&
-		    !goes_with_service(l, check_at(checks, i)))
+		    !goes_with_service(l, check_at(checks, i)) &&
+		    !check_is_deferred(l, check_at(checks, i)))
 			return (check_push(s, l, check_at(checks, i)));
 	return (NULL);
 }
@@ -424,6 +442,31 @@ removal_repeat(struct local *l, const struct push *p)
 	return (true);
 }
 
+static void
+push_defer(struct local *l, const struct push *p, struct instant now)
+{
+	bool is_service = p->kind == PUSH_SERVICE;
+	struct row *row =
+	    table_find(is_service ? &l->services : &l->checks, p->id);
+	struct mark *m;
+
+	log_debug(LOG_NAME, "A limit has deferred the sync", "%s=%.*s",
+	    push_texts[p->kind].field, SLICE_ARGS(p->id));
+	deferral_begin(l,
+	    is_service ? &l->deferred_services : &l->deferred_checks, p->id,
+	    now);
+	for (size_t i = 0; i < p->check_count; i++)
+		check_reopen(l, p->check_ids[i], p->check_changes[i]);
+	if (row == NULL)
+		return;
+	m = is_service ? &((struct local_service *)row)->mark
+		       : &((struct local_check *)row)->mark;
+	if (m->pushing == p->change)
+		m->pushing = 0;
+	if (p->kind == PUSH_CHECK_GONE)
+		m->deferred = p->change;
+}
+
 enum push_result
 sync_pushed(struct sync *s, struct local *l, struct push *p, bool is_ok,
     struct slice text, struct instant now)
@@ -435,6 +478,7 @@ sync_pushed(struct sync *s, struct local *l, struct push *p, bool is_ok,
 	    (p->kind == PUSH_CHECK_GONE && kind == ERROR_NO_CHECK);
 	bool is_synced = is_ok || is_blocked || is_unknown;
 	bool is_repeated = is_blocked && removal_repeat(l, p);
+	bool is_deferred = p->may_wait && kind == ERROR_RATE_EXCEEDED;
 
 	assert(s->pushes > 0);
 	s->pushes--;
@@ -444,7 +488,7 @@ sync_pushed(struct sync *s, struct local *l, struct push *p, bool is_ok,
 		blocked_log(p, text);
 	else if (is_synced)
 		push_log(p, push_texts[p->kind].done);
-	else
+	else if (!is_deferred)
 		sync_retry(s, l, text, now);
 	if (is_synced)
 		s->is_cut_off = false;
@@ -456,11 +500,13 @@ sync_pushed(struct sync *s, struct local *l, struct push *p, bool is_ok,
 	failures_set(l, p, is_ok ? SLICE("") : text, is_synced, now);
 	if (kind == ERROR_QUOTA_EXCEEDED)
 		push_end_over_quota(s, l, p);
+	else if (is_deferred)
+		push_defer(l, p, now);
 	else if (!is_repeated)
 		push_end(s, l, p, is_synced);
 	arena_deinit(&p->arena);
 	free(p);
-	if (!is_synced)
+	if (!is_synced && !is_deferred)
 		return (PUSH_HAS_FAILED);
 	return (is_blocked && !is_repeated ? PUSH_IS_BLOCKED : PUSH_IS_FINE);
 }
@@ -468,18 +514,21 @@ sync_pushed(struct sync *s, struct local *l, struct push *p, bool is_ok,
 bool
 sync_is_settled(const struct sync *s, const struct local *l, uint64_t change)
 {
+	const struct table *services = &l->pending_services;
 	const struct table *checks = &l->pending_checks;
 
 	if (s->is_cut_off)
 		return (true);
 	if (!s->is_node_in_sync)
 		return (s->has_node_failed);
-	for (size_t i = 0; i < l->pending_services.count; i++)
-		if (service_at(&l->pending_services, i)->mark.change <= change)
+	for (size_t i = 0; i < services->count; i++)
+		if (service_at(services, i)->mark.change <= change &&
+		    !service_is_deferred(l, services->rows[i]->id))
 			return (false);
 	for (size_t i = 0; i < checks->count; i++)
 		if (check_at(checks, i)->mark.change <= change &&
-		    !goes_with_service(l, check_at(checks, i)))
+		    !goes_with_service(l, check_at(checks, i)) &&
+		    !check_is_deferred(l, check_at(checks, i)))
 			return (false);
 	return (true);
 }

@@ -579,6 +579,67 @@ test_access_logs_that_the_catalog_drops(void)
 	end();
 }
 
+#define LIMITED "RPC rate limit exceeded: token t is limited"
+
+static void
+deferrals_pass(void)
+{
+	now = instant_add(now, SECONDS(2));
+	(void)local_due(&local, now);
+}
+
+static void
+test_a_limit_defers_only_its_row(void)
+{
+	const struct check_type ttl = { .ttl = SECONDS(3600) };
+	struct push *p;
+
+	begin();
+	compare();
+	add_service("a", ttl);
+	p = sync_next(&sync_state, &local);
+	CHECK(p->may_wait);
+	pushed(p, false, LIMITED);
+	CHECK(sync_is_settled(&sync_state, &local, local.changes));
+	add_service("a", ttl);
+	add_service("b", ttl);
+	p = sync_next(&sync_state, &local);
+	CHECK(slice_is(p->id, "b"));
+	pushed(p, true, "");
+	CHECK(sync_next(&sync_state, &local) == NULL);
+	deferrals_pass();
+	p = sync_next(&sync_state, &local);
+	CHECK(slice_is(p->id, "a"));
+	CHECK_EQ(p->check_count, 1);
+	pushed(p, false, LIMITED);
+	end();
+}
+
+static void
+test_a_removal_is_deferred_once(void)
+{
+	struct push *p;
+
+	begin();
+	compare();
+	add_service("a", (struct check_type){ .ttl = SECONDS(3600) });
+	CHECK_EQ(push_all(), 1);
+	local_deregister_check(&local, SLICE("service:a"));
+	p = sync_next(&sync_state, &local);
+	CHECK(p->kind == PUSH_CHECK_GONE && p->may_wait);
+	pushed(p, false, LIMITED);
+	CHECK(sync_next(&sync_state, &local) == NULL);
+	deferrals_pass();
+	p = sync_next(&sync_state, &local);
+	CHECK(p->kind == PUSH_CHECK_GONE && !p->may_wait);
+	pushed(p, true, "");
+	local_deregister_service(&local, SLICE("a"));
+	p = sync_next(&sync_state, &local);
+	CHECK(p->kind == PUSH_SERVICE_GONE && !p->may_wait);
+	pushed(p, true, "");
+	end();
+}
+
 int
 main(void)
 {
@@ -602,6 +663,8 @@ main(void)
 	RUN(test_deregistered_and_registered_again);
 	RUN(test_status_is_taken_over);
 	RUN(test_status_is_not_taken_over);
+	RUN(test_a_limit_defers_only_its_row);
+	RUN(test_a_removal_is_deferred_once);
 	RUN(test_intervals);
 	RUN(test_random_parts_grow_with_the_cluster);
 	return (tap_done());

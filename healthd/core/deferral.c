@@ -1,0 +1,48 @@
+/* Rows whose pushes wait because of a limit; see deferral.h. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "common/base/xmalloc.h"
+#include "deferral.h"
+
+struct deferral {
+	struct row row;	     /* must be first; points to `id` */
+	struct table *table; /* lent */
+	struct agenda_entry timer;
+	uint8_t id[];
+};
+
+void
+deferral_begin(
+    struct local *l, struct table *table, struct slice id, struct instant now)
+{
+	struct deferral *d;
+
+	if (table_find(table, id) != NULL)
+		return;
+	d = xcalloc(1, sizeof(*d) + id.size);
+	d->row.id = slice(memcpy(d->id, id.data, id.size), id.size);
+	d->table = table;
+	d->timer = (struct agenda_entry){ .kind = AGENDA_DEFERRAL, .owner = d };
+	table_insert(table, &d->row);
+	agenda_set(&l->agenda, &d->timer,
+	    instant_add(
+		instant_add(now, DEFERRAL_MIN), local_random(l, DEFERRAL_MIN)));
+}
+
+void
+deferral_end(struct local *l, struct deferral *d)
+{
+	agenda_clear(&l->agenda, &d->timer);
+	table_remove(d->table, &d->row);
+	free(d);
+}
+
+void
+deferrals_deinit(struct local *l, struct table *table)
+{
+	while (table->count > 0)
+		deferral_end(
+		    l, (struct deferral *)table->rows[table->count - 1]);
+	table_deinit(table);
+}
