@@ -56,6 +56,7 @@ httpd_open(struct daemon *d)
 	h->daemon = d;
 	policy_init(&h->policy, d->config);
 	today_show_blanks(d->config);
+	h->budget.loop = d->loop;
 	budget_set(&h->budget, d->config->keys.limits.http_request_memory,
 	    h->policy.txn_max);
 	files_raise();

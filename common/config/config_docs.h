@@ -115,7 +115,7 @@
 	X("ca_file", APPLIED, IN(raftd) | IN(httpd) | IN(healthd), "PEM file with the authorities that the agent trusts. Like the other files of TLS it is watched: a change applies to new connections within three seconds.") \
 	X("ca_path", APPLIED, IN(raftd) | IN(httpd) | IN(healthd), "Directory with such files, used if ca_file is not set.") \
 	X("cache.entry_fetch_max_burst", APPLIED, IN(httpd), "How often an entry of the agent's cache may be fetched in a burst before entry_fetch_rate applies.") \
-	X("cache.entry_fetch_rate", APPLIED, IN(httpd), "How often per second an entry of the agent's cache may be fetched; no limit by default.") \
+	X("cache.entry_fetch_rate", APPLIED, IN(httpd), "How often per second an entry of the agent's cache may be fetched; no limit by default. Intentions and the CA's roots are exempt.") \
 	X("cert_file", APPLIED, IN(raftd) | IN(httpd) | IN(healthd), "PEM file with the agent's certificate, followed by those of intermediate authorities. Needs key_file.") \
 	X("check", APPLIED, IN(healthd), "One check, as in checks.") \
 	X("check_damping", APPLIED, IN(healthd), "The longest time for which a flapping check is held critical, up to 24h; 0 turns damping off. See healthd(8). Consul does not have it.") \
@@ -205,17 +205,17 @@
 	X("http_config.use_cache", RESTART, IN(httpd), "Answer ?cached requests from the agent's cache.") \
 	X("key_file", APPLIED, IN(raftd) | IN(httpd) | IN(healthd), "PEM file with the key of cert_file, without a password. It may be readable for root alone.") \
 	X("leave_on_terminate", RESTART, LAUNCHER, "Leave the cluster on SIGTERM; true for clients, false for servers.") \
-	X("limits.http_max_conns_per_client", APPLIED, IN(httpd), "Connections to HTTP from one address at most; 0 is no limit.") \
+	X("limits.http_max_conns_per_client", APPLIED, IN(httpd), "Connections to HTTP from one address at most; 0 is no limit. Further ones get 429, except for the requests that proconsul-limit(1) lists.") \
 	X("limits.http_request_memory", APPLIED, IN(httpd), "Bytes that open requests of HTTP and gRPC may hold; one address gets three quarters. At least 16 MiB. Consul does not have it.") \
 	X("limits.https_handshake_timeout", RESTART, IN(httpd), "How long a client of HTTPS may take for its handshake and the first byte of a request; 0 is no limit.") \
 	X("limits.kv_max_value_size", RESTART, IN(httpd), "Bytes of a value in the key/value store; at most 33554432.") \
-	X("limits.request_limits.mode", APPLIED, IN(catalogd), "What a server does with requests beyond read_rate and write_rate: nothing (disabled, the default), log them (permissive), or refuse them with 429 (enforcing). Raft, the renewal of sessions, views, the lookup of tokens, the signing of certificates, coordinates, and the endpoints status and operator are never limited.") \
+	X("limits.request_limits.mode", APPLIED, IN(catalogd), "What a server does with requests beyond read_rate and write_rate: nothing (disabled, the default), log them (permissive), or refuse them with 429 (enforcing). The calls that proconsul-limit(1) lists as exempt are never limited.") \
 	X("limits.request_limits.read_rate", APPLIED, IN(catalogd), "Reads a second that this server answers; negative is no limit. A burst may use those of ten seconds. Answers from the caches of httpd and dnsd are not counted.") \
 	X("limits.request_limits.write_rate", APPLIED, IN(catalogd), "Writes a second that this server takes as the leader; negative is no limit. A burst may use those of ten seconds.") \
 	X("limits.rpc_handshake_timeout", RESTART, IN(raftd), "How long a new connection of another agent may take to send its first byte.") \
 	X("limits.rpc_max_burst", APPLIED, IN(catalogd), "Calls to servers in a burst before rpc_rate applies.") \
 	X("limits.rpc_max_conns_per_client", RESTART, IN(raftd), "Connections of other agents from one address at most.") \
-	X("limits.rpc_rate", APPLIED, IN(catalogd), "Calls a second that a client agent makes to servers; negative is no limit.") \
+	X("limits.rpc_rate", APPLIED, IN(catalogd), "Calls a second that a client agent makes to servers; negative is no limit. The calls that proconsul-limit(1) lists as exempt are never limited.") \
 	X("limits.script_max_file_size", RESTART, IN(healthd), "Bytes of a file that a check's script may write; 0 is no limit. Consul does not have it.") \
 	X("limits.script_max_open_files", RESTART, IN(healthd), "Files that each process of a script may open; 0 is no limit of ours. Consul does not have it.") \
 	X("limits.script_max_processes", RESTART, IN(healthd), "Processes and threads of the user of scripts beyond which scripts start no more, where that is a user of their own (_runner); 0 is no limit of ours. Consul does not have it.") \

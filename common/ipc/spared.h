@@ -31,5 +31,8 @@ enum spared_if spared_method(enum method);
 /* Returns whether a method is spared when an agent calls it, but not when a
  * user does. httpd must then mark the calls of users with MARK_CLIENT. */
 bool spared_needs_client(enum method);
+/* Returns whether the request with this path and query is served on a
+ * connection beyond the limit. A blocking read is not, since it would stay. */
+bool spared_target(struct slice target);
 
 #endif

@@ -131,8 +131,8 @@
 	    "proconsul top names the key prefixes and services that hold the most bytes. Delete data, or raise limits.state_max_bytes on the server that is named, and reload it.") \
 	\
 	X(LIMIT_REFUSES, "limit-refuses", WARNING, "LimitRefuses", " refuses requests because of a rate limit", \
-	    "Within the last 10 seconds, a token or an agent has exceeded a rate limit set with proconsul limit.", \
-	    "Slow that caller down. To raise or remove the limit, see proconsul-limit(1).") \
+	    "Within the last 10 seconds, a caller has exceeded a limit set with proconsul limit, or the limit of the configuration that is named.", \
+	    "Slow that caller down. Otherwise raise the setting that is named, or change the limit as proconsul-limit(1) describes.") \
 	\
 	X(DISK_FULL, "disk-full", WARNING, "DiskFull", " has a disk that is nearly full", \
 	    "The disk that holds a server's data directory has little free space left.", \

@@ -302,8 +302,8 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: Within the last 10 seconds, a token or an agent has exceeded a rate limit set with proconsul limit."
-          description: "proconsul status there names the cause. Slow that caller down. To raise or remove the limit, see proconsul-limit(1)."
+          summary: "{{ $labels.instance }} reports: Within the last 10 seconds, a caller has exceeded a limit set with proconsul limit, or the limit of the configuration that is named."
+          description: "proconsul status there names the cause. Slow that caller down. Otherwise raise the setting that is named, or change the limit as proconsul-limit(1) describes."
 
       - alert: ProconsulDiskFull
         expr: consul_proconsul_condition{kind="disk-full"} > 0

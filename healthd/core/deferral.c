@@ -1,4 +1,8 @@
-/* Rows whose pushes wait because of a limit; see deferral.h. */
+/*
+ * Rows whose pushes wait because of a limit; see deferral.h.
+ *
+ * Tests  tests/healthd/sync_test.c
+ */
 #include <stdlib.h>
 #include <string.h>
 

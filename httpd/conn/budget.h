@@ -14,6 +14,7 @@
 #define HTTPD_BUDGET_H
 
 #include "common/base/bytes.h"
+#include "common/daemon/refusing.h"
 
 #define BUDGET_KEY "limits.http_request_memory"
 /* At this much of a limit, room that was granted before counts no more. */
@@ -23,8 +24,10 @@ struct budget {
 	size_t held;
 	size_t total_max;
 	size_t client_max;
-	size_t decoded_max; /* of one request, while its handler runs */
-	size_t request_max; /* of one request, while it waits */
+	size_t decoded_max;   /* of one request, while its handler runs */
+	size_t request_max;   /* of one request, while it waits */
+	struct ev_loop *loop; /* lent */
+	struct refusing refusing;
 };
 
 struct account {
@@ -44,7 +47,7 @@ size_t account_room(const struct account *);
 /* Returns whether the account counts against a limit of which more than
  * `percent` are used. */
 bool account_is_above(const struct account *, unsigned percent);
-/* Append the text for a request that has found no room. */
+/* Append the text for a request that has found no room, and warn of it. */
 void account_put_refusal(const struct account *, struct buf *);
 
 #endif

@@ -108,8 +108,6 @@ clients_leave(struct clients *all, struct client *client, bool is_limited)
 {
 	struct client **at;
 
-	if (client == NULL)
-		return;
 	assert(client->connections > 0);
 	client->limited_connections -= is_limited;
 	if (--client->connections > 0)

@@ -21,7 +21,6 @@ struct client *clients_enter(
     struct clients *, const struct sockaddr_storage *, bool is_limited);
 struct slice client_address(const struct client *);
 size_t *client_held(struct client *); /* for its accounts (budget.h) */
-/* The client may be NULL. */
 void clients_leave(struct clients *, struct client *, bool is_limited);
 
 #endif

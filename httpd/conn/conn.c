@@ -4,6 +4,7 @@
 #include <sys/socket.h>
 
 #include "clients.h"
+#include "common/ipc/spared.h"
 #include "conn_state.h"
 #include "common/base/limits.h"
 
@@ -275,13 +276,29 @@ on_eof(struct conn *c)
 		conn_settle(c);
 }
 
+/* Judge a surplus connection by the first line of its request, before anything
+ * is kept for it. */
+static bool
+is_spared(struct slice bytes)
+{
+	size_t from = slice_find(bytes, ' ', 0), to;
+
+	if (from == SIZE_MAX)
+		return (false);
+	bytes = slice_tail(bytes, from + 1);
+	to = slice_find(bytes, ' ', 0);
+	return (to != SIZE_MAX && spared_target(slice_head(bytes, to)));
+}
+
 static void
 on_bytes(struct conn *c, struct slice bytes)
 {
 	bool was_flowing = c->is_flowing;
 
 	c->is_mute = false;
-	if (c->client == NULL && !c->is_last)
+	if (c->is_surplus && !c->is_spared)
+		c->is_spared = is_spared(bytes);
+	if (c->is_surplus && !c->is_spared && !c->is_last)
 		conn_refuse_client(c);
 	else if (may_serve(c))
 		conn_serve(c, bytes);

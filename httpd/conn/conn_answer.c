@@ -17,7 +17,7 @@ void
 conn_begin(struct conn *c, const struct head *head, bool keeps_alive)
 {
 	c->is_http10 = head->is_http10;
-	c->keeps_alive = keeps_alive;
+	c->keeps_alive = keeps_alive && !c->is_surplus;
 	c->has_served = true;
 	c->cached.is_set = false;
 	c->is_followed =

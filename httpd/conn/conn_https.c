@@ -37,11 +37,12 @@ on_stream_opened(void *arg, struct http2_stream *stream)
 
 	carrier->has_served = true;
 	c->is_hurried = carrier->is_hurried;
+	c->is_surplus = carrier->is_surplus;
 	c->account = carrier->account;
 	channel_use_stream(&c->channel, c->conns->channels, stream);
 	conn_want(c, EV_READ);
-	/* The stream gets a 429, and the client must not try again here. */
-	if (carrier->client == NULL)
+	/* The client must not try again here. */
+	if (carrier->is_surplus)
 		http2_go_away(carrier->http2);
 	return (c);
 }

@@ -17,6 +17,7 @@
 
 #include "channel.h"
 #include "conn.h"
+#include "common/daemon/refusing.h"
 #include "httpd/access.h"
 #include "httpd/httpd.h"
 #include "httpd/serve.h"
@@ -31,8 +32,7 @@ struct conn {
 	TAILQ_ENTRY(conn) link;
 	TAILQ_ENTRY(conn) crowd_link;
 	struct conns *conns;   /* lent */
-	struct client *client; /* counts the connections of its address; NULL:
-				* it has too many */
+	struct client *client; /* counts the connections of its address */
 	struct channel channel;
 	struct http2 *http2; /* owned; NULL unless it carries streams */
 	struct instant opened;
@@ -76,6 +76,8 @@ struct conn {
 	unsigned overtime; /* pipelined requests since httpd began to end */
 	bool has_served;   /* a request or a stream has come */
 	bool is_hurried; /* httpd ends, and no request of it blocks any more */
+	bool is_surplus; /* beyond the limit; it serves one spared request */
+	bool is_spared;	 /* its request is such a one */
 	bool is_grpc;
 	bool is_stream;
 	bool is_last;	   /* closes when all is written */
@@ -99,8 +101,8 @@ struct conns {
 	TAILQ_HEAD(, conn) crowd; /* settled at the end of the turn */
 	size_t crowd_count;
 	size_t finished_count; /* calls of conn_finish() in this turn */
-	size_t refusals;       /* connections whose `client` is NULL */
-	size_t refusals_held;  /* by these, as if they were one client */
+	size_t surplus_count;
+	struct refusing refusing;
 	size_t grpc_count;
 	size_t grpc_count_max;
 	struct instant refusal_logged;

@@ -34,8 +34,9 @@ conn_free(struct conn *c)
 	all->grpc_count -= c->is_grpc;
 	if (!channel_is_stream(&c->channel)) {
 		assert(c->own_account.held == 0);
-		clients_leave(all->clients, c->client, !c->is_grpc);
-		all->refusals -= c->client == NULL;
+		clients_leave(
+		    all->clients, c->client, !c->is_grpc && !c->is_surplus);
+		all->surplus_count -= c->is_surplus;
 	}
 	channel_close(&c->channel, conn_loop(c));
 	conn_leave_crowd(c);
@@ -57,8 +58,7 @@ conn_new(struct conns *all, int fd, struct client *client)
 	c->conns = all;
 	c->client = client;
 	c->own_account.budget = &all->httpd->budget;
-	c->own_account.client_held =
-	    client != NULL ? client_held(client) : &all->refusals_held;
+	c->own_account.client_held = client_held(client);
 	c->account = &c->own_account;
 	ev_io_init(&c->channel.io, conn_on_io, fd, 0);
 	c->channel.io.data = c;
@@ -167,7 +167,7 @@ is_overdue(const struct conn *c, struct instant now)
 {
 	struct duration limit = { 0 };
 
-	if (c->is_lingering || c->client == NULL)
+	if (c->is_lingering || (c->is_surplus && conn_waits_for_client(c)))
 		limit = LINGER;
 	else if (c->is_mute)
 		limit = c->conns->httpd->policy.handshake_timeout;
@@ -196,10 +196,12 @@ on_tick(struct ev_loop *loop, ev_timer *w, int events)
 }
 
 static void
-refusal_log(struct conns *all, int fd)
+refusal_note(struct conns *all, int fd)
 {
 	struct buf peer = { 0 };
 
+	refusing_note(&all->refusing, all->httpd->daemon->loop,
+	    "limits.http_max_conns_per_client");
 	if (!log_is_due(&all->refusal_logged))
 		return;
 	access_put_peer(&peer, fd);
@@ -214,16 +216,20 @@ conns_add(
     struct conns *all, int fd, const struct sockaddr_storage *from, bool is_tls)
 {
 	struct client *client = clients_enter(all->clients, from, true);
+	bool is_surplus = client == NULL;
 	struct conn *c;
 
-	if (client == NULL)
-		refusal_log(all, fd);
-	if (client == NULL && all->refusals >= HTTP_REFUSALS_MAX) {
+	if (is_surplus)
+		refusal_note(all, fd);
+	if (is_surplus && all->surplus_count >= HTTP_REFUSALS_MAX) {
 		close(fd);
 		return;
 	}
-	all->refusals += client == NULL;
+	if (is_surplus)
+		client = clients_enter(all->clients, from, false);
+	all->surplus_count += is_surplus;
 	c = conn_new(all, fd, client);
+	c->is_surplus = is_surplus;
 	if (is_tls)
 		conn_https_begin(c);
 	conn_want(c, EV_READ);

@@ -332,6 +332,8 @@ accept_one(struct net *net)
 		    "rejecting RPC conn from because "
 		    "rpc_max_conns_per_client exceeded",
 		    "conn=from=%s", remote);
+		refusing_note(&net->refusing, net->daemon->loop,
+		    "limits.rpc_max_conns_per_client");
 		link_close(link);
 		return (true);
 	}

@@ -22,6 +22,7 @@
 #include <ev.h>
 
 #include "common/daemon/daemon.h"
+#include "common/daemon/refusing.h"
 #include "link.h"
 #include "raftd/core/raft.h"
 #include "raftd/store/snapshot.h"
@@ -78,7 +79,8 @@ struct net {
 	int fd; /* -1: not a server */
 	ev_io acceptable;
 	size_t conns_per_address;
-	size_t body_max; /* bytes in a call of another agent */
+	struct refusing refusing; /* because of conns_per_address */
+	size_t body_max;	  /* bytes in a call of another agent */
 	struct duration handshake_timeout;
 	uint64_t last_seq; /* of our own calls */
 	TAILQ_HEAD(rpc_client_conns, rpc_client_conn) pool;

@@ -1,6 +1,7 @@
 #!/usr/bin/env python3
 """All limits spare the same calls: denials arrive, locks are kept, and services are synced."""
 
+import http.client
 import json
 import uuid
 
@@ -163,12 +164,39 @@ def client_of_consul(f, kind):
     scene.refused("GET", "connect/intentions/match?by=destination&name=api")
 
 
+def surplus_connections(f):
+    scene = Scene(f, has_acls=False)
+    session = scene.passes("PUT", "session/create", {"TTL": "1h", "Checks": []})["ID"]
+    assert scene.passes("PUT", f"kv/lock?acquire={session}")
+    scene.reload(scene.client, {"http_max_conns_per_client": 2})
+    idle = []
+
+    def is_full():
+        idle.append(http.client.HTTPConnection(scene.client.address, 8500))
+        idle[-1].connect()
+        return len(idle) > 4 and scene.ask("GET", "kv/ready").status == 429
+
+    wait_for("a refusal", is_full)
+    wait_for("a warning", lambda: "http_max_conns_per_client" in scene.warnings(scene.client))
+    services_are_synced(scene)
+    denials_arrive(scene)
+    scene.passes("PUT", f"session/renew/{session}")
+    assert scene.passes("PUT", f"kv/lock?release={session}")
+    scene.passes("PUT", f"session/destroy/{session}")
+    scene.refused("PUT", "kv/release")
+    scene.refused("GET", "agent/connect/ca/roots?index=1")
+    for connection in idle:
+        connection.close()
+    acls.soon(lambda: scene.warnings(scene.client), "")
+
+
 acls.tell(
     {
         "the limit of a token": (all_is_spared, limit_token, True),
         "the limit of a node, without ACLs": (all_is_spared, limit_node, False),
         "limits.request_limits": (all_is_spared, limit_total, True),
         "limits.rpc_rate": (all_is_spared, limit_client, False),
+        "limits.http_max_conns_per_client": (surplus_connections,),
         "a flood of invented targets is limited": (invented_targets_count,),
         "denials reach a client of Consul": (client_of_consul, acls.REAL),
     }

@@ -79,7 +79,7 @@ connections_left() {
 	socks = [socket.create_connection((sys.argv[1], 8500)) for _ in range(count)]
 	for sock in socks:
 	    sock.settimeout(5)
-	    sock.sendall(b"GET /v1/status/leader HTTP/1.1\r\nHost: x\r\n\r\n")
+	    sock.sendall(b"GET /v1/agent/checks HTTP/1.1\r\nHost: x\r\n\r\n")
 	    count -= sock.recv(12) == b"HTTP/1.1 429"
 	print(count)
 	END

@@ -214,7 +214,7 @@ def case_connections(address):
     """The 201st connection of a client gets a 429; others are served."""
     socks = [connect(address) for _ in range(200)]
     extra, silent = connect(address), connect(address)
-    extra.sendall(get("/v1/status/leader"))
+    extra.sendall(get("/v1/agent/checks"))
     data = read_all(extra)
     expect(data.startswith(b"HTTP/1.1 429 "), repr(data[:100]))
     expect(b"http_max_conns_per_client is 200" in data, repr(data))
@@ -225,7 +225,7 @@ def case_connections(address):
     for _ in range(100):
         time.sleep(0.2)
         with connect(address) as again:
-            again.sendall(get("/v1/status/leader"))
+            again.sendall(get("/v1/agent/checks"))
             if read_answer(again)[0] == 200:
                 return
     raise SystemExit("no room after one has gone")
