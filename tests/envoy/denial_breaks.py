@@ -301,10 +301,7 @@ BREAKS = (
     Break("no leaf can be signed", no_leaf, restarts=AGENT_RESTARTS, starves=True),
     of_sidecar("a new upstream that the token may not read", hidden_upstream),
     of_limit("the server's request_limits allow no read", request_limits, 0),
-    # With http, an upstream that is named ?local_app would get the routes of the kept listener.
-    of_sidecar(
-        "a faulty envoy_public_listener_json", faulty_json, "envoy_public_listener_json"
-    )._replace(protocols=("tcp",)),
+    of_sidecar("a faulty envoy_public_listener_json", faulty_json, "envoy_public_listener_json"),
     of_limit("a flood meets the client's rpc_rate", rpc_rate, 2),
     Break("Envoy rejects a cluster", rejected_cluster),
     Break("faulty tracing", faulty_json, ("envoy_listener_tracing_json",), protocols=("http",)),

@@ -120,7 +120,8 @@ build_claim(struct build *b, struct slice key)
 struct slice
 build_name(struct build *b, struct slice name)
 {
-	if (slice_is(name, "*") || slice_starts_with(name, SLICE("xdstp:")))
+	if (slice_is(name, "*") || slice_starts_with(name, SLICE("xdstp:")) ||
+	    slice_equal(name, LOCAL_ROUTES))
 		return (is_v3(b) ? FORMAT(b, "~%.*s", SLICE_ARGS(name)) : name);
 	return (name);
 }

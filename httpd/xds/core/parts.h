@@ -8,6 +8,8 @@
 #include "tree.h"
 
 #define CONNECT_TIMEOUT_MS 5000 /* the default of all such settings */
+/* The routes from a sidecar to its service. */
+#define LOCAL_ROUTES SLICE("?local_app")
 
 struct build {
 	const struct build_input *input;
@@ -102,7 +104,8 @@ bool build_claim(struct build *, struct slice key);
 /* Returns the name that listener_new() gives. */
 struct slice build_listener_name(
     struct build *, struct slice name, struct service_address);
-/* Returns a resource's name, changed if it is a URI or a wildcard to Envoy. */
+/* Returns a resource's name, changed if it is a URI or a wildcard to Envoy, or
+ * is LOCAL_ROUTES. */
 struct slice build_name(struct build *, struct slice);
 
 /* --- isolation.c --- */

@@ -9,7 +9,6 @@
 #include "parts.h"
 
 #define LOCAL_APP      SLICE("local_app")
-#define LOCAL_ROUTES   SLICE("?local_app") /* unlike the ID of an upstream */
 #define LOCAL_ENDPOINT "load_assignment.endpoints[].lb_endpoints[].endpoint"
 
 static struct slice
