@@ -18,7 +18,7 @@ struct deferral {
 
 void
 deferral_begin(
-    struct local *l, struct table *table, struct slice id, struct instant now)
+    struct local *l, struct table *table, struct slice id, struct instant until)
 {
 	struct deferral *d;
 
@@ -29,9 +29,7 @@ deferral_begin(
 	d->table = table;
 	d->timer = (struct agenda_entry){ .kind = AGENDA_DEFERRAL, .owner = d };
 	table_insert(table, &d->row);
-	agenda_set(&l->agenda, &d->timer,
-	    instant_add(
-		instant_add(now, DEFERRAL_MIN), local_random(l, DEFERRAL_MIN)));
+	agenda_set(&l->agenda, &d->timer, until);
 }
 
 void

@@ -3,8 +3,6 @@
  * limit, so that row waits for a moment. Its changes meanwhile merge into one
  * push. A deferral belongs to the ID, and so outlasts a new registration.
  *
- * Time   between DEFERRAL_MIN and twice that, at random, so that no row always
- *        comes first when the limit allows the next push
  * Tests  tests/healthd/sync_test.c, tests/cluster/limit_sync_test.py
  */
 #ifndef HEALTHD_DEFERRAL_H
@@ -12,14 +10,12 @@
 
 #include "local.h"
 
-#define DEFERRAL_MIN SECONDS(1)
-
 struct deferral;
 
 /* The table is the `deferred_services` or `deferred_checks` of the local state.
  * A deferral that exists is not prolonged. */
 void deferral_begin(
-    struct local *, struct table *, struct slice id, struct instant now);
+    struct local *, struct table *, struct slice id, struct instant until);
 void deferral_end(struct local *, struct deferral *);
 void deferrals_deinit(struct local *, struct table *);
 

@@ -12,8 +12,9 @@
 #include "deferral.h"
 #include "sync_parts.h"
 
-#define LOG_NAME    "agent"
-#define RENAME_WAIT SECONDS(3)
+#define LOG_NAME     "agent"
+#define RENAME_WAIT  SECONDS(3)
+#define DEFERRAL_MIN SECONDS(1)
 
 bool
 mark_is_open(const struct mark *m)
@@ -442,6 +443,8 @@ removal_repeat(struct local *l, const struct push *p)
 	return (true);
 }
 
+/* The wait is random, so that no row always comes first when the limit allows
+ * the next push. */
 static void
 push_defer(struct local *l, const struct push *p, struct instant now)
 {
@@ -454,7 +457,8 @@ push_defer(struct local *l, const struct push *p, struct instant now)
 	    push_texts[p->kind].field, SLICE_ARGS(p->id));
 	deferral_begin(l,
 	    is_service ? &l->deferred_services : &l->deferred_checks, p->id,
-	    now);
+	    instant_add(
+		instant_add(now, DEFERRAL_MIN), local_random(l, DEFERRAL_MIN)));
 	for (size_t i = 0; i < p->check_count; i++)
 		check_reopen(l, p->check_ids[i], p->check_changes[i]);
 	if (row == NULL)
