@@ -67,6 +67,23 @@ only_sets_keys(const struct waiting_write *w)
 	    verb_count(w, "set") == (w->type == FSM_TXN ? txn->ops.count : 1));
 }
 
+/* Returns true for frequent or large writes that change the state unless they
+ * are refused. A trial would double their cost. */
+static bool
+needs_no_trial(const struct waiting_write *w)
+{
+	const struct register_request *registration = w->request;
+	const struct kvs_request *key = w->request;
+
+	if (w->type == FSM_REGISTER)
+		return (registration->check != NULL ||
+			registration->checks.count > 0);
+	if (w->type == FSM_KVS && slice_is(key->op, "delete-tree"))
+		return (state_first(w->owner->state, ORDER_KV,
+			    key->dir_ent.key) != NULL);
+	return (only_sets_keys(w));
+}
+
 /* Returns whether the write changes the state as it is now. If not, its reply
  * is kept. */
 static bool
@@ -254,7 +271,7 @@ propose_change(struct catalogd *c, struct call *call, enum fsm_type type,
 		.request = request };
 	if (would_overtake(w))
 		wait_begin(w);
-	else if (only_sets_keys(w) || has_effect(w))
+	else if (needs_no_trial(w) || has_effect(w))
 		propose_call(c, call, type, shape, request);
 	else if (c->proposals.open.count > 0)
 		wait_begin(w);
