@@ -95,7 +95,7 @@ report(size_t holding, const char *cause, const char *advice)
 		return;
 	}
 	condition_raise(FAULT_FLOOR_HOLDS, "%s", cause);
-	condition_advise(FAULT_FLOOR_HOLDS, advice);
+	condition_advise(FAULT_FLOOR_HOLDS, "", advice);
 }
 
 static void

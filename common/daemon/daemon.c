@@ -16,6 +16,7 @@
 #include "common/config/cloud_line.h"
 #include "common/log/log.h"
 #include "common/log/log_output.h"
+#include "common/metrics/duty.h"
 #include "common/metrics/metrics.h"
 #include "common/metrics/metrics_read.h"
 #include "configure.h"
@@ -240,6 +241,7 @@ on_pulse(struct ev_loop *loop, ev_timer *w, int events)
 	(void)w;
 	(void)events;
 	metrics_pulse();
+	duties_review(instant_now());
 }
 
 /* If the event loop hangs, the watchdog is not notified. */

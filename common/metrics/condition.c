@@ -165,9 +165,10 @@ condition_raise_part(
 }
 
 void
-condition_advise(enum status_fault_kind kind, const char *advice)
+condition_advise(
+    enum status_fault_kind kind, const char *part, const char *advice)
 {
-	struct raised *r = find(kind, "");
+	struct raised *r = find(kind, part);
 
 	if (r == NULL || strlen(advice) > STATUS_TEXT_MAX ||
 	    strcmp(r->advice, advice) == 0)

@@ -22,9 +22,11 @@
 /* Raise a condition of this agent. */
 void condition_raise(enum status_fault_kind, const char *cause, ...)
     PRINTF_LIKE(2, 3);
-/* Replace the advice of the row until condition_raise() gives another cause. A
- * text that is too long is ignored, since a cut command would mislead. */
-void condition_advise(enum status_fault_kind, const char *advice);
+/* Replace the advice of the row until the condition gets another cause. `part`
+ * is "" for the whole. A text that is too long is ignored, since a cut command
+ * would mislead. */
+void condition_advise(
+    enum status_fault_kind, const char *part, const char *advice);
 /* Clear all conditions of a kind, with all its parts. */
 void condition_clear(enum status_fault_kind);
 bool condition_is_raised(enum status_fault_kind);

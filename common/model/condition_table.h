@@ -55,6 +55,9 @@
 	    "The leader of the primary datacenter has an active root certificate, but its private key or its CA provider is missing. Sidecars and auto_encrypt get no certificates.", \
 	    "Correct primary_datacenter if it has changed. Otherwise give the CA a new key with ForceWithoutCrossSigning: see proconsul-ca(7).") \
 	\
+	X(DUTY_FAILS, "duty-fails", DEGRADED, "DutyFails", " fails at a duty", \
+	    "A recurring duty of a daemon, such as storing the log or syncing with the catalog, has kept failing or has hung. This holds whatever the cause is.", \
+	    "Read the cause, and the agent's log.") \
 	X(LOG_INCOMPLETE, "log-incomplete", DEGRADED, "LogIncomplete", " waits for its log", \
 	    "A server has lost entries of its Raft log. It does not stand for election until a leader has sent it the missing entries, and votes only if it knows where its log ended.", \
 	    "Start the other servers. If no majority of the servers still has its Raft log, recover with peers.json as described in raftd(8).") \

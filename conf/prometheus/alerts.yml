@@ -145,6 +145,14 @@ groups:
           summary: "{{ $labels.instance }} reports: The leader of the primary datacenter has an active root certificate, but its private key or its CA provider is missing. Sidecars and auto_encrypt get no certificates."
           description: "proconsul status there names the cause. Correct primary_datacenter if it has changed. Otherwise give the CA a new key with ForceWithoutCrossSigning: see proconsul-ca(7)."
 
+      - alert: ProconsulDutyFails
+        expr: consul_proconsul_condition{kind="duty-fails"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: A recurring duty of a daemon, such as storing the log or syncing with the catalog, has kept failing or has hung. This holds whatever the cause is."
+          description: "proconsul status there names the cause. Read the cause, and the agent's log."
+
       - alert: ProconsulLogIncomplete
         expr: consul_proconsul_condition{kind="log-incomplete"} > 0
         for: 5m

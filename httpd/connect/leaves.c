@@ -6,6 +6,7 @@
 #include "common/base/entropy.h"
 #include "common/base/xmalloc.h"
 #include "common/ipc/longpoll.h"
+#include "common/metrics/duty.h"
 #include "common/model/errors.h"
 #include "common/tls/pki.h"
 #include "common/tls/renewal.h"
@@ -244,6 +245,8 @@ leaf_new(struct leaves *all, const struct leaf_name *name)
 static void
 leaf_fail(struct leaf *l, struct slice error)
 {
+	if (l->reply != NULL && !error_is_denial(error))
+		duty_fail(DUTY_RENEW_LEAF, "%.*s", SLICE_ARGS(error));
 	if (!leaf_is_valid(l) || error_is_denial(error)) {
 		leaf_wake(l, NULL, error);
 		leaf_free(l);
@@ -276,6 +279,7 @@ signing_finish(struct signing *s, struct slice body)
 		leaf_fail(l, SLICE(RENEWAL_NOT_VALID));
 		return;
 	}
+	duty_succeed(DUTY_RENEW_LEAF);
 	cert.private_key_pem = s->key;
 	reply_release(l->reply);
 	l->reply = reply_encode(&issued_cert_type, &cert);
