@@ -115,7 +115,7 @@
 	    "An upgrade has replaced only some of the agent's daemons.", \
 	    "Finish the upgrade: proconsul restart") \
 	X(PROXY_FROZEN, "proxy-frozen", DEGRADED, "ProxyFrozen", " has an Envoy whose rules or certificates are not updated", \
-	    "The agent cannot read the intentions or get the certificate of one of its Envoy proxies, or has ended that proxy's stream. New denials may not take effect there. Only this agent reports the condition.", \
+	    "The agent cannot read the intentions or get the certificate of one of its Envoy proxies, has ended that proxy's stream, or gets no confirmation of new rules. New denials may not take effect there. Only this agent reports the condition.", \
 	    "Correct the cause that is named. If Envoy's token was deleted or has expired, restart Envoy with a new one.") \
 	X(PROXY_REJECTS, "proxy-rejects", DEGRADED, "ProxyRejects", " has an Envoy that lacks a part of its configuration", \
 	    "An Envoy proxy of this agent has rejected a resource, or the agent cannot build a part of the proxy's configuration. Intentions still take effect. Only this agent reports the condition.", \

@@ -270,7 +270,7 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $labels.instance }} reports: The agent cannot read the intentions or get the certificate of one of its Envoy proxies, or has ended that proxy's stream. New denials may not take effect there. Only this agent reports the condition."
+          summary: "{{ $labels.instance }} reports: The agent cannot read the intentions or get the certificate of one of its Envoy proxies, has ended that proxy's stream, or gets no confirmation of new rules. New denials may not take effect there. Only this agent reports the condition."
           description: "proconsul status there names the cause. Correct the cause that is named. If Envoy's token was deleted or has expired, restart Envoy with a new one."
 
       - alert: ProconsulProxyRejects

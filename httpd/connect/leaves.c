@@ -20,6 +20,9 @@
 #define CLOCK_S	    10.0	/* between two looks at the wall clock */
 #define BACKDATED_S 60		/* how old a new certificate is */
 #define SPREAD	    SECONDS(30) /* Consul's caChangeJitterWindow */
+/* A leaf is renewed within this part of its lifetime. */
+#define RENEWED_FROM_PERCENT 60
+#define RENEWED_BY_PERCENT   90
 
 enum leaf_state { LEAF_RESTING, LEAF_QUEUED, LEAF_SIGNING };
 
@@ -242,10 +245,23 @@ leaf_new(struct leaves *all, const struct leaf_name *name)
 
 /* --- Signing. --- */
 
+/* A refused token is its caller's affair. After a rotation, a large cluster
+ * waits minutes for the CA's rate limit, which harms only a leaf that is due.
+ */
+static bool
+is_our_failure(const struct leaf *l, struct slice error)
+{
+	bool is_due =
+	    leaf_age(l).ns > l->lifetime.ns / 100 * RENEWED_BY_PERCENT;
+
+	return (l->reply != NULL && !error_is_denial(error) &&
+		(is_due || !slice_ends_with(error, SLICE(CA_RATE_LIMITED))));
+}
+
 static void
 leaf_fail(struct leaf *l, struct slice error)
 {
-	if (l->reply != NULL && !error_is_denial(error))
+	if (is_our_failure(l, error))
 		duty_fail(DUTY_RENEW_LEAF, "%.*s", SLICE_ARGS(error));
 	if (!leaf_is_valid(l) || error_is_denial(error)) {
 		leaf_wake(l, NULL, error);
@@ -289,7 +305,8 @@ signing_finish(struct signing *s, struct slice body)
 	l->lifetime = SECONDS(seconds - BACKDATED_S);
 	l->is_wanted = false;
 	l->has_old_signer = !slice_equal(s->signer, buf_slice(&l->all->signer));
-	pause = renewal_take(&l->validity, &cert, part_of(l->lifetime, 60, 90),
+	pause = renewal_take(&l->validity, &cert,
+	    part_of(l->lifetime, RENEWED_FROM_PERCENT, RENEWED_BY_PERCENT),
 	    l->arrived, l->arrived_wall);
 	if (!l->validity.was_valid)
 		log_warn(LOG_NAME, RENEWAL_NOT_VALID, "service=%.*s",

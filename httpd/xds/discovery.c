@@ -21,6 +21,8 @@
 
 #define REASON_HEAD_BYTES 200
 #define REASON_TAIL_BYTES 500
+#define STRANGERS_MAX	  8 /* refused streams that are reported on their word */
+#define ANSWER_WAIT	  SECONDS(10) /* for Envoy's answer to new rules */
 #define RETRY		  SECONDS(40)
 
 /* One type of resource, in version 2. */
@@ -48,6 +50,9 @@ struct stream {
 	ev_timer retry; /* of what is rejected: a port may have become free */
 	uint32_t rules_salt;	   /* see build.h */
 	struct troubles *troubles; /* owned; NULL until its token is accepted */
+	uint64_t unanswered;	   /* see delta_unanswered_rules() */
+	ev_timer silence;	   /* runs while that is not 0 */
+	bool has_resources;	   /* Envoy says that it was served before */
 	bool has_failed;	   /* it ends for that reason */
 };
 
@@ -60,8 +65,26 @@ failure_of(enum build_scope scope)
 					: TROUBLE_TRAFFIC_FAILS);
 }
 
-/* A stream that has never shown a good token raises no condition, because
- * anybody can open one. */
+/* Anybody can open a stream, so one whose token is refused from the start
+ * counts only if it has old resources. That Envoy may have lost its token while
+ * httpd was away, and goes on with old rules. */
+static void
+failure_report(struct stream *s, const struct build_result *result)
+{
+	if (s->troubles == NULL) {
+		if (troubles_prolong(s->httpd, s->proxy_id) ||
+		    !s->has_resources ||
+		    troubles_count_left(s->httpd) >= STRANGERS_MAX)
+			return;
+		s->troubles =
+		    troubles_new(s->httpd, s->proxy_id, SLICE("some service"));
+	}
+	troubles_leave(s->troubles, failure_of(result->scope),
+	    arena_printf(
+		&s->arena, "nothing is sent: %.*s", SLICE_ARGS(result->error)));
+	s->troubles = NULL;
+}
+
 static void
 stream_fail(struct stream *s, const struct build_result *result)
 {
@@ -76,13 +99,7 @@ stream_fail(struct stream *s, const struct build_result *result)
 	log_warn(XDS_LOG_NAME, "Error handling ADS stream",
 	    "proxy=%.*s error=\"%.*s\"", SLICE_ARGS(s->proxy_id),
 	    SLICE_ARGS(result->error));
-	if (s->troubles != NULL)
-		troubles_leave(s->troubles, failure_of(result->scope),
-		    arena_printf(&s->arena, "nothing is sent: %.*s",
-			SLICE_ARGS(result->error)));
-	else
-		troubles_prolong(s->httpd, s->proxy_id);
-	s->troubles = NULL;
+	failure_report(s, result);
 	s->has_failed = true;
 	grpc_end(s->call, status, "%.*s", SLICE_ARGS(result->error));
 }
@@ -248,6 +265,7 @@ stream_begin(struct stream *s, const struct discovery_request *q)
 		return;
 	}
 	s->proxy_id = arena_copy(&s->arena, q->proxy_id);
+	s->has_resources = q->has_resources;
 	s->builders[SCOPE_TRAFFIC] = builder_new(s->httpd, &input, on_built, s);
 	input.scope = SCOPE_SECURITY;
 	if (s->api == XDS_V3)
@@ -349,6 +367,44 @@ rejections_follow(struct stream *s)
 }
 
 static void
+on_silence(struct ev_loop *loop, ev_timer *timer, int events)
+{
+	struct stream *s = timer->data;
+
+	(void)loop;
+	(void)events;
+	if (!s->has_failed)
+		troubles_set(s->troubles, TROUBLE_UNANSWERED,
+		    SLICE("Envoy does not confirm its new rules\0"));
+}
+
+/* Rules count as in force only once Envoy has acknowledged them. */
+static void
+answers_follow(struct stream *s)
+{
+	uint64_t unanswered = delta_unanswered_rules(&s->delta);
+
+	if (unanswered == s->unanswered)
+		return;
+	s->unanswered = unanswered;
+	troubles_set(s->troubles, TROUBLE_UNANSWERED, SLICE(""));
+	ev_timer_stop(s->httpd->daemon->loop, &s->silence);
+	if (unanswered != 0)
+		httpd_timer_set(s->httpd, &s->silence, ANSWER_WAIT);
+}
+
+static void
+responses_send(struct stream *s)
+{
+	deltas_send(s);
+	for (enum xds_resource r = 0; r < XDS_V2_RESOURCE_COUNT; r++)
+		if (s->types[r].is_requested && s->types[r].is_due)
+			response_send(s, r);
+	if (!s->has_failed)
+		rejections_follow(s);
+}
+
+static void
 stream_run(void *state)
 {
 	struct stream *s = state;
@@ -359,14 +415,12 @@ stream_run(void *state)
 		deltas_receive(s);
 	if (grpc_is_half_closed(s->call))
 		grpc_end(s->call, GRPC_OK, "");
-	if (s->version == 0 || grpc_is_congested(s->call))
+	if (s->version == 0)
 		return;
-	deltas_send(s);
-	for (enum xds_resource r = 0; r < XDS_V2_RESOURCE_COUNT; r++)
-		if (s->types[r].is_requested && s->types[r].is_due)
-			response_send(s, r);
+	if (!grpc_is_congested(s->call))
+		responses_send(s);
 	if (!s->has_failed)
-		rejections_follow(s);
+		answers_follow(s);
 }
 
 static void *
@@ -379,7 +433,8 @@ stream_open(struct httpd *h, struct grpc_call *call, struct slice token)
 	s->token = arena_copy(&s->arena, token);
 	delta_init(&s->delta, hash_seed());
 	ev_timer_init(&s->retry, on_retry, 0, 0);
-	s->retry.data = s;
+	ev_timer_init(&s->silence, on_silence, 0, 0);
+	s->retry.data = s->silence.data = s;
 	if (++h->xds.streams > XDS_STREAMS_MAX)
 		grpc_end(call, GRPC_RESOURCE_EXHAUSTED,
 		    "an agent serves at most %d streams (XDS_STREAMS_MAX)",
@@ -410,6 +465,7 @@ stream_close(void *state)
 	delta_deinit(&s->delta);
 	troubles_free(s->troubles);
 	ev_timer_stop(s->httpd->daemon->loop, &s->retry);
+	ev_timer_stop(s->httpd->daemon->loop, &s->silence);
 	arena_wipe(&s->arena);
 	free(s);
 }

@@ -11,6 +11,7 @@
 
 static const enum status_fault_kind kinds[TROUBLE_COUNT] = {
 	[TROUBLE_REJECTED] = FAULT_PROXY_REJECTS,
+	[TROUBLE_UNANSWERED] = FAULT_PROXY_FROZEN,
 	[TROUBLE_TRAFFIC_FAILS] = FAULT_PROXY_REJECTS,
 	[TROUBLE_SECURITY_FAILS] = FAULT_PROXY_FROZEN,
 	[TROUBLE_TRAFFIC_OMITS] = FAULT_PROXY_OMITS,
@@ -152,11 +153,23 @@ troubles_leave(struct troubles *t, enum trouble which, struct slice text)
 	httpd_timer_set(t->httpd, &t->end, RECONNECT);
 }
 
-void
+bool
 troubles_prolong(struct httpd *h, struct slice proxy_id)
 {
 	struct troubles *t = left_find(h, proxy_id);
 
 	if (t != NULL)
 		httpd_timer_set(h, &t->end, RECONNECT);
+	return (t != NULL);
+}
+
+size_t
+troubles_count_left(const struct httpd *h)
+{
+	const struct troubles *t;
+	size_t count = 0;
+
+	LIST_FOREACH(t, &h->xds.troubles, link)
+		count += ev_is_active(&t->end) != 0;
+	return (count);
 }

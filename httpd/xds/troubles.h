@@ -12,7 +12,8 @@
 #include "httpd/xds/core/build.h"
 
 enum trouble {
-	TROUBLE_REJECTED,	/* by Envoy */
+	TROUBLE_REJECTED,   /* by Envoy */
+	TROUBLE_UNANSWERED, /* Envoy does not say whether it takes its rules */
 	TROUBLE_TRAFFIC_FAILS,	/* a part of that scope is not updated */
 	TROUBLE_SECURITY_FAILS, /* likewise */
 	TROUBLE_TRAFFIC_OMITS,	/* something in that scope is left out */
@@ -35,7 +36,9 @@ void troubles_leave(struct troubles *, enum trouble, struct slice text);
 /* The proxy is served again, so what an ended stream has left is over. */
 void troubles_supersede(const struct troubles *);
 /* Another stream of this proxy has failed, so what the last has left goes on.
- */
-void troubles_prolong(struct httpd *, struct slice proxy_id);
+ * Returns false if none has left anything. */
+bool troubles_prolong(struct httpd *, struct slice proxy_id);
+/* Returns how many ended streams have left troubles. */
+size_t troubles_count_left(const struct httpd *);
 
 #endif

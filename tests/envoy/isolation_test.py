@@ -152,8 +152,20 @@ def broken_fallback(stage, mesh):
     all_passes(mesh)
 
 
+def silent_envoy(stage, mesh):
+    """an Envoy that does not confirm its new rules is a fault"""
+    mesh.api.envoy.process.send_signal(signal.SIGSTOP)
+    try:
+        stage.allow("web", "api", "deny")
+        shows(stage, "proxy-frozen", "Envoy does not confirm its new rules; for api-sidecar-proxy")
+    finally:
+        mesh.api.envoy.process.send_signal(signal.SIGCONT)
+    answers(mesh.web.to["api"], DENIED)
+    shows(stage, "proxy-frozen")
+
+
 def lost_intentions(stage, mesh):
-    """rules that cannot be read are a fault, and so is a deleted token"""
+    """rules that cannot be read are a fault, and so is a deleted token, also for a new httpd"""
     grant(stage, mesh, OWN_RIGHTS.replace('"write" }', '"write" intentions = "deny" }', 1))
     shows(stage, "proxy-frozen", "cannot get the intentions for api")
     same(run(stage, "status")[1], 1)
@@ -161,11 +173,13 @@ def lost_intentions(stage, mesh):
     grant(stage, mesh, OWN_RIGHTS)
     shows(stage, "proxy-frozen")
     manage(stage.agent, "DELETE", "acl/token/" + mesh.token["AccessorID"])
-    shows(stage, "proxy-frozen", "nothing is sent: cannot get")
+    shows(stage, "proxy-frozen", "; for api-sidecar-proxy of api")
+    kill_httpd(stage)
+    shows(stage, "proxy-frozen", "; for api-sidecar-proxy of some service")
     for envoy in stage.envoys:
         envoy.stop()
 
 
 if __name__ == "__main__":
     parts = (lost_right, faulty_keys, removal, dead_datacenter)
-    main((*parts, broken_fallback, lost_intentions), prepare)
+    main((*parts, broken_fallback, silent_envoy, lost_intentions), prepare)

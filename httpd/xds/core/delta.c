@@ -254,7 +254,10 @@ delta_request_read(struct slice message, struct discovery_request *out)
 	struct slice status = message_field(message, REQUEST_ERROR, &err).bytes;
 
 	*out = (struct discovery_request){
-		.type_url = message_field(message, REQUEST_TYPE, &err).bytes
+		.type_url = message_field(message, REQUEST_TYPE, &err).bytes,
+		.has_resources =
+		    message_field(message, REQUEST_VERSIONS, &err).bytes.size >
+		    0,
 	};
 	discovery_request_complete(out, node, status, &err);
 	return (err);
@@ -304,6 +307,16 @@ delta_rejections(struct delta *d, struct buf *out)
 			types |= 1U << r;
 		}
 	return (types);
+}
+
+uint64_t
+delta_unanswered_rules(const struct delta *d)
+{
+	const struct delta_type *type = &d->types[XDS_FILTERS];
+
+	if (type->awaited != 0 || (type->is_requested && type->is_due))
+		return (type->answered + 1);
+	return (0);
 }
 
 /* --- Builds. --- */

@@ -70,6 +70,9 @@ void delta_update(struct delta *, struct build_result *);
 void delta_retry(struct delta *); /* all that is rejected */
 /* Append a text and a NUL for each rejection. Returns the rejected_types. */
 unsigned delta_rejections(struct delta *, struct buf *out);
+/* Returns 0 if Envoy has answered the newest rules. Otherwise returns a number
+ * that changes with each of its answers. */
+uint64_t delta_unanswered_rules(const struct delta *);
 /* Append the next DeltaDiscoveryResponse. Returns false if none is due. */
 bool delta_next(struct delta *, struct buf *out);
 

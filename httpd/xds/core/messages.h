@@ -15,8 +15,9 @@ struct discovery_request {
 	struct slice proxy_id; /* only the first request must have it */
 	bool has_safe_regex;   /* likewise */
 	uint64_t names_hash;   /* of the wanted resources, in any order */
-	bool is_rejection;     /* of our last response */
-	struct slice error;    /* Envoy's reason */
+	bool has_resources; /* from an earlier stream; only version 3 says so */
+	bool is_rejection;  /* of our last response */
+	struct slice error; /* Envoy's reason */
 };
 
 /* The URIs in the certificates at both ends of a connection. */

@@ -1,0 +1,59 @@
+/* When a duty counts as failing: common/metrics/duty.c. */
+#include "common/metrics/condition.h"
+#include "common/metrics/duty.h"
+#include "tests/lib/tap.h"
+
+/* Returns whether there is a fault so many seconds from now. */
+static bool
+fails_in(int seconds)
+{
+	duties_review(instant_add(instant_now(), SECONDS(seconds)));
+	return (condition_is_raised(FAULT_DUTY_FAILS));
+}
+
+static bool
+says(const char *text)
+{
+	struct slice all = conditions_encoded();
+
+	return (memmem(all.data, all.size, text, strlen(text)) != NULL);
+}
+
+static void
+test_work_that_hangs_is_a_fault_until_it_succeeds(void)
+{
+	duty_await(DUTY_RENEW_LEAF, "the CA");
+	CHECK(!fails_in(19));
+	CHECK(fails_in(20));
+	CHECK(says("no progress for more than 20 s, waiting for the CA"));
+	CHECK(says("The old certificates work until they expire."));
+	CHECK(fails_in(3600));
+	duty_succeed(DUTY_RENEW_LEAF);
+	CHECK(!fails_in(3600));
+}
+
+static void
+test_a_single_failure_of_callers_work_is_no_fault(void)
+{
+	duty_fail(DUTY_RENEW_LEAF, "no leader");
+	CHECK(!fails_in(30));
+	CHECK(!fails_in(3600));
+}
+
+static void
+test_a_failure_ends_the_wait(void)
+{
+	duty_await(DUTY_RENEW_LEAF, NULL);
+	duty_fail(DUTY_RENEW_LEAF, "no leader");
+	CHECK(!fails_in(30));
+	duty_succeed(DUTY_RENEW_LEAF);
+}
+
+int
+main(void)
+{
+	RUN(test_work_that_hangs_is_a_fault_until_it_succeeds);
+	RUN(test_a_single_failure_of_callers_work_is_no_fault);
+	RUN(test_a_failure_ends_the_wait);
+	return (tap_done());
+}
