@@ -386,7 +386,8 @@ round_begin(struct compare *all, uint64_t index)
 	TAILQ_FOREACH(m, &c->leader.members.list, entry) {
 		struct slice address;
 
-		if (!member_is_server(&m->serf, config->datacenter))
+		if (member_is_gone(&m->serf) ||
+		    !member_is_server(&m->serf, config->datacenter))
 			continue;
 		address = member_address(&m->serf, &r->arena);
 		if (!role_has_voter(c, address))

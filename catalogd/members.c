@@ -193,6 +193,12 @@ member_is_clone(const struct serf_member *m)
 }
 
 bool
+member_is_gone(const struct serf_member *m)
+{
+	return (m->status == MEMBER_LEFT || m->status == MEMBER_NONE);
+}
+
+bool
 member_is_server(const struct serf_member *m, const char *datacenter)
 {
 	return (

@@ -56,6 +56,8 @@ bool members_may_return(const struct members *);
 struct slice member_tag(const struct serf_member *, const char *name);
 /* Does the member say that another one has its ID? Then it is no server. */
 bool member_is_clone(const struct serf_member *);
+/* Has the member left, or was it pruned? It stays in the list either way. */
+bool member_is_gone(const struct serf_member *);
 bool member_is_server(const struct serf_member *, const char *datacenter);
 uint16_t member_port(const struct serf_member *); /* the RPC port, or 0 */
 /* The RPC address as "ip:port". */

@@ -21,8 +21,7 @@ servers_renew(struct catalogd *c)
 	arena_reset(&s->arena);
 	s->count = 0;
 	TAILQ_FOREACH(m, &c->leader.members.list, entry)
-		if (s->count < RAFT_SERVERS_MAX &&
-		    m->serf.status != MEMBER_LEFT &&
+		if (s->count < RAFT_SERVERS_MAX && !member_is_gone(&m->serf) &&
 		    member_is_server(&m->serf, c->daemon->config->datacenter))
 			s->servers[s->count++] =
 			    arena_copy(&s->arena, m->serf.addr);

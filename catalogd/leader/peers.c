@@ -39,7 +39,6 @@ void
 peers_address(struct catalogd *c, const struct serf_member *m)
 {
 	struct edge *raftd = c->daemon->edges[DAEMON_raftd];
-	bool is_gone = m->status == MEMBER_LEFT || m->status == MEMBER_NONE;
 	struct raft_address notice = { .id = member_tag(m, "id"),
 		.is_later = member_is_later_server(m),
 		.is_clone = clones_is_self(c, m) };
@@ -50,7 +49,7 @@ peers_address(struct catalogd *c, const struct serf_member *m)
 	if (is_former_name(c, m))
 		return;
 	arena_reset(&c->scratch);
-	if (!is_gone)
+	if (!member_is_gone(m))
 		notice.address = member_address(m, &c->scratch);
 	if (edge_notify(raftd, METHOD_Raft_Address, &raft_address_type,
 		&notice) != ERR_OK)
@@ -351,11 +350,28 @@ is_rival(const struct serf_member *m)
 		slice_is(member_tag(m, "bootstrap"), "1"));
 }
 
+/* Members that are gone stay in the list. Once they have no seat, they must not
+ * take the places of new servers. */
+static bool
+is_forgotten(const struct serf_member *m,
+    const struct raft_configuration_response *now, struct arena *arena)
+{
+	if (!member_is_gone(m))
+		return (false);
+	for (size_t i = 0; i < now->servers.count; i++)
+		if (slice_equal(
+			now->servers.items[i].id, member_tag(m, "id")) ||
+		    slice_equal(now->servers.items[i].address,
+			member_address(m, arena)))
+			return (false);
+	return (true);
+}
+
 /* Returns the servers among the members, in the scratch arena. One of a later
  * Consul counts as having left: it could never lead, so as a voter it would
  * only feign tolerance of failures. */
 static struct quorum_members
-servers_of(struct catalogd *c)
+servers_of(struct catalogd *c, const struct raft_configuration_response *now)
 {
 	struct arena *arena = &c->scratch;
 	struct quorum_member *items =
@@ -369,7 +385,8 @@ servers_of(struct catalogd *c)
 
 		if (all.count == RAFT_SERVERS_MAX || m->is_kept_out ||
 		    member_tag(serf, "id").size > RAFT_NAME_BYTES_MAX ||
-		    !member_is_server(serf, c->daemon->config->datacenter))
+		    !member_is_server(serf, c->daemon->config->datacenter) ||
+		    is_forgotten(serf, now, arena))
 			continue;
 		if (!is_later && (m->is_doubted || is_kept_out(c, serf)))
 			continue;
@@ -378,8 +395,7 @@ servers_of(struct catalogd *c)
 			.id = member_tag(serf, "id"),
 			.address = member_address(serf, arena),
 			.is_alive = serf->status == MEMBER_ALIVE && !is_later,
-			.has_left = serf->status == MEMBER_LEFT ||
-				    serf->status == MEMBER_NONE || is_later,
+			.has_left = member_is_gone(serf) || is_later,
 			.is_bootstrap = is_rival(serf),
 		};
 	}
@@ -401,7 +417,7 @@ on_configuration(void *arg, const struct answer *answer)
 		rest(c);
 		return;
 	}
-	all = servers_of(c);
+	all = servers_of(c, &now);
 	step =
 	    quorum_next(&now, &all, slice_of_text(c->daemon->config->node_id));
 	if (step.action != QUORUM_NOTHING) {

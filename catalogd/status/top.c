@@ -208,7 +208,7 @@ on_agent_load(struct daemon *d, struct call *call, const void *request)
 		report_add(s, &own);
 	}
 	TAILQ_FOREACH(m, &c->leader.members.list, entry)
-		if (s->count < ASKED_MAX && m->serf.status != MEMBER_LEFT &&
+		if (s->count < ASKED_MAX && !member_is_gone(&m->serf) &&
 		    member_is_server(&m->serf, d->config->datacenter) &&
 		    !slice_is(m->serf.name, d->config->node_name))
 			server_ask(s, &m->serf, request);
