@@ -122,6 +122,7 @@ static call_fn *const handlers[METHOD_COUNT] = {
 	[METHOD_Status_Peers] = on_status_peers,
 	[METHOD_Status_Ping] = on_status_ping,
 	[METHOD_Status_Causes] = on_status_causes,
+	[METHOD_Status_Prove] = on_status_prove,
 	[METHOD_Status_Backup] = on_status_backup,
 	[METHOD_Status_Quota] = on_status_quota,
 	[METHOD_Status_Compare] = on_status_compare,

@@ -1,12 +1,13 @@
 /*
- * The leader, the Raft peers, the causes of conditions, the last backup, and
- * the statistics for `consul info`.
+ * The leader, the Raft peers, the causes of conditions, the evidence of writes,
+ * the last backup, and the statistics for `consul info`.
  *
  * Source  docs/consul/http.md 11 and 12, docs/consul/cli.md (info)
  */
 #include "catalogd.h"
 #include "catalogd/acl/judge.h"
 #include "catalogd/status/backup.h"
+#include "catalogd/status/round.h"
 #include "handlers.h"
 
 /* Every server answers this from its own view, not only the leader. */
@@ -40,7 +41,7 @@ on_status_ping(struct daemon *d, struct call *call, const void *request)
 	call_answer(call, &empty_type, &reply);
 }
 
-/* --- The causes of conditions. --- */
+/* --- The causes of conditions, and the evidence of writes. --- */
 
 static void
 on_own_report(void *arg, const struct answer *answer)
@@ -64,6 +65,14 @@ on_status_causes(struct daemon *d, struct call *call, const void *request)
 	else
 		call_answer(call, &raft_report_type,
 		    &(struct raft_report){ .hides_causes = true });
+}
+
+/* Anybody may ask, since raftd limits the entries that this causes. */
+void
+on_status_prove(struct daemon *d, struct call *call, const void *request)
+{
+	edge_ask(d->edges[DAEMON_raftd], METHOD_Raft_Prove, &empty_type,
+	    request, ROUND_PROOF_DEADLINE, on_own_report, call);
 }
 
 /* --- The last good backup. --- */

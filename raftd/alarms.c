@@ -1,11 +1,13 @@
 /*
  * Raises and clears the conditions of consensus: a log that waits to be filled,
- * committed entries that were erased, and a slow disk.
+ * committed entries that were erased, and a slow disk. It also says which work
+ * on the disk is outstanding, so that a disk that hangs becomes a fault.
  *
  * Tests  tests/cluster/emptied_test.py, tests/cluster/slow_disk_test.py
  */
 #include "common/log/log.h"
 #include "common/metrics/condition.h"
+#include "common/metrics/duty.h"
 #include "raftd.h"
 #include "raftd/store/erased.h"
 
@@ -97,6 +99,24 @@ erased_look(struct raftd *d)
 	    folder_name(path, name));
 }
 
+/* --- A disk that hangs. --- */
+
+/* A snapshot makes progress while its file grows. If it fails, that is the
+ * condition snapshot-fails. */
+static void
+snapshot_follow(struct raftd *d)
+{
+	uint64_t bytes = d->taking.file.size + d->net.received.size;
+	bool is_busy = d->taking.is_wanted || d->raft.installing.is_running ||
+		       d->chores.is_running;
+
+	if (!is_busy || bytes != d->alarms.snapshot_bytes)
+		duty_succeed(DUTY_STORE_SNAPSHOT);
+	if (is_busy)
+		duty_await(DUTY_STORE_SNAPSHOT, NULL);
+	d->alarms.snapshot_bytes = bytes;
+}
+
 /* --- Entry points. --- */
 
 void
@@ -146,6 +166,9 @@ alarms_written(struct raftd *d, struct duration took)
 void
 alarms_turn(struct raftd *d)
 {
+	if (d->raft.write > d->raft.persisted_write)
+		duty_await(DUTY_STORE_LOG, "the disk");
+	snapshot_follow(d);
 	if ((d->alarms.awaits_copy ||
 		condition_is_raised(FAULT_COMMITTED_ERASED)) &&
 	    instant_since(instant_now(), d->alarms.looked_at).ns >=

@@ -344,6 +344,7 @@ call_fn *const raftd_handlers[METHOD_COUNT] = {
 	[METHOD_Raft_Submit] = on_submit,
 	[METHOD_Raft_SnapshotPiece] = on_snapshot_piece,
 	[METHOD_Raft_Verify] = on_verify,
+	[METHOD_Raft_Prove] = on_prove,
 	[METHOD_Raft_Configuration] = on_configuration,
 	[METHOD_Raft_Stats] = on_stats,
 	[METHOD_Raft_KeepToken] = on_kept_tokens,

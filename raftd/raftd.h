@@ -16,6 +16,7 @@
 #include "common/base/folder.h"
 #include "common/daemon/daemon.h"
 #include "kept_tokens.h"
+#include "proof.h"
 #include "raft_metrics.h"
 #include "raftd/core/raft.h"
 #include "raftd/net/exchange.h"
@@ -171,7 +172,8 @@ struct alarms {
 	bool awaits_copy;		   /* of a log that loses entries */
 	struct instant looked_at;	   /* for such copies */
 	unsigned slow_writes, fast_writes; /* in a row */
-	struct instant quiet_until;	   /* no slow write is logged before */
+	uint64_t snapshot_bytes;    /* of unfinished ones, in the last turn */
+	struct instant quiet_until; /* no slow write is logged before */
 };
 
 /* The planned end; main.c. */
@@ -204,6 +206,7 @@ struct raftd {
 	struct known_so_far known;
 	struct checkup checkup;
 	struct alarms alarms;
+	struct proof proof;
 	struct resignation resignation;
 	struct ending ending;
 	struct disk_watch disk;

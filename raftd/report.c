@@ -94,6 +94,7 @@ report_put(const struct raftd *d, bool has_causes, struct buf *out)
 	struct status_server self = self_of(d);
 	struct arena arena = { 0 };
 	struct status_raised raised;
+	struct status_proof proof;
 	struct raft_report report = {
 		.stats.last_contact = report_contact(raft, &arena),
 		.stats.last_index = raft->trail.last_index,
@@ -121,6 +122,8 @@ report_put(const struct raftd *d, bool has_causes, struct buf *out)
 			? self
 			: other_of(d, member);
 	}
+	if (proof_tell(d, report.servers.items, report.servers.count, &proof))
+		report.proof = &proof;
 	type_encode(&raft_report_type, &report, out);
 	arena_deinit(&arena);
 }

@@ -11,6 +11,7 @@
 
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
+#include "common/metrics/duty.h"
 #include "raftd.h"
 #include "report.h"
 
@@ -125,6 +126,7 @@ static void
 on_written(struct raftd *d, const struct store_result *result)
 {
 	buf_reset(&d->write_failure);
+	duty_succeed(DUTY_STORE_LOG);
 	net_written(&d->net, result->number, false);
 	raft_metrics_written(&d->metrics, result->number);
 	alarms_written(d, result->took);
@@ -145,6 +147,7 @@ on_failed(struct raftd *d, const struct store_result *result)
 	struct buf *why = &d->write_failure;
 
 	net_written(&d->net, result->number, true);
+	duty_fail(DUTY_STORE_LOG, "%s", result->why);
 	buf_reset(why);
 	buf_printf(why, "failed to write the Raft log: %s", result->why);
 	if (d->raft.stall == STALL_NONE)
@@ -340,6 +343,7 @@ raftd_turn(struct daemon *daemon)
 	feed_push(d);
 	use_fitness(d);
 	raft_metrics_turn(&d->metrics, &d->raft, d->feed.sent_index);
+	proof_turn(d);
 	alarms_turn(d);
 	report_turn(d);
 	snapshot_restore_turn(d);

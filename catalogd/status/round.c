@@ -25,12 +25,14 @@ struct asked {
 struct round {
 	struct catalogd *owner; /* lent */
 	round_token_fn *token;
+	round_wanted_fn *is_wanted;
 	round_fn *done;
 	struct arena arena;
 	struct asked all[ASKED_MAX];
 	size_t count;
-	struct asked *self;	      /* NULL on a client */
-	size_t left;		      /* answers that are missing */
+	struct asked *self; /* NULL on a client */
+	size_t left;	    /* answers that are missing */
+	bool has_sought_proof;
 	bool has_sought_more;	      /* the backup and the causes */
 	struct status_backup *backup; /* in the arena; NULL: not known */
 };
@@ -249,6 +251,7 @@ cluster_of(struct round *r)
 	struct status_cluster all = {
 		.servers = rows,
 		.backup = r->backup,
+		.proof = leader != NULL ? leader->report.proof : NULL,
 		.expected = expected_of(r),
 		.trailing_max =
 		    autopilot_config_now(r->owner).max_trailing_logs,
@@ -264,6 +267,10 @@ cluster_of(struct round *r)
 			row.is_voter = has_seat && seat->is_voter;
 		else
 			has_seat = row.is_voter; /* by its tags */
+		if (seat != NULL) {
+			row.behind = seat->behind;
+			row.is_unproven = seat->is_unproven;
+		}
 		if (row.error.size == 0)
 			row.error = trouble_of(r, one, all.expected);
 		if (has_seat || one->is_alive || one == r->self)
@@ -430,6 +437,48 @@ causes_seek(struct round *r)
 	}
 }
 
+/* If the leader brings no new evidence, that of its first answer stays. */
+static void
+on_proof(void *arg, const struct answer *answer)
+{
+	struct asked *one = arg;
+	struct round *r = one->round;
+	struct raft_report report;
+
+	if (answer->err == ERR_OK &&
+	    type_decode_all(&raft_report_type,
+		arena_copy(&r->arena, answer->body), &r->arena,
+		&report) == ERR_OK &&
+	    report.proof != NULL) {
+		one->report.proof = report.proof;
+		one->report.servers = report.servers;
+	}
+	r->left--;
+	go_on(r);
+}
+
+/* The leader is asked as soon as it has answered, so that this wait runs
+ * alongside that for a silent server. */
+static void
+proof_seek(struct round *r)
+{
+	struct asked *leader = claimant_of(r);
+
+	if (r->has_sought_proof || leader == NULL ||
+	    leader->report.proof == NULL || !leader->report.proof->is_due ||
+	    !r->is_wanted(r->owner))
+		return;
+	r->has_sought_proof = true;
+	r->left++;
+	if (leader == r->self)
+		edge_ask(r->owner->daemon->edges[DAEMON_raftd],
+		    METHOD_Raft_Prove, &empty_type, &(struct empty){},
+		    ROUND_PROOF_DEADLINE, on_proof, leader);
+	else
+		peer_ask(r->owner, leader->row.address, METHOD_Status_Prove,
+		    &(struct empty){}, ROUND_PROOF_DEADLINE, on_proof, leader);
+}
+
 static void
 go_on(struct round *r)
 {
@@ -438,6 +487,7 @@ go_on(struct round *r)
 	for (struct asked *one = r->all; one < r->all + r->count; one++)
 		if (one->asks == 0)
 			ask(r, one);
+	proof_seek(r);
 	if (r->left > 0)
 		return;
 	if (!r->has_sought_more) {
@@ -456,7 +506,8 @@ go_on(struct round *r)
 }
 
 void
-round_start(struct catalogd *c, round_token_fn *token, round_fn *done)
+round_start(struct catalogd *c, round_token_fn *token,
+    round_wanted_fn *is_wanted, round_fn *done)
 {
 	const struct config *config = c->daemon->config;
 	struct round *r;
@@ -469,13 +520,14 @@ round_start(struct catalogd *c, round_token_fn *token, round_fn *done)
 	r = xcalloc(1, sizeof(*r));
 	r->owner = c;
 	r->token = token;
+	r->is_wanted = is_wanted;
 	r->done = done;
 	if (config->is_server)
 		r->self =
 		    find_or_add(r, slice_of_text(config->node_id), SLICE(""));
 	TAILQ_FOREACH(m, &c->leader.members.list, entry)
 		if (member_is_server(&m->serf, config->datacenter) &&
-		    m->serf.status != MEMBER_LEFT && !m->is_kept_out &&
+		    !member_is_gone(&m->serf) && !m->is_kept_out &&
 		    (!member_is_later_server(&m->serf) || c->servers.are_later))
 			member_add(r, &m->serf);
 	go_on(r);

@@ -160,6 +160,7 @@ status_of(struct catalogd *c, const struct call *call,
 	} else if (may_read(call, RESOURCE_OPERATOR, SLICE(""))) {
 		status_judge_leader(&s, arena, all);
 		status_judge_servers(&s, arena, all);
+		status_judge_proof(&s, arena, all);
 		status_judge_backup(&s, arena, all);
 	} else {
 		hidden = names_hide(all, call, arena);
@@ -343,13 +344,19 @@ token_for_causes(struct catalogd *c)
 	return (agent_token(c, AGENT_TOKEN_AGENT));
 }
 
+static bool
+is_wanted(struct catalogd *c)
+{
+	return (c->survey->is_reporting || c->survey->waiting_count > 0);
+}
+
 static void
 ask(struct catalogd *c)
 {
 	if (c->survey->is_asking)
 		return;
 	c->survey->is_asking = true;
-	round_start(c, token_for_causes, on_round);
+	round_start(c, token_for_causes, is_wanted, on_round);
 }
 
 void

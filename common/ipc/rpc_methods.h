@@ -104,6 +104,9 @@
 	X(Status,  Causes,           catalogd, agent_caller,             raft_report,                 LOCAL,  TOKEN,         PEER) \
 	X(Status,  Load,             catalogd, agent_caller,             load_report,                 LOCAL,  OPERATOR_READ, PEER) \
 	X(Status,  Compare,          catalogd, compare_request,          compare_reply,               LOCAL,  ANYONE,        PEER) \
+	X(Status,  Prove,            catalogd, empty,                    raft_report,                 LOCAL,  ANYONE,        PEER) \
+	X(Status,  Dropped,          catalogd, dropped_servers,          dropped_servers,             LOCAL,  ANYONE,        PEER) \
+	X(Status,  ForgetServer,     catalogd, serf_force_leave_request, boolean,                     LOCAL,  OPERATOR_WRITE, PEER) \
 	X(Status,  RaftStats,        raftd,    empty,                    raft_report,                 LOCAL,  ANYONE,        PEER)   \
 	X(Internal, NodeInfo,        catalogd, node_specific_request,    indexed_node_dump,           READ,   FILTERED,      FROM(httpd) | PEER) \
 	X(Internal, NodeDump,        catalogd, dc_specific_request,      indexed_node_dump,           READ,   FILTERED,      FROM(httpd) | PEER) \
@@ -220,6 +223,7 @@
 	X(Raft,    KeptTokens,       raftd,    kept_tokens_request,      kept_tokens,                 LOCAL,  ANYONE,        ROUTED) \
 	X(Raft,    Configuration,    raftd,    empty,                    raft_configuration_response, LOCAL,  OPERATOR_READ, ROUTED) \
 	X(Raft,    Verify,           raftd,    empty,                    empty,                       LOCAL,  ANYONE,        ROUTED) \
+	X(Raft,    Prove,            raftd,    empty,                    raft_report,                 LOCAL,  ANYONE,        ROUTED) \
 	X(Raft,    AddVoter,         raftd,    raft_change_request,      empty,                       LOCAL,  ANYONE,        ROUTED) \
 	X(Raft,    AddNonvoter,      raftd,    raft_change_request,      empty,                       LOCAL,  ANYONE,        ROUTED) \
 	X(Raft,    RemoveServer,     raftd,    raft_change_request,      empty,                       LOCAL,  ANYONE,        ROUTED) \

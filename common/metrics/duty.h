@@ -25,6 +25,10 @@
 /* clang-format off */
 #define DUTIES(X) \
 	/* id, words, patience, retries; advice */ \
+	X(STORE_LOG, "storing the Raft log and votes", 10, true, \
+	    "Check the disk that holds that server's data directory, and the kernel's log. The server recovers by itself once the disk works.") \
+	X(STORE_SNAPSHOT, "storing a snapshot", 60, true, \
+	    "Check the disk that holds that server's data directory, and the kernel's log.") \
 	X(RENEW_LEAF, "renewing the certificates of services", 20, false, \
 	    "The old certificates work until they expire. Check the CA and the leader with proconsul status on a server.")
 

@@ -34,6 +34,9 @@
 	X(NO_LEADER, "no-leader", CRITICAL, "NoLeader", "No leader", \
 	    "The agent knows of no leader, so writes fail.", \
 	    "Run proconsul status on each server.") \
+	X(WRITES_FAIL, "writes-fail", CRITICAL, "WritesFail", " leads, but cannot commit writes", \
+	    "The leader has been unable to commit a log entry for 10 seconds, because its own disk or those of too many other voters fail or hang.", \
+	    "Repair the disks of the servers that are named, or free up space on them. Writes then resume by themselves.") \
 	\
 	X(COMMITTED_ERASED, "committed-erased", CRITICAL, "CommittedErased", " had to erase committed log entries", \
 	    "A leader has overwritten Raft log entries that this server had recorded as committed, so acknowledged writes may be lost.", \
@@ -73,7 +76,7 @@
 	    "A server answers, but it cannot act as the leader, or another server cannot reach it.", \
 	    "Run proconsul status on that machine.") \
 	X(LAGS, "server-lags", DEGRADED, "ServerUnhealthy", " lags", \
-	    "A server is further behind the leader than autopilot.max_trailing_logs allows.", \
+	    "A server is further behind the leader than autopilot.max_trailing_logs allows, or a voter has lacked a log entry on its disk for 5 seconds.", \
 	    "If it does not catch up, check its disk and its network.") \
 	X(TOLERANCE, "no-tolerance", DEGRADED, "NoTolerance", "No further server may fail", \
 	    "The cluster has several voting servers, but only just enough of them are healthy for a quorum.", \
@@ -121,6 +124,9 @@
 	    "An Envoy proxy of this agent has rejected a resource, or the agent cannot build a part of the proxy's configuration. Intentions still take effect. Only this agent reports the condition.", \
 	    "Correct the configuration entry, intention, token or service registration that causes this. Until then, Envoy uses an older or a reduced version of that part: see httpd(8).") \
 	\
+	X(DROPPED, "server-dropped", WARNING, "ServerDropped", " misses a server", \
+	    "Autopilot has dropped a dead server from Raft, and that server has neither returned nor been removed by an operator.", \
+	    "Start that server again. If it is permanently lost, add another one, and remove the lost one: proconsul force-leave NAME") \
 	X(NODES_AWAITED, "nodes-awaited", WARNING, "NodesAwaited", " waits for the nodes of a restored snapshot", \
 	    "A snapshot restored from another cluster contains nodes that have not joined. They keep their health status and their locks for 15 minutes, and are then removed.", \
 	    "Join the agents of those nodes to these servers. If a node no longer exists, remove it with PUT /v1/catalog/deregister.") \

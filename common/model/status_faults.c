@@ -5,6 +5,8 @@
 #include "common/base/advice.h"
 #include "status_faults.h"
 
+#define BEHIND_S 5 /* a voter that lacks an entry for so long is not well */
+
 const struct condition_row condition_rows[FAULT_COUNT] = {
 #define X(id, kind, severity, alert, words, meaning, advice) \
 	{ kind, SEVERITY_##severity, words, advice },
@@ -236,6 +238,13 @@ status_server_lags(
 		all->leader->index - s->index > all->trailing_max);
 }
 
+static bool
+is_well(const struct status_cluster *all, const struct status_server *s)
+{
+	return (s->error.size == 0 && s->behind < BEHIND_S &&
+		!status_server_lags(all, s));
+}
+
 struct tally {
 	size_t voters;
 	size_t needed;	/* for a majority */
@@ -258,7 +267,7 @@ tally_of(const struct status_cluster *all)
 			continue;
 		t.voters++;
 		t.reached += has_answered(s) || s->error.size == 0;
-		t.well += s->error.size == 0 && !status_server_lags(all, s);
+		t.well += is_well(all, s);
 	}
 	t.needed = t.voters / 2 + 1;
 	return (t);
@@ -363,6 +372,13 @@ server_judge(struct agent_status *s, struct arena *arena,
 			"%" PRIu64 " log entries behind the leader",
 			all->leader->index - one->index),
 		    SLICE(""));
+	else if (one->behind >= BEHIND_S)
+		status_add_fault(s, arena, FAULT_LAGS, one->name,
+		    arena_printf(arena,
+			"it has lacked a log entry on its disk for %" PRIu64
+			" s",
+			one->behind),
+		    SLICE(""));
 }
 
 void
@@ -388,6 +404,36 @@ status_judge_servers(struct agent_status *s, struct arena *arena,
 		    arena_printf(arena, "%zu of %zu voters healthy, %zu needed",
 			t.well, t.voters, t.needed),
 		    SLICE(""));
+}
+
+void
+status_judge_proof(struct agent_status *s, struct arena *arena,
+    const struct status_cluster *all)
+{
+	if (all->leader == NULL || !has_answered(all->leader))
+		return;
+	s->has_older_leader =
+	    all->proof == NULL && slice_is(all->leader->role, "leader");
+	if (all->proof == NULL && !s->has_older_leader)
+		status_add_unknown(s, arena,
+		    SLICE("It is not known whether writes work, because the "
+			  "leader is changing. Try again in a few seconds"));
+	if (all->proof != NULL && !all->proof->has_committed &&
+	    status_count(s, FAULT_WRITES_FAIL) == 0)
+		status_add_unknown(s, arena,
+		    SLICE(
+			"It is not known whether writes work: the leader has "
+			"not committed one recently. Try again in 15 seconds, "
+			"or read the leader's log"));
+	for (size_t i = 0; i < all->count; i++)
+		if (all->servers[i].is_unproven &&
+		    is_well(all, &all->servers[i]))
+			status_add_unknown(s, arena,
+			    arena_printf(arena,
+				"It is not known whether %.*s stores writes: "
+				"it has not confirmed one recently. Try again "
+				"in 15 seconds, or check its disk",
+				SLICE_ARGS(all->servers[i].name)));
 }
 
 /* --- The backup. --- */

@@ -36,6 +36,7 @@ struct status_cluster {
 	size_t older_count; /* have answered, but cannot raise any */
 	struct slice
 	    counter; /* address of one that counts services, or empty */
+	const struct status_proof *proof; /* lent; NULL: the leader gave none */
 };
 
 /* Returns a fault with the words and the advice of its row, and no text. */
@@ -61,6 +62,10 @@ void status_judge_leader(
 /* Set status->servers and add their faults. Without a leader they have only
  * those that they have raised, since the others are part of its cause. */
 void status_judge_servers(
+    struct agent_status *, struct arena *, const struct status_cluster *);
+/* Say which evidence of committed and stored writes is missing, unless a fault
+ * of status_judge_servers() explains that. */
+void status_judge_proof(
     struct agent_status *, struct arena *, const struct status_cluster *);
 /* Set status->backup, and add the fault if it is overdue. */
 void status_judge_backup(

@@ -7,9 +7,10 @@
 
 #include "rpc_types.h"
 
-#define STATUS_TEXT_MAX	  512
-#define STATUS_RAISED_MAX 32 /* conditions of one agent */
-#define STATUS_DOWN_MAX	  5  /* services that are named */
+#define STATUS_TEXT_MAX	   512
+#define STATUS_RAISED_MAX  32 /* conditions of one agent */
+#define STATUS_DROPPED_MAX 16 /* dropped servers that are remembered */
+#define STATUS_DOWN_MAX	   5  /* services that are named */
 
 /* clang-format off */
 
@@ -24,7 +25,8 @@
 	F(STR, _, refused, "ReloadRefused", 0, JSON_OMITEMPTY)
 
 /* A number that is not known is 0. Error is the last one of a request to this
- * server, until a request succeeds. */
+ * server, until a request succeeds. The leader says for how long a voter has
+ * lacked an entry on its disk, and whether it has confirmed none recently. */
 #define STATUS_SERVER(F) \
 	F(STR, _, name, "Name", NAME_BYTES_MAX, 0) \
 	F(STR, _, id, "ID", RAFT_NAME_BYTES_MAX, 0) \
@@ -34,7 +36,14 @@
 	F(U64, _, term, "Term", 0, 0) \
 	F(U64, _, index, "Index", 0, 0) \
 	F(STR, _, release, "Release", STATUS_TEXT_MAX, 0) \
-	F(STR, _, error, "Error", STATUS_TEXT_MAX, 0)
+	F(STR, _, error, "Error", STATUS_TEXT_MAX, 0) \
+	F(U64, _, behind, "BehindSeconds", 0, WIRE_OMITEMPTY | JSON_OMITEMPTY) \
+	F(BOOL, _, is_unproven, "Unproven", 0, WIRE_OMITEMPTY | JSON_OMITEMPTY)
+
+/* A leader's evidence that writes work. With Due, Status.Prove brings newer. */
+#define STATUS_PROOF(F) \
+	F(BOOL, _, has_committed, "Committed", 0, 0) /* an entry, recently */ \
+	F(BOOL, _, is_due, "Due", 0, 0)
 
 /* A condition of condition_table.h. It brings its words, so that an agent can
  * show a kind of a later release. Severity is critical, degraded or warning. */
@@ -61,7 +70,20 @@
 	F(PTR, status_server, self, "Self", 0, 0) \
 	F(LIST, status_server, servers, "Servers", RAFT_SERVERS_MAX, 0) \
 	F(PTR, status_raised, raised, "Raised", 0, 0) \
-	F(BOOL, _, hides_causes, "HidesCauses", 0, WIRE_OMITEMPTY)
+	F(BOOL, _, hides_causes, "HidesCauses", 0, WIRE_OMITEMPTY) \
+	F(PTR, status_proof, proof, "Proof", 0, WIRE_OMITEMPTY)
+
+/* A server that autopilot has dropped. Time counts from 1970. Over says that it
+ * is back, or that an operator has removed it. */
+#define DROPPED_SERVER(F) \
+	F(STR, _, name, "Name", NAME_BYTES_MAX, 0) \
+	F(STR, _, id, "ID", RAFT_NAME_BYTES_MAX, 0) \
+	F(STR, _, address, "Address", RAFT_NAME_BYTES_MAX, 0) \
+	F(U64, _, time, "TimeSeconds", 0, 0) \
+	F(BOOL, _, is_over, "Over", 0, 0)
+
+#define DROPPED_SERVERS(F) \
+	F(LIST, dropped_server, servers, "Servers", STATUS_DROPPED_MAX, 0)
 
 /* The services of the catalog that a token may see. A service is down if each
  * of its instances has a critical check. Names has the first few of those.
@@ -110,7 +132,8 @@
 	F(LIST, status_lookup, lookups, "Lookups", 0, 0)
 
 /* Unknown says what could not be found out, and why. OlderServers counts those
- * of Consul and of earlier releases, which raise no conditions. */
+ * of Consul and of earlier releases, which raise no conditions. OlderLeader
+ * says that the leader is too old to give evidence of writes. */
 #define AGENT_STATUS(F) \
 	F(STR, _, node, "Node", 0, 0) \
 	F(STR, _, datacenter, "Datacenter", 0, 0) \
@@ -121,6 +144,7 @@
 	F(PTR, status_backup, backup, "Backup", 0, JSON_OMITEMPTY) \
 	F(LIST, status_lookup, lookups, "Lookups", 0, JSON_OMITEMPTY) \
 	F(U64, _, older_servers, "OlderServers", 0, JSON_OMITEMPTY) \
+	F(BOOL, _, has_older_leader, "OlderLeader", 0, JSON_OMITEMPTY) \
 	F(PTR, status_services, services, "Services", 0, JSON_OMITEMPTY) \
 	F(LIST, status_fault, faults, "Faults", 0, JSON_EMPTY_LIST) \
 	F(LIST, status_fault, warnings, "Warnings", 0, JSON_EMPTY_LIST) \
@@ -131,7 +155,10 @@
 	X(status_server, STATUS_SERVER, "StatusServer") \
 	X(status_fault, STATUS_FAULT, "StatusFault") \
 	X(status_raised, STATUS_RAISED, "StatusRaised") \
+	X(status_proof, STATUS_PROOF, "StatusProof") \
 	X(raft_report, RAFT_REPORT, "ServerStats") \
+	X(dropped_server, DROPPED_SERVER, "DroppedServer") \
+	X(dropped_servers, DROPPED_SERVERS, "DroppedServers") \
 	X(status_services, STATUS_SERVICES, "StatusServices") \
 	X(backup_tried, BACKUP_TRIED, "BackupTried") \
 	X(status_backup, STATUS_BACKUP, "StatusBackup") \

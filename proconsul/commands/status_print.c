@@ -164,6 +164,8 @@ summary_print(struct arena *arena, const struct agent_status *s)
 		printf(", %" PRIu64
 		       " too old to report disk, clock and certificates",
 		    s->older_servers);
+	else if (s->has_older_leader)
+		fputs(", whose leader is too old to test writes", stdout);
 	if (s->services != NULL) {
 		fputs("; ", stdout);
 		services_print(arena, s->services);

@@ -415,7 +415,8 @@ propose(struct step *s, const struct proposal *items, size_t count)
 		step_append(s, &(struct entry){
 				   .index = raft->trail.last_index + 1,
 				   .term = raft->term,
-				   .type = ENTRY_COMMAND,
+				   .type = items[i].is_barrier ? ENTRY_BARRIER
+							       : ENTRY_COMMAND,
 				   .data = items[i].data,
 				   .extensions = items[i].extensions,
 				   .id = items[i].id,

@@ -181,6 +181,7 @@ struct proposal {
 	uint64_t id;
 	struct slice data;	 /* lent until the effects have been used */
 	struct slice extensions; /* lent likewise; docs/consul/raft.md 4 */
+	bool is_barrier; /* an entry without data, which changes nothing */
 };
 
 struct event {

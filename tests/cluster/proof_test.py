@@ -1,0 +1,120 @@
+#!/usr/bin/env python3
+"""`status` is content only with recent evidence that every voter stores writes."""
+
+import errno
+import json
+
+from agents import wait_for
+from conditions import command, until
+from disks import Sync
+from fixture import run_cases
+
+QUIET = {"disable_coordinates": True, "autopilot": {"cleanup_dead_servers": False}}
+STORING = " fails at a duty: storing the Raft log and votes: "
+
+
+def cluster(f, names):
+    """Start servers whose `sync` controls their disk. Returns them with the leader first."""
+
+    def prepare(agent):
+        agent.sync = Sync(f.folder, agent.name)
+        agent.environment = agent.sync.environment
+
+    servers = [f.server("ours", n, "dc1", len(names), prepare=prepare, **QUIET) for n in names]
+    wait_for("a write", lambda: servers[0].put("/v1/kv/first"), 60)
+    content(servers[0])
+    leader = wait_for("a leader", lambda: servers[0].get("/v1/status/leader"))
+    return sorted(servers, key=lambda s: s.host + ":8300" != leader)
+
+
+def content(agent):
+    wait_for("All is well", lambda: "All is well" in command(agent).stdout, 90, 0.5)
+
+
+def last_index(server):
+    return int(server.get("/v1/agent/self")["Stats"]["raft"]["last_log_index"])
+
+
+def lone_server(f, harm, cause):
+    (a,) = cluster(f, "a")
+    harm(a.sync)
+    wait_for("discontent", lambda: "All is well" not in command(a).stdout, 40, 0.5)
+    until(a, "duty-fails", "a" + STORING + cause)
+    seen = json.loads(command(a, "-format=json").stdout)
+    assert "critical" in [one["Severity"] for one in seen["Faults"]], seen
+    return a
+
+
+def lone_hanging(f):
+    """an idle lone server whose disk hangs has a critical fault, until it is mended"""
+    a = lone_server(f, Sync.hang, "no progress .*")
+    until(a, "writes-fail", "a leads, but cannot commit writes: its own disk .*")
+    a.sync.mend()
+    content(a)
+
+
+def lone_failing(f):
+    """an idle lone server whose disk fails has a critical fault, until it is mended"""
+    a = lone_server(f, lambda sync: sync.delay(-errno.ENOSPC), ".+")
+    a.sync.mend()
+    content(a)
+
+
+def follower_failing(f):
+    """a client names the idle follower with a read-only disk, which gives no tolerance"""
+    _, b, _ = cluster(f, "abc")
+    client = f.client("ours", "client", "dc1", disable_coordinates=True)
+    content(client)
+    b.sync.delay(-errno.EROFS)
+    until(client, "duty-fails", b.name + STORING + ".+")
+    for _ in range(5):
+        assert "2 of 3 voters healthy" in command(client).stdout
+    b.sync.mend()
+    content(client)
+
+
+def followers_hanging(f):
+    """one hanging follower lags by a single entry, and two stop all writes"""
+    a, b, c = cluster(f, "abc")
+    b.sync.hang()
+    until(c, "server-lags", b.name + r" lags: it has lacked a log entry on its disk for \d+ s")
+    until(c, "no-tolerance", ".*2 of 3 voters healthy.*")
+    c.sync.hang()
+    until(a, "writes-fail", ".*too few of the other voters store its entries")
+    b.sync.mend()
+    c.sync.mend()
+    content(c)
+
+
+def missing_evidence(f):
+    """status says that it cannot tell while a write is outstanding"""
+    (a,) = cluster(f, "a")
+    a.sync.hang()
+    unknown = "It is not known whether writes work"
+    wait_for("the doubt", lambda: unknown in command(a).stdout, 40, 0.5)
+
+
+def few_entries(f):
+    """callers of status cause one entry in ten seconds"""
+    (a,) = cluster(f, "a")
+    first = last_index(a)
+    calls = []
+
+    def has_grown():
+        calls.append(a.get("/v1/agent/status"))
+        return last_index(a) >= first + 2
+
+    wait_for("two entries", has_grown, 60, 0.2)
+    assert len(calls) > 8, len(calls)
+    assert last_index(a) == first + 2
+
+
+if __name__ == "__main__":
+    run_cases(
+        lone_hanging,
+        lone_failing,
+        follower_failing,
+        followers_hanging,
+        missing_evidence,
+        few_entries,
+    )
