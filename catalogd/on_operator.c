@@ -79,6 +79,10 @@ on_found(void *arg, const struct answer *answer)
 	for (size_t i = 0; i < now.servers.count; i++)
 		if (is_meant(removal, &now.servers.items[i]))
 			change.id = now.servers.items[i].id;
+	if (change.id.size == 0 && dropped_forget(c, peer_of(removal))) {
+		call_answer(call, &empty_type, &(struct empty){});
+		return;
+	}
 	if (change.id.size == 0) {
 		call_fail(call,
 		    "%s \"%.*s\" was not found in the Raft configuration",

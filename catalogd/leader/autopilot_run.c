@@ -105,6 +105,15 @@ promote(struct catalogd *c, const struct autopilot_config *config)
 	}
 }
 
+/* An operator has removed a dead server that has no seat, or that is known by
+ * name although it is no member. */
+static bool
+is_missed(const struct autopilot_server *one)
+{
+	return (one->is_in_raft && (one->health.serf_status == MEMBER_FAILED ||
+				       one->health.name.size == 0));
+}
+
 static void
 remove_dead(struct catalogd *c, const struct autopilot_config *config)
 {
@@ -117,6 +126,8 @@ remove_dead(struct catalogd *c, const struct autopilot_config *config)
 	for (size_t i = 0; i < all->count; i++) {
 		const struct autopilot_server *one = &all->items[i];
 
+		if (ends[i] != AUTOPILOT_STAYS && is_missed(one))
+			dropped_add(c, &one->health);
 		if (ends[i] == AUTOPILOT_FORCE_LEAVE)
 			force_leave(c, one);
 		if (ends[i] != AUTOPILOT_REMOVE)
@@ -158,8 +169,7 @@ has_others(struct catalogd *c)
 
 	TAILQ_FOREACH(m, &c->leader.members.list, entry)
 		count +=
-		    m->serf.status != MEMBER_LEFT &&
-		    m->serf.status != MEMBER_NONE &&
+		    !member_is_gone(&m->serf) &&
 		    member_is_server(&m->serf, c->daemon->config->datacenter);
 	return (count > 1 || c->raft.state.peers.count > 1);
 }

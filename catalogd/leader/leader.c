@@ -131,6 +131,7 @@ leader_member(struct catalogd *c, const struct serf_member *serf)
 		bootstrap_check(c);
 		peers_check(c);
 		autopilot_wake(c);
+		dropped_review(c);
 	}
 	if (c->leader.is_leading)
 		clones_reconcile(c, m);
@@ -207,6 +208,7 @@ leader_gained(struct catalogd *c)
 	leader_acls_reset(c);
 	leader_bootstrap_entries(c);
 	autopilot_start(c);
+	dropped_review(c);
 	ca_reset(c);
 	sessions_start(c);
 	tombstones_start(c);
@@ -225,6 +227,7 @@ leader_lost(struct catalogd *c)
 	ev_timer_stop(c->daemon->loop, &c->leader.reconcile);
 	leader_acls_reset(c);
 	autopilot_stop(c);
+	dropped_review(c);
 	ca_reset(c);
 	sessions_stop(c);
 	tombstones_stop(c);
@@ -251,6 +254,7 @@ leader_init(struct catalogd *c)
 	members_init(&l->members);
 	missing_init(c);
 	clones_init(c);
+	dropped_init(c);
 	peers_init(c);
 	reconcile_init(c);
 	tree_init(&l->session_timers);

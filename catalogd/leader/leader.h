@@ -25,6 +25,7 @@
 #include "common/base/clock.h"
 #include "common/model/local_types.h"
 #include "common/model/rpc_types.h"
+#include "dropped.h"
 #include "missing.h"
 
 struct catalogd;
@@ -59,6 +60,7 @@ struct leader {
 	struct members members; /* also on followers and clients */
 	struct missing missing; /* likewise */
 	struct clones clones;	/* likewise */
+	struct dropped dropped; /* also on followers */
 	ev_timer reconcile;
 	bool is_moving_in; /* a snapshot of a later Consul is being restored */
 	ev_timer grace; /* runs while nodes of a restored snapshot may join */

@@ -165,18 +165,25 @@ object_drop(struct run *run, const struct object_kind *kind,
 		    doc_text(run, found, kind->key), NULL) != NULL);
 }
 
-/* The leader then takes the member out of the catalog, and out of Raft. */
+/* The leader then takes the member out of the catalog, and out of Raft. It may
+ * also miss a server that is no member any more, and refuses any other name. */
 static bool
-member_drop(struct run *run, const struct machine *m)
+member_drop(struct run *run, const struct machine *m, bool is_member)
 {
 	struct request request;
 	struct response response;
 
+	if (!is_member && !machine_is_server(m))
+		return (true);
 	request_init_name(&request, &run->arena, "PUT",
 	    "/v1/agent/force-leave/", slice_of_text(m->name));
 	request_param(&request, "prune", "1");
-	return (client_ask_ok(run->client, &request, &response, &run->why) ==
-		ERR_OK);
+	if (client_ask_ok(run->client, &request, &response, &run->why) ==
+	    ERR_OK)
+		return (true);
+	if (!is_member)
+		buf_reset(&run->why);
+	return (!is_member);
 }
 
 int
@@ -207,7 +214,7 @@ cluster_remove(struct init *init, const char *name)
 		    m->name));
 	if (folders_plan(init) != 0)
 		return (1);
-	if ((member != NULL && !member_drop(run, m)) ||
+	if (!member_drop(run, m, member != NULL) ||
 	    !object_drop(
 		run, &token_kind, c.tokens, "AccessorID", m->token.accessor) ||
 	    !object_drop(

@@ -54,7 +54,12 @@ def callers(f):
     contains(told("c", "Status.RaftStats"), "floor-holds")
     for method, secret in itertools.product(("RaftStats", "Causes"), ("", weak["SecretID"])):
         assert "payroll" not in told("c", "Status." + method, Token=secret), method
-    for method, field in ("Status.Compare", "Digests"), ("Status.Quota", "Bytes"):
+    for_servers = {
+        "Status.Compare": "Digests",
+        "Status.Quota": "Bytes",
+        "Status.Dropped": "Servers",
+    }
+    for method, field in for_servers.items():
         contains(told("s", method), field)
         same(told("c", method, Token=MASTER).count(DENIED), 3)
 

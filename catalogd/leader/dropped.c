@@ -1,0 +1,284 @@
+/* The servers that autopilot has dropped; see dropped.h. */
+#include <stdio.h>
+
+#include "catalogd/catalogd.h"
+#include "catalogd/forward/peer.h"
+#include "common/base/advice.h"
+#include "common/metrics/condition.h"
+#include "dropped.h"
+
+#define EXCHANGE_S   5.0
+#define NEWS_S	     0.2 /* until the exchange after a change */
+#define ASK_DEADLINE SECONDS(3)
+
+/* --- The list. --- */
+
+static struct dropped_server *
+find(struct dropped *all, struct slice id)
+{
+	for (size_t i = 0; i < all->count; i++)
+		if (slice_equal(all->items[i].id, id))
+			return (&all->items[i]);
+	return (NULL);
+}
+
+/* Returns a free place, or that of the record that matters least. */
+static struct dropped_server *
+place_take(struct dropped *all)
+{
+	struct dropped_server *least = all->items;
+
+	if (all->count < STATUS_DROPPED_MAX)
+		return (&all->items[all->count++]);
+	for (struct dropped_server *one = all->items + 1;
+	     one < all->items + all->count; one++)
+		if (one->is_over != least->is_over ? one->is_over
+						   : one->time < least->time)
+			least = one;
+	return (least);
+}
+
+/* Returns whether the record was news. A full list takes no ended record that
+ * it lacks, or two servers would keep replacing each other's. */
+static bool
+merge(struct dropped *all, const struct dropped_server *new)
+{
+	struct dropped_server *old = find(all, new->id);
+	struct arena *arena;
+
+	if (new->time > UINT32_MAX)
+		return (false);
+	if (old == NULL && new->is_over && all->count == STATUS_DROPPED_MAX)
+		return (false);
+	if (old != NULL &&
+	    (new->time != old->time ? new->time < old->time
+				    : old->is_over || !new->is_over))
+		return (false);
+	if (old == NULL)
+		old = place_take(all);
+	arena = &all->arenas[old - all->items];
+	arena_reset(arena);
+	type_copy(&dropped_server_type, new, arena, old);
+	return (true);
+}
+
+static bool
+has_open(const struct dropped *all)
+{
+	for (size_t i = 0; i < all->count; i++)
+		if (!all->items[i].is_over)
+			return (true);
+	return (false);
+}
+
+/* A new server with the name or the address takes the place of the old one. */
+static bool
+is_back(
+    struct catalogd *c, const struct dropped_server *one, struct arena *arena)
+{
+	const struct member *m;
+
+	TAILQ_FOREACH(m, &c->leader.members.list, entry)
+		if (m->serf.status == MEMBER_ALIVE &&
+		    member_is_server(&m->serf, c->daemon->config->datacenter) &&
+		    (slice_equal(member_tag(&m->serf, "id"), one->id) ||
+			slice_equal_fold(m->serf.name, one->name) ||
+			slice_equal(
+			    member_address(&m->serf, arena), one->address)))
+			return (true);
+	return (false);
+}
+
+/* --- The condition. --- */
+
+static void
+name_one(
+    const struct dropped_server *one, const char *part, struct arena *arena)
+{
+	struct buf time = { 0 };
+
+	wall_print((struct wall){ .seconds = (int64_t)one->time }, 0, &time);
+	condition_raise_part(FAULT_DROPPED, part,
+	    "%.*s was dead, and autopilot dropped it at %s",
+	    SLICE_ARGS(one->name), buf_text(&time));
+	condition_advise(FAULT_DROPPED, part,
+	    arena_text(arena,
+		arena_printf(arena,
+		    "Start the server at %.*s again. If it is permanently "
+		    "lost, "
+		    "add another one, and run: proconsul force-leave %s",
+		    SLICE_ARGS(one->address), advice_word(arena, one->name))));
+	buf_deinit(&time);
+}
+
+/* Only the leader ends a record for a server that is back. A follower may not
+ * have heard yet that it has failed. */
+static void
+judge(struct catalogd *c)
+{
+	static char parts[STATUS_DROPPED_MAX][sizeof("#000")];
+	struct dropped *all = &c->leader.dropped;
+	struct arena arena = { 0 };
+
+	for (uint8_t i = 0; i < all->count && i < STATUS_DROPPED_MAX; i++) {
+		struct dropped_server *one = &all->items[i];
+
+		if (c->leader.is_leading && !one->is_over)
+			one->is_over = is_back(c, one, &arena);
+		snprintf(parts[i], sizeof(*parts), "#%u", i);
+		if (c->leader.is_leading && !one->is_over)
+			name_one(one, parts[i], &arena);
+		else
+			condition_clear_part(FAULT_DROPPED, parts[i]);
+	}
+	arena_deinit(&arena);
+}
+
+/* --- The exchange. --- */
+
+static void
+exchange_within(struct catalogd *c, double seconds)
+{
+	ev_timer *timer = &c->leader.dropped.exchange;
+	struct ev_loop *loop = c->daemon->loop;
+
+	if (!c->leader.is_leading ||
+	    (ev_is_active(timer) && ev_timer_remaining(loop, timer) <= seconds))
+		return;
+	ev_timer_stop(loop, timer);
+	ev_timer_set(timer, seconds, 0);
+	ev_timer_start(loop, timer);
+}
+
+static void
+merge_all(struct catalogd *c, const struct dropped_servers *theirs)
+{
+	bool has_news = false;
+
+	for (size_t i = 0; i < theirs->servers.count; i++)
+		has_news |=
+		    merge(&c->leader.dropped, &theirs->servers.items[i]);
+	if (!has_news)
+		return;
+	judge(c);
+	exchange_within(c, EXCHANGE_S);
+}
+
+static void
+on_theirs(void *arg, const struct answer *answer)
+{
+	struct catalogd *c = arg;
+	struct dropped_servers theirs;
+	struct arena arena = { 0 };
+
+	if (answer->err != ERR_OK && !peer_lacks_method(peer_failure(answer)))
+		exchange_within(c, EXCHANGE_S);
+	if (answer->err == ERR_OK &&
+	    type_decode_all(
+		&dropped_servers_type, answer->body, &arena, &theirs) == ERR_OK)
+		merge_all(c, &theirs);
+	arena_deinit(&arena);
+}
+
+/* Open records are sent again and again, since a catalogd that restarts has
+ * lost them. */
+static void
+on_exchange_due(struct ev_loop *loop, ev_timer *w, int events)
+{
+	struct catalogd *c = w->data;
+	struct dropped *all = &c->leader.dropped;
+	const struct dropped_servers ours = { { all->items, all->count } };
+	struct arena arena = { 0 };
+	const struct member *m;
+
+	(void)loop;
+	(void)events;
+	judge(c);
+	if (!c->leader.is_leading)
+		return;
+	TAILQ_FOREACH(m, &c->leader.members.list, entry)
+		if (dropped_is_keeper(c, &m->serf))
+			peer_ask(c, member_address(&m->serf, &arena),
+			    METHOD_Status_Dropped, &ours, ASK_DEADLINE,
+			    on_theirs, c);
+	if (has_open(all))
+		exchange_within(c, EXCHANGE_S);
+	arena_deinit(&arena);
+}
+
+void
+on_dropped(struct daemon *d, struct call *call, const void *request)
+{
+	struct catalogd *c = catalogd_of(d);
+	struct dropped *all = &c->leader.dropped;
+
+	merge_all(c, request);
+	call_answer(call, &dropped_servers_type,
+	    &(struct dropped_servers){ { all->items, all->count } });
+}
+
+/* --- Entry points. --- */
+
+void
+dropped_init(struct catalogd *c)
+{
+	ev_timer_init(&c->leader.dropped.exchange, on_exchange_due, 0, 0);
+	c->leader.dropped.exchange.data = c;
+}
+
+bool
+dropped_is_keeper(const struct catalogd *c, const struct serf_member *m)
+{
+	const struct config *config = c->daemon->config;
+
+	return (m->status == MEMBER_ALIVE &&
+		member_is_server(m, config->datacenter) &&
+		member_release(m).size > 0 &&
+		!slice_is(m->name, config->node_name));
+}
+
+void
+dropped_review(struct catalogd *c)
+{
+	judge(c);
+	exchange_within(c, NEWS_S);
+}
+
+void
+dropped_add(struct catalogd *c, const struct server_health *server)
+{
+	const struct dropped_server *old = find(&c->leader.dropped, server->id);
+	struct dropped_server new = {
+		.name = server->name.size > 0 ? server->name : server->address,
+		.id = server->id,
+		.address = server->address,
+		.time = (uint64_t)wall_now().seconds,
+	};
+
+	if (old != NULL && !old->is_over)
+		return;
+	/* The clock of the leader that made the old record may be ahead. */
+	if (old != NULL && new.time <= old->time)
+		new.time = old->time + 1;
+	if (merge(&c->leader.dropped, &new))
+		dropped_review(c);
+}
+
+bool
+dropped_forget(struct catalogd *c, struct slice which)
+{
+	struct dropped *all = &c->leader.dropped;
+	bool was_open = false;
+
+	for (struct dropped_server *one = all->items;
+	     one < all->items + all->count; one++)
+		if (slice_equal_fold(one->name, which) ||
+		    slice_equal(one->id, which) ||
+		    slice_equal(one->address, which)) {
+			was_open |= !one->is_over;
+			one->is_over = true;
+		}
+	if (was_open)
+		dropped_review(c);
+	return (was_open);
+}

@@ -1,0 +1,48 @@
+/*
+ * Remembers the servers that autopilot has dropped, until each is back or an
+ * operator has removed it. The leader names them in the condition
+ * server-dropped. In the gossip pool they look like servers that have left.
+ *
+ * The list is not in the Raft log. Each server has it in memory, and the leader
+ * exchanges it with the others (Status.Dropped). So it outlives elections and
+ * rolling restarts, but not a restart of all servers at once. Of two records of
+ * one server the later one counts, and of equal ones the one that is over.
+ *
+ * Limits  STATUS_DROPPED_MAX records; those that are over give way first
+ * Tests   tests/cluster/dropped_test.py
+ */
+#ifndef CATALOGD_DROPPED_H
+#define CATALOGD_DROPPED_H
+
+#include <ev.h>
+
+#include "common/daemon/daemon.h"
+#include "common/model/status_types.h"
+
+struct catalogd;
+struct serf_member;
+
+struct dropped {
+	struct dropped_server items[STATUS_DROPPED_MAX];
+	struct arena arenas[STATUS_DROPPED_MAX]; /* of each item */
+	size_t count;
+	ev_timer exchange; /* runs while a server may lack news */
+};
+
+void dropped_init(struct catalogd *);
+/* Autopilot drops this server from Raft now. */
+void dropped_add(struct catalogd *, const struct server_health *);
+/* Is the member another live server that may keep such a list? Consul is not
+ * asked, since it would log an error. */
+bool dropped_is_keeper(const struct catalogd *, const struct serf_member *);
+/* Our role has changed, or a server among the members. */
+void dropped_review(struct catalogd *);
+/* An operator removes the server with this name, ID or address. Returns whether
+ * it was among the dropped ones. */
+bool dropped_forget(struct catalogd *, struct slice which);
+
+call_fn on_dropped;	  /* Status.Dropped */
+call_fn on_forget_server; /* Status.ForgetServer; force_leave.c */
+call_fn on_force_leave;	  /* Serf.ForceLeave; force_leave.c */
+
+#endif
