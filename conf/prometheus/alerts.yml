@@ -105,6 +105,14 @@ groups:
 
       # `make reference` writes the rest from common/model/condition_table.h.
 
+      - alert: ProconsulWritesFail
+        expr: consul_proconsul_condition{kind="writes-fail"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} reports: The leader has been unable to commit a log entry for 10 seconds, because its own disk or those of too many other voters fail or hang."
+          description: "proconsul status there names the cause. Repair the disks of the servers that are named, or free up space on them. Writes then resume by themselves."
+
       - alert: ProconsulCommittedErased
         expr: consul_proconsul_condition{kind="committed-erased"} > 0
         for: 1m
@@ -280,6 +288,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reports: An Envoy proxy of this agent has rejected a resource, or the agent cannot build a part of the proxy's configuration. Intentions still take effect. Only this agent reports the condition."
           description: "proconsul status there names the cause. Correct the configuration entry, intention, token or service registration that causes this. Until then, Envoy uses an older or a reduced version of that part: see httpd(8)."
+
+      - alert: ProconsulServerDropped
+        expr: consul_proconsul_condition{kind="server-dropped"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: Autopilot has dropped a dead server from Raft, and that server has neither returned nor been removed by an operator."
+          description: "proconsul status there names the cause. Start that server again. If it is permanently lost, add another one, and remove the lost one: proconsul force-leave NAME"
 
       - alert: ProconsulNodesAwaited
         expr: consul_proconsul_condition{kind="nodes-awaited"} > 0
