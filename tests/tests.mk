@@ -54,6 +54,7 @@ quick test check check-all check-release sanitized thread-sanitized asan coverag
 #   make audit      edges, messages and privileges, declared and real
 #   make bench      against Consul 1.8.7 and 1.14.3, as a table of ratios
 #   make chaos      a cluster under faults: SECONDS=600 SEED=n KIND=real
+#   make chaos-whole  the same, secured and with everything on: SECONDS=300 SEED=n
 #   make upgrade    upgrade a cluster of an earlier commit: FROM=2ba2a121
 
 .PHONY: help
@@ -273,6 +274,12 @@ chaos: all
 	    PROCONSUL_BUILD=$(CURDIR)/$(BUILD) tests/cluster/chaos.py \
 	    --seconds $(or $(SECONDS),600) $(if $(SEED),--seed $(SEED)) \
 	    --kind $(or $(KIND),ours) $(CHAOS_ARGS)
+
+.PHONY: chaos-whole
+chaos-whole: all
+	PROCONSUL_BUILD=$(CURDIR)/$(BUILD) tests/whole/run.py \
+	    --seconds $(or $(SECONDS),300) $(if $(SEED),--seed $(SEED)) \
+	    $(CHAOS_ARGS)
 
 FROM ?= $(LAST_RELEASE)
 .PHONY: upgrade

@@ -29,6 +29,8 @@ further client must resolve a new address within seconds.
 A test cannot set the clock of the whole machine, and time namespaces shift only the
 monotonic clock. So the fault `clock` uses a library that is preloaded into our agents
 (clock.c). The real Consul does not load it, and has no daemons to kill.
+
+tests/whole/run.py extends this to a secured cluster with all features on.
 """
 import argparse
 import collections

@@ -1,0 +1,238 @@
+"""A cluster from `proconsul init`, on machines that each have a network, a disk and a clock.
+
+The agents run with the files that init has written, so HTTP, DNS and xDS listen on each
+machine's own loopback. A thread reaches them by entering that machine's network for a moment.
+"""
+
+import contextlib
+import ctypes
+import http.client
+import json
+import os
+import shutil
+import subprocess
+from pathlib import Path
+
+import disks
+import network
+from agents import OURS, Agent, Clock, Http, Unanswered, table, tree, wait_for
+
+LIBC = ctypes.CDLL(None)
+DISK_MIB = 96
+QUOTA_BYTES = 3_000_000
+LIMITS = {
+    "state_max_bytes": QUOTA_BYTES,
+    "request_limits": {"mode": "enforcing", "read_rate": 500, "write_rate": 500},
+}
+# An operator's command may have to outlast a fault, and then the recovery.
+INSIST_S = 180
+
+
+def command(*words, env=None, cwd=None):
+    """Returns the exit status and all output of a program; the status is None if it hung."""
+    options = {"stdout": subprocess.PIPE, "stderr": subprocess.STDOUT, "text": True}
+    try:
+        done = subprocess.run(
+            words, env={**os.environ, **(env or {})}, cwd=cwd, timeout=70, **options
+        )
+    except subprocess.TimeoutExpired:
+        return None, "no end within 70 s"
+    return done.returncode, done.stdout
+
+
+def insist(what, attempt):
+    """Repeat attempt(), which returns whether it has worked and a result, as an operator would."""
+    results = []
+
+    def has_worked():
+        is_done, result = attempt()
+        results.append(result)
+        return is_done
+
+    try:
+        wait_for(what, has_worked, INSIST_S, every=1)
+    except AssertionError as error:
+        raise AssertionError(f"{error}: {results[-1]}") from None
+    return results[-1]
+
+
+class Connection(http.client.HTTPConnection):
+    secret = ""
+
+    def request(self, method, path, body):
+        super().request(method, path, body, {"X-Consul-Token": self.secret})
+
+
+class Link(Http):
+    """A lasting connection to the machine that find() returns, with the token of secret()."""
+
+    def __init__(self, find, secret, timeout=10):
+        super().__init__(find().name, timeout)
+        self.find, self.secret = find, secret
+
+    def ask(self, method, path, body=None):
+        if self.connection is None:
+            machine, connection = self.find(), Connection("127.0.0.1", 8500, self.timeout)
+            try:
+                with machine.inside():
+                    connection.connect()
+            except OSError as error:
+                raise Unanswered(repr(error), False) from None
+            self.address, self.connection = machine.name, connection
+        self.connection.secret = self.secret()
+        return super().ask(method, path, json.dumps(body) if isinstance(body, dict) else body)
+
+
+class Machine(Agent):
+    """`is_cut_off` is true while no packet passes, and `is_hit` while a step has chosen it."""
+
+    def __init__(self, site, name, number):
+        network.machine_make(number, network.addresses_of(number))
+        address, prefix = site.net.address(number), site.net.prefix(number)
+        super().__init__("ours", name, address, str(site.folder), (), prefix)
+        self.site, self.number, self.is_server = site, number, name.startswith("s")
+        self.is_cut_off = self.is_hit = False
+        self.etc = site.folder / f"{name}.etc"
+        self.network = os.open(f"/proc/{network.MACHINES[number].pid}/ns/net", os.O_RDONLY)
+        self.clock = Clock(self, site.folder, name + ".clock")
+        self.sync = disks.Sync(site.folder, name)
+        libraries = f"{self.environment['LD_PRELOAD']} {self.sync.environment['LD_PRELOAD']}"
+        self.environment |= {**self.sync.environment, "LD_PRELOAD": libraries}
+        os.mkdir(self.data)
+        network.run("mount", "-t", "tmpfs", "-o", f"size={DISK_MIB}m,mode=755", "none", self.data)
+
+    def command(self):
+        return [*self.prefix, OURS, "agent", f"-config-dir={self.etc}", f"-data-dir={self.data}"]
+
+    def install(self):
+        """Copy the folder that init has written. Only the paths and the limits are our own."""
+        shutil.copytree(self.site.folder / "cluster" / self.name, self.etc)
+        files = {"ca_file": "agent-ca.pem", "cert_file": "agent.pem", "key_file": "agent-key.pem"}
+        settings = {key: str(self.etc / "certs" / name) for key, name in files.items()}
+        if self.is_server:
+            settings["limits"] = LIMITS
+        (self.etc / "test.json").write_text(json.dumps(settings))
+
+    def copy_certificates(self):
+        made = self.site.folder / "cluster" / self.name / "certs"
+        shutil.copytree(made, self.etc / "certs", dirs_exist_ok=True, copy_function=shutil.copy)
+
+    def daemon(self, name):
+        """Returns the pid of a daemon, or None. Another thread may be killing the agent."""
+        processes = table()
+        return next((pid for pid in self.pids() if processes.get(pid, (0, ""))[1] == name), None)
+
+    def pids(self):
+        process = self.process
+        return tree(process.pid) if process else []
+
+    def is_gone(self):
+        """Returns true if the rest of the cluster must take this machine for dead."""
+        return self.process is None or bool(self.paused) or self.is_cut_off
+
+    @contextlib.contextmanager
+    def inside(self):
+        """Sockets that this thread opens meanwhile belong to the machine."""
+        assert LIBC.setns(self.network, 0) == 0
+        try:
+            yield
+        finally:
+            assert LIBC.setns(self.site.network, 0) == 0
+
+    def ask(self, method, path, body=None, timeout=10.0, secret=None):
+        link = Link(lambda: self, lambda: secret or self.site.secret, timeout)
+        with contextlib.closing(link):
+            return link.ask(method, path, body)
+
+    def attempt(self, method, path, body=None, secret=None):
+        """Returns true and the decoded answer, or false and the error."""
+        try:
+            answer = self.ask(method, "/v1/" + path, body, secret=secret)
+        except Unanswered as error:
+            return False, f"{self.name}: {error}"
+        if answer.status != 200:
+            return False, f"{self.name}: {answer.status} {answer.body[:200].decode()}"
+        return True, answer.json() if answer.body else None
+
+    def cli(self, *words, secret=None):
+        """Run a command on this machine."""
+        token = {"CONSUL_HTTP_TOKEN": secret or self.site.secret}
+        return command(*self.prefix, OURS, *words, env=token)
+
+
+class Site:
+    """The machines, and the operator's own. A new server takes the slot of the one it replaces."""
+
+    def __init__(self, folder):
+        self.folder, self.net = Path(folder), network.Routed(0)
+        self.network = os.open("/proc/self/ns/net", os.O_RDONLY)
+        names = ("s1", "s2", "s3", "c1", "c2")
+        self.machines = [Machine(self, name, number) for number, name in enumerate(names, 1)]
+        self.former, self.turn = [], 0
+        self.init("-consul-version=1.22", *map(self.flag_of, self.machines))
+        self.secret = (self.folder / "cluster/admin/management.token").read_text().strip()
+
+    @property
+    def servers(self):
+        return self.machines[:3]
+
+    @property
+    def clients(self):
+        return self.machines[3:]
+
+    def flag_of(self, machine):
+        return f"-{'server' if machine.is_server else 'client'}={machine.name}@{machine.address}"
+
+    def start(self):
+        for machine in self.machines:
+            machine.install()
+            machine.start()
+
+    def any_server(self):
+        """Returns each server in turn, but one in trouble only if all are."""
+        running = [server for server in self.servers if not server.is_gone()]
+        choice = [server for server in running if not server.is_hit] or running or self.servers
+        self.turn += 1
+        return choice[self.turn % len(choice)]
+
+    def leader(self):
+        named = self.any_server().get("/v1/status/leader", timeout=2)
+        return next((one for one in self.servers if named == one.host + ":8300"), None)
+
+    def api(self, method, path, body=None):
+        """Insist on a request with the management token. Returns the decoded answer."""
+        return insist(f"{method} {path}", lambda: self.any_server().attempt(method, path, body))
+
+    def cli(self, *words):
+        """Insist on a command at the operator's machine, with the `env` of init."""
+        script = '. cluster/admin/env; CONSUL_HTTP_ADDR=$1; shift; exec "$@"'
+
+        def attempt():
+            address = f"https://{self.any_server().host}:8501"
+            code, text = command("sh", "-c", script, "sh", address, OURS, *words, cwd=self.folder)
+            return code == 0, text
+
+        return insist(" ".join(words), attempt)
+
+    def init(self, *flags):
+        def attempt():
+            code, text = command(OURS, "init", *flags, cwd=self.folder)
+            return code == 0, text
+
+        insist("init " + " ".join(flags), attempt)
+
+    def replace(self, old):
+        """Follow "A server is dead" in docs/incidents.md."""
+        number = len(self.machines) + len(self.former) + 1
+        new = Machine(self, f"s{number - len(self.clients)}", number)
+        self.init("-remove=" + old.name)
+        self.init(self.flag_of(new))
+        new.install()
+        new.start()
+        self.former.append(old)
+        self.machines[self.machines.index(old)] = new
+
+    def end(self):
+        for machine in self.machines + self.former:
+            machine.kill()
+            network.run("umount", "-l", machine.data)
