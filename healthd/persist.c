@@ -13,13 +13,16 @@
 #include "common/codec/json.h"
 #include "common/daemon/privsep.h"
 #include "common/log/log.h"
+#include "common/metrics/duty.h"
 #include "health_types.h"
 #include "healthd/core/defaults.h"
 #include "healthd/core/probe_text.h"
 #include "persist.h"
 #include "persist_name.h"
 
-#define LOG_NAME "agent"
+#define LOG_NAME   "agent"
+#define TEST_PAUSE SECONDS(8) /* longer than the patience of the duty */
+#define TEST_BYTES 4096
 
 /* --- Folders. --- */
 
@@ -74,7 +77,7 @@ void
 persist_open(struct persist *p, const char *data_dir)
 {
 	*p = (struct persist){ "", -1, -1, -1, -1,
-		.damages = { .data_dir = p->data_dir } };
+		.damages = { .data_dir = p->data_dir }, .failing = -1 };
 	snprintf(p->data_dir, sizeof(p->data_dir), "%s", data_dir);
 	if (data_dir[0] == '\0')
 		return;
@@ -88,6 +91,36 @@ persist_open_defaults(struct persist *p)
 {
 	if (p->services >= 0)
 		p->defaults = folder_open(p->data_dir, "services/configs");
+}
+
+/* --- The duty. --- */
+
+/* Report how a change in a folder has ended; `error` is 0 or an errno. */
+static void
+outcome_report(struct persist *p, int folder, int error)
+{
+	if (error != 0) {
+		p->failing = folder;
+		p->test_at = instant_add(instant_now(), TEST_PAUSE);
+		duty_fail(DUTY_SAVE_REGISTRATIONS, "%s: %s", p->data_dir,
+		    strerror(error));
+	} else if (folder == p->failing) {
+		p->failing = -1;
+		duty_succeed(DUTY_SAVE_REGISTRATIONS);
+	}
+}
+
+void
+persist_test(struct persist *p, struct instant now)
+{
+	static const uint8_t zeros[TEST_BYTES];
+	struct file_update update = { p->failing, "test", DRAFT_REUSED, 0600 };
+
+	if (p->failing < 0 || instant_before(now, p->test_at))
+		return;
+	outcome_report(p, p->failing,
+	    file_draft(&update, slice(zeros, sizeof(zeros))) ? 0 : errno);
+	file_discard(&update);
 }
 
 /* --- Files. --- */
@@ -125,12 +158,15 @@ files_save(struct persist *p, struct file *files, size_t count, struct buf *why)
 		updates[i] =
 		    (struct file_update){ files[i].folder, files[i].name.text,
 			    DRAFT_REUSED, 0600, files[i].is_volatile };
-		if (!file_draft(&updates[i], buf_slice(&files[i].json)))
+		if (!file_draft(&updates[i], buf_slice(&files[i].json))) {
 			error = errno;
+			outcome_report(p, files[i].folder, error);
+		}
 	}
-	for (size_t i = 0; i < count && error == 0; i++)
-		if (!file_commit(&updates[i]))
-			error = errno;
+	for (size_t i = 0; i < count && error == 0; i++) {
+		error = file_commit(&updates[i]) ? 0 : errno;
+		outcome_report(p, files[i].folder, error);
+	}
 	for (size_t i = 0; i < count; i++) {
 		if (error != 0)
 			file_discard(&updates[i]);
@@ -180,6 +216,8 @@ static enum err
 drop(struct persist *p, int folder, struct slice id, bool is_volatile,
     struct buf *why)
 {
+	int error;
+
 	if (folder < 0 ||
 	    (file_remove(folder, persist_name_sha256(id), is_volatile) &&
 		file_remove(
@@ -187,8 +225,10 @@ drop(struct persist *p, int folder, struct slice id, bool is_volatile,
 		damage_end(p, folder, id);
 		return (ERR_OK);
 	}
+	error = errno;
+	outcome_report(p, folder, error);
 	buf_put_text(why, "cannot remove it from the data directory: ");
-	probe_errno_text(errno, why);
+	probe_errno_text(error, why);
 	return (ERR_IO);
 }
 

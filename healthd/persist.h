@@ -30,6 +30,8 @@ struct persist {
 	int states;
 	int defaults;
 	struct damages damages;
+	int failing; /* the folder whose last change has failed, or -1 */
+	struct instant test_at; /* when to try that folder again */
 };
 
 /* Create missing folders, and give them to healthd's user. Call it before
@@ -48,6 +50,10 @@ void persist_retry(struct persist *, struct local *, struct instant now);
  * each turn between the effects and the pushes. Returns true if it may have
  * changed checks. */
 bool persist_review(struct persist *, struct local *, struct instant now);
+
+/* Try a folder again that has failed, so that the duty of saving recovers even
+ * if nothing is registered. Call it every few seconds. */
+void persist_test(struct persist *, struct instant now);
 
 /* Save a registration, all of it or nothing. Call it before local_arrive(). */
 MUST_CHECK enum err persist_arrivals(

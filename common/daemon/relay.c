@@ -30,6 +30,13 @@ relay_forget(enum daemon_id peer)
 	state.is_due = true;
 }
 
+bool
+relay_carries(const struct status_fault *fault)
+{
+	return (!slice_starts_with(fault->kind, SLICE("proxy-")) &&
+		!slice_is(fault->kind, "registration-refused"));
+}
+
 static void
 list_add(struct slice encoded, struct arena *arena, struct status_raised *out)
 {
@@ -41,8 +48,7 @@ list_add(struct slice encoded, struct arena *arena, struct status_raised *out)
 		return;
 	for (size_t i = 0;
 	     i < one.faults.count && out->faults.count < STATUS_RAISED_MAX; i++)
-		if (!slice_starts_with(
-			one.faults.items[i].kind, SLICE("proxy-")))
+		if (relay_carries(&one.faults.items[i]))
 			out->faults.items[out->faults.count++] =
 			    one.faults.items[i];
 }

@@ -29,6 +29,14 @@
 	    "Check the disk that holds that server's data directory, and the kernel's log. The server recovers by itself once the disk works.") \
 	X(STORE_SNAPSHOT, "storing a snapshot", 60, true, \
 	    "Check the disk that holds that server's data directory, and the kernel's log.") \
+	X(REACH_SERVERS, "reaching the servers", 12, true, \
+	    "DNS and the catalog may show outdated health for this node. Check its connection to the servers' RPC port, its certificate, and that its agent token exists.") \
+	X(SYNC, "syncing with the catalog", 12, true, \
+	    "DNS and the catalog may show outdated health for this node. Read the agent's log, and check that its agent token has node:write.") \
+	X(SAVE_REGISTRATIONS, "saving services and checks", 4, true, \
+	    "Registrations and updates of TTL checks fail meanwhile. Free up space on the disk of the data directory, or make it writable.") \
+	X(RUN_CHECKS, "running checks", 10, true, \
+	    "The results of checks may be outdated. Read the agent's log, and run: proconsul restart healthd") \
 	X(RENEW_LEAF, "renewing the certificates of services", 20, false, \
 	    "The old certificates work until they expire. Check the CA and the leader with proconsul status on a server.")
 

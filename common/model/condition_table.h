@@ -13,8 +13,8 @@
  *
  * status_faults.c and catalogd/status/ find some conditions when they are
  * asked. Daemons raise the others (common/metrics/condition.h). Each row needs
- * a system test that provokes it and names its kind. A kind that begins with
- * "proxy-" stays at its agent (common/daemon/relay.h).
+ * a system test that provokes it and names its kind. A kind that names
+ * services stays at its agent (common/daemon/relay.h).
  */
 #ifndef COMMON_CONDITION_TABLE_H
 #define COMMON_CONDITION_TABLE_H
@@ -99,6 +99,12 @@
 	X(ELSEWHERE, "node-lacks-daemon", DEGRADED, "NodeLacksDaemon", " lacks a daemon", \
 	    "Another agent says that one of its daemons is missing.", \
 	    "Run proconsul status on that machine.") \
+	X(TROUBLED, "node-in-trouble", DEGRADED, "NodeInTrouble", " reports faults", \
+	    "Another agent says by gossip that it has faults, so its services and checks in the catalog may be outdated. Only servers report the condition.", \
+	    "Run proconsul status on that machine.") \
+	X(REGISTRATION_REFUSED, "registration-refused", DEGRADED, "RegistrationRefused", " has a service or check that the servers refuse", \
+	    "The servers refuse a service or check of this agent, so the catalog lacks it or has an outdated status. Only this agent names it.", \
+	    "Register it with a token that has the missing right: service:write, or node:write for a check of the node. In a definition file, set the token field and reload.") \
 	X(TOO_NEW, "node-too-new", DEGRADED, "NodeTooNew", " runs a newer version of Consul", \
 	    "An agent runs a version of Consul that needs features which these servers do not have.", \
 	    "If it is a client, replace it with proconsul. If it is a server, it cannot be in one cluster with proconsul servers: stop whichever kind of server joined last, and migrate the data with a snapshot.") \

@@ -233,6 +233,14 @@ groups:
           summary: "{{ $labels.instance }} reports: Another agent says that one of its daemons is missing."
           description: "proconsul status there names the cause. Run proconsul status on that machine."
 
+      - alert: ProconsulNodeInTrouble
+        expr: consul_proconsul_condition{kind="node-in-trouble"} > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reports: Another agent says by gossip that it has faults, so its services and checks in the catalog may be outdated. Only servers report the condition."
+          description: "proconsul status there names the cause. Run proconsul status on that machine."
+
       - alert: ProconsulNodeTooNew
         expr: consul_proconsul_condition{kind="node-too-new"} > 0
         for: 5m

@@ -1,0 +1,349 @@
+/* Watches the duties of healthd; see vigil.h. */
+#include "common/ipc/mark.h"
+#include "common/metrics/condition.h"
+#include "common/metrics/duty.h"
+#include "common/model/errors.h"
+#include "common/model/status_faults.h"
+#include "healthd.h"
+
+#define REVIEW_INTERVAL	 SECONDS(1)
+#define READ_INTERVAL	 SECONDS(9)  /* the pulse rounds it up to 10 s */
+#define READ_DEADLINE	 SECONDS(10) /* catalogd tries for 7 s */
+#define READ_PAUSE_MAX	 SECONDS(12)
+#define REPAIR_PAUSE_MAX SECONDS(32)
+#define PAUSE_FIRST	 SECONDS(2)
+#define ROW_PATIENCE	 SECONDS(12) /* with other errors than those of ACLs */
+#define RUN_LATE	 SECONDS(2)  /* after the check's timeout */
+#define NAMED_MAX	 5
+#define ID_SHOWN_MAX	 128
+
+void
+vigil_init(struct vigil *v, struct instant now)
+{
+	*v = (struct vigil){ .read.due = instant_add(now, READ_INTERVAL) };
+}
+
+/* Double the pause. Its random part grows with the cluster. */
+static void
+backoff_extend(struct healthd *h, struct backoff *b, struct duration most)
+{
+	b->pause.ns = b->pause.ns == 0 ? PAUSE_FIRST.ns : 2 * b->pause.ns;
+	if (b->pause.ns > most.ns)
+		b->pause = most;
+	b->due = instant_add(instant_add(instant_now(), b->pause),
+	    sync_stagger(&h->sync, &h->local, NANOSECONDS(b->pause.ns / 4)));
+}
+
+/* --- Errors. --- */
+
+static bool
+is_leader_missing(struct slice error)
+{
+	return (error_is_leaderless(error) ||
+		error_kind(error) == ERROR_NO_SERVERS);
+}
+
+static bool
+is_servers_own(struct slice error)
+{
+	return (is_leader_missing(error) ||
+		error_kind(error) == ERROR_QUOTA_EXCEEDED ||
+		error_kind(error) == ERROR_RATE_EXCEEDED);
+}
+
+/* Returns whether the error may be a server's verdict on a service or check. */
+static bool
+is_verdict(struct slice error)
+{
+	enum error_kind kind = error_kind(error);
+
+	return (error_is_denial(error) || kind == ERROR_OTHER ||
+		kind == ERROR_NO_SERVICE || kind == ERROR_NO_CHECK);
+}
+
+/* Append an error, with the missing right if a server has named it. */
+static void
+error_put(struct buf *out, struct slice error)
+{
+	struct slice reason = mark_take_reason(&error);
+
+	buf_put_slice(out, status_error_brief(error));
+	if (reason.size > 0)
+		buf_printf(out, " (%.*s)", SLICE_ARGS(reason));
+}
+
+/* --- The small read. --- */
+
+static void
+read_succeeded(struct healthd *h)
+{
+	struct vigil *v = &h->vigil;
+
+	if (v->has_read_failed)
+		v->repair = (struct backoff){ 0 };
+	v->has_read_failed = false;
+	duty_succeed(DUTY_REACH_SERVERS);
+	v->read = (struct backoff){ instant_add(instant_now(), READ_INTERVAL) };
+}
+
+static void
+read_failed(struct healthd *h, struct slice error)
+{
+	struct buf cause = { 0 };
+
+	if (error_is_denial(error))
+		buf_put_text(&cause, "the agent token is refused: ");
+	error_put(&cause, error);
+	duty_fail(DUTY_REACH_SERVERS, "%s", buf_text(&cause));
+	buf_deinit(&cause);
+	h->vigil.has_read_failed = true;
+	backoff_extend(h, &h->vigil.read, READ_PAUSE_MAX);
+}
+
+static void
+on_read(void *arg, const struct answer *answer)
+{
+	struct healthd *h = arg;
+
+	h->vigil.is_reading = false;
+	if (answer->err == ERR_OK || is_servers_own(answer->text))
+		read_succeeded(h);
+	else
+		read_failed(h, answer->text);
+}
+
+/* Any server answers this from memory. The filter leaves the services out. */
+static void
+read_start(struct healthd *h)
+{
+	const struct node_specific_request request = {
+		.datacenter = h->sync.node.datacenter,
+		.node = h->sync.node.name,
+		.options = { .allow_stale = true,
+		    .filter = SLICE("ID == \"\"") },
+	};
+
+	h->vigil.is_reading = true;
+	duty_await(DUTY_REACH_SERVERS, "an answer");
+	edge_ask(h->daemon->edges[DAEMON_catalogd],
+	    METHOD_Catalog_NodeServiceList, &node_specific_request_type,
+	    &request, READ_DEADLINE, on_read, h);
+}
+
+/* --- The results of the sync. --- */
+
+static void
+round_fail(struct vigil *v, const char *what, struct slice error)
+{
+	if (is_leader_missing(error))
+		buf_reset(&v->sync_failure);
+	if (is_servers_own(error))
+		return;
+	v->has_round_failed = true;
+	buf_reset(&v->sync_failure);
+	buf_printf(&v->sync_failure, "%s: ", what);
+	error_put(&v->sync_failure, error);
+}
+
+void
+vigil_compared(struct healthd *h, const struct answer *failed)
+{
+	struct vigil *v = &h->vigil;
+
+	v->has_progress = true;
+	if (failed != NULL) {
+		round_fail(v, "the catalog cannot be read", failed->text);
+		return;
+	}
+	v->has_round_failed = false;
+	v->round_change = h->local.changes;
+	read_succeeded(h);
+}
+
+/* A verdict on a service or check stays with its row. The cause of a duty
+ * travels to other agents, so it must not name one. */
+void
+vigil_pushed(
+    struct healthd *h, const struct push *push, const struct answer *answer)
+{
+	struct vigil *v = &h->vigil;
+	struct slice error = answer->text;
+	enum error_kind kind = error_kind(error);
+
+	v->has_progress = true;
+	if (answer->err == ERR_OK)
+		return;
+	if (push->kind == PUSH_NODE)
+		round_fail(v, "the agent cannot register its node", error);
+	else if (answer->err != ERR_REFUSED || !is_verdict(error))
+		round_fail(v, "a change does not reach the catalog", error);
+	else if (push->kind == PUSH_SERVICE || push->kind == PUSH_CHECK)
+		return;
+	else if (error_is_denial(error) ? push->is_as_agent
+					: kind == ERROR_OTHER)
+		round_fail(v, "a service or check cannot be removed",
+		    SLICE("the agent's log has the error"));
+}
+
+/* --- Services and checks that the servers refuse. --- */
+
+struct refusals {
+	struct buf texts[NAMED_MAX];
+	size_t count;  /* also of those that are not named */
+	bool has_more; /* rows have failed, but may not count yet */
+};
+
+static void
+refusal_add(const struct healthd *h, struct refusals *all, const char *what,
+    struct slice id, const struct mark *mark)
+{
+	struct slice error = buf_slice(&mark->failure.text);
+
+	if (mark->is_deleted || error.size == 0 || !is_verdict(error))
+		return;
+	all->has_more = true;
+	if (!error_is_denial(error) &&
+	    (h->vigil.sync_failure.size > 0 ||
+		instant_since(instant_now(), mark->failure.since).ns <
+		    ROW_PATIENCE.ns))
+		return;
+	if (all->count < NAMED_MAX) {
+		buf_printf(&all->texts[all->count], "%s ", what);
+		buf_put_quoted(&all->texts[all->count],
+		    id.size > ID_SHOWN_MAX ? slice_head(id, ID_SHOWN_MAX) : id);
+		buf_put_text(&all->texts[all->count], ": ");
+		error_put(&all->texts[all->count], error);
+	}
+	all->count++;
+}
+
+/* The checks of a refused service are left out. */
+static void
+refusals_find(const struct healthd *h, struct refusals *all)
+{
+	const struct local *l = &h->local;
+
+	for (size_t i = 0; i < l->services.count; i++) {
+		const struct local_service *s = (void *)l->services.rows[i];
+
+		refusal_add(h, all, "service", s->row.id, &s->mark);
+	}
+	for (size_t i = 0; i < l->checks.count; i++) {
+		const struct local_check *c = (void *)l->checks.rows[i];
+		const struct local_service *s;
+
+		if (c->mark.failure.text.size == 0)
+			continue;
+		s = local_service_find(l, c->check.service_id);
+		if (s == NULL || s->mark.failure.text.size == 0)
+			refusal_add(h, all, "check", c->row.id, &c->mark);
+	}
+}
+
+/* Returns whether a comparison should repeat any push. */
+static bool
+refusals_review(const struct healthd *h)
+{
+	struct refusals all = { 0 };
+	struct slice causes[NAMED_MAX];
+	size_t named;
+
+	refusals_find(h, &all);
+	named = all.count < NAMED_MAX ? all.count : NAMED_MAX;
+	if (all.count > named)
+		buf_printf(&all.texts[named - 1], "; the log names %zu more",
+		    all.count - named);
+	for (size_t i = 0; i < named; i++)
+		causes[i] = buf_slice(&all.texts[i]);
+	if (named > 0 || condition_is_raised(FAULT_REGISTRATION_REFUSED))
+		condition_set(FAULT_REGISTRATION_REFUSED, causes, named);
+	for (size_t i = 0; i < named; i++)
+		buf_deinit(&all.texts[i]);
+	return (all.has_more);
+}
+
+/* --- The review. --- */
+
+/* A failure stands until a comparison and all its pushes have succeeded. */
+static void
+sync_review(struct healthd *h)
+{
+	struct vigil *v = &h->vigil;
+	bool is_busy = h->sync.is_comparing || h->sync.pushes > 0 ||
+		       h->central.new_count > 0;
+
+	if (!v->has_round_failed && !h->sync.is_comparing &&
+	    sync_is_settled(&h->sync, &h->local, v->round_change))
+		buf_reset(&v->sync_failure);
+	if (v->sync_failure.size > 0)
+		duty_fail(DUTY_SYNC, "%s", buf_text(&v->sync_failure));
+	else if (is_busy && !v->has_progress)
+		duty_await(DUTY_SYNC, "an answer of the servers");
+	else
+		duty_succeed(DUTY_SYNC);
+	v->has_progress = false;
+}
+
+/* While even the small read fails, a comparison would fail too. */
+static void
+repair_review(struct healthd *h, bool is_needed, struct instant now)
+{
+	struct vigil *v = &h->vigil;
+
+	if (!is_needed) {
+		v->repair = (struct backoff){ 0 };
+		return;
+	}
+	if (v->has_read_failed || instant_before(now, v->repair.due) ||
+	    h->sync.is_comparing)
+		return;
+	if (v->repair.pause.ns > 0)
+		sync_hasten(&h->sync, &h->local, now);
+	backoff_extend(h, &v->repair, REPAIR_PAUSE_MAX);
+}
+
+/* Returns why the result of the check is stale, or NULL. During a run, the
+ * check's timer is RUN_GRACE after its timeout. */
+static const char *
+run_trouble(const struct local_check *c, struct instant now)
+{
+	if (c->mark.is_deleted)
+		return (NULL);
+	if (c->losses > 0)
+		return ("healthd-prober keeps dying");
+	if (c->run == 0 || !agenda_has(&c->timer) ||
+	    instant_since(c->timer.due, now).ns > RUN_GRACE.ns - RUN_LATE.ns)
+		return (NULL);
+	return (c->kind == CHECK_SCRIPT
+		    ? "the runner of scripts gives no result in time"
+		    : "healthd-prober gives no result in time");
+}
+
+static void
+runs_review(const struct local *l, struct instant now)
+{
+	const char *trouble = NULL;
+
+	for (size_t i = 0; i < l->checks.count && trouble == NULL; i++)
+		trouble = run_trouble((void *)l->checks.rows[i], now);
+	if (trouble != NULL)
+		duty_fail(DUTY_RUN_CHECKS, "%s", trouble);
+	else
+		duty_succeed(DUTY_RUN_CHECKS);
+}
+
+void
+vigil_turn(struct healthd *h, struct instant now)
+{
+	struct vigil *v = &h->vigil;
+
+	if (instant_before(now, v->review_at) || daemon_is_draining(h->daemon))
+		return;
+	v->review_at = instant_add(now, REVIEW_INTERVAL);
+	sync_review(h);
+	repair_review(h, refusals_review(h) || v->sync_failure.size > 0, now);
+	runs_review(&h->local, now);
+	persist_test(&h->persist, now);
+	if (!v->is_reading && !instant_before(now, v->read.due))
+		read_start(h);
+}

@@ -1,0 +1,48 @@
+/*
+ * Watches healthd's duties (common/metrics/duty.h): reaching the servers,
+ * syncing with the catalog, saving, and running checks. It also raises the
+ * condition registration-refused, which names services and checks as the log
+ * does, so it stays at this agent (common/daemon/relay.h).
+ *
+ * Comparisons are minutes apart. Between them a small read with the agent token
+ * shows that the servers still answer. After a failure or a refusal the next
+ * comparison comes early, so that a fault ends soon after its cause.
+ *
+ * A missing leader, a full quota and a rate limit are no failures here: they
+ * are conditions of the servers.
+ *
+ * Tests  tests/cluster/troubled_test.py
+ */
+#ifndef HEALTHD_VIGIL_H
+#define HEALTHD_VIGIL_H
+
+#include "common/ipc/ipc.h"
+
+struct healthd;
+struct push;
+
+struct backoff {
+	struct instant due;
+	struct duration pause; /* the last one; 0 while nothing fails */
+};
+
+struct vigil {
+	struct instant review_at;
+	struct backoff read, repair; /* the small read; the early comparison */
+	bool is_reading;
+	bool has_read_failed;
+	bool has_progress;     /* the sync has had an answer since the review */
+	bool has_round_failed; /* anything, since the last comparison */
+	uint64_t round_change; /* the last local change before that one */
+	struct buf sync_failure; /* empty if there is none */
+};
+
+void vigil_init(struct vigil *, struct instant now);
+/* A comparison has ended. `failed` is NULL after a success. */
+void vigil_compared(struct healthd *, const struct answer *failed);
+/* A push has been answered. Call this before sync_pushed(). */
+void vigil_pushed(struct healthd *, const struct push *, const struct answer *);
+/* Call this in each turn. The daemon's pulse causes enough of them. */
+void vigil_turn(struct healthd *, struct instant now);
+
+#endif
