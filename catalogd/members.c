@@ -4,6 +4,7 @@
 #include "members.h"
 #include "common/base/xmalloc.h"
 #include "common/model/clone.h"
+#include "common/model/trouble_tag.h"
 
 #define SETTLING  SECONDS(30)
 #define RETURNING SECONDS(180)
@@ -13,6 +14,7 @@ void
 members_init(struct members *all)
 {
 	TAILQ_INIT(&all->list);
+	TAILQ_INIT(&all->notable);
 }
 
 struct member *
@@ -24,6 +26,25 @@ members_find(struct members *all, struct slice name)
 		if (slice_equal_fold(m->serf.name, name))
 			return (m);
 	return (NULL);
+}
+
+static bool
+is_notable(const struct serf_member *m)
+{
+	return (m->status == MEMBER_ALIVE &&
+		(member_tag(m, "missing").size > 0 ||
+		    member_tag(m, TROUBLE_TAG).size > 0 ||
+		    member_unmet_need(m) != NULL));
+}
+
+static void
+notable_set(struct members *all, struct member *m, bool is_so)
+{
+	if (is_so && !m->is_notable)
+		TAILQ_INSERT_TAIL(&all->notable, m, notable_entry);
+	else if (!is_so && m->is_notable)
+		TAILQ_REMOVE(&all->notable, m, notable_entry);
+	m->is_notable = is_so;
 }
 
 struct member *
@@ -41,12 +62,14 @@ members_put(struct members *all, const struct serf_member *serf)
 	m->report = ++all->report_count;
 	m->is_reported = true;
 	m->is_doubted = false;
+	notable_set(all, m, is_notable(&m->serf));
 	return (m);
 }
 
 void
 members_drop(struct members *all, struct member *m)
 {
+	notable_set(all, m, false);
 	TAILQ_REMOVE(&all->list, m, entry);
 	arena_deinit(&m->arena);
 	free(m);

@@ -16,10 +16,12 @@
 
 struct member {
 	TAILQ_ENTRY(member) entry;
-	struct arena arena; /* of `serf` */
+	TAILQ_ENTRY(member) notable_entry; /* if is_notable */
+	struct arena arena;		   /* of `serf` */
 	struct serf_member serf;
 	uint64_t report;  /* the number of gossipd's last report of it */
 	bool is_reported; /* reported by the current gossipd */
+	bool is_notable;
 	bool is_doubted;  /* a server that may belong to another cluster */
 	bool is_kept_out; /* another node has its ID (leader/clones.h) */
 	struct instant kept_out_since;
@@ -27,6 +29,9 @@ struct member {
 
 struct members {
 	TAILQ_HEAD(, member) list;
+	/* The live ones whose tags tell of a fault or an unmet need, so that
+	 * `status` need not look at all. */
+	TAILQ_HEAD(, member) notable;
 	uint64_t report_count;
 	bool is_complete; /* the current gossipd has reported all members */
 	struct instant complete_since;

@@ -13,6 +13,7 @@
 #include "pool.h"
 #include "pool_notify.h"
 #include "resume.h"
+#include "trouble.h"
 
 struct gossipd {
 	struct pool *lan;
@@ -24,6 +25,7 @@ struct gossipd {
 	struct coord_sender coord_sender;
 	struct events events;
 	struct missing missing;
+	struct trouble trouble;
 	struct resume resume;
 	struct sinks *sinks; /* NULL: metrics are sent nowhere */
 };

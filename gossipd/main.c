@@ -81,6 +81,7 @@ gossipd_start(struct daemon *d)
 	}
 	pool_start(g->lan);
 	missing_start(&g->missing, g->lan);
+	trouble_start(&g->trouble, g->lan);
 	retry_start(&g->lan_retry, g->lan);
 	search_start(&g->search, &g->lan_retry, g->wan);
 	coord_send_start(&g->coord_sender, g->lan);

@@ -11,7 +11,7 @@
 #include "gossipd/core/meta.h"
 #include "tags.h"
 
-#define OWN_TAGS_MAX  24
+#define OWN_TAGS_MAX  32
 #define META_TAGS_MAX GOSSIP_META_BYTES_MAX /* a tag has at least two bytes */
 #define META_IS_MAP   0xff
 
@@ -93,6 +93,21 @@ missing_add(
 		tag_add(tags, "missing", names);
 }
 
+/* Add the tag of faults last, and only if the others leave room for it. */
+static void
+faults_add(struct tags *tags, const struct told_tags *told)
+{
+	struct buf meta = { 0 };
+
+	if (told->faults[0] == '\0')
+		return;
+	tag_add_text(tags, TROUBLE_TAG, told->faults);
+	tags_encode(&(struct pair_list){ tags->items, tags->count }, &meta);
+	if (meta.size > GOSSIP_META_BYTES_MAX)
+		tags->count--;
+	buf_deinit(&meta);
+}
+
 struct pair_list
 tags_of_config(const struct config *c, bool is_wan,
     const struct told_tags *told, struct arena *arena)
@@ -139,6 +154,7 @@ tags_of_config(const struct config *c, bool is_wan,
 	tag_add_text(&tags, "vsn_min", "2");
 	if (c->is_server)
 		server_tags_add(&tags, c, is_wan, arena);
+	faults_add(&tags, told);
 	qsort(tags.items, tags.count, sizeof(*tags.items), pair_compare);
 	return ((struct pair_list){ tags.items, tags.count });
 }

@@ -8,6 +8,7 @@
 
 #include "common/base/wiring.h"
 #include "common/config/config.h"
+#include "common/model/trouble_tag.h"
 
 /* The tags that change while the agent runs. */
 struct told_tags {
@@ -17,7 +18,8 @@ struct told_tags {
 	bool is_clone;	     /* common/model/clone.h */
 	char log_id[17];     /* of a server's Raft log; "": none */
 	char move[80];	     /* common/model/move_key.h; "": none */
-	bool is_missing[DAEMON_COUNT]; /* missing.h */
+	bool is_missing[DAEMON_COUNT];		/* missing.h */
+	char faults[TROUBLE_TAG_BYTES_MAX + 1]; /* trouble.h; "": none */
 };
 
 /* This agent's tags, in bytewise order of their names; lent by the

@@ -11,6 +11,7 @@
 #include "common/log/log.h"
 #include "common/metrics/condition.h"
 #include "common/metrics/metrics.h"
+#include "common/model/trouble_tag.h"
 #include "gauges.h"
 #include "round.h"
 #include "services.h"
@@ -75,7 +76,7 @@ nodes_judge(struct catalogd *c, const struct call *call, struct agent_status *s,
 	size_t count = 0;
 	struct member *m;
 
-	TAILQ_FOREACH(m, &c->leader.members.list, entry) {
+	TAILQ_FOREACH(m, &c->leader.members.notable, notable_entry) {
 		struct slice missing = member_tag(&m->serf, "missing");
 
 		if (missing.size > 0 && m->serf.status == MEMBER_ALIVE &&
@@ -93,6 +94,56 @@ nodes_judge(struct catalogd *c, const struct call *call, struct agent_status *s,
 			count - NODES_MAX));
 }
 
+static bool
+has_fault_about(const struct agent_status *s, struct slice node)
+{
+	for (size_t i = 0; i < s->faults.count; i++) {
+		enum status_fault_kind kind =
+		    status_fault_kind(&s->faults.items[i]);
+
+		if ((kind == FAULT_ELSEWHERE || kind == FAULT_UNREACHABLE ||
+			kind == FAULT_IMPAIRED) &&
+		    slice_equal(s->faults.items[i].subject, node))
+			return (true);
+	}
+	return (false);
+}
+
+/* Add the other nodes that report faults by gossip, unless they are known to be
+ * broken. Others stay silent when many do, so the number is a lower bound. */
+static void
+troubled_judge(struct catalogd *c, const struct call *call,
+    struct agent_status *s, struct arena *arena)
+{
+	size_t count = 0, named = 0;
+	struct member *m;
+
+	TAILQ_FOREACH(m, &c->leader.members.notable, notable_entry) {
+		struct slice kinds = member_tag(&m->serf, TROUBLE_TAG);
+
+		if (kinds.size == 0 || slice_equal(m->serf.name, s->node) ||
+		    has_fault_about(s, m->serf.name))
+			continue;
+		count++;
+		if (named < NODES_MAX &&
+		    may_read(call, RESOURCE_NODE, m->serf.name)) {
+			named++;
+			status_add_fault(s, arena, FAULT_TROUBLED, m->serf.name,
+			    kinds, SLICE(""));
+		}
+	}
+	if (named == NODES_MAX && count > named)
+		status_add_unknown(s, arena,
+		    arena_printf(arena,
+			"At least %zu nodes report faults; proconsul members "
+			"-detailed shows them by the tag " TROUBLE_TAG,
+			count));
+	else if (count > named)
+		status_add_unknown(s, arena,
+		    SLICE("Some nodes that report faults are not shown: the "
+			  "token lacks node:read"));
+}
+
 /* Add the nodes whose version of Consul needs what our servers lack. */
 static void
 versions_judge(struct catalogd *c, const struct call *call,
@@ -101,7 +152,7 @@ versions_judge(struct catalogd *c, const struct call *call,
 	size_t count = 0;
 	struct member *m;
 
-	TAILQ_FOREACH(m, &c->leader.members.list, entry) {
+	TAILQ_FOREACH(m, &c->leader.members.notable, notable_entry) {
 		const char *need = member_unmet_need(&m->serf);
 
 		/* Under a later Consul, only a server of ours is out of place.
@@ -169,6 +220,9 @@ status_of(struct catalogd *c, const struct call *call,
 		    SLICE("The servers are not shown: the token lacks "
 			  "operator:read"));
 	}
+	/* One client's fault must not make `status` fail at every agent. */
+	if (s.is_server)
+		troubled_judge(c, call, &s, arena);
 	return (s);
 }
 
@@ -206,7 +260,7 @@ faults_measure(const struct agent_status *s)
 {
 	static const enum status_fault_kind kinds[] = { FAULT_UNREACHABLE,
 		FAULT_IMPAIRED, FAULT_LAGS, FAULT_TOLERANCE, FAULT_ELSEWHERE,
-		FAULT_TOO_NEW, FAULT_BACKUP };
+		FAULT_TROUBLED, FAULT_TOO_NEW, FAULT_BACKUP };
 
 	for (size_t i = 0; i < sizeof(kinds) / sizeof(*kinds); i++)
 		condition_measure(kinds[i], status_count(s, kinds[i]));

@@ -2,6 +2,8 @@
  * Gets the facts that only the agent has; see why.h. Consul and earlier
  * releases lack /v1/internal/why/, and tell a part of them elsewhere.
  */
+#include "common/model/member_status.h"
+#include "common/model/trouble_tag.h"
 #include "proconsul/lib/doc.h"
 #include "why.h"
 
@@ -166,6 +168,36 @@ sync_get(struct run *run, struct facts *f)
 	why_note(run, f, "Could not list the services of this agent");
 }
 
+/* --- Nodes that report faults. --- */
+
+/* An agent that does not know the filter sends all members. */
+static void
+troubled_get(struct run *run, struct facts *f)
+{
+	const char *alive = run_printf(run, "%d", MEMBER_ALIVE);
+	const struct json *members;
+	struct request request;
+	struct pair *nodes;
+
+	request_init(&request, &run->arena, "GET", "/v1/agent/members");
+	request_param(&request, "filter", TROUBLE_TAG " in Tags");
+	if ((members = run_get(run, &request)) == NULL) {
+		why_note(run, f, "Could not list the nodes that report faults");
+		return;
+	}
+	nodes = arena_array(&run->arena, members->count + 1, sizeof(*nodes));
+	f->troubled.items = nodes;
+	DOC_FOREACH(m, members) {
+		const struct json *tags = json_get(m, "Tags");
+
+		if (tags != NULL && json_get(tags, TROUBLE_TAG) != NULL &&
+		    doc_is(m, "Status", alive))
+			nodes[f->troubled.count++] =
+			    (struct pair){ text_of(run, m, "Name"),
+				    text_of(run, tags, TROUBLE_TAG) };
+	}
+}
+
 void
 why_get_local(struct run *run, struct facts *f)
 {
@@ -173,4 +205,7 @@ why_get_local(struct run *run, struct facts *f)
 		rights_get(run, f);
 	if (f->service.size > 0)
 		sync_get(run, f);
+	if (f->lookup == LOOKUP_DONE &&
+	    slice_equal(f->question.datacenter, f->agent.datacenter))
+		troubled_get(run, f);
 }

@@ -70,6 +70,7 @@ struct facts {
 	bool has_rights;
 	struct why_rights rights; /* its lists are sorted */
 	struct why_sync sync;
+	struct pair_list troubled; /* nodes, and the kinds of their faults */
 
 	enum dns_word dns;
 	struct why_answer answer;

@@ -46,9 +46,10 @@ void judge_agent(struct judge *); /* agent.c */
 void judge_token(struct judge *); /* token.c */
 /* Returns false, after adding the findings, if DNS may not read the row. */
 bool judge_token_row(struct judge *, const struct check_service_node *);
-void judge_rows(struct judge *); /* rows.c */
-void judge_sync(struct judge *); /* agent.c */
-void judge_name(struct judge *); /* name.c */
+void judge_rows(struct judge *);     /* rows.c */
+void judge_sync(struct judge *);     /* agent.c */
+void judge_troubled(struct judge *); /* troubled.c */
+void judge_name(struct judge *);     /* name.c */
 /* Returns the verdict, given the one that the catalog suggests. */
 struct slice judge_answer(struct judge *, struct slice expected); /* answer.c */
 void judge_files(struct judge *);				  /* agent.c */

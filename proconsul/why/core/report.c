@@ -81,6 +81,7 @@ report_of(const struct facts *f, struct arena *arena)
 		judge_token(&j);
 	judge_rows(&j);
 	judge_sync(&j);
+	judge_troubled(&j);
 	judge_name(&j);
 	if (j.is_blocked)
 		j.report.given = 0;

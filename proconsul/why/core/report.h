@@ -44,6 +44,7 @@
 	X(FLOOR_IDLE,          "floor-keeps-none",    false)                   \
 	X(NODE_FAILED,         "node-failed",         true)                    \
 	X(DAEMON_MISSING,      "daemon-missing",      true)                    \
+	X(NODE_TROUBLED,       "node-in-trouble",     false)                   \
 	X(NODE_MAINTENANCE,    "node-maintenance",    true)                    \
 	X(SERVICE_MAINTENANCE, "service-maintenance", true)                    \
 	X(OUT_OF_TRAFFIC,      "out-of-traffic",      true)                    \

@@ -1,0 +1,120 @@
+/* Tells the cluster of this agent's faults; see trouble.h. */
+#include <stdio.h>
+
+#include "common/base/entropy.h"
+#include "common/daemon/relay.h"
+#include "common/metrics/status_pages.h"
+#include "common/model/status_faults.h"
+#include "trouble.h"
+
+#define LOOK_S		 2.0
+#define PLANNED_PATIENCE SECONDS(15)
+
+/* Returns whether restarts, upgrades and migrations cause it for a moment. */
+static bool
+may_be_planned(enum status_fault_kind kind)
+{
+	return (kind == FAULT_MISSING || kind == FAULT_HANGS ||
+		kind == FAULT_STARTS || kind == FAULT_RELEASES ||
+		kind == FAULT_MOVE_HOLDS);
+}
+
+/* Every agent that sees a clone raises that condition, and so do the servers.
+ * No daemon raises the faults that the pages themselves show. */
+static bool
+is_known_to_servers(const struct trouble *t, const struct status_fault *fault)
+{
+	enum status_fault_kind kind = status_fault_kind(fault);
+
+	if (kind == FAULT_CLONED)
+		return (true);
+	return (t->lan->daemon->config->is_server && relay_carries(fault) &&
+		!may_be_planned(kind) && kind != FAULT_REFUSED);
+}
+
+static void
+kind_put(struct buf *out, struct slice kind)
+{
+	if (out->size + 1 + kind.size <= TROUBLE_TAG_BYTES_MAX)
+		buf_printf(
+		    out, "%s%.*s", out->size > 0 ? "," : "", SLICE_ARGS(kind));
+}
+
+/* The faults come sorted by kind, the gravest first. */
+static void
+kinds_put(struct trouble *t, struct instant now, struct buf *out)
+{
+	bool is_overdue =
+	    instant_since(now, t->calm_at).ns >= PLANNED_PATIENCE.ns;
+	bool is_calm = true;
+	struct agent_status s = { 0 };
+	struct arena arena = { 0 };
+
+	status_add_daemons(&s, &arena, t->lan->daemon->run_dir);
+	for (size_t i = 0; i < s.faults.count; i++) {
+		const struct status_fault *fault = &s.faults.items[i];
+		bool is_planned = may_be_planned(status_fault_kind(fault));
+
+		is_calm &= !is_planned;
+		if ((i == 0 || !slice_equal(fault->kind, fault[-1].kind)) &&
+		    (!is_planned || is_overdue) &&
+		    !is_known_to_servers(t, fault))
+			kind_put(out, fault->kind);
+	}
+	if (is_calm)
+		t->calm_at = now;
+	arena_deinit(&arena);
+}
+
+static size_t
+carriers_count(const struct pool *lan)
+{
+	struct gossip_member *members;
+	struct arena arena = { 0 };
+	size_t count, carriers = 0;
+	struct slice kinds;
+
+	gossip_members(lan->core, &arena, &members, &count);
+	for (size_t i = 0; i < count; i++)
+		carriers +=
+		    members[i].status == MEMBER_ALIVE &&
+		    gossip_meta_tag(members[i].meta, TROUBLE_TAG, &kinds);
+	arena_deinit(&arena);
+	return (carriers);
+}
+
+static void
+on_timer(struct ev_loop *loop, ev_timer *w, int events)
+{
+	struct trouble *t = w->data;
+	struct pool *lan = t->lan;
+	struct herald_facts facts = { .now = instant_now(),
+		.members = gossip_member_count(lan->core) };
+	struct buf kinds = { 0 };
+
+	(void)loop;
+	(void)events;
+	if (lan->is_leaving || daemon_is_draining(lan->daemon))
+		return;
+	kinds_put(t, facts.now, &kinds);
+	facts.wanted = slice_of_text(buf_text(&kinds));
+	if (herald_counts(&t->herald, &facts))
+		facts.carriers = carriers_count(lan);
+	if (herald_step(&t->herald, &facts)) {
+		snprintf(lan->told.faults, sizeof(lan->told.faults), "%s",
+		    t->herald.tag);
+		pool_announce(lan);
+	}
+	buf_deinit(&kinds);
+}
+
+void
+trouble_start(struct trouble *t, struct pool *lan)
+{
+	*t = (struct trouble){ .lan = lan,
+		.herald.random = entropy_word(),
+		.calm_at = instant_now() };
+	ev_timer_init(&t->timer, on_timer, LOOK_S, LOOK_S);
+	t->timer.data = t;
+	ev_timer_start(lan->daemon->loop, &t->timer);
+}

@@ -1,0 +1,196 @@
+#!/usr/bin/env python3
+"""An agent that cannot sync, save or run checks says so, and the servers name it."""
+
+import contextlib
+import json
+import os
+import signal
+import socket
+import subprocess
+import time
+from pathlib import Path
+
+import acls
+from acls import MASTER, manage
+from agents import OURS, table, wait_for
+from conditions import command, found, until
+from federation import contains, same
+from fixture import run_cases
+
+NODE = 'node "c1" { policy = "write" } service_prefix "" { policy = "read" }'
+BEAT = {"CheckID": "beat", "TTL": "1h", "Status": "passing"}
+
+
+def is_content(*agents):
+    for agent in agents:
+        wait_for(f"{agent.name} is content", lambda a=agent: command(a).returncode == 0, 90, 0.5)
+
+
+def pair(f):
+    """Returns a server, a client with a token of its own, and that token and its policy."""
+    server = f.server("ours", "s1", "dc1", **acls.settings())
+    acls.expect("ok", server, MASTER, "kv/ready", "PUT", 1)
+    policy = acls.policy(server, "c1", NODE)
+    token = acls.token(server, policy)
+    client = f.client("ours", "c1", "dc1", **acls.settings({"agent": token["SecretID"]}))
+    service = {"Name": "web", "Check": BEAT}
+    acls.expect("ok", client, MASTER, "agent/service/register", "PUT", service)
+    is_content(client, server)
+    return server, client, token, policy
+
+
+def why(agent, name):
+    words = [OURS, "why", f"-http-addr={agent.host}:8500", f"-token={MASTER}", "-format=json", name]
+    report = json.loads(subprocess.run(words, capture_output=True).stdout)
+    return [one["Text"] for one in report["Findings"] if one["Cause"] == "node-in-trouble"]
+
+
+def token_is_deleted(f):
+    """an idle client notices that its token is gone, and status and why at the server name it"""
+    server, client, token, policy = pair(f)
+    same(why(server, "web"), [])
+    manage(server, "DELETE", "acl/token/" + token["AccessorID"])
+    began = time.monotonic()
+    until(server, "node-in-trouble", "c1 reports faults: duty-fails")
+    print(f"# the server has named the client after {time.monotonic() - began:.0f} s")
+    until(client, "duty-fails", "c1 .*reaching the servers: .*agent token.*: ACL not found")
+    contains(why(server, "web")[0], "The agent of c1 reports faults (duty-fails), so what the")
+    contains(why(server, "other")[0], "it may have an instance that the catalog lacks")
+
+    rules = 'agent_prefix "" { policy = "read" } operator = "read"'
+    blind = acls.token(server, acls.policy(server, "blind", rules))["SecretID"]
+    done = command(server, token=blind)
+    same((done.returncode, "c1 reports" in done.stdout), (2, False))
+    contains(done.stdout, "Some nodes that report faults are not shown")
+
+    acls.token(server, policy, SecretID=token["SecretID"])
+    is_content(client, server)
+
+
+def node_is_refused(f):
+    """an agent whose token lacks node:write says that it cannot register its node"""
+    server = f.server("ours", "s1", "dc1", **acls.settings())
+    acls.expect("ok", server, MASTER, "kv/ready", "PUT", 1)
+    policy = acls.policy(server, "c1", "")
+    secret = acls.token(server, policy)["SecretID"]
+    client = f.client("ours", "c1", "dc1", **acls.settings({"agent": secret}))
+    until(client, "duty-fails", ".*the agent cannot register its node: .*node:write.*")
+    until(server, "node-in-trouble", "c1 reports faults: duty-fails")
+    manage(server, "PUT", "acl/policy/" + policy["ID"], {"Name": "c1", "Rules": NODE})
+    is_content(client, server)
+
+
+def service_is_refused(f):
+    """a refused service is named with the missing right, but only at its own agent"""
+    server, client, _, _ = pair(f)
+    rules = 'service "secret" { policy = "write" }'
+    policy = acls.policy(server, "secret", rules)
+    secret = acls.token(server, policy)["SecretID"]
+    service = {"Name": "secret", "Check": BEAT}
+    acls.expect("ok", server, secret, "agent/service/register", "PUT", service)
+    manage(server, "PUT", "acl/policy/" + policy["ID"], {"Name": "secret", "Rules": ""})
+    manage(server, "PUT", "agent/check/fail/beat")
+    until(server, "registration-refused", 's1 .*: check "beat": Permission denied.*service:write.*')
+    same(command(client, token=MASTER).returncode, 0)
+
+    manage(server, "PUT", "acl/policy/" + policy["ID"], {"Name": "secret", "Rules": rules})
+    is_content(server)
+    same(manage(server, "GET", "health/checks/secret")[0]["Status"], "critical")
+
+
+def service_of_a_file_is_refused(f):
+    """a client's refused service makes status fail at the server, but not at other clients"""
+    server, other, _, _ = pair(f)
+    client = f.client("ours", "c2", "dc1", service={"name": "plain"}, **acls.settings())
+    until(client, "registration-refused", 'c2 .*: service "plain": .*service:write.*')
+    until(server, "node-in-trouble", "c2 reports faults: registration-refused")
+    assert "plain" not in command(server).stdout
+    same(command(other).returncode, 0)
+
+
+def servers_hang(f):
+    """an idle client notices that its calls get no answer"""
+    server, client, _, _ = pair(f)
+    with stopped(server.process.pid, server.daemon("raftd")):
+        until(client, "duty-fails", ".*reaching the servers: .*")
+    is_content(client)
+
+
+def disk_refuses(f):
+    """a folder that takes no files is a fault until it does, without further registrations"""
+    server = f.server("ours", "s1", "dc1")
+    is_content(server)
+    (folder,) = Path(f.folder).rglob("services")
+    folder.chmod(0o500)
+    contains(server.error("PUT", "agent/service/register", '{"Name": "web"}'), "cannot save it")
+    until(server, "duty-fails", ".*saving services and checks: .*: Permission denied")
+    folder.chmod(0o700)
+    is_content(server)
+    same(list(folder.iterdir()), [])
+
+
+@contextlib.contextmanager
+def stopped(*pids):
+    for pid in pids:
+        os.kill(pid, signal.SIGSTOP)
+    try:
+        yield
+    finally:
+        for pid in pids:
+            with contextlib.suppress(ProcessLookupError):
+                os.kill(pid, signal.SIGCONT)
+
+
+def with_probe(f):
+    server = f.server("ours", "s1", "dc1")
+    check = {"Name": "port", "TCP": f"{server.host}:8500", "Interval": "1s", "Timeout": "1s"}
+    server.call("PUT", "agent/check/register", check)
+    acls.soon(lambda: server.call("GET", "agent/checks")["port"]["Status"], "passing")
+    return server
+
+
+def prober_dies(f):
+    """a prober that keeps dying is a fault"""
+    server = with_probe(f)
+    family = socket.AF_INET6 if ":" in server.address else socket.AF_INET
+    with socket.create_server((server.address, 8999), family=family):
+        check = {"Name": "mute", "HTTP": f"http://{server.host}:8999", "Interval": "1s"}
+        server.call("PUT", "agent/check/register", check)
+
+        def kill_and_look():
+            pids = [p for p in server.pids() if table().get(p, (0, ""))[1] == "healthd-prober"]
+            server.send_signal(signal.SIGKILL, pids)
+            return found(server, "duty-fails")
+
+        contains(wait_for("the fault", kill_and_look, 90, 0.5)[0], "healthd-prober keeps dying")
+    is_content(server)
+
+
+def prober_hangs(f):
+    """a prober that hangs is a fault"""
+    server = with_probe(f)
+    with stopped(wait_for("the prober", lambda: server.daemon("healthd-prober"))):
+        until(server, "duty-fails", ".*running checks: healthd-prober gives no result in time")
+    is_content(server)
+
+
+def daemon_hangs(f):
+    """the server names a client whose dnsd hangs"""
+    server, client, _, _ = pair(f)
+    with stopped(client.process.pid, client.daemon("dnsd")):
+        until(server, "node-in-trouble", "c1 reports faults: daemon-hangs")
+    is_content(server)
+
+
+if __name__ == "__main__":
+    run_cases(
+        token_is_deleted,
+        node_is_refused,
+        service_is_refused,
+        service_of_a_file_is_refused,
+        servers_hang,
+        disk_refuses,
+        prober_dies,
+        prober_hangs,
+        daemon_hangs,
+    )
