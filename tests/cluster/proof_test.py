@@ -4,7 +4,7 @@
 import errno
 import json
 
-from agents import wait_for
+from agents import need_real, wait_for
 from conditions import command, until
 from disks import Sync
 from fixture import run_cases
@@ -109,6 +109,34 @@ def few_entries(f):
     assert last_index(a) == first + 2
 
 
+def with_consul(f):
+    """Consul stores the empty entry, and as the leader its lack of evidence is no fault"""
+    need_real()
+    a, b = (f.server("ours", name, "dc1", 3, **QUIET) for name in "ab")
+    real = f.server("real", "c", "dc1", 3, **QUIET)
+
+    def leader():
+        return (a.get("/v1/status/leader") or "").removesuffix(":8300")
+
+    wait_for("a write", lambda: a.put("/v1/kv/first"), 60)
+    if leader() == real.host:
+        real.kill()
+        wait_for("our leader", lambda: leader() in (a.host, b.host), 60)
+        real.start()
+    content(a)
+    first = last_index(a)
+    wait_for("an entry", lambda: command(a) and last_index(real) > first, 40, 0.5)
+    content(a)
+    hand_over = (
+        "/v1/operator/raft/transfer-leader?id=" + real.get("/v1/agent/self")["Config"]["NodeID"]
+    )
+    wait_for(
+        "Consul's lead", lambda: leader() == real.host or a.ask("POST", hand_over).status == 200, 60
+    )
+    content(a)
+    assert "1 too old to report" in command(a).stdout
+
+
 if __name__ == "__main__":
     run_cases(
         lone_hanging,
@@ -117,4 +145,5 @@ if __name__ == "__main__":
         followers_hanging,
         missing_evidence,
         few_entries,
+        with_consul,
     )
