@@ -1,11 +1,9 @@
 /* The leader's evidence that writes work; see proof.h. */
 #include "common/metrics/condition.h"
 #include "raftd.h"
-#include "report.h"
 
 #define RENEW_AFTER SECONDS(10) /* evidence of this age is renewed if asked */
 #define RECENT	    SECONDS(15) /* evidence of this age no longer counts */
-#define WAIT_MAX    SECONDS(3)
 #define RETRY_AFTER SECONDS(5)	/* a failed write, if nobody else writes */
 #define PATIENCE    SECONDS(10) /* for a commit */
 
@@ -122,6 +120,13 @@ commit_judge(struct raftd *d)
 			: "too few of the other voters store its entries");
 }
 
+void
+proof_follow(struct raftd *d)
+{
+	term_follow(&d->proof, &d->raft);
+	commit_judge(d);
+}
+
 /* --- Causing evidence. --- */
 
 /* The evidence is old, or the last write has failed. */
@@ -138,28 +143,29 @@ needs_barrier(const struct raftd *d)
 		    !is_within(p->commit.reached_at, RENEW_AFTER)));
 }
 
-static void
-barrier_append(struct raftd *d)
+bool
+proof_take_barrier(struct raftd *d)
 {
-	const struct proposal barrier = { .is_barrier = true };
+	struct proof *p = &d->proof;
+	bool retries = d->write_failure.size > 0 &&
+		       !is_within(p->commit.owed_since, RETRY_AFTER);
 
-	d->proof.barrier_at = instant_now();
-	raftd_step(d, &(struct event){ .kind = RAFT_PROPOSE,
-			  .as.propose = { &barrier, 1 } });
-	term_follow(&d->proof, &d->raft);
+	if ((p->waiting_count == 0 && !retries) || !needs_barrier(d))
+		return (false);
+	p->barrier_at = instant_now();
+	return (true);
 }
 
 static bool
 is_awaited(const struct pursuit *p)
 {
 	return (p->owed != 0 && !p->is_failing &&
-		is_within(p->owed_since, WAIT_MAX) &&
+		is_within(p->owed_since, PROOF_WAIT) &&
 		!is_within(p->reached_at, RENEW_AFTER));
 }
 
-/* Is evidence on its way that a caller should wait for? */
-static bool
-is_on_its_way(const struct raftd *d)
+bool
+proof_is_on_its_way(const struct raftd *d)
 {
 	const struct proof *p = &d->proof;
 
@@ -171,76 +177,7 @@ is_on_its_way(const struct raftd *d)
 	return (is_awaited(&p->commit));
 }
 
-/* --- Callers. --- */
-
-static void
-answer(struct raftd *d, struct call *call)
-{
-	struct buf body = { 0 };
-
-	call->on_cancel = NULL;
-	report_put(d, false, &body);
-	call_answer_bytes(call, buf_slice(&body));
-	buf_deinit(&body);
-}
-
-static void
-on_cancel(struct call *call)
-{
-	struct proof *p = call->keeper;
-
-	for (size_t i = 0; i < p->waiting_count; i++)
-		if (p->waiting[i] == call)
-			p->waiting[i] = p->waiting[--p->waiting_count];
-}
-
-static void
-on_timer(struct ev_loop *loop, ev_timer *w, int events)
-{
-	(void)loop;
-	(void)events;
-	daemon_turn_again(w->data);
-}
-
-void
-on_prove(struct daemon *daemon, struct call *call, const void *request)
-{
-	struct raftd *d = daemon->state;
-	struct proof *p = &d->proof;
-
-	(void)request;
-	if (p->term == 0 || p->waiting_count == PROOF_WAITING_MAX) {
-		answer(d, call);
-		return;
-	}
-	call->keeper = p;
-	call->on_cancel = on_cancel;
-	p->waiting[p->waiting_count++] = call;
-	if (ev_is_active(&p->timer))
-		return;
-	ev_timer_init(&p->timer, on_timer, duration_seconds(WAIT_MAX), 0);
-	p->timer.data = daemon;
-	ev_timer_start(daemon->loop, &p->timer);
-}
-
-void
-proof_turn(struct raftd *d)
-{
-	struct proof *p = &d->proof;
-	bool retries;
-
-	term_follow(p, &d->raft);
-	retries = d->write_failure.size > 0 &&
-		  !is_within(p->commit.owed_since, RETRY_AFTER);
-	if ((p->waiting_count > 0 || retries) && needs_barrier(d))
-		barrier_append(d);
-	commit_judge(d);
-	if (ev_is_active(&p->timer) && is_on_its_way(d))
-		return;
-	ev_timer_stop(d->daemon->loop, &p->timer);
-	while (p->waiting_count > 0)
-		answer(d, p->waiting[--p->waiting_count]);
-}
+/* --- Telling. --- */
 
 bool
 proof_tell(const struct raftd *d, struct status_server *servers, size_t count,
@@ -261,7 +198,8 @@ proof_tell(const struct raftd *d, struct status_server *servers, size_t count,
 	*proof = (struct status_proof){
 		.has_committed = is_within(p->commit.reached_at, RECENT) &&
 				 d->write_failure.size == 0,
-		.is_due = p->term == 0 || needs_barrier(d) || is_on_its_way(d),
+		.is_due =
+		    p->term == 0 || needs_barrier(d) || proof_is_on_its_way(d),
 	};
 	return (true);
 }

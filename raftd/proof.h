@@ -21,6 +21,7 @@
 #include "raftd/core/raft.h"
 
 #define PROOF_WAITING_MAX 64
+#define PROOF_WAIT	  SECONDS(3)
 
 struct raftd;
 
@@ -45,12 +46,22 @@ struct proof {
 	ev_timer timer; /* runs while they may still wait */
 };
 
-/* Raft.Prove. Answers with the report of report.h, without causes. */
-void on_prove(struct daemon *, struct call *, const void *);
-void proof_turn(struct raftd *);
+/* Note how far the log is committed and stored, and judge writes-fail. */
+void proof_follow(struct raftd *);
+/* Returns true, once, if a barrier must be appended now. */
+bool proof_take_barrier(struct raftd *);
+/* Is evidence on its way that a caller should wait for? */
+bool proof_is_on_its_way(const struct raftd *);
 /* Set the evidence, and that of each voter among these servers. Returns false
  * if this server does not lead. */
 bool proof_tell(const struct raftd *, struct status_server *, size_t count,
     struct status_proof *);
+
+/* --- proof_calls.c --- */
+
+/* Raft.Prove. Answers with the report of report.h, without causes. */
+void on_prove(struct daemon *, struct call *, const void *);
+/* Answer the calls that need not wait any longer. */
+void proof_calls_answer(struct raftd *);
 
 #endif

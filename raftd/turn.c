@@ -295,6 +295,20 @@ use_fitness(struct raftd *d)
 }
 
 static void
+use_proof(struct raftd *d)
+{
+	const struct proposal barrier = { .is_barrier = true };
+
+	proof_follow(d);
+	if (proof_take_barrier(d)) {
+		raftd_step(d, &(struct event){ .kind = RAFT_PROPOSE,
+				  .as.propose = { &barrier, 1 } });
+		proof_follow(d);
+	}
+	proof_calls_answer(d);
+}
+
+static void
 set_timer(struct raftd *d)
 {
 	struct instant due = raft_deadline(&d->raft);
@@ -343,7 +357,7 @@ raftd_turn(struct daemon *daemon)
 	feed_push(d);
 	use_fitness(d);
 	raft_metrics_turn(&d->metrics, &d->raft, d->feed.sent_index);
-	proof_turn(d);
+	use_proof(d);
 	alarms_turn(d);
 	report_turn(d);
 	snapshot_restore_turn(d);

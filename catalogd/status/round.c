@@ -450,6 +450,7 @@ on_proof(void *arg, const struct answer *answer)
 		arena_copy(&r->arena, answer->body), &r->arena,
 		&report) == ERR_OK &&
 	    report.proof != NULL) {
+		one->row.index = report.stats.last_index;
 		one->report.proof = report.proof;
 		one->report.servers = report.servers;
 	}

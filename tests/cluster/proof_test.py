@@ -3,11 +3,14 @@
 
 import errno
 import json
+from pathlib import Path
 
+import network
 from agents import need_real, wait_for
 from conditions import command, until
-from disks import Sync
+from disks import Sync, fill
 from fixture import run_cases
+from tap import Skip
 
 QUIET = {"disable_coordinates": True, "autopilot": {"cleanup_dead_servers": False}}
 STORING = " fails at a duty: storing the Raft log and votes: "
@@ -58,6 +61,25 @@ def lone_failing(f):
     a = lone_server(f, lambda sync: sync.delay(-errno.ENOSPC), ".+")
     a.sync.mend()
     content(a)
+
+
+def lone_full(f):
+    """a lone server with a full disk says that writes fail, and recovers while nobody asks"""
+    if network.can_unshare():
+        raise Skip(network.can_unshare())
+    data = Path(f.folder, "a")
+    data.mkdir()
+    network.run("mount", "-t", "tmpfs", "-o", "size=8m,mode=755", "none", str(data))
+    try:
+        (a,) = cluster(f, "a")
+        make_room = fill(data)
+        wait_for("a refusal", lambda: a.ask("PUT", "/v1/kv/refused").status == 500, 60)
+        until(a, "writes-fail", "a leads, but cannot commit writes: .*full.*")
+        make_room()
+        a.wait_for_log("Condition cleared: kind=writes-fail")
+        content(a)
+    finally:
+        network.run("umount", "--lazy", str(data))
 
 
 def follower_failing(f):
@@ -141,6 +163,7 @@ if __name__ == "__main__":
     run_cases(
         lone_hanging,
         lone_failing,
+        lone_full,
         follower_failing,
         followers_hanging,
         missing_evidence,
