@@ -1,6 +1,7 @@
 /* `maint`: maintenance mode of the node or of a service, and instances that are
  * out of traffic; set or shown. */
 #include "common/model/api_types.h"
+#include "proconsul/lib/client_servers.h"
 #include "proconsul/lib/doc.h"
 #include "proconsul/lib/url.h"
 
@@ -332,10 +333,10 @@ maint_work(struct run *run, const void *options)
 		return (say_error("-datacenter requires -node"));
 	if (!run_connect(run, &o->client))
 		return (1);
-	if (o->node != NULL || o->client.datacenter != NULL)
-		return (
-		    sets ? node_set(run, o) : withdrawals_show(run, o->node));
-	return (sets ? maint_set(run, o) : maint_show(run));
+	if (o->node == NULL && o->client.datacenter == NULL)
+		return (sets ? maint_set(run, o) : maint_show(run));
+	client_allow_others(run->client, &o->client);
+	return (sets ? node_set(run, o) : withdrawals_show(run, o->node));
 }
 
 static const struct command_spec spec = {

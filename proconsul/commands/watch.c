@@ -8,6 +8,7 @@
 #include "changes.h"
 #include "common/ipc/pace.h"
 #include "common/model/api_types.h"
+#include "proconsul/lib/client_servers.h"
 #include "proconsul/lib/command.h"
 #include "proconsul/lib/handler.h"
 #include "proconsul/lib/signals.h"
@@ -302,6 +303,7 @@ watch_work(struct run *run, const void *options)
 	/* Consul prints the reason alone here. */
 	if ((run->client = client_new(&o->client, &run->why)) == NULL)
 		return (say_error("%s", buf_text(&run->why)));
+	client_allow_others(run->client, &o->client);
 	request_init(&self, &run->arena, "GET",
 	    run_today(run, TODAY_watch_start) ? "/v1/status/leader"
 					      : "/v1/agent/self");

@@ -5,6 +5,7 @@
 #include "common/base/file.h"
 #include "init.h"
 #include "proconsul/acl/setup.h"
+#include "proconsul/lib/client_servers.h"
 #include "proconsul/lib/files.h"
 
 /* Agents read files by name, so these override the package's proconsul.hcl,
@@ -404,6 +405,19 @@ contact_recall(const struct init *init)
 	return (machines_first_server(init));
 }
 
+static const char *
+servers_text(const struct init *init)
+{
+	struct buf text = { 0 };
+
+	for (const struct machine *m = init->machines; m != NULL; m = m->next)
+		if (machine_is_server(m))
+			buf_printf(&text, "%s%s:" INIT_HTTPS_PORT,
+			    text.size > 0 ? " " : "",
+			    machine_host(init->run, m));
+	return (run_keep(init->run, &text));
+}
+
 /* Unlike a token file, CONSUL_HTTP_TOKEN gives way to -token. */
 static int
 env_plan(struct init *init)
@@ -418,14 +432,15 @@ env_plan(struct init *init)
 	    arena_printf(&init->run->arena,
 		REPLACED
 		"export CONSUL_HTTP_ADDR=\"https://%s:" INIT_HTTPS_PORT "\"\n"
+		"export " SERVERS_VARIABLE "=\"%s\"\n"
 		"export CONSUL_CACERT=\"%s/" INIT_CA ".pem\"\n"
 		"export CONSUL_CLIENT_CERT=\"%s/" INIT_CLI ".pem\"\n"
 		"export CONSUL_CLIENT_KEY=\"%s/" INIT_CLI "-key.pem\"\n"
 		"export CONSUL_HTTP_TOKEN=\"$(cat \"%s/" INIT_MANAGEMENT
 		"\")\"\n"
 		"unset CONSUL_HTTP_TOKEN_FILE\n",
-		machine_host(init->run, init->contact), root, root, root,
-		root)));
+		machine_host(init->run, init->contact), servers_text(init),
+		root, root, root, root)));
 }
 
 static int

@@ -3,7 +3,8 @@
  * command that asks once and the one (lock) that does three things at a time.
  *
  * client_target.c finds the agent to ask, client_error.c words failures as
- * Consul does, and client_redirect.c judges redirects.
+ * Consul does, client_redirect.c judges redirects, and client_servers.c moves
+ * on to another server.
  */
 #include <assert.h>
 #include <errno.h>
@@ -263,6 +264,7 @@ on_header(char *data, size_t one, size_t size, void *arg)
 	char digits[24] = "";
 
 	(void)one;
+	client_settle(call->client);
 	if (index.size > 0 && index.size < sizeof(digits)) {
 		memcpy(digits, index.data, index.size);
 		call->index = strtoull(digits, NULL, 10);
@@ -369,6 +371,8 @@ set_target(struct call *call)
 	/* Without this, curl sends "/v1/kv/." as "/v1/kv/", which means every
 	 * key. */
 	set(call->easy, CURLOPT_PATH_AS_IS, 1L);
+	set(call->easy, CURLOPT_CONNECTTIMEOUT_MS,
+	    client_connect_ms(call->client));
 	call_use_tls(call);
 	buf_deinit(&url);
 }
@@ -538,8 +542,10 @@ collect(struct client *c)
 		c->curl->easy_getinfo(
 		    message->easy_handle, CURLINFO_PRIVATE, &call);
 		call->result = message->data.result;
-		if (call->repeats_left > 0 &&
-		    is_broken_connection(call->result))
+		if (call_move_on(call))
+			call_follow(call);
+		else if (call->repeats_left > 0 &&
+			 is_broken_connection(call->result))
 			call_pause(call);
 		else if (call->result == CURLE_OK && call_redirect(call))
 			call_follow(call);

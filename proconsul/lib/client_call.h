@@ -10,8 +10,17 @@
 #include "client_target.h"
 #include "curl_library.h"
 
+/* The servers that a client may still try (client_servers.h). */
+struct other_servers {
+	bool is_allowed;
+	const char **hosts; /* in the target's arena */
+	size_t count;
+	bool has_moved; /* to a server that has not answered yet */
+};
+
 struct client {
 	struct client_target target;
+	struct other_servers others;
 	const struct curl_library *curl; /* lent for good */
 	CURLM *multi;			 /* owned */
 	struct duration timeout;	 /* zero: none */
@@ -65,6 +74,13 @@ void call_use_tls(struct call *);
 /* Take the new place from an answer that is a redirect. Returns true if the
  * call is to be sent there. */
 bool call_redirect(struct call *);
+/* Take the next server if a call has ended without reaching its own. Returns
+ * true if the call is to be sent there. */
+bool call_move_on(struct call *);
+/* Stay with the server that has begun to answer. */
+void client_settle(struct client *);
+/* Returns the time that a connection may take; 0 for libcurl's default. */
+long client_connect_ms(const struct client *);
 void call_name(struct call *);
 /* Why a call that is done has failed, in the words of Go's net/http. */
 void call_put_why(const struct call *, struct buf *);

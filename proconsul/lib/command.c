@@ -4,6 +4,7 @@
 #include <stdarg.h>
 #include <stdlib.h>
 
+#include "client_servers.h"
 #include "command.h"
 #include "common/base/advice.h"
 #include "common/codec/newer.h"
@@ -109,6 +110,8 @@ run_connect(struct run *run, const struct client_options *options)
 		    run->spec->connect_error != NULL
 			? run->spec->connect_error
 			: "Error connecting to Consul agent");
+	else if (command_suits_any_server(run->spec->usage))
+		client_allow_others(run->client, options);
 	return (run->client != NULL);
 }
 

@@ -446,9 +446,11 @@ class Story:
         self.init_until_done("-client=" + self.named("c2"), "-server=" + self.named("s4"))
         files = self.folder.files()
         for name, text in before.items():
-            assert files[name] == text or re.search(r"record|json|peers|tokens\.hcl", name), name
+            assert files[name] == text or re.search(r"record|env|json|peers|tokens\.hcl", name)
         assert tokens.items() <= self.folder.tokens().items()
         assert b"bootstrap_expect = 4" in files["s1/proconsul.peers.hcl"]
+        hosts = (network.host(self.net.address(n)) + ":8501" for n in (1, 2, 3, 6))
+        assert f'PROCONSUL_HTTP_SERVERS="{" ".join(hosts)}"'.encode() in files["admin/env"]
         assert b"# s4" in files["c1/proconsul.peers.hcl"]
         assert not self.gone & self.accessors()
         for name in "c2", "s4":
@@ -495,6 +497,8 @@ class Story:
         self.init_until_done("-remove=c3")
         assert os.listdir(folder.path / "c3") == ["mine.hcl"]
         self.machines["s1"].kill()
+        said = run("sh", "-ec", '. "$0/admin/env" && "$1" members', folder.path, PROGRAM)
+        assert f"The server {self.machines['s2'].host}:8501 answers instead." in said, said
         obstacle = folder.path / "admin/record.new"
         obstacle.mkdir()
         wait_for("a run", lambda: "Error writing" in folder.init("-remove=s1", status=1), 90, 4)

@@ -1,0 +1,171 @@
+/* Moves a client on to another server; see client_servers.h. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "client_call.h"
+#include "client_servers.h"
+#include "say.h"
+
+/* The time to connect and shake hands. The last server gets more, so that a
+ * slow network is no failure. */
+#define CONNECT_MS	2000L
+#define LAST_CONNECT_MS 10000L
+
+/* The first row that fits counts. A command without a row concerns one agent,
+ * as leave, reload and services register do. */
+/* clang-format off */
+static const struct {
+	const char *name;
+	bool suits_any;
+} commands[] = {
+	{ "acl recover",         false },
+	{ "acl set-agent-token", false },
+	{ "acl setup",           false },
+	{ "acl",                 true },
+	{ "catalog",             true },
+	{ "changes",             true },
+	{ "config",              true },
+	{ "connect ca",          true },
+	{ "connect expose",      true },
+	{ "event",               true },
+	{ "exec",                true },
+	{ "force-leave",         true },
+	{ "intention",           true },
+	{ "keyring",             true },
+	{ "kv",                  true },
+	{ "limit",               true },
+	{ "lock",                true },
+	{ "login",               true },
+	{ "logout",              true },
+	{ "members",             true },
+	{ "operator",            true },
+	{ "protect",             true },
+	{ "snapshot",            true },
+	{ "status",              true },
+	{ "top",                 true },
+	{ "watch",               true },
+	{ "why",                 true },
+};
+/* clang-format on */
+
+bool
+command_suits_any_server(const char *usage)
+{
+	for (size_t i = 0; i < sizeof(commands) / sizeof(*commands); i++) {
+		size_t size = strlen(commands[i].name);
+
+		if (strncmp(usage, commands[i].name, size) == 0 &&
+		    (usage[size] == ' ' || usage[size] == '\0'))
+			return (commands[i].suits_any);
+	}
+	return (false);
+}
+
+void
+client_allow_others(struct client *c, const struct client_options *o)
+{
+	const char *list = getenv(SERVERS_VARIABLE), **hosts;
+	struct arena *arena = &c->target.arena;
+	struct buf why = { 0 };
+	bool is_listed = false;
+	size_t count = 0;
+	char *rest;
+
+	if (list == NULL || c->target.unix_path != NULL ||
+	    (o->http_addr != NULL && *o->http_addr != '\0'))
+		return;
+	rest = arena_text(arena, slice_of_text(list));
+	hosts = arena_array(arena, strlen(list) / 2 + 1, sizeof(*hosts));
+	for (const char *host; (host = strsep(&rest, " ")) != NULL;) {
+		if (*host == '\0')
+			continue;
+		if (strcmp(host, c->target.host) == 0)
+			is_listed = true;
+		else if (client_host_check(host, &why) == ERR_OK)
+			hosts[count++] = host;
+		else
+			say_error("Warning: %s in " SERVERS_VARIABLE
+				  " is not HOST:PORT",
+			    host);
+	}
+	buf_deinit(&why);
+	if (is_listed && count > 0)
+		c->others = (struct other_servers){
+			.is_allowed = true, .hosts = hosts, .count = count
+		};
+}
+
+long
+client_connect_ms(const struct client *c)
+{
+	if (!c->others.is_allowed)
+		return (0);
+	return (c->others.count > 0 ? CONNECT_MS : LAST_CONNECT_MS);
+}
+
+void
+client_settle(struct client *c)
+{
+	if (c->others.has_moved)
+		say_error("The server %s answers instead.", c->target.host);
+	c->others.has_moved = false;
+	c->others.count = 0;
+}
+
+static bool
+has_sent(const struct call *call)
+{
+	long size = 0;
+
+	return (call->client->curl->easy_getinfo(
+		    call->easy, CURLINFO_REQUEST_SIZE, &size) != CURLE_OK ||
+		size > 0 || call->redirect_count > 0);
+}
+
+static bool
+is_unreached(const struct call *call)
+{
+	return ((call->result == CURLE_COULDNT_RESOLVE_HOST ||
+		    call->result == CURLE_COULDNT_CONNECT ||
+		    call->result == CURLE_OPERATION_TIMEDOUT ||
+		    call->result == CURLE_SSL_CONNECT_ERROR ||
+		    call->result == CURLE_PEER_FAILED_VERIFICATION) &&
+		!has_sent(call));
+}
+
+static void
+miss_tell(const struct call *call)
+{
+	struct buf why = { 0 };
+
+	call_put_why(call, &why);
+	buf_drop_front(&why, call->name.size + strlen(": "));
+	say_error("The server %s cannot be reached: %s", call->place.host,
+	    buf_text(&why));
+	buf_deinit(&why);
+}
+
+bool
+call_move_on(struct call *call)
+{
+	struct client *c = call->client;
+
+	if (!c->others.is_allowed)
+		return (false);
+	if (!is_unreached(call)) {
+		c->others.count = 0;
+		return (false);
+	}
+	/* Another call may have moved the client meanwhile. */
+	if (call->place.host == c->target.host) {
+		if (c->others.count == 0)
+			return (false);
+		miss_tell(call);
+		c->target.host = *c->others.hosts++;
+		c->others.count--;
+		c->others.has_moved = true;
+	}
+	call->place.host = c->target.host;
+	buf_reset(&call->why);
+	return (true);
+}
