@@ -1,6 +1,7 @@
 /*
  * `status`: status.c gets the facts, from the run directory or through the HTTP
- * API, and status_print.c shows them.
+ * API, status_print.c shows them, and status_advice.c says how to get those
+ * that are missing.
  */
 #ifndef PROCONSUL_STATUS_H
 #define PROCONSUL_STATUS_H
@@ -22,6 +23,8 @@ bool status_find(struct run *, const struct client_options *,
     const char *run_dir, struct agent_status *);
 /* Returns a text of another agent without control characters; "-" if empty. */
 struct slice status_safe(struct arena *, struct slice);
+/* Returns what to try, given the texts that say what is unknown. */
+const char *status_advice(const struct slice_list *unknown);
 void status_print(struct arena *, const struct agent_status *);
 /* For a command that has failed for lack of a leader: add the cause to
  * run->why, if the agent tells it. */

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 
 #include "common/base/utf8.h"
+#include "common/model/status_faults.h"
 #include "proconsul/lib/table.h"
 #include "status.h"
 
@@ -122,13 +123,15 @@ verdict_print(const struct agent_status *s)
 {
 	size_t faults = s->faults.count, warnings = s->warnings.count;
 
-	if (faults + warnings + s->unknown.count == 0 &&
-	    (s->services == NULL || s->services->down == 0))
-		fputs("All is well", stdout);
-	else if (faults == 0)
-		fputs("No fault found", stdout);
-	else
+	if (faults > 0)
 		printf("%zu fault%s", faults, plural(faults));
+	else if (s->unknown.count > 0)
+		fputs("Cannot tell whether the cluster is well", stdout);
+	else if (warnings == 0 &&
+		 (s->services == NULL || s->services->down == 0))
+		fputs("All is well", stdout);
+	else
+		fputs("No fault found", stdout);
 	if (warnings > 0)
 		printf(", %zu warning%s", warnings, plural(warnings));
 	putchar('.');
@@ -150,13 +153,19 @@ services_print(struct arena *arena, const struct status_services *all)
 		printf(" and %" PRIu64 " more", all->down - all->names.count);
 }
 
-/* Print the last line: the verdict, and what it rests on. */
 static void
-summary_print(struct arena *arena, const struct agent_status *s)
+coverage_print(struct arena *arena, const struct agent_status *s)
 {
-	verdict_print(s);
-	printf(" Covered: %s",
-	    s->daemons.count > 0 ? "this agent" : "only the leader");
+	bool knows_leader =
+	    s->leader.size > 0 || status_count(s, FAULT_NO_LEADER) > 0;
+
+	if (s->daemons.count + s->servers.count == 0 && !knows_leader) {
+		fputs(" Nothing was covered.", stdout);
+		return;
+	}
+	printf(" Covered: %s", s->daemons.count > 0
+				   ? "this agent"
+				   : "only whether there is a leader");
 	if (s->servers.count > 0)
 		printf("; %zu server%s", s->servers.count,
 		    plural(s->servers.count));
@@ -170,7 +179,20 @@ summary_print(struct arena *arena, const struct agent_status *s)
 		fputs("; ", stdout);
 		services_print(arena, s->services);
 	}
-	puts(s->services != NULL ? "." : ". Services were not counted.");
+	fputs(
+	    s->services != NULL ? "." : ". Services were not counted.", stdout);
+}
+
+/* Print the last line: the verdict, what it rests on, and how to get what it
+ * lacks. A fault has its own advice, which comes first. */
+static void
+summary_print(struct arena *arena, const struct agent_status *s)
+{
+	verdict_print(s);
+	coverage_print(arena, s);
+	if (s->unknown.count > 0 && s->faults.count == 0)
+		printf(" %s", status_advice(&s->unknown));
+	putchar('\n');
 }
 
 static void
