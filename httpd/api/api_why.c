@@ -1,49 +1,19 @@
 /* /v1/internal/why/: facts for `proconsul why` (common/model/why_types.h). */
 #include "api.h"
-#include "common/metrics/status_pages.h"
+#include "common/metrics/why_pages.h"
 #include "common/model/dns_name.h"
 #include "common/model/why_types.h"
 #include "httpd/httpd.h"
 #include "render.h"
 
-static struct slice_list
-causes_of_proxies(const struct status_fault *all, size_t count, struct arena *a)
-{
-	struct slice_list causes = { arena_array(
-	    a, count, sizeof(all->cause)) };
-
-	for (size_t i = 0; i < count; i++)
-		if (slice_starts_with(all[i].kind, SLICE("proxy-")))
-			causes.items[causes.count++] = all[i].cause;
-	return (causes);
-}
-
-/* The view's note is the run directory. Anybody can find out whether dnsd
- * answers. */
+/* The view's note is the run directory. */
 static void
 render_agent(const struct view *view, const void *const *replies,
     struct arena *arena, struct response *out)
 {
 	struct why_agent agent = *(const struct why_agent *)replies[0];
-	struct agent_status status = { 0 };
 
-	status_add_daemons(&status, arena, arena_text(arena, view->note));
-	for (size_t i = 0; i < status.daemons.count; i++) {
-		const struct status_daemon *d = &status.daemons.items[i];
-
-		if (slice_is(d->name, "dnsd"))
-			agent.dnsd = d->state;
-		if (agent.sees_agent && slice_is(d->name, "healthd"))
-			agent.healthd = d->state;
-		if (agent.sees_agent && d->refused.size > 0)
-			agent.refused = d->refused;
-	}
-	if (agent.sees_agent) {
-		agent.rejections = causes_of_proxies(
-		    status.faults.items, status.faults.count, arena);
-		agent.omissions = causes_of_proxies(
-		    status.warnings.items, status.warnings.count, arena);
-	}
+	why_add_daemons(&agent, arena, arena_text(arena, view->note));
 	out->content = CONTENT_JSON;
 	json_from_type(&why_agent_type, &agent, &out->body);
 }

@@ -243,22 +243,6 @@ members_get(
 	return (run_get_type(run, &request, &api_members_type, out, &response));
 }
 
-/* Lend root the agent's token for DNS, which may read the nodes. Returns false
- * if there is none to lend. */
-static bool
-token_borrow(struct run *run)
-{
-	struct config *config = units_config(run);
-	bool has_token =
-	    config != NULL && config->keys.acl.tokens.dns.size > 0 &&
-	    client_set_token(run->client,
-		arena_text(&run->arena, config->keys.acl.tokens.dns),
-		&run->why) == ERR_OK;
-
-	config_free(config);
-	return (has_token);
-}
-
 static int
 members_show(struct run *run, const struct members_options *o)
 {
@@ -272,7 +256,7 @@ members_show(struct run *run, const struct members_options *o)
 		return (1);
 	has_partition = !o->is_detailed && run_today(run, TODAY_columns);
 	err = members_get(run, o, &members);
-	if (err == ERR_OK && members.list.count == 0 && token_borrow(run))
+	if (err == ERR_OK && members.list.count == 0 && units_lend_token(run))
 		err = members_get(run, o, &members);
 	if (err != ERR_OK)
 		return (run_fail(run, "Error retrieving members"));

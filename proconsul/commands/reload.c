@@ -95,7 +95,7 @@ unsynced_print(struct run *run)
 
 /* Root may signal the daemons of the units in place of asking. */
 static int
-reload_by_signal(void)
+reload_by_signal(struct run *run)
 {
 	char run_dir[] = "-run-dir=" UNITS_RUN_DIR;
 	char *argv[] = { run_dir, NULL };
@@ -105,6 +105,8 @@ reload_by_signal(void)
 	puts("Configuration reload triggered\n"
 	     "Without a token, only the log tells what has changed: "
 	     "journalctl -u 'proconsul-*'");
+	if (units_lend_token(run))
+		unsynced_print(run);
 	return (0);
 }
 
@@ -129,7 +131,7 @@ reload_refused(struct run *run)
 
 	if (config != NULL) {
 		config_free(config);
-		return (reload_by_signal());
+		return (reload_by_signal(run));
 	}
 	if (units_need_root(run))
 		buf_put_text(&run->why,
@@ -166,7 +168,7 @@ reload_work(struct run *run, const void *options)
 	if (!run_connect(run, &o->client))
 		return (1);
 	if (is_root_denied(run))
-		return (reload_by_signal());
+		return (reload_by_signal(run));
 	request_init(&request, &run->arena, "PUT", "/v1/agent/reload");
 	request_param(&request, "report", "");
 	err = client_ask_ok(run->client, &request, &response, &run->why);

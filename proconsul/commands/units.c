@@ -2,6 +2,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "common/codec/secret.h"
 #include "common/daemon/starting.h"
 #include "proconsul/audit/audit.h"
 #include "proconsul/launcher/accepted.h"
@@ -38,6 +39,25 @@ listens_here(const struct config *config)
 	return (false);
 }
 
+/* Returns the number of httpd's flags, or -1 unless httpd is ready. */
+static int
+arguments_read(struct run *run, char ***argv)
+{
+	struct daemon_process httpd;
+	struct buf ignored = { 0 };
+	int argc = -1;
+
+	*argv = arena_array(&run->arena, ARGUMENTS_MAX + 1, sizeof(**argv));
+	if (daemon_process_open(
+		&httpd, UNITS_RUN_DIR, DAEMON_httpd, &ignored) == ERR_OK &&
+	    !starting_is_under_way(UNITS_RUN_DIR, DAEMON_httpd))
+		argc = audit_arguments_read(
+		    &run->arena, httpd.pid, *argv, ARGUMENTS_MAX);
+	daemon_process_close(&httpd);
+	buf_deinit(&ignored);
+	return (argc);
+}
+
 /* Any user may listen on the port while httpd does not, and must not be sent a
  * token of the configuration. So httpd has to be ready, and to have the port.
  */
@@ -45,27 +65,57 @@ struct config *
 units_config(struct run *run)
 {
 	struct config *config = NULL;
-	struct daemon_process httpd;
 	struct buf ignored = { 0 };
 	char **argv;
-	int argc = -1;
+	int argc;
 
 	if (geteuid() != 0 || !is_anonymous_here(run))
 		return (NULL);
-	argv = arena_array(&run->arena, ARGUMENTS_MAX + 1, sizeof(*argv));
-	if (daemon_process_open(
-		&httpd, UNITS_RUN_DIR, DAEMON_httpd, &ignored) == ERR_OK &&
-	    !starting_is_under_way(UNITS_RUN_DIR, DAEMON_httpd))
-		argc = audit_arguments_read(
-		    &run->arena, httpd.pid, argv, ARGUMENTS_MAX);
-	daemon_process_close(&httpd);
-	if (argc >= 0)
+	if ((argc = arguments_read(run, &argv)) >= 0)
 		config = accepted_load(UNITS_RUN_DIR, argc, argv, &ignored);
 	buf_deinit(&ignored);
 	if (config != NULL && listens_here(config))
 		return (config);
 	config_free(config);
 	return (NULL);
+}
+
+bool
+units_lend_token(struct run *run)
+{
+	struct config *config = units_config(run);
+	bool has_token =
+	    config != NULL && config->keys.acl.tokens.dns.size > 0 &&
+	    client_set_token(run->client,
+		arena_text(&run->arena, config->keys.acl.tokens.dns),
+		&run->why) == ERR_OK;
+
+	config_free(config);
+	return (has_token);
+}
+
+/* Files that cannot be read count as changed, as they do for the reader. */
+bool
+units_compare_files(struct run *run, bool *have_changed)
+{
+	struct buf files = { 0 }, ignored = { 0 };
+	struct accepted a;
+	bool has_record;
+	char **argv;
+	int argc = arguments_read(run, &argv);
+
+	if (argc < 0)
+		return (false);
+	accepted_open(&a, UNITS_RUN_DIR, argc, argv);
+	has_record = a.has_files;
+	if (has_record)
+		*have_changed = config_copy(DAEMON_COUNT, argc, argv, &files,
+				    &ignored) != ERR_OK ||
+				!slice_equal(buf_slice(&files), a.files);
+	accepted_close(&a);
+	secret_wipe(&files);
+	buf_deinit(&ignored);
+	return (has_record);
 }
 
 bool

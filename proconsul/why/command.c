@@ -33,17 +33,10 @@ type_of(const struct why_options *o)
 /* The past and other names are asked for only if there is something to
  * explain. */
 static struct report
-report_get(struct run *run, struct facts *f, uint16_t type)
+name_examine(struct run *run, struct facts *f, uint16_t type)
 {
 	struct report r;
 
-	client_set_timeout(run->client, WHY_PATIENCE);
-	if (!why_get_agent(run, f)) {
-		why_note(run, f, "Could not get the agent's DNS settings");
-		return ((struct report){ .name = f->argument,
-		    .verdict = SLICE(VERDICT_UNKNOWN),
-		    .unknown = f->unknown });
-	}
 	facts_set_name(f, &run->arena, type);
 	why_get_rows(run, f);
 	why_get_local(run, f);
@@ -57,6 +50,35 @@ report_get(struct run *run, struct facts *f, uint16_t type)
 	why_get_floor(run, f);
 	why_get_past(run, f);
 	return (report_of(f, &run->arena));
+}
+
+static bool
+lacks_rights(const struct facts *f)
+{
+	return (f->has_rights &&
+		(!f->rights.sees_all_nodes || !f->rights.sees_all_services));
+}
+
+static struct report
+report_get(struct run *run, struct facts *f, uint16_t type)
+{
+	struct report r = { .name = f->argument,
+		.verdict = SLICE(VERDICT_UNKNOWN) };
+	bool needs_token;
+
+	client_set_timeout(run->client, WHY_PATIENCE);
+	if (why_get_agent(run, f)) {
+		why_get_as_root(run, f);
+		r = name_examine(run, f, type);
+		needs_token = r.unknown.count > 0 && lacks_rights(f);
+	} else {
+		needs_token = response_status_in(&run->why) == 403;
+		why_note(run, f, "Could not get the agent's DNS settings");
+		r.unknown = f->unknown;
+	}
+	if (needs_token)
+		why_advise_token(run, &r);
+	return (r);
 }
 
 /* Returns false after printing what is wrong. */

@@ -28,6 +28,14 @@ MUST_CHECK bool why_get_agent(struct run *, struct facts *);
  * nodes that report faults. */
 void why_get_local(struct run *, struct facts *);
 
+/* --- rights.c --- */
+
+/* If root asks the units without a token, complete the agent's settings, and
+ * let later requests read what DNS may read. */
+void why_get_as_root(struct run *, struct facts *);
+/* Add which token to give, and how, to what the report does not know. */
+void why_advise_token(struct run *, struct report *);
+
 /* --- catalog.c --- */
 
 void why_get_rows(struct run *, struct facts *);

@@ -121,6 +121,28 @@ class Walk:
         logged = self.shell("ssh root@app1 journalctl -u proconsul-httpd").stdout
         assert "Reloaded" in logged and "/v1/agent/reload" not in logged, logged
 
+    def explains_to_root(self):
+        def why(name, prefix=""):
+            done = self.shell(f"ssh root@app1 {prefix} proconsul why {name}", False)
+            return done.returncode, done.stdout
+
+        assert why("s1.node.consul")[0] == 0
+        file = Path(f"/proc/{self.machines[-1].first}/root/etc/proconsul.d/plain.hcl")
+        file.write_text('service { name = "plain", port = 80 }')
+        status, said = why("plain")
+        assert status == 1 and "have not been reloaded" in said and "\n? " not in said, said
+        warning = 'the catalog has not taken the service "plain"'
+        wait_for(
+            "a warning", lambda: warning in self.shell("ssh root@app1 proconsul reload").stderr
+        )
+        status, said = why("plain")
+        assert status == 1 and "is refused by the servers" in said and "\n? " not in said, said
+        status, said = why("plain", "setpriv --reuid=65534 --regid=65534 --clear-groups")
+        assert status == 2 and "refused" not in said and "Or run this as root." in said, said
+        assert why("-token=anonymous plain")[0] == 2
+        file.unlink()
+        self.shell("ssh root@app1 proconsul reload")
+
     def refuses_others(self):
         nobody = "ssh root@app1 setpriv --reuid=65534 --regid=65534 --clear-groups proconsul "
         for command, status in ("members", 2), ("reload", 1):
@@ -162,6 +184,7 @@ def main():
                 ("all servers vote, TLS has no problem, and no unit has failed", walk.is_sound),
                 ("servers make backups with their token", walk.backs_up),
                 ("members and reload work for root without a token", walk.serves_root),
+                ("why and reload tell root of a service that is refused", walk.explains_to_root),
                 ("other users are refused, and told what to do", walk.refuses_others),
                 ("debug takes the journal and the units' configuration", walk.asks_for_help),
             ):

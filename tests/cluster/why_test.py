@@ -350,13 +350,16 @@ class Story:
                 same({**report, "Name": ""} | {"Unknown": []}, UNTOLD)
                 same(report["Unknown"], reports[0]["Unknown"])
             contains(reports[0]["Unknown"][0], "ACLs may hide")
+            contains(reports[0]["Unknown"][-1], "add -token-file=FILE, or set CONSUL_HTTP_TOKEN")
         nodeless = self.token("nodeless", 'service "keys" { policy = "read" }')["SecretID"]
         assert "vault" not in json.dumps(why(self.client, "keys", token=nodeless))
         told = self.client.call("GET", "internal/why/agent")
         same([told[key] for key in ("Node", "Healthd", "SeesAgent")], ["", "", False])
         for token in narrow, "":
             acls.expect(acls.DENIED, self.client, token, "internal/why/answer?name=c1.node.consul")
-        same(why(self.client, "web", token="not-a-token")["Verdict"], "unknown")
+        report = why(self.client, "web", token="not-a-token")
+        same(report["Verdict"], "unknown")
+        contains(report["Unknown"][-1], "such as the management token")
 
     def many_instances(self):
         for first in range(0, 2000, 32):
