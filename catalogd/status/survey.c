@@ -540,15 +540,17 @@ root_measure(struct catalogd *c, int64_t now)
 {
 	const struct ca_root *root = ca_active_root(c->state);
 	bool has_end = root != NULL && root->not_after.is_set;
-	struct wall end = { 0 };
+	struct wall start = { 0 }, end = { 0 };
 
+	if (has_end && root->not_before.is_set)
+		start.seconds = root->not_before.seconds - WIRE_TIME_UNIX;
 	if (has_end) {
 		end.seconds = root->not_after.seconds - WIRE_TIME_UNIX;
 		metrics_add(METRIC_root_expiry, (double)(end.seconds - now));
 	} else {
 		metrics_end(METRIC_root_expiry);
 	}
-	condition_follow_expiry("root of Connect", SLICE(""),
+	condition_follow_expiry("root of Connect", SLICE(""), &start,
 	    has_end && c->raft.state.is_leader ? &end : NULL, true);
 }
 

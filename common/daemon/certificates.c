@@ -260,16 +260,16 @@ expiry_warn(struct daemon *d, const struct config *config, enum tls_use use,
 	bool has_own =
 	    tls != NULL && tls_has_pair(keys) &&
 	    !slice_equal(keys->cert_file, config->tls[TLS_RPC].cert_file);
+	bool has_ca = tls != NULL && has_own_authorities(config, use);
 
 	condition_follow_expiry(
 	    use == TLS_HTTPS ? "certificate of HTTPS" : "certificate of gRPC",
-	    keys->cert_file, has_own ? &tls->certificate_end : NULL, true);
+	    keys->cert_file, has_own ? &tls->certificate_start : NULL,
+	    has_own ? &tls->certificate_end : NULL, true);
 	condition_follow_expiry(use == TLS_HTTPS ? "CA of HTTPS" : "CA of gRPC",
 	    keys->ca_file.size > 0 ? keys->ca_file : keys->ca_path,
-	    tls != NULL && has_own_authorities(config, use)
-		? &tls->authorities_end
-		: NULL,
-	    true);
+	    has_ca ? &tls->authorities_start : NULL,
+	    has_ca ? &tls->authorities_end : NULL, true);
 	if (!has_own)
 		return;
 	left = tls->certificate_end.seconds - (int64_t)ev_now(d->loop);

@@ -207,9 +207,27 @@ condition_set(
 	}
 }
 
+static void
+start_follow(const char *part, struct slice file, const struct wall *start,
+    const struct wall *end)
+{
+	struct buf times = { 0 };
+
+	if (end == NULL || start->seconds <= wall_now().seconds) {
+		condition_clear_part(FAULT_CERT_EARLY, part);
+		return;
+	}
+	wall_print(*start, 0, &times);
+	buf_put_text(&times, " until ");
+	wall_print(*end, 0, &times);
+	condition_raise_part(FAULT_CERT_EARLY, part, "%.*s%svalid from %s",
+	    SLICE_ARGS(file), file.size > 0 ? ", " : "", buf_text(&times));
+	buf_deinit(&times);
+}
+
 void
 condition_follow_expiry(const char *part, struct slice file,
-    const struct wall *end, bool needs_warning)
+    const struct wall *start, const struct wall *end, bool needs_warning)
 {
 	int64_t left =
 	    end != NULL ? end->seconds - wall_now().seconds : INT64_MAX;
@@ -217,6 +235,7 @@ condition_follow_expiry(const char *part, struct slice file,
 	bool ends_soon = needs_warning && !has_ended && left <= WARNING_S;
 	struct buf date = { 0 };
 
+	start_follow(part, file, start, end);
 	if (!has_ended)
 		condition_clear_part(FAULT_CERT_ENDED, part);
 	if (!ends_soon)

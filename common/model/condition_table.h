@@ -54,6 +54,10 @@
 	    "One of the agent's certificates, the last of its CA certificates, or the Connect root certificate has expired. New connections fail.", \
 	    "Do not restart anything until the certificate is renewed. Run proconsul init -renew, and copy each certs/ folder to its machine. If the cluster was not set up with init, see proconsul-tls(1). For Connect, see proconsul-ca(7).") \
 	\
+	X(CERT_EARLY, "certificate-not-yet-valid", CRITICAL, "CertificateNotYetValid", " has a certificate that is not valid yet", \
+	    "By the agent's clock, one of its certificates, each of its unexpired CA certificates, or the Connect root certificate begins in the future. New connections fail.", \
+	    "Check the clock of that machine, and the clock and time zone of the machine that issued the certificate. If the issuer was wrong, correct it and issue the certificate again: proconsul init -renew, or see proconsul-tls(1).") \
+	\
 	X(CA_FAILS, "ca-cannot-sign", CRITICAL, "CaCannotSign", " cannot sign Connect certificates", \
 	    "The leader of the primary datacenter has an active root certificate, but its private key or its CA provider is missing. Sidecars and auto_encrypt get no certificates.", \
 	    "Correct primary_datacenter if it has changed. Otherwise give the CA a new key with ForceWithoutCrossSigning: see proconsul-ca(7).") \

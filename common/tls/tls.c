@@ -28,8 +28,11 @@
 static bool
 certificate_use(struct tls *tls, X509 *one)
 {
+	struct wall start = tls_wall(openssl.X509_get0_notBefore(one));
 	struct wall end = tls_wall(openssl.X509_get0_notAfter(one));
 
+	if (start.seconds > tls->certificate_start.seconds)
+		tls->certificate_start = start;
 	if (!tls->has_certificate || end.seconds < tls->certificate_end.seconds)
 		tls->certificate_end = end;
 	if (tls->has_certificate)
@@ -141,35 +144,50 @@ ca_name_add(struct ca_names *names, X509 *trusted)
 	    sizeof(uint16_t) + (size_t)openssl.i2d_X509_NAME(name, NULL);
 }
 
-/* Skips malformed certificates, as Go does. Returns the latest end of the
- * others. */
-static struct wall
+struct span {
+	struct wall start, end;
+};
+
+/* Skips malformed certificates, as Go does. Returns the time in which at least
+ * one of the others is valid, since an old and a new one may stand side by
+ * side. The start of an expired one does not count.
+ */
+static struct span
 store_fill(X509_STORE *store, struct slice text, struct ca_names *names)
 {
-	struct wall last = { 0 };
+	struct span all = { 0 };
+	bool has_start = false;
 
 	for (X509 *one; tls_pem_certificate(&text, &one);
 	     openssl.X509_free(one)) {
-		struct wall end;
+		struct wall start, end;
 
 		if (one == NULL || openssl.X509_STORE_add_cert(store, one) != 1)
 			continue;
 		end = tls_wall(openssl.X509_get0_notAfter(one));
-		if (end.seconds > last.seconds)
-			last = end;
+		start = tls_wall(openssl.X509_get0_notBefore(one));
+		if (end.seconds > all.end.seconds)
+			all.end = end;
+		if (end.seconds >= wall_now().seconds &&
+		    (!has_start || start.seconds < all.start.seconds)) {
+			all.start = start;
+			has_start = true;
+		}
 		ca_name_add(names, one);
 	}
-	return (last);
+	return (all);
 }
 
 static void
 authorities_use(struct tls *tls, const struct tls_files *files)
 {
 	struct ca_names names = { openssl.OPENSSL_sk_new_null() };
-
-	tls->authorities_end =
+	struct span valid =
 	    store_fill(openssl.SSL_CTX_get_cert_store(tls->context),
 		files->authorities, &names);
+
+	tls->authorities_start = valid.start;
+	tls->authorities_end = valid.end;
 	tls->has_authorities = names.size > 0;
 	if (files->connect_roots.size > 0) {
 		tls->connect_roots = openssl.X509_STORE_new();

@@ -21,9 +21,11 @@ struct tls {
 	int min_version;
 	bool has_certificate;
 	bool has_authorities;
-	bool verifies_callers;	     /* they must show a certificate */
-	struct wall certificate_end; /* the earliest in its chain */
-	struct wall authorities_end; /* the latest among them */
+	bool verifies_callers;	       /* they must show a certificate */
+	struct wall certificate_start; /* the latest in its chain */
+	struct wall certificate_end;   /* the earliest in its chain */
+	struct wall authorities_start; /* the earliest of the unexpired */
+	struct wall authorities_end;   /* the latest among them */
 };
 
 /* Returns NULL and *why, in Consul's words, if the files cannot be used. The

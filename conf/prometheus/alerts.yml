@@ -145,6 +145,14 @@ groups:
           summary: "{{ $labels.instance }} reports: One of the agent's certificates, the last of its CA certificates, or the Connect root certificate has expired. New connections fail."
           description: "proconsul status there names the cause. Do not restart anything until the certificate is renewed. Run proconsul init -renew, and copy each certs/ folder to its machine. If the cluster was not set up with init, see proconsul-tls(1). For Connect, see proconsul-ca(7)."
 
+      - alert: ProconsulCertificateNotYetValid
+        expr: consul_proconsul_condition{kind="certificate-not-yet-valid"} > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "{{ $labels.instance }} reports: By the agent's clock, one of its certificates, each of its unexpired CA certificates, or the Connect root certificate begins in the future. New connections fail."
+          description: "proconsul status there names the cause. Check the clock of that machine, and the clock and time zone of the machine that issued the certificate. If the issuer was wrong, correct it and issue the certificate again: proconsul init -renew, or see proconsul-tls(1)."
+
       - alert: ProconsulCaCannotSign
         expr: consul_proconsul_condition{kind="ca-cannot-sign"} > 0
         for: 1m

@@ -21,6 +21,7 @@ const CHINESE = {
 	"state-differs": "的状态与其他服务器不一致",
 	"quota-reached": "拒绝增加数据的写入",
 	"certificate-expired": "的证书已过期",
+	"certificate-not-yet-valid": "的证书尚未生效",
 	"log-incomplete": "正在等待补全日志",
 	"disk-damaged": "发现了损坏的文件",
 	"server-unreachable": "无法访问",

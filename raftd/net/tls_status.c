@@ -144,6 +144,7 @@ expiry_measure(struct raftd *d, int64_t now)
 	const struct config_tls *keys = &d->daemon->config->tls[TLS_RPC];
 	const struct tls *tls = d->daemon->tls;
 	bool has_own = tls != NULL && tls->has_certificate;
+	bool has_ca = tls != NULL && tls->has_authorities;
 	bool is_issued = d->daemon->config->keys.auto_encrypt.tls;
 
 	if (d->metrics.expiry_at == now)
@@ -151,11 +152,12 @@ expiry_measure(struct raftd *d, int64_t now)
 	d->metrics.expiry_at = now;
 	condition_follow_expiry("own certificate",
 	    is_issued ? SLICE("") : keys->cert_file,
+	    has_own ? &tls->certificate_start : NULL,
 	    has_own ? &tls->certificate_end : NULL, !is_issued);
 	condition_follow_expiry("CA",
 	    keys->ca_file.size > 0 ? keys->ca_file : keys->ca_path,
-	    tls != NULL && tls->has_authorities ? &tls->authorities_end : NULL,
-	    true);
+	    has_ca ? &tls->authorities_start : NULL,
+	    has_ca ? &tls->authorities_end : NULL, true);
 	if (!has_own || is_issued)
 		metrics_end(METRIC_tls_expiry);
 	else

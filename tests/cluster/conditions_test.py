@@ -3,14 +3,16 @@
 
 import fcntl
 import json
+import os
 import re
 import signal
 import subprocess
 from pathlib import Path
+from types import SimpleNamespace
 
 import acls
 import network
-from agents import wait_for
+from agents import Clock, wait_for
 from conditions import command, found, until
 from federation import contains, same
 
@@ -80,6 +82,46 @@ def certificates(f):
     until(server, "daemon-missing", "catalogd .*", "httpd .*")
     until(server, "certificate-expired", "s1 has an expired .*")
     until(client, "certificate-expired", "s1 has an expired .*")
+
+
+def early(path, hours):
+    """Write a key and a certificate that begins in so many hours, into one file."""
+    issuer = SimpleNamespace()
+    Clock(issuer, path.parent).set(hours * 3600)
+    key = path.with_suffix(".key")
+    made = subprocess.run(
+        ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256"]
+        + ["-nodes", "-subj", f"/CN=in {hours}", "-days", "90", "-keyout", key],
+        env={**os.environ, **issuer.environment},
+        check=True,
+        capture_output=True,
+        text=True,
+    )
+    new = path.with_suffix(".new")
+    new.write_text(made.stdout + key.read_text())
+    new.rename(path)
+    return str(path)
+
+
+def early_certificates(f):
+    own, https, ca = (Path(f.folder, name + ".pem") for name in ("own", "https", "ca"))
+    tls = {
+        "defaults": {"ca_file": early(ca, 8)},
+        "internal_rpc": {"cert_file": early(own, 8), "key_file": str(own)},
+        "https": {"cert_file": early(https, 8), "key_file": str(https)},
+    }
+    server = f.server("ours", "s1", "dc1", tls=tls, ports={"https": 8501})
+    kind = "certificate-not-yet-valid"
+    texts = (
+        rf"s1 has a certificate that is not valid yet: {part}: {file}, valid from \S+Z until \S+Z"
+        for part, file in (("CA", ca), ("certificate of HTTPS", https), ("own certificate", own))
+    )
+    until(server, kind, *texts)
+    same(command(server).returncode, 1)
+    # A CA that begins later may stand beside one that is valid.
+    ca.write_text(ca.read_text() + Path(early(own, -1)).read_text())
+    early(https, -1)
+    until(server, kind)
 
 
 def root_of_connect(f):
@@ -157,7 +199,12 @@ def backups_and_services(f):
     for agent in server, client:
         line = f"No fault found. {covered}1 service that the token may see, 1 down: web."
         ends_with(agent, line, token=some["SecretID"])
-    ends_with(client, "No fault found. Covered: this agent. Services were not counted.", 2, "here")
+    line = (
+        "Cannot tell whether the cluster is well. Covered: this agent. Services were not counted. "
+        "Give a valid token with agent:read and operator:read by -token or CONSUL_HTTP_TOKEN, "
+        "or run this as root on an agent's machine."
+    )
+    ends_with(client, line, 2, "here")
     for start in range(0, 576, 64):  # so many are counted in the worker
         sets = [{"Node": "c", "Service": {"Service": f"x{n:03}"}} for n in range(start, start + 64)]
         acls.manage(server, "PUT", "txn", [{"Service": {"Verb": "set", **one}} for one in sets])
@@ -260,6 +307,7 @@ acls.tell(
         "a replication that fails": (replication,),
         "a backup that fails, and services that are down": (backups_and_services,),
         "certificates that end, told by every agent": (certificates,),
+        "certificates and a CA that are not valid yet": (early_certificates,),
         "a join that fails, and an address that is not bound": (joins_and_addresses,),
         "a CA and the root of Connect end": (root_of_connect,),
         "a daemon that starts, and one of another release": (daemons,),

@@ -332,14 +332,14 @@ test_the_last_30_days_of_a_certificate(void)
 					      wall_now().seconds +
 					      (int64_t)rows[i].hours * 3600 };
 
-		condition_follow_expiry(
-		    "CA", SLICE(""), &end, rows[i].needs_warning);
+		condition_follow_expiry("CA", SLICE(""), &(struct wall){ 0 },
+		    &end, rows[i].needs_warning);
 		CHECK_EQ(
 		    condition_is_raised(FAULT_CERT_ENDS), rows[i].is_warned);
 		CHECK_EQ(
 		    condition_is_raised(FAULT_CERT_ENDED), rows[i].has_ended);
 	}
-	condition_follow_expiry("CA", SLICE(""), NULL, true);
+	condition_follow_expiry("CA", SLICE(""), NULL, NULL, true);
 	CHECK(!condition_is_raised(FAULT_CERT_ENDED));
 }
 
