@@ -65,7 +65,8 @@ def status_lists_awaited_keys(f):
     launcher = "restart the whole agent for log_rotate_bytes"
     catalogd = "restart catalogd for session_ttl_min"
     wait_for_awaited(agent, launcher, catalogd, "restart dnsd for ports.dns")
-    assert catalogd in agent.cli("status").stdout
+    shown = agent.cli("status").stdout
+    assert catalogd in shown and "All is well" not in shown, shown
     restart(agent, "dnsd")
     wait_for_awaited(agent, launcher, catalogd)
     assert restart(agent) == f"Warning: some settings are not in use yet: {launcher}\n"
