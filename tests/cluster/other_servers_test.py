@@ -38,7 +38,7 @@ class Handler(BaseHTTPRequestHandler):
         pass
 
 
-class Stage(contextlib.ExitStack):
+class StandIns(contextlib.ExitStack):
     """Stand-ins for servers, with certificates from init."""
 
     def __init__(self, f, days_ago=0):
@@ -98,9 +98,9 @@ class Stage(contextlib.ExitStack):
 
 def moves_on(f):
     """a write passes a refusing and a silent server, and arrives once"""
-    with Stage(f) as stage:
-        dead, silent, good = stage.refusing(), stage.refusing(listens=True), stage.server()
-        done = stage.run([silent, dead, good.host], "kv", "put", "k", "v", first=dead)
+    with StandIns(f) as fakes:
+        dead, silent, good = fakes.refusing(), fakes.refusing(listens=True), fakes.server()
+        done = fakes.run([silent, dead, good.host], "kv", "put", "k", "v", first=dead)
         same((done.returncode, done.stdout), (0, "Success! Data written to: k\n"))
         same(good.seen, [("PUT", "/v1/kv/k", b"v")])
         lines = done.stderr.splitlines()
@@ -109,7 +109,7 @@ def moves_on(f):
         same(lines[2:], [f"The server {good.host} answers instead."])
         for words in ("acl", "token", "list"), ("maint", "-node=n"), ("watch", "-type=nodes"):
             good.status = 500
-            contains(stage.run([dead, good.host], *words).stderr, "answers instead")
+            contains(fakes.run([dead, good.host], *words).stderr, "answers instead")
 
 
 def sent(done, server):
@@ -118,11 +118,11 @@ def sent(done, server):
 
 def repeats_nothing(f):
     """a write that was sent goes to no other server, whatever becomes of it"""
-    with Stage(f) as stage:
-        other = stage.refusing()
+    with StandIns(f) as fakes:
+        other = fakes.refusing()
         for status in None, 500:
-            first = stage.server(status)
-            put = partial(stage.run, [first.host, other], "kv", "put", "k", "v")
+            first = fakes.server(status)
+            put = partial(fakes.run, [first.host, other], "kv", "put", "k", "v")
             # A busy machine may not shake hands in time.
             done = wait_for("the write", lambda put=put, first=first: sent(put(), first), 60)
             same((done.returncode, len(first.seen)), (1, 1))
@@ -131,11 +131,11 @@ def repeats_nothing(f):
 
 def stays(f):
     """-http-addr, an unlisted address and commands for one agent reach no other"""
-    with Stage(f) as stage:
-        dead, good = stage.refusing(), stage.server()
+    with StandIns(f) as fakes:
+        dead, good = fakes.refusing(), fakes.server()
         hosts = [dead, good.host]
         runs = [
-            stage.run(hosts, *words.split())
+            fakes.run(hosts, *words.split())
             for words in (
                 f"kv put -http-addr=https://{dead} k v",
                 "leave",
@@ -148,7 +148,7 @@ def stays(f):
                 "acl set-agent-token agent x",
             )
         ]
-        for done in *runs, stage.run(hosts, "kv", "put", "k", "v", first=stage.refusing()):
+        for done in *runs, fakes.run(hosts, "kv", "put", "k", "v", first=fakes.refusing()):
             same(done.returncode, 1)
             contains(done.stdout + done.stderr, "connection refused")
         same(good.seen, [])
@@ -156,17 +156,17 @@ def stays(f):
 
 def advises(f):
     """status covers nothing without an answer, and advises by the cause"""
-    with Stage(f) as stage:
-        contains(stage.verdict(stage.refusing()), NOTHING + "Start the agent, or ask another")
-        contains(stage.verdict(stage.server(403).host), NOTHING + "Give a valid token")
-        silent = stage.refusing(listens=True)
-        contains(stage.verdict(silent), NOTHING + "Check that machine and the network")
+    with StandIns(f) as fakes:
+        contains(fakes.verdict(fakes.refusing()), NOTHING + "Start the agent, or ask another")
+        contains(fakes.verdict(fakes.server(403).host), NOTHING + "Give a valid token")
+        silent = fakes.refusing(listens=True)
+        contains(fakes.verdict(silent), NOTHING + "Check that machine and the network")
 
 
 def advises_renewal(f):
     """status advises init -renew if the certificates have expired"""
-    with Stage(f, days_ago=500) as stage:
-        last = stage.verdict(stage.server().host)
+    with StandIns(f, days_ago=500) as fakes:
+        last = fakes.verdict(fakes.server().host)
         contains(last, NOTHING)
         contains(last, "proconsul init -renew")
 
