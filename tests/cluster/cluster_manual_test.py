@@ -188,7 +188,8 @@ class Reader(Walk):
     def dead_server(self):
         self.power_off("s1")
         self.read("incidents.md", "Before you begin")
-        self.until("proconsul operator raft list-peers | grep -c :8300", "2")
+        asked = "The server 10.0.0.1:8501 cannot be reached: ...answers instead.\n2"
+        self.until("proconsul operator raft list-peers | grep -c :8300", asked)
         self.read("incidents.md", "A server is dead")
         self.is_whole("s2", "s3", "s4")
 
