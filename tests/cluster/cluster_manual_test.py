@@ -157,6 +157,8 @@ class Reader(Walk):
             ssh root@app1 proconsul reload""")
         why = "proconsul why -http-addr=https://10.0.0.4:8501 -format=json bare"
         self.until(why, '..."sync-refused"...')
+        self.until("proconsul status", "...app1 reports faults: registration-refused...")
+        self.type("ssh root@app1 rm /etc/proconsul.d/b.hcl; ssh root@app1 proconsul reload")
 
     def no_leader(self):
         self.type(STOP.format("s1") + STOP.format("s2"))
