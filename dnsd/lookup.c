@@ -8,12 +8,15 @@
  * they have names below them. Such a fact is kept for a few seconds.
  */
 #include <assert.h>
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
+#include "common/metrics/duty.h"
 #include "common/model/errors.h"
+#include "common/model/status_faults.h"
 #include "dnsd.h"
 #include "reply.h"
 
@@ -179,6 +182,46 @@ lookup_end(struct lookup *l)
 
 static void lookup_ask(struct lookup *);
 
+/* --- The duty, which no question can fail by what it asks. --- */
+
+static bool
+is_of_our_datacenter(const struct lookup *l)
+{
+	struct slice name = l->fact.key.datacenter;
+
+	return (name.size == 0 ||
+		slice_is(name, l->dnsd->daemon->config->datacenter));
+}
+
+static bool
+is_plain_name(struct slice name)
+{
+	for (size_t i = 0; i < name.size; i++)
+		if (!isalnum(name.data[i]) && name.data[i] != '-')
+			return (false);
+	return (name.size > 0);
+}
+
+/* Returns whether the question itself, or a flood, may have caused an error. */
+static bool
+may_be_askers_fault(const struct lookup *l, struct slice why)
+{
+	const struct fact_key *key = &l->fact.key;
+
+	if (!is_of_our_datacenter(l) || key->kind == FACT_QUERY)
+		return (true);
+	switch (error_kind(why)) {
+	case ERROR_RATE_EXCEEDED:
+	case ERROR_VIEW_REFUSED:
+	case ERROR_DENIED:
+		return (true);
+	case ERROR_OTHER:
+		return (!is_plain_name(key->name));
+	default:
+		return (false);
+	}
+}
+
 /* --- Replies. --- */
 
 struct reply {
@@ -243,6 +286,9 @@ reply_fail(struct lookup *l, const struct answer *answer)
 	if (answer->err == ERR_REFUSED && is_no_query(l, answer->text))
 		return;
 	l->fact.state = FACT_HAS_FAILED;
+	if (answer->err != ERR_FULL && !may_be_askers_fault(l, answer->text))
+		duty_fail(DUTY_ANSWER_DNS, "%.*s",
+		    SLICE_ARGS(status_error_brief(answer->text)));
 	l->is_unreachable = is_no_server(answer);
 	if (l->is_unreachable) {
 		struct instant now = instant_now();
@@ -308,6 +354,10 @@ reply_use(void *arg)
 		log_error("agent.dns", "rpc error", "error=\"%s\"",
 		    "malformed reply");
 	}
+	if (is_of_our_datacenter(l) && !l->is_decoded)
+		duty_fail(DUTY_ANSWER_DNS, "malformed reply");
+	else if (is_of_our_datacenter(l) && !is_too_stale(l))
+		duty_succeed(DUTY_ANSWER_DNS);
 	if (is_too_stale(l)) {
 		l->must_be_fresh = true;
 		lookup_ask(l);
@@ -347,6 +397,7 @@ on_patience(struct ev_loop *loop, ev_timer *w, int events)
 
 	(void)loop;
 	(void)events;
+	duty_fail(DUTY_ANSWER_DNS, "dnsd has no connection to catalogd");
 	l->fact.state = FACT_HAS_FAILED;
 	lookup_end(l);
 }
@@ -521,6 +572,8 @@ lookups_retry(struct dnsd *d)
 {
 	struct lookup *l;
 
+	duty_succeed(
+	    DUTY_ANSWER_DNS); /* another catalogd answers from now on */
 	TAILQ_FOREACH(l, &d->lookups, link)
 		if (l->is_lost)
 			lookup_ask(l);

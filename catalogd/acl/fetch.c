@@ -1,12 +1,16 @@
 /* Asks other agents for a token, its roles and its policies; see fetch.h. */
 #include <stdlib.h>
+#include <string.h>
 
 #include "catalogd/catalogd.h"
 #include "catalogd/forward/peer.h"
 #include "catalogd/forward/remote.h"
 #include "common/acl/legacy_policy.h"
+#include "common/base/uuid.h"
 #include "common/base/xmalloc.h"
+#include "common/metrics/duty.h"
 #include "common/model/errors.h"
+#include "common/model/status_faults.h"
 #include "fetch.h"
 #include "place.h"
 #include "resolve.h"
@@ -44,10 +48,41 @@ struct fetch {
 static void token_ask(struct fetch *);
 static void legacy_ask(struct fetch *);
 
+/* A server may fail on a malformed token, which is the caller's mistake. Until
+ * the servers have ACLs, there is nothing to resolve. */
+static bool
+is_our_fault(const struct fetch *f, struct slice why)
+{
+	struct slice secret = f->options.token;
+
+	if (peer_is_unreached(why))
+		return (true);
+	return (
+	    acl_mode(f->owner) != ACL_MODE_LEGACY &&
+	    (uuid_is_valid(secret) || slice_is(secret, ACL_ANONYMOUS_SECRET) ||
+		error_kind(why) != ERROR_OTHER));
+}
+
+static void
+duty_report(const struct fetch *f, enum fetch_outcome outcome, struct slice why)
+{
+	struct slice secret = f->options.token;
+
+	if (outcome != FETCH_DOWN || !is_our_fault(f, why))
+		duty_succeed(DUTY_RESOLVE);
+	else if (memmem(why.data, why.size, secret.data, secret.size) != NULL)
+		duty_fail(DUTY_RESOLVE, "the log has the error");
+	else
+		duty_fail(DUTY_RESOLVE, "asking %.*s: %.*s",
+		    SLICE_ARGS(f->datacenter),
+		    SLICE_ARGS(status_error_brief(why)));
+}
+
 static void
 end(struct fetch *f, enum fetch_outcome outcome, struct identity *identity,
     struct slice error)
 {
+	duty_report(f, outcome, error);
 	f->done(f->arg, &(struct fetched){ outcome, identity, f->ttl, error });
 	identity_release(identity);
 	arena_wipe(&f->arena);
@@ -333,6 +368,7 @@ fetch_start(struct catalogd *c, struct slice secret, fetch_fn *done, void *arg)
 	f->options.allow_stale = true;
 	f->ttl = NANOSECONDS(INT64_MAX);
 	ttl_limit(f, config->keys.acl.token_ttl);
+	duty_await(DUTY_RESOLVE, "a server");
 	token_ask(f);
 }
 

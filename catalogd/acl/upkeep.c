@@ -8,6 +8,7 @@
 #include "common/base/uuid.h"
 #include "common/config/today.h"
 #include "common/log/log.h"
+#include "common/metrics/duty.h"
 #include "common/model/fsm_kinds.h"
 #include "objects.h"
 #include "place.h"
@@ -27,6 +28,11 @@ on_written(struct catalogd *c, struct slice news, const struct buf *why)
 	if (why != NULL)
 		log_warn(LOG_NAME, "failed to update the ACL tables",
 		    "error=\"%.*s\"", SLICE_ARGS(buf_slice(why)));
+	if (why != NULL && ev_is_active(&u->timer)) {
+		u->has_failed = true;
+		duty_fail(
+		    DUTY_KEEP_ACLS, "a write fails, and the log says why");
+	}
 	if (news.size > 0 && why != NULL)
 		u->has_builtins = false;
 	else if (news.size > 0)
@@ -269,6 +275,9 @@ round_run(struct catalogd *c)
 
 	if (u->open_count > 0)
 		return;
+	if (!u->has_failed)
+		duty_succeed(DUTY_KEEP_ACLS);
+	u->has_failed = false;
 	expired_delete(c, true);
 	if (!place_is_primary(c))
 		return;
@@ -315,6 +324,7 @@ void
 acl_leader_stop(struct catalogd *c)
 {
 	ev_timer_stop(c->daemon->loop, &c->leader.acl.timer);
+	duty_succeed(DUTY_KEEP_ACLS);
 }
 
 void

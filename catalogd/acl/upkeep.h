@@ -19,6 +19,7 @@ struct acl_upkeep {
 	ev_timer timer;
 	unsigned open_count; /* proposals without a result */
 	bool has_builtins;   /* they were looked after in this term */
+	bool has_failed;     /* a write of the last round */
 	/* How often first_token.c has looked at the reset file lately. */
 	unsigned look_count;
 	struct instant looks_until;

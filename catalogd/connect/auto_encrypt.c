@@ -11,7 +11,10 @@
 #include "common/base/xmalloc.h"
 #include "common/ipc/longpoll.h"
 #include "common/log/log.h"
+#include "common/metrics/duty.h"
 #include "common/model/auto_encrypt_types.h"
+#include "common/model/errors.h"
+#include "common/model/status_faults.h"
 #include "common/tls/pki.h"
 #include "common/tls/renewal.h"
 #include "common/tls/tls_files.h"
@@ -171,6 +174,26 @@ certificate_take(struct auto_encrypt *a, const struct signed_response *reply)
 		    METHOD_Edge_ServerJoined, &empty_type, &(struct empty){});
 }
 
+/* After a rotation all agents renew, and the CA's limit makes them queue. That
+ * harms none that has a certificate. The lack of a leader has a condition. */
+static void
+duty_report(const struct auto_encrypt *a, struct slice why)
+{
+	const struct slice prefix = SLICE("rpcinsecure error making call: ");
+	bool is_queued;
+
+	if (slice_starts_with(why, prefix))
+		why = slice_tail(why, prefix.size);
+	is_queued = error_kind(why) == ERROR_RATE_EXCEEDED ||
+		    slice_is(error_cause(why), CA_RATE_LIMITED);
+	if (why.size == 0 || error_kind(why) == ERROR_NO_LEADER ||
+	    (is_queued && a->obstacle.size == 0))
+		duty_succeed(DUTY_AUTO_ENCRYPT);
+	else
+		duty_fail(DUTY_AUTO_ENCRYPT, "%.*s",
+		    SLICE_ARGS(status_error_brief(why)));
+}
+
 static void
 on_signed(struct auto_encrypt *a, struct slice why)
 {
@@ -184,6 +207,7 @@ on_signed(struct auto_encrypt *a, struct slice why)
 	    renewal_rejects(
 		&a->validity, &reply->issued, instant_now(), wall_now()))
 		why = SLICE(RENEWAL_NOT_VALID);
+	duty_report(a, why);
 	if (why.size == 0) {
 		certificate_take(a, reply);
 		return;
@@ -255,6 +279,7 @@ certificate_ask(struct auto_encrypt *a)
 	wanted.body = buf_slice(&body);
 	log_debug(LOG_AUTO, "making AutoEncrypt.Sign RPC", "addr=%.*s",
 	    SLICE_ARGS(a->server));
+	duty_await(DUTY_AUTO_ENCRYPT, "a server");
 	a->poll.reply_type = &signed_response_type;
 	a->poll.ask_id = edge_ask(d->edges[DAEMON_raftd], METHOD_Peer_Certify,
 	    &peer_forward_type, &wanted, SECONDS(ASK_S), longpoll_done,

@@ -8,12 +8,14 @@
 #include "catalogd/acl/place.h"
 #include "catalogd/compare.h"
 #include "catalogd/core/index.h"
+#include "catalogd/forward/peer.h"
 #include "common/config/today.h"
 #include "common/base/uuid.h"
 #include "common/base/xmalloc.h"
 #include "common/codec/msgpack.h"
 #include "common/log/log.h"
 #include "common/metrics/condition.h"
+#include "common/metrics/duty.h"
 
 #define UPKEEP_S       3600.0
 #define RETRIES_QUIET  5 /* further failures in a row raise a condition */
@@ -34,13 +36,14 @@ timer_set(struct catalogd *c, ev_timer *timer, double seconds)
 	ev_timer_start(c->daemon->loop, timer);
 }
 
-/* Call this before a failure is counted. `why` is empty after a success. */
+/* Call this before a failure is counted. `why` is empty after a success. A
+ * call that has hung until its deadline has failed for long enough. */
 static void
 failures_follow(const char *part, unsigned failure_count, struct slice why)
 {
 	if (why.size == 0)
 		condition_clear_part(FAULT_REPLICATION_FAILS, part);
-	else if (failure_count >= RETRIES_QUIET)
+	else if (failure_count >= RETRIES_QUIET || peer_is_late(why))
 		condition_raise_part(
 		    FAULT_REPLICATION_FAILS, part, "%.*s", SLICE_ARGS(why));
 }
@@ -212,6 +215,7 @@ on_idle(struct ca_task *t)
 	ca->upkeep_pace.failures = 0;
 	failures_follow(PART_SIGNER, 0, SLICE(""));
 	condition_clear(FAULT_CA_FAILS);
+	duty_succeed(DUTY_KEEP_CA);
 	change_next(t->owner);
 }
 
@@ -268,6 +272,19 @@ upkeep(struct ca_task *t)
 
 /* --- One change at a time. --- */
 
+/* The duty reports the failures of the upkeep that have no condition. */
+static void
+duty_report(struct ca_task *t)
+{
+	const struct catalogd *c = t->owner;
+
+	if (t->why.size > 0 && c->leader.is_leading && place_is_primary(c) &&
+	    !condition_is_raised(FAULT_CA_FAILS))
+		duty_fail(DUTY_KEEP_CA, "%s", buf_text(&t->why));
+	else
+		duty_succeed(DUTY_KEEP_CA);
+}
+
 static void
 on_changed(struct ca_task *t)
 {
@@ -277,6 +294,8 @@ on_changed(struct ca_task *t)
 
 	ca->is_changing = false;
 	ca->has_changed = t->why.size == 0;
+	if (t->call == NULL)
+		duty_report(t);
 	if (ca->has_changed || t->call != NULL) {
 		ca->is_upkeep_due = true;
 	} else {
@@ -304,6 +323,7 @@ change_next(struct catalogd *c)
 		ca->is_changing = true;
 		t = ca_change_new(c, NULL, ca_config(c->state));
 		t->on_end = on_changed;
+		duty_await(DUTY_KEEP_CA, NULL);
 		upkeep(t);
 	} else if (t != NULL) {
 		STAILQ_REMOVE_HEAD(&ca->waiting, entry);
@@ -406,6 +426,7 @@ ca_reset(struct catalogd *c)
 	if (c->ca == NULL)
 		return;
 	c->ca->reign++;
+	duty_succeed(DUTY_KEEP_CA);
 	condition_clear(FAULT_CA_FAILS);
 	failures_follow(PART_ROOTS, 0, SLICE(""));
 	failures_follow(PART_SIGNER, 0, SLICE(""));

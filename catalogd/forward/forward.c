@@ -10,8 +10,10 @@
 #include "common/base/entropy.h"
 #include "common/ipc/mark.h"
 #include "common/log/log.h"
+#include "common/metrics/duty.h"
 #include "common/metrics/metrics.h"
 #include "common/model/errors.h"
+#include "common/model/status_faults.h"
 #include "peer.h"
 #include "remote.h"
 #include "servers.h"
@@ -21,6 +23,7 @@
 #define PAUSE_FIRST_MS	  8
 #define INTERREGNUM	  SECONDS(1)
 #define SHORTCUT_DEADLINE MILLISECONDS(500)
+#define SILENCE_S	  5 /* without an answer; counts as a failure of the duty */
 #define NOT_READY	  SLICE("Not ready to serve consistent reads")
 
 /* A call that another server answers, or that waits; in the arena of the
@@ -44,6 +47,7 @@ struct forward {
 	bool is_over_rate; /* it has MARK_OVER_RATE */
 	bool is_shortcut;  /* sent to the leader, past our own server */
 	ev_timer timer;
+	ev_timer silence; /* runs while an answer is due at once */
 };
 
 /* --- Methods. --- */
@@ -116,6 +120,58 @@ is_read(const struct forward *f)
 	return (method_rows[f->call->method].kind == METHOD_READ);
 }
 
+/* --- The duty, which only the way to our own servers can fail. --- */
+
+static bool
+is_for_our_datacenter(const struct forward *f)
+{
+	struct slice name = datacenter_of(f);
+
+	return (name.size == 0 ||
+		slice_is(name, f->owner->daemon->config->datacenter));
+}
+
+/* Returns false if the caller can make a healthy server take long. A prepared
+ * query may wait for other datacenters. */
+static bool
+is_prompt(const struct forward *f)
+{
+	const struct query_options *o = options_of(f);
+
+	if (!is_for_our_datacenter(f) ||
+	    f->call->method == METHOD_PreparedQuery_Execute)
+		return (false);
+	return (!is_read(f) || (o != NULL && o->min_query_index == 0 &&
+				   o->max_query_time.ns == 0));
+}
+
+static void
+on_silence(struct ev_loop *loop, ev_timer *w, int events)
+{
+	const struct forward *f = w->data;
+
+	(void)loop;
+	(void)events;
+	duty_fail(DUTY_FORWARD, "%.*s does not answer", SLICE_ARGS(f->address));
+}
+
+/* A server's refusal shows that the way works. The caller chooses the deadline,
+ * so on_silence() judges a late answer. */
+static void
+duty_report(const struct forward *f, const struct answer *answer)
+{
+	struct slice why =
+	    answer->err == ERR_REFUSED ? answer->text : SLICE("");
+
+	if (answer->err != ERR_OK && answer->err != ERR_REFUSED)
+		return;
+	if (!peer_is_unreached(why))
+		duty_succeed(DUTY_FORWARD);
+	else if (is_for_our_datacenter(f) && !peer_is_late(why))
+		duty_fail(DUTY_FORWARD, "%.*s: %.*s", SLICE_ARGS(f->address),
+		    SLICE_ARGS(status_error_brief(why)));
+}
+
 /* --- Waiting. --- */
 
 static void try(struct forward *);
@@ -131,6 +187,7 @@ list_leave(struct forward *f)
 		TAILQ_REMOVE(&all->waiting, f, entry);
 	f->is_listed = false;
 	ev_timer_stop(f->owner->daemon->loop, &f->timer);
+	ev_timer_stop(f->owner->daemon->loop, &f->silence);
 	f->call->on_cancel = NULL;
 	f->call->keeper = NULL;
 }
@@ -333,6 +390,7 @@ on_reply(void *arg, const struct answer *answer)
 
 	list_leave(f);
 	f->ask = 0;
+	duty_report(f, answer);
 	forwarded_note_write(f->owner, f->call->method);
 	f->owner->servers.news += answer->err == ERR_OK;
 	if (answer->err == ERR_OK && (f->has_wish || is_our_check(f)))
@@ -368,6 +426,8 @@ put(struct forward *f, struct slice address)
 	    f->is_shortcut ? SHORTCUT_DEADLINE : left, on_reply, f);
 	buf_deinit(&marked);
 	f->call->cost.is_forwarded = true;
+	if (is_prompt(f))
+		ev_timer_again(f->owner->daemon->loop, &f->silence);
 	list_enter(f, &f->owner->forwarding.sent);
 }
 
@@ -604,7 +664,8 @@ forward_of(struct catalogd *c, struct call *call, const void *request)
 	f = arena_alloc(&call->arena, sizeof(*f));
 	*f = (struct forward){ .owner = c, .call = call, .request = request };
 	ev_timer_init(&f->timer, on_timer, 0, 0);
-	f->timer.data = f;
+	ev_timer_init(&f->silence, on_silence, 0, SILENCE_S);
+	f->timer.data = f->silence.data = f;
 	call->forward = f;
 	return (f);
 }

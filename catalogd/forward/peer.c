@@ -88,3 +88,16 @@ peer_is_broken(struct slice why)
 {
 	return (error_kind(why) == ERROR_BROKEN);
 }
+
+bool
+peer_is_late(struct slice why)
+{
+	return (slice_is(error_cause(why), err_text(ERR_TIMEOUT)));
+}
+
+bool
+peer_is_unreached(struct slice why)
+{
+	return (peer_was_not_sent(why) || peer_has_turned_away(why) ||
+		peer_is_broken(why) || peer_is_late(why));
+}

@@ -33,5 +33,9 @@ bool peer_was_not_sent(struct slice why);
 bool peer_has_turned_away(struct slice why);
 /* Does this error say that a connection broke while the call was open? */
 bool peer_is_broken(struct slice why);
+/* Does this error say that the time for the call has run out? */
+bool peer_is_late(struct slice why);
+/* Does this error say that no server has taken the call and answered it? */
+bool peer_is_unreached(struct slice why);
 
 #endif

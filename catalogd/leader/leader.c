@@ -13,6 +13,7 @@
 #include "catalogd/core/session.h"
 #include "catalogd/core/withdrawal.h"
 #include "common/log/log.h"
+#include "common/metrics/duty.h"
 #include "common/metrics/metrics.h"
 
 #define LOG_NAME    "agent.server"
@@ -200,6 +201,7 @@ static void
 leader_gained(struct catalogd *c)
 {
 	c->leader.is_leading = true;
+	duty_succeed(DUTY_FORWARD); /* a leader forwards nothing */
 	metrics_add(METRIC_raft_barrier, 1);
 	metrics_add_since(METRIC_leader_barrier, c->raft.leads_since);
 	log_info(LOG_NAME, "cluster leadership acquired", "");
@@ -225,6 +227,7 @@ leader_lost(struct catalogd *c)
 	c->leader.is_leading = false;
 	log_info(LOG_NAME, "cluster leadership lost", "");
 	ev_timer_stop(c->daemon->loop, &c->leader.reconcile);
+	duty_succeed(DUTY_RECONCILE);
 	leader_acls_reset(c);
 	autopilot_stop(c);
 	dropped_review(c);

@@ -62,11 +62,15 @@ struct leader {
 	struct clones clones;	/* likewise */
 	struct dropped dropped; /* also on followers */
 	ev_timer reconcile;
+	size_t open_count; /* writes of reconcile.c that have no result yet */
+	bool
+	    has_failed; /* one of them, since the last round over all members */
 	bool is_moving_in; /* a snapshot of a later Consul is being restored */
 	ev_timer grace; /* runs while nodes of a restored snapshot may join */
 	ev_timer restarts; /* runs while agents that restart are awaited */
 	struct peers peers;
 	int session_timer_count;
+	int overdue_count; /* of those, for sessions that we failed to end */
 	struct tree session_timers;			  /* by UUID */
 	struct tombstone_step steps[TOMBSTONE_STEPS_MAX]; /* oldest first */
 	size_t step_count;

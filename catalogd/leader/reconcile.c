@@ -18,6 +18,7 @@
 #include "common/config/today.h"
 #include "common/log/log.h"
 #include "common/metrics/condition.h"
+#include "common/metrics/duty.h"
 #include "common/metrics/metrics.h"
 #include "common/model/restart.h"
 
@@ -27,15 +28,58 @@
 #define OUTPUT_FAILED	SLICE("Agent not live or unreachable")
 #define OUTPUT_RESTARTS "Agent restarts, and is awaited until "
 #define GRACE_S		UINT64_C(900) /* after a restore, for nodes to join */
+#define RETRY_S		10.0 /* from a failed write to the next round */
+
+/* --- Writes. --- */
+
+/* Only a whole round shows that a failure is over, since other members'
+ * writes succeed meanwhile. */
+static void
+duty_review(const struct leader *l)
+{
+	if (l->open_count == 0 && !l->has_failed)
+		duty_succeed(DUTY_RECONCILE);
+}
 
 static void
-on_write(struct catalogd *c, struct slice arg, const struct buf *why)
+round_hurry(struct catalogd *c)
 {
-	(void)c;
-	if (why != NULL)
-		log_error(LOG_NAME, "failed to reconcile member",
-		    "member=%.*s error=\"%.*s\"", SLICE_ARGS(arg),
-		    SLICE_ARGS(buf_slice(why)));
+	ev_timer *timer = &c->leader.reconcile;
+	struct ev_loop *loop = c->daemon->loop;
+
+	if (ev_timer_remaining(loop, timer) <= RETRY_S)
+		return;
+	ev_timer_stop(loop, timer);
+	ev_timer_set(timer, RETRY_S, timer->repeat);
+	ev_timer_start(loop, timer);
+}
+
+/* The error may name nodes, which only the log may do. */
+static void
+on_write(struct catalogd *c, struct slice name, const struct buf *why)
+{
+	c->leader.open_count--;
+	if (why == NULL) {
+		duty_review(&c->leader);
+		return;
+	}
+	log_error(LOG_NAME, "failed to reconcile member",
+	    "member=%.*s error=\"%.*s\"", SLICE_ARGS(name),
+	    SLICE_ARGS(buf_slice(why)));
+	if (!c->leader.is_leading)
+		return;
+	c->leader.has_failed = true;
+	duty_fail(DUTY_RECONCILE, "a write fails, and the log says why");
+	round_hurry(c);
+}
+
+/* `done` is on_write(), or calls it. */
+static void
+register_propose(
+    struct catalogd *c, const struct register_request *r, propose_fn *done)
+{
+	c->leader.open_count++;
+	propose(c, FSM_REGISTER, &register_request_type, r, done, r->node);
 }
 
 /* Returns the seconds for which restored nodes may still join, or 0. */
@@ -219,7 +263,7 @@ check_propose(struct catalogd *c, const struct serf_member *m,
 		.check = serf_check(&c->scratch, m, status, output),
 	};
 
-	propose(c, FSM_REGISTER, &register_request_type, &r, done, m->name);
+	register_propose(c, &r, done);
 }
 
 static bool
@@ -299,7 +343,7 @@ member_alive(struct catalogd *c, const struct serf_member *m)
 	r.skip_node_update =
 	    node == NULL || (slice_equal(node->address, m->addr) &&
 				slice_equal_fold(node->id, r.id));
-	propose(c, FSM_REGISTER, &register_request_type, &r, on_write, m->name);
+	register_propose(c, &r, on_write);
 }
 
 /* --- Failed members: serfHealth becomes critical. --- */
@@ -334,6 +378,7 @@ node_deregister(struct catalogd *c, struct slice name, const char *reason)
 		return;
 	log_info(LOG_NAME, "deregistering member", "member=%.*s reason=%s",
 	    SLICE_ARGS(name), reason);
+	c->leader.open_count++;
 	propose(
 	    c, FSM_DEREGISTER, &deregister_request_type, &r, on_write, name);
 }
@@ -508,6 +553,7 @@ reconcile_all(struct catalogd *c)
 {
 	struct member *m;
 
+	c->leader.has_failed = false;
 	TAILQ_FOREACH(m, &c->leader.members.list, entry)
 		clones_reconcile(c, m);
 	/* A restore renews the leadership, so the old servers go at once. */
@@ -515,6 +561,7 @@ reconcile_all(struct catalogd *c)
 	    (c->leader.is_moving_in && grace_left(c) > 0))
 		reconcile_reaped(c);
 	c->leader.is_moving_in = false;
+	duty_review(&c->leader);
 	restarts_watch(c);
 }
 

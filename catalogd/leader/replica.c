@@ -18,7 +18,8 @@
 #define WAIT_MIN SECONDS(4)
 #define WAIT_MAX SECONDS(256)
 #define DEADLINE SECONDS(360)
-#define LASTING	 4 /* failures in a row */
+#define STALL_S	 25 /* for one step, besides the wait of a blocking list */
+#define LASTING	 4  /* failures in a row */
 /* Between rounds. Long lists are costly for the primary, so they get more. */
 #define PAUSE_MS    100
 #define PAUSE_LONG  SECONDS(1)
@@ -26,8 +27,29 @@
 #define NAMES_BYTES 700 /* in a line of the log; then no more are added */
 
 static void
+on_stall(struct ev_loop *loop, ev_timer *w, int events)
+{
+	const struct replica *r = w->data;
+
+	(void)loop;
+	(void)events;
+	condition_raise_part(FAULT_REPLICATION_FAILS, r->kind->plural,
+	    "no progress for more than %d s, waiting for %s", STALL_S,
+	    r->is_busy ? "this server" : "the primary datacenter");
+}
+
+/* A step begins. The primary adds up to a sixteenth to the wait of a list. */
+static void
+stall_watch(struct replica *r, struct duration wait)
+{
+	r->stall.repeat = STALL_S + duration_seconds(wait) * 17 / 16;
+	ev_timer_again(r->owner->daemon->loop, &r->stall);
+}
+
+static void
 round_clear(struct replica *r)
 {
+	ev_timer_stop(r->owner->daemon->loop, &r->stall);
 	arena_deinit(&r->arena);
 	arena_wipe(&r->call_arena);
 	buf_deinit(&r->list);
@@ -43,6 +65,7 @@ replica_free(struct replica *r)
 	if (!r->is_stopped)
 		condition_clear_part(FAULT_REPLICATION_FAILS, r->kind->plural);
 	r->is_stopped = true;
+	ev_timer_stop(r->owner->daemon->loop, &r->stall);
 	if (r->is_busy)
 		return;
 	longpoll_stop(&r->poll);
@@ -120,8 +143,10 @@ resume(struct replica *r, struct slice why)
 		replica_free(r);
 	else if (r->round == NULL)
 		replica_fail(r, "retrieve remote", SLICE("malformed reply"));
-	else
+	else {
+		stall_watch(r, SECONDS(0));
 		r->kind->step(r, why);
+	}
 }
 
 static void
@@ -185,6 +210,8 @@ void
 replica_ask(
     struct replica *r, enum method method, const void *request, answer_fn *done)
 {
+	if (r->round != NULL)
+		stall_watch(r, SECONDS(0));
 	arena_wipe(&r->call_arena);
 	r->remote = (struct remote){ .owner = r->owner,
 		.arena = &r->call_arena,
@@ -230,6 +257,7 @@ on_list(void *arg, const struct answer *answer)
 		replica_fail(r, "retrieve remote", answer->text);
 		return;
 	}
+	stall_watch(r, SECONDS(0));
 	r->listed_at = instant_now();
 	r->list = answer_take(answer);
 	r->job = (struct job){ .run = compare, .done = on_compared, .arg = r };
@@ -256,6 +284,7 @@ round_begin(void *arg)
 		.max_query_time = r->wait,
 	};
 
+	stall_watch(r, options.min_query_index > 0 ? r->wait : SECONDS(0));
 	buf_put_slice(&r->token, options.token);
 	r->kind->list(r, &options);
 }
@@ -274,6 +303,8 @@ replica_new(struct catalogd *c, const struct replica_kind *kind,
 	r->owner = r->remote.owner = c;
 	r->kind = kind;
 	r->times = times;
+	ev_init(&r->stall, on_stall);
+	r->stall.data = r;
 	log_info(kind->logger, event_of(r, "started ", ""), "type=\"%s\"",
 	    kind->plural);
 	longpoll_start(&r->poll, &rounds, c->daemon->edges[DAEMON_raftd], r);

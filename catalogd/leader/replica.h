@@ -56,6 +56,7 @@ struct replica {
 	struct replica_times *times; /* lent */
 	struct duration wait;	     /* of the next list */
 	struct remote remote;
+	ev_timer stall;	 /* runs during each step of a round */
 	struct buf list; /* encoded */
 	struct job job;
 	struct state state; /* the copy that the job reads */

@@ -10,18 +10,18 @@
 #include "catalogd/catalogd.h"
 #include "common/base/xmalloc.h"
 #include "common/log/log.h"
+#include "common/metrics/duty.h"
 #include "common/metrics/metrics.h"
 
 #define LOG_NAME       "agent.server"
 #define TTL_MULTIPLIER 2
-#define ATTEMPTS_MAX   6
-#define RETRY_S	       10.0 /* doubled with each attempt */
+#define RETRY_S	       10.0
 
 struct session_timer {
 	struct link link; /* must be first: the tree is cast to it */
 	struct catalogd *owner;
 	ev_timer timer;
-	unsigned attempt;
+	bool is_overdue; /* a write has failed to end the session */
 	uint8_t uuid[UUID_SIZE];
 	char id[40];
 };
@@ -45,8 +45,20 @@ timers_count(struct catalogd *c, int more)
 }
 
 static void
+overdue_set(struct session_timer *t, bool is_overdue)
+{
+	struct leader *l = &t->owner->leader;
+
+	l->overdue_count += is_overdue - t->is_overdue;
+	t->is_overdue = is_overdue;
+	if (l->overdue_count == 0)
+		duty_succeed(DUTY_END_SESSIONS);
+}
+
+static void
 timer_free(struct session_timer *t)
 {
+	overdue_set(t, false);
 	ev_timer_stop(t->owner->daemon->loop, &t->timer);
 	tree_remove(&t->owner->leader.session_timers, &t->link);
 	timers_count(t->owner, -1);
@@ -64,7 +76,7 @@ timer_start(struct session_timer *t, double after_s)
 }
 
 /* On success the timer was freed when the entry was applied. On failure, try
- * again later. */
+ * again later. Consul gives up after six attempts, and the locks stay held. */
 static void
 on_destroyed(struct catalogd *c, struct slice id, const struct buf *why)
 {
@@ -79,14 +91,9 @@ on_destroyed(struct catalogd *c, struct slice id, const struct buf *why)
 	    SLICE_ARGS(buf_slice(why)));
 	if (t == NULL)
 		return;
-	if (t->attempt >= ATTEMPTS_MAX) {
-		log_error(LOG_NAME,
-		    "maximum revoke attempts reached for session", "error=%.*s",
-		    SLICE_ARGS(id));
-		timer_free(t);
-		return;
-	}
-	timer_start(t, RETRY_S * (1U << (t->attempt - 1)));
+	overdue_set(t, true);
+	duty_fail(DUTY_END_SESSIONS, "a write fails, and the log says why");
+	timer_start(t, RETRY_S);
 }
 
 static void
@@ -102,7 +109,6 @@ on_timer(struct ev_loop *loop, ev_timer *w, int events)
 
 	(void)loop;
 	(void)events;
-	t->attempt++;
 	propose(c, FSM_SESSION, &session_request_type, &r, on_destroyed,
 	    r.session.id);
 }
@@ -141,7 +147,7 @@ session_timer_reset(struct catalogd *c, const struct session *session)
 		t = timer_new(c, session);
 	if (t == NULL)
 		return;
-	t->attempt = 0;
+	overdue_set(t, false);
 	timer_start(t, duration_seconds(ttl) * TTL_MULTIPLIER);
 }
 

@@ -131,3 +131,16 @@ duties_review(struct instant now)
 	for (enum duty duty = 0; duty < DUTY_COUNT; duty++)
 		review(&rows[duty], &records[duty], now);
 }
+
+bool
+duty_needs_leader(struct slice cause)
+{
+	static const enum duty needy[] = { DUTY_FORWARD, DUTY_RESOLVE,
+		DUTY_ANSWER_DNS };
+
+	for (size_t i = 0; i < sizeof(needy) / sizeof(*needy); i++)
+		if (slice_starts_with(
+			cause, slice_of_text(rows[needy[i]].words)))
+			return (true);
+	return (false);
+}

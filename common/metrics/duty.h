@@ -37,6 +37,22 @@
 	    "Registrations and updates of TTL checks fail meanwhile. Free up space on the disk of the data directory, or make it writable.") \
 	X(RUN_CHECKS, "running checks", 10, true, \
 	    "The results of checks may be outdated. Read the agent's log, and run: proconsul restart healthd") \
+	X(FORWARD, "forwarding calls to a server", 15, false, \
+	    "Run proconsul status on that server. Check the network path to its RPC port, and the TLS settings of both agents.") \
+	X(RESOLVE, "resolving tokens", 20, false, \
+	    "Meanwhile acl.down_policy decides what tokens may do. Check the connection to the servers, and theirs to the primary datacenter.") \
+	X(ANSWER_DNS, "answering DNS", 15, false, \
+	    "Questions get SERVFAIL. If a token is not found, correct acl.tokens.dns or acl.tokens.default. Otherwise run proconsul why NAME.") \
+	X(AUTO_ENCRYPT, "getting a certificate by auto_encrypt", 25, true, \
+	    "Check that acl.tokens.agent may write this node, and that the servers have auto_encrypt.allow_tls and a working CA.") \
+	X(RECONCILE, "registering members in the catalog", 25, true, \
+	    "The leader's log names the member. Compare proconsul members with proconsul catalog nodes, and deregister the node that is in the way.") \
+	X(END_SESSIONS, "ending expired sessions", 25, true, \
+	    "Their locks stay held meanwhile. Read the leader's log.") \
+	X(KEEP_ACLS, "deleting expired tokens and writing built-in ones", 25, true, \
+	    "Expired tokens are refused all the same. Read the leader's log.") \
+	X(KEEP_CA, "keeping the Connect CA up to date", 30, true, \
+	    "Read the leader's log, and check the CA's configuration: see proconsul-ca(7).") \
 	X(RENEW_LEAF, "renewing the certificates of services", 20, false, \
 	    "The old certificates work until they expire. Check the CA and the leader with proconsul status on a server.")
 
@@ -55,6 +71,10 @@ void duty_await(enum duty, const char *what);
 void duty_succeed(enum duty);
 /* A piece of work has failed. The cause must hold no secret (condition.h). */
 void duty_fail(enum duty, const char *cause, ...) PRINTF_LIKE(2, 3);
+
+/* Returns whether the cause of a duty-fails is of a duty that must fail while
+ * the agent reaches no leader. */
+bool duty_needs_leader(struct slice cause);
 
 /* Raise and clear the conditions. Each daemon calls this with its pulse. */
 void duties_review(struct instant now);

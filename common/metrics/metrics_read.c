@@ -500,7 +500,8 @@ lacks_leader(const struct metrics_set *set)
 }
 
 /* Give each kind of condition a series, and count those that the pages show.
- * The daemons' own gauges are added to these. */
+ * The daemons' own gauges are added to these, so the faults that `status`
+ * leaves out for lack of a leader are subtracted here. */
 static void
 conditions_gather(struct metrics_set *set, const char *run_dir,
     const struct metrics_naming *naming)
@@ -509,11 +510,14 @@ conditions_gather(struct metrics_set *set, const char *run_dir,
 		.kind = METRIC_LEVEL, .count = 1, .updated = INFINITY
 	};
 	struct agent_status s = { 0 };
+	size_t explained = 0;
 
 	status_read_daemons(&s, &set->arena, run_dir);
-	if (lacks_leader(set))
+	if (lacks_leader(set)) {
+		explained = status_count_consequences(&set->arena, run_dir);
 		status_add_fault(&s, &set->arena, FAULT_NO_LEADER, SLICE(""),
 		    SLICE(""), SLICE(""));
+	}
 	row.name_size = (uint16_t)snprintf(
 	    row.name, sizeof(row.name), "%s", table[METRIC_condition].name);
 	for (enum status_fault_kind kind = 0; kind < FAULT_COUNT; kind++) {
@@ -521,6 +525,8 @@ conditions_gather(struct metrics_set *set, const char *run_dir,
 		    (uint16_t)snprintf(row.labels, sizeof(row.labels),
 			"kind%c%s%c", 0, condition_rows[kind].kind, 0);
 		row.last = (float)status_count(&s, kind);
+		if (kind == FAULT_DUTY_FAILS)
+			row.last -= (float)explained;
 		row.sum = row.last;
 		row_add(set, naming, &row, row.last);
 	}

@@ -1,6 +1,7 @@
 /* An agent's status from its pages; see status_pages.h. */
 #include "common/model/status_faults.h"
 #include "daemon_facts.h"
+#include "duty.h"
 #include "status_pages.h"
 
 /* Conditions about other servers come with the servers, which not every caller
@@ -56,6 +57,34 @@ status_read_daemons(
 	status_judge_daemons(s, arena);
 }
 
+/* Remove the faults of duties that no-leader explains. Returns their number. */
+static size_t
+consequences_drop(struct agent_status *s)
+{
+	size_t kept = 0, before = s->faults.count;
+
+	for (size_t i = 0; i < s->faults.count; i++) {
+		const struct status_fault *f = &s->faults.items[i];
+
+		if (status_fault_kind(f) != FAULT_DUTY_FAILS ||
+		    !duty_needs_leader(f->cause))
+			s->faults.items[kept++] = *f;
+	}
+	s->faults.count = kept;
+	return (before - kept);
+}
+
+size_t
+status_count_consequences(struct arena *arena, const char *run_dir)
+{
+	struct agent_status s = { 0 };
+
+	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++)
+		if (daemon_facts_read(run_dir, id).state != DAEMON_IS_MISSING)
+			raised_add(&s, arena, run_dir, id);
+	return (consequences_drop(&s));
+}
+
 void
 status_add_daemons(
     struct agent_status *s, struct arena *arena, const char *run_dir)
@@ -80,6 +109,8 @@ status_add_daemons(
 	for (enum daemon_id id = 0; id < DAEMON_COUNT; id++)
 		if (!slice_is(s->daemons.items[id].state, "missing"))
 			raised_add(s, arena, run_dir, id);
+	if (status_count(s, FAULT_NO_LEADER) > 0)
+		(void)consequences_drop(s);
 }
 
 static void

@@ -74,6 +74,26 @@ path_fail(struct run *run, const char *call, const char *path)
 
 /* --- The folder. --- */
 
+/* Another run holds the lock, and has noted its start as the file's time. No
+ * time limit ends a run whose disk does not answer. */
+static void
+holder_report(struct run *run, const char *folder, int lock)
+{
+	int64_t limit = (SAVE_TIMEOUT.ns + RECORD_TIMEOUT.ns) / SECONDS(1).ns;
+	struct stat st;
+	int64_t age =
+	    fstat(lock, &st) == 0 ? wall_now().seconds - st.st_mtime : 0;
+
+	if (age <= limit) {
+		say_error("Another backup is being written to %s", folder);
+		return;
+	}
+	buf_printf(&run->why,
+	    "an earlier run has held %s for %lld min, and hangs", folder,
+	    (long long)(age / 60));
+	run_fail(run, "Error in the folder of backups");
+}
+
 /* Returns a descriptor that holds the lock, or -1 after printing why not. */
 static int
 folder_lock(struct run *run, const char *folder)
@@ -91,10 +111,12 @@ folder_lock(struct run *run, const char *folder)
 		path_fail(run, "open", path);
 		return (-1);
 	}
-	if (flock(fd, LOCK_EX | LOCK_NB) == 0)
+	if (flock(fd, LOCK_EX | LOCK_NB) == 0) {
+		(void)futimens(fd, NULL); /* only holder_report() needs it */
 		return (fd);
+	}
 	if (errno == EWOULDBLOCK)
-		say_error("Another backup is being written to %s", folder);
+		holder_report(run, folder, fd);
 	else
 		path_fail(run, "flock", path);
 	close(fd);

@@ -1,10 +1,12 @@
-"""Reads an agent's conditions through `status`."""
+"""Reads an agent's conditions through `status`, and makes certificates that provoke some."""
 
 import json
 import re
 import subprocess
 
 from agents import OURS, wait_for
+
+METRICS = {"telemetry": {"prometheus_retention_time": "1m", "disable_hostname": True}}
 
 
 def command(agent, *words, token=None):
@@ -19,6 +21,19 @@ def found(agent, kind, token=None):
     return [one["Text"] for one in seen["Faults"] + seen["Warnings"] if one["Kind"] == kind]
 
 
+def kinds(agent):
+    """Returns the kind of each fault and warning of `status`."""
+    seen = json.loads(command(agent, "-format=json").stdout)
+    return sorted(one["Kind"] for one in seen["Faults"] + seen["Warnings"])
+
+
+def gauges(agent):
+    """Returns the kinds of conditions, each as often as its gauge says."""
+    text = agent.call("GET", "agent/metrics?format=prometheus").decode()
+    rows = re.findall(r'(?m)^consul_proconsul_condition{kind="(.*)"} (\d+)$', text)
+    return sorted(kind for kind, count in rows for _ in range(int(count)))
+
+
 def until(agent, kind, *patterns, token=None):
     """Wait until the conditions of a kind match these expressions, and there are no others."""
 
@@ -30,3 +45,20 @@ def until(agent, kind, *patterns, token=None):
         wait_for("", matches, 120, 0.5)
     except AssertionError:
         raise AssertionError(f"wanted {patterns}, got {found(agent, kind, token)}") from None
+
+
+def openssl(*words):
+    subprocess.run(["openssl", *map(str, words)], check=True, capture_output=True)
+
+
+def certificate(path, days):
+    """Write a key and a certificate that signs itself, into one file. `days` may be negative."""
+    new, key = path.with_suffix(".new"), path.with_suffix(".key")
+    openssl(
+        *("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes"),
+        *("-subj", "/CN=test", "-keyout", key, "-out", new),
+    )
+    openssl("x509", "-in", new, "-signkey", key, "-days", days, "-out", new)
+    new.write_text(new.read_text() + key.read_text())
+    new.rename(path)
+    return str(path)

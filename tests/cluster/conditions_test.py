@@ -13,10 +13,8 @@ from types import SimpleNamespace
 import acls
 import network
 from agents import Clock, wait_for
-from conditions import command, found, until
+from conditions import METRICS, certificate, command, found, until
 from federation import contains, same
-
-METRICS = {"telemetry": {"prometheus_retention_time": "1m", "disable_hostname": True}}
 
 
 def gauge(agent, kind):
@@ -30,23 +28,6 @@ def ends_with(agent, line, status=0, token=None):
         return done.stdout.splitlines()[-1], done.returncode
 
     acls.soon(last, (line, status), 120)
-
-
-def openssl(*words):
-    subprocess.run(["openssl", *map(str, words)], check=True, capture_output=True)
-
-
-def certificate(path, days):
-    """Write a key and a certificate that signs itself, into one file. `days` may be negative."""
-    new, key = path.with_suffix(".new"), path.with_suffix(".key")
-    openssl(
-        *("req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes"),
-        *("-subj", "/CN=test", "-keyout", key, "-out", new),
-    )
-    openssl("x509", "-in", new, "-signkey", key, "-days", days, "-out", new)
-    new.write_text(new.read_text() + key.read_text())
-    new.rename(path)
-    return str(path)
 
 
 def certificates(f):
