@@ -20,7 +20,10 @@ groups:
           description: Read the error on Prometheus' page of targets. Check its token and certificate, then the servers.
 
       - alert: ProconsulServerUnhealthy
-        expr: max by (dc) (consul_autopilot_healthy) == 0
+        expr: >-
+          max by (dc) (consul_autopilot_healthy) == 0
+          or max by (dc) (consul_proconsul_condition{kind="server-unreachable"}) > 0
+          or max by (dc) (consul_proconsul_condition{kind="server-lags"}) > 0
         for: 5m
         labels: {severity: warning}
         annotations:
@@ -66,6 +69,7 @@ groups:
           or increase(consul_acl_blocked_service_registration[10m]) > 0
           or increase(consul_acl_blocked_check_registration[10m]) > 0
           or increase(consul_proconsul_sync_failures_total[10m]) > 0
+          or consul_proconsul_condition{kind="registration-refused"} > 0
         for: 15m
         labels: {severity: warning}
         annotations:

@@ -117,7 +117,8 @@ export function nodeFaults(checks, others, services, ages) {
 			weight: worst.state === "critical" ? WEIGHTS.critical : WEIGHTS.warning,
 			subject: link(worst.Node, "nodes", worst.Node), more: href("nodes", worst.Node),
 			remark: size > 0 && t("takes out ", "影响 ") + count(size, "instance", "个实例"),
-			causes: (failure ? [failure] : all)
+			/* A failure explains the node's checks. The agent's conditions, which have advice, always show. */
+			causes: all.filter((one) => !failure || one === failure || one.cause.advice)
 				.map((one) => ({ lead: one.what !== worst.what && h("span.tag", one.what), ...one.cause })) };
 	});
 }

@@ -1,5 +1,5 @@
 /* The top of the overview: all that is wrong, the worst first, or that nothing is. */
-import { plainError } from "./api.js";
+import { plainError, remote } from "./api.js";
 import { h } from "./dom.js";
 import { HAS_FAILED, WEIGHTS, checkCause, nodeFaults, serviceFaults } from "./faults.js";
 import { checkState } from "./health.js";
@@ -9,7 +9,6 @@ import { ago, button, folding, status } from "./widgets.js";
 
 const SHOWN = 6;
 const CAUSES_SHOWN = 3;
-const WARN_DAYS = 30; // as in the agent's log
 
 /* The agent sends each condition with its words in English. These are the Chinese ones, by kind. */
 const CHINESE = {
@@ -17,26 +16,37 @@ const CHINESE = {
 	"daemon-hangs": "无响应",
 	"daemon-starts": "仍在启动",
 	"no-leader": "没有领导者",
+	"writes-fail": "无法提交写入",
 	"committed-erased": "被迫清除了已提交的条目",
 	"state-differs": "的状态与其他服务器不一致",
 	"quota-reached": "拒绝增加数据的写入",
 	"certificate-expired": "的证书已过期",
 	"certificate-not-yet-valid": "的证书尚未生效",
+	"ca-cannot-sign": "无法签发证书",
+	"duty-fails": "的任务持续失败",
 	"log-incomplete": "正在等待补全日志",
 	"disk-damaged": "发现了损坏的文件",
 	"server-unreachable": "无法访问",
 	"server-impaired": "功能受损",
+	"server-lags": "落后",
+	"no-tolerance": "无法再容忍服务器故障",
 	"clock-off": "的时钟不准",
 	"snapshot-fails": "无法写入快照",
 	"replication-fails": "复制失败",
+	"node-cloned": "发现重复的节点 ID",
 	"node-lacks-daemon": "缺少守护进程",
+	"node-in-trouble": "报告了故障",
+	"registration-refused": "的注册被拒绝",
 	"node-too-new": "运行着更新版本的 Consul",
 	"saved-file-damaged": "无法读取已保存的服务或检查",
 	"backup-overdue": "备份已逾期",
 	"reload-refused": "上次重新加载被拒绝",
+	"move-holds-writes": "因迁移而暂停写入",
 	"releases-differ": "守护进程的版本不一致",
 	"proxy-frozen": "上的 Envoy 规则未更新",
 	"proxy-rejects": "上的 Envoy 缺少部分配置",
+	"server-dropped": "缺少一台服务器",
+	"nodes-awaited": "正在等待快照中的节点",
 	"floor-holds": "受保护的服务正在返回检查失败的实例",
 	"quota-near": "即将达到配额",
 	"limit-refuses": "因限流而拒绝调用",
@@ -47,23 +57,22 @@ const CHINESE = {
 	"replication-omits": "无法复制全部内容",
 	"backup-fails": "上的备份失败",
 	"proxy-central-off": "未应用集中配置",
+	"move-unfinished": "正在迁移",
 	"address-unbound": "通告了未监听的地址",
 	"recursor-silent": "的上游 DNS 服务器无响应",
 	"restart-awaited": "有尚未生效的设置",
 	"join-failed": "加入集群失败",
+	"lookup-failed": "无法查询要加入的代理",
 };
-/* The page tells these from the servers' health, which also other datacenters give. */
-const OF_AUTOPILOT = ["server-lags", "no-tolerance"];
 
 /* Returns the conditions of /v1/agent/status. A catalogd of an earlier release sends only their Text. */
 function conditions({ status: own }) {
-	return [...own?.Faults ?? [], ...own?.Warnings ?? []].filter(({ Kind }) => !OF_AUTOPILOT.includes(Kind))
-		.map((one) => {
-			const words = one.Words || one.Text;
+	return [...own?.Faults ?? [], ...own?.Warnings ?? []].map((one) => {
+		const words = one.Words || one.Text;
 
-			return { ...one, state: one.Severity === "critical" ? "critical" : "warning",
-				words: t(words, CHINESE[one.Kind] ?? words), isOfNode: one.Subject && !one.Kind.startsWith("daemon-") };
-		});
+		return { ...one, state: one.Severity === "critical" ? "critical" : "warning",
+			words: t(words, CHINESE[one.Kind] ?? words), isOfNode: one.Subject && !one.Kind.startsWith("daemon-") };
+	});
 }
 
 /* Returns the agent's certificates, the first to expire first. */
@@ -73,24 +82,10 @@ export function certificates(agent) {
 	return [["cert", t("Certificate", "证书")], ["ca", t("CA certificate", "CA 证书")]]
 		.filter(([kind]) => tls[kind + "_expires"])
 		.map(([kind, title]) => ({ title, days: Number(tls[kind + "_days_left"]) }))
-		.map((one) => ({ ...one, state: one.days < 0 ? "critical" : one.days <= WARN_DAYS && "warning" }))
 		.sort((a, b) => a.days - b.days);
 }
 
 /* --- Faults of the cluster, each as { state, weight, subject, what, detail, advice }. --- */
-
-/* Autopilot soon removes a dead server, and then calls the others healthy. */
-function shortage({ servers, members = [] }) {
-	const size = servers?.Servers.length;
-	const gone = members.filter((member) => member.status === "left" && member.expect > size);
-
-	return (size === 2 || gone.length > 0) && {
-		state: "warning",
-		subject: t("Only ", "仅有 ") + count(size, "server", "台服务器"),
-		detail: gone.length > 0 ? t("Left or removed: ", "已离开或被移除：") + gone.map(({ name }) => name).join(", ") :
-			t("The cluster stops if either fails.", "任何一台故障都会使集群停止。"),
-	};
-}
 
 function agentFault({ Kind, Subject, Cause, Advice, state, words }) {
 	return { state, weight: Kind === "no-leader" ? WEIGHTS.leaderless : WEIGHTS[state],
@@ -103,19 +98,16 @@ function clusterFaults(v) {
 	return [
 		faults.filter(({ isOfNode }) => !isOfNode).map(agentFault),
 		v.leader === "" && !faults.some(({ Kind }) => Kind === "no-leader") &&
-			{ state: "critical", weight: WEIGHTS.leaderless, subject: t("No leader", "没有领导者"), detail: t(
-				"Nothing can be written until a majority of the servers reach each other.",
-				"多数服务器恢复互通之前无法写入。") },
-		shortage(v),
+			{ state: "critical", weight: WEIGHTS.leaderless, subject: t("No leader", "没有领导者") },
 		v.datacenters?.filter(({ fault }) => fault).map(({ name, fault }) =>
 			({ state: "critical", subject: t("Datacenter ", "数据中心 ") + name, detail: fault })),
 	].flat().filter(Boolean).map(({ detail, advice, ...fault }) =>
 		({ weight: WEIGHTS[fault.state], ...fault, causes: [{ detail, advice }] }));
 }
 
-/* Returns what others than its checks say about a node; see faults.js. */
+/* Returns what others than its checks say about a node; see faults.js. Autopilot judges only where the agent does not. */
 function nodeFindings(v) {
-	const { members = [], servers } = v;
+	const { members = [] } = v, servers = v.status ? null : v.servers;
 
 	return [
 		...members.filter((member) => member.status === "failed")
@@ -158,45 +150,43 @@ function restingRows(checks, services, ages) {
 		resting.map((check) => causeRow(checkCause(check, ages))));
 }
 
-/* Returns the state and the words for a cluster in which no fault was found. */
+/* Returns the state and the words for a cluster in which no fault was found. Only the agent's status can prove health. */
 function calm(v) {
 	const errors = Object.values(v.errors);
+	const cannotTell = ["warning", t("Cannot tell whether the cluster is well", "无法判断集群是否正常")];
 
 	if (errors.some((error) => error.status !== 403))
-		return ["warning", t("The state of the cluster is unknown", "集群状态未知")];
-	if (["health", "leader", "servers"].some((name) => !v[name] && !v.errors[name]))
+		return cannotTell;
+	if (["health", "leader", remote() ? "servers" : "status"].some((name) => !v[name] && !v.errors[name]))
 		return ["", t("Asking the cluster…", "正在查询集群…")];
-	if (errors.length > 0)
+	if (errors.length > 0 || !v.status)
 		return ["info", t("No fault in what you may read", "在您有权读取的范围内没有故障")];
-	return ["passing", t("All is well", "一切正常"), v.agent?.DebugConfig.ACLsEnabled ?
-		t("The servers agree, and no check that you may read fails.", "服务器一致，您有权读取的检查均未失败。") :
-		t("The servers agree, and no check fails.", "服务器一致，没有失败的检查。")];
+	return v.status.Unknown.length > 0 ? cannotTell : ["passing", t("All is well", "一切正常")];
 }
 
-/* The last line: what the verdict rests on, and the three numbers that end `proconsul status`. */
-function coverage({ status: own, servers, health }, all) {
-	const size = own?.Servers.length || servers?.Servers.length, older = own?.OlderServers;
-	const down = all.filter(({ weight }) => weight === WEIGHTS.down).length;
-	const faults = own?.Faults?.length ?? 0, warnings = own?.Warnings?.length ?? 0;
+/* Returns the last line, which has the numbers of `proconsul status`, and before it what the agent could not find out. */
+function summary({ Faults, Warnings = [], Unknown, Servers, OlderServers, Services }) {
 	const parts = [
-		own && t("this agent", "本代理"),
-		size && count(size, "server", "台服务器") + (older ? t(
-			`, ${older} too old to report disk, clock and certificates`,
-			`，其中 ${older} 台版本过旧，无法报告磁盘、时钟和证书`) : ""),
-		health && (own?.Services?.ByToken === false ? t("all checks", "所有检查") :
-			t("the checks that you may read", "您有权读取的检查")),
+		t("this agent", "本代理"),
+		Servers.length > 0 && count(Servers.length, "server", "台服务器") + (OlderServers ? t(
+			`, ${OlderServers} too old to report disk, clock and certificates`,
+			`，其中 ${OlderServers} 台版本过旧，无法报告磁盘、时钟和证书`) : ""),
+		Services && count(Services.Count, "service", "个服务") + (Services.ByToken ? t(" that you may read", "（您有权读取的）") : "") +
+			t(`, ${Services.Down} down`, `，${Services.Down} 个不可用`),
 	].filter(Boolean);
 
-	return parts.length > 0 && h("p.quiet", t("Covered: ", "已覆盖："), parts.join(t("; ", "；")), t(". ", "。"),
-		own && t(`Faults of the cluster: ${faults}. Warnings: ${warnings}. `, `集群故障：${faults}。警告：${warnings}。`),
-		health && t(`Services down: ${number(down)}.`, `不可用的服务：${number(down)}。`));
+	return [
+		Unknown.map((text) => h("p", { lang: "en" }, text)),
+		h("p.quiet", count(Faults.length, "fault", "个故障"), t(", ", "，"), count(Warnings.length, "warning", "个警告"),
+			t(". Covered: ", "。已覆盖："), parts.join(t("; ", "；")), t(".", "。")),
+	];
 }
 
 export function verdict(v, draw) {
 	const { checks = [], services = [] } = v.health ?? {};
 	const all = [...clusterFaults(v), ...nodeFaults(checks, nodeFindings(v), services, v.ages),
 		...services.flatMap((service) => serviceFaults(service, v.ages))].sort((a, b) => b.weight - a.weight);
-	const [state, title, remark] = all.length > 0 ? [all[0].state, count(all.length, "problem", "个问题")] : calm(v);
+	const [state, title] = all.length > 0 ? [all[0].state, count(all.length, "problem", "个问题")] : calm(v);
 	const showsAll = parameter("faults") === "all";
 	const toggle = () => {
 		setParameter("faults", showsAll ? "" : "all");
@@ -204,9 +194,9 @@ export function verdict(v, draw) {
 	};
 
 	return h("section.verdict", { "data-state": state },
-		h("div.row", h("h2", { "aria-live": "polite" }, title), remark && h("span.quiet", remark),
+		h("div.row", h("h2", { "aria-live": "polite" }, title),
 			all.length > SHOWN && button(showsAll ? t("Show fewer", "收起") :
 				t("Show all ", "显示全部 ") + number(all.length), toggle, "small")),
 		all.length > 0 && h("ul", (showsAll ? all : all.slice(0, SHOWN)).map(faultRow)),
-		restingRows(checks, services, v.ages), coverage(v, all));
+		restingRows(checks, services, v.ages), v.status && summary(v.status));
 }

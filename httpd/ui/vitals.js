@@ -33,7 +33,7 @@ async function serversRead(signal) {
 
 async function membersRead(signal) {
 	return (await ask("agent/members", { signal }))
-		.map(({ Name, Status, Tags }) => ({ name: Name, status: STATUSES[Status], expect: Number(Tags?.expect) }));
+		.map(({ Name, Status }) => ({ name: Name, status: STATUSES[Status] }));
 }
 
 /* Returns the `earlier` rates and those of the last interval. */

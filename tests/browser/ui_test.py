@@ -30,7 +30,9 @@ def run(page, case):
 def run_all(tap, only="*", words="", table="CASES"):
     files = sorted(HERE.glob(f"page_{only}.py"))
     assert files, f"there is no page_{only}.py"
-    axe_source()  # may install axe, which the private network could not
+    # These may install axe and other tools, which the private network could not.
+    axe_source()
+    modules = {file: importlib.import_module(file.stem) for file in files}
     network.private()
     with Federation(network.Loopback()) as cluster:
         for name in ("s1", "s2", "s3"):
@@ -40,7 +42,7 @@ def run_all(tap, only="*", words="", table="CASES"):
                 acls.expect("ok", server, acls.MASTER, "acl/token/self")
             page = Page(browser, cluster)
             for file in files:
-                for name, case in getattr(importlib.import_module(file.stem), table, {}).items():
+                for name, case in getattr(modules[file], table, {}).items():
                     if words in name:
                         tap.test(f"{file.stem.removeprefix('page_')}: {name}", run, page, case)
         tap.test("no daemon has crashed", cluster.check_no_crash)

@@ -244,12 +244,12 @@ def conditions_set_off_their_alerts():
         contains(rules, f"alert: Proconsul{alert}\n")
         if f'kind="{kind}"' in rules:
             name = f'consul_proconsul_condition{{kind="{kind}", dc="{kind}"}}'
-            series.append({"series": name, "values": "0x10 1x10"})
+            series.append({"series": name, "values": "0x10 1x20"})
             fired.append({"labels": f'{{alertname="Proconsul{alert}", dc="{kind}"}}', "value": 1})
     firing = 'count by (alertname, dc) (ALERTS{alertstate="firing"})'
     checks = [
         {"expr": firing, "eval_time": "10m", "exp_samples": []},
-        {"expr": firing, "eval_time": "20m", "exp_samples": fired},
+        {"expr": firing, "eval_time": "30m", "exp_samples": fired},
     ]
     tests = [{"interval": "1m", "input_series": series, "promql_expr_test": checks}]
     with tempfile.NamedTemporaryFile("w", suffix=".yml") as file:

@@ -1,0 +1,105 @@
+"""`status`, the overview, the metrics and the alerts tell the same of one cluster."""
+
+import json
+import re
+import subprocess
+import tempfile
+from pathlib import Path
+
+import acls
+from agents import ROOT, wait_for
+from conditions import METRICS, command, gauges, kinds
+from federation import same
+from page_overview import WATCHFUL, own_agents
+
+TABLE = Path(ROOT, "common/model/condition_table.h").read_text()
+ALERTS = dict(re.findall(r'X\(\w+, "([\w-]+)", \w+, "(\w+)"', TABLE))
+
+
+def counted(number, noun):
+    return f"{number} {noun}{'' if number == 1 else 's'}"
+
+
+def alerts_fire(agent, wanted):
+    """Let Prometheus' tool run the rules over an hour of the agent's present metrics."""
+    text = agent.call("GET", "agent/metrics?format=prometheus").decode()
+    series = [
+        {"series": name, "values": f"{value}x60"}
+        for name, value in re.findall(r"(?m)^(consul_\S+) (\d+)$", text)
+    ]
+    names = "|".join("Proconsul" + name for name in ALERTS.values())
+    check = {
+        "expr": f'group by (alertname) (ALERTS{{alertstate="firing", alertname=~"{names}"}})',
+        "eval_time": "30m",
+        "exp_samples": [{"labels": f'{{alertname="Proconsul{n}"}}', "value": 1} for n in wanted],
+    }
+    tests = [{"interval": "1m", "input_series": series, "promql_expr_test": [check]}]
+    with tempfile.NamedTemporaryFile("w", suffix=".yml") as file:
+        json.dump({"rule_files": [ROOT + "/conf/prometheus/alerts.yml"], "tests": tests}, file)
+        file.flush()
+        words = [PROMTOOL, "test", "rules", file.name]
+        done = subprocess.run(words, capture_output=True, text=True, check=False)
+    assert done.returncode == 0, done.stdout + done.stderr
+
+
+def all_tell(page, *wanted):
+    agent = page.agent
+    acls.soon(lambda: (kinds(agent), gauges(agent)), (sorted(wanted), sorted(wanted)))
+    alerts_fire(agent, {ALERTS[kind] for kind in wanted})
+    seen = json.loads(command(agent, "-format=json").stdout)
+    faults, warnings, services = seen["Faults"], seen["Warnings"], seen["Services"]
+    page.open("?faults=all")
+    page.see(
+        f"{counted(len(faults), 'fault')}, {counted(len(warnings), 'warning')}.",
+        f"{counted(services['Count'], 'service')}, {services['Down']} down.",
+        *(one[part] for one in faults + warnings for part in ("Words", "Advice")),
+        within=".verdict",
+    )
+    same("All is well" in page.text(".verdict"), "All is well" in command(agent).stdout)
+
+
+def conditions(page):
+    with own_agents(page) as cluster:
+        settings = {"expect": 3, "ui": True, **WATCHFUL, **METRICS}
+        servers = [cluster.server("ours", f"ag{n}", "ag", **settings) for n in range(3)]
+        servers[0].wait_for_path("ag")
+        wait_for("three voters", lambda: len(servers[0].call("GET", "status/peers")) == 3)
+        address = servers[0].call("GET", "status/leader")
+        leader, follower, _ = sorted(servers, key=lambda s: s.host + ":8300" != address)
+        page.agent = leader
+        wait_for("health", lambda: "All is well" in command(leader).stdout, 60, 0.5)
+        all_tell(page)
+        leader.cli("snapshot", "backup", cluster.folder + "/no/such")
+        Path(leader.file).write_text("{")
+        leader.cli("reload")
+        follower.kill()
+        all_tell(page, "backup-fails", "reload-refused", "server-unreachable", "no-tolerance")
+
+
+def missing_evidence(page):
+    """If its file of metrics cannot be opened, a daemon's state is unknown."""
+    with own_agents(page) as cluster:
+        page.agent = agent = cluster.server("ours", "ag", "ag-alone", ui=True)
+        wait_for("health", lambda: "All is well" in command(agent).stdout, 60, 0.5)
+        path = Path(agent.find_run_dir(), "metrics/dnsd")
+        path.unlink()
+        path.symlink_to(path)
+        seen = agent.call("GET", "agent/status")
+        same((seen["Faults"], len(seen["Unknown"])), ([], 1))
+        page.open()
+        page.see("Cannot tell whether the cluster is well", *seen["Unknown"], within=".verdict")
+
+
+def words(_):
+    script = Path(ROOT, "httpd/ui/verdict.js").read_text()
+    same(sorted(re.findall(r'(?m)^\t"([a-z-]+)": "', script)), sorted(ALERTS))
+
+
+PROMTOOL = subprocess.check_output([ROOT + "/tests/lib/tool", "prometheus"], text=True).strip()
+PROMTOOL += "/usr/bin/promtool"
+
+CASES = {
+    "status, the page, the gauges and the alerts name the same conditions": conditions,
+    "the page cannot tell where status cannot": missing_evidence,
+    "each kind of condition has Chinese words": words,
+}
