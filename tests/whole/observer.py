@@ -107,12 +107,12 @@ class Observer:
 
     def lock(self, machine):
         attempt = partial(machine.attempt, "PUT", secret=self.apps.keys.secret)
-        is_made, session = attempt("session/create", {"TTL": "10s", "LockDelay": "0s"})
+        is_made, session = attempt("session/create", {"TTL": "10s", "Behavior": "delete"})
         if not is_made:
             return session
-        result = attempt(f"kv/locks/{machine.name}?acquire={session['ID']}")
+        result = attempt(f"kv/locks/{session['ID']}?acquire={session['ID']}")
         attempt("session/destroy/" + session["ID"])
-        return "the lock is held" if result == (True, False) else error_of(result)
+        return "a free lock is refused" if result == (True, False) else error_of(result)
 
     def register(self, machine):
         job = {"Name": "job", "Meta": {"at": f"{time.monotonic():020.3f}"}}

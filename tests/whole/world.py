@@ -30,6 +30,7 @@ class World:
         self.out(f"{time.strftime('%T')} {time.monotonic() - self.begun:5.1f} s {text}")
 
     def start(self):
+        self.say(f"seed {self.seed} runs in {self.site.folder}")
         self.site.start()
         self.apps = Apps(self.site)
         self.apps.start()
