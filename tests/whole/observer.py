@@ -28,6 +28,7 @@ from ledger import SILENCE_S, Probe, Status
 from views import NOERROR, NXDOMAIN, resolve
 
 FRESH_S = 10
+AUTOPILOT_AGE_S = 4  # its answer is that of its last round, so a failure in it may be over
 LAST_SECOND_S = 3  # what a killed server may lack, with the time between two reads
 
 
@@ -159,7 +160,8 @@ class Observer:
             voters = sorted(one["Name"] for one in said["Servers"] if one["Voter"])
             is_well = voters == sorted(server.name for server in self.site.servers)
             said = f"the voters are {voters}"
-        self.ledger.record(Probe("voters"), begun, error_of((is_well, said)))
+        shown = begun if is_well else begun - AUTOPILOT_AGE_S
+        self.ledger.record(Probe("voters"), shown, error_of((is_well, said)))
 
     def mesh(self):
         apps, begun = self.apps, time.monotonic()
