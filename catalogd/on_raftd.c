@@ -375,6 +375,8 @@ load_done(struct catalogd *c, struct snapshot_load *load,
 	 */
 	if (piece->index < c->applied)
 		c->raft.has_replayed = c->raft.contact.has_contact = false;
+	if (c->applied > 0)
+		servers_sync_soon(c);
 	c->applied = piece->index;
 	c->applied_term = piece->term;
 	snapshot_load_deinit(load);

@@ -31,6 +31,7 @@ void
 host_history_replaced(struct follow *f, uint64_t entry)
 {
 	watch_unsettle(follower_of(f)->owner, entry);
+	servers_sync_soon(follower_of(f)->owner);
 }
 
 static void

@@ -217,9 +217,8 @@ on_rebalance(struct ev_loop *loop, ev_timer *w, int events)
 	ping(c);
 }
 
-/* As Consul's agent does, healthd syncs soon after a server has joined. */
-static void
-healthd_notify(struct catalogd *c)
+void
+servers_sync_soon(struct catalogd *c)
 {
 	struct edge *healthd = c->daemon->edges[DAEMON_healthd];
 
@@ -257,7 +256,7 @@ servers_member(struct catalogd *c, const struct serf_member *m)
 	}
 	server_update(c, m);
 	if (s->count > before)
-		healthd_notify(c);
+		servers_sync_soon(c);
 	if (before == 0 && s->count > 0)
 		rebalance_again(c);
 }

@@ -43,6 +43,10 @@ struct servers {
 void servers_init(struct catalogd *);
 /* Update the list after a change of any member, once that is stored. */
 void servers_member(struct catalogd *, const struct serf_member *);
+/* Let healthd compare its services and checks with the catalog within seconds.
+ * Consul's agent does so after a server has joined; we also do after a restore,
+ * which takes the catalog back to an earlier health. */
+void servers_sync_soon(struct catalogd *);
 /* The address of the first server, or an empty text. Lent until the list
  * changes. */
 struct slice servers_first(const struct servers *);

@@ -1,0 +1,38 @@
+#!/usr/bin/env python3
+"""A restore takes the catalog back to an earlier health, which agents must soon correct."""
+
+import time
+
+from acls import manage
+from agents import wait_for
+from fixture import run_cases, secured
+
+SOON = 30  # seconds; an agent's own comparisons are at least 60 s apart
+JOIN_SYNC = 4  # seconds within which a joined server makes agents compare anyway
+
+
+def corrected(f):
+    """after a restore, a server and a client with a view bring their checks up to date"""
+    stage, client = secured(f)
+    agents = stage.servers[0], client
+
+    def have(status):
+        checks = manage(client, "GET", "health/checks/web?stale")
+        return [check["Status"] for check in checks] == [status] * len(agents)
+
+    for agent in agents:
+        check = {"TTL": "1h", "Status": "passing"}
+        manage(agent, "PUT", "agent/service/register", {"Name": "web", "Check": check})
+    wait_for("both checks pass", lambda: have("passing"))
+    saved = manage(client, "GET", "snapshot")
+    time.sleep(JOIN_SYNC)
+    for agent in agents:
+        manage(agent, "PUT", "agent/check/fail/service:web")
+    wait_for("both checks fail", lambda: have("critical"))
+    manage(client, "PUT", "snapshot", saved)
+    manage(client, "GET", "health/checks/web?consistent")
+    wait_for("both checks fail again", lambda: have("critical"), SOON)
+
+
+if __name__ == "__main__":
+    run_cases(corrected)
