@@ -84,6 +84,14 @@ ACTIONS = {
 # fmt: on
 
 
-def do_chores(world, text):
-    """Do what `status` has asked of an operator. Returns true if there was anything to do."""
-    return "damaged" in text and any([damage.forget(server) for server in world.site.servers])
+def do_chore(world, text):
+    """Do what `status` has asked of an operator. Returns what that was, or None."""
+    site = world.site
+    if "damaged" in text and any([damage.forget(server) for server in site.servers]):
+        return "deletes the damaged files"
+    for server in site.former:
+        if f"proconsul force-leave {server.name}" in text and server not in world.forced:
+            world.forced.add(server)
+            site.cli("force-leave", server.name)
+            return f"runs force-leave for {server.name}, although init has removed it"
+    return None

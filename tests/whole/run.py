@@ -21,6 +21,7 @@ import subprocess
 import sys
 import tempfile
 from concurrent.futures import ThreadPoolExecutor
+from itertools import islice
 from pathlib import Path
 
 sys.path.insert(1, str(Path(__file__).resolve().parents[1] / "cluster"))
@@ -42,6 +43,7 @@ def arguments(words):
     add("--seeds", type=int, default=1, help="how many seeds to run")
     add("--side-by-side", type=int, default=7, help="how many of them run at a time")
     add("--seconds", type=float, default=300, help="for how long a seed begins new episodes")
+    add("--episodes", type=int, help="stop after so many episodes")
     add("--long", type=float, default=0.5, help="the share of episodes that last over 30 s")
     add("--only", default="", help="use only these faults and actions, with commas between")
     options = parser.parse_args(words)
@@ -56,7 +58,8 @@ def arguments(words):
 
 def flags_of(options, seed):
     flags = [f"--seed={seed}", f"--seconds={options.seconds:g}", f"--long={options.long:g}"]
-    return flags + [f"--only={options.only}"] * bool(options.only)
+    optional = {"only": options.only, "episodes": options.episodes}
+    return flags + [f"--{name}={value}" for name, value in optional.items() if value]
 
 
 def run_here(tap, options):
@@ -66,7 +69,7 @@ def run_here(tap, options):
     world, violations = World(folder, options.seed, tap.note), ["the test itself has failed"]
     try:
         plan = episodes(options.seed, *options.tables, options.long)
-        violations = world.run(plan, options.seconds)
+        violations = world.run(islice(plan, options.episodes), options.seconds)
     finally:
         if violations:
             tap.note("\n".join(world.tails()))

@@ -2,8 +2,9 @@
 
 import time
 from concurrent.futures import ThreadPoolExecutor
+from itertools import takewhile
 
-from actions import do_chores
+from actions import do_chore
 from agents import crashes_tell
 from apps import Apps
 from ledger import Ledger
@@ -25,6 +26,7 @@ class World:
     def __init__(self, folder, seed, out):
         self.seed, self.out, self.begun = seed, out, time.monotonic()
         self.site, self.ledger = Site(folder), Ledger(self.say)
+        self.forced = set()  # former servers for which the operator has run force-leave
 
     def say(self, text):
         self.out(f"{time.strftime('%T')} {time.monotonic() - self.begun:5.1f} s {text}")
@@ -109,8 +111,8 @@ class World:
 
     def await_content(self, server, since):
         while not (status := self.observer.status(server)).is_content():
-            if do_chores(self, status.text):
-                self.say("  the operator deletes the damaged files")
+            if chore := do_chore(self, status.text):
+                self.say("  the operator " + chore)
                 since = time.monotonic()
             elif status.begun - since > CONTENT_S:
                 self.abort(4, f"{server.name} is not content {CONTENT_S} s after the recovery")
@@ -121,8 +123,8 @@ class World:
         try:
             self.start()
             end = time.monotonic() + seconds
-            while time.monotonic() < end:
-                self.play(next(episodes))
+            for episode in takewhile(lambda _: time.monotonic() < end, episodes):
+                self.play(episode)
             self.writes.stop()
             self.say(self.writes.check(self.ledger))
         except Abort:
