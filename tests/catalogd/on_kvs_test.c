@@ -93,11 +93,14 @@ session_make(struct agent *a, const char *id, const char *node)
 	agent_apply(a, FSM_SESSION, &session_request_type, &r);
 }
 
+/* Each has other flags, since a write that changes nothing is not proposed. */
 static struct kvs_request
 lock_by(const char *session)
 {
+	static uint64_t flags;
 	struct kvs_request r = { .op = T("lock") };
 
+	r.dir_ent.flags = ++flags;
 	r.dir_ent.key = T("k");
 	r.dir_ent.session = T(session);
 	return (r);

@@ -143,13 +143,13 @@ debug_line_comes() {
 	exec 5<>"/dev/tcp/$(address)/8500"
 	wait_until 10 is_refused
 	exec 5>&-
-	wait_until 10 http GET /v1/status/leader
+	wait_until 10 http GET /v1/catalog/nodes
 	config_write
 	wait_until 10 cli reload
 }
 
 is_refused() {
-	not http GET /v1/status/leader
+	not http GET /v1/catalog/nodes
 }
 
 @test "telemetry.prefix_filter" {
