@@ -32,12 +32,11 @@ message_send(int channel, struct message message, struct slice text, int fd)
 }
 
 enum err
-message_receive(
-    int channel, struct message *message, struct slice *text, int *fd)
+message_receive(int channel, struct message_room *room, struct message *message,
+    struct slice *text, int *fd)
 {
-	static _Thread_local uint8_t bytes[MESSAGE_TEXT_MAX];
 	struct iovec parts[] = { { message, sizeof(*message) },
-		{ bytes, sizeof(bytes) } };
+		{ room->bytes, sizeof(room->bytes) } };
 	union rights rights = { .room = { 0 } };
 	struct msghdr packet = { .msg_iov = parts,
 		.msg_iovlen = 2,
@@ -50,7 +49,7 @@ message_receive(
 	if (size < (ssize_t)sizeof(*message) ||
 	    (packet.msg_flags & MSG_TRUNC) != 0)
 		return (ERR_IO);
-	*text = slice(bytes, (size_t)size - sizeof(*message));
+	*text = slice(room->bytes, (size_t)size - sizeof(*message));
 	if (fd == NULL)
 		return (ERR_OK);
 	*fd = -1;

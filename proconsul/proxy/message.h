@@ -45,16 +45,22 @@ struct message {
 	uint64_t caller;
 };
 
+/* Holds the text of a message that is received. Each thread needs its own, but
+ * thread-local storage would burden every thread of the single file. */
+struct message_room {
+	uint8_t bytes[MESSAGE_TEXT_MAX];
+};
+
 /* `fd` is lent, or -1. Returns false and errno on failure. */
 MUST_CHECK bool message_send(
     int channel, struct message, struct slice text, int fd);
 /*
- * Take a message without waiting. The text is lent until the thread's next
- * call. *fd is owned, or -1; if `fd` is NULL, descriptors are discarded.
+ * Take a message without waiting. The text lies in the room. *fd is owned, or
+ * -1; if `fd` is NULL, descriptors are discarded.
  *
  * Errors  ERR_NOT_FOUND: there is none; ERR_IO: the peer is gone or broken
  */
-MUST_CHECK enum err message_receive(
-    int channel, struct message *, struct slice *text, int *fd);
+MUST_CHECK enum err message_receive(int channel, struct message_room *,
+    struct message *, struct slice *text, int *fd);
 
 #endif

@@ -64,11 +64,13 @@ proxy_tell(
 static bool
 relay_hear(struct proxy *p)
 {
+	static struct message_room room;
+
 	for (int i = 0; i < TURN_ASKS_MAX; i++) {
 		struct message message;
 		struct slice text;
 		enum err err =
-		    message_receive(p->channel, &message, &text, NULL);
+		    message_receive(p->channel, &room, &message, &text, NULL);
 
 		if (err == ERR_NOT_FOUND)
 			break;

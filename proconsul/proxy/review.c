@@ -96,6 +96,7 @@ is_denied(struct review *r, struct slice service, struct slice uri)
 static bool
 question_answer(struct review *r)
 {
+	static struct message_room room;
 	struct pollfd from = { r->channel, POLLIN, 0 };
 	struct message message;
 	struct slice text;
@@ -103,7 +104,7 @@ question_answer(struct review *r)
 	size_t end;
 
 	(void)poll(&from, 1, -1);
-	err = message_receive(r->channel, &message, &text, NULL);
+	err = message_receive(r->channel, &room, &message, &text, NULL);
 	if (err != ERR_OK)
 		return (err == ERR_NOT_FOUND);
 	end = slice_find(text, '\0', 0);

@@ -102,12 +102,14 @@ verdict_obey(struct relay *r, const struct message *verdict)
 static void
 on_reviewer(struct ev_loop *loop, ev_io *io, int events)
 {
+	static struct message_room room;
 	struct message message;
 	struct slice text;
 	enum err err;
 
 	(void)events;
-	while ((err = message_receive(io->fd, &message, &text, NULL)) == ERR_OK)
+	while ((err = message_receive(io->fd, &room, &message, &text, NULL)) ==
+	       ERR_OK)
 		verdict_obey(ev_userdata(loop), &message);
 	if (err == ERR_NOT_FOUND)
 		return;

@@ -158,6 +158,7 @@ obey(struct relay *r, const struct message *message, struct slice text, int fd)
 static void
 on_channel(struct ev_loop *loop, ev_io *io, int events)
 {
+	static struct message_room room;
 	struct relay *r = ev_userdata(loop);
 	struct message message;
 	struct slice text;
@@ -168,7 +169,8 @@ on_channel(struct ev_loop *loop, ev_io *io, int events)
 		tunnels_ask(r);
 		return;
 	}
-	while ((err = message_receive(io->fd, &message, &text, &fd)) == ERR_OK)
+	while ((err = message_receive(io->fd, &room, &message, &text, &fd)) ==
+	       ERR_OK)
 		obey(r, &message, text, fd);
 	if (err == ERR_NOT_FOUND)
 		return;
