@@ -8,6 +8,9 @@ import time
 from typing import NamedTuple
 
 SILENCE_S = 30  # for so long `status` may be content with a broken promise
+# What a probe sees may be so old, since checks and autopilot run every two seconds. So a probe
+# contradicts a content status only if it still fails this much later.
+LAG_S = 4
 LATE_S = 30  # for so long a probe may fail without an excuse, as during an election
 DENIAL_LATE_S = 15  # the 5 that docs/envoy.md promises, a change of servers, and a busy machine
 
@@ -42,7 +45,7 @@ class Ledger:
         self.failing = {}  # by probe: since when it has failed, and how it did last
         self.excuses = {("*", "")}  # kinds of probes ("*": all but order), with a machine ("": all)
         self.strict_since = 0
-        self.content = None  # the last status that was content
+        self.contents = []  # each status that was content
         self.violations, self.told = [], set()
 
     def violate(self, promise, text, key=None):
@@ -88,10 +91,10 @@ class Ledger:
         if now - max(since, self.strict_since) > late and not self.is_excused(probe):
             promise = 2 if probe.kind in ("dns", "denial", "traffic") else 3
             self.violate(promise, f"{text}, and no fault excuses that", (probe.kind, since // 20))
-        status = self.content
-        if status and since + SILENCE_S <= status.begun and status.ended <= now:
-            text += f", but status at {status.server} says:\n{status.text}"
-            self.violate(4, text, self.strict_since)
+        for status in self.contents:
+            if since + SILENCE_S <= status.begun and status.ended + LAG_S <= now:
+                said = f"but status at {status.server} said after {status.begun - since:.0f} s"
+                self.violate(4, f"{text}, {said}:\n{status.text}", self.strict_since)
 
     def forget(self, probe):
         """Drop the failure of a probe whose machine is gone, and so promises nothing."""

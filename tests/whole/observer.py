@@ -28,7 +28,6 @@ from ledger import SILENCE_S, Probe, Status
 from views import NOERROR, NXDOMAIN, resolve
 
 FRESH_S = 10
-AUTOPILOT_AGE_S = 4  # its answer is that of its last round, so a failure in it may be over
 LAST_SECOND_S = 3  # what a killed server may lack, with the time between two reads
 
 
@@ -160,8 +159,7 @@ class Observer:
             voters = sorted(one["Name"] for one in said["Servers"] if one["Voter"])
             is_well = voters == sorted(server.name for server in self.site.servers)
             said = f"the voters are {voters}"
-        shown = begun if is_well else begun - AUTOPILOT_AGE_S
-        self.ledger.record(Probe("voters"), shown, error_of((is_well, said)))
+        self.ledger.record(Probe("voters"), begun, error_of((is_well, said)))
 
     def mesh(self):
         apps, begun = self.apps, time.monotonic()
@@ -198,7 +196,7 @@ class Observer:
         text = server.cli("status")[1]
         status = Status(begun, time.monotonic(), server.name, text)
         if status.is_content():
-            self.ledger.content = status
+            self.ledger.contents.append(status)
         return status
 
     def watch_status(self):
