@@ -1,6 +1,7 @@
 """The table of what an operator does, by the manual, whatever faults there are at the time."""
 
 import math
+import re
 import time
 
 import damage
@@ -89,9 +90,10 @@ def do_chore(world, text):
     site = world.site
     if "damaged" in text and any([damage.forget(server) for server in site.servers]):
         return "deletes the damaged files"
-    for server in site.former:
-        if f"proconsul force-leave {server.name}" in text and server not in world.forced:
-            world.forced.add(server)
-            site.cli("force-leave", server.name)
-            return f"runs force-leave for {server.name}, although init has removed it"
+    former = {name for server in site.former for name in (server.name, server.host + ":8300")}
+    named = former.intersection(re.findall(r"proconsul force-leave (\S+)", text))
+    if name := min(named - world.forced, default=None):
+        world.forced.add(name)
+        site.cli("force-leave", name)
+        return f"runs force-leave for {name}, although init has removed it"
     return None
