@@ -10,6 +10,8 @@
 #define BUCKET 17
 
 static struct catalogd c;
+static struct edge healthd; /* never up */
+static struct daemon unconnected = { .edges[DAEMON_healthd] = &healthd };
 static struct follower w;
 static unsigned resets;
 
@@ -20,6 +22,7 @@ begin(void)
 
 	genpage_close(c.page);
 	memset(&c, 0, sizeof(c));
+	c.daemon = &unconnected;
 	close(mkstemp(path));
 	c.page = genpage_create(path);
 	unlink(path);
