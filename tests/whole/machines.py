@@ -11,6 +11,7 @@ import json
 import os
 import shutil
 import subprocess
+import threading
 from pathlib import Path
 
 import disks
@@ -92,6 +93,7 @@ class Machine(Agent):
         super().__init__("ours", name, address, str(site.folder), (), prefix)
         self.site, self.number, self.is_server = site, number, name.startswith("s")
         self.is_cut_off = self.is_hit = False
+        self.copying = threading.Lock()
         self.etc = site.folder / f"{name}.etc"
         self.network = os.open(f"/proc/{network.MACHINES[number].pid}/ns/net", os.O_RDONLY)
         self.clock = Clock(self, site.folder, name + ".clock")
@@ -113,9 +115,20 @@ class Machine(Agent):
             settings["limits"] = LIMITS
         (self.etc / "test.json").write_text(json.dumps(settings))
 
+    def start(self):
+        with self.copying:
+            super().start()
+
     def copy_certificates(self):
+        """An agent that starts amid the copy would refuse its half-written files, and exit."""
+
+        def has_read_files():
+            return self.is_gone() or self.daemon("gossipd")
+
         made = self.site.folder / "cluster" / self.name / "certs"
-        shutil.copytree(made, self.etc / "certs", dirs_exist_ok=True, copy_function=shutil.copy)
+        with self.copying:
+            wait_for(f"{self.name} has started", has_read_files, INSIST_S)
+            shutil.copytree(made, self.etc / "certs", dirs_exist_ok=True, copy_function=shutil.copy)
 
     def daemon(self, name):
         """Returns the pid of a daemon, or None. Another thread may be killing the agent."""
