@@ -5,6 +5,7 @@
 
 #include "catalogd/catalogd.h"
 #include "catalogd/follow/follower.h"
+#include "common/ipc/ipc_edge.h"
 #include "tests/lib/tap.h"
 
 #define BUCKET 17

@@ -256,7 +256,9 @@ guard_put(struct build *b, struct tree *chain, const struct issued_cert *leaf)
 	else
 		rules_refer(b, tree_prepend(chain, "filters"),
 		    EXTENSION_RBAC_TCP, leaf->service);
-	if (!is_v3(b) || manager == NULL)
+	/* A leaf that has not come names no service to ask the servers about.
+	 */
+	if ((!is_v3(b) || manager == NULL) && leaf->service.size > 0)
 		permissions_warn(b, leaf->service);
 	tls_put_server(b, chain, leaf);
 	alpn_put(b, chain);
