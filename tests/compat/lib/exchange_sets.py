@@ -5,6 +5,7 @@ garbled at bytes that a seeded generator picks. Tables add faults that chance wo
 """
 
 import gzip
+import re
 from dataclasses import replace
 
 from faulty_server import (
@@ -138,6 +139,13 @@ ANSWERS = {
 
 
 def http(chance):
+    """Yields all exchanges. We wait for no body of a redirect, so a timeout is no answer there."""
+    for one in http_exchanges(chance):
+        stalls = re.search(r"redirect: stall (.* the body|.* chunk|after the head)$", one.name)
+        yield replace(one, ours="passing") if stalls else one
+
+
+def http_exchanges(chance):
     plain = Exchange("http", b"", CUT)
     secure = Exchange("https", b"", CUT, tls=NO_ALPN)
     for base in (plain, secure):
@@ -159,8 +167,7 @@ def http(chance):
     yield named(plain, "a hang in the headers", answer=OK + b"A: b\r\n", end=STALL, words=words)
     large = FOUND + b"Content-Length: 9000\r\n\r\n"
     yield named(plain, "a redirect whose large body never comes", answer=large, end=STALL)
-    small = named(plain, "redirect: stall after the head", answer=REDIRECT["the head"], end=STALL)
-    yield replace(small, ours="passing")
+    yield named(plain, "redirect: stall after the head", answer=REDIRECT["the head"], end=STALL)
     yield from offered_h2()
 
 
