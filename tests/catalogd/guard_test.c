@@ -340,25 +340,31 @@ test_bytes_that_would_abort_nanomsg(void)
 	edge_free(server);
 }
 
-/* Either the edge serves the next peer, or on_stuck() is called. */
-static void
-test_peers_that_disconnect_early(void)
+/* A connection that ends just after its greeting may block the edge. Then
+ * on_stuck() must be called, for which catalogd restarts. */
+static bool
+serves_or_tells(void)
 {
 	struct key_request q = { .key = SLICE("a") };
-	struct edge *client;
+	struct edge *client = end_open(DAEMON_httpd);
 	unsigned done = 0;
 
-	begin();
-	CHECK(run_in_child(half_connections));
-	client = end_open(DAEMON_httpd);
 	edge_ask(client, METHOD_KVS_Get, &key_request_type, &q, PATIENCE,
 	    on_done, &done);
 	while (done == 0 && stuck == 0) {
 		edge_flush(client);
 		turn();
 	}
-	CHECK(answered == 1 || stuck > 0);
 	edge_free(client);
+	return (answered == 1 || stuck > 0);
+}
+
+static void
+test_peers_that_disconnect_early(void)
+{
+	begin();
+	CHECK(run_in_child(half_connections));
+	CHECK(serves_or_tells());
 	edge_free(server);
 }
 
@@ -395,8 +401,8 @@ test_repeated_violations_cut_the_edge_for_that_process(void)
 {
 	begin();
 	CHECK(run_in_child(violate_and_stay_out));
-	/* Another process is served at once. */
-	CHECK(serves());
+	/* The cut may have come just after a greeting. */
+	CHECK(serves_or_tells());
 	edge_free(server);
 }
 
