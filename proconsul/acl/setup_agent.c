@@ -419,6 +419,7 @@ install_here(struct visit *v, const char *secret)
 	struct run *peer = &v->peer;
 	const struct json *report;
 
+	peer->spec = s->run->spec;
 	if (!run_connect(peer, &s->options->client))
 		return (1);
 	client_set_timeout(peer->client, VISIT_TIMEOUT);

@@ -23,7 +23,7 @@ def restart_keeps_and_stop_leaves(stage, unit):
     assert holder.has_lock(), "the lock is lost"
     systemctl(stage, "stop", unit)
     holder.wait_for_removal()
-    assert holder.status() == "left"
+    wait_for("the server hears of the leave", lambda: holder.status() == "left")
     wait_for("the end of all units", lambda: not systemctl(stage, "list-jobs", "--no-legend"), 60)
 
 
