@@ -1,5 +1,8 @@
 #!/usr/bin/env python3
-"""What the runner keeps of the agent's environment, and who reaps the finders."""
+"""What the runner keeps of the agent's environment, and who reaps the finders.
+
+It runs without ASan, whose runtime keeps a copy of the environment.
+"""
 
 import ctypes
 import os
