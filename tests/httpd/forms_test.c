@@ -13,6 +13,8 @@ static struct build b;
 static void
 end(void)
 {
+	for (enum xds_resource r = 0; r < XDS_RESOURCE_COUNT; r++)
+		buf_deinit(&b.emitted[r]);
 	build_result_deinit(&result);
 	buf_deinit(&b.missing);
 	buf_deinit(&b.scratch);
