@@ -90,7 +90,7 @@ said() {
 @test "limits.rpc_rate limits requests to servers, and a reload can raise it" {
 	limited() {
 		[ "$(curl -sS -o /dev/null -w '%{http_code}' \
-			"http://$(address 2):8500/v1/catalog/nodes")" = "$1" ]
+			"http://$(address 2):8500/v1/session/list")" = "$1" ]
 	}
 	wait_until 30 limited 429
 	sed -i 's/rpc_rate = 0.01/rpc_rate = 1000/' "$BATS_FILE_TMPDIR/two.hcl"
