@@ -161,7 +161,29 @@ def two_with_bootstrap(f):
         soon(lambda s=server: (hello(s), voters(s)), (["b"], count))
 
 
+def dead_peer_is_no_namesake(f):
+    """a restarted server takes no dead peer, of which only the WAN tells it, for another cluster"""
+    other = f.server("ours", "a1", "dc1")
+    ours = [f.server("ours", f"b{n}", "dc2", 2, wan=other) for n in (1, 2)]
+    soon(lambda: len(other.wan()), 3)
+    wait_for("the snapshot", lambda: "alive: b2" in snapshot_of(ours[0]).read_text())
+    for server in ours:
+        server.kill()
+    ours[0].start()
+    soon(lambda: "b2.dc2" in ours[0].wan(), True)
+    f.server("ours", "namesake", "dc2", wan=other, retry_join=[])
+    ours[0].wait_for_log("must not share a name: server=namesake.dc2")
+    assert "must not share a name: server=b2.dc2" not in ours[0].logged()
+
+
 if __name__ == "__main__":
     run_cases(
-        spared, whole_snapshot, pinged, emptied, emptied_and_early, really_alone, two_with_bootstrap
+        spared,
+        whole_snapshot,
+        pinged,
+        emptied,
+        emptied_and_early,
+        really_alone,
+        two_with_bootstrap,
+        dead_peer_is_no_namesake,
     )

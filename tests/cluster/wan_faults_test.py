@@ -69,7 +69,6 @@ class World:
             same(blocked.result(), b"2")
         victim.start()
         victim.wait_for_path("dc2")
-        self.restarted = victim
 
     def write_not_sent(self):
         victim = self.in_use()
@@ -179,9 +178,7 @@ class World:
 
     def namesake(self):
         self.twin.wait_for_log("two clusters must not share a name: server=t2.twin")
-        # A restarted server can hear of a peer that has just died from the WAN alone, and warns.
-        steady = [server for server in self.far if server is not self.restarted]
-        same([server.name for server in steady if "must not share" in server.logged()], [])
+        assert "must not share" not in self.far[0].logged()
 
 
 def run(tap, kind):
