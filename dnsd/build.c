@@ -383,9 +383,8 @@ build_node(struct build *b, const struct question *q, struct asking *asking,
 
 /* --- The zone. --- */
 
-/* Consul skips names that match InvalidDnsRe. */
-static bool
-is_plain_name(struct slice name)
+bool
+name_is_plain(struct slice name)
 {
 	for (size_t i = 0; i < name.size; i++)
 		if (!isalnum(name.data[i]) && name.data[i] != '-')
@@ -449,7 +448,7 @@ build_zone(struct build *b, const struct question *q, struct asking *asking,
 
 		if (server->node != NULL &&
 		    instance_is_healthy(server, b->settings->only_passing) &&
-		    is_plain_name(server->node->node))
+		    name_is_plain(server->node->node))
 			nameserver_group(b, asking, server->node, d);
 	}
 }

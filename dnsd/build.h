@@ -84,4 +84,8 @@ MUST_CHECK bool answer_build(const struct dns_settings *,
     struct random *, struct arena *, struct dns_answer **answer,
     struct needs *);
 
+/* Returns whether a name has only letters, digits and hyphens. Consul leaves
+ * servers with other names out of the zone's records (InvalidDnsRe). */
+bool name_is_plain(struct slice);
+
 #endif

@@ -8,7 +8,6 @@
  * they have names below them. Such a fact is kept for a few seconds.
  */
 #include <assert.h>
-#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -193,15 +192,6 @@ is_of_our_datacenter(const struct lookup *l)
 		slice_is(name, l->dnsd->daemon->config->datacenter));
 }
 
-static bool
-is_plain_name(struct slice name)
-{
-	for (size_t i = 0; i < name.size; i++)
-		if (!isalnum(name.data[i]) && name.data[i] != '-')
-			return (false);
-	return (name.size > 0);
-}
-
 /* Returns whether the question itself, or a flood, may have caused an error. */
 static bool
 may_be_askers_fault(const struct lookup *l, struct slice why)
@@ -216,7 +206,7 @@ may_be_askers_fault(const struct lookup *l, struct slice why)
 	case ERROR_DENIED:
 		return (true);
 	case ERROR_OTHER:
-		return (!is_plain_name(key->name));
+		return (!name_is_plain(key->name));
 	default:
 		return (false);
 	}
