@@ -88,7 +88,7 @@ on_timer(struct ev_loop *loop, ev_timer *w, int events)
 {
 	struct trouble *t = w->data;
 	struct pool *lan = t->lan;
-	struct herald_facts facts = { .now = instant_now(),
+	struct tag_pace_facts facts = { .now = instant_now(),
 		.members = gossip_member_count(lan->core) };
 	struct buf kinds = { 0 };
 
@@ -98,11 +98,11 @@ on_timer(struct ev_loop *loop, ev_timer *w, int events)
 		return;
 	kinds_put(t, facts.now, &kinds);
 	facts.wanted = slice_of_text(buf_text(&kinds));
-	if (herald_counts(&t->herald, &facts))
+	if (tag_pace_counts(&t->tag_pace, &facts))
 		facts.carriers = carriers_count(lan);
-	if (herald_step(&t->herald, &facts)) {
+	if (tag_pace_step(&t->tag_pace, &facts)) {
 		snprintf(lan->told.faults, sizeof(lan->told.faults), "%s",
-		    t->herald.tag);
+		    t->tag_pace.tag);
 		pool_announce(lan);
 	}
 	buf_deinit(&kinds);
@@ -112,7 +112,7 @@ void
 trouble_start(struct trouble *t, struct pool *lan)
 {
 	*t = (struct trouble){ .lan = lan,
-		.herald.random = entropy_word(),
+		.tag_pace.random = entropy_word(),
 		.calm_at = instant_now() };
 	ev_timer_init(&t->timer, on_timer, LOOK_S, LOOK_S);
 	t->timer.data = t;

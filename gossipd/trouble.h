@@ -2,7 +2,7 @@
  * Tells the cluster which kinds of faults this agent has, in a tag
  * (common/model/trouble_tag.h). Gossip works when calls to the servers do not.
  * The faults are those that `status` reads from the pages of the daemons, so a
- * daemon that hangs is among them. core/herald.h decides when to speak.
+ * daemon that hangs is among them. core/tag_pace.h decides when to speak.
  *
  * A server leaves out what it tells by RPC (common/daemon/relay.h).
  *
@@ -11,12 +11,12 @@
 #ifndef GOSSIPD_TROUBLE_H
 #define GOSSIPD_TROUBLE_H
 
-#include "gossipd/core/herald.h"
+#include "gossipd/core/tag_pace.h"
 #include "pool.h"
 
 struct trouble {
 	struct pool *lan; /* lent */
-	struct herald herald;
+	struct tag_pace tag_pace;
 	/* The last look that found none of the faults of planned work. */
 	struct instant calm_at;
 	ev_timer timer;

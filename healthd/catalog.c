@@ -54,7 +54,7 @@ comparison_end(struct comparison *c, const struct answer *answer)
 	if (answer != NULL)
 		sync_compare_failed(
 		    &h->sync, &h->local, answer->text, instant_now());
-	vigil_compared(h, answer);
+	self_check_compared(h, answer);
 	arena_deinit(&c->arena);
 	free(c);
 }
@@ -161,7 +161,7 @@ on_pushed(void *arg, const struct answer *answer)
 	struct slice error = answer->text;
 	enum push_result result;
 
-	vigil_pushed(h, p->push, answer);
+	self_check_pushed(h, p->push, answer);
 	p->push->reason = mark_take_reason(&error);
 	result = sync_pushed(&h->sync, &h->local, p->push,
 	    answer->err == ERR_OK, answer->text, instant_now());

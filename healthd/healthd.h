@@ -16,7 +16,7 @@
 #include "resume.h"
 #include "runner.h"
 #include "healthd/core/sync.h"
-#include "vigil.h"
+#include "self_check.h"
 
 /* A call that waits until the set of local services changes. */
 struct service_waiter {
@@ -58,7 +58,7 @@ struct healthd {
 	struct daemon *daemon; /* lent */
 	struct local local;
 	struct sync sync;
-	struct vigil vigil;
+	struct self_check self_check;
 	struct persist persist;
 	struct orphans orphans;
 	struct resume resume;

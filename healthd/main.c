@@ -157,7 +157,7 @@ turn(struct daemon *d)
 	/* 1. Decide: handle everything that is due. */
 	h->local.wall_lead.ns = SECONDS(wall.seconds).ns + wall.ns - now.ns;
 	tokens_follow(h, now);
-	vigil_turn(h, now);
+	self_check_turn(h, now);
 	if (local_due(&h->local, now))
 		catalog_compare(h);
 	local_settle(&h->local, now);
@@ -250,7 +250,7 @@ healthd_open(struct daemon *d)
 	sync_node_from(d->config, &node);
 	local_init(&h->local, &config, seed);
 	sync_init(&h->sync, &node);
-	vigil_init(&h->vigil, now);
+	self_check_init(&h->self_check, now);
 	definitions_load(h, now);
 	resume_open(h);
 }

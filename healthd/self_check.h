@@ -13,8 +13,8 @@
  *
  * Tests  tests/cluster/troubled_test.py
  */
-#ifndef HEALTHD_VIGIL_H
-#define HEALTHD_VIGIL_H
+#ifndef HEALTHD_SELF_CHECK_H
+#define HEALTHD_SELF_CHECK_H
 
 #include "common/ipc/ipc.h"
 
@@ -26,7 +26,7 @@ struct backoff {
 	struct duration pause; /* the last one; 0 while nothing fails */
 };
 
-struct vigil {
+struct self_check {
 	struct instant review_at;
 	struct backoff read, repair; /* the small read; the early comparison */
 	bool is_reading;
@@ -37,12 +37,12 @@ struct vigil {
 	struct buf sync_failure; /* empty if there is none */
 };
 
-void vigil_init(struct vigil *, struct instant now);
+void self_check_init(struct self_check *, struct instant now);
 /* A comparison has ended. `failed` is NULL after a success. */
-void vigil_compared(struct healthd *, const struct answer *failed);
+void self_check_compared(struct healthd *, const struct answer *failed);
 /* A push has been answered. Call this before sync_pushed(). */
-void vigil_pushed(struct healthd *, const struct push *, const struct answer *);
+void self_check_pushed(struct healthd *, const struct push *, const struct answer *);
 /* Call this in each turn. The daemon's pulse causes enough of them. */
-void vigil_turn(struct healthd *, struct instant now);
+void self_check_turn(struct healthd *, struct instant now);
 
 #endif

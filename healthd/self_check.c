@@ -1,4 +1,4 @@
-/* Watches the duties of healthd; see vigil.h. */
+/* Watches the duties of healthd; see self_check.h. */
 #include "common/ipc/mark.h"
 #include "common/metrics/condition.h"
 #include "common/metrics/duty.h"
@@ -18,9 +18,9 @@
 #define ID_SHOWN_MAX	 128
 
 void
-vigil_init(struct vigil *v, struct instant now)
+self_check_init(struct self_check *v, struct instant now)
 {
-	*v = (struct vigil){ .read.due = instant_add(now, READ_INTERVAL) };
+	*v = (struct self_check){ .read.due = instant_add(now, READ_INTERVAL) };
 }
 
 /* Double the pause. Its random part grows with the cluster. */
@@ -77,7 +77,7 @@ error_put(struct buf *out, struct slice error)
 static void
 read_succeeded(struct healthd *h)
 {
-	struct vigil *v = &h->vigil;
+	struct self_check *v = &h->self_check;
 
 	if (v->has_read_failed)
 		v->repair = (struct backoff){ 0 };
@@ -96,8 +96,8 @@ read_failed(struct healthd *h, struct slice error)
 	error_put(&cause, error);
 	duty_fail(DUTY_REACH_SERVERS, "%s", buf_text(&cause));
 	buf_deinit(&cause);
-	h->vigil.has_read_failed = true;
-	backoff_extend(h, &h->vigil.read, READ_PAUSE_MAX);
+	h->self_check.has_read_failed = true;
+	backoff_extend(h, &h->self_check.read, READ_PAUSE_MAX);
 }
 
 static void
@@ -105,7 +105,7 @@ on_read(void *arg, const struct answer *answer)
 {
 	struct healthd *h = arg;
 
-	h->vigil.is_reading = false;
+	h->self_check.is_reading = false;
 	if (answer->err == ERR_OK || is_servers_own(answer->text))
 		read_succeeded(h);
 	else
@@ -123,7 +123,7 @@ read_start(struct healthd *h)
 		    .filter = SLICE("ID == \"\"") },
 	};
 
-	h->vigil.is_reading = true;
+	h->self_check.is_reading = true;
 	duty_await(DUTY_REACH_SERVERS, "an answer");
 	edge_ask(h->daemon->edges[DAEMON_catalogd],
 	    METHOD_Catalog_NodeServiceList, &node_specific_request_type,
@@ -133,7 +133,7 @@ read_start(struct healthd *h)
 /* --- The results of the sync. --- */
 
 static void
-round_fail(struct vigil *v, const char *what, struct slice error)
+round_fail(struct self_check *v, const char *what, struct slice error)
 {
 	if (is_leader_missing(error))
 		buf_reset(&v->sync_failure);
@@ -146,9 +146,9 @@ round_fail(struct vigil *v, const char *what, struct slice error)
 }
 
 void
-vigil_compared(struct healthd *h, const struct answer *failed)
+self_check_compared(struct healthd *h, const struct answer *failed)
 {
-	struct vigil *v = &h->vigil;
+	struct self_check *v = &h->self_check;
 
 	v->has_progress = true;
 	if (failed != NULL) {
@@ -163,10 +163,10 @@ vigil_compared(struct healthd *h, const struct answer *failed)
 /* A verdict on a service or check stays with its row. The cause of a duty
  * travels to other agents, so it must not name one. */
 void
-vigil_pushed(
+self_check_pushed(
     struct healthd *h, const struct push *push, const struct answer *answer)
 {
-	struct vigil *v = &h->vigil;
+	struct self_check *v = &h->self_check;
 	struct slice error = answer->text;
 	enum error_kind kind = error_kind(error);
 
@@ -203,7 +203,7 @@ refusal_add(const struct healthd *h, struct refusals *all, const char *what,
 		return;
 	all->has_more = true;
 	if (!error_is_denial(error) &&
-	    (h->vigil.sync_failure.size > 0 ||
+	    (h->self_check.sync_failure.size > 0 ||
 		instant_since(instant_now(), mark->failure.since).ns <
 		    ROW_PATIENCE.ns))
 		return;
@@ -268,7 +268,7 @@ refusals_review(const struct healthd *h)
 static void
 sync_review(struct healthd *h)
 {
-	struct vigil *v = &h->vigil;
+	struct self_check *v = &h->self_check;
 	bool is_busy = h->sync.is_comparing || h->sync.pushes > 0 ||
 		       h->central.new_count > 0;
 
@@ -288,7 +288,7 @@ sync_review(struct healthd *h)
 static void
 repair_review(struct healthd *h, bool is_needed, struct instant now)
 {
-	struct vigil *v = &h->vigil;
+	struct self_check *v = &h->self_check;
 
 	if (!is_needed) {
 		v->repair = (struct backoff){ 0 };
@@ -333,9 +333,9 @@ runs_review(const struct local *l, struct instant now)
 }
 
 void
-vigil_turn(struct healthd *h, struct instant now)
+self_check_turn(struct healthd *h, struct instant now)
 {
-	struct vigil *v = &h->vigil;
+	struct self_check *v = &h->self_check;
 
 	if (instant_before(now, v->review_at) || daemon_is_draining(h->daemon))
 		return;

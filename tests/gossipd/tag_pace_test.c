@@ -1,9 +1,9 @@
-/* Tests of gossipd/core/herald.c, also with 10,000 agents in a model of gossip.
+/* Tests of gossipd/core/tag_pace.c, also with 10,000 agents in a model of gossip.
  */
 #include <stdio.h>
 #include <string.h>
 
-#include "gossipd/core/herald.h"
+#include "gossipd/core/tag_pace.h"
 #include "gossipd/core/random.h"
 #include "tests/lib/tap.h"
 
@@ -14,10 +14,10 @@
 #define TICKS_MAX  3000
 
 static bool
-step(struct herald *h, int64_t second, const char *wanted)
+step(struct tag_pace *h, int64_t second, const char *wanted)
 {
-	return (herald_step(
-	    h, &(struct herald_facts){ .now = { SECONDS(1000 + second).ns },
+	return (tag_pace_step(
+	    h, &(struct tag_pace_facts){ .now = { SECONDS(1000 + second).ns },
 		   .wanted = slice_of_text(wanted),
 		   .members = 5 }));
 }
@@ -25,7 +25,7 @@ step(struct herald *h, int64_t second, const char *wanted)
 static void
 test_a_small_pool_hears_at_once(void)
 {
-	struct herald h = { .random = 1 };
+	struct tag_pace h = { .random = 1 };
 
 	CHECK(!step(&h, 0, ""));
 	CHECK(step(&h, 2, "a"));
@@ -38,7 +38,7 @@ test_a_small_pool_hears_at_once(void)
 static void
 test_flapping_is_damped_and_ends(void)
 {
-	struct herald h = { .random = 1 };
+	struct tag_pace h = { .random = 1 };
 	unsigned changes = 0;
 	int64_t second = 0;
 
@@ -61,17 +61,17 @@ struct outcome {
 static struct outcome
 crowd_run(uint64_t seed, size_t faulty, int end)
 {
-	static struct herald all[AGENTS];
+	static struct tag_pace all[AGENTS];
 	static int ends[AGENTS];
 	static size_t carriers[TICKS_MAX];
 	struct outcome out = { .first_tick = -1 };
 
 	for (size_t i = 0; i < faulty; i++) {
-		all[i] = (struct herald){ .random = random_next(&seed) };
+		all[i] = (struct tag_pace){ .random = random_next(&seed) };
 		ends[i] = end + (int)random_below(&seed, (uint64_t)end);
 	}
 	for (int tick = 0; tick < TICKS_MAX; tick++) {
-		struct herald_facts f = {
+		struct tag_pace_facts f = {
 			.now = { MILLISECONDS(1000000 + tick * TICK_MS).ns },
 			.members = AGENTS,
 			.carriers =
@@ -81,7 +81,7 @@ crowd_run(uint64_t seed, size_t faulty, int end)
 		for (size_t i = (size_t)tick % LOOK_TICKS; i < faulty;
 		     i += LOOK_TICKS) {
 			f.wanted = tick < ends[i] ? SLICE("a") : SLICE("");
-			if (!herald_step(&all[i], &f))
+			if (!tag_pace_step(&all[i], &f))
 				continue;
 			out.changes++;
 			out.carriers += all[i].tag[0] != '\0' ? 1 : SIZE_MAX;

@@ -10,41 +10,41 @@
  *
  * The tag of a fault that keeps coming back stays for ever longer.
  *
- * Tests  tests/gossipd/herald_test.c
+ * Tests  tests/gossipd/tag_pace_test.c
  */
-#ifndef GOSSIPD_HERALD_H
-#define GOSSIPD_HERALD_H
+#ifndef GOSSIPD_TAG_PACE_H
+#define GOSSIPD_TAG_PACE_H
 
 #include "common/base/bytes.h"
 #include "common/base/clock.h"
 #include "common/model/trouble_tag.h"
 
-enum herald_phase {
-	HERALD_CONTENT, /* the tag is as it should be */
-	HERALD_CROWDED, /* too many members have the tag */
-	HERALD_WAITING, /* the tag changes when the time is due */
+enum tag_pace_phase {
+	TAG_PACE_CONTENT, /* the tag is as it should be */
+	TAG_PACE_CROWDED, /* too many members have the tag */
+	TAG_PACE_WAITING, /* the tag changes when the time is due */
 };
 
-/* Zeros and a seed in `random` are a herald without a tag. */
-struct herald {
+/* Zeros and a seed in `random` mean that there is no tag yet. */
+struct tag_pace {
 	char tag[TROUBLE_TAG_BYTES_MAX + 1]; /* "": none */
-	enum herald_phase phase;
+	enum tag_pace_phase phase;
 	struct instant due;
 	struct instant changed_at;
 	unsigned changes; /* since the tag was last steady for long */
 	uint64_t random;
 };
 
-struct herald_facts {
+struct tag_pace_facts {
 	struct instant now;
 	struct slice wanted; /* the value that would be true now */
 	size_t members;
-	size_t carriers; /* live members with the tag, if herald_counts() */
+	size_t carriers; /* live members with the tag, if tag_pace_counts() */
 };
 
 /* Returns whether the next step needs `carriers`, which is costly to count. */
-bool herald_counts(const struct herald *, const struct herald_facts *);
+bool tag_pace_counts(const struct tag_pace *, const struct tag_pace_facts *);
 /* Call this every second or two. Returns true if the tag has changed. */
-bool herald_step(struct herald *, const struct herald_facts *);
+bool tag_pace_step(struct tag_pace *, const struct tag_pace_facts *);
 
 #endif
