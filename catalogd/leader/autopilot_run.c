@@ -105,8 +105,9 @@ promote(struct catalogd *c, const struct autopilot_config *config)
 	}
 }
 
-/* An operator has removed a dead server that has no seat, or that is known by
- * name although it is no member. */
+/* Returns whether `status` is to name a server that autopilot drops. It must be
+ * in Raft, and either have failed or be unknown to gossip. Any other server has
+ * left by itself, or an operator has removed it. */
 static bool
 is_missed(const struct autopilot_server *one)
 {

@@ -3,12 +3,14 @@
  * Each change goes to all members, so a fault at all of them must not make all
  * of them speak.
  *
- * An agent waits for a random time, and gives up once TROUBLE_CARRIERS_MAX
- * members have the tag. About that many agents draw no wait, and twice
- * as many with each further round, which gossip needs to reach all. So the
- * wait is 0 in a small pool, and up to 20 s among 10,000 members.
+ * An agent waits for a random number of rounds, each as long as gossip needs to
+ * reach all members. It stays silent if TROUBLE_CARRIERS_MAX members have the
+ * tag by then. About that many agents draw no wait, and each further round is
+ * drawn by twice as many. So the wait is 0 in a small pool, and up to 20 s
+ * among 10,000 members.
  *
- * The tag of a fault that keeps coming back stays for ever longer.
+ * Each time that a fault comes back, its tag is kept longer after the fault
+ * ends.
  *
  * Tests  tests/gossipd/tag_pace_test.c
  */

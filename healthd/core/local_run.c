@@ -90,7 +90,7 @@ local_reap(
 		s->is_reap_held = true;
 		log_warn(LOG_NAME,
 		    "Check for service has been critical for too long, but the "
-		    "service stays for now",
+		    "service is not deregistered",
 		    "service=%.*s check=%.*s reason=\"%.*s\"", SLICE_ARGS(id),
 		    SLICE_ARGS(c->row.id), SLICE_ARGS(hold));
 	}
