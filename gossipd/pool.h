@@ -58,7 +58,7 @@ struct pool {
 	/* The last unknown member that has pinged us by name (rejoin.h). */
 	struct endpoint stranger;
 	struct snapshot_past past;
-	struct buf past_names; /* uint64_t; see rejoin_was_member() */
+	struct buf past_names; /* see join/past_names.h */
 	struct arena past_arena;
 	struct pool_commands commands;
 	uint64_t last_command;

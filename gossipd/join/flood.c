@@ -8,7 +8,7 @@
 #include "gossipd/address.h"
 #include "gossipd/gossipd.h"
 #include "join.h"
-#include "rejoin.h"
+#include "past_names.h"
 
 #define LOG_NAME "agent.server"
 #define SOON_S	 0.05 /* gathers the servers of one join */
@@ -119,7 +119,7 @@ stranger_warn(struct gossipd *g, const struct gossip_member *m, struct arena *a)
 	if (slice_ends_with(node, suffix))
 		node.size -= suffix.size;
 	if (!gossip_member_find(g->lan->core, node, &known) &&
-	    !rejoin_was_member(g->lan, node))
+	    !past_names_have(&g->lan->past_names, node))
 		log_warn(LOG_NAME,
 		    "A server in the WAN pool has our datacenter's name but is "
 		    "not in our LAN pool; two clusters must not share a name",

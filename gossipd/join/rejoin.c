@@ -1,9 +1,9 @@
 /* Joins the members of the last run again; see rejoin.h. */
 #include <stdlib.h>
 
-#include "common/hash/hash.h"
 #include "common/log/log.h"
 #include "gossipd/address.h"
+#include "past_names.h"
 #include "rejoin.h"
 
 #define PACE_S	     0.25
@@ -146,28 +146,6 @@ past_shuffle(struct snapshot_past *past)
 	}
 }
 
-static void
-names_keep(struct pool *pool)
-{
-	for (size_t i = 0; i < pool->past.count; i++) {
-		uint64_t hash = hash_bytes(0, pool->past.nodes[i].name);
-
-		buf_put(&pool->past_names, &hash, sizeof(hash));
-	}
-}
-
-bool
-rejoin_was_member(const struct pool *pool, struct slice name)
-{
-	const uint64_t *all = (const void *)pool->past_names.data;
-	uint64_t hash = hash_bytes(0, name);
-
-	for (size_t i = 0; i < pool->past_names.size / sizeof(*all); i++)
-		if (all[i] == hash)
-			return (true);
-	return (false);
-}
-
 void
 rejoin_start(struct rejoin *r, struct pool *pool)
 {
@@ -175,7 +153,7 @@ rejoin_start(struct rejoin *r, struct pool *pool)
 	ev_timer_init(&r->pace, on_pace, PACE_S, PACE_S);
 	r->pace.data = r;
 	if (needs_all(pool)) {
-		names_keep(pool);
+		past_names_keep(&pool->past_names, &pool->past);
 		r->pings_until = instant_add(instant_now(), PINGS_HEEDED);
 		ev_timer_start(pool->daemon->loop, &r->pace);
 	}

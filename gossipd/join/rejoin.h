@@ -27,9 +27,6 @@ struct rejoin {
 
 /* pool->past is forgotten when the last attempt has ended. */
 void rejoin_start(struct rejoin *, struct pool *);
-/* Returns whether a server's LAN pool had this member in the last run. One that
- * has died since is not in the pool now, as no member tells of the dead. */
-bool rejoin_was_member(const struct pool *, struct slice name);
 /* Join pool->stranger, if it is time. Call this before pool_turn(). */
 void rejoin_turn(struct rejoin *, struct pool *);
 
