@@ -41,7 +41,8 @@ void self_check_init(struct self_check *, struct instant now);
 /* A comparison has ended. `failed` is NULL after a success. */
 void self_check_compared(struct healthd *, const struct answer *failed);
 /* A push has been answered. Call this before sync_pushed(). */
-void self_check_pushed(struct healthd *, const struct push *, const struct answer *);
+void self_check_pushed(
+    struct healthd *, const struct push *, const struct answer *);
 /* Call this in each turn. The daemon's pulse causes enough of them. */
 void self_check_turn(struct healthd *, struct instant now);
 

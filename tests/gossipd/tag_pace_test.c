@@ -1,4 +1,5 @@
-/* Tests of gossipd/core/tag_pace.c, also with 10,000 agents in a model of gossip.
+/* Tests of gossipd/core/tag_pace.c, also with 10,000 agents in a model of
+ * gossip.
  */
 #include <stdio.h>
 #include <string.h>
