@@ -48,6 +48,7 @@ union any_row {
 	struct event_row event;
 	struct index_row index;
 	struct kept_row kept;
+	struct counter_row counter;
 	struct change_row change;
 };
 
@@ -624,6 +625,21 @@ row_of_kept(uint64_t number, struct slice record)
 
 	assert(record.size > 0);
 	return (row_new(&layout, &row));
+}
+
+static void
+pack_ready_key(struct packer *p, void *row)
+{
+	pack_bytes_key(p, &((struct row *)row)->keys[0], p->keys[0]);
+}
+
+struct row *
+row_of_counter(const struct counter_row *counter, struct slice key)
+{
+	const struct layout layout = { TABLE_COUNTERS,
+		sizeof(struct counter_row), 1, pack_ready_key, &key };
+
+	return (row_new(&layout, counter));
 }
 
 static void

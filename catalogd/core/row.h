@@ -50,7 +50,9 @@ enum table {
 	TABLE_INDEXES,
 	TABLE_KEPT,
 	TABLE_COUNT,
-	TABLE_CHANGES = TABLE_COUNT /* about the tables; never in the journal */
+	/* These are about the tables, and never in the journal. */
+	TABLE_CHANGES = TABLE_COUNT,
+	TABLE_COUNTERS
 };
 
 #define ROW_KEYS_MAX 4
@@ -65,7 +67,7 @@ struct row {
 	uint32_t key_count : 3;
 };
 
-_Static_assert(TABLE_CHANGES < 32, "a row has five bits for its table");
+_Static_assert(TABLE_COUNTERS < 32, "a row has five bits for its table");
 
 #define ROW_UNIT_BYTES 16
 #define ROW_UNITS_MAX  0xffffff
@@ -217,6 +219,13 @@ struct kept_row {
 	struct slice record; /* the type byte and the body */
 };
 
+/* The number of uses of its key, in a derived order (derived.h). */
+struct counter_row {
+	struct row row;
+	size_t count;
+	uint64_t serial; /* unique in the state; stays while the key is used */
+};
+
 /* The time and author of a write. The texts are empty while ACLs are off, and
  * for the leader's own writes. */
 struct write_stamp {
@@ -278,6 +287,7 @@ struct row *row_of_safeguard(const struct safeguard *);
 struct row *row_of_event(const struct user_event_entry *);
 struct row *row_of_index(struct slice name, uint64_t value);
 struct row *row_of_kept(uint64_t number, struct slice record);
+struct row *row_of_counter(const struct counter_row *, struct slice key);
 struct row *row_of_change(const struct change_row *); /* takes old and new */
 
 struct row *row_keep(struct row *);
@@ -316,6 +326,7 @@ row_is_acl(const struct row *row)
 #define EVENT_OF(r)	       (&ROW_AS(event_row, r, EVENTS)->event)
 #define INDEX_OF(r)	       ROW_AS(index_row, r, INDEXES)
 #define CHANGE_OF(r)	       ROW_AS(change_row, r, CHANGES)
+#define COUNTER_OF(r)	       ROW_AS(counter_row, r, COUNTERS)
 #define KEPT_OF(r)	       ROW_AS(kept_row, r, KEPT)
 #define WITHDRAWAL_OF(r)       (&ROW_AS(withdrawal_row, r, WITHDRAWALS)->withdrawal)
 #define SAFEGUARD_OF(r)	       (&ROW_AS(safeguard_row, r, SAFEGUARDS)->safeguard)

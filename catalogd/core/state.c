@@ -11,6 +11,7 @@
 
 #include "state.h"
 #include "common/base/xmalloc.h"
+#include "derived.h"
 
 /* What a row takes on average beside row_size(): in malloc(), and in each tree.
  */
@@ -80,6 +81,7 @@ state_init_copy(struct state *s, const struct state *of)
 	s->index = of->index;
 	s->log = of->log;
 	s->retargeted = of->retargeted;
+	s->counter_serial = of->counter_serial;
 }
 
 /* Returns a row's key in the i-th order of its table. The key has no data if
@@ -109,6 +111,7 @@ orders_change(struct state *s, const struct row *old, struct row *new)
 		if (to.data != NULL)
 			btree_put(&orders[i], to, new);
 	}
+	derived_change(s, old, new);
 }
 
 static void
@@ -279,7 +282,7 @@ state_size(const struct state *s)
 {
 	size_t size = 0;
 
-	for (enum order order = 0; order < ORDER_LATEST; order++) {
+	for (enum order order = 0; order < ORDER_DERIVED; order++) {
 		const struct btree *tree = &s->orders[order];
 
 		size += btree_count(tree) * PLACE_BYTES;

@@ -31,7 +31,7 @@ enum track {
 };
 
 /* The orders of each table, its main one first, and what their keys consist
- * of. */
+ * of. The derived orders (derived.h) and the change log follow them. */
 enum order {
 	ORDER_NODES,		  /* node */
 	ORDER_NODES_BY_ID,	  /* UUID */
@@ -72,8 +72,16 @@ enum order {
 	ORDER_AUTH_METHODS,	  /* name */
 	ORDER_INDEXES,		  /* name */
 	ORDER_KEPT,		  /* number */
-	ORDER_LATEST,		  /* bytes of a key; its newest change */
-	ORDER_CHANGES,		  /* index, sequence; one for each track */
+
+	ORDER_DERIVED,
+	ORDER_CHECKS_CRITICAL = ORDER_DERIVED, /* node, id */
+	ORDER_CHECKS_WARNING,		       /* node, id */
+	ORDER_CHECKS_OTHER,  /* node, id; neither of these, nor passing */
+	ORDER_SERVICE_NAMES, /* name, bytes of the name; counters */
+	ORDER_SERVICE_TAGS, /* serial of the name, bytes of the tag; counters */
+
+	ORDER_LATEST,  /* bytes of a key; its newest change */
+	ORDER_CHANGES, /* index, sequence; one for each track */
 	ORDER_COUNT = ORDER_CHANGES + TRACK_COUNT
 };
 
@@ -130,6 +138,7 @@ struct state {
 	/* The last entry that took an instance from its destination without
 	 * deleting it. Consul has no such index, so snapshots leave it out. */
 	uint64_t retargeted;
+	uint64_t counter_serial; /* of the newest struct counter_row */
 	struct pieces pieces; /* of large entries that are not complete yet */
 	struct arena arena;   /* of the entry being applied */
 	struct buf why;	      /* why the last operation was refused */
@@ -163,8 +172,9 @@ enum err state_refuse_in(struct state *, const char *format, ...)
 
 /* --- Reading. Rows are lent until the state changes. --- */
 size_t state_count(const struct state *, enum table);
-/* Returns the memory that all tables take, without the change log, in constant
- * time. The same rows give the same number on every server. */
+/* Returns the memory that all tables take, without the derived orders and the
+ * change log, in constant time. The same rows give the same number on every
+ * server. */
 size_t state_size(const struct state *);
 /* Returns a table's part of state_size(). */
 size_t state_size_of_table(const struct state *, enum table);

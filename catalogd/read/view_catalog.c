@@ -4,6 +4,7 @@
 
 #include "catalogd/acl/hide.h"
 #include "catalogd/connect/mesh.h"
+#include "catalogd/core/derived.h"
 #include "catalogd/core/index.h"
 #include "catalogd/core/node.h"
 #include "catalogd/core/safeguard.h"
@@ -40,67 +41,11 @@ view_nodes(struct view *v, const void *request)
 
 /* --- All service names with their tags. --- */
 
-struct service_name_row {
-	struct slice name;
-	struct slice_list tags;
-	size_t room;
-};
-
-struct service_names {
-	struct service_name_row *items;
-	size_t count;
-	size_t room;
-	size_t group; /* the first of the names that differ only in case */
-};
-
-static struct service_name_row *
-name_find(struct view *v, struct service_names *names, struct slice name)
-{
-	struct service_name_row *row;
-
-	if (names->count > 0 &&
-	    !slice_equal_fold(names->items[names->count - 1].name, name))
-		names->group = names->count;
-	for (size_t i = names->group; i < names->count; i++)
-		if (slice_equal(names->items[i].name, name))
-			return (&names->items[i]);
-	names->items = view_grow(
-	    v, names->items, names->count, &names->room, sizeof(*row));
-	row = &names->items[names->count++];
-	row->name = name;
-	row->tags.items = arena_array(v->arena, 1, sizeof(struct slice));
-	return (row);
-}
-
 static void
-name_add(struct view *v, struct service_names *names,
-    const struct service_row *service)
+tag_add(struct view *v, struct slice_list *tags, struct slice tag, size_t *room)
 {
-	struct service_name_row *row = name_find(v, names, service->name);
-
-	for (size_t i = 0; i < service->tags.count; i++) {
-		row->tags.items = view_grow(v, row->tags.items, row->tags.count,
-		    &row->room, sizeof(struct slice));
-		row->tags.items[row->tags.count++] = service->tags.items[i];
-	}
-}
-
-static void
-names_reply(struct view *v, struct service_names *names)
-{
-	struct indexed_services *reply = v->reply;
-
-	reply->services.items = arena_array(
-	    v->arena, names->count + 1, sizeof(*reply->services.items));
-	for (size_t i = 0; i < names->count; i++) {
-		slices_sort_unique(
-		    names->items[i].tags.items, &names->items[i].tags.count);
-		reply->services.items[i] = (struct strs_entry){
-			.key = names->items[i].name,
-			.value = names->items[i].tags,
-		};
-	}
-	reply->services.count = names->count;
+	tags->items = view_grow(v, tags->items, tags->count, room, sizeof(tag));
+	tags->items[tags->count++] = tag;
 }
 
 /* A filter must not tell anything about a node that the caller cannot read. */
@@ -122,21 +67,75 @@ instance_matches(struct view *v, const struct service_row *service)
 	return (filter_holds(v->filter, &instance));
 }
 
+/* Returns whether the request asks for only some of the instances. */
+static bool
+is_selective(const struct view *v, const struct dc_specific_request *q)
+{
+	return (q->node_meta_filters.count > 0 || v->filter != NULL);
+}
+
+/* Collect the tags of the instances of a name that the request selects. Returns
+ * false if it selects none. */
+static bool
+tags_select(struct view *v, const struct dc_specific_request *q,
+    struct slice name, struct slice_list *tags)
+{
+	struct slice prefix = KEY(v->arena, name);
+	bool is_selected = false;
+	size_t room = 0;
+	struct row *row;
+
+	STATE_EACH(v->state, ORDER_SERVICES_BY_NAME, prefix, row) {
+		const struct service_row *service = SERVICE_OF(row);
+
+		/* Keys ignore case, but the reply has each spelling. */
+		if (!slice_equal(service->name, name) ||
+		    !node_matches(v, service->node, &q->node_meta_filters) ||
+		    !instance_matches(v, service))
+			continue;
+		is_selected = true;
+		for (size_t i = 0; i < service->tags.count; i++)
+			tag_add(v, tags, service->tags.items[i], &room);
+	}
+	slices_sort_unique(tags->items, &tags->count);
+	return (is_selected);
+}
+
+/* Append the entry for a row of ORDER_SERVICE_NAMES to the reply. Only a
+ * request that selects instances has to read them. */
+static void
+name_add(struct view *v, const struct dc_specific_request *q,
+    const struct row *name, size_t *room)
+{
+	struct indexed_services *reply = v->reply;
+	struct strs_entry entry = { derived_name(name), { TYPE_EMPTY, 0 } };
+	size_t tag_room = 0;
+	struct row *row;
+
+	if (!is_selective(v, q))
+		STATE_EACH(v->state, ORDER_SERVICE_TAGS,
+		    derived_tags_prefix(name), row)
+			tag_add(v, &entry.value, derived_tag(row), &tag_room);
+	else if (!tags_select(v, q, entry.key, &entry.value))
+		return;
+	reply->services.items = view_grow(v, reply->services.items,
+	    reply->services.count, room, sizeof(entry));
+	reply->services.items[reply->services.count++] = entry;
+}
+
 void
 view_services(struct view *v, const void *request)
 {
 	const struct dc_specific_request *q = request;
-	struct service_names names = { 0 };
+	struct indexed_services *reply = v->reply;
+	size_t room = 0;
 	struct row *row;
 
-	STATE_EACH(v->state, ORDER_SERVICES_BY_NAME, SLICE(""), row)
-		if (node_matches(
-			v, SERVICE_OF(row)->node, &q->node_meta_filters) &&
-		    instance_matches(v, SERVICE_OF(row)))
-			name_add(v, &names, SERVICE_OF(row));
-	names_reply(v, &names);
+	reply->services.items = TYPE_EMPTY;
+	STATE_EACH(v->state, ORDER_SERVICE_NAMES, SLICE(""), row)
+		name_add(v, q, row, &room);
 	view_depends(v, GEN_SERVICES_TABLE, SLICE(""));
-	if (q->node_meta_filters.count > 0 || v->filter != NULL) {
+	if (is_selective(v, q)) {
 		v->index = index_of_catalog(v->state, false);
 		view_depends(v, GEN_NODES_TABLE, SLICE(""));
 	} else {
@@ -148,17 +147,18 @@ void
 view_service_list(struct view *v, const void *request)
 {
 	struct indexed_service_list *reply = v->reply;
-	struct service_names names = { 0 };
+	size_t room = 0;
 	struct row *row;
 
 	(void)request;
-	STATE_EACH(v->state, ORDER_SERVICES_BY_NAME, SLICE(""), row)
-		name_find(v, &names, SERVICE_OF(row)->name);
-	reply->services.items = arena_array(
-	    v->arena, names.count + 1, sizeof(*reply->services.items));
-	for (size_t i = 0; i < names.count; i++)
-		reply->services.items[i].name = names.items[i].name;
-	reply->services.count = names.count;
+	reply->services.items = TYPE_EMPTY;
+	STATE_EACH(v->state, ORDER_SERVICE_NAMES, SLICE(""), row) {
+		reply->services.items =
+		    view_grow(v, reply->services.items, reply->services.count,
+			&room, sizeof(*reply->services.items));
+		reply->services.items[reply->services.count++].name =
+		    derived_name(row);
+	}
 	v->index = index_of(v->state, INDEX_SERVICES);
 	view_depends(v, GEN_SERVICES_TABLE, SLICE(""));
 }
@@ -193,7 +193,6 @@ view_usage(struct view *v, const void *request)
 		"connect-proxy", "ingress-gateway", "mesh-gateway",
 		"terminating-gateway" };
 	struct indexed_usage *reply = v->reply;
-	struct service_names names = { 0 };
 	struct service_usage *u;
 	struct row *row;
 
@@ -208,11 +207,10 @@ view_usage(struct view *v, const void *request)
 	    arena_array(v->arena, u->in_mesh.count, sizeof(*u->in_mesh.items));
 	for (size_t i = 0; i < u->in_mesh.count; i++)
 		u->in_mesh.items[i].key = slice_of_text(kinds[i]);
-	STATE_EACH(v->state, ORDER_SERVICES_BY_NAME, SLICE(""), row) {
-		name_find(v, &names, SERVICE_OF(row)->name);
+	STATE_EACH(v->state, ORDER_SERVICES_BY_NAME, SLICE(""), row)
 		usage_add(v, u, SERVICE_OF(row));
-	}
-	u->services = (int64_t)names.count;
+	u->services =
+	    (int64_t)btree_count(&v->state->orders[ORDER_SERVICE_NAMES]);
 	u->nodes = (int64_t)state_count(v->state, TABLE_NODES);
 	v->index = index_of_catalog(v->state, false);
 	view_depends(v, GEN_SERVICES_TABLE, SLICE(""));

@@ -3,6 +3,7 @@
 
 #include "catalogd/connect/mesh.h"
 #include "catalogd/core/check.h"
+#include "catalogd/core/derived.h"
 #include "catalogd/core/index.h"
 #include "catalogd/core/node.h"
 #include "catalogd/core/safeguard.h"
@@ -54,11 +55,13 @@ view_checks_in_state(struct view *v, const void *request)
 {
 	const struct checks_in_state_request *q = request;
 	bool is_any = slice_equal(q->state, STATE_ANY);
+	enum order order =
+	    is_any ? ORDER_CHECKS : derived_order_of_status(q->state);
 	size_t room = 0;
 	struct row *row;
 
 	checks_begin(v);
-	STATE_EACH(v->state, ORDER_CHECKS, SLICE(""), row)
+	STATE_EACH(v->state, order, SLICE(""), row)
 		if ((is_any || slice_equal(CHECK_OF(row)->status, q->state)) &&
 		    node_matches(v, CHECK_OF(row)->node, &q->node_meta_filters))
 			check_add(v, row, &room);

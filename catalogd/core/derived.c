@@ -1,0 +1,131 @@
+/* Derived orders; see derived.h. */
+#include <assert.h>
+
+#include "derived.h"
+#include "node.h"
+
+/* --- Checks by status. --- */
+
+enum order
+derived_order_of_status(struct slice status)
+{
+	if (slice_equal(status, PASSING))
+		return (ORDER_CHECKS);
+	if (slice_equal(status, CRITICAL))
+		return (ORDER_CHECKS_CRITICAL);
+	return (slice_is(status, "warning") ? ORDER_CHECKS_WARNING
+					    : ORDER_CHECKS_OTHER);
+}
+
+static enum order
+order_of_check(const struct row *row)
+{
+	return (row == NULL ? ORDER_CHECKS
+			    : derived_order_of_status(CHECK_OF(row)->status));
+}
+
+static void
+check_change(struct state *s, const struct row *old, struct row *new)
+{
+	enum order from = order_of_check(old), to = order_of_check(new);
+
+	if (from != ORDER_CHECKS && from != to)
+		btree_remove(&s->orders[from], old->keys[0]);
+	if (to != ORDER_CHECKS)
+		btree_put(&s->orders[to], new->keys[0], new);
+}
+
+/* --- Service names and their tags. --- */
+
+struct slice
+derived_name(const struct row *name)
+{
+	struct slice key = name->keys[0];
+
+	return (slice_tail(key, slice_find(key, '\0', 0) + 1));
+}
+
+struct slice
+derived_tags_prefix(const struct row *name)
+{
+	return (slice(&COUNTER_OF(name)->serial, sizeof(uint64_t)));
+}
+
+struct slice
+derived_tag(const struct row *tag)
+{
+	return (slice_tail(tag->keys[0], sizeof(uint64_t)));
+}
+
+/* Count one use of a key more, or one less. A key has a row while it is used.
+ * Returns the serial number of that row. */
+static uint64_t
+counter_change(struct state *s, enum order order, struct slice key, bool is_up)
+{
+	struct btree *tree = &s->orders[order];
+	const struct row *old = btree_find(tree, key);
+	struct counter_row new = { 0 };
+	struct row *row;
+
+	assert(old != NULL || is_up);
+	if (old != NULL)
+		new = *COUNTER_OF(old);
+	else
+		new.serial = ++s->counter_serial;
+	new.count = is_up ? new.count + 1 : new.count - 1;
+	if (new.count == 0) {
+		btree_remove(tree, key);
+		return (new.serial);
+	}
+	row = row_of_counter(&new, key);
+	btree_put(tree, row->keys[0], row);
+	row_drop(row);
+	return (new.serial);
+}
+
+/* The key of a tag has the serial number of its name instead of the name, which
+ * may be long and have thousands of tags. */
+static void
+instance_count(struct state *s, const struct service_row *service, bool is_up)
+{
+	struct buf key = { 0 };
+	uint64_t serial;
+
+	key_put(&key, service->name);
+	buf_put_slice(&key, service->name);
+	serial = counter_change(s, ORDER_SERVICE_NAMES, buf_slice(&key), is_up);
+	for (size_t i = 0; i < service->tags.count; i++) {
+		buf_reset(&key);
+		buf_put_slice(&key, slice(&serial, sizeof(serial)));
+		buf_put_slice(&key, service->tags.items[i]);
+		counter_change(s, ORDER_SERVICE_TAGS, buf_slice(&key), is_up);
+	}
+	buf_deinit(&key);
+}
+
+static void
+service_change(struct state *s, const struct row *old, struct row *new)
+{
+	if (old != NULL && new != NULL &&
+	    slice_equal(SERVICE_OF(old)->name, SERVICE_OF(new)->name) &&
+	    texts_same(&SERVICE_OF(old)->tags, &SERVICE_OF(new)->tags))
+		return;
+	if (new != NULL)
+		instance_count(s, SERVICE_OF(new), true);
+	if (old != NULL)
+		instance_count(s, SERVICE_OF(old), false);
+}
+
+/* --- All tables. --- */
+
+void
+derived_change(struct state *s, const struct row *old, struct row *new)
+{
+	const struct row *either = old != NULL ? old : new;
+
+	assert(either != NULL);
+	if (either->table == TABLE_CHECKS)
+		check_change(s, old, new);
+	else if (either->table == TABLE_SERVICES)
+		service_change(s, old, new);
+}
