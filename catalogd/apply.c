@@ -145,15 +145,11 @@ static void
 notify_key(struct catalogd *c, struct slice key)
 {
 	size_t at = slice_find(key, '/', 0);
-	struct slice top;
 
-	if (at != SIZE_MAX) {
-		top = slice_head(key, at + 1);
-		count(c, GEN_KV_TOP, top);
-		watch_fire(c, thing_of(GEN_KV_TOP, top), key);
-	}
+	if (at != SIZE_MAX)
+		count(c, GEN_KV_TOP, slice_head(key, at + 1));
 	count(c, GEN_KV_TABLE, SLICE(""));
-	watch_fire(c, thing_of(GEN_KV_TABLE, SLICE("")), key);
+	watch_fire_prefixes(c, key);
 }
 
 static void

@@ -210,19 +210,6 @@ selection_find(const struct selection *s, size_t kind, const struct names *of)
 /* --- Waiting. The things are those that ../apply.c fires. --- */
 
 static struct thing
-thing_of_prefix(struct slice prefix)
-{
-	size_t slash = slice_find(prefix, '/', 0);
-	struct thing thing =
-	    slash == SIZE_MAX
-		? thing_of(GEN_KV_TABLE, SLICE(""))
-		: thing_of(GEN_KV_TOP, slice_head(prefix, slash + 1));
-
-	thing.prefix = prefix;
-	return (thing);
-}
-
-static struct thing
 thing_for(enum table table, enum selector by, struct slice name)
 {
 	if (by == BY_KEY)

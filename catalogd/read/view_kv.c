@@ -46,10 +46,8 @@ prefix_depends(struct view *v, struct slice prefix, bool is_empty)
 {
 	struct slice top = top_of(prefix);
 	enum gen_kind kind = top.size > 0 ? GEN_KV_TOP : GEN_KV_TABLE;
-	struct thing thing = thing_of(kind, top);
 
-	thing.prefix = prefix;
-	v->things[v->thing_count++] = thing;
+	v->things[v->thing_count++] = thing_of_prefix(prefix);
 	view_shows(v, kind, top);
 	/* An empty list shows the index of the table. */
 	if (is_empty)

@@ -9,6 +9,20 @@
 #define UNSETTLED      SECONDS(10)
 #define UNSETTLED_WAIT SECONDS(2)
 
+/* A thing that at least one request watches. */
+struct topic {
+	struct idmap_node node; /* the hash of the thing */
+	unsigned kind;
+	LIST_HEAD(, watch_link) links;
+};
+
+struct watch_link {
+	LIST_ENTRY(watch_link) entry;
+	struct watch *watch;
+	struct topic *topic;
+	struct slice prefix; /* of the thing */
+};
+
 struct watch {
 	TAILQ_ENTRY(watch) entry; /* in `fired` */
 	struct catalogd *owner;	  /* lent */
@@ -33,18 +47,57 @@ thing_of(unsigned kind, struct slice key)
 	    .hash = hash_keyed((const uint64_t[2]){ seed, kind }, key) });
 }
 
-static struct watch_links *
-bucket_of(struct watches *w, uint64_t hash)
+static size_t
+hashed_size(struct slice key)
 {
-	return (&w->buckets[hash >> 32 & (WATCH_BUCKETS - 1)]);
+	return (key.size < WATCH_PREFIX_BYTES ? key.size : WATCH_PREFIX_BYTES);
+}
+
+struct thing
+thing_of_prefix(struct slice prefix)
+{
+	struct thing thing =
+	    thing_of(GEN_KV_TABLE, slice_head(prefix, hashed_size(prefix)));
+
+	thing.prefix = prefix;
+	return (thing);
+}
+
+static void
+link_add(struct watches *all, struct watch_link *link, struct thing thing)
+{
+	struct topic *topic = idmap_get(&all->topics, thing.hash);
+
+	if (topic == NULL) {
+		topic = xmalloc(sizeof(*topic));
+		*topic =
+		    (struct topic){ .node.id = thing.hash, .kind = thing.kind };
+		idmap_put(&all->topics, &topic->node);
+	}
+	link->topic = topic;
+	link->prefix = thing.prefix;
+	LIST_INSERT_HEAD(&topic->links, link, entry);
+	if (topic->kind == GEN_KV_TABLE)
+		all->prefix_counts[hashed_size(link->prefix)]++;
+}
+
+static void
+link_remove(struct watches *all, struct watch_link *link)
+{
+	struct topic *topic = link->topic;
+
+	if (topic->kind == GEN_KV_TABLE)
+		all->prefix_counts[hashed_size(link->prefix)]--;
+	LIST_REMOVE(link, entry);
+	if (LIST_EMPTY(&topic->links))
+		free(idmap_take(&all->topics, topic->node.id));
 }
 
 void
 watch_init(struct watches *w)
 {
 	seed = hash_seed();
-	for (size_t i = 0; i < WATCH_BUCKETS; i++)
-		LIST_INIT(&w->buckets[i]);
+	idmap_init(&w->topics);
 	TAILQ_INIT(&w->fired);
 	metrics_add(METRIC_rpc_blocking, 0);
 }
@@ -55,8 +108,8 @@ static bool
 is_counted(const struct watch *w)
 {
 	return (
-	    w->link_count == 0 || (w->links[0].thing.kind != WATCH_RIGHTS &&
-				      w->links[0].thing.kind != GEN_LEADER));
+	    w->link_count == 0 || (w->links[0].topic->kind != WATCH_RIGHTS &&
+				      w->links[0].topic->kind != GEN_LEADER));
 }
 
 void
@@ -64,12 +117,12 @@ watch_free(struct watch *w)
 {
 	if (w == NULL)
 		return;
+	w->owner->watches.count -= is_counted(w);
 	for (size_t i = 0; i < w->link_count; i++)
-		LIST_REMOVE(&w->links[i], entry);
+		link_remove(&w->owner->watches, &w->links[i]);
 	if (w->has_fired)
 		TAILQ_REMOVE(&w->owner->watches.fired, w, entry);
 	ev_timer_stop(w->owner->daemon->loop, &w->timer);
-	w->owner->watches.count -= is_counted(w);
 	metrics_add(METRIC_rpc_blocking, (double)w->owner->watches.count);
 	free(w);
 }
@@ -105,9 +158,7 @@ watch_new(struct catalogd *c, const struct thing *things, size_t count,
 	w->link_count = count;
 	for (size_t i = 0; i < count; i++) {
 		w->links[i].watch = w;
-		w->links[i].thing = things[i];
-		LIST_INSERT_HEAD(bucket_of(&c->watches, things[i].hash),
-		    &w->links[i], entry);
+		link_add(&c->watches, &w->links[i], things[i]);
 	}
 	ev_timer_init(&w->timer, on_timer, duration_seconds(wait), 0);
 	w->timer.data = w;
@@ -137,52 +188,82 @@ fire(struct watches *watches, struct watch *w)
 	TAILQ_INSERT_TAIL(&watches->fired, w, entry);
 }
 
+bool
+watch_has(const struct catalogd *c, struct thing thing)
+{
+	return (idmap_get(&c->watches.topics, thing.hash) != NULL);
+}
+
 void
 watch_fire(struct catalogd *c, struct thing thing, struct slice key)
 {
+	const struct topic *topic = idmap_get(&c->watches.topics, thing.hash);
 	struct watch_link *link;
 
-	LIST_FOREACH(link, bucket_of(&c->watches, thing.hash), entry)
-		if (link->thing.hash == thing.hash &&
-		    slice_starts_with(key, link->thing.prefix))
+	if (topic == NULL)
+		return;
+	LIST_FOREACH(link, &topic->links, entry) {
+		c->watches.visits++;
+		if (slice_starts_with(key, link->prefix))
 			fire(&c->watches, link->watch);
+	}
+}
+
+void
+watch_fire_prefixes(struct catalogd *c, struct slice key)
+{
+	for (size_t size = 0; size <= hashed_size(key); size++)
+		if (c->watches.prefix_counts[size] > 0)
+			watch_fire(
+			    c, thing_of_prefix(slice_head(key, size)), key);
+}
+
+static void
+topic_fire(void *node, void *watches)
+{
+	const struct topic *topic = node;
+	struct watch_link *link;
+
+	LIST_FOREACH(link, &topic->links, entry)
+		fire(watches, link->watch);
+}
+
+static void
+topic_fire_if_keys(void *node, void *watches)
+{
+	const struct topic *topic = node;
+
+	if (topic->kind == GEN_KV_KEY || topic->kind == GEN_KV_TABLE)
+		topic_fire(node, watches);
+}
+
+static void
+topic_end(void *node, void *watches)
+{
+	const struct topic *topic = node;
+	struct watch_link *link;
+
+	LIST_FOREACH(link, &topic->links, entry)
+		link->watch->is_over = true;
+	topic_fire(node, watches);
 }
 
 void
 watch_fire_keys(struct catalogd *c)
 {
-	struct watch_link *link;
-
-	for (size_t i = 0; i < WATCH_BUCKETS; i++)
-		LIST_FOREACH(link, &c->watches.buckets[i], entry)
-			if (link->thing.kind == GEN_KV_KEY ||
-			    link->thing.kind == GEN_KV_TOP ||
-			    link->thing.kind == GEN_KV_TABLE)
-				fire(&c->watches, link->watch);
-}
-
-static void
-fire_all(struct watches *all, bool is_over)
-{
-	struct watch_link *link;
-
-	for (size_t i = 0; i < WATCH_BUCKETS; i++)
-		LIST_FOREACH(link, &all->buckets[i], entry) {
-			link->watch->is_over |= is_over;
-			fire(all, link->watch);
-		}
+	idmap_each(&c->watches.topics, topic_fire_if_keys, &c->watches);
 }
 
 void
 watch_fire_all(struct catalogd *c)
 {
-	fire_all(&c->watches, false);
+	idmap_each(&c->watches.topics, topic_fire, &c->watches);
 }
 
 void
 watch_end_all(struct catalogd *c)
 {
-	fire_all(&c->watches, true);
+	idmap_each(&c->watches.topics, topic_end, &c->watches);
 	if (!c->raft.has_replayed)
 		return; /* the same state is being rebuilt */
 	watch_unsettle(c, c->applied);

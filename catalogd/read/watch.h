@@ -7,7 +7,10 @@
  * only a reply with a higher index is sent. Things are identified by a hash; a
  * collision only costs an extra read.
  *
+ * Time    a change costs one lookup, and a step for each request that watches
+ *         the thing. A key costs a lookup for each length of watched prefixes
  * Source  docs/consul/semantics.md 2
+ * Tests   tests/catalogd/watch_test.c
  */
 #ifndef CATALOGD_WATCH_H
 #define CATALOGD_WATCH_H
@@ -15,6 +18,7 @@
 #include <ev.h>
 #include <sys/queue.h>
 
+#include "common/base/idmap.h"
 #include "common/ipc/genpage.h"
 #include "common/ipc/ipc.h"
 
@@ -22,7 +26,8 @@ struct catalogd;
 struct watch;
 
 #define WATCH_THINGS_MAX 4 /* of a view */
-#define WATCH_BUCKETS	 4096U
+/* Prefixes that differ only after so many bytes share a thing. */
+#define WATCH_PREFIX_BYTES 256
 
 /* The kinds of things: those of the generation page (enum gen_kind, below 32),
  * and these. */
@@ -45,20 +50,19 @@ struct thing {
 };
 
 struct thing thing_of(unsigned kind, struct slice key);
+/* Returns the thing of all keys that begin with the prefix, which it borrows.
+ */
+struct thing thing_of_prefix(struct slice prefix);
 
-struct watch_link {
-	LIST_ENTRY(watch_link) entry;
-	struct watch *watch;
-	struct thing thing;
-};
-
-LIST_HEAD(watch_links, watch_link);
 TAILQ_HEAD(watch_queue, watch);
 
 struct watches {
-	struct watch_links buckets[WATCH_BUCKETS];
+	struct idmap topics; /* the things that are watched, by their hashes */
+	/* The number of watched prefixes of each length. */
+	uint32_t prefix_counts[WATCH_PREFIX_BYTES + 1];
 	struct watch_queue fired;
 	size_t count;
+	uint64_t visits; /* to watches, by all changes so far; for tests */
 	struct instant unsettled_until; /* see watch_limit() */
 	uint64_t replaced_index;
 };
@@ -76,8 +80,12 @@ void watch_free(struct watch *);
  * UINT64_MAX while there is none, 0 once the state was replaced. */
 void watch_note_entry(struct watch *, uint64_t *index);
 
+/* Returns whether anybody waits for the thing. */
+bool watch_has(const struct catalogd *, struct thing);
 /* A thing has changed. `key` is compared with the prefix of the thing. */
 void watch_fire(struct catalogd *, struct thing, struct slice key);
+/* A key has changed: fire the prefixes that it begins with. */
+void watch_fire_prefixes(struct catalogd *, struct slice key);
 void watch_fire_keys(struct catalogd *); /* any key may have changed */
 void watch_fire_all(struct catalogd *);
 /* The same, but all are answered, since the state was replaced. (Consul ends
