@@ -182,6 +182,9 @@ cache_add(struct follower *w, enum method method, const void *request)
 	e->bucket = genpage_bucket(GEN_VIEW, e->link.key);
 	ev_timer_init(&e->timer, on_timer, 0, 0);
 	e->timer.data = e;
+	/* Many writes change a list, and it is large. Other views are cheap to
+	 * feed, and DNS needs them to be current when an outage begins. */
+	e->view.may_rest = followed_is_list(method);
 	tree_put(&w->entries, &e->link);
 	lru_enter(e, LRU_LOADING);
 	cached_view_begin(&w->core, &e->view, instant_now());
@@ -353,6 +356,33 @@ host_call_view(
 	id = upstream_ask(follower_of(f), method_of(e), buf_slice(&body),
 	    wish->waits ? WAIT_DEADLINE : REFRESH_DEADLINE, on_reply, e);
 	buf_deinit(&body);
+	return (id);
+}
+
+/* Any token may list the checks of a node, which need not exist. */
+uint64_t
+host_call_rights(struct follow *f, struct cached_view *v, uint64_t floor)
+{
+	const struct view_wish wish = { .follows = true, .floor = floor };
+	struct cache_entry *e = cache_entry_of(v);
+	const struct catalogd *c = e->owner->owner;
+	struct arena arena = { 0 };
+	const struct node_specific_request request = {
+		.datacenter = slice_of_text(c->daemon->config->datacenter),
+		.node = SLICE("-"),
+		.options = { .allow_stale = true,
+		    .token = followed_token(c, buf_slice(&e->name), &arena) },
+	};
+	struct buf plain = { 0 }, body = { 0 };
+	uint64_t id;
+
+	type_encode(&node_specific_request_type, &request, &plain);
+	wish_put(&wish, buf_slice(&plain), &body);
+	id = upstream_ask(follower_of(f), METHOD_Health_NodeChecks,
+	    buf_slice(&body), REFRESH_DEADLINE, on_reply, e);
+	buf_deinit(&body);
+	buf_deinit(&plain);
+	arena_deinit(&arena);
 	return (id);
 }
 

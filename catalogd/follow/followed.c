@@ -39,6 +39,15 @@ followed_realm(enum method method)
 	}
 }
 
+bool
+followed_is_list(enum method method)
+{
+	return (method == METHOD_Catalog_ListNodes ||
+		method == METHOD_Catalog_ListServices ||
+		method == METHOD_Health_ChecksInState ||
+		method == METHOD_KVS_List || method == METHOD_KVS_ListKeys);
+}
+
 static const void *
 member_at(const void *request, size_t offset)
 {
@@ -95,4 +104,16 @@ followed_put_name(const struct catalogd *c, enum method method,
 	    sizeof(options));
 	buf_put_u8(out, (uint8_t)method);
 	type_encode(type, &copy, out);
+}
+
+struct slice
+followed_token(const struct catalogd *c, struct slice name, struct arena *arena)
+{
+	enum method method = name.data[0];
+	union followed_request request;
+	enum err err = type_decode_all(
+	    method_rows[method].request, slice_tail(name, 1), arena, &request);
+
+	assert(err == ERR_OK); /* as it was when the read came in */
+	return (followed_options(c, method, &request)->token);
 }

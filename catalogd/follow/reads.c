@@ -114,6 +114,8 @@ host_read_answer(
 	    (r->mode == READ_STALE || edge_peer(call->edge) == DAEMON_httpd);
 	struct buf reply = { 0 };
 
+	if (how.least_age.ns > age.ns)
+		age = how.least_age;
 	if (is_cached)
 		forwarded_stamp(c, call, &e->view.ticket);
 	call_stamp(call, e->bucket,

@@ -9,6 +9,8 @@
 #define PULSE_SLACK  (4 * SECOND)
 #define LEAVE_WITHIN (3 * SECOND)
 #define SETTLED	     (12 * SECOND) /* after the last fault */
+#define UNREAD_LASTS (10 * SECOND)
+#define RIGHTS_SLACK (4 * SECOND) /* a pulse, and a call */
 #define READ_LASTS   (45 * SECOND)
 /* A crowded server has 6 s for its first pulse, and an outage begins 1 s later.
  */
@@ -69,6 +71,8 @@ check_age(const struct read *r, struct outcome o)
 		    o.age / MS, age / MS);
 	if (o.is_local && most > 0 && age > most + slack)
 		broken("an answer hides its age from max_stale");
+	if (o.is_local && most > 0 && o.age > most)
+		broken("an answer is older than max_stale");
 }
 
 static void
@@ -132,6 +136,34 @@ check_forwarding(const struct read *r)
 		broken("a view is not used while all servers are gone");
 }
 
+/* Only a list rests, and only while nobody reads its changes. */
+void
+check_change(struct view *v)
+{
+	bool is_forgotten;
+
+	if (v->unread_since == 0)
+		v->unread_since = world.now;
+	is_forgotten =
+	    v->key >= LIST_KEY && world.now - v->unread_since >= UNREAD_LASTS;
+	if (v->core.state == VIEW_RESTING && !is_forgotten)
+		broken("a view rests although it is needed");
+	if (v->core.state != VIEW_RESTING && is_forgotten && is_settled() &&
+	    !is_moving())
+		broken("a view is fed although nobody reads it");
+}
+
+/* An outage may begin at any time, and the view would then answer. */
+static void
+check_rights(const struct view *v)
+{
+	const struct version *now = &world.versions[world.acknowledged[v->key]];
+
+	if (is_settled() && now->is_denied && v->version != 0 &&
+	    world.now - now->born_at > RIGHTS_SLACK)
+		broken("a view outlives the rights of its token");
+}
+
 /* Only the oldest missing entry counts, and only while the client is there. */
 static void
 check_upstream(void)
@@ -172,6 +204,9 @@ void
 check_tick(void)
 {
 	check_upstream();
+	for (int key = 0; key < KEYS; key++)
+		if (world.client.views[key] != NULL)
+			check_rights(world.client.views[key]);
 	for (size_t i = 0; i < READS_MAX; i++)
 		if (world.client.reads[i].phase != READ_OVER)
 			check_waiting(&world.client.reads[i]);

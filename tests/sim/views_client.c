@@ -8,7 +8,7 @@
 
 #define READ_DEADLINE (10 * SECOND)
 #define BLOCKS_FOR    (20 * SECOND)
-#define IDLE_TIME     SECONDS(25)
+#define IDLE_TIME     SECONDS(40)
 #define LARGE	      ((size_t)1 << 20) /* so default reads use the view */
 
 static struct client *const client = &world.client;
@@ -78,6 +78,13 @@ host_call_view(
 	if (wish->digest.size == sizeof(c->base))
 		memcpy(&c->base, wish->digest.data, sizeof(c->base));
 	return (c->id);
+}
+
+uint64_t
+host_call_rights(struct follow *f, struct cached_view *v, uint64_t floor)
+{
+	assert(v->state == VIEW_RESTING);
+	return (host_call_view(f, v, &(struct view_wish){ .floor = floor }));
 }
 
 uint64_t
@@ -345,11 +352,14 @@ host_read_answer(
     struct follow *f, struct waiting_read *r, struct view_answer how)
 {
 	const struct view *v = (struct view *)r->view;
+	int64_t age = age_shown();
 
 	world.overtaken += how.is_overtaking;
+	world.rested += how.least_age.ns > 0;
 	read_end((struct read *)r,
 	    (struct outcome){ how.is_overtaking ? v->overtaking : v->version,
-		upstream_has_leader(f), age_shown(), true,
+		upstream_has_leader(f),
+		how.least_age.ns > age ? how.least_age.ns : age, true,
 		v->core.ticket.rules },
 	    how.may_be_cached);
 }
@@ -369,9 +379,11 @@ read_ask(struct read *r)
 	if (admission == ADMIT_TO_NEW_VIEW) {
 		*v = xcalloc(1, sizeof(**v));
 		(*v)->key = r->key;
+		(*v)->core.may_rest = r->key >= LIST_KEY;
 		cached_view_begin(core, &(*v)->core, now());
 	}
 	r->phase = READ_AT_VIEW;
+	(*v)->unread_since = 0;
 	read_begin(core, &r->waiting, &(*v)->core, now());
 }
 
@@ -452,6 +464,8 @@ static void
 on_view(struct call *c)
 {
 	struct view *v = c->owner;
+	uint32_t version = v->version;
+	bool is_unread = TAILQ_EMPTY(&v->core.reads);
 
 	v->core.call = 0;
 	if (c->error == CALL_BROKEN || c->error == CALL_TIMED_OUT)
@@ -463,6 +477,9 @@ on_view(struct call *c)
 		    (struct view_input){ VIEW_ON_REPLY, &c->ticket,
 			slice(&c->base, sizeof(c->base)) },
 		    now());
+	v = client->views[c->key];
+	if (v != NULL && is_unread && v->version != version && v->version != 0)
+		check_change(v);
 }
 
 static void

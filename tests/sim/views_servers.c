@@ -23,7 +23,7 @@ version_add(struct state *s, int key, uint64_t index, bool is_denied)
 	assert(number < VERSIONS_MAX);
 	world.versions[s->versions[key]].died_at = world.now;
 	world.versions[number] =
-	    (struct version){ key, index, s->history, is_denied, 0 };
+	    (struct version){ key, index, s->history, is_denied, world.now, 0 };
 	s->versions[key] = number;
 }
 

@@ -21,6 +21,7 @@ struct world world;
 struct load {
 	bool only_resolves; /* it learns no index but from its views */
 	int64_t writes_every;
+	unsigned forgotten; /* a bit for each key that is hardly ever read */
 };
 
 int64_t
@@ -63,6 +64,8 @@ load_tick(struct load load)
 	if (once_in(load.writes_every))
 		(void)servers_commit(
 		    draw(30) == 0 ? CHANGE_TOKEN : CHANGE_KEY, other);
+	if ((load.forgotten >> key & 1) != 0 && draw(100) != 0)
+		key = 1;
 	if (once_in(100 * MS))
 		client_read(
 		    key, READ_STALE, false, draw(4) == 0 ? 3 * SECOND : 0);
@@ -198,10 +201,13 @@ static void
 episode(void)
 {
 	int64_t writes_every = (100 + draw(900)) * MS;
-	struct load load = { draw(3) == 0, writes_every };
+	struct load load = { draw(3) == 0, writes_every,
+		draw(2) == 0 ? (unsigned)draw(1 << KEYS) : 0 };
 	int at = world.client.upstream;
 
 	run_for(draw(2) == 0 ? 16 * SECOND : draw(3 * SECOND), load);
+	if (load.forgotten != 0)
+		run_for(draw(16 * SECOND), load);
 	if (world.now - world.calm_since > 15 * SECOND && at != world.leader &&
 	    draw(2) == 0) {
 		world.has_lone_fault = true;
@@ -214,6 +220,7 @@ episode(void)
 			run_for(draw(3 * SECOND), load);
 		}
 	}
+	load.forgotten &= (unsigned)draw(1 << KEYS);
 	run_for(draw(16 * SECOND), load);
 	heal();
 }
@@ -238,14 +245,15 @@ run_seed(uint64_t seed)
 	client_start(seed % 5 == 0);
 	for (int i = 0; i < EPISODES; i++)
 		episode();
-	run_for(20 * SECOND, (struct load){ false, SECOND });
+	run_for(20 * SECOND, (struct load){ false, SECOND, 0 });
 	client_stop();
 	printf("ok - views seed %" PRIu64 ": %" PRIu64
 	       " local answers, %" PRIu64 " with an age, %" PRIu64
-	       " overtaken, %" PRIu64 " forwarded, %" PRIu64
-	       " rejected, %" PRIu64 " moves, %" PRIu64 " resets\n",
-	    seed, world.local, world.aged, world.overtaken, world.forwarded,
-	    world.rejected, world.moves, world.resets);
+	       " after a rest, %" PRIu64 " overtaken, %" PRIu64
+	       " forwarded, %" PRIu64 " rejected, %" PRIu64 " moves, %" PRIu64
+	       " resets\n",
+	    seed, world.local, world.aged, world.rested, world.overtaken,
+	    world.forwarded, world.rejected, world.moves, world.resets);
 	fflush(stdout);
 }
 

@@ -23,6 +23,7 @@
 #define NOBODY	     (-1)
 #define KEYS	     6
 #define EXPIRING_KEY 0 /* is read with a token that expires */
+#define LIST_KEY     2 /* the views of this key and all later ones may rest */
 #define BUCKETS	     5 /* so that keys share them */
 #define ACL_BUCKET   0
 #define ENTRIES_MAX  8192
@@ -33,7 +34,8 @@
 struct version {
 	int key;
 	uint64_t index, history;
-	bool is_denied;	 /* the token that reads the key is deleted */
+	bool is_denied; /* the token that reads the key is deleted */
+	int64_t born_at;
 	int64_t died_at; /* when the next was committed; 0: not yet */
 };
 
@@ -147,6 +149,8 @@ struct view {
 	int key;
 	uint32_t version, overtaking;
 	int64_t timer;
+	/* The first change after its last read, or 0. */
+	int64_t unread_since;
 };
 
 /* An answer in httpd's cache. */
@@ -195,6 +199,7 @@ struct world {
 	int64_t reset_at;	    /* of all views */
 	bool has_lone_fault;	    /* of one server, after a long calm */
 	uint64_t local, forwarded, aged, overtaken, rejected, resets, moves;
+	uint64_t rested; /* answers from a view that has rested */
 };
 
 extern struct world world;
@@ -239,6 +244,8 @@ void calls_break(int server);
 /* --- views_check.c --- */
 void check_outcome(const struct read *, struct outcome);
 void check_forwarding(const struct read *);
+/* The reply of a view has changed, and the core has taken that in. */
+void check_change(struct view *);
 void check_tick(void);
 
 #endif

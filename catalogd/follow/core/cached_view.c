@@ -1,12 +1,16 @@
 /*
  * One view: the reply to one request and token, which the upstream server keeps
- * current. While that server is open, each view that is not bypassed has one
- * call there. cached_view_step() makes every transition:
+ * current. While that server is open, each view that neither rests nor is
+ * bypassed has one call there. cached_view_step() makes every transition:
  *
  *	any with a call       REPLY    RECEIVED, while its reads take the reply;
  *				       then WATCHING. If the server has missed
- *				       the floor: LOADING or OUTDATED
+ *				       the floor: LOADING or OUTDATED. If nobody
+ *				       reads the changes: RESTING
  *	RECEIVED, WATCHING    WANTED   REFRESHING
+ *	RESTING               WANTED   REFRESHING; OUTDATED without a server
+ *	RESTING               REPLY    the same; REFRESHING if it names other
+ *				       rights
  *	WATCHING, REFRESHING  LEFT     OUTDATED
  *	LOADING, OUTDATED     OPENED   the same, with a call
  *	any                   RESET    LOADING; a bypassed view ends
@@ -14,9 +18,13 @@
  *
  * Order  a call names the entry of the view's reply as its floor, so no server
  *	  can take a view back
- * End    httpd and dnsd answer from their caches unseen. So those answers are
- *	  ended once in views.idle_time, and a view that no read has reached by
- *	  the next time ends. It also ends when its token expires
+ * Rest   a change ends the cached answers, so the next read reaches the view.
+ *If changes keep coming for UNREAD_LASTS without one, the view rests: it keeps
+ *its reply for an outage, and the next read refreshes it. After a change of
+ *ACLs it asks for the rights of its token, so that it keeps nothing that the
+ *token may no longer read End    httpd and dnsd answer from their caches
+ *unseen. So those answers are ended once in views.idle_time, and a view that no
+ *read has reached by the next time ends. It also ends when its token expires
  * Tests  tests/sim/views_sim.c
  */
 #include <assert.h>
@@ -24,6 +32,7 @@
 #include "host.h"
 
 #define REFUSAL_LASTS SECONDS(10)
+#define UNREAD_LASTS  SECONDS(10)
 #define DOUBT_LASTS   MILLISECONDS(1500)
 
 static void
@@ -50,6 +59,14 @@ call_cancel(struct follow *f, struct cached_view *v)
 	v->call = 0;
 }
 
+static void
+rights_ask(struct follow *f, struct cached_view *v)
+{
+	v->floor = f->seen.changed[f->options.acl_bucket];
+	if (v->floor > v->rights_at)
+		v->call = host_call_rights(f, v, v->floor);
+}
+
 /* Make the call that the state needs. Without a leader, the server may never
  * get as far as others were, so only the view's own entry is asked for. */
 static void
@@ -65,10 +82,68 @@ call_make(struct follow *f, struct cached_view *v)
 	if (f->upstream.state != UPSTREAM_OPEN || v->state == VIEW_BYPASSED ||
 	    v->call != 0)
 		return;
+	if (v->state == VIEW_RESTING) {
+		rights_ask(f, v);
+		return;
+	}
 	if (!wish.waits && !is_leaderless && f->seen.floor > wish.floor)
 		wish.floor = f->seen.floor;
 	v->floor = wish.floor;
 	v->call = host_call_view(f, v, &wish);
+}
+
+/* Ask for the present state, unless that has been done. */
+static void
+refresh(struct follow *f, struct cached_view *v)
+{
+	if (v->state != VIEW_WATCHING && v->state != VIEW_RECEIVED &&
+	    v->state != VIEW_RESTING)
+		return;
+	call_cancel(f, v);
+	state_set(f, v,
+	    f->upstream.state == UPSTREAM_OPEN ? VIEW_REFRESHING
+					       : VIEW_OUTDATED);
+}
+
+/* The call has brought no reply. In an outage, reads wait for only one attempt
+ * to end a rest. */
+static void
+outdate(struct follow *f, struct cached_view *v, struct instant now)
+{
+	if (!cached_view_has_reply(v) || v->state == VIEW_RESTING)
+		return;
+	state_set(f, v, VIEW_OUTDATED);
+	if (cached_view_has_rested(v) && upstream_is_out(f))
+		reads_step(f, v, now);
+}
+
+/* --- Resting. --- */
+
+/* The reply has changed while no read waited. A rest begins only while `heard`
+ * is the time of this reply, since that becomes the age of the view. */
+static void
+unread_change_note(struct follow *f, struct cached_view *v, struct instant now)
+{
+	if (instant_before(now, v->unread_since))
+		v->unread_since = now;
+	if (!v->may_rest || !upstream_has_leader(f) || f->outdated_count > 0 ||
+	    f->upstream.heard.ns == 0 ||
+	    instant_since(now, v->unread_since).ns < UNREAD_LASTS.ns)
+		return;
+	v->rested_at = f->upstream.heard;
+	state_set(f, v, VIEW_RESTING);
+}
+
+/* A leader ignores a floor that it lacks, so asking again would be in vain. */
+static void
+on_rights(struct follow *f, struct cached_view *v, const struct view_ticket *t)
+{
+	assert(v->call == 0);
+	if (t->is_behind)
+		return;
+	v->rights_at = v->floor;
+	if (t->rights != v->ticket.rights)
+		refresh(f, v);
 }
 
 /* --- Losing the reply. --- */
@@ -81,6 +156,7 @@ clear(struct follow *f, struct cached_view *v, enum view_state state)
 	arena_deinit(&v->arena);
 	v->ticket = (struct view_ticket){ 0 };
 	v->shown = v->overtaking = 0;
+	v->rested_at = (struct instant){ 0 };
 	v->size = 0;
 	v->version++;
 	host_view_clear(f, v);
@@ -135,6 +211,8 @@ ticket_keep(struct follow *f, struct cached_view *v,
 	arena_reset(&v->arena);
 	type_copy(&view_ticket_type, t, &v->arena, &v->ticket);
 	v->version += !is_same;
+	v->rights_at = t->applied;
+	v->rested_at = (struct instant){ 0 };
 	/* The leader may have confirmed this version meanwhile. */
 	if (is_same && applied > t->applied)
 		v->ticket.applied = applied;
@@ -144,17 +222,25 @@ ticket_keep(struct follow *f, struct cached_view *v,
 }
 
 /* A first reply has no floor while there is no leader. It may then be older
- * than the other views, and than an answer that was given before the view. */
+ * than an answer that was given before the view. */
 static void
-first_reply_date(struct follow *f, struct cached_view *v,
-    const struct view_ticket *t, struct instant now)
+first_reply_date(
+    struct follow *f, struct cached_view *v, const struct view_ticket *t)
 {
-	int64_t heard = now.ns - t->meta.last_contact.ns;
 	uint64_t shown = t->history == f->seen.history ? seen_data_changed(f, t)
 						       : f->seen.floor;
 
 	if (shown > v->shown)
 		v->shown = shown;
+}
+
+/* It may also be older than the other views, and so may the first reply after a
+ * rest. All views have the age of the oldest. */
+static void
+age_include(struct follow *f, const struct view_ticket *t, struct instant now)
+{
+	int64_t heard = now.ns - t->meta.last_contact.ns;
+
 	if (t->applied < f->seen.floor && !t->meta.known_leader &&
 	    heard < f->upstream.heard.ns)
 		f->upstream.heard.ns = heard > 0 ? heard : 1;
@@ -166,6 +252,9 @@ accept_reply(struct follow *f, struct cached_view *v, struct view_input in,
 {
 	const struct view_ticket *t = in.ticket;
 	bool is_first = v->state == VIEW_LOADING;
+	bool has_rested = cached_view_has_rested(v);
+	bool is_unread_change =
+	    TAILQ_EMPTY(&v->reads) && !slice_equal(t->digest, v->ticket.digest);
 	bool is_rewound = !is_first && (t->meta.index < v->ticket.meta.index ||
 					   t->rights != v->ticket.rights);
 
@@ -176,7 +265,9 @@ accept_reply(struct follow *f, struct cached_view *v, struct view_input in,
 	}
 	ticket_keep(f, v, t, now);
 	if (is_first)
-		first_reply_date(f, v, t, now);
+		first_reply_date(f, v, t);
+	if (is_first || has_rested)
+		age_include(f, t, now);
 	state_set(f, v, VIEW_RECEIVED);
 	if (is_rewound)
 		reads_rewind(v);
@@ -186,6 +277,8 @@ accept_reply(struct follow *f, struct cached_view *v, struct view_input in,
 	reads_step(f, v, now);
 	if (v->state == VIEW_RECEIVED)
 		state_set(f, v, VIEW_WATCHING);
+	if (is_unread_change)
+		unread_change_note(f, v, now);
 }
 
 /* Only a leader ignores a floor. It may have another log than the one that was
@@ -210,8 +303,7 @@ on_reply(struct follow *f, struct cached_view *v, struct view_input in,
 	assert(v->call == 0);
 	if (in.ticket->applied < v->floor) {
 		floor_doubt(f, in.ticket, v->floor, now);
-		if (cached_view_has_reply(v))
-			state_set(f, v, VIEW_OUTDATED);
+		outdate(f, v, now);
 	} else if (!seen_hear(f, in.ticket, FROM_ANY_SERVER, now))
 		accept_reply(f, v, in, now);
 }
@@ -225,8 +317,7 @@ on_floor_missed(struct follow *f, struct cached_view *v,
 		.event = UPSTREAM_FLOOR_MISSED, .ticket = t, .floor = v->floor
 	};
 
-	if (cached_view_has_reply(v))
-		state_set(f, v, VIEW_OUTDATED);
+	outdate(f, v, now);
 	call_make(f, v);
 	upstream_step(f, missed, now);
 }
@@ -238,12 +329,15 @@ invariants_check(const struct follow *f, const struct cached_view *v)
 {
 	bool is_open = f->upstream.state == UPSTREAM_OPEN;
 
-	assert(v->state == VIEW_RECEIVED ||
+	assert(is_open || v->call == 0);
+	assert(v->state == VIEW_RECEIVED || v->state == VIEW_RESTING ||
 	       (v->call != 0) == (is_open && v->state != VIEW_BYPASSED));
 	assert(is_open ||
 	       (v->state != VIEW_WATCHING && v->state != VIEW_REFRESHING));
 	assert(cached_view_has_reply(v) == (v->size > 0));
 	assert(v->state != VIEW_BYPASSED || TAILQ_EMPTY(&v->reads));
+	assert(v->state != VIEW_RESTING || cached_view_has_rested(v));
+	assert(v->state != VIEW_WATCHING || !cached_view_has_rested(v));
 	assert(v->overtaking <= v->shown);
 }
 
@@ -256,11 +350,14 @@ cached_view_step(struct follow *f, struct cached_view *v, struct view_input in,
 	switch (in.event) {
 	case VIEW_ON_REPLY:
 		assert(in.ticket != NULL);
-		if (in.ticket->is_behind) {
+		if (v->state == VIEW_RESTING)
+			on_rights(f, v, in.ticket);
+		else if (!in.ticket->is_behind)
+			on_reply(f, v, in, now);
+		else {
 			on_floor_missed(f, v, in.ticket, now);
 			return;
 		}
-		on_reply(f, v, in, now);
 		break;
 	case VIEW_ON_REFUSAL:
 		refuse(f, v,
@@ -268,17 +365,14 @@ cached_view_step(struct follow *f, struct cached_view *v, struct view_input in,
 			in.is_lasting ? f->options.idle_time : REFUSAL_LASTS));
 		break;
 	case VIEW_ON_WANTED:
-		if (v->state == VIEW_WATCHING || v->state == VIEW_RECEIVED) {
-			call_cancel(f, v);
-			state_set(f, v, VIEW_REFRESHING);
-		}
+		refresh(f, v);
 		break;
 	case VIEW_ON_LEFT:
 		call_cancel(f, v);
-		if (cached_view_has_reply(v))
-			state_set(f, v, VIEW_OUTDATED);
+		outdate(f, v, now);
 		break;
 	case VIEW_ON_OPENED:
+	case VIEW_ON_ACL:
 		break;
 	case VIEW_ON_OUTAGE:
 		reads_step(f, v, now);
@@ -324,7 +418,7 @@ cached_view_begin(struct follow *f, struct cached_view *v, struct instant now)
 	upstream_step(
 	    f, (struct upstream_input){ .event = UPSTREAM_NEEDED }, now);
 	v->state = VIEW_LOADING;
-	v->expires = INSTANT_NEVER;
+	v->expires = v->unread_since = INSTANT_NEVER;
 	v->idles = instant_add(now, f->options.idle_time);
 	TAILQ_INIT(&v->reads);
 	LIST_INSERT_HEAD(&f->views, v, entry);

@@ -92,6 +92,7 @@ struct upstream_server {
 	struct instant respite_until; /* a write has suspended the outage */
 	struct instant heard;	/* the views show the leader's state of then */
 	struct instant overdue; /* until then, answers have no age */
+	uint64_t acl_change;	/* the last that the views were told of */
 };
 
 void upstream_step(struct follow *, struct upstream_input, struct instant now);
@@ -113,6 +114,7 @@ enum view_state {
 	VIEW_WATCHING,	 /* its call waits for a change */
 	VIEW_REFRESHING, /* its call asks for the present state */
 	VIEW_OUTDATED,	 /* its reply is from a server that was left */
+	VIEW_RESTING,	 /* nobody reads it, so it is not fed */
 	VIEW_BYPASSED,	 /* its reads are forwarded for a while */
 };
 
@@ -123,6 +125,7 @@ enum view_event {
 	VIEW_ON_LEFT,	 /* the upstream server was left */
 	VIEW_ON_OPENED,	 /* another has answered */
 	VIEW_ON_OUTAGE,	 /* an outage has begun or changed */
+	VIEW_ON_ACL,	 /* the rights of some token have changed */
 	VIEW_ON_RESET,	 /* the servers have another history */
 	VIEW_ON_TIMER,
 	VIEW_ON_END,
@@ -151,11 +154,19 @@ struct cached_view {
 	uint64_t shown;
 	uint64_t overtaking; /* the entry of a later, forwarded reply; or 0 */
 	bool is_used;	     /* since the timer last ran */
+	bool may_rest;	     /* set by the host */
 	struct instant expires, idles;
+	/* The first change after the last read; or never. */
+	struct instant unread_since;
+	/* From its rest until its next reply: when it was current. Else zero.
+	 */
+	struct instant rested_at;
+	uint64_t
+	    rights_at; /* the token had the ticket's rights at this entry */
 	struct waiting_reads reads;
 };
 
-/* Begin to follow a request. The struct must be zeroed. */
+/* Begin to follow a request. The struct must be zeroed, but for `may_rest`. */
 void cached_view_begin(
     struct follow *, struct cached_view *, struct instant now);
 /* The view may end, and is then freed by host_view_free(). */
@@ -168,6 +179,13 @@ static inline bool
 cached_view_has_reply(const struct cached_view *v)
 {
 	return (v->state != VIEW_LOADING && v->state != VIEW_BYPASSED);
+}
+
+/* Returns true if the reply may lack changes, because the view has rested. */
+static inline bool
+cached_view_has_rested(const struct cached_view *v)
+{
+	return (v->rested_at.ns != 0);
 }
 
 /* --- Reads. --- */

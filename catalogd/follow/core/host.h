@@ -37,6 +37,9 @@ uint64_t host_call_pulse(
     struct follow *, struct duration wait, struct duration deadline);
 uint64_t host_call_view(
     struct follow *, struct cached_view *, const struct view_wish *);
+/* Make a small read with the view's token, for the rights in its ticket. */
+uint64_t host_call_rights(
+    struct follow *, struct cached_view *, uint64_t floor);
 uint64_t host_call_confirmation(struct follow *, struct confirmation *);
 void host_call_cancel(struct follow *, uint64_t id); /* 0 is none */
 
@@ -58,6 +61,7 @@ void host_view_free(struct follow *, struct cached_view *);
 struct view_answer {
 	bool is_overtaking; /* send the forwarded reply beside the view */
 	bool may_be_cached;
+	struct duration least_age; /* of a view that has rested */
 };
 
 void host_read_answer(

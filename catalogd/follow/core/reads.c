@@ -8,13 +8,14 @@
  *		   consistent read, and for a stale one after a write has passed
  *		   through this agent
  *	4 refresh  wait until the view holds at that entry, and at each change
- *		   that was seen when the read began
+ *		   that was seen when the read began; after a rest, also for
+ *		   its next reply
  *	5 answer   a stale read if the view is young enough; any other if the
  *		   leader has got as far as the view
  *
  * In an outage a stale read skips steps 3 and 4, but gets nothing older than
- * what this agent has shown for its request. All reads of a turn share one
- * confirmation.
+ * what this agent has shown for its request. It still waits while a server is
+ * first asked to end a rest. All reads of a turn share one confirmation.
  *
  * Tests  tests/sim/views_sim.c
  */
@@ -61,6 +62,9 @@ is_young_enough(
 {
 	struct instant heard = upstream_heard(f);
 
+	if (cached_view_has_rested(r->view) &&
+	    instant_before(r->view->rested_at, heard))
+		heard = r->view->rested_at;
 	return (heard.ns != 0 &&
 		(r->max_stale.ns <= 0 ||
 		    instant_since(now, heard).ns <= r->max_stale.ns));
@@ -87,13 +91,15 @@ next_of_stale(
 	const struct cached_view *v = r->view;
 
 	if (upstream_is_out(f)) {
+		if (cached_view_has_rested(v) && v->state == VIEW_REFRESHING)
+			return (NEXT_WAIT);
 		if (later(v->ticket.applied, v->overtaking) < v->shown)
 			return (NEXT_FORWARD);
 	} else if (r->queue != NULL)
 		return (NEXT_WAIT);
 	else if (!r->is_confirmed)
 		return (NEXT_CONFIRM);
-	else if (v->ticket.applied < r->needed)
+	else if (cached_view_has_rested(v) || v->ticket.applied < r->needed)
 		return (NEXT_REFRESH);
 	return (is_young_enough(f, r, now) ? NEXT_ANSWER : NEXT_FORWARD);
 }
@@ -119,7 +125,8 @@ next_of_fresh(const struct follow *f, const struct waiting_read *r)
 		return (NEXT_WAIT);
 	if (!r->is_confirmed)
 		return (NEXT_CONFIRM);
-	if (v->state == VIEW_OUTDATED || v->ticket.applied < r->needed)
+	if (v->state == VIEW_OUTDATED || cached_view_has_rested(v) ||
+	    v->ticket.applied < r->needed)
 		return (NEXT_REFRESH);
 	if (is_ahead_of_leader(f, &v->ticket))
 		return (NEXT_CONFIRM);
@@ -141,7 +148,8 @@ next_of(
 
 /* An answer is cached until a bucket is raised, so it must show each change
  * that has raised one. In an outage any answer is the best there is, and the
- * end of the outage raises a bucket of all. */
+ * end of the outage raises a bucket of all. But a cached answer has the age of
+ * the views that are fed. */
 static bool
 may_be_cached(
     const struct follow *f, const struct waiting_read *r, struct instant now)
@@ -151,7 +159,7 @@ may_be_cached(
 	if (r->mode != READ_STALE)
 		return (t->applied >= seen_changed(f, t));
 	if (upstream_is_out(f))
-		return (true);
+		return (!cached_view_has_rested(r->view));
 	return (!seen_has_unplaced_writes(f, r->realm, now) &&
 		t->applied >= entry_needed(f, r));
 }
@@ -209,11 +217,15 @@ answer(struct follow *f, struct waiting_read *r, struct instant now)
 		.is_overtaking =
 		    upstream_is_out(f) && v->overtaking > v->ticket.applied,
 		.may_be_cached = may_be_cached(f, r, now),
+		.least_age = cached_view_has_rested(v)
+				 ? instant_since(now, v->rested_at)
+				 : SECONDS(0),
 	};
 
 	assert(cached_view_has_reply(v));
 	assert(r->mode == READ_STALE || r->is_confirmed);
 	assert(upstream_is_out(f) || v->ticket.applied >= r->needed);
+	assert(upstream_is_out(f) || !cached_view_has_rested(v));
 	read_leave(r);
 	host_read_answer(f, r, how);
 }
@@ -266,8 +278,9 @@ read_begin(struct follow *f, struct waiting_read *r, struct cached_view *v,
 			  !seen_has_unplaced_writes(f, r->realm, now);
 	TAILQ_INSERT_TAIL(&v->reads, r, entry);
 	v->is_used = true;
-	/* The caller has its index from elsewhere. */
-	if (r->min_index > v->ticket.meta.index)
+	v->unread_since = INSTANT_NEVER;
+	/* A caller with a higher index has it from elsewhere. */
+	if (v->state == VIEW_RESTING || r->min_index > v->ticket.meta.index)
 		refresh(f, v, now);
 	step(f, r, now);
 }

@@ -273,6 +273,19 @@ on_pulse(struct follow *f, const struct view_ticket *t, struct instant now)
 	}
 }
 
+/* Only pulses lead here, so a view that rests makes at most one call for each
+ * of them. */
+static void
+acl_change_tell(struct follow *f, struct instant now)
+{
+	uint64_t change = f->seen.changed[f->options.acl_bucket];
+
+	if (f->upstream.acl_change == change)
+		return;
+	f->upstream.acl_change = change;
+	cached_views_step(f, VIEW_ON_ACL, now);
+}
+
 /* Only a pulse shows that a server has caught up. */
 static void
 on_reply(struct follow *f, const struct view_ticket *t, struct instant now)
@@ -402,6 +415,7 @@ upstream_step(struct follow *f, struct upstream_input in, struct instant now)
 		break;
 	case UPSTREAM_PULSE:
 		on_pulse(f, in.ticket, now);
+		acl_change_tell(f, now);
 		break;
 	case UPSTREAM_REPLY:
 		assert(before == UPSTREAM_OPEN);

@@ -1,0 +1,91 @@
+#!/usr/bin/env python3
+"""Lists that nobody reads at a client agent (docs/views.md)."""
+
+import itertools
+
+import network
+import views
+from acls import manage, soon
+from agents import wait_for
+from federation import Federation, same
+from tap import Tap
+from views import age_of, get, has_leader, metric, put, register, status_within
+
+SERIAL = itertools.count()
+LISTS = ("catalog/services?stale", "health/state/any?stale", "kv/app/?recurse&stale")
+RULES = views.READ_ALL + 'key_prefix "app/" { policy = "read" }'
+LARGE = 50_000
+SERVICE = "health/service/web?stale"
+
+
+def change(server):
+    number = str(next(SERIAL))
+    check = {"CheckID": "up", "Name": "up", "Output": number}
+    manage(server, "PUT", "catalog/register", {"Node": "n", "Address": "192.0.2.1", "Check": check})
+    register(server, "web", "192.0.2.1", Tags=[number])
+    put(server, "app/key", number)
+
+
+def rest(stage, client, tokens):
+    """the server stops feeding lists that nobody reads, but not a service"""
+    server = stage.leader()
+    change(server)
+    put(server, "app/large", "x" * LARGE)
+    get(client, SERVICE)
+    for path, (_, token) in itertools.product(LISTS, tokens.values()):
+        same(get(client, path, token["SecretID"]).status, 200)
+    soon(lambda: metric(server, "views_fed"), 1 + len(LISTS) * len(tokens))
+    kept = metric(client, "views_kept")
+    wait_for("the lists rest", lambda: change(server) or metric(server, "views_fed") == 1, 60)
+    same(metric(client, "views_kept"), kept)
+
+
+def refresh(stage, client, tokens):
+    """the next read shows every change, and the list is fed again"""
+    server, secret = stage.leader(), tokens["reading"][1]["SecretID"]
+    change(server)
+    for path in LISTS:
+        answer = get(client, path, secret)
+        same((answer.body, age_of(answer)), (get(server, path, secret).body, 0))
+    soon(lambda: metric(server, "views_fed"), 1 + len(LISTS))
+
+
+def rights(stage, client, tokens):
+    """a list that rests loses what its token may no longer read"""
+    server, (policy, _) = stage.leader(), tokens["narrowed"]
+    before = metric(client, "views_kept_bytes")
+    manage(server, "DELETE", "acl/token/" + tokens["deleted"][1]["AccessorID"])
+    rules = 'key_prefix "app/other" { policy = "read" }'
+    manage(server, "PUT", "acl/policy/" + policy["ID"], {"Name": "narrowed", "Rules": rules})
+    wait_for("two copies go", lambda: metric(client, "views_kept_bytes") < before - 1.5 * LARGE)
+    soon(lambda: metric(server, "views_fed"), 1 + len(LISTS))
+
+
+def outage(stage, client, tokens):
+    """without servers a list that rests answers with its age, but not beyond its rights"""
+    server, secret = stage.leader(), tokens["forgotten"][1]["SecretID"]
+    latest = get(server, LISTS[2]).json()[0]["ModifyIndex"]
+    server.kill()
+    wait_for("the outage", lambda: not has_leader(get(client, SERVICE)))
+    for _ in range(2):
+        fed, rested = get(client, SERVICE), get(client, LISTS[2], secret)
+        assert not has_leader(rested)
+        assert rested.json()[0]["ModifyIndex"] < latest
+        assert age_of(rested) > age_of(fed), (age_of(rested), age_of(fed))
+    same(get(client, LISTS[2], tokens["narrowed"][1]["SecretID"]).status, 404)
+    assert status_within(client, LISTS[2], 0.3, tokens["deleted"][1]["SecretID"]) != 200
+    server.start()
+    soon(lambda: get(client, LISTS[2], secret).json()[0]["ModifyIndex"], latest)
+
+
+def main():
+    network.private()
+    with Tap() as tap, Federation(network.Loopback()) as f:
+        stage = views.Stage(f, multiplier=1, size=1)
+        names = ("reading", "forgotten", "narrowed", "deleted")
+        tokens = {name: stage.token(name, RULES) for name in names}
+        views.run(tap, f, (rest, refresh, rights, outage), stage, stage.client("c1"), tokens)
+
+
+if __name__ == "__main__":
+    main()
