@@ -2,7 +2,8 @@
 """proconsul beside Consul 1.8.7 and 1.14.3: the same load on all, interleaved.
 
     tests/bench/bench.py [--rounds 5] [--starts 2] [--seconds 2] [--clients 100] [--agents 5000]
-                         [--tables FILE] [ROW...]
+                         [--machines 10000] [--site-seconds 600] [--changes 100] [--list-pause 0]
+                         [--shapes PATTERN] [--systems real,later,ours] [--tables FILE] [ROW...]
 
 Each system has a loopback address of its own and a data directory on disk;
 all stay up, and samples alternate, so that a noisy machine affects all alike. Systems that
@@ -17,9 +18,12 @@ flood (flood.py), leaf (leaf.py), proxy (proxy.py), ui (ui.py), xds (xds.py), wa
 https-get https-handshake https-idle, and of clusters
 (cluster.py): c3-start c3-put c3-get c3-kill c3-stop client clients large. Through client agents
 (via.py): via rollout, each also with -secure and -busy; crowd crowd-secure (crowd.py);
-change (change.py).
+change (change.py). With --machines: large-site (large_site.py) and shapes (shapes.py), which take
+Consul 1.8.7 only if --systems names it. --shapes selects by title. --list-pause is the least
+number of seconds between two reads of a list by the Traefik-like watcher.
 Consul 1.8.7 is CONSUL_REAL, and 1.14.3 CONSUL_LATER, which streams as by its default.
-Ours is that of PROCONSUL_BUILD, or of build/.
+Ours is that of PROCONSUL_BUILD, or of build/. `--systems earlier,ours` compares it with
+the program PROCONSUL_EARLIER.
 """
 import argparse
 import http.client
@@ -39,9 +43,12 @@ import cluster
 import crowd
 import flood
 import https
+import large_site
 import leaf
 import proxy
 import results
+import shapes
+import site_stage
 import ui
 import via
 import wake
@@ -63,6 +70,8 @@ HTTP_READS = [
     ("cached", "health, ?cached", HEALTH + "?cached"),
 ]
 ALONE = ["start", "memory", "put", *(row[0] for row in HTTP_READS), "dns"]
+ROWS = [*ALONE, "acl", "flood", "leaf", "proxy", "ui", "xds", *wake.ROWS, *via.ROWS, *crowd.ROWS,
+        *change.ROWS, *https.ROWS, *cluster.ROWS, *shapes.ROWS, *large_site.ROWS]
 
 
 class System:
@@ -212,16 +221,25 @@ def main():
     parser.add_argument("--seconds", type=int, default=2)
     parser.add_argument("--clients", type=int, default=100)
     parser.add_argument("--agents", type=int, default=5000)
+    parser.add_argument("--machines", type=int, default=10000)
+    parser.add_argument("--site-seconds", type=float, default=600)
+    parser.add_argument("--changes", type=float, default=100)
+    parser.add_argument("--list-pause", type=float, default=0)
+    parser.add_argument("--shapes", type=re.compile, default="")
+    parser.add_argument("--systems", type=lambda text: text.split(","))
     parser.add_argument("rows", nargs="*")
     options = parser.parse_args()
-    rows = options.rows or [*ALONE, "acl", "flood", "leaf", "proxy", "ui", "xds", *wake.ROWS, *via.ROWS, *crowd.ROWS, *change.ROWS, *https.ROWS, *cluster.ROWS]
-    unknown = [row for row in rows if row not in [*ALONE, "acl", "flood", "leaf", "proxy", "ui", "xds", *wake.ROWS, *via.ROWS, *crowd.ROWS, *change.ROWS, *https.ROWS, *cluster.ROWS]]
-    if unknown:
+    rows = options.rows or ROWS
+    if unknown := [row for row in rows if row not in ROWS]:
         parser.error("no such row: " + ", ".join(unknown))
-    kinds = [kind for kind in results.NAMES if have(kind)]
-    for kind, name in results.NAMES.items():
-        if kind not in kinds:
-            print(f"{name} is left out: there is no program at '{binary(kind)}'")
+    wanted = options.systems or ["real", "later", "ours"]
+    if unknown := [kind for kind in wanted if kind not in results.NAMES]:
+        parser.error("no such system: " + ", ".join(unknown))
+    if options.machines < site_stage.EACH or options.changes <= 0 or options.site_seconds <= 0:
+        parser.error(f"a site needs {site_stage.EACH} machines, some changes and some seconds")
+    kinds = [kind for kind in results.NAMES if kind in wanted and binary(kind) and have(kind)]
+    for kind in (kind for kind in wanted if kind not in kinds):
+        print(f"{results.NAMES[kind]} is left out: there is no program at '{binary(kind) or ''}'")
     report = results.Results(options.tables).report
     fine = True
     if any(row in ALONE for row in rows):
@@ -242,8 +260,11 @@ def main():
         fine &= flood.run(report)
     fine &= proxy.run(rows, kinds, options, report)
     fine &= https.run(rows, kinds, options, report)
-    return 0 if cluster.run([row for row in cluster.ROWS if row in rows], kinds, options,
-                            report) and fine else 1
+    fine &= cluster.run([row for row in cluster.ROWS if row in rows], kinds, options, report)
+    site_kinds = [kind for kind in kinds if kind != "real" or options.systems]
+    fine &= all([report(*line) for line in shapes.lines(rows, site_kinds, options)])
+    fine &= all([report(*line) for line in large_site.lines(rows, site_kinds, options)])
+    return 0 if fine else 1
 
 
 def alone(kinds, options, rows, report):

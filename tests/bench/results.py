@@ -6,11 +6,16 @@ The ratio is proconsul's median divided by that of the better Consul, for each u
 import math
 import statistics
 
-NAMES = {"real": "Consul 1.8.7", "later": "Consul 1.14.3", "ours": "proconsul"}
+NAMES = {
+    "real": "Consul 1.8.7",
+    "later": "Consul 1.14.3",
+    "earlier": "earlier proconsul",
+    "ours": "proconsul",
+}
 # More is better in these units, and less in all others.
-RATES = {"req/s", "queries/s", "MB/s", "trips/s", "conn/s", "per CPU s"}
+RATES = {"req/s", "queries/s", "MB/s", "trips/s", "conn/s", "per CPU s", "per minute"}
 # These describe the load or a part of proconsul, so they have no ratio.
-NOT_COMPARED = {"changes/s", "in catalogd"}
+NOT_COMPARED = {"changes/s", "in catalogd", "for s", "% own CPU", "ms late"}
 
 
 class Unable(str):

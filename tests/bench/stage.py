@@ -30,6 +30,7 @@ TOKENS = {
         'key_prefix "bench/" { policy = "write" }',
     ),
 }
+GOSSIP_KEY = "cg8StVXbQJ0gPvMd9o7yrg=="
 CHANGES_PER_SECOND = 100
 WRITERS = 4
 SERIAL = itertools.count(1)
@@ -40,7 +41,7 @@ def secure_settings(folder, role):
     if role == "client":
         tokens = {"agent": AGENT, "default": DNS}
     return {
-        "encrypt": "cg8StVXbQJ0gPvMd9o7yrg==",
+        "encrypt": GOSSIP_KEY,
         "ca_file": f"{folder}/ca.pem",
         "cert_file": f"{folder}/{role}.pem",
         "key_file": f"{folder}/{role}-key.pem",

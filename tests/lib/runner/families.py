@@ -38,7 +38,7 @@ LEFT_OUT = [
         "it listens at an agent's address, which is on another machine",
         "acl_setup front_restart grace later_replication mesh_state proxy resume xds",
     ),
-    ("ipv6 both", "the benchmark's callers know only IPv4", "crowd"),
+    ("ipv6 both", "the benchmark's callers know only IPv4", "crowd site"),
     ("ipv6", "its recorded answers are those of an agent with IPv4", "xds_compare"),
     ("both", "it dials all agents from one address", "budget judge"),
     ("both", "it expects an agent to call from the address that it advertises", "limit top"),

@@ -1,0 +1,230 @@
+"""The cluster of large_site.py and shapes.py: secured servers, a client agent, and many machines.
+
+Each machine is a member of the gossip pool (members.py) with a node and 20 instances, each of
+which has an address and a check. There are as many services as machines.
+"""
+
+import asyncio
+import collections
+import contextlib
+import re
+import time
+from collections.abc import Awaitable, Callable, Iterable
+from pathlib import Path
+from typing import Any, TypeVar
+
+import members
+from acl import MASTER, SECRET
+from agents import Agent, table, tree, wait_for
+from results import NAMES, Unable
+from site_calls import PATIENCE, Connection, Resolver
+from stage import Stage
+
+EACH = 20  # instances of a machine, and of a service
+FILLERS = 8
+PROGRESS_SECONDS = 10
+PHASE_SECONDS = 1200
+FREE_MIB_MIN = 1024
+PROMETHEUS, TRAEFIK, WRITER = (SECRET % (2 * 10**9 + n) for n in range(3))
+WRITER_RULES = "".join(
+    f'{what}_prefix "" {{ policy = "write" }}\n' for what in ("node", "service", "session", "key")
+)
+
+Write = tuple[str, object]
+Result = TypeVar("Result")
+
+
+def address_of(instance: int) -> str:
+    return f"10.{64 + instance // 62500}.{instance // 250 % 250}.{instance % 250 + 1}"
+
+
+def passing(node: str, name: str) -> dict[str, str]:
+    output = "HTTP GET http://localhost:8000/health: 200 OK Output: ok"
+    return {"Node": node, "CheckID": name, "Name": "alive", "Status": "passing", "Output": output}
+
+
+class Site:
+    def __init__(self, stage: Stage, machines: int, title: str) -> None:
+        self.stage, self.machines, self.title = stage, machines, title
+        self.client: Agent = stage.clients[0]
+        self.connections: list[Connection] = []
+        self.cpu: dict[Agent, dict[int, float]] = {agent: {} for agent in stage.agents}
+
+    def say(self, text: str) -> None:
+        print(f"# {self.title}: {text}", flush=True)
+
+    def connect(self, token: str, agent: Agent | None = None) -> Connection:
+        """Returns a connection, by default to the client. It is closed with the site."""
+        self.connections.append(Connection((agent or self.client).address, token))
+        return self.connections[-1]
+
+    def resolver(self) -> contextlib.closing[Resolver]:
+        return contextlib.closing(Resolver(self.client.address))
+
+    def cpu_seconds(self) -> dict[Agent, float]:
+        """Returns each agent's CPU time. A daemon that has ended counts as it was last seen."""
+        processes = table()
+        for agent, seen in self.cpu.items():
+            for pid in tree(agent.process.pid, processes) if agent.process else ():
+                with contextlib.suppress(OSError):
+                    seen[pid] = time.clock_gettime(~pid << 3 | 2)
+        return {agent: sum(seen.values()) for agent, seen in self.cpu.items()}
+
+    async def phase(
+        self,
+        name: str,
+        work: Awaitable[Result],
+        progress: Callable[[], str] = lambda: "goes on",
+        limit: float = PHASE_SECONDS,
+    ) -> Result:
+        """Awaits the work and prints its progress. Gives up if time or memory runs out."""
+        task, begun = asyncio.ensure_future(work), time.monotonic()
+        try:
+            while not (await asyncio.wait([task], timeout=PROGRESS_SECONDS))[0]:
+                took = time.monotonic() - begun
+                self.say(f"{name}, {took:.0f} s: {await asyncio.to_thread(progress)}")
+                free = re.search(r"MemAvailable:\s+(\d+)", Path("/proc/meminfo").read_text())
+                assert int(free[1]) > FREE_MIB_MIN * 1024, "the machine's memory is used up"
+                assert took < limit, f"not done within {limit:.0f} s"
+                for agent in self.stage.agents:
+                    assert agent.process is None or agent.running(), f"{agent.name} has ended"
+            result = task.result()
+        except (AssertionError, OSError) as error:
+            raise AssertionError(f"{name}: {error}") from None
+        finally:
+            task.cancel()
+        self.say(f"{name} took {time.monotonic() - begun:.1f} s")
+        return result
+
+    def complaints_tell(self) -> None:
+        """Prints the most frequent warnings and errors that followed the joining of the members."""
+        for agent in (agent for agent in self.stage.agents if Path(agent.log).exists()):
+            log = Path(agent.log).read_text(errors="replace").partition("node0")[2]
+            found = re.findall(r"\[(?:WARN|ERROR)\] .{,160}", log)
+            counts = collections.Counter(re.sub(r"\d+", "N", line) for line in found)
+            for line, count in counts.most_common(3):
+                self.say(f"{agent.name} logged {count:,} times: {line}")
+
+    def instance(self, number: int, version: str = "1") -> dict[str, Any]:
+        """Returns the registration of an instance."""
+        node, name = members.node(number // EACH), f"svc{number % self.machines}"
+        service = {"ID": f"i{number}", "Service": name, "Tags": ["prod", "http"], "Port": 8000}
+        service |= {"Address": address_of(number), "Meta": {"version": version}}
+        check = passing(node["Node"], f"i{number}") | {"ServiceID": f"i{number}"}
+        return node | {"SkipNodeUpdate": True, "Service": service, "Check": check}
+
+    def machine(self, number: int) -> Write:
+        """Returns a machine's transaction. It spares the leader the registration of the member."""
+        node = members.node(number)
+        alive = passing(node["Node"], "serfHealth")
+        alive |= {"Name": "Serf Health Status", "Output": "Agent alive and reachable"}
+        steps = [{"Node": {"Verb": "set", "Node": node}}]
+        steps += [{"Check": {"Verb": "set", "Check": alive}}]
+        for one in map(self.instance, range(number * EACH, (number + 1) * EACH)):
+            steps += [{"Service": {"Verb": "set", "Node": one["Node"], "Service": one["Service"]}}]
+            steps += [{"Check": {"Verb": "set", "Check": one["Check"]}}]
+        return "/v1/txn", steps
+
+    async def fill(self, name: str, writes: Iterable[Write]) -> None:
+        """Sends the writes to the leader. One that fails is repeated, as after an election."""
+        left, done = iter(writes), 0
+
+        async def some() -> None:
+            nonlocal done
+            with contextlib.closing(Connection(self.stage.head.address, MASTER)) as connection:
+                for write in left:
+                    await persist(connection, "PUT", *write)
+                    done += 1
+
+        await self.phase(name, together(some() for _ in range(FILLERS)), lambda: f"{done:,} writes")
+
+    def alive(self, agent: Agent) -> int:
+        known = agent.get(self.stage.path("/v1/agent/members", MASTER), PATIENCE) or []
+        return sum(member["Status"] == 1 for member in known)
+
+    def wait_for_members(self, agent: Agent, count: int) -> None:
+        what = f"{agent.name} knows {count:,} members"
+        wait_for(what, lambda: self.alive(agent) >= count, 2 * PATIENCE, 0.05 + count / 10000)
+
+    def start(self, crowd: members.Members) -> None:
+        """The real agents meet first, since they hardly ever gossip with each other later."""
+        stage = self.stage
+        stage.set_up([])
+        stage.fill([("/v1/acl/policy", {"Name": "writer", "Rules": WRITER_RULES})])
+        for secret, policy in ((PROMETHEUS, "dns"), (TRAEFIK, "dns"), (WRITER, "writer")):
+            stage.fill([("/v1/acl/token", {"SecretID": secret, "Policies": [{"Name": policy}]})])
+        for agent in stage.agents:
+            self.wait_for_members(agent, len(stage.agents))
+        health = stage.path(f"/v1/health/node/{self.client.name}", MASTER)
+        wait_for("the client in the catalog", lambda: stage.head.get(health), PATIENCE)
+        for agent in stage.agents:
+            crowd.join(agent.address)
+            self.wait_for_members(agent, self.machines)
+
+
+async def together(works: Iterable[Awaitable[object]]) -> None:
+    """Awaits all, and cancels the others as soon as one fails."""
+    tasks = [asyncio.ensure_future(work) for work in works]
+    try:
+        await asyncio.gather(*tasks)
+    finally:
+        for task in tasks:
+            task.cancel()
+
+
+async def persist(connection: Connection, method: str, path: str, body: object = None) -> bytes:
+    """Returns the body of the answer. Repeats a request that fails, for PATIENCE seconds."""
+    until = time.monotonic() + PATIENCE
+    while True:
+        try:
+            return (await connection.ask(method, path, body)).body
+        except AssertionError:
+            if time.monotonic() > until:
+                raise
+        await asyncio.sleep(1)
+
+
+def on_site(
+    row: str,
+    kind: str,
+    servers: int,
+    machines: int,
+    work: Callable[[Site], Awaitable[Result]],
+    flags: Iterable[str] = (),
+) -> Result | str:
+    """Returns what the work returns on a new site, or a text that says why it has failed."""
+
+    async def run(crowd: members.Members) -> Result:
+        try:
+            await site.phase("starting and joining", asyncio.to_thread(site.start, crowd))
+            await site.fill("filling the catalog", map(site.machine, range(machines)))
+            return await work(site)
+        finally:
+            for connection in site.connections:
+                connection.close()
+
+    stage = Stage(kind, servers, 1, True)
+    site = Site(stage, machines, f"{row}, {NAMES[kind]}")
+    for agent in stage.agents:
+        agent.flags += ["-hcl=performance { raft_multiplier = 5 }", *flags]
+    site.say(f"{machines:,} machines; the logs are in {stage.folder} while it runs")
+    try:
+        with members.played(machines) as crowd:
+            return asyncio.run(run(crowd))
+    except AssertionError as error:
+        return str(error)
+    finally:
+        site.complaints_tell()
+        stage.end()
+
+
+def samples_of(of: dict[str, Any], title: str) -> dict[str, Any]:
+    """Returns the samples for report(), from what on_site() has returned for each kind of system.
+
+    A failure counts against the benchmark only if it is proconsul's.
+    """
+    samples = {}
+    for kind, figures in of.items():
+        got = figures if isinstance(figures, str) else figures[title]
+        samples[NAMES[kind]] = Unable(got) if isinstance(got, str) and kind != "ours" else [got]
+    return samples
