@@ -87,10 +87,17 @@ def no_entries(f):
     assert entries(server) > before, "a key that is set is a probe of the log"
 
 
+def is_synced(server):
+    """Says whether the agent has registered its own node, which raises the index of all nodes.
+    The leader registers it first, but without the tagged addresses."""
+    found = server.get("/v1/catalog/service/consul")
+    return found and found[0]["TaggedAddresses"]
+
+
 def as_consul(f, kind):
     ours, real = filled(f, "ours", "ours"), filled(f, kind, "real")
     for server in ours, real:
-        wait_for("its node", lambda s=server: s.get("/v1/catalog/service/consul"))
+        wait_for("its node", lambda s=server: is_synced(s), 60)
     for write in *WRITES, ("PUT", "catalog/register", CHECKED):
         same(outcome(ours, *write), outcome(real, *write))
 
