@@ -284,11 +284,14 @@ state_size(const struct state *s)
 
 	for (enum order order = 0; order < ORDER_DERIVED; order++) {
 		const struct btree *tree = &s->orders[order];
+		size_t count;
 
-		size += btree_count(tree) * PLACE_BYTES;
+		if (tree->root == NULL)
+			continue;
+		count = btree_count(tree);
+		size += count * PLACE_BYTES;
 		if (order_keys[order] == 0)
-			size += btree_size(tree) +
-				btree_count(tree) * ALLOCATION_BYTES;
+			size += btree_size(tree) + count * ALLOCATION_BYTES;
 	}
 	return (size);
 }

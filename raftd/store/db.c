@@ -159,11 +159,8 @@ run_index(struct db *db, enum db_statement which, uint64_t index)
 }
 
 static bool
-is_deleted(const struct db *db, const char *suffix)
+is_deleted(const char *path)
 {
-	char path[sizeof(db->path) + 16];
-
-	snprintf(path, sizeof(path), "%s%s", db->path, suffix);
 	return (access(path, F_OK) != 0 && errno == ENOENT);
 }
 
@@ -171,11 +168,11 @@ enum err
 db_check_there(struct db *db)
 {
 	if (!db->has_receipt ||
-	    (!is_deleted(db, "") && !is_deleted(db, "-wal")))
+	    (!is_deleted(db->path) && !is_deleted(db->wal_path)))
 		return (ERR_OK);
 	db_receipt_damaged(db);
 	return (db_fail(db, ERR_CORRUPT, "%s been deleted",
-	    is_deleted(db, "") ? "has" : "its write-ahead log has"));
+	    is_deleted(db->path) ? "has" : "its write-ahead log has"));
 }
 
 /* Writes to a deleted file would succeed, and be gone at the next start. */
@@ -274,21 +271,30 @@ db_note_peers(struct db *db, const struct membership *all)
 			     (membership_is_voter(all, &db->self) ? 1U : 0U);
 }
 
+/* Note the peers of one configuration. A membership is large, and the compiler
+ * fills it with zeros, so it must not be a variable of the caller, which runs
+ * for every batch. */
+static void __attribute__((noinline))
+take_configuration(struct db *db, struct slice data)
+{
+	struct membership all;
+
+	if (codec_get_membership(data, &all) == ERR_OK)
+		db_note_peers(db, &all);
+}
+
 /* Note the peers of the configurations in a batch. Returns false if it has no
  * configuration. */
 static bool
 take_configurations(struct db *db, const struct batch *batch)
 {
-	struct membership all;
 	bool has_one = false;
 
 	for (size_t i = 0; i < batch->count; i++) {
 		if (batch->entries[i].type != ENTRY_CONFIGURATION)
 			continue;
 		has_one = true;
-		if (codec_get_membership(batch->entries[i].data, &all) ==
-		    ERR_OK)
-			db_note_peers(db, &all);
+		take_configuration(db, batch->entries[i].data);
 	}
 	return (has_one);
 }

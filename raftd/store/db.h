@@ -63,6 +63,7 @@ struct db {
 	sqlite3_stmt *statements[DB_STATEMENT_COUNT]; /* owned */
 	char folder[DB_PATH_BYTES];
 	char path[DB_PATH_BYTES + 16]; /* ":memory:" without a file */
+	char wal_path[DB_PATH_BYTES + 32];
 	char why[STORE_WHY_BYTES];
 	/* What the file holds, to avoid writes that change nothing. */
 	uint64_t last_index;

@@ -125,12 +125,9 @@ db_checkpoint(struct db *db)
 bool
 db_sync_wal(const struct db *db)
 {
-	char path[sizeof(db->path) + 16];
+	int fd = open(db->wal_path, O_RDONLY | O_CLOEXEC);
 	bool is_synced;
-	int fd;
 
-	snprintf(path, sizeof(path), "%s-wal", db->path);
-	fd = open(path, O_RDONLY | O_CLOEXEC);
 	if (fd < 0)
 		return (errno == ENOENT);
 	is_synced = fdatasync(fd) == 0;
@@ -179,10 +176,7 @@ sync_folder(struct db *db, const char *folder)
 static enum err
 remove_old_wal(struct db *db)
 {
-	char path[sizeof(db->path) + 16];
-
-	snprintf(path, sizeof(path), "%s-wal", db->path);
-	if (unlink(path) != 0 && errno != ENOENT)
+	if (unlink(db->wal_path) != 0 && errno != ENOENT)
 		return (db_fail(db, ERR_IO, "%s", strerror(errno)));
 	return (ERR_OK);
 }
@@ -340,6 +334,7 @@ prepare(struct db *db, const char *folder, const char *name)
 	*db = (struct db){ 0 };
 	snprintf(db->folder, sizeof(db->folder), "%s", folder);
 	snprintf(db->path, sizeof(db->path), "%s/%s", folder, name);
+	snprintf(db->wal_path, sizeof(db->wal_path), "%s-wal", db->path);
 	if (!sqlite_library_load(&why))
 		err = db_fail(db, ERR_IO, "%s", buf_text(&why));
 	else if (!db_vfs_register())
@@ -358,6 +353,7 @@ db_open(struct db *db, const char *folder)
 	if (folder[0] != '\0')
 		return (open_in_folder(db));
 	snprintf(db->path, sizeof(db->path), ":memory:");
+	db->wal_path[0] = '\0';
 	err = open_file(db, ":memory:", SQLITE_OPEN_CREATE);
 	if (err == ERR_OK)
 		err = db_run(db, schema);
