@@ -240,14 +240,18 @@ class Alike:
 
     def is_settled(self, name, answers):
         """Whether asking again would be in vain: the answers are alike, listed, or not
-        recorded. Counts nothing."""
+        recorded. If the list names just this comparison, its answers must differ, because
+        a timeout on one side can make them alike. Counts nothing."""
         name, answers = portable(name), list(answers)
-        if self._fits(name) or (self.mode == REPLAY and not self.record.has(name)):
+        fits = self._fits(name)
+        must_differ = self.mode != REPLAY and any(
+            one.name == name and not one.may_be_alike for one in fits)
+        if (fits and not must_differ) or (self.mode == REPLAY and not self.record.has(name)):
             return True
         if self.mode == REPLAY:
             answers = [self.record.peek(name), *answers]
         real, ours = self._masked(*self._comparable(*answers))
-        return real == ours
+        return (real != ours) if must_differ else (real == ours)
 
     def soon(self, name, ask, group=None):
         """Compare answers that take a while to become alike; ask() returns them.
@@ -343,6 +347,9 @@ def live_checks():
     yield ("the plan and the tally end it",
            said[-2:] == ["1..7", "# dns: 5 of 7 alike, 1 on purpose"])
     yield "it fails", status == 1
+    yield ("what is listed by its name is asked again until it differs",
+           not inner.is_settled("old", (1, 1)) and inner.is_settled("old", (1, 2))
+           and inner.is_settled("wrong two", (2, 2)) and inner.is_settled("sometimes", (1, 1)))
 
 
 def record_checks(folder):
